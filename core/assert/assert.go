@@ -1,17 +1,17 @@
-// Package assert stops the program when it finds itself wrong.
+// Package assert checks the broker's internal invariants.
 //
-// An assertion speaks about our own code only: bytes from a disk or a peer that are not as they should be are errors,
-// never assertions. The text is constant, so that a check that holds costs a branch.
+// Assertions are for bugs in this code only. Invalid bytes from a disk or a peer are errors, never
+// assertion failures. The message is a constant, so a passing check costs one branch.
 package assert
 
-// That panics with text unless condition holds. State the positive form: what must be true here.
+// That panics with text unless condition holds. The text states what must be true.
 func That(condition bool, text string) {
 	if !condition {
 		panic(Failure{Text: text})
 	}
 }
 
-// Failure is what a broken assertion panics with.
+// Failure is the panic value of a failed assertion.
 type Failure struct{ Text string }
 
 func (f Failure) Error() string { return "assertion broken: " + f.Text }

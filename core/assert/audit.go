@@ -2,25 +2,26 @@ package assert
 
 import "fmt"
 
-// Audit is one look at what a broker derives from its state: counters, indexes, caches, timers and holds. Whoever keeps such things computes them
-// anew from what they are derived from, and says what does not fit. Nothing is changed by it. A real broker is never audited; the simulator does
-// it now and then.
+// Audit collects the results of a self-check of a broker's derived state: counters, indexes,
+// caches, timers and references. Each component recomputes such state from its source and reports
+// mismatches, without changing anything. Only the simulator runs audits.
 type Audit struct {
-	// Quiet says that no client is there any more. Then nobody waits for anything, and nothing is held for anybody.
+	// Quiet means that all clients are gone, so no request may be waiting and nothing may be held
+	// for one.
 	Quiet bool
-	// Found has a sentence for each thing that does not fit.
+	// Found holds one message per mismatch.
 	Found []string
 
 	component string
 }
 
-// For has what is found from now on be said of a part of the broker.
+// For attributes subsequent mismatches to a component of the broker.
 func (a *Audit) For(part string) *Audit {
 	a.component = part
 	return a
 }
 
-// Failf notes that something does not fit.
+// Failf records a mismatch.
 func (a *Audit) Failf(format string, args ...any) {
 	a.Found = append(a.Found, a.component+": "+fmt.Sprintf(format, args...))
 }

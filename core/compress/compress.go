@@ -1,17 +1,19 @@
-// Package compress opens and makes the compressed records of a batch: gzip, snappy, lz4 and zstd, as Kafka's clients
-// write and read them.
+// Package compress compresses and decompresses the records of a batch with gzip, snappy, lz4 and
+// zstd, in the formats of Kafka's clients.
 //
-// A Decoder and an Encoder keep what their codecs need from one batch to the next, and belong to one user at a time. They
-// work where they are called: no goroutine, no clock, no state outside of them, so both worlds get the same bytes.
+// A Decoder or an Encoder reuses its buffers between batches and is not safe for concurrent use.
+// Both run on the calling goroutine and use no clock or global state, so their output is
+// deterministic.
 //
-//	Decoder.Open ─ stream of at most so many bytes, then ErrTooLarge
-//	Encoder.Append ─ the compressed form of a stream, appended, and then ErrOutput
+//	Decoder.Open    returns a stream that fails with ErrTooLarge beyond a limit
+//	Encoder.Append  appends a compressed stream, or fails with ErrOutput beyond a limit
 //
-// Everything that is opened came from a peer. Output is counted as it comes, so a batch of a kilobyte that claims to be a
-// gigabyte costs no more than the cap; the memory a codec takes is bounded by the constants below, whatever the input
-// says.
+// All compressed input is untrusted. Output is counted as it is produced, so a decompression bomb
+// costs no more than the limit, and the constants below bound each codec's memory regardless of the
+// input.
 //
-// What it does not do: it knows no batch, no record and no setting, and no other package imports the libraries behind it.
+// The package knows nothing about batches, records or configs. No other package of core imports the
+// compression libraries.
 package compress
 
 import (
@@ -19,10 +21,10 @@ import (
 	"fmt"
 )
 
-// Codec is the number of a codec, as it stands in a batch's attributes.
+// Codec is a compression codec's number in a batch's attributes.
 type Codec int8
 
-// The numCodecs of Kafka.
+// Kafka's compression codecs.
 const (
 	None Codec = iota
 	Gzip
@@ -32,10 +34,10 @@ const (
 	numCodecs
 )
 
-// Known says whether there is such a codec.
+// Known reports whether c is a valid codec.
 func (c Codec) Known() bool { return c >= None && c < numCodecs }
 
-// String returns the codec's name in Kafka's settings; none is "uncompressed".
+// String returns the codec's name in compression.type. None is "uncompressed".
 func (c Codec) String() string {
 	if !c.Known() {
 		return fmt.Sprintf("codec %d", int8(c))
@@ -43,7 +45,7 @@ func (c Codec) String() string {
 	return [...]string{"uncompressed", "gzip", "snappy", "lz4", "zstd"}[c]
 }
 
-// ByName returns the codec of that name in Kafka's settings.
+// ByName returns the codec for a value of compression.type.
 func ByName(name string) (Codec, bool) {
 	for c := None; c < numCodecs; c++ {
 		if c.String() == name {
@@ -53,19 +55,20 @@ func ByName(name string) (Codec, bool) {
 	return None, false
 }
 
-// What can be wrong with compressed bytes. The text after the colon says more.
+// Errors for invalid compressed data. They are wrapped with details.
 var (
 	ErrCodec    = errors.New("compression codec is unknown")
 	ErrCorrupt  = errors.New("compressed records can't be opened")
 	ErrTooLarge = errors.New("compressed records are larger than allowed when opened")
 )
 
-// Unbounded is for opening what is stored: it was let in already.
+// Unbounded is the limit for stored batches, whose size was checked when they were produced.
 const Unbounded int64 = 1 << 62
 
 const (
-	// windowMax is how far back a zstd stream may refer, which it needs memory for; see zstd_window.go.
+	// windowMax is the largest zstd window, which determines the decoder's memory. See
+	// zstd_window.go.
 	windowMax = 8 << 20
-	// maxRetainedBytes is how much memory for one snappy block is kept for the next batch.
+	// maxRetainedBytes is the largest snappy buffer that is kept for the next batch.
 	maxRetainedBytes = 256 << 10
 )

@@ -15,7 +15,7 @@ import (
 
 var allCodecs = []Codec{Gzip, Snappy, LZ4, Zstd}
 
-// clientCompressors are compressors of a client.
+// clientCompressors returns franz-go's compressors.
 func clientCompressors(t testing.TB) map[Codec]kgo.Compressor {
 	all := map[Codec]kgo.Compressor{}
 	for codec, theirs := range map[Codec]kgo.CompressionCodec{
@@ -36,7 +36,7 @@ func compressWith(t testing.TB, c kgo.Compressor, p []byte) []byte {
 	return bytes.Clone(packed)
 }
 
-// decompressInSteps opens p through reads of so many bytes.
+// decompressInSteps decompresses p with reads of step bytes.
 func decompressInSteps(d *Decoder, codec Codec, p []byte, most int64, step int) ([]byte, error) {
 	defer d.Close()
 	stream, err := d.Open(int(codec), p, most)
@@ -57,7 +57,8 @@ func decompressInSteps(d *Decoder, codec Codec, p []byte, most int64, step int) 
 	}
 }
 
-// randomContent draws bytes that repeat themselves more or less. No batch is without: Java reads no snappy of nothing.
+// randomContent generates more or less repetitive bytes. They are never empty, because Java cannot
+// read an empty snappy stream.
 func randomContent(t *rapid.T) []byte {
 	piece := rapid.SliceOfN(rapid.Byte(), 1, 3000).Draw(t, "piece")
 	return bytes.Repeat(piece, rapid.IntRange(1, 60).Draw(t, "times"))
@@ -65,7 +66,7 @@ func randomContent(t *rapid.T) []byte {
 
 func TestWhatAClientCompressesIsOpened(t *testing.T) {
 	theirs := clientCompressors(t)
-	var d Decoder // one for all: nothing of a batch is left for the next
+	var d Decoder // shared, to check that no state leaks between batches
 	rapid.Check(t, func(t *rapid.T) {
 		p := randomContent(t)
 		codec := rapid.SampledFrom(allCodecs).Draw(t, "codec")
@@ -118,7 +119,7 @@ func TestTheCapIsExact(t *testing.T) {
 	}
 }
 
-// bombs are small inputs that claim to hold much.
+// bombs returns small inputs that expand, or claim to expand, enormously.
 func bombs(t testing.TB) map[string]struct {
 	codec Codec
 	p     []byte
@@ -169,7 +170,7 @@ func TestBombsCostLittle(t *testing.T) {
 		if err == nil || out > most {
 			t.Errorf("%s: %d bytes come out of %d: %v", name, out, len(bomb.p), err)
 		}
-		// Of what they hold only the last window is kept, but for a single block of snappy.
+		// Only the last window of output stays in memory, except for a single snappy block.
 		if taken := after.TotalAlloc - before.TotalAlloc; taken > most+8<<20 {
 			t.Errorf("%s takes %d MiB", name, taken>>20)
 		}
@@ -210,7 +211,7 @@ func TestDamageIsAnError(t *testing.T) {
 	}
 }
 
-// Java's library writes one header for each stream, and reads streams that follow each other.
+// Java's library writes a header per stream and reads concatenated streams.
 func TestFramedSnappyStreamsMayFollowEachOther(t *testing.T) {
 	var e Encoder
 	var d Decoder

@@ -11,11 +11,11 @@ import (
 	"github.com/pierrec/lz4/v4"
 )
 
-// Decoder opens one batch at a time. The zero value is ready.
+// Decoder decompresses one batch at a time. The zero value is ready to use.
 type Decoder struct {
 	in            bytes.Reader
-	source        io.Reader // of the codec in use
-	remaining     int64     // bytes that may still come out
+	source        io.Reader // the current codec's reader
+	remaining     int64     // bytes until the limit
 	codec         Codec
 	gzip          *gzip.Reader
 	snappy        snappyReader
@@ -24,8 +24,8 @@ type Decoder struct {
 	windowLimiter windowLimiter
 }
 
-// Open returns what p holds compressed, as a stream. After most bytes of it reading fails with ErrTooLarge; what the codec
-// can't read fails with ErrCorrupt. The stream reads p as it goes; it ends with Close, or with the next Open.
+// Open returns a stream of the decompressed bytes of p. Reads fail with ErrTooLarge beyond limit,
+// and with ErrCorrupt for invalid data. The stream references p until Close or the next Open.
 // Errors: ErrCodec, ErrCorrupt.
 func (d *Decoder) Open(codec int, p []byte, limit int64) (io.Reader, error) {
 	d.in.Reset(p)
@@ -85,7 +85,7 @@ func (d *Decoder) openZstd(p []byte) error {
 	return d.zstd.Reset(&d.in)
 }
 
-// Read reads what the present batch holds.
+// Read reads decompressed bytes of the current batch.
 func (d *Decoder) Read(p []byte) (int, error) {
 	if len(p) == 0 {
 		return 0, nil
@@ -93,7 +93,7 @@ func (d *Decoder) Read(p []byte) (int, error) {
 	if d.source == nil {
 		return 0, io.EOF
 	}
-	// One byte beyond the cap tells that there is more from that there is an end.
+	// Reading one byte beyond the limit distinguishes excess data from the end.
 	n, err := d.source.Read(p[:min(int64(len(p)), d.remaining+1)])
 	d.remaining -= int64(n)
 	if d.remaining < 0 {
@@ -105,7 +105,7 @@ func (d *Decoder) Read(p []byte) (int, error) {
 	return n, err
 }
 
-// Close lets go of the batch. The codecs' memory is kept for the next.
+// Close releases the batch. The codecs' buffers are kept for the next one.
 func (d *Decoder) Close() {
 	d.in.Reset(nil)
 	d.source = nil
@@ -117,7 +117,7 @@ func (d *Decoder) corruptError(err error) error {
 	case errors.Is(err, ErrTooLarge), errors.Is(err, ErrCorrupt):
 		return err
 	case errors.Is(err, io.EOF):
-		err = io.ErrUnexpectedEOF // where a codec's header should be
+		err = io.ErrUnexpectedEOF // the codec's header is missing
 	}
 	return fmt.Errorf("%w: %v: %v", ErrCorrupt, d.codec, err)
 }

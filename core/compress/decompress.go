@@ -2,10 +2,10 @@ package compress
 
 import "io"
 
-// maxDecompressedBytes bounds what Opened returns.
+// maxDecompressedBytes limits the result of Decompress.
 const maxDecompressedBytes = 64 << 20
 
-// Decompress returns records uncompressed: those given, if they are.
+// Decompress returns the uncompressed records, which are the input itself for codec 0.
 func Decompress(codec int, records []byte) ([]byte, error) {
 	if codec == 0 {
 		return records, nil

@@ -10,19 +10,20 @@ import (
 	"github.com/pierrec/lz4/v4"
 )
 
-// Encoder compresses one batch at a time. The zero value is ready. What a codec needs is made for each batch anew: few
-// topics have a compression.type of their own, and levels differ.
+// Encoder compresses one batch at a time. The zero value is ready to use. Codec state is created
+// per batch, because few topics set compression.type and their levels differ.
 type Encoder struct {
-	chunk  []byte // on its way from a stream to the codec
+	chunk  []byte // copy buffer
 	snappy snappyWriter
 }
 
-// chunkBytes is how much of a stream is compressed at once.
+// chunkBytes is the size of the copy buffer.
 const chunkBytes = 32 << 10
 
-// Append appends what the stream gives, compressed, to dst, as it comes: no more of it is held than a codec looks back. size is
-// how long the stream is. level is the one of Kafka's setting for the codec (compression.gzip.level, …); snappy has none.
-// Errors: ErrOutput when more than most bytes would be appended; ErrCodec; the stream's.
+// Append compresses a stream of size bytes and appends the result to dst, buffering no more than
+// the codec's window. level is the value of Kafka's config for the codec, such as
+// compression.gzip.level; snappy has none. Errors: ErrOutput if the output would exceed most bytes;
+// ErrCodec; errors of the stream.
 func (e *Encoder) Append(dst []byte, codec Codec, level int, from io.Reader, size int64, most int) ([]byte, error) {
 	out := &limitedWriter{buf: dst, limit: len(dst) + most}
 	w, err := e.writer(out, codec, level, size)
@@ -44,18 +45,18 @@ func (e *Encoder) Append(dst []byte, codec Codec, level int, from io.Reader, siz
 	if errors.Is(err, io.EOF) {
 		err = w.Close()
 	} else {
-		_ = w.Close() // the first error counts
+		_ = w.Close() // the first error wins
 	}
-	if out.full { // whatever the codec made of that
+	if out.full { // however the codec reported it
 		err = ErrOutput
 	}
 	return out.buf, err
 }
 
-// ErrOutput is returned when compressed records do not fit.
+// ErrOutput is returned if the compressed records exceed the limit.
 var ErrOutput = errors.New("the records are larger than allowed when compressed")
 
-// limitedWriter takes so many bytes and no more.
+// limitedWriter accepts bytes up to a limit.
 type limitedWriter struct {
 	buf   []byte
 	limit int
@@ -70,7 +71,7 @@ func (b *limitedWriter) Write(p []byte) (int, error) {
 	return len(p), nil
 }
 
-// Close does nothing: bounded is the writer of what is not compressed.
+// Close does nothing. It lets limitedWriter act as the writer for uncompressed output.
 func (b *limitedWriter) Close() error { return nil }
 
 func (e *Encoder) writer(out *limitedWriter, codec Codec, level int, size int64) (io.WriteCloser, error) {
@@ -92,9 +93,10 @@ func (e *Encoder) writer(out *limitedWriter, codec Codec, level int, size int64)
 	}
 }
 
-// lz4Writer writes frames as Kafka's clients do: blocks of 64 KiB, each for itself, no checksums of contents.
+// lz4Writer writes frames as Kafka's clients do: independent 64 KiB blocks without content
+// checksums.
 func lz4Writer(out io.Writer, level int) (io.WriteCloser, error) {
-	// Kafka's levels go to 17, as those of its library; this one has 9.
+	// Kafka's levels go up to 17, but this library's only to 9.
 	levels := [...]lz4.CompressionLevel{
 		lz4.Level1, lz4.Level2, lz4.Level3, lz4.Level4, lz4.Level5, lz4.Level6, lz4.Level7, lz4.Level8, lz4.Level9,
 	}
@@ -104,7 +106,7 @@ func lz4Writer(out io.Writer, level int) (io.WriteCloser, error) {
 	return w, err
 }
 
-// zstdWindow returns the least window that holds all of a batch.
+// zstdWindow returns the smallest window that holds the whole batch.
 func zstdWindow(size int64) int {
 	window := zstd.MinWindowSize
 	for int64(window) < size && window < windowMax/2 {

@@ -7,7 +7,8 @@ import (
 	"testing"
 )
 
-// FuzzOpen opens anything: no more comes out than is allowed, errors are ours, and a second look finds the same.
+// FuzzOpen checks that any input respects the output limit, yields only this package's errors, and
+// decodes the same way twice.
 func FuzzOpen(f *testing.F) {
 	for codec, c := range clientCompressors(f) {
 		for _, p := range [][]byte{nil, []byte("a"), bytes.Repeat([]byte("text "), 1000), make([]byte, 100_000)} {

@@ -9,29 +9,28 @@ import (
 	"github.com/klauspost/compress/snappy"
 )
 
-// Snappy has a format of blocks and no stream. Java's library puts blocks into frames of its own, and Kafka's clients
-// write either that or a single block:
+// Kafka's clients write either a single snappy block or the framing of Java's xerial library:
 //
-//	0 magic    0x82 "SNAPPY" 0
-//	8 version  int32 1
-//	12 least compatible version int32 1
+//	 0 magic    0x82 "SNAPPY" 0
+//	 8 version  int32 1
+//	12 minimum compatible version  int32 1
 //	16 blocks: length int32, block
 const (
 	framedMagic       = "\x82SNAPPY\x00"
 	framedHeaderBytes = 16
-	framedBlockBytes  = 32 << 10 // what Java's library puts into one block
+	framedBlockBytes  = 32 << 10 // the block size of Java's library
 )
 
-// ratioMax is how much larger than its compressed form a block can be: three bytes make at most 64.
+// ratioMax is the maximum compression ratio of a block: three bytes expand to at most 64.
 const ratioMax = 22
 
-// snappyReader gives out block after block.
+// snappyReader decompresses a framed stream or a single block.
 type snappyReader struct {
-	input   []byte // what is not opened yet
+	input   []byte // not decoded yet
 	framed  bool
 	limit   int64
-	block   []byte // an opened block
-	readPos int    // bytes of it that were read
+	block   []byte // the current decoded block
+	readPos int    // within block
 	large   snappyBlockStream
 }
 
@@ -49,7 +48,7 @@ func (s *snappyReader) close() {
 	}
 }
 
-// Read reads from the present block.
+// Read reads from the current block.
 func (s *snappyReader) Read(p []byte) (int, error) {
 	for s.readPos == len(s.block) {
 		if n, err := s.large.Read(p); err == nil {
@@ -67,11 +66,11 @@ func (s *snappyReader) Read(p []byte) (int, error) {
 	return n, nil
 }
 
-// nextBlock opens the next block.
+// nextBlock decodes the next block.
 func (s *snappyReader) nextBlock() error {
 	block := s.input
 	if s.framed {
-		if len(s.input) >= framedHeaderBytes && string(s.input[:len(framedMagic)]) == framedMagic { // streams may follow each other
+		if len(s.input) >= framedHeaderBytes && string(s.input[:len(framedMagic)]) == framedMagic { // streams may be concatenated
 			s.input = s.input[framedHeaderBytes:]
 			s.block, s.readPos = s.block[:0], 0
 			return nil
@@ -114,10 +113,10 @@ func (s *snappyReader) decodeBlock(block []byte) error {
 	return err
 }
 
-// snappyWriter writes as Java's library does.
+// snappyWriter writes the framing of Java's library.
 type snappyWriter struct {
 	out         io.Writer
-	block       []byte // what is not written yet
+	block       []byte // buffered input
 	compressed  []byte
 	wroteHeader bool
 }

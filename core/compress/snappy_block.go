@@ -6,36 +6,37 @@ import (
 	"io"
 )
 
-// maxOneShotBlockBytes is how large an opened snappy block is at most that is opened as a whole, which is fast. The library can't open a
-// block piece by piece, so that a larger one would take as much memory as it holds.
+// maxOneShotBlockBytes is the largest decoded block that the library decodes in one call, which is
+// fastest. It cannot stream, so a larger block would need memory for its whole content.
 const maxOneShotBlockBytes = 4 << 20
 
 var errSnappy = errors.New("a snappy block contradicts itself")
 
-// snappyBlockStream opens a large block piece by piece. A block is a list of elements: literals, and copies of what came out before. Its
-// memory is a window that has room for the copy that reaches back farthest. All known compressors reach back 64 KiB.
+// snappyBlockStream decodes a large block incrementally. A block is a sequence of elements:
+// literals, and copies of earlier output. The window covers the largest copy offset, which is 64
+// KiB for all known compressors.
 type snappyBlockStream struct {
-	input     []byte // elements that were not looked at yet
-	remaining int    // bytes that are still to come out
-	maxOffset int    // how far back copies refer at most
+	input     []byte // elements not parsed yet
+	remaining int    // bytes still to be produced
+	maxOffset int    // the largest copy offset
 	window    []byte
-	readPos   int // window[given:end] came out and was not read yet
+	readPos   int // window[readPos:end] is decoded but unread
 	end       int
 
-	element snappyElement // the present one, as far as it did not come out yet
+	element snappyElement // the rest of the current element
 }
 
-// snappyElement is a literal of so many bytes, or a copy of so many bytes from back bytes before.
+// snappyElement is a literal of length bytes, or a copy of length bytes from offset bytes back.
 type snappyElement struct {
 	length, offset int
 }
 
-// nextElement takes the head of an element off p. ok is false where there is no whole one.
+// nextElement parses an element's header. ok is false if it is incomplete.
 func nextElement(p []byte) (e snappyElement, rest []byte, ok bool) {
 	tag := p[0]
-	extra := int(tag & 3) // bytes of a copy's distance
+	extra := int(tag & 3) // size of a copy's offset
 	if extra == 0 && tag>>2 >= 60 {
-		extra = int(tag>>2) - 59 // bytes of a literal's length
+		extra = int(tag>>2) - 59 // size of a literal's length
 	}
 	if extra == 3 && tag&3 == 3 {
 		extra = 4
@@ -59,7 +60,8 @@ func nextElement(p []byte) (e snappyElement, rest []byte, ok bool) {
 	return e, p[1+extra:], tag&3 == 0 || e.offset > 0
 }
 
-// maxCopyOffset returns how far back the copies of a block refer. Errors: the elements are not what makes size bytes.
+// maxCopyOffset returns the largest copy offset in a block. It fails unless the elements produce
+// exactly size bytes.
 func maxCopyOffset(p []byte, size int) (reach int, err error) {
 	at := 0
 	for len(p) > 0 {
@@ -78,7 +80,7 @@ func maxCopyOffset(p []byte, size int) (reach int, err error) {
 	return reach, nil
 }
 
-// open begins a block, of which p are the elements. Errors: errSnappy; ErrTooLarge.
+// open starts decoding the block whose elements are p. Errors: errSnappy, ErrTooLarge.
 func (b *snappyBlockStream) open(p []byte, size int) error {
 	reach, err := maxCopyOffset(p, size)
 	if err == nil && reach > windowMax {
@@ -94,7 +96,7 @@ func (b *snappyBlockStream) open(p []byte, size int) error {
 	return nil
 }
 
-// Read reads what the block holds.
+// Read reads decoded bytes.
 func (b *snappyBlockStream) Read(p []byte) (int, error) {
 	if b.readPos == b.end {
 		if b.remaining == 0 {
@@ -107,21 +109,22 @@ func (b *snappyBlockStream) Read(p []byte) (int, error) {
 	return n, nil
 }
 
-// fill opens as much as there is room for. What copies may refer to moves to the window's beginning.
+// fill moves the history that copies need to the start of the window, and decodes until the window
+// is full.
 func (b *snappyBlockStream) fill() {
 	kept := copy(b.window, b.window[max(b.end-b.maxOffset, 0):b.end])
 	b.readPos, b.end = kept, kept
 	for b.remaining > 0 && b.end < len(b.window) {
 		e := &b.element
 		if e.length == 0 {
-			*e, b.input, _ = nextElement(b.input) // it is whole: see maxCopyOffset
+			*e, b.input, _ = nextElement(b.input) // validated by maxCopyOffset
 		}
 		n := min(e.length, len(b.window)-b.end)
 		if e.offset == 0 {
 			copy(b.window[b.end:], b.input[:n])
 			b.input = b.input[n:]
 		} else {
-			for to := b.end; to < b.end+n; { // a copy may reach into itself
+			for to := b.end; to < b.end+n; { // a copy may overlap its own output
 				to += copy(b.window[to:b.end+n], b.window[b.end-e.offset:to])
 			}
 		}
@@ -129,7 +132,7 @@ func (b *snappyBlockStream) fill() {
 	}
 }
 
-// close lets go of the block, and of a window larger than what is usual.
+// close releases the block, and the window if it is unusually large.
 func (b *snappyBlockStream) close() {
 	window := b.window
 	if len(window) > maxRetainedBytes {

@@ -13,14 +13,14 @@ import (
 	"pgregory.net/rapid"
 )
 
-// elements takes the size off a block.
+// elements splits a block into its elements and its decoded size.
 func elements(block []byte) (p []byte, size int) {
 	n, head := binary.Uvarint(block)
 	return block[head:], int(n)
 }
 
 func TestABlockInPiecesHoldsWhatTheLibraryFinds(t *testing.T) {
-	var b snappyBlockStream // one for all
+	var b snappyBlockStream // shared between cases
 	rapid.Check(t, func(t *rapid.T) {
 		want := randomContent(t)
 		p, size := elements(snappy.Encode(nil, want))
@@ -42,7 +42,8 @@ func TestABlockInPiecesHoldsWhatTheLibraryFinds(t *testing.T) {
 	})
 }
 
-// A block may be as long as what a compressor was given at once. It takes no more memory than its copies reach back.
+// A block can be as large as the compressor's whole input, but decoding it needs memory only for
+// its largest copy offset.
 func TestALargeBlockTakesLittleMemory(t *testing.T) {
 	want := bytes.Repeat([]byte("some text that repeats itself, and again"), 1_000_000)
 	packed := snappy.Encode(nil, want)

@@ -5,27 +5,28 @@ import (
 	"encoding/binary"
 )
 
-// A zstd frame says how far back it may refer, and the library takes as much memory for it. At their highest levels Kafka's clients say
-// up to 128 MiB, however little a batch holds. Such a frame is opened with windowMax: whatever holds no more than that refers no further
-// back. What does is an error, as it was before.
+// A zstd frame declares a window size, which the library allocates. At their highest levels Kafka's
+// clients declare up to 128 MiB even for tiny batches. Such a frame is decoded with windowMax
+// instead, which is safe for any content up to that size. A frame that really refers further back
+// is an error.
 
 const (
 	frameMagic       = 0xfd2fb528
 	frameHeaderBytes = 6    // magic, descriptor, window
-	singleSegment    = 0x20 // of the descriptor: there is no window, and the content's size takes its place
-	minWindowLog     = 10   // the window's exponent begins there, in the upper five bits
-	maxWindowLog     = 27   // what Kafka's clients use at most, and open
+	singleSegment    = 0x20 // descriptor flag: the content size replaces the window size
+	minWindowLog     = 10   // the window byte's upper five bits are the exponent minus this
+	maxWindowLog     = 27   // the largest that Kafka's clients write or accept
 	windowMaxByte    = (23 - minWindowLog) << 3
 )
 
-// windowLimiter reads a frame with another window in its head than it has.
+// windowLimiter presents a zstd frame with a smaller window in its header.
 type windowLimiter struct {
 	header  [frameHeaderBytes]byte
 	readPos int
 	rest    *bytes.Reader
 }
 
-// reset begins to read what rest holds, which is p, and says whether its window has to be another one.
+// reset starts reading the frame p from rest, and reports whether its window needs to be reduced.
 func (n *windowLimiter) reset(p []byte, rest *bytes.Reader) bool {
 	if len(p) < frameHeaderBytes || binary.LittleEndian.Uint32(p) != frameMagic || p[4]&singleSegment != 0 {
 		return false
@@ -39,7 +40,7 @@ func (n *windowLimiter) reset(p []byte, rest *bytes.Reader) bool {
 	return true
 }
 
-// Read reads the head, and then the rest.
+// Read returns the modified header and then the rest of the frame.
 func (n *windowLimiter) Read(p []byte) (int, error) {
 	if n.readPos == frameHeaderBytes {
 		return n.rest.Read(p)

@@ -6,7 +6,8 @@ import (
 	"testing"
 )
 
-// What Kafka's client makes of a few words at its levels 3, 20 and 22: the same but for the window, of 2, 32 and 128 MiB.
+// Kafka's client compresses a few words identically at levels 3, 20 and 22, except for windows of
+// 2, 32 and 128 MiB.
 func TestWhatKafkaCompressesAtItsHighestLevelsIsOpened(t *testing.T) {
 	var d Decoder
 	for _, text := range []string{
@@ -23,7 +24,7 @@ func TestWhatKafkaCompressesAtItsHighestLevelsIsOpened(t *testing.T) {
 				t.Errorf("%s: %q, %v", text, got, err)
 			}
 		}
-		p[5] = 0x90 // 256 MiB, which Kafka does not open either
+		p[5] = 0x90 // 256 MiB, which Kafka rejects too
 		if _, err := decompressInSteps(&d, Zstd, p, 100, 100); !errors.Is(err, ErrCorrupt) {
 			t.Errorf("256 MiB: %v", err)
 		}

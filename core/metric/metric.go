@@ -1,10 +1,10 @@
-// Package metric is what the broker counts with: plain integers that belong to the loop. Whoever shows them asks on the loop
-// for a copy; nothing here is shared, and nothing decides by it.
+// Package metric provides the broker's histograms. They are plain integers owned by the loop, and
+// readers request a copy on the loop. No decision may depend on a metric.
 package metric
 
 import "time"
 
-// bounds of a histogram, inclusive.
+// bounds are the inclusive upper bounds of a histogram's buckets.
 var bounds = [...]time.Duration{
 	50 * time.Microsecond, 100 * time.Microsecond, 250 * time.Microsecond, 500 * time.Microsecond,
 	time.Millisecond, 2500 * time.Microsecond, 5 * time.Millisecond, 10 * time.Millisecond, 25 * time.Millisecond,
@@ -12,8 +12,8 @@ var bounds = [...]time.Duration{
 	time.Second, 2500 * time.Millisecond, 5 * time.Second, 10 * time.Second,
 }
 
-// Bounds returns the upper bounds of a histogram's buckets, inclusive, in ascending order; one more bucket holds what is
-// above the last.
+// Bounds returns the inclusive upper bounds of a histogram's buckets in ascending order. A final
+// bucket holds larger values.
 func Bounds() []time.Duration {
 	all := make([]time.Duration, len(bounds))
 	for i := range all {
@@ -38,7 +38,7 @@ func (h *Histogram) Observe(d time.Duration) {
 	h.Sum += d
 }
 
-// Count returns how many were observed.
+// Count returns the number of observations.
 func (h *Histogram) Count() int64 {
 	var n int64
 	for _, bucket := range h.Buckets {

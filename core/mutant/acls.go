@@ -1,6 +1,6 @@
 package mutant
 
-// The mutants of who may do what.
+// Mutants of ACL enforcement.
 const (
 	DenyPassedOver ID = iota + 700
 	AskedAtArrival
@@ -8,7 +8,6 @@ const (
 	SessionOfAnother
 )
 
-// aclMutants describes them.
 func aclMutants() []Entry {
 	return []Entry{
 		{ID: DenyPassedOver, Name: "deny-passed-over", Origin: "an ACL that allows counts before one that denies", Claim: "C20", Invariant: "ForbiddenServed", Package: "core/security", Profile: "rights"},

@@ -1,6 +1,6 @@
 package mutant
 
-// The mutants of what administrators ask for, and of groups and transactions that stand still at an edge.
+// Mutants of admin requests, and of groups and transactions that stall in edge cases.
 const (
 	CopyTakenForOld ID = iota + 1300
 	CopyNeededForWrites
@@ -14,7 +14,6 @@ const (
 	OtherSnapshotSent
 )
 
-// administrationMutants describes them.
 func administrationMutants() []Entry {
 	return []Entry{
 		{ID: CopyTakenForOld, Name: "copy-taken-for-old", Origin: "a partition that is being moved is to move elsewhere, and what the first move was copying counts as an old replica", Claim: "C15", Invariant: "Liveness", Package: "core/controller"},

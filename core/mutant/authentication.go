@@ -1,13 +1,12 @@
 package mutant
 
-// The mutants of who clients are.
+// Mutants of authentication.
 const (
 	ConnectionOutlivesUser ID = iota + 800
 	ProofNotChecked
 	OldPasswordTaken
 )
 
-// authenticationMutants describes them.
 func authenticationMutants() []Entry {
 	return []Entry{
 		{ID: ConnectionOutlivesUser, Name: "connection-outlives-user", Origin: "a user is removed, and whoever is connected as that user is served for as long as the connection lasts, as in Kafka", Claim: "C21", Invariant: "StrangerServed", Package: "core", Profile: "users"},

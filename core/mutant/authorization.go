@@ -1,6 +1,6 @@
 package mutant
 
-// The mutants of forwarded requests and of client identities.
+// Mutants of forwarded requests and of client identities.
 const (
 	ForwardedAsBroker ID = iota + 2200
 	UnknownIDUnchecked
@@ -11,7 +11,6 @@ const (
 	PlainChecksOneCredential
 )
 
-// authorizationMutants describes them.
 func authorizationMutants() []Entry {
 	return []Entry{
 		{

@@ -1,6 +1,6 @@
 package mutant
 
-// The mutants of brokers that elect their controller, and of replicas that change their leader.
+// Mutants of controller elections and partition leader changes.
 const (
 	VotedTwice ID = iota + 300
 	VotesInMemory
@@ -24,7 +24,6 @@ const (
 	EligibleForEver
 )
 
-// clusterMutants describes them.
 func clusterMutants() []Entry {
 	return []Entry{
 		{ID: VotedTwice, Name: "voted-twice", Origin: "a voter gives its vote to two candidates of one epoch (what Raft's votedFor is for)", Claim: "C16", Invariant: "OneController", Package: "core/raft", Test: "core/raft TestAVoterVotesOnceInAnEpoch", Profile: "cluster"},

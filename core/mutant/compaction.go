@@ -1,11 +1,14 @@
 package mutant
 
-// The mutants of compaction. Those that simulated worlds find are in the museum; the tests of core/storage find all of them. The other three
-// need more than these worlds have:
-//   - ProducersLastRemoved: a replica that copied the log anew has to lead, and be sent a batch again that only it does not know.
-//   - ReplacedGoesEarly: the commit that replaced a segment has to rot before the next checkpoint. Compacted topics have no judge who could
-//     tell what such damage excuses.
-//   - CleanAboveCut: a replica has to be cut below its high watermark. Nobody who lacks what was committed is elected there.
+// Mutants of compaction. The tests of core/storage detect all of them. All lists only those that
+// the simulator detects too; the other three need conditions that it does not create:
+//   - ProducersLastRemoved: a replica that replicated its log again must become leader, and then
+//     receive a retried batch that only it does not recognize.
+//   - ReplacedGoesEarly: the journal commit that replaced a segment must become corrupt before the
+//     next checkpoint. No checker can tell which losses such corruption justifies in a compacted
+//     topic.
+//   - CleanAboveCut: a replica must be truncated below its high watermark, which needs an unclean
+//     election.
 const (
 	TombstoneTooEarly ID = iota + 250
 	ReplacedOutOfOrder
@@ -16,7 +19,7 @@ const (
 	CleanAboveCut
 )
 
-// compactionMutants describes those that are found.
+// compactionMutants lists those that the simulator detects.
 func compactionMutants() []Entry {
 	return []Entry{
 		{ID: TombstoneTooEarly, Name: "tombstone-too-early", Origin: "the record that deletes a key goes with the first pass, and who reads slowly keeps the key (KAFKA-4529)", Claim: "C12", Invariant: "DeletionGoneEarly", Package: "core/storage", Profile: "single"},

@@ -1,6 +1,6 @@
 package mutant
 
-// The mutants of consumer groups, and of the coordinators that run them.
+// Mutants of consumer groups and their coordinators.
 const (
 	OffsetsAnsweredEarly ID = iota + 200
 	GroupsKeptAcrossEpochs
@@ -20,7 +20,6 @@ const (
 	EndpointsCountedAnew
 )
 
-// groupMutants describes them.
 func groupMutants() []Entry {
 	return []Entry{
 		{ID: OffsetsAnsweredEarly, Name: "offsets-answered-early", Origin: "a commit of offsets is confirmed before its record is (KAFKA-17507 class)", Claim: "C14", Invariant: "register-lost", Package: "core/coordinator", Loss: true, Profile: "groups"},

@@ -1,6 +1,6 @@
 package mutant
 
-// The mutants of what is promised beyond storage, and those of bugs that this simulator found.
+// Mutants of guarantees above the storage layer, and of bugs that this simulator has found.
 const (
 	SequenceGapAccepted ID = iota + 100
 	EpochNotRaised
@@ -17,7 +17,6 @@ const (
 	SequencesEndEarly
 )
 
-// guaranteeMutants describes them.
 func guaranteeMutants() []Entry {
 	return []Entry{
 		{ID: SequenceGapAccepted, Name: "sequence-gap-accepted", Origin: "a batch that comes before its predecessor is taken (KAFKA-5494 class; more than one request in flight)", Claim: "C5", Invariant: "Order", Package: "core/storage/internal/producers"},

@@ -1,6 +1,6 @@
 package mutant
 
-// The mutants that do everything right, and take long for it or count it wrongly.
+// Mutants that give correct results, but slowly or with wrong accounting.
 const (
 	AnswersWaitForCompany ID = iota + 1050
 	AnswersWaitLonger
@@ -11,7 +11,6 @@ const (
 	OffsetsNeverExpire
 )
 
-// latencyMutants describes them.
 func latencyMutants() []Entry {
 	return []Entry{
 		{ID: AnswersWaitForCompany, Name: "answers-wait-for-company", Origin: "a coordinator collects answers for a while before it sends them (Nagle's algorithm, where nobody sends more)", Claim: "C6", Invariant: "TookTooLong", Package: "core/coordinator"},

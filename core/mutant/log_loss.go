@@ -1,13 +1,12 @@
 package mutant
 
-// The mutants that leave state ahead of a log that lost its tail.
+// Mutants that leave state ahead of a log that lost its tail.
 const (
 	ShareStateAheadOfLog ID = iota + 2100
 	TransactionInPageCache
 	TransactionNotSynced
 )
 
-// logLossMutants describes them.
 func logLossMutants() []Entry {
 	return []Entry{
 		{

@@ -1,7 +1,7 @@
 package mutant
 
-// The mutants that clients take for something usual: a refusal without a cause, after which they try again, and what nobody misses as long as
-// others write.
+// Mutants that normal client behavior masks: unjustified errors that clients retry, and missed
+// wakeups that other writes hide.
 const (
 	WatermarkWithRecords ID = iota + 650
 	WokenReadsAll
@@ -17,7 +17,6 @@ const (
 	FollowersWokenLate
 )
 
-// maskedMutants describes them.
 func maskedMutants() []Entry {
 	return []Entry{
 		{ID: WatermarkWithRecords, Name: "watermark-with-records", Origin: "followers are told of the high watermark together with records, so that the last ones seem not to be committed (what KIP-1166 is for)", Claim: "C6", Invariant: "Liveness", Package: "core/api", Profile: "cluster"},

@@ -1,7 +1,7 @@
 package mutant
 
-// The mutants of who is a member of a cluster, and of what members tell each other and clients. Simulated brokers have one listener, and most of
-// the rest needs two rare things at once: the tests of core find them.
+// Mutants of cluster membership and of the metadata that members exchange. The tests of core detect
+// them: simulated brokers have one listener, and most of the others need two rare events at once.
 const (
 	OldAnswerUnfit ID = iota + 600
 	FormerProcessCounted
@@ -11,7 +11,6 @@ const (
 	LastVoterFollows
 )
 
-// membershipMutants describes them.
 func membershipMutants() []Entry {
 	return []Entry{
 		{ID: OldAnswerUnfit, Name: "old-answer-unfit", Origin: "an answer says what its old version has no field for, and the process ends (found by tools of old clients)", Claim: "C15", Invariant: "ClosedWithoutReason", Package: "core/api", Test: "core TestEveryRequestIsAnsweredInEveryVersion"},

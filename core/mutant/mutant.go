@@ -1,21 +1,21 @@
-// Package mutant holds the switches for mutation testing: known bugs that can be put back. Each is a
-// statement of its own, and deleting the statement leaves the correct code (core/architecture checks
-// the form):
+// Package mutant holds the switches for mutation testing: known bugs that can be put back. Each is
+// a statement of its own, and deleting the statement leaves the correct code (core/architecture
+// checks the form):
 //
 //	if mutant.On(mutant.X) { ... }
 //	if mutant.On(mutant.X) && more { ... }
 //
-// Without the build tag `mutants` On is the constant false, so the compiler removes every mutant from the broker. With
-// the tag, one mutant at a time may be switched on for a whole process, by the simulator's front end before anything
-// runs. The table below is the museum's catalogue; docs/CLAIMS.md says what each one breaks and how it is found.
+// Without the build tag `mutants`, On is constant false and the compiler removes every mutant. With
+// the tag, the simulator can enable one mutant for the whole process before any broker runs. All
+// returns the catalog, and docs/CLAIMS.md shows what each mutant breaks and how it is detected.
 package mutant
 
 import "slices"
 
-// ID names a mutant. The constants of each file begin at a multiple of 50 of their own.
+// ID identifies a mutant. Each file's constants start at a different multiple of 50.
 type ID uint16
 
-// The museum. None is no mutant.
+// The first mutants. None means that no mutant is enabled.
 const (
 	None ID = iota
 	AckBeforeSync
@@ -28,21 +28,25 @@ const (
 // Entry describes one mutant.
 type Entry struct {
 	ID        ID
-	Name      string // what --mutant takes
-	Origin    string // the historic bug, or the hazard that names it
-	Claim     string // the claim of docs/CLAIMS.md that it breaks
-	Invariant string // the invariant expected to notice
-	// Package is the path of the package it changes, below the module: an oracle that finds it must stand elsewhere.
+	Name      string // the value for --mutant
+	Origin    string // the historical bug or hazard that it models
+	Claim     string // the claim in docs/CLAIMS.md that it violates
+	Invariant string // the invariant that should detect it
+	// Package is the module-relative path of the mutated package. The checker that detects the
+	// mutant must be in another one.
 	Package string
-	// Loss: what was acknowledged, or already read, may get lost or change, so clients alone must be able to notice.
+	// Loss means that acknowledged or consumed data can be lost or changed, so black-box checks
+	// must detect the mutant.
 	Loss bool
-	// Test is the test that finds it, where the simulator meets it too seldom; "": the simulator finds it.
+	// Test names the test that detects the mutant if the simulator triggers it too rarely, and is
+	// otherwise empty.
 	Test string
-	// Profile names the way of drawing worlds that has what the bug needs often enough; "": the default.
+	// Profile is the simulator profile that triggers the mutant often enough, or "" for the
+	// default.
 	Profile string
 }
 
-// All returns every mutant in the order they entered.
+// All returns all mutants in the order in which they were added.
 func All() []Entry {
 	return slices.Concat([]Entry{
 		{
@@ -68,7 +72,7 @@ func All() []Entry {
 	}, storageMutants(), recoveryMutants(), restoreMutants(), guaranteeMutants(), servingMutants(), groupMutants(), compactionMutants(), clusterMutants(), requestMutants(), stallMutants(), transactionMutants(), membershipMutants(), maskedMutants(), shareGroupMutants(), aclMutants(), authenticationMutants(), rejectionMutants(), latencyMutants(), quotaMutants(), administrationMutants(), scenarioMutants(), replicationMutants(), authorizationMutants())
 }
 
-// Find returns the mutant called name.
+// Find returns the mutant with the given name.
 func Find(name string) (Entry, bool) {
 	for _, e := range All() {
 		if e.Name == name {

@@ -2,10 +2,10 @@
 
 package mutant
 
-// Available says whether mutants are compiled in.
+// Available reports whether mutants are compiled in.
 const Available = false
 
-// On says whether the mutant is switched on. Without the build tag it never is.
+// On reports whether the mutant is enabled. Without the build tag it is always false.
 func On(ID) bool { return false }
 
 // Switch does nothing without the build tag.

@@ -2,19 +2,19 @@
 
 package mutant
 
-// Available says whether mutants are compiled in.
+// Available reports whether mutants are compiled in.
 const Available = true
 
-// active is written once, before any broker runs, and only in builds that carry mutants.
+// active is the enabled mutant. It is written only while no broker runs.
 var active ID
 
-// On says whether the mutant is switched on.
+// On reports whether the mutant is enabled.
 func On(id ID) bool { return active == id && id != None }
 
-// Switch turns id on for the rest of the process and every other mutant off. Requires: no broker runs yet.
+// Switch enables id and disables every other mutant. Requires: no broker is running.
 func Switch(id ID) { active = id } //core:variable the museum's switch, compiled under the tag mutants only
 
-// One returns 1 when the mutant is switched on, and 0 otherwise: for bugs that are off by one.
+// One returns 1 if the mutant is enabled, and 0 otherwise.
 //
 // Deprecated: write the mutant as a statement of its own, if mutant.On(id) { ... }.
 func One(id ID) int {

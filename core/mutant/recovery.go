@@ -1,12 +1,11 @@
 package mutant
 
-// The mutants of recovery that the real broker meets only with large batches or a large state.
+// Mutants of recovery paths that a real broker takes only with large batches or large state.
 const (
 	PaddingOverwritesBatch ID = iota + 2000
 	CheckpointTooLargeToRead
 )
 
-// recoveryMutants describes them.
 func recoveryMutants() []Entry {
 	return []Entry{
 		{

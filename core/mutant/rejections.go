@@ -1,6 +1,7 @@
 package mutant
 
-// The mutants that refuse administrators and members what they may have, or tell them that nothing is there. They try again, or go on without.
+// Mutants that reject valid requests of admins and group members, or wrongly report that nothing
+// exists. Clients retry or carry on, so they do not notice.
 const (
 	BusyTakesNoChange ID = iota + 1000
 	ShrunkIsNotFound
@@ -9,7 +10,6 @@ const (
 	UnreadIsEmpty
 )
 
-// rejectionMutants describes them.
 func rejectionMutants() []Entry {
 	return []Entry{
 		{ID: BusyTakesNoChange, Name: "busy-takes-no-change", Origin: "a controller that waits until a change is committed refuses the changes that its own clients ask for meanwhile, as if it was none", Claim: "C15", Invariant: "RefusedWithoutReason", Package: "core", Profile: "cluster"},

@@ -1,6 +1,6 @@
 package mutant
 
-// The mutants of request splitting between nodes and of replication backpressure.
+// Mutants of request splitting between nodes and of replication backpressure.
 const (
 	AlterPartitionUnsplit ID = iota + 2050
 	FetchUnsplit
@@ -9,7 +9,6 @@ const (
 	CatchUpUnpaced
 )
 
-// replicationMutants describes them.
 func replicationMutants() []Entry {
 	return []Entry{
 		{

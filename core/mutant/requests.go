@@ -1,6 +1,6 @@
 package mutant
 
-// The mutants of what clients ask and alter, and of damage that takes nothing.
+// Mutants of describe and alter requests, and of corruption that loses no data.
 const (
 	CopyOfTableIgnored ID = iota + 400
 	JudgedAsSent
@@ -13,7 +13,6 @@ const (
 	StraysStay
 )
 
-// requestMutants describes them.
 func requestMutants() []Entry {
 	return []Entry{
 		{ID: CopyOfTableIgnored, Name: "copy-of-table-ignored", Origin: "a start refuses when a commit's table is damaged, though the next commit has a copy of it", Claim: "C2", Invariant: "RefusedRecoverable", Package: "core/storage/journal", Profile: "mendable"},

@@ -1,6 +1,6 @@
 package mutant
 
-// The mutants that trust a restored or cloned data directory.
+// Mutants that trust a restored or cloned data directory.
 const (
 	CrashedReplicaTrusted ID = iota + 2250
 	CloneEvictsBroker

@@ -1,6 +1,7 @@
 package mutant
 
-// The mutants that need a request with an option that the simulator's other clients do not use, or that only cost something. Scenarios find them.
+// Mutants that only scenarios detect, because they need a request option that the other workloads
+// do not use, or only waste resources.
 const (
 	MadeWithoutRight ID = iota + 1350
 	FencedOnlyOnce
@@ -11,7 +12,6 @@ const (
 	SyncCoversLaterWrites
 )
 
-// scenarioMutants describes them.
 func scenarioMutants() []Entry {
 	return []Entry{
 		{ID: MadeWithoutRight, Name: "made-without-right", Origin: "a user who may only describe a topic has it made by asking for it", Claim: "C20", Invariant: "UnlikeModel", Package: "core/api", Profile: "scenarios"},

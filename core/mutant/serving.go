@@ -1,6 +1,6 @@
 package mutant
 
-// The mutants of how requests are served, and of what brokers do when nothing is to be done.
+// Mutants of request handling and of idle brokers.
 const (
 	ExpiredFetchSpins ID = iota + 150
 	IdleFetcherSpins
@@ -13,7 +13,6 @@ const (
 	OneCheckpointTooFew
 )
 
-// servingMutants describes them.
 func servingMutants() []Entry {
 	return []Entry{
 		{ID: ExpiredFetchSpins, Name: "expired-fetch-spins", Origin: "a fetch whose time is up looks again at once, for ever, instead of answering with what there is", Claim: "C6", Invariant: "OverBudget", Package: "core/api"},

@@ -1,6 +1,6 @@
 package mutant
 
-// The mutants of share groups.
+// Mutants of share groups.
 const (
 	QueueStartUnwritten ID = iota + 900
 	QueueResetForgotten
@@ -16,7 +16,7 @@ const (
 	QueueReadsOpen
 )
 
-// shareGroupMutants describes them, and those of log_loss.go.
+// shareGroupMutants also lists those of log_loss.go.
 func shareGroupMutants() []Entry {
 	return append([]Entry{
 		{ID: QueueStartUnwritten, Name: "queue-start-unwritten", Origin: "a share group begins with the newest records, its leader dies before the first acknowledgement, and the next one begins with newer ones", Claim: "C19", Invariant: "QueueLost", Package: "core/share", Profile: "queues", Test: "core/api TestTheStartOfAShareGroupOutlivesItsLeader"},

@@ -1,6 +1,7 @@
 package mutant
 
-// The mutants of what stands still, of topics that several clients change, and of limits that small worlds seldom reach.
+// Mutants that cause stalls, affect concurrent topic changes, or need limits that small simulations
+// rarely reach.
 const (
 	IdleSinceAsked ID = iota + 350
 	AbsentWaitedFor
@@ -10,7 +11,6 @@ const (
 	ShrunkUnnoticed
 )
 
-// stallMutants describes them.
 func stallMutants() []Entry {
 	return []Entry{
 		{ID: IdleSinceAsked, Name: "idle-since-asked", Origin: "a connection counts as idle since its last request, and is closed when the answer to a long one has just left", Claim: "C6", Invariant: "ClosedWithoutReason", Package: "core/wire", Test: "core/wire TestAConnectionIsIdleSinceItsLastAnswer"},

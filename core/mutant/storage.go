@@ -1,6 +1,6 @@
 package mutant
 
-// The mutants of storage.
+// Mutants of storage.
 const (
 	SyncErrorIgnored ID = iota + 50
 	SyncRetried
@@ -20,8 +20,9 @@ const (
 	DroppedLogRedone
 )
 
-// The mutants of large appends, which go to partition logs before the journal hears of them. Most need a power loss between two writes to
-// one file; the small worlds of core/storage find all of them.
+// Mutants of large appends, which are written to partition files before the journal. Most need a
+// power loss between two writes to one file. The exhaustive crash tests of core/storage detect all
+// of them.
 const (
 	FiledBeforeSync ID = iota + 450
 	OlderNotSynced
@@ -31,12 +32,11 @@ const (
 	BlockNotCarried
 	TornBlockLeft
 	BlockForgottenAtCut
-	WrittenTrusted   // a start takes batches for durable that an entry names before their file was synced
-	SyncedBeforeSync // the journal says that a file is synced, and that comes later
-	WrittenNotJudged // a start believes after a power loss that files have what was written to them
+	WrittenTrusted   // recovery trusts batches that were journaled before their file was synced
+	SyncedBeforeSync // the journal records a file's sync before it happens
+	WrittenNotJudged // recovery does not verify unsynced writes after a power loss
 )
 
-// storageMutants describes them.
 func storageMutants() []Entry {
 	return []Entry{
 		{ID: SyncErrorIgnored, Name: "sync-error-ignored", Origin: "a failed fsync passes for a good one, as in PostgreSQL before 2018", Claim: "C1", Invariant: "RecoveredCoversPromised", Package: "core/storage", Loss: true},

@@ -1,6 +1,6 @@
 package mutant
 
-// The mutants of transactions.
+// Mutants of transactions.
 const (
 	MarkerRepeatAnsweredEarly ID = iota + 550
 	FirstWriteNotVerified
@@ -12,7 +12,6 @@ const (
 	DecisionForgotten
 )
 
-// transactionMutants describes them.
 func transactionMutants() []Entry {
 	return []Entry{
 		{ID: MarkerRepeatAnsweredEarly, Name: "marker-repeat-answered-early", Origin: "a marker that is repeated counts as written before its first copy is committed, and the next leader lacks it", Claim: "C18", Invariant: "G1a", Package: "core/api", Profile: "transactions", Test: "core/api TestARepeatedMarkerIsNotAnsweredEarly"},

@@ -1,6 +1,6 @@
 package mutant
 
-// The mutants of changing who votes. The tests of core/raft find them, and no row of the museum names them.
+// Mutants of voter changes. The tests of core/raft detect them, and All does not list them.
 const (
 	NewDiskVotes ID = iota + 500
 	VotersChangedTwice

@@ -1,16 +1,16 @@
 package ordered
 
-// Heap gives the least first, in memory that is used again and again. Its zero value is empty. Of equals, who comes first depends on
-// all that was done before, and on nothing else.
+// Heap is a min-heap that reuses its memory. The zero value is empty. Ties are broken
+// deterministically by the history of operations.
 type Heap[T interface{ Before(T) bool }] struct{ items []T }
 
-// Len returns how many there are.
+// Len returns the number of elements.
 func (h *Heap[T]) Len() int { return len(h.items) }
 
-// First returns the least. Requires: there is one.
+// First returns the minimum. Requires: the heap is not empty.
 func (h *Heap[T]) First() T { return h.items[0] }
 
-// Push adds one.
+// Push adds an element.
 func (h *Heap[T]) Push(v T) {
 	h.items = append(h.items, v)
 	for i := len(h.items) - 1; i > 0; {
@@ -23,7 +23,7 @@ func (h *Heap[T]) Push(v T) {
 	}
 }
 
-// Pop takes the least out. Requires: there is one.
+// Pop removes and returns the minimum. Requires: the heap is not empty.
 func (h *Heap[T]) Pop() T {
 	first, last := h.items[0], len(h.items)-1
 	var none T

@@ -1,8 +1,9 @@
-// Package ordered walks maps in key order, because core may not walk them any other way.
+// Package ordered provides containers with a deterministic iteration order, which core needs
+// because Go randomizes map iteration.
 //
-// A Map is a Go map beside a sorted slice of its keys: lookups cost what a map costs, a walk is in ascending order and
-// the same in every run. Inserting or deleting a key is linear in the number of keys, which suits the maps core walks
-// (brokers, topics, partitions, logs, connections): they are walked and looked up far more often than they change.
+// A Map is a Go map plus a sorted slice of its keys. Lookups are as fast as in a map, and iteration
+// is in ascending key order. Insertion and deletion take linear time, which suits brokers, topics,
+// partitions, logs and connections: they are read far more often than they change.
 package ordered
 
 import (
@@ -10,7 +11,7 @@ import (
 	"slices"
 )
 
-// Map maps keys to values and walks them in ascending key order. The zero Map is empty and ready to use.
+// Map is a map that iterates in ascending key order. The zero Map is empty and ready to use.
 type Map[K cmp.Ordered, V any] struct {
 	values map[K]V
 	keys   []K
@@ -28,7 +29,7 @@ func (m *Map[K, V]) Get(key K) (V, bool) {
 // At returns the value of key, or the zero value.
 func (m *Map[K, V]) At(key K) V { return m.values[key] }
 
-// Set gives key a value.
+// Set sets the value of key.
 func (m *Map[K, V]) Set(key K, value V) {
 	if m.values == nil {
 		m.values = make(map[K]V)
@@ -40,7 +41,7 @@ func (m *Map[K, V]) Set(key K, value V) {
 	m.values[key] = value
 }
 
-// Delete removes key if it is there.
+// Delete removes key if it is present.
 func (m *Map[K, V]) Delete(key K) {
 	if _, ok := m.values[key]; !ok {
 		return
@@ -50,10 +51,12 @@ func (m *Map[K, V]) Delete(key K) {
 	m.keys = slices.Delete(m.keys, at, at+1)
 }
 
-// Keys returns the keys in ascending order. The slice is the map's own: copy it before changing the map in a walk.
+// Keys returns the keys in ascending order. The slice is the map's own, so copy it before modifying
+// the map in a loop.
 func (m *Map[K, V]) Keys() []K { return m.keys }
 
-// All walks keys and values in ascending key order: `for k, v := range m.All`. The map must not change during the walk.
+// All iterates in ascending key order: `for k, v := range m.All`. The map must not change
+// meanwhile.
 func (m *Map[K, V]) All(yield func(K, V) bool) {
 	for _, k := range m.keys {
 		if !yield(k, m.values[k]) {

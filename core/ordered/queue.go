@@ -2,16 +2,16 @@ package ordered
 
 import "slices"
 
-// Queue is first in, first out, in memory that is used again and again. Its zero value is empty.
+// Queue is a FIFO queue that reuses its memory. The zero value is empty.
 type Queue[T any] struct {
 	items []T
-	head  int // items before are gone
+	head  int // index of the first element
 }
 
-// Len returns how many there are.
+// Len returns the number of elements.
 func (q *Queue[T]) Len() int { return len(q.items) - q.head }
 
-// Push adds one at the end.
+// Push appends an element.
 func (q *Queue[T]) Push(v T) {
 	if q.head > 0 && len(q.items) == cap(q.items) && 2*q.head >= len(q.items) {
 		n := copy(q.items, q.items[q.head:])
@@ -21,13 +21,13 @@ func (q *Queue[T]) Push(v T) {
 	q.items = append(q.items, v)
 }
 
-// First returns the next to go. Requires: there is one.
+// First returns the oldest element. Requires: the queue is not empty.
 func (q *Queue[T]) First() T { return q.items[q.head] }
 
-// Last returns the one that came last. Requires: there is one.
+// Last returns the newest element. Requires: the queue is not empty.
 func (q *Queue[T]) Last() T { return q.items[len(q.items)-1] }
 
-// Pop takes the first out. Requires: there is one.
+// Pop removes and returns the oldest element. Requires: the queue is not empty.
 func (q *Queue[T]) Pop() T {
 	var none T
 	v := q.items[q.head]
@@ -38,7 +38,7 @@ func (q *Queue[T]) Pop() T {
 	return v
 }
 
-// All walks those that are there, in order. The queue must not change meanwhile.
+// All iterates over the elements in order. The queue must not change meanwhile.
 func (q *Queue[T]) All(yield func(T) bool) {
 	for _, v := range q.items[q.head:] {
 		if !yield(v) {
@@ -47,14 +47,14 @@ func (q *Queue[T]) All(yield func(T) bool) {
 	}
 }
 
-// Drain returns all there are, in order, and leaves the queue empty and without memory.
+// Drain returns all elements in order, and leaves the queue empty and without a buffer.
 func (q *Queue[T]) Drain() []T {
 	rest := q.items[q.head:]
 	*q = Queue[T]{}
 	return rest
 }
 
-// Remove takes an element out wherever it stands, and says whether it was there.
+// Remove removes an element from any position, and reports whether it was present.
 func Remove[T comparable](q *Queue[T], v T) bool {
 	i := slices.Index(q.items[q.head:], v)
 	if i < 0 {

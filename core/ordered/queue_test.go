@@ -7,7 +7,7 @@ import (
 	"pgregory.net/rapid"
 )
 
-// A queue is compared with a slice.
+// The queue must behave like a slice.
 func TestQueueGivesInTheOrderItTook(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		var q Queue[int]

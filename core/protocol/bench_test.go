@@ -44,7 +44,7 @@ func BenchmarkEncodeFetchResponse(b *testing.B) {
 	}
 }
 
-// The hot paths allocate what they hand out, and nothing else.
+// The hot paths allocate only what they return.
 func TestAllocationsOfTheHotPaths(t *testing.T) {
 	frame := produceFrame()
 	var r Reader
@@ -54,7 +54,7 @@ func TestAllocationsOfTheHotPaths(t *testing.T) {
 			t.Fatal(err)
 		}
 	})
-	if decoding > 5 { // the request, its topics, their partitions, two strings
+	if decoding > 5 { // the request, its topics, their partitions and two strings
 		t.Errorf("decoding a Produce request allocates %g times", decoding)
 	}
 	m := NewFetchResponse()

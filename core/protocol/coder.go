@@ -5,16 +5,17 @@ import (
 	"math/bits"
 )
 
-// coder encodes or decodes a message that is not hot, in one method that names its fields in the order of the wire:
-// each call writes the field, or reads it. A message to be decoded holds its defaults beforehand, so that what is said
-// about values that a version cannot carry never concerns it.
+// coder encodes or decodes messages that are not marked hot. Each such message has one method that
+// lists its fields in wire order, and each call either writes or reads the field. Decoding starts
+// from the message's defaults, so the checks for values that a version cannot carry never fire
+// then.
 type coder struct {
-	w        *Writer // one of the two
+	w        *Writer // exactly one of w and r is set
 	r        *Reader
 	flexible bool
 }
 
-// has refuses a version that the message does not have.
+// has checks that the message supports the version.
 func (c *coder) has(message string, version, least, greatest int16) bool {
 	if least <= version && version <= greatest {
 		return true
@@ -27,7 +28,7 @@ func (c *coder) has(message string, version, least, greatest int16) bool {
 	return false
 }
 
-// failed tells whether decoding has; a writer goes on to its end.
+// failed reports whether decoding has failed. Encoding always runs to the end.
 func (c *coder) failed() bool { return c.r != nil && c.r.err != nil }
 
 func (c *coder) absent(field string, version int16) {
@@ -118,7 +119,7 @@ func (c *coder) uuid(p *UUID, field string) {
 
 func (c *coder) string(p *string, field string) { c.text(p, c.flexible, field) }
 
-// oldString keeps the length of versions that are not flexible.
+// oldString codes a string with a non-compact length in every version.
 func (c *coder) oldString(p *string, field string) { c.text(p, false, field) }
 
 func (c *coder) text(p *string, flexible bool, field string) {
@@ -154,7 +155,8 @@ func (c *coder) records(p *Records, nullable bool, field string) {
 	}
 }
 
-// present is about a struct that may be null: whether it is there, or is to be read into a new one of size bytes.
+// present codes the marker of a nullable struct, and reports whether the struct follows. Decoding
+// charges size bytes for it.
 func (c *coder) present(present bool, size int, field string) bool {
 	if c.w != nil {
 		return c.w.Present(present)
@@ -162,7 +164,7 @@ func (c *coder) present(present bool, size int, field string) bool {
 	return c.r.Present(size, field)
 }
 
-// presentTagged does the same in a tagged field.
+// presentTagged is like present within a tagged field.
 func (c *coder) presentTagged(present bool, size int, field string) bool {
 	if c.w != nil {
 		return c.w.PresentTagged(present)
@@ -170,13 +172,14 @@ func (c *coder) presentTagged(present bool, size int, field string) bool {
 	return c.r.PresentTagged(size, field)
 }
 
-// What array and nullArray return beside the number of elements to make room for.
+// Special results of array and nullArray, besides the number of elements to allocate.
 const (
-	noAllocation = -1 // to be made: the array is being written, or what was read is empty where it cannot be null
+	noAllocation = -1 // encoding, or a non-nullable array is empty
 	gotNull      = -2 // null was read
 )
 
-// array writes the number of an array's elements, or reads how many to make room for. See [Reader.ArrayLen].
+// array writes an array's length, or reads it and returns the number of elements to allocate. See
+// [Reader.ArrayLen].
 func (c *coder) array(n, least, size int, field string) int {
 	if c.w != nil {
 		c.w.Length(c.flexible, n)
@@ -185,7 +188,7 @@ func (c *coder) array(n, least, size int, field string) int {
 	return c.r.ArrayLen(c.flexible, false, least, size, field)
 }
 
-// nullArray does the same for one that may be null where nullable says so.
+// nullArray is like array for an array that may be null if nullable is set.
 func (c *coder) nullArray(n int, isNull, nullable bool, least, size int, field string) int {
 	if c.w != nil {
 		c.w.ArrayLen(c.flexible, nullable, isNull, n, field)
@@ -197,7 +200,7 @@ func (c *coder) nullArray(n int, isNull, nullable bool, least, size int, field s
 	return n
 }
 
-// noTags ends a struct that knows no tagged field.
+// noTags codes the tagged fields of a struct that defines none.
 func (c *coder) noTags(name string) {
 	switch {
 	case !c.flexible:
@@ -208,16 +211,16 @@ func (c *coder) noTags(name string) {
 	}
 }
 
-// tagCoder goes through the tagged fields of a struct: those to be sent, or those that came.
+// tagCoder iterates over the tagged fields of a struct that are being written or read.
 type tagCoder struct {
 	tag  uint32
 	name string
 
-	sent  uint64 // to be written, by tag
-	start int    // of the field being written; 0: none
+	sent  uint64 // bit set of the tags to write
+	start int    // position of the field being written, or 0
 
-	remaining int    // to be read
-	seen      uint64 // of those read, by tag
+	remaining int    // fields still to read
+	seen      uint64 // bit set of the tags read so far
 	outer     savedSection
 	inField   bool // a field is being read
 }
@@ -232,7 +235,7 @@ func (c *coder) tags(sent uint64, name string) tagCoder {
 	return t
 }
 
-// next goes to the next field, in the order of the tags when writing.
+// next advances to the next field. Fields are written in tag order.
 func (t *tagCoder) next(c *coder) bool {
 	if c.w == nil {
 		return t.nextRead(c.r)
@@ -259,7 +262,7 @@ func (t *tagCoder) nextRead(r *Reader) bool {
 	t.remaining--
 	t.tag, t.outer = r.enterTag(t.name)
 	t.inField = true
-	// A field that came twice would be read into what the first left behind.
+	// A repeated tag would be decoded on top of the first value.
 	if t.tag < 64 {
 		if t.seen&(1<<t.tag) != 0 {
 			r.fail(t.name, fmt.Sprintf("tag %d comes twice", t.tag))
@@ -269,7 +272,7 @@ func (t *tagCoder) nextRead(r *Reader) bool {
 	return r.err == nil
 }
 
-// skip passes over a field that nobody here knows.
+// skip skips an unknown tagged field.
 func (t *tagCoder) skip(c *coder) {
 	if c.w == nil {
 		c.r.skipTag(t.outer)

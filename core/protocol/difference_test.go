@@ -9,8 +9,8 @@ import (
 	"testing"
 )
 
-// difference names a first field in which two values of one type differ, or returns "". A number that is not one is
-// equal to itself here; null and empty differ.
+// difference returns the first field in which two values of one type differ, or "". NaN equals
+// itself, and null differs from empty.
 func difference(a, b reflect.Value) string {
 	switch a.Kind() {
 	case reflect.Pointer:
@@ -48,12 +48,13 @@ func difference(a, b reflect.Value) string {
 	return fmt.Sprintf("%#v and %#v", a, b)
 }
 
-// TestCompactCodeDoesWhatStraightCodeDoes has one definition in both forms: for equal values they write the same bytes
-// or find the same fault, and they read the same values or faults from the same bytes, whole, cut and damaged.
+// TestCompactCodeDoesWhatStraightCodeDoes generates one definition in both forms. They must produce
+// the same bytes or errors when encoding, and the same values or errors when decoding intact,
+// truncated and corrupted input.
 func TestCompactCodeDoesWhatStraightCodeDoes(t *testing.T) {
 	encoded, refused, decoded, broken := 0, 0, 0, 0
 	used := NewEverything()
-	for version := range int16(11) { // one more than there are
+	for version := range int16(11) { // includes one unsupported version
 		for seed := range uint64(2000) {
 			rng := rand.New(rand.NewPCG(seed, uint64(version)))
 			straight, compact := NewEverything(), NewCompact()
@@ -84,7 +85,7 @@ func TestCompactCodeDoesWhatStraightCodeDoes(t *testing.T) {
 			case 2:
 				b[rng.IntN(len(b))] = byte(rng.Uint64())
 			}
-			if err := decode(used, b, version, 1<<16); err == nil { // into what the messages before left there
+			if err := decode(used, b, version, 1<<16); err == nil { // reuses the previous message's memory
 				again := NewWriter(nil)
 				used.Encode(again, version)
 				straight = NewEverything()
@@ -119,7 +120,8 @@ func TestCompactCodeDoesWhatStraightCodeDoes(t *testing.T) {
 	}
 }
 
-// normalizeError is an error without what compact code words otherwise: names of types, and where a tagged field went wrong.
+// normalizeError removes the parts of an error that differ between the two forms: type names and
+// the position within a tagged field.
 func normalizeError(err error) string {
 	text := strings.ReplaceAll(fmt.Sprint(err), "Compact", "Everything")
 	if strings.Contains(text, "in the tagged field") {

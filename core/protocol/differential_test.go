@@ -13,10 +13,11 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// franz-go's kmsg is the oracle of this file: written by others, from the same protocol.
+// The tests in this file compare against franz-go's kmsg, an independent implementation of the
+// protocol.
 
-// kmsgLacks lists what kmsg cannot judge, so that a version it does not know fails unless it is named here. Golden
-// files cover these.
+// kmsgLacks lists the versions that kmsg does not support, so that any other missing version fails
+// the test. Golden files cover them.
 var kmsgLacks = map[string]string{
 	"ResponseHeader": "written and read by kgo itself, not by kmsg",
 }
@@ -48,9 +49,10 @@ type kmsgMessage interface {
 	ReadFrom([]byte) error
 }
 
-// TestEveryKeyAndVersionEncodesAsKmsgDoes fills every field of ours, hands the value to kmsg, and lets kmsg encode and
-// decode it at each version. What comes back holds what that version carries, and kmsg's defaults elsewhere: ours must
-// encode it to the same bytes, without an error, and decode those bytes to the same value.
+// TestEveryKeyAndVersionEncodesAsKmsgDoes fills every field of a message and round-trips it through
+// kmsg at each version. The result holds the fields of that version and kmsg's defaults elsewhere.
+// This package must encode it to the same bytes without an error, and decode those bytes to the
+// same value.
 func TestEveryKeyAndVersionEncodesAsKmsgDoes(t *testing.T) {
 	seeds := 200
 	if testing.Short() {
@@ -77,7 +79,7 @@ func TestEveryKeyAndVersionEncodesAsKmsgDoes(t *testing.T) {
 			}
 		}
 	}
-	// Kafka 4.3 has 89 keys, with so many versions in all.
+	// Kafka 4.3 has 89 API keys, with this many versions in total.
 	if want := 301 * 2 * seeds; compared != want && !t.Failed() {
 		t.Errorf("compared %d messages, not %d", compared, want)
 	}
@@ -130,7 +132,7 @@ func compare(t *testing.T, version int16, seed uint64, m, again Message, theirs,
 	}
 }
 
-// fill sets every field to something random, small and varied: defaults, nulls and empty ones often.
+// fill sets every field to a small random value, often a default, null or empty one.
 func fill(rng *rand.Rand, v reflect.Value) {
 	switch v.Kind() {
 	case reflect.Bool:
@@ -138,7 +140,7 @@ func fill(rng *rand.Rand, v reflect.Value) {
 	case reflect.Int8, reflect.Int16, reflect.Int32, reflect.Int64:
 		bits := v.Type().Bits()
 		switch rng.IntN(4) {
-		case 0: // as it is
+		case 0: // leave unchanged
 		case 1:
 			v.SetInt(int64(rng.IntN(4) - 2))
 		default:
@@ -157,7 +159,7 @@ func fill(rng *rand.Rand, v reflect.Value) {
 	case reflect.Slice:
 		n := rng.IntN(4)
 		if rng.IntN(40) == 0 {
-			n = 130 // beyond what one byte of a compact length tells
+			n = 130 // needs two bytes as a compact length
 		}
 		if n == 3 {
 			v.SetZero()
@@ -213,8 +215,8 @@ func randomText(rng *rand.Rand) string {
 	return strings.Repeat("kafka-é"[:rng.IntN(6)], 1+rng.IntN(2)*rng.IntN(60))
 }
 
-// kmsgFields says which of kmsg's fields stand where ours do. Fields of one name (in any case) are the same; the others,
-// which kmsg names in its own way, are in the same order. Every field has its counterpart, or the types differ.
+// kmsgFields maps this package's fields to kmsg's. Fields with the same name, ignoring case,
+// correspond; the rest are matched in order. Every field must have a counterpart.
 func kmsgFields(t *testing.T, ours, theirs reflect.Type) []int {
 	key := [2]reflect.Type{ours, theirs}
 	if fields, ok := kmsgFieldsFound[key]; ok {
@@ -253,7 +255,7 @@ func kmsgFields(t *testing.T, ours, theirs reflect.Type) []int {
 // extensions are the tagged fields that Kafka does not have. Each is the last field of its message.
 var extensions = map[string]bool{"BrokerHeartbeatRequest.LogSummaries": true, "BrokerRegistrationRequest.Shutdown": true}
 
-// kafkaFieldCount returns the number of a struct's fields, without an extension.
+// kafkaFieldCount returns the number of a struct's fields, excluding any extension.
 func kafkaFieldCount(ours reflect.Type) int {
 	n := ours.NumField()
 	if n > 0 && extensions[ours.Name()+"."+ours.Field(n-1).Name] {
@@ -262,11 +264,11 @@ func kafkaFieldCount(ours reflect.Type) int {
 	return n
 }
 
-// kmsgFieldsFound keeps what kmsgFields found, by both types.
+// kmsgFieldsFound caches the results of kmsgFields.
 var kmsgFieldsFound = map[[2]reflect.Type][]int{}
 
-// kmsgUnchecked lists the fields that kmsg does not keep to their versions, with these: it sends and takes the tagged ones
-// in all flexible versions, and its defaults of the others are not Kafka's.
+// kmsgUnchecked lists, with their true version ranges, the fields that kmsg gets wrong: it codes
+// the tagged ones in all flexible versions, and its defaults for the others differ from Kafka's.
 var kmsgUnchecked = map[string][2]int16{
 	"ProduceResponse.NodeEndpoints":                            {10, 13}, // tagged
 	"PartitionProduceResponse.CurrentLeader":                   {10, 13}, // tagged
@@ -291,7 +293,7 @@ var kmsgUnchecked = map[string][2]int16{
 	"BrokerHeartbeatRequest.CordonedLogDirs":                   {2, 2}, // tagged
 }
 
-// kmsgNulls lists the records that kmsg lets be null, and Kafka does not.
+// kmsgNulls lists the records fields that are nullable in kmsg but not in Kafka.
 var kmsgNulls = map[string]bool{"ShareFetchPartitionData.Records": true}
 
 // resetUnchecked sets those fields to Kafka's defaults in the versions that lack them.
@@ -345,7 +347,7 @@ var kmsgAhead = map[string]bool{
 	"StreamsGroupHeartbeatResponse.TopologyDescriptionRequired":   true, // 1
 }
 
-// toKmsg copies a value of ours to kmsg's.
+// toKmsg copies a value to kmsg's type.
 func toKmsg(t *testing.T, ours, theirs reflect.Value) {
 	switch s := ours.Interface().(type) {
 	case NullString:
@@ -395,7 +397,7 @@ func toKmsg(t *testing.T, ours, theirs reflect.Value) {
 	}
 }
 
-// fromKmsg copies back.
+// fromKmsg is the inverse of toKmsg.
 func fromKmsg(t *testing.T, theirs, ours reflect.Value) {
 	switch s := ours.Addr().Interface().(type) {
 	case *NullString:
@@ -445,8 +447,8 @@ func fromKmsg(t *testing.T, theirs, ours reflect.Value) {
 	}
 }
 
-// flatten makes nil and empty alike where the type does not tell them apart: kmsg gives nil for every empty array that
-// it does not find, and null arrays are told apart by the bytes already.
+// flatten normalizes nil and empty slices where the type does not distinguish them. kmsg returns
+// nil for absent empty arrays, and the byte comparison already covers null arrays.
 func flatten(v reflect.Value) {
 	switch v.Kind() {
 	case reflect.Pointer:

@@ -1,71 +1,74 @@
-// Package protocol holds Kafka's wire messages: requests, responses, their headers, the metadata records of KRaft,
-// raft's control records, and the keys and values in the internal topics of groups, transactions and share groups, at
-// every version Kafka 4.3 accepts. That a request is described says nothing about its being served: package api
-// advertises what is.
+// Package protocol encodes and decodes Kafka's wire messages at every version that Kafka 4.3
+// accepts: requests, responses, headers, KRaft metadata and control records, and the keys and
+// values of the internal topics for groups, transactions and share groups. A message defined here
+// is not necessarily served; package api advertises those that are.
 //
-// The messages are generated (the *.gen.go files) from the definitions folder, by the command in the generate folder.
-// Written by hand are the checked [Reader], the [Writer], and the few types the fields need. `go generate` in this
-// folder renews the generated files; a test fails when they differ from what the definitions say.
+// The *.gen.go files are generated from the definitions directory by the command in the generate
+// directory. The bounds-checked [Reader], the [Writer] and a few field types are hand-written. Run
+// `go generate` here after changing a definition; a test fails if the generated files are stale.
 //
 // # Notation
 //
-// One text file holds one API (its request and its response), one type of record of an internal topic (its key and its
-// value), or one record or header. The first line says what it is:
+// Each text file defines one API (request and response), one record type of an internal topic (key
+// and value), or one record or header. Its first line gives the kind:
 //
 //	api      KEY NAME VERSIONS [flexible VERSIONS] [advertised VERSIONS]
-//	record   KEY NAME VERSIONS flexible VERSIONS    a metadata record; the key is its record id
-//	control  KEY NAME VERSIONS flexible VERSIONS    a control record; the key is its control type
+//	record   KEY NAME VERSIONS flexible VERSIONS    a metadata record; KEY is its record ID
+//	control  KEY NAME VERSIONS flexible VERSIONS    a control record; KEY is its control type
 //	internal TOPIC KEY NAME VERSIONS [flexible VERSIONS]
-//	         a record of an internal topic; the key is its type, the versions are the value's (a key has version 0 only)
-//	data     NAME VERSIONS [flexible VERSIONS]      what is found within bytes of others
+//	         a record of an internal topic; KEY is its type, and VERSIONS apply to the value
+//	         (a key has only version 0)
+//	data     NAME VERSIONS [flexible VERSIONS]      a message embedded in a bytes field
 //	header   NAME VERSIONS flexible VERSIONS
 //
-// The line may end in "hot", see below.
+// The line may end in "hot"; see Code below.
 //
-// VERSIONS is 3, 3-7 or 3+. "flexible" is where compact lengths and tagged fields begin; without it they never do.
-// "advertised" is what ApiVersions tells clients where that is wider than what is decoded.
+// VERSIONS is 3, 3-7 or 3+. "flexible" gives the versions with compact lengths and tagged fields,
+// by default none. "advertised" is the range for ApiVersions, if it is wider than the decoded one.
 //
-// An api goes on with the lines "request" and "response", an internal record with "key" and "value". Below them, or
-// below the first line otherwise, stand the fields, two spaces deeper than what they belong to, one a line, in the order
-// of the wire:
+// An api continues with the lines "request" and "response", and an internal record with "key" and
+// "value". The fields follow those lines, or otherwise the first line. They are listed one per line
+// in wire order, indented two spaces more than their parent:
 //
 //	NAME TYPE [VERSIONS] [null [VERSIONS]] [= DEFAULT] [tag NUMBER] [inflexible] [ignorable]
 //
-//	TYPE        bool int8 int16 uint16 int32 uint32 int64 float64 string bytes records uuid, error (an int16 of type
-//	            [Error]), the name of a struct, or any of these but bytes and records after [] for an array
-//	VERSIONS    where the field exists; left out, in all versions of the message
-//	null        the field may be null, in all its versions or in those given (a struct: in all)
-//	= DEFAULT   the value where the field is absent: a number, true, or null; left out, it is Kafka's zero: 0, false,
-//	            the empty string (not null), the empty array (not null)
-//	tag         the field is a tagged field, from its first version on
-//	inflexible  a string that keeps its old length in flexible versions
-//	ignorable   a value that the version cannot carry is dropped; without this word it is an error to encode it
+//	TYPE        bool int8 int16 uint16 int32 uint32 int64 float64 string bytes records uuid,
+//	            error (an int16 of type [Error]) or a struct name; the prefix [] makes an array
+//	            of any of these except bytes and records
+//	VERSIONS    the versions that have the field; by default all
+//	null        the field is nullable in all its versions or the given ones (a struct: in all)
+//	= DEFAULT   the value of an absent field: a number, true or null; by default 0, false,
+//	            the empty string or the empty array
+//	tag         the field is a tagged field from its first version on
+//	inflexible  a string that keeps its non-compact length in flexible versions
+//	ignorable   a value that the version cannot carry is dropped instead of causing an error
 //
-// A struct's fields stand below its first mention; a later mention in the same file means the same struct. Struct names
-// are those of the Go types, so they are unique in this package: Kafka's own, prefixed with the message's where two
-// messages share one. Text after # is a comment.
+// A struct's fields follow its first mention, and later mentions in the same file refer to the same
+// struct. Struct names become Go type names, so they must be unique in this package. They are
+// Kafka's names, prefixed with the message's name where two messages share one. # starts a comment.
 //
-// The file errors.txt lists the error codes: CODE NAME [retriable] : what it means. The folder test holds definitions
-// that become test files and stand in no table.
+// errors.txt lists the error codes as CODE NAME [retriable] : description. The definitions in the
+// test directory generate test files and appear in no table.
 //
-// Tag 63 is an extension that only Barnabas nodes send to each other. A peer that does not know it skips it.
+// Tag 63 is an extension that only Barnabas nodes send to each other. Other peers skip it.
 //
 // # Code
 //
-// There are two forms of generated code. Hot messages, marked in their definition, have straight code: an encoder and a
-// decoder that call the [Writer] and the [Reader]. All others are described once, in compact code, to a coder that goes
-// both ways (coder.go): half the instructions, for some nanoseconds a field. A test holds the two against each other.
+// Generated code has two forms. Messages marked hot get straight-line code: an encoder and a
+// decoder that call the [Writer] and the [Reader]. All others get compact code: one method that
+// drives a bidirectional coder (coder.go), which is much smaller and costs a few nanoseconds more
+// per field. A test checks that the two forms are equivalent.
 //
 // # In Go
 //
-// Arrays are slices of values. Where an array or bytes field may be null, nil is null and an empty slice is empty;
-// elsewhere both are the empty array. A string that may be null in some version is a [NullString], whose zero is null.
-// A struct that may be null is a pointer.
+// Arrays are slices of values. In a nullable array or bytes field, nil is null and an empty slice
+// is empty; elsewhere both mean empty. A string that is nullable in any version is a [NullString],
+// whose zero value is null. A nullable struct is a pointer.
 //
-// Decoded strings are copies. Decoded bytes and records are parts of the input: whatever outlives the frame has to be
-// copied out of it.
+// Decoded strings are copies. Decoded bytes and records alias the input, and must be copied if they
+// outlive the frame.
 //
-// A hot message may be decoded into again: the arrays of the time before are used once more, unless they may be null.
+// Decoding into an existing hot message reuses the memory of its non-nullable arrays.
 package protocol
 
 //go:generate go run ./generate

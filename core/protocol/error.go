@@ -2,7 +2,7 @@ package protocol
 
 import "strconv"
 
-// Error is one of Kafka's error codes, as answers carry them. [ErrNone] is none; see [Error.Err].
+// Error is a Kafka error code. [ErrNone] means success; see [Error.Err].
 type Error int16
 
 type errorRow struct {
@@ -19,13 +19,13 @@ func (e Error) row() (errorRow, bool) {
 	return errorTable[i], true
 }
 
-// Known tells whether Kafka 4.3 has the code.
+// Known reports whether Kafka 4.3 defines the code.
 func (e Error) Known() bool {
 	_, ok := e.row()
 	return ok
 }
 
-// Name is Kafka's name of the code, such as NOT_CONTROLLER.
+// Name returns Kafka's name for the code, such as NOT_CONTROLLER.
 func (e Error) Name() string {
 	if row, ok := e.row(); ok {
 		return row.name
@@ -33,19 +33,19 @@ func (e Error) Name() string {
 	return "error " + strconv.Itoa(int(e))
 }
 
-// Message says what the code means. Answers that carry an error message may carry this one.
+// Message returns a description of the code, which can serve as a response's error message.
 func (e Error) Message() string {
 	row, _ := e.row()
 	return row.message
 }
 
-// Retriable tells whether Kafka's clients try again by themselves.
+// Retriable reports whether Kafka's clients retry automatically.
 func (e Error) Retriable() bool {
 	row, _ := e.row()
 	return row.retriable
 }
 
-// Err is e as an error, nil for ErrNone.
+// Err returns e as an error, or nil for ErrNone.
 func (e Error) Err() error {
 	if e == ErrNone {
 		return nil
@@ -53,7 +53,7 @@ func (e Error) Err() error {
 	return e
 }
 
-// Error is the code's name and meaning.
+// Error returns the code's name and description.
 func (e Error) Error() string {
 	if m := e.Message(); m != "" {
 		return e.Name() + ": " + m

@@ -5,11 +5,11 @@ import (
 	"fmt"
 )
 
-// UnsupportedError says that a request's API or version is not in the table. Its header was read as far as it can be:
-// of an unknown API, that is up to the correlation id.
+// UnsupportedError means that a request's API key or version is not supported. The header has been
+// read as far as possible: for an unknown key, up to the correlation ID.
 type UnsupportedError struct {
 	Key, Version int16
-	Known        bool // the API, and only the version is not
+	Known        bool // the key is supported, but the version is not
 }
 
 func (e *UnsupportedError) Error() string {
@@ -20,8 +20,8 @@ func (e *UnsupportedError) Error() string {
 	return fmt.Sprintf("there is no API of key %d here", e.Key)
 }
 
-// DecodeRequestHeader reads the header of a request frame, without the frame's size. If the error is an
-// [*UnsupportedError], the header can be answered.
+// DecodeRequestHeader decodes the header of a request frame without its size prefix. After an
+// [*UnsupportedError], the header is complete enough for an error response.
 func DecodeRequestHeader(r *Reader) (RequestHeader, error) {
 	var h RequestHeader
 	if len(r.b) < 8 {
@@ -43,7 +43,8 @@ func DecodeRequestHeader(r *Reader) (RequestHeader, error) {
 	return h, r.err
 }
 
-// DecodeResponse reads a response frame, without the frame's size, to a request of the key and version.
+// DecodeResponse decodes a response frame, without its size prefix, for the given API key and
+// version.
 func DecodeResponse(r *Reader, key, version int16) (correlationID int32, m Message, err error) {
 	api, known := APIByKey(key)
 	if !known {
@@ -59,8 +60,8 @@ func DecodeResponse(r *Reader, key, version int16) (correlationID int32, m Messa
 	return h.CorrelationId, m, nil
 }
 
-// EncodeRequest appends a request frame to w: its size, its header and m. The header's key is taken from m. After an
-// error nothing of the frame is left in w, and w can be written to.
+// EncodeRequest appends a request frame to w: size, header and m. The header's API key is taken
+// from m. On error the frame is removed, and w remains usable.
 func EncodeRequest(w *Writer, h RequestHeader, m Message) error {
 	h.RequestApiKey = m.APIKey()
 	api, known := APIByKey(h.RequestApiKey)
@@ -73,8 +74,8 @@ func EncodeRequest(w *Writer, h RequestHeader, m Message) error {
 	return w.endFrame(start)
 }
 
-// EncodeResponse appends a response frame to w: its size, its header and m. After an error nothing of the frame is left
-// in w, and w can be written to.
+// EncodeResponse appends a response frame to w: size, header and m. On error the frame is removed,
+// and w remains usable.
 func EncodeResponse(w *Writer, version int16, correlationID int32, m Message) error {
 	api, known := APIByKey(m.APIKey())
 	if !known {
@@ -87,7 +88,7 @@ func EncodeResponse(w *Writer, version int16, correlationID int32, m Message) er
 	return w.endFrame(start)
 }
 
-// frameStart is where a frame begins in a Writer.
+// frameStart is the position of a frame in a Writer.
 type frameStart struct{ buf, refs, referencedBytes int }
 
 func (w *Writer) beginFrame() frameStart {

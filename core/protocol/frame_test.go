@@ -13,7 +13,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// The versions Kafka 4.3 accepts, written here a second time.
+// An independent copy of the version ranges of Kafka 4.3.
 func TestTheTableOfAPIs(t *testing.T) {
 	var got []string
 	for api := range APIs {
@@ -79,7 +79,7 @@ func TestUnsupportedRequestsCanBeAnswered(t *testing.T) {
 		w.Int16(version)
 		w.Int32(5)
 		w.NullString(false, true, String("client"), "")
-		w.Raw([]byte{0, 1, 2, 3}) // tags, and a body that nobody knows
+		w.Raw([]byte{0, 1, 2, 3}) // tags and an unknown body
 		return w.Bytes()
 	}
 	for _, c := range []struct {
@@ -117,7 +117,7 @@ func TestEveryMessageComesBackEqual(t *testing.T) {
 	})
 }
 
-// checkStable decodes b, encodes that, decodes it again, and wants the same value and then the same bytes.
+// checkStable checks that decoding and encoding b reaches a fixed point after one round trip.
 func checkStable(t *testing.T, fresh func() Message, b []byte, version int16) {
 	t.Helper()
 	first := fresh()
@@ -195,7 +195,7 @@ func TestControlRecords(t *testing.T) {
 	}
 }
 
-// DecodeRequest reads a request frame, without the frame's size. Bytes left over are an error.
+// DecodeRequest decodes a request frame without its size prefix. Trailing bytes are an error.
 func DecodeRequest(r *Reader) (RequestHeader, Message, error) {
 	h, err := DecodeRequestHeader(r)
 	if err != nil {

@@ -5,8 +5,7 @@ import (
 	"testing"
 )
 
-// FuzzDecodeRequest gives any bytes to DecodeRequest. They must not panic, and what it takes must encode, and
-// come back the same.
+// FuzzDecodeRequest checks that DecodeRequest never panics, and that accepted input round-trips.
 func FuzzDecodeRequest(f *testing.F) {
 	for api := range APIs {
 		for version := api.Min; version <= api.Max; version++ {
@@ -36,7 +35,7 @@ func FuzzDecodeRequest(f *testing.F) {
 	})
 }
 
-// FuzzDecodeRecord does the same for metadata records, which come from peers and disks.
+// FuzzDecodeRecord is the same check for metadata records, which come from peers and disks.
 func FuzzDecodeRecord(f *testing.F) {
 	for id := range int16(100) {
 		if m, least, greatest := newRecord(id); m != nil {
@@ -64,8 +63,7 @@ func FuzzDecodeRecord(f *testing.F) {
 	})
 }
 
-// FuzzDecodeResponse gives any bytes to DecodeResponse as answers of peers: they must not panic, and what it takes comes back
-// the same.
+// FuzzDecodeResponse is the same check for responses from peers.
 func FuzzDecodeResponse(f *testing.F) {
 	for api := range APIs {
 		for version := api.Min; version <= api.Max; version++ {

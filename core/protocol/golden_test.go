@@ -11,10 +11,10 @@ import (
 	"testing"
 )
 
-// TestGoldenFiles decodes and encodes what the files in testdata hold: for every version of many metadata records, the
-// control records and the headers, in their frames, one message with every field set and one with none. The
-// files were written from Kafka's definitions by an encoder that shares nothing with this package. A line is a field's
-// value, or a part of the structure around it, and its bytes.
+// TestGoldenFiles decodes and encodes the files in testdata. For every version of many metadata
+// records, of the control records and of the headers, they hold one framed message with all fields
+// set and one with none. An independent encoder wrote them from Kafka's definitions. Each line
+// gives a field's value or a structural element, and its bytes.
 func TestGoldenFiles(t *testing.T) {
 	paths, err := filepath.Glob("testdata/*.golden")
 	if err != nil {
@@ -37,7 +37,7 @@ func TestGoldenFiles(t *testing.T) {
 	}
 }
 
-// goldenMessages makes the messages that need a golden file.
+// goldenMessages returns constructors for the messages that need a golden file.
 func goldenMessages() map[string]func() Message {
 	all := map[string]func() Message{
 		"RequestHeader":  func() Message { return NewRequestHeader() },
@@ -87,7 +87,7 @@ func golden(t *testing.T, name string, version int16, body string) {
 	}
 	for field, value := range got {
 		if _, ok := defaults[field]; !ok && value == (UUID{}).String() {
-			continue // in an array's element; there, only ids are missing from some versions
+			continue // within array elements, only IDs are missing from some versions
 		}
 		if _, ok := values[field]; !ok && value != defaults[field] {
 			t.Errorf("%s is %s, which the file does not have; the default is %s", field, value, defaults[field])
@@ -125,7 +125,7 @@ func goldenDecode(t *testing.T, name string, version int16, wire []byte, framed 
 	return m, w.Bytes()
 }
 
-// leaves writes a message's values as the golden files do.
+// leaves formats a message's values like the golden files.
 func leaves(path string, v reflect.Value, out map[string]string) {
 	switch x := v.Interface().(type) {
 	case UUID:

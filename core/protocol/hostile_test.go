@@ -13,7 +13,7 @@ import (
 	"testing"
 )
 
-// everyMessage calls do with a maker of every message, for each of its versions.
+// everyMessage calls do with a constructor for each version of each message.
 func everyMessage(do func(name string, fresh func() Message, version int16)) {
 	for api := range APIs {
 		for version := api.Min; version <= api.Max; version++ {
@@ -46,7 +46,7 @@ func everyMessage(do func(name string, fresh func() Message, version int16)) {
 	}
 }
 
-// keyedMessages are the constructors of what is neither request nor response.
+// keyedMessages returns the constructors of the messages that are neither requests nor responses.
 func keyedMessages() []func(int16) (Message, int16, int16) {
 	list := []func(int16) (Message, int16, int16){newRecord, newControl}
 	for _, topic := range []InternalTopic{ConsumerOffsets, TransactionState, ShareGroupState} {
@@ -87,7 +87,8 @@ func TestEveryMessageNamesEveryDefinition(t *testing.T) {
 	}
 }
 
-// example is a random message that the version can carry, encoded. It is found by dropping what the writer refuses.
+// example returns a random encoded message that is valid in the version. It drops the fields that
+// the writer rejects.
 func example(t *testing.T, fresh func() Message, version int16, seed uint64) []byte {
 	t.Helper()
 	m := fresh()
@@ -108,7 +109,7 @@ func example(t *testing.T, fresh func() Message, version int16, seed uint64) []b
 	return nil
 }
 
-// drop sets a field, given as Struct.Field, to its default, or to what is not null.
+// drop resets the field Struct.Field to its default, or to a non-null value.
 func drop(v reflect.Value, name string, isNull bool) {
 	switch v.Kind() {
 	case reflect.Struct:
@@ -165,8 +166,8 @@ func TestTruncatedAtEveryByteIsAnError(t *testing.T) {
 	})
 }
 
-// TestDamagedBytesNeverPanicNorAllocateBeyondTheBudget overwrites parts of good messages, with what makes lengths and
-// counts huge above all.
+// TestDamagedBytesNeverPanicNorAllocateBeyondTheBudget corrupts valid messages, mostly with bytes
+// that make lengths and counts huge.
 func TestDamagedBytesNeverPanicNorAllocateBeyondTheBudget(t *testing.T) {
 	const budget = 1 << 16
 	rng := rand.New(rand.NewPCG(1, 2))
@@ -196,7 +197,7 @@ func TestDamagedBytesNeverPanicNorAllocateBeyondTheBudget(t *testing.T) {
 	})
 }
 
-// allocated is how many bytes do allocates.
+// allocated returns the bytes that do allocates.
 func allocated(do func()) uint64 {
 	var before, after runtime.MemStats
 	runtime.ReadMemStats(&before)
@@ -283,7 +284,7 @@ func TestHugeCountsAllocateNothing(t *testing.T) {
 	}
 }
 
-// A tag that comes again and again makes its array again and again: the budget counts them all.
+// A repeated tag allocates its array each time, and the budget must count every allocation.
 func TestARepeatedTagIsChargedEachTime(t *testing.T) {
 	one := append([]byte{1, 0xc9, 0x01, 51}, make([]byte, 200)...) // tag 1, 201 bytes: an array of 50 int32
 	b := append(make([]byte, 20), 1, 1, 1, 1)
@@ -302,7 +303,7 @@ func TestARepeatedTagIsChargedEachTime(t *testing.T) {
 	}
 }
 
-// Strings are copies, and records are not: a frame overwritten after decoding shows which.
+// Strings are copied and records are not, as overwriting the frame after decoding shows.
 func TestWhatAliasesTheInput(t *testing.T) {
 	w := NewWriter(nil)
 	in := NewProduceRequest()
@@ -318,7 +319,7 @@ func TestWhatAliasesTheInput(t *testing.T) {
 		t.Fatal(err)
 	}
 	partitions := out.TopicData[0].PartitionData
-	// Appending to one partition's records must not reach the next one's.
+	// Appending to one partition's records must not overwrite the next one's.
 	_ = append(partitions[0].Records.Bytes, "overwritten overwritten"...)
 	if got := string(partitions[1].Records.Bytes); got != "other" {
 		t.Errorf("the second partition has %q", got)

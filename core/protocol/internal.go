@@ -5,8 +5,8 @@ import (
 	"fmt"
 )
 
-// InternalTopic is one of the topics in which coordinators keep their state. The key of a record there begins with its
-// type, its value with the value's version, both of them int16.
+// InternalTopic is a topic in which coordinators store their state. A record's key starts with an
+// int16 type, and its value with an int16 version.
 type InternalTopic int8
 
 const (
@@ -15,7 +15,7 @@ const (
 	ShareGroupState                       // __share_group_state
 )
 
-// String is the topic's name.
+// String returns the topic's name.
 func (t InternalTopic) String() string {
 	switch t {
 	case ConsumerOffsets:
@@ -28,16 +28,16 @@ func (t InternalTopic) String() string {
 	return fmt.Sprintf("internal topic %d", int8(t))
 }
 
-// IsInternal says whether the topic is one of them.
+// IsInternal reports whether the name is that of an InternalTopic.
 func IsInternal(topic string) bool {
 	return topic == "__consumer_offsets" || topic == "__transaction_state" || topic == "__share_group_state"
 }
 
-// internalBudget bounds what decoding one key or value may allocate.
+// internalBudget bounds the allocations for decoding one key or value.
 const internalBudget = 64 << 20
 
-// UnknownTypeError is about a key of a type that is not known here. A coordinator passes over such records: a later
-// version has written them, and its operators went back.
+// UnknownTypeError is returned for a key of an unknown type. Coordinators skip such records, which
+// a newer release may have written before a downgrade.
 type UnknownTypeError struct {
 	Topic InternalTopic
 	Type  int16
@@ -47,14 +47,14 @@ func (e *UnknownTypeError) Error() string {
 	return fmt.Sprintf("%s has no records of type %d", e.Topic, e.Type)
 }
 
-// RecordType is a type of records of an internal topic, and the versions of their values.
+// RecordType describes a record type of an internal topic and its value versions.
 type RecordType struct {
 	Key      int16
 	Name     string
 	Min, Max int16
 }
 
-// Types yields the topic's types of records by ascending key.
+// Types iterates over the topic's record types by ascending key.
 func (t InternalTopic) Types(yield func(RecordType) bool) {
 	for key := range int16(maxInternalKey + 1) {
 		m, least, greatest := t.newValue(key)
@@ -88,7 +88,7 @@ func (t InternalTopic) newValue(typ int16) (m Message, least, greatest int16) {
 	return nil, 0, 0
 }
 
-// AppendKey appends a record's key to dst: its type, and the message.
+// AppendKey appends a record's key to dst: its type, followed by the message.
 func AppendKey(dst []byte, key Message) ([]byte, error) {
 	w := Writer{buf: binary.BigEndian.AppendUint16(dst, uint16(key.APIKey()))}
 	key.Encode(&w, 0)
@@ -98,8 +98,8 @@ func AppendKey(dst []byte, key Message) ([]byte, error) {
 	return w.buf, nil
 }
 
-// AppendVersioned appends a version to dst, and the message encoded at it: the value of an internal topic's record, what
-// a consumer's protocol carries ([ConsumerProtocolSubscription], [ConsumerProtocolAssignment]), or an [EndTxnMarker].
+// AppendVersioned appends the version and then the message to dst. That is the format of internal
+// topic values, [ConsumerProtocolSubscription], [ConsumerProtocolAssignment] and [EndTxnMarker].
 func AppendVersioned(dst []byte, m Message, version int16) ([]byte, error) {
 	w := Writer{buf: binary.BigEndian.AppendUint16(dst, uint16(version))}
 	m.Encode(&w, version)
@@ -109,7 +109,8 @@ func AppendVersioned(dst []byte, m Message, version int16) ([]byte, error) {
 	return w.buf, nil
 }
 
-// DecodeKey reads a record's key; its type is the message's APIKey. A type that is not known is an [UnknownTypeError].
+// DecodeKey decodes a record's key. The message's APIKey is the record type. An unknown type yields
+// an [UnknownTypeError].
 func (t InternalTopic) DecodeKey(b []byte) (Message, error) {
 	r := NewReader(b, internalBudget)
 	typ := r.Int16("key.type")
@@ -127,7 +128,7 @@ func (t InternalTopic) DecodeKey(b []byte) (Message, error) {
 	return m, nil
 }
 
-// DecodeValue reads the value that belongs to a key of type typ, and tells at which version it was written.
+// DecodeValue decodes the value for a key of type typ, and also returns its version.
 func (t InternalTopic) DecodeValue(typ int16, b []byte) (Message, int16, error) {
 	m, _, _ := t.newValue(typ)
 	if m == nil {

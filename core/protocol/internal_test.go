@@ -48,7 +48,7 @@ func TestInternalTopics(t *testing.T) {
 			}
 		}
 	}
-	// Kafka 4.3 has as many.
+	// The same number as in Kafka 4.3.
 	if count[ConsumerOffsets] != 22 || count[TransactionState] != 1 || count[ShareGroupState] != 2 {
 		t.Errorf("record types: %v", count)
 	}
@@ -76,7 +76,8 @@ func TestInternalTopics(t *testing.T) {
 	}
 }
 
-// In a tagged field Kafka says with a varint whether a struct is there, and everywhere else with a byte. The bytes are Kafka's.
+// Kafka marks a nullable struct with a varint inside a tagged field, and with a byte elsewhere.
+// Kafka produced these bytes.
 func TestANullableStructInATaggedField(t *testing.T) {
 	plain := &ConsumerGroupMemberMetadataValue{
 		ClientId: "c", ClientHost: "/h", SubscribedTopicNames: []string{"t"}, SubscribedTopicRegex: String(""), RebalanceTimeoutMs: 5,

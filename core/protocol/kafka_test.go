@@ -10,11 +10,13 @@ import (
 	"testing"
 )
 
-// The files in testdata/kafka are Apache Kafka's word, as written by cmd/barnabas/compat/kafka/messages: encoded messages, and defaults.
+// The files in testdata/kafka hold messages and defaults produced by Apache Kafka, through
+// cmd/barnabas/compat/kafka/messages.
 
-// TestKafkasMessages decodes and encodes what Kafka has encoded: every version of what is neither request nor response,
-// and of the messages that kmsg does not keep to their versions. In one each field has a value, in one none has that
-// can do without. A block is a head, the bytes, and the fields with their values.
+// TestKafkasMessages decodes and encodes messages that Kafka has encoded: every version of the
+// messages that are neither requests nor responses, and of those that kmsg gets wrong. One sample
+// sets every field, and one only the required fields. Each block has a heading, the bytes and the
+// field values.
 func TestKafkasMessages(t *testing.T) {
 	fresh := map[string]func() Message{}
 	want := map[string]bool{}
@@ -55,7 +57,7 @@ func TestKafkasMessages(t *testing.T) {
 	}
 }
 
-// apiOf is the API that a message is a request or a response of.
+// apiOf returns the API of a request or response.
 func apiOf(m Message) (API, bool) {
 	for api := range APIs {
 		for _, other := range []Message{NewRequest(api.Key), NewResponse(api.Key)} {
@@ -87,7 +89,7 @@ func checkKafkaMessage(t *testing.T, m Message, version int16, wire []byte, valu
 	}
 }
 
-// kafkaLeaves collects the values of a message's fields by their paths, written as the file writes them.
+// kafkaLeaves collects a message's field values by path, in the file's format.
 func kafkaLeaves(path string, v reflect.Value, out map[string]string) {
 	switch x := v.Interface().(type) {
 	case UUID:
@@ -138,8 +140,9 @@ func kafkaLeaves(path string, v reflect.Value, out map[string]string) {
 	}
 }
 
-// TestKafkasDefaults holds every field's default against Kafka's. The file has those that are not zero, false or empty,
-// and null. A nil slice may be a null array or an empty one, where an array cannot be null.
+// TestKafkasDefaults compares every field's default with Kafka's. The file lists null and all
+// defaults other than zero, false and empty. A nil slice stands for a null array, or for an empty
+// one if the array is not nullable.
 func TestKafkasDefaults(t *testing.T) {
 	want := map[string]string{}
 	text, err := os.ReadFile("testdata/kafka/defaults.txt")

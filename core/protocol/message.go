@@ -2,21 +2,21 @@ package protocol
 
 // Message is a request, a response, a header, a metadata record or a control record.
 type Message interface {
-	// APIKey is the API key, the metadata record's id, or the control record's type; -1 for headers.
+	// APIKey returns the API key, metadata record ID or control record type, or -1 for a header.
 	APIKey() int16
 	// Default sets every field to Kafka's default.
 	Default()
-	// Encode appends the message to w. A value that the version cannot carry is the writer's error, unless Kafka
-	// lets it be dropped.
+	// Encode appends the message to w. A value that the version cannot carry sets the writer's
+	// error, unless the field is ignorable.
 	Encode(w *Writer, version int16)
-	// Decode sets every field, to Kafka's default where the version has none. The reader's error says whether it
-	// went well; after one the message is not to be used.
+	// Decode sets every field, using Kafka's default for those that the version lacks. If the
+	// reader has an error afterwards, the message must not be used.
 	Decode(r *Reader, version int16)
 }
 
-// Throttled is an answer that can say how long its client should wait, which is most of them.
+// Throttled is a response with a throttle time, which most responses have.
 type Throttled interface {
 	Message
-	// Throttle has it say so.
+	// Throttle sets the throttle time.
 	Throttle(ms int32)
 }

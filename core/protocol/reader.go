@@ -6,32 +6,32 @@ import (
 	"math"
 )
 
-// Reader reads untrusted bytes: a client's request, a peer's answer, a file. It never panics on them, and never
-// allocates on their word alone: a count is held against the bytes that are left, each element taken at its least
-// encoded size, and against the memory budget, before anything is made.
+// Reader decodes untrusted bytes from clients, peers and files. It never panics on them. Before any
+// allocation, it checks a count against the remaining input, assuming the minimum encoded size per
+// element, and against a memory budget.
 //
-// Its error is sticky: after the first one every read gives zero and changes nothing, so that callers look once, at
-// the end, with [Reader.Done] or [Reader.Err]. The field names it is given serve only to say where the error is.
+// Errors are sticky: after the first one, every read returns zero and has no effect. Callers check
+// once at the end, with [Reader.Done] or [Reader.Err]. Field names are used only in error messages.
 type Reader struct {
-	b             []byte // what is left of the section being read: the input, or one tagged field of it
-	end           int    // where in the whole input b ends
+	b             []byte // the unread part of the current section: the input, or one tagged field
+	end           int    // position of the end of b in the whole input
 	budget        int    // bytes that may still be allocated
-	elementBudget int    // elements of arrays that may still come, and one; 0: no bound
-	names         *Names // nil: every string is a new one
+	elementBudget int    // array elements still allowed, plus one; 0 means unlimited
+	names         *Names // nil disables interning
 	err           error
 }
 
-// Names are strings that were read before, so that one that comes again and again, such as a client's id or a topic's name,
-// is made once. They belong to one reader at a time.
+// Names interns recently decoded strings, so that recurring ones such as client IDs and topic names
+// are allocated once. Only one Reader may use it at a time.
 type Names struct {
 	known [8]string
 	next  uint8
 }
 
-// nameBytesMax is how long a string may be to be kept: topics' names are no longer.
+// nameBytesMax is the longest interned string, and the maximum length of a topic name.
 const nameBytesMax = 249
 
-// intern returns b as a string.
+// intern returns b as a string, reusing a known one if possible.
 func (n *Names) intern(b []byte) string {
 	for _, known := range n.known {
 		if string(b) == known {
@@ -46,10 +46,10 @@ func (n *Names) intern(b []byte) string {
 	return s
 }
 
-// Keep has the reader make no string anew that names holds.
+// Keep makes the reader intern strings in names.
 func (r *Reader) Keep(names *Names) { r.names = names }
 
-// DecodeError says what is wrong with the input, in which field, and at which byte.
+// DecodeError reports invalid input, with the field and the byte position.
 type DecodeError struct {
 	Field    string
 	Position int
@@ -60,12 +60,12 @@ func (e *DecodeError) Error() string {
 	return fmt.Sprintf("%s at byte %d: %s", e.Field, e.Position, e.Reason)
 }
 
-// NewReader returns a reader of b that allocates at most budget bytes for what it decodes.
+// NewReader returns a reader of b that allocates at most budget bytes.
 func NewReader(b []byte, budget int) *Reader {
 	return &Reader{b: b, end: len(b), budget: budget}
 }
 
-// Reset makes r a reader of b, so that one Reader can serve many frames.
+// Reset makes r read from b, so that one Reader can serve many frames.
 func (r *Reader) Reset(b []byte, budget int) {
 	*r = Reader{b: b, end: len(b), budget: budget}
 }
@@ -73,7 +73,7 @@ func (r *Reader) Reset(b []byte, budget int) {
 // Err returns the first error.
 func (r *Reader) Err() error { return r.err }
 
-// Done returns the first error; bytes that were not read are one.
+// Done returns the first error. Trailing bytes count as one.
 func (r *Reader) Done() error {
 	if r.err == nil && len(r.b) > 0 {
 		r.fail("end", fmt.Sprintf("%d bytes too many", len(r.b)))
@@ -81,25 +81,27 @@ func (r *Reader) Done() error {
 	return r.err
 }
 
-// Position is the number of bytes read so far.
+// Position returns the number of bytes read so far.
 func (r *Reader) Position() int { return r.end - len(r.b) }
 
-// Limit bounds the elements of all arrays together. What an element costs to answer is not seen in its bytes.
+// Limit bounds the total number of array elements, because the cost of serving an element is not
+// proportional to its size.
 func (r *Reader) Limit(elements int) { r.elementBudget = elements + 1 }
 
-// Left returns how many elements there may still be.
+// Left returns the number of array elements that are still allowed.
 func (r *Reader) Left() int { return r.elementBudget - 1 }
 
 // Budget returns how many bytes may still be allocated.
 func (r *Reader) Budget() int { return r.budget }
 
-// Remaining is the number of bytes not read yet.
+// Remaining returns the number of unread bytes.
 func (r *Reader) Remaining() int { return len(r.b) }
 
-// Fail makes reason the reader's error, for a caller that finds a well-formed value impossible.
+// Fail sets the reader's error, for a caller that rejects a well-formed value.
 func (r *Reader) Fail(field, reason string) { r.fail(field, reason) }
 
-// fail records the first error and takes the input away, so that every later read fails at its first check.
+// fail records the first error and discards the input, so that every later read fails at its first
+// check.
 func (r *Reader) fail(field, reason string) {
 	if r.err == nil {
 		r.err = &DecodeError{Field: field, Position: r.Position(), Reason: reason}
@@ -123,7 +125,8 @@ func (r *Reader) charge(n int, field string) bool {
 	return true
 }
 
-// take returns the next n bytes, aliasing the input. An append to them never writes into what follows.
+// take returns the next n bytes, aliasing the input. Their capacity is capped, so an append cannot
+// overwrite what follows.
 func (r *Reader) take(n int, field string) []byte {
 	if n < 0 || n > len(r.b) {
 		r.failShort(field, n)

@@ -5,11 +5,11 @@ import (
 	"math"
 )
 
-// This file reads what has a length: strings, bytes, arrays, tagged fields. Each has two forms: in flexible versions
-// the length plus one is an unsigned varint, and 0 is null; before them it is an int16 (strings) or an int32, and -1 is
-// null.
+// This file reads length-prefixed values: strings, bytes, arrays and tagged fields. In flexible
+// versions the prefix is the length plus one as an unsigned varint, with 0 for null. In earlier
+// versions it is an int16 for strings and otherwise an int32, with -1 for null.
 
-// null is the length of what is null.
+// null is the length of a null value.
 const null = -1
 
 // stringLen reads a string's length, or null.
@@ -33,7 +33,7 @@ func (r *Reader) length(flexible bool, field string) int {
 	return int(r.Int32(field))
 }
 
-// requireNonNull checks a length that must not be null.
+// requireNonNull fails if the length is negative.
 func (r *Reader) requireNonNull(n int, field string) bool {
 	if n >= 0 {
 		return true
@@ -50,7 +50,7 @@ func (r *Reader) failNegative(n int, field string) {
 	}
 }
 
-// isNonNull tells a value from null.
+// isNonNull reports whether the length is that of a value rather than null.
 func (r *Reader) isNonNull(n int, field string) bool {
 	if n < null {
 		r.failNegative(n, field)
@@ -58,7 +58,7 @@ func (r *Reader) isNonNull(n int, field string) bool {
 	return n >= 0
 }
 
-// minStringBytes is the least encoded size of a string.
+// minStringBytes returns the minimum encoded size of a string.
 func minStringBytes(flexible bool) int {
 	if flexible {
 		return 1
@@ -66,7 +66,7 @@ func minStringBytes(flexible bool) int {
 	return 2
 }
 
-// String reads a string that is not null.
+// String reads a non-nullable string.
 func (r *Reader) String(flexible bool, field string) string {
 	n := r.stringLen(flexible, field)
 	if r.err != nil || !r.requireNonNull(n, field) {
@@ -75,7 +75,7 @@ func (r *Reader) String(flexible bool, field string) string {
 	return r.text(n, field)
 }
 
-// NullString reads a string that may be null where nullable says so.
+// NullString reads a string that may be null if nullable is set.
 func (r *Reader) NullString(flexible, nullable bool, field string) NullString {
 	n := r.stringLen(flexible, field)
 	if r.err != nil {
@@ -98,7 +98,8 @@ func (r *Reader) text(n int, field string) string {
 	return string(b)
 }
 
-// reuseSlice returns an array of n elements of any content, in the memory of s if it has room.
+// reuseSlice returns a slice of n elements with arbitrary contents, reusing s if it has the
+// capacity.
 func reuseSlice[T any](s []T, n int) []T {
 	if n <= cap(s) {
 		return s[:n]
@@ -106,7 +107,7 @@ func reuseSlice[T any](s []T, n int) []T {
 	return make([]T, n)
 }
 
-// Bytes reads bytes that may be null where nullable says so. They alias the input.
+// Bytes reads bytes that may be null if nullable is set. They alias the input.
 func (r *Reader) Bytes(flexible, nullable bool, field string) []byte {
 	n := r.length(flexible, field)
 	if r.err != nil {
@@ -123,8 +124,8 @@ func (r *Reader) Records(flexible, nullable bool, field string) Records {
 	return Records{Bytes: r.Bytes(flexible, nullable, field)}
 }
 
-// ArrayLen reads the number of elements of an array, or -1 for null. It has checked that so many elements of at least
-// least encoded bytes can follow, and has charged size bytes of memory for each.
+// ArrayLen reads an array's length, or -1 for null. It checks that the input can hold that many
+// elements of least bytes each, and charges size bytes of memory per element.
 func (r *Reader) ArrayLen(flexible, nullable bool, least, size int, field string) int {
 	n := r.length(flexible, field)
 	if r.err != nil {
@@ -150,7 +151,7 @@ func (r *Reader) ArrayLen(flexible, nullable bool, least, size int, field string
 	return n
 }
 
-// tags reads the number of tagged fields of a struct. Each takes two bytes at least.
+// tags reads the number of a struct's tagged fields. Each takes at least two bytes.
 func (r *Reader) tags(name string) int {
 	if len(r.b) > 0 && r.b[0] == 0 {
 		r.b = r.b[1:]
@@ -164,7 +165,7 @@ func (r *Reader) tags(name string) int {
 	return n
 }
 
-// skipTags reads the tagged fields of a struct that knows none.
+// skipTags skips the tagged fields of a struct that defines none.
 func (r *Reader) skipTags(name string) {
 	for n := r.tags(name); n > 0 && r.err == nil; n-- {
 		_, outer := r.enterTag(name)
@@ -172,7 +173,7 @@ func (r *Reader) skipTags(name string) {
 	}
 }
 
-// savedSection is what surrounds a tagged field, while that is being read.
+// savedSection holds the enclosing input while a tagged field is read.
 type savedSection struct {
 	b   []byte
 	end int
@@ -192,7 +193,7 @@ func (r *Reader) enterTag(name string) (tag uint32, outer savedSection) {
 	return tag, outer
 }
 
-// leaveTag goes back to what follows the tagged field, all of which must have been read.
+// leaveTag continues after the tagged field, which must have been read completely.
 func (r *Reader) leaveTag(outer savedSection, field string) {
 	if r.err != nil {
 		return
@@ -204,19 +205,20 @@ func (r *Reader) leaveTag(outer savedSection, field string) {
 	r.b, r.end = outer.b, outer.end
 }
 
-// skipTag goes back to what follows a tagged field that nobody here knows.
+// skipTag continues after an unknown tagged field.
 func (r *Reader) skipTag(outer savedSection) {
 	if r.err == nil {
 		r.b, r.end = outer.b, outer.end
 	}
 }
 
-// badVersion refuses a version that the message does not have.
+// badVersion fails for a version that the message does not support.
 func (r *Reader) badVersion(message string, version int16) {
 	r.fail(message, fmt.Sprintf("there is no version %d", version))
 }
 
-// Present reads whether a struct that may be null is there, and charges size bytes of memory for it if it is.
+// Present reads the marker of a nullable struct, and charges size bytes of memory if the struct
+// follows.
 func (r *Reader) Present(size int, field string) bool {
 	n := r.Int8(field)
 	if r.err != nil || n < 0 {
@@ -225,7 +227,7 @@ func (r *Reader) Present(size int, field string) bool {
 	return r.charge(size, field)
 }
 
-// PresentTagged does the same in a tagged field.
+// PresentTagged is like Present within a tagged field.
 func (r *Reader) PresentTagged(size int, field string) bool {
 	if n := r.Uvarint(field); r.err != nil || n == 0 {
 		return false

@@ -5,19 +5,20 @@ import (
 	"fmt"
 )
 
-// Record is a metadata record and the version it is, or is to be, encoded at.
+// Record is a metadata record with its encoding version.
 type Record struct {
 	Message Message
 	Version int16
 }
 
-// recordFrameVersion is the version of the frame around a metadata record: its id and its version.
+// recordFrameVersion is the version of a metadata record's frame, which holds its ID and version.
 const recordFrameVersion = 1
 
-// recordBudget bounds what decoding one metadata or control record may allocate.
+// recordBudget bounds the allocations for decoding one metadata or control record.
 const recordBudget = 64 << 20
 
-// AppendRecord appends a metadata record, in its frame, to dst: the value of a record of __cluster_metadata.
+// AppendRecord appends a framed metadata record to dst, as the value of a record in
+// __cluster_metadata.
 func AppendRecord(dst []byte, rec Record) ([]byte, error) {
 	w := Writer{buf: dst}
 	w.Uvarint(recordFrameVersion)
@@ -30,8 +31,8 @@ func AppendRecord(dst []byte, rec Record) ([]byte, error) {
 	return w.buf, nil
 }
 
-// DecodeRecord reads a metadata record in its frame. A record of an unknown id or version is an error: nothing is
-// guessed about metadata.
+// DecodeRecord decodes a framed metadata record. An unknown ID or version is an error, because
+// metadata must never be skipped or guessed.
 func DecodeRecord(b []byte) (Record, error) {
 	r := NewReader(b, recordBudget)
 	if frame := r.Uvarint("record.frameVersion"); frame != recordFrameVersion {
@@ -62,7 +63,7 @@ func DecodeRecord(b []byte) (Record, error) {
 	return Record{Message: m, Version: int16(version)}, nil
 }
 
-// AppendControlKey appends the key of a control record: its own version, 0, and the type.
+// AppendControlKey appends a control record's key: version 0 and the type.
 func AppendControlKey(dst []byte, controlType int16) []byte {
 	return binary.BigEndian.AppendUint16(append(dst, 0, 0), uint16(controlType))
 }
@@ -87,7 +88,7 @@ func AppendControl(dst []byte, m Message, version int16) ([]byte, error) {
 	return w.buf, nil
 }
 
-// DecodeControl reads the value of one of raft's control records, encoded at version.
+// DecodeControl decodes the value of a Raft control record at the given version.
 func DecodeControl(controlType int16, value []byte, version int16) (Message, error) {
 	m, _, _ := newControl(controlType)
 	r := NewReader(value, recordBudget)

@@ -11,7 +11,7 @@ import (
 
 var arrayLen = regexp.MustCompile(`ArrayLen\(.*, (\d+), "([^"]+)"\); n`)
 
-// generatedSizes reads from the generated code what each array is charged for an element.
+// generatedSizes extracts each array's memory charge per element from the generated code.
 func generatedSizes(t *testing.T) map[string]int {
 	t.Helper()
 	paths, err := filepath.Glob("*.gen*.go")

@@ -7,10 +7,10 @@ import (
 	"slices"
 )
 
-// Writer encodes messages, appending to a buffer of its own. What is in [Records.Parts] is not copied: the writer
-// remembers where it belongs, and [Writer.Pieces] gives the encoded bytes and those parts in order, for writev.
+// Writer encodes messages into a buffer. [Records.Parts] are referenced rather than copied, and
+// [Writer.Pieces] returns the buffer and those parts in order, for writev.
 //
-// Its error is sticky, and names the first value that the version has no place for.
+// Errors are sticky. The error names the first value that the version cannot carry.
 type Writer struct {
 	buf             []byte
 	refs            []reference
@@ -18,13 +18,13 @@ type Writer struct {
 	err             error
 }
 
-// reference is a run of bytes that belongs into the output before buf[at].
+// reference is a slice that belongs in the output before buf[at].
 type reference struct {
 	at   int
 	part []byte
 }
 
-// EncodeError says which field holds a value that the version cannot carry.
+// EncodeError names a field whose value the version cannot carry.
 type EncodeError struct {
 	Field  string
 	Reason string
@@ -35,7 +35,7 @@ func (e *EncodeError) Error() string { return e.Field + ": " + e.Reason }
 // NewWriter returns a writer that appends to buf, which may be nil.
 func NewWriter(buf []byte) *Writer { return &Writer{buf: buf} }
 
-// Reset makes w write to buf from now on, and forgets what it wrote. The references it held are let go.
+// Reset makes w append to buf, and drops its previous output and references.
 func (w *Writer) Reset(buf []byte) {
 	clear(w.refs)
 	*w = Writer{buf: buf, refs: w.refs[:0]}
@@ -44,13 +44,13 @@ func (w *Writer) Reset(buf []byte) {
 // Err returns the first error.
 func (w *Writer) Err() error { return w.err }
 
-// Len is the number of bytes written, those in references too.
+// Len returns the number of bytes written, including references.
 func (w *Writer) Len() int { return len(w.buf) + w.referencedBytes }
 
-// Buffer returns the memory that the writer appends to now, which may have grown: for who uses it again after Reset.
+// Buffer returns the writer's current buffer, which may have grown, for reuse with Reset.
 func (w *Writer) Buffer() []byte { return w.buf }
 
-// Bytes returns all that was written, in one slice. It copies only if there are references.
+// Bytes returns the whole output as one slice. It copies only if there are references.
 func (w *Writer) Bytes() []byte {
 	if len(w.refs) == 0 {
 		return w.buf
@@ -62,8 +62,8 @@ func (w *Writer) Bytes() []byte {
 	return out
 }
 
-// Pieces appends to dst the slices that, one after the other, are all that was written. They are the writer's buffer
-// and the referenced parts themselves: valid until Reset or the next write.
+// Pieces appends the output to dst as a sequence of slices. They alias the writer's buffer and the
+// referenced parts, and are valid until Reset or the next write.
 func (w *Writer) Pieces(dst [][]byte) [][]byte {
 	dst = slices.Grow(dst, 2*len(w.refs)+1)
 	from := 0
@@ -95,7 +95,7 @@ func (w *Writer) badVersion(message string, version int16) {
 	w.fail(message, fmt.Sprintf("there is no version %d", version))
 }
 
-// Raw appends bytes as they are.
+// Raw appends bytes without a length.
 func (w *Writer) Raw(b []byte) { w.buf = append(w.buf, b...) }
 
 func (w *Writer) Bool(v bool) {

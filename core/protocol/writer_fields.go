@@ -6,7 +6,7 @@ import (
 	"math"
 )
 
-// Length appends the length of bytes, records or an array; null (-1) is null.
+// Length appends the length of bytes, records or an array. -1 means null.
 func (w *Writer) Length(flexible bool, n int) {
 	if flexible {
 		w.buf = binary.AppendUvarint(w.buf, uint64(n+1))
@@ -15,7 +15,7 @@ func (w *Writer) Length(flexible bool, n int) {
 	w.Int32(int32(n))
 }
 
-// String appends a string, which must be shorter than 32 KiB, as Kafka's are.
+// String appends a string, which must be shorter than 32 KiB as in Kafka.
 func (w *Writer) String(flexible bool, s string, field string) {
 	if len(s) > math.MaxInt16 {
 		w.fail(field, fmt.Sprintf("string of %d bytes", len(s)))
@@ -43,10 +43,10 @@ func (w *Writer) NullString(flexible, nullable bool, s NullString, field string)
 	}
 }
 
-// failNull reports a null where the version has none.
+// failNull reports a null in a field that is not nullable in this version.
 func (w *Writer) failNull(field string) { w.fail(field, "null, but the version has no null here") }
 
-// BytesField appends a bytes field; nil is null where nullable says so, and empty elsewhere.
+// BytesField appends a bytes field. nil is null if nullable is set, and otherwise empty.
 func (w *Writer) BytesField(flexible, nullable bool, b []byte) {
 	if b == nil && nullable {
 		w.Length(flexible, null)
@@ -72,7 +72,7 @@ func (w *Writer) Records(flexible, nullable bool, r Records) {
 	}
 }
 
-// ArrayLen appends the number of elements that follow; isNull is for a nil slice.
+// ArrayLen appends an array's length. isNull is set for a nil slice.
 func (w *Writer) ArrayLen(flexible, nullable, isNull bool, n int, field string) {
 	if isNull {
 		if nullable {
@@ -84,8 +84,8 @@ func (w *Writer) ArrayLen(flexible, nullable, isNull bool, n int, field string) 
 	w.Length(flexible, n)
 }
 
-// beginTag appends a tag and room for its size; endTag, given what beginTag returned, fills the size in. Most sizes
-// take the one byte that is kept for them; for the others the field is moved.
+// beginTag appends a tag and reserves one byte for its size. endTag takes the result and fills in
+// the size, moving the field if the size needs more bytes.
 func (w *Writer) beginTag(tag uint32) int {
 	w.Uvarint(tag)
 	w.buf = append(w.buf, 0)
@@ -105,7 +105,7 @@ func (w *Writer) endTag(start int) {
 	copy(w.buf[start-1:], prefix[:n])
 }
 
-// Present writes whether a struct that may be null is there.
+// Present writes the marker of a nullable struct.
 func (w *Writer) Present(present bool) bool {
 	if present {
 		w.Int8(1)
@@ -115,7 +115,7 @@ func (w *Writer) Present(present bool) bool {
 	return present
 }
 
-// PresentTagged does the same in a tagged field.
+// PresentTagged is like Present within a tagged field.
 func (w *Writer) PresentTagged(present bool) bool {
 	if present {
 		w.Uvarint(1)

@@ -56,7 +56,7 @@ func TestAValueWithoutAPlaceIsAnError(t *testing.T) {
 		name    string
 		m       Message
 		version int16
-		want    string // "" is no error
+		want    string // "" for no error
 	}
 	fetch := NewFetchRequest()
 	fetch.ForgottenTopicsData = make([]FetchForgottenTopic, 1)
@@ -116,7 +116,7 @@ func TestAFrameThatCannotBeEncodedLeavesNothing(t *testing.T) {
 	}
 }
 
-// A tagged field's size takes one byte below 128 and more above, and the field has to make room.
+// A tagged field of 128 bytes or more needs a longer size prefix, so the field has to be moved.
 func TestTaggedFieldsOfEverySize(t *testing.T) {
 	for _, n := range []int{0, 1, 124, 125, 126, 127, 128, 16000, 16379, 16380, 16381, 20000} {
 		m := NewEverything()
@@ -134,7 +134,7 @@ func TestTaggedFieldsOfEverySize(t *testing.T) {
 	}
 }
 
-// What an array is charged for an element is what Go takes for it.
+// The memory charged per array element must equal its size in Go.
 func TestElementsAreChargedTheirSize(t *testing.T) {
 	sizes := map[string]int{}
 	everyMessage(func(_ string, fresh func() Message, _ int16) { sizesOf(reflect.TypeOf(fresh()).Elem(), sizes) })

@@ -1,13 +1,15 @@
-// Package record reads and writes record batches, the unit Kafka stores and sends.
+// Package record reads and writes Kafka's record batches, the unit of storage and transfer.
 //
-// A batch (magic 2) is a header of 61 bytes and the records, compressed as one block if the attributes say so:
+// A batch (magic 2) is a 61-byte header followed by the records, which may be compressed as one
+// block:
 //
 //	 0 base offset        int64   set by the leader, outside the CRC
 //	 8 batch length       int32   bytes after this field
 //	12 leader epoch       int32   set by the leader, outside the CRC
 //	16 magic              int8    2
 //	17 CRC-32C            uint32  from the attributes to the end
-//	21 attributes         int16   bits 0–2 codec, 3 log append time, 4 transactional, 5 control, 6 delete horizon
+//	21 attributes         int16   bits 0–2 codec, 3 log append time, 4 transactional,
+//	                              5 control, 6 delete horizon
 //	23 last offset delta  int32
 //	27 base timestamp     int64
 //	35 max timestamp      int64
@@ -17,8 +19,9 @@
 //	57 records count      int32
 //	61 records
 //
-// Batches stay opaque: what a producer sent is stored, replicated and served byte for byte, but for the two fields
-// outside the CRC. All bytes here may come from a peer or a disk: what is wrong with them is an error.
+// Batches are normally opaque: a producer's bytes are stored, replicated and served unchanged,
+// except for the two fields outside the CRC. All input may come from a peer or a disk, so malformed
+// bytes cause errors, never panics.
 package record
 
 import (
@@ -28,19 +31,20 @@ import (
 	"hash/crc32"
 )
 
-// Offset is a position in a partition's log. End… and high watermarks are exclusive, Last… is inclusive.
+// Offset is a position in a partition's log. End offsets and high watermarks are exclusive; last
+// offsets are inclusive.
 type Offset int64
 
-// LeaderEpoch numbers the reigns of a partition's leaders.
+// LeaderEpoch numbers a partition's leadership terms.
 type LeaderEpoch int32
 
 // HeaderBytes is the size of a batch header.
 const HeaderBytes = 61
 
-// logOverhead is how many bytes stand before those that the batch length counts.
+// logOverhead is the size of the base offset and length fields, which the batch length excludes.
 const logOverhead = 12
 
-// NoProducer is the producer id of a batch that is not idempotent.
+// NoProducer is the producer ID of a batch that is not idempotent.
 const NoProducer int64 = -1
 
 // Attributes are the flags of a batch.
@@ -49,13 +53,13 @@ type Attributes int16
 // Codec returns the compression codec's number: 0 none, 1 gzip, 2 snappy, 3 lz4, 4 zstd.
 func (a Attributes) Codec() int { return int(a & 7) }
 
-// IsLogAppendTime says whether the max timestamp was set by the broker.
+// IsLogAppendTime reports whether the broker set the max timestamp.
 func (a Attributes) IsLogAppendTime() bool { return a&8 != 0 }
 
-// IsTransactional says whether the batch belongs to a transaction.
+// IsTransactional reports whether the batch belongs to a transaction.
 func (a Attributes) IsTransactional() bool { return a&16 != 0 }
 
-// IsControl says whether the batch holds a control record.
+// IsControl reports whether the batch holds control records.
 func (a Attributes) IsControl() bool { return a&32 != 0 }
 
 // ControlBatch is the attribute of a control batch.
@@ -64,7 +68,7 @@ const ControlBatch Attributes = 32
 // Header is the header of one batch.
 type Header struct {
 	BaseOffset      Offset
-	Length          int // of the whole batch, header and base offset included
+	Length          int // of the whole batch, including the header
 	LeaderEpoch     LeaderEpoch
 	CRC             uint32
 	Attributes      Attributes
@@ -91,7 +95,7 @@ func AddSequence(sequence, delta int32) int32 {
 	return int32((int64(sequence) + int64(delta)) & 0x7fffffff)
 }
 
-// What can be wrong with a batch. The text after the colon says where.
+// Errors for invalid batches. They are wrapped with details.
 var (
 	ErrTruncated = errors.New("record batch is cut off")
 	ErrMagic     = errors.New("record batch has a format this broker does not read")
@@ -105,15 +109,15 @@ var castagnoli = crc32.MakeTable(crc32.Castagnoli)
 // Checksum returns the CRC-32C of p.
 func Checksum(p []byte) uint32 { return crc32.Checksum(p, castagnoli) }
 
-// UpdateChecksum returns the checksum of what sum is of and p as if they stood together.
+// UpdateChecksum extends the checksum sum with p.
 func UpdateChecksum(sum uint32, p []byte) uint32 { return crc32.Update(sum, castagnoli, p) }
 
-// StoredChecksum returns the checksum that the batch brings along, and from where on it covers the batch.
+// StoredChecksum returns the batch's CRC field and the position at which its coverage starts.
 func StoredChecksum(batch []byte) (sum uint32, from int) {
 	return binary.BigEndian.Uint32(batch[17:]), 21
 }
 
-// ChecksumOf returns the CRC-32C of several parts as if they stood together.
+// ChecksumOf returns the CRC-32C of the concatenated parts.
 func ChecksumOf(parts ...[]byte) uint32 {
 	var sum uint32
 	for _, p := range parts {
@@ -122,8 +126,9 @@ func ChecksumOf(parts ...[]byte) uint32 {
 	return sum
 }
 
-// ParseHeader reads the header of the batch at the start of p and checks that it is plausible and whole, not its CRC.
-// Errors: ErrTruncated, ErrMagic, ErrInvalid.
+// ParseHeader parses the header of the batch at the start of p, and checks that it is plausible and
+// that the batch is complete. It does not check the CRC. Errors: ErrTruncated, ErrMagic,
+// ErrInvalid.
 func ParseHeader(p []byte) (Header, error) {
 	if len(p) < HeaderBytes {
 		return Header{}, fmt.Errorf("%w: %d bytes, a header has %d", ErrTruncated, len(p), HeaderBytes)
@@ -174,7 +179,7 @@ func Check(p []byte) (Header, error) {
 	return h, nil
 }
 
-// Patch sets the two fields that the leader decides, both outside the CRC.
+// Patch sets the base offset and the leader epoch, which are outside the CRC.
 func Patch(batch []byte, base Offset, epoch LeaderEpoch) {
 	binary.BigEndian.PutUint64(batch, uint64(base))
 	binary.BigEndian.PutUint32(batch[12:], uint32(epoch))

@@ -37,7 +37,7 @@ func TestPatchLeavesTheChecksumAlone(t *testing.T) {
 	}
 }
 
-// mutatedBatch changes the golden batch and puts the checksum right.
+// mutatedBatch modifies the golden batch and recomputes its CRC.
 func mutatedBatch(change func(p []byte) []byte) []byte {
 	p := change(goldenBatch())
 	if len(p) >= HeaderBytes {
@@ -54,7 +54,7 @@ func set32(at int, v int32) func([]byte) []byte {
 }
 
 func TestHostileBatchesAreErrors(t *testing.T) {
-	// records replaces what follows the header.
+	// records replaces the bytes after the header.
 	records := func(count int32, records ...byte) func([]byte) []byte {
 		return func(p []byte) []byte {
 			p = append(p[:HeaderBytes], records...)

@@ -13,7 +13,7 @@ type Builder struct {
 	base, max int64
 }
 
-// NewBuilder appends a batch to dst. Producer fields say "none" until SetProducer.
+// NewBuilder starts a batch at the end of dst. It has no producer until SetProducer is called.
 func NewBuilder(dst []byte, attributes Attributes, epoch LeaderEpoch) *Builder {
 	b := &Builder{buf: dst, start: len(dst)}
 	b.buf = append(b.buf, make([]byte, HeaderBytes)...)
@@ -25,7 +25,7 @@ func NewBuilder(dst []byte, attributes Attributes, epoch LeaderEpoch) *Builder {
 	return b
 }
 
-// SetProducer names the idempotent producer of the batch.
+// SetProducer sets the batch's producer ID, epoch and base sequence.
 func (b *Builder) SetProducer(id int64, epoch int16, sequence int32) {
 	h := b.buf[b.start:]
 	binary.BigEndian.PutUint64(h[43:], uint64(id))
@@ -63,7 +63,7 @@ func (b *Builder) AppendWith(timestamp int64, key, value []byte, headers []Recor
 	b.count++
 }
 
-// Count returns how many records there are so far.
+// Count returns the number of records so far.
 func (b *Builder) Count() int { return int(b.count) }
 
 // Finish sets the header and returns dst with the batch appended. Requires: at least one record.
@@ -79,8 +79,8 @@ func (b *Builder) Finish(base Offset) []byte {
 	return b.buf
 }
 
-// Empty returns a batch without records that covers the offsets, as Kafka's cleaner leaves them: who reads it goes on at end.
-// Requires: from < end.
+// Empty returns a batch without records that spans the offsets, like those that Kafka's cleaner
+// leaves. A consumer continues at end. Requires: from < end.
 func Empty(from, end Offset, epoch LeaderEpoch) []byte {
 	b := NewBuilder(make([]byte, 0, HeaderBytes), 0, epoch)
 	b.base, b.max = NoTimestamp, NoTimestamp

@@ -1,6 +1,6 @@
 package record
 
-// polynomial is CRC-32C's, reflected: the highest bit is the constant term.
+// polynomial is the reflected CRC-32C polynomial: the highest bit is the constant term.
 const polynomial = 0x82F63B78
 
 // powers holds x^(2^n) modulo the polynomial.
@@ -14,7 +14,7 @@ func newPowers() (p [64]uint32) {
 	return p
 }
 
-// multiply multiplies two polynomials over GF(2), modulo CRC-32C's.
+// multiply multiplies two polynomials over GF(2), modulo the CRC-32C polynomial.
 func multiply(a, b uint32) (product uint32) {
 	for ; a != 0; a <<= 1 {
 		product ^= b & -(a >> 31)
@@ -23,8 +23,9 @@ func multiply(a, b uint32) (product uint32) {
 	return product
 }
 
-// CombineChecksums returns the checksum of two parts as if they stood together, from those of the two and the length of the
-// second: the first is multiplied by x to the power of the bits that follow it. It takes about a microsecond, whatever the length.
+// CombineChecksums returns the checksum of two concatenated parts, given their checksums and the
+// second one's length. It multiplies the first by x to the power of the number of bits that follow,
+// which takes about a microsecond for any length.
 func CombineChecksums(first, second uint32, secondBytes int) uint32 {
 	shift := uint32(1 << 31) // 1
 	for n, bytes := 3, uint(secondBytes); bytes != 0; n, bytes = n+1, bytes>>1 {

@@ -9,7 +9,7 @@ import (
 	"pgregory.net/rapid"
 )
 
-// maybeBytes draws bytes that may be null.
+// maybeBytes generates bytes that may be null.
 func maybeBytes(t *rapid.T, label string) []byte {
 	if rapid.Bool().Draw(t, label+" is null") {
 		return nil
@@ -19,7 +19,7 @@ func maybeBytes(t *rapid.T, label string) []byte {
 
 func same(a, b []byte) bool { return (a == nil) == (b == nil) && bytes.Equal(a, b) }
 
-// randomKmsgBatch draws a batch and encodes it with a client's code, not ours.
+// randomKmsgBatch generates a batch and encodes it with franz-go.
 func randomKmsgBatch(t *rapid.T) (kmsg.RecordBatch, []kmsg.Record, []byte) {
 	b := kmsg.RecordBatch{
 		FirstOffset: rapid.Int64Range(0, 1<<50).Draw(t, "offset"), PartitionLeaderEpoch: rapid.Int32().Draw(t, "epoch"),

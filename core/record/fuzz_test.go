@@ -5,8 +5,8 @@ import (
 	"testing"
 )
 
-// FuzzRecords looks at bytes as a listener does, and walks their records. What is good by its checksum and its facts can be
-// walked, and an error is of a known kind.
+// FuzzRecords checks that any batch that passes Inspect can be walked, and that every error is of a
+// known kind.
 func FuzzRecords(f *testing.F) {
 	b := NewBuilder(nil, 0, -1)
 	b.SetProducer(7, 0, 3)

@@ -6,54 +6,57 @@ import (
 	"math"
 )
 
-// Facts is what one look at a batch before the loop yields (rule T6): no verdicts, only what is so. What it says of records
-// is of the first batch, and only if that is open: uncompressed, or opened by an Inspector.
+// Facts is the result of inspecting batches off the loop (rule T6). It holds observations only; the
+// caller applies the topic's rules. The record statistics cover the first batch, and only if it was
+// uncompressed or the Inspector decompressed it.
 type Facts struct {
 	Header
-	Batches int  // how many batches the bytes hold; Header is the first one's
-	Changed bool // the broker has changed codec or type of timestamp since: they are no longer what the producer sent
-	Opened  bool // the records were looked at
-	// RecordsBytes is how long the records are, when they are open.
+	Batches int  // number of batches; Header is that of the first
+	Changed bool // the broker has since changed the codec or the timestamp type
+	Opened  bool // the records were scanned
+	// RecordsBytes is the uncompressed size of the scanned records.
 	RecordsBytes int64
 
-	Keyless int32 // how many records have no key
-	// The least and the greatest timestamp. Records without timestamp (-1) are left out of the least; the greatest is -1
-	// when none has one.
+	Keyless int32 // number of records without a key
+	// The minimum and maximum record timestamps. The minimum ignores NoTimestamp, and the maximum
+	// is NoTimestamp if no record has one.
 	MinTimestamp, MaxSeen int64
 
-	Err error // what is wrong with the bytes, wrapping one of the errors above
+	Err error // why the bytes are invalid; wraps ErrTruncated, ErrMagic, ErrCRC, ErrInvalid or a codec error
 }
 
-// NoTimestamp is the timestamp of a record whose producer knows none.
+// NoTimestamp is the timestamp of a record that has none.
 const NoTimestamp int64 = -1
 
-// Decompressor opens the records of compressed batches.
+// Decompressor decompresses the records of a batch.
 type Decompressor interface {
-	// Open returns what p holds compressed, as a stream that fails after most bytes.
+	// Open returns a stream of the decompressed bytes of p, which fails beyond the given size.
 	Open(codec int, p []byte, most int64) (io.Reader, error)
 	Close()
 }
 
-// Inspector looks at batches. It keeps what it needs from one to the next, and belongs to one user at a time. The zero
-// value opens no compressed batch.
+// Inspector validates batches, reusing its buffers between calls. It is not safe for concurrent
+// use. The zero value does not decompress.
 type Inspector struct {
-	// Decompressor opens compressed batches, each once; nil: they stay closed.
+	// Decompressor decompresses each batch once. If it is nil, compressed records are not
+	// validated.
 	Decompressor Decompressor
-	// MaxDecompressedBytes is how many bytes may come out of one batch.
+	// MaxDecompressedBytes limits the decompressed size of one batch.
 	MaxDecompressedBytes int64
 
 	scanner      Scanner
 	decompressed countingReader
 }
 
-// Inspect looks at what a leader sent a follower: whole batches, each with a good CRC, and uncompressed ones with as many
-// well-formed records as they say. Compressed batches stay closed: the leader has opened them.
+// Inspect validates batches that a follower has fetched: each must be complete and have a valid
+// CRC, and uncompressed ones must hold the stated number of well-formed records. Compressed records
+// are skipped, because the leader has validated them.
 func Inspect(p []byte) Facts {
 	var in Inspector
 	return in.Inspect(p)
 }
 
-// Inspect looks at the records field of a produce request.
+// Inspect validates the records field of a produce request.
 func (in *Inspector) Inspect(p []byte) Facts {
 	var f Facts
 	for len(p) > 0 {
@@ -75,7 +78,7 @@ func (in *Inspector) Inspect(p []byte) Facts {
 	return f
 }
 
-// inspectRecords looks at the records of a batch. What it finds counts for the first.
+// inspectRecords validates a batch's records, and collects statistics for the first batch.
 func (f *Facts) inspectRecords(in *Inspector, records []byte, h *Header) error {
 	first := f.Batches == 1
 	if first {
@@ -108,7 +111,7 @@ func (f *Facts) inspectRecords(in *Inspector, records []byte, h *Header) error {
 	return err
 }
 
-// scanCompressed looks into a compressed batch, and throws away what comes out of it.
+// scanCompressed scans a compressed batch and discards the decompressed bytes.
 func (in *Inspector) scanCompressed(records []byte, h *Header, visit func(int32, Summary) error) error {
 	in.decompressed = countingReader{}
 	stream, err := in.Decompressor.Open(h.Attributes.Codec(), records, in.MaxDecompressedBytes)
@@ -120,10 +123,10 @@ func (in *Inspector) scanCompressed(records []byte, h *Header, visit func(int32,
 	return in.scanner.ScanStream(&in.decompressed, h.Count, visit)
 }
 
-// DecompressedBytes returns how many bytes came out of the last compressed batch.
+// DecompressedBytes returns the decompressed size of the last compressed batch.
 func (in *Inspector) DecompressedBytes() int64 { return in.decompressed.bytes }
 
-// countingReader counts what is read.
+// countingReader counts the bytes read.
 type countingReader struct {
 	source io.Reader
 	bytes  int64

@@ -5,19 +5,20 @@ import (
 	"fmt"
 )
 
-// Marker ends a producer's transaction in a partition. It stands in a control batch of its own:
+// Marker is a transaction marker, which ends a producer's transaction in a partition. It is the
+// only record of a control batch:
 //
-//	key    int16 version 0, int16 0: the transaction was aborted, 1: it was committed
-//	value  int16 version 0, int32 epoch of the coordinator that decided
+//	key    int16 version 0, int16 type (0: abort, 1: commit)
+//	value  int16 version 0, int32 coordinator epoch
 type Marker struct {
 	Committed        bool
 	CoordinatorEpoch int32
 }
 
-// TransactionalBatch is the attribute of a batch that belongs to a transaction, and of the marker that ends one.
+// TransactionalBatch is the attribute of transactional batches and of transaction markers.
 const TransactionalBatch Attributes = 16
 
-// IsMarker says whether the batch holds the end of a transaction.
+// IsMarker reports whether the batch is a transaction marker.
 func (a Attributes) IsMarker() bool { return a.IsTransactional() && a.IsControl() }
 
 // AppendMarker appends the control batch that ends a producer's transaction.
@@ -34,7 +35,8 @@ func AppendMarker(dst []byte, m Marker, producer int64, producerEpoch int16, tim
 	return b.Finish(0)
 }
 
-// ParseMarker reads the marker that a batch holds. Requires: h is the batch's header, and says IsMarker. Errors: ErrInvalid.
+// ParseMarker parses the marker in a batch. Requires: h is the batch's header and IsMarker is true.
+// Errors: ErrInvalid.
 func ParseMarker(batch []byte, h *Header) (m Marker, err error) {
 	if h.Count != 1 || h.Attributes.Codec() != 0 {
 		return m, fmt.Errorf("%w: a transaction's marker in a batch of %d records, codec %d", ErrInvalid, h.Count, h.Attributes.Codec())

@@ -6,7 +6,7 @@ import (
 	"testing"
 )
 
-// These are the bytes behind the header that Apache Kafka writes for a commit by a coordinator of epoch 5.
+// goldenMarker is the record that Apache Kafka writes for a commit with coordinator epoch 5.
 const goldenMarker = "20" + "00" + "00" + "00" + "08" + "00000001" + "0c" + "000000000005" + "00"
 
 func TestMarkersAreThoseOfKafka(t *testing.T) {

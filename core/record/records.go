@@ -5,11 +5,11 @@ import (
 	"fmt"
 )
 
-// Record is one record of a batch. Its bytes point into the batch.
+// Record is one record of a batch. Its slices alias the batch.
 type Record struct {
 	OffsetDelta    int32
 	TimestampDelta int64
-	Key, Value     []byte // nil: null
+	Key, Value     []byte // nil means null
 	Headers        []RecordHeader
 }
 
@@ -19,11 +19,12 @@ type RecordHeader struct {
 	Value []byte
 }
 
-// recordBytesMin is the least a record takes: length, attributes, two deltas, two lengths, header count.
+// recordBytesMin is the minimum size of a record: length, attributes, two deltas, two lengths and
+// the header count.
 const recordBytesMin = 7
 
-// Walk calls visit for every record of an uncompressed batch's records (what follows the header). The Record is reused.
-// It checks that there are exactly count records, each whole. Errors: ErrInvalid.
+// Walk calls visit for each record in the bytes after an uncompressed batch's header, reusing the
+// Record. It checks that there are exactly count complete records. Errors: ErrInvalid.
 func Walk(records []byte, count int32, visit func(*Record) error) error {
 	var r Record
 	for i := range count {
@@ -87,7 +88,7 @@ func (c *cursor) varint() int64 {
 	return v
 }
 
-// varint32 reads what must fit into 32 bits, as every client reads it.
+// varint32 reads a varint that must fit into 32 bits, as clients require.
 func (c *cursor) varint32() int32 {
 	v := c.varint()
 	c.bad = c.bad || v != int64(int32(v))

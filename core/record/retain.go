@@ -5,20 +5,20 @@ import (
 	"math"
 )
 
-// DeleteHorizon is the attribute of a batch whose base timestamp says from when on compaction may remove the batch's
-// records without value (KIP-534).
+// DeleteHorizon is the attribute of a batch whose base timestamp is the time after which compaction
+// may remove its tombstones (KIP-534).
 const DeleteHorizon Attributes = 64
 
-// Retained is what compaction leaves of a batch's records.
+// Retained holds the records of a batch that survive compaction.
 type Retained struct {
-	Records       []byte // with the deltas they had
+	Records       []byte // with their original deltas
 	Count         int32
-	MaxTimestamp  int64 // NoTimestamp when no record is left
-	HasTombstones bool  // one of them has no value: it marks its key as deleted
+	MaxTimestamp  int64 // NoTimestamp if no record is left
+	HasTombstones bool
 }
 
-// Retain copies the records that keep says yes to behind dst. records is what follows the header of an uncompressed batch. The
-// Record is reused. Errors: ErrInvalid.
+// Retain appends the records that keep accepts to dst. records is the bytes after an uncompressed
+// batch's header. The Record is reused. Errors: ErrInvalid.
 func Retain(dst, records []byte, h *Header, keep func(*Record) bool) (Retained, error) {
 	r := Retained{Records: dst, MaxTimestamp: NoTimestamp}
 	var one Record
@@ -38,8 +38,8 @@ func Retain(dst, records []byte, h *Header, keep func(*Record) bool) (Retained, 
 	return r, nil
 }
 
-// Rebase copies records behind dst as they must be for a base timestamp that is greater by so much: each record keeps its
-// time. Errors: ErrInvalid.
+// Rebase appends the records to dst with timestamp deltas adjusted for a base timestamp that has
+// increased by greater. Their absolute timestamps are unchanged. Errors: ErrInvalid.
 func Rebase(dst, records []byte, count int32, greater int64) ([]byte, error) {
 	var one Record
 	for range count {
@@ -50,7 +50,7 @@ func Rebase(dst, records []byte, count int32, greater int64) ([]byte, error) {
 		_, n := binary.Varint(records)
 		body := records[n : len(records)-len(rest)]
 		_, delta := binary.Varint(body[1:])
-		after := body[1+delta:] // from the offset delta on nothing changes
+		after := body[1+delta:] // the rest of the record is unchanged
 		var moved [binary.MaxVarintLen64]byte
 		written := binary.PutVarint(moved[:], one.TimestampDelta-greater)
 		dst = binary.AppendVarint(dst, int64(1+written+len(after)))
@@ -62,8 +62,8 @@ func Rebase(dst, records []byte, count int32, greater int64) ([]byte, error) {
 	return dst, nil
 }
 
-// Append writes a batch with this header behind dst. records is what follows the header, compressed as the attributes say. The
-// length and the checksum are those of what is written, whatever the header says of them.
+// Append appends a batch with this header to dst. records is the bytes after the header, compressed
+// as the attributes say. The length and the CRC are recomputed.
 func (h *Header) Append(dst, records []byte) []byte {
 	be := binary.BigEndian
 	at := len(dst)
@@ -84,8 +84,8 @@ func (h *Header) Append(dst, records []byte) []byte {
 	return dst
 }
 
-// AppendEmpty writes batches without records behind dst that cover the offsets, as Empty makes them: one, unless there are more
-// offsets than one batch can have.
+// AppendEmpty appends empty batches that span the offsets to dst. One is enough unless the range
+// exceeds the maximum offset delta.
 func AppendEmpty(dst []byte, from, end Offset, epoch LeaderEpoch) []byte {
 	for from < end {
 		to := min(end, from+math.MaxInt32)

@@ -7,7 +7,7 @@ import (
 	"pgregory.net/rapid"
 )
 
-// What is left of a batch says the same of each record as before: its offset, its time, its key and its value.
+// Retained records keep their offsets, timestamps, keys and values.
 func TestWhatIsRetainedStaysAsItWas(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		b := NewBuilder(nil, 0, 3)
@@ -78,7 +78,7 @@ func TestWhatIsRetainedStaysAsItWas(t *testing.T) {
 	})
 }
 
-// A batch that is written from its own header and records is the same, byte for byte.
+// Rewriting a batch from its own header and records yields the same bytes.
 func TestAHeaderWritesItsBatchAgain(t *testing.T) {
 	b := NewBuilder(nil, 8, 5)
 	b.SetProducer(1<<40, 3, 17)

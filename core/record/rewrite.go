@@ -5,8 +5,8 @@ import "encoding/binary"
 // logAppendTime is the attribute of a batch whose max timestamp the broker set.
 const logAppendTime Attributes = 8
 
-// Stamp gives a batch the timestamp type and the max timestamp that its topic wants, and the checksum that goes with them.
-// It and Repack change what the CRC covers; nothing else does.
+// Stamp sets a batch's timestamp type and max timestamp, and updates its CRC. Only Stamp and Repack
+// modify the checksummed part of a batch in place.
 func Stamp(batch []byte, h *Header, byBroker bool, maxTimestamp int64) {
 	attributes := h.Attributes &^ logAppendTime
 	if byBroker {
@@ -21,8 +21,8 @@ func Stamp(batch []byte, h *Header, byBroker bool, maxTimestamp int64) {
 	updateCRC(batch[:h.Length], h)
 }
 
-// Repack makes batch one that holds its records with another codec. batch begins with the header as h says; what follows
-// the header are the records as the codec made them.
+// Repack updates the header of a batch whose records have been recompressed with another codec.
+// batch is the header h followed by the recompressed records.
 func Repack(batch []byte, h *Header, codec int) {
 	h.Attributes = h.Attributes&^7 | Attributes(codec)
 	h.Length = len(batch)
@@ -36,5 +36,6 @@ func updateCRC(batch []byte, h *Header) {
 	binary.BigEndian.PutUint32(batch[17:], h.CRC)
 }
 
-// HasDeleteHorizon says whether the base timestamp is a time of deletion, which only a cleaner sets.
+// HasDeleteHorizon reports whether the base timestamp is a delete horizon, which only the cleaner
+// sets.
 func (a Attributes) HasDeleteHorizon() bool { return a&64 != 0 }

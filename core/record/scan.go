@@ -7,36 +7,36 @@ import (
 	"io"
 )
 
-// Summary is what is looked at of a record whose key, value and headers are passed over.
+// Summary describes a record without its key, value and headers.
 type Summary struct {
 	OffsetDelta    int32
 	TimestampDelta int64
 	Keyless        bool
 }
 
-// windowBytes is how much of a stream is held at once. It has room for every field but keys, values and header keys, which
-// are passed over piece by piece.
+// windowBytes is the size of a stream's read buffer. Every field fits into it except keys, values
+// and header keys, which are skipped in pieces.
 const windowBytes = 32 << 10
 
-// Scanner looks at records one after another and keeps none of them: of a batch as it stands, or of a stream. It takes no
-// memory but one window, for streams. The zero value is ready.
+// Scanner validates records from a slice or a stream without retaining them. Its only allocation is
+// the buffer for streams. The zero value is ready to use.
 type Scanner struct {
-	buf       []byte    // at hand
-	source    io.Reader // of more; nil: there is no more
-	window    []byte    // where p of a stream lies
-	err       error     // why there is no more
-	remaining int64     // bytes of the present record that are not read yet
-	malformed bool      // the present record contradicts itself
+	buf       []byte    // unread bytes
+	source    io.Reader // nil if there is no more input
+	window    []byte    // backs buf for a stream
+	err       error     // why the input ended
+	remaining int64     // unread bytes of the current record
+	malformed bool      // the current record is invalid
 }
 
-// Scan calls visit for each of count records, which must be all there are. visit may be nil. Errors: ErrInvalid; the
-// stream's; visit's. p is not changed.
+// Scan calls visit, unless it is nil, for each record. p must hold exactly count records, and is
+// not modified. Errors: ErrInvalid, and those of visit.
 func (s *Scanner) Scan(p []byte, count int32, visit func(i int32, r Summary) error) error {
 	s.buf, s.source, s.err = p, nil, nil
 	return s.scan(count, visit)
 }
 
-// ScanStream does the same with what a stream gives.
+// ScanStream is like Scan for a stream, and also returns the stream's errors.
 func (s *Scanner) ScanStream(from io.Reader, count int32, visit func(i int32, r Summary) error) error {
 	if s.window == nil {
 		s.window = make([]byte, windowBytes)
@@ -70,19 +70,19 @@ func (s *Scanner) scan(count int32, visit func(i int32, r Summary) error) error 
 	return nil
 }
 
-// nextFast is next for the usual record, with no headers and another one behind it, in a fraction of the time. It returns the
-// record's length, or 0 for any that wants a closer look.
+// nextFast is the fast path of next, for a record without headers that is not the last in the
+// buffer. It returns the record's length, or 0 if the slow path is needed.
 func (s *Scanner) nextFast(r *Summary) int {
 	p := s.buf
 	if s.source != nil || len(p) < recordBytesMin {
 		return 0
 	}
 	length, at := varintAt(p, 0)
-	if length < recordBytesMin-1 || length > int64(len(p)-2-at) { // number may read two bytes
+	if length < recordBytesMin-1 || length > int64(len(p)-2-at) { // varintAt may read two bytes
 		return 0
 	}
 	end := at + int(length)
-	if p[end-1] != 0 { // there are headers
+	if p[end-1] != 0 { // the record has headers
 		return 0
 	}
 	delta := int64(0)
@@ -110,8 +110,8 @@ func (s *Scanner) nextFast(r *Summary) int {
 	return end
 }
 
-// varintAt reads a varint at a place with at least another byte behind it, and returns the place after it. What is no varint ends
-// beyond p.
+// varintAt reads the varint at a position that is followed by at least one more byte, and returns
+// the position after it. For an invalid varint, that is beyond p.
 func varintAt(p []byte, at int) (value int64, end int) {
 	if a, b := int64(p[at]), int64(p[at+1]); a < 0x80 {
 		return a>>1 ^ -(a & 1), at + 1
@@ -126,7 +126,7 @@ func varintAt(p []byte, at int) (value int64, end int) {
 	return value, at + n
 }
 
-// next looks at one record.
+// next scans one record.
 func (s *Scanner) next(r *Summary) error {
 	s.malformed, s.remaining = false, binary.MaxVarintLen64
 	length := s.varint()
@@ -134,11 +134,11 @@ func (s *Scanner) next(r *Summary) error {
 		return s.invalid("record length %d", length)
 	}
 	s.remaining = length
-	s.skip(1) // the attributes, which nothing uses
+	s.skip(1) // the unused attributes byte
 	r.TimestampDelta = s.varint()
 	delta := s.varint()
 	r.OffsetDelta = int32(delta)
-	s.malformed = s.malformed || delta != int64(r.OffsetDelta) // 32 bits, as every client reads it
+	s.malformed = s.malformed || delta != int64(r.OffsetDelta) // clients read it as 32 bits
 	r.Keyless = s.bytes() < 0
 	s.bytes()
 	headers := s.varint()
@@ -160,7 +160,7 @@ func (s *Scanner) next(r *Summary) error {
 	return nil
 }
 
-// invalid says what is wrong with a record, or with the stream it should have come from.
+// invalid returns the error for a malformed record, or the stream's error if it caused the problem.
 func (s *Scanner) invalid(format string, args ...any) error {
 	if s.err != nil && !errors.Is(s.err, io.EOF) {
 		return s.err
@@ -171,7 +171,7 @@ func (s *Scanner) invalid(format string, args ...any) error {
 	return fmt.Errorf("%w: %s", ErrInvalid, fmt.Sprintf(format, args...))
 }
 
-// varint reads a number within the record.
+// varint reads a varint within the record.
 func (s *Scanner) varint() int64 {
 	if len(s.buf) < binary.MaxVarintLen64 {
 		s.fill(binary.MaxVarintLen64)
@@ -185,7 +185,7 @@ func (s *Scanner) varint() int64 {
 	return v
 }
 
-// bytes passes over a field with a length and returns the length, -1 for null.
+// bytes skips a length-prefixed field and returns its length, or -1 for null.
 func (s *Scanner) bytes() int64 {
 	length := s.varint()
 	if length < -1 {
@@ -195,7 +195,7 @@ func (s *Scanner) bytes() int64 {
 	return length
 }
 
-// skip passes over n bytes of the record.
+// skip skips n bytes of the record.
 func (s *Scanner) skip(n int64) {
 	if n > s.remaining || s.malformed {
 		s.malformed = true
@@ -213,7 +213,7 @@ func (s *Scanner) skip(n int64) {
 	s.buf = s.buf[n:]
 }
 
-// fill has at least n bytes at hand, if the stream has so many.
+// fill buffers at least n bytes, if the stream has that many.
 func (s *Scanner) fill(n int) {
 	if s.source == nil || s.err != nil || len(s.buf) >= n {
 		return
@@ -234,5 +234,5 @@ func (s *Scanner) fill(n int) {
 	s.buf = s.window[:held]
 }
 
-// maxEmptyReads bounds how often a reader may give nothing.
+// maxEmptyReads bounds the reads that return neither data nor an error.
 const maxEmptyReads = 100

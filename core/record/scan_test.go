@@ -11,7 +11,8 @@ import (
 	"pgregory.net/rapid"
 )
 
-// TestAGlanceSeesWhatALookSees compares records that lie there with the same ones in a stream, which are never glanced at.
+// TestAGlanceSeesWhatALookSees compares the fast path for slices with the slow path that streams
+// take.
 func TestAGlanceSeesWhatALookSees(t *testing.T) {
 	glanced := 0
 	rapid.Check(t, func(t *rapid.T) {
@@ -65,7 +66,7 @@ func TestAGlanceSeesWhatALookSees(t *testing.T) {
 	}
 }
 
-// BenchmarkInspect looks at a batch of 1 MiB with records of 1 KiB, as a produce request brings it.
+// BenchmarkInspect inspects a produced batch of 1 MiB with 1 KiB records.
 func BenchmarkInspect(b *testing.B) {
 	builder := NewBuilder(nil, 0, 0)
 	value := make([]byte, 1<<10)

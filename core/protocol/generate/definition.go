@@ -20,48 +20,49 @@ func (v versions) intersect(o versions) versions {
 	return versions{max(v.min, o.min), min(v.max, o.max)}
 }
 
-// noVersions is a range that contains nothing.
+// noVersions returns the empty range.
 func noVersions() versions { return versions{1, 0} }
 
-// definition is one file.
+// definition is the definition of one API, record, key, value or header.
 type definition struct {
 	kind       string // api, record, control, key, value, data or header
-	topic      string // of keys and values: the internal topic
+	topic      string // for keys and values: the internal topic
 	key        int
 	name       string
 	versions   versions
 	flexible   versions
 	advertised versions
-	hot        bool         // worth straight code
-	messages   []*structure // request and response, or the one
+	hot        bool         // generate straight-line code
+	messages   []*structure // the request and the response, or the only message
 }
 
 // structure becomes a Go struct.
 type structure struct {
 	name    string
 	fields  []*field
-	message *definition // of top-level structs
+	message *definition // set for top-level structs
 	def     *definition
-	usedIn  versions // in which the struct occurs
-	element bool     // of an array
+	usedIn  versions // the versions in which the struct occurs
+	element bool     // the struct is an array element
 }
 
-// field becomes a field of one.
+// field becomes a field of a Go struct.
 type field struct {
 	message      *definition
 	name         string
 	typ          string     // without []
-	array        bool       // of typ
-	structure    *structure // if typ names one
+	array        bool       // the field is an array of typ
+	structure    *structure // set if typ is a struct
 	versions     versions
 	nullable     versions
 	defaultValue string // as written; "" is Kafka's zero
-	tag          int    // -1: not tagged
+	tag          int    // -1 if not tagged
 	inflexible   bool
 	ignorable    bool
 }
 
-// parse reads one definition file: one definition, or those of an internal topic's key and value.
+// parse parses one file. It yields one definition, or two for the key and value of an internal
+// topic.
 func parse(text string) ([]*definition, error) {
 	p := &parser{structs: map[string]*structure{}}
 	for i, line := range strings.Split(text, "\n") {
@@ -111,8 +112,8 @@ func (s *structure) finish() error {
 	return nil
 }
 
-// computeUsedVersions works out in which versions the structs below s occur: those of the fields that have them, where the struct
-// with the field occurs.
+// computeUsedVersions computes the versions in which each nested struct occurs: those of its field,
+// intersected with those of the enclosing struct.
 func (s *structure) computeUsedVersions() {
 	for _, f := range s.fields {
 		if sub := f.structure; sub != nil {
@@ -128,8 +129,8 @@ func (s *structure) computeUsedVersions() {
 
 type parser struct {
 	defs    []*definition
-	def     *definition  // the one that fields belong to
-	stack   []*structure // the structs a field may belong to, outermost first
+	def     *definition  // the definition that receives fields
+	stack   []*structure // the enclosing structs, outermost first
 	structs map[string]*structure
 }
 
@@ -226,7 +227,7 @@ func (p *parser) parseHeader(words []string) error {
 	return nil
 }
 
-// withoutHot takes that word, which may end the line, away.
+// withoutHot removes a trailing "hot" and reports whether there was one.
 func withoutHot(words []string) ([]string, bool) {
 	if last := len(words) - 1; words[last] == "hot" {
 		return words[:last], true
@@ -305,7 +306,7 @@ func (f *field) parseOptions(words []string) error {
 	return nil
 }
 
-// check refuses what the notation can say and the generator does not do, or what cannot be meant.
+// check rejects fields that the notation allows but that are unsupported or meaningless.
 func (p *parser) check(f *field) error {
 	basic := f.structure == nil
 	switch {
@@ -331,7 +332,8 @@ func (p *parser) check(f *field) error {
 	return nil
 }
 
-// checkMinSize refuses arrays whose elements may take no bytes: their number could not be checked against anything.
+// checkMinSize rejects arrays whose elements can be zero bytes long, because their count could not
+// be checked against the input size.
 func (f *field) checkMinSize() error {
 	for v := f.versions.min; f.array && v <= f.versions.max; v++ {
 		if f.minElemSize(v) == 0 {

@@ -23,7 +23,7 @@ func (e *emitter) source() ([]byte, error) {
 	return src, nil
 }
 
-// emitMessage writes a message and the structs below it.
+// emitMessage generates a message and its nested structs.
 func emitMessage(m *structure) ([]byte, error) {
 	e := &emitter{}
 	for _, s := range structures(m) {
@@ -70,7 +70,7 @@ func (e *emitter) structure(s, top *structure) {
 	e.p("}\n")
 }
 
-// comment says in which versions a field exists or may be null.
+// comment describes the versions in which a field exists or is nullable.
 func (f *field) comment(all versions) string {
 	text := ""
 	if f.versions != all {
@@ -105,7 +105,7 @@ func (v versions) text(all versions) string {
 	return fmt.Sprintf("%d-%d", v.min, v.max)
 }
 
-// zero is the Go value of the field's default, or "" if that is Go's zero.
+// zero returns the field's default as a Go expression, or "" if it is Go's zero value.
 func (f *field) zero() string {
 	switch {
 	case f.defaultValue == "null":
@@ -115,9 +115,9 @@ func (f *field) zero() string {
 	case f.array:
 		return ""
 	case f.nullStruct():
-		return "new(" + f.structure.name + ")" // has defaults of its own too
+		return "new(" + f.structure.name + ")" // the struct has its own defaults too
 	case f.structure != nil:
-		return "" // has defaults of its own, see defaults
+		return "" // the struct has its own defaults; see defaults
 	case f.nullString():
 		return fmt.Sprintf("NullString{Value: %q, Valid: true}", f.defaultValue)
 	case f.typ == "string" && f.defaultValue != "":
@@ -170,11 +170,11 @@ func (e *emitter) defaults(s *structure) {
 	e.p("}\n")
 }
 
-// hasDefault tells whether a struct that is not a message has Default: where its defaults are not all Go's zero, and
-// where the straight code may read it twice.
+// hasDefault reports whether a nested struct needs a Default method: it has nonzero defaults, or
+// straight-line code may decode it twice.
 func (s *structure) hasDefault() bool { return s.hasDefaults() || s.def.hot && !s.element }
 
-// minSize writes the least encoded size of a struct that is an array's element, by version.
+// minSize generates the function for an array element's minimum encoded size by version.
 func (e *emitter) minSize(s *structure) {
 	if s.message != nil {
 		return
@@ -206,7 +206,7 @@ func isConstantSize(v versions, size func(int) int) bool {
 	return true
 }
 
-// isDefault writes the comparison with the default, for structs that are fields by themselves.
+// isDefault generates the comparison with the default, for structs that are not array elements.
 func (e *emitter) isDefault(s, top *structure) {
 	used := false
 	for _, o := range structures(top) {
@@ -228,7 +228,7 @@ func (e *emitter) isDefault(s, top *structure) {
 	e.p("return !(%s)\n}\n", text)
 }
 
-// notDefault is the Go condition that the field m.name is worth sending.
+// notDefault returns the Go condition that the field differs from its default.
 func (f *field) notDefault() string {
 	x := "m." + f.name
 	switch {

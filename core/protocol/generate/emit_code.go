@@ -7,7 +7,8 @@ import (
 	"strings"
 )
 
-// condition is a Go expression on version, given that version is within all; "" is always, "false" never.
+// condition returns a Go expression for version being in v, given that it is in all. "" means
+// always, and "false" never.
 func (v versions) condition(all versions) string {
 	v = v.intersect(all)
 	switch {
@@ -25,7 +26,7 @@ func (v versions) condition(all versions) string {
 	return fmt.Sprintf("version >= %d && version <= %d", v.min, v.max)
 }
 
-// outside is the opposite.
+// outside returns the negation of condition.
 func (v versions) outside(all versions) string {
 	v = v.intersect(all)
 	switch {
@@ -37,7 +38,7 @@ func (v versions) outside(all versions) string {
 	return fmt.Sprintf("(version < %d || version > %d)", v.min, v.max)
 }
 
-// parenthesize puts a condition in parentheses where it stands beside another.
+// parenthesize wraps a condition in parentheses if it needs them as an operand.
 func parenthesize(condition string) string {
 	if strings.Contains(condition, "||") {
 		return "(" + condition + ")"
@@ -45,7 +46,7 @@ func parenthesize(condition string) string {
 	return condition
 }
 
-// expr is the condition as an argument.
+// expr returns the condition as a boolean argument.
 func (v versions) expr(all versions) string {
 	if c := v.condition(all); c != "" {
 		return c
@@ -60,7 +61,7 @@ func (f *field) flexible() string {
 	return "flexible"
 }
 
-// usesVersion tells whether the code of a struct, without its messages' check, looks at version.
+// usesVersion reports whether a struct's code reads version, apart from a message's range check.
 func (s *structure) usesVersion() bool {
 	if f := s.def.flexible.condition(s.usedIn); f != "" && f != "false" {
 		return true
@@ -92,7 +93,7 @@ func (s *structure) emitSignature(e *emitter, method, with string) {
 	}
 }
 
-// withFlexible writes what body writes, and before it what flexible is, if body looks at it.
+// withFlexible generates body, preceded by the declaration of flexible if body uses it.
 func (e *emitter) withFlexible(s *structure, body func()) {
 	before := e.Len()
 	body()
@@ -121,7 +122,7 @@ func (s *structure) tagged() []*field {
 	return list
 }
 
-// when writes body under a condition on version.
+// when generates body under a condition on version.
 func (e *emitter) when(condition string, body func()) {
 	if condition == "" {
 		body()
@@ -162,7 +163,8 @@ func (e *emitter) encodeFields(s *structure) {
 	e.encodeTags(s)
 }
 
-// lossCondition is the condition that dropping the field loses something. Null and empty strings and arrays are alike here.
+// lossCondition returns the condition that dropping the field loses data. Null and empty strings
+// and arrays are equivalent here.
 func (f *field) lossCondition() string {
 	if f.nullString() && f.defaultValue == "" {
 		return fmt.Sprintf("!m.%s.empty()", f.name)
@@ -202,7 +204,7 @@ func (e *emitter) encodeTags(s *structure) {
 	})
 }
 
-// sendCondition is the condition that a tagged field is sent, in a flexible version.
+// sendCondition returns the condition under which a tagged field is sent in a flexible version.
 func (f *field) sendCondition(s *structure) string {
 	all := s.usedIn.intersect(f.message.flexible)
 	if c := f.versions.intersect(all).condition(all); c != "" {
@@ -211,7 +213,8 @@ func (f *field) sendCondition(s *structure) string {
 	return f.notDefault()
 }
 
-// presence returns the function for whether a struct is there: Kafka writes that in another way in a tagged field.
+// presence returns the name of the function that codes a nullable struct's marker, which differs
+// within a tagged field.
 func (f *field) presence(plain string) string {
 	if f.tag >= 0 {
 		return plain + "Tagged"
@@ -271,15 +274,15 @@ func (e *emitter) decode(s *structure) {
 	e.p("}\n")
 }
 
-// isReused tells whether a field's array is decoded into again.
+// isReused reports whether decoding reuses the field's array.
 func (f *field) isReused() bool { return f.array && f.tag < 0 && f.nullable.empty() }
 
-// hasReusedArrays tells whether a struct has arrays that are decoded into again.
+// hasReusedArrays reports whether decoding reuses any array of the struct.
 func (s *structure) hasReusedArrays() bool {
 	return slices.ContainsFunc(s.fields, (*field).isReused)
 }
 
-// prepareReuse writes the method that makes a struct ready to be decoded into once more.
+// prepareReuse generates the resetForReuse method.
 func (e *emitter) prepareReuse(s *structure) {
 	if !s.hasReusedArrays() {
 		return
@@ -394,7 +397,7 @@ func (e *emitter) decodeField(s *structure, f *field, nullable string) {
 	e.p("}\n}")
 }
 
-// minSizeExpr is the least encoded size of an element, as a Go expression.
+// minSizeExpr returns an element's minimum encoded size as a Go expression.
 func (f *field) minSizeExpr(flexible string) string {
 	if s := f.structure; s != nil {
 		if size := s.minSizeAt; isConstantSize(s.usedIn, size) {

@@ -4,10 +4,10 @@ import (
 	"fmt"
 )
 
-// Messages that are not hot are described to a coder by one method, code, which both encodes and decodes: a third of
-// the instructions, for a few nanoseconds a field. See coder.go in the package.
+// A message that is not hot has one method, code, that both encodes and decodes through a coder.
+// That is much less code, for a few nanoseconds per field. See coder.go in package protocol.
 
-// compact writes the methods of such a struct.
+// compact generates the methods of a struct in compact form.
 func (e *emitter) compact(s *structure) {
 	d := s.def
 	if s.message != nil {
@@ -53,7 +53,7 @@ func (e *emitter) compactOne(s *structure, f *field) {
 	e.p("c.absent(%q, version)\n}", s.name+"."+f.name)
 }
 
-// usesVersionCompact tells whether the method looks at version.
+// usesVersionCompact reports whether the code method reads version.
 func (s *structure) usesVersionCompact() bool {
 	for _, f := range s.fields {
 		if f.versions.condition(s.usedIn) != "" || f.structure != nil {
@@ -157,7 +157,7 @@ func (e *emitter) compactArray(f *field, x, where, nullable string) {
 	e.p("}")
 }
 
-// hasDefaults tells whether some default is not Go's zero.
+// hasDefaults reports whether any default differs from Go's zero value.
 func (s *structure) hasDefaults() bool {
 	for _, f := range s.fields {
 		if f.zero() != "" || f.structure != nil && !f.array && !f.nullStruct() && f.structure.hasDefaults() {

@@ -87,8 +87,8 @@ func TestBadDefinitionsAreRefused(t *testing.T) {
 	}
 }
 
-// TestNullDefaultsAreKafkas holds what the definitions say is null by default against Kafka's list. In Go a nil slice
-// may be an empty array too, so that only the definitions can be judged.
+// TestNullDefaultsAreKafkas compares the fields that default to null with Kafka's list. It checks
+// the definitions, because in Go a nil slice can also be an empty array.
 func TestNullDefaultsAreKafkas(t *testing.T) {
 	text, err := os.ReadFile("../testdata/kafka/defaults.txt")
 	if err != nil {

@@ -1,10 +1,10 @@
 package main
 
-// basicType is what the generator knows of a type that is not a struct.
+// basicType describes a type that is not a struct.
 type basicType struct {
 	goType         string
-	method         string // of Reader and Writer, for those that need neither length nor null
-	minEncodedSize int    // encoded bytes at least, in versions that are not flexible
+	method         string // of Reader and Writer, for types without a length or null
+	minEncodedSize int    // in non-flexible versions
 	size           int    // bytes in memory, on 64-bit machines
 	align          int
 }
@@ -51,10 +51,10 @@ func (f *field) elemType() string {
 
 func (f *field) nullString() bool { return f.typ == "string" && !f.array && !f.nullable.empty() }
 
-// nullStruct tells whether the field is a pointer to its struct.
+// nullStruct reports whether the field is a pointer to its struct.
 func (f *field) nullStruct() bool { return f.structure != nil && !f.array && !f.nullable.empty() }
 
-// elemSize is the memory one element takes, which is what an array is charged for.
+// elemSize returns an element's size in memory, which is charged to the budget, and its alignment.
 func (f *field) elemSize() (size, align int) {
 	if f.nullStruct() {
 		return 8, 8
@@ -69,7 +69,7 @@ func (f *field) elemSize() (size, align int) {
 	return b.size, b.align
 }
 
-// size lays a struct out as Go does.
+// size returns a struct's size and alignment in Go.
 func (s *structure) size() (size, align int) {
 	align = 1
 	for _, f := range s.fields {
@@ -83,11 +83,11 @@ func (s *structure) size() (size, align int) {
 	return (size + align - 1) / align * align, align
 }
 
-// minElemSize is the least encoded size of the field, or of one element of it.
+// minElemSize returns the minimum encoded size of the field, or of one of its elements.
 func (f *field) minElemSize(version int) int {
 	flexible := f.flexibleIn(version)
 	if f.nullStruct() {
-		return 1 // whether there is one
+		return 1 // the null marker
 	}
 	if f.structure != nil {
 		return f.structure.minEncodedSize(version, flexible)
@@ -102,7 +102,7 @@ func (f *field) flexibleIn(version int) bool {
 	return f.message.flexible.contains(version) && !f.inflexible
 }
 
-// minEncodedSize is the least encoded size of a struct.
+// minEncodedSize returns the minimum encoded size of a struct.
 func (s *structure) minEncodedSize(version int, flexible bool) int {
 	n := 0
 	if flexible {

@@ -1,5 +1,6 @@
-// Command generate writes the message types of package protocol from their definitions; the notation is described in
-// that package's documentation. It is run by `go generate` in the package's folder.
+// Command generate generates the message types of package protocol from their definitions. That
+// package's documentation describes the notation. Run it with `go generate` in that package's
+// directory.
 package main
 
 import (
@@ -18,7 +19,8 @@ func main() {
 	}
 }
 
-// run renews the generated files of the package in dir, and removes those that have no definition any more.
+// run regenerates the files of the package in dir, and removes those that no longer have a
+// definition.
 func run(dir string) error {
 	files, err := generate(filepath.Join(dir, "definitions"))
 	if err != nil {
@@ -57,7 +59,7 @@ func generate(dir string) (map[string][]byte, error) {
 	if files["apis.gen.go"], err = emitTables(defs); err != nil {
 		return nil, err
 	}
-	// Messages that tests alone use stand in no table.
+	// Test-only messages appear in no table.
 	more, err := generateDir(filepath.Join(dir, "test"), ".gen_test.go", files)
 	if err != nil {
 		return nil, err
@@ -65,7 +67,8 @@ func generate(dir string) (map[string][]byte, error) {
 	return files, checkUnique(append(defs, more...))
 }
 
-// generateDir adds the files of one folder's definitions, and returns these by key.
+// generateDir adds the files for one directory of definitions, and returns the definitions sorted
+// by key.
 func generateDir(dir, suffix string, files map[string][]byte) ([]*definition, error) {
 	paths, err := filepath.Glob(filepath.Join(dir, "*.txt"))
 	if err != nil {
@@ -108,7 +111,7 @@ func generateDir(dir, suffix string, files map[string][]byte) ([]*definition, er
 	return defs, nil
 }
 
-// checkUnique refuses two structs of one name, and two messages of one key.
+// checkUnique rejects duplicate struct names and duplicate message keys.
 func checkUnique(defs []*definition) error {
 	seen := map[string]bool{}
 	for _, d := range defs {
@@ -135,7 +138,7 @@ func checkUnique(defs []*definition) error {
 	return nil
 }
 
-// structures lists a struct and those below it, each once, in the order of the definition.
+// structures returns a struct and its nested structs, each once, in definition order.
 func structures(top *structure) []*structure {
 	list := []*structure{top}
 	seen := map[*structure]bool{top: true}
