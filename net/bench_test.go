@@ -8,7 +8,7 @@ import (
 	"barnabas/net"
 )
 
-// BenchmarkEcho is one round trip on loopback: a plain client and our server, 1 and 16 frames in flight.
+// BenchmarkEcho measures a loopback round trip from a plain socket, with 1 and 16 frames in flight.
 func BenchmarkEcho(b *testing.B) {
 	for _, c := range []struct {
 		name           string

@@ -6,51 +6,54 @@ import (
 	"time"
 )
 
-// budget bounds the memory of all received frames together: those that are half there, and those that the loop has not
-// released. A reader that finds nothing left waits, so its socket is not read, and TCP holds the peer back.
+// budget bounds the total memory of received frames, both partial ones and those that the loop has
+// not released. A reader that exhausts it blocks, so its socket is not read and TCP applies
+// backpressure to the peer.
 //
-// Half-received frames hold what others wait for, so a budget alone could stop for ever. Therefore one frame at a time may
-// exceed it, until it is released; and while somebody waits, frames that do not come on are given up (see relieve). Small
-// frames have an eighth for themselves, so that they pass wherever large ones wait.
+// Partial frames could hold the whole budget and deadlock. To prevent that, one frame at a time may
+// overdraw it until it is released, and stalled frames are dropped while any reader waits (see
+// relievePressure). An eighth of the budget is reserved for small frames, so that large ones cannot
+// block them.
 type budget struct {
-	max              int64        // 0: no bound
+	max              int64        // 0 means unlimited
 	used             atomic.Int64 // by all frames
-	smallUsed        atomic.Int64 // by small ones
+	smallUsed        atomic.Int64 // by small frames
 	waiting          atomic.Int32
-	onPressure       func()        // called while somebody waits,
-	pressureInterval time.Duration // so often
+	onPressure       func()        // called periodically while a reader waits
+	pressureInterval time.Duration // the period of onPressure
 
 	mu          sync.Mutex
-	queue       []*waiter // in the order they came
-	smallQueue  []*waiter // the same, for small frames
-	waiterCount int64     // how many ever waited
-	overdrawnBy *account  // whose unfinished frame exceeds
+	queue       []*waiter // FIFO
+	smallQueue  []*waiter // FIFO, for small frames
+	waiterCount int64     // source of waiter.sequence
+	overdrawnBy *account  // the account whose partial frame overdraws the budget
 	exceeded    atomic.Bool
 }
 
-// account is what one connection takes of it.
+// account is one connection's handle on the budget.
 type account struct {
 	budget    *budget
-	isWaiting atomic.Bool // for memory, or for the loop: it is not the peer who lets us wait
+	isWaiting atomic.Bool // blocked on memory or on the loop rather than on the peer
 }
 
-// waiter is a reader that waits for so many bytes.
+// waiter is a reader that waits for memory.
 type waiter struct {
 	account  *account
 	bytes    int64
-	sequence int64 // the less, the longer it waits
+	sequence int64 // arrival order
 	ready    chan struct{}
 }
 
-// smallFrameBytes is the size of frames that pass where larger ones wait.
+// smallFrameBytes is the size limit for frames that can bypass waiting large ones.
 const smallFrameBytes = 64 << 10
 
-// fits says whether n bytes that were added to what is used may stay.
+// fits reports whether an allocation of n bytes is within the budget, given the usage that includes
+// it.
 func (b *budget) fits(n, used int64) bool {
 	return b.max == 0 || used <= b.max && b.waiting.Load() == 0 || n <= smallFrameBytes && b.smallUsed.Load() <= b.max/8
 }
 
-// adjust adds n bytes, or takes them away.
+// adjust adds n, which may be negative, to the usage.
 func (b *budget) adjust(n int64) int64 {
 	if -smallFrameBytes <= n && n <= smallFrameBytes {
 		b.smallUsed.Add(n)
@@ -58,7 +61,8 @@ func (b *budget) adjust(n int64) int64 {
 	return b.used.Add(n)
 }
 
-// tryAcquire takes n bytes if there are as many. Else call await: what this one looked at may have kept others from getting some.
+// tryAcquire acquires n bytes if they are available. On failure the caller must call acquire,
+// because the attempt may have briefly blocked other readers.
 func (a *account) tryAcquire(n int64) bool {
 	if a.budget.fits(n, a.budget.adjust(n)) {
 		return true
@@ -67,17 +71,16 @@ func (a *account) tryAcquire(n int64) bool {
 	return false
 }
 
-// acquire takes n bytes when there are as many, or when gone is closed, since the connection ends then. It says how long it
-// waited.
+// acquire blocks until it has n bytes or gone is closed, and returns how long it waited.
 func (a *account) acquire(n int64, gone <-chan struct{}) time.Duration {
 	b, begun := a.budget, time.Now()
 	b.mu.Lock()
-	if b.overdrawnBy == a { // its frame must get whole, so it waits for nobody
+	if b.overdrawnBy == a { // the overdrawn frame must complete, so it never waits
 		b.adjust(n)
 		b.mu.Unlock()
 		return 0
 	}
-	b.waiting.Add(1) // before it is looked how much there is, so that whoever gives some back sees it
+	b.waiting.Add(1) // before checking the usage, so that a concurrent release sees the waiter
 	b.waiterCount++
 	w := &waiter{a, n, b.waiterCount, make(chan struct{})}
 	if n <= smallFrameBytes {
@@ -93,8 +96,8 @@ func (a *account) acquire(n int64, gone <-chan struct{}) time.Duration {
 	return time.Since(begun)
 }
 
-// endFrame is told that the account's unfinished frame is whole, or given up. It says whether that was the one that exceeds: then
-// settle is to be called when it is released.
+// endFrame records that the account's partial frame is complete or dropped. It reports whether that
+// frame held the overdraft; if so, call endOverdraft when it is released.
 func (a *account) endFrame() (exceeds bool) {
 	b := a.budget
 	if !b.exceeded.Load() {
@@ -109,7 +112,7 @@ func (a *account) endFrame() (exceeds bool) {
 	return true
 }
 
-// endOverdraft lets another frame exceed.
+// endOverdraft lets another frame overdraw the budget.
 func (b *budget) endOverdraft() {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -117,7 +120,7 @@ func (b *budget) endOverdraft() {
 	b.grant()
 }
 
-// wait returns when there is memory, or the connection ends.
+// wait returns when memory is granted or the connection ends.
 func (w *waiter) wait(gone <-chan struct{}) {
 	b := w.account.budget
 	timer := time.NewTimer(max(b.pressureInterval, time.Millisecond))
@@ -138,7 +141,7 @@ func (w *waiter) wait(gone <-chan struct{}) {
 	}
 }
 
-// cancelWait ends a wait, unless it has just got what it waited for.
+// cancelWait removes a waiter unless it has just been granted its memory.
 func (b *budget) cancelWait(w *waiter) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -154,7 +157,7 @@ func (b *budget) cancelWait(w *waiter) {
 	}
 }
 
-// grant gives those that wait what there is, in their order. Requires: b.mu is held.
+// grant hands available memory to the waiters in order. Requires: b.mu is held.
 func (b *budget) grant() {
 	for {
 		for len(b.smallQueue) > 0 && (b.smallUsed.Load()+b.smallQueue[0].bytes <= b.max/8 || b.used.Load()+b.smallQueue[0].bytes <= b.max) {
@@ -166,7 +169,7 @@ func (b *budget) grant() {
 		if b.exceeded.Load() || len(b.smallQueue)+len(b.queue) == 0 {
 			return
 		}
-		// Small ones, too, may all be half there.
+		// Small frames can all be partial too.
 		longest := &b.queue
 		if len(b.queue) == 0 || len(b.smallQueue) > 0 && b.smallQueue[0].sequence < b.queue[0].sequence {
 			longest = &b.smallQueue
@@ -177,7 +180,7 @@ func (b *budget) grant() {
 	}
 }
 
-// grantFirst gives the first one what it waits for, and returns the others.
+// grantFirst grants the first waiter's request and returns the rest of the queue.
 func (b *budget) grantFirst(queue []*waiter) []*waiter {
 	w := queue[0]
 	queue[0] = nil
@@ -187,7 +190,7 @@ func (b *budget) grantFirst(queue []*waiter) []*waiter {
 	return queue[1:]
 }
 
-// wantedBytes returns how many bytes are waited for.
+// wantedBytes returns the total that waiters have requested.
 func (b *budget) wantedBytes() (n int64) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -199,10 +202,10 @@ func (b *budget) wantedBytes() (n int64) {
 	return n
 }
 
-// charge takes n bytes without waiting.
+// charge adds n bytes without waiting.
 func (a *account) charge(n int64) { a.budget.used.Add(n) }
 
-// release gives back a frame of n bytes, and what was added for it.
+// release returns a frame's n bytes and its additional charge.
 func (a *account) release(n, added int64) {
 	b := a.budget
 	b.used.Add(-added)

@@ -8,14 +8,14 @@ import (
 	"time"
 )
 
-// mustAcquire takes n bytes, now or later.
+// mustAcquire acquires n bytes, waiting if necessary.
 func (a *account) mustAcquire(n int64, gone <-chan struct{}) {
 	if !a.tryAcquire(n) {
 		a.acquire(n, gone)
 	}
 }
 
-// releaseFrame gives back a frame that is whole, and had n bytes.
+// releaseFrame releases a complete frame of n bytes.
 func (a *account) releaseFrame(n int64) {
 	exceeds := a.endFrame()
 	a.release(n, 0)
@@ -24,7 +24,7 @@ func (a *account) releaseFrame(n int64) {
 	}
 }
 
-// acquireAsync starts to take n bytes and says through the channel when it has them.
+// acquireAsync acquires n bytes in a goroutine, and signals success on the returned channel.
 func acquireAsync(a *account, n int64, gone chan struct{}) chan struct{} {
 	has := make(chan struct{})
 	go func() {
@@ -34,8 +34,8 @@ func acquireAsync(a *account, n int64, gone chan struct{}) chan struct{} {
 	return has
 }
 
-// awaitWaiter returns when one waits. Whoever gets memory gets it within the call that gives it, so that a look at who waits is
-// enough from there on.
+// awaitWaiter returns once one reader is waiting. Memory is granted synchronously on release, so
+// later checks need not wait.
 func (b *budget) awaitWaiter(t *testing.T) {
 	t.Helper()
 	for deadline := time.Now().Add(10 * time.Second); b.waiting.Load() != 1; runtime.Gosched() {
@@ -43,7 +43,7 @@ func (b *budget) awaitWaiter(t *testing.T) {
 			t.Fatal("nobody waits")
 		}
 	}
-	b.mu.Lock() // what it does before it waits is done
+	b.mu.Lock() // the waiter has finished its critical section
 	defer b.mu.Unlock()
 }
 
@@ -59,14 +59,14 @@ func TestABudgetHoldsReadersBack(t *testing.T) {
 	}
 	a[0].mustAcquire(2*large, nil)
 	a[1].mustAcquire(large, nil)
-	over := acquireAsync(&a[2], large, nil) // the one that may exceed
+	over := acquireAsync(&a[2], large, nil) // gets the overdraft
 	<-over
 	second := acquireAsync(&a[3], large, nil)
 	b.awaitWaiter(t)
 	if !b.hasOneWaiter() || b.used.Load() != 4*large {
 		t.Fatalf("%d bytes are used of %d", b.used.Load(), b.max)
 	}
-	a[2].mustAcquire(large, nil) // and goes on exceeding, so that its frame gets whole
+	a[2].mustAcquire(large, nil) // and keeps it, so that its frame can complete
 	a[0].release(large, 0)
 	if !b.hasOneWaiter() {
 		t.Error("one got memory while more was used than there is")
@@ -82,7 +82,7 @@ func TestSmallFramesPassLargeOnes(t *testing.T) {
 	b := &budget{max: 8 * large}
 	one, two := account{budget: b}, account{budget: b}
 	one.mustAcquire(8*large, nil)
-	one.mustAcquire(large, nil) // exceeds
+	one.mustAcquire(large, nil) // overdraws
 	acquireAsync(&two, large, nil)
 	b.awaitWaiter(t)
 	one.release(large, 0)
@@ -93,12 +93,12 @@ func TestSmallFramesPassLargeOnes(t *testing.T) {
 	}
 }
 
-// However much one frame exceeds what there is.
+// The reserve for small frames holds however far one frame overdraws the budget.
 func TestSmallFramesHaveMemoryOfTheirOwn(t *testing.T) {
 	b := &budget{max: 8 * large}
 	one := account{budget: b}
 	one.mustAcquire(7*large, nil)
-	one.mustAcquire(20*large, nil) // exceeds
+	one.mustAcquire(20*large, nil) // overdraws
 	small := make([]account, 4)
 	for i := range small[:3] {
 		small[i].budget = b
@@ -111,11 +111,11 @@ func TestSmallFramesHaveMemoryOfTheirOwn(t *testing.T) {
 	<-has
 }
 
-// Who exceeded does so for one frame, however many small ones follow at once.
+// An overdraft covers one frame, however many small ones follow immediately.
 func TestNobodyExceedsForEver(t *testing.T) {
 	b := &budget{max: large}
 	busy, other := account{budget: b}, account{budget: b}
-	busy.mustAcquire(2*large, nil) // exceeds
+	busy.mustAcquire(2*large, nil) // overdraws
 	has := acquireAsync(&other, 2*large, nil)
 	b.awaitWaiter(t)
 	busy.mustAcquire(1000, nil)
@@ -145,11 +145,11 @@ func TestAWaitEndsWithItsConnection(t *testing.T) {
 	}
 }
 
-// Many readers whose frames grow piece by piece, far more than there is memory for, all get through, and never do more than
-// the budget and one frame exist.
+// Many readers with growing frames, far beyond the budget in total, all complete. Usage never
+// exceeds the budget plus one frame.
 func TestReadersGetThroughTogether(t *testing.T) { checkReadersProgress(t, 1<<20, 100<<10, 700<<10) }
 
-// Also when all that is half there is small.
+// Readers also make progress if all partial frames are small.
 func TestReadersOfSmallFramesGetThroughTogether(t *testing.T) {
 	checkReadersProgress(t, 64<<10, 4<<10, 60<<10)
 }
@@ -182,13 +182,13 @@ func checkReadersProgress(t *testing.T, most, first, frame int64) {
 	if b.used.Load() != 0 || b.waiting.Load() != 0 || len(b.queue)+len(b.smallQueue) != 0 || b.exceeded.Load() {
 		t.Errorf("%d bytes, %d waiting, %d and %d queued", b.used.Load(), b.waiting.Load(), len(b.queue), len(b.smallQueue))
 	}
-	// While a reader looks whether there is memory, what it asks for is counted for a moment.
+	// A reader's request is briefly counted while it checks for memory.
 	if peak.Load() > most+41*frame {
 		t.Errorf("%d bytes at once", peak.Load())
 	}
 }
 
-// A frame may stand still between two looks, whenever it began.
+// A frame is stalled only after two checks without progress, whenever it started.
 func TestAFrameIsStalledAfterTwoLooks(t *testing.T) {
 	c := &conn{}
 	c.reader.partialBytes.Store(1000)
@@ -198,6 +198,6 @@ func TestAFrameIsStalledAfterTwoLooks(t *testing.T) {
 				t.Errorf("frame %d, look %d says %v", frame, look, got)
 			}
 		}
-		c.reader.totalFrames.Add(1) // and the next one has begun
+		c.reader.totalFrames.Add(1) // and the next frame has started
 	}
 }

@@ -10,20 +10,20 @@ import (
 	"barnabas/core/env"
 )
 
-// errStalled ends a connection whose unfinished frame held what others waited for.
+// errStalled closes a connection whose stalled partial frame held memory that others needed.
 var errStalled = errors.New("a part of a request came and no more, and others waited for its memory")
 
-// readProgress is how a connection fares while others wait for memory.
+// readProgress is a connection's state at the last memory pressure check.
 type readProgress struct {
-	inFrame bool  // a frame, by the last look
-	bytes   int64 // bytes by then
-	frames  int64 // frames by then
-	stalls  int   // looks at which little had come since the one before
+	inFrame bool  // a frame was partial
+	bytes   int64 // total received
+	frames  int64 // total received
+	stalls  int   // consecutive checks with little progress
 }
 
-// relievePressure makes room for frames that wait for memory: it hurries connections whose frames the loop holds, and gives up those whose
-// unfinished frames do not come on, as many as it takes, those first that hold most. It is called by each one that waits, and looks twice
-// in StalledTimeout.
+// relievePressure frees memory for waiting readers. It notifies the handlers of connections whose
+// frames the loop holds, and closes as many stalled connections as necessary, largest first. Every
+// waiter calls it, but it runs at most twice per StalledTimeout.
 func (n *Network) relievePressure() {
 	wanted := n.budget.wantedBytes()
 	n.mu.Lock()
@@ -56,7 +56,8 @@ func (n *Network) relievePressure() {
 	}
 }
 
-// isStalled looks at a connection, and says whether its unfinished frame has stood still for two looks.
+// isStalled samples the connection's progress, and reports whether its partial frame has stalled
+// for two checks.
 func (c *conn) isStalled() bool {
 	r, last := &c.reader, c.progress
 	now := readProgress{inFrame: r.partialBytes.Load() > 0, bytes: r.totalBytes.Load(), frames: r.totalFrames.Load()}
@@ -68,7 +69,7 @@ func (c *conn) isStalled() bool {
 	return now.stalls > 1
 }
 
-// pressureEvent is a connection as the input that has its handler hurry.
+// pressureEvent is the input that calls a connection's OnMemoryPressure.
 type pressureEvent conn
 
 func (h *pressureEvent) Happen() {

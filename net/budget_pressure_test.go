@@ -10,13 +10,13 @@ import (
 	"barnabas/net"
 )
 
-// Frames that a keeping listener tells apart by their size.
+// Frame sizes with a special meaning for listenRetaining.
 const (
-	retainedFrameBytes       = 2 << 20 // never released: others wait for its memory
-	unreadResponseFrameBytes = 7       // has an answer that nobody reads
+	retainedFrameBytes       = 2 << 20 // never released, so others wait for its memory
+	unreadResponseFrameBytes = 7       // gets a response that the client does not read
 )
 
-// listenRetaining takes connections whose frames are answered with a byte each, but for those above.
+// listenRetaining responds to each frame with one byte, except for the special sizes above.
 func (w *harness) listenRetaining(t *testing.T, o env.ConnOptions) (address string) {
 	return w.listenWith(t, o, "127.0.0.1:0", func(c env.Conn) env.ConnHandler {
 		return holdingHandler{func(f *env.Frame) {
@@ -34,7 +34,7 @@ func (w *harness) listenRetaining(t *testing.T, o env.ConnOptions) (address stri
 	}).Address()
 }
 
-// send writes a frame without its last bytes, as far as the peer takes it.
+// send writes a frame without its last bytes, as far as the peer accepts it.
 func send(socket stdnet.Conn, size, without int) {
 	p := frame(make([]byte, size))
 	go func() { _, _ = socket.Write(p[:len(p)-without]) }()
@@ -45,16 +45,16 @@ func awaitResponse(socket stdnet.Conn) error {
 	return err
 }
 
-// A slow peer whose frames get whole, one after another, is none that stands still.
+// A slow peer that keeps completing frames is not stalled.
 func TestSlowFramesAreNotStalled(t *testing.T) {
 	w := newHarness(t, net.Options{FrameMemoryMax: 1 << 20, StalledTimeout: 100 * time.Millisecond})
 	address := w.listenRetaining(t, defaultOptions)
 	send(connect(t, address), retainedFrameBytes, 0)
-	send(connect(t, address), retainedFrameBytes, 0) // waits as long as the test lasts
+	send(connect(t, address), retainedFrameBytes, 0) // waits for the whole test
 	slow, p := connect(t, address), frame(make([]byte, 1000))
 	_, _ = slow.Write(p[:500])
 	for range 40 {
-		<-time.After(10 * time.Millisecond) // it is slow
+		<-time.After(10 * time.Millisecond) // the peer is slow
 		_, _ = slow.Write(append(p[500:len(p):len(p)], p[:500]...))
 		if err := awaitResponse(slow); err != nil {
 			t.Fatal(err)
@@ -62,7 +62,7 @@ func TestSlowFramesAreNotStalled(t *testing.T) {
 	}
 }
 
-// Nor is a frame that came whole, however long it takes to look at it.
+// A complete frame is not stalled, however long Inspect takes.
 func TestAFrameThatIsLookedAtIsNotStalled(t *testing.T) {
 	w := newHarness(t, net.Options{FrameMemoryMax: 1 << 20, StalledTimeout: 20 * time.Millisecond})
 	looks, ends := make(chan struct{}), make(chan struct{})
@@ -80,17 +80,17 @@ func TestAFrameThatIsLookedAtIsNotStalled(t *testing.T) {
 	<-looks
 	send(connect(t, address), retainedFrameBytes, 0)
 	send(connect(t, address), retainedFrameBytes, 0)
-	<-time.After(200 * time.Millisecond) // for as often as it would take to find it stalled
+	<-time.After(200 * time.Millisecond) // long enough to detect a stall
 	close(ends)
 	for range 2 {
 		if err := awaitResponse(socket); err != nil {
 			t.Error(err)
 		}
-		send(socket, 1, 0) // and the connection goes on
+		send(socket, 1, 0) // the connection is still usable
 	}
 }
 
-// Who was given up holds nothing any more, though the socket stays a while for what its peer has not read.
+// A dropped connection frees its memory at once, even though its socket lingers for unread data.
 func TestWhoWasGivenUpHidesNobody(t *testing.T) {
 	w := newHarness(t, net.Options{FrameMemoryMax: 7 << 19, StalledTimeout: 20 * time.Millisecond})
 	address := w.listenRetaining(t, defaultOptions)
@@ -110,7 +110,7 @@ func TestWhoWasGivenUpHidesNobody(t *testing.T) {
 	}
 }
 
-// Nor has a peer less time for its frame because we let it wait.
+// Time spent waiting for memory does not count toward the peer's timeout.
 func TestWaitingForMemoryIsNotThePeersTime(t *testing.T) {
 	w := newHarness(t, net.Options{FrameMemoryMax: 1 << 19, PartialFrameTimeout: 50 * time.Millisecond})
 	var held *env.Frame
@@ -127,17 +127,17 @@ func TestWaitingForMemoryIsNotThePeersTime(t *testing.T) {
 	send(connect(t, address), retainedFrameBytes, 0)
 	w.until(t, "what takes all memory", func() bool { return held != nil })
 	socket, p := connect(t, address), frame(make([]byte, 60_000))
-	_, _ = socket.Write(p[:4+4096]) // as much as memory is taken for at first
+	_, _ = socket.Write(p[:4+4096]) // the size of the initial buffer
 	<-time.After(20 * time.Millisecond)
 	_, _ = socket.Write(p[4+4096:])
-	<-time.After(500 * time.Millisecond) // more than it has for so much
+	<-time.After(500 * time.Millisecond) // longer than the timeout for that many bytes
 	w.do(func() { held.Release() })
 	if err := awaitResponse(socket); err != nil {
 		t.Error(err)
 	}
 }
 
-// What came whole is answered, though what came with it has to wait: its memory may be what others wait for.
+// A complete frame is delivered even if the next one has to wait, since others may need its memory.
 func TestAWholeFrameDoesNotWaitForTheNext(t *testing.T) {
 	w := newHarness(t, net.Options{FrameMemoryMax: 4 << 10})
 	address := w.listenRetaining(t, defaultOptions)
@@ -149,7 +149,7 @@ func TestAWholeFrameDoesNotWaitForTheNext(t *testing.T) {
 	}
 }
 
-// holdUntilPressure keeps every frame until it is hurried.
+// holdUntilPressure holds every frame until OnMemoryPressure is called.
 type holdUntilPressure struct{ held []*env.Frame }
 
 func (p *holdUntilPressure) OnFrame(f *env.Frame) { p.held = append(p.held, f) }
@@ -161,7 +161,7 @@ func (p *holdUntilPressure) OnMemoryPressure() {
 	p.held = nil
 }
 
-// Whoever holds frames to wait for something hears that others need their memory.
+// A handler that holds frames for a long poll is told when others need the memory.
 func TestWhoHoldsMemoryIsHurried(t *testing.T) {
 	w := newHarness(t, net.Options{FrameMemoryMax: 1 << 20, StalledTimeout: 20 * time.Millisecond})
 	patients := 0

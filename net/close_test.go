@@ -9,7 +9,7 @@ import (
 	"barnabas/net"
 )
 
-// acceptOne listens for a single connection and returns its handler, with a plain socket at the other end.
+// acceptOne accepts one connection from a plain socket, and returns its handler and that socket.
 func (w *harness) acceptOne(t *testing.T) (server *handler, socket socket) {
 	t.Helper()
 	server = &handler{}
@@ -27,7 +27,8 @@ type socket interface {
 	CloseWrite() error
 }
 
-// What was queued arrives even if the peer had sent more than we have read: closing the socket at once would reset it.
+// Queued data arrives even if the peer has sent unread bytes. Closing the socket immediately would
+// reset the connection.
 func TestCloseWithUnreadBytesLosesNothing(t *testing.T) {
 	w := newHarness(t, net.Options{})
 	server, socket := w.acceptOne(t)
@@ -67,7 +68,7 @@ func TestHalfClosedPeerGetsLargeAnswersToo(t *testing.T) {
 	}
 }
 
-// We closed it, whatever the peer did at the same time.
+// A local Close reports no error, whatever the peer does at the same time.
 func TestWhoClosesHearsNoError(t *testing.T) {
 	w := newHarness(t, net.Options{})
 	for range 50 {
@@ -89,7 +90,7 @@ func TestWhoClosesHearsNoError(t *testing.T) {
 	}
 }
 
-// A socket that takes only a part of what the loop tries to send gets the rest from the writer.
+// If the socket accepts only part of the loop's write, the writer goroutine sends the rest.
 func TestPartlyTakenSendsGoOn(t *testing.T) {
 	w := newHarness(t, net.Options{})
 	server, socket := w.acceptOne(t)

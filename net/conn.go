@@ -9,8 +9,9 @@ import (
 	"barnabas/core/env"
 )
 
-// conn is one connection. Its end takes these steps, whoever began it: the reader stops delivering, what is queued
-// leaves (within lingerTimeout), OnClose is posted once, and only then the socket is closed.
+// conn is one connection. Whichever side closes it, the sequence is the same: the reader stops
+// delivering frames, queued data is flushed (within lingerTimeout), OnClose is posted once, and
+// then the socket is closed.
 type conn struct {
 	network       *Network
 	id            uint64
@@ -18,45 +19,46 @@ type conn struct {
 	options       env.ConnOptions
 	local, remote string
 	peer          string
-	isAccepted    bool  // by a listener
-	slot          *slot // its share of the limits, when taken
+	isAccepted    bool  // accepted by a listener rather than dialed
+	slot          *slot // its share of the connection limits, if accepted
 	progress      readProgress
 	reader        reader
 
-	// The loop's alone.
+	// Owned by the loop.
 	handler  env.ConnHandler
-	out      []outgoing // sent in this step
+	out      []outgoing // queued in this step
 	outBytes int
 	dirty    bool // in network.dirty
 	closing  bool // Close was called
-	dead     bool // nothing is sent any more
+	dead     bool // nothing more is sent
 
 	sent atomic.Int64 // bytes
 
-	nextOptions atomic.Pointer[env.ConnOptions] // that the reader is to take over
+	nextOptions atomic.Pointer[env.ConnOptions] // set by Allow, applied by the reader
 
-	readStopped     chan struct{} // closed: no frame is delivered any more
-	closable        chan struct{} // closed: the socket may be closed
+	readStopped     chan struct{} // closed when no more frames are delivered
+	closable        chan struct{} // closed when the socket may be closed
 	readStoppedOnce sync.Once
 	closableOnce    sync.Once
 
 	mu             sync.Mutex
-	queue          []outgoing // the writer's
-	writing        bool       // a writer goroutine runs
+	queue          []outgoing // for the writer goroutine
+	writing        bool       // a writer goroutine is running
 	closeRequested bool
 	readerDone     bool
 	closePosted    bool
-	cause          error // why it ended, when we did not close it
-	lingering      bool  // the deadlines are those of the end
+	cause          error // why it ended, unless it was closed locally
+	lingering      bool  // the deadlines are set for closing
 }
 
-// outgoing is one Send on its way.
+// outgoing is one queued Send.
 type outgoing struct {
 	parts [][]byte
 	sent  func()
 }
 
-// newConn makes a connection of a socket. dialled is the HOST:PORT that was asked for, or "" if a listener took the connection.
+// newConn wraps a socket. dialled is the HOST:PORT that was dialed, or "" for an accepted
+// connection.
 func (n *Network) newConn(socket *stdnet.TCPConn, options env.ConnOptions, dialled string) (*conn, error) {
 	c := &conn{
 		network: n, id: n.ids.Add(1), options: options, isAccepted: dialled == "",
@@ -75,25 +77,26 @@ func (n *Network) newConn(socket *stdnet.TCPConn, options env.ConnOptions, diall
 	return c, nil
 }
 
-// start gives the connection its handler and begins to read. On the loop.
+// start sets the handler and starts reading. It runs on the loop.
 func (c *conn) start(handler env.ConnHandler) {
 	c.handler = handler
 	c.network.group.Go(c.readLoop)
 }
 
-// ID tells the connection apart.
+// ID returns the connection's unique ID.
 func (c *conn) ID() uint64 { return c.id }
 
-// LocalAddress is our end.
+// LocalAddress returns the local address.
 func (c *conn) LocalAddress() string { return c.local }
 
-// RemoteAddress is the peer's end.
+// RemoteAddress returns the peer's address.
 func (c *conn) RemoteAddress() string { return c.remote }
 
 // Peer returns the subject of the client's certificate, or "".
 func (c *conn) Peer() string { return c.peer }
 
-// Allow has other options hold from the next frame on. The reader takes them over when the frame is released that is held now.
+// Allow replaces the options from the next frame on. The reader applies them once the current frame
+// is released.
 func (c *conn) Allow(options env.ConnOptions) {
 	c.nextOptions.Store(&options)
 	if c.isAccepted {
@@ -101,10 +104,10 @@ func (c *conn) Allow(options env.ConnOptions) {
 	}
 }
 
-// BytesSent returns how much has left.
+// BytesSent returns the number of bytes written.
 func (c *conn) BytesSent() int64 { return c.sent.Load() }
 
-// Send queues bytes that leave after the step.
+// Send queues bytes to be written after the step.
 func (c *conn) Send(parts [][]byte, sent func()) {
 	if c.closing || c.dead {
 		if sent != nil {
@@ -119,7 +122,7 @@ func (c *conn) Send(parts [][]byte, sent func()) {
 	c.markDirty()
 }
 
-// Close ends the connection after what was queued has left.
+// Close closes the connection after flushing queued data.
 func (c *conn) Close() {
 	if !c.closing && !c.dead {
 		c.closing = true
@@ -134,8 +137,8 @@ func (c *conn) markDirty() {
 	}
 }
 
-// outputDone runs when a connection that we close has nothing left to send. The peer is told, and has a while to read
-// it: closing at once would destroy what it has not read yet, if we had not read all of its own.
+// outputDone half-closes a closing connection once its output is flushed, and gives the peer time
+// to read it. A full close with unread input would reset the connection and discard that output.
 func (c *conn) outputDone() {
 	c.stopReading()
 	c.transport.closeWrite()
@@ -146,7 +149,7 @@ func (c *conn) outputDone() {
 	c.postClose()
 }
 
-// fail ends the connection because a write failed. On the loop or the writer.
+// fail ends the connection after a write error. It runs on the loop or the writer.
 func (c *conn) fail(err error) {
 	c.mu.Lock()
 	if c.cause == nil {
@@ -158,7 +161,7 @@ func (c *conn) fail(err error) {
 	c.stopReading()
 }
 
-// setReadDeadline has reading end at a time, unless the connection is ending anyway.
+// setReadDeadline sets the read deadline unless the connection is closing.
 func (c *conn) setReadDeadline(at time.Time) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -167,7 +170,8 @@ func (c *conn) setReadDeadline(at time.Time) {
 	}
 }
 
-// setWriteTimeout has writing end after a while. It says false when the connection ends anyway, at a time of its own.
+// setWriteTimeout sets the write deadline. It returns false if the connection is closing and has
+// its own deadline.
 func (c *conn) setWriteTimeout(within time.Duration) bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -178,7 +182,7 @@ func (c *conn) setWriteTimeout(within time.Duration) bool {
 	return true
 }
 
-// readerEnded notes that nothing is read any more.
+// readerEnded records that the reader has stopped.
 func (c *conn) readerEnded(err error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -188,12 +192,12 @@ func (c *conn) readerEnded(err error) {
 	}
 	if c.writing {
 		_ = c.transport.SetWriteDeadline(lingerDeadline())
-		return // the writer posts the end
+		return // the writer posts the close
 	}
 	c.postClose()
 }
 
-// postClose tells the loop, once. Requires: c.mu is held.
+// postClose posts the closeEvent to the loop, once. Requires: c.mu is held.
 func (c *conn) postClose() {
 	if !c.closePosted {
 		c.closePosted = true
@@ -201,20 +205,20 @@ func (c *conn) postClose() {
 	}
 }
 
-// stopReading has the reader deliver no more frames, also one that waits for frames to be released.
+// stopReading stops frame delivery, and unblocks a reader that waits for frames to be released.
 func (c *conn) stopReading() { c.readStoppedOnce.Do(func() { close(c.readStopped) }) }
 
 // allowClose lets the reader close the socket.
 func (c *conn) allowClose() { c.closableOnce.Do(func() { close(c.closable) }) }
 
-// abort gives the socket up at once, without telling anybody: the network ends.
+// abort closes the socket immediately without notifying the handler. It is used at shutdown.
 func (c *conn) abort() {
 	c.stopReading()
 	c.allowClose()
 	_ = c.transport.Close()
 }
 
-// closeEvent is the connection as the input that tells its handler of the end.
+// closeEvent is the input that calls a connection's OnClose.
 type closeEvent conn
 
 func (e *closeEvent) Happen() {
@@ -222,12 +226,12 @@ func (e *closeEvent) Happen() {
 	if !c.closing {
 		c.dead = true
 	}
-	if len(c.out) > 0 { // sent in this very step, before this input: it leaves first
+	if len(c.out) > 0 { // data queued earlier in this step is flushed first
 		c.network.host.Post(e, false)
 		return
 	}
 	c.mu.Lock()
-	if c.writing { // the step before left something to the writer, which owns it until it is sent
+	if c.writing { // the writer still owns data from an earlier step
 		c.closePosted = false
 		_ = c.transport.SetWriteDeadline(lingerDeadline())
 		c.mu.Unlock()
@@ -243,7 +247,7 @@ func (e *closeEvent) Happen() {
 	c.handler.OnClose(cause)
 }
 
-// frameBatch is the frames of one read, as one input.
+// frameBatch delivers the frames of one read as one input.
 type frameBatch struct {
 	conn   *conn
 	frames []*env.Frame
@@ -263,10 +267,11 @@ func (b *frameBatch) Happen() {
 	frameBatchPool.Put(b)
 }
 
-// frameBatchPool holds emptied bursts.
+// frameBatchPool holds empty batches.
 var frameBatchPool = sync.Pool{New: func() any { return new(frameBatch) }}
 
-// inFlightLimit counts the frames that are held, and their memory, and lets the reader wait for less.
+// inFlightLimit tracks the count and memory of a connection's unreleased frames, and blocks the
+// reader at either limit.
 type inFlightLimit struct {
 	max           int64
 	bytesMax      int64
@@ -282,7 +287,7 @@ func (r *inFlightLimit) add(bytes int64) {
 	r.bytes.Add(bytes)
 }
 
-// remove counts a frame that was released.
+// remove uncounts a released frame.
 func (r *inFlightLimit) remove(bytes int64) {
 	r.bytes.Add(-bytes)
 	r.held.Add(-1)
@@ -296,7 +301,7 @@ func (r *inFlightLimit) remove(bytes int64) {
 
 func (r *inFlightLimit) full() bool { return r.held.Load() >= r.max || r.bytes.Load() >= r.bytesMax }
 
-// wait returns when there is room (true) or gone is closed.
+// wait blocks until the connection is below its limits (true) or gone is closed (false).
 func (r *inFlightLimit) wait(gone chan struct{}) bool {
 	for r.full() {
 		r.readerWaiting.Store(true)

@@ -14,7 +14,7 @@ type discardHandler struct{ onClose func() }
 func (discardHandler) OnFrame(f *env.Frame) { f.Release() }
 func (n discardHandler) OnClose(error)      { n.onClose() }
 
-// Connections that ended leave nothing behind that grows.
+// Closed connections leak no state.
 func TestEndedConnectionsAreForgotten(t *testing.T) {
 	h := host.New(host.Options{})
 	n := New(h, Options{})
@@ -31,7 +31,7 @@ func TestEndedConnectionsAreForgotten(t *testing.T) {
 		}).Then(func(l env.Listener, err error) { address <- l.Address() })
 	})
 	kept := -1
-	h.AtEnd(func() { // runs before the network's own end, which closes everything
+	h.AtEnd(func() { // runs before the network's shutdown, which closes everything
 		for deadline := time.Now().Add(5 * time.Second); kept != 0 && time.Now().Before(deadline); {
 			n.mu.Lock()
 			kept = len(n.conns)

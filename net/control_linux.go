@@ -7,7 +7,8 @@ import (
 
 const tcpCongestion = 13 // TCP_CONGESTION
 
-// control sets what must be set before a socket connects or listens. Connections take it over from their listener.
+// control sets the socket options that must precede connect or listen. Accepted connections inherit
+// them.
 func (n *Network) control(_, _ string, raw syscall.RawConn) error {
 	name := n.options.Congestion
 	if name == "" {

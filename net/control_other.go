@@ -4,5 +4,5 @@ package net
 
 import "syscall"
 
-// control sets nothing: the congestion control can be chosen on Linux alone.
+// control does nothing: congestion control can be selected only on Linux.
 func (n *Network) control(_, _ string, _ syscall.RawConn) error { return nil }

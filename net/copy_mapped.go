@@ -6,8 +6,9 @@ import (
 	"syscall"
 )
 
-// recoverMemoryFault copies bytes of which some may be shown from a file. The device can't always give them again: then the connection fails, as with a
-// write that the kernel copies, and not the process.
+// recoverMemoryFault runs a copy that may read memory-mapped file data. If the device cannot supply
+// a page, it returns an error, so that the connection fails rather than the process, as with a
+// write by the kernel.
 func recoverMemoryFault(copies func()) (err error) {
 	defer debug.SetPanicOnFault(debug.SetPanicOnFault(true))
 	defer func() {
@@ -23,7 +24,7 @@ func recoverMemoryFault(copies func()) (err error) {
 	return nil
 }
 
-// copyFromBuffers copies as much of the buffers into p as it takes, and cuts that off.
+// copyFromBuffers fills p from the buffers and consumes the copied bytes.
 func copyFromBuffers(p []byte, buffers *stdnet.Buffers) (n int, err error) {
 	err = recoverMemoryFault(func() {
 		for n < len(p) && len(*buffers) > 0 {

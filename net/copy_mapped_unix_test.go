@@ -8,7 +8,7 @@ import (
 	"testing"
 )
 
-// TestAPartThatIsGone: an answer may show a part of a file that somebody has shortened since.
+// A response may reference a mapped part of a file that has since been truncated.
 func TestAPartThatIsGone(t *testing.T) {
 	file, err := os.Create(t.TempDir() + "/f")
 	if err != nil {

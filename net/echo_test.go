@@ -11,7 +11,7 @@ import (
 	"barnabas/core/env"
 )
 
-// handler echoes frames, unless told otherwise.
+// handler echoes frames unless onFrame is set.
 type handler struct {
 	conn    env.Conn
 	onFrame func(f *env.Frame)
@@ -38,7 +38,7 @@ func frame(payload []byte) []byte {
 
 var defaultOptions = env.ConnOptions{FrameBytesMax: 8 << 20, FramesHeldMax: 64}
 
-// listen takes connections at a free port; each gets a handler of make.
+// listen accepts connections at the address, with handlers from accept.
 func (w *harness) listen(t testing.TB, address string, accept func(c env.Conn) env.ConnHandler) env.Listener {
 	t.Helper()
 	return w.listenWith(t, defaultOptions, address, accept)
@@ -63,7 +63,7 @@ func (w *harness) listenEcho(t testing.TB, address string) env.Listener {
 	return w.listen(t, address, func(c env.Conn) env.ConnHandler { return &handler{conn: c} })
 }
 
-// connect dials with a plain socket, as a foreign client would.
+// connect dials with a plain socket, like an external client.
 func connect(t testing.TB, address string) *stdnet.TCPConn {
 	t.Helper()
 	socket, err := stdnet.Dial("tcp", address)

@@ -7,15 +7,15 @@ import (
 	"barnabas/core/env"
 )
 
-// framePool pools frames by size, in powers of two. Small ones live in pools the garbage collector empties; large ones,
-// which are dear to make, in a list with a bound.
+// framePool pools frames in power-of-two size classes. Small ones use sync.Pool. Large ones are
+// expensive to allocate, so they use a bounded free list that the garbage collector does not clear.
 type framePool struct {
 	poison bool
 	small  [smallClasses]sync.Pool
 
 	mu         sync.Mutex
 	large      [largeClasses][]*env.Frame
-	largeBytes int // bytes in large
+	largeBytes int // total size of large
 }
 
 const (
@@ -27,7 +27,7 @@ const (
 	firstLargeClass     = minClass + smallClasses
 )
 
-// Take returns a frame of size bytes with any content.
+// Take returns a frame of size uninitialized bytes.
 func (m *framePool) Take(size int) *env.Frame {
 	class := max(minClass, bits.Len(uint(max(size, 1)-1)))
 	f := m.pooled(class)
@@ -38,7 +38,7 @@ func (m *framePool) Take(size int) *env.Frame {
 	return f
 }
 
-// classBytes returns what a frame of size bytes takes.
+// classBytes returns the capacity of a frame of size bytes.
 func classBytes(size int) int { return 1 << max(minClass, bits.Len(uint(max(size, 1)-1))) }
 
 func (m *framePool) pooled(class int) *env.Frame {
@@ -60,14 +60,14 @@ func (m *framePool) pooled(class int) *env.Frame {
 	return f
 }
 
-// Give takes a frame back.
+// Give returns a frame to the pool.
 func (m *framePool) Give(f *env.Frame) {
 	if m.poison {
 		for i := range f.Bytes {
 			f.Bytes[i] = poisonByte
 		}
 	}
-	f.Free, f.Charge = nil, 0 // its facts stay with it, for the next ones
+	f.Free, f.Charge = nil, 0 // Facts is kept for Inspect to reuse
 	class := bits.Len(uint(cap(f.Bytes)) - 1)
 	if class < firstLargeClass {
 		m.small[class-minClass].Put(f)

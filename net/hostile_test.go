@@ -15,7 +15,7 @@ import (
 	"barnabas/net"
 )
 
-// isClosedSoon says whether the peer closes the connection soon.
+// isClosedSoon reports whether the peer closes the connection soon.
 func isClosedSoon(socket stdnet.Conn) bool {
 	_ = socket.SetReadDeadline(time.Now().Add(10 * time.Second))
 	_, err := io.Copy(io.Discard, socket)
@@ -40,13 +40,13 @@ func TestAnIdleConnectionIsNotHalfSent(t *testing.T) {
 	socket := connect(t, w.listenEcho(t, "127.0.0.1:0").Address())
 	exchange(t, socket, []byte("one"))
 	p := frame(make([]byte, 2000))
-	_, _ = socket.Write(p[:1000]) // it has a deadline now
+	_, _ = socket.Write(p[:1000]) // starts the partial frame timeout
 	_, _ = socket.Write(p[1000:])
 	got := make([]byte, len(p))
 	if _, err := io.ReadFull(socket, got); err != nil || !bytes.Equal(got, p) {
 		t.Fatal(err)
 	}
-	<-time.After(150 * time.Millisecond) // if it had a deadline, this would be beyond it
+	<-time.After(150 * time.Millisecond) // longer than that timeout
 	exchange(t, socket, []byte("two"))
 }
 
@@ -83,7 +83,8 @@ func TestConnectionsOfOneAddressAreBounded(t *testing.T) {
 		t.Errorf("it says %q", line)
 	}
 	_ = one.Close()
-	for deadline := time.Now().Add(10 * time.Second); time.Now().Before(deadline); { // when the end was noticed
+	// retry until the close has been noticed
+	for deadline := time.Now().Add(10 * time.Second); time.Now().Before(deadline); {
 		if socket, err := stdnet.Dial("tcp", address); err == nil {
 			_ = socket.SetDeadline(time.Now().Add(time.Second))
 			_, _ = socket.Write(frame([]byte("x")))
@@ -97,7 +98,7 @@ func TestConnectionsOfOneAddressAreBounded(t *testing.T) {
 	t.Error("no connection takes the place of one that ended")
 }
 
-// Whatever the limits allow, there are no more connections than the process has descriptors for.
+// Connections never exceed the available file descriptors, whatever the limits allow.
 func TestConnectionsAreNoMoreThanThereIsRoomFor(t *testing.T) {
 	said := make(chan string, 10)
 	w := newHarness(t, net.Options{Limits: net.Limits{ConnectionsMax: 5}, MaxConnectionDescriptors: 2, Log: func(line string) { said <- line }})
@@ -113,7 +114,7 @@ func TestConnectionsAreNoMoreThanThereIsRoomFor(t *testing.T) {
 	}
 }
 
-// Of connections that come faster than they may, all are taken, the later ones later.
+// Connections above the rate limit are delayed, not rejected.
 func TestConnectionsOfASecondAreBounded(t *testing.T) {
 	const perSecond, count = 40, 60
 	said := make(chan string, 10)
@@ -134,7 +135,7 @@ func TestConnectionsOfASecondAreBounded(t *testing.T) {
 	}
 }
 
-// Limits that change hold for the connections that come from then on.
+// Changed limits apply to new connections.
 func TestLimitsChange(t *testing.T) {
 	w := newHarness(t, net.Options{})
 	address := w.listenEcho(t, "127.0.0.1:0").Address()
@@ -154,7 +155,7 @@ func TestLimitsChange(t *testing.T) {
 	}
 }
 
-// More frames than there is memory for are held back until the loop releases some.
+// Frames beyond the memory budget are not read until the loop releases some.
 func TestBeyondTheBudgetNothingIsRead(t *testing.T) {
 	w := newHarness(t, net.Options{FrameMemoryMax: 1 << 20})
 	var held []*env.Frame
@@ -171,7 +172,7 @@ func TestBeyondTheBudgetNothingIsRead(t *testing.T) {
 		return n
 	}
 	w.until(t, "some frames", func() bool { return len(held) >= 3 })
-	<-time.After(50 * time.Millisecond) // for as many as would come
+	<-time.After(50 * time.Millisecond) // time for any further frames to arrive
 	if n := number(); n > 6 {
 		t.Errorf("%d frames of %d KiB are held where a MiB is allowed", n, size>>10)
 	}
@@ -193,7 +194,7 @@ type holdingHandler struct{ take func(*env.Frame) }
 func (h holdingHandler) OnFrame(f *env.Frame) { h.take(f) }
 func (holdingHandler) OnClose(error)          {}
 
-// Unfinished frames that do not come on give way to those who wait for their memory.
+// Stalled partial frames are dropped for readers that need their memory.
 func TestAStalledFrameGivesWay(t *testing.T) {
 	said := make(chan string, 10)
 	w := newHarness(t, net.Options{FrameMemoryMax: 1 << 20, StalledTimeout: 20 * time.Millisecond, Log: func(line string) { said <- line }})
@@ -208,7 +209,7 @@ func TestAStalledFrameGivesWay(t *testing.T) {
 	}
 }
 
-// One connection holds no more than its share, whatever the loop does with its frames.
+// One connection holds a bounded share of memory, even if the loop never releases its frames.
 func TestOneConnectionHoldsAShare(t *testing.T) {
 	w := newHarness(t, net.Options{})
 	var held []*env.Frame
@@ -222,7 +223,7 @@ func TestOneConnectionHoldsAShare(t *testing.T) {
 		}
 	}()
 	w.until(t, "some frames", func() bool { return len(held) >= 8 })
-	<-time.After(100 * time.Millisecond) // for as many as would come
+	<-time.After(100 * time.Millisecond) // time for any further frames to arrive
 	w.do(func() {
 		if len(held) > 16 {
 			t.Errorf("%d frames of a MiB are held", len(held))
@@ -235,7 +236,7 @@ func TestOneConnectionHoldsAShare(t *testing.T) {
 	w.until(t, "the next frames", func() bool { return len(held) > 0 })
 }
 
-// A length alone costs little.
+// A length prefix without data allocates little memory.
 func TestClaimsTakeLittleMemory(t *testing.T) {
 	w := newHarness(t, net.Options{FrameMemoryMax: 4 << 20})
 	address := w.listenEcho(t, "127.0.0.1:0").Address()

@@ -9,14 +9,16 @@ import (
 	"barnabas/net/host"
 )
 
-// Limits bound the connections that listeners take. Of each number: 0 is no bound, and less than that is none at all.
+// Limits bound accepted connections. For each number, 0 means unlimited and a negative value allows
+// none.
 type Limits struct {
-	// ConnectionsMax bounds those that are open; one more is closed at once.
+	// ConnectionsMax bounds open connections. Further ones are closed immediately.
 	ConnectionsMax int
-	// ConnectionsPerIPMax bounds those of one address; OverridesPerIP names addresses with bounds of their own.
+	// ConnectionsPerIPMax bounds the connections from one address, unless OverridesPerIP has a
+	// limit for it.
 	ConnectionsPerIPMax int
 	OverridesPerIP      map[string]int
-	// ConnectionsPerSecond bounds how many are taken in a second; one more waits, and all behind it.
+	// ConnectionsPerSecond bounds the accept rate. Further connections wait.
 	ConnectionsPerSecond int
 	// PerListener holds additional limits by listener name.
 	PerListener map[string]ListenerLimits
@@ -25,13 +27,14 @@ type Limits struct {
 // ListenerLimits apply to one listener, whatever its pool.
 type ListenerLimits struct{ ConnectionsMax, ConnectionsPerSecond int }
 
-// Pool is a group of listeners whose connections are counted together, so that clients cannot use up
-// the connections that brokers and voters need.
+// Pool is a group of listeners whose connections are counted together, so that clients cannot use
+// up the connections that brokers and voters need.
 type Pool uint8
 
-// The numPools.
+// The connection pools.
 const (
-	// ClientPool is subject to all limits. Inter-broker connections count toward its ConnectionsMax.
+	// ClientPool is subject to all limits. Inter-broker connections count toward its
+	// ConnectionsMax.
 	ClientPool Pool = iota
 	// InterBrokerPool is exempt from ConnectionsMax and ConnectionsPerSecond.
 	InterBrokerPool
@@ -43,8 +46,8 @@ const (
 // ListenerOptions describe how a listener is used.
 type ListenerOptions struct {
 	Pool Pool
-	// ServesNodes means that other nodes connect here. At a limit, a new connection then replaces the oldest
-	// unauthenticated one instead of being refused.
+	// ServesNodes means that other nodes connect here. At a limit, a new connection then replaces
+	// the oldest unauthenticated one instead of being refused.
 	ServesNodes bool
 	// HasSASL means that a connection is unauthenticated until Allow is called.
 	HasSASL bool
@@ -70,13 +73,13 @@ type slot struct {
 // nodeReserveMax bounds the file descriptors that are reserved for connections of other nodes.
 const nodeReserveMax = 512
 
-// Counts are what listeners did since the start.
+// Counts holds connection counters since startup.
 type Counts struct {
-	Rejected int64 // connections closed at once, because of a limit
-	Delayed  int64 // connections that had to wait
+	Rejected int64 // closed immediately because of a limit
+	Delayed  int64 // delayed by the rate limit
 }
 
-// SetLimits changes the limits from now on. Connections that stand are left alone.
+// SetLimits changes the limits for new connections. Existing ones stay open.
 func (n *Network) SetLimits(l Limits) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
@@ -100,7 +103,7 @@ func (n *Network) usageOf(listener string) *usage {
 	return n.listenerUsage[listener]
 }
 
-// admit returns a slot for a new connection, or nil if a limit refuses it.
+// admit returns a slot for a new connection, or nil if a limit rejects it.
 func (n *Network) admit(listener string, socket *stdnet.TCPConn) *slot {
 	n.mu.Lock()
 	defer n.mu.Unlock()
@@ -135,7 +138,8 @@ func (n *Network) admit(listener string, socket *stdnet.TCPConn) *slot {
 	return s
 }
 
-// exceededLimit names the limit that one more connection to the listener would exceed, or returns "".
+// exceededLimit names the limit that one more connection to the listener would exceed, or returns
+// "".
 func (n *Network) exceededLimit(listener string, pool Pool) string {
 	clients, brokers, voters := n.poolUsage[ClientPool].open, n.poolUsage[InterBrokerPool].open, n.poolUsage[ControllerPool].open
 	all := clients + brokers + voters
@@ -151,7 +155,8 @@ func (n *Network) exceededLimit(listener string, pool Pool) string {
 	return ""
 }
 
-// reservedForOthers returns how many file descriptors a pool must leave unused for the other pools of nodes.
+// reservedForOthers returns how many file descriptors a pool must leave unused for the other pools
+// of nodes.
 func (n *Network) reservedForOthers(pool Pool) (reserved int) {
 	var exists [numPools]bool
 	for _, o := range n.options.Listeners {
@@ -189,21 +194,21 @@ func (n *Network) limitForIP(ip string) int {
 	return n.limits.ConnectionsPerIPMax
 }
 
-// logAcceptError tells of connections that could not be taken, and wait in the kernel.
+// logAcceptError logs a failed accept. The connection stays in the kernel's backlog.
 func (n *Network) logAcceptError(address string, err error) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	n.acceptErrorLog.log(n, fmt.Sprintf("connections to %s wait, since none can be taken: %v", address, err))
 }
 
-// logProtocolError tells of a client that does not speak as its listener does.
+// logProtocolError logs a client that uses the wrong protocol for its listener.
 func (n *Network) logProtocolError(line string) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	n.protocolErrorLog.log(n, line)
 }
 
-// acceptDelay returns how long a connection that was taken has to wait for its turn.
+// acceptDelay returns how long the rate limits delay an accepted connection.
 func (n *Network) acceptDelay(listener string, now time.Time) time.Duration {
 	n.mu.Lock()
 	defer n.mu.Unlock()
@@ -221,11 +226,11 @@ func (n *Network) acceptDelay(listener string, now time.Time) time.Duration {
 	return wait
 }
 
-// tokenBucket spaces events so that there are only so many a second, with as many at once after a quiet second: a token bucket,
-// kept as the time at which it will be full.
+// tokenBucket limits events per second, with a burst of one second's worth. Its state is the time
+// at which it will be full again.
 type tokenBucket struct{ fullAt time.Time }
 
-// take takes a token, and returns how long it is until there is one.
+// take takes a token and returns how long to wait for it.
 func (p *tokenBucket) take(now time.Time, perSecond int) time.Duration {
 	if perSecond <= 0 {
 		return 0
@@ -237,7 +242,7 @@ func (p *tokenBucket) take(now time.Time, perSecond int) time.Duration {
 	return p.fullAt.Sub(now) - time.Second
 }
 
-// releaseSlot ends what admit began.
+// releaseSlot releases a slot from admit.
 func (n *Network) releaseSlot(s *slot) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
@@ -257,7 +262,7 @@ func (s *slot) release() {
 	}
 }
 
-// rateLimitedLog keeps what is said of connections to a line in a while.
+// rateLimitedLog logs at most one line per logInterval, and counts the suppressed ones.
 type rateLimitedLog struct {
 	quietUntil time.Time
 	suppressed int
@@ -265,7 +270,7 @@ type rateLimitedLog struct {
 
 const logInterval = 10 * time.Second
 
-// log tells the operator. Requires: n.mu is held.
+// log logs the line unless it is suppressed. Requires: n.mu is held.
 func (r *rateLimitedLog) log(n *Network, line string) {
 	now := time.Now()
 	if n.options.Log == nil || now.Before(r.quietUntil) {

@@ -8,7 +8,8 @@ import (
 	"barnabas/net"
 )
 
-// listenNamedEcho opens a named listener. Its connections count as authenticated once the returned function is called.
+// listenNamedEcho opens a named listener. Its connections count as authenticated once the returned
+// function is called.
 func (w *harness) listenNamedEcho(t *testing.T, name string) (address string, authenticate func()) {
 	t.Helper()
 	options := env.ConnOptions{FrameBytesMax: 1 << 10, FramesHeldMax: 4, Listener: name}

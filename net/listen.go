@@ -12,23 +12,23 @@ import (
 	"barnabas/core/env"
 )
 
-// listener is one address that takes connections: one socket, or two for "localhost".
+// listener accepts connections at one address, with one socket, or two for "localhost".
 type listener struct {
 	network *Network
 	options env.ConnOptions
 	accept  func(env.Conn) env.ConnHandler
 	address string
-	closed  bool // the loop's alone
+	closed  bool // owned by the loop
 
 	done     chan struct{}
 	doneOnce sync.Once
 	sockets  []*stdnet.TCPListener
 }
 
-// Address returns the address listened on.
+// Address returns the bound address.
 func (l *listener) Address() string { return l.address }
 
-// Close takes no more connections.
+// Close stops accepting connections.
 func (l *listener) Close() {
 	l.closed = true
 	l.closeSockets()
@@ -45,10 +45,11 @@ func (l *listener) closeSockets() {
 	}
 }
 
-// maxPortAttempts is how often a free port is looked for that both IP versions have.
+// maxPortAttempts bounds the search for a port that is free for both IPv4 and IPv6.
 const maxPortAttempts = 16
 
-// open binds the sockets, unless they were reserved. It may look a name up, so it does not run on the loop.
+// open binds the sockets unless they were reserved. It may resolve a name, so it does not run on
+// the loop.
 func (l *listener) open(address string) error {
 	l.done = make(chan struct{})
 	if l.sockets = l.network.reservedSockets(address); l.sockets != nil {
@@ -92,8 +93,8 @@ func (l *listener) register() error {
 	return nil
 }
 
-// openLocalhost binds the loopback addresses of both IP versions to one port, since either may be what a client's
-// resolver gives for the name. A machine may lack one of them.
+// openLocalhost binds the IPv4 and IPv6 loopback addresses to the same port, because a client may
+// resolve the name to either. A machine may lack one of them.
 func (l *listener) openLocalhost(port string) error {
 	for try := 0; ; try++ {
 		err := l.bind("127.0.0.1:" + port)
@@ -119,7 +120,7 @@ func (l *listener) openLocalhost(port string) error {
 
 func (l *listener) bind(address string) error {
 	config := stdnet.ListenConfig{Control: l.network.control}
-	config.SetMultipathTCP(false) // Go's default, which costs speed and takes no congestion control
+	config.SetMultipathTCP(false) // Go enables it by default, but it is slower and ignores TCP_CONGESTION
 	socket, err := config.Listen(l.network.context, "tcp", address)
 	if err != nil {
 		return err
@@ -128,7 +129,7 @@ func (l *listener) bind(address string) error {
 	return nil
 }
 
-// start begins to take connections. On the loop.
+// start starts accepting connections. It runs on the loop.
 func (l *listener) start() {
 	for _, s := range l.sockets {
 		l.network.group.Go(func() { l.acceptLoop(s) })
@@ -140,8 +141,8 @@ const (
 	maxAcceptBackoff = time.Second
 )
 
-// acceptLoop is the goroutine of one listening socket. An error that is not our own closing (no file descriptor left, a peer
-// that is gone already) passes: it tries again after a pause.
+// acceptLoop accepts connections on one socket until it is closed. Other errors, such as descriptor
+// exhaustion or an aborted connection, are retried with backoff.
 func (l *listener) acceptLoop(socket *stdnet.TCPListener) {
 	if n := l.network; n.options.HoldClients && n.options.Listeners[l.options.Listener].Pool != ControllerPool {
 		select {
@@ -173,7 +174,8 @@ func (l *listener) acceptLoop(socket *stdnet.TCPListener) {
 	}
 }
 
-// sleep waits, and says whether the listener still stands. Those that come meanwhile wait in the kernel.
+// sleep waits and reports whether the listener is still open. New connections queue in the kernel
+// meanwhile.
 func (l *listener) sleep(d time.Duration) bool {
 	if d <= 0 {
 		return true
@@ -208,7 +210,7 @@ func (l *listener) handleAccepted(socket *stdnet.TCPConn) {
 	n.host.Post(&acceptEvent{l, c}, false)
 }
 
-// acceptEvent is a connection that was taken, as an input.
+// acceptEvent is the input that delivers an accepted connection.
 type acceptEvent struct {
 	listener *listener
 	conn     *conn
@@ -227,7 +229,7 @@ func (a *acceptEvent) Happen() {
 	a.conn.start(handler)
 }
 
-// reject gives up a connection that has no handler. The loop does not know it, or will not ask again.
+// reject closes a connection that has no handler and that the loop does not reference.
 func (c *conn) reject() {
 	c.closing, c.dead = true, true
 	c.abort()
@@ -237,7 +239,8 @@ func (c *conn) reject() {
 	c.network.unregister(c)
 }
 
-// isUnavailable says that the machine has no such IP version or loopback address.
+// isUnavailable reports whether the error means that the machine lacks the IP version or loopback
+// address.
 func isUnavailable(err error) bool {
 	return errors.Is(err, syscall.EADDRNOTAVAIL) || errors.Is(err, syscall.EAFNOSUPPORT) ||
 		errors.Is(err, syscall.EPROTONOSUPPORT)

@@ -1,19 +1,20 @@
-// Package net is the real Network: Kafka frames over TCP.
+// Package net implements env.Network for production: Kafka frames over TCP, optionally with TLS
+// (tls.go).
 //
-// A connection has one reader goroutine. It takes as much as one read gives, cuts it into frames, derives their facts
-// and posts all of them as one input. What the loop sends is collected per connection and leaves after the step, tried
-// at once by the loop itself, so that answers to many requests cost one system call and no wake-up. What the kernel
-// does not take at once is left to a writer goroutine, which lives until the queue is empty.
+// Each connection has a reader goroutine, which splits each read into frames, inspects them and
+// posts them to the loop as one input. The loop collects its sends per connection and writes them
+// itself after the step, without blocking, so many responses cost one system call and no goroutine
+// wakeup. Whatever the kernel does not accept goes to a writer goroutine, which exits when its
+// queue is empty.
 //
-//	socket → reader → burst of frames → host's inbox → loop ─ Send ─→ flush → socket
-//	                                                              └─ too much, or full → writer → socket
+//	socket → reader → frameBatch → host inbox → loop ─ Send ─→ flush → socket
+//	                                                            └─ the rest → writer → socket
 //
-// Memory: frames and read buffers are pooled; an idle connection holds neither. What is queued to send is not bounded
-// here: whoever sends bounds it by answering in order (rule T4) and by waiting for sent.
+// Frames and read buffers are pooled, and an idle connection holds neither. budget.go bounds the
+// memory of received frames, and limits.go the connections. The send queue is unbounded here:
+// senders bound it by responding in order (rule T4) and by waiting for the sent callback.
 //
-// A connection reads and writes through its transport: a socket, or TLS over one (tls.go).
-//
-// What it does not do: it knows no request and no answer, and no certificate: package secure does.
+// The package does not parse requests or responses, and leaves certificates to package secure.
 package net
 
 import (
@@ -31,37 +32,43 @@ import (
 	"barnabas/net/host"
 )
 
-// Options are what a network may be given. The zero value works.
+// Options configure a Network. The zero value is valid.
 type Options struct {
-	// Limits bound the connections that listeners take. SetLimits changes them.
+	// Limits bound accepted connections. SetLimits changes them.
 	Limits Limits
-	// MaxConnectionDescriptors is how many connections that listeners take the process has descriptors for, whatever the limits allow.
-	// Zero: no bound.
+	// MaxConnectionDescriptors is the number of file descriptors available for accepted
+	// connections, regardless of Limits. Zero means unlimited.
 	MaxConnectionDescriptors int
 	// Listeners describes the listeners by name. A missing one serves only clients.
 	Listeners map[string]ListenerOptions
-	// HoldClients leaves connections in the kernel's backlog until AcceptAll, except those to controller listeners.
+	// HoldClients leaves connections in the kernel's backlog until AcceptAll, except those to
+	// controller listeners.
 	HoldClients bool
-	// FrameMemoryMax bounds the memory of received frames: beyond it nothing is read, and peers wait. Zero: no bound.
+	// FrameMemoryMax bounds the memory of received frames. At the limit, sockets are not read. Zero
+	// means unlimited.
 	FrameMemoryMax int64
-	// PartialFrameTimeout is how long an unfinished frame may take to come, and a second more for each 16 KiB that came. Zero: 30
-	// seconds.
+	// PartialFrameTimeout is how long a frame may take to arrive, plus one second per 16 KiB
+	// received. The default is 30 seconds.
 	PartialFrameTimeout time.Duration
-	// StalledTimeout is how long an unfinished frame may stand still while others wait for memory. Zero: 2 seconds.
+	// StalledTimeout is how long a partial frame may stall while others wait for memory. The
+	// default is 2 seconds.
 	StalledTimeout time.Duration
-	// UnreadTimeout is how long a peer may take nothing of what it was sent. Zero: a minute.
+	// UnreadTimeout is how long a peer may go without reading any pending data. The default is one
+	// minute.
 	UnreadTimeout time.Duration
-	// TLS says how the connections of listeners are encrypted, by the name of the listener. Those of others are not.
+	// TLS holds the TLS configuration by listener name. Other listeners are plaintext.
 	TLS map[string]TLS
-	// Reserved are addresses that are bound already. Listen takes them over.
+	// Reserved are addresses that are already bound. Listen adopts their sockets.
 	Reserved []*Reserved
-	// Log is told what operators should know, at most a line in ten seconds of each kind. It is called on the loop.
+	// Log receives messages for the operator, at most one of each kind per ten seconds. It is
+	// called on the loop.
 	Log func(line string)
-	// DialTimeout is how long a dial waits for an answer. Zero: ten seconds.
+	// DialTimeout bounds a dial. The default is ten seconds.
 	DialTimeout time.Duration
-	// Congestion names the TCP congestion control, on Linux. Empty: the machine's own.
+	// Congestion selects the TCP congestion control algorithm on Linux. Empty means the system
+	// default.
 	Congestion string
-	// Poison overwrites frames when they are released, so that tests notice a use after it.
+	// Poison overwrites released frames, so that tests detect a use after release.
 	Poison bool
 }
 
@@ -72,10 +79,11 @@ const (
 	unreadTimeout   = time.Minute
 )
 
-// lingerTimeout bounds how long an ending connection waits for its peer to take what is queued, and then to close.
+// lingerTimeout bounds how long a closing connection waits for the peer to read queued data, and
+// then to close.
 const lingerTimeout = 3 * time.Second
 
-// Network is env.Network over TCP. Make one with New.
+// Network implements env.Network over TCP. Create one with New.
 type Network struct {
 	host           *host.Host
 	options        Options
@@ -84,13 +92,13 @@ type Network struct {
 	ids            atomic.Uint64
 	context        context.Context
 	cancel         context.CancelFunc
-	group          sync.WaitGroup // every goroutine; only the loop's goroutine adds to it, and those that are in it
-	handshakeSlots chan struct{}  // one for each handshake that may compute at once
+	group          sync.WaitGroup // all goroutines; only the loop and group members add to it
+	handshakeSlots chan struct{}  // semaphore for the CPU work of TLS handshakes
 
 	accepting chan struct{} // closed by AcceptAll
 
-	// The loop's alone.
-	dirty         []*conn // have something to send, or to close
+	// Owned by the loop.
+	dirty         []*conn // connections to flush or close
 	sentCallbacks []func()
 	directWrite   directWrite
 
@@ -105,12 +113,13 @@ type Network struct {
 	acceptErrorLog    rateLimitedLog
 	protocolErrorLog  rateLimitedLog
 	stallLog          rateLimitedLog
-	lastPressureCheck time.Time // when it was last looked who holds memory that others wait for
+	lastPressureCheck time.Time // the last run of relievePressure
 	listeners         map[*listener]struct{}
 	stopped           bool
 }
 
-// New returns the network of the host's loop. It ends with the host. Call before the host runs.
+// New returns a network on the host's loop, which shuts down with the host. Call it before the host
+// runs.
 func New(h *host.Host, options Options) *Network {
 	if options.DialTimeout == 0 {
 		options.DialTimeout = dialTimeout
@@ -137,7 +146,8 @@ func New(h *host.Host, options Options) *Network {
 	return n
 }
 
-// Listen takes connections at address. The host "localhost" means the loopback of both IP versions, on one port.
+// Listen accepts connections at address. The host "localhost" binds both the IPv4 and the IPv6
+// loopback address on one port.
 func (n *Network) Listen(
 	address string, options env.ConnOptions, accept func(env.Conn) env.ConnHandler,
 ) *task.Pending[env.Listener] {
@@ -197,7 +207,7 @@ func checkOptions(options env.ConnOptions) {
 	assert.That(options.FrameBytesMax > 0 && options.FramesHeldMax > 0, "a connection's frames are bounded")
 }
 
-// flush sends what the step queued. It runs on the loop's goroutine after every step.
+// flush writes the data that the step has queued. It runs on the loop's goroutine after every step.
 func (n *Network) flush() {
 	for i, c := range n.dirty {
 		n.dirty[i] = nil
@@ -211,17 +221,17 @@ func (n *Network) flush() {
 	}
 }
 
-// postSentCallbacks has the callbacks run as one completion. The slice is the caller's.
+// postSentCallbacks posts the callbacks as one completion. It does not retain the slice.
 func (n *Network) postSentCallbacks(sents []func()) {
 	s := sentEventPool.Get().(*sentEvent)
 	s.callbacks = append(s.callbacks, sents...)
 	n.host.Post(s, true)
 }
 
-// sentEvent is sends that are over, as one input.
+// sentEvent is the input that runs the callbacks of finished sends.
 type sentEvent struct{ callbacks []func() }
 
-// sentEventPool holds emptied ones.
+// sentEventPool holds empty events.
 var sentEventPool = sync.Pool{New: func() any { return new(sentEvent) }}
 
 func (s *sentEvent) Happen() {
@@ -233,7 +243,7 @@ func (s *sentEvent) Happen() {
 	sentEventPool.Put(s)
 }
 
-// stop gives every socket up and waits for every goroutine. It runs after the last step.
+// stop closes all sockets and waits for all goroutines. It runs after the last step.
 func (n *Network) stop() {
 	n.cancel()
 	n.mu.Lock()
@@ -250,7 +260,7 @@ func (n *Network) stop() {
 	n.group.Wait()
 }
 
-// register notes a connection, so that stop finds it. It says whether the network still stands.
+// register records a connection for stop, and reports whether the network is still running.
 func (n *Network) register(c *conn) bool {
 	n.mu.Lock()
 	defer n.mu.Unlock()

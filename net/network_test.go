@@ -11,7 +11,7 @@ import (
 	"barnabas/net/host"
 )
 
-// testTimeout is how long a test waits for what must come. It only ends tests that fail.
+// testTimeout bounds waits for expected events. Only failing tests reach it.
 const testTimeout = 20 * time.Second
 
 func TestNetwork(t *testing.T) {
@@ -20,7 +20,7 @@ func TestNetwork(t *testing.T) {
 	})
 }
 
-// harness is a host that runs, with a network: both sides of every connection.
+// harness is a running host with a network, which serves both ends of every connection.
 type harness struct {
 	host    *host.Host
 	network *net.Network
@@ -28,7 +28,7 @@ type harness struct {
 	ended   chan error
 
 	waits chan wait
-	cond  wait // the loop's
+	cond  wait // owned by the loop
 }
 
 type wait struct {
@@ -88,7 +88,7 @@ func (w *harness) suite() *envtest.NetworkHarness {
 	}
 }
 
-// checkGoroutines fails the test if, in the end, goroutines are left that were not there before.
+// checkGoroutines fails the test if it leaks goroutines.
 func checkGoroutines(t testing.TB) {
 	before := runtime.NumGoroutine()
 	t.Cleanup(func() {

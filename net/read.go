@@ -13,12 +13,13 @@ import (
 	"barnabas/core/env"
 )
 
-// readBufferBytes is how much one read takes at most.
+// readBufferBytes is the maximum size of one buffered read.
 const readBufferBytes = 128 << 10
 
 type readBuffer [readBufferBytes]byte
 
-// readBuffers are shared by all connections: one holds a buffer only from a read until its frames are cut.
+// readBuffers is shared by all connections. A connection holds a buffer only until it has split the
+// data into frames.
 var readBuffers = sync.Pool{New: func() any { return new(readBuffer) }}
 
 // reader is the part of a connection that its reader goroutine owns.
@@ -26,18 +27,18 @@ type reader struct {
 	conn             *conn
 	splitter         env.Splitter
 	inFlight         inFlightLimit
-	ready            *frameBatch // frames that are whole, not posted yet
+	ready            *frameBatch // complete frames not posted yet
 	release          func(f *env.Frame)
-	releaseOverdraft func(f *env.Frame) // the release of one that exceeded the budget
+	releaseOverdraft func(f *env.Frame) // the Free function of a frame that overdrew the budget
 	account          account
-	holdsOverdraft   atomic.Bool  // a frame of its does that the loop has not released
-	partialBytes     atomic.Int64 // memory of the unfinished frame
-	totalBytes       atomic.Int64 // bytes, ever
-	totalFrames      atomic.Int64 // frames, ever
-	received         int64        // of the unfinished frame
-	frameStart       time.Time    // when it began to come, without what was waited for memory
-	inFrame          bool         // since and received are of it
-	hasDeadline      bool         // the socket has a deadline
+	holdsOverdraft   atomic.Bool  // an unreleased frame of this reader holds the overdraft
+	partialBytes     atomic.Int64 // memory of the partial frame
+	totalBytes       atomic.Int64 // received since the connection opened
+	totalFrames      atomic.Int64 // completed since the connection opened
+	received         int64        // bytes of the partial frame
+	frameStart       time.Time    // of the partial frame, shifted by any time spent waiting for memory
+	inFrame          bool         // frameStart and received are valid
+	hasDeadline      bool         // the socket has a read deadline
 }
 
 func (r *reader) init(c *conn) {
@@ -50,28 +51,30 @@ func (r *reader) init(c *conn) {
 	r.release, r.releaseOverdraft = r.onRelease, r.onOverdraftRelease
 }
 
-// heldBytesMax is how much a connection may have delivered that the loop has not released, before it is read further. It takes the
-// requests that a client sends ahead, and keeps one connection from holding what all share.
+// heldBytesMax bounds a connection's delivered but unreleased frames. It leaves room for pipelined
+// requests, and keeps one connection from monopolizing the shared budget.
 const heldBytesMax = 16 << 20
 
-// onRelease gives a delivered frame's memory back. On the loop.
+// onRelease frees a delivered frame. It runs on the loop.
 func (r *reader) onRelease(f *env.Frame) {
 	bytes := f.Charge
 	(*budgetedMemory)(r).Give(f)
 	r.inFlight.remove(bytes)
 }
 
-// onOverdraftRelease does that, and lets another one exceed the budget.
+// onOverdraftRelease is onRelease for a frame that overdrew the budget, and ends the overdraft.
 func (r *reader) onOverdraftRelease(f *env.Frame) {
 	r.onRelease(f)
 	r.holdsOverdraft.Store(false)
 	r.account.budget.endOverdraft()
 }
 
-// budgetedMemory is the memory of a connection's frames: the network's, on the connection's account.
+// budgetedMemory allocates frames from the network's pool and charges them to the connection's
+// account.
 type budgetedMemory reader
 
-// Take waits when the budget is used up. What is there is posted before: it may be what others wait for.
+// Take blocks while the budget is exhausted. It first posts any complete frames, since others may
+// be waiting for their memory.
 func (m *budgetedMemory) Take(size int) *env.Frame {
 	n := int64(classBytes(size))
 	if !m.account.tryAcquire(n) {
@@ -87,13 +90,14 @@ func (m *budgetedMemory) Take(size int) *env.Frame {
 func (m *budgetedMemory) Give(f *env.Frame) {
 	n, added := int64(cap(f.Bytes)), f.Charge-int64(cap(f.Bytes))
 	if sized, ok := f.Facts.(env.Sized); ok && sized.MemoryBytes() > 0 {
-		f.Facts = nil // too large to keep
+		f.Facts = nil // too large to pool
 	}
 	m.conn.network.frames.Give(f)
 	m.account.release(n, added)
 }
 
-// readLoop is the reader goroutine: it reads until the stream ends, then closes the socket when the loop has heard of it.
+// readLoop is the reader goroutine. It reads until the stream ends, and closes the socket once the
+// loop has handled the close.
 func (c *conn) readLoop() {
 	r := &c.reader
 	err := r.readUntilError()
@@ -107,7 +111,7 @@ func (c *conn) readLoop() {
 	c.network.unregister(c)
 }
 
-// dropPartialFrame gives up the unfinished frame. The socket may stay a while, for what is still to be sent.
+// dropPartialFrame frees the partial frame. The socket may linger for unsent data.
 func (r *reader) dropPartialFrame() {
 	r.splitter.Drop()
 	r.partialBytes.Store(0)
@@ -116,14 +120,14 @@ func (r *reader) dropPartialFrame() {
 	}
 }
 
-// errReadStopped ends the reading of a connection whose frames nobody wants any more.
+// errReadStopped ends the reader after stopReading.
 var errReadStopped = errors.New("no frame is delivered any more")
 
-// readUntilError returns why the stream ended, in the words of env.
+// readUntilError reads frames and returns why the stream ended, as an env error.
 func (r *reader) readUntilError() error {
 	for {
 		var err error
-		gap := r.splitter.Unfilled() // may wait for memory, which is not the peer's time
+		gap := r.splitter.Unfilled() // may wait for memory, which does not count against the peer
 		r.updateDeadline()
 		if len(gap) >= readBufferBytes {
 			err = r.readDirect(gap)
@@ -147,7 +151,8 @@ func (r *reader) readUntilError() error {
 	}
 }
 
-// updateDeadline has an unfinished frame come on: it has a while, and more for every byte that came.
+// updateDeadline sets the read deadline for a partial frame: a base timeout plus an allowance per
+// byte received.
 func (r *reader) updateDeadline() {
 	if !r.splitter.Partial() {
 		r.inFrame = false
@@ -165,10 +170,10 @@ func (r *reader) updateDeadline() {
 	r.conn.setReadDeadline(r.frameStart.Add(patience))
 }
 
-// minBytesPerSecond is how many bytes of a frame must come a second, once PartialFrameTimeout is over.
+// minBytesPerSecond is the rate at which a frame must arrive after PartialFrameTimeout.
 const minBytesPerSecond = 16 << 10
 
-// readDirect reads straight into an unfinished frame.
+// readDirect reads directly into a partial frame.
 func (r *reader) readDirect(gap []byte) error {
 	n, err := r.conn.transport.readInto(gap)
 	if err != nil {
@@ -184,7 +189,7 @@ func (r *reader) readDirect(gap []byte) error {
 	return r.awaitCapacity()
 }
 
-// readBuffered reads through a shared buffer and delivers the frames that are whole.
+// readBuffered reads through a pooled buffer and delivers the complete frames.
 func (r *reader) readBuffered() error {
 	buffer, n, err := r.conn.transport.readPooled()
 	r.received += int64(n)
@@ -209,7 +214,7 @@ func (r *reader) splitFrames(p []byte) error {
 		if f == nil {
 			break
 		}
-		r.inFrame = false // the next one has its own time
+		r.inFrame = false // the next frame gets its own deadline
 		r.addFrame(f)
 		if r.inFlight.full() {
 			r.post()
@@ -222,9 +227,9 @@ func (r *reader) splitFrames(p []byte) error {
 	return r.awaitCapacity()
 }
 
-// addFrame has a frame that is whole posted with the next ones.
+// addFrame adds a complete frame to the next batch.
 func (r *reader) addFrame(f *env.Frame) {
-	r.partialBytes.Store(0) // first: a look at many records takes long, and the peer has done its part
+	r.partialBytes.Store(0) // before Inspect, which can be slow and must not count as a stall
 	r.totalFrames.Add(1)
 	f.Free = r.release
 	if r.account.endFrame() {
@@ -248,14 +253,15 @@ func (r *reader) addFrame(f *env.Frame) {
 	r.ready.frames = append(r.ready.frames, f)
 }
 
-// httpResponse is for those who point a browser or a health check at the port.
+// httpResponse is sent to a browser or health check that connects to the Kafka port.
 const httpResponse = "HTTP/1.1 400 Bad Request\r\nContent-Type: text/plain\r\nConnection: close\r\nContent-Length: 60\r\n\r\n" +
 	"This port speaks Kafka's protocol. Use a Kafka client here.\n"
 
-// respondToHTTP tells a peer that speaks HTTP what it has found. Nothing else was sent on the connection before.
+// respondToHTTP sends httpResponse if the peer spoke HTTP. Nothing has been sent on the connection
+// before.
 func (r *reader) respondToHTTP(err error) {
 	if err == nil {
-		return // and no garbage for each read
+		return // avoids an allocation per read
 	}
 	var length *env.LengthError
 	if errors.As(err, &length) && length.GuessProtocol() == env.HTTP {
@@ -264,7 +270,7 @@ func (r *reader) respondToHTTP(err error) {
 	}
 }
 
-// post hands the frames that are ready to the loop.
+// post delivers the complete frames to the loop.
 func (r *reader) post() {
 	if r.ready != nil {
 		r.conn.network.host.Post(r.ready, false)
@@ -272,7 +278,8 @@ func (r *reader) post() {
 	}
 }
 
-// awaitCapacity returns when one more frame may be delivered, or errReadStopped when none may.
+// awaitCapacity blocks until another frame may be delivered. It returns errReadStopped if reading
+// has stopped.
 func (r *reader) awaitCapacity() error {
 	if r.inFlight.full() {
 		r.account.isWaiting.Store(true)
@@ -296,7 +303,7 @@ func (r *reader) awaitCapacity() error {
 	}
 }
 
-// drain throws away what the peer still sends, until it closes or the deadline of outputDone passes.
+// drain discards input until the peer closes or the deadline set by outputDone passes.
 func (r *reader) drain() {
 	for {
 		buffer, _, err := r.conn.transport.readPooled()
@@ -309,7 +316,7 @@ func (r *reader) drain() {
 	}
 }
 
-// closedError says in the words of env that the peer or the network ended the connection.
+// closedError converts a socket error to an env error.
 func closedError(err error) error {
 	switch {
 	case errors.Is(err, io.EOF):

@@ -2,8 +2,7 @@
 
 package net
 
-// socketRead does one read. Where a socket can't be asked whether there is something to read, a waiting connection holds a
-// buffer.
+// socketRead performs one read. Without readiness polling, an idle connection holds a buffer.
 type socketRead struct{}
 
 func (t *socketRead) prepare() {}
@@ -11,7 +10,7 @@ func (t *socketRead) prepare() {}
 // readInto reads into p.
 func (t *socketRead) readInto(from *plainTransport, p []byte) (int, error) { return from.Read(p) }
 
-// readPooled reads into a buffer from the pool, which the caller gives back.
+// readPooled reads into a pooled buffer, which the caller returns.
 func (t *socketRead) readPooled(from *plainTransport) (*readBuffer, int, error) {
 	buffer := readBuffers.Get().(*readBuffer)
 	n, err := from.Read(buffer[:])

@@ -7,10 +7,10 @@ import (
 	"syscall"
 )
 
-// socketRead does one read. A buffer is taken from the pool only when there is something to read, so that an idle connection
-// holds none.
+// socketRead performs one read. It takes a pooled buffer only when data is available, so an idle
+// connection holds none.
 type socketRead struct {
-	gap    []byte // where to read to; nil: a shared buffer
+	gap    []byte // the destination, or nil for a pooled buffer
 	buffer *readBuffer
 	n      int
 	err    error
@@ -27,7 +27,7 @@ func (t *socketRead) readInto(from *plainTransport, p []byte) (int, error) {
 	return t.n, err
 }
 
-// readPooled reads into a buffer from the pool, which the caller gives back.
+// readPooled reads into a pooled buffer, which the caller returns.
 func (t *socketRead) readPooled(from *plainTransport) (*readBuffer, int, error) {
 	err := t.run(from)
 	buffer := t.buffer
@@ -46,7 +46,8 @@ func (t *socketRead) run(from *plainTransport) error {
 	return t.err
 }
 
-// once tries to read and says whether the turn is over; if not, the runtime waits for the socket and calls again.
+// once attempts a read and reports whether it is finished. If not, the runtime calls it again when
+// the socket is readable.
 func (t *socketRead) once(fd uintptr) bool {
 	p := t.gap
 	if p == nil {

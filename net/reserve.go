@@ -10,29 +10,31 @@ import (
 	"barnabas/core/env"
 )
 
-// Reserved is an address that is bound before the network that will listen there exists. The brokers of one process need that: each of
-// them has to know the ports of the others before it starts. Connections that come early wait in the kernel.
+// Reserved is an address that is bound before its network exists. Brokers in one process need that,
+// because each must know the others' ports before it starts. Early connections wait in the kernel's
+// backlog.
 type Reserved struct {
 	address string
 	sockets []*stdnet.TCPListener
 }
 
-// Address returns the address, with the port that was found. A network that was given the reservation takes the sockets over when it
-// listens at exactly this address.
+// Address returns the address with the actual port. A network with this reservation adopts the
+// sockets when it listens at exactly that address.
 func (r *Reserved) Address() string { return r.address }
 
-// Close gives the address up. Call it when the network has ended, or if there never was one.
+// Close releases the address. Call it after the network has shut down, or if none was started.
 func (r *Reserved) Close() {
 	for _, s := range r.sockets {
 		_ = s.Close()
 	}
 }
 
-// maxAdjacentPortAttempts is how often adjacent free ports are looked for. On a busy machine the next port is often taken.
+// maxAdjacentPortAttempts bounds the search for consecutive free ports. On a busy machine the next
+// port is often in use.
 const maxAdjacentPortAttempts = 64
 
-// Reserve binds the address and those with the next ports, count in all. With port 0 it looks for free ones. Errors: ErrAddressInUse,
-// and what else keeps a listener from an address.
+// Reserve binds count consecutive ports, starting at the address. With port 0 it searches for free
+// ones. Errors: env.ErrAddressInUse and other bind errors.
 func Reserve(address string, count int) ([]*Reserved, error) {
 	hostname, port, err := stdnet.SplitHostPort(address)
 	if err != nil {
@@ -72,7 +74,7 @@ func reserveFrom(hostname string, port, count int) (all []*Reserved, err error) 
 	return all, nil
 }
 
-// reservedSockets returns the sockets that were bound for the address, or nil.
+// reservedSockets returns the reserved sockets for the address, or nil.
 func (n *Network) reservedSockets(address string) []*stdnet.TCPListener {
 	for _, r := range n.options.Reserved {
 		if r.address == address {

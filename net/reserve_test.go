@@ -10,7 +10,8 @@ import (
 	"barnabas/net"
 )
 
-// TestReserve binds adjacent ports, which nobody else gets, and which a network takes over with the connections that came before.
+// TestReserve checks that consecutive ports are bound exclusively, and that a network adopts them
+// with their pending connections.
 func TestReserve(t *testing.T) {
 	all, err := net.Reserve("localhost:0", 3)
 	if err != nil {

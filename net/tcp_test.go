@@ -62,7 +62,8 @@ func TestResetIsHeardOnce(t *testing.T) {
 	})
 }
 
-// A peer that does not read fills our queue, not our loop; the queue is freed when it goes away.
+// A peer that does not read fills the send queue without blocking the loop. The queue is freed when
+// the peer disconnects.
 func TestPeerThatDoesNotRead(t *testing.T) {
 	w := newHarness(t, net.Options{})
 	server := &handler{}
@@ -93,7 +94,7 @@ func TestPeerThatDoesNotRead(t *testing.T) {
 	})
 }
 
-// The order holds when small sends follow large ones that the writer is still busy with.
+// Small sends stay ordered behind large ones that the writer goroutine is still sending.
 func TestWritersAndTheLoopKeepOneOrder(t *testing.T) {
 	w := newHarness(t, net.Options{})
 	server := &handler{}
@@ -155,7 +156,7 @@ func TestConnectionsMax(t *testing.T) {
 		t.Errorf("a connection too many is not closed: %d bytes, %v", n, err)
 	}
 	_ = one.Close()
-	for deadline := time.Now().Add(testTimeout); ; { // the place is free once the loop heard of the end
+	for deadline := time.Now().Add(testTimeout); ; { // the slot is free once the loop has seen the close
 		four := connect(t, listener.Address())
 		_, _ = four.Write(frame([]byte("4")))
 		if _, err := io.ReadFull(four, make([]byte, 5)); err == nil {
@@ -182,7 +183,7 @@ func TestCongestionControl(t *testing.T) {
 	}
 }
 
-// The host's end leaves no socket and no goroutine, whatever was going on.
+// Shutting down the host leaks no socket or goroutine, whatever is in progress.
 func TestEndInTheMiddleOfEverything(t *testing.T) {
 	w := newHarness(t, net.Options{})
 	var conns []env.Conn

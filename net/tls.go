@@ -14,18 +14,19 @@ import (
 	"barnabas/core/env"
 )
 
-// TLS says how the connections of one listener are encrypted. What it returns may change from one connection to the next.
+// TLS provides the TLS configuration of one listener. Its results may change between connections.
 type TLS interface {
-	// Server is for clients that connect here.
+	// Server returns the configuration for an incoming connection.
 	Server() *tls.Config
-	// Client is for the same listener of another broker, which is dialled by this host name or address.
+	// Client returns the configuration for dialing this listener on another broker, by the given
+	// host name or address.
 	Client(host string) *tls.Config
-	// Subject returns who a client is by the certificate that was verified; "": it showed none.
-	// A certificate without a subject gives env.EmptySubject.
+	// Subject returns the subject of the client's verified certificate, or "" if there is none. A
+	// certificate without a subject gives env.EmptySubject.
 	Subject(state *tls.ConnectionState) string
 }
 
-// tlsTransport is a carrier that speaks TLS. It offers no way to the socket beneath.
+// tlsTransport is the transport for TLS. It does not expose the underlying socket.
 type tlsTransport struct {
 	tls     *tls.Conn
 	socket  *tlsSocket
@@ -34,20 +35,21 @@ type tlsTransport struct {
 	first   [1]byte
 }
 
-// tlsRecordBytes is how much one TLS record holds at most. Each costs a system call.
+// tlsRecordBytes is the maximum payload of a TLS record. Each record costs a system call.
 const tlsRecordBytes = 16 << 10
 
-// tlsRecordPool are shared by all connections while they write.
+// tlsRecordPool holds the write buffers that all connections share.
 var tlsRecordPool = sync.Pool{New: func() any { return new([tlsRecordBytes]byte) }}
 
-// handshakeTimeout is how long a client may take until it is known to speak TLS.
+// handshakeTimeout bounds a client's TLS handshake.
 const handshakeTimeout = 10 * time.Second
 
 // handshakeBytesMax bounds what a peer may send during the handshake. TLS buffers it outside the
 // budget for requests, before the peer is authenticated.
 const handshakeBytesMax = 64 << 10
 
-// initTransport gives the connection its carrier. dialled is the HOST:PORT that this broker asked for, or "" if the peer connected to it.
+// initTransport sets the connection's transport. dialled is the HOST:PORT that was dialed, or ""
+// for an accepted connection.
 func (c *conn) initTransport(socket *stdnet.TCPConn, dialled string) (err error) {
 	settings := c.network.options.TLS[c.options.Listener]
 	if settings == nil {
@@ -66,7 +68,8 @@ func (c *conn) initTransport(socket *stdnet.TCPConn, dialled string) (err error)
 	return nil
 }
 
-// handshake begins TLS, if it is spoken. It waits for the peer, so it does not run on the loop.
+// handshake performs the TLS handshake, if the transport has one. It blocks, so it does not run on
+// the loop.
 func (c *conn) handshake(within time.Duration) error {
 	e, ok := c.transport.(*tlsTransport)
 	if !ok {
@@ -86,7 +89,8 @@ func (c *conn) handshake(within time.Duration) error {
 	return nil
 }
 
-// handshake shakes hands with a client that connected. The loop hears of it only when it speaks TLS.
+// handshake performs the handshake with an accepted client. The loop sees the connection only if it
+// succeeds.
 func (l *listener) handshake(c *conn) {
 	if err := c.handshake(handshakeTimeout); err != nil {
 		c.reject()
@@ -101,7 +105,7 @@ func (l *listener) handshake(c *conn) {
 	l.network.host.Post(&acceptEvent{l, c}, false)
 }
 
-// explainHandshake says what an operator can do about a handshake with a client that failed.
+// explainHandshake describes a failed client handshake and its likely remedy.
 func explainHandshake(err error) string {
 	var header tls.RecordHeaderError
 	switch {
@@ -121,7 +125,7 @@ func (e *tlsTransport) readInto(p []byte) (int, error) {
 	return e.readBuffered(p, n), nil
 }
 
-// readPooled waits with a single byte, so that an idle connection holds no buffer.
+// readPooled first waits for a single byte, so that an idle connection holds no buffer.
 func (e *tlsTransport) readPooled() (*readBuffer, int, error) {
 	if _, err := e.tls.Read(e.first[:]); err != nil {
 		return nil, 0, err
@@ -131,7 +135,8 @@ func (e *tlsTransport) readPooled() (*readBuffer, int, error) {
 	return buffer, e.readBuffered(buffer[:], 1), nil
 }
 
-// readBuffered adds what has been received and decrypted already to the n bytes in p. An error that is due comes with the next read.
+// readBuffered appends already received data to the n bytes in p, without blocking. Any error is
+// left for the next read.
 func (e *tlsTransport) readBuffered(p []byte, n int) int {
 	e.socket.bufferedOnly = true
 	defer func() { e.socket.bufferedOnly = false }()
@@ -144,7 +149,7 @@ func (e *tlsTransport) readBuffered(p []byte, n int) int {
 	return n
 }
 
-// tryWrite leaves everything to the writer.
+// tryWrite writes nothing: the writer goroutine does all TLS writes.
 func (e *tlsTransport) tryWrite([]outgoing) (int, error) { return 0, nil }
 
 func (e *tlsTransport) writeAll(buffers stdnet.Buffers) error {
@@ -162,7 +167,7 @@ func (e *tlsTransport) writeAll(buffers stdnet.Buffers) error {
 	return nil
 }
 
-// closeWrite has a goroutine of its own: the peer may take nothing for a while.
+// closeWrite runs in its own goroutine, because it blocks if the peer is not reading.
 func (e *tlsTransport) closeWrite() {
 	e.conn.network.group.Go(func() {
 		_ = e.tls.CloseWrite()
@@ -176,19 +181,20 @@ func (e *tlsTransport) SetWriteDeadline(at time.Time) error { return e.socket.Se
 
 func (e *tlsTransport) Close() error { return e.socket.Close() }
 
-// tlsSocket is the socket as TLS sees it. Time is measured here: TLS never writes again after a write that timed out, and a peer may pause.
+// tlsSocket is the socket under crypto/tls. It handles write timeouts itself, because crypto/tls
+// never writes again after one and a peer is allowed to pause.
 type tlsSocket struct {
 	socket         *stdnet.TCPConn
 	conn           *conn
-	handshakeSlots chan struct{} // nil: none is needed
+	handshakeSlots chan struct{} // nil if handshakes are not limited
 
 	inHandshake  bool
-	received     int  // bytes, during the handshake
-	bufferedOnly bool // the reader wants only what is here already
+	received     int  // bytes received during the handshake
+	bufferedOnly bool // reads must not block
 }
 
-// beginHandshake and end are around a handshake. While it computes it has one of the network's hands: when ten thousand clients come at once, some
-// cores go on serving the others.
+// beginHandshake and endHandshake bracket a handshake, which holds a slot while it uses the CPU.
+// That leaves cores for existing clients when thousands connect at once.
 func (b *tlsSocket) beginHandshake() {
 	b.inHandshake = true
 	b.acquireSlot()
@@ -211,7 +217,7 @@ func (b *tlsSocket) releaseSlot() {
 	}
 }
 
-// Read reads from the socket. Whoever waits for the peer in a handshake needs no hand.
+// Read reads from the socket. A handshake releases its slot while it waits for the peer.
 func (b *tlsSocket) Read(p []byte) (int, error) {
 	switch {
 	case b.bufferedOnly:
@@ -228,7 +234,7 @@ func (b *tlsSocket) Read(p []byte) (int, error) {
 	return b.socket.Read(p)
 }
 
-// Write writes everything, or fails for good.
+// Write writes everything or fails permanently.
 func (b *tlsSocket) Write(p []byte) (int, error) {
 	if b.inHandshake {
 		return b.socket.Write(p)
@@ -249,14 +255,15 @@ func (b *tlsSocket) SetDeadline(at time.Time) error      { return b.socket.SetDe
 func (b *tlsSocket) SetReadDeadline(at time.Time) error  { return b.socket.SetReadDeadline(at) }
 func (b *tlsSocket) SetWriteDeadline(at time.Time) error { return b.socket.SetWriteDeadline(at) }
 
-// errWouldBlock ends a read that only wants what is here already. TLS goes on after it, as after any error that passes.
+// errWouldBlock ends a read that must not block. It is a temporary error, so crypto/tls stays
+// usable.
 type errWouldBlock struct{}
 
 func (errWouldBlock) Error() string   { return "nothing more is here yet" }
 func (errWouldBlock) Timeout() bool   { return true }
 func (errWouldBlock) Temporary() bool { return true }
 
-// tlsDialError says why another broker could not be reached by TLS.
+// tlsDialError explains a failed TLS connection to another broker.
 func tlsDialError(address string, err error) error {
 	switch {
 	case errors.Is(err, io.EOF):

@@ -18,7 +18,7 @@ import (
 	"barnabas/net/secure"
 )
 
-// newCertificates makes certificates for localhost. Clients must show theirs, too, if auth says so.
+// newCertificates creates certificates for localhost. auth is the value of ssl.client.auth.
 func newCertificates(t testing.TB, auth string) *secure.Reloader {
 	t.Helper()
 	trial := secure.SelfSignedIn(t.TempDir())
@@ -36,7 +36,7 @@ func newCertificates(t testing.TB, auth string) *secure.Reloader {
 	return k
 }
 
-// tlsNetwork is a network whose connections are all those of the listener SAFE.
+// tlsNetwork uses the TLS listener SAFE for all connections.
 type tlsNetwork struct{ env.Network }
 
 func (n tlsNetwork) Listen(address string, options env.ConnOptions, accept func(env.Conn) env.ConnHandler) *task.Pending[env.Listener] {
@@ -55,7 +55,7 @@ func newTLSHarness(t testing.TB, auth string, options net.Options) (*harness, *s
 	return newHarness(t, options), k
 }
 
-// What holds for connections holds within TLS.
+// The conformance suite also passes over TLS.
 func TestNetworkWithTLS(t *testing.T) {
 	envtest.Network(t, func(t *testing.T) *envtest.NetworkHarness {
 		w, _ := newTLSHarness(t, "required", net.Options{Poison: true})
@@ -65,7 +65,7 @@ func TestNetworkWithTLS(t *testing.T) {
 	})
 }
 
-// listenTLS listens within TLS.
+// listenTLS opens a TLS listener.
 func (w *harness) listenTLS(t testing.TB, accept func(env.Conn) env.ConnHandler) env.Listener {
 	t.Helper()
 	var listener env.Listener
@@ -87,7 +87,7 @@ func connectTLS(t testing.TB, address string, config *tls.Config) *tls.Conn {
 	return tls.Client(connect(t, address), config)
 }
 
-// A client that shows a certificate is known by its subject.
+// A client with a certificate is identified by its subject.
 func TestPeerIsTheSubjectOfTheCertificate(t *testing.T) {
 	w, k := newTLSHarness(t, "requested", net.Options{})
 	var peers []string
@@ -107,9 +107,11 @@ func TestPeerIsTheSubjectOfTheCertificate(t *testing.T) {
 	})
 }
 
-// A peer may read nothing for a while. TLS never writes again after a write that timed out, so no write of it may.
+// A peer may pause reading. crypto/tls never writes again after a timeout, so none of its writes
+// may time out.
 func TestPeerMayPauseWithinTLS(t *testing.T) {
-	w, k := newTLSHarness(t, "none", net.Options{UnreadTimeout: 6 * time.Second}) // it is looked ten times a second whether the peer reads
+	// write progress is checked ten times per second
+	w, k := newTLSHarness(t, "none", net.Options{UnreadTimeout: 6 * time.Second})
 	server := &handler{}
 	listener := w.listenTLS(t, func(c env.Conn) env.ConnHandler { server.conn = c; return server })
 	lazy := connectTLS(t, listener.Address(), k.Client("localhost"))
@@ -129,7 +131,7 @@ func TestPeerMayPauseWithinTLS(t *testing.T) {
 	}
 }
 
-// Whoever speaks otherwise than the listener is sent away, and the operator hears what to do.
+// A client with the wrong protocol is disconnected, and the log explains the remedy.
 func TestStrangersToTLS(t *testing.T) {
 	var said atomic.Value
 	w, k := newTLSHarness(t, "required", net.Options{Log: func(line string) { said.Store(line) }})
@@ -157,13 +159,13 @@ func TestStrangersToTLS(t *testing.T) {
 	}
 }
 
-// A broker that is dialled must be who it is said to be.
+// A dialed broker's certificate is verified.
 func TestDialledBrokerIsVerified(t *testing.T) {
 	echo := func(c env.Conn) env.ConnHandler { return &handler{conn: c} }
 	other, _ := newTLSHarness(t, "none", net.Options{})
 	stranger := other.listenTLS(t, echo).Address()
 	inClear := newHarness(t, net.Options{}).listenEcho(t, "localhost:0").Address()
-	w, _ := newTLSHarness(t, "none", net.Options{}) // the last one, which is checked first for goroutines that are left
+	w, _ := newTLSHarness(t, "none", net.Options{}) // created last, so its goroutine check runs first
 	options := defaultOptions
 	options.Listener = "SAFE"
 	for _, c := range []struct {
@@ -182,7 +184,7 @@ func TestDialledBrokerIsVerified(t *testing.T) {
 	}
 }
 
-// What a client sends in pieces of one byte arrives, also when each is a record of TLS.
+// Data sent one byte per TLS record arrives intact.
 func TestRecordsOfOneByte(t *testing.T) {
 	w, k := newTLSHarness(t, "none", net.Options{})
 	listener := w.listenTLS(t, func(c env.Conn) env.ConnHandler { return &handler{conn: c} })

@@ -6,27 +6,29 @@ import (
 	"time"
 )
 
-// transport moves the bytes of one connection. What a connection can do to its socket stands here, so that nothing goes around encryption.
-// The reader's goroutine reads. The loop and a writer write in turn.
+// transport carries the bytes of one connection. All socket operations go through it, so that
+// nothing can bypass encryption. The reader goroutine reads; the loop and the writer goroutine take
+// turns writing.
 type transport interface {
-	// readInto reads into p. It waits for bytes, as shared does.
+	// readInto reads into p. Like readPooled, it blocks until data arrives.
 	readInto(p []byte) (int, error)
-	// readPooled reads into a buffer from the pool, which the caller gives back.
+	// readPooled reads into a pooled buffer, which the caller returns.
 	readPooled() (*readBuffer, int, error)
-	// tryWrite sends what can leave without waiting, and returns how much that was. Only the loop calls it.
+	// tryWrite writes what it can without blocking, and returns the byte count. Only the loop calls
+	// it.
 	tryWrite(out []outgoing) (int, error)
-	// writeAll sends everything, as long as the peer takes some of it now and then.
+	// writeAll writes everything, as long as the peer keeps making progress.
 	writeAll(buffers stdnet.Buffers) error
-	// closeWrite tells the peer that nothing more comes. It does not wait.
+	// closeWrite half-closes the connection without blocking.
 	closeWrite()
 
 	SetReadDeadline(at time.Time) error
 	SetWriteDeadline(at time.Time) error
-	// Close gives the socket up. It does not wait either.
+	// Close closes the socket without blocking.
 	Close() error
 }
 
-// plainTransport is a carrier without encryption.
+// plainTransport is the transport for plaintext.
 type plainTransport struct {
 	*stdnet.TCPConn
 	conn   *conn

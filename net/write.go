@@ -8,14 +8,16 @@ import (
 	"time"
 )
 
-// directWriteBytes is how much the loop itself tries to send of one connection after a step. More would keep it from the
-// next step for longer than waking a writer takes.
+// directWriteBytes is the most that the loop itself writes to one connection after a step. More
+// would delay the next step by longer than waking a writer takes.
 const directWriteBytes = 64 << 10
 
-// writeBatchBytes is about how much a writer sends before it says so, and so how long memory stays with it.
+// writeBatchBytes is roughly how much a writer sends before it posts the callbacks that free the
+// memory.
 const writeBatchBytes = 1 << 20
 
-// flush sends what the step queued on the connection. On the loop, after the step.
+// flush writes the data that the step has queued on the connection. It runs on the loop after the
+// step.
 func (c *conn) flush() {
 	c.dirty = false
 	if len(c.out) > 0 {
@@ -39,7 +41,7 @@ func (c *conn) flushOut() {
 		c.sent.Add(int64(written))
 		if err != nil {
 			c.fail(err)
-			written = total // nothing of it will ever leave
+			written = total // it will never be sent
 		}
 	}
 	if written == total && !busy {
@@ -55,7 +57,8 @@ func (c *conn) flushOut() {
 	c.handOffToWriter(written)
 }
 
-// handOffToWriter gives the step's output to the writer, the first written bytes of which have left already.
+// handOffToWriter passes the step's output to the writer goroutine. Its first written bytes have
+// already been sent.
 func (c *conn) handOffToWriter(written int) {
 	out := c.out
 	c.out = nil
@@ -69,7 +72,7 @@ func (c *conn) handOffToWriter(written int) {
 	}
 }
 
-// flushClose begins the end of a connection that we close: now, or when the writer is done.
+// flushClose starts closing the connection, now or when the writer has finished.
 func (c *conn) flushClose() {
 	c.mu.Lock()
 	first := !c.closeRequested
@@ -86,7 +89,8 @@ func (c *conn) flushClose() {
 	}
 }
 
-// writeLoop is the writer goroutine: it runs until the queue is empty. skip bytes of the first output have left already.
+// writeLoop is the writer goroutine, which runs until the queue is empty. skip bytes of the first
+// output have already been sent.
 func (c *conn) writeLoop(skip int) {
 	for {
 		batch := c.nextBatch()
@@ -104,11 +108,13 @@ func (c *conn) writeLoop(skip int) {
 	}
 }
 
-// progressChecks is how often, while a peer may take nothing, it is noted how much it has taken of a long answer: every second, of a minute.
+// progressChecks is how often a blocked write records its progress per UnreadTimeout, which by
+// default is once per second.
 const progressChecks = 60
 
-// retryWrite repeats a write to the socket until all has left, as long as the peer takes some of it now and then. The socket has a deadline
-// meanwhile: write ends with os.ErrDeadlineExceeded, and goes on where it was when it is called again.
+// retryWrite repeats a write until it is complete, as long as the peer keeps making progress. write
+// must return os.ErrDeadlineExceeded at the socket's deadline, and resume where it stopped when
+// called again.
 func (c *conn) retryWrite(write func() (int64, error)) error {
 	for last := time.Now(); ; {
 		longest := c.network.options.UnreadTimeout
@@ -126,8 +132,8 @@ func (c *conn) retryWrite(write func() (int64, error)) error {
 	}
 }
 
-// nextBatch takes some of the queue. When there is nothing left the writer is over, and it is too late for another one
-// to be found running.
+// nextBatch takes the next batch from the queue. If the queue is empty, it marks the writer as
+// finished under the same lock, so that later output starts a new one.
 func (c *conn) nextBatch() []outgoing {
 	c.mu.Lock()
 	if len(c.queue) > 0 {
@@ -146,7 +152,7 @@ func (c *conn) nextBatch() []outgoing {
 	c.queue = nil
 	c.writing = false
 	if !c.closeRequested && !c.readerDone {
-		_ = c.transport.SetWriteDeadline(time.Time{}) // the loop's own writes have none
+		_ = c.transport.SetWriteDeadline(time.Time{}) // the loop's own writes have no deadline
 	}
 	closed := c.closeRequested && c.cause == nil
 	if c.readerDone {
@@ -159,7 +165,7 @@ func (c *conn) nextBatch() []outgoing {
 	return nil
 }
 
-// gather lists the parts of a batch without its first skip bytes.
+// gather returns the parts of a batch without its first skip bytes, and their callbacks.
 func gather(batch []outgoing, skip int) (buffers stdnet.Buffers, sents []func()) {
 	for _, o := range batch {
 		for _, p := range o.parts {

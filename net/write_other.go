@@ -4,7 +4,7 @@ package net
 
 import "syscall"
 
-// directWrite sends nothing: where a socket can't be written to without waiting, writers do it all.
+// directWrite writes nothing. Without non-blocking writes, the writer goroutines send everything.
 type directWrite struct{}
 
 func (a *directWrite) prepare() {}

@@ -11,13 +11,13 @@ type directWrite struct {
 	n         int
 	err       error
 	try       func(fd uintptr) bool
-	coalesced []byte // for many small parts
+	coalesced []byte // buffer for many small parts
 	iovecs
 }
 
 func (a *directWrite) prepare() { a.try = a.once }
 
-// write sends as much of out as the socket takes at once, and returns how much that was.
+// write writes as much of out as the socket accepts without blocking, and returns the byte count.
 func (a *directWrite) write(raw syscall.RawConn, out []outgoing) (int, error) {
 	for _, o := range out {
 		for _, p := range o.parts {
@@ -37,7 +37,7 @@ func (a *directWrite) write(raw syscall.RawConn, out []outgoing) (int, error) {
 	return n, err
 }
 
-// once always says that the attempt is over: the loop does not wait for sockets.
+// once always reports that it is finished, because the loop must not wait for a socket.
 func (a *directWrite) once(fd uintptr) bool {
 	if a.total == 0 {
 		return true
@@ -58,7 +58,7 @@ func (a *directWrite) once(fd uintptr) bool {
 	}
 }
 
-// coalesceBytes is up to where copying parts together costs less than handing the kernel a list of them.
+// coalesceBytes is the size up to which copying parts together is cheaper than writev.
 const coalesceBytes = 16 << 10
 
 func (a *directWrite) send(fd int) (int, error) {
@@ -75,7 +75,7 @@ func (a *directWrite) send(fd int) (int, error) {
 	}
 }
 
-// coalesce copies the parts together.
+// coalesce copies the parts into one buffer.
 func (a *directWrite) coalesce() error {
 	a.coalesced = a.coalesced[:0]
 	return recoverMemoryFault(func() {

@@ -6,10 +6,10 @@ import (
 	"unsafe"
 )
 
-// maxIovecs is how many parts one writev takes (IOV_MAX).
+// maxIovecs is the maximum number of parts in one writev (IOV_MAX).
 const maxIovecs = 1024
 
-// iovecs is the memory of writev's list.
+// iovecs is the reusable argument list of writev.
 type iovecs struct{ list []syscall.Iovec }
 
 // write is writev(2), which package syscall does not wrap.

@@ -11,31 +11,32 @@ import (
 	"barnabas/net/server"
 )
 
-// startStopTimeout is how long a broker may take to start or to stop. It only ends tests that fail.
+// startStopTimeout bounds a broker's startup and shutdown. Only failing tests reach it.
 const startStopTimeout = time.Minute
 
-// Broker is a broker of this process. Its methods fail the test if they can't do what they say, so they are called from the
-// goroutine of the test, one at a time. Clients may use the broker from any goroutine meanwhile.
+// Broker is an in-process broker. Its methods fail the test on error, so call them from the test's
+// goroutine, one at a time. Clients may use the broker from any goroutine.
 type Broker struct {
 	t         testing.TB
 	dataDir   string
 	overrides []string
 	address   string
-	process   *process // nil: it does not run
+	process   *process // nil while the broker is down
 	faults    fault.Set
-	machines  fault.Machines // the broker's own
+	machines  fault.Machines // holds only this broker's machine
 	machine   *fault.Machine
 }
 
-// Start starts a broker on a free port of the loopback address, with its data in a temporary folder, and returns when the
-// broker takes records. It ends with the test. Settings are written as key=value, as for barnabas start --set:
+// Start starts a broker on a free loopback port with a temporary data directory, and returns when
+// it is ready. It is stopped when the test ends. Configs are given as key=value, as for barnabas
+// start --set:
 //
 //	b := brokertest.Start(t, "num.partitions=3", "log.retention.ms=1000")
 func Start(t testing.TB, settings ...string) *Broker {
 	t.Helper()
 	b := &Broker{t: t, dataDir: t.TempDir(), overrides: settings, address: "127.0.0.1:0"}
 	b.faults.World = faultTarget{b}
-	// After the folder, so that the broker ends before its folder is removed.
+	// Registered after TempDir, so that the broker stops before its directory is removed.
 	t.Cleanup(func() {
 		if b.process != nil {
 			b.Kill()
@@ -45,24 +46,27 @@ func Start(t testing.TB, settings ...string) *Broker {
 	return b
 }
 
-// Address returns the broker's HOST:PORT, the bootstrap server of its clients. It stays the same for the whole test.
+// Address returns the broker's HOST:PORT, for use as the bootstrap server. It stays the same across
+// restarts.
 func (b *Broker) Address() string { return b.address }
 
-// Folder returns the broker's data folder. It is removed after the test.
+// Folder returns the broker's data directory, which is removed after the test.
 func (b *Broker) Folder() string { return b.dataDir }
 
-// Kill ends the broker at once, as kill -9 would: what it has not answered is not answered any more, and connections break.
+// Kill stops the broker abruptly, like kill -9. Connections break, and pending requests get no
+// response.
 func (b *Broker) Kill() {
 	b.t.Helper()
 	life := b.running()
 	b.process = nil
-	_ = b.machine.Kill() // it may have ended just now
+	_ = b.machine.Kill() // it may have just exited
 	if err := life.wait(); !errors.Is(err, fault.ErrKilled) {
 		b.t.Errorf("brokertest: the broker had ended before it was killed: %v", err)
 	}
 }
 
-// Stop ends the broker as SIGTERM would: it stores what it took, then closes its connections.
+// Stop shuts the broker down gracefully, like SIGTERM. It flushes accepted writes and then closes
+// its connections.
 func (b *Broker) Stop() {
 	b.t.Helper()
 	life := b.running()
@@ -72,8 +76,8 @@ func (b *Broker) Stop() {
 	}
 }
 
-// Restart starts the broker again after Kill or Stop, on the same port and folder, and returns when it takes records. A broker
-// that still runs is stopped first.
+// Restart starts the broker again with the same port and data directory, and returns when it is
+// ready. A running broker is stopped first.
 func (b *Broker) Restart() {
 	b.t.Helper()
 	if b.process != nil {
@@ -91,8 +95,9 @@ func (b *Broker) Restart() {
 	b.process, b.address = life, address
 }
 
-// Fail has requests, the broker or its disk fail, in the words of barnabas fault add. It returns a function that says how often that has
-// happened. Faults of requests outlive a Restart.
+// Fail injects a fault into requests, the broker or its disk, in the syntax of barnabas fault add.
+// The returned function reports how often the fault has taken effect. Request faults survive a
+// Restart.
 //
 //	lost := b.Fail("Produce topic=orders lose=answer times=1")
 //	b.Fail("disk=full")
@@ -106,17 +111,17 @@ func (b *Broker) Fail(words string) (happened func() int) {
 	return func() int { return b.faults.Happened(done.Number) }
 }
 
-// faultTarget is the broker as Fail's words see it.
+// faultTarget implements fault.World for a Broker.
 type faultTarget struct{ b *Broker }
 
-// Do kills and starts the broker as its methods do, and leaves the rest to its machine.
+// Do kills and starts the broker through its methods, and passes other faults to its machine.
 func (c faultTarget) Do(d *fault.BrokerFault) error {
 	b := c.b
 	if _, err := b.machines.Named(d); err != nil {
 		return err
 	}
 	if b.process != nil && b.process.alive.Err() != nil && b.machine.EndedOnCommand(b.process.err) {
-		b.process = nil // its disk has failed on command
+		b.process = nil // it exited because of an injected disk failure
 	}
 	switch {
 	case d.Verb == fault.Kill && d.For > 0:
@@ -134,7 +139,8 @@ func (c faultTarget) Do(d *fault.BrokerFault) error {
 	return b.machines.Do(d)
 }
 
-// Pause halts the broker, as SIGSTOP would: connections stay, new ones are made, and nothing is answered until Resume.
+// Pause suspends the broker, like SIGSTOP. Connections stay open and new ones succeed, but no
+// request gets a response until Resume.
 func (b *Broker) Pause() {
 	b.t.Helper()
 	b.running()
@@ -143,7 +149,7 @@ func (b *Broker) Pause() {
 	}
 }
 
-// Resume lets a paused broker go on. It does nothing to one that is not paused.
+// Resume resumes a paused broker. It does nothing otherwise.
 func (b *Broker) Resume() {
 	b.t.Helper()
 	b.running()
@@ -158,14 +164,15 @@ func (b *Broker) running() *process {
 	return b.process
 }
 
-// settings are those of the test, on top of what makes a broker small and quick to start.
+// settings returns the test's configs on top of defaults for a small broker that starts quickly.
 func (b *Broker) settings() (*config.Settings, error) {
 	pairs := []config.Pair{
 		{Name: "listeners", Value: "PLAINTEXT://" + b.address},
 		{Name: "log.dirs", Value: b.dataDir},
-		// A start writes its first segment in full. A test that raises message.max.bytes may have to raise this as well.
+		// Startup preallocates the first journal segment. A test that raises message.max.bytes may
+		// need to raise this too.
 		{Name: "journal.segment.bytes", Value: "4194304"},
-		// No test waits for more members of a group than it has.
+		// Tests should not wait for further group members to join.
 		{Name: "group.initial.rebalance.delay.ms", Value: "0"},
 	}
 	for _, text := range b.overrides {

@@ -15,7 +15,7 @@ import (
 	"barnabas/net/brokertest"
 )
 
-// client returns a client of the broker that makes topics as it needs them.
+// client returns a client of the broker that auto-creates topics.
 func client(t testing.TB, broker *brokertest.Broker, options ...kgo.Opt) *kgo.Client {
 	t.Helper()
 	c, err := kgo.NewClient(append([]kgo.Opt{kgo.SeedBrokers(broker.Address()), kgo.AllowAutoTopicCreation()}, options...)...)
@@ -99,7 +99,7 @@ func TestBrokersKnowNothingOfEachOther(t *testing.T) {
 	}
 }
 
-// recordingTB is a test whose failures are looked at.
+// recordingTB records test failures instead of reporting them.
 type recordingTB struct {
 	testing.TB
 	failures []string
@@ -145,7 +145,8 @@ func TestWhatIsWrongFailsTheTest(t *testing.T) {
 	}
 }
 
-// TestTheDocumentationIsTheExample holds the snippet of the package's documentation against the test that runs it.
+// TestTheDocumentationIsTheExample checks that the snippet in the package comment matches the test
+// that runs it.
 func TestTheDocumentationIsTheExample(t *testing.T) {
 	file, err := parser.ParseFile(token.NewFileSet(), "doc.go", nil, parser.ParseComments)
 	if err != nil {
@@ -180,7 +181,8 @@ func BenchmarkStart(b *testing.B) {
 	}
 }
 
-// An answer is lost, and the client sends the records again. They are stored once, since the client is idempotent.
+// A response is lost and the client retries. The records are stored once, because the producer is
+// idempotent.
 func TestRequestsFailOnCommand(t *testing.T) {
 	broker := brokertest.Start(t)
 	c := client(t, broker)
@@ -196,7 +198,7 @@ func TestRequestsFailOnCommand(t *testing.T) {
 	}
 }
 
-// Whatever is done to the broker on command, it comes back on command, with all that it acknowledged.
+// After any injected fault the broker recovers with all acknowledged records.
 func TestTheBrokerFailsOnCommand(t *testing.T) {
 	broker := brokertest.Start(t)
 	c := client(t, broker)
@@ -218,7 +220,7 @@ func TestTheBrokerFailsOnCommand(t *testing.T) {
 	}
 }
 
-// A disk that is full takes no new file. What is there can be written to, and nothing is damaged.
+// A full disk rejects new files. Existing ones stay writable, and nothing is corrupted.
 func TestADiskIsFullOnCommand(t *testing.T) {
 	broker := brokertest.Start(t)
 	c := client(t, broker)

@@ -1,4 +1,5 @@
-// Package brokertest gives a Go test a real Kafka broker, as net/http/httptest gives it a web server:
+// Package brokertest gives a Go test a real Kafka broker, as net/http/httptest gives it a web
+// server:
 //
 //	func TestOrders(t *testing.T) {
 //		broker := brokertest.Start(t)
@@ -24,14 +25,15 @@
 //		}
 //	}
 //
-// The client here is franz-go; any other works as well. The broker is the one that barnabas start runs, with its durability,
-// its errors and its recovery. It runs inside the process of the test: there is nothing to install, and nothing is left when the
-// test ends. Each Start gives a broker of its own, so tests may run in parallel.
+// This example uses franz-go, but any client works. The broker is the one that barnabas start runs,
+// with the same durability, errors and recovery. It runs inside the test process, so there is
+// nothing to install or clean up. Each Start creates a separate broker, so tests can run in
+// parallel.
 //
-// What the broker has to say goes to the log of the test, which go test shows when the test fails, or with -v.
+// The broker logs to the test's log, which go test shows on failure or with -v.
 //
-// Fail has single requests, the broker or its disk fail on command, to see what a client does then.
+// Fail injects faults into requests, the broker or its disk, to test how a client handles them.
 //
-// Kill ends the broker, not the machine: what was written is there after it, synced or not. Package clustertest has power
-// losses and bad networks too, on simulated machines.
+// Kill simulates a process crash, not a power loss: written data survives even if it was not
+// synced. Package clustertest also simulates power losses and unreliable networks.
 package brokertest

@@ -9,14 +9,14 @@ import (
 	"barnabas/net/server"
 )
 
-// process is one run of a broker, from a start to the end.
+// process is one incarnation of a broker.
 type process struct {
-	stopRequested chan struct{}   // closed: stop cleanly
-	alive         context.Context // ends with the run
-	err           error           // what the run returned, when it has ended
+	stopRequested chan struct{}   // closed to request a graceful shutdown
+	alive         context.Context // canceled when the broker exits
+	err           error           // the result of Run, valid once it has exited
 }
 
-// startProcess runs a broker, and returns its address when it takes records.
+// startProcess starts a broker and returns its address once it is ready.
 func startProcess(options server.Options) (*process, string, error) {
 	alive, end := context.WithCancel(context.Background())
 	l := &process{alive: alive, stopRequested: make(chan struct{})}

@@ -6,7 +6,7 @@ import (
 	"barnabas/net/brokertest"
 )
 
-// What was released of this package: tests of users call it like this. This file does not compile without it.
+// The released API of this package. This file stops compiling if any of it changes.
 var (
 	_ func(testing.TB, ...string) *brokertest.Broker = brokertest.Start
 

@@ -55,7 +55,8 @@ func TestATransactionCountsAsAWhole(t *testing.T) {
 	}
 }
 
-// A loop that reads, works and writes: what it has read and what it has written count together or not at all.
+// In a consume-transform-produce loop, the consumed offsets and the produced records are committed
+// atomically.
 func TestAChainOfWorkCountsEachInputOnce(t *testing.T) {
 	broker := brokertest.Start(t)
 	ctx, cancel := context.WithTimeout(context.Background(), 60*time.Second)
@@ -71,7 +72,7 @@ func TestAChainOfWorkCountsEachInputOnce(t *testing.T) {
 		}
 	}
 	done := 0
-	for round := 0; done < 20; round++ { // each session is another process, which takes over from the one before
+	for round := 0; done < 20; round++ { // each session acts as a new process that fences the previous one
 		session, err := kgo.NewGroupTransactSession(
 			kgo.SeedBrokers(broker.Address()), kgo.TransactionalID("worker"), kgo.AllowAutoTopicCreation(), kgo.ConsumeTopics("in"),
 			kgo.ConsumerGroup("workers"), kgo.FetchIsolationLevel(kgo.ReadCommitted()), kgo.ConsumeResetOffset(kgo.NewOffset().AtStart()),

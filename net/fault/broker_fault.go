@@ -10,52 +10,53 @@ import (
 	"barnabas/core/config"
 )
 
-// BrokerFault is what is to happen to a broker, or to who leads or coordinates something, as somebody has asked for it. What happens to requests is a
-// Rule.
+// BrokerFault is a parsed fault of a broker, its disk, a partition leader or a coordinator. Request
+// faults are Rules.
 type BrokerFault struct {
-	Text string // as it was written
+	Text string // the source text
 	Verb Verb
-	// Broker is who it happens to; -1: none is named. Then it is the only one, or all of them with Back.
+	// Broker is the target, or -1 if none was given. That means the only broker, or all brokers for
+	// Back.
 	Broker int32
-	Delay  time.Duration // of each operation, with SlowDisk
-	For    time.Duration // after which it is over by itself; 0: never
+	Delay  time.Duration // per operation, for SlowDisk
+	For    time.Duration // the fault heals automatically after this time; 0 means never
 
-	// What is moved: one of them is not empty. Partition is the topic's.
+	// The target of Move or Rebalance: exactly one name is set. Partition goes with Topic.
 	Topic, Group, Transaction string
 	Partition                 int32
-	To                        int32 // the broker it moves to; -1: any other one
+	To                        int32 // the new leader for Move, or -1 for any other replica
 
 	effects *atomic.Int64
 }
 
-// Took notes that it took effect. Who has it happen calls that, once or for each operation that it is about.
+// Took counts one effect of the fault. A World calls it once, or once per affected operation.
 func (d *BrokerFault) Took() { d.effects.Add(1) }
 
-// Verb is what happens.
+// Verb is the action of a BrokerFault.
 type Verb uint8
 
-// What may happen.
+// The actions.
 const (
-	Kill        Verb = iota // the process is gone, as by kill -9
-	Pause                   // the process stands still, as by SIGSTOP
-	Cut                     // nothing reaches the broker, and nothing leaves it
-	SlowDisk                // each operation takes longer
-	FullDisk                // there is no room, and nothing gets larger
-	FailingDisk             // each operation fails
-	Back                    // all that is over: the broker runs, is connected, and its disk is well
-	Move                    // another broker leads the partition, or coordinates the group or transaction
-	Rebalance               // a member of the group is taken out, so that all join anew
+	Kill        Verb = iota // kill the process, like kill -9
+	Pause                   // suspend the process, like SIGSTOP
+	Cut                     // isolate the broker from the network in both directions
+	SlowDisk                // delay every disk operation
+	FullDisk                // fail every operation that needs more space
+	FailingDisk             // fail every disk operation
+	Back                    // heal all of the above, starting the broker if it is down
+	Move                    // move the leadership of a partition, or the coordinator of a group or transaction
+	Rebalance               // remove a group member to force a rebalance
 )
 
 var (
 	verbs = map[string]Verb{"kill": Kill, "pause": Pause, "cut": Cut, "back": Back, "resume": Back, "move": Move, "rebalance": Rebalance}
 	disks = map[string]Verb{"slow": SlowDisk, "full": FullDisk, "fails": FailingDisk}
-	// verbNames and brokerFields are in the order in which an error lists them.
+	// verbNames and brokerFields are in the order in which errors list them.
 	verbNames    = []string{"kill", "pause", "cut", "back", "move", "rebalance"}
 	brokerFields = []string{"broker", "disk", "delay", "for", "topic", "partition", "group", "transaction", "to"}
 )
 
-// isBrokerFault says whether a line is about brokers, and not about requests.
+// isBrokerFault reports whether the words describe a broker fault rather than a request fault.
 func isBrokerFault(words []string) bool {
 	return len(words) > 0 && strings.Contains(words[0], "=") || slices.ContainsFunc(words, func(word string) bool {
 		_, is := verbs[word]
@@ -63,7 +64,8 @@ func isBrokerFault(words []string) bool {
 	})
 }
 
-// ParseBrokerFault reads what is to happen to a broker. Errors name what does not exist, and the nearest that does.
+// ParseBrokerFault parses a broker fault. An error for an unknown word suggests the closest known
+// one.
 func ParseBrokerFault(text string) (*BrokerFault, error) {
 	words := strings.Fields(text)
 	d := &BrokerFault{Text: strings.Join(words, " "), Broker: -1, To: -1, effects: new(atomic.Int64)}
@@ -125,7 +127,7 @@ func (d *BrokerFault) setField(field, value string) (err error) {
 	return err
 }
 
-// allowedFields says which fields go with what happens.
+// allowedFields returns the fields that are valid with the fault's action.
 func (d *BrokerFault) allowedFields() []string {
 	switch d.Verb {
 	case Back:
@@ -140,7 +142,7 @@ func (d *BrokerFault) allowedFields() []string {
 	return []string{"broker", "disk", "for"}
 }
 
-// check says whether the fields make sense together.
+// check validates the combination of fields.
 func (d *BrokerFault) check(happens string, given map[string]bool) error {
 	for _, field := range brokerFields {
 		if given[field] && !slices.Contains(d.allowedFields(), field) {

@@ -5,7 +5,7 @@ import (
 	"time"
 )
 
-// What is wrong with what is to happen to a broker is said, with the nearest name.
+// An invalid broker fault yields an error with a suggestion.
 func TestDeedsAreRefused(t *testing.T) {
 	for text, want := range map[string]string{
 		"broker=2":                       "nothing happens: add kill, pause, cut, back, move, rebalance or disk=…",
@@ -54,7 +54,7 @@ func TestParseDeed(t *testing.T) {
 	}
 }
 
-// recordingTarget notes what is to happen.
+// recordingTarget records the actions that it receives.
 type recordingTarget struct{ done []Verb }
 
 func (w *recordingTarget) Do(d *BrokerFault) error {
@@ -65,7 +65,7 @@ func (w *recordingTarget) Do(d *BrokerFault) error {
 	return nil
 }
 
-// One list has what happened to requests and to brokers, and the end of all faults brings the brokers back.
+// Request faults and broker faults share one list, and End heals the brokers.
 func TestASetHasDeedsDone(t *testing.T) {
 	w := &recordingTarget{}
 	s := &Set{World: w}

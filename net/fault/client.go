@@ -10,13 +10,13 @@ import (
 	"barnabas/core/protocol"
 )
 
-// clientID is what the faults' own requests come from. Nothing happens to them.
+// clientID identifies this package's own requests, which are exempt from faults.
 const clientID = "barnabas-fault"
 
-// maxResponseBytes bounds what is read of one answer.
+// maxResponseBytes bounds the size of a response.
 const maxResponseBytes = 100 << 20
 
-// roundTrip sends a request to the broker at an address, and returns the answer.
+// roundTrip sends a request to the broker at the address and returns the response.
 func roundTrip[R protocol.Message](address string, m protocol.Message) (answer R, err error) {
 	defer func() {
 		if err != nil {

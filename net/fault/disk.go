@@ -9,20 +9,20 @@ import (
 	"barnabas/core/task"
 )
 
-// diskFault is what is wrong with a disk: one of them.
+// diskFault is the active fault of a disk. One of delay, full and fails is set.
 type diskFault struct {
 	cause *BrokerFault
-	delay time.Duration // of each operation
+	delay time.Duration // per operation
 	full  bool
 	fails bool
 }
 
-// spaceUse is what an operation does to the disk.
+// spaceUse is whether an operation needs free space.
 type spaceUse uint8
 
 const (
 	needsNoSpace spaceUse = iota
-	needsSpace            // which a full disk has not
+	needsSpace            // fails on a full disk
 )
 
 var (
@@ -30,18 +30,20 @@ var (
 	errInjectedIO   = fmt.Errorf("%w (on command)", env.ErrIO)
 )
 
-// disk is a disk that may be slow or full, or fail. It never changes a byte: what it refuses was not done at all.
+// disk wraps a disk to make it slow, full or failing. It never corrupts data: a failed operation
+// has no effect.
 type disk struct {
 	env.Disk
 	machine *Machine
 	loop    *task.Loop
 }
 
-// Disk returns the disk as the broker is to see it.
+// Disk wraps the broker's disk for fault injection.
 func (p *Process) Disk(well env.Disk, loop *task.Loop) env.Disk { return &disk{well, p.machine, loop} }
 
-// withDiskFault begins an operation, unless the disk refuses it. A slow disk does it at once and says so later: whoever closes a file may rely on what has
-// begun.
+// withDiskFault starts an operation unless the active fault fails it. A slow disk starts the
+// operation immediately and delays only its completion, because Close relies on operations having
+// started.
 func withDiskFault[T any](d *disk, e spaceUse, begin func() *task.Pending[T]) *task.Pending[T] {
 	switch trouble := d.machine.disk.Load(); {
 	case trouble == nil:
@@ -63,7 +65,7 @@ func withDiskFault[T any](d *disk, e spaceUse, begin func() *task.Pending[T]) *t
 	return begin()
 }
 
-// failLater fails in a later step, as all operations do.
+// failLater fails in a later step, like a real operation.
 func failLater[T any](d *disk, err error) *task.Pending[T] {
 	outcome := task.NewPending[T](d.loop)
 	d.loop.At(d.loop.Now().Add(1), func() {
@@ -73,7 +75,7 @@ func failLater[T any](d *disk, err error) *task.Pending[T] {
 	return outcome
 }
 
-// Open opens a file. A full disk has no room for a new one.
+// Open opens a file. Creating one fails on a full disk.
 func (d *disk) Open(path string, mode env.OpenMode) *task.Pending[env.File] {
 	return withDiskFault(d, needsNoSpace, func() *task.Pending[env.File] {
 		trouble := d.machine.disk.Load()
@@ -104,39 +106,39 @@ func (d *disk) Open(path string, mode env.OpenMode) *task.Pending[env.File] {
 	})
 }
 
-// List returns the names in a folder.
+// List implements env.Disk.
 func (d *disk) List(folder string) *task.Pending[[]string] {
 	return withDiskFault(d, needsNoSpace, func() *task.Pending[[]string] { return d.Disk.List(folder) })
 }
 
-// MakeFolder makes a folder.
+// MakeFolder implements env.Disk.
 func (d *disk) MakeFolder(folder string) *task.Pending[task.Done] {
 	return withDiskFault(d, needsSpace, func() *task.Pending[task.Done] { return d.Disk.MakeFolder(folder) })
 }
 
-// Rename gives a file or folder another name.
+// Rename implements env.Disk.
 func (d *disk) Rename(from, to string) *task.Pending[task.Done] {
 	return withDiskFault(d, needsNoSpace, func() *task.Pending[task.Done] { return d.Disk.Rename(from, to) })
 }
 
-// Remove removes a file or an empty folder.
+// Remove implements env.Disk.
 func (d *disk) Remove(path string) *task.Pending[task.Done] {
 	return withDiskFault(d, needsNoSpace, func() *task.Pending[task.Done] { return d.Disk.Remove(path) })
 }
 
-// SyncDir makes names durable.
+// SyncDir implements env.Disk.
 func (d *disk) SyncDir(folder string) *task.Pending[task.Done] {
 	return withDiskFault(d, needsNoSpace, func() *task.Pending[task.Done] { return d.Disk.SyncDir(folder) })
 }
 
-// file is a file on such a disk.
+// file wraps a file of a disk.
 type file struct {
 	env.File
 	disk *disk
-	size int64 // with all that was begun
+	size int64 // including writes in progress
 }
 
-// grow says what a write up to there does to the disk.
+// grow records a write up to end, and returns whether it needs space.
 func (f *file) grow(end int64) spaceUse {
 	if end <= f.size {
 		return needsNoSpace
@@ -147,35 +149,35 @@ func (f *file) grow(end int64) spaceUse {
 	return needsSpace
 }
 
-// Size returns the length.
+// Size implements env.File.
 func (f *file) Size() *task.Pending[int64] { return withDiskFault(f.disk, needsNoSpace, f.File.Size) }
 
-// Modified returns when the file was last written.
+// Modified implements env.File.
 func (f *file) Modified() *task.Pending[env.Timestamp] {
 	return withDiskFault(f.disk, needsNoSpace, f.File.Modified)
 }
 
-// ReadAt reads.
+// ReadAt implements env.File.
 func (f *file) ReadAt(p []byte, offset int64) *task.Pending[int] {
 	return withDiskFault(f.disk, needsNoSpace, func() *task.Pending[int] { return f.File.ReadAt(p, offset) })
 }
 
-// ReadCached reads, from the system's cache too.
+// ReadCached implements env.File.
 func (f *file) ReadCached(p []byte, offset int64) *task.Pending[int] {
 	return withDiskFault(f.disk, needsNoSpace, func() *task.Pending[int] { return f.File.ReadCached(p, offset) })
 }
 
-// View brings a part into memory.
+// View implements env.File.
 func (f *file) View(offset int64, size int, inspect env.ViewInspector) *task.Pending[env.View] {
 	return withDiskFault(f.disk, needsNoSpace, func() *task.Pending[env.View] { return f.File.View(offset, size, inspect) })
 }
 
-// WriteAt writes.
+// WriteAt implements env.File.
 func (f *file) WriteAt(p []byte, offset int64) *task.Pending[task.Done] {
 	return withDiskFault(f.disk, f.grow(offset+int64(len(p))), func() *task.Pending[task.Done] { return f.File.WriteAt(p, offset) })
 }
 
-// WriteParts writes.
+// WriteParts implements env.File.
 func (f *file) WriteParts(parts [][]byte, offset int64) *task.Pending[task.Done] {
 	end := offset
 	for _, p := range parts {
@@ -184,17 +186,17 @@ func (f *file) WriteParts(parts [][]byte, offset int64) *task.Pending[task.Done]
 	return withDiskFault(f.disk, f.grow(end), func() *task.Pending[task.Done] { return f.File.WriteParts(parts, offset) })
 }
 
-// WriteCached writes.
+// WriteCached implements env.File.
 func (f *file) WriteCached(p []byte, offset int64) *task.Pending[task.Done] {
 	return withDiskFault(f.disk, f.grow(offset+int64(len(p))), func() *task.Pending[task.Done] { return f.File.WriteCached(p, offset) })
 }
 
-// WriteSync writes, and makes that durable.
+// WriteSync implements env.File.
 func (f *file) WriteSync(p []byte, offset int64) *task.Pending[task.Done] {
 	return withDiskFault(f.disk, f.grow(offset+int64(len(p))), func() *task.Pending[task.Done] { return f.File.WriteSync(p, offset) })
 }
 
-// Truncate sets the length.
+// Truncate implements env.File.
 func (f *file) Truncate(size int64) *task.Pending[task.Done] {
 	e := f.grow(size)
 	if size < f.size {
@@ -203,7 +205,7 @@ func (f *file) Truncate(size int64) *task.Pending[task.Done] {
 	return withDiskFault(f.disk, e, func() *task.Pending[task.Done] { return f.File.Truncate(size) })
 }
 
-// Sync makes all durable.
+// Sync implements env.File.
 func (f *file) Sync() *task.Pending[task.Done] {
 	return withDiskFault(f.disk, needsNoSpace, f.File.Sync)
 }

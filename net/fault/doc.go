@@ -1,20 +1,22 @@
-// Package fault reads what is to go wrong with a broker, in words, and has it happen.
+// Package fault injects faults into brokers. Each fault is described by one line of text.
 //
-// A fault of requests is a Rule: a request, what the request names, what happens to it, and how often.
+// A request fault is a Rule: an API name, filters, an effect and a frequency.
 //
 //	OffsetCommit group=billing error=REBALANCE_IN_PROGRESS times=1
 //	Produce topic=orders lose=answer every=10
 //	Fetch client=report-* delay=2s
 //
-// A fault of a broker, of its disk, or of who leads something is a BrokerFault.
+// A BrokerFault affects a broker, its disk, a partition leader or a coordinator.
 //
 //	broker=2 kill for=30s
 //	broker=2 disk=full
 //	topic=orders partition=3 move
 //
-// A Set holds the faults of a broker, or of several. It is given to a broker when that is opened (core.Options.Faults), and draws one fault at most
-// for each request of a client. Parse and Add are for requests alone. Do takes both, and has the Set's World see to brokers. In the real world
-// that is Machines: each is wrapped around the process, the disk and the network of one broker.
+// A Set holds the faults of one or more brokers. It is passed to a broker at startup
+// (core.Options.Faults), and selects at most one fault for each client request. Parse and Set.Add
+// handle only request faults. Set.Do accepts both kinds, and passes broker faults to the Set's
+// World. For real brokers that is Machines, which wraps each broker's process, disk and network.
 //
-// What it does not do: it changes no byte on a disk, it starts no broker (who runs one asks AwaitBack), and it speaks no HTTP.
+// The package never corrupts data and has no HTTP interface. It does not start brokers either: the
+// code that runs one calls Machine.AwaitBack to learn when to restart it.
 package fault

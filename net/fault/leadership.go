@@ -12,14 +12,14 @@ import (
 	"barnabas/core/protocol"
 )
 
-// The topics whose partitions' leaders coordinate groups and transactions.
+// The internal topics whose partition leaders coordinate groups and transactions.
 const (
 	groupsTopic       = "__consumer_offsets"
 	transactionsTopic = "__transaction_state"
 )
 
-// changeLeadership has another broker lead or coordinate something, or a group's members join anew. It asks for that as an operator's tools do, so the
-// cluster's own controller and coordinators see to it.
+// changeLeadership performs a Move or a Rebalance. It sends the same requests as admin tools, so
+// the cluster's own controller and coordinators do the work.
 func (a *Machines) changeLeadership(d *BrokerFault) (err error) {
 	defer func() {
 		if err == nil {
@@ -41,7 +41,7 @@ func (a *Machines) changeLeadership(d *BrokerFault) (err error) {
 	return moveLeader(at, transactionsTopic, func(partitions int) int32 { return api.PartitionOf(d.Transaction, partitions) }, d.To)
 }
 
-// anyAddress is where some broker answers.
+// anyAddress returns the address of a responsive broker.
 func (a *Machines) anyAddress() (string, error) {
 	for _, id := range a.ids() {
 		if at := a.Of(id).reachableAddress(); at != "" {
@@ -51,7 +51,7 @@ func (a *Machines) anyAddress() (string, error) {
 	return "", errors.New("no broker is there to be asked: add back first")
 }
 
-// reachableAddress returns the broker's address if it can answer, else "".
+// reachableAddress returns the broker's address, or "" if it cannot respond.
 func (m *Machine) reachableAddress() string {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -61,7 +61,7 @@ func (m *Machine) reachableAddress() string {
 	return m.address
 }
 
-// partitionAt returns what a broker knows of the partition that which chooses.
+// partitionAt fetches the metadata of the partition that which selects.
 func partitionAt(at, topic string, which func(partitions int) int32) (*protocol.MetadataResponsePartition, error) {
 	m := protocol.NewMetadataRequest()
 	m.Topics, m.AllowAutoTopicCreation = []protocol.MetadataRequestTopic{{Name: protocol.String(topic)}}, false
@@ -82,7 +82,7 @@ func partitionAt(at, topic string, which func(partitions int) int32) (*protocol.
 	return nil, fmt.Errorf("topic %s has no partition %d", topic, number)
 }
 
-// moveLeader has another replica lead the partition: it becomes the preferred one, and is elected.
+// moveLeader makes another replica the preferred leader and elects it.
 func moveLeader(at, topic string, which func(partitions int) int32, to int32) error {
 	p, err := partitionAt(at, topic, which)
 	if err != nil {
@@ -133,8 +133,8 @@ func moveLeader(at, topic string, which func(partitions int) int32, to int32) er
 	}
 }
 
-// rebalance takes one member out of the group, as its coordinator does with one that was silent for too long. That member hears of it when it
-// asks next, and joins again, and so do the others.
+// rebalance removes one member from the group, as a session timeout would. That member rejoins
+// after its next request, and so do the others.
 func rebalance(at, group string) error {
 	find := protocol.NewFindCoordinatorRequest()
 	find.CoordinatorKeys = []string{group}
@@ -180,7 +180,7 @@ func rebalance(at, group string) error {
 	return firstError(left.ErrorCode)
 }
 
-// firstError returns the first code that is an error.
+// firstError returns the first code other than NONE.
 func firstError(codes ...protocol.Error) error {
 	for _, code := range codes {
 		if code != protocol.ErrNone {

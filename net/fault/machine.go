@@ -8,45 +8,46 @@ import (
 	"time"
 )
 
-// ErrKilled is why a broker ends that is killed on command.
+// ErrKilled is the exit reason of a broker that an injected fault has killed.
 var ErrKilled = errors.New("killed on command")
 
-// waitTimeout is how long is waited for a broker to stand still, to end, or to be ready.
+// waitTimeout bounds the wait for a broker to pause, exit or become ready.
 const waitTimeout = 30 * time.Second
 
-// Machine is what one broker of the real world runs on, as far as that fails on command: its process, its disk and its network. It outlives the
-// process. Its methods may be called from any goroutine.
+// Machine injects faults into the process, disk and network of one real broker. It outlives the
+// process, and is safe for concurrent use.
 type Machine struct {
-	disk atomic.Pointer[diskFault] // nil: it is well
+	disk atomic.Pointer[diskFault] // nil if the disk is healthy
 
 	mu                 sync.Mutex
-	process            *Process      // nil: none runs
-	isolation          *BrokerFault  // why it is off from everybody; nil: it is connected
-	generation         int           // of what happens: a time that is over ends nothing later
-	restartRequested   chan struct{} // closed: after the last process another one is to begin; nil: there was none
-	isRestartRequested bool          // it is closed
-	address            string        // where clients reach the broker; "": it has never been ready, or has no such place
+	process            *Process      // nil while the broker is down
+	isolation          *BrokerFault  // the fault that isolates the broker, or nil
+	generation         int           // counts faults, so that an expiring one does not heal a later one
+	restartRequested   chan struct{} // closed to request a new process; nil before the first one
+	isRestartRequested bool          // restartRequested is closed
+	address            string        // for clients; "" if the broker was never ready or has no client listener
 }
 
-// Process is one run of the broker.
+// Process is one incarnation of the broker.
 type Process struct {
 	machine       *Machine
 	kill          func(reason error)
-	post          func(f func())     // has f called on the broker's loop
-	network       *network           // nil: it has none yet
-	pauseRequests chan *pauseRequest // the next one, on its way to the loop
-	paused        *pauseRequest      // nil: the broker turns
-	ready         chan struct{}      // closed: it takes records
-	ended         chan struct{}      // closed: it does nothing more
+	post          func(f func())     // runs f on the broker's loop
+	network       *network           // nil until Network is called
+	pauseRequests chan *pauseRequest // passes a pause to the loop
+	paused        *pauseRequest      // nil unless paused
+	ready         chan struct{}      // closed when the broker is ready
+	ended         chan struct{}      // closed when it has exited
 }
 
-// pauseRequest is one pause.
+// pauseRequest coordinates one pause with the loop.
 type pauseRequest struct {
-	paused  chan struct{} // closed when the broker stands still
-	resumed chan struct{} // closed to let it go on
+	paused  chan struct{} // closed when the loop has stopped
+	resumed chan struct{} // closed to resume it
 }
 
-// Begin says that a process of the broker begins. kill ends it after the present step, and post has a function called on its loop.
+// Begin registers a new process of the broker. kill must end it after the current step, and post
+// must run a function on its loop.
 func (m *Machine) Begin(kill func(reason error), post func(f func())) *Process {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -56,7 +57,7 @@ func (m *Machine) Begin(kill func(reason error), post func(f func())) *Process {
 	return m.process
 }
 
-// Ready says that the broker takes records, and where.
+// Ready records that the broker accepts requests at the address.
 func (p *Process) Ready(address string) {
 	p.machine.mu.Lock()
 	defer p.machine.mu.Unlock()
@@ -64,7 +65,7 @@ func (p *Process) Ready(address string) {
 	close(p.ready)
 }
 
-// End says that the process has ended.
+// End records that the process has exited.
 func (p *Process) End() {
 	p.machine.mu.Lock()
 	defer p.machine.mu.Unlock()
@@ -72,7 +73,7 @@ func (p *Process) End() {
 	close(p.ended)
 }
 
-// Halt stands still while there is a pause. It is called on the broker's loop after each step.
+// Halt blocks while the broker is paused. Call it on the broker's loop after each step.
 func (p *Process) Halt() {
 	select {
 	case h := <-p.pauseRequests:
@@ -82,7 +83,7 @@ func (p *Process) Halt() {
 	}
 }
 
-// Pause returns when the broker stands still.
+// Pause suspends the broker, and returns once its loop has stopped.
 func (m *Machine) Pause() error {
 	m.mu.Lock()
 	p := m.process
@@ -94,11 +95,11 @@ func (m *Machine) Pause() error {
 	p.paused = h
 	p.pauseRequests <- h
 	m.mu.Unlock()
-	p.post(func() {}) // a loop that sleeps looks for pauses only when it turns
+	p.post(func() {}) // wakes an idle loop, so that it sees the pause
 	return p.await(h.paused, "does not stand still")
 }
 
-// Resume lets a paused broker go on. It does nothing to one that is not paused.
+// Resume resumes a paused broker. It does nothing otherwise.
 func (m *Machine) Resume() {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -108,7 +109,7 @@ func (m *Machine) Resume() {
 	}
 }
 
-// Kill ends the process, as kill -9 would, and returns when it is gone.
+// Kill ends the process like kill -9, and returns once it has exited.
 func (m *Machine) Kill() error {
 	m.mu.Lock()
 	p := m.process
@@ -117,7 +118,7 @@ func (m *Machine) Kill() error {
 		return errDown
 	}
 	p.kill(ErrKilled)
-	m.Resume() // the loop takes nothing more, so what came during the pause is lost
+	m.Resume() // the loop takes no more input, so requests sent during the pause are lost
 	select {
 	case <-p.ended:
 		return nil
@@ -135,7 +136,7 @@ func errIf(is bool, err error) error {
 	return nil
 }
 
-// await waits for something of the process.
+// await waits for done, and fails if the process exits or the timeout expires.
 func (p *Process) await(done <-chan struct{}, what string) error {
 	select {
 	case <-done:
@@ -147,13 +148,14 @@ func (p *Process) await(done <-chan struct{}, what string) error {
 	}
 }
 
-// EndedOnCommand says whether a process ended with this error because of what was commanded: it may come back, and all others go on.
+// EndedOnCommand reports whether an injected fault caused a process to exit with this error. If so,
+// the broker may be restarted and the others keep running.
 func (m *Machine) EndedOnCommand(err error) bool {
 	t := m.disk.Load()
 	return errors.Is(err, ErrKilled) || err != nil && t != nil && t.fails
 }
 
-// AwaitBack returns when the broker is wanted back (true), or stop is closed.
+// AwaitBack blocks until a restart is requested (true) or stop is closed (false).
 func (m *Machine) AwaitBack(stop <-chan struct{}) bool {
 	m.mu.Lock()
 	wanted := m.restartRequested
@@ -166,7 +168,7 @@ func (m *Machine) AwaitBack(stop <-chan struct{}) bool {
 	}
 }
 
-// setIsolation cuts the broker off, or connects it again (nil).
+// setIsolation isolates the broker, or reconnects it if the argument is nil.
 func (m *Machine) setIsolation(cut *BrokerFault) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -176,14 +178,14 @@ func (m *Machine) setIsolation(cut *BrokerFault) {
 	}
 }
 
-// Heal ends all that goes wrong with a process that runs.
+// Heal clears the disk, network and pause faults. It does not start the broker.
 func (m *Machine) Heal() {
 	m.disk.Store(nil)
 	m.setIsolation(nil)
 	m.Resume()
 }
 
-// Back ends all that goes wrong, and returns when the broker takes records again.
+// Back heals all faults, restarts the broker if it is down, and returns when it is ready.
 func (m *Machine) Back() error {
 	m.Heal()
 	m.mu.Lock()
@@ -203,7 +205,7 @@ func (m *Machine) Back() error {
 	return fmt.Errorf("it does not start within %v", waitTimeout)
 }
 
-// inject does what is to happen to this broker, and ends it when its time is over.
+// inject applies the fault to this broker, and schedules healing if it has a duration.
 func (m *Machine) inject(d *BrokerFault) (err error) {
 	m.mu.Lock()
 	m.generation++
@@ -236,7 +238,7 @@ func (m *Machine) inject(d *BrokerFault) (err error) {
 			isLast := m.generation == turn
 			m.mu.Unlock()
 			if isLast {
-				_ = m.Back() // the broker itself says why it does not start
+				_ = m.Back() // the broker logs its own startup error
 			}
 		})
 	}

@@ -8,13 +8,13 @@ import (
 	"sync"
 )
 
-// Machines are those of the brokers of one process. They are the World of a Set.
+// Machines holds the machines of all brokers in one process. It implements World.
 type Machines struct {
 	mu  sync.Mutex
 	all map[int32]*Machine
 }
 
-// Of returns the machine of a broker, and makes it.
+// Of returns a broker's machine, creating it if necessary.
 func (a *Machines) Of(broker int32) *Machine {
 	a.mu.Lock()
 	defer a.mu.Unlock()
@@ -27,7 +27,7 @@ func (a *Machines) Of(broker int32) *Machine {
 	return a.all[broker]
 }
 
-// ids returns the brokers that there are.
+// ids returns the sorted broker IDs.
 func (a *Machines) ids() (all []int32) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
@@ -38,10 +38,10 @@ func (a *Machines) ids() (all []int32) {
 	return all
 }
 
-// Named returns the brokers that something is to happen to.
+// Named returns the brokers that the fault targets.
 func (a *Machines) Named(d *BrokerFault) ([]int32, error) { return d.Among(a.ids()) }
 
-// Among returns which of the brokers it happens to.
+// Among returns which of the given brokers the fault targets.
 func (d *BrokerFault) Among(ids []int32) ([]int32, error) {
 	switch {
 	case d.Broker >= 0 && !slices.Contains(ids, d.Broker):
@@ -54,7 +54,7 @@ func (d *BrokerFault) Among(ids []int32) ([]int32, error) {
 	return ids, nil
 }
 
-// Do has something happen to a broker.
+// Do injects a broker fault.
 func (a *Machines) Do(d *BrokerFault) error {
 	if d.Verb == Move || d.Verb == Rebalance {
 		return a.changeLeadership(d)
@@ -65,7 +65,7 @@ func (a *Machines) Do(d *BrokerFault) error {
 	}
 	failed := make([]error, len(ids))
 	var group sync.WaitGroup
-	for i, id := range ids { // together: one alone may wait for others
+	for i, id := range ids { // concurrently, because one broker's startup may wait for the others
 		group.Go(func() { failed[i] = a.Of(id).inject(d) })
 	}
 	group.Wait()

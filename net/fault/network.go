@@ -8,16 +8,17 @@ import (
 	"barnabas/core/task"
 )
 
-// network is a network that a broker may be cut off from. Meanwhile nothing arrives and nothing leaves, and nobody is told. Then everything comes
-// in its order, as when the system had sent it again and again.
+// network wraps a network so that the broker can be isolated. During isolation nothing is sent or
+// delivered, and neither side gets an error. Afterwards everything is delivered in order, as by TCP
+// retransmission.
 type network struct {
 	env.Network
 	loop      *task.Loop
-	isolation *BrokerFault // nil: it is connected
-	deferred  []func()     // what has happened since, at either side
+	isolation *BrokerFault // nil while connected
+	deferred  []func()     // events in both directions since the isolation started
 }
 
-// Network returns the network as the broker is to see it.
+// Network wraps the broker's network for fault injection.
 func (p *Process) Network(whole env.Network, loop *task.Loop) env.Network {
 	m := p.machine
 	m.mu.Lock()
@@ -36,7 +37,7 @@ func (n *network) setIsolation(cut *BrokerFault) {
 	}
 }
 
-// runOrDefer does something now, or when the broker is connected again.
+// runOrDefer runs f now, or when the isolation ends.
 func (n *network) runOrDefer(f func()) {
 	if n.isolation != nil {
 		n.isolation.Took()
@@ -46,7 +47,7 @@ func (n *network) runOrDefer(f func()) {
 	f()
 }
 
-// Listen takes connections.
+// Listen implements env.Network.
 func (n *network) Listen(address string, options env.ConnOptions, accept func(env.Conn) env.ConnHandler) *task.Pending[env.Listener] {
 	return n.Network.Listen(address, options, func(inner env.Conn) env.ConnHandler {
 		c := &conn{Conn: inner, network: n}
@@ -67,10 +68,10 @@ func (n *network) Listen(address string, options env.ConnOptions, accept func(en
 	})
 }
 
-// isolatedDialTimeout is how long somebody who is cut off waits for an answer to Dial.
+// isolatedDialTimeout is how long a Dial by an isolated broker takes to fail.
 const isolatedDialTimeout = 10 * time.Second
 
-// Dial connects.
+// Dial implements env.Network.
 func (n *network) Dial(address string, options env.ConnOptions, handler env.ConnHandler) *task.Pending[env.Conn] {
 	dialled := task.NewPending[env.Conn](n.loop)
 	c := &conn{network: n, handler: handler}
@@ -94,26 +95,26 @@ func (n *network) Dial(address string, options env.ConnOptions, handler env.Conn
 	return dialled
 }
 
-// conn is a connection over such a network, and what its peer's frames come to.
+// conn wraps both a connection and its handler.
 type conn struct {
 	env.Conn
 	network *network
 	handler env.ConnHandler
-	closed  bool // from our side
+	closed  bool // closed locally
 }
 
-// Send queues bytes.
+// Send implements env.Conn.
 func (c *conn) Send(parts [][]byte, sent func()) {
 	c.network.runOrDefer(func() { c.Conn.Send(parts, sent) })
 }
 
-// Close ends the connection after what was queued before.
+// Close implements env.Conn.
 func (c *conn) Close() {
 	c.closed = true
 	c.network.runOrDefer(c.Conn.Close)
 }
 
-// OnFrame receives a frame.
+// OnFrame implements env.ConnHandler.
 func (c *conn) OnFrame(f *env.Frame) {
 	c.network.runOrDefer(func() {
 		if c.closed {
@@ -124,19 +125,19 @@ func (c *conn) OnFrame(f *env.Frame) {
 	})
 }
 
-// OnClose is told of the end.
+// OnClose implements env.ConnHandler.
 func (c *conn) OnClose(err error) {
 	c.network.runOrDefer(func() { c.handler.OnClose(err) })
 }
 
-// OnMemoryPressure is told that others wait for memory.
+// OnMemoryPressure implements env.PressureHandler.
 func (c *conn) OnMemoryPressure() {
 	if h, ok := c.handler.(env.PressureHandler); ok {
 		h.OnMemoryPressure()
 	}
 }
 
-// discardHandler handles a connection that was not wanted.
+// discardHandler handles a rejected connection.
 type discardHandler struct{}
 
 func (discardHandler) OnFrame(f *env.Frame) { f.Release() }

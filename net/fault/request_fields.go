@@ -7,11 +7,12 @@ import (
 	"barnabas/core/protocol"
 )
 
-// requestNamesResource says whether such a request can name things of a kind, and partitions of them. It looks at what the broker finds in requests that have
-// something everywhere.
+// requestNamesResource reports whether requests of this API can name a resource of the kind, and
+// whether they can name partitions. It asks the broker which resources a fully populated request
+// refers to.
 func requestNamesResource(key int16, kind api.Resource) (named, partitions bool) {
 	row := api.NewSpecs()[key]
-	for _, number := range []int64{0, 1, 2, 32} { // of the kinds of coordinators and resources
+	for _, number := range []int64{0, 1, 2, 32} { // values of coordinator and resource types
 		m := protocol.NewRequest(key)
 		fillFields(reflect.ValueOf(m).Elem(), number)
 		row.Resources(m, func(thing api.NamedResource) {
@@ -23,7 +24,7 @@ func requestNamesResource(key int16, kind api.Resource) (named, partitions bool)
 	return named, partitions
 }
 
-// fillFields puts something into each field.
+// fillFields sets every field to a sample value.
 func fillFields(v reflect.Value, number int64) {
 	switch v.Kind() {
 	case reflect.Struct:
@@ -44,7 +45,7 @@ func fillFields(v reflect.Value, number int64) {
 	}
 }
 
-// throttleField is the field in which an answer says how long its client should wait, if it has one.
+// throttleField returns a response's ThrottleTimeMs field, or the zero Value if it has none.
 func throttleField(answer protocol.Message) reflect.Value {
 	return reflect.ValueOf(answer).Elem().FieldByName("ThrottleTimeMs")
 }

@@ -13,23 +13,23 @@ import (
 	"barnabas/core/protocol"
 )
 
-// Rule is one fault as somebody has asked for it.
+// Rule is a parsed request fault.
 type Rule struct {
-	Text string // as it was written
+	Text string // the source text
 
-	key         int16 // of the request
+	key         int16 // API key
 	client      string
-	broker      int32             // -1: any
-	resources   []resourcePattern // that the request must name
-	partition   int32             // of the topic; -1: any
-	fault       api.Fault         // without Of
-	times       int               // it happens so often; 0: without end
-	every       int               // it happens to each request of so many that match
-	probability float64           // it happens to a request that matches; 1: to all
-	seed        uint64            // of the chances
+	broker      int32             // -1 for any
+	resources   []resourcePattern // the request must name all of them
+	partition   int32             // -1 for any
+	fault       api.Fault         // Of is not set
+	times       int               // maximum number of effects; 0 means unlimited
+	every       int               // affects every nth matching request
+	probability float64           // of affecting a matching request
+	seed        uint64            // for probability
 }
 
-// resourcePattern is a name, in which * stands for any letters.
+// resourcePattern is a resource name in which * matches any characters.
 type resourcePattern struct {
 	kind api.Resource
 	name string
@@ -37,10 +37,10 @@ type resourcePattern struct {
 
 var resourceNames = map[api.Resource]string{api.ResourceTopic: "topic", api.ResourceGroup: "group", api.ResourceTransactionalID: "transaction"}
 
-// fields are the words before the =, in the order in which an error lists them.
+// fields are the keys of a request fault, in the order in which errors list them.
 var fields = []string{"topic", "partition", "group", "transaction", "client", "broker", "error", "delay", "lose", "throttle", "times", "every", "chance", "seed"}
 
-// Parse reads a fault. Errors name what does not exist, and the nearest that does.
+// Parse parses a request fault. An error for an unknown word suggests the closest known one.
 func Parse(text string) (*Rule, error) {
 	words := strings.Fields(text)
 	if len(words) == 0 {
@@ -73,7 +73,7 @@ func Parse(text string) (*Rule, error) {
 	return r, r.check(given)
 }
 
-// parseAPIKey finds the key of a request that clients send.
+// parseAPIKey returns the key of a client API by name.
 func parseAPIKey(name string) (int16, error) {
 	var names []string
 	for _, row := range api.Table() {
@@ -146,7 +146,7 @@ func parseDuration(text string) (time.Duration, error) {
 	return d, nil
 }
 
-// durationMax is what fits into throttle_time_ms.
+// durationMax is the largest value of throttle_time_ms.
 const durationMax = math.MaxInt32 * time.Millisecond
 
 func parseNumber(text string, least int32) (int32, error) {
@@ -157,10 +157,10 @@ func parseNumber(text string, least int32) (int32, error) {
 	return int32(n), nil
 }
 
-// maxErrorCode is above every code of an error.
+// maxErrorCode is greater than every Kafka error code.
 const maxErrorCode = 1000
 
-// parseErrorCode finds an error of the protocol by its name or its number.
+// parseErrorCode parses a Kafka error by name or number.
 func parseErrorCode(text string) (protocol.Error, error) {
 	number, err := strconv.ParseInt(text, 10, 16)
 	var names []string
@@ -177,7 +177,7 @@ func parseErrorCode(text string) (protocol.Error, error) {
 	return 0, fmt.Errorf("there is no such error%s", config.Hint(strings.ToUpper(text), names))
 }
 
-// check says whether the fields make sense together.
+// check validates the combination of fields.
 func (r *Rule) check(given map[string]bool) error {
 	described, _ := protocol.APIByKey(r.key)
 	f := &r.fault

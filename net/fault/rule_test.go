@@ -10,7 +10,7 @@ import (
 	"barnabas/core/wire"
 )
 
-// What is wrong with a fault is said, with the nearest name.
+// An invalid request fault yields an error with a suggestion.
 func TestParseRefuses(t *testing.T) {
 	for text, want := range map[string]string{
 		"":                                         "a fault begins with a request, as in: Produce topic=orders lose=answer",
@@ -46,7 +46,7 @@ func TestParseRefuses(t *testing.T) {
 	}
 }
 
-// testRequest is a request of a client that names things.
+// testRequest is a client request with the resources that it names.
 type testRequest struct {
 	key       int16
 	client    string
@@ -84,7 +84,7 @@ func newSet(t *testing.T, texts ...string) *Set {
 	return s
 }
 
-// A fault happens to the requests that it is about, and to no other.
+// A fault affects exactly the requests that match it.
 func TestFaultsAreAboutRequests(t *testing.T) {
 	commit := testRequest{protocol.KeyOffsetCommit, "report-7", 2, []api.NamedResource{group("billing"), topic("orders", 0), topic("orders", 3)}}
 	for text, want := range map[string]bool{
@@ -94,7 +94,7 @@ func TestFaultsAreAboutRequests(t *testing.T) {
 		"OffsetCommit group=billing delay=1s":                   true,
 		"OffsetCommit group=bill delay=1s":                      false,
 		"OffsetCommit group=*ill*g delay=1s":                    true,
-		"OffsetCommit group=bill*ling delay=1s":                 false, // the letters between can't count twice
+		"OffsetCommit group=bill*ling delay=1s":                 false, // the prefix and the suffix must not overlap
 		"OffsetCommit group=billing topic=payments delay=1s":    false,
 		"OffsetCommit topic=orders partition=3 delay=1s":        true,
 		"OffsetCommit topic=orders partition=1 delay=1s":        false,
@@ -112,7 +112,8 @@ func TestFaultsAreAboutRequests(t *testing.T) {
 	}
 }
 
-// An error is that of what the fault names: of one partition, or of the whole group.
+// An injected error applies to the resource that the fault names: one partition, or the whole
+// group.
 func TestErrorsBelongToThings(t *testing.T) {
 	commit := testRequest{key: protocol.KeyOffsetCommit, resources: []api.NamedResource{group("billing"), topic("orders", 0), topic("orders", 3)}}
 	for text, want := range map[string][]api.NamedResource{
@@ -136,7 +137,7 @@ func TestErrorsBelongToThings(t *testing.T) {
 	}
 }
 
-// Faults count: the first one that is about a request happens, so often as it says, and the list tells.
+// The first matching fault applies, up to its limit, and List reports the counts.
 func TestFaultsHappenSoOften(t *testing.T) {
 	s := newSet(t, "Produce lose=answer times=2", "Produce delay=2s every=3")
 	var got []time.Duration
@@ -162,7 +163,8 @@ func TestFaultsHappenSoOften(t *testing.T) {
 	}
 }
 
-// By chance a fault happens to about so many requests, and with the same seed to the same ones.
+// A probabilistic fault affects about the given share of requests, and the same ones for the same
+// seed.
 func TestFaultsHappenByChance(t *testing.T) {
 	const requests = 1000
 	drawn := func(text string) (all []bool) {
@@ -190,7 +192,7 @@ func TestFaultsHappenByChance(t *testing.T) {
 	}
 }
 
-// An answer that is throttled says so.
+// A throttled response reports its throttle time.
 func TestThrottledAnswersSaySo(t *testing.T) {
 	fault := (testRequest{key: protocol.KeyProduce}).chooseFault(newSet(t, "Produce throttle=1500ms"))
 	answer := &protocol.ProduceResponse{}

@@ -14,39 +14,42 @@ import (
 	"barnabas/core/wire"
 )
 
-// Set is the faults that are in force. Several goroutines may use it.
+// Set holds the active faults. It is safe for concurrent use.
 type Set struct {
-	// World is where things happen to brokers. Nil: requests alone fail. It is set before anybody uses the Set.
+	// World applies broker faults. If it is nil, only request faults are possible. Set it before
+	// the first use.
 	World World
 
 	mu         sync.Mutex
 	rules      []*activeFault
-	lastNumber int // number
+	lastNumber int
 }
 
-// World is who has things happen to brokers.
+// World applies broker faults.
 type World interface {
-	// Do returns when it has happened. Errors: there is no such broker, or it can't.
+	// Do returns once the fault has been applied. It fails if the broker does not exist or cannot
+	// be affected.
 	Do(d *BrokerFault) error
 }
 
-// activeFault is a rule and what became of it.
+// activeFault is a fault with its counters.
 type activeFault struct {
 	Status
-	rule   *Rule        // nil: it is one of a broker
-	cause  *BrokerFault // nil: it is one of requests
+	rule   *Rule        // set for a request fault
+	cause  *BrokerFault // set for a broker fault
 	random *rand.Rand
 }
 
-// Status is what there is to say of a fault.
+// Status reports a fault and its counters.
 type Status struct {
 	Number   int    `json:"number"`
 	Fault    string `json:"fault"`
-	Matched  int    `json:"matched"`  // requests
+	Matched  int    `json:"matched"`  // matching requests
 	Happened int    `json:"happened"` // how often it took effect
 }
 
-// Add puts a fault into force, behind those that are there: the first that matches a request happens to it.
+// Add activates a request fault after the existing ones. The first fault that matches a request
+// applies.
 func (s *Set) Add(r *Rule) Status {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -56,7 +59,8 @@ func (s *Set) Add(r *Rule) Status {
 	return added.Status
 }
 
-// Do reads a line and has it happen: a fault of requests is in force from now on, and what is to happen to a broker has happened.
+// Do parses a fault and injects it. A request fault is active from then on, and a broker fault has
+// been applied when Do returns.
 func (s *Set) Do(text string) (Status, error) {
 	if !isBrokerFault(strings.Fields(text)) {
 		r, err := Parse(text)
@@ -85,7 +89,7 @@ func (s *Set) Do(text string) (Status, error) {
 
 var errNoWorld = errors.New("here only requests fail on command, and no brokers")
 
-// Check says what is wrong with a line, before anything happens.
+// Check validates a fault without injecting it.
 func Check(text string) (err error) {
 	if isBrokerFault(strings.Fields(text)) {
 		_, err = ParseBrokerFault(text)
@@ -95,7 +99,7 @@ func Check(text string) (err error) {
 	return err
 }
 
-// End ends all faults: requests are served as ever, and all brokers are back. It returns how many faults there were.
+// End clears all request faults and heals all brokers. It returns the number of faults.
 func (s *Set) End() (int, error) {
 	n := s.Clear()
 	if s.World == nil {
@@ -104,7 +108,7 @@ func (s *Set) End() (int, error) {
 	return n, s.World.Do(&BrokerFault{Verb: Back, Broker: -1, To: -1, effects: new(atomic.Int64)})
 }
 
-// List returns all faults, also those that are over.
+// List returns all faults, including finished ones.
 func (s *Set) List() []Status {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -122,7 +126,7 @@ func (x *activeFault) status() Status {
 	return x.Status
 }
 
-// Happened returns how often a fault took effect. One that was cleared has not.
+// Happened returns how often a fault has taken effect, or 0 if it was cleared.
 func (s *Set) Happened(number int) int {
 	for _, x := range s.List() {
 		if x.Number == number {
@@ -132,7 +136,7 @@ func (s *Set) Happened(number int) int {
 	return 0
 }
 
-// Clear ends all faults of requests, and forgets all faults. It returns how many there were.
+// Clear removes all faults and returns their number. It does not heal brokers.
 func (s *Set) Clear() int {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -141,7 +145,7 @@ func (s *Set) Clear() int {
 	return n
 }
 
-// Of returns what draws the faults of one broker.
+// Of returns the source of request faults for one broker.
 func (s *Set) Of(broker int32) api.Faults { return brokerFaults{s, broker} }
 
 type brokerFaults struct {
@@ -149,19 +153,19 @@ type brokerFaults struct {
 	broker int32
 }
 
-// Any says whether a fault may still happen.
+// Any reports whether any request fault is still active.
 func (d brokerFaults) Any() bool {
 	d.set.mu.Lock()
 	defer d.set.mu.Unlock()
 	return slices.ContainsFunc(d.set.rules, func(x *activeFault) bool { return !x.isExhausted() })
 }
 
-// isExhausted says whether the fault has happened as often as it may.
+// isExhausted reports whether the fault can affect no more requests.
 func (x *activeFault) isExhausted() bool {
 	return x.rule == nil || x.rule.times > 0 && x.Happened >= x.rule.times
 }
 
-// Draw is called by the broker for each request.
+// Draw returns the fault to apply to a request, or nil. The broker calls it for each request.
 func (d brokerFaults) Draw(r *wire.Request, things func(func(api.NamedResource))) *api.Fault {
 	if r.Header.ClientId.Value == clientID {
 		return nil
@@ -185,7 +189,7 @@ func (d brokerFaults) Draw(r *wire.Request, things func(func(api.NamedResource))
 	return nil
 }
 
-// matches says whether the request is one that the fault is about.
+// matches reports whether the request matches the rule's filters.
 func (r *Rule) matches(broker int32, key int16, client string, things func(func(api.NamedResource))) bool {
 	if r.key != key || r.broker >= 0 && r.broker != broker || r.client != "" && !matchGlob(r.client, client) {
 		return false
@@ -205,7 +209,8 @@ func (r *Rule) matchesResource(t resourcePattern, thing api.NamedResource) bool 
 		(t.kind != api.ResourceTopic || r.partition < 0 || r.partition == thing.Partition)
 }
 
-// rejects says whether the error is that thing's: the topic's, if the fault names one beside a group.
+// rejects reports whether the injected error applies to the resource. If the rule names both a
+// topic and a group, it applies to the topic.
 func (r *Rule) rejects(thing api.NamedResource) bool {
 	last := r.resources[0]
 	for _, t := range r.resources {
@@ -216,7 +221,7 @@ func (r *Rule) rejects(thing api.NamedResource) bool {
 	return r.matchesResource(last, thing)
 }
 
-// matchGlob says whether the name is what the pattern means, in which * stands for any letters.
+// matchGlob reports whether the name matches the pattern, in which * matches any characters.
 func matchGlob(pattern, name string) bool {
 	parts := strings.Split(pattern, "*")
 	if len(parts) == 1 {
@@ -237,7 +242,7 @@ func matchGlob(pattern, name string) bool {
 	return strings.HasSuffix(rest, parts[last])
 }
 
-// String returns the fault as a line of a list.
+// String formats the fault as one line of a list.
 func (s Status) String() string {
 	return fmt.Sprintf("%d  %s  (%d of %d requests)", s.Number, s.Fault, s.Happened, s.Matched)
 }

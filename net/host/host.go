@@ -1,16 +1,16 @@
-// Package host is the real world's loop: it feeds a task.Loop what happened outside, and nothing else runs it.
+// Package host drives a task.Loop in production.
 //
-// Everything outside the broker (connections, files, signals) posts inputs to the host's inbox. The loop goroutine
-// takes the whole inbox as one step, so what piles up while it works costs one step and one wake-up, and one commit or
-// one write covers all of it. A step therefore sees the same things here as in the simulator (rule T1): two lists of
-// inputs and one `now`.
+// Connections, files and signals post inputs to the host's inbox. The loop goroutine takes the
+// whole inbox as one step, so inputs that accumulate while it is busy share one wakeup, one journal
+// commit and one socket write. A step receives the same things here as in the simulator (rule T1):
+// two lists of inputs and one timestamp.
 //
-//	posts → inbox → Loop.Step → flushes (what the step sent leaves)
+//	Post → inbox → Loop.Step → flush hooks
 //
-// The loop never polls: with nothing to do it sleeps until a post or the loop's next deadline. The goroutine is not
-// locked to a thread, since waking a locked one costs 18 µs and more.
+// The loop never polls: when idle, it sleeps until a post or its next deadline. The goroutine is
+// not locked to a thread, because waking a locked one takes 18 µs or more.
 //
-// What it does not do: it opens no file and no connection; packages net and disk post to it.
+// The package does no I/O itself. Packages net and disk do, and post the results.
 package host
 
 import (
@@ -23,21 +23,21 @@ import (
 	"barnabas/core/task"
 )
 
-// Options are what a host may be given. The zero value works.
+// Options configure a Host. The zero value is valid.
 type Options struct {
-	// Log receives the broker's lines for its operator. It is called on the loop and must not block for long. Nil drops
-	// them.
+	// Log receives the broker's log lines. It is called on the loop and must not block for long.
+	// Nil discards them.
 	Log func(line string)
 }
 
-// Host runs one loop. Make one with New.
+// Host runs one loop. Create one with New.
 type Host struct {
 	loop      *task.Loop
 	log       func(string)
 	start     time.Time
-	wall      env.Timestamp // of the present step
-	stepStart time.Time     // when it began
-	flushes   []func()      // what leaves after a step
+	wall      env.Timestamp // of the current step
+	stepStart time.Time
+	flushes   []func() // run after each step
 	stopHooks []func(done func())
 	endHooks  []func()
 
@@ -45,20 +45,21 @@ type Host struct {
 	completions []task.Input
 	arrivals    []task.Input
 	sleeping    bool
-	finished    bool // nothing is taken any more
-	exiting     bool // the loop goes on no further than the present step
+	finished    bool // posts are dropped
+	exiting     bool // the loop exits after the current step
 	reason      error
 
-	wake chan struct{} // a token when a post found the loop sleeping
+	wake chan struct{} // signaled by a post that finds the loop asleep
 
 	alarm         *time.Timer // wakes the loop at alarmDeadline
 	alarmDeadline task.Instant
-	spare         [2][]task.Input // emptied lists of the step before
+	spare         [2][]task.Input // the previous step's input slices, for reuse
 	pendingStops  int
-	sleeps        int // how often the loop went to sleep; tests look at it
+	sleeps        int // number of times the loop has slept, for tests
 }
 
-// maxIdleTasks is how many tasks that have ended wait for other stories: what a checkpoint starts at once.
+// maxIdleTasks is the size of the task pool, which matches the tasks that a checkpoint starts at
+// once.
 const maxIdleTasks = 32
 
 // New returns a host at instant zero. Nothing runs before Run.
@@ -77,7 +78,7 @@ func New(options Options) *Host {
 // Loop returns the loop the host runs.
 func (h *Host) Loop() *task.Loop { return h.loop }
 
-// Env returns the world of the broker that runs on the host. The seed of its randomness is fresh (rule T5).
+// Env returns the environment for a broker on this host, with a fresh random seed (rule T5).
 func (h *Host) Env(disk env.Disk, network env.Network) env.Env {
 	var seed [16]byte
 	secrets{}.Fill(seed[:])
@@ -89,20 +90,20 @@ func (h *Host) Env(disk env.Disk, network env.Network) env.Env {
 	}
 }
 
-// AfterStep has flush called on the loop after every step, in the order of registration: the place where effects leave.
-// Call before Run.
+// AfterStep registers flush to run on the loop after every step, in registration order. Call it
+// before Run.
 func (h *Host) AfterStep(flush func()) { h.flushes = append(h.flushes, flush) }
 
-// AtStop has begin called on the loop when a stop was asked for. The host goes on until every begin's done was called;
-// done may be called from any goroutine, once. Call before Run.
+// AtStop registers begin to run on the loop when a stop is requested. The host keeps running until
+// every begin has called its done, once and from any goroutine. Call it before Run.
 func (h *Host) AtStop(begin func(done func())) { h.stopHooks = append(h.stopHooks, begin) }
 
-// AtEnd has f called after the last step, newest first: the place where the world's parts give up what they hold. They
-// must be inert afterwards. Call before Run.
+// AtEnd registers f to run after the last step, in reverse order. f must release its component's
+// resources and leave it without further effects. Call it before Run.
 func (h *Host) AtEnd(f func()) { h.endHooks = append(h.endHooks, f) }
 
-// Fail ends the host after the present step, with the reason as Run's error. It may be called from any goroutine; the
-// first reason counts.
+// Fail makes Run return the reason after the current step. It may be called from any goroutine, and
+// the first reason wins.
 func (h *Host) Fail(reason error) {
 	h.mu.Lock()
 	if h.reason == nil {
@@ -123,7 +124,7 @@ type clock struct{ h *Host }
 
 func (c clock) Wall() env.Timestamp { return c.h.wall }
 
-// secrets come from the kernel, which can't fail to give them: crypto/rand ends the process instead.
+// secrets reads from crypto/rand, which ends the process rather than fail.
 type secrets struct{}
 
 func (secrets) Fill(p []byte) { _, _ = rand.Read(p) }

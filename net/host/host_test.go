@@ -12,10 +12,10 @@ import (
 	"barnabas/net/host"
 )
 
-// testTimeout is how long a test waits for what must come. It only ends tests that fail.
+// testTimeout bounds waits for expected events. Only failing tests reach it.
 const testTimeout = 20 * time.Second
 
-// runHost runs the host until the test ends; end stops it and returns what Run returned.
+// runHost runs the host until the test ends. end stops it and returns the result of Run.
 func runHost(t *testing.T, h *host.Host) (end func() error) {
 	t.Helper()
 	stop, ended := make(chan struct{}), make(chan error, 1)
@@ -236,7 +236,7 @@ func TestEveryStartHasItsOwnSeedAndSecrets(t *testing.T) {
 	}
 }
 
-// BenchmarkPost is one input at a time through a loop that sleeps: a wake-up each way.
+// BenchmarkPost measures one input at a time through an idle loop, with a wakeup in each direction.
 func BenchmarkPost(b *testing.B) {
 	h := host.New(host.Options{})
 	stop, ended := make(chan struct{}), make(chan struct{})

@@ -14,8 +14,8 @@ type Call func()
 // Happen calls the function.
 func (c Call) Happen() { c() }
 
-// Post hands the loop an input, as a completion or as an arrival. It may be called from any goroutine and never blocks.
-// After the host's end inputs are dropped.
+// Post queues an input for the loop, as a completion or an arrival. It may be called from any
+// goroutine and never blocks. Inputs are dropped after the host has finished.
 func (h *Host) Post(in task.Input, completion bool) {
 	h.mu.Lock()
 	if h.finished {
@@ -35,7 +35,7 @@ func (h *Host) Post(in task.Input, completion bool) {
 	}
 }
 
-// wakeIfSleeping wakes the loop if it sleeps.
+// wakeIfSleeping wakes the loop if it is asleep.
 func (h *Host) wakeIfSleeping() {
 	h.mu.Lock()
 	asleep := h.sleeping
@@ -46,7 +46,7 @@ func (h *Host) wakeIfSleeping() {
 	}
 }
 
-// signalWake never blocks: a token that nobody took yet wakes the loop as well as a second one.
+// signalWake never blocks, because one pending signal is enough to wake the loop.
 func (h *Host) signalWake() {
 	select {
 	case h.wake <- struct{}{}:
@@ -54,8 +54,8 @@ func (h *Host) signalWake() {
 	}
 }
 
-// Run runs the loop on the calling goroutine until stop is closed and everything registered with AtStop is done (nil),
-// or until Fail (its reason).
+// Run runs the loop on the calling goroutine. It returns nil once stop is closed and all AtStop
+// hooks are done, or else the reason passed to Fail.
 func (h *Host) Run(stop <-chan struct{}) error {
 	ended := make(chan struct{})
 	var watcher sync.WaitGroup
@@ -73,7 +73,7 @@ func (h *Host) Run(stop <-chan struct{}) error {
 	return h.finish()
 }
 
-// step waits for something to do and does it. It says whether to go on.
+// step waits for work and runs one step. It reports whether to continue.
 func (h *Host) step() bool {
 	completions, arrivals, ending := h.takeInputs()
 	if ending {
@@ -93,7 +93,7 @@ func (h *Host) step() bool {
 
 func (h *Host) instant(now time.Time) task.Instant { return task.Instant(now.Sub(h.start)) }
 
-// takeInputs empties the inbox. It sleeps while there is nothing in it and no deadline has come.
+// takeInputs empties the inbox, sleeping until there is an input or a deadline.
 func (h *Host) takeInputs() (completions, arrivals []task.Input, ending bool) {
 	for {
 		deadline := h.loop.NextDeadline()
@@ -114,8 +114,8 @@ func (h *Host) takeInputs() (completions, arrivals []task.Input, ending bool) {
 	}
 }
 
-// setAlarm has the alarm wake the loop at the deadline. An alarm that stands is left alone: most sleeps end by a post,
-// with the same deadline still ahead.
+// setAlarm arms the timer for the deadline. An unchanged deadline is left alone, because most
+// sleeps end with a post before it.
 func (h *Host) setAlarm(deadline task.Instant) {
 	if deadline == h.alarmDeadline {
 		return
@@ -128,7 +128,7 @@ func (h *Host) setAlarm(deadline task.Instant) {
 	h.alarm.Reset(deadline.Sub(h.instant(time.Now())))
 }
 
-// beginStop runs on the loop when a stop was asked for.
+// beginStop runs the AtStop hooks on the loop.
 func (h *Host) beginStop() {
 	h.pendingStops = len(h.stopHooks)
 	if h.pendingStops == 0 {
@@ -147,7 +147,7 @@ func (h *Host) onStopHookDone() {
 	}
 }
 
-// finish makes the world inert, then ends the loop (rule T3).
+// finish runs the AtEnd hooks and then kills the loop (rule T3).
 func (h *Host) finish() error {
 	h.alarm.Stop()
 	h.mu.Lock()

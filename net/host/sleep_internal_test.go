@@ -5,7 +5,7 @@ import (
 	"time"
 )
 
-// An idle loop is woken by what happens and by nothing else.
+// An idle loop has no spurious wakeups.
 func TestIdleLoopSleepsThrough(t *testing.T) {
 	h := New(Options{})
 	slept := 0

@@ -6,7 +6,7 @@ import (
 	"barnabas/core/task"
 )
 
-// workerPool is env.Work on goroutines, as many at once as there are processors.
+// workerPool implements env.Workers with goroutines, one slot per processor.
 type workerPool struct {
 	host  *Host
 	slots chan int
@@ -25,7 +25,7 @@ func (w *workerPool) Places() int     { return cap(w.slots) }
 func (w *workerPool) Enter() int      { return <-w.slots }
 func (w *workerPool) Leave(place int) { w.slots <- place }
 
-// Do runs f on a goroutine of its own. The host's end does not wait for it: what it completes then reaches nobody.
+// Do runs f on a new goroutine. Shutdown does not wait for it, and drops a late completion.
 func (w *workerPool) Do(f func(place int)) *task.Pending[task.Done] {
 	done := task.NewPending[task.Done](w.host.loop)
 	go func() {

@@ -1,11 +1,11 @@
-// Package secure turns what Kafka's settings say about TLS into configurations of crypto/tls.
+// Package secure builds crypto/tls configurations from Kafka's ssl.* configs.
 //
-//	Keeper     the certificates of one listener, or of a client; it reads them again when they were renewed
-//	Subject    who a certificate is of, written as Java does, since ACLs and mapping rules are about such texts
-//	Trial      makes certificates for trying things out
+//	Reloader    holds the certificates of a listener or client, and reloads them after a renewal
+//	Subject     formats a certificate's subject as Java does, for ACLs and mapping rules
+//	SelfSigned  generates a CA and a certificate for evaluation and development
 //
-// Keys and certificates may stand in the settings themselves, or in files: PEM, PKCS12 or JKS. The first bytes of a file tell which it is.
-// Java reads each under any type, and so do we.
+// Keys and certificates can be inline PEM or files in PEM, PKCS12 or JKS format. The format is
+// detected from the content rather than from the configured store type.
 //
-// What it does not do: it opens no connection, and reads no file of settings.
+// The package opens no connections and reads no config files.
 package secure

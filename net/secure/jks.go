@@ -10,12 +10,14 @@ import (
 	"github.com/pavlo-v-chernykh/keystore-go/v4"
 )
 
-// readJKS lists the keys and certificates of a store. As in Java, the certificate of a key is trusted too.
+// readJKS lists the keys and certificates of a store. As in Java, the certificate of a key is
+// trusted too.
 func (s store) readJKS() (e entries, err error) {
 	java := keystore.New(keystore.WithOrderedAliases())
 	content := s.bytes
 	if s.password == "" && len(content) > sha1.Size {
-		// Java skips the integrity check without a password. The library cannot, so it gets a matching digest.
+		// Java skips the integrity check without a password. The library cannot, so it gets a
+		// matching digest.
 		content = content[:len(content)-sha1.Size]
 		sum := sha1.Sum(append([]byte("Mighty Aphrodite"), content...))
 		content = append(bytes.Clone(content), sum[:]...)

@@ -7,14 +7,14 @@ import (
 	"strings"
 )
 
-// options are what the settings say beside certificates.
+// options holds the TLS configs other than keys and certificates.
 type options struct {
-	minVersion, maxVersion uint16   // versions
-	versions               []uint16 // nil: all from least to most
-	suites                 []uint16 // of TLS 1.2; nil: Go's own choice
-	suites13               []uint16 // of TLS 1.3; nil: all
+	minVersion, maxVersion uint16
+	versions               []uint16 // nil means all from minVersion to maxVersion
+	suites                 []uint16 // for TLS 1.2; nil means Go's defaults
+	suites13               []uint16 // for TLS 1.3; nil means all
 	clientAuth             tls.ClientAuthType
-	verifyHostname         bool // a broker's certificate must name the host that was dialled
+	verifyHostname         bool // a broker's certificate must name the dialed host
 }
 
 var versions = map[string]uint16{"TLSv1": tls.VersionTLS10, "TLSv1.1": tls.VersionTLS11, "TLSv1.2": tls.VersionTLS12, "TLSv1.3": tls.VersionTLS13}
@@ -36,7 +36,7 @@ func readOptions(s Settings, serves bool) (o options, err error) {
 	if err = o.readSuites(splitList(s("ssl.cipher.suites")), serves); err != nil {
 		return o, err
 	}
-	switch auth := s("ssl.client.auth"); auth { // the other modes of crypto/tls take any certificate, also one that nobody vouches for
+	switch auth := s("ssl.client.auth"); auth { // the other modes of crypto/tls accept unverified certificates
 	case "", "none":
 		o.clientAuth = tls.NoClientCert
 	case "requested":
@@ -50,9 +50,9 @@ func readOptions(s Settings, serves bool) (o options, err error) {
 	return o, nil
 }
 
-// readSuites selects the listed suites, and disables a TLS version for which none is listed, as Java does.
-// crypto/tls cannot be told which TLS 1.3 suites to use: checkNegotiated enforces those afterwards, and a
-// server must allow the suite that it picks by default.
+// readSuites selects the listed suites, and disables a TLS version for which none is listed, as
+// Java does. crypto/tls cannot be told which TLS 1.3 suites to use: checkNegotiated enforces those
+// afterwards, and a server must allow the suite that it picks by default.
 func (o *options) readSuites(names []string, serves bool) error {
 	if len(names) == 0 {
 		return nil
@@ -103,7 +103,8 @@ func splitList(list string) (all []string) {
 	return all
 }
 
-// config returns what holds for both sides. Whole records are sent from the first one on, since answers of a broker are long.
+// config returns the configuration common to clients and servers. It uses full-size records from
+// the start, because broker responses are large.
 func (o options) config() *tls.Config {
 	return &tls.Config{
 		MinVersion: o.minVersion, MaxVersion: o.maxVersion, CipherSuites: o.suites, VerifyConnection: o.checkNegotiated,

@@ -19,8 +19,8 @@ import (
 	"unicode/utf16"
 )
 
-// This file implements password-based decryption for PKCS#8 keys and PKCS12 stores: PBES2 and PBES1 of
-// RFC 8018, and the schemes of RFC 7292. The standard library has none of them.
+// This file implements password-based decryption for PKCS#8 keys and PKCS12 stores: PBES2 and PBES1
+// of RFC 8018, and the schemes of RFC 7292. The standard library has none of them.
 
 type algorithm struct {
 	ID     asn1.ObjectIdentifier

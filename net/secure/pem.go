@@ -12,7 +12,8 @@ import (
 
 const certificateBlock = "CERTIFICATE"
 
-// pemBlocks also matches PEM on a single line, as in a properties file, which encoding/pem does not read.
+// pemBlocks also matches PEM on a single line, as in a properties file, which encoding/pem does not
+// read.
 var pemBlocks = regexp.MustCompile(`(?s)-----BEGIN ([A-Z0-9 ]+)-----(.*?)-----(END [A-Z0-9 ]+-----)`)
 
 var errLegacyEncryption = errors.New("the private key is encrypted in OpenSSL's legacy format (DEK-Info); " +

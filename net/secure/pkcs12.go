@@ -151,8 +151,8 @@ func parses(der []byte, into any) bool {
 	return err == nil
 }
 
-// readPKCS12 lists the keys and certificates of a store. As in Java, the trusted certificates are those
-// imported as such and the certificate of each key, but not the rest of a key's chain.
+// readPKCS12 lists the keys and certificates of a store. As in Java, the trusted certificates are
+// those imported as such and the certificate of each key, but not the rest of a key's chain.
 func (s store) readPKCS12() (e entries, err error) {
 	bags, password, err := pkcs12Bags(s.bytes, s.password)
 	if err != nil {

@@ -7,8 +7,8 @@ import (
 	"math/bits"
 )
 
-// rc2 is the block cipher of RFC 2268, for decryption only. Java 8 and OpenSSL 1 encrypt the certificates
-// in a PKCS12 store with it, and no maintained Go library exports it.
+// rc2 is the block cipher of RFC 2268, for decryption only. Java 8 and OpenSSL 1 encrypt the
+// certificates in a PKCS12 store with it, and no maintained Go library exports it.
 type rc2 [64]uint16
 
 // rc2Permutation is PITABLE in section 2 of the RFC.

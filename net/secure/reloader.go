@@ -15,37 +15,39 @@ import (
 	"barnabas/core/env"
 )
 
-// Settings returns the text of one of Kafka's settings, such as ssl.keystore.location, or "" if it is not given.
+// Settings returns the value of a Kafka config such as ssl.keystore.location, or "" if it is not
+// set.
 type Settings func(name string) string
 
-// Reloader has the certificates of one listener, or of a client. Make one with New. It may be used from any goroutine.
+// Reloader holds the certificates of one listener or client. Create one with New. It is safe for
+// concurrent use.
 type Reloader struct {
 	settings    Settings
 	isServer    bool
 	current     atomic.Pointer[tlsMaterial]
 	isSuspended atomic.Bool
 
-	mu         sync.Mutex   // one renewal at a time
-	lastReload atomic.Int64 // by Fresh, in nanoseconds
+	mu         sync.Mutex   // serializes reloads
+	lastReload atomic.Int64 // by ReloadIfStale, in nanoseconds
 }
 
-// tlsMaterial is what the settings and their files say at a time.
+// tlsMaterial is one loaded version of the configs and their files.
 type tlsMaterial struct {
-	digest   [sha256.Size]byte // of all that was read
+	digest   [sha256.Size]byte // of all inputs
 	options  options
 	keys     []tls.Certificate
-	trusted  *x509.CertPool // nil: the authorities of this machine
+	trusted  *x509.CertPool // nil means the system's CAs
 	policy   string         // the values of policyNames
 	warnings []string
 }
 
-// configNames are what counts beside the content of files.
+// configNames are the configs that affect the result, besides file contents.
 var configNames = []string{
 	"ssl.enabled.protocols", "ssl.cipher.suites", "ssl.client.auth", "ssl.endpoint.identification.algorithm", "ssl.keystore.location",
 	"ssl.truststore.location", "ssl.key.password", "ssl.keystore.password", "ssl.truststore.password", "ssl.keystore.key", "ssl.keystore.certificate.chain", "ssl.truststore.certificates",
 }
 
-// policyNames are the settings that decide which clients are accepted.
+// policyNames are the configs that decide which clients are accepted.
 var policyNames = []string{
 	"ssl.truststore.location", "ssl.truststore.certificates", "ssl.client.auth", "ssl.enabled.protocols", "ssl.cipher.suites",
 }
@@ -63,7 +65,7 @@ func (s Settings) Equal(other Settings) bool {
 	return s.values(configNames) == other.values(configNames)
 }
 
-// New reads the certificates that the settings name. serves says that they are those of a listener, which needs a key of its own.
+// New loads the configured certificates. serves is set for a listener, which needs its own key.
 func New(settings Settings, serves bool) (*Reloader, error) {
 	k := &Reloader{settings: settings, isServer: serves}
 	now, err := k.load()
@@ -74,8 +76,9 @@ func New(settings Settings, serves bool) (*Reloader, error) {
 	return k, nil
 }
 
-// Reload reads everything again, and says whether it changed. Errors: it can't be read, or does not fit together, as while a key is replaced
-// and its certificate is not yet. Then what was there goes on to count.
+// Reload reads the stores again and reports whether anything has changed. It fails if they are
+// unreadable or inconsistent, for example while a key has been replaced but its certificate has
+// not. The previous certificates then stay in use.
 func (k *Reloader) Reload() (changed bool, err error) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
@@ -87,17 +90,18 @@ func (k *Reloader) Reload() (changed bool, err error) {
 	return changed, err
 }
 
-// IsSuspended reports whether handshakes fail because the settings for accepting clients have changed and
-// cannot be loaded. The previous ones might accept clients that the operator has excluded.
+// IsSuspended reports whether handshakes fail because the settings for accepting clients have
+// changed and cannot be loaded. The previous ones might accept clients that the operator has
+// excluded.
 func (k *Reloader) IsSuspended() bool { return k.isSuspended.Load() }
 
 // Warnings name the store entries that were skipped or that peers may reject.
 func (k *Reloader) Warnings() []string { return k.current.Load().warnings }
 
-// ReloadIfStale renews at most every ten seconds, for users who have no clock of their own.
+// ReloadIfStale reloads at most every ten seconds, for callers without a background watcher.
 func (k *Reloader) ReloadIfStale(now time.Time) *Reloader {
 	if last := k.lastReload.Load(); now.UnixNano()-last > int64(10*time.Second) && k.lastReload.CompareAndSwap(last, now.UnixNano()) {
-		_, _ = k.Reload() // the listener with the same certificate tells of trouble
+		_, _ = k.Reload() // the listener with the same certificate logs any error
 	}
 	return k
 }
@@ -110,7 +114,8 @@ func (k *Reloader) load() (now *tlsMaterial, err error) {
 	if now.options, err = readOptions(s, k.isServer); err != nil {
 		return nil, err
 	}
-	// load parses the inline PEM if there is any, or else the file. kind is ssl.keystore or ssl.truststore.
+	// load parses the inline PEM if there is any, or else the file. kind is ssl.keystore or
+	// ssl.truststore.
 	load := func(kind string, inline []string, parse func(store) ([]string, error)) (err error) {
 		location, password := s(kind+".location"), s(kind+".password")
 		st := store{password: password, keyPassword: firstNonEmpty(s("ssl.key.password"), password), passwordConfig: kind + ".password"}
@@ -158,7 +163,8 @@ func (k *Reloader) load() (now *tlsMaterial, err error) {
 	if err != nil {
 		return nil, err
 	}
-	if now.trusted == nil && k.isServer && now.options.clientAuth != tls.NoClientCert { // otherwise every public CA would be trusted
+	// otherwise every public CA would be trusted
+	if now.trusted == nil && k.isServer && now.options.clientAuth != tls.NoClientCert {
 		return nil, fmt.Errorf("ssl.client.auth=%s needs ssl.truststore.location, with the authorities that vouch for clients", s("ssl.client.auth"))
 	}
 	sum.Sum(now.digest[:0])
@@ -174,7 +180,7 @@ func firstNonEmpty(words ...string) string {
 	return ""
 }
 
-// Server returns the configuration for clients that connect now.
+// Server returns the current configuration for incoming connections.
 func (k *Reloader) Server() *tls.Config {
 	if k.IsSuspended() {
 		return &tls.Config{GetConfigForClient: func(*tls.ClientHelloInfo) (*tls.Config, error) {
@@ -184,23 +190,23 @@ func (k *Reloader) Server() *tls.Config {
 	now := k.current.Load()
 	c := now.options.config()
 	c.Certificates, c.ClientAuth, c.ClientCAs = now.keys, now.options.clientAuth, now.trusted
-	c.SessionTicketsDisabled = true // connections last, and tickets would outlive a certificate
+	c.SessionTicketsDisabled = true // connections are long-lived, and tickets would outlive a certificate
 	return c
 }
 
-// Client returns the configuration for a broker that is dialled by this host name or address.
+// Client returns the configuration for dialing a broker by this host name or address.
 func (k *Reloader) Client(host string) *tls.Config {
 	now := k.current.Load()
 	c := now.options.config()
 	c.Certificates, c.ServerName = now.keys, host
-	c.InsecureSkipVerify = true // VerifyConnection does it, as Java does
+	c.InsecureSkipVerify = true // VerifyConnection verifies instead, with Java's rules
 	c.VerifyConnection = func(s tls.ConnectionState) error {
 		return errors.Join(now.options.checkNegotiated(s), now.verify(s.PeerCertificates, host))
 	}
 	return c
 }
 
-// Subject returns who a client is; "": nobody vouches for him.
+// Subject returns the subject of the client's verified certificate, or "".
 func (k *Reloader) Subject(state *tls.ConnectionState) string {
 	if len(state.VerifiedChains) == 0 {
 		return ""
@@ -208,7 +214,7 @@ func (k *Reloader) Subject(state *tls.ConnectionState) string {
 	return cmp.Or(Subject(state.PeerCertificates[0]), env.EmptySubject)
 }
 
-// Expires returns when the first of the listener's certificates runs out.
+// Expires returns the earliest expiry of the listener's certificates.
 func (k *Reloader) Expires() time.Time {
 	var soonest time.Time
 	for _, pair := range k.current.Load().keys {
@@ -221,7 +227,8 @@ func (k *Reloader) Expires() time.Time {
 	return soonest
 }
 
-// CoversForNodes says whether other brokers accept the certificate for the host. They take a common name, too, as Java does.
+// CoversForNodes checks that other brokers accept the certificate for the host. Like Java, they
+// also accept a matching common name.
 func (k *Reloader) CoversForNodes(host string) error {
 	for _, pair := range k.current.Load().keys {
 		if matchesCommonName(pair.Leaf, host) {
@@ -231,7 +238,7 @@ func (k *Reloader) CoversForNodes(host string) error {
 	return k.Covers(host)
 }
 
-// Covers says whether clients that dial the host accept the certificate. Errors: they don't, and why.
+// Covers checks that clients that dial the host accept the certificate.
 func (k *Reloader) Covers(host string) error {
 	var err error
 	for _, pair := range k.current.Load().keys {

@@ -20,15 +20,15 @@ import (
 	"time"
 )
 
-// SelfSigned is an authority of a broker's own, with a certificate for it: for trying things out. Clients trust the authority, so that the
-// certificate can be renewed without them.
+// SelfSigned is a generated CA and a broker certificate signed by it, for evaluation and
+// development. Clients trust the CA, so the certificate can be renewed without affecting them.
 type SelfSigned struct {
-	KeyStoreFile string // the file with the broker's key and certificate
-	CAFile       string // the file with the authority's certificate, which clients trust
-	caKeyFile    string // the file with the authority's key
+	KeyStoreFile string // the broker's key and certificate
+	CAFile       string // the CA certificate, which clients trust
+	caKeyFile    string // the CA's key
 }
 
-// SelfSignedIn returns where they are in a folder.
+// SelfSignedIn returns the file paths within a directory.
 func SelfSignedIn(folder string) SelfSigned {
 	return SelfSigned{
 		KeyStoreFile: filepath.Join(folder, "tls.pem"), CAFile: filepath.Join(folder, "tls-authority.pem"), caKeyFile: filepath.Join(folder, "tls-authority-key.pem"),
@@ -38,15 +38,16 @@ func SelfSignedIn(folder string) SelfSigned {
 const (
 	certificateValidity = 90 * 24 * time.Hour
 	caValidity          = 10 * 365 * 24 * time.Hour
-	// renewBefore is how long before its end a certificate is made anew.
+	// renewBefore is how long before its expiry a certificate is renewed.
 	renewBefore = 30 * 24 * time.Hour
 )
 
-// SelfSignedSubject is who the certificate is of, whatever hosts it is for.
+// SelfSignedSubject is the certificate's subject, regardless of its hosts.
 const SelfSignedSubject = "CN=barnabas-broker"
 
-// Ensure makes what is missing, runs out soon, or lacks one of the hosts. It returns how long a new certificate is valid, or 0 if the old one
-// will do.
+// Ensure creates the CA and the certificate if they are missing, and renews a certificate that
+// expires soon or lacks one of the hosts. It returns the validity of a new certificate, or 0 if the
+// old one was kept.
 func (t SelfSigned) Ensure(hosts []string, now time.Time) (made time.Duration, err error) {
 	defer func() {
 		if err != nil {
@@ -83,13 +84,13 @@ func (t SelfSigned) Ensure(hosts []string, now time.Time) (made time.Duration, e
 	return certificateValidity, writePEM(t.KeyStoreFile, own, der)
 }
 
-// isReusable says whether the certificate can go on to be used.
+// isReusable reports whether the certificate needs no renewal.
 func isReusable(c, authority *x509.Certificate, hosts []string, now time.Time) bool {
 	return c.CheckSignatureFrom(authority) == nil && now.Add(renewBefore).Before(c.NotAfter) &&
 		!slices.ContainsFunc(hosts, func(host string) bool { return c.VerifyHostname(host) != nil })
 }
 
-// ensureCA returns the authority, and makes it if there is none.
+// ensureCA loads the CA, or creates it if there is none.
 func (t SelfSigned) ensureCA(now time.Time) (*x509.Certificate, crypto.Signer, error) {
 	if certificate, key, err := t.readCA(); err == nil && now.Add(certificateValidity).Before(certificate.NotAfter) {
 		return certificate, key, nil
@@ -131,7 +132,8 @@ func (t SelfSigned) readCA() (*x509.Certificate, crypto.Signer, error) {
 	return pair.Leaf, pair.PrivateKey.(crypto.Signer), nil
 }
 
-// createPrivateDir makes the folder for this user alone, if there is none. Those above it are nobody's secret.
+// createPrivateDir creates the directory with owner-only access if it is missing. Its parents get
+// normal permissions.
 func createPrivateDir(folder string) error {
 	if err := os.MkdirAll(filepath.Dir(folder), 0o755); err != nil {
 		return err
@@ -142,16 +144,16 @@ func createPrivateDir(folder string) error {
 	return nil
 }
 
-// newSerialNumber is a number that no other certificate has.
+// newSerialNumber returns a random serial number.
 func newSerialNumber() *big.Int {
 	n, err := rand.Int(rand.Reader, new(big.Int).Lsh(big.NewInt(1), 127))
 	if err != nil {
-		panic(err) // the system has no randomness
+		panic(err) // the system's random source has failed
 	}
 	return n.Add(n, big.NewInt(1))
 }
 
-// writePEM writes a key and a certificate, those that are given, for this user alone.
+// writePEM writes a key, a certificate or both to an owner-only file.
 func writePEM(path string, key crypto.Signer, certificate []byte) error {
 	var text bytes.Buffer
 	if key != nil {
@@ -167,12 +169,12 @@ func writePEM(path string, key crypto.Signer, certificate []byte) error {
 	return WriteSecret(path, text.Bytes())
 }
 
-// WriteSecret writes a file that this user alone may read, whole or not at all. It makes the folder if there is none.
+// WriteSecret atomically writes an owner-only file, creating its directory if necessary.
 func WriteSecret(path string, content []byte) error {
 	if err := createPrivateDir(filepath.Dir(path)); err != nil {
 		return err
 	}
-	file, err := os.CreateTemp(filepath.Dir(path), filepath.Base(path)+".*") // with 0600
+	file, err := os.CreateTemp(filepath.Dir(path), filepath.Base(path)+".*") // mode 0600
 	if err != nil {
 		return err
 	}

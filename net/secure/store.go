@@ -106,7 +106,8 @@ func (e *entries) skipWarnings() (warnings []string) {
 	return warnings
 }
 
-// pair finds the certificate of a key by its public key, wherever it is in the store, and adds its issuers.
+// pair finds the certificate of a key by its public key, wherever it is in the store, and adds its
+// issuers.
 func (e *entries) pair(entry keyEntry) (pair tls.Certificate, err error) {
 	key, err := entry.open()
 	if err != nil {
@@ -209,7 +210,8 @@ func (s store) trusted() (pool *x509.CertPool, warnings []string, err error) {
 
 const storeBytesMax = 16 << 20
 
-// readFile reads a store. It must be a regular file, because it is read repeatedly and must not block.
+// readFile reads a store. It must be a regular file, because it is read repeatedly and must not
+// block.
 func readFile(path string) ([]byte, error) {
 	info, err := os.Stat(path)
 	switch {
@@ -227,7 +229,7 @@ func readFile(path string) ([]byte, error) {
 	return content, err
 }
 
-// has says whether one of the names is given a text.
+// has reports whether any of the configs is set.
 func (s Settings) has(names ...string) bool {
 	return slices.ContainsFunc(names, func(name string) bool { return s(name) != "" })
 }

@@ -9,7 +9,7 @@ import (
 	"time"
 )
 
-// settingsFrom reads "name=value" words.
+// settingsFrom parses "name=value" words.
 func settingsFrom(words ...string) Settings {
 	return func(name string) string {
 		for _, w := range words {
@@ -21,7 +21,8 @@ func settingsFrom(words ...string) Settings {
 	}
 }
 
-// The stores in testdata were made by keytool: see testdata/make. One has a JKS store, one a PKCS12 store, each with a key and with what is trusted.
+// keytool created the stores in testdata; see testdata/make. There is a JKS and a PKCS12 pair of
+// key store and trust store.
 func TestStoresOfJava(t *testing.T) {
 	for _, name := range []string{"server.jks", "server.p12"} {
 		for _, c := range []struct{ given, want string }{
@@ -29,7 +30,7 @@ func TestStoresOfJava(t *testing.T) {
 			{"ssl.keystore.password=wrong1 ssl.truststore.password=changeit", "ssl.keystore.location=testdata/" + name},
 			{"ssl.keystore.password=changeit ssl.truststore.password=wrong1", "ssl.truststore.location=testdata/trust-" + name},
 		} {
-			// The type is wrong on purpose: the first bytes tell.
+			// The type is deliberately wrong: the format is detected from the content.
 			words := append(strings.Fields(c.given), "ssl.keystore.type=PEM", "ssl.client.auth=required",
 				"ssl.keystore.location=testdata/"+name, "ssl.truststore.location=testdata/trust-"+name)
 			k, err := New(settingsFrom(words...), true)
@@ -59,7 +60,7 @@ func TestStoresOfJava(t *testing.T) {
 	}
 }
 
-// Settings may hold what files do, also in one line, as Kafka takes them.
+// As in Kafka, configs can hold PEM inline, even on a single line.
 func TestPEMWithinSettings(t *testing.T) {
 	trial := SelfSignedIn(t.TempDir())
 	if _, err := trial.Ensure([]string{"localhost"}, time.Now()); err != nil {
@@ -80,7 +81,8 @@ func TestPEMWithinSettings(t *testing.T) {
 	}
 }
 
-// The keys in testdata/locked.pem were encrypted by OpenSSL, with "changeit" and in several ways. Each has the certificate behind it.
+// OpenSSL encrypted the keys in testdata/locked.pem with "changeit" and various schemes. Each is
+// followed by its certificate.
 func TestKeysWithAPassword(t *testing.T) {
 	all := strings.SplitAfter(read(t, "testdata/locked.pem"), "-----END CERTIFICATE-----\n")
 	if len(all) != 6 || all[5] != "" {
@@ -112,7 +114,7 @@ func read(t *testing.T, path string) string {
 	return string(content)
 }
 
-// A listener without a certificate, or with clients that nobody vouches for, is not opened.
+// A listener is not opened without a certificate, or with client authentication but no trust store.
 func TestWhatIsMissingIsNamed(t *testing.T) {
 	trial := SelfSignedIn(t.TempDir())
 	if _, err := trial.Ensure([]string{"localhost"}, time.Now()); err != nil {
@@ -134,7 +136,8 @@ func TestWhatIsMissingIsNamed(t *testing.T) {
 	}
 }
 
-// A key and its certificate are replaced one after the other. What is there meanwhile does not count.
+// A key and its certificate are replaced one after the other. The inconsistent state in between is
+// not used.
 func TestRenewal(t *testing.T) {
 	old, next := SelfSignedIn(t.TempDir()), SelfSignedIn(t.TempDir())
 	for _, trial := range []SelfSigned{old, next} {
@@ -154,7 +157,7 @@ func TestRenewal(t *testing.T) {
 	}
 	before, after := read(t, old.KeyStoreFile), read(t, next.KeyStoreFile)
 	at := strings.Index(before, "-----BEGIN CERTIFICATE")
-	write(before[:at] + after[strings.Index(after, "-----BEGIN CERTIFICATE"):]) // the old key, the new certificate
+	write(before[:at] + after[strings.Index(after, "-----BEGIN CERTIFICATE"):]) // the old key with the new certificate
 	if changed, err := k.Reload(); changed || err == nil || k.Server().Certificates[0].Leaf.SerialNumber.Cmp(first) != 0 {
 		t.Errorf("a key of another certificate: changed %t, %v", changed, err)
 	}
@@ -167,7 +170,8 @@ func TestRenewal(t *testing.T) {
 	}
 }
 
-// The certificate for trying out is made anew when it runs out or lacks a host, by the same authority: clients need not hear of it.
+// The self-signed certificate is renewed by the same CA when it nears expiry or lacks a host, so
+// clients are unaffected.
 func TestTrialIsRenewedByTheSameAuthority(t *testing.T) {
 	trial, now := SelfSignedIn(filepath.Join(t.TempDir(), "data")), time.Now()
 	for _, c := range []struct {

@@ -7,13 +7,13 @@ import (
 	"strings"
 )
 
-// attributeNames are the attributes that Java calls by a name. All others are written as numbers.
+// attributeNames are the attributes that Java prints by name. It prints all others as OIDs.
 var attributeNames = map[string]string{
 	"2.5.4.3": "CN", "2.5.4.6": "C", "2.5.4.7": "L", "2.5.4.8": "ST", "2.5.4.9": "STREET", "2.5.4.10": "O", "2.5.4.11": "OU",
 	"0.9.2342.19200300.100.1.25": "DC", "0.9.2342.19200300.100.1.1": "UID",
 }
 
-// attribute is one of a subject, with its value as it stands in the certificate.
+// attribute is one attribute of a subject, with its raw value.
 type attribute struct {
 	Type  asn1.ObjectIdentifier
 	Value asn1.RawValue
@@ -21,8 +21,9 @@ type attribute struct {
 
 type attributesSET []attribute
 
-// Subject returns who a certificate is of, as Java's X500Principal.getName writes it: the last part first. Go's own text differs where a
-// subject has an e-mail address, a serial number or the like, and ACLs would match nobody.
+// Subject formats a certificate's subject like Java's X500Principal.getName, with the last RDN
+// first. Go's format differs for attributes such as e-mail addresses and serial numbers, so ACLs
+// would not match it.
 func Subject(c *x509.Certificate) string {
 	var parts []attributesSET
 	if rest, err := asn1.Unmarshal(c.RawSubject, &parts); err != nil || len(rest) > 0 {
@@ -50,7 +51,7 @@ func (a attribute) text() string {
 	return name + "=" + escape(string(a.Value.Bytes))
 }
 
-// isText says whether Java takes the value for a text.
+// isText reports whether Java prints the value as a string.
 func isText(v asn1.RawValue) bool {
 	const t61, general, bmp = 20, 27, 30
 	switch v.Tag {
@@ -60,7 +61,7 @@ func isText(v asn1.RawValue) bool {
 	return false
 }
 
-// escape puts backslashes where Java does.
+// escape escapes a value as Java does.
 func escape(text string) string {
 	var b strings.Builder
 	blanks := func(s string) int { return len(s) - len(strings.TrimLeft(s, " \r")) }

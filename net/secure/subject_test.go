@@ -8,7 +8,8 @@ import (
 	"testing"
 )
 
-// testdata/subjects.txt has subjects as they stand in certificates, each with what Java makes of it. .ci/parts/48-security has Java check them.
+// testdata/subjects.txt has encoded subjects with Java's formatting of each. .ci/parts/48-security
+// verifies them with Java.
 func TestSubjectsAreWrittenAsJavaDoes(t *testing.T) {
 	text, err := os.ReadFile("testdata/subjects.txt")
 	if err != nil {

@@ -7,7 +7,7 @@ import (
 	"strings"
 )
 
-// verify checks the certificates of a broker that was dialled.
+// verify verifies the certificate chain of a dialed broker.
 func (k *tlsMaterial) verify(chain []*x509.Certificate, host string) error {
 	if len(chain) == 0 {
 		return errors.New("the broker showed no certificate")
@@ -29,8 +29,8 @@ func (k *tlsMaterial) verify(chain []*x509.Certificate, host string) error {
 	return err
 }
 
-// matchesCommonName says whether the certificate names the host as its common name, and nowhere else. Java takes that, and certificates of Kafka's
-// brokers may be so. Go alone does not.
+// matchesCommonName reports whether the certificate names the host only in its common name. Java
+// accepts that and existing Kafka certificates may rely on it, but Go does not.
 func matchesCommonName(c *x509.Certificate, host string) bool {
 	if len(c.DNSNames) > 0 || net.ParseIP(host) != nil {
 		return false

@@ -14,7 +14,7 @@ import (
 	"barnabas/net/secure"
 )
 
-// certificates are those of the listeners that speak TLS.
+// certificates holds the certificates of all TLS listeners.
 type certificates struct {
 	server    *Server
 	listeners []*listenerCertificates
@@ -24,12 +24,12 @@ type listenerCertificates struct {
 	*secure.Reloader
 	listener config.Listener
 
-	mu                sync.Mutex // the watcher and the event loop both renew
-	lastError         string     // that was told
-	lastExpiryWarning time.Time  // that it runs out
+	mu                sync.Mutex // the watcher and the event loop both reload
+	lastError         string     // the last logged error
+	lastExpiryWarning time.Time
 }
 
-// readCertificates reads them. Errors: a listener has none, or one that can't be used.
+// readCertificates loads the certificates. It fails if a TLS listener has no usable one.
 func (s *Server) readCertificates() (*certificates, error) {
 	c := &certificates{server: s}
 	settings := s.options.Settings
@@ -50,8 +50,9 @@ func (s *Server) readCertificates() (*certificates, error) {
 	return c, nil
 }
 
-// TLSOf returns what holds for one listener. Where clients say who they are by SASL, certificates are asked for only if the setting is of
-// that very listener, as in Kafka. now returns the settings in force: a running broker may be given others.
+// TLSOf returns the TLS configs of one listener. As in Kafka, a SASL listener requests client
+// certificates only if ssl.client.auth has that listener's prefix. now returns the current
+// settings, which can change at run time.
 func TLSOf(now func() *config.Settings, l config.Listener) secure.Settings {
 	return func(name string) string {
 		s := now()
@@ -74,7 +75,7 @@ var alternatives = map[string][]string{
 	"ssl.keystore.key":      {"ssl.keystore.location"}, "ssl.keystore.certificate.chain": {"ssl.keystore.location"},
 }
 
-// byListener is what the network takes.
+// byListener returns the value for net.Options.TLS.
 func (c *certificates) byListener() map[string]net.TLS {
 	all := make(map[string]net.TLS)
 	for _, k := range c.listeners {
@@ -83,10 +84,11 @@ func (c *certificates) byListener() map[string]net.TLS {
 	return all
 }
 
-// reloadInterval is how often certificates are read again: whoever renews them need not tell the broker.
+// reloadInterval is how often certificates are reloaded, so that a renewal needs no signal to the
+// broker.
 const reloadInterval = 10 * time.Second
 
-// watch reads the certificates again and again, and tells what an operator should know, until ended is closed.
+// watch reloads the certificates periodically and logs changes, until ended is closed.
 func (c *certificates) watch(ended <-chan struct{}) {
 	if len(c.listeners) == 0 {
 		return
@@ -111,7 +113,8 @@ func (c *certificates) log(line string) {
 
 const (
 	day = 24 * time.Hour
-	// expiryWarningPeriod is when the operator is told that a certificate runs out, and expiryWarningInterval how often.
+	// Expiry warnings start expiryWarningPeriod before a certificate expires, and repeat every
+	// expiryWarningInterval.
 	expiryWarningPeriod   = 30 * day
 	expiryWarningInterval = day
 )
@@ -145,7 +148,7 @@ func (k *listenerCertificates) reload(say func(string)) {
 	}
 }
 
-// reloadAndCheckExpiry renews the certificate if its files changed.
+// reloadAndCheckExpiry reloads the certificate and warns if it expires soon.
 func (k *listenerCertificates) reloadAndCheckExpiry(now time.Time, say func(string)) {
 	k.reload(say)
 	expires := k.Expires()
@@ -166,8 +169,8 @@ func (k *listenerCertificates) reloadAndCheckExpiry(now time.Time, say func(stri
 	say(fmt.Sprintf("the certificate of listener %s runs out in %d days: put a new one in its place, and this broker takes it by itself", k.listener.Name, left/day))
 }
 
-// checkAdvertisedHosts tells which addresses that clients are told are not in the certificate: they would refuse to connect there. It is called once the
-// listeners are open; addresses are those they have.
+// checkAdvertisedHosts warns of advertised hosts that the certificate does not cover, to which
+// clients would refuse to connect. addresses are those of the open listeners.
 func (c *certificates) checkAdvertisedHosts(addresses []string) {
 	for i, l := range c.server.options.Settings.Listeners() {
 		at := slices.IndexFunc(c.listeners, func(k *listenerCertificates) bool { return k.listener.Name == l.Name })
@@ -187,7 +190,7 @@ func (c *certificates) checkAdvertisedHosts(addresses []string) {
 	c.checkControllerHost()
 }
 
-// checkControllerHost does the same for the address at which other nodes reach this one's controller.
+// checkControllerHost is like checkAdvertisedHosts for this node's controller address.
 func (c *certificates) checkControllerHost() {
 	s := c.server.options.Settings
 	for _, v := range s.Voters() {

@@ -7,24 +7,25 @@ import (
 	"barnabas/core/config"
 )
 
-// reservedDescriptors is how many descriptors are kept for what comes and goes: the standard streams, the lock, listeners, the
-// monitor and who reads it, folders that are synced, files that are opened in a second way.
+// reservedDescriptors covers fixed and transient uses: the standard streams, the lock, listeners,
+// the metrics endpoint and its clients, directories being synced, and files reopened in another
+// mode.
 const reservedDescriptors = 64
 
-// descriptorBudget is who gets the files and sockets that the process may have open. Without it, idle connections would take what the
-// journal needs, and no record would be stored any more.
+// descriptorBudget divides the open file limit between files and connections. Without it, idle
+// connections could use up the descriptors that the journal needs, and all writes would fail.
 type descriptorBudget struct {
-	total   int // in all
-	minimum int // for the journal when it is full, the fewest partition files, and what comes and goes
+	total   int
+	minimum int // for a full journal, the minimum of partition files and reservedDescriptors
 
-	files       int // of partitions, open.files.max at most
+	files       int // for partition files; at most open.files.max
 	connections int
 }
 
-// divideDescriptors divides them. Partition files get a third of what the journal leaves: one too few is opened again and again, which
-// costs a little time; a connection too few is refused.
+// divideDescriptors computes the budget. Partition files get a third of what the journal leaves: a
+// shortage of those only costs reopening, whereas a shortage for connections rejects clients.
 func divideDescriptors(most int, s *config.Settings) descriptorBudget {
-	const filesLeast = 16 // as of open.files.max
+	const filesLeast = 16 // the minimum of open.files.max
 	journal := int(s.Long("journal.max.bytes")/int64(s.Int("journal.segment.bytes"))) + 2
 	left := most - journal - reservedDescriptors
 	files := min(s.Int("open.files.max"), max(left/3, filesLeast))
@@ -34,7 +35,8 @@ func divideDescriptors(most int, s *config.Settings) descriptorBudget {
 	}
 }
 
-// warning says what is less than was asked for, or "". The limit is of the process, which brokers divide among themselves.
+// warning describes which configured limits the budget falls short of, or returns "". All brokers
+// of a process share its open file limit.
 func (d descriptorBudget) warning(s *config.Settings, brokers int) string {
 	files, connections := s.Int("open.files.max"), s.Int("max.connections")
 	if d.files == files && (connections <= d.connections || connections == math.MaxInt32) {

@@ -13,7 +13,7 @@ func TestDescriptorsAreShared(t *testing.T) {
 		most               int
 		given              string
 		files, connections int
-		says               string // parts, separated by |; "": nothing is said
+		says               string // substrings separated by |; "" for no warning
 	}{
 		{math.MaxInt32, "", 1024, math.MaxInt32 - 66 - 64 - 1024, ""},
 		{4096, "", 1024, 2942, ""},

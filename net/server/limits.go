@@ -14,7 +14,7 @@ import (
 	"barnabas/net"
 )
 
-// networkOptions are what the settings allow clients.
+// networkOptions derives the network's options from the settings.
 func (s *Server) networkOptions(share descriptorBudget) net.Options {
 	settings := s.options.Settings
 	limits, _ := s.hosts.limits(settings)
@@ -24,8 +24,8 @@ func (s *Server) networkOptions(share descriptorBudget) net.Options {
 	}
 }
 
-// listenerOptions says which listeners other nodes use. A broker's only listener is not exempt from the
-// limits, as in Kafka.
+// listenerOptions marks the listeners that other nodes use. As in Kafka, a broker's only listener
+// is not exempt from the limits.
 func listenerOptions(s *config.Settings) map[string]net.ListenerOptions {
 	all := make(map[string]net.ListenerOptions)
 	listeners := s.Listeners()
@@ -42,8 +42,8 @@ func listenerOptions(s *config.Settings) map[string]net.ListenerOptions {
 	return all
 }
 
-// hostCache holds the addresses of the host names in max.connections.per.ip.overrides, so that the event
-// loop never waits for DNS.
+// hostCache holds the addresses of the host names in max.connections.per.ip.overrides, so that the
+// event loop never waits for DNS.
 type hostCache struct {
 	mu        sync.Mutex
 	addresses map[string][]netip.Addr
@@ -76,8 +76,8 @@ func (c *hostCache) resolve(ctx context.Context, s *config.Settings) error {
 	return errors.Join(errs...)
 }
 
-// limits converts the settings. isComplete is false if a host name has not been resolved. An override
-// for an IP address takes precedence over host names, and of those the lowest applies.
+// limits converts the settings. isComplete is false if a host name has not been resolved. An
+// override for an IP address takes precedence over host names, and of those the lowest applies.
 func (c *hostCache) limits(s *config.Settings) (l net.Limits, isComplete bool) {
 	number := func(n int) int { // 0 allows no connection, which package net writes as -1
 		if n == 0 {

@@ -11,8 +11,8 @@ import (
 	"barnabas/net/host"
 )
 
-// Metrics counts, on the broker's loop. It may be called from any goroutine, also before Run, which then answers.
-// Errors: the loop does not get to it before ctx ends.
+// Metrics collects the broker's metrics on its loop. It may be called from any goroutine, even
+// before Run. It fails if ctx ends first.
 func (s *Server) Metrics(ctx context.Context) (core.Metrics, error) {
 	counted := make(chan core.Metrics, 1)
 	s.host.Post(host.Call(func() {
@@ -26,7 +26,8 @@ func (s *Server) Metrics(ctx context.Context) (core.Metrics, error) {
 	}
 }
 
-// Turns waits for a step of the broker's loop. It may be called from any goroutine. Errors: there is none before ctx ends.
+// Turns waits for one step of the broker's loop, as a liveness check. It may be called from any
+// goroutine, and fails if ctx ends first.
 func (s *Server) Turns(ctx context.Context) error {
 	turned := make(chan struct{})
 	s.host.Post(host.Call(func() { close(turned) }), false)
@@ -38,19 +39,20 @@ func (s *Server) Turns(ctx context.Context) error {
 	}
 }
 
-// FreeBytes asks the file system how much the data folder may still take; -1: not known.
+// FreeBytes returns the free space of the data directory's file system, or -1 if it is unknown.
 func (s *Server) FreeBytes() int64 { return disk.FreeBytes(s.options.Settings.DataDir()) }
 
-// Views are how often parts of older segments were asked for. Requires: as Counts.
+// Views returns the counters of reads from older segments. It has the same precondition as Counts.
 func (s *Server) Views() disk.ViewCounts { return s.files.Views() }
 
-// Certificate is what there is to know of a listener's.
+// Certificate describes a listener's certificates.
 type Certificate struct {
 	Listener string
-	Expires  time.Time // the first that does
+	Expires  time.Time // the earliest expiry
 }
 
-// Certificates are those of the listeners that speak TLS. Requires: as Counts.
+// Certificates describes the certificates of all TLS listeners. It has the same precondition as
+// Counts.
 func (s *Server) Certificates() (all []Certificate) {
 	for _, k := range s.certificates.listeners {
 		if expires := k.Expires(); !expires.IsZero() {
@@ -60,5 +62,5 @@ func (s *Server) Certificates() (all []Certificate) {
 	return all
 }
 
-// Counts are those of the listeners. Requires: Metrics or Turns has returned without an error.
+// Counts returns the connection counters. Requires: Metrics or Turns has returned without an error.
 func (s *Server) Counts() net.Counts { return s.network.Counts() }

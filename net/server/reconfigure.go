@@ -10,7 +10,7 @@ import (
 	"barnabas/net/secure"
 )
 
-// This file applies dynamic configs to what lies outside core: TLS and connection limits.
+// This file applies the dynamic configs that concern code outside core: TLS and connection limits.
 
 const overridesConfig = "max.connections.per.ip.overrides"
 
@@ -32,8 +32,8 @@ func (s *Server) verifySettings(ctx context.Context, candidate *config.Settings)
 	return s.hosts.resolve(ctx, candidate)
 }
 
-// applySettings puts new settings into effect before the event loop continues, so they apply to every
-// connection that follows the AlterConfigs response.
+// applySettings puts new settings into effect before the event loop continues, so they apply to
+// every connection that follows the AlterConfigs response.
 func (s *Server) applySettings(ctx context.Context, now *config.Settings) {
 	before := s.settings.Swap(now)
 	for _, k := range s.certificates.listeners {
@@ -52,7 +52,8 @@ func (s *Server) applyLimits() (isComplete bool) {
 	return isComplete
 }
 
-// resolveHosts looks up host names in the background, applies the limits, and calls then on the event loop.
+// resolveHosts looks up host names in the background, applies the limits, and calls then on the
+// event loop.
 func (s *Server) resolveHosts(ctx context.Context, then func()) {
 	go func() {
 		err := s.hosts.resolve(ctx, s.settings.Load())
@@ -66,8 +67,8 @@ func (s *Server) resolveHosts(ctx context.Context, then func()) {
 	}()
 }
 
-// admitClients lets the broker's listeners accept connections. Until the metadata was read, the dynamic
-// stores and limits were unknown.
+// admitClients lets the broker's listeners accept connections. Until the metadata was read, the
+// dynamic stores and limits were unknown.
 func (s *Server) admitClients(ctx context.Context) {
 	if s.applyLimits() {
 		s.network.AcceptAll()

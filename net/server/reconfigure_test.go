@@ -29,7 +29,7 @@ func newCA(t *testing.T) secure.SelfSigned {
 	return trial
 }
 
-// clientTLS presents the certificate of one authority, and accepts a broker only from the other.
+// clientTLS presents a certificate from one CA, and accepts only brokers signed by the other.
 func clientTLS(t *testing.T, own, broker secure.SelfSigned) *tls.Config {
 	t.Helper()
 	k, err := secure.New(func(name string) string {

@@ -1,7 +1,8 @@
-// Package server runs one broker in the real world: on the clock, the disk and the network of this machine.
+// Package server runs one broker on the real clock, disk and network.
 //
-// The command and package brokertest start their brokers here, so a test meets the broker that production runs. What the
-// process around the broker does (settings, signals, the log, metrics over HTTP) is the caller's.
+// Both the barnabas command and package brokertest use it, so tests run the same broker as
+// production. The caller handles the surrounding process: configs, signals, logging and the metrics
+// endpoint.
 package server
 
 import (
@@ -22,37 +23,41 @@ import (
 	"barnabas/net/host"
 )
 
-// Options say which broker is to run, and whom it tells.
+// Options configure a Server.
 type Options struct {
 	Settings *config.Settings
-	// Log is told what operators should know, a line at a time.
+	// Log receives the broker's log lines.
 	Log func(line string)
-	// Ready is called once, on the broker's loop, when a produce request would be accepted. Its error ends the broker.
+	// Ready is called once, on the broker's loop, when it can accept produce requests. If it
+	// returns an error, the broker exits.
 	Ready func(Started) error
-	// Faults are what happens to requests on command; nil: nothing.
+	// Faults injects request faults. It may be nil.
 	Faults *fault.Set
-	// Machine is what else fails on command: the process, its disk and its network. Nil: nothing does.
+	// Machine injects process, disk and network faults. It may be nil.
 	Machine *fault.Machine
-	// Addresses, if not nil, are where the broker listened before: a listener with port 0 takes the same port again.
+	// Addresses, if not nil, are the listener addresses of the previous run. A listener with port 0
+	// reuses its previous port.
 	Addresses []string
 
 	// For several brokers in one process:
 
-	// Brokers is how many share what the process may have open. They are one cluster, and stop together. Zero: this one is alone.
+	// Brokers is the number of brokers that share the process's open file limit. They form one
+	// cluster and stop together. Zero means one.
 	Brokers int
-	// ClusterID is the id of the cluster that a new folder belongs to. A folder of another one is refused. "": the folder's own.
+	// ClusterID is the cluster ID for a new data directory. A directory with another ID is
+	// rejected. "" accepts the directory's own.
 	ClusterID string
-	// Reserved are addresses that are bound already, for listeners of the settings. They stay the caller's to close.
+	// Reserved are prebound addresses for the configured listeners. The caller must close them.
 	Reserved []*net.Reserved
 }
 
-// Started says what came up.
+// Started describes a broker that has become ready.
 type Started struct {
 	core.Started
 	Disk env.DiskDescription
 }
 
-// Server is one broker of this process. Make one with New.
+// Server is one broker in this process. Create one with New.
 type Server struct {
 	options Options
 	host    *host.Host
@@ -60,21 +65,21 @@ type Server struct {
 	files   *disk.Disk
 	broker  *core.Broker
 
-	settings     atomic.Pointer[config.Settings] // in force
+	settings     atomic.Pointer[config.Settings] // including dynamic configs
 	certificates *certificates
 	tokens       tokenValidators
 	hosts        hostCache
 }
 
-// New returns a server that touches neither disk nor network before Run.
+// New returns a server. It touches neither disk nor network until Run.
 func New(options Options) *Server {
 	s := &Server{options: options, host: host.New(host.Options{Log: options.Log})}
 	s.settings.Store(options.Settings)
 	return s
 }
 
-// Run runs the broker on the calling goroutine: until stop is closed and everything it took is stored (nil), or until the
-// broker can't go on (why). Call it once.
+// Run runs the broker on the calling goroutine. It returns nil once stop is closed and all accepted
+// writes are flushed, or else the broker's fatal error. Call it once.
 func (s *Server) Run(stop <-chan struct{}) error {
 	settings := s.options.Settings
 	certificates, err := s.readCertificates()
@@ -146,12 +151,13 @@ func (s *Server) Run(stop <-chan struct{}) error {
 	return s.host.Run(stop)
 }
 
-// enableFaultInjection has the broker's world fail on command. Whatever goes wrong is over when the broker is to stop.
+// enableFaultInjection wraps the broker's disk and network. All faults are healed when stop is
+// closed.
 func (s *Server) enableFaultInjection(world *env.Env, stop <-chan struct{}) *fault.Process {
 	m, loop := s.options.Machine, s.host.Loop()
 	process := m.Begin(s.host.Fail, func(f func()) { s.host.Post(host.Call(f), false) })
 	world.Disk, world.Network = process.Disk(world.Disk, loop), process.Network(world.Network, loop)
-	s.host.AfterStep(process.Halt) // behind the network, so that all that was answered has left
+	s.host.AfterStep(process.Halt) // after the network's flush, so that responses are sent before a pause
 	ended := make(chan struct{})
 	s.host.AtEnd(func() { close(ended) })
 	go func() {
@@ -164,7 +170,7 @@ func (s *Server) enableFaultInjection(world *env.Env, stop <-chan struct{}) *fau
 	return process
 }
 
-// listeners are those of the settings, at the ports that the broker had before.
+// listeners returns the configured listeners, with the ports of the previous run.
 func (s *Server) listeners() []config.Listener {
 	all := s.options.Settings.Listeners()
 	for i := range min(len(all), len(s.options.Addresses)) {
@@ -175,13 +181,13 @@ func (s *Server) listeners() []config.Listener {
 	return all
 }
 
-// hostName returns the name of this machine. Without one, others are told what is listened on.
+// hostName returns this machine's name. If it has none, the bind address is advertised instead.
 func hostName() string {
 	name, _ := os.Hostname()
 	return name
 }
 
-// absolutePath returns the folder's path from the root on, by which others than this process find it.
+// absolutePath returns the directory's absolute path, which is meaningful outside this process.
 func absolutePath(folder string) string {
 	if path, err := filepath.Abs(folder); err == nil {
 		return path

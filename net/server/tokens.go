@@ -10,7 +10,7 @@ import (
 	"barnabas/net/tokens"
 )
 
-// tokenValidators are those that sign the tokens of clients, by the names of the listeners that take tokens.
+// tokenValidators maps each OAUTHBEARER listener to its validator.
 type tokenValidators map[string]*tokens.Validator
 
 // newTokenValidators loads the JWKS of each listener that accepts tokens.
@@ -50,7 +50,7 @@ func newTokenValidator(ctx context.Context, t config.OAuth) (*tokens.Validator, 
 	})
 }
 
-// check is what the broker asks about a token.
+// check validates a token on behalf of the broker.
 func (k tokenValidators) check(listener, token string) (user string, lasts time.Duration, err error) {
 	keeper := k[listener]
 	if keeper == nil {

@@ -22,7 +22,8 @@ import (
 	"barnabas/net/brokertest"
 )
 
-// TestClientsComeInWithTokens has a client produce for longer than a token is good. It logs in anew by itself, and no record is lost.
+// TestClientsComeInWithTokens produces for longer than a token's lifetime. The client
+// re-authenticates automatically, and no record is lost.
 func TestClientsComeInWithTokens(t *testing.T) {
 	signs, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
 	if err != nil {
@@ -67,7 +68,7 @@ func TestClientsComeInWithTokens(t *testing.T) {
 			t.Fatal(err)
 		}
 		if logins == 0 {
-			logins = made.Load() // all connections stand
+			logins = made.Load() // all connections are established
 		}
 	}
 	if made.Load() == logins {

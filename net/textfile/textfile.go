@@ -1,5 +1,6 @@
-// Package textfile decodes the text files that users save: configs, passwords, tokens, PEM, JWKS, plans
-// and histories. It accepts UTF-8 and UTF-16, with or without a byte-order mark, and ISO 8859-1.
+// Package textfile decodes the text files that users save: configs, passwords, tokens, PEM, JWKS,
+// plans and histories. It accepts UTF-8 and UTF-16, with or without a byte-order mark, and ISO
+// 8859-1.
 package textfile
 
 import (
@@ -16,8 +17,8 @@ import (
 
 const byteOrderMark = "\uFEFF"
 
-// utf16Order returns the byte order of UTF-16 text, or nil for other text. Without a byte-order mark, a
-// first character with exactly one zero byte identifies it.
+// utf16Order returns the byte order of UTF-16 text, or nil for other text. Without a byte-order
+// mark, a first character with exactly one zero byte identifies it.
 func utf16Order(file []byte) binary.ByteOrder {
 	switch {
 	case len(file) < 2:
@@ -29,8 +30,8 @@ func utf16Order(file []byte) binary.ByteOrder {
 	return nil
 }
 
-// Decode returns the text as UTF-8 without a byte-order mark. Bytes that are not valid UTF-8 are read as
-// ISO 8859-1, the encoding of Java's properties files.
+// Decode returns the text as UTF-8 without a byte-order mark. Bytes that are not valid UTF-8 are
+// read as ISO 8859-1, the encoding of Java's properties files.
 func Decode(file []byte) (string, error) {
 	order := utf16Order(file)
 	if order == nil {
@@ -88,8 +89,8 @@ func FirstLine(path string) (string, error) {
 	return text, err
 }
 
-// NewReader is Decode for input that may be large or interactive. UTF-16 is read to its end; any other
-// text is streamed unchanged after its byte-order mark.
+// NewReader is Decode for input that may be large or interactive. UTF-16 is read to its end; any
+// other text is streamed unchanged after its byte-order mark.
 func NewReader(r io.Reader) (*bufio.Reader, error) {
 	in := bufio.NewReader(r)
 	start, _ := in.Peek(2) // a read error is returned by the caller's next read

@@ -1,7 +1,8 @@
-// Package tokens checks tokens by which clients say who they are (OAUTHBEARER): JSON web tokens (RFC 7519) that somebody else has signed.
+// Package tokens validates the JSON Web Tokens (RFC 7519) that clients present with
+// SASL/OAUTHBEARER.
 //
-// A Keeper holds the public keys of one listener, from a JWKS file or URL, and refreshes them. Unsigned
-// tokens and tokens signed with a shared secret are rejected.
+// A Validator holds the public keys of one listener, from a JWKS file or URL, and refreshes them.
+// Unsigned tokens and tokens signed with a shared secret are rejected.
 //
-// What it does not do: it requests no tokens.
+// The package does not obtain tokens.
 package tokens

@@ -9,7 +9,8 @@ import (
 	"barnabas/net/textfile"
 )
 
-// PathOf returns the path that an address such as file:/etc/keys.json names. Errors: it names no file of this machine.
+// PathOf returns the path in a URL such as file:/etc/keys.json. It fails if the URL does not name a
+// local file.
 func PathOf(address string) (string, error) {
 	u, err := url.Parse(address)
 	if err != nil || u.Scheme != "file" || u.Host != "" && u.Host != "localhost" {

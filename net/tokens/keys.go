@@ -14,14 +14,14 @@ import (
 	"strings"
 )
 
-// key is one that signs tokens.
+// key is a public key that verifies tokens.
 type key struct {
 	id         string
 	public     any
-	algorithms []string // that it may sign with
+	algorithms []string // allowed for this key
 }
 
-// Algorithms with which a private key signs. Others are never taken.
+// The accepted algorithms, all of which are asymmetric.
 var (
 	rsaAlgorithms  = []string{"RS256", "RS384", "RS512", "PS256", "PS384", "PS512"}
 	allAlgorithms  = append(slices.Clone(rsaAlgorithms), "ES256", "ES384", "ES512", "EdDSA")
@@ -31,10 +31,10 @@ var (
 	}{"P-256": {elliptic.P256(), "ES256"}, "P-384": {elliptic.P384(), "ES384"}, "P-521": {elliptic.P521(), "ES512"}}
 )
 
-// rsaBitsMin is how long an RSA key has to be (RFC 7518).
+// rsaBitsMin is the minimum size of an RSA key (RFC 7518).
 const rsaBitsMin = 2048
 
-// jwk is a key as JWKS has it (RFC 7517).
+// jwk is a JSON Web Key (RFC 7517).
 type jwk struct {
 	Type      string `json:"kty"`
 	ID        string `json:"kid"`
@@ -53,8 +53,8 @@ type keySet struct {
 	skipped []string // why signing keys are unusable
 }
 
-// readKeys parses a JWKS key by key. The set is nil if the text is not a JWKS, and comes with an error if
-// it has no usable key.
+// readKeys parses a JWKS key by key. The set is nil if the text is not a JWKS, and comes with an
+// error if it has no usable key.
 func readKeys(text string) (*keySet, error) {
 	var jwks struct {
 		Keys []json.RawMessage `json:"keys"`
@@ -104,7 +104,8 @@ func readKeys(text string) (*keySet, error) {
 // skippedMax bounds the log lines that one JWKS can cause.
 const skippedMax = 10
 
-// publicKey returns the key and what it may sign with. That is nothing if the key is a secret, which whoever checks a token could also sign with.
+// publicKey returns the key and its allowed algorithms. There are none for a symmetric key, because
+// any verifier could forge tokens with it.
 func (w *jwk) publicKey() (public any, algorithms []string, err error) {
 	switch w.Type {
 	case "RSA":
@@ -144,7 +145,8 @@ func (w *jwk) publicKey() (public any, algorithms []string, err error) {
 	return nil, nil, nil
 }
 
-// toRawURL maps both base64 alphabets, with or without padding, to the one that RFC 7518 prescribes.
+// toRawURL maps both base64 alphabets, with or without padding, to the one that RFC 7518
+// prescribes.
 var toRawURL = strings.NewReplacer("+", "-", "/", "_", "=", "", " ", "")
 
 func decodeBase64(text string) []byte {

@@ -11,15 +11,17 @@ const (
 	// pollInterval is how often a file is read, and how soon a failed fetch is retried.
 	pollInterval = 10 * time.Second
 	refreshMin   = time.Second
-	// onDemandRefreshInterval is the minimum time between fetches caused by unknown key ids, which any
-	// unauthenticated client can send.
+	// onDemandRefreshInterval is the minimum time between fetches caused by unknown key ids, which
+	// any unauthenticated client can send.
 	onDemandRefreshInterval = 10 * time.Second
-	// onDemandRefreshWait is how long the authentication that caused a fetch waits for it. It occupies a worker.
+	// onDemandRefreshWait is how long the authentication that caused a fetch waits for it. It
+	// occupies a worker.
 	onDemandRefreshWait = time.Second
 )
 
-// Reload reloads the keys and reports whether they changed. If the JWKS cannot be read or parsed, the
-// previous keys stay in use. A well-formed JWKS without a usable key revokes them, and is an error too.
+// Reload reloads the keys and reports whether they changed. If the JWKS cannot be read or parsed,
+// the previous keys stay in use. A well-formed JWKS without a usable key revokes them, and is an
+// error too.
 func (k *Validator) Reload(ctx context.Context) (changed bool, err error) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
@@ -81,8 +83,9 @@ func (k *Validator) Watch(ctx context.Context, log func(string)) {
 	}
 }
 
-// requestRefresh asks Watch for a fetch, at most once per onDemandRefreshInterval, and reports whether the fetch
-// finished within onDemandRefreshWait. It does not wait for an endpoint that is known to be down.
+// requestRefresh asks Watch for a fetch, at most once per onDemandRefreshInterval, and reports
+// whether the fetch finished within onDemandRefreshWait. It does not wait for an endpoint that is
+// known to be down.
 func (k *Validator) requestRefresh() bool {
 	now, last := time.Now(), k.lastRefreshRequest.Load()
 	if k.source.client == nil || last != nil && now.Sub(*last) < onDemandRefreshInterval || !k.lastRefreshRequest.CompareAndSwap(last, &now) {

@@ -49,7 +49,7 @@ func (e *endpoint) serve(body string) {
 	e.handler.Store(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { _, _ = io.WriteString(w, body) }))
 }
 
-// watched returns a keeper that refreshes in the background, and its log.
+// watched returns a validator that refreshes in the background, and its log.
 func (e *endpoint) watched(t *testing.T) (*tokens.Validator, <-chan string) {
 	t.Helper()
 	k, err := tokens.New(t.Context(), e.settings)

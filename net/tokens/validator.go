@@ -13,7 +13,7 @@ import (
 	"github.com/golang-jwt/jwt/v5"
 )
 
-// Settings say which tokens are taken.
+// Settings determine which tokens are accepted.
 type Settings struct {
 	JWKSURL   string                        // the URL of the JWKS: https://, http:// or file:
 	Refresh   time.Duration                 // how often the JWKS is fetched over HTTP
@@ -24,7 +24,8 @@ type Settings struct {
 	Skew      time.Duration
 }
 
-// Validator checks the tokens of one listener. Make one with New. It may be used from any goroutine.
+// Validator validates the tokens of one listener. Create one with New. It is safe for concurrent
+// use.
 type Validator struct {
 	settings Settings
 	parser   *jwt.Parser
@@ -35,13 +36,13 @@ type Validator struct {
 	lastRefreshRequest atomic.Pointer[time.Time]
 	isUnreachable      atomic.Bool // the last fetch failed
 
-	mu   sync.Mutex // one renewal at a time
-	jwks string     // that the keys were read from
+	mu   sync.Mutex // serializes reloads
+	jwks string     // the source text of keys
 }
 
-// New reads the keys. Errors: there are none that can be used.
+// New loads the keys. It fails if none is usable.
 func New(ctx context.Context, settings Settings) (*Validator, error) {
-	if len(settings.Audiences) == 0 || settings.Issuer == "" { // the parser would take everybody's tokens
+	if len(settings.Audiences) == 0 || settings.Issuer == "" { // the parser would skip these checks
 		return nil, errors.New("nothing says for whom tokens are, or who makes them")
 	}
 	source, err := newSource(settings)
@@ -58,7 +59,7 @@ func New(ctx context.Context, settings Settings) (*Validator, error) {
 	return k, nil
 }
 
-// Check says whose token that is, and how long it is good. Errors say what is wrong with it.
+// Check validates a token and returns its user and remaining lifetime.
 func (k *Validator) Check(token string) (user string, lasts time.Duration, err error) {
 	claims := jwt.MapClaims{}
 	_, err = k.parser.ParseWithClaims(token, claims, k.findKeys)
@@ -76,7 +77,7 @@ func (k *Validator) Check(token string) (user string, lasts time.Duration, err e
 	if err != nil {
 		return "", 0, err
 	}
-	// To the end of the time in which it is taken, by the clock of this machine.
+	// The lifetime lasts as long as the token is accepted, by this machine's clock.
 	if lasts = time.Until(expires.Add(k.settings.Skew)); lasts < time.Millisecond {
 		return "", 0, errExpired
 	}
@@ -106,7 +107,7 @@ func (k *Validator) findKeys(token *jwt.Token) (any, error) {
 	return set, nil
 }
 
-// explainRejection says in a few words why a token is refused.
+// explainRejection returns a short reason for rejecting a token.
 func explainRejection(err error) error {
 	for _, e := range []struct{ why, says error }{
 		{errNoKey, errNoKey},

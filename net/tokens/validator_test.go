@@ -27,7 +27,7 @@ import (
 
 func encodeBase64(p []byte) string { return base64.RawURLEncoding.EncodeToString(p) }
 
-// encodeJWK returns a key as JWKS has it.
+// encodeJWK returns the key as a JWK.
 func encodeJWK(id string, public crypto.PublicKey) string {
 	switch k := public.(type) {
 	case *rsa.PublicKey:
@@ -44,7 +44,7 @@ func encodeJWK(id string, public crypto.PublicKey) string {
 
 func encodeJWKS(keys ...string) string { return `{"keys":[` + strings.Join(keys, ",") + `]}` }
 
-// issuer makes tokens with a key of each kind, and has published the keys in a file.
+// issuer signs tokens with a key of each type, and publishes the keys in a file.
 type issuer struct {
 	rsa  *rsa.PrivateKey
 	ec   *ecdsa.PrivateKey
@@ -52,7 +52,7 @@ type issuer struct {
 	file string
 }
 
-// rsaKey takes a while to make, so there is one.
+// rsaKey is shared, because generating it is slow.
 var rsaKey = sync.OnceValues(func() (*rsa.PrivateKey, error) { return rsa.GenerateKey(rand.Reader, 2048) })
 
 func newIssuer(t *testing.T) *issuer {
@@ -227,7 +227,7 @@ func TestKeysThatCannotBeUsed(t *testing.T) {
 	}
 }
 
-// The key and the signature of RFC 7515, A.3. Nothing of ours has written them.
+// The key and signature are from RFC 7515, A.3, so they are independent of this code.
 func TestTheKeyOfTheStandard(t *testing.T) {
 	const (
 		key = `{"kty":"EC","crv":"P-256","x":"f83OJ3D2xF1Bg8vub9tLe1gHMzV76e8Tus9uPHvRVEU","y":"x_FEzRu9m36HLN_tue659LNpXW6pCyStikYjKIWI5a0"}`
@@ -241,7 +241,8 @@ func TestTheKeyOfTheStandard(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if _, _, err := k.Check(token); err == nil || !strings.Contains(err.Error(), "expired") { // in 2011: its signature fits
+	// expired in 2011, but the signature is valid
+	if _, _, err := k.Check(token); err == nil || !strings.Contains(err.Error(), "expired") {
 		t.Error(err)
 	}
 	if _, _, err := k.Check(token[:len(token)-2] + "AQ"); err == nil || strings.Contains(err.Error(), "expired") {
