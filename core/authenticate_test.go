@@ -36,22 +36,22 @@ func TestNodesLogInToEachOther(t *testing.T) {
 		n.start()
 	}
 	c.awaitAllReady()
-	stranger := c.nodes[2]
-	stranger.crash(false)
-	stranger.configs = append(stranger.configs, config.Pair{Name: "admin.password", Value: "another"})
-	stranger.start()
+	misconfigured := c.nodes[2]
+	misconfigured.crash(false)
+	misconfigured.configs = append(misconfigured.configs, config.Pair{Name: "admin.password", Value: "another"})
+	misconfigured.start()
 	c.advance(20 * time.Second)
-	if stranger.ready || !strings.Contains(strings.Join(stranger.logs, "\n"), "wrong user name or password") {
-		t.Errorf("a node with another password is ready: %v, and says %q", stranger.ready, stranger.logs)
+	if misconfigured.ready || !strings.Contains(strings.Join(misconfigured.logs, "\n"), "wrong user name or password") {
+		t.Errorf("node with a wrong password: ready %v, log %q", misconfigured.ready, misconfigured.logs)
 	}
-	stranger.crash(false)
-	stranger.configs = stranger.configs[:len(stranger.configs)-1]
-	stranger.start()
+	misconfigured.crash(false)
+	misconfigured.configs = misconfigured.configs[:len(misconfigured.configs)-1]
+	misconfigured.start()
 	c.awaitAllReady()
 	c.createTopic("t", c.nodes[0])
 	for round := range 3 {
 		if !c.produce("t", fmt.Sprint(round)) {
-			t.Fatal("a record is not acknowledged")
+			t.Fatal("produce failed")
 		}
 		leader := c.leader("t")
 		leader.crash(false)
@@ -79,7 +79,7 @@ func (c *cluster) requestAs(user *security.Login, to *node, over *wire.Peer, m p
 			}
 		})
 	})
-	c.wait("an answer", func() bool { return done })
+	c.wait("a response", func() bool { return done })
 	return over, response, failed
 }
 
@@ -112,7 +112,7 @@ func TestUsersComeAndGoAtAllBrokers(t *testing.T) {
 		for _, n := range c.nodes {
 			over, _, err := c.requestAs(&security.Login{Mechanism: "SCRAM-SHA-512", User: "alice", Password: "pass"}, n, nil, send)
 			if err != nil {
-				t.Fatalf("round %d: broker %d refuses a user that was made: %v", round, n.id, err)
+				t.Fatalf("round %d: broker %d rejects a created user: %v", round, n.id, err)
 			}
 			connections = append(connections, over)
 		}
@@ -121,15 +121,15 @@ func TestUsersComeAndGoAtAllBrokers(t *testing.T) {
 		}
 		for i, n := range c.nodes {
 			if _, _, err := c.requestAs(nil, n, connections[i], send); err == nil {
-				t.Errorf("round %d: broker %d serves a user that was removed", round, n.id)
+				t.Errorf("round %d: broker %d serves a deleted user", round, n.id)
 			}
 			_, _, err := c.requestAs(&security.Login{Mechanism: "SCRAM-SHA-512", User: "alice", Password: "pass"}, n, nil, send)
 			if !errors.Is(err, wire.ErrAuthenticationFailed) {
-				t.Errorf("round %d: broker %d takes in a user that was removed: %v", round, n.id, err)
+				t.Errorf("round %d: broker %d authenticates a deleted user: %v", round, n.id, err)
 			}
 		}
 	}
 	if code := alter(c.nodes[0], remove); code != protocol.ErrResourceNotFound {
-		t.Errorf("a user is removed twice: %v", code)
+		t.Errorf("deleting a user twice: %v", code)
 	}
 }

@@ -37,29 +37,29 @@ func (n *node) aclCount() int { return n.broker.Image().Kept.Rules.Len() }
 func TestAChangeOfRulesIsKnownEverywhere(t *testing.T) {
 	c := newCluster(t, 1, 3, aclConfigs...)
 	c.awaitAllReady()
-	for _, requested := range c.nodes {
+	for _, via := range c.nodes {
 		began := c.Kernel.Now()
-		for _, row := range c.request(requested, denyACL("orders")).(*protocol.CreateAclsResponse).Results {
+		for _, row := range c.request(via, denyACL("orders")).(*protocol.CreateAclsResponse).Results {
 			if row.ErrorCode != protocol.ErrNone {
-				t.Fatalf("broker %d: %+v", requested.id, row)
+				t.Fatalf("broker %d: %+v", via.id, row)
 			}
 		}
 		for _, n := range c.nodes {
 			if n.aclCount() != 1 {
-				t.Errorf("broker %d has answered, and broker %d goes by %d rules", requested.id, n.id, n.aclCount())
+				t.Errorf("broker %d responded while broker %d has %d ACLs", via.id, n.id, n.aclCount())
 			}
 		}
-		gone := c.request(requested, deleteAllACLs()).(*protocol.DeleteAclsResponse).FilterResults[0]
+		gone := c.request(via, deleteAllACLs()).(*protocol.DeleteAclsResponse).FilterResults[0]
 		if gone.ErrorCode != protocol.ErrNone || len(gone.MatchingAcls) != 1 {
 			t.Errorf("removed: %+v", gone)
 		}
 		for _, n := range c.nodes {
 			if n.aclCount() != 0 {
-				t.Errorf("broker %d has answered, and broker %d goes by %d rules", requested.id, n.id, n.aclCount())
+				t.Errorf("broker %d responded while broker %d has %d ACLs", via.id, n.id, n.aclCount())
 			}
 		}
 		if took := c.Kernel.Now().Sub(began); took > 500*time.Millisecond {
-			t.Errorf("two changes take %v", took)
+			t.Errorf("two changes took %v", took)
 		}
 	}
 }
@@ -68,22 +68,22 @@ func TestAChangeOfRulesIsKnownEverywhere(t *testing.T) {
 func TestAChangeOfRulesWaitsForWhoIsCutOff(t *testing.T) {
 	c := newCluster(t, 2, 3, aclConfigs...)
 	c.awaitAllReady()
-	decides := c.controller()
-	remote := c.nodes[decides.id%3]
-	c.isolate(remote)
+	controller := c.controller()
+	absent := c.nodes[controller.id%3]
+	c.isolate(absent)
 	responded := false
-	p := wire.NewPeer(c.env, c.Network.HostOf(decides.machine.Node)+":9092", "client", 1<<20)
+	p := wire.NewPeer(c.env, c.Network.HostOf(controller.machine.Node)+":9092", "client", 1<<20)
 	c.client.Do(func() {
 		p.Send(denyACL("orders"), 3, time.Minute).Then(func(_ *wire.Reply, err error) { responded = err == nil })
 	})
-	isFenced := func() bool { return decides.broker.Image().Brokers.At(remote.id).Fenced }
-	c.wait("the rule is there", func() bool { return decides.aclCount() == 1 })
+	isFenced := func() bool { return controller.broker.Image().Brokers.At(absent.id).Fenced }
+	c.wait("the ACL is applied", func() bool { return controller.aclCount() == 1 })
 	if responded || isFenced() {
-		t.Fatalf("answered %t, fenced %t", responded, isFenced())
+		t.Fatalf("responded %t, fenced %t", responded, isFenced())
 	}
-	c.wait("an answer", func() bool { return responded })
+	c.wait("a response", func() bool { return responded })
 	if !isFenced() {
-		t.Error("the answer came while the broker was in service, and did not know the rule")
+		t.Error("the response came before the broker that lacks the ACL was fenced")
 	}
 }
 
@@ -103,15 +103,15 @@ func TestRulesOnTrialRefuseNothing(t *testing.T) {
 		t.Errorf("DescribeTopicPartitions shows %+v", a.Topics)
 	}
 	if !c.produce("orders", "one") {
-		t.Error("a record is refused")
+		t.Error("produce failed")
 	}
-	output := 0
+	logged := 0
 	for _, line := range c.nodes[0].logs {
 		if line == `ACLs would deny: "User:ANONYMOUS" from `+c.Network.HostOf(c.client.Node)+`: Describe topic "orders"` {
-			output++
+			logged++
 		}
 	}
-	if output != 1 {
-		t.Errorf("it is said %d times: %q", output, c.nodes[0].logs)
+	if logged != 1 {
+		t.Errorf("the denial was logged %d times, want once: %q", logged, c.nodes[0].logs)
 	}
 }

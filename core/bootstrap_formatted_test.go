@@ -65,18 +65,18 @@ func must[T any](v T, err error) T {
 // IDs, voters, features and users. A crash during the first start does not change that.
 func TestAFormattedFolderBeginsItsCluster(t *testing.T) {
 	for _, standalone := range []bool{true, false} {
-		for partitioned := range 60 {
+		for crashStep := range 60 {
 			m := newMachine(t)
 			m.format(standalone)
-			if partitioned > 0 {
+			if crashStep > 0 {
 				core.Open(m.env(), m.options(core.Options{Dir: "data"}))
 				m.Node.Poke()
-				m.Kernel.Run(m.Kernel.Now() + task.Instant(partitioned)*400_000)
-				m.restart(partitioned%2 == 0)
+				m.Kernel.Run(m.Kernel.Now() + task.Instant(crashStep)*400_000)
+				m.restart(crashStep%2 == 0)
 			}
 			b, s, err := m.open(core.Options{Dir: "data"})
 			if err != nil {
-				t.Fatalf("standalone %t, cut off after %d: %v", standalone, partitioned, err)
+				t.Fatalf("standalone %t, crash at step %d: %v", standalone, crashStep, err)
 			}
 			image := b.Image()
 			var features []string
@@ -85,11 +85,11 @@ func TestAFormattedFolderBeginsItsCluster(t *testing.T) {
 			}
 			if s.ClusterID != formattedCluster || image.Features.At("metadata.version") != 30 || image.HasConsumerProtocol() ||
 				!slices.Contains(features, "transaction.version") || !acceptsPassword(image, "alice", "secret") {
-				t.Fatalf("standalone %t, cut off after %d: cluster %s with %v; kept: %s", standalone, partitioned, s.ClusterID, features, &image.Kept)
+				t.Fatalf("standalone %t, crash at step %d: cluster %s with %v; preserved metadata: %s", standalone, crashStep, s.ClusterID, features, &image.Kept)
 			}
 			m.wait(b.Stop().IsDone)
 			if _, there := m.Disk.Bytes(votersFile); there != standalone {
-				t.Fatalf("standalone %t: its voters are there: %t", standalone, there)
+				t.Fatalf("standalone %t: the voters checkpoint exists: %t", standalone, there)
 			}
 		}
 	}

@@ -34,7 +34,7 @@ func (c *cluster) createReplicatedTopic(topic string, at *node, replicas int16) 
 		}
 		c.advance(time.Second)
 	}
-	c.t.Fatalf("%s can't be created at broker %d", topic, at.id)
+	c.t.Fatalf("cannot create %s on broker %d", topic, at.id)
 }
 
 // describeQuorum returns the size of the metadata quorum as a node reports it.
@@ -55,10 +55,10 @@ func TestASingleBrokerGrows(t *testing.T) {
 			config.Pair{Name: "metadata.log.max.record.bytes.between.snapshots", Value: [...]string{"1500", "20971520"}[seed%2]})
 		first, second, third := c.nodes[0], c.nodes[1], c.nodes[2]
 		first.start()
-		c.wait("the first is ready", func() bool { return first.ready })
+		c.wait("the first node is ready", func() bool { return first.ready })
 		c.createReplicatedTopic("old", first, 1)
 		if !c.produce("old", "kept") {
-			t.Fatal("a record was not taken")
+			t.Fatal("produce failed")
 		}
 		second.setConfig("process.roles", "broker")
 		second.setConfig("controller.quorum.voters", "1@n0:9093")
@@ -70,20 +70,20 @@ func TestASingleBrokerGrows(t *testing.T) {
 		c.createReplicatedTopic("new", third, 3)
 		c.createReplicatedTopic("second", second, 1)
 		if !c.produce("new", "a") || !slices.Equal(c.consume("old"), []string{"kept"}) {
-			t.Fatalf("seed %d: the cluster does not take records", seed)
+			t.Fatalf("seed %d: produce or consume failed", seed)
 		}
 		if voters, observers := c.describeQuorum(third); voters != 1 || observers != 2 {
 			t.Errorf("seed %d: %d voters and %d observers", seed, voters, observers)
 		}
 		// The only voter detects a crashed broker.
 		third.crash(true)
-		c.wait("the others are in sync without it", func() bool { return !first.partition("new").IsInISR(3) })
+		c.wait("the crashed broker leaves the ISR", func() bool { return !first.partition("new").IsInISR(3) })
 		if !c.produce("new", "b") {
-			t.Errorf("seed %d: a record was not taken without one broker", seed)
+			t.Errorf("seed %d: produce failed with one broker down", seed)
 		}
 		third.start()
 		c.awaitAllReady()
-		c.wait("all are in sync", func() bool { return len(first.partition("new").ISR) == 3 })
+		c.wait("all replicas are in sync", func() bool { return len(first.partition("new").ISR) == 3 })
 		// Without the voter no leadership changes, and it returns in the same role.
 		c.stop(first)
 		if leader := second.partition("new").Leader; leader == 1 || !c.produce("new", "c") {
@@ -92,7 +92,7 @@ func TestASingleBrokerGrows(t *testing.T) {
 		first.start()
 		c.awaitAllReady()
 		if got := c.consume("new"); !slices.Equal(got, []string{"a", "b", "c"}) {
-			t.Errorf("seed %d: %q is there", seed, got)
+			t.Errorf("seed %d: got records %q", seed, got)
 		}
 		for _, n := range c.nodes {
 			if len(n.failures) > 0 {
@@ -106,36 +106,36 @@ func TestASingleBrokerGrows(t *testing.T) {
 // has the controller role and crashes during startup. Only a node whose bootstrap server is itself,
 // under any name, bootstraps a new cluster.
 func TestANewFolderJoinsWhoIsNamed(t *testing.T) {
-	for partitioned := range 40 {
-		c := newNodes(t, uint64(partitioned), 2, config.Pair{Name: "controller.quorum.voters", Value: ""},
+	for crashStep := range 40 {
+		c := newNodes(t, uint64(crashStep), 2, config.Pair{Name: "controller.quorum.voters", Value: ""},
 			config.Pair{Name: "controller.quorum.bootstrap.servers", Value: "n0:9093"})
 		first, second := c.nodes[0], c.nodes[1]
-		if partitioned%2 == 1 { // the node cannot tell from its listeners that n0 is itself
+		if crashStep%2 == 1 { // the node cannot tell from its listeners that n0 is itself
 			first.setConfig("listeners", "PLAINTEXT://n0:9092,CONTROLLER://:9093")
 		}
 		second.start()
 		c.advance(3 * time.Second)
 		if second.ready || len(second.logs) == 0 || !strings.Contains(second.logs[0], "n0:9093") {
-			t.Fatalf("alone it is ready: %t, and says %q", second.ready, second.logs)
+			t.Fatalf("without its bootstrap server: ready %t, log %q", second.ready, second.logs)
 		}
 		for _, n := range c.nodes {
-			if partitioned > 1 {
-				n.crash(partitioned%4 < 2)
+			if crashStep > 1 {
+				n.crash(crashStep%4 < 2)
 				n.start()
-				c.advance(time.Duration(partitioned) * 400 * time.Microsecond)
-				n.crash(partitioned%4 < 2)
+				c.advance(time.Duration(crashStep) * 400 * time.Microsecond)
+				n.crash(crashStep%4 < 2)
 			}
-			if n == first || partitioned > 1 {
+			if n == first || crashStep > 1 {
 				n.start()
 			}
-			c.wait("it is ready", func() bool { return n.ready })
+			c.wait("the node is ready", func() bool { return n.ready })
 		}
 		if voters, observers := c.describeQuorum(second); voters != 1 || observers != 1 {
-			t.Fatalf("cut off after %d: %d voters and %d observers", partitioned, voters, observers)
+			t.Fatalf("crash at step %d: %d voters and %d observers", crashStep, voters, observers)
 		}
 		c.createReplicatedTopic("t", first, 2)
 		if !c.produce("t", "a") {
-			t.Fatalf("cut off after %d: a record was not taken", partitioned)
+			t.Fatalf("crash at step %d: produce failed", crashStep)
 		}
 	}
 }
@@ -167,7 +167,7 @@ func (n *node) format() {
 		}
 		done = true
 	})
-	n.cluster.wait("the folder is formatted", func() bool { return done })
+	n.cluster.wait("the directory is formatted", func() bool { return done })
 	n.crash(true)
 }
 
@@ -202,13 +202,13 @@ func TestFormattedFoldersFoundACluster(t *testing.T) {
 		}
 		c.createReplicatedTopic("t", brokers[0], 2)
 		if !c.produce("t", "a") {
-			t.Fatal("a record was not taken")
+			t.Fatal("produce failed")
 		}
 		if voters, observers := c.describeQuorum(brokers[1]); voters != 3 || observers != len(c.nodes)-3 {
-			t.Errorf("apart %t: %d voters and %d observers", apart, voters, observers)
+			t.Errorf("dedicated controllers %t: %d voters and %d observers", apart, voters, observers)
 		}
 		if id := brokers[1].broker.Directory().Identity.ClusterID; id != formattedCluster || brokers[1].broker.Image().Features.At("metadata.version") != 30 {
-			t.Errorf("apart %t: the cluster is %s", apart, id)
+			t.Errorf("dedicated controllers %t: cluster ID %s", apart, id)
 		}
 		for _, n := range c.nodes[:3] { // any voter may crash, and is a voter again after its restart
 			n.crash(true)
@@ -218,7 +218,7 @@ func TestFormattedFoldersFoundACluster(t *testing.T) {
 		}
 		for _, n := range c.nodes {
 			if got := n.broker.Image().Topics.Len(); len(n.failures) > 0 || got != 4 {
-				t.Errorf("apart %t: node %d has %d topics, and failed: %q", apart, n.id, got, n.failures)
+				t.Errorf("dedicated controllers %t: node %d has %d topics, failures %q", apart, n.id, got, n.failures)
 			}
 		}
 	}
@@ -242,7 +242,7 @@ func TestEachClusterHasItsOwnID(t *testing.T) {
 		c.awaitAllReady()
 		for _, n := range c.nodes {
 			if got := n.broker.Directory().Identity.ClusterID; got != id || seen[id] {
-				t.Errorf("seed %d: node %d is of cluster %s, node 1 was of %s; another one: %t", seed, n.id, got, id, seen[id])
+				t.Errorf("seed %d: node %d has cluster ID %s, want %s; ID seen before: %t", seed, n.id, got, id, seen[id])
 			}
 		}
 		seen[id] = true
@@ -254,7 +254,7 @@ func TestAClusterOfOneStaysOne(t *testing.T) {
 	c := newNodes(t, 1, 2, config.Pair{Name: "controller.quorum.voters", Value: ""})
 	n := c.nodes[0]
 	n.start()
-	c.wait("it is ready", func() bool { return n.ready })
+	c.wait("the node is ready", func() bool { return n.ready })
 	c.createReplicatedTopic("t", n, 1)
 	for _, voters := range []string{"2@n1:9093", "1@elsewhere:9093", "1@elsewhere:9093,2@n1:9093,3@n2:9093", "7@n1:9093,8@n2:9093"} {
 		for _, listeners := range []string{"PLAINTEXT://n0:9092", "PLAINTEXT://n0:9092,CONTROLLER://n0:9093"} {
@@ -263,11 +263,11 @@ func TestAClusterOfOneStaysOne(t *testing.T) {
 			n.setConfig("controller.quorum.voters", voters)
 			n.setConfig("listeners", listeners)
 			n.start()
-			c.wait("it is ready with "+voters, func() bool { return n.ready })
+			c.wait("the node is ready with "+voters, func() bool { return n.ready })
 			topic := strings.NewReplacer("@", "-", ",", "-", ":", "-", "/", "-").Replace(voters + listeners)
 			c.createReplicatedTopic(topic, n, -1)
 			if !c.produce("t", voters) {
-				t.Errorf("%s: a record was not taken", voters)
+				t.Errorf("%s: produce failed", voters)
 			}
 		}
 	}
@@ -280,9 +280,9 @@ func TestARefusedStartLeavesNothing(t *testing.T) {
 	first, second := c.nodes[0], c.nodes[1]
 	first.start()
 	second.start()
-	c.wait("the second gives up", func() bool { return len(second.failures) > 0 })
+	c.wait("the second node fails", func() bool { return len(second.failures) > 0 })
 	if !strings.Contains(second.failures[0], "does not name this node") {
-		t.Errorf("it failed with %q", second.failures)
+		t.Errorf("the node failed with %q", second.failures)
 	}
 	second.crash(true)
 	second.failures = nil
@@ -290,7 +290,7 @@ func TestARefusedStartLeavesNothing(t *testing.T) {
 	second.start()
 	c.awaitAllReady()
 	if a, b := first.broker.Directory().Identity.ClusterID, second.broker.Directory().Identity.ClusterID; a != b {
-		t.Errorf("they are of the clusters %s and %s", a, b)
+		t.Errorf("cluster IDs differ: %s and %s", a, b)
 	}
 }
 
@@ -301,9 +301,9 @@ func TestAVoterNeedsAListenerForOthers(t *testing.T) {
 	n := c.nodes[0]
 	n.setConfig("listeners", "PLAINTEXT://n0:9092")
 	n.start()
-	c.wait("it gives up", func() bool { return len(n.failures) > 0 })
+	c.wait("the node fails", func() bool { return len(n.failures) > 0 })
 	if !strings.Contains(n.failures[0], "no controller listener is configured") {
-		t.Errorf("it failed with %q", n.failures)
+		t.Errorf("the node failed with %q", n.failures)
 	}
 }
 
@@ -316,7 +316,7 @@ func TestASingleBrokerWhoseSettingsNameThreeVoters(t *testing.T) {
 		first, second := c.nodes[0], c.nodes[1]
 		first.setConfig("controller.quorum.voters", "")
 		first.start()
-		c.wait("the first is ready", func() bool { return first.ready })
+		c.wait("the first node is ready", func() bool { return first.ready })
 		for i := range 10 {
 			c.createReplicatedTopic(fmt.Sprint("old-", i), first, 1)
 		}
@@ -327,14 +327,14 @@ func TestASingleBrokerWhoseSettingsNameThreeVoters(t *testing.T) {
 		}
 		c.awaitAllReady()
 		c.createReplicatedTopic("new", first, 3)
-		c.wait("all are in sync", func() bool { return len(first.partition("new").ISR) == 3 })
+		c.wait("all replicas are in sync", func() bool { return len(first.partition("new").ISR) == 3 })
 		if voters, observers := c.describeQuorum(second); voters != 1 || observers != 2 {
 			t.Errorf("%d voters and %d observers", voters, observers)
 		}
-		var onCommitted []string
+		var acked []string
 		for i := range 3 {
 			if v := fmt.Sprint(i); c.produce("new", v) {
-				onCommitted = append(onCommitted, v)
+				acked = append(acked, v)
 			}
 		}
 		first.crash(true)
@@ -346,9 +346,9 @@ func TestASingleBrokerWhoseSettingsNameThreeVoters(t *testing.T) {
 		}
 		first.start()
 		c.awaitAllReady()
-		c.wait("all are in sync again", func() bool { return len(second.partition("new").ISR) == 3 })
-		if got := c.consume("new"); len(onCommitted) != 3 || !slices.Equal(got, onCommitted) {
-			t.Errorf("%q is there, and %q was acknowledged", got, onCommitted)
+		c.wait("all replicas are in sync again", func() bool { return len(second.partition("new").ISR) == 3 })
+		if got := c.consume("new"); len(acked) != 3 || !slices.Equal(got, acked) {
+			t.Errorf("records: got %q, want %q", got, acked)
 		}
 		c.createReplicatedTopic("after", second, 3)
 		for _, n := range c.nodes {
@@ -374,7 +374,7 @@ func TestAFoundedVoterWithANewDiskTakesItsPlace(t *testing.T) {
 	for start := range 3 {
 		n.start()
 		c.awaitAllReady()
-		c.wait("it votes again", func() bool { return !n.broker.Quorum().IsObserver() })
+		c.wait("the node is a voter again", func() bool { return !n.broker.Quorum().IsObserver() })
 		if voters, observers := c.describeQuorum(c.nodes[0]); voters != 3 || observers != 0 {
 			t.Errorf("start %d: %d voters and %d observers", start, voters, observers)
 		}
@@ -386,6 +386,6 @@ func TestAFoundedVoterWithANewDiskTakesItsPlace(t *testing.T) {
 		c.advance(time.Second)
 	}
 	if len(n.failures) > 0 {
-		t.Errorf("it failed: %q", n.failures)
+		t.Errorf("the node failed: %q", n.failures)
 	}
 }

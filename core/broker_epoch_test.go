@@ -15,21 +15,21 @@ func TestAFormerProcessDoesNotCount(t *testing.T) {
 		n.setConfig("controller.quorum.voters", "1@n0:9093,2@n1:9093,3@n2:9093")
 		n.start()
 	}
-	c.wait("three are ready", func() bool { return c.nodes[0].ready && c.nodes[1].ready && c.nodes[2].ready })
+	c.wait("three nodes are ready", func() bool { return c.nodes[0].ready && c.nodes[1].ready && c.nodes[2].ready })
 	controller := c.controller()
 	leader, former, fresh := c.nodes[controller.id%3], c.nodes[(controller.id+1)%3], c.nodes[3]
 	c.createAssigned("t", leader.id, former.id)
-	var onCommitted []string
-	c.tryProduce(leader, leader.partition("t").TopicID, "a", &onCommitted)
+	var acked []string
+	c.tryProduce(leader, leader.partition("t").TopicID, "a", &acked)
 	c.advance(time.Second)
 	former.machine.Node.Pause()
-	c.wait("it counts as dead", func() bool { b, _ := leader.broker.Image().Brokers.Get(former.id); return b.Fenced })
+	c.wait("the old process is fenced", func() bool { b, _ := leader.broker.Image().Brokers.Get(former.id); return b.Fenced })
 	fresh.id = former.id
 	fresh.setConfig("process.roles", "broker")
 	fresh.setConfig("controller.quorum.voters", "")
 	fresh.setConfig("controller.quorum.bootstrap.servers", fmt.Sprintf("n%d:9093", controller.id-1))
 	fresh.start()
-	c.wait("the new one is in sync", func() bool { return fresh.ready && len(leader.partition("t").ISR) == 2 })
+	c.wait("the new process is in sync", func() bool { return fresh.ready && len(leader.partition("t").ISR) == 2 })
 	// The old process resumes and can reach only the leader. The new one cannot reach the leader.
 	c.Network.Block(former.machine.Node, controller.machine.Node)
 	c.Network.Block(fresh.machine.Node, leader.machine.Node)
@@ -37,11 +37,11 @@ func TestAFormerProcessDoesNotCount(t *testing.T) {
 	c.Network.Reset(leader.machine.Node, fresh.machine.Node)
 	former.machine.Node.Resume()
 	c.advance(500 * time.Millisecond)
-	c.tryProduce(leader, leader.partition("t").TopicID, "b", &onCommitted)
+	c.tryProduce(leader, leader.partition("t").TopicID, "b", &acked)
 	c.advance(1500 * time.Millisecond)
 	end := fresh.broker.Replicas().Find(leader.partition("t").TopicID, 0).Log.End()
-	if len(onCommitted) == 0 || int(end) < len(onCommitted) {
-		t.Errorf("%q were acknowledged, and the registered replica has %d records", onCommitted, end)
+	if len(acked) == 0 || int(end) < len(acked) {
+		t.Errorf("%q were acknowledged, but the registered replica has %d records", acked, end)
 	}
 }
 
@@ -58,14 +58,14 @@ func TestAFormerProcessLeadsNothing(t *testing.T) {
 	for _, n := range c.nodes[:3] {
 		n.start()
 	}
-	c.wait("three are ready", func() bool { return c.nodes[0].ready && c.nodes[1].ready && former.ready })
+	c.wait("three nodes are ready", func() bool { return c.nodes[0].ready && c.nodes[1].ready && former.ready })
 	former.machine.Node.Pause()
-	c.wait("it counts as dead", func() bool { b, _ := c.nodes[0].broker.Image().Brokers.Get(former.id); return b.Fenced })
+	c.wait("the old process is fenced", func() bool { b, _ := c.nodes[0].broker.Image().Brokers.Get(former.id); return b.Fenced })
 	fresh.id = former.id
 	fresh.setConfig("process.roles", "broker")
 	fresh.setConfig("controller.quorum.voters", "1@n0:9093,2@n1:9093")
 	fresh.start()
-	c.wait("the new one is ready", func() bool { return fresh.ready })
+	c.wait("the new process is ready", func() bool { return fresh.ready })
 	c.createAssigned("t", fresh.id)
 	former.machine.Node.Resume()
 	c.advance(5 * time.Second)
@@ -73,6 +73,6 @@ func TestAFormerProcessLeadsNothing(t *testing.T) {
 		t.Error("both processes lead the partition in one epoch")
 	}
 	if len(former.failures) == 0 {
-		t.Error("the former process goes on")
+		t.Error("the old process keeps running")
 	}
 }

@@ -75,7 +75,7 @@ func (m *machine) wait(until func() bool) {
 	m.Node.Poke()
 	for limit := m.Kernel.Now().Add(time.Minute); !until(); m.Kernel.Run(m.Kernel.Now().Add(time.Millisecond)) {
 		if m.Kernel.Now() > limit {
-			m.t.Fatal("it takes for ever")
+			m.t.Fatal("timed out")
 		}
 	}
 	m.Kernel.Run(m.Kernel.Now().Add(time.Millisecond))
@@ -111,7 +111,7 @@ func TestAStartSaysWhatItFound(t *testing.T) {
 		t.Helper()
 		now := b.Image().Brokers.At(self).Incarnation
 		if bytes.Compare(now[:8], former[:8]) <= 0 {
-			t.Errorf("process %v comes after %v", now, former)
+			t.Errorf("incarnation %v is not later than %v", now, former)
 		}
 		former = now
 	}
@@ -131,11 +131,11 @@ func TestADirectoryOfAnotherClusterIsRefused(t *testing.T) {
 	}
 	m.restart(false)
 	if _, _, err := m.open(core.Options{Dir: "data", ClusterID: "theirs"}); err == nil {
-		t.Error("a directory of another cluster was taken")
+		t.Error("a directory of another cluster was accepted")
 	}
 	m.restart(false)
 	if _, s, err := m.open(core.Options{Dir: "data"}); err != nil || s.ClusterID != "ours" {
-		t.Errorf("without a cluster id: %+v, %v", s, err)
+		t.Errorf("without a cluster ID: %+v, %v", s, err)
 	}
 }
 
@@ -148,7 +148,7 @@ func TestASecondBrokerOnOneFolderOrAddressIsRefused(t *testing.T) {
 		t.Errorf("the same address: %v", err)
 	}
 	if _, _, err := m.open(core.Options{Dir: "data", Listeners: config.PlainListener("n0:9093")}); !errors.Is(err, env.ErrLocked) {
-		t.Errorf("the same folder: %v", err)
+		t.Errorf("the same directory: %v", err)
 	}
 }
 
@@ -163,7 +163,7 @@ func TestEachProcessIsAnIncarnationAndABrokerEpochOfItsOwn(t *testing.T) {
 		}
 		me := b.Image().Brokers.At(1)
 		if me.Fenced || me.Epoch <= last || me.Epoch != b.Directory().BrokerEpoch() || seen[me.Incarnation] {
-			t.Errorf("start %d: %+v; last epoch %d, journalled %d", start, *me, last, b.Directory().BrokerEpoch())
+			t.Errorf("start %d: %+v; last epoch %d, journaled %d", start, *me, last, b.Directory().BrokerEpoch())
 		}
 		last, seen[me.Incarnation] = me.Epoch, true
 		m.restart(start%2 == 0)

@@ -106,7 +106,7 @@ func TestAClusterUnderFaults(t *testing.T) {
 		c.awaitAllReady()
 		c.createTopic("t", c.nodes[0])
 		topic := c.leader("t").partition("t").TopicID
-		var onCommitted []string
+		var acked []string
 		next := 0
 		partitioned := make(map[[2]int]bool)
 		for range 40 {
@@ -114,7 +114,7 @@ func TestAClusterUnderFaults(t *testing.T) {
 			for range rng.IntN(20) {
 				for _, n := range c.nodes {
 					if p := n.partition("t"); p != nil && p.Leader == n.id {
-						c.tryProduce(n, topic, fmt.Sprint(next), &onCommitted)
+						c.tryProduce(n, topic, fmt.Sprint(next), &acked)
 						next++
 					}
 				}
@@ -125,9 +125,9 @@ func TestAClusterUnderFaults(t *testing.T) {
 		c.wait("all replicas are in sync again", func() bool { return len(c.nodes[0].partition("t").ISR) == 3 })
 		c.advance(time.Second)
 		got := c.consume("t")
-		for _, value := range onCommitted {
+		for _, value := range acked {
 			if i := slices.Index(got, value); i < 0 || slices.Contains(got[i+1:], value) {
-				t.Errorf("seed %d: %s was acknowledged, and is not there once: %d records", seed, value, len(got))
+				t.Errorf("seed %d: acknowledged record %s is not present exactly once among %d records", seed, value, len(got))
 			}
 		}
 		for _, n := range c.nodes {
@@ -135,7 +135,7 @@ func TestAClusterUnderFaults(t *testing.T) {
 				t.Errorf("seed %d: broker %d failed: %q", seed, n.id, n.failures)
 			}
 		}
-		total += len(onCommitted)
+		total += len(acked)
 		if t.Failed() {
 			return
 		}
@@ -163,27 +163,27 @@ func TestALeaderCountsReplicasItAskedFor(t *testing.T) {
 	replica.crash(false)
 	c.wait("the replica is out of sync", func() bool { return len(leader.partition("t").ISR) == 1 })
 	if !c.produce("t", "before") {
-		t.Fatal("the leader alone takes nothing")
+		t.Fatal("produce failed with only the leader in sync")
 	}
 	replica.start()
 	for limit := c.Kernel.Now().Add(time.Minute); len(controller.partition("t").ISR) == 1; c.advance(5 * time.Microsecond) {
 		if c.Kernel.Now() > limit {
-			t.Fatal("the replica does not come back")
+			t.Fatal("the replica did not rejoin the ISR")
 		}
 	}
 	if len(leader.partition("t").ISR) != 1 {
-		t.Fatal("the leader knows already: the test has come too late")
+		t.Fatal("the leader already knows the new ISR: the test missed its window")
 	}
 	c.Network.Block(controller.machine.Node, leader.machine.Node)
 	c.Network.Block(replica.machine.Node, leader.machine.Node)
 	c.Network.Block(leader.machine.Node, replica.machine.Node)
-	onCommitted := []string{"before"}
-	c.tryProduce(leader, leader.partition("t").TopicID, "cut off", &onCommitted)
+	acked := []string{"before"}
+	c.tryProduce(leader, leader.partition("t").TopicID, "cut off", &acked)
 	c.advance(4 * time.Second)
 	leader.crash(false)
 	c.wait("the replica leads", func() bool { return controller.partition("t").Leader == replica.id })
-	if got := c.consume("t"); !slices.Equal(got, onCommitted) {
-		t.Errorf("%q is there, and %q was acknowledged", got, onCommitted)
+	if got := c.consume("t"); !slices.Equal(got, acked) {
+		t.Errorf("records: got %q, want %q", got, acked)
 	}
 }
 
@@ -195,15 +195,15 @@ func TestDamageIsMendedWhileABrokerRuns(t *testing.T) {
 	c.createTopic("t", c.nodes[0])
 	leader := c.leader("t")
 	replica := c.nodes[leader.id%3]
-	var onCommitted []string
+	var acked []string
 	produce := func(count int) {
 		t.Helper()
 		for range count {
-			value, begun := fmt.Sprintf("value %d of the topic", len(onCommitted)), c.Kernel.Now()
+			value, begun := fmt.Sprintf("value %d of the topic", len(acked)), c.Kernel.Now()
 			if !c.produce("t", value) || c.Kernel.Now().Sub(begun) > 2*time.Second {
 				t.Fatalf("%s took %v", value, c.Kernel.Now().Sub(begun))
 			}
-			onCommitted = append(onCommitted, value)
+			acked = append(acked, value)
 		}
 	}
 	produce(50)
@@ -212,7 +212,7 @@ func TestDamageIsMendedWhileABrokerRuns(t *testing.T) {
 	for _, path := range replica.machine.Disk.Files() {
 		if strings.HasSuffix(path, ".log") {
 			replica.machine.Disk.Rewrite(path, func(p []byte) []byte {
-				if at := bytes.Index(p, []byte(onCommitted[7])); at >= 0 {
+				if at := bytes.Index(p, []byte(acked[7])); at >= 0 {
 					p[at] ^= 1
 					corrupted++
 				}
@@ -225,20 +225,20 @@ func TestDamageIsMendedWhileABrokerRuns(t *testing.T) {
 	c.wait("all replicas are in sync again", func() bool { return len(leader.partition("t").ISR) == 3 })
 	log := func() *storage.Log { return replica.broker.Replicas().Find(replica.partition("t").TopicID, 0).Log }
 	if corrupted != 1 || len(log().CorruptRanges()) > 0 {
-		t.Fatalf("%d files were damaged, and in doubt are %v", corrupted, log().CorruptRanges())
+		t.Fatalf("corrupted %d files; corrupt ranges: %v", corrupted, log().CorruptRanges())
 	}
 	for limit := c.Kernel.Now().Add(5 * time.Minute); len(log().CorruptRanges()) == 0; c.advance(10 * time.Millisecond) {
 		if c.Kernel.Now() > limit {
-			t.Fatal("nobody finds the damage")
+			t.Fatal("the corruption was not detected")
 		}
 	}
 	produce(20)
-	c.wait("the replica has everything again", func() bool { return len(log().CorruptRanges()) == 0 && len(leader.partition("t").ISR) == 3 })
+	c.wait("the replica is repaired", func() bool { return len(log().CorruptRanges()) == 0 && len(leader.partition("t").ISR) == 3 })
 	produce(1)
 	leader.crash(false)
 	c.wait("the replica leads", func() bool { return c.leader("t") != leader })
-	if got := c.consume("t"); !slices.Equal(got, onCommitted) {
-		t.Errorf("%q is there, and %q was acknowledged", got, onCommitted)
+	if got := c.consume("t"); !slices.Equal(got, acked) {
+		t.Errorf("records: got %q, want %q", got, acked)
 	}
 }
 
@@ -252,20 +252,20 @@ func TestADamagedReplicaIsCopiedAnew(t *testing.T) {
 		{BrokerIds: []int32{leader.id, replica.id}},
 	}}}
 	c.request(leader, m)
-	var onCommitted []string
+	var acked []string
 	for i := range 20 {
 		value := fmt.Sprintf("value %d of the topic", i)
 		if !c.produce("t", value) {
-			t.Fatalf("%s was not taken", value)
+			t.Fatalf("produce of %s failed", value)
 		}
-		onCommitted = append(onCommitted, value)
+		acked = append(acked, value)
 	}
 	c.advance(time.Second)
 	replica.crash(false)
 	corrupted := 0
 	for _, path := range replica.machine.Disk.Files() {
 		replica.machine.Disk.Rewrite(path, func(p []byte) []byte {
-			if at := bytes.Index(p, []byte(onCommitted[7])); at >= 0 {
+			if at := bytes.Index(p, []byte(acked[7])); at >= 0 {
 				p[at] ^= 1
 				corrupted++
 			}
@@ -277,10 +277,10 @@ func TestADamagedReplicaIsCopiedAnew(t *testing.T) {
 	c.wait("the replica is in sync again", func() bool { return len(leader.partition("t").ISR) == 2 })
 	p := replica.broker.Replicas().Find(replica.partition("t").TopicID, 0)
 	if !slices.ContainsFunc(replica.logs, func(line string) bool { return strings.Contains(line, "copied anew") }) || len(p.Log.CorruptRanges()) > 0 {
-		t.Errorf("%d places were damaged; in doubt are %v; it said %q", corrupted, p.Log.CorruptRanges(), replica.logs)
+		t.Errorf("corrupted %d places; corrupt ranges: %v; log: %q", corrupted, p.Log.CorruptRanges(), replica.logs)
 	}
 	leader.crash(false)
-	if got := c.consume("t"); !slices.Equal(got, onCommitted) {
-		t.Errorf("%q is there, and %q was acknowledged", got, onCommitted)
+	if got := c.consume("t"); !slices.Equal(got, acked) {
+		t.Errorf("records: got %q, want %q", got, acked)
 	}
 }

@@ -121,9 +121,9 @@ func (c *cluster) wait(what string, condition func() bool) {
 	for limit := c.Kernel.Now().Add(time.Minute); !condition(); c.advance(5 * time.Millisecond) {
 		if c.Kernel.Now() > limit {
 			for _, n := range c.nodes {
-				c.t.Logf("broker %d: ready %t, failed %q, said:\n  %s", n.id, n.ready, n.failures, strings.Join(n.logs, "\n  "))
+				c.t.Logf("broker %d: ready %t, failures %q, log:\n  %s", n.id, n.ready, n.failures, strings.Join(n.logs, "\n  "))
 			}
-			c.t.Fatalf("it takes for ever: %s", what)
+			c.t.Fatalf("timed out waiting for: %s", what)
 		}
 	}
 }
@@ -157,7 +157,7 @@ func (c *cluster) requestVersion(to *node, port int, m protocol.Message, version
 			}
 		})
 	})
-	c.wait("an answer", func() bool { return done })
+	c.wait("a response", func() bool { return done })
 	return response
 }
 
@@ -266,21 +266,21 @@ func TestThreeBrokersSurviveTheirLeader(t *testing.T) {
 		c := newCluster(t, seed, 3)
 		c.awaitAllReady()
 		c.createTopic("t", c.nodes[seed%3])
-		var onCommitted []string
+		var acked []string
 		for round := range 6 {
 			for i := range 5 {
 				if value := fmt.Sprintf("%d-%d", round, i); c.produce("t", value) {
-					onCommitted = append(onCommitted, value)
+					acked = append(acked, value)
 				}
 			}
-			if len(onCommitted) < 5*round {
-				t.Fatalf("seed %d, round %d: only %d were acknowledged", seed, round, len(onCommitted))
+			if len(acked) < 5*round {
+				t.Fatalf("seed %d, round %d: only %d were acknowledged", seed, round, len(acked))
 			}
 			c.leader("t").crash(round%2 == 0)
 			if !c.produce("t", fmt.Sprintf("%d-without", round)) {
-				t.Fatalf("seed %d, round %d: two of three take nothing", seed, round)
+				t.Fatalf("seed %d, round %d: produce failed with two of three brokers up", seed, round)
 			}
-			onCommitted = append(onCommitted, fmt.Sprintf("%d-without", round))
+			acked = append(acked, fmt.Sprintf("%d-without", round))
 			for _, n := range c.nodes {
 				if !n.machine.Node.Alive() {
 					n.start()
@@ -290,7 +290,7 @@ func TestThreeBrokersSurviveTheirLeader(t *testing.T) {
 			c.wait("all replicas are in sync again", func() bool { return len(c.nodes[0].partition("t").ISR) == 3 })
 		}
 		got := c.consume("t")
-		for _, value := range onCommitted {
+		for _, value := range acked {
 			if n := strings.Count(" "+strings.Join(got, " ")+" ", " "+value+" "); n != 1 {
 				t.Fatalf("seed %d: %s was acknowledged and is there %d times: %q", seed, value, n, got)
 			}
@@ -343,7 +343,7 @@ func TestABrokerThatStopsHandsOver(t *testing.T) {
 		c.wait("all replicas are in sync again", func() bool { return len(c.nodes[0].partition("t").ISR) == 3 })
 	}
 	if took := c.stop(c.nodes...); took > 10*time.Second {
-		t.Errorf("when all stop together it takes %v", took)
+		t.Errorf("stopping all brokers together took %v", took)
 	}
 	for _, n := range c.nodes {
 		n.start()
@@ -363,14 +363,14 @@ func TestAStopWaitsUntilOthersKnowWhoLeads(t *testing.T) {
 	leader, other := c.nodes[controller.id%3], c.nodes[(controller.id+1)%3]
 	c.createAssigned("t", leader.id, controller.id)
 	if took := c.stop(leader); took > 300*time.Millisecond || other.partition("t").Leader != controller.id {
-		t.Errorf("it took %v, and the other one knows %d as the leader", took, other.partition("t").Leader)
+		t.Errorf("the stop took %v, and the other broker has %d as the leader", took, other.partition("t").Leader)
 	}
 	leader.start()
 	c.awaitAllReady()
 	c.createAssigned("u", leader.id, controller.id)
 	c.Network.Block(controller.machine.Node, other.machine.Node)
 	if took := c.stop(leader); took < time.Second || took > 5*time.Second {
-		t.Errorf("one broker hears nothing, and the stop took %v", took)
+		t.Errorf("with one broker partitioned, the stop took %v", took)
 	}
 }
 
@@ -413,11 +413,11 @@ func TestAllBrokersMayDieTogether(t *testing.T) {
 		c := newCluster(t, seed, 3, config.Pair{Name: "durability", Value: durability})
 		c.awaitAllReady()
 		c.createTopic("t", c.nodes[0])
-		var onCommitted []string
+		var acked []string
 		for round := range 3 {
 			for i := range 4 {
 				if value := fmt.Sprintf("%d-%d", round, i); c.produce("t", value) {
-					onCommitted = append(onCommitted, value)
+					acked = append(acked, value)
 				}
 			}
 			for _, n := range c.nodes {
@@ -430,8 +430,8 @@ func TestAllBrokersMayDieTogether(t *testing.T) {
 		}
 		c.awaitVerifiedISR("t")
 		c.advance(2 * time.Second) // lets the new leader learn its high watermark from its followers
-		if got := c.consume("t"); len(onCommitted) != 12 || !slices.Equal(got, onCommitted) {
-			t.Errorf("seed %d: %q is there, and %q was acknowledged", seed, got, onCommitted)
+		if got := c.consume("t"); len(acked) != 12 || !slices.Equal(got, acked) {
+			t.Errorf("seed %d: records: got %q, want %q", seed, got, acked)
 		}
 	}
 }
@@ -443,13 +443,13 @@ func TestALostDiskIsCopiedFromTheOthers(t *testing.T) {
 		c := newCluster(t, seed, 3)
 		c.awaitAllReady()
 		c.createTopic("t", c.nodes[0])
-		var onCommitted []string
+		var acked []string
 		for round := range 6 {
 			value := fmt.Sprint(round)
 			if !c.produce("t", value) {
-				t.Fatalf("seed %d, round %d: a record was not taken", seed, round)
+				t.Fatalf("seed %d, round %d: produce failed", seed, round)
 			}
-			onCommitted = append(onCommitted, value)
+			acked = append(acked, value)
 			n := c.nodes[(int(seed)+round)%3]
 			n.crash(true)
 			n.machine.ReplaceDisk(disk)
@@ -457,8 +457,8 @@ func TestALostDiskIsCopiedFromTheOthers(t *testing.T) {
 			c.awaitAllReady()
 			c.wait("all replicas are in sync again", func() bool { return len(c.nodes[0].partition("t").ISR) == 3 })
 		}
-		if got := c.consume("t"); !slices.Equal(got, onCommitted) {
-			t.Errorf("seed %d: %q is there, and %q was acknowledged", seed, got, onCommitted)
+		if got := c.consume("t"); !slices.Equal(got, acked) {
+			t.Errorf("seed %d: records: got %q, want %q", seed, got, acked)
 		}
 	}
 }
@@ -472,7 +472,7 @@ func TestLeadersComeBack(t *testing.T) {
 	first := c.leader("t")
 	first.crash(false)
 	if c.leader("t") == first {
-		t.Fatal("who is dead leads")
+		t.Fatal("the crashed broker is still the leader")
 	}
 	first.start()
 	c.awaitAllReady()

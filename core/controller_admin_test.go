@@ -46,7 +46,7 @@ func TestAdminClientsLearnTheControllersFromAnyOfThem(t *testing.T) {
 		}
 		want := fmt.Sprint(protocol.ErrNone, 2, leader) + " 1=n0:9093 2=n1:9093 3=n2:9093"
 		if got != want || response.ClusterId != n.broker.Directory().Identity.ClusterID {
-			t.Errorf("controller %d says %s, want %s", n.id, got, want)
+			t.Errorf("controller %d: got %s, want %s", n.id, got, want)
 		}
 		brokers := c.requestAt(n, 9093, protocol.NewDescribeClusterRequest()).(*protocol.DescribeClusterResponse)
 		if brokers.ErrorCode != protocol.ErrMismatchedEndpointType || brokers.ClusterId != response.ClusterId {
@@ -75,11 +75,11 @@ func TestControllersServeWhatTheyAnnounce(t *testing.T) {
 	leader := c.nodes[c.nodes[3].broker.Quorum().Leader()-1]
 	versions := c.requestAt(leader, 9093, protocol.NewRequest(protocol.KeyApiVersions)).(*protocol.ApiVersionsResponse)
 	if len(versions.ApiKeys) < 20 || len(versions.FinalizedFeatures) == 0 {
-		t.Errorf("announced: %+v", versions)
+		t.Errorf("advertised: %+v", versions)
 	}
 	for _, v := range versions.ApiKeys {
 		if response := c.requestAt(leader, 9093, protocol.NewRequest(v.ApiKey)); response == nil {
-			t.Errorf("request %d is announced, and ends the connection: %v", v.ApiKey, c.lastError)
+			t.Errorf("API %d is advertised but closes the connection: %v", v.ApiKey, c.lastError)
 		}
 	}
 }
@@ -100,7 +100,7 @@ func TestControllersHaveSettings(t *testing.T) {
 	describe.Resources = []protocol.DescribeConfigsResource{{
 		ResourceType: metadata.ResourceBroker, ResourceName: fmt.Sprint(other.id), ConfigurationKeys: []string{"message.max.bytes", "node.id"},
 	}}
-	c.wait("the node has its new setting", func() bool {
+	c.wait("the node has its new config", func() bool {
 		row := c.requestAt(other, 9093, describe).(*protocol.DescribeConfigsResponse).Results[0]
 		return row.ErrorCode == protocol.ErrNone && len(row.Configs) == 2 && row.Configs[0].Value.Value == fmt.Sprint(other.id) && row.Configs[1].Value.Value == "5000"
 	})

@@ -16,11 +16,11 @@ func TestATopicIsMadeByTheNextController(t *testing.T) {
 		dead := c.controller()
 		dead.crash(seed%2 == 0)
 		c.advance(10 * time.Millisecond)
-		requested := c.nodes[dead.id%3]
+		via := c.nodes[dead.id%3]
 		m := protocol.NewCreateTopicsRequest()
 		m.Topics = []protocol.CreatableTopic{{Name: "t", NumPartitions: 1, ReplicationFactor: 2}}
 		begun := c.Kernel.Now()
-		response, _ := c.request(requested, m).(*protocol.CreateTopicsResponse)
+		response, _ := c.request(via, m).(*protocol.CreateTopicsResponse)
 		if response == nil || response.Topics[0].ErrorCode != protocol.ErrNone {
 			t.Errorf("seed %d: after %v: %+v, %v", seed, c.Kernel.Now().Sub(begun), response, c.lastError)
 		}
@@ -42,7 +42,7 @@ func TestAReplicaThatDiesWhileNobodyDecides(t *testing.T) {
 	c.awaitAllReady()
 	c.createAssigned("t", leader.id, replica.id)
 	replica.crash(false)
-	c.wait("the leader is alone in sync", func() bool { return len(leader.partition("t").ISR) == 1 })
+	c.wait("only the leader is in sync", func() bool { return len(leader.partition("t").ISR) == 1 })
 	if !c.produce("t", "a") {
 		t.Fatal("a")
 	}
@@ -64,7 +64,7 @@ func TestAReplicaThatDiesWhileNobodyDecides(t *testing.T) {
 	begun := c.Kernel.Now()
 	for !c.produce("t", "b") {
 		if took := c.Kernel.Now().Sub(begun); took > time.Minute {
-			t.Fatalf("in sync is %v alone, and for %v no record is taken", leader.partition("t").ISR, took)
+			t.Fatalf("ISR is %v, but produce has failed for %v", leader.partition("t").ISR, took)
 		}
 	}
 }

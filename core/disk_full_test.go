@@ -30,7 +30,7 @@ func (c *cluster) fillDisk(topic string, nodes ...*node) {
 		}
 		c.produce(topic, large)
 	}
-	c.t.Fatal("the disks take everything")
+	c.t.Fatal("the disks never filled up")
 }
 
 // A broker with a full disk leads nothing while other replicas have space. When space is freed, it
@@ -43,16 +43,16 @@ func TestABrokerWithoutRoomGivesWay(t *testing.T) {
 	c.createTopic("t", c.nodes[0])
 	first := c.leader("t")
 	c.fillDisk("t", first)
-	c.wait("another one leads", func() bool { return c.leader("t") != first })
+	c.wait("another broker leads", func() bool { return c.leader("t") != first })
 	epoch := first.partition("t").LeaderEpoch
 	for i := range 200 {
 		if !c.produce("t", fmt.Sprint(i, strings.Repeat("y", 8000))) {
-			t.Fatalf("record %d is refused, though two of three have room", i)
+			t.Fatalf("record %d was rejected although two of three brokers have space", i)
 		}
 	}
 	c.advance(30 * time.Second)
 	if p := c.nodes[0].partition("t"); p.LeaderEpoch != epoch {
-		t.Errorf("leadership has moved %d times more while the disk was full", p.LeaderEpoch-epoch)
+		t.Errorf("leadership moved %d more times while the disk was full", p.LeaderEpoch-epoch)
 	}
 	first.machine.Disk.SetCapacity(0)
 	c.wait("the first replica leads again", func() bool { return c.leader("t") == first })
@@ -76,7 +76,7 @@ func TestALeaderStaysWhereAllAreFull(t *testing.T) {
 	for _, n := range c.nodes {
 		n.machine.Disk.SetCapacity(0)
 	}
-	c.wait("there is room", func() bool { return c.produce("t", "last") })
+	c.wait("produce succeeds again", func() bool { return c.produce("t", "last") })
 }
 
 // Journal limits are per broker, and the controller's may be larger. A broker with a tiny journal
@@ -118,7 +118,7 @@ func TestATinyJournalFollowsTheMetadata(t *testing.T) {
 					t.Fatal(code)
 				}
 			}
-			w.wait("it has heard of "+name, func() bool { return tiny.partition(name) != nil })
+			w.wait("the broker knows topic "+name, func() bool { return tiny.partition(name) != nil })
 		}
 	}
 }

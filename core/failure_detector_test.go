@@ -13,7 +13,7 @@ import (
 func (c *cluster) timeToRecover(topic string) time.Duration {
 	c.t.Helper()
 	begun := c.Kernel.Now()
-	c.wait("a record is taken", func() bool { return c.produce(topic, "x") })
+	c.wait("a record is acknowledged", func() bool { return c.produce(topic, "x") })
 	return c.Kernel.Now().Sub(begun)
 }
 
@@ -28,7 +28,7 @@ func TestADeadLeaderIsReplacedAtOnce(t *testing.T) {
 	}{
 		{"the leader dies", false, false, 0, 3 * time.Second},
 		{"the leader dies, which is the controller too", true, false, 0, 6 * time.Second},
-		{"the leader's machine is silent", false, true, 7 * time.Second, 14 * time.Second},
+		{"the leader's machine is unresponsive", false, true, 7 * time.Second, 14 * time.Second},
 	} {
 		c := newCluster(t, 1, 3)
 		c.awaitAllReady()
@@ -94,7 +94,7 @@ func TestNobodyIsFencedForTimeInWhichAllStoodStill(t *testing.T) {
 			t.Errorf("broker %d: %+v", n.id, *p)
 		}
 		if output := strings.Join(n.logs, "\n"); strings.Contains(output, "fencing it and moving its leaderships") {
-			t.Errorf("broker %d said:\n%s", n.id, output)
+			t.Errorf("log of broker %d:\n%s", n.id, output)
 		}
 	}
 }

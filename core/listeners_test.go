@@ -94,12 +94,12 @@ func TestEachListenerHasItsAddresses(t *testing.T) {
 	} {
 		c := withListeners(t, "OUTER INNER", "OUTER INNER", f.third)
 		c.createTopicPerBroker("t")
-		c.wait("all know the topic", func() bool { return c.nodes[0].partition("t") != nil })
+		c.wait("all brokers know the topic", func() bool { return c.nodes[0].partition("t") != nil })
 		if outer, inner := c.advertised(c.nodes[0], 9192, "t"), c.advertised(c.nodes[0], 9092, "t"); outer != f.outer || inner != f.inner {
-			t.Errorf("the third broker has %s: outside clients hear\n%s, want\n%s\nand inner ones\n%s, want\n%s", f.third, outer, f.outer, inner, f.inner)
+			t.Errorf("third broker with %s: external clients see\n%s, want\n%s\ninternal clients see\n%s, want\n%s", f.third, outer, f.outer, inner, f.inner)
 		}
 		if f.third != "PLAINTEXT PLAINTEXT" && !c.produce("t", "x") {
-			t.Errorf("the third broker has %s: replicas do not copy", f.third)
+			t.Errorf("third broker with %s: replication failed", f.third)
 		}
 	}
 }

@@ -36,10 +36,10 @@ func TestTheLastReplicaComesBackWithAnEmptyDisk(t *testing.T) {
 		c := newCluster(t, 1, 3, config.Pair{Name: "min.insync.replicas", Value: minISR})
 		c.awaitAllReady()
 		c.createTopic("t", c.nodes[0])
-		var onCommitted []string
+		var acked []string
 		for i := range 20 {
 			if v := fmt.Sprint(i); c.produce("t", v) {
-				onCommitted = append(onCommitted, v)
+				acked = append(acked, v)
 			}
 		}
 		for _, n := range c.nodes {
@@ -53,16 +53,16 @@ func TestTheLastReplicaComesBackWithAnEmptyDisk(t *testing.T) {
 		c.advance(10 * time.Second)
 		waits := c.logged("t-0 has no leader: broker 3 had the last complete replica")
 		if p := c.nodes[0].partition("t"); waits != (minISR == "1") || waits != (p.Leader < 0) {
-			t.Errorf("min.insync.replicas=%s: %+v, and it is said to wait: %t", minISR, *p, waits)
+			t.Errorf("min.insync.replicas=%s: %+v; logged as leaderless: %t", minISR, *p, waits)
 		}
 		if waits {
 			if code := c.electUnclean("t"); code != protocol.ErrNone || !c.logged("t-0 continues with the log of broker 1") {
 				t.Errorf("min.insync.replicas=%s: an unclean election: %v", minISR, code)
 			}
 		}
-		c.wait("all are in sync again", func() bool { return len(c.nodes[0].partition("t").ISR) == 3 })
-		if got := c.consume("t"); len(onCommitted) != 20 || !slices.Equal(got, onCommitted) {
-			t.Errorf("min.insync.replicas=%s: %d records are there, and %d were acknowledged by three replicas", minISR, len(got), len(onCommitted))
+		c.wait("all replicas are in sync again", func() bool { return len(c.nodes[0].partition("t").ISR) == 3 })
+		if got := c.consume("t"); len(acked) != 20 || !slices.Equal(got, acked) {
+			t.Errorf("min.insync.replicas=%s: got %d records, but three replicas acknowledged %d", minISR, len(got), len(acked))
 		}
 	}
 }
@@ -74,7 +74,7 @@ func TestTheOnlyReplicaHasANewDisk(t *testing.T) {
 	c.awaitAllReady()
 	c.createReplicatedTopic("t", c.nodes[0], 1)
 	if !c.produce("t", "lost") {
-		t.Fatal("a record was not taken")
+		t.Fatal("produce failed")
 	}
 	n := c.leader("t")
 	n.crash(true)

@@ -33,7 +33,7 @@ func TestStoriesFindMutants(t *testing.T) {
 			c := exec.Command(os.Args[0], "-test.run=^"+name+"$", "-test.timeout=2m")
 			c.Env = append(os.Environ(), mutantEnvVar+"="+e.Name)
 			if out, err := c.CombinedOutput(); err == nil || !strings.Contains(string(out), "FAIL") && !strings.Contains(string(out), "panic") {
-				t.Errorf("%s does not notice that %s: %v\n%s", name, e.Origin, err, out)
+				t.Errorf("%s does not detect the mutant (%s): %v\n%s", name, e.Origin, err, out)
 			}
 		})
 	}

@@ -24,15 +24,15 @@ func newDedicatedCluster(t *testing.T, isFirewalled bool) (c *cluster, controlle
 			n.setConfig("process.roles", "controller")
 			n.setConfig("listeners", "CONTROLLER://"+host+":9093")
 		} else {
-			authenticated := 9092
+			insideAdvertised := 9092
 			if isFirewalled {
-				authenticated = 29092
+				insideAdvertised = 29092
 			}
 			n.setConfig("process.roles", "broker")
 			n.setConfig("listener.security.protocol.map", "OUTSIDE:PLAINTEXT,INSIDE:PLAINTEXT,CONTROLLER:PLAINTEXT")
 			n.setConfig("inter.broker.listener.name", "INSIDE")
 			n.setConfig("listeners", fmt.Sprintf("OUTSIDE://%s:9094,INSIDE://%[1]s:9092", host))
-			n.setConfig("advertised.listeners", fmt.Sprintf("OUTSIDE://%s:19092,INSIDE://%[1]s:%d", host, authenticated))
+			n.setConfig("advertised.listeners", fmt.Sprintf("OUTSIDE://%s:19092,INSIDE://%[1]s:%d", host, insideAdvertised))
 		}
 		n.start()
 	}

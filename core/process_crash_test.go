@@ -20,33 +20,33 @@ func TestProcessesMayDieUnderReplicated(t *testing.T) {
 		const count = 5
 		for i := range count {
 			if !c.produce("t", fmt.Sprint(i)) {
-				t.Fatal("not acknowledged")
+				t.Fatal("produce failed")
 			}
 		}
-		remote := c.leader("t")
-		remote.crash(power) // the last leader crashes together with the others
+		absent := c.leader("t")
+		absent.crash(power) // the last leader crashes together with the others
 		for _, n := range c.nodes {
-			if n != remote {
+			if n != absent {
 				n.crash(power)
 			}
 		}
 		for _, n := range c.nodes {
-			if n != remote {
+			if n != absent {
 				n.start()
 			}
 		}
 		if power {
 			c.advance(30 * time.Second)
-			if p := c.nodes[remote.id%3].partition("t"); p == nil || p.Leader != metadata.NoLeader {
-				t.Errorf("after a power loss somebody leads who may lack something: %+v", p)
+			if p := c.nodes[absent.id%3].partition("t"); p == nil || p.Leader != metadata.NoLeader {
+				t.Errorf("after a power loss, a replica that may lack records leads: %+v", p)
 			}
-			remote.start()
+			absent.start()
 		}
 		if got := c.consume("t"); !power && len(got) != count {
-			t.Errorf("%d records are there of %d that were acknowledged", len(got), count)
+			t.Errorf("records: got %d, want %d", len(got), count)
 		}
 		if !c.produce("t", "more") {
-			t.Errorf("power %t: nothing is acknowledged any more", power)
+			t.Errorf("power loss %t: produce failed afterward", power)
 		}
 	}
 }

@@ -26,7 +26,7 @@ func (c *cluster) fetchFrom(at *node, topic, rack string, offset int64) protocol
 	c.t.Helper()
 	response, _ := c.request(at, fetchFor(at, topic, rack, offset)).(*protocol.FetchResponse)
 	if response == nil {
-		c.t.Fatalf("no answer: %v", c.lastError)
+		c.t.Fatalf("no response: %v", c.lastError)
 	}
 	return response.Responses[0].Partitions[0]
 }
@@ -41,7 +41,7 @@ func TestAConsumerReadsInItsRack(t *testing.T) {
 	}
 	c.awaitAllReady()
 	c.createAssigned("t", 1, 2)
-	leader, follower, stranger := c.nodes[0], c.nodes[1], c.nodes[2]
+	leader, follower, nonReplica := c.nodes[0], c.nodes[1], c.nodes[2]
 	if !c.produce("t", "a") {
 		t.Fatal("a")
 	}
@@ -52,35 +52,35 @@ func TestAConsumerReadsInItsRack(t *testing.T) {
 		}
 	}
 	if row := c.fetchFrom(follower, "t", "west", 0); row.ErrorCode != protocol.ErrNone || row.HighWatermark != 1 || len(row.Records.Bytes) == 0 {
-		t.Errorf("the follower answers %v, high watermark %d, %d bytes", row.ErrorCode, row.HighWatermark, len(row.Records.Bytes))
+		t.Errorf("the follower returned %v, high watermark %d, %d bytes", row.ErrorCode, row.HighWatermark, len(row.Records.Bytes))
 	}
 	if row := c.fetchFrom(follower, "t", "west", 2); row.ErrorCode != protocol.ErrOffsetOutOfRange {
-		t.Errorf("beyond its end the follower answers %v", row.ErrorCode)
+		t.Errorf("beyond its log end, the follower returned %v", row.ErrorCode)
 	}
-	if row := c.fetchFrom(stranger, "t", "south", 0); row.ErrorCode == protocol.ErrNone {
-		t.Error("a broker without a replica serves it")
+	if row := c.fetchFrom(nonReplica, "t", "south", 0); row.ErrorCode == protocol.ErrNone {
+		t.Error("a broker without a replica served the fetch")
 	}
 
 	// A fetch that is parked at the follower receives the next record immediately.
 	peer := wire.NewPeer(c.env, fmt.Sprint(c.Network.HostOf(follower.machine.Node), ":9092"), "client", 1<<20)
-	var lastHeartbeat task.Instant
+	var respondedAt task.Instant
 	c.client.Do(func() {
 		api, _ := protocol.APIByKey(protocol.KeyFetch)
-		peer.Send(fetchFor(follower, "t", "west", 1), api.Max, 10*time.Second).Then(func(*wire.Reply, error) { lastHeartbeat = c.Kernel.Now() })
+		peer.Send(fetchFor(follower, "t", "west", 1), api.Max, 10*time.Second).Then(func(*wire.Reply, error) { respondedAt = c.Kernel.Now() })
 	})
 	c.advance(500 * time.Millisecond)
 	begun := c.Kernel.Now()
-	if lastHeartbeat != 0 || !c.produce("t", "b") {
-		t.Fatal("the fetch did not wait, or b")
+	if respondedAt != 0 || !c.produce("t", "b") {
+		t.Fatal("the fetch did not wait, or the produce failed")
 	}
-	if c.wait("the fetch is answered", func() bool { return lastHeartbeat != 0 }); lastHeartbeat.Sub(begun) > 200*time.Millisecond {
-		t.Errorf("the fetch was answered %v after the record was sent", lastHeartbeat.Sub(begun))
+	if c.wait("the fetch completes", func() bool { return respondedAt != 0 }); respondedAt.Sub(begun) > 200*time.Millisecond {
+		t.Errorf("the fetch completed %v after the record was sent", respondedAt.Sub(begun))
 	}
 
 	follower.crash(false)
-	c.wait("the leader is alone in sync", func() bool { return len(leader.partition("t").ISR) == 1 })
+	c.wait("only the leader is in sync", func() bool { return len(leader.partition("t").ISR) == 1 })
 	if row := c.fetchFrom(leader, "t", "west", 0); row.PreferredReadReplica != -1 {
-		t.Error("a consumer is sent to a replica that is gone")
+		t.Error("a consumer was redirected to a crashed replica")
 	}
 }
 
@@ -97,9 +97,9 @@ func TestConsumersReadFromLeadersUnlessToldOtherwise(t *testing.T) {
 		t.Fatal("a")
 	}
 	if row := c.fetchFrom(c.nodes[0], "t", "r2", 0); row.PreferredReadReplica != -1 || len(row.Records.Bytes) == 0 {
-		t.Errorf("read from %d", row.PreferredReadReplica)
+		t.Errorf("preferred read replica: got %d, want -1 with records", row.PreferredReadReplica)
 	}
 	if row := c.fetchFrom(c.nodes[1], "t", "r2", 0); row.ErrorCode != protocol.ErrNotLeaderOrFollower {
-		t.Errorf("the follower answers %v", row.ErrorCode)
+		t.Errorf("the follower returned %v", row.ErrorCode)
 	}
 }

@@ -41,7 +41,7 @@ func (c *cluster) listReassignments(at *node) string {
 	c.t.Helper()
 	response, ok := c.request(at, protocol.NewListPartitionReassignmentsRequest()).(*protocol.ListPartitionReassignmentsResponse)
 	if !ok {
-		c.t.Fatal("no answer")
+		c.t.Fatal("no response")
 	}
 	var all []string
 	for _, topic := range response.Topics {
@@ -63,13 +63,13 @@ func TestAPartitionMoves(t *testing.T) {
 	c := newCluster(t, 1, 4)
 	c.awaitAllReady()
 	c.createAssigned("t", 1)
-	var onCommitted []string
+	var acked []string
 	produce := func(value string) {
 		t.Helper()
 		if !c.produce("t", value) {
-			t.Fatalf("%s was not taken", value)
+			t.Fatalf("produce of %s failed", value)
 		}
-		onCommitted = append(onCommitted, value)
+		acked = append(acked, value)
 	}
 	for i := range 50 {
 		produce(fmt.Sprint("before ", i))
@@ -79,28 +79,28 @@ func TestAPartitionMoves(t *testing.T) {
 		t.Fatal(code)
 	}
 	if got, want := c.listReassignments(c.nodes[3]), "t-0 [2 3 1] adding [2 3] removing [1]"; got != want {
-		t.Errorf("being moved: %s, want %s", got, want)
+		t.Errorf("reassignments: got %s, want %s", got, want)
 	}
 	produce("on the way")
 	c.advance(2 * time.Second)
 	if p := c.nodes[0].partition("t"); !p.IsMoving() || p.Leader != 1 {
-		t.Fatalf("one replica can't reach the leader, and the partition is %+v", *p)
+		t.Fatalf("with one replica unable to reach the leader, the partition is %+v", *p)
 	}
 	c.Network.Unblock(c.nodes[2].machine.Node, c.nodes[0].machine.Node)
-	c.wait("the end of the move", func() bool { return !c.nodes[0].partition("t").IsMoving() })
+	c.wait("the reassignment completes", func() bool { return !c.nodes[0].partition("t").IsMoving() })
 	produce("after")
 	if p := c.nodes[0].partition("t"); !slices.Equal(p.Replicas, []int32{2, 3}) || len(p.ISR) != 2 || p.Leader != 2 {
 		t.Errorf("%+v", *p)
 	}
 	c.advance(6 * time.Second)
 	if c.nodes[0].hasReplica("t") || !slices.ContainsFunc(c.nodes[0].logs, func(line string) bool { return strings.Contains(line, "moved away") }) {
-		t.Errorf("the old broker still has a log, or says nothing: %q", c.nodes[0].logs)
+		t.Errorf("the old broker still has the log or did not log its removal: %q", c.nodes[0].logs)
 	}
-	if got := c.consume("t"); !slices.Equal(got, onCommitted) {
-		t.Errorf("%q is there, and %q was acknowledged", got, onCommitted)
+	if got := c.consume("t"); !slices.Equal(got, acked) {
+		t.Errorf("records: got %q, want %q", got, acked)
 	}
 	if got := c.listReassignments(c.nodes[0]); got != "" {
-		t.Errorf("still being moved: %s", got)
+		t.Errorf("reassignments still in progress: %s", got)
 	}
 }
 
@@ -111,18 +111,18 @@ func TestWhatWasMovedAwayGoesAtTheNextStart(t *testing.T) {
 	c.awaitAllReady()
 	c.createAssigned("t", 1, 2)
 	if !c.produce("t", "value") {
-		t.Fatal("not taken")
+		t.Fatal("produce failed")
 	}
 	c.nodes[0].crash(false)
 	c.wait("another leader", func() bool { return c.nodes[1].partition("t").Leader == 2 })
 	if code := c.reassign(c.nodes[1], "t", 3, 2); code != protocol.ErrNone {
 		t.Fatal(code)
 	}
-	c.wait("the end of the move", func() bool { return !c.nodes[1].partition("t").IsMoving() })
+	c.wait("the reassignment completes", func() bool { return !c.nodes[1].partition("t").IsMoving() })
 	c.nodes[0].start()
 	c.awaitAllReady()
 	if c.nodes[0].hasReplica("t") || !c.nodes[1].hasReplica("t") || !c.nodes[2].hasReplica("t") {
-		t.Errorf("it is on %t %t %t", c.nodes[0].hasReplica("t"), c.nodes[1].hasReplica("t"), c.nodes[2].hasReplica("t"))
+		t.Errorf("replicas on brokers 1, 2, 3: %t %t %t", c.nodes[0].hasReplica("t"), c.nodes[1].hasReplica("t"), c.nodes[2].hasReplica("t"))
 	}
 	if got := c.consume("t"); !slices.Equal(got, []string{"value"}) {
 		t.Errorf("%q", got)
@@ -156,7 +156,7 @@ func TestMovesUnderFaults(t *testing.T) {
 		c.awaitAllReady()
 		c.createAssigned("t", 1, 2)
 		topic := c.leader("t").partition("t").TopicID
-		var onCommitted []string
+		var acked []string
 		next, partitioned, replicas := 0, make(map[[2]int]bool), []int32{1, 2}
 		for range 40 {
 			c.injectRandomFault(rng, partitioned)
@@ -166,7 +166,7 @@ func TestMovesUnderFaults(t *testing.T) {
 			for range rng.IntN(15) {
 				for _, n := range c.nodes {
 					if p := n.partition("t"); p != nil && p.Leader == n.id {
-						c.tryProduce(n, topic, fmt.Sprint(next), &onCommitted)
+						c.tryProduce(n, topic, fmt.Sprint(next), &acked)
 						next++
 					}
 					if p := n.partition("t"); p != nil && !p.IsMoving() && !slices.Equal(p.Replicas, replicas) {
@@ -178,15 +178,15 @@ func TestMovesUnderFaults(t *testing.T) {
 			}
 		}
 		c.healAll(partitioned)
-		c.wait("no partition is being moved, and all replicas are in sync", func() bool {
+		c.wait("no reassignment is in progress, and all replicas are in sync", func() bool {
 			p := c.nodes[0].partition("t")
 			return !p.IsMoving() && len(p.ISR) == len(p.Replicas)
 		})
 		c.advance(time.Second)
 		got := c.consume("t")
-		for _, value := range onCommitted {
+		for _, value := range acked {
 			if i := slices.Index(got, value); i < 0 || slices.Contains(got[i+1:], value) {
-				t.Errorf("seed %d: %s was acknowledged, and is not there once: %d records", seed, value, len(got))
+				t.Errorf("seed %d: acknowledged record %s is not present exactly once among %d records", seed, value, len(got))
 			}
 		}
 		for _, n := range c.nodes {
@@ -197,12 +197,12 @@ func TestMovesUnderFaults(t *testing.T) {
 				t.Errorf("seed %d: broker %d is a replica: %t, and holds a log: %t", seed, n.id, has, n.hasReplica("t"))
 			}
 		}
-		total += len(onCommitted)
+		total += len(acked)
 		if t.Failed() {
 			return
 		}
 	}
-	if t.Logf("%d records, %d moves", total, changed); total < 20*int(seeds) || changed < int(seeds) {
-		t.Errorf("only %d records were acknowledged, and %d moves ended", total, changed)
+	if t.Logf("%d records, %d reassignments", total, changed); total < 20*int(seeds) || changed < int(seeds) {
+		t.Errorf("only %d records were acknowledged, and %d reassignments completed", total, changed)
 	}
 }

@@ -46,7 +46,7 @@ func (c *cluster) awaitVerifiedISR(topic string) {
 // whichever other one stays down.
 func TestRestoredSnapshotLosesNoRecord(t *testing.T) {
 	for restored := range 3 {
-		for remote := -1; remote < 3; remote++ {
+		for absent := -1; absent < 3; absent++ {
 			c := newCluster(t, uint64(restored), 3)
 			c.awaitAllReady()
 			c.createTopic("t", c.nodes[0])
@@ -58,23 +58,23 @@ func TestRestoredSnapshotLosesNoRecord(t *testing.T) {
 			}
 			c.nodes[restored].machine.Disk.Restore(backup)
 			for i, n := range c.nodes {
-				if i != remote {
+				if i != absent {
 					n.start()
 				}
 			}
 			began := c.Kernel.Now()
 			c.leader("t")
 			if took := c.Kernel.Now().Sub(began); took > 14*time.Second {
-				t.Errorf("restored %d, away %d: the election took %v", restored+1, remote+1, took)
+				t.Errorf("restored %d, down %d: the election took %v", restored+1, absent+1, took)
 			}
-			if remote >= 0 {
-				c.nodes[remote].start()
+			if absent >= 0 {
+				c.nodes[absent].start()
 			}
 			c.awaitAllReady()
 			c.awaitVerifiedISR("t")
 			c.produceAll("t", 10, 11)
 			if got := c.consume("t"); len(got) != 11 || c.logged("DATA LOSS") {
-				t.Errorf("restored %d, away %d: got %d records, want 11", restored+1, remote+1, len(got))
+				t.Errorf("restored %d, down %d: got %d records, want 11", restored+1, absent+1, len(got))
 			}
 		}
 	}

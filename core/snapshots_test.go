@@ -20,14 +20,14 @@ func TestABrokerThatWasAwayForLongTakesASnapshot(t *testing.T) {
 		c.createTopic("stays", c.nodes[0])
 		c.createTopic("goes", c.nodes[0])
 		if !c.produce("stays", "first") {
-			t.Fatal("a record was not taken")
+			t.Fatal("produce failed")
 		}
-		remote := c.nodes[seed%3]
-		remote.crash(seed%2 == 0)
+		absent := c.nodes[seed%3]
+		absent.crash(seed%2 == 0)
 		at := c.nodes[(seed+1)%3]
-		c.wait("the others are in sync without it", func() bool { return !at.partition("stays").IsInISR(remote.id) })
+		c.wait("the crashed broker leaves the ISR", func() bool { return !at.partition("stays").IsInISR(absent.id) })
 		if !c.produce("stays", "second") {
-			t.Fatal("a record was not taken without one broker")
+			t.Fatal("produce failed with one broker down")
 		}
 		for i := range 30 {
 			m := protocol.NewCreateTopicsRequest()
@@ -42,17 +42,17 @@ func TestABrokerThatWasAwayForLongTakesASnapshot(t *testing.T) {
 			t.Fatalf("%+v", response)
 		}
 		c.advance(time.Second)
-		remote.start()
+		absent.start()
 		c.awaitAllReady()
-		c.wait("all replicas are in sync again", func() bool { return len(remote.partition("stays").ISR) == 3 })
-		if image := remote.broker.Image(); image.Topics.Len() != 31 || remote.partition("goes") != nil {
-			t.Errorf("seed %d: %d topics are there", seed, image.Topics.Len())
+		c.wait("all replicas are in sync again", func() bool { return len(absent.partition("stays").ISR) == 3 })
+		if image := absent.broker.Image(); image.Topics.Len() != 31 || absent.partition("goes") != nil {
+			t.Errorf("seed %d: got %d topics", seed, image.Topics.Len())
 		}
-		if !slices.ContainsFunc(remote.logs, func(line string) bool { return strings.Contains(line, "are taken from a snapshot") }) {
-			t.Errorf("seed %d: it took no snapshot: %q", seed, remote.logs)
+		if !slices.ContainsFunc(absent.logs, func(line string) bool { return strings.Contains(line, "are taken from a snapshot") }) {
+			t.Errorf("seed %d: the broker loaded no snapshot: %q", seed, absent.logs)
 		}
 		if got := c.consume("stays"); !slices.Equal(got, []string{"first", "second"}) {
-			t.Errorf("seed %d: %q is there", seed, got)
+			t.Errorf("seed %d: got records %q", seed, got)
 		}
 		for _, n := range c.nodes {
 			if len(n.failures) > 0 {

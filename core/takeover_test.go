@@ -50,26 +50,26 @@ func (m *machine) copyDir(from string) {
 // Taking over a Kafka data directory with ACLs requires a one-time confirmation that they will no
 // longer be enforced, even after rejected or interrupted starts.
 func TestTheFirstTakeoverOfAFolderWithACLsTakesAWord(t *testing.T) {
-	for partitioned := range 30 {
+	for crashStep := range 30 {
 		m := newMachine(t)
 		m.copyDir(securedDataDir)
-		if partitioned > 0 {
+		if crashStep > 0 {
 			core.Open(m.env(), m.options(core.Options{Dir: "data"}))
 			m.Node.Poke()
-			m.Kernel.Run(m.Kernel.Now() + task.Instant(partitioned)*400_000)
-			m.restart(partitioned%2 == 0)
+			m.Kernel.Run(m.Kernel.Now() + task.Instant(crashStep)*400_000)
+			m.restart(crashStep%2 == 0)
 		}
 		for range 2 {
 			_, _, err := m.open(core.Options{Dir: "data"})
 			if err == nil || !strings.Contains(err.Error(), "it has ACLs (1)") || !strings.Contains(err.Error(), "--set takeover.ignore.acls=true") {
-				t.Fatalf("cut off after %d: %v", partitioned, err)
+				t.Fatalf("crash at step %d: %v", crashStep, err)
 			}
 			m.restart(false)
 		}
 		meant := m.config(config.Pair{Name: "takeover.ignore.acls", Value: "true"})
 		b, _, err := m.open(core.Options{Dir: "data", Settings: meant})
 		if err != nil || b.Image().Kept.ACLs.Len() != 1 {
-			t.Fatalf("cut off after %d: %v, kept: %s", partitioned, err, &b.Image().Kept)
+			t.Fatalf("crash at step %d: %v, preserved metadata: %s", crashStep, err, &b.Image().Kept)
 		}
 		m.wait(b.Stop().IsDone)
 
@@ -77,7 +77,7 @@ func TestTheFirstTakeoverOfAFolderWithACLsTakesAWord(t *testing.T) {
 		for range 2 {
 			m.restart(true)
 			if b, _, err = m.open(core.Options{Dir: "data"}); err != nil {
-				t.Fatalf("cut off after %d: %v", partitioned, err)
+				t.Fatalf("crash at step %d: %v", crashStep, err)
 			}
 			m.wait(b.Stop().IsDone)
 			m.restart(true)

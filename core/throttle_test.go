@@ -35,11 +35,11 @@ func TestAMoveIsSlowedDown(t *testing.T) {
 		begun := c.Kernel.Now()
 		for range records {
 			if !c.produce("t", strings.Repeat("x", bytes)) {
-				t.Fatal("a record is not taken")
+				t.Fatal("produce failed")
 			}
 		}
 		if d := c.Kernel.Now().Sub(begun); d > 3*time.Second {
-			t.Errorf("%s: replicas in sync are slowed down: %v", side, d)
+			t.Errorf("%s: in-sync replicas are throttled: %v", side, d)
 		}
 		c.consume("t") // consumers are not throttled and do not count against the rate
 		begun = c.Kernel.Now()
@@ -52,10 +52,10 @@ func TestAMoveIsSlowedDown(t *testing.T) {
 	slow := time.Duration(records*bytes/rate) * time.Second
 	for _, side := range []string{"leader", "follower"} {
 		if took[side] < slow*7/10 || took[side] > slow*2 {
-			t.Errorf("slowed by the %s a move takes %v, want about %v", side, took[side], slow)
+			t.Errorf("reassignment with a %s throttle: took %v, want about %v", side, took[side], slow)
 		}
 	}
 	if took[""] > 2*time.Second {
-		t.Errorf("a move takes %v", took[""])
+		t.Errorf("an unthrottled reassignment took %v", took[""])
 	}
 }

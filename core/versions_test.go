@@ -21,7 +21,7 @@ func populatedRequest(t *testing.T, key, version int16) protocol.Message {
 		return protocol.EncodeRequest(protocol.NewWriter(nil), protocol.RequestHeader{RequestApiVersion: version}, m) == nil
 	}
 	if !fits() {
-		t.Fatalf("a new request with key %d does not fit its version %d", key, version)
+		t.Fatalf("a default request with key %d cannot be encoded in version %d", key, version)
 	}
 	populate(reflect.ValueOf(m).Elem(), fits)
 	return m
@@ -96,7 +96,7 @@ func (c *cluster) sendEveryRequest(to *node, port int, isServed func(key int16) 
 			}
 		}
 	}
-	c.wait("all answers", func() bool { return left == 0 })
+	c.wait("all responses", func() bool { return left == 0 })
 }
 
 // No request in any version crashes a node, and every supported request gets a response. This holds
@@ -110,10 +110,10 @@ func TestEveryRequestIsAnsweredInEveryVersion(t *testing.T) {
 		c.sendEveryRequest(to, 9092, func(key int16) bool { return served[key] })
 		c.sendEveryRequest(to, 9093, func(int16) bool { return false })
 		if to.broker == nil || !to.machine.Node.Alive() || len(to.failures) > 0 {
-			t.Fatalf("%s: the node has ended: %q", what, to.failures)
+			t.Fatalf("%s: the node exited: %q", what, to.failures)
 		}
 		if n := to.broker.EncodeErrors(); n > 0 {
-			t.Errorf("%s: %d answers could not be written:\n%s", what, n, strings.Join(to.logs, "\n"))
+			t.Errorf("%s: %d responses could not be encoded:\n%s", what, n, strings.Join(to.logs, "\n"))
 		}
 	}
 	alone := newCluster(t, 1, 1)

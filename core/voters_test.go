@@ -40,7 +40,7 @@ func TestSilentVotersAreSeen(t *testing.T) {
 	leader, silences := describe()
 	for id, silence := range silences {
 		if silence > time.Second {
-			t.Errorf("voter %d lives, and is silent for %v", id, silence)
+			t.Errorf("live voter %d has not fetched for %v", id, silence)
 		}
 	}
 	if leader == gone.id {
@@ -49,7 +49,7 @@ func TestSilentVotersAreSeen(t *testing.T) {
 	gone.crash(false)
 	c.advance(5 * time.Second)
 	if _, silences = describe(); silences[gone.id] < 4*time.Second {
-		t.Errorf("voter %d is gone for 5s, and silent for %v", gone.id, silences[gone.id])
+		t.Errorf("voter %d has been down for 5s, but its last fetch was %v ago", gone.id, silences[gone.id])
 	}
 }
 
@@ -73,7 +73,7 @@ func TestOneVoterIsLeft(t *testing.T) {
 		}
 		c.createReplicatedTopic("t", c.nodes[0], 3)
 		if !c.produce("t", "a") {
-			t.Errorf("seed %d: a record was not taken", seed)
+			t.Errorf("seed %d: produce failed", seed)
 		}
 		for _, n := range c.nodes {
 			if len(n.failures) > 0 {

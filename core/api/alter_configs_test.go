@@ -225,7 +225,7 @@ func TestManyTopicsAreAlteredAtOnce(t *testing.T) {
 		m.Resources = append(m.Resources, one)
 	}
 	if rows := r.request(m, 1).(*protocol.IncrementalAlterConfigsResponse).Responses; len(rows) != count || rows[count-1].ErrorCode != protocol.ErrUnknownTopicOrPartition {
-		t.Errorf("%d rows, the last one %v", len(rows), rows[len(rows)-1].ErrorCode)
+		t.Errorf("%d results, the last with %v", len(rows), rows[len(rows)-1].ErrorCode)
 	}
 }
 
@@ -238,7 +238,7 @@ func TestLongListsAreBounded(t *testing.T) {
 	long := strings.Repeat("0:1,", 8000) + "0:1"
 	r.mustAlter(topics, "topic", configOp(opSet, name, long))
 	if code, text := r.alterConfigs(alterConfigsRequest(topics, "topic", configOp(opAppend, name, strings.Repeat("1", 900)+":1"))); code != "INVALID_CONFIG" {
-		t.Errorf("appending to it: %s %s", code, text)
+		t.Errorf("appending to a full list: %s %s", code, text)
 	}
 	m, create := alterConfigsRequest(topics, "topic"), protocol.NewCreateTopicsRequest()
 	create.ValidateOnly = true
@@ -273,7 +273,7 @@ func TestATopicsSettingsAreCheckedTogether(t *testing.T) {
 		{Name: minimum.Name, Value: minimum.Value}, {Name: limit.Name, Value: limit.Value},
 	}}}
 	if row := r.request(m, 7).(*protocol.CreateTopicsResponse).Topics[0]; row.ErrorCode != protocol.ErrInvalidConfig {
-		t.Errorf("a new one: %q", row.ErrorCode)
+		t.Errorf("creating a topic: %q", row.ErrorCode)
 	}
 }
 
@@ -300,17 +300,17 @@ func TestRepeatedResourcesAndSettingsAreRefused(t *testing.T) {
 		codes = append(codes, errorName(row.ErrorCode))
 	}
 	if want := []string{"INVALID_REQUEST", "INVALID_REQUEST", "NONE"}; !slices.Equal(codes, want) {
-		t.Errorf("a resource twice: %v", codes)
+		t.Errorf("duplicate resource: %v", codes)
 	}
 	again := configOp(opSet, "retention.ms", "3")
 	if code, _ := r.alterConfigs(alterConfigsRequest(topics, "u", again, again)); code != "INVALID_REQUEST" {
-		t.Errorf("a setting twice: %s", code)
+		t.Errorf("duplicate config: %s", code)
 	}
 	r.wantConfig(topics, "u", "retention.ms", "2 from 1: retention.ms=2(1) log.retention.hours=168(5)")
 	dry := alterConfigsRequest(topics, "u", configOp(opSet, "retention.ms", "9"))
 	dry.ValidateOnly = true
 	if code, _ := r.alterConfigs(dry); code != "NONE" {
-		t.Errorf("validation says %s", code)
+		t.Errorf("validate only: %s", code)
 	}
 	r.wantConfig(topics, "u", "retention.ms", "2 from 1: retention.ms=2(1) log.retention.hours=168(5)")
 }
@@ -380,7 +380,7 @@ func TestPartitionsAreAdded(t *testing.T) {
 		}
 	}
 	if got := send(false, to("u", 2), to("t", 3), to("u", 3)); !slices.Equal(got, []string{"u INVALID_REQUEST", "t NONE", "u INVALID_REQUEST"}) {
-		t.Errorf("one twice: %v", got)
+		t.Errorf("duplicate topic: %v", got)
 	}
 	if got := send(true, to("t", 9)); got[0] != "t NONE" {
 		t.Errorf("validated: %v", got)
@@ -389,12 +389,12 @@ func TestPartitionsAreAdded(t *testing.T) {
 		t.Errorf("%v", got)
 	}
 	if got := strings.Join(r.describePages(2000, nil), " | "); got != "t 0 1 2 3 4; u 0 1" {
-		t.Errorf("there are %s", got)
+		t.Errorf("partitions: %s", got)
 	}
 	m := produce("t", 1, batch("x"), 12)
 	m.TopicData[0].PartitionData[0].Index = 4
 	if got := codeIn(r.request(m, 12)); got != protocol.ErrNone {
-		t.Errorf("produce to the last: %q", got)
+		t.Errorf("produce to the last partition: %q", got)
 	}
 }
 

@@ -23,7 +23,7 @@ func TestFeaturesAreOfferedFromLevelOneOn(t *testing.T) {
 		t.Errorf("supported: %+v", all)
 	}
 	if all := response.FinalizedFeatures; len(all) != 1 || all[0].Name != "metadata.version" || all[0].MinVersionLevel != 30 {
-		t.Errorf("finalised: %+v", all)
+		t.Errorf("finalized: %+v", all)
 	}
 	response = r.request(protocol.NewApiVersionsRequest(), 4).(*protocol.ApiVersionsResponse)
 	if all := response.SupportedFeatures; len(all) < 3 || all[1] != (protocol.SupportedFeatureKey{Name: "group.version", MaxVersion: 1}) {

@@ -14,7 +14,7 @@ import (
 func TestForwardedRowsDeclareTheirAuthorization(t *testing.T) {
 	for _, row := range api.Table() {
 		if row.DecidedBy == api.ByController && row.ClusterOperation() == api.OperationClusterAction {
-			t.Errorf("API key %d is forwarded, and has neither needs nor items", row.Key)
+			t.Errorf("API key %d is forwarded but declares no authorization", row.Key)
 		}
 	}
 }

@@ -41,7 +41,7 @@ func TestKafkaRefusesTheSame(t *testing.T) {
 			}
 		}
 	}
-	t.Logf("%d requests, by %d clients with different rights", requested, len(cases))
+	t.Logf("%d requests from %d clients with different permissions", requested, len(cases))
 }
 
 // aclCase is a client with certain permissions that sends one request type.
@@ -88,7 +88,7 @@ func aclCases() (all []aclCase) {
 		for _, version := range versions {
 			actions := requiredActionsIn(row.Key, version)
 			add(row.Key, version, "allowed", actions, nil)
-			add(row.Key, version, "without any right", nil, nil)
+			add(row.Key, version, "without any permission", nil, nil)
 			for _, resource := range resourcesIn(&row, requestWithTwoResources(row.Key, version, protocol.UUID{}, protocol.UUID{})) {
 				if slices.ContainsFunc(actions, func(r api.Action) bool { return r.Resource == resource.Resource }) {
 					add(row.Key, version, fmt.Sprintf("denied %s %s", resource.Resource, resource.Name), actions, &resource)
@@ -144,7 +144,7 @@ func connectLiveBroker(t *testing.T, variable string, cases []aclCase) *liveBrok
 		find.KeyType = kind
 		for begun := time.Now(); d.mustRequest(find, 6).(*protocol.FindCoordinatorResponse).Coordinators[0].ErrorCode != protocol.ErrNone; {
 			if time.Since(begun) > 10*time.Second {
-				t.Fatalf("%s: there is no coordinator", d.address)
+				t.Fatalf("%s: no coordinator is available", d.address)
 			}
 		}
 	}
@@ -224,7 +224,7 @@ func isAuthorizationError(code protocol.Error) bool {
 }
 
 // errNoResponse means that no response arrived within responseTimeout.
-var errNoResponse = errors.New("no answer")
+var errNoResponse = errors.New("no response")
 
 // responseTimeout is how long to wait for a response.
 const responseTimeout = 4 * time.Second

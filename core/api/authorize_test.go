@@ -115,7 +115,7 @@ func checkAuthorization(t *testing.T, a authorizationTarget, led, other protocol
 	for _, row := range api.Table() {
 		described, _ := protocol.APIByKey(row.Key)
 		if _, known := requiredActions[row.Key]; !known {
-			t.Errorf("%s: which rights does Kafka want?", described.Name)
+			t.Errorf("%s is missing from requiredActions", described.Name)
 		}
 		for version := described.Min; version <= described.Max; version++ {
 			actions := requiredActionsIn(row.Key, version)
@@ -126,7 +126,7 @@ func checkAuthorization(t *testing.T, a authorizationTarget, led, other protocol
 			for _, code := range codesIn(send(actions, nil)) {
 				for _, rejection := range authorizationErrors {
 					if code == rejection {
-						t.Errorf("%s version %d with Kafka's rights: %s", described.Name, version, code)
+						t.Errorf("%s version %d with Kafka's required permissions: %s", described.Name, version, code)
 					}
 				}
 			}
@@ -136,7 +136,7 @@ func checkAuthorization(t *testing.T, a authorizationTarget, led, other protocol
 				}
 				codes := codesIn(send(nil, nil))
 				if lacksErrorField := row.Key == protocol.KeyDescribeLogDirs && version < 3; !lacksErrorField && !hasOnlyCode(protocol.ErrClusterAuthorizationFailed, codes) {
-					t.Errorf("%s version %d without a right to the cluster: %v", described.Name, version, codes)
+					t.Errorf("%s version %d without a cluster permission: %v", described.Name, version, codes)
 				}
 			}
 			resources := resourcesIn(&row, requestWithTwoResources(row.Key, version, led, other))
@@ -228,7 +228,7 @@ func TestTheRestIsServed(t *testing.T) {
 		created[row.Name] = row.ErrorCode
 	}
 	if len(created) != 2 || created["secret"] != protocol.ErrTopicAuthorizationFailed || created["open"] != protocol.ErrNone {
-		t.Errorf("made: %v", created)
+		t.Errorf("created: %v", created)
 	}
 	r.authorizer = nil
 	two.Topics = two.Topics[:1]
@@ -243,7 +243,7 @@ func TestTheRestIsServed(t *testing.T) {
 		return all
 	}
 	if all := names(); !slices.Equal(all, []string{"open", "secret"}) {
-		t.Errorf("there are %q", all)
+		t.Errorf("topics: %q", all)
 	}
 	r.authorizer = denyTopic("secret")
 	if all := names(); !slices.Equal(all, []string{"open"}) {
@@ -266,11 +266,11 @@ func TestAFetchThatWaitsAsksAgain(t *testing.T) {
 	q := r.send(waiting, 12)
 	r.advance(100_000_000)
 	if q.done {
-		t.Fatal("it does not wait")
+		t.Fatal("the fetch did not wait")
 	}
 	r.authorizer = func(_ *wire.Request, action api.Action) bool { return action.Operation != api.OperationRead }
 	r.mustProduce("led", batch("x"))
-	r.waitUntil("the answer", func() bool { return q.done })
+	r.waitUntil("the response", func() bool { return q.done })
 	row := q.response.(*protocol.FetchResponse).Responses[0].Partitions[0]
 	if row.ErrorCode != protocol.ErrTopicAuthorizationFailed || row.Records.Len() > 0 {
 		t.Errorf("%s, and %d bytes", row.ErrorCode, row.Records.Len())

@@ -34,7 +34,7 @@ func joinRequest(id string) *protocol.JoinGroupRequest {
 func (r *harness) newMember() string {
 	response := r.request(joinRequest(""), 9).(*protocol.JoinGroupResponse)
 	if response.ErrorCode != protocol.ErrMemberIdRequired {
-		r.t.Fatalf("a client without an id got %s", response.ErrorCode)
+		r.t.Fatalf("JoinGroup without a member ID got %s", response.ErrorCode)
 	}
 	return response.MemberId
 }
@@ -72,14 +72,14 @@ func TestTwoMembersShareATopicAndGoOnAfterACrash(t *testing.T) {
 	waiting := r.send(&protocol.SyncGroupRequest{GroupId: "billing", GenerationId: 1, MemberId: follower}, 5)
 	r.advance(time.Second)
 	if waiting.done {
-		t.Fatal("a member learned of its part before the leader assigned it")
+		t.Fatal("a member received its assignment before the leader sent it")
 	}
 	r.request(&protocol.SyncGroupRequest{GroupId: "billing", GenerationId: 1, MemberId: leader, Assignments: []protocol.SyncGroupRequestAssignment{
 		{MemberId: leader, Assignment: []byte("partition 0")}, {MemberId: follower, Assignment: []byte("partition 1")},
 	}}, 5)
-	r.waitUntil("the member's part", func() bool { return waiting.done })
+	r.waitUntil("the member's assignment", func() bool { return waiting.done })
 	if part := waiting.response.(*protocol.SyncGroupResponse); string(part.Assignment) != "partition 1" {
-		t.Fatalf("the member's part is %+v", part)
+		t.Fatalf("the member's assignment is %+v", part)
 	}
 	if code := r.commit(7, 1, follower); code != protocol.ErrNone {
 		t.Fatalf("the commit got %s", code)
@@ -88,7 +88,7 @@ func TestTwoMembersShareATopicAndGoOnAfterACrash(t *testing.T) {
 	r.crash(true)
 	r.start()
 	if at := r.committed(); at != 7 {
-		t.Errorf("after a power loss the group is at %d, not at 7", at)
+		t.Errorf("committed offset after a power loss: got %d, want 7", at)
 	}
 	if code := r.commit(8, 1, follower); code != protocol.ErrNone {
 		t.Errorf("after a power loss a member's commit got %s", code)
@@ -108,13 +108,13 @@ func TestTwoMembersShareATopicAndGoOnAfterACrash(t *testing.T) {
 	}
 	for range 3 {
 		if code := heartbeat(); code != protocol.ErrNone {
-			t.Fatalf("a heartbeat got %s while the other member may still come", code)
+			t.Fatalf("a heartbeat got %s before the other member's session expired", code)
 		}
 		r.advance(3 * time.Second)
 	}
 	r.advance(2 * time.Second)
 	if code := heartbeat(); code != protocol.ErrRebalanceInProgress {
-		t.Errorf("a heartbeat got %s after the other member's session", code)
+		t.Errorf("a heartbeat got %s after the other member's session expired", code)
 	}
 	alone := r.request(joinRequest(leader), 9).(*protocol.JoinGroupResponse)
 	if alone.GenerationId != 2 || len(alone.Members) != 1 {
@@ -185,14 +185,14 @@ func TestWhoWaitsForAGenerationIsSentOn(t *testing.T) {
 	waiting := r.send(joinRequest(""), 3)
 	r.advance(time.Second)
 	if waiting.done {
-		t.Fatalf("the generation began at once: %+v", waiting.response)
+		t.Fatalf("the generation began immediately: %+v", waiting.response)
 	}
 	change := protocol.NewPartitionChangeRecord()
 	change.TopicId, change.PartitionId, change.Leader = idOf("__consumer_offsets"), 0, 2
 	r.publish(protocol.Record{Message: change})
 	r.advance(time.Second)
 	if !waiting.done {
-		t.Fatal("the client waits on")
+		t.Fatal("the JoinGroup request is still pending")
 	}
 	if code := waiting.response.(*protocol.JoinGroupResponse).ErrorCode; code != protocol.ErrNotCoordinator {
 		t.Errorf("the client got %s", code)

@@ -72,7 +72,7 @@ func (m *consumer) send(r *protocol.ConsumerGroupHeartbeatRequest) {
 func (m *consumer) wantAssigned(has ...int32) {
 	m.harness.t.Helper()
 	if m.code != protocol.ErrNone || !slices.Equal(m.assigned, has) {
-		m.harness.t.Fatalf("%s has partitions %v in epoch %d (%s), not %v", m.id, m.assigned, m.epoch, m.code, has)
+		m.harness.t.Fatalf("%s has partitions %v in epoch %d (%s), want %v", m.id, m.assigned, m.epoch, m.code, has)
 	}
 }
 
@@ -91,10 +91,10 @@ func TestMembersOfTheNewProtocolShareATopicAndGoOnAfterACrash(t *testing.T) {
 		t.Fatalf("the commit got %s", code)
 	}
 	if code := r.commit(7, b.epoch-1, "b"); code != protocol.ErrStaleMemberEpoch {
-		t.Errorf("a commit of an epoch before the partition was the member's got %s", code)
+		t.Errorf("a commit with an epoch from before the partition's assignment got %s", code)
 	}
 	if code := r.commit(7, b.epoch, "c"); code != protocol.ErrUnknownMemberId {
-		t.Errorf("a commit of somebody else got %s", code)
+		t.Errorf("a commit from an unknown member got %s", code)
 	}
 
 	r.crash(true)
@@ -114,10 +114,10 @@ func TestMembersOfTheNewProtocolShareATopicAndGoOnAfterACrash(t *testing.T) {
 	b.wantAssigned(0, 1)
 	a.heartbeat()
 	if a.code != protocol.ErrUnknownMemberId {
-		t.Errorf("a member that was given up got %s", a.code)
+		t.Errorf("an expired member got %s", a.code)
 	}
 	if at := r.committed(); at != 7 {
-		t.Errorf("the group is at %d, not at 7", at)
+		t.Errorf("committed offset: got %d, want 7", at)
 	}
 	b.leave()
 	if listed := r.request(&protocol.ListGroupsRequest{}, 5).(*protocol.ListGroupsResponse); len(listed.Groups) != 1 ||
@@ -125,10 +125,10 @@ func TestMembersOfTheNewProtocolShareATopicAndGoOnAfterACrash(t *testing.T) {
 		t.Errorf("the groups are %+v", listed.Groups)
 	}
 	if deleted := r.request(&protocol.DeleteGroupsRequest{GroupsNames: []string{"billing"}}, 2).(*protocol.DeleteGroupsResponse); deleted.Results[0].ErrorCode != protocol.ErrNone {
-		t.Errorf("an empty group can't be deleted: %s", deleted.Results[0].ErrorCode)
+		t.Errorf("deleting an empty group: %s", deleted.Results[0].ErrorCode)
 	}
 	if at := r.committed(); at != -1 {
-		t.Errorf("a deleted group is at %d", at)
+		t.Errorf("committed offset of a deleted group: %d", at)
 	}
 }
 
@@ -159,7 +159,7 @@ func TestAGroupChangesItsProtocolWhileItRuns(t *testing.T) {
 	a.join()
 	a.wantAssigned() // the classic member owns both partitions until its heartbeat tells it to rejoin
 	if kind := r.groupType(); kind != "consumer" {
-		t.Errorf("a group with a member of the new protocol is a %s one", kind)
+		t.Errorf("type of a group with a consumer protocol member: %s", kind)
 	}
 	heartbeat := &protocol.HeartbeatRequest{GroupId: "billing", GenerationId: joined.GenerationId, MemberId: old}
 	if code := r.request(heartbeat, 4).(*protocol.HeartbeatResponse).ErrorCode; code != protocol.ErrRebalanceInProgress {
@@ -180,10 +180,10 @@ func TestAGroupChangesItsProtocolWhileItRuns(t *testing.T) {
 	a.wantAssigned(1 - part.AssignedPartitions[0].Partitions[0])
 	a.leave()
 	if kind := r.groupType(); kind != "classic" {
-		t.Errorf("a group whose last member of the new protocol left is a %s one", kind)
+		t.Errorf("type of a group after its last consumer protocol member left: %s", kind)
 	}
 	if again := r.request(joinRequest(old), 9).(*protocol.JoinGroupResponse); again.ErrorCode != protocol.ErrNone || again.Leader != old || again.GenerationId <= joined.GenerationId {
-		t.Errorf("the classic member goes on as %+v", again)
+		t.Errorf("the classic member rejoined as %+v", again)
 	}
 }
 
@@ -218,18 +218,18 @@ func TestAnExpressionStandsForWhatEachMemberMayKnow(t *testing.T) {
 	}
 	a := r.newConsumer("a")
 	if topics := of(a); len(topics) != 1 || slices.Contains(topics, secret) {
-		t.Errorf("a member is given %v, of which %v is hidden from it", topics, secret)
+		t.Errorf("a member is assigned %v, but may not describe %v", topics, secret)
 	}
 	b := r.newConsumer("trusted")
 	of(b)
 	for range 3 {
 		a.heartbeat()
 		if topics := of(a); slices.Contains(topics, secret) {
-			t.Errorf("beside a member that may know more, one is given %v", topics)
+			t.Errorf("next to a more privileged member, a member is assigned %v", topics)
 		}
 	}
 	if topics := of(b); !slices.Contains(topics, secret) {
-		t.Errorf("the member that may know both is given %v", topics)
+		t.Errorf("the member that may describe both topics is assigned %v", topics)
 	}
 	if b.leave(); b.code != protocol.ErrNone {
 		t.Fatal(b.code)
@@ -238,12 +238,12 @@ func TestAnExpressionStandsForWhatEachMemberMayKnow(t *testing.T) {
 	r.broker.Image().Kept.RulesVersion++
 	a.heartbeat()
 	if topics := of(a); len(topics) != 2 {
-		t.Errorf("a member that may know both topics is given %v", topics)
+		t.Errorf("a member that may now describe both topics is assigned %v", topics)
 	}
 	hidden["orders-secret"] = true
 	r.broker.Image().Kept.RulesVersion++
 	a.heartbeat()
 	if topics := of(a); slices.Contains(topics, secret) {
-		t.Errorf("a member that may not know it any more is given %v", topics)
+		t.Errorf("a member that lost its permission is assigned %v", topics)
 	}
 }

@@ -22,7 +22,7 @@ func TestAControllerThatResignsRefusesNothingByItself(t *testing.T) {
 	}, func(error) {})
 	for i := range rows {
 		if rows[i].ErrorCode != protocol.ErrNotController {
-			t.Errorf("row %d says %v", i, rows[i].ErrorCode)
+			t.Errorf("result %d: got %v", i, rows[i].ErrorCode)
 		}
 	}
 }

@@ -17,10 +17,10 @@ func TestCreatingMoreThanACommitHoldsIsRefused(t *testing.T) {
 		m := protocol.NewCreateTopicsRequest()
 		m.Topics = topics
 		if code := codeIn(r.request(m, 7)); code == protocol.ErrNone {
-			t.Errorf("%s: made", what)
+			t.Errorf("%s: the request succeeded", what)
 		}
 		if row := r.createTopic("after", 1); row.ErrorCode != protocol.ErrNone {
-			t.Errorf("%s: afterwards %s", what, row.ErrorMessage.Value)
+			t.Errorf("%s: a later request failed: %s", what, row.ErrorMessage.Value)
 		}
 	}
 	f("many partitions", protocol.CreatableTopic{Name: "many", NumPartitions: 2000, ReplicationFactor: 1})

@@ -27,7 +27,7 @@ func TestStoredBatchesAreSearchedHoweverMuchTheyHold(t *testing.T) {
 	}
 	rejected := firstProduceResult(r.request(produce("t", 1, compressed(batch(strings.Repeat("a", 9000)), 4), 12), 12))
 	if rejected.ErrorCode != protocol.ErrMessageTooLarge || !strings.Contains(rejected.ErrorMessage.Value, "decompressed.max.bytes") {
-		t.Errorf("a new one: %+v", rejected)
+		t.Errorf("a new batch: %+v", rejected)
 	}
 }
 
@@ -37,6 +37,6 @@ func TestMuchThatCompressesWellIsTaken(t *testing.T) {
 	r.createTopic("t", 1)
 	text := strings.Repeat("some text that repeats itself, and again", 1_000_000)
 	if base := r.mustProduce("t", compressed(batch(text), 4)); base != 0 {
-		t.Errorf("it is at %d", base)
+		t.Errorf("base offset: got %d, want 0", base)
 	}
 }

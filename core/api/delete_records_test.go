@@ -85,7 +85,7 @@ func TestDeletedRecordsAreGone(t *testing.T) {
 			t.Errorf("earliest is %d, want 2", got)
 		}
 		if got := r.values("led", 2); len(got) != 1 || got[0] != "c" {
-			t.Errorf("left: %q", got)
+			t.Errorf("remaining records: %q", got)
 		}
 		r.crash(true)
 		r.start()
@@ -110,13 +110,13 @@ func TestADeletionIsDurableBeforeItIsAnswered(t *testing.T) {
 	q := r.send(m, 2)
 	r.advance(50 * time.Millisecond)
 	if q.done {
-		t.Fatal("answered before the commit")
+		t.Fatal("responded before the journal commit")
 	}
 	if got := r.earliest("led"); got != 1 {
 		t.Errorf("the record is still there: earliest is %d", got)
 	}
 	r.machine.Disk.SlowDown(0, 1)
-	r.waitUntil("the answer", func() bool { return q.done })
+	r.waitUntil("the response", func() bool { return q.done })
 	if row := firstDeleteResult(q.response); row.ErrorCode != protocol.ErrNone || row.LowWatermark != 1 {
 		t.Errorf("%+v", row)
 	}
@@ -131,12 +131,12 @@ func TestAParkedFetchBelowTheNewStartIsAnswered(t *testing.T) {
 	q := r.send(m, 12)
 	r.advance(50 * time.Millisecond)
 	if q.done {
-		t.Fatal("answered too soon")
+		t.Fatal("responded too early")
 	}
 	r.request(deleteRecords("led", 1), 2)
 	r.advance(50 * time.Millisecond)
 	if !q.done || codeIn(q.response) != protocol.ErrOffsetOutOfRange {
-		t.Fatalf("answered: %t", q.done)
+		t.Fatalf("responded: %t", q.done)
 	}
 }
 
@@ -224,12 +224,12 @@ func TestAFollowerLearnsOfDeletionsAtOnce(t *testing.T) {
 		r.waitUntil("the produce", func() bool { return q.done })
 		r.advance(50 * time.Millisecond)
 		if fetching.done {
-			t.Fatal("answered too soon")
+			t.Fatal("responded too early")
 		}
 		r.request(deleteRecords("halted", 1), 2)
 		r.advance(50 * time.Millisecond)
 		if fetching.done != soon {
-			t.Errorf("a follower whose log starts at %d is answered: %t", start, fetching.done)
+			t.Errorf("a follower whose log starts at %d got a response: %t", start, fetching.done)
 		}
 		if soon && firstFetchResult(fetching.response).LogStartOffset != 1 {
 			t.Errorf("%+v", firstFetchResult(fetching.response))
@@ -247,7 +247,7 @@ func TestAStoppingBrokerDeletesNothing(t *testing.T) {
 	r.waitUntil("a connection", func() bool { return q.done })
 	r.onLoop(func() { r.broker.Stop() })
 	q = r.sendOver(peer, 2, deleteRecords("led", 1))[0]
-	r.waitUntil("the answer", func() bool { return q.done })
+	r.waitUntil("the response", func() bool { return q.done })
 	if row := firstDeleteResult(q.response); row.ErrorCode != protocol.ErrNotLeaderOrFollower {
 		t.Errorf("%q", row.ErrorCode)
 	}

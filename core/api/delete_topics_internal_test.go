@@ -17,9 +17,9 @@ func TestWhatIsRefusedIsKnownToo(t *testing.T) {
 	}}}
 	there := &protocol.CreateTopicsResponse{Topics: []protocol.CreatableTopicResult{{Name: "t", ErrorCode: protocol.ErrTopicAlreadyExists}}}
 	if deleteTopicsApplied(&with, nil, gone) || !deleteTopicsApplied(&without, nil, gone) {
-		t.Error("a topic that is gone")
+		t.Error("wrong result for a deleted topic")
 	}
 	if createTopicsApplied(&without, &protocol.CreateTopicsRequest{}, there) || !createTopicsApplied(&with, &protocol.CreateTopicsRequest{}, there) {
-		t.Error("a topic that is there")
+		t.Error("wrong result for an existing topic")
 	}
 }

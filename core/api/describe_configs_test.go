@@ -92,7 +92,7 @@ func TestDescribeConfigs(t *testing.T) {
 	}
 	all := r.request(describeConfigs(aTopic, "led"), 4).(*protocol.DescribeConfigsResponse).Results[0].Configs
 	if !slices.IsSortedFunc(all, func(a, b protocol.DescribeConfigsResourceResult) int { return strings.Compare(a.Name, b.Name) }) || len(all) < 30 {
-		t.Errorf("%d settings", len(all))
+		t.Errorf("%d configs", len(all))
 	}
 }
 
@@ -132,7 +132,7 @@ func TestDescribeConfigsDescribesAResourceOnce(t *testing.T) {
 	}
 	for i, row := range r.request(m, 4).(*protocol.DescribeConfigsResponse).Results {
 		if want := i > 0; (row.ErrorCode == protocol.ErrInvalidRequest) != want || (len(row.Configs) == 0) != want {
-			t.Errorf("%d: %q with %d settings", i, row.ErrorCode, len(row.Configs))
+			t.Errorf("%d: %q with %d configs", i, row.ErrorCode, len(row.Configs))
 		}
 	}
 }

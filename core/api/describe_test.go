@@ -241,6 +241,6 @@ func TestDescribeLogDirs(t *testing.T) {
 		t.Errorf("led is %+v", row.Topics)
 	}
 	if row = send(5, []protocol.DescribableLogDirTopic{}); len(row.Topics) != 0 {
-		t.Errorf("no topics are %+v", row.Topics)
+		t.Errorf("an empty topic list returned %+v", row.Topics)
 	}
 }

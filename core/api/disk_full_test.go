@@ -51,7 +51,7 @@ func TestAFullDiskRefusesProduceOnly(t *testing.T) {
 	var m core.Metrics
 	r.onLoop(func() { r.machine.Node.Loop().Go("metrics", func(t *task.Task) { m = r.broker.Metrics(t) }) })
 	if !m.Ready || len(m.Refused) != 1 || m.Refused[0].Error != protocol.ErrKafkaStorageError || m.Refused[0].Partitions < 2 {
-		t.Errorf("ready %t, refused %v: who watches is not told that records are not taken", m.Ready, m.Refused)
+		t.Errorf("ready %t, rejected %v: the metrics do not show the rejected records", m.Ready, m.Refused)
 	}
 	r.checkEveryVersion("the disk is full", protocol.KeyProduce, 3, protocol.ErrKafkaStorageError, func(version int16) protocol.Message {
 		m := produce("led", -1, large, version)
@@ -64,10 +64,10 @@ func TestAFullDiskRefusesProduceOnly(t *testing.T) {
 		t.Errorf("%d records can be read, %d were stored", len(got), stored)
 	}
 	if code := r.tryCreateTopic("more"); code != protocol.ErrNone {
-		t.Errorf("a topic can't be created: %s", code)
+		t.Errorf("creating a topic: %s", code)
 	}
 	if code := codeIn(r.request(deleteTopics("other"), 6)); code != protocol.ErrNone {
-		t.Errorf("a topic can't be deleted: %s", code)
+		t.Errorf("deleting a topic: %s", code)
 	}
 	r.crash(true)
 	r.start()
@@ -75,17 +75,17 @@ func TestAFullDiskRefusesProduceOnly(t *testing.T) {
 		t.Errorf("%d records can be read after a start on a full disk, %d were stored", len(got), stored)
 	}
 	if row := firstDeleteResult(r.request(deleteRecords("led", -1), 2)); row.ErrorCode != protocol.ErrNone || row.LowWatermark != int64(stored) {
-		t.Errorf("records can't be deleted: %q, low watermark %d", row.ErrorCode, row.LowWatermark)
+		t.Errorf("deleting records: %q, low watermark %d", row.ErrorCode, row.LowWatermark)
 	}
 	r.advance(10 * time.Second)
 	if row := put(); row.ErrorCode != protocol.ErrNone {
-		t.Errorf("produce does not go on after records were deleted: %q %s", row.ErrorCode, row.ErrorMessage.Value)
+		t.Errorf("produce did not resume after records were deleted: %q %s", row.ErrorCode, row.ErrorMessage.Value)
 	}
 	r.machine.Disk.SetCapacity(0)
 	r.advance(10 * time.Second)
 	for range 50 {
 		if row := put(); row.ErrorCode != protocol.ErrNone {
-			t.Fatalf("there is room again: %q %s", row.ErrorCode, row.ErrorMessage.Value)
+			t.Fatalf("produce after space was freed: %q %s", row.ErrorCode, row.ErrorMessage.Value)
 		}
 	}
 	full, room := 0, 0
@@ -96,7 +96,7 @@ func TestAFullDiskRefusesProduceOnly(t *testing.T) {
 		}
 	}
 	if full == 0 || room == 0 || full > 5 {
-		t.Errorf("it says so %d times, and %d times that there is room: %q", full, room, r.logs)
+		t.Errorf("logged a full disk %d times and free space %d times: %q", full, room, r.logs)
 	}
 }
 

@@ -84,7 +84,7 @@ func TestAnOfflineDirectoryIsReadOnly(t *testing.T) {
 	r.advance(20 * time.Millisecond)
 	for name, q := range map[string]*call{"produce": producing, "deletion": deleting} {
 		if !q.done || q.err != nil || codeIn(q.response) != protocol.ErrKafkaStorageError {
-			t.Errorf("the %s that waits: answered %t, %v", name, q.done, q.err)
+			t.Errorf("pending %s: responded %t, %v", name, q.done, q.err)
 		}
 	}
 	id := r.broker.Image().Topics.At("led").ID
@@ -104,10 +104,10 @@ func TestAnOfflineDirectoryIsReadOnly(t *testing.T) {
 	}
 	row := r.request(produce("led", -1, batch("d"), 12), 12).(*protocol.ProduceResponse).Responses[0].PartitionResponses[0]
 	if !strings.Contains(row.ErrorMessage.Value, env.ErrIO.Error()) {
-		t.Errorf("produce says %q, which has no reason", row.ErrorMessage.Value)
+		t.Errorf("the Produce error message %q lacks the reason", row.ErrorMessage.Value)
 	}
 	if row := r.request(minimalRequest(protocol.KeyCreateTopics, 7), 7).(*protocol.CreateTopicsResponse).Topics[0]; !strings.Contains(row.ErrorMessage.Value, env.ErrIO.Error()) {
-		t.Errorf("CreateTopics says %q, which has no reason", row.ErrorMessage.Value)
+		t.Errorf("the CreateTopics error message %q lacks the reason", row.ErrorMessage.Value)
 	}
 	if code := codeIn(r.request(deleteTopics("led"), 6)); code != protocol.ErrKafkaStorageError {
 		t.Errorf("DeleteTopics: %q", code)

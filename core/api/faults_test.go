@@ -28,8 +28,8 @@ func TestRequestsAndAnswersAreLost(t *testing.T) {
 	}{
 		{"the request", api.Fault{Lost: true}, 0},
 		{"the request, late", api.Fault{Lost: true, Delay: time.Second}, 0},
-		{"the answer", api.Fault{AnswerLost: true}, 1},
-		{"the answer, late", api.Fault{AnswerLost: true, AnswerDelay: time.Second}, 2},
+		{"the response", api.Fault{AnswerLost: true}, 1},
+		{"the response, late", api.Fault{AnswerLost: true, AnswerDelay: time.Second}, 2},
 	} {
 		faults.fault = &tt.fault
 		began := r.machine.Kernel.Now()
@@ -37,7 +37,7 @@ func TestRequestsAndAnswersAreLost(t *testing.T) {
 		r.waitUntil(tt.name, func() bool { return q.done })
 		faults.fault = nil
 		if q.err == nil {
-			t.Errorf("%s is lost, and the client is answered", tt.name)
+			t.Errorf("%s is lost, but the client got a response", tt.name)
 		}
 		if took, minimum := r.machine.Kernel.Now().Sub(began), tt.fault.Delay+tt.fault.AnswerDelay; took < minimum {
 			t.Errorf("%s is lost after %v, want %v", tt.name, took, minimum)
@@ -72,7 +72,7 @@ func TestDelaysKeepTheOrder(t *testing.T) {
 		faults.fault = &fault
 		began := r.machine.Kernel.Now()
 		all := r.sendOver(r.peer(), 9, produce("led", -1, batch("first"), 9), produce("led", -1, batch("second"), 9), listOffsets("led", -1))
-		r.waitUntil("the answers", func() bool { return all[2].done })
+		r.waitUntil("the responses", func() bool { return all[2].done })
 		for k, q := range all[:2] {
 			row := q.response.(*protocol.ProduceResponse).Responses[0].PartitionResponses[0]
 			if row.ErrorCode != protocol.ErrNone || row.BaseOffset != int64(2*i+k) || q.at.Sub(began) < 2*time.Second {
@@ -112,7 +112,7 @@ func TestAFaultIsDrawnOnceARequest(t *testing.T) {
 	waits.MaxWaitMs, waits.MinBytes = 3000, 1
 	r.request(waits, 12)
 	if len(faults.keys) != 2 {
-		t.Errorf("faults are drawn for %v", faults.keys)
+		t.Errorf("faults were chosen for API keys %v", faults.keys)
 	}
 }
 
@@ -123,14 +123,14 @@ func TestFetchesNameAllPartitions(t *testing.T) {
 	r, _, _ := newResourceHarness(t, faults)
 	full := r.request(sessionFetchRequest(12, 0, 0, "led"), 12).(*protocol.FetchResponse)
 	if full.SessionId == 0 {
-		t.Fatal("no session begins, though nothing fails")
+		t.Fatal("no session was created although no fault is active")
 	}
 	faults.fault = &api.Fault{}
 	if next := r.request(sessionFetchRequest(12, full.SessionId, 1), 12).(*protocol.FetchResponse); next.ErrorCode != protocol.ErrFetchSessionIdNotFound {
-		t.Errorf("the session goes on: %s", next.ErrorCode)
+		t.Errorf("the session survived: %s", next.ErrorCode)
 	}
 	if again := r.request(sessionFetchRequest(12, 0, 0, "led"), 12).(*protocol.FetchResponse); again.SessionId != 0 || len(again.Responses) != 1 {
-		t.Errorf("session %d begins", again.SessionId)
+		t.Errorf("session %d was created", again.SessionId)
 	}
 }
 
@@ -145,15 +145,15 @@ func TestThrottledConnectionsWait(t *testing.T) {
 		}}
 		began := r.machine.Kernel.Now()
 		all := r.sendOver(r.peer(), 9, produce("led", acks, batch("first"), 9), listOffsets("led", -1))
-		r.waitUntil("the answers", func() bool { return all[1].done })
+		r.waitUntil("the responses", func() bool { return all[1].done })
 		if took := all[1].at.Sub(began); took < 3*time.Second {
-			t.Errorf("acks=%d: the next request is answered after %v", acks, took)
+			t.Errorf("acks=%d: the next request completed after %v", acks, took)
 		}
 		if acks == 0 {
 			continue
 		}
 		if response := all[0].response.(*protocol.ProduceResponse); response.ThrottleTimeMs != 3000 || all[0].at.Sub(began) > time.Second {
-			t.Errorf("it is answered after %v, and says %d ms", all[0].at.Sub(began), response.ThrottleTimeMs)
+			t.Errorf("responded after %v with a throttle time of %d ms", all[0].at.Sub(began), response.ThrottleTimeMs)
 		}
 	}
 }
@@ -164,8 +164,8 @@ func TestNoAnswerIsLost(t *testing.T) {
 	r, _, _ := newResourceHarness(t, faults)
 	faults.fault = &api.Fault{AnswerLost: true}
 	all := r.sendOver(r.peer(), 9, produce("led", 0, batch("first"), 9), listOffsets("led", -1))
-	r.waitUntil("the end", func() bool { return all[1].done })
+	r.waitUntil("the connection close", func() bool { return all[1].done })
 	if end := endOf(r, "led"); !errors.Is(all[0].err, env.ErrClosed) || end != 1 {
-		t.Errorf("%d records are stored, and the connection goes on: %v", end, all[0].err)
+		t.Errorf("%d records are stored, and the connection ended with %v", end, all[0].err)
 	}
 }

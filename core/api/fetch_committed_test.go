@@ -93,16 +93,16 @@ func TestConsumersOfCommittedRecordsSeeNoOpenTransaction(t *testing.T) {
 			t.Errorf("committed records:\ngot  %s\nwant %s", got, c.want)
 		}
 		if got := r.latest("led", true, -1); got != c.end {
-			t.Errorf("to a consumer of committed records the log ends at %d, want %d", got, c.end)
+			t.Errorf("read_committed end offset: got %d, want %d", got, c.end)
 		}
 	}
 	if got, want := r.fetchSummary("led", 0, false), "[plain aborted committed open] [] stable 5 of 6"; got != want {
 		t.Errorf("all records:\ngot  %s\nwant %s", got, want)
 	}
 	if got, want := r.fetchSummary("led", 5, true), "[] [] stable 5 of 6"; got != want {
-		t.Errorf("behind the last stable offset:\ngot  %s\nwant %s", got, want)
+		t.Errorf("from the last stable offset:\ngot  %s\nwant %s", got, want)
 	}
 	if got, all := r.latest("led", true, 1000), r.latest("led", false, 1000); got != 0 || all != 0 {
-		t.Errorf("the first record of that time is at %d, and %d", got, all)
+		t.Errorf("offset for the timestamp: got %d (read_committed) and %d, want 0", got, all)
 	}
 }

@@ -129,10 +129,10 @@ func TestASessionsFetchWaits(t *testing.T) {
 	q := r.send(m, 12)
 	r.advance(time.Second)
 	if q.done {
-		t.Fatal("nothing was produced, and it is answered")
+		t.Fatal("the fetch completed although nothing was produced")
 	}
 	r.mustProduce("led", batch("a"))
-	r.waitUntil("the answer", func() bool { return q.done })
+	r.waitUntil("the response", func() bool { return q.done })
 	if response := q.response.(*protocol.FetchResponse); len(response.Responses) != 1 || response.Responses[0].Topic != "led" {
 		t.Errorf("%+v", response)
 	}
@@ -177,12 +177,12 @@ func TestAFetchIsAnsweredWhenItsSessionGivesWay(t *testing.T) {
 	})
 	r.advance(121 * time.Second)
 	if responded {
-		t.Fatal("nothing was produced, and it is answered")
+		t.Fatal("the fetch completed although nothing was produced")
 	}
 	r.wantSessionFetch(12, sessionFetchRequest(12, 0, 0, "small"), 2, "small:0")
 	r.advance(time.Second)
 	if !responded {
-		t.Fatal("its session is gone, and it still waits")
+		t.Fatal("the fetch is still parked after its session was evicted")
 	}
 	r.wantSessionFetch(12, sessionFetchRequest(12, 1, 2), 0, "FETCH_SESSION_ID_NOT_FOUND")
 }

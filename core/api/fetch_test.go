@@ -84,10 +84,10 @@ func TestAFetchDoesNotWaitWhenMuchComesBehindIt(t *testing.T) {
 	all := r.sendOver(peer, 12, poll, produce("followed", 1, make([]byte, 2000), 12))
 	r.advance(time.Second)
 	if all[0].done || all[1].done {
-		t.Fatal("a little behind it ends a wait")
+		t.Fatal("a small request behind the fetch ended its wait")
 	}
 	all = append(all, r.sendOver(peer, 12, produce("followed", 1, make([]byte, 1<<20), 12))...)
-	r.waitUntil("all answers", func() bool { return all[0].done && all[1].done && all[2].done })
+	r.waitUntil("all responses", func() bool { return all[0].done && all[1].done && all[2].done })
 	for i, q := range all {
 		if q.err != nil {
 			t.Errorf("request %d: %v", i, q.err)
@@ -262,7 +262,7 @@ func TestAFetchWaitsForEnoughOrForItsTime(t *testing.T) {
 		r.waitUntil(name, func() bool { return q.done })
 		took := q.at.Sub(began)
 		if q.err != nil || took < want || took > want+10*time.Millisecond {
-			t.Errorf("%s: answered after %v, want %v (%v)", name, took, want, q.err)
+			t.Errorf("%s: responded after %v, want %v (%v)", name, took, want, q.err)
 		}
 	}
 	x := func() { r.mustProduce("led", batch("x")) }
@@ -295,7 +295,7 @@ func TestAFetchWhoseLeastIsAboveItsLimitIsAnsweredWithWhatFits(t *testing.T) {
 	q := r.send(m, 12)
 	r.advance(50 * time.Millisecond)
 	if !q.done || len(valuesOf(firstFetchResult(q.response).Records.Bytes)) != 2 {
-		t.Fatalf("answered: %t", q.done)
+		t.Fatalf("responded: %t", q.done)
 	}
 }
 
@@ -346,7 +346,7 @@ func TestAFollowersFetchCommitsWhatIsBelowIt(t *testing.T) {
 		m := fetch("halted", 0, version)
 		asFollower(m, 2, version)
 		if n := len(valuesOf(firstFetchResult(r.request(m, version)).Records.Bytes)); n != 1 || producing.done {
-			t.Errorf("version %d: a follower sees %d records; answered too soon: %t", version, n, producing.done)
+			t.Errorf("version %d: a follower sees %d records; produce completed too early: %t", version, n, producing.done)
 		}
 		m = fetch("halted", 1, version)
 		asFollower(m, 2, version)
@@ -355,10 +355,10 @@ func TestAFollowersFetchCommitsWhatIsBelowIt(t *testing.T) {
 		}
 		r.advance(10 * time.Millisecond)
 		if !producing.done || codeIn(producing.response) != protocol.ErrNone {
-			t.Errorf("version %d: produce is answered: %t", version, producing.done)
+			t.Errorf("version %d: produce completed: %t", version, producing.done)
 		}
 		if got := firstFetchResult(r.request(fetch("halted", 0, version), version)); len(valuesOf(got.Records.Bytes)) != 1 {
-			t.Errorf("version %d: a consumer does not see what is committed", version)
+			t.Errorf("version %d: a consumer does not see the committed record", version)
 		}
 	}
 }
@@ -377,5 +377,5 @@ func TestAPartitionWithAnErrorDoesNotStarveColdOnes(t *testing.T) {
 			return
 		}
 	}
-	t.Fatal("100 fetches brought no record")
+	t.Fatal("100 fetches returned no record")
 }

@@ -25,14 +25,14 @@ func TestAGroupsSettingsHoldForItsMembers(t *testing.T) {
 	}
 	r.mustAlter(groups, "billing", configOp(opSet, "consumer.heartbeat.interval.ms", "7000"))
 	if got, other := interval("billing"), interval("shipping"); got != 7000 || other != 5000 {
-		t.Errorf("the members show themselves every %d ms, and those of another group every %d", got, other)
+		t.Errorf("heartbeat interval: got %d ms for the group and %d ms for another", got, other)
 	}
 	r.wantConfig(groups, "billing", "consumer.heartbeat.interval.ms",
 		"7000 from 8: consumer.heartbeat.interval.ms=7000(8) group.consumer.heartbeat.interval.ms=5000(5)")
 	r.wantConfig(groups, "shipping", "consumer.heartbeat.interval.ms", "5000 from 5: group.consumer.heartbeat.interval.ms=5000(5)")
 	r.mustAlter(groups, "billing", configOp(opDelete, "consumer.heartbeat.interval.ms", ""))
 	if got := interval("billing"); got != 5000 {
-		t.Errorf("%d ms, and nothing is set any more", got)
+		t.Errorf("heartbeat interval after deleting the config: got %d ms", got)
 	}
 	for _, c := range []struct{ group, name, value, code, contains string }{
 		{"", "consumer.heartbeat.interval.ms", "7000", "INVALID_REQUEST", "group ID must not be empty"},

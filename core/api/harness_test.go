@@ -98,7 +98,7 @@ func (r *harness) waitUntil(what string, so func() bool) {
 	r.t.Helper()
 	for limit := r.machine.Kernel.Now().Add(2 * time.Minute); !so(); r.advance(time.Millisecond) {
 		if r.machine.Kernel.Now() > limit {
-			r.t.Fatalf("%s does not come", what)
+			r.t.Fatalf("timed out waiting for %s", what)
 		}
 	}
 }
@@ -146,7 +146,7 @@ func (r *harness) sendOver(peer *wire.Peer, version int16, messages ...protocol.
 func (r *harness) request(m protocol.Message, version int16) protocol.Message {
 	r.t.Helper()
 	q := r.send(m, version)
-	r.waitUntil(fmt.Sprintf("the answer to %T version %d", m, version), func() bool { return q.done })
+	r.waitUntil(fmt.Sprintf("the response to %T version %d", m, version), func() bool { return q.done })
 	if q.err != nil {
 		r.t.Fatalf("%T version %d: %v", m, version, q.err)
 	}
@@ -197,7 +197,7 @@ func (r *harness) publish(records ...protocol.Record) {
 				}
 			})
 		})
-		r.waitUntil("the commit of metadata", func() bool { return done })
+		r.waitUntil("the metadata commit", func() bool { return done })
 	}
 }
 

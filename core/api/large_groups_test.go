@@ -227,7 +227,7 @@ func (r *harness) initProducer() int64 {
 	request := protocol.NewInitProducerIdRequest()
 	request.TransactionalId, request.TransactionTimeoutMs = protocol.String("shop"), 60_000
 	var response *protocol.InitProducerIdResponse
-	r.waitUntil("a producer id", func() bool {
+	r.waitUntil("a producer ID", func() bool {
 		response = r.request(request, 4).(*protocol.InitProducerIdResponse)
 		return response.ErrorCode == protocol.ErrNone
 	})

@@ -13,19 +13,19 @@ import (
 // Each state change is logged in one line, and thousands of changes in a few lines.
 func TestOneLineAStateChange(t *testing.T) {
 	r := newHarness(t)
-	output := func(when string, want ...string) {
+	wantLog := func(when string, want ...string) {
 		t.Helper()
 		r.advance(10 * time.Second)
 		if !slices.Equal(r.logs, want) {
-			t.Errorf("%s, it says\n%s", when, strings.Join(r.logs, "\n"))
+			t.Errorf("log %s:\n%s", when, strings.Join(r.logs, "\n"))
 		}
 		r.logs = nil
 	}
-	output("at the start")
+	wantLog("at the start")
 	m := protocol.NewCreateTopicsRequest()
 	m.Topics = []protocol.CreatableTopic{{Name: "t", NumPartitions: 7, ReplicationFactor: 1}}
 	r.request(m, 7)
-	output("for a topic", "topic t created: partitions 7, replicas 1",
+	wantLog("for a topic", "topic t created: partitions 7, replicas 1",
 		"partitions led here: t-0 (epoch 0), t-1 (epoch 0), t-2 (epoch 0), t-3 (epoch 0), t-4 (epoch 0) and 2 more")
 	m.Topics = nil
 	want := []string{}
@@ -37,11 +37,11 @@ func TestOneLineAStateChange(t *testing.T) {
 		}
 	}
 	r.request(m, 7)
-	output("for many topics", append(want, "… and 80 more changes in the same batch",
+	wantLog("for many topics", append(want, "… and 80 more changes in the same batch",
 		"partitions led here: many00-0 (epoch 0), many01-0 (epoch 0), many02-0 (epoch 0), many03-0 (epoch 0), many04-0 (epoch 0) and 95 more")...)
 	r.request(deleteTopics("many00"), 6)
-	output("for a deletion", "topic many00 deleted")
+	wantLog("for a deletion", "topic many00 deleted")
 	r.crash(true)
 	r.start()
-	output("at the next start", "partitions led here: t-0 (epoch 2), t-1 (epoch 2), t-2 (epoch 2), t-3 (epoch 2), t-4 (epoch 2) and 101 more")
+	wantLog("at the next start", "partitions led here: t-0 (epoch 2), t-1 (epoch 2), t-2 (epoch 2), t-3 (epoch 2), t-4 (epoch 2) and 101 more")
 }

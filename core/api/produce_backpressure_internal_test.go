@@ -9,6 +9,6 @@ func TestWhatIsAwayIsLeftAlone(t *testing.T) {
 	h.requests.Push(&produceOp{isSuspended: true}) // has no message, so resuming it would panic
 	h.resume()
 	if h.isEmpty() {
-		t.Error("it is not held any more")
+		t.Error("the suspended request left the queue")
 	}
 }

@@ -55,7 +55,7 @@ func testHeldBack(t *testing.T, times string) {
 	r.machine.Disk.SlowDown(r.machine.Kernel.Now().Add(time.Hour), 20)
 	all := r.flood(300, time.Minute)
 	busy := false
-	r.waitUntil("the last answer", func() bool {
+	r.waitUntil("the last response", func() bool {
 		r.onLoop(func() { busy = busy || r.broker.Directory().BytesUsed() > 900_000 })
 		return all[len(all)-1].done
 	})
@@ -83,22 +83,22 @@ func TestHeldRequestsThatTakeTurnsKeepTheirOrder(t *testing.T) {
 	r.machine.Disk.SlowDown(r.machine.Kernel.Now().Add(time.Hour), 6)
 	r.machine.Node.CostBase = 100 * time.Microsecond // per step, so that events can occur between time slices
 	var all []*call
-	for principal := range clients {
+	for client := range clients {
 		var messages []protocol.Message
 		for n := range requests {
 			m := produceToAll(partitions)
-			if n%3 == principal {
+			if n%3 == client {
 				m = produceToAll(5)
 			}
 			for i := range m.TopicData[0].PartitionData {
-				m.TopicData[0].PartitionData[i].Records.Bytes = batch(fmt.Sprintf("%d %02d %s", principal, n, strings.Repeat("x", 60)))
+				m.TopicData[0].PartitionData[i].Records.Bytes = batch(fmt.Sprintf("%d %02d %s", client, n, strings.Repeat("x", 60)))
 			}
 			messages = append(messages, m)
 		}
 		all = append(all, r.sendOver(wire.NewPeer(r.client, "n0:9092", "test", 8<<20), 9, messages...)...)
 	}
 	busy := false
-	r.waitUntil("the last answer", func() bool {
+	r.waitUntil("the last response", func() bool {
 		r.onLoop(func() { busy = busy || r.broker.Directory().BytesUsed() > 900_000 })
 		return !slices.ContainsFunc(all, func(q *call) bool { return !q.done })
 	})
@@ -115,11 +115,11 @@ func TestHeldRequestsThatTakeTurnsKeepTheirOrder(t *testing.T) {
 		var last [clients]string
 		got := r.valuesIn(topicOfPartition(0), partition)
 		for at, value := range got {
-			principal := int(value[0] - '0')
-			if value <= last[principal] {
-				t.Fatalf("partition %d, offset %d: %.4q comes after %.4q", partition, at, value, last[principal])
+			client := int(value[0] - '0')
+			if value <= last[client] {
+				t.Fatalf("partition %d, offset %d: %.4q comes after %.4q", partition, at, value, last[client])
 			}
-			last[principal] = value
+			last[client] = value
 		}
 		if want := clients * requests; partition < 5 && len(got) != want {
 			t.Errorf("partition %d: %d records, want %d", partition, len(got), want)
@@ -133,7 +133,7 @@ func TestWhatIsHeldForTooLongIsRefusedWhole(t *testing.T) {
 	r := newScriptedHarness(t, "journal.max.bytes", "1048576", "journal.checkpoint.bytes", "65536")
 	r.machine.Disk.SlowDown(r.machine.Kernel.Now().Add(time.Hour), 400)
 	all := r.flood(200, 2*time.Second)
-	r.waitUntil("the last answer", func() bool { return all[len(all)-1].done })
+	r.waitUntil("the last response", func() bool { return all[len(all)-1].done })
 	taken, rejected := map[string]bool{}, 0
 	for i, q := range all {
 		switch row := q.row; row.ErrorCode {
@@ -149,16 +149,16 @@ func TestWhatIsHeldForTooLongIsRefusedWhole(t *testing.T) {
 		}
 	}
 	if rejected == 0 || len(taken) == 0 {
-		t.Fatalf("%d taken, %d refused", len(taken), rejected)
+		t.Fatalf("%d accepted, %d rejected", len(taken), rejected)
 	}
 	r.machine.Disk.SlowDown(0, 1)
 	r.advance(10 * time.Second)
 	for _, value := range r.values("led", 0) {
 		if n, _, _ := strings.Cut(value, " "); !taken[n] {
-			t.Errorf("batch %s was refused and is in the log", n)
+			t.Errorf("batch %s was rejected but is in the log", n)
 		}
 	}
 	if row := r.request(produce("led", -1, batch("x"), 12), 12).(*protocol.ProduceResponse).Responses[0].PartitionResponses[0]; row.ErrorCode != protocol.ErrNone {
-		t.Errorf("it does not go on: %s", row.ErrorMessage.Value)
+		t.Errorf("produce did not resume: %s", row.ErrorMessage.Value)
 	}
 }

@@ -22,7 +22,7 @@ func TestTheJournalTakesWhatATopicAllows(t *testing.T) {
 		}
 	}
 	if got := r.values("t", 0); len(got) != 3 || got[2] != large {
-		t.Errorf("%d records are there", len(got))
+		t.Errorf("got %d records", len(got))
 	}
 	r.crash(true)
 	pairs := []config.Pair{
@@ -37,13 +37,13 @@ func TestTheJournalTakesWhatATopicAllows(t *testing.T) {
 	}
 	r.start()
 	if got := r.values("t", 0); len(got) != 3 || got[0] != large {
-		t.Errorf("after a crash %d records are there", len(got))
+		t.Errorf("got %d records after a crash", len(got))
 	}
 	row := firstProduceResult(r.request(produce("t", -1, batch(large), 12), 12))
 	if row.ErrorCode != protocol.ErrMessageTooLarge || !strings.Contains(row.ErrorMessage.Value, "journal.max.bytes") {
 		t.Errorf("with a small journal: %+v", row)
 	}
 	if output := strings.Join(r.logs, "\n"); !strings.Contains(output, "topic t: max.message.bytes=1000000 does not fit into the broker's journal") {
-		t.Errorf("the operator is told: %s", output)
+		t.Errorf("log: %s", output)
 	}
 }

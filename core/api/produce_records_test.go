@@ -130,7 +130,7 @@ func TestRecordsHaveTheSameVerdictUnderEveryCodec(t *testing.T) {
 			for _, e := range row.RecordErrors {
 				got = append(got, e.BatchIndex)
 				if e.BatchIndexErrorMessage.Value == "" {
-					t.Errorf("%v, codec %d: record %d is refused without a word", name, number, e.BatchIndex)
+					t.Errorf("%v, codec %d: record %d was rejected without a message", name, number, e.BatchIndex)
 				}
 			}
 			if row.ErrorCode != want || !slices.Equal(got, records) || (want != 0) != row.ErrorMessage.Valid {
@@ -159,7 +159,7 @@ func TestRecordsHaveTheSameVerdictUnderEveryCodec(t *testing.T) {
 			batch := corrupted(func(p []byte) { p[22] |= byte(number) })
 			row := firstProduceResult(r.request(produce("led", 1, withValidCRC(batch), 12), 12))
 			if row.ErrorCode != protocol.ErrInvalidRecord {
-				t.Errorf("codec %d that was not used: %q", number, row.ErrorCode)
+				t.Errorf("uncompressed batch marked as codec %d: %q", number, row.ErrorCode)
 			}
 		}
 	}
@@ -220,7 +220,7 @@ func TestLogAppendTimeIsTheBrokers(t *testing.T) {
 		h, records := decompressed(r.storedBatch("stamped", row.BaseOffset))
 		if row.ErrorCode != 0 || h.MaxTimestamp < before || h.MaxTimestamp > after || row.LogAppendTimeMs != h.MaxTimestamp ||
 			!h.Attributes.IsLogAppendTime() || h.Attributes.Codec() != number || h.BaseTimestamp != 1000 || len(records) != 2 {
-			t.Errorf("codec %d: answered %+v, stored %+v %v, want %d to %d", number, row, h, records, before, after)
+			t.Errorf("codec %d: response %+v, stored %+v %v, want %d to %d", number, row, h, records, before, after)
 		}
 		found := r.request(listOffsets("stamped", h.MaxTimestamp), 7).(*protocol.ListOffsetsResponse).Topics[0].Partitions[0]
 		if found.Offset != row.BaseOffset || found.Timestamp != h.MaxTimestamp {
@@ -228,7 +228,7 @@ func TestLogAppendTimeIsTheBrokers(t *testing.T) {
 		}
 	}
 	if row := firstProduceResult(r.request(produce("led", -1, batch("a"), 12), 12)); row.LogAppendTimeMs != -1 {
-		t.Errorf("CreateTime is answered with the append's time %d", row.LogAppendTimeMs)
+		t.Errorf("a CreateTime topic returned the log append time %d", row.LogAppendTimeMs)
 	}
 }
 
@@ -250,7 +250,7 @@ func TestATopicsOwnCompression(t *testing.T) {
 				t.Errorf("sent with codec %d, stored as %v: %+v %v", number, c, h, records)
 			}
 			if int(c) == number && !bytes.Equal(got[16:], sent[16:]) {
-				t.Errorf("codec %d is the topic's, and the batch was changed", number)
+				t.Errorf("codec %d matches the topic's, but the batch was changed", number)
 			}
 		}
 		h, _ := decompressed(r.storedBatch("hard", r.mustProduce("hard", compressed(batch("a"), number))))
@@ -259,7 +259,7 @@ func TestATopicsOwnCompression(t *testing.T) {
 		}
 		row := firstProduceResult(r.request(produce("tiny", 1, compressed(batch(string(make([]byte, 2000))), number), 12), 12))
 		if row.ErrorCode != protocol.ErrMessageTooLarge {
-			t.Errorf("codec %d: 2000 bytes opened where 1000 are the most: %q", number, row.ErrorCode)
+			t.Errorf("codec %d: 2000 decompressed bytes with a limit of 1000: %q", number, row.ErrorCode)
 		}
 	}
 }
@@ -294,7 +294,7 @@ func TestRepackedBatchesKeepTheirOrder(t *testing.T) {
 		messages = append(messages, m)
 	}
 	all := r.sendOver(r.peer(), 12, messages...)
-	r.waitUntil("the answers", func() bool { return all[len(all)-1].done })
+	r.waitUntil("the responses", func() bool { return all[len(all)-1].done })
 	for i, q := range all {
 		if q.err != nil {
 			t.Fatal(q.err)
@@ -304,7 +304,7 @@ func TestRepackedBatchesKeepTheirOrder(t *testing.T) {
 		}
 	}
 	if got := r.values("led", 0); !slices.Equal(got, []string{"1", "5", "9", "13"}) {
-		t.Errorf("elsewhere: %v", got)
+		t.Errorf("the other topic holds %v", got)
 	}
 }
 
@@ -318,7 +318,7 @@ func TestRepackingOutlivesItsConnectionAndItsBroker(t *testing.T) {
 	}
 	r.advance(time.Second)
 	if got := r.mustProduce("squeezed", batch("more")); got == 0 || got > 30 {
-		t.Errorf("a batch after them is at %d", got)
+		t.Errorf("the next batch is at offset %d", got)
 	}
 	r.send(produce("squeezed", -1, batch("x"), 12), 12)
 	r.advance(500 * time.Microsecond)

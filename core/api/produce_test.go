@@ -165,17 +165,17 @@ func TestOneRefusalLeavesTheOtherPartitionsAlone(t *testing.T) {
 	}
 	for i, w := range want {
 		if row := response.Responses[i].PartitionResponses[0]; row.ErrorCode != w.code || row.BaseOffset != w.base {
-			t.Errorf("row %d: %q at %d, want %q at %d", i, row.ErrorCode, row.BaseOffset, w.code, w.base)
+			t.Errorf("result %d: %q at %d, want %q at %d", i, row.ErrorCode, row.BaseOffset, w.code, w.base)
 		}
 	}
 	if got := r.values("led", 0); !slices.Equal(got, []string{"a", "e"}) {
 		t.Errorf("the log holds %v", got)
 	}
 	if leader := response.Responses[1].PartitionResponses[0].CurrentLeader; leader.LeaderId != 2 || leader.LeaderEpoch != 3 {
-		t.Errorf("the refusal names leader %+v", leader)
+		t.Errorf("the error names leader %+v", leader)
 	}
 	if want := []protocol.ProduceNodeEndpoint{{NodeId: 2, Host: "n9", Port: 9092, Rack: protocol.String("")}}; !slices.Equal(response.NodeEndpoints, want) {
-		t.Errorf("the refusal says that the leader is at %+v", response.NodeEndpoints)
+		t.Errorf("the error gives the leader's endpoint as %+v", response.NodeEndpoints)
 	}
 }
 
@@ -186,10 +186,10 @@ func TestAcksNoneIsNotAnsweredAndAnErrorClosesTheConnection(t *testing.T) {
 		bad := r.send(produce("followed", 0, batch("a"), version), version)
 		r.advance(5 * time.Second)
 		if good.done {
-			t.Errorf("version %d: acks=0 was answered: %v", version, good.err)
+			t.Errorf("version %d: acks=0 got a response: %v", version, good.err)
 		}
 		if !bad.done || bad.err == nil {
-			t.Errorf("version %d: the connection of a refused produce goes on", version)
+			t.Errorf("version %d: the connection stayed open after a rejected produce", version)
 		}
 	}
 	if got := r.values("led", 0); len(got) != 11 {

@@ -18,7 +18,7 @@ func TestManyPartitionsEnterATransactionWhileOthersWait(t *testing.T) {
 	init := protocol.NewInitProducerIdRequest()
 	init.TransactionalId, init.TransactionTimeoutMs = protocol.String("checkout"), 60_000
 	var producer *protocol.InitProducerIdResponse
-	r.waitUntil("a producer id", func() bool {
+	r.waitUntil("a producer ID", func() bool {
 		r.request(find, 4)
 		producer = r.request(init, 5).(*protocol.InitProducerIdResponse)
 		return producer.ErrorCode == protocol.ErrNone
@@ -38,7 +38,7 @@ func TestManyPartitionsEnterATransactionWhileOthersWait(t *testing.T) {
 	r.flood(300, time.Minute)
 	r.advance(5 * time.Millisecond)
 	requested := r.send(m, 12)
-	r.waitUntil("the answer", func() bool { return requested.done })
+	r.waitUntil("the response", func() bool { return requested.done })
 	if requested.err != nil {
 		t.Fatal(requested.err)
 	}

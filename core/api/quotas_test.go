@@ -43,18 +43,18 @@ func TestProducersAreThrottled(t *testing.T) {
 	large := produce("led", -1, batch(strings.Repeat("x", 4000)), 9)
 	began := r.machine.Kernel.Now()
 	all := r.sendOver(r.peer(), 9, large, listOffsets("led", -1))
-	r.waitUntil("the answers", func() bool { return all[1].done })
+	r.waitUntil("the responses", func() bool { return all[1].done })
 	reported := time.Duration(all[0].response.(*protocol.ProduceResponse).ThrottleTimeMs) * time.Millisecond
 	if reported < 3*time.Second || reported > 3200*time.Millisecond {
-		t.Errorf("4000 bytes at 1000 a second, of which one may be saved up: it should wait %v", reported)
+		t.Errorf("throttle time for 4000 bytes at 1000 per second with a burst of 1000: got %v", reported)
 	}
 	if first, next := all[0].at.Sub(began), all[1].at.Sub(began); first > time.Second || next < reported {
-		t.Errorf("answered after %v, and the next request after %v", first, next)
+		t.Errorf("responded after %v, and to the next request after %v", first, next)
 	}
 	r.setQuotas([]entity{user("ANONYMOUS"), clientID("test")}, protocol.OpData{Key: "producer_byte_rate", Remove: true})
 	r.setQuotas([]entity{user("somebody")}, rate("producer_byte_rate", 1))
 	if ms := r.request(large, 9).(*protocol.ProduceResponse).ThrottleTimeMs; ms != 0 {
-		t.Errorf("without a quota it should wait %d ms", ms)
+		t.Errorf("throttle time without a quota: got %d ms", ms)
 	}
 }
 
@@ -87,7 +87,7 @@ func TestConsumersAreThrottled(t *testing.T) {
 			}
 			if response.ThrottleTimeMs > 0 {
 				if throttled++; response.ErrorCode != protocol.ErrNone || len(response.Responses) > 0 {
-					t.Fatalf("throttled, and it has %+v", response)
+					t.Fatalf("a throttled response has %+v", response)
 				}
 				r.advance(time.Duration(response.ThrottleTimeMs) * time.Millisecond)
 				continue
@@ -100,7 +100,7 @@ func TestConsumersAreThrottled(t *testing.T) {
 			}
 		}
 		if took := r.machine.Kernel.Now().Sub(began); took < 8*time.Second || took > 12*time.Second || throttled < 4 {
-			t.Errorf("session %v: 21 kB at 2 kB a second took %v, and %d answers were throttled", inSession, took, throttled)
+			t.Errorf("session %v: 21 kB at 2 kB per second took %v, and %d responses were throttled", inSession, took, throttled)
 		}
 	}
 }
@@ -154,13 +154,13 @@ func TestRequestsAreThrottled(t *testing.T) {
 	for range 10 {
 		switch ms := r.request(listOffsets("nowhere", -1), 7).(*protocol.ListOffsetsResponse).ThrottleTimeMs; {
 		case ms > 1000:
-			t.Fatalf("it should wait %d ms", ms)
+			t.Fatalf("throttle time: got %d ms", ms)
 		case ms > 0:
 			throttled++
 		}
 	}
 	if throttled < 5 {
-		t.Errorf("%d of 10 requests were throttled that took a hundredth of a second each", throttled)
+		t.Errorf("only %d of 10 requests of 10 ms each were throttled", throttled)
 	}
 }
 
@@ -192,7 +192,7 @@ func TestQuotasAreToldAsTheyWereSet(t *testing.T) {
 			m.Components, m.Strict = test.filter, test.strict
 			response := r.request(m, version).(*protocol.DescribeClientQuotasResponse)
 			if response.Entries == nil || response.ErrorCode != protocol.ErrNone {
-				t.Errorf("%+v: %+v, and Java's client can't read a null list", test.filter, response)
+				t.Errorf("%+v: %+v; the Java client cannot parse a null list", test.filter, response)
 			}
 			if got := quotasIn(response); got != test.want {
 				t.Errorf("%+v: %s\nwant %s", test.filter, got, test.want)
@@ -211,7 +211,7 @@ func TestQuotasAreToldAsTheyWereSet(t *testing.T) {
 		m := protocol.NewDescribeClientQuotasRequest()
 		m.Components = invalid
 		if response := r.request(m, 1).(*protocol.DescribeClientQuotasResponse); response.ErrorCode == protocol.ErrNone {
-			t.Errorf("%+v is no error", invalid)
+			t.Errorf("%+v was accepted", invalid)
 		}
 	}
 }
@@ -266,6 +266,6 @@ func TestWrongQuotasAreRefused(t *testing.T) {
 	trial.ValidateOnly = true
 	r.request(trial, 1)
 	if got := quotasIn(r.request(protocol.NewDescribeClientQuotasRequest(), 1).(*protocol.DescribeClientQuotasResponse)); got != "user=bob: producer_byte_rate=1" {
-		t.Errorf("kept are %s", got)
+		t.Errorf("stored quotas: %s", got)
 	}
 }

@@ -212,7 +212,7 @@ func checkRejected(t *testing.T, row *api.Spec, version int16, response protocol
 		good = good && without > 0 && skipped == 0
 	}
 	if !good {
-		t.Errorf("%s version %d, %v is refused: the answer has %v, want %v", described.Name, version, rejected, codes, want)
+		t.Errorf("%s version %d, rejecting %v: got %v, want %v", described.Name, version, rejected, codes, want)
 	}
 }
 
@@ -259,12 +259,12 @@ func TestEachThingIsRefusedWhereItBelongs(t *testing.T) {
 			response := r.request(requestWithTwoResources(row.Key, version, led, other), version)
 			if isInterBrokerAPI(row.Key, version) {
 				if faults.calls != before {
-					t.Errorf("%s version %d: brokers ask that, and no client", described.Name, version)
+					t.Errorf("%s version %d is inter-broker, but was subject to fault injection", described.Name, version)
 				}
 				continue
 			}
 			if codes := codesIn(response); faults.calls != before+1 || !hasOnlyCode(injected, codes) {
-				t.Errorf("%s version %d is refused: %v, drawn %d times", described.Name, version, codes, faults.calls-before)
+				t.Errorf("%s version %d, rejecting the request: got %v after %d fault lookups", described.Name, version, codes, faults.calls-before)
 			}
 			resources := faults.resources
 			for faults.index = range resources {

@@ -15,7 +15,7 @@ func TestAParkedFetchOfWhatExpiresIsAnswered(t *testing.T) {
 	m := fetch("brief", 0, 12)
 	m.MinBytes, m.MaxWaitMs = 1<<20, 60_000
 	q := r.send(m, 12)
-	r.waitUntil("the answer", func() bool { return q.done })
+	r.waitUntil("the response", func() bool { return q.done })
 	if row := firstFetchResult(q.response); row.ErrorCode != protocol.ErrOffsetOutOfRange || row.LogStartOffset != 1 {
 		t.Errorf("%q, start %d", row.ErrorCode, row.LogStartOffset)
 	}

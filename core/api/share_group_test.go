@@ -55,10 +55,10 @@ func TestAShareGroupIsJoinedReadAndReset(t *testing.T) {
 	}
 	forget := &protocol.DeleteShareGroupOffsetsRequest{GroupId: "workers", Topics: []protocol.DeleteShareGroupOffsetsRequestTopic{{TopicName: "orders"}, {TopicName: "none"}}}
 	if got := r.request(forget, 0).(*protocol.DeleteShareGroupOffsetsResponse).Responses; got[0].ErrorCode != protocol.ErrNone || got[1].ErrorCode != protocol.ErrUnknownTopicOrPartition {
-		t.Errorf("forgetting topics: %+v", got)
+		t.Errorf("deleting offsets: %+v", got)
 	}
 	if all := r.request(where, 1).(*protocol.DescribeShareGroupOffsetsResponse).Groups[0].Topics; len(all) > 0 {
-		t.Errorf("the group has forgotten its topic, and has %+v", all)
+		t.Errorf("after deleting its offsets, the group has %+v", all)
 	}
 	remove := &protocol.DeleteGroupsRequest{GroupsNames: []string{"workers"}}
 	if got := r.request(remove, 2).(*protocol.DeleteGroupsResponse).Results[0].ErrorCode; got != protocol.ErrNone {

@@ -30,7 +30,7 @@ func newShareHarness(t *testing.T, start int64, settings ...string) *harness {
 	find := protocol.NewFindCoordinatorRequest()
 	find.KeyType, find.CoordinatorKeys = 2, []string{share.Key{Group: "workers", Topic: idOf("led")}.String()}
 	if row := r.request(find, 6).(*protocol.FindCoordinatorResponse).Coordinators[0]; row.ErrorCode != protocol.ErrNone || row.NodeId != 1 {
-		t.Fatalf("the state's keeper: %+v", row)
+		t.Fatalf("share coordinator: %+v", row)
 	}
 	r.initializeShareState(1, start)
 	return r
@@ -42,7 +42,7 @@ func (r *harness) initializeShareState(epoch int32, start int64) {
 	m := &protocol.InitializeShareGroupStateRequest{GroupId: "workers", Topics: []protocol.InitializeStateData{{
 		TopicId: idOf("led"), Partitions: []protocol.InitializeShareGroupStatePartitionData{{StateEpoch: epoch, StartOffset: start}},
 	}}}
-	r.waitUntil("the state", func() bool {
+	r.waitUntil("the share state", func() bool {
 		code := codeIn(r.request(m, 0))
 		if code != protocol.ErrNone && code != protocol.ErrCoordinatorLoadInProgress {
 			r.t.Fatal(code)
@@ -122,14 +122,14 @@ func shareFetchSummary(q *call) string {
 func (m *shareConsumer) poll(say ...string) string {
 	m.harness.t.Helper()
 	q := m.send(100*time.Millisecond, say...)
-	m.harness.waitUntil("the answer", func() bool { return q.done })
+	m.harness.waitUntil("the response", func() bool { return q.done })
 	return shareFetchSummary(q)
 }
 
 func (m *shareConsumer) wantPoll(want string, say ...string) {
 	m.harness.t.Helper()
 	if got := m.poll(say...); got != want {
-		m.harness.t.Fatalf("%s says %q and gets %q, want %q", m.id, say, got, want)
+		m.harness.t.Fatalf("%s acknowledges %q: got %q, want %q", m.id, say, got, want)
 	}
 }
 
@@ -159,7 +159,7 @@ func TestMembersOfAShareGroupDivideAPartition(t *testing.T) {
 	r.clientMachine.Do(a.peer.Close)
 	r.advance(50 * time.Millisecond)
 	if got := shareFetchSummary(waiting); got != "5-6×2" {
-		t.Errorf("when a has gone, b gets %q", got)
+		t.Errorf("after a disconnected, b gets %q", got)
 	}
 	// The same happens when an acquisition lock expires.
 	c := r.newShareConsumer("c")
@@ -170,7 +170,7 @@ func TestMembersOfAShareGroupDivideAPartition(t *testing.T) {
 	}
 	r.advance(2 * time.Second)
 	if got := shareFetchSummary(waiting); got != "5-6×3" {
-		t.Errorf("when b has taken too long, c gets %q", got)
+		t.Errorf("after b's locks expired, c gets %q", got)
 	}
 }
 
@@ -190,7 +190,7 @@ func TestAShareGroupGoesOnAfterAPowerLoss(t *testing.T) {
 // before the first record is delivered.
 func TestTheStartOfAShareGroupOutlivesItsLeader(t *testing.T) {
 	if got := afterAnotherLeader(t); got != "2-4×1" {
-		t.Errorf("the next leader gives out %q", got)
+		t.Errorf("the next leader delivers %q", got)
 	}
 }
 
@@ -276,18 +276,18 @@ func TestDeadLetters(t *testing.T) {
 		}
 		return text
 	}
-	r.waitUntil("the copy", func() bool { return letter() != "" })
+	r.waitUntil("the dead letter", func() bool { return letter() != "" })
 	want := "1 __dlq.errors.topic=led __dlq.errors.partition=0 __dlq.errors.offset=1 __dlq.errors.group=workers __dlq.errors.delivery.count=1" +
 		" __dlq.errors.message=rejected; member a had it last"
 	if got := letter(); got != want {
-		t.Errorf("the copy is %s", got)
+		t.Errorf("dead letter: got %s", got)
 	}
 	r.crash(true)
 	r.start()
 	r.newShareConsumer("b").wantPoll("")
 	r.advance(3 * time.Second)
 	if got := letter(); got != want {
-		t.Errorf("after a power loss there is %s", got)
+		t.Errorf("dead letter after a power loss: got %s", got)
 	}
 }
 
@@ -295,7 +295,7 @@ func TestDeadLetters(t *testing.T) {
 // delivers the same records.
 func TestALeaderThatWasReplacedConfirmsNothing(t *testing.T) {
 	if got := ackAtFormerLeader(t); got != "NOT_LEADER_OR_FOLLOWER NOT_LEADER_OR_FOLLOWER" {
-		t.Errorf("a member is told %q", got)
+		t.Errorf("the acknowledgement got %q", got)
 	}
 }
 

@@ -38,7 +38,7 @@ func TestAStoppingBrokerIsNoController(t *testing.T) {
 		requested = append(requested, r.sendOver(peer, c.version, c.request)...)
 	}
 	for i, c := range cases {
-		r.waitUntil("the answer", func() bool { return requested[i].done })
+		r.waitUntil("the response", func() bool { return requested[i].done })
 		if requested[i].err != nil {
 			t.Errorf("%T: %v", c.request, requested[i].err)
 		} else if code := codeIn(requested[i].response); code != c.want {

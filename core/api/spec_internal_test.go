@@ -12,7 +12,7 @@ import (
 func TestEveryRowRefuses(t *testing.T) {
 	for key, row := range NewSpecs() {
 		if row != nil && row.reject == nil {
-			t.Errorf("key %d lacks refuse", key)
+			t.Errorf("key %d lacks reject", key)
 		}
 	}
 }
@@ -30,7 +30,7 @@ func TestADoorThatIsOpenTakesNoMemory(t *testing.T) {
 	}}
 	r := &wire.Request{Message: protocol.NewProduceRequest(), Facts: &wire.Facts{}}
 	if allocations := testing.AllocsPerRun(100, func() { h.Handle(r) }); allocations != 0 || passed != 101 {
-		t.Errorf("%d requests have passed and took %v objects each", passed, allocations)
+		t.Errorf("%d requests passed, with %v allocations each", passed, allocations)
 	}
 }
 
@@ -42,7 +42,7 @@ func TestRowsOfTheControllerAreWhole(t *testing.T) {
 			continue
 		}
 		if row.reject == nil || row.decide == nil || row.errorCode == nil {
-			t.Errorf("key %d lacks refuse, decide or code", key)
+			t.Errorf("key %d lacks reject, decide or errorCode", key)
 			continue
 		}
 		m := protocol.NewRequest(row.Key)
@@ -67,7 +67,7 @@ func TestRowsOfTheControllerAreWhole(t *testing.T) {
 			m.Resources = make([]protocol.IncrementalAlterConfigsResource, 1)
 		}
 		if !row.IsNotController(row.Reject(m, protocol.ErrNotController)) || row.IsNotController(protocol.NewResponse(row.Key)) {
-			t.Errorf("key %d: a node that is not the controller is not known by its answer", key)
+			t.Errorf("key %d: its NOT_CONTROLLER response is not recognized", key)
 		}
 	}
 }

@@ -117,10 +117,10 @@ func TestOthersAreServedBetweenTwoTurns(t *testing.T) {
 			t.Fatal(name, one.err, other.err)
 		}
 		if other.at >= one.at {
-			t.Errorf("%s: another client was answered %v after it", name, other.at.Sub(one.at))
+			t.Errorf("%s: another client's response came %v after it", name, other.at.Sub(one.at))
 		}
 		if got := countSuccesses(one.response); got != partitions && name != "Metadata" && name != "DescribeLogDirs" || got < partitions {
-			t.Errorf("%s: %d partitions are in the answer", name, got)
+			t.Errorf("%s: %d partitions are in the response", name, got)
 		}
 	}
 }
@@ -193,9 +193,9 @@ func TestALongPollInTurnsMissesNothing(t *testing.T) {
 		one := r.sendOver(large, 11, fetch)[0]
 		r.advance(time.Duration(delay) * time.Millisecond)
 		r.sendOver(small, 9, produce(topicOfPartition(0), 1, batch("v"), 9))
-		r.waitUntil("the answer", func() bool { return one.done })
+		r.waitUntil("the response", func() bool { return one.done })
 		if took := one.at.Sub(begun); one.err != nil || took > time.Second {
-			t.Errorf("produced after %d ms: answered after %v, %v", delay, took, one.err)
+			t.Errorf("produced after %d ms: responded after %v, %v", delay, took, one.err)
 		}
 		if countSuccesses(one.response) != 1 {
 			t.Errorf("produced after %d ms: %d partitions have records", delay, countSuccesses(one.response))
@@ -241,7 +241,7 @@ func BenchmarkTurns(b *testing.B) {
 			r.advance(100 * time.Millisecond)
 		}
 		if slices.Sort(took); len(took) > 0 {
-			b.Logf("%-20s of %6d: %4d steps, half below %v, 95 of 100 below %v, longest %v",
+			b.Logf("%-20s of %6d: %4d steps, p50 %v, p95 %v, max %v",
 				name, n, len(took)/5, took[len(took)/2], took[len(took)*95/100], took[len(took)-1])
 		}
 	}

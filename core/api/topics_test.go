@@ -40,7 +40,7 @@ func TestMetadataOfAllTopicsOrOfThoseAskedFor(t *testing.T) {
 				t.Errorf("%s, version %d: %v, want %v", what, version, got, want)
 			}
 			if len(response.Brokers) == 1 && response.Brokers[0].Rack.Valid {
-				t.Errorf("%s, version %d: a rack %q that nobody gave", what, version, response.Brokers[0].Rack.Value)
+				t.Errorf("%s, version %d: unexpected rack %q", what, version, response.Brokers[0].Rack.Value)
 			}
 			if len(response.Brokers) != 1 || response.Brokers[0].NodeId != 1 || response.Brokers[0].Host != "n0" || response.Brokers[0].Port != 9092 {
 				t.Errorf("%s, version %d: brokers %+v", what, version, response.Brokers)
@@ -95,7 +95,7 @@ func TestMetadataMakesTopicsWhenClientAndBrokerAllowIt(t *testing.T) {
 				enabled, allow, version, row.ErrorCode, len(row.Partitions), want)
 		}
 		if len(response.Topics) != 1 {
-			t.Errorf("asked twice, the topic is answered %d times", len(response.Topics))
+			t.Errorf("a topic requested twice appears %d times", len(response.Topics))
 		}
 	}
 	f("true", true, 13, protocol.ErrNone)
@@ -120,7 +120,7 @@ func TestMetadataDoesNotMakeTopicsWithNamesThatCantBe(t *testing.T) {
 		t.Errorf("a topic without a name: %q", code)
 	}
 	if n := r.broker.Image().Topics.Len(); n != 7 {
-		t.Errorf("%d topics were made", n)
+		t.Errorf("%d topics were created", n)
 	}
 }
 
@@ -188,7 +188,7 @@ func TestManyUnknownSettingsHoldNobodyUp(t *testing.T) {
 	begun := time.Now()
 	rows := r.request(m, 7).(*protocol.CreateTopicsResponse).Topics
 	if took := time.Since(begun); took > 2*time.Second { // six seconds without the limit
-		t.Errorf("it took %v", took)
+		t.Errorf("the request took %v", took)
 	}
 	for i, hint := range map[int]bool{0: true, 2999: false} {
 		text := rows[i].ErrorMessage.Value
@@ -205,7 +205,7 @@ func TestTopicsThatWereMadeAreThereAndThoseDeletedAreGone(t *testing.T) {
 		t.Fatalf("%+v", a)
 	}
 	if r.createTopic("a", 1).ErrorCode != protocol.ErrTopicAlreadyExists {
-		t.Error("a topic was made twice")
+		t.Error("a topic was created twice")
 	}
 	if code := codeIn(r.request(produce("a", -1, batch("x"), 12), 12)); code != protocol.ErrNone {
 		t.Error(code)
@@ -222,7 +222,7 @@ func TestTopicsThatWereMadeAreThereAndThoseDeletedAreGone(t *testing.T) {
 	}
 	again := r.createTopic("a", 1)
 	if again.TopicId == a.TopicId {
-		t.Error("the new topic has the id of the old one")
+		t.Error("the new topic has the ID of the old one")
 	}
 	if got := r.values("a", 0); len(got) != 0 {
 		t.Errorf("the new topic holds %v", got)
@@ -257,7 +257,7 @@ func TestNoProducerIDIsGivenTwice(t *testing.T) {
 			m.TransactionalId = protocol.NullString{}
 			response := r.request(m, int16(i%6)).(*protocol.InitProducerIdResponse)
 			if response.ErrorCode != protocol.ErrNone || response.ProducerEpoch != 0 || seen[response.ProducerId] {
-				t.Fatalf("%+v, given before: %t", response, seen[response.ProducerId])
+				t.Fatalf("%+v, issued before: %t", response, seen[response.ProducerId])
 			}
 			seen[response.ProducerId] = true
 		}

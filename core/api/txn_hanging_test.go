@@ -40,18 +40,18 @@ func TestWhatNobodyCoordinatesIsAborted(t *testing.T) {
 	}
 	send(1_000_000)
 	if end := lastStableOffset(r, "orders"); end != 0 {
-		t.Fatalf("consumers of committed records read up to %d while the transaction is open", end)
+		t.Fatalf("last stable offset while the transaction is open: got %d, want 0", end)
 	}
 	r.advance(10 * time.Minute)
 	if end := lastStableOffset(r, "orders"); end != 0 {
-		t.Fatalf("a transaction ended before its time: consumers read up to %d", end)
+		t.Fatalf("the transaction was aborted too early: last stable offset %d", end)
 	}
 	r.advance(4 * time.Minute)
 	if end := lastStableOffset(r, "orders"); end != 2 {
-		t.Errorf("consumers of committed records read up to %d, want 2", end)
+		t.Errorf("last stable offset: got %d, want 2", end)
 	}
 	if output := strings.Join(r.logs, "\n"); !strings.Contains(output, "orders-0: hanging transaction of producer 1000000, open since offset 0,") {
-		t.Errorf("the operator was told: %s", output)
+		t.Errorf("log: %s", output)
 	}
 }
 

@@ -35,6 +35,6 @@ func countEarlyResponses(t *testing.T) (responded int) {
 // copy can be lost with this leader until it is committed.
 func TestARepeatedMarkerIsNotAnsweredEarly(t *testing.T) {
 	if n := countEarlyResponses(t); n > 0 {
-		t.Errorf("%d of 2 requests are answered, and no marker is committed", n)
+		t.Errorf("%d of 2 requests got a response before the marker was committed", n)
 	}
 }

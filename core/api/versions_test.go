@@ -262,14 +262,14 @@ func TestWhatIsNotAdvertisedIsRefused(t *testing.T) {
 			continue
 		}
 		q := r.send(protocol.NewRequest(api.Key), api.Max)
-		r.waitUntil("the end of the connection", func() bool { return q.done })
+		r.waitUntil("the connection close", func() bool { return q.done })
 		if q.err == nil {
-			t.Errorf("%s is answered, and not advertised", api.Name)
+			t.Errorf("%s is served but not advertised", api.Name)
 		}
 		rejected++
 	}
 	if rejected < 19 { // lower this when more APIs are supported
-		t.Errorf("%d APIs are refused", rejected)
+		t.Errorf("%d APIs are rejected", rejected)
 	}
 }
 

@@ -52,19 +52,19 @@ func TestUnreadAnswersAreBoundedTogether(t *testing.T) {
 	s := w.serve(-1, true)
 	slow := w.stalledClient(1 << 20)
 	if n := s.Unsent(); n < 1<<20 || n > 2<<20 {
-		t.Fatalf("%d bytes are unread, %d may be, and an answer more", n, w.maxUnsentBytes)
+		t.Fatalf("unread bytes: got %d, want %d plus at most one response", n, w.maxUnsentBytes)
 	}
 	good := w.dial()
 	good.sendRequests("P")
 	if got := w.keys(); got != "P" {
-		t.Fatalf("%q in progress: a produce waits for nobody's answers", got)
+		t.Fatalf("%q in progress: Produce must not wait for the backlog", got)
 	}
 	w.on(w.serverNode, func() { w.respond(w.started[0]) })
 	w.started = nil
 	good.sendRequests("F")
 	slow.sendRequests("P")
 	if got := w.keys(); got != "" {
-		t.Fatalf("%q began where there is no room for answers", got)
+		t.Fatalf("%q started while the backlog is full", got)
 	}
 	slow.resume()
 	w.advance(time.Second)
@@ -87,7 +87,7 @@ func TestTheSlowestReaderIsClosed(t *testing.T) {
 	good.sendRequests("F")
 	w.advance(4 * time.Second)
 	if len(w.started) != 0 || s.Connections() != 3 {
-		t.Fatalf("%d began, %d connections, too early", len(w.started), s.Connections())
+		t.Fatalf("before the timeout: %d requests started, %d connections", len(w.started), s.Connections())
 	}
 	w.advance(2 * time.Second)
 	if s.Traffic().Unread != 1 {
@@ -99,7 +99,7 @@ func TestTheSlowestReaderIsClosed(t *testing.T) {
 	w.on(w.clientNode, func() { slow[0].conn.Close() }) // a real network stack drops it after a few seconds
 	w.advance(time.Second)
 	if w.keys() != "F" || slow[1].closed {
-		t.Fatalf("%q in progress after there is room; the other closed: %t", w.keys(), slow[1].closed)
+		t.Fatalf("%q in progress after the backlog drained; the other connection closed: %t", w.keys(), slow[1].closed)
 	}
 }
 
@@ -115,11 +115,11 @@ func TestASlowReaderIsNotOneWhoReadsNothing(t *testing.T) {
 	w.on(w.serverNode, func() { w.started[0].Respond(largeFetchResponse(1_000_000), nil) })
 	w.advance(5500 * time.Millisecond)
 	if s.Unsent() == 0 || len(c.got) != 0 {
-		t.Fatal("the answer has left in less than it takes to be called unread")
+		t.Fatal("the response was sent before the stall timeout could apply")
 	}
 	w.advance(10 * time.Second)
 	if len(c.got) != 1 || s.Traffic().Unread != 0 {
-		t.Errorf("%d answers came, %d connections were closed: %q", len(c.got), s.Traffic().Unread, w.logs)
+		t.Errorf("%d responses arrived, %d connections were closed: %q", len(c.got), s.Traffic().Unread, w.logs)
 	}
 }
 
@@ -146,15 +146,15 @@ func TestAnAnswerThatIsWaitedForWaitsForRoom(t *testing.T) {
 	poll, again := w.started[0], 0
 	room := func() { again++ }
 	if poll.AwaitBacklog(room) {
-		t.Fatal("crowded at the start")
+		t.Fatal("the backlog is full at the start")
 	}
 	slow := w.stalledClient(1 << 20)
 	if !poll.AwaitBacklog(room) || again != 0 {
-		t.Fatalf("not crowded, or %d calls", again)
+		t.Fatalf("the backlog is not full, or %d callbacks ran", again)
 	}
 	slow.resume()
 	w.advance(time.Second)
 	if again != 1 || poll.AwaitBacklog(room) {
-		t.Fatalf("%d calls when there is room", again)
+		t.Fatalf("%d callbacks after the backlog drained", again)
 	}
 }

@@ -31,11 +31,11 @@ func TestAMalformedRequestClosesItsConnectionAndNothingElse(t *testing.T) {
 		bad.send(frame)
 		w.advance(5 * time.Second)
 		if !bad.closed || len(bad.frames) != 0 {
-			t.Fatalf("%s: closed: %t, answers: %d", name, bad.closed, len(bad.frames))
+			t.Fatalf("%s: closed: %t, responses: %d", name, bad.closed, len(bad.frames))
 		}
 		w.on(w.serverNode, func() { w.respond(w.started[0]) })
 		if good.closed || len(good.got) != 1 || s.Connections() != 1 {
-			t.Fatalf("%s: the other connection: closed %t, answers %v; %d open", name, good.closed, good.got, s.Connections())
+			t.Fatalf("%s: the other connection: closed %t, responses %v; %d open", name, good.closed, good.got, s.Connections())
 		}
 	}
 	f("an empty frame", framed())
@@ -60,12 +60,12 @@ func TestWhatWasAnsweredBeforeAMalformedRequestStillLeaves(t *testing.T) {
 	bad := framed(0x7f, 0xff, 0, 0, 0, 0, 0, 2, 0, 0)
 	c.send(bad)
 	if c.closed {
-		t.Fatal("closed before the request ahead of it was answered")
+		t.Fatal("closed before the earlier request got its response")
 	}
 	w.on(w.serverNode, func() { w.respond(w.started[0]) })
 	w.advance(5 * time.Second)
 	if len(c.got) != 1 || !c.closed {
-		t.Fatalf("answers %v, closed %t", c.got, c.closed)
+		t.Fatalf("responses %v, closed %t", c.got, c.closed)
 	}
 }
 
@@ -84,7 +84,7 @@ func TestAnAnswerToAClientThatIsGoneIsDropped(t *testing.T) {
 		w.started[0].SkipResponse()
 	})
 	if len(w.started) != 2 {
-		t.Fatal("a request began for a client that is gone")
+		t.Fatal("a request started for a disconnected client")
 	}
 }
 
@@ -97,7 +97,7 @@ func TestAnIdleConnectionIsClosed(t *testing.T) {
 	w.on(w.serverNode, func() { w.respond(w.started[0]) })
 	w.advance(900 * time.Millisecond)
 	if c.closed {
-		t.Fatal("closed though it had asked for something")
+		t.Fatal("closed despite a recent request")
 	}
 	w.advance(2 * time.Second)
 	if !c.closed || s.Connections() != 0 {
@@ -113,11 +113,11 @@ func TestAConnectionThatWaitsForAnAnswerIsNotIdle(t *testing.T) {
 	w.advance(10 * time.Second)
 	w.on(w.serverNode, func() { w.respond(w.started[0]) })
 	if c.closed || len(c.got) != 1 {
-		t.Fatalf("closed: %t, answers %v", c.closed, c.got)
+		t.Fatalf("closed: %t, responses %v", c.closed, c.got)
 	}
 	w.advance(5 * time.Second)
 	if !c.closed {
-		t.Fatal("not closed when it was idle after that")
+		t.Fatal("not closed after it became idle")
 	}
 }
 
@@ -138,11 +138,11 @@ func respondLate(t *testing.T) (*harness, *conn) {
 func TestAConnectionIsIdleSinceItsLastAnswer(t *testing.T) {
 	w, c := respondLate(t)
 	if c.closed {
-		t.Fatal("closed 900 ms after an answer, and a second is allowed")
+		t.Fatal("closed 900 ms after a response, with an idle timeout of 1 s")
 	}
 	w.advance(2 * time.Second)
 	if !c.closed {
-		t.Fatal("not closed when it was idle after that")
+		t.Fatal("not closed after it became idle")
 	}
 }
 
@@ -166,7 +166,7 @@ func TestAConnectionFromBeforeServeMayEndBeforeIt(t *testing.T) {
 	w.advance(time.Second)
 	w.on(w.serverNode, s.Serve)
 	if len(w.started) != 0 || s.Connections() != 0 {
-		t.Fatalf("%d begun, %d open", len(w.started), s.Connections())
+		t.Fatalf("%d started, %d open", len(w.started), s.Connections())
 	}
 }
 
@@ -186,7 +186,7 @@ func TestWhoWaitsIsToldThatTheClientIsGone(t *testing.T) {
 	w.on(w.clientNode, c.conn.Close)
 	w.advance(time.Second)
 	if !reported || s.Abandoned() != 0 {
-		t.Errorf("told: %t; %d requests go on", reported, s.Abandoned())
+		t.Errorf("notified: %t; %d requests still in progress", reported, s.Abandoned())
 	}
 }
 
@@ -210,6 +210,6 @@ func TestRefusedRequestsHoldNothingWhenTheirConnectionHasEnded(t *testing.T) {
 		}
 	})
 	if len(w.started) != 3 || held != 0 || s.Abandoned() != 0 {
-		t.Errorf("of %d requests that were refused, %d hold memory, and %d are in progress", len(w.started), held, s.Abandoned())
+		t.Errorf("of %d rejected requests, %d hold memory, and %d are in progress", len(w.started), held, s.Abandoned())
 	}
 }

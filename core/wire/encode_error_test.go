@@ -31,16 +31,16 @@ func TestAnAnswerThatDoesNotFitEndsOneConnection(t *testing.T) {
 			w.started[2].Respond(protocol.NewProduceResponse(), func() { released++ })
 		})
 		if len(c.got) != 1 || c.got[0] != 1 || !c.closed || released != 3 {
-			t.Errorf("answers %d came, closed: %t, %d released", c.got, c.closed, released)
+			t.Errorf("responses %d arrived, closed: %t, %d released", c.got, c.closed, released)
 		}
 		if len(w.logs) != 1 || !strings.Contains(w.logs[0], "Produce request (version 3) cannot be encoded") || s.Traffic().Unwritten != 1 {
-			t.Errorf("it says %q, and counts %d", w.logs, s.Traffic().Unwritten)
+			t.Errorf("log %q, encode errors %d", w.logs, s.Traffic().Unwritten)
 		}
 		w.started = nil
 		other.sendRequests("M")
 		w.on(w.serverNode, func() { w.respond(w.started[0]) })
 		if len(other.got) != 1 || s.Unsent() != 0 {
-			t.Errorf("another client gets %d answers; %d bytes have not left", len(other.got), s.Unsent())
+			t.Errorf("another client got %d responses; %d bytes are unsent", len(other.got), s.Unsent())
 		}
 	}
 }

@@ -57,7 +57,7 @@ func (w *harness) on(n *kernel.Node, f func()) {
 	n.Deliver(w.Kernel.Now(), kernel.KindControl, false, 0, kernel.Call(func() { f(); done = true }))
 	w.advance(5 * time.Millisecond)
 	if !done {
-		w.t.Fatal("the node does not step")
+		w.t.Fatal("the node did not run the step")
 	}
 }
 

@@ -169,7 +169,7 @@ func TestWhatComesOutOfAFrameIsCapped(t *testing.T) {
 		t.Errorf("%v, %v", f[0].Err, f[1].Err)
 	}
 	if !errors.Is(f[3].Err, compress.ErrTooLarge) {
-		t.Errorf("a frame of a few kilobytes opens to four times what one batch may: %v", f[3].Err)
+		t.Errorf("a frame of a few kilobytes decompresses to four times the batch limit: %v", f[3].Err)
 	}
 	if f := inspectBatches(t, limit, fits); f[0].Err != nil {
 		t.Errorf("alone: %v", f[0].Err)

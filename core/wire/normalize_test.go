@@ -88,18 +88,18 @@ func TestNoAnswerHasMillionsOfRows(t *testing.T) {
 		fetch.Topics[0].Partitions[i].Partition = int32(i)
 	}
 	if f := inspected(t, fetch, 4); f.Err == nil {
-		t.Error("a fetch of 100,001 partitions is answered")
+		t.Error("a fetch of 100,001 partitions was accepted")
 	}
 	fetch.Topics[0].Partitions = fetch.Topics[0].Partitions[:90_000]
 	for i := range fetch.Topics[0].Partitions {
 		fetch.Topics[0].Partitions[i].Partition = int32(i % 7)
 	}
 	if f := inspected(t, fetch, 4); f.Err != nil || len(f.Message.(*protocol.FetchRequest).Topics[0].Partitions) != 7 {
-		t.Errorf("a fetch of seven partitions, again and again: %v", f.Err)
+		t.Errorf("a fetch that repeats seven partitions: %v", f.Err)
 	}
 	produce := protocol.NewProduceRequest()
 	produce.TopicData = []protocol.TopicProduceData{{Name: "t", PartitionData: make([]protocol.PartitionProduceData, many)}}
 	if f := inspected(t, produce, 3); f.Err == nil {
-		t.Error("a produce to 100,001 partitions is answered")
+		t.Error("a produce to 100,001 partitions was accepted")
 	}
 }

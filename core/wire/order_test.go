@@ -29,21 +29,21 @@ func TestConsecutiveProducesOverlapAndAnythingElseIsABarrier(t *testing.T) {
 			w.started = nil
 			for k, r := range slices.Backward(begun) {
 				if len(c.got) != before {
-					t.Fatalf("%s: an answer left before that of an earlier request", requested)
+					t.Fatalf("%s: a response was sent before that of an earlier request", requested)
 				}
 				w.on(w.serverNode, func() { w.respond(r) })
 				if k > 0 && len(w.started) > 0 {
-					t.Fatalf("%s: a request began before stage %d was answered", requested, i)
+					t.Fatalf("%s: a request started before stage %d completed", requested, i)
 				}
 			}
 		}
 		for i, id := range c.got {
 			if id != int32(i+1) {
-				t.Fatalf("%s: answers came in the order %v", requested, c.got)
+				t.Fatalf("%s: responses arrived in the order %v", requested, c.got)
 			}
 		}
 		if len(c.got) != len(requested) {
-			t.Fatalf("%s: %d answers", requested, len(c.got))
+			t.Fatalf("%s: %d responses", requested, len(c.got))
 		}
 	}
 	f("P", "P")
@@ -97,7 +97,7 @@ func TestConnectionsDoNotWaitForEachOther(t *testing.T) {
 	}
 	w.on(w.serverNode, func() { w.respond(w.started[1]) })
 	if len(a.got) != 0 || len(b.got) != 1 {
-		t.Fatalf("answers: %v and %v", a.got, b.got)
+		t.Fatalf("responses: %v and %v", a.got, b.got)
 	}
 }
 
@@ -112,7 +112,7 @@ func TestAnswersOfOneStepLeaveTogetherAndInOrder(t *testing.T) {
 		}
 	})
 	if !slices.Equal(c.got, []int32{1, 2, 3}) {
-		t.Fatalf("answers came as %v", c.got)
+		t.Fatalf("responses arrived in the order %v", c.got)
 	}
 }
 
@@ -122,7 +122,7 @@ func TestRequestsFromBeforeServeWaitForIt(t *testing.T) {
 	c := w.dial()
 	c.sendRequests("VM")
 	if len(w.started) != 0 {
-		t.Fatal("a request began before Serve")
+		t.Fatal("a request started before Serve")
 	}
 	w.on(w.serverNode, s.Serve)
 	if got := w.keys(); got != "V" {
@@ -131,7 +131,7 @@ func TestRequestsFromBeforeServeWaitForIt(t *testing.T) {
 	w.on(w.serverNode, func() { w.respond(w.started[0]) })
 	w.on(w.serverNode, func() { w.respond(w.started[1]) })
 	if !slices.Equal(c.got, []int32{1, 2}) {
-		t.Fatalf("answers came as %v", c.got)
+		t.Fatalf("responses arrived in the order %v", c.got)
 	}
 }
 
@@ -142,12 +142,12 @@ func TestARequestWithoutAnswerSendsNothingAndHoldsNothingBack(t *testing.T) {
 	c.sendRequests("PPM")
 	w.on(w.serverNode, func() { w.started[0].SkipResponse() })
 	if len(c.frames) != 0 {
-		t.Fatal("something was sent for a request without answer")
+		t.Fatal("something was sent for a request without a response")
 	}
 	w.on(w.serverNode, func() { w.respond(w.started[1]) })
 	w.on(w.serverNode, func() { w.respond(w.started[2]) })
 	if !slices.Equal(c.got, []int32{2, 3}) {
-		t.Fatalf("answers came as %v, want those of 2 and 3", c.got)
+		t.Fatalf("responses: got %v, want those of 2 and 3", c.got)
 	}
 }
 
@@ -161,13 +161,13 @@ func TestApiVersionsOfAnUnknownVersionIsAnsweredInVersionZero(t *testing.T) {
 	binary.BigEndian.PutUint16(frame[6:], 99)
 	c.send(frame)
 	if len(c.frames) != 1 {
-		t.Fatalf("%d answers; closed: %t", len(c.frames), c.closed)
+		t.Fatalf("%d responses; closed: %t", len(c.frames), c.closed)
 	}
 	var r protocol.Reader
 	r.Reset(c.frames[0], 1<<20)
 	id, m, err := protocol.DecodeResponse(&r, protocol.KeyApiVersions, 0)
 	if err != nil || id != 9 {
-		t.Fatalf("answer to %d: %v", id, err)
+		t.Fatalf("response to %d: %v", id, err)
 	}
 	response := m.(*protocol.ApiVersionsResponse)
 	api, _ := protocol.APIByKey(protocol.KeyApiVersions)
@@ -178,7 +178,7 @@ func TestApiVersionsOfAnUnknownVersionIsAnsweredInVersionZero(t *testing.T) {
 	c.sendRequests("V")
 	w.on(w.serverNode, func() { w.respond(w.started[0]) })
 	if len(c.got) != 2 {
-		t.Fatal("the connection does not go on")
+		t.Fatal("the connection no longer serves requests")
 	}
 }
 
@@ -219,17 +219,17 @@ func TestWhoWaitsIsHurried(t *testing.T) {
 	w.on(w.serverNode, func() { w.started[0].OnPressure(func() { urgent++ }) })
 	c.sendRequests("PP")
 	if urgent != 0 {
-		t.Error("a little that came behind it hurries it")
+		t.Error("small queued requests triggered the pressure callback")
 	}
 	hurry := func() { w.on(w.serverNode, w.lastAccepted.(env.PressureHandler).OnMemoryPressure) }
 	hurry()
 	hurry()
 	if urgent != 1 {
-		t.Errorf("it is hurried %d times", urgent)
+		t.Errorf("pressure callbacks: got %d, want 1", urgent)
 	}
 	w.on(w.serverNode, func() { w.respond(w.started[0]) })
 	hurry() // no effect, because Produce does not long-poll
 	if got := w.keys(); got != "FPP" {
-		t.Errorf("%q began", got)
+		t.Errorf("%q started", got)
 	}
 }

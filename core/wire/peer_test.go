@@ -73,7 +73,7 @@ func (w *harness) sendFromPeer(p *wire.Peer, all *outcomes, count int, timeout t
 			p.Send(m, 0, timeout).Then(func(r *wire.Reply, err error) {
 				switch {
 				case errors.Is(err, wire.ErrPeerTimeout):
-					(*all)[at] = "silent"
+					(*all)[at] = "timeout"
 				case err != nil:
 					(*all)[at] = "failed"
 				default:
@@ -102,7 +102,7 @@ func TestAPeerSendsRequestsWithoutWaitingForAnswers(t *testing.T) {
 	w.sendFromPeer(p, &all, 3, time.Minute) // while it is dialing
 	w.sendFromPeer(p, &all, 2, time.Minute)
 	if len(o.conns) != 1 || fmt.Sprint(o.conns[0].received) != "[1 2 3 4 5]" {
-		t.Fatalf("%d connections, the first was asked %v", len(o.conns), o.conns[0].received)
+		t.Fatalf("%d connections, the first received %v", len(o.conns), o.conns[0].received)
 	}
 	w.want(all, "", "", "", "", "")
 	for id := range int32(5) {
@@ -121,17 +121,17 @@ func TestASilentPeerFailsEverythingAskedAndIsDialledAnew(t *testing.T) {
 	w.advance(900 * time.Millisecond)
 	w.want(all, "", "")
 	w.advance(100 * time.Millisecond)
-	w.want(all, "silent", "silent")
+	w.want(all, "timeout", "timeout")
 	w.sendFromPeer(p, &all, 1, time.Second)
 	if len(o.conns) != 2 || !o.conns[0].closed {
 		t.Fatalf("%d connections, the first is closed: %t", len(o.conns), o.conns[0].closed)
 	}
 	o.conns[1].respond(3)
-	w.want(all, "silent", "silent", "3")
+	w.want(all, "timeout", "timeout", "3")
 	w.advance(time.Minute) // the timers of completed requests must be stopped
 	w.sendFromPeer(p, &all, 1, time.Second)
 	o.conns[1].respond(4)
-	w.want(all, "silent", "silent", "3", "4")
+	w.want(all, "timeout", "timeout", "3", "4")
 }
 
 // An old connection's close may be reported late, after the next connection is established.
@@ -149,11 +149,11 @@ func TestTheEndOfAnOldConnectionDoesNotTouchTheNextOne(t *testing.T) {
 	})
 	w.advance(10 * time.Second)
 	if outcome != "" || len(o.conns) != 2 || !o.conns[0].closed {
-		t.Fatalf("the next question ended with %q, %d connections", outcome, len(o.conns))
+		t.Fatalf("the next request ended with %q, %d connections", outcome, len(o.conns))
 	}
 	o.conns[1].respond(2)
 	if outcome != "<nil>" {
-		t.Fatalf("the next question ended with %q", outcome)
+		t.Fatalf("the next request ended with %q", outcome)
 	}
 }
 
@@ -167,7 +167,7 @@ func TestAnAnswerToAnotherRequestEndsTheConnection(t *testing.T) {
 	w.want(all, "failed", "failed")
 	w.advance(5 * time.Second)
 	if !o.conns[0].closed {
-		t.Fatal("the connection goes on")
+		t.Fatal("the connection stayed open")
 	}
 	w.sendFromPeer(p, &all, 1, time.Minute)
 	o.conns[1].respond(3)
@@ -215,14 +215,14 @@ func TestAnAnswerThatComesAfterItsTimeDoesNotMeetALaterQuestion(t *testing.T) {
 	w.Network.Block(w.clientNode, w.serverNode)
 	o.conns[0].respond(1) // still in flight at the timeout
 	w.advance(2 * time.Second)
-	w.want(all, "silent")
+	w.want(all, "timeout")
 	w.Network.Unblock(w.serverNode, w.clientNode)
 	w.Network.Unblock(w.clientNode, w.serverNode)
 	w.sendFromPeer(p, &all, 1, time.Minute)
 	w.advance(10 * time.Second)
-	w.want(all, "silent", "")
+	w.want(all, "timeout", "")
 	o.conns[1].respond(2)
-	w.want(all, "silent", "2")
+	w.want(all, "timeout", "2")
 }
 
 func TestAPeerThatTimesOutWhileItDialsDoesNotKeepTheConnection(t *testing.T) {
@@ -233,9 +233,9 @@ func TestAPeerThatTimesOutWhileItDialsDoesNotKeepTheConnection(t *testing.T) {
 	w.Network.SetFaults(slowNetwork())
 	w.sendFromPeer(p, &all, 1, 10*time.Millisecond)
 	w.advance(10 * time.Second)
-	w.want(all, "silent")
+	w.want(all, "timeout")
 	if len(o.conns) != 1 || !o.conns[0].closed || len(o.conns[0].received) != 0 {
-		t.Fatalf("%d connections; closed: %t, asked %v", len(o.conns), o.conns[0].closed, o.conns[0].received)
+		t.Fatalf("%d connections; closed: %t, received %v", len(o.conns), o.conns[0].closed, o.conns[0].received)
 	}
 }
 

@@ -91,7 +91,7 @@ func (c *conn) logIn(user, password string) *protocol.SaslAuthenticateResponse {
 func decoded[R protocol.Message](c *conn, key, version int16) R {
 	c.w.t.Helper()
 	if len(c.frames) == 0 {
-		c.w.t.Fatal("no answer came")
+		c.w.t.Fatal("no response arrived")
 	}
 	_, m, err := protocol.DecodeResponse(protocol.NewReader(c.frames[len(c.frames)-1], 1<<20), key, version)
 	if err != nil {
@@ -111,7 +111,7 @@ func TestWhoIsNotKnownGetsNothing(t *testing.T) {
 		g.started = nil
 	}
 	if len(g.logs) == 0 || !strings.Contains(g.logs[0], "must authenticate") {
-		t.Errorf("the operator reads %q", g.logs)
+		t.Errorf("log: %q", g.logs)
 	}
 }
 
@@ -163,7 +163,7 @@ func TestAWrongPasswordIsToldAfterAWhile(t *testing.T) {
 	c.send(handshake(1, 1, "PLAIN"))
 	c.send(authenticate(2, "alice", "wrong"))
 	if len(c.frames) != 1 {
-		t.Error("it is told at once")
+		t.Error("the failure was not delayed")
 	}
 	g.advance(2 * failureDelay)
 	a := decoded[*protocol.SaslAuthenticateResponse](c, protocol.KeySaslAuthenticate, 2)
@@ -192,12 +192,12 @@ func TestOldClientsLogInWithoutHeaders(t *testing.T) {
 		g.advance(2 * failureDelay)
 		if !isKnown {
 			if !c.closed || len(c.frames) != 1 {
-				t.Errorf("%s: closed: %v, answers: %d", password, c.closed, len(c.frames))
+				t.Errorf("%s: closed: %v, responses: %d", password, c.closed, len(c.frames))
 			}
 			continue
 		}
 		if c.closed || len(c.frames) != 2 || len(c.frames[1]) != 0 {
-			t.Fatalf("%s: closed: %v, answers: %q", password, c.closed, c.frames)
+			t.Fatalf("%s: closed: %v, responses: %q", password, c.closed, c.frames)
 		}
 		c.sendRequests("M")
 		if g.keys() != "M" {
@@ -213,13 +213,13 @@ func TestStrangersHaveOneSmallFrameAndTenSeconds(t *testing.T) {
 	c := g.dial()
 	c.send(requestAt(large, 2, 1))
 	if !c.closed {
-		t.Error("a long frame of a stranger is taken")
+		t.Error("a large frame from an unauthenticated client was accepted")
 	}
 	silent, known := g.dial(), g.dial()
 	known.logIn("alice", "open")
 	g.advance(11 * time.Second)
 	if !silent.closed || known.closed {
-		t.Errorf("after ten seconds a stranger's connection is closed: %v, that of somebody known: %v", silent.closed, known.closed)
+		t.Errorf("closed after ten seconds: unauthenticated connection %v, authenticated connection %v", silent.closed, known.closed)
 	}
 	m := protocol.NewMetadataRequest()
 	m.Topics = make([]protocol.MetadataRequestTopic, 200)
@@ -228,7 +228,7 @@ func TestStrangersHaveOneSmallFrameAndTenSeconds(t *testing.T) {
 	}
 	known.send(request(m, 3))
 	if g.keys() != "M" {
-		t.Errorf("a long frame of somebody known is not taken: %q", g.keys())
+		t.Errorf("a large frame from an authenticated client was rejected: %q", g.keys())
 	}
 }
 
@@ -238,7 +238,7 @@ func TestClientsWaitForABrokerThatStarts(t *testing.T) {
 	c.send(handshake(1, 1, "PLAIN"))
 	g.advance(15 * time.Second)
 	if c.closed || len(c.frames) > 0 {
-		t.Fatal("a client does not wait until the broker has started")
+		t.Fatal("the client was not held until the broker started")
 	}
 	g.on(g.serverNode, g.server.Serve)
 	c.send(authenticate(2, "alice", "open"))
@@ -262,7 +262,7 @@ func TestSessionsEnd(t *testing.T) {
 		t.Fatalf("%+v", a)
 	}
 	if a := other.logIn("bob", "open"); a.ErrorCode != protocol.ErrSaslAuthenticationFailed || !other.closed {
-		t.Errorf("a connection becomes another user's: %+v", a)
+		t.Errorf("a connection re-authenticated as another user: %+v", a)
 	}
 	g.advance(2 * time.Second)
 	fresh.sendRequests("M")
@@ -278,15 +278,15 @@ func TestRemovedUsersAreGone(t *testing.T) {
 	c.logIn("alice", "open")
 	g.on(g.serverNode, g.server.CloseRevoked)
 	if c.closed {
-		t.Fatal("nobody was removed")
+		t.Fatal("closed although no user was deleted")
 	}
 	g.removed = true
 	g.on(g.serverNode, g.server.CloseRevoked)
 	if !c.closed {
-		t.Error("the connection of a removed user stays")
+		t.Error("the connection of a deleted user stayed open")
 	}
 	if a := g.dial().logIn("alice", "open"); a.ErrorCode != protocol.ErrSaslAuthenticationFailed {
-		t.Errorf("a user that was removed meanwhile comes in: %+v", a)
+		t.Errorf("a deleted user authenticated: %+v", a)
 	}
 }
 
@@ -308,7 +308,7 @@ func TestPeersLogIn(t *testing.T) {
 		})
 		g.advance(2 * failureDelay)
 		if !responded || !errors.Is(got, want) || want != nil && !errors.Is(got, wire.ErrUnsent) {
-			t.Errorf("%s: answered: %v, %v, want %v", password, responded, got, want)
+			t.Errorf("%s: responded: %v, %v, want %v", password, responded, got, want)
 		}
 	}
 	if g.keys() != "M" || g.started[0].Connection().Principal() != security.User("node") {
