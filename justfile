@@ -144,7 +144,7 @@ failures:
     go build -tags mutants -o barnabas-mutants ./cmd/barnabas
     for name in ack-before-sync unclean-elected lost-long-poll-wakeup; do
         code=0
-        ./barnabas-mutants sim replay "sim/testdata/regressions/$name.plan" --picture "docs/failures/$name.html" >/dev/null || code=$?
+        ./barnabas-mutants sim replay "sim/testdata/regressions/$name.plan" --report "docs/failures/$name.html" >/dev/null || code=$?
         ((code == 6)) || { echo "$name: exit code $code, want 6"; exit 1; }
     done
 

@@ -21,7 +21,7 @@ import (
 func commands(rt *start.Runtime, s *simulate.Simulator) *cli.Command {
 	return &cli.Command{
 		Name:  "barnabas",
-		Short: "a Kafka-protocol broker, and its simulator",
+		Short: "a Kafka-compatible broker with a deterministic simulator",
 		Subcommands: []*cli.Command{
 			start.Command(rt),
 			topic.Command(),
@@ -43,7 +43,7 @@ func commands(rt *start.Runtime, s *simulate.Simulator) *cli.Command {
 			simulate.Command(s),
 			cli.CompletionCommand(),
 			cli.VersionCommand(),
-			cli.HelpCommand(map[string]func() string{"settings": configs.Help}),
+			cli.HelpCommand(map[string]func() string{"configs": configs.Help, "settings": configs.Help}),
 		},
 	}
 }

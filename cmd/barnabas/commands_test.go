@@ -42,88 +42,88 @@ func TestUsage(t *testing.T) {
 		code  int
 		want  string // prefix of stdout if the code is 0, otherwise of stderr
 	}{
-		{"", 2, "barnabas: a Kafka-protocol broker, and its simulator"},
-		{"--help", 0, "barnabas: a Kafka-protocol broker, and its simulator"},
-		{"help", 0, "barnabas: a Kafka-protocol broker, and its simulator"},
-		{"help sim run", 0, "barnabas sim run: run seeds and check what they promise"},
-		{"sim run -h", 0, "barnabas sim run: run seeds and check what they promise"},
-		{"help settings", 0, "SETTING"},
-		{"help strat", 2, `barnabas help: there is no command "strat"; the nearest is barnabas start`},
-		{"help start now", 2, `barnabas help: barnabas start has no commands below it`},
-		{"strat", 2, `barnabas: there is no command "strat"; the nearest is barnabas start`},
-		{"sim", 2, "barnabas sim: run simulated clusters"},
-		{"sim rnu", 2, `barnabas sim: there is no command "rnu"; the nearest is barnabas sim run`},
+		{"", 2, "barnabas: a Kafka-compatible broker with a deterministic simulator"},
+		{"--help", 0, "barnabas: a Kafka-compatible broker with a deterministic simulator"},
+		{"help", 0, "barnabas: a Kafka-compatible broker with a deterministic simulator"},
+		{"help sim run", 0, "barnabas sim run: run seeds and check the invariants"},
+		{"sim run -h", 0, "barnabas sim run: run seeds and check the invariants"},
+		{"help configs", 0, "SETTING"},
+		{"help strat", 2, `barnabas help: unknown command "strat"; did you mean barnabas start`},
+		{"help start now", 2, `barnabas help: barnabas start has no subcommands`},
+		{"strat", 2, `barnabas: unknown command "strat"; did you mean barnabas start`},
+		{"sim", 2, "barnabas sim: run deterministic simulations of a cluster"},
+		{"sim rnu", 2, `barnabas sim: unknown command "rnu"; did you mean barnabas sim run`},
 		{"version", 0, "barnabas "},
 		{"--version", 0, "barnabas "},
-		{"version now", 2, `barnabas version: "now" is no flag of barnabas version`},
-		{"start --lisen x", 2, "barnabas start: there is no flag --lisen; the nearest is --listen"},
+		{"version now", 2, `barnabas version: unexpected argument "now"`},
+		{"start --lisen x", 2, "barnabas start: unknown flag --lisen; did you mean --listen"},
 		{"start --listen", 2, "barnabas start: flag needs an argument: --listen"},
 		{"start --listen localhost", 2, `barnabas start: --listen: "localhost" has no port; write HOST:PORT, with port 0 for a free one`},
 		{"start --listen ::1:9092", 2, `barnabas start: --listen: host "::1" of "::1:9092" is none; write an IPv6 address in brackets, as [::1]:9092`},
-		{"start --set num.partitions", 2, `barnabas start: --set "num.partitions" is no setting; write key=value`},
+		{"start --set num.partitions", 2, `barnabas start: --set "num.partitions": want key=value`},
 		{"start --set num.partition=1", 2, "barnabas start: num.partition (flag --set): there is no such setting; the nearest is num.partitions"},
 		{"start --set num.partitions=0", 2, "barnabas start: num.partitions=0 (flag --set) is too small: take 1 or more"},
-		{"start --data a,b", 2, `barnabas start: --data "a,b" has a comma`},
+		{"start --data a,b", 2, `barnabas start: --data "a,b" contains a comma`},
 		{"start --faults=localhost", 2, `barnabas start: --faults: "localhost" has no port; write HOST:PORT, with port 0 for a free one`},
-		{"start data", 2, `barnabas start: "data" is no flag of barnabas start`},
-		{"start --config /does/not/exist", 1, "barnabas start: could not read the settings: open /does/not/exist:"},
-		{"topic", 2, "barnabas topic: make, look at, change and delete the topics of a cluster"},
-		{"topic lst", 2, `barnabas topic: there is no command "lst"; the nearest is barnabas topic list`},
-		{"topic list orders", 2, `barnabas topic list: "orders" is no flag of barnabas topic list`},
+		{"start data", 2, `barnabas start: unexpected argument "data"`},
+		{"start --config /does/not/exist", 1, "barnabas start: could not read the config file: open /does/not/exist:"},
+		{"topic", 2, "barnabas topic: create, describe, alter and delete topics"},
+		{"topic lst", 2, `barnabas topic: unknown command "lst"; did you mean barnabas topic list`},
+		{"topic list orders", 2, `barnabas topic list: unexpected argument "orders"`},
 		{"topic list -b localhost", 1, "barnabas topic list: cannot reach localhost:9092: nobody there"},
-		{"topic list -b localhost,", 2, `barnabas topic list: --bootstrap-server "localhost," names no broker before or behind a comma`},
-		{"topic create --topic foo", 2, "barnabas topic create: there is no flag --topic: the topic is a plain argument, as in barnabas topic create TOPIC..."},
-		{"consume -t p1", 2, "barnabas consume: there is no flag -t: the topic is a plain argument, as in barnabas consume TOPIC... [flags]"},
-		{"consume -y p1", 2, "barnabas consume: there is no flag -y; the nearest is --"},
+		{"topic list -b localhost,", 2, `barnabas topic list: --bootstrap-server "localhost," has an empty entry`},
+		{"topic create --topic foo", 2, "barnabas topic create: unknown flag --topic: pass the topic as an argument, as in barnabas topic create TOPIC..."},
+		{"consume -t p1", 2, "barnabas consume: unknown flag -t: pass the topic as an argument, as in barnabas consume TOPIC... [flags]"},
+		{"consume -y p1", 2, "barnabas consume: unknown flag -y; --help lists the flags"},
 		{"explain -1", 0, "-1  UNKNOWN_SERVER_ERROR\n"},
 		{"explain -1 --output json", 0, `{"`},
 		{"explain -- -1", 0, "-1  UNKNOWN_SERVER_ERROR\n"},
-		{"explain -7", 2, "barnabas explain: there is no error code -7"},
-		{"topic list -b localhost:1", 1, "barnabas topic list: cannot reach localhost:1: nobody there; is a broker running there? start it as before, or name another with -b"},
-		{"topic describe --output yaml", 2, `barnabas topic describe: --output "yaml" is none of table, json`},
-		{"topic describe orders -b localhost:1", 1, "barnabas topic describe: cannot reach localhost:1: nobody there; is a broker running there? start it as before, or name another with -b"},
-		{"topic create", 2, "barnabas topic create: name a topic"},
-		{"topic create x -p 0", 2, "barnabas topic create: --partitions and --replication-factor are 1 or more"},
-		{"topic alter x", 2, "barnabas topic alter: say what to change: --partitions N, --set key=value or --unset key"},
-		{"topic alter x --set a", 2, `barnabas topic alter: --set "a" is no setting; write key=value`},
-		{"topic alter x --unset retention", 2, "barnabas topic alter: there is no topic setting retention; the nearest is retention.ms"},
-		{"topic delete x", 2, "barnabas topic delete: nobody can be asked here: add --yes to delete x and all their records"},
-		{"produce", 2, "barnabas produce: name one topic"},
-		{"produce a -p -2", 2, "barnabas produce: --partition -2 is out of bounds: take 0 or more, or -1 for any"},
-		{"produce a b", 2, "barnabas produce: name one topic"},
-		{"produce a -z zip", 2, `barnabas produce: --compression "zip" is none of none, gzip, snappy, lz4, zstd; the nearest is gzip`},
-		{"produce a -a 2", 2, `barnabas produce: --acks "2" is none of all, 1, 0`},
-		{"produce a -H x", 2, `barnabas produce: --header: "x" is no header; write name=value`},
-		{"produce a --batch-bytes 1", 2, "barnabas produce: --batch-bytes 1 is out of bounds: take 1024 to 1073741824"},
+		{"explain -7", 2, "barnabas explain: unknown error code -7"},
+		{"topic list -b localhost:1", 1, "barnabas topic list: cannot reach localhost:1: nobody there; is the broker running? Restart it, or specify another with -b"},
+		{"topic describe --output yaml", 2, `barnabas topic describe: --output "yaml" is not one of table, json`},
+		{"topic describe orders -b localhost:1", 1, "barnabas topic describe: cannot reach localhost:1: nobody there; is the broker running? Restart it, or specify another with -b"},
+		{"topic create", 2, "barnabas topic create: specify a topic"},
+		{"topic create x -p 0", 2, "barnabas topic create: --partitions and --replication-factor must be at least 1"},
+		{"topic alter x", 2, "barnabas topic alter: specify a change: --partitions N, --set key=value or --unset key"},
+		{"topic alter x --set a", 2, `barnabas topic alter: --set "a": want key=value`},
+		{"topic alter x --unset retention", 2, "barnabas topic alter: unknown topic config retention; the nearest is retention.ms"},
+		{"topic delete x", 2, "barnabas topic delete: cannot ask for confirmation without a terminal; add --yes to delete x and all their records"},
+		{"produce", 2, "barnabas produce: specify exactly one topic"},
+		{"produce a -p -2", 2, "barnabas produce: --partition -2 is out of range: must be at least 0, or -1 for any"},
+		{"produce a b", 2, "barnabas produce: specify exactly one topic"},
+		{"produce a -z zip", 2, `barnabas produce: --compression "zip" is not one of none, gzip, snappy, lz4, zstd; did you mean gzip`},
+		{"produce a -a 2", 2, `barnabas produce: --acks "2" is not one of all, 1, 0`},
+		{"produce a -H x", 2, `barnabas produce: --header: invalid header "x"; want name=value`},
+		{"produce a --batch-bytes 1", 2, "barnabas produce: --batch-bytes 1 is out of range: must be 1024 to 1073741824"},
 		{"produce a -b x:y", 2, `barnabas produce: --bootstrap-server: port "y" of "x:y" is none`},
-		{"produce a -b a:1,b:2", 1, "barnabas produce: cannot reach a:1: nobody there; is a broker running there?"},
-		{"consume", 2, "barnabas consume: name one topic"},
-		{"consume orders-*", 2, `barnabas consume: no topic has a name as one of ["orders-*"]; for every topic whose name matches add --pattern`},
+		{"produce a -b a:1,b:2", 1, "barnabas produce: cannot reach a:1: nobody there; is the broker running?"},
+		{"consume", 2, "barnabas consume: specify at least one topic"},
+		{"consume orders-*", 2, `barnabas consume: ["orders-*"] contains an invalid topic name; add --pattern to match a regular expression`},
 		{"consume ( --pattern", 2, "barnabas consume: --pattern: error parsing regexp: missing closing )"},
-		{"consume a -n 0", 2, "barnabas consume: --count 0 is out of bounds: take 1 or more"},
-		{"consume a -f %s --output json", 2, "barnabas consume: --format says all by itself"},
-		{"consume a -o middle", 2, `barnabas consume: --offset "middle" is no place to begin: take start, end, N, -N or @MS`},
-		{"consume a -o @noon", 2, `barnabas consume: --offset "@noon" is no time: write ms since 1970, or as @2006-01-02T15:04:05Z`},
+		{"consume a -n 0", 2, "barnabas consume: --count 0 is out of range: must be at least 1"},
+		{"consume a -f %s --output json", 2, "barnabas consume: --format cannot be used with --output json"},
+		{"consume a -o middle", 2, `barnabas consume: invalid --offset "middle": use start, end, N, -N, @MS`},
+		{"consume a -o @noon", 2, `barnabas consume: invalid time in --offset "@noon": use Unix milliseconds, @2006-01-02T15:04:05Z`},
 		{"sim run --seed x", 2, `barnabas sim run: invalid argument "x" for "--seed" flag`},
-		{"sim run --seed 1 --seeds 2", 2, "barnabas sim run: --seed S is one seed; for several take --seeds N and --first-seed S"},
-		{"sim run --seed 1 --first-seed 2", 2, "barnabas sim run: --seed S is one seed"},
-		{"sim run --seeds 0", 2, "barnabas sim run: --seeds 0 is out of bounds: take 1 to"},
-		{"sim run --first-seed 18446744073709551615 --seeds 2", 2, "barnabas sim run: --first-seed 18446744073709551615 with --seeds 2 goes beyond"},
+		{"sim run --seed 1 --seeds 2", 2, "barnabas sim run: --seed cannot be used with --seeds or --first-seed"},
+		{"sim run --seed 1 --first-seed 2", 2, "barnabas sim run: --seed cannot be used with"},
+		{"sim run --seeds 0", 2, "barnabas sim run: --seeds 0 is out of range: must be 1 to"},
+		{"sim run --first-seed 18446744073709551615 --seeds 2", 2, "barnabas sim run: --first-seed 18446744073709551615 with --seeds 2 exceeds"},
 		{"sim run --first-seed 18446744073709551615", 0, "SEED"},
 		{"sim run --seed 0", 0, "SEED"},
-		{"sim run --minutes 0", 2, "barnabas sim run: --minutes 0 is out of bounds"},
-		{"sim run --minutes -1", 2, "barnabas sim run: --minutes -1 is out of bounds"},
-		{"sim run --minutes NaN", 2, "barnabas sim run: --minutes NaN is out of bounds"},
-		{"sim run --minutes 1e300", 2, "barnabas sim run: --minutes 1e+300 is out of bounds"},
-		{"sim run --brokers 0", 2, "barnabas sim run: --brokers 0 is out of bounds: take 1 to 1000"},
-		{"sim run --clients -1", 2, "barnabas sim run: --clients -1 is out of bounds: take 1 to 1000"},
-		{"sim run --seeds 2 --history h", 2, "barnabas sim run: --history h is of one run, and there are 2 seeds; take --seed S"},
-		{"sim run --jobs 0", 2, "barnabas sim run: --jobs 0 is out of bounds: take 1 to 1000"},
-		{"sim run --output yaml", 2, `barnabas sim run: --output "yaml" is none of table, json; the nearest is table`},
-		{"sim run --profile swam", 2, `barnabas sim run: there is no profile "swam"; the nearest is swarm (--profile help lists them)`},
+		{"sim run --minutes 0", 2, "barnabas sim run: --minutes 0 is out of range"},
+		{"sim run --minutes -1", 2, "barnabas sim run: --minutes -1 is out of range"},
+		{"sim run --minutes NaN", 2, "barnabas sim run: --minutes NaN is out of range"},
+		{"sim run --minutes 1e300", 2, "barnabas sim run: --minutes 1e+300 is out of range"},
+		{"sim run --brokers 0", 2, "barnabas sim run: --brokers 0 is out of range: must be 1 to 1000"},
+		{"sim run --clients -1", 2, "barnabas sim run: --clients -1 is out of range: must be 1 to 1000"},
+		{"sim run --seeds 2 --history h", 2, "barnabas sim run: --history h holds one run, but there are 2 seeds; use --seed S"},
+		{"sim run --jobs 0", 2, "barnabas sim run: --jobs 0 is out of range: must be 1 to 1000"},
+		{"sim run --output yaml", 2, `barnabas sim run: --output "yaml" is not one of table, json; did you mean table`},
+		{"sim run --profile swam", 2, `barnabas sim run: unknown profile "swam"; did you mean swarm? (--profile help lists them)`},
 		{"sim run --profile help", 0, "swarm        all\ncalm         none\n"},
-		{"sim run --mutant ack-before-sink", 2, `barnabas sim run: there is no mutant "ack-before-sink"; the nearest is ack-before-sync (barnabas sim mutants lists them)`},
-		{"sim mutants --output yaml", 2, `barnabas sim mutants: --output "yaml" is none of table, json`},
+		{"sim run --mutant ack-before-sink", 2, `barnabas sim run: unknown mutant "ack-before-sink"; did you mean ack-before-sync? (barnabas sim mutants lists them)`},
+		{"sim mutants --output yaml", 2, `barnabas sim mutants: --output "yaml" is not one of table, json`},
 	} {
 		p := newTestProgram()
 		code := p.Run(strings.Fields(c.words))
@@ -146,7 +146,7 @@ func TestHelpNamesEveryFlagAndSetting(t *testing.T) {
 		{"help topic list", "-b --bootstrap-server HOST:PORT localhost:9092 --output BARNABAS_BOOTSTRAP_SERVER"},
 		{"help topic describe", "[TOPIC...] -b --bootstrap-server --output"},
 		{"help sim run", "--seed --seeds --first-seed --minutes --brokers --clients --profile --mutant --jobs --keep-going --save --output"},
-		{"help settings", "node.id (broker.id) journal.segment.bytes 16777216"},
+		{"help configs", "node.id (broker.id) journal.segment.bytes 16777216"},
 	} {
 		p := newTestProgram()
 		p.Run(strings.Fields(c.words))
@@ -180,16 +180,16 @@ func TestUnwritableOutputIsExitOne(t *testing.T) {
 func TestStrangers(t *testing.T) {
 	t.Parallel()
 	for name, response := range map[string]func(net.Conn){
-		"it closed the connection": func(conn net.Conn) { _ = conn.Close() },
-		"its answer of 1213486160 bytes is none of Kafka's protocol": func(conn net.Conn) {
+		"connection closed by peer": func(conn net.Conn) { _ = conn.Close() },
+		"a response size of 1213486160 bytes is not the Kafka protocol": func(conn net.Conn) {
 			_, _ = io.WriteString(conn, "HTTP/1.1 400 Bad Request\r\n\r\n")
 		},
-		"no answer": func(net.Conn) {},
+		"timed out": func(net.Conn) {},
 	} {
 		for _, words := range []string{"topic list", "topic create x", "consume x", "produce x"} {
 			t.Run(words+": "+name, func(t *testing.T) {
 				t.Parallel()
-				if name == "no answer" && testing.Short() {
+				if name == "timed out" && testing.Short() {
 					t.Skip("waits until the client's patience ends")
 				}
 				listener, err := net.Listen("tcp", "127.0.0.1:0")
@@ -209,7 +209,7 @@ func TestStrangers(t *testing.T) {
 				p.Dial = cli.DialTCP
 				address := listener.Addr().String()
 				code := p.Run(append(strings.Fields(words), "-b", address))
-				if want := address + " takes connections but does not answer as a Kafka broker: " + name; code != 1 || !strings.Contains(p.Err.String(), want) {
+				if want := address + " accepts connections but does not respond as a Kafka broker: " + name; code != 1 || !strings.Contains(p.Err.String(), want) {
 					t.Errorf("exit %d: %s", code, p.Err.String())
 				}
 			})
@@ -234,16 +234,16 @@ func TestStartClusterRefuses(t *testing.T) {
 		code  int
 		want  string
 	}{
-		{"--brokers 0", cli.ExitUsage, "--brokers 0: take 1, or 3 to 9"},
-		{"--brokers -3", cli.ExitUsage, "--brokers -3: take 1, or 3 to 9"},
-		{"--brokers 2", cli.ExitUsage, "--brokers 2: take 1, or 3 to 9"},
-		{"--brokers 10", cli.ExitUsage, "--brokers 10: take 1, or 3 to 9"},
+		{"--brokers 0", cli.ExitUsage, "--brokers 0: use 1, or 3 to 9"},
+		{"--brokers -3", cli.ExitUsage, "--brokers -3: use 1, or 3 to 9"},
+		{"--brokers 2", cli.ExitUsage, "--brokers 2: use 1, or 3 to 9"},
+		{"--brokers 10", cli.ExitUsage, "--brokers 10: use 1, or 3 to 9"},
 		{"--brokers three", cli.ExitUsage, "three"},
-		{"--brokers 3 --listen localhost:0 --listen localhost:0 --data " + fresh, cli.ExitUsage, "takes one listener"},
+		{"--brokers 3 --listen localhost:0 --listen localhost:0 --data " + fresh, cli.ExitUsage, "needs exactly one listener"},
 		{"--brokers 3 --listen :0 --data " + fresh, cli.ExitUsage, "advertised.listeners"},
 		{"--brokers 3 --listen localhost:65535 --data " + fresh, cli.ExitFailure, "there are no 3 ports from 65535 on"},
-		{"--brokers 3 --listen localhost:0 --data " + single, cli.ExitFailure, "is the folder of a single broker"},
-		{"--brokers 5 --listen localhost:0 --data " + of3, cli.ExitFailure, "holds a cluster of 3 brokers, not of 5: start it with --brokers 3"},
+		{"--brokers 3 --listen localhost:0 --data " + single, cli.ExitFailure, "belongs to a single broker"},
+		{"--brokers 5 --listen localhost:0 --data " + of3, cli.ExitFailure, "holds a cluster of 3 brokers, not 5: start it with --brokers 3"},
 		{"--listen localhost:0 --data " + of3, cli.ExitFailure, "holds a cluster of 3 brokers: start it with --brokers 3"},
 	} {
 		p := newTestProgram()
@@ -256,7 +256,7 @@ func TestStartClusterRefuses(t *testing.T) {
 		}
 	}
 	p := newTestProgram()
-	if code := p.Run([]string{"doctor", "--data", of3}); code != cli.ExitFailure || !strings.Contains(p.Err.String(), "as --data "+filepath.Join(of3, "broker-1")) {
+	if code := p.Run([]string{"doctor", "--data", of3}); code != cli.ExitFailure || !strings.Contains(p.Err.String(), "as in --data "+filepath.Join(of3, "broker-1")) {
 		t.Errorf("the doctor of a cluster's folder: exit %d\n%s", code, p.Err.String())
 	}
 	if _, err := os.Stat(fresh); !errors.Is(err, os.ErrNotExist) {

@@ -49,7 +49,7 @@ func TestRealConsumeWithoutCoordinator(t *testing.T) {
 	if err := p.cmd.Process.Signal(os.Interrupt); err != nil {
 		t.Fatal(err)
 	}
-	want := regexp.MustCompile(`\Abarnabas consume: joining group billing; .*\nbarnabas consume: could not write down how far group billing has read, .*\n\z`)
+	want := regexp.MustCompile(`\Abarnabas consume: joining group billing; .*\nbarnabas consume: could not commit the offsets of group billing, .*\n\z`)
 	if code := p.waitExit(t); code != 0 || !want.MatchString(p.stderr()) {
 		t.Errorf("exit %d, %s", code, p.stderr())
 	}
@@ -69,8 +69,8 @@ func TestRealConsumeLosesBroker(t *testing.T) {
 	b = startBroker(t, dir, "--listen", b.address())
 	produceRecords(t, b, "topic", 1)
 	waitFor(t, p, "the second record", func() bool { return strings.Count(readFile(p.stdoutPath), "\n") == 2 })
-	want := regexp.MustCompile(`\Abarnabas consume: cannot reach \S+:` + b.port() + `: connection refused; trying again
-barnabas consume: \S+:` + b.port() + ` answers again\n\z`)
+	want := regexp.MustCompile(`\Abarnabas consume: cannot reach \S+:` + b.port() + `: connection refused; retrying
+barnabas consume: \S+:` + b.port() + ` is reachable again\n\z`)
 	waitFor(t, p, "the message about its return", func() bool { return want.MatchString(p.stderr()) })
 }
 

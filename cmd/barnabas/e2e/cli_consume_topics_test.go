@@ -27,8 +27,8 @@ func TestRealConsumeSeveralTopics(t *testing.T) {
 		{"--pattern orders-.*", "orders-a 0\norders-a 1\norders-b 0\norders-b 1\n"},
 		{"--pattern old.* orders-b -o -1", "old-orders-a 1\norders-b 1\n"},
 		{"--pattern orders-a|old.* -o 1 -p 0", "old-orders-a 1\norders-a 1\n"},
-		{"orders-a absent", "barnabas consume: topic absent: UNKNOWN_TOPIC_OR_PARTITION: this broker does not host that topic or partition\n"},
-		{"--pattern orders", "barnabas consume: no topic's name matches orders (a regular expression: .* stands for any letters)\n"},
+		{"orders-a absent", "barnabas consume: topic \"absent\" does not exist (UNKNOWN_TOPIC_OR_PARTITION)\n"},
+		{"--pattern orders", "barnabas consume: no topic matches orders (a regular expression: use .* for any characters)\n"},
 	} {
 		p := startCLI(t, append([]string{"consume", "-e", "-f", `%t %o\n`, "-b", b.address()}, strings.Fields(c.args)...)...)
 		p.waitExit(t)

@@ -120,12 +120,12 @@ func TestRealDoctor(t *testing.T) {
 				`log         name orders-0  number 2  start 0  end 35  bytes \d+  segments \d+  only in the journal 0\n`,
 				`batches     good \d+  bytes \d+\n`,
 			},
-			last: `redo [12] commits \(\d+ bytes\) after a clean stop, and serve everything`,
+			last: `replay [12] commits \(\d+ bytes\) after a clean stop, and serve everything`,
 		},
 		{
 			name: "kill", kill: true, args: "--deep", code: 0,
 			want: []string{`journal     after a crash  commits to redo \d+`, `name orders-0  number 2  start 0  end 35  bytes \d+  segments \d+  only in the journal [1-9]`},
-			last: `redo \d+ commits \(\d+ bytes\) after a crash, and serve everything`,
+			last: `replay \d+ commits \(\d+ bytes\) after a crash, and serve everything`,
 		},
 		{
 			name: "damaged commit", kill: true, code: 6,
@@ -136,7 +136,7 @@ func TestRealDoctor(t *testing.T) {
 				})
 			},
 			want: []string{`commit      DAMAGED: .*` + firstJournalSegment + `, position \d+: commit \d+ was durable and is damaged\n`, `doubt       log orders-0  base 33  last 33  DAMAGED: `},
-			last: `redo \d+ commits .* after a crash, and serve everything but what is damaged: 1 ranges of offsets offline`,
+			last: `replay \d+ commits .* after a crash, and serve everything except the corrupt data: 1 offset ranges offline`,
 		},
 		{
 			name: "damaged segment", args: "--deep", code: 6,
@@ -144,20 +144,20 @@ func TestRealDoctor(t *testing.T) {
 				editFile(t, filepath.Join(dir, ordersLog), func(p []byte) []byte { p[70] ^= 1; return p })
 			},
 			want: []string{`doubt       log orders-0  base 0  last 0  DAMAGED: .*` + ordersLog + `, position 0: record batch fails its CRC-32C`},
-			last: `redo [12] commits .* everything but what is damaged: 1 ranges of offsets offline`,
+			last: `replay [12] commits .* everything except the corrupt data: 1 offset ranges offline`,
 		},
 		{
 			name: "missing segment", code: 6,
 			corrupt: func(t *testing.T, dir string) { removeFile(t, filepath.Join(dir, ordersLog)) },
-			want:    []string{`segment     file ` + ordersLog + `  base 0  last \d+  DAMAGED: the file can't be found`},
-			last:    `.* everything but what is damaged: 1 segment files missing or of the wrong size.*`,
+			want:    []string{`segment     file ` + ordersLog + `  base 0  last \d+  DAMAGED: the file is missing`},
+			last:    `.* everything except the corrupt data: 1 segment files missing or of the wrong size.*`,
 		},
 		{
 			name: "short segment", code: 6,
 			corrupt: func(t *testing.T, dir string) {
 				editFile(t, filepath.Join(dir, ordersLog), func(p []byte) []byte { return p[:len(p)-1] })
 			},
-			want: []string{`segment     file ` + ordersLog + `  base 0  last \d+  DAMAGED: the file has \d+ bytes, \d+ must be there`},
+			want: []string{`segment     file ` + ordersLog + `  base 0  last \d+  DAMAGED: file size: got \d+ bytes, want at least \d+`},
 			last: `.* 1 segment files missing or of the wrong size.*`,
 		},
 		{
@@ -173,7 +173,7 @@ func TestRealDoctor(t *testing.T) {
 				`checkpoint  name journal-0.checkpoint  is not whole \(the checkpoint fails its checksum, or is cut off\)\n`,
 				`fallback    is journal-0.checkpoint is not whole: .*; recovery goes on from journal-1.checkpoint, number \d+, and`,
 			},
-			last: `redo \d+ commits \(\d+ bytes\) after a clean stop, and serve everything`,
+			last: `replay \d+ commits \(\d+ bytes\) after a clean stop, and serve everything`,
 		},
 		{
 			name: "strangers", code: 0,
@@ -188,7 +188,7 @@ func TestRealDoctor(t *testing.T) {
 				}
 			},
 			want: []string{`stranger    folder lost-7\nstranger    file note\n`, `stranger    file orders-0/note\n`, `quarantine  file quarantine-commit-00000000000000000007`},
-			last: `redo [12] commits .*, and serve everything`,
+			last: `replay [12] commits .*, and serve everything`,
 		},
 		{
 			name: "another node", code: 0,
@@ -197,7 +197,7 @@ func TestRealDoctor(t *testing.T) {
 					return bytes.Replace(p, []byte("node.id=1"), []byte("node.id=7"), 1)
 				})
 			},
-			last: `redo [12] commits .*, and serve everything`,
+			last: `replay [12] commits .*, and serve everything`,
 		},
 		{
 			name: "newer format", code: 6,
@@ -207,12 +207,12 @@ func TestRealDoctor(t *testing.T) {
 				})
 			},
 			want: []string{`is of a version that is not known here\n`},
-			last: `be refused: .*meta\.properties: version "?9"? is not known here: start a newer version on this folder`,
+			last: `fail: .*meta\.properties: version "?9"? is not known here: start a newer version on this folder`,
 		},
 		{
 			name: "journal lost", code: 6,
 			corrupt: func(t *testing.T, dir string) { removeFile(t, filepath.Join(dir, firstJournalSegment)) },
-			last:    `be refused: .*files were removed from the folder.*|be refused: .*does not continue this journal.*`,
+			last:    `fail: .*files were removed from the folder.*|fail: .*does not continue this journal.*`,
 		},
 	} {
 		t.Run(c.name, func(t *testing.T) {
@@ -261,18 +261,18 @@ func TestRealDoctorOfOtherFolders(t *testing.T) {
 	t.Parallel()
 	empty, used := t.TempDir(), filepath.Join(t.TempDir(), "data")
 	out, _, code := runReadOnly(t, empty, "doctor", "--data", empty)
-	if code != 0 || !strings.HasSuffix(out, "verdict     a start would: make a new log directory here\n") {
+	if code != 0 || !strings.HasSuffix(out, "verdict     a start would: initialize a new data directory\n") {
 		t.Errorf("exit %d:\n%s", code, out)
 	}
 	b := startBroker(t, used)
 	p := startCLI(t, "doctor", "--data", used, "--output", "json")
 	want := fmt.Sprintf("process %d: another process uses it", b.cmd.Process.Pid)
-	if code := p.waitExit(t); code != 6 || strings.Count(readFile(p.stdoutPath), want) < 2 || !strings.Contains(readFile(p.stdoutPath), `{"item":"verdict","a_start_would":"be refused: `) {
+	if code := p.waitExit(t); code != 6 || strings.Count(readFile(p.stdoutPath), want) < 2 || !strings.Contains(readFile(p.stdoutPath), `{"item":"verdict","a_start_would":"fail: `) {
 		t.Errorf("exit %d, no %q:\n%s", code, want, readFile(p.stdoutPath))
 	}
 	checkProduceOffset(t, b, createDefaultTopic(t, b), 0)
 	p = startCLI(t, "doctor", "--data", filepath.Join(empty, "absent"))
-	if code := p.waitExit(t); code != 1 || !strings.Contains(p.stderr(), "name the data folder with --data") {
+	if code := p.waitExit(t); code != 1 || !strings.Contains(p.stderr(), "specify the data directory with --data") {
 		t.Errorf("exit %d: %s", code, p.stderr())
 	}
 }

@@ -60,7 +60,7 @@ func TestRealPartitionsThatEndApplications(t *testing.T) {
 		output string
 		args   []string
 	}{
-		{exitUsage, "barnabas topic alter: nobody can be asked here: add --yes to add partitions to lines, and end the Kafka Streams application words\n", []string{"lines", "-p", "2"}},
+		{exitUsage, "barnabas topic alter: cannot ask for confirmation without a terminal; add --yes to add partitions to lines, which shuts down the Kafka Streams application words\n", []string{"lines", "-p", "2"}},
 		{exitOK, "", []string{"lines", "-p", "2", "--dry-run"}},
 		{exitOK, "", []string{"others", "-p", "2"}},
 		{exitOK, "", []string{"lines", "-p", "2", "--yes"}},

@@ -50,7 +50,7 @@ func TestRealTopicCommands(t *testing.T) {
 		{"topic describe other --output json", 0, `\{"topic":"other","id":"` + id + `","settings":\{\},"partitions":\[` +
 			`\{"partition":0,"leader":1,"replicas":\[1\],"isr":\[1\],"start":0,"end":0,"stable":0\},\{.*\}\]\}\n` +
 			`\{"broker":1,"address":"[^"]+:[0-9]+","durability":"fsync","promise":".*"\}\n`},
-		{"topic describe nothing", 1, `barnabas topic describe: topic nothing: UNKNOWN_TOPIC_OR_PARTITION.*\n`},
+		{"topic describe nothing", 1, `barnabas topic describe: topic "nothing" does not exist \(UNKNOWN_TOPIC_OR_PARTITION\).*\n`},
 	} {
 		got, code := run(strings.Fields(c.args)...)
 		if code != c.code || !regexp.MustCompile(`\A`+c.want+`\z`).MatchString(got) {

@@ -65,15 +65,15 @@ func TestRealReassign(t *testing.T) {
 		}
 	}
 	f(exitUsage, "", "add --yes", "cluster", "reassign", "orders", "-r", "2")
-	f(exitOK, "", "6 partitions moved", "cluster", "reassign", "orders", "-r", "2", "--yes")
+	f(exitOK, "", "6 partitions reassigned", "cluster", "reassign", "orders", "-r", "2", "--yes")
 	write(100)
-	f(exitFailed, "", "__consumer_offsets[0] can't have 3 replicas on 2 brokers", "cluster", "reassign", "--drain", "2")
+	f(exitFailed, "", "__consumer_offsets[0] cannot have 3 replicas on 2 brokers", "cluster", "reassign", "--drain", "2")
 	moved := startCLI(t, "cluster", "reassign", "--drain", "2", "-r", "2", "--yes", "-b", nodes[0].address())
 	write(300)
 	if code := moved.waitExit(t); code != exitOK || !strings.Contains(readFile(moved.stdoutPath), "__consumer_offsets[") {
 		t.Fatalf("exit %d\n%s%s", code, readFile(moved.stdoutPath), moved.stderr())
 	}
-	f(exitOK, "", "no partition is being moved", "cluster", "reassign", "--status")
+	f(exitOK, "", "no reassignment is in progress", "cluster", "reassign", "--status")
 	for start := time.Now(); ; pollSleep() { // replicas are deleted asynchronously
 		left, err := filepath.Glob(filepath.Join(dir, "data2", "*-[0-9]*[0-9]"))
 		if err != nil {

@@ -46,7 +46,7 @@ func TestRealUnreachableBrokerIsUnregistered(t *testing.T) {
 		t.Fatal(err)
 	}
 	run(exitViolation, "under-replicated 0\nbroker 2 is unreachable from here", "cluster", "status")
-	run(exitFailed, "broker 2 is in service", "cluster", "unregister", "2")
+	run(exitFailed, "broker 2 is still running", "cluster", "unregister", "2")
 	run(exitFailed, "broker 7 is not registered", "cluster", "unregister", "7")
 	second.stop(t)
 	run(exitOK, "still assigned 1 replica", "cluster", "unregister", "2")

@@ -33,9 +33,19 @@ func TestWhatWasReleasedIsThere(t *testing.T) {
 		}
 		there := strings.FieldsFunc(text, func(r rune) bool { return strings.ContainsRune(" \t\n|`,", r) })
 		for _, name := range wanted {
-			if !slices.Contains(there, name) {
+			if !slices.Contains(there, name) && !acceptsFlag(t, of, name) {
 				t.Errorf("%s no longer has %s", of, name)
 			}
 		}
 	}
+}
+
+// acceptsFlag reports whether a command parses a flag that its help does not list, such as the
+// former name of a renamed flag. --help keeps the command from running.
+func acceptsFlag(t *testing.T, command, flag string) bool {
+	t.Helper()
+	if !strings.HasPrefix(flag, "--") {
+		return false
+	}
+	return startCLI(t, append(strings.Fields(command), flag+"=1", "--help")...).waitExit(t) == exitOK
 }

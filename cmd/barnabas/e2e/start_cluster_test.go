@@ -17,7 +17,7 @@ func TestRealStartOfThreeBrokers(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
 	b := startBroker(t, dir, "--brokers", "3")
-	if len(b.addresses) != 3 || !strings.Contains(b.stderr(), "die together") {
+	if len(b.addresses) != 3 || !strings.Contains(b.stderr(), "share one process and one disk") {
 		t.Errorf("ready at %q:\n%s", b.addresses, b.stderr())
 	}
 	t.Logf("ready in %v", b.startupTime)
@@ -36,7 +36,7 @@ func TestRealStartOfThreeBrokers(t *testing.T) {
 		t.Fatal(err)
 	}
 	b = startBroker(t, dir, "--brokers", "3", "--set", "broker.session.timeout.ms=1000", "--set", "broker.heartbeat.interval.ms=200")
-	if len(b.addresses) != 2 || !strings.Contains(b.stderr(), "broker 2 has failed, and the others go on") {
+	if len(b.addresses) != 2 || !strings.Contains(b.stderr(), "broker 2 has failed; the others continue") {
 		t.Errorf("ready at %q:\n%s", b.addresses, b.stderr())
 	}
 	checkClusterStatus(t, b, exitViolation, `{"voter":2,"log_end":-1,`, `"state":"silent"}`)

@@ -27,10 +27,10 @@ func TestRealStartThatFails(t *testing.T) {
 		code int
 		want []string // substrings of the last line before "see: …"
 	}{
-		{"taken port", []string{"--listen", b.address(), "--data", t.TempDir()}, 1, []string{b.address(), "in use", "another program listens there"}},
-		{"folder in use", []string{"--listen", "localhost:0", "--data", dir}, 1, []string{dir, "another broker runs in"}},
-		{"a file as folder", []string{"--listen", "localhost:0", "--data", file}, 1, []string{file, "is no folder"}},
-		{"folder below a file", []string{"--listen", "localhost:0", "--data", filepath.Join(file, "data")}, 1, []string{file, "is no folder"}},
+		{"taken port", []string{"--listen", b.address(), "--data", t.TempDir()}, 1, []string{b.address(), "in use", "another program is listening there"}},
+		{"folder in use", []string{"--listen", "localhost:0", "--data", dir}, 1, []string{dir, "another broker is running in"}},
+		{"a file as folder", []string{"--listen", "localhost:0", "--data", file}, 1, []string{file, "is not a directory"}},
+		{"folder below a file", []string{"--listen", "localhost:0", "--data", filepath.Join(file, "data")}, 1, []string{file, "is not a directory"}},
 		{"address of another machine", []string{"--listen", "192.0.2.1:0", "--data", t.TempDir()}, 1, []string{"192.0.2.1"}},
 		{"no such file of settings", []string{"--config", file + ".absent"}, 1, []string{file + ".absent"}},
 		{"unknown flag", []string{"--lisen", "localhost:0"}, 2, []string{"--lisen", "--listen"}},

@@ -12,8 +12,9 @@ import (
 	"barnabas/core/security"
 )
 
-const aclSyntaxHelp = `PRINCIPAL is the name of a user, User:NAME, or '*' for everybody. WHAT is consume, produce, or an operation of Kafka's: read, write, create,
-delete, alter, describe, describeconfigs, alterconfigs, all. A name that ends with * stands for all names that begin so.
+const aclSyntaxHelp = `PRINCIPAL is a user name, User:NAME, or '*' for all users. ACTION is consume, produce, or a Kafka
+operation: read, write, create, delete, alter, describe, describeconfigs, alterconfigs or all. A
+resource name that ends in * is a prefix.
 `
 
 const aclAllowHelp = aclSyntaxHelp + `
@@ -21,17 +22,18 @@ const aclAllowHelp = aclSyntaxHelp + `
   barnabas acl allow shop produce 'orders*'
   barnabas acl allow ops all '*' --group '*' --cluster
 
-It returns when all brokers go by it. ACLs count where the brokers' authorizer.class.name is set.
+The command returns once all brokers have the ACLs. They are enforced only if the brokers have
+authorizer.class.name set.
 
-Exit codes: 0 done, 1 not done, 2 wrong usage, or not confirmed.
+Exit codes: 0 success, 1 failure, 2 usage error or not confirmed.
 `
 
 const aclDenyHelp = aclSyntaxHelp + `
-What is denied stays denied, whatever else is allowed.
+A deny ACL takes precedence over every allow ACL.
 
   barnabas acl deny billing write orders
 
-Exit codes: 0 done, 1 not done, 2 wrong usage, or not confirmed.
+Exit codes: 0 success, 1 failure, 2 usage error or not confirmed.
 `
 
 func prepareACLAllow(p *cli.Program, flags *pflag.FlagSet) func() int {
@@ -47,7 +49,7 @@ func prepareACL(p *cli.Program, flags *pflag.FlagSet, path string, permission se
 	var resources aclFlags
 	f.RegisterConnection(p, flags)
 	resources.register(flags)
-	yes := flags.BoolP("yes", "y", false, "do not ask, also if it shuts out everybody else")
+	yes := flags.BoolP("yes", "y", false, "do not ask for confirmation, even if the ACL locks out other users")
 	return func() int {
 		rules, err := resources.parseRules(flags.Args(), permission)
 		return f.WithSession(path, err, func(s *client.Session) int {
@@ -56,7 +58,7 @@ func prepareACL(p *cli.Program, flags *pflag.FlagSet, path string, permission se
 				return p.Fail(path, err)
 			}
 			if len(unprotected) > 0 {
-				question := fmt.Sprintf("until now everybody may do everything to %s. Shut out all who have no ACL?", strings.Join(unprotected, ", "))
+				question := fmt.Sprintf("lock all users without an ACL out of %s, which is open to everyone now?", strings.Join(unprotected, ", "))
 				if err := p.Confirm(*yes, question); err != nil {
 					return p.FailUsage(path, err)
 				}

@@ -13,11 +13,12 @@ import (
 )
 
 const aclExplainHelp = aclSyntaxHelp + `
-It says whether the principal may do that, and which ACL or setting decides. If nothing allows it, it names the command that would.
+Shows whether the principal is authorized, and which ACL or config decides it. If no ACL allows the
+action, it prints the command that would.
 
   barnabas acl explain billing write orders
 
-Exit codes: 0 allowed, 1 refused, or could not be asked, 2 wrong usage.
+Exit codes: 0 allowed, 1 denied or the request failed, 2 usage error.
 `
 
 func prepareACLExplain(p *cli.Program, flags *pflag.FlagSet) func() int {
@@ -30,7 +31,7 @@ func prepareACLExplain(p *cli.Program, flags *pflag.FlagSet) func() int {
 		queries, err := resources.parseRules(flags.Args(), security.Allow)
 		for _, q := range queries {
 			if q.Pattern == security.PatternPrefixed || q.Name == security.Wildcard || q.Operation == security.OperationAll {
-				err = errors.Join(err, cli.Usagef("ask about one thing and one operation, not about several at once"))
+				err = errors.Join(err, cli.Usagef("explain needs exact resource names and a single operation, not wildcards or prefixes"))
 				break
 			}
 		}
@@ -72,11 +73,11 @@ func formatDecision(q *security.ACL, v *security.Decision) string {
 	case v.Reason == security.ByRule:
 		return fmt.Sprintf("%s: %s\n", word, formatRules([]security.ACL{v.Rule}))
 	case v.Reason == security.BySuperUser:
-		return fmt.Sprintf("%s: %s is among the brokers' super.users, who may do everything\n", word, cli.SafeName(q.Principal.String()))
+		return fmt.Sprintf("%s: %s is in the brokers' super.users, who may do everything\n", word, cli.SafeName(q.Principal.String()))
 	case v.Allowed:
 		return fmt.Sprintf("%s: there is no ACL for %s, and the brokers have allow.everyone.if.no.acl.found=true\n", word, formatResource(q))
 	}
-	return fmt.Sprintf("%s: nothing allows it; barnabas acl allow %s\n", word, allowArguments(q))
+	return fmt.Sprintf("%s: no ACL allows it; barnabas acl allow %s\n", word, allowArguments(q))
 }
 
 // allowArguments returns the arguments for "acl allow" that would grant q.

@@ -43,13 +43,13 @@ func formatOperation(o security.Operation) string {
 	case security.OperationAll:
 		return "do everything to"
 	case security.OperationDescribeConfigs:
-		return "see settings of"
+		return "describe the configs of"
 	case security.OperationAlterConfigs:
-		return "alter settings of"
+		return "alter the configs of"
 	case security.OperationClusterAction:
-		return "act as a node of"
+		return "perform cluster actions on"
 	case security.OperationIdempotentWrite:
-		return "produce without repeats to"
+		return "produce idempotently to"
 	}
 	return strings.ToLower(o.String())
 }

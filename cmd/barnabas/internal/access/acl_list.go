@@ -12,9 +12,9 @@ import (
 	"barnabas/core/security"
 )
 
-const aclListHelp = `It shows the ACLs of all, or of the principals that are named. The exact pattern of a name is in --output json.
+const aclListHelp = `Lists all ACLs, or those of the given principals. --output json includes each pattern type.
 
-Exit codes: 0 done, 1 could not be asked, 2 wrong usage.
+Exit codes: 0 success, 1 failure, 2 usage error.
 `
 
 func prepareACLList(p *cli.Program, flags *pflag.FlagSet) func() int {

@@ -19,10 +19,10 @@ type aclFlags struct {
 }
 
 func (f *aclFlags) register(flags *pflag.FlagSet) {
-	flags.StringArrayVarP(&f.groups, "group", "g", nil, "this consumer `group`, or those that begin with BEGINNING*; may be repeated")
-	flags.StringArrayVar(&f.transactionalIDs, "transactional-id", nil, "this transactional `id`, or those that begin with BEGINNING*; may be repeated")
-	flags.BoolVar(&f.cluster, "cluster", false, "the cluster as a whole")
-	flags.StringVar(&f.host, "host", security.Wildcard, "only when it comes from this IP `address`")
+	flags.StringArrayVarP(&f.groups, "group", "g", nil, "consumer `group`, or PREFIX* (repeatable)")
+	flags.StringArrayVar(&f.transactionalIDs, "transactional-id", nil, "transactional `id`, or PREFIX* (repeatable)")
+	flags.BoolVar(&f.cluster, "cluster", false, "the cluster resource")
+	flags.StringVar(&f.host, "host", security.Wildcard, "apply only to clients at this IP `address`")
 }
 
 // parsePrincipal accepts a user name, User:NAME, or * for all users.
@@ -36,18 +36,18 @@ func parsePrincipal(word string) security.Principal {
 // parseRules converts the arguments PRINCIPAL ACTION TOPIC... and the flags to ACLs.
 func (f *aclFlags) parseRules(args []string, permission security.Permission) ([]security.ACL, error) {
 	if len(args) < 2 {
-		return nil, cli.Usagef("say who may do what, as in billing consume orders")
+		return nil, cli.Usagef("specify a principal and an action, as in: billing consume orders")
 	}
 	principal, action, topics := parsePrincipal(args[0]), strings.ToLower(args[1]), args[2:]
 	var rules []security.ACL
 	add := func(o security.Operation, kind security.Resource, names []string) error {
 		if len(names) > 0 && !slices.Contains(operationsByResource[kind], o) {
-			return cli.Usagef("%s is nothing that is done to a %s; take one of %s", action, kind, operationNames(kind))
+			return cli.Usagef("operation %s does not apply to a %s; use one of %s", action, kind, operationNames(kind))
 		}
 		for _, name := range names {
 			rule := security.ACL{Resource: kind, Principal: principal, Host: f.host, Operation: o, Permission: permission}
 			if rule.Name, rule.Pattern = parsePattern(name); rule.Name == "" {
-				return cli.Usagef("%q is no name of a %s; for all, write '*'", name, kind)
+				return cli.Usagef("%q is not a valid %s name; use '*' for all", name, kind)
 			}
 			rules = append(rules, rule)
 		}
@@ -61,12 +61,12 @@ func (f *aclFlags) parseRules(args []string, permission security.Permission) ([]
 	switch o, known := parseOperation(action); {
 	case action == "consume":
 		if len(f.transactionalIDs) > 0 || f.cluster {
-			return nil, cli.Usagef("consume is about topics and groups")
+			return nil, cli.Usagef("consume applies only to topics and groups")
 		}
 		err = errors.Join(add(security.OperationRead, security.ResourceTopic, topics), add(security.OperationRead, security.ResourceGroup, f.groups))
 	case action == "produce":
 		if len(f.groups) > 0 || f.cluster {
-			return nil, cli.Usagef("produce is about topics and transactional ids")
+			return nil, cli.Usagef("produce applies only to topics and transactional IDs")
 		}
 		err = errors.Join(add(security.OperationWrite, security.ResourceTopic, topics),
 			add(security.OperationWrite, security.ResourceTransactionalID, f.transactionalIDs))
@@ -74,10 +74,10 @@ func (f *aclFlags) parseRules(args []string, permission security.Permission) ([]
 		err = errors.Join(add(o, security.ResourceTopic, topics), add(o, security.ResourceGroup, f.groups),
 			add(o, security.ResourceTransactionalID, f.transactionalIDs), add(o, security.ResourceCluster, cluster))
 	default:
-		return nil, cli.Usagef("%q is nothing that is allowed or denied; take consume, produce, or one of %s", args[1], operationNames(security.ResourceAny))
+		return nil, cli.Usagef("unknown action %q; use consume, produce, or one of %s", args[1], operationNames(security.ResourceAny))
 	}
 	if err == nil && len(rules) == 0 {
-		err = cli.Usagef("say what it is about: a topic, or --group, --transactional-id or --cluster")
+		err = cli.Usagef("specify a resource: a topic, --group, --transactional-id or --cluster")
 	}
 	return rules, err
 }

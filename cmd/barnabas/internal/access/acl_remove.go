@@ -12,12 +12,13 @@ import (
 )
 
 const aclRemoveHelp = aclSyntaxHelp + `
-Without WHAT it removes all ACLs of the principal, with it those that acl allow and acl deny would make of the same words.
+Without ACTION, removes all ACLs of the principal. With it, removes the ACLs that "acl allow" and
+"acl deny" create from the same arguments.
 
   barnabas acl remove billing consume orders --group invoices
   barnabas acl remove billing --yes
 
-Exit codes: 0 done, 1 not done, 2 wrong usage, or not confirmed.
+Exit codes: 0 success, 1 failure, 2 usage error or not confirmed.
 `
 
 func prepareACLRemove(p *cli.Program, flags *pflag.FlagSet) func() int {
@@ -26,7 +27,7 @@ func prepareACLRemove(p *cli.Program, flags *pflag.FlagSet) func() int {
 	var resources aclFlags
 	f.Register(p, flags)
 	resources.register(flags)
-	yes := flags.BoolP("yes", "y", false, "do not ask")
+	yes := flags.BoolP("yes", "y", false, "do not ask for confirmation")
 	return func() int {
 		filters, err := resources.parseFilters(flags)
 		return f.WithSession(path, err, func(s *client.Session) int {
@@ -39,7 +40,7 @@ func prepareACLRemove(p *cli.Program, flags *pflag.FlagSet) func() int {
 				found = append(found, matches...)
 			}
 			if len(found) == 0 {
-				return p.Fail(path, errors.New("there is no such ACL; see barnabas acl list"))
+				return p.Fail(path, errors.New("no ACL matches; see barnabas acl list"))
 			}
 			if printCode := p.Print(formatACLs(found, f.JSON())); printCode != cli.ExitOK {
 				return printCode
@@ -58,7 +59,7 @@ func prepareACLRemove(p *cli.Program, flags *pflag.FlagSet) func() int {
 // parseFilters converts the arguments to filters that match both allow and deny ACLs.
 func (f *aclFlags) parseFilters(flags *pflag.FlagSet) ([]kmsg.DescribeACLsRequest, error) {
 	if flags.NArg() == 0 {
-		return nil, cli.Usagef("say whose ACLs")
+		return nil, cli.Usagef("specify a principal")
 	}
 	if flags.NArg() == 1 && len(f.groups)+len(f.transactionalIDs) == 0 && !f.cluster {
 		m, principal := matchAllACLs(), parsePrincipal(flags.Arg(0)).String()

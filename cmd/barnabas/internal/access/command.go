@@ -6,27 +6,27 @@ import "barnabas/cmd/barnabas/internal/cli"
 func ACLCommand() *cli.Command {
 	return &cli.Command{
 		Name:  "acl",
-		Short: "say who may do what",
+		Short: "manage ACLs",
 		Subcommands: []*cli.Command{
 			{
 				Name:        "allow",
-				Short:       "let somebody do something",
-				Usage:       "PRINCIPAL WHAT [TOPIC...] [flags]",
+				Short:       "allow a principal an action",
+				Usage:       "PRINCIPAL ACTION [TOPIC...] [flags]",
 				Long:        aclAllowHelp,
 				AcceptsArgs: true,
 				Prepare:     prepareACLAllow,
 			},
 			{
 				Name:        "deny",
-				Short:       "keep somebody from something",
-				Usage:       "PRINCIPAL WHAT [TOPIC...] [flags]",
+				Short:       "deny a principal an action",
+				Usage:       "PRINCIPAL ACTION [TOPIC...] [flags]",
 				Long:        aclDenyHelp,
 				AcceptsArgs: true,
 				Prepare:     prepareACLDeny,
 			},
 			{
 				Name:        "list",
-				Short:       "show the ACLs",
+				Short:       "list ACLs",
 				Usage:       "[PRINCIPAL...] [flags]",
 				Long:        aclListHelp,
 				AcceptsArgs: true,
@@ -35,15 +35,15 @@ func ACLCommand() *cli.Command {
 			{
 				Name:        "remove",
 				Short:       "remove ACLs",
-				Usage:       "PRINCIPAL [WHAT [TOPIC...]] [flags]",
+				Usage:       "PRINCIPAL [ACTION [TOPIC...]] [flags]",
 				Long:        aclRemoveHelp,
 				AcceptsArgs: true,
 				Prepare:     prepareACLRemove,
 			},
 			{
 				Name:        "explain",
-				Short:       "say whether somebody may do something, and why",
-				Usage:       "PRINCIPAL WHAT [TOPIC...] [flags]",
+				Short:       "show whether a principal is authorized, and why",
+				Usage:       "PRINCIPAL ACTION [TOPIC...] [flags]",
 				Long:        aclExplainHelp,
 				AcceptsArgs: true,
 				Prepare:     prepareACLExplain,
@@ -56,7 +56,7 @@ func ACLCommand() *cli.Command {
 func QuotaCommand() *cli.Command {
 	return &cli.Command{
 		Name:  "quota",
-		Short: "say how much clients may do",
+		Short: "manage client quotas",
 		Subcommands: []*cli.Command{
 			{
 				Name:    "set",
@@ -67,15 +67,15 @@ func QuotaCommand() *cli.Command {
 			},
 			{
 				Name:    "list",
-				Short:   "show them",
+				Short:   "list quotas",
 				Usage:   "[flags]",
 				Long:    quotaListHelp,
 				Prepare: prepareQuotaList,
 			},
 			{
 				Name:        "remove",
-				Short:       "take quotas away",
-				Usage:       "[WHAT...] [flags]",
+				Short:       "remove quotas",
+				Usage:       "[QUOTA...] [flags]",
 				Long:        quotaRemoveHelp,
 				AcceptsArgs: true,
 				Prepare:     prepareQuotaRemove,
@@ -88,11 +88,11 @@ func QuotaCommand() *cli.Command {
 func UserCommand() *cli.Command {
 	return &cli.Command{
 		Name:  "user",
-		Short: "make, look at and delete users, and give them passwords",
+		Short: "manage SCRAM users and their passwords",
 		Subcommands: []*cli.Command{
 			{
 				Name:        "create",
-				Short:       "make a user, and the file that a client needs",
+				Short:       "create a user and its client properties file",
 				Usage:       "NAME [flags]",
 				Long:        userCreateHelp,
 				AcceptsArgs: true,
@@ -100,14 +100,14 @@ func UserCommand() *cli.Command {
 			},
 			{
 				Name:    "list",
-				Short:   "list them",
+				Short:   "list users",
 				Usage:   "[flags]",
 				Long:    userListHelp,
 				Prepare: prepareUserList,
 			},
 			{
 				Name:        "password",
-				Short:       "give a user a new password",
+				Short:       "change a user's password",
 				Usage:       "NAME [flags]",
 				Long:        userPasswordHelp,
 				AcceptsArgs: true,
@@ -115,7 +115,7 @@ func UserCommand() *cli.Command {
 			},
 			{
 				Name:        "delete",
-				Short:       "delete users, and end their connections",
+				Short:       "delete users and close their connections",
 				Usage:       "NAME... [flags]",
 				Long:        userDeleteHelp,
 				AcceptsArgs: true,

@@ -12,7 +12,8 @@ import (
 	"barnabas/cmd/barnabas/internal/client"
 )
 
-const quotaEntityHelp = `A quota is for a user, for a client id, or for a user with a client id. '*' stands for each user, or each client id, that has none by its name.
+const quotaEntityHelp = `A quota applies to a user, a client ID, or a combination of both. '*' sets the default for each
+user or client ID that has no quota of its own.
 `
 
 const quotaSetHelp = quotaEntityHelp + `
@@ -20,24 +21,25 @@ const quotaSetHelp = quotaEntityHelp + `
   barnabas quota set --client-id '*' --consume 20MB/s
   barnabas quota set --user billing --client-id reports --consume 500kB/s
 
-Each broker counts for itself. Who does more is asked to wait, and loses nothing. It returns when all brokers go by it.
+Each broker enforces a quota separately. A client that exceeds it is throttled and loses no data.
+The command returns once all brokers have the quota.
 
-Exit codes: 0 done, 1 not done, 2 wrong usage.
+Exit codes: 0 success, 1 failure, 2 usage error.
 `
 
 const quotaRemoveHelp = quotaEntityHelp + `
-  barnabas quota remove --user billing              all that were set for exactly that
-  barnabas quota remove --user billing produce      one of them
+  barnabas quota remove --user billing              remove all quotas of exactly this entity
+  barnabas quota remove --user billing produce      remove only its produce quota
 
-Exit codes: 0 done, 1 not done, 2 wrong usage.
+Exit codes: 0 success, 1 failure, 2 usage error.
 `
 
 // quotaEntityFlags select the user and client ID that a quota applies to.
 type quotaEntityFlags struct{ user, clientID string }
 
 func (f *quotaEntityFlags) register(flags *pflag.FlagSet) {
-	flags.StringVarP(&f.user, "user", "u", "", "this `user`, or '*'")
-	flags.StringVar(&f.clientID, "client-id", "", "clients with this `id`, or '*'")
+	flags.StringVarP(&f.user, "user", "u", "", "user `name`, or '*' for the default")
+	flags.StringVar(&f.clientID, "client-id", "", "client `id`, or '*' for the default")
 }
 
 // defaultEntity selects the default quota, which applies to entities without one of their own.
@@ -56,7 +58,7 @@ func (f *quotaEntityFlags) entity() (entity []kmsg.AlterClientQuotasRequestEntry
 		entity = append(entity, e)
 	}
 	if len(entity) == 0 {
-		err = cli.Usagef("say for whom: --user, --client-id or both")
+		err = cli.Usagef("specify --user, --client-id or both")
 	}
 	return entity, err
 }
@@ -85,7 +87,7 @@ func prepareQuotaSet(p *cli.Program, flags *pflag.FlagSet) func() int {
 			all = append(all, kmsg.AlterClientQuotasRequestEntryOp{Key: kind.key, Value: value})
 		}
 		if len(all) == 0 {
-			err = errors.Join(err, cli.Usagef("say how much: %s", "--"+strings.Join(quotaFlagNames(), ", --")))
+			err = errors.Join(err, cli.Usagef("specify at least one quota: %s", "--"+strings.Join(quotaFlagNames(), ", --")))
 		}
 		return f.WithSession(path, err, func(s *client.Session) int {
 			if err := alterQuotas(s, entity, all); err != nil {
@@ -106,7 +108,7 @@ func prepareQuotaRemove(p *cli.Program, flags *pflag.FlagSet) func() int {
 		entity, err := entityFlags.entity()
 		for _, word := range flags.Args() {
 			if !slices.Contains(quotaFlagNames(), word) {
-				err = errors.Join(err, cli.Usagef("%q is no quota; take %s", word, strings.Join(quotaFlagNames(), ", ")))
+				err = errors.Join(err, cli.Usagef("unknown quota %q; use %s", word, strings.Join(quotaFlagNames(), ", ")))
 			}
 		}
 		return f.WithSession(path, err, func(s *client.Session) int {
@@ -121,7 +123,7 @@ func prepareQuotaRemove(p *cli.Program, flags *pflag.FlagSet) func() int {
 				}
 			}
 			if len(removals) == 0 {
-				return p.Fail(path, errors.New("there is no such quota; see barnabas quota list"))
+				return p.Fail(path, errors.New("no quota matches; see barnabas quota list"))
 			}
 			if err := alterQuotas(s, entity, removals); err != nil {
 				return p.Fail(path, err)

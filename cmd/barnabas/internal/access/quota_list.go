@@ -12,10 +12,10 @@ import (
 	"barnabas/cmd/barnabas/internal/client"
 )
 
-const quotaListHelp = `Of several quotas that fit a client, the first counts: for the user with the client id, for the user with each client id, for the user, then the
-same for each user, and last for the client id.
+const quotaListHelp = `If several quotas match a client, the most specific applies, in this order: user and client ID,
+user and default client ID, user, the same three for the default user, and finally client ID.
 
-Exit codes: 0 done, 1 could not be asked, 2 wrong usage.
+Exit codes: 0 success, 1 failure, 2 usage error.
 `
 
 func prepareQuotaList(p *cli.Program, flags *pflag.FlagSet) func() int {

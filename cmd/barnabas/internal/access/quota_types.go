@@ -18,10 +18,10 @@ type quotaType struct {
 }
 
 var quotaTypes = []quotaType{
-	{"producer_byte_rate", "produce", "bytes that producers send, as `10MB/s`", parseByteRate, formatByteRate},
-	{"consumer_byte_rate", "consume", "bytes that consumers get, as `10MB/s`", parseByteRate, formatByteRate},
-	{"request_percentage", "requests", "`percent` of one processor's time that the broker spends on requests, as 25%", parsePercent, formatPercent},
-	{"controller_mutation_rate", "changes", "`partitions` made and deleted in a second, as 2.5", parseMutationRate, formatMutationRate},
+	{"producer_byte_rate", "produce", "produce byte `rate`, such as 10MB/s", parseByteRate, formatByteRate},
+	{"consumer_byte_rate", "consume", "fetch byte `rate`, such as 10MB/s", parseByteRate, formatByteRate},
+	{"request_percentage", "requests", "request handling time in `percent` of one CPU, such as 25%", parsePercent, formatPercent},
+	{"controller_mutation_rate", "changes", "`rate` of partition creations and deletions per second, such as 2.5", parseMutationRate, formatMutationRate},
 }
 
 func quotaFlagNames() []string {
@@ -59,7 +59,7 @@ func parseByteRate(text string) (float64, error) {
 	}
 	value, err := strconv.ParseFloat(number, 64)
 	if value *= factor; err != nil || value != math.Trunc(value) || value < 1 || value > math.MaxInt64 {
-		return 0, errors.New("want a number of bytes in a second, as 10MB/s, 512KiB/s or 1000000")
+		return 0, errors.New("want bytes per second, such as 10MB/s, 512KiB/s or 1000000")
 	}
 	return value, nil
 }
@@ -83,13 +83,13 @@ func parsePositive(text, want string) (float64, error) {
 }
 
 func parsePercent(text string) (float64, error) {
-	return parsePositive(strings.TrimSuffix(text, "%"), "want a percentage, as 25%")
+	return parsePositive(strings.TrimSuffix(text, "%"), "want a percentage, such as 25%")
 }
 
 func formatPercent(value float64) string { return strconv.FormatFloat(value, 'f', -1, 64) + "%" }
 
 func parseMutationRate(text string) (float64, error) {
-	return parsePositive(strings.TrimSuffix(text, "/s"), "want a number of partitions in a second, as 2.5")
+	return parsePositive(strings.TrimSuffix(text, "/s"), "want partitions per second, such as 2.5")
 }
 
 func formatMutationRate(value float64) string { return strconv.FormatFloat(value, 'f', -1, 64) + "/s" }

@@ -14,7 +14,7 @@ import (
 	"barnabas/cmd/barnabas/internal/client"
 )
 
-const userListHelp = `Shows the users that the cluster keeps, and how they may log in. User admin of the settings is not among them.
+const userListHelp = `Lists the SCRAM users and their mechanisms. The admin user from the broker config is not listed.
 `
 
 // userView is the JSON form of a user.
@@ -51,15 +51,15 @@ func prepareUserList(p *cli.Program, flags *pflag.FlagSet) func() int {
 	})
 }
 
-const userDeleteHelp = `From then on the users can't log in, and their connections have ended. ACLs that name them stay, and would hold for
-new users of the same names: they are shown.
+const userDeleteHelp = `Deleted users can no longer authenticate, and their connections are closed. Their ACLs remain and
+would apply to new users with the same names, so the command lists them.
 `
 
 func prepareUserDelete(p *cli.Program, flags *pflag.FlagSet) func() int {
 	const path = "barnabas user delete"
 	var f client.ClusterFlags
 	f.Register(p, flags)
-	yes := flags.BoolP("yes", "y", false, "do not ask")
+	yes := flags.BoolP("yes", "y", false, "do not ask for confirmation")
 	return func() int {
 		names := flags.Args()
 		if err := errors.Join(f.Load(), requireUsers(names)); err != nil {
@@ -80,7 +80,7 @@ func prepareUserDelete(p *cli.Program, flags *pflag.FlagSet) func() int {
 				continue
 			}
 			for _, rule := range describeUserACLs(s, name) {
-				p.Logf("still there: %s", rule)
+				p.Logf("remaining ACL: %s", rule)
 			}
 		}
 		return code
@@ -89,7 +89,7 @@ func prepareUserDelete(p *cli.Program, flags *pflag.FlagSet) func() int {
 
 func requireUsers(names []string) error {
 	if len(names) == 0 {
-		return cli.Usagef("name a user")
+		return cli.Usagef("specify a user")
 	}
 	return nil
 }
@@ -113,7 +113,7 @@ func deleteUser(s *client.Session, name string) error {
 		return err
 	}
 	if len(credentials) == 0 {
-		return errors.New("there is no such user")
+		return errors.New("the user does not exist")
 	}
 	var deletions []kadm.DeleteSCRAM
 	for _, c := range credentials {
@@ -132,7 +132,7 @@ func alterUser(s *client.Session, name string, deletions []kadm.DeleteSCRAM, ups
 	}
 	row, found := response[name]
 	if !found {
-		return unknownOutcomeError{errors.New("the broker said nothing of it")}
+		return unknownOutcomeError{errors.New("missing from the broker's response")}
 	}
 	return client.BrokerError(row.Err, row.ErrMessage)
 }
@@ -148,7 +148,7 @@ func describeUserACLs(s *client.Session, name string) (rules []string) {
 	}
 	for _, result := range response {
 		for _, a := range result.Described {
-			rules = append(rules, fmt.Sprintf("%s may %s of %s %s (host %s): %s", cli.SafeName(a.Principal), a.Operation, a.Type, cli.SafeName(a.Name),
+			rules = append(rules, fmt.Sprintf("%s, operation %s on %s %s (host %s): %s", cli.SafeName(a.Principal), a.Operation, a.Type, cli.SafeName(a.Name),
 				cli.SafeName(a.Host), a.Permission))
 		}
 	}

@@ -24,12 +24,12 @@ import (
 	"barnabas/net/textfile"
 )
 
-const userCreateHelp = `Makes up a password, makes the user, and writes NAME.client.properties. That file has everything a client needs: Java's
-clients take it as it is, and the commands of this program with --command-config. Only you may read it.
+const userCreateHelp = `Generates a password, creates the user and writes NAME.client.properties, which only you can read.
+Java clients can use the file as it is, and barnabas commands take it with --command-config.
 `
 
-const userPasswordHelp = `Makes up a new password and writes it into NAME.client.properties, as user create does. Clients that are connected stay
-so. From then on nobody logs in with the old password.
+const userPasswordHelp = `Generates a new password and writes it to NAME.client.properties, as "user create" does. Open
+connections stay open, but the old password no longer authenticates.
 `
 
 // passwordFlags select the source of a user's password and the client properties file to write.
@@ -42,15 +42,16 @@ type passwordFlags struct {
 
 func (f *passwordFlags) register(p *cli.Program, flags *pflag.FlagSet) {
 	f.RegisterConnection(p, flags)
-	flags.StringVar(&f.file, "password-file", "", "take the password from the first line of this `file`, or from - (stdin)")
-	flags.BoolVar(&f.prompt, "ask", false, "ask for the password")
-	flags.StringVar(&f.out, "out", "", "the `file` to write for clients (default NAME.client.properties)")
+	flags.StringVar(&f.file, "password-file", "", "read the password from the first line of this `file`; - for stdin")
+	flags.BoolVar(&f.prompt, "prompt", false, "prompt for the password")
+	cli.KeepFormerName(flags, "prompt", "ask")
+	flags.StringVar(&f.out, "out", "", "client properties `file` to write (default: NAME.client.properties)")
 }
 
 func prepareUserCreate(p *cli.Program, flags *pflag.FlagSet) func() int {
 	return prepareSetPassword(p, "barnabas user create", flags, func(name string, credentials []kadm.CredInfo) error {
 		if len(credentials) > 0 {
-			return fmt.Errorf("there is a user %s; barnabas user password gives a new password", cli.SafeName(name))
+			return fmt.Errorf("user %s already exists; change its password with barnabas user password", cli.SafeName(name))
 		}
 		return nil
 	})
@@ -59,7 +60,7 @@ func prepareUserCreate(p *cli.Program, flags *pflag.FlagSet) func() int {
 func prepareUserPassword(p *cli.Program, flags *pflag.FlagSet) func() int {
 	return prepareSetPassword(p, "barnabas user password", flags, func(name string, credentials []kadm.CredInfo) error {
 		if len(credentials) == 0 {
-			return fmt.Errorf("there is no user %s; barnabas user create makes one", cli.SafeName(name))
+			return fmt.Errorf("user %s does not exist; create it with barnabas user create", cli.SafeName(name))
 		}
 		return nil
 	})
@@ -72,7 +73,7 @@ func prepareSetPassword(p *cli.Program, path string, flags *pflag.FlagSet, preco
 	f.register(p, flags)
 	return func() int {
 		if flags.NArg() != 1 {
-			return p.FailUsage(path, cli.Usagef("name one user"))
+			return p.FailUsage(path, cli.Usagef("specify exactly one user"))
 		}
 		name := flags.Arg(0)
 		if err := errors.Join(f.Load(), f.resolveOutputFile(name)); err != nil {
@@ -97,7 +98,7 @@ func prepareSetPassword(p *cli.Program, path string, flags *pflag.FlagSet, preco
 		if err := setPassword(p, s, &f, name, password); err != nil {
 			return p.Fail(path, err)
 		}
-		p.Logf("%s has what a client needs, with the password", f.out)
+		p.Logf("wrote the client properties, including the password, to %s", f.out)
 		if len(credentials) == 0 && lacksAuthorizer(s) {
 			p.Logf("warning: ACLs are off, so user %s may do everything, including changing other users; "+
 				"start the brokers with --tls --acls, or set authorizer.class.name", cli.SafeName(name))
@@ -123,10 +124,10 @@ func (f *passwordFlags) resolveOutputFile(name string) error {
 	case fileSafeName.MatchString(name):
 		f.out = name + ".client.properties"
 	default:
-		return cli.Usagef("no file can be called like user %s: name one with --out", cli.SafeName(name))
+		return cli.Usagef("user name %s cannot be used as a file name; specify --out", cli.SafeName(name))
 	}
 	if f.prompt && f.file != "" {
-		return cli.Usagef("--ask and --password-file: take one of them")
+		return cli.Usagef("--prompt and --password-file cannot be used together")
 	}
 	return nil
 }
@@ -161,7 +162,7 @@ func (f *passwordFlags) readPassword(p *cli.Program) (string, error) {
 		return "", errors.New("the password is empty")
 	}
 	if strings.ContainsFunc(text, func(r rune) bool { return r > unicode.MaxASCII }) {
-		p.Logf("warning: the password has characters that are not ASCII, and some clients write them in another way")
+		p.Logf("warning: the password contains non-ASCII characters, which some clients encode differently")
 	}
 	return text, nil
 }
@@ -170,7 +171,7 @@ func (f *passwordFlags) readPassword(p *cli.Program) (string, error) {
 func promptPassword(p *cli.Program) (string, error) {
 	file, isFile := p.Stdin.(*os.File)
 	if !p.Interactive || !isFile {
-		return "", errors.New("nobody can be asked here: take --password-file")
+		return "", errors.New("cannot prompt without a terminal; use --password-file")
 	}
 	fmt.Fprint(p.Stderr, "password: ")
 	text, err := term.ReadPassword(int(file.Fd()))
@@ -200,7 +201,7 @@ func setPassword(p *cli.Program, s *client.Session, f *passwordFlags, name, pass
 	}
 	if err := alterUser(s, name, nil, upserts); err != nil {
 		if errors.As(err, new(unknownOutcomeError)) {
-			return fmt.Errorf("user %s: nobody knows whether the password counts now; it is in %s: %w", cli.SafeName(name), next, err)
+			return fmt.Errorf("user %s: the new password may or may not be in effect; it is saved in %s: %w", cli.SafeName(name), next, err)
 		}
 		return errors.Join(fmt.Errorf("user %s: %w", cli.SafeName(name), err), os.Remove(next))
 	}
@@ -222,7 +223,7 @@ func (f *passwordFlags) clientProperties(name, password string) ([]byte, error) 
 	if _, err := os.Lstat(f.out); err == nil {
 		old, err := os.ReadFile(f.out)
 		if err != nil || !bytes.HasPrefix(old, []byte(userFileHeader)) {
-			return nil, fmt.Errorf("%s is there, and was not written for a user: move it away, or name another file with --out", f.out)
+			return nil, fmt.Errorf("%s exists and was not written by this command; move it, or choose another file with --out", f.out)
 		}
 	}
 	login := config.Login{Mechanism: "SCRAM-SHA-256", User: name, Password: password}

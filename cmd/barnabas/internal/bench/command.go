@@ -19,18 +19,20 @@ import (
 	"barnabas/core/config"
 )
 
-const help = `produce (the default) sends records, e2e also reads them, consume reads what it has written before. It makes a topic of its
-own and deletes it afterwards.
+const help = `Modes: produce (the default) sends records, e2e also consumes them, and consume reads records that
+it wrote beforehand. The command creates its own topic and deletes it afterwards.
 
-With --rate there is a fixed schedule, and a latency begins when a record was due, whether or not its producer got round to
-it: a broker that stalls does not hide the records that had to wait. Without --rate a latency is mostly waiting in the
-producer's own buffer; --outstanding 1 sends one record at a time, and a latency is the way there and back.
+With --rate, records are sent on a fixed schedule and latency is measured from each record's
+scheduled time, so a broker stall does not hide the records that it delayed. Without --rate,
+latency is mostly time in the producer's buffer. --outstanding 1 sends one record at a time and
+measures the round trip.
 
-A load generator on the broker's own machine takes part of what it measures. With --prepared it takes little: batches are made
-before the run and sent again and again, and of what is read only their headers are looked at. --server-pid tells what the broker
-used meanwhile (Linux). Throughput and latencies are of the time after the warm-up; consume has none.
+A load generator on the broker's machine competes with the broker for CPU. --prepared minimizes
+that: batches are built once and resent, and only the headers of fetched batches are parsed.
+--server-pid reports the broker's CPU and memory use (Linux). Throughput and latency exclude the
+warm-up; consume has no warm-up.
 
-Exit codes: 0 done, 1 failed, or a record was not acknowledged or not read, 2 wrong usage.
+Exit codes: 0 success, 1 failure or a record was not acknowledged or consumed, 2 usage error.
 `
 
 const commandPath = "barnabas bench"
@@ -60,25 +62,25 @@ type commandFlags struct {
 func prepare(p *cli.Program, flags *pflag.FlagSet) func() int {
 	var f commandFlags
 	f.Register(p, flags)
-	flags.IntVar(&f.partitions, "partitions", 4, "partitions of the topic")
-	flags.IntVar(&f.replicas, "replication-factor", 1, "replicas of each")
-	flags.StringArrayVarP(&f.config, "config", "c", nil, "a setting of the topic as `key=value`, may be repeated")
-	flags.IntVar(&f.recordBytes, "record-bytes", 1024, "bytes of each value")
-	flags.StringVar(&f.payload, "payload", "random", "random values, or text, which compresses well")
-	flags.IntVar(&f.producers, "producers", 1, "clients that send")
-	flags.IntVar(&f.consumers, "consumers", 1, "clients that read")
-	flags.Float64Var(&f.rate, "rate", 0, "records a second of all producers together, on a fixed schedule; 0: as fast as they may")
-	flags.IntVar(&f.outstanding, "outstanding", 10_000, "records a producer may have sent and not acknowledged")
-	cli.DurationVar(flags, &f.duration, "duration", 10*time.Second, "how long to measure; consume ends earlier when all is read")
-	cli.DurationVar(flags, &f.warmup, "warmup", time.Second, "how long to run before that")
-	cli.DurationVar(flags, &f.linger, "linger", 5*time.Millisecond, "how long a producer waits for more records before a batch leaves")
-	flags.Int64Var(&f.prefill, "prefill-bytes", 256<<20, "bytes of values to write before consuming")
-	flags.StringVar(&f.shareGroup, "share", "", "consume as a share `GROUP` with as many members as --consumers; the group is made, and deleted afterwards")
-	flags.StringVar(&f.acks, "acks", "all", "who has to have a record before it is acknowledged: all, 1 (the leader), 0 (nobody)")
-	flags.StringVarP(&f.codec, "compression", "z", "none", "none, gzip, snappy, lz4 or zstd")
-	flags.Int32Var(&f.batchBytes, "batch-bytes", 1_000_000, "the largest batch to send, in bytes")
-	flags.IntVar(&f.serverPID, "server-pid", 0, "the broker's process, to say what it used")
-	flags.BoolVar(&f.prepared, "prepared", false, "make batches before the run, and don't look at records that are read, so that the client uses little CPU")
+	flags.IntVar(&f.partitions, "partitions", 4, "number of partitions")
+	flags.IntVar(&f.replicas, "replication-factor", 1, "replicas per partition")
+	flags.StringArrayVarP(&f.config, "config", "c", nil, "topic config as `key=value` (repeatable)")
+	flags.IntVar(&f.recordBytes, "record-bytes", 1024, "size of each value in bytes")
+	flags.StringVar(&f.payload, "payload", "random", "`kind` of values: random, or text, which compresses well")
+	flags.IntVar(&f.producers, "producers", 1, "number of producers")
+	flags.IntVar(&f.consumers, "consumers", 1, "number of consumers")
+	flags.Float64Var(&f.rate, "rate", 0, "total records per second, on a fixed schedule (default: unlimited)")
+	flags.IntVar(&f.outstanding, "outstanding", 10_000, "maximum unacknowledged records per producer")
+	cli.DurationVar(flags, &f.duration, "duration", 10*time.Second, "how long to measure; consume stops earlier once it has read everything")
+	cli.DurationVar(flags, &f.warmup, "warmup", time.Second, "how long to run before measuring")
+	cli.DurationVar(flags, &f.linger, "linger", 5*time.Millisecond, "how long a producer waits to fill a batch")
+	flags.Int64Var(&f.prefill, "prefill-bytes", 256<<20, "value bytes to write before consuming")
+	flags.StringVar(&f.shareGroup, "share", "", "consume with a temporary share `GROUP` of --consumers members")
+	flags.StringVar(&f.acks, "acks", "all", "required `acks`: all, 1 (the leader) or 0 (none)")
+	flags.StringVarP(&f.codec, "compression", "z", "none", "compression `codec`: none, gzip, snappy, lz4 or zstd")
+	flags.Int32Var(&f.batchBytes, "batch-bytes", 1_000_000, "maximum batch size in bytes")
+	flags.IntVar(&f.serverPID, "server-pid", 0, "`PID` of the broker, to report its CPU and memory use")
+	flags.BoolVar(&f.prepared, "prepared", false, "use pre-built batches and skip decoding, so that the client needs little CPU")
 	flags.BoolVar(&f.keep, "keep", false, "do not delete the topic")
 	return func() int {
 		mode := Produce
@@ -94,7 +96,7 @@ func prepare(p *cli.Program, flags *pflag.FlagSet) func() int {
 
 func rejectExtraModes(flags *pflag.FlagSet) error {
 	if flags.NArg() > 1 {
-		return cli.Usagef("one mode at a time")
+		return cli.Usagef("specify at most one mode")
 	}
 	return nil
 }
@@ -114,20 +116,20 @@ func (f *commandFlags) validate(mode Mode) error {
 		{"server-pid", f.serverPID, 0, 1<<31 - 1},
 	} {
 		if x.n < x.least || x.n > x.most {
-			return cli.Usagef("--%s %d is out of bounds: take %d to %d", x.flag, x.n, x.least, x.most)
+			return cli.Usagef("--%s %d is out of range: must be %d to %d", x.flag, x.n, x.least, x.most)
 		}
 	}
 	if f.duration <= 0 || f.warmup < 0 || !(f.rate >= 0 && f.rate <= 1e9) || f.prefill < 1 {
-		return cli.Usagef("--duration and --prefill-bytes are more than 0, --warmup and --rate no less")
+		return cli.Usagef("--duration and --prefill-bytes must be positive; --warmup and --rate must not be negative")
 	}
 	if modes := []string{"produce", "consume", "e2e"}; !slices.Contains(modes, string(mode)) {
-		return cli.Usagef("there is no bench %q; the nearest is %s %s", mode, commandPath, config.Nearest(string(mode), modes))
+		return cli.Usagef("unknown mode %q; did you mean %s %s?", mode, commandPath, config.Nearest(string(mode), modes))
 	}
 	if f.shareGroup != "" && (mode != Consume || f.prepared) {
-		return cli.Usagef("--share is for consume, and goes without --prepared")
+		return cli.Usagef("--share requires the consume mode and cannot be used with --prepared")
 	}
 	if f.prepared && mode == EndToEnd {
-		return cli.Usagef("--prepared is for produce and consume: in e2e each record says when it was sent")
+		return cli.Usagef("--prepared cannot be used with e2e, where each record carries its send time")
 	}
 	return errors.Join(cli.OneOf("payload", f.payload, "random", "text"), f.Load())
 }
@@ -190,14 +192,14 @@ func runCommand(p *cli.Program, f commandFlags, mode Mode) int {
 		err = records.ErrInterrupted
 	}
 	if err != nil {
-		return p.Fail(commandPath, fmt.Errorf("it was cut short: %w", err))
+		return p.Fail(commandPath, fmt.Errorf("the run was aborted: %w", err))
 	}
 	summary.setResult(result)
 	code := p.Print(summary.format(f.JSON()))
 	if result.FirstError != nil || result.Errors > 0 {
-		err := fmt.Errorf("%d records of the window did not arrive", result.Errors)
+		err := fmt.Errorf("%d records of the measurement window were not delivered", result.Errors)
 		if result.FirstError != nil {
-			err = fmt.Errorf("%w; the first error: %s", err, records.DescribeProduceError(result.FirstError))
+			err = fmt.Errorf("%w; first error: %s", err, records.DescribeProduceError(topic, result.FirstError))
 		}
 		return p.Fail(commandPath, err)
 	}
@@ -212,7 +214,7 @@ func deleteTopic(p *cli.Program, s *client.Session, topic string) {
 	ctx, cancel := client.CleanupContext(s.Ctx)
 	defer cancel()
 	if _, err := s.Admin.DeleteTopic(ctx, topic); err != nil {
-		p.Logf("warning: topic %s is left: %v", topic, err)
+		p.Logf("warning: could not delete topic %s: %v", topic, err)
 	}
 }
 
@@ -235,7 +237,7 @@ func describeDurability(f *client.ClusterFlags) string {
 func Command() *cli.Command {
 	return &cli.Command{
 		Name:        "bench",
-		Short:       "put a load on a broker, and measure it",
+		Short:       "generate load and measure throughput and latency",
 		Usage:       "[produce|consume|e2e] [flags]",
 		Long:        help,
 		AcceptsArgs: true,

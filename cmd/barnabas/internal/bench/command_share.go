@@ -18,7 +18,7 @@ const coordinatorRetryInterval = 200 * time.Millisecond
 // group exists, because it may be in use.
 func createShareGroup(s *client.Session, name string) error {
 	if all, err := s.Admin.DescribeGroups(s.Ctx, name); err == nil && all[name].Err == nil && all[name].State != "Dead" {
-		return errors.New("it is there already: take a name that nobody uses")
+		return errors.New("the group already exists; choose an unused name")
 	}
 	for startTime := time.Now(); ; {
 		described, err := s.Admin.DescribeShareGroups(s.Ctx, name)
@@ -26,7 +26,7 @@ func createShareGroup(s *client.Session, name string) error {
 			err = described[name].Err
 		}
 		if err == nil {
-			return errors.New("it is there already: take a name that nobody uses")
+			return errors.New("the group already exists; choose an unused name")
 		}
 		if errors.Is(err, kerr.GroupIDNotFound) {
 			break
@@ -51,6 +51,6 @@ func deleteShareGroup(p *cli.Program, s *client.Session, name string) {
 		err = nil
 	}
 	if err = errors.Join(err, configs.SetShareAutoOffsetReset(&own, name, "")); err != nil {
-		p.Logf("warning: share group %s is left: %v", name, err)
+		p.Logf("warning: could not delete share group %s: %v", name, err)
 	}
 }

@@ -16,7 +16,7 @@ func TestBenchReport(t *testing.T) {
 	r.setResult(Result{Records: 200, Bytes: 200 * 1024, Window: 2 * time.Second, Errors: 1})
 	want := `e2e: 100 records/s, records of 1024 bytes (random), 4 partitions, acks all, compression none, durability fsync
   throughput  100 records/s, 0.1 MB/s (200 records in 2.00 s)
-  server      2.00 s CPU, 9765.62 s a GB; RSS 50 MB, at most 60 MB
+  server      2.00 s CPU, 9765.62 s per GB; RSS 50 MB, peak 60 MB
   errors      1
 `
 	if got := r.format(false); got != want {
@@ -33,15 +33,15 @@ func TestBenchReport(t *testing.T) {
 
 func TestBenchUsage(t *testing.T) {
 	for words, want := range map[string]string{
-		"bench prodce":             `barnabas bench: there is no bench "prodce"; the nearest is barnabas bench produce`,
-		"bench produce consume":    "barnabas bench: one mode at a time",
-		"bench --record-bytes 1":   "barnabas bench: --record-bytes 1 is out of bounds: take 8 to 1000000",
-		"bench --rate -1":          "barnabas bench: --duration and --prefill-bytes are more than 0",
-		"bench --rate NaN":         "barnabas bench: --duration and --prefill-bytes are more than 0",
-		"bench --payload zeros":    `barnabas bench: --payload "zeros" is none of random, text`,
-		"bench --acks most":        `barnabas bench: --acks "most" is none of all, 1, 0`,
-		"bench --server-pid -3":    "barnabas bench: --server-pid -3 is out of bounds",
-		"bench -c retention.sm=10": "barnabas bench: there is no topic setting retention.sm; the nearest is retention.ms",
+		"bench prodce":             `barnabas bench: unknown mode "prodce"; did you mean barnabas bench produce`,
+		"bench produce consume":    "barnabas bench: specify at most one mode",
+		"bench --record-bytes 1":   "barnabas bench: --record-bytes 1 is out of range: must be 8 to 1000000",
+		"bench --rate -1":          "barnabas bench: --duration and --prefill-bytes must be positive",
+		"bench --rate NaN":         "barnabas bench: --duration and --prefill-bytes must be positive",
+		"bench --payload zeros":    `barnabas bench: --payload "zeros" is not one of random, text`,
+		"bench --acks most":        `barnabas bench: --acks "most" is not one of all, 1, 0`,
+		"bench --server-pid -3":    "barnabas bench: --server-pid -3 is out of range",
+		"bench -c retention.sm=10": "barnabas bench: unknown topic config retention.sm; the nearest is retention.ms",
 	} {
 		p := clitest.New(Command())
 		if code := p.Run(strings.Fields(words)); code != 2 || !strings.HasPrefix(p.Err.String(), want) {

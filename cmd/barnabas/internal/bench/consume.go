@@ -57,13 +57,13 @@ func (p *Plan) prefill(ctx context.Context) (int64, error) {
 		})
 		if now := time.Now(); now.Sub(last) > 200*time.Millisecond {
 			last = now
-			p.Progress(done.Load(), "written to be read")
+			p.Progress(done.Load(), "prefilled")
 		}
 	}
 	err = c.Flush(ctx)
 	select {
 	case reason := <-failed:
-		err = fmt.Errorf("could not write what was to be read: %w", reason)
+		err = fmt.Errorf("could not prefill the topic: %w", reason)
 	default:
 	}
 	return records, err

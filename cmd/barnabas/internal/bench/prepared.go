@@ -131,11 +131,11 @@ func (p *Plan) prefillPrepared(ctx context.Context) (int64, error) {
 		done += int64(b.records)
 		if now := time.Now(); now.Sub(last) > 200*time.Millisecond {
 			last = now
-			p.Progress(done, "written to be read")
+			p.Progress(done, "prefilled")
 		}
 	}
 	if err != nil {
-		return records, fmt.Errorf("could not write what was to be read: %w", err)
+		return records, fmt.Errorf("could not prefill the topic: %w", err)
 	}
 	return records, nil
 }

@@ -46,7 +46,7 @@ func (p *Plan) buildBatches(records int) ([]batch, error) {
 		}
 		packed, err := compressBatch(b.Finish(0), p.Prepared.Codec)
 		if err != nil {
-			return nil, fmt.Errorf("a batch could not be made: %w", err)
+			return nil, fmt.Errorf("could not build a batch: %w", err)
 		}
 		all[i] = batch{packed, records}
 	}

@@ -23,12 +23,12 @@ func ReadProcessUsage(pid int) (ProcessUsage, error) {
 	var p ProcessUsage
 	stat, err := os.ReadFile(fmt.Sprintf("/proc/%d/stat", pid))
 	if err != nil {
-		return p, fmt.Errorf("nothing can be said of process %d: %w", pid, err)
+		return p, fmt.Errorf("cannot read the resource usage of process %d: %w", pid, err)
 	}
 	// The command name in parentheses may contain anything, so count fields from its end.
 	fields := strings.Fields(string(stat[strings.LastIndexByte(string(stat), ')')+1:]))
 	if len(fields) < 13 {
-		return p, fmt.Errorf("/proc/%d/stat is not as expected: %q", pid, stat)
+		return p, fmt.Errorf("unexpected format of /proc/%d/stat: %q", pid, stat)
 	}
 	for _, field := range fields[11:13] {
 		n, err := strconv.ParseInt(field, 10, 64)

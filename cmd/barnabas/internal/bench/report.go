@@ -112,13 +112,13 @@ func (r *report) format(asJSON bool) string {
 		return b.String()
 	}
 	s := r.Settings
-	load := "as fast as it goes"
+	load := "unlimited rate"
 	if s.Rate > 0 {
 		load = fmt.Sprintf("%g records/s", s.Rate)
 	}
 	durability := r.Durability
 	if durability == "" {
-		durability = "not said"
+		durability = "unknown"
 	}
 	fmt.Fprintf(&b, "%s: %s, records of %d bytes (%s), %d partitions, acks %s, compression %s, durability %s\n",
 		r.Mode, load, s.RecordBytes, s.Payload, s.Partitions, s.Acks, s.Compression, durability)
@@ -128,7 +128,7 @@ func (r *report) format(asJSON bool) string {
 			formatMillis(float64(l.P50)), formatMillis(float64(l.P90)), formatMillis(float64(l.P99)), formatMillis(float64(l.P999)), formatMillis(float64(l.Max)), formatMillis(l.Mean))
 	}
 	if u := r.Server; u != nil {
-		fmt.Fprintf(&b, "  server      %.2f s CPU, %.2f s a GB; RSS %.0f MB, at most %.0f MB\n",
+		fmt.Fprintf(&b, "  server      %.2f s CPU, %.2f s per GB; RSS %.0f MB, peak %.0f MB\n",
 			u.CPUSeconds, u.CPUPerGB, float64(u.RSS)/1e6, float64(u.MaxRSS)/1e6)
 	}
 	if r.Errors > 0 {

@@ -26,7 +26,7 @@ var FlagAliases = []FlagAlias{
 		"brokers broker broker-list bootstrap-servers bootstrap server servers s seed-brokers kafka-brokers address addr host zookeeper",
 		"bootstrap-server", "--bootstrap-server HOST:PORT",
 	},
-	{"from-beginning beginning from-start all earliest", "offset", "--offset start (it is the default)"},
+	{"from-beginning beginning from-start all earliest", "offset", "--offset start (the default)"},
 	{"latest new last tail", "offset", "--offset end"},
 	{"since from time timestamp start-time", "offset", "--offset @TIME, as in --offset -1h"},
 	{"max-messages num messages limit max c", "count", "--count N"},
@@ -36,7 +36,7 @@ var FlagAliases = []FlagAlias{
 	{"property formatter formatter-property print-key", "format", `--format, as in --format '%k %s\n'`},
 	{"property reader-property key-delimiter delimiter D", "key-separator", "--key-separator TEXT"},
 	{"compression-codec compression-type codec", "compression", "--compression CODEC"},
-	{"key k", "key-separator", "--key-separator TEXT, and the key before it on each line"},
+	{"key k", "key-separator", "--key-separator TEXT, and put the key before it on each line"},
 	{"request-required-acks required-acks", "acks", "--acks all"},
 	{"batch-size max-message-bytes", "batch-bytes", "--batch-bytes N"},
 	{"replicas replication replica", "replication-factor", "--replication-factor N"},
@@ -47,7 +47,7 @@ var FlagAliases = []FlagAlias{
 	{"delete-config", "unset", "--unset key"},
 	{"force no-confirm assume-yes f", "yes", "--yes"},
 	{"port p addr address a host bind", "listen", "--listen HOST:PORT"},
-	{"dir data-dir log-dir log-dirs store-dir store_dir sd d", "data", "--data FOLDER"},
+	{"dir data-dir log-dir log-dirs store-dir store_dir sd d", "data", "--data PATH"},
 	{"override property", "set", "--set key=value"},
 }
 
@@ -135,17 +135,17 @@ func suggestCommand(root *Command, path, word string) string {
 
 func unknownCommandError(root, parent *Command, path, word string) error {
 	if suggestion := suggestCommand(root, path, word); suggestion != "" {
-		return Usagef("there is no command %q; write %s", word, suggestion)
+		return Usagef("unknown command %q; use %s", word, suggestion)
 	}
 	if strings.HasPrefix(word, "-") {
-		return Usagef("%q stands before the command; write %s COMMAND [flags]", word, path)
+		return Usagef("flag %q must come after the command: %s COMMAND [flags]", word, path)
 	}
 	names := make([]string, len(parent.Subcommands))
 	for i, sub := range parent.Subcommands {
 		names[i] = sub.Name
 	}
 	if nearest, found := config.Near(word, names); found {
-		return Usagef("there is no command %q; the nearest is %s %s", word, path, nearest)
+		return Usagef("unknown command %q; did you mean %s %s?", word, path, nearest)
 	}
-	return Usagef("there is no command %q", word)
+	return Usagef("unknown command %q", word)
 }

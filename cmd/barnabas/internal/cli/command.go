@@ -15,6 +15,7 @@ import (
 // Command is a node of the command tree. It has either Subcommands or Prepare.
 type Command struct {
 	Name        string
+	FormerName  string // still accepted, but not shown
 	Short       string // one-line summary for the list of commands
 	Usage       string // synopsis after the command's name
 	Long        string // help text after the flags
@@ -74,7 +75,7 @@ func (p *Program) dispatch(args []string) int {
 	case err != nil:
 		return p.FailUsage(path, explainFlagError(err, flags, c, path))
 	case flags.NArg() > 0 && !c.AcceptsArgs:
-		return p.FailUsage(path, Usagef("%q is no flag of %s", flags.Arg(0), path))
+		return p.FailUsage(path, Usagef("unexpected argument %q", flags.Arg(0)))
 	}
 	return do()
 }
@@ -82,7 +83,7 @@ func (p *Program) dispatch(args []string) int {
 // Find returns the subcommand with this name, or nil.
 func (c *Command) Find(name string) *Command {
 	for _, sub := range c.Subcommands {
-		if sub.Name == name {
+		if sub.Name == name || name != "" && sub.FormerName == name {
 			return sub
 		}
 	}
@@ -95,6 +96,14 @@ func NewFlagSet(c *Command) *pflag.FlagSet {
 	flags.Usage = func() {}
 	flags.SortFlags = false
 	return flags
+}
+
+// KeepFormerName makes former a hidden synonym of a flag that was renamed. FlagSet.Changed(name)
+// does not report a use of the synonym.
+func KeepFormerName(flags *pflag.FlagSet, name, former string) {
+	synonym := *flags.Lookup(name)
+	synonym.Name, synonym.Shorthand, synonym.Hidden = former, "", true
+	flags.AddFlag(&synonym)
 }
 
 func isHelpFlag(word string) bool { return word == "-h" || word == "--help" }
@@ -144,21 +153,25 @@ func explainFlagError(err error, flags *pflag.FlagSet, c *Command, path string) 
 		return Usagef("%v", err)
 	}
 	names := []string{"help"}
-	flags.VisitAll(func(f *pflag.Flag) { names = append(names, f.Name) })
+	flags.VisitAll(func(f *pflag.Flag) {
+		if !f.Hidden {
+			names = append(names, f.Name)
+		}
+	})
 	name, dashes := missing.GetSpecifiedName(), "--"
 	if missing.GetSpecifiedShortnames() != "" {
 		dashes = "-"
 	}
 	if (name == "topic" || name == "t") && strings.Contains(c.Usage, "TOPIC") {
-		return Usagef("there is no flag %s%s: the topic is a plain argument, as in %s %s", dashes, name, path, c.Usage)
+		return Usagef("unknown flag %s%s: pass the topic as an argument, as in %s %s", dashes, name, path, c.Usage)
 	}
 	if suggestion := SuggestFlag(name, flags); suggestion != "" {
-		return Usagef("there is no flag %s%s; write %s", dashes, name, suggestion)
+		return Usagef("unknown flag %s%s; use %s", dashes, name, suggestion)
 	}
 	if nearest, found := config.Near(name, names); found {
-		return Usagef("there is no flag %s%s; the nearest is --%s", dashes, name, nearest)
+		return Usagef("unknown flag %s%s; did you mean --%s?", dashes, name, nearest)
 	}
-	return Usagef("there is no flag %s%s; the nearest is --help, which lists them all", dashes, name)
+	return Usagef("unknown flag %s%s; --help lists the flags", dashes, name)
 }
 
 // OneOf returns a usage error unless a flag's value is one of words.
@@ -168,5 +181,5 @@ func OneOf(flag, word string, words ...string) error {
 			return nil
 		}
 	}
-	return Usagef("--%s %q is none of %s; the nearest is %s", flag, word, strings.Join(words, ", "), config.Nearest(word, words))
+	return Usagef("--%s %q is not one of %s; did you mean %s?", flag, word, strings.Join(words, ", "), config.Nearest(word, words))
 }

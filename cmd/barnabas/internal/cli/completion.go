@@ -8,18 +8,24 @@ import (
 	"github.com/spf13/pflag"
 )
 
-const completionBashHelp = `For the present shell:  source <(barnabas completion bash)
-For every shell:        barnabas completion bash >~/.local/share/bash-completion/completions/barnabas
+const completionBashHelp = `For the current shell:
+  source <(barnabas completion bash)
+For new shells:
+  barnabas completion bash >~/.local/share/bash-completion/completions/barnabas
 
-Commands, flags, and the topics of the cluster that BARNABAS_BOOTSTRAP_SERVER names are completed.
+The script completes commands, flags, and the topics of the cluster in BARNABAS_BOOTSTRAP_SERVER.
 `
 
-const completionZshHelp = `For the present shell:  source <(barnabas completion zsh)
-For every shell:        barnabas completion zsh >~/.zfunc/_barnabas  (in a folder of $fpath, before compinit runs)
+const completionZshHelp = `For the current shell:
+  source <(barnabas completion zsh)
+For new shells (the directory must be in $fpath before compinit runs):
+  barnabas completion zsh >~/.zfunc/_barnabas
 `
 
-const completionFishHelp = `For the present shell:  barnabas completion fish | source
-For every shell:        barnabas completion fish >~/.config/fish/completions/barnabas.fish
+const completionFishHelp = `For the current shell:
+  barnabas completion fish | source
+For new shells:
+  barnabas completion fish >~/.config/fish/completions/barnabas.fish
 `
 
 func prepareCompletion(script func([]CompletionNode) string) PrepareFunc {
@@ -46,6 +52,9 @@ func CompletionNodes(c *Command, path string) []CompletionNode {
 		flags := NewFlagSet(c)
 		c.Prepare(&Program{}, flags)
 		flags.VisitAll(func(f *pflag.Flag) {
+			if f.Hidden {
+				return
+			}
 			node.Flags = append(node.Flags, "--"+f.Name)
 			_, node.flagUsage["--"+f.Name] = pflag.UnquoteUsage(f)
 			if f.Shorthand != "" {
@@ -161,7 +170,7 @@ func zshCases(all []CompletionNode) string {
 		if len(list) > 0 {
 			fmt.Fprintf(&b, "\t\tlist=(%s)\n\t\t_describe command list\n", strings.Join(list, " "))
 		}
-		list = []string{ShellQuote("--help:explain it")}
+		list = []string{ShellQuote("--help:show help")}
 		for _, flag := range x.Flags {
 			if about := x.flagUsage[flag]; about != "" {
 				list = append(list, ShellQuote(flag+":"+strings.ReplaceAll(about, ":", `\:`)))
@@ -233,23 +242,23 @@ func fishQuote(text string) string {
 func CompletionCommand() *Command {
 	return &Command{
 		Name:  "completion",
-		Short: "print a script that completes commands in a shell",
+		Short: "print a shell completion script",
 		Subcommands: []*Command{
 			{
 				Name:    "bash",
-				Short:   "for bash",
+				Short:   "print the script for bash",
 				Long:    completionBashHelp,
 				Prepare: prepareCompletion(bashScript),
 			},
 			{
 				Name:    "zsh",
-				Short:   "for zsh",
+				Short:   "print the script for zsh",
 				Long:    completionZshHelp,
 				Prepare: prepareCompletion(zshScript),
 			},
 			{
 				Name:    "fish",
-				Short:   "for fish",
+				Short:   "print the script for fish",
 				Long:    completionFishHelp,
 				Prepare: prepareCompletion(fishScript),
 			},

@@ -31,7 +31,7 @@ var daysPattern = regexp.MustCompile(`^(-?)([0-9]{1,5})d(.*)$`)
 
 // ParseDuration extends time.ParseDuration with leading days: 7d, 1d12h, -2d.
 func ParseDuration(text string) (time.Duration, error) {
-	invalid := errors.New("write a number and its unit, as 500ms, 10s, 5m, 2h or 7d")
+	invalid := errors.New("want a number with a unit, such as 500ms, 10s, 5m, 2h or 7d")
 	parts := daysPattern.FindStringSubmatch(text)
 	if parts == nil {
 		d, err := time.ParseDuration(text)

@@ -24,10 +24,10 @@ func helpText(c *Command, path string, flags *pflag.FlagSet) string {
 	}
 	fmt.Fprintf(&b, "usage: %s\n", strings.TrimSpace(path+" "+c.Usage))
 	if flags != nil && flags.HasFlags() {
-		fmt.Fprintf(&b, "\nflags:\n%s", flags.FlagUsages())
+		fmt.Fprintf(&b, "\nflags:\n%s", flagsHelp(flags))
 	}
 	if c.Long != "" {
-		fmt.Fprintf(&b, "\n%s", c.Long)
+		fmt.Fprintf(&b, "\n%s", wrapLongLines(c.Long))
 	}
 	return b.String()
 }
@@ -43,11 +43,11 @@ func prepareHelp(p *Program, flags *pflag.FlagSet, topics map[string]func() stri
 			next := c.Find(word)
 			switch {
 			case len(c.Subcommands) == 0:
-				return p.FailUsage("barnabas help", Usagef("%s has no commands below it", path))
+				return p.FailUsage("barnabas help", Usagef("%s has no subcommands", path))
 			case next == nil:
 				return p.FailUsage("barnabas help", unknownCommandError(p.Root, c, path, word))
 			}
-			c, path = next, path+" "+word
+			c, path = next, path+" "+next.Name
 		}
 		if c.Prepare == nil {
 			return p.Print(helpText(c, path, nil))
@@ -62,7 +62,7 @@ func prepareHelp(p *Program, flags *pflag.FlagSet, topics map[string]func() stri
 func HelpCommand(topics map[string]func() string) *Command {
 	return &Command{
 		Name:        "help",
-		Short:       "explain a command, or the settings (help settings)",
+		Short:       "show help for a command, or list the broker configs (help configs)",
 		Usage:       "[COMMAND...]",
 		AcceptsArgs: true,
 		Prepare:     func(p *Program, flags *pflag.FlagSet) func() int { return prepareHelp(p, flags, topics) },

@@ -92,7 +92,7 @@ func (p *Program) Confirm(yes bool, question string) error {
 		return nil
 	}
 	if !p.Interactive {
-		return Usagef("nobody can be asked here: add --yes to %s", strings.TrimSuffix(question, "?"))
+		return Usagef("cannot ask for confirmation without a terminal; add --yes to %s", strings.TrimSuffix(question, "?"))
 	}
 	fmt.Fprintf(p.Stderr, "%s type yes: ", question)
 	line, err := bufio.NewReader(p.Stdin).ReadString('\n')
@@ -100,7 +100,7 @@ func (p *Program) Confirm(yes bool, question string) error {
 		return err
 	}
 	if strings.TrimSpace(line) != "yes" {
-		return Usagef("not confirmed, nothing was done")
+		return Usagef("not confirmed; nothing was changed")
 	}
 	return nil
 }

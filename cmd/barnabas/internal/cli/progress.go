@@ -37,7 +37,7 @@ func (m *Progress) Count(n int) {
 		return
 	}
 	m.nextUpdate = now.Add(ProgressInterval)
-	m.Show(fmt.Sprintf("%d %s, %.0f a second", n, m.unit, float64(n)/now.Sub(m.startTime).Seconds()))
+	m.Show(fmt.Sprintf("%d %s, %.0f/s", n, m.unit, float64(n)/now.Sub(m.startTime).Seconds()))
 }
 
 // Show replaces the progress line.

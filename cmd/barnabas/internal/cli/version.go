@@ -54,7 +54,7 @@ func Version(info *debug.BuildInfo, mutants bool) string {
 func VersionCommand() *Command {
 	return &Command{
 		Name:    "version",
-		Short:   "say what was built, from what",
+		Short:   "print the version and build information",
 		Prepare: prepareVersion,
 	}
 }

@@ -59,11 +59,11 @@ func (f *ClusterFlags) ConnectTo(address string) (*Conn, error) {
 	response, err := a.roundTrip(request, apiVersionsVersion)
 	if err != nil {
 		a.Close()
-		hint := "name a broker with -b HOST:PORT"
+		hint := "specify a broker with -b HOST:PORT"
 		if errors.Is(err, io.EOF) && f.Security.file == "" {
-			hint += ", or add --command-config FILE if it speaks TLS there"
+			hint += ", or add --command-config FILE if the listener uses TLS"
 		}
-		return nil, fmt.Errorf("%s takes connections but does not answer as a Kafka broker: %s; %s", address, DescribeNetError(err), hint)
+		return nil, fmt.Errorf("%s accepts connections but does not respond as a Kafka broker: %s; %s", address, DescribeNetError(err), hint)
 	}
 	a.MaxVersions = make(map[int16]int16)
 	for _, key := range response.(*protocol.ApiVersionsResponse).ApiKeys {
@@ -87,7 +87,7 @@ func (a *Conn) Request(m protocol.Message) (protocol.Message, error) {
 	api, _ := protocol.APIByKey(m.APIKey())
 	maxVersion, supported := a.MaxVersions[api.Key]
 	if !supported || maxVersion < api.Min {
-		return nil, fmt.Errorf("the broker at %s does not serve %s", a.address, api.Name)
+		return nil, fmt.Errorf("the broker at %s does not support %s", a.address, api.Name)
 	}
 	return a.requestVersion(m, min(maxVersion, api.Max))
 }
@@ -98,7 +98,7 @@ func (a *Conn) requestVersion(m protocol.Message, version int16) (protocol.Messa
 		reason := DescribeNetError(err)
 		// ApiVersions works without authentication, but the next request does not
 		if !a.authenticated && a.correlationID == 2 && isConnectionClosed(err) {
-			reason += "; it may ask who clients are: add --command-config FILE"
+			reason += "; the listener may require authentication: add --command-config FILE"
 		}
 		return nil, fmt.Errorf("the broker at %s: %s", a.address, reason)
 	}
@@ -126,7 +126,7 @@ func (a *Conn) roundTrip(m protocol.Message, version int16) (protocol.Message, e
 	}
 	correlation, response, err := protocol.DecodeResponse(protocol.NewReader(frame, 1<<20+64*len(frame)), m.APIKey(), version)
 	if err == nil && correlation != a.correlationID {
-		err = fmt.Errorf("it answered request %d, not %d", correlation, a.correlationID)
+		err = fmt.Errorf("correlation ID: got %d, want %d", correlation, a.correlationID)
 	}
 	return response, err
 }
@@ -138,11 +138,11 @@ func (a *Conn) readFrame() ([]byte, error) {
 		return nil, err
 	}
 	if size[0] == 0x15 && size[1] == 3 { // a TLS alert record
-		return nil, tlsError{"it speaks TLS; add --command-config FILE, with security.protocol=SSL"}
+		return nil, tlsError{"the listener uses TLS; add --command-config FILE with security.protocol=SSL"}
 	}
 	n := binary.BigEndian.Uint32(size[:])
 	if n > maxResponseBytes {
-		return nil, fmt.Errorf("its answer of %d bytes is none of Kafka's protocol", n)
+		return nil, fmt.Errorf("a response size of %d bytes is not the Kafka protocol", n)
 	}
 	frame := make([]byte, n)
 	_, err := io.ReadFull(a.conn, frame)

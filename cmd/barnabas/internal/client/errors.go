@@ -60,7 +60,7 @@ func ErrorCode(err error) (protocol.Error, bool) {
 // for an unknown broker.
 func ExplainUnsupported(err error, request string) error {
 	if text := err.Error(); strings.Contains(text, "broker is too old") || strings.Contains(text, "request key is unknown") {
-		return fmt.Errorf("the broker does not serve %s", request)
+		return fmt.Errorf("the broker does not support %s", request)
 	}
 	return ExplainUnknownBroker(err)
 }
@@ -68,7 +68,7 @@ func ExplainUnsupported(err error, request string) error {
 // ExplainUnknownBroker rewords franz-go's error for a --broker that does not exist.
 func ExplainUnknownBroker(err error) error {
 	if strings.HasSuffix(err.Error(), "unknown broker") {
-		return errors.New("there is no such broker: barnabas cluster status shows their numbers")
+		return errors.New("unknown broker ID; barnabas cluster status lists the brokers")
 	}
 	return err
 }
@@ -81,13 +81,13 @@ func unreachableError(p *cli.Program, address string, err error) error {
 		return fmt.Errorf("cannot reach %s: %w", address, err)
 	}
 	if errors.As(err, new(*net.DNSError)) {
-		return fmt.Errorf("cannot reach %s: %s; name a broker with -b HOST:PORT", address, DescribeNetError(err))
+		return fmt.Errorf("cannot reach %s: %s; specify a broker with -b HOST:PORT", address, DescribeNetError(err))
 	}
 	if address == config.Defaults().ListenAddresses()[0] { // the user may not have a broker yet
-		return fmt.Errorf("cannot reach %s: %s; is a broker running there? start it as before, or name another with -b; to try a first one: %s start",
+		return fmt.Errorf("cannot reach %s: %s; is the broker running? Restart it, or specify another with -b; to start a first broker: %s start",
 			address, DescribeNetError(err), p.Invocation)
 	}
-	return fmt.Errorf("cannot reach %s: %s; is a broker running there? start it as before, or name another with -b", address, DescribeNetError(err))
+	return fmt.Errorf("cannot reach %s: %s; is the broker running? Restart it, or specify another with -b", address, DescribeNetError(err))
 }
 
 // DescribeNetError returns a short description of a connection error.
@@ -95,13 +95,13 @@ func DescribeNetError(err error) string {
 	var lookup *net.DNSError
 	switch {
 	case errors.As(err, &lookup):
-		return "there is no host " + lookup.Name
+		return "unknown host " + lookup.Name
 	case errors.Is(err, syscall.ECONNREFUSED):
 		return "connection refused"
 	case errors.Is(err, os.ErrDeadlineExceeded), isTimeout(err):
-		return "no answer"
+		return "timed out"
 	case isConnectionClosed(err):
-		return "it closed the connection"
+		return "connection closed by peer"
 	}
 	return err.Error()
 }
@@ -109,4 +109,13 @@ func DescribeNetError(err error) string {
 func isTimeout(err error) bool {
 	var t interface{ Timeout() bool }
 	return errors.As(err, &t) && t.Timeout()
+}
+
+// TopicError adds the topic's name to an error from a metadata or admin response. There,
+// UNKNOWN_TOPIC_OR_PARTITION means that the topic does not exist, whichever broker responds.
+func TopicError(topic string, err error, message string) error {
+	if errors.Is(err, kerr.UnknownTopicOrPartition) || errors.Is(err, protocol.ErrUnknownTopicOrPartition) {
+		return fmt.Errorf("topic %q does not exist (%s)", topic, protocol.ErrUnknownTopicOrPartition.Name())
+	}
+	return fmt.Errorf("topic %s: %w", topic, BrokerError(err, message))
 }

@@ -23,10 +23,10 @@ func TestUnreachable(t *testing.T) {
 	}{
 		{
 			&net.OpError{Op: "dial", Err: os.NewSyscallError("connect", syscall.ECONNREFUSED)},
-			"cannot reach h:1: connection refused; is a broker running there? start it as before, or name another with -b",
+			"cannot reach h:1: connection refused; is the broker running? Restart it, or specify another with -b",
 		},
-		{&net.OpError{Op: "dial", Err: os.ErrDeadlineExceeded}, "cannot reach h:1: no answer; is a broker running there?"},
-		{&net.DNSError{Name: "h", Err: "no such host"}, "cannot reach h:1: there is no host h; name a broker with -b HOST:PORT"},
+		{&net.OpError{Op: "dial", Err: os.ErrDeadlineExceeded}, "cannot reach h:1: timed out; is the broker running?"},
+		{&net.DNSError{Name: "h", Err: "no such host"}, "cannot reach h:1: unknown host h; specify a broker with -b HOST:PORT"},
 	} {
 		if got := unreachableError(&p.Program, "h:1", c.err).Error(); !strings.HasPrefix(got, c.want) {
 			t.Errorf("got %s\nwant %s", got, c.want)

@@ -30,7 +30,7 @@ type ClusterFlags struct {
 // Register declares the connection flags and --output.
 func (f *ClusterFlags) Register(p *cli.Program, flags *pflag.FlagSet) {
 	f.RegisterConnection(p, flags)
-	flags.StringVar(&f.output, "output", "table", "table or json")
+	flags.StringVar(&f.output, "output", "table", "output `format`: table or json")
 }
 
 // RegisterConnection declares --bootstrap-server and --command-config.
@@ -41,9 +41,9 @@ func (f *ClusterFlags) RegisterConnection(p *cli.Program, flags *pflag.FlagSet) 
 		defaultServers = fromEnv
 	}
 	flags.StringVarP(&f.bootstrapServers, "bootstrap-server", "b", defaultServers,
-		"a broker of the cluster, or several: `HOST:PORT`,... (or set "+BootstrapServerEnv+")")
+		"comma-separated `HOST:PORT` of brokers (env "+BootstrapServerEnv+")")
 	flags.StringVar(&f.commandConfig, "command-config", p.Getenv(CommandConfigEnv),
-		"a client's properties `file`, with security.protocol and what belongs to it (or set "+CommandConfigEnv+")")
+		"client properties `file` with the TLS and SASL configs (env "+CommandConfigEnv+")")
 	f.p, f.hasExplicitServers = p, func() bool { return defaultServers != defaultBootstrapServer || flags.Changed("bootstrap-server") }
 }
 
@@ -71,7 +71,7 @@ func (f *ClusterFlags) Load() (err error) {
 	}
 	for _, address := range f.Addresses() {
 		if address == "" {
-			return cli.Usagef("--bootstrap-server %q names no broker before or behind a comma; write HOST:PORT,...", f.bootstrapServers)
+			return cli.Usagef("--bootstrap-server %q has an empty entry; want HOST:PORT,...", f.bootstrapServers)
 		}
 		if err := config.CheckAddress(address); err != nil {
 			return cli.Usagef("--bootstrap-server: %v", err)

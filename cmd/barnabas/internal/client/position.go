@@ -35,14 +35,14 @@ func ParsePosition(word string) (Position, error) {
 	case "end", "latest":
 		return Position{Kind: AtEnd}, nil
 	}
-	invalid := cli.Usagef("--offset %q is no place to begin: take start, end, N, -N or @MS, or a time as -1h or @2006-01-02T15:04:05Z", word)
+	invalid := cli.Usagef("invalid --offset %q: use start, end, N, -N, @MS, or a time such as -1h or @2006-01-02T15:04:05Z", word)
 	if word == "" {
 		return Position{}, invalid
 	}
 	if word[0] == '@' {
 		ms, err := cli.ParseTime(word[1:], time.Now())
 		if err != nil {
-			return Position{}, cli.Usagef("--offset %q is no time: write ms since 1970, or as @2006-01-02T15:04:05Z, or -1h for an hour ago", word)
+			return Position{}, cli.Usagef("invalid time in --offset %q: use Unix milliseconds, @2006-01-02T15:04:05Z, or -1h for an hour ago", word)
 		}
 		return Position{Kind: AtTime, Value: ms}, nil
 	}

@@ -29,7 +29,7 @@ func saslMechanism(l *config.Login) sasl.Mechanism {
 		return oauth.Oauth(func(context.Context) (oauth.Auth, error) {
 			token, err := tokens.ReadFile(l.Token)
 			if err != nil {
-				return oauth.Auth{}, fmt.Errorf("the token can't be read: %w", err)
+				return oauth.Auth{}, fmt.Errorf("could not read the token: %w", err)
 			}
 			return oauth.Auth{Token: strings.TrimSpace(token)}, nil
 		})
@@ -39,7 +39,7 @@ func saslMechanism(l *config.Login) sasl.Mechanism {
 
 // errAuthentication means that the broker is reachable but rejected the credentials or the
 // mechanism.
-var errAuthentication = errors.New("it does not let us in")
+var errAuthentication = errors.New("authentication failed")
 
 // authenticate performs the SASL handshake and exchange.
 func (a *Conn) authenticate(l *config.Login) error {
@@ -52,9 +52,9 @@ func (a *Conn) authenticate(l *config.Login) error {
 	switch handshakeResponse := response.(*protocol.SaslHandshakeResponse); handshakeResponse.ErrorCode {
 	case protocol.ErrNone:
 	case protocol.ErrIllegalSaslState:
-		return fmt.Errorf("%w: it asks nobody there who he is; take another port, or security.protocol=PLAINTEXT or SSL", errAuthentication)
+		return fmt.Errorf("%w: the listener does not use SASL; use another port, or security.protocol=PLAINTEXT or SSL", errAuthentication)
 	default:
-		return fmt.Errorf("%w: it takes %q, and not sasl.mechanism=%s", errAuthentication, handshakeResponse.Mechanisms, l.Mechanism)
+		return fmt.Errorf("%w: the broker supports %q, not sasl.mechanism=%s", errAuthentication, handshakeResponse.Mechanisms, l.Mechanism)
 	}
 	session, message, err := saslMechanism(l).Authenticate(context.Background(), a.address)
 	for done := false; err == nil && !done; {
@@ -65,9 +65,9 @@ func (a *Conn) authenticate(l *config.Login) error {
 		}
 		authResponse := response.(*protocol.SaslAuthenticateResponse)
 		if authResponse.ErrorCode != protocol.ErrNone {
-			as := fmt.Sprintf("as user %q", l.User)
+			as := fmt.Sprintf("for user %q", l.User)
 			if l.Token != "" {
-				as = "with the token of " + l.Token
+				as = "with the token in " + l.Token
 			}
 			return fmt.Errorf("%w %s: %s", errAuthentication, as, authResponse.ErrorMessage.Value)
 		}

@@ -65,7 +65,7 @@ func LoadSecurity(file string, environ []string) (s Security, err error) {
 	}
 	protocol := config.Protocol(strings.ToUpper(s.Properties["security.protocol"]))
 	if protocol != config.Plaintext && !protocol.HasTLS() && !protocol.HasSASL() {
-		return s, cli.Usagef("--command-config %s: security.protocol=%s is none of PLAINTEXT, SSL, SASL_PLAINTEXT, SASL_SSL", file, protocol)
+		return s, cli.Usagef("--command-config %s: security.protocol=%s is not one of PLAINTEXT, SSL, SASL_PLAINTEXT, SASL_SSL", file, protocol)
 	}
 	if err := checkLibrdkafkaNames(s.Properties, protocol); err != nil {
 		return s, cli.Usagef("--command-config %s: %v", file, err)
@@ -115,7 +115,7 @@ func checkLibrdkafkaNames(settings map[string]string, protocol config.Protocol) 
 	if problems == nil {
 		return nil
 	}
-	return fmt.Errorf("it has librdkafka's config names, and this command reads Java's; set %s", strings.Join(problems, ", "))
+	return fmt.Errorf("the file uses librdkafka's config names, but this command reads Java's; set %s", strings.Join(problems, ", "))
 }
 
 // dial connects to a broker and completes the TLS handshake if TLS is configured.
@@ -146,13 +146,13 @@ func (s *Security) explainTLSError(err error) error {
 	var header tls.RecordHeaderError
 	switch {
 	case errors.As(err, &header), errors.Is(err, io.EOF), errors.Is(err, syscall.ECONNRESET):
-		return tlsError{"it speaks no TLS there, and " + s.file + " says security.protocol=" + s.Properties["security.protocol"]}
+		return tlsError{"the listener does not use TLS, but " + s.file + " sets security.protocol=" + s.Properties["security.protocol"]}
 	case strings.Contains(err.Error(), "insecure algorithm"): // x509 reports this cause only in the message
 		return tlsError{"its certificate is signed with SHA-1 or MD5, which is not accepted; reissue it with SHA-256"}
 	case errors.As(err, new(x509.UnknownAuthorityError)):
-		return tlsError{"none of the authorities that " + s.file + " names vouches for its certificate"}
+		return tlsError{"its certificate is not signed by a CA that " + s.file + " trusts"}
 	case isTimeout(err):
-		return tlsError{"no answer to the TLS handshake"}
+		return tlsError{"the TLS handshake timed out"}
 	}
 	return tlsError{err.Error()}
 }

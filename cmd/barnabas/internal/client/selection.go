@@ -85,12 +85,12 @@ func (w *Selection) ListPartitions(s *Session) (map[string][]int32, error) {
 	all := make(map[string][]int32)
 	for _, t := range details.Sorted() {
 		if t.Err != nil {
-			return nil, fmt.Errorf("topic %s: %w", t.Topic, BrokerError(t.Err, ""))
+			return nil, TopicError(t.Topic, t.Err, "")
 		}
 		existing := t.Partitions.Numbers()
 		for _, want := range w.Partitions {
 			if !slices.Contains(existing, want) {
-				return nil, fmt.Errorf("topic %s has no partition %d: it has 0 to %d", t.Topic, want, len(existing)-1)
+				return nil, fmt.Errorf("topic %s has no partition %d; its partitions are 0 to %d", t.Topic, want, len(existing)-1)
 			}
 		}
 		if all[t.Topic] = existing; len(w.Partitions) > 0 {
@@ -106,7 +106,7 @@ func (w *Selection) describeTopics(s *Session) (kadm.TopicDetails, error) {
 		details, err := s.Admin.ListTopics(s.Ctx, w.Topics...)
 		for _, topic := range w.Topics {
 			if _, found := details[topic]; err == nil && !found {
-				return nil, fmt.Errorf("there is no topic %s", topic)
+				return nil, fmt.Errorf("topic %q does not exist", topic)
 			}
 		}
 		return details, err
@@ -122,7 +122,7 @@ func (w *Selection) describeTopics(s *Session) (kadm.TopicDetails, error) {
 		}
 	}
 	if len(details) == 0 {
-		return nil, fmt.Errorf("no topic's name matches %s (a regular expression: .* stands for any letters)", strings.Join(w.Topics, " or "))
+		return nil, fmt.Errorf("no topic matches %s (a regular expression: use .* for any characters)", strings.Join(w.Topics, " or "))
 	}
 	return details, nil
 }
@@ -160,11 +160,11 @@ func (w *Selection) ListRanges(s *Session, partitions map[string][]int32, logf f
 			}
 			offset := w.From.resolve(start.Offset, end.Offset, timed.Offset)
 			if offset > end.Offset {
-				return nil, fmt.Errorf("%s[%d] has no offset %d: it ends before %d; choose another with -o, or partitions with -p",
+				return nil, fmt.Errorf("%s[%d] has no offset %d; its end offset is %d; choose another with -o, or partitions with -p",
 					topic, n, offset, end.Offset)
 			}
 			if offset < start.Offset {
-				logf("%s[%d] begins at offset %d: what was before is gone", topic, n, start.Offset)
+				logf("%s[%d] starts at offset %d; earlier records have been deleted", topic, n, start.Offset)
 				offset = start.Offset
 			}
 			found.Add(topic, n, OffsetRange{offset, end.Offset})
@@ -180,7 +180,7 @@ func ParsePartitions(words []string) (map[string][]int32, error) {
 	for _, word := range words {
 		topic, number, only := strings.Cut(word, ":")
 		if topic == "" {
-			return nil, cli.Usagef("--topic %q names no topic: write TOPIC or TOPIC:PARTITION", word)
+			return nil, cli.Usagef("--topic %q has no topic name; want TOPIC or TOPIC:PARTITION", word)
 		}
 		if !only {
 			all[topic] = nil
@@ -188,7 +188,7 @@ func ParsePartitions(words []string) (map[string][]int32, error) {
 		}
 		n, err := strconv.ParseInt(number, 10, 32)
 		if err != nil || n < 0 {
-			return nil, cli.Usagef("--topic %q: %q is no partition", word, number)
+			return nil, cli.Usagef("--topic %q: %q is not a partition number", word, number)
 		}
 		if partitions, seen := all[topic]; !seen || partitions != nil {
 			all[topic] = append(all[topic], int32(n))

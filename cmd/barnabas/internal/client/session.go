@@ -135,7 +135,7 @@ func (d *dialWarner) observe(address string, err error) {
 	}
 	d.seen = append(d.seen, address)
 	if err != nil {
-		d.p.Logf("warning: the broker tells its clients to connect to %s, and from here that fails: %s; see its advertised.listeners",
+		d.p.Logf("warning: cannot reach the advertised address %s: %s; check the broker's advertised.listeners",
 			address, DescribeNetError(err))
 	}
 }

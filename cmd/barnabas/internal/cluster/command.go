@@ -6,18 +6,18 @@ import "barnabas/cmd/barnabas/internal/cli"
 func Command() *cli.Command {
 	return &cli.Command{
 		Name:  "cluster",
-		Short: "look at a cluster as a whole, and spread it",
+		Short: "inspect the cluster, reassign partitions and change the quorum",
 		Subcommands: []*cli.Command{
 			{
 				Name:    "status",
-				Short:   "show its brokers, and which partitions are in trouble",
+				Short:   "show the brokers, the quorum and unhealthy partitions",
 				Usage:   "[flags]",
 				Long:    statusHelp,
 				Prepare: prepareStatus,
 			},
 			{
 				Name:        "reassign",
-				Short:       "move partitions to other brokers",
+				Short:       "reassign partitions to other brokers",
 				Usage:       "[TOPIC...] [flags]",
 				Long:        reassignHelp,
 				AcceptsArgs: true,
@@ -25,7 +25,7 @@ func Command() *cli.Command {
 			},
 			{
 				Name:        "elect",
-				Short:       "elect preferred leaders, or others where none is left",
+				Short:       "run preferred or unclean leader elections",
 				Usage:       "[TOPIC[:PARTITION]...] [flags]",
 				Long:        electHelp,
 				AcceptsArgs: true,
@@ -41,18 +41,18 @@ func Command() *cli.Command {
 			},
 			{
 				Name:  "feature",
-				Short: "look at what all brokers do or none does, and change it",
+				Short: "list and change feature levels",
 				Subcommands: []*cli.Command{
 					{
 						Name:    "list",
-						Short:   "show the features and their levels",
+						Short:   "list the features and their levels",
 						Usage:   "[flags]",
 						Long:    featureListHelp,
 						Prepare: prepareFeatureList,
 					},
 					{
 						Name:        "upgrade",
-						Short:       "raise features that all brokers know",
+						Short:       "raise feature levels",
 						Usage:       "[FEATURE=LEVEL...] [flags]",
 						Long:        featureUpgradeHelp,
 						AcceptsArgs: true,
@@ -60,7 +60,7 @@ func Command() *cli.Command {
 					},
 					{
 						Name:        "downgrade",
-						Short:       "go back to a lower level",
+						Short:       "lower feature levels",
 						Usage:       "FEATURE=LEVEL... [flags]",
 						Long:        featureDowngradeHelp,
 						AcceptsArgs: true,
@@ -70,11 +70,11 @@ func Command() *cli.Command {
 			},
 			{
 				Name:  "voter",
-				Short: "change which nodes elect the controller",
+				Short: "change the voters of the controller quorum",
 				Subcommands: []*cli.Command{
 					{
 						Name:        "add",
-						Short:       "have a node vote",
+						Short:       "add a node to the voters",
 						Usage:       "NODE [flags]",
 						Long:        voterAddHelp,
 						AcceptsArgs: true,
@@ -82,7 +82,7 @@ func Command() *cli.Command {
 					},
 					{
 						Name:        "remove",
-						Short:       "have a node vote no more",
+						Short:       "remove a node from the voters",
 						Usage:       "NODE [flags]",
 						Long:        voterRemoveHelp,
 						AcceptsArgs: true,

@@ -15,18 +15,19 @@ import (
 	"barnabas/core/protocol"
 )
 
-const electHelp = `One replica of each partition is its leader, and should be the first one in the list (the preferred leader). After a broker was away, this
-command gives its partitions back to it. A cluster does so by itself after a while (leader.imbalance.check.interval.seconds). Without
-TOPIC it looks at all topics.
+const electHelp = `The preferred leader of a partition is its first replica. This command moves leadership back to the
+preferred leaders, for example after a broker restart. The cluster also does so automatically
+(leader.imbalance.check.interval.seconds). Without TOPIC, it applies to all topics.
 
---unclean is for partitions without a leader: the broker or the disk of the last in-sync replica is gone. If that disk may come back, wait
-for it, and nothing is lost. --unclean makes another replica the leader, and the records that it lacks are lost for good. It prefers
-replicas that still have their disks.
+--unclean is for partitions that have no leader because the broker or disk of the last in-sync
+replica is lost. It elects an out-of-sync replica, preferring one that still has its disk, and the
+records which that replica lacks are lost permanently. If the lost disk may come back, wait for it
+instead.
 
-  barnabas cluster elect                        bring all leaders back to their places
-  barnabas cluster elect orders:3 --unclean     have partition 3 of orders go on with what is there
+  barnabas cluster elect                        elect all preferred leaders
+  barnabas cluster elect orders:3 --unclean     bring partition 3 of orders online, losing data
 
-Exit codes: 0 done, 1 a partition could not be given a leader, 2 wrong usage, or not confirmed.
+Exit codes: 0 success, 1 an election failed, 2 usage error or not confirmed.
 `
 
 const electPath = "barnabas cluster elect"
@@ -34,8 +35,8 @@ const electPath = "barnabas cluster elect"
 func prepareElect(p *cli.Program, flags *pflag.FlagSet) func() int {
 	var f client.ClusterFlags
 	f.Register(p, flags)
-	unclean := flags.Bool("unclean", false, "have partitions without a leader go on with what is there")
-	yes := flags.BoolP("yes", "y", false, "do not ask")
+	unclean := flags.Bool("unclean", false, "elect out-of-sync replicas for partitions without a leader")
+	yes := flags.BoolP("yes", "y", false, "do not ask for confirmation")
 	return func() int {
 		wanted, err := parseTopicsSet(flags.Args())
 		if err == nil {
@@ -45,7 +46,7 @@ func prepareElect(p *cli.Program, flags *pflag.FlagSet) func() int {
 			return p.FailUsage(electPath, err)
 		}
 		if *unclean {
-			if err := p.Confirm(*yes, "what the new leaders do not have is lost. Elect them?"); err != nil {
+			if err := p.Confirm(*yes, "elect out-of-sync leaders and lose the records that they lack?"); err != nil {
 				return p.FailUsage(electPath, err)
 			}
 		}
@@ -76,7 +77,7 @@ func parseTopicsSet(words []string) (kadm.TopicsSet, error) {
 		}
 		partition, err := strconv.ParseInt(number, 10, 32)
 		if err != nil || partition < 0 {
-			return nil, cli.Usagef("%q: a partition is a number, as in orders:3", word)
+			return nil, cli.Usagef("%q: the partition must be a number, as in orders:3", word)
 		}
 		wanted.Add(topic, int32(partition))
 	}
@@ -102,7 +103,7 @@ func electLeaders(p *cli.Program, s *client.Session, wanted kadm.TopicsSet, uncl
 			return err
 		}
 		if known[topic].Err != nil {
-			return fmt.Errorf("there is no topic %s", topic)
+			return fmt.Errorf("topic %q does not exist", topic)
 		}
 		wanted.Add(topic, known[topic].Partitions.Numbers()...)
 	}
@@ -136,7 +137,7 @@ func electLeaders(p *cli.Program, s *client.Session, wanted kadm.TopicsSet, uncl
 	}
 	p.Logf("leaders elected: %d", elected)
 	if rejected > 0 {
-		return fmt.Errorf("%s could not be given a leader", cli.Pluralize(rejected, "partition"))
+		return fmt.Errorf("the election failed for %s", cli.Pluralize(rejected, "partition"))
 	}
 	return nil
 }

@@ -16,32 +16,31 @@ import (
 	"barnabas/core/protocol"
 )
 
-const featureIntroHelp = `A feature is something that all brokers of a cluster do or none does. Its level changes when an operator says so, and only to one that every
-broker knows: so a cluster can still be served by the version before until then.
+const featureIntroHelp = `A feature level applies to the whole cluster. It changes only on request, and only to a level that
+every broker supports. Until then, the brokers can be rolled back to the previous release.
 
 `
 
-const featureListHelp = featureIntroHelp + `LEVEL is what the cluster has, and KNOWN what the broker that is asked knows. 0 means without the feature.
+const featureListHelp = featureIntroHelp + `LEVEL is the cluster's finalized level, and KNOWN is the range that the contacted broker supports.
+Level 0 means that the feature is disabled. --output json prints one object per line.
 
-With --output json there is an object a line.
-
-Exit codes: 0 done, 1 could not be asked, 2 wrong usage.
+Exit codes: 0 success, 1 failure, 2 usage error.
 `
 
-const featureUpgradeHelp = featureIntroHelp + `Without FEATURE=LEVEL, every feature is raised to the highest level that the broker knows which is asked. Do that when all brokers run the
-new version, and you do not want to go back.
+const featureUpgradeHelp = featureIntroHelp + `Without FEATURE=LEVEL, raises every feature to the highest level that the contacted broker
+supports. Do that once all brokers run the new release and you no longer need to roll back.
 
   barnabas cluster feature upgrade
   barnabas cluster feature upgrade group.version=1
 
-Exit codes: 0 done, 1 refused, and nothing changed, 2 wrong usage.
+Exit codes: 0 success, 1 rejected with nothing changed, 2 usage error.
 `
 
-const featureDowngradeHelp = featureIntroHelp + `The cluster goes back to a lower level. metadata.version goes back only as far as all that the metadata say can be said there.
+const featureDowngradeHelp = featureIntroHelp + `Lowers feature levels. metadata.version can be lowered only if no metadata is lost.
 
-  barnabas cluster feature downgrade group.version=0     the new protocol of consumer groups ends
+  barnabas cluster feature downgrade group.version=0     disable the KIP-848 consumer protocol
 
-Exit codes: 0 done, 1 refused, and nothing changed, 2 wrong usage.
+Exit codes: 0 success, 1 rejected with nothing changed, 2 usage error.
 `
 
 // The upgrade types of an UpdateFeatures request.
@@ -134,10 +133,10 @@ func prepareFeatureUpgrade(p *cli.Program, flags *pflag.FlagSet) func() int {
 }
 
 func prepareFeatureDowngrade(p *cli.Program, flags *pflag.FlagSet) func() int {
-	unsafe := flags.Bool("unsafe", false, "also if something in the metadata is lost by it")
+	unsafe := flags.Bool("unsafe", false, "request the downgrade even if it loses metadata")
 	return prepareFeatureChange(p, flags, "barnabas cluster feature downgrade", func(words []string, _ *client.Conn) ([]protocol.FeatureUpdateKey, error) {
 		if len(words) == 0 {
-			return nil, cli.Usagef("which feature, and to which level? As in: group.version=0")
+			return nil, cli.Usagef("specify a feature and a level, as in group.version=0")
 		}
 		if *unsafe {
 			return parseFeatureUpdates(words, featureUnsafeDowngrade)
@@ -152,7 +151,7 @@ func prepareFeatureChange(
 ) func() int {
 	var f client.ClusterFlags
 	f.RegisterConnection(p, flags)
-	dryRun := flags.Bool("dry-run", false, "ask whether it could be done, and change nothing")
+	dryRun := flags.Bool("dry-run", false, "validate the request without changing anything")
 	return func() int {
 		if err := errors.Join(f.Load(), validateFeatureUpdates(flags.Args())); err != nil {
 			return p.FailUsage(path, err)
@@ -178,7 +177,7 @@ func prepareFeatureChange(
 
 func updateFeatures(p *cli.Program, a *client.Conn, updates []protocol.FeatureUpdateKey, dryRun bool) error {
 	if len(updates) == 0 {
-		p.Logf("nothing to change: every feature has the highest level that the broker knows")
+		p.Logf("nothing to change: every feature is at the highest level that the broker supports")
 		return nil
 	}
 	request := protocol.NewUpdateFeaturesRequest()
@@ -192,9 +191,9 @@ func updateFeatures(p *cli.Program, a *client.Conn, updates []protocol.FeatureUp
 	}
 	for _, u := range updates {
 		if dryRun {
-			p.Logf("%s could be %d", u.Feature, u.MaxVersionLevel)
+			p.Logf("%s can be set to %d", u.Feature, u.MaxVersionLevel)
 		} else {
-			p.Logf("%s is %d now", u.Feature, u.MaxVersionLevel)
+			p.Logf("%s is now %d", u.Feature, u.MaxVersionLevel)
 		}
 	}
 	return nil
@@ -211,7 +210,7 @@ func parseFeatureUpdates(words []string, upgradeType int8) (updates []protocol.F
 		name, text, _ := strings.Cut(word, "=")
 		level, err := strconv.ParseInt(text, 10, 16)
 		if err != nil || name == "" || level < 0 {
-			return nil, cli.Usagef("%q: name a feature and its level, as in group.version=1", word)
+			return nil, cli.Usagef("%q: want FEATURE=LEVEL, as in group.version=1", word)
 		}
 		updates = append(updates, protocol.FeatureUpdateKey{Feature: name, MaxVersionLevel: int16(level), UpgradeType: upgradeType})
 	}

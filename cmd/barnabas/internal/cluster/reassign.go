@@ -12,22 +12,26 @@ import (
 	"barnabas/cmd/barnabas/internal/client"
 )
 
-const reassignHelp = `Moves partitions to other brokers: after the cluster has grown, before it shrinks, or to spread it evenly. Without TOPIC it looks at all
-topics, also at internal ones such as __consumer_offsets. With --pattern, each TOPIC is a regular expression for a whole name.
+const reassignHelp = `Reassigns partitions to other brokers: after adding brokers, before removing one, or to balance the
+cluster. Without TOPIC, it applies to all topics, including internal ones such as
+__consumer_offsets. With --pattern, each TOPIC is a regular expression that must match a whole
+name.
 
-  barnabas cluster reassign                    spread all topics over the brokers that are there
+  barnabas cluster reassign                    balance all topics over the live brokers
   barnabas cluster reassign orders -r 3        give every partition of orders three replicas
-  barnabas cluster reassign --drain 3          move everything away from broker 3, before it is taken out of the cluster
-  barnabas cluster reassign orders --to 1,2    have orders on brokers 1 and 2 alone
+  barnabas cluster reassign --drain 3          move all replicas off broker 3
+  barnabas cluster reassign orders --to 1,2    place orders on brokers 1 and 2 only
 
-It copies as few replicas as possible. First it spreads each partition over racks (broker.rack), then each topic over brokers, then all
-topics together. Replicas on a broker that is away stay there, unless --drain or --to says otherwise.
+The plan copies as few replicas as possible. It first spreads each partition over racks
+(broker.rack), then each topic over brokers, then all topics together. Replicas on an offline
+broker stay there, unless --drain or --to excludes it.
 
-It first shows what would change. Then it asks on a terminal; elsewhere it wants --yes. With --dry-run it ends there. Clients can use the
-partitions while they move. When the new replicas have everything, the old ones are removed. The command waits for that. If you interrupt
-it, or with --no-wait, the partitions go on moving: --status shows how far they are, and --cancel brings them back.
+The command prints the plan and asks for confirmation; without a terminal it needs --yes. --dry-run
+stops after the plan. Partitions stay available during a reassignment, and old replicas are removed
+once the new ones are in sync. The command waits for that. After --no-wait or an interrupt, the
+reassignment continues: --status shows its progress, and --cancel reverts it.
 
-Exit codes: 0 done, 1 something could not be moved, 2 wrong usage, or not confirmed.
+Exit codes: 0 success, 1 a partition could not be reassigned, 2 usage error or not confirmed.
 `
 
 const reassignPath = "barnabas cluster reassign"
@@ -45,15 +49,15 @@ type reassignFlags struct {
 func prepareReassign(p *cli.Program, flags *pflag.FlagSet) func() int {
 	var f reassignFlags
 	f.Register(p, flags)
-	flags.Int32SliceVar(&f.to, "to", nil, "the `BROKER`,... that may have replicas afterwards (default: all that are there)")
-	flags.Int32SliceVar(&f.drain, "drain", nil, "a `BROKER`,... that shall have none afterwards")
-	flags.IntVarP(&f.replicationFactor, "replication-factor", "r", 0, "how many `replicas` each partition has afterwards (default: as many as before)")
-	flags.BoolVar(&f.pattern, "pattern", false, "move every topic whose name matches, see below")
-	flags.BoolVar(&f.dryRun, "dry-run", false, "show what would change, and change nothing")
-	flags.BoolVarP(&f.yes, "yes", "y", false, "do not ask")
-	flags.BoolVar(&f.noWait, "no-wait", false, "do not wait until the partitions have moved")
-	flags.BoolVar(&f.status, "status", false, "show which partitions are being moved")
-	flags.BoolVar(&f.cancel, "cancel", false, "have partitions that are being moved stay where they were")
+	flags.Int32SliceVar(&f.to, "to", nil, "comma-separated broker `IDS` that may hold replicas (default: all)")
+	flags.Int32SliceVar(&f.drain, "drain", nil, "comma-separated broker `IDS` to move all replicas off")
+	flags.IntVarP(&f.replicationFactor, "replication-factor", "r", 0, "new number of replicas per partition (default: unchanged)")
+	flags.BoolVar(&f.pattern, "pattern", false, "treat each TOPIC as a regular expression")
+	flags.BoolVar(&f.dryRun, "dry-run", false, "print the changes without applying them")
+	flags.BoolVarP(&f.yes, "yes", "y", false, "do not ask for confirmation")
+	flags.BoolVar(&f.noWait, "no-wait", false, "do not wait for the reassignments to complete")
+	flags.BoolVar(&f.status, "status", false, "show the ongoing reassignments")
+	flags.BoolVar(&f.cancel, "cancel", false, "cancel the ongoing reassignments")
 	return func() int {
 		f.topics = flags.Args()
 		if err := errors.Join(f.Load(), f.validate(flags)); err != nil {
@@ -85,25 +89,25 @@ func prepareReassign(p *cli.Program, flags *pflag.FlagSet) func() int {
 // validate rejects invalid and conflicting flags.
 func (f *reassignFlags) validate(flags *pflag.FlagSet) error {
 	if f.status && f.cancel {
-		return cli.Usagef("--status shows moves and --cancel ends them: choose one")
+		return cli.Usagef("--status and --cancel cannot be used together")
 	}
 	if f.status || f.cancel {
 		for _, name := range []string{"to", "drain", "replication-factor", "no-wait"} {
 			if flags.Changed(name) {
-				return cli.Usagef("--%s is for moving partitions, and goes neither with --status nor with --cancel", name)
+				return cli.Usagef("--%s cannot be used with --status or --cancel", name)
 			}
 		}
 	}
 	if flags.Changed("replication-factor") && f.replicationFactor < 1 {
-		return cli.Usagef("--replication-factor is 1 or more; leave it away for as many as before")
+		return cli.Usagef("--replication-factor must be at least 1; omit it to keep the current one")
 	}
 	for _, id := range f.drain {
 		if slices.Contains(f.to, id) {
-			return cli.Usagef("broker %d can't be both in --to and in --drain", id)
+			return cli.Usagef("broker %d cannot be in both --to and --drain", id)
 		}
 	}
 	if !f.pattern && slices.ContainsFunc(f.topics, client.LooksLikePattern) {
-		return cli.Usagef("no topic has a name as one of %q; for every topic whose name matches add --pattern", f.topics)
+		return cli.Usagef("%q contains an invalid topic name; add --pattern to match a regular expression", f.topics)
 	}
 	if f.pattern && len(f.topics) == 0 {
 		return cli.Usagef("--pattern needs a TOPIC, as in: %s 'orders-.*' --pattern", reassignPath)
@@ -120,13 +124,13 @@ func reassign(p *cli.Program, s *client.Session, f *reassignFlags) error {
 		return err
 	}
 	if len(plan.partitions) == 0 {
-		p.Logf("nothing to move: the partitions are where they should be")
+		p.Logf("nothing to reassign: the partitions are already in place")
 		return nil
 	}
 	if code := p.Print(plan.format(f.JSON())); code != cli.ExitOK || f.dryRun {
 		return nil
 	}
-	if err := p.Confirm(f.yes, fmt.Sprintf("move %s as shown?", cli.Pluralize(len(plan.partitions), "partition"))); err != nil {
+	if err := p.Confirm(f.yes, fmt.Sprintf("reassign %s as shown?", cli.Pluralize(len(plan.partitions), "partition"))); err != nil {
 		return err
 	}
 	wanted := make(kadm.AlterPartitionAssignmentsReq)

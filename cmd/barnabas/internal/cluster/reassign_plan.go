@@ -79,7 +79,7 @@ func planReassignments(s *client.Session, f *reassignFlags, logf func(string, ..
 			partition := t.Partitions.Sorted()[i].Partition
 			if len(after) == 0 {
 				available := len(slices.DeleteFunc(slices.Clone(candidates), func(p controller.BrokerLoad) bool { return p.Away }))
-				return nil, fmt.Errorf("%s[%d] can't have %s on %s: say how many it shall have with --replication-factor %d",
+				return nil, fmt.Errorf("%s[%d] cannot have %s on %s; use --replication-factor %d",
 					t.Topic, partition, cli.Pluralize(cmp.Or(f.replicationFactor, len(current[t.Topic][i])), "replica"), cli.Pluralize(available, "broker"), available)
 			}
 			if before := current[t.Topic][i]; !slices.Equal(before, after) {
@@ -105,11 +105,11 @@ func (f *reassignFlags) selectTopics(all kadm.TopicDetails) (selected []kadm.Top
 	}
 	for _, name := range f.topics {
 		if !f.pattern && !all.Has(name) {
-			return nil, fmt.Errorf("there is no topic %s", name)
+			return nil, fmt.Errorf("topic %q does not exist", name)
 		}
 	}
 	if f.pattern && len(selected) == 0 {
-		return nil, fmt.Errorf("no topic's name matches %s (a regular expression: .* stands for any letters)", strings.Join(f.topics, " or "))
+		return nil, fmt.Errorf("no topic matches %s (a regular expression: use .* for any characters)", strings.Join(f.topics, " or "))
 	}
 	return selected, nil
 }
@@ -126,7 +126,7 @@ func (f *reassignFlags) candidateBrokers(m kadm.Metadata, current map[string][][
 	}
 	for _, id := range f.to {
 		if found[id] == nil {
-			return nil, fmt.Errorf("there is no broker %d, or it is away: barnabas cluster status shows those that are there", id)
+			return nil, fmt.Errorf("broker %d is unknown or offline; barnabas cluster status lists the brokers", id)
 		}
 	}
 	for _, partitions := range current {
@@ -151,7 +151,7 @@ func (f *reassignFlags) candidateBrokers(m kadm.Metadata, current map[string][][
 	slices.SortFunc(candidates, func(a, b controller.BrokerLoad) int { return cmp.Compare(a.Broker, b.Broker) })
 	for _, candidate := range candidates {
 		if candidate.Away {
-			logf("broker %d is away: what it has stays there; to move that to others add --drain %d", candidate.Broker, candidate.Broker)
+			logf("broker %d is offline and keeps its replicas; add --drain %d to move them", candidate.Broker, candidate.Broker)
 		}
 	}
 	return candidates, nil

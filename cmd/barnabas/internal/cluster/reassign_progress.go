@@ -79,7 +79,7 @@ func printReassignments(p *cli.Program, s *client.Session, f *reassignFlags) err
 		return err
 	}
 	if len(all) == 0 {
-		p.Logf("no partition is being moved")
+		p.Logf("no reassignment is in progress")
 		return nil
 	}
 	details, err := s.Admin.ListTopicsWithInternal(s.Ctx)
@@ -124,18 +124,18 @@ func cancelReassignments(p *cli.Program, s *client.Session, f *reassignFlags) er
 		return err
 	}
 	if len(all) == 0 {
-		p.Logf("no partition is being moved")
+		p.Logf("no reassignment is in progress")
 		return nil
 	}
 	wanted := make(kadm.AlterPartitionAssignmentsReq)
 	for _, x := range all {
-		p.Logf("%s[%d] is on its way from %s to %s", x.Topic, x.Partition, cli.JoinIDs(x.Replicas), cli.JoinIDs(x.NewReplicas))
+		p.Logf("%s[%d] is being reassigned from %s to %s", x.Topic, x.Partition, cli.JoinIDs(x.Replicas), cli.JoinIDs(x.NewReplicas))
 		wanted.CancelAssign(x.Topic, x.Partition)
 	}
 	if f.dryRun {
 		return nil
 	}
-	if err := p.Confirm(f.yes, fmt.Sprintf("have %s stay?", cli.Pluralize(len(all), "partition"))); err != nil {
+	if err := p.Confirm(f.yes, fmt.Sprintf("cancel the reassignment of %s?", cli.Pluralize(len(all), "partition"))); err != nil {
 		return err
 	}
 	return alterAssignments(p, s, wanted)
@@ -159,7 +159,7 @@ func awaitReassignments(p *cli.Program, s *client.Session, wanted kadm.AlterPart
 	for {
 		all, err := listReassignments(s)
 		if s.Ctx.Err() != nil {
-			p.Logf("the partitions move on: %s --status shows how far they are", reassignPath)
+			p.Logf("the reassignments continue; %s --status shows their progress", reassignPath)
 			return nil
 		}
 		if err != nil {
@@ -182,19 +182,19 @@ func awaitReassignments(p *cli.Program, s *client.Session, wanted kadm.AlterPart
 				return err
 			}
 			if len(misplaced) == 0 {
-				p.Logf("%s moved", cli.Pluralize(total, "partition"))
+				p.Logf("%s reassigned", cli.Pluralize(total, "partition"))
 				return nil
 			}
 			if time.Since(ended) > metadataPropagationTimeout {
 				for _, line := range misplaced {
 					p.Logf("%s", line)
 				}
-				return fmt.Errorf("%s did not arrive", cli.Pluralize(len(misplaced), "partition"))
+				return fmt.Errorf("%s did not reach the target replicas", cli.Pluralize(len(misplaced), "partition"))
 			}
 		}
 		if time.Since(lastReport) >= progressInterval {
 			lastReport = time.Now()
-			p.Logf("%d of %s have moved", total-left, cli.Pluralize(total, "partition"))
+			p.Logf("%d of %s reassigned", total-left, cli.Pluralize(total, "partition"))
 		}
 		select {
 		case <-s.Ctx.Done():
@@ -214,7 +214,7 @@ func misplacedPartitions(s *client.Session, wanted kadm.AlterPartitionAssignment
 	for _, topic := range slices.Sorted(maps.Keys(wanted)) {
 		for _, partition := range slices.Sorted(maps.Keys(wanted[topic])) {
 			if is := details[topic].Partitions[partition].Replicas; !slices.Equal(is, wanted[topic][partition]) {
-				lines = append(lines, fmt.Sprintf("%s[%d] is on %s, and was to go to %s: somebody has had it go elsewhere",
+				lines = append(lines, fmt.Sprintf("%s[%d] is on %s instead of %s: another client has reassigned it",
 					topic, partition, cli.JoinIDs(is), cli.JoinIDs(wanted[topic][partition])))
 			}
 		}

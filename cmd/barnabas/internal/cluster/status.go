@@ -16,18 +16,23 @@ import (
 	"barnabas/cmd/barnabas/internal/client"
 )
 
-const statusHelp = `It shows the brokers, whether each can be reached from here at the address it tells clients, and every partition that has no
-leader, or fewer replicas in sync than it has replicas. Of a cluster of several it also shows the voters, which elect the controller: how
-much of the metadata each has, and whether it is silent. A broker that is gone has a row as long as it has replicas.
-A cluster that began as one broker has that one as its only voter: nothing fails over while it is down.
+const statusHelp = `Shows the brokers, whether each is reachable from here at its advertised address, and every
+partition that is leaderless or under-replicated. A fenced broker is listed as gone for as long as
+it has replicas. With several voters, it also shows the controller quorum: each voter's metadata
+offset, and whether it is unresponsive (silent).
 
-Leaders and ISRs are the controller's. A broker that is unreachable from here is marked as such, and counts as in sync until the
-controller removes it. In a cluster of several brokers, topics with a single replica are named; they do not change the exit code.
+A cluster that started as a single broker has only that voter, so there is no failover while it is
+down.
 
-With --output json there is an object a line: the cluster, its brokers, the partitions in trouble, then the voters if there are several.
+Leaders and ISRs are as the controller sees them. A broker that is unreachable from here is marked,
+but stays in sync until the controller removes it. With several brokers, topics that have a single
+replica are listed; they do not affect the exit code.
 
-Exit codes: 0 all is well, 1 could not be asked, 2 wrong usage, 6 a broker can't be reached, a voter is silent, there is no controller, or a
-partition is in trouble.
+--output json prints one object per line: the cluster, the brokers, the unhealthy partitions, and
+the voters.
+
+Exit codes: 0 healthy, 1 failure, 2 usage error, 6 an unreachable broker, an unresponsive voter, no
+active controller, or an unhealthy partition.
 `
 
 // clusterStatus is the output of "barnabas cluster status".
@@ -201,7 +206,7 @@ func (v *clusterStatus) format(asJSON bool) string {
 	}
 	_ = table.Flush()
 	if waits := v.partitionsWithEmptyISR(); len(waits) > 0 {
-		fmt.Fprintf(&b, "\nNo replica that is there has all records of %s. Bring back the disk on which they were,\nor go on without what is lost: barnabas cluster elect --unclean %s\n",
+		fmt.Fprintf(&b, "\nNo available replica has all records of %s. Restore the lost disk,\nor accept the data loss: barnabas cluster elect --unclean %s\n",
 			cli.Pluralize(len(waits), "partition"), strings.Join(waits[:min(len(waits), maxListedPartitions)], " "))
 	}
 	return b.String()

@@ -39,8 +39,8 @@ PARTITION  LEADER  REPLICAS  ISR
 orders[1]  1       1,2       1
 orders[2]  none    2,3       
 
-No replica that is there has all records of 1 partition. Bring back the disk on which they were,
-or go on without what is lost: barnabas cluster elect --unclean orders:2
+No available replica has all records of 1 partition. Restore the lost disk,
+or accept the data loss: barnabas cluster elect --unclean orders:2
 `
 	if got := view.format(false); got != want {
 		t.Errorf("got\n%s\nwant\n%s", got, want)

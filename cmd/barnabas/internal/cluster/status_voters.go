@@ -117,16 +117,16 @@ func (v *clusterStatus) writeQuorumAdvice(b *strings.Builder) {
 		return
 	}
 	if len(v.voters) == 1 {
-		fmt.Fprintf(b, "\nnode %d is the only voter: while it is down, partitions whose leader fails have none, and nothing can be changed\n", v.voters[0].Voter)
+		fmt.Fprintf(b, "\nnode %d is the only voter: while it is down, there is no leader failover and no metadata change\n", v.voters[0].Voter)
 	} else {
-		fmt.Fprintf(b, "\nthere are 2 voters: while one of them is down, partitions whose leader fails have none, and nothing can be changed\n")
+		fmt.Fprintf(b, "\nthere are only 2 voters: while either is down, there is no leader failover and no metadata change\n")
 	}
 	next := v.suggestedVoters()
 	for _, id := range next {
-		fmt.Fprintf(b, "  have node %d vote too: barnabas cluster voter add %d\n", id, id)
+		fmt.Fprintf(b, "  add node %d as a voter: barnabas cluster voter add %d\n", id, id)
 	}
 	if len(v.voters)+len(next) < recommendedVoters {
-		fmt.Fprintf(b, "  %d voters can do without one: start another node\n", recommendedVoters)
+		fmt.Fprintf(b, "  %d voters tolerate one failure: start another node\n", recommendedVoters)
 	}
 }
 

@@ -38,7 +38,7 @@ func unregister(p *cli.Program, f *client.ClusterFlags, a *client.Conn, id int32
 		return err
 	}
 	if slices.ContainsFunc(m.Brokers, func(b protocol.MetadataResponseBroker) bool { return b.NodeId == id }) {
-		return fmt.Errorf("broker %d is in service: stop it, and wait until barnabas cluster status no longer lists its address", id)
+		return fmt.Errorf("broker %d is still running: stop it, and wait until barnabas cluster status no longer lists its address", id)
 	}
 	voters := &quorumAdmin{program: p, flags: f, conn: a}
 	if err := voters.refresh(); err != nil {

@@ -17,29 +17,32 @@ import (
 	"barnabas/core/protocol"
 )
 
-const voterAddHelp = `Voters elect the controller, and keep the metadata. A cluster goes on while a majority of them lives: one voter can't be missed, of three
-one can. A node may become a voter when it runs, follows the metadata, and has a listener for the others:
+const voterAddHelp = `Voters elect the controller and store the metadata. The cluster works while a majority of them is
+up: one voter tolerates no failure, and three tolerate one. A node can become a voter if it is
+running, fetches the metadata, and has a controller listener:
 
   process.roles=broker,controller
   listeners=PLAINTEXT://HOST:9092,CONTROLLER://HOST:9093
   controller.listener.names=CONTROLLER
 
-A cluster whose voters never changed may have kraft.version=0, which names them for good. Then this command first raises it to 1. Releases
-of barnabas that can't change voters don't know who votes after that, so there is no way back to them.
+A cluster whose voters have never changed may have a static quorum (kraft.version=0). This command
+then first raises kraft.version to 1. After that you cannot roll back to a release of barnabas
+without dynamic quorums.
 
-Exit codes: 0 it votes, 1 it does not, 2 wrong usage.
+Exit codes: 0 added, 1 failure, 2 usage error.
 `
 
-const voterRemoveHelp = `The node goes on as a broker, and follows the metadata. It may be gone for good, too: a voter that is lost counts against the majority until
-it is removed. The only voter can't be removed. A removal is rejected unless a majority of the remaining voters is running.
+const voterRemoveHelp = `The node keeps running as a broker and keeps fetching the metadata. Also remove a voter that is
+permanently lost, because it is part of the majority calculation until then. The only voter cannot
+be removed, and a removal is rejected unless a majority of the remaining voters is running.
 
-Exit codes: 0 it votes no more, 1 it still does, 2 wrong usage.
+Exit codes: 0 removed, 1 failure, 2 usage error.
 `
 
 func prepareVoterAdd(p *cli.Program, flags *pflag.FlagSet) func() int {
 	var f client.ClusterFlags
 	f.Register(p, flags)
-	listener := flags.String("listener", "", "`HOST:PORT` where the other voters reach the node (default: what the broker says of itself)")
+	listener := flags.String("listener", "", "`HOST:PORT` of the node's controller listener (default: from the node's config)")
 	return prepareVoterChange(p, "barnabas cluster voter add", &f, flags, func(v *quorumAdmin, id int32) error { return v.addVoter(id, *listener) })
 }
 
@@ -62,7 +65,7 @@ func prepareVoterChange(p *cli.Program, path string, f *client.ClusterFlags, fla
 		if err := v.refresh(); err != nil {
 			return err
 		}
-		p.Logf("the voters are the nodes %s", cli.JoinIDs(v.voterIDs()))
+		p.Logf("the voters are now %s", cli.JoinIDs(v.voterIDs()))
 		return nil
 	})
 }
@@ -72,12 +75,12 @@ func prepareNodeCommand(p *cli.Program, path string, f *client.ClusterFlags, fla
 	return func() int {
 		err := f.Load()
 		if err == nil && flags.NArg() != 1 {
-			err = cli.Usagef("name one NODE by its node.id")
+			err = cli.Usagef("specify exactly one NODE by its node.id")
 		}
 		id := int64(0)
 		if err == nil {
 			if id, err = strconv.ParseInt(flags.Arg(0), 10, 32); err != nil || id < 0 {
-				err = cli.Usagef("%q is no node.id", flags.Arg(0))
+				err = cli.Usagef("%q is not a valid node.id", flags.Arg(0))
 			}
 		}
 		if err != nil {
@@ -119,7 +122,7 @@ func (v *quorumAdmin) refresh() error {
 	case response.ErrorCode != protocol.ErrNone:
 		return client.BrokerError(response.ErrorCode, response.ErrorMessage.Value)
 	case len(response.Topics) != 1 || len(response.Topics[0].Partitions) != 1:
-		return errors.New("the broker does not say who votes")
+		return errors.New("the DescribeQuorum response has no metadata partition")
 	}
 	v.state = response.Topics[0].Partitions[0]
 	if v.state.ErrorCode != protocol.ErrNone {
@@ -155,7 +158,7 @@ func (v *quorumAdmin) awaitObserver(id int32) error {
 			return nil
 		}
 		if time.Now().After(until) {
-			return fmt.Errorf("node %d does not follow the metadata of this cluster: start it, and wait until it is ready", id)
+			return fmt.Errorf("node %d is not fetching this cluster's metadata: start it, and wait until it is ready", id)
 		}
 		if err := v.refresh(); err != nil {
 			return err
@@ -166,7 +169,7 @@ func (v *quorumAdmin) awaitObserver(id int32) error {
 // addVoter promotes an observer to a voter.
 func (v *quorumAdmin) addVoter(id int32, listener string) error {
 	if _, votes := findReplica(v.state.CurrentVoters, id); votes {
-		return fmt.Errorf("node %d is a voter already", id)
+		return fmt.Errorf("node %d is already a voter", id)
 	}
 	if err := v.awaitObserver(id); err != nil {
 		return err
@@ -181,7 +184,7 @@ func (v *quorumAdmin) addVoter(id int32, listener string) error {
 	host, text, err := net.SplitHostPort(listener)
 	port, invalid := strconv.ParseUint(text, 10, 16)
 	if err != nil || invalid != nil || host == "" {
-		return fmt.Errorf("%q is no HOST:PORT that other voters could reach", listener)
+		return fmt.Errorf("%q is not a HOST:PORT that other voters can reach", listener)
 	}
 	if err := v.enableDynamicQuorum(); err != nil {
 		return err
@@ -204,7 +207,7 @@ func (v *quorumAdmin) addVoter(id int32, listener string) error {
 // removeVoter removes a node from the voters.
 func (v *quorumAdmin) removeVoter(id int32) error {
 	if _, votes := findReplica(v.state.CurrentVoters, id); !votes {
-		return fmt.Errorf("node %d is none of the voters %s", id, cli.JoinIDs(v.voterIDs()))
+		return fmt.Errorf("node %d is not one of the voters %s", id, cli.JoinIDs(v.voterIDs()))
 	}
 	if len(v.state.CurrentVoters) == 1 {
 		return fmt.Errorf("node %d is the only voter: add another one first", id)
@@ -246,7 +249,7 @@ func (v *quorumAdmin) enableDynamicQuorum() error {
 			return client.BrokerError(r.ErrorCode, r.ErrorMessage.Value)
 		}
 	}
-	v.program.Logf("kraft.version is 1 now: voters can be changed")
+	v.program.Logf("raised kraft.version to 1, so that voters can be changed")
 	return v.refresh()
 }
 
@@ -259,7 +262,7 @@ func (v *quorumAdmin) controllerListener(id int32) (name, address string, err er
 	}
 	i := slices.IndexFunc(m.Brokers, func(b protocol.MetadataResponseBroker) bool { return b.NodeId == id })
 	if i < 0 {
-		return "", "", fmt.Errorf("node %d is no broker, so nothing says where it listens: add --listener HOST:PORT", id)
+		return "", "", fmt.Errorf("node %d is not a broker, so its controller listener is unknown: add --listener HOST:PORT", id)
 	}
 	broker := m.Brokers[i]
 	a, err := v.flags.ConnectTo(net.JoinHostPort(broker.Host, strconv.Itoa(int(broker.Port))))
@@ -281,7 +284,7 @@ func (v *quorumAdmin) controllerListener(id int32) (name, address string, err er
 			return name, net.JoinHostPort(host, port), nil
 		}
 	}
-	return "", "", fmt.Errorf("node %d is not meant to vote: its settings need process.roles=broker,controller, and a listener for the other voters "+
+	return "", "", fmt.Errorf("node %d is not configured as a controller: it needs process.roles=broker,controller and a controller listener "+
 		"(controller.listener.names=CONTROLLER, and CONTROLLER://HOST:9093 in listeners)", id)
 }
 

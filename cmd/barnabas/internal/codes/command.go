@@ -10,15 +10,15 @@ import (
 	"barnabas/cmd/barnabas/internal/cli"
 )
 
-const help = `It explains one of Kafka's error codes: what it means, what usually causes it, and what to do. The code is given as its
-number or its name, as clients and logs show it. Without one, all are listed.
+const help = `Explains a Kafka error code: its meaning, its usual cause and the remedy. CODE is a number or a
+name, as clients and logs print it. Without CODE, lists all codes.
 
-Exit codes: 0 done, 2 there is no such code.
+Exit codes: 0 success, 2 unknown code.
 `
 
 func prepare(p *cli.Program, flags *pflag.FlagSet) func() int {
 	const path = "barnabas explain"
-	output := flags.String("output", "table", "table or json")
+	output := flags.String("output", "table", "output `format`: table or json")
 	return func() int {
 		if err := cli.OneOf("output", *output, "table", "json"); err != nil {
 			return p.FailUsage(path, err)
@@ -64,9 +64,9 @@ func writeExplanation(b *strings.Builder, c Code, asJSON bool) {
 		cli.WriteJSON(b, c)
 		return
 	}
-	retries := "clients do not try again by themselves"
+	retries := "clients do not retry automatically"
 	if c.Retriable {
-		retries = "clients try again by themselves"
+		retries = "clients retry automatically"
 	}
 	fmt.Fprintf(b, "%d  %s\n", c.Number, c.Name)
 	for _, line := range [][2]string{{"meaning", c.Meaning}, {"cause", c.Cause}, {"do", c.Remedy}, {"retried", retries}} {
@@ -78,7 +78,7 @@ func writeExplanation(b *strings.Builder, c Code, asJSON bool) {
 func Command() *cli.Command {
 	return &cli.Command{
 		Name:                "explain",
-		Short:               "say what an error code means, and what to do",
+		Short:               "explain a Kafka error code",
 		Usage:               "[CODE...] [flags]",
 		Long:                help,
 		AcceptsArgs:         true,

@@ -20,11 +20,11 @@ type AlterFlags struct {
 
 // Register declares the flags.
 func (c *AlterFlags) Register(flags *pflag.FlagSet) {
-	flags.StringArrayVarP(&c.set, "set", "s", nil, "give a setting a value, `key=value`, may be repeated")
-	flags.StringArrayVar(&c.unset, "unset", nil, "take a setting away, so that the default holds: its `key`, may be repeated")
-	flags.StringArrayVar(&c.appended, "append", nil, "add to a setting that is a list, `key=value`")
-	flags.StringArrayVar(&c.subtracted, "subtract", nil, "take out of a setting that is a list, `key=value`")
-	flags.BoolVar(&c.DryRun, "dry-run", false, "ask whether it could be done, and change nothing")
+	flags.StringArrayVarP(&c.set, "set", "s", nil, "set a config: `key=value` (repeatable)")
+	flags.StringArrayVar(&c.unset, "unset", nil, "reset the config `key` to its default (repeatable)")
+	flags.StringArrayVar(&c.appended, "append", nil, "add to a list config: `key=value`")
+	flags.StringArrayVar(&c.subtracted, "subtract", nil, "remove from a list config: `key=value`")
+	flags.BoolVar(&c.DryRun, "dry-run", false, "validate the request without changing anything")
 }
 
 // Parse converts the flags to alterations. checkName validates each config name.
@@ -42,7 +42,7 @@ func (c *AlterFlags) Parse(checkName func(name string) error) ([]kadm.AlterConfi
 		for _, word := range group.words {
 			name, value, found := strings.Cut(word, "=")
 			if !found {
-				return nil, cli.Usagef("--%s %q is no setting; write key=value", group.flag, cli.RedactAfterName(word))
+				return nil, cli.Usagef("--%s %q: want key=value", group.flag, cli.RedactAfterName(word))
 			}
 			if err := checkName(name); err != nil {
 				return nil, err
@@ -113,10 +113,10 @@ func sendAlterRequest(s *client.Session, resourceType ResourceType, configs []ka
 	return s.Admin.AlterBrokerConfigs(s.Ctx, configs, ids...)
 }
 
-const alterHelp = `It changes settings of topics (--topic), of groups (--group), of brokers (--broker), or of all brokers (--all-brokers), while they run.
-A group need not be there yet.
+const alterHelp = `Changes the configs of topics (--topic), groups (--group), brokers (--broker) or all brokers
+(--all-brokers) without a restart. A group does not have to exist yet.
 
-Exit codes: 0 all were changed, 1 at least one was not (stderr says which and why), 2 wrong usage.
+Exit codes: 0 success, 1 at least one change failed (see stderr), 2 usage error.
 `
 
 func prepareAlter(p *cli.Program, flags *pflag.FlagSet) func() int {
@@ -126,7 +126,7 @@ func prepareAlter(p *cli.Program, flags *pflag.FlagSet) func() int {
 	var change AlterFlags
 	f.RegisterConnection(p, flags)
 	resources.register(flags)
-	allBrokers := flags.Bool("all-brokers", false, "of all brokers")
+	allBrokers := flags.Bool("all-brokers", false, "change the cluster-wide default of all brokers")
 	change.Register(flags)
 	return func() int {
 		checkName := func(string) error { return nil } // brokers validate their own config names
@@ -142,11 +142,11 @@ func prepareAlter(p *cli.Program, flags *pflag.FlagSet) func() int {
 		}
 		switch named := len(resources.topics) + len(resources.groups) + len(resources.brokers); {
 		case named == 0 && !*allBrokers:
-			return p.FailUsage(path, cli.Usagef("say whose settings: --topic NAME, --group NAME, --broker N or --all-brokers"))
+			return p.FailUsage(path, cli.Usagef("specify a resource: --topic NAME, --group NAME, --broker N or --all-brokers"))
 		case named > 0 && *allBrokers:
-			return p.FailUsage(path, cli.Usagef("--all-brokers goes alone"))
+			return p.FailUsage(path, cli.Usagef("--all-brokers cannot be used with --topic, --group or --broker"))
 		case len(configs) == 0:
-			return p.FailUsage(path, cli.Usagef("say what to change: --set key=value or --unset key"))
+			return p.FailUsage(path, cli.Usagef("specify a change: --set key=value or --unset key"))
 		}
 		s, err := f.OpenSession()
 		if err != nil {

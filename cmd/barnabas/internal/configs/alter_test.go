@@ -32,7 +32,7 @@ func TestSettingsTakeTimesAsPeopleWriteThem(t *testing.T) {
 		}
 	}
 	p := clitest.New(Command(start.ShowConfigCommand()))
-	if p.Run(strings.Fields("config show --given --set log.retention.ms=7d")); !strings.Contains(p.Out.String(), " 604800000\n") {
+	if p.Run(strings.Fields("config show --overrides --set log.retention.ms=7d")); !strings.Contains(p.Out.String(), " 604800000\n") {
 		t.Errorf("config show: %s%s", p.Out.String(), p.Err.String())
 	}
 	created, err := ParseTopicConfigs([]string{"retention.ms=1h"})

@@ -14,20 +14,20 @@ import (
 func Command(show *cli.Command) *cli.Command {
 	return &cli.Command{
 		Name:  "config",
-		Short: "show and change settings",
+		Short: "show and change configs",
 		Subcommands: []*cli.Command{
 			show,
 			{
 				Name:        "describe",
-				Short:       "ask brokers for settings in force",
-				Usage:       "[SETTING...] [flags]",
+				Short:       "show the effective configs of brokers, topics or groups",
+				Usage:       "[CONFIG...] [flags]",
 				Long:        describeHelp,
 				AcceptsArgs: true,
 				Prepare:     prepareDescribe,
 			},
 			{
 				Name:    "alter",
-				Short:   "change settings of topics, groups and running brokers",
+				Short:   "change the configs of topics, groups or running brokers",
 				Usage:   "[flags]",
 				Long:    alterHelp,
 				Prepare: prepareAlter,

@@ -18,22 +18,25 @@ import (
 	"barnabas/core/config"
 )
 
-const describeHelp = `It asks brokers for the settings in force, of topics (--topic), of groups (--group), or of brokers (--broker; without any, of all brokers).
-SOURCE says where a value comes from, in Kafka's words: DYNAMIC_TOPIC_CONFIG the topic was given it, STATIC_BROKER_CONFIG
-the broker was started with it, DEFAULT_CONFIG nobody said anything else. Words without a flag name single settings.
+const describeHelp = `Shows the effective configs of topics (--topic), groups (--group) or brokers (--broker; by default
+all brokers). CONFIG arguments select individual configs.
 
-With --output json there is an object a line, with all places the value could come from, in falling order of precedence.
+SOURCE is Kafka's name for the origin of a value: DYNAMIC_TOPIC_CONFIG for a topic override,
+STATIC_BROKER_CONFIG for the broker's startup config, and DEFAULT_CONFIG for the default.
 
-Exit codes: 0 done, 1 could not be asked, 2 wrong usage.
+--output json prints one object per line, with all sources of the value in decreasing order of
+precedence.
+
+Exit codes: 0 success, 1 failure, 2 usage error.
 `
 
 // resourceFlags select the topics, groups or brokers whose configs are read or changed.
 type resourceFlags struct{ topics, groups, brokers []string }
 
 func (r *resourceFlags) register(flags *pflag.FlagSet) {
-	flags.StringSliceVarP(&r.topics, "topic", "t", nil, "of this `topic`, may be repeated")
-	flags.StringSliceVarP(&r.groups, "group", "g", nil, "of this `group`, may be repeated")
-	flags.StringSliceVar(&r.brokers, "broker", nil, "of this `broker`, by its number, may be repeated")
+	flags.StringSliceVarP(&r.topics, "topic", "t", nil, "topic `name` (repeatable)")
+	flags.StringSliceVarP(&r.groups, "group", "g", nil, "group `name` (repeatable)")
+	flags.StringSliceVar(&r.brokers, "broker", nil, "broker `id` (repeatable)")
 }
 
 func (r *resourceFlags) validate() error {
@@ -42,7 +45,7 @@ func (r *resourceFlags) validate() error {
 		kinds += min(len(names), 1)
 	}
 	if kinds > 1 {
-		return cli.Usagef("--topic, --group and --broker do not go together: ask twice")
+		return cli.Usagef("--topic, --group and --broker cannot be used together")
 	}
 	_, err := parseBrokerIDs(r.brokers)
 	return err
@@ -53,7 +56,7 @@ func parseBrokerIDs(names []string) ([]int32, error) {
 	for _, name := range names {
 		n, err := strconv.ParseInt(name, 10, 32)
 		if err != nil || n < 0 {
-			return nil, cli.Usagef("%q is no broker: give its number, as barnabas cluster status shows it", name)
+			return nil, cli.Usagef("%q is not a broker ID; barnabas cluster status lists the brokers", name)
 		}
 		ids = append(ids, int32(n))
 	}
@@ -66,7 +69,8 @@ func prepareDescribe(p *cli.Program, flags *pflag.FlagSet) func() int {
 	var resources resourceFlags
 	f.Register(p, flags)
 	resources.register(flags)
-	given := flags.Bool("given", false, "only what is not a default")
+	given := flags.Bool("overrides", false, "show only values that are not defaults")
+	cli.KeepFormerName(flags, "overrides", "given")
 	return func() int {
 		if err := errors.Join(f.Load(), resources.validate()); err != nil {
 			return p.FailUsage(path, err)
@@ -169,7 +173,7 @@ func filterConfigs(rows []configEntry, names []string, given bool) ([]configEntr
 	}
 	for _, name := range names {
 		if !existing[name] && len(existing) > 0 {
-			return nil, fmt.Errorf("there is no setting %s%s", name, config.Hint(name, slices.Sorted(maps.Keys(existing))))
+			return nil, fmt.Errorf("unknown config %s%s", name, config.Hint(name, slices.Sorted(maps.Keys(existing))))
 		}
 	}
 	return slices.DeleteFunc(rows, func(row configEntry) bool {

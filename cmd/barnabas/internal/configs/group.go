@@ -83,7 +83,7 @@ func checkGroupConfigName(name string) error {
 	if slices.Contains(all, "consumer."+name) { // the user typed the consumer's name for the config
 		hint = "; the nearest is consumer." + name
 	}
-	return cli.Usagef("there is no setting of groups %s%s", name, hint)
+	return cli.Usagef("unknown group config %s%s", name, hint)
 }
 
 // ShareAutoOffsetReset is the group config that selects where a new share group starts.

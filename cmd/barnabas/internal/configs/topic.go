@@ -14,7 +14,7 @@ func ParseTopicConfigs(words []string) (map[string]*string, error) {
 	for _, word := range words {
 		name, value, found := strings.Cut(word, "=")
 		if !found {
-			return nil, cli.Usagef("%q is no setting; write key=value", cli.RedactAfterName(word))
+			return nil, cli.Usagef("%q: want key=value", cli.RedactAfterName(word))
 		}
 		if err := CheckTopicConfigName(name); err != nil {
 			return nil, err
@@ -34,5 +34,5 @@ func CheckTopicConfigName(name string) error {
 	for _, row := range config.TopicRows() {
 		all = append(all, row.Name)
 	}
-	return cli.Usagef("there is no topic setting %s%s", name, config.Hint(name, all))
+	return cli.Usagef("unknown topic config %s%s", name, config.Hint(name, all))
 }

@@ -6,7 +6,7 @@ import "barnabas/cmd/barnabas/internal/cli"
 func Command() *cli.Command {
 	return &cli.Command{
 		Name:    "doctor",
-		Short:   "say what state a data folder is in, and what a start would do",
+		Short:   "check a data directory and predict what a start would do",
 		Usage:   "[flags]",
 		Long:    doctorHelp,
 		Prepare: prepareDoctor,
@@ -17,7 +17,7 @@ func Command() *cli.Command {
 func DumpLogCommand() *cli.Command {
 	return &cli.Command{
 		Name:        "dump-log",
-		Short:       "show what a file of a data folder holds, and check it",
+		Short:       "print and verify files of a data directory",
 		Usage:       "FILE... [flags]",
 		Long:        dumpLogHelp,
 		AcceptsArgs: true,

@@ -20,16 +20,16 @@ import (
 	"barnabas/net/host"
 )
 
-const doctorHelp = `It looks at a data folder while no broker runs on it: it runs the start's own recovery on it, with everything that would be
-written kept in memory, and says what came out. Nothing in the folder is changed.
+const doctorHelp = `Inspects the data directory of a stopped broker. It runs the broker's own recovery with all writes
+kept in memory, so nothing in the directory changes.
 
-Every commit of the journal that a start would redo is checked, and that the files of partitions are there and long enough.
-With --deep every batch in them is checked too, which reads them whole.
+It verifies every journal commit that a start would replay, and checks that segment files exist and
+have the expected sizes. --deep also reads and verifies every batch.
 
-The last line is the verdict: what a start would do. With --output json there is one object a line.
+The last line is the verdict: what a start would do. --output json prints one object per line.
 
-Exit codes: 0 a start would go well, 1 the folder could not be looked at, 2 wrong usage, 6 something is damaged, or a start
-would be refused.
+Exit codes: 0 a start would succeed, 1 the directory could not be inspected, 2 usage error, 6
+corruption was found or a start would fail.
 `
 
 // doctorFlags are the flags of "barnabas doctor".
@@ -43,9 +43,9 @@ const doctorPath = "barnabas doctor"
 
 func prepareDoctor(p *cli.Program, flags *pflag.FlagSet) func() int {
 	var f doctorFlags
-	flags.StringVar(&f.dataDir, "data", config.DefaultDataDir, "the data `folder`")
-	flags.BoolVar(&f.deep, "deep", false, "check every batch in the files of partitions")
-	flags.StringVar(&f.output, "output", "table", "table or json")
+	flags.StringVar(&f.dataDir, "data", config.DefaultDataDir, "data directory `path`")
+	flags.BoolVar(&f.deep, "deep", false, "verify every batch in the segment files")
+	flags.StringVar(&f.output, "output", "table", "output `format`: table or json")
 	return func() int {
 		if err := cli.OneOf("output", f.output, "table", "json"); err != nil {
 			return p.FailUsage(doctorPath, err)
@@ -56,7 +56,7 @@ func prepareDoctor(p *cli.Program, flags *pflag.FlagSet) func() int {
 
 func runDoctor(p *cli.Program, f doctorFlags) int {
 	if c, err := start.ReadClusterDir(f.dataDir); err == nil {
-		return p.Fail(doctorPath, fmt.Errorf("%s holds a cluster of %d brokers, each with a folder of its own: look at one after the other, as --data %s",
+		return p.Fail(doctorPath, fmt.Errorf("%s holds a cluster of %d brokers with one directory each; inspect them one at a time, as in --data %s",
 			f.dataDir, c.Brokers, c.BrokerDir(1)))
 	}
 	d := &doctor{dir: f.dataDir, deep: f.deep}
@@ -103,10 +103,10 @@ func field(name string, value any) storage.Field { return storage.Field{Name: na
 func (d *doctor) examine() error {
 	info, err := os.Stat(d.dir)
 	if err != nil {
-		return fmt.Errorf("%w: name the data folder with --data", err)
+		return fmt.Errorf("%w: specify the data directory with --data", err)
 	}
 	if !info.IsDir() {
-		return fmt.Errorf("%s is no folder: name the data folder with --data", d.dir)
+		return fmt.Errorf("%s is not a directory: specify the data directory with --data", d.dir)
 	}
 	seen, err := disk.Inspect(d.dir)
 	if err != nil {
@@ -117,7 +117,7 @@ func (d *doctor) examine() error {
 	if seen.Locked != nil {
 		d.inUse = true
 		d.addItem("lock", "", field("is", "in use: "+seen.Locked.Error()))
-		d.addVerdict("be refused: " + seen.Locked.Error() + "; stop it, then look again: what is in the folder changes meanwhile")
+		d.addVerdict("fail: " + seen.Locked.Error() + "; stop the broker first, because the directory changes while it runs")
 		return nil
 	}
 	d.addItem("lock", "", field("is", "free"))
@@ -133,7 +133,7 @@ func (d *doctor) examine() error {
 		return err
 	case err != nil:
 		d.addItem("recovery", err.Error())
-		d.addVerdict("be refused: " + err.Error())
+		d.addVerdict("fail: " + err.Error())
 		return nil
 	}
 	return d.reportRecovery(found)
@@ -141,9 +141,9 @@ func (d *doctor) examine() error {
 
 // reportFileSystem reports the directory's file system and its durability.
 func (d *doctor) reportFileSystem(seen disk.DirInfo) {
-	guarantee := "what is synced survives a power loss"
+	guarantee := "synced data survives a power loss"
 	if !seen.Durable {
-		guarantee = "nothing survives a power loss, since it is in memory"
+		guarantee = "nothing survives a power loss, because the file system is in memory"
 	}
 	d.addItem("folder", "", field("path", d.dir), field("file system", seen.FileSystem), field("free bytes", seen.FreeBytes),
 		field("promise", guarantee))
@@ -165,7 +165,7 @@ type recoveryResult struct {
 }
 
 // errDone stops the host's loop when the inspection is complete.
-var errDone = errors.New("looked")
+var errDone = errors.New("inspection complete")
 
 // dryRunRecovery runs the broker's recovery on an in-memory overlay of the directory. An error
 // means that a start would fail.

@@ -47,7 +47,7 @@ const propertiesFile = "meta.properties"
 func (d *doctor) nodeID() (any, error) {
 	items, err := d.inspectFile(propertiesFile, "properties")
 	if err != nil || len(items) == 0 || items[0].Problem != "" {
-		return nil, errors.Join(errors.New("the folder says no node"), err)
+		return nil, errors.Join(errors.New("meta.properties has no node ID"), err)
 	}
 	return fieldValue(items[0], "node"), nil
 }
@@ -56,7 +56,7 @@ func (d *doctor) nodeID() (any, error) {
 func (d *doctor) checkMetaProperties() error {
 	items, err := d.inspectFile(propertiesFile, "properties")
 	if errors.Is(err, fs.ErrNotExist) {
-		d.addItem("identity", "", field("is", "none: no broker was started on this folder"))
+		d.addItem("identity", "", field("is", "none: no broker has been started in this directory"))
 		return nil
 	}
 	if err != nil {
@@ -126,13 +126,13 @@ func (d *doctor) checkSegments(l *storage.LogReport, known expectedPaths) (missi
 		switch {
 		case err != nil:
 			missing++
-			d.addItem("segment", fmt.Sprintf("the file can't be found (%v)", err), fields...)
+			d.addItem("segment", fmt.Sprintf("the file is missing (%v)", err), fields...)
 		case info.Size() < int64(s.Filled):
 			missing++
-			d.addItem("segment", fmt.Sprintf("the file has %d bytes, %d must be there", info.Size(), s.Filled), fields...)
+			d.addItem("segment", fmt.Sprintf("file size: got %d bytes, want at least %d", info.Size(), s.Filled), fields...)
 		case s.Sealed && info.Size() != int64(s.Bytes):
 			missing++
-			d.addItem("segment", fmt.Sprintf("the file has %d bytes, it was closed with %d", info.Size(), s.Bytes), fields...)
+			d.addItem("segment", fmt.Sprintf("file size: got %d bytes, but it was sealed at %d", info.Size(), s.Bytes), fields...)
 		}
 	}
 	return missing
@@ -152,7 +152,7 @@ func (d *doctor) reportUnknownFiles(known expectedPaths) error {
 		name = filepath.ToSlash(name)
 		switch {
 		case strings.HasPrefix(name, "quarantine-commit-"):
-			d.addItem("quarantine", "", field("file", name), field("is", "a copy of a commit that was found damaged; it is yours to remove"))
+			d.addItem("quarantine", "", field("file", name), field("is", "a copy of a corrupt journal commit; it can be deleted"))
 		case strings.HasPrefix(name, storage.QuarantinedBatchPrefix):
 			d.addItem("quarantine", "", field("file", name), field("is", "a copy of a corrupt batch; the broker does not need it"))
 		case known.has(name):

@@ -15,7 +15,7 @@ func (d *doctor) reportRecovery(found *recoveryResult) error {
 		d.reportLog(&found.report.Logs[i], found, known)
 	}
 	for _, w := range found.report.Wastes {
-		d.addItem("deleted", "", field("name", w.From), field("as", w.To), field("is", "out of its log, and removed later"))
+		d.addItem("deleted", "", field("name", w.From), field("as", w.To), field("is", "removed from its log and pending deletion"))
 		known[w.From], known[w.To] = true, true
 		if w.Folder {
 			known[w.From+"/*"], known[w.To+"/*"] = true, true
@@ -35,7 +35,7 @@ func (d *doctor) reportRecovery(found *recoveryResult) error {
 func (d *doctor) reportJournal(found *recoveryResult) {
 	r := found.Recovered
 	if r.Fresh {
-		d.addItem("journal", "", field("is", "none: a start makes one"))
+		d.addItem("journal", "", field("is", "none: a start creates one"))
 		return
 	}
 	stop := "a crash"
@@ -66,7 +66,7 @@ func (d *doctor) reportLog(l *storage.LogReport, found *recoveryResult, known ex
 	for _, x := range l.Doubts {
 		reason := x.Why
 		if reason == "" {
-			reason = "it was found before"
+			reason = "detected earlier"
 		}
 		d.addItem("doubt", reason, field("log", l.Name), field("base", x.Base), field("last", x.Last))
 	}
@@ -76,7 +76,7 @@ func (d *doctor) reportLog(l *storage.LogReport, found *recoveryResult, known ex
 func (d *doctor) reportBatches(found *recoveryResult) {
 	problem := ""
 	if found.batchesErr != nil {
-		problem = "not all could be read: " + found.batchesErr.Error()
+		problem = "could not read all batches: " + found.batchesErr.Error()
 	}
 	d.addItem("batches", problem, field("good", found.batches), field("bytes", found.bytes))
 }
@@ -85,11 +85,11 @@ func (d *doctor) reportBatches(found *recoveryResult) {
 func (d *doctor) verdictWithoutJournal(found *recoveryResult) string {
 	switch logs := len(found.report.Logs); {
 	case logs > 0 && d.problems > 0:
-		return fmt.Sprintf("make a journal and take over %d logs that are here, damaged as they are (see above)", logs)
+		return fmt.Sprintf("create a journal and import %d existing logs, including their corruption (see above)", logs)
 	case logs > 0:
-		return fmt.Sprintf("make a journal and take over %d logs that are here", logs)
+		return fmt.Sprintf("create a journal and import %d existing logs", logs)
 	}
-	return "make a new log directory here"
+	return "initialize a new data directory"
 }
 
 // conclude adds the verdict for a directory whose recovery succeeded.
@@ -103,23 +103,23 @@ func (d *doctor) conclude(found *recoveryResult) {
 	if r.Clean {
 		stop = "a clean stop"
 	}
-	action := fmt.Sprintf("redo %d commits (%d bytes) after %s", r.Commits, r.Bytes, stop)
+	action := fmt.Sprintf("replay %d commits (%d bytes) after %s", r.Commits, r.Bytes, stop)
 	corruptRanges := 0
 	for i := range found.report.Logs {
 		corruptRanges += len(found.report.Logs[i].Doubts)
 	}
 	var problems []string
 	if corruptRanges > 0 {
-		problems = append(problems, fmt.Sprintf("%d ranges of offsets offline", corruptRanges))
+		problems = append(problems, fmt.Sprintf("%d offset ranges offline", corruptRanges))
 	}
 	if found.segmentsMissing > 0 {
 		problems = append(problems, fmt.Sprintf("%d segment files missing or of the wrong size, whose offsets go offline when they are read", found.segmentsMissing))
 	}
 	switch {
 	case len(problems) > 0:
-		action += ", and serve everything but what is damaged: " + strings.Join(problems, "; ")
+		action += ", and serve everything except the corrupt data: " + strings.Join(problems, "; ")
 	case d.problems > 0:
-		action += ", and serve everything, though something is damaged (see above)"
+		action += ", and serve everything despite the corruption (see above)"
 	default:
 		action += ", and serve everything"
 	}

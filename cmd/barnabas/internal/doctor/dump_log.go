@@ -14,17 +14,20 @@ import (
 	"barnabas/core/storage"
 )
 
-const dumpLogHelp = `A FILE is any file of a log directory, of ours or of Apache Kafka's: a segment or checkpoint of the journal, a .log, .index,
-.timeindex or .snapshot of a partition, leader-epoch-checkpoint, partition.metadata, meta.properties, quorum-state and so on.
-It tells them by name, or by their first bytes. Files are opened for reading only, and nothing is changed.
+const dumpLogHelp = `FILE is any file from a data directory of Barnabas or Apache Kafka: a journal segment or
+checkpoint, a partition's .log, .index, .timeindex or .snapshot, leader-epoch-checkpoint,
+partition.metadata, meta.properties, quorum-state and others. The type is detected from the name or
+the first bytes. Files are opened read-only.
 
-Every checksum is compared. Behind damage it goes on at the next thing that is whole. A file is judged alone, with what lies
-beside it in its folder: the end of the newest .log may be unfinished after a crash, and that is no loss, since the journal
-still has it; barnabas doctor knows.
+Every checksum is verified, and after corruption the dump resumes at the next intact item. Each
+file is checked using only its own directory. After a crash the newest .log may have an incomplete
+tail. That is not data loss, because the journal still has the data; barnabas doctor takes this
+into account.
 
-With --output json there is one object a line.
+--output json prints one object per line.
 
-Exit codes: 0 done, 1 a file could not be read or is none of a log directory, 2 wrong usage, 6 damage was found.
+Exit codes: 0 success, 1 a file is unreadable or of an unknown type, 2 usage error, 6 corruption
+was found.
 `
 
 // dumpLogFlags are the flags of "barnabas dump-log".
@@ -35,15 +38,15 @@ type dumpLogFlags struct {
 
 func prepareDumpLog(p *cli.Program, flags *pflag.FlagSet) func() int {
 	var f dumpLogFlags
-	flags.BoolVar(&f.Entries, "entries", false, "show the entries of the journal's commits")
-	flags.BoolVar(&f.Records, "records", false, "show the records of uncompressed batches, those of the metadata log decoded")
-	flags.StringVar(&f.output, "output", "table", "table or json")
+	flags.BoolVar(&f.Entries, "entries", false, "print the entries of journal commits")
+	flags.BoolVar(&f.Records, "records", false, "print the records of uncompressed batches, decoding metadata records")
+	flags.StringVar(&f.output, "output", "table", "output `format`: table or json")
 	return func() int {
 		if err := cli.OneOf("output", f.output, "table", "json"); err != nil {
 			return p.FailUsage(dumpLogPath, err)
 		}
 		if flags.NArg() == 0 {
-			return p.FailUsage(dumpLogPath, cli.Usagef("no FILE is given; name the files to look at"))
+			return p.FailUsage(dumpLogPath, cli.Usagef("specify at least one FILE"))
 		}
 		return dumpLog(p, f, flags.Args())
 	}
@@ -131,7 +134,7 @@ func (f *inspectedFile) openFile(path string) (io.ReaderAt, int64, error) {
 	}
 	info, err := file.Stat()
 	if err == nil && !info.Mode().IsRegular() {
-		err = errors.New("it is no plain file; name the files in it")
+		err = errors.New("not a regular file; specify the files in it")
 	}
 	if err != nil {
 		_ = file.Close()

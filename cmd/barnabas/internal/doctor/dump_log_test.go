@@ -35,10 +35,10 @@ func TestDumpLogOfNoSuchFile(t *testing.T) {
 		{[]string{filepath.Join(dir, "absent"), good}, 1, "epoch       epoch 3  start 14\n", "no such file"},
 		{[]string{strange, good}, 1, "epoch       epoch 3  start 14\n", "neither its name nor its first bytes"},
 		{[]string{aside, good}, 6, "DAMAGED: no header of a commit stands here", "DAMAGED in 1 places"},
-		{[]string{dir}, 1, "", "it is no plain file"},
+		{[]string{dir}, 1, "", "not a regular file"},
 		{[]string{good, "--output", "json"}, 0, `{"item":"epoch","epoch":3,"start":14}` + "\n", ""},
-		{nil, 2, "", "no FILE is given"},
-		{[]string{good, "--output", "yaml"}, 2, "", "is none of table, json"},
+		{nil, 2, "", "specify at least one FILE"},
+		{[]string{good, "--output", "yaml"}, 2, "", "is not one of table, json"},
 	} {
 		out, stderr, code := runDumpLog(c.words...)
 		if code != c.code || !strings.Contains(out, c.out) || !strings.Contains(stderr, c.talk) {

@@ -60,7 +60,7 @@ func (d *overlayDisk) find(path string) (*overlayInode, error) {
 		return nil, toEnvError(err)
 	}
 	if info.IsDir() {
-		return nil, &fs.PathError{Op: "open", Path: path, Err: errors.New("it is a folder")}
+		return nil, &fs.PathError{Op: "open", Path: path, Err: errors.New("is a directory")}
 	}
 	f := &overlayInode{path: path, size: info.Size(), realSize: info.Size()}
 	d.files[path] = f

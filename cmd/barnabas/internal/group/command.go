@@ -12,11 +12,11 @@ import (
 func Command() *cli.Command {
 	return &cli.Command{
 		Name:  "group",
-		Short: "look at consumer groups, and change where they go on",
+		Short: "list and describe groups, and reset their offsets",
 		Subcommands: []*cli.Command{
 			{
 				Name:    "list",
-				Short:   "list them",
+				Short:   "list groups",
 				Usage:   "[flags]",
 				Long:    listHelp,
 				Prepare: prepareList,
@@ -31,7 +31,7 @@ func Command() *cli.Command {
 			},
 			{
 				Name:        "stuck",
-				Short:       "show records of a share group that fail, or take long",
+				Short:       "show share group records that keep failing or are held for long",
 				Usage:       "GROUP [flags]",
 				Long:        stuckHelp,
 				AcceptsArgs: true,
@@ -39,7 +39,7 @@ func Command() *cli.Command {
 			},
 			{
 				Name:        "reset",
-				Short:       "have a group go on from another place",
+				Short:       "reset a group's offsets",
 				Usage:       "GROUP [flags]",
 				Long:        resetHelp,
 				AcceptsArgs: true,
@@ -60,7 +60,7 @@ func Command() *cli.Command {
 // requireGroups returns a usage error if there is no group argument or an empty one.
 func requireGroups(flags *pflag.FlagSet) error {
 	if flags.NArg() == 0 || slices.Contains(flags.Args(), "") {
-		return cli.Usagef("name a group")
+		return cli.Usagef("specify a group")
 	}
 	return nil
 }

@@ -20,8 +20,8 @@ const deletePath = "barnabas group delete"
 func prepareDelete(p *cli.Program, flags *pflag.FlagSet) func() int {
 	var f client.ClusterFlags
 	f.Register(p, flags)
-	topics := flags.StringSliceP("topic", "t", nil, "keep the group, and delete only its offsets for this `TOPIC` or TOPIC:PARTITION, or several with commas between")
-	yes := flags.BoolP("yes", "y", false, "do not ask")
+	topics := flags.StringSliceP("topic", "t", nil, "delete only the offsets for these comma-separated `TOPIC[:PARTITION]` entries, and keep the group")
+	yes := flags.BoolP("yes", "y", false, "do not ask for confirmation")
 	return func() int {
 		wanted, err := client.ParsePartitions(*topics)
 		if err = errors.Join(f.Load(), requireGroups(flags), err); err != nil {
@@ -36,7 +36,7 @@ func prepareDelete(p *cli.Program, flags *pflag.FlagSet) func() int {
 }
 
 func deleteGroups(p *cli.Program, f *client.ClusterFlags, groups []string, yes bool) int {
-	if err := p.Confirm(yes, "delete "+strings.Join(groups, ", ")+" and the offsets that they committed?"); err != nil {
+	if err := p.Confirm(yes, "delete "+strings.Join(groups, ", ")+" and the committed offsets?"); err != nil {
 		return p.FailUsage(deletePath, err)
 	}
 	s, err := f.OpenSession()
@@ -144,7 +144,7 @@ func fetchCommitted(s *client.Session, group string, wanted map[string][]int32) 
 		}
 	}
 	if len(missing) > 0 {
-		err = fmt.Errorf("it has committed nothing for %s", strings.Join(missing, ", "))
+		err = fmt.Errorf("no committed offsets for %s", strings.Join(missing, ", "))
 	}
 	return rows, err
 }
@@ -166,14 +166,16 @@ func formatCommitted(rows []committedOffset, asJSON bool) string {
 	return b.String()
 }
 
-const deleteHelp = `A group with members can't be deleted: end them first. On a terminal it asks first. Elsewhere it wants --yes.
+const deleteHelp = `A group with members cannot be deleted; stop its consumers first. The command asks for
+confirmation; without a terminal it needs --yes.
 
-With --topic the group stays, and only the offsets that it has committed for these topics are deleted. The command shows them first. Use
-it for topics that the group no longer reads, since they would count as lag for ever. Members may go on reading other topics.
+With --topic, it keeps the group, and prints and deletes only its offsets for those topics. Use
+this for topics that the group no longer reads, which would otherwise show as lag forever. Members
+can keep reading other topics.
 
   barnabas group delete billing                       delete the group
-  barnabas group delete billing --topic orders        delete what it committed for orders
-  barnabas group delete billing --topic orders:3      … for partition 3
+  barnabas group delete billing --topic orders        delete its offsets for orders
+  barnabas group delete billing --topic orders:3      delete its offset for partition 3
 
-Exit codes: 0 all were deleted, 1 at least one was not (stderr says which and why), 2 wrong usage.
+Exit codes: 0 success, 1 at least one deletion failed (see stderr), 2 usage error.
 `

@@ -11,11 +11,13 @@ import (
 	"barnabas/cmd/barnabas/internal/client"
 )
 
-const describeHelp = `Without a group, all are described. COMMITTED is the offset that the group goes on from, LAG how many records are behind it, and
-MEMBER who reads the partition now. Several members of a share group read a partition together; COMMITTED is the first record there that
-is not done, and LAG how many are left.
+const describeHelp = `Without GROUP, describes all groups. COMMITTED is the offset from which the group resumes, LAG is
+the number of records after it, and MEMBER is the partition's current owner.
 
-Exit codes: 0 done, 1 the cluster could not be asked or a group is not there, 2 wrong usage.
+In a share group, several members can read one partition. COMMITTED is then the first unfinished
+record, and LAG is the number of records that remain.
+
+Exit codes: 0 success, 1 failure or a group does not exist, 2 usage error.
 `
 
 func prepareDescribe(p *cli.Program, flags *pflag.FlagSet) func() int {

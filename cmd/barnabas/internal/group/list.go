@@ -8,7 +8,7 @@ import (
 	"barnabas/cmd/barnabas/internal/client"
 )
 
-const listHelp = `Exit codes: 0 done, 1 the cluster could not be asked, 2 wrong usage.
+const listHelp = `Exit codes: 0 success, 1 failure, 2 usage error.
 `
 
 func prepareList(p *cli.Program, flags *pflag.FlagSet) func() int {

@@ -14,17 +14,20 @@ import (
 	"barnabas/cmd/barnabas/internal/client"
 )
 
-const resetHelp = `Has a group go on from another place. It must have no members: end them first. The place (--to) counts for each partition:
-  start    the first record there is
-  end      after the last one
+const resetHelp = `Resets the offsets of a group. The group must be empty, so stop its consumers first. --to applies
+to each partition:
+
+  start    the earliest offset
+  end      the latest offset
   N        offset N
   -N       N records before the end
-  @TIME    the first record of that time or later: -1h (an hour ago; @ may be left away), 2006-01-02 (in UTC),
-           2006-01-02T15:04:05Z, or ms since 1970
+  @TIME    the first record at or after TIME: -1h (an hour ago; the @ is optional),
+           2006-01-02 (UTC), 2006-01-02T15:04:05Z, or Unix milliseconds
 
-It first shows what would change. Then it asks on a terminal; elsewhere it wants --yes. With --dry-run it ends there.
+The command prints the changes and asks for confirmation; without a terminal it needs --yes.
+--dry-run only prints them.
 
-Exit codes: 0 done, 1 the offsets could not be changed, 2 wrong usage, or not confirmed.
+Exit codes: 0 success, 1 failure, 2 usage error or not confirmed.
 `
 
 const resetPath = "barnabas group reset"
@@ -32,18 +35,18 @@ const resetPath = "barnabas group reset"
 func prepareReset(p *cli.Program, flags *pflag.FlagSet) func() int {
 	var f client.ClusterFlags
 	f.RegisterConnection(p, flags)
-	to := flags.String("to", "", "where to: start, end, `N`, -N or @TIME, see below")
-	topics := flags.StringSliceP("topic", "t", nil, "only this `TOPIC`, or TOPIC:PARTITION, or several with commas between (default: all that the group has offsets for)")
-	dryRun := flags.Bool("dry-run", false, "show what would change, and change nothing")
-	yes := flags.BoolP("yes", "y", false, "do not ask")
+	to := flags.String("to", "", "new `position`: start, end, N, -N or @TIME")
+	topics := flags.StringSliceP("topic", "t", nil, "comma-separated `TOPIC[:PARTITION]` entries to reset (default: all with committed offsets)")
+	dryRun := flags.Bool("dry-run", false, "print the changes without applying them")
+	yes := flags.BoolP("yes", "y", false, "do not ask for confirmation")
 	return func() int {
 		position, err := client.ParsePosition(*to)
 		if *to == "" {
-			err = cli.Usagef("say where to: --to start, end, N, -N or @TIME")
+			err = cli.Usagef("specify a position: --to start, end, N, -N or @TIME")
 		}
 		wanted, errTopics := client.ParsePartitions(*topics)
 		if err = errors.Join(f.Load(), requireGroups(flags), err, errTopics); err == nil && flags.NArg() > 1 {
-			err = cli.Usagef("name one group")
+			err = cli.Usagef("specify exactly one group")
 		}
 		if err != nil {
 			return p.FailUsage(resetPath, cli.Usagef("%s", strings.ReplaceAll(err.Error(), "--offset", "--to")))
@@ -66,7 +69,7 @@ func resetGroup(p *cli.Program, f *client.ClusterFlags, group string, to client.
 		return p.Fail(resetPath, fmt.Errorf("group %s: %w", group, client.BrokerError(err, "")))
 	}
 	if g.Members > 0 {
-		return p.Fail(resetPath, fmt.Errorf("group %s has %d members: end them first", group, g.Members))
+		return p.Fail(resetPath, fmt.Errorf("group %s has %d members; stop them first", group, g.Members))
 	}
 	partitions, err := partitionsToReset(s, g, wanted)
 	if err != nil {
@@ -121,7 +124,7 @@ func partitionsToReset(s *client.Session, g *groupView, wanted map[string][]int3
 		all[topic] = found[topic]
 	}
 	if len(all) == 0 {
-		return nil, fmt.Errorf("group %s has no offsets yet: name topics with --topic", g.Group)
+		return nil, fmt.Errorf("group %s has no committed offsets; specify topics with --topic", g.Group)
 	}
 	return all, nil
 }

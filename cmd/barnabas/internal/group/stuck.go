@@ -14,32 +14,34 @@ import (
 	"barnabas/cmd/barnabas/internal/monitor"
 )
 
-const stuckHelp = `It shows the records of a share group that are tried again and again, or that a member has had for long. Each broker knows that of the
-partitions that it leads, while the group has members, and tells it at its metrics.listen address: name those of all brokers.
+const stuckHelp = `Shows the records of a share group that are redelivered repeatedly, or that a member has held for a
+long time. Each broker reports this for the partitions that it leads, while the group has members.
+Pass the metrics.listen addresses of all brokers:
 
   barnabas group stuck workers --monitor host-1:9644,host-2:9644
 
-Where that address speaks HTTPS, name it so, with the file of its token and that of a client, which says who vouches for its certificate:
+For HTTPS, also pass the token file, and a client properties file with the trusted CA:
 
-  barnabas group stuck workers --monitor https://host-1:9644 --token-file metrics-token --command-config client.properties
+  barnabas group stuck workers --monitor https://host-1:9644 \
+      --token-file metrics-token --command-config client.properties
 
-Exit codes: 0 done, also if nothing is stuck, 1 a broker could not be asked, 2 wrong usage.
+Exit codes: 0 success, even if nothing is stuck, 1 a broker could not be queried, 2 usage error.
 `
 
 const stuckPath = "barnabas group stuck"
 
 func prepareStuck(p *cli.Program, flags *pflag.FlagSet) func() int {
-	monitors := flags.StringSlice("monitor", []string{"localhost:9644"}, "metrics.listen of the brokers: `HOST:PORT`,... or https://HOST:PORT,...")
-	tokenFile := flags.String("token-file", "", "the `file` with the token that brokers ask for over HTTPS (metrics.token.file)")
+	monitors := flags.StringSlice("monitor", []string{"localhost:9644"}, "comma-separated metrics.listen `addresses`: HOST:PORT or https://HOST:PORT")
+	tokenFile := flags.String("token-file", "", "`file` with the bearer token for HTTPS (metrics.token.file)")
 	commandConfig := flags.String("command-config", p.Getenv(client.CommandConfigEnv),
-		"a client's properties `file`, which names the authorities of HTTPS (or set "+client.CommandConfigEnv+")")
-	output := flags.String("output", "table", "table or json")
+		"client properties `file` with the trusted CAs for HTTPS (env "+client.CommandConfigEnv+")")
+	output := flags.String("output", "table", "output `format`: table or json")
 	return func() int {
 		switch {
 		case flags.NArg() != 1 || flags.Arg(0) == "":
-			return p.FailUsage(stuckPath, cli.Usagef("name one share group"))
+			return p.FailUsage(stuckPath, cli.Usagef("specify exactly one share group"))
 		case *output != "table" && *output != "json":
-			return p.FailUsage(stuckPath, cli.Usagef("--output %s: take table or json", *output))
+			return p.FailUsage(stuckPath, cli.Usagef("--output %s: use table or json", *output))
 		}
 		monitorAPI, err := newMonitorClient(*commandConfig, *tokenFile, p.Environ)
 		if err != nil {
@@ -84,7 +86,7 @@ func writeStuck(b *strings.Builder, q *monitor.SharePartition) {
 		if s.Host != "" {
 			member += " (" + cli.SafeName(strings.TrimPrefix(s.Host, "/")) + ")"
 		}
-		fmt.Fprintf(b, "%s-%d  %s  tried %d of %d", q.Topic, q.Partition, offsets, s.DeliveryCount, q.DeliveryCountLimit)
+		fmt.Fprintf(b, "%s-%d  %s  attempt %d of %d", q.Topic, q.Partition, offsets, s.DeliveryCount, q.DeliveryCountLimit)
 		if s.HeldSeconds > 0 {
 			fmt.Fprintf(b, ", held by %s for %v", member, roundSeconds(s.HeldSeconds))
 			if s.Renewals > 0 {

@@ -62,17 +62,17 @@ func (a *monitorClient) sharePartitions(address, group string) (all []monitor.Sh
 	}}
 	response, err := client.Do(request)
 	if errors.Is(err, io.EOF) && !isSecured {
-		return nil, fmt.Errorf("%s hangs up; if it speaks HTTPS, name it as https://%s", address, address)
+		return nil, fmt.Errorf("%s closed the connection; if it uses HTTPS, specify https://%s", address, address)
 	}
 	if err != nil {
-		return nil, fmt.Errorf("%w; a broker started with --metrics-listen %s answers there", err, host)
+		return nil, fmt.Errorf("%w; is the broker running with --metrics-listen %s?", err, host)
 	}
 	defer response.Body.Close()
 	switch {
 	case response.StatusCode == http.StatusUnauthorized:
-		return nil, fmt.Errorf("%s wants its token: --token-file names the file that has it (metrics.token.file of the broker)", address)
+		return nil, fmt.Errorf("%s requires a token: pass the broker's metrics.token.file with --token-file", address)
 	case response.StatusCode != http.StatusOK:
-		return nil, fmt.Errorf("%s answers %s", address, response.Status)
+		return nil, fmt.Errorf("%s responded with %s", address, response.Status)
 	}
 	for lines := json.NewDecoder(response.Body); ; {
 		var q monitor.SharePartition

@@ -28,6 +28,6 @@ func (d *Auth) requireToken(next http.Handler) http.Handler {
 			return
 		}
 		w.Header().Set("WWW-Authenticate", "Bearer")
-		http.Error(w, "this takes the token that metrics.token.file has: Authorization: Bearer TOKEN", http.StatusUnauthorized)
+		http.Error(w, "send the token from metrics.token.file in the header Authorization: Bearer TOKEN", http.StatusUnauthorized)
 	})
 }

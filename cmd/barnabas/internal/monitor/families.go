@@ -18,69 +18,69 @@ const (
 
 // The metric families, grouped by subject.
 var (
-	metricBuildInfo = newFamily("build_info", gauge, "always 1; what was built", "version")
-	metricReady     = newFamily("ready", gauge, "1 when clients are served: after recovery, until the broker stops or fails; also when a full disk refuses records")
+	metricBuildInfo = newFamily("build_info", gauge, "always 1, labeled with the build's version", "version")
+	metricReady     = newFamily("ready", gauge, "1 while clients are served, from the end of recovery until the broker stops or fails; stays 1 when the disk is full")
 
-	metricConnections         = newFamily("connections", gauge, "connections of clients that are open")
-	metricConnectionsAccepted = newFamily("connections_accepted_total", counter, "connections taken")
+	metricConnections         = newFamily("connections", gauge, "open client connections")
+	metricConnectionsAccepted = newFamily("connections_accepted_total", counter, "accepted connections")
 	metricConnectionsLimited  = newFamily("connections_limited_total", counter,
-		"connections refused (max.connections and those per address) or delayed (max.connection.creation.rate)", "how")
+		"connections refused (max.connections and the per-address limits) or delayed (max.connection.creation.rate)", "how")
 	metricConnectionsClosed = newFamily("connections_closed_total", counter,
-		"connections the broker closed: idle (connections.max.idle.ms), refused (because of what was sent) or unread "+
-			"(answers were not read, queued.max.response.bytes)", "reason")
-	metricAuthentications     = newFamily("logins_total", counter, "logins of clients: succeeded, or failed (wrong password, bad token, or a mechanism that is not enabled)", "result")
-	metricCertificateDaysLeft = newFamily("certificate_days_left", gauge, "until the first certificate of a listener with TLS runs out", "listener")
+		"connections closed by the broker: idle (connections.max.idle.ms), refused (because of what the client sent) or unread "+
+			"(the client did not read its responses; queued.max.response.bytes)", "reason")
+	metricAuthentications     = newFamily("logins_total", counter, "client authentications that succeeded, or failed (wrong password, invalid token, or disabled mechanism)", "result")
+	metricCertificateDaysLeft = newFamily("certificate_days_left", gauge, "days until a TLS listener's earliest certificate expires", "listener")
 
-	metricReceivedBytes   = newFamily("network_received_bytes_total", counter, "bytes of requests")
-	metricSentBytes       = newFamily("network_sent_bytes_total", counter, "bytes of answers")
-	metricUnsentBytes     = newFamily("network_unsent_bytes", gauge, "bytes of answers that clients have not read yet (at most queued.max.response.bytes, an eighth more, and one answer)")
-	metricUnsentLimitHits = newFamily("network_unsent_limit_total", counter, "how often these came to queued.max.response.bytes, so that requests waited")
+	metricReceivedBytes   = newFamily("network_received_bytes_total", counter, "request bytes received")
+	metricSentBytes       = newFamily("network_sent_bytes_total", counter, "response bytes sent")
+	metricUnsentBytes     = newFamily("network_unsent_bytes", gauge, "response bytes that clients have not read yet (at most queued.max.response.bytes plus one eighth and one response)")
+	metricUnsentLimitHits = newFamily("network_unsent_limit_total", counter, "times that unsent responses reached queued.max.response.bytes and requests had to wait")
 	metricRequestTime     = newFamily("request_seconds", histogram,
-		"from a request's arrival to its answer, with all waiting that it asked for (acks, long polls)", "api")
+		"time from a request's arrival to its response, including requested waits (acks, long polls)", "api")
 
 	metricProduceErrors = newFamily("produce_errors_total", counter,
-		"partitions of produce requests that were answered with an error, by Kafka's name of it; "+
-			"KAFKA_STORAGE_ERROR: records are not taken, for instance because the disk is full", "error")
+		"partition errors in produce responses, by Kafka error name; "+
+			"KAFKA_STORAGE_ERROR means that writes are rejected, for example because the disk is full", "error")
 
-	metricThrottledResponses = newFamily("throttled_answers_total", counter, "answers that told a client to wait, since it had used up its quota", "quota")
-	metricThrottleTime       = newFamily("throttle_seconds_total", counter, "how long these clients were told to wait, in all", "quota")
+	metricThrottledResponses = newFamily("throttled_answers_total", counter, "responses that throttled a client for exceeding its quota", "quota")
+	metricThrottleTime       = newFamily("throttle_seconds_total", counter, "total throttle time imposed on clients", "quota")
 
-	metricBrokers           = newFamily("cluster_brokers", gauge, "brokers registered in the cluster, as this broker knows")
-	metricTopics            = newFamily("cluster_topics", gauge, "topics of the cluster")
-	metricPartitions        = newFamily("cluster_partitions", gauge, "partitions of the cluster")
-	metricMetadataEndOffset = newFamily("metadata_end_offset", gauge, "up to where this broker has applied the metadata log, exclusive")
+	metricBrokers           = newFamily("cluster_brokers", gauge, "registered brokers, according to this broker's metadata")
+	metricTopics            = newFamily("cluster_topics", gauge, "topics in the cluster")
+	metricPartitions        = newFamily("cluster_partitions", gauge, "partitions in the cluster")
+	metricMetadataEndOffset = newFamily("metadata_end_offset", gauge, "offset after the last metadata record that this broker has applied")
 
-	metricReplicas        = newFamily("replicas", gauge, "replicas of partitions here")
-	metricLeaderReplicas  = newFamily("leader_replicas", gauge, "replicas here that lead")
-	metricUnderReplicated = newFamily("under_replicated_partitions", gauge, "partitions led here that have fewer replicas in sync than replicas")
-	metricUnderMinISR     = newFamily("under_min_isr_partitions", gauge, "partitions led here that refuse acks=all, since too few replicas are in sync")
-	metricOfflineRanges   = newFamily("offline_ranges", gauge, "ranges of offsets that are not served, because their bytes are damaged")
-	metricDataLoss        = newFamily("data_loss_truncations_total", counter, "truncations of a replica here below its high watermark: committed records were lost")
-	metricLogBytes        = newFamily("log_size_bytes", gauge, "record bytes of all replicas here")
+	metricReplicas        = newFamily("replicas", gauge, "partition replicas on this broker")
+	metricLeaderReplicas  = newFamily("leader_replicas", gauge, "partitions that this broker leads")
+	metricUnderReplicated = newFamily("under_replicated_partitions", gauge, "partitions led by this broker whose ISR is smaller than their replica set")
+	metricUnderMinISR     = newFamily("under_min_isr_partitions", gauge, "partitions led by this broker that reject acks=all because their ISR is below min.insync.replicas")
+	metricOfflineRanges   = newFamily("offline_ranges", gauge, "offset ranges that are not served because their data is corrupt")
+	metricDataLoss        = newFamily("data_loss_truncations_total", counter, "truncations of a local replica below its high watermark, which lose committed records")
+	metricLogBytes        = newFamily("log_size_bytes", gauge, "record bytes of all replicas on this broker")
 
-	metricJournalUsed       = newFamily("journal_used_bytes", gauge, "the part of the journal that is needed")
-	metricJournalLimit      = newFamily("journal_limit_bytes", gauge, "how much that may be (journal.max.bytes)")
-	metricJournalWritten    = newFamily("journal_written_bytes_total", counter, "bytes of commits")
-	metricJournalCommitTime = newFamily("journal_commit_seconds", histogram, "the write of a commit, with its sync under durability=fsync")
-	metricSegmentReads      = newFamily("segment_reads_total", counter, "parts of older segments that consumers asked for: kept in memory (read.cache.bytes), "+
-		"mapped from the system's page cache, or read past it", "from")
-	metricDiskFree = newFamily("disk_free_bytes", gauge, "what this user may still write where the data folder is")
+	metricJournalUsed       = newFamily("journal_used_bytes", gauge, "journal bytes that are still needed for recovery")
+	metricJournalLimit      = newFamily("journal_limit_bytes", gauge, "limit of the journal's size (journal.max.bytes)")
+	metricJournalWritten    = newFamily("journal_written_bytes_total", counter, "bytes written to the journal")
+	metricJournalCommitTime = newFamily("journal_commit_seconds", histogram, "latency of a journal write, including its sync with durability=fsync")
+	metricSegmentReads      = newFamily("segment_reads_total", counter, "consumer reads of older segments, by source: kept (the read cache, read.cache.bytes), "+
+		"mapped (the OS page cache) or read (bypassing the page cache)", "from")
+	metricDiskFree = newFamily("disk_free_bytes", gauge, "disk space available to the broker in its data directory")
 
-	metricProducedRecords = newFamily("topic_produced_records_total", counter, "records taken from producers", "topic")
-	metricProducedBytes   = newFamily("topic_produced_bytes_total", counter, "bytes of these, as they came (compressed)", "topic")
-	metricProducedBatches = newFamily("topic_produced_batches_total", counter, "batches they came in", "topic")
+	metricProducedRecords = newFamily("topic_produced_records_total", counter, "records accepted from producers", "topic")
+	metricProducedBytes   = newFamily("topic_produced_bytes_total", counter, "bytes accepted from producers, as sent (compressed)", "topic")
+	metricProducedBatches = newFamily("topic_produced_batches_total", counter, "batches accepted from producers", "topic")
 	metricFetchedBytes    = newFamily("topic_fetched_bytes_total", counter, "record bytes sent to consumers", "topic")
-	metricStartOffset     = newFamily("partition_start_offset", gauge, "the first offset of a partition led here", "topic", "partition")
-	metricEndOffset       = newFamily("partition_end_offset", gauge, "the offset after the last record that consumers see, of a partition led here", "topic", "partition")
-	metricLateTransaction = newFamily("partition_late_transaction_seconds", gauge, "how long a transaction has been open in a partition led here; "+
-		"only where that is longer than any may be (transaction.max.timeout.ms)", "topic", "partition")
-	metricGroupLag        = newFamily("group_lag_records", gauge, "records that a consumer group has not committed yet; of groups coordinated here", "group", "topic", "partition")
-	metricShareOpen       = newFamily("queue_open_records", gauge, "records between the first one that a share group has not done and the last one that it was given; of partitions led here that it reads", "group", "topic", "partition")
-	metricShareAcquired   = newFamily("queue_locked_records", gauge, "… of which members are working on so many", "group", "topic", "partition")
-	metricShareOldestLock = newFamily("queue_oldest_lock_seconds", gauge, "how long a member has been working on the oldest of these", "group", "topic", "partition")
-	metricShareArchived   = newFamily("queue_given_up_records_total", counter, "records that nobody gets any more, since this broker leads: tried too often (share.delivery.count.limit), or rejected",
+	metricStartOffset     = newFamily("partition_start_offset", gauge, "log start offset of a partition that this broker leads", "topic", "partition")
+	metricEndOffset       = newFamily("partition_end_offset", gauge, "high watermark of a partition that this broker leads", "topic", "partition")
+	metricLateTransaction = newFamily("partition_late_transaction_seconds", gauge, "age of the oldest open transaction in a partition that this broker leads; "+
+		"present only if it exceeds transaction.max.timeout.ms", "topic", "partition")
+	metricGroupLag        = newFamily("group_lag_records", gauge, "records after the committed offset of a consumer group that this broker coordinates", "group", "topic", "partition")
+	metricShareOpen       = newFamily("queue_open_records", gauge, "unfinished records between a share group's start offset and its last delivered record, in a partition that this broker leads", "group", "topic", "partition")
+	metricShareAcquired   = newFamily("queue_locked_records", gauge, "records that share group members have acquired and not yet acknowledged", "group", "topic", "partition")
+	metricShareOldestLock = newFamily("queue_oldest_lock_seconds", gauge, "age of the oldest acquisition lock of a share partition", "group", "topic", "partition")
+	metricShareArchived   = newFamily("queue_given_up_records_total", counter, "records archived since this broker became leader: tried (share.delivery.count.limit reached) or rejected",
 		"group", "topic", "partition", "why")
-	metricSeriesOmitted   = newFamily("series_left_out", gauge, "partitions, and offsets of groups, that have no series of their own: there are more than 1,000")
+	metricSeriesOmitted   = newFamily("series_left_out", gauge, "partitions and group offsets that have no series because there are more than 1,000")
 	metricReplicatedBytes = newFamily("topic_replicated_bytes_total", counter, "record bytes sent to followers", "topic")
 )
 

@@ -121,7 +121,7 @@ func checkLive(ctx context.Context, b Broker) error {
 	ctx, cancel := context.WithTimeout(ctx, healthTimeout)
 	defer cancel()
 	if b.Turns(ctx) != nil {
-		return fmt.Errorf("the broker's loop did not turn within %v", healthTimeout)
+		return fmt.Errorf("the broker's event loop did not run within %v", healthTimeout)
 	}
 	return nil
 }
@@ -131,7 +131,7 @@ func checkReady(ctx context.Context, b Broker) error {
 	defer cancel()
 	switch m, err := b.Metrics(ctx); {
 	case err != nil:
-		return fmt.Errorf("the broker's loop did not answer within %v", healthTimeout)
+		return fmt.Errorf("the broker's event loop did not respond within %v", healthTimeout)
 	case m.Failure != nil:
 		return m.Failure
 	case m.Waits != "":

@@ -88,8 +88,8 @@ func TestHealth(t *testing.T) {
 		{"ready", func() { b.metrics.Ready, b.metrics.Waits = true, "" }, `200 {"live":true}`, `200 {"ready":true}`},
 		{"broken", func() { b.metrics.Failure = errors.New("disk") }, `200 {"live":true}`, `503 {"ready":false,"reason":"disk"}`},
 		{
-			"stuck", func() { b.stuck = true }, `503 {"live":false,"reason":"the broker's loop did not turn within 5s"}`,
-			`503 {"ready":false,"reason":"the broker's loop did not answer within 5s"}`,
+			"stuck", func() { b.stuck = true }, `503 {"live":false,"reason":"the broker's event loop did not run within 5s"}`,
+			`503 {"ready":false,"reason":"the broker's event loop did not respond within 5s"}`,
 		},
 	} {
 		c.set()

@@ -6,7 +6,7 @@ import "barnabas/cmd/barnabas/internal/cli"
 func ProduceCommand() *cli.Command {
 	return &cli.Command{
 		Name:        "produce",
-		Short:       "send lines as records",
+		Short:       "produce one record per input line",
 		Usage:       "TOPIC [flags]",
 		Long:        produceHelp,
 		AcceptsArgs: true,
@@ -18,7 +18,7 @@ func ProduceCommand() *cli.Command {
 func ConsumeCommand() *cli.Command {
 	return &cli.Command{
 		Name:        "consume",
-		Short:       "print records",
+		Short:       "consume and print records",
 		Usage:       "TOPIC... [flags]",
 		Long:        consumeHelp(),
 		AcceptsArgs: true,

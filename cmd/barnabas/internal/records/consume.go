@@ -15,36 +15,41 @@ import (
 )
 
 func consumeHelp() string {
-	return `  barnabas consume orders                          print all records, and wait for more
-  barnabas consume orders -o -1h -e                print those of the last hour, and end
-  barnabas consume orders --group billing          read as one of the group billing, and go on where it was
-  barnabas consume jobs --share workers            take records from a queue: each goes to one member of the share group workers
-  barnabas consume 'orders-.*' --pattern           read every topic whose whole name matches this regular expression
+	return `  barnabas consume orders                    print all records, and wait for more
+  barnabas consume orders -o -1h -e          print the last hour's records, and exit
+  barnabas consume orders --group billing    consume in group billing, from its committed offsets
+  barnabas consume jobs --share workers      consume in share group workers, as from a queue
+  barnabas consume 'orders-.*' --pattern     consume every topic whose whole name matches
 
-With --pattern, topics that are made later are read as well, unless -e is given. Internal topics have to be named one by one.
+With --pattern, topics that are created later are consumed too, unless -e is given. Internal topics
+must be named explicitly.
 
-Where to begin (-o) counts for each partition:
-  start    the first record there is
-  end      after the last one
+--offset applies to each partition:
+
+  start    the earliest offset
+  end      the latest offset
   N        offset N
   -N       N records before the end
-  @TIME    the first record of that time or later: -1h (an hour ago; @ may be left away), 2006-01-02 (in UTC),
-           2006-01-02T15:04:05Z, or ms since 1970
+  @TIME    the first record at or after TIME: -1h (an hour ago; the @ is optional),
+           2006-01-02 (UTC), 2006-01-02T15:04:05Z, or Unix milliseconds
 
-Members of a group (-g) share the partitions of its topics. Each partition is read on from where the group was; -o counts only for those
-that it has not read yet. How far the group has read is written down every 5 seconds, and at the end: barnabas group shows and changes it.
+The members of a consumer group (-g) divide the partitions and resume from the committed offsets;
+--offset applies only to partitions without one. Offsets are committed every 5 seconds and on exit.
+See barnabas group to inspect or reset them.
 
-Members of a share group (--share) take records of the same partitions. A record is done when it was printed; one whose member dies before
-comes back, and goes to another. A group that is new begins with the first record there is, and with -o end after the last one. With -e a
-member ends when nothing comes for 5 seconds.
+The members of a share group (--share) read the same partitions, and each record goes to one
+member. A record is acknowledged once it is printed, and is redelivered if its member dies first. A
+new share group starts at the earliest offset, or at the latest with -o end. With -e, a member
+exits after 5 seconds without records.
 
-In a format (-f):
+Verbs of --format:
+
 ` + text.VerbsHelp() + `
-It waits for more records until it is interrupted, unless -e or -n says when to end. Records of one partition come in their order,
-and those of several partitions in any. With --output json each record is an object on a line of its own. Keys and values that are no
-valid UTF-8 are in key_base64 and value_base64.
+The command waits for more records until it is interrupted, unless -e or -n is given. Records are
+ordered within a partition, but not across partitions. --output json prints one object per record,
+with keys and values that are not valid UTF-8 in key_base64 and value_base64.
 
-Exit codes: 0 done, or interrupted, 1 failed, 2 wrong usage.
+Exit codes: 0 success or interrupted, 1 failure, 2 usage error.
 `
 }
 
@@ -63,36 +68,36 @@ const consumePath = "barnabas consume"
 func prepareConsume(p *cli.Program, flags *pflag.FlagSet) func() int {
 	var f consumeFlags
 	f.Register(p, flags)
-	flags.StringVarP(&f.offset, "offset", "o", "start", "where to begin: start, end, `N`, -N or @TIME, see below")
-	flags.StringVarP(&f.group, "group", "g", "", "read as a member of this `GROUP`, see below")
-	flags.StringVar(&f.shareGroup, "share", "", "take records as a member of this share `GROUP`, see below")
-	flags.IntVarP(&f.count, "count", "n", 0, "end after so many `records`")
-	flags.BoolVarP(&f.exitAtEnd, "exit", "e", false, "end when all is read that was there at the beginning")
-	flags.StringVarP(&f.format, "format", "f", "", "how to print a record, see below (default %s\\n)")
-	flags.StringVarP(&f.keySeparator, "key-separator", "K", "", "print the key and this `TEXT` before the value (\\t: a tab)")
+	flags.StringVarP(&f.offset, "offset", "o", "start", "start `position`: start, end, N, -N or @TIME")
+	flags.StringVarP(&f.group, "group", "g", "", "consume as a member of this consumer `GROUP`")
+	flags.StringVar(&f.shareGroup, "share", "", "consume as a member of this share `GROUP`")
+	flags.IntVarP(&f.count, "count", "n", 0, "exit after this many records")
+	flags.BoolVarP(&f.exitAtEnd, "exit", "e", false, "exit at the end offsets that the partitions had at startup")
+	flags.StringVarP(&f.format, "format", "f", "", "record `format` (default: %s\\n)")
+	flags.StringVarP(&f.keySeparator, "key-separator", "K", "", "print the key and this `TEXT` before the value; \\t is a tab")
 	flags.StringVarP(&f.nullText, "null", "Z", "", "`TEXT` to print for a null key or value")
-	flags.Int32SliceVarP(&f.partitions, "partition", "p", nil, "only this `partition`, or several with commas between")
-	flags.BoolVar(&f.pattern, "pattern", false, "read every topic whose name matches, see below")
-	flags.BoolVar(&f.readCommitted, "read-committed", false, "leave out records of transactions that are open or were aborted")
+	flags.Int32SliceVarP(&f.partitions, "partition", "p", nil, "comma-separated `partitions` to consume (default: all)")
+	flags.BoolVar(&f.pattern, "pattern", false, "treat each TOPIC as a regular expression")
+	flags.BoolVar(&f.readCommitted, "read-committed", false, "skip the records of open and aborted transactions")
 	return func() int {
 		switch {
 		// an empty argument is probably an unset shell variable
 		case flags.NArg() == 0 || slices.Contains(flags.Args(), ""):
-			return p.FailUsage(consumePath, cli.Usagef("name one topic or several"))
+			return p.FailUsage(consumePath, cli.Usagef("specify at least one topic"))
 		case !f.pattern && slices.ContainsFunc(flags.Args(), client.LooksLikePattern):
-			return p.FailUsage(consumePath, cli.Usagef("no topic has a name as one of %q; for every topic whose name matches add --pattern", flags.Args()))
+			return p.FailUsage(consumePath, cli.Usagef("%q contains an invalid topic name; add --pattern to match a regular expression", flags.Args()))
 		case flags.Changed("group") && f.group == "":
-			return p.FailUsage(consumePath, cli.Usagef("--group names no group"))
+			return p.FailUsage(consumePath, cli.Usagef("--group must not be empty"))
 		case flags.Changed("share") && (f.shareGroup == "" || f.group != "" || len(f.partitions) > 0):
-			return p.FailUsage(consumePath, cli.Usagef("--share names one share group, and goes without --group and --partition"))
+			return p.FailUsage(consumePath, cli.Usagef("--share needs a group name and cannot be used with --group or --partition"))
 		case f.group != "" && len(f.partitions) > 0:
-			return p.FailUsage(consumePath, cli.Usagef("a group shares its partitions out by itself: leave --partition away"))
+			return p.FailUsage(consumePath, cli.Usagef("--partition cannot be used with --group, which assigns the partitions"))
 		case flags.Changed("count") && f.count < 1:
-			return p.FailUsage(consumePath, cli.Usagef("--count %d is out of bounds: take 1 or more", f.count))
+			return p.FailUsage(consumePath, cli.Usagef("--count %d is out of range: must be at least 1", f.count))
 		case f.format == "json": // rpk's spelling of --output json
-			return p.FailUsage(consumePath, cli.Usagef("--format json would print that word for every record; for JSON write --output json"))
+			return p.FailUsage(consumePath, cli.Usagef("--format json would print the word json for every record; use --output json"))
 		case flags.Changed("format") && (f.JSON() || f.keySeparator != ""):
-			return p.FailUsage(consumePath, cli.Usagef("--format says all by itself: leave --output json and --key-separator away"))
+			return p.FailUsage(consumePath, cli.Usagef("--format cannot be used with --output json or --key-separator"))
 		}
 		return consume(p, f, flags.Args())
 	}

@@ -51,7 +51,7 @@ func (c *consumer) checkConnectivity() error {
 	case c.flags.exitAtEnd && c.idle >= client.RetryTimeout && lost != nil:
 		return fmt.Errorf("no record for %v: cannot reach %s: %s", client.RetryTimeout, lost.address, client.DescribeNetError(lost.err))
 	case c.flags.exitAtEnd && c.idle >= client.RetryTimeout:
-		return fmt.Errorf("no record for %v, though %s has more", client.RetryTimeout, strings.Join(slices.Sorted(maps.Keys(c.endOffsets)), ", "))
+		return fmt.Errorf("no record for %v, although %s has more", client.RetryTimeout, strings.Join(slices.Sorted(maps.Keys(c.endOffsets)), ", "))
 	}
 	if line := c.statusChange(lost, time.Now()); line != "" {
 		c.progress.Clear()
@@ -84,15 +84,15 @@ func (c *connectivity) statusChange(lost *unreachableBroker, now time.Time) stri
 	switch {
 	case reported == nil && lost != nil && now.Sub(lost.since) >= pollTimeout:
 		c.reported = lost
-		return fmt.Sprintf("cannot reach %s: %s; trying again", lost.address, client.DescribeNetError(lost.err))
+		return fmt.Sprintf("cannot reach %s: %s; retrying", lost.address, client.DescribeNetError(lost.err))
 	case reported == nil || lost != nil && lost.id == reported.id:
 		return ""
 	}
 	c.reported = nil
 	if c.tracker.lookup(reported.id) != nil {
-		return fmt.Sprintf("other brokers lead the partitions of %s now", reported.address)
+		return fmt.Sprintf("the partitions of %s have moved to other leaders", reported.address)
 	}
-	return reported.address + " answers again"
+	return reported.address + " is reachable again"
 }
 
 // unreachableBroker is a broker to which a connection has failed since its last fetch response.

@@ -30,13 +30,13 @@ func TestContact(t *testing.T) {
 		{"all is well", func() { fetched(1); fetched(2) }, later, ""},
 		{"a broker that has nothing to read is away", func() { away(3) }, later, ""},
 		{"the first one has just gone", func() { away(1) }, time.Now(), ""},
-		{"it stays away", func() { away(1) }, later, "cannot reach b:1: gone; trying again"},
+		{"it stays away", func() { away(1) }, later, "cannot reach b:1: gone; retrying"},
 		{"another one answers", func() { fetched(2) }, later, ""},
 		{"that is away, too", func() { away(2) }, later, ""},
 		{"and back", func() { fetched(2) }, later, ""},
-		{"it leads all", func() { leaders[0] = 2 }, later, "other brokers lead the partitions of b:1 now"},
-		{"and goes", func() { away(2) }, later, "cannot reach b:2: gone; trying again"},
-		{"and is back", func() { fetched(2) }, later, "b:2 answers again"},
+		{"it leads all", func() { leaders[0] = 2 }, later, "the partitions of b:1 have moved to other leaders"},
+		{"and goes", func() { away(2) }, later, "cannot reach b:2: gone; retrying"},
+		{"and is back", func() { fetched(2) }, later, "b:2 is reachable again"},
 		{"nothing is new", func() {}, later, ""},
 	} {
 		step.do()
@@ -64,10 +64,10 @@ func TestMembershipNews(t *testing.T) {
 		{"nothing has come", func() {}, 0, "joining group billing; "},
 		{"nor later", func() {}, time.Hour, ""},
 		{"it has joined, and may get partitions yet", assigned(), 0, ""},
-		{"it got none", func() {}, time.Hour, "other members of group billing read all partitions; "},
+		{"it got none", func() {}, time.Hour, "all partitions are assigned to other members of group billing; "},
 		{"nor later", func() {}, time.Hour, ""},
 		{"one has left", assigned(1), 0, ""},
-		{"and is back", func() { m.setAssigned(map[string][]int32{"orders": {1}}, false) }, time.Hour, "other members of group billing read all partitions; "},
+		{"and is back", func() { m.setAssigned(map[string][]int32{"orders": {1}}, false) }, time.Hour, "all partitions are assigned to other members of group billing; "},
 	} {
 		step.do()
 		if got := m.statusChange("billing", time.Now().Add(step.later)); !strings.HasPrefix(got, step.want) || (got == "") != (step.want == "") {

@@ -80,7 +80,7 @@ func (m *assignment) groupOptions(f *consumeFlags, w *client.Selection) ([]kgo.O
 	case client.AtTime:
 		reset = kgo.NewOffset().AfterMilli(w.From.Value)
 	default:
-		return nil, cli.Usagef("--offset: a group goes on from where it was; for partitions that it has not read yet take start, end or @TIME")
+		return nil, cli.Usagef("--offset: a group resumes from its committed offsets; for partitions without one, use start, end or @TIME")
 	}
 	topics := w.Topics
 	if w.Patterns != nil {
@@ -135,11 +135,11 @@ func (c *consumer) commitAndLeave(m *assignment) {
 		err = ctx.Err()
 	}
 	if errors.Is(err, context.DeadlineExceeded) {
-		err = errors.New("no coordinator has answered")
+		err = errors.New("the coordinator did not respond")
 	}
 	if err != nil {
 		c.progress.Clear()
-		c.p.Logf("%s: could not write down how far group %s has read, so it will read the last records once more: %v",
+		c.p.Logf("%s: could not commit the offsets of group %s, so it will read the last records again: %v",
 			consumePath, c.flags.group, client.BrokerError(err, ""))
 	}
 	m.mu.Lock()
@@ -162,10 +162,10 @@ func (m *assignment) statusChange(group string, now time.Time) string {
 	case hasPartitions:
 		line = ""
 	case !m.joined:
-		line = fmt.Sprintf("joining group %s; a group without members first waits for more of them, %v by default (group.initial.rebalance.delay.ms)",
+		line = fmt.Sprintf("joining group %s; an empty group first waits for more members, %v by default (group.initial.rebalance.delay.ms)",
 			group, config.Defaults().Duration("group.initial.rebalance.delay.ms"))
 	case now.Sub(m.changed) >= idleNoticeDelay:
-		line = fmt.Sprintf("other members of group %s read all partitions; this one waits until one of them leaves", group)
+		line = fmt.Sprintf("all partitions are assigned to other members of group %s; waiting for one of them to leave", group)
 	}
 	if line == m.lastStatus {
 		return ""

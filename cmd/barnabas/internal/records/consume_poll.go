@@ -1,10 +1,12 @@
 package records
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 
+	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"barnabas/cmd/barnabas/internal/cli"
@@ -70,9 +72,21 @@ func (c *consumer) fetchError(fetches kgo.Fetches) error {
 		if errors.Is(e.Err, context.Canceled) || errors.Is(e.Err, context.DeadlineExceeded) || c.discovery.handleDeletedTopic(e.Topic, e.Err) {
 			continue
 		}
+		if group := cmp.Or(c.flags.group, c.flags.shareGroup); group != "" && e.Topic == "" {
+			return groupError(group, e.Err)
+		}
 		return fmt.Errorf("%s[%d]: %w", e.Topic, e.Partition, client.BrokerError(e.Err, ""))
 	}
 	return nil
+}
+
+// groupError describes an error of the group itself, which franz-go reports without a topic.
+func groupError(group string, err error) error {
+	hint := ""
+	if errors.Is(err, kerr.GroupAuthorizationFailed) {
+		hint = "; the user needs an ACL: barnabas acl allow USER consume --group " + cli.ShellQuoteIfNeeded(group)
+	}
+	return fmt.Errorf("group %s: %w%s", cli.SafeName(group), client.BrokerError(err, ""), hint)
 }
 
 // printRecord prints a record and reports whether --count is reached.

@@ -16,9 +16,9 @@ import (
 func shareOptions(f *consumeFlags, w *client.Selection) ([]kgo.Opt, error) {
 	switch {
 	case w.Patterns != nil:
-		return nil, cli.Usagef("--pattern: members of a share group name their topics")
+		return nil, cli.Usagef("--pattern cannot be used with --share")
 	case w.From.Kind != client.AtStart && w.From.Kind != client.AtEnd:
-		return nil, cli.Usagef("--offset: a share group begins with start or end; with its setting %s=by_duration:PT1H it begins an hour ago", configs.ShareAutoOffsetReset)
+		return nil, cli.Usagef("--offset: a share group supports only start and end; to start an hour ago, set its config %s=by_duration:PT1H", configs.ShareAutoOffsetReset)
 	}
 	options := []kgo.Opt{kgo.ShareGroup(f.shareGroup), kgo.ConsumeTopics(w.Topics...)}
 	if f.count > 0 {
@@ -106,6 +106,6 @@ func (c *consumer) leaveShareGroup() {
 	err := c.FlushAcks(ctx)
 	if err = errors.Join(err, c.LeaveGroupContext(ctx)); err != nil {
 		c.progress.Clear()
-		c.p.Logf("%s: could not say which records are done, so others may get them once more: %v", consumePath, client.BrokerError(err, ""))
+		c.p.Logf("%s: could not acknowledge the last records, so they may be redelivered: %v", consumePath, client.BrokerError(err, ""))
 	}
 }

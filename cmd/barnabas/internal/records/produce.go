@@ -17,21 +17,23 @@ import (
 	"barnabas/cmd/barnabas/internal/text"
 )
 
-const produceHelp = `  echo 'two teapots' | barnabas produce orders     send one record
-  barnabas produce stock -K : -f stock.txt         send lines such as teapot:10, with the key teapot
+const produceHelp = `  echo 'two teapots' | barnabas produce orders     produce one record
+  barnabas produce stock -K : -f stock.txt         produce lines such as teapot:10, with key teapot
 
-Every line of stdin, or of --file, is the value of a record. With -K, the text before the first separator is its key, and a line
-without a separator has no key. A \r at the end of a line, as on Windows, is left out; --raw keeps it.
+Each line of stdin or --file becomes the value of a record. With -K, the text before the first
+separator is the key, and a line without the separator has no key. A trailing \r is removed unless
+--raw is given.
 
-For each line, stdout shows where the record went, as TOPIC[PARTITION]@OFFSET. With --output json that is an object with the number of
-the line. -q turns it off.
+For each line, the command prints TOPIC[PARTITION]@OFFSET, or with --output json an object that
+includes the line number. -q suppresses this.
 
-If a line is not acknowledged, stderr has its number and the reason. The record may be stored all the same, unless the reason says
-that it is not.
+For a line that is not acknowledged, it prints the line number and the error to stderr. The record
+may have been stored anyway, unless the error says otherwise.
 
-The first Ctrl-C or SIGTERM sends the lines that were read, and ends. A second one ends at once.
+The first Ctrl-C or SIGTERM sends the lines already read and then exits. A second one exits
+immediately.
 
-Exit codes: 0 all were acknowledged, 1 at least one was not, 2 wrong usage.
+Exit codes: 0 all records were acknowledged, 1 at least one was not, 2 usage error.
 `
 
 // ProduceFlags are the flags of "barnabas produce". Package bench configures its producers with
@@ -51,21 +53,21 @@ const producePath = "barnabas produce"
 func prepareProduce(p *cli.Program, flags *pflag.FlagSet) func() int {
 	var f ProduceFlags
 	f.Register(p, flags)
-	flags.StringVarP(&f.keySeparator, "key-separator", "K", "", "what stands between key and value on a line, `TEXT` (\\t: a tab)")
-	flags.StringVarP(&f.file, "file", "f", "-", "read lines from this `file` instead of stdin (-)")
-	flags.StringArrayVarP(&f.headers, "header", "H", nil, "a header for every record, `name=value`, may be repeated")
-	flags.Int32VarP(&f.Partition, "partition", "p", -1, "send all to this `partition` (default: by key; without one each batch goes to the next)")
-	flags.StringVarP(&f.Codec, "compression", "z", "none", "none, gzip, snappy, lz4 or zstd")
-	flags.StringVarP(&f.Acks, "acks", "a", "all", "how many replicas must have a record before it is acknowledged: all (in sync), 1 (the leader), 0 (none)")
-	flags.StringVarP(&f.nullText, "null", "Z", "", "`TEXT` that stands for a null key or value, so that records can be deleted by their key")
-	cli.DurationVar(flags, &f.Linger, "linger", 5*time.Millisecond, "how `long` to wait for more lines before a batch leaves")
-	flags.Int32Var(&f.BatchBytes, "batch-bytes", 1_000_000, "the largest batch to send, and so the largest record, in `bytes`")
-	flags.BoolVar(&f.raw, "raw", false, "lines are bytes that end with \\n alone: keep a \\r before it, and a byte-order mark")
-	flags.BoolVarP(&f.quiet, "quiet", "q", false, "do not print where records went")
+	flags.StringVarP(&f.keySeparator, "key-separator", "K", "", "`TEXT` between key and value on a line; \\t is a tab")
+	flags.StringVarP(&f.file, "file", "f", "-", "read lines from this `file`; - for stdin")
+	flags.StringArrayVarP(&f.headers, "header", "H", nil, "header for every record: `name=value` (repeatable)")
+	flags.Int32VarP(&f.Partition, "partition", "p", -1, "produce to this partition (default: by key; keyless batches rotate)")
+	flags.StringVarP(&f.Codec, "compression", "z", "none", "compression `codec`: none, gzip, snappy, lz4 or zstd")
+	flags.StringVarP(&f.Acks, "acks", "a", "all", "required `acks`: all (the ISR), 1 (the leader) or 0 (none)")
+	flags.StringVarP(&f.nullText, "null", "Z", "", "`TEXT` that denotes a null key or value, such as for a tombstone")
+	cli.DurationVar(flags, &f.Linger, "linger", 5*time.Millisecond, "how long to wait for more lines before sending a batch")
+	flags.Int32Var(&f.BatchBytes, "batch-bytes", 1_000_000, "maximum batch size in bytes, which also limits the record size")
+	flags.BoolVar(&f.raw, "raw", false, "treat the input as bytes: keep a trailing \\r and a byte-order mark")
+	flags.BoolVarP(&f.quiet, "quiet", "q", false, "do not print the offsets")
 	return func() int {
 		f.hasNullText = flags.Changed("null")
 		if flags.NArg() != 1 || flags.Arg(0) == "" { // an empty argument is probably an unset shell variable
-			return p.FailUsage(producePath, cli.Usagef("name one topic"))
+			return p.FailUsage(producePath, cli.Usagef("specify exactly one topic"))
 		}
 		return produce(p, f, flags.Arg(0))
 	}
@@ -77,10 +79,10 @@ func (f *ProduceFlags) Options(topic string) ([]kgo.Opt, error) {
 		return nil, err
 	}
 	if f.Partition < -1 {
-		return nil, cli.Usagef("--partition %d is out of bounds: take 0 or more, or -1 for any", f.Partition)
+		return nil, cli.Usagef("--partition %d is out of range: must be at least 0, or -1 for any", f.Partition)
 	}
 	if f.BatchBytes < minBatchBytes || f.BatchBytes > 1<<30 {
-		return nil, cli.Usagef("--batch-bytes %d is out of bounds: take %d to %d", f.BatchBytes, minBatchBytes, 1<<30)
+		return nil, cli.Usagef("--batch-bytes %d is out of range: must be %d to %d", f.BatchBytes, minBatchBytes, 1<<30)
 	}
 	options := []kgo.Opt{
 		kgo.DefaultProduceTopic(topic), kgo.AllowAutoTopicCreation(), kgo.ProducerLinger(f.Linger),
@@ -177,9 +179,9 @@ func produce(p *cli.Program, f ProduceFlags, topic string) int {
 		defer close(inFlight)
 		readError = sendAll(producer, lines, headers, f.Partition, inFlight)
 	}()
-	code := reportAcks(p, &f, inFlight)
+	code := reportAcks(p, &f, topic, inFlight)
 	if readError != nil && (!errors.Is(readError, ErrInterrupted) || isRegularFile(input.source)) {
-		return p.Fail(producePath, fmt.Errorf("not all was read: %w", readError))
+		return p.Fail(producePath, fmt.Errorf("could not read all input: %w", readError))
 	}
 	return code
 }
@@ -193,7 +195,7 @@ func sendAll(producer *sender, lines *text.LineReader, headers []kgo.RecordHeade
 		}
 		pending := &pendingRecord{line: number, record: record, done: make(chan struct{})}
 		if errors.Is(err, text.ErrTooLong) {
-			pending.err = fmt.Errorf("%w: allow larger ones with --batch-bytes, if the topic's max.message.bytes does", err)
+			pending.err = fmt.Errorf("%w: raise --batch-bytes, up to the topic's max.message.bytes", err)
 			close(pending.done)
 			inFlight <- pending
 			continue

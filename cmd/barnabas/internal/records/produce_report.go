@@ -6,6 +6,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"barnabas/cmd/barnabas/internal/cli"
@@ -28,14 +29,15 @@ func (x failureRange) String() string {
 // produceReport prints the outcome of each line.
 type produceReport struct {
 	p            *cli.Program
+	topic        string
 	out          *cli.Output
 	unreported   failureRange // failures that are not printed yet
 	failed, sent int
 }
 
 // reportAcks prints the offset or the error of each line. It flushes the output before every wait.
-func reportAcks(p *cli.Program, f *ProduceFlags, inFlight <-chan *pendingRecord) int {
-	r := &produceReport{p: p, out: p.NewOutput()}
+func reportAcks(p *cli.Program, f *ProduceFlags, topic string, inFlight <-chan *pendingRecord) int {
+	r := &produceReport{p: p, topic: topic, out: p.NewOutput()}
 	progress := p.NewProgress("records acknowledged")
 	for pending := r.next(inFlight); pending != nil; pending = r.next(inFlight) {
 		select {
@@ -84,7 +86,7 @@ func (r *produceReport) next(inFlight <-chan *pendingRecord) *pendingRecord {
 // recordFailure adds an unacknowledged line to the current failure range, or starts a new one.
 func (r *produceReport) recordFailure(pending *pendingRecord) {
 	r.failed++
-	reason := DescribeProduceError(pending.err)
+	reason := DescribeProduceError(r.topic, pending.err)
 	if reason != r.unreported.reason || r.unreported.last+1 != pending.line {
 		r.reportFailures()
 		r.unreported = failureRange{first: pending.line, reason: reason}
@@ -104,7 +106,7 @@ func (r *produceReport) reportFailures() {
 func (r *produceReport) finish() int {
 	code := cli.ExitOK
 	if r.out.Err != nil {
-		code = r.p.Fail(producePath, fmt.Errorf("could not show where all went, though %d records were acknowledged: %w", r.sent, r.out.Err))
+		code = r.p.Fail(producePath, fmt.Errorf("could not print all offsets, although %d records were acknowledged: %w", r.sent, r.out.Err))
 	}
 	if r.failed > 0 {
 		code = r.p.Fail(producePath, fmt.Errorf("%d of %d records were not acknowledged", r.failed, r.failed+r.sent))
@@ -138,13 +140,20 @@ func formatAck(f *ProduceFlags, pending *pendingRecord) string {
 
 // DescribeProduceError returns a one-line reason for a failed record, using the broker's error if
 // there is one.
-func DescribeProduceError(err error) string {
+func DescribeProduceError(topic string, err error) string {
+	// An idempotent producer first requests a producer ID. The broker denies that with the error for
+	// the cluster resource if the user may not write to any topic.
+	if errors.Is(err, kerr.ClusterAuthorizationFailed) || errors.Is(err, kerr.TopicAuthorizationFailed) {
+		code, _ := client.ErrorCode(err)
+		return fmt.Sprintf("%s: not authorized to write to topic %s; the user needs an ACL: barnabas acl allow USER produce %s",
+			code.Name(), topic, cli.ShellQuoteIfNeeded(topic))
+	}
 	if code, found := client.ErrorCode(err); found {
 		return code.Error()
 	}
 	var chosen, available int
 	if n, _ := fmt.Sscanf(err.Error(), "invalid record partitioning choice of %d from %d available", &chosen, &available); n == 2 {
-		return fmt.Sprintf("the topic has no partition %d: it has 0 to %d", chosen, available-1)
+		return fmt.Sprintf("the topic has no partition %d; its partitions are 0 to %d", chosen, available-1)
 	}
 	switch {
 	case errors.Is(err, kgo.ErrRecordTimeout):

@@ -76,7 +76,7 @@ func TestRealProduceOfFileStopped(t *testing.T) {
 	}
 	p := startProduce(t, b, "-f", file)
 	close(p.interrupt)
-	if code := p.wait(t); code != 1 || p.Err.LastLine() != "barnabas produce: not all was read: interrupted" {
+	if code := p.wait(t); code != 1 || p.Err.LastLine() != "barnabas produce: could not read all input: interrupted" {
 		t.Errorf("exit %d: %s", code, p.Err.String())
 	}
 }

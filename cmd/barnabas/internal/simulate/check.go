@@ -22,17 +22,18 @@ import (
 const (
 	checkPath = "barnabas check"
 
-	checkHelp = `HISTORY is a file of what clients did and saw, one operation a line, from barnabas sim run --history or from real clients;
-- reads it from stdin. go doc barnabas/linearizability.Read explains the format.
+	checkHelp = `HISTORY is a file of client operations, one per line, from barnabas sim run --history or from real
+clients; - reads stdin. For the format, see go doc barnabas/linearizability.Read.
 
-A checker with offsets as witnesses looks for every anomaly of Jepsen's Kafka tests that needs neither groups nor
-transactions, and for more of its own; Porcupine, a general checker, judges windows of each partition, and registers. Each
-anomaly is shown with the lines that prove it. Of each kind and partition the first few are shown, and all are counted.
+An offset-based checker looks for every anomaly of Jepsen's Kafka tests that involves neither
+groups nor transactions, and for several more. Porcupine, a general linearizability checker, checks
+registers and windows of each partition. Each anomaly is printed with the lines that prove it. Only
+the first few of each kind and partition are printed, but all are counted.
 
-With --output json there is one object a line for each finding, and a summary as the last line.
+--output json prints one object per finding, followed by a summary.
 
-Exit codes: 0 clean, 6 an anomaly was found or Porcupine could not decide, 2 wrong usage, 1 the history can't be read, or
-makes no sense in itself (the error names the line).
+Exit codes: 0 no anomaly, 6 an anomaly or an inconclusive Porcupine check, 2 usage error, 1 the
+history is unreadable or malformed (the error names the line).
 `
 )
 
@@ -46,16 +47,17 @@ type checkFlags struct {
 
 func prepareCheck(p *runner, flags *pflag.FlagSet) func() int {
 	var f checkFlags
-	flags.StringVar(&f.porcupine, "porcupine", "some", "how much Porcupine judges: all windows, some of each partition, or none")
-	flags.StringVar(&f.page, "picture", "", pageFlagUsage)
-	flags.StringVar(&f.output, "output", "table", "table or json")
+	flags.StringVar(&f.porcupine, "porcupine", "some", "`windows` of each partition for Porcupine to check: all, some or none")
+	flags.StringVar(&f.page, "report", "", pageFlagUsage)
+	cli.KeepFormerName(flags, "report", "picture")
+	flags.StringVar(&f.output, "output", "table", "output `format`: table or json")
 	return func() int {
 		err := errors.Join(cli.OneOf("output", f.output, "table", "json"), cli.OneOf("porcupine", f.porcupine, "all", "some", "none"))
 		switch {
 		case err != nil:
 			return p.FailUsage(checkPath, err)
 		case flags.NArg() != 1:
-			return p.FailUsage(checkPath, cli.Usagef("it takes one HISTORY, and was given %d", flags.NArg()))
+			return p.FailUsage(checkPath, cli.Usagef("want exactly one HISTORY, got %d", flags.NArg()))
 		}
 		return p.check(f, flags.Arg(0))
 	}
@@ -84,7 +86,7 @@ func (p *runner) check(f checkFlags, path string) int {
 	}
 	if report.Clean() {
 		if f.page != "" && f.page != noPage {
-			p.Logf("%s: nothing was found, so there is no picture", checkPath)
+			p.Logf("%s: no anomaly was found, so no report was written", checkPath)
 		}
 		return cli.ExitOK
 	}
@@ -149,7 +151,7 @@ func writeCheckTable(out io.Writer, h *linearizability.History, report *lineariz
 	if len(counts) > 0 {
 		status = strings.Join(counts, ", ")
 	}
-	fmt.Fprintf(out, "%d operations of %d clients on %d partitions, judged in %s: %s\n",
+	fmt.Fprintf(out, "%d operations of %d clients on %d partitions, checked in %s: %s\n",
 		len(h.Operations), len(h.Clients), len(h.Partitions), formatDuration(elapsed), status)
 }
 

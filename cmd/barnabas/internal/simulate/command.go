@@ -6,18 +6,18 @@ import "barnabas/cmd/barnabas/internal/cli"
 func Command(s *Simulator) *cli.Command {
 	return &cli.Command{
 		Name:  "sim",
-		Short: "run simulated clusters",
+		Short: "run deterministic simulations of a cluster",
 		Subcommands: []*cli.Command{
 			{
 				Name:    "run",
-				Short:   "run seeds and check what they promise",
+				Short:   "run seeds and check the invariants",
 				Usage:   "[flags]",
 				Long:    runHelp(),
 				Prepare: s.bind(prepareRun),
 			},
 			{
 				Name:        "replay",
-				Short:       "run a plan that was kept",
+				Short:       "replay a saved plan",
 				Usage:       "FILE [flags]",
 				Long:        replayHelp,
 				AcceptsArgs: true,
@@ -25,7 +25,7 @@ func Command(s *Simulator) *cli.Command {
 			},
 			{
 				Name:        "shrink",
-				Short:       "make a failing plan small",
+				Short:       "minimize a failing plan",
 				Usage:       "FILE [flags]",
 				Long:        shrinkHelp,
 				AcceptsArgs: true,
@@ -33,7 +33,7 @@ func Command(s *Simulator) *cli.Command {
 			},
 			{
 				Name:        "diverge",
-				Short:       "name the first event in which two runs of one seed differ",
+				Short:       "find the first event at which two runs of a seed differ",
 				Usage:       "[FILE] [flags]",
 				Long:        divergeHelp,
 				AcceptsArgs: true,
@@ -41,17 +41,18 @@ func Command(s *Simulator) *cli.Command {
 			},
 			{
 				Name:    "mutants",
-				Short:   "list the historic bugs to run with",
+				Short:   "list the mutants: known bugs that can be injected",
 				Usage:   "[flags]",
 				Long:    mutantsHelp,
 				Prepare: s.bind(prepareMutants),
 			},
 			{
-				Name:    "museum",
-				Short:   "measure how soon each of them is found",
-				Usage:   "[flags]",
-				Long:    mutationHelp,
-				Prepare: s.bind(prepareMutation),
+				Name:       "mutation",
+				FormerName: "museum",
+				Short:      "measure how many seeds it takes to detect each mutant",
+				Usage:      "[flags]",
+				Long:       mutationHelp,
+				Prepare:    s.bind(prepareMutation),
 			},
 		},
 	}
@@ -61,7 +62,7 @@ func Command(s *Simulator) *cli.Command {
 func CheckCommand(s *Simulator) *cli.Command {
 	return &cli.Command{
 		Name:        "check",
-		Short:       "judge a history of what clients did and saw",
+		Short:       "check a history of client operations for anomalies",
 		Usage:       "HISTORY [flags]",
 		Long:        checkHelp,
 		AcceptsArgs: true,

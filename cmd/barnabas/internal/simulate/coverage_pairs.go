@@ -33,7 +33,7 @@ func (all pairCoverage) table() string {
 	for _, feature := range sim.Features() {
 		width = max(width, len(feature.Name))
 	}
-	fmt.Fprintf(&b, "seeds in which a feature was at work on a broker when a fault happened there:\n%-*s", width, "")
+	fmt.Fprintf(&b, "seeds in which a feature was active on a broker during a fault on that broker:\n%-*s", width, "")
 	for _, fault := range faults {
 		fmt.Fprintf(&b, "  %s", fault.Name)
 	}

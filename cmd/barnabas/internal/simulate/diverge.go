@@ -24,23 +24,24 @@ import (
 
 const divergePath = "barnabas sim diverge"
 
-const divergeHelp = `Runs a seed, or a plan that was kept, here and in another process with another number of processors and another pace of
-the garbage collector, and compares what was delivered to every node. Of the first delivery that differs both sides are
-printed, with the one before.
+const divergeHelp = `Runs a seed or a saved plan twice: in this process, and in a child process with different
+GOMAXPROCS and GOGC values. It compares the events delivered to every node, and prints both sides
+of the first difference, with the event before it.
 
-Exit codes: 0 both ran alike, 6 they did not, 2 wrong usage, 1 anything else.
+Exit codes: 0 the runs are identical, 6 they differ, 2 usage error, 1 other failure.
 `
 
 func prepareDiverge(p *runner, flags *pflag.FlagSet) func() int {
 	c := campaign{seeds: 1, profile: defaultProfile}
 	f := runFlags{set: flags}
-	flags.Uint64Var(&c.firstSeed, "seed", 1, "run this seed; or name the FILE of a plan instead")
-	flags.Float64Var(&f.minutes, "minutes", 1, "how many virtual minutes it runs")
-	flags.StringVar(&c.profile, "profile", defaultProfile, "how its world is drawn")
-	flags.StringVar(&c.nondeterminism, "plant", "", "plant a nondeterminism, to see it found")
-	record := flags.String("record", "", "write what is delivered into this `file` and compare nothing: what the other process does")
+	flags.Uint64Var(&c.firstSeed, "seed", 1, "seed to run, unless a plan FILE is given")
+	flags.Float64Var(&f.minutes, "minutes", 1, "virtual minutes to run")
+	flags.StringVar(&c.profile, "profile", defaultProfile, "`name` of the profile that generates the run")
+	flags.StringVar(&c.nondeterminism, "nondeterminism", "", "inject this `kind` of nondeterminism, to test the comparison")
+	cli.KeepFormerName(flags, "nondeterminism", "plant")
+	record := flags.String("record", "", "only write the events to this `file`, as the child process does")
 	return func() int {
-		err := errors.Join(f.parseMinutes(&c), p.validateProfile(c.profile), cli.OneOf("plant", c.nondeterminism, append([]string{""}, sim.Plants()...)...))
+		err := errors.Join(f.parseMinutes(&c), p.validateProfile(c.profile), cli.OneOf("nondeterminism", c.nondeterminism, append([]string{""}, sim.Plants()...)...))
 		if err != nil {
 			return p.FailUsage(divergePath, err)
 		}
@@ -53,7 +54,7 @@ func prepareDiverge(p *runner, flags *pflag.FlagSet) func() int {
 			run.plan, run.args = loaded, []string{flags.Arg(0)}
 		}
 		if c.nondeterminism != "" {
-			run.args = append(run.args, "--plant", c.nondeterminism)
+			run.args = append(run.args, "--nondeterminism", c.nondeterminism)
 		}
 		if *record != "" {
 			return p.recordDeliveries(run, *record)
@@ -107,7 +108,7 @@ func (p *runner) recordDeliveries(run divergeRun, path string) int {
 	last := encodeDelivery(kernel.Event{At: -1, Payload: r.Digest})
 	_, _ = w.Write(last[:])
 	if err := errors.Join(w.Flush(), file.Close()); err != nil {
-		return p.Fail(divergePath, fmt.Errorf("could not write the record: %w", err))
+		return p.Fail(divergePath, fmt.Errorf("could not write the recording: %w", err))
 	}
 	return cli.ExitOK
 }
@@ -121,7 +122,7 @@ func (p *runner) diverge(run divergeRun) int {
 	defer os.RemoveAll(dir)
 	path := filepath.Join(dir, "record")
 	if err := p.runChild(append([]string{"sim", "diverge", "--record", path}, run.args...)); err != nil {
-		return p.Fail(divergePath, fmt.Errorf("the other process: %w", err))
+		return p.Fail(divergePath, fmt.Errorf("child process: %w", err))
 	}
 	file, err := os.Open(path)
 	if err != nil {
@@ -132,7 +133,7 @@ func (p *runner) diverge(run divergeRun) int {
 	r := p.runPlan(run.plan, sim.Options{Plant: run.nondeterminism, Event: c.compare})
 	c.end(r.Digest)
 	if c.difference == "" {
-		return p.Print(fmt.Sprintf("seed %d: %d deliveries alike, digest %016x in both processes\n", run.plan.Seed, c.count, r.Digest))
+		return p.Print(fmt.Sprintf("seed %d: %d identical events, digest %016x in both processes\n", run.plan.Seed, c.count, r.Digest))
 	}
 	if code := p.Print(c.difference); code != cli.ExitOK {
 		return code
@@ -189,15 +190,15 @@ func (c *deliveryComparer) compare(e kernel.Event, what func() string) {
 	other := describeDelivery(child)
 	switch {
 	case !ok:
-		other = "nothing more"
+		other = "no more events"
 	case int64(binary.BigEndian.Uint64(child[0:])) == -1:
 		other = "the end of the run"
 	}
-	before := "no delivery is alike"
+	before := "the first event differs"
 	if c.count > 0 {
-		before = fmt.Sprintf("%d deliveries are alike; the last one %s", c.count, c.lastMatch)
+		before = fmt.Sprintf("%d events are identical; the last one is %s", c.count, c.lastMatch)
 	}
-	c.difference = fmt.Sprintf("%s\nthen here  %s: %s\nand there  %s\n", before, describeDelivery(local), what(), other)
+	c.difference = fmt.Sprintf("%s\nthis process:  %s: %s\nchild process: %s\n", before, describeDelivery(local), what(), other)
 }
 
 // end checks that the recording ends here too, with the same digest. The digest covers the final
@@ -209,11 +210,11 @@ func (c *deliveryComparer) end(digest uint64) {
 	last, ok := c.next()
 	switch {
 	case !ok:
-		c.difference = "the other process ended too early\n"
+		c.difference = "the child process's recording ends too early\n"
 	case int64(binary.BigEndian.Uint64(last[0:])) != -1:
-		c.difference = fmt.Sprintf("%d deliveries are alike; here the run ends\nand there  %s\n", c.count, describeDelivery(last))
+		c.difference = fmt.Sprintf("%d events are identical; then the run ends in this process\nchild process: %s\n", c.count, describeDelivery(last))
 	case binary.BigEndian.Uint64(last[8:]) != digest:
-		c.difference = fmt.Sprintf("all %d deliveries are alike, and the states of brokers or disks at the end are not: digest %016x here, %016x there\n",
+		c.difference = fmt.Sprintf("all %d events are identical, but the final state of brokers or disks differs: digest %016x in this process, %016x in the child\n",
 			c.count, digest, binary.BigEndian.Uint64(last[8:]))
 	}
 }

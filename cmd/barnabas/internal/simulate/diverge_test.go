@@ -29,15 +29,15 @@ func TestDiverge(t *testing.T) {
 		return p, p.Run(strings.Fields("sim diverge " + words))
 	}
 	p, code := diverge("--seed 3 --minutes 0.02 --profile single")
-	if code != 0 || !regexp.MustCompile(`^seed 3: \d{3,} deliveries alike, digest [0-9a-f]{16} in both processes\n$`).MatchString(p.Out.String()) {
+	if code != 0 || !regexp.MustCompile(`^seed 3: \d{3,} identical events, digest [0-9a-f]{16} in both processes\n$`).MatchString(p.Out.String()) {
 		t.Errorf("exit %d: %s%s", code, p.Out.String(), p.Err.String())
 	}
 	for _, plant := range sim.Plants() {
-		p, code := diverge("--seed 3 --minutes 0.02 --profile single --plant " + plant)
-		if code != 6 || !regexp.MustCompile(`(?s)^(\d+ deliveries are alike; .*|no delivery is alike)\nthen here  at .*\nand there  at .*\n$`).MatchString(p.Out.String()) {
+		p, code := diverge("--seed 3 --minutes 0.02 --profile single --nondeterminism " + plant)
+		if code != 6 || !regexp.MustCompile(`(?s)^(\d+ events are identical; .*|the first event differs)\nthis process:  at .*\nchild process: at .*\n$`).MatchString(p.Out.String()) {
 			t.Errorf("%s: exit %d: %s%s", plant, code, p.Out.String(), p.Err.String())
 		}
-		if want := "barnabas sim diverge --seed 3 --minutes 0.02 --profile single --plant " + plant; p.Err.LastLine() != want {
+		if want := "barnabas sim diverge --seed 3 --minutes 0.02 --profile single --nondeterminism " + plant; p.Err.LastLine() != want {
 			t.Errorf("the last line is %s", p.Err.LastLine())
 		}
 	}
@@ -60,10 +60,10 @@ func TestWhatDiverges(t *testing.T) {
 		digest      uint64 // of this process
 		want        string
 	}{
-		{5, 5, 7, "seed 1: 5 deliveries alike"},
-		{5, 5, 8, "all 5 deliveries are alike, and the states of brokers or disks at the end are not"},
-		{4, 5, 7, "4 deliveries are alike; here the run ends\nand there  at 0.000004 s, node 1, disk"},
-		{6, 5, 7, "5 deliveries are alike; the last one at 0.000004 s, node 1, disk, payload 0000000000000004\nthen here  at 0.000005 s, node 1, disk, payload 0000000000000005: a thing\nand there  the end of the run"},
+		{5, 5, 7, "seed 1: 5 identical events"},
+		{5, 5, 8, "all 5 events are identical, but the final state of brokers or disks differs"},
+		{4, 5, 7, "4 events are identical; then the run ends in this process\nchild process: at 0.000004 s, node 1, disk"},
+		{6, 5, 7, "5 events are identical; the last one is at 0.000004 s, node 1, disk, payload 0000000000000004\nthis process:  at 0.000005 s, node 1, disk, payload 0000000000000005: a thing\nchild process: the end of the run"},
 	} {
 		run := func(count, digest uint64) func(*plan.Plan, sim.Options) sim.Result {
 			return func(p *plan.Plan, o sim.Options) sim.Result {

@@ -17,8 +17,8 @@ const (
 	noPage = "none"
 )
 
-const pageFlagUsage = "write the page about the first failure to this `FILE`, for a browser; none writes none (default: " +
-	defaultPageFile + ", and none with --output json)"
+const pageFlagUsage = "write an HTML report of the first failure to this `FILE`, or none (default: " +
+	defaultPageFile + ", or none with --output json)"
 
 // pagePath returns the path of the failure report, or "" if none is to be written.
 func (p *runner) pagePath(requested string, asJSON bool) string {
@@ -53,11 +53,11 @@ func (f *failure) buildPage() (*page.Page, error) {
 		failurePage = page.FromFinding(f.result.History, &f.result.Findings[0])
 	}
 	if failurePage == nil {
-		return nil, errors.New("there is no page about the failure: it did not happen again")
+		return nil, errors.New("no report was written: the failure did not reproduce")
 	}
 	failurePage.Command = f.command
 	if f.mutant.ID != mutant.None {
-		failurePage.Facts = append(failurePage.Facts, page.Fact{Name: "Bug that was put in", Value: f.mutant.Name + ": " + f.mutant.Origin})
+		failurePage.Facts = append(failurePage.Facts, page.Fact{Name: "Injected bug", Value: f.mutant.Name + ": " + f.mutant.Origin})
 	}
 	return failurePage, nil
 }
@@ -84,13 +84,13 @@ func (p *runner) writeFailurePage(requested, path string, failurePage *page.Page
 		p.Logf("%v", err)
 	}
 	p.Logf("%s", failurePage.Sentence())
-	p.Logf("%s shows how it came to that", path)
+	p.Logf("failure report: %s", path)
 	return nil
 }
 
 func writePage(path string, failurePage *page.Page) error {
 	if err := writeFile(path, failurePage.Write); err != nil {
-		return fmt.Errorf("could not write the picture: %w", err)
+		return fmt.Errorf("could not write the report: %w", err)
 	}
 	return nil
 }

@@ -12,7 +12,7 @@ import (
 func rewriteFile(path string, change func(string) (string, error)) error {
 	text, err := os.ReadFile(path)
 	if err != nil {
-		return fmt.Errorf("could not read the file of --write: %w", err)
+		return fmt.Errorf("could not read the --write file: %w", err)
 	}
 	changed, err := change(string(text))
 	if err != nil {
@@ -30,7 +30,7 @@ func (r markdownTable) update(text string, order []string, fresh map[string]stri
 	before, rest, opened := strings.Cut(text, r.begin+"\n")
 	old, after, closed := strings.Cut(rest, r.end)
 	if !opened || !closed {
-		return "", fmt.Errorf("there is no region from %s to %s to write the table into", r.begin, r.end)
+		return "", fmt.Errorf("the markers %s and %s for the table are missing", r.begin, r.end)
 	}
 	rows := make(map[string]string)
 	for line := range strings.Lines(old) {

@@ -12,8 +12,9 @@ import (
 	"barnabas/core/mutant"
 )
 
-const mutantsHelp = `Each one is a bug that a real broker had, or nearly had, as one guarded line. A binary carries them when it was built
-with -tags mutants; barnabas sim run --mutant NAME then shows how it is found.
+const mutantsHelp = `A mutant is a bug that a real broker had, or nearly had, kept in the code behind a switch. Only a
+binary built with -tags mutants contains them. Run barnabas sim run --mutant NAME to see one being
+detected.
 `
 
 type jsonMutant struct {
@@ -27,7 +28,7 @@ type jsonMutant struct {
 }
 
 func prepareMutants(p *runner, flags *pflag.FlagSet) func() int {
-	output := flags.String("output", "table", "table or json")
+	output := flags.String("output", "table", "output `format`: table or json")
 	return func() int {
 		if err := cli.OneOf("output", *output, "table", "json"); err != nil {
 			return p.FailUsage("barnabas sim mutants", err)
@@ -48,7 +49,7 @@ func (p *runner) formatMutants(asJSON bool) string {
 		fmt.Fprintf(&b, "%s\n  breaks %s, found by %s\n  %s\n", m.Name, m.Claim, cmp.Or(m.Test, m.Invariant), m.Origin)
 	}
 	if !asJSON && !p.HasMutants {
-		b.WriteString("\nNone is in this binary; build one that has them: go build -tags mutants ./cmd/barnabas\n")
+		b.WriteString("\nThis binary has no mutants; build it with: go build -tags mutants ./cmd/barnabas\n")
 	}
 	return b.String()
 }

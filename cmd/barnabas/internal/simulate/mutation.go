@@ -15,21 +15,23 @@ import (
 	"barnabas/sim"
 )
 
-const mutationPath = "barnabas sim museum"
+const mutationPath = "barnabas sim mutation"
 
-const mutationHelp = `Measures how soon each historic bug is found. A trial puts the bug into the brokers and runs fresh seeds, each trial
-its own, until an oracle outside the changed package reports a violation. Bugs that lose data are also hunted with the
-ledger off, where only what clients saw counts. The seeds that found a bug must be clean without it.
+const mutationHelp = `Mutation testing: measures how many seeds it takes to detect each mutant. A trial enables the
+mutant and runs its own range of seeds until a checker outside the mutated package reports a
+violation. Mutants that lose data also get black-box trials (the column LEDGER OFF), which check
+only what clients observed. A seed that detects a mutant must pass without it.
 
---judges turns it round: a generator that leaves something out must miss the bug that takes just that, in twice as many
-seeds as the sound judge takes to find it; and a class of checkers must report a bug of its own, so that it is missed when
-it goes blind.
+--checkers tests the simulator instead. It weakens one generator or class of checkers at a time,
+which must then miss a canary mutant that depends on it, even with twice the seeds that the full
+simulator needs.
 
---write rewrites the table between <!-- museum --> and <!-- /museum --> in a file, or with --judges the one between
-<!-- judges --> and <!-- /judges -->; with --mutant only that row.
+--write updates the table between <!-- museum --> and <!-- /museum --> in a file, or with
+--checkers the one between <!-- judges --> and <!-- /judges -->. With --mutant it updates only that
+row.
 
-Exit codes: 0 all found, 6 a bug was not found in a trial or a seed was not clean without it, 2 wrong usage, 1 anything
-else.
+Exit codes: 0 all were detected, 6 a trial missed its mutant or a seed also fails without it, 2
+usage error, 1 other failure.
 `
 
 // mutationCampaign holds the parameters of a mutation testing run.
@@ -55,16 +57,18 @@ func (m *mutationCampaign) optionsFor(e mutant.Entry, seed uint64) sim.Options {
 func prepareMutation(p *runner, flags *pflag.FlagSet) func() int {
 	m := mutationCampaign{campaign: campaign{profile: defaultProfile}}
 	f := runFlags{set: flags}
-	flags.IntVar(&m.trials, "trials", 20, "how many trials of each mutant")
-	flags.IntVar(&m.ledgerOffTrials, "off-trials", 3, "how many trials with the ledger off of each mutant that loses data")
-	flags.StringVar(&m.onlyMutant, "mutant", "", "measure this mutant only (barnabas sim mutants lists them)")
-	flags.Uint64Var(&m.seeds, "seeds", 1000, "how many seeds a trial runs before it gives up")
-	flags.Uint64Var(&m.firstSeed, "first-seed", 1_000_001, "the first seed of the first trial; the others follow")
-	flags.Float64Var(&f.minutes, "minutes", 1, "how many virtual minutes each seed runs")
-	flags.StringVar(&m.profile, "profile", defaultProfile, "how worlds are drawn (if not given, some mutants have one of their own)")
-	flags.IntVar(&f.jobs, "jobs", 1, "how many trials to run at once")
-	flags.BoolVar(&m.testCheckers, "judges", false, "see whether a weak generator or a blind checker is noticed")
-	flags.StringVar(&m.tablePath, "write", "", "write the table into this `file`")
+	flags.IntVar(&m.trials, "trials", 20, "trials per mutant")
+	flags.IntVar(&m.ledgerOffTrials, "black-box-trials", 3, "black-box trials per mutant that loses data")
+	cli.KeepFormerName(flags, "black-box-trials", "off-trials")
+	flags.StringVar(&m.onlyMutant, "mutant", "", "test only the mutant with this `name` (see barnabas sim mutants)")
+	flags.Uint64Var(&m.seeds, "seeds", 1000, "maximum seeds per trial")
+	flags.Uint64Var(&m.firstSeed, "first-seed", 1_000_001, "first seed of the first trial")
+	flags.Float64Var(&f.minutes, "minutes", 1, "virtual minutes per seed")
+	flags.StringVar(&m.profile, "profile", defaultProfile, "`name` of the profile for all mutants; without this flag, some use their own")
+	flags.IntVar(&f.jobs, "jobs", 1, "trials to run in parallel")
+	flags.BoolVar(&m.testCheckers, "checkers", false, "test that a weakened generator or checker misses its canary mutant")
+	cli.KeepFormerName(flags, "checkers", "judges")
+	flags.StringVar(&m.tablePath, "write", "", "update the table in this Markdown `file`")
 	return func() int {
 		m.explicitProfile = flags.Changed("profile")
 		if err := m.validate(p, &f); err != nil {
@@ -84,11 +88,11 @@ func (m *mutationCampaign) validate(p *runner, f *runFlags) error {
 	case err != nil:
 		return err
 	case !p.HasMutants:
-		return cli.Usagef("no mutant is in this binary; build one that has them: go build -tags mutants ./cmd/barnabas")
+		return cli.Usagef("this binary has no mutants; build it with: go build -tags mutants ./cmd/barnabas")
 	case m.trials < 1 || m.trials > maxNodes || m.ledgerOffTrials < 0 || m.ledgerOffTrials > maxNodes:
-		return cli.Usagef("--trials and --off-trials are counts up to %d", maxNodes)
+		return cli.Usagef("--trials must be at least 1, --black-box-trials at least 0, and both at most %d", maxNodes)
 	case m.seeds < 1 || m.seeds > maxSeeds || m.firstSeed > math.MaxUint64-m.seeds*uint64(m.trials+m.ledgerOffTrials):
-		return cli.Usagef("--seeds %d or --first-seed %d is out of bounds", m.seeds, m.firstSeed)
+		return cli.Usagef("--seeds %d or --first-seed %d is out of range", m.seeds, m.firstSeed)
 	}
 	return nil
 }

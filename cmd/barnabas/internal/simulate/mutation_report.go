@@ -93,7 +93,7 @@ func (x *mutantResult) line() string {
 		inside += h.ignoredSeeds
 	}
 	if inside > 0 {
-		text += fmt.Sprintf("; %d more seeds were noticed, not by an oracle that counts", inside)
+		text += fmt.Sprintf("; %d more seeds failed only checks that do not qualify", inside)
 	}
 	return text + "\n"
 }

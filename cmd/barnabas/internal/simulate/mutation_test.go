@@ -24,7 +24,7 @@ func runMutation(words string, find func(id mutant.ID, o sim.Options) string) (p
 		}
 		return r
 	}
-	return p, p.Run(strings.Fields("sim museum " + words))
+	return p, p.Run(strings.Fields("sim mutation " + words))
 }
 
 // everySixthSeed detects the mutant in every sixth seed, or every fourth in black-box mode.
@@ -47,9 +47,9 @@ func everySixthSeed(id mutant.ID, o sim.Options) string {
 func TestMuseumMeasures(t *testing.T) {
 	// Trials start at seeds 10, 30 and 50 and detect at 12, 30 and 54. The black-box trial starts
 	// at 70 and detects at 72.
-	p, code := runMutation("--mutant ack-before-sync --trials 3 --off-trials 1 --seeds 20 --first-seed 10 --jobs 2", everySixthSeed)
+	p, code := runMutation("--mutant ack-before-sync --trials 3 --black-box-trials 1 --seeds 20 --first-seed 10 --jobs 2", everySixthSeed)
 	want := mutantHeader +
-		"ack-before-sync               3, 1–5 (3)           3, 3–3 (1)           yes    AckedOnDisk 3; lost-write 1; 1 more seeds were noticed, not by an oracle that counts\n"
+		"ack-before-sync               3, 1–5 (3)           3, 3–3 (1)           yes    AckedOnDisk 3; lost-write 1; 1 more seeds failed only checks that do not qualify\n"
 	if got := p.Out.String(); got != want || code != 0 {
 		t.Errorf("exit %d, %s\n%s", code, p.Err.String(), got)
 	}
@@ -88,7 +88,7 @@ func TestMuseumThatFails(t *testing.T) {
 func TestMuseumKeepsTrialsApart(t *testing.T) {
 	var mu sync.Mutex
 	ran := make(map[string]int)
-	p, code := runMutation("--trials 2 --off-trials 1 --seeds 3 --first-seed 100 --jobs 3", func(id mutant.ID, o sim.Options) string {
+	p, code := runMutation("--trials 2 --black-box-trials 1 --seeds 3 --first-seed 100 --jobs 3", func(id mutant.ID, o sim.Options) string {
 		mu.Lock()
 		defer mu.Unlock()
 		if id != mutant.None {
@@ -115,10 +115,10 @@ func TestMuseumKeepsTrialsApart(t *testing.T) {
 
 func TestMuseumUsage(t *testing.T) {
 	for words, want := range map[string]string{
-		"--mutant nobody": `barnabas sim museum: there is no mutant "nobody"`,
-		"--trials 0":      "barnabas sim museum: --trials and --off-trials are counts up to",
-		"--seeds 0":       "barnabas sim museum: --seeds 0 or --first-seed 1000001 is out of bounds",
-		"--profile x":     `barnabas sim museum: there is no profile "x"`,
+		"--mutant nobody": `barnabas sim mutation: unknown mutant "nobody"`,
+		"--trials 0":      "barnabas sim mutation: --trials must be at least 1, --black-box-trials at least 0, and both at most",
+		"--seeds 0":       "barnabas sim mutation: --seeds 0 or --first-seed 1000001 is out of range",
+		"--profile x":     `barnabas sim mutation: unknown profile "x"`,
 	} {
 		if p, code := runMutation(words, everySixthSeed); code != 2 || !strings.HasPrefix(p.Err.String(), want) {
 			t.Errorf("%s: exit %d, %s", words, code, p.Err.String())
@@ -137,7 +137,7 @@ func TestMuseumWritesItsRegion(t *testing.T) {
 	if err := os.WriteFile(path, []byte(before), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	p, code := runMutation("--mutant ack-before-sync --trials 1 --off-trials 1 --seeds 20 --first-seed 10 --write "+path, everySixthSeed)
+	p, code := runMutation("--mutant ack-before-sync --trials 1 --black-box-trials 1 --seeds 20 --first-seed 10 --write "+path, everySixthSeed)
 	got, err := os.ReadFile(path)
 	e, _ := mutant.Find("ack-before-sync")
 	want := "before\n" + mutantTableBegin + "\n" + mutantTableHeader +
@@ -147,7 +147,7 @@ func TestMuseumWritesItsRegion(t *testing.T) {
 	if err != nil || code != 0 || string(got) != want {
 		t.Errorf("exit %d, %s%v\n%s\nwant\n%s", code, p.Err.String(), err, got, want)
 	}
-	for text, want := range map[string]string{"no region": "there is no region", mutantTableBegin + "\nopen": "there is no region"} {
+	for text, want := range map[string]string{"no region": "for the table are missing", mutantTableBegin + "\nopen": "for the table are missing"} {
 		if err := os.WriteFile(path, []byte(text), 0o600); err != nil {
 			t.Fatal(err)
 		}

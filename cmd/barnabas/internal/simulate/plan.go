@@ -32,7 +32,7 @@ func (c *campaign) createSaveDir() error {
 		dir = filepath.Dir(dir)
 	}
 	if err := os.MkdirAll(dir, 0o755); err != nil {
-		return fmt.Errorf("could not make the folder of --save: %w", err)
+		return fmt.Errorf("could not create the --save directory: %w", err)
 	}
 	return nil
 }
@@ -61,7 +61,7 @@ func (p *runner) saveRun(c *campaign, r *sim.Result, failurePage *page.Page) err
 		comments = append(comments, fmt.Sprintf("%s at %v ms: %s", v.Invariant, instantMs(v.At), v.Detail))
 	}
 	if r.Unknown > 0 {
-		comments = append(comments, fmt.Sprintf("%d checks could not decide", r.Unknown))
+		comments = append(comments, fmt.Sprintf("%d checks were inconclusive", r.Unknown))
 	}
 	if err := writePlan(path, generated, comments); err != nil {
 		return fmt.Errorf("could not save seed %d: %w", r.Seed, err)
@@ -108,7 +108,7 @@ func readPlan(path string) (*plan.Plan, error) {
 // exit code.
 func (p *runner) loadPlan(path string, args []string, withoutMutant bool) (loaded *plan.Plan, code int) {
 	if len(args) != 1 {
-		return nil, p.FailUsage(path, cli.Usagef("one FILE is needed, which barnabas sim run --save wrote"))
+		return nil, p.FailUsage(path, cli.Usagef("specify exactly one plan FILE, as written by barnabas sim run --save"))
 	}
 	loaded, err := readPlan(args[0])
 	if err != nil {

@@ -67,17 +67,17 @@ func TestReplaysAndShrinksThatAreRefused(t *testing.T) {
 		code  int
 		want  string
 	}{
-		{"replay", 2, "barnabas sim replay: one FILE is needed"},
+		{"replay", 2, "barnabas sim replay: specify exactly one plan FILE"},
 		{"replay " + filepath.Join(dir, "none.plan"), 1, "barnabas sim replay: could not read the plan: open "},
 		{"replay " + broken, 1, "barnabas sim replay: " + broken + `: line 2: "x" is no number`},
 		{"replay " + mutated, 2, "barnabas sim replay: mutant ack-before-sync is not in this binary"},
 		{"replay --without-mutant " + mutated, 0, ""},
-		{"replay " + unknown, 2, `barnabas sim replay: there is no mutant "ack-before-sink"; the nearest is ack-before-sync`},
+		{"replay " + unknown, 2, `barnabas sim replay: unknown mutant "ack-before-sink"; did you mean ack-before-sync`},
 		{"replay " + rejected, 1, "barnabas sim replay: " + rejected + ": invalid configs in plan: "},
 		{"replay --log picture " + mutated, 2, "barnabas sim replay: --log"},
-		{"shrink " + filepath.Join(dir, "good.plan"), 1, "barnabas sim shrink: " + filepath.Join(dir, "good.plan") + ": its run is clean, so there is nothing to shrink"},
-		{"shrink --jobs 0 " + mutated, 2, "barnabas sim shrink: --jobs 0 is out of bounds"},
-		{"shrink --budget 0s " + mutated, 2, "barnabas sim shrink: --budget 0s is out of bounds"},
+		{"shrink " + filepath.Join(dir, "good.plan"), 1, "barnabas sim shrink: " + filepath.Join(dir, "good.plan") + ": the plan has no violation, so there is nothing to shrink"},
+		{"shrink --jobs 0 " + mutated, 2, "barnabas sim shrink: --jobs 0 is out of range"},
+		{"shrink --budget 0s " + mutated, 2, "barnabas sim shrink: --budget 0s is out of range"},
 	} {
 		if p, code := runRealSim(c.words); code != c.code || !strings.HasPrefix(p.Err.String(), c.want) {
 			t.Errorf("%s: exit %d, %s\nwant %d, %s", c.words, code, p.Err.String(), c.code, c.want)

@@ -14,15 +14,15 @@ import (
 
 const replayPath = "barnabas sim replay"
 
-const replayHelp = `Runs a plan that barnabas sim run --save or barnabas sim shrink wrote: the same digest as the run it was saved from, as
-long as the simulator is the same. A plan is text; whatever is taken out of it, or changed, leaves what else happens as
-it was, as far as the brokers let it.
+const replayHelp = `Runs a plan from barnabas sim run --save or barnabas sim shrink. With the same simulator version,
+the digest equals that of the original run. A plan is an editable text file: removing or changing
+one line leaves the rest of the run the same, as far as the brokers' reactions allow.
 
---log table prints a line for every step of a node: when, who, how its partition stands afterwards, and what it was
-given. The result comes last then.
+--log table prints one line per step of a node before the result: the time, the node, its
+partition's state after the step, and the event.
 
-Exit codes: 0 clean, 6 a violation or a check that could not decide (the last line of stderr is then the command that
-replays it), 2 wrong usage, 1 anything else.
+Exit codes: 0 no violation, 6 a violation or an inconclusive check (the last line of stderr is then
+the replay command), 2 usage error, 1 other failure.
 `
 
 // replayFlags are the flags of "barnabas sim replay".
@@ -31,7 +31,8 @@ type replayFlags struct {
 	withoutMutant  bool // ignore the plan's mutant
 	untilViolation bool
 	log, output    string
-	twice, ledger  bool
+	twice          bool
+	blackBox       blackBoxFlag
 	nondeterminism string
 	history        string
 	page           string // flag value; see pagePath
@@ -39,20 +40,21 @@ type replayFlags struct {
 
 func prepareReplay(p *runner, flags *pflag.FlagSet) func() int {
 	var f replayFlags
-	flags.StringVar(&f.output, "output", "table", "table or json")
-	flags.StringVar(&f.history, "history", "", "write what clients did and saw to this `FILE`, for barnabas check")
-	flags.StringVar(&f.page, "picture", "", pageFlagUsage)
-	flags.StringVar(&f.log, "log", "", "table: print what happens, line by line")
+	flags.StringVar(&f.output, "output", "table", "output `format`: table or json")
+	flags.StringVar(&f.history, "history", "", "write the client history to this `FILE`, for barnabas check")
+	flags.StringVar(&f.page, "report", "", pageFlagUsage)
+	cli.KeepFormerName(flags, "report", "picture")
+	flags.StringVar(&f.log, "log", "", "print every step in this `format`: table")
 	flags.BoolVar(&f.untilViolation, "until-violation", false, "stop at the first violation")
-	flags.BoolVar(&f.withoutMutant, "without-mutant", false, "leave out the bug that the plan puts into brokers")
-	flags.BoolVar(&f.twice, "twice", false, "run it twice; different digests are a violation")
-	flags.StringVar(&f.nondeterminism, "plant", "", "plant a nondeterminism ("+strings.Join(sim.Plants(), ", ")+")")
-	flags.BoolVar(&f.ledger, "ledger", true,
-		"judge with all that the simulator knows; --ledger=false judges only by what clients saw")
+	flags.BoolVar(&f.withoutMutant, "without-mutant", false, "disable the plan's mutant")
+	flags.BoolVar(&f.twice, "twice", false, "run twice and report different digests as a violation")
+	flags.StringVar(&f.nondeterminism, "nondeterminism", "", "inject this `kind` of nondeterminism ("+strings.Join(sim.Plants(), ", ")+")")
+	cli.KeepFormerName(flags, "nondeterminism", "plant")
+	f.blackBox.register(flags)
 	return func() int {
 		for _, err := range []error{
 			cli.OneOf("output", f.output, "table", "json"), cli.OneOf("log", f.log, "", "table"),
-			cli.OneOf("plant", f.nondeterminism, append([]string{""}, sim.Plants()...)...),
+			cli.OneOf("nondeterminism", f.nondeterminism, append([]string{""}, sim.Plants()...)...),
 		} {
 			if err != nil {
 				return p.FailUsage(replayPath, err)
@@ -68,7 +70,7 @@ func prepareReplay(p *runner, flags *pflag.FlagSet) func() int {
 }
 
 func (p *runner) replay(loaded *plan.Plan, f replayFlags) int {
-	o := sim.Options{Twice: f.twice, Plant: f.nondeterminism, LedgerOff: !f.ledger, UntilViolation: f.untilViolation, KeepHistory: f.history != ""}
+	o := sim.Options{Twice: f.twice, Plant: f.nondeterminism, LedgerOff: f.blackBox.enabled(), UntilViolation: f.untilViolation, KeepHistory: f.history != ""}
 	var logErr error
 	if f.log == "table" {
 		o.Log = func(line string) {
@@ -99,7 +101,7 @@ func (p *runner) replay(loaded *plan.Plan, f replayFlags) int {
 	}
 	if out.clean() {
 		if loaded.Expect != "" {
-			p.Logf("%s: clean, though the plan expects %s", replayPath, loaded.Expect)
+			p.Logf("%s: no violation, although the plan expects %s", replayPath, loaded.Expect)
 		}
 		return cli.ExitOK
 	}
@@ -132,14 +134,14 @@ func (f *replayFlags) command(program string) string {
 	if f.withoutMutant {
 		words = append(words, "--without-mutant")
 	}
-	if !f.ledger {
-		words = append(words, "--ledger=false")
+	if f.blackBox.enabled() {
+		words = append(words, "--black-box")
 	}
 	if f.twice {
 		words = append(words, "--twice")
 	}
 	if f.nondeterminism != "" {
-		words = append(words, "--plant", f.nondeterminism)
+		words = append(words, "--nondeterminism", f.nondeterminism)
 	}
 	return strings.Join(words, " ")
 }

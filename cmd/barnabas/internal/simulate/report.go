@@ -143,7 +143,7 @@ func (t *tableReporter) seed(r *sim.Result) error {
 		fmt.Fprintf(&b, "  %s at %v ms: %s\n", v.Invariant, instantMs(v.At), v.Detail)
 	}
 	if r.Unknown > 0 {
-		fmt.Fprintf(&b, "  %d checks could not decide\n", r.Unknown)
+		fmt.Fprintf(&b, "  %d checks were inconclusive\n", r.Unknown)
 	}
 	_, err := io.WriteString(t.w, b.String())
 	return err
@@ -178,7 +178,7 @@ func (t *tableReporter) summary(sum *totals) error {
 		sum.seeds, sum.violations, sum.unknown, formatDuration(sum.virtual), formatDuration(wall), sum.virtual.Seconds()/wall.Seconds(),
 		sum.events, sum.acked)
 	if missed := sum.missedProbes(); t.showMissed && len(missed) > 0 {
-		fmt.Fprintf(&b, "never reached: %s\n", strings.Join(missed, ", "))
+		fmt.Fprintf(&b, "coverage probes never hit: %s\n", strings.Join(missed, ", "))
 	}
 	if sum.pairs != nil {
 		b.WriteString("\n" + sum.pairs.table())

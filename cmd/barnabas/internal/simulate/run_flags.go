@@ -30,27 +30,29 @@ const (
 	maxNodes = 1000
 )
 
-const runIntroHelp = `Every seed is one run of one simulated cluster, a function of the flags and the commit alone. It stops after the
-first seed with a violation, unless --keep-going.
+const runIntroHelp = `Each seed is one run of a simulated cluster, determined only by the flags and the commit. The
+command stops after the first seed with a violation, unless --keep-going is given.
 
-With --output json there is one object a line a seed, in the order of seeds, and a summary as the last line.
+--output json prints one object per seed, in seed order, followed by a summary.
 
-Exit codes: 0 clean, 6 a violation or a check that could not decide (the last line of stderr is then the command that
-replays the first one), 2 wrong usage, 1 anything else.
+Exit codes: 0 no violation, 6 a violation or an inconclusive check (the last line of stderr is then
+the command that replays the first one), 2 usage error, 1 other failure.
 `
 
 const runColumnsHelp = `
-What the columns of the table mean:
-  DIGEST      a checksum of everything that happened: two runs with the same digest were the same
-  VIRTUAL     how long the run lasted on the simulated clocks
-  WALL        how long it took here
-  EVENTS      what brokers and clients were given to handle: messages, timers, ends of disk operations
-  OPERATIONS  requests of clients that ended, well or badly
-  ACKED       batches of records that brokers acknowledged
-  VERDICT     ok, VIOLATED (a promise was broken; the lines below say which), or UNKNOWN (a check could not decide)
-  FAULTS      what the simulator did to the cluster, and how often: P1×8 is eight times P1
+Columns:
 
-The faults:
+  DIGEST      checksum of all events: runs with the same digest are identical
+  VIRTUAL     simulated time
+  WALL        real time
+  EVENTS      messages, timers and disk completions that brokers and clients handled
+  OPERATIONS  client requests that completed, successfully or not
+  ACKED       record batches that brokers acknowledged
+  VERDICT     ok, VIOLATED (the invariants are listed below it), or UNKNOWN (inconclusive)
+  FAULTS      injected faults and their counts: P1×8 means fault P1, eight times
+
+Faults:
+
 `
 
 // runHelp returns the command's help, including the table's columns and fault codes.
@@ -91,36 +93,38 @@ type runFlags struct {
 	keepGoing                    bool
 	save, output, nondeterminism string
 	history, page                string
-	twice, ledger, missed        bool
+	twice, missed                bool
+	blackBox                     blackBoxFlag
 	pairs                        bool
 }
 
 func prepareRun(p *runner, flags *pflag.FlagSet) func() int {
 	f := runFlags{set: flags}
-	flags.Uint64Var(&f.seed, "seed", 1, "run this one seed")
-	flags.Uint64Var(&f.seeds, "seeds", 1, "run this many seeds")
-	flags.Uint64Var(&f.firstSeed, "first-seed", 1, "the first one of them")
-	flags.Float64Var(&f.minutes, "minutes", 1, "how many virtual minutes each runs, fractions allowed")
-	flags.IntVar(&f.brokers, "brokers", 0, "how many brokers (default: drawn by the seed)")
-	flags.IntVar(&f.clients, "clients", 0, "how many clients (default: drawn by the seed)")
-	flags.StringVar(&f.profile, "profile", defaultProfile, "how worlds are drawn; help lists the profiles")
-	flags.StringVar(&f.scenario, "scenario", "", "play only this scenario, or those whose names begin with this word, one for each seed; help lists them")
+	flags.Uint64Var(&f.seed, "seed", 1, "run only this seed")
+	flags.Uint64Var(&f.seeds, "seeds", 1, "number of seeds to run")
+	flags.Uint64Var(&f.firstSeed, "first-seed", 1, "first seed for --seeds")
+	flags.Float64Var(&f.minutes, "minutes", 1, "virtual minutes per seed; may be fractional")
+	flags.IntVar(&f.brokers, "brokers", 0, "number of brokers (default: chosen by the seed)")
+	flags.IntVar(&f.clients, "clients", 0, "number of clients (default: chosen by the seed)")
+	flags.StringVar(&f.profile, "profile", defaultProfile, "`name` of the profile that generates the runs; help lists them")
+	flags.StringVar(&f.scenario, "scenario", "", "run only the scenarios with this `name` or name prefix, one per seed; help lists them")
 	flags.StringVar(&f.mutant, "mutant", "",
-		"put this historic bug into the brokers (barnabas sim mutants lists them; needs a build with -tags mutants)")
-	flags.IntVar(&f.jobs, "jobs", 1, "how many seeds to run at once")
-	flags.BoolVar(&f.keepGoing, "keep-going", false, "go on after a seed with a violation")
+		"enable the mutant with this `name` (see barnabas sim mutants); needs -tags mutants")
+	flags.IntVar(&f.jobs, "jobs", 1, "seeds to run in parallel")
+	flags.BoolVar(&f.keepGoing, "keep-going", false, "continue after a seed with a violation")
 	flags.StringVar(&f.save, "save", "",
-		"write the plan of every failing seed into this `folder`, with a page for people, and a history where clients saw it; or, with a name that ends in .plan, that of the one seed")
-	flags.StringVar(&f.history, "history", "", "write what clients did and saw to this `FILE`, for barnabas check (one seed)")
-	flags.StringVar(&f.page, "picture", "", pageFlagUsage)
-	flags.StringVar(&f.output, "output", "table", "table or json")
-	flags.BoolVar(&f.missed, "missed", false, "end the table with the states worth testing that no seed reached (json always has them)")
-	flags.BoolVar(&f.pairs, "pairs", false, "end with the number of seeds in which each feature was at work when a fault happened")
-	flags.BoolVar(&f.twice, "twice", false, "run every seed twice; different digests are a violation")
-	flags.StringVar(&f.nondeterminism, "plant", "",
-		"plant a nondeterminism ("+strings.Join(sim.Plants(), ", ")+"), to see the determinism check fail")
-	flags.BoolVar(&f.ledger, "ledger", true,
-		"judge with all that the simulator knows; --ledger=false judges only by what clients saw")
+		"write each failing seed's plan and report, and its history if that has anomalies, to the directory `path`; a path that ends in .plan saves the plan of a single seed")
+	flags.StringVar(&f.history, "history", "", "write the client history of a single seed to this `FILE`, for barnabas check")
+	flags.StringVar(&f.page, "report", "", pageFlagUsage)
+	cli.KeepFormerName(flags, "report", "picture")
+	flags.StringVar(&f.output, "output", "table", "output `format`: table or json")
+	flags.BoolVar(&f.missed, "missed", false, "list the coverage probes that no seed hit (always included in JSON)")
+	flags.BoolVar(&f.pairs, "pairs", false, "print how many seeds combined each feature with each fault")
+	flags.BoolVar(&f.twice, "twice", false, "run every seed twice and report different digests as a violation")
+	flags.StringVar(&f.nondeterminism, "nondeterminism", "",
+		"inject this `kind` of nondeterminism ("+strings.Join(sim.Plants(), ", ")+"), to test the determinism check")
+	cli.KeepFormerName(flags, "nondeterminism", "plant")
+	f.blackBox.register(flags)
 
 	return func() int {
 		if f.profile == "help" {
@@ -142,16 +146,16 @@ func (f *runFlags) campaign(p *runner) (campaign, error) {
 	c := campaign{
 		firstSeed: f.firstSeed, seeds: f.seeds, brokers: f.brokers, clients: f.clients, profile: f.profile, scenario: f.scenario, jobs: f.jobs,
 		keepGoing: f.keepGoing, save: f.save, history: f.history, page: f.page, json: f.output == "json", showMissed: f.missed, showPairs: f.pairs,
-		twice: f.twice, nondeterminism: f.nondeterminism, ledgerOff: !f.ledger,
+		twice: f.twice, nondeterminism: f.nondeterminism, ledgerOff: f.blackBox.enabled(),
 	}
 	err := errors.Join(f.parseSeeds(&c), f.parseMinutes(&c), f.validateCounts(), p.validateProfile(f.profile), f.validateScenario(),
 		p.resolveMutant(f.mutant, &c), cli.OneOf("output", f.output, "table", "json"),
-		cli.OneOf("plant", f.nondeterminism, append([]string{""}, sim.Plants()...)...))
+		cli.OneOf("nondeterminism", f.nondeterminism, append([]string{""}, sim.Plants()...)...))
 	if err == nil && c.savesSinglePlan() && c.seeds > 1 {
-		err = cli.Usagef("--save %s is one plan, and there are %d seeds; name a folder", c.save, c.seeds)
+		err = cli.Usagef("--save %s holds one plan, but there are %d seeds; specify a directory", c.save, c.seeds)
 	}
 	if err == nil && c.history != "" && c.seeds > 1 {
-		err = cli.Usagef("--history %s is of one run, and there are %d seeds; take --seed S", c.history, c.seeds)
+		err = cli.Usagef("--history %s holds one run, but there are %d seeds; use --seed S", c.history, c.seeds)
 	}
 	return c, err
 }
@@ -159,24 +163,24 @@ func (f *runFlags) campaign(p *runner) (campaign, error) {
 func (f *runFlags) parseSeeds(c *campaign) error {
 	switch {
 	case f.set.Changed("seed") && (f.set.Changed("seeds") || f.set.Changed("first-seed")):
-		return cli.Usagef("--seed S is one seed; for several take --seeds N and --first-seed S")
+		return cli.Usagef("--seed cannot be used with --seeds or --first-seed")
 	case f.set.Changed("seed"):
 		c.firstSeed, c.seeds = f.seed, 1
 	case f.seeds == 0 || f.seeds > maxSeeds:
-		return cli.Usagef("--seeds %d is out of bounds: take 1 to %d", f.seeds, uint64(maxSeeds))
+		return cli.Usagef("--seeds %d is out of range: must be 1 to %d", f.seeds, uint64(maxSeeds))
 	case f.firstSeed > math.MaxUint64-(f.seeds-1):
-		return cli.Usagef("--first-seed %d with --seeds %d goes beyond the last seed, %d", f.firstSeed, f.seeds, uint64(math.MaxUint64))
+		return cli.Usagef("--first-seed %d with --seeds %d exceeds the last seed, %d", f.firstSeed, f.seeds, uint64(math.MaxUint64))
 	}
 	return nil
 }
 
 func (f *runFlags) parseMinutes(c *campaign) error {
 	if !(f.minutes <= maxMinutes) { // negated, so that NaN is rejected too
-		return cli.Usagef("--minutes %v is out of bounds: take at most %d", f.minutes, int(maxMinutes))
+		return cli.Usagef("--minutes %v is out of range: must be at most %d", f.minutes, int(maxMinutes))
 	}
 	c.virtual = time.Duration(math.Round(f.minutes*microsecondsPerMinute)) * time.Microsecond
 	if c.virtual <= 0 {
-		return cli.Usagef("--minutes %v is out of bounds: take a microsecond or more", f.minutes)
+		return cli.Usagef("--minutes %v is out of range: must be at least a microsecond", f.minutes)
 	}
 	return nil
 }
@@ -188,7 +192,7 @@ func (f *runFlags) validateCounts() error {
 		count int
 	}{{"brokers", f.brokers}, {"clients", f.clients}, {"jobs", f.jobs}} {
 		if f.set.Changed(n.flag) && (n.count < 1 || n.count > maxNodes) {
-			errs = append(errs, cli.Usagef("--%s %d is out of bounds: take 1 to %d", n.flag, n.count, maxNodes))
+			errs = append(errs, cli.Usagef("--%s %d is out of range: must be 1 to %d", n.flag, n.count, maxNodes))
 		}
 	}
 	return errors.Join(errs...)
@@ -202,7 +206,7 @@ func (p *runner) validateProfile(name string) error {
 	if slices.Contains(names, name) {
 		return nil
 	}
-	return cli.Usagef("there is no profile %q; the nearest is %s (--profile help lists them)", name, config.Nearest(name, names))
+	return cli.Usagef("unknown profile %q; did you mean %s? (--profile help lists them)", name, config.Nearest(name, names))
 }
 
 func (p *runner) resolveMutant(name string, c *campaign) error {
@@ -216,9 +220,9 @@ func (p *runner) resolveMutant(name string, c *campaign) error {
 	m, found := mutant.Find(name)
 	switch {
 	case !found:
-		return cli.Usagef("there is no mutant %q; the nearest is %s (barnabas sim mutants lists them)", name, config.Nearest(name, names))
+		return cli.Usagef("unknown mutant %q; did you mean %s? (barnabas sim mutants lists them)", name, config.Nearest(name, names))
 	case !p.HasMutants:
-		return cli.Usagef("mutant %s is not in this binary; build one that has it: go build -tags mutants ./cmd/barnabas", name)
+		return cli.Usagef("mutant %s is not in this binary; build it with: go build -tags mutants ./cmd/barnabas", name)
 	}
 	c.mutant = m
 	return nil
@@ -248,13 +252,13 @@ func (c *campaign) replayCommand(program string, seed uint64) string {
 		words = append(words, "--mutant", c.mutant.Name)
 	}
 	if c.ledgerOff {
-		words = append(words, "--ledger=false")
+		words = append(words, "--black-box")
 	}
 	if c.twice {
 		words = append(words, "--twice")
 	}
 	if c.nondeterminism != "" {
-		words = append(words, "--plant", c.nondeterminism)
+		words = append(words, "--nondeterminism", c.nondeterminism)
 	}
 	return strings.Join(words, " ")
 }
@@ -271,3 +275,14 @@ func (p *runner) listProfiles() int {
 	}
 	return p.Print(b.String())
 }
+
+// blackBoxFlag is --black-box together with its former spelling, --ledger=false.
+type blackBoxFlag struct{ blackBox, ledger bool }
+
+func (f *blackBoxFlag) register(flags *pflag.FlagSet) {
+	flags.BoolVar(&f.blackBox, "black-box", false, "check only what clients observed, not the state of brokers and disks")
+	flags.BoolVar(&f.ledger, "ledger", true, "")
+	flags.Lookup("ledger").Hidden = true
+}
+
+func (f *blackBoxFlag) enabled() bool { return f.blackBox || !f.ledger }

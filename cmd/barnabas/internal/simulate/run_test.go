@@ -172,7 +172,7 @@ func TestTable(t *testing.T) {
 		`  LostWrite at 12381.0005 ms: <orders[2]@431> "gone"`,
 		"4        0000000000000ab4      1m0s     1.5ms       1000         20       10  ok       D1×2 N10×1",
 		"5        0000000000000ab5      1m0s     1.5ms       1000         20       10  UNKNOWN  D1×2 N10×1",
-		"  2 checks could not decide",
+		"  2 checks were inconclusive",
 		"",
 		"faults:",
 		"  D1  a disk was slow for a while",
@@ -186,7 +186,7 @@ func TestTable(t *testing.T) {
 		t.Errorf("summary %q", summary)
 	}
 	p, _ = runSim("--first-seed 2 --seeds 4 --keep-going --missed")
-	if last := p.Out.LastLine(); last != "never reached: cold-read" {
+	if last := p.Out.LastLine(); last != "coverage probes never hit: cold-read" {
 		t.Errorf("with --missed the last line is %q", last)
 	}
 }
@@ -224,10 +224,10 @@ set `
 	if p, err := readPlan(one); err != nil || p.Seed != 4 || p.Expect != "" {
 		t.Error(p, err)
 	}
-	if p, code := runSim("--seeds 4 --save " + one); code != 2 || !strings.Contains(p.Err.String(), "is one plan, and there are 4 seeds; name a folder") {
+	if p, code := runSim("--seeds 4 --save " + one); code != 2 || !strings.Contains(p.Err.String(), "holds one plan, but there are 4 seeds; specify a directory") {
 		t.Errorf("exit %d: %s", code, p.Err.String())
 	}
-	if p, code := runSim("--save /dev/null/x"); code != 1 || !strings.HasPrefix(p.Err.String(), "barnabas sim run: could not make the folder of --save: ") {
+	if p, code := runSim("--save /dev/null/x"); code != 1 || !strings.HasPrefix(p.Err.String(), "barnabas sim run: could not create the --save directory: ") {
 		t.Errorf("exit %d: %s", code, p.Err.String())
 	}
 }
@@ -236,7 +236,7 @@ func TestMutants(t *testing.T) {
 	p := newTestProgram()
 	p.HasMutants = false
 	if code := p.Run(strings.Fields("sim run --mutant ack-before-sync")); code != 2 || !strings.HasPrefix(p.Err.String(),
-		"barnabas sim run: mutant ack-before-sync is not in this binary; build one that has it: go build -tags mutants ./cmd/barnabas") {
+		"barnabas sim run: mutant ack-before-sync is not in this binary; build it with: go build -tags mutants ./cmd/barnabas") {
 		t.Errorf("exit %d: %s", code, p.Err.String())
 	}
 	p, _ = runSim("--mutant lost-long-poll-wakeup")
@@ -262,6 +262,24 @@ func TestMilliseconds(t *testing.T) {
 	for m, want := range map[milliseconds]string{0: "0", 1: "0.000001", 1e6: "1", 1_500_000: "1.5", 60e9: "60000", -1_500_000: "-1.5", 1<<63 - 1: "9223372036854.775807"} {
 		if got := m.String(); got != want {
 			t.Errorf("%d is %s, want %s", int64(m), got, want)
+		}
+	}
+}
+
+// TestBlackBox checks that both spellings reach the simulator, and that the replay command has the
+// current one.
+func TestBlackBox(t *testing.T) {
+	for flag, want := range map[string]bool{"": false, "--black-box": true, "--ledger=false": true} {
+		p := newTestProgram()
+		p.RunSeed = func(o sim.Options) sim.Result {
+			if o.LedgerOff != want {
+				t.Errorf("%q: LedgerOff: got %t, want %t", flag, o.LedgerOff, want)
+			}
+			return fakeRun(o)
+		}
+		p.Run(strings.Fields("sim run --seed 3 " + flag))
+		if replay := p.Err.LastLine(); strings.HasSuffix(replay, " --black-box") != want {
+			t.Errorf("%q: replay command: %s", flag, replay)
 		}
 	}
 }

@@ -17,7 +17,7 @@ func (f *runFlags) validateScenario() error {
 	}
 	for _, other := range []string{"profile", "brokers", "clients"} {
 		if f.set.Changed(other) && (other != "profile" || f.profile != defaultProfile) {
-			return cli.Usagef("a scenario has a cluster of its own, so --scenario does not go with --%s", other)
+			return cli.Usagef("--scenario cannot be used with --%s, because a scenario defines its own cluster", other)
 		}
 	}
 	var names []string
@@ -27,7 +27,7 @@ func (f *runFlags) validateScenario() error {
 	if slices.ContainsFunc(names, func(name string) bool { return strings.HasPrefix(name+"-", f.scenario+"-") }) {
 		return nil
 	}
-	return cli.Usagef("there is no scenario %q; the nearest is %s (--scenario help lists them)", f.scenario, config.Nearest(f.scenario, names))
+	return cli.Usagef("unknown scenario %q; did you mean %s? (--scenario help lists them)", f.scenario, config.Nearest(f.scenario, names))
 }
 
 func (p *runner) listScenarios() int {

@@ -13,10 +13,10 @@ func TestScenariosAreListedAndWrongOnesRefused(t *testing.T) {
 		t.Errorf("exit %d:\n%s", code, p.Out.String())
 	}
 	for words, want := range map[string]string{
-		"--scenario costs-leeks":          `there is no scenario "costs-leeks"; the nearest is costs-leaks`,
-		"--scenario cost":                 `there is no scenario "cost"`,
-		"--scenario costs --brokers 3":    "--scenario does not go with --brokers",
-		"--scenario costs --profile calm": "--scenario does not go with --profile",
+		"--scenario costs-leeks":          `unknown scenario "costs-leeks"; did you mean costs-leaks`,
+		"--scenario cost":                 `unknown scenario "cost"`,
+		"--scenario costs --brokers 3":    "--scenario cannot be used with --brokers",
+		"--scenario costs --profile calm": "--scenario cannot be used with --profile",
 	} {
 		if p, code := runSim(words); code != 2 || !strings.Contains(p.Err.String(), want) {
 			t.Errorf("%s: exit %d: %s", words, code, p.Err.String())

@@ -16,24 +16,24 @@ import (
 
 const shrinkPath = "barnabas sim shrink"
 
-const shrinkHelp = `Makes a failing plan small by delta debugging: takes out clients, faults, batches, brokers, settings and time as long as
-a run still violates the same invariant, which is the first one that the given plan violates. What is left is written to
---out; its last comment says how far it came.
+const shrinkHelp = `Minimizes a failing plan by delta debugging. It removes clients, faults, batches, brokers, configs
+and time for as long as the run still violates the invariant that the original plan violates first.
+The result is written to --out, with comments on its size and violation.
 
-Exit codes: 0 a smaller plan was written, 1 the plan does not fail or anything else, 2 wrong usage.
+Exit codes: 0 a plan was written, 1 the plan does not fail or another failure, 2 usage error.
 `
 
 func prepareShrink(p *runner, flags *pflag.FlagSet) func() int {
 	var budget time.Duration
-	cli.DurationVar(flags, &budget, "budget", 5*time.Minute, "how long to go on, at most")
-	out := flags.String("out", "", "write the plan into this `file` (default: FILE with .small.plan at its end)")
-	jobs := flags.Int("jobs", 2, "how many runs at once")
+	cli.DurationVar(flags, &budget, "budget", 5*time.Minute, "maximum time to spend")
+	out := flags.String("out", "", "write the plan to this `file` (default: FILE with the extension .small.plan)")
+	jobs := flags.Int("jobs", 2, "runs in parallel")
 	return func() int {
 		switch {
 		case budget <= 0:
-			return p.FailUsage(shrinkPath, cli.Usagef("--budget %v is out of bounds: take a second or more", budget))
+			return p.FailUsage(shrinkPath, cli.Usagef("--budget %v is out of range: must be positive", budget))
 		case *jobs < 1 || *jobs > maxNodes:
-			return p.FailUsage(shrinkPath, cli.Usagef("--jobs %d is out of bounds: take 1 to %d", *jobs, maxNodes))
+			return p.FailUsage(shrinkPath, cli.Usagef("--jobs %d is out of range: must be 1 to %d", *jobs, maxNodes))
 		}
 		loaded, code := p.loadPlan(shrinkPath, flags.Args(), false)
 		if loaded == nil {
@@ -53,10 +53,10 @@ func (p *runner) shrink(loaded *plan.Plan, from, to string, budget time.Duration
 	case first.crash != "":
 		return p.Fail(shrinkPath, fmt.Errorf("%s: the simulator failed: %s", from, first.crash))
 	case len(first.result.Violations) == 0:
-		return p.Fail(shrinkPath, fmt.Errorf("%s: its run is clean, so there is nothing to shrink", from))
+		return p.Fail(shrinkPath, fmt.Errorf("%s: the plan has no violation, so there is nothing to shrink", from))
 	}
 	invariant, at := first.result.Violations[0].Invariant, time.Duration(first.result.Violations[0].At)
-	p.Logf("%s fails by %s at %v", from, invariant, at)
+	p.Logf("%s violates %s at %v", from, invariant, at)
 	small, runs := shrink.Minimize(loaded, at, shrink.Options{
 		Jobs:    jobs,
 		Expired: func() bool { return time.Since(startTime) > budget },
@@ -86,7 +86,7 @@ func (p *runner) shrink(loaded *plan.Plan, from, to string, budget time.Duration
 	}
 	command := p.Invocation + " sim replay " + cli.ShellQuoteIfNeeded(to)
 	if m, _ := mutant.Find(small.Mutant); m.ID != mutant.None {
-		p.Logf("its brokers carry the mutant %s", m.Name)
+		p.Logf("the plan enables the mutant %s", m.Name)
 	}
 	if code := p.Print(fmt.Sprintf("%s: %s, %d runs in %s\n", to, formatPlanSize(small), runs, time.Since(startTime).Round(time.Second))); code != cli.ExitOK {
 		return code

@@ -20,7 +20,7 @@ const maxBrokers = 9
 func (p *launcher) startCluster(f startFlags) int {
 	startTime := time.Now()
 	if f.brokers < 1 || f.brokers == 2 || f.brokers > maxBrokers {
-		return p.FailUsage(startPath, cli.Usagef("--brokers %d: take 1, or 3 to %d (2 would stand still as soon as one of them fails)", f.brokers, maxBrokers))
+		return p.FailUsage(startPath, cli.Usagef("--brokers %d: use 1, or 3 to %d (2 brokers cannot tolerate a failure)", f.brokers, maxBrokers))
 	}
 	shared, _, code := loadConfig(p.Program, startPath, f)
 	if shared == nil {
@@ -40,7 +40,7 @@ func (p *launcher) startCluster(f startFlags) int {
 			return explainStartError(err, shared)
 		}
 		c := &supervisor{log: log, serve: p.Serve, ready: func(all []BrokerInfo) error {
-			log.warn(fmt.Sprintf("these %d brokers protect from the failure of one of them, not of this process or its disk: they die together, and share a disk",
+			log.warn(fmt.Sprintf("these %d brokers share one process and one disk: they tolerate a broker failure, but not a failure of the process or the disk",
 				f.brokers))
 			var addresses []string
 			for _, s := range all {
@@ -84,11 +84,11 @@ func validateClusterConfig(shared *config.Settings) error {
 	ip := stdnet.ParseIP(host)
 	switch {
 	case len(shared.Voters()) > 0:
-		return cli.Usagef("--brokers makes a cluster of its own, and controller.quorum.voters names another one: leave one of them out")
+		return cli.Usagef("--brokers creates its own quorum and cannot be used with controller.quorum.voters")
 	case len(listen) > 1:
-		return cli.Usagef("--brokers takes one listener, and the ports behind it for the other brokers; there are %d: %s", len(listen), strings.Join(listen, ", "))
+		return cli.Usagef("--brokers needs exactly one listener, and uses the following ports for the other brokers; got %d: %s", len(listen), strings.Join(listen, ", "))
 	case advertised == "" && (host == "" || ip != nil && ip.IsUnspecified()):
-		return cli.Usagef("with --brokers clients must be told where each broker is, and %s names no host: add --set advertised.listeners=PLAINTEXT://HOST:PORT",
+		return cli.Usagef("--brokers must advertise each broker's host, but %s is a wildcard address: add --set advertised.listeners=PLAINTEXT://HOST:PORT",
 			listen[0])
 	}
 	return nil
@@ -159,7 +159,7 @@ func (f startFlags) brokerConfig(
 	}
 	name := shared.Listeners()[0].Name // kept, so that configs with its prefix apply
 	if name == "CONTROLLER" {
-		return nil, nil, cli.Usagef("--brokers needs the listener name CONTROLLER for itself; rename the listener")
+		return nil, nil, cli.Usagef("--brokers reserves the listener name CONTROLLER; rename the listener")
 	}
 	set("listener.security.protocol.map", fmt.Sprintf("CONTROLLER:%s,%s:%s", nodes, name, clients))
 	set("listeners", name+"://"+ports[i].client.Address()+",CONTROLLER://"+ports[i].controller.Address())

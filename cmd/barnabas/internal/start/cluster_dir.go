@@ -37,13 +37,13 @@ func openClusterDir(dir string, brokers int) (ClusterDir, error) {
 	found, err := ReadClusterDir(dir)
 	switch {
 	case err == nil && found.Brokers != brokers:
-		return found, fmt.Errorf("%s holds a cluster of %d brokers, not of %d: start it with --brokers %d, or take another folder with --data",
+		return found, fmt.Errorf("%s holds a cluster of %d brokers, not %d: start it with --brokers %d, or choose another directory with --data",
 			dir, found.Brokers, brokers, found.Brokers)
 	case err == nil || !errors.Is(err, os.ErrNotExist):
 		return found, err
 	}
 	if _, err := os.Stat(filepath.Join(dir, "meta.properties")); err == nil {
-		return found, fmt.Errorf("%s is the folder of a single broker, which can't become a cluster: start it without --brokers, or take another folder with --data",
+		return found, fmt.Errorf("%s belongs to a single broker and cannot become a cluster: start it without --brokers, or choose another directory with --data",
 			dir)
 	}
 	var id [16]byte
@@ -71,7 +71,7 @@ func ReadClusterDir(dir string) (ClusterDir, error) {
 		}
 	}
 	if err != nil || c.Brokers < 1 || c.clusterID == "" {
-		return c, fmt.Errorf("%s does not say which cluster this is: write brokers=N, and the cluster.id of %s/meta.properties",
+		return c, fmt.Errorf("%s is malformed: it needs brokers=N, and the cluster.id from %s/meta.properties",
 			name, c.BrokerDir(1))
 	}
 	return c, nil
@@ -117,6 +117,6 @@ func rejectClusterDir(dir string) error {
 	if err != nil {
 		return err
 	}
-	return fmt.Errorf("%s holds a cluster of %d brokers: start it with --brokers %d, or take another folder with --data",
+	return fmt.Errorf("%s holds a cluster of %d brokers: start it with --brokers %d, or choose another directory with --data",
 		dir, c.Brokers, c.Brokers)
 }

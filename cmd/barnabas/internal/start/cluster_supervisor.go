@@ -105,7 +105,7 @@ func (c *supervisor) handleFailure(broker int, err error) {
 	switch {
 	case c.stopping:
 	case 2*c.failures < len(c.specs):
-		c.log.warn(fmt.Sprintf("broker %d has failed, and the others go on; it comes back when this process is started again: %v", broker+1, err))
+		c.log.warn(fmt.Sprintf("broker %d has failed; the others continue, and it returns when this process is restarted: %v", broker+1, err))
 	default:
 		c.stopping = true
 	}

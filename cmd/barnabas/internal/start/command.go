@@ -11,7 +11,7 @@ import (
 func Command(rt *Runtime) *cli.Command {
 	return &cli.Command{
 		Name:    "start",
-		Short:   "run a broker",
+		Short:   "start a broker",
 		Usage:   "[flags]",
 		Long:    startHelp,
 		Prepare: rt.bind(prepareStart),
@@ -22,7 +22,7 @@ func Command(rt *Runtime) *cli.Command {
 func ShowConfigCommand() *cli.Command {
 	return &cli.Command{
 		Name:    "show",
-		Short:   "show what a start would run with, and where it comes from",
+		Short:   "show the config that start would use, and where each value comes from",
 		Usage:   "[flags]",
 		Long:    configShowHelp,
 		Prepare: prepareConfigShow,

@@ -20,7 +20,7 @@ func (f startFlags) configPairs(environ []string) ([]config.Pair, error) {
 	if f.configFile != "" {
 		file, err := os.ReadFile(f.configFile)
 		if err != nil {
-			return nil, fmt.Errorf("could not read the settings: %w", err)
+			return nil, fmt.Errorf("could not read the config file: %w", err)
 		}
 		properties, err := textfile.Decode(file)
 		if err != nil {
@@ -34,7 +34,7 @@ func (f startFlags) configPairs(environ []string) ([]config.Pair, error) {
 	for _, word := range f.set {
 		name, value, found := strings.Cut(word, "=")
 		if !found || name == "" {
-			return nil, cli.Usagef("--set %q is no setting; write key=value", cli.RedactAfterName(word))
+			return nil, cli.Usagef("--set %q: want key=value", cli.RedactAfterName(word))
 		}
 		pairs = append(pairs, FlagPair("--set", strings.TrimSpace(name), value))
 	}
@@ -50,7 +50,7 @@ func (f startFlags) configPairs(environ []string) ([]config.Pair, error) {
 	}
 	if f.dataDir != "" {
 		if strings.Contains(f.dataDir, ",") {
-			return nil, cli.Usagef("--data %q has a comma, which separates folders in log.dirs; take a folder without", f.dataDir)
+			return nil, cli.Usagef("--data %q contains a comma, which separates directories in log.dirs; choose another path", f.dataDir)
 		}
 		pairs = append(pairs, FlagPair("--data", "log.dirs", f.dataDir))
 	}
@@ -69,7 +69,7 @@ func (f startFlags) configPairs(environ []string) ([]config.Pair, error) {
 	}
 	if f.acls {
 		if !f.tls {
-			return nil, cli.Usagef("--acls needs the users of --tls; with your own listeners, set authorizer.class.name and super.users")
+			return nil, cli.Usagef("--acls requires --tls; with your own listeners, set authorizer.class.name and super.users")
 		}
 		pairs = append(pairs, FlagPair("--acls", "authorizer.class.name", config.StandardAuthorizer))
 	}
@@ -125,7 +125,7 @@ func migrationWarnings(p *cli.Program, settings *config.Settings) []config.Warni
 	}
 	if n := settings.Int("default.replication.factor"); n > 1 && len(settings.Voters()) == 0 && len(settings.List("controller.quorum.bootstrap.servers")) == 0 {
 		warnings = append(warnings, config.Warning(fmt.Sprintf(
-			"default.replication.factor=%d, and there is one broker: no topic comes into being unless its maker asks for one replica; set it to 1", n)))
+			"default.replication.factor=%d with a single broker: creating a topic fails unless it requests one replica; set it to 1", n)))
 	}
 	return warnings
 }

@@ -24,7 +24,7 @@ func withAdminPasswordFile(pairs []config.Pair) ([]config.Pair, error) {
 		return pairs, nil
 	}
 	if isGiven {
-		return nil, cli.Usagef("admin.password.file (%v) and admin.password: take one of them", filePair.Origin)
+		return nil, cli.Usagef("admin.password.file (%v) and admin.password cannot be used together", filePair.Origin)
 	}
 	password, err := textfile.FirstLine(filePair.Value)
 	if err != nil {

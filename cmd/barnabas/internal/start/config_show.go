@@ -11,18 +11,20 @@ import (
 	"barnabas/core/config"
 )
 
-const configShowHelp = `It shows the settings that barnabas start would run with, given the same flags, file and environment, and starts nothing.
-Settings that a start would refuse are refused here too, so that it checks a file before it is put in place.
+const configShowHelp = `Prints the config that barnabas start would use with the same flags, file and environment, without
+starting anything. It rejects the same configs as start, so it can validate a file before
+deployment.
 
-Exit codes: 0 done, 1 the file could not be read, 2 wrong usage or a setting that would be refused.
+Exit codes: 0 success, 1 the file could not be read, 2 usage error or invalid config.
 `
 
 func prepareConfigShow(p *cli.Program, flags *pflag.FlagSet) func() int {
 	var f startFlags
 	f.registerConfigFlags(flags)
-	origin := flags.Bool("origin", false, "say where each value comes from")
-	given := flags.Bool("given", false, "only what is not a default")
-	output := flags.String("output", "table", "table or json")
+	origin := flags.Bool("origin", false, "show where each value comes from")
+	given := flags.Bool("overrides", false, "show only values that are not defaults")
+	cli.KeepFormerName(flags, "overrides", "given")
+	output := flags.String("output", "table", "output `format`: table or json")
 	return func() int {
 		const path = "barnabas config show"
 		if err := cli.OneOf("output", *output, "table", "json"); err != nil {

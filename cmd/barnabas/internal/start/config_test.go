@@ -25,7 +25,7 @@ func TestSettingsFilesOfOthers(t *testing.T) {
 			t.Fatal(err)
 		}
 		p := newTestProgram()
-		code := p.Run([]string{"config", "show", "--given", "--output", "json", "--config", path})
+		code := p.Run([]string{"config", "show", "--overrides", "--output", "json", "--config", path})
 		if want := `{"setting":"num.partitions","value":"3","origin":"` + path + ` line 1"}` + "\n"; code != 0 || p.Out.String() != want {
 			t.Errorf("%s: exit %d, %s", name, code, p.Out.String())
 		}

@@ -16,20 +16,20 @@ func explainStartError(err error, settings *config.Settings) error {
 	dir := settings.DataDir()
 	switch {
 	case errors.Is(err, env.ErrAddressInUse):
-		return fmt.Errorf("%w: another program listens there; stop it, or take another port with --listen (port 0: a free one)", err)
+		return fmt.Errorf("%w: another program is listening there; stop it, or choose another port with --listen (0 for a free one)", err)
 	case errors.Is(err, env.ErrLocked):
-		return fmt.Errorf("%w: another broker runs in %s; stop it, or take another folder with --data", err, dir)
+		return fmt.Errorf("%w: another broker is running in %s; stop it, or choose another directory with --data", err, dir)
 	case errors.Is(err, os.ErrPermission) && errors.As(err, new(*net.OpError)):
-		return fmt.Errorf("%w: ports below 1024 take a right of their own; take a higher one", err)
+		return fmt.Errorf("%w: ports below 1024 need privileges; choose a higher port", err)
 	case errors.Is(err, os.ErrPermission):
-		return fmt.Errorf("%w: the data folder is %s; give this user the right to it, or take another with --data", err, dir)
+		return fmt.Errorf("%w: give this user access to the data directory %s, or choose another with --data", err, dir)
 	case errors.Is(err, env.ErrNoSpace):
-		return fmt.Errorf("%w: make room for %s, or take another folder with --data", err, dir)
+		return fmt.Errorf("%w: free up space for %s, or choose another directory with --data", err, dir)
 	case errors.Is(err, env.ErrTooManyFiles):
-		return fmt.Errorf("%w: let this process open more (ulimit -n, LimitNOFILE of systemd)", err)
+		return fmt.Errorf("%w: raise the open file limit (ulimit -n, or LimitNOFILE in systemd)", err)
 	}
 	if file := firstNonDirectory(dir); file != "" {
-		return fmt.Errorf("%w: %s is no folder; take another one with --data", err, file)
+		return fmt.Errorf("%w: %s is not a directory; choose another with --data", err, file)
 	}
 	return err
 }

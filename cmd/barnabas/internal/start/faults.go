@@ -43,7 +43,7 @@ func (p *launcher) startFaultServer(f startFlags, log *logger) (*fault.Set, *fau
 	if err != nil {
 		return nil, nil, fmt.Errorf("--faults: %w", err)
 	}
-	log.warn(fmt.Sprintf("this broker fails on command: faults are taken at http://%s/faults from who has the token in %s", control.Address, control.File))
+	log.warn(fmt.Sprintf("fault injection is enabled at http://%s/faults for clients with the token in %s", control.Address, control.File))
 	return set, control, nil
 }
 

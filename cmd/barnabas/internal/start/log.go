@@ -107,16 +107,16 @@ func isLoopback(address string) bool {
 func (b *logger) warnUnauthenticated(s BrokerInfo) {
 	for _, address := range s.Addresses {
 		if !isLoopback(address) && !slices.Contains(s.authenticated, address) {
-			b.warn(address + " is open to other machines, and nobody is authenticated: who reaches it can read, write and delete everything; " +
-				"barnabas start --tls asks clients who they are; or keep strangers out with a firewall, or listen on localhost")
+			b.warn(address + " is reachable from other machines without authentication: any client can read, write and delete everything; " +
+				"use barnabas start --tls, a firewall, or a localhost listener")
 		}
 	}
 	for _, address := range s.controllerAddresses {
 		if !isLoopback(address) && !slices.Contains(s.authenticated, address) {
-			b.warn(address + " is open to other machines, for the nodes of this cluster, and nobody is authenticated: have it speak TLS with ssl.client.auth=required, or keep strangers out with a firewall")
+			b.warn(address + " is a controller listener that other machines can reach without authentication: use TLS with ssl.client.auth=required, or a firewall")
 		}
 	}
 	if s.MetricsAddress != "" && !isLoopback(s.MetricsAddress) && !strings.HasPrefix(s.metricsURL, "https:") {
-		b.warn("metrics at " + s.MetricsAddress + " are open to other machines without authentication: they show names of topics")
+		b.warn("metrics at " + s.MetricsAddress + " are reachable from other machines without authentication, and they reveal topic names")
 	}
 }

@@ -38,7 +38,7 @@ func TestAnOpenBrokerIsWarnedOf(t *testing.T) {
 		addresses := []string{c.address}
 		newLogger(&p.Program, settings).warnUnauthenticated(BrokerInfo{Addresses: addresses, authenticated: s.authenticatedAddresses(settings.Listeners(), addresses)})
 		output := p.Err.String()
-		isWarned := strings.HasPrefix(output, "warning: "+c.address) && strings.Contains(output, "nobody is authenticated") && strings.Contains(output, "barnabas start --tls")
+		isWarned := strings.HasPrefix(output, "warning: "+c.address) && strings.Contains(output, "without authentication") && strings.Contains(output, "barnabas start --tls")
 		if isWarned != c.warned || !c.warned && output != "" {
 			t.Errorf("%s at %s %v: %q", c.listener, c.address, c.more, output)
 		}

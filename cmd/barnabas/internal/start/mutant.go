@@ -23,10 +23,10 @@ func (p *launcher) enableMutantFromEnv() error {
 		}
 		entry, found := mutant.Find(name)
 		if !found {
-			return cli.Usagef("%s: there is no mutant %q; barnabas sim mutants lists them", mutantEnv, name)
+			return cli.Usagef("%s: unknown mutant %q; barnabas sim mutants lists them", mutantEnv, name)
 		}
 		p.EnableMutant(entry.ID)
-		p.Logf("warning: this broker has the bug %s", entry.Name)
+		p.Logf("warning: mutant %s is enabled in this broker", entry.Name)
 	}
 	return nil
 }

@@ -70,10 +70,10 @@ func removeReadyFile(path string) error {
 		return nil
 	}
 	if err == nil && info.IsDir() {
-		return fmt.Errorf("the ready file %s is a folder; name a file", path)
+		return fmt.Errorf("the ready file %s is a directory; specify a file", path)
 	}
 	if err = errors.Join(err, os.Remove(path)); err != nil {
-		return fmt.Errorf("could not remove the ready file of an earlier start: %w", err)
+		return fmt.Errorf("could not remove the stale ready file: %w", err)
 	}
 	return nil
 }

@@ -16,11 +16,11 @@ func notifySystemd(environ []string) error {
 		// A leading @ denotes a Linux abstract socket, in package net as well.
 		socket, err := net.DialUnix("unixgram", nil, &net.UnixAddr{Name: path, Net: "unixgram"})
 		if err != nil {
-			return fmt.Errorf("could not tell systemd that the broker is ready: %w", err)
+			return fmt.Errorf("could not notify systemd that the broker is ready: %w", err)
 		}
 		defer socket.Close()
 		if _, err := socket.Write([]byte("READY=1")); err != nil {
-			return fmt.Errorf("could not tell systemd that the broker is ready: %w", err)
+			return fmt.Errorf("could not notify systemd that the broker is ready: %w", err)
 		}
 	}
 	return nil

@@ -37,7 +37,7 @@ func TestABrokerThatCannotTellSystemdSaysSo(t *testing.T) {
 	p.Serve = func(s BrokerSpec, _ <-chan struct{}) error {
 		return s.OnReady(BrokerInfo{Addresses: []string{"localhost:1"}})
 	}
-	if code := p.Run([]string{"start"}); code != cli.ExitFailure || !strings.Contains(p.Err.LastLine(), "could not tell systemd") {
+	if code := p.Run([]string{"start"}); code != cli.ExitFailure || !strings.Contains(p.Err.LastLine(), "could not notify systemd") {
 		t.Errorf("exit %d: %s", code, p.Err.String())
 	}
 }

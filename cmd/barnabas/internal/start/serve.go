@@ -60,12 +60,12 @@ func Serve(s BrokerSpec, stop <-chan struct{}) error {
 		if !s.Machine.EndedOnCommand(err) {
 			return err
 		}
-		s.Log(fmt.Sprintf("%v; barnabas fault add 'broker=%d back' starts this broker again", err, s.Settings.Int("node.id")))
+		s.Log(fmt.Sprintf("%v; barnabas fault add 'broker=%d restart' restarts this broker", err, s.Settings.Int("node.id")))
 		if !s.Machine.AwaitBack(stop) {
 			return nil
 		}
 		s.OnReady = func(BrokerInfo) error {
-			s.Log("back, and taking records")
+			s.Log("restarted and accepting records")
 			return nil
 		}
 		if s.cluster != nil { // the reserved sockets are closed; rebind their ports from the config
@@ -122,7 +122,7 @@ func (s *BrokerSpec) startMonitor(b monitor.Broker) (*monitor.Server, error) {
 	}
 	metrics, err := monitor.Start(address, s.version, b, auth)
 	if err != nil {
-		return nil, fmt.Errorf("metrics.listen=%s: %w; take another port (0: a free one)", address, err)
+		return nil, fmt.Errorf("metrics.listen=%s: %w; choose another port (0 for a free one)", address, err)
 	}
 	return metrics, nil
 }

@@ -28,11 +28,11 @@ func (s *BrokerSpec) metricsAuth(address string) (*monitor.Auth, error) {
 	}
 	keeper, err := secure.New(server.TLSOf(func() *config.Settings { return s.Settings }, all[i]), true)
 	if err != nil {
-		return nil, fmt.Errorf("listener %s speaks TLS: %w", all[i].Name, err)
+		return nil, fmt.Errorf("TLS config of listener %s: %w", all[i].Name, err)
 	}
 	token, err := s.metricsToken()
 	if err != nil {
-		return nil, fmt.Errorf("the token for metrics: %w", err)
+		return nil, fmt.Errorf("metrics token: %w", err)
 	}
 	return &monitor.Auth{Token: token, TLS: &tls.Config{GetConfigForClient: func(*tls.ClientHelloInfo) (*tls.Config, error) {
 		c := keeper.ReloadIfStale(time.Now()).Server()

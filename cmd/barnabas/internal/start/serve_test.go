@@ -44,9 +44,9 @@ func TestRealBroker(t *testing.T) {
 			t.Fatalf("the address of the ready file is not listened on: %v", err)
 		}
 		_ = connection.Close()
-		assertStartFails(t, "another program listens there", "--listen", address, "--data", filepath.Join(dir, "other"))
-		assertStartFails(t, "another broker runs in "+data, "--listen", "localhost:0", "--data", data)
-		assertStartFails(t, ready+" is no folder", "--listen", "localhost:0", "--data", filepath.Join(ready, "below"))
+		assertStartFails(t, "another program is listening there", "--listen", address, "--data", filepath.Join(dir, "other"))
+		assertStartFails(t, "another broker is running in "+data, "--listen", "localhost:0", "--data", data)
+		assertStartFails(t, ready+" is not a directory", "--listen", "localhost:0", "--data", filepath.Join(ready, "below"))
 		assertStartFails(t, "could not write the ready file", "--listen", "localhost:0", "--data", filepath.Join(dir, "third"),
 			"--ready-file", filepath.Join(dir, "none", "ready"))
 		close(stop)

@@ -13,17 +13,18 @@ import (
 	"barnabas/net/fault"
 )
 
-const startHelp = `A setting comes from, in rising order of precedence: the table (barnabas help settings), the file given
-with --config (key=value lines, as Kafka's server.properties), the environment (BARNABAS_NUM_PARTITIONS is
-num.partitions), --set, and the flags that are named after what they set.
+const startHelp = `Config sources, in increasing order of precedence: the defaults (barnabas help configs), the
+--config file (key=value lines, like Kafka's server.properties), the environment
+(BARNABAS_NUM_PARTITIONS sets num.partitions), --set, and the dedicated flags.
 
---brokers 3 runs a whole cluster in this process, on adjacent ports and with a folder for each broker below --data. New topics get three
-replicas. When a broker fails, the others go on. They die together when the process does, and share its disk: for more than trying things
-out, run each broker on a machine of its own.
+--brokers 3 runs a whole cluster in this process, on consecutive ports, with one subdirectory of
+--data per broker. New topics get three replicas, and the cluster survives a broker failure. The
+brokers share the process and the disk, so outside development, run each on its own machine.
 
-On stderr stands what the broker runs with, and then each change of its state behind the time it happened at.
+The broker logs to stderr: a startup summary, and then each state change with a timestamp.
 
-Exit codes: 0 after SIGINT or SIGTERM, 1 could not start or go on, 2 wrong usage or an unknown setting (in a file it is only warned of).
+Exit codes: 0 after SIGINT or SIGTERM, 1 could not start or failed, 2 usage error or unknown config
+(in a file, that is only a warning).
 `
 
 // startFlags are the flags of "barnabas start".
@@ -48,11 +49,11 @@ func prepareStart(p *launcher, flags *pflag.FlagSet) func() int {
 	var f startFlags
 	f.registerConfigFlags(flags)
 	flags.StringVar(&f.readyFile, "ready-file", "",
-		"`file` to write when the broker takes records: one HOST:PORT a line; what stands there at the start is removed")
-	flags.IntVar(&f.brokers, "brokers", 1, "how many `brokers` to run in this process, as one cluster")
+		"`file` to create when the broker is ready, with one HOST:PORT per line; an existing one is removed at startup")
+	flags.IntVar(&f.brokers, "brokers", 1, "number of brokers to run as one cluster in this process")
 	flags.StringVar(&f.faultsAddress, "faults", "",
-		"fail on command (barnabas fault), for tests of clients; commands come from this machine, or with =open from every interface (port "+
-			faultsOpenPort+"), or to =`HOST:PORT`")
+		"enable fault injection (see barnabas fault) on loopback, or on this `address`: HOST:PORT, or open for all interfaces (port "+
+			faultsOpenPort+")")
 	flags.Lookup("faults").NoOptDefVal = "loopback"
 	return func() int {
 		if err := f.resolveFaultsAddress(); err != nil {
@@ -68,16 +69,16 @@ func prepareStart(p *launcher, flags *pflag.FlagSet) func() int {
 // registerConfigFlags declares the flags that set broker configs.
 func (f *startFlags) registerConfigFlags(flags *pflag.FlagSet) {
 	flags.StringArrayVar(&f.listen, "listen", nil,
-		"`HOST:PORT` to take connections at, may be repeated; port 0 takes a free one (default localhost:9092)")
+		"`HOST:PORT` to listen on, with port 0 for a free one (repeatable) (default: localhost:9092)")
 	f.generatedPassword = new(string)
 	flags.BoolVar(&f.tls, "tls", false,
-		"encrypt what is said, and ask clients who they are; without ssl.keystore.location, with a certificate of its own making, for trying things out")
+		"enable TLS and SASL/SCRAM authentication; without ssl.keystore.location, generate a certificate for development")
 	flags.BoolVar(&f.acls, "acls", false, "with --tls: enforce ACLs, with admin as the super user; otherwise every user may do everything")
-	flags.StringVar(&f.dataDir, "data", "", "the data `folder` (default "+config.DefaultDataDir+" in the current folder)")
-	flags.StringVar(&f.metricsAddress, "metrics-listen", "", "`HOST:PORT` for /metrics, /livez and /readyz over HTTP (default: nowhere)")
-	flags.StringVar(&f.logFormat, "log-format", "", "`FORMAT` of what is written to stderr: text or json (default text)")
-	flags.StringVar(&f.configFile, "config", "", "properties `file` of settings")
-	flags.StringArrayVar(&f.set, "set", nil, "a setting as `key=value`, may be repeated")
+	flags.StringVar(&f.dataDir, "data", "", "data directory `path` (default: ./"+config.DefaultDataDir+")")
+	flags.StringVar(&f.metricsAddress, "metrics-listen", "", "serve /metrics, /livez and /readyz over HTTP at `HOST:PORT`")
+	flags.StringVar(&f.logFormat, "log-format", "", "log `FORMAT`: text or json (default: text)")
+	flags.StringVar(&f.configFile, "config", "", "broker properties `file`")
+	flags.StringArrayVar(&f.set, "set", nil, "set a config: `key=value` (repeatable)")
 }
 
 const startPath = "barnabas start"

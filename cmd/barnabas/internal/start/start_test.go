@@ -85,7 +85,7 @@ func TestStartTakesFaults(t *testing.T) {
 		}
 		code := p.Run(strings.Fields(words))
 		requested := strings.Contains(words, "--faults")
-		if reported := strings.Contains(p.Err.String(), "warning: this broker fails on command"); code != cli.ExitOK || reported != requested || (found == 1) != requested || (s.Faults != nil) != requested {
+		if reported := strings.Contains(p.Err.String(), "warning: fault injection is enabled"); code != cli.ExitOK || reported != requested || (found == 1) != requested || (s.Faults != nil) != requested {
 			t.Errorf("%s: exit %d, %d places are found\n%s", words, code, found, p.Err.String())
 		}
 	}
@@ -210,14 +210,14 @@ func TestStartThatFails(t *testing.T) {
 		err  error
 		want string
 	}{
-		{fmt.Errorf("%w: localhost:9092", env.ErrAddressInUse), "address already in use: localhost:9092: another program listens there; stop it, or take another port with --listen (port 0: a free one)"},
-		{fmt.Errorf("process 7: %w", env.ErrLocked), "process 7: another process uses it: another broker runs in /d; stop it, or take another folder with --data"},
-		{fmt.Errorf("make /d: %w", os.ErrPermission), "make /d: permission denied: the data folder is /d; give this user the right to it, or take another with --data"},
+		{fmt.Errorf("%w: localhost:9092", env.ErrAddressInUse), "address already in use: localhost:9092: another program is listening there; stop it, or choose another port with --listen (0 for a free one)"},
+		{fmt.Errorf("process 7: %w", env.ErrLocked), "process 7: another process uses it: another broker is running in /d; stop it, or choose another directory with --data"},
+		{fmt.Errorf("make /d: %w", os.ErrPermission), "make /d: permission denied: give this user access to the data directory /d, or choose another with --data"},
 		{
 			fmt.Errorf("listen on :80: %w", &net.OpError{Op: "listen", Net: "tcp", Err: os.NewSyscallError("bind", syscall.EACCES)}),
-			"listen on :80: listen tcp: bind: permission denied: ports below 1024 take a right of their own; take a higher one",
+			"listen on :80: listen tcp: bind: permission denied: ports below 1024 need privileges; choose a higher port",
 		},
-		{fmt.Errorf("make /d: %w", env.ErrNoSpace), "make /d: no space left on the device: make room for /d, or take another folder with --data"},
+		{fmt.Errorf("make /d: %w", env.ErrNoSpace), "make /d: no space left on the device: free up space for /d, or choose another directory with --data"},
 		{errors.New("odd"), "odd"},
 	} {
 		p, s := newTestProgram(), BrokerSpec{}
@@ -238,7 +238,7 @@ func TestDataFolderBelowAFile(t *testing.T) {
 		p, s := newTestProgram(), BrokerSpec{}
 		p.Serve = fakeServe(&s, true, fmt.Errorf("make: %w", env.ErrExist))
 		p.Run([]string{"start", "--data", dir})
-		if want := "barnabas start: make: the file exists: " + file + " is no folder; take another one with --data"; p.Err.LastLine() != want {
+		if want := "barnabas start: make: the file exists: " + file + " is not a directory; choose another with --data"; p.Err.LastLine() != want {
 			t.Errorf("got %s\nwant %s", p.Err.LastLine(), want)
 		}
 	}
@@ -261,7 +261,7 @@ func TestReadyFileLeavesNothingHalf(t *testing.T) {
 	p.Serve = func(s BrokerSpec, stop <-chan struct{}) error {
 		return errors.Join(os.Mkdir(ready, 0o700), serve(s, stop))
 	}
-	for _, want := range []string{"barnabas start: could not write the ready file: rename ", "barnabas start: the ready file " + ready + " is a folder; name a file"} {
+	for _, want := range []string{"barnabas start: could not write the ready file: rename ", "barnabas start: the ready file " + ready + " is a directory; specify a file"} {
 		code := p.Run([]string{"start", "--ready-file", ready})
 		if code != 1 || !strings.HasPrefix(p.Err.LastLine(), want) {
 			t.Errorf("exit %d: %s", code, p.Err.LastLine())

@@ -42,7 +42,7 @@ func (f *startFlags) withTLS(pairs []config.Pair) ([]config.Pair, error) {
 		return slices.IndexFunc(pairs, func(p config.Pair) bool { return slices.Contains(names, p.Name) && p.Value != "" })
 	}
 	if i := isGiven("listeners"); len(f.listen) == 0 && i >= 0 {
-		return nil, cli.Usagef("--tls goes with --listen HOST:PORT: %v names listeners, and says itself what each speaks: SASL_SSL://HOST:PORT has TLS and users", pairs[i].Origin)
+		return nil, cli.Usagef("--tls needs --listen HOST:PORT, because %v sets listeners with their own protocols; alternatively, drop --tls and use SASL_SSL://HOST:PORT there", pairs[i].Origin)
 	}
 	if len(f.listen) == 0 {
 		pairs = append(pairs, listenPairs(flag, f.scheme()+defaultListenAddress)...)
@@ -102,7 +102,7 @@ func (f *startFlags) setUpTLS(settings *config.Settings, log *logger) (*devTLS, 
 	t := &devTLS{SelfSigned: secure.SelfSignedIn(AbsPath(settings.DataDir())), password: settings.AdminPassword()}
 	if *f.generatedPassword != "" && t.password == *f.generatedPassword {
 		if err := secure.WriteSecret(filepath.Join(settings.DataDir(), AdminPasswordFile), []byte(t.password+"\n")); err != nil {
-			return nil, fmt.Errorf("could not keep the administrator's password: %w", err)
+			return nil, fmt.Errorf("could not store the admin password: %w", err)
 		}
 	}
 	if settings.String("ssl.keystore.location") != t.KeyStoreFile {
@@ -115,7 +115,7 @@ func (f *startFlags) setUpTLS(settings *config.Settings, log *logger) (*devTLS, 
 func (t *devTLS) ensureCertificate(log *logger) error {
 	validity, err := t.Ensure(t.hosts, time.Now())
 	if validity > 0 {
-		log.event(fmt.Sprintf("made a certificate for %s, for trying things out: %d days", t.hosts[0], validity/(24*time.Hour)))
+		log.event(fmt.Sprintf("generated a development certificate for %s, valid for %d days", t.hosts[0], validity/(24*time.Hour)))
 	}
 	return err
 }
@@ -192,10 +192,10 @@ func (t *devTLS) writeClientFile(log *logger, addresses []string) {
 		err = replaceClientFile(clientFileName, t.clientProperties(addresses, string(caPEM)))
 	}
 	if err != nil {
-		log.warn(fmt.Sprintf("clients are not told how to connect: %v", err))
+		log.warn(fmt.Sprintf("could not write the client properties: %v", err))
 		return
 	}
-	log.info(fmt.Sprintf("user %s: %s has what a client needs; add --command-config %s", config.Administrator, clientFileName, clientFileName))
+	log.info(fmt.Sprintf("user %s: client properties are in %s; add --command-config %s", config.Administrator, clientFileName, clientFileName))
 }
 
 // replaceClientFile writes the file, unless one exists that an earlier start did not write.
@@ -203,7 +203,7 @@ func replaceClientFile(path, text string) error {
 	old, err := os.ReadFile(path)
 	switch {
 	case err == nil && !bytes.HasPrefix(old, []byte(clientFileHeader)):
-		return fmt.Errorf("%s was not written by an earlier start: move it away", path)
+		return fmt.Errorf("%s exists and was not written by barnabas start; move it", path)
 	case err != nil && !errors.Is(err, os.ErrNotExist):
 		return err
 	}
@@ -224,6 +224,6 @@ func (t *devTLS) clientProperties(addresses []string, caPEM string) string {
 		librdkafka = append(librdkafka, "ssl.ca.location="+filepath.ToSlash(t.CAFile))
 		java = append(java, "ssl.truststore.type=PEM", "ssl.truststore.certificates="+cli.EscapeProperty(strings.TrimSpace(caPEM)))
 	}
-	return clientFileHeader + "#\n# Clients on librdkafka, such as kcat and those for Python and .NET, take these lines instead:\n#\n#   " +
+	return clientFileHeader + "#\n# Clients based on librdkafka, such as kcat and those for Python and .NET, need these lines instead:\n#\n#   " +
 		strings.Join(librdkafka, "\n#   ") + "\n\n" + strings.Join(java, "\n") + "\n"
 }

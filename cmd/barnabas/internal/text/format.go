@@ -27,11 +27,11 @@ var verbs = []struct {
 	meaning string
 }{
 	{'s', "value"},
-	{'S', "its bytes (-1: null)"},
-	{'R', "the same as 4 bytes, big-endian"},
+	{'S', "value size in bytes (-1 for null)"},
+	{'R', "value size as 4 big-endian bytes"},
 	{'k', "key"},
-	{'K', "its bytes (-1: null)"},
-	{'h', "headers, name=value with commas between"},
+	{'K', "key size in bytes (-1 for null)"},
+	{'h', "headers as comma-separated name=value"},
 	{'t', "topic"},
 	{'p', "partition"},
 	{'o', "offset"},
@@ -45,7 +45,7 @@ func VerbsHelp() string {
 	for _, v := range verbs {
 		fmt.Fprintf(&b, "  %%%c  %s\n", v.letter, v.meaning)
 	}
-	b.WriteString("  \\n \\r \\t \\\\ \\xHH stand for what they say\n")
+	b.WriteString("  \\n \\r \\t \\\\ \\xHH  escapes\n")
 	return b.String()
 }
 
@@ -65,14 +65,14 @@ func NewFormat(text, null string) (*Format, error) {
 		case '%':
 			i++
 			if i == len(text) {
-				return nil, fmt.Errorf("a %% ends it; write %%%% for a percent sign")
+				return nil, fmt.Errorf("trailing %%; use %%%% for a percent sign")
 			}
 			if text[i] == '%' {
 				plain = append(plain, '%')
 				continue
 			}
 			if !isVerb(text[i]) {
-				return nil, fmt.Errorf("%%%c stands for nothing; there are\n%s", text[i], VerbsHelp())
+				return nil, fmt.Errorf("unknown verb %%%c; the verbs are\n%s", text[i], VerbsHelp())
 			}
 			f.parts = append(f.parts, part{text: string(plain)}, part{verb: text[i]})
 			plain = plain[:0]
@@ -96,7 +96,7 @@ func isVerb(c byte) bool {
 // parseEscape decodes the backslash escape at the start of text.
 func parseEscape(text string) (c byte, length int, err error) {
 	if len(text) == 1 {
-		return 0, 0, fmt.Errorf(`a backslash ends it; write \\ for one`)
+		return 0, 0, fmt.Errorf(`trailing backslash; use \\ for a backslash`)
 	}
 	switch text[1] {
 	case 'n':
@@ -110,11 +110,11 @@ func parseEscape(text string) (c byte, length int, err error) {
 	case 'x':
 		n, err := strconv.ParseUint(text[2:min(4, len(text))], 16, 8)
 		if err != nil || len(text) < 4 {
-			return 0, 0, fmt.Errorf(`%q: \x takes two hexadecimal digits`, text[:min(4, len(text))])
+			return 0, 0, fmt.Errorf(`%q: \x needs two hexadecimal digits`, text[:min(4, len(text))])
 		}
 		return byte(n), 4, nil
 	}
-	return 0, 0, fmt.Errorf(`%q stands for nothing; take \n, \r, \t, \\ or \xHH`, text[:2])
+	return 0, 0, fmt.Errorf(`unknown escape %q; use \n, \r, \t, \\ or \xHH`, text[:2])
 }
 
 // Unescape replaces \n, \r, \t, \\ and \xHH.

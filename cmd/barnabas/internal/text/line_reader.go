@@ -121,7 +121,7 @@ func ParseHeaders(words []string) ([]kgo.RecordHeader, error) {
 	for _, word := range words {
 		name, value, found := strings.Cut(word, "=")
 		if !found || name == "" {
-			return nil, fmt.Errorf("%q is no header; write name=value", word)
+			return nil, fmt.Errorf("invalid header %q; want name=value", word)
 		}
 		headers = append(headers, kgo.RecordHeader{Key: name, Value: []byte(value)})
 	}

@@ -25,12 +25,12 @@ func TestFormat(t *testing.T) {
 		{`%t[%p]@%o %T %k=%s\n`, "orders[3]@42 1700000000123 k=v\xff\n"},
 		{`%K %S %%|%h|\t\x41\\`, "1 2 %|a=1,b=NULL|\tA\\"},
 		{`%R`, "\x00\x00\x00\x02"},
-		{`%q`, "error: %q stands for nothing"},
-		{`100%`, "error: a % ends it"},
-		{`\`, "error: a backslash ends it"},
-		{`\q`, `error: "\\q" stands for nothing`},
-		{`\x4`, `error: "\\x4": \x takes two`},
-		{`\xzz`, `error: "\\xzz": \x takes two`},
+		{`%q`, "error: unknown verb %q"},
+		{`100%`, "error: trailing %"},
+		{`\`, "error: trailing backslash"},
+		{`\q`, `error: unknown escape "\\q"`},
+		{`\x4`, `error: "\\x4": \x needs two`},
+		{`\xzz`, `error: "\\xzz": \x needs two`},
 	} {
 		f, err := NewFormat(c.format, "NULL")
 		got := ""

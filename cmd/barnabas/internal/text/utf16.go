@@ -40,7 +40,7 @@ func (w *utf16Reader) next() (rune, error) {
 	var unit [2]byte
 	if _, err := io.ReadFull(w.source, unit[:]); err != nil {
 		if errors.Is(err, io.ErrUnexpectedEOF) {
-			err = errors.New("the input is in UTF-16, and ends in the middle of a character")
+			err = errors.New("the UTF-16 input ends in the middle of a character")
 		}
 		return 0, err
 	}

@@ -11,30 +11,32 @@ import (
 	"barnabas/cmd/barnabas/internal/configs"
 )
 
-const alterHelp = `Partitions can be added, never taken away. Records stay where they are, so that keys go to other partitions than before.
---set gives the topic a setting of its own, --unset takes it away, so that the broker's holds again.
+const alterHelp = `Partitions can be added but not removed. Existing records stay where they are, so a key may map to
+a different partition afterwards. --set overrides a config for the topic, and --unset restores the
+broker's default.
 
-Kafka Streams applications that keep states of a topic end when it gets more partitions: their states have the former number of them. The
-command names their groups. On a terminal it asks then, and elsewhere it wants --yes.
+A Kafka Streams application with state for the topic shuts down when partitions are added, because
+its internal topics keep the old count. The command names such groups and asks for confirmation;
+without a terminal it needs --yes.
 
-Exit codes: 0 all were changed, 1 at least one was not (stderr says which and why), 2 wrong usage.
+Exit codes: 0 success, 1 at least one change failed (see stderr), 2 usage error.
 `
 
 func prepareAlter(p *cli.Program, flags *pflag.FlagSet) func() int {
 	const path = "barnabas topic alter"
 	var f client.ClusterFlags
 	f.RegisterConnection(p, flags)
-	partitions := flags.Int32P("partitions", "p", 0, "how many `partitions` the topic has afterwards")
+	partitions := flags.Int32P("partitions", "p", 0, "new total number of partitions")
 	var change configs.AlterFlags
 	change.Register(flags)
-	yes := flags.BoolP("yes", "y", false, "do not ask")
+	yes := flags.BoolP("yes", "y", false, "do not ask for confirmation")
 	return func() int {
 		changes, err := change.Parse(configs.CheckTopicConfigName)
 		if err = errors.Join(f.Load(), requireTopics(flags), err); err != nil {
 			return p.FailUsage(path, err)
 		}
 		if *partitions < 0 || *partitions == 0 && len(changes) == 0 {
-			return p.FailUsage(path, cli.Usagef("say what to change: --partitions N, --set key=value or --unset key"))
+			return p.FailUsage(path, cli.Usagef("specify a change: --partitions N, --set key=value or --unset key"))
 		}
 		s, err := f.OpenSession()
 		if err != nil {

@@ -27,7 +27,7 @@ func confirmStreamsShutdown(p *cli.Program, s *client.Session, topics []string, 
 	if len(groups) == 1 {
 		what = "the Kafka Streams application "
 	}
-	return p.Confirm(yes, fmt.Sprintf("add partitions to %s, and end %s%s?", strings.Join(topics, ", "), what, cli.SafeName(strings.Join(groups, ", "))))
+	return p.Confirm(yes, fmt.Sprintf("add partitions to %s, which shuts down %s%s?", strings.Join(topics, ", "), what, cli.SafeName(strings.Join(groups, ", "))))
 }
 
 // affectedStreamsGroups returns the streams groups that would shut down. It returns none if the

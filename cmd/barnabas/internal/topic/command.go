@@ -10,11 +10,11 @@ import (
 func Command() *cli.Command {
 	return &cli.Command{
 		Name:  "topic",
-		Short: "make, look at, change and delete the topics of a cluster",
+		Short: "create, describe, alter and delete topics",
 		Subcommands: []*cli.Command{
 			{
 				Name:        "create",
-				Short:       "make topics",
+				Short:       "create topics",
 				Usage:       "TOPIC... [flags]",
 				Long:        createHelp,
 				AcceptsArgs: true,
@@ -22,14 +22,14 @@ func Command() *cli.Command {
 			},
 			{
 				Name:    "list",
-				Short:   "list them",
+				Short:   "list topics",
 				Usage:   "[flags]",
 				Long:    listHelp,
 				Prepare: prepareList,
 			},
 			{
 				Name:        "describe",
-				Short:       "show settings, replicas and offsets, and what is promised",
+				Short:       "show configs, replicas, offsets and the durability guarantee",
 				Usage:       "[TOPIC...] [flags]",
 				Long:        describeHelp,
 				AcceptsArgs: true,
@@ -37,7 +37,7 @@ func Command() *cli.Command {
 			},
 			{
 				Name:        "alter",
-				Short:       "change settings, or add partitions",
+				Short:       "change configs or add partitions",
 				Usage:       "TOPIC... [flags]",
 				Long:        alterHelp,
 				AcceptsArgs: true,
@@ -53,7 +53,7 @@ func Command() *cli.Command {
 			},
 			{
 				Name:        "size",
-				Short:       "show how many bytes topics take",
+				Short:       "show the disk usage of topics",
 				Usage:       "[TOPIC...] [flags]",
 				Long:        sizeHelp,
 				AcceptsArgs: true,
@@ -61,7 +61,7 @@ func Command() *cli.Command {
 			},
 			{
 				Name:        "delete",
-				Short:       "delete topics with their records",
+				Short:       "delete topics and their records",
 				Usage:       "TOPIC... [flags]",
 				Long:        deleteHelp,
 				AcceptsArgs: true,
@@ -74,7 +74,7 @@ func Command() *cli.Command {
 // requireTopics returns a usage error if there is no topic argument.
 func requireTopics(flags *pflag.FlagSet) error {
 	if flags.NArg() == 0 {
-		return cli.Usagef("name a topic")
+		return cli.Usagef("specify a topic")
 	}
 	return nil
 }

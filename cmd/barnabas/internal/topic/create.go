@@ -14,28 +14,28 @@ import (
 	"barnabas/core/protocol"
 )
 
-const createHelp = `On stdout stand the topics that were made, as topic list shows them. The settings a topic can have are Kafka's; those with
-an effect here are listed by: barnabas help settings
+const createHelp = `Prints the created topics in the format of "topic list". All of Kafka's topic configs are accepted;
+docs/SETTINGS.md lists those that have an effect.
 
-Exit codes: 0 all were made, 1 at least one was not (stderr says which and why), 2 wrong usage.
+Exit codes: 0 success, 1 at least one topic was not created (see stderr), 2 usage error.
 `
 
 func prepareCreate(p *cli.Program, flags *pflag.FlagSet) func() int {
 	const path = "barnabas topic create"
 	var f client.ClusterFlags
 	f.Register(p, flags)
-	partitions := flags.Int32P("partitions", "p", -1, "how many `partitions` (default: the broker's num.partitions)")
-	replicas := flags.Int16P("replication-factor", "r", -1, "how many `replicas` of each (default: the broker's default.replication.factor)")
-	set := flags.StringArrayP("config", "c", nil, "a setting of the topic as `key=value`, may be repeated")
-	ifNotExists := flags.Bool("if-not-exists", false, "a topic that is there already is no failure")
-	dryRun := flags.Bool("dry-run", false, "ask whether they could be made, and make none")
+	partitions := flags.Int32P("partitions", "p", -1, "number of partitions (default: the broker's num.partitions)")
+	replicas := flags.Int16P("replication-factor", "r", -1, "replicas per partition (default: the broker's default.replication.factor)")
+	set := flags.StringArrayP("config", "c", nil, "topic config as `key=value` (repeatable)")
+	ifNotExists := flags.Bool("if-not-exists", false, "succeed if a topic already exists")
+	dryRun := flags.Bool("dry-run", false, "validate the request without creating anything")
 	return func() int {
 		topicConfigs, err := configs.ParseTopicConfigs(*set)
 		if err = errors.Join(f.Load(), requireTopics(flags), err); err != nil {
 			return p.FailUsage(path, err)
 		}
 		if *partitions == 0 || *partitions < -1 || *replicas == 0 || *replicas < -1 {
-			return p.FailUsage(path, cli.Usagef("--partitions and --replication-factor are 1 or more; leave them away for the broker's own"))
+			return p.FailUsage(path, cli.Usagef("--partitions and --replication-factor must be at least 1; omit them for the broker's defaults"))
 		}
 		s, err := f.OpenSession()
 		if err != nil {
@@ -61,9 +61,9 @@ func reportCreated(p *cli.Program, path string, f *client.ClusterFlags, names []
 		row, found := response[name]
 		switch {
 		case !found:
-			code = p.Fail(path, fmt.Errorf("topic %s: the broker said nothing of it", name))
+			code = p.Fail(path, fmt.Errorf("topic %s: missing from the broker's response", name))
 		case ifNotExists && errors.Is(row.Err, kerr.TopicAlreadyExists):
-			p.Logf("topic %s is there already", name)
+			p.Logf("topic %s already exists", name)
 		case row.Err != nil:
 			code = p.Fail(path, fmt.Errorf("topic %s: %w", name, client.BrokerError(row.Err, row.ErrMessage)))
 		default:

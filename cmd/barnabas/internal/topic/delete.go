@@ -13,17 +13,17 @@ import (
 	"barnabas/cmd/barnabas/internal/client"
 )
 
-const deleteHelp = `On a terminal it asks first. Elsewhere it wants --yes.
+const deleteHelp = `The command asks for confirmation; without a terminal it needs --yes.
 
-Exit codes: 0 all were deleted, 1 at least one was not (stderr says which and why), 2 wrong usage.
+Exit codes: 0 success, 1 at least one topic was not deleted (see stderr), 2 usage error.
 `
 
 func prepareDelete(p *cli.Program, flags *pflag.FlagSet) func() int {
 	const path = "barnabas topic delete"
 	var f client.ClusterFlags
 	f.RegisterConnection(p, flags)
-	yes := flags.BoolP("yes", "y", false, "do not ask")
-	ifExists := flags.Bool("if-exists", false, "a topic that is not there is no failure")
+	yes := flags.BoolP("yes", "y", false, "do not ask for confirmation")
+	ifExists := flags.Bool("if-exists", false, "succeed if a topic does not exist")
 	return func() int {
 		if err := errors.Join(f.Load(), requireTopics(flags)); err != nil {
 			return p.FailUsage(path, err)
@@ -45,11 +45,11 @@ func prepareDelete(p *cli.Program, flags *pflag.FlagSet) func() int {
 		for _, name := range topics {
 			switch row, found := response[name]; {
 			case !found:
-				code = p.Fail(path, fmt.Errorf("topic %s: the broker said nothing of it", name))
+				code = p.Fail(path, fmt.Errorf("topic %s: missing from the broker's response", name))
 			case *ifExists && errors.Is(row.Err, kerr.UnknownTopicOrPartition):
-				p.Logf("there is no topic %s", name)
+				p.Logf("topic %q does not exist", name)
 			case row.Err != nil:
-				code = p.Fail(path, fmt.Errorf("topic %s: %w", name, client.BrokerError(row.Err, row.ErrMessage)))
+				code = p.Fail(path, client.TopicError(name, row.Err, row.ErrMessage))
 			}
 		}
 		return code

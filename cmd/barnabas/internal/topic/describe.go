@@ -1,7 +1,6 @@
 package topic
 
 import (
-	"fmt"
 	"maps"
 	"net"
 	"slices"
@@ -64,7 +63,7 @@ func describeTopics(f *client.ClusterFlags, names []string) (*description, error
 	d := &description{}
 	for i := range image.Topics {
 		if t := &image.Topics[i]; t.ErrorCode != protocol.ErrNone {
-			d.errs = append(d.errs, fmt.Errorf("topic %s: %w", t.Name.Value, t.ErrorCode))
+			d.errs = append(d.errs, client.TopicError(t.Name.Value, t.ErrorCode, ""))
 			continue
 		}
 		d.topics = append(d.topics, newTopicView(&image.Topics[i]))
@@ -213,12 +212,12 @@ func (t *topicView) formatConfigs() string {
 	return text
 }
 
-const describeHelp = `Without a topic, all are described. START is the first offset that is there, END the one after the last that consumers see.
-At the end stands what each broker promises for the records it acknowledges, on the disk it has.
+const describeHelp = `Without TOPIC, describes all topics. START is the log start offset, and END is the high watermark.
+The output ends with each broker's durability guarantee for acknowledged records, given its disk.
 
-With --output json there is one object a line, first the topics and then the brokers.
+--output json prints one object per line: the topics, then the brokers.
 
-Exit codes: 0 done, 1 the broker could not be asked or a topic is not there, 2 wrong usage.
+Exit codes: 0 success, 1 failure or a topic does not exist, 2 usage error.
 `
 
 func prepareDescribe(p *cli.Program, flags *pflag.FlagSet) func() int {

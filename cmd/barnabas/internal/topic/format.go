@@ -67,7 +67,7 @@ func (t *topicView) write(b *strings.Builder) {
 		fmt.Fprintf(table, "  %d\t%s\t%s\t%s\t%s\t%s", p.Partition, cli.NumberOr(int64(p.Leader), "none"), cli.JoinIDs(p.Replicas),
 			cli.JoinIDs(p.ISR), cli.NumberOr(p.Start, "-"), cli.NumberOr(p.End, "-"))
 		if p.LastStable >= 0 && p.LastStable < p.End {
-			fmt.Fprintf(table, "\ta transaction is open from %d on", p.LastStable)
+			fmt.Fprintf(table, "\ta transaction is open since offset %d", p.LastStable)
 		}
 		if p.Error != "" {
 			fmt.Fprintf(table, "\t%s", p.Error)
@@ -83,9 +83,9 @@ func (v *brokerView) write(b *strings.Builder) {
 	fmt.Fprintf(b, "broker %d at %s: ", v.Broker, v.Address)
 	switch {
 	case v.Error != "":
-		fmt.Fprintf(b, "could not be asked: %s\n", v.Error)
+		fmt.Fprintf(b, "query failed: %s\n", v.Error)
 	case v.Durability == "":
-		fmt.Fprintln(b, "does not say what it promises")
+		fmt.Fprintln(b, "durability unknown")
 	default:
 		fmt.Fprintf(b, "durability %s: %s\n", v.Durability, v.Guarantee)
 	}

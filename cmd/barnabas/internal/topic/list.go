@@ -8,7 +8,7 @@ import (
 	"barnabas/core/protocol"
 )
 
-const listHelp = `Exit codes: 0 done, 1 the broker could not be asked, 2 wrong usage.
+const listHelp = `Exit codes: 0 success, 1 failure, 2 usage error.
 `
 
 func prepareList(p *cli.Program, flags *pflag.FlagSet) func() int {

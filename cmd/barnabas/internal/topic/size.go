@@ -12,12 +12,11 @@ import (
 	"barnabas/cmd/barnabas/internal/client"
 )
 
-const sizeHelp = `BYTES is what all replicas of a topic take on all brokers together, as their records are stored (compressed). Without a topic, all are
-shown, the largest first. With --partitions there is a line for each partition.
+const sizeHelp = `BYTES is the stored (compressed) size of all replicas on all brokers. Without TOPIC, lists all
+topics, largest first. A broker that does not respond is reported on stderr, and its replicas are
+not included.
 
-If a broker does not answer, stderr says so, and its replicas are not counted.
-
-Exit codes: 0 done, 1 a broker could not be asked or a topic is not there, 2 wrong usage.
+Exit codes: 0 success, 1 a broker could not be queried or a topic does not exist, 2 usage error.
 `
 
 const sizePath = "barnabas topic size"
@@ -31,7 +30,7 @@ type sizeView struct {
 }
 
 func prepareSize(p *cli.Program, flags *pflag.FlagSet) func() int {
-	each := flags.Bool("partitions", false, "a line for each partition")
+	each := flags.Bool("partitions", false, "print one line per partition")
 	return client.PrepareWithSession(p, sizePath, flags, func(s *client.Session, f *client.ClusterFlags) int {
 		sizes, code := replicaSizes(p, s, flags.Args())
 		if !*each {
@@ -53,7 +52,7 @@ func replicaSizes(p *cli.Program, s *client.Session, names []string) (sizes []si
 	}
 	for _, t := range topics.Sorted() {
 		if t.Err != nil {
-			code = p.Fail(sizePath, fmt.Errorf("topic %s: %w", t.Topic, client.BrokerError(t.Err, "")))
+			code = p.Fail(sizePath, client.TopicError(t.Topic, t.Err, ""))
 			delete(topics, t.Topic)
 		}
 	}

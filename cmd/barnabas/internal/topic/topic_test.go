@@ -34,7 +34,7 @@ func sampleDescription() *description {
 func TestShowDescription(t *testing.T) {
 	want := `a  id AAAA  retention.ms=10  segment.ms=5
   PARTITION  LEADER  REPLICAS  ISR  START  END
-  0          1       1,2       1    5      12  a transaction is open from 7 on
+  0          1       1,2       1    5      12  a transaction is open since offset 7
   1          none    2              -      -
   2          1       1         1    0      -  OFFSET_NOT_AVAILABLE
 
@@ -42,8 +42,8 @@ b  id BBBB
   PARTITION  LEADER  REPLICAS  ISR  START  END
 
 broker 1 at h:1: durability fsync: all is well
-broker 2 at h:2: could not be asked: gone
-broker 3 at h:3: does not say what it promises
+broker 2 at h:2: query failed: gone
+broker 3 at h:3: durability unknown
 `
 	if got := sampleDescription().format(false); got != want {
 		t.Errorf("got\n%s\nwant\n%s", got, want)
@@ -78,9 +78,9 @@ x       AAAAAAAAAAAAAAAAAAAAAA  0           0
 // TestAskingSomethingElse checks the errors for a peer that is not a Kafka broker.
 func TestAskingSomethingElse(t *testing.T) {
 	for response, want := range map[string]string{
-		"":                           "it closed the connection",
-		"HTTP/1.1 400 Bad Request\n": "is none of Kafka's protocol",
-		"\x00\x00\x00\x0c\x00\x00\x00\x09\x00\x00\x01\x00\x00\x00\x00\x00": "request 9, not 1",
+		"":                           "connection closed by peer",
+		"HTTP/1.1 400 Bad Request\n": "is not the Kafka protocol",
+		"\x00\x00\x00\x0c\x00\x00\x00\x09\x00\x00\x01\x00\x00\x00\x00\x00": "correlation ID: got 9, want 1",
 	} {
 		p := clitest.New(Command())
 		p.Dial = func(string, time.Duration) (net.Conn, error) {

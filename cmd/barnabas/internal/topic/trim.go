@@ -15,20 +15,23 @@ import (
 	"barnabas/cmd/barnabas/internal/client"
 )
 
-const trimHelp = `Deletes the records before a place, so that the topic begins there. The place (--to) counts for each partition:
-  end      after the last record: all are deleted
-  N        offset N
-  -N       N records before the end: so many are kept
-  @TIME    the first record of that time or later: -1h (an hour ago; @ may be left away), 2006-01-02 (in UTC),
-           2006-01-02T15:04:05Z, or ms since 1970
+const trimHelp = `Deletes the records before a position by advancing the log start offset. --to applies to each
+partition:
 
-It first shows what would change. Then it asks on a terminal; elsewhere it wants --yes. With --dry-run it ends there.
-Disk space is free when whole segments are gone, file.delete.delay.ms later.
+  end      the latest offset: delete all records
+  N        offset N
+  -N       N records before the end: keep N records
+  @TIME    the first record at or after TIME: -1h (an hour ago; the @ is optional),
+           2006-01-02 (UTC), 2006-01-02T15:04:05Z, or Unix milliseconds
+
+The command prints the changes and asks for confirmation; without a terminal it needs --yes.
+--dry-run only prints them. Disk space is freed in whole segments, after file.delete.delay.ms.
 
   barnabas topic trim orders --to -7d        keep the last seven days
-  barnabas topic trim orders:3 --to 5000     have partition 3 begin at offset 5000
+  barnabas topic trim orders:3 --to 5000     make partition 3 start at offset 5000
 
-Exit codes: 0 done, 1 a partition could not be trimmed (stderr says which and why), 2 wrong usage, or not confirmed.
+Exit codes: 0 success, 1 a partition could not be trimmed (see stderr), 2 usage error or not
+confirmed.
 `
 
 const trimPath = "barnabas topic trim"
@@ -36,13 +39,13 @@ const trimPath = "barnabas topic trim"
 func prepareTrim(p *cli.Program, flags *pflag.FlagSet) func() int {
 	var f client.ClusterFlags
 	f.Register(p, flags)
-	to := flags.String("to", "", "the place: end, `N`, -N or @TIME, see below")
-	dryRun := flags.Bool("dry-run", false, "show what would change, and change nothing")
-	yes := flags.BoolP("yes", "y", false, "do not ask")
+	to := flags.String("to", "", "new start `position`: end, N, -N or @TIME")
+	dryRun := flags.Bool("dry-run", false, "print the changes without applying them")
+	yes := flags.BoolP("yes", "y", false, "do not ask for confirmation")
 	return func() int {
 		position, err := client.ParsePosition(*to)
 		if *to == "" {
-			err = cli.Usagef("say up to where: --to end, N, -N or @TIME")
+			err = cli.Usagef("specify a position: --to end, N, -N or @TIME")
 		}
 		wanted, errTopics := client.ParsePartitions(flags.Args())
 		if err = errors.Join(f.Load(), requireTopics(flags), err, errTopics); err != nil {
@@ -58,7 +61,7 @@ func prepareTrim(p *cli.Program, flags *pflag.FlagSet) func() int {
 			return p.Fail(trimPath, err)
 		}
 		if len(trims) == 0 {
-			p.Logf("nothing to delete: there are no records before that")
+			p.Logf("nothing to delete: there are no records before that position")
 			return cli.ExitOK
 		}
 		if code := p.Print(formatTrims(trims, f.JSON())); *dryRun || code != cli.ExitOK {
@@ -125,7 +128,7 @@ func deleteRecords(p *cli.Program, s *client.Session, trims []partitionTrim) int
 		row, found := response[c.Topic][c.Partition]
 		switch {
 		case !found:
-			code = p.Fail(trimPath, fmt.Errorf("%s[%d]: its leader did not answer", c.Topic, c.Partition))
+			code = p.Fail(trimPath, fmt.Errorf("%s[%d]: the leader did not respond", c.Topic, c.Partition))
 		case row.Err != nil:
 			code = p.Fail(trimPath, fmt.Errorf("%s[%d]: %w", c.Topic, c.Partition, client.BrokerError(row.Err, "")))
 		}

@@ -6,18 +6,18 @@ import "barnabas/cmd/barnabas/internal/cli"
 func Command() *cli.Command {
 	return &cli.Command{
 		Name:  "transaction",
-		Short: "look at transactions of producers, and end them",
+		Short: "list, describe and abort transactions",
 		Subcommands: []*cli.Command{
 			{
 				Name:    "list",
-				Short:   "list them",
+				Short:   "list transactional IDs",
 				Usage:   "[flags]",
 				Long:    listHelp,
 				Prepare: prepareList,
 			},
 			{
 				Name:        "describe",
-				Short:       "show what is open, and where",
+				Short:       "show open transactions and their partitions",
 				Usage:       "[TRANSACTION|TOPIC:PARTITION...] [flags]",
 				Long:        describeHelp,
 				AcceptsArgs: true,
@@ -25,7 +25,7 @@ func Command() *cli.Command {
 			},
 			{
 				Name:        "abort",
-				Short:       "take a transaction from its producer, and abort it",
+				Short:       "abort a transaction and fence its producer",
 				Usage:       "[TRANSACTION...] [flags]",
 				Long:        abortHelp,
 				AcceptsArgs: true,

@@ -166,7 +166,7 @@ func (v *transactionView) write(b *strings.Builder, asJSON bool) {
 		cli.WriteJSON(b, v)
 		return
 	}
-	fmt.Fprintf(b, "%s  %s, open %s, producer %d, epoch %d, time-out %v, coordinator %d\n", cli.SafeName(v.Transaction), v.State, v.age(time.Now()),
+	fmt.Fprintf(b, "%s  %s, open %s, producer %d, epoch %d, timeout %v, coordinator %d\n", cli.SafeName(v.Transaction), v.State, v.age(time.Now()),
 		v.Producer, v.Epoch, time.Duration(v.TimeoutMs)*time.Millisecond, v.Coordinator)
 	if len(v.Partitions) > 0 {
 		table := tabwriter.NewWriter(b, 0, 0, 2, ' ', 0)

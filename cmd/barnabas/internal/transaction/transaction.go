@@ -16,33 +16,36 @@ import (
 	"barnabas/cmd/barnabas/internal/client"
 )
 
-const listHelp = `There is a row for each transactional id that a producer has used in the last days. OPEN is how long its transaction has been open.
+const listHelp = `Lists every transactional ID that has not expired. OPEN is the age of its open transaction.
 
-Exit codes: 0 done, 1 the cluster could not be asked, 2 wrong usage.
+Exit codes: 0 success, 1 failure, 2 usage error.
 `
 
-const describeHelp = `A word with a colon and a number at its end is a partition, anything else is a transactional id. Without any, all partitions are looked at in
-which a transaction is open.
+const describeHelp = `An argument that ends in :NUMBER is a partition, and any other is a transactional ID. Without
+arguments, shows all partitions that have an open transaction.
 
-  barnabas transaction describe checkout       what a producer has open, and where
-  barnabas transaction describe orders:0       who holds up the consumers of committed records there
+  barnabas transaction describe checkout       show this producer's open transaction
+  barnabas transaction describe orders:0       show what blocks read_committed consumers here
 
-FIRST is the offset where a transaction begins in the partition. Consumers of committed records read no further than the first of these.
+FIRST is the transaction's first offset in the partition. read_committed consumers cannot read past
+the lowest one, the last stable offset.
 
-Exit codes: 0 done, 1 the cluster could not be asked or something is not there, 2 wrong usage.
+Exit codes: 0 success, 1 failure or an ID or partition does not exist, 2 usage error.
 `
 
-const abortHelp = `The producer of a TRANSACTION can't write any more until it begins anew, and the transaction that it has open is aborted.
+const abortHelp = `Aborts the open transaction of each TRANSACTION (a transactional ID) and fences its producer, which
+must initialize again before it can write.
 
-With --partition, what one producer has open in one partition is aborted, though no coordinator knows of it any more. What a coordinator knows
-is refused: it ends by itself, or by the name that the error gives.
+--partition and --producer abort a hanging transaction: one that is open in a partition but unknown
+to every coordinator. If a coordinator knows it, the command fails and names its ID; abort it by
+that ID, or let it time out.
 
   barnabas transaction abort checkout
   barnabas transaction abort --partition orders:0 --producer 1001
 
-On a terminal it asks first. Elsewhere it wants --yes.
+The command asks for confirmation; without a terminal it needs --yes.
 
-Exit codes: 0 all were aborted, 1 at least one was not (stderr says which and why), 2 wrong usage.
+Exit codes: 0 success, 1 at least one abort failed (see stderr), 2 usage error.
 `
 
 func prepareList(p *cli.Program, flags *pflag.FlagSet) func() int {
@@ -105,26 +108,26 @@ func prepareAbort(p *cli.Program, flags *pflag.FlagSet) func() int {
 	const path = "barnabas transaction abort"
 	var f client.ClusterFlags
 	f.RegisterConnection(p, flags)
-	yes := flags.BoolP("yes", "y", false, "do not ask")
-	partition := flags.String("partition", "", "the partition in which a producer has something open: `TOPIC:NUMBER`")
-	producer := flags.Int64("producer", -1, "its `ID`, as barnabas transaction describe shows it")
+	yes := flags.BoolP("yes", "y", false, "do not ask for confirmation")
+	partition := flags.String("partition", "", "`TOPIC:NUMBER` of the partition with a hanging transaction")
+	producer := flags.Int64("producer", -1, "its producer `ID`, from barnabas transaction describe")
 	return func() int {
 		topic, number, isPartition := parseTopicPartition(*partition)
 		err := f.Load()
 		switch {
 		case *partition == "" && *producer < 0:
 			if flags.NArg() == 0 || slices.Contains(flags.Args(), "") {
-				err = errors.Join(err, cli.Usagef("name a transactional id, or a partition and a producer"))
+				err = errors.Join(err, cli.Usagef("specify a transactional ID, or --partition and --producer"))
 			}
 		case !isPartition || *producer < 0 || flags.NArg() > 0:
-			err = errors.Join(err, cli.Usagef("write either transactional ids, or --partition TOPIC:NUMBER and --producer ID"))
+			err = errors.Join(err, cli.Usagef("specify either transactional IDs, or --partition TOPIC:NUMBER and --producer ID"))
 		}
 		if err != nil {
 			return p.FailUsage(path, err)
 		}
 		what := strings.Join(flags.Args(), ", ")
 		if isPartition {
-			what = fmt.Sprintf("what producer %d has open in %s", *producer, *partition)
+			what = fmt.Sprintf("the transaction of producer %d in %s", *producer, *partition)
 		}
 		if err := p.Confirm(*yes, "abort "+what+"?"); err != nil {
 			return p.FailUsage(path, err)
@@ -181,10 +184,10 @@ func abortHanging(s *client.Session, topic string, partition int32, producer int
 	}
 	i := slices.IndexFunc(open, func(o openTransaction) bool { return o.Producer == producer })
 	if i < 0 {
-		return fmt.Errorf("producer %d has no transaction open there", producer)
+		return fmt.Errorf("producer %d has no open transaction in this partition", producer)
 	}
 	if open[i].Transaction != "" {
-		return fmt.Errorf("its coordinator knows it: barnabas transaction abort %s", cli.SafeName(open[i].Transaction))
+		return fmt.Errorf("the transaction is not hanging; use barnabas transaction abort %s", cli.SafeName(open[i].Transaction))
 	}
 	responses, err := s.Admin.WriteTxnMarkers(s.Ctx, kadm.TxnMarkers{
 		ProducerID: producer, ProducerEpoch: open[i].Epoch, CoordinatorEpoch: open[i].coordinatorEpoch, Topics: in,

@@ -1,0 +1,110 @@
+package cli
+
+import (
+	"fmt"
+	"strings"
+	"unicode/utf8"
+
+	"github.com/spf13/pflag"
+)
+
+// HelpWidth is the maximum length of a line of help, in characters.
+const HelpWidth = 100
+
+// maxHangingIndent bounds the indentation of continuation lines, so that text has room after it.
+const maxHangingIndent = 50
+
+// flagsHelp lists the visible flags with their descriptions and defaults. Unlike pflag's own
+// listing, it omits Go type names and the zero and sentinel values that mean "not set".
+func flagsHelp(flags *pflag.FlagSet) string {
+	var synopses, descriptions []string
+	width := 0
+	flags.VisitAll(func(f *pflag.Flag) {
+		if f.Hidden {
+			return
+		}
+		synopsis, description := describeFlag(f)
+		synopses, descriptions = append(synopses, synopsis), append(descriptions, description)
+		width = max(width, len(synopsis))
+	})
+	var b strings.Builder
+	for i := range synopses {
+		b.WriteString(wrapAfter(fmt.Sprintf("  %-*s  ", width, synopses[i]), descriptions[i]))
+	}
+	return b.String()
+}
+
+// describeFlag returns the two columns of a flag's help. A word in back quotes in the flag's usage
+// becomes the placeholder for its value.
+func describeFlag(f *pflag.Flag) (synopsis, description string) {
+	synopsis = "    --" + f.Name
+	if f.Shorthand != "" {
+		synopsis = "-" + f.Shorthand + ", --" + f.Name
+	}
+	placeholder, description := pflag.UnquoteUsage(f)
+	switch {
+	case strings.Contains(f.Usage, "`"):
+	case strings.Contains(placeholder, "int"), strings.Contains(placeholder, "float"):
+		placeholder = "N"
+	case strings.HasPrefix(placeholder, "string"):
+		placeholder = "VALUE"
+	}
+	if !strings.Contains(placeholder, "=") {
+		placeholder = strings.ToUpper(placeholder)
+	}
+	switch {
+	case placeholder == "":
+	case f.NoOptDefVal != "":
+		synopsis += "[=" + placeholder + "]"
+	default:
+		synopsis += " " + placeholder
+	}
+	switch value := strings.Trim(f.DefValue, "[]"); value {
+	case "", "0", "0s", "-1", "false":
+	default:
+		description += " (default: " + value + ")"
+	}
+	return synopsis, description
+}
+
+// wrapLongLines wraps the lines that exceed HelpWidth. A line with columns, which are separated by
+// two or more spaces, continues under its last column.
+func wrapLongLines(text string) string {
+	var b strings.Builder
+	for line := range strings.Lines(text) {
+		if utf8.RuneCountInString(strings.TrimSuffix(line, "\n")) <= HelpWidth {
+			b.WriteString(line)
+			continue
+		}
+		indent := 0
+		if gap := strings.LastIndex(line[:maxHangingIndent], "  "); gap >= 0 {
+			indent = gap + len("  ")
+		}
+		b.WriteString(wrapAfter(line[:indent], line[indent:]))
+	}
+	return b.String()
+}
+
+// wrapAfter returns prefix followed by text, wrapped at HelpWidth and aligned after the prefix. A
+// word that is too long for a line is not split.
+func wrapAfter(prefix, text string) string {
+	indent := utf8.RuneCountInString(prefix)
+	var b strings.Builder
+	b.WriteString(prefix)
+	column := indent
+	for i, word := range strings.Fields(text) {
+		length := utf8.RuneCountInString(word)
+		switch {
+		case i == 0:
+		case column+1+length > HelpWidth:
+			b.WriteString("\n" + strings.Repeat(" ", indent))
+			column = indent
+		default:
+			b.WriteByte(' ')
+			column++
+		}
+		b.WriteString(word)
+		column += length
+	}
+	return b.String() + "\n"
+}
