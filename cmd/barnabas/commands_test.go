@@ -27,8 +27,10 @@ type testProgram struct {
 func newTestProgram() *testProgram {
 	p := &testProgram{clitest.New(), start.Runtime{Serve: func(start.BrokerSpec, <-chan struct{}) error { return nil }}}
 	p.Root = commands(&p.Runtime, &simulate.Simulator{
-		RunSeed:      func(o sim.Options) sim.Result { return sim.Result{Seed: o.Seed, Virtual: o.Virtual} },
-		Profiles:     func() []sim.Profile { return []sim.Profile{{Name: "swarm", Doc: "all"}, {Name: "calm", Doc: "none"}} },
+		RunSeed: func(o sim.Options) sim.Result { return sim.Result{Seed: o.Seed, Virtual: o.Virtual} },
+		Profiles: func() []sim.Profile {
+			return []sim.Profile{{Name: "swarm", PreferredName: "swarm", Doc: "all"}, {Name: "calm", PreferredName: "no-faults", Doc: "none"}}
+		},
 		EnableMutant: func(mutant.ID) {},
 	})
 	return p
@@ -121,7 +123,7 @@ func TestUsage(t *testing.T) {
 		{"sim run --jobs 0", 2, "barnabas sim run: --jobs 0 is out of range: must be 1 to 1000"},
 		{"sim run --output yaml", 2, `barnabas sim run: --output "yaml" is not one of table, json; did you mean table`},
 		{"sim run --profile swam", 2, `barnabas sim run: unknown profile "swam"; did you mean swarm? (--profile help lists them)`},
-		{"sim run --profile help", 0, "swarm        all\ncalm         none\n"},
+		{"sim run --profile help", 0, "swarm                  all\nno-faults              none\n"},
 		{"sim run --mutant ack-before-sink", 2, `barnabas sim run: unknown mutant "ack-before-sink"; did you mean ack-before-sync? (barnabas sim mutants lists them)`},
 		{"sim mutants --output yaml", 2, `barnabas sim mutants: --output "yaml" is not one of table, json`},
 	} {

@@ -17,9 +17,11 @@ type testProgram struct {
 func newTestProgram() *testProgram {
 	p := &testProgram{}
 	p.Simulator = Simulator{
-		RunSeed:      func(o sim.Options) sim.Result { return sim.Result{Seed: o.Seed, Virtual: o.Virtual} },
-		runPlan:      func(p *plan.Plan, _ sim.Options) sim.Result { return sim.Result{Seed: p.Seed, Virtual: p.Virtual} },
-		Profiles:     func() []sim.Profile { return []sim.Profile{{Name: "swarm", Doc: "all"}, {Name: "calm", Doc: "none"}} },
+		RunSeed: func(o sim.Options) sim.Result { return sim.Result{Seed: o.Seed, Virtual: o.Virtual} },
+		runPlan: func(p *plan.Plan, _ sim.Options) sim.Result { return sim.Result{Seed: p.Seed, Virtual: p.Virtual} },
+		Profiles: func() []sim.Profile {
+			return []sim.Profile{{Name: "swarm", PreferredName: "swarm", Doc: "all"}, {Name: "calm", PreferredName: "no-faults", Doc: "none"}}
+		},
 		EnableMutant: func(id mutant.ID) { p.enabledMutant = id },
 	}
 	p.Harness = clitest.New(Command(&p.Simulator), CheckCommand(&p.Simulator))

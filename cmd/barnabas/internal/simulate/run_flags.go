@@ -4,7 +4,6 @@ import (
 	"errors"
 	"fmt"
 	"math"
-	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -201,10 +200,10 @@ func (f *runFlags) validateCounts() error {
 func (p *runner) validateProfile(name string) error {
 	var names []string
 	for _, known := range p.Profiles() {
-		names = append(names, known.Name)
-	}
-	if slices.Contains(names, name) {
-		return nil
+		if name == known.Name || name == known.PreferredName {
+			return nil
+		}
+		names = append(names, known.PreferredName)
 	}
 	return cli.Usagef("unknown profile %q; did you mean %s? (--profile help lists them)", name, config.Nearest(name, names))
 }
@@ -271,7 +270,7 @@ func formatMinutes(d time.Duration) string {
 func (p *runner) listProfiles() int {
 	var b strings.Builder
 	for _, known := range p.Profiles() {
-		fmt.Fprintf(&b, "%-12s %s\n", known.Name, known.Doc)
+		fmt.Fprintf(&b, "%-22s %s\n", known.PreferredName, known.Doc)
 	}
 	return p.Print(b.String())
 }

@@ -73,6 +73,7 @@ func TestExitCodesOfSeeds(t *testing.T) {
 		{"--seeds 9 --jobs 4", "1 2 3", 6, "barnabas sim run --seed 3 --minutes 1 --profile swarm"},
 		{"--seeds 6 --keep-going --jobs 3", "1 2 3 4 5 6", 6, "barnabas sim run --seed 3 --minutes 1 --profile swarm"},
 		{"--seed 3 --scenario costs", "3", 6, "barnabas sim run --seed 3 --minutes 1 --profile swarm --scenario costs"},
+		{"--seed 3 --profile no-faults", "3", 6, "barnabas sim run --seed 3 --minutes 1 --profile no-faults"},
 		{"--first-seed 4 --seeds 9", "4 5", 6, "barnabas sim run --seed 5 --minutes 1 --profile swarm"},
 		{
 			"--seed 3 --brokers 2 --clients 7 --profile calm --mutant ack-before-sync --minutes 0.1", "3", 6,
