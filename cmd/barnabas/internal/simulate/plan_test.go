@@ -69,7 +69,7 @@ func TestReplaysAndShrinksThatAreRefused(t *testing.T) {
 	}{
 		{"replay", 2, "barnabas sim replay: specify exactly one plan FILE"},
 		{"replay " + filepath.Join(dir, "none.plan"), 1, "barnabas sim replay: could not read the plan: open "},
-		{"replay " + broken, 1, "barnabas sim replay: " + broken + `: line 2: "x" is no number`},
+		{"replay " + broken, 1, "barnabas sim replay: " + broken + `: line 2: "x" is not a number`},
 		{"replay " + mutated, 2, "barnabas sim replay: mutant ack-before-sync is not in this binary"},
 		{"replay --without-mutant " + mutated, 0, ""},
 		{"replay " + unknown, 2, `barnabas sim replay: unknown mutant "ack-before-sink"; did you mean ack-before-sync`},
