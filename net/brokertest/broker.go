@@ -99,9 +99,9 @@ func (b *Broker) Restart() {
 // The returned function reports how often the fault has taken effect. Request faults survive a
 // Restart.
 //
-//	lost := b.Fail("Produce topic=orders lose=answer times=1")
+//	lost := b.Fail("Produce topic=orders lose=response times=1")
 //	b.Fail("disk=full")
-//	b.Fail("back")
+//	b.Fail("heal")
 func (b *Broker) Fail(words string) (happened func() int) {
 	b.t.Helper()
 	done, err := b.faults.Do(words)
@@ -126,6 +126,8 @@ func (c faultTarget) Do(d *fault.BrokerFault) error {
 	switch {
 	case d.Verb == fault.Kill && d.For > 0:
 		return errors.New("leave out for=…, and call Restart when it is time")
+	case d.Verb == fault.Kill && b.process == nil:
+		return fault.ErrNotRunning
 	case d.Verb == fault.Kill:
 		b.Kill()
 		d.Took()

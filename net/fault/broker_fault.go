@@ -26,7 +26,8 @@ type BrokerFault struct {
 	Partition                 int32
 	To                        int32 // the new leader for Move, or -1 for any other replica
 
-	effects *atomic.Int64
+	killFirst bool // the action is restart: Kill if the broker is running, then Back
+	effects   *atomic.Int64
 }
 
 // Took counts one effect of the fault. A World calls it once, or once per affected operation.
@@ -49,10 +50,17 @@ const (
 )
 
 var (
-	verbs = map[string]Verb{"kill": Kill, "pause": Pause, "cut": Cut, "back": Back, "resume": Back, "move": Move, "rebalance": Rebalance}
-	disks = map[string]Verb{"slow": SlowDisk, "full": FullDisk, "fails": FailingDisk}
-	// verbNames and brokerFields are in the order in which errors list them.
-	verbNames    = []string{"kill", "pause", "cut", "back", "move", "rebalance"}
+	verbs = map[string]Verb{
+		"kill": Kill, "pause": Pause, "isolate": Cut, "heal": Back, "restart": Back, "move": Move, "rebalance": Rebalance,
+		"cut": Cut, "back": Back, "resume": Back, // aliases
+	}
+	disks = map[string]Verb{
+		"slow": SlowDisk, "full": FullDisk, "failing": FailingDisk,
+		"fails": FailingDisk, // alias
+	}
+	// These lists are in the order in which errors show them, and omit aliases.
+	actionNames  = []string{"kill", "pause", "isolate", "heal", "restart", "move", "rebalance", "disk=slow", "disk=full", "disk=failing"}
+	diskNames    = []string{"slow", "full", "failing"}
 	brokerFields = []string{"broker", "disk", "delay", "for", "topic", "partition", "group", "transaction", "to"}
 )
 
@@ -69,35 +77,28 @@ func isBrokerFault(words []string) bool {
 func ParseBrokerFault(text string) (*BrokerFault, error) {
 	words := strings.Fields(text)
 	d := &BrokerFault{Text: strings.Join(words, " "), Broker: -1, To: -1, effects: new(atomic.Int64)}
-	happens, given := "", map[string]bool{}
+	action, given := "", map[string]bool{}
 	for _, word := range words {
-		field, value, isField := strings.Cut(word, "=")
 		verb, isVerb := verbs[word]
-		switch {
-		case !isField && !isVerb:
-			return nil, fmt.Errorf("a broker can't %q%s; it can %s", word, config.Hint(word, verbNames), strings.Join(verbNames, ", "))
-		case isField && !slices.Contains(brokerFields, field):
-			return nil, fmt.Errorf("there is no field %q%s; there are %s", field, config.Hint(field, brokerFields), strings.Join(brokerFields, ", "))
-		case isField && value == "":
-			return nil, fmt.Errorf("%s has no value: write %s=…", field, field)
-		case given[field]:
-			return nil, fmt.Errorf("%s is given twice", field)
+		if !isVerb && !strings.Contains(word, "=") {
+			return nil, fmt.Errorf("unknown action %q%s; valid actions: %s", word, config.Hint(word, actionNames), strings.Join(actionNames, ", "))
 		}
-		if isVerb || field == "disk" {
-			if happens != "" {
-				return nil, fmt.Errorf("%s and %s are two things: give each a line of its own", happens, word)
+		if isVerb || strings.HasPrefix(word, "disk=") {
+			if action != "" {
+				return nil, fmt.Errorf("%s and %s are two actions: add each as a separate fault", action, word)
 			}
-			happens, d.Verb = word, verb
+			action, d.Verb, d.killFirst = word, verb, word == "restart"
 		}
-		given[field] = true
-		if err := d.setField(field, value); err != nil {
-			return nil, fmt.Errorf("%s=%s: %w", field, value, err)
+		if !isVerb {
+			if err := parseField(word, brokerFields, given, d.setField); err != nil {
+				return nil, err
+			}
 		}
 	}
-	if happens == "" {
-		return nil, fmt.Errorf("nothing happens: add %s or disk=…", strings.Join(verbNames, ", "))
+	if action == "" {
+		return nil, fmt.Errorf("the fault has no action: add one of %s", strings.Join(actionNames, ", "))
 	}
-	return d, d.check(happens, given)
+	return d, d.check(action, given)
 }
 
 func (d *BrokerFault) setField(field, value string) (err error) {
@@ -121,7 +122,7 @@ func (d *BrokerFault) setField(field, value string) (err error) {
 	case "disk":
 		var known bool
 		if d.Verb, known = disks[value]; !known {
-			return fmt.Errorf("a disk can be slow, full, or one that fails%s", config.Hint(value, []string{"slow", "full", "fails"}))
+			return fmt.Errorf("want slow, full or failing%s", config.Hint(value, diskNames))
 		}
 	}
 	return err
@@ -143,27 +144,27 @@ func (d *BrokerFault) allowedFields() []string {
 }
 
 // check validates the combination of fields.
-func (d *BrokerFault) check(happens string, given map[string]bool) error {
+func (d *BrokerFault) check(action string, given map[string]bool) error {
 	for _, field := range brokerFields {
 		if given[field] && !slices.Contains(d.allowedFields(), field) {
-			return fmt.Errorf("%s has no %s", happens, field)
+			return fmt.Errorf("%s does not accept %s=", action, field)
 		}
 	}
-	things := 0
+	targets := 0
 	for _, name := range []string{d.Topic, d.Group, d.Transaction} {
 		if name != "" {
-			things++
+			targets++
 		}
 	}
 	switch {
 	case d.Verb == SlowDisk && d.Delay == 0:
-		return fmt.Errorf("disk=slow needs a delay, as in delay=200ms")
-	case d.Verb == Move && things != 1:
-		return fmt.Errorf("move needs a topic, a group or a transaction, and one of them")
+		return fmt.Errorf("disk=slow requires a delay, such as delay=200ms")
+	case d.Verb == Move && targets != 1:
+		return fmt.Errorf("move requires exactly one of topic=, group= and transaction=")
 	case d.Verb == Rebalance && d.Group == "":
-		return fmt.Errorf("rebalance needs a group")
+		return fmt.Errorf("rebalance requires group=")
 	case given["partition"] && d.Topic == "":
-		return fmt.Errorf("partition needs a topic")
+		return fmt.Errorf("partition= requires topic=")
 	}
 	return nil
 }

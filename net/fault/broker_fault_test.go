@@ -1,30 +1,35 @@
 package fault
 
 import (
+	"errors"
+	"slices"
+	"strings"
 	"testing"
 	"time"
 )
 
 // An invalid broker fault yields an error with a suggestion.
 func TestDeedsAreRefused(t *testing.T) {
+	const actions = "kill, pause, isolate, heal, restart, move, rebalance, disk=slow, disk=full, disk=failing"
 	for text, want := range map[string]string{
-		"broker=2":                       "nothing happens: add kill, pause, cut, back, move, rebalance or disk=…",
-		"broker=2 kil":                   `a broker can't "kil"; the nearest is kill; it can kill, pause, cut, back, move, rebalance`,
-		"brker=2 kill":                   `there is no field "brker"; the nearest is broker; there are broker, disk, delay, for, topic, partition, group, transaction, to`,
+		"broker=2":                       "the fault has no action: add one of " + actions,
+		"broker=2 kil":                   `unknown action "kil"; the nearest is kill; valid actions: ` + actions,
+		"brker=2 kill":                   `unknown field "brker"; the nearest is broker; valid fields: broker, disk, delay, for, topic, partition, group, transaction, to`,
 		"broker= kill":                   "broker has no value: write broker=…",
-		"broker=-1 kill":                 "broker=-1: a number from 0 on is wanted",
+		"broker=-1 kill":                 "broker=-1: want an integer >= 0",
 		"broker=2 broker=3 kill":         "broker is given twice",
-		"broker=2 kill disk=full":        "kill and disk=full are two things: give each a line of its own",
-		"broker=2 disk=ful":              "disk=ful: a disk can be slow, full, or one that fails; the nearest is full",
-		"broker=2 disk=slow":             "disk=slow needs a delay, as in delay=200ms",
-		"broker=2 kill delay=1s":         "kill has no delay",
-		"broker=2 back for=1s":           "back has no for",
-		"broker=2 pause for=soon":        "for=soon: a time like 2s or 500ms is wanted",
-		"move":                           "move needs a topic, a group or a transaction, and one of them",
-		"topic=orders group=bill move":   "move needs a topic, a group or a transaction, and one of them",
-		"group=billing partition=1 move": "partition needs a topic",
-		"rebalance":                      "rebalance needs a group",
-		"topic=orders rebalance":         "rebalance has no topic",
+		"broker=2 kill disk=full":        "kill and disk=full are two actions: add each as a separate fault",
+		"broker=2 disk=ful":              "disk=ful: want slow, full or failing; the nearest is full",
+		"broker=2 disk=slow":             "disk=slow requires a delay, such as delay=200ms",
+		"broker=2 kill delay=1s":         "kill does not accept delay=",
+		"broker=2 heal for=1s":           "heal does not accept for=",
+		"broker=2 restart for=1s":        "restart does not accept for=",
+		"broker=2 pause for=soon":        "for=soon: want a duration such as 2s or 500ms",
+		"move":                           "move requires exactly one of topic=, group= and transaction=",
+		"topic=orders group=bill move":   "move requires exactly one of topic=, group= and transaction=",
+		"group=billing partition=1 move": "partition= requires topic=",
+		"rebalance":                      "rebalance requires group=",
+		"topic=orders rebalance":         "rebalance does not accept topic=",
 	} {
 		if _, err := ParseBrokerFault(text); err == nil || err.Error() != want {
 			t.Errorf("%q: %v\nwant %s", text, err, want)
@@ -36,6 +41,14 @@ func TestParseDeed(t *testing.T) {
 	for text, want := range map[string]BrokerFault{
 		"kill":                                  {Verb: Kill, Broker: -1, To: -1},
 		"broker=2 kill for=10m":                 {Verb: Kill, Broker: 2, To: -1, For: 10 * time.Minute},
+		"isolate":                               {Verb: Cut, Broker: -1, To: -1},
+		"cut":                                   {Verb: Cut, Broker: -1, To: -1},
+		"heal":                                  {Verb: Back, Broker: -1, To: -1},
+		"back":                                  {Verb: Back, Broker: -1, To: -1},
+		"broker=2 restart":                      {Verb: Back, Broker: 2, To: -1, killFirst: true},
+		"disk=failing":                          {Verb: FailingDisk, Broker: -1, To: -1},
+		"disk=fails":                            {Verb: FailingDisk, Broker: -1, To: -1},
+		"disk=slow latency=1s":                  {Verb: SlowDisk, Broker: -1, To: -1, Delay: time.Second},
 		"resume broker=0":                       {Verb: Back, Broker: 0, To: -1},
 		"broker=2 disk=slow delay=200ms for=1s": {Verb: SlowDisk, Broker: 2, To: -1, Delay: 200 * time.Millisecond, For: time.Second},
 		"topic=orders partition=3 move to=1":    {Verb: Move, Broker: -1, To: 1, Topic: "orders", Partition: 3},
@@ -55,21 +68,64 @@ func TestParseDeed(t *testing.T) {
 }
 
 // recordingTarget records the actions that it receives.
-type recordingTarget struct{ done []Verb }
+type recordingTarget struct {
+	done    []Verb
+	killErr error // the result of Kill
+}
 
 func (w *recordingTarget) Do(d *BrokerFault) error {
 	w.done = append(w.done, d.Verb)
-	if d.Verb != Back {
-		d.Took()
+	if d.Verb == Kill && w.killErr != nil {
+		return w.killErr
 	}
+	d.Took()
 	return nil
+}
+
+// Errors list every action under one of its names.
+func TestActionListIsComplete(t *testing.T) {
+	listed := map[Verb]bool{}
+	for _, name := range actionNames {
+		verb, ok := verbs[name]
+		if disk, isDisk := strings.CutPrefix(name, "disk="); isDisk {
+			verb, ok = disks[disk]
+		}
+		if !ok {
+			t.Errorf("%q is listed, but is not an action", name)
+		}
+		listed[verb] = true
+	}
+	for verb := Kill; verb <= Rebalance; verb++ {
+		if !listed[verb] {
+			t.Errorf("action %d is not listed", verb)
+		}
+	}
+}
+
+// restart kills the broker unless it is already down, then starts it, and counts as one effect.
+func TestRestart(t *testing.T) {
+	errStuck := errors.New("stuck")
+	for _, tt := range []struct {
+		killErr, wantErr error
+		want             []Verb
+	}{
+		{nil, nil, []Verb{Kill, Back}},
+		{ErrNotRunning, nil, []Verb{Kill, Back}},
+		{errStuck, errStuck, []Verb{Kill}},
+	} {
+		w := &recordingTarget{killErr: tt.killErr}
+		status, err := (&Set{World: w}).Do("broker=2 restart")
+		if !errors.Is(err, tt.wantErr) || !slices.Equal(w.done, tt.want) || err == nil && status.Happened != 1 {
+			t.Errorf("kill returns %v: got actions %v, %+v, %v; want %v, %v", tt.killErr, w.done, status, err, tt.want, tt.wantErr)
+		}
+	}
 }
 
 // Request faults and broker faults share one list, and End heals the brokers.
 func TestASetHasDeedsDone(t *testing.T) {
 	w := &recordingTarget{}
 	s := &Set{World: w}
-	for _, text := range []string{"Produce lose=answer", "broker=2 kill"} {
+	for _, text := range []string{"Produce lose=response", "broker=2 kill"} {
 		if _, err := s.Do(text); err != nil {
 			t.Fatal(err)
 		}

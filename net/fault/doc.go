@@ -3,13 +3,15 @@
 // A request fault is a Rule: an API name, filters, an effect and a frequency.
 //
 //	OffsetCommit group=billing error=REBALANCE_IN_PROGRESS times=1
-//	Produce topic=orders lose=answer every=10
+//	Produce topic=orders lose=response every=10
 //	Fetch client=report-* delay=2s
 //
 // A BrokerFault affects a broker, its disk, a partition leader or a coordinator.
 //
 //	broker=2 kill for=30s
+//	broker=2 isolate
 //	broker=2 disk=full
+//	broker=2 heal
 //	topic=orders partition=3 move
 //
 // A Set holds the faults of one or more brokers. It is passed to a broker at startup

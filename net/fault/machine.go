@@ -11,6 +11,9 @@ import (
 // ErrKilled is the exit reason of a broker that an injected fault has killed.
 var ErrKilled = errors.New("killed on command")
 
+// ErrNotRunning is returned for a fault that requires a running broker.
+var ErrNotRunning = errors.New("the broker is not running")
+
 // waitTimeout bounds the wait for a broker to pause, exit or become ready.
 const waitTimeout = 30 * time.Second
 
@@ -89,7 +92,7 @@ func (m *Machine) Pause() error {
 	p := m.process
 	if p == nil || p.paused != nil {
 		m.mu.Unlock()
-		return errIf(p == nil, errDown)
+		return errIf(p == nil, ErrNotRunning)
 	}
 	h := &pauseRequest{paused: make(chan struct{}), resumed: make(chan struct{})}
 	p.paused = h
@@ -115,7 +118,7 @@ func (m *Machine) Kill() error {
 	p := m.process
 	m.mu.Unlock()
 	if p == nil {
-		return errDown
+		return ErrNotRunning
 	}
 	p.kill(ErrKilled)
 	m.Resume() // the loop takes no more input, so requests sent during the pause are lost
@@ -126,8 +129,6 @@ func (m *Machine) Kill() error {
 		return fmt.Errorf("it has not ended after %v", waitTimeout)
 	}
 }
-
-var errDown = errors.New("it does not run")
 
 func errIf(is bool, err error) error {
 	if is {

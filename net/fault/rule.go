@@ -1,6 +1,7 @@
 package fault
 
 import (
+	"cmp"
 	"fmt"
 	"math"
 	"slices"
@@ -44,7 +45,7 @@ var fields = []string{"topic", "partition", "group", "transaction", "client", "b
 func Parse(text string) (*Rule, error) {
 	words := strings.Fields(text)
 	if len(words) == 0 {
-		return nil, fmt.Errorf("a fault begins with a request, as in: Produce topic=orders lose=answer")
+		return nil, fmt.Errorf("empty fault: want an API name and an effect, such as Produce topic=orders lose=response")
 	}
 	if isBrokerFault(words) {
 		return nil, errNoWorld
@@ -56,21 +57,34 @@ func Parse(text string) (*Rule, error) {
 	}
 	given := map[string]bool{}
 	for _, word := range words[1:] {
-		field, value, _ := strings.Cut(word, "=")
-		switch {
-		case !slices.Contains(fields, field):
-			return nil, fmt.Errorf("there is no field %q%s; there are %s", field, config.Hint(field, fields), strings.Join(fields, ", "))
-		case value == "":
-			return nil, fmt.Errorf("%s has no value: write %s=…", field, field)
-		case given[field]:
-			return nil, fmt.Errorf("%s is given twice", field)
-		}
-		given[field] = true
-		if err := r.setField(field, value); err != nil {
-			return nil, fmt.Errorf("%s=%s: %w", field, value, err)
+		if err := parseField(word, fields, given, r.setField); err != nil {
+			return nil, err
 		}
 	}
 	return r, r.check(given)
+}
+
+// fieldAliases maps alternative field names to the canonical ones.
+var fieldAliases = map[string]string{"drop": "lose", "latency": "delay"}
+
+// parseField parses one name=value word. It records the field's canonical name in given, and passes
+// that name and the value to set.
+func parseField(word string, valid []string, given map[string]bool, set func(field, value string) error) error {
+	name, value, _ := strings.Cut(word, "=")
+	field := cmp.Or(fieldAliases[name], name)
+	switch {
+	case !slices.Contains(valid, field):
+		return fmt.Errorf("unknown field %q%s; valid fields: %s", name, config.Hint(name, valid), strings.Join(valid, ", "))
+	case value == "":
+		return fmt.Errorf("%s has no value: write %s=…", name, name)
+	case given[field]:
+		return fmt.Errorf("%s is given twice", field)
+	}
+	given[field] = true
+	if err := set(field, value); err != nil {
+		return fmt.Errorf("%s: %w", word, err)
+	}
+	return nil
 }
 
 // parseAPIKey returns the key of a client API by name.
@@ -83,7 +97,7 @@ func parseAPIKey(name string) (int16, error) {
 		}
 		names = append(names, described.Name)
 	}
-	return 0, fmt.Errorf("there is no request %q%s", name, config.Hint(name, names))
+	return 0, fmt.Errorf("unknown API %q%s", name, config.Hint(name, names))
 }
 
 func (r *Rule) setField(field, value string) (err error) {
@@ -112,11 +126,11 @@ func (r *Rule) setField(field, value string) (err error) {
 		percent, isPercent := strings.CutSuffix(value, "%")
 		r.probability, err = strconv.ParseFloat(percent, 64)
 		if r.probability /= 100; err != nil || !isPercent || !(r.probability > 0 && r.probability <= 1) {
-			return fmt.Errorf("a part of the requests like 10%% is wanted")
+			return fmt.Errorf("want a percentage such as 10%%")
 		}
 	case "seed":
 		if r.seed, err = strconv.ParseUint(value, 10, 64); err != nil {
-			return fmt.Errorf("a number from 0 on is wanted")
+			return fmt.Errorf("want an integer >= 0")
 		}
 	case "error":
 		r.fault.Error, err = parseErrorCode(value)
@@ -124,15 +138,15 @@ func (r *Rule) setField(field, value string) (err error) {
 		r.fault.Delay, err = parseDuration(value)
 	case "throttle":
 		r.fault.Throttle, err = parseDuration(value)
-		r.fault.Throttled = func(answer protocol.Message) { throttleField(answer).SetInt(r.fault.Throttle.Milliseconds()) }
+		r.fault.Throttled = func(response protocol.Message) { throttleField(response).SetInt(r.fault.Throttle.Milliseconds()) }
 	case "lose":
 		switch value {
 		case "request":
 			r.fault.Lost = true
-		case "answer":
+		case "response", "answer":
 			r.fault.AnswerLost = true
 		default:
-			return fmt.Errorf("a request or an answer can be lost")
+			return fmt.Errorf("want request or response")
 		}
 	}
 	return err
@@ -141,7 +155,7 @@ func (r *Rule) setField(field, value string) (err error) {
 func parseDuration(text string) (time.Duration, error) {
 	d, err := time.ParseDuration(text)
 	if err != nil || d < time.Millisecond || d > durationMax {
-		return 0, fmt.Errorf("a time like 2s or 500ms is wanted")
+		return 0, fmt.Errorf("want a duration such as 2s or 500ms")
 	}
 	return d, nil
 }
@@ -152,7 +166,7 @@ const durationMax = math.MaxInt32 * time.Millisecond
 func parseNumber(text string, least int32) (int32, error) {
 	n, err := strconv.ParseInt(text, 10, 32)
 	if err != nil || int32(n) < least {
-		return 0, fmt.Errorf("a number from %d on is wanted", least)
+		return 0, fmt.Errorf("want an integer >= %d", least)
 	}
 	return int32(n), nil
 }
@@ -174,7 +188,7 @@ func parseErrorCode(text string) (protocol.Error, error) {
 		}
 		names = append(names, e.Name())
 	}
-	return 0, fmt.Errorf("there is no such error%s", config.Hint(strings.ToUpper(text), names))
+	return 0, fmt.Errorf("unknown error code%s", config.Hint(strings.ToUpper(text), names))
 }
 
 // check validates the combination of fields.
@@ -183,27 +197,27 @@ func (r *Rule) check(given map[string]bool) error {
 	f := &r.fault
 	switch {
 	case f.Error == protocol.ErrNone && f.Delay == 0 && !f.Lost && !f.AnswerLost && f.Throttle == 0:
-		return fmt.Errorf("nothing happens: add error=…, delay=…, lose=… or throttle=…")
+		return fmt.Errorf("the fault has no effect: add error=…, delay=…, lose=… or throttle=…")
 	case f.Error != protocol.ErrNone && f.Lost:
-		return fmt.Errorf("a request that is lost has no error: leave out error or lose")
+		return fmt.Errorf("error= cannot be combined with lose=request")
 	case f.Throttle > 0 && (f.Lost || f.AnswerLost):
-		return fmt.Errorf("throttle needs an answer that says so: leave out lose")
+		return fmt.Errorf("throttle= cannot be combined with lose=: the throttle time is sent in the response")
 	case f.Throttle > 0 && !throttleField(protocol.NewResponse(r.key)).IsValid():
-		return fmt.Errorf("answers to %s say nothing of throttling", described.Name)
+		return fmt.Errorf("%s responses have no throttle time", described.Name)
 	case given["every"] && given["chance"]:
-		return fmt.Errorf("it happens to every so many requests or by chance: leave out every or chance")
+		return fmt.Errorf("every= cannot be combined with chance=")
 	case given["seed"] && !given["chance"]:
-		return fmt.Errorf("seed needs a chance")
+		return fmt.Errorf("seed= requires chance=")
 	case given["partition"] && !given["topic"]:
-		return fmt.Errorf("partition needs a topic")
+		return fmt.Errorf("partition= requires topic=")
 	}
 	for _, t := range r.resources {
 		named, partitions := requestNamesResource(r.key, t.kind)
 		switch {
 		case !named:
-			return fmt.Errorf("%s names no %s", described.Name, resourceNames[t.kind])
+			return fmt.Errorf("%s requests do not name a %s", described.Name, resourceNames[t.kind])
 		case r.partition >= 0 && t.kind == api.ResourceTopic && !partitions:
-			return fmt.Errorf("%s names topics, and no partitions", described.Name)
+			return fmt.Errorf("%s requests name topics but not partitions", described.Name)
 		}
 	}
 	return nil

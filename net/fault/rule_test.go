@@ -1,6 +1,7 @@
 package fault
 
 import (
+	"reflect"
 	"slices"
 	"testing"
 	"time"
@@ -13,35 +14,55 @@ import (
 // An invalid request fault yields an error with a suggestion.
 func TestParseRefuses(t *testing.T) {
 	for text, want := range map[string]string{
-		"":                                         "a fault begins with a request, as in: Produce topic=orders lose=answer",
-		"Prodcue lose=answer":                      `there is no request "Prodcue"; the nearest is Produce`,
-		"AlterPartition lose=answer":               `there is no request "AlterPartition"; the nearest is AlterPartitionReassignments`,
-		"Produce topc=a lose=answer":               `there is no field "topc"; the nearest is topic; there are topic, partition, group, transaction, client, broker, error, delay, lose, throttle, times, every, chance, seed`,
-		"Produce topic= lose=answer":               "topic has no value: write topic=…",
-		"Produce lose=answer lose=request":         "lose is given twice",
-		"Produce lose=all":                         "lose=all: a request or an answer can be lost",
-		"Produce error=NOT_LEADER_OR_FOLOWER":      "error=NOT_LEADER_OR_FOLOWER: there is no such error; the nearest is NOT_LEADER_OR_FOLLOWER",
-		"Produce error=0":                          "error=0: there is no such error",
-		"Produce delay=2":                          "delay=2: a time like 2s or 500ms is wanted",
-		"Produce delay=-2s":                        "delay=-2s: a time like 2s or 500ms is wanted",
-		"Produce error=6 times=0":                  "times=0: a number from 1 on is wanted",
-		"Produce topic=a":                          "nothing happens: add error=…, delay=…, lose=… or throttle=…",
-		"Produce error=6 lose=request":             "a request that is lost has no error: leave out error or lose",
-		"Produce throttle=2s lose=answer":          "throttle needs an answer that says so: leave out lose",
-		"SaslHandshake throttle=2s":                "answers to SaslHandshake say nothing of throttling",
-		"ExpireDelegationToken throttle=2s":        `there is no request "ExpireDelegationToken"`,
-		"Produce error=6 chance=10":                "chance=10: a part of the requests like 10% is wanted",
-		"Produce error=6 chance=0%":                "chance=0%: a part of the requests like 10% is wanted",
-		"Produce error=6 chance=NaN%":              "chance=NaN%: a part of the requests like 10% is wanted",
-		"Produce error=6 chance=10% every=2":       "it happens to every so many requests or by chance: leave out every or chance",
-		"Produce error=6 seed=2":                   "seed needs a chance",
-		"Produce partition=1 error=6":              "partition needs a topic",
-		"Produce group=a error=6":                  "Produce names no group",
-		"EndTxn topic=a error=6":                   "EndTxn names no topic",
-		"CreateTopics topic=a partition=1 error=6": "CreateTopics names topics, and no partitions",
+		"":                                         "empty fault: want an API name and an effect, such as Produce topic=orders lose=response",
+		"Prodcue lose=response":                    `unknown API "Prodcue"; the nearest is Produce`,
+		"AlterPartition lose=response":             `unknown API "AlterPartition"; the nearest is AlterPartitionReassignments`,
+		"Produce topc=a lose=response":             `unknown field "topc"; the nearest is topic; valid fields: topic, partition, group, transaction, client, broker, error, delay, lose, throttle, times, every, chance, seed`,
+		"Produce topic= lose=response":             "topic has no value: write topic=…",
+		"Produce lose=response lose=request":       "lose is given twice",
+		"Produce lose=response drop=request":       "lose is given twice",
+		"Produce latency=2":                        "latency=2: want a duration such as 2s or 500ms",
+		"Produce lose=all":                         "lose=all: want request or response",
+		"Produce error=NOT_LEADER_OR_FOLOWER":      "error=NOT_LEADER_OR_FOLOWER: unknown error code; the nearest is NOT_LEADER_OR_FOLLOWER",
+		"Produce error=0":                          "error=0: unknown error code",
+		"Produce delay=2":                          "delay=2: want a duration such as 2s or 500ms",
+		"Produce delay=-2s":                        "delay=-2s: want a duration such as 2s or 500ms",
+		"Produce error=6 times=0":                  "times=0: want an integer >= 1",
+		"Produce topic=a":                          "the fault has no effect: add error=…, delay=…, lose=… or throttle=…",
+		"Produce error=6 lose=request":             "error= cannot be combined with lose=request",
+		"Produce throttle=2s lose=response":        "throttle= cannot be combined with lose=: the throttle time is sent in the response",
+		"SaslHandshake throttle=2s":                "SaslHandshake responses have no throttle time",
+		"ExpireDelegationToken throttle=2s":        `unknown API "ExpireDelegationToken"`,
+		"Produce error=6 chance=10":                "chance=10: want a percentage such as 10%",
+		"Produce error=6 chance=0%":                "chance=0%: want a percentage such as 10%",
+		"Produce error=6 chance=NaN%":              "chance=NaN%: want a percentage such as 10%",
+		"Produce error=6 chance=10% every=2":       "every= cannot be combined with chance=",
+		"Produce error=6 seed=2":                   "seed= requires chance=",
+		"Produce partition=1 error=6":              "partition= requires topic=",
+		"Produce group=a error=6":                  "Produce requests do not name a group",
+		"EndTxn topic=a error=6":                   "EndTxn requests do not name a topic",
+		"CreateTopics topic=a partition=1 error=6": "CreateTopics requests name topics but not partitions",
 	} {
 		if _, err := Parse(text); err == nil || err.Error() != want {
 			t.Errorf("%q: %v\nwant %s", text, err, want)
+		}
+	}
+}
+
+// An alias parses to the same rule as the canonical spelling, and the text is kept as written.
+func TestRuleAliases(t *testing.T) {
+	for text, want := range map[string]api.Fault{
+		"Produce lose=response": {AnswerLost: true},
+		"Produce lose=answer":   {AnswerLost: true},
+		"Produce drop=response": {AnswerLost: true},
+		"Produce lose=request":  {Lost: true},
+		"Produce drop=request":  {Lost: true},
+		"Produce delay=2s":      {Delay: 2 * time.Second},
+		"Produce latency=2s":    {Delay: 2 * time.Second},
+	} {
+		r, err := Parse(text)
+		if err != nil || r.Text != text || !reflect.DeepEqual(r.fault, want) {
+			t.Errorf("%q: got %+v, %v; want %+v", text, r, err, want)
 		}
 	}
 }
@@ -102,7 +123,7 @@ func TestFaultsAreAboutRequests(t *testing.T) {
 		"OffsetCommit client=report delay=1s":                   false,
 		"OffsetCommit broker=2 delay=1s":                        true,
 		"OffsetCommit broker=1 delay=1s":                        false,
-		"OffsetCommit topic=* client=* broker=2 lose=answer":    true,
+		"OffsetCommit topic=* client=* broker=2 lose=response":  true,
 		"OffsetCommit group=billing topic=orders error=16":      true,
 		"OffsetCommit topic=orders partition=3 group=* error=3": true,
 	} {
@@ -139,7 +160,7 @@ func TestErrorsBelongToThings(t *testing.T) {
 
 // The first matching fault applies, up to its limit, and List reports the counts.
 func TestFaultsHappenSoOften(t *testing.T) {
-	s := newSet(t, "Produce lose=answer times=2", "Produce delay=2s every=3")
+	s := newSet(t, "Produce lose=response times=2", "Produce delay=2s every=3")
 	var got []time.Duration
 	for range 8 {
 		switch fault := (testRequest{key: protocol.KeyProduce}).chooseFault(s); {
@@ -154,7 +175,7 @@ func TestFaultsHappenSoOften(t *testing.T) {
 	if want := []time.Duration{-1, -1, 0, 0, 2 * time.Second, 0, 0, 2 * time.Second}; !slices.Equal(got, want) {
 		t.Errorf("%v, want %v", got, want)
 	}
-	want := []Status{{1, "Produce lose=answer times=2", 2, 2}, {2, "Produce delay=2s every=3", 6, 2}}
+	want := []Status{{1, "Produce lose=response times=2", 2, 2}, {2, "Produce delay=2s every=3", 6, 2}}
 	if all := s.List(); !slices.Equal(all, want) {
 		t.Errorf("%v, want %v", all, want)
 	}
@@ -174,8 +195,8 @@ func TestFaultsHappenByChance(t *testing.T) {
 		}
 		return all
 	}
-	first := drawn("Produce lose=answer chance=10% seed=7")
-	if !slices.Equal(first, drawn("Produce lose=answer chance=10% seed=7")) || slices.Equal(first, drawn("Produce lose=answer chance=10% seed=8")) {
+	first := drawn("Produce lose=response chance=10% seed=7")
+	if !slices.Equal(first, drawn("Produce lose=response chance=10% seed=7")) || slices.Equal(first, drawn("Produce lose=response chance=10% seed=8")) {
 		t.Error("the seed does not decide")
 	}
 	happened := 0
@@ -187,7 +208,7 @@ func TestFaultsHappenByChance(t *testing.T) {
 	if happened < 70 || happened > 130 {
 		t.Errorf("10%% of %d requests are %d", requests, happened)
 	}
-	if slices.Contains(drawn("Produce lose=answer chance=100%"), false) {
+	if slices.Contains(drawn("Produce lose=response chance=100%"), false) {
 		t.Error("100% are not all")
 	}
 }

@@ -76,7 +76,7 @@ func (s *Set) Do(text string) (Status, error) {
 	if s.World == nil {
 		return Status{}, errNoWorld
 	}
-	if err := s.World.Do(d); err != nil {
+	if err := s.apply(d); err != nil {
 		return Status{}, fmt.Errorf("%s: %w", d.Text, err)
 	}
 	s.mu.Lock()
@@ -87,7 +87,18 @@ func (s *Set) Do(text string) (Status, error) {
 	return done.status(), nil
 }
 
-var errNoWorld = errors.New("here only requests fail on command, and no brokers")
+// apply passes a broker fault to the World, which sees a restart as Kill followed by Back.
+func (s *Set) apply(d *BrokerFault) error {
+	if d.killFirst {
+		kill := &BrokerFault{Text: d.Text, Verb: Kill, Broker: d.Broker, To: -1, effects: new(atomic.Int64)}
+		if err := s.World.Do(kill); err != nil && !errors.Is(err, ErrNotRunning) {
+			return err
+		}
+	}
+	return s.World.Do(d)
+}
+
+var errNoWorld = errors.New("only request faults are supported here, not broker faults")
 
 // Check validates a fault without injecting it.
 func Check(text string) (err error) {

@@ -53,9 +53,9 @@ func runLifecycleFaults(t *testing.T, b broker, options ...kgo.Opt) {
 		b.Restart()
 		send("and again")
 	}
-	for _, words := range []string{"pause", "cut", "disk=full", "kill"} {
-		b.Fail(words)
-		b.Fail("back")
+	for _, pair := range [][2]string{{"pause", "heal"}, {"isolate", "restart"}, {"disk=full", "back"}, {"kill", "restart"}} {
+		b.Fail(pair[0])
+		b.Fail(pair[1])
 		send("and again")
 	}
 	lost := b.Fail("Produce topic=orders lose=answer times=1")

@@ -56,7 +56,7 @@ func (w faultTarget) selectBrokers(d *fault.BrokerFault) ([]*Broker, error) {
 // inject applies the fault to the broker. It runs between simulation steps.
 func (b *Broker) inject(d *fault.BrokerFault) error {
 	if b.process == nil && d.Verb != fault.Back {
-		return fmt.Errorf("broker %d is not running", b.id)
+		return fmt.Errorf("broker %d: %w", b.id, fault.ErrNotRunning)
 	}
 	b.logf(faultPrefix+"%s", d.Text)
 	switch d.Verb {

@@ -12,66 +12,73 @@ import (
 	"barnabas/net/fault"
 )
 
-const addHelp = `Each FAULT is one word for the shell, so put it in quotes.
+const addHelp = `Quote each FAULT, so that the shell passes it as one argument.
 
-A fault of requests begins with one of the Kafka protocol. Then stands what the request must name, what happens to it, and how often:
+A request fault starts with a Kafka API name, followed by filters, an effect and a frequency:
 
   topic=NAME partition=N group=NAME transaction=ID client=ID broker=N
-                 what the request names, who sends it, and which broker it comes to; * stands for any letters
-  error=NAME     nothing is done, and the request is answered with this error, for the thing that is named
-  delay=TIME     it is served so much later, as 2s or 500ms
-  lose=request   nothing is done, and the connection ends
-  lose=answer    all is done, and the connection ends without an answer
-  throttle=TIME  it is served, and the client is told to wait so long before the next one
-  times=N        it happens so often, and then no more
-  every=N        it happens to every N-th request
-  chance=N%      it happens to so many requests, by chance; seed=N draws others
+                 filters on the request, its client and the broker; * matches any characters
+  error=NAME     do not process the request, and return this error for the matching resource
+  delay=TIME     delay the request, for example by 2s or 500ms (also: latency=TIME)
+  lose=request   close the connection without processing the request (also: drop=request)
+  lose=response  process the request, then close without responding (also: drop=response)
+  throttle=TIME  process the request, and return this throttle time
+  times=N        affect at most N requests
+  every=N        affect every Nth matching request
+  chance=N%      affect this percentage of matching requests at random; seed=N varies the choice
 
-Other faults are of brokers. With for=TIME a fault is over after that time:
+A broker fault affects a process, its network or its disk. With for=TIME it heals after that time:
 
-  broker=N kill  the broker is gone, as by kill -9
-  broker=N pause it stands still
-  broker=N cut   nothing reaches it, and nothing leaves it
-  broker=N disk=full     (or disk=fails, or disk=slow delay=TIME)
-  broker=N back  it runs again, and all is well; without broker=N all of them
-  topic=NAME partition=N move    another broker leads it; to=N says which
-  group=NAME move                another broker coordinates it (transaction=ID move)
-  group=NAME rebalance           a member is taken out, and all join anew
+  broker=N kill                  kill the broker, like kill -9
+  broker=N pause                 suspend it, like SIGSTOP
+  broker=N isolate               partition it from all clients and brokers
+  broker=N disk=full             fail disk operations that need more space
+  broker=N disk=failing          fail all disk operations
+  broker=N disk=slow delay=TIME  delay all disk operations
 
-The broker has to be started with --faults, by the same user on this machine. Of several faults that are about a request the first one that
-was added happens to it.
+These actions take effect once:
+
+  broker=N heal                  end its faults and start it if it is down (default: all brokers)
+  broker=N restart               kill it if it is running, then heal it
+  topic=NAME partition=N move    move the leadership to another broker, or to broker N with to=N
+  group=NAME move                move the group's coordinator (also: transaction=ID move)
+  group=NAME rebalance           remove a member to force a rebalance
+
+The broker must have been started with --faults, by the same user on this machine. If several faults
+match a request, the one that was added first applies.
 
 Examples:
   barnabas fault add 'OffsetCommit group=billing error=REBALANCE_IN_PROGRESS times=1'
-  barnabas fault add 'Produce topic=orders lose=answer times=1'
+  barnabas fault add 'Produce topic=orders lose=response times=1'
   barnabas fault add 'broker=2 kill for=30s'
 
-Exit codes: 0 done, 2 there is no such request, field or error, 1 anything else.
+Exit codes: 0 success, 2 invalid fault, 1 any other error.
 `
 
-const listHelp = `It shows all faults since the start or the last clear, also those that are over, with how many requests they were about and
-how often they happened: to requests, to operations of a disk, or to what a broker that is cut off would have sent or received.
+const listHelp = `Lists all faults since startup or the last clear, including finished ones. REQUESTS counts matching
+requests. HAPPENED counts effects: on requests, on disk operations, or on the traffic of an isolated
+broker.
 
-Exit codes: 0 done, 1 anything else.
+Exit codes: 0 success, 1 error.
 `
 
-const clearHelp = `What a fault delays still comes late. Then all requests are served as ever. Brokers that are gone or stand still come back,
-and their disks and connections are well.
+const clearHelp = `Removes all request faults, restarts killed brokers, resumes paused ones, and heals their disks and
+networks. Requests that are already delayed stay delayed.
 
-Exit codes: 0 done, 1 anything else.
+Exit codes: 0 success, 1 error.
 `
 
-const whereHelp = `The answer is JSON: the address and the token with which a test asks for faults over HTTP. Whoever has the token can have this
-broker fail.
+const whereHelp = `Prints the address and bearer token of the HTTP fault injection API as JSON. Anyone with the token
+can inject faults into this broker.
 
-Exit codes: 0 done, 1 anything else.
+Exit codes: 0 success, 1 error.
 `
 
 // brokerFlags select one of the user's brokers that accept faults.
 type brokerFlags struct{ pid int }
 
 func (f *brokerFlags) register(flags *pflag.FlagSet) {
-	flags.IntVar(&f.pid, "process", 0, "`PID` of the broker that is meant, if several run with --faults")
+	flags.IntVar(&f.pid, "process", 0, "`PID` of the target broker, if several run with --faults")
 }
 
 // findEndpoint returns the fault endpoint of the selected broker.
@@ -93,11 +100,11 @@ func (f *brokerFlags) findEndpoint(p *cli.Program) (Endpoint, error) {
 	}
 	switch {
 	case len(all) == 0:
-		return Endpoint{}, fmt.Errorf("no broker of yours runs with faults on this machine: barnabas start --faults")
+		return Endpoint{}, fmt.Errorf("none of your brokers on this machine has fault injection enabled: run barnabas start --faults")
 	case f.pid == 0:
-		return Endpoint{}, fmt.Errorf("several brokers run with faults: add --process with one of %s", strings.Join(processes, ", "))
+		return Endpoint{}, fmt.Errorf("several brokers have fault injection enabled: add --process with one of %s", strings.Join(processes, ", "))
 	}
-	return Endpoint{}, fmt.Errorf("process %d takes no faults; there are %s", f.pid, strings.Join(processes, ", "))
+	return Endpoint{}, fmt.Errorf("process %d does not accept faults; use one of %s", f.pid, strings.Join(processes, ", "))
 }
 
 func prepareAdd(p *cli.Program, flags *pflag.FlagSet) func() int {
@@ -106,7 +113,7 @@ func prepareAdd(p *cli.Program, flags *pflag.FlagSet) func() int {
 	f.register(flags)
 	return func() int {
 		if flags.NArg() == 0 {
-			return p.FailUsage(path, cli.Usagef("name a fault, as in: %s fault add 'Produce topic=orders lose=answer'", p.Invocation))
+			return p.FailUsage(path, cli.Usagef("missing FAULT; for example: %s fault add 'Produce topic=orders lose=response'", p.Invocation))
 		}
 		for _, text := range flags.Args() { // validate all before adding any
 			if err := fault.Check(text); err != nil {
@@ -177,7 +184,10 @@ func prepareClear(p *cli.Program, flags *pflag.FlagSet) func() int {
 		if err := endpoint.Request(http.MethodDelete, nil, &done); err != nil {
 			return p.Fail(path, err)
 		}
-		return p.Print(fmt.Sprintf("%d faults are over\n", done.Cleared))
+		if done.Cleared == 1 {
+			return p.Print("cleared 1 fault\n")
+		}
+		return p.Print(fmt.Sprintf("cleared %d faults\n", done.Cleared))
 	}
 }
 
@@ -200,11 +210,11 @@ func prepareWhere(p *cli.Program, flags *pflag.FlagSet) func() int {
 func Command() *cli.Command {
 	return &cli.Command{
 		Name:  "fault",
-		Short: "make a broker fail that was started with --faults",
+		Short: "inject faults into a broker started with --faults",
 		Subcommands: []*cli.Command{
 			{
 				Name:        "add",
-				Short:       "make requests, brokers or disks fail",
+				Short:       "inject request, broker or disk faults",
 				Usage:       "FAULT... [flags]",
 				Long:        addHelp,
 				AcceptsArgs: true,
@@ -212,21 +222,21 @@ func Command() *cli.Command {
 			},
 			{
 				Name:    "list",
-				Short:   "show the faults, and how often each happened",
+				Short:   "list the faults and how often each took effect",
 				Usage:   "[flags]",
 				Long:    listHelp,
 				Prepare: prepareList,
 			},
 			{
 				Name:    "clear",
-				Short:   "end all faults",
+				Short:   "remove all faults and heal all brokers",
 				Usage:   "[flags]",
 				Long:    clearHelp,
 				Prepare: prepareClear,
 			},
 			{
 				Name:    "where",
-				Short:   "show where a test asks for faults over HTTP",
+				Short:   "print the address and token of the HTTP fault API",
 				Usage:   "[flags]",
 				Long:    whereHelp,
 				Prepare: prepareWhere,

@@ -23,7 +23,7 @@ func EndpointDir(environ []string) (string, error) {
 			}
 		}
 	}
-	return "", errors.New("HOME names no folder, so that there is no place for the token: set it")
+	return "", errors.New("no directory for the fault API token: set HOME to an absolute path")
 }
 
 // FindEndpoints returns the endpoints of the user's running brokers, and removes stale files.

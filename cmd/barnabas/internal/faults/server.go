@@ -121,9 +121,9 @@ func (c *Server) requireToken(next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		switch {
 		case r.Header.Get("Origin") != "" || r.Header.Get("Sec-Fetch-Site") != "":
-			respondError(w, http.StatusForbidden, "web pages are not served")
+			respondError(w, http.StatusForbidden, "requests from web pages are not allowed")
 		case subtle.ConstantTimeCompare([]byte(r.Header.Get("Authorization")), wanted) != 1:
-			respondError(w, http.StatusUnauthorized, "send the header Authorization: Bearer TOKEN, with the token of "+c.File)
+			respondError(w, http.StatusUnauthorized, "send the header Authorization: Bearer TOKEN, with the token from "+c.File)
 		default:
 			r.Body = http.MaxBytesReader(w, r.Body, maxBodyBytes)
 			next.ServeHTTP(w, r)
@@ -172,7 +172,7 @@ func handler(set *fault.Set) http.Handler {
 	mux.HandleFunc("POST /faults", func(w http.ResponseWriter, r *http.Request) {
 		var request AddRequest
 		if err := json.NewDecoder(r.Body).Decode(&request); err != nil {
-			respondError(w, http.StatusBadRequest, fmt.Sprintf(`a body like {"fault": "Produce lose=answer"} is wanted: %v`, err))
+			respondError(w, http.StatusBadRequest, fmt.Sprintf(`invalid body, want JSON such as {"fault": "Produce lose=response"}: %v`, err))
 			return
 		}
 		done, err := set.Do(request.Fault)

@@ -64,8 +64,8 @@ func TestFind(t *testing.T) {
 	if err := all[0].Request(http.MethodPost, AddRequest{"Produce lose=answer"}, &added); err != nil || added.Number != 1 {
 		t.Errorf("%v, %v", added, err)
 	}
-	if err := all[0].Request(http.MethodPost, AddRequest{"Produce"}, &added); err == nil || !strings.Contains(err.Error(), "nothing happens") {
-		t.Errorf("what is wrong is not said: %v", err)
+	if err := all[0].Request(http.MethodPost, AddRequest{"Produce"}, &added); err == nil || !strings.Contains(err.Error(), "the fault has no effect") {
+		t.Errorf("invalid fault: got error %v", err)
 	}
 	text, err := os.ReadFile(c.File)
 	if err != nil {
@@ -73,7 +73,7 @@ func TestFind(t *testing.T) {
 	}
 	c.Close()
 	if _, err := os.Stat(c.File); err == nil {
-		t.Error("the file stays")
+		t.Error("Close did not remove the endpoint file")
 	}
 	if err := os.WriteFile(c.File, text, 0o600); err != nil {
 		t.Fatal(err)
@@ -82,7 +82,7 @@ func TestFind(t *testing.T) {
 		t.Errorf("%v, %v", all, err)
 	}
 	if _, err := os.Stat(c.File); err == nil {
-		t.Error("the file of a broker that is gone stays")
+		t.Error("the stale endpoint file was not removed")
 	}
 }
 
@@ -95,14 +95,14 @@ func TestFaultsFromElsewhere(t *testing.T) {
 	}
 	defer c.Close()
 	if !strings.HasPrefix(c.Address, "127.0.0.1:") {
-		t.Errorf("the file says %s", c.Address)
+		t.Errorf("published address: got %s, want loopback", c.Address)
 	}
 	if all, err := FindEndpoints(dir); err != nil || len(all) != 1 {
 		t.Errorf("%v, %v", all, err)
 	}
-	stranger := c.Endpoint
-	stranger.Token = "guessed"
-	if err := stranger.Request(http.MethodGet, nil, new([]any)); err == nil || !strings.Contains(err.Error(), "Authorization") {
+	unauthorized := c.Endpoint
+	unauthorized.Token = "guessed"
+	if err := unauthorized.Request(http.MethodGet, nil, new([]any)); err == nil || !strings.Contains(err.Error(), "Authorization") {
 		t.Errorf("without the token: %v", err)
 	}
 }
