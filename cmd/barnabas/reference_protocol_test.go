@@ -30,12 +30,12 @@ func protocolReference() string {
 	var b strings.Builder
 	b.WriteString(generatedHeader + `# Protocol
 
-Barnabas speaks the protocol of Apache Kafka 4.3. The column "Served" has the versions of each request that a broker announces
-and serves. If a client sends another request or version, the broker closes the connection. The head of each file in ` + "`core/api`" + `
-says how it answers a request. ` + "`core/protocol/definitions`" + ` describes all requests and responses, also those that are not served.
+Barnabas implements the protocol of Apache Kafka 4.3. The column "Served" has the versions of each request that a broker advertises
+and supports. If a client sends another request or version, the broker closes the connection. The first comment of each file in ` + "`core/api`" + `
+describes how the request is handled. ` + "`core/protocol/definitions`" + ` describes all requests and responses, including unsupported ones.
 
-The listener of a controller serves the requests that nodes send each other (` + "`core/cluster.go`" + `). It also serves admin clients that
-connect to controllers, as Kafka's tools do with ` + "`--bootstrap-controller`" + ` (` + "`core/admins.go`" + `).
+A controller listener serves the requests that nodes send each other (` + "`core/controller_listener.go`" + `). It also serves admin clients that
+connect to controllers, as Kafka's tools do with ` + "`--bootstrap-controller`" + ` (` + "`core/controller_admin.go`" + `).
 
 A broker forwards a request that the controller decides in an Envelope (KIP-590), with the client's principal and address. Only a
 controller's listener serves Envelope, to principals with ClusterAction. The controller authorizes the embedded request, and a
@@ -73,8 +73,8 @@ records and snapshots of ` + "`__cluster_metadata`" + `, and the keys and values
 	b.WriteString(`
 ## Clients
 
-What works with which client. CI tries every row with the real binary (` + "`cmd/barnabas/compat/clients/matrix/run`" + `). An empty field was not
-tried, mostly because the client lacks the feature. kcat, which is librdkafka, has tests of its own, with every combination of
+This table shows which features work with which client. CI tests every row against the real binary (` + "`cmd/barnabas/compat/clients/matrix/run`" + `). An empty cell was not
+tested, mostly because the client lacks the feature. kcat, which is librdkafka, has its own tests, with every combination of
 acks, codec and idempotence (` + "`.ci/parts/40-kcat`" + `).
 
 `)

@@ -15,26 +15,26 @@ func settingsReference() string {
 	var b strings.Builder
 	b.WriteString(generatedHeader + `# Settings
 
-If Kafka has a setting, it has the same name here. A value can stand in several places, and the last of these counts:
+Configs have the same names as in Kafka. These are the sources of a value, in increasing order of precedence:
 
 1. the default in the table below
 2. a file of ` + "`key=value`" + ` lines (` + "`--config server.properties`" + `)
 3. the environment (` + "`BARNABAS_NUM_PARTITIONS`" + ` is ` + "`num.partitions`" + `)
 4. ` + "`--set key=value`" + `, and flags such as ` + "`--data`" + `
 
-` + "`barnabas config show --origin`" + ` says what a start would run with, and where each value comes from.
-` + "`barnabas config describe`" + ` asks a running broker.
+` + "`barnabas config show --origin`" + ` prints the config that a start would use, and the source of each value.
+` + "`barnabas config describe`" + ` queries a running broker.
 
-If a setting of Kafka's has no effect here, the broker warns of it once. It refuses an unknown setting, and names the nearest
-one. In a file an unknown setting is only a warning, since such files may also have settings of vendors and plug-ins.
+The broker warns once about a Kafka config that has no effect here. It rejects an unknown config and suggests the closest name.
+In a file, an unknown config is only a warning, because such files may contain the configs of vendors and plug-ins.
 
 A config that restricts access in Kafka takes effect or is rejected; see [SECURITY](SECURITY.md#kafkas-security-configs).
 
-Passwords are never shown: not by DescribeConfigs, in the log, or by a command. The same holds for values of unknown settings.
+Passwords and the values of unknown configs never appear in DescribeConfigs responses, logs or command output.
 
-## Of brokers
+## Broker configs
 
-| Setting | Type | Default | Takes | Changes while running | Meaning |
+| Config | Type | Default | Valid values | Dynamic | Meaning |
 |---|---|---|---|---|---|
 `)
 	for _, r := range config.Rows() {
@@ -49,13 +49,13 @@ Passwords are never shown: not by DescribeConfigs, in the log, or by a command. 
 		markdownRow(&b, name, r.Rule.Type.Name(), inlineCode(r.Default), r.Rule.ValidValues(), changes, r.Meaning)
 	}
 	b.WriteString(`
-## Of topics
+## Topic configs
 
-` + "`barnabas topic create NAME -c key=value`" + ` and ` + "`barnabas topic alter NAME --set key=value`" + ` give a topic settings of its own.
-Otherwise the broker's setting in the same row counts, if there is one. A topic accepts and keeps every setting of Kafka's;
-some have no effect here.
+` + "`barnabas topic create NAME -c key=value`" + ` and ` + "`barnabas topic alter NAME --set key=value`" + ` override a config for one topic.
+Without an override, the broker config in the same row applies, if there is one. Every Kafka topic config is accepted and stored,
+but some have no effect.
 
-| Setting | Type | Default | Takes | Else the broker's | Meaning |
+| Config | Type | Default | Valid values | Broker default | Meaning |
 |---|---|---|---|---|---|
 `)
 	for _, r := range config.TopicRows() {
@@ -66,12 +66,12 @@ some have no effect here.
 		markdownRow(&b, inlineCode(r.Name), r.Rule.Type.Name(), inlineCode(r.Default), r.Rule.ValidValues(), strings.Join(broker, ", "), r.Meaning())
 	}
 	b.WriteString(`
-## Of groups
+## Group configs
 
-` + "`barnabas config alter --group NAME --set KEY=VALUE`" + ` gives a group settings of its own, as ` + "`kafka-configs.sh --entity-type groups`" + `
-does. The group need not exist yet. Its members follow them from their next heartbeat on.
+` + "`barnabas config alter --group NAME --set KEY=VALUE`" + ` overrides a config for one group, as ` + "`kafka-configs.sh --entity-type groups`" + `
+does. The group does not have to exist yet. The change applies from each member's next heartbeat.
 
-| Setting | Type | Takes | Default, or the broker's | Meaning |
+| Config | Type | Valid values | Default, or broker config | Meaning |
 |---|---|---|---|---|
 `)
 	for _, r := range config.GroupRows() {
@@ -81,7 +81,7 @@ does. The group need not exist yet. Its members follow them from their next hear
 		}
 		markdownRow(&b, inlineCode(r.Name), r.Rule.Type.Name(), r.Rule.ValidValues(), inlineCode(otherwise), r.Meaning())
 	}
-	b.WriteString("\n## Of Kafka's brokers, without effect here\n\n")
+	b.WriteString("\n## Kafka broker configs that have no effect\n\n")
 	for _, name := range config.IgnoredConfigs() {
 		b.WriteString("- " + inlineCode(name) + "\n")
 	}
@@ -93,18 +93,18 @@ func metricsReference() string {
 	var b strings.Builder
 	b.WriteString(generatedHeader + `# Metrics
 
-` + "`barnabas start --metrics-listen localhost:9644`" + ` serves four pages over HTTP, without authentication
-(see [SECURITY](SECURITY.md#metrics) for other machines). They are there from the
-beginning of a start, before the broker recovers, until the process ends:
+` + "`barnabas start --metrics-listen localhost:9644`" + ` serves four endpoints over HTTP, without authentication
+(see [SECURITY](SECURITY.md#metrics) for other machines). They are available from
+before recovery until the process exits:
 
-- ` + "`/metrics`" + ` has the series below in Prometheus' text format, and those of Go and the process (` + "`go_…`, `process_…`" + `).
-- ` + "`/livez`" + ` answers 200 as long as the broker works or recovers, and 503 when it hangs.
-- ` + "`/readyz`" + ` answers 200 when clients are served. Otherwise it answers 503 and says why. With a full disk it still answers
+- ` + "`/metrics`" + ` serves the metrics below in Prometheus text format, and the standard Go and process metrics (` + "`go_…`, `process_…`" + `).
+- ` + "`/livez`" + ` returns 200 while the broker is running or recovering, and 503 if it hangs.
+- ` + "`/readyz`" + ` returns 200 while clients are served, and otherwise 503 with the reason. With a full disk it still returns
   200, since clients must reach the broker to read and to delete. Watch ` + "`barnabas_produce_errors_total`" + ` for that.
-- ` + "`/queues`" + ` has a line of JSON for each partition that a share group reads here, with the records that are tried again and again.
+- ` + "`/queues`" + ` returns one line of JSON for each share partition on this broker, with the records that keep being redelivered.
   ` + "`barnabas group stuck GROUP`" + ` shows them.
 
-The number of series is bounded: no label names a client, and topics beyond the first 200 share one series, ` + "`topic=\"*\"`" + `.
+The number of series is bounded: no label identifies a client, and topics beyond the first 200 share one series, ` + "`topic=\"*\"`" + `.
 
 | Series | Type | Labels | Meaning |
 |---|---|---|---|

@@ -49,7 +49,7 @@ func (f *startFlags) withTLS(pairs []config.Pair) ([]config.Pair, error) {
 	}
 	settings, _, err := config.Parse(pairs)
 	if err != nil {
-		return pairs, nil //nolint:nilerr // who reads the pairs next finds the same, and tells
+		return pairs, nil //nolint:nilerr // the caller parses the pairs again and reports the error
 	}
 	if isGiven("admin.password", "admin.password.file") < 0 {
 		password, err := f.adminPassword(settings.DataDir())
