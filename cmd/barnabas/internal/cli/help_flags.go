@@ -2,6 +2,7 @@ package cli
 
 import (
 	"fmt"
+	"regexp"
 	"strings"
 	"unicode/utf8"
 
@@ -13,6 +14,9 @@ const HelpWidth = 100
 
 // maxHangingIndent bounds the indentation of continuation lines, so that text has room after it.
 const maxHangingIndent = 50
+
+// wrapUnit matches text that stays on one line: a word, with a preceding "(default:" or "(env".
+var wrapUnit = regexp.MustCompile(`(?:\((?:default:|env) )?\S+`)
 
 // flagsHelp lists the visible flags with their descriptions and defaults. Unlike pflag's own
 // listing, it omits Go type names and the zero and sentinel values that mean "not set".
@@ -92,7 +96,7 @@ func wrapAfter(prefix, text string) string {
 	var b strings.Builder
 	b.WriteString(prefix)
 	column := indent
-	for i, word := range strings.Fields(text) {
+	for i, word := range wrapUnit.FindAllString(text, -1) {
 		length := utf8.RuneCountInString(word)
 		switch {
 		case i == 0:
