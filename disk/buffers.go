@@ -87,7 +87,7 @@ func (m *bufferAllocator) grow(c int) {
 // mmapAnonymous returns a new anonymous mapping.
 func mmapAnonymous(size int) []byte {
 	p, err := unix.Mmap(-1, 0, size, unix.PROT_READ|unix.PROT_WRITE, unix.MAP_ANON|unix.MAP_PRIVATE)
-	assert.That(err == nil, "the system gives memory")
+	assert.That(err == nil, "anonymous memory can be mapped")
 	return p
 }
 
@@ -97,7 +97,7 @@ func (m *bufferAllocator) release(p []byte) {
 	defer m.mutex.Unlock()
 	start := unsafe.SliceData(p)
 	c, ok := m.used[start]
-	assert.That(ok, "a buffer is freed once, and whole")
+	assert.That(ok, "a buffer is freed exactly once, in full")
 	delete(m.used, start)
 	p = unsafe.Slice(start, env.BlockBytes<<c)
 	if len(p) > slabBytes {

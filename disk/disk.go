@@ -70,7 +70,7 @@ func New(loop *task.Loop, post func(task.Input), options Options) *Disk {
 	d.description, d.direct = describe(options.Dir, options.Buffered)
 	if options.Ring {
 		if err := d.openRing(); err != nil && options.Say != nil {
-			options.Say(fmt.Sprintf("the disk does without io_uring: %v", err))
+			options.Say(fmt.Sprintf("not using io_uring: %v", err))
 		}
 	}
 	return d
@@ -79,7 +79,7 @@ func New(loop *task.Loop, post func(task.Input), options Options) *Disk {
 // openRing enables io_uring, or returns the reason why it is unavailable.
 func (d *Disk) openRing() (err error) {
 	if !d.direct {
-		return fmt.Errorf("the data folder is on %s, which takes no direct writes", d.description.FileSystem)
+		return fmt.Errorf("the data directory is on %s, which does not support direct I/O", d.description.FileSystem)
 	}
 	if d.ring, err = newRing(d); err != nil {
 		return err
@@ -164,7 +164,7 @@ func (d *Disk) List(dir string) *task.Pending[[]string] {
 
 // MakeFolder creates the directory and its parents.
 func (d *Disk) MakeFolder(dir string) *task.Pending[task.Done] {
-	o := d.newRequest("make folder", (*request).mkdir)
+	o := d.newRequest("create directory", (*request).mkdir)
 	o.path = orCurrentDir(dir)
 	return o.start(&d.work)
 }
@@ -185,7 +185,7 @@ func (d *Disk) Remove(path string) *task.Pending[task.Done] {
 
 // SyncDir makes creations, renames and removals in the directory durable.
 func (d *Disk) SyncDir(dir string) *task.Pending[task.Done] {
-	o := d.newRequest("sync folder", (*request).syncDir)
+	o := d.newRequest("sync directory", (*request).syncDir)
 	o.path = orCurrentDir(dir)
 	return o.start(&d.syncs)
 }

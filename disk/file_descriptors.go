@@ -11,7 +11,7 @@ import (
 const noDescriptor = -1
 
 // errNotDirect means that the file does not support direct I/O.
-var errNotDirect = errors.New("no direct access here")
+var errNotDirect = errors.New("direct I/O is not supported")
 
 // descriptors holds an open file's descriptors, one per I/O mode. An idle file keeps only the one
 // used last, so that a broker with many files needs few descriptors. The other is opened on demand,

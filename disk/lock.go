@@ -61,7 +61,7 @@ func acquireLock(descriptor int, stopping <-chan struct{}) error {
 		case <-stopping:
 			return lockedError(descriptor)
 		case <-timeout.C:
-			return fmt.Errorf("process %s is dead, and after %v its last writes have not ended: %w",
+			return fmt.Errorf("process %s is dead, but its last writes are still in flight after %v: %w",
 				readOwnerPID(descriptor), lockTimeout, env.ErrLocked)
 		}
 	}

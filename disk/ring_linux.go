@@ -84,7 +84,7 @@ func (r *ring) wakeAndUnlock() {
 	if asleep {
 		one := binary.NativeEndian.AppendUint64(nil, 1)
 		err := retryOnEINTR(func() error { _, err := unix.Write(r.wakeFD, one); return err })
-		assert.That(err == nil, "the bell of io_uring rings")
+		assert.That(err == nil, "the io_uring wakeup eventfd is writable")
 	}
 }
 
@@ -93,7 +93,7 @@ func (r *ring) holdLockFile(descriptor int) error {
 	r.mutex.Lock()
 	defer r.mutex.Unlock()
 	if r.lockFiles == maxRingLockFiles {
-		return fmt.Errorf("io_uring holds %d locks already: %w", maxRingLockFiles, unix.EMFILE)
+		return fmt.Errorf("io_uring already holds %d locks: %w", maxRingLockFiles, unix.EMFILE)
 	}
 	r.lockFiles++
 	return r.uring.registerFile(r.lockFiles-1, descriptor)

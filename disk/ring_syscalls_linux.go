@@ -124,7 +124,7 @@ func (u *uring) init(p *uringParams, files int) (err error) {
 func (u *uring) mmap(offset int64, size int) ([]byte, error) {
 	p, err := unix.Mmap(u.descriptor, offset, size, unix.PROT_READ|unix.PROT_WRITE, unix.MAP_SHARED|unix.MAP_POPULATE)
 	if err != nil {
-		return nil, fmt.Errorf("the memory of io_uring: %w", err)
+		return nil, fmt.Errorf("map the io_uring queues: %w", err)
 	}
 	return p, nil
 }

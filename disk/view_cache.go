@@ -28,7 +28,7 @@ func newViewCache(bytes int64) viewCache {
 		// might cover all of them.
 		BufferItems: 1,
 	})
-	assert.That(err == nil, "ristretto takes these bounds")
+	assert.That(err == nil, "the ristretto configuration is valid")
 	return viewCache{kept}
 }
 

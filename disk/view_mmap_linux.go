@@ -168,7 +168,7 @@ func (m *mappings) detachAll(of inode) (failed error) {
 	m.mutex.Unlock()
 	for _, r := range held {
 		if err := r.replaceWithCopy(); err != nil {
-			failed = fmt.Errorf("a part that is still being sent could not be copied: %w", err)
+			failed = fmt.Errorf("cannot copy a mapped range that is still being sent: %w", err)
 		} else {
 			m.untrack(r)
 		}
@@ -221,7 +221,7 @@ func recoverFault(touch func()) (err error) {
 		switch cause := recover().(type) {
 		case nil:
 		case interface{ Addr() uintptr }:
-			err = fmt.Errorf("no memory at %#x: %w", cause.Addr(), unix.EIO)
+			err = fmt.Errorf("memory fault at %#x: %w", cause.Addr(), unix.EIO)
 		default:
 			panic(cause)
 		}

@@ -91,7 +91,7 @@ func TestAFullDiskRefusesProduceOnly(t *testing.T) {
 	full, room := 0, 0
 	for _, line := range r.logs {
 		full += strings.Count(line, "the disk is full")
-		if room += strings.Count(line, "there is room on the disk again"); room > full {
+		if room += strings.Count(line, "disk space is available again"); room > full {
 			t.Fatalf("%q", r.logs)
 		}
 	}

@@ -11,12 +11,12 @@ func (d *Directory) Audit(a *assert.Audit) {
 		return
 	}
 	if len(d.byPartition) != d.logs.Len() {
-		a.Failf("there are %d logs, and %d are found", d.logs.Len(), len(d.byPartition))
+		a.Failf("directory has %d logs, but its partition index has %d", d.logs.Len(), len(d.byPartition))
 	}
 	pending := 0
 	for _, l := range d.logs.All {
 		if d.byPartition[partitionKey{l.TopicID, l.Partition}] != l {
-			a.Failf("%s is not found", l.Name)
+			a.Failf("%s is missing from the partition index", l.Name)
 		}
 		for _, g := range l.large.pending {
 			pending += g.bytes
@@ -24,18 +24,18 @@ func (d *Directory) Audit(a *assert.Audit) {
 		l.audit(a)
 	}
 	if pending != d.large.pendingBytes {
-		a.Failf("%d bytes are to go to files first, and %d are counted", pending, d.large.pendingBytes)
+		a.Failf("pending large append bytes: actual %d, counter %d", pending, d.large.pendingBytes)
 	}
 	d.trash.audit(a)
 	d.readCache.audit(a)
 	if a.Quiet {
 		for o := d.files.lru.next; o != nil && o != &d.files.lru; o = o.next {
 			if o.refs > 0 {
-				a.Failf("%s is still in use by %d", o.path, o.refs)
+				a.Failf("%s is still open with %d references", o.path, o.refs)
 			}
 		}
 		if len(d.backpressure.waiters) > 0 {
-			a.Failf("%d still wait for room in the journal", len(d.backpressure.waiters))
+			a.Failf("%d appends are still waiting for journal capacity", len(d.backpressure.waiters))
 		}
 	}
 	d.journal.Audit(a)
@@ -45,33 +45,33 @@ func (l *Log) audit(a *assert.Audit) {
 	bytes, at := int64(0), record.Offset(-1)
 	for _, s := range l.segments {
 		if s.base < at || s.end < s.base {
-			a.Failf("%s: a segment from %d to %d follows offset %d", l.Name, s.base, s.end, at)
+			a.Failf("%s: segment [%d, %d) follows offset %d", l.Name, s.base, s.end, at)
 		}
 		bytes, at = bytes+int64(s.size), s.end
 	}
 	if bytes != l.bytes {
-		a.Failf("%s: segments have %d bytes, and %d are counted", l.Name, bytes, l.bytes)
+		a.Failf("%s: segment bytes: actual %d, counter %d", l.Name, bytes, l.bytes)
 	}
 	if len(l.segments) > 0 && at != l.end {
-		a.Failf("%s ends at %d, and its last segment at %d", l.Name, l.end, at)
+		a.Failf("%s ends at offset %d, but its last segment ends at %d", l.Name, l.end, at)
 	}
 	if n := len(l.tail); n > 0 && len(l.segments) > 0 {
 		last, s := &l.tail[n-1], l.segments[len(l.segments)-1]
 		if last.end != l.end || last.base >= s.base && last.position+last.bytes != s.size {
-			a.Failf("%s ends at %d, with %d bytes in its last segment, and its last batch at %d, position %d", l.Name,
+			a.Failf("%s ends at offset %d with %d bytes in its last segment, but its last batch ends at offset %d, position %d", l.Name,
 				l.end, s.size, last.end, last.position+last.bytes)
 		}
 	}
 	if l.writeback.syncedEnd > l.writeback.fileEnd || l.writeback.fileEnd > l.end ||
 		l.durableEnd > l.end || l.start > l.end {
-		a.Failf("%s: from %d to %d, stable up to %d, in files up to %d, durably up to %d", l.Name, l.start, l.end,
+		a.Failf("%s: offsets out of order: start %d, end %d, durable end %d, file end %d, synced end %d", l.Name, l.start, l.end,
 			l.durableEnd, l.writeback.fileEnd, l.writeback.syncedEnd)
 	}
 	if l.compaction.pauses < 0 || a.Quiet && l.compaction.pauses > 0 {
-		a.Failf("%s is kept from compaction by %d who read it", l.Name, l.compaction.pauses)
+		a.Failf("%s: compaction is still paused by %d readers", l.Name, l.compaction.pauses)
 	}
 	if a.Quiet && len(l.reads.inflight) > 0 {
-		a.Failf("%s is still being read at %d places", l.Name, len(l.reads.inflight))
+		a.Failf("%s still has %d reads in flight", l.Name, len(l.reads.inflight))
 	}
 	l.epochs.Audit(a, l.Name, l.end)
 	l.producers.Txns.Audit(a, l.Name)
@@ -86,11 +86,11 @@ func (tr *trash) audit(a *assert.Audit) {
 	}
 	for dir, n := range tr.pendingRenames.All {
 		if names[dir] != n {
-			a.Failf("%d files of %s wait for another name, and %d are counted", names[dir], dir, n)
+			a.Failf("%d files of %s await a trash rename, but the counter is %d", names[dir], dir, n)
 		}
 	}
 	if len(names) != tr.pendingRenames.Len() {
-		a.Failf("files of %d folders wait for another name, and %d folders are known", len(names), tr.pendingRenames.Len())
+		a.Failf("%d directories have pending trash renames, but %d are tracked", len(names), tr.pendingRenames.Len())
 	}
 }
 
@@ -98,14 +98,14 @@ func (c *readCache) audit(a *assert.Audit) {
 	bytes := 0
 	for _, r := range c.ranges {
 		if bytes += len(r.memory); r.evicted || r.pins < 0 {
-			a.Failf("a piece of a log is kept in memory that was given back, or that %d use", r.pins)
+			a.Failf("the read cache holds a range that is freed or pinned (%d pins)", r.pins)
 		}
 		if a.Quiet && r.pins > 0 {
-			a.Failf("%d still use a piece of a log in memory, from %d on", r.pins, r.base())
+			a.Failf("%d pins remain on the cached range at offset %d", r.pins, r.base())
 		}
 	}
 	if bytes != c.bytes {
-		a.Failf("%d bytes of logs are in memory, and %d are counted", bytes, c.bytes)
+		a.Failf("read cache bytes: actual %d, counter %d", bytes, c.bytes)
 	}
 }
 

@@ -38,7 +38,7 @@ type backpressureState struct {
 func (l *Log) checkCapacity(size int) error {
 	d := l.directory
 	if limit := d.BatchBytesMax(); size > limit && !l.alwaysSync {
-		return fmt.Errorf("%w: a batch of %d bytes, and the journal takes at most %d: raise journal.max.bytes to eight times what is wanted, and a little",
+		return fmt.Errorf("%w: the batch has %d bytes and the journal accepts at most %d: raise journal.max.bytes to slightly more than eight times the batch size",
 			protocol.ErrMessageTooLarge, size, limit)
 	}
 	if d.stopping {
@@ -99,9 +99,9 @@ func (e *lagError) Unwrap() error { return ErrBusy }
 
 func (e *lagError) Error() string {
 	if e.bytes == 0 {
-		return fmt.Sprintf("%v: %d of them lack a little, and for long", ErrBusy, e.logs)
+		return fmt.Sprintf("%v: %d logs have small but old backlogs", ErrBusy, e.logs)
 	}
-	return fmt.Sprintf("%v: %d bytes are not in them yet", ErrBusy, e.bytes)
+	return fmt.Sprintf("%v: %d bytes await writeback", ErrBusy, e.bytes)
 }
 
 // AwaitCapacity calls f once, in a later step, when an append that failed with ErrBusy should be

@@ -30,7 +30,7 @@ func TestProducersWaitForLogsThatLag(t *testing.T) {
 	for ; err == nil && taken < 400; taken++ { // writeback never gets to run
 		r.step(func() { err = put() })
 	}
-	if !errors.Is(err, ErrBusy) || !strings.Contains(err.Error(), "not in them yet") || taken < 20 || d.BytesUsed() > 8<<20 {
+	if !errors.Is(err, ErrBusy) || !strings.Contains(err.Error(), "bytes await writeback") || taken < 20 || d.BytesUsed() > 8<<20 {
 		t.Fatalf("after %d batches and %d bytes of journal: %v", taken, d.BytesUsed(), err)
 	}
 	r.step(func() { d.AwaitCapacity(func() { told++; err = put() }) })

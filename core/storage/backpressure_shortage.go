@@ -74,7 +74,7 @@ func (d *Directory) beginShortage(want, err error) {
 	if d.IsFull() {
 		d.backpressure.notifyFull()
 	}
-	d.env.Talk.Say(journal.Advice(want) + "; records are taken as long as the journal has room: " + err.Error())
+	d.env.Talk.Say(journal.Advice(want) + "; records are accepted until the journal is full: " + err.Error())
 }
 
 // endShortage records that writeback has succeeded. The shortage continues for as long as it
@@ -84,9 +84,9 @@ func (d *Directory) endShortage() {
 	case d.backpressure.shortage == nil || d.trash.hitShortage:
 		return
 	case errors.Is(d.backpressure.shortage, env.ErrTooManyFiles):
-		d.env.Talk.Say("files can be opened again")
+		d.env.Talk.Say("file descriptors are available again")
 	default:
-		d.env.Talk.Say("there is room on the disk again")
+		d.env.Talk.Say("disk space is available again")
 	}
 	d.backpressure.shortage = nil
 }

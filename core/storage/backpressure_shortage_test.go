@@ -64,7 +64,7 @@ func TestAWantOfDescriptorsIsToldOnce(t *testing.T) {
 		t.Errorf("while it lasts, it says %q", lines)
 	}
 	r.advance(4 * time.Second)
-	if len(lines) != 2 || lines[1] != "files can be opened again" {
+	if len(lines) != 2 || lines[1] != "file descriptors are available again" {
 		t.Errorf("afterwards it says %q", lines)
 	}
 }
@@ -111,7 +111,7 @@ func TestAFullDiskIsToldOnceThatOnlyRemovalsFind(t *testing.T) {
 	}
 	full.End()
 	use()
-	if len(lines) != 2 || lines[1] != "there is room on the disk again" {
+	if len(lines) != 2 || lines[1] != "disk space is available again" {
 		t.Errorf("afterwards it says %q", lines)
 	}
 }

@@ -12,7 +12,7 @@ import (
 // zeros.
 type stateReader struct{ in protocol.Reader }
 
-const stateField = "the checkpoint's state"
+const stateField = "checkpoint state"
 
 func (r *stateReader) Int8() int8         { return r.in.Int8(stateField) }
 func (r *stateReader) Int16() int16       { return r.in.Int16(stateField) }
@@ -24,7 +24,7 @@ func (r *stateReader) Bytes(n int) []byte { return r.in.Raw(n, stateField) }
 func (r *stateReader) Count(minBytes int) int {
 	n := int(uint32(r.Int32()))
 	if n*minBytes > r.in.Remaining() {
-		r.in.Fail(stateField, "a list is longer than what follows")
+		r.in.Fail(stateField, "list length exceeds the remaining bytes")
 		return 0
 	}
 	return n
@@ -44,7 +44,7 @@ func (d *Directory) decode(state []byte) error {
 	r.in.Reset(state, len(state))
 	v := r.Int16()
 	if v < 1 || v > stateVersionTransactions {
-		return fmt.Errorf("the checkpoint's state has version %d, this version reads up to %d: start a newer version on this folder",
+		return fmt.Errorf("the checkpoint state has version %d, but this broker supports up to %d: use a newer version with this directory",
 			v, stateVersionTransactions)
 	}
 	d.compactor.formatInUse = v > stateVersionBase
@@ -146,13 +146,13 @@ func (l *Log) validateDecoded(end record.Offset) error {
 	}
 	for i := range l.tail {
 		if l.tail[i].base != at || l.tail[i].end <= at {
-			return fmt.Errorf("the checkpoint contradicts itself: log %d (%s) has rows up to %d and then one from %d",
+			return fmt.Errorf("inconsistent checkpoint: log %d (%s) has batches up to offset %d, followed by one at %d",
 				l.Number, l.Name, at, l.tail[i].base)
 		}
 		at = l.tail[i].end
 	}
 	if at != end || l.start > end || l.writeback.syncedEnd > end {
-		return fmt.Errorf("the checkpoint contradicts itself: log %d (%s) has rows up to %d and ends at %d",
+		return fmt.Errorf("inconsistent checkpoint: log %d (%s) has batches up to offset %d but ends at %d",
 			l.Number, l.Name, at, end)
 	}
 	return nil

@@ -17,8 +17,8 @@ func TestOneCheckpointIsEnough(t *testing.T) {
 	for _, lost := range []string{"data/journal-0.checkpoint", "data/journal-1.checkpoint"} {
 		other := map[string]string{"data/journal-0.checkpoint": "journal-1.checkpoint", "data/journal-1.checkpoint": "journal-0.checkpoint"}[lost]
 		for name, spoil := range map[string]func(m *simdisk.Machine){
-			"can't be read": func(m *simdisk.Machine) { m.Unreadable(simdisk.Target{Path: lost, Block: 0}) },
-			"is not whole":  func(m *simdisk.Machine) { m.Rewrite(lost, func(p []byte) []byte { p[200] ^= 4; return p }) },
+			"cannot be read": func(m *simdisk.Machine) { m.Unreadable(simdisk.Target{Path: lost, Block: 0}) },
+			"is invalid":     func(m *simdisk.Machine) { m.Rewrite(lost, func(p []byte) []byte { p[200] ^= 4; return p }) },
 		} {
 			c := newCorruptionCampaign(t, false)
 			spoil(c.machine)
@@ -29,7 +29,7 @@ func TestOneCheckpointIsEnough(t *testing.T) {
 					t.Fatalf("%s %s, start %d: outcome %d, %v", lost, name, start, outcome, err)
 				}
 				said := strings.Join(p.logLines, "\n")
-				told := strings.Contains(said, lost[5:]+" "+name) && strings.Contains(said, "goes on from "+other)
+				told := strings.Contains(said, lost[5:]+" "+name) && strings.Contains(said, "recovering from "+other)
 				if told != (start == 0) { // the first start rewrote it
 					t.Errorf("%s %s, start %d: it says %q", lost, name, start, said)
 				}

@@ -207,7 +207,7 @@ func (d *Directory) compactLog(t *task.Task, l *Log) bool {
 		d.journal.Fail(err) // the failed directory sync also covered other files
 	case !errors.Is(err, errStale) && l.compaction.lastError != err.Error():
 		l.compaction.lastError = err.Error()
-		d.env.Talk.Say(fmt.Sprintf("compaction of %s was given up, and will be tried again: %v", l.Name, err))
+		d.env.Talk.Say(fmt.Sprintf("compaction of %s was abandoned and will be retried: %v", l.Name, err))
 	}
 	d.env.Probe.Sometimes(env.ProbeCompactionAborted)
 	return false

@@ -55,7 +55,7 @@ type filterScratch struct {
 
 // errUnreadable means that a batch cannot be decompressed or parsed, so the pass must skip its
 // segment.
-var errUnreadable = errors.New("a batch can't be opened")
+var errUnreadable = errors.New("cannot decode a batch")
 
 // decompress returns the uncompressed records of a batch.
 func (w *filterScratch) decompress(p []byte, h *record.Header) ([]byte, error) {

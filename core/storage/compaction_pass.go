@@ -103,7 +103,7 @@ func (p *compactionPass) buildOffsetMap(t *task.Task) error {
 
 // errCorruptSegment means that a segment was found to be corrupt. The range has been marked, and
 // the segment stays as it is.
-var errCorruptSegment = errors.New("a batch is damaged")
+var errCorruptSegment = errors.New("corrupt batch")
 
 // scannedBatches holds consecutive verified batches of a segment.
 type scannedBatches struct {

@@ -83,7 +83,7 @@ func decodeReplacement(e *journal.Entry) (*replacement, error) {
 	x := &replacement{cleanEnd: readOffset(r), offsetMapEnd: readOffset(r)}
 	n := int(uint16(r.Int16()))
 	if n*segmentKeyBytes > r.in.Remaining() {
-		return nil, fmt.Errorf("%w: %d segments are replaced, and the entry has %d bytes",
+		return nil, fmt.Errorf("%w: %d segments are replaced, but the entry has %d bytes",
 			errInconsistentJournal, n, len(e.Body))
 	}
 	for range n {
@@ -120,7 +120,7 @@ func (l *Log) replace(r *replacement) error {
 	if len(r.replaced) > 0 {
 		at, ok := l.segments.find(r.replaced)
 		if !ok || r.segment.end != l.segments[at+len(r.replaced)-1].end {
-			return fmt.Errorf("%w: %s has not the segments from offset %d on that were replaced",
+			return fmt.Errorf("%w: %s lacks the replaced segments starting at offset %d",
 				errInconsistentJournal, l.Name, r.replaced[0].base)
 		}
 		end := at + len(r.replaced)

@@ -98,7 +98,7 @@ func (w *segmentWriter) writeOutput(t *task.Task, file env.File) error {
 		return nil
 	}
 	if int64(w.position)+int64(len(w.out)) > math.MaxInt32 {
-		return fmt.Errorf("%w: compressed anew, the segment from offset %d on would be too large",
+		return fmt.Errorf("%w: the segment at offset %d would be too large after recompression",
 			errUnreadable, w.segment.base)
 	}
 	for i := range w.outBatches {

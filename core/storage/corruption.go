@@ -64,9 +64,9 @@ func (l *Log) corruptionError(d *corruptRange) error {
 	l.directory.env.Probe.Sometimes(env.ProbeCorruptRangeRejected)
 	reason := d.reason
 	if reason == "" {
-		reason = "found damaged before the last start"
+		reason = "found corrupt before the last restart"
 	}
-	return fmt.Errorf("%w: offsets %d to %d of %s are damaged and offline: %s; records before and after them are served",
+	return fmt.Errorf("%w: offsets %d to %d of %s are corrupt and offline: %s; records before and after them are still served",
 		protocol.ErrKafkaStorageError, d.base, d.end-1, l.Name, reason)
 }
 
@@ -84,7 +84,7 @@ func (l *Log) markCorrupt(base, end record.Offset, reason string) {
 	})
 	l.directory.env.Probe.Sometimes(env.ProbeCorruptRangeFound)
 	l.directory.env.Talk.Say(fmt.Sprintf(
-		"DAMAGED: offsets %d to %d of %s are offline: %s. Nothing was cut; restore the whole data folder from a backup, or let the partition be copied from another replica",
+		"DAMAGED: offsets %d to %d of %s are offline: %s. Nothing was truncated; restore the whole data directory from a backup, or let the partition replicate from another broker",
 		base, end-1, l.Name, reason))
 }
 

@@ -124,7 +124,7 @@ func (x *exploration) recover(left *simdisk.Machine, n uint64, moments []directo
 // the crash, and unsynced data lost with the power.
 func unexpectedWarnings(said []string) (left []string) {
 	for _, line := range said {
-		if !strings.Contains(line, "a crash cut its writing off") && !strings.HasPrefix(line, "LOST: ") {
+		if !strings.Contains(line, "a crash interrupted its write") && !strings.HasPrefix(line, "LOST: ") {
 			left = append(left, line)
 		}
 	}

@@ -275,7 +275,7 @@ func (l *Log) journalCreate(body []byte) {
 
 // Drop deletes the log. Its number is never reused, and its files are removed in the background.
 func (d *Directory) Drop(l *Log) {
-	assert.That(d.logs.At(l.Number) == l, "a log is dropped once")
+	assert.That(d.logs.At(l.Number) == l, "a log is dropped only once")
 	l.appendEntry(journal.Entry{Kind: journal.Drop})
 	d.removeLog(l, pendingSequence)
 	d.assignTrashSequence(l)

@@ -37,7 +37,7 @@ func (d *Directory) Close(t *task.Task) error {
 	}
 	err := d.flushAll(t)
 	if err != nil {
-		err = fmt.Errorf("not everything is in the partition logs, and the journal keeps it: %w", err)
+		err = fmt.Errorf("writeback is incomplete, and the remaining records stay in the journal: %w", err)
 	} else {
 		err = d.export(t)
 	}

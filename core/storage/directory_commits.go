@@ -131,7 +131,7 @@ func (d *Directory) onJournalProgress(m journal.Marks) {
 	d.commits.inFlight = kept
 	d.wakeWorkers()
 	for _, l := range advanced {
-		assert.That(l.durableEnd <= l.end, "the stable end does not pass the end")
+		assert.That(l.durableEnd <= l.end, "the durable end offset does not exceed the log end offset")
 		if l.onDurable != nil {
 			l.onDurable()
 		}

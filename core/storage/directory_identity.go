@@ -50,10 +50,10 @@ func openIdentity(t *task.Task, e env.Env, o Options) (id Identity, version int,
 	case err != nil:
 		err = fmt.Errorf("%s: %w", name, err)
 	case id.NodeID != o.NodeID:
-		err = fmt.Errorf("%s: the folder is node %d's, this is node %d: set node.id, or give another folder",
+		err = fmt.Errorf("%s: the directory belongs to node %d, but this is node %d: set node.id or use another directory",
 			name, id.NodeID, o.NodeID)
 	case o.ClusterID != "" && id.ClusterID != o.ClusterID:
-		err = fmt.Errorf("%s: the folder belongs to cluster %s, not %s", name, id.ClusterID, o.ClusterID)
+		err = fmt.Errorf("%s: the directory belongs to cluster %s, not %s", name, id.ClusterID, o.ClusterID)
 	}
 	return id, version, false, err
 }
@@ -62,13 +62,13 @@ func parseIdentity(p []byte) (Identity, int, error) {
 	m, err := segment.DecodeMetaProperties(p)
 	switch {
 	case errors.Is(err, segment.ErrVersion):
-		return Identity{}, 0, errors.New("the folder was written by Apache Kafka with ZooKeeper, which is not read here: upgrade it to Kafka 4 first")
+		return Identity{}, 0, errors.New("the directory was written by Apache Kafka in ZooKeeper mode, which is not supported: upgrade it to Kafka 4 first")
 	case err != nil:
 		return Identity{}, 0, err
 	case m.Version > exclusiveVersion:
-		return Identity{}, 0, fmt.Errorf("version %d is not known here: start a newer version on this folder", m.Version)
+		return Identity{}, 0, fmt.Errorf("unsupported version %d: use a newer version with this directory", m.Version)
 	case m.Directory == [16]byte{}:
-		return Identity{}, 0, errors.New("it has no directory.id, so Apache Kafka wrote it before version 3.7: start Kafka 4 on the folder once")
+		return Identity{}, 0, errors.New("directory.id is missing, so Apache Kafka wrote it before version 3.7: start Kafka 4 on the directory once")
 	}
 	return Identity{ClusterID: m.ClusterID, NodeID: m.NodeID, Directory: m.Directory}, m.Version, nil
 }
@@ -81,7 +81,7 @@ func newIdentity(t *task.Task, e env.Env, o Options) (Identity, error) {
 		return Identity{}, err
 	}
 	if orphan := findDirWithRecords(t, e.Disk, o.Dir, names); orphan != "" {
-		return Identity{}, fmt.Errorf("%s holds records in %s and no %s: files were removed from the folder; put them back, or give this broker an empty one",
+		return Identity{}, fmt.Errorf("%s holds records in %s but no %s: files were removed from the directory; restore them, or give this broker an empty directory",
 			o.Dir, orphan, identityFile)
 	}
 	names = slices.DeleteFunc(names, func(name string) bool { return !strings.HasPrefix(name, "journal-") })
@@ -91,7 +91,7 @@ func newIdentity(t *task.Task, e env.Env, o Options) (Identity, error) {
 			return Identity{}, err
 		}
 		if !blank {
-			return Identity{}, fmt.Errorf("%s holds a journal and no %s: files were removed from the folder; put them back, or give this broker an empty one",
+			return Identity{}, fmt.Errorf("%s holds a journal but no %s: files were removed from the directory; restore them, or give this broker an empty directory",
 				o.Dir, identityFile)
 		}
 	}
@@ -157,7 +157,7 @@ func overwriteIdentity(t *task.Task, e env.Env, dir string, text []byte) error {
 	defer file.Close()
 	size, err := file.Size().Wait(t)
 	if err == nil && size != int64(len(text)) {
-		err = fmt.Errorf("%s/%s: %w for another one", dir, identityFile, env.ErrNoSpace)
+		err = fmt.Errorf("%s/%s: %w to write a new version", dir, identityFile, env.ErrNoSpace)
 	}
 	if err != nil {
 		return err

@@ -21,14 +21,14 @@ func TestAnIdentityIsParsed(t *testing.T) {
 	cases := []struct{ name, old, change, want string }{
 		{"an old Kafka's", "version = 2", "version=0", "ZooKeeper"},
 		{"newer", "version = 2", "version=3", "newer version"},
-		{"no version", "version = 2", "", "no version"},
+		{"no version", "version = 2", "", "not a version"},
 		{"no node", "node.id=4", "", "node.id"},
 		{"node is no number", "node.id=4", "node.id=four", "node.id"},
 		{"node too large", "node.id=4", "node.id=4294967296", "node.id"},
 		{"no directory", "directory.id=" + directoryID, "", "directory.id"},
 		{"directory too short", directoryID, "AAAA", "directory.id"},
 		{"directory is no base64", directoryID, "!!", "directory.id"},
-		{"no key", "cluster.id=c", "what is this", "no '='"},
+		{"no key", "cluster.id=c", "what is this", "missing '='"},
 	}
 	for _, c := range cases {
 		if _, _, err := parseIdentity([]byte(strings.Replace(good, c.old, c.change, 1))); err == nil || !strings.Contains(err.Error(), c.want) {
@@ -43,7 +43,7 @@ func TestAFolderOfSomeoneElseIsRefused(t *testing.T) {
 		change func(r *harness, text string)
 		want   string
 	}{
-		{"another node", func(r *harness, _ string) { r.options.NodeID = 2 }, "node 1's"},
+		{"another node", func(r *harness, _ string) { r.options.NodeID = 2 }, "belongs to node 1,"},
 		{"another cluster", func(r *harness, _ string) { r.options.ClusterID = "other" }, "belongs to cluster cluster"},
 		{"Kafka's", func(r *harness, text string) {
 			r.replaceFile("data/meta.properties", []byte(strings.Replace(text, "version=2", "version=1", 1)))
@@ -103,7 +103,7 @@ func TestRecordsWithoutIdentityAreNotWrittenOver(t *testing.T) {
 			mustWait(t, e.Disk.SyncDir("data"))
 		})
 		r.crash(simdisk.ProcessDeath)
-		if err := r.open(); (err != nil && strings.Contains(err.Error(), "holds records in orders-0 and no meta.properties")) != c.want {
+		if err := r.open(); (err != nil && strings.Contains(err.Error(), "holds records in orders-0 but no meta.properties")) != c.want {
 			t.Errorf("%s: %v", c.file, err)
 		}
 	}

@@ -25,7 +25,7 @@ func (d *Directory) watchDir(t *task.Task) {
 		}
 		away := errors.Is(err, env.ErrNotExist)
 		if away && missed {
-			d.journal.Fail(fmt.Errorf("%s was removed, or moved away, while the broker runs: nothing that it takes would be found again: %w",
+			d.journal.Fail(fmt.Errorf("%s was removed or moved while the broker was running, so new records would be lost: %w",
 				d.options.Dir, err))
 			break
 		}

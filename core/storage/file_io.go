@@ -15,7 +15,7 @@ import (
 // Java array. writeWholeFile enforces it too, so the broker can read every file that it wrote.
 const maxWholeFileBytes = math.MaxInt32
 
-var errTooLarge = errors.New("the file is larger than it can be")
+var errTooLarge = errors.New("the file is too large")
 
 // readWholeFile reads a whole file through the file cache. Errors: errTooLarge, I/O errors.
 func (d *Directory) readWholeFile(t *task.Task, path string, limit int) ([]byte, error) {

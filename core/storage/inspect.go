@@ -49,7 +49,7 @@ type InspectResult struct {
 }
 
 // ErrUnknownFile means that neither the name nor the first bytes of a file identify its format.
-var ErrUnknownFile = errors.New("neither its name nor its first bytes are those of a file of a log directory")
+var ErrUnknownFile = errors.New("unknown file type: neither its name nor its first bytes match a log directory file")
 
 // quarantinedCommitPrefix is the name prefix of files that hold a corrupt commit.
 const quarantinedCommitPrefix = "quarantine-commit-"
@@ -190,7 +190,7 @@ func (f *InspectedFile) readCheckpoint() ([]byte, error) {
 // openSibling opens another file in the same directory.
 func (f *InspectedFile) openSibling(name string) (InspectedFile, error) {
 	if f.OpenSibling == nil {
-		return InspectedFile{}, errors.New("no folder is known")
+		return InspectedFile{}, errors.New("the file's directory is unknown")
 	}
 	r, size, err := f.OpenSibling(name)
 	return InspectedFile{Name: name, Dir: f.Dir, Bytes: r, Size: size, OpenSibling: f.OpenSibling}, err

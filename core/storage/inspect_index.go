@@ -24,7 +24,7 @@ func (in *inspector) openLogFile(base record.Offset) (w *fileWindow, ok bool) {
 
 // reportUnverified reports that the index has no .log file to be checked against.
 func (in *inspector) reportUnverified(entries int) error {
-	return in.report("verified", "", Field{"entries", entries}, Field{"is", "not compared: its .log is not beside it"})
+	return in.report("verified", "", Field{"entries", entries}, Field{"is", "not verified: no .log file next to it"})
 }
 
 // offsetIndex reports the entries of an offset index, and checks each against the batch at its

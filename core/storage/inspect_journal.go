@@ -19,7 +19,7 @@ func (in *inspector) journalSegment() error {
 			return in.report("header", err.Error())
 		}
 		return in.report("unused", "", Field{"position", 0}, Field{"bytes", in.file.Size},
-			Field{"is", "zeros: a segment whose making was cut off"})
+			Field{"is", "zeros: segment creation was interrupted"})
 	}
 	err = in.report("header", problem, Field{"format", facts.Format}, Field{"features", facts.Features},
 		Field{"number", facts.Number}, Field{"bytes", facts.Bytes},
@@ -80,7 +80,7 @@ func (in *inspector) finding(f journal.Finding) error {
 		return in.report("unused", "", Field{"position", f.Position},
 			Field{"bytes", in.file.Size - int64(f.Position)}, Field{"is", is})
 	case f.Kind == journal.Torn:
-		is := "unfinished: nothing says that it was ever durable, so recovery drops it and all behind it"
+		is := "torn: nothing declares it durable, so recovery drops it and everything after it"
 		if f.Problem != "" {
 			is += " (" + f.Problem + ")"
 		}
@@ -134,7 +134,7 @@ func (in *inspector) entry(e journal.Entry) error {
 	switch e.Kind {
 	case journal.Create:
 		if len(e.Body) < 20 {
-			return in.reportNested("entry", "an entry that makes a log is too short", fields...)
+			return in.reportNested("entry", "the create entry is too short", fields...)
 		}
 		fields = append(fields, Field{"name", string(e.Body[20:])},
 			Field{"topic", uuidEncoding.EncodeToString(e.Body[:16])})
@@ -228,7 +228,7 @@ func (in *inspector) journalCheckpoint() error {
 	}
 	if empty {
 		return in.report("unused", "", Field{"bytes", in.file.Size},
-			Field{"is", "room for a checkpoint; none was written yet"})
+			Field{"is", "preallocated; no checkpoint was written yet"})
 	}
 	err = in.report("header", "", Field{"number", c.Number}, Field{"generation", c.Generation},
 		Field{"sequence", c.Sequence}, Field{"hash", fmt.Sprintf("%016x", c.Hash)}, Field{"durable", c.Durable},

@@ -109,10 +109,10 @@ func (in *inspector) isPadding(at, good int64) (bool, error) {
 // Gaps are allowed, because Kafka may have compacted the log.
 func checkBatchOrder(h *record.Header, next record.Offset, epoch record.LeaderEpoch) error {
 	if h.BaseOffset < next {
-		return fmt.Errorf("a batch says offset %d where %d belongs", h.BaseOffset, next)
+		return fmt.Errorf("unexpected base offset: got %d, want %d", h.BaseOffset, next)
 	}
 	if h.LeaderEpoch < epoch {
-		return fmt.Errorf("the batch at offset %d says epoch %d, after epoch %d", h.BaseOffset, h.LeaderEpoch, epoch)
+		return fmt.Errorf("the batch at offset %d has leader epoch %d, after epoch %d", h.BaseOffset, h.LeaderEpoch, epoch)
 	}
 	return nil
 }

@@ -68,11 +68,11 @@ func (in *inspector) metaProperties() error {
 func versionText(version int) string {
 	switch version {
 	case exclusiveVersion:
-		return "this broker's own folder"
+		return "a directory in this broker's own format"
 	case sharedVersion:
-		return "a folder that Apache Kafka may open: its own, or ours after a clean stop"
+		return "a directory that Apache Kafka can open: written by Kafka, or by this broker at a clean shutdown"
 	}
-	return "of a version that is not known here"
+	return "an unknown version"
 }
 
 func (in *inspector) quorumState() error {

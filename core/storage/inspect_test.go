@@ -132,7 +132,7 @@ func TestInspectFindsEveryFlip(t *testing.T) {
 		}
 	}
 	files[logName] = append(bytes.Clone(good[size:]), good[:size]...)
-	if got := inspect("t-0", logName, files, InspectOptions{}); got.Corrupt != 1 || !strings.Contains(got.String(), "a batch says offset 100 where 108 belongs") {
+	if got := inspect("t-0", logName, files, InspectOptions{}); got.Corrupt != 1 || !strings.Contains(got.String(), "unexpected base offset: got 100, want 108") {
 		t.Errorf("a batch out of place: %v", got)
 	}
 }

@@ -31,16 +31,16 @@ type QuorumStateCodec struct {
 }
 
 // errNotExportable wraps the reason why a directory cannot be left in Kafka's format.
-var errNotExportable = errors.New("the folder stays in this broker's own form, which Apache Kafka refuses")
+var errNotExportable = errors.New("the directory stays in this broker's own format, which Apache Kafka cannot open")
 
 // export writes Kafka's files. Requires: all logs are written back and synced. Errors:
 // errNotExportable, I/O errors.
 func (d *Directory) export(t *task.Task) error {
 	if len(d.trash.items) > 0 {
-		return fmt.Errorf("%w: %s is not removed yet", errNotExportable, d.trash.items[0].from)
+		return fmt.Errorf("%w: %s has not been deleted yet", errNotExportable, d.trash.items[0].from)
 	}
 	if d.node.quorumState != nil && d.options.QuorumStateCodec.ToFile == nil {
-		return fmt.Errorf("%w: there is a vote that nobody reads", errNotExportable)
+		return fmt.Errorf("%w: the quorum state cannot be exported", errNotExportable)
 	}
 	var logs []*Log
 	for _, l := range d.logs.All {
@@ -71,7 +71,7 @@ func (l *Log) checkExportable() error {
 	case err != nil:
 		return fmt.Errorf("%w: %w", errNotExportable, err)
 	case len(l.corrupt) > 0:
-		return fmt.Errorf("%w: offsets %d to %d of %s are damaged", errNotExportable, l.corrupt[0].base,
+		return fmt.Errorf("%w: offsets %d to %d of %s are corrupt", errNotExportable, l.corrupt[0].base,
 			l.corrupt[0].end-1, l.Name)
 	case l.writeback.syncedEnd < l.end || l.durableEnd < l.end || l.lastBlock.blocksWriteback:
 		return fmt.Errorf("%w: %s has %d of %d offsets in its files", errNotExportable, l.Name,

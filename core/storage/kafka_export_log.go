@@ -148,7 +148,7 @@ func (l *Log) exportIndex(t *task.Task, s *logSegment) error {
 	}
 	_, err := l.writeIndex(t, s, true)
 	if errors.Is(err, errStale) {
-		return fmt.Errorf("%w: %s is damaged", errNotExportable, l.path(s))
+		return fmt.Errorf("%w: %s is corrupt", errNotExportable, l.path(s))
 	}
 	return err
 }

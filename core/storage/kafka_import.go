@@ -34,7 +34,7 @@ type importer struct {
 // imported.
 func (d *Directory) importFromKafka(t *task.Task, left ownership) error {
 	if d.options.QuorumStateCodec.FromFile == nil || d.options.ValidateImport == nil {
-		return fmt.Errorf("%s was left by Apache Kafka, and nobody here reads its metadata", d.options.Dir)
+		return fmt.Errorf("%s was written by Apache Kafka, but no metadata importer is configured", d.options.Dir)
 	}
 	if err := d.beginTakeover(t); err != nil {
 		return err
@@ -58,7 +58,7 @@ func (d *Directory) importFromKafka(t *task.Task, left ownership) error {
 		return err
 	}
 	if !left.cleanShutdown {
-		d.env.Talk.Say(fmt.Sprintf("Apache Kafka did not stop in order on %s: its logs are being recovered",
+		d.env.Talk.Say(fmt.Sprintf("Apache Kafka did not shut down cleanly on %s: recovering its logs",
 			d.options.Dir))
 	}
 	for _, name := range names {
@@ -67,13 +67,13 @@ func (d *Directory) importFromKafka(t *task.Task, left ownership) error {
 			continue
 		}
 		if err := im.importDir(t, name, dir); err != nil {
-			return fmt.Errorf("%s can't be taken over from Apache Kafka: %s: %w", d.options.Dir, name, err)
+			return fmt.Errorf("cannot import %s from Apache Kafka: %s: %w", d.options.Dir, name, err)
 		}
 	}
 	if err := d.importQuorumState(t); err != nil {
 		return err
 	}
-	d.env.Talk.Say(fmt.Sprintf("taking %s over from Apache Kafka: %d logs with %d records", d.options.Dir,
+	d.env.Talk.Say(fmt.Sprintf("importing %s from Apache Kafka: %d logs with %d records", d.options.Dir,
 		d.logs.Len(), im.records))
 	return nil
 }
@@ -130,9 +130,9 @@ func (im *importer) importDir(t *task.Task, name string, f segment.PartitionDir)
 	case segment.Deleting:
 		d.trash.add(&trashItem{from: name, to: name, isDir: true, renamed: true})
 	case segment.FutureReplica:
-		return errors.New("it is being moved between log directories: let Kafka finish that first")
+		return errors.New("it is being moved between log directories: let Kafka finish the move first")
 	case segment.StrayPartition:
-		d.env.Talk.Say(fmt.Sprintf("%s is of no partition that this broker had, and stays as it is", name))
+		d.env.Talk.Say(fmt.Sprintf("%s is not a partition of this broker and is left unchanged", name))
 	}
 	return nil
 }
@@ -158,6 +158,6 @@ func (d *Directory) importQuorumState(t *task.Task) error {
 		d.node.quorumState = d.options.QuorumStateCodec.FromFile(state)
 		return nil
 	}
-	return fmt.Errorf("%s has no metadata log: it belongs to a broker whose controllers are elsewhere, and can't be taken over alone",
+	return fmt.Errorf("%s has no metadata log: it belongs to a broker with separate controllers and cannot be imported alone",
 		d.options.Dir)
 }

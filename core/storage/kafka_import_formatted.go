@@ -48,7 +48,7 @@ func (im *importer) importFormatted(t *task.Task, names []string) error {
 			continue
 		}
 		if name != metadataDir {
-			return fmt.Errorf("%s has an empty folder %s, of a topic that its metadata do not know: remove it",
+			return fmt.Errorf("%s has an empty directory %s of a topic that is not in its metadata: remove it",
 				d.options.Dir, name)
 		}
 		path := d.options.Dir + "/" + name
@@ -65,7 +65,7 @@ func (im *importer) importFormatted(t *task.Task, names []string) error {
 		l.dir.durable = true
 		d.addLog(l)
 	}
-	d.env.Talk.Say(fmt.Sprintf("%s was formatted for Apache Kafka and not used yet: its cluster begins here",
+	d.env.Talk.Say(fmt.Sprintf("%s was formatted for Apache Kafka but never used: starting a new cluster",
 		d.options.Dir))
 	return nil
 }

@@ -23,7 +23,7 @@ func (im *importer) importLog(t *task.Task, name string, f segment.PartitionDir)
 	}
 	p, err := readFile(t, d.env.Disk, path+"/"+segment.PartitionMetadataFile, maxSmallFileBytes)
 	if errors.Is(err, env.ErrNotExist) {
-		return fmt.Errorf("it has no %s: it is older than Kafka 2.8, or no partition's", segment.PartitionMetadataFile)
+		return fmt.Errorf("it has no %s: it predates Kafka 2.8 or is not a partition directory", segment.PartitionMetadataFile)
 	}
 	if err != nil {
 		return err
@@ -65,7 +65,7 @@ func (im *importer) importLog(t *task.Task, name string, f segment.PartitionDir)
 		}
 	}
 	if l.start > l.end {
-		return fmt.Errorf("its log start %d lies beyond its end %d", l.start, l.end)
+		return fmt.Errorf("its log start offset %d is beyond its end offset %d", l.start, l.end)
 	}
 	l.writeback.fileEnd, l.writeback.syncedEnd, l.anchor.offset = l.end, l.end, l.end
 	l.highWatermark = min(max(im.highWatermarks[f], l.start), l.end)
@@ -99,7 +99,7 @@ func (im *importer) classifyFiles(l *Log, names []string) (bases, snapshots []re
 		case n.Stage == segment.Deleted:
 			im.d.trash.add(&trashItem{log: l.Number, from: l.Name + "/" + name, to: l.Name + "/" + name, renamed: true})
 		case n.Stage != segment.InUse:
-			return nil, nil, fmt.Errorf("%s: compaction was cut off: start and stop Kafka once", name)
+			return nil, nil, fmt.Errorf("%s: compaction was interrupted: start and stop Kafka once", name)
 		case n.Kind == segment.Log:
 			bases = append(bases, n.Offset)
 		case n.Kind == segment.ProducerSnapshot:
@@ -135,7 +135,7 @@ func (im *importer) importSegments(t *task.Task, l *Log, bases []record.Offset) 
 			return err
 		}
 		if size > 1<<31-1 {
-			return fmt.Errorf("%s has %d bytes, more than a segment can", l.path(s), size)
+			return fmt.Errorf("%s has %d bytes, too many for a segment", l.path(s), size)
 		}
 		s.size = uint32(size)
 		if i+1 < len(bases) {

@@ -74,7 +74,7 @@ func (im *importer) importProducers(t *task.Task, l *Log, snapshots []record.Off
 		}
 		states, err := segment.DecodeProducers(p)
 		if err != nil {
-			im.d.env.Talk.Say(fmt.Sprintf("%s/%s: %v: an older one is taken", l.Name, name, err))
+			im.d.env.Talk.Say(fmt.Sprintf("%s/%s: %v: falling back to an older snapshot", l.Name, name, err))
 			continue
 		}
 		l.anchor.producers = producers.FromSnapshot(states)
@@ -118,7 +118,7 @@ func (l *Log) importFirstBatch(t *task.Task, s *logSegment) error {
 		return err
 	}
 	if p[16] < 2 {
-		return fmt.Errorf("%s holds records of format %d, from before Kafka 0.11, which are not read here",
+		return fmt.Errorf("%s holds records in message format %d, from before Kafka 0.11, which is not supported",
 			l.path(s), p[16])
 	}
 	s.firstTimestamp = max(int64(binary.BigEndian.Uint64(p[35:])), record.NoTimestamp)
@@ -149,7 +149,7 @@ func (im *importer) scanSegment(t *task.Task, l *Log, i int, covered record.Offs
 		s.indexSums = indexSums{}
 	} else if nextBase := l.segments[i+1].base; reason == nil && s.end != nextBase {
 		if s.end > nextBase {
-			reason = fmt.Errorf("the segment ends at offset %d and the next one begins at %d", s.end, nextBase)
+			reason = fmt.Errorf("the segment ends at offset %d, but the next one starts at %d", s.end, nextBase)
 		}
 		s.end, s.mayHaveGaps = nextBase, true
 	}
@@ -196,7 +196,7 @@ func (im *importer) scanBatches(
 		}
 		h, reason := record.Check(rest)
 		if reason == nil && next >= 0 && h.BaseOffset < next {
-			reason = fmt.Errorf("a batch says offset %d where %d belongs", h.BaseOffset, next)
+			reason = fmt.Errorf("unexpected base offset: got %d, want %d", h.BaseOffset, next)
 		}
 		if reason != nil {
 			return at, reason, nil
@@ -239,7 +239,7 @@ func (im *importer) truncateLog(t *task.Task, l *Log, i int, position uint32, re
 	for _, later := range l.segments[i+1:] {
 		bytes += int64(later.size)
 	}
-	im.d.env.Talk.Say(fmt.Sprintf("CUT: %s ends at offset %d: Apache Kafka crashed, and %s is not whole at position %d (%v); %d bytes are gone",
+	im.d.env.Talk.Say(fmt.Sprintf("CUT: %s ends at offset %d: Apache Kafka crashed, and %s is invalid at position %d (%v); %d bytes were truncated",
 		l.Name, s.end, l.path(s), position, reason, bytes))
 	for _, later := range l.segments[i+1:] {
 		for _, kind := range []segment.Kind{segment.Log, segment.OffsetIndex, segment.TimeIndex} {

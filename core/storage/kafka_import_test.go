@@ -173,15 +173,15 @@ func TestWhatIsNotTakenOverStaysAsItIs(t *testing.T) {
 		{"metadata that makes no sense", func(r *harness) {
 			r.options.ValidateImport = func(*task.Task, *Directory) error { return errors.New("no sense") }
 		}, "no sense"},
-		{"nobody reads the metadata", func(r *harness) { r.options.ValidateImport = nil }, "nobody here"},
+		{"nobody reads the metadata", func(r *harness) { r.options.ValidateImport = nil }, "no metadata importer"},
 		{"compaction cut off", func(r *harness) {
 			r.replaceFile("data/orders-0/00000000000000000000.log.swap", []byte("x"))
-		}, "compaction was cut off"},
+		}, "compaction was interrupted"},
 		{"a damaged index of aborted transactions", func(r *harness) {
 			first := r.directory.Find(topic, 0).segments[0].base
 			r.replaceFile("data/orders-0/"+segment.FileName{Offset: first, Kind: segment.TxnIndex}.String(), make([]byte, 68))
-		}, "aborted transactions"},
-		{"no topic id", func(r *harness) { r.replaceFile("data/orders-0/partition.metadata", nil) }, "older than Kafka 2.8"},
+		}, "transaction index"},
+		{"no topic id", func(r *harness) { r.replaceFile("data/orders-0/partition.metadata", nil) }, "predates Kafka 2.8"},
 		{"damaged epochs", func(r *harness) { r.replaceFile("data/orders-0/leader-epoch-checkpoint", []byte("0\n9\n")) }, "leader-epoch-checkpoint"},
 		{"no vote", func(r *harness) { r.replaceFile("data/__cluster_metadata-0/quorum-state", nil) }, "no quorum-state"},
 		{"old records", func(r *harness) {

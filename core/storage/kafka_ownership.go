@@ -33,8 +33,8 @@ func (d *Directory) readOwnership(t *task.Task, version int) (ownership, error) 
 		return n, nil
 	}
 	if errors.Is(err, env.ErrIO) {
-		err = fmt.Errorf("%w: the file tells whether Apache Kafka has used the folder since, and with it which of the two is to be asked "+
-			"for the records. Nothing was changed; restore the folder from a copy, or let this broker copy from replicas", err)
+		err = fmt.Errorf("%w: this file records whether Apache Kafka has used the directory since, and so whether the journal or Kafka's files hold "+
+			"the current records. Nothing was changed; restore the directory from a backup, or let this broker replicate from other brokers", err)
 	}
 	if err != nil {
 		return n, err
@@ -69,7 +69,7 @@ func (d *Directory) takeOwnership(t *task.Task, n ownership) error {
 		return nil
 	}
 	if !n.leftByKafka() && n.signature != d.signature() {
-		return fmt.Errorf("%s was left by a journal that ended with %s, and the one that is here ends with %s: files of the folder were mixed up",
+		return fmt.Errorf("%s was written by a journal that ended with %s, but this journal ends with %s: the directory's files were mixed up",
 			d.options.Dir, n.signature, d.signature())
 	}
 	if !n.leftByKafka() {
@@ -81,7 +81,7 @@ func (d *Directory) takeOwnership(t *task.Task, n ownership) error {
 	}
 	if n.leftByKafka() {
 		if err := d.options.ValidateImport(t, d); err != nil {
-			return fmt.Errorf("%s can't be taken over from Apache Kafka: %w", d.options.Dir, err)
+			return fmt.Errorf("cannot import %s from Apache Kafka: %w", d.options.Dir, err)
 		}
 		// if the start is interrupted after this, the next one need not repeat the first-import
 		// checks

@@ -46,7 +46,7 @@ func decodeLargeAppendEntry(e *journal.Entry) (*largeAppendEntry, error) {
 	r.in.Reset(e.Body, len(e.Body))
 	f := &largeAppendEntry{segmentBase: readOffset(r), payloadCRC: uint32(r.Int32())}
 	if batches := len(e.Body) - largeAppendHeaderBytes; batches <= 0 || batches%batchInfoBytes != 0 {
-		return nil, fmt.Errorf("%w: an entry of large appends has %d bytes", errInconsistentJournal, len(e.Body))
+		return nil, fmt.Errorf("%w: a large append entry has %d bytes", errInconsistentJournal, len(e.Body))
 	}
 	for r.in.Remaining() > 0 {
 		f.batches = append(f.batches, decodeBatchInfo(r))
@@ -81,7 +81,7 @@ func (l *Log) replayBatches(e *journal.Entry) (*largeAppendEntry, error) {
 	s := l.segments[len(l.segments)-1]
 	for _, b := range f.batches {
 		if b.base != l.end || s.base != f.segmentBase || b.position != s.size {
-			return nil, fmt.Errorf("%w: log %d (%s) ends at %d, position %d of segment %d, and its files at %d, position %d of segment %d",
+			return nil, fmt.Errorf("%w: log %d (%s) ends at offset %d, position %d of segment %d, but its files end at offset %d, position %d of segment %d",
 				errInconsistentJournal, l.Number, l.Name, l.end, s.size, s.base, b.base, b.position, f.segmentBase)
 		}
 		l.addJournaled(b)

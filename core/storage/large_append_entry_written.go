@@ -73,7 +73,7 @@ func (l *Log) journalSynced() {
 // replaySynced replays a Synced entry.
 func (l *Log) replaySynced(e *journal.Entry, payload []byte) error {
 	if len(e.Body) != syncedEntryBytes || record.Offset(e.End) > l.end {
-		return fmt.Errorf("%w: log %d (%s) ends at %d, and its files are durable up to %d", errInconsistentJournal,
+		return fmt.Errorf("%w: log %d (%s) ends at %d, but its files are durable up to %d", errInconsistentJournal,
 			l.Number, l.Name, l.end, e.End)
 	}
 	if record.Offset(e.End) <= l.writeback.syncedEnd {

@@ -113,7 +113,7 @@ func (l *Log) truncateLost(b *batchInfo, reason error) {
 	left := l.Truncate(b.base)
 	d.node.sameBoot = false // the page cache did not survive, whatever the boot ID says
 	d.env.Probe.Sometimes(env.ProbeLargeAppendsTruncated)
-	d.env.Talk.Say(fmt.Sprintf("LOST: %s ends at offset %d, and ended at %d before a power loss or a file system failure; under durability=replicated the device need not have the last records (%v)",
+	d.env.Talk.Say(fmt.Sprintf("LOST: %s ends at offset %d, but ended at %d before a power loss or a file system failure; under durability=replicated the latest records may not have reached the device (%v)",
 		l.Name, left, end, reason))
 }
 
@@ -140,7 +140,7 @@ func (l *Log) readLargeAppend(t *task.Task, b *batchInfo, version uint64) ([]byt
 	if err != nil {
 		return nil, nil, err
 	}
-	reason := fmt.Errorf("%s does not have at position %d what was written there", l.path(s), b.position)
+	reason := fmt.Errorf("%s does not contain the batch that was written at position %d", l.path(s), b.position)
 	// anything that compaction has read was durable
 	if l.large.verifying && (!d.node.sameBoot || isUnwritten) && b.base >= l.compaction.offsetMapEnd {
 		l.truncateLost(b, reason)

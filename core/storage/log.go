@@ -170,7 +170,7 @@ func (l *Log) AppendAsFollower(p []byte) (record.Offset, error) {
 			continue
 		}
 		if !l.canFollow(h.BaseOffset, h.EndOffset()) {
-			return l.end, fmt.Errorf("batch at offset %d does not follow the log's end %d", h.BaseOffset, l.end)
+			return l.end, fmt.Errorf("batch at offset %d does not follow the log end offset %d", h.BaseOffset, l.end)
 		}
 		// a truncation left an empty segment whose base offset is past the batch's
 		if h.BaseOffset < l.end && len(l.segments) > 0 {
@@ -326,7 +326,7 @@ func (l *Log) AdvanceStart(start record.Offset) {
 	if start <= l.start {
 		return
 	}
-	assert.That(start <= l.durableEnd, "the log start does not pass the stable end")
+	assert.That(start <= l.durableEnd, "the log start offset does not exceed the durable end offset")
 	l.advanceStart(start)
 	l.journalStart(start)
 	l.directory.assignTrashSequence(l)
@@ -405,7 +405,7 @@ func (l *Log) appendEntry(e journal.Entry) {
 }
 
 // errStale aborts an operation that began before the log was truncated, reset or dropped.
-var errStale = errors.New("the log was changed meanwhile")
+var errStale = errors.New("the log was truncated, reset or dropped during the operation")
 
 // ignoreStale drops errStale: the log changed during the operation, so the result is obsolete.
 func ignoreStale(err error) error {

@@ -115,7 +115,7 @@ const checkpointFiles = 2
 // ErrStopping.
 func (l *Log) AwaitDirCheckpointed(t *task.Task) error {
 	d := l.directory
-	assert.That(l.dir.durable, "a folder that is secured was made")
+	assert.That(l.dir.durable, "a checkpointed partition directory is durable")
 	if d.isDone() {
 		return ErrStopping
 	}

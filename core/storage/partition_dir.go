@@ -79,7 +79,7 @@ func (l *Log) renameStrayDir(t *task.Task) error {
 		f.ID = fmt.Sprintf("%016x%016x", uint64(l.Number), n)
 		_, err := d.env.Disk.Rename(l.dirPath(), d.options.Dir+"/"+f.String()).Wait(t)
 		if err == nil {
-			d.env.Talk.Say(fmt.Sprintf("STRAY: %s held records that this broker knows nothing of; they are in %s now, and not served",
+			d.env.Talk.Say(fmt.Sprintf("STRAY: %s held records unknown to this broker; they were moved to %s and are not served",
 				l.dirPath(), f))
 		}
 		if !errors.Is(err, env.ErrExist) {

@@ -238,6 +238,6 @@ func (l *Log) matchesHeader(p []byte, b *batchInfo) bool {
 
 // mismatchError returns the error for bytes that do not match the batchInfo.
 func (b *batchInfo) mismatchError() error {
-	return fmt.Errorf("journal-%010d.segment, position %d: the stored batch says another offset or epoch",
+	return fmt.Errorf("journal-%010d.segment, position %d: the stored batch has an unexpected offset or leader epoch",
 		b.location.Segment, b.location.Position)
 }

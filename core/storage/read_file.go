@@ -56,7 +56,7 @@ func (l *Log) load(offset record.Offset, toSend bool) *task.Pending[task.Done] {
 			return done
 		}
 		assert.That(l.tail[i].lost || l.tail[i].location.Segment >= l.directory.journal.FirstSegment(),
-			"what no file has is in the journal")
+			"a batch that is in no segment file is in the journal")
 		l.directory.journal.Load(l.tail[i].location, l.tail[i].bytes).Then(func(_ task.Done, err error) {
 			done.Complete(task.Done{}, loadError(err))
 		})

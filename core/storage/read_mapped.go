@@ -172,7 +172,7 @@ func (l *Log) withMappedIndex(t *task.Task, s *logSegment, inspect func(x *segme
 }
 
 // errCorruptIndex aborts a lookup in an index that fails its checksum. The index is then rebuilt.
-var errCorruptIndex = errors.New("the index is damaged")
+var errCorruptIndex = errors.New("the index is corrupt")
 
 // verifyBatches verifies consecutive batches (rule A4) and lists them.
 func verifyBatches(p []byte) (any, error) {

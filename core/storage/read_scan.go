@@ -238,13 +238,13 @@ func (sc *scanner) check(p []byte) (record.Header, error) {
 func (sc *scanner) validatePlacement(base, end record.Offset, epoch record.LeaderEpoch) error {
 	want := sc.expectedOffset(base, end)
 	if base != want && !(sc.segment.mayHaveGaps && base > want) {
-		return fmt.Errorf("a batch says offset %d where %d belongs", base, want)
+		return fmt.Errorf("unexpected base offset: got %d, want %d", base, want)
 	}
 	if !sc.agreesWithTail(base) {
-		return fmt.Errorf("the batch at offset %d belongs elsewhere", base)
+		return fmt.Errorf("the batch at offset %d is at the wrong position", base)
 	}
 	if e := sc.log.epochs.At(max(base, sc.log.start)); e >= 0 && e != epoch && base >= sc.log.start {
-		return fmt.Errorf("the batch at offset %d says epoch %d where %d belongs", base, epoch, e)
+		return fmt.Errorf("the batch at offset %d has leader epoch %d, want %d", base, epoch, e)
 	}
 	return nil
 }

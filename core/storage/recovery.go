@@ -77,7 +77,7 @@ func (r replayer) Relocated(p journal.BatchRef, at journal.Location) {
 	l.tail[i].location = at
 }
 
-var errInconsistentJournal = errors.New("the journal contradicts itself")
+var errInconsistentJournal = errors.New("inconsistent journal")
 
 func (r replayer) Entry(e journal.Entry, after journal.Moment, at journal.Location, payload []byte) error {
 	d := r.d
@@ -208,7 +208,7 @@ func (r replayer) create(e journal.Entry) error {
 // (rule J11).
 func (l *Log) replayAppend(e journal.Entry, at journal.Location, payload []byte) error {
 	if !l.canFollow(record.Offset(e.Base), record.Offset(e.End)) {
-		return fmt.Errorf("%w: log %d (%s) ends at %d and an append begins at %d", errInconsistentJournal,
+		return fmt.Errorf("%w: log %d (%s) ends at %d, but an append starts at %d", errInconsistentJournal,
 			l.Number, l.Name, l.end, e.Base)
 	}
 	if e.Flags&journal.FlagStartsSegment != 0 || len(l.segments) == 0 {
@@ -220,7 +220,7 @@ func (l *Log) replayAppend(e journal.Entry, at journal.Location, payload []byte)
 			return fmt.Errorf("%w: log %d (%s) at offset %d: %w", errInconsistentJournal, l.Number, l.Name, l.end, err)
 		}
 		if !l.canFollow(h.BaseOffset, h.EndOffset()) {
-			return fmt.Errorf("%w: log %d (%s) ends at %d and a batch begins at %d", errInconsistentJournal, l.Number,
+			return fmt.Errorf("%w: log %d (%s) ends at %d, but a batch starts at %d", errInconsistentJournal, l.Number,
 				l.Name, l.end, h.BaseOffset)
 		}
 		l.addJournaled(newBatchInfo(payload, &h, at))

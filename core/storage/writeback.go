@@ -59,7 +59,7 @@ func (l *Log) writeBack(t *task.Task) (more bool, err error) {
 	}
 	first, last := &w.batches[0], &w.batches[len(w.batches)-1]
 	s := l.segments.containing(first.base)
-	assert.That(s != nil, "a row belongs to a segment")
+	assert.That(s != nil, "a tail batch belongs to a segment")
 	version := l.version
 	if err := l.loadLastBlock(t, s, first.position); err != nil {
 		return errors.Is(err, errStale), ignoreStale(err)

@@ -115,7 +115,7 @@ func TestRealDoctor(t *testing.T) {
 		{
 			name: "clean stop", args: "--deep", code: 0,
 			want: []string{
-				`lock        is free\n`, `identity    version [12]  cluster \S{22}  node 1  directory \S{22}  is .*folder`,
+				`lock        is free\n`, `identity    version [12]  cluster \S{22}  node 1  directory \S{22}  is a directory `,
 				`newest yes\n`, `newest no\n`, `journal     after a clean stop  commits to redo [12]  bytes to redo \d+  unfinished tail no`,
 				`log         name orders-0  number 2  start 0  end 35  bytes \d+  segments \d+  only in the journal 0\n`,
 				`batches     good \d+  bytes \d+\n`,
@@ -135,7 +135,7 @@ func TestRealDoctor(t *testing.T) {
 					return p
 				})
 			},
-			want: []string{`commit      DAMAGED: .*` + firstJournalSegment + `, position \d+: commit \d+ was durable and is damaged\n`, `doubt       log orders-0  base 33  last 33  DAMAGED: `},
+			want: []string{`commit      DAMAGED: .*` + firstJournalSegment + `, position \d+: commit \d+ was durable and is corrupt\n`, `doubt       log orders-0  base 33  last 33  DAMAGED: `},
 			last: `replay \d+ commits .* after a crash, and serve everything except the corrupt data: 1 offset ranges offline`,
 		},
 		{
@@ -170,8 +170,8 @@ func TestRealDoctor(t *testing.T) {
 				}
 			},
 			want: []string{
-				`checkpoint  name journal-0.checkpoint  is not whole \(the checkpoint fails its checksum, or is cut off\)\n`,
-				`fallback    is journal-0.checkpoint is not whole: .*; recovery goes on from journal-1.checkpoint, number \d+, and`,
+				`checkpoint  name journal-0.checkpoint  is not whole \(the checkpoint fails its checksum or is truncated\)\n`,
+				`fallback    is journal-0.checkpoint is invalid: .*; recovering from journal-1.checkpoint \(checkpoint \d+\) and`,
 			},
 			last: `replay \d+ commits \(\d+ bytes\) after a clean stop, and serve everything`,
 		},
@@ -206,13 +206,13 @@ func TestRealDoctor(t *testing.T) {
 					return regexp.MustCompile("version=[12]").ReplaceAll(p, []byte("version=9"))
 				})
 			},
-			want: []string{`is of a version that is not known here\n`},
-			last: `fail: .*meta\.properties: version "?9"? is not known here: start a newer version on this folder`,
+			want: []string{`is an unknown version\n`},
+			last: `fail: .*meta\.properties: unsupported version 9: use a newer version with this directory`,
 		},
 		{
 			name: "journal lost", code: 6,
 			corrupt: func(t *testing.T, dir string) { removeFile(t, filepath.Join(dir, firstJournalSegment)) },
-			last:    `fail: .*files were removed from the folder.*|fail: .*does not continue this journal.*`,
+			last:    `fail: .*files were removed from the directory.*|fail: .*does not continue this journal.*`,
 		},
 	} {
 		t.Run(c.name, func(t *testing.T) {
@@ -243,7 +243,8 @@ func TestRealDoctorBesideBroker(t *testing.T) {
 	for _, output := range []string{"table", "json"} {
 		p := startCLI(t, "doctor", "--data", dir, "--output", output)
 		code, out := p.waitExit(t), readFile(p.stdoutPath)
-		if code != 6 || !strings.Contains(out, "in use: process ") || strings.Contains(strings.ToLower(out), "damaged") {
+		if code != 6 || !strings.Contains(out, "in use: process ") || strings.Contains(strings.ToLower(out), "damaged") ||
+			strings.Contains(strings.ToLower(out), "corrupt") {
 			t.Errorf("exit %d:\n%s", code, out)
 		}
 	}

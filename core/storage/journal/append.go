@@ -58,7 +58,7 @@ func (j *Journal) openFor(entry, payload int) *commit {
 	need := roundUp(HeaderBytes + payload + entry + len(j.sealed.table) + env.BlockBytes)
 	for int(j.position.Position)+need > j.segmentBytes(j.position.Segment) {
 		if j.position.Position == segmentHeaderBytes {
-			assert.That(j.position.Segment <= j.growth.lastOldSegment && payload > 0, "an entry fits into a segment")
+			assert.That(j.position.Segment <= j.growth.lastOldSegment && payload > 0, "an entry fits in a segment")
 			j.openFor(0, 0) // this segment predates the size increase, but the commit chain must pass through it
 			j.seal()
 			need = roundUp(HeaderBytes + payload + entry + len(j.sealed.table) + env.BlockBytes)

@@ -11,11 +11,11 @@ func (j *Journal) Audit(a *assert.Audit) {
 			cold += len(c.memory)
 		}
 		if pins += c.pins; c.pins < 0 {
-			a.Failf("memory of the journal is used by %d", c.pins)
+			a.Failf("a journal chunk still has %d pins", c.pins)
 		}
 	}
 	if bytes != j.arena.bytes || cold != j.arena.coldBytes {
-		a.Failf("the journal has %d bytes of memory, %d of them read back, and counts %d and %d", bytes, cold,
+		a.Failf("the journal arena holds %d bytes (%d cold), but its counters are %d and %d", bytes, cold,
 			j.arena.bytes, j.arena.coldBytes)
 	}
 	commits := j.commits.queue.Len() + j.commits.inFlight.Len()
@@ -23,14 +23,14 @@ func (j *Journal) Audit(a *assert.Audit) {
 		commits++
 	}
 	if a.Quiet && pins > commits {
-		a.Failf("memory of the journal is lent %d times, and %d commits are on their way", pins, commits)
+		a.Failf("the journal arena has %d pins, but %d commits are in progress", pins, commits)
 	}
 	if len(j.syncer.dirty) > 0 && !j.syncer.running && j.syncer.timer == nil {
-		a.Failf("%d segments have bytes that nobody syncs", len(j.syncer.dirty))
+		a.Failf("%d journal segments have unsynced writes, but no sync is scheduled", len(j.syncer.dirty))
 	}
 	for _, w := range j.syncer.waiters {
 		if w.sequence <= j.marks.Durable {
-			a.Failf("somebody waits until commit %d is durable, and %d is", w.sequence, j.marks.Durable)
+			a.Failf("a waiter is blocked until commit %d is durable, and the durable mark is %d", w.sequence, j.marks.Durable)
 		}
 	}
 }

@@ -43,7 +43,7 @@ func (j *Journal) checkCapacity(size, kept int) error {
 	}
 	if j.files.starved != nil {
 		j.env.Probe.Sometimes(env.ProbeJournalFull)
-		return fmt.Errorf("%w: it has no next segment, since %s: %w", ErrFull, Advice(j.files.starved), j.files.starved)
+		return fmt.Errorf("%w: cannot create the next segment: %s: %w", ErrFull, Advice(j.files.starved), j.files.starved)
 	}
 	if !j.FitsSegment(size) {
 		return j.startGrowth(size)
@@ -52,7 +52,7 @@ func (j *Journal) checkCapacity(size, kept int) error {
 	// A large entry may leave the rest of its segment unused.
 	if j.BytesUsed()+2*(size+j.reservedBytes)+env.BlockBytes > limit {
 		j.env.Probe.Sometimes(env.ProbeJournalFull)
-		return fmt.Errorf("%w: %d of journal.max.bytes=%d are in use and not yet in partition logs; is the disk slow?",
+		return fmt.Errorf("%w: %d of journal.max.bytes=%d are in use and await writeback; is the disk slow?",
 			ErrBusy, j.BytesUsed(), j.options.BytesMax)
 	}
 	return nil

@@ -122,7 +122,7 @@ func parseCheckpoint(p []byte) (c checkpoint, ok bool, err error) {
 		return c, false, nil
 	}
 	if v, f := be.Uint16(p[8:]), be.Uint32(p[12:]); v > formatNewest || f&^featuresKnown != 0 {
-		return c, false, fmt.Errorf("the journal's checkpoint has format %d and features %#x, this version reads up to format %d: start a newer version on this folder",
+		return c, false, fmt.Errorf("the journal checkpoint has format %d and features %#x, but this broker supports up to format %d: use a newer version with this directory",
 			v, f, formatNewest)
 	}
 	c.format = be.Uint16(p[8:])
@@ -152,10 +152,10 @@ func (s *checkpointFiles) readCheckpoints(t *task.Task) (found loadedCheckpoints
 		p, blank, err := s.readWithRetry(t, name)
 		switch {
 		case errors.Is(err, env.ErrNotExist):
-			found.problem = name + " is not there"
+			found.problem = name + " is missing"
 			continue
 		case errors.Is(err, env.ErrIO):
-			found.unreadable, found.problem = name, fmt.Sprintf("%s can't be read: %v", name, err)
+			found.unreadable, found.problem = name, fmt.Sprintf("%s cannot be read: %v", name, err)
 			continue
 		case err != nil:
 			return found, err
@@ -166,7 +166,7 @@ func (s *checkpointFiles) readCheckpoints(t *task.Task) (found loadedCheckpoints
 		}
 		if !ok {
 			if !blank {
-				found.problem = name + " is not whole: a crash cut its writing off, or it was damaged"
+				found.problem = name + " is invalid: a crash interrupted its write, or it was damaged later"
 			}
 			continue
 		}
@@ -180,7 +180,7 @@ func (s *checkpointFiles) readCheckpoints(t *task.Task) (found loadedCheckpoints
 		hasFallback = false
 	}
 	if found.unreadable != "" && !hasFallback {
-		return found, fmt.Errorf("%w: %s, and the other checkpoint is not whole. Nothing was changed; mend the disk, or restore the folder from a copy",
+		return found, fmt.Errorf("%w: %s, and the other checkpoint is invalid. Nothing was changed; repair the disk, or restore the directory from a backup",
 			env.ErrIO, found.problem)
 	}
 	return found, nil
@@ -191,7 +191,7 @@ func (c *loadedCheckpoints) fallbackMessage() string {
 	if c.intact != 1 || c.problem == "" {
 		return ""
 	}
-	return fmt.Sprintf("%s; recovery goes on from %s, number %d, and the journal behind it, which was kept for that",
+	return fmt.Sprintf("%s; recovering from %s (checkpoint %d) and the journal that was retained for it",
 		c.problem, c.name, c.newest.number)
 }
 
@@ -200,7 +200,7 @@ func (c *loadedCheckpoints) annotate(err error) error {
 	if c.fallbackMessage() == "" {
 		return err
 	}
-	return fmt.Errorf("%w (%s; put the first of these files back if there is a copy)", err, c.fallbackMessage())
+	return fmt.Errorf("%w (%s; restore the first of these files if there is a backup)", err, c.fallbackMessage())
 }
 
 // readWithRetry calls read and retries for three seconds, because an error may be transient.

@@ -48,7 +48,7 @@ func (s *checkpointFiles) read(t *task.Task, name string) (p []byte, blank bool,
 		blank = blank && isZero(chunk[:n])
 	}
 	if mutant.On(mutant.CheckpointTooLargeToRead) && len(p) > s.chunkBytes {
-		return nil, false, fmt.Errorf("%s has %d bytes, more than a checkpoint can have", name, size)
+		return nil, false, fmt.Errorf("%s has %d bytes, too many for a checkpoint", name, size)
 	}
 	return p, blank, nil
 }

@@ -289,8 +289,8 @@ func TestOfOtherVersionsAndFoldersIsRefused(t *testing.T) {
 		{"other directory", checkpoint0, func(*harness) func([]byte) []byte {
 			return inCheckpoint(func(p []byte) { p[50] ^= 1 })
 		}, "mixed up"},
-		{"middle header damaged", second, func(*harness) func([]byte) []byte { return flip(20) }, "damaged"},
-		{"checkpoints gone", checkpoint0, func(*harness) func([]byte) []byte { return remove }, "damaged"},
+		{"middle header damaged", second, func(*harness) func([]byte) []byte { return flip(20) }, "is corrupt"},
+		{"checkpoints gone", checkpoint0, func(*harness) func([]byte) []byte { return remove }, "is corrupt"},
 		{"nothing", third, func(*harness) func([]byte) []byte { return keep }, ""},
 	}
 	for _, c := range cases {

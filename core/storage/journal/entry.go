@@ -102,7 +102,7 @@ func parseTable(p []byte, visit func(Entry) error) error {
 		p = p[entryHeaderBytes+body:]
 		if e.Kind < Create || e.Kind > Synced {
 			if e.Flags&FlagRequired != 0 {
-				return fmt.Errorf("journal entry of kind %d, written by a newer version, is required and unknown here",
+				return fmt.Errorf("the journal has a required entry of unknown kind %d, written by a newer version",
 					e.Kind)
 			}
 			continue

@@ -11,7 +11,7 @@ var ErrFull = errors.New("the journal is full")
 
 // ErrBusy is returned when the journal accepts no data until writeback catches up. OnCapacity
 // signals when to retry.
-var ErrBusy = errors.New("the journal is full until partition logs have caught up")
+var ErrBusy = errors.New("the journal is full until writeback catches up")
 
 // ErrOffline is returned after the journal has failed. Its directory is offline until a restart
 // (rules S5, S14).
@@ -30,7 +30,7 @@ func retryable(err error) bool {
 // Advice names the resource that a shortage error is about, and what the operator can do.
 func Advice(want error) string {
 	if errors.Is(want, env.ErrTooManyFiles) {
-		return "the process may open no more files: raise its limit (ulimit -n)"
+		return "too many open files: raise the process's limit (ulimit -n)"
 	}
-	return "the disk is full: free some space, or let retention"
+	return "the disk is full: free some space, or let retention delete old records"
 }

@@ -42,7 +42,7 @@ func (j *Journal) Allows(k Kind) bool { return j.lastCheckpoint.format >= format
 // checkKind asserts that the format allows an appended entry.
 func (j *Journal) checkKind(k Kind) {
 	assert.That(formatOf(k) == formatBase || j.Allows(k),
-		"a version that does not know an entry refuses the journal before it meets it")
+		"a durable checkpoint allows the entry's kind before it is appended")
 }
 
 // replayEntry replays an entry. It raises the journal's format to the one that the entry needs,

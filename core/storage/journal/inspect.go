@@ -62,7 +62,7 @@ type InspectContext struct {
 }
 
 // ErrNotJournal means that a file is not a journal segment or checkpoint.
-var ErrNotJournal = errors.New("the file does not begin as a file of a journal does")
+var ErrNotJournal = errors.New("not a journal file: unknown magic")
 
 // InspectHeader reads the header block of a segment file and describes any inconsistency in it.
 // number is the segment number from the file name, or negative if the name has none. It returns the
@@ -209,7 +209,7 @@ func (in *inspector) classifyBadCommit(f Finding, from int64) (Finding, int64, e
 	}
 	if f.Sequence > 0 && durable >= f.Sequence && !(resumeAt == 0 && f.Commit.Total == 0 && in.rolled(f.Sequence)) {
 		if f.Problem == "" {
-			f.Problem = "no header of a commit stands here, or it is damaged"
+			f.Problem = "the commit header is missing or corrupt"
 		}
 		f.Kind, f.Problem = Corrupt, fmt.Sprintf("%s, and commits up to %d were durable", f.Problem, durable)
 		if resumeAt > 0 {
@@ -253,7 +253,7 @@ func (in *inspector) read(at int64, size int) ([]byte, error) {
 
 // InspectCommit decodes a quarantined commit and describes what is wrong with it.
 func InspectCommit(p []byte) Finding {
-	f := Finding{Kind: Corrupt, Problem: "no header of a commit stands here, or it is damaged"}
+	f := Finding{Kind: Corrupt, Problem: "the commit header is missing or corrupt"}
 	if len(p) < HeaderBytes {
 		return f
 	}
@@ -262,7 +262,7 @@ func InspectCommit(p []byte) Finding {
 		return f
 	}
 	f.Position, f.Sequence, f.Commit = h.at.Position, h.sequence, h.info(hash)
-	if f.Problem = fmt.Sprintf("%d bytes are here", len(p)); int(h.total) > len(p) {
+	if f.Problem = fmt.Sprintf("only %d bytes are present", len(p)); int(h.total) > len(p) {
 		return f
 	}
 	if f.Problem = h.checksumProblem(p); f.Problem == "" {
@@ -296,7 +296,7 @@ func (h *commitHeader) tableProblem(p []byte) string {
 	}
 	from += h.table
 	if record.Checksum(p[from:from+h.previousTable]) != h.previousSum {
-		return fmt.Sprintf("the copy of the table before, in commit %d, fails its checksum", h.sequence)
+		return fmt.Sprintf("the copy of the previous table in commit %d fails its checksum", h.sequence)
 	}
 	return ""
 }
@@ -338,7 +338,7 @@ func InspectCheckpoint(p []byte) (info CheckpointInfo, empty bool, err error) {
 	case !ok && !bytes.HasPrefix(p, []byte(checkpointMagic)):
 		return info, false, ErrNotJournal
 	case !ok:
-		return info, false, errors.New("the checkpoint fails its checksum, or is cut off")
+		return info, false, errors.New("the checkpoint fails its checksum or is truncated")
 	}
 	return CheckpointInfo{
 		Number: c.number, Generation: c.generation, Durable: c.durable, Sequence: c.sequence, Hash: c.hash, Next: c.next,

@@ -61,7 +61,7 @@ func Open(t *task.Task, e env.Env, o Options, directory [16]byte, redo Replayer)
 	}
 	if found.intact == 0 && o.Existing {
 		return nil, Recovered{}, fmt.Errorf(
-			"%s had a journal, and neither %s nor %s is there and whole: files were removed or damaged. Nothing was changed; put them back, or restore the folder from a copy, or give this broker an empty one",
+			"%s had a journal, but neither %s nor %s is present and intact: files were removed or corrupted. Nothing was changed; restore them or the whole directory from a backup, or give this broker an empty directory",
 			o.Dir, checkpointName(0), checkpointName(1))
 	}
 	last := found.newest
@@ -76,7 +76,7 @@ func Open(t *task.Task, e env.Env, o Options, directory [16]byte, redo Replayer)
 		return j, Recovered{Fresh: true}, err
 	}
 	if last.id.directory != directory {
-		return nil, Recovered{}, errors.New("the journal belongs to another log directory (directory.id differs): the folder was copied or mixed up")
+		return nil, Recovered{}, errors.New("the journal belongs to another log directory (directory.id differs): the directory was copied or its files were mixed up")
 	}
 	if found.fallbackMessage() != "" {
 		e.Probe.Sometimes(env.ProbeCheckpointFallback)
@@ -297,7 +297,7 @@ func (j *Journal) openSegments(t *task.Task, found bool, id identity) error {
 	}
 	if found && len(j.files.segments) == 0 {
 		return fmt.Errorf(
-			"the journal's checkpoint is there and %s is not: files were removed from the folder; put them back, or restore the folder from a copy, or give this broker an empty one",
+			"the journal has a checkpoint, but %s is missing: files were removed from the directory; restore them or the whole directory from a backup, or give this broker an empty directory",
 			segmentName(j.files.first))
 	}
 	return nil
@@ -344,13 +344,13 @@ func (j *Journal) openSegment(t *task.Task, file env.File, number uint32, found 
 		return j.checkUnfinished(t, file, number)
 	}
 	if want := j.files.first + uint32(len(j.files.segments)); fileID != id || number != want {
-		return fmt.Errorf("%s does not continue this journal: the folder was mixed up, or segment %d is missing",
+		return fmt.Errorf("%s does not continue this journal: the directory's files were mixed up, or segment %d is missing",
 			segmentName(number), want)
 	}
 	// The header is written last when a segment is created, so the file once had its full size.
 	if size, err := file.Size().Wait(t); err != nil || size < int64(bytes) {
 		if err == nil {
-			err = fmt.Errorf("%s has %d bytes of %d: it was cut off, and commits with it: restore the folder from a replica or a copy",
+			err = fmt.Errorf("%s has %d of %d bytes: it was truncated and commits were lost: restore the directory from a replica or a backup",
 				segmentName(number), size, bytes)
 		}
 		return err
@@ -369,7 +369,7 @@ func (j *Journal) checkUnfinished(t *task.Task, file env.File, number uint32) er
 		return err
 	}
 	if _, _, ok := parseHeader(p, [16]byte(p[8:24])); ok {
-		return fmt.Errorf("%s holds commits, but its header or every checkpoint is damaged: restore the folder from a replica or a copy",
+		return fmt.Errorf("%s holds commits, but its header or every checkpoint is corrupt: restore the directory from a replica or a backup",
 			segmentName(number))
 	}
 	j.files.unfinished = append(j.files.unfinished, segmentName(number))

@@ -101,7 +101,7 @@ func (j *Journal) load(at Location, length, want uint32, done func(*chunk, error
 	}
 	s := j.files.segment(at.Segment)
 	if s == nil {
-		assert.That(at.Segment < j.files.first, "an appended batch has a segment")
+		assert.That(at.Segment < j.files.first, "a batch without a journal segment was recycled")
 		done(nil, ErrRecycled)
 		return
 	}
@@ -111,12 +111,12 @@ func (j *Journal) load(at Location, length, want uint32, done func(*chunk, error
 	if at.Segment == j.writtenEnd.Segment {
 		end = min(end, int(j.writtenEnd.Position)) // the rest is only in memory
 	}
-	assert.That(end >= int(at.Position+length), "what is not in memory is in the file")
+	assert.That(end >= int(at.Position+length), "journal data that is not in memory is in the file")
 	c := j.arena.allocate(at.Segment, base, end-int(base))
 	c.cold = true
 	s.file.ReadAt(c.memory[:end-int(base)], int64(base)).Then(func(n int, err error) {
 		if err == nil && n < int(at.Position-base+length) {
-			err = fmt.Errorf("%s ends at %d, before what was written at %d", segmentName(at.Segment),
+			err = fmt.Errorf("%s ends at position %d, before the data written at %d", segmentName(at.Segment),
 				int(base)+n, at.Position)
 		}
 		if err == nil && at.Segment < j.files.first {

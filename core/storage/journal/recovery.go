@@ -126,7 +126,7 @@ func (c *recovery) replayCommit(s *segment, memory []byte, at int) (total int, o
 			return c.replayEntry(e, after, Location{}, nil)
 		}
 		if begin < 0 || begin+int(e.Bytes) > len(payload) {
-			return fmt.Errorf("%w: entry's payload lies outside its commit", errMalformedTable)
+			return fmt.Errorf("%w: an entry's payload is outside its commit", errMalformedTable)
 		}
 		return c.replayEntry(e, after, Location{s.number, uint32(at) + e.Position}, payload[begin:begin+int(e.Bytes)])
 	})
@@ -214,7 +214,7 @@ func (c *recovery) finish() error {
 		// The commit was durable before the checkpoint was written, and everything after it is lost
 		// too.
 		return fmt.Errorf(
-			"%s: commit %d ended at position %d when the last checkpoint was written, and nothing of it is there: the file is an older copy, or damaged. Nothing was changed; put the right file back, or restore the folder from a copy or a replica",
+			"%s: the last checkpoint records that commit %d ends at position %d, but the commit is missing: the file is an older copy or corrupt. Nothing was changed; restore the correct file, or restore the directory from a backup or a replica",
 			segmentName(c.checkpoint.next.Segment), c.checkpoint.sequence, c.checkpoint.next.Position)
 	}
 	c.dropDurable()

@@ -31,7 +31,7 @@ func (c *recovery) repairCommit(t *task.Task) error {
 		if !known {
 			continue
 		}
-		reason := fmt.Sprintf("%s, position %d: commit %d was durable and is damaged",
+		reason := fmt.Sprintf("%s, position %d: commit %d was durable and is corrupt",
 			segmentName(location.Segment), location.Position, bad)
 		if err := c.quarantine(t, bad, location, memory, ownHeader, intact, next); err != nil {
 			return err
@@ -52,7 +52,7 @@ func (c *recovery) repairCommit(t *task.Task) error {
 		return nil
 	}
 	return fmt.Errorf(
-		"%s, position %d: commit %d is corrupt, commits up to %d were durable, and nothing tells any more which logs it held. Nothing was changed; restore the folder from a copy, or give this broker an empty one and let it copy from replicas",
+		"%s, position %d: commit %d is corrupt, commits up to %d were durable, and the affected logs cannot be determined. Nothing was changed; restore the directory from a backup, or give this broker an empty directory and let it replicate from other brokers",
 		segmentName(j.position.Segment), j.position.Position, bad, c.durable)
 }
 

@@ -93,15 +93,15 @@ func parseSegmentHeader(p []byte, number uint32) (id identity, bytes uint32, ok 
 		return id, 0, false, nil
 	}
 	if v := binary.BigEndian.Uint16(p[8:]); v > formatBase {
-		return id, 0, false, fmt.Errorf("%s has format %d, this version reads up to %d: start a newer version on this folder",
+		return id, 0, false, fmt.Errorf("%s has format %d, but this broker supports up to %d: use a newer version with this directory",
 			segmentName(number), v, formatBase)
 	}
 	if f := binary.BigEndian.Uint32(p[12:]); f&^featuresKnown != 0 {
-		return id, 0, false, fmt.Errorf("%s requires features %#x that this version does not know: start a newer version on this folder",
+		return id, 0, false, fmt.Errorf("%s requires unsupported features %#x: use a newer version with this directory",
 			segmentName(number), f)
 	}
 	if n := binary.BigEndian.Uint64(p[16:]); n != uint64(number) {
-		return id, 0, false, fmt.Errorf("%s says it is segment %d: it was renamed or copied", segmentName(number), n)
+		return id, 0, false, fmt.Errorf("%s has the header of segment %d: it was renamed or copied", segmentName(number), n)
 	}
 	id = identity{[16]byte(p[24:40]), [16]byte(p[40:56])}
 	return id, uint32(binary.BigEndian.Uint64(p[56:])), true, nil

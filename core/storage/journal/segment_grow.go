@@ -53,7 +53,7 @@ func (j *Journal) CheckMetadataCapacity(size int) error {
 		segment *= 2
 	}
 	if minimum := 8 * segment; minimum > j.options.BytesMax {
-		j.env.Talk.Say(fmt.Sprintf("journal.max.bytes=%d is too little for the metadata of this cluster: the journal takes up to %d bytes",
+		j.env.Talk.Say(fmt.Sprintf("journal.max.bytes=%d is too small for this cluster's metadata: the journal will use up to %d bytes",
 			j.options.BytesMax, minimum))
 		j.options.BytesMax = minimum
 	}
@@ -71,7 +71,7 @@ type growth struct {
 }
 
 // errGrowing is the ErrBusy returned while a larger segment is being created.
-var errGrowing = fmt.Errorf("%w: a larger segment is being made for a large batch", ErrBusy)
+var errGrowing = fmt.Errorf("%w: a larger segment is being created for a large batch", ErrBusy)
 
 // startGrowth starts growing segments in the background to fit an entry, and returns the reason why
 // the entry cannot be appended yet.
@@ -84,7 +84,7 @@ func (j *Journal) startGrowth(entry int) error {
 	if !j.growth.running {
 		j.growth.running = true
 		bytes := j.options.segmentBytesFor(entry)
-		assert.That(j.options.segmentFits(bytes, entry), "an entry that is too large for the journal is refused before")
+		assert.That(j.options.segmentFits(bytes, entry), "an entry that is too large for the journal was rejected earlier")
 		j.env.Loop.Go("journal: make segments larger", func(t *task.Task) { j.grow(t, bytes) })
 	}
 	return errGrowing

@@ -42,15 +42,15 @@ func DecodeEpochs(p []byte) ([]EpochStart, error) {
 	err := forEachCheckpointLine(LeaderEpochFile, p, 2, func(fields []string) string {
 		epoch, err := strconv.ParseInt(fields[0], 10, 32)
 		if err != nil {
-			return "its epoch is no number"
+			return "the epoch is not a number"
 		}
 		start, err := strconv.ParseInt(fields[1], 10, 64)
 		if err != nil {
-			return "its offset is no number"
+			return "the offset is not a number"
 		}
 		e := EpochStart{record.LeaderEpoch(epoch), record.Offset(start)}
 		if e.Epoch <= before.Epoch || e.Start <= before.Start {
-			return fmt.Sprintf("epochs and offsets do not ascend from %d %d", before.Epoch, before.Start)
+			return fmt.Sprintf("epochs and offsets do not increase after %d %d", before.Epoch, before.Start)
 		}
 		before = e
 		epochs = append(epochs, e)
@@ -88,19 +88,19 @@ func DecodeOffsets(name string, p []byte) ([]PartitionOffset, error) {
 	err := forEachCheckpointLine(name, p, 3, func(fields []string) string {
 		number, err := strconv.ParseInt(fields[1], 10, 32)
 		if err != nil || number < 0 {
-			return "its partition is no number"
+			return "the partition is not a number"
 		}
 		offset, err := strconv.ParseInt(fields[2], 10, 64)
 		if err != nil || offset < 0 {
-			return "its offset is no number"
+			return "the offset is not a number"
 		}
 		if !isValidTopicName(fields[0]) {
-			return "its topic has no name a topic can have"
+			return "invalid topic name"
 		}
 		o := PartitionOffset{fields[0], int32(number), record.Offset(offset)}
 		key := partition{o.Topic, o.Partition}
 		if seen[key] {
-			return "its partition was there before"
+			return "duplicate partition"
 		}
 		seen[key] = true
 		offsets = append(offsets, o)
@@ -130,7 +130,7 @@ func forEachCheckpointLine(name string, p []byte, fields int, visit func(fields 
 		lines[i] = strings.TrimSuffix(lines[i], "\r")
 	}
 	if version, err := strconv.ParseInt(lines[0], 10, 32); err != nil {
-		return lineError(name, 1, lines[0], "it is no version")
+		return lineError(name, 1, lines[0], "invalid version")
 	} else if version != 0 {
 		return fmt.Errorf("%s: %w: %d", name, ErrVersion, version)
 	}
@@ -138,14 +138,14 @@ func forEachCheckpointLine(name string, p []byte, fields int, visit func(fields 
 		return fmt.Errorf("%s: %w: it ends after line 1", name, ErrInvalid)
 	}
 	if count, err := strconv.ParseInt(lines[1], 10, 32); err != nil {
-		return lineError(name, 2, lines[1], "it is no number of lines")
+		return lineError(name, 2, lines[1], "invalid line count")
 	} else if count != int64(len(lines)-2) {
 		return lineError(name, 2, lines[1], fmt.Sprintf("%d lines follow", len(lines)-2))
 	}
 	for i, line := range lines[2:] {
 		found := strings.Fields(line)
 		if len(found) != fields {
-			return lineError(name, i+3, line, fmt.Sprintf("it has %d fields, not %d", len(found), fields))
+			return lineError(name, i+3, line, fmt.Sprintf("got %d fields, want %d", len(found), fields))
 		}
 		if problem := visit(found); problem != "" {
 			return lineError(name, i+3, line, problem)

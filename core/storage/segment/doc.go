@@ -49,8 +49,8 @@ import "errors"
 
 // Decoding errors. They are wrapped with the position and the value found.
 var (
-	ErrInvalid = errors.New("not in its format")
-	ErrVersion = errors.New("has a version this broker does not read")
+	ErrInvalid = errors.New("invalid format")
+	ErrVersion = errors.New("unsupported version")
 )
 
 // Fixed file names.

@@ -34,21 +34,21 @@ func checkRejected(t *testing.T, decode func([]byte) error, cases []invalidInput
 func TestDamagedLeaderEpochs(t *testing.T) {
 	checkRejected(t, func(p []byte) error { _, err := DecodeEpochs(p); return err }, []invalidInput{
 		{"\n", `leader-epoch-checkpoint, line 1, ""`},
-		{"x\n0\n", `line 1, "x": not in its format: it is no version`},
-		{"1\n0\n", "version this broker does not read: 1"},
+		{"x\n0\n", `line 1, "x": invalid format: invalid version`},
+		{"1\n0\n", "unsupported version: 1"},
 		{"0\n", "it ends after line 1"},
 		{"0\nmany\n", `line 2, "many"`},
-		{"0\n2\n0 0\n", `line 2, "2": not in its format: 1 lines follow`},
-		{"0\n0\n0 0\n", `line 2, "0": not in its format: 1 lines follow`},
+		{"0\n2\n0 0\n", `line 2, "2": invalid format: 1 lines follow`},
+		{"0\n0\n0 0\n", `line 2, "0": invalid format: 1 lines follow`},
 		{"0\n-1\n", `line 2, "-1"`},
-		{"0\n1\n\n", `line 3, "": not in its format: it has 0 fields, not 2`},
-		{"0\n1\n0 0 0\n", "it has 3 fields, not 2"},
-		{"0\n1\nx 0\n", `line 3, "x 0": not in its format: its epoch`},
-		{"0\n1\n2147483648 0\n", "its epoch"},
-		{"0\n1\n-1 0\n", "do not ascend"},
-		{"0\n1\n0 9223372036854775808\n", "its offset"},
-		{"0\n1\n0 -5\n", "do not ascend"},
-		{"0\n2\n3 5\n3 6\n", `line 4, "3 6": not in its format: epochs and offsets do not ascend from 3 5`},
+		{"0\n1\n\n", `line 3, "": invalid format: got 0 fields, want 2`},
+		{"0\n1\n0 0 0\n", "got 3 fields, want 2"},
+		{"0\n1\nx 0\n", `line 3, "x 0": invalid format: the epoch is not a number`},
+		{"0\n1\n2147483648 0\n", "the epoch is not a number"},
+		{"0\n1\n-1 0\n", "do not increase"},
+		{"0\n1\n0 9223372036854775808\n", "the offset is not a number"},
+		{"0\n1\n0 -5\n", "do not increase"},
+		{"0\n2\n3 5\n3 6\n", `line 4, "3 6": invalid format: epochs and offsets do not increase after 3 5`},
 		{"0\n2\n3 5\n4 5\n", `line 4, "4 5"`},
 		{"0\n1\n" + strings.Repeat("x", 1000), `xxx…"`},
 	})
@@ -57,13 +57,13 @@ func TestDamagedLeaderEpochs(t *testing.T) {
 func TestDamagedOffsets(t *testing.T) {
 	decode := func(p []byte) error { _, err := DecodeOffsets(RecoveryPointFile, p); return err }
 	checkRejected(t, decode, []invalidInput{
-		{"0\n1\na 0\n", `recovery-point-offset-checkpoint, line 3, "a 0": not in its format: it has 2 fields, not 3`},
-		{"0\n1\na x 0\n", "its partition"},
-		{"0\n1\na -1 0\n", "its partition"},
-		{"0\n1\na 0 x\n", "its offset"},
-		{"0\n1\na 0 -1\n", "its offset"},
-		{"0\n1\na/b 0 1\n", "its topic"},
-		{"0\n3\na 0 1\nb 0 1\na 0 1\n", `line 5, "a 0 1": not in its format: its partition was there before`},
+		{"0\n1\na 0\n", `recovery-point-offset-checkpoint, line 3, "a 0": invalid format: got 2 fields, want 3`},
+		{"0\n1\na x 0\n", "the partition is not a number"},
+		{"0\n1\na -1 0\n", "the partition is not a number"},
+		{"0\n1\na 0 x\n", "the offset is not a number"},
+		{"0\n1\na 0 -1\n", "the offset is not a number"},
+		{"0\n1\na/b 0 1\n", "invalid topic name"},
+		{"0\n3\na 0 1\nb 0 1\na 0 1\n", `line 5, "a 0 1": invalid format: duplicate partition`},
 	})
 }
 
@@ -109,7 +109,7 @@ func TestDamagedPartitionMetadata(t *testing.T) {
 		{"", `partition.metadata, line 1, ""`},
 		{"version 0\ntopic_id: " + id, `line 1, "version 0"`},
 		{"version: x\ntopic_id: " + id, `line 1, "version: x"`},
-		{"version: -1\ntopic_id: " + id, "does not read: -1"},
+		{"version: -1\ntopic_id: " + id, "unsupported version: -1"},
 		{"version: 0", "it ends after line 1"},
 		{"version: 0\n" + id, `line 2`},
 		{"version: 0\ntopic_id: " + id[1:], `line 2`},
@@ -156,10 +156,10 @@ func TestDamagedProducerSnapshots(t *testing.T) {
 		{sum(more), "3 entries in 92 bytes"},
 		{sum(negative), "entries in 92 bytes"},
 		{sum(append(slices.Clone(whole), 0)), "2 entries in 93 bytes"},
-		{"\x00\x02" + string(whole[2:]), "does not read: 2"},
-		{"\x00\x00" + string(whole[2:]), "does not read: 0"},
+		{"\x00\x02" + string(whole[2:]), "unsupported version: 2"},
+		{"\x00\x00" + string(whole[2:]), "unsupported version: 0"},
 		{string(whole[:9]), "9 bytes"},
-		{string(whole[:2]) + "\x00\x00\x00\x00" + string(whole[6:]), "not 00000000 as it says"},
+		{string(whole[:2]) + "\x00\x00\x00\x00" + string(whole[6:]), "want 00000000"},
 	})
 }
 
@@ -190,21 +190,21 @@ func TestCleanShutdowns(t *testing.T) {
 		}
 	}
 	checkRejected(t, func(p []byte) error { _, err := DecodeCleanShutdown(p); return err }, []invalidInput{
-		{" ", ".kafka_cleanshutdown: not in its format: no JSON object at byte 1"},
+		{" ", ".kafka_cleanshutdown: invalid format: malformed JSON object at byte 1"},
 		{"{", "at byte 1"},
 		{"[]", "at byte 0"},
-		{"{}", `field "brokerEpoch" is "", no number`},
+		{"{}", `field "brokerEpoch" is "", not a 64-bit number`},
 		{`{"brokerEpoch":1}x`, "at byte 17"},
 		{`{"brokerEpoch":1,}`, "at byte 17"},
 		{`{"brokerEpoch" 1}`, "at byte 15"},
 		{`{"brokerEpoch":}`, "at byte 15"},
 		{`{"brokerEpoch":1 "version":0}`, "at byte 17"},
 		{`{,"brokerEpoch":1}`, "at byte 1"},
-		{`{"brokerEpoch":"1"}`, "no number"},
-		{`{"brokerEpoch":null}`, "no number"},
-		{`{"brokerEpoch":1.5}`, "no number"},
-		{`{"brokerEpoch":9223372036854775808}`, "no number"},
-		{`{"brokerEpoch":1,"brokerEpoch":2}`, `field "brokerEpoch" is there twice`},
+		{`{"brokerEpoch":"1"}`, "not a 64-bit number"},
+		{`{"brokerEpoch":null}`, "not a 64-bit number"},
+		{`{"brokerEpoch":1.5}`, "not a 64-bit number"},
+		{`{"brokerEpoch":9223372036854775808}`, "not a 64-bit number"},
+		{`{"brokerEpoch":1,"brokerEpoch":2}`, `duplicate field "brokerEpoch"`},
 		{`{"broker\u0045poch":1}`, "at byte 19"},
 		{`{"a":[1 2],"brokerEpoch":1}`, "at byte 8"},
 		{`{"a":{"b"},"brokerEpoch":1}`, "at byte 9"},
@@ -225,17 +225,17 @@ func TestQuorumStates(t *testing.T) {
 		}
 	}
 	checkRejected(t, func(p []byte) error { _, err := DecodeQuorumState(p); return err }, []invalidInput{
-		{"", "quorum-state: not in its format: no JSON object at byte 0"},
+		{"", "quorum-state: invalid format: malformed JSON object at byte 0"},
 		{`{"leaderId":-1,"leaderEpoch":2,"votedId":1,"votedDirectoryId":"J8aAPcfLQt2bqs1JT_rMgQ"}`, `field "data_version"`},
-		{`{"data_version":2}`, "does not read: 2"},
-		{`{"data_version":-1}`, "does not read: -1"},
+		{`{"data_version":2}`, "unsupported version: 2"},
+		{`{"data_version":-1}`, "unsupported version: -1"},
 		{`{"data_version":1,"leaderId":-2}`, `field "leaderId" is -2`},
 		{`{"data_version":1,"leaderId":2147483648}`, `field "leaderId"`},
 		{`{"data_version":1,"leaderId":1,"leaderEpoch":-1}`, `field "leaderEpoch" is -1`},
 		{`{"data_version":1,"leaderId":1,"leaderEpoch":1,"votedId":-2}`, `field "votedId" is -2`},
-		{`{"data_version":1,"leaderId":1,"leaderEpoch":1,"votedId":1}`, `field "votedDirectoryId" is "", no id`},
+		{`{"data_version":1,"leaderId":1,"leaderEpoch":1,"votedId":1}`, `field "votedDirectoryId" is "", not an ID`},
 		{`{"data_version":1,"leaderId":1,"leaderEpoch":1,"votedId":1,"votedDirectoryId":1}`, `field "votedDirectoryId"`},
-		{`{"data_version":1,"leaderId":1,"leaderEpoch":1,"votedId":1,"votedDirectoryId":"J8aAPcfLQt2bqs1JT_rMg"}`, "no id"},
+		{`{"data_version":1,"leaderId":1,"leaderEpoch":1,"votedId":1,"votedDirectoryId":"J8aAPcfLQt2bqs1JT_rMg"}`, "not an ID"},
 	})
 	rapid.Check(t, func(t *rapid.T) {
 		s := QuorumState{
@@ -255,15 +255,15 @@ func TestMetaProperties(t *testing.T) {
 		t.Errorf("%+v %v, want %+v", m, err, want)
 	}
 	checkRejected(t, func(p []byte) error { _, err := DecodeMetaProperties(p); return err }, []invalidInput{
-		{"", `meta.properties: not in its format: version is "", no version`},
+		{"", `meta.properties: invalid format: version is "", not a version`},
 		{"version=x", `version is "x"`},
-		{"version=0\nbroker.id=1\n", "does not read: 0"},
+		{"version=0\nbroker.id=1\n", "unsupported version: 0"},
 		{"version=1\ncluster.id=c\n", `node.id is ""`},
 		{"version=1\ncluster.id=c\nnode.id=-1\n", `node.id is "-1"`},
 		{"version=1\ncluster.id=c\nnode.id=2147483648\n", "node.id"},
 		{"version=1\nnode.id=1\n", `cluster.id is ""`},
 		{"version=1\ncluster.id=c\nnode.id=1\ndirectory.id=" + id[1:], "directory.id"},
-		{"version=1\ncluster.id=c\nnode.id=1\nwhat", `line 4, "what": not in its format: it has no '='`},
+		{"version=1\ncluster.id=c\nnode.id=1\nwhat", `line 4, "what": invalid format: missing '='`},
 		{"version=1\ncluster.id=c\\\nnode.id=1", `line 2`},
 		{"version=1\ncluster.id=\\u0041\nnode.id=1", `line 2`},
 	})

@@ -73,8 +73,8 @@ func (x *Index) Full(bytesMax int) bool {
 // appended in order. Appending a batch again (see Resume) has no effect. The last offset must fit,
 // and the position must be below 2 GiB.
 func (x *Index) Append(last record.Offset, position uint32, maxTimestamp int64) {
-	assert.That(x.Fits(last), "the offset fits into the segment's index")
-	assert.That(position <= math.MaxInt32, "the position fits into the segment's index")
+	assert.That(x.Fits(last), "the offset fits in the segment's index")
+	assert.That(position <= math.MaxInt32, "the position fits in the segment's index")
 	if maxTimestamp > x.maxTime.Timestamp {
 		x.maxTime = TimeEntry{maxTimestamp, last}
 	}
@@ -82,7 +82,7 @@ func (x *Index) Append(last record.Offset, position uint32, maxTimestamp int64) 
 	if int64(position)-int64(before.Position) <= x.interval {
 		return
 	}
-	assert.That(len(x.offsets) == 0 || last > before.Last, "offsets ascend in a segment")
+	assert.That(len(x.offsets) == 0 || last > before.Last, "offsets increase within a segment")
 	x.offsets = binary.BigEndian.AppendUint32(x.offsets, uint32(last-x.base))
 	x.offsets = binary.BigEndian.AppendUint32(x.offsets, position)
 	x.offsetSum = crc32.Update(x.offsetSum, castagnoli, x.offsets[len(x.offsets)-EntryBytes:])

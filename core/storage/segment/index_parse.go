@@ -17,10 +17,10 @@ import (
 func ParseIndex(base record.Offset, interval int, offsets, times []byte) (Index, error) {
 	x := NewIndex(base, interval)
 	if len(offsets)%EntryBytes != 0 {
-		return x, fmt.Errorf("offset index: %w: %d bytes are no whole entries", ErrInvalid, len(offsets))
+		return x, fmt.Errorf("offset index: %w: %d bytes is not a multiple of the entry size", ErrInvalid, len(offsets))
 	}
 	if len(times)%timeEntryBytes != 0 {
-		return x, fmt.Errorf("time index: %w: %d bytes are no whole entries", ErrInvalid, len(times))
+		return x, fmt.Errorf("time index: %w: %d bytes is not a multiple of the entry size", ErrInvalid, len(times))
 	}
 	if err := checkOffsets(base, offsets); err != nil {
 		return x, err

@@ -28,7 +28,7 @@ func parseJSONObject(text string) (jsonObject, error) {
 			break
 		}
 		if _, twice := fields[name]; twice {
-			return nil, fmt.Errorf("%w: field %q is there twice", ErrInvalid, name)
+			return nil, fmt.Errorf("%w: duplicate field %q", ErrInvalid, name)
 		}
 		s.skipSpace()
 		begin := s.position
@@ -37,7 +37,7 @@ func parseJSONObject(text string) (jsonObject, error) {
 	}
 	s.skipSpace()
 	if !ok || s.position != len(text) {
-		return nil, fmt.Errorf("%w: no JSON object at byte %d", ErrInvalid, s.position)
+		return nil, fmt.Errorf("%w: malformed JSON object at byte %d", ErrInvalid, s.position)
 	}
 	return fields, nil
 }
@@ -46,7 +46,7 @@ func parseJSONObject(text string) (jsonObject, error) {
 func (o jsonObject) number(name string, bits int) (int64, error) {
 	n, err := strconv.ParseInt(o[name], 10, bits)
 	if err != nil {
-		return 0, fmt.Errorf("%w: field %q is %q, no number of %d bits", ErrInvalid, name, o[name], bits)
+		return 0, fmt.Errorf("%w: field %q is %q, not a %d-bit number", ErrInvalid, name, o[name], bits)
 	}
 	return n, nil
 }
@@ -66,7 +66,7 @@ func (o jsonObject) id(name string) ([16]byte, error) {
 	text, _ := s.plainString()
 	id, ok := decodeID(text)
 	if !ok {
-		return id, fmt.Errorf("%w: field %q is %q, no id", ErrInvalid, name, o[name])
+		return id, fmt.Errorf("%w: field %q is %q, not an ID", ErrInvalid, name, o[name])
 	}
 	return id, nil
 }

@@ -34,22 +34,22 @@ func DecodeMetaProperties(p []byte) (MetaProperties, error) {
 	}
 	m.Version, err = strconv.Atoi(values["version"])
 	if err != nil {
-		return m, propertyError(values, "version", "no version")
+		return m, propertyError(values, "version", "not a version")
 	}
 	if m.Version < 1 {
 		return m, fmt.Errorf("%s: %w: %d", MetaPropertiesFile, ErrVersion, m.Version)
 	}
 	node, err := strconv.ParseInt(values["node.id"], 10, 32)
 	if err != nil || node < 0 {
-		return m, propertyError(values, "node.id", "no node's id")
+		return m, propertyError(values, "node.id", "not a node ID")
 	}
 	m.NodeID, m.ClusterID = int32(node), values["cluster.id"]
 	if m.ClusterID == "" {
-		return m, propertyError(values, "cluster.id", "no cluster's id")
+		return m, propertyError(values, "cluster.id", "not a cluster ID")
 	}
 	if text, ok := values["directory.id"]; ok {
 		if m.Directory, ok = decodeID(text); !ok {
-			return m, propertyError(values, "directory.id", "no directory's id")
+			return m, propertyError(values, "directory.id", "not a directory ID")
 		}
 	}
 	return m, nil
@@ -72,11 +72,11 @@ func parseProperties(text string) (map[string]string, error) {
 		}
 		name, value, ok := strings.Cut(line, "=")
 		if !ok {
-			return nil, lineError(MetaPropertiesFile, number, line, "it has no '='")
+			return nil, lineError(MetaPropertiesFile, number, line, "missing '='")
 		}
 		value, ok = unescapeProperty(strings.TrimSpace(value))
 		if !ok {
-			return nil, lineError(MetaPropertiesFile, number, line, "it has an escape that is not read here")
+			return nil, lineError(MetaPropertiesFile, number, line, "unsupported escape sequence")
 		}
 		values[strings.TrimSpace(name)] = value
 	}

@@ -57,21 +57,21 @@ func ParsePartitionDir(name string) (PartitionDir, error) {
 		}
 		dot := strings.LastIndexByte(before, '.')
 		if dot < 0 || !hasOnlyLegalChars(before[dot+1:]) {
-			return f, fmt.Errorf("folder %q: %w: no id before %s", name, ErrInvalid, dirSuffixes[state])
+			return f, fmt.Errorf("directory %q: %w: no ID before %s", name, ErrInvalid, dirSuffixes[state])
 		}
 		rest, f.ID, f.State = before[:dot], before[dot+1:], state
 	}
 	dash := strings.LastIndexByte(rest, '-')
 	if dash < 0 {
-		return f, fmt.Errorf("folder %q: %w: not TOPIC-PARTITION", name, ErrInvalid)
+		return f, fmt.Errorf("directory %q: %w: not TOPIC-PARTITION", name, ErrInvalid)
 	}
 	partition, err := strconv.ParseInt(rest[dash+1:], 10, 32)
 	if err != nil || partition < 0 || strconv.FormatInt(partition, 10) != rest[dash+1:] {
-		return f, fmt.Errorf("folder %q: %w: %q is no partition", name, ErrInvalid, rest[dash+1:])
+		return f, fmt.Errorf("directory %q: %w: %q is not a partition number", name, ErrInvalid, rest[dash+1:])
 	}
 	f.Topic, f.Partition = rest[:dash], int32(partition)
 	if !isValidTopicName(f.Topic) {
-		return f, fmt.Errorf("folder %q: %w: %q is no topic", name, ErrInvalid, f.Topic)
+		return f, fmt.Errorf("directory %q: %w: %q is not a topic name", name, ErrInvalid, f.Topic)
 	}
 	return f, nil
 }

@@ -18,7 +18,7 @@ func DecodePartitionMetadata(p []byte) ([16]byte, error) {
 	text, ok := metadataValue(lines[0], "version")
 	version, err := strconv.ParseInt(text, 10, 32)
 	if !ok || err != nil {
-		return [16]byte{}, lineError(PartitionMetadataFile, 1, lines[0], "it is no version")
+		return [16]byte{}, lineError(PartitionMetadataFile, 1, lines[0], "invalid version")
 	}
 	if version < 0 {
 		return [16]byte{}, fmt.Errorf("%s: %w: %d", PartitionMetadataFile, ErrVersion, version)
@@ -29,7 +29,7 @@ func DecodePartitionMetadata(p []byte) ([16]byte, error) {
 	text, ok = metadataValue(lines[1], "topic_id")
 	id, isID := decodeID(text)
 	if !ok || !isID || id == ([16]byte{}) {
-		return [16]byte{}, lineError(PartitionMetadataFile, 2, lines[1], "it is no topic's id")
+		return [16]byte{}, lineError(PartitionMetadataFile, 2, lines[1], "invalid topic ID")
 	}
 	return id, nil
 }

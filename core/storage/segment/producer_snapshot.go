@@ -49,13 +49,13 @@ func EncodeProducers(producers []ProducerState) []byte {
 // DecodeProducers reads a .snapshot file. Errors: ErrInvalid, ErrVersion.
 func DecodeProducers(p []byte) ([]ProducerState, error) {
 	if len(p) < snapshotHeaderBytes {
-		return nil, fmt.Errorf("producer snapshot: %w: %d bytes are no header", ErrInvalid, len(p))
+		return nil, fmt.Errorf("producer snapshot: %w: %d bytes is too short for a header", ErrInvalid, len(p))
 	}
 	if version := int16(binary.BigEndian.Uint16(p)); version != snapshotVersion {
 		return nil, fmt.Errorf("producer snapshot: %w: %d", ErrVersion, version)
 	}
 	if storedCRC, is := binary.BigEndian.Uint32(p[2:]), record.Checksum(p[snapshotCRCStart:]); storedCRC != is {
-		return nil, fmt.Errorf("producer snapshot: %w: its CRC-32C is %08x, not %08x as it says", ErrInvalid, is, storedCRC)
+		return nil, fmt.Errorf("producer snapshot: %w: CRC-32C: got %08x, want %08x", ErrInvalid, is, storedCRC)
 	}
 	count, rest := int32(binary.BigEndian.Uint32(p[snapshotCRCStart:])), p[snapshotHeaderBytes:]
 	if int64(count)*producerEntryBytes != int64(len(rest)) {

@@ -36,12 +36,12 @@ func DecodeAborted(p []byte) ([]Aborted, error) {
 	var all []Aborted
 	for ; len(p) >= abortedEntryBytes; p = p[abortedEntryBytes:] {
 		if v := binary.BigEndian.Uint16(p); v != 0 {
-			return nil, fmt.Errorf("index of aborted transactions: %w: %d", ErrVersion, v)
+			return nil, fmt.Errorf("transaction index: %w: %d", ErrVersion, v)
 		}
 		at := func(i int) record.Offset { return record.Offset(binary.BigEndian.Uint64(p[i:])) }
 		a := Aborted{Producer: int64(at(2)), First: at(10), Marker: at(18), Stable: at(26)}
 		if a.First < 0 || a.Marker < a.First || len(all) > 0 && a.Marker <= all[len(all)-1].Marker {
-			return nil, fmt.Errorf("index of aborted transactions: %w: one from %d to %d", ErrInvalid, a.First, a.Marker)
+			return nil, fmt.Errorf("transaction index: %w: aborted transaction from offset %d to %d", ErrInvalid, a.First, a.Marker)
 		}
 		all = append(all, a)
 	}

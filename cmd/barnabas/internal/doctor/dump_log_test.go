@@ -34,7 +34,7 @@ func TestDumpLogOfNoSuchFile(t *testing.T) {
 	}{
 		{[]string{filepath.Join(dir, "absent"), good}, 1, "epoch       epoch 3  start 14\n", "no such file"},
 		{[]string{strange, good}, 1, "epoch       epoch 3  start 14\n", "neither its name nor its first bytes"},
-		{[]string{aside, good}, 6, "DAMAGED: no header of a commit stands here", "DAMAGED in 1 places"},
+		{[]string{aside, good}, 6, "DAMAGED: the commit header is missing or corrupt", "DAMAGED in 1 places"},
 		{[]string{dir}, 1, "", "not a regular file"},
 		{[]string{good, "--output", "json"}, 0, `{"item":"epoch","epoch":3,"start":14}` + "\n", ""},
 		{nil, 2, "", "specify at least one FILE"},

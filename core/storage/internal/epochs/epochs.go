@@ -164,7 +164,7 @@ func (e *Cache) Fingerprint() Fingerprint {
 func (e *Cache) Audit(a *assert.Audit, log string, end record.Offset) {
 	for i, s := range e.entries {
 		if i > 0 && (s.Epoch <= e.entries[i-1].Epoch || s.Start <= e.entries[i-1].Start) || s.Start > end {
-			a.Failf("%s ends at %d, and its epochs begin at %v", log, end, e.entries)
+			a.Failf("%s ends at offset %d, but its leader epochs are %v", log, end, e.entries)
 			return
 		}
 	}

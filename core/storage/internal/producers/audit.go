@@ -14,18 +14,18 @@ func (t *Transactions) Audit(a *assert.Audit, log string) {
 		}
 	}
 	if t.open.Len() > 0 && first != t.firstOpen {
-		a.Failf("%s: the first open transaction begins at %d, and %d is told", log, first, t.firstOpen)
+		a.Failf("%s: first open transaction: actual offset %d, cached %d", log, first, t.firstOpen)
 	}
 	marker, stable := record.Offset(-1), record.Offset(-1)
 	for _, one := range t.aborted {
 		if one.Marker <= marker || one.First < stable {
-			a.Failf("%s: the aborted transaction from %d to %d would not be found behind one that ended at %d and says that none is open below %d",
+			a.Failf("%s: the aborted transaction from offset %d to %d is hidden by the one that ended at %d with last stable offset %d",
 				log, one.First, one.Marker, marker, stable)
 		}
 		marker, stable = one.Marker, max(stable, one.Stable)
 	}
 	if t.open.Len() > 0 && first < stable {
-		a.Failf("%s: a transaction is open since %d, and an aborted one says that none is below %d", log, first, stable)
+		a.Failf("%s: a transaction is open at offset %d, but an aborted one records last stable offset %d", log, first, stable)
 	}
 }
 

@@ -100,7 +100,7 @@ func (p *State) Check(h *record.Header) (*Duplicate, error) {
 		return duplicate, err
 	}
 	if _, open := p.Txns.open.Get(h.ProducerID); open && !h.Attributes.IsTransactional() {
-		return nil, fmt.Errorf("%w: a plain batch of producer %d, which has a transaction open",
+		return nil, fmt.Errorf("%w: non-transactional batch from producer %d, which has an open transaction",
 			protocol.ErrInvalidTxnState, h.ProducerID)
 	}
 	return nil, nil
@@ -111,13 +111,13 @@ func (p *State) checkSequence(h *record.Header) (*Duplicate, error) {
 	known, ok := p.byID.Get(h.ProducerID)
 	if !ok {
 		if f, ok := p.expected.Get(epochKey(h.ProducerID, h.ProducerEpoch)); ok && h.BaseSequence > f.sequence {
-			return nil, fmt.Errorf("%w: the transaction of producer %d begins with sequence %d, want %d",
+			return nil, fmt.Errorf("%w: the transaction of producer %d starts at sequence %d, want %d",
 				protocol.ErrOutOfOrderSequenceNumber, h.ProducerID, h.BaseSequence, f.sequence)
 		}
 		return nil, nil // unknown producer (expired, or below the log start offset): accept any sequence
 	}
 	if h.ProducerEpoch < known.Epoch {
-		return nil, fmt.Errorf("%w: epoch %d of producer %d, its newest is %d",
+		return nil, fmt.Errorf("%w: epoch %d of producer %d is older than its current epoch %d",
 			protocol.ErrInvalidProducerEpoch, h.ProducerEpoch, h.ProducerID, known.Epoch)
 	}
 	// a coordinator wrote the batch on the producer's behalf, without a sequence
@@ -126,7 +126,7 @@ func (p *State) checkSequence(h *record.Header) (*Duplicate, error) {
 	}
 	if h.ProducerEpoch > known.Epoch || len(known.Window) == 0 {
 		if h.BaseSequence != 0 {
-			return nil, fmt.Errorf("%w: epoch %d of producer %d begins with sequence %d, want 0",
+			return nil, fmt.Errorf("%w: epoch %d of producer %d starts at sequence %d, want 0",
 				protocol.ErrOutOfOrderSequenceNumber, h.ProducerEpoch, h.ProducerID, h.BaseSequence)
 		}
 		return nil, nil
@@ -291,10 +291,10 @@ func (p *State) CheckMarker(producer int64, epoch int16, coordinator int32, vers
 	isLate := version >= epochBumpSince && epoch == known.Epoch && open
 	switch {
 	case epoch < known.Epoch || isLate:
-		return fmt.Errorf("%w: a marker of epoch %d for producer %d, whose newest is %d",
+		return fmt.Errorf("%w: marker with epoch %d for producer %d, whose current epoch is %d",
 			protocol.ErrInvalidProducerEpoch, epoch, producer, known.Epoch)
 	case coordinator >= 0 && coordinator < known.CoordinatorEpoch:
-		return fmt.Errorf("%w: coordinator epoch %d, the newest is %d", protocol.ErrTransactionCoordinatorFenced,
+		return fmt.Errorf("%w: coordinator epoch %d is older than the current epoch %d", protocol.ErrTransactionCoordinatorFenced,
 			coordinator, known.CoordinatorEpoch)
 	}
 	return nil
