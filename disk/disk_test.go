@@ -73,7 +73,7 @@ func requireRing(t testing.TB) {
 	d := New(nil, nil, Options{Dir: t.TempDir(), Ring: true, Say: func(line string) { said = line }})
 	defer d.Stop()
 	if d.Describe().Backend != "io_uring" {
-		t.Skip("io_uring is needed, and is not to be had here: " + said)
+		t.Skip("io_uring is required but unavailable: " + said)
 	}
 }
 
@@ -128,11 +128,11 @@ func TestErrorsAreTheOnesOfEnv(t *testing.T) {
 			t.Errorf("%v is not %v", err, want)
 		}
 		if strings.Count(err.Error(), "a/b") != 1 {
-			t.Errorf("%q says the name twice", err)
+			t.Errorf("%q repeats the path", err)
 		}
 	}
 	if wrapError("write", "a", nil) != nil {
-		t.Error("no error became one")
+		t.Error("a nil error became non-nil")
 	}
 }
 

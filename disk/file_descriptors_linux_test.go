@@ -18,7 +18,7 @@ func openDirect(t *testing.T, fn func(s *task.Task, d *Disk, f *file)) {
 	t.Helper()
 	w := openTestDisk(t, t.TempDir(), Options{})
 	if w.Disk.Describe().Write != directWrite {
-		t.Skip("no direct writes here")
+		t.Skip("direct I/O is not supported here")
 	}
 	w.Run(func(s *task.Task) {
 		opened, err := w.Disk.Open(w.Dir+"/f", env.OpenNew).Wait(s)

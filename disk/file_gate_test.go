@@ -29,7 +29,7 @@ func TestTheGateKeepsApart(t *testing.T) {
 		for g.turnstile.TryLock() { // until a writer holds the turnstile
 			g.turnstile.Unlock()
 			if in.Load() {
-				t.Fatalf("access %d is inside, and %d went in", a, a.other())
+				t.Fatalf("mode %d is inside, but mode %d entered", a, a.other())
 			}
 		}
 		g.leave(a)

@@ -58,7 +58,7 @@ func TestLimits(t *testing.T) {
 			}
 			output, err := child.CombinedOutput()
 			if errors.Is(err, unix.EPERM) && l.mount {
-				t.Skip("no name spaces of users here")
+				t.Skip("user namespaces are unavailable")
 			}
 			if err != nil || !bytes.Contains(output, []byte("--- PASS: TestLimits/")) {
 				t.Errorf("%v\n%s", err, output)
@@ -155,7 +155,7 @@ func noDescriptors(t *testing.T, dir string) {
 		must(t, s, used.Truncate(5))
 		if d.direct {
 			if _, err := used.WriteAt([]byte("text"), 0).Wait(s); !errors.Is(err, env.ErrTooManyFiles) {
-				t.Errorf("another way to the bytes without a descriptor for it: %v", err)
+				t.Errorf("switching I/O mode without a free descriptor: %v", err)
 			}
 		}
 		for _, f := range held {
@@ -169,7 +169,7 @@ func noDescriptors(t *testing.T, dir string) {
 			}
 		}
 		if names := must(t, s, d.List(dir)); fmt.Sprint(names) != "[.lock fresh used]" && fmt.Sprint(names) != "[fresh used]" {
-			t.Errorf("a file was made: %v", names)
+			t.Errorf("a file was created: %v", names)
 		}
 	})
 }
@@ -236,7 +236,7 @@ func diskFull(t *testing.T, dir string) {
 		must(t, s, f.WriteSync(p, 0))
 		got := make([]byte, len(p))
 		if n := must(t, s, f.ReadAt(got, 0)); n != len(p) || !bytes.Equal(got, p) {
-			t.Errorf("%d bytes, and not those written when there was room again", n)
+			t.Errorf("%d bytes, which differ from those written after space was freed", n)
 		}
 	})
 }

@@ -38,25 +38,25 @@ func TestReadsLookIntoThePageCache(t *testing.T) {
 		must(t, s, f.WriteCached(p[:half], 0))
 		must(t, s, f.Sync())
 		if !isCached(f.descriptors.fds[cached], 0, half) {
-			t.Skip("this system does not tell what its page cache has")
+			t.Skip("this system cannot query its page cache")
 		}
 		read := func(how func([]byte, int64) *task.Pending[int]) int64 {
 			clear(got)
 			before := deviceBytesRead(t)
 			must(t, s, how(got, 0))
 			if !bytes.Equal(got, p) {
-				t.Error("other bytes were read")
+				t.Error("read the wrong bytes")
 			}
 			return deviceBytesRead(t) - before
 		}
 		must(t, s, f.WriteAt(p[half:], int64(half)))
 		if n, left := read(f.ReadCached), residentPages(t, f.path); n != int64(len(p)) || left != half/env.BlockBytes {
-			t.Errorf("with a half cached, %d bytes came from the device, and %d pages are cached after it", n, left)
+			t.Errorf("with half the range cached, %d bytes came from the device, and %d pages are cached afterward", n, left)
 		}
 		must(t, s, f.WriteCached(p, 0))
 		must(t, s, f.Sync())
 		if n := read(f.ReadCached); n != 0 {
-			t.Errorf("%d bytes came from the device, and the page cache had all", n)
+			t.Errorf("%d bytes came from the device although the range was cached", n)
 		}
 		if n := read(f.ReadAt); n != int64(len(p)) {
 			t.Errorf("ReadAt read %d bytes from the device, of %d", n, len(p))

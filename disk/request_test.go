@@ -33,7 +33,7 @@ func TestReleasedDeedsTakeNoMemory(t *testing.T) {
 				outcome.Release()
 			})
 			if allocations > 0 {
-				t.Errorf("%s takes %v objects of the heap", name, allocations)
+				t.Errorf("%s makes %v allocations", name, allocations)
 			}
 			var crowd []*task.Pending[task.Done]
 			for range 3 * maxFreeListLen {
@@ -54,7 +54,7 @@ func TestReleasedDeedsTakeNoMemory(t *testing.T) {
 				t.Error(err)
 			}
 		}); allocations > 0 {
-			t.Errorf("ReadAt takes %v objects of the heap", allocations)
+			t.Errorf("ReadAt makes %v allocations", allocations)
 		}
 	})
 }

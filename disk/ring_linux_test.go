@@ -46,7 +46,7 @@ func TestTheRingWrites(t *testing.T) {
 			}
 			must(t, s, written)
 			if ring != c.ring {
-				t.Errorf("%s: through the ring is %v", c.name, ring)
+				t.Errorf("%s: used the ring: %v", c.name, ring)
 			}
 		}
 	})

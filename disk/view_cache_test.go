@@ -43,14 +43,14 @@ func TestTheCacheKeepsWhatIsAskedForAgain(t *testing.T) {
 			show(number)
 		}
 		if kept := d.Views().Cached - before; before < 10*hot || kept < hot/4 { // FIFO eviction would keep none
-			t.Errorf("of %d parts that are often asked for, %d are still kept after a single pass through all; before that %d times", hot, kept, before)
+			t.Errorf("of %d frequently requested ranges, %d are still cached after a full scan; %d hits before it", hot, kept, before)
 		}
 		other := d.Buffer(size)
 		other[0] = 'x'
 		must(t, s, f.WriteSync(other, 0))
 		v := must(t, s, f.View(0, size, func(p []byte) (any, error) { return p[0], nil }))
 		if v.Found() != byte('x') {
-			t.Error("a file that was changed is shown as it was")
+			t.Error("a view of a modified file has stale contents")
 		}
 		v.Release()
 		d.FreeBuffer(other)

@@ -32,7 +32,7 @@ func withMappedView(t *testing.T, fn func(s *task.Task, d *Disk, f env.File, v e
 		for _, mapped := range []bool{false, true} {
 			v := must(t, s, f.View(offset, size, func(p []byte) (any, error) { return bytes.Clone(p), nil }))
 			if v.(*region).mapped != mapped || !bytes.Equal(v.Found().([]byte), content[offset:][:size]) {
-				t.Fatalf("mapped is %v; %d bytes were found", v.(*region).mapped, len(v.Found().([]byte)))
+				t.Fatalf("mapped: %v; the callback saw %d bytes", v.(*region).mapped, len(v.Found().([]byte)))
 			}
 			if mapped {
 				fn(s, d, f, v, content[offset:][:size])
@@ -82,7 +82,7 @@ func TestAFileThatAnotherProgramShortens(t *testing.T) {
 			t.Errorf("%d bytes were sent: %v", len(sent), err)
 		}
 		if err := recoverFault(func() { _ = bytes.Count(v.Bytes(), []byte{1}) }); !errors.Is(err, unix.EIO) {
-			t.Errorf("to look at it: %v", err)
+			t.Errorf("examining the range: %v", err)
 		}
 		if again := must(t, s, f.View(0, len(want), func([]byte) (any, error) { return nil, nil })); len(again.Bytes()) != 0 {
 			t.Errorf("%d bytes of an empty file", len(again.Bytes()))

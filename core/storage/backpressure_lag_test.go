@@ -36,7 +36,7 @@ func TestProducersWaitForLogsThatLag(t *testing.T) {
 	r.step(func() { d.AwaitCapacity(func() { told++; err = put() }) })
 	r.advance(time.Second)
 	if told != 1 || err != nil {
-		t.Errorf("told %d times that there is room, and then: %v", told, err)
+		t.Errorf("%d capacity notifications, then: %v", told, err)
 	}
 }
 
@@ -72,7 +72,7 @@ func TestManyLogsThatGetLittleAreFilledInTime(t *testing.T) {
 			continue
 		}
 		if lacks := d.journalDistance(l.tail[i].location, d.journal.Position()); lacks > r.options.Journal.ArenaBytesMax {
-			t.Fatalf("%s lacks what stands %d bytes behind the journal's end", l.Name, lacks)
+			t.Fatalf("%s has a backlog %d bytes behind the end of the journal", l.Name, lacks)
 		}
 	}
 }

@@ -41,7 +41,7 @@ func TestKeptFilesMakeRoomForOthers(t *testing.T) {
 				t.Errorf("%s: %v", c.name, err)
 			}
 			if d.files.open["data/kept"] != nil {
-				t.Errorf("%s: a file is kept open all the same", c.name)
+				t.Errorf("%s: an idle file is still open", c.name)
 			}
 		})
 	}
@@ -61,11 +61,11 @@ func TestAWantOfDescriptorsIsToldOnce(t *testing.T) {
 	})
 	r.advance(4 * time.Second)
 	if len(lines) != 1 || !strings.Contains(lines[0], "ulimit -n") {
-		t.Errorf("while it lasts, it says %q", lines)
+		t.Errorf("log during the shortage: %q", lines)
 	}
 	r.advance(4 * time.Second)
 	if len(lines) != 2 || lines[1] != "file descriptors are available again" {
-		t.Errorf("afterwards it says %q", lines)
+		t.Errorf("log after the shortage: %q", lines)
 	}
 }
 
@@ -81,7 +81,7 @@ func TestWhoIsRefusedIsToldWhatIsWanted(t *testing.T) {
 	r.fillJournal(l)
 	r.step(func() {
 		if err := appendBytes(l, 3000); err == nil || !strings.Contains(err.Error(), "ulimit -n") || strings.Contains(err.Error(), "disk is full") {
-			t.Errorf("it is told %v", err)
+			t.Errorf("unexpected error: %v", err)
 		}
 	})
 }
@@ -107,12 +107,12 @@ func TestAFullDiskIsToldOnceThatOnlyRemovalsFind(t *testing.T) {
 	}
 	use()
 	if len(lines) != 1 {
-		t.Errorf("while it lasts, it says %q", lines)
+		t.Errorf("log during the shortage: %q", lines)
 	}
 	full.End()
 	use()
 	if len(lines) != 2 || lines[1] != "disk space is available again" {
-		t.Errorf("afterwards it says %q", lines)
+		t.Errorf("log after the shortage: %q", lines)
 	}
 }
 
@@ -135,7 +135,7 @@ func TestACommitWaitsForADescriptor(t *testing.T) {
 	r.step(func() { _ = appendBytes(l, 1) })
 	r.advance(time.Second)
 	if d.Failure() != nil || l.DurableEnd() != 1 || d.files.open["data/kept"] != nil {
-		t.Errorf("the log is stable up to %d, the directory: %v; files are kept open: %d", l.DurableEnd(), d.Failure(), len(d.files.open))
+		t.Errorf("durable end %d, directory failure %v, %d cached files", l.DurableEnd(), d.Failure(), len(d.files.open))
 	}
 }
 
@@ -168,7 +168,7 @@ func TestAStartWithoutADescriptorUsesNoSegmentTwice(t *testing.T) {
 			r.checkpoint()
 		}
 		if err := r.directory.Failure(); err != nil {
-			t.Errorf("without one for sync %d: %v", which+1, err)
+			t.Errorf("out of descriptors at sync %d: %v", which+1, err)
 		}
 	}
 }

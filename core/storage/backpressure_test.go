@@ -31,14 +31,14 @@ func TestAFullJournalIsEmptiedWhenThereIsRoomAgain(t *testing.T) {
 			err = p.append(t, l, 1, 3000, -1)
 		}
 		if !errors.Is(err, journal.ErrFull) && !errors.Is(err, ErrBusy) {
-			return fmt.Errorf("a full journal says %w", err)
+			return fmt.Errorf("unexpected error from a full journal: %w", err)
 		}
 		t.Sleep(p.loop.Now().Add(time.Second))
 		lack.End()
 		t.Sleep(p.loop.Now().Add(time.Second))
 		for range 20 {
 			if err := p.append(t, l, 1, 3000, -1); err != nil {
-				return fmt.Errorf("there is room again: %w", err)
+				return fmt.Errorf("append after space was freed: %w", err)
 			}
 			t.Sleep(p.loop.Now().Add(50 * time.Millisecond))
 		}
@@ -67,9 +67,9 @@ func TestOffsetsOfGroupsHaveRoomWhenProducersHaveNone(t *testing.T) {
 		}
 		switch n, err := fill(offsets); {
 		case n == 0:
-			return fmt.Errorf("offsets find no room: %w", err)
+			return fmt.Errorf("offset commit rejected: %w", err)
 		case err == nil:
-			return errors.New("offsets take all that is kept")
+			return errors.New("offset commits used the whole reserve")
 		}
 		return nil
 	})
@@ -160,7 +160,7 @@ func TestTheLargestBatchFitsIntoASegment(t *testing.T) {
 				t.Error(err)
 			}
 			if err := put(o.BatchBytesMax + 10); err == nil {
-				t.Error("a larger one is taken")
+				t.Error("a larger batch was accepted")
 			}
 		})
 		r.advance(time.Second)

@@ -31,7 +31,7 @@ func TestOneCheckpointIsEnough(t *testing.T) {
 				said := strings.Join(p.logLines, "\n")
 				told := strings.Contains(said, lost[5:]+" "+name) && strings.Contains(said, "recovering from "+other)
 				if told != (start == 0) { // the first start rewrote it
-					t.Errorf("%s %s, start %d: it says %q", lost, name, start, said)
+					t.Errorf("%s %s, start %d: logged %q", lost, name, start, said)
 				}
 				p.crash(simdisk.PowerLoss)
 			}
@@ -54,6 +54,6 @@ func TestACheckpointThatTheJournalDoesNotReachIsRefused(t *testing.T) {
 	defer p.kernel.End()
 	err := p.startAndRun(func(*task.Task) error { return nil })
 	if err == nil || !strings.Contains(err.Error(), newer[5:]) {
-		t.Errorf("the start says %v", err)
+		t.Errorf("unexpected Open result: %v", err)
 	}
 }

@@ -82,7 +82,7 @@ func TestACheckpointIsTakenInShares(t *testing.T) {
 		written++
 	})
 	if steps < logs/d.knobs.logsPerStep || limit > d.knobs.logsPerStep || rows > d.knobs.batchesPerStep+d.knobs.batchesPerStep/2 || changes < 12 {
-		t.Errorf("%d shares, of up to %d logs and %d rows; %d changes meanwhile", steps, limit, rows, changes)
+		t.Errorf("%d steps of up to %d logs and %d batches; %d concurrent changes", steps, limit, rows, changes)
 	}
 	r.advance(20 * time.Millisecond)
 	want := describe(d)
@@ -92,7 +92,7 @@ func TestACheckpointIsTakenInShares(t *testing.T) {
 		t.Errorf("recovered\n%s\nwant\n%s", diffLines(got, want), diffLines(want, got))
 	}
 	if d := r.directory; d.Recovered.Commits > 200 {
-		t.Errorf("redo took %d commits: the checkpoint was not used", d.Recovered.Commits)
+		t.Errorf("replayed %d commits: the checkpoint was not used", d.Recovered.Commits)
 	}
 }
 
@@ -113,12 +113,12 @@ func TestTheScrubberLooksAtAShareOfLogsAtOnce(t *testing.T) {
 	})
 	r.advance(time.Second)
 	if len(shares) != logs/d.knobs.logsPerStep {
-		t.Errorf("%d logs in shares that end at %d", logs, shares)
+		t.Errorf("%d logs in steps that end at %d", logs, shares)
 	}
 	shares = nil
 	r.runTask(func(s *task.Task) { d.nextSegmentToScrub(s, 900, 0) })
 	if len(shares) != 0 {
-		t.Errorf("from log 900 on, it looked at shares that end at %d", shares)
+		t.Errorf("from log 900 on, the steps end at %d", shares)
 	}
 }
 
@@ -151,7 +151,7 @@ func diffLines(a, b string) string {
 func TestRedoGoesOnWithinACommit(t *testing.T) {
 	a, b := journal.Moment{Sequence: 4, Entries: 2}, journal.Moment{Sequence: 4, Entries: 3}
 	if !a.Before(b) || b.Before(a) || a.Before(a) || !b.Before(journal.Moment{Sequence: 5}) {
-		t.Error("moments are in another order")
+		t.Error("moments are out of order")
 	}
 	r := newHarness(3, simdisk.Ordered)
 	d := r.mustOpen()

@@ -27,7 +27,7 @@ func TestAFailedSyncOutranksAFullDisk(t *testing.T) {
 			return fmt.Errorf("%w: %w", errSync, env.ErrIO)
 		})
 		if !errors.Is(err, errSync) || d.handleShortage(err) {
-			t.Errorf("it would be tried again: %v", err)
+			t.Errorf("the error is treated as retryable: %v", err)
 		}
 	})
 }

@@ -62,7 +62,7 @@ func (w *compactionScenario) compact(t *task.Task) error {
 		}
 	}
 	if !d.compactLog(t, w.log()) {
-		return fmt.Errorf("the pass was given up: %q", w.logLines)
+		return fmt.Errorf("the pass was abandoned: %q", w.logLines)
 	}
 	w.passes++
 	return nil
@@ -90,7 +90,7 @@ func (w *compactionScenario) checkCrashState(left *simdisk.Machine, kind simdisk
 		return p.directory.Close(t)
 	})
 	if err != nil {
-		return fmt.Errorf("%v after a %v, state %d, going on: %w", left.Profile().Strictness, kind, w.crashStates, err)
+		return fmt.Errorf("%v after a %v, state %d, continuing: %w", left.Profile().Strictness, kind, w.crashStates, err)
 	}
 	p.crash(simdisk.PowerLoss)
 	if err := p.checkRecovery(); err != nil {
@@ -179,7 +179,7 @@ func TestEveryCrashOfACompactionRecovers(t *testing.T) {
 					t.Errorf("%.3000v", err)
 				}
 				if t.Logf("%d crash states, %d passes", w.crashStates, w.passes); w.crashStates < 250 || w.passes < 2 || w.probesHit[env.ProbeLargeAppendsWritten] != (largeBytes > 0) {
-					t.Error("too little happened")
+					t.Error("too few crash states or compaction passes")
 				}
 			})
 		}

@@ -49,7 +49,7 @@ func halfCompacted(t *testing.T, r *harness) *Log {
 			}
 		}
 	}
-	t.Fatal("nothing is compacted")
+	t.Fatal("nothing was compacted")
 	return nil
 }
 
@@ -105,11 +105,11 @@ func TestCompactionIsHeld(t *testing.T) {
 	before, swaps := readLogBytes(r, l), l.compaction.swaps
 	r.advance(time.Second)
 	if l.compaction.swaps != swaps || len(readLogBytes(r, l)) != len(before) {
-		t.Error("a log that is held was compacted")
+		t.Error("a paused log was compacted")
 	}
 	release()
 	release()
 	if r.advance(time.Second); l.compaction.swaps == swaps || l.compaction.pauses != 0 {
-		t.Error("a log is not compacted any more after it was held")
+		t.Error("compaction did not resume after the pause")
 	}
 }

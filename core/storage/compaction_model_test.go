@@ -92,7 +92,7 @@ func (m *compactionModel) tryAppend(p []byte) (taken bool) {
 		}
 		h := mustParseHeader(p)
 		if _, err := l.CheckProducer(&h); err != nil {
-			m.t.Fatalf("a producer that goes on is refused: %v", err)
+			m.t.Fatalf("a known producer's next batch was rejected: %v", err)
 		}
 		_, err := l.AppendAsLeader(p, h, record.LeaderEpoch(m.number/20))
 		taken = err == nil
@@ -113,12 +113,12 @@ func (m *compactionModel) check(when string) {
 	})
 	fates := m.outcomes()
 	if len(l.CorruptRanges()) > 0 {
-		m.t.Fatalf("%s: %v are in doubt", when, l.CorruptRanges())
+		m.t.Fatalf("%s: corrupt ranges %v", when, l.CorruptRanges())
 	}
 	state, last := map[string]keyedRecord{}, record.Offset(-1)
 	for _, x := range all {
 		if x.offset <= last || int(x.offset) >= len(m.written) || m.written[x.offset] != x {
-			m.t.Fatalf("%s: after %d there is %+v, which was never written there", when, last, x)
+			m.t.Fatalf("%s: offset %d is followed by %+v, which was never written there", when, last, x)
 		}
 		if last = x.offset; fates[last] == outcomeCommitted {
 			state[x.key] = x
@@ -148,7 +148,7 @@ func readDecompressed(t *task.Task, l *Log) (all []keyedRecord, err error) {
 			return all, err
 		}
 		if h.BaseOffset > next || h.EndOffset() <= next {
-			return all, fmt.Errorf("a batch of [%d, %d) where %d belongs", h.BaseOffset, h.EndOffset(), next)
+			return all, fmt.Errorf("batch [%d, %d), want base offset %d", h.BaseOffset, h.EndOffset(), next)
 		}
 		from := next // the batch may start earlier if a segment was replaced since the last read
 		next = h.EndOffset()
@@ -163,7 +163,7 @@ func readDecompressed(t *task.Task, l *Log) (all []keyedRecord, err error) {
 		err = record.Walk(records, h.Count, func(r *record.Record) error {
 			x := keyedRecord{keyValue{string(r.Key), string(r.Value)}, h.BaseOffset + record.Offset(r.OffsetDelta), h.BaseTimestamp + r.TimestampDelta}
 			if x.time > h.MaxTimestamp {
-				return fmt.Errorf("%+v is newer than its batch says", x)
+				return fmt.Errorf("%+v is newer than its batch's max timestamp", x)
 			}
 			if x.offset >= from {
 				all = append(all, x)
@@ -195,7 +195,7 @@ func (m *compactionModel) lookUp(t *rapid.T) {
 		for from := record.Offset(0); ; {
 			found, err := m.log().FindTimestamp(x.time, from, m.log().End()).Wait(s)
 			if err != nil || !found.Found || found.Base > x.offset {
-				m.t.Fatalf("%+v is not found by its time: %+v, %v", x, found, err)
+				m.t.Fatalf("%+v was not found by timestamp: %+v, %v", x, found, err)
 			}
 			if found.End > x.offset {
 				return
@@ -247,7 +247,7 @@ func (m *compactionModel) restart(t *rapid.T) {
 	m.mustOpen()
 	l := m.log()
 	if l.End() < promised {
-		m.t.Fatalf("%d offsets were promised, and %d are there", promised, l.End())
+		m.t.Fatalf("%d offsets were acknowledged, but %d were recovered", promised, l.End())
 	}
 	m.written, m.writers = m.written[:l.End()], m.writers[:l.End()]
 	m.step(func() { l.Configure(m.config) })

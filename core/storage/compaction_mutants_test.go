@@ -20,7 +20,7 @@ func TestCompactionWithoutItsRulesBreaksPromises(t *testing.T) {
 			defer mutant.Switch(mutant.None)
 			broken := compactionViolation(t)
 			if t.Log(broken); broken == "" {
-				t.Error("it is not found")
+				t.Error("the mutant was not detected")
 			}
 		})
 	}

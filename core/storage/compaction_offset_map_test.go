@@ -39,7 +39,7 @@ func TestAKeyTableKnowsTheNewest(t *testing.T) {
 			known[key] = record.Offset(at)
 		}
 		if end == 0 {
-			t.Fatal("it has no room for one key")
+			t.Fatal("the offset map has no room for a single key")
 		}
 		for at, key := range keys {
 			last, ok := known[key]

@@ -26,11 +26,11 @@ func TestTheEntryOfAReplacementIsFrozen(t *testing.T) {
 	}
 	again, err := decodeReplacement(&e)
 	if err != nil || hex.EncodeToString(again.entry().Body) != want || !again.segment.hasGenerationName || !again.segment.sealed {
-		t.Errorf("it is read as %+v, %v", again, err)
+		t.Errorf("decoded as %+v, %v", again, err)
 	}
 	for n := range e.Body {
 		if _, err := decodeReplacement(&journal.Entry{Kind: journal.Replaced, Body: e.Body[:n]}); err == nil {
-			t.Errorf("%d bytes of it pass for an entry", n)
+			t.Errorf("a %d-byte prefix was accepted as an entry", n)
 		}
 	}
 	moved := (&replacement{cleanEnd: 1, offsetMapEnd: 2}).entry()

@@ -54,7 +54,7 @@ func readKeyed(t *task.Task, l *Log) (all []keyedRecord, err error) {
 			return all, err
 		}
 		if h.BaseOffset > next || h.EndOffset() <= next {
-			return all, fmt.Errorf("a batch of [%d, %d) where %d belongs", h.BaseOffset, h.EndOffset(), next)
+			return all, fmt.Errorf("batch [%d, %d), want base offset %d", h.BaseOffset, h.EndOffset(), next)
 		}
 		next = h.EndOffset()
 		if err := record.Walk(p[record.HeaderBytes:h.Length], h.Count, func(r *record.Record) error {
@@ -111,7 +111,7 @@ func TestALogIsCompacted(t *testing.T) {
 			}
 		})
 		if len(l.CorruptRanges()) > 0 {
-			t.Errorf("%s: %v are in doubt", when, l.CorruptRanges())
+			t.Errorf("%s: corrupt ranges %v", when, l.CorruptRanges())
 		}
 	}
 	r.step(func() { r.directory.checkpointer.forced = true; r.directory.checkpointer.wake.Raise() })
@@ -127,7 +127,7 @@ func TestALogIsCompacted(t *testing.T) {
 	r.mustOpen()
 	check("after a stop")
 	if r.directory.Find(topic, 0).segments[0].hasGenerationName {
-		t.Error("a clean stop has left a name that Kafka does not know")
+		t.Error("a clean shutdown left a file name that Kafka does not recognize")
 	}
 }
 
@@ -209,7 +209,7 @@ func TestCompactionIsConfiguredWhileItWaits(t *testing.T) {
 	})
 	r.advance(10 * time.Second)
 	if n := left(); n != 100 {
-		t.Fatalf("%d records are left before the first look", n)
+		t.Fatalf("%d records are left before the first cleaner run", n)
 	}
 	r.step(func() { d.ConfigureCompaction(often) })
 	r.advance(2 * time.Second)

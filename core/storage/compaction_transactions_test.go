@@ -228,7 +228,7 @@ func (m *compactionModel) checkAbortedMarkers(when string, t *task.Task) {
 	}
 	for _, a := range m.log().AbortedIn(m.log().Start(), m.log().End()) {
 		if !markers[a.Marker] {
-			m.t.Fatalf("%s: consumers are told of %+v, and would wait for its marker, which is gone", when, a)
+			m.t.Fatalf("%s: aborted transaction %+v is listed, but its marker is gone", when, a)
 		}
 	}
 }
@@ -248,7 +248,7 @@ func (m *compactionModel) checkReadCommitted(when string, t *task.Task) {
 	}
 	for _, at := range all {
 		if seen[at] = true; fates[at] != outcomeCommitted {
-			m.t.Fatalf("%s: a consumer of committed records sees offset %d: %s", when, at, fmt.Sprint(fates[at]))
+			m.t.Fatalf("%s: a read_committed consumer sees offset %d: %s", when, at, fmt.Sprint(fates[at]))
 		}
 	}
 	last := map[string]record.Offset{}
@@ -263,7 +263,7 @@ func (m *compactionModel) checkReadCommitted(when string, t *task.Task) {
 			isReplaced = isReplaced || fates[k] == outcomeCommitted && m.written[k].key == key
 		}
 		if !seen[at] && m.written[at].value != "" && !isReplaced {
-			m.t.Fatalf("%s: a consumer of committed records misses offset %d, the last of %s", when, at, key)
+			m.t.Fatalf("%s: a read_committed consumer misses offset %d, the last of %s", when, at, key)
 		}
 	}
 }

@@ -57,11 +57,11 @@ func TestALogOutlivesItsFiles(t *testing.T) {
 			for range 2 {
 				l := r.directory.Find(topic, 0)
 				if err := r.directory.Failure(); err != nil || l.End() != 10 || l.writeback.syncedEnd != 10 {
-					t.Fatalf("%s, stopped %v: the log ends at %d, %d are saved; the directory: %v", name, stopped, l.End(), l.writeback.syncedEnd, err)
+					t.Fatalf("%s, stopped %v: log end %d, synced end %d, directory failure %v", name, stopped, l.End(), l.writeback.syncedEnd, err)
 				}
 				// Data written to a file that was deleted while open is lost.
 				if served := r.readableOffsets(l); !strings.HasSuffix(served, "6789") {
-					t.Errorf("%s, stopped %v: served are %q", name, stopped, served)
+					t.Errorf("%s, stopped %v: readable offsets %q", name, stopped, served)
 				}
 				r.crash(simdisk.PowerLoss)
 				r.mustOpen()
@@ -132,7 +132,7 @@ func TestABusyLogOutlivesItsFiles(t *testing.T) {
 		r.checkpoint()
 		r.checkpoint()
 		if d.Failure() != nil || l.writeback.syncedEnd != l.End() {
-			t.Fatalf("seed %d: the log ends at %d, %d are saved; the directory: %v", seed, l.End(), l.writeback.syncedEnd, d.Failure())
+			t.Fatalf("seed %d: log end %d, synced end %d, directory failure %v", seed, l.End(), l.writeback.syncedEnd, d.Failure())
 		}
 	}
 }
@@ -186,12 +186,12 @@ func TestWhatReplacesRemovedFilesIsDurable(t *testing.T) {
 			r.checkpoint()
 		}
 		if len(lines) != 1 || !strings.HasPrefix(lines[0], "MISSING: ") {
-			t.Errorf("seed %d: it says %q", seed, lines)
+			t.Errorf("seed %d: logged %q", seed, lines)
 		}
 		r.crash(simdisk.PowerLoss)
 		l = r.mustOpen().Find(topic, 0)
 		if served := r.readableOffsets(l); !strings.HasSuffix(served, "123456789") {
-			t.Errorf("seed %d: after a power loss %q are served", seed, served)
+			t.Errorf("seed %d: readable offsets after a power loss: %q", seed, served)
 		}
 		if _, ok := r.readFile("orders-0/partition.metadata"); !ok {
 			t.Errorf("seed %d: there is no partition.metadata", seed)
@@ -212,7 +212,7 @@ func TestAMissingFileWithoutDescriptorsIsWaitedFor(t *testing.T) {
 	r.checkpoint()
 	r.checkpoint()
 	if d.Failure() != nil || l.writeback.syncedEnd != 2 {
-		t.Errorf("%d are saved; the directory: %v", l.writeback.syncedEnd, d.Failure())
+		t.Errorf("synced end %d, directory failure %v", l.writeback.syncedEnd, d.Failure())
 	}
 }
 
@@ -265,6 +265,6 @@ func TestADirectoryThatIsAwayIsNotDamaged(t *testing.T) {
 	during := r.readableOffsets(l)
 	r.runTask(func(t *task.Task) { mustWait(t, disk.Rename("away", "data")) })
 	if after := r.readableOffsets(l); after != "0123456789" || strings.HasPrefix(during, "0") {
-		t.Errorf("served are %q while it is away, and %q afterwards", during, after)
+		t.Errorf("readable offsets: %q while the directory is moved, %q afterward", during, after)
 	}
 }

@@ -212,7 +212,7 @@ func (c *corruptionCampaign) openAndCheck(p *modelHarness) (int, error) {
 		return 0, err
 	}
 	if !found.matches(&c.want) {
-		return 0, fmt.Errorf("silent: it holds\n%vwant\n%vsaid %q", found, c.want, p.logLines)
+		return 0, fmt.Errorf("silent corruption: got\n%vwant\n%vlogged %q", found, c.want, p.logLines)
 	}
 	doubted := 0
 	for _, l := range found.logs {
@@ -234,11 +234,11 @@ func (c *corruptionCampaign) openAndCheck(p *modelHarness) (int, error) {
 func (c *corruptionCampaign) checkRejected(p *modelHarness, l logState, d [2]record.Offset) error {
 	err := p.log(l.number).Read(&Slice{}, d[0], l.end, 1<<20, true)
 	if !errors.Is(err, protocol.ErrKafkaStorageError) {
-		return fmt.Errorf("a read of what is damaged says %w", err)
+		return fmt.Errorf("unexpected error reading a corrupt range: %w", err)
 	}
 	for _, want := range []string{l.name, fmt.Sprintf("offsets %d to %d", d[0], d[1]-1), "0000"} {
 		if !strings.Contains(err.Error(), want) {
-			return fmt.Errorf("%w: says nothing of %q", err, want)
+			return fmt.Errorf("%w: does not mention %q", err, want)
 		}
 	}
 	return nil
@@ -251,14 +251,14 @@ func checkNamesFile(err error) error {
 			return nil
 		}
 	}
-	return fmt.Errorf("the open is refused, and names no file: %w", err)
+	return fmt.Errorf("Open failed without naming a file: %w", err)
 }
 
 // TestDamageIsNeverServedNorDroppedInSilence applies every kind of corruption to every on-disk
 // structure.
 func TestDamageIsNeverServedNorDroppedInSilence(t *testing.T) {
 	if testing.Short() {
-		t.Skip("-short: damage to every structure of a folder, in every way")
+		t.Skip("-short: every corruption of every on-disk structure")
 	}
 	for _, clean := range []bool{true, false} {
 		t.Run(map[bool]string{true: "after a clean stop", false: "after a crash"}[clean], func(t *testing.T) {
@@ -309,7 +309,7 @@ func (c *corruptionCampaign) report(t *testing.T) {
 				t.Logf("%-28s %-18s harmless %4d, offline %4d, refused %4d", part, d.name, n[harmless], n[partlyOffline], n[openRejected])
 				tries += n[harmless] + n[partlyOffline] + n[openRejected]
 				if part == "journal-#.checkpoint" && n[partlyOffline]+n[openRejected] > 0 {
-					t.Errorf("%s of one checkpoint, and the other one is not enough", d.name)
+					t.Errorf("%s of one checkpoint was not recovered from the other", d.name)
 				}
 			}
 		}

@@ -44,7 +44,7 @@ func TestALogWhoseEndCannotBeReadIsHandedOver(t *testing.T) {
 	r.crash(simdisk.PowerLoss)
 	p, _ := r.readFile("orders-0/00000000000000000000.log")
 	if _, handed := r.readFile(".kafka_cleanshutdown"); !handed || len(p) != 3*(61+7+1502) {
-		t.Errorf("handed over: %v; the file has %d bytes", handed, len(p))
+		t.Errorf("exported: %v; the file has %d bytes", handed, len(p))
 	}
 }
 
@@ -95,7 +95,7 @@ func TestAFileWhoseEndCannotBeReadIsReplacedAndRemoved(t *testing.T) {
 		file.Close()
 		spoil("data/large", env.LimitRemoveStep.Default()/env.BlockBytes+1)
 		if err := d.removeFile(s, "data/large", neverAbort); err != nil {
-			t.Errorf("it can't be removed: %v", err)
+			t.Errorf("removal failed: %v", err)
 		}
 	})
 }
@@ -138,7 +138,7 @@ func TestAFileThatCantBeOpenedOnceKeepsItsRecords(t *testing.T) {
 	r.checkpoint() // the checkpoint records the block, which allows rewriting it
 	r.checkpoint()
 	if failed.Fired == 0 {
-		t.Fatal("every file was opened")
+		t.Fatal("no open failed")
 	}
 	if got, _ := r.machine.Bytes("data/orders-0/00000000000000000000.log"); !bytes.HasPrefix(got, first) {
 		t.Errorf("the file begins with %q", got[:min(len(got), len(first))])

@@ -29,7 +29,7 @@ func TestSmallWorldsFindMutants(t *testing.T) {
 					return
 				}
 			}
-			t.Error("it is not found")
+			t.Error("the mutant was not detected")
 		})
 	}
 }

@@ -112,7 +112,7 @@ func (x *exploration) recover(left *simdisk.Machine, n uint64, moments []directo
 		return fmt.Errorf("recovered twice: %w", err)
 	}
 	if after := stateHash(p.directory); !slices.Equal(before, after) {
-		return fmt.Errorf("recovered twice, the state was %x and is %x", before, after)
+		return fmt.Errorf("the second recovery changed the state from %x to %x", before, after)
 	}
 	if n%16 != 0 {
 		return nil
@@ -145,7 +145,7 @@ func (p *modelHarness) checkRecovery(moments []directoryState) (found directoryS
 	}
 	for _, l := range found.logs {
 		if err == nil && len(l.corrupt) > 0 {
-			err = fmt.Errorf("a false alarm: %s doubts %v", l.name, l.corrupt)
+			err = fmt.Errorf("a false alarm: %s has corrupt ranges %v", l.name, l.corrupt)
 		}
 	}
 	return found, err
@@ -179,7 +179,7 @@ func (p *modelHarness) continueAndRestart(from directoryState) error {
 		left[0].epoch = -1
 	}
 	if _, err := p.checkRecovery(left); err != nil {
-		return fmt.Errorf("after a clean stop: %w", err)
+		return fmt.Errorf("after a clean shutdown: %w", err)
 	}
 	return nil
 }
@@ -191,7 +191,7 @@ const minCrashStates = 12_000
 // time allows.
 func TestEveryCrashOfASmallWorldRecovers(t *testing.T) {
 	if testing.Short() {
-		t.Skip("-short: a crash at every moment of small worlds")
+		t.Skip("-short: every crash of the small scenarios")
 	}
 	defer debug.SetGCPercent(debug.SetGCPercent(400)) // the test clones thousands of machines
 	began := time.Now()

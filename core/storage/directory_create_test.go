@@ -25,7 +25,7 @@ func TestTheNameOfTheFolderSurvivesAFailedSync(t *testing.T) {
 		id := r.mustOpen().Identity
 		r.crash(simdisk.PowerLoss)
 		if r.mustOpen(); r.directory.Identity != id {
-			t.Fatalf("seed %d: the identity changed from %v to %v: a folder was lost", seed, id, r.directory.Identity)
+			t.Fatalf("seed %d: the identity changed from %v to %v: a directory was lost", seed, id, r.directory.Identity)
 		}
 	}
 }
@@ -43,6 +43,6 @@ func TestAFolderAboveMayBeSomebodyElses(t *testing.T) {
 	sync := refuse(simdisk.Of(simdisk.OpSyncDir, simdisk.OpList), "theirs")
 	rename := refuse(simdisk.Of(simdisk.OpRename), "theirs/data")
 	if err := r.open(); err != nil || sync.Fired != 2 || rename.Fired != 1 {
-		t.Errorf("refused %d and %d times: %v", sync.Fired, rename.Fired, err)
+		t.Errorf("rejected %d and %d times: %v", sync.Fired, rename.Fired, err)
 	}
 }

@@ -169,7 +169,7 @@ func TestAFirstStartOnAFullDiskSaysSo(t *testing.T) {
 		Kinds: simdisk.Of(simdisk.OpWriteAt), Files: "*" + identityFile + ".tmp", Effect: simdisk.FailBefore, Error: env.ErrNoSpace, Times: 1,
 	})
 	if err := r.open(); !errors.Is(err, env.ErrNoSpace) || full.Fired != 1 {
-		t.Errorf("a first start without room, after %d refusals: %v", full.Fired, err)
+		t.Errorf("first start on a full disk, after %d failures: %v", full.Fired, err)
 	}
 	r.crash(simdisk.ProcessDeath)
 	r.mustOpen()

@@ -22,10 +22,10 @@ func TestADirectoryThatWasRemovedGoesOffline(t *testing.T) {
 	r.advance(dirCheckInterval)
 	move("away", "data")
 	if r.advance(time.Minute); d.Failure() != nil {
-		t.Fatalf("after a moment away: %v", d.Failure())
+		t.Fatalf("after a brief move: %v", d.Failure())
 	}
 	move("data", "away")
 	if r.advance(2 * dirCheckInterval); d.Failure() == nil || !strings.Contains(d.Failure().Error(), "was removed") {
-		t.Errorf("it takes records: %v", d.Failure())
+		t.Errorf("the directory still accepts records: %v", d.Failure())
 	}
 }

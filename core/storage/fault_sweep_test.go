@@ -101,7 +101,7 @@ func (p *faultRun) runProcess(fn func(*task.Task) error) error {
 		}
 		if p.directory == nil { // Open failed
 			if p.openRejected {
-				return fmt.Errorf("the second open is refused, too: %w", err)
+				return fmt.Errorf("the second Open failed too: %w", err)
 			}
 			p.openRejected = true
 			p.kill(simdisk.ProcessDeath)
@@ -124,14 +124,14 @@ func (p *faultRun) runProcess(fn func(*task.Task) error) error {
 func (p *faultRun) stop() error {
 	err := p.run(func(t *task.Task) error { return p.directory.Close(t) })
 	if !errors.Is(err, p.failure) {
-		return fmt.Errorf("closing says %w, the failure is %w", err, p.failure)
+		return fmt.Errorf("Close returned %w, but the failure is %w", err, p.failure)
 	}
 	for _, known := range []error{env.ErrIO, env.ErrNoSpace, env.ErrReadOnly, env.ErrTooManyFiles} {
 		if errors.Is(err, known) {
 			return nil
 		}
 	}
-	return fmt.Errorf("the failure does not say what happened: %w", err)
+	return fmt.Errorf("the failure does not name its cause: %w", err)
 }
 
 // check validates the outcome and then uses the directory without faults.
@@ -140,10 +140,10 @@ func (p *faultRun) check(err error) error {
 		return err
 	}
 	if p.expect == expectOffline && p.failure == nil && !p.openRejected && len(p.logLines) == 0 && p.machine.FaultCount("D5")+p.machine.FaultCount("D7") > 0 {
-		return errors.New("a sync failed and the directory goes on")
+		return errors.New("a sync failed, but the directory is still online")
 	}
 	if p.expect == expectRecovery && p.failure != nil {
-		return fmt.Errorf("it does not heal: %w", p.failure)
+		return fmt.Errorf("the directory did not recover: %w", p.failure)
 	}
 	p.machine.EndFaults()
 	if p.node.Alive() {
@@ -318,7 +318,7 @@ var faultClasses = []faultClass{
 // at a time.
 func TestEveryOperationFails(t *testing.T) {
 	if testing.Short() {
-		t.Skip("-short: a failure of every disk operation, in every way")
+		t.Skip("-short: every fault of every disk operation")
 	}
 	for _, s := range faultClasses {
 		for kind, made := range map[string]func(uint64, simdisk.Strictness, expectation) sweep.Run{

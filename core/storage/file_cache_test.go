@@ -63,7 +63,7 @@ func TestTheLeastRecentlyUsedFileIsClosed(t *testing.T) {
 		f.invalidate("1")
 		want("6")
 		if held.stale != true || held.refs != 1 {
-			t.Errorf("a file in use was let go: %+v", held)
+			t.Errorf("a file in use was closed: %+v", held)
 		}
 		f.release(held)
 		f.closeIdle(false)

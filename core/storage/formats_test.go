@@ -92,12 +92,12 @@ func TestFoldersOfEveryFormatOpen(t *testing.T) {
 				}
 			}
 			if l == nil {
-				t.Fatalf("format %d, %s: there are %d logs, and none of the topic; %+v", format, when, d.Logs().Len(), d.Recovered)
+				t.Fatalf("format %d, %s: none of the %d logs belongs to the topic; %+v", format, when, d.Logs().Len(), d.Recovered)
 			}
 			r.runTask(func(s *task.Task) {
 				all, err := readKeyed(s, l)
 				if err != nil || l.End() != 65 || len(all) < least || len(l.CorruptRanges()) > 0 {
-					t.Fatalf("format %d, %s: %d records up to %d, in doubt %v: %v", format, when, len(all), l.End(), l.CorruptRanges(), err)
+					t.Fatalf("format %d, %s: %d records up to %d, corrupt ranges %v: %v", format, when, len(all), l.End(), l.CorruptRanges(), err)
 				}
 				last := map[string]keyedRecord{}
 				for _, x := range all {

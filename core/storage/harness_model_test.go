@@ -95,7 +95,7 @@ func (p *modelHarness) Sometimes(m env.CoverageProbe) { p.probesHit[m] = true }
 // blocked forever.
 var (
 	errKilled = errors.New("the process died")
-	errHangs  = errors.New("the story hangs")
+	errHangs  = errors.New("the script hangs")
 )
 
 // startAndRun starts a process that opens the directory and runs a script, and returns the script's
@@ -211,7 +211,7 @@ func (p *modelHarness) observe(t *task.Task) (directoryState, error) {
 	for number, l := range d.Logs().All {
 		o := logState{number: number, name: l.Name, start: l.Start(), end: l.End(), metadata: describeMetadata(l)}
 		if l.DurableEnd() > l.End() {
-			return s, fmt.Errorf("%s is stable up to %d of %d", l.Name, l.DurableEnd(), l.End())
+			return s, fmt.Errorf("%s has durable end %d, log end %d", l.Name, l.DurableEnd(), l.End())
 		}
 		var err error
 		if o.batches, err = p.batches(t, l); err != nil {
@@ -245,11 +245,11 @@ func (p *modelHarness) batches(t *task.Task, l *Log) (all []modelBatch, err erro
 			return all, fmt.Errorf("%s at %d: %w", l.Name, at, err)
 		}
 		if s.End <= at {
-			return all, fmt.Errorf("%s serves nothing at %d of [%d,%d)", l.Name, at, l.Start(), l.End())
+			return all, fmt.Errorf("%s returns no batch at offset %d of [%d,%d)", l.Name, at, l.Start(), l.End())
 		}
 		for part := range slices.Values(s.Parts) {
 			if all, err = appendModelBatches(all, part); err != nil {
-				return all, fmt.Errorf("%s serves what is no batch: %w", l.Name, err)
+				return all, fmt.Errorf("%s returns an invalid batch: %w", l.Name, err)
 			}
 		}
 		at = s.End
@@ -317,6 +317,6 @@ func (s directoryState) checkAmong(moments []directoryState) error {
 			return nil
 		}
 	}
-	return fmt.Errorf("what was recovered is none of %d moments:\n%v\nthe least is\n%v\nthe last is\n%v",
+	return fmt.Errorf("the recovered state matches none of %d recorded states:\n%v\noldest allowed:\n%v\nnewest:\n%v",
 		len(moments), s, moments[0], moments[len(moments)-1])
 }

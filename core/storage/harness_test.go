@@ -66,7 +66,7 @@ func (r *harness) runTask(fn func(t *task.Task)) {
 	r.node.Poke()
 	for limit := r.kernel.Now().Add(time.Minute); !ended; {
 		if !r.kernel.Run(r.kernel.Now()+5000) && !ended || r.kernel.Now() > limit {
-			panic("the story waits for nothing")
+			panic("the task is deadlocked")
 		}
 	}
 }

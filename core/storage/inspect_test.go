@@ -149,7 +149,7 @@ func TestInspectLargeBatches(t *testing.T) {
 		}
 		got := inspect("t-0", logName, map[string][]byte{logName: q}, InspectOptions{})
 		if got.Corrupt != damaged || len(got.items) != 2 || !strings.HasPrefix(got.items[1], fmt.Sprintf("batch base=101 last=101 position=%d", len(one))) {
-			t.Errorf("byte %d: %d damaged of %d", at, got.Corrupt, len(got.items))
+			t.Errorf("byte %d: %d corrupt items of %d", at, got.Corrupt, len(got.items))
 		}
 	}
 }
@@ -165,7 +165,7 @@ func TestInspectIndexes(t *testing.T) {
 			bad := map[string][]byte{logName: files[logName], name: bytes.Clone(files[name])}
 			bad[name][at] ^= 1
 			if got := inspect("t-0", name, bad, InspectOptions{}); got.Corrupt == 0 {
-				t.Errorf("%s: byte %d may be anything\n%v", name, at, got)
+				t.Errorf("%s: corruption of byte %d was not detected\n%v", name, at, got)
 			}
 		}
 		alone := inspect("t-0", name, map[string][]byte{name: files[name]}, InspectOptions{})
@@ -201,7 +201,7 @@ func TestInspectMetadata(t *testing.T) {
 	got := inspect(metadataDir, name, map[string][]byte{name: p}, InspectOptions{Records: true})
 	for i, want := range []string{1: "metadata=TopicRecord version=0 value=&{orders", 3: "control=LeaderChangeMessage value=&{0"} {
 		if got.Corrupt != 0 || len(got.items) != 4 || !strings.Contains(got.items[i], want) {
-			t.Errorf("nothing is like %s in\n%v", want, got)
+			t.Errorf("no match for %s in\n%v", want, got)
 		}
 	}
 	b = record.NewBuilder(nil, 0, 1)
@@ -237,7 +237,7 @@ func TestInspectTellsNoSecret(t *testing.T) {
 		4: "value=&{ann 1 [] [] [] 4096} hidden=Salt, StoredKey, ServerKey",
 	} {
 		if len(got.items) != 5 || !strings.HasSuffix(got.items[i], want) {
-			t.Fatalf("nothing is like %s in\n%v", want, got)
+			t.Fatalf("no match for %s in\n%v", want, got)
 		}
 	}
 	if strings.Contains(text, "hunter2") || strings.Contains(text, fmt.Sprint([]byte("hunter2"))) {
@@ -305,7 +305,7 @@ func TestInspectADirectory(t *testing.T) {
 			"segment base=0 end=80", "producer id=9 epoch=0 first sequence=68 last sequence=69", "row base=70 last=71 epoch=1 bytes=77",
 		} {
 			if got.err != nil || got.Corrupt > 0 || !strings.Contains(got.String(), want) {
-				t.Errorf("%s: %v; nothing is like %s in\n%v", name, got.err, want, got)
+				t.Errorf("%s: %v; no match for %s in\n%v", name, got.err, want, got)
 			}
 		}
 	}
@@ -322,7 +322,7 @@ func TestInspectADirectory(t *testing.T) {
 		"entry kind=doubt log=1 base=4 last=5", "entry kind=setting durability=fsync", "flags=closing",
 	} {
 		if !strings.Contains(all, want) {
-			t.Errorf("nothing is like %s in\n%v", want, all)
+			t.Errorf("no match for %s in\n%v", want, all)
 		}
 	}
 	// If the next segment does not continue from a segment's last commit, a commit is missing.
@@ -330,7 +330,7 @@ func TestInspectADirectory(t *testing.T) {
 	last := bytes.LastIndex(first[:len(first)-1], []byte("JCMT"))
 	first[last+1] ^= 1
 	if got := inspect("data", "journal-0000000001.segment", files, InspectOptions{}); got.Corrupt != 1 {
-		t.Errorf("the last commit of a segment may be anything\n%v", got)
+		t.Errorf("corruption of a segment's last commit was not detected\n%v", got)
 	}
 }
 

@@ -149,7 +149,7 @@ func checkNames(t *testing.T, r *harness, l *Log) {
 	r.runTask(func(s *task.Task) {
 		for _, name := range mustWait(s, e.Disk.List("data")) {
 			if f, err := segment.ParsePartitionDir(name); err == nil && (f.State != segment.Live || f.Topic != "orders") {
-				t.Errorf("folder %s is left", name)
+				t.Errorf("leftover directory %s", name)
 			}
 		}
 		bases := []record.Offset{l.end}
@@ -158,7 +158,7 @@ func checkNames(t *testing.T, r *harness, l *Log) {
 		}
 		for _, name := range mustWait(s, e.Disk.List("data/"+l.Name)) {
 			if n, ok := segment.ParseFileName(name); ok && (n.Stage != segment.InUse || !slices.Contains(bases, n.Offset)) {
-				t.Errorf("file %s is left", name)
+				t.Errorf("leftover file %s", name)
 			}
 		}
 	})
@@ -178,10 +178,10 @@ func TestAStartAfterACleanStopIsOurs(t *testing.T) {
 		t.Errorf("state %v, was %v", got, before)
 	}
 	if text, _ := r.readFile("meta.properties"); !strings.HasPrefix(text, "version=2\n") {
-		t.Errorf("meta.properties while we run: %q", text)
+		t.Errorf("meta.properties while running: %q", text)
 	}
 	if text, ok := r.readFile(segment.CleanShutdownFile); ok {
-		t.Errorf("the clean-shutdown file is there while we run: %q", text)
+		t.Errorf("the clean shutdown file exists while running: %q", text)
 	}
 }
 
@@ -217,7 +217,7 @@ func TestACleanStopExportsWhatChanged(t *testing.T) {
 		t.Fatal(err)
 	}
 	if got, _ := r.readFile("orders-1/leader-epoch-checkpoint"); got != "0\n1\n9 0\n" {
-		t.Errorf("the epochs of a log that did not change otherwise: %q", got)
+		t.Errorf("epochs of an otherwise unchanged log: %q", got)
 	}
 	r.crash(simdisk.ProcessDeath)
 	r.mustOpen()
@@ -266,7 +266,7 @@ func TestNoCrashOfAStopHandsOverTooEarly(t *testing.T) {
 		}
 	}
 	if shared == 0 || own == 0 {
-		t.Errorf("%d crashes after the directory was handed over, %d before", shared, own)
+		t.Errorf("%d crashes after the export, %d before", shared, own)
 	}
 }
 
@@ -283,7 +283,7 @@ func TestADirectoryInDoubtIsNotHandedOver(t *testing.T) {
 		t.Errorf("meta.properties: %q", text)
 	}
 	if _, ok := r.readFile(segment.CleanShutdownFile); ok {
-		t.Error("a directory in doubt has a clean-shutdown file")
+		t.Error("a directory with corrupt ranges has a clean shutdown file")
 	}
 }
 
@@ -299,6 +299,6 @@ func TestAMixedUpFolderIsRefused(t *testing.T) {
 		t.Errorf("got %v", err)
 	}
 	if text, _ := r.readFile("meta.properties"); !strings.HasPrefix(text, "version=1\n") {
-		t.Errorf("a refused start changed meta.properties: %q", text)
+		t.Errorf("a failed Open changed meta.properties: %q", text)
 	}
 }

@@ -74,7 +74,7 @@ func TestAFolderOfKafkasIsTakenOver(t *testing.T) {
 		}
 		h := mustParseHeader(newIdempotentBatch(7, 1, 0, 3))
 		if again, err := l.CheckProducer(&h); err != nil || again == nil || again.Base != 24 {
-			t.Errorf("clean %t: a repeated batch is %v, %v", clean, again, err)
+			t.Errorf("clean %t: duplicate check returned %v, %v", clean, again, err)
 		}
 		held := readLogBytes(r, l)
 		if n := len(held); n == 0 || mustParseHeader(held).BaseOffset != 6 {
@@ -117,7 +117,7 @@ func TestNoCrashOfATakeOverLosesAnything(t *testing.T) {
 		if text, _ := r.readFile("meta.properties"); strings.HasPrefix(text, "version=2\n") {
 			own++
 		} else if _, ok := r.readFile(segment.CleanShutdownFile); !ok {
-			t.Fatalf("crash at %d: Kafka's clean-shutdown file went before the directory was ours", at)
+			t.Fatalf("crash at %d: Kafka's clean shutdown file was removed before the import completed", at)
 		}
 		if _, err := openWithLog(r); err != nil {
 			t.Fatalf("crash at %d: %v", at, err)
@@ -127,7 +127,7 @@ func TestNoCrashOfATakeOverLosesAnything(t *testing.T) {
 		}
 	}
 	if own == 0 {
-		t.Error("no crash came after the directory was ours")
+		t.Error("no crash happened after the import completed")
 	}
 }
 
@@ -159,7 +159,7 @@ func TestWhatKafkaTornIsCut(t *testing.T) {
 	}
 	for _, later := range old {
 		if _, ok := r.readFile(fmt.Sprintf("orders-0/%020d.log", later.base)); ok && later.base > s.base {
-			t.Errorf("segment %d beyond the cut is left", later.base)
+			t.Errorf("segment %d remains after the truncation point", later.base)
 		}
 	}
 }
@@ -202,7 +202,7 @@ func TestWhatIsNotTakenOverStaysAsItIs(t *testing.T) {
 		}
 		text, _ := r.readFile("meta.properties")
 		if _, ok := r.readFile(segment.CleanShutdownFile); !ok || !strings.HasPrefix(text, "version=1\n") {
-			t.Errorf("%s: a refused directory is not Kafka's any more: %q", c.name, text)
+			t.Errorf("%s: a failed import left the directory unusable for Kafka: %q", c.name, text)
 		}
 	}
 }
@@ -224,7 +224,7 @@ func TestAFolderThatWasOnlyOpenedIsNotRewritten(t *testing.T) {
 	for _, name := range names {
 		text, ok := r.readFile("orders-0/" + name)
 		if !ok {
-			t.Fatalf("%s is not there", name)
+			t.Fatalf("%s is missing", name)
 		}
 		before[name] = text
 	}
@@ -241,6 +241,6 @@ func TestAFolderThatWasOnlyOpenedIsNotRewritten(t *testing.T) {
 		}
 	}
 	if text, _ := r.readFile("meta.properties"); !strings.HasPrefix(text, "version=1\n") {
-		t.Errorf("the folder was not handed over: %q", text)
+		t.Errorf("the directory was not exported: %q", text)
 	}
 }

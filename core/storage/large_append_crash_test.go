@@ -27,7 +27,7 @@ func exploreLarge(w crashScenario, s simdisk.Strictness, seed uint64, limit int)
 // point. With one seed each scenario runs on one file system, and with more seeds on all.
 func TestEveryCrashOfASmallWorldRecoversLargeAppends(t *testing.T) {
 	if testing.Short() {
-		t.Skip("-short: a crash at every moment of small worlds")
+		t.Skip("-short: every crash of the small scenarios")
 	}
 	for i, w := range largeAppendScenarios {
 		t.Run(w.name, func(t *testing.T) {

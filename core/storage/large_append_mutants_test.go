@@ -23,7 +23,7 @@ func TestLargeAppendsWithoutTheirRulesBreakPromises(t *testing.T) {
 			mutant.Switch(id)
 			defer mutant.Switch(mutant.None)
 			if broken := largeAppendViolation(); broken == nil {
-				t.Error("it is not found")
+				t.Error("the mutant was not detected")
 			} else {
 				t.Logf("%.300v", broken)
 			}
@@ -36,7 +36,7 @@ func TestLargeAppendsWithoutTheirRulesBreakPromises(t *testing.T) {
 func largeAppendViolation() (wrong error) {
 	defer func() {
 		if r := recover(); r != nil {
-			wrong = errors.New("an assertion broke")
+			wrong = errors.New("an assertion failed")
 		}
 	}()
 	for _, s := range []simdisk.Strictness{simdisk.Adversarial, simdisk.PosixMin} {

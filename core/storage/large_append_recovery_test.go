@@ -51,7 +51,7 @@ func TestLargeAppendsInTheSystemsMemorySurviveTheProcessAlone(t *testing.T) {
 		}
 		end, saved := l.End(), l.writeback.syncedEnd
 		if l.DurableEnd() != end || saved != 5 || l.writeback.fileEnd != end {
-			t.Fatalf("seed %d: stable up to %d, in files up to %d, durably up to %d of %d", seed, l.DurableEnd(), l.writeback.fileEnd, saved, end)
+			t.Fatalf("seed %d: durable end %d, file end %d, synced end %d, log end %d", seed, l.DurableEnd(), l.writeback.fileEnd, saved, end)
 		}
 		r.runTask(func(t *task.Task) { mustWait(t, r.directory.journal.AwaitDurable(r.directory.journal.LastSequence())) })
 		for _, kind := range []simdisk.Crash{simdisk.ProcessDeath, simdisk.PowerLoss, simdisk.PowerLoss} {
@@ -59,15 +59,15 @@ func TestLargeAppendsInTheSystemsMemorySurviveTheProcessAlone(t *testing.T) {
 			d := r.mustOpen()
 			l = d.Find(topic, 0)
 			if kind == simdisk.ProcessDeath && l.End() != end || l.End() < saved || l.DurableEnd() != l.End() {
-				t.Fatalf("seed %d, %v: the log ends at %d, stable up to %d; it was %d, durable up to %d", seed, kind, l.End(), l.DurableEnd(), end, saved)
+				t.Fatalf("seed %d, %v: log end %d, durable end %d; before the crash: log end %d, synced end %d", seed, kind, l.End(), l.DurableEnd(), end, saved)
 			}
 			if kept := d.NoLossDetected(); kept != (kind == simdisk.ProcessDeath) {
-				t.Errorf("seed %d, %v: it kept its promises: %t", seed, kind, kept)
+				t.Errorf("seed %d, %v: NoLossDetected: %t", seed, kind, kept)
 			}
 			var got []byte
 			r.runTask(func(t *task.Task) { got = readAllBatches(t, l) })
 			if want := slices.Concat(batches...); !bytes.HasPrefix(want, got) || l.End() == 11 && len(got) < len(want) || len(l.CorruptRanges()) > 0 {
-				t.Fatalf("seed %d, %v: %d bytes of %d are there, in doubt %v", seed, kind, len(got), len(want), l.CorruptRanges())
+				t.Fatalf("seed %d, %v: recovered %d of %d bytes, corrupt ranges %v", seed, kind, len(got), len(want), l.CorruptRanges())
 			}
 			if kind == simdisk.PowerLoss { // the recovered data is durable now
 				end, saved = l.End(), l.End()
@@ -81,7 +81,7 @@ func TestLargeAppendsInTheSystemsMemorySurviveTheProcessAlone(t *testing.T) {
 		}
 	}
 	if cut == 0 || whole == 0 {
-		t.Errorf("%d logs were cut, and %d were whole", cut, whole)
+		t.Errorf("%d logs were truncated, and %d were complete", cut, whole)
 	}
 }
 
@@ -92,15 +92,15 @@ func TestLargeAppendsInTheSystemsMemoryAreSyncedSoon(t *testing.T) {
 	r.step(func() { mustAppendAsLeader(l, newBatch(0, 1, 0, strings.Repeat("v", 5000)), 0) })
 	r.advance(10 * time.Millisecond)
 	if l.DurableEnd() != 2 || l.writeback.syncedEnd == 2 || !r.directory.journal.Allows(journal.Written) {
-		t.Fatalf("stable up to %d, durable up to %d", l.DurableEnd(), l.writeback.syncedEnd)
+		t.Fatalf("durable end %d, synced end %d", l.DurableEnd(), l.writeback.syncedEnd)
 	}
 	r.advance(3 * time.Second)
 	if l.writeback.syncedEnd != 2 {
-		t.Fatalf("after three seconds, the log is durable up to %d", l.writeback.syncedEnd)
+		t.Fatalf("synced end after three seconds: %d", l.writeback.syncedEnd)
 	}
 	r.crash(simdisk.PowerLoss)
 	if l := r.mustOpen().Find(topic, 0); l.End() != 2 || l.writeback.syncedEnd != 2 {
-		t.Errorf("after a power loss the log ends at %d, and is durable up to %d", l.End(), l.writeback.syncedEnd)
+		t.Errorf("after a power loss: log end %d, synced end %d", l.End(), l.writeback.syncedEnd)
 	}
 }
 
@@ -159,12 +159,12 @@ func TestAFailedSyncAndAKillHideNothing(t *testing.T) {
 						}
 					}
 					if !bytes.Equal(got, p) {
-						t.Fatalf("seed %d, %s: offset %d has other bytes", seed, when, h.BaseOffset)
+						t.Fatalf("seed %d, %s: offset %d has the wrong bytes", seed, when, h.BaseOffset)
 					}
 				}
 			})
 			if in > 0 && d.NoLossDetected() {
-				t.Errorf("seed %d, %s: %d batches were truncated, and it says that it kept its promises", seed, when, in)
+				t.Errorf("seed %d, %s: %d batches were truncated, but no loss was detected", seed, when, in)
 			}
 			if in == 0 {
 				whole++
@@ -180,7 +180,7 @@ func TestAFailedSyncAndAKillHideNothing(t *testing.T) {
 		}
 	}
 	if whole == 0 || missed == 0 {
-		t.Errorf("%d starts found all, and %d did not", whole, missed)
+		t.Errorf("%d recoveries found everything, and %d did not", whole, missed)
 	}
 }
 
@@ -193,14 +193,14 @@ func TestACleanStopHidesNoLoss(t *testing.T) {
 	r.advance(10 * time.Millisecond)
 	r.crash(simdisk.PowerLoss)
 	if d := r.mustOpen(); d.NoLossDetected() || d.BrokerEpoch() != 7 {
-		t.Fatalf("after the power loss, it kept its promises: %t, of epoch %d", d.NoLossDetected(), d.BrokerEpoch())
+		t.Fatalf("after the power loss: NoLossDetected %t, broker epoch %d", d.NoLossDetected(), d.BrokerEpoch())
 	}
 	if err := r.stop(); err != nil {
 		t.Fatal(err)
 	}
 	r.crash(simdisk.ProcessDeath)
 	if d := r.mustOpen(); d.NoLossDetected() && d.BrokerEpoch() >= 0 {
-		t.Errorf("after a clean stop, it names epoch %d", d.BrokerEpoch())
+		t.Errorf("after a clean shutdown: broker epoch %d", d.BrokerEpoch())
 	}
 }
 
@@ -231,11 +231,11 @@ func TestFilesThatWereSyncedAfterACheckpointAreKept(t *testing.T) {
 	r.advance(10 * time.Millisecond)
 	r.crash(simdisk.ProcessDeath)
 	if l = r.mustOpen().Find(topic, 0); l.writeback.syncedEnd != 0 { // recovery has written a checkpoint
-		t.Fatalf("the log is durable up to %d right after a start", l.writeback.syncedEnd)
+		t.Fatalf("synced end right after recovery: %d", l.writeback.syncedEnd)
 	}
 	r.advance(3 * time.Second)
 	if l.writeback.syncedEnd != 2 {
-		t.Fatalf("after three seconds, the log is durable up to %d", l.writeback.syncedEnd)
+		t.Fatalf("synced end after three seconds: %d", l.writeback.syncedEnd)
 	}
 	r.runTask(func(t *task.Task) { mustWait(t, r.directory.journal.AwaitDurable(r.directory.journal.LastSequence())) })
 	r.crash(simdisk.ProcessDeath)
@@ -247,6 +247,6 @@ func TestFilesThatWereSyncedAfterACheckpointAreKept(t *testing.T) {
 	var got []byte
 	r.runTask(func(t *task.Task) { got = readAllBatches(t, l) })
 	if !bytes.Contains(got, p) || l.End() != 3 {
-		t.Errorf("the log ends at %d, with %d bytes, in doubt are %v", l.End(), len(got), l.CorruptRanges())
+		t.Errorf("log end %d, %d bytes, corrupt ranges %v", l.End(), len(got), l.CorruptRanges())
 	}
 }

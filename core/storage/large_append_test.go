@@ -46,7 +46,7 @@ func TestALargeAppendIsWrittenAfterOneThatEnteredTheJournal(t *testing.T) {
 	})
 	r.advance(time.Second)
 	if l.durableEnd != l.end {
-		t.Errorf("the stable end is %d, and the end %d", l.durableEnd, l.end)
+		t.Errorf("durable end %d, log end %d", l.durableEnd, l.end)
 	}
 }
 
@@ -65,13 +65,13 @@ func TestALoneLargeAppendGoesToTheJournal(t *testing.T) {
 	})
 	r.advance(100 * time.Millisecond)
 	if !d.journal.Allows(journal.Filed) {
-		t.Fatal("the journal may not hold the entry")
+		t.Fatal("the journal format does not allow the entry")
 	}
 	large := newBatch(0, 1, 0, strings.Repeat("v", 8000))
 	for i := range 40 {
 		r.step(func() { mustAppendAsLeader(l, large, 0) })
 		if len(l.large.pending) > 0 {
-			t.Fatalf("append %d goes to its file first", i)
+			t.Fatalf("append %d bypassed the journal", i)
 		}
 		for l.DurableEnd() < l.End() {
 			r.advance(100 * time.Microsecond)
@@ -83,6 +83,6 @@ func TestALoneLargeAppendGoesToTheJournal(t *testing.T) {
 		}
 	})
 	if len(l.large.pending) == 0 {
-		t.Error("eight at once go to the journal")
+		t.Error("eight concurrent appends went to the journal")
 	}
 }

@@ -21,7 +21,7 @@ func TestTheProducerOfAnEntryIsFrozen(t *testing.T) {
 	}
 	b := batchInfo{producerID: record.NoProducer, maxTimestamp: -1}
 	if b.decodeProducer(p[:producerEntryBytes-1]); b.producerID != record.NoProducer {
-		t.Errorf("half an entry's body is read as producer %d", b.producerID)
+		t.Errorf("a truncated entry body was decoded as producer %d", b.producerID)
 	}
 	b.decodeProducer(append(p, 1, 2)) // a later version may add fields
 	if b.producerID != h.producerID || b.producerEpoch != 3 || b.sequence != math.MaxInt32 || b.maxTimestamp != h.maxTimestamp {
@@ -29,7 +29,7 @@ func TestTheProducerOfAnEntryIsFrozen(t *testing.T) {
 	}
 	h.attributes = record.TransactionalBatch | record.ControlBatch | producers.AbortMarker
 	if p = encodeProducer(nil, &h); hex.EncodeToString(p[producerEntryBytes:]) != "4030" {
-		t.Errorf("the attributes of a marker that aborts: %x", p[producerEntryBytes:])
+		t.Errorf("attributes of an abort marker: %x", p[producerEntryBytes:])
 	}
 	if b.decodeProducer(p); b.attributes != h.attributes {
 		t.Errorf("read back as %+v", b)

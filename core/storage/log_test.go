@@ -59,7 +59,7 @@ func TestAfterReopenTheStateIsWhatItWas(t *testing.T) {
 			d.Drop(l)
 			again := d.Create(topic, 0, "orders-0")
 			if again.Number == l.Number {
-				t.Error("a log number was used again")
+				t.Error("a log number was reused")
 			}
 			mustAppendAsLeader(again, newBatch(0, 2, 0, "b"), 1)
 		}},
@@ -148,7 +148,7 @@ func TestTheStartMovesAndStays(t *testing.T) {
 	before := stateHash(d)
 	for range 2 {
 		if l.Start() != 4 || l.End() != 9 || l.DurableEnd() != 9 || l.Segments() != 1 || l.Epochs().At(4) != 4 || l.Epochs().At(3) != -1 {
-			t.Fatalf("start %d, end %d, stable %d, %d segments, epochs %v", l.Start(), l.End(), l.DurableEnd(), l.Segments(), l.Epochs().All())
+			t.Fatalf("start %d, end %d, durable end %d, %d segments, epochs %v", l.Start(), l.End(), l.DurableEnd(), l.Segments(), l.Epochs().All())
 		}
 		r.crash(simdisk.PowerLoss)
 		d = r.mustOpen()
@@ -174,22 +174,22 @@ func TestTheStableEndMovesWithTheSetting(t *testing.T) {
 		data.OnDurable(func() { woken++ })
 		r.step(func() { mustAppendAsLeader(data, newBatch(0, 3, 0, "a"), 1) })
 		if data.End() != 3 || data.DurableEnd() != 0 {
-			t.Fatalf("%v: end %d, stable end %d in the step of the append", durability, data.End(), data.DurableEnd())
+			t.Fatalf("%v: end %d, durable end %d in the step of the append", durability, data.End(), data.DurableEnd())
 		}
 		r.advance(7 * time.Millisecond)
 		m := d.journal.Marks()
 		if data.DurableEnd() != 3 || woken == 0 || (durability == Replicated) == (m.Durable == m.Written) {
-			t.Errorf("%v: stable end %d at %+v, woken %d times", durability, data.DurableEnd(), m, woken)
+			t.Errorf("%v: durable end %d at %+v, woken %d times", durability, data.DurableEnd(), m, woken)
 		}
 		r.step(func() { mustAppendAsLeader(control, newBatch(0, 2, 0, "m"), 1) })
 		for range 1500 {
 			r.advance(5 * time.Microsecond)
 			if m := d.journal.Marks(); control.DurableEnd() == 2 && m.Durable < m.Written {
-				t.Fatalf("%v: metadata counts before it is durable: %+v", durability, m)
+				t.Fatalf("%v: metadata was acknowledged before it was synced: %+v", durability, m)
 			}
 		}
 		if control.DurableEnd() != 2 {
-			t.Errorf("%v: metadata waits at %d of %d: %+v", durability, control.DurableEnd(), control.End(), d.journal.Marks())
+			t.Errorf("%v: metadata is stuck at %d of %d: %+v", durability, control.DurableEnd(), control.End(), d.journal.Marks())
 		}
 	}
 }
@@ -220,7 +220,7 @@ func TestACommitInFlightMakesNothingStableThatWasCut(t *testing.T) {
 			r.advance(5 * time.Microsecond)
 			m := d.journal.Marks()
 			if l.DurableEnd() > 3 && m.Durable == first {
-				t.Fatalf("%s: stable up to %d with commit %d", how, l.DurableEnd(), first)
+				t.Fatalf("%s: durable end %d with commit %d", how, l.DurableEnd(), first)
 			}
 		}
 	}
@@ -266,10 +266,10 @@ func TestAFollowerBridgesGaps(t *testing.T) {
 			t.Errorf("end %d, %v", end, err)
 		}
 		if _, err := l.AppendAsFollower([]byte("no batch")); err == nil {
-			t.Error("took what is no batch")
+			t.Error("an invalid batch was accepted")
 		}
 		if _, err := l.AppendAsFollower(newBatch(4, 3, 1, "c")); err == nil {
-			t.Error("took offsets that it has")
+			t.Error("offsets that the log already has were accepted")
 		}
 	})
 	r.advance(time.Second)
@@ -303,7 +303,7 @@ func TestVotesAndTheBrokerEpochSurvive(t *testing.T) {
 	r.options.Durability = Replicated
 	d := r.mustOpen()
 	if d.QuorumState() != nil || d.BrokerEpoch() != -1 {
-		t.Error("a new directory remembers something")
+		t.Error("a new directory has state")
 	}
 	durable := false
 	r.step(func() {
@@ -311,7 +311,7 @@ func TestVotesAndTheBrokerEpochSurvive(t *testing.T) {
 		d.Vote([]byte("one"), func() { durable = true })
 	})
 	if durable {
-		t.Error("a vote counts before it is durable")
+		t.Error("a vote took effect before it was durable")
 	}
 	for !durable {
 		r.advance(5 * time.Microsecond)
@@ -352,7 +352,7 @@ func TestTimestampsAreFound(t *testing.T) {
 		var got TimestampMatch
 		r.runTask(func(s *task.Task) { got, _ = l.FindMaxTimestamp(record.Offset(c[0]), record.Offset(c[1])).Wait(s) })
 		if int64(got.Base) != c[2] || got.MaxTimestamp != c[3] {
-			t.Errorf("greatest timestamp of [%d, %d): %+v", c[0], c[1], got)
+			t.Errorf("max timestamp of [%d, %d): %+v", c[0], c[1], got)
 		}
 	}
 }
@@ -370,7 +370,7 @@ func TestGreatestTimestampAfterACut(t *testing.T) {
 	r.step(func() { mustAppendAsFollower(l, slices.Concat(at(0, 10), at(1, 30), at(2, 20), at(3, 50))) })
 	r.checkpoint()
 	if l.writeback.syncedEnd != 4 {
-		t.Fatalf("saved is what lies below %d", l.writeback.syncedEnd)
+		t.Fatalf("unexpected synced end %d", l.writeback.syncedEnd)
 	}
 	r.step(func() { l.Truncate(3) })
 	r.step(func() { mustAppendAsFollower(l, at(3, 5)) })

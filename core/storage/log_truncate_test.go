@@ -25,7 +25,7 @@ func TestACutAtAStartInsideABatchEmptiesTheLog(t *testing.T) {
 		l := d.Find(topic, 0)
 		l.AdvanceStart(5)
 		if end := l.Truncate(5); end != 5 || l.Start() != 5 || len(l.tail) != 0 {
-			t.Fatalf("the log is [%d,%d) with %d rows", l.Start(), end, len(l.tail))
+			t.Fatalf("the log is [%d,%d) with %d tail batches", l.Start(), end, len(l.tail))
 		}
 		mustAppendAsLeader(l, newBatch(0, 2, 0, "next"), 0)
 	})

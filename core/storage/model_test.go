@@ -126,7 +126,7 @@ func (m *model) change(t *rapid.T) {
 	switch rapid.IntRange(0, 9).Draw(t, "change") {
 	case 7:
 		if got := l.Truncate(at); got > at {
-			m.t.Fatalf("cut at %d, the log ends at %d", at, got)
+			m.t.Fatalf("truncated to %d, but the log ends at %d", at, got)
 		}
 		shadow.truncate(l.End())
 	case 8:
@@ -146,7 +146,7 @@ func (m *model) change(t *rapid.T) {
 	}
 	m.recordState()
 	if l.End() != shadow.end || l.Start() != shadow.start || l.DurableEnd() > l.End() {
-		m.t.Fatalf("the log is [%d,%d), stable %d, and the model %v", l.Start(), l.End(), l.DurableEnd(), shadow)
+		m.t.Fatalf("the log is [%d,%d) with durable end %d, but the model is %v", l.Start(), l.End(), l.DurableEnd(), shadow)
 	}
 }
 
@@ -208,7 +208,7 @@ func (m *model) crashAndReopen(t *rapid.T) {
 		m.adopt()
 		return
 	}
-	m.t.Fatalf("after a %v loss, what was recovered is none of %d moments:\n%s\nthe least is\n%s", kind, len(m.history)-first, found, m.history[first].logs)
+	m.t.Fatalf("after a %v loss, the recovered state matches none of %d recorded states:\n%s\noldest allowed:\n%s", kind, len(m.history)-first, found, m.history[first].logs)
 }
 
 // readState reads the logs' actual contents.
@@ -246,7 +246,7 @@ func (m *model) adopt() {
 		for i := range m.logs {
 			l := m.directory.Logs().At(LogNumber(i + 1))
 			if l.DurableEnd() != l.End() {
-				m.t.Fatalf("after recovery log %d is stable up to %d of %d", i+1, l.DurableEnd(), l.End())
+				m.t.Fatalf("after recovery, log %d has durable end %d, log end %d", i+1, l.DurableEnd(), l.End())
 			}
 			m.logs[i] = readLog(s, l)
 		}
@@ -309,7 +309,7 @@ func TestRecoveryLeadsToAMomentThatWas(t *testing.T) {
 		})
 		r.advance(1200 * time.Millisecond)
 		if r.options.LargeAppendBytes > 0 && !d.journal.Allows(d.largeAppendKind()) {
-			t.Fatal("the journal may not hold large appends")
+			t.Fatal("the journal format does not allow large appends")
 		}
 		m.recordState()
 		for range rapid.IntRange(3, 40).Draw(rt, "actions") {

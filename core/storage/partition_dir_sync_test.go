@@ -70,12 +70,12 @@ func TestWhatIsSavedIsInFilesWhoseNamesAreDurable(t *testing.T) {
 		for _, l := range p.directory.Logs().All {
 			for _, s := range l.segments {
 				if s.base < l.writeback.syncedEnd && !slices.Contains(p.machine.Files(), l.path(s)) {
-					t.Errorf("seed %d: %s is gone, and offsets up to %d were saved", seed, l.path(s), l.writeback.syncedEnd)
+					t.Errorf("seed %d: %s is missing, but offsets up to %d were synced", seed, l.path(s), l.writeback.syncedEnd)
 				}
 			}
 		}
 	}
 	if failed < 20 {
-		t.Errorf("%d times a sync failed: the test tells little", failed)
+		t.Errorf("insufficient coverage: %d syncs failed", failed)
 	}
 }

@@ -27,13 +27,13 @@ func TestWhatWasReadToItsEndGoesFirst(t *testing.T) {
 		c.add(&cachedRange{log: 1, reader: new(readState), memory: c.disk.Buffer(size), batches: []cachedBatch{{base: i, end: i + 1}}, consumed: i%2 == 0})
 	}
 	if count(); spent != 2 || wanted != 6 || c.bytes != c.softLimit {
-		t.Errorf("of 12 MiB there are %d runs that were read and %d that were not, %d bytes", spent, wanted, c.bytes)
+		t.Errorf("after 12 MiB: %d read and %d unread ranges cached, %d bytes", spent, wanted, c.bytes)
 	}
 	for i := range record.Offset(40) {
 		c.add(&cachedRange{log: 2, reader: new(readState), memory: c.disk.Buffer(size), batches: []cachedBatch{{base: i, end: i + 1}}})
 	}
 	if count(); spent != 0 || wanted != c.hardLimit/size || c.ranges[0].log != 2 {
-		t.Errorf("of 60 MiB there are %d runs that were read and %d that were not", spent, wanted)
+		t.Errorf("after 60 MiB: %d read and %d unread ranges cached", spent, wanted)
 	}
 }
 

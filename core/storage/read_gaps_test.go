@@ -128,10 +128,10 @@ func checkReadsAcrossGaps(t *testing.T, r *harness, when string, left [][]byte) 
 		})
 	}
 	if n := len(l.CorruptRanges()); n > 0 {
-		t.Errorf("%s: %d ranges are in doubt", when, n)
+		t.Errorf("%s: %d corrupt ranges", when, n)
 	}
 	if all := readLogBytes(r, l); !bytes.Equal(all, slices.Concat(left...)) {
-		t.Errorf("%s: all of it has %d bytes", when, len(all))
+		t.Errorf("%s: the whole log has %d bytes", when, len(all))
 	}
 }
 

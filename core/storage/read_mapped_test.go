@@ -81,18 +81,18 @@ func TestClosedSegmentsAreShown(t *testing.T) {
 	}
 	for _, s := range l.segments {
 		if s.sealed && s.index != nil {
-			t.Errorf("the index of the segment at %d came into memory", s.base)
+			t.Errorf("the index of the segment at %d was loaded", s.base)
 		}
 	}
 	var read []byte
 	r.runTask(func(t *task.Task) { read = readAllBatches(t, l) })
 	if !bytes.Equal(read, all) {
-		t.Error("who reads the log gets other bytes than who sends it")
+		t.Error("reading and sending return different bytes")
 	}
 	r.crash(simdisk.ProcessDeath)
 	l = r.mustOpen().Find(topic, 0)
 	if _, others, _ := r.fetchAll(l, 33); len(others) < 4 || !slices.Equal(others[len(others)-3:], views[len(views)-3:]) {
-		t.Errorf("views begin at %v, and at %v for who began elsewhere", views, others)
+		t.Errorf("views start at %v, but at %v for a reader that started elsewhere", views, others)
 	}
 }
 
@@ -107,7 +107,7 @@ func TestWhatIsShownWasChecked(t *testing.T) {
 	l := r.mustOpen().Find(topic, 0)
 	all, _, refused := r.fetchAll(l, 0)
 	if len(refused) != 1 || int64(len(all)) >= l.Bytes() || int64(len(all)) < l.Bytes()-50_000 {
-		t.Errorf("refused are %v; %d bytes of %d were sent", refused, len(all), l.Bytes())
+		t.Errorf("failed offsets %v; %d of %d bytes were sent", refused, len(all), l.Bytes())
 	}
 }
 
@@ -121,7 +121,7 @@ func TestADamagedIndexIsNoGuide(t *testing.T) {
 	r.replaceFile("data/"+name, p)
 	l := r.mustOpen().Find(topic, 0)
 	if all, _, refused := r.fetchAll(l, 7); len(refused) > 0 || int64(len(all)) < l.Bytes()-100_000 || l.segments[0].index == nil {
-		t.Errorf("%d bytes of %d were sent, refused are %v", len(all), l.Bytes(), refused)
+		t.Errorf("%d of %d bytes were sent, failed offsets %v", len(all), l.Bytes(), refused)
 	}
 }
 
@@ -137,18 +137,18 @@ func TestACutIntoWhatIsShown(t *testing.T) {
 		}
 	})
 	if s.pins[0].(*cachedRange).mapping == nil {
-		t.Fatal("it is no view")
+		t.Fatal("the slice is not a view")
 	}
 	before := slices.Concat(s.Parts...)
 	r.step(func() { l.Truncate(15) })
 	r.step(func() { mustAppendAsLeader(l, newBatch(l.End(), 1, 2, strings.Repeat("z", 30_000)), 2) })
 	r.advance(time.Second)
 	if !bytes.Equal(slices.Concat(s.Parts...), before) {
-		t.Error("what is being sent has changed")
+		t.Error("data changed while it was being sent")
 	}
 	r.step(s.Release)
 	all, _, _ := r.fetchAll(l, 0)
 	if int64(len(all)) != l.Bytes() || !bytes.Contains(all, []byte("zzz")) {
-		t.Errorf("%d bytes of %d after the cut", len(all), l.Bytes())
+		t.Errorf("%d of %d bytes after the truncation", len(all), l.Bytes())
 	}
 }

@@ -81,15 +81,15 @@ func TestATimeOfWritingThatIsNotKnownIsNow(t *testing.T) {
 		{-1, 0, -1}, {0, 0, 0}, {5, 0, 5}, {-1, 7, -8},
 	} {
 		if got := encodeTimestamp(c.timestamp, c.written); got != c.number {
-			t.Errorf("%+v is written as %d", c, got)
+			t.Errorf("%+v was encoded as %d", c, got)
 		}
 		if timestamp, written := decodeTimestamp(c.number); timestamp != c.timestamp || written != c.written {
-			t.Errorf("%d is read as %d, %d", c.number, timestamp, written)
+			t.Errorf("%d was decoded as %d, %d", c.number, timestamp, written)
 		}
 	}
 	s := &logSegment{maxTimestamp: -1}
 	if first, later := s.retentionTimestamp(1000), s.retentionTimestamp(5000); first != 1000 || later != 1000 {
-		t.Errorf("the segment is of %d, and later of %d", first, later)
+		t.Errorf("the segment's retention timestamp changed from %d to %d", first, later)
 	}
 }
 

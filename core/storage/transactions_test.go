@@ -30,7 +30,7 @@ func appendTransactional(t *testing.T, r *harness, l *Log, p []byte) {
 		}
 		r.advance(100 * time.Millisecond)
 	}
-	t.Fatal("the log takes no transactions")
+	t.Fatal("the log does not accept transactions")
 }
 
 func newTransactionalBatch(producer int64, sequence int32) []byte {
@@ -93,7 +93,7 @@ func TestTransactionsSurviveWhateverALogSurvives(t *testing.T) {
 	}
 	r.crash(simdisk.PowerLoss)
 	if index, ok := r.readFile("orders-0/00000000000000000000.txnindex"); !ok || len(index) != 68 {
-		t.Errorf("Kafka would find an index of aborted transactions of %d bytes", len(index))
+		t.Errorf("Kafka would find a transaction index of %d bytes", len(index))
 	}
 	for _, clean := range []bool{true, false} {
 		if !clean { // the state must then be rebuilt from the batches
@@ -121,7 +121,7 @@ func TestOlderVersionsRefuseAFolderWithTransactions(t *testing.T) {
 	var l *Log
 	r.step(func() { l = r.directory.Create(topic, 0, "orders-0") })
 	if v := r.directory.stateVersion(); v != stateVersionBase {
-		t.Errorf("a new folder has a state of version %d", v)
+		t.Errorf("a new directory has state version %d", v)
 	}
 	var err error
 	r.step(func() {

@@ -45,7 +45,7 @@ func TestTheFilesOfASuccessorStay(t *testing.T) {
 		})
 		r.advance(time.Second)
 		if l.DurableEnd() != 1 || l.writeback.syncedEnd != 1 {
-			t.Fatalf("with files %t: stable up to %d, in files up to %d", files, l.DurableEnd(), l.writeback.syncedEnd)
+			t.Fatalf("with files %t: durable end %d, synced end %d", files, l.DurableEnd(), l.writeback.syncedEnd)
 		}
 		r.crash(simdisk.ProcessDeath)
 		d = r.mustOpen()

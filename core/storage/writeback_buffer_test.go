@@ -41,7 +41,7 @@ func TestLargeBatchesAreFilledInPlace(t *testing.T) {
 			}
 			placed++
 			if b.location.Position%env.BlockBytes != b.position%env.BlockBytes {
-				t.Errorf("a batch of %d bytes lies at %d in the journal, and at %d in its file", b.bytes, b.location.Position, b.position)
+				t.Errorf("a batch of %d bytes is at position %d in the journal and %d in its file", b.bytes, b.location.Position, b.position)
 			}
 		}
 		var want, file []byte
@@ -55,11 +55,11 @@ func TestLargeBatchesAreFilledInPlace(t *testing.T) {
 		l = r.mustOpen().Find(topic, 0)
 		r.runTask(func(tk *task.Task) {
 			if got := readAllBatches(tk, l); !bytes.HasPrefix(want, got) || len(got) < len(want)/2 || len(l.CorruptRanges()) > 0 {
-				t.Errorf("moment %d: after the power loss %d bytes of %d are there, or others", moment, len(got), len(want))
+				t.Errorf("moment %d: after the power loss, %d of %d bytes remain, or they differ", moment, len(got), len(want))
 			}
 		})
 		if placed == 0 {
-			t.Error("no large batch was looked at")
+			t.Error("no large batch was checked")
 		}
 	}
 }
@@ -105,13 +105,13 @@ func TestAPieceCopiesNoWholeBlockOfALargeBatch(t *testing.T) {
 			}
 			used := lead + length + 300
 			if !bytes.Equal(got[:used], source[:used]) || len(got) != roundUp(used) || len(bytes.Trim(got[used:], "\x00")) > 0 {
-				t.Errorf("%d bytes behind %d: the parts are not what was added", length, lead)
+				t.Errorf("%d bytes after %d: the parts differ from what was added", length, lead)
 			}
 			if want := (lead+length)&^(block-1) - roundUp(lead); shared != want || len(w.pins) != 1 {
 				t.Errorf("%d bytes behind %d: %d were not copied, want %d", length, lead, shared, want)
 			}
 			if !bytes.Equal(w.lastBlock(), source[used&^(block-1):used]) {
-				t.Errorf("%d bytes behind %d: the last block is another", length, lead)
+				t.Errorf("%d bytes after %d: wrong last block", length, lead)
 			}
 		}
 	}

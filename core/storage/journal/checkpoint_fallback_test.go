@@ -42,7 +42,7 @@ func TestAStartRemovesNothingThatTheOlderCheckpointNeeds(t *testing.T) {
 			checkpoint(&second)
 			r.advance(time.Duration(kill) * time.Microsecond)
 			if !first {
-				t.Fatal("the first checkpoint takes for ever")
+				t.Fatal("the first checkpoint never completes")
 			}
 			if !second {
 				unproven++
@@ -53,11 +53,11 @@ func TestAStartRemovesNothingThatTheOlderCheckpointNeeds(t *testing.T) {
 			r.advance(time.Duration(power) * time.Microsecond)
 			r.crash(simdisk.PowerLoss)
 			if err := r.open(); err != nil {
-				t.Errorf("killed after %d µs of a checkpoint, and without power %d µs into the next start: %v", kill, power, err)
+				t.Errorf("killed %d µs into a checkpoint, power lost %d µs into the next start: %v", kill, power, err)
 			}
 		}
 	}
 	if unproven == 0 {
-		t.Error("no checkpoint was cut off")
+		t.Error("no checkpoint was interrupted")
 	}
 }

@@ -111,10 +111,10 @@ func TestACorruptCommitIsMended(t *testing.T) {
 				r, _, at := newJournalWithCommits(t, 5, size, clean)
 				r.editFile(firstSegment, flip(int(at[which].Position)+place.at))
 				if err := r.open(); err != nil {
-					t.Fatalf("%s of commit %d, clean stop %v: %v", place.name, which+1, clean, err)
+					t.Fatalf("%s of commit %d, clean shutdown %v: %v", place.name, which+1, clean, err)
 				}
 				if len(r.replayed.items) != 5 || len(r.recovered.Damaged) != 1 || !strings.Contains(r.recovered.Damaged[0], firstSegment[5:]) {
-					t.Fatalf("%s of commit %d, clean stop %v: %d entries, damaged %q", place.name, which+1, clean, len(r.replayed.items), r.recovered.Damaged)
+					t.Fatalf("%s of commit %d, clean shutdown %v: %d entries, corrupt commits %q", place.name, which+1, clean, len(r.replayed.items), r.recovered.Damaged)
 				}
 				for i, it := range r.replayed.items {
 					rotten := i == which && strings.Contains(place.name, "of the payload")
@@ -124,7 +124,7 @@ func TestACorruptCommitIsMended(t *testing.T) {
 				}
 				kept, ok := r.machine.Bytes(fmt.Sprintf("data/quarantine-commit-%020d", which+1))
 				if !ok || len(kept) < payload {
-					t.Errorf("%s of commit %d: %d bytes were kept", place.name, which+1, len(kept))
+					t.Errorf("%s of commit %d: %d bytes were quarantined", place.name, which+1, len(kept))
 				}
 			}
 		}
@@ -153,7 +153,7 @@ func TestADamagedCommitIsMendedWhereItStood(t *testing.T) {
 		}
 	}
 	if at[0].Segment == at[count-1].Segment {
-		t.Error("all stand in one segment")
+		t.Error("all commits are in one segment")
 	}
 }
 
@@ -190,10 +190,10 @@ func TestATornTailIsDropped(t *testing.T) {
 		})
 		r.mustOpen()
 		if err := s.compare(r.replayed, 1); err != nil || len(r.replayed.items) != 1 {
-			t.Fatalf("cut after %d bytes: %d entries, %v", cut, len(r.replayed.items), err)
+			t.Fatalf("torn after %d bytes: %d entries, %v", cut, len(r.replayed.items), err)
 		}
 		if torn := cut > 0; r.recovered.TornTail != torn || r.recovered.Clean {
-			t.Errorf("cut after %d bytes: %+v", cut, r.recovered)
+			t.Errorf("torn after %d bytes: %+v", cut, r.recovered)
 		}
 		s.items = r.replayed.items
 		r.step(func() { r.append(&s, 6000) })
@@ -201,7 +201,7 @@ func TestATornTailIsDropped(t *testing.T) {
 		r.crash(simdisk.PowerLoss)
 		r.mustOpen()
 		if err := s.compare(r.replayed, 2); err != nil {
-			t.Fatalf("cut after %d bytes, then another: %v", cut, err)
+			t.Fatalf("torn after %d bytes, then another commit: %v", cut, err)
 		}
 	}
 }
@@ -226,7 +226,7 @@ func TestADroppedCommitNeverComesBack(t *testing.T) {
 	})
 	r.mustOpen()
 	if len(r.replayed.items) != 1 {
-		t.Fatalf("%d entries behind the tear", len(r.replayed.items))
+		t.Fatalf("%d entries recovered despite the torn commit", len(r.replayed.items))
 	}
 	r.crash(simdisk.PowerLoss)
 	// The next process wrote the same batch there, and the other half of that write was torn.
@@ -236,7 +236,7 @@ func TestADroppedCommitNeverComesBack(t *testing.T) {
 	})
 	r.mustOpen()
 	if len(r.replayed.items) != 1 {
-		t.Errorf("%d entries: what one recovery dropped, another took", len(r.replayed.items))
+		t.Errorf("%d entries: a dropped commit was recovered later", len(r.replayed.items))
 	}
 }
 
@@ -339,7 +339,7 @@ func closedAtOnce(synced bool) (*harness, *history) {
 		}
 	})
 	if took := r.kernel.Now().Sub(started); took > 20*time.Millisecond {
-		panic("closing waits for a timer")
+		panic("Close waits for a timer")
 	}
 	r.advance(time.Second)
 	r.crash(simdisk.PowerLoss)
@@ -361,7 +361,7 @@ func TestTheClosingCommitVouchesForTheLastOne(t *testing.T) {
 		r, s := closedAtOnce(synced)
 		r.editFile(firstSegment, flip(int(s.items[1].at.Position)+20))
 		if err := r.open(); err != nil || len(r.recovered.Damaged) != 1 || len(r.replayed.items) != 2 || r.replayed.items[1].number != -2 {
-			t.Errorf("synced %v: rot passed for a tear: %v, %+v, %v", synced, err, r.recovered, r.replayed.items)
+			t.Errorf("synced %v: corruption was mistaken for a torn write: %v, %+v, %v", synced, err, r.recovered, r.replayed.items)
 		}
 	}
 }
@@ -383,11 +383,11 @@ func TestACommitThatNobodyKnowsStopsTheStart(t *testing.T) {
 	}
 	for _, want := range []string{firstSegment[5:], "position", "corrupt", "commit"} {
 		if !strings.Contains(err.Error(), want) {
-			t.Errorf("%q says nothing of %q", err, want)
+			t.Errorf("%q does not mention %q", err, want)
 		}
 	}
 	if after, _ := r.machine.Bytes(firstSegment); string(after) != string(before) {
-		t.Error("the refused journal was changed")
+		t.Error("a failed Open changed the journal")
 	}
 }
 
@@ -405,7 +405,7 @@ func TestTheLastCommitGetsASuccessorInTime(t *testing.T) {
 	}
 	r.advance(time.Minute)
 	if got := r.journal.LastSequence(); got != 10 {
-		t.Errorf("an idle journal writes on: %d commits", got)
+		t.Errorf("an idle journal keeps writing: %d commits", got)
 	}
 }
 
@@ -450,13 +450,13 @@ func TestWhatWasSyncedLaterHasAWitness(t *testing.T) {
 		r.advance(3 * time.Second)
 		commits := r.journal.sequence
 		if r.advance(time.Minute); r.journal.sequence != commits {
-			t.Fatalf("%d more commits while nothing happened", r.journal.sequence-commits)
+			t.Fatalf("%d more commits while idle", r.journal.sequence-commits)
 		}
 		r.crash(simdisk.ProcessDeath)
 		r.editFile(firstSegment, flip(int(s.items[which].at.Position)+100))
 		r.mustOpen()
 		if len(r.replayed.items) != 5 || len(r.recovered.Damaged) != 1 {
-			t.Errorf("commit %d damaged: %d entries, damaged %q", which+1, len(r.replayed.items), r.recovered.Damaged)
+			t.Errorf("commit %d corrupted: %d entries, corrupt commits %q", which+1, len(r.replayed.items), r.recovered.Damaged)
 		}
 	}
 }

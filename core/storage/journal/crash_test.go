@@ -54,7 +54,7 @@ var exploreSeeds = flag.Int("explore.seeds", 1, "how often every small world is 
 
 func TestEveryCrashOfASmallWorldRecovers(t *testing.T) {
 	if testing.Short() {
-		t.Skip("-short: a crash at every moment of small worlds")
+		t.Skip("-short: every crash of the small scenarios")
 	}
 	defer debug.SetGCPercent(debug.SetGCPercent(400)) // the test clones thousands of machines
 	began := time.Now()

@@ -135,14 +135,14 @@ func TestAFailedWriteTakesTheJournalOffline(t *testing.T) {
 				t.Errorf("marks went from %v to %v", before, got)
 			}
 			if err := r.journal.CheckCapacity(1); !errors.Is(err, ErrOffline) || !errors.Is(err, errBroken) {
-				t.Errorf("there is room: %v", err)
+				t.Errorf("unexpected capacity result: %v", err)
 			}
 			// Nothing is retried or acknowledged, even after the device recovers.
 			broken = false
 			count, marks := len((*disk).log), r.journal.Marks()
 			r.advance(3 * time.Second)
 			if len((*disk).log) != count || r.journal.Marks() != marks {
-				t.Errorf("it went on: %v, %v", (*disk).log[count:], r.journal.Marks())
+				t.Errorf("the journal continued: %v, %v", (*disk).log[count:], r.journal.Marks())
 			}
 			r.runTask(func(s *task.Task) {
 				if err := r.journal.Close(s); !errors.Is(err, errBroken) {
@@ -178,7 +178,7 @@ func TestAFullDeviceIsTriedAgainInPlace(t *testing.T) {
 		full = false
 		r.advance(1500 * time.Millisecond)
 		if got := r.journal.Marks(); got.Durable < s.items[2].sequence {
-			t.Fatalf("it did not go on: %v", got)
+			t.Fatalf("the journal did not resume: %v", got)
 		}
 		r.crash(simdisk.PowerLoss)
 		r.mustOpen()
@@ -208,7 +208,7 @@ func TestAfterAFailureAFullDeviceIsNotTriedAgain(t *testing.T) {
 	r.step(func() { r.append(&s, 10) })
 	r.advance(time.Millisecond)
 	if r.journal.Failure() == nil {
-		t.Fatal("the journal goes on")
+		t.Fatal("the journal is still online")
 	}
 	count := len((*disk).log)
 	r.advance(time.Second)
@@ -247,7 +247,7 @@ func TestAFullDiskDelaysTheNextSegment(t *testing.T) {
 	r.machine.SetCapacity(0)
 	r.advance(time.Second)
 	if err := s.compare(&s, s.acked(r.journal.Marks().Durable)); err != nil || s.acked(r.journal.Marks().Durable) != len(s.items) {
-		t.Fatalf("it did not go on: %v", r.journal.Marks())
+		t.Fatalf("the journal did not resume: %v", r.journal.Marks())
 	}
 	r.crash(simdisk.PowerLoss)
 	r.mustOpen()
@@ -315,7 +315,7 @@ func TestDataIsRefusedWhenFullAndControlEntriesAreNot(t *testing.T) {
 		r.advance(time.Millisecond)
 		if errors.Is(err, ErrBusy) {
 			if !strings.Contains(err.Error(), "journal.max.bytes") {
-				t.Errorf("the error does not say what to do: %v", err)
+				t.Errorf("the error gives no advice: %v", err)
 			}
 			break
 		}

@@ -212,7 +212,7 @@ func TestTheEntryOfLargeAppendsIsFrozen(t *testing.T) {
 	r.mustOpen()
 	r.journal.Allow(Filed)
 	if r.journal.Allows(Filed) {
-		t.Error("no checkpoint says so yet")
+		t.Error("the kind is allowed before a checkpoint records it")
 	}
 	r.runTask(func(s *task.Task) {
 		b := r.journal.Boundary()
@@ -336,7 +336,7 @@ func TestAnUnknownEntryStopsRecoveryOnlyWhenRequired(t *testing.T) {
 			t.Errorf("passed over: %v", err)
 		}
 		if !required && (err != nil || len(r.replayed.items) != 1) {
-			t.Errorf("an entry that need not be known: %v, %d entries", err, len(r.replayed.items))
+			t.Errorf("optional entry of an unknown kind: %v, %d entries", err, len(r.replayed.items))
 		}
 	}
 }

@@ -65,7 +65,7 @@ func (r *harness) runTask(fn func(t *task.Task)) {
 	r.node.Poke()
 	for limit := r.kernel.Now().Add(time.Minute); !ended; {
 		if !r.kernel.Run(r.kernel.Now()+5000) && !ended || r.kernel.Now() > limit {
-			panic("the story waits for nothing")
+			panic("the task is deadlocked")
 		}
 	}
 }
@@ -119,7 +119,7 @@ func (r *harness) open() error {
 	r.startOpen(func(err error) { result, done = err, true })
 	for !done {
 		if !r.kernel.Run(r.kernel.Now()+5000) && !done {
-			panic("opening waits for nothing")
+			panic("Open is deadlocked")
 		}
 	}
 	return result

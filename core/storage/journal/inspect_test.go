@@ -161,11 +161,11 @@ func TestInspectionOfHeaders(t *testing.T) {
 	}
 	for _, at := range []int{0, 9, 20, 103, 107, 110} {
 		if _, _, err := InspectCheckpoint(flip(at)(bytes.Clone(p))); err == nil {
-			t.Errorf("byte %d of a checkpoint may be anything", at)
+			t.Errorf("corruption of checkpoint byte %d was not detected", at)
 		}
 	}
 	if _, empty, err := InspectCheckpoint(make([]byte, 4096)); !empty || err != nil {
-		t.Errorf("zeros are no empty checkpoint: %v", err)
+		t.Errorf("zeros are not reported as an empty checkpoint: %v", err)
 	}
 }
 
@@ -209,6 +209,6 @@ func TestInspectionFindsMisplacedCommits(t *testing.T) {
 	})
 	findings := r.inspectFirstSegment(t, InspectContext{})
 	if countFindings(findings, Corrupt) != 1 || findings[1].Kind != Corrupt || findings[2].Position != at[3].Position {
-		t.Errorf("a commit of another place: %+v", findings)
+		t.Errorf("a commit from another location: %+v", findings)
 	}
 }

@@ -65,7 +65,7 @@ func (m *model) check(acked int) {
 		m.t.Fatalf("life %d, %v: %v", m.starts, m.machine.Profile().Strictness, err)
 	}
 	if !m.issued.isCommitBoundary(len(m.replayed.items)) {
-		m.t.Fatalf("life %d: part of a commit was recovered", m.starts)
+		m.t.Fatalf("process %d: part of a commit was recovered", m.starts)
 	}
 	m.issued.items = m.replayed.items
 	for _, it := range m.issued.items {
@@ -119,7 +119,7 @@ func (m *model) closeAndReopen() {
 	m.check(must)
 	// Leftovers of an earlier crash may remain after the end and look like a torn tail.
 	if !m.recovered.Clean && m.crashes == 0 && err == nil {
-		m.t.Fatalf("a clean stop was not recognised: %+v", m.recovered)
+		m.t.Fatalf("a clean shutdown was not recognized: %+v", m.recovered)
 	}
 }
 
@@ -180,7 +180,7 @@ func readBack(t rapid.TB, s *task.Task, j *Journal, it *historyEntry) {
 		t.Fatalf("%v: in memory %v, %v", it, pin != nil, err)
 	}
 	if !bytes.Equal(p, it.payload) {
-		t.Fatalf("%v reads otherwise than it was written", it)
+		t.Fatalf("%v reads back different bytes", it)
 	}
 	pin.Release()
 }
@@ -212,7 +212,7 @@ func TestEveryCrashKeepsWhatWasAcknowledged(t *testing.T) {
 		env.ProbeColdRead, env.ProbeJournalFull,
 	} {
 		if seen[mark] == 0 {
-			t.Errorf("no run came to %v", mark)
+			t.Errorf("no run reached %v", mark)
 		}
 	}
 }

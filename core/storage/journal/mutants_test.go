@@ -37,7 +37,7 @@ func TestMutantsAreFound(t *testing.T) {
 		mutant.Switch(mutant.None)
 		t.Logf("mutant %d is found in %d of %d worlds", c.id, len(found), len(crashScenarios))
 		if len(found) == 0 {
-			t.Errorf("mutant %d is not found", c.id)
+			t.Errorf("mutant %d was not detected", c.id)
 		}
 	}
 }

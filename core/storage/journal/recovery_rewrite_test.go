@@ -59,7 +59,7 @@ func TestWhatRecoveryFindsSurvivesThePower(t *testing.T) {
 		}
 	}
 	if carried < 50 || held < 50 {
-		t.Errorf("%d batches were carried, and %d times all was found: the test tells little", carried, held)
+		t.Errorf("insufficient coverage: %d batches were rewritten, and %d runs recovered everything", carried, held)
 	}
 }
 
@@ -93,7 +93,7 @@ func TestAStartVouchesForNoCommitThatIsOnItsWay(t *testing.T) {
 		}
 	}
 	if carried == 0 {
-		t.Error("nothing was carried")
+		t.Error("no batch was rewritten")
 	}
 }
 
@@ -240,7 +240,7 @@ func TestAnOlderCopyOfTheNewestSegmentIsRefused(t *testing.T) {
 	}
 	for _, want := range []string{firstSegment[5:], "position", "older copy", "Nothing was changed"} {
 		if !strings.Contains(err.Error(), want) {
-			t.Errorf("the error does not say %q: %v", want, err)
+			t.Errorf("the error does not mention %q: %v", want, err)
 		}
 	}
 }

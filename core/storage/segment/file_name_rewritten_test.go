@@ -9,10 +9,10 @@ func TestNamesOfRewrittenFiles(t *testing.T) {
 	for kind := range extensions {
 		n := Rewritten{FileName{Offset: 1234, Kind: Kind(kind)}, 17}
 		if got, ok := ParseRewritten(n.String()); !ok || got != n {
-			t.Errorf("%s is read as %+v, %t", n, got, ok)
+			t.Errorf("%s was parsed as %+v, %t", n, got, ok)
 		}
 		if _, ok := ParseFileName(n.String()); ok {
-			t.Errorf("%s passes for a name of Kafka's", n)
+			t.Errorf("%s was accepted as a Kafka file name", n)
 		}
 		for _, ending := range []string{".log", ".index", ".timeindex", ".txnindex", ".snapshot", ".deleted", ".cleaned", ".swap"} {
 			if strings.HasSuffix(n.String(), ending) {
@@ -25,7 +25,7 @@ func TestNamesOfRewrittenFiles(t *testing.T) {
 		"00000000000000001234.log.-1", "00000000000000001234.log.+1", "00000000000000001234.log.4294967296", "00000000000000001234.log.deleted.1", "1234.log.1",
 	} {
 		if got, ok := ParseRewritten(name); ok {
-			t.Errorf("%q is read as %+v", name, got)
+			t.Errorf("%q was parsed as %+v", name, got)
 		}
 	}
 }

@@ -36,7 +36,7 @@ func TestFileNames(t *testing.T) {
 		"00000000000000000000.logs", "00000000000000000000-0000000000.checkpoint", "leader-epoch-checkpoint",
 	} {
 		if got, ok := ParseFileName(text); ok {
-			t.Errorf("%q is taken for %+v", text, got)
+			t.Errorf("%q was accepted as %+v", text, got)
 		}
 	}
 }
@@ -71,7 +71,7 @@ func TestFolders(t *testing.T) {
 		"a-1. -stray",
 	} {
 		if got, err := ParsePartitionDir(text); err == nil {
-			t.Errorf("%q is taken for %+v", text, got)
+			t.Errorf("%q was accepted as %+v", text, got)
 		}
 	}
 }

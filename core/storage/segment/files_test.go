@@ -24,7 +24,7 @@ func checkRejected(t *testing.T, decode func([]byte) error, cases []invalidInput
 		case err == nil:
 			t.Errorf("%q is taken", c.content)
 		case !errors.Is(err, ErrInvalid) && !errors.Is(err, ErrVersion):
-			t.Errorf("%q: %v is of no known kind", c.content, err)
+			t.Errorf("%q: %v has an unknown error kind", c.content, err)
 		case !strings.Contains(err.Error(), c.want):
 			t.Errorf("%q: %v, want %s", c.content, err, c.want)
 		}
@@ -132,7 +132,7 @@ func TestDamagedProducerSnapshots(t *testing.T) {
 	})
 	for n := range len(whole) {
 		if got, err := DecodeProducers(whole[:n]); err == nil {
-			t.Errorf("cut to %d bytes: %v", n, got)
+			t.Errorf("truncated to %d bytes: %v", n, got)
 		}
 	}
 	if got, err := DecodeProducers(append(slices.Clone(whole), 0)); err == nil {

@@ -58,13 +58,13 @@ func FuzzDecode(f *testing.F) {
 		written, err := decode(p)
 		if err != nil {
 			if !errors.Is(err, ErrInvalid) && !errors.Is(err, ErrVersion) {
-				t.Fatalf("%q: %v is of no known kind", p, err)
+				t.Fatalf("%q: %v has an unknown error kind", p, err)
 			}
 			return
 		}
 		again, err := decode(written)
 		if err != nil || !bytes.Equal(again, written) {
-			t.Fatalf("%q is written %q, and that %q %v", p, written, again, err)
+			t.Fatalf("%q encodes as %q, which round-trips to %q %v", p, written, again, err)
 		}
 	})
 }

@@ -111,7 +111,7 @@ func TestFilesOfKafka(t *testing.T) {
 	}
 	for line := range strings.Lines(string(EncodeMetaProperties(m))) { // Java writes them in arbitrary order
 		if !bytes.Contains(kafkaFile(t, MetaPropertiesFile), []byte(line)) {
-			t.Errorf("Kafka has no line %q", line)
+			t.Errorf("Kafka's file lacks the line %q", line)
 		}
 	}
 }

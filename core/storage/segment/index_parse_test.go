@@ -129,12 +129,12 @@ func TestAnIndexBeyondItsSegment(t *testing.T) {
 	undated.Append(104, 0, -1)
 	undated.Append(109, 50, -1)
 	if err := undated.CheckBounds(109, 51); err == nil {
-		t.Error("an entry at the end is let pass")
+		t.Error("an entry at the end offset was accepted")
 	}
 	sealed := NewIndex(100, 1000)
 	sealed.Append(104, 0, 7)
 	sealed.Seal()
 	if err := sealed.CheckBounds(104, 50); err == nil {
-		t.Error("a time entry at the end is let pass")
+		t.Error("a time entry at the end offset was accepted")
 	}
 }

@@ -32,7 +32,7 @@ func TestAFolderOfKafka(t *testing.T) {
 	stopped.checkOffsets(t)
 	running.read(t, root+".running")
 	if stopped.equal < 8 || stopped.snapshots < 8 || running.zeros < 2 {
-		t.Errorf("too little to look at: %+v, running: %+v", stopped, running)
+		t.Errorf("too little data to check: %+v, running: %+v", stopped, running)
 	}
 	t.Logf("stopped in order: %d segments, indexes of %d equal byte for byte, %d snapshots", stopped.segments, stopped.equal, stopped.snapshots)
 	t.Logf("still running: %d segments, indexes of %d equal byte for byte, %d with zeros at the end", running.segments, running.equal, running.zeros)
@@ -292,7 +292,7 @@ func checkEpochs(t *testing.T, name string, content []byte, batches []kafkaBatch
 			}
 		}
 		if b.LeaderEpoch != epoch {
-			t.Errorf("%s: the batch at %d is of epoch %d, not %d as the file says", name, b.BaseOffset, b.LeaderEpoch, epoch)
+			t.Errorf("%s: the batch at %d has epoch %d, but the file gives %d", name, b.BaseOffset, b.LeaderEpoch, epoch)
 		}
 	}
 }

@@ -72,7 +72,7 @@ func writePartition(t *testing.T) writtenPartition {
 		w.write(t, FileName{base, TimeIndex, InUse}, x.TimeBytes(0))
 		w.write(t, FileName{offset, ProducerSnapshot, InUse}, EncodeProducers([]ProducerState{producer}))
 		if offsets, times := x.Len(); batches > 1 && (offsets < 10 || times < 5) {
-			t.Fatalf("%d and %d entries are too few to look at", offsets, times)
+			t.Fatalf("%d and %d entries are too few to check", offsets, times)
 		}
 	}
 	return w
@@ -208,7 +208,7 @@ func TestKafkaNoticesDamage(t *testing.T) {
 			want += files[i]
 		}
 		if !strings.Contains(output+complaints, want) {
-			t.Errorf("%s: nothing of %q in\n%.2000s", d.name, want, complaints)
+			t.Errorf("%s: %q not found in\n%.2000s", d.name, want, complaints)
 		}
 	}
 	for _, d := range []corruption{ // these make kafka-dump-log exit with an error
@@ -218,7 +218,7 @@ func TestKafkaNoticesDamage(t *testing.T) {
 	} {
 		_, complaints, err := dump(t, []string{writeCorruptPartition(t, d)}, "--index-sanity-check")
 		if err == nil || !strings.Contains(complaints, d.want) {
-			t.Errorf("%s: %v, nothing of %q in\n%.500s", d.name, err, d.want, complaints)
+			t.Errorf("%s: %v, %q not found in\n%.500s", d.name, err, d.want, complaints)
 		}
 	}
 }

@@ -116,6 +116,6 @@ func TestAProducerWithoutTimestampsIsNotForgottenAtOnce(t *testing.T) {
 	p.Expire(5000, 1000)
 	p.Apply(b)
 	if gone := p.Expire(9000, 1000); gone != 0 {
-		t.Error("a new batch does not count")
+		t.Error("a new batch did not postpone expiry")
 	}
 }
