@@ -10,9 +10,9 @@ const (
 
 func aclMutants() []Entry {
 	return []Entry{
-		{ID: DenyPassedOver, Name: "deny-passed-over", Origin: "an ACL that allows counts before one that denies", Claim: "C20", Invariant: "ForbiddenServed", Package: "core/security", Profile: "rights"},
-		{ID: AskedAtArrival, Name: "asked-at-arrival", Origin: "a fetch that waits keeps the rights that its client had when it came", Claim: "C20", Invariant: "ForbiddenServed", Package: "core/api", Profile: "rights"},
-		{ID: DecisionOutlivesRules, Name: "decision-outlives-rules", Origin: "what was decided once is remembered, also when ACLs have changed", Claim: "C20", Invariant: "ForbiddenServed", Package: "core", Profile: "rights"},
-		{ID: SessionOfAnother, Name: "session-of-another", Origin: "whoever knows the id of a fetch session goes on with it", Claim: "C20", Invariant: "ForbiddenServed", Package: "core/api", Profile: "rights"},
+		{ID: DenyPassedOver, Name: "deny-passed-over", Origin: "an allow ACL takes precedence over a deny ACL", Claim: "C20", Invariant: "ForbiddenServed", Package: "core/security", Profile: "rights"},
+		{ID: AskedAtArrival, Name: "asked-at-arrival", Origin: "a parked fetch keeps the authorization that it had on arrival", Claim: "C20", Invariant: "ForbiddenServed", Package: "core/api", Profile: "rights"},
+		{ID: DecisionOutlivesRules, Name: "decision-outlives-rules", Origin: "a cached authorization decision survives ACL changes", Claim: "C20", Invariant: "ForbiddenServed", Package: "core", Profile: "rights"},
+		{ID: SessionOfAnother, Name: "session-of-another", Origin: "any client that knows a fetch session's ID can continue it", Claim: "C20", Invariant: "ForbiddenServed", Package: "core/api", Profile: "rights"},
 	}
 }

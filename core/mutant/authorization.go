@@ -20,7 +20,7 @@ func authorizationMutants() []Entry {
 		},
 		{
 			ID: UnknownIDUnchecked, Name: "unknown-id-unchecked", Claim: "C20", Invariant: "ForwardedUnauthorized",
-			Origin:  "the controller does not authorize a DeleteTopics by id, which the broker could not resolve",
+			Origin:  "the controller does not authorize a DeleteTopics by ID, which the broker could not resolve",
 			Package: "core/api", Profile: "scenarios",
 		},
 		{

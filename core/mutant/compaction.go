@@ -22,9 +22,9 @@ const (
 // compactionMutants lists those that the simulator detects.
 func compactionMutants() []Entry {
 	return []Entry{
-		{ID: TombstoneTooEarly, Name: "tombstone-too-early", Origin: "the record that deletes a key goes with the first pass, and who reads slowly keeps the key (KAFKA-4529)", Claim: "C12", Invariant: "DeletionGoneEarly", Package: "core/storage", Profile: "single"},
-		{ID: ReplacedOutOfOrder, Name: "replaced-out-of-order", Origin: "segments are replaced from the newest to the oldest, and a crash leaves an older value without what deleted it", Claim: "C12", Invariant: "DeletedKeyBack", Package: "core/storage", Profile: "compaction"},
-		{ID: KeysShareHash, Name: "keys-share-hash", Origin: "keys are told apart by a hash of four bits, and one replaces another (why Kafka's offset map takes MD5)", Claim: "C12", Invariant: "CompactionLostKey", Package: "core/storage", Profile: "compaction"},
-		{ID: DeletionsStay, Name: "deletions-stay", Origin: "the time of a record that deletes a key never begins to run, so that it stays for ever (KAFKA-8522 class)", Claim: "C12", Invariant: "CompactionUndone", Package: "core/storage", Profile: "compaction"},
+		{ID: TombstoneTooEarly, Name: "tombstone-too-early", Origin: "a tombstone is removed in the first pass, so a slow consumer keeps the deleted key (KAFKA-4529)", Claim: "C12", Invariant: "DeletionGoneEarly", Package: "core/storage", Profile: "single"},
+		{ID: ReplacedOutOfOrder, Name: "replaced-out-of-order", Origin: "segments are replaced from newest to oldest, and a crash leaves an old value without its tombstone", Claim: "C12", Invariant: "DeletedKeyBack", Package: "core/storage", Profile: "compaction"},
+		{ID: KeysShareHash, Name: "keys-share-hash", Origin: "keys are compared by a four-bit hash, so one replaces another (why Kafka's offset map uses MD5)", Claim: "C12", Invariant: "CompactionLostKey", Package: "core/storage", Profile: "compaction"},
+		{ID: DeletionsStay, Name: "deletions-stay", Origin: "a tombstone's delete horizon is never set, so it is retained forever (KAFKA-8522 class)", Claim: "C12", Invariant: "CompactionUndone", Package: "core/storage", Profile: "compaction"},
 	}
 }

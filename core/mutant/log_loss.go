@@ -15,7 +15,7 @@ func logLossMutants() []Entry {
 		},
 		{
 			ID: TransactionInPageCache, Name: "transaction-in-page-cache", Claim: "C18", Invariant: "UnlikeModel", Package: "core/storage",
-			Origin: "a power loss takes a large append and the transaction behind it, and the coordinator keeps the commit",
+			Origin: "a power loss drops a large append and the transaction after it, but the coordinator keeps the commit",
 		},
 		{
 			ID: TransactionNotSynced, Name: "transaction-not-synced", Claim: "C18", Invariant: "UnlikeModel", Package: "core/storage",

@@ -50,23 +50,23 @@ type Entry struct {
 func All() []Entry {
 	return slices.Concat([]Entry{
 		{
-			ID: AckBeforeSync, Name: "ack-before-sync", Origin: "acknowledging at the append, as brokers with a write-back cache do",
+			ID: AckBeforeSync, Name: "ack-before-sync", Origin: "a write is acknowledged before it is synced, as by brokers that rely on a write-back cache",
 			Claim: "C1", Invariant: "RecoveredCoversPromised", Package: "core/storage/journal", Loss: true,
 		},
 		{
-			ID: TornCommitAccepted, Name: "torn-commit-accepted", Origin: "recovery that trusts a header and skips the payload checksum",
+			ID: TornCommitAccepted, Name: "torn-commit-accepted", Origin: "recovery trusts a commit's header and skips the payload checksum",
 			Claim: "C2", Invariant: "LogStructure", Package: "core/storage/journal",
 		},
 		{
-			ID: LostLongPollWakeup, Name: "lost-long-poll-wakeup", Origin: "a fetch parked in the moment the high watermark moves is never woken",
+			ID: LostLongPollWakeup, Name: "lost-long-poll-wakeup", Origin: "a fetch that parks just as the high watermark advances is never woken",
 			Claim: "C6", Invariant: "Liveness", Package: "core/replica",
 		},
 		{
-			ID: DuplicateAnsweredEarly, Name: "duplicate-answered-early", Origin: "a retry is answered from the five-batch window before its first is stable",
+			ID: DuplicateAnsweredEarly, Name: "duplicate-answered-early", Origin: "a duplicate in the five-batch window is acknowledged before the original is durable",
 			Claim: "C3", Invariant: "AckedOnDisk", Package: "core/replica", Loss: true,
 		},
 		{
-			ID: FollowerReportsWrittenEnd, Name: "follower-reports-written-end", Origin: "a follower fetches at its written end instead of its stable end",
+			ID: FollowerReportsWrittenEnd, Name: "follower-reports-written-end", Origin: "a follower fetches at its log end offset instead of its durable end offset",
 			Claim: "C4", Invariant: "InSyncHasCommitted", Package: "core/replica", Loss: true,
 		},
 	}, storageMutants(), recoveryMutants(), restoreMutants(), guaranteeMutants(), servingMutants(), groupMutants(), compactionMutants(), clusterMutants(), requestMutants(), stallMutants(), transactionMutants(), membershipMutants(), maskedMutants(), shareGroupMutants(), aclMutants(), authenticationMutants(), rejectionMutants(), latencyMutants(), quotaMutants(), administrationMutants(), scenarioMutants(), replicationMutants(), authorizationMutants())

@@ -20,11 +20,11 @@ func TestTheMuseumIsComplete(t *testing.T) {
 	}
 	for id := range ids {
 		if id%50 != 0 && !ids[id-1] {
-			t.Errorf("mutant %d is not in the museum", id-1)
+			t.Errorf("mutant %d is not registered", id-1)
 		}
 	}
 	if _, ok := Find("no-such-mutant"); ok {
-		t.Error("found what is not there")
+		t.Error("Find returned an unknown mutant")
 	}
 }
 
@@ -45,6 +45,6 @@ func TestMutantsAreOffUnlessSwitchedOn(t *testing.T) {
 	}
 	Switch(None)
 	if On(None) {
-		t.Error("no mutant is a mutant")
+		t.Error("On(None) is true")
 	}
 }

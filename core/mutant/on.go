@@ -12,7 +12,7 @@ var active ID
 func On(id ID) bool { return active == id && id != None }
 
 // Switch enables id and disables every other mutant. Requires: no broker is running.
-func Switch(id ID) { active = id } //core:variable the museum's switch, compiled under the tag mutants only
+func Switch(id ID) { active = id } //core:variable the active mutant; compiled only with the mutants build tag
 
 // One returns 1 if the mutant is enabled, and 0 otherwise.
 //

@@ -5,6 +5,6 @@ const ThrottledServed ID = 850
 
 func quotaMutants() []Entry {
 	return []Entry{
-		{ID: ThrottledServed, Name: "throttled-served", Origin: "a client is told to wait, and served at once if it does not, as old clients do not", Claim: "C22", Invariant: "QuotaExceeded", Package: "core/wire"},
+		{ID: ThrottledServed, Name: "throttled-served", Origin: "a throttled client that does not wait, like an old client, is served immediately", Claim: "C22", Invariant: "QuotaExceeded", Package: "core/wire"},
 	}
 }

@@ -10,12 +10,12 @@ func recoveryMutants() []Entry {
 	return []Entry{
 		{
 			ID: PaddingOverwritesBatch, Name: "padding-overwrites-batch",
-			Origin: "recovery pads a write-back with zeros, over the next batch, of which the file has the only copy",
+			Origin: "recovery pads a write-back with zeros, overwriting the only copy of the next batch",
 			Claim:  "C2", Invariant: "AckedOnDisk", Package: "core/storage", Loss: true,
 		},
 		{
 			ID: CheckpointTooLargeToRead, Name: "checkpoint-too-large-to-read",
-			Origin: "the size of a checkpoint is limited on reading and not on writing, so the broker never starts again",
+			Origin: "a checkpoint's size is limited on read but not on write, so the broker cannot restart",
 			Claim:  "C2", Invariant: "Liveness", Package: "core/storage/journal",
 		},
 	}

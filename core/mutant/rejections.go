@@ -12,10 +12,10 @@ const (
 
 func rejectionMutants() []Entry {
 	return []Entry{
-		{ID: BusyTakesNoChange, Name: "busy-takes-no-change", Origin: "a controller that waits until a change is committed refuses the changes that its own clients ask for meanwhile, as if it was none", Claim: "C15", Invariant: "RefusedWithoutReason", Package: "core", Profile: "cluster"},
-		{ID: ShrunkIsNotFound, Name: "shrunk-is-not-found", Origin: "while a replica of its partition is out of sync, clients are told that a group has no coordinator", Claim: "C15", Invariant: "RefusedWithoutReason", Package: "core/api", Profile: "cluster"},
-		{ID: EndedNotedLate, Name: "ended-noted-late", Origin: "a coordinator notes a little too late that a transaction has ended everywhere, and refuses the next one until then", Claim: "C15", Invariant: "RefusedWithoutReason", Package: "core/api", Profile: "transactions"},
-		{ID: ShareSessionsEndTogether, Name: "share-sessions-end-together", Origin: "when the connection of one member of a share group ends, the sessions of all others end too", Claim: "C15", Invariant: "RefusedWithoutReason", Package: "core/api", Profile: "queues"},
-		{ID: UnreadIsEmpty, Name: "unread-is-empty", Origin: "a fetch whose records can't be read from the disk is answered as if there were none (swallowed IOExceptions)", Claim: "C6", Invariant: "RecordsWithheld", Package: "core/api", Profile: "ailing"},
+		{ID: BusyTakesNoChange, Name: "busy-takes-no-change", Origin: "while a change is being committed, the controller rejects its own clients' changes as if it were not the controller", Claim: "C15", Invariant: "RefusedWithoutReason", Package: "core", Profile: "cluster"},
+		{ID: ShrunkIsNotFound, Name: "shrunk-is-not-found", Origin: "FindCoordinator fails while a replica of the coordinator's partition is out of sync", Claim: "C15", Invariant: "RefusedWithoutReason", Package: "core/api", Profile: "cluster"},
+		{ID: EndedNotedLate, Name: "ended-noted-late", Origin: "a coordinator records a transaction's completion slightly late, and rejects the next one until then", Claim: "C15", Invariant: "RefusedWithoutReason", Package: "core/api", Profile: "transactions"},
+		{ID: ShareSessionsEndTogether, Name: "share-sessions-end-together", Origin: "when one share consumer disconnects, all other share sessions are closed too", Claim: "C15", Invariant: "RefusedWithoutReason", Package: "core/api", Profile: "queues"},
+		{ID: UnreadIsEmpty, Name: "unread-is-empty", Origin: "a fetch that hits a disk read error returns no records and no error (swallowed IOExceptions)", Claim: "C6", Invariant: "RecordsWithheld", Package: "core/api", Profile: "ailing"},
 	}
 }

@@ -14,12 +14,12 @@ const (
 
 func scenarioMutants() []Entry {
 	return []Entry{
-		{ID: MadeWithoutRight, Name: "made-without-right", Origin: "a user who may only describe a topic has it made by asking for it", Claim: "C20", Invariant: "UnlikeModel", Package: "core/api", Profile: "scenarios"},
-		{ID: FencedOnlyOnce, Name: "fenced-only-once", Origin: "a controller that has fenced a broker once does not notice when it is silent again", Claim: "C6", Invariant: "NotInTime", Package: "core", Profile: "scenarios"},
-		{ID: RevocationReplaced, Name: "revocation-replaced", Origin: "a member is to give up more partitions before it has given up the first ones, and these count as free", Claim: "C13", Invariant: "UnlikeModel", Package: "core/group", Profile: "scenarios"},
-		{ID: ZombieMayRetry, Name: "zombie-may-retry", Origin: "a producer that was replaced asks for a new epoch, and gets that of its successor", Claim: "C18", Invariant: "UnlikeModel", Package: "core/txn", Profile: "scenarios"},
-		{ID: ClosedConnectionKept, Name: "closed-connection-kept", Origin: "a broker remembers for ever each connection that had a share session", Claim: "C17", Invariant: "CostsTooMuch", Package: "core/api", Profile: "scenarios"},
-		{ID: WaitingFramesKept, Name: "waiting-frames-kept", Origin: "a client hangs up while requests wait behind one another, and their memory is never given back", Claim: "C17", Invariant: "KeptForNobody", Package: "core/wire", Profile: "scenarios"},
-		{ID: SyncCoversLaterWrites, Name: "sync-covers-later-writes", Origin: "a sync of the journal counts for commits that were written after it began", Claim: "C2", Invariant: "DurableWhenSaid", Package: "core/storage/journal"},
+		{ID: MadeWithoutRight, Name: "made-without-right", Origin: "a user with only Describe permission can auto-create a topic", Claim: "C20", Invariant: "UnlikeModel", Package: "core/api", Profile: "scenarios"},
+		{ID: FencedOnlyOnce, Name: "fenced-only-once", Origin: "a controller that has fenced a broker once does not fence it again", Claim: "C6", Invariant: "NotInTime", Package: "core", Profile: "scenarios"},
+		{ID: RevocationReplaced, Name: "revocation-replaced", Origin: "a second revocation replaces a pending one, whose partitions are then treated as free", Claim: "C13", Invariant: "UnlikeModel", Package: "core/group", Profile: "scenarios"},
+		{ID: ZombieMayRetry, Name: "zombie-may-retry", Origin: "a fenced producer requests a new epoch, and gets its successor's", Claim: "C18", Invariant: "UnlikeModel", Package: "core/txn", Profile: "scenarios"},
+		{ID: ClosedConnectionKept, Name: "closed-connection-kept", Origin: "a broker leaks state for every connection that had a share session", Claim: "C17", Invariant: "CostsTooMuch", Package: "core/api", Profile: "scenarios"},
+		{ID: WaitingFramesKept, Name: "waiting-frames-kept", Origin: "a client disconnects with pipelined requests queued, and their memory is never released", Claim: "C17", Invariant: "KeptForNobody", Package: "core/wire", Profile: "scenarios"},
+		{ID: SyncCoversLaterWrites, Name: "sync-covers-later-writes", Origin: "a journal sync is credited to commits that were written after it began", Claim: "C2", Invariant: "DurableWhenSaid", Package: "core/storage/journal"},
 	}
 }
