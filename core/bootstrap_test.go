@@ -281,7 +281,7 @@ func TestARefusedStartLeavesNothing(t *testing.T) {
 	first.start()
 	second.start()
 	c.wait("the second node fails", func() bool { return len(second.failures) > 0 })
-	if !strings.Contains(second.failures[0], "does not name this node") {
+	if !strings.Contains(second.failures[0], "does not list this node") {
 		t.Errorf("the node failed with %q", second.failures)
 	}
 	second.crash(true)

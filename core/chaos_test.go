@@ -276,7 +276,7 @@ func TestADamagedReplicaIsCopiedAnew(t *testing.T) {
 	c.awaitAllReady()
 	c.wait("the replica is in sync again", func() bool { return len(leader.partition("t").ISR) == 2 })
 	p := replica.broker.Replicas().Find(replica.partition("t").TopicID, 0)
-	if !slices.ContainsFunc(replica.logs, func(line string) bool { return strings.Contains(line, "copied anew") }) || len(p.Log.CorruptRanges()) > 0 {
+	if !slices.ContainsFunc(replica.logs, func(line string) bool { return strings.Contains(line, "replicated again") }) || len(p.Log.CorruptRanges()) > 0 {
 		t.Errorf("corrupted %d places; corrupt ranges: %v; log: %q", corrupted, p.Log.CorruptRanges(), replica.logs)
 	}
 	leader.crash(false)

@@ -93,7 +93,7 @@ func TestAPartitionMoves(t *testing.T) {
 		t.Errorf("%+v", *p)
 	}
 	c.advance(6 * time.Second)
-	if c.nodes[0].hasReplica("t") || !slices.ContainsFunc(c.nodes[0].logs, func(line string) bool { return strings.Contains(line, "moved away") }) {
+	if c.nodes[0].hasReplica("t") || !slices.ContainsFunc(c.nodes[0].logs, func(line string) bool { return strings.Contains(line, "reassigned and deleted") }) {
 		t.Errorf("the old broker still has the log or did not log its removal: %q", c.nodes[0].logs)
 	}
 	if got := c.consume("t"); !slices.Equal(got, acked) {

@@ -48,7 +48,7 @@ func TestABrokerThatWasAwayForLongTakesASnapshot(t *testing.T) {
 		if image := absent.broker.Image(); image.Topics.Len() != 31 || absent.partition("goes") != nil {
 			t.Errorf("seed %d: got %d topics", seed, image.Topics.Len())
 		}
-		if !slices.ContainsFunc(absent.logs, func(line string) bool { return strings.Contains(line, "are taken from a snapshot") }) {
+		if !slices.ContainsFunc(absent.logs, func(line string) bool { return strings.Contains(line, "fetching a metadata snapshot") }) {
 			t.Errorf("seed %d: the broker loaded no snapshot: %q", seed, absent.logs)
 		}
 		if got := c.consume("stays"); !slices.Equal(got, []string{"first", "second"}) {

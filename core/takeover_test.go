@@ -61,7 +61,7 @@ func TestTheFirstTakeoverOfAFolderWithACLsTakesAWord(t *testing.T) {
 		}
 		for range 2 {
 			_, _, err := m.open(core.Options{Dir: "data"})
-			if err == nil || !strings.Contains(err.Error(), "it has ACLs (1)") || !strings.Contains(err.Error(), "--set takeover.ignore.acls=true") {
+			if err == nil || !strings.Contains(err.Error(), "the cluster has ACLs (1)") || !strings.Contains(err.Error(), "--set takeover.ignore.acls=true") {
 				t.Fatalf("crash at step %d: %v", crashStep, err)
 			}
 			m.restart(false)

@@ -40,7 +40,7 @@ func (b *budget) awaitWaiter(t *testing.T) {
 	t.Helper()
 	for deadline := time.Now().Add(10 * time.Second); b.waiting.Load() != 1; runtime.Gosched() {
 		if time.Now().After(deadline) {
-			t.Fatal("nobody waits")
+			t.Fatal("no reader is waiting")
 		}
 	}
 	b.mu.Lock() // the waiter has finished its critical section
@@ -69,7 +69,7 @@ func TestABudgetHoldsReadersBack(t *testing.T) {
 	a[2].mustAcquire(large, nil) // and keeps it, so that its frame can complete
 	a[0].release(large, 0)
 	if !b.hasOneWaiter() {
-		t.Error("one got memory while more was used than there is")
+		t.Error("memory was granted while the budget was exceeded")
 	}
 	a[2].releaseFrame(2 * large)
 	<-second
@@ -89,7 +89,7 @@ func TestSmallFramesPassLargeOnes(t *testing.T) {
 	small := account{budget: b}
 	<-acquireAsync(&small, 1000, nil)
 	if !b.hasOneWaiter() {
-		t.Error("the large one has memory")
+		t.Error("the large request was granted memory")
 	}
 }
 
@@ -141,7 +141,7 @@ func TestAWaitEndsWithItsConnection(t *testing.T) {
 	two.releaseFrame(large)
 	one.releaseFrame(large)
 	if b.used.Load() != 0 || b.waiting.Load() != 0 || b.overdrawnBy != nil || b.exceeded.Load() {
-		t.Errorf("something is left: %d bytes, %d wait, %v", b.used.Load(), b.waiting.Load(), b.overdrawnBy)
+		t.Errorf("leaked: %d bytes, %d waiters, %v", b.used.Load(), b.waiting.Load(), b.overdrawnBy)
 	}
 }
 
@@ -195,7 +195,7 @@ func TestAFrameIsStalledAfterTwoLooks(t *testing.T) {
 	for frame := range 2 {
 		for look, want := range []bool{false, false, true} {
 			if got := c.isStalled(); got != want {
-				t.Errorf("frame %d, look %d says %v", frame, look, got)
+				t.Errorf("frame %d, check %d: isStalled returns %v", frame, look, got)
 			}
 		}
 		c.reader.totalFrames.Add(1) // and the next frame has started

@@ -11,7 +11,7 @@ import (
 )
 
 // errStalled closes a connection whose stalled partial frame held memory that others needed.
-var errStalled = errors.New("a part of a request came and no more, and others waited for its memory")
+var errStalled = errors.New("a partial request stalled while others waited for its memory")
 
 // readProgress is a connection's state at the last memory pressure check.
 type readProgress struct {
@@ -52,7 +52,7 @@ func (n *Network) relievePressure() {
 		}
 		wanted -= held
 		c.fail(errStalled)
-		n.stallLog.log(n, fmt.Sprintf("closing a connection of %s: %v (%d bytes)", c.remote, errStalled, held))
+		n.stallLog.log(n, fmt.Sprintf("closing a connection from %s: %v (%d bytes)", c.remote, errStalled, held))
 	}
 }
 

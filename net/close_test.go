@@ -42,7 +42,7 @@ func TestCloseWithUnreadBytesLosesNothing(t *testing.T) {
 	})
 	for range 100 {
 		if _, err := socket.Write(frame(make([]byte, 50_000))); err != nil {
-			t.Fatalf("the rest is not taken: %v", err)
+			t.Fatalf("writing the rest: %v", err)
 		}
 	}
 	_ = socket.CloseWrite()
@@ -84,7 +84,7 @@ func TestWhoClosesHearsNoError(t *testing.T) {
 		w.until(t, "the end", func() bool { return server.closed == 1 })
 		w.do(func() {
 			if server.err != nil {
-				t.Errorf("the side that closed heard %v", server.err)
+				t.Errorf("the closing side got %v", server.err)
 			}
 		})
 	}
@@ -104,7 +104,7 @@ func TestPartlyTakenSendsGoOn(t *testing.T) {
 	}
 	w.do(func() {
 		if done == sends {
-			t.Error("all was taken at once: nothing is tested")
+			t.Error("all sends completed immediately, so the test is vacuous")
 		}
 		server.conn.Close()
 	})
@@ -114,7 +114,7 @@ func TestPartlyTakenSendsGoOn(t *testing.T) {
 	}
 	for i := range sends {
 		if !bytes.Equal(got[i*size:(i+1)*size], bytes.Repeat([]byte{byte(i)}, size)) {
-			t.Fatalf("send %d is not where it belongs", i)
+			t.Fatalf("send %d arrived out of place", i)
 		}
 	}
 	w.until(t, "all sends being done", func() bool { return done == sends })

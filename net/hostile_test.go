@@ -30,7 +30,7 @@ func TestAHalfSentFrameIsNotWaitedForForEver(t *testing.T) {
 		exchange(t, socket, []byte("a whole one before"))
 		_, _ = socket.Write(frame(make([]byte, 1000))[:part])
 		if !isClosedSoon(socket) {
-			t.Errorf("%s: the connection stays", name)
+			t.Errorf("%s: the connection stayed open", name)
 		}
 	}
 }
@@ -60,8 +60,8 @@ func TestAPeerThatDoesNotReadIsGivenUp(t *testing.T) {
 	w.do(func() { server.conn.Send([][]byte{make([]byte, 64<<20)}, nil) })
 	w.until(t, "the end", func() bool { return server.closed > 0 })
 	w.do(func() {
-		if server.err == nil || !strings.Contains(server.err.Error(), "does not read") {
-			t.Errorf("it ended because of %v", server.err)
+		if server.err == nil || !strings.Contains(server.err.Error(), "is not reading") {
+			t.Errorf("closed with %v", server.err)
 		}
 	})
 }
@@ -77,10 +77,10 @@ func TestConnectionsOfOneAddressAreBounded(t *testing.T) {
 	exchange(t, one, []byte("one"))
 	exchange(t, two, []byte("two"))
 	if !isClosedSoon(connect(t, address)) {
-		t.Error("a third connection stays")
+		t.Error("a third connection stayed open")
 	}
-	if line := <-said; !strings.Contains(line, "max.connections.per.ip=2 of 127.0.0.1") {
-		t.Errorf("it says %q", line)
+	if line := <-said; !strings.Contains(line, "max.connections.per.ip=2 reached for 127.0.0.1") {
+		t.Errorf("logged %q", line)
 	}
 	_ = one.Close()
 	// retry until the close has been noticed
@@ -95,7 +95,7 @@ func TestConnectionsOfOneAddressAreBounded(t *testing.T) {
 			}
 		}
 	}
-	t.Error("no connection takes the place of one that ended")
+	t.Error("no connection is accepted after one was closed")
 }
 
 // Connections never exceed the available file descriptors, whatever the limits allow.
@@ -107,10 +107,10 @@ func TestConnectionsAreNoMoreThanThereIsRoomFor(t *testing.T) {
 		exchange(t, connect(t, address), []byte("x"))
 	}
 	if !isClosedSoon(connect(t, address)) {
-		t.Error("a third connection stays")
+		t.Error("a third connection stayed open")
 	}
 	if line := <-said; !strings.Contains(line, "2 are open") || !strings.Contains(line, "ulimit -n") {
-		t.Errorf("it says %q", line)
+		t.Errorf("logged %q", line)
 	}
 }
 
@@ -125,10 +125,10 @@ func TestConnectionsOfASecondAreBounded(t *testing.T) {
 		exchange(t, connect(t, address), []byte("x"))
 	}
 	if took, least := time.Since(begun), (count-perSecond)*time.Second/perSecond; took < least {
-		t.Errorf("%d connections were taken in %v, which is to last %v", count, took, least)
+		t.Errorf("%d connections were accepted in %v, want at least %v", count, took, least)
 	}
 	if line := <-said; !strings.Contains(line, "max.connection.creation.rate=40") {
-		t.Errorf("it says %q", line)
+		t.Errorf("logged %q", line)
 	}
 	if counts := w.network.Counts(); counts.Delayed == 0 || counts.Rejected != 0 {
 		t.Errorf("%+v", counts)
@@ -142,16 +142,16 @@ func TestLimitsChange(t *testing.T) {
 	exchange(t, connect(t, address), []byte("one"))
 	w.network.SetLimits(net.Limits{ConnectionsPerIPMax: 1})
 	if !isClosedSoon(connect(t, address)) {
-		t.Error("a second connection stays")
+		t.Error("a second connection stayed open")
 	}
 	w.network.SetLimits(net.Limits{ConnectionsPerIPMax: -1, OverridesPerIP: map[string]int{"127.0.0.1": 2}})
 	exchange(t, connect(t, address), []byte("two"))
 	if !isClosedSoon(connect(t, address)) {
-		t.Error("a third connection stays")
+		t.Error("a third connection stayed open")
 	}
 	w.network.SetLimits(net.Limits{ConnectionsPerIPMax: -1})
 	if !isClosedSoon(connect(t, address)) {
-		t.Error("a connection stays where none may be")
+		t.Error("a connection stayed open with a limit of 0")
 	}
 }
 
@@ -205,7 +205,7 @@ func TestAStalledFrameGivesWay(t *testing.T) {
 	}
 	exchange(t, connect(t, address), p[4:])
 	if line := <-said; !strings.Contains(line, "others waited for its memory") {
-		t.Errorf("it says %q", line)
+		t.Errorf("logged %q", line)
 	}
 }
 

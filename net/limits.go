@@ -111,14 +111,14 @@ func (n *Network) admit(listener string, socket *stdnet.TCPConn) *slot {
 	s := &slot{ip: ipOf(socket.RemoteAddr()), pool: &n.poolUsage[options.Pool], listener: n.usageOf(listener), socket: socket}
 	if limit := n.limitForIP(s.ip); atLimit(s.pool.perIP[s.ip], limit) {
 		n.counts.Rejected++
-		n.rejectionLog.log(n, fmt.Sprintf("refusing a connection: max.connections.per.ip=%d of %s are open", max(0, limit), s.ip))
+		n.rejectionLog.log(n, fmt.Sprintf("rejecting a connection: max.connections.per.ip=%d reached for %s", max(0, limit), s.ip))
 		return nil
 	}
 	if reason := n.exceededLimit(listener, options.Pool); reason != "" {
 		n.counts.Rejected++
 		oldest := s.listener.unauthenticated.Front()
 		if oldest == nil {
-			n.rejectionLog.log(n, "refusing a connection: "+reason)
+			n.rejectionLog.log(n, "rejecting a connection: "+reason)
 			return nil
 		}
 		n.rejectionLog.log(n, "closing the oldest unauthenticated connection: "+reason)
@@ -146,11 +146,11 @@ func (n *Network) exceededLimit(listener string, pool Pool) string {
 	counted := [numPools]int{ClientPool: clients + brokers, ControllerPool: voters}[pool]
 	switch own := n.limits.PerListener[listener].ConnectionsMax; {
 	case atLimit(all+n.reservedForOthers(pool), n.options.MaxConnectionDescriptors):
-		return fmt.Sprintf("%d are open, and what else the process may open is for files; raise its limit (ulimit -n) for more", all)
+		return fmt.Sprintf("%d are open, and the remaining file descriptors are reserved for files; raise the limit (ulimit -n) to allow more", all)
 	case atLimit(n.usageOf(listener).open, own):
-		return fmt.Sprintf("max.connections=%d of listener %s are open", max(0, own), listener)
+		return fmt.Sprintf("max.connections=%d reached for listener %s", max(0, own), listener)
 	case pool != InterBrokerPool && atLimit(counted, n.limits.ConnectionsMax):
-		return fmt.Sprintf("max.connections=%d are open", max(0, n.limits.ConnectionsMax))
+		return fmt.Sprintf("max.connections=%d reached", max(0, n.limits.ConnectionsMax))
 	}
 	return ""
 }
@@ -198,7 +198,7 @@ func (n *Network) limitForIP(ip string) int {
 func (n *Network) logAcceptError(address string, err error) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	n.acceptErrorLog.log(n, fmt.Sprintf("connections to %s wait, since none can be taken: %v", address, err))
+	n.acceptErrorLog.log(n, fmt.Sprintf("cannot accept connections on %s, retrying: %v", address, err))
 }
 
 // logProtocolError logs a client that uses the wrong protocol for its listener.
@@ -221,7 +221,7 @@ func (n *Network) acceptDelay(listener string, now time.Time) time.Duration {
 	}
 	if wait > 0 {
 		n.counts.Delayed++
-		n.delayLog.log(n, fmt.Sprintf("delaying connections: max.connection.creation.rate=%d a second", rate))
+		n.delayLog.log(n, fmt.Sprintf("delaying connections: max.connection.creation.rate=%d per second reached", rate))
 	}
 	return wait
 }

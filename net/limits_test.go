@@ -90,7 +90,7 @@ func TestUnauthenticatedConnectionsYieldToNewOnes(t *testing.T) {
 	authenticate()
 	idle := openConns(t, address, 3)
 	if !isClosedSoon(idle[0]) {
-		t.Error("the oldest unauthenticated connection stays")
+		t.Error("the oldest unauthenticated connection stayed open")
 	}
 	authenticate()
 	if !isClosedSoon(connect(t, address)) {

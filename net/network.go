@@ -204,7 +204,7 @@ func (n *Network) dial(address string, options env.ConnOptions) (*conn, error) {
 }
 
 func checkOptions(options env.ConnOptions) {
-	assert.That(options.FrameBytesMax > 0 && options.FramesHeldMax > 0, "a connection's frames are bounded")
+	assert.That(options.FrameBytesMax > 0 && options.FramesHeldMax > 0, "a connection's frame limits must be positive")
 }
 
 // flush writes the data that the step has queued. It runs on the loop's goroutine after every step.

@@ -76,7 +76,7 @@ func (w *harness) until(t testing.TB, what string, cond func() bool) {
 	select {
 	case <-met:
 	case <-time.After(testTimeout):
-		t.Fatalf("waited in vain for %s", what)
+		t.Fatalf("timed out waiting for %s", what)
 	}
 }
 
@@ -99,7 +99,7 @@ func checkGoroutines(t testing.TB) {
 			if time.Now().After(deadline) {
 				stacks := make([]byte, 1<<20)
 				stacks = stacks[:runtime.Stack(stacks, true)]
-				t.Errorf("%d goroutines are left, %d were there:\n%s",
+				t.Errorf("%d goroutines remain, %d at the start:\n%s",
 					runtime.NumGoroutine(), before, strings.TrimSpace(string(stacks)))
 				return
 			}

@@ -121,7 +121,7 @@ func (r *reader) dropPartialFrame() {
 }
 
 // errReadStopped ends the reader after stopReading.
-var errReadStopped = errors.New("no frame is delivered any more")
+var errReadStopped = errors.New("reading has stopped")
 
 // readUntilError reads frames and returns why the stream ended, as an env error.
 func (r *reader) readUntilError() error {
@@ -142,7 +142,7 @@ func (r *reader) readUntilError() error {
 			r.drain()
 			return nil
 		case errors.Is(err, os.ErrDeadlineExceeded):
-			return fmt.Errorf("%w: %d bytes of a request came in %v and no more", env.ErrClosed, r.received, time.Since(r.frameStart).Round(time.Second))
+			return fmt.Errorf("%w: a request stalled after %d bytes and %v", env.ErrClosed, r.received, time.Since(r.frameStart).Round(time.Second))
 		case errors.Is(err, io.EOF) && r.splitter.Partial():
 			return fmt.Errorf("%w inside a frame", env.ErrClosed)
 		default:

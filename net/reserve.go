@@ -42,7 +42,7 @@ func Reserve(address string, count int) ([]*Reserved, error) {
 	}
 	first, err := strconv.Atoi(port)
 	if err != nil || first+count-1 > maxPort {
-		return nil, fmt.Errorf("%s: there are no %d ports from %s on", address, count, port)
+		return nil, fmt.Errorf("%s: no range of %d ports starts at %s", address, count, port)
 	}
 	for try := 1; ; try++ {
 		all, err := reserveFrom(hostname, first, count)

@@ -27,10 +27,10 @@ func TestReserve(t *testing.T) {
 		}
 	}
 	if _, err := net.Reserve("localhost:"+strconv.Itoa(first), 1); !errors.Is(err, env.ErrAddressInUse) {
-		t.Errorf("a port that is reserved is reserved again: %v", err)
+		t.Errorf("a reserved port was reserved again: %v", err)
 	}
 	if _, err := net.Reserve("localhost:65534", 3); err == nil {
-		t.Error("there are three ports from 65534 on")
+		t.Error("reserving three ports from 65534 succeeded")
 	}
 
 	early, err := stdnet.Dial("tcp", all[1].Address())

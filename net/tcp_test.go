@@ -81,7 +81,7 @@ func TestPeerThatDoesNotRead(t *testing.T) {
 	exchange(t, connect(t, w.listenEcho(t, "127.0.0.1:0").Address()), []byte("others are served"))
 	w.do(func() {
 		if done == sends {
-			t.Error("64 MiB were taken by a peer that reads nothing")
+			t.Error("64 MiB were sent to a peer that reads nothing")
 		}
 	})
 	_ = lazy.SetLinger(0)
@@ -123,7 +123,7 @@ func TestWritersAndTheLoopKeepOneOrder(t *testing.T) {
 			size = 700_001
 		}
 		if at+size > len(got) || !bytes.Equal(got[at:at+size], bytes.Repeat([]byte{byte(i)}, size)) {
-			t.Fatalf("send %d is not where it belongs", i)
+			t.Fatalf("send %d arrived out of place", i)
 		}
 		at += size
 	}
@@ -136,7 +136,7 @@ func TestReleasedFramesAreSpoilt(t *testing.T) {
 		kept := f.Bytes
 		f.Release()
 		if !bytes.Equal(kept, bytes.Repeat([]byte{0xDB}, len(kept))) {
-			t.Error("a released frame still reads well")
+			t.Error("a released frame was not poisoned")
 		}
 	}
 	listener := w.listen(t, "127.0.0.1:0", func(env.Conn) env.ConnHandler { return server })
@@ -153,7 +153,7 @@ func TestConnectionsMax(t *testing.T) {
 	exchange(t, two, []byte("2"))
 	three := connect(t, listener.Address())
 	if n, err := three.Read(make([]byte, 1)); err == nil || errors.Is(err, os.ErrDeadlineExceeded) {
-		t.Errorf("a connection too many is not closed: %d bytes, %v", n, err)
+		t.Errorf("a connection beyond the limit was not closed: %d bytes, %v", n, err)
 	}
 	_ = one.Close()
 	for deadline := time.Now().Add(testTimeout); ; { // the slot is free once the loop has seen the close
@@ -164,7 +164,7 @@ func TestConnectionsMax(t *testing.T) {
 		}
 		_ = four.Close()
 		if time.Now().After(deadline) {
-			t.Fatal("the place of a connection that ended is never free")
+			t.Fatal("a closed connection still counts against the limit")
 		}
 	}
 }
@@ -179,7 +179,7 @@ func TestCongestionControl(t *testing.T) {
 	})
 	bad.until(t, "an answer", func() bool { return failed != nil })
 	if !strings.Contains(failed.Error(), "nonesuch") {
-		t.Errorf("the error does not name the setting: %v", failed)
+		t.Errorf("the error does not name the config: %v", failed)
 	}
 }
 

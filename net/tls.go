@@ -95,7 +95,7 @@ func (l *listener) handshake(c *conn) {
 	if err := c.handshake(handshakeTimeout); err != nil {
 		c.reject()
 		if !errors.Is(err, io.EOF) && !errors.Is(err, stdnet.ErrClosed) { // a port probe, or closed at a limit
-			l.network.logProtocolError(fmt.Sprintf("closing a connection of %s to %s, which speaks TLS: %s", c.remote, l.address, explainHandshake(err)))
+			l.network.logProtocolError(fmt.Sprintf("closing a connection from %s to the TLS listener %s: %s", c.remote, l.address, explainHandshake(err)))
 		}
 		return
 	}
@@ -110,7 +110,7 @@ func explainHandshake(err error) string {
 	var header tls.RecordHeaderError
 	switch {
 	case errors.As(err, &header):
-		return "the client does not; it needs security.protocol=SSL, or SASL_SSL with a user"
+		return "the client does not use TLS; it needs security.protocol=SSL or SASL_SSL"
 	case errors.Is(err, os.ErrDeadlineExceeded):
 		return fmt.Sprintf("the client did not finish the handshake within %v", handshakeTimeout)
 	}
@@ -259,7 +259,7 @@ func (b *tlsSocket) SetWriteDeadline(at time.Time) error { return b.socket.SetWr
 // usable.
 type errWouldBlock struct{}
 
-func (errWouldBlock) Error() string   { return "nothing more is here yet" }
+func (errWouldBlock) Error() string   { return "no data available yet" }
 func (errWouldBlock) Timeout() bool   { return true }
 func (errWouldBlock) Temporary() bool { return true }
 
@@ -267,7 +267,7 @@ func (errWouldBlock) Temporary() bool { return true }
 func tlsDialError(address string, err error) error {
 	switch {
 	case errors.Is(err, io.EOF):
-		return fmt.Errorf("%w: %s ended the TLS handshake; does it speak TLS?", env.ErrClosed, address)
+		return fmt.Errorf("%w: %s closed the connection during the TLS handshake; is it a TLS listener?", env.ErrClosed, address)
 	case errors.Is(err, os.ErrDeadlineExceeded):
 		return fmt.Errorf("%w: %s did not finish the TLS handshake", env.ErrNoResponse, address)
 	}

@@ -102,7 +102,7 @@ func TestPeerIsTheSubjectOfTheCertificate(t *testing.T) {
 	exchange(t, connectTLS(t, listener.Address(), own), []byte("unknown"))
 	w.do(func() {
 		if len(peers) != 2 || peers[0] != secure.SelfSignedSubject || peers[1] != "" {
-			t.Errorf("the clients are %q", peers)
+			t.Errorf("client subjects: got %q", peers)
 		}
 	})
 }
@@ -140,13 +140,13 @@ func TestStrangersToTLS(t *testing.T) {
 		t.Helper()
 		w.until(t, "a line about it", func() bool { return said.Load() != nil })
 		if line := said.Load().(string); !strings.Contains(line, what) {
-			t.Errorf("it said %q, want %q", line, what)
+			t.Errorf("logged %q, want %q", line, what)
 		}
 	}
 	plain := connect(t, listener.Address())
 	_, _ = plain.Write(frame([]byte("in clear")))
 	if _, err := io.ReadFull(plain, make([]byte, 1)); !errors.Is(err, io.EOF) {
-		t.Errorf("a client in clear gets %v", err)
+		t.Errorf("a plaintext client got %v", err)
 	}
 	expect("security.protocol=SSL")
 

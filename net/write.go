@@ -127,7 +127,7 @@ func (c *conn) retryWrite(write func() (int64, error)) error {
 		case !errors.Is(err, os.ErrDeadlineExceeded):
 			return err
 		case !patient || time.Since(last) >= c.network.options.UnreadTimeout:
-			return fmt.Errorf("the peer does not read: %w", err)
+			return fmt.Errorf("the peer is not reading: %w", err)
 		}
 	}
 }

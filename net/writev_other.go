@@ -7,4 +7,4 @@ const maxIovecs = 0
 
 type iovecs struct{}
 
-func (v *iovecs) write(int, [][]byte) (int, error) { panic("there is no writev here") }
+func (v *iovecs) write(int, [][]byte) (int, error) { panic("writev is not supported on this platform") }

@@ -108,7 +108,7 @@ func TestDescribeConfigsOfWhatIsNotHere(t *testing.T) {
 		{metadata.ResourceBrokerLogger, "1", ""},
 		{metadata.ResourceClientMetrics, "m", "interval.ms=1000 from 7: has no effect here"},
 		{metadata.ResourceClientMetrics, "other", ""},
-		{metadata.ResourceGroup, "g", "share.isolation.level=x from 8: whether a share group gets records of transactions only when they are committed"},
+		{metadata.ResourceGroup, "g", "share.isolation.level=x from 8: whether a share group receives transactional records only after they are committed"},
 	} {
 		m, got := describeConfigs(c.kind, c.name), ""
 		if c.kind == metadata.ResourceGroup {

@@ -26,7 +26,7 @@ func TestOneLineAStateChange(t *testing.T) {
 	m.Topics = []protocol.CreatableTopic{{Name: "t", NumPartitions: 7, ReplicationFactor: 1}}
 	r.request(m, 7)
 	wantLog("for a topic", "topic t created: partitions 7, replicas 1",
-		"partitions led here: t-0 (epoch 0), t-1 (epoch 0), t-2 (epoch 0), t-3 (epoch 0), t-4 (epoch 0) and 2 more")
+		"partitions now led by this broker: t-0 (epoch 0), t-1 (epoch 0), t-2 (epoch 0), t-3 (epoch 0), t-4 (epoch 0) and 2 more")
 	m.Topics = nil
 	want := []string{}
 	for i := range 100 {
@@ -38,10 +38,10 @@ func TestOneLineAStateChange(t *testing.T) {
 	}
 	r.request(m, 7)
 	wantLog("for many topics", append(want, "… and 80 more changes in the same batch",
-		"partitions led here: many00-0 (epoch 0), many01-0 (epoch 0), many02-0 (epoch 0), many03-0 (epoch 0), many04-0 (epoch 0) and 95 more")...)
+		"partitions now led by this broker: many00-0 (epoch 0), many01-0 (epoch 0), many02-0 (epoch 0), many03-0 (epoch 0), many04-0 (epoch 0) and 95 more")...)
 	r.request(deleteTopics("many00"), 6)
 	wantLog("for a deletion", "topic many00 deleted")
 	r.crash(true)
 	r.start()
-	wantLog("at the next start", "partitions led here: t-0 (epoch 2), t-1 (epoch 2), t-2 (epoch 2), t-3 (epoch 2), t-4 (epoch 2) and 101 more")
+	wantLog("at the next start", "partitions now led by this broker: t-0 (epoch 2), t-1 (epoch 2), t-2 (epoch 2), t-3 (epoch 2), t-4 (epoch 2) and 101 more")
 }

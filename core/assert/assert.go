@@ -14,4 +14,4 @@ func That(condition bool, text string) {
 // Failure is the panic value of a failed assertion.
 type Failure struct{ Text string }
 
-func (f Failure) Error() string { return "assertion broken: " + f.Text }
+func (f Failure) Error() string { return "assertion failed: " + f.Text }

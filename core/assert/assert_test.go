@@ -11,10 +11,10 @@ func TestWhatDoesNotHoldStopsWithItsText(t *testing.T) {
 	defer func() {
 		err, _ := recover().(error)
 		var failure Failure
-		if !errors.As(err, &failure) || failure.Text != "a text" || err.Error() != "assertion broken: a text" {
+		if !errors.As(err, &failure) || failure.Text != "a text" || err.Error() != "assertion failed: a text" {
 			t.Errorf("stopped with %v", err)
 		}
 	}()
 	That(false, "a text")
-	t.Error("it goes on")
+	t.Error("execution continued after a failed assertion")
 }

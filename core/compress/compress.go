@@ -57,9 +57,9 @@ func ByName(name string) (Codec, bool) {
 
 // Errors for invalid compressed data. They are wrapped with details.
 var (
-	ErrCodec    = errors.New("compression codec is unknown")
-	ErrCorrupt  = errors.New("compressed records can't be opened")
-	ErrTooLarge = errors.New("compressed records are larger than allowed when opened")
+	ErrCodec    = errors.New("unknown compression codec")
+	ErrCorrupt  = errors.New("cannot decompress the records")
+	ErrTooLarge = errors.New("decompressed records exceed the size limit")
 )
 
 // Unbounded is the limit for stored batches, whose size was checked when they were produced.

@@ -93,7 +93,7 @@ func TestWhatWeCompressAClientOpens(t *testing.T) {
 		packed = packed[len("before"):]
 		again, err := decompressInSteps(&d, codec, packed, int64(len(p)), 4096)
 		if err != nil || !bytes.Equal(again, p) {
-			t.Fatalf("%v: we read %d bytes of %d: %v", codec, len(again), len(p), err)
+			t.Fatalf("%v: our decoder returned %d of %d bytes: %v", codec, len(again), len(p), err)
 		}
 		got, err := kgo.DefaultDecompressor().Decompress(packed, kgo.CompressionCodecType(codec))
 		if err != nil || !bytes.Equal(got, p) {
@@ -109,11 +109,11 @@ func TestTheCapIsExact(t *testing.T) {
 		packed := compressWith(t, c, p)
 		for _, step := range []int{1 << 10, 1 << 20} {
 			if got, err := decompressInSteps(&d, codec, packed, int64(len(p)), step); err != nil || len(got) != len(p) {
-				t.Errorf("%v, all that is allowed: %d bytes, %v", codec, len(got), err)
+				t.Errorf("%v at the limit: %d bytes, %v", codec, len(got), err)
 			}
 			got, err := decompressInSteps(&d, codec, packed, int64(len(p))-1, step)
 			if !errors.Is(err, ErrTooLarge) || len(got) >= len(p) {
-				t.Errorf("%v, one byte more: %d bytes, %v", codec, len(got), err)
+				t.Errorf("%v, one byte over the limit: %d bytes, %v", codec, len(got), err)
 			}
 		}
 	}
@@ -168,11 +168,11 @@ func TestBombsCostLittle(t *testing.T) {
 		}
 		runtime.ReadMemStats(&after)
 		if err == nil || out > most {
-			t.Errorf("%s: %d bytes come out of %d: %v", name, out, len(bomb.p), err)
+			t.Errorf("%s: decompressed %d bytes from %d: %v", name, out, len(bomb.p), err)
 		}
 		// Only the last window of output stays in memory, except for a single snappy block.
 		if taken := after.TotalAlloc - before.TotalAlloc; taken > most+8<<20 {
-			t.Errorf("%s takes %d MiB", name, taken>>20)
+			t.Errorf("%s allocates %d MiB", name, taken>>20)
 		}
 	}
 }
@@ -184,7 +184,7 @@ func TestDamageIsAnError(t *testing.T) {
 		packed := compressWith(t, c, p)
 		for cut := range packed {
 			if got, err := decompressInSteps(&d, codec, packed[:cut], 1<<20, 4096); err == nil && len(got) == len(p) && cut < len(packed)-8 {
-				t.Fatalf("%v cut at %d of %d holds all", codec, cut, len(packed))
+				t.Fatalf("%v truncated at %d of %d bytes still decompresses completely", codec, cut, len(packed))
 			}
 		}
 	}
@@ -252,6 +252,6 @@ func TestCodecsHaveKafkasNames(t *testing.T) {
 		}
 	}
 	if _, ok := ByName("producer"); ok || Codec(5).Known() || Codec(-1).Known() {
-		t.Error("there are codecs that Kafka has not")
+		t.Error("a codec that Kafka does not define is reported as known")
 	}
 }

@@ -54,7 +54,7 @@ func (e *Encoder) Append(dst []byte, codec Codec, level int, from io.Reader, siz
 }
 
 // ErrOutput is returned if the compressed records exceed the limit.
-var ErrOutput = errors.New("the records are larger than allowed when compressed")
+var ErrOutput = errors.New("compressed records exceed the size limit")
 
 // limitedWriter accepts bytes up to a limit.
 type limitedWriter struct {

@@ -39,7 +39,7 @@ func FuzzOpen(f *testing.F) {
 		}
 		var fresh Decoder
 		if again, err2 := look(&fresh); again != n || (err == nil) != (err2 == nil) {
-			t.Fatalf("a used decoder finds %d bytes, %v; a new one %d, %v", n, err, again, err2)
+			t.Fatalf("a reused decoder returns %d bytes, %v; a new one %d, %v", n, err, again, err2)
 		}
 	})
 }

@@ -80,7 +80,7 @@ func (s *snappyReader) nextBlock() error {
 		}
 		length := int64(int32(binary.BigEndian.Uint32(s.input)))
 		if length < 0 || length > int64(len(s.input)-4) {
-			return fmt.Errorf("a block of %d bytes with %d left", length, len(s.input)-4)
+			return fmt.Errorf("block length %d exceeds the remaining %d bytes", length, len(s.input)-4)
 		}
 		block, s.input = s.input[4:4+length], s.input[4+length:]
 	} else {
@@ -95,7 +95,7 @@ func (s *snappyReader) decodeBlock(block []byte) error {
 		return err
 	}
 	if int64(size) > ratioMax*int64(len(block)) {
-		return fmt.Errorf("%d bytes that claim to hold %d", len(block), size)
+		return fmt.Errorf("a block of %d bytes declares an impossible decompressed size of %d", len(block), size)
 	}
 	if int64(size) > s.limit {
 		return ErrTooLarge

@@ -10,7 +10,7 @@ import (
 // fastest. It cannot stream, so a larger block would need memory for its whole content.
 const maxOneShotBlockBytes = 4 << 20
 
-var errSnappy = errors.New("a snappy block contradicts itself")
+var errSnappy = errors.New("malformed snappy block")
 
 // snappyBlockStream decodes a large block incrementally. A block is a sequence of elements:
 // literals, and copies of earlier output. The window covers the largest copy offset, which is 64

@@ -59,7 +59,7 @@ func TestALargeBlockTakesLittleMemory(t *testing.T) {
 		var n int
 		n, err = stream.Read(piece)
 		if !bytes.Equal(piece[:n], want[at:at+n]) {
-			t.Fatalf("wrong from %d on", at)
+			t.Fatalf("output differs from byte %d", at)
 		}
 		at += n
 	}
@@ -68,7 +68,7 @@ func TestALargeBlockTakesLittleMemory(t *testing.T) {
 		t.Errorf("%d bytes of %d: %v", at, len(want), err)
 	}
 	if taken := after.TotalAlloc - before.TotalAlloc; taken > 1<<20 {
-		t.Errorf("40 MB take %d KiB", taken>>10)
+		t.Errorf("decompressing 40 MB allocates %d KiB", taken>>10)
 	}
 }
 
@@ -85,10 +85,10 @@ func TestOutputIsBounded(t *testing.T) {
 		}
 		size := len(all) - len("before")
 		if again, err := pack(size); err != nil || !bytes.Equal(again, all) {
-			t.Errorf("%v: all that is allowed: %v", codec, err)
+			t.Errorf("%v at the limit: %v", codec, err)
 		}
 		if _, err := pack(size - 1); !errors.Is(err, ErrOutput) {
-			t.Errorf("%v: a byte more: %v", codec, err)
+			t.Errorf("%v, one byte over the limit: %v", codec, err)
 		}
 	}
 }

@@ -33,11 +33,11 @@ func (s *Settings) SuperUsers() (all []string) {
 // denies.
 func (s *Settings) checkAuthorizer() error {
 	if class := s.String(authorizerConfig); class != "" && class != StandardAuthorizer {
-		return fmt.Errorf("%s: there are no classes of Java here; the only authorizer is %s", s.describe(authorizerConfig), StandardAuthorizer)
+		return fmt.Errorf("%s: Java classes cannot be loaded; the only supported authorizer is %s", s.describe(authorizerConfig), StandardAuthorizer)
 	}
 	for _, user := range s.SuperUsers() {
 		if kind, name, found := strings.Cut(user, ":"); !found || kind == "" || name == "" {
-			return fmt.Errorf("%s: %q is no user; write User:NAME, with semicolons between several", s.describe(superUsersConfig), user)
+			return fmt.Errorf("%s: invalid principal %q; want User:NAME, separated by semicolons", s.describe(superUsersConfig), user)
 		}
 	}
 	return nil
@@ -51,7 +51,7 @@ func (s *Settings) warnDryRun() []Warning {
 	if !s.HasAuthorizer() {
 		return []Warning{"authorizer.trial has no effect without " + authorizerConfig}
 	}
-	return []Warning{"authorizer.trial is set: ACLs refuse nothing, and the log says what they would refuse"}
+	return []Warning{"authorizer.trial is set: ACLs are not enforced, and would-be denials are logged"}
 }
 
 // warnNoSuperUsers warns if there is an authorizer but no super user to manage its ACLs.
@@ -59,5 +59,5 @@ func (s *Settings) warnNoSuperUsers() []Warning {
 	if !s.HasAuthorizer() || len(s.SuperUsers()) > 0 {
 		return nil
 	}
-	return []Warning{Warning(authorizerConfig + " is set and " + superUsersConfig + " is not: unless an ACL allows it, nobody may make topics or ACLs")}
+	return []Warning{Warning(authorizerConfig + " is set, but " + superUsersConfig + " is not: no client can create topics or ACLs unless an ACL allows it")}
 }

@@ -13,8 +13,8 @@ func TestRightsAreReadOrRefused(t *testing.T) {
 		want  string // the error, or the super users
 	}{
 		{[]string{authorizerConfig + "=" + StandardAuthorizer, "super.users=User:admin; User:CN=a,O=b;"}, "[User:admin User:CN=a,O=b]"},
-		{[]string{authorizerConfig + "=com.example.Own"}, "the only authorizer is " + StandardAuthorizer},
-		{[]string{"super.users=admin"}, `"admin" is no user; write User:NAME`},
+		{[]string{authorizerConfig + "=com.example.Own"}, "the only supported authorizer is " + StandardAuthorizer},
+		{[]string{"super.users=admin"}, `invalid principal "admin"; want User:NAME`},
 	} {
 		s, _, err := Parse(pairs(c.given...))
 		got := fmt.Sprint(err)

@@ -35,7 +35,7 @@ func findClientMetrics(name string) (Rule, bool) {
 func ValidateClientMetrics(name, text string) error {
 	rule, found := findClientMetrics(name)
 	if !found {
-		return fmt.Errorf("%s: there is no such setting of client metrics; there are interval.ms, match and metrics", name)
+		return fmt.Errorf("%s: unknown client metrics config; want interval.ms, match or metrics", name)
 	}
 	v, err := rule.parse(text)
 	if err == nil && name == "match" {
@@ -52,13 +52,13 @@ func checkMatch(words []string) error {
 	for _, word := range words {
 		by, expression, isPair := strings.Cut(word, "=")
 		if !isPair || !slices.Contains(clientMatchKeys, strings.TrimSpace(by)) {
-			return fmt.Errorf("holds %q; write NAME=EXPRESSION, with one of these names: %s", word, strings.Join(clientMatchKeys, ", "))
+			return fmt.Errorf("contains %q; want NAME=EXPRESSION, where NAME is one of %s", word, strings.Join(clientMatchKeys, ", "))
 		}
 		_, err := syntax.Parse(strings.TrimSpace(expression), syntax.Perl)
 		var bad *syntax.Error
 		// Java's regular expressions have more operators
 		if errors.As(err, &bad) && bad.Code != syntax.ErrInvalidPerlOp {
-			return fmt.Errorf("holds %q: %w", word, err)
+			return fmt.Errorf("contains %q: %w", word, err)
 		}
 	}
 	return nil

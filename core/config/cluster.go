@@ -11,59 +11,59 @@ import (
 var clusterRows = []Row{
 	{
 		Name: "process.roles", Rule: Rule{Type: List}, Default: "broker,controller",
-		Meaning: "broker: it keeps records and serves clients; controller: it votes on who decides about the metadata",
+		Meaning: "broker: stores records and serves clients; controller: votes in the metadata quorum",
 	},
 	{
 		Name: "controller.quorum.voters", Rule: Rule{Type: List}, Default: "",
-		Meaning: "the nodes that vote on the metadata, NODE@HOST:PORT of each one's controller listener, alike on all nodes; not set: this one alone",
+		Meaning: "the voters of the metadata quorum, as NODE@HOST:PORT of their controller listeners, identical on all nodes; not set: only this node",
 	},
 	{
 		Name: "controller.quorum.bootstrap.servers", Rule: Rule{Type: List}, Default: "",
-		Meaning: "HOST:PORT of controller listeners of a cluster that is there: a node with a new folder joins it; its own address: none",
+		Meaning: "HOST:PORT of controller listeners of an existing cluster, which a node with a new data directory joins; its own address is ignored",
 	},
 	{
 		Name: "controller.quorum.fetch.timeout.ms", Rule: atLeast(Duration, 200), Default: "2000",
-		Meaning: "a node that has not heard of the leader of the metadata for this long asks for an election",
+		Meaning: "how long a voter waits without contact with the quorum leader before it starts an election",
 	},
 	{
 		Name: "controller.quorum.election.timeout.ms", Rule: atLeast(Duration, 200), Default: "1000",
-		Meaning: "how long an election may take before the next one",
+		Meaning: "how long an election may take before a new one starts",
 	},
 	{
 		Name: "broker.rack", Rule: Rule{Type: String}, Default: "",
-		Meaning: "where this broker stands; the replicas of a partition are spread over as many racks as possible",
+		Meaning: "this broker's rack; a partition's replicas are spread over as many racks as possible",
 	},
 	{
 		Name: "replica.selector.class", Rule: Rule{Type: String}, Default: "",
-		Meaning: "with " + RackAwareSelector + " a consumer reads from a replica in its own rack (client.rack); with anything else, from the leader",
+		Meaning: "with " + RackAwareSelector + ", a consumer fetches from a replica in its own rack (client.rack); otherwise from the leader",
 	},
 	{
 		Name: "broker.session.timeout.ms", Rule: atLeast(Duration, 100), Default: "9000",
-		Meaning: "a broker that is silent for this long leads nothing any more",
+		Meaning: "how long a broker may miss heartbeats before it is fenced and loses its leaderships",
 	},
 	{
 		Name: "broker.heartbeat.interval.ms", Rule: atLeast(Duration, 50), Default: "2000",
-		Meaning: "how often a broker of a cluster says that it lives",
+		Meaning: "interval between a broker's heartbeats to the controller",
 	},
 	{
 		Name: "replica.lag.time.max.ms", Rule: atLeast(Duration, 100), Default: "30000",
-		Meaning: "a replica that has not caught up with its leader for this long is not in sync any more",
+		Meaning: "how long a follower may lag behind its leader before it is removed from the ISR",
 	},
 	{
 		Name: "leader.replication.throttled.rate", Rule: atLeast(Long, 0), Default: longMaxText, Dynamic: true,
-		Meaning: "bytes a second that slowed replicas copy from this broker (leader.replication.throttled.replicas)",
+		Meaning: "bytes per second that this broker sends to throttled replicas (leader.replication.throttled.replicas)",
 	},
 	{
 		Name: "follower.replication.throttled.rate", Rule: atLeast(Long, 0), Default: longMaxText, Dynamic: true,
-		Meaning: "bytes a second that slowed replicas of this broker copy (follower.replication.throttled.replicas)",
+		Meaning: "bytes per second that this broker's throttled replicas fetch (follower.replication.throttled.replicas)",
 	},
 	{
 		Name: "auto.leader.rebalance.enable", Rule: Rule{Type: Bool}, Default: "true",
-		Meaning: "partitions go back to their first replica when it is in sync again",
+		Meaning: "whether leadership returns to the preferred replica once it is in sync",
 	},
 	{
 		Name: "leader.imbalance.check.interval.seconds", Rule: between(Int, 1, 1<<20), Default: "300",
-		Meaning: "how often that is looked at",
+		Meaning: "interval between checks for partitions that are not led by their preferred replica",
 	},
 }
 
@@ -162,7 +162,7 @@ func (s *Settings) readVoters() error {
 		id, address, found := strings.Cut(text, "@")
 		n, err := strconv.ParseInt(id, 10, 32)
 		if !found || err != nil || n < 0 {
-			return fmt.Errorf("%s: %q is no voter; write NODE@HOST:PORT", s.describe(name), text)
+			return fmt.Errorf("%s: invalid voter %q; want NODE@HOST:PORT", s.describe(name), text)
 		}
 		if err = CheckAddress(address); err == nil && int(n) != s.Int("node.id") {
 			err = checkAdvertised(address)
@@ -171,7 +171,7 @@ func (s *Settings) readVoters() error {
 			return fmt.Errorf("%s: %w", s.describe(name), err)
 		}
 		if slices.ContainsFunc(s.voters, func(v Voter) bool { return v.ID == int32(n) }) {
-			return fmt.Errorf("%s names node %d twice", s.describe(name), n)
+			return fmt.Errorf("%s lists node %d twice", s.describe(name), n)
 		}
 		s.voters = append(s.voters, Voter{int32(n), address})
 	}

@@ -31,67 +31,67 @@ func TestParse(t *testing.T) {
 		{"node.id=8 broker.id=7", "node.id=8 (flag --set)"},
 		{"node.id=1 node.id=2", "node.id=2 (flag --set)"},
 		{"node.id=x node.id=2", "node.id=2 (flag --set)"}, // the last value wins
-		{"node.id=-1", "node.id=-1 (flag --set) is too small: take 0 or more"},
-		{"node.id=2147483648", "node.id=2147483648 (flag --set) is out of bounds: take 0 to 2147483647"},
-		{"node.id=99999999999999999999", "node.id=99999999999999999999 (flag --set) is out of bounds: take 0 to 2147483647"},
-		{"node.id=one", "node.id=one (flag --set) is no whole number; write digits only"},
-		{"node.id=", "node.id= (flag --set) is no whole number; write digits only"},
+		{"node.id=-1", "node.id=-1 (flag --set) is too small: use 0 or more"},
+		{"node.id=2147483648", "node.id=2147483648 (flag --set) is out of range: use 0 to 2147483647"},
+		{"node.id=99999999999999999999", "node.id=99999999999999999999 (flag --set) is out of range: use 0 to 2147483647"},
+		{"node.id=one", "node.id=one (flag --set) is not an integer; use digits only"},
+		{"node.id=", "node.id= (flag --set) is not an integer; use digits only"},
 		{"auto.create.topics.enable=FALSE", "auto.create.topics.enable=FALSE (flag --set)"},
 		{"auto.create.topics.enable=no", "auto.create.topics.enable=no (flag --set) is neither true nor false"},
 		{"durability=replicated", "durability=replicated (flag --set)"},
-		{"durability=Fsync", "durability=Fsync (flag --set) is none of fsync, replicated"},
-		{"replica.fetch.wait.max.ms=1s", "replica.fetch.wait.max.ms=1s (flag --set) is no whole number of milliseconds; write digits only"},
+		{"durability=Fsync", "durability=Fsync (flag --set) is not one of fsync, replicated"},
+		{"replica.fetch.wait.max.ms=1s", "replica.fetch.wait.max.ms=1s (flag --set) is not an integer number of milliseconds; use digits only"},
 		{"connections.max.idle.ms=-1", "connections.max.idle.ms=-1 (flag --set)"},
-		{"connections.max.idle.ms=-2", "connections.max.idle.ms=-2 (flag --set) is too small: take -1 or more"},
-		{"default.replication.factor=40000", "default.replication.factor=40000 (flag --set) is out of bounds: take 1 to 32767"},
+		{"connections.max.idle.ms=-2", "connections.max.idle.ms=-2 (flag --set) is too small: use -1 or more"},
+		{"default.replication.factor=40000", "default.replication.factor=40000 (flag --set) is out of range: use 1 to 32767"},
 		{"journal.segment.bytes=1048576 message.max.bytes=1000 journal.commit.max.bytes=4096", "journal.segment.bytes=1048576 (flag --set)"},
-		{"journal.segment.bytes=16777217", "journal.segment.bytes=16777217 (flag --set) is no multiple of 4096; the nearest below is 16777216"},
-		{"journal.segment.bytes=4096", "journal.segment.bytes=4096 (flag --set) is out of bounds: take 65536 to 1073741824"},
+		{"journal.segment.bytes=16777217", "journal.segment.bytes=16777217 (flag --set) is not a multiple of 4096; the next lower one is 16777216"},
+		{"journal.segment.bytes=4096", "journal.segment.bytes=4096 (flag --set) is out of range: use 65536 to 1073741824"},
 		{
 			"message.max.bytes=15663105 journal.max.bytes=134217728", "message.max.bytes=15663105 (flag --set) does not fit into the broker's journal " +
-				"(journal.max.bytes=134217728 (flag --set)): take at most 15663104, or start the broker with journal.max.bytes=134250496",
+				"(journal.max.bytes=134217728 (flag --set)): use at most 15663104, or start the broker with journal.max.bytes=134250496",
 		},
 		{"message.max.bytes=15663104 journal.max.bytes=134217728", "message.max.bytes=15663104 (flag --set)"},
 		// capped by the request size limit
 		{"message.max.bytes=2147483647", "message.max.bytes=2147483647 (flag --set)"},
 		{
 			"journal.commit.max.bytes=16777216", "journal.commit.max.bytes=16777216 (flag --set) is more than half of journal.segment.bytes=16777216 (default): " +
-				"a commit must fit into a segment; lower the one to 8388608 or raise the other to 33554432 at least",
+				"a commit must fit into a segment; lower the former to 8388608 or raise the latter to at least 33554432",
 		},
 		{
 			"journal.max.bytes=16777217", "journal.segment.bytes=16777216 (default) is more than an eighth of journal.max.bytes=16777217 (flag --set): " +
-				"some segments are written while others wait to be used again; lower the one to 2097152 or raise the other to 134217728 at least",
+				"some segments are written while others wait to be recycled; lower the former to 2097152 or raise the latter to at least 134217728",
 		},
 		{"journal.max.bytes=134217728", "journal.max.bytes=134217728 (flag --set)"},
 		{
 			"journal.max.bytes=134217728 journal.checkpoint.bytes=33554433",
 			"journal.checkpoint.bytes=33554433 (flag --set) is more than a quarter of journal.max.bytes=134217728 (flag --set): " +
-				"the journal goes on while a checkpoint makes room; lower the one to 33554432 or raise the other to 134217732 at least",
+				"the journal keeps growing while a checkpoint frees space; lower the former to 33554432 or raise the latter to at least 134217732",
 		},
-		{"log.retention.ms=0", "log.retention.ms=0 (flag --set) keeps no record at all: take 1 or more, or -1 to keep all"},
-		{"log.retention.hours=0", "log.retention.hours=0 (flag --set) keeps no record at all: take 1 or more, or -1 to keep all"},
+		{"log.retention.ms=0", "log.retention.ms=0 (flag --set) would retain no records: use 1 or more, or -1 for no limit"},
+		{"log.retention.hours=0", "log.retention.hours=0 (flag --set) would retain no records: use 1 or more, or -1 for no limit"},
 		{"log.retention.minutes=-1 log.retention.hours=0", "log.retention.minutes=-1 (flag --set)"},
-		{"log.retention.ms=", "log.retention.ms= (flag --set) is no whole number of milliseconds; write digits only"},
+		{"log.retention.ms=", "log.retention.ms= (flag --set) is not an integer number of milliseconds; use digits only"},
 		{"log.roll.hours=24 num.partitions=2", "log.roll.hours=24 (flag --set)"},
 		{
 			"arena.max.bytes=1048576", "arena.chunk.bytes=8388608 (default) is more than half of arena.max.bytes=1048576 (flag --set): " +
-				"one chunk is filled while another is written; lower the one to 524288 or raise the other to 16777216 at least",
+				"one chunk is filled while another is written; lower the former to 524288 or raise the latter to at least 16777216",
 		},
 		{"queued.max.request.bytes=100000", "queued.max.request.bytes=100000 (flag --set)"},
 		{"queued.max.request.bytes=0", "queued.max.request.bytes=0 (flag --set)"}, // unlimited, as in Kafka
-		{"queued.max.request.bytes=1000", "queued.max.request.bytes=1000 (flag --set) is too small to work with: take 65536 or more, or -1 for no bound"},
+		{"queued.max.request.bytes=1000", "queued.max.request.bytes=1000 (flag --set) is too small: use 65536 or more, or -1 for no limit"},
 		{"queued.max.request.bytes=1000 socket.request.max.bytes=1000", "queued.max.request.bytes=1000 (flag --set)"},
 		{"log.dir=/a", "log.dirs=/a (flag --set)"},
 		{"log.dirs=/a log.dir=/b", "log.dirs=/a (flag --set)"},
-		{"log.dirs=/a,/b", "log.dirs=/a,/b (flag --set) names 2 folders: name one, several are not served yet"},
-		{"log.dirs=", "log.dirs= (flag --set) names 0 folders: name one, several are not served yet"},
-		{"log.dirs=/a,,/b", "log.dirs=/a,,/b (flag --set) has an empty word between its commas"},
-		{"num.partition=3", "num.partition (flag --set): there is no such setting; the nearest is num.partitions"},
-		{"log.segmnet.bytes=1", "log.segmnet.bytes (flag --set): there is no such setting; the nearest is log.segment.bytes"},
+		{"log.dirs=/a,/b", "log.dirs=/a,/b (flag --set) lists 2 directories: only one is supported"},
+		{"log.dirs=", "log.dirs= (flag --set) lists 0 directories: only one is supported"},
+		{"log.dirs=/a,,/b", "log.dirs=/a,,/b (flag --set) has an empty list element"},
+		{"num.partition=3", "num.partition (flag --set): unknown config; the nearest is num.partitions"},
+		{"log.segmnet.bytes=1", "log.segmnet.bytes (flag --set): unknown config; the nearest is log.segment.bytes"},
 		{
 			"num.partitions=0 bogus.name=1",
-			"bogus.name (flag --set): there is no such setting\n" +
-				"num.partitions=0 (flag --set) is too small: take 1 or more",
+			"bogus.name (flag --set): unknown config\n" +
+				"num.partitions=0 (flag --set) is too small: use 1 or more",
 		},
 	} {
 		s, warnings, err := Parse(pairs(strings.Fields(c.given)...))
@@ -116,7 +116,7 @@ func TestSettingsWithoutEffectAreWarnedOfOnce(t *testing.T) {
 		"log.flush.interval.ms=junk", "num.io.threads=8", "log.flush.interval.ms=1", "listener.name.plaintext.num.network.threads=x",
 		"background.threads=3",
 	))
-	want := []Warning{"settings of Kafka that have no effect here: log.flush.interval.ms, num.io.threads, " +
+	want := []Warning{"Kafka configs that have no effect here: log.flush.interval.ms, num.io.threads, " +
 		"listener.name.plaintext.num.network.threads, background.threads"}
 	if err != nil || !slices.Equal(warnings, want) {
 		t.Errorf("got %q, %v\nwant %q", warnings, err, want)
@@ -136,19 +136,19 @@ func TestListeners(t *testing.T) {
 		{"PLAINTEXT://localhost:9092", "", "localhost:9092"},
 		{"PLAINTEXT://:9092,plaintext://[::1]:0", "", ":9092 [::1]:0"},
 		{"PLAINTEXT://:9092,CONTROLLER://:9093", "controller.listener.names=CONTROLLER", ":9092"},
-		{"PLAINTEXT://:9092,C://:9093", "controller.listener.names=C process.roles=broker", ":9092 | listener C://:9093 is for controllers and is not opened: process.roles does not have this node vote"},
+		{"PLAINTEXT://:9092,C://:9093", "controller.listener.names=C process.roles=broker", ":9092 | listener C://:9093 is a controller listener and is not opened: process.roles does not include controller"},
 		{"INSIDE://h:1", "listener.security.protocol.map=INSIDE:PLAINTEXT", "h:1"},
-		{"INSIDE://h:1", "", "listeners=INSIDE://h:1 (flag --set): listener INSIDE stands for no protocol; add INSIDE:PLAINTEXT to listener.security.protocol.map"},
-		{"INSIDE://h:1", "listener.security.protocol.map=INSIDE", `listener.security.protocol.map=INSIDE (flag --set): "INSIDE" is no pair; write NAME:PLAINTEXT`},
+		{"INSIDE://h:1", "", "listeners=INSIDE://h:1 (flag --set): listener INSIDE has no security protocol; add INSIDE:PLAINTEXT to listener.security.protocol.map"},
+		{"INSIDE://h:1", "listener.security.protocol.map=INSIDE", `listener.security.protocol.map=INSIDE (flag --set): invalid entry "INSIDE"; want NAME:PLAINTEXT`},
 		{"SSL://h:1", "", "h:1"},
-		{"K://h:1", "listener.security.protocol.map=K:SASL_KERBEROS", "listeners=K://h:1 (flag --set): listener K stands for SASL_KERBEROS, and only PLAINTEXT, SSL, SASL_PLAINTEXT and SASL_SSL are served so far"},
-		{"h:1", "", `listeners=h:1 (flag --set): "h:1" is no listener; write PLAINTEXT://HOST:PORT`},
-		{"PLAINTEXT://h", "", `listeners=PLAINTEXT://h (flag --set): "h" has no port; write HOST:PORT, with port 0 for a free one`},
-		{"PLAINTEXT://h:65536", "", `listeners=PLAINTEXT://h:65536 (flag --set): port "65536" of "h:65536" is none; take 0 to 65535, 0 for a free one`},
-		{"PLAINTEXT://::1:9092", "", `listeners=PLAINTEXT://::1:9092 (flag --set): host "::1" of "::1:9092" is none; write an IPv6 address in brackets, as [::1]:9092`},
+		{"K://h:1", "listener.security.protocol.map=K:SASL_KERBEROS", "listeners=K://h:1 (flag --set): listener K maps to SASL_KERBEROS, but only PLAINTEXT, SSL, SASL_PLAINTEXT and SASL_SSL are supported"},
+		{"h:1", "", `listeners=h:1 (flag --set): invalid listener "h:1"; want PLAINTEXT://HOST:PORT`},
+		{"PLAINTEXT://h", "", `listeners=PLAINTEXT://h (flag --set): "h" has no port; want HOST:PORT, with port 0 for a free one`},
+		{"PLAINTEXT://h:65536", "", `listeners=PLAINTEXT://h:65536 (flag --set): invalid port "65536" in "h:65536"; use 0 to 65535, with 0 for a free one`},
+		{"PLAINTEXT://::1:9092", "", `listeners=PLAINTEXT://::1:9092 (flag --set): invalid host "::1" in "::1:9092"; write an IPv6 address in brackets, such as [::1]:9092`},
 		{"C://:1", "controller.listener.names=C process.roles=controller", ""},
-		{"C://:1", "controller.listener.names=C", "listeners=C://:1 (flag --set) leaves no address for clients: name one as PLAINTEXT://HOST:PORT"},
-		{"", "", "listeners= (flag --set) leaves no address for clients: name one as PLAINTEXT://HOST:PORT"},
+		{"C://:1", "controller.listener.names=C", "listeners=C://:1 (flag --set) has no listener for clients: add one, such as PLAINTEXT://HOST:PORT"},
+		{"", "", "listeners= (flag --set) has no listener for clients: add one, such as PLAINTEXT://HOST:PORT"},
 	} {
 		s, warnings, err := Parse(pairs(append(strings.Fields(c.more), "listeners="+c.listeners)...))
 		var got string
@@ -172,10 +172,10 @@ func TestAdvertised(t *testing.T) {
 		{"PLAINTEXT://:9092", "plaintext://broker.example:19092", "", "broker.example:19092"},
 		{"A://:1,B://:2", "B://[fe80::1]:0", "listener.security.protocol.map=A:PLAINTEXT,B:PLAINTEXT", " [fe80::1]:0"},
 		{"PLAINTEXT://:1,C://:2", "C://h:2", "controller.listener.names=C", ""},
-		{"PLAINTEXT://:1", "X://h:2", "", "advertised.listeners=X://h:2 (flag --set): listener X is not among listeners=PLAINTEXT://:1 (flag --set)"},
-		{"PLAINTEXT://:1", "PLAINTEXT://0.0.0.0:1", "", `advertised.listeners=PLAINTEXT://0.0.0.0:1 (flag --set): "0.0.0.0:1" names no host a client could connect to; write the name or address they reach this machine by`},
-		{"PLAINTEXT://:1", "PLAINTEXT://:1", "", `advertised.listeners=PLAINTEXT://:1 (flag --set): ":1" names no host a client could connect to; write the name or address they reach this machine by`},
-		{"PLAINTEXT://:1", "h:1", "", `advertised.listeners=h:1 (flag --set): "h:1" is no listener; write PLAINTEXT://HOST:PORT`},
+		{"PLAINTEXT://:1", "X://h:2", "", "advertised.listeners=X://h:2 (flag --set): listener X is not in listeners=PLAINTEXT://:1 (flag --set)"},
+		{"PLAINTEXT://:1", "PLAINTEXT://0.0.0.0:1", "", `advertised.listeners=PLAINTEXT://0.0.0.0:1 (flag --set): "0.0.0.0:1" has no host that clients can connect to; use this machine's host name or address`},
+		{"PLAINTEXT://:1", "PLAINTEXT://:1", "", `advertised.listeners=PLAINTEXT://:1 (flag --set): ":1" has no host that clients can connect to; use this machine's host name or address`},
+		{"PLAINTEXT://:1", "h:1", "", `advertised.listeners=h:1 (flag --set): invalid listener "h:1"; want PLAINTEXT://HOST:PORT`},
 	} {
 		words := append(strings.Fields(c.more), "listeners="+c.listeners)
 		if c.advertised != "" {
@@ -202,12 +202,12 @@ func TestInterBrokerListener(t *testing.T) {
 		listeners + "security.inter.broker.protocol=PLAINTEXT":                                               "PLAINTEXT",
 		"listeners=IN://:1 listener.security.protocol.map=IN:PLAINTEXT":                                      "IN",
 		"listeners=C://:1 controller.listener.names=C process.roles=controller inter.broker.listener.name=X": "",
-		listeners + "inter.broker.listener.name=X": "inter.broker.listener.name=X (flag --set): listener X is not among " +
+		listeners + "inter.broker.listener.name=X": "inter.broker.listener.name=X (flag --set): listener X is not in " +
 			"listeners=OUT://:1,plaintext://:2,IN://:3 (flag --set)",
-		"security.inter.broker.protocol=SSL": "security.inter.broker.protocol=SSL (flag --set): listener SSL is not among " +
+		"security.inter.broker.protocol=SSL": "security.inter.broker.protocol=SSL (flag --set): listener SSL is not in " +
 			"listeners=PLAINTEXT://localhost:9092 (default)",
 		"security.inter.broker.protocol=PLAINTEXT inter.broker.listener.name=PLAINTEXT": "inter.broker.listener.name=PLAINTEXT (flag --set) and " +
-			"security.inter.broker.protocol=PLAINTEXT (flag --set): take only one of them",
+			"security.inter.broker.protocol=PLAINTEXT (flag --set): set only one of them",
 	} {
 		s, _, err := Parse(pairs(strings.Fields(given)...))
 		got := ""
@@ -225,7 +225,7 @@ func TestInterBrokerListener(t *testing.T) {
 func TestMetricsListen(t *testing.T) {
 	for given, want := range map[string]string{
 		"localhost:9644": "", "": "",
-		"9644": `metrics.listen=9644 (flag --set): "9644" has no port; write HOST:PORT, with port 0 for a free one`,
+		"9644": `metrics.listen=9644 (flag --set): "9644" has no port; want HOST:PORT, with port 0 for a free one`,
 	} {
 		_, _, err := Parse(pairs("metrics.listen=" + given))
 		if got := fmt.Sprint(err); got != want && (err != nil || want != "") {
@@ -243,10 +243,10 @@ func TestGetters(t *testing.T) {
 		t.Error(got)
 	}
 	if longest, least := milliseconds(longMax), milliseconds(-1<<63); longest < 200*365*24*time.Hour || least > -200*365*24*time.Hour {
-		t.Error("a duration wrapped round:", longest, least)
+		t.Error("a duration overflowed:", longest, least)
 	}
 	if s.Has("log.retention.ms") || !s.Has("log.retention.hours") {
-		t.Error("not what the table says of values")
+		t.Error("Has: want false for log.retention.ms and true for log.retention.hours")
 	}
 	for name, ask := range map[string]func(){
 		"unknown name": func() { s.Int("nod.id") },
@@ -340,29 +340,29 @@ func TestDrawnSettingsAreValid(t *testing.T) {
 func TestValidateTopicConfig(t *testing.T) {
 	for _, c := range []struct{ name, value, want string }{
 		{"max.message.bytes", "1000", ""},
-		{"max.message.bytes", "x", "max.message.bytes=x is no whole number; write digits only"},
+		{"max.message.bytes", "x", "max.message.bytes=x is not an integer; use digits only"},
 		{"max.message.bytes", "10485760", ""}, // a common value
 		{"max.message.bytes", "20971520", ""},
 		{"max.message.bytes", "2147483647", ""}, // capped by the request size limit
-		{"min.insync.replicas", "0", "min.insync.replicas=0 is too small: take 1 or more"},
+		{"min.insync.replicas", "0", "min.insync.replicas=0 is too small: use 1 or more"},
 		{"cleanup.policy", "", ""},
 		{"cleanup.policy", "compact, delete", ""},
-		{"cleanup.policy", "compct", `cleanup.policy=compct holds "compct", which is none of compact, delete`},
-		{"compression.type", "lz5", "compression.type=lz5 is none of uncompressed, zstd, lz4, snappy, gzip, producer"},
-		{"compression.gzip.level", "0", "compression.gzip.level=0 is no level of gzip: take 1 to 9, or -1 for its own default"},
-		{"compression.zstd.level", "-131073", "compression.zstd.level=-131073 is out of bounds: take -131072 to 22"},
-		{"segment.bytes", "1048575", "segment.bytes=1048575 is too small: take 1048576 or more"},
+		{"cleanup.policy", "compct", `cleanup.policy=compct contains "compct", which is not one of compact, delete`},
+		{"compression.type", "lz5", "compression.type=lz5 is not one of uncompressed, zstd, lz4, snappy, gzip, producer"},
+		{"compression.gzip.level", "0", "compression.gzip.level=0 is not a gzip level: use 1 to 9, or -1 for the default"},
+		{"compression.zstd.level", "-131073", "compression.zstd.level=-131073 is out of range: use -131072 to 22"},
+		{"segment.bytes", "1048575", "segment.bytes=1048575 is too small: use 1048576 or more"},
 		{"min.cleanable.dirty.ratio", "1.000", ""},
 		{"min.cleanable.dirty.ratio", ".25", ""},
-		{"min.cleanable.dirty.ratio", "1.001", "min.cleanable.dirty.ratio=1.001 is out of bounds: take 0 to 1"},
-		{"min.cleanable.dirty.ratio", "10", "min.cleanable.dirty.ratio=10 is out of bounds: take 0 to 1"},
-		{"min.cleanable.dirty.ratio", "5e-1", "min.cleanable.dirty.ratio=5e-1 is no decimal fraction; write it as 0.5"},
-		{"min.cleanable.dirty.ratio", ".", "min.cleanable.dirty.ratio=. is no decimal fraction; write it as 0.5"},
+		{"min.cleanable.dirty.ratio", "1.001", "min.cleanable.dirty.ratio=1.001 is out of range: use 0 to 1"},
+		{"min.cleanable.dirty.ratio", "10", "min.cleanable.dirty.ratio=10 is out of range: use 0 to 1"},
+		{"min.cleanable.dirty.ratio", "5e-1", "min.cleanable.dirty.ratio=5e-1 is not a decimal fraction, such as 0.5"},
+		{"min.cleanable.dirty.ratio", ".", "min.cleanable.dirty.ratio=. is not a decimal fraction, such as 0.5"},
 		{"leader.replication.throttled.replicas", "*", ""},
 		{"leader.replication.throttled.replicas", "0:1,12:3", ""},
-		{"leader.replication.throttled.replicas", "0:1,x", `leader.replication.throttled.replicas=0:1,x holds "x"; write PARTITION:BROKER, or * for all`},
+		{"leader.replication.throttled.replicas", "0:1,x", `leader.replication.throttled.replicas=0:1,x contains "x"; want PARTITION:BROKER, or * for all`},
 		{"retention.bytes", "-1", ""},
-		{"retention.m", "1", "retention.m: there is no such topic setting; the nearest is retention.ms"},
+		{"retention.m", "1", "retention.m: unknown topic config; the nearest is retention.ms"},
 	} {
 		got := ""
 		if err := Defaults().ValidateTopicConfig(c.name, c.value); err != nil {
@@ -393,7 +393,7 @@ func TestNearest(t *testing.T) {
 		}
 	}
 	if got := editDistance("ca", "ac"); got != 1 {
-		t.Error("two swapped letters are", got, "edits")
+		t.Error("distance of a transposition: got", got, "edits")
 	}
 }
 
@@ -419,7 +419,7 @@ func TestTheOwnControllerIsKnown(t *testing.T) {
 			{Name: "listener.security.protocol.map", Value: "PLAINTEXT:PLAINTEXT,C:PLAINTEXT"},
 		})
 		if err != nil || s.IsOwnController(c.address) != c.isOwn {
-			t.Errorf("%s with a listener at %s is this node's: %t, want %t; %v", c.address, c.listener, !c.isOwn, c.isOwn, err)
+			t.Errorf("IsOwnController(%s) with a listener at %s: got %t, want %t; %v", c.address, c.listener, !c.isOwn, c.isOwn, err)
 		}
 	}
 }

@@ -26,11 +26,11 @@ func connectionsPerIP(words []string) (map[string]int, error) {
 		case word == "":
 			continue
 		case colon < 1:
-			return nil, fmt.Errorf("%q is no pair; write ADDRESS:NUMBER", word)
+			return nil, fmt.Errorf("invalid entry %q; want ADDRESS:NUMBER", word)
 		}
 		v, err := atLeast(Int, 0).parse(word[colon+1:])
 		if err != nil {
-			return nil, fmt.Errorf("the number of %q %w", word, err)
+			return nil, fmt.Errorf("the number in %q %w", word, err)
 		}
 		most[strings.Trim(word[:colon], "[]")] = int(v.number)
 	}
@@ -48,5 +48,5 @@ func (s *Settings) checkRequestMemory() error {
 	if most <= 0 || most >= least {
 		return nil
 	}
-	return fmt.Errorf("%s is too small to work with: take %d or more, or -1 for no bound", s.describe("queued.max.request.bytes"), least)
+	return fmt.Errorf("%s is too small: use %d or more, or -1 for no limit", s.describe("queued.max.request.bytes"), least)
 }

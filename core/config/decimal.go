@@ -28,7 +28,7 @@ func parseAmount(text string, least int64) (int64, error) {
 		shift, err = strconv.Atoi(exponent)
 	}
 	if digits := whole + fraction; err != nil || digits == "" || strings.Trim(digits, "0123456789") != "" {
-		return 0, errors.New("is no number of 0 or more; write digits, as 1000000 or 1.5E6")
+		return 0, errors.New("is not a non-negative number, such as 1000000 or 1.5E6")
 	}
 	n := int64(0)
 	for i := range min(max(len(whole)+shift, 0), 400) {
@@ -42,7 +42,7 @@ func parseAmount(text string, least int64) (int64, error) {
 		n = 10*n + digit
 	}
 	if n < least {
-		return 0, fmt.Errorf("is too small: take %d or more", least)
+		return 0, fmt.Errorf("is too small: use %d or more", least)
 	}
 	return n, nil
 }

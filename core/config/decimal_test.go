@@ -20,7 +20,7 @@ func TestDecimals(t *testing.T) {
 	}
 	for _, text := range []string{"", "-1", "1E", "E5", "x", "1,5", "0", "0.9", "1E-1", "1.2.3", "NaN"} {
 		if v, err := rule.parse(text); err == nil {
-			t.Errorf("%q is taken for %d", text, v.number)
+			t.Errorf("%q was accepted as %d", text, v.number)
 		}
 	}
 }

@@ -140,7 +140,7 @@ func (s *Settings) ValidateBrokerConfig(name, text string) error {
 		i = row
 	}
 	if i < 0 {
-		return fmt.Errorf("%s: there is no such setting; the nearest is %s", name, Nearest(name, knownNames()))
+		return fmt.Errorf("%s: unknown config; the nearest is %s", name, Nearest(name, knownNames()))
 	}
 	if v, err := brokerTable[i].Rule.parse(text); err != nil {
 		return fmt.Errorf("%s=%s %w", name, v.text, err)
@@ -156,10 +156,10 @@ func (s *Settings) ValidateBrokerConfig(name, text string) error {
 		return nil
 	}
 	if name == "log.retention.ms" && text == "0" {
-		return fmt.Errorf("log.retention.ms=0 keeps no record at all: take 1 or more, or -1 to keep all")
+		return fmt.Errorf("log.retention.ms=0 would retain no records: use 1 or more, or -1 for no limit")
 	}
 	if err := s.ValidateTopicConfig(row.Name, text); err != nil {
-		return fmt.Errorf("%s is the default of the topics' %w", name, err)
+		return fmt.Errorf("%s is the default for the topic config %w", name, err)
 	}
 	return nil
 }

@@ -45,7 +45,7 @@ func TestWhatTheMetadataSayLiesOnTop(t *testing.T) {
 		}
 	}
 	if start.Int("message.max.bytes") != 5000 {
-		t.Error("the settings of the start changed")
+		t.Error("the static config was modified")
 	}
 	// A dynamic value in milliseconds overrides the static one in hours, which is not dynamic.
 	s := start.With(layerOf("log.retention.ms=7 node.id=9"), layerOf("log.retention.hours=2"))
@@ -69,7 +69,7 @@ func TestWhatIsNoDefaultOfTopicsChangesToo(t *testing.T) {
 		t.Errorf("%d, %v, %v", s.Int("max.connections"), of, err)
 	}
 	if d := s.Duration("producer.id.expiration.ms"); d != start.Duration("producer.id.expiration.ms") {
-		t.Errorf("a value out of bounds counts: %v", d)
+		t.Errorf("an out-of-range value took effect: %v", d)
 	}
 	if err := start.ValidateBrokerConfig("max.connections.per.ip.overrides", "127.0.0.1"); err == nil || !strings.Contains(err.Error(), "ADDRESS:NUMBER") {
 		t.Errorf("%v", err)
@@ -101,7 +101,7 @@ func TestWhatKafkaChangesChangesHere(t *testing.T) {
 			return
 		}
 		if IsDynamic(name) != (when != "read-only") {
-			t.Errorf("%s is %s with Kafka, and may change here: %t", name, when, IsDynamic(name))
+			t.Errorf("%s is %s in Kafka, but IsDynamic returns %t", name, when, IsDynamic(name))
 		}
 	})
 }

@@ -58,8 +58,8 @@ func WarnKafkaVariables(variables []string) Warning {
 		return ""
 	}
 	slices.Sort(names)
-	return Warning("environment variables that are not read here: " + strings.Join(names, ", ") +
-		"; settings are called " + environmentPrefix + "... instead of " + kafkaPrefix + "...")
+	return Warning("ignored environment variables: " + strings.Join(names, ", ") +
+		"; use the prefix " + environmentPrefix + "... instead of " + kafkaPrefix + "...")
 }
 
 // configNameOf converts a variable name without its prefix to a config name.

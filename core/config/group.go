@@ -43,19 +43,19 @@ var groupTable = []GroupRow{
 	boundedGroupRow("share", "assignment.interval.ms", atLeast(Duration, 0)),
 	{
 		Name: offsetResetConfig, Rule: Rule{Type: String}, Default: "latest",
-		doc: "where a share group begins with a partition: earliest, latest, or by_duration:PT1H for the last hour",
+		doc: "where a share group starts in a partition: earliest, latest, or by_duration:PT1H for the last hour",
 	},
 	boundedGroupRow("share", "delivery.count.limit", atLeast(Int, 1)),
 	boundedGroupRow("share", "heartbeat.interval.ms", atLeast(Duration, 1)),
 	{
 		Name: "share.isolation.level", Rule: oneOf("read_committed", "read_uncommitted"), Default: "read_uncommitted",
-		doc: "whether a share group gets records of transactions only when they are committed",
+		doc: "whether a share group receives transactional records only after they are committed",
 	},
 	boundedGroupRow("share", "partition.max.record.locks", atLeast(Int, 1)),
 	boundedGroupRow("share", "record.lock.duration.ms", atLeast(Duration, 1)),
 	{
 		Name: "share.renew.acknowledge.enable", Rule: Rule{Type: Bool}, Default: "true",
-		doc: "whether consumers of a share group may take more time for a record",
+		doc: "whether share consumers may renew the acquisition lock on a record",
 	},
 	boundedGroupRow("share", "session.timeout.ms", atLeast(Duration, 1)),
 	boundedGroupRow("streams", "assignment.interval.ms", atLeast(Duration, 0)),
@@ -102,9 +102,9 @@ func (r GroupRow) clamp(s *Settings, n int64) int64 {
 // describeBounds returns the end of an error message about a value outside the bounds.
 func (r GroupRow) describeBounds(s *Settings) string {
 	if r.minConfig == "" {
-		return "is more than " + s.describe(r.maxConfig)
+		return "is greater than " + s.describe(r.maxConfig)
 	}
-	return fmt.Sprintf("does not lie between %s and %s", s.describe(r.minConfig), s.describe(r.maxConfig))
+	return fmt.Sprintf("is not between %s and %s", s.describe(r.minConfig), s.describe(r.maxConfig))
 }
 
 // GroupSettings are one group's configs, falling back to the broker's.
@@ -181,7 +181,7 @@ func (s *Settings) ValidateGroupConfig(name, text string) error {
 		for i, r := range groupTable {
 			all[i] = r.Name
 		}
-		return fmt.Errorf("%s: there is no such setting of groups; the nearest is %s", name, Nearest(name, all))
+		return fmt.Errorf("%s: unknown group config; the nearest is %s", name, Nearest(name, all))
 	}
 	v, err := row.parse(text)
 	if err != nil {
@@ -198,7 +198,7 @@ func (g GroupSettings) Check() error {
 	for _, kind := range []string{"consumer", "share", "streams"} {
 		session, heartbeat := kind+".session.timeout.ms", kind+".heartbeat.interval.ms"
 		if g.Duration(session) <= g.Duration(heartbeat) {
-			return fmt.Errorf("%s=%d is not longer than %s=%d: members would be given up between two heartbeats",
+			return fmt.Errorf("%s=%d must be greater than %s=%d, or sessions would expire between heartbeats",
 				session, g.Duration(session).Milliseconds(), heartbeat, g.Duration(heartbeat).Milliseconds())
 		}
 	}

@@ -48,7 +48,7 @@ func parseModule(words []jaasToken) (m loginModule, err error) {
 	switch strings.ToLower(words[0].text) {
 	case "required", "requisite", "sufficient", "optional":
 	default:
-		return m, errors.New("does not say required behind the name of the class")
+		return m, errors.New("lacks the control flag required after the class name")
 	}
 	for words = words[1:]; len(words) > 0; words = words[3:] {
 		switch {
@@ -86,7 +86,7 @@ func tokenizeJAAS(text, marks string) (words []jaasToken, err error) {
 		case strings.HasPrefix(text, "/*"):
 			comment, _, isClosed := strings.Cut(text[2:], "*/")
 			if !isClosed {
-				return nil, errors.New("has a comment that does not end")
+				return nil, errors.New("has an unterminated comment")
 			}
 			end = len(comment) + 4
 		case strings.Contains(marks, c):
@@ -94,7 +94,7 @@ func tokenizeJAAS(text, marks string) (words []jaasToken, err error) {
 		case c == `"` || c == "'":
 			var word string
 			if word, end = scanQuoted(text, 0); end < 0 {
-				return nil, errors.New("has a quote that does not end")
+				return nil, errors.New("has an unterminated quote")
 			}
 			words = append(words, jaasToken{text: word})
 		default:
@@ -146,7 +146,7 @@ var loginModules = map[string]string{
 // is an error.
 func (m *loginModule) restrictTo(mechanism string) (ignored []string, err error) {
 	if m.class != loginModules[mechanism] {
-		return nil, fmt.Errorf("names the class %s; for %s there is only %s", printable(m.class), mechanism, loginModules[mechanism])
+		return nil, fmt.Errorf("names the class %s; %s supports only %s", printable(m.class), mechanism, loginModules[mechanism])
 	}
 	isToken := mechanism == oauthMechanism
 	hasCredentials := !isToken && m.option("username") != "" && m.option("password") != ""
@@ -176,7 +176,7 @@ func ClientLogin(settings map[string]string) (*Login, error) {
 		return oauthLogin(settings["sasl.oauthbearer.token.endpoint.url"])
 	}
 	if loginModules[mechanism] == "" {
-		return nil, fmt.Errorf("sasl.mechanism=%s is none of SCRAM-SHA-256, SCRAM-SHA-512, PLAIN, OAUTHBEARER", mechanism)
+		return nil, fmt.Errorf("sasl.mechanism=%s is not one of SCRAM-SHA-256, SCRAM-SHA-512, PLAIN, OAUTHBEARER", mechanism)
 	}
 	m, source, err := clientModule(settings, mechanism)
 	if err == nil {

@@ -31,7 +31,7 @@ func TestJAASTextsThatSayWhatIsNotHereAreRefused(t *testing.T) {
 	for text, want := range map[string]string{
 		"":                                        "semicolon",
 		scram + ` required username="hush"`:       "semicolon",
-		scram + ` username="hush";`:               "does not say required",
+		scram + ` username="hush";`:               "lacks the control flag required",
 		scram + ` required username="hush;`:       "quote",
 		scram + ` required username;`:             "name=",
 		scram + ` required tokenauth="true";`:     "tokenauth",

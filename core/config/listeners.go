@@ -70,7 +70,7 @@ func (s *Settings) readListeners() ([]Warning, error) {
 		case containsFold(s.List("controller.listener.names"), name):
 			protocol, why := s.protocolForControllers(name, protocols)
 			if why != "" {
-				warnings = append(warnings, Warning("listener "+text+" is for controllers and is not opened: "+why))
+				warnings = append(warnings, Warning("listener "+text+" is a controller listener and is not opened: "+why))
 			} else {
 				s.controllerListeners = append(s.controllerListeners, Listener{Name: strings.ToUpper(name), Address: address, Protocol: protocol})
 			}
@@ -84,7 +84,7 @@ func (s *Settings) readListeners() ([]Warning, error) {
 		return nil, err
 	}
 	if controllerAlone := len(s.controllerListeners) > 0 && !containsFold(s.List("process.roles"), "broker"); len(s.listeners) == 0 && !controllerAlone {
-		return nil, fmt.Errorf("%s leaves no address for clients: name one as PLAINTEXT://HOST:PORT", s.describe("listeners"))
+		return nil, fmt.Errorf("%s has no listener for clients: add one, such as PLAINTEXT://HOST:PORT", s.describe("listeners"))
 	}
 	return warnings, errors.Join(s.readAdvertised(), s.readInterBroker())
 }
@@ -93,7 +93,7 @@ func (s *Settings) readListeners() ([]Warning, error) {
 // opened.
 func (s *Settings) protocolForControllers(name string, protocols []string) (protocol Protocol, why string) {
 	if !s.IsVoter() {
-		return "", "process.roles does not have this node vote"
+		return "", "process.roles does not include controller"
 	}
 	protocol, err := s.controllerProtocol(name, protocols)
 	if err != nil {
@@ -136,7 +136,7 @@ func (s *Settings) readAdvertised() error {
 		switch {
 		case err != nil:
 		case !found && !containsFold(s.List("controller.listener.names"), name):
-			err = fmt.Errorf("listener %s is not among %s", name, s.describe("listeners"))
+			err = fmt.Errorf("listener %s is not in %s", name, s.describe("listeners"))
 		}
 		if err != nil {
 			errs = append(errs, fmt.Errorf("%s: %w", s.describe("advertised.listeners"), err))
@@ -156,7 +156,7 @@ func (s *Settings) readInterBroker() error {
 	case len(s.listeners) == 0: // a controller-only node
 		return nil
 	case name != "" && protocol != "":
-		return fmt.Errorf("%s and %s: take only one of them", s.describe(byName), s.describe(byProtocol))
+		return fmt.Errorf("%s and %s: set only one of them", s.describe(byName), s.describe(byProtocol))
 	case name == "" && protocol == "":
 		s.interBroker = max(0, slices.IndexFunc(s.listeners, func(l Listener) bool { return l.Name == string(Plaintext) }))
 		return nil
@@ -165,7 +165,7 @@ func (s *Settings) readInterBroker() error {
 	}
 	s.interBroker = slices.IndexFunc(s.listeners, func(l Listener) bool { return strings.EqualFold(l.Name, wanted) })
 	if s.interBroker < 0 {
-		return fmt.Errorf("%s: listener %s is not among %s", s.describe(setting), wanted, s.describe("listeners"))
+		return fmt.Errorf("%s: listener %s is not in %s", s.describe(setting), wanted, s.describe("listeners"))
 	}
 	return nil
 }
@@ -174,7 +174,7 @@ func (s *Settings) readInterBroker() error {
 func checkAdvertised(address string) error {
 	switch host := address[:strings.LastIndexByte(address, ':')]; host {
 	case "", "0.0.0.0", "[::]":
-		return fmt.Errorf("%q names no host a client could connect to; write the name or address they reach this machine by", address)
+		return fmt.Errorf("%q has no host that clients can connect to; use this machine's host name or address", address)
 	}
 	return nil
 }
@@ -183,7 +183,7 @@ func checkAdvertised(address string) error {
 func splitListener(text string) (name, address string, err error) {
 	name, address, found := strings.Cut(text, "://")
 	if !found || name == "" {
-		return "", "", fmt.Errorf("%q is no listener; write PLAINTEXT://HOST:PORT", text)
+		return "", "", fmt.Errorf("invalid listener %q; want PLAINTEXT://HOST:PORT", text)
 	}
 	return name, address, CheckAddress(address)
 }
@@ -192,15 +192,15 @@ func splitListener(text string) (name, address string, err error) {
 func CheckAddress(address string) error {
 	colon := strings.LastIndexByte(address, ':')
 	if colon < 0 {
-		return fmt.Errorf("%q has no port; write HOST:PORT, with port 0 for a free one", address)
+		return fmt.Errorf("%q has no port; want HOST:PORT, with port 0 for a free one", address)
 	}
 	host, port := address[:colon], address[colon+1:]
 	if _, err := between(Int, 0, 1<<16-1).parse(port); err != nil {
-		return fmt.Errorf("port %q of %q is none; take 0 to 65535, 0 for a free one", port, address)
+		return fmt.Errorf("invalid port %q in %q; use 0 to 65535, with 0 for a free one", port, address)
 	}
 	inBrackets := strings.HasPrefix(host, "[") && strings.HasSuffix(host, "]")
 	if strings.ContainsAny(host, " ,/") || strings.Contains(host, ":") != inBrackets {
-		return fmt.Errorf("host %q of %q is none; write an IPv6 address in brackets, as [::1]:9092", host, address)
+		return fmt.Errorf("invalid host %q in %q; write an IPv6 address in brackets, such as [::1]:9092", host, address)
 	}
 	return nil
 }
@@ -211,7 +211,7 @@ func (s *Settings) protocolMap() ([]string, error) {
 	for _, pair := range s.List("listener.security.protocol.map") {
 		name, protocol, found := strings.Cut(pair, ":")
 		if !found {
-			return nil, fmt.Errorf("%s: %q is no pair; write NAME:PLAINTEXT", s.describe("listener.security.protocol.map"), pair)
+			return nil, fmt.Errorf("%s: invalid entry %q; want NAME:PLAINTEXT", s.describe("listener.security.protocol.map"), pair)
 		}
 		flat = append(flat, strings.TrimSpace(name), strings.ToUpper(strings.TrimSpace(protocol)))
 	}
@@ -237,10 +237,10 @@ func (s *Settings) protocolOf(name string, protocols []string) (Protocol, error)
 		case slices.Contains(supportedProtocols, Protocol(protocols[i+1])):
 			return Protocol(protocols[i+1]), nil
 		default:
-			return "", fmt.Errorf("%s: listener %s stands for %s, and only %s are served so far",
+			return "", fmt.Errorf("%s: listener %s maps to %s, but only %s are supported",
 				s.describe("listeners"), name, protocols[i+1], joinProtocols(supportedProtocols))
 		}
 	}
-	return "", fmt.Errorf("%s: listener %s stands for no protocol; add %s:PLAINTEXT to listener.security.protocol.map",
+	return "", fmt.Errorf("%s: listener %s has no security protocol; add %s:PLAINTEXT to listener.security.protocol.map",
 		s.describe("listeners"), name, name)
 }

@@ -26,12 +26,12 @@ func parseOffsetReset(text string) (OffsetReset, error) {
 	case text == "latest":
 		return OffsetReset{}, nil
 	}
-	return OffsetReset{}, errors.New("is none of earliest, latest, by_duration:PT1H")
+	return OffsetReset{}, errors.New("is not one of earliest, latest, by_duration:PT1H")
 }
 
 // parseISODuration parses an ISO 8601 duration in days or smaller units, such as P1DT2H or PT0.5S.
 func parseISODuration(text string) (sum time.Duration, err error) {
-	wrong := errors.New("has no time behind by_duration: that ISO 8601 knows; write PT1H for an hour, P1D for a day")
+	wrong := errors.New("has no valid ISO 8601 duration after by_duration:; use PT1H for an hour or P1D for a day")
 	rest, begins := strings.CutPrefix(strings.ToUpper(text), "P")
 	date, clock, timed := strings.Cut(rest, "T")
 	if !begins || date+clock == "" || timed && clock == "" {
@@ -58,7 +58,7 @@ func parseISODuration(text string) (sum time.Duration, err error) {
 			sum += time.Duration(thousandths) * time.Millisecond
 		}
 		if sum < 0 || sum > maxISODuration {
-			return 0, errors.New("goes back too far: take 100 years at most")
+			return 0, errors.New("is too long: use at most 100 years")
 		}
 	}
 	if date+clock != "" {

@@ -82,5 +82,5 @@ func warnIgnored(names []string) []Warning {
 	if len(names) == 0 {
 		return nil
 	}
-	return []Warning{Warning("settings of Kafka that have no effect here: " + strings.Join(names, ", "))}
+	return []Warning{Warning("Kafka configs that have no effect here: " + strings.Join(names, ", "))}
 }

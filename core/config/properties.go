@@ -58,7 +58,7 @@ func readProperty(line string, at Origin) (Pair, error) {
 		return Pair{}, err
 	}
 	if key == "" {
-		return Pair{}, fmt.Errorf("no name before %q; write name=value", line[:1]) // the rest may be a password
+		return Pair{}, fmt.Errorf("missing name before %q; want name=value", line[:1]) // the rest may be a password
 	}
 	rest := trimLeft(line[end:])
 	if rest != "" && (rest[0] == '=' || rest[0] == ':') {

@@ -48,37 +48,37 @@ var compressionTypes = []string{"uncompressed", "zstd", "lz4", "snappy", "gzip",
 var brokerRows = []Row{
 	{
 		Name: "node.id", Alias: "broker.id", Rule: atLeast(Int, 0), Default: "1",
-		Meaning: "this broker's number in its cluster",
+		Meaning: "this node's ID in its cluster",
 	},
 	{
 		Name: "log.dirs", Alias: "log.dir", Rule: Rule{Type: List}, Default: DefaultDataDir,
-		Meaning: "the data folder (one, for now)",
+		Meaning: "the data directory (only one is supported)",
 	},
 	{
 		Name: "listeners", Rule: Rule{Type: List}, Default: "PLAINTEXT://localhost:9092",
-		Meaning: "where clients connect, NAME://HOST:PORT; no host: every interface; port 0: a free one",
+		Meaning: "addresses to listen on, NAME://HOST:PORT; empty host: all interfaces; port 0: a free port",
 	},
 	{
 		Name: "advertised.listeners", Rule: Rule{Type: List}, Default: "",
-		Meaning: "what clients are told to connect to, NAME://HOST:PORT (port 0: the listener's); not set: the address each came in on, " +
-			"and of other brokers what they listen on, or their machine's name",
+		Meaning: "addresses advertised to clients, NAME://HOST:PORT (port 0: the listener's port); not set: the address that the client connected to, " +
+			"and for other brokers their listen address or host name",
 	},
 	{
 		Name: "listener.security.protocol.map", Rule: Rule{Type: List},
 		Default: "PLAINTEXT:PLAINTEXT,SSL:SSL,SASL_PLAINTEXT:SASL_PLAINTEXT,SASL_SSL:SASL_SSL",
-		Meaning: "the protocol each listener's name stands for: PLAINTEXT, or SSL for TLS",
+		Meaning: "the security protocol of each listener name, such as PLAINTEXT, or SSL for TLS",
 	},
 	{
 		Name: "inter.broker.listener.name", Rule: Rule{Type: String}, Default: "",
-		Meaning: "the listener over which brokers copy from each other; not set: the one called PLAINTEXT, or the first",
+		Meaning: "the listener for replication between brokers; not set: the one named PLAINTEXT, or else the first",
 	},
 	{
 		Name: "security.inter.broker.protocol", Rule: Rule{Type: String}, Default: "",
-		Meaning: "the same by protocol: the listener that is called like it; take one of the two settings",
+		Meaning: "selects the inter-broker listener by its protocol name; an alternative to inter.broker.listener.name",
 	},
 	{
 		Name: "controller.listener.names", Rule: Rule{Type: List}, Default: "",
-		Meaning: "listeners where other nodes of the cluster reach this one if it votes on the metadata",
+		Meaning: "listeners on which other nodes reach this node's controller, if it is a voter",
 	},
 	{
 		Name: "max.connections", Rule: atLeast(Int, 0), Default: "2147483647", Dynamic: true, PerListener: true,
@@ -87,7 +87,7 @@ var brokerRows = []Row{
 	},
 	{
 		Name: "max.connections.per.ip", Rule: atLeast(Int, 0), Default: "2147483647", Dynamic: true,
-		Meaning: "connections of one address open at once; one more is closed",
+		Meaning: "maximum open connections from one IP address; further ones are closed",
 	},
 	{
 		Name: "max.connections.per.ip.overrides", Rule: Rule{Type: List}, Default: "", Dynamic: true,
@@ -99,81 +99,81 @@ var brokerRows = []Row{
 	},
 	{
 		Name: "queued.max.request.bytes", Rule: atLeast(Long, -1), Default: "268435456",
-		Meaning: "memory for requests that came and are not answered; beyond it none is read; 0 or -1: no bound",
+		Meaning: "memory for requests in progress; when it is used up, no more requests are read; 0 or -1: no limit",
 	},
 	{
 		Name: "queued.max.response.bytes", Rule: atLeast(Long, -1), Default: "268435456",
-		Meaning: "answers that clients have not read yet, of all together; beyond it requests wait, and a client that reads nothing for 5 seconds " +
-			"is closed; -1: no bound",
+		Meaning: "memory for responses that clients have not read yet, across all connections; when it is used up, requests wait, and a client that reads nothing for 5 seconds " +
+			"is disconnected; -1: no limit",
 		Simulation: []string{"32768", "268435456", "268435456"},
 	},
 	{
 		Name: "connections.max.idle.ms", Rule: atLeast(Duration, -1), Default: "600000",
-		Meaning:    "a connection without a request for this long is closed; -1: never",
+		Meaning:    "how long a connection may be idle before it is closed; -1: no limit",
 		Simulation: []string{"10000", "600000"},
 	},
 	{
 		Name: "socket.request.max.bytes", Rule: atLeast(Int, 1), Default: "104857600",
-		Meaning: "a longer request closes its connection",
+		Meaning: "maximum request size; a larger request closes its connection",
 	},
 	{
 		Name: "metrics.listen", Rule: Rule{Type: String}, Default: "",
-		Meaning: "HOST:PORT where /metrics, /livez and /readyz are served over HTTP; not set: nowhere. Where a listener has TLS and other " +
-			"machines reach the address, over HTTPS, and metrics to who has a token",
+		Meaning: "HOST:PORT for /metrics, /livez and /readyz over HTTP; not set: disabled. If a listener uses TLS and the address is reachable from other " +
+			"machines, HTTPS is used and /metrics requires a token",
 	},
 	{
 		Name: "metrics.token.file", Rule: Rule{Type: String}, Default: "",
-		Meaning: "the file with that token; not set: metrics-token in the data folder, which is made",
+		Meaning: "the file with the token for /metrics; not set: metrics-token in the data directory, created automatically",
 	},
 	{
 		Name: "logging.format", Rule: oneOf("text", "json"), Default: "text",
-		Meaning: "how a running broker writes to stderr what changes: for people (text), or an object a line (json)",
+		Meaning: "the format of the broker's log on stderr: text, or json with one object per line",
 	},
 	{
 		Name: "auto.create.topics.enable", Rule: Rule{Type: Bool}, Default: "true",
-		Meaning: "create a topic when a client asks for it, with this broker's `num.partitions` and `default.replication.factor` if it sets them, and otherwise the controller's",
+		Meaning: "whether a topic is created when a client first requests it, with this broker's `num.partitions` and `default.replication.factor` if set, and otherwise the controller's",
 	},
 	{
 		Name: "delete.topic.enable", Rule: Rule{Type: Bool}, Default: "true",
-		Meaning: "topics may be deleted",
+		Meaning: "whether topics can be deleted",
 	},
 	{
 		Name: "num.partitions", Rule: atLeast(Int, 1), Default: "1",
-		Meaning:    "partitions of a new topic, unless the request says how many",
+		Meaning:    "default partition count of a new topic",
 		Simulation: []string{"1", "3"},
 	},
 	{
 		Name: "default.replication.factor", Rule: between(Int, 1, 1<<15-1), Default: "1",
-		Meaning: "replicas of a new topic, unless the request says how many; not set, in a cluster of several voters: as many as voters, and 3 at most",
+		Meaning: "default replication factor of a new topic; not set, with several voters: the number of voters, at most 3",
 	},
 	{
 		Name: "min.insync.replicas", Rule: atLeast(Int, 1), Default: "1",
-		Meaning: "replicas in sync that acks=all needs",
+		Meaning: "minimum number of in-sync replicas for a write with acks=all",
 	},
 	{
 		Name: "unclean.leader.election.enable", Rule: Rule{Type: Bool}, Default: "false",
-		Meaning: "a replica that is not in sync leads when no other can, and the records that it lacks are lost",
+		Meaning: "whether an out-of-sync replica may become leader when no other can, losing the records that it lacks",
 	},
 	{
 		Name: "message.max.bytes", Rule: atLeast(Int, 0), Default: "1048588",
-		Meaning:    "the largest record batch taken; with its commit it must fit into an eighth of journal.max.bytes",
+		Meaning:    "maximum size of a record batch; with its commit it must fit into an eighth of journal.max.bytes",
 		Simulation: []string{"16384", "1048588"},
 	},
 	{
 		Name: "decompressed.max.bytes", Rule: atLeast(Long, kib), Default: "1073741824",
-		Meaning: "a producer's compressed batch that holds more when it is opened is refused",
+		Meaning: "maximum decompressed size of a produced batch; larger ones are rejected",
 	},
 	{
 		Name: "compression.type", Default: "producer", Rule: oneOf(compressionTypes...),
-		Meaning: "how batches are compressed on disk; producer: as they came",
+		Meaning: "the codec for stored batches; producer: keep the producer's codec",
 	},
 	{
 		Name: "compression.gzip.level", Rule: between(Int, -1, 9), Default: "-1",
-		Meaning: "the level for compression.type=gzip; -1: gzip's own",
+		Meaning: "the level for compression.type=gzip; -1: gzip's default",
 	},
 	{
 		Name: "compression.lz4.level", Rule: between(Int, 1, 17), Default: "9",
-		Meaning: "the level for compression.type=lz4; above 9 as 9",
+		Meaning: "the level for compression.type=lz4; levels above 9 act as 9",
 	},
 	{
 		Name: "compression.zstd.level", Rule: between(Int, -131072, 22), Default: "3",
@@ -181,21 +181,21 @@ var brokerRows = []Row{
 	},
 	{
 		Name: "fetch.max.bytes", Rule: atLeast(Int, 1*kib), Default: "57671680",
-		Meaning:    "the most record bytes in one fetch answer (a first batch is never cut)",
+		Meaning:    "maximum record bytes in one fetch response; the first batch is always returned in full",
 		Simulation: []string{"4096", "65536", "57671680"},
 	},
 	{
 		Name: "max.incremental.fetch.session.cache.slots", Rule: atLeast(Int, 0), Default: "1000",
-		Meaning: "how many fetch sessions are remembered; 0: none",
+		Meaning: "maximum number of cached fetch sessions; 0: none",
 	},
 	{
 		Name: "replica.fetch.max.bytes", Rule: atLeast(Int, 0), Default: "1048576",
-		Meaning:    "the most an in-sync follower asks of one partition at once; other followers ask for four times as much",
+		Meaning:    "maximum bytes per partition that an in-sync follower fetches at once; other followers fetch four times as much",
 		Simulation: []string{"1", "16384", "1048576"},
 	},
 	{
 		Name: "replica.fetch.wait.max.ms", Rule: between(Duration, 0, intMax), Default: "500",
-		Meaning:    "how long a leader lets a follower's fetch wait for records",
+		Meaning:    "how long a follower's fetch may wait for records on the leader",
 		Simulation: []string{"10", "500"},
 	},
 	{
@@ -208,50 +208,50 @@ var brokerRows = []Row{
 var journalRows = []Row{
 	{
 		Name: "durability", Rule: oneOf("fsync", "replicated"), Default: "fsync",
-		Meaning:    "when records count as stored: on the device (fsync), or written but not synced (replicated)",
+		Meaning:    "when a replica treats records as stored: after fsync (fsync), or once written but not yet synced (replicated)",
 		Simulation: []string{"fsync", "fsync", "fsync", "replicated"},
 	},
 	{
 		Name: "disk.backend", Rule: oneOf("posix", "io_uring"), Default: "posix",
-		Meaning: "how the journal's synced writes reach the kernel: a call for each (posix), or a ring (io_uring: Linux; posix where it is forbidden)",
+		Meaning: "how the journal issues synchronous writes: one system call each (posix), or through io_uring (Linux only; falls back to posix if it is not permitted)",
 	},
 	{
 		Name: "read.cache.bytes", Rule: atLeast(Long, 0), Default: "0",
-		Meaning: "memory for parts of older segments that consumers have read and may ask for again; 0: none beside the system's",
+		Meaning: "memory for caching reads from older segments; 0: use only the page cache",
 	},
 	{
 		Name: "journal.segment.bytes", Rule: blockAligned(Int, 64*kib, gib), Default: "16777216",
-		Meaning:    "the size of a journal segment, a multiple of 4096; at least eight fit into journal.max.bytes; they become larger for larger batches",
+		Meaning:    "journal segment size, a multiple of 4096 and at most an eighth of journal.max.bytes; segments grow to fit larger batches",
 		Simulation: []string{"65536", "262144", "1048576", "4194304"},
 	},
 	{
 		Name: "journal.max.bytes", Rule: atLeast(Long, mib), Default: "1073741824",
-		Meaning:    "the most the journal takes on disk; produce waits beyond it until partition logs have caught up",
+		Meaning:    "maximum disk space of the journal; when it is full, produce requests wait until partition logs catch up",
 		Simulation: []string{"1048576", "4194304", "67108864"},
 	},
 	{
 		Name: "journal.checkpoint.bytes", Rule: atLeast(Long, blockBytes), Default: "67108864",
-		Meaning:    "how much journal is written between two checkpoints; at most a quarter of journal.max.bytes",
+		Meaning:    "journal bytes written between checkpoints; at most a quarter of journal.max.bytes",
 		Simulation: []string{"65536", "262144", "4194304"},
 	},
 	{
 		Name: "journal.commit.max.bytes", Rule: blockAligned(Int, blockBytes, 64*mib), Default: "1048576",
-		Meaning:    "one write to the journal takes no more than this, unless a single batch is larger",
+		Meaning:    "maximum size of one journal write, unless a single batch is larger",
 		Simulation: []string{"8192", "65536", "1048576"},
 	},
 	{
 		Name: "arena.max.bytes", Rule: blockAligned(Long, 2*blockBytes, 1<<40), Default: "134217728",
-		Meaning:    "memory for the newest records; producers wait while partition logs lack half of that",
+		Meaning:    "memory for the newest records; producers wait while half of it is not yet written to partition logs",
 		Simulation: []string{"1048576", "4194304", "67108864"},
 	},
 	{
 		Name: "arena.chunk.bytes", Rule: blockAligned(Int, blockBytes, 64*mib), Default: "8388608",
-		Meaning:    "the unit in which that memory is taken; at most half of arena.max.bytes",
+		Meaning:    "the allocation unit of arena.max.bytes; at most half of it",
 		Simulation: []string{"65536", "1048576"},
 	},
 	{
 		Name: "large.append.bytes", Rule: atLeast(Int, 0), Default: "65536",
-		Meaning:    "appends of so many bytes go to partition logs first, and are written once instead of twice; with durability=fsync while the disk is busy; 0: none do",
+		Meaning:    "appends of at least this size go directly to partition logs, and are written once instead of twice; with durability=fsync, only while the disk is busy; 0: disabled",
 		Simulation: []string{"0", "1", "2000", "65536"},
 	},
 }

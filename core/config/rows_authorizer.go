@@ -4,18 +4,18 @@ package config
 var authorizerRows = []Row{
 	{
 		Name: authorizerConfig, Rule: Rule{Type: String}, Default: "",
-		Meaning: "what decides who may do what: " + StandardAuthorizer + " goes by ACLs; not set: everybody may do everything",
+		Meaning: "the authorizer: " + StandardAuthorizer + " enforces ACLs; not set: everything is allowed",
 	},
 	{
 		Name: "authorizer.trial", Rule: Rule{Type: Bool}, Default: "false",
-		Meaning: "ACLs refuse nothing yet: the log says what they would",
+		Meaning: "dry run: ACLs are not enforced, and would-be denials are logged",
 	},
 	{
 		Name: superUsersConfig, Rule: Rule{Type: String}, Default: "",
-		Meaning: "who may do everything, whatever ACLs say: TYPE:NAME with semicolons between, as User:admin;User:broker",
+		Meaning: "principals that bypass all ACLs, as TYPE:NAME separated by semicolons, such as User:admin;User:broker",
 	},
 	{
 		Name: "allow.everyone.if.no.acl.found", Rule: Rule{Type: Bool}, Default: "false",
-		Meaning: "everybody may do everything to what no ACL names; the first ACL that names it shuts out all others",
+		Meaning: "whether a resource without any ACL is open to all; the first ACL for it denies all other principals",
 	},
 }

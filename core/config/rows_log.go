@@ -9,107 +9,107 @@ package config
 var logRows = []Row{
 	{
 		Name: "log.segment.bytes", Rule: atLeast(Int, mib), Default: "1073741824",
-		Meaning: "a segment that would grow beyond this is closed first",
+		Meaning: "maximum segment size; a segment is rolled before it would exceed this",
 	},
 	{
 		Name: "internal.log.segment.bytes", Rule: atLeast(Int, 1), Default: "",
-		Meaning:    "for tests: takes the place of log.segment.bytes, and may be smaller",
+		Meaning:    "for tests: overrides log.segment.bytes, and may be below its minimum",
 		Simulation: []string{"4096", "16384", "65536", "1073741824"},
 	},
 	{
 		Name: "log.roll.ms", Rule: atLeast(Duration, 1), Default: "",
-		Meaning:    "a segment that is older, by the times of its records, is closed; not set: log.roll.hours",
+		Meaning:    "maximum age of a segment, by record timestamps, before it is rolled; not set: log.roll.hours",
 		Simulation: []string{"1000", "10000", "604800000"},
 	},
 	{
 		Name: "log.roll.hours", Rule: atLeast(Int, 1), Default: "168",
-		Meaning: "the same in hours",
+		Meaning: "log.roll.ms in hours",
 	},
 	{
 		Name: "log.roll.jitter.ms", Rule: atLeast(Duration, 0), Default: "",
-		Meaning:    "up to so much is taken off log.roll.ms, so that not all logs roll at once; not set: log.roll.jitter.hours",
+		Meaning:    "maximum jitter subtracted from log.roll.ms, so that logs do not all roll at once; not set: log.roll.jitter.hours",
 		Simulation: []string{"0", "500"},
 	},
 	{
 		Name: "log.roll.jitter.hours", Rule: atLeast(Int, 0), Default: "0",
-		Meaning: "the same in hours",
+		Meaning: "log.roll.jitter.ms in hours",
 	},
 	{
 		Name: "log.index.interval.bytes", Rule: atLeast(Int, 0), Default: "4096",
-		Meaning:    "after so many bytes of a log its indexes get another entry",
+		Meaning:    "log bytes between index entries",
 		Simulation: []string{"0", "1000", "4096"},
 	},
 	{
 		Name: "log.index.size.max.bytes", Rule: atLeast(Int, 4), Default: "10485760",
-		Meaning:    "a segment whose index would outgrow this is closed first",
+		Meaning:    "maximum index size; a segment is rolled before its index would exceed this",
 		Simulation: []string{"96", "10485760"},
 	},
 	{
 		Name: "log.cleanup.policy", Rule: listOf("compact", "delete"), Default: "delete",
-		Meaning: "delete: old segments are removed; compact: of each key the newest record stays, and every record needs one; both: both",
+		Meaning: "delete: remove old segments; compact: keep the newest record of each key, and require keys; the two can be combined",
 	},
 	{
 		Name: "log.retention.ms", Rule: between(Duration, -1<<63, longMax), Default: "",
-		Meaning:    "a segment whose newest record is older goes; -1: never; not set: log.retention.minutes",
+		Meaning:    "a segment is deleted once its newest record is older than this; -1: no limit; not set: log.retention.minutes",
 		Simulation: []string{"3000", "15000", "604800000", "604800000"},
 	},
 	{
 		Name: "log.retention.minutes", Rule: between(Int, -1<<31, intMax), Default: "",
-		Meaning: "the same in minutes; not set: log.retention.hours",
+		Meaning: "log.retention.ms in minutes; not set: log.retention.hours",
 	},
 	{
 		Name: "log.retention.hours", Rule: between(Int, -1<<31, intMax), Default: "168",
-		Meaning: "the same in hours",
+		Meaning: "log.retention.ms in hours",
 	},
 	{
 		Name: "log.retention.bytes", Rule: between(Long, -1<<63, longMax), Default: "-1",
-		Meaning:    "the oldest segments of a longer log go; -1: no bound",
+		Meaning:    "a log's oldest segments are deleted when it exceeds this size; -1: no limit",
 		Simulation: []string{"-1", "-1", "32768", "262144"},
 	},
 	{
 		Name: "log.retention.check.interval.ms", Rule: atLeast(Duration, 1), Default: "300000",
-		Meaning:    "how often logs are looked through for segments that may go",
+		Meaning:    "interval between retention checks",
 		Simulation: []string{"200", "2000", "300000"},
 	},
 	{
 		Name: "log.initial.task.delay.ms", Rule: atLeast(Duration, 0), Default: "30000",
-		Meaning: "how long after the start they are first looked through, if the interval is not shorter",
+		Meaning: "delay of the first retention check after startup, unless the check interval is shorter",
 	},
 	{
 		Name: "log.message.timestamp.type", Rule: oneOf("CreateTime", "LogAppendTime"), Default: "CreateTime",
-		Meaning: "the time that records carry: the producer's (CreateTime), or the broker's when it stores them (LogAppendTime)",
+		Meaning: "which timestamp records carry: the producer's (CreateTime), or the broker's at append (LogAppendTime)",
 	},
 	{
 		Name: "log.message.timestamp.before.max.ms", Rule: atLeast(Duration, 0), Default: longMaxText,
-		Meaning: "a record with a CreateTime further in the past is refused",
+		Meaning: "a record whose CreateTime is further in the past than this is rejected",
 	},
 	{
 		Name: "log.message.timestamp.after.max.ms", Rule: atLeast(Duration, 0), Default: "3600000",
-		Meaning: "a record with a CreateTime further in the future is refused",
+		Meaning: "a record whose CreateTime is further in the future than this is rejected",
 	},
 	{
 		Name: "log.segment.delete.delay.ms", Rule: atLeast(Duration, 0), Default: "60000",
-		Meaning:    "how long a removed segment's files stay",
+		Meaning:    "delay before a deleted segment's files are removed",
 		Simulation: []string{"0", "1000", "60000"},
 	},
 	{
 		Name: "producer.id.expiration.ms", Rule: between(Duration, 1, intMax), Default: "86400000", Dynamic: true,
-		Meaning:    "an idempotent producer is forgotten so long after its last record",
+		Meaning:    "how long an idempotent producer's state is retained after its last record",
 		Simulation: []string{"20000", "86400000"},
 	},
 	{
 		Name: "producer.id.expiration.check.interval.ms", Rule: between(Duration, 1, intMax), Default: "600000",
-		Meaning:    "how often logs are looked through for such producers",
+		Meaning:    "interval between checks for expired producer IDs",
 		Simulation: []string{"1000", "600000"},
 	},
 	{
 		Name: "scrub.bytes.per.second", Rule: atLeast(Long, 0), Default: "10485760",
-		Meaning:    "how fast stored bytes are read again in the background to find damage; 0: not at all",
+		Meaning:    "the rate of the background scrub that detects corruption; 0: disabled",
 		Simulation: []string{"0", "1048576"},
 	},
 	{
 		Name: "open.files.max", Rule: atLeast(Int, 16), Default: "1024",
-		Meaning:    "how many files of logs are open at once; fewer where the process may not have so many",
+		Meaning:    "maximum number of open log files; lowered if the process's file descriptor limit requires it",
 		Simulation: []string{"16", "1024"},
 	},
 }

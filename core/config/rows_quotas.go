@@ -4,22 +4,22 @@ package config
 var quotaRows = []Row{
 	{
 		Name: "quota.window.num", Rule: atLeast(Int, 1), Default: "11",
-		Meaning:    "over how many windows a client's rate is an average, with the present one: what it does not use in them it may use later",
+		Meaning:    "number of windows, including the current one, over which a client's rate is averaged; unused quota in them allows a later burst",
 		Simulation: []string{"2", "11"},
 	},
 	{
 		Name: "quota.window.size.seconds", Rule: atLeast(Int, 1), Default: "1",
-		Meaning:    "how long one of these windows is",
+		Meaning:    "length of one quota window",
 		Simulation: []string{"1", "2"},
 	},
 	{
 		Name: "controller.quota.window.num", Rule: atLeast(Int, 1), Default: "11",
-		Meaning:    "the same for partitions that a client makes and deletes",
+		Meaning:    "number of windows for the quota on partition creations and deletions",
 		Simulation: []string{"1", "11"},
 	},
 	{
 		Name: "controller.quota.window.size.seconds", Rule: atLeast(Int, 1), Default: "1",
-		Meaning:    "how long one of those windows is",
+		Meaning:    "length of one window of the quota on partition creations and deletions",
 		Simulation: []string{"1", "2"},
 	},
 }

@@ -9,23 +9,23 @@ var (
 var saslRows = []Row{
 	{
 		Name: "sasl.enabled.mechanisms", Rule: Rule{Type: List}, Default: "SCRAM-SHA-256,SCRAM-SHA-512", PerListener: true,
-		Meaning: "how clients may log in on listeners with SASL: SCRAM-SHA-256, SCRAM-SHA-512, PLAIN, OAUTHBEARER",
+		Meaning: "the mechanisms that SASL listeners accept: SCRAM-SHA-256, SCRAM-SHA-512, PLAIN, OAUTHBEARER",
 	},
 	{
 		Name: "sasl.mechanism.inter.broker.protocol", Rule: Rule{Type: String}, Default: "SCRAM-SHA-256",
-		Meaning: "how brokers log in to each other, where their listener has SASL",
+		Meaning: "the SASL mechanism between brokers, if their listener uses SASL",
 	},
 	{
 		Name: "sasl.mechanism.controller.protocol", Rule: Rule{Type: String}, Default: "SCRAM-SHA-256",
-		Meaning: "how nodes log in to controllers, where their listener has SASL",
+		Meaning: "the SASL mechanism for connections to controllers, if their listener uses SASL",
 	},
 	{
 		Name: "admin.password", Rule: Rule{Type: Password}, Default: "",
-		Meaning: "the password of user admin, who may do everything, and by whom nodes know each other; not set: there is no such user",
+		Meaning: "the password of the super user admin, as which nodes also authenticate to each other; not set: the user does not exist",
 	},
 	{
 		Name: "admin.password.file", Rule: Rule{Type: String}, Default: "",
-		Meaning: "the file whose first line is that password",
+		Meaning: "a file whose first line is admin.password",
 	},
 	{
 		Name: JAASFileConfig, Rule: Rule{Type: String}, Default: "",
@@ -37,15 +37,15 @@ var saslRows = []Row{
 	},
 	{
 		Name: "connections.max.reauth.ms", Rule: atLeast(Duration, 0), Default: "0", PerListener: true, Mechanisms: allMechanisms,
-		Meaning: "how long a login holds before the client has to log in anew; 0: as long as the connection",
+		Meaning: "how long a SASL session lasts before the client must reauthenticate; 0: no limit",
 	},
 	{
 		Name: "connection.failed.authentication.delay.ms", Rule: between(Duration, 0, intMax), Default: "100",
-		Meaning: "how long a client waits for the answer that its login has failed",
+		Meaning: "delay before the response to a failed authentication",
 	},
 	{
 		Name: "sasl.server.max.receive.size", Rule: atLeast(Int, 1*kib), Default: "524288", PerListener: true,
-		Meaning: "the longest request of a client that has not logged in",
+		Meaning: "maximum request size before authentication",
 	},
 	{
 		Name: jwksURLConfig, Rule: Rule{Type: String}, Default: "", PerListener: true, Mechanisms: oauthOnly,
@@ -57,18 +57,18 @@ var saslRows = []Row{
 	},
 	{
 		Name: audienceConfig, Rule: Rule{Type: List}, Default: "", PerListener: true, Mechanisms: oauthOnly,
-		Meaning: "for whom tokens are: each names one of these words in its claim aud",
+		Meaning: "the expected audiences: a token's aud claim must contain one of them",
 	},
 	{
 		Name: issuerConfig, Rule: Rule{Type: String}, Default: "", PerListener: true, Mechanisms: oauthOnly,
-		Meaning: "who makes the tokens: each names it in its claim iss",
+		Meaning: "the expected issuer: a token's iss claim must equal it",
 	},
 	{
 		Name: "sasl.oauthbearer.sub.claim.name", Rule: Rule{Type: String}, Default: "sub", PerListener: true, Mechanisms: oauthOnly,
-		Meaning: "the claim of a token that names the user",
+		Meaning: "the token claim that contains the user name",
 	},
 	{
 		Name: "sasl.oauthbearer.clock.skew.seconds", Rule: between(Int, 0, 3600), Default: "30", PerListener: true, Mechanisms: oauthOnly,
-		Meaning: "how far the clocks of this machine and of those who make tokens may differ",
+		Meaning: "allowed clock skew between this machine and the token issuer",
 	},
 }

@@ -4,51 +4,51 @@ package config
 var tlsRows = []Row{
 	{
 		Name: "ssl.keystore.location", Rule: Rule{Type: String}, Default: "", PerListener: true, Dynamic: true,
-		Meaning: "the file with this broker's private key and its certificates: PEM, PKCS12 or JKS, whatever it is called",
+		Meaning: "the key store with this broker's private key and certificate chain: PEM, PKCS12 or JKS, regardless of the file name",
 	},
 	{
 		Name: "ssl.keystore.type", Rule: Rule{Type: String}, Default: "JKS", PerListener: true, Dynamic: true,
-		Meaning: "not needed: the first bytes of the file tell what it is",
+		Meaning: "not needed: the format is detected from the file's content",
 	},
 	{
 		Name: "ssl.keystore.password", Rule: Rule{Type: Password}, Default: "", PerListener: true, Dynamic: true,
-		Meaning: "the password of that file",
+		Meaning: "the key store's password",
 	},
 	{
 		Name: "ssl.key.password", Rule: Rule{Type: Password}, Default: "", PerListener: true, Dynamic: true,
-		Meaning: "the password of the private key in it; not set: the file's",
+		Meaning: "the private key's password; not set: the key store's password",
 	},
 	{
 		Name: "ssl.keystore.key", Rule: Rule{Type: Password}, Default: "", PerListener: true, Dynamic: true,
-		Meaning: "the private key itself, as PEM, instead of a file",
+		Meaning: "the private key as inline PEM, instead of a key store file",
 	},
 	{
 		Name: "ssl.keystore.certificate.chain", Rule: Rule{Type: Password}, Default: "", PerListener: true, Dynamic: true,
-		Meaning: "this broker's certificate itself, as PEM, and those that lead from it to an authority",
+		Meaning: "this broker's certificate chain as inline PEM",
 	},
 	{
 		Name: "ssl.truststore.location", Rule: Rule{Type: String}, Default: "", PerListener: true, Dynamic: true,
-		Meaning: "the file with certificates of the authorities that vouch for clients and other brokers: PEM, PKCS12 or JKS",
+		Meaning: "the trust store with the CAs that sign the certificates of clients and other brokers: PEM, PKCS12 or JKS",
 	},
 	{
 		Name: "ssl.truststore.type", Rule: Rule{Type: String}, Default: "JKS", PerListener: true, Dynamic: true,
-		Meaning: "not needed: the first bytes of the file tell what it is",
+		Meaning: "not needed: the format is detected from the file's content",
 	},
 	{
 		Name: "ssl.truststore.password", Rule: Rule{Type: Password}, Default: "", PerListener: true, Dynamic: true,
-		Meaning: "the password of that file",
+		Meaning: "the trust store's password",
 	},
 	{
 		Name: "ssl.truststore.certificates", Rule: Rule{Type: Password}, Default: "", PerListener: true, Dynamic: true,
-		Meaning: "these certificates themselves, as PEM, instead of a file",
+		Meaning: "the trusted CA certificates as inline PEM, instead of a trust store file",
 	},
 	{
 		Name: "ssl.client.auth", Rule: oneOf("none", "requested", "required"), Default: "none", PerListener: true, Dynamic: true,
-		Meaning: "whether clients show a certificate; one that is shown must be vouched for",
+		Meaning: "whether clients present a certificate; one that is presented must be signed by a trusted CA",
 	},
 	{
 		Name: "ssl.enabled.protocols", Rule: Rule{Type: List}, Default: "TLSv1.2,TLSv1.3", PerListener: true, Dynamic: true,
-		Meaning: "the versions of TLS that are spoken",
+		Meaning: "the enabled TLS versions",
 	},
 	{
 		Name: "ssl.cipher.suites", Rule: Rule{Type: List}, Default: "", PerListener: true, Dynamic: true,
@@ -56,10 +56,10 @@ var tlsRows = []Row{
 	},
 	{
 		Name: "ssl.endpoint.identification.algorithm", Rule: Rule{Type: String}, Default: "https", PerListener: true, Dynamic: true,
-		Meaning: "https: another broker's certificate must name the host that was dialled; empty: any name will do",
+		Meaning: "https: verify that another broker's certificate covers its host name; empty: skip host name verification",
 	},
 	{
 		Name: "ssl.principal.mapping.rules", Rule: Rule{Type: String}, Default: "DEFAULT", PerListener: true,
-		Meaning: "what a client is called that shows a certificate, by the certificate's subject: Kafka's rules; DEFAULT: the whole subject",
+		Meaning: "Kafka's rules for mapping a client certificate's subject to a principal; DEFAULT: the whole subject",
 	},
 }

@@ -33,16 +33,16 @@ var topicTable = []TopicRow{
 	},
 	{
 		Name: "flush.messages", Rule: atLeast(Long, 1), Default: longMaxText,
-		About: "a sync after so many records; durability decides when there is one",
+		About: "number of records between syncs; the durability config controls syncing instead",
 	},
 	{
 		Name: "flush.ms", Rule: atLeast(Duration, 0), Default: longMaxText,
-		About: "a sync after so long; durability decides when there is one",
+		About: "time between syncs; the durability config controls syncing instead",
 	},
 	{
 		Name: "follower.replication.throttled.replicas", Rule: listOf(), Default: "",
 		Effect: true,
-		About:  "replicas that copy no faster than follower.replication.throttled.rate until they are in sync: PARTITION:BROKER, or * for all",
+		About:  "followers that are limited to follower.replication.throttled.rate until they are in sync: PARTITION:BROKER, or * for all",
 	},
 	{
 		Name: "index.interval.bytes", Rule: atLeast(Int, 0), Default: "4096", Broker: synonymOf("log.index.interval.bytes"),
@@ -51,20 +51,20 @@ var topicTable = []TopicRow{
 	{
 		Name: "internal.segment.bytes", Rule: atLeast(Int, 1), Default: "", Broker: synonymOf("internal.log.segment.bytes"),
 		Effect: true,
-		About:  "for tests: takes the place of segment.bytes, and may be smaller",
+		About:  "for tests: overrides segment.bytes, and may be below its minimum",
 	},
 	{
 		Name: "leader.replication.throttled.replicas", Rule: listOf(), Default: "",
 		Effect: true,
-		About:  "leaders from which replicas that are not in sync copy no faster than leader.replication.throttled.rate: PARTITION:BROKER, or * for all",
+		About:  "leaders that serve out-of-sync replicas at no more than leader.replication.throttled.rate: PARTITION:BROKER, or * for all",
 	},
 	{
 		Name: "local.retention.bytes", Rule: atLeast(Long, -2), Default: "-2",
-		About: "as retention.bytes, for what is also in remote storage; -2: the same",
+		About: "retention.bytes for the local copy of tiered data; -2: same as retention.bytes",
 	},
 	{
 		Name: "local.retention.ms", Rule: atLeast(Duration, -2), Default: "-2",
-		About: "as retention.ms, for what is also in remote storage; -2: the same",
+		About: "retention.ms for the local copy of tiered data; -2: same as retention.ms",
 	},
 	{
 		Name: "max.compaction.lag.ms", Rule: atLeast(Duration, 1), Default: longMaxText,
@@ -98,19 +98,19 @@ var topicTable = []TopicRow{
 	},
 	{
 		Name: "preallocate", Rule: Rule{Type: Bool}, Default: "false",
-		About: "files of segments are made at their full size",
+		About: "whether segment files are preallocated",
 	},
 	{
 		Name: "remote.log.copy.disable", Rule: Rule{Type: Bool}, Default: "false",
-		About: "segments are not copied to remote storage any more",
+		About: "stops copying segments to remote storage",
 	},
 	{
 		Name: "remote.log.delete.on.disable", Rule: Rule{Type: Bool}, Default: "false",
-		About: "what is in remote storage is deleted when that is switched off",
+		About: "whether remote data is deleted when tiered storage is disabled",
 	},
 	{
 		Name: "remote.storage.enable", Rule: Rule{Type: Bool}, Default: "false",
-		About: "segments are copied to remote storage",
+		About: "whether segments are copied to remote storage",
 	},
 	{
 		Name: "retention.bytes", Rule: between(Long, -1<<63, longMax), Default: "-1", Broker: synonymOf("log.retention.bytes"),
@@ -120,7 +120,7 @@ var topicTable = []TopicRow{
 		Name: "retention.ms", Rule: atLeast(Duration, -1), Default: "604800000", Effect: true, Broker: []Synonym{
 			{"log.retention.ms", 1}, {"log.retention.minutes", msPerMinute}, {"log.retention.hours", msPerHour},
 		},
-		About: "a segment whose newest record is older goes; -1: never",
+		About: "a segment is deleted once its newest record is older than this; -1: no limit",
 	},
 	{
 		Name: "segment.bytes", Rule: atLeast(Int, mib), Default: "1073741824", Broker: synonymOf("log.segment.bytes"),
@@ -133,12 +133,12 @@ var topicTable = []TopicRow{
 	{
 		Name: "segment.jitter.ms", Rule: atLeast(Duration, 0), Default: "0", Effect: true,
 		Broker: []Synonym{{"log.roll.jitter.ms", 1}, {"log.roll.jitter.hours", msPerHour}},
-		About:  "up to so much is taken off segment.ms, so that not all logs roll at once",
+		About:  "maximum jitter subtracted from segment.ms, so that logs do not all roll at once",
 	},
 	{
 		Name: "segment.ms", Rule: atLeast(Duration, 1), Default: "604800000", Effect: true,
 		Broker: []Synonym{{"log.roll.ms", 1}, {"log.roll.hours", msPerHour}},
-		About:  "a segment that is older, by the times of its records, is closed",
+		About:  "maximum age of a segment, by record timestamps, before it is rolled",
 	},
 	{
 		Name: "unclean.leader.election.enable", Rule: Rule{Type: Bool}, Default: "false", Broker: synonymOf("unclean.leader.election.enable"),

@@ -4,34 +4,34 @@ package config
 var transactionRows = []Row{
 	{
 		Name: "transaction.max.timeout.ms", Rule: atLeast(Duration, 1), Default: "900000",
-		Meaning: "the longest time that a producer may ask for to end a transaction in",
+		Meaning: "maximum transaction timeout that a producer may request",
 	},
 	{
 		Name: "transactional.id.expiration.ms", Rule: atLeast(Duration, 1), Default: "604800000",
-		Meaning: "a transactional id that nobody uses is forgotten after so long",
+		Meaning: "how long an unused transactional ID is retained",
 	},
 	{
 		Name: "transaction.remove.expired.transaction.cleanup.interval.ms", Rule: atLeast(Duration, 1), Default: "3600000",
-		Meaning: "how often coordinators delete expired transactional ids",
+		Meaning: "interval between deletions of expired transactional IDs",
 	},
 	{
 		Name: "transaction.partition.verification.enable", Rule: Rule{Type: Bool}, Default: "true", Dynamic: true,
-		Meaning: "whether a partition asks the coordinator before it takes the first batch of an older client's transaction",
+		Meaning: "whether a leader verifies with the coordinator that a partition is in an older client's transaction before it accepts the first batch",
 	},
 	{
 		Name: "transaction.state.log.num.partitions", Rule: atLeast(Int, 1), Default: "50",
-		Meaning: "partitions of __transaction_state, when it is made",
+		Meaning: "partition count of __transaction_state at creation",
 	},
 	{
 		Name: "transaction.state.log.replication.factor", Rule: between(Int, 1, 1<<15-1), Default: "",
-		Meaning: "replicas of __transaction_state, when it is made; not set: 3, or as many as there are brokers",
+		Meaning: "replication factor of __transaction_state at creation; not set: 3, or the number of brokers if lower",
 	},
 	{
 		Name: "transaction.state.log.min.isr", Rule: atLeast(Int, 1), Default: "2",
-		Meaning: "min.insync.replicas of __transaction_state, when it is made; it gets no more than it has replicas",
+		Meaning: "min.insync.replicas of __transaction_state at creation, capped at its replication factor",
 	},
 	{
 		Name: "transaction.state.log.segment.bytes", Rule: atLeast(Int, mib), Default: "104857600",
-		Meaning: "segment.bytes of __transaction_state, when it is made",
+		Meaning: "segment.bytes of __transaction_state at creation",
 	},
 }

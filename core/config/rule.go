@@ -84,7 +84,7 @@ func (r Rule) parse(text string) (value, error) {
 		v.number, err = parseBool(text)
 	case Enum:
 		if !slices.Contains(r.Values, text) {
-			err = fmt.Errorf("is none of %s", strings.Join(r.Values, ", "))
+			err = fmt.Errorf("is not one of %s", strings.Join(r.Values, ", "))
 		}
 	case List:
 		v.list, err = r.parseList(text)
@@ -103,17 +103,17 @@ func (r Rule) parseNumber(text string) (int64, error) {
 	n, err := strconv.ParseInt(text, 10, 64)
 	switch {
 	case errors.Is(err, strconv.ErrRange):
-		return 0, fmt.Errorf("is out of bounds: take %d to %d", r.Min, r.Max)
+		return 0, fmt.Errorf("is out of range: use %d to %d", r.Min, r.Max)
 	case err != nil && r.Type == Duration:
-		return 0, errors.New("is no whole number of milliseconds; write digits only")
+		return 0, errors.New("is not an integer number of milliseconds; use digits only")
 	case err != nil:
-		return 0, errors.New("is no whole number; write digits only")
+		return 0, errors.New("is not an integer; use digits only")
 	case n < r.Min && r.Max >= intMax:
-		return 0, fmt.Errorf("is too small: take %d or more", r.Min)
+		return 0, fmt.Errorf("is too small: use %d or more", r.Min)
 	case n < r.Min || n > r.Max:
-		return 0, fmt.Errorf("is out of bounds: take %d to %d", r.Min, r.Max)
+		return 0, fmt.Errorf("is out of range: use %d to %d", r.Min, r.Max)
 	case r.Multiple > 0 && n%r.Multiple != 0:
-		return 0, fmt.Errorf("is no multiple of %d; the nearest below is %d", r.Multiple, n-n%r.Multiple)
+		return 0, fmt.Errorf("is not a multiple of %d; the next lower one is %d", r.Multiple, n-n%r.Multiple)
 	}
 	return n, nil
 }
@@ -137,9 +137,9 @@ func (r Rule) parseList(text string) ([]string, error) {
 		words[i] = strings.TrimSpace(word)
 		switch {
 		case words[i] == "":
-			return nil, errors.New("has an empty word between its commas")
+			return nil, errors.New("has an empty list element")
 		case r.Values != nil && !slices.Contains(r.Values, words[i]):
-			return nil, fmt.Errorf("holds %q, which is none of %s", words[i], strings.Join(r.Values, ", "))
+			return nil, fmt.Errorf("contains %q, which is not one of %s", words[i], strings.Join(r.Values, ", "))
 		}
 	}
 	return words, nil
@@ -152,9 +152,9 @@ func checkRatio(text string) error {
 	zeros := func(s string) bool { return strings.Trim(s, "0") == "" }
 	switch {
 	case whole+fraction == "" || !digits(whole) || !digits(fraction):
-		return errors.New("is no decimal fraction; write it as 0.5")
+		return errors.New("is not a decimal fraction, such as 0.5")
 	case zeros(whole), strings.TrimLeft(whole, "0") == "1" && zeros(fraction):
 		return nil
 	}
-	return errors.New("is out of bounds: take 0 to 1")
+	return errors.New("is out of range: use 0 to 1")
 }

@@ -24,7 +24,7 @@ func (r Rule) ValidValues() string {
 		if len(r.Values) > 0 {
 			return "of " + strings.Join(r.Values, ", ")
 		}
-		return "words with commas between"
+		return "a comma-separated list"
 	case Ratio:
 		return "0 to 1"
 	case Amount:

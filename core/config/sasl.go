@@ -136,12 +136,12 @@ func (s *Settings) isCluster() bool {
 func (s *Settings) checkListenerSASL(l Listener) error {
 	mechanisms := s.Mechanisms(l.Name)
 	if len(mechanisms) == 0 {
-		return fmt.Errorf("listener %s asks who clients are, and sasl.enabled.mechanisms has no way to say it", l.Name)
+		return fmt.Errorf("listener %s uses SASL, but sasl.enabled.mechanisms is empty", l.Name)
 	}
 	var errs []error
 	for _, m := range mechanisms {
 		if loginModules[m] == "" {
-			errs = append(errs, fmt.Errorf("listener %s: there is no %s here; sasl.enabled.mechanisms takes SCRAM-SHA-256, SCRAM-SHA-512, PLAIN and OAUTHBEARER",
+			errs = append(errs, fmt.Errorf("listener %s: %s is not supported; sasl.enabled.mechanisms accepts SCRAM-SHA-256, SCRAM-SHA-512, PLAIN and OAUTHBEARER",
 				l.Name, printable(m)))
 		}
 		if m == oauthMechanism {
@@ -158,11 +158,11 @@ func (s *Settings) checkNodeCredentials(l Listener, mechanism string) error {
 	case login == nil:
 		return nil
 	case login.Mechanism == oauthMechanism:
-		return fmt.Errorf("%s: nodes know each other by a password, and tokens are for clients; take SCRAM-SHA-256, SCRAM-SHA-512 or PLAIN", s.describe(mechanism))
+		return fmt.Errorf("%s: nodes authenticate to each other with passwords, not tokens; use SCRAM-SHA-256, SCRAM-SHA-512 or PLAIN", s.describe(mechanism))
 	case loginModules[login.Mechanism] == "":
-		return fmt.Errorf("%s: there is no such mechanism here; take SCRAM-SHA-256, SCRAM-SHA-512 or PLAIN", s.describe(mechanism))
+		return fmt.Errorf("%s: unsupported mechanism; use SCRAM-SHA-256, SCRAM-SHA-512 or PLAIN", s.describe(mechanism))
 	case login.Password == "":
-		return fmt.Errorf("listener %s asks other nodes who they are, and nothing says who this one is: set admin.password.file alike on all nodes, or %s%s.%s%s",
+		return fmt.Errorf("listener %s requires nodes to authenticate, but this node has no credentials: set the same admin.password.file on all nodes, or %s%s.%s%s",
 			l.Name, listenerNamePrefix, strings.ToLower(l.Name), strings.ToLower(login.Mechanism), jaasSuffix)
 	}
 	return nil

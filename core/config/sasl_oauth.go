@@ -72,17 +72,17 @@ func (s *Settings) checkOAuth(listener string) error {
 	of := func(name string) string { return s.mechanismValue(listener, oauthMechanism, name).text }
 	needs := func(name, why string) {
 		if of(name) == "" {
-			errs = append(errs, fmt.Errorf("listener %s takes tokens (%s), and %s does not say %s", listener, oauthMechanism, name, why))
+			errs = append(errs, fmt.Errorf("listener %s enables %s, so %s must be set to %s", listener, oauthMechanism, name, why))
 		}
 	}
-	needs(jwksURLConfig, "who signs them; name their JWKS: https://HOST/PATH or file:/PATH")
-	needs(audienceConfig, "for whom they are")
-	needs(issuerConfig, "who makes them")
+	needs(jwksURLConfig, "the issuer's JWKS: https://HOST/PATH or file:/PATH")
+	needs(audienceConfig, "the audience of the tokens")
+	needs(issuerConfig, "the issuer of the tokens")
 	if url := of(jwksURLConfig); url != "" && !hasAnyPrefix(url, []string{"https://", "http://", fileScheme}) {
 		errs = append(errs, fmt.Errorf("listener %s: %s must be an https://, http:// or file: URL", listener, jwksURLConfig))
 	}
 	if of("sasl.oauthbearer.sub.claim.name") == "" {
-		errs = append(errs, errors.New("sasl.oauthbearer.sub.claim.name names no claim; leave it out to take sub"))
+		errs = append(errs, errors.New("sasl.oauthbearer.sub.claim.name is empty; remove it to use sub"))
 	}
 	return errors.Join(errs...)
 }
@@ -90,7 +90,7 @@ func (s *Settings) checkOAuth(listener string) error {
 // oauthLogin returns the credentials of a client whose token is in a file.
 func oauthLogin(url string) (*Login, error) {
 	if !strings.HasPrefix(url, fileScheme) {
-		return nil, fmt.Errorf("sasl.mechanism=%s needs sasl.oauthbearer.token.endpoint.url=file:/PATH, which names the file with the token; it says %q",
+		return nil, fmt.Errorf("sasl.mechanism=%s requires sasl.oauthbearer.token.endpoint.url=file:/PATH, the file with the token; got %q",
 			oauthMechanism, url)
 	}
 	return &Login{Mechanism: oauthMechanism, Token: url}, nil

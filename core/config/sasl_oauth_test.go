@@ -28,19 +28,19 @@ func TestKafkasSettingsOfTokensAreRead(t *testing.T) {
 		t.Errorf("%+v, %v", got, takes)
 	}
 	if _, takes := Defaults().OAuth(Defaults().Listeners()[0]); takes {
-		t.Error("tokens are taken by default")
+		t.Error("tokens are accepted by default")
 	}
 }
 
 // OAUTHBEARER requires a configured token issuer. Otherwise any client could forge a token.
 func TestTokensOfEverybodyAreRefused(t *testing.T) {
 	for change, want := range map[string]string{
-		"sasl.oauthbearer.jwks.endpoint.url=":                                  "does not say who signs them",
+		"sasl.oauthbearer.jwks.endpoint.url=":                                  "must be set to the issuer's JWKS",
 		"sasl.oauthbearer.jwks.endpoint.url=/etc/keys.json":                    "must be an https://",
 		"listener.name.clients.sasl.oauthbearer.jwks.endpoint.url=ftp://a/b":   "must be an https://",
-		"sasl.oauthbearer.expected.audience=":                                  "does not say for whom they are",
-		"sasl.oauthbearer.expected.issuer=":                                    "does not say who makes them",
-		"sasl.oauthbearer.sub.claim.name=":                                     "names no claim",
+		"sasl.oauthbearer.expected.audience=":                                  "must be set to the audience of the tokens",
+		"sasl.oauthbearer.expected.issuer=":                                    "must be set to the issuer of the tokens",
+		"sasl.oauthbearer.sub.claim.name=":                                     "sub.claim.name is empty",
 		"sasl.oauthbearer.jwt.validator.class=com.example.Mine":                "can't be loaded here",
 		"sasl.server.callback.handler.class=com.example.Mine":                  "can't be loaded here",
 		"listener.name.clients.oauthbearer.sasl.jaas.config=com.example.Mine;": "listener.name.clients.oauthbearer.sasl.jaas.config",
@@ -58,7 +58,7 @@ func TestNodesUseNoTokens(t *testing.T) {
 		"controller.listener.names=CONTROLLER", "listeners=SASL_SSL://a:9092,CONTROLLER://a:9093", "admin.password=secret",
 		"listener.security.protocol.map=SASL_SSL:SASL_SSL,CONTROLLER:SASL_SSL", "inter.broker.listener.name=SASL_SSL",
 		"sasl.mechanism.inter.broker.protocol=OAUTHBEARER"))
-	if err == nil || !strings.Contains(err.Error(), "tokens are for clients") {
+	if err == nil || !strings.Contains(err.Error(), "with passwords, not tokens") {
 		t.Error(err)
 	}
 }

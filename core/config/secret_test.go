@@ -35,17 +35,17 @@ func TestKafkasSettingsAreWhatKafkaSays(t *testing.T) {
 	forEachKafkaConfig(t, func(of, name, kind, when string) {
 		got := TypeOf(numbers[of], name)
 		if !strings.Contains(kafkaTypeNames[got], kind) || got == Unknown {
-			t.Errorf("%s %s is of type %s, and here %s", of, name, kind, got.Name())
+			t.Errorf("%s %s has type %s in Kafka, but %s here", of, name, kind, got.Name())
 		}
 		if row, ok := findIgnored(name); ok && of == "broker" {
 			known++
 			if words[row.updateMode] != when {
-				t.Errorf("%s is %s, and here %s", name, when, words[row.updateMode])
+				t.Errorf("%s is %s in Kafka, but %s here", name, when, words[row.updateMode])
 			}
 		}
 	})
 	if known != len(ignoredConfigs) {
-		t.Errorf("%d of %d settings are Kafka's", known, len(ignoredConfigs))
+		t.Errorf("only %d of %d ignored configs exist in Kafka", known, len(ignoredConfigs))
 	}
 }
 

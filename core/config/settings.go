@@ -93,14 +93,14 @@ func (s *Settings) All() []Setting {
 
 func (s *Settings) get(name string, types ...Type) value {
 	i := rowIndex(name)
-	assert.That(slices.Contains(types, brokerTable[i].Rule.Type), "a setting is asked for as what it is")
-	assert.That(!s.values[i].unset, "a setting that is asked for has a value")
+	assert.That(slices.Contains(types, brokerTable[i].Rule.Type), "a config must be read as its declared type")
+	assert.That(!s.values[i].unset, "a config that is read must have a value")
 	return s.values[i].value
 }
 
 func rowIndex(name string) int {
 	i := findRow(name)
-	assert.That(i >= 0, "a setting that is asked for stands in the table")
+	assert.That(i >= 0, "a config that is read must be in the table")
 	return i
 }
 

@@ -27,7 +27,7 @@ func TestProperties(t *testing.T) {
 		{`a=\t\n\r\f\u00e9\x\ y`, "1 a=\t\n\r\fé" + "x y"},
 		{"\uFEFFa=b", "1 a=b"},
 		{`a=\u00`, `f line 1: \u takes four hexadecimal digits`},
-		{"\n=b", `f line 2: no name before "="; write name=value`},
+		{"\n=b", `f line 2: missing name before "="; want name=value`},
 	} {
 		pairs, err := Properties("f", c.text)
 		var parts []string
@@ -72,8 +72,8 @@ func TestVariablesOfKafkasImagesAreWarnedOf(t *testing.T) {
 	for _, c := range []struct{ variables, want string }{
 		{"KAFKA_HOME=/opt KAFKA_OPTS=-x KAFKA_PORT=tcp://10.0.0.1:9092 BARNABAS_NODE_ID=1", ""},
 		{
-			"KAFKA_NUM_PARTITIONS=3 KAFKA_HOME=/opt KAFKA_BROKER_ID=1", "environment variables that are not read here: " +
-				"KAFKA_BROKER_ID, KAFKA_NUM_PARTITIONS; settings are called BARNABAS_... instead of KAFKA_...",
+			"KAFKA_NUM_PARTITIONS=3 KAFKA_HOME=/opt KAFKA_BROKER_ID=1", "ignored environment variables: " +
+				"KAFKA_BROKER_ID, KAFKA_NUM_PARTITIONS; use the prefix BARNABAS_... instead of KAFKA_...",
 		},
 	} {
 		if got := string(WarnKafkaVariables(strings.Fields(c.variables))); got != c.want {
@@ -123,7 +123,7 @@ super.users=User:admin
 		t.Fatal(err)
 	}
 	s, warnings, err := Parse(given)
-	want := "[settings of Kafka that have no effect here: " +
+	want := "[Kafka configs that have no effect here: " +
 		"zookeeper.connect, zookeeper.connection.timeout.ms, inter.broker.protocol.version]"
 	if err != nil || fmt.Sprint(warnings) != want || s.Int("node.id") != 3 {
 		t.Fatalf("%v %v", warnings, err)
@@ -133,8 +133,8 @@ super.users=User:admin
 // A legacy address config is an error: clients would not find a broker that listens elsewhere.
 func TestAFormerAddressIsNotPassedOver(t *testing.T) {
 	for _, c := range []struct{ text, want string }{
-		{"port=9093", "port (f line 1): there is no such setting any more; write listeners=PLAINTEXT://HOST:PORT"},
-		{"port=9093\nlisteners=PLAINTEXT://:9094", "unknown settings in f that have no effect: port"},
+		{"port=9093", "port (f line 1): this config was removed; use listeners=PLAINTEXT://HOST:PORT"},
+		{"port=9093\nlisteners=PLAINTEXT://:9094", "unknown configs in f that have no effect: port"},
 	} {
 		given, err := Properties("f", c.text)
 		if err != nil {
@@ -146,7 +146,7 @@ func TestAFormerAddressIsNotPassedOver(t *testing.T) {
 		}
 	}
 	if _, _, err := Parse(pairs("port=9093", "listeners=PLAINTEXT://:9094")); err == nil {
-		t.Error("an unknown name on the command line is passed over")
+		t.Error("an unknown config on the command line was ignored")
 	}
 }
 
@@ -164,8 +164,8 @@ odd\nname=1
 		t.Fatal(err)
 	}
 	s, warnings, err := Parse(given)
-	want := []Warning{"unknown settings in server.properties that have no effect: confluent.support.metrics.enable, my.reporter.interval, " +
-		`log.segmnet.bytes (line 6: is it log.segment.bytes?), "odd\nname"`}
+	want := []Warning{"unknown configs in server.properties that have no effect: confluent.support.metrics.enable, my.reporter.interval, " +
+		`log.segmnet.bytes (line 6: did you mean log.segment.bytes?), "odd\nname"`}
 	if err != nil || !slices.Equal(warnings, want) || s.Int("num.partitions") != 3 {
 		t.Errorf("%v\n got %q\nwant %q", err, warnings, want)
 	}

@@ -70,7 +70,7 @@ func findTopic(name string) int {
 // topicRowIndex returns the index of a topic config that must exist.
 func topicRowIndex(name string) int {
 	i := findTopic(name)
-	assert.That(i >= 0, "a topic's setting that is asked for stands in the table")
+	assert.That(i >= 0, "a topic config that is read must be in the table")
 	return i
 }
 
@@ -82,17 +82,17 @@ func ValidateTopicConfig(name, text string) error {
 		for i, r := range topicTable {
 			all[i] = r.Name
 		}
-		return fmt.Errorf("%s: there is no such topic setting; the nearest is %s", name, Nearest(name, all))
+		return fmt.Errorf("%s: unknown topic config; the nearest is %s", name, Nearest(name, all))
 	}
 	v, err := row.Rule.parse(text)
 	if err == nil && strings.HasSuffix(name, ".throttled.replicas") {
 		err = checkReplicas(v.list)
 	}
 	if err == nil && name == "remote.storage.enable" && v.number != 0 {
-		err = fmt.Errorf("is not possible: there is no tiered storage here")
+		err = fmt.Errorf("is not supported: tiered storage is not implemented")
 	}
 	if err == nil && name == "compression.gzip.level" && v.number == 0 {
-		err = fmt.Errorf("is no level of gzip: take 1 to 9, or -1 for its own default")
+		err = fmt.Errorf("is not a gzip level: use 1 to 9, or -1 for the default")
 	}
 	if err != nil {
 		return fmt.Errorf("%s=%s %w", name, v.text, err)
@@ -134,7 +134,7 @@ func checkReplicas(words []string) error {
 		partition, broker, _ := strings.Cut(word, ":")
 		for _, number := range []string{partition, broker} {
 			if _, err := atLeast(Int, 0).parse(number); err != nil {
-				return fmt.Errorf("holds %q; write PARTITION:BROKER, or * for all", word)
+				return fmt.Errorf("contains %q; want PARTITION:BROKER, or * for all", word)
 			}
 		}
 	}

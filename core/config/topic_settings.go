@@ -57,9 +57,9 @@ func (t TopicSettings) List(name string) []string { return slices.Clone(t.get(na
 
 func (t TopicSettings) get(name string, types ...Type) value {
 	row := topicTable[topicRowIndex(name)]
-	assert.That(slices.Contains(types, row.Rule.Type), "a setting is asked for as what it is")
+	assert.That(slices.Contains(types, row.Rule.Type), "a config must be read as its declared type")
 	found := t.effective(row)
-	assert.That(!found.unset, "a setting that is asked for has a value")
+	assert.That(!found.unset, "a config that is read must have a value")
 	return found.value
 }
 
@@ -77,7 +77,7 @@ func (t TopicSettings) effective(row TopicRow) entry {
 		return entry{unset: true}
 	}
 	v, err := row.Rule.parse(row.Default)
-	assert.That(err == nil, "a default obeys its own rule")
+	assert.That(err == nil, "a default must be a valid value")
 	return entry{value: v}
 }
 
@@ -90,7 +90,7 @@ func HasCrossConstraint(name string) bool { return slices.Contains(compactionLag
 // Check returns an error if the topic's effective configs conflict.
 func (t TopicSettings) Check() error {
 	if least, most := t.Milliseconds(compactionLagConfigs[0]), t.Milliseconds(compactionLagConfigs[1]); least > most {
-		return fmt.Errorf("%s=%d is more than %s=%d: no record could be compacted in time", compactionLagConfigs[0], least, compactionLagConfigs[1], most)
+		return fmt.Errorf("%s=%d is greater than %s=%d: no record could be compacted in time", compactionLagConfigs[0], least, compactionLagConfigs[1], most)
 	}
 	return nil
 }

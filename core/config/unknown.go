@@ -18,9 +18,9 @@ func isLegacyListenAddress(name string, given []Pair) bool {
 // unknownConfigError returns the error for an unknown config name.
 func unknownConfigError(p Pair) error {
 	if slices.Contains(legacyAddressConfigs, p.Name) {
-		return fmt.Errorf("%s (%v): there is no such setting any more; write listeners=PLAINTEXT://HOST:PORT", p.Name, p.Origin)
+		return fmt.Errorf("%s (%v): this config was removed; use listeners=PLAINTEXT://HOST:PORT", p.Name, p.Origin)
 	}
-	return fmt.Errorf("%s (%v): there is no such setting%s", p.Name, p.Origin, Hint(p.Name, knownNames()))
+	return fmt.Errorf("%s (%v): unknown config%s", p.Name, p.Origin, Hint(p.Name, knownNames()))
 }
 
 // warnUnknown lists the unknown configs from files in one line. Most belong to vendors or plugins.
@@ -35,14 +35,14 @@ func warnUnknown(pairs []Pair) []Warning {
 		seen = append(seen, p.Name)
 		word := printable(p.Name)
 		if nearest, found := Near(p.Name, knownNames()); found {
-			word += fmt.Sprintf(" (line %d: is it %s?)", p.Origin.Line, nearest)
+			word += fmt.Sprintf(" (line %d: did you mean %s?)", p.Origin.Line, nearest)
 		}
 		words = append(words, word)
 	}
 	if len(words) == 0 {
 		return nil
 	}
-	return []Warning{Warning("unknown settings in " + pairs[0].Origin.Name + " that have no effect: " + strings.Join(words, ", "))}
+	return []Warning{Warning("unknown configs in " + pairs[0].Origin.Name + " that have no effect: " + strings.Join(words, ", "))}
 }
 
 // printable quotes a name if necessary, since a properties file can put any character in one.

@@ -24,7 +24,7 @@ func (s *Settings) validate(jaasFile Pair) ([]Warning, error) {
 		}
 	}
 	if folders := s.List("log.dirs"); len(folders) != 1 {
-		errs = append(errs, fmt.Errorf("%s names %d folders: name one, several are not served yet",
+		errs = append(errs, fmt.Errorf("%s lists %d directories: only one is supported",
 			s.describe("log.dirs"), len(folders)))
 	}
 	errs = append(errs, s.readVoters(), s.checkAuthorizer())
@@ -58,7 +58,7 @@ func (s *Settings) checkRetention() error {
 		case s.values[i].number != 0:
 			return nil
 		default:
-			return fmt.Errorf("%s keeps no record at all: take 1 or more, or -1 to keep all", s.describe(synonym.Name))
+			return fmt.Errorf("%s would retain no records: use 1 or more, or -1 for no limit", s.describe(synonym.Name))
 		}
 	}
 	return nil

@@ -20,12 +20,12 @@ func (s *Settings) checkGroups() error {
 	for _, kind := range []string{"consumer", "share", "streams"} {
 		session, heartbeat := "group."+kind+".session.timeout.ms", "group."+kind+".heartbeat.interval.ms"
 		if s.Duration(heartbeat) >= s.Duration(session) {
-			errs = append(errs, fmt.Errorf("%s is not shorter than %s: members would be given up between two heartbeats",
+			errs = append(errs, fmt.Errorf("%s must be less than %s, or sessions would expire between heartbeats",
 				s.describe(heartbeat), s.describe(session)))
 		}
 	}
 	if len(s.List("group.consumer.assignors")) == 0 {
-		errs = append(errs, fmt.Errorf("%s names none: take uniform, range or both", s.describe("group.consumer.assignors")))
+		errs = append(errs, fmt.Errorf("%s is empty: use uniform, range or both", s.describe("group.consumer.assignors")))
 	}
 	return errors.Join(errs...)
 }

@@ -15,9 +15,9 @@ type sizeConstraint struct {
 // sizeConstraints are ordered so that lowering each small size in turn preserves the earlier
 // constraints.
 var sizeConstraints = []sizeConstraint{
-	{"journal.segment.bytes", "journal.max.bytes", 8, "some segments are written while others wait to be used again"},
-	{"journal.checkpoint.bytes", "journal.max.bytes", 4, "the journal goes on while a checkpoint makes room"},
-	{"message.max.bytes", "journal.max.bytes", 16, "a batch must fit into a segment with its commit, and eight of those into the journal"},
+	{"journal.segment.bytes", "journal.max.bytes", 8, "some segments are written while others wait to be recycled"},
+	{"journal.checkpoint.bytes", "journal.max.bytes", 4, "the journal keeps growing while a checkpoint frees space"},
+	{"message.max.bytes", "journal.max.bytes", 16, "a batch and its commit must fit into a segment, and eight segments into the journal"},
 	{"journal.commit.max.bytes", "journal.segment.bytes", 2, "a commit must fit into a segment"},
 	{"arena.chunk.bytes", "arena.max.bytes", 2, "one chunk is filled while another is written"},
 }
@@ -66,7 +66,7 @@ func (s *Settings) checkMessageSize(what string, given int64) error {
 	if coming <= int64(most) {
 		return nil
 	}
-	return fmt.Errorf("%s does not fit into the broker's journal (%s): take at most %d, or start the broker with journal.max.bytes=%d",
+	return fmt.Errorf("%s does not fit into the broker's journal (%s): use at most %d, or start the broker with journal.max.bytes=%d",
 		what, s.describe("journal.max.bytes"), most, s.journalBytesFor(int(coming)))
 }
 
@@ -84,7 +84,7 @@ func (s *Settings) checkSizeConstraint(b sizeConstraint) error {
 	if least <= most/b.ratio {
 		return nil
 	}
-	return fmt.Errorf("%s is more than %s of %s: %s; lower the one to %d or raise the other to %d at least",
+	return fmt.Errorf("%s is more than %s of %s: %s; lower the former to %d or raise the latter to at least %d",
 		s.describe(b.small), b.fractionName(), s.describe(b.large), b.reason, b.maxSmall(most), b.ratio*least)
 }
 

@@ -11,19 +11,19 @@ import (
 // covers the remaining cases: security configs that are ignored or overridden, for example a file's
 // listeners by --listen.
 
-const insecureNotice = "whoever reaches this broker can read, write and delete everything"
+const insecureNotice = "anyone who can reach this broker can read, write and delete everything"
 
 // warnInsecure lists the configs that would secure a Kafka broker but do not secure this one.
 func (s *Settings) warnInsecure(given []Pair, unread []string) []Warning {
 	var warnings []Warning
-	words, lacks := s.unusedSecureListeners(given), "there is neither TLS nor SASL, and "+insecureNotice
+	words, lacks := s.unusedSecureListeners(given), "neither TLS nor SASL is enabled, so "+insecureNotice
 	switch {
 	case s.hasTLS() && s.hasSASL():
-		lacks = "it is not among what TLS and SASL go by here"
+		lacks = "the TLS and SASL listeners do not use it"
 	case s.hasTLS():
 		lacks = "no listener uses SASL, and TLS does not depend on it"
 	case s.hasSASL():
-		lacks = "there is no TLS, and who is between clients and this broker reads what they say"
+		lacks = "TLS is not enabled, so anyone on the network path can read the traffic"
 	}
 	// one example is enough: the others are in the warning of ignored configs, or mean nothing
 	// alone
@@ -37,11 +37,11 @@ func (s *Settings) warnInsecure(given []Pair, unread []string) []Warning {
 	if len(words) == 0 {
 		return warnings
 	}
-	verb := "closes"
+	verb := "has"
 	if len(words) > 1 {
-		verb = "close"
+		verb = "have"
 	}
-	return append(warnings, Warning(fmt.Sprintf("%s %s nothing here: %s", strings.Join(words, ", "), verb, lacks)))
+	return append(warnings, Warning(fmt.Sprintf("%s %s no effect on security: %s", strings.Join(words, ", "), verb, lacks)))
 }
 
 // hasSASL reports whether any listener uses SASL.

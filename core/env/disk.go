@@ -114,18 +114,18 @@ type DiskDescription struct {
 var (
 	// ErrNotExist, ErrExist and ErrLocked concern a path. Nothing has changed, and the disk is
 	// healthy.
-	ErrNotExist = errors.New("no such file or folder")
-	ErrExist    = errors.New("the file exists")
-	ErrLocked   = errors.New("another process uses it")
+	ErrNotExist = errors.New("no such file or directory")
+	ErrExist    = errors.New("file exists")
+	ErrLocked   = errors.New("locked by another process")
 	// ErrNoSpace means that the device or a quota is full (ENOSPC, EDQUOT). A directory operation
 	// had no effect. A write may be partial and may have grown the file; repeating it is safe, and
 	// succeeds once there is space. Existing data can be read, overwritten in place and removed.
-	ErrNoSpace = errors.New("no space left on the device")
+	ErrNoSpace = errors.New("no space left on device")
 	// ErrReadOnly means that the file system is read-only (EROFS), often after an earlier failure
 	// that may have lost unsynced data. The operation had no effect, and retrying helps only after
 	// a repair and remount. Open fails too, because files are opened for writing; open files remain
 	// readable.
-	ErrReadOnly = errors.New("the file system is read-only")
+	ErrReadOnly = errors.New("read-only file system")
 	// ErrTooManyFiles means that the process or system is out of file descriptors (EMFILE, ENFILE).
 	// Open, List, SyncDir and Lock need one, and so may a file that switches between buffered and
 	// direct I/O. The operation had no effect, and may succeed once files are closed.

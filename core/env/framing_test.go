@@ -76,7 +76,7 @@ func TestSplitterCutsTheSameFramesWhateverTheChunks(t *testing.T) {
 			}
 		}
 		if s.Partial() {
-			t.Errorf("chunks of %d: something is left", chunk)
+			t.Errorf("chunks of %d: a partial frame remains", chunk)
 		}
 	}
 }
@@ -91,7 +91,7 @@ func TestSplitterRefusesLengthsOutOfBounds(t *testing.T) {
 	}
 	s := env.NewSplitter(100, &countingMemory{})
 	if got := splitFrames(t, &s, frameOf(payloadOf(100))); len(got) != 1 {
-		t.Error("a frame of just the bound is refused")
+		t.Error("a frame of exactly the maximum size was rejected")
 	}
 }
 
@@ -103,7 +103,7 @@ func TestSplitterTakesMemoryAsBytesArrive(t *testing.T) {
 	stream := frameOf(want)
 	splitFrames(t, &s, stream[:100])
 	if memory.largest > 1<<20 {
-		t.Errorf("took %d bytes for 96 that were sent", memory.largest)
+		t.Errorf("allocated %d bytes for 96 received", memory.largest)
 	}
 	var got [][]byte
 	for rest := stream[100:]; len(rest) > 0; {
@@ -115,7 +115,7 @@ func TestSplitterTakesMemoryAsBytesArrive(t *testing.T) {
 		t.Error("the frame differs after its memory grew")
 	}
 	if memory.out != 1 {
-		t.Errorf("%d pieces of memory are out, want the frame alone", memory.out)
+		t.Errorf("%d buffers are outstanding, want only the frame", memory.out)
 	}
 }
 
@@ -146,7 +146,7 @@ func TestSplitterGivesUnfinishedMemoryBack(t *testing.T) {
 	splitFrames(t, &s, frameOf(payloadOf(50))[:20])
 	s.Drop()
 	if memory.out != 0 || s.Partial() {
-		t.Errorf("%d pieces of memory are out after the end", memory.out)
+		t.Errorf("%d buffers are outstanding after the end", memory.out)
 	}
 }
 

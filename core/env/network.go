@@ -123,5 +123,5 @@ var (
 	ErrFrameLength  = errors.New("frame length out of bounds")
 	ErrAddressInUse = errors.New("address already in use")
 	ErrRefused      = errors.New("connection refused")
-	ErrNoResponse   = errors.New("no answer")
+	ErrNoResponse   = errors.New("no response")
 )

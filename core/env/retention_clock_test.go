@@ -21,13 +21,13 @@ func TestASetClockMakesNothingOld(t *testing.T) {
 	begun := wall
 	for i, set := range []time.Duration{0, 10 * year, 0, 0, 30 * time.Second, 0, -10 * year, 0, 2 * time.Hour, 0} {
 		if age := time.Duration(pass(set)-begun) * time.Millisecond; age > time.Duration(i+1)*time.Hour+time.Minute {
-			t.Errorf("after %d hours something is %v old", i+1, age)
+			t.Errorf("after %d hours the retention age is %v", i+1, age)
 		}
 	}
 	for range 10 {
 		pass(0)
 	}
 	if now := pass(0); now != wall {
-		t.Errorf("the clock has been right for long, and counts for %v less", time.Duration(wall-now)*time.Millisecond)
+		t.Errorf("the retention clock still lags the correct wall clock by %v", time.Duration(wall-now)*time.Millisecond)
 	}
 }

@@ -19,7 +19,7 @@ func TestHeapGivesTheLeastFirst(t *testing.T) {
 			if len(all) > 0 && rapid.Bool().Draw(t, "pop") {
 				least := slices.Min(all)
 				if h.First() != least || h.Pop() != least {
-					t.Fatalf("the least of %v was not first", all)
+					t.Fatalf("the minimum of %v was not first", all)
 				}
 				all = slices.Delete(all, slices.Index(all, least), slices.Index(all, least)+1)
 			} else {

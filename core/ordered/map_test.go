@@ -12,11 +12,11 @@ import (
 func TestTheZeroMapIsReady(t *testing.T) {
 	var m Map[string, int]
 	if _, ok := m.Get("a"); ok || m.Len() != 0 || m.At("a") != 0 || len(m.Keys()) != 0 {
-		t.Error("the zero map holds something")
+		t.Error("the zero map is not empty")
 	}
 	m.Delete("a")
 	for range m.All {
-		t.Error("the zero map is walked")
+		t.Error("the zero map yields an entry")
 	}
 	m.Set("b", 2)
 	m.Set("a", 1)

@@ -21,7 +21,7 @@ func TestQueueGivesInTheOrderItTook(t *testing.T) {
 				gone := rapid.IntRange(0, n).Draw(t, "removed")
 				i := slices.Index(want, gone)
 				if Remove(&q, gone) != (i >= 0) {
-					t.Fatalf("removed %d of %v, or not", gone, want)
+					t.Fatalf("Remove(%d) from %v returned the wrong result", gone, want)
 				}
 				if i >= 0 {
 					want = slices.Delete(want, i, i+1)

@@ -2,12 +2,12 @@
 
 package protocol
 
-// AbortTransactionRecord is the metadata record of id 25, versions 0 to 0.
+// AbortTransactionRecord is the metadata record with ID 25, versions 0 to 0.
 type AbortTransactionRecord struct {
 	Reason NullString // nullable, tag 0
 }
 
-// NewAbortTransactionRecord returns one with Kafka's defaults.
+// NewAbortTransactionRecord returns a value with Kafka's defaults.
 func NewAbortTransactionRecord() *AbortTransactionRecord {
 	m := new(AbortTransactionRecord)
 	m.Default()

@@ -2,7 +2,7 @@
 
 package protocol
 
-// AccessControlEntryRecord is the metadata record of id 18, versions 0 to 0.
+// AccessControlEntryRecord is the metadata record with ID 18, versions 0 to 0.
 type AccessControlEntryRecord struct {
 	Id             UUID
 	ResourceType   int8
@@ -14,7 +14,7 @@ type AccessControlEntryRecord struct {
 	PermissionType int8
 }
 
-// NewAccessControlEntryRecord returns one with Kafka's defaults.
+// NewAccessControlEntryRecord returns a value with Kafka's defaults.
 func NewAccessControlEntryRecord() *AccessControlEntryRecord {
 	m := new(AccessControlEntryRecord)
 	m.Default()

@@ -10,7 +10,7 @@ type AddOffsetsToTxnRequest struct {
 	GroupId         string
 }
 
-// NewAddOffsetsToTxnRequest returns one with Kafka's defaults.
+// NewAddOffsetsToTxnRequest returns a value with Kafka's defaults.
 func NewAddOffsetsToTxnRequest() *AddOffsetsToTxnRequest {
 	m := new(AddOffsetsToTxnRequest)
 	m.Default()

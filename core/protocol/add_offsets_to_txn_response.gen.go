@@ -8,7 +8,7 @@ type AddOffsetsToTxnResponse struct {
 	ErrorCode      Error
 }
 
-// NewAddOffsetsToTxnResponse returns one with Kafka's defaults.
+// NewAddOffsetsToTxnResponse returns a value with Kafka's defaults.
 func NewAddOffsetsToTxnResponse() *AddOffsetsToTxnResponse {
 	m := new(AddOffsetsToTxnResponse)
 	m.Default()

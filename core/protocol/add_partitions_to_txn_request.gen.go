@@ -11,7 +11,7 @@ type AddPartitionsToTxnRequest struct {
 	V3AndBelowTopics          []AddPartitionsToTxnTopic       // 0-3
 }
 
-// NewAddPartitionsToTxnRequest returns one with Kafka's defaults.
+// NewAddPartitionsToTxnRequest returns a value with Kafka's defaults.
 func NewAddPartitionsToTxnRequest() *AddPartitionsToTxnRequest {
 	m := new(AddPartitionsToTxnRequest)
 	m.Default()
@@ -84,7 +84,7 @@ func (m *AddPartitionsToTxnRequest) code(c *coder, version int16) {
 	c.noTags("AddPartitionsToTxnRequest")
 }
 
-// AddPartitionsToTxnTransaction is a part of [AddPartitionsToTxnRequest].
+// AddPartitionsToTxnTransaction is nested in [AddPartitionsToTxnRequest].
 type AddPartitionsToTxnTransaction struct {
 	TransactionalId string
 	ProducerId      int64
@@ -93,7 +93,7 @@ type AddPartitionsToTxnTransaction struct {
 	Topics          []AddPartitionsToTxnTopic
 }
 
-// NewAddPartitionsToTxnTransaction returns one with Kafka's defaults, which are Go's zeros.
+// NewAddPartitionsToTxnTransaction returns a value with Kafka's defaults, which are all zero.
 func NewAddPartitionsToTxnTransaction() (m AddPartitionsToTxnTransaction) { return m }
 
 func (m *AddPartitionsToTxnTransaction) code(c *coder, version int16) {
@@ -112,13 +112,13 @@ func (m *AddPartitionsToTxnTransaction) code(c *coder, version int16) {
 	c.noTags("AddPartitionsToTxnTransaction")
 }
 
-// AddPartitionsToTxnTopic is a part of [AddPartitionsToTxnRequest].
+// AddPartitionsToTxnTopic is nested in [AddPartitionsToTxnRequest].
 type AddPartitionsToTxnTopic struct {
 	Name       string
 	Partitions []int32
 }
 
-// NewAddPartitionsToTxnTopic returns one with Kafka's defaults, which are Go's zeros.
+// NewAddPartitionsToTxnTopic returns a value with Kafka's defaults, which are all zero.
 func NewAddPartitionsToTxnTopic() (m AddPartitionsToTxnTopic) { return m }
 
 func (m *AddPartitionsToTxnTopic) code(c *coder, _ int16) {
@@ -132,7 +132,7 @@ func (m *AddPartitionsToTxnTopic) code(c *coder, _ int16) {
 	c.noTags("AddPartitionsToTxnTopic")
 }
 
-// leastAddPartitionsToTxnTopic is its least encoded size.
+// leastAddPartitionsToTxnTopic returns the minimum encoded size.
 func leastAddPartitionsToTxnTopic(version int16) int {
 	if version >= 3 {
 		return 3

@@ -10,7 +10,7 @@ type AddPartitionsToTxnResponse struct {
 	ResultsByTopicV3AndBelow []AddPartitionsToTxnTopicResult // 0-3
 }
 
-// NewAddPartitionsToTxnResponse returns one with Kafka's defaults.
+// NewAddPartitionsToTxnResponse returns a value with Kafka's defaults.
 func NewAddPartitionsToTxnResponse() *AddPartitionsToTxnResponse {
 	m := new(AddPartitionsToTxnResponse)
 	m.Default()
@@ -75,13 +75,13 @@ func (m *AddPartitionsToTxnResponse) code(c *coder, version int16) {
 	c.noTags("AddPartitionsToTxnResponse")
 }
 
-// AddPartitionsToTxnResult is a part of [AddPartitionsToTxnResponse].
+// AddPartitionsToTxnResult is nested in [AddPartitionsToTxnResponse].
 type AddPartitionsToTxnResult struct {
 	TransactionalId string
 	TopicResults    []AddPartitionsToTxnTopicResult
 }
 
-// NewAddPartitionsToTxnResult returns one with Kafka's defaults, which are Go's zeros.
+// NewAddPartitionsToTxnResult returns a value with Kafka's defaults, which are all zero.
 func NewAddPartitionsToTxnResult() (m AddPartitionsToTxnResult) { return m }
 
 func (m *AddPartitionsToTxnResult) code(c *coder, version int16) {
@@ -97,13 +97,13 @@ func (m *AddPartitionsToTxnResult) code(c *coder, version int16) {
 	c.noTags("AddPartitionsToTxnResult")
 }
 
-// AddPartitionsToTxnTopicResult is a part of [AddPartitionsToTxnResponse].
+// AddPartitionsToTxnTopicResult is nested in [AddPartitionsToTxnResponse].
 type AddPartitionsToTxnTopicResult struct {
 	Name               string
 	ResultsByPartition []AddPartitionsToTxnPartitionResult
 }
 
-// NewAddPartitionsToTxnTopicResult returns one with Kafka's defaults, which are Go's zeros.
+// NewAddPartitionsToTxnTopicResult returns a value with Kafka's defaults, which are all zero.
 func NewAddPartitionsToTxnTopicResult() (m AddPartitionsToTxnTopicResult) { return m }
 
 func (m *AddPartitionsToTxnTopicResult) code(c *coder, version int16) {
@@ -119,7 +119,7 @@ func (m *AddPartitionsToTxnTopicResult) code(c *coder, version int16) {
 	c.noTags("AddPartitionsToTxnTopicResult")
 }
 
-// leastAddPartitionsToTxnTopicResult is its least encoded size.
+// leastAddPartitionsToTxnTopicResult returns the minimum encoded size.
 func leastAddPartitionsToTxnTopicResult(version int16) int {
 	if version >= 3 {
 		return 3
@@ -127,13 +127,13 @@ func leastAddPartitionsToTxnTopicResult(version int16) int {
 	return 6
 }
 
-// AddPartitionsToTxnPartitionResult is a part of [AddPartitionsToTxnResponse].
+// AddPartitionsToTxnPartitionResult is nested in [AddPartitionsToTxnResponse].
 type AddPartitionsToTxnPartitionResult struct {
 	PartitionIndex     int32
 	PartitionErrorCode Error
 }
 
-// NewAddPartitionsToTxnPartitionResult returns one with Kafka's defaults, which are Go's zeros.
+// NewAddPartitionsToTxnPartitionResult returns a value with Kafka's defaults, which are all zero.
 func NewAddPartitionsToTxnPartitionResult() (m AddPartitionsToTxnPartitionResult) { return m }
 
 func (m *AddPartitionsToTxnPartitionResult) code(c *coder, _ int16) {
@@ -142,7 +142,7 @@ func (m *AddPartitionsToTxnPartitionResult) code(c *coder, _ int16) {
 	c.noTags("AddPartitionsToTxnPartitionResult")
 }
 
-// leastAddPartitionsToTxnPartitionResult is its least encoded size.
+// leastAddPartitionsToTxnPartitionResult returns the minimum encoded size.
 func leastAddPartitionsToTxnPartitionResult(version int16) int {
 	if version >= 3 {
 		return 7

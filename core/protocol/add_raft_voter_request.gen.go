@@ -12,7 +12,7 @@ type AddRaftVoterRequest struct {
 	AckWhenCommitted bool // 1+
 }
 
-// NewAddRaftVoterRequest returns one with Kafka's defaults.
+// NewAddRaftVoterRequest returns a value with Kafka's defaults.
 func NewAddRaftVoterRequest() *AddRaftVoterRequest {
 	m := new(AddRaftVoterRequest)
 	m.Default()
@@ -66,14 +66,14 @@ func (m *AddRaftVoterRequest) code(c *coder, version int16) {
 	c.noTags("AddRaftVoterRequest")
 }
 
-// AddRaftVoterListener is a part of [AddRaftVoterRequest].
+// AddRaftVoterListener is nested in [AddRaftVoterRequest].
 type AddRaftVoterListener struct {
 	Name string
 	Host string
 	Port uint16
 }
 
-// NewAddRaftVoterListener returns one with Kafka's defaults, which are Go's zeros.
+// NewAddRaftVoterListener returns a value with Kafka's defaults, which are all zero.
 func NewAddRaftVoterListener() (m AddRaftVoterListener) { return m }
 
 func (m *AddRaftVoterListener) code(c *coder, _ int16) {

@@ -9,7 +9,7 @@ type AddRaftVoterResponse struct {
 	ErrorMessage   NullString // nullable
 }
 
-// NewAddRaftVoterResponse returns one with Kafka's defaults.
+// NewAddRaftVoterResponse returns a value with Kafka's defaults.
 func NewAddRaftVoterResponse() *AddRaftVoterResponse {
 	m := new(AddRaftVoterResponse)
 	m.Default()

@@ -8,7 +8,7 @@ type AllocateProducerIdsRequest struct {
 	BrokerEpoch int64
 }
 
-// NewAllocateProducerIdsRequest returns one with Kafka's defaults.
+// NewAllocateProducerIdsRequest returns a value with Kafka's defaults.
 func NewAllocateProducerIdsRequest() *AllocateProducerIdsRequest {
 	m := new(AllocateProducerIdsRequest)
 	m.Default()

@@ -10,7 +10,7 @@ type AllocateProducerIdsResponse struct {
 	ProducerIdLen   int32
 }
 
-// NewAllocateProducerIdsResponse returns one with Kafka's defaults.
+// NewAllocateProducerIdsResponse returns a value with Kafka's defaults.
 func NewAllocateProducerIdsResponse() *AllocateProducerIdsResponse {
 	m := new(AllocateProducerIdsResponse)
 	m.Default()

@@ -8,7 +8,7 @@ type AlterClientQuotasRequest struct {
 	ValidateOnly bool
 }
 
-// NewAlterClientQuotasRequest returns one with Kafka's defaults.
+// NewAlterClientQuotasRequest returns a value with Kafka's defaults.
 func NewAlterClientQuotasRequest() *AlterClientQuotasRequest {
 	m := new(AlterClientQuotasRequest)
 	m.Default()
@@ -51,13 +51,13 @@ func (m *AlterClientQuotasRequest) code(c *coder, version int16) {
 	c.noTags("AlterClientQuotasRequest")
 }
 
-// AlterClientQuotasRequestEntryData is a part of [AlterClientQuotasRequest].
+// AlterClientQuotasRequestEntryData is nested in [AlterClientQuotasRequest].
 type AlterClientQuotasRequestEntryData struct {
 	Entity []AlterClientQuotasRequestEntityData
 	Ops    []OpData
 }
 
-// NewAlterClientQuotasRequestEntryData returns one with Kafka's defaults, which are Go's zeros.
+// NewAlterClientQuotasRequestEntryData returns a value with Kafka's defaults, which are all zero.
 func NewAlterClientQuotasRequestEntryData() (m AlterClientQuotasRequestEntryData) { return m }
 
 func (m *AlterClientQuotasRequestEntryData) code(c *coder, version int16) {
@@ -83,7 +83,7 @@ func (m *AlterClientQuotasRequestEntryData) code(c *coder, version int16) {
 	c.noTags("AlterClientQuotasRequestEntryData")
 }
 
-// leastAlterClientQuotasRequestEntryData is its least encoded size.
+// leastAlterClientQuotasRequestEntryData returns the minimum encoded size.
 func leastAlterClientQuotasRequestEntryData(version int16) int {
 	if version >= 1 {
 		return 3
@@ -91,13 +91,13 @@ func leastAlterClientQuotasRequestEntryData(version int16) int {
 	return 8
 }
 
-// AlterClientQuotasRequestEntityData is a part of [AlterClientQuotasRequest].
+// AlterClientQuotasRequestEntityData is nested in [AlterClientQuotasRequest].
 type AlterClientQuotasRequestEntityData struct {
 	EntityType string
 	EntityName NullString // nullable
 }
 
-// NewAlterClientQuotasRequestEntityData returns one with Kafka's defaults.
+// NewAlterClientQuotasRequestEntityData returns a value with Kafka's defaults.
 func NewAlterClientQuotasRequestEntityData() (m AlterClientQuotasRequestEntityData) {
 	m.Default()
 	return m
@@ -116,7 +116,7 @@ func (m *AlterClientQuotasRequestEntityData) code(c *coder, _ int16) {
 	c.noTags("AlterClientQuotasRequestEntityData")
 }
 
-// leastAlterClientQuotasRequestEntityData is its least encoded size.
+// leastAlterClientQuotasRequestEntityData returns the minimum encoded size.
 func leastAlterClientQuotasRequestEntityData(version int16) int {
 	if version >= 1 {
 		return 3
@@ -124,14 +124,14 @@ func leastAlterClientQuotasRequestEntityData(version int16) int {
 	return 4
 }
 
-// OpData is a part of [AlterClientQuotasRequest].
+// OpData is nested in [AlterClientQuotasRequest].
 type OpData struct {
 	Key    string
 	Value  float64
 	Remove bool
 }
 
-// NewOpData returns one with Kafka's defaults, which are Go's zeros.
+// NewOpData returns a value with Kafka's defaults, which are all zero.
 func NewOpData() (m OpData) { return m }
 
 func (m *OpData) code(c *coder, _ int16) {

@@ -8,7 +8,7 @@ type AlterClientQuotasResponse struct {
 	Entries        []AlterClientQuotasResponseEntryData
 }
 
-// NewAlterClientQuotasResponse returns one with Kafka's defaults.
+// NewAlterClientQuotasResponse returns a value with Kafka's defaults.
 func NewAlterClientQuotasResponse() *AlterClientQuotasResponse {
 	m := new(AlterClientQuotasResponse)
 	m.Default()
@@ -57,14 +57,14 @@ func (m *AlterClientQuotasResponse) code(c *coder, version int16) {
 	c.noTags("AlterClientQuotasResponse")
 }
 
-// AlterClientQuotasResponseEntryData is a part of [AlterClientQuotasResponse].
+// AlterClientQuotasResponseEntryData is nested in [AlterClientQuotasResponse].
 type AlterClientQuotasResponseEntryData struct {
 	ErrorCode    Error
 	ErrorMessage NullString // nullable
 	Entity       []AlterClientQuotasResponseEntityData
 }
 
-// NewAlterClientQuotasResponseEntryData returns one with Kafka's defaults.
+// NewAlterClientQuotasResponseEntryData returns a value with Kafka's defaults.
 func NewAlterClientQuotasResponseEntryData() (m AlterClientQuotasResponseEntryData) {
 	m.Default()
 	return m
@@ -94,7 +94,7 @@ func (m *AlterClientQuotasResponseEntryData) code(c *coder, version int16) {
 	c.noTags("AlterClientQuotasResponseEntryData")
 }
 
-// leastAlterClientQuotasResponseEntryData is its least encoded size.
+// leastAlterClientQuotasResponseEntryData returns the minimum encoded size.
 func leastAlterClientQuotasResponseEntryData(version int16) int {
 	if version >= 1 {
 		return 5
@@ -102,13 +102,13 @@ func leastAlterClientQuotasResponseEntryData(version int16) int {
 	return 8
 }
 
-// AlterClientQuotasResponseEntityData is a part of [AlterClientQuotasResponse].
+// AlterClientQuotasResponseEntityData is nested in [AlterClientQuotasResponse].
 type AlterClientQuotasResponseEntityData struct {
 	EntityType string
 	EntityName NullString // nullable
 }
 
-// NewAlterClientQuotasResponseEntityData returns one with Kafka's defaults.
+// NewAlterClientQuotasResponseEntityData returns a value with Kafka's defaults.
 func NewAlterClientQuotasResponseEntityData() (m AlterClientQuotasResponseEntityData) {
 	m.Default()
 	return m
@@ -127,7 +127,7 @@ func (m *AlterClientQuotasResponseEntityData) code(c *coder, _ int16) {
 	c.noTags("AlterClientQuotasResponseEntityData")
 }
 
-// leastAlterClientQuotasResponseEntityData is its least encoded size.
+// leastAlterClientQuotasResponseEntityData returns the minimum encoded size.
 func leastAlterClientQuotasResponseEntityData(version int16) int {
 	if version >= 1 {
 		return 3

@@ -8,7 +8,7 @@ type AlterConfigsRequest struct {
 	ValidateOnly bool
 }
 
-// NewAlterConfigsRequest returns one with Kafka's defaults.
+// NewAlterConfigsRequest returns a value with Kafka's defaults.
 func NewAlterConfigsRequest() *AlterConfigsRequest {
 	m := new(AlterConfigsRequest)
 	m.Default()
@@ -51,14 +51,14 @@ func (m *AlterConfigsRequest) code(c *coder, version int16) {
 	c.noTags("AlterConfigsRequest")
 }
 
-// AlterConfigsResource is a part of [AlterConfigsRequest].
+// AlterConfigsResource is nested in [AlterConfigsRequest].
 type AlterConfigsResource struct {
 	ResourceType int8
 	ResourceName string
 	Configs      []AlterableConfig
 }
 
-// NewAlterConfigsResource returns one with Kafka's defaults, which are Go's zeros.
+// NewAlterConfigsResource returns a value with Kafka's defaults, which are all zero.
 func NewAlterConfigsResource() (m AlterConfigsResource) { return m }
 
 func (m *AlterConfigsResource) code(c *coder, version int16) {
@@ -78,7 +78,7 @@ func (m *AlterConfigsResource) code(c *coder, version int16) {
 	c.noTags("AlterConfigsResource")
 }
 
-// leastAlterConfigsResource is its least encoded size.
+// leastAlterConfigsResource returns the minimum encoded size.
 func leastAlterConfigsResource(version int16) int {
 	if version >= 2 {
 		return 4
@@ -86,13 +86,13 @@ func leastAlterConfigsResource(version int16) int {
 	return 7
 }
 
-// AlterableConfig is a part of [AlterConfigsRequest].
+// AlterableConfig is nested in [AlterConfigsRequest].
 type AlterableConfig struct {
 	Name  string
 	Value NullString // nullable
 }
 
-// NewAlterableConfig returns one with Kafka's defaults.
+// NewAlterableConfig returns a value with Kafka's defaults.
 func NewAlterableConfig() (m AlterableConfig) {
 	m.Default()
 	return m
@@ -111,7 +111,7 @@ func (m *AlterableConfig) code(c *coder, _ int16) {
 	c.noTags("AlterableConfig")
 }
 
-// leastAlterableConfig is its least encoded size.
+// leastAlterableConfig returns the minimum encoded size.
 func leastAlterableConfig(version int16) int {
 	if version >= 2 {
 		return 3

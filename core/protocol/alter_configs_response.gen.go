@@ -8,7 +8,7 @@ type AlterConfigsResponse struct {
 	Responses      []AlterConfigsResourceResponse
 }
 
-// NewAlterConfigsResponse returns one with Kafka's defaults.
+// NewAlterConfigsResponse returns a value with Kafka's defaults.
 func NewAlterConfigsResponse() *AlterConfigsResponse {
 	m := new(AlterConfigsResponse)
 	m.Default()
@@ -57,7 +57,7 @@ func (m *AlterConfigsResponse) code(c *coder, version int16) {
 	c.noTags("AlterConfigsResponse")
 }
 
-// AlterConfigsResourceResponse is a part of [AlterConfigsResponse].
+// AlterConfigsResourceResponse is nested in [AlterConfigsResponse].
 type AlterConfigsResourceResponse struct {
 	ErrorCode    Error
 	ErrorMessage NullString // nullable
@@ -65,7 +65,7 @@ type AlterConfigsResourceResponse struct {
 	ResourceName string
 }
 
-// NewAlterConfigsResourceResponse returns one with Kafka's defaults.
+// NewAlterConfigsResourceResponse returns a value with Kafka's defaults.
 func NewAlterConfigsResourceResponse() (m AlterConfigsResourceResponse) {
 	m.Default()
 	return m
@@ -86,7 +86,7 @@ func (m *AlterConfigsResourceResponse) code(c *coder, _ int16) {
 	c.noTags("AlterConfigsResourceResponse")
 }
 
-// leastAlterConfigsResourceResponse is its least encoded size.
+// leastAlterConfigsResourceResponse returns the minimum encoded size.
 func leastAlterConfigsResourceResponse(version int16) int {
 	if version >= 2 {
 		return 6

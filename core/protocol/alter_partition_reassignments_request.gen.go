@@ -9,7 +9,7 @@ type AlterPartitionReassignmentsRequest struct {
 	Topics                       []ReassignableTopic
 }
 
-// NewAlterPartitionReassignmentsRequest returns one with Kafka's defaults.
+// NewAlterPartitionReassignmentsRequest returns a value with Kafka's defaults.
 func NewAlterPartitionReassignmentsRequest() *AlterPartitionReassignmentsRequest {
 	m := new(AlterPartitionReassignmentsRequest)
 	m.Default()
@@ -60,13 +60,13 @@ func (m *AlterPartitionReassignmentsRequest) code(c *coder, version int16) {
 	c.noTags("AlterPartitionReassignmentsRequest")
 }
 
-// ReassignableTopic is a part of [AlterPartitionReassignmentsRequest].
+// ReassignableTopic is nested in [AlterPartitionReassignmentsRequest].
 type ReassignableTopic struct {
 	Name       string
 	Partitions []ReassignablePartition
 }
 
-// NewReassignableTopic returns one with Kafka's defaults, which are Go's zeros.
+// NewReassignableTopic returns a value with Kafka's defaults, which are all zero.
 func NewReassignableTopic() (m ReassignableTopic) { return m }
 
 func (m *ReassignableTopic) code(c *coder, version int16) {
@@ -82,13 +82,13 @@ func (m *ReassignableTopic) code(c *coder, version int16) {
 	c.noTags("ReassignableTopic")
 }
 
-// ReassignablePartition is a part of [AlterPartitionReassignmentsRequest].
+// ReassignablePartition is nested in [AlterPartitionReassignmentsRequest].
 type ReassignablePartition struct {
 	PartitionIndex int32
 	Replicas       []int32 // nullable
 }
 
-// NewReassignablePartition returns one with Kafka's defaults, which are Go's zeros.
+// NewReassignablePartition returns a value with Kafka's defaults, which are all zero.
 func NewReassignablePartition() (m ReassignablePartition) { return m }
 
 func (m *ReassignablePartition) code(c *coder, _ int16) {

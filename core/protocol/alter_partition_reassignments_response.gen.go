@@ -11,7 +11,7 @@ type AlterPartitionReassignmentsResponse struct {
 	Responses                    []ReassignableTopicResponse
 }
 
-// NewAlterPartitionReassignmentsResponse returns one with Kafka's defaults.
+// NewAlterPartitionReassignmentsResponse returns a value with Kafka's defaults.
 func NewAlterPartitionReassignmentsResponse() *AlterPartitionReassignmentsResponse {
 	m := new(AlterPartitionReassignmentsResponse)
 	m.Default()
@@ -65,13 +65,13 @@ func (m *AlterPartitionReassignmentsResponse) code(c *coder, version int16) {
 	c.noTags("AlterPartitionReassignmentsResponse")
 }
 
-// ReassignableTopicResponse is a part of [AlterPartitionReassignmentsResponse].
+// ReassignableTopicResponse is nested in [AlterPartitionReassignmentsResponse].
 type ReassignableTopicResponse struct {
 	Name       string
 	Partitions []ReassignablePartitionResponse
 }
 
-// NewReassignableTopicResponse returns one with Kafka's defaults, which are Go's zeros.
+// NewReassignableTopicResponse returns a value with Kafka's defaults, which are all zero.
 func NewReassignableTopicResponse() (m ReassignableTopicResponse) { return m }
 
 func (m *ReassignableTopicResponse) code(c *coder, version int16) {
@@ -90,14 +90,14 @@ func (m *ReassignableTopicResponse) code(c *coder, version int16) {
 	c.noTags("ReassignableTopicResponse")
 }
 
-// ReassignablePartitionResponse is a part of [AlterPartitionReassignmentsResponse].
+// ReassignablePartitionResponse is nested in [AlterPartitionReassignmentsResponse].
 type ReassignablePartitionResponse struct {
 	PartitionIndex int32
 	ErrorCode      Error
 	ErrorMessage   NullString // nullable
 }
 
-// NewReassignablePartitionResponse returns one with Kafka's defaults.
+// NewReassignablePartitionResponse returns a value with Kafka's defaults.
 func NewReassignablePartitionResponse() (m ReassignablePartitionResponse) {
 	m.Default()
 	return m

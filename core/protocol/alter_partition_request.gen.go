@@ -9,7 +9,7 @@ type AlterPartitionRequest struct {
 	Topics      []AlterPartitionRequestTopicData
 }
 
-// NewAlterPartitionRequest returns one with Kafka's defaults.
+// NewAlterPartitionRequest returns a value with Kafka's defaults.
 func NewAlterPartitionRequest() *AlterPartitionRequest {
 	m := new(AlterPartitionRequest)
 	m.Default()
@@ -55,13 +55,13 @@ func (m *AlterPartitionRequest) code(c *coder, version int16) {
 	c.noTags("AlterPartitionRequest")
 }
 
-// AlterPartitionRequestTopicData is a part of [AlterPartitionRequest].
+// AlterPartitionRequestTopicData is nested in [AlterPartitionRequest].
 type AlterPartitionRequestTopicData struct {
 	TopicId    UUID
 	Partitions []AlterPartitionRequestPartitionData
 }
 
-// NewAlterPartitionRequestTopicData returns one with Kafka's defaults, which are Go's zeros.
+// NewAlterPartitionRequestTopicData returns a value with Kafka's defaults, which are all zero.
 func NewAlterPartitionRequestTopicData() (m AlterPartitionRequestTopicData) { return m }
 
 func (m *AlterPartitionRequestTopicData) code(c *coder, version int16) {
@@ -77,7 +77,7 @@ func (m *AlterPartitionRequestTopicData) code(c *coder, version int16) {
 	c.noTags("AlterPartitionRequestTopicData")
 }
 
-// AlterPartitionRequestPartitionData is a part of [AlterPartitionRequest].
+// AlterPartitionRequestPartitionData is nested in [AlterPartitionRequest].
 type AlterPartitionRequestPartitionData struct {
 	PartitionIndex      int32
 	LeaderEpoch         int32
@@ -87,7 +87,7 @@ type AlterPartitionRequestPartitionData struct {
 	PartitionEpoch      int32
 }
 
-// NewAlterPartitionRequestPartitionData returns one with Kafka's defaults, which are Go's zeros.
+// NewAlterPartitionRequestPartitionData returns a value with Kafka's defaults, which are all zero.
 func NewAlterPartitionRequestPartitionData() (m AlterPartitionRequestPartitionData) { return m }
 
 func (m *AlterPartitionRequestPartitionData) code(c *coder, version int16) {
@@ -123,13 +123,13 @@ func (m *AlterPartitionRequestPartitionData) code(c *coder, version int16) {
 	c.noTags("AlterPartitionRequestPartitionData")
 }
 
-// BrokerState is a part of [AlterPartitionRequest].
+// BrokerState is nested in [AlterPartitionRequest].
 type BrokerState struct {
 	BrokerId    int32
 	BrokerEpoch int64
 }
 
-// NewBrokerState returns one with Kafka's defaults.
+// NewBrokerState returns a value with Kafka's defaults.
 func NewBrokerState() (m BrokerState) {
 	m.Default()
 	return m

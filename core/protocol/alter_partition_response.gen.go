@@ -9,7 +9,7 @@ type AlterPartitionResponse struct {
 	Topics         []AlterPartitionResponseTopicData
 }
 
-// NewAlterPartitionResponse returns one with Kafka's defaults.
+// NewAlterPartitionResponse returns a value with Kafka's defaults.
 func NewAlterPartitionResponse() *AlterPartitionResponse {
 	m := new(AlterPartitionResponse)
 	m.Default()
@@ -56,13 +56,13 @@ func (m *AlterPartitionResponse) code(c *coder, version int16) {
 	c.noTags("AlterPartitionResponse")
 }
 
-// AlterPartitionResponseTopicData is a part of [AlterPartitionResponse].
+// AlterPartitionResponseTopicData is nested in [AlterPartitionResponse].
 type AlterPartitionResponseTopicData struct {
 	TopicId    UUID
 	Partitions []AlterPartitionResponsePartitionData
 }
 
-// NewAlterPartitionResponseTopicData returns one with Kafka's defaults, which are Go's zeros.
+// NewAlterPartitionResponseTopicData returns a value with Kafka's defaults, which are all zero.
 func NewAlterPartitionResponseTopicData() (m AlterPartitionResponseTopicData) { return m }
 
 func (m *AlterPartitionResponseTopicData) code(c *coder, version int16) {
@@ -78,7 +78,7 @@ func (m *AlterPartitionResponseTopicData) code(c *coder, version int16) {
 	c.noTags("AlterPartitionResponseTopicData")
 }
 
-// AlterPartitionResponsePartitionData is a part of [AlterPartitionResponse].
+// AlterPartitionResponsePartitionData is nested in [AlterPartitionResponse].
 type AlterPartitionResponsePartitionData struct {
 	PartitionIndex      int32
 	ErrorCode           Error
@@ -89,7 +89,7 @@ type AlterPartitionResponsePartitionData struct {
 	PartitionEpoch      int32
 }
 
-// NewAlterPartitionResponsePartitionData returns one with Kafka's defaults, which are Go's zeros.
+// NewAlterPartitionResponsePartitionData returns a value with Kafka's defaults, which are all zero.
 func NewAlterPartitionResponsePartitionData() (m AlterPartitionResponsePartitionData) { return m }
 
 func (m *AlterPartitionResponsePartitionData) code(c *coder, _ int16) {

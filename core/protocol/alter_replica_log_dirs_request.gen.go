@@ -7,7 +7,7 @@ type AlterReplicaLogDirsRequest struct {
 	Dirs []AlterReplicaLogDir
 }
 
-// NewAlterReplicaLogDirsRequest returns one with Kafka's defaults.
+// NewAlterReplicaLogDirsRequest returns a value with Kafka's defaults.
 func NewAlterReplicaLogDirsRequest() *AlterReplicaLogDirsRequest {
 	m := new(AlterReplicaLogDirsRequest)
 	m.Default()
@@ -49,13 +49,13 @@ func (m *AlterReplicaLogDirsRequest) code(c *coder, version int16) {
 	c.noTags("AlterReplicaLogDirsRequest")
 }
 
-// AlterReplicaLogDir is a part of [AlterReplicaLogDirsRequest].
+// AlterReplicaLogDir is nested in [AlterReplicaLogDirsRequest].
 type AlterReplicaLogDir struct {
 	Path   string
 	Topics []AlterReplicaLogDirTopic
 }
 
-// NewAlterReplicaLogDir returns one with Kafka's defaults, which are Go's zeros.
+// NewAlterReplicaLogDir returns a value with Kafka's defaults, which are all zero.
 func NewAlterReplicaLogDir() (m AlterReplicaLogDir) { return m }
 
 func (m *AlterReplicaLogDir) code(c *coder, version int16) {
@@ -71,7 +71,7 @@ func (m *AlterReplicaLogDir) code(c *coder, version int16) {
 	c.noTags("AlterReplicaLogDir")
 }
 
-// leastAlterReplicaLogDir is its least encoded size.
+// leastAlterReplicaLogDir returns the minimum encoded size.
 func leastAlterReplicaLogDir(version int16) int {
 	if version >= 2 {
 		return 3
@@ -79,13 +79,13 @@ func leastAlterReplicaLogDir(version int16) int {
 	return 6
 }
 
-// AlterReplicaLogDirTopic is a part of [AlterReplicaLogDirsRequest].
+// AlterReplicaLogDirTopic is nested in [AlterReplicaLogDirsRequest].
 type AlterReplicaLogDirTopic struct {
 	Name       string
 	Partitions []int32
 }
 
-// NewAlterReplicaLogDirTopic returns one with Kafka's defaults, which are Go's zeros.
+// NewAlterReplicaLogDirTopic returns a value with Kafka's defaults, which are all zero.
 func NewAlterReplicaLogDirTopic() (m AlterReplicaLogDirTopic) { return m }
 
 func (m *AlterReplicaLogDirTopic) code(c *coder, _ int16) {
@@ -99,7 +99,7 @@ func (m *AlterReplicaLogDirTopic) code(c *coder, _ int16) {
 	c.noTags("AlterReplicaLogDirTopic")
 }
 
-// leastAlterReplicaLogDirTopic is its least encoded size.
+// leastAlterReplicaLogDirTopic returns the minimum encoded size.
 func leastAlterReplicaLogDirTopic(version int16) int {
 	if version >= 2 {
 		return 3

@@ -8,7 +8,7 @@ type AlterReplicaLogDirsResponse struct {
 	Results        []AlterReplicaLogDirTopicResult
 }
 
-// NewAlterReplicaLogDirsResponse returns one with Kafka's defaults.
+// NewAlterReplicaLogDirsResponse returns a value with Kafka's defaults.
 func NewAlterReplicaLogDirsResponse() *AlterReplicaLogDirsResponse {
 	m := new(AlterReplicaLogDirsResponse)
 	m.Default()
@@ -54,13 +54,13 @@ func (m *AlterReplicaLogDirsResponse) code(c *coder, version int16) {
 	c.noTags("AlterReplicaLogDirsResponse")
 }
 
-// AlterReplicaLogDirTopicResult is a part of [AlterReplicaLogDirsResponse].
+// AlterReplicaLogDirTopicResult is nested in [AlterReplicaLogDirsResponse].
 type AlterReplicaLogDirTopicResult struct {
 	TopicName  string
 	Partitions []AlterReplicaLogDirPartitionResult
 }
 
-// NewAlterReplicaLogDirTopicResult returns one with Kafka's defaults, which are Go's zeros.
+// NewAlterReplicaLogDirTopicResult returns a value with Kafka's defaults, which are all zero.
 func NewAlterReplicaLogDirTopicResult() (m AlterReplicaLogDirTopicResult) { return m }
 
 func (m *AlterReplicaLogDirTopicResult) code(c *coder, version int16) {
@@ -76,7 +76,7 @@ func (m *AlterReplicaLogDirTopicResult) code(c *coder, version int16) {
 	c.noTags("AlterReplicaLogDirTopicResult")
 }
 
-// leastAlterReplicaLogDirTopicResult is its least encoded size.
+// leastAlterReplicaLogDirTopicResult returns the minimum encoded size.
 func leastAlterReplicaLogDirTopicResult(version int16) int {
 	if version >= 2 {
 		return 3
@@ -84,13 +84,13 @@ func leastAlterReplicaLogDirTopicResult(version int16) int {
 	return 6
 }
 
-// AlterReplicaLogDirPartitionResult is a part of [AlterReplicaLogDirsResponse].
+// AlterReplicaLogDirPartitionResult is nested in [AlterReplicaLogDirsResponse].
 type AlterReplicaLogDirPartitionResult struct {
 	PartitionIndex int32
 	ErrorCode      Error
 }
 
-// NewAlterReplicaLogDirPartitionResult returns one with Kafka's defaults, which are Go's zeros.
+// NewAlterReplicaLogDirPartitionResult returns a value with Kafka's defaults, which are all zero.
 func NewAlterReplicaLogDirPartitionResult() (m AlterReplicaLogDirPartitionResult) { return m }
 
 func (m *AlterReplicaLogDirPartitionResult) code(c *coder, _ int16) {
@@ -99,7 +99,7 @@ func (m *AlterReplicaLogDirPartitionResult) code(c *coder, _ int16) {
 	c.noTags("AlterReplicaLogDirPartitionResult")
 }
 
-// leastAlterReplicaLogDirPartitionResult is its least encoded size.
+// leastAlterReplicaLogDirPartitionResult returns the minimum encoded size.
 func leastAlterReplicaLogDirPartitionResult(version int16) int {
 	if version >= 2 {
 		return 7

@@ -8,7 +8,7 @@ type AlterShareGroupOffsetsRequest struct {
 	Topics  []AlterShareGroupOffsetsRequestTopic
 }
 
-// NewAlterShareGroupOffsetsRequest returns one with Kafka's defaults.
+// NewAlterShareGroupOffsetsRequest returns a value with Kafka's defaults.
 func NewAlterShareGroupOffsetsRequest() *AlterShareGroupOffsetsRequest {
 	m := new(AlterShareGroupOffsetsRequest)
 	m.Default()
@@ -51,13 +51,13 @@ func (m *AlterShareGroupOffsetsRequest) code(c *coder, version int16) {
 	c.noTags("AlterShareGroupOffsetsRequest")
 }
 
-// AlterShareGroupOffsetsRequestTopic is a part of [AlterShareGroupOffsetsRequest].
+// AlterShareGroupOffsetsRequestTopic is nested in [AlterShareGroupOffsetsRequest].
 type AlterShareGroupOffsetsRequestTopic struct {
 	TopicName  string
 	Partitions []AlterShareGroupOffsetsRequestPartition
 }
 
-// NewAlterShareGroupOffsetsRequestTopic returns one with Kafka's defaults, which are Go's zeros.
+// NewAlterShareGroupOffsetsRequestTopic returns a value with Kafka's defaults, which are all zero.
 func NewAlterShareGroupOffsetsRequestTopic() (m AlterShareGroupOffsetsRequestTopic) { return m }
 
 func (m *AlterShareGroupOffsetsRequestTopic) code(c *coder, version int16) {
@@ -73,13 +73,13 @@ func (m *AlterShareGroupOffsetsRequestTopic) code(c *coder, version int16) {
 	c.noTags("AlterShareGroupOffsetsRequestTopic")
 }
 
-// AlterShareGroupOffsetsRequestPartition is a part of [AlterShareGroupOffsetsRequest].
+// AlterShareGroupOffsetsRequestPartition is nested in [AlterShareGroupOffsetsRequest].
 type AlterShareGroupOffsetsRequestPartition struct {
 	PartitionIndex int32
 	StartOffset    int64
 }
 
-// NewAlterShareGroupOffsetsRequestPartition returns one with Kafka's defaults, which are Go's zeros.
+// NewAlterShareGroupOffsetsRequestPartition returns a value with Kafka's defaults, which are all zero.
 func NewAlterShareGroupOffsetsRequestPartition() (m AlterShareGroupOffsetsRequestPartition) { return m }
 
 func (m *AlterShareGroupOffsetsRequestPartition) code(c *coder, _ int16) {

@@ -10,7 +10,7 @@ type AlterShareGroupOffsetsResponse struct {
 	Responses      []AlterShareGroupOffsetsResponseTopic
 }
 
-// NewAlterShareGroupOffsetsResponse returns one with Kafka's defaults.
+// NewAlterShareGroupOffsetsResponse returns a value with Kafka's defaults.
 func NewAlterShareGroupOffsetsResponse() *AlterShareGroupOffsetsResponse {
 	m := new(AlterShareGroupOffsetsResponse)
 	m.Default()
@@ -58,14 +58,14 @@ func (m *AlterShareGroupOffsetsResponse) code(c *coder, version int16) {
 	c.noTags("AlterShareGroupOffsetsResponse")
 }
 
-// AlterShareGroupOffsetsResponseTopic is a part of [AlterShareGroupOffsetsResponse].
+// AlterShareGroupOffsetsResponseTopic is nested in [AlterShareGroupOffsetsResponse].
 type AlterShareGroupOffsetsResponseTopic struct {
 	TopicName  string
 	TopicId    UUID
 	Partitions []AlterShareGroupOffsetsResponsePartition
 }
 
-// NewAlterShareGroupOffsetsResponseTopic returns one with Kafka's defaults, which are Go's zeros.
+// NewAlterShareGroupOffsetsResponseTopic returns a value with Kafka's defaults, which are all zero.
 func NewAlterShareGroupOffsetsResponseTopic() (m AlterShareGroupOffsetsResponseTopic) { return m }
 
 func (m *AlterShareGroupOffsetsResponseTopic) code(c *coder, version int16) {
@@ -82,14 +82,14 @@ func (m *AlterShareGroupOffsetsResponseTopic) code(c *coder, version int16) {
 	c.noTags("AlterShareGroupOffsetsResponseTopic")
 }
 
-// AlterShareGroupOffsetsResponsePartition is a part of [AlterShareGroupOffsetsResponse].
+// AlterShareGroupOffsetsResponsePartition is nested in [AlterShareGroupOffsetsResponse].
 type AlterShareGroupOffsetsResponsePartition struct {
 	PartitionIndex int32
 	ErrorCode      Error
 	ErrorMessage   NullString // nullable
 }
 
-// NewAlterShareGroupOffsetsResponsePartition returns one with Kafka's defaults, which are Go's zeros.
+// NewAlterShareGroupOffsetsResponsePartition returns a value with Kafka's defaults, which are all zero.
 func NewAlterShareGroupOffsetsResponsePartition() (m AlterShareGroupOffsetsResponsePartition) {
 	return m
 }

@@ -8,7 +8,7 @@ type AlterUserScramCredentialsRequest struct {
 	Upsertions []ScramCredentialUpsertion
 }
 
-// NewAlterUserScramCredentialsRequest returns one with Kafka's defaults.
+// NewAlterUserScramCredentialsRequest returns a value with Kafka's defaults.
 func NewAlterUserScramCredentialsRequest() *AlterUserScramCredentialsRequest {
 	m := new(AlterUserScramCredentialsRequest)
 	m.Default()
@@ -58,13 +58,13 @@ func (m *AlterUserScramCredentialsRequest) code(c *coder, version int16) {
 	c.noTags("AlterUserScramCredentialsRequest")
 }
 
-// ScramCredentialDeletion is a part of [AlterUserScramCredentialsRequest].
+// ScramCredentialDeletion is nested in [AlterUserScramCredentialsRequest].
 type ScramCredentialDeletion struct {
 	Name      string
 	Mechanism int8
 }
 
-// NewScramCredentialDeletion returns one with Kafka's defaults, which are Go's zeros.
+// NewScramCredentialDeletion returns a value with Kafka's defaults, which are all zero.
 func NewScramCredentialDeletion() (m ScramCredentialDeletion) { return m }
 
 func (m *ScramCredentialDeletion) code(c *coder, _ int16) {
@@ -73,7 +73,7 @@ func (m *ScramCredentialDeletion) code(c *coder, _ int16) {
 	c.noTags("ScramCredentialDeletion")
 }
 
-// ScramCredentialUpsertion is a part of [AlterUserScramCredentialsRequest].
+// ScramCredentialUpsertion is nested in [AlterUserScramCredentialsRequest].
 type ScramCredentialUpsertion struct {
 	Name           string
 	Mechanism      int8
@@ -82,7 +82,7 @@ type ScramCredentialUpsertion struct {
 	SaltedPassword []byte
 }
 
-// NewScramCredentialUpsertion returns one with Kafka's defaults, which are Go's zeros.
+// NewScramCredentialUpsertion returns a value with Kafka's defaults, which are all zero.
 func NewScramCredentialUpsertion() (m ScramCredentialUpsertion) { return m }
 
 func (m *ScramCredentialUpsertion) code(c *coder, _ int16) {

@@ -8,7 +8,7 @@ type AlterUserScramCredentialsResponse struct {
 	Results        []AlterUserScramCredentialsResult
 }
 
-// NewAlterUserScramCredentialsResponse returns one with Kafka's defaults.
+// NewAlterUserScramCredentialsResponse returns a value with Kafka's defaults.
 func NewAlterUserScramCredentialsResponse() *AlterUserScramCredentialsResponse {
 	m := new(AlterUserScramCredentialsResponse)
 	m.Default()
@@ -57,14 +57,14 @@ func (m *AlterUserScramCredentialsResponse) code(c *coder, version int16) {
 	c.noTags("AlterUserScramCredentialsResponse")
 }
 
-// AlterUserScramCredentialsResult is a part of [AlterUserScramCredentialsResponse].
+// AlterUserScramCredentialsResult is nested in [AlterUserScramCredentialsResponse].
 type AlterUserScramCredentialsResult struct {
 	User         string
 	ErrorCode    Error
 	ErrorMessage NullString // nullable
 }
 
-// NewAlterUserScramCredentialsResult returns one with Kafka's defaults.
+// NewAlterUserScramCredentialsResult returns a value with Kafka's defaults.
 func NewAlterUserScramCredentialsResult() (m AlterUserScramCredentialsResult) {
 	m.Default()
 	return m

@@ -8,7 +8,7 @@ type ApiVersionsRequest struct {
 	ClientSoftwareVersion string // 3+
 }
 
-// NewApiVersionsRequest returns one with Kafka's defaults.
+// NewApiVersionsRequest returns a value with Kafka's defaults.
 func NewApiVersionsRequest() *ApiVersionsRequest {
 	m := new(ApiVersionsRequest)
 	m.Default()

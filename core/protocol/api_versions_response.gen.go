@@ -13,7 +13,7 @@ type ApiVersionsResponse struct {
 	ZkMigrationReady       bool                  // 3+, tag 3
 }
 
-// NewApiVersionsResponse returns one with Kafka's defaults.
+// NewApiVersionsResponse returns a value with Kafka's defaults.
 func NewApiVersionsResponse() *ApiVersionsResponse {
 	m := new(ApiVersionsResponse)
 	m.Default()
@@ -106,14 +106,14 @@ func (m *ApiVersionsResponse) code(c *coder, version int16) {
 	}
 }
 
-// ApiVersion is a part of [ApiVersionsResponse].
+// ApiVersion is nested in [ApiVersionsResponse].
 type ApiVersion struct {
 	ApiKey     int16
 	MinVersion int16
 	MaxVersion int16
 }
 
-// NewApiVersion returns one with Kafka's defaults, which are Go's zeros.
+// NewApiVersion returns a value with Kafka's defaults, which are all zero.
 func NewApiVersion() (m ApiVersion) { return m }
 
 func (m *ApiVersion) code(c *coder, _ int16) {
@@ -123,7 +123,7 @@ func (m *ApiVersion) code(c *coder, _ int16) {
 	c.noTags("ApiVersion")
 }
 
-// leastApiVersion is its least encoded size.
+// leastApiVersion returns the minimum encoded size.
 func leastApiVersion(version int16) int {
 	if version >= 3 {
 		return 7
@@ -131,14 +131,14 @@ func leastApiVersion(version int16) int {
 	return 6
 }
 
-// SupportedFeatureKey is a part of [ApiVersionsResponse].
+// SupportedFeatureKey is nested in [ApiVersionsResponse].
 type SupportedFeatureKey struct {
 	Name       string
 	MinVersion int16
 	MaxVersion int16
 }
 
-// NewSupportedFeatureKey returns one with Kafka's defaults, which are Go's zeros.
+// NewSupportedFeatureKey returns a value with Kafka's defaults, which are all zero.
 func NewSupportedFeatureKey() (m SupportedFeatureKey) { return m }
 
 func (m *SupportedFeatureKey) code(c *coder, _ int16) {
@@ -148,14 +148,14 @@ func (m *SupportedFeatureKey) code(c *coder, _ int16) {
 	c.noTags("SupportedFeatureKey")
 }
 
-// FinalizedFeatureKey is a part of [ApiVersionsResponse].
+// FinalizedFeatureKey is nested in [ApiVersionsResponse].
 type FinalizedFeatureKey struct {
 	Name            string
 	MaxVersionLevel int16
 	MinVersionLevel int16
 }
 
-// NewFinalizedFeatureKey returns one with Kafka's defaults, which are Go's zeros.
+// NewFinalizedFeatureKey returns a value with Kafka's defaults, which are all zero.
 func NewFinalizedFeatureKey() (m FinalizedFeatureKey) { return m }
 
 func (m *FinalizedFeatureKey) code(c *coder, _ int16) {

@@ -104,7 +104,7 @@ const (
 	ControlVotersRecord         int16 = 6
 )
 
-// APIByKey returns an API's row of the table.
+// APIByKey returns the description of an API.
 func APIByKey(key int16) (API, bool) {
 	switch key {
 	case 0:
@@ -289,7 +289,7 @@ func APIByKey(key int16) (API, bool) {
 	return API{}, false
 }
 
-// maxKey is the greatest API key.
+// maxKey is the highest API key.
 const maxKey = 92
 
 // NewRequest returns the request of an API, with Kafka's defaults, or nil if there is no such API.
@@ -662,7 +662,7 @@ func NewResponse(key int16) Message {
 	return nil
 }
 
-// newRecord returns the metadata record of an id, and its least and greatest versions, or nil if it is unknown.
+// newRecord returns the metadata record with an ID, and its lowest and highest versions, or nil if it is unknown.
 func newRecord(key int16) (m Message, least, greatest int16) {
 	switch key {
 	case 0:
@@ -721,7 +721,7 @@ func newRecord(key int16) (m Message, least, greatest int16) {
 	return nil, 0, 0
 }
 
-// newControl returns the control record of a type, and its least and greatest versions, or nil if it is unknown.
+// newControl returns the control record of a type, and its lowest and highest versions, or nil if it is unknown.
 func newControl(key int16) (m Message, least, greatest int16) {
 	switch key {
 	case 2:
@@ -738,7 +738,7 @@ func newControl(key int16) (m Message, least, greatest int16) {
 	return nil, 0, 0
 }
 
-// newConsumerOffsetsKey returns the key of __consumer_offsets's records of a type, and its least and greatest versions, or nil if it is unknown.
+// newConsumerOffsetsKey returns the key of __consumer_offsets's records of a type, and its lowest and highest versions, or nil if it is unknown.
 func newConsumerOffsetsKey(key int16) (m Message, least, greatest int16) {
 	switch key {
 	case 0:
@@ -789,7 +789,7 @@ func newConsumerOffsetsKey(key int16) (m Message, least, greatest int16) {
 	return nil, 0, 0
 }
 
-// newConsumerOffsetsValue returns the value of __consumer_offsets's records of a type, and its least and greatest versions, or nil if it is unknown.
+// newConsumerOffsetsValue returns the value of __consumer_offsets's records of a type, and its lowest and highest versions, or nil if it is unknown.
 func newConsumerOffsetsValue(key int16) (m Message, least, greatest int16) {
 	switch key {
 	case 0:
@@ -840,7 +840,7 @@ func newConsumerOffsetsValue(key int16) (m Message, least, greatest int16) {
 	return nil, 0, 0
 }
 
-// newShareGroupStateKey returns the key of __share_group_state's records of a type, and its least and greatest versions, or nil if it is unknown.
+// newShareGroupStateKey returns the key of __share_group_state's records of a type, and its lowest and highest versions, or nil if it is unknown.
 func newShareGroupStateKey(key int16) (m Message, least, greatest int16) {
 	switch key {
 	case 0:
@@ -851,7 +851,7 @@ func newShareGroupStateKey(key int16) (m Message, least, greatest int16) {
 	return nil, 0, 0
 }
 
-// newShareGroupStateValue returns the value of __share_group_state's records of a type, and its least and greatest versions, or nil if it is unknown.
+// newShareGroupStateValue returns the value of __share_group_state's records of a type, and its lowest and highest versions, or nil if it is unknown.
 func newShareGroupStateValue(key int16) (m Message, least, greatest int16) {
 	switch key {
 	case 0:
@@ -862,7 +862,7 @@ func newShareGroupStateValue(key int16) (m Message, least, greatest int16) {
 	return nil, 0, 0
 }
 
-// newTransactionStateKey returns the key of __transaction_state's records of a type, and its least and greatest versions, or nil if it is unknown.
+// newTransactionStateKey returns the key of __transaction_state's records of a type, and its lowest and highest versions, or nil if it is unknown.
 func newTransactionStateKey(key int16) (m Message, least, greatest int16) {
 	switch key {
 	case 0:
@@ -871,7 +871,7 @@ func newTransactionStateKey(key int16) (m Message, least, greatest int16) {
 	return nil, 0, 0
 }
 
-// newTransactionStateValue returns the value of __transaction_state's records of a type, and its least and greatest versions, or nil if it is unknown.
+// newTransactionStateValue returns the value of __transaction_state's records of a type, and its lowest and highest versions, or nil if it is unknown.
 func newTransactionStateValue(key int16) (m Message, least, greatest int16) {
 	switch key {
 	case 0:
@@ -880,10 +880,10 @@ func newTransactionStateValue(key int16) (m Message, least, greatest int16) {
 	return nil, 0, 0
 }
 
-// maxInternalKey is the greatest type of an internal topic's records.
+// maxInternalKey is the highest record type of the internal topics.
 const maxInternalKey = 23
 
-// internalName is the name of the type that a value belongs to.
+// internalName returns the name of a value's record type.
 func internalName(m Message) string {
 	switch m.(type) {
 	case *LegacyOffsetCommitValue:

@@ -9,7 +9,7 @@ type AssignReplicasToDirsRequest struct {
 	Directories []AssignReplicasToDirsRequestDirectoryData
 }
 
-// NewAssignReplicasToDirsRequest returns one with Kafka's defaults.
+// NewAssignReplicasToDirsRequest returns a value with Kafka's defaults.
 func NewAssignReplicasToDirsRequest() *AssignReplicasToDirsRequest {
 	m := new(AssignReplicasToDirsRequest)
 	m.Default()
@@ -55,13 +55,13 @@ func (m *AssignReplicasToDirsRequest) code(c *coder, version int16) {
 	c.noTags("AssignReplicasToDirsRequest")
 }
 
-// AssignReplicasToDirsRequestDirectoryData is a part of [AssignReplicasToDirsRequest].
+// AssignReplicasToDirsRequestDirectoryData is nested in [AssignReplicasToDirsRequest].
 type AssignReplicasToDirsRequestDirectoryData struct {
 	Id     UUID
 	Topics []AssignReplicasToDirsRequestTopicData
 }
 
-// NewAssignReplicasToDirsRequestDirectoryData returns one with Kafka's defaults, which are Go's zeros.
+// NewAssignReplicasToDirsRequestDirectoryData returns a value with Kafka's defaults, which are all zero.
 func NewAssignReplicasToDirsRequestDirectoryData() (m AssignReplicasToDirsRequestDirectoryData) {
 	return m
 }
@@ -79,13 +79,13 @@ func (m *AssignReplicasToDirsRequestDirectoryData) code(c *coder, version int16)
 	c.noTags("AssignReplicasToDirsRequestDirectoryData")
 }
 
-// AssignReplicasToDirsRequestTopicData is a part of [AssignReplicasToDirsRequest].
+// AssignReplicasToDirsRequestTopicData is nested in [AssignReplicasToDirsRequest].
 type AssignReplicasToDirsRequestTopicData struct {
 	TopicId    UUID
 	Partitions []AssignReplicasToDirsRequestPartitionData
 }
 
-// NewAssignReplicasToDirsRequestTopicData returns one with Kafka's defaults, which are Go's zeros.
+// NewAssignReplicasToDirsRequestTopicData returns a value with Kafka's defaults, which are all zero.
 func NewAssignReplicasToDirsRequestTopicData() (m AssignReplicasToDirsRequestTopicData) { return m }
 
 func (m *AssignReplicasToDirsRequestTopicData) code(c *coder, version int16) {
@@ -101,12 +101,12 @@ func (m *AssignReplicasToDirsRequestTopicData) code(c *coder, version int16) {
 	c.noTags("AssignReplicasToDirsRequestTopicData")
 }
 
-// AssignReplicasToDirsRequestPartitionData is a part of [AssignReplicasToDirsRequest].
+// AssignReplicasToDirsRequestPartitionData is nested in [AssignReplicasToDirsRequest].
 type AssignReplicasToDirsRequestPartitionData struct {
 	PartitionIndex int32
 }
 
-// NewAssignReplicasToDirsRequestPartitionData returns one with Kafka's defaults, which are Go's zeros.
+// NewAssignReplicasToDirsRequestPartitionData returns a value with Kafka's defaults, which are all zero.
 func NewAssignReplicasToDirsRequestPartitionData() (m AssignReplicasToDirsRequestPartitionData) {
 	return m
 }

@@ -9,7 +9,7 @@ type AssignReplicasToDirsResponse struct {
 	Directories    []AssignReplicasToDirsResponseDirectoryData
 }
 
-// NewAssignReplicasToDirsResponse returns one with Kafka's defaults.
+// NewAssignReplicasToDirsResponse returns a value with Kafka's defaults.
 func NewAssignReplicasToDirsResponse() *AssignReplicasToDirsResponse {
 	m := new(AssignReplicasToDirsResponse)
 	m.Default()
@@ -56,13 +56,13 @@ func (m *AssignReplicasToDirsResponse) code(c *coder, version int16) {
 	c.noTags("AssignReplicasToDirsResponse")
 }
 
-// AssignReplicasToDirsResponseDirectoryData is a part of [AssignReplicasToDirsResponse].
+// AssignReplicasToDirsResponseDirectoryData is nested in [AssignReplicasToDirsResponse].
 type AssignReplicasToDirsResponseDirectoryData struct {
 	Id     UUID
 	Topics []AssignReplicasToDirsResponseTopicData
 }
 
-// NewAssignReplicasToDirsResponseDirectoryData returns one with Kafka's defaults, which are Go's zeros.
+// NewAssignReplicasToDirsResponseDirectoryData returns a value with Kafka's defaults, which are all zero.
 func NewAssignReplicasToDirsResponseDirectoryData() (m AssignReplicasToDirsResponseDirectoryData) {
 	return m
 }
@@ -80,13 +80,13 @@ func (m *AssignReplicasToDirsResponseDirectoryData) code(c *coder, version int16
 	c.noTags("AssignReplicasToDirsResponseDirectoryData")
 }
 
-// AssignReplicasToDirsResponseTopicData is a part of [AssignReplicasToDirsResponse].
+// AssignReplicasToDirsResponseTopicData is nested in [AssignReplicasToDirsResponse].
 type AssignReplicasToDirsResponseTopicData struct {
 	TopicId    UUID
 	Partitions []AssignReplicasToDirsResponsePartitionData
 }
 
-// NewAssignReplicasToDirsResponseTopicData returns one with Kafka's defaults, which are Go's zeros.
+// NewAssignReplicasToDirsResponseTopicData returns a value with Kafka's defaults, which are all zero.
 func NewAssignReplicasToDirsResponseTopicData() (m AssignReplicasToDirsResponseTopicData) { return m }
 
 func (m *AssignReplicasToDirsResponseTopicData) code(c *coder, version int16) {
@@ -102,13 +102,13 @@ func (m *AssignReplicasToDirsResponseTopicData) code(c *coder, version int16) {
 	c.noTags("AssignReplicasToDirsResponseTopicData")
 }
 
-// AssignReplicasToDirsResponsePartitionData is a part of [AssignReplicasToDirsResponse].
+// AssignReplicasToDirsResponsePartitionData is nested in [AssignReplicasToDirsResponse].
 type AssignReplicasToDirsResponsePartitionData struct {
 	PartitionIndex int32
 	ErrorCode      Error
 }
 
-// NewAssignReplicasToDirsResponsePartitionData returns one with Kafka's defaults, which are Go's zeros.
+// NewAssignReplicasToDirsResponsePartitionData returns a value with Kafka's defaults, which are all zero.
 func NewAssignReplicasToDirsResponsePartitionData() (m AssignReplicasToDirsResponsePartitionData) {
 	return m
 }

@@ -10,7 +10,7 @@ type BeginQuorumEpochRequest struct {
 	LeaderEndpoints []BeginQuorumEpochLeaderEndpoint // 1+
 }
 
-// NewBeginQuorumEpochRequest returns one with Kafka's defaults.
+// NewBeginQuorumEpochRequest returns a value with Kafka's defaults.
 func NewBeginQuorumEpochRequest() *BeginQuorumEpochRequest {
 	m := new(BeginQuorumEpochRequest)
 	m.Default()
@@ -68,13 +68,13 @@ func (m *BeginQuorumEpochRequest) code(c *coder, version int16) {
 	c.noTags("BeginQuorumEpochRequest")
 }
 
-// BeginQuorumEpochRequestTopicData is a part of [BeginQuorumEpochRequest].
+// BeginQuorumEpochRequestTopicData is nested in [BeginQuorumEpochRequest].
 type BeginQuorumEpochRequestTopicData struct {
 	TopicName  string
 	Partitions []BeginQuorumEpochRequestPartitionData
 }
 
-// NewBeginQuorumEpochRequestTopicData returns one with Kafka's defaults, which are Go's zeros.
+// NewBeginQuorumEpochRequestTopicData returns a value with Kafka's defaults, which are all zero.
 func NewBeginQuorumEpochRequestTopicData() (m BeginQuorumEpochRequestTopicData) { return m }
 
 func (m *BeginQuorumEpochRequestTopicData) code(c *coder, version int16) {
@@ -90,7 +90,7 @@ func (m *BeginQuorumEpochRequestTopicData) code(c *coder, version int16) {
 	c.noTags("BeginQuorumEpochRequestTopicData")
 }
 
-// leastBeginQuorumEpochRequestTopicData is its least encoded size.
+// leastBeginQuorumEpochRequestTopicData returns the minimum encoded size.
 func leastBeginQuorumEpochRequestTopicData(version int16) int {
 	if version >= 1 {
 		return 3
@@ -98,14 +98,14 @@ func leastBeginQuorumEpochRequestTopicData(version int16) int {
 	return 6
 }
 
-// BeginQuorumEpochLeaderEndpoint is a part of [BeginQuorumEpochRequest].
+// BeginQuorumEpochLeaderEndpoint is nested in [BeginQuorumEpochRequest].
 type BeginQuorumEpochLeaderEndpoint struct {
 	Name string
 	Host string
 	Port uint16
 }
 
-// NewBeginQuorumEpochLeaderEndpoint returns one with Kafka's defaults, which are Go's zeros.
+// NewBeginQuorumEpochLeaderEndpoint returns a value with Kafka's defaults, which are all zero.
 func NewBeginQuorumEpochLeaderEndpoint() (m BeginQuorumEpochLeaderEndpoint) { return m }
 
 func (m *BeginQuorumEpochLeaderEndpoint) code(c *coder, _ int16) {
@@ -115,7 +115,7 @@ func (m *BeginQuorumEpochLeaderEndpoint) code(c *coder, _ int16) {
 	c.noTags("BeginQuorumEpochLeaderEndpoint")
 }
 
-// BeginQuorumEpochRequestPartitionData is a part of [BeginQuorumEpochRequest].
+// BeginQuorumEpochRequestPartitionData is nested in [BeginQuorumEpochRequest].
 type BeginQuorumEpochRequestPartitionData struct {
 	PartitionIndex   int32
 	VoterDirectoryId UUID // 1+
@@ -123,7 +123,7 @@ type BeginQuorumEpochRequestPartitionData struct {
 	LeaderEpoch      int32
 }
 
-// NewBeginQuorumEpochRequestPartitionData returns one with Kafka's defaults, which are Go's zeros.
+// NewBeginQuorumEpochRequestPartitionData returns a value with Kafka's defaults, which are all zero.
 func NewBeginQuorumEpochRequestPartitionData() (m BeginQuorumEpochRequestPartitionData) { return m }
 
 func (m *BeginQuorumEpochRequestPartitionData) code(c *coder, version int16) {
@@ -136,7 +136,7 @@ func (m *BeginQuorumEpochRequestPartitionData) code(c *coder, version int16) {
 	c.noTags("BeginQuorumEpochRequestPartitionData")
 }
 
-// leastBeginQuorumEpochRequestPartitionData is its least encoded size.
+// leastBeginQuorumEpochRequestPartitionData returns the minimum encoded size.
 func leastBeginQuorumEpochRequestPartitionData(version int16) int {
 	if version >= 1 {
 		return 29

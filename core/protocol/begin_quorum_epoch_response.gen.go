@@ -9,7 +9,7 @@ type BeginQuorumEpochResponse struct {
 	NodeEndpoints []BeginQuorumEpochNodeEndpoint // 1+, tag 0
 }
 
-// NewBeginQuorumEpochResponse returns one with Kafka's defaults.
+// NewBeginQuorumEpochResponse returns a value with Kafka's defaults.
 func NewBeginQuorumEpochResponse() *BeginQuorumEpochResponse {
 	m := new(BeginQuorumEpochResponse)
 	m.Default()
@@ -75,13 +75,13 @@ func (m *BeginQuorumEpochResponse) code(c *coder, version int16) {
 	}
 }
 
-// BeginQuorumEpochResponseTopicData is a part of [BeginQuorumEpochResponse].
+// BeginQuorumEpochResponseTopicData is nested in [BeginQuorumEpochResponse].
 type BeginQuorumEpochResponseTopicData struct {
 	TopicName  string
 	Partitions []BeginQuorumEpochResponsePartitionData
 }
 
-// NewBeginQuorumEpochResponseTopicData returns one with Kafka's defaults, which are Go's zeros.
+// NewBeginQuorumEpochResponseTopicData returns a value with Kafka's defaults, which are all zero.
 func NewBeginQuorumEpochResponseTopicData() (m BeginQuorumEpochResponseTopicData) { return m }
 
 func (m *BeginQuorumEpochResponseTopicData) code(c *coder, version int16) {
@@ -97,7 +97,7 @@ func (m *BeginQuorumEpochResponseTopicData) code(c *coder, version int16) {
 	c.noTags("BeginQuorumEpochResponseTopicData")
 }
 
-// leastBeginQuorumEpochResponseTopicData is its least encoded size.
+// leastBeginQuorumEpochResponseTopicData returns the minimum encoded size.
 func leastBeginQuorumEpochResponseTopicData(version int16) int {
 	if version >= 1 {
 		return 3
@@ -105,14 +105,14 @@ func leastBeginQuorumEpochResponseTopicData(version int16) int {
 	return 6
 }
 
-// BeginQuorumEpochNodeEndpoint is a part of [BeginQuorumEpochResponse].
+// BeginQuorumEpochNodeEndpoint is nested in [BeginQuorumEpochResponse].
 type BeginQuorumEpochNodeEndpoint struct {
 	NodeId int32
 	Host   string
 	Port   uint16
 }
 
-// NewBeginQuorumEpochNodeEndpoint returns one with Kafka's defaults, which are Go's zeros.
+// NewBeginQuorumEpochNodeEndpoint returns a value with Kafka's defaults, which are all zero.
 func NewBeginQuorumEpochNodeEndpoint() (m BeginQuorumEpochNodeEndpoint) { return m }
 
 func (m *BeginQuorumEpochNodeEndpoint) code(c *coder, _ int16) {
@@ -122,7 +122,7 @@ func (m *BeginQuorumEpochNodeEndpoint) code(c *coder, _ int16) {
 	c.noTags("BeginQuorumEpochNodeEndpoint")
 }
 
-// BeginQuorumEpochResponsePartitionData is a part of [BeginQuorumEpochResponse].
+// BeginQuorumEpochResponsePartitionData is nested in [BeginQuorumEpochResponse].
 type BeginQuorumEpochResponsePartitionData struct {
 	PartitionIndex int32
 	ErrorCode      Error
@@ -130,7 +130,7 @@ type BeginQuorumEpochResponsePartitionData struct {
 	LeaderEpoch    int32
 }
 
-// NewBeginQuorumEpochResponsePartitionData returns one with Kafka's defaults, which are Go's zeros.
+// NewBeginQuorumEpochResponsePartitionData returns a value with Kafka's defaults, which are all zero.
 func NewBeginQuorumEpochResponsePartitionData() (m BeginQuorumEpochResponsePartitionData) { return m }
 
 func (m *BeginQuorumEpochResponsePartitionData) code(c *coder, _ int16) {
@@ -141,7 +141,7 @@ func (m *BeginQuorumEpochResponsePartitionData) code(c *coder, _ int16) {
 	c.noTags("BeginQuorumEpochResponsePartitionData")
 }
 
-// leastBeginQuorumEpochResponsePartitionData is its least encoded size.
+// leastBeginQuorumEpochResponsePartitionData returns the minimum encoded size.
 func leastBeginQuorumEpochResponsePartitionData(version int16) int {
 	if version >= 1 {
 		return 15

@@ -2,12 +2,12 @@
 
 package protocol
 
-// BeginTransactionRecord is the metadata record of id 23, versions 0 to 0.
+// BeginTransactionRecord is the metadata record with ID 23, versions 0 to 0.
 type BeginTransactionRecord struct {
 	Name NullString // nullable, tag 0
 }
 
-// NewBeginTransactionRecord returns one with Kafka's defaults.
+// NewBeginTransactionRecord returns a value with Kafka's defaults.
 func NewBeginTransactionRecord() *BeginTransactionRecord {
 	m := new(BeginTransactionRecord)
 	m.Default()

@@ -14,7 +14,7 @@ type BrokerHeartbeatRequest struct {
 	LogSummaries          []byte // tag 63
 }
 
-// NewBrokerHeartbeatRequest returns one with Kafka's defaults.
+// NewBrokerHeartbeatRequest returns a value with Kafka's defaults.
 func NewBrokerHeartbeatRequest() *BrokerHeartbeatRequest {
 	m := new(BrokerHeartbeatRequest)
 	m.Default()

@@ -11,7 +11,7 @@ type BrokerHeartbeatResponse struct {
 	ShouldShutDown bool
 }
 
-// NewBrokerHeartbeatResponse returns one with Kafka's defaults.
+// NewBrokerHeartbeatResponse returns a value with Kafka's defaults.
 func NewBrokerHeartbeatResponse() *BrokerHeartbeatResponse {
 	m := new(BrokerHeartbeatResponse)
 	m.Default()

@@ -2,7 +2,7 @@
 
 package protocol
 
-// BrokerRegistrationChangeRecord is the metadata record of id 17, versions 0 to 3.
+// BrokerRegistrationChangeRecord is the metadata record with ID 17, versions 0 to 3.
 type BrokerRegistrationChangeRecord struct {
 	BrokerId             int32
 	BrokerEpoch          int64
@@ -12,7 +12,7 @@ type BrokerRegistrationChangeRecord struct {
 	CordonedLogDirs      []UUID // 3+, nullable, tag 3
 }
 
-// NewBrokerRegistrationChangeRecord returns one with Kafka's defaults.
+// NewBrokerRegistrationChangeRecord returns a value with Kafka's defaults.
 func NewBrokerRegistrationChangeRecord() *BrokerRegistrationChangeRecord {
 	m := new(BrokerRegistrationChangeRecord)
 	m.Default()

@@ -16,7 +16,7 @@ type BrokerRegistrationRequest struct {
 	Shutdown            int8       // tag 63
 }
 
-// NewBrokerRegistrationRequest returns one with Kafka's defaults.
+// NewBrokerRegistrationRequest returns a value with Kafka's defaults.
 func NewBrokerRegistrationRequest() *BrokerRegistrationRequest {
 	m := new(BrokerRegistrationRequest)
 	m.Default()
@@ -102,7 +102,7 @@ func (m *BrokerRegistrationRequest) code(c *coder, version int16) {
 	}
 }
 
-// BrokerRegistrationListener is a part of [BrokerRegistrationRequest].
+// BrokerRegistrationListener is nested in [BrokerRegistrationRequest].
 type BrokerRegistrationListener struct {
 	Name             string
 	Host             string
@@ -110,7 +110,7 @@ type BrokerRegistrationListener struct {
 	SecurityProtocol int16
 }
 
-// NewBrokerRegistrationListener returns one with Kafka's defaults, which are Go's zeros.
+// NewBrokerRegistrationListener returns a value with Kafka's defaults, which are all zero.
 func NewBrokerRegistrationListener() (m BrokerRegistrationListener) { return m }
 
 func (m *BrokerRegistrationListener) code(c *coder, _ int16) {
@@ -121,14 +121,14 @@ func (m *BrokerRegistrationListener) code(c *coder, _ int16) {
 	c.noTags("BrokerRegistrationListener")
 }
 
-// BrokerRegistrationFeature is a part of [BrokerRegistrationRequest].
+// BrokerRegistrationFeature is nested in [BrokerRegistrationRequest].
 type BrokerRegistrationFeature struct {
 	Name                string
 	MinSupportedVersion int16
 	MaxSupportedVersion int16
 }
 
-// NewBrokerRegistrationFeature returns one with Kafka's defaults, which are Go's zeros.
+// NewBrokerRegistrationFeature returns a value with Kafka's defaults, which are all zero.
 func NewBrokerRegistrationFeature() (m BrokerRegistrationFeature) { return m }
 
 func (m *BrokerRegistrationFeature) code(c *coder, _ int16) {

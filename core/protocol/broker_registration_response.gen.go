@@ -9,7 +9,7 @@ type BrokerRegistrationResponse struct {
 	BrokerEpoch    int64
 }
 
-// NewBrokerRegistrationResponse returns one with Kafka's defaults.
+// NewBrokerRegistrationResponse returns a value with Kafka's defaults.
 func NewBrokerRegistrationResponse() *BrokerRegistrationResponse {
 	m := new(BrokerRegistrationResponse)
 	m.Default()

@@ -2,12 +2,12 @@
 
 package protocol
 
-// ClearElrRecord is the metadata record of id 28, versions 0 to 0.
+// ClearElrRecord is the metadata record with ID 28, versions 0 to 0.
 type ClearElrRecord struct {
 	TopicName string
 }
 
-// NewClearElrRecord returns one with Kafka's defaults.
+// NewClearElrRecord returns a value with Kafka's defaults.
 func NewClearElrRecord() *ClearElrRecord {
 	m := new(ClearElrRecord)
 	m.Default()

@@ -2,7 +2,7 @@
 
 package protocol
 
-// ClientQuotaRecord is the metadata record of id 14, versions 0 to 0.
+// ClientQuotaRecord is the metadata record with ID 14, versions 0 to 0.
 type ClientQuotaRecord struct {
 	Entity []QuotaEntity
 	Key    string
@@ -10,7 +10,7 @@ type ClientQuotaRecord struct {
 	Remove bool
 }
 
-// NewClientQuotaRecord returns one with Kafka's defaults.
+// NewClientQuotaRecord returns a value with Kafka's defaults.
 func NewClientQuotaRecord() *ClientQuotaRecord {
 	m := new(ClientQuotaRecord)
 	m.Default()
@@ -58,13 +58,13 @@ func (m *ClientQuotaRecord) code(c *coder, version int16) {
 	c.noTags("ClientQuotaRecord")
 }
 
-// QuotaEntity is a part of [ClientQuotaRecord].
+// QuotaEntity is nested in [ClientQuotaRecord].
 type QuotaEntity struct {
 	EntityType string
 	EntityName NullString // nullable
 }
 
-// NewQuotaEntity returns one with Kafka's defaults.
+// NewQuotaEntity returns a value with Kafka's defaults.
 func NewQuotaEntity() (m QuotaEntity) {
 	m.Default()
 	return m

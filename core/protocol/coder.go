@@ -265,7 +265,7 @@ func (t *tagCoder) nextRead(r *Reader) bool {
 	// A repeated tag would be decoded on top of the first value.
 	if t.tag < 64 {
 		if t.seen&(1<<t.tag) != 0 {
-			r.fail(t.name, fmt.Sprintf("tag %d comes twice", t.tag))
+			r.fail(t.name, fmt.Sprintf("duplicate tag %d", t.tag))
 		}
 		t.seen |= 1 << t.tag
 	}

@@ -2,7 +2,7 @@
 
 package protocol
 
-// Compact is the metadata record of id 1001, versions 0 to 9.
+// Compact is the metadata record with ID 1001, versions 0 to 9.
 type Compact struct {
 	A  bool
 	B  int8
@@ -29,7 +29,7 @@ type Compact struct {
 	AC *CompactLeaf   // 6+, nullable, tag 3
 }
 
-// NewCompact returns one with Kafka's defaults.
+// NewCompact returns a value with Kafka's defaults.
 func NewCompact() *Compact {
 	m := new(Compact)
 	m.Default()
@@ -213,14 +213,14 @@ func (m *Compact) code(c *coder, version int16) {
 	}
 }
 
-// CompactInner is a part of [Compact].
+// CompactInner is nested in [Compact].
 type CompactInner struct {
 	Q []string    // nullable
 	R CompactLeaf // 6+, tag 0
 	Z string
 }
 
-// NewCompactInner returns one with Kafka's defaults.
+// NewCompactInner returns a value with Kafka's defaults.
 func NewCompactInner() (m CompactInner) {
 	m.Default()
 	return m
@@ -263,7 +263,7 @@ func (m *CompactInner) code(c *coder, version int16) {
 	}
 }
 
-// leastCompactInner is its least encoded size.
+// leastCompactInner returns the minimum encoded size.
 func leastCompactInner(version int16) int {
 	if version >= 4 {
 		return 4
@@ -275,13 +275,13 @@ func (m *CompactInner) isDefault() bool {
 	return !(m.Q == nil || len(m.Q) > 0 || !m.R.isDefault() || m.Z != "")
 }
 
-// CompactLeaf is a part of [Compact].
+// CompactLeaf is nested in [Compact].
 type CompactLeaf struct {
 	S int32 // 6+
 	X []CompactLeafest
 }
 
-// NewCompactLeaf returns one with Kafka's defaults.
+// NewCompactLeaf returns a value with Kafka's defaults.
 func NewCompactLeaf() (m CompactLeaf) {
 	m.Default()
 	return m
@@ -311,7 +311,7 @@ func (m *CompactLeaf) code(c *coder, version int16) {
 	c.noTags("CompactLeaf")
 }
 
-// leastCompactLeaf is its least encoded size.
+// leastCompactLeaf returns the minimum encoded size.
 func leastCompactLeaf(version int16) int {
 	if version >= 6 {
 		return 6
@@ -323,12 +323,12 @@ func (m *CompactLeaf) isDefault() bool {
 	return !(m.S != 7 || len(m.X) > 0)
 }
 
-// CompactLeafest is a part of [Compact].
+// CompactLeafest is nested in [Compact].
 type CompactLeafest struct {
 	Y int16
 }
 
-// NewCompactLeafest returns one with Kafka's defaults, which are Go's zeros.
+// NewCompactLeafest returns a value with Kafka's defaults, which are all zero.
 func NewCompactLeafest() (m CompactLeafest) { return m }
 
 func (m *CompactLeafest) code(c *coder, _ int16) {

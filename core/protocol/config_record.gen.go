@@ -2,7 +2,7 @@
 
 package protocol
 
-// ConfigRecord is the metadata record of id 4, versions 0 to 0.
+// ConfigRecord is the metadata record with ID 4, versions 0 to 0.
 type ConfigRecord struct {
 	ResourceType int8
 	ResourceName string
@@ -10,7 +10,7 @@ type ConfigRecord struct {
 	Value        NullString // nullable
 }
 
-// NewConfigRecord returns one with Kafka's defaults.
+// NewConfigRecord returns a value with Kafka's defaults.
 func NewConfigRecord() *ConfigRecord {
 	m := new(ConfigRecord)
 	m.Default()

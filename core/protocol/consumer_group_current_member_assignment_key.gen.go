@@ -2,13 +2,13 @@
 
 package protocol
 
-// ConsumerGroupCurrentMemberAssignmentKey is the key of __consumer_offsets's records of type 8, version 0 to 0.
+// ConsumerGroupCurrentMemberAssignmentKey is the key of __consumer_offsets's records of type 8, versions 0 to 0.
 type ConsumerGroupCurrentMemberAssignmentKey struct {
 	GroupId  string
 	MemberId string
 }
 
-// NewConsumerGroupCurrentMemberAssignmentKey returns one with Kafka's defaults.
+// NewConsumerGroupCurrentMemberAssignmentKey returns a value with Kafka's defaults.
 func NewConsumerGroupCurrentMemberAssignmentKey() *ConsumerGroupCurrentMemberAssignmentKey {
 	m := new(ConsumerGroupCurrentMemberAssignmentKey)
 	m.Default()

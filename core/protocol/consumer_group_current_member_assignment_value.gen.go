@@ -11,7 +11,7 @@ type ConsumerGroupCurrentMemberAssignmentValue struct {
 	PartitionsPendingRevocation []ConsumerGroupCurrentMemberAssignmentTopicPartitions
 }
 
-// NewConsumerGroupCurrentMemberAssignmentValue returns one with Kafka's defaults.
+// NewConsumerGroupCurrentMemberAssignmentValue returns a value with Kafka's defaults.
 func NewConsumerGroupCurrentMemberAssignmentValue() *ConsumerGroupCurrentMemberAssignmentValue {
 	m := new(ConsumerGroupCurrentMemberAssignmentValue)
 	m.Default()
@@ -70,14 +70,14 @@ func (m *ConsumerGroupCurrentMemberAssignmentValue) code(c *coder, version int16
 	c.noTags("ConsumerGroupCurrentMemberAssignmentValue")
 }
 
-// ConsumerGroupCurrentMemberAssignmentTopicPartitions is a part of [ConsumerGroupCurrentMemberAssignmentValue].
+// ConsumerGroupCurrentMemberAssignmentTopicPartitions is nested in [ConsumerGroupCurrentMemberAssignmentValue].
 type ConsumerGroupCurrentMemberAssignmentTopicPartitions struct {
 	TopicId          UUID
 	Partitions       []int32
 	AssignmentEpochs []int32 // nullable, tag 0
 }
 
-// NewConsumerGroupCurrentMemberAssignmentTopicPartitions returns one with Kafka's defaults.
+// NewConsumerGroupCurrentMemberAssignmentTopicPartitions returns a value with Kafka's defaults.
 func NewConsumerGroupCurrentMemberAssignmentTopicPartitions() (m ConsumerGroupCurrentMemberAssignmentTopicPartitions) {
 	m.Default()
 	return m

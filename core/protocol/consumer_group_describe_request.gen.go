@@ -8,7 +8,7 @@ type ConsumerGroupDescribeRequest struct {
 	IncludeAuthorizedOperations bool
 }
 
-// NewConsumerGroupDescribeRequest returns one with Kafka's defaults.
+// NewConsumerGroupDescribeRequest returns a value with Kafka's defaults.
 func NewConsumerGroupDescribeRequest() *ConsumerGroupDescribeRequest {
 	m := new(ConsumerGroupDescribeRequest)
 	m.Default()

@@ -8,7 +8,7 @@ type ConsumerGroupDescribeResponse struct {
 	Groups         []ConsumerGroupDescribeDescribedGroup
 }
 
-// NewConsumerGroupDescribeResponse returns one with Kafka's defaults.
+// NewConsumerGroupDescribeResponse returns a value with Kafka's defaults.
 func NewConsumerGroupDescribeResponse() *ConsumerGroupDescribeResponse {
 	m := new(ConsumerGroupDescribeResponse)
 	m.Default()
@@ -57,7 +57,7 @@ func (m *ConsumerGroupDescribeResponse) code(c *coder, version int16) {
 	c.noTags("ConsumerGroupDescribeResponse")
 }
 
-// ConsumerGroupDescribeDescribedGroup is a part of [ConsumerGroupDescribeResponse].
+// ConsumerGroupDescribeDescribedGroup is nested in [ConsumerGroupDescribeResponse].
 type ConsumerGroupDescribeDescribedGroup struct {
 	ErrorCode            Error
 	ErrorMessage         NullString // nullable
@@ -70,7 +70,7 @@ type ConsumerGroupDescribeDescribedGroup struct {
 	AuthorizedOperations int32
 }
 
-// NewConsumerGroupDescribeDescribedGroup returns one with Kafka's defaults.
+// NewConsumerGroupDescribeDescribedGroup returns a value with Kafka's defaults.
 func NewConsumerGroupDescribeDescribedGroup() (m ConsumerGroupDescribeDescribedGroup) {
 	m.Default()
 	return m
@@ -106,7 +106,7 @@ func (m *ConsumerGroupDescribeDescribedGroup) code(c *coder, version int16) {
 	c.noTags("ConsumerGroupDescribeDescribedGroup")
 }
 
-// ConsumerGroupDescribeMember is a part of [ConsumerGroupDescribeResponse].
+// ConsumerGroupDescribeMember is nested in [ConsumerGroupDescribeResponse].
 type ConsumerGroupDescribeMember struct {
 	MemberId             string
 	InstanceId           NullString // nullable
@@ -121,7 +121,7 @@ type ConsumerGroupDescribeMember struct {
 	MemberType           int8 // 1+
 }
 
-// NewConsumerGroupDescribeMember returns one with Kafka's defaults.
+// NewConsumerGroupDescribeMember returns a value with Kafka's defaults.
 func NewConsumerGroupDescribeMember() (m ConsumerGroupDescribeMember) {
 	m.Default()
 	return m
@@ -156,7 +156,7 @@ func (m *ConsumerGroupDescribeMember) code(c *coder, version int16) {
 	c.noTags("ConsumerGroupDescribeMember")
 }
 
-// leastConsumerGroupDescribeMember is its least encoded size.
+// leastConsumerGroupDescribeMember returns the minimum encoded size.
 func leastConsumerGroupDescribeMember(version int16) int {
 	if version >= 1 {
 		return 17
@@ -164,12 +164,12 @@ func leastConsumerGroupDescribeMember(version int16) int {
 	return 16
 }
 
-// ConsumerGroupDescribeAssignment is a part of [ConsumerGroupDescribeResponse].
+// ConsumerGroupDescribeAssignment is nested in [ConsumerGroupDescribeResponse].
 type ConsumerGroupDescribeAssignment struct {
 	TopicPartitions []ConsumerGroupDescribeTopicPartitions
 }
 
-// NewConsumerGroupDescribeAssignment returns one with Kafka's defaults, which are Go's zeros.
+// NewConsumerGroupDescribeAssignment returns a value with Kafka's defaults, which are all zero.
 func NewConsumerGroupDescribeAssignment() (m ConsumerGroupDescribeAssignment) { return m }
 
 func (m *ConsumerGroupDescribeAssignment) code(c *coder, version int16) {
@@ -188,14 +188,14 @@ func (m *ConsumerGroupDescribeAssignment) isDefault() bool {
 	return !(len(m.TopicPartitions) > 0)
 }
 
-// ConsumerGroupDescribeTopicPartitions is a part of [ConsumerGroupDescribeResponse].
+// ConsumerGroupDescribeTopicPartitions is nested in [ConsumerGroupDescribeResponse].
 type ConsumerGroupDescribeTopicPartitions struct {
 	TopicId    UUID
 	TopicName  string
 	Partitions []int32
 }
 
-// NewConsumerGroupDescribeTopicPartitions returns one with Kafka's defaults, which are Go's zeros.
+// NewConsumerGroupDescribeTopicPartitions returns a value with Kafka's defaults, which are all zero.
 func NewConsumerGroupDescribeTopicPartitions() (m ConsumerGroupDescribeTopicPartitions) { return m }
 
 func (m *ConsumerGroupDescribeTopicPartitions) code(c *coder, _ int16) {

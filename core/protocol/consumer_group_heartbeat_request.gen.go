@@ -16,7 +16,7 @@ type ConsumerGroupHeartbeatRequest struct {
 	TopicPartitions      []ConsumerGroupHeartbeatRequestTopicPartitions // nullable
 }
 
-// NewConsumerGroupHeartbeatRequest returns one with Kafka's defaults.
+// NewConsumerGroupHeartbeatRequest returns a value with Kafka's defaults.
 func NewConsumerGroupHeartbeatRequest() *ConsumerGroupHeartbeatRequest {
 	m := new(ConsumerGroupHeartbeatRequest)
 	m.Default()
@@ -104,13 +104,13 @@ func (m *ConsumerGroupHeartbeatRequest) Decode(r *Reader, version int16) {
 	r.skipTags("ConsumerGroupHeartbeatRequest")
 }
 
-// ConsumerGroupHeartbeatRequestTopicPartitions is a part of [ConsumerGroupHeartbeatRequest].
+// ConsumerGroupHeartbeatRequestTopicPartitions is nested in [ConsumerGroupHeartbeatRequest].
 type ConsumerGroupHeartbeatRequestTopicPartitions struct {
 	TopicId    UUID
 	Partitions []int32
 }
 
-// NewConsumerGroupHeartbeatRequestTopicPartitions returns one with Kafka's defaults, which are Go's zeros.
+// NewConsumerGroupHeartbeatRequestTopicPartitions returns a value with Kafka's defaults, which are all zero.
 func NewConsumerGroupHeartbeatRequestTopicPartitions() (m ConsumerGroupHeartbeatRequestTopicPartitions) {
 	return m
 }

@@ -13,7 +13,7 @@ type ConsumerGroupHeartbeatResponse struct {
 	Assignment          *ConsumerGroupHeartbeatAssignment // nullable
 }
 
-// NewConsumerGroupHeartbeatResponse returns one with Kafka's defaults.
+// NewConsumerGroupHeartbeatResponse returns a value with Kafka's defaults.
 func NewConsumerGroupHeartbeatResponse() *ConsumerGroupHeartbeatResponse {
 	m := new(ConsumerGroupHeartbeatResponse)
 	m.Default()
@@ -72,12 +72,12 @@ func (m *ConsumerGroupHeartbeatResponse) Decode(r *Reader, version int16) {
 	r.skipTags("ConsumerGroupHeartbeatResponse")
 }
 
-// ConsumerGroupHeartbeatAssignment is a part of [ConsumerGroupHeartbeatResponse].
+// ConsumerGroupHeartbeatAssignment is nested in [ConsumerGroupHeartbeatResponse].
 type ConsumerGroupHeartbeatAssignment struct {
 	TopicPartitions []ConsumerGroupHeartbeatResponseTopicPartitions
 }
 
-// NewConsumerGroupHeartbeatAssignment returns one with Kafka's defaults.
+// NewConsumerGroupHeartbeatAssignment returns a value with Kafka's defaults.
 func NewConsumerGroupHeartbeatAssignment() (m ConsumerGroupHeartbeatAssignment) {
 	m.Default()
 	return m
@@ -119,13 +119,13 @@ func (m *ConsumerGroupHeartbeatAssignment) resetForReuse() {
 	m.TopicPartitions = kept0
 }
 
-// ConsumerGroupHeartbeatResponseTopicPartitions is a part of [ConsumerGroupHeartbeatResponse].
+// ConsumerGroupHeartbeatResponseTopicPartitions is nested in [ConsumerGroupHeartbeatResponse].
 type ConsumerGroupHeartbeatResponseTopicPartitions struct {
 	TopicId    UUID
 	Partitions []int32
 }
 
-// NewConsumerGroupHeartbeatResponseTopicPartitions returns one with Kafka's defaults, which are Go's zeros.
+// NewConsumerGroupHeartbeatResponseTopicPartitions returns a value with Kafka's defaults, which are all zero.
 func NewConsumerGroupHeartbeatResponseTopicPartitions() (m ConsumerGroupHeartbeatResponseTopicPartitions) {
 	return m
 }

@@ -2,13 +2,13 @@
 
 package protocol
 
-// ConsumerGroupMemberMetadataKey is the key of __consumer_offsets's records of type 5, version 0 to 0.
+// ConsumerGroupMemberMetadataKey is the key of __consumer_offsets's records of type 5, versions 0 to 0.
 type ConsumerGroupMemberMetadataKey struct {
 	GroupId  string
 	MemberId string
 }
 
-// NewConsumerGroupMemberMetadataKey returns one with Kafka's defaults.
+// NewConsumerGroupMemberMetadataKey returns a value with Kafka's defaults.
 func NewConsumerGroupMemberMetadataKey() *ConsumerGroupMemberMetadataKey {
 	m := new(ConsumerGroupMemberMetadataKey)
 	m.Default()

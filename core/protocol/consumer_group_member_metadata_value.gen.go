@@ -15,7 +15,7 @@ type ConsumerGroupMemberMetadataValue struct {
 	ClassicMemberMetadata *ClassicMemberMetadata // nullable, tag 0
 }
 
-// NewConsumerGroupMemberMetadataValue returns one with Kafka's defaults.
+// NewConsumerGroupMemberMetadataValue returns a value with Kafka's defaults.
 func NewConsumerGroupMemberMetadataValue() *ConsumerGroupMemberMetadataValue {
 	m := new(ConsumerGroupMemberMetadataValue)
 	m.Default()
@@ -89,13 +89,13 @@ func (m *ConsumerGroupMemberMetadataValue) code(c *coder, version int16) {
 	}
 }
 
-// ClassicMemberMetadata is a part of [ConsumerGroupMemberMetadataValue].
+// ClassicMemberMetadata is nested in [ConsumerGroupMemberMetadataValue].
 type ClassicMemberMetadata struct {
 	SessionTimeoutMs   int32
 	SupportedProtocols []ClassicProtocol
 }
 
-// NewClassicMemberMetadata returns one with Kafka's defaults, which are Go's zeros.
+// NewClassicMemberMetadata returns a value with Kafka's defaults, which are all zero.
 func NewClassicMemberMetadata() (m ClassicMemberMetadata) { return m }
 
 func (m *ClassicMemberMetadata) code(c *coder, version int16) {
@@ -115,13 +115,13 @@ func (m *ClassicMemberMetadata) isDefault() bool {
 	return !(m.SessionTimeoutMs != 0 || len(m.SupportedProtocols) > 0)
 }
 
-// ClassicProtocol is a part of [ConsumerGroupMemberMetadataValue].
+// ClassicProtocol is nested in [ConsumerGroupMemberMetadataValue].
 type ClassicProtocol struct {
 	Name     string
 	Metadata []byte
 }
 
-// NewClassicProtocol returns one with Kafka's defaults, which are Go's zeros.
+// NewClassicProtocol returns a value with Kafka's defaults, which are all zero.
 func NewClassicProtocol() (m ClassicProtocol) { return m }
 
 func (m *ClassicProtocol) code(c *coder, _ int16) {

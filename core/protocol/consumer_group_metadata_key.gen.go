@@ -2,12 +2,12 @@
 
 package protocol
 
-// ConsumerGroupMetadataKey is the key of __consumer_offsets's records of type 3, version 0 to 0.
+// ConsumerGroupMetadataKey is the key of __consumer_offsets's records of type 3, versions 0 to 0.
 type ConsumerGroupMetadataKey struct {
 	GroupId string
 }
 
-// NewConsumerGroupMetadataKey returns one with Kafka's defaults.
+// NewConsumerGroupMetadataKey returns a value with Kafka's defaults.
 func NewConsumerGroupMetadataKey() *ConsumerGroupMetadataKey {
 	m := new(ConsumerGroupMetadataKey)
 	m.Default()

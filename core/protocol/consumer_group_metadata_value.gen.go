@@ -8,7 +8,7 @@ type ConsumerGroupMetadataValue struct {
 	MetadataHash int64 // tag 0
 }
 
-// NewConsumerGroupMetadataValue returns one with Kafka's defaults.
+// NewConsumerGroupMetadataValue returns a value with Kafka's defaults.
 func NewConsumerGroupMetadataValue() *ConsumerGroupMetadataValue {
 	m := new(ConsumerGroupMetadataValue)
 	m.Default()

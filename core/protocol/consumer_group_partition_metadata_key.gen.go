@@ -2,12 +2,12 @@
 
 package protocol
 
-// ConsumerGroupPartitionMetadataKey is the key of __consumer_offsets's records of type 4, version 0 to 0.
+// ConsumerGroupPartitionMetadataKey is the key of __consumer_offsets's records of type 4, versions 0 to 0.
 type ConsumerGroupPartitionMetadataKey struct {
 	GroupId string
 }
 
-// NewConsumerGroupPartitionMetadataKey returns one with Kafka's defaults.
+// NewConsumerGroupPartitionMetadataKey returns a value with Kafka's defaults.
 func NewConsumerGroupPartitionMetadataKey() *ConsumerGroupPartitionMetadataKey {
 	m := new(ConsumerGroupPartitionMetadataKey)
 	m.Default()

@@ -7,7 +7,7 @@ type ConsumerGroupPartitionMetadataValue struct {
 	Topics []TopicMetadata
 }
 
-// NewConsumerGroupPartitionMetadataValue returns one with Kafka's defaults.
+// NewConsumerGroupPartitionMetadataValue returns a value with Kafka's defaults.
 func NewConsumerGroupPartitionMetadataValue() *ConsumerGroupPartitionMetadataValue {
 	m := new(ConsumerGroupPartitionMetadataValue)
 	m.Default()
@@ -49,7 +49,7 @@ func (m *ConsumerGroupPartitionMetadataValue) code(c *coder, version int16) {
 	c.noTags("ConsumerGroupPartitionMetadataValue")
 }
 
-// TopicMetadata is a part of [ConsumerGroupPartitionMetadataValue].
+// TopicMetadata is nested in [ConsumerGroupPartitionMetadataValue].
 type TopicMetadata struct {
 	TopicId           UUID
 	TopicName         string
@@ -57,7 +57,7 @@ type TopicMetadata struct {
 	PartitionMetadata []PartitionMetadata
 }
 
-// NewTopicMetadata returns one with Kafka's defaults, which are Go's zeros.
+// NewTopicMetadata returns a value with Kafka's defaults, which are all zero.
 func NewTopicMetadata() (m TopicMetadata) { return m }
 
 func (m *TopicMetadata) code(c *coder, version int16) {
@@ -75,13 +75,13 @@ func (m *TopicMetadata) code(c *coder, version int16) {
 	c.noTags("TopicMetadata")
 }
 
-// PartitionMetadata is a part of [ConsumerGroupPartitionMetadataValue].
+// PartitionMetadata is nested in [ConsumerGroupPartitionMetadataValue].
 type PartitionMetadata struct {
 	Partition int32
 	Racks     []string
 }
 
-// NewPartitionMetadata returns one with Kafka's defaults, which are Go's zeros.
+// NewPartitionMetadata returns a value with Kafka's defaults, which are all zero.
 func NewPartitionMetadata() (m PartitionMetadata) { return m }
 
 func (m *PartitionMetadata) code(c *coder, _ int16) {

@@ -2,13 +2,13 @@
 
 package protocol
 
-// ConsumerGroupRegularExpressionKey is the key of __consumer_offsets's records of type 16, version 0 to 0.
+// ConsumerGroupRegularExpressionKey is the key of __consumer_offsets's records of type 16, versions 0 to 0.
 type ConsumerGroupRegularExpressionKey struct {
 	GroupId           string
 	RegularExpression string
 }
 
-// NewConsumerGroupRegularExpressionKey returns one with Kafka's defaults.
+// NewConsumerGroupRegularExpressionKey returns a value with Kafka's defaults.
 func NewConsumerGroupRegularExpressionKey() *ConsumerGroupRegularExpressionKey {
 	m := new(ConsumerGroupRegularExpressionKey)
 	m.Default()

@@ -9,7 +9,7 @@ type ConsumerGroupRegularExpressionValue struct {
 	Timestamp int64
 }
 
-// NewConsumerGroupRegularExpressionValue returns one with Kafka's defaults.
+// NewConsumerGroupRegularExpressionValue returns a value with Kafka's defaults.
 func NewConsumerGroupRegularExpressionValue() *ConsumerGroupRegularExpressionValue {
 	m := new(ConsumerGroupRegularExpressionValue)
 	m.Default()

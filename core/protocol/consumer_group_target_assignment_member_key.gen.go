@@ -2,13 +2,13 @@
 
 package protocol
 
-// ConsumerGroupTargetAssignmentMemberKey is the key of __consumer_offsets's records of type 7, version 0 to 0.
+// ConsumerGroupTargetAssignmentMemberKey is the key of __consumer_offsets's records of type 7, versions 0 to 0.
 type ConsumerGroupTargetAssignmentMemberKey struct {
 	GroupId  string
 	MemberId string
 }
 
-// NewConsumerGroupTargetAssignmentMemberKey returns one with Kafka's defaults.
+// NewConsumerGroupTargetAssignmentMemberKey returns a value with Kafka's defaults.
 func NewConsumerGroupTargetAssignmentMemberKey() *ConsumerGroupTargetAssignmentMemberKey {
 	m := new(ConsumerGroupTargetAssignmentMemberKey)
 	m.Default()

@@ -7,7 +7,7 @@ type ConsumerGroupTargetAssignmentMemberValue struct {
 	TopicPartitions []ConsumerGroupTargetAssignmentMemberTopicPartition
 }
 
-// NewConsumerGroupTargetAssignmentMemberValue returns one with Kafka's defaults.
+// NewConsumerGroupTargetAssignmentMemberValue returns a value with Kafka's defaults.
 func NewConsumerGroupTargetAssignmentMemberValue() *ConsumerGroupTargetAssignmentMemberValue {
 	m := new(ConsumerGroupTargetAssignmentMemberValue)
 	m.Default()
@@ -49,13 +49,13 @@ func (m *ConsumerGroupTargetAssignmentMemberValue) code(c *coder, version int16)
 	c.noTags("ConsumerGroupTargetAssignmentMemberValue")
 }
 
-// ConsumerGroupTargetAssignmentMemberTopicPartition is a part of [ConsumerGroupTargetAssignmentMemberValue].
+// ConsumerGroupTargetAssignmentMemberTopicPartition is nested in [ConsumerGroupTargetAssignmentMemberValue].
 type ConsumerGroupTargetAssignmentMemberTopicPartition struct {
 	TopicId    UUID
 	Partitions []int32
 }
 
-// NewConsumerGroupTargetAssignmentMemberTopicPartition returns one with Kafka's defaults, which are Go's zeros.
+// NewConsumerGroupTargetAssignmentMemberTopicPartition returns a value with Kafka's defaults, which are all zero.
 func NewConsumerGroupTargetAssignmentMemberTopicPartition() (m ConsumerGroupTargetAssignmentMemberTopicPartition) {
 	return m
 }

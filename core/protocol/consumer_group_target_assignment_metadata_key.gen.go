@@ -2,12 +2,12 @@
 
 package protocol
 
-// ConsumerGroupTargetAssignmentMetadataKey is the key of __consumer_offsets's records of type 6, version 0 to 0.
+// ConsumerGroupTargetAssignmentMetadataKey is the key of __consumer_offsets's records of type 6, versions 0 to 0.
 type ConsumerGroupTargetAssignmentMetadataKey struct {
 	GroupId string
 }
 
-// NewConsumerGroupTargetAssignmentMetadataKey returns one with Kafka's defaults.
+// NewConsumerGroupTargetAssignmentMetadataKey returns a value with Kafka's defaults.
 func NewConsumerGroupTargetAssignmentMetadataKey() *ConsumerGroupTargetAssignmentMetadataKey {
 	m := new(ConsumerGroupTargetAssignmentMetadataKey)
 	m.Default()

@@ -8,7 +8,7 @@ type ConsumerGroupTargetAssignmentMetadataValue struct {
 	AssignmentTimestamp int64 // tag 0
 }
 
-// NewConsumerGroupTargetAssignmentMetadataValue returns one with Kafka's defaults.
+// NewConsumerGroupTargetAssignmentMetadataValue returns a value with Kafka's defaults.
 func NewConsumerGroupTargetAssignmentMetadataValue() *ConsumerGroupTargetAssignmentMetadataValue {
 	m := new(ConsumerGroupTargetAssignmentMetadataValue)
 	m.Default()

@@ -2,13 +2,13 @@
 
 package protocol
 
-// ConsumerProtocolAssignment stands within other messages' bytes (key -1: none), versions 0 to 3.
+// ConsumerProtocolAssignment is embedded in other messages (key -1: none), versions 0 to 3.
 type ConsumerProtocolAssignment struct {
 	AssignedPartitions []ConsumerProtocolAssignmentTopicPartition
 	UserData           []byte // nullable
 }
 
-// NewConsumerProtocolAssignment returns one with Kafka's defaults.
+// NewConsumerProtocolAssignment returns a value with Kafka's defaults.
 func NewConsumerProtocolAssignment() *ConsumerProtocolAssignment {
 	m := new(ConsumerProtocolAssignment)
 	m.Default()
@@ -50,13 +50,13 @@ func (m *ConsumerProtocolAssignment) code(c *coder, version int16) {
 	c.bytes(&m.UserData, true, "ConsumerProtocolAssignment.UserData")
 }
 
-// ConsumerProtocolAssignmentTopicPartition is a part of [ConsumerProtocolAssignment].
+// ConsumerProtocolAssignmentTopicPartition is nested in [ConsumerProtocolAssignment].
 type ConsumerProtocolAssignmentTopicPartition struct {
 	Topic      string
 	Partitions []int32
 }
 
-// NewConsumerProtocolAssignmentTopicPartition returns one with Kafka's defaults, which are Go's zeros.
+// NewConsumerProtocolAssignmentTopicPartition returns a value with Kafka's defaults, which are all zero.
 func NewConsumerProtocolAssignmentTopicPartition() (m ConsumerProtocolAssignmentTopicPartition) {
 	return m
 }

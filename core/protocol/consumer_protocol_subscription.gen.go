@@ -2,7 +2,7 @@
 
 package protocol
 
-// ConsumerProtocolSubscription stands within other messages' bytes (key -1: none), versions 0 to 3.
+// ConsumerProtocolSubscription is embedded in other messages (key -1: none), versions 0 to 3.
 type ConsumerProtocolSubscription struct {
 	Topics          []string
 	UserData        []byte                                       // nullable
@@ -11,7 +11,7 @@ type ConsumerProtocolSubscription struct {
 	RackId          NullString                                   // 3+, nullable
 }
 
-// NewConsumerProtocolSubscription returns one with Kafka's defaults.
+// NewConsumerProtocolSubscription returns a value with Kafka's defaults.
 func NewConsumerProtocolSubscription() *ConsumerProtocolSubscription {
 	m := new(ConsumerProtocolSubscription)
 	m.Default()
@@ -69,13 +69,13 @@ func (m *ConsumerProtocolSubscription) code(c *coder, version int16) {
 	}
 }
 
-// ConsumerProtocolSubscriptionTopicPartition is a part of [ConsumerProtocolSubscription].
+// ConsumerProtocolSubscriptionTopicPartition is nested in [ConsumerProtocolSubscription].
 type ConsumerProtocolSubscriptionTopicPartition struct {
 	Topic      string
 	Partitions []int32
 }
 
-// NewConsumerProtocolSubscriptionTopicPartition returns one with Kafka's defaults, which are Go's zeros.
+// NewConsumerProtocolSubscriptionTopicPartition returns a value with Kafka's defaults, which are all zero.
 func NewConsumerProtocolSubscriptionTopicPartition() (m ConsumerProtocolSubscriptionTopicPartition) {
 	return m
 }

@@ -11,7 +11,7 @@ type ControllerRegistrationRequest struct {
 	Features         []ControllerRegistrationFeature
 }
 
-// NewControllerRegistrationRequest returns one with Kafka's defaults.
+// NewControllerRegistrationRequest returns a value with Kafka's defaults.
 func NewControllerRegistrationRequest() *ControllerRegistrationRequest {
 	m := new(ControllerRegistrationRequest)
 	m.Default()
@@ -64,7 +64,7 @@ func (m *ControllerRegistrationRequest) code(c *coder, version int16) {
 	c.noTags("ControllerRegistrationRequest")
 }
 
-// ControllerRegistrationListener is a part of [ControllerRegistrationRequest].
+// ControllerRegistrationListener is nested in [ControllerRegistrationRequest].
 type ControllerRegistrationListener struct {
 	Name             string
 	Host             string
@@ -72,7 +72,7 @@ type ControllerRegistrationListener struct {
 	SecurityProtocol int16
 }
 
-// NewControllerRegistrationListener returns one with Kafka's defaults, which are Go's zeros.
+// NewControllerRegistrationListener returns a value with Kafka's defaults, which are all zero.
 func NewControllerRegistrationListener() (m ControllerRegistrationListener) { return m }
 
 func (m *ControllerRegistrationListener) code(c *coder, _ int16) {
@@ -83,14 +83,14 @@ func (m *ControllerRegistrationListener) code(c *coder, _ int16) {
 	c.noTags("ControllerRegistrationListener")
 }
 
-// ControllerRegistrationFeature is a part of [ControllerRegistrationRequest].
+// ControllerRegistrationFeature is nested in [ControllerRegistrationRequest].
 type ControllerRegistrationFeature struct {
 	Name                string
 	MinSupportedVersion int16
 	MaxSupportedVersion int16
 }
 
-// NewControllerRegistrationFeature returns one with Kafka's defaults, which are Go's zeros.
+// NewControllerRegistrationFeature returns a value with Kafka's defaults, which are all zero.
 func NewControllerRegistrationFeature() (m ControllerRegistrationFeature) { return m }
 
 func (m *ControllerRegistrationFeature) code(c *coder, _ int16) {

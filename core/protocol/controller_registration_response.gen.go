@@ -9,7 +9,7 @@ type ControllerRegistrationResponse struct {
 	ErrorMessage   NullString // nullable
 }
 
-// NewControllerRegistrationResponse returns one with Kafka's defaults.
+// NewControllerRegistrationResponse returns a value with Kafka's defaults.
 func NewControllerRegistrationResponse() *ControllerRegistrationResponse {
 	m := new(ControllerRegistrationResponse)
 	m.Default()

@@ -7,7 +7,7 @@ type CreateAclsRequest struct {
 	Creations []AclCreation
 }
 
-// NewCreateAclsRequest returns one with Kafka's defaults.
+// NewCreateAclsRequest returns a value with Kafka's defaults.
 func NewCreateAclsRequest() *CreateAclsRequest {
 	m := new(CreateAclsRequest)
 	m.Default()
@@ -52,7 +52,7 @@ func (m *CreateAclsRequest) code(c *coder, version int16) {
 	c.noTags("CreateAclsRequest")
 }
 
-// AclCreation is a part of [CreateAclsRequest].
+// AclCreation is nested in [CreateAclsRequest].
 type AclCreation struct {
 	ResourceType        int8
 	ResourceName        string
@@ -63,7 +63,7 @@ type AclCreation struct {
 	PermissionType      int8
 }
 
-// NewAclCreation returns one with Kafka's defaults.
+// NewAclCreation returns a value with Kafka's defaults.
 func NewAclCreation() (m AclCreation) {
 	m.Default()
 	return m
@@ -87,7 +87,7 @@ func (m *AclCreation) code(c *coder, _ int16) {
 	c.noTags("AclCreation")
 }
 
-// leastAclCreation is its least encoded size.
+// leastAclCreation returns the minimum encoded size.
 func leastAclCreation(version int16) int {
 	if version >= 2 {
 		return 8

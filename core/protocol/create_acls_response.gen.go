@@ -8,7 +8,7 @@ type CreateAclsResponse struct {
 	Results        []AclCreationResult
 }
 
-// NewCreateAclsResponse returns one with Kafka's defaults.
+// NewCreateAclsResponse returns a value with Kafka's defaults.
 func NewCreateAclsResponse() *CreateAclsResponse {
 	m := new(CreateAclsResponse)
 	m.Default()
@@ -57,13 +57,13 @@ func (m *CreateAclsResponse) code(c *coder, version int16) {
 	c.noTags("CreateAclsResponse")
 }
 
-// AclCreationResult is a part of [CreateAclsResponse].
+// AclCreationResult is nested in [CreateAclsResponse].
 type AclCreationResult struct {
 	ErrorCode    Error
 	ErrorMessage NullString // nullable
 }
 
-// NewAclCreationResult returns one with Kafka's defaults.
+// NewAclCreationResult returns a value with Kafka's defaults.
 func NewAclCreationResult() (m AclCreationResult) {
 	m.Default()
 	return m

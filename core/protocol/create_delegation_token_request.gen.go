@@ -10,7 +10,7 @@ type CreateDelegationTokenRequest struct {
 	MaxLifetimeMs      int64
 }
 
-// NewCreateDelegationTokenRequest returns one with Kafka's defaults.
+// NewCreateDelegationTokenRequest returns a value with Kafka's defaults.
 func NewCreateDelegationTokenRequest() *CreateDelegationTokenRequest {
 	m := new(CreateDelegationTokenRequest)
 	m.Default()
@@ -66,13 +66,13 @@ func (m *CreateDelegationTokenRequest) code(c *coder, version int16) {
 	c.noTags("CreateDelegationTokenRequest")
 }
 
-// CreatableRenewers is a part of [CreateDelegationTokenRequest].
+// CreatableRenewers is nested in [CreateDelegationTokenRequest].
 type CreatableRenewers struct {
 	PrincipalType string
 	PrincipalName string
 }
 
-// NewCreatableRenewers returns one with Kafka's defaults, which are Go's zeros.
+// NewCreatableRenewers returns a value with Kafka's defaults, which are all zero.
 func NewCreatableRenewers() (m CreatableRenewers) { return m }
 
 func (m *CreatableRenewers) code(c *coder, _ int16) {
@@ -81,7 +81,7 @@ func (m *CreatableRenewers) code(c *coder, _ int16) {
 	c.noTags("CreatableRenewers")
 }
 
-// leastCreatableRenewers is its least encoded size.
+// leastCreatableRenewers returns the minimum encoded size.
 func leastCreatableRenewers(version int16) int {
 	if version >= 2 {
 		return 3

@@ -17,7 +17,7 @@ type CreateDelegationTokenResponse struct {
 	ThrottleTimeMs              int32
 }
 
-// NewCreateDelegationTokenResponse returns one with Kafka's defaults.
+// NewCreateDelegationTokenResponse returns a value with Kafka's defaults.
 func NewCreateDelegationTokenResponse() *CreateDelegationTokenResponse {
 	m := new(CreateDelegationTokenResponse)
 	m.Default()

@@ -9,7 +9,7 @@ type CreatePartitionsRequest struct {
 	ValidateOnly bool
 }
 
-// NewCreatePartitionsRequest returns one with Kafka's defaults.
+// NewCreatePartitionsRequest returns a value with Kafka's defaults.
 func NewCreatePartitionsRequest() *CreatePartitionsRequest {
 	m := new(CreatePartitionsRequest)
 	m.Default()
@@ -56,14 +56,14 @@ func (m *CreatePartitionsRequest) code(c *coder, version int16) {
 	c.noTags("CreatePartitionsRequest")
 }
 
-// CreatePartitionsTopic is a part of [CreatePartitionsRequest].
+// CreatePartitionsTopic is nested in [CreatePartitionsRequest].
 type CreatePartitionsTopic struct {
 	Name        string
 	Count       int32
 	Assignments []CreatePartitionsAssignment // nullable
 }
 
-// NewCreatePartitionsTopic returns one with Kafka's defaults.
+// NewCreatePartitionsTopic returns a value with Kafka's defaults.
 func NewCreatePartitionsTopic() (m CreatePartitionsTopic) {
 	m.Default()
 	return m
@@ -92,7 +92,7 @@ func (m *CreatePartitionsTopic) code(c *coder, version int16) {
 	c.noTags("CreatePartitionsTopic")
 }
 
-// leastCreatePartitionsTopic is its least encoded size.
+// leastCreatePartitionsTopic returns the minimum encoded size.
 func leastCreatePartitionsTopic(version int16) int {
 	if version >= 2 {
 		return 7
@@ -100,12 +100,12 @@ func leastCreatePartitionsTopic(version int16) int {
 	return 10
 }
 
-// CreatePartitionsAssignment is a part of [CreatePartitionsRequest].
+// CreatePartitionsAssignment is nested in [CreatePartitionsRequest].
 type CreatePartitionsAssignment struct {
 	BrokerIds []int32
 }
 
-// NewCreatePartitionsAssignment returns one with Kafka's defaults, which are Go's zeros.
+// NewCreatePartitionsAssignment returns a value with Kafka's defaults, which are all zero.
 func NewCreatePartitionsAssignment() (m CreatePartitionsAssignment) { return m }
 
 func (m *CreatePartitionsAssignment) code(c *coder, _ int16) {
@@ -118,7 +118,7 @@ func (m *CreatePartitionsAssignment) code(c *coder, _ int16) {
 	c.noTags("CreatePartitionsAssignment")
 }
 
-// leastCreatePartitionsAssignment is its least encoded size.
+// leastCreatePartitionsAssignment returns the minimum encoded size.
 func leastCreatePartitionsAssignment(version int16) int {
 	if version >= 2 {
 		return 2

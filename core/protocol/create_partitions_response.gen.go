@@ -8,7 +8,7 @@ type CreatePartitionsResponse struct {
 	Results        []CreatePartitionsTopicResult
 }
 
-// NewCreatePartitionsResponse returns one with Kafka's defaults.
+// NewCreatePartitionsResponse returns a value with Kafka's defaults.
 func NewCreatePartitionsResponse() *CreatePartitionsResponse {
 	m := new(CreatePartitionsResponse)
 	m.Default()
@@ -54,14 +54,14 @@ func (m *CreatePartitionsResponse) code(c *coder, version int16) {
 	c.noTags("CreatePartitionsResponse")
 }
 
-// CreatePartitionsTopicResult is a part of [CreatePartitionsResponse].
+// CreatePartitionsTopicResult is nested in [CreatePartitionsResponse].
 type CreatePartitionsTopicResult struct {
 	Name         string
 	ErrorCode    Error
 	ErrorMessage NullString // nullable
 }
 
-// NewCreatePartitionsTopicResult returns one with Kafka's defaults, which are Go's zeros.
+// NewCreatePartitionsTopicResult returns a value with Kafka's defaults, which are all zero.
 func NewCreatePartitionsTopicResult() (m CreatePartitionsTopicResult) { return m }
 
 func (m *CreatePartitionsTopicResult) code(c *coder, _ int16) {
@@ -71,7 +71,7 @@ func (m *CreatePartitionsTopicResult) code(c *coder, _ int16) {
 	c.noTags("CreatePartitionsTopicResult")
 }
 
-// leastCreatePartitionsTopicResult is its least encoded size.
+// leastCreatePartitionsTopicResult returns the minimum encoded size.
 func leastCreatePartitionsTopicResult(version int16) int {
 	if version >= 2 {
 		return 5

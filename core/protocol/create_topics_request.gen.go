@@ -9,7 +9,7 @@ type CreateTopicsRequest struct {
 	ValidateOnly bool
 }
 
-// NewCreateTopicsRequest returns one with Kafka's defaults.
+// NewCreateTopicsRequest returns a value with Kafka's defaults.
 func NewCreateTopicsRequest() *CreateTopicsRequest {
 	m := new(CreateTopicsRequest)
 	m.Default()
@@ -55,7 +55,7 @@ func (m *CreateTopicsRequest) code(c *coder, version int16) {
 	c.noTags("CreateTopicsRequest")
 }
 
-// CreatableTopic is a part of [CreateTopicsRequest].
+// CreatableTopic is nested in [CreateTopicsRequest].
 type CreatableTopic struct {
 	Name              string
 	NumPartitions     int32
@@ -64,7 +64,7 @@ type CreatableTopic struct {
 	Configs           []CreatableTopicConfig
 }
 
-// NewCreatableTopic returns one with Kafka's defaults, which are Go's zeros.
+// NewCreatableTopic returns a value with Kafka's defaults, which are all zero.
 func NewCreatableTopic() (m CreatableTopic) { return m }
 
 func (m *CreatableTopic) code(c *coder, version int16) {
@@ -93,7 +93,7 @@ func (m *CreatableTopic) code(c *coder, version int16) {
 	c.noTags("CreatableTopic")
 }
 
-// leastCreatableTopic is its least encoded size.
+// leastCreatableTopic returns the minimum encoded size.
 func leastCreatableTopic(version int16) int {
 	if version >= 5 {
 		return 10
@@ -101,13 +101,13 @@ func leastCreatableTopic(version int16) int {
 	return 16
 }
 
-// CreatableReplicaAssignment is a part of [CreateTopicsRequest].
+// CreatableReplicaAssignment is nested in [CreateTopicsRequest].
 type CreatableReplicaAssignment struct {
 	PartitionIndex int32
 	BrokerIds      []int32
 }
 
-// NewCreatableReplicaAssignment returns one with Kafka's defaults, which are Go's zeros.
+// NewCreatableReplicaAssignment returns a value with Kafka's defaults, which are all zero.
 func NewCreatableReplicaAssignment() (m CreatableReplicaAssignment) { return m }
 
 func (m *CreatableReplicaAssignment) code(c *coder, _ int16) {
@@ -121,7 +121,7 @@ func (m *CreatableReplicaAssignment) code(c *coder, _ int16) {
 	c.noTags("CreatableReplicaAssignment")
 }
 
-// leastCreatableReplicaAssignment is its least encoded size.
+// leastCreatableReplicaAssignment returns the minimum encoded size.
 func leastCreatableReplicaAssignment(version int16) int {
 	if version >= 5 {
 		return 6
@@ -129,13 +129,13 @@ func leastCreatableReplicaAssignment(version int16) int {
 	return 8
 }
 
-// CreatableTopicConfig is a part of [CreateTopicsRequest].
+// CreatableTopicConfig is nested in [CreateTopicsRequest].
 type CreatableTopicConfig struct {
 	Name  string
 	Value NullString // nullable
 }
 
-// NewCreatableTopicConfig returns one with Kafka's defaults.
+// NewCreatableTopicConfig returns a value with Kafka's defaults.
 func NewCreatableTopicConfig() (m CreatableTopicConfig) {
 	m.Default()
 	return m
@@ -154,7 +154,7 @@ func (m *CreatableTopicConfig) code(c *coder, _ int16) {
 	c.noTags("CreatableTopicConfig")
 }
 
-// leastCreatableTopicConfig is its least encoded size.
+// leastCreatableTopicConfig returns the minimum encoded size.
 func leastCreatableTopicConfig(version int16) int {
 	if version >= 5 {
 		return 3

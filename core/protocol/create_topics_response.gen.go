@@ -8,7 +8,7 @@ type CreateTopicsResponse struct {
 	Topics         []CreatableTopicResult
 }
 
-// NewCreateTopicsResponse returns one with Kafka's defaults.
+// NewCreateTopicsResponse returns a value with Kafka's defaults.
 func NewCreateTopicsResponse() *CreateTopicsResponse {
 	m := new(CreateTopicsResponse)
 	m.Default()
@@ -57,7 +57,7 @@ func (m *CreateTopicsResponse) code(c *coder, version int16) {
 	c.noTags("CreateTopicsResponse")
 }
 
-// CreatableTopicResult is a part of [CreateTopicsResponse].
+// CreatableTopicResult is nested in [CreateTopicsResponse].
 type CreatableTopicResult struct {
 	Name                 string
 	TopicId              UUID // 7+
@@ -69,7 +69,7 @@ type CreatableTopicResult struct {
 	Configs              []CreatableTopicConfigs // 5+, nullable
 }
 
-// NewCreatableTopicResult returns one with Kafka's defaults.
+// NewCreatableTopicResult returns a value with Kafka's defaults.
 func NewCreatableTopicResult() (m CreatableTopicResult) {
 	m.Default()
 	return m
@@ -129,7 +129,7 @@ func (m *CreatableTopicResult) code(c *coder, version int16) {
 	}
 }
 
-// leastCreatableTopicResult is its least encoded size.
+// leastCreatableTopicResult returns the minimum encoded size.
 func leastCreatableTopicResult(version int16) int {
 	if version >= 7 {
 		return 28
@@ -140,7 +140,7 @@ func leastCreatableTopicResult(version int16) int {
 	return 6
 }
 
-// CreatableTopicConfigs is a part of [CreateTopicsResponse].
+// CreatableTopicConfigs is nested in [CreateTopicsResponse].
 type CreatableTopicConfigs struct {
 	Name         string
 	Value        NullString // nullable
@@ -149,7 +149,7 @@ type CreatableTopicConfigs struct {
 	IsSensitive  bool
 }
 
-// NewCreatableTopicConfigs returns one with Kafka's defaults.
+// NewCreatableTopicConfigs returns a value with Kafka's defaults.
 func NewCreatableTopicConfigs() (m CreatableTopicConfigs) {
 	m.Default()
 	return m

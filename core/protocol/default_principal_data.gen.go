@@ -2,14 +2,14 @@
 
 package protocol
 
-// DefaultPrincipalData stands within other messages' bytes (key -1: none), versions 0 to 0.
+// DefaultPrincipalData is embedded in other messages (key -1: none), versions 0 to 0.
 type DefaultPrincipalData struct {
 	Type               string
 	Name               string
 	TokenAuthenticated bool
 }
 
-// NewDefaultPrincipalData returns one with Kafka's defaults.
+// NewDefaultPrincipalData returns a value with Kafka's defaults.
 func NewDefaultPrincipalData() *DefaultPrincipalData {
 	m := new(DefaultPrincipalData)
 	m.Default()

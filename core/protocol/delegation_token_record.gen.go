@@ -2,7 +2,7 @@
 
 package protocol
 
-// DelegationTokenRecord is the metadata record of id 10, versions 0 to 0.
+// DelegationTokenRecord is the metadata record with ID 10, versions 0 to 0.
 type DelegationTokenRecord struct {
 	Owner               string
 	Requester           string
@@ -13,7 +13,7 @@ type DelegationTokenRecord struct {
 	TokenId             string
 }
 
-// NewDelegationTokenRecord returns one with Kafka's defaults.
+// NewDelegationTokenRecord returns a value with Kafka's defaults.
 func NewDelegationTokenRecord() *DelegationTokenRecord {
 	m := new(DelegationTokenRecord)
 	m.Default()

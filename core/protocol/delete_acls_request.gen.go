@@ -7,7 +7,7 @@ type DeleteAclsRequest struct {
 	Filters []DeleteAclsFilter
 }
 
-// NewDeleteAclsRequest returns one with Kafka's defaults.
+// NewDeleteAclsRequest returns a value with Kafka's defaults.
 func NewDeleteAclsRequest() *DeleteAclsRequest {
 	m := new(DeleteAclsRequest)
 	m.Default()
@@ -52,7 +52,7 @@ func (m *DeleteAclsRequest) code(c *coder, version int16) {
 	c.noTags("DeleteAclsRequest")
 }
 
-// DeleteAclsFilter is a part of [DeleteAclsRequest].
+// DeleteAclsFilter is nested in [DeleteAclsRequest].
 type DeleteAclsFilter struct {
 	ResourceTypeFilter int8
 	ResourceNameFilter NullString // nullable
@@ -63,7 +63,7 @@ type DeleteAclsFilter struct {
 	PermissionType     int8
 }
 
-// NewDeleteAclsFilter returns one with Kafka's defaults.
+// NewDeleteAclsFilter returns a value with Kafka's defaults.
 func NewDeleteAclsFilter() (m DeleteAclsFilter) {
 	m.Default()
 	return m
@@ -90,7 +90,7 @@ func (m *DeleteAclsFilter) code(c *coder, _ int16) {
 	c.noTags("DeleteAclsFilter")
 }
 
-// leastDeleteAclsFilter is its least encoded size.
+// leastDeleteAclsFilter returns the minimum encoded size.
 func leastDeleteAclsFilter(version int16) int {
 	if version >= 2 {
 		return 8

@@ -8,7 +8,7 @@ type DeleteAclsResponse struct {
 	FilterResults  []DeleteAclsFilterResult
 }
 
-// NewDeleteAclsResponse returns one with Kafka's defaults.
+// NewDeleteAclsResponse returns a value with Kafka's defaults.
 func NewDeleteAclsResponse() *DeleteAclsResponse {
 	m := new(DeleteAclsResponse)
 	m.Default()
@@ -57,14 +57,14 @@ func (m *DeleteAclsResponse) code(c *coder, version int16) {
 	c.noTags("DeleteAclsResponse")
 }
 
-// DeleteAclsFilterResult is a part of [DeleteAclsResponse].
+// DeleteAclsFilterResult is nested in [DeleteAclsResponse].
 type DeleteAclsFilterResult struct {
 	ErrorCode    Error
 	ErrorMessage NullString // nullable
 	MatchingAcls []DeleteAclsMatchingAcl
 }
 
-// NewDeleteAclsFilterResult returns one with Kafka's defaults.
+// NewDeleteAclsFilterResult returns a value with Kafka's defaults.
 func NewDeleteAclsFilterResult() (m DeleteAclsFilterResult) {
 	m.Default()
 	return m
@@ -94,7 +94,7 @@ func (m *DeleteAclsFilterResult) code(c *coder, version int16) {
 	c.noTags("DeleteAclsFilterResult")
 }
 
-// leastDeleteAclsFilterResult is its least encoded size.
+// leastDeleteAclsFilterResult returns the minimum encoded size.
 func leastDeleteAclsFilterResult(version int16) int {
 	if version >= 2 {
 		return 5
@@ -102,7 +102,7 @@ func leastDeleteAclsFilterResult(version int16) int {
 	return 8
 }
 
-// DeleteAclsMatchingAcl is a part of [DeleteAclsResponse].
+// DeleteAclsMatchingAcl is nested in [DeleteAclsResponse].
 type DeleteAclsMatchingAcl struct {
 	ErrorCode      Error
 	ErrorMessage   NullString // nullable
@@ -115,7 +115,7 @@ type DeleteAclsMatchingAcl struct {
 	PermissionType int8
 }
 
-// NewDeleteAclsMatchingAcl returns one with Kafka's defaults.
+// NewDeleteAclsMatchingAcl returns a value with Kafka's defaults.
 func NewDeleteAclsMatchingAcl() (m DeleteAclsMatchingAcl) {
 	m.Default()
 	return m
@@ -142,7 +142,7 @@ func (m *DeleteAclsMatchingAcl) code(c *coder, _ int16) {
 	c.noTags("DeleteAclsMatchingAcl")
 }
 
-// leastDeleteAclsMatchingAcl is its least encoded size.
+// leastDeleteAclsMatchingAcl returns the minimum encoded size.
 func leastDeleteAclsMatchingAcl(version int16) int {
 	if version >= 2 {
 		return 11

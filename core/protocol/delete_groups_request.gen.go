@@ -7,7 +7,7 @@ type DeleteGroupsRequest struct {
 	GroupsNames []string
 }
 
-// NewDeleteGroupsRequest returns one with Kafka's defaults.
+// NewDeleteGroupsRequest returns a value with Kafka's defaults.
 func NewDeleteGroupsRequest() *DeleteGroupsRequest {
 	m := new(DeleteGroupsRequest)
 	m.Default()

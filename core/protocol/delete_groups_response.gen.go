@@ -8,7 +8,7 @@ type DeleteGroupsResponse struct {
 	Results        []DeletableGroupResult
 }
 
-// NewDeleteGroupsResponse returns one with Kafka's defaults.
+// NewDeleteGroupsResponse returns a value with Kafka's defaults.
 func NewDeleteGroupsResponse() *DeleteGroupsResponse {
 	m := new(DeleteGroupsResponse)
 	m.Default()
@@ -54,13 +54,13 @@ func (m *DeleteGroupsResponse) code(c *coder, version int16) {
 	c.noTags("DeleteGroupsResponse")
 }
 
-// DeletableGroupResult is a part of [DeleteGroupsResponse].
+// DeletableGroupResult is nested in [DeleteGroupsResponse].
 type DeletableGroupResult struct {
 	GroupId   string
 	ErrorCode Error
 }
 
-// NewDeletableGroupResult returns one with Kafka's defaults, which are Go's zeros.
+// NewDeletableGroupResult returns a value with Kafka's defaults, which are all zero.
 func NewDeletableGroupResult() (m DeletableGroupResult) { return m }
 
 func (m *DeletableGroupResult) code(c *coder, _ int16) {

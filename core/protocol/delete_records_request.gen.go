@@ -8,7 +8,7 @@ type DeleteRecordsRequest struct {
 	TimeoutMs int32
 }
 
-// NewDeleteRecordsRequest returns one with Kafka's defaults.
+// NewDeleteRecordsRequest returns a value with Kafka's defaults.
 func NewDeleteRecordsRequest() *DeleteRecordsRequest {
 	m := new(DeleteRecordsRequest)
 	m.Default()
@@ -51,13 +51,13 @@ func (m *DeleteRecordsRequest) code(c *coder, version int16) {
 	c.noTags("DeleteRecordsRequest")
 }
 
-// DeleteRecordsTopic is a part of [DeleteRecordsRequest].
+// DeleteRecordsTopic is nested in [DeleteRecordsRequest].
 type DeleteRecordsTopic struct {
 	Name       string
 	Partitions []DeleteRecordsPartition
 }
 
-// NewDeleteRecordsTopic returns one with Kafka's defaults, which are Go's zeros.
+// NewDeleteRecordsTopic returns a value with Kafka's defaults, which are all zero.
 func NewDeleteRecordsTopic() (m DeleteRecordsTopic) { return m }
 
 func (m *DeleteRecordsTopic) code(c *coder, version int16) {
@@ -73,7 +73,7 @@ func (m *DeleteRecordsTopic) code(c *coder, version int16) {
 	c.noTags("DeleteRecordsTopic")
 }
 
-// leastDeleteRecordsTopic is its least encoded size.
+// leastDeleteRecordsTopic returns the minimum encoded size.
 func leastDeleteRecordsTopic(version int16) int {
 	if version >= 2 {
 		return 3
@@ -81,13 +81,13 @@ func leastDeleteRecordsTopic(version int16) int {
 	return 6
 }
 
-// DeleteRecordsPartition is a part of [DeleteRecordsRequest].
+// DeleteRecordsPartition is nested in [DeleteRecordsRequest].
 type DeleteRecordsPartition struct {
 	PartitionIndex int32
 	Offset         int64
 }
 
-// NewDeleteRecordsPartition returns one with Kafka's defaults, which are Go's zeros.
+// NewDeleteRecordsPartition returns a value with Kafka's defaults, which are all zero.
 func NewDeleteRecordsPartition() (m DeleteRecordsPartition) { return m }
 
 func (m *DeleteRecordsPartition) code(c *coder, _ int16) {
@@ -96,7 +96,7 @@ func (m *DeleteRecordsPartition) code(c *coder, _ int16) {
 	c.noTags("DeleteRecordsPartition")
 }
 
-// leastDeleteRecordsPartition is its least encoded size.
+// leastDeleteRecordsPartition returns the minimum encoded size.
 func leastDeleteRecordsPartition(version int16) int {
 	if version >= 2 {
 		return 13

@@ -8,7 +8,7 @@ type DeleteRecordsResponse struct {
 	Topics         []DeleteRecordsTopicResult
 }
 
-// NewDeleteRecordsResponse returns one with Kafka's defaults.
+// NewDeleteRecordsResponse returns a value with Kafka's defaults.
 func NewDeleteRecordsResponse() *DeleteRecordsResponse {
 	m := new(DeleteRecordsResponse)
 	m.Default()
@@ -54,13 +54,13 @@ func (m *DeleteRecordsResponse) code(c *coder, version int16) {
 	c.noTags("DeleteRecordsResponse")
 }
 
-// DeleteRecordsTopicResult is a part of [DeleteRecordsResponse].
+// DeleteRecordsTopicResult is nested in [DeleteRecordsResponse].
 type DeleteRecordsTopicResult struct {
 	Name       string
 	Partitions []DeleteRecordsPartitionResult
 }
 
-// NewDeleteRecordsTopicResult returns one with Kafka's defaults, which are Go's zeros.
+// NewDeleteRecordsTopicResult returns a value with Kafka's defaults, which are all zero.
 func NewDeleteRecordsTopicResult() (m DeleteRecordsTopicResult) { return m }
 
 func (m *DeleteRecordsTopicResult) code(c *coder, version int16) {
@@ -76,7 +76,7 @@ func (m *DeleteRecordsTopicResult) code(c *coder, version int16) {
 	c.noTags("DeleteRecordsTopicResult")
 }
 
-// leastDeleteRecordsTopicResult is its least encoded size.
+// leastDeleteRecordsTopicResult returns the minimum encoded size.
 func leastDeleteRecordsTopicResult(version int16) int {
 	if version >= 2 {
 		return 3
@@ -84,14 +84,14 @@ func leastDeleteRecordsTopicResult(version int16) int {
 	return 6
 }
 
-// DeleteRecordsPartitionResult is a part of [DeleteRecordsResponse].
+// DeleteRecordsPartitionResult is nested in [DeleteRecordsResponse].
 type DeleteRecordsPartitionResult struct {
 	PartitionIndex int32
 	LowWatermark   int64
 	ErrorCode      Error
 }
 
-// NewDeleteRecordsPartitionResult returns one with Kafka's defaults, which are Go's zeros.
+// NewDeleteRecordsPartitionResult returns a value with Kafka's defaults, which are all zero.
 func NewDeleteRecordsPartitionResult() (m DeleteRecordsPartitionResult) { return m }
 
 func (m *DeleteRecordsPartitionResult) code(c *coder, _ int16) {
@@ -101,7 +101,7 @@ func (m *DeleteRecordsPartitionResult) code(c *coder, _ int16) {
 	c.noTags("DeleteRecordsPartitionResult")
 }
 
-// leastDeleteRecordsPartitionResult is its least encoded size.
+// leastDeleteRecordsPartitionResult returns the minimum encoded size.
 func leastDeleteRecordsPartitionResult(version int16) int {
 	if version >= 2 {
 		return 15

@@ -8,7 +8,7 @@ type DeleteShareGroupOffsetsRequest struct {
 	Topics  []DeleteShareGroupOffsetsRequestTopic
 }
 
-// NewDeleteShareGroupOffsetsRequest returns one with Kafka's defaults.
+// NewDeleteShareGroupOffsetsRequest returns a value with Kafka's defaults.
 func NewDeleteShareGroupOffsetsRequest() *DeleteShareGroupOffsetsRequest {
 	m := new(DeleteShareGroupOffsetsRequest)
 	m.Default()
@@ -51,12 +51,12 @@ func (m *DeleteShareGroupOffsetsRequest) code(c *coder, version int16) {
 	c.noTags("DeleteShareGroupOffsetsRequest")
 }
 
-// DeleteShareGroupOffsetsRequestTopic is a part of [DeleteShareGroupOffsetsRequest].
+// DeleteShareGroupOffsetsRequestTopic is nested in [DeleteShareGroupOffsetsRequest].
 type DeleteShareGroupOffsetsRequestTopic struct {
 	TopicName string
 }
 
-// NewDeleteShareGroupOffsetsRequestTopic returns one with Kafka's defaults, which are Go's zeros.
+// NewDeleteShareGroupOffsetsRequestTopic returns a value with Kafka's defaults, which are all zero.
 func NewDeleteShareGroupOffsetsRequestTopic() (m DeleteShareGroupOffsetsRequestTopic) { return m }
 
 func (m *DeleteShareGroupOffsetsRequestTopic) code(c *coder, _ int16) {

@@ -10,7 +10,7 @@ type DeleteShareGroupOffsetsResponse struct {
 	Responses      []DeleteShareGroupOffsetsResponseTopic
 }
 
-// NewDeleteShareGroupOffsetsResponse returns one with Kafka's defaults.
+// NewDeleteShareGroupOffsetsResponse returns a value with Kafka's defaults.
 func NewDeleteShareGroupOffsetsResponse() *DeleteShareGroupOffsetsResponse {
 	m := new(DeleteShareGroupOffsetsResponse)
 	m.Default()
@@ -58,7 +58,7 @@ func (m *DeleteShareGroupOffsetsResponse) code(c *coder, version int16) {
 	c.noTags("DeleteShareGroupOffsetsResponse")
 }
 
-// DeleteShareGroupOffsetsResponseTopic is a part of [DeleteShareGroupOffsetsResponse].
+// DeleteShareGroupOffsetsResponseTopic is nested in [DeleteShareGroupOffsetsResponse].
 type DeleteShareGroupOffsetsResponseTopic struct {
 	TopicName    string
 	TopicId      UUID
@@ -66,7 +66,7 @@ type DeleteShareGroupOffsetsResponseTopic struct {
 	ErrorMessage NullString // nullable
 }
 
-// NewDeleteShareGroupOffsetsResponseTopic returns one with Kafka's defaults, which are Go's zeros.
+// NewDeleteShareGroupOffsetsResponseTopic returns a value with Kafka's defaults, which are all zero.
 func NewDeleteShareGroupOffsetsResponseTopic() (m DeleteShareGroupOffsetsResponseTopic) { return m }
 
 func (m *DeleteShareGroupOffsetsResponseTopic) code(c *coder, _ int16) {

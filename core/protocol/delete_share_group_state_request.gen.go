@@ -8,7 +8,7 @@ type DeleteShareGroupStateRequest struct {
 	Topics  []DeleteStateData
 }
 
-// NewDeleteShareGroupStateRequest returns one with Kafka's defaults.
+// NewDeleteShareGroupStateRequest returns a value with Kafka's defaults.
 func NewDeleteShareGroupStateRequest() *DeleteShareGroupStateRequest {
 	m := new(DeleteShareGroupStateRequest)
 	m.Default()
@@ -51,13 +51,13 @@ func (m *DeleteShareGroupStateRequest) code(c *coder, version int16) {
 	c.noTags("DeleteShareGroupStateRequest")
 }
 
-// DeleteStateData is a part of [DeleteShareGroupStateRequest].
+// DeleteStateData is nested in [DeleteShareGroupStateRequest].
 type DeleteStateData struct {
 	TopicId    UUID
 	Partitions []DeleteShareGroupStatePartitionData
 }
 
-// NewDeleteStateData returns one with Kafka's defaults, which are Go's zeros.
+// NewDeleteStateData returns a value with Kafka's defaults, which are all zero.
 func NewDeleteStateData() (m DeleteStateData) { return m }
 
 func (m *DeleteStateData) code(c *coder, version int16) {
@@ -73,12 +73,12 @@ func (m *DeleteStateData) code(c *coder, version int16) {
 	c.noTags("DeleteStateData")
 }
 
-// DeleteShareGroupStatePartitionData is a part of [DeleteShareGroupStateRequest].
+// DeleteShareGroupStatePartitionData is nested in [DeleteShareGroupStateRequest].
 type DeleteShareGroupStatePartitionData struct {
 	Partition int32
 }
 
-// NewDeleteShareGroupStatePartitionData returns one with Kafka's defaults, which are Go's zeros.
+// NewDeleteShareGroupStatePartitionData returns a value with Kafka's defaults, which are all zero.
 func NewDeleteShareGroupStatePartitionData() (m DeleteShareGroupStatePartitionData) { return m }
 
 func (m *DeleteShareGroupStatePartitionData) code(c *coder, _ int16) {

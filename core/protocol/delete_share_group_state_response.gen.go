@@ -7,7 +7,7 @@ type DeleteShareGroupStateResponse struct {
 	Results []DeleteStateResult
 }
 
-// NewDeleteShareGroupStateResponse returns one with Kafka's defaults.
+// NewDeleteShareGroupStateResponse returns a value with Kafka's defaults.
 func NewDeleteShareGroupStateResponse() *DeleteShareGroupStateResponse {
 	m := new(DeleteShareGroupStateResponse)
 	m.Default()
@@ -49,13 +49,13 @@ func (m *DeleteShareGroupStateResponse) code(c *coder, version int16) {
 	c.noTags("DeleteShareGroupStateResponse")
 }
 
-// DeleteStateResult is a part of [DeleteShareGroupStateResponse].
+// DeleteStateResult is nested in [DeleteShareGroupStateResponse].
 type DeleteStateResult struct {
 	TopicId    UUID
 	Partitions []DeleteShareGroupStatePartitionResult
 }
 
-// NewDeleteStateResult returns one with Kafka's defaults, which are Go's zeros.
+// NewDeleteStateResult returns a value with Kafka's defaults, which are all zero.
 func NewDeleteStateResult() (m DeleteStateResult) { return m }
 
 func (m *DeleteStateResult) code(c *coder, version int16) {
@@ -71,14 +71,14 @@ func (m *DeleteStateResult) code(c *coder, version int16) {
 	c.noTags("DeleteStateResult")
 }
 
-// DeleteShareGroupStatePartitionResult is a part of [DeleteShareGroupStateResponse].
+// DeleteShareGroupStatePartitionResult is nested in [DeleteShareGroupStateResponse].
 type DeleteShareGroupStatePartitionResult struct {
 	Partition    int32
 	ErrorCode    Error
 	ErrorMessage NullString // nullable
 }
 
-// NewDeleteShareGroupStatePartitionResult returns one with Kafka's defaults, which are Go's zeros.
+// NewDeleteShareGroupStatePartitionResult returns a value with Kafka's defaults, which are all zero.
 func NewDeleteShareGroupStatePartitionResult() (m DeleteShareGroupStatePartitionResult) { return m }
 
 func (m *DeleteShareGroupStatePartitionResult) code(c *coder, _ int16) {

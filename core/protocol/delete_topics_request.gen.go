@@ -9,7 +9,7 @@ type DeleteTopicsRequest struct {
 	TimeoutMs  int32
 }
 
-// NewDeleteTopicsRequest returns one with Kafka's defaults.
+// NewDeleteTopicsRequest returns a value with Kafka's defaults.
 func NewDeleteTopicsRequest() *DeleteTopicsRequest {
 	m := new(DeleteTopicsRequest)
 	m.Default()
@@ -64,13 +64,13 @@ func (m *DeleteTopicsRequest) code(c *coder, version int16) {
 	c.noTags("DeleteTopicsRequest")
 }
 
-// DeleteTopicState is a part of [DeleteTopicsRequest].
+// DeleteTopicState is nested in [DeleteTopicsRequest].
 type DeleteTopicState struct {
 	Name    NullString // nullable
 	TopicId UUID
 }
 
-// NewDeleteTopicState returns one with Kafka's defaults, which are Go's zeros.
+// NewDeleteTopicState returns a value with Kafka's defaults, which are all zero.
 func NewDeleteTopicState() (m DeleteTopicState) { return m }
 
 func (m *DeleteTopicState) code(c *coder, _ int16) {

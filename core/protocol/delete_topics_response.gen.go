@@ -8,7 +8,7 @@ type DeleteTopicsResponse struct {
 	Responses      []DeletableTopicResult
 }
 
-// NewDeleteTopicsResponse returns one with Kafka's defaults.
+// NewDeleteTopicsResponse returns a value with Kafka's defaults.
 func NewDeleteTopicsResponse() *DeleteTopicsResponse {
 	m := new(DeleteTopicsResponse)
 	m.Default()
@@ -57,7 +57,7 @@ func (m *DeleteTopicsResponse) code(c *coder, version int16) {
 	c.noTags("DeleteTopicsResponse")
 }
 
-// DeletableTopicResult is a part of [DeleteTopicsResponse].
+// DeletableTopicResult is nested in [DeleteTopicsResponse].
 type DeletableTopicResult struct {
 	Name         NullString // nullable in 6+
 	TopicId      UUID       // 6+
@@ -65,7 +65,7 @@ type DeletableTopicResult struct {
 	ErrorMessage NullString // 5+, nullable
 }
 
-// NewDeletableTopicResult returns one with Kafka's defaults.
+// NewDeletableTopicResult returns a value with Kafka's defaults.
 func NewDeletableTopicResult() (m DeletableTopicResult) {
 	m.Default()
 	return m
@@ -90,7 +90,7 @@ func (m *DeletableTopicResult) code(c *coder, version int16) {
 	c.noTags("DeletableTopicResult")
 }
 
-// leastDeletableTopicResult is its least encoded size.
+// leastDeletableTopicResult returns the minimum encoded size.
 func leastDeletableTopicResult(version int16) int {
 	if version >= 6 {
 		return 21

@@ -13,7 +13,7 @@ type DescribeAclsRequest struct {
 	PermissionType     int8
 }
 
-// NewDescribeAclsRequest returns one with Kafka's defaults.
+// NewDescribeAclsRequest returns a value with Kafka's defaults.
 func NewDescribeAclsRequest() *DescribeAclsRequest {
 	m := new(DescribeAclsRequest)
 	m.Default()

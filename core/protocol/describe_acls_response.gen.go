@@ -10,7 +10,7 @@ type DescribeAclsResponse struct {
 	Resources      []DescribeAclsResource
 }
 
-// NewDescribeAclsResponse returns one with Kafka's defaults.
+// NewDescribeAclsResponse returns a value with Kafka's defaults.
 func NewDescribeAclsResponse() *DescribeAclsResponse {
 	m := new(DescribeAclsResponse)
 	m.Default()
@@ -63,7 +63,7 @@ func (m *DescribeAclsResponse) code(c *coder, version int16) {
 	c.noTags("DescribeAclsResponse")
 }
 
-// DescribeAclsResource is a part of [DescribeAclsResponse].
+// DescribeAclsResource is nested in [DescribeAclsResponse].
 type DescribeAclsResource struct {
 	ResourceType int8
 	ResourceName string
@@ -71,7 +71,7 @@ type DescribeAclsResource struct {
 	Acls         []AclDescription
 }
 
-// NewDescribeAclsResource returns one with Kafka's defaults.
+// NewDescribeAclsResource returns a value with Kafka's defaults.
 func NewDescribeAclsResource() (m DescribeAclsResource) {
 	m.Default()
 	return m
@@ -99,7 +99,7 @@ func (m *DescribeAclsResource) code(c *coder, version int16) {
 	c.noTags("DescribeAclsResource")
 }
 
-// leastDescribeAclsResource is its least encoded size.
+// leastDescribeAclsResource returns the minimum encoded size.
 func leastDescribeAclsResource(version int16) int {
 	if version >= 2 {
 		return 5
@@ -107,7 +107,7 @@ func leastDescribeAclsResource(version int16) int {
 	return 8
 }
 
-// AclDescription is a part of [DescribeAclsResponse].
+// AclDescription is nested in [DescribeAclsResponse].
 type AclDescription struct {
 	Principal      string
 	Host           string
@@ -115,7 +115,7 @@ type AclDescription struct {
 	PermissionType int8
 }
 
-// NewAclDescription returns one with Kafka's defaults, which are Go's zeros.
+// NewAclDescription returns a value with Kafka's defaults, which are all zero.
 func NewAclDescription() (m AclDescription) { return m }
 
 func (m *AclDescription) code(c *coder, _ int16) {
@@ -126,7 +126,7 @@ func (m *AclDescription) code(c *coder, _ int16) {
 	c.noTags("AclDescription")
 }
 
-// leastAclDescription is its least encoded size.
+// leastAclDescription returns the minimum encoded size.
 func leastAclDescription(version int16) int {
 	if version >= 2 {
 		return 5

@@ -8,7 +8,7 @@ type DescribeClientQuotasRequest struct {
 	Strict     bool
 }
 
-// NewDescribeClientQuotasRequest returns one with Kafka's defaults.
+// NewDescribeClientQuotasRequest returns a value with Kafka's defaults.
 func NewDescribeClientQuotasRequest() *DescribeClientQuotasRequest {
 	m := new(DescribeClientQuotasRequest)
 	m.Default()
@@ -54,14 +54,14 @@ func (m *DescribeClientQuotasRequest) code(c *coder, version int16) {
 	c.noTags("DescribeClientQuotasRequest")
 }
 
-// ComponentData is a part of [DescribeClientQuotasRequest].
+// ComponentData is nested in [DescribeClientQuotasRequest].
 type ComponentData struct {
 	EntityType string
 	MatchType  int8
 	Match      NullString // nullable
 }
 
-// NewComponentData returns one with Kafka's defaults.
+// NewComponentData returns a value with Kafka's defaults.
 func NewComponentData() (m ComponentData) {
 	m.Default()
 	return m
@@ -81,7 +81,7 @@ func (m *ComponentData) code(c *coder, _ int16) {
 	c.noTags("ComponentData")
 }
 
-// leastComponentData is its least encoded size.
+// leastComponentData returns the minimum encoded size.
 func leastComponentData(version int16) int {
 	if version >= 1 {
 		return 4

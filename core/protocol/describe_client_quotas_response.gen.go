@@ -10,7 +10,7 @@ type DescribeClientQuotasResponse struct {
 	Entries        []DescribeClientQuotasEntryData // nullable
 }
 
-// NewDescribeClientQuotasResponse returns one with Kafka's defaults.
+// NewDescribeClientQuotasResponse returns a value with Kafka's defaults.
 func NewDescribeClientQuotasResponse() *DescribeClientQuotasResponse {
 	m := new(DescribeClientQuotasResponse)
 	m.Default()
@@ -63,13 +63,13 @@ func (m *DescribeClientQuotasResponse) code(c *coder, version int16) {
 	c.noTags("DescribeClientQuotasResponse")
 }
 
-// DescribeClientQuotasEntryData is a part of [DescribeClientQuotasResponse].
+// DescribeClientQuotasEntryData is nested in [DescribeClientQuotasResponse].
 type DescribeClientQuotasEntryData struct {
 	Entity []DescribeClientQuotasEntityData
 	Values []ValueData
 }
 
-// NewDescribeClientQuotasEntryData returns one with Kafka's defaults, which are Go's zeros.
+// NewDescribeClientQuotasEntryData returns a value with Kafka's defaults, which are all zero.
 func NewDescribeClientQuotasEntryData() (m DescribeClientQuotasEntryData) { return m }
 
 func (m *DescribeClientQuotasEntryData) code(c *coder, version int16) {
@@ -95,7 +95,7 @@ func (m *DescribeClientQuotasEntryData) code(c *coder, version int16) {
 	c.noTags("DescribeClientQuotasEntryData")
 }
 
-// leastDescribeClientQuotasEntryData is its least encoded size.
+// leastDescribeClientQuotasEntryData returns the minimum encoded size.
 func leastDescribeClientQuotasEntryData(version int16) int {
 	if version >= 1 {
 		return 3
@@ -103,13 +103,13 @@ func leastDescribeClientQuotasEntryData(version int16) int {
 	return 8
 }
 
-// DescribeClientQuotasEntityData is a part of [DescribeClientQuotasResponse].
+// DescribeClientQuotasEntityData is nested in [DescribeClientQuotasResponse].
 type DescribeClientQuotasEntityData struct {
 	EntityType string
 	EntityName NullString // nullable
 }
 
-// NewDescribeClientQuotasEntityData returns one with Kafka's defaults.
+// NewDescribeClientQuotasEntityData returns a value with Kafka's defaults.
 func NewDescribeClientQuotasEntityData() (m DescribeClientQuotasEntityData) {
 	m.Default()
 	return m
@@ -128,7 +128,7 @@ func (m *DescribeClientQuotasEntityData) code(c *coder, _ int16) {
 	c.noTags("DescribeClientQuotasEntityData")
 }
 
-// leastDescribeClientQuotasEntityData is its least encoded size.
+// leastDescribeClientQuotasEntityData returns the minimum encoded size.
 func leastDescribeClientQuotasEntityData(version int16) int {
 	if version >= 1 {
 		return 3
@@ -136,13 +136,13 @@ func leastDescribeClientQuotasEntityData(version int16) int {
 	return 4
 }
 
-// ValueData is a part of [DescribeClientQuotasResponse].
+// ValueData is nested in [DescribeClientQuotasResponse].
 type ValueData struct {
 	Key   string
 	Value float64
 }
 
-// NewValueData returns one with Kafka's defaults, which are Go's zeros.
+// NewValueData returns a value with Kafka's defaults, which are all zero.
 func NewValueData() (m ValueData) { return m }
 
 func (m *ValueData) code(c *coder, _ int16) {

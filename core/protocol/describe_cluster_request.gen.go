@@ -9,7 +9,7 @@ type DescribeClusterRequest struct {
 	IncludeFencedBrokers               bool // 2+
 }
 
-// NewDescribeClusterRequest returns one with Kafka's defaults.
+// NewDescribeClusterRequest returns a value with Kafka's defaults.
 func NewDescribeClusterRequest() *DescribeClusterRequest {
 	m := new(DescribeClusterRequest)
 	m.Default()

@@ -14,7 +14,7 @@ type DescribeClusterResponse struct {
 	ClusterAuthorizedOperations int32
 }
 
-// NewDescribeClusterResponse returns one with Kafka's defaults.
+// NewDescribeClusterResponse returns a value with Kafka's defaults.
 func NewDescribeClusterResponse() *DescribeClusterResponse {
 	m := new(DescribeClusterResponse)
 	m.Default()
@@ -74,7 +74,7 @@ func (m *DescribeClusterResponse) code(c *coder, version int16) {
 	c.noTags("DescribeClusterResponse")
 }
 
-// DescribeClusterBroker is a part of [DescribeClusterResponse].
+// DescribeClusterBroker is nested in [DescribeClusterResponse].
 type DescribeClusterBroker struct {
 	BrokerId int32
 	Host     string
@@ -83,7 +83,7 @@ type DescribeClusterBroker struct {
 	IsFenced bool       // 2+
 }
 
-// NewDescribeClusterBroker returns one with Kafka's defaults, which are Go's zeros.
+// NewDescribeClusterBroker returns a value with Kafka's defaults, which are all zero.
 func NewDescribeClusterBroker() (m DescribeClusterBroker) { return m }
 
 func (m *DescribeClusterBroker) code(c *coder, version int16) {
@@ -99,7 +99,7 @@ func (m *DescribeClusterBroker) code(c *coder, version int16) {
 	c.noTags("DescribeClusterBroker")
 }
 
-// leastDescribeClusterBroker is its least encoded size.
+// leastDescribeClusterBroker returns the minimum encoded size.
 func leastDescribeClusterBroker(version int16) int {
 	if version >= 2 {
 		return 12

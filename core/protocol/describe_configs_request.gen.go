@@ -9,7 +9,7 @@ type DescribeConfigsRequest struct {
 	IncludeDocumentation bool // 3+
 }
 
-// NewDescribeConfigsRequest returns one with Kafka's defaults.
+// NewDescribeConfigsRequest returns a value with Kafka's defaults.
 func NewDescribeConfigsRequest() *DescribeConfigsRequest {
 	m := new(DescribeConfigsRequest)
 	m.Default()
@@ -60,14 +60,14 @@ func (m *DescribeConfigsRequest) code(c *coder, version int16) {
 	c.noTags("DescribeConfigsRequest")
 }
 
-// DescribeConfigsResource is a part of [DescribeConfigsRequest].
+// DescribeConfigsResource is nested in [DescribeConfigsRequest].
 type DescribeConfigsResource struct {
 	ResourceType      int8
 	ResourceName      string
 	ConfigurationKeys []string // nullable
 }
 
-// NewDescribeConfigsResource returns one with Kafka's defaults.
+// NewDescribeConfigsResource returns a value with Kafka's defaults.
 func NewDescribeConfigsResource() (m DescribeConfigsResource) {
 	m.Default()
 	return m
@@ -94,7 +94,7 @@ func (m *DescribeConfigsResource) code(c *coder, _ int16) {
 	c.noTags("DescribeConfigsResource")
 }
 
-// leastDescribeConfigsResource is its least encoded size.
+// leastDescribeConfigsResource returns the minimum encoded size.
 func leastDescribeConfigsResource(version int16) int {
 	if version >= 4 {
 		return 4

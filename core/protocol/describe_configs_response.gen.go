@@ -8,7 +8,7 @@ type DescribeConfigsResponse struct {
 	Results        []DescribeConfigsResult
 }
 
-// NewDescribeConfigsResponse returns one with Kafka's defaults.
+// NewDescribeConfigsResponse returns a value with Kafka's defaults.
 func NewDescribeConfigsResponse() *DescribeConfigsResponse {
 	m := new(DescribeConfigsResponse)
 	m.Default()
@@ -57,7 +57,7 @@ func (m *DescribeConfigsResponse) code(c *coder, version int16) {
 	c.noTags("DescribeConfigsResponse")
 }
 
-// DescribeConfigsResult is a part of [DescribeConfigsResponse].
+// DescribeConfigsResult is nested in [DescribeConfigsResponse].
 type DescribeConfigsResult struct {
 	ErrorCode    Error
 	ErrorMessage NullString // nullable
@@ -66,7 +66,7 @@ type DescribeConfigsResult struct {
 	Configs      []DescribeConfigsResourceResult
 }
 
-// NewDescribeConfigsResult returns one with Kafka's defaults.
+// NewDescribeConfigsResult returns a value with Kafka's defaults.
 func NewDescribeConfigsResult() (m DescribeConfigsResult) {
 	m.Default()
 	return m
@@ -98,7 +98,7 @@ func (m *DescribeConfigsResult) code(c *coder, version int16) {
 	c.noTags("DescribeConfigsResult")
 }
 
-// leastDescribeConfigsResult is its least encoded size.
+// leastDescribeConfigsResult returns the minimum encoded size.
 func leastDescribeConfigsResult(version int16) int {
 	if version >= 4 {
 		return 7
@@ -106,7 +106,7 @@ func leastDescribeConfigsResult(version int16) int {
 	return 11
 }
 
-// DescribeConfigsResourceResult is a part of [DescribeConfigsResponse].
+// DescribeConfigsResourceResult is nested in [DescribeConfigsResponse].
 type DescribeConfigsResourceResult struct {
 	Name          string
 	Value         NullString // nullable
@@ -118,7 +118,7 @@ type DescribeConfigsResourceResult struct {
 	Documentation NullString // 3+, nullable
 }
 
-// NewDescribeConfigsResourceResult returns one with Kafka's defaults.
+// NewDescribeConfigsResourceResult returns a value with Kafka's defaults.
 func NewDescribeConfigsResourceResult() (m DescribeConfigsResourceResult) {
 	m.Default()
 	return m
@@ -159,7 +159,7 @@ func (m *DescribeConfigsResourceResult) code(c *coder, version int16) {
 	c.noTags("DescribeConfigsResourceResult")
 }
 
-// leastDescribeConfigsResourceResult is its least encoded size.
+// leastDescribeConfigsResourceResult returns the minimum encoded size.
 func leastDescribeConfigsResourceResult(version int16) int {
 	if version >= 4 {
 		return 9
@@ -170,14 +170,14 @@ func leastDescribeConfigsResourceResult(version int16) int {
 	return 11
 }
 
-// DescribeConfigsSynonym is a part of [DescribeConfigsResponse].
+// DescribeConfigsSynonym is nested in [DescribeConfigsResponse].
 type DescribeConfigsSynonym struct {
 	Name   string
 	Value  NullString // nullable
 	Source int8
 }
 
-// NewDescribeConfigsSynonym returns one with Kafka's defaults.
+// NewDescribeConfigsSynonym returns a value with Kafka's defaults.
 func NewDescribeConfigsSynonym() (m DescribeConfigsSynonym) {
 	m.Default()
 	return m
@@ -197,7 +197,7 @@ func (m *DescribeConfigsSynonym) code(c *coder, _ int16) {
 	c.noTags("DescribeConfigsSynonym")
 }
 
-// leastDescribeConfigsSynonym is its least encoded size.
+// leastDescribeConfigsSynonym returns the minimum encoded size.
 func leastDescribeConfigsSynonym(version int16) int {
 	if version >= 4 {
 		return 4

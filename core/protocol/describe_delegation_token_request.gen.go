@@ -7,7 +7,7 @@ type DescribeDelegationTokenRequest struct {
 	Owners []DescribeDelegationTokenOwner // nullable
 }
 
-// NewDescribeDelegationTokenRequest returns one with Kafka's defaults.
+// NewDescribeDelegationTokenRequest returns a value with Kafka's defaults.
 func NewDescribeDelegationTokenRequest() *DescribeDelegationTokenRequest {
 	m := new(DescribeDelegationTokenRequest)
 	m.Default()
@@ -53,13 +53,13 @@ func (m *DescribeDelegationTokenRequest) code(c *coder, version int16) {
 	c.noTags("DescribeDelegationTokenRequest")
 }
 
-// DescribeDelegationTokenOwner is a part of [DescribeDelegationTokenRequest].
+// DescribeDelegationTokenOwner is nested in [DescribeDelegationTokenRequest].
 type DescribeDelegationTokenOwner struct {
 	PrincipalType string
 	PrincipalName string
 }
 
-// NewDescribeDelegationTokenOwner returns one with Kafka's defaults, which are Go's zeros.
+// NewDescribeDelegationTokenOwner returns a value with Kafka's defaults, which are all zero.
 func NewDescribeDelegationTokenOwner() (m DescribeDelegationTokenOwner) { return m }
 
 func (m *DescribeDelegationTokenOwner) code(c *coder, _ int16) {
@@ -68,7 +68,7 @@ func (m *DescribeDelegationTokenOwner) code(c *coder, _ int16) {
 	c.noTags("DescribeDelegationTokenOwner")
 }
 
-// leastDescribeDelegationTokenOwner is its least encoded size.
+// leastDescribeDelegationTokenOwner returns the minimum encoded size.
 func leastDescribeDelegationTokenOwner(version int16) int {
 	if version >= 2 {
 		return 3

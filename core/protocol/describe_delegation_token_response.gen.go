@@ -9,7 +9,7 @@ type DescribeDelegationTokenResponse struct {
 	ThrottleTimeMs int32
 }
 
-// NewDescribeDelegationTokenResponse returns one with Kafka's defaults.
+// NewDescribeDelegationTokenResponse returns a value with Kafka's defaults.
 func NewDescribeDelegationTokenResponse() *DescribeDelegationTokenResponse {
 	m := new(DescribeDelegationTokenResponse)
 	m.Default()
@@ -56,7 +56,7 @@ func (m *DescribeDelegationTokenResponse) code(c *coder, version int16) {
 	c.noTags("DescribeDelegationTokenResponse")
 }
 
-// DescribedDelegationToken is a part of [DescribeDelegationTokenResponse].
+// DescribedDelegationToken is nested in [DescribeDelegationTokenResponse].
 type DescribedDelegationToken struct {
 	PrincipalType               string
 	PrincipalName               string
@@ -70,7 +70,7 @@ type DescribedDelegationToken struct {
 	Renewers                    []DescribedDelegationTokenRenewer
 }
 
-// NewDescribedDelegationToken returns one with Kafka's defaults, which are Go's zeros.
+// NewDescribedDelegationToken returns a value with Kafka's defaults, which are all zero.
 func NewDescribedDelegationToken() (m DescribedDelegationToken) { return m }
 
 func (m *DescribedDelegationToken) code(c *coder, version int16) {
@@ -102,7 +102,7 @@ func (m *DescribedDelegationToken) code(c *coder, version int16) {
 	c.noTags("DescribedDelegationToken")
 }
 
-// leastDescribedDelegationToken is its least encoded size.
+// leastDescribedDelegationToken returns the minimum encoded size.
 func leastDescribedDelegationToken(version int16) int {
 	if version >= 3 {
 		return 32
@@ -113,13 +113,13 @@ func leastDescribedDelegationToken(version int16) int {
 	return 38
 }
 
-// DescribedDelegationTokenRenewer is a part of [DescribeDelegationTokenResponse].
+// DescribedDelegationTokenRenewer is nested in [DescribeDelegationTokenResponse].
 type DescribedDelegationTokenRenewer struct {
 	PrincipalType string
 	PrincipalName string
 }
 
-// NewDescribedDelegationTokenRenewer returns one with Kafka's defaults, which are Go's zeros.
+// NewDescribedDelegationTokenRenewer returns a value with Kafka's defaults, which are all zero.
 func NewDescribedDelegationTokenRenewer() (m DescribedDelegationTokenRenewer) { return m }
 
 func (m *DescribedDelegationTokenRenewer) code(c *coder, _ int16) {
@@ -128,7 +128,7 @@ func (m *DescribedDelegationTokenRenewer) code(c *coder, _ int16) {
 	c.noTags("DescribedDelegationTokenRenewer")
 }
 
-// leastDescribedDelegationTokenRenewer is its least encoded size.
+// leastDescribedDelegationTokenRenewer returns the minimum encoded size.
 func leastDescribedDelegationTokenRenewer(version int16) int {
 	if version >= 2 {
 		return 3

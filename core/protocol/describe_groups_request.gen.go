@@ -8,7 +8,7 @@ type DescribeGroupsRequest struct {
 	IncludeAuthorizedOperations bool // 3+
 }
 
-// NewDescribeGroupsRequest returns one with Kafka's defaults.
+// NewDescribeGroupsRequest returns a value with Kafka's defaults.
 func NewDescribeGroupsRequest() *DescribeGroupsRequest {
 	m := new(DescribeGroupsRequest)
 	m.Default()

@@ -8,7 +8,7 @@ type DescribeGroupsResponse struct {
 	Groups         []DescribeGroupsDescribedGroup
 }
 
-// NewDescribeGroupsResponse returns one with Kafka's defaults.
+// NewDescribeGroupsResponse returns a value with Kafka's defaults.
 func NewDescribeGroupsResponse() *DescribeGroupsResponse {
 	m := new(DescribeGroupsResponse)
 	m.Default()
@@ -59,7 +59,7 @@ func (m *DescribeGroupsResponse) code(c *coder, version int16) {
 	c.noTags("DescribeGroupsResponse")
 }
 
-// DescribeGroupsDescribedGroup is a part of [DescribeGroupsResponse].
+// DescribeGroupsDescribedGroup is nested in [DescribeGroupsResponse].
 type DescribeGroupsDescribedGroup struct {
 	ErrorCode            Error
 	ErrorMessage         NullString // 6+, nullable
@@ -71,7 +71,7 @@ type DescribeGroupsDescribedGroup struct {
 	AuthorizedOperations int32 // 3+
 }
 
-// NewDescribeGroupsDescribedGroup returns one with Kafka's defaults.
+// NewDescribeGroupsDescribedGroup returns a value with Kafka's defaults.
 func NewDescribeGroupsDescribedGroup() (m DescribeGroupsDescribedGroup) {
 	m.Default()
 	return m
@@ -111,7 +111,7 @@ func (m *DescribeGroupsDescribedGroup) code(c *coder, version int16) {
 	c.noTags("DescribeGroupsDescribedGroup")
 }
 
-// leastDescribeGroupsDescribedGroup is its least encoded size.
+// leastDescribeGroupsDescribedGroup returns the minimum encoded size.
 func leastDescribeGroupsDescribedGroup(version int16) int {
 	if version >= 6 {
 		return 13
@@ -125,7 +125,7 @@ func leastDescribeGroupsDescribedGroup(version int16) int {
 	return 14
 }
 
-// DescribedGroupMember is a part of [DescribeGroupsResponse].
+// DescribedGroupMember is nested in [DescribeGroupsResponse].
 type DescribedGroupMember struct {
 	MemberId         string
 	GroupInstanceId  NullString // 4+, nullable
@@ -135,7 +135,7 @@ type DescribedGroupMember struct {
 	MemberAssignment []byte
 }
 
-// NewDescribedGroupMember returns one with Kafka's defaults, which are Go's zeros.
+// NewDescribedGroupMember returns a value with Kafka's defaults, which are all zero.
 func NewDescribedGroupMember() (m DescribedGroupMember) { return m }
 
 func (m *DescribedGroupMember) code(c *coder, version int16) {
@@ -150,7 +150,7 @@ func (m *DescribedGroupMember) code(c *coder, version int16) {
 	c.noTags("DescribedGroupMember")
 }
 
-// leastDescribedGroupMember is its least encoded size.
+// leastDescribedGroupMember returns the minimum encoded size.
 func leastDescribedGroupMember(version int16) int {
 	if version >= 5 {
 		return 7

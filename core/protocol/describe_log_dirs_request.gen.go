@@ -7,7 +7,7 @@ type DescribeLogDirsRequest struct {
 	Topics []DescribableLogDirTopic // nullable
 }
 
-// NewDescribeLogDirsRequest returns one with Kafka's defaults.
+// NewDescribeLogDirsRequest returns a value with Kafka's defaults.
 func NewDescribeLogDirsRequest() *DescribeLogDirsRequest {
 	m := new(DescribeLogDirsRequest)
 	m.Default()
@@ -53,13 +53,13 @@ func (m *DescribeLogDirsRequest) code(c *coder, version int16) {
 	c.noTags("DescribeLogDirsRequest")
 }
 
-// DescribableLogDirTopic is a part of [DescribeLogDirsRequest].
+// DescribableLogDirTopic is nested in [DescribeLogDirsRequest].
 type DescribableLogDirTopic struct {
 	Topic      string
 	Partitions []int32
 }
 
-// NewDescribableLogDirTopic returns one with Kafka's defaults, which are Go's zeros.
+// NewDescribableLogDirTopic returns a value with Kafka's defaults, which are all zero.
 func NewDescribableLogDirTopic() (m DescribableLogDirTopic) { return m }
 
 func (m *DescribableLogDirTopic) code(c *coder, _ int16) {
@@ -73,7 +73,7 @@ func (m *DescribableLogDirTopic) code(c *coder, _ int16) {
 	c.noTags("DescribableLogDirTopic")
 }
 
-// leastDescribableLogDirTopic is its least encoded size.
+// leastDescribableLogDirTopic returns the minimum encoded size.
 func leastDescribableLogDirTopic(version int16) int {
 	if version >= 2 {
 		return 3

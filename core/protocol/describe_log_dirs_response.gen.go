@@ -9,7 +9,7 @@ type DescribeLogDirsResponse struct {
 	Results        []DescribeLogDirsResult
 }
 
-// NewDescribeLogDirsResponse returns one with Kafka's defaults.
+// NewDescribeLogDirsResponse returns a value with Kafka's defaults.
 func NewDescribeLogDirsResponse() *DescribeLogDirsResponse {
 	m := new(DescribeLogDirsResponse)
 	m.Default()
@@ -61,7 +61,7 @@ func (m *DescribeLogDirsResponse) code(c *coder, version int16) {
 	c.noTags("DescribeLogDirsResponse")
 }
 
-// DescribeLogDirsResult is a part of [DescribeLogDirsResponse].
+// DescribeLogDirsResult is nested in [DescribeLogDirsResponse].
 type DescribeLogDirsResult struct {
 	ErrorCode   Error
 	LogDir      string
@@ -71,7 +71,7 @@ type DescribeLogDirsResult struct {
 	IsCordoned  bool  // 5+
 }
 
-// NewDescribeLogDirsResult returns one with Kafka's defaults.
+// NewDescribeLogDirsResult returns a value with Kafka's defaults.
 func NewDescribeLogDirsResult() (m DescribeLogDirsResult) {
 	m.Default()
 	return m
@@ -108,7 +108,7 @@ func (m *DescribeLogDirsResult) code(c *coder, version int16) {
 	c.noTags("DescribeLogDirsResult")
 }
 
-// leastDescribeLogDirsResult is its least encoded size.
+// leastDescribeLogDirsResult returns the minimum encoded size.
 func leastDescribeLogDirsResult(version int16) int {
 	if version >= 5 {
 		return 22
@@ -122,13 +122,13 @@ func leastDescribeLogDirsResult(version int16) int {
 	return 8
 }
 
-// DescribeLogDirsTopic is a part of [DescribeLogDirsResponse].
+// DescribeLogDirsTopic is nested in [DescribeLogDirsResponse].
 type DescribeLogDirsTopic struct {
 	Name       string
 	Partitions []DescribeLogDirsPartition
 }
 
-// NewDescribeLogDirsTopic returns one with Kafka's defaults, which are Go's zeros.
+// NewDescribeLogDirsTopic returns a value with Kafka's defaults, which are all zero.
 func NewDescribeLogDirsTopic() (m DescribeLogDirsTopic) { return m }
 
 func (m *DescribeLogDirsTopic) code(c *coder, version int16) {
@@ -144,7 +144,7 @@ func (m *DescribeLogDirsTopic) code(c *coder, version int16) {
 	c.noTags("DescribeLogDirsTopic")
 }
 
-// leastDescribeLogDirsTopic is its least encoded size.
+// leastDescribeLogDirsTopic returns the minimum encoded size.
 func leastDescribeLogDirsTopic(version int16) int {
 	if version >= 2 {
 		return 3
@@ -152,7 +152,7 @@ func leastDescribeLogDirsTopic(version int16) int {
 	return 6
 }
 
-// DescribeLogDirsPartition is a part of [DescribeLogDirsResponse].
+// DescribeLogDirsPartition is nested in [DescribeLogDirsResponse].
 type DescribeLogDirsPartition struct {
 	PartitionIndex int32
 	PartitionSize  int64
@@ -160,7 +160,7 @@ type DescribeLogDirsPartition struct {
 	IsFutureKey    bool
 }
 
-// NewDescribeLogDirsPartition returns one with Kafka's defaults, which are Go's zeros.
+// NewDescribeLogDirsPartition returns a value with Kafka's defaults, which are all zero.
 func NewDescribeLogDirsPartition() (m DescribeLogDirsPartition) { return m }
 
 func (m *DescribeLogDirsPartition) code(c *coder, _ int16) {
@@ -171,7 +171,7 @@ func (m *DescribeLogDirsPartition) code(c *coder, _ int16) {
 	c.noTags("DescribeLogDirsPartition")
 }
 
-// leastDescribeLogDirsPartition is its least encoded size.
+// leastDescribeLogDirsPartition returns the minimum encoded size.
 func leastDescribeLogDirsPartition(version int16) int {
 	if version >= 2 {
 		return 22

@@ -7,7 +7,7 @@ type DescribeProducersRequest struct {
 	Topics []DescribeProducersTopicRequest
 }
 
-// NewDescribeProducersRequest returns one with Kafka's defaults.
+// NewDescribeProducersRequest returns a value with Kafka's defaults.
 func NewDescribeProducersRequest() *DescribeProducersRequest {
 	m := new(DescribeProducersRequest)
 	m.Default()
@@ -49,13 +49,13 @@ func (m *DescribeProducersRequest) code(c *coder, version int16) {
 	c.noTags("DescribeProducersRequest")
 }
 
-// DescribeProducersTopicRequest is a part of [DescribeProducersRequest].
+// DescribeProducersTopicRequest is nested in [DescribeProducersRequest].
 type DescribeProducersTopicRequest struct {
 	Name             string
 	PartitionIndexes []int32
 }
 
-// NewDescribeProducersTopicRequest returns one with Kafka's defaults, which are Go's zeros.
+// NewDescribeProducersTopicRequest returns a value with Kafka's defaults, which are all zero.
 func NewDescribeProducersTopicRequest() (m DescribeProducersTopicRequest) { return m }
 
 func (m *DescribeProducersTopicRequest) code(c *coder, _ int16) {

@@ -8,7 +8,7 @@ type DescribeProducersResponse struct {
 	Topics         []DescribeProducersTopic
 }
 
-// NewDescribeProducersResponse returns one with Kafka's defaults.
+// NewDescribeProducersResponse returns a value with Kafka's defaults.
 func NewDescribeProducersResponse() *DescribeProducersResponse {
 	m := new(DescribeProducersResponse)
 	m.Default()
@@ -54,13 +54,13 @@ func (m *DescribeProducersResponse) code(c *coder, version int16) {
 	c.noTags("DescribeProducersResponse")
 }
 
-// DescribeProducersTopic is a part of [DescribeProducersResponse].
+// DescribeProducersTopic is nested in [DescribeProducersResponse].
 type DescribeProducersTopic struct {
 	Name       string
 	Partitions []DescribeProducersPartition
 }
 
-// NewDescribeProducersTopic returns one with Kafka's defaults, which are Go's zeros.
+// NewDescribeProducersTopic returns a value with Kafka's defaults, which are all zero.
 func NewDescribeProducersTopic() (m DescribeProducersTopic) { return m }
 
 func (m *DescribeProducersTopic) code(c *coder, version int16) {
@@ -76,7 +76,7 @@ func (m *DescribeProducersTopic) code(c *coder, version int16) {
 	c.noTags("DescribeProducersTopic")
 }
 
-// DescribeProducersPartition is a part of [DescribeProducersResponse].
+// DescribeProducersPartition is nested in [DescribeProducersResponse].
 type DescribeProducersPartition struct {
 	PartitionIndex  int32
 	ErrorCode       Error
@@ -84,7 +84,7 @@ type DescribeProducersPartition struct {
 	ActiveProducers []ProducerState
 }
 
-// NewDescribeProducersPartition returns one with Kafka's defaults, which are Go's zeros.
+// NewDescribeProducersPartition returns a value with Kafka's defaults, which are all zero.
 func NewDescribeProducersPartition() (m DescribeProducersPartition) { return m }
 
 func (m *DescribeProducersPartition) code(c *coder, version int16) {
@@ -105,7 +105,7 @@ func (m *DescribeProducersPartition) code(c *coder, version int16) {
 	c.noTags("DescribeProducersPartition")
 }
 
-// ProducerState is a part of [DescribeProducersResponse].
+// ProducerState is nested in [DescribeProducersResponse].
 type ProducerState struct {
 	ProducerId            int64
 	ProducerEpoch         int32
@@ -115,7 +115,7 @@ type ProducerState struct {
 	CurrentTxnStartOffset int64
 }
 
-// NewProducerState returns one with Kafka's defaults.
+// NewProducerState returns a value with Kafka's defaults.
 func NewProducerState() (m ProducerState) {
 	m.Default()
 	return m

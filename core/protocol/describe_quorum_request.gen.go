@@ -7,7 +7,7 @@ type DescribeQuorumRequest struct {
 	Topics []DescribeQuorumRequestTopicData
 }
 
-// NewDescribeQuorumRequest returns one with Kafka's defaults.
+// NewDescribeQuorumRequest returns a value with Kafka's defaults.
 func NewDescribeQuorumRequest() *DescribeQuorumRequest {
 	m := new(DescribeQuorumRequest)
 	m.Default()
@@ -49,13 +49,13 @@ func (m *DescribeQuorumRequest) code(c *coder, version int16) {
 	c.noTags("DescribeQuorumRequest")
 }
 
-// DescribeQuorumRequestTopicData is a part of [DescribeQuorumRequest].
+// DescribeQuorumRequestTopicData is nested in [DescribeQuorumRequest].
 type DescribeQuorumRequestTopicData struct {
 	TopicName  string
 	Partitions []DescribeQuorumRequestPartitionData
 }
 
-// NewDescribeQuorumRequestTopicData returns one with Kafka's defaults, which are Go's zeros.
+// NewDescribeQuorumRequestTopicData returns a value with Kafka's defaults, which are all zero.
 func NewDescribeQuorumRequestTopicData() (m DescribeQuorumRequestTopicData) { return m }
 
 func (m *DescribeQuorumRequestTopicData) code(c *coder, version int16) {
@@ -71,12 +71,12 @@ func (m *DescribeQuorumRequestTopicData) code(c *coder, version int16) {
 	c.noTags("DescribeQuorumRequestTopicData")
 }
 
-// DescribeQuorumRequestPartitionData is a part of [DescribeQuorumRequest].
+// DescribeQuorumRequestPartitionData is nested in [DescribeQuorumRequest].
 type DescribeQuorumRequestPartitionData struct {
 	PartitionIndex int32
 }
 
-// NewDescribeQuorumRequestPartitionData returns one with Kafka's defaults, which are Go's zeros.
+// NewDescribeQuorumRequestPartitionData returns a value with Kafka's defaults, which are all zero.
 func NewDescribeQuorumRequestPartitionData() (m DescribeQuorumRequestPartitionData) { return m }
 
 func (m *DescribeQuorumRequestPartitionData) code(c *coder, _ int16) {

@@ -10,7 +10,7 @@ type DescribeQuorumResponse struct {
 	Nodes        []Node // 2+
 }
 
-// NewDescribeQuorumResponse returns one with Kafka's defaults.
+// NewDescribeQuorumResponse returns a value with Kafka's defaults.
 func NewDescribeQuorumResponse() *DescribeQuorumResponse {
 	m := new(DescribeQuorumResponse)
 	m.Default()
@@ -70,13 +70,13 @@ func (m *DescribeQuorumResponse) code(c *coder, version int16) {
 	c.noTags("DescribeQuorumResponse")
 }
 
-// DescribeQuorumResponseTopicData is a part of [DescribeQuorumResponse].
+// DescribeQuorumResponseTopicData is nested in [DescribeQuorumResponse].
 type DescribeQuorumResponseTopicData struct {
 	TopicName  string
 	Partitions []DescribeQuorumResponsePartitionData
 }
 
-// NewDescribeQuorumResponseTopicData returns one with Kafka's defaults, which are Go's zeros.
+// NewDescribeQuorumResponseTopicData returns a value with Kafka's defaults, which are all zero.
 func NewDescribeQuorumResponseTopicData() (m DescribeQuorumResponseTopicData) { return m }
 
 func (m *DescribeQuorumResponseTopicData) code(c *coder, version int16) {
@@ -95,13 +95,13 @@ func (m *DescribeQuorumResponseTopicData) code(c *coder, version int16) {
 	c.noTags("DescribeQuorumResponseTopicData")
 }
 
-// Node is a part of [DescribeQuorumResponse].
+// Node is nested in [DescribeQuorumResponse].
 type Node struct {
 	NodeId    int32
 	Listeners []DescribeQuorumListener
 }
 
-// NewNode returns one with Kafka's defaults, which are Go's zeros.
+// NewNode returns a value with Kafka's defaults, which are all zero.
 func NewNode() (m Node) { return m }
 
 func (m *Node) code(c *coder, version int16) {
@@ -117,7 +117,7 @@ func (m *Node) code(c *coder, version int16) {
 	c.noTags("Node")
 }
 
-// DescribeQuorumResponsePartitionData is a part of [DescribeQuorumResponse].
+// DescribeQuorumResponsePartitionData is nested in [DescribeQuorumResponse].
 type DescribeQuorumResponsePartitionData struct {
 	PartitionIndex int32
 	ErrorCode      Error
@@ -129,7 +129,7 @@ type DescribeQuorumResponsePartitionData struct {
 	Observers      []DescribeQuorumReplicaState
 }
 
-// NewDescribeQuorumResponsePartitionData returns one with Kafka's defaults.
+// NewDescribeQuorumResponsePartitionData returns a value with Kafka's defaults.
 func NewDescribeQuorumResponsePartitionData() (m DescribeQuorumResponsePartitionData) {
 	m.Default()
 	return m
@@ -176,7 +176,7 @@ func (m *DescribeQuorumResponsePartitionData) code(c *coder, version int16) {
 	c.noTags("DescribeQuorumResponsePartitionData")
 }
 
-// leastDescribeQuorumResponsePartitionData is its least encoded size.
+// leastDescribeQuorumResponsePartitionData returns the minimum encoded size.
 func leastDescribeQuorumResponsePartitionData(version int16) int {
 	if version >= 2 {
 		return 26
@@ -184,14 +184,14 @@ func leastDescribeQuorumResponsePartitionData(version int16) int {
 	return 25
 }
 
-// DescribeQuorumListener is a part of [DescribeQuorumResponse].
+// DescribeQuorumListener is nested in [DescribeQuorumResponse].
 type DescribeQuorumListener struct {
 	Name string
 	Host string
 	Port uint16
 }
 
-// NewDescribeQuorumListener returns one with Kafka's defaults, which are Go's zeros.
+// NewDescribeQuorumListener returns a value with Kafka's defaults, which are all zero.
 func NewDescribeQuorumListener() (m DescribeQuorumListener) { return m }
 
 func (m *DescribeQuorumListener) code(c *coder, _ int16) {
@@ -201,7 +201,7 @@ func (m *DescribeQuorumListener) code(c *coder, _ int16) {
 	c.noTags("DescribeQuorumListener")
 }
 
-// DescribeQuorumReplicaState is a part of [DescribeQuorumResponse].
+// DescribeQuorumReplicaState is nested in [DescribeQuorumResponse].
 type DescribeQuorumReplicaState struct {
 	ReplicaId             int32
 	ReplicaDirectoryId    UUID // 2+
@@ -210,7 +210,7 @@ type DescribeQuorumReplicaState struct {
 	LastCaughtUpTimestamp int64 // 1+
 }
 
-// NewDescribeQuorumReplicaState returns one with Kafka's defaults.
+// NewDescribeQuorumReplicaState returns a value with Kafka's defaults.
 func NewDescribeQuorumReplicaState() (m DescribeQuorumReplicaState) {
 	m.Default()
 	return m
@@ -241,7 +241,7 @@ func (m *DescribeQuorumReplicaState) code(c *coder, version int16) {
 	c.noTags("DescribeQuorumReplicaState")
 }
 
-// leastDescribeQuorumReplicaState is its least encoded size.
+// leastDescribeQuorumReplicaState returns the minimum encoded size.
 func leastDescribeQuorumReplicaState(version int16) int {
 	if version >= 2 {
 		return 45

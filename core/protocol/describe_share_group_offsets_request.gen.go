@@ -7,7 +7,7 @@ type DescribeShareGroupOffsetsRequest struct {
 	Groups []DescribeShareGroupOffsetsRequestGroup
 }
 
-// NewDescribeShareGroupOffsetsRequest returns one with Kafka's defaults.
+// NewDescribeShareGroupOffsetsRequest returns a value with Kafka's defaults.
 func NewDescribeShareGroupOffsetsRequest() *DescribeShareGroupOffsetsRequest {
 	m := new(DescribeShareGroupOffsetsRequest)
 	m.Default()
@@ -52,13 +52,13 @@ func (m *DescribeShareGroupOffsetsRequest) code(c *coder, version int16) {
 	c.noTags("DescribeShareGroupOffsetsRequest")
 }
 
-// DescribeShareGroupOffsetsRequestGroup is a part of [DescribeShareGroupOffsetsRequest].
+// DescribeShareGroupOffsetsRequestGroup is nested in [DescribeShareGroupOffsetsRequest].
 type DescribeShareGroupOffsetsRequestGroup struct {
 	GroupId string
 	Topics  []DescribeShareGroupOffsetsRequestTopic // nullable
 }
 
-// NewDescribeShareGroupOffsetsRequestGroup returns one with Kafka's defaults.
+// NewDescribeShareGroupOffsetsRequestGroup returns a value with Kafka's defaults.
 func NewDescribeShareGroupOffsetsRequestGroup() (m DescribeShareGroupOffsetsRequestGroup) {
 	m.Default()
 	return m
@@ -86,13 +86,13 @@ func (m *DescribeShareGroupOffsetsRequestGroup) code(c *coder, version int16) {
 	c.noTags("DescribeShareGroupOffsetsRequestGroup")
 }
 
-// DescribeShareGroupOffsetsRequestTopic is a part of [DescribeShareGroupOffsetsRequest].
+// DescribeShareGroupOffsetsRequestTopic is nested in [DescribeShareGroupOffsetsRequest].
 type DescribeShareGroupOffsetsRequestTopic struct {
 	TopicName  string
 	Partitions []int32
 }
 
-// NewDescribeShareGroupOffsetsRequestTopic returns one with Kafka's defaults, which are Go's zeros.
+// NewDescribeShareGroupOffsetsRequestTopic returns a value with Kafka's defaults, which are all zero.
 func NewDescribeShareGroupOffsetsRequestTopic() (m DescribeShareGroupOffsetsRequestTopic) { return m }
 
 func (m *DescribeShareGroupOffsetsRequestTopic) code(c *coder, _ int16) {

@@ -8,7 +8,7 @@ type DescribeShareGroupOffsetsResponse struct {
 	Groups         []DescribeShareGroupOffsetsResponseGroup
 }
 
-// NewDescribeShareGroupOffsetsResponse returns one with Kafka's defaults.
+// NewDescribeShareGroupOffsetsResponse returns a value with Kafka's defaults.
 func NewDescribeShareGroupOffsetsResponse() *DescribeShareGroupOffsetsResponse {
 	m := new(DescribeShareGroupOffsetsResponse)
 	m.Default()
@@ -54,7 +54,7 @@ func (m *DescribeShareGroupOffsetsResponse) code(c *coder, version int16) {
 	c.noTags("DescribeShareGroupOffsetsResponse")
 }
 
-// DescribeShareGroupOffsetsResponseGroup is a part of [DescribeShareGroupOffsetsResponse].
+// DescribeShareGroupOffsetsResponseGroup is nested in [DescribeShareGroupOffsetsResponse].
 type DescribeShareGroupOffsetsResponseGroup struct {
 	GroupId      string
 	Topics       []DescribeShareGroupOffsetsResponseTopic
@@ -62,7 +62,7 @@ type DescribeShareGroupOffsetsResponseGroup struct {
 	ErrorMessage NullString // nullable
 }
 
-// NewDescribeShareGroupOffsetsResponseGroup returns one with Kafka's defaults, which are Go's zeros.
+// NewDescribeShareGroupOffsetsResponseGroup returns a value with Kafka's defaults, which are all zero.
 func NewDescribeShareGroupOffsetsResponseGroup() (m DescribeShareGroupOffsetsResponseGroup) { return m }
 
 func (m *DescribeShareGroupOffsetsResponseGroup) code(c *coder, version int16) {
@@ -80,14 +80,14 @@ func (m *DescribeShareGroupOffsetsResponseGroup) code(c *coder, version int16) {
 	c.noTags("DescribeShareGroupOffsetsResponseGroup")
 }
 
-// DescribeShareGroupOffsetsResponseTopic is a part of [DescribeShareGroupOffsetsResponse].
+// DescribeShareGroupOffsetsResponseTopic is nested in [DescribeShareGroupOffsetsResponse].
 type DescribeShareGroupOffsetsResponseTopic struct {
 	TopicName  string
 	TopicId    UUID
 	Partitions []DescribeShareGroupOffsetsResponsePartition
 }
 
-// NewDescribeShareGroupOffsetsResponseTopic returns one with Kafka's defaults, which are Go's zeros.
+// NewDescribeShareGroupOffsetsResponseTopic returns a value with Kafka's defaults, which are all zero.
 func NewDescribeShareGroupOffsetsResponseTopic() (m DescribeShareGroupOffsetsResponseTopic) { return m }
 
 func (m *DescribeShareGroupOffsetsResponseTopic) code(c *coder, version int16) {
@@ -107,7 +107,7 @@ func (m *DescribeShareGroupOffsetsResponseTopic) code(c *coder, version int16) {
 	c.noTags("DescribeShareGroupOffsetsResponseTopic")
 }
 
-// DescribeShareGroupOffsetsResponsePartition is a part of [DescribeShareGroupOffsetsResponse].
+// DescribeShareGroupOffsetsResponsePartition is nested in [DescribeShareGroupOffsetsResponse].
 type DescribeShareGroupOffsetsResponsePartition struct {
 	PartitionIndex int32
 	StartOffset    int64
@@ -117,7 +117,7 @@ type DescribeShareGroupOffsetsResponsePartition struct {
 	ErrorMessage   NullString // nullable
 }
 
-// NewDescribeShareGroupOffsetsResponsePartition returns one with Kafka's defaults.
+// NewDescribeShareGroupOffsetsResponsePartition returns a value with Kafka's defaults.
 func NewDescribeShareGroupOffsetsResponsePartition() (m DescribeShareGroupOffsetsResponsePartition) {
 	m.Default()
 	return m
@@ -142,7 +142,7 @@ func (m *DescribeShareGroupOffsetsResponsePartition) code(c *coder, version int1
 	c.noTags("DescribeShareGroupOffsetsResponsePartition")
 }
 
-// leastDescribeShareGroupOffsetsResponsePartition is its least encoded size.
+// leastDescribeShareGroupOffsetsResponsePartition returns the minimum encoded size.
 func leastDescribeShareGroupOffsetsResponsePartition(version int16) int {
 	if version >= 1 {
 		return 28

@@ -9,7 +9,7 @@ type DescribeTopicPartitionsRequest struct {
 	Cursor                 *DescribeTopicPartitionsRequestCursor // nullable
 }
 
-// NewDescribeTopicPartitionsRequest returns one with Kafka's defaults.
+// NewDescribeTopicPartitionsRequest returns a value with Kafka's defaults.
 func NewDescribeTopicPartitionsRequest() *DescribeTopicPartitionsRequest {
 	m := new(DescribeTopicPartitionsRequest)
 	m.Default()
@@ -60,12 +60,12 @@ func (m *DescribeTopicPartitionsRequest) code(c *coder, version int16) {
 	c.noTags("DescribeTopicPartitionsRequest")
 }
 
-// DescribeTopicPartitionsTopicRequest is a part of [DescribeTopicPartitionsRequest].
+// DescribeTopicPartitionsTopicRequest is nested in [DescribeTopicPartitionsRequest].
 type DescribeTopicPartitionsTopicRequest struct {
 	Name string
 }
 
-// NewDescribeTopicPartitionsTopicRequest returns one with Kafka's defaults, which are Go's zeros.
+// NewDescribeTopicPartitionsTopicRequest returns a value with Kafka's defaults, which are all zero.
 func NewDescribeTopicPartitionsTopicRequest() (m DescribeTopicPartitionsTopicRequest) { return m }
 
 func (m *DescribeTopicPartitionsTopicRequest) code(c *coder, _ int16) {
@@ -73,13 +73,13 @@ func (m *DescribeTopicPartitionsTopicRequest) code(c *coder, _ int16) {
 	c.noTags("DescribeTopicPartitionsTopicRequest")
 }
 
-// DescribeTopicPartitionsRequestCursor is a part of [DescribeTopicPartitionsRequest].
+// DescribeTopicPartitionsRequestCursor is nested in [DescribeTopicPartitionsRequest].
 type DescribeTopicPartitionsRequestCursor struct {
 	TopicName      string
 	PartitionIndex int32
 }
 
-// NewDescribeTopicPartitionsRequestCursor returns one with Kafka's defaults, which are Go's zeros.
+// NewDescribeTopicPartitionsRequestCursor returns a value with Kafka's defaults, which are all zero.
 func NewDescribeTopicPartitionsRequestCursor() (m DescribeTopicPartitionsRequestCursor) { return m }
 
 func (m *DescribeTopicPartitionsRequestCursor) code(c *coder, _ int16) {

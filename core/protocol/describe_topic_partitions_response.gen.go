@@ -9,7 +9,7 @@ type DescribeTopicPartitionsResponse struct {
 	NextCursor     *DescribeTopicPartitionsResponseCursor // nullable
 }
 
-// NewDescribeTopicPartitionsResponse returns one with Kafka's defaults.
+// NewDescribeTopicPartitionsResponse returns a value with Kafka's defaults.
 func NewDescribeTopicPartitionsResponse() *DescribeTopicPartitionsResponse {
 	m := new(DescribeTopicPartitionsResponse)
 	m.Default()
@@ -64,7 +64,7 @@ func (m *DescribeTopicPartitionsResponse) code(c *coder, version int16) {
 	c.noTags("DescribeTopicPartitionsResponse")
 }
 
-// DescribeTopicPartitionsResponseTopic is a part of [DescribeTopicPartitionsResponse].
+// DescribeTopicPartitionsResponseTopic is nested in [DescribeTopicPartitionsResponse].
 type DescribeTopicPartitionsResponseTopic struct {
 	ErrorCode                 Error
 	Name                      NullString // nullable
@@ -74,7 +74,7 @@ type DescribeTopicPartitionsResponseTopic struct {
 	TopicAuthorizedOperations int32
 }
 
-// NewDescribeTopicPartitionsResponseTopic returns one with Kafka's defaults.
+// NewDescribeTopicPartitionsResponseTopic returns a value with Kafka's defaults.
 func NewDescribeTopicPartitionsResponseTopic() (m DescribeTopicPartitionsResponseTopic) {
 	m.Default()
 	return m
@@ -108,13 +108,13 @@ func (m *DescribeTopicPartitionsResponseTopic) code(c *coder, version int16) {
 	c.noTags("DescribeTopicPartitionsResponseTopic")
 }
 
-// DescribeTopicPartitionsResponseCursor is a part of [DescribeTopicPartitionsResponse].
+// DescribeTopicPartitionsResponseCursor is nested in [DescribeTopicPartitionsResponse].
 type DescribeTopicPartitionsResponseCursor struct {
 	TopicName      string
 	PartitionIndex int32
 }
 
-// NewDescribeTopicPartitionsResponseCursor returns one with Kafka's defaults, which are Go's zeros.
+// NewDescribeTopicPartitionsResponseCursor returns a value with Kafka's defaults, which are all zero.
 func NewDescribeTopicPartitionsResponseCursor() (m DescribeTopicPartitionsResponseCursor) { return m }
 
 func (m *DescribeTopicPartitionsResponseCursor) code(c *coder, _ int16) {
@@ -123,7 +123,7 @@ func (m *DescribeTopicPartitionsResponseCursor) code(c *coder, _ int16) {
 	c.noTags("DescribeTopicPartitionsResponseCursor")
 }
 
-// DescribeTopicPartitionsResponsePartition is a part of [DescribeTopicPartitionsResponse].
+// DescribeTopicPartitionsResponsePartition is nested in [DescribeTopicPartitionsResponse].
 type DescribeTopicPartitionsResponsePartition struct {
 	ErrorCode              Error
 	PartitionIndex         int32
@@ -136,7 +136,7 @@ type DescribeTopicPartitionsResponsePartition struct {
 	OfflineReplicas        []int32
 }
 
-// NewDescribeTopicPartitionsResponsePartition returns one with Kafka's defaults.
+// NewDescribeTopicPartitionsResponsePartition returns a value with Kafka's defaults.
 func NewDescribeTopicPartitionsResponsePartition() (m DescribeTopicPartitionsResponsePartition) {
 	m.Default()
 	return m

@@ -7,7 +7,7 @@ type DescribeTransactionsRequest struct {
 	TransactionalIds []string
 }
 
-// NewDescribeTransactionsRequest returns one with Kafka's defaults.
+// NewDescribeTransactionsRequest returns a value with Kafka's defaults.
 func NewDescribeTransactionsRequest() *DescribeTransactionsRequest {
 	m := new(DescribeTransactionsRequest)
 	m.Default()

@@ -8,7 +8,7 @@ type DescribeTransactionsResponse struct {
 	TransactionStates []DescribeTransactionsTransactionState
 }
 
-// NewDescribeTransactionsResponse returns one with Kafka's defaults.
+// NewDescribeTransactionsResponse returns a value with Kafka's defaults.
 func NewDescribeTransactionsResponse() *DescribeTransactionsResponse {
 	m := new(DescribeTransactionsResponse)
 	m.Default()
@@ -54,7 +54,7 @@ func (m *DescribeTransactionsResponse) code(c *coder, version int16) {
 	c.noTags("DescribeTransactionsResponse")
 }
 
-// DescribeTransactionsTransactionState is a part of [DescribeTransactionsResponse].
+// DescribeTransactionsTransactionState is nested in [DescribeTransactionsResponse].
 type DescribeTransactionsTransactionState struct {
 	ErrorCode              Error
 	TransactionalId        string
@@ -66,7 +66,7 @@ type DescribeTransactionsTransactionState struct {
 	Topics                 []DescribeTransactionsTopicData
 }
 
-// NewDescribeTransactionsTransactionState returns one with Kafka's defaults, which are Go's zeros.
+// NewDescribeTransactionsTransactionState returns a value with Kafka's defaults, which are all zero.
 func NewDescribeTransactionsTransactionState() (m DescribeTransactionsTransactionState) { return m }
 
 func (m *DescribeTransactionsTransactionState) code(c *coder, version int16) {
@@ -88,13 +88,13 @@ func (m *DescribeTransactionsTransactionState) code(c *coder, version int16) {
 	c.noTags("DescribeTransactionsTransactionState")
 }
 
-// DescribeTransactionsTopicData is a part of [DescribeTransactionsResponse].
+// DescribeTransactionsTopicData is nested in [DescribeTransactionsResponse].
 type DescribeTransactionsTopicData struct {
 	Topic      string
 	Partitions []int32
 }
 
-// NewDescribeTransactionsTopicData returns one with Kafka's defaults, which are Go's zeros.
+// NewDescribeTransactionsTopicData returns a value with Kafka's defaults, which are all zero.
 func NewDescribeTransactionsTopicData() (m DescribeTransactionsTopicData) { return m }
 
 func (m *DescribeTransactionsTopicData) code(c *coder, _ int16) {

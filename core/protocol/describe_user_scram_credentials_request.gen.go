@@ -7,7 +7,7 @@ type DescribeUserScramCredentialsRequest struct {
 	Users []UserName // nullable
 }
 
-// NewDescribeUserScramCredentialsRequest returns one with Kafka's defaults.
+// NewDescribeUserScramCredentialsRequest returns a value with Kafka's defaults.
 func NewDescribeUserScramCredentialsRequest() *DescribeUserScramCredentialsRequest {
 	m := new(DescribeUserScramCredentialsRequest)
 	m.Default()
@@ -53,12 +53,12 @@ func (m *DescribeUserScramCredentialsRequest) code(c *coder, version int16) {
 	c.noTags("DescribeUserScramCredentialsRequest")
 }
 
-// UserName is a part of [DescribeUserScramCredentialsRequest].
+// UserName is nested in [DescribeUserScramCredentialsRequest].
 type UserName struct {
 	Name string
 }
 
-// NewUserName returns one with Kafka's defaults, which are Go's zeros.
+// NewUserName returns a value with Kafka's defaults, which are all zero.
 func NewUserName() (m UserName) { return m }
 
 func (m *UserName) code(c *coder, _ int16) {

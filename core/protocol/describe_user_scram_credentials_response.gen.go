@@ -10,7 +10,7 @@ type DescribeUserScramCredentialsResponse struct {
 	Results        []DescribeUserScramCredentialsResult
 }
 
-// NewDescribeUserScramCredentialsResponse returns one with Kafka's defaults.
+// NewDescribeUserScramCredentialsResponse returns a value with Kafka's defaults.
 func NewDescribeUserScramCredentialsResponse() *DescribeUserScramCredentialsResponse {
 	m := new(DescribeUserScramCredentialsResponse)
 	m.Default()
@@ -63,7 +63,7 @@ func (m *DescribeUserScramCredentialsResponse) code(c *coder, version int16) {
 	c.noTags("DescribeUserScramCredentialsResponse")
 }
 
-// DescribeUserScramCredentialsResult is a part of [DescribeUserScramCredentialsResponse].
+// DescribeUserScramCredentialsResult is nested in [DescribeUserScramCredentialsResponse].
 type DescribeUserScramCredentialsResult struct {
 	User            string
 	ErrorCode       Error
@@ -71,7 +71,7 @@ type DescribeUserScramCredentialsResult struct {
 	CredentialInfos []CredentialInfo
 }
 
-// NewDescribeUserScramCredentialsResult returns one with Kafka's defaults.
+// NewDescribeUserScramCredentialsResult returns a value with Kafka's defaults.
 func NewDescribeUserScramCredentialsResult() (m DescribeUserScramCredentialsResult) {
 	m.Default()
 	return m
@@ -99,13 +99,13 @@ func (m *DescribeUserScramCredentialsResult) code(c *coder, version int16) {
 	c.noTags("DescribeUserScramCredentialsResult")
 }
 
-// CredentialInfo is a part of [DescribeUserScramCredentialsResponse].
+// CredentialInfo is nested in [DescribeUserScramCredentialsResponse].
 type CredentialInfo struct {
 	Mechanism  int8
 	Iterations int32
 }
 
-// NewCredentialInfo returns one with Kafka's defaults, which are Go's zeros.
+// NewCredentialInfo returns a value with Kafka's defaults, which are all zero.
 func NewCredentialInfo() (m CredentialInfo) { return m }
 
 func (m *CredentialInfo) code(c *coder, _ int16) {

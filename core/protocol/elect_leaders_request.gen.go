@@ -9,7 +9,7 @@ type ElectLeadersRequest struct {
 	TimeoutMs       int32
 }
 
-// NewElectLeadersRequest returns one with Kafka's defaults.
+// NewElectLeadersRequest returns a value with Kafka's defaults.
 func NewElectLeadersRequest() *ElectLeadersRequest {
 	m := new(ElectLeadersRequest)
 	m.Default()
@@ -62,13 +62,13 @@ func (m *ElectLeadersRequest) code(c *coder, version int16) {
 	c.noTags("ElectLeadersRequest")
 }
 
-// ElectLeadersTopicPartitions is a part of [ElectLeadersRequest].
+// ElectLeadersTopicPartitions is nested in [ElectLeadersRequest].
 type ElectLeadersTopicPartitions struct {
 	Topic      string
 	Partitions []int32
 }
 
-// NewElectLeadersTopicPartitions returns one with Kafka's defaults, which are Go's zeros.
+// NewElectLeadersTopicPartitions returns a value with Kafka's defaults, which are all zero.
 func NewElectLeadersTopicPartitions() (m ElectLeadersTopicPartitions) { return m }
 
 func (m *ElectLeadersTopicPartitions) code(c *coder, _ int16) {
@@ -82,7 +82,7 @@ func (m *ElectLeadersTopicPartitions) code(c *coder, _ int16) {
 	c.noTags("ElectLeadersTopicPartitions")
 }
 
-// leastElectLeadersTopicPartitions is its least encoded size.
+// leastElectLeadersTopicPartitions returns the minimum encoded size.
 func leastElectLeadersTopicPartitions(version int16) int {
 	if version >= 2 {
 		return 3

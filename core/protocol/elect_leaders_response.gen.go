@@ -9,7 +9,7 @@ type ElectLeadersResponse struct {
 	ReplicaElectionResults []ReplicaElectionResult
 }
 
-// NewElectLeadersResponse returns one with Kafka's defaults.
+// NewElectLeadersResponse returns a value with Kafka's defaults.
 func NewElectLeadersResponse() *ElectLeadersResponse {
 	m := new(ElectLeadersResponse)
 	m.Default()
@@ -60,13 +60,13 @@ func (m *ElectLeadersResponse) code(c *coder, version int16) {
 	c.noTags("ElectLeadersResponse")
 }
 
-// ReplicaElectionResult is a part of [ElectLeadersResponse].
+// ReplicaElectionResult is nested in [ElectLeadersResponse].
 type ReplicaElectionResult struct {
 	Topic           string
 	PartitionResult []ElectLeadersPartitionResult
 }
 
-// NewReplicaElectionResult returns one with Kafka's defaults, which are Go's zeros.
+// NewReplicaElectionResult returns a value with Kafka's defaults, which are all zero.
 func NewReplicaElectionResult() (m ReplicaElectionResult) { return m }
 
 func (m *ReplicaElectionResult) code(c *coder, version int16) {
@@ -85,7 +85,7 @@ func (m *ReplicaElectionResult) code(c *coder, version int16) {
 	c.noTags("ReplicaElectionResult")
 }
 
-// leastReplicaElectionResult is its least encoded size.
+// leastReplicaElectionResult returns the minimum encoded size.
 func leastReplicaElectionResult(version int16) int {
 	if version >= 2 {
 		return 3
@@ -93,14 +93,14 @@ func leastReplicaElectionResult(version int16) int {
 	return 6
 }
 
-// ElectLeadersPartitionResult is a part of [ElectLeadersResponse].
+// ElectLeadersPartitionResult is nested in [ElectLeadersResponse].
 type ElectLeadersPartitionResult struct {
 	PartitionId  int32
 	ErrorCode    Error
 	ErrorMessage NullString // nullable
 }
 
-// NewElectLeadersPartitionResult returns one with Kafka's defaults.
+// NewElectLeadersPartitionResult returns a value with Kafka's defaults.
 func NewElectLeadersPartitionResult() (m ElectLeadersPartitionResult) {
 	m.Default()
 	return m

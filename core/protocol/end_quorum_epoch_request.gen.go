@@ -9,7 +9,7 @@ type EndQuorumEpochRequest struct {
 	LeaderEndpoints []EndQuorumEpochLeaderEndpoint // 1+
 }
 
-// NewEndQuorumEpochRequest returns one with Kafka's defaults.
+// NewEndQuorumEpochRequest returns a value with Kafka's defaults.
 func NewEndQuorumEpochRequest() *EndQuorumEpochRequest {
 	m := new(EndQuorumEpochRequest)
 	m.Default()
@@ -62,13 +62,13 @@ func (m *EndQuorumEpochRequest) code(c *coder, version int16) {
 	c.noTags("EndQuorumEpochRequest")
 }
 
-// EndQuorumEpochRequestTopicData is a part of [EndQuorumEpochRequest].
+// EndQuorumEpochRequestTopicData is nested in [EndQuorumEpochRequest].
 type EndQuorumEpochRequestTopicData struct {
 	TopicName  string
 	Partitions []EndQuorumEpochRequestPartitionData
 }
 
-// NewEndQuorumEpochRequestTopicData returns one with Kafka's defaults, which are Go's zeros.
+// NewEndQuorumEpochRequestTopicData returns a value with Kafka's defaults, which are all zero.
 func NewEndQuorumEpochRequestTopicData() (m EndQuorumEpochRequestTopicData) { return m }
 
 func (m *EndQuorumEpochRequestTopicData) code(c *coder, version int16) {
@@ -84,7 +84,7 @@ func (m *EndQuorumEpochRequestTopicData) code(c *coder, version int16) {
 	c.noTags("EndQuorumEpochRequestTopicData")
 }
 
-// leastEndQuorumEpochRequestTopicData is its least encoded size.
+// leastEndQuorumEpochRequestTopicData returns the minimum encoded size.
 func leastEndQuorumEpochRequestTopicData(version int16) int {
 	if version >= 1 {
 		return 3
@@ -92,14 +92,14 @@ func leastEndQuorumEpochRequestTopicData(version int16) int {
 	return 6
 }
 
-// EndQuorumEpochLeaderEndpoint is a part of [EndQuorumEpochRequest].
+// EndQuorumEpochLeaderEndpoint is nested in [EndQuorumEpochRequest].
 type EndQuorumEpochLeaderEndpoint struct {
 	Name string
 	Host string
 	Port uint16
 }
 
-// NewEndQuorumEpochLeaderEndpoint returns one with Kafka's defaults, which are Go's zeros.
+// NewEndQuorumEpochLeaderEndpoint returns a value with Kafka's defaults, which are all zero.
 func NewEndQuorumEpochLeaderEndpoint() (m EndQuorumEpochLeaderEndpoint) { return m }
 
 func (m *EndQuorumEpochLeaderEndpoint) code(c *coder, _ int16) {
@@ -109,7 +109,7 @@ func (m *EndQuorumEpochLeaderEndpoint) code(c *coder, _ int16) {
 	c.noTags("EndQuorumEpochLeaderEndpoint")
 }
 
-// EndQuorumEpochRequestPartitionData is a part of [EndQuorumEpochRequest].
+// EndQuorumEpochRequestPartitionData is nested in [EndQuorumEpochRequest].
 type EndQuorumEpochRequestPartitionData struct {
 	PartitionIndex      int32
 	LeaderId            int32
@@ -118,7 +118,7 @@ type EndQuorumEpochRequestPartitionData struct {
 	PreferredCandidates []ReplicaInfo // 1+
 }
 
-// NewEndQuorumEpochRequestPartitionData returns one with Kafka's defaults, which are Go's zeros.
+// NewEndQuorumEpochRequestPartitionData returns a value with Kafka's defaults, which are all zero.
 func NewEndQuorumEpochRequestPartitionData() (m EndQuorumEpochRequestPartitionData) { return m }
 
 func (m *EndQuorumEpochRequestPartitionData) code(c *coder, version int16) {
@@ -146,7 +146,7 @@ func (m *EndQuorumEpochRequestPartitionData) code(c *coder, version int16) {
 	c.noTags("EndQuorumEpochRequestPartitionData")
 }
 
-// leastEndQuorumEpochRequestPartitionData is its least encoded size.
+// leastEndQuorumEpochRequestPartitionData returns the minimum encoded size.
 func leastEndQuorumEpochRequestPartitionData(version int16) int {
 	if version >= 1 {
 		return 14
@@ -154,13 +154,13 @@ func leastEndQuorumEpochRequestPartitionData(version int16) int {
 	return 16
 }
 
-// ReplicaInfo is a part of [EndQuorumEpochRequest].
+// ReplicaInfo is nested in [EndQuorumEpochRequest].
 type ReplicaInfo struct {
 	CandidateId          int32
 	CandidateDirectoryId UUID
 }
 
-// NewReplicaInfo returns one with Kafka's defaults, which are Go's zeros.
+// NewReplicaInfo returns a value with Kafka's defaults, which are all zero.
 func NewReplicaInfo() (m ReplicaInfo) { return m }
 
 func (m *ReplicaInfo) code(c *coder, _ int16) {

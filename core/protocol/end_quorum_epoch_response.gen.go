@@ -9,7 +9,7 @@ type EndQuorumEpochResponse struct {
 	NodeEndpoints []EndQuorumEpochNodeEndpoint // 1+, tag 0
 }
 
-// NewEndQuorumEpochResponse returns one with Kafka's defaults.
+// NewEndQuorumEpochResponse returns a value with Kafka's defaults.
 func NewEndQuorumEpochResponse() *EndQuorumEpochResponse {
 	m := new(EndQuorumEpochResponse)
 	m.Default()
@@ -75,13 +75,13 @@ func (m *EndQuorumEpochResponse) code(c *coder, version int16) {
 	}
 }
 
-// EndQuorumEpochResponseTopicData is a part of [EndQuorumEpochResponse].
+// EndQuorumEpochResponseTopicData is nested in [EndQuorumEpochResponse].
 type EndQuorumEpochResponseTopicData struct {
 	TopicName  string
 	Partitions []EndQuorumEpochResponsePartitionData
 }
 
-// NewEndQuorumEpochResponseTopicData returns one with Kafka's defaults, which are Go's zeros.
+// NewEndQuorumEpochResponseTopicData returns a value with Kafka's defaults, which are all zero.
 func NewEndQuorumEpochResponseTopicData() (m EndQuorumEpochResponseTopicData) { return m }
 
 func (m *EndQuorumEpochResponseTopicData) code(c *coder, version int16) {
@@ -97,7 +97,7 @@ func (m *EndQuorumEpochResponseTopicData) code(c *coder, version int16) {
 	c.noTags("EndQuorumEpochResponseTopicData")
 }
 
-// leastEndQuorumEpochResponseTopicData is its least encoded size.
+// leastEndQuorumEpochResponseTopicData returns the minimum encoded size.
 func leastEndQuorumEpochResponseTopicData(version int16) int {
 	if version >= 1 {
 		return 3
@@ -105,14 +105,14 @@ func leastEndQuorumEpochResponseTopicData(version int16) int {
 	return 6
 }
 
-// EndQuorumEpochNodeEndpoint is a part of [EndQuorumEpochResponse].
+// EndQuorumEpochNodeEndpoint is nested in [EndQuorumEpochResponse].
 type EndQuorumEpochNodeEndpoint struct {
 	NodeId int32
 	Host   string
 	Port   uint16
 }
 
-// NewEndQuorumEpochNodeEndpoint returns one with Kafka's defaults, which are Go's zeros.
+// NewEndQuorumEpochNodeEndpoint returns a value with Kafka's defaults, which are all zero.
 func NewEndQuorumEpochNodeEndpoint() (m EndQuorumEpochNodeEndpoint) { return m }
 
 func (m *EndQuorumEpochNodeEndpoint) code(c *coder, _ int16) {
@@ -122,7 +122,7 @@ func (m *EndQuorumEpochNodeEndpoint) code(c *coder, _ int16) {
 	c.noTags("EndQuorumEpochNodeEndpoint")
 }
 
-// EndQuorumEpochResponsePartitionData is a part of [EndQuorumEpochResponse].
+// EndQuorumEpochResponsePartitionData is nested in [EndQuorumEpochResponse].
 type EndQuorumEpochResponsePartitionData struct {
 	PartitionIndex int32
 	ErrorCode      Error
@@ -130,7 +130,7 @@ type EndQuorumEpochResponsePartitionData struct {
 	LeaderEpoch    int32
 }
 
-// NewEndQuorumEpochResponsePartitionData returns one with Kafka's defaults, which are Go's zeros.
+// NewEndQuorumEpochResponsePartitionData returns a value with Kafka's defaults, which are all zero.
 func NewEndQuorumEpochResponsePartitionData() (m EndQuorumEpochResponsePartitionData) { return m }
 
 func (m *EndQuorumEpochResponsePartitionData) code(c *coder, _ int16) {
@@ -141,7 +141,7 @@ func (m *EndQuorumEpochResponsePartitionData) code(c *coder, _ int16) {
 	c.noTags("EndQuorumEpochResponsePartitionData")
 }
 
-// leastEndQuorumEpochResponsePartitionData is its least encoded size.
+// leastEndQuorumEpochResponsePartitionData returns the minimum encoded size.
 func leastEndQuorumEpochResponsePartitionData(version int16) int {
 	if version >= 1 {
 		return 15

@@ -2,11 +2,11 @@
 
 package protocol
 
-// EndTransactionRecord is the metadata record of id 24, versions 0 to 0.
+// EndTransactionRecord is the metadata record with ID 24, versions 0 to 0.
 type EndTransactionRecord struct {
 }
 
-// NewEndTransactionRecord returns one with Kafka's defaults.
+// NewEndTransactionRecord returns a value with Kafka's defaults.
 func NewEndTransactionRecord() *EndTransactionRecord {
 	m := new(EndTransactionRecord)
 	m.Default()

@@ -2,12 +2,12 @@
 
 package protocol
 
-// EndTxnMarker stands within other messages' bytes (key -1: none), versions 0 to 0.
+// EndTxnMarker is embedded in other messages (key -1: none), versions 0 to 0.
 type EndTxnMarker struct {
 	CoordinatorEpoch int32
 }
 
-// NewEndTxnMarker returns one with Kafka's defaults.
+// NewEndTxnMarker returns a value with Kafka's defaults.
 func NewEndTxnMarker() *EndTxnMarker {
 	m := new(EndTxnMarker)
 	m.Default()

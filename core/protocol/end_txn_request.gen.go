@@ -10,7 +10,7 @@ type EndTxnRequest struct {
 	Committed       bool
 }
 
-// NewEndTxnRequest returns one with Kafka's defaults.
+// NewEndTxnRequest returns a value with Kafka's defaults.
 func NewEndTxnRequest() *EndTxnRequest {
 	m := new(EndTxnRequest)
 	m.Default()

@@ -10,7 +10,7 @@ type EndTxnResponse struct {
 	ProducerEpoch  int16 // 5+
 }
 
-// NewEndTxnResponse returns one with Kafka's defaults.
+// NewEndTxnResponse returns a value with Kafka's defaults.
 func NewEndTxnResponse() *EndTxnResponse {
 	m := new(EndTxnResponse)
 	m.Default()

@@ -9,7 +9,7 @@ type EnvelopeRequest struct {
 	ClientHostAddress []byte
 }
 
-// NewEnvelopeRequest returns one with Kafka's defaults.
+// NewEnvelopeRequest returns a value with Kafka's defaults.
 func NewEnvelopeRequest() *EnvelopeRequest {
 	m := new(EnvelopeRequest)
 	m.Default()

@@ -8,7 +8,7 @@ type EnvelopeResponse struct {
 	ErrorCode    Error
 }
 
-// NewEnvelopeResponse returns one with Kafka's defaults.
+// NewEnvelopeResponse returns a value with Kafka's defaults.
 func NewEnvelopeResponse() *EnvelopeResponse {
 	m := new(EnvelopeResponse)
 	m.Default()

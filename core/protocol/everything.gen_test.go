@@ -2,7 +2,7 @@
 
 package protocol
 
-// Everything is the metadata record of id 1000, versions 0 to 9.
+// Everything is the metadata record with ID 1000, versions 0 to 9.
 type Everything struct {
 	A  bool
 	B  int8
@@ -29,7 +29,7 @@ type Everything struct {
 	AC *EverythingLeaf   // 6+, nullable, tag 3
 }
 
-// NewEverything returns one with Kafka's defaults.
+// NewEverything returns a value with Kafka's defaults.
 func NewEverything() *Everything {
 	m := new(Everything)
 	m.Default()
@@ -289,14 +289,14 @@ func (m *Everything) resetForReuse() {
 	m.T = kept0
 }
 
-// EverythingInner is a part of [Everything].
+// EverythingInner is nested in [Everything].
 type EverythingInner struct {
 	Q []string       // nullable
 	R EverythingLeaf // 6+, tag 0
 	Z string
 }
 
-// NewEverythingInner returns one with Kafka's defaults.
+// NewEverythingInner returns a value with Kafka's defaults.
 func NewEverythingInner() (m EverythingInner) {
 	m.Default()
 	return m
@@ -362,7 +362,7 @@ func (m *EverythingInner) decode(r *Reader, version int16) {
 	}
 }
 
-// leastEverythingInner is its least encoded size.
+// leastEverythingInner returns the minimum encoded size.
 func leastEverythingInner(version int16) int {
 	if version >= 4 {
 		return 4
@@ -374,13 +374,13 @@ func (m *EverythingInner) isDefault() bool {
 	return !(m.Q == nil || len(m.Q) > 0 || !m.R.isDefault() || m.Z != "")
 }
 
-// EverythingLeaf is a part of [Everything].
+// EverythingLeaf is nested in [Everything].
 type EverythingLeaf struct {
 	S int32 // 6+
 	X []EverythingLeafest
 }
 
-// NewEverythingLeaf returns one with Kafka's defaults.
+// NewEverythingLeaf returns a value with Kafka's defaults.
 func NewEverythingLeaf() (m EverythingLeaf) {
 	m.Default()
 	return m
@@ -432,7 +432,7 @@ func (m *EverythingLeaf) resetForReuse() {
 	m.X = kept0
 }
 
-// leastEverythingLeaf is its least encoded size.
+// leastEverythingLeaf returns the minimum encoded size.
 func leastEverythingLeaf(version int16) int {
 	if version >= 6 {
 		return 6
@@ -444,12 +444,12 @@ func (m *EverythingLeaf) isDefault() bool {
 	return !(m.S != 7 || len(m.X) > 0)
 }
 
-// EverythingLeafest is a part of [Everything].
+// EverythingLeafest is nested in [Everything].
 type EverythingLeafest struct {
 	Y int16
 }
 
-// NewEverythingLeafest returns one with Kafka's defaults, which are Go's zeros.
+// NewEverythingLeafest returns a value with Kafka's defaults, which are all zero.
 func NewEverythingLeafest() (m EverythingLeafest) { return m }
 
 func (m *EverythingLeafest) encode(w *Writer, _ int16) {

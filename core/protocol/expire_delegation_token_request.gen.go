@@ -8,7 +8,7 @@ type ExpireDelegationTokenRequest struct {
 	ExpiryTimePeriodMs int64
 }
 
-// NewExpireDelegationTokenRequest returns one with Kafka's defaults.
+// NewExpireDelegationTokenRequest returns a value with Kafka's defaults.
 func NewExpireDelegationTokenRequest() *ExpireDelegationTokenRequest {
 	m := new(ExpireDelegationTokenRequest)
 	m.Default()

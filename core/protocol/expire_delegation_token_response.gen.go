@@ -9,7 +9,7 @@ type ExpireDelegationTokenResponse struct {
 	ThrottleTimeMs    int32
 }
 
-// NewExpireDelegationTokenResponse returns one with Kafka's defaults.
+// NewExpireDelegationTokenResponse returns a value with Kafka's defaults.
 func NewExpireDelegationTokenResponse() *ExpireDelegationTokenResponse {
 	m := new(ExpireDelegationTokenResponse)
 	m.Default()

@@ -2,13 +2,13 @@
 
 package protocol
 
-// FeatureLevelRecord is the metadata record of id 12, versions 0 to 0.
+// FeatureLevelRecord is the metadata record with ID 12, versions 0 to 0.
 type FeatureLevelRecord struct {
 	Name         string
 	FeatureLevel int16
 }
 
-// NewFeatureLevelRecord returns one with Kafka's defaults.
+// NewFeatureLevelRecord returns a value with Kafka's defaults.
 func NewFeatureLevelRecord() *FeatureLevelRecord {
 	m := new(FeatureLevelRecord)
 	m.Default()

@@ -2,13 +2,13 @@
 
 package protocol
 
-// FenceBrokerRecord is the metadata record of id 7, versions 0 to 0.
+// FenceBrokerRecord is the metadata record with ID 7, versions 0 to 0.
 type FenceBrokerRecord struct {
 	Id    int32
 	Epoch int64
 }
 
-// NewFenceBrokerRecord returns one with Kafka's defaults.
+// NewFenceBrokerRecord returns a value with Kafka's defaults.
 func NewFenceBrokerRecord() *FenceBrokerRecord {
 	m := new(FenceBrokerRecord)
 	m.Default()

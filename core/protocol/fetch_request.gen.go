@@ -18,7 +18,7 @@ type FetchRequest struct {
 	RackId              string                // 11+
 }
 
-// NewFetchRequest returns one with Kafka's defaults.
+// NewFetchRequest returns a value with Kafka's defaults.
 func NewFetchRequest() *FetchRequest {
 	m := new(FetchRequest)
 	m.Default()
@@ -168,13 +168,13 @@ func (m *FetchRequest) resetForReuse() {
 	m.Topics, m.ForgottenTopicsData = kept0, kept1
 }
 
-// FetchReplicaState is a part of [FetchRequest].
+// FetchReplicaState is nested in [FetchRequest].
 type FetchReplicaState struct {
 	ReplicaId    int32
 	ReplicaEpoch int64
 }
 
-// NewFetchReplicaState returns one with Kafka's defaults.
+// NewFetchReplicaState returns a value with Kafka's defaults.
 func NewFetchReplicaState() (m FetchReplicaState) {
 	m.Default()
 	return m
@@ -205,14 +205,14 @@ func (m *FetchReplicaState) isDefault() bool {
 	return !(m.ReplicaId != -1 || m.ReplicaEpoch != -1)
 }
 
-// FetchTopic is a part of [FetchRequest].
+// FetchTopic is nested in [FetchRequest].
 type FetchTopic struct {
 	Topic      string // 4-12
 	TopicId    UUID   // 13+
 	Partitions []FetchPartition
 }
 
-// NewFetchTopic returns one with Kafka's defaults, which are Go's zeros.
+// NewFetchTopic returns a value with Kafka's defaults, which are all zero.
 func NewFetchTopic() (m FetchTopic) { return m }
 
 func (m *FetchTopic) encode(w *Writer, version int16) {
@@ -262,7 +262,7 @@ func (m *FetchTopic) resetForReuse() {
 	m.Partitions = kept0
 }
 
-// leastFetchTopic is its least encoded size.
+// leastFetchTopic returns the minimum encoded size.
 func leastFetchTopic(version int16) int {
 	if version >= 13 {
 		return 18
@@ -273,14 +273,14 @@ func leastFetchTopic(version int16) int {
 	return 6
 }
 
-// FetchForgottenTopic is a part of [FetchRequest].
+// FetchForgottenTopic is nested in [FetchRequest].
 type FetchForgottenTopic struct {
 	Topic      string // 7-12
 	TopicId    UUID   // 13+
 	Partitions []int32
 }
 
-// NewFetchForgottenTopic returns one with Kafka's defaults, which are Go's zeros.
+// NewFetchForgottenTopic returns a value with Kafka's defaults, which are all zero.
 func NewFetchForgottenTopic() (m FetchForgottenTopic) { return m }
 
 func (m *FetchForgottenTopic) encode(w *Writer, version int16) {
@@ -327,7 +327,7 @@ func (m *FetchForgottenTopic) resetForReuse() {
 	m.Partitions = kept0
 }
 
-// leastFetchForgottenTopic is its least encoded size.
+// leastFetchForgottenTopic returns the minimum encoded size.
 func leastFetchForgottenTopic(version int16) int {
 	if version >= 13 {
 		return 18
@@ -338,7 +338,7 @@ func leastFetchForgottenTopic(version int16) int {
 	return 6
 }
 
-// FetchPartition is a part of [FetchRequest].
+// FetchPartition is nested in [FetchRequest].
 type FetchPartition struct {
 	Partition          int32
 	CurrentLeaderEpoch int32 // 9+
@@ -350,7 +350,7 @@ type FetchPartition struct {
 	HighWatermark      int64 // 18+, tag 1
 }
 
-// NewFetchPartition returns one with Kafka's defaults.
+// NewFetchPartition returns a value with Kafka's defaults.
 func NewFetchPartition() (m FetchPartition) {
 	m.Default()
 	return m
@@ -436,7 +436,7 @@ func (m *FetchPartition) decode(r *Reader, version int16) {
 	}
 }
 
-// leastFetchPartition is its least encoded size.
+// leastFetchPartition returns the minimum encoded size.
 func leastFetchPartition(version int16) int {
 	if version >= 12 {
 		return 33

@@ -11,7 +11,7 @@ type FetchResponse struct {
 	NodeEndpoints  []FetchNodeEndpoint // 16+, tag 0
 }
 
-// NewFetchResponse returns one with Kafka's defaults.
+// NewFetchResponse returns a value with Kafka's defaults.
 func NewFetchResponse() *FetchResponse {
 	m := new(FetchResponse)
 	m.Default()
@@ -122,14 +122,14 @@ func (m *FetchResponse) resetForReuse() {
 	m.Responses = kept0
 }
 
-// FetchableTopicResponse is a part of [FetchResponse].
+// FetchableTopicResponse is nested in [FetchResponse].
 type FetchableTopicResponse struct {
 	Topic      string // 4-12
 	TopicId    UUID   // 13+
 	Partitions []FetchPartitionData
 }
 
-// NewFetchableTopicResponse returns one with Kafka's defaults, which are Go's zeros.
+// NewFetchableTopicResponse returns a value with Kafka's defaults, which are all zero.
 func NewFetchableTopicResponse() (m FetchableTopicResponse) { return m }
 
 func (m *FetchableTopicResponse) encode(w *Writer, version int16) {
@@ -179,7 +179,7 @@ func (m *FetchableTopicResponse) resetForReuse() {
 	m.Partitions = kept0
 }
 
-// leastFetchableTopicResponse is its least encoded size.
+// leastFetchableTopicResponse returns the minimum encoded size.
 func leastFetchableTopicResponse(version int16) int {
 	if version >= 13 {
 		return 18
@@ -190,7 +190,7 @@ func leastFetchableTopicResponse(version int16) int {
 	return 6
 }
 
-// FetchNodeEndpoint is a part of [FetchResponse].
+// FetchNodeEndpoint is nested in [FetchResponse].
 type FetchNodeEndpoint struct {
 	NodeId int32
 	Host   string
@@ -198,7 +198,7 @@ type FetchNodeEndpoint struct {
 	Rack   NullString // nullable
 }
 
-// NewFetchNodeEndpoint returns one with Kafka's defaults, which are Go's zeros.
+// NewFetchNodeEndpoint returns a value with Kafka's defaults, which are all zero.
 func NewFetchNodeEndpoint() (m FetchNodeEndpoint) { return m }
 
 func (m *FetchNodeEndpoint) encode(w *Writer, _ int16) {
@@ -219,7 +219,7 @@ func (m *FetchNodeEndpoint) decode(r *Reader, _ int16) {
 	r.skipTags("FetchNodeEndpoint")
 }
 
-// FetchPartitionData is a part of [FetchResponse].
+// FetchPartitionData is nested in [FetchResponse].
 type FetchPartitionData struct {
 	PartitionIndex       int32
 	ErrorCode            Error
@@ -234,7 +234,7 @@ type FetchPartitionData struct {
 	Records              Records                   // nullable
 }
 
-// NewFetchPartitionData returns one with Kafka's defaults.
+// NewFetchPartitionData returns a value with Kafka's defaults.
 func NewFetchPartitionData() (m FetchPartitionData) {
 	m.Default()
 	return m
@@ -355,7 +355,7 @@ func (m *FetchPartitionData) decode(r *Reader, version int16) {
 	}
 }
 
-// leastFetchPartitionData is its least encoded size.
+// leastFetchPartitionData returns the minimum encoded size.
 func leastFetchPartitionData(version int16) int {
 	if version >= 12 {
 		return 37
@@ -369,13 +369,13 @@ func leastFetchPartitionData(version int16) int {
 	return 30
 }
 
-// FetchEpochEndOffset is a part of [FetchResponse].
+// FetchEpochEndOffset is nested in [FetchResponse].
 type FetchEpochEndOffset struct {
 	Epoch     int32
 	EndOffset int64
 }
 
-// NewFetchEpochEndOffset returns one with Kafka's defaults.
+// NewFetchEpochEndOffset returns a value with Kafka's defaults.
 func NewFetchEpochEndOffset() (m FetchEpochEndOffset) {
 	m.Default()
 	return m
@@ -406,13 +406,13 @@ func (m *FetchEpochEndOffset) isDefault() bool {
 	return !(m.Epoch != -1 || m.EndOffset != -1)
 }
 
-// FetchLeaderIdAndEpoch is a part of [FetchResponse].
+// FetchLeaderIdAndEpoch is nested in [FetchResponse].
 type FetchLeaderIdAndEpoch struct {
 	LeaderId    int32
 	LeaderEpoch int32
 }
 
-// NewFetchLeaderIdAndEpoch returns one with Kafka's defaults.
+// NewFetchLeaderIdAndEpoch returns a value with Kafka's defaults.
 func NewFetchLeaderIdAndEpoch() (m FetchLeaderIdAndEpoch) {
 	m.Default()
 	return m
@@ -443,13 +443,13 @@ func (m *FetchLeaderIdAndEpoch) isDefault() bool {
 	return !(m.LeaderId != -1 || m.LeaderEpoch != -1)
 }
 
-// FetchSnapshotId is a part of [FetchResponse].
+// FetchSnapshotId is nested in [FetchResponse].
 type FetchSnapshotId struct {
 	EndOffset int64
 	Epoch     int32
 }
 
-// NewFetchSnapshotId returns one with Kafka's defaults.
+// NewFetchSnapshotId returns a value with Kafka's defaults.
 func NewFetchSnapshotId() (m FetchSnapshotId) {
 	m.Default()
 	return m
@@ -480,13 +480,13 @@ func (m *FetchSnapshotId) isDefault() bool {
 	return !(m.EndOffset != -1 || m.Epoch != -1)
 }
 
-// FetchAbortedTransaction is a part of [FetchResponse].
+// FetchAbortedTransaction is nested in [FetchResponse].
 type FetchAbortedTransaction struct {
 	ProducerId  int64
 	FirstOffset int64
 }
 
-// NewFetchAbortedTransaction returns one with Kafka's defaults, which are Go's zeros.
+// NewFetchAbortedTransaction returns a value with Kafka's defaults, which are all zero.
 func NewFetchAbortedTransaction() (m FetchAbortedTransaction) { return m }
 
 func (m *FetchAbortedTransaction) encode(w *Writer, version int16) {
@@ -507,7 +507,7 @@ func (m *FetchAbortedTransaction) decode(r *Reader, version int16) {
 	}
 }
 
-// leastFetchAbortedTransaction is its least encoded size.
+// leastFetchAbortedTransaction returns the minimum encoded size.
 func leastFetchAbortedTransaction(version int16) int {
 	if version >= 12 {
 		return 17

@@ -10,7 +10,7 @@ type FetchSnapshotRequest struct {
 	Topics    []FetchSnapshotRequestTopicSnapshot
 }
 
-// NewFetchSnapshotRequest returns one with Kafka's defaults.
+// NewFetchSnapshotRequest returns a value with Kafka's defaults.
 func NewFetchSnapshotRequest() *FetchSnapshotRequest {
 	m := new(FetchSnapshotRequest)
 	m.Default()
@@ -70,13 +70,13 @@ func (m *FetchSnapshotRequest) code(c *coder, version int16) {
 	}
 }
 
-// FetchSnapshotRequestTopicSnapshot is a part of [FetchSnapshotRequest].
+// FetchSnapshotRequestTopicSnapshot is nested in [FetchSnapshotRequest].
 type FetchSnapshotRequestTopicSnapshot struct {
 	Name       string
 	Partitions []FetchSnapshotRequestPartitionSnapshot
 }
 
-// NewFetchSnapshotRequestTopicSnapshot returns one with Kafka's defaults, which are Go's zeros.
+// NewFetchSnapshotRequestTopicSnapshot returns a value with Kafka's defaults, which are all zero.
 func NewFetchSnapshotRequestTopicSnapshot() (m FetchSnapshotRequestTopicSnapshot) { return m }
 
 func (m *FetchSnapshotRequestTopicSnapshot) code(c *coder, version int16) {
@@ -92,7 +92,7 @@ func (m *FetchSnapshotRequestTopicSnapshot) code(c *coder, version int16) {
 	c.noTags("FetchSnapshotRequestTopicSnapshot")
 }
 
-// FetchSnapshotRequestPartitionSnapshot is a part of [FetchSnapshotRequest].
+// FetchSnapshotRequestPartitionSnapshot is nested in [FetchSnapshotRequest].
 type FetchSnapshotRequestPartitionSnapshot struct {
 	Partition          int32
 	CurrentLeaderEpoch int32
@@ -101,7 +101,7 @@ type FetchSnapshotRequestPartitionSnapshot struct {
 	ReplicaDirectoryId UUID // 1+, tag 0
 }
 
-// NewFetchSnapshotRequestPartitionSnapshot returns one with Kafka's defaults, which are Go's zeros.
+// NewFetchSnapshotRequestPartitionSnapshot returns a value with Kafka's defaults, which are all zero.
 func NewFetchSnapshotRequestPartitionSnapshot() (m FetchSnapshotRequestPartitionSnapshot) { return m }
 
 func (m *FetchSnapshotRequestPartitionSnapshot) code(c *coder, version int16) {
@@ -125,13 +125,13 @@ func (m *FetchSnapshotRequestPartitionSnapshot) code(c *coder, version int16) {
 	}
 }
 
-// FetchSnapshotRequestSnapshotId is a part of [FetchSnapshotRequest].
+// FetchSnapshotRequestSnapshotId is nested in [FetchSnapshotRequest].
 type FetchSnapshotRequestSnapshotId struct {
 	EndOffset int64
 	Epoch     int32
 }
 
-// NewFetchSnapshotRequestSnapshotId returns one with Kafka's defaults, which are Go's zeros.
+// NewFetchSnapshotRequestSnapshotId returns a value with Kafka's defaults, which are all zero.
 func NewFetchSnapshotRequestSnapshotId() (m FetchSnapshotRequestSnapshotId) { return m }
 
 func (m *FetchSnapshotRequestSnapshotId) code(c *coder, _ int16) {

@@ -10,7 +10,7 @@ type FetchSnapshotResponse struct {
 	NodeEndpoints  []FetchSnapshotNodeEndpoint // 1+, tag 0
 }
 
-// NewFetchSnapshotResponse returns one with Kafka's defaults.
+// NewFetchSnapshotResponse returns a value with Kafka's defaults.
 func NewFetchSnapshotResponse() *FetchSnapshotResponse {
 	m := new(FetchSnapshotResponse)
 	m.Default()
@@ -80,13 +80,13 @@ func (m *FetchSnapshotResponse) code(c *coder, version int16) {
 	}
 }
 
-// FetchSnapshotResponseTopicSnapshot is a part of [FetchSnapshotResponse].
+// FetchSnapshotResponseTopicSnapshot is nested in [FetchSnapshotResponse].
 type FetchSnapshotResponseTopicSnapshot struct {
 	Name       string
 	Partitions []FetchSnapshotResponsePartitionSnapshot
 }
 
-// NewFetchSnapshotResponseTopicSnapshot returns one with Kafka's defaults, which are Go's zeros.
+// NewFetchSnapshotResponseTopicSnapshot returns a value with Kafka's defaults, which are all zero.
 func NewFetchSnapshotResponseTopicSnapshot() (m FetchSnapshotResponseTopicSnapshot) { return m }
 
 func (m *FetchSnapshotResponseTopicSnapshot) code(c *coder, version int16) {
@@ -102,14 +102,14 @@ func (m *FetchSnapshotResponseTopicSnapshot) code(c *coder, version int16) {
 	c.noTags("FetchSnapshotResponseTopicSnapshot")
 }
 
-// FetchSnapshotNodeEndpoint is a part of [FetchSnapshotResponse].
+// FetchSnapshotNodeEndpoint is nested in [FetchSnapshotResponse].
 type FetchSnapshotNodeEndpoint struct {
 	NodeId int32
 	Host   string
 	Port   uint16
 }
 
-// NewFetchSnapshotNodeEndpoint returns one with Kafka's defaults, which are Go's zeros.
+// NewFetchSnapshotNodeEndpoint returns a value with Kafka's defaults, which are all zero.
 func NewFetchSnapshotNodeEndpoint() (m FetchSnapshotNodeEndpoint) { return m }
 
 func (m *FetchSnapshotNodeEndpoint) code(c *coder, _ int16) {
@@ -119,7 +119,7 @@ func (m *FetchSnapshotNodeEndpoint) code(c *coder, _ int16) {
 	c.noTags("FetchSnapshotNodeEndpoint")
 }
 
-// FetchSnapshotResponsePartitionSnapshot is a part of [FetchSnapshotResponse].
+// FetchSnapshotResponsePartitionSnapshot is nested in [FetchSnapshotResponse].
 type FetchSnapshotResponsePartitionSnapshot struct {
 	Index            int32
 	ErrorCode        Error
@@ -130,7 +130,7 @@ type FetchSnapshotResponsePartitionSnapshot struct {
 	UnalignedRecords Records
 }
 
-// NewFetchSnapshotResponsePartitionSnapshot returns one with Kafka's defaults, which are Go's zeros.
+// NewFetchSnapshotResponsePartitionSnapshot returns a value with Kafka's defaults, which are all zero.
 func NewFetchSnapshotResponsePartitionSnapshot() (m FetchSnapshotResponsePartitionSnapshot) { return m }
 
 func (m *FetchSnapshotResponsePartitionSnapshot) code(c *coder, version int16) {
@@ -156,13 +156,13 @@ func (m *FetchSnapshotResponsePartitionSnapshot) code(c *coder, version int16) {
 	}
 }
 
-// FetchSnapshotResponseSnapshotId is a part of [FetchSnapshotResponse].
+// FetchSnapshotResponseSnapshotId is nested in [FetchSnapshotResponse].
 type FetchSnapshotResponseSnapshotId struct {
 	EndOffset int64
 	Epoch     int32
 }
 
-// NewFetchSnapshotResponseSnapshotId returns one with Kafka's defaults, which are Go's zeros.
+// NewFetchSnapshotResponseSnapshotId returns a value with Kafka's defaults, which are all zero.
 func NewFetchSnapshotResponseSnapshotId() (m FetchSnapshotResponseSnapshotId) { return m }
 
 func (m *FetchSnapshotResponseSnapshotId) code(c *coder, _ int16) {
@@ -175,13 +175,13 @@ func (m *FetchSnapshotResponseSnapshotId) isDefault() bool {
 	return !(m.EndOffset != 0 || m.Epoch != 0)
 }
 
-// FetchSnapshotLeaderIdAndEpoch is a part of [FetchSnapshotResponse].
+// FetchSnapshotLeaderIdAndEpoch is nested in [FetchSnapshotResponse].
 type FetchSnapshotLeaderIdAndEpoch struct {
 	LeaderId    int32
 	LeaderEpoch int32
 }
 
-// NewFetchSnapshotLeaderIdAndEpoch returns one with Kafka's defaults, which are Go's zeros.
+// NewFetchSnapshotLeaderIdAndEpoch returns a value with Kafka's defaults, which are all zero.
 func NewFetchSnapshotLeaderIdAndEpoch() (m FetchSnapshotLeaderIdAndEpoch) { return m }
 
 func (m *FetchSnapshotLeaderIdAndEpoch) code(c *coder, _ int16) {

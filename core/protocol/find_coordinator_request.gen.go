@@ -9,7 +9,7 @@ type FindCoordinatorRequest struct {
 	CoordinatorKeys []string // 4+
 }
 
-// NewFindCoordinatorRequest returns one with Kafka's defaults.
+// NewFindCoordinatorRequest returns a value with Kafka's defaults.
 func NewFindCoordinatorRequest() *FindCoordinatorRequest {
 	m := new(FindCoordinatorRequest)
 	m.Default()

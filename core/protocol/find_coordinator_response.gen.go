@@ -13,7 +13,7 @@ type FindCoordinatorResponse struct {
 	Coordinators   []Coordinator // 4+
 }
 
-// NewFindCoordinatorResponse returns one with Kafka's defaults.
+// NewFindCoordinatorResponse returns a value with Kafka's defaults.
 func NewFindCoordinatorResponse() *FindCoordinatorResponse {
 	m := new(FindCoordinatorResponse)
 	m.Default()
@@ -93,7 +93,7 @@ func (m *FindCoordinatorResponse) code(c *coder, version int16) {
 	c.noTags("FindCoordinatorResponse")
 }
 
-// Coordinator is a part of [FindCoordinatorResponse].
+// Coordinator is nested in [FindCoordinatorResponse].
 type Coordinator struct {
 	Key          string
 	NodeId       int32
@@ -103,7 +103,7 @@ type Coordinator struct {
 	ErrorMessage NullString // nullable
 }
 
-// NewCoordinator returns one with Kafka's defaults.
+// NewCoordinator returns a value with Kafka's defaults.
 func NewCoordinator() (m Coordinator) {
 	m.Default()
 	return m

@@ -15,9 +15,9 @@ type UnsupportedError struct {
 func (e *UnsupportedError) Error() string {
 	if e.Known {
 		api, _ := APIByKey(e.Key)
-		return fmt.Sprintf("%s has no version %d here", api.Name, e.Version)
+		return fmt.Sprintf("%s version %d is not supported", api.Name, e.Version)
 	}
-	return fmt.Sprintf("there is no API of key %d here", e.Key)
+	return fmt.Sprintf("API key %d is not supported", e.Key)
 }
 
 // DecodeRequestHeader decodes the header of a request frame without its size prefix. After an

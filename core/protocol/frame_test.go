@@ -147,14 +147,14 @@ func TestRecordFrames(t *testing.T) {
 		t.Fatalf("%x, %v", good, err)
 	}
 	for _, c := range []struct{ b, want string }{
-		{"", "record.frameVersion at byte 0: varint without an end"},
+		{"", "record.frameVersion at byte 0: unterminated varint"},
 		{"\x02\x14\x00\x00", "record.frameVersion at byte 1: unknown frame version 2"},
 		{"\x01\x63\x00\x00", "record.id at byte 3: unknown metadata record 99"},
 		{"\x01\xff\xff\xff\x0f\x00\x00", "record.id at byte 6: unknown metadata record 33554431"},
 		{"\x01\x14\x01\x00", "record.version at byte 3: metadata record 20 has no version 1"},
 		{"\x01\x14\x80\x80\x04\x00", "record.version at byte 5: metadata record 20 has no version 65536"},
-		{"\x01\x14\x00\x00\x00", "end at byte 4: 1 bytes too many"},
-		{"\x01\x14\x00", "NoOpRecord at byte 3: varint without an end"},
+		{"\x01\x14\x00\x00\x00", "end at byte 4: 1 trailing bytes"},
+		{"\x01\x14\x00", "NoOpRecord at byte 3: unterminated varint"},
 	} {
 		if _, err := DecodeRecord([]byte(c.b)); err == nil || err.Error() != c.want {
 			t.Errorf("%x gives %v, not %s", c.b, err, c.want)
@@ -177,7 +177,7 @@ func TestControlRecords(t *testing.T) {
 	}
 	for _, bad := range []string{"", "\x00\x00\x00", "\xff\xff\x00\x06"} {
 		if _, err := ControlType([]byte(bad)); err == nil {
-			t.Errorf("%x is taken", bad)
+			t.Errorf("%x was accepted", bad)
 		}
 	}
 	m := NewLeaderChangeMessage()

@@ -7,7 +7,7 @@ type GetTelemetrySubscriptionsRequest struct {
 	ClientInstanceId UUID
 }
 
-// NewGetTelemetrySubscriptionsRequest returns one with Kafka's defaults.
+// NewGetTelemetrySubscriptionsRequest returns a value with Kafka's defaults.
 func NewGetTelemetrySubscriptionsRequest() *GetTelemetrySubscriptionsRequest {
 	m := new(GetTelemetrySubscriptionsRequest)
 	m.Default()

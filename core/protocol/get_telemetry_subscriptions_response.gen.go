@@ -15,7 +15,7 @@ type GetTelemetrySubscriptionsResponse struct {
 	RequestedMetrics         []string
 }
 
-// NewGetTelemetrySubscriptionsResponse returns one with Kafka's defaults.
+// NewGetTelemetrySubscriptionsResponse returns a value with Kafka's defaults.
 func NewGetTelemetrySubscriptionsResponse() *GetTelemetrySubscriptionsResponse {
 	m := new(GetTelemetrySubscriptionsResponse)
 	m.Default()

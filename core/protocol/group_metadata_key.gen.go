@@ -2,12 +2,12 @@
 
 package protocol
 
-// GroupMetadataKey is the key of __consumer_offsets's records of type 2, version 0 to 0.
+// GroupMetadataKey is the key of __consumer_offsets's records of type 2, versions 0 to 0.
 type GroupMetadataKey struct {
 	Group string
 }
 
-// NewGroupMetadataKey returns one with Kafka's defaults.
+// NewGroupMetadataKey returns a value with Kafka's defaults.
 func NewGroupMetadataKey() *GroupMetadataKey {
 	m := new(GroupMetadataKey)
 	m.Default()

@@ -12,7 +12,7 @@ type GroupMetadataValue struct {
 	Members               []MemberMetadata
 }
 
-// NewGroupMetadataValue returns one with Kafka's defaults.
+// NewGroupMetadataValue returns a value with Kafka's defaults.
 func NewGroupMetadataValue() *GroupMetadataValue {
 	m := new(GroupMetadataValue)
 	m.Default()
@@ -68,7 +68,7 @@ func (m *GroupMetadataValue) code(c *coder, version int16) {
 	c.noTags("GroupMetadataValue")
 }
 
-// MemberMetadata is a part of [GroupMetadataValue].
+// MemberMetadata is nested in [GroupMetadataValue].
 type MemberMetadata struct {
 	MemberId         string
 	GroupInstanceId  NullString // 3+, nullable
@@ -80,7 +80,7 @@ type MemberMetadata struct {
 	Assignment       []byte
 }
 
-// NewMemberMetadata returns one with Kafka's defaults.
+// NewMemberMetadata returns a value with Kafka's defaults.
 func NewMemberMetadata() (m MemberMetadata) {
 	m.Default()
 	return m
@@ -109,7 +109,7 @@ func (m *MemberMetadata) code(c *coder, version int16) {
 	c.noTags("MemberMetadata")
 }
 
-// leastMemberMetadata is its least encoded size.
+// leastMemberMetadata returns the minimum encoded size.
 func leastMemberMetadata(version int16) int {
 	if version >= 4 {
 		return 15

@@ -10,7 +10,7 @@ type HeartbeatRequest struct {
 	GroupInstanceId NullString // 3+, nullable
 }
 
-// NewHeartbeatRequest returns one with Kafka's defaults.
+// NewHeartbeatRequest returns a value with Kafka's defaults.
 func NewHeartbeatRequest() *HeartbeatRequest {
 	m := new(HeartbeatRequest)
 	m.Default()

@@ -8,7 +8,7 @@ type HeartbeatResponse struct {
 	ErrorCode      Error
 }
 
-// NewHeartbeatResponse returns one with Kafka's defaults.
+// NewHeartbeatResponse returns a value with Kafka's defaults.
 func NewHeartbeatResponse() *HeartbeatResponse {
 	m := new(HeartbeatResponse)
 	m.Default()

@@ -160,7 +160,7 @@ func TestTruncatedAtEveryByteIsAnError(t *testing.T) {
 				}
 			}
 			if err := decode(fresh(), append(whole[:len(whole):len(whole)], 0), version, 1<<20); err == nil {
-				t.Fatalf("%s version %d: a byte too many is no error", name, version)
+				t.Fatalf("%s version %d: a trailing byte was accepted", name, version)
 			}
 		}
 	})
@@ -224,11 +224,11 @@ func TestHugeCountsAllocateNothing(t *testing.T) {
 	}{
 		{
 			"more elements than bytes", NewMetadataRequest(), 1, flat(be(1<<30), pad[:100]),
-			"MetadataRequest.Topics at byte 4: 1073741824 elements of at least 2 bytes, 100 bytes are left",
+			"MetadataRequest.Topics at byte 4: 1073741824 elements of at least 2 bytes do not fit in the remaining 100 bytes",
 		},
 		{
 			"elements that fit by their least size, beyond the budget", NewMetadataRequest(), 1, flat(be(1<<19), pad),
-			"MetadataRequest.Topics at byte 4: needs 20971520 bytes of memory, 65536 of the budget are left",
+			"MetadataRequest.Topics at byte 4: needs 20971520 bytes of memory, but only 65536 remain in the budget",
 		},
 		{
 			"a negative count", NewMetadataRequest(), 1, flat(be(0xfffffffe), pad[:10]),
@@ -236,38 +236,38 @@ func TestHugeCountsAllocateNothing(t *testing.T) {
 		},
 		{
 			"null where there is none", NewMetadataRequest(), 0, flat(be(0xffffffff), pad[:10]),
-			"MetadataRequest.Topics at byte 4: null, but this version has no null here",
+			"MetadataRequest.Topics at byte 4: null is not allowed in this version",
 		},
 		{
 			"a compact count beyond 32 bits", NewMetadataRequest(), 9, flat([]byte{0xff, 0xff, 0xff, 0xff, 0x1f}, pad),
 			"MetadataRequest.Topics at byte 0: varint too large",
 		},
 		{
-			"a varint without an end", NewMetadataRequest(), 9,
+			"a unterminated varint", NewMetadataRequest(), 9,
 			[]byte{0xff, 0xff, 0xff},
-			"MetadataRequest.Topics at byte 0: varint without an end",
+			"MetadataRequest.Topics at byte 0: unterminated varint",
 		},
 		{
 			"more tags than bytes", NewMetadataRequest(), 11, flat([]byte{0, 1, 1}, []byte{0x80, 0x80, 0x80, 0x01}, pad[:10]),
-			"MetadataRequest at byte 7: 2097152 tagged fields, 10 bytes are left",
+			"MetadataRequest at byte 7: 2097152 tagged fields do not fit in the remaining 10 bytes",
 		},
 		{
 			"a tagged field longer than what is left", NewMetadataRequest(), 11,
 			[]byte{0, 1, 1, 1, 7, 100, 1, 2},
-			"MetadataRequest at byte 6: needs 100 bytes, 2 are left",
+			"MetadataRequest at byte 6: needs 100 bytes, but only 2 remain",
 		},
 		{
 			"a known tag that holds more than its value", NewPartitionRecord(), 2,
 			flat(pad[:20], []byte{1, 1, 1, 1}, pad[:12], []byte{1}, []byte{1, 0, 2, 1, 9}),
-			"PartitionRecord.LeaderRecoveryState at byte 41: 1 bytes too many in the tagged field",
+			"PartitionRecord.LeaderRecoveryState at byte 41: 1 trailing bytes in the tagged field",
 		},
 		{
 			"a string longer than Kafka has", NewMetadataRequest(), 9, flat([]byte{2, 0x81, 0x80, 0x02}, pad[:40000]),
-			"MetadataRequestTopic.Name at byte 4: string of 32768 bytes",
+			"MetadataRequestTopic.Name at byte 4: a string of 32768 bytes is too long",
 		},
 		{
 			"a version that does not exist", NewMetadataRequest(), 14, pad[:10],
-			"MetadataRequest at byte 0: there is no version 14",
+			"MetadataRequest at byte 0: unsupported version 14",
 		},
 	}
 	for _, c := range cases {
@@ -298,8 +298,8 @@ func TestARepeatedTagIsChargedEachTime(t *testing.T) {
 		t.Fatal(err)
 	}
 	err := decode(m, b, 2, 100*200)
-	if want := "of the budget are left"; err == nil || !strings.Contains(err.Error(), want) {
-		t.Errorf("error is %v, which says nothing of %q", err, want)
+	if want := "remain in the budget"; err == nil || !strings.Contains(err.Error(), want) {
+		t.Errorf("got error %v, want %q", err, want)
 	}
 }
 

@@ -8,7 +8,7 @@ type IncrementalAlterConfigsRequest struct {
 	ValidateOnly bool
 }
 
-// NewIncrementalAlterConfigsRequest returns one with Kafka's defaults.
+// NewIncrementalAlterConfigsRequest returns a value with Kafka's defaults.
 func NewIncrementalAlterConfigsRequest() *IncrementalAlterConfigsRequest {
 	m := new(IncrementalAlterConfigsRequest)
 	m.Default()
@@ -51,14 +51,14 @@ func (m *IncrementalAlterConfigsRequest) code(c *coder, version int16) {
 	c.noTags("IncrementalAlterConfigsRequest")
 }
 
-// IncrementalAlterConfigsResource is a part of [IncrementalAlterConfigsRequest].
+// IncrementalAlterConfigsResource is nested in [IncrementalAlterConfigsRequest].
 type IncrementalAlterConfigsResource struct {
 	ResourceType int8
 	ResourceName string
 	Configs      []IncrementalAlterableConfig
 }
 
-// NewIncrementalAlterConfigsResource returns one with Kafka's defaults, which are Go's zeros.
+// NewIncrementalAlterConfigsResource returns a value with Kafka's defaults, which are all zero.
 func NewIncrementalAlterConfigsResource() (m IncrementalAlterConfigsResource) { return m }
 
 func (m *IncrementalAlterConfigsResource) code(c *coder, version int16) {
@@ -78,7 +78,7 @@ func (m *IncrementalAlterConfigsResource) code(c *coder, version int16) {
 	c.noTags("IncrementalAlterConfigsResource")
 }
 
-// leastIncrementalAlterConfigsResource is its least encoded size.
+// leastIncrementalAlterConfigsResource returns the minimum encoded size.
 func leastIncrementalAlterConfigsResource(version int16) int {
 	if version >= 1 {
 		return 4
@@ -86,14 +86,14 @@ func leastIncrementalAlterConfigsResource(version int16) int {
 	return 7
 }
 
-// IncrementalAlterableConfig is a part of [IncrementalAlterConfigsRequest].
+// IncrementalAlterableConfig is nested in [IncrementalAlterConfigsRequest].
 type IncrementalAlterableConfig struct {
 	Name            string
 	ConfigOperation int8
 	Value           NullString // nullable
 }
 
-// NewIncrementalAlterableConfig returns one with Kafka's defaults.
+// NewIncrementalAlterableConfig returns a value with Kafka's defaults.
 func NewIncrementalAlterableConfig() (m IncrementalAlterableConfig) {
 	m.Default()
 	return m
@@ -113,7 +113,7 @@ func (m *IncrementalAlterableConfig) code(c *coder, _ int16) {
 	c.noTags("IncrementalAlterableConfig")
 }
 
-// leastIncrementalAlterableConfig is its least encoded size.
+// leastIncrementalAlterableConfig returns the minimum encoded size.
 func leastIncrementalAlterableConfig(version int16) int {
 	if version >= 1 {
 		return 4

@@ -8,7 +8,7 @@ type IncrementalAlterConfigsResponse struct {
 	Responses      []IncrementalAlterConfigsResourceResponse
 }
 
-// NewIncrementalAlterConfigsResponse returns one with Kafka's defaults.
+// NewIncrementalAlterConfigsResponse returns a value with Kafka's defaults.
 func NewIncrementalAlterConfigsResponse() *IncrementalAlterConfigsResponse {
 	m := new(IncrementalAlterConfigsResponse)
 	m.Default()
@@ -57,7 +57,7 @@ func (m *IncrementalAlterConfigsResponse) code(c *coder, version int16) {
 	c.noTags("IncrementalAlterConfigsResponse")
 }
 
-// IncrementalAlterConfigsResourceResponse is a part of [IncrementalAlterConfigsResponse].
+// IncrementalAlterConfigsResourceResponse is nested in [IncrementalAlterConfigsResponse].
 type IncrementalAlterConfigsResourceResponse struct {
 	ErrorCode    Error
 	ErrorMessage NullString // nullable
@@ -65,7 +65,7 @@ type IncrementalAlterConfigsResourceResponse struct {
 	ResourceName string
 }
 
-// NewIncrementalAlterConfigsResourceResponse returns one with Kafka's defaults.
+// NewIncrementalAlterConfigsResourceResponse returns a value with Kafka's defaults.
 func NewIncrementalAlterConfigsResourceResponse() (m IncrementalAlterConfigsResourceResponse) {
 	m.Default()
 	return m
@@ -86,7 +86,7 @@ func (m *IncrementalAlterConfigsResourceResponse) code(c *coder, _ int16) {
 	c.noTags("IncrementalAlterConfigsResourceResponse")
 }
 
-// leastIncrementalAlterConfigsResourceResponse is its least encoded size.
+// leastIncrementalAlterConfigsResourceResponse returns the minimum encoded size.
 func leastIncrementalAlterConfigsResourceResponse(version int16) int {
 	if version >= 1 {
 		return 6

@@ -10,7 +10,7 @@ type InitProducerIdRequest struct {
 	ProducerEpoch        int16 // 3+
 }
 
-// NewInitProducerIdRequest returns one with Kafka's defaults.
+// NewInitProducerIdRequest returns a value with Kafka's defaults.
 func NewInitProducerIdRequest() *InitProducerIdRequest {
 	m := new(InitProducerIdRequest)
 	m.Default()

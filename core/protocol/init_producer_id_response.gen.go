@@ -10,7 +10,7 @@ type InitProducerIdResponse struct {
 	ProducerEpoch  int16
 }
 
-// NewInitProducerIdResponse returns one with Kafka's defaults.
+// NewInitProducerIdResponse returns a value with Kafka's defaults.
 func NewInitProducerIdResponse() *InitProducerIdResponse {
 	m := new(InitProducerIdResponse)
 	m.Default()

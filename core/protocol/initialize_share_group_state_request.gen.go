@@ -8,7 +8,7 @@ type InitializeShareGroupStateRequest struct {
 	Topics  []InitializeStateData
 }
 
-// NewInitializeShareGroupStateRequest returns one with Kafka's defaults.
+// NewInitializeShareGroupStateRequest returns a value with Kafka's defaults.
 func NewInitializeShareGroupStateRequest() *InitializeShareGroupStateRequest {
 	m := new(InitializeShareGroupStateRequest)
 	m.Default()
@@ -51,13 +51,13 @@ func (m *InitializeShareGroupStateRequest) code(c *coder, version int16) {
 	c.noTags("InitializeShareGroupStateRequest")
 }
 
-// InitializeStateData is a part of [InitializeShareGroupStateRequest].
+// InitializeStateData is nested in [InitializeShareGroupStateRequest].
 type InitializeStateData struct {
 	TopicId    UUID
 	Partitions []InitializeShareGroupStatePartitionData
 }
 
-// NewInitializeStateData returns one with Kafka's defaults, which are Go's zeros.
+// NewInitializeStateData returns a value with Kafka's defaults, which are all zero.
 func NewInitializeStateData() (m InitializeStateData) { return m }
 
 func (m *InitializeStateData) code(c *coder, version int16) {
@@ -73,14 +73,14 @@ func (m *InitializeStateData) code(c *coder, version int16) {
 	c.noTags("InitializeStateData")
 }
 
-// InitializeShareGroupStatePartitionData is a part of [InitializeShareGroupStateRequest].
+// InitializeShareGroupStatePartitionData is nested in [InitializeShareGroupStateRequest].
 type InitializeShareGroupStatePartitionData struct {
 	Partition   int32
 	StateEpoch  int32
 	StartOffset int64
 }
 
-// NewInitializeShareGroupStatePartitionData returns one with Kafka's defaults, which are Go's zeros.
+// NewInitializeShareGroupStatePartitionData returns a value with Kafka's defaults, which are all zero.
 func NewInitializeShareGroupStatePartitionData() (m InitializeShareGroupStatePartitionData) { return m }
 
 func (m *InitializeShareGroupStatePartitionData) code(c *coder, _ int16) {

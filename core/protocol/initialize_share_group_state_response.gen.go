@@ -7,7 +7,7 @@ type InitializeShareGroupStateResponse struct {
 	Results []InitializeStateResult
 }
 
-// NewInitializeShareGroupStateResponse returns one with Kafka's defaults.
+// NewInitializeShareGroupStateResponse returns a value with Kafka's defaults.
 func NewInitializeShareGroupStateResponse() *InitializeShareGroupStateResponse {
 	m := new(InitializeShareGroupStateResponse)
 	m.Default()
@@ -49,13 +49,13 @@ func (m *InitializeShareGroupStateResponse) code(c *coder, version int16) {
 	c.noTags("InitializeShareGroupStateResponse")
 }
 
-// InitializeStateResult is a part of [InitializeShareGroupStateResponse].
+// InitializeStateResult is nested in [InitializeShareGroupStateResponse].
 type InitializeStateResult struct {
 	TopicId    UUID
 	Partitions []InitializeShareGroupStatePartitionResult
 }
 
-// NewInitializeStateResult returns one with Kafka's defaults, which are Go's zeros.
+// NewInitializeStateResult returns a value with Kafka's defaults, which are all zero.
 func NewInitializeStateResult() (m InitializeStateResult) { return m }
 
 func (m *InitializeStateResult) code(c *coder, version int16) {
@@ -71,14 +71,14 @@ func (m *InitializeStateResult) code(c *coder, version int16) {
 	c.noTags("InitializeStateResult")
 }
 
-// InitializeShareGroupStatePartitionResult is a part of [InitializeShareGroupStateResponse].
+// InitializeShareGroupStatePartitionResult is nested in [InitializeShareGroupStateResponse].
 type InitializeShareGroupStatePartitionResult struct {
 	Partition    int32
 	ErrorCode    Error
 	ErrorMessage NullString // nullable
 }
 
-// NewInitializeShareGroupStatePartitionResult returns one with Kafka's defaults, which are Go's zeros.
+// NewInitializeShareGroupStatePartitionResult returns a value with Kafka's defaults, which are all zero.
 func NewInitializeShareGroupStatePartitionResult() (m InitializeShareGroupStatePartitionResult) {
 	return m
 }

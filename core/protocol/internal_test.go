@@ -53,10 +53,10 @@ func TestInternalTopics(t *testing.T) {
 		t.Errorf("record types: %v", count)
 	}
 	for _, c := range []struct{ b, want string }{
-		{"", "key.type at byte 0: needs 2 bytes, 0 are left"},
+		{"", "key.type at byte 0: needs 2 bytes, but only 0 remain"},
 		{"\x00\x63", "__consumer_offsets has no records of type 99"},
-		{"\x00\x02\x00\x05abc", "GroupMetadataKey.Group at byte 4: needs 5 bytes, 3 are left"},
-		{"\x00\x02\x00\x03abcd", "end at byte 7: 1 bytes too many"},
+		{"\x00\x02\x00\x05abc", "GroupMetadataKey.Group at byte 4: needs 5 bytes, but only 3 remain"},
+		{"\x00\x02\x00\x03abcd", "end at byte 7: 1 trailing bytes"},
 	} {
 		if _, err := ConsumerOffsets.DecodeKey([]byte(c.b)); err == nil || err.Error() != c.want {
 			t.Errorf("%q gives %v, not %s", c.b, err, c.want)
@@ -66,7 +66,7 @@ func TestInternalTopics(t *testing.T) {
 	if _, _, err := TransactionState.DecodeValue(1, nil); !errors.As(err, &unknown) || unknown.Type != 1 {
 		t.Error(err)
 	}
-	if _, _, err := TransactionState.DecodeValue(0, []byte("\x00\x02")); err == nil || !strings.Contains(err.Error(), "no version 2") {
+	if _, _, err := TransactionState.DecodeValue(0, []byte("\x00\x02")); err == nil || !strings.Contains(err.Error(), "unsupported version 2") {
 		t.Error(err)
 	}
 	long := NewTransactionLogKey()

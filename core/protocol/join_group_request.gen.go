@@ -14,7 +14,7 @@ type JoinGroupRequest struct {
 	Reason             NullString // 8+, nullable
 }
 
-// NewJoinGroupRequest returns one with Kafka's defaults.
+// NewJoinGroupRequest returns a value with Kafka's defaults.
 func NewJoinGroupRequest() *JoinGroupRequest {
 	m := new(JoinGroupRequest)
 	m.Default()
@@ -73,13 +73,13 @@ func (m *JoinGroupRequest) code(c *coder, version int16) {
 	c.noTags("JoinGroupRequest")
 }
 
-// JoinGroupRequestProtocol is a part of [JoinGroupRequest].
+// JoinGroupRequestProtocol is nested in [JoinGroupRequest].
 type JoinGroupRequestProtocol struct {
 	Name     string
 	Metadata []byte
 }
 
-// NewJoinGroupRequestProtocol returns one with Kafka's defaults, which are Go's zeros.
+// NewJoinGroupRequestProtocol returns a value with Kafka's defaults, which are all zero.
 func NewJoinGroupRequestProtocol() (m JoinGroupRequestProtocol) { return m }
 
 func (m *JoinGroupRequestProtocol) code(c *coder, _ int16) {
@@ -88,7 +88,7 @@ func (m *JoinGroupRequestProtocol) code(c *coder, _ int16) {
 	c.noTags("JoinGroupRequestProtocol")
 }
 
-// leastJoinGroupRequestProtocol is its least encoded size.
+// leastJoinGroupRequestProtocol returns the minimum encoded size.
 func leastJoinGroupRequestProtocol(version int16) int {
 	if version >= 6 {
 		return 3

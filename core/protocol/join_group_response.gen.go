@@ -15,7 +15,7 @@ type JoinGroupResponse struct {
 	Members        []JoinGroupResponseMember
 }
 
-// NewJoinGroupResponse returns one with Kafka's defaults.
+// NewJoinGroupResponse returns a value with Kafka's defaults.
 func NewJoinGroupResponse() *JoinGroupResponse {
 	m := new(JoinGroupResponse)
 	m.Default()
@@ -79,14 +79,14 @@ func (m *JoinGroupResponse) code(c *coder, version int16) {
 	c.noTags("JoinGroupResponse")
 }
 
-// JoinGroupResponseMember is a part of [JoinGroupResponse].
+// JoinGroupResponseMember is nested in [JoinGroupResponse].
 type JoinGroupResponseMember struct {
 	MemberId        string
 	GroupInstanceId NullString // 5+, nullable
 	Metadata        []byte
 }
 
-// NewJoinGroupResponseMember returns one with Kafka's defaults, which are Go's zeros.
+// NewJoinGroupResponseMember returns a value with Kafka's defaults, which are all zero.
 func NewJoinGroupResponseMember() (m JoinGroupResponseMember) { return m }
 
 func (m *JoinGroupResponseMember) code(c *coder, version int16) {
@@ -98,7 +98,7 @@ func (m *JoinGroupResponseMember) code(c *coder, version int16) {
 	c.noTags("JoinGroupResponseMember")
 }
 
-// leastJoinGroupResponseMember is its least encoded size.
+// leastJoinGroupResponseMember returns the minimum encoded size.
 func leastJoinGroupResponseMember(version int16) int {
 	if version >= 6 {
 		return 4

@@ -164,7 +164,7 @@ func TestKafkasDefaults(t *testing.T) {
 		if strings.HasPrefix(field, "InitProducerIdResponse.OngoingTxn") {
 			continue // of version 6, which Kafka has not released
 		}
-		t.Errorf("Kafka's %s = %s is no field here", field, value)
+		t.Errorf("Kafka's field %s = %s is missing here", field, value)
 	}
 }
 

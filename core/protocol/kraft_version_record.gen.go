@@ -8,7 +8,7 @@ type KRaftVersionRecord struct {
 	KRaftVersion int16
 }
 
-// NewKRaftVersionRecord returns one with Kafka's defaults.
+// NewKRaftVersionRecord returns a value with Kafka's defaults.
 func NewKRaftVersionRecord() *KRaftVersionRecord {
 	m := new(KRaftVersionRecord)
 	m.Default()

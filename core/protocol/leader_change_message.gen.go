@@ -10,7 +10,7 @@ type LeaderChangeMessage struct {
 	GrantingVoters []LeaderChangeVoter
 }
 
-// NewLeaderChangeMessage returns one with Kafka's defaults.
+// NewLeaderChangeMessage returns a value with Kafka's defaults.
 func NewLeaderChangeMessage() *LeaderChangeMessage {
 	m := new(LeaderChangeMessage)
 	m.Default()
@@ -62,13 +62,13 @@ func (m *LeaderChangeMessage) code(c *coder, version int16) {
 	c.noTags("LeaderChangeMessage")
 }
 
-// LeaderChangeVoter is a part of [LeaderChangeMessage].
+// LeaderChangeVoter is nested in [LeaderChangeMessage].
 type LeaderChangeVoter struct {
 	VoterId          int32
 	VoterDirectoryId UUID // 1+
 }
 
-// NewLeaderChangeVoter returns one with Kafka's defaults, which are Go's zeros.
+// NewLeaderChangeVoter returns a value with Kafka's defaults, which are all zero.
 func NewLeaderChangeVoter() (m LeaderChangeVoter) { return m }
 
 func (m *LeaderChangeVoter) code(c *coder, version int16) {
@@ -81,7 +81,7 @@ func (m *LeaderChangeVoter) code(c *coder, version int16) {
 	c.noTags("LeaderChangeVoter")
 }
 
-// leastLeaderChangeVoter is its least encoded size.
+// leastLeaderChangeVoter returns the minimum encoded size.
 func leastLeaderChangeVoter(version int16) int {
 	if version >= 1 {
 		return 21

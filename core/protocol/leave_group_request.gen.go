@@ -9,7 +9,7 @@ type LeaveGroupRequest struct {
 	Members  []MemberIdentity // 3+
 }
 
-// NewLeaveGroupRequest returns one with Kafka's defaults.
+// NewLeaveGroupRequest returns a value with Kafka's defaults.
 func NewLeaveGroupRequest() *LeaveGroupRequest {
 	m := new(LeaveGroupRequest)
 	m.Default()
@@ -61,14 +61,14 @@ func (m *LeaveGroupRequest) code(c *coder, version int16) {
 	c.noTags("LeaveGroupRequest")
 }
 
-// MemberIdentity is a part of [LeaveGroupRequest].
+// MemberIdentity is nested in [LeaveGroupRequest].
 type MemberIdentity struct {
 	MemberId        string
 	GroupInstanceId NullString // nullable
 	Reason          NullString // 5+, nullable
 }
 
-// NewMemberIdentity returns one with Kafka's defaults, which are Go's zeros.
+// NewMemberIdentity returns a value with Kafka's defaults, which are all zero.
 func NewMemberIdentity() (m MemberIdentity) { return m }
 
 func (m *MemberIdentity) code(c *coder, version int16) {
@@ -80,7 +80,7 @@ func (m *MemberIdentity) code(c *coder, version int16) {
 	c.noTags("MemberIdentity")
 }
 
-// leastMemberIdentity is its least encoded size.
+// leastMemberIdentity returns the minimum encoded size.
 func leastMemberIdentity(version int16) int {
 	if version >= 5 {
 		return 4

@@ -9,7 +9,7 @@ type LeaveGroupResponse struct {
 	Members        []MemberResponse // 3+
 }
 
-// NewLeaveGroupResponse returns one with Kafka's defaults.
+// NewLeaveGroupResponse returns a value with Kafka's defaults.
 func NewLeaveGroupResponse() *LeaveGroupResponse {
 	m := new(LeaveGroupResponse)
 	m.Default()
@@ -65,14 +65,14 @@ func (m *LeaveGroupResponse) code(c *coder, version int16) {
 	c.noTags("LeaveGroupResponse")
 }
 
-// MemberResponse is a part of [LeaveGroupResponse].
+// MemberResponse is nested in [LeaveGroupResponse].
 type MemberResponse struct {
 	MemberId        string
 	GroupInstanceId NullString // nullable
 	ErrorCode       Error
 }
 
-// NewMemberResponse returns one with Kafka's defaults.
+// NewMemberResponse returns a value with Kafka's defaults.
 func NewMemberResponse() (m MemberResponse) {
 	m.Default()
 	return m
@@ -92,7 +92,7 @@ func (m *MemberResponse) code(c *coder, _ int16) {
 	c.noTags("MemberResponse")
 }
 
-// leastMemberResponse is its least encoded size.
+// leastMemberResponse returns the minimum encoded size.
 func leastMemberResponse(version int16) int {
 	if version >= 4 {
 		return 5

@@ -2,14 +2,14 @@
 
 package protocol
 
-// LegacyOffsetCommitKey is the key of __consumer_offsets's records of type 0, version 0 to 0.
+// LegacyOffsetCommitKey is the key of __consumer_offsets's records of type 0, versions 0 to 0.
 type LegacyOffsetCommitKey struct {
 	Group     string
 	Topic     string
 	Partition int32
 }
 
-// NewLegacyOffsetCommitKey returns one with Kafka's defaults.
+// NewLegacyOffsetCommitKey returns a value with Kafka's defaults.
 func NewLegacyOffsetCommitKey() *LegacyOffsetCommitKey {
 	m := new(LegacyOffsetCommitKey)
 	m.Default()

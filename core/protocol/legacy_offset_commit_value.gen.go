@@ -9,7 +9,7 @@ type LegacyOffsetCommitValue struct {
 	CommitTimestamp int64
 }
 
-// NewLegacyOffsetCommitValue returns one with Kafka's defaults.
+// NewLegacyOffsetCommitValue returns a value with Kafka's defaults.
 func NewLegacyOffsetCommitValue() *LegacyOffsetCommitValue {
 	m := new(LegacyOffsetCommitValue)
 	m.Default()

@@ -7,7 +7,7 @@ type ListConfigResourcesRequest struct {
 	ResourceTypes []int8 // 1+
 }
 
-// NewListConfigResourcesRequest returns one with Kafka's defaults.
+// NewListConfigResourcesRequest returns a value with Kafka's defaults.
 func NewListConfigResourcesRequest() *ListConfigResourcesRequest {
 	m := new(ListConfigResourcesRequest)
 	m.Default()

@@ -9,7 +9,7 @@ type ListConfigResourcesResponse struct {
 	ConfigResources []ConfigResource
 }
 
-// NewListConfigResourcesResponse returns one with Kafka's defaults.
+// NewListConfigResourcesResponse returns a value with Kafka's defaults.
 func NewListConfigResourcesResponse() *ListConfigResourcesResponse {
 	m := new(ListConfigResourcesResponse)
 	m.Default()
@@ -59,13 +59,13 @@ func (m *ListConfigResourcesResponse) code(c *coder, version int16) {
 	c.noTags("ListConfigResourcesResponse")
 }
 
-// ConfigResource is a part of [ListConfigResourcesResponse].
+// ConfigResource is nested in [ListConfigResourcesResponse].
 type ConfigResource struct {
 	ResourceName string
 	ResourceType int8 // 1+
 }
 
-// NewConfigResource returns one with Kafka's defaults.
+// NewConfigResource returns a value with Kafka's defaults.
 func NewConfigResource() (m ConfigResource) {
 	m.Default()
 	return m
@@ -86,7 +86,7 @@ func (m *ConfigResource) code(c *coder, version int16) {
 	c.noTags("ConfigResource")
 }
 
-// leastConfigResource is its least encoded size.
+// leastConfigResource returns the minimum encoded size.
 func leastConfigResource(version int16) int {
 	if version >= 1 {
 		return 3

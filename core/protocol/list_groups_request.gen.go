@@ -8,7 +8,7 @@ type ListGroupsRequest struct {
 	TypesFilter  []string // 5+
 }
 
-// NewListGroupsRequest returns one with Kafka's defaults.
+// NewListGroupsRequest returns a value with Kafka's defaults.
 func NewListGroupsRequest() *ListGroupsRequest {
 	m := new(ListGroupsRequest)
 	m.Default()

@@ -9,7 +9,7 @@ type ListGroupsResponse struct {
 	Groups         []ListedGroup
 }
 
-// NewListGroupsResponse returns one with Kafka's defaults.
+// NewListGroupsResponse returns a value with Kafka's defaults.
 func NewListGroupsResponse() *ListGroupsResponse {
 	m := new(ListGroupsResponse)
 	m.Default()
@@ -58,7 +58,7 @@ func (m *ListGroupsResponse) code(c *coder, version int16) {
 	c.noTags("ListGroupsResponse")
 }
 
-// ListedGroup is a part of [ListGroupsResponse].
+// ListedGroup is nested in [ListGroupsResponse].
 type ListedGroup struct {
 	GroupId      string
 	ProtocolType string
@@ -66,7 +66,7 @@ type ListedGroup struct {
 	GroupType    string // 5+
 }
 
-// NewListedGroup returns one with Kafka's defaults, which are Go's zeros.
+// NewListedGroup returns a value with Kafka's defaults, which are all zero.
 func NewListedGroup() (m ListedGroup) { return m }
 
 func (m *ListedGroup) code(c *coder, version int16) {
@@ -81,7 +81,7 @@ func (m *ListedGroup) code(c *coder, version int16) {
 	c.noTags("ListedGroup")
 }
 
-// leastListedGroup is its least encoded size.
+// leastListedGroup returns the minimum encoded size.
 func leastListedGroup(version int16) int {
 	if version >= 5 {
 		return 5

@@ -10,7 +10,7 @@ type ListOffsetsRequest struct {
 	TimeoutMs      int32 // 10+
 }
 
-// NewListOffsetsRequest returns one with Kafka's defaults.
+// NewListOffsetsRequest returns a value with Kafka's defaults.
 func NewListOffsetsRequest() *ListOffsetsRequest {
 	m := new(ListOffsetsRequest)
 	m.Default()
@@ -86,13 +86,13 @@ func (m *ListOffsetsRequest) resetForReuse() {
 	m.Topics = kept0
 }
 
-// ListOffsetsTopic is a part of [ListOffsetsRequest].
+// ListOffsetsTopic is nested in [ListOffsetsRequest].
 type ListOffsetsTopic struct {
 	Name       string
 	Partitions []ListOffsetsPartition
 }
 
-// NewListOffsetsTopic returns one with Kafka's defaults, which are Go's zeros.
+// NewListOffsetsTopic returns a value with Kafka's defaults, which are all zero.
 func NewListOffsetsTopic() (m ListOffsetsTopic) { return m }
 
 func (m *ListOffsetsTopic) encode(w *Writer, version int16) {
@@ -132,7 +132,7 @@ func (m *ListOffsetsTopic) resetForReuse() {
 	m.Partitions = kept0
 }
 
-// leastListOffsetsTopic is its least encoded size.
+// leastListOffsetsTopic returns the minimum encoded size.
 func leastListOffsetsTopic(version int16) int {
 	if version >= 6 {
 		return 3
@@ -140,14 +140,14 @@ func leastListOffsetsTopic(version int16) int {
 	return 6
 }
 
-// ListOffsetsPartition is a part of [ListOffsetsRequest].
+// ListOffsetsPartition is nested in [ListOffsetsRequest].
 type ListOffsetsPartition struct {
 	PartitionIndex     int32
 	CurrentLeaderEpoch int32 // 4+
 	Timestamp          int64
 }
 
-// NewListOffsetsPartition returns one with Kafka's defaults.
+// NewListOffsetsPartition returns a value with Kafka's defaults.
 func NewListOffsetsPartition() (m ListOffsetsPartition) {
 	m.Default()
 	return m
@@ -185,7 +185,7 @@ func (m *ListOffsetsPartition) decode(r *Reader, version int16) {
 	}
 }
 
-// leastListOffsetsPartition is its least encoded size.
+// leastListOffsetsPartition returns the minimum encoded size.
 func leastListOffsetsPartition(version int16) int {
 	if version >= 6 {
 		return 17

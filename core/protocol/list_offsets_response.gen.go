@@ -8,7 +8,7 @@ type ListOffsetsResponse struct {
 	Topics         []ListOffsetsTopicResponse
 }
 
-// NewListOffsetsResponse returns one with Kafka's defaults.
+// NewListOffsetsResponse returns a value with Kafka's defaults.
 func NewListOffsetsResponse() *ListOffsetsResponse {
 	m := new(ListOffsetsResponse)
 	m.Default()
@@ -77,13 +77,13 @@ func (m *ListOffsetsResponse) resetForReuse() {
 	m.Topics = kept0
 }
 
-// ListOffsetsTopicResponse is a part of [ListOffsetsResponse].
+// ListOffsetsTopicResponse is nested in [ListOffsetsResponse].
 type ListOffsetsTopicResponse struct {
 	Name       string
 	Partitions []ListOffsetsPartitionResponse
 }
 
-// NewListOffsetsTopicResponse returns one with Kafka's defaults, which are Go's zeros.
+// NewListOffsetsTopicResponse returns a value with Kafka's defaults, which are all zero.
 func NewListOffsetsTopicResponse() (m ListOffsetsTopicResponse) { return m }
 
 func (m *ListOffsetsTopicResponse) encode(w *Writer, version int16) {
@@ -123,7 +123,7 @@ func (m *ListOffsetsTopicResponse) resetForReuse() {
 	m.Partitions = kept0
 }
 
-// leastListOffsetsTopicResponse is its least encoded size.
+// leastListOffsetsTopicResponse returns the minimum encoded size.
 func leastListOffsetsTopicResponse(version int16) int {
 	if version >= 6 {
 		return 3
@@ -131,7 +131,7 @@ func leastListOffsetsTopicResponse(version int16) int {
 	return 6
 }
 
-// ListOffsetsPartitionResponse is a part of [ListOffsetsResponse].
+// ListOffsetsPartitionResponse is nested in [ListOffsetsResponse].
 type ListOffsetsPartitionResponse struct {
 	PartitionIndex int32
 	ErrorCode      Error
@@ -140,7 +140,7 @@ type ListOffsetsPartitionResponse struct {
 	LeaderEpoch    int32 // 4+
 }
 
-// NewListOffsetsPartitionResponse returns one with Kafka's defaults.
+// NewListOffsetsPartitionResponse returns a value with Kafka's defaults.
 func NewListOffsetsPartitionResponse() (m ListOffsetsPartitionResponse) {
 	m.Default()
 	return m
@@ -186,7 +186,7 @@ func (m *ListOffsetsPartitionResponse) decode(r *Reader, version int16) {
 	}
 }
 
-// leastListOffsetsPartitionResponse is its least encoded size.
+// leastListOffsetsPartitionResponse returns the minimum encoded size.
 func leastListOffsetsPartitionResponse(version int16) int {
 	if version >= 6 {
 		return 27

@@ -8,7 +8,7 @@ type ListPartitionReassignmentsRequest struct {
 	Topics    []ListPartitionReassignmentsTopics // nullable
 }
 
-// NewListPartitionReassignmentsRequest returns one with Kafka's defaults.
+// NewListPartitionReassignmentsRequest returns a value with Kafka's defaults.
 func NewListPartitionReassignmentsRequest() *ListPartitionReassignmentsRequest {
 	m := new(ListPartitionReassignmentsRequest)
 	m.Default()
@@ -53,13 +53,13 @@ func (m *ListPartitionReassignmentsRequest) code(c *coder, version int16) {
 	c.noTags("ListPartitionReassignmentsRequest")
 }
 
-// ListPartitionReassignmentsTopics is a part of [ListPartitionReassignmentsRequest].
+// ListPartitionReassignmentsTopics is nested in [ListPartitionReassignmentsRequest].
 type ListPartitionReassignmentsTopics struct {
 	Name             string
 	PartitionIndexes []int32
 }
 
-// NewListPartitionReassignmentsTopics returns one with Kafka's defaults, which are Go's zeros.
+// NewListPartitionReassignmentsTopics returns a value with Kafka's defaults, which are all zero.
 func NewListPartitionReassignmentsTopics() (m ListPartitionReassignmentsTopics) { return m }
 
 func (m *ListPartitionReassignmentsTopics) code(c *coder, _ int16) {

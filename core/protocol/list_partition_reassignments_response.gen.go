@@ -10,7 +10,7 @@ type ListPartitionReassignmentsResponse struct {
 	Topics         []OngoingTopicReassignment
 }
 
-// NewListPartitionReassignmentsResponse returns one with Kafka's defaults.
+// NewListPartitionReassignmentsResponse returns a value with Kafka's defaults.
 func NewListPartitionReassignmentsResponse() *ListPartitionReassignmentsResponse {
 	m := new(ListPartitionReassignmentsResponse)
 	m.Default()
@@ -60,13 +60,13 @@ func (m *ListPartitionReassignmentsResponse) code(c *coder, version int16) {
 	c.noTags("ListPartitionReassignmentsResponse")
 }
 
-// OngoingTopicReassignment is a part of [ListPartitionReassignmentsResponse].
+// OngoingTopicReassignment is nested in [ListPartitionReassignmentsResponse].
 type OngoingTopicReassignment struct {
 	Name       string
 	Partitions []OngoingPartitionReassignment
 }
 
-// NewOngoingTopicReassignment returns one with Kafka's defaults, which are Go's zeros.
+// NewOngoingTopicReassignment returns a value with Kafka's defaults, which are all zero.
 func NewOngoingTopicReassignment() (m OngoingTopicReassignment) { return m }
 
 func (m *OngoingTopicReassignment) code(c *coder, version int16) {
@@ -82,7 +82,7 @@ func (m *OngoingTopicReassignment) code(c *coder, version int16) {
 	c.noTags("OngoingTopicReassignment")
 }
 
-// OngoingPartitionReassignment is a part of [ListPartitionReassignmentsResponse].
+// OngoingPartitionReassignment is nested in [ListPartitionReassignmentsResponse].
 type OngoingPartitionReassignment struct {
 	PartitionIndex   int32
 	Replicas         []int32
@@ -90,7 +90,7 @@ type OngoingPartitionReassignment struct {
 	RemovingReplicas []int32
 }
 
-// NewOngoingPartitionReassignment returns one with Kafka's defaults, which are Go's zeros.
+// NewOngoingPartitionReassignment returns a value with Kafka's defaults, which are all zero.
 func NewOngoingPartitionReassignment() (m OngoingPartitionReassignment) { return m }
 
 func (m *OngoingPartitionReassignment) code(c *coder, _ int16) {

@@ -10,7 +10,7 @@ type ListTransactionsRequest struct {
 	TransactionalIdPattern NullString // 2+, nullable
 }
 
-// NewListTransactionsRequest returns one with Kafka's defaults.
+// NewListTransactionsRequest returns a value with Kafka's defaults.
 func NewListTransactionsRequest() *ListTransactionsRequest {
 	m := new(ListTransactionsRequest)
 	m.Default()

@@ -10,7 +10,7 @@ type ListTransactionsResponse struct {
 	TransactionStates   []ListTransactionsTransactionState
 }
 
-// NewListTransactionsResponse returns one with Kafka's defaults.
+// NewListTransactionsResponse returns a value with Kafka's defaults.
 func NewListTransactionsResponse() *ListTransactionsResponse {
 	m := new(ListTransactionsResponse)
 	m.Default()
@@ -63,14 +63,14 @@ func (m *ListTransactionsResponse) code(c *coder, version int16) {
 	c.noTags("ListTransactionsResponse")
 }
 
-// ListTransactionsTransactionState is a part of [ListTransactionsResponse].
+// ListTransactionsTransactionState is nested in [ListTransactionsResponse].
 type ListTransactionsTransactionState struct {
 	TransactionalId  string
 	ProducerId       int64
 	TransactionState string
 }
 
-// NewListTransactionsTransactionState returns one with Kafka's defaults, which are Go's zeros.
+// NewListTransactionsTransactionState returns a value with Kafka's defaults, which are all zero.
 func NewListTransactionsTransactionState() (m ListTransactionsTransactionState) { return m }
 
 func (m *ListTransactionsTransactionState) code(c *coder, _ int16) {

@@ -10,7 +10,7 @@ type MetadataRequest struct {
 	IncludeTopicAuthorizedOperations   bool                   // 8+
 }
 
-// NewMetadataRequest returns one with Kafka's defaults.
+// NewMetadataRequest returns a value with Kafka's defaults.
 func NewMetadataRequest() *MetadataRequest {
 	m := new(MetadataRequest)
 	m.Default()
@@ -91,13 +91,13 @@ func (m *MetadataRequest) Decode(r *Reader, version int16) {
 	}
 }
 
-// MetadataRequestTopic is a part of [MetadataRequest].
+// MetadataRequestTopic is nested in [MetadataRequest].
 type MetadataRequestTopic struct {
 	TopicId UUID       // 10+
 	Name    NullString // nullable in 10+
 }
 
-// NewMetadataRequestTopic returns one with Kafka's defaults.
+// NewMetadataRequestTopic returns a value with Kafka's defaults.
 func NewMetadataRequestTopic() (m MetadataRequestTopic) {
 	m.Default()
 	return m
@@ -133,7 +133,7 @@ func (m *MetadataRequestTopic) decode(r *Reader, version int16) {
 	}
 }
 
-// leastMetadataRequestTopic is its least encoded size.
+// leastMetadataRequestTopic returns the minimum encoded size.
 func leastMetadataRequestTopic(version int16) int {
 	if version >= 10 {
 		return 18

@@ -13,7 +13,7 @@ type MetadataResponse struct {
 	ErrorCode                   Error // 13+
 }
 
-// NewMetadataResponse returns one with Kafka's defaults.
+// NewMetadataResponse returns a value with Kafka's defaults.
 func NewMetadataResponse() *MetadataResponse {
 	m := new(MetadataResponse)
 	m.Default()
@@ -124,7 +124,7 @@ func (m *MetadataResponse) resetForReuse() {
 	m.Brokers, m.Topics = kept0, kept1
 }
 
-// MetadataResponseBroker is a part of [MetadataResponse].
+// MetadataResponseBroker is nested in [MetadataResponse].
 type MetadataResponseBroker struct {
 	NodeId int32
 	Host   string
@@ -132,7 +132,7 @@ type MetadataResponseBroker struct {
 	Rack   NullString // 1+, nullable
 }
 
-// NewMetadataResponseBroker returns one with Kafka's defaults, which are Go's zeros.
+// NewMetadataResponseBroker returns a value with Kafka's defaults, which are all zero.
 func NewMetadataResponseBroker() (m MetadataResponseBroker) { return m }
 
 func (m *MetadataResponseBroker) encode(w *Writer, version int16) {
@@ -161,7 +161,7 @@ func (m *MetadataResponseBroker) decode(r *Reader, version int16) {
 	}
 }
 
-// leastMetadataResponseBroker is its least encoded size.
+// leastMetadataResponseBroker returns the minimum encoded size.
 func leastMetadataResponseBroker(version int16) int {
 	if version >= 9 {
 		return 11
@@ -172,7 +172,7 @@ func leastMetadataResponseBroker(version int16) int {
 	return 10
 }
 
-// MetadataResponseTopic is a part of [MetadataResponse].
+// MetadataResponseTopic is nested in [MetadataResponse].
 type MetadataResponseTopic struct {
 	ErrorCode                 Error
 	Name                      NullString // nullable in 12+
@@ -182,7 +182,7 @@ type MetadataResponseTopic struct {
 	TopicAuthorizedOperations int32 // 8+
 }
 
-// NewMetadataResponseTopic returns one with Kafka's defaults.
+// NewMetadataResponseTopic returns a value with Kafka's defaults.
 func NewMetadataResponseTopic() (m MetadataResponseTopic) {
 	m.Default()
 	return m
@@ -255,7 +255,7 @@ func (m *MetadataResponseTopic) resetForReuse() {
 	m.Partitions = kept0
 }
 
-// leastMetadataResponseTopic is its least encoded size.
+// leastMetadataResponseTopic returns the minimum encoded size.
 func leastMetadataResponseTopic(version int16) int {
 	if version >= 10 {
 		return 26
@@ -272,7 +272,7 @@ func leastMetadataResponseTopic(version int16) int {
 	return 8
 }
 
-// MetadataResponsePartition is a part of [MetadataResponse].
+// MetadataResponsePartition is nested in [MetadataResponse].
 type MetadataResponsePartition struct {
 	ErrorCode       Error
 	PartitionIndex  int32
@@ -283,7 +283,7 @@ type MetadataResponsePartition struct {
 	OfflineReplicas []int32 // 5+
 }
 
-// NewMetadataResponsePartition returns one with Kafka's defaults.
+// NewMetadataResponsePartition returns a value with Kafka's defaults.
 func NewMetadataResponsePartition() (m MetadataResponsePartition) {
 	m.Default()
 	return m
@@ -364,7 +364,7 @@ func (m *MetadataResponsePartition) resetForReuse() {
 	m.ReplicaNodes, m.IsrNodes, m.OfflineReplicas = kept0, kept1, kept2
 }
 
-// leastMetadataResponsePartition is its least encoded size.
+// leastMetadataResponsePartition returns the minimum encoded size.
 func leastMetadataResponsePartition(version int16) int {
 	if version >= 9 {
 		return 18

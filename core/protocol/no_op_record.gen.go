@@ -2,11 +2,11 @@
 
 package protocol
 
-// NoOpRecord is the metadata record of id 20, versions 0 to 0.
+// NoOpRecord is the metadata record with ID 20, versions 0 to 0.
 type NoOpRecord struct {
 }
 
-// NewNoOpRecord returns one with Kafka's defaults.
+// NewNoOpRecord returns a value with Kafka's defaults.
 func NewNoOpRecord() *NoOpRecord {
 	m := new(NoOpRecord)
 	m.Default()

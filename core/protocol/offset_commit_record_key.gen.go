@@ -2,14 +2,14 @@
 
 package protocol
 
-// OffsetCommitKey is the key of __consumer_offsets's records of type 1, version 0 to 0.
+// OffsetCommitKey is the key of __consumer_offsets's records of type 1, versions 0 to 0.
 type OffsetCommitKey struct {
 	Group     string
 	Topic     string
 	Partition int32
 }
 
-// NewOffsetCommitKey returns one with Kafka's defaults.
+// NewOffsetCommitKey returns a value with Kafka's defaults.
 func NewOffsetCommitKey() *OffsetCommitKey {
 	m := new(OffsetCommitKey)
 	m.Default()

@@ -12,7 +12,7 @@ type OffsetCommitValue struct {
 	TopicId         UUID  // 4+, tag 0
 }
 
-// NewOffsetCommitValue returns one with Kafka's defaults.
+// NewOffsetCommitValue returns a value with Kafka's defaults.
 func NewOffsetCommitValue() *OffsetCommitValue {
 	m := new(OffsetCommitValue)
 	m.Default()

@@ -12,7 +12,7 @@ type OffsetCommitRequest struct {
 	Topics                    []OffsetCommitRequestTopic
 }
 
-// NewOffsetCommitRequest returns one with Kafka's defaults.
+// NewOffsetCommitRequest returns a value with Kafka's defaults.
 func NewOffsetCommitRequest() *OffsetCommitRequest {
 	m := new(OffsetCommitRequest)
 	m.Default()
@@ -95,14 +95,14 @@ func (m *OffsetCommitRequest) resetForReuse() {
 	m.Topics = kept0
 }
 
-// OffsetCommitRequestTopic is a part of [OffsetCommitRequest].
+// OffsetCommitRequestTopic is nested in [OffsetCommitRequest].
 type OffsetCommitRequestTopic struct {
 	Name       string // 2-9
 	TopicId    UUID   // 10+
 	Partitions []OffsetCommitRequestPartition
 }
 
-// NewOffsetCommitRequestTopic returns one with Kafka's defaults, which are Go's zeros.
+// NewOffsetCommitRequestTopic returns a value with Kafka's defaults, which are all zero.
 func NewOffsetCommitRequestTopic() (m OffsetCommitRequestTopic) { return m }
 
 func (m *OffsetCommitRequestTopic) encode(w *Writer, version int16) {
@@ -152,7 +152,7 @@ func (m *OffsetCommitRequestTopic) resetForReuse() {
 	m.Partitions = kept0
 }
 
-// leastOffsetCommitRequestTopic is its least encoded size.
+// leastOffsetCommitRequestTopic returns the minimum encoded size.
 func leastOffsetCommitRequestTopic(version int16) int {
 	if version >= 10 {
 		return 18
@@ -163,7 +163,7 @@ func leastOffsetCommitRequestTopic(version int16) int {
 	return 6
 }
 
-// OffsetCommitRequestPartition is a part of [OffsetCommitRequest].
+// OffsetCommitRequestPartition is nested in [OffsetCommitRequest].
 type OffsetCommitRequestPartition struct {
 	PartitionIndex       int32
 	CommittedOffset      int64
@@ -171,7 +171,7 @@ type OffsetCommitRequestPartition struct {
 	CommittedMetadata    NullString // nullable
 }
 
-// NewOffsetCommitRequestPartition returns one with Kafka's defaults.
+// NewOffsetCommitRequestPartition returns a value with Kafka's defaults.
 func NewOffsetCommitRequestPartition() (m OffsetCommitRequestPartition) {
 	m.Default()
 	return m
@@ -212,7 +212,7 @@ func (m *OffsetCommitRequestPartition) decode(r *Reader, version int16) {
 	}
 }
 
-// leastOffsetCommitRequestPartition is its least encoded size.
+// leastOffsetCommitRequestPartition returns the minimum encoded size.
 func leastOffsetCommitRequestPartition(version int16) int {
 	if version >= 6 {
 		return 18

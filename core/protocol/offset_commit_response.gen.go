@@ -8,7 +8,7 @@ type OffsetCommitResponse struct {
 	Topics         []OffsetCommitResponseTopic
 }
 
-// NewOffsetCommitResponse returns one with Kafka's defaults.
+// NewOffsetCommitResponse returns a value with Kafka's defaults.
 func NewOffsetCommitResponse() *OffsetCommitResponse {
 	m := new(OffsetCommitResponse)
 	m.Default()
@@ -77,14 +77,14 @@ func (m *OffsetCommitResponse) resetForReuse() {
 	m.Topics = kept0
 }
 
-// OffsetCommitResponseTopic is a part of [OffsetCommitResponse].
+// OffsetCommitResponseTopic is nested in [OffsetCommitResponse].
 type OffsetCommitResponseTopic struct {
 	Name       string // 2-9
 	TopicId    UUID   // 10+
 	Partitions []OffsetCommitResponsePartition
 }
 
-// NewOffsetCommitResponseTopic returns one with Kafka's defaults, which are Go's zeros.
+// NewOffsetCommitResponseTopic returns a value with Kafka's defaults, which are all zero.
 func NewOffsetCommitResponseTopic() (m OffsetCommitResponseTopic) { return m }
 
 func (m *OffsetCommitResponseTopic) encode(w *Writer, version int16) {
@@ -134,7 +134,7 @@ func (m *OffsetCommitResponseTopic) resetForReuse() {
 	m.Partitions = kept0
 }
 
-// leastOffsetCommitResponseTopic is its least encoded size.
+// leastOffsetCommitResponseTopic returns the minimum encoded size.
 func leastOffsetCommitResponseTopic(version int16) int {
 	if version >= 10 {
 		return 18
@@ -145,13 +145,13 @@ func leastOffsetCommitResponseTopic(version int16) int {
 	return 6
 }
 
-// OffsetCommitResponsePartition is a part of [OffsetCommitResponse].
+// OffsetCommitResponsePartition is nested in [OffsetCommitResponse].
 type OffsetCommitResponsePartition struct {
 	PartitionIndex int32
 	ErrorCode      Error
 }
 
-// NewOffsetCommitResponsePartition returns one with Kafka's defaults, which are Go's zeros.
+// NewOffsetCommitResponsePartition returns a value with Kafka's defaults, which are all zero.
 func NewOffsetCommitResponsePartition() (m OffsetCommitResponsePartition) { return m }
 
 func (m *OffsetCommitResponsePartition) encode(w *Writer, version int16) {
@@ -172,7 +172,7 @@ func (m *OffsetCommitResponsePartition) decode(r *Reader, version int16) {
 	}
 }
 
-// leastOffsetCommitResponsePartition is its least encoded size.
+// leastOffsetCommitResponsePartition returns the minimum encoded size.
 func leastOffsetCommitResponsePartition(version int16) int {
 	if version >= 8 {
 		return 7

@@ -8,7 +8,7 @@ type OffsetDeleteRequest struct {
 	Topics  []OffsetDeleteRequestTopic
 }
 
-// NewOffsetDeleteRequest returns one with Kafka's defaults.
+// NewOffsetDeleteRequest returns a value with Kafka's defaults.
 func NewOffsetDeleteRequest() *OffsetDeleteRequest {
 	m := new(OffsetDeleteRequest)
 	m.Default()
@@ -50,13 +50,13 @@ func (m *OffsetDeleteRequest) code(c *coder, version int16) {
 	}
 }
 
-// OffsetDeleteRequestTopic is a part of [OffsetDeleteRequest].
+// OffsetDeleteRequestTopic is nested in [OffsetDeleteRequest].
 type OffsetDeleteRequestTopic struct {
 	Name       string
 	Partitions []OffsetDeleteRequestPartition
 }
 
-// NewOffsetDeleteRequestTopic returns one with Kafka's defaults, which are Go's zeros.
+// NewOffsetDeleteRequestTopic returns a value with Kafka's defaults, which are all zero.
 func NewOffsetDeleteRequestTopic() (m OffsetDeleteRequestTopic) { return m }
 
 func (m *OffsetDeleteRequestTopic) code(c *coder, version int16) {
@@ -71,12 +71,12 @@ func (m *OffsetDeleteRequestTopic) code(c *coder, version int16) {
 	}
 }
 
-// OffsetDeleteRequestPartition is a part of [OffsetDeleteRequest].
+// OffsetDeleteRequestPartition is nested in [OffsetDeleteRequest].
 type OffsetDeleteRequestPartition struct {
 	PartitionIndex int32
 }
 
-// NewOffsetDeleteRequestPartition returns one with Kafka's defaults, which are Go's zeros.
+// NewOffsetDeleteRequestPartition returns a value with Kafka's defaults, which are all zero.
 func NewOffsetDeleteRequestPartition() (m OffsetDeleteRequestPartition) { return m }
 
 func (m *OffsetDeleteRequestPartition) code(c *coder, _ int16) {

@@ -9,7 +9,7 @@ type OffsetDeleteResponse struct {
 	Topics         []OffsetDeleteResponseTopic
 }
 
-// NewOffsetDeleteResponse returns one with Kafka's defaults.
+// NewOffsetDeleteResponse returns a value with Kafka's defaults.
 func NewOffsetDeleteResponse() *OffsetDeleteResponse {
 	m := new(OffsetDeleteResponse)
 	m.Default()
@@ -55,13 +55,13 @@ func (m *OffsetDeleteResponse) code(c *coder, version int16) {
 	}
 }
 
-// OffsetDeleteResponseTopic is a part of [OffsetDeleteResponse].
+// OffsetDeleteResponseTopic is nested in [OffsetDeleteResponse].
 type OffsetDeleteResponseTopic struct {
 	Name       string
 	Partitions []OffsetDeleteResponsePartition
 }
 
-// NewOffsetDeleteResponseTopic returns one with Kafka's defaults, which are Go's zeros.
+// NewOffsetDeleteResponseTopic returns a value with Kafka's defaults, which are all zero.
 func NewOffsetDeleteResponseTopic() (m OffsetDeleteResponseTopic) { return m }
 
 func (m *OffsetDeleteResponseTopic) code(c *coder, version int16) {
@@ -76,13 +76,13 @@ func (m *OffsetDeleteResponseTopic) code(c *coder, version int16) {
 	}
 }
 
-// OffsetDeleteResponsePartition is a part of [OffsetDeleteResponse].
+// OffsetDeleteResponsePartition is nested in [OffsetDeleteResponse].
 type OffsetDeleteResponsePartition struct {
 	PartitionIndex int32
 	ErrorCode      Error
 }
 
-// NewOffsetDeleteResponsePartition returns one with Kafka's defaults, which are Go's zeros.
+// NewOffsetDeleteResponsePartition returns a value with Kafka's defaults, which are all zero.
 func NewOffsetDeleteResponsePartition() (m OffsetDeleteResponsePartition) { return m }
 
 func (m *OffsetDeleteResponsePartition) code(c *coder, _ int16) {

@@ -10,7 +10,7 @@ type OffsetFetchRequest struct {
 	RequireStable bool                      // 7+
 }
 
-// NewOffsetFetchRequest returns one with Kafka's defaults.
+// NewOffsetFetchRequest returns a value with Kafka's defaults.
 func NewOffsetFetchRequest() *OffsetFetchRequest {
 	m := new(OffsetFetchRequest)
 	m.Default()
@@ -114,13 +114,13 @@ func (m *OffsetFetchRequest) resetForReuse() {
 	m.Groups = kept0
 }
 
-// OffsetFetchRequestTopic is a part of [OffsetFetchRequest].
+// OffsetFetchRequestTopic is nested in [OffsetFetchRequest].
 type OffsetFetchRequestTopic struct {
 	Name             string
 	PartitionIndexes []int32
 }
 
-// NewOffsetFetchRequestTopic returns one with Kafka's defaults, which are Go's zeros.
+// NewOffsetFetchRequestTopic returns a value with Kafka's defaults, which are all zero.
 func NewOffsetFetchRequestTopic() (m OffsetFetchRequestTopic) { return m }
 
 func (m *OffsetFetchRequestTopic) encode(w *Writer, version int16) {
@@ -157,7 +157,7 @@ func (m *OffsetFetchRequestTopic) resetForReuse() {
 	m.PartitionIndexes = kept0
 }
 
-// leastOffsetFetchRequestTopic is its least encoded size.
+// leastOffsetFetchRequestTopic returns the minimum encoded size.
 func leastOffsetFetchRequestTopic(version int16) int {
 	if version >= 6 {
 		return 3
@@ -165,7 +165,7 @@ func leastOffsetFetchRequestTopic(version int16) int {
 	return 6
 }
 
-// OffsetFetchRequestGroup is a part of [OffsetFetchRequest].
+// OffsetFetchRequestGroup is nested in [OffsetFetchRequest].
 type OffsetFetchRequestGroup struct {
 	GroupId     string
 	MemberId    NullString                 // 9+, nullable
@@ -173,7 +173,7 @@ type OffsetFetchRequestGroup struct {
 	Topics      []OffsetFetchRequestTopics // nullable
 }
 
-// NewOffsetFetchRequestGroup returns one with Kafka's defaults.
+// NewOffsetFetchRequestGroup returns a value with Kafka's defaults.
 func NewOffsetFetchRequestGroup() (m OffsetFetchRequestGroup) {
 	m.Default()
 	return m
@@ -226,7 +226,7 @@ func (m *OffsetFetchRequestGroup) decode(r *Reader, version int16) {
 	r.skipTags("OffsetFetchRequestGroup")
 }
 
-// leastOffsetFetchRequestGroup is its least encoded size.
+// leastOffsetFetchRequestGroup returns the minimum encoded size.
 func leastOffsetFetchRequestGroup(version int16) int {
 	if version >= 9 {
 		return 8
@@ -234,14 +234,14 @@ func leastOffsetFetchRequestGroup(version int16) int {
 	return 3
 }
 
-// OffsetFetchRequestTopics is a part of [OffsetFetchRequest].
+// OffsetFetchRequestTopics is nested in [OffsetFetchRequest].
 type OffsetFetchRequestTopics struct {
 	Name             string // 8-9
 	TopicId          UUID   // 10+
 	PartitionIndexes []int32
 }
 
-// NewOffsetFetchRequestTopics returns one with Kafka's defaults, which are Go's zeros.
+// NewOffsetFetchRequestTopics returns a value with Kafka's defaults, which are all zero.
 func NewOffsetFetchRequestTopics() (m OffsetFetchRequestTopics) { return m }
 
 func (m *OffsetFetchRequestTopics) encode(w *Writer, version int16) {
@@ -284,7 +284,7 @@ func (m *OffsetFetchRequestTopics) resetForReuse() {
 	m.PartitionIndexes = kept0
 }
 
-// leastOffsetFetchRequestTopics is its least encoded size.
+// leastOffsetFetchRequestTopics returns the minimum encoded size.
 func leastOffsetFetchRequestTopics(version int16) int {
 	if version >= 10 {
 		return 18

@@ -10,7 +10,7 @@ type OffsetFetchResponse struct {
 	Groups         []OffsetFetchResponseGroup // 8+
 }
 
-// NewOffsetFetchResponse returns one with Kafka's defaults.
+// NewOffsetFetchResponse returns a value with Kafka's defaults.
 func NewOffsetFetchResponse() *OffsetFetchResponse {
 	m := new(OffsetFetchResponse)
 	m.Default()
@@ -110,13 +110,13 @@ func (m *OffsetFetchResponse) resetForReuse() {
 	m.Topics, m.Groups = kept0, kept1
 }
 
-// OffsetFetchResponseTopic is a part of [OffsetFetchResponse].
+// OffsetFetchResponseTopic is nested in [OffsetFetchResponse].
 type OffsetFetchResponseTopic struct {
 	Name       string
 	Partitions []OffsetFetchResponsePartition
 }
 
-// NewOffsetFetchResponseTopic returns one with Kafka's defaults, which are Go's zeros.
+// NewOffsetFetchResponseTopic returns a value with Kafka's defaults, which are all zero.
 func NewOffsetFetchResponseTopic() (m OffsetFetchResponseTopic) { return m }
 
 func (m *OffsetFetchResponseTopic) encode(w *Writer, version int16) {
@@ -156,7 +156,7 @@ func (m *OffsetFetchResponseTopic) resetForReuse() {
 	m.Partitions = kept0
 }
 
-// leastOffsetFetchResponseTopic is its least encoded size.
+// leastOffsetFetchResponseTopic returns the minimum encoded size.
 func leastOffsetFetchResponseTopic(version int16) int {
 	if version >= 6 {
 		return 3
@@ -164,14 +164,14 @@ func leastOffsetFetchResponseTopic(version int16) int {
 	return 6
 }
 
-// OffsetFetchResponseGroup is a part of [OffsetFetchResponse].
+// OffsetFetchResponseGroup is nested in [OffsetFetchResponse].
 type OffsetFetchResponseGroup struct {
 	GroupId   string
 	Topics    []OffsetFetchResponseTopics
 	ErrorCode Error
 }
 
-// NewOffsetFetchResponseGroup returns one with Kafka's defaults, which are Go's zeros.
+// NewOffsetFetchResponseGroup returns a value with Kafka's defaults, which are all zero.
 func NewOffsetFetchResponseGroup() (m OffsetFetchResponseGroup) { return m }
 
 func (m *OffsetFetchResponseGroup) encode(w *Writer, version int16) {
@@ -209,7 +209,7 @@ func (m *OffsetFetchResponseGroup) resetForReuse() {
 	m.Topics = kept0
 }
 
-// OffsetFetchResponsePartition is a part of [OffsetFetchResponse].
+// OffsetFetchResponsePartition is nested in [OffsetFetchResponse].
 type OffsetFetchResponsePartition struct {
 	PartitionIndex       int32
 	CommittedOffset      int64
@@ -218,7 +218,7 @@ type OffsetFetchResponsePartition struct {
 	ErrorCode            Error
 }
 
-// NewOffsetFetchResponsePartition returns one with Kafka's defaults.
+// NewOffsetFetchResponsePartition returns a value with Kafka's defaults.
 func NewOffsetFetchResponsePartition() (m OffsetFetchResponsePartition) {
 	m.Default()
 	return m
@@ -261,7 +261,7 @@ func (m *OffsetFetchResponsePartition) decode(r *Reader, version int16) {
 	}
 }
 
-// leastOffsetFetchResponsePartition is its least encoded size.
+// leastOffsetFetchResponsePartition returns the minimum encoded size.
 func leastOffsetFetchResponsePartition(version int16) int {
 	if version >= 5 {
 		return 20
@@ -269,14 +269,14 @@ func leastOffsetFetchResponsePartition(version int16) int {
 	return 16
 }
 
-// OffsetFetchResponseTopics is a part of [OffsetFetchResponse].
+// OffsetFetchResponseTopics is nested in [OffsetFetchResponse].
 type OffsetFetchResponseTopics struct {
 	Name       string // 8-9
 	TopicId    UUID   // 10+
 	Partitions []OffsetFetchResponsePartitions
 }
 
-// NewOffsetFetchResponseTopics returns one with Kafka's defaults, which are Go's zeros.
+// NewOffsetFetchResponseTopics returns a value with Kafka's defaults, which are all zero.
 func NewOffsetFetchResponseTopics() (m OffsetFetchResponseTopics) { return m }
 
 func (m *OffsetFetchResponseTopics) encode(w *Writer, version int16) {
@@ -322,7 +322,7 @@ func (m *OffsetFetchResponseTopics) resetForReuse() {
 	m.Partitions = kept0
 }
 
-// leastOffsetFetchResponseTopics is its least encoded size.
+// leastOffsetFetchResponseTopics returns the minimum encoded size.
 func leastOffsetFetchResponseTopics(version int16) int {
 	if version >= 10 {
 		return 18
@@ -330,7 +330,7 @@ func leastOffsetFetchResponseTopics(version int16) int {
 	return 3
 }
 
-// OffsetFetchResponsePartitions is a part of [OffsetFetchResponse].
+// OffsetFetchResponsePartitions is nested in [OffsetFetchResponse].
 type OffsetFetchResponsePartitions struct {
 	PartitionIndex       int32
 	CommittedOffset      int64
@@ -339,7 +339,7 @@ type OffsetFetchResponsePartitions struct {
 	ErrorCode            Error
 }
 
-// NewOffsetFetchResponsePartitions returns one with Kafka's defaults.
+// NewOffsetFetchResponsePartitions returns a value with Kafka's defaults.
 func NewOffsetFetchResponsePartitions() (m OffsetFetchResponsePartitions) {
 	m.Default()
 	return m

@@ -8,7 +8,7 @@ type OffsetForLeaderEpochRequest struct {
 	Topics    []OffsetForLeaderTopic
 }
 
-// NewOffsetForLeaderEpochRequest returns one with Kafka's defaults.
+// NewOffsetForLeaderEpochRequest returns a value with Kafka's defaults.
 func NewOffsetForLeaderEpochRequest() *OffsetForLeaderEpochRequest {
 	m := new(OffsetForLeaderEpochRequest)
 	m.Default()
@@ -55,13 +55,13 @@ func (m *OffsetForLeaderEpochRequest) code(c *coder, version int16) {
 	c.noTags("OffsetForLeaderEpochRequest")
 }
 
-// OffsetForLeaderTopic is a part of [OffsetForLeaderEpochRequest].
+// OffsetForLeaderTopic is nested in [OffsetForLeaderEpochRequest].
 type OffsetForLeaderTopic struct {
 	Topic      string
 	Partitions []OffsetForLeaderPartition
 }
 
-// NewOffsetForLeaderTopic returns one with Kafka's defaults, which are Go's zeros.
+// NewOffsetForLeaderTopic returns a value with Kafka's defaults, which are all zero.
 func NewOffsetForLeaderTopic() (m OffsetForLeaderTopic) { return m }
 
 func (m *OffsetForLeaderTopic) code(c *coder, version int16) {
@@ -80,7 +80,7 @@ func (m *OffsetForLeaderTopic) code(c *coder, version int16) {
 	c.noTags("OffsetForLeaderTopic")
 }
 
-// leastOffsetForLeaderTopic is its least encoded size.
+// leastOffsetForLeaderTopic returns the minimum encoded size.
 func leastOffsetForLeaderTopic(version int16) int {
 	if version >= 4 {
 		return 3
@@ -88,14 +88,14 @@ func leastOffsetForLeaderTopic(version int16) int {
 	return 6
 }
 
-// OffsetForLeaderPartition is a part of [OffsetForLeaderEpochRequest].
+// OffsetForLeaderPartition is nested in [OffsetForLeaderEpochRequest].
 type OffsetForLeaderPartition struct {
 	Partition          int32
 	CurrentLeaderEpoch int32
 	LeaderEpoch        int32
 }
 
-// NewOffsetForLeaderPartition returns one with Kafka's defaults.
+// NewOffsetForLeaderPartition returns a value with Kafka's defaults.
 func NewOffsetForLeaderPartition() (m OffsetForLeaderPartition) {
 	m.Default()
 	return m
@@ -115,7 +115,7 @@ func (m *OffsetForLeaderPartition) code(c *coder, _ int16) {
 	c.noTags("OffsetForLeaderPartition")
 }
 
-// leastOffsetForLeaderPartition is its least encoded size.
+// leastOffsetForLeaderPartition returns the minimum encoded size.
 func leastOffsetForLeaderPartition(version int16) int {
 	if version >= 4 {
 		return 13

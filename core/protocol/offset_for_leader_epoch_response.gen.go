@@ -8,7 +8,7 @@ type OffsetForLeaderEpochResponse struct {
 	Topics         []OffsetForLeaderTopicResult
 }
 
-// NewOffsetForLeaderEpochResponse returns one with Kafka's defaults.
+// NewOffsetForLeaderEpochResponse returns a value with Kafka's defaults.
 func NewOffsetForLeaderEpochResponse() *OffsetForLeaderEpochResponse {
 	m := new(OffsetForLeaderEpochResponse)
 	m.Default()
@@ -54,13 +54,13 @@ func (m *OffsetForLeaderEpochResponse) code(c *coder, version int16) {
 	c.noTags("OffsetForLeaderEpochResponse")
 }
 
-// OffsetForLeaderTopicResult is a part of [OffsetForLeaderEpochResponse].
+// OffsetForLeaderTopicResult is nested in [OffsetForLeaderEpochResponse].
 type OffsetForLeaderTopicResult struct {
 	Topic      string
 	Partitions []OffsetForLeaderEpochEpochEndOffset
 }
 
-// NewOffsetForLeaderTopicResult returns one with Kafka's defaults, which are Go's zeros.
+// NewOffsetForLeaderTopicResult returns a value with Kafka's defaults, which are all zero.
 func NewOffsetForLeaderTopicResult() (m OffsetForLeaderTopicResult) { return m }
 
 func (m *OffsetForLeaderTopicResult) code(c *coder, version int16) {
@@ -79,7 +79,7 @@ func (m *OffsetForLeaderTopicResult) code(c *coder, version int16) {
 	c.noTags("OffsetForLeaderTopicResult")
 }
 
-// leastOffsetForLeaderTopicResult is its least encoded size.
+// leastOffsetForLeaderTopicResult returns the minimum encoded size.
 func leastOffsetForLeaderTopicResult(version int16) int {
 	if version >= 4 {
 		return 3
@@ -87,7 +87,7 @@ func leastOffsetForLeaderTopicResult(version int16) int {
 	return 6
 }
 
-// OffsetForLeaderEpochEpochEndOffset is a part of [OffsetForLeaderEpochResponse].
+// OffsetForLeaderEpochEpochEndOffset is nested in [OffsetForLeaderEpochResponse].
 type OffsetForLeaderEpochEpochEndOffset struct {
 	ErrorCode   Error
 	Partition   int32
@@ -95,7 +95,7 @@ type OffsetForLeaderEpochEpochEndOffset struct {
 	EndOffset   int64
 }
 
-// NewOffsetForLeaderEpochEpochEndOffset returns one with Kafka's defaults.
+// NewOffsetForLeaderEpochEpochEndOffset returns a value with Kafka's defaults.
 func NewOffsetForLeaderEpochEpochEndOffset() (m OffsetForLeaderEpochEpochEndOffset) {
 	m.Default()
 	return m
@@ -117,7 +117,7 @@ func (m *OffsetForLeaderEpochEpochEndOffset) code(c *coder, _ int16) {
 	c.noTags("OffsetForLeaderEpochEpochEndOffset")
 }
 
-// leastOffsetForLeaderEpochEpochEndOffset is its least encoded size.
+// leastOffsetForLeaderEpochEpochEndOffset returns the minimum encoded size.
 func leastOffsetForLeaderEpochEpochEndOffset(version int16) int {
 	if version >= 4 {
 		return 19

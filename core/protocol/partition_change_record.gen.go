@@ -2,7 +2,7 @@
 
 package protocol
 
-// PartitionChangeRecord is the metadata record of id 5, versions 0 to 2.
+// PartitionChangeRecord is the metadata record with ID 5, versions 0 to 2.
 type PartitionChangeRecord struct {
 	PartitionId            int32
 	TopicId                UUID
@@ -17,7 +17,7 @@ type PartitionChangeRecord struct {
 	LastKnownElr           []int32 // 2+, nullable, tag 7
 }
 
-// NewPartitionChangeRecord returns one with Kafka's defaults.
+// NewPartitionChangeRecord returns a value with Kafka's defaults.
 func NewPartitionChangeRecord() *PartitionChangeRecord {
 	m := new(PartitionChangeRecord)
 	m.Default()

@@ -2,7 +2,7 @@
 
 package protocol
 
-// PartitionRecord is the metadata record of id 3, versions 0 to 2.
+// PartitionRecord is the metadata record with ID 3, versions 0 to 2.
 type PartitionRecord struct {
 	PartitionId            int32
 	TopicId                UUID
@@ -19,7 +19,7 @@ type PartitionRecord struct {
 	LastKnownElr           []int32 // 2+, nullable, tag 2
 }
 
-// NewPartitionRecord returns one with Kafka's defaults.
+// NewPartitionRecord returns a value with Kafka's defaults.
 func NewPartitionRecord() *PartitionRecord {
 	m := new(PartitionRecord)
 	m.Default()

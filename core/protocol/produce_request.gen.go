@@ -10,7 +10,7 @@ type ProduceRequest struct {
 	TopicData       []TopicProduceData
 }
 
-// NewProduceRequest returns one with Kafka's defaults.
+// NewProduceRequest returns a value with Kafka's defaults.
 func NewProduceRequest() *ProduceRequest {
 	m := new(ProduceRequest)
 	m.Default()
@@ -76,14 +76,14 @@ func (m *ProduceRequest) resetForReuse() {
 	m.TopicData = kept0
 }
 
-// TopicProduceData is a part of [ProduceRequest].
+// TopicProduceData is nested in [ProduceRequest].
 type TopicProduceData struct {
 	Name          string // 3-12
 	TopicId       UUID   // 13+
 	PartitionData []PartitionProduceData
 }
 
-// NewTopicProduceData returns one with Kafka's defaults, which are Go's zeros.
+// NewTopicProduceData returns a value with Kafka's defaults, which are all zero.
 func NewTopicProduceData() (m TopicProduceData) { return m }
 
 func (m *TopicProduceData) encode(w *Writer, version int16) {
@@ -133,7 +133,7 @@ func (m *TopicProduceData) resetForReuse() {
 	m.PartitionData = kept0
 }
 
-// leastTopicProduceData is its least encoded size.
+// leastTopicProduceData returns the minimum encoded size.
 func leastTopicProduceData(version int16) int {
 	if version >= 13 {
 		return 18
@@ -144,13 +144,13 @@ func leastTopicProduceData(version int16) int {
 	return 6
 }
 
-// PartitionProduceData is a part of [ProduceRequest].
+// PartitionProduceData is nested in [ProduceRequest].
 type PartitionProduceData struct {
 	Index   int32
 	Records Records // nullable
 }
 
-// NewPartitionProduceData returns one with Kafka's defaults, which are Go's zeros.
+// NewPartitionProduceData returns a value with Kafka's defaults, which are all zero.
 func NewPartitionProduceData() (m PartitionProduceData) { return m }
 
 func (m *PartitionProduceData) encode(w *Writer, version int16) {
@@ -171,7 +171,7 @@ func (m *PartitionProduceData) decode(r *Reader, version int16) {
 	}
 }
 
-// leastPartitionProduceData is its least encoded size.
+// leastPartitionProduceData returns the minimum encoded size.
 func leastPartitionProduceData(version int16) int {
 	if version >= 9 {
 		return 6

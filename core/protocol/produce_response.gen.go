@@ -9,7 +9,7 @@ type ProduceResponse struct {
 	NodeEndpoints  []ProduceNodeEndpoint // 10+, tag 0
 }
 
-// NewProduceResponse returns one with Kafka's defaults.
+// NewProduceResponse returns a value with Kafka's defaults.
 func NewProduceResponse() *ProduceResponse {
 	m := new(ProduceResponse)
 	m.Default()
@@ -106,14 +106,14 @@ func (m *ProduceResponse) resetForReuse() {
 	m.Responses = kept0
 }
 
-// TopicProduceResponse is a part of [ProduceResponse].
+// TopicProduceResponse is nested in [ProduceResponse].
 type TopicProduceResponse struct {
 	Name               string // 3-12
 	TopicId            UUID   // 13+
 	PartitionResponses []PartitionProduceResponse
 }
 
-// NewTopicProduceResponse returns one with Kafka's defaults, which are Go's zeros.
+// NewTopicProduceResponse returns a value with Kafka's defaults, which are all zero.
 func NewTopicProduceResponse() (m TopicProduceResponse) { return m }
 
 func (m *TopicProduceResponse) encode(w *Writer, version int16) {
@@ -163,7 +163,7 @@ func (m *TopicProduceResponse) resetForReuse() {
 	m.PartitionResponses = kept0
 }
 
-// leastTopicProduceResponse is its least encoded size.
+// leastTopicProduceResponse returns the minimum encoded size.
 func leastTopicProduceResponse(version int16) int {
 	if version >= 13 {
 		return 18
@@ -174,7 +174,7 @@ func leastTopicProduceResponse(version int16) int {
 	return 6
 }
 
-// ProduceNodeEndpoint is a part of [ProduceResponse].
+// ProduceNodeEndpoint is nested in [ProduceResponse].
 type ProduceNodeEndpoint struct {
 	NodeId int32
 	Host   string
@@ -182,7 +182,7 @@ type ProduceNodeEndpoint struct {
 	Rack   NullString // nullable
 }
 
-// NewProduceNodeEndpoint returns one with Kafka's defaults, which are Go's zeros.
+// NewProduceNodeEndpoint returns a value with Kafka's defaults, which are all zero.
 func NewProduceNodeEndpoint() (m ProduceNodeEndpoint) { return m }
 
 func (m *ProduceNodeEndpoint) encode(w *Writer, _ int16) {
@@ -203,7 +203,7 @@ func (m *ProduceNodeEndpoint) decode(r *Reader, _ int16) {
 	r.skipTags("ProduceNodeEndpoint")
 }
 
-// PartitionProduceResponse is a part of [ProduceResponse].
+// PartitionProduceResponse is nested in [ProduceResponse].
 type PartitionProduceResponse struct {
 	Index           int32
 	ErrorCode       Error
@@ -215,7 +215,7 @@ type PartitionProduceResponse struct {
 	CurrentLeader   ProduceLeaderIdAndEpoch            // 10+, tag 0
 }
 
-// NewPartitionProduceResponse returns one with Kafka's defaults.
+// NewPartitionProduceResponse returns a value with Kafka's defaults.
 func NewPartitionProduceResponse() (m PartitionProduceResponse) {
 	m.Default()
 	return m
@@ -310,7 +310,7 @@ func (m *PartitionProduceResponse) resetForReuse() {
 	m.RecordErrors = kept0
 }
 
-// leastPartitionProduceResponse is its least encoded size.
+// leastPartitionProduceResponse returns the minimum encoded size.
 func leastPartitionProduceResponse(version int16) int {
 	if version >= 9 {
 		return 33
@@ -324,13 +324,13 @@ func leastPartitionProduceResponse(version int16) int {
 	return 22
 }
 
-// ProduceBatchIndexAndErrorMessage is a part of [ProduceResponse].
+// ProduceBatchIndexAndErrorMessage is nested in [ProduceResponse].
 type ProduceBatchIndexAndErrorMessage struct {
 	BatchIndex             int32
 	BatchIndexErrorMessage NullString // nullable
 }
 
-// NewProduceBatchIndexAndErrorMessage returns one with Kafka's defaults, which are Go's zeros.
+// NewProduceBatchIndexAndErrorMessage returns a value with Kafka's defaults, which are all zero.
 func NewProduceBatchIndexAndErrorMessage() (m ProduceBatchIndexAndErrorMessage) { return m }
 
 func (m *ProduceBatchIndexAndErrorMessage) encode(w *Writer, version int16) {
@@ -351,13 +351,13 @@ func (m *ProduceBatchIndexAndErrorMessage) decode(r *Reader, version int16) {
 	}
 }
 
-// ProduceLeaderIdAndEpoch is a part of [ProduceResponse].
+// ProduceLeaderIdAndEpoch is nested in [ProduceResponse].
 type ProduceLeaderIdAndEpoch struct {
 	LeaderId    int32
 	LeaderEpoch int32
 }
 
-// NewProduceLeaderIdAndEpoch returns one with Kafka's defaults.
+// NewProduceLeaderIdAndEpoch returns a value with Kafka's defaults.
 func NewProduceLeaderIdAndEpoch() (m ProduceLeaderIdAndEpoch) {
 	m.Default()
 	return m

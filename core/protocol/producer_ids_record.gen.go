@@ -2,14 +2,14 @@
 
 package protocol
 
-// ProducerIdsRecord is the metadata record of id 15, versions 0 to 0.
+// ProducerIdsRecord is the metadata record with ID 15, versions 0 to 0.
 type ProducerIdsRecord struct {
 	BrokerId       int32
 	BrokerEpoch    int64
 	NextProducerId int64
 }
 
-// NewProducerIdsRecord returns one with Kafka's defaults.
+// NewProducerIdsRecord returns a value with Kafka's defaults.
 func NewProducerIdsRecord() *ProducerIdsRecord {
 	m := new(ProducerIdsRecord)
 	m.Default()

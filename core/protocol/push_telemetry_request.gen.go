@@ -11,7 +11,7 @@ type PushTelemetryRequest struct {
 	Metrics          []byte
 }
 
-// NewPushTelemetryRequest returns one with Kafka's defaults.
+// NewPushTelemetryRequest returns a value with Kafka's defaults.
 func NewPushTelemetryRequest() *PushTelemetryRequest {
 	m := new(PushTelemetryRequest)
 	m.Default()

@@ -8,7 +8,7 @@ type PushTelemetryResponse struct {
 	ErrorCode      Error
 }
 
-// NewPushTelemetryResponse returns one with Kafka's defaults.
+// NewPushTelemetryResponse returns a value with Kafka's defaults.
 func NewPushTelemetryResponse() *PushTelemetryResponse {
 	m := new(PushTelemetryResponse)
 	m.Default()

@@ -8,7 +8,7 @@ type ReadShareGroupStateRequest struct {
 	Topics  []ReadStateData
 }
 
-// NewReadShareGroupStateRequest returns one with Kafka's defaults.
+// NewReadShareGroupStateRequest returns a value with Kafka's defaults.
 func NewReadShareGroupStateRequest() *ReadShareGroupStateRequest {
 	m := new(ReadShareGroupStateRequest)
 	m.Default()
@@ -51,13 +51,13 @@ func (m *ReadShareGroupStateRequest) code(c *coder, version int16) {
 	c.noTags("ReadShareGroupStateRequest")
 }
 
-// ReadStateData is a part of [ReadShareGroupStateRequest].
+// ReadStateData is nested in [ReadShareGroupStateRequest].
 type ReadStateData struct {
 	TopicId    UUID
 	Partitions []ReadShareGroupStatePartitionData
 }
 
-// NewReadStateData returns one with Kafka's defaults, which are Go's zeros.
+// NewReadStateData returns a value with Kafka's defaults, which are all zero.
 func NewReadStateData() (m ReadStateData) { return m }
 
 func (m *ReadStateData) code(c *coder, version int16) {
@@ -73,13 +73,13 @@ func (m *ReadStateData) code(c *coder, version int16) {
 	c.noTags("ReadStateData")
 }
 
-// ReadShareGroupStatePartitionData is a part of [ReadShareGroupStateRequest].
+// ReadShareGroupStatePartitionData is nested in [ReadShareGroupStateRequest].
 type ReadShareGroupStatePartitionData struct {
 	Partition   int32
 	LeaderEpoch int32
 }
 
-// NewReadShareGroupStatePartitionData returns one with Kafka's defaults, which are Go's zeros.
+// NewReadShareGroupStatePartitionData returns a value with Kafka's defaults, which are all zero.
 func NewReadShareGroupStatePartitionData() (m ReadShareGroupStatePartitionData) { return m }
 
 func (m *ReadShareGroupStatePartitionData) code(c *coder, _ int16) {

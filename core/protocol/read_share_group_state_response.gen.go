@@ -7,7 +7,7 @@ type ReadShareGroupStateResponse struct {
 	Results []ReadStateResult
 }
 
-// NewReadShareGroupStateResponse returns one with Kafka's defaults.
+// NewReadShareGroupStateResponse returns a value with Kafka's defaults.
 func NewReadShareGroupStateResponse() *ReadShareGroupStateResponse {
 	m := new(ReadShareGroupStateResponse)
 	m.Default()
@@ -49,13 +49,13 @@ func (m *ReadShareGroupStateResponse) code(c *coder, version int16) {
 	c.noTags("ReadShareGroupStateResponse")
 }
 
-// ReadStateResult is a part of [ReadShareGroupStateResponse].
+// ReadStateResult is nested in [ReadShareGroupStateResponse].
 type ReadStateResult struct {
 	TopicId    UUID
 	Partitions []ReadShareGroupStatePartitionResult
 }
 
-// NewReadStateResult returns one with Kafka's defaults, which are Go's zeros.
+// NewReadStateResult returns a value with Kafka's defaults, which are all zero.
 func NewReadStateResult() (m ReadStateResult) { return m }
 
 func (m *ReadStateResult) code(c *coder, version int16) {
@@ -71,7 +71,7 @@ func (m *ReadStateResult) code(c *coder, version int16) {
 	c.noTags("ReadStateResult")
 }
 
-// ReadShareGroupStatePartitionResult is a part of [ReadShareGroupStateResponse].
+// ReadShareGroupStatePartitionResult is nested in [ReadShareGroupStateResponse].
 type ReadShareGroupStatePartitionResult struct {
 	Partition    int32
 	ErrorCode    Error
@@ -81,7 +81,7 @@ type ReadShareGroupStatePartitionResult struct {
 	StateBatches []ReadShareGroupStateStateBatch
 }
 
-// NewReadShareGroupStatePartitionResult returns one with Kafka's defaults, which are Go's zeros.
+// NewReadShareGroupStatePartitionResult returns a value with Kafka's defaults, which are all zero.
 func NewReadShareGroupStatePartitionResult() (m ReadShareGroupStatePartitionResult) { return m }
 
 func (m *ReadShareGroupStatePartitionResult) code(c *coder, version int16) {
@@ -101,7 +101,7 @@ func (m *ReadShareGroupStatePartitionResult) code(c *coder, version int16) {
 	c.noTags("ReadShareGroupStatePartitionResult")
 }
 
-// ReadShareGroupStateStateBatch is a part of [ReadShareGroupStateResponse].
+// ReadShareGroupStateStateBatch is nested in [ReadShareGroupStateResponse].
 type ReadShareGroupStateStateBatch struct {
 	FirstOffset   int64
 	LastOffset    int64
@@ -109,7 +109,7 @@ type ReadShareGroupStateStateBatch struct {
 	DeliveryCount int16
 }
 
-// NewReadShareGroupStateStateBatch returns one with Kafka's defaults, which are Go's zeros.
+// NewReadShareGroupStateStateBatch returns a value with Kafka's defaults, which are all zero.
 func NewReadShareGroupStateStateBatch() (m ReadShareGroupStateStateBatch) { return m }
 
 func (m *ReadShareGroupStateStateBatch) code(c *coder, _ int16) {

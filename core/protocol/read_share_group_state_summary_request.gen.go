@@ -8,7 +8,7 @@ type ReadShareGroupStateSummaryRequest struct {
 	Topics  []ReadStateSummaryData
 }
 
-// NewReadShareGroupStateSummaryRequest returns one with Kafka's defaults.
+// NewReadShareGroupStateSummaryRequest returns a value with Kafka's defaults.
 func NewReadShareGroupStateSummaryRequest() *ReadShareGroupStateSummaryRequest {
 	m := new(ReadShareGroupStateSummaryRequest)
 	m.Default()
@@ -51,13 +51,13 @@ func (m *ReadShareGroupStateSummaryRequest) code(c *coder, version int16) {
 	c.noTags("ReadShareGroupStateSummaryRequest")
 }
 
-// ReadStateSummaryData is a part of [ReadShareGroupStateSummaryRequest].
+// ReadStateSummaryData is nested in [ReadShareGroupStateSummaryRequest].
 type ReadStateSummaryData struct {
 	TopicId    UUID
 	Partitions []ReadShareGroupStateSummaryPartitionData
 }
 
-// NewReadStateSummaryData returns one with Kafka's defaults, which are Go's zeros.
+// NewReadStateSummaryData returns a value with Kafka's defaults, which are all zero.
 func NewReadStateSummaryData() (m ReadStateSummaryData) { return m }
 
 func (m *ReadStateSummaryData) code(c *coder, version int16) {
@@ -73,13 +73,13 @@ func (m *ReadStateSummaryData) code(c *coder, version int16) {
 	c.noTags("ReadStateSummaryData")
 }
 
-// ReadShareGroupStateSummaryPartitionData is a part of [ReadShareGroupStateSummaryRequest].
+// ReadShareGroupStateSummaryPartitionData is nested in [ReadShareGroupStateSummaryRequest].
 type ReadShareGroupStateSummaryPartitionData struct {
 	Partition   int32
 	LeaderEpoch int32
 }
 
-// NewReadShareGroupStateSummaryPartitionData returns one with Kafka's defaults, which are Go's zeros.
+// NewReadShareGroupStateSummaryPartitionData returns a value with Kafka's defaults, which are all zero.
 func NewReadShareGroupStateSummaryPartitionData() (m ReadShareGroupStateSummaryPartitionData) {
 	return m
 }

@@ -7,7 +7,7 @@ type ReadShareGroupStateSummaryResponse struct {
 	Results []ReadStateSummaryResult
 }
 
-// NewReadShareGroupStateSummaryResponse returns one with Kafka's defaults.
+// NewReadShareGroupStateSummaryResponse returns a value with Kafka's defaults.
 func NewReadShareGroupStateSummaryResponse() *ReadShareGroupStateSummaryResponse {
 	m := new(ReadShareGroupStateSummaryResponse)
 	m.Default()
@@ -49,13 +49,13 @@ func (m *ReadShareGroupStateSummaryResponse) code(c *coder, version int16) {
 	c.noTags("ReadShareGroupStateSummaryResponse")
 }
 
-// ReadStateSummaryResult is a part of [ReadShareGroupStateSummaryResponse].
+// ReadStateSummaryResult is nested in [ReadShareGroupStateSummaryResponse].
 type ReadStateSummaryResult struct {
 	TopicId    UUID
 	Partitions []ReadShareGroupStateSummaryPartitionResult
 }
 
-// NewReadStateSummaryResult returns one with Kafka's defaults, which are Go's zeros.
+// NewReadStateSummaryResult returns a value with Kafka's defaults, which are all zero.
 func NewReadStateSummaryResult() (m ReadStateSummaryResult) { return m }
 
 func (m *ReadStateSummaryResult) code(c *coder, version int16) {
@@ -74,7 +74,7 @@ func (m *ReadStateSummaryResult) code(c *coder, version int16) {
 	c.noTags("ReadStateSummaryResult")
 }
 
-// ReadShareGroupStateSummaryPartitionResult is a part of [ReadShareGroupStateSummaryResponse].
+// ReadShareGroupStateSummaryPartitionResult is nested in [ReadShareGroupStateSummaryResponse].
 type ReadShareGroupStateSummaryPartitionResult struct {
 	Partition             int32
 	ErrorCode             Error
@@ -85,7 +85,7 @@ type ReadShareGroupStateSummaryPartitionResult struct {
 	DeliveryCompleteCount int32 // 1+
 }
 
-// NewReadShareGroupStateSummaryPartitionResult returns one with Kafka's defaults.
+// NewReadShareGroupStateSummaryPartitionResult returns a value with Kafka's defaults.
 func NewReadShareGroupStateSummaryPartitionResult() (m ReadShareGroupStateSummaryPartitionResult) {
 	m.Default()
 	return m
@@ -111,7 +111,7 @@ func (m *ReadShareGroupStateSummaryPartitionResult) code(c *coder, version int16
 	c.noTags("ReadShareGroupStateSummaryPartitionResult")
 }
 
-// leastReadShareGroupStateSummaryPartitionResult is its least encoded size.
+// leastReadShareGroupStateSummaryPartitionResult returns the minimum encoded size.
 func leastReadShareGroupStateSummaryPartitionResult(version int16) int {
 	if version >= 1 {
 		return 28

@@ -76,7 +76,7 @@ func (r *Reader) Err() error { return r.err }
 // Done returns the first error. Trailing bytes count as one.
 func (r *Reader) Done() error {
 	if r.err == nil && len(r.b) > 0 {
-		r.fail("end", fmt.Sprintf("%d bytes too many", len(r.b)))
+		r.fail("end", fmt.Sprintf("%d trailing bytes", len(r.b)))
 	}
 	return r.err
 }
@@ -111,14 +111,14 @@ func (r *Reader) fail(field, reason string) {
 
 func (r *Reader) failShort(field string, need int) {
 	if r.err == nil {
-		r.fail(field, fmt.Sprintf("needs %d bytes, %d are left", need, len(r.b)))
+		r.fail(field, fmt.Sprintf("needs %d bytes, but only %d remain", need, len(r.b)))
 	}
 }
 
 // charge takes n bytes from the memory budget.
 func (r *Reader) charge(n int, field string) bool {
 	if n > r.budget {
-		r.fail(field, fmt.Sprintf("needs %d bytes of memory, %d of the budget are left", n, r.budget))
+		r.fail(field, fmt.Sprintf("needs %d bytes of memory, but only %d remain in the budget", n, r.budget))
 		return false
 	}
 	r.budget -= n
@@ -237,7 +237,7 @@ func (r *Reader) uvarint(field string, most int, limit uint64) uint64 {
 		}
 	}
 	if len(r.b) < most {
-		r.fail(field, "varint without an end")
+		r.fail(field, "unterminated varint")
 	} else {
 		r.fail(field, "varint too large")
 	}

@@ -17,7 +17,7 @@ func (r *Reader) stringLen(flexible bool, field string) int {
 	if flexible {
 		n := int(r.Uvarint(field)) - 1
 		if n > math.MaxInt16 {
-			r.fail(field, fmt.Sprintf("string of %d bytes", n))
+			r.fail(field, fmt.Sprintf("a string of %d bytes is too long", n))
 			return null
 		}
 		return n
@@ -44,7 +44,7 @@ func (r *Reader) requireNonNull(n int, field string) bool {
 
 func (r *Reader) failNegative(n int, field string) {
 	if n == null {
-		r.fail(field, "null, but this version has no null here")
+		r.fail(field, "null is not allowed in this version")
 	} else {
 		r.fail(field, fmt.Sprintf("negative length %d", n))
 	}
@@ -135,12 +135,12 @@ func (r *Reader) ArrayLen(flexible, nullable bool, least, size int, field string
 		return null
 	}
 	if n > len(r.b)/least {
-		r.fail(field, fmt.Sprintf("%d elements of at least %d bytes, %d bytes are left", n, least, len(r.b)))
+		r.fail(field, fmt.Sprintf("%d elements of at least %d bytes do not fit in the remaining %d bytes", n, least, len(r.b)))
 		return null
 	}
 	if r.elementBudget > 0 {
 		if n >= r.elementBudget {
-			r.fail(field, fmt.Sprintf("%d elements, %d more are answered in one request", n, r.elementBudget-1))
+			r.fail(field, fmt.Sprintf("%d elements exceed the per-request limit, which allows %d more", n, r.elementBudget-1))
 			return null
 		}
 		r.elementBudget -= n
@@ -159,7 +159,7 @@ func (r *Reader) tags(name string) int {
 	}
 	n := int(r.Uvarint(name))
 	if n > len(r.b)/2 {
-		r.fail(name, fmt.Sprintf("%d tagged fields, %d bytes are left", n, len(r.b)))
+		r.fail(name, fmt.Sprintf("%d tagged fields do not fit in the remaining %d bytes", n, len(r.b)))
 		return 0
 	}
 	return n
@@ -199,7 +199,7 @@ func (r *Reader) leaveTag(outer savedSection, field string) {
 		return
 	}
 	if len(r.b) > 0 {
-		r.fail(field, fmt.Sprintf("%d bytes too many in the tagged field", len(r.b)))
+		r.fail(field, fmt.Sprintf("%d trailing bytes in the tagged field", len(r.b)))
 		return
 	}
 	r.b, r.end = outer.b, outer.end
@@ -214,7 +214,7 @@ func (r *Reader) skipTag(outer savedSection) {
 
 // badVersion fails for a version that the message does not support.
 func (r *Reader) badVersion(message string, version int16) {
-	r.fail(message, fmt.Sprintf("there is no version %d", version))
+	r.fail(message, fmt.Sprintf("unsupported version %d", version))
 }
 
 // Present reads the marker of a nullable struct, and charges size bytes of memory if the struct

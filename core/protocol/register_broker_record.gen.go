@@ -2,7 +2,7 @@
 
 package protocol
 
-// RegisterBrokerRecord is the metadata record of id 0, versions 0 to 4.
+// RegisterBrokerRecord is the metadata record with ID 0, versions 0 to 4.
 type RegisterBrokerRecord struct {
 	BrokerId             int32
 	IsMigratingZkBroker  bool // 2+
@@ -17,7 +17,7 @@ type RegisterBrokerRecord struct {
 	CordonedLogDirs      []UUID // 4+, nullable, tag 1
 }
 
-// NewRegisterBrokerRecord returns one with Kafka's defaults.
+// NewRegisterBrokerRecord returns a value with Kafka's defaults.
 func NewRegisterBrokerRecord() *RegisterBrokerRecord {
 	m := new(RegisterBrokerRecord)
 	m.Default()
@@ -119,7 +119,7 @@ func (m *RegisterBrokerRecord) code(c *coder, version int16) {
 	}
 }
 
-// BrokerEndpoint is a part of [RegisterBrokerRecord].
+// BrokerEndpoint is nested in [RegisterBrokerRecord].
 type BrokerEndpoint struct {
 	Name             string
 	Host             string
@@ -127,7 +127,7 @@ type BrokerEndpoint struct {
 	SecurityProtocol int16
 }
 
-// NewBrokerEndpoint returns one with Kafka's defaults, which are Go's zeros.
+// NewBrokerEndpoint returns a value with Kafka's defaults, which are all zero.
 func NewBrokerEndpoint() (m BrokerEndpoint) { return m }
 
 func (m *BrokerEndpoint) code(c *coder, _ int16) {
@@ -138,14 +138,14 @@ func (m *BrokerEndpoint) code(c *coder, _ int16) {
 	c.noTags("BrokerEndpoint")
 }
 
-// BrokerFeature is a part of [RegisterBrokerRecord].
+// BrokerFeature is nested in [RegisterBrokerRecord].
 type BrokerFeature struct {
 	Name                string
 	MinSupportedVersion int16
 	MaxSupportedVersion int16
 }
 
-// NewBrokerFeature returns one with Kafka's defaults, which are Go's zeros.
+// NewBrokerFeature returns a value with Kafka's defaults, which are all zero.
 func NewBrokerFeature() (m BrokerFeature) { return m }
 
 func (m *BrokerFeature) code(c *coder, _ int16) {

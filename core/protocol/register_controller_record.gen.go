@@ -2,7 +2,7 @@
 
 package protocol
 
-// RegisterControllerRecord is the metadata record of id 27, versions 0 to 0.
+// RegisterControllerRecord is the metadata record with ID 27, versions 0 to 0.
 type RegisterControllerRecord struct {
 	ControllerId     int32
 	IncarnationId    UUID
@@ -11,7 +11,7 @@ type RegisterControllerRecord struct {
 	Features         []ControllerFeature
 }
 
-// NewRegisterControllerRecord returns one with Kafka's defaults.
+// NewRegisterControllerRecord returns a value with Kafka's defaults.
 func NewRegisterControllerRecord() *RegisterControllerRecord {
 	m := new(RegisterControllerRecord)
 	m.Default()
@@ -64,7 +64,7 @@ func (m *RegisterControllerRecord) code(c *coder, version int16) {
 	c.noTags("RegisterControllerRecord")
 }
 
-// ControllerEndpoint is a part of [RegisterControllerRecord].
+// ControllerEndpoint is nested in [RegisterControllerRecord].
 type ControllerEndpoint struct {
 	Name             string
 	Host             string
@@ -72,7 +72,7 @@ type ControllerEndpoint struct {
 	SecurityProtocol int16
 }
 
-// NewControllerEndpoint returns one with Kafka's defaults, which are Go's zeros.
+// NewControllerEndpoint returns a value with Kafka's defaults, which are all zero.
 func NewControllerEndpoint() (m ControllerEndpoint) { return m }
 
 func (m *ControllerEndpoint) code(c *coder, _ int16) {
@@ -83,14 +83,14 @@ func (m *ControllerEndpoint) code(c *coder, _ int16) {
 	c.noTags("ControllerEndpoint")
 }
 
-// ControllerFeature is a part of [RegisterControllerRecord].
+// ControllerFeature is nested in [RegisterControllerRecord].
 type ControllerFeature struct {
 	Name                string
 	MinSupportedVersion int16
 	MaxSupportedVersion int16
 }
 
-// NewControllerFeature returns one with Kafka's defaults, which are Go's zeros.
+// NewControllerFeature returns a value with Kafka's defaults, which are all zero.
 func NewControllerFeature() (m ControllerFeature) { return m }
 
 func (m *ControllerFeature) code(c *coder, _ int16) {

@@ -2,12 +2,12 @@
 
 package protocol
 
-// RemoveAccessControlEntryRecord is the metadata record of id 19, versions 0 to 0.
+// RemoveAccessControlEntryRecord is the metadata record with ID 19, versions 0 to 0.
 type RemoveAccessControlEntryRecord struct {
 	Id UUID
 }
 
-// NewRemoveAccessControlEntryRecord returns one with Kafka's defaults.
+// NewRemoveAccessControlEntryRecord returns a value with Kafka's defaults.
 func NewRemoveAccessControlEntryRecord() *RemoveAccessControlEntryRecord {
 	m := new(RemoveAccessControlEntryRecord)
 	m.Default()

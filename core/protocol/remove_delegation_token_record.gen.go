@@ -2,12 +2,12 @@
 
 package protocol
 
-// RemoveDelegationTokenRecord is the metadata record of id 26, versions 0 to 0.
+// RemoveDelegationTokenRecord is the metadata record with ID 26, versions 0 to 0.
 type RemoveDelegationTokenRecord struct {
 	TokenId string
 }
 
-// NewRemoveDelegationTokenRecord returns one with Kafka's defaults.
+// NewRemoveDelegationTokenRecord returns a value with Kafka's defaults.
 func NewRemoveDelegationTokenRecord() *RemoveDelegationTokenRecord {
 	m := new(RemoveDelegationTokenRecord)
 	m.Default()

@@ -9,7 +9,7 @@ type RemoveRaftVoterRequest struct {
 	VoterDirectoryId UUID
 }
 
-// NewRemoveRaftVoterRequest returns one with Kafka's defaults.
+// NewRemoveRaftVoterRequest returns a value with Kafka's defaults.
 func NewRemoveRaftVoterRequest() *RemoveRaftVoterRequest {
 	m := new(RemoveRaftVoterRequest)
 	m.Default()

@@ -9,7 +9,7 @@ type RemoveRaftVoterResponse struct {
 	ErrorMessage   NullString // nullable
 }
 
-// NewRemoveRaftVoterResponse returns one with Kafka's defaults.
+// NewRemoveRaftVoterResponse returns a value with Kafka's defaults.
 func NewRemoveRaftVoterResponse() *RemoveRaftVoterResponse {
 	m := new(RemoveRaftVoterResponse)
 	m.Default()

@@ -2,12 +2,12 @@
 
 package protocol
 
-// RemoveTopicRecord is the metadata record of id 9, versions 0 to 0.
+// RemoveTopicRecord is the metadata record with ID 9, versions 0 to 0.
 type RemoveTopicRecord struct {
 	TopicId UUID
 }
 
-// NewRemoveTopicRecord returns one with Kafka's defaults.
+// NewRemoveTopicRecord returns a value with Kafka's defaults.
 func NewRemoveTopicRecord() *RemoveTopicRecord {
 	m := new(RemoveTopicRecord)
 	m.Default()

@@ -2,13 +2,13 @@
 
 package protocol
 
-// RemoveUserScramCredentialRecord is the metadata record of id 22, versions 0 to 0.
+// RemoveUserScramCredentialRecord is the metadata record with ID 22, versions 0 to 0.
 type RemoveUserScramCredentialRecord struct {
 	Name      string
 	Mechanism int8
 }
 
-// NewRemoveUserScramCredentialRecord returns one with Kafka's defaults.
+// NewRemoveUserScramCredentialRecord returns a value with Kafka's defaults.
 func NewRemoveUserScramCredentialRecord() *RemoveUserScramCredentialRecord {
 	m := new(RemoveUserScramCredentialRecord)
 	m.Default()

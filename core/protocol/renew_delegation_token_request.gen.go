@@ -8,7 +8,7 @@ type RenewDelegationTokenRequest struct {
 	RenewPeriodMs int64
 }
 
-// NewRenewDelegationTokenRequest returns one with Kafka's defaults.
+// NewRenewDelegationTokenRequest returns a value with Kafka's defaults.
 func NewRenewDelegationTokenRequest() *RenewDelegationTokenRequest {
 	m := new(RenewDelegationTokenRequest)
 	m.Default()

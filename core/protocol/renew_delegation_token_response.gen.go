@@ -9,7 +9,7 @@ type RenewDelegationTokenResponse struct {
 	ThrottleTimeMs    int32
 }
 
-// NewRenewDelegationTokenResponse returns one with Kafka's defaults.
+// NewRenewDelegationTokenResponse returns a value with Kafka's defaults.
 func NewRenewDelegationTokenResponse() *RenewDelegationTokenResponse {
 	m := new(RenewDelegationTokenResponse)
 	m.Default()

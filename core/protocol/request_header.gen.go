@@ -2,7 +2,7 @@
 
 package protocol
 
-// RequestHeader begins a frame (key -1: none), versions 1 to 2.
+// RequestHeader is a frame header (key -1: none), versions 1 to 2.
 type RequestHeader struct {
 	RequestApiKey     int16
 	RequestApiVersion int16
@@ -10,7 +10,7 @@ type RequestHeader struct {
 	ClientId          NullString // nullable
 }
 
-// NewRequestHeader returns one with Kafka's defaults.
+// NewRequestHeader returns a value with Kafka's defaults.
 func NewRequestHeader() *RequestHeader {
 	m := new(RequestHeader)
 	m.Default()

@@ -2,12 +2,12 @@
 
 package protocol
 
-// ResponseHeader begins a frame (key -1: none), versions 0 to 1.
+// ResponseHeader is a frame header (key -1: none), versions 0 to 1.
 type ResponseHeader struct {
 	CorrelationId int32
 }
 
-// NewResponseHeader returns one with Kafka's defaults.
+// NewResponseHeader returns a value with Kafka's defaults.
 func NewResponseHeader() *ResponseHeader {
 	m := new(ResponseHeader)
 	m.Default()

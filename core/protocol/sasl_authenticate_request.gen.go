@@ -7,7 +7,7 @@ type SaslAuthenticateRequest struct {
 	AuthBytes []byte
 }
 
-// NewSaslAuthenticateRequest returns one with Kafka's defaults.
+// NewSaslAuthenticateRequest returns a value with Kafka's defaults.
 func NewSaslAuthenticateRequest() *SaslAuthenticateRequest {
 	m := new(SaslAuthenticateRequest)
 	m.Default()

@@ -10,7 +10,7 @@ type SaslAuthenticateResponse struct {
 	SessionLifetimeMs int64 // 1+
 }
 
-// NewSaslAuthenticateResponse returns one with Kafka's defaults.
+// NewSaslAuthenticateResponse returns a value with Kafka's defaults.
 func NewSaslAuthenticateResponse() *SaslAuthenticateResponse {
 	m := new(SaslAuthenticateResponse)
 	m.Default()

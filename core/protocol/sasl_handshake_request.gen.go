@@ -7,7 +7,7 @@ type SaslHandshakeRequest struct {
 	Mechanism string
 }
 
-// NewSaslHandshakeRequest returns one with Kafka's defaults.
+// NewSaslHandshakeRequest returns a value with Kafka's defaults.
 func NewSaslHandshakeRequest() *SaslHandshakeRequest {
 	m := new(SaslHandshakeRequest)
 	m.Default()

@@ -8,7 +8,7 @@ type SaslHandshakeResponse struct {
 	Mechanisms []string
 }
 
-// NewSaslHandshakeResponse returns one with Kafka's defaults.
+// NewSaslHandshakeResponse returns a value with Kafka's defaults.
 func NewSaslHandshakeResponse() *SaslHandshakeResponse {
 	m := new(SaslHandshakeResponse)
 	m.Default()

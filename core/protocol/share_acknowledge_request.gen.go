@@ -11,7 +11,7 @@ type ShareAcknowledgeRequest struct {
 	Topics            []AcknowledgeTopic
 }
 
-// NewShareAcknowledgeRequest returns one with Kafka's defaults.
+// NewShareAcknowledgeRequest returns a value with Kafka's defaults.
 func NewShareAcknowledgeRequest() *ShareAcknowledgeRequest {
 	m := new(ShareAcknowledgeRequest)
 	m.Default()
@@ -83,13 +83,13 @@ func (m *ShareAcknowledgeRequest) resetForReuse() {
 	m.Topics = kept0
 }
 
-// AcknowledgeTopic is a part of [ShareAcknowledgeRequest].
+// AcknowledgeTopic is nested in [ShareAcknowledgeRequest].
 type AcknowledgeTopic struct {
 	TopicId    UUID
 	Partitions []AcknowledgePartition
 }
 
-// NewAcknowledgeTopic returns one with Kafka's defaults, which are Go's zeros.
+// NewAcknowledgeTopic returns a value with Kafka's defaults, which are all zero.
 func NewAcknowledgeTopic() (m AcknowledgeTopic) { return m }
 
 func (m *AcknowledgeTopic) encode(w *Writer, version int16) {
@@ -125,13 +125,13 @@ func (m *AcknowledgeTopic) resetForReuse() {
 	m.Partitions = kept0
 }
 
-// AcknowledgePartition is a part of [ShareAcknowledgeRequest].
+// AcknowledgePartition is nested in [ShareAcknowledgeRequest].
 type AcknowledgePartition struct {
 	PartitionIndex         int32
 	AcknowledgementBatches []ShareAcknowledgeAcknowledgementBatch
 }
 
-// NewAcknowledgePartition returns one with Kafka's defaults, which are Go's zeros.
+// NewAcknowledgePartition returns a value with Kafka's defaults, which are all zero.
 func NewAcknowledgePartition() (m AcknowledgePartition) { return m }
 
 func (m *AcknowledgePartition) encode(w *Writer, version int16) {
@@ -167,14 +167,14 @@ func (m *AcknowledgePartition) resetForReuse() {
 	m.AcknowledgementBatches = kept0
 }
 
-// ShareAcknowledgeAcknowledgementBatch is a part of [ShareAcknowledgeRequest].
+// ShareAcknowledgeAcknowledgementBatch is nested in [ShareAcknowledgeRequest].
 type ShareAcknowledgeAcknowledgementBatch struct {
 	FirstOffset      int64
 	LastOffset       int64
 	AcknowledgeTypes []int8
 }
 
-// NewShareAcknowledgeAcknowledgementBatch returns one with Kafka's defaults, which are Go's zeros.
+// NewShareAcknowledgeAcknowledgementBatch returns a value with Kafka's defaults, which are all zero.
 func NewShareAcknowledgeAcknowledgementBatch() (m ShareAcknowledgeAcknowledgementBatch) { return m }
 
 func (m *ShareAcknowledgeAcknowledgementBatch) encode(w *Writer, _ int16) {

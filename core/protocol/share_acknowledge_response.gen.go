@@ -12,7 +12,7 @@ type ShareAcknowledgeResponse struct {
 	NodeEndpoints            []ShareAcknowledgeNodeEndpoint
 }
 
-// NewShareAcknowledgeResponse returns one with Kafka's defaults.
+// NewShareAcknowledgeResponse returns a value with Kafka's defaults.
 func NewShareAcknowledgeResponse() *ShareAcknowledgeResponse {
 	m := new(ShareAcknowledgeResponse)
 	m.Default()
@@ -96,13 +96,13 @@ func (m *ShareAcknowledgeResponse) resetForReuse() {
 	m.Responses, m.NodeEndpoints = kept0, kept1
 }
 
-// ShareAcknowledgeTopicResponse is a part of [ShareAcknowledgeResponse].
+// ShareAcknowledgeTopicResponse is nested in [ShareAcknowledgeResponse].
 type ShareAcknowledgeTopicResponse struct {
 	TopicId    UUID
 	Partitions []ShareAcknowledgePartitionData
 }
 
-// NewShareAcknowledgeTopicResponse returns one with Kafka's defaults, which are Go's zeros.
+// NewShareAcknowledgeTopicResponse returns a value with Kafka's defaults, which are all zero.
 func NewShareAcknowledgeTopicResponse() (m ShareAcknowledgeTopicResponse) { return m }
 
 func (m *ShareAcknowledgeTopicResponse) encode(w *Writer, version int16) {
@@ -138,7 +138,7 @@ func (m *ShareAcknowledgeTopicResponse) resetForReuse() {
 	m.Partitions = kept0
 }
 
-// ShareAcknowledgeNodeEndpoint is a part of [ShareAcknowledgeResponse].
+// ShareAcknowledgeNodeEndpoint is nested in [ShareAcknowledgeResponse].
 type ShareAcknowledgeNodeEndpoint struct {
 	NodeId int32
 	Host   string
@@ -146,7 +146,7 @@ type ShareAcknowledgeNodeEndpoint struct {
 	Rack   NullString // nullable
 }
 
-// NewShareAcknowledgeNodeEndpoint returns one with Kafka's defaults, which are Go's zeros.
+// NewShareAcknowledgeNodeEndpoint returns a value with Kafka's defaults, which are all zero.
 func NewShareAcknowledgeNodeEndpoint() (m ShareAcknowledgeNodeEndpoint) { return m }
 
 func (m *ShareAcknowledgeNodeEndpoint) encode(w *Writer, _ int16) {
@@ -167,7 +167,7 @@ func (m *ShareAcknowledgeNodeEndpoint) decode(r *Reader, _ int16) {
 	r.skipTags("ShareAcknowledgeNodeEndpoint")
 }
 
-// ShareAcknowledgePartitionData is a part of [ShareAcknowledgeResponse].
+// ShareAcknowledgePartitionData is nested in [ShareAcknowledgeResponse].
 type ShareAcknowledgePartitionData struct {
 	PartitionIndex int32
 	ErrorCode      Error
@@ -175,7 +175,7 @@ type ShareAcknowledgePartitionData struct {
 	CurrentLeader  ShareAcknowledgeLeaderIdAndEpoch
 }
 
-// NewShareAcknowledgePartitionData returns one with Kafka's defaults, which are Go's zeros.
+// NewShareAcknowledgePartitionData returns a value with Kafka's defaults, which are all zero.
 func NewShareAcknowledgePartitionData() (m ShareAcknowledgePartitionData) { return m }
 
 func (m *ShareAcknowledgePartitionData) encode(w *Writer, version int16) {
@@ -196,13 +196,13 @@ func (m *ShareAcknowledgePartitionData) decode(r *Reader, version int16) {
 	r.skipTags("ShareAcknowledgePartitionData")
 }
 
-// ShareAcknowledgeLeaderIdAndEpoch is a part of [ShareAcknowledgeResponse].
+// ShareAcknowledgeLeaderIdAndEpoch is nested in [ShareAcknowledgeResponse].
 type ShareAcknowledgeLeaderIdAndEpoch struct {
 	LeaderId    int32
 	LeaderEpoch int32
 }
 
-// NewShareAcknowledgeLeaderIdAndEpoch returns one with Kafka's defaults.
+// NewShareAcknowledgeLeaderIdAndEpoch returns a value with Kafka's defaults.
 func NewShareAcknowledgeLeaderIdAndEpoch() (m ShareAcknowledgeLeaderIdAndEpoch) {
 	m.Default()
 	return m

@@ -18,7 +18,7 @@ type ShareFetchRequest struct {
 	ForgottenTopicsData []ShareFetchForgottenTopic
 }
 
-// NewShareFetchRequest returns one with Kafka's defaults.
+// NewShareFetchRequest returns a value with Kafka's defaults.
 func NewShareFetchRequest() *ShareFetchRequest {
 	m := new(ShareFetchRequest)
 	m.Default()
@@ -120,13 +120,13 @@ func (m *ShareFetchRequest) resetForReuse() {
 	m.Topics, m.ForgottenTopicsData = kept0, kept1
 }
 
-// ShareFetchFetchTopic is a part of [ShareFetchRequest].
+// ShareFetchFetchTopic is nested in [ShareFetchRequest].
 type ShareFetchFetchTopic struct {
 	TopicId    UUID
 	Partitions []ShareFetchFetchPartition
 }
 
-// NewShareFetchFetchTopic returns one with Kafka's defaults, which are Go's zeros.
+// NewShareFetchFetchTopic returns a value with Kafka's defaults, which are all zero.
 func NewShareFetchFetchTopic() (m ShareFetchFetchTopic) { return m }
 
 func (m *ShareFetchFetchTopic) encode(w *Writer, version int16) {
@@ -162,13 +162,13 @@ func (m *ShareFetchFetchTopic) resetForReuse() {
 	m.Partitions = kept0
 }
 
-// ShareFetchForgottenTopic is a part of [ShareFetchRequest].
+// ShareFetchForgottenTopic is nested in [ShareFetchRequest].
 type ShareFetchForgottenTopic struct {
 	TopicId    UUID
 	Partitions []int32
 }
 
-// NewShareFetchForgottenTopic returns one with Kafka's defaults, which are Go's zeros.
+// NewShareFetchForgottenTopic returns a value with Kafka's defaults, which are all zero.
 func NewShareFetchForgottenTopic() (m ShareFetchForgottenTopic) { return m }
 
 func (m *ShareFetchForgottenTopic) encode(w *Writer, _ int16) {
@@ -201,13 +201,13 @@ func (m *ShareFetchForgottenTopic) resetForReuse() {
 	m.Partitions = kept0
 }
 
-// ShareFetchFetchPartition is a part of [ShareFetchRequest].
+// ShareFetchFetchPartition is nested in [ShareFetchRequest].
 type ShareFetchFetchPartition struct {
 	PartitionIndex         int32
 	AcknowledgementBatches []ShareFetchAcknowledgementBatch
 }
 
-// NewShareFetchFetchPartition returns one with Kafka's defaults, which are Go's zeros.
+// NewShareFetchFetchPartition returns a value with Kafka's defaults, which are all zero.
 func NewShareFetchFetchPartition() (m ShareFetchFetchPartition) { return m }
 
 func (m *ShareFetchFetchPartition) encode(w *Writer, version int16) {
@@ -243,14 +243,14 @@ func (m *ShareFetchFetchPartition) resetForReuse() {
 	m.AcknowledgementBatches = kept0
 }
 
-// ShareFetchAcknowledgementBatch is a part of [ShareFetchRequest].
+// ShareFetchAcknowledgementBatch is nested in [ShareFetchRequest].
 type ShareFetchAcknowledgementBatch struct {
 	FirstOffset      int64
 	LastOffset       int64
 	AcknowledgeTypes []int8
 }
 
-// NewShareFetchAcknowledgementBatch returns one with Kafka's defaults, which are Go's zeros.
+// NewShareFetchAcknowledgementBatch returns a value with Kafka's defaults, which are all zero.
 func NewShareFetchAcknowledgementBatch() (m ShareFetchAcknowledgementBatch) { return m }
 
 func (m *ShareFetchAcknowledgementBatch) encode(w *Writer, _ int16) {

@@ -12,7 +12,7 @@ type ShareFetchResponse struct {
 	NodeEndpoints            []ShareFetchNodeEndpoint
 }
 
-// NewShareFetchResponse returns one with Kafka's defaults.
+// NewShareFetchResponse returns a value with Kafka's defaults.
 func NewShareFetchResponse() *ShareFetchResponse {
 	m := new(ShareFetchResponse)
 	m.Default()
@@ -92,13 +92,13 @@ func (m *ShareFetchResponse) resetForReuse() {
 	m.Responses, m.NodeEndpoints = kept0, kept1
 }
 
-// ShareFetchableTopicResponse is a part of [ShareFetchResponse].
+// ShareFetchableTopicResponse is nested in [ShareFetchResponse].
 type ShareFetchableTopicResponse struct {
 	TopicId    UUID
 	Partitions []ShareFetchPartitionData
 }
 
-// NewShareFetchableTopicResponse returns one with Kafka's defaults, which are Go's zeros.
+// NewShareFetchableTopicResponse returns a value with Kafka's defaults, which are all zero.
 func NewShareFetchableTopicResponse() (m ShareFetchableTopicResponse) { return m }
 
 func (m *ShareFetchableTopicResponse) encode(w *Writer, version int16) {
@@ -134,7 +134,7 @@ func (m *ShareFetchableTopicResponse) resetForReuse() {
 	m.Partitions = kept0
 }
 
-// ShareFetchNodeEndpoint is a part of [ShareFetchResponse].
+// ShareFetchNodeEndpoint is nested in [ShareFetchResponse].
 type ShareFetchNodeEndpoint struct {
 	NodeId int32
 	Host   string
@@ -142,7 +142,7 @@ type ShareFetchNodeEndpoint struct {
 	Rack   NullString // nullable
 }
 
-// NewShareFetchNodeEndpoint returns one with Kafka's defaults, which are Go's zeros.
+// NewShareFetchNodeEndpoint returns a value with Kafka's defaults, which are all zero.
 func NewShareFetchNodeEndpoint() (m ShareFetchNodeEndpoint) { return m }
 
 func (m *ShareFetchNodeEndpoint) encode(w *Writer, _ int16) {
@@ -163,7 +163,7 @@ func (m *ShareFetchNodeEndpoint) decode(r *Reader, _ int16) {
 	r.skipTags("ShareFetchNodeEndpoint")
 }
 
-// ShareFetchPartitionData is a part of [ShareFetchResponse].
+// ShareFetchPartitionData is nested in [ShareFetchResponse].
 type ShareFetchPartitionData struct {
 	PartitionIndex          int32
 	ErrorCode               Error
@@ -175,7 +175,7 @@ type ShareFetchPartitionData struct {
 	AcquiredRecords         []AcquiredRecords
 }
 
-// NewShareFetchPartitionData returns one with Kafka's defaults, which are Go's zeros.
+// NewShareFetchPartitionData returns a value with Kafka's defaults, which are all zero.
 func NewShareFetchPartitionData() (m ShareFetchPartitionData) { return m }
 
 func (m *ShareFetchPartitionData) encode(w *Writer, version int16) {
@@ -223,13 +223,13 @@ func (m *ShareFetchPartitionData) resetForReuse() {
 	m.AcquiredRecords = kept0
 }
 
-// ShareFetchLeaderIdAndEpoch is a part of [ShareFetchResponse].
+// ShareFetchLeaderIdAndEpoch is nested in [ShareFetchResponse].
 type ShareFetchLeaderIdAndEpoch struct {
 	LeaderId    int32
 	LeaderEpoch int32
 }
 
-// NewShareFetchLeaderIdAndEpoch returns one with Kafka's defaults.
+// NewShareFetchLeaderIdAndEpoch returns a value with Kafka's defaults.
 func NewShareFetchLeaderIdAndEpoch() (m ShareFetchLeaderIdAndEpoch) {
 	m.Default()
 	return m
@@ -257,14 +257,14 @@ func (m *ShareFetchLeaderIdAndEpoch) isDefault() bool {
 	return !(m.LeaderId != 0 || m.LeaderEpoch != 0)
 }
 
-// AcquiredRecords is a part of [ShareFetchResponse].
+// AcquiredRecords is nested in [ShareFetchResponse].
 type AcquiredRecords struct {
 	FirstOffset   int64
 	LastOffset    int64
 	DeliveryCount int16
 }
 
-// NewAcquiredRecords returns one with Kafka's defaults, which are Go's zeros.
+// NewAcquiredRecords returns a value with Kafka's defaults, which are all zero.
 func NewAcquiredRecords() (m AcquiredRecords) { return m }
 
 func (m *AcquiredRecords) encode(w *Writer, _ int16) {

@@ -2,13 +2,13 @@
 
 package protocol
 
-// ShareGroupCurrentMemberAssignmentKey is the key of __consumer_offsets's records of type 14, version 0 to 0.
+// ShareGroupCurrentMemberAssignmentKey is the key of __consumer_offsets's records of type 14, versions 0 to 0.
 type ShareGroupCurrentMemberAssignmentKey struct {
 	GroupId  string
 	MemberId string
 }
 
-// NewShareGroupCurrentMemberAssignmentKey returns one with Kafka's defaults.
+// NewShareGroupCurrentMemberAssignmentKey returns a value with Kafka's defaults.
 func NewShareGroupCurrentMemberAssignmentKey() *ShareGroupCurrentMemberAssignmentKey {
 	m := new(ShareGroupCurrentMemberAssignmentKey)
 	m.Default()

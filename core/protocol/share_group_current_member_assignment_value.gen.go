@@ -10,7 +10,7 @@ type ShareGroupCurrentMemberAssignmentValue struct {
 	AssignedPartitions  []ShareGroupCurrentMemberAssignmentTopicPartitions
 }
 
-// NewShareGroupCurrentMemberAssignmentValue returns one with Kafka's defaults.
+// NewShareGroupCurrentMemberAssignmentValue returns a value with Kafka's defaults.
 func NewShareGroupCurrentMemberAssignmentValue() *ShareGroupCurrentMemberAssignmentValue {
 	m := new(ShareGroupCurrentMemberAssignmentValue)
 	m.Default()
@@ -55,13 +55,13 @@ func (m *ShareGroupCurrentMemberAssignmentValue) code(c *coder, version int16) {
 	c.noTags("ShareGroupCurrentMemberAssignmentValue")
 }
 
-// ShareGroupCurrentMemberAssignmentTopicPartitions is a part of [ShareGroupCurrentMemberAssignmentValue].
+// ShareGroupCurrentMemberAssignmentTopicPartitions is nested in [ShareGroupCurrentMemberAssignmentValue].
 type ShareGroupCurrentMemberAssignmentTopicPartitions struct {
 	TopicId    UUID
 	Partitions []int32
 }
 
-// NewShareGroupCurrentMemberAssignmentTopicPartitions returns one with Kafka's defaults, which are Go's zeros.
+// NewShareGroupCurrentMemberAssignmentTopicPartitions returns a value with Kafka's defaults, which are all zero.
 func NewShareGroupCurrentMemberAssignmentTopicPartitions() (m ShareGroupCurrentMemberAssignmentTopicPartitions) {
 	return m
 }

@@ -8,7 +8,7 @@ type ShareGroupDescribeRequest struct {
 	IncludeAuthorizedOperations bool
 }
 
-// NewShareGroupDescribeRequest returns one with Kafka's defaults.
+// NewShareGroupDescribeRequest returns a value with Kafka's defaults.
 func NewShareGroupDescribeRequest() *ShareGroupDescribeRequest {
 	m := new(ShareGroupDescribeRequest)
 	m.Default()

@@ -8,7 +8,7 @@ type ShareGroupDescribeResponse struct {
 	Groups         []ShareGroupDescribeDescribedGroup
 }
 
-// NewShareGroupDescribeResponse returns one with Kafka's defaults.
+// NewShareGroupDescribeResponse returns a value with Kafka's defaults.
 func NewShareGroupDescribeResponse() *ShareGroupDescribeResponse {
 	m := new(ShareGroupDescribeResponse)
 	m.Default()
@@ -57,7 +57,7 @@ func (m *ShareGroupDescribeResponse) code(c *coder, version int16) {
 	c.noTags("ShareGroupDescribeResponse")
 }
 
-// ShareGroupDescribeDescribedGroup is a part of [ShareGroupDescribeResponse].
+// ShareGroupDescribeDescribedGroup is nested in [ShareGroupDescribeResponse].
 type ShareGroupDescribeDescribedGroup struct {
 	ErrorCode            Error
 	ErrorMessage         NullString // nullable
@@ -70,7 +70,7 @@ type ShareGroupDescribeDescribedGroup struct {
 	AuthorizedOperations int32
 }
 
-// NewShareGroupDescribeDescribedGroup returns one with Kafka's defaults.
+// NewShareGroupDescribeDescribedGroup returns a value with Kafka's defaults.
 func NewShareGroupDescribeDescribedGroup() (m ShareGroupDescribeDescribedGroup) {
 	m.Default()
 	return m
@@ -103,7 +103,7 @@ func (m *ShareGroupDescribeDescribedGroup) code(c *coder, version int16) {
 	c.noTags("ShareGroupDescribeDescribedGroup")
 }
 
-// ShareGroupDescribeMember is a part of [ShareGroupDescribeResponse].
+// ShareGroupDescribeMember is nested in [ShareGroupDescribeResponse].
 type ShareGroupDescribeMember struct {
 	MemberId             string
 	RackId               NullString // nullable
@@ -114,7 +114,7 @@ type ShareGroupDescribeMember struct {
 	Assignment           ShareGroupDescribeAssignment
 }
 
-// NewShareGroupDescribeMember returns one with Kafka's defaults, which are Go's zeros.
+// NewShareGroupDescribeMember returns a value with Kafka's defaults, which are all zero.
 func NewShareGroupDescribeMember() (m ShareGroupDescribeMember) { return m }
 
 func (m *ShareGroupDescribeMember) code(c *coder, version int16) {
@@ -133,12 +133,12 @@ func (m *ShareGroupDescribeMember) code(c *coder, version int16) {
 	c.noTags("ShareGroupDescribeMember")
 }
 
-// ShareGroupDescribeAssignment is a part of [ShareGroupDescribeResponse].
+// ShareGroupDescribeAssignment is nested in [ShareGroupDescribeResponse].
 type ShareGroupDescribeAssignment struct {
 	TopicPartitions []ShareGroupDescribeTopicPartitions
 }
 
-// NewShareGroupDescribeAssignment returns one with Kafka's defaults, which are Go's zeros.
+// NewShareGroupDescribeAssignment returns a value with Kafka's defaults, which are all zero.
 func NewShareGroupDescribeAssignment() (m ShareGroupDescribeAssignment) { return m }
 
 func (m *ShareGroupDescribeAssignment) code(c *coder, version int16) {
@@ -157,14 +157,14 @@ func (m *ShareGroupDescribeAssignment) isDefault() bool {
 	return !(len(m.TopicPartitions) > 0)
 }
 
-// ShareGroupDescribeTopicPartitions is a part of [ShareGroupDescribeResponse].
+// ShareGroupDescribeTopicPartitions is nested in [ShareGroupDescribeResponse].
 type ShareGroupDescribeTopicPartitions struct {
 	TopicId    UUID
 	TopicName  string
 	Partitions []int32
 }
 
-// NewShareGroupDescribeTopicPartitions returns one with Kafka's defaults, which are Go's zeros.
+// NewShareGroupDescribeTopicPartitions returns a value with Kafka's defaults, which are all zero.
 func NewShareGroupDescribeTopicPartitions() (m ShareGroupDescribeTopicPartitions) { return m }
 
 func (m *ShareGroupDescribeTopicPartitions) code(c *coder, _ int16) {

@@ -11,7 +11,7 @@ type ShareGroupHeartbeatRequest struct {
 	SubscribedTopicNames []string   // nullable
 }
 
-// NewShareGroupHeartbeatRequest returns one with Kafka's defaults.
+// NewShareGroupHeartbeatRequest returns a value with Kafka's defaults.
 func NewShareGroupHeartbeatRequest() *ShareGroupHeartbeatRequest {
 	m := new(ShareGroupHeartbeatRequest)
 	m.Default()

@@ -13,7 +13,7 @@ type ShareGroupHeartbeatResponse struct {
 	Assignment          *ShareGroupHeartbeatAssignment // nullable
 }
 
-// NewShareGroupHeartbeatResponse returns one with Kafka's defaults.
+// NewShareGroupHeartbeatResponse returns a value with Kafka's defaults.
 func NewShareGroupHeartbeatResponse() *ShareGroupHeartbeatResponse {
 	m := new(ShareGroupHeartbeatResponse)
 	m.Default()
@@ -62,12 +62,12 @@ func (m *ShareGroupHeartbeatResponse) code(c *coder, version int16) {
 	c.noTags("ShareGroupHeartbeatResponse")
 }
 
-// ShareGroupHeartbeatAssignment is a part of [ShareGroupHeartbeatResponse].
+// ShareGroupHeartbeatAssignment is nested in [ShareGroupHeartbeatResponse].
 type ShareGroupHeartbeatAssignment struct {
 	TopicPartitions []ShareGroupHeartbeatTopicPartitions
 }
 
-// NewShareGroupHeartbeatAssignment returns one with Kafka's defaults, which are Go's zeros.
+// NewShareGroupHeartbeatAssignment returns a value with Kafka's defaults, which are all zero.
 func NewShareGroupHeartbeatAssignment() (m ShareGroupHeartbeatAssignment) { return m }
 
 func (m *ShareGroupHeartbeatAssignment) code(c *coder, version int16) {
@@ -82,13 +82,13 @@ func (m *ShareGroupHeartbeatAssignment) code(c *coder, version int16) {
 	c.noTags("ShareGroupHeartbeatAssignment")
 }
 
-// ShareGroupHeartbeatTopicPartitions is a part of [ShareGroupHeartbeatResponse].
+// ShareGroupHeartbeatTopicPartitions is nested in [ShareGroupHeartbeatResponse].
 type ShareGroupHeartbeatTopicPartitions struct {
 	TopicId    UUID
 	Partitions []int32
 }
 
-// NewShareGroupHeartbeatTopicPartitions returns one with Kafka's defaults, which are Go's zeros.
+// NewShareGroupHeartbeatTopicPartitions returns a value with Kafka's defaults, which are all zero.
 func NewShareGroupHeartbeatTopicPartitions() (m ShareGroupHeartbeatTopicPartitions) { return m }
 
 func (m *ShareGroupHeartbeatTopicPartitions) code(c *coder, _ int16) {

@@ -2,13 +2,13 @@
 
 package protocol
 
-// ShareGroupMemberMetadataKey is the key of __consumer_offsets's records of type 10, version 0 to 0.
+// ShareGroupMemberMetadataKey is the key of __consumer_offsets's records of type 10, versions 0 to 0.
 type ShareGroupMemberMetadataKey struct {
 	GroupId  string
 	MemberId string
 }
 
-// NewShareGroupMemberMetadataKey returns one with Kafka's defaults.
+// NewShareGroupMemberMetadataKey returns a value with Kafka's defaults.
 func NewShareGroupMemberMetadataKey() *ShareGroupMemberMetadataKey {
 	m := new(ShareGroupMemberMetadataKey)
 	m.Default()

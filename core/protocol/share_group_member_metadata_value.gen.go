@@ -10,7 +10,7 @@ type ShareGroupMemberMetadataValue struct {
 	SubscribedTopicNames []string
 }
 
-// NewShareGroupMemberMetadataValue returns one with Kafka's defaults.
+// NewShareGroupMemberMetadataValue returns a value with Kafka's defaults.
 func NewShareGroupMemberMetadataValue() *ShareGroupMemberMetadataValue {
 	m := new(ShareGroupMemberMetadataValue)
 	m.Default()

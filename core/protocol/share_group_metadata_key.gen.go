@@ -2,12 +2,12 @@
 
 package protocol
 
-// ShareGroupMetadataKey is the key of __consumer_offsets's records of type 11, version 0 to 0.
+// ShareGroupMetadataKey is the key of __consumer_offsets's records of type 11, versions 0 to 0.
 type ShareGroupMetadataKey struct {
 	GroupId string
 }
 
-// NewShareGroupMetadataKey returns one with Kafka's defaults.
+// NewShareGroupMetadataKey returns a value with Kafka's defaults.
 func NewShareGroupMetadataKey() *ShareGroupMetadataKey {
 	m := new(ShareGroupMetadataKey)
 	m.Default()

@@ -8,7 +8,7 @@ type ShareGroupMetadataValue struct {
 	MetadataHash int64
 }
 
-// NewShareGroupMetadataValue returns one with Kafka's defaults.
+// NewShareGroupMetadataValue returns a value with Kafka's defaults.
 func NewShareGroupMetadataValue() *ShareGroupMetadataValue {
 	m := new(ShareGroupMetadataValue)
 	m.Default()

@@ -2,12 +2,12 @@
 
 package protocol
 
-// ShareGroupStatePartitionMetadataKey is the key of __consumer_offsets's records of type 15, version 0 to 0.
+// ShareGroupStatePartitionMetadataKey is the key of __consumer_offsets's records of type 15, versions 0 to 0.
 type ShareGroupStatePartitionMetadataKey struct {
 	GroupId string
 }
 
-// NewShareGroupStatePartitionMetadataKey returns one with Kafka's defaults.
+// NewShareGroupStatePartitionMetadataKey returns a value with Kafka's defaults.
 func NewShareGroupStatePartitionMetadataKey() *ShareGroupStatePartitionMetadataKey {
 	m := new(ShareGroupStatePartitionMetadataKey)
 	m.Default()

@@ -9,7 +9,7 @@ type ShareGroupStatePartitionMetadataValue struct {
 	DeletingTopics     []ShareGroupStatePartitionMetadataTopicInfo
 }
 
-// NewShareGroupStatePartitionMetadataValue returns one with Kafka's defaults.
+// NewShareGroupStatePartitionMetadataValue returns a value with Kafka's defaults.
 func NewShareGroupStatePartitionMetadataValue() *ShareGroupStatePartitionMetadataValue {
 	m := new(ShareGroupStatePartitionMetadataValue)
 	m.Default()
@@ -67,14 +67,14 @@ func (m *ShareGroupStatePartitionMetadataValue) code(c *coder, version int16) {
 	c.noTags("ShareGroupStatePartitionMetadataValue")
 }
 
-// TopicPartitionsInfo is a part of [ShareGroupStatePartitionMetadataValue].
+// TopicPartitionsInfo is nested in [ShareGroupStatePartitionMetadataValue].
 type TopicPartitionsInfo struct {
 	TopicId    UUID
 	TopicName  string
 	Partitions []int32
 }
 
-// NewTopicPartitionsInfo returns one with Kafka's defaults, which are Go's zeros.
+// NewTopicPartitionsInfo returns a value with Kafka's defaults, which are all zero.
 func NewTopicPartitionsInfo() (m TopicPartitionsInfo) { return m }
 
 func (m *TopicPartitionsInfo) code(c *coder, _ int16) {
@@ -89,13 +89,13 @@ func (m *TopicPartitionsInfo) code(c *coder, _ int16) {
 	c.noTags("TopicPartitionsInfo")
 }
 
-// ShareGroupStatePartitionMetadataTopicInfo is a part of [ShareGroupStatePartitionMetadataValue].
+// ShareGroupStatePartitionMetadataTopicInfo is nested in [ShareGroupStatePartitionMetadataValue].
 type ShareGroupStatePartitionMetadataTopicInfo struct {
 	TopicId   UUID
 	TopicName string
 }
 
-// NewShareGroupStatePartitionMetadataTopicInfo returns one with Kafka's defaults, which are Go's zeros.
+// NewShareGroupStatePartitionMetadataTopicInfo returns a value with Kafka's defaults, which are all zero.
 func NewShareGroupStatePartitionMetadataTopicInfo() (m ShareGroupStatePartitionMetadataTopicInfo) {
 	return m
 }

@@ -2,13 +2,13 @@
 
 package protocol
 
-// ShareGroupTargetAssignmentMemberKey is the key of __consumer_offsets's records of type 13, version 0 to 0.
+// ShareGroupTargetAssignmentMemberKey is the key of __consumer_offsets's records of type 13, versions 0 to 0.
 type ShareGroupTargetAssignmentMemberKey struct {
 	GroupId  string
 	MemberId string
 }
 
-// NewShareGroupTargetAssignmentMemberKey returns one with Kafka's defaults.
+// NewShareGroupTargetAssignmentMemberKey returns a value with Kafka's defaults.
 func NewShareGroupTargetAssignmentMemberKey() *ShareGroupTargetAssignmentMemberKey {
 	m := new(ShareGroupTargetAssignmentMemberKey)
 	m.Default()

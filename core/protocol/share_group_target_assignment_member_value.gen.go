@@ -7,7 +7,7 @@ type ShareGroupTargetAssignmentMemberValue struct {
 	TopicPartitions []ShareGroupTargetAssignmentMemberTopicPartition
 }
 
-// NewShareGroupTargetAssignmentMemberValue returns one with Kafka's defaults.
+// NewShareGroupTargetAssignmentMemberValue returns a value with Kafka's defaults.
 func NewShareGroupTargetAssignmentMemberValue() *ShareGroupTargetAssignmentMemberValue {
 	m := new(ShareGroupTargetAssignmentMemberValue)
 	m.Default()
@@ -49,13 +49,13 @@ func (m *ShareGroupTargetAssignmentMemberValue) code(c *coder, version int16) {
 	c.noTags("ShareGroupTargetAssignmentMemberValue")
 }
 
-// ShareGroupTargetAssignmentMemberTopicPartition is a part of [ShareGroupTargetAssignmentMemberValue].
+// ShareGroupTargetAssignmentMemberTopicPartition is nested in [ShareGroupTargetAssignmentMemberValue].
 type ShareGroupTargetAssignmentMemberTopicPartition struct {
 	TopicId    UUID
 	Partitions []int32
 }
 
-// NewShareGroupTargetAssignmentMemberTopicPartition returns one with Kafka's defaults, which are Go's zeros.
+// NewShareGroupTargetAssignmentMemberTopicPartition returns a value with Kafka's defaults, which are all zero.
 func NewShareGroupTargetAssignmentMemberTopicPartition() (m ShareGroupTargetAssignmentMemberTopicPartition) {
 	return m
 }

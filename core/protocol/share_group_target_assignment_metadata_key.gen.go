@@ -2,12 +2,12 @@
 
 package protocol
 
-// ShareGroupTargetAssignmentMetadataKey is the key of __consumer_offsets's records of type 12, version 0 to 0.
+// ShareGroupTargetAssignmentMetadataKey is the key of __consumer_offsets's records of type 12, versions 0 to 0.
 type ShareGroupTargetAssignmentMetadataKey struct {
 	GroupId string
 }
 
-// NewShareGroupTargetAssignmentMetadataKey returns one with Kafka's defaults.
+// NewShareGroupTargetAssignmentMetadataKey returns a value with Kafka's defaults.
 func NewShareGroupTargetAssignmentMetadataKey() *ShareGroupTargetAssignmentMetadataKey {
 	m := new(ShareGroupTargetAssignmentMetadataKey)
 	m.Default()

@@ -8,7 +8,7 @@ type ShareGroupTargetAssignmentMetadataValue struct {
 	AssignmentTimestamp int64 // tag 0
 }
 
-// NewShareGroupTargetAssignmentMetadataValue returns one with Kafka's defaults.
+// NewShareGroupTargetAssignmentMetadataValue returns a value with Kafka's defaults.
 func NewShareGroupTargetAssignmentMetadataValue() *ShareGroupTargetAssignmentMetadataValue {
 	m := new(ShareGroupTargetAssignmentMetadataValue)
 	m.Default()

@@ -2,14 +2,14 @@
 
 package protocol
 
-// ShareSnapshotKey is the key of __share_group_state's records of type 0, version 0 to 0.
+// ShareSnapshotKey is the key of __share_group_state's records of type 0, versions 0 to 0.
 type ShareSnapshotKey struct {
 	GroupId   string
 	TopicId   UUID
 	Partition int32
 }
 
-// NewShareSnapshotKey returns one with Kafka's defaults.
+// NewShareSnapshotKey returns a value with Kafka's defaults.
 func NewShareSnapshotKey() *ShareSnapshotKey {
 	m := new(ShareSnapshotKey)
 	m.Default()

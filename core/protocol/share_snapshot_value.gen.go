@@ -14,7 +14,7 @@ type ShareSnapshotValue struct {
 	StateBatches          []ShareSnapshotStateBatch
 }
 
-// NewShareSnapshotValue returns one with Kafka's defaults.
+// NewShareSnapshotValue returns a value with Kafka's defaults.
 func NewShareSnapshotValue() *ShareSnapshotValue {
 	m := new(ShareSnapshotValue)
 	m.Default()
@@ -77,7 +77,7 @@ func (m *ShareSnapshotValue) code(c *coder, version int16) {
 	}
 }
 
-// ShareSnapshotStateBatch is a part of [ShareSnapshotValue].
+// ShareSnapshotStateBatch is nested in [ShareSnapshotValue].
 type ShareSnapshotStateBatch struct {
 	FirstOffset   int64
 	LastOffset    int64
@@ -85,7 +85,7 @@ type ShareSnapshotStateBatch struct {
 	DeliveryCount int16
 }
 
-// NewShareSnapshotStateBatch returns one with Kafka's defaults, which are Go's zeros.
+// NewShareSnapshotStateBatch returns a value with Kafka's defaults, which are all zero.
 func NewShareSnapshotStateBatch() (m ShareSnapshotStateBatch) { return m }
 
 func (m *ShareSnapshotStateBatch) code(c *coder, _ int16) {

@@ -2,14 +2,14 @@
 
 package protocol
 
-// ShareUpdateKey is the key of __share_group_state's records of type 1, version 0 to 0.
+// ShareUpdateKey is the key of __share_group_state's records of type 1, versions 0 to 0.
 type ShareUpdateKey struct {
 	GroupId   string
 	TopicId   UUID
 	Partition int32
 }
 
-// NewShareUpdateKey returns one with Kafka's defaults.
+// NewShareUpdateKey returns a value with Kafka's defaults.
 func NewShareUpdateKey() *ShareUpdateKey {
 	m := new(ShareUpdateKey)
 	m.Default()

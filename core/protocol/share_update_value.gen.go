@@ -11,7 +11,7 @@ type ShareUpdateValue struct {
 	StateBatches          []ShareUpdateStateBatch
 }
 
-// NewShareUpdateValue returns one with Kafka's defaults.
+// NewShareUpdateValue returns a value with Kafka's defaults.
 func NewShareUpdateValue() *ShareUpdateValue {
 	m := new(ShareUpdateValue)
 	m.Default()
@@ -71,7 +71,7 @@ func (m *ShareUpdateValue) code(c *coder, version int16) {
 	}
 }
 
-// ShareUpdateStateBatch is a part of [ShareUpdateValue].
+// ShareUpdateStateBatch is nested in [ShareUpdateValue].
 type ShareUpdateStateBatch struct {
 	FirstOffset   int64
 	LastOffset    int64
@@ -79,7 +79,7 @@ type ShareUpdateStateBatch struct {
 	DeliveryCount int16
 }
 
-// NewShareUpdateStateBatch returns one with Kafka's defaults, which are Go's zeros.
+// NewShareUpdateStateBatch returns a value with Kafka's defaults, which are all zero.
 func NewShareUpdateStateBatch() (m ShareUpdateStateBatch) { return m }
 
 func (m *ShareUpdateStateBatch) code(c *coder, _ int16) {

@@ -7,7 +7,7 @@ type SnapshotFooterRecord struct {
 	Version int16
 }
 
-// NewSnapshotFooterRecord returns one with Kafka's defaults.
+// NewSnapshotFooterRecord returns a value with Kafka's defaults.
 func NewSnapshotFooterRecord() *SnapshotFooterRecord {
 	m := new(SnapshotFooterRecord)
 	m.Default()

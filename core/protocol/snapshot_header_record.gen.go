@@ -8,7 +8,7 @@ type SnapshotHeaderRecord struct {
 	LastContainedLogTimestamp int64
 }
 
-// NewSnapshotHeaderRecord returns one with Kafka's defaults.
+// NewSnapshotHeaderRecord returns a value with Kafka's defaults.
 func NewSnapshotHeaderRecord() *SnapshotHeaderRecord {
 	m := new(SnapshotHeaderRecord)
 	m.Default()

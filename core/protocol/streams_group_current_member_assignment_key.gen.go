@@ -2,13 +2,13 @@
 
 package protocol
 
-// StreamsGroupCurrentMemberAssignmentKey is the key of __consumer_offsets's records of type 22, version 0 to 0.
+// StreamsGroupCurrentMemberAssignmentKey is the key of __consumer_offsets's records of type 22, versions 0 to 0.
 type StreamsGroupCurrentMemberAssignmentKey struct {
 	GroupId  string
 	MemberId string
 }
 
-// NewStreamsGroupCurrentMemberAssignmentKey returns one with Kafka's defaults.
+// NewStreamsGroupCurrentMemberAssignmentKey returns a value with Kafka's defaults.
 func NewStreamsGroupCurrentMemberAssignmentKey() *StreamsGroupCurrentMemberAssignmentKey {
 	m := new(StreamsGroupCurrentMemberAssignmentKey)
 	m.Default()

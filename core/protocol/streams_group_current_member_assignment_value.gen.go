@@ -15,7 +15,7 @@ type StreamsGroupCurrentMemberAssignmentValue struct {
 	WarmupTasksPendingRevocation  []StreamsGroupCurrentMemberAssignmentTaskIds
 }
 
-// NewStreamsGroupCurrentMemberAssignmentValue returns one with Kafka's defaults.
+// NewStreamsGroupCurrentMemberAssignmentValue returns a value with Kafka's defaults.
 func NewStreamsGroupCurrentMemberAssignmentValue() *StreamsGroupCurrentMemberAssignmentValue {
 	m := new(StreamsGroupCurrentMemberAssignmentValue)
 	m.Default()
@@ -118,14 +118,14 @@ func (m *StreamsGroupCurrentMemberAssignmentValue) code(c *coder, version int16)
 	c.noTags("StreamsGroupCurrentMemberAssignmentValue")
 }
 
-// StreamsGroupCurrentMemberAssignmentTaskIds is a part of [StreamsGroupCurrentMemberAssignmentValue].
+// StreamsGroupCurrentMemberAssignmentTaskIds is nested in [StreamsGroupCurrentMemberAssignmentValue].
 type StreamsGroupCurrentMemberAssignmentTaskIds struct {
 	SubtopologyId    string
 	Partitions       []int32
 	AssignmentEpochs []int32 // nullable, tag 0
 }
 
-// NewStreamsGroupCurrentMemberAssignmentTaskIds returns one with Kafka's defaults.
+// NewStreamsGroupCurrentMemberAssignmentTaskIds returns a value with Kafka's defaults.
 func NewStreamsGroupCurrentMemberAssignmentTaskIds() (m StreamsGroupCurrentMemberAssignmentTaskIds) {
 	m.Default()
 	return m

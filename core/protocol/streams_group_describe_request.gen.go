@@ -8,7 +8,7 @@ type StreamsGroupDescribeRequest struct {
 	IncludeAuthorizedOperations bool
 }
 
-// NewStreamsGroupDescribeRequest returns one with Kafka's defaults.
+// NewStreamsGroupDescribeRequest returns a value with Kafka's defaults.
 func NewStreamsGroupDescribeRequest() *StreamsGroupDescribeRequest {
 	m := new(StreamsGroupDescribeRequest)
 	m.Default()

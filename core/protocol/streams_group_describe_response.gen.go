@@ -8,7 +8,7 @@ type StreamsGroupDescribeResponse struct {
 	Groups         []StreamsGroupDescribeDescribedGroup
 }
 
-// NewStreamsGroupDescribeResponse returns one with Kafka's defaults.
+// NewStreamsGroupDescribeResponse returns a value with Kafka's defaults.
 func NewStreamsGroupDescribeResponse() *StreamsGroupDescribeResponse {
 	m := new(StreamsGroupDescribeResponse)
 	m.Default()
@@ -57,7 +57,7 @@ func (m *StreamsGroupDescribeResponse) code(c *coder, version int16) {
 	c.noTags("StreamsGroupDescribeResponse")
 }
 
-// StreamsGroupDescribeDescribedGroup is a part of [StreamsGroupDescribeResponse].
+// StreamsGroupDescribeDescribedGroup is nested in [StreamsGroupDescribeResponse].
 type StreamsGroupDescribeDescribedGroup struct {
 	ErrorCode            Error
 	ErrorMessage         NullString // nullable
@@ -70,7 +70,7 @@ type StreamsGroupDescribeDescribedGroup struct {
 	AuthorizedOperations int32
 }
 
-// NewStreamsGroupDescribeDescribedGroup returns one with Kafka's defaults.
+// NewStreamsGroupDescribeDescribedGroup returns a value with Kafka's defaults.
 func NewStreamsGroupDescribeDescribedGroup() (m StreamsGroupDescribeDescribedGroup) {
 	m.Default()
 	return m
@@ -108,13 +108,13 @@ func (m *StreamsGroupDescribeDescribedGroup) code(c *coder, version int16) {
 	c.noTags("StreamsGroupDescribeDescribedGroup")
 }
 
-// StreamsGroupDescribeTopology is a part of [StreamsGroupDescribeResponse].
+// StreamsGroupDescribeTopology is nested in [StreamsGroupDescribeResponse].
 type StreamsGroupDescribeTopology struct {
 	Epoch         int32
 	Subtopologies []StreamsGroupDescribeSubtopology // nullable
 }
 
-// NewStreamsGroupDescribeTopology returns one with Kafka's defaults, which are Go's zeros.
+// NewStreamsGroupDescribeTopology returns a value with Kafka's defaults, which are all zero.
 func NewStreamsGroupDescribeTopology() (m StreamsGroupDescribeTopology) { return m }
 
 func (m *StreamsGroupDescribeTopology) code(c *coder, version int16) {
@@ -130,7 +130,7 @@ func (m *StreamsGroupDescribeTopology) code(c *coder, version int16) {
 	c.noTags("StreamsGroupDescribeTopology")
 }
 
-// StreamsGroupDescribeMember is a part of [StreamsGroupDescribeResponse].
+// StreamsGroupDescribeMember is nested in [StreamsGroupDescribeResponse].
 type StreamsGroupDescribeMember struct {
 	MemberId         string
 	MemberEpoch      int32
@@ -149,7 +149,7 @@ type StreamsGroupDescribeMember struct {
 	IsClassic        bool
 }
 
-// NewStreamsGroupDescribeMember returns one with Kafka's defaults, which are Go's zeros.
+// NewStreamsGroupDescribeMember returns a value with Kafka's defaults, which are all zero.
 func NewStreamsGroupDescribeMember() (m StreamsGroupDescribeMember) { return m }
 
 func (m *StreamsGroupDescribeMember) code(c *coder, version int16) {
@@ -197,7 +197,7 @@ func (m *StreamsGroupDescribeMember) code(c *coder, version int16) {
 	c.noTags("StreamsGroupDescribeMember")
 }
 
-// StreamsGroupDescribeSubtopology is a part of [StreamsGroupDescribeResponse].
+// StreamsGroupDescribeSubtopology is nested in [StreamsGroupDescribeResponse].
 type StreamsGroupDescribeSubtopology struct {
 	SubtopologyId           string
 	SourceTopics            []string
@@ -206,7 +206,7 @@ type StreamsGroupDescribeSubtopology struct {
 	RepartitionSourceTopics []StreamsGroupDescribeTopicInfo
 }
 
-// NewStreamsGroupDescribeSubtopology returns one with Kafka's defaults, which are Go's zeros.
+// NewStreamsGroupDescribeSubtopology returns a value with Kafka's defaults, which are all zero.
 func NewStreamsGroupDescribeSubtopology() (m StreamsGroupDescribeSubtopology) { return m }
 
 func (m *StreamsGroupDescribeSubtopology) code(c *coder, version int16) {
@@ -242,13 +242,13 @@ func (m *StreamsGroupDescribeSubtopology) code(c *coder, version int16) {
 	c.noTags("StreamsGroupDescribeSubtopology")
 }
 
-// StreamsGroupDescribeEndpoint is a part of [StreamsGroupDescribeResponse].
+// StreamsGroupDescribeEndpoint is nested in [StreamsGroupDescribeResponse].
 type StreamsGroupDescribeEndpoint struct {
 	Host string
 	Port uint16
 }
 
-// NewStreamsGroupDescribeEndpoint returns one with Kafka's defaults, which are Go's zeros.
+// NewStreamsGroupDescribeEndpoint returns a value with Kafka's defaults, which are all zero.
 func NewStreamsGroupDescribeEndpoint() (m StreamsGroupDescribeEndpoint) { return m }
 
 func (m *StreamsGroupDescribeEndpoint) code(c *coder, _ int16) {
@@ -257,13 +257,13 @@ func (m *StreamsGroupDescribeEndpoint) code(c *coder, _ int16) {
 	c.noTags("StreamsGroupDescribeEndpoint")
 }
 
-// StreamsGroupDescribeKeyValue is a part of [StreamsGroupDescribeResponse].
+// StreamsGroupDescribeKeyValue is nested in [StreamsGroupDescribeResponse].
 type StreamsGroupDescribeKeyValue struct {
 	Key   string
 	Value string
 }
 
-// NewStreamsGroupDescribeKeyValue returns one with Kafka's defaults, which are Go's zeros.
+// NewStreamsGroupDescribeKeyValue returns a value with Kafka's defaults, which are all zero.
 func NewStreamsGroupDescribeKeyValue() (m StreamsGroupDescribeKeyValue) { return m }
 
 func (m *StreamsGroupDescribeKeyValue) code(c *coder, _ int16) {
@@ -272,14 +272,14 @@ func (m *StreamsGroupDescribeKeyValue) code(c *coder, _ int16) {
 	c.noTags("StreamsGroupDescribeKeyValue")
 }
 
-// StreamsGroupDescribeTaskOffset is a part of [StreamsGroupDescribeResponse].
+// StreamsGroupDescribeTaskOffset is nested in [StreamsGroupDescribeResponse].
 type StreamsGroupDescribeTaskOffset struct {
 	SubtopologyId string
 	Partition     int32
 	Offset        int64
 }
 
-// NewStreamsGroupDescribeTaskOffset returns one with Kafka's defaults, which are Go's zeros.
+// NewStreamsGroupDescribeTaskOffset returns a value with Kafka's defaults, which are all zero.
 func NewStreamsGroupDescribeTaskOffset() (m StreamsGroupDescribeTaskOffset) { return m }
 
 func (m *StreamsGroupDescribeTaskOffset) code(c *coder, _ int16) {
@@ -289,14 +289,14 @@ func (m *StreamsGroupDescribeTaskOffset) code(c *coder, _ int16) {
 	c.noTags("StreamsGroupDescribeTaskOffset")
 }
 
-// StreamsGroupDescribeAssignment is a part of [StreamsGroupDescribeResponse].
+// StreamsGroupDescribeAssignment is nested in [StreamsGroupDescribeResponse].
 type StreamsGroupDescribeAssignment struct {
 	ActiveTasks  []StreamsGroupDescribeTaskIds
 	StandbyTasks []StreamsGroupDescribeTaskIds
 	WarmupTasks  []StreamsGroupDescribeTaskIds
 }
 
-// NewStreamsGroupDescribeAssignment returns one with Kafka's defaults, which are Go's zeros.
+// NewStreamsGroupDescribeAssignment returns a value with Kafka's defaults, which are all zero.
 func NewStreamsGroupDescribeAssignment() (m StreamsGroupDescribeAssignment) { return m }
 
 func (m *StreamsGroupDescribeAssignment) code(c *coder, version int16) {
@@ -331,7 +331,7 @@ func (m *StreamsGroupDescribeAssignment) isDefault() bool {
 	return !(len(m.ActiveTasks) > 0 || len(m.StandbyTasks) > 0 || len(m.WarmupTasks) > 0)
 }
 
-// StreamsGroupDescribeTopicInfo is a part of [StreamsGroupDescribeResponse].
+// StreamsGroupDescribeTopicInfo is nested in [StreamsGroupDescribeResponse].
 type StreamsGroupDescribeTopicInfo struct {
 	Name              string
 	Partitions        int32
@@ -339,7 +339,7 @@ type StreamsGroupDescribeTopicInfo struct {
 	TopicConfigs      []StreamsGroupDescribeKeyValue
 }
 
-// NewStreamsGroupDescribeTopicInfo returns one with Kafka's defaults, which are Go's zeros.
+// NewStreamsGroupDescribeTopicInfo returns a value with Kafka's defaults, which are all zero.
 func NewStreamsGroupDescribeTopicInfo() (m StreamsGroupDescribeTopicInfo) { return m }
 
 func (m *StreamsGroupDescribeTopicInfo) code(c *coder, version int16) {
@@ -357,13 +357,13 @@ func (m *StreamsGroupDescribeTopicInfo) code(c *coder, version int16) {
 	c.noTags("StreamsGroupDescribeTopicInfo")
 }
 
-// StreamsGroupDescribeTaskIds is a part of [StreamsGroupDescribeResponse].
+// StreamsGroupDescribeTaskIds is nested in [StreamsGroupDescribeResponse].
 type StreamsGroupDescribeTaskIds struct {
 	SubtopologyId string
 	Partitions    []int32
 }
 
-// NewStreamsGroupDescribeTaskIds returns one with Kafka's defaults, which are Go's zeros.
+// NewStreamsGroupDescribeTaskIds returns a value with Kafka's defaults, which are all zero.
 func NewStreamsGroupDescribeTaskIds() (m StreamsGroupDescribeTaskIds) { return m }
 
 func (m *StreamsGroupDescribeTaskIds) code(c *coder, _ int16) {

@@ -23,7 +23,7 @@ type StreamsGroupHeartbeatRequest struct {
 	ShutdownApplication      bool
 }
 
-// NewStreamsGroupHeartbeatRequest returns one with Kafka's defaults.
+// NewStreamsGroupHeartbeatRequest returns a value with Kafka's defaults.
 func NewStreamsGroupHeartbeatRequest() *StreamsGroupHeartbeatRequest {
 	m := new(StreamsGroupHeartbeatRequest)
 	m.Default()
@@ -128,13 +128,13 @@ func (m *StreamsGroupHeartbeatRequest) code(c *coder, version int16) {
 	c.noTags("StreamsGroupHeartbeatRequest")
 }
 
-// StreamsGroupHeartbeatTopology is a part of [StreamsGroupHeartbeatRequest].
+// StreamsGroupHeartbeatTopology is nested in [StreamsGroupHeartbeatRequest].
 type StreamsGroupHeartbeatTopology struct {
 	Epoch         int32
 	Subtopologies []StreamsGroupHeartbeatSubtopology
 }
 
-// NewStreamsGroupHeartbeatTopology returns one with Kafka's defaults, which are Go's zeros.
+// NewStreamsGroupHeartbeatTopology returns a value with Kafka's defaults, which are all zero.
 func NewStreamsGroupHeartbeatTopology() (m StreamsGroupHeartbeatTopology) { return m }
 
 func (m *StreamsGroupHeartbeatTopology) code(c *coder, version int16) {
@@ -150,13 +150,13 @@ func (m *StreamsGroupHeartbeatTopology) code(c *coder, version int16) {
 	c.noTags("StreamsGroupHeartbeatTopology")
 }
 
-// StreamsGroupHeartbeatRequestTaskIds is a part of [StreamsGroupHeartbeatRequest].
+// StreamsGroupHeartbeatRequestTaskIds is nested in [StreamsGroupHeartbeatRequest].
 type StreamsGroupHeartbeatRequestTaskIds struct {
 	SubtopologyId string
 	Partitions    []int32
 }
 
-// NewStreamsGroupHeartbeatRequestTaskIds returns one with Kafka's defaults, which are Go's zeros.
+// NewStreamsGroupHeartbeatRequestTaskIds returns a value with Kafka's defaults, which are all zero.
 func NewStreamsGroupHeartbeatRequestTaskIds() (m StreamsGroupHeartbeatRequestTaskIds) { return m }
 
 func (m *StreamsGroupHeartbeatRequestTaskIds) code(c *coder, _ int16) {
@@ -170,13 +170,13 @@ func (m *StreamsGroupHeartbeatRequestTaskIds) code(c *coder, _ int16) {
 	c.noTags("StreamsGroupHeartbeatRequestTaskIds")
 }
 
-// StreamsGroupHeartbeatRequestEndpoint is a part of [StreamsGroupHeartbeatRequest].
+// StreamsGroupHeartbeatRequestEndpoint is nested in [StreamsGroupHeartbeatRequest].
 type StreamsGroupHeartbeatRequestEndpoint struct {
 	Host string
 	Port uint16
 }
 
-// NewStreamsGroupHeartbeatRequestEndpoint returns one with Kafka's defaults, which are Go's zeros.
+// NewStreamsGroupHeartbeatRequestEndpoint returns a value with Kafka's defaults, which are all zero.
 func NewStreamsGroupHeartbeatRequestEndpoint() (m StreamsGroupHeartbeatRequestEndpoint) { return m }
 
 func (m *StreamsGroupHeartbeatRequestEndpoint) code(c *coder, _ int16) {
@@ -185,13 +185,13 @@ func (m *StreamsGroupHeartbeatRequestEndpoint) code(c *coder, _ int16) {
 	c.noTags("StreamsGroupHeartbeatRequestEndpoint")
 }
 
-// StreamsGroupHeartbeatKeyValue is a part of [StreamsGroupHeartbeatRequest].
+// StreamsGroupHeartbeatKeyValue is nested in [StreamsGroupHeartbeatRequest].
 type StreamsGroupHeartbeatKeyValue struct {
 	Key   string
 	Value string
 }
 
-// NewStreamsGroupHeartbeatKeyValue returns one with Kafka's defaults, which are Go's zeros.
+// NewStreamsGroupHeartbeatKeyValue returns a value with Kafka's defaults, which are all zero.
 func NewStreamsGroupHeartbeatKeyValue() (m StreamsGroupHeartbeatKeyValue) { return m }
 
 func (m *StreamsGroupHeartbeatKeyValue) code(c *coder, _ int16) {
@@ -200,14 +200,14 @@ func (m *StreamsGroupHeartbeatKeyValue) code(c *coder, _ int16) {
 	c.noTags("StreamsGroupHeartbeatKeyValue")
 }
 
-// StreamsGroupHeartbeatTaskOffset is a part of [StreamsGroupHeartbeatRequest].
+// StreamsGroupHeartbeatTaskOffset is nested in [StreamsGroupHeartbeatRequest].
 type StreamsGroupHeartbeatTaskOffset struct {
 	SubtopologyId string
 	Partition     int32
 	Offset        int64
 }
 
-// NewStreamsGroupHeartbeatTaskOffset returns one with Kafka's defaults, which are Go's zeros.
+// NewStreamsGroupHeartbeatTaskOffset returns a value with Kafka's defaults, which are all zero.
 func NewStreamsGroupHeartbeatTaskOffset() (m StreamsGroupHeartbeatTaskOffset) { return m }
 
 func (m *StreamsGroupHeartbeatTaskOffset) code(c *coder, _ int16) {
@@ -217,7 +217,7 @@ func (m *StreamsGroupHeartbeatTaskOffset) code(c *coder, _ int16) {
 	c.noTags("StreamsGroupHeartbeatTaskOffset")
 }
 
-// StreamsGroupHeartbeatSubtopology is a part of [StreamsGroupHeartbeatRequest].
+// StreamsGroupHeartbeatSubtopology is nested in [StreamsGroupHeartbeatRequest].
 type StreamsGroupHeartbeatSubtopology struct {
 	SubtopologyId           string
 	SourceTopics            []string
@@ -228,7 +228,7 @@ type StreamsGroupHeartbeatSubtopology struct {
 	CopartitionGroups       []StreamsGroupHeartbeatCopartitionGroup
 }
 
-// NewStreamsGroupHeartbeatSubtopology returns one with Kafka's defaults, which are Go's zeros.
+// NewStreamsGroupHeartbeatSubtopology returns a value with Kafka's defaults, which are all zero.
 func NewStreamsGroupHeartbeatSubtopology() (m StreamsGroupHeartbeatSubtopology) { return m }
 
 func (m *StreamsGroupHeartbeatSubtopology) code(c *coder, version int16) {
@@ -278,7 +278,7 @@ func (m *StreamsGroupHeartbeatSubtopology) code(c *coder, version int16) {
 	c.noTags("StreamsGroupHeartbeatSubtopology")
 }
 
-// StreamsGroupHeartbeatTopicInfo is a part of [StreamsGroupHeartbeatRequest].
+// StreamsGroupHeartbeatTopicInfo is nested in [StreamsGroupHeartbeatRequest].
 type StreamsGroupHeartbeatTopicInfo struct {
 	Name              string
 	Partitions        int32
@@ -286,7 +286,7 @@ type StreamsGroupHeartbeatTopicInfo struct {
 	TopicConfigs      []StreamsGroupHeartbeatKeyValue
 }
 
-// NewStreamsGroupHeartbeatTopicInfo returns one with Kafka's defaults, which are Go's zeros.
+// NewStreamsGroupHeartbeatTopicInfo returns a value with Kafka's defaults, which are all zero.
 func NewStreamsGroupHeartbeatTopicInfo() (m StreamsGroupHeartbeatTopicInfo) { return m }
 
 func (m *StreamsGroupHeartbeatTopicInfo) code(c *coder, version int16) {
@@ -304,14 +304,14 @@ func (m *StreamsGroupHeartbeatTopicInfo) code(c *coder, version int16) {
 	c.noTags("StreamsGroupHeartbeatTopicInfo")
 }
 
-// StreamsGroupHeartbeatCopartitionGroup is a part of [StreamsGroupHeartbeatRequest].
+// StreamsGroupHeartbeatCopartitionGroup is nested in [StreamsGroupHeartbeatRequest].
 type StreamsGroupHeartbeatCopartitionGroup struct {
 	SourceTopics            []int16
 	SourceTopicRegex        []int16
 	RepartitionSourceTopics []int16
 }
 
-// NewStreamsGroupHeartbeatCopartitionGroup returns one with Kafka's defaults, which are Go's zeros.
+// NewStreamsGroupHeartbeatCopartitionGroup returns a value with Kafka's defaults, which are all zero.
 func NewStreamsGroupHeartbeatCopartitionGroup() (m StreamsGroupHeartbeatCopartitionGroup) { return m }
 
 func (m *StreamsGroupHeartbeatCopartitionGroup) code(c *coder, _ int16) {

@@ -20,7 +20,7 @@ type StreamsGroupHeartbeatResponse struct {
 	PartitionsByUserEndpoint []EndpointToPartitions // nullable
 }
 
-// NewStreamsGroupHeartbeatResponse returns one with Kafka's defaults.
+// NewStreamsGroupHeartbeatResponse returns a value with Kafka's defaults.
 func NewStreamsGroupHeartbeatResponse() *StreamsGroupHeartbeatResponse {
 	m := new(StreamsGroupHeartbeatResponse)
 	m.Default()
@@ -110,13 +110,13 @@ func (m *StreamsGroupHeartbeatResponse) code(c *coder, version int16) {
 	c.noTags("StreamsGroupHeartbeatResponse")
 }
 
-// Status is a part of [StreamsGroupHeartbeatResponse].
+// Status is nested in [StreamsGroupHeartbeatResponse].
 type Status struct {
 	StatusCode   int8
 	StatusDetail string
 }
 
-// NewStatus returns one with Kafka's defaults, which are Go's zeros.
+// NewStatus returns a value with Kafka's defaults, which are all zero.
 func NewStatus() (m Status) { return m }
 
 func (m *Status) code(c *coder, _ int16) {
@@ -125,13 +125,13 @@ func (m *Status) code(c *coder, _ int16) {
 	c.noTags("Status")
 }
 
-// StreamsGroupHeartbeatResponseTaskIds is a part of [StreamsGroupHeartbeatResponse].
+// StreamsGroupHeartbeatResponseTaskIds is nested in [StreamsGroupHeartbeatResponse].
 type StreamsGroupHeartbeatResponseTaskIds struct {
 	SubtopologyId string
 	Partitions    []int32
 }
 
-// NewStreamsGroupHeartbeatResponseTaskIds returns one with Kafka's defaults, which are Go's zeros.
+// NewStreamsGroupHeartbeatResponseTaskIds returns a value with Kafka's defaults, which are all zero.
 func NewStreamsGroupHeartbeatResponseTaskIds() (m StreamsGroupHeartbeatResponseTaskIds) { return m }
 
 func (m *StreamsGroupHeartbeatResponseTaskIds) code(c *coder, _ int16) {
@@ -145,14 +145,14 @@ func (m *StreamsGroupHeartbeatResponseTaskIds) code(c *coder, _ int16) {
 	c.noTags("StreamsGroupHeartbeatResponseTaskIds")
 }
 
-// EndpointToPartitions is a part of [StreamsGroupHeartbeatResponse].
+// EndpointToPartitions is nested in [StreamsGroupHeartbeatResponse].
 type EndpointToPartitions struct {
 	UserEndpoint      StreamsGroupHeartbeatResponseEndpoint
 	ActivePartitions  []StreamsGroupHeartbeatTopicPartition
 	StandbyPartitions []StreamsGroupHeartbeatTopicPartition
 }
 
-// NewEndpointToPartitions returns one with Kafka's defaults, which are Go's zeros.
+// NewEndpointToPartitions returns a value with Kafka's defaults, which are all zero.
 func NewEndpointToPartitions() (m EndpointToPartitions) { return m }
 
 func (m *EndpointToPartitions) code(c *coder, version int16) {
@@ -176,13 +176,13 @@ func (m *EndpointToPartitions) code(c *coder, version int16) {
 	c.noTags("EndpointToPartitions")
 }
 
-// StreamsGroupHeartbeatResponseEndpoint is a part of [StreamsGroupHeartbeatResponse].
+// StreamsGroupHeartbeatResponseEndpoint is nested in [StreamsGroupHeartbeatResponse].
 type StreamsGroupHeartbeatResponseEndpoint struct {
 	Host string
 	Port uint16
 }
 
-// NewStreamsGroupHeartbeatResponseEndpoint returns one with Kafka's defaults, which are Go's zeros.
+// NewStreamsGroupHeartbeatResponseEndpoint returns a value with Kafka's defaults, which are all zero.
 func NewStreamsGroupHeartbeatResponseEndpoint() (m StreamsGroupHeartbeatResponseEndpoint) { return m }
 
 func (m *StreamsGroupHeartbeatResponseEndpoint) code(c *coder, _ int16) {
@@ -195,13 +195,13 @@ func (m *StreamsGroupHeartbeatResponseEndpoint) isDefault() bool {
 	return !(m.Host != "" || m.Port != 0)
 }
 
-// StreamsGroupHeartbeatTopicPartition is a part of [StreamsGroupHeartbeatResponse].
+// StreamsGroupHeartbeatTopicPartition is nested in [StreamsGroupHeartbeatResponse].
 type StreamsGroupHeartbeatTopicPartition struct {
 	Topic      string
 	Partitions []int32
 }
 
-// NewStreamsGroupHeartbeatTopicPartition returns one with Kafka's defaults, which are Go's zeros.
+// NewStreamsGroupHeartbeatTopicPartition returns a value with Kafka's defaults, which are all zero.
 func NewStreamsGroupHeartbeatTopicPartition() (m StreamsGroupHeartbeatTopicPartition) { return m }
 
 func (m *StreamsGroupHeartbeatTopicPartition) code(c *coder, _ int16) {

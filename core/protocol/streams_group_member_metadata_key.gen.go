@@ -2,13 +2,13 @@
 
 package protocol
 
-// StreamsGroupMemberMetadataKey is the key of __consumer_offsets's records of type 19, version 0 to 0.
+// StreamsGroupMemberMetadataKey is the key of __consumer_offsets's records of type 19, versions 0 to 0.
 type StreamsGroupMemberMetadataKey struct {
 	GroupId  string
 	MemberId string
 }
 
-// NewStreamsGroupMemberMetadataKey returns one with Kafka's defaults.
+// NewStreamsGroupMemberMetadataKey returns a value with Kafka's defaults.
 func NewStreamsGroupMemberMetadataKey() *StreamsGroupMemberMetadataKey {
 	m := new(StreamsGroupMemberMetadataKey)
 	m.Default()

@@ -15,7 +15,7 @@ type StreamsGroupMemberMetadataValue struct {
 	ClientTags         []StreamsGroupMemberMetadataKeyValue
 }
 
-// NewStreamsGroupMemberMetadataValue returns one with Kafka's defaults.
+// NewStreamsGroupMemberMetadataValue returns a value with Kafka's defaults.
 func NewStreamsGroupMemberMetadataValue() *StreamsGroupMemberMetadataValue {
 	m := new(StreamsGroupMemberMetadataValue)
 	m.Default()
@@ -74,13 +74,13 @@ func (m *StreamsGroupMemberMetadataValue) code(c *coder, version int16) {
 	c.noTags("StreamsGroupMemberMetadataValue")
 }
 
-// StreamsGroupMemberMetadataEndpoint is a part of [StreamsGroupMemberMetadataValue].
+// StreamsGroupMemberMetadataEndpoint is nested in [StreamsGroupMemberMetadataValue].
 type StreamsGroupMemberMetadataEndpoint struct {
 	Host string
 	Port uint16
 }
 
-// NewStreamsGroupMemberMetadataEndpoint returns one with Kafka's defaults, which are Go's zeros.
+// NewStreamsGroupMemberMetadataEndpoint returns a value with Kafka's defaults, which are all zero.
 func NewStreamsGroupMemberMetadataEndpoint() (m StreamsGroupMemberMetadataEndpoint) { return m }
 
 func (m *StreamsGroupMemberMetadataEndpoint) code(c *coder, _ int16) {
@@ -89,13 +89,13 @@ func (m *StreamsGroupMemberMetadataEndpoint) code(c *coder, _ int16) {
 	c.noTags("StreamsGroupMemberMetadataEndpoint")
 }
 
-// StreamsGroupMemberMetadataKeyValue is a part of [StreamsGroupMemberMetadataValue].
+// StreamsGroupMemberMetadataKeyValue is nested in [StreamsGroupMemberMetadataValue].
 type StreamsGroupMemberMetadataKeyValue struct {
 	Key   string
 	Value string
 }
 
-// NewStreamsGroupMemberMetadataKeyValue returns one with Kafka's defaults, which are Go's zeros.
+// NewStreamsGroupMemberMetadataKeyValue returns a value with Kafka's defaults, which are all zero.
 func NewStreamsGroupMemberMetadataKeyValue() (m StreamsGroupMemberMetadataKeyValue) { return m }
 
 func (m *StreamsGroupMemberMetadataKeyValue) code(c *coder, _ int16) {

@@ -2,12 +2,12 @@
 
 package protocol
 
-// StreamsGroupMetadataKey is the key of __consumer_offsets's records of type 17, version 0 to 0.
+// StreamsGroupMetadataKey is the key of __consumer_offsets's records of type 17, versions 0 to 0.
 type StreamsGroupMetadataKey struct {
 	GroupId string
 }
 
-// NewStreamsGroupMetadataKey returns one with Kafka's defaults.
+// NewStreamsGroupMetadataKey returns a value with Kafka's defaults.
 func NewStreamsGroupMetadataKey() *StreamsGroupMetadataKey {
 	m := new(StreamsGroupMetadataKey)
 	m.Default()

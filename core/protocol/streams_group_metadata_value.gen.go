@@ -10,7 +10,7 @@ type StreamsGroupMetadataValue struct {
 	LastAssignmentConfigs  []LastAssignmentConfig // nullable, tag 1
 }
 
-// NewStreamsGroupMetadataValue returns one with Kafka's defaults.
+// NewStreamsGroupMetadataValue returns a value with Kafka's defaults.
 func NewStreamsGroupMetadataValue() *StreamsGroupMetadataValue {
 	m := new(StreamsGroupMetadataValue)
 	m.Default()
@@ -76,13 +76,13 @@ func (m *StreamsGroupMetadataValue) code(c *coder, version int16) {
 	}
 }
 
-// LastAssignmentConfig is a part of [StreamsGroupMetadataValue].
+// LastAssignmentConfig is nested in [StreamsGroupMetadataValue].
 type LastAssignmentConfig struct {
 	Key   string
 	Value string
 }
 
-// NewLastAssignmentConfig returns one with Kafka's defaults, which are Go's zeros.
+// NewLastAssignmentConfig returns a value with Kafka's defaults, which are all zero.
 func NewLastAssignmentConfig() (m LastAssignmentConfig) { return m }
 
 func (m *LastAssignmentConfig) code(c *coder, _ int16) {

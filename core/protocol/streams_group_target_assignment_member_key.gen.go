@@ -2,13 +2,13 @@
 
 package protocol
 
-// StreamsGroupTargetAssignmentMemberKey is the key of __consumer_offsets's records of type 21, version 0 to 0.
+// StreamsGroupTargetAssignmentMemberKey is the key of __consumer_offsets's records of type 21, versions 0 to 0.
 type StreamsGroupTargetAssignmentMemberKey struct {
 	GroupId  string
 	MemberId string
 }
 
-// NewStreamsGroupTargetAssignmentMemberKey returns one with Kafka's defaults.
+// NewStreamsGroupTargetAssignmentMemberKey returns a value with Kafka's defaults.
 func NewStreamsGroupTargetAssignmentMemberKey() *StreamsGroupTargetAssignmentMemberKey {
 	m := new(StreamsGroupTargetAssignmentMemberKey)
 	m.Default()

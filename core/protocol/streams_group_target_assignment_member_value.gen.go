@@ -9,7 +9,7 @@ type StreamsGroupTargetAssignmentMemberValue struct {
 	WarmupTasks  []StreamsGroupTargetAssignmentMemberTaskIds
 }
 
-// NewStreamsGroupTargetAssignmentMemberValue returns one with Kafka's defaults.
+// NewStreamsGroupTargetAssignmentMemberValue returns a value with Kafka's defaults.
 func NewStreamsGroupTargetAssignmentMemberValue() *StreamsGroupTargetAssignmentMemberValue {
 	m := new(StreamsGroupTargetAssignmentMemberValue)
 	m.Default()
@@ -67,13 +67,13 @@ func (m *StreamsGroupTargetAssignmentMemberValue) code(c *coder, version int16) 
 	c.noTags("StreamsGroupTargetAssignmentMemberValue")
 }
 
-// StreamsGroupTargetAssignmentMemberTaskIds is a part of [StreamsGroupTargetAssignmentMemberValue].
+// StreamsGroupTargetAssignmentMemberTaskIds is nested in [StreamsGroupTargetAssignmentMemberValue].
 type StreamsGroupTargetAssignmentMemberTaskIds struct {
 	SubtopologyId string
 	Partitions    []int32
 }
 
-// NewStreamsGroupTargetAssignmentMemberTaskIds returns one with Kafka's defaults, which are Go's zeros.
+// NewStreamsGroupTargetAssignmentMemberTaskIds returns a value with Kafka's defaults, which are all zero.
 func NewStreamsGroupTargetAssignmentMemberTaskIds() (m StreamsGroupTargetAssignmentMemberTaskIds) {
 	return m
 }

@@ -2,12 +2,12 @@
 
 package protocol
 
-// StreamsGroupTargetAssignmentMetadataKey is the key of __consumer_offsets's records of type 20, version 0 to 0.
+// StreamsGroupTargetAssignmentMetadataKey is the key of __consumer_offsets's records of type 20, versions 0 to 0.
 type StreamsGroupTargetAssignmentMetadataKey struct {
 	GroupId string
 }
 
-// NewStreamsGroupTargetAssignmentMetadataKey returns one with Kafka's defaults.
+// NewStreamsGroupTargetAssignmentMetadataKey returns a value with Kafka's defaults.
 func NewStreamsGroupTargetAssignmentMetadataKey() *StreamsGroupTargetAssignmentMetadataKey {
 	m := new(StreamsGroupTargetAssignmentMetadataKey)
 	m.Default()

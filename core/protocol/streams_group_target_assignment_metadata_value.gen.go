@@ -8,7 +8,7 @@ type StreamsGroupTargetAssignmentMetadataValue struct {
 	AssignmentTimestamp int64 // tag 0
 }
 
-// NewStreamsGroupTargetAssignmentMetadataValue returns one with Kafka's defaults.
+// NewStreamsGroupTargetAssignmentMetadataValue returns a value with Kafka's defaults.
 func NewStreamsGroupTargetAssignmentMetadataValue() *StreamsGroupTargetAssignmentMetadataValue {
 	m := new(StreamsGroupTargetAssignmentMetadataValue)
 	m.Default()

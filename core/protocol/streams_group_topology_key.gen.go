@@ -2,12 +2,12 @@
 
 package protocol
 
-// StreamsGroupTopologyKey is the key of __consumer_offsets's records of type 23, version 0 to 0.
+// StreamsGroupTopologyKey is the key of __consumer_offsets's records of type 23, versions 0 to 0.
 type StreamsGroupTopologyKey struct {
 	GroupId string
 }
 
-// NewStreamsGroupTopologyKey returns one with Kafka's defaults.
+// NewStreamsGroupTopologyKey returns a value with Kafka's defaults.
 func NewStreamsGroupTopologyKey() *StreamsGroupTopologyKey {
 	m := new(StreamsGroupTopologyKey)
 	m.Default()

@@ -8,7 +8,7 @@ type StreamsGroupTopologyValue struct {
 	Subtopologies []StreamsGroupTopologySubtopology
 }
 
-// NewStreamsGroupTopologyValue returns one with Kafka's defaults.
+// NewStreamsGroupTopologyValue returns a value with Kafka's defaults.
 func NewStreamsGroupTopologyValue() *StreamsGroupTopologyValue {
 	m := new(StreamsGroupTopologyValue)
 	m.Default()
@@ -51,7 +51,7 @@ func (m *StreamsGroupTopologyValue) code(c *coder, version int16) {
 	c.noTags("StreamsGroupTopologyValue")
 }
 
-// StreamsGroupTopologySubtopology is a part of [StreamsGroupTopologyValue].
+// StreamsGroupTopologySubtopology is nested in [StreamsGroupTopologyValue].
 type StreamsGroupTopologySubtopology struct {
 	SubtopologyId           string
 	SourceTopics            []string
@@ -62,7 +62,7 @@ type StreamsGroupTopologySubtopology struct {
 	CopartitionGroups       []StreamsGroupTopologyCopartitionGroup
 }
 
-// NewStreamsGroupTopologySubtopology returns one with Kafka's defaults, which are Go's zeros.
+// NewStreamsGroupTopologySubtopology returns a value with Kafka's defaults, which are all zero.
 func NewStreamsGroupTopologySubtopology() (m StreamsGroupTopologySubtopology) { return m }
 
 func (m *StreamsGroupTopologySubtopology) code(c *coder, version int16) {
@@ -112,7 +112,7 @@ func (m *StreamsGroupTopologySubtopology) code(c *coder, version int16) {
 	c.noTags("StreamsGroupTopologySubtopology")
 }
 
-// StreamsGroupTopologyTopicInfo is a part of [StreamsGroupTopologyValue].
+// StreamsGroupTopologyTopicInfo is nested in [StreamsGroupTopologyValue].
 type StreamsGroupTopologyTopicInfo struct {
 	Name              string
 	Partitions        int32
@@ -120,7 +120,7 @@ type StreamsGroupTopologyTopicInfo struct {
 	TopicConfigs      []TopicConfig
 }
 
-// NewStreamsGroupTopologyTopicInfo returns one with Kafka's defaults, which are Go's zeros.
+// NewStreamsGroupTopologyTopicInfo returns a value with Kafka's defaults, which are all zero.
 func NewStreamsGroupTopologyTopicInfo() (m StreamsGroupTopologyTopicInfo) { return m }
 
 func (m *StreamsGroupTopologyTopicInfo) code(c *coder, version int16) {
@@ -138,14 +138,14 @@ func (m *StreamsGroupTopologyTopicInfo) code(c *coder, version int16) {
 	c.noTags("StreamsGroupTopologyTopicInfo")
 }
 
-// StreamsGroupTopologyCopartitionGroup is a part of [StreamsGroupTopologyValue].
+// StreamsGroupTopologyCopartitionGroup is nested in [StreamsGroupTopologyValue].
 type StreamsGroupTopologyCopartitionGroup struct {
 	SourceTopics            []int16
 	SourceTopicRegex        []int16
 	RepartitionSourceTopics []int16
 }
 
-// NewStreamsGroupTopologyCopartitionGroup returns one with Kafka's defaults, which are Go's zeros.
+// NewStreamsGroupTopologyCopartitionGroup returns a value with Kafka's defaults, which are all zero.
 func NewStreamsGroupTopologyCopartitionGroup() (m StreamsGroupTopologyCopartitionGroup) { return m }
 
 func (m *StreamsGroupTopologyCopartitionGroup) code(c *coder, _ int16) {
@@ -170,13 +170,13 @@ func (m *StreamsGroupTopologyCopartitionGroup) code(c *coder, _ int16) {
 	c.noTags("StreamsGroupTopologyCopartitionGroup")
 }
 
-// TopicConfig is a part of [StreamsGroupTopologyValue].
+// TopicConfig is nested in [StreamsGroupTopologyValue].
 type TopicConfig struct {
 	Key   string
 	Value string
 }
 
-// NewTopicConfig returns one with Kafka's defaults, which are Go's zeros.
+// NewTopicConfig returns a value with Kafka's defaults, which are all zero.
 func NewTopicConfig() (m TopicConfig) { return m }
 
 func (m *TopicConfig) code(c *coder, _ int16) {

@@ -13,7 +13,7 @@ type SyncGroupRequest struct {
 	Assignments     []SyncGroupRequestAssignment
 }
 
-// NewSyncGroupRequest returns one with Kafka's defaults.
+// NewSyncGroupRequest returns a value with Kafka's defaults.
 func NewSyncGroupRequest() *SyncGroupRequest {
 	m := new(SyncGroupRequest)
 	m.Default()
@@ -69,13 +69,13 @@ func (m *SyncGroupRequest) code(c *coder, version int16) {
 	c.noTags("SyncGroupRequest")
 }
 
-// SyncGroupRequestAssignment is a part of [SyncGroupRequest].
+// SyncGroupRequestAssignment is nested in [SyncGroupRequest].
 type SyncGroupRequestAssignment struct {
 	MemberId   string
 	Assignment []byte
 }
 
-// NewSyncGroupRequestAssignment returns one with Kafka's defaults, which are Go's zeros.
+// NewSyncGroupRequestAssignment returns a value with Kafka's defaults, which are all zero.
 func NewSyncGroupRequestAssignment() (m SyncGroupRequestAssignment) { return m }
 
 func (m *SyncGroupRequestAssignment) code(c *coder, _ int16) {
@@ -84,7 +84,7 @@ func (m *SyncGroupRequestAssignment) code(c *coder, _ int16) {
 	c.noTags("SyncGroupRequestAssignment")
 }
 
-// leastSyncGroupRequestAssignment is its least encoded size.
+// leastSyncGroupRequestAssignment returns the minimum encoded size.
 func leastSyncGroupRequestAssignment(version int16) int {
 	if version >= 4 {
 		return 3

@@ -11,7 +11,7 @@ type SyncGroupResponse struct {
 	Assignment     []byte
 }
 
-// NewSyncGroupResponse returns one with Kafka's defaults.
+// NewSyncGroupResponse returns a value with Kafka's defaults.
 func NewSyncGroupResponse() *SyncGroupResponse {
 	m := new(SyncGroupResponse)
 	m.Default()

@@ -2,13 +2,13 @@
 
 package protocol
 
-// TopicRecord is the metadata record of id 2, versions 0 to 0.
+// TopicRecord is the metadata record with ID 2, versions 0 to 0.
 type TopicRecord struct {
 	Name    string
 	TopicId UUID
 }
 
-// NewTopicRecord returns one with Kafka's defaults.
+// NewTopicRecord returns a value with Kafka's defaults.
 func NewTopicRecord() *TopicRecord {
 	m := new(TopicRecord)
 	m.Default()

@@ -2,12 +2,12 @@
 
 package protocol
 
-// TransactionLogKey is the key of __transaction_state's records of type 0, version 0 to 0.
+// TransactionLogKey is the key of __transaction_state's records of type 0, versions 0 to 0.
 type TransactionLogKey struct {
 	TransactionalId string
 }
 
-// NewTransactionLogKey returns one with Kafka's defaults.
+// NewTransactionLogKey returns a value with Kafka's defaults.
 func NewTransactionLogKey() *TransactionLogKey {
 	m := new(TransactionLogKey)
 	m.Default()

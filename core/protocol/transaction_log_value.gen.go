@@ -17,7 +17,7 @@ type TransactionLogValue struct {
 	ClientTransactionVersion         int16 // 1+, tag 2
 }
 
-// NewTransactionLogValue returns one with Kafka's defaults.
+// NewTransactionLogValue returns a value with Kafka's defaults.
 func NewTransactionLogValue() *TransactionLogValue {
 	m := new(TransactionLogValue)
 	m.Default()
@@ -112,13 +112,13 @@ func (m *TransactionLogValue) code(c *coder, version int16) {
 	}
 }
 
-// PartitionsSchema is a part of [TransactionLogValue].
+// PartitionsSchema is nested in [TransactionLogValue].
 type PartitionsSchema struct {
 	Topic        string
 	PartitionIds []int32
 }
 
-// NewPartitionsSchema returns one with Kafka's defaults, which are Go's zeros.
+// NewPartitionsSchema returns a value with Kafka's defaults, which are all zero.
 func NewPartitionsSchema() (m PartitionsSchema) { return m }
 
 func (m *PartitionsSchema) code(c *coder, _ int16) {
@@ -132,7 +132,7 @@ func (m *PartitionsSchema) code(c *coder, _ int16) {
 	c.noTags("PartitionsSchema")
 }
 
-// leastPartitionsSchema is its least encoded size.
+// leastPartitionsSchema returns the minimum encoded size.
 func leastPartitionsSchema(version int16) int {
 	if version >= 1 {
 		return 3

@@ -14,7 +14,7 @@ type TxnOffsetCommitRequest struct {
 	Topics          []TxnOffsetCommitRequestTopic
 }
 
-// NewTxnOffsetCommitRequest returns one with Kafka's defaults.
+// NewTxnOffsetCommitRequest returns a value with Kafka's defaults.
 func NewTxnOffsetCommitRequest() *TxnOffsetCommitRequest {
 	m := new(TxnOffsetCommitRequest)
 	m.Default()
@@ -77,13 +77,13 @@ func (m *TxnOffsetCommitRequest) code(c *coder, version int16) {
 	c.noTags("TxnOffsetCommitRequest")
 }
 
-// TxnOffsetCommitRequestTopic is a part of [TxnOffsetCommitRequest].
+// TxnOffsetCommitRequestTopic is nested in [TxnOffsetCommitRequest].
 type TxnOffsetCommitRequestTopic struct {
 	Name       string
 	Partitions []TxnOffsetCommitRequestPartition
 }
 
-// NewTxnOffsetCommitRequestTopic returns one with Kafka's defaults, which are Go's zeros.
+// NewTxnOffsetCommitRequestTopic returns a value with Kafka's defaults, which are all zero.
 func NewTxnOffsetCommitRequestTopic() (m TxnOffsetCommitRequestTopic) { return m }
 
 func (m *TxnOffsetCommitRequestTopic) code(c *coder, version int16) {
@@ -102,7 +102,7 @@ func (m *TxnOffsetCommitRequestTopic) code(c *coder, version int16) {
 	c.noTags("TxnOffsetCommitRequestTopic")
 }
 
-// leastTxnOffsetCommitRequestTopic is its least encoded size.
+// leastTxnOffsetCommitRequestTopic returns the minimum encoded size.
 func leastTxnOffsetCommitRequestTopic(version int16) int {
 	if version >= 3 {
 		return 3
@@ -110,7 +110,7 @@ func leastTxnOffsetCommitRequestTopic(version int16) int {
 	return 6
 }
 
-// TxnOffsetCommitRequestPartition is a part of [TxnOffsetCommitRequest].
+// TxnOffsetCommitRequestPartition is nested in [TxnOffsetCommitRequest].
 type TxnOffsetCommitRequestPartition struct {
 	PartitionIndex       int32
 	CommittedOffset      int64
@@ -118,7 +118,7 @@ type TxnOffsetCommitRequestPartition struct {
 	CommittedMetadata    NullString // nullable
 }
 
-// NewTxnOffsetCommitRequestPartition returns one with Kafka's defaults.
+// NewTxnOffsetCommitRequestPartition returns a value with Kafka's defaults.
 func NewTxnOffsetCommitRequestPartition() (m TxnOffsetCommitRequestPartition) {
 	m.Default()
 	return m
@@ -142,7 +142,7 @@ func (m *TxnOffsetCommitRequestPartition) code(c *coder, version int16) {
 	c.noTags("TxnOffsetCommitRequestPartition")
 }
 
-// leastTxnOffsetCommitRequestPartition is its least encoded size.
+// leastTxnOffsetCommitRequestPartition returns the minimum encoded size.
 func leastTxnOffsetCommitRequestPartition(version int16) int {
 	if version >= 2 {
 		return 18

@@ -8,7 +8,7 @@ type TxnOffsetCommitResponse struct {
 	Topics         []TxnOffsetCommitResponseTopic
 }
 
-// NewTxnOffsetCommitResponse returns one with Kafka's defaults.
+// NewTxnOffsetCommitResponse returns a value with Kafka's defaults.
 func NewTxnOffsetCommitResponse() *TxnOffsetCommitResponse {
 	m := new(TxnOffsetCommitResponse)
 	m.Default()
@@ -54,13 +54,13 @@ func (m *TxnOffsetCommitResponse) code(c *coder, version int16) {
 	c.noTags("TxnOffsetCommitResponse")
 }
 
-// TxnOffsetCommitResponseTopic is a part of [TxnOffsetCommitResponse].
+// TxnOffsetCommitResponseTopic is nested in [TxnOffsetCommitResponse].
 type TxnOffsetCommitResponseTopic struct {
 	Name       string
 	Partitions []TxnOffsetCommitResponsePartition
 }
 
-// NewTxnOffsetCommitResponseTopic returns one with Kafka's defaults, which are Go's zeros.
+// NewTxnOffsetCommitResponseTopic returns a value with Kafka's defaults, which are all zero.
 func NewTxnOffsetCommitResponseTopic() (m TxnOffsetCommitResponseTopic) { return m }
 
 func (m *TxnOffsetCommitResponseTopic) code(c *coder, version int16) {
@@ -76,7 +76,7 @@ func (m *TxnOffsetCommitResponseTopic) code(c *coder, version int16) {
 	c.noTags("TxnOffsetCommitResponseTopic")
 }
 
-// leastTxnOffsetCommitResponseTopic is its least encoded size.
+// leastTxnOffsetCommitResponseTopic returns the minimum encoded size.
 func leastTxnOffsetCommitResponseTopic(version int16) int {
 	if version >= 3 {
 		return 3
@@ -84,13 +84,13 @@ func leastTxnOffsetCommitResponseTopic(version int16) int {
 	return 6
 }
 
-// TxnOffsetCommitResponsePartition is a part of [TxnOffsetCommitResponse].
+// TxnOffsetCommitResponsePartition is nested in [TxnOffsetCommitResponse].
 type TxnOffsetCommitResponsePartition struct {
 	PartitionIndex int32
 	ErrorCode      Error
 }
 
-// NewTxnOffsetCommitResponsePartition returns one with Kafka's defaults, which are Go's zeros.
+// NewTxnOffsetCommitResponsePartition returns a value with Kafka's defaults, which are all zero.
 func NewTxnOffsetCommitResponsePartition() (m TxnOffsetCommitResponsePartition) { return m }
 
 func (m *TxnOffsetCommitResponsePartition) code(c *coder, _ int16) {
@@ -99,7 +99,7 @@ func (m *TxnOffsetCommitResponsePartition) code(c *coder, _ int16) {
 	c.noTags("TxnOffsetCommitResponsePartition")
 }
 
-// leastTxnOffsetCommitResponsePartition is its least encoded size.
+// leastTxnOffsetCommitResponsePartition returns the minimum encoded size.
 func leastTxnOffsetCommitResponsePartition(version int16) int {
 	if version >= 3 {
 		return 7

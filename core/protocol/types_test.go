@@ -97,13 +97,13 @@ func TestVarints(t *testing.T) {
 	for _, bad := range []string{"\x80\x80\x80\x80\x10", "\x80\x80\x80\x80\x80\x00", "\x80", ""} {
 		r := NewReader([]byte(bad), 0)
 		if r.Uvarint("v"); r.Err() == nil {
-			t.Errorf("%x is taken for 32 bits", bad)
+			t.Errorf("%x was accepted as a 32-bit varint", bad)
 		}
 	}
 	for _, bad := range []string{"\xff\xff\xff\xff\xff\xff\xff\xff\xff\x02", "\x80\x80\x80\x80\x80\x80\x80\x80\x80\x80\x00"} {
 		r := NewReader([]byte(bad), 0)
 		if r.Varlong("v"); r.Err() == nil {
-			t.Errorf("%x is taken for 64 bits", bad)
+			t.Errorf("%x was accepted as a 64-bit varint", bad)
 		}
 	}
 }

@@ -2,13 +2,13 @@
 
 package protocol
 
-// UnfenceBrokerRecord is the metadata record of id 8, versions 0 to 0.
+// UnfenceBrokerRecord is the metadata record with ID 8, versions 0 to 0.
 type UnfenceBrokerRecord struct {
 	Id    int32
 	Epoch int64
 }
 
-// NewUnfenceBrokerRecord returns one with Kafka's defaults.
+// NewUnfenceBrokerRecord returns a value with Kafka's defaults.
 func NewUnfenceBrokerRecord() *UnfenceBrokerRecord {
 	m := new(UnfenceBrokerRecord)
 	m.Default()

@@ -2,13 +2,13 @@
 
 package protocol
 
-// UnregisterBrokerRecord is the metadata record of id 1, versions 0 to 0.
+// UnregisterBrokerRecord is the metadata record with ID 1, versions 0 to 0.
 type UnregisterBrokerRecord struct {
 	BrokerId    int32
 	BrokerEpoch int64
 }
 
-// NewUnregisterBrokerRecord returns one with Kafka's defaults.
+// NewUnregisterBrokerRecord returns a value with Kafka's defaults.
 func NewUnregisterBrokerRecord() *UnregisterBrokerRecord {
 	m := new(UnregisterBrokerRecord)
 	m.Default()

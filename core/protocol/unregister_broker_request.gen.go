@@ -7,7 +7,7 @@ type UnregisterBrokerRequest struct {
 	BrokerId int32
 }
 
-// NewUnregisterBrokerRequest returns one with Kafka's defaults.
+// NewUnregisterBrokerRequest returns a value with Kafka's defaults.
 func NewUnregisterBrokerRequest() *UnregisterBrokerRequest {
 	m := new(UnregisterBrokerRequest)
 	m.Default()

@@ -9,7 +9,7 @@ type UnregisterBrokerResponse struct {
 	ErrorMessage   NullString // nullable
 }
 
-// NewUnregisterBrokerResponse returns one with Kafka's defaults.
+// NewUnregisterBrokerResponse returns a value with Kafka's defaults.
 func NewUnregisterBrokerResponse() *UnregisterBrokerResponse {
 	m := new(UnregisterBrokerResponse)
 	m.Default()

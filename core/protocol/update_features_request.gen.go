@@ -9,7 +9,7 @@ type UpdateFeaturesRequest struct {
 	ValidateOnly   bool // 1+
 }
 
-// NewUpdateFeaturesRequest returns one with Kafka's defaults.
+// NewUpdateFeaturesRequest returns a value with Kafka's defaults.
 func NewUpdateFeaturesRequest() *UpdateFeaturesRequest {
 	m := new(UpdateFeaturesRequest)
 	m.Default()
@@ -62,7 +62,7 @@ func (m *UpdateFeaturesRequest) code(c *coder, version int16) {
 	c.noTags("UpdateFeaturesRequest")
 }
 
-// FeatureUpdateKey is a part of [UpdateFeaturesRequest].
+// FeatureUpdateKey is nested in [UpdateFeaturesRequest].
 type FeatureUpdateKey struct {
 	Feature         string
 	MaxVersionLevel int16
@@ -70,7 +70,7 @@ type FeatureUpdateKey struct {
 	UpgradeType     int8 // 1+
 }
 
-// NewFeatureUpdateKey returns one with Kafka's defaults.
+// NewFeatureUpdateKey returns a value with Kafka's defaults.
 func NewFeatureUpdateKey() (m FeatureUpdateKey) {
 	m.Default()
 	return m

@@ -10,7 +10,7 @@ type UpdateFeaturesResponse struct {
 	Results        []UpdatableFeatureResult // 0-1
 }
 
-// NewUpdateFeaturesResponse returns one with Kafka's defaults.
+// NewUpdateFeaturesResponse returns a value with Kafka's defaults.
 func NewUpdateFeaturesResponse() *UpdateFeaturesResponse {
 	m := new(UpdateFeaturesResponse)
 	m.Default()
@@ -65,14 +65,14 @@ func (m *UpdateFeaturesResponse) code(c *coder, version int16) {
 	c.noTags("UpdateFeaturesResponse")
 }
 
-// UpdatableFeatureResult is a part of [UpdateFeaturesResponse].
+// UpdatableFeatureResult is nested in [UpdateFeaturesResponse].
 type UpdatableFeatureResult struct {
 	Feature      string
 	ErrorCode    Error
 	ErrorMessage NullString // nullable
 }
 
-// NewUpdatableFeatureResult returns one with Kafka's defaults.
+// NewUpdatableFeatureResult returns a value with Kafka's defaults.
 func NewUpdatableFeatureResult() (m UpdatableFeatureResult) {
 	m.Default()
 	return m

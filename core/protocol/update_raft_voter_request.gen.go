@@ -12,7 +12,7 @@ type UpdateRaftVoterRequest struct {
 	KRaftVersionFeature UpdateRaftVoterKRaftVersionFeature
 }
 
-// NewUpdateRaftVoterRequest returns one with Kafka's defaults.
+// NewUpdateRaftVoterRequest returns a value with Kafka's defaults.
 func NewUpdateRaftVoterRequest() *UpdateRaftVoterRequest {
 	m := new(UpdateRaftVoterRequest)
 	m.Default()
@@ -61,14 +61,14 @@ func (m *UpdateRaftVoterRequest) code(c *coder, version int16) {
 	c.noTags("UpdateRaftVoterRequest")
 }
 
-// UpdateRaftVoterListener is a part of [UpdateRaftVoterRequest].
+// UpdateRaftVoterListener is nested in [UpdateRaftVoterRequest].
 type UpdateRaftVoterListener struct {
 	Name string
 	Host string
 	Port uint16
 }
 
-// NewUpdateRaftVoterListener returns one with Kafka's defaults, which are Go's zeros.
+// NewUpdateRaftVoterListener returns a value with Kafka's defaults, which are all zero.
 func NewUpdateRaftVoterListener() (m UpdateRaftVoterListener) { return m }
 
 func (m *UpdateRaftVoterListener) code(c *coder, _ int16) {
@@ -78,13 +78,13 @@ func (m *UpdateRaftVoterListener) code(c *coder, _ int16) {
 	c.noTags("UpdateRaftVoterListener")
 }
 
-// UpdateRaftVoterKRaftVersionFeature is a part of [UpdateRaftVoterRequest].
+// UpdateRaftVoterKRaftVersionFeature is nested in [UpdateRaftVoterRequest].
 type UpdateRaftVoterKRaftVersionFeature struct {
 	MinSupportedVersion int16
 	MaxSupportedVersion int16
 }
 
-// NewUpdateRaftVoterKRaftVersionFeature returns one with Kafka's defaults, which are Go's zeros.
+// NewUpdateRaftVoterKRaftVersionFeature returns a value with Kafka's defaults, which are all zero.
 func NewUpdateRaftVoterKRaftVersionFeature() (m UpdateRaftVoterKRaftVersionFeature) { return m }
 
 func (m *UpdateRaftVoterKRaftVersionFeature) code(c *coder, _ int16) {

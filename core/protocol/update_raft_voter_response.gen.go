@@ -9,7 +9,7 @@ type UpdateRaftVoterResponse struct {
 	CurrentLeader  CurrentLeader // tag 0
 }
 
-// NewUpdateRaftVoterResponse returns one with Kafka's defaults.
+// NewUpdateRaftVoterResponse returns a value with Kafka's defaults.
 func NewUpdateRaftVoterResponse() *UpdateRaftVoterResponse {
 	m := new(UpdateRaftVoterResponse)
 	m.Default()
@@ -62,7 +62,7 @@ func (m *UpdateRaftVoterResponse) code(c *coder, version int16) {
 	}
 }
 
-// CurrentLeader is a part of [UpdateRaftVoterResponse].
+// CurrentLeader is nested in [UpdateRaftVoterResponse].
 type CurrentLeader struct {
 	LeaderId    int32
 	LeaderEpoch int32
@@ -70,7 +70,7 @@ type CurrentLeader struct {
 	Port        int32
 }
 
-// NewCurrentLeader returns one with Kafka's defaults.
+// NewCurrentLeader returns a value with Kafka's defaults.
 func NewCurrentLeader() (m CurrentLeader) {
 	m.Default()
 	return m

@@ -2,7 +2,7 @@
 
 package protocol
 
-// UserScramCredentialRecord is the metadata record of id 11, versions 0 to 0.
+// UserScramCredentialRecord is the metadata record with ID 11, versions 0 to 0.
 type UserScramCredentialRecord struct {
 	Name       string
 	Mechanism  int8
@@ -12,7 +12,7 @@ type UserScramCredentialRecord struct {
 	Iterations int32
 }
 
-// NewUserScramCredentialRecord returns one with Kafka's defaults.
+// NewUserScramCredentialRecord returns a value with Kafka's defaults.
 func NewUserScramCredentialRecord() *UserScramCredentialRecord {
 	m := new(UserScramCredentialRecord)
 	m.Default()

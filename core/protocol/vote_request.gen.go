@@ -9,7 +9,7 @@ type VoteRequest struct {
 	Topics    []VoteRequestTopicData
 }
 
-// NewVoteRequest returns one with Kafka's defaults.
+// NewVoteRequest returns a value with Kafka's defaults.
 func NewVoteRequest() *VoteRequest {
 	m := new(VoteRequest)
 	m.Default()
@@ -57,13 +57,13 @@ func (m *VoteRequest) code(c *coder, version int16) {
 	c.noTags("VoteRequest")
 }
 
-// VoteRequestTopicData is a part of [VoteRequest].
+// VoteRequestTopicData is nested in [VoteRequest].
 type VoteRequestTopicData struct {
 	TopicName  string
 	Partitions []VoteRequestPartitionData
 }
 
-// NewVoteRequestTopicData returns one with Kafka's defaults, which are Go's zeros.
+// NewVoteRequestTopicData returns a value with Kafka's defaults, which are all zero.
 func NewVoteRequestTopicData() (m VoteRequestTopicData) { return m }
 
 func (m *VoteRequestTopicData) code(c *coder, version int16) {
@@ -79,7 +79,7 @@ func (m *VoteRequestTopicData) code(c *coder, version int16) {
 	c.noTags("VoteRequestTopicData")
 }
 
-// VoteRequestPartitionData is a part of [VoteRequest].
+// VoteRequestPartitionData is nested in [VoteRequest].
 type VoteRequestPartitionData struct {
 	PartitionIndex     int32
 	ReplicaEpoch       int32
@@ -91,7 +91,7 @@ type VoteRequestPartitionData struct {
 	PreVote            bool // 2+
 }
 
-// NewVoteRequestPartitionData returns one with Kafka's defaults, which are Go's zeros.
+// NewVoteRequestPartitionData returns a value with Kafka's defaults, which are all zero.
 func NewVoteRequestPartitionData() (m VoteRequestPartitionData) { return m }
 
 func (m *VoteRequestPartitionData) code(c *coder, version int16) {
@@ -114,7 +114,7 @@ func (m *VoteRequestPartitionData) code(c *coder, version int16) {
 	c.noTags("VoteRequestPartitionData")
 }
 
-// leastVoteRequestPartitionData is its least encoded size.
+// leastVoteRequestPartitionData returns the minimum encoded size.
 func leastVoteRequestPartitionData(version int16) int {
 	if version >= 2 {
 		return 58

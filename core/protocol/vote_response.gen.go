@@ -9,7 +9,7 @@ type VoteResponse struct {
 	NodeEndpoints []VoteNodeEndpoint // 1+, tag 0
 }
 
-// NewVoteResponse returns one with Kafka's defaults.
+// NewVoteResponse returns a value with Kafka's defaults.
 func NewVoteResponse() *VoteResponse {
 	m := new(VoteResponse)
 	m.Default()
@@ -75,13 +75,13 @@ func (m *VoteResponse) code(c *coder, version int16) {
 	}
 }
 
-// VoteResponseTopicData is a part of [VoteResponse].
+// VoteResponseTopicData is nested in [VoteResponse].
 type VoteResponseTopicData struct {
 	TopicName  string
 	Partitions []VoteResponsePartitionData
 }
 
-// NewVoteResponseTopicData returns one with Kafka's defaults, which are Go's zeros.
+// NewVoteResponseTopicData returns a value with Kafka's defaults, which are all zero.
 func NewVoteResponseTopicData() (m VoteResponseTopicData) { return m }
 
 func (m *VoteResponseTopicData) code(c *coder, version int16) {
@@ -97,14 +97,14 @@ func (m *VoteResponseTopicData) code(c *coder, version int16) {
 	c.noTags("VoteResponseTopicData")
 }
 
-// VoteNodeEndpoint is a part of [VoteResponse].
+// VoteNodeEndpoint is nested in [VoteResponse].
 type VoteNodeEndpoint struct {
 	NodeId int32
 	Host   string
 	Port   uint16
 }
 
-// NewVoteNodeEndpoint returns one with Kafka's defaults, which are Go's zeros.
+// NewVoteNodeEndpoint returns a value with Kafka's defaults, which are all zero.
 func NewVoteNodeEndpoint() (m VoteNodeEndpoint) { return m }
 
 func (m *VoteNodeEndpoint) code(c *coder, _ int16) {
@@ -114,7 +114,7 @@ func (m *VoteNodeEndpoint) code(c *coder, _ int16) {
 	c.noTags("VoteNodeEndpoint")
 }
 
-// VoteResponsePartitionData is a part of [VoteResponse].
+// VoteResponsePartitionData is nested in [VoteResponse].
 type VoteResponsePartitionData struct {
 	PartitionIndex int32
 	ErrorCode      Error
@@ -123,7 +123,7 @@ type VoteResponsePartitionData struct {
 	VoteGranted    bool
 }
 
-// NewVoteResponsePartitionData returns one with Kafka's defaults, which are Go's zeros.
+// NewVoteResponsePartitionData returns a value with Kafka's defaults, which are all zero.
 func NewVoteResponsePartitionData() (m VoteResponsePartitionData) { return m }
 
 func (m *VoteResponsePartitionData) code(c *coder, _ int16) {

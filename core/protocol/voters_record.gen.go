@@ -8,7 +8,7 @@ type VotersRecord struct {
 	Voters  []VotersRecordVoter
 }
 
-// NewVotersRecord returns one with Kafka's defaults.
+// NewVotersRecord returns a value with Kafka's defaults.
 func NewVotersRecord() *VotersRecord {
 	m := new(VotersRecord)
 	m.Default()
@@ -51,7 +51,7 @@ func (m *VotersRecord) code(c *coder, version int16) {
 	c.noTags("VotersRecord")
 }
 
-// VotersRecordVoter is a part of [VotersRecord].
+// VotersRecordVoter is nested in [VotersRecord].
 type VotersRecordVoter struct {
 	VoterId             int32
 	VoterDirectoryId    UUID
@@ -59,7 +59,7 @@ type VotersRecordVoter struct {
 	KRaftVersionFeature KRaftVersionFeature
 }
 
-// NewVotersRecordVoter returns one with Kafka's defaults, which are Go's zeros.
+// NewVotersRecordVoter returns a value with Kafka's defaults, which are all zero.
 func NewVotersRecordVoter() (m VotersRecordVoter) { return m }
 
 func (m *VotersRecordVoter) code(c *coder, version int16) {
@@ -77,14 +77,14 @@ func (m *VotersRecordVoter) code(c *coder, version int16) {
 	c.noTags("VotersRecordVoter")
 }
 
-// VotersRecordEndpoint is a part of [VotersRecord].
+// VotersRecordEndpoint is nested in [VotersRecord].
 type VotersRecordEndpoint struct {
 	Name string
 	Host string
 	Port uint16
 }
 
-// NewVotersRecordEndpoint returns one with Kafka's defaults, which are Go's zeros.
+// NewVotersRecordEndpoint returns a value with Kafka's defaults, which are all zero.
 func NewVotersRecordEndpoint() (m VotersRecordEndpoint) { return m }
 
 func (m *VotersRecordEndpoint) code(c *coder, _ int16) {
@@ -94,13 +94,13 @@ func (m *VotersRecordEndpoint) code(c *coder, _ int16) {
 	c.noTags("VotersRecordEndpoint")
 }
 
-// KRaftVersionFeature is a part of [VotersRecord].
+// KRaftVersionFeature is nested in [VotersRecord].
 type KRaftVersionFeature struct {
 	MinSupportedVersion int16
 	MaxSupportedVersion int16
 }
 
-// NewKRaftVersionFeature returns one with Kafka's defaults, which are Go's zeros.
+// NewKRaftVersionFeature returns a value with Kafka's defaults, which are all zero.
 func NewKRaftVersionFeature() (m KRaftVersionFeature) { return m }
 
 func (m *KRaftVersionFeature) code(c *coder, _ int16) {

@@ -8,7 +8,7 @@ type WriteShareGroupStateRequest struct {
 	Topics  []WriteStateData
 }
 
-// NewWriteShareGroupStateRequest returns one with Kafka's defaults.
+// NewWriteShareGroupStateRequest returns a value with Kafka's defaults.
 func NewWriteShareGroupStateRequest() *WriteShareGroupStateRequest {
 	m := new(WriteShareGroupStateRequest)
 	m.Default()
@@ -51,13 +51,13 @@ func (m *WriteShareGroupStateRequest) code(c *coder, version int16) {
 	c.noTags("WriteShareGroupStateRequest")
 }
 
-// WriteStateData is a part of [WriteShareGroupStateRequest].
+// WriteStateData is nested in [WriteShareGroupStateRequest].
 type WriteStateData struct {
 	TopicId    UUID
 	Partitions []WriteShareGroupStatePartitionData
 }
 
-// NewWriteStateData returns one with Kafka's defaults, which are Go's zeros.
+// NewWriteStateData returns a value with Kafka's defaults, which are all zero.
 func NewWriteStateData() (m WriteStateData) { return m }
 
 func (m *WriteStateData) code(c *coder, version int16) {
@@ -76,7 +76,7 @@ func (m *WriteStateData) code(c *coder, version int16) {
 	c.noTags("WriteStateData")
 }
 
-// WriteShareGroupStatePartitionData is a part of [WriteShareGroupStateRequest].
+// WriteShareGroupStatePartitionData is nested in [WriteShareGroupStateRequest].
 type WriteShareGroupStatePartitionData struct {
 	Partition             int32
 	StateEpoch            int32
@@ -86,7 +86,7 @@ type WriteShareGroupStatePartitionData struct {
 	StateBatches          []WriteShareGroupStateStateBatch
 }
 
-// NewWriteShareGroupStatePartitionData returns one with Kafka's defaults.
+// NewWriteShareGroupStatePartitionData returns a value with Kafka's defaults.
 func NewWriteShareGroupStatePartitionData() (m WriteShareGroupStatePartitionData) {
 	m.Default()
 	return m
@@ -118,7 +118,7 @@ func (m *WriteShareGroupStatePartitionData) code(c *coder, version int16) {
 	c.noTags("WriteShareGroupStatePartitionData")
 }
 
-// leastWriteShareGroupStatePartitionData is its least encoded size.
+// leastWriteShareGroupStatePartitionData returns the minimum encoded size.
 func leastWriteShareGroupStatePartitionData(version int16) int {
 	if version >= 1 {
 		return 26
@@ -126,7 +126,7 @@ func leastWriteShareGroupStatePartitionData(version int16) int {
 	return 22
 }
 
-// WriteShareGroupStateStateBatch is a part of [WriteShareGroupStateRequest].
+// WriteShareGroupStateStateBatch is nested in [WriteShareGroupStateRequest].
 type WriteShareGroupStateStateBatch struct {
 	FirstOffset   int64
 	LastOffset    int64
@@ -134,7 +134,7 @@ type WriteShareGroupStateStateBatch struct {
 	DeliveryCount int16
 }
 
-// NewWriteShareGroupStateStateBatch returns one with Kafka's defaults, which are Go's zeros.
+// NewWriteShareGroupStateStateBatch returns a value with Kafka's defaults, which are all zero.
 func NewWriteShareGroupStateStateBatch() (m WriteShareGroupStateStateBatch) { return m }
 
 func (m *WriteShareGroupStateStateBatch) code(c *coder, _ int16) {

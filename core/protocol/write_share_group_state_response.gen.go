@@ -7,7 +7,7 @@ type WriteShareGroupStateResponse struct {
 	Results []WriteStateResult
 }
 
-// NewWriteShareGroupStateResponse returns one with Kafka's defaults.
+// NewWriteShareGroupStateResponse returns a value with Kafka's defaults.
 func NewWriteShareGroupStateResponse() *WriteShareGroupStateResponse {
 	m := new(WriteShareGroupStateResponse)
 	m.Default()
@@ -49,13 +49,13 @@ func (m *WriteShareGroupStateResponse) code(c *coder, version int16) {
 	c.noTags("WriteShareGroupStateResponse")
 }
 
-// WriteStateResult is a part of [WriteShareGroupStateResponse].
+// WriteStateResult is nested in [WriteShareGroupStateResponse].
 type WriteStateResult struct {
 	TopicId    UUID
 	Partitions []WriteShareGroupStatePartitionResult
 }
 
-// NewWriteStateResult returns one with Kafka's defaults, which are Go's zeros.
+// NewWriteStateResult returns a value with Kafka's defaults, which are all zero.
 func NewWriteStateResult() (m WriteStateResult) { return m }
 
 func (m *WriteStateResult) code(c *coder, version int16) {
@@ -71,14 +71,14 @@ func (m *WriteStateResult) code(c *coder, version int16) {
 	c.noTags("WriteStateResult")
 }
 
-// WriteShareGroupStatePartitionResult is a part of [WriteShareGroupStateResponse].
+// WriteShareGroupStatePartitionResult is nested in [WriteShareGroupStateResponse].
 type WriteShareGroupStatePartitionResult struct {
 	Partition    int32
 	ErrorCode    Error
 	ErrorMessage NullString // nullable
 }
 
-// NewWriteShareGroupStatePartitionResult returns one with Kafka's defaults, which are Go's zeros.
+// NewWriteShareGroupStatePartitionResult returns a value with Kafka's defaults, which are all zero.
 func NewWriteShareGroupStatePartitionResult() (m WriteShareGroupStatePartitionResult) { return m }
 
 func (m *WriteShareGroupStatePartitionResult) code(c *coder, _ int16) {

@@ -7,7 +7,7 @@ type WriteTxnMarkersRequest struct {
 	Markers []WritableTxnMarker
 }
 
-// NewWriteTxnMarkersRequest returns one with Kafka's defaults.
+// NewWriteTxnMarkersRequest returns a value with Kafka's defaults.
 func NewWriteTxnMarkersRequest() *WriteTxnMarkersRequest {
 	m := new(WriteTxnMarkersRequest)
 	m.Default()
@@ -49,7 +49,7 @@ func (m *WriteTxnMarkersRequest) code(c *coder, version int16) {
 	c.noTags("WriteTxnMarkersRequest")
 }
 
-// WritableTxnMarker is a part of [WriteTxnMarkersRequest].
+// WritableTxnMarker is nested in [WriteTxnMarkersRequest].
 type WritableTxnMarker struct {
 	ProducerId         int64
 	ProducerEpoch      int16
@@ -59,7 +59,7 @@ type WritableTxnMarker struct {
 	TransactionVersion int8 // 2+
 }
 
-// NewWritableTxnMarker returns one with Kafka's defaults, which are Go's zeros.
+// NewWritableTxnMarker returns a value with Kafka's defaults, which are all zero.
 func NewWritableTxnMarker() (m WritableTxnMarker) { return m }
 
 func (m *WritableTxnMarker) code(c *coder, version int16) {
@@ -81,7 +81,7 @@ func (m *WritableTxnMarker) code(c *coder, version int16) {
 	c.noTags("WritableTxnMarker")
 }
 
-// leastWritableTxnMarker is its least encoded size.
+// leastWritableTxnMarker returns the minimum encoded size.
 func leastWritableTxnMarker(version int16) int {
 	if version >= 2 {
 		return 18
@@ -89,13 +89,13 @@ func leastWritableTxnMarker(version int16) int {
 	return 17
 }
 
-// WritableTxnMarkerTopic is a part of [WriteTxnMarkersRequest].
+// WritableTxnMarkerTopic is nested in [WriteTxnMarkersRequest].
 type WritableTxnMarkerTopic struct {
 	Name             string
 	PartitionIndexes []int32
 }
 
-// NewWritableTxnMarkerTopic returns one with Kafka's defaults, which are Go's zeros.
+// NewWritableTxnMarkerTopic returns a value with Kafka's defaults, which are all zero.
 func NewWritableTxnMarkerTopic() (m WritableTxnMarkerTopic) { return m }
 
 func (m *WritableTxnMarkerTopic) code(c *coder, _ int16) {

@@ -7,7 +7,7 @@ type WriteTxnMarkersResponse struct {
 	Markers []WritableTxnMarkerResult
 }
 
-// NewWriteTxnMarkersResponse returns one with Kafka's defaults.
+// NewWriteTxnMarkersResponse returns a value with Kafka's defaults.
 func NewWriteTxnMarkersResponse() *WriteTxnMarkersResponse {
 	m := new(WriteTxnMarkersResponse)
 	m.Default()
@@ -49,13 +49,13 @@ func (m *WriteTxnMarkersResponse) code(c *coder, version int16) {
 	c.noTags("WriteTxnMarkersResponse")
 }
 
-// WritableTxnMarkerResult is a part of [WriteTxnMarkersResponse].
+// WritableTxnMarkerResult is nested in [WriteTxnMarkersResponse].
 type WritableTxnMarkerResult struct {
 	ProducerId int64
 	Topics     []WritableTxnMarkerTopicResult
 }
 
-// NewWritableTxnMarkerResult returns one with Kafka's defaults, which are Go's zeros.
+// NewWritableTxnMarkerResult returns a value with Kafka's defaults, which are all zero.
 func NewWritableTxnMarkerResult() (m WritableTxnMarkerResult) { return m }
 
 func (m *WritableTxnMarkerResult) code(c *coder, version int16) {
@@ -71,13 +71,13 @@ func (m *WritableTxnMarkerResult) code(c *coder, version int16) {
 	c.noTags("WritableTxnMarkerResult")
 }
 
-// WritableTxnMarkerTopicResult is a part of [WriteTxnMarkersResponse].
+// WritableTxnMarkerTopicResult is nested in [WriteTxnMarkersResponse].
 type WritableTxnMarkerTopicResult struct {
 	Name       string
 	Partitions []WritableTxnMarkerPartitionResult
 }
 
-// NewWritableTxnMarkerTopicResult returns one with Kafka's defaults, which are Go's zeros.
+// NewWritableTxnMarkerTopicResult returns a value with Kafka's defaults, which are all zero.
 func NewWritableTxnMarkerTopicResult() (m WritableTxnMarkerTopicResult) { return m }
 
 func (m *WritableTxnMarkerTopicResult) code(c *coder, version int16) {
@@ -93,13 +93,13 @@ func (m *WritableTxnMarkerTopicResult) code(c *coder, version int16) {
 	c.noTags("WritableTxnMarkerTopicResult")
 }
 
-// WritableTxnMarkerPartitionResult is a part of [WriteTxnMarkersResponse].
+// WritableTxnMarkerPartitionResult is nested in [WriteTxnMarkersResponse].
 type WritableTxnMarkerPartitionResult struct {
 	PartitionIndex int32
 	ErrorCode      Error
 }
 
-// NewWritableTxnMarkerPartitionResult returns one with Kafka's defaults, which are Go's zeros.
+// NewWritableTxnMarkerPartitionResult returns a value with Kafka's defaults, which are all zero.
 func NewWritableTxnMarkerPartitionResult() (m WritableTxnMarkerPartitionResult) { return m }
 
 func (m *WritableTxnMarkerPartitionResult) code(c *coder, _ int16) {

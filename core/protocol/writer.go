@@ -88,11 +88,11 @@ func (w *Writer) fail(field, reason string) {
 
 // absent reports a value in a field that the version does not have.
 func (w *Writer) absent(field string, version int16) {
-	w.fail(field, fmt.Sprintf("has a value, and version %d lacks the field", version))
+	w.fail(field, fmt.Sprintf("is set, but does not exist in version %d", version))
 }
 
 func (w *Writer) badVersion(message string, version int16) {
-	w.fail(message, fmt.Sprintf("there is no version %d", version))
+	w.fail(message, fmt.Sprintf("unsupported version %d", version))
 }
 
 // Raw appends bytes without a length.

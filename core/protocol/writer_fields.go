@@ -18,7 +18,7 @@ func (w *Writer) Length(flexible bool, n int) {
 // String appends a string, which must be shorter than 32 KiB as in Kafka.
 func (w *Writer) String(flexible bool, s string, field string) {
 	if len(s) > math.MaxInt16 {
-		w.fail(field, fmt.Sprintf("string of %d bytes", len(s)))
+		w.fail(field, fmt.Sprintf("a string of %d bytes is too long", len(s)))
 		s = ""
 	}
 	if flexible {
@@ -44,7 +44,7 @@ func (w *Writer) NullString(flexible, nullable bool, s NullString, field string)
 }
 
 // failNull reports a null in a field that is not nullable in this version.
-func (w *Writer) failNull(field string) { w.fail(field, "null, but the version has no null here") }
+func (w *Writer) failNull(field string) { w.fail(field, "null is not allowed in this version") }
 
 // BytesField appends a bytes field. nil is null if nullable is set, and otherwise empty.
 func (w *Writer) BytesField(flexible, nullable bool, b []byte) {

@@ -73,16 +73,16 @@ func TestAValueWithoutAPlaceIsAnError(t *testing.T) {
 	partition := NewPartitionRecord()
 	partition.LastKnownElr = []int32{}
 	for _, c := range []test{
-		{"not ignorable", fetch, 6, "FetchRequest.ForgottenTopicsData: has a value, and version 6 lacks the field"},
+		{"not ignorable", fetch, 6, "FetchRequest.ForgottenTopicsData: is set, but does not exist in version 6"},
 		{"not ignorable, where it exists", fetch, 7, ""},
 		{"ignorable", ignorable, 10, ""},
-		{"tagged", state, 14, "FetchRequest.ReplicaState: has a value, and version 14 lacks the field"},
-		{"null array", metadata, 0, "MetadataRequest.Topics: null, but the version has no null here"},
+		{"tagged", state, 14, "FetchRequest.ReplicaState: is set, but does not exist in version 14"},
+		{"null array", metadata, 0, "MetadataRequest.Topics: null is not allowed in this version"},
 		{"null array, where it may be", metadata, 1, ""},
-		{"null string", named, 9, "MetadataRequestTopic.Name: null, but the version has no null here"},
-		{"long string", long, 9, "MetadataRequestTopic.Name: string of 40000 bytes"},
-		{"version", metadata, 14, "MetadataRequest: there is no version 14"},
-		{"empty where null is the default", partition, 1, "PartitionRecord.LastKnownElr: has a value, and version 1 lacks the field"},
+		{"null string", named, 9, "MetadataRequestTopic.Name: null is not allowed in this version"},
+		{"long string", long, 9, "MetadataRequestTopic.Name: a string of 40000 bytes is too long"},
+		{"version", metadata, 14, "MetadataRequest: unsupported version 14"},
+		{"empty where null is the default", partition, 1, "PartitionRecord.LastKnownElr: is set, but does not exist in version 1"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			w := NewWriter(nil)

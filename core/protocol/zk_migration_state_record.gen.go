@@ -2,12 +2,12 @@
 
 package protocol
 
-// ZkMigrationStateRecord is the metadata record of id 21, versions 0 to 0.
+// ZkMigrationStateRecord is the metadata record with ID 21, versions 0 to 0.
 type ZkMigrationStateRecord struct {
 	ZkMigrationState int8
 }
 
-// NewZkMigrationStateRecord returns one with Kafka's defaults.
+// NewZkMigrationStateRecord returns a value with Kafka's defaults.
 func NewZkMigrationStateRecord() *ZkMigrationStateRecord {
 	m := new(ZkMigrationStateRecord)
 	m.Default()

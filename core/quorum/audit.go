@@ -17,12 +17,12 @@ func (q *Quorum) Audit(a *assert.Audit) {
 		return
 	}
 	if len(q.pendingCommits) > 0 && (q.leaderEpoch == 0 || !q.applying && q.pendingCommits[0].end <= q.applied) {
-		a.Failf("%d wait until the metadata are committed up to %d, and %d is (leads: %t)", len(q.pendingCommits), q.pendingCommits[0].end, q.applied, q.leaderEpoch != 0)
+		a.Failf("%d metadata commits are pending, the first up to offset %d, but offset %d is applied (leader: %t)", len(q.pendingCommits), q.pendingCommits[0].end, q.applied, q.leaderEpoch != 0)
 	}
 	if v := &q.election; len(v.deferred) > 0 && v.deferred[0].sequence <= v.durableSequence {
-		a.Failf("%d answers wait for a vote to be durable, which is", len(v.deferred))
+		a.Failf("%d responses wait for a vote that is already durable", len(v.deferred))
 	}
 	if s := &q.snapshots.cached; s.bytes != nil && !s.timer.IsSet() {
-		a.Failf("the snapshot %s stays in memory for ever", s.name)
+		a.Failf("the cached snapshot %s has no eviction timer", s.name)
 	}
 }

@@ -78,9 +78,9 @@ func (w *cluster) waitUntil(what string, holds func() bool) {
 	for limit := w.Kernel.Now().Add(time.Minute); !holds(); w.advance(10 * time.Millisecond) {
 		if w.Kernel.Now() > limit {
 			for _, v := range w.voters {
-				w.t.Logf("node %d: alive %t, leads %t, joined %t, refused %v, said %q", v.id, v.machine.Node.Alive(), v.leads, v.joined, v.openErr, v.logLines)
+				w.t.Logf("node %d: alive %t, leader %t, joined %t, open error %v, log %q", v.id, v.machine.Node.Alive(), v.leads, v.joined, v.openErr, v.logLines)
 			}
-			w.t.Fatalf("it takes for ever: %s", what)
+			w.t.Fatalf("timed out: %s", what)
 		}
 	}
 }
@@ -171,9 +171,9 @@ func (w *cluster) awaitLeader() *voter {
 		}
 	}
 	for _, v := range w.voters {
-		w.t.Logf("voter %d: alive %t, leads %t, joined %t, said %q", v.id, v.machine.Node.Alive(), v.leads, v.joined, v.logLines)
+		w.t.Logf("voter %d: alive %t, leader %t, joined %t, log %q", v.id, v.machine.Node.Alive(), v.leads, v.joined, v.logLines)
 	}
-	w.t.Fatal("nobody leads")
+	w.t.Fatal("no leader was elected")
 	return nil
 }
 
@@ -207,7 +207,7 @@ func (w *cluster) checkAgreement(told []string) {
 	}
 	for _, name := range told {
 		if !slices.Contains(longest, name) {
-			w.t.Fatalf("%s was committed and is gone: %v", name, longest)
+			w.t.Fatalf("committed record %s was lost: %v", name, longest)
 		}
 	}
 }
@@ -240,7 +240,7 @@ func TestThreeVotersSurviveTheirLeader(t *testing.T) {
 		w.checkAgreement(told)
 		for _, v := range w.voters {
 			if len(v.committed) != len(w.voters[0].committed) || len(v.logLines) > 0 {
-				t.Errorf("seed %d: voter %d has %d batches, voter 1 %d; it said %q", seed, v.id, len(v.committed), len(w.voters[0].committed), v.logLines)
+				t.Errorf("seed %d: voter %d has %d batches, voter 1 has %d; log %q", seed, v.id, len(v.committed), len(w.voters[0].committed), v.logLines)
 			}
 		}
 	}
@@ -260,7 +260,7 @@ func TestALeaderThatIsCutOffResigns(t *testing.T) {
 	old.append(&lost, "lost")
 	w.advance(10 * time.Second)
 	if old.leads || len(lost) > 0 {
-		t.Fatalf("after ten seconds alone: leads %t, committed %v", old.leads, lost)
+		t.Fatalf("after ten seconds of isolation: leader %t, committed %v", old.leads, lost)
 	}
 	for _, v := range w.voters {
 		if v.leads {
@@ -278,7 +278,7 @@ func TestALeaderThatIsCutOffResigns(t *testing.T) {
 	w.advance(time.Second)
 	w.checkAgreement(told)
 	if got := recordNames(t, old.committed); len(told) != 1 || !slices.Contains(got, "kept") || slices.Contains(got, "lost") {
-		t.Errorf("told %v; it has %v", told, got)
+		t.Errorf("acknowledged %v; the voter has %v", told, got)
 	}
 }
 
@@ -292,7 +292,7 @@ func TestAVoterOfSeveralDoesNotStandAlone(t *testing.T) {
 	v.configuredVoters = nil
 	v.start()
 	if got := w.awaitLeader(); got.quorum.VoterCount() != 3 || v.quorum.VoterCount() != 3 || v.quorum.IsObserver() {
-		t.Errorf("there are %d voters, and it knows %d", got.quorum.VoterCount(), v.quorum.VoterCount())
+		t.Errorf("the leader has %d voters and the replaced node %d, want 3", got.quorum.VoterCount(), v.quorum.VoterCount())
 	}
 }
 
@@ -302,7 +302,7 @@ func TestAVoterSaysWhatKeepsItFromALeader(t *testing.T) {
 	w.voters[2].crash(false)
 	w.advance(15 * time.Second)
 	said := strings.Join(w.voters[0].logLines, "\n")
-	for _, part := range []string{"node 2 at n1:9093: reached", "node 3 at n2:9093: ", "refused", "folder is new"} {
+	for _, part := range []string{"node 2 at n1:9093: reached", "node 3 at n2:9093: ", "refused", "data directory is new"} {
 		if !strings.Contains(said, part) {
 			t.Errorf("%q lacks %q", said, part)
 		}

@@ -82,7 +82,7 @@ func decodeElectionState(p []byte) (s raft.State, m storedVoters, err error) {
 		return s, m, err
 	}
 	if len(rest) < 2 || len(rest) != 2+4*int(binary.BigEndian.Uint16(rest)) {
-		return s, m, fmt.Errorf("quorum state of %d bytes does not say who votes", len(p))
+		return s, m, fmt.Errorf("quorum state of %d bytes has a malformed voter list", len(p))
 	}
 	m.known = true
 	for rest = rest[2:]; len(rest) > 0; rest = rest[4:] {

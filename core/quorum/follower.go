@@ -123,8 +123,8 @@ func (q *Quorum) handleFetchResponse(f raft.Fetch, m *protocol.FetchResponse) (s
 
 // failOnLostCommits shuts this node down because the leader lacks records that are committed here.
 func (q *Quorum) failOnLostCommits(leader int32, end record.Offset) error {
-	err := fmt.Errorf("the metadata log of node %d ends at offset %d of this node's, and more was committed: "+
-		"a majority of the voters has lost its log", leader, end)
+	err := fmt.Errorf("the metadata log of node %d diverges from this node's at offset %d, below the committed offset: "+
+		"a majority of the voters have lost their logs", leader, end)
 	q.Fail(err)
 	q.env.Talk.Fail(err)
 	return err
@@ -143,7 +143,7 @@ func (q *Quorum) appendFetched(batches []byte) error {
 		facts.Err = q.applyVoterRecords(batches)
 	}
 	if facts.Err != nil {
-		q.env.Talk.Say("refusing fetched batches of " + LogName + ": " + facts.Err.Error())
+		q.env.Talk.Say("rejecting fetched batches of " + LogName + ": " + facts.Err.Error())
 	}
 	return facts.Err
 }

@@ -45,8 +45,8 @@ func CheckTakeover(t *task.Task, d *storage.Directory, self int32, ignoreACLs bo
 		return err
 	}
 	if n := x.image.Kept.ACLs.Len(); n > 0 && !x.isEmptyLog && !ignoreACLs && !d.ReturnedFromKafka() {
-		return fmt.Errorf("it has ACLs (%d), and none counts without authorizer.class.name: whoever reaches this broker could read, write and delete everything. "+
-			"Start with the settings that Apache Kafka had; or, to take it over without them, once with --set takeover.ignore.acls=true", n)
+		return fmt.Errorf("the cluster has ACLs (%d), but authorizer.class.name is not set, so any client could read, write and delete everything. "+
+			"Start with the Apache Kafka broker's config or, to take over without enforcing the ACLs, start once with --set takeover.ignore.acls=true", n)
 	}
 	return nil
 }
@@ -108,7 +108,7 @@ func walkControls(batch []byte, h *record.Header, f func(protocol.Message) error
 			return err
 		}
 		if len(r.Value) < 2 {
-			return fmt.Errorf("a control record of %d bytes", len(r.Value))
+			return fmt.Errorf("control record too short: %d bytes", len(r.Value))
 		}
 		m, err := protocol.DecodeControl(control, r.Value, int16(r.Value[0])<<8|int16(r.Value[1]))
 		if err != nil {
@@ -141,13 +141,13 @@ func (x *takeoverChecker) checkControlRecord(m protocol.Message) error {
 }
 
 func (x *takeoverChecker) otherVoterError(voter int32) error {
-	return fmt.Errorf("node %d votes on the metadata beside node %d: a quorum of several can't be joined yet", voter, x.self)
+	return fmt.Errorf("node %d is a voter in addition to node %d: taking over a multi-node quorum is not supported yet", voter, x.self)
 }
 
 // checkFeatures rejects an unsupported metadata.version.
 func (x *takeoverChecker) checkFeatures() error {
 	if v := x.image.Features.At(metadata.FeatureMetadata); v > metadata.MetadataVersionMax {
-		return fmt.Errorf("the cluster's metadata.version is %d, of a Kafka after 4.3: up to %d is known here", v, metadata.MetadataVersionMax)
+		return fmt.Errorf("the cluster's metadata.version is %d, from a Kafka newer than 4.3; the highest supported level is %d", v, metadata.MetadataVersionMax)
 	}
 	return nil
 }
@@ -156,7 +156,7 @@ func (x *takeoverChecker) checkFeatures() error {
 func (x *takeoverChecker) checkBrokers() error {
 	for id, b := range x.image.Brokers.All {
 		if id != x.self {
-			return fmt.Errorf("broker %d is registered beside broker %d: a cluster of several can't be joined yet", id, x.self)
+			return fmt.Errorf("broker %d is registered in addition to broker %d: taking over a multi-broker cluster is not supported yet", id, x.self)
 		}
 		if len(b.LogDirs) > 1 {
 			return fmt.Errorf("the broker has %d log directories: only one can be taken over", len(b.LogDirs))

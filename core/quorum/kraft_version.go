@@ -15,7 +15,7 @@ const maxKRaftVersion = 1
 func (q *Quorum) KRaftVersion() int16 { return q.voterHistory.current().version }
 
 // ErrKRaftVersion is returned for a kraft.version change that is not possible.
-var ErrKRaftVersion = errors.New("kraft.version can't be that")
+var ErrKRaftVersion = errors.New("cannot change kraft.version")
 
 // CheckKRaftVersion returns why kraft.version cannot be set to level now, or nil.
 func (q *Quorum) CheckKRaftVersion(level int16) error {
@@ -23,7 +23,7 @@ func (q *Quorum) CheckKRaftVersion(level int16) error {
 		return nil
 	}
 	if level != maxKRaftVersion {
-		return fmt.Errorf("%w: it is %d, and may only be raised, up to %d", ErrKRaftVersion, q.KRaftVersion(), maxKRaftVersion)
+		return fmt.Errorf("%w: it is %d, and can only be raised, up to %d", ErrKRaftVersion, q.KRaftVersion(), maxKRaftVersion)
 	}
 	_, err := q.votersWithDirectories()
 	return err
@@ -63,7 +63,7 @@ func (q *Quorum) votersWithDirectories() (all []protocol.VotersRecordVoter, err 
 			v.VoterDirectoryId = seen.directory
 			address, _ = q.AddressOf(id)
 		} else {
-			return nil, fmt.Errorf("%w yet: all voters must take part, and node %d does not", ErrKRaftVersion, id)
+			return nil, fmt.Errorf("%w yet: all voters must be active, and node %d is not", ErrKRaftVersion, id)
 		}
 		v.Endpoints = q.endpoints(address)
 		all = append(all, v)

@@ -65,11 +65,11 @@ func TestAQuorumOfOneStaysOne(t *testing.T) {
 			v.start()
 			w.waitUntil("it leads again", func() bool { return v.leads })
 			if got := recordValues(t, v.committed); !slices.Equal(got, told) {
-				t.Errorf("voters %d: %v are there", voters, got)
+				t.Errorf("voters %d: got records %v", voters, got)
 			}
 			said := strings.Join(v.logLines, "\n")
 			if speaks := strings.Contains(said, "whose only voter is node 1"); speaks != (len(voters) > 1 || slices.Equal(voters, []int32{2})) {
-				t.Errorf("voters %d: it said %q", voters, said)
+				t.Errorf("voters %d: log %q", voters, said)
 			}
 		}
 	}
@@ -83,7 +83,7 @@ func TestANewNodeFoundsNoClusterOfOthers(t *testing.T) {
 	v.configuredVoters, v.observes = []int32{1}, false
 	v.start()
 	w.advance(time.Second)
-	if v.openErr == nil || !strings.Contains(v.openErr.Error(), "does not name this node") || v.leads {
-		t.Errorf("refused: %v; leads %t", v.openErr, v.leads)
+	if v.openErr == nil || !strings.Contains(v.openErr.Error(), "does not list this node") || v.leads {
+		t.Errorf("open error %v; leader %t", v.openErr, v.leads)
 	}
 }

@@ -129,10 +129,10 @@ type pendingCommit struct {
 }
 
 // ErrResigned completes pending appends when the leader resigns. They may still be committed.
-var ErrResigned = fmt.Errorf("%w: the node that decided leads the metadata quorum no more, and nobody knows whether the others have it", protocol.ErrRequestTimedOut)
+var ErrResigned = fmt.Errorf("%w: the controller lost the leadership of the metadata quorum, and the change may or may not be committed", protocol.ErrRequestTimedOut)
 
 // ErrNotLeading is returned if this node is not the leader. Nothing was appended.
-var ErrNotLeading = fmt.Errorf("%w: another node leads the metadata quorum, or none does", protocol.ErrNotController)
+var ErrNotLeading = fmt.Errorf("%w: this node is not the leader of the metadata quorum", protocol.ErrNotController)
 
 // Open opens the log and starts participating in the quorum; see Join. A sole voter first applies
 // its whole log to the state machine. Errors: an inconsistent log, and disk errors.
@@ -335,7 +335,7 @@ func (q *Quorum) Append(records []protocol.Record, done func(error)) {
 			return
 		}
 		err = q.machine.Appended(batch)
-		assert.That(err == nil, "the controller's own records apply")
+		assert.That(err == nil, "the controller's own records must apply cleanly")
 		q.pendingCommits = append(q.pendingCommits, pendingCommit{q.log.End(), done})
 		q.scheduleFetchCheck()
 	}
@@ -438,4 +438,4 @@ func (q *Quorum) Stop() {
 // cannot persist votes.
 func (q *Quorum) isShutDown() bool { return q.stopped || q.failed != nil }
 
-var errLogGap = errors.New("the metadata log has a hole")
+var errLogGap = errors.New("the metadata log has a gap")

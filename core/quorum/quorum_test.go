@@ -172,7 +172,7 @@ func (r *singleVoter) wantCommitted(when string, want ...string) {
 	}
 	for i, batch := range r.committed[r.committedAtElection:] {
 		if !bytes.Equal(batch, r.appended[i]) {
-			r.t.Fatalf("%s: batch %d was appended otherwise than it was committed", when, i)
+			r.t.Fatalf("%s: batch %d differs between append and commit", when, i)
 		}
 	}
 }
@@ -234,7 +234,7 @@ func TestBatchesAreCommittedInOrderWhenTheyAreStable(t *testing.T) {
 		var told []string
 		r.append(&told, "a", "b")
 		if len(told) > 0 || len(r.appended) != 2 {
-			t.Fatalf("%s: in the step itself %v were committed, %d appended", d, told, len(r.appended))
+			t.Fatalf("%s: within the same step %v were committed and %d appended", d, told, len(r.appended))
 		}
 		r.append(&told, "c")
 		r.advance(50 * time.Millisecond)
@@ -256,17 +256,17 @@ func TestNoRecordsAreCommittedWithThoseBefore(t *testing.T) {
 	nothing := func() { r.quorum.Append(nil, func(error) { called++ }) }
 	r.inStep(nothing)
 	if called != 1 || r.quorum.End() != 1 {
-		t.Fatalf("with nothing before it: called %d times, end %d", called, r.quorum.End())
+		t.Fatalf("with no earlier batch: called %d times, end %d", called, r.quorum.End())
 	}
 	var told []string
 	r.append(&told, "a")
 	r.inStep(nothing)
 	if len(told) > 0 || called != 1 {
-		t.Fatalf("while one before it is on its way: told %v, called %d times", told, called)
+		t.Fatalf("with an earlier batch pending: acknowledged %v, called %d times", told, called)
 	}
 	r.advance(50 * time.Millisecond)
 	if len(told) != 1 || called != 2 {
-		t.Errorf("when that is committed: told %v, called %d times", told, called)
+		t.Errorf("after that batch was committed: acknowledged %v, called %d times", told, called)
 	}
 }
 
@@ -300,14 +300,14 @@ func TestACrashTakesNothingThatWasCommitted(t *testing.T) {
 				all = slices.Clone(got)
 				for _, name := range told {
 					if !slices.Contains(got, name) {
-						t.Fatalf("seed %d, %s: %s was committed and is gone", seed, d, name)
+						t.Fatalf("seed %d, %s: committed record %s was lost", seed, d, name)
 					}
 				}
 			}
 		}
 	}
 	if lost == 0 || kept == 0 {
-		t.Fatalf("%d batches that were not committed were lost and %d kept: the crashes are too kind, or too hard", lost, kept)
+		t.Fatalf("of the uncommitted batches %d were lost and %d kept; want some of each", lost, kept)
 	}
 }
 
@@ -340,7 +340,7 @@ func TestABatchTooLargeForTheJournalIsRefused(t *testing.T) {
 	r.append(&told, "b")
 	r.advance(50 * time.Millisecond)
 	if refused == nil {
-		t.Error("it was taken")
+		t.Error("got no error")
 	}
 	r.wantCommitted("after it", "epoch 1", "b")
 }

@@ -195,7 +195,7 @@ const (
 
 // DescribeNoLeader explains why this node has not found a leader.
 func (q *Quorum) DescribeNoLeader() string {
-	text := "no leader of the metadata is found yet"
+	text := "no leader of the metadata quorum found yet"
 	for _, p := range q.peers {
 		if p.voter.ID == raft.NoVoter && q.node.IsVoter() {
 			continue
@@ -211,7 +211,7 @@ func (q *Quorum) DescribeNoLeader() string {
 		}
 	}
 	if q.node.State().IsNewVoter {
-		text += "; this node's folder is new: it votes when all nodes of a new cluster are there, or when it has copied the metadata from a leader"
+		text += "; this node's data directory is new: it votes once all nodes of a new cluster are running, or once it has replicated the metadata from a leader"
 	}
 	return text
 }

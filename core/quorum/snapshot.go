@@ -34,7 +34,7 @@ type Snapshot struct {
 }
 
 // errCorruptSnapshot is returned for a truncated or corrupt snapshot.
-var errCorruptSnapshot = errors.New("the snapshot is damaged")
+var errCorruptSnapshot = errors.New("the snapshot is corrupt")
 
 // The types of a snapshot's first and last control record.
 const (
@@ -65,7 +65,7 @@ func (q *Quorum) restoreSnapshot(t *task.Task) (record.Offset, error) {
 		}
 		if err != nil {
 			corruption = fmt.Errorf("%s/%s: %w", LogName, name, err)
-			q.logLine(corruption.Error() + "; what it had is taken from older files")
+			q.logLine(corruption.Error() + "; recovering from older files")
 			continue
 		}
 		if err := q.loadSnapshot(s); err != nil {
@@ -76,10 +76,10 @@ func (q *Quorum) restoreSnapshot(t *task.Task) (record.Offset, error) {
 		return s.End, nil
 	}
 	if q.log.Start() > 0 && corruption == nil {
-		corruption = errors.New("no snapshot reaches there")
+		corruption = errors.New("no snapshot covers the earlier records")
 	}
 	if q.log.Start() > 0 {
-		return 0, fmt.Errorf("the metadata log begins at offset %d: %w", q.log.Start(), corruption)
+		return 0, fmt.Errorf("the metadata log starts at offset %d: %w", q.log.Start(), corruption)
 	}
 	return 0, nil
 }
@@ -124,7 +124,7 @@ func parseSnapshot(name storage.MetadataSnapshot, p []byte) (s Snapshot, err err
 			return s, fmt.Errorf("%w: %w", errCorruptSnapshot, err)
 		}
 		if h.BaseOffset != next {
-			return s, fmt.Errorf("%w: a batch has offset %d, not %d", errCorruptSnapshot, h.BaseOffset, next)
+			return s, fmt.Errorf("%w: batch base offset: got %d, want %d", errCorruptSnapshot, h.BaseOffset, next)
 		}
 		batch := p[:h.Length:h.Length]
 		s.Batches = append(s.Batches, batch)
@@ -138,7 +138,7 @@ func parseSnapshot(name storage.MetadataSnapshot, p []byte) (s Snapshot, err err
 		p, next = p[h.Length:], h.EndOffset()
 	}
 	if n := len(kinds); n < 2 || kinds[0] != controlSnapshotHeader || kinds[n-1] != controlSnapshotFooter {
-		return s, fmt.Errorf("%w: it does not go from a header to a footer", errCorruptSnapshot)
+		return s, fmt.Errorf("%w: missing header or footer", errCorruptSnapshot)
 	}
 	return s, nil
 }

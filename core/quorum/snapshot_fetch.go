@@ -20,14 +20,14 @@ func (q *Quorum) installSnapshot(t *task.Task, f raft.Fetch, leader int32, name 
 	if name.End < q.node.Committed() {
 		return q.failOnLostCommits(leader, name.End)
 	}
-	q.logLine(fmt.Sprintf("the metadata up to offset %d are taken from a snapshot of node %d", name.End, leader))
+	q.logLine(fmt.Sprintf("fetching a metadata snapshot up to offset %d from node %d", name.End, leader))
 	p, err := q.downloadSnapshot(t, f, leader, name)
 	if err != nil {
 		return err
 	}
 	s, err := parseSnapshot(name, p)
 	if err != nil {
-		q.logLine(fmt.Sprintf("refusing %s of node %d: %v", name, leader, err))
+		q.logLine(fmt.Sprintf("rejecting %s from node %d: %v", name, leader, err))
 		return err
 	}
 	if err := q.log.WriteSnapshot(t, name, p); err != nil {
@@ -72,7 +72,7 @@ func (q *Quorum) downloadSnapshot(t *task.Task, f raft.Fetch, leader int32, name
 		if err == nil {
 			row := &response.Topics[0].Partitions[0]
 			if size = row.Size; row.Position != int64(len(p)) || len(row.UnalignedRecords.Bytes) == 0 {
-				err = fmt.Errorf("%w: bytes from %d of %d on were sent, not from %d", errCorruptSnapshot, row.Position, size, len(p))
+				err = fmt.Errorf("%w: got position %d of %d bytes, want position %d", errCorruptSnapshot, row.Position, size, len(p))
 			}
 			p = append(p, row.UnalignedRecords.Bytes...)
 		}

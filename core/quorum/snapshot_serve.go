@@ -97,7 +97,7 @@ func (q *Quorum) snapshotToSend(t *task.Task, name storage.MetadataSnapshot) ([]
 		if i := slices.Index(s.retained, name); i >= 0 {
 			s.retained = slices.Delete(slices.Clone(s.retained), i, i+1)
 			s.bytesSinceLast = max(s.bytesSinceLast, q.options.SnapshotBytes) // makes a new snapshot due
-			q.logLine(LogName + "/" + name.String() + " can't be given to other nodes, and is written anew: " + err.Error())
+			q.logLine(LogName + "/" + name.String() + " cannot be served to other nodes and will be rewritten: " + err.Error())
 			q.snapshotIfDue()
 		}
 		return nil, protocol.ErrSnapshotNotFound

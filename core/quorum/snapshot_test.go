@@ -63,7 +63,7 @@ func TestAReplayBeginsWithTheNewestSnapshot(t *testing.T) {
 		{name: "damaged, and the log has everything", files: map[string][]byte{five: torn}},
 		{name: "the log ends before it", files: map[string][]byte{five: whole}, start: 3, end: 5, names: []string{"a", "b"}},
 		{name: "none", start: 5, refused: "no snapshot"},
-		{name: "damaged", files: map[string][]byte{five: torn}, start: 5, refused: "damaged"},
+		{name: "damaged", files: map[string][]byte{five: torn}, start: 5, refused: "corrupt"},
 		{name: "too old", files: map[string][]byte{five: whole}, start: 6, refused: "no snapshot"},
 		{name: "cut off", files: map[string][]byte{five: whole[:len(whole)-len(controlBatch(t, 0, &protocol.SnapshotFooterRecord{}))]}, start: 5, refused: "footer"},
 		{name: "being written", files: map[string][]byte{five + ".part": whole}, start: 5, refused: "no snapshot"},
@@ -110,7 +110,7 @@ func TestAReplayBeginsWithTheNewestSnapshot(t *testing.T) {
 			t.Errorf("%s: restored %v up to %d, want %v up to %d", c.name, got, r.restored.End, c.names, c.end)
 		}
 		if h, err := record.Check(r.committed[0]); err != nil || h.BaseOffset != max(c.end, c.start) {
-			t.Errorf("%s: the log goes on at %d", c.name, h.BaseOffset)
+			t.Errorf("%s: the log continues at %d", c.name, h.BaseOffset)
 		}
 	}
 }

@@ -45,7 +45,7 @@ func (q *Quorum) snapshotIfDue() {
 		}
 		if s.lastFailure != err.Error() {
 			s.lastFailure = err.Error()
-			q.logLine("no snapshot of the metadata could be written; the log goes on, and it will be tried again: " + s.lastFailure)
+			q.logLine("cannot write a metadata snapshot; keeping the log and retrying later: " + s.lastFailure)
 		}
 	})
 }

@@ -52,7 +52,7 @@ func TestACrashWhileASnapshotIsWrittenLosesNothing(t *testing.T) {
 			got := recordValues(t, r.restored.Batches, r.committed)
 			for _, name := range told {
 				if !slices.Contains(got, name) {
-					t.Fatalf("seed %d, start %d: %s was committed and is gone: %v", seed, start, name, got)
+					t.Fatalf("seed %d, start %d: committed record %s was lost: %v", seed, start, name, got)
 				}
 			}
 			if r.restored.End > 0 {
@@ -68,7 +68,7 @@ func TestACrashWhileASnapshotIsWrittenLosesNothing(t *testing.T) {
 		}
 	}
 	if restored < 100 || cuts < 100 {
-		t.Errorf("of 480 starts %d began with a snapshot, and %d with a log that was cut", restored, cuts)
+		t.Errorf("of 480 starts, %d loaded a snapshot and %d had a trimmed log", restored, cuts)
 	}
 }
 
@@ -96,7 +96,7 @@ func TestTheLogIsNotCutBeforeItsFolderIsKnown(t *testing.T) {
 		r.crash(cut%2 == 0)
 		r.start()
 		if got := recordValues(t, r.restored.Batches, r.committed); len(got) < len(told) || !slices.Equal(got[:len(told)], told) {
-			t.Fatalf("cut off after %d: %v are there, and %v were committed", cut, got, told)
+			t.Fatalf("crash after %d: recovered %v, committed %v", cut, got, told)
 		}
 	}
 }
@@ -116,15 +116,15 @@ func TestADamagedSnapshotIsPassedOver(t *testing.T) {
 	r.crash(true)
 	snapshots, _ := r.snapshotFiles()
 	if len(snapshots) < 2 {
-		t.Fatalf("there are %q", snapshots)
+		t.Fatalf("got snapshots %q, want at least two", snapshots)
 	}
 	corruptFile(t, r.machine.Disk, snapshots[len(snapshots)-1])
 	r.start()
 	if got := recordValues(t, r.restored.Batches, r.committed); !slices.Equal(got, told) || len(told) != 60 {
-		t.Errorf("of %d records, %d are there", len(told), len(got))
+		t.Errorf("of %d records, %d were recovered", len(told), len(got))
 	}
-	if !strings.Contains(strings.Join(*said, "\n"), strings.TrimPrefix(snapshots[len(snapshots)-1], "data/")+": the snapshot is damaged") {
-		t.Errorf("it said %q", *said)
+	if !strings.Contains(strings.Join(*said, "\n"), strings.TrimPrefix(snapshots[len(snapshots)-1], "data/")+": the snapshot is corrupt") {
+		t.Errorf("log: %q", *said)
 	}
 }
 
@@ -132,7 +132,7 @@ func TestADamagedSnapshotIsPassedOver(t *testing.T) {
 func corruptFile(t *testing.T, m *simdisk.Machine, path string) {
 	t.Helper()
 	if !m.Rot(simdisk.Target{Path: path}, simdisk.FlipBit) {
-		t.Fatalf("%s is not there", path)
+		t.Fatalf("%s does not exist", path)
 	}
 }
 
@@ -172,7 +172,7 @@ func TestAVoterThatIsFarBehindTakesASnapshot(t *testing.T) {
 		w.advance(2 * time.Second)
 		w.checkAgreement(told)
 		if got := recordValues(t, away.committed); away.snapshots == 0 || len(got) != 81 {
-			t.Fatalf("seed %d: after %d snapshots the voter has %d records of 81; it said %q", seed, away.snapshots, len(got), away.logLines)
+			t.Fatalf("seed %d: after %d snapshots the voter has %d of 81 records; log %q", seed, away.snapshots, len(got), away.logLines)
 		}
 		// The voter counts toward the majority: it and the third voter continue without the leader.
 		w.awaitLeader().crash(true)
@@ -207,7 +207,7 @@ func TestADamagedSnapshotIsGivenToNobody(t *testing.T) {
 	w.awaitLeader()
 	w.advance(time.Second)
 	w.checkAgreement(told)
-	if said := strings.Join(leader.logLines, "\n"); !strings.Contains(said, "is written anew") || len(recordValues(t, away.committed)) != 80 {
-		t.Errorf("the voter has %d records of 80; the leader said %q, the voter %q", len(recordValues(t, away.committed)), said, away.logLines)
+	if said := strings.Join(leader.logLines, "\n"); !strings.Contains(said, "will be rewritten") || len(recordValues(t, away.committed)) != 80 {
+		t.Errorf("the voter has %d of 80 records; leader log %q, voter log %q", len(recordValues(t, away.committed)), said, away.logLines)
 	}
 }

@@ -59,11 +59,11 @@ func (q *Quorum) AddVoter(m *protocol.AddRaftVoterRequest, done func(*protocol.A
 		all := q.voterHistory.current().record.Voters
 		switch {
 		case m.VoterId < 0 || m.VoterDirectoryId.IsZero() || len(voter.Endpoints) == 0:
-			return nil, rejectChange(protocol.ErrInvalidRequest, "a voter has an id, a directory id and a listener for the other voters")
+			return nil, rejectChange(protocol.ErrInvalidRequest, "a voter requires a node ID, a directory ID and a controller listener")
 		case slices.ContainsFunc(all, func(v protocol.VotersRecordVoter) bool { return v.VoterId == m.VoterId }):
-			return nil, rejectChange(protocol.ErrDuplicateVoter, "node %d is one of the voters %d", m.VoterId, q.voterHistory.current().voterIDs())
+			return nil, rejectChange(protocol.ErrDuplicateVoter, "node %d is already one of the voters %d", m.VoterId, q.voterHistory.current().voterIDs())
 		case !q.isObserverCaughtUp(m.VoterId, m.VoterDirectoryId):
-			return nil, rejectChange(protocol.ErrRequestTimedOut, "node %d with the directory id %s does not follow the metadata, or lags behind", m.VoterId, m.VoterDirectoryId)
+			return nil, rejectChange(protocol.ErrRequestTimedOut, "node %d with directory ID %s is not a caught-up observer of the metadata log", m.VoterId, m.VoterDirectoryId)
 		}
 		return append(slices.Clone(all), voter), nil
 	}, func(o changeResult) {
@@ -90,7 +90,7 @@ func (q *Quorum) RemoveVoter(m *protocol.RemoveRaftVoterRequest, done func(*prot
 		})
 		switch {
 		case len(left) == len(all):
-			return nil, rejectChange(protocol.ErrVoterNotFound, "node %d with the directory id %s is none of the voters %d",
+			return nil, rejectChange(protocol.ErrVoterNotFound, "node %d with directory ID %s is not one of the voters %d",
 				m.VoterId, m.VoterDirectoryId, q.voterHistory.current().voterIDs())
 		case len(left) == 0:
 			return nil, rejectChange(protocol.ErrInvalidRequest, "node %d is the only voter: add another one first", m.VoterId)
@@ -144,7 +144,7 @@ func (q *Quorum) isObserverCaughtUp(id int32, directory protocol.UUID) bool {
 // timeout expires, and passes the result to done.
 func (q *Quorum) changeVoters(cluster protocol.NullString, timeout time.Duration, awaitCommit bool, decide func() ([]protocol.VotersRecordVoter, *changeResult), done func(changeResult)) {
 	if cluster.Valid && cluster.Value != "" && cluster.Value != q.directory.Identity.ClusterID {
-		done(changeResult{protocol.ErrInconsistentClusterId, "this cluster is " + q.directory.Identity.ClusterID})
+		done(changeResult{protocol.ErrInconsistentClusterId, "the cluster ID is " + q.directory.Identity.ClusterID})
 		return
 	}
 	q.env.Loop.Go("change the voters", func(t *task.Task) {
@@ -172,11 +172,11 @@ func (q *Quorum) checkCanChangeVoters() (none []protocol.VotersRecordVoter, why 
 	e := q.voterHistory.current()
 	switch {
 	case q.isShutDown() || !q.isActiveLeader:
-		return nil, rejectChange(protocol.ErrNotController, "another node leads the metadata, or none does")
+		return nil, rejectChange(protocol.ErrNotController, "this node is not the leader of the metadata quorum")
 	case e.version < 1 || e.record == nil:
-		return nil, rejectChange(protocol.ErrUnsupportedVersion, "with kraft.version=0 voters can't be changed: raise it to 1 first")
+		return nil, rejectChange(protocol.ErrUnsupportedVersion, "voters cannot be changed with kraft.version=0: upgrade it to 1 first")
 	case !q.node.MayChangeVoters():
-		return nil, rejectChange(protocol.ErrRequestTimedOut, "the last change of the voters is not committed yet")
+		return nil, rejectChange(protocol.ErrRequestTimedOut, "the previous voter change is not committed yet")
 	}
 	return nil, nil
 }
@@ -189,7 +189,7 @@ func (q *Quorum) appendVoters(voters []protocol.VotersRecordVoter, awaitCommit b
 		done(changeResult{errorCode(err), err.Error()})
 		return
 	}
-	q.logLine(fmt.Sprintf("the voters of the metadata change from the nodes %d to %d", before, q.voterHistory.current().voterIDs()))
+	q.logLine(fmt.Sprintf("metadata quorum voters change from %d to %d", before, q.voterHistory.current().voterIDs()))
 	if !awaitCommit {
 		done(changeResult{})
 		return
@@ -203,11 +203,11 @@ func (q *Quorum) appendVoters(voters []protocol.VotersRecordVoter, awaitCommit b
 		}
 	}
 	q.env.Loop.Arm(&timer, limit, func() {
-		answer(changeResult{protocol.ErrRequestTimedOut, "the change is not committed yet, and may be later"})
+		answer(changeResult{protocol.ErrRequestTimedOut, "the change is not committed yet, but may still be committed"})
 	})
 	q.pendingCommits = append(q.pendingCommits, pendingCommit{q.log.End(), func(err error) {
 		if err != nil {
-			answer(changeResult{protocol.ErrRequestTimedOut, "this node leads no more, and the change may be committed or not: " + err.Error()})
+			answer(changeResult{protocol.ErrRequestTimedOut, "this node lost the leadership, and the change may or may not be committed: " + err.Error()})
 			return
 		}
 		answer(changeResult{})

@@ -101,7 +101,7 @@ func TestASingleVoterBecomesThree(t *testing.T) {
 		w.advance(time.Second)
 		w.checkAgreement(told)
 		if !leader.quorum.IsObserver() || leader.quorum.VoterCount() != 2 || len(told) != 32 {
-			t.Errorf("the removed leader observes: %t, of %d voters; %d records are committed", leader.quorum.IsObserver(), leader.quorum.VoterCount(), len(told))
+			t.Errorf("the removed leader: observer %t, %d voters; %d records are committed", leader.quorum.IsObserver(), leader.quorum.VoterCount(), len(told))
 		}
 		for _, v := range w.voters { // the voter set survives a restart
 			v.crash(true)
@@ -129,7 +129,7 @@ func TestANewDiskTakesItsPlace(t *testing.T) {
 		lost.start()
 		w.waitUntil("it follows", func() bool { return lost.joined })
 		if lost.quorum.IsObserver() != true || lost.directoryID() == former {
-			t.Errorf("round %d: a new disk votes at once", round)
+			t.Errorf("round %d: a node with a new disk votes immediately", round)
 		}
 		w.waitUntil("it votes again", func() bool { return !lost.quorum.IsObserver() && w.awaitLeader().quorum.VoterCount() == 3 })
 	}
@@ -306,8 +306,8 @@ func TestAFormerVoterGivesWay(t *testing.T) {
 	w.advance(3 * pastReplaceTimeout)
 	next.start()
 	w.waitUntil("the next one votes again", func() bool { return next.joined && !next.quorum.IsObserver() })
-	if !strings.Contains(strings.Join(former.logLines, "\n"), "has taken the place of this one") {
-		t.Errorf("the former voter goes on, and says %q", former.logLines)
+	if !strings.Contains(strings.Join(former.logLines, "\n"), "has replaced this one as a voter") {
+		t.Errorf("the replaced voter did not stop; log %q", former.logLines)
 	}
 }
 

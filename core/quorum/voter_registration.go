@@ -49,7 +49,7 @@ func (q *Quorum) maintainRegistration(leader int32) {
 	case e.record.Voters[i].VoterDirectoryId != q.directory.Identity.Directory && q.registration.wasVoter:
 		// This process stalled and was replaced. If it reclaimed the entry, two nodes would keep
 		// replacing each other.
-		err := fmt.Errorf("another node with node.id=%d has taken the place of this one among the voters", q.options.Self)
+		err := fmt.Errorf("another node with node.id=%d has replaced this one as a voter", q.options.Self)
 		q.Fail(err)
 		q.env.Talk.Fail(err)
 	case e.record.Voters[i].VoterDirectoryId != q.directory.Identity.Directory:

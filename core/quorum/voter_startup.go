@@ -18,12 +18,12 @@ func (o *Options) CheckBootstrap() error {
 	isNamed := slices.ContainsFunc(o.Voters, func(v Voter) bool { return v.ID == o.Self })
 	switch {
 	case isNamed && o.IsObserver && len(o.Voters) > 1:
-		return errors.New("controller.quorum.voters names this node, and process.roles does not have it vote: " +
-			"add controller to the roles, or take the node out")
+		return errors.New("controller.quorum.voters lists this node, but process.roles does not include controller: " +
+			"add controller to the roles, or remove the node from the list")
 	case o.IsObserver || isNamed || o.Formatted:
 	case len(o.Voters) > 0:
-		return errors.New("controller.quorum.voters does not name this node, and process.roles has it vote: " +
-			"for a broker beside those voters set process.roles=broker, and for one more voter name it there, too")
+		return errors.New("controller.quorum.voters does not list this node, but process.roles includes controller: " +
+			"set process.roles=broker for a broker-only node, or add the node to the list to make it a voter")
 	}
 	return nil
 }
@@ -39,18 +39,18 @@ func (q *Quorum) initVoters() error {
 	votes := slices.ContainsFunc(e.voters(), func(v raft.Voter) bool { return v.Is(q.options.Self, q.directory.Identity.Directory) })
 	switch {
 	case votes && len(ids) == 1 && (len(named) > 1 || len(named) == 1 && named[0] != q.options.Self):
-		q.logLine(fmt.Sprintf("this folder belongs to a cluster whose only voter is node %d, and goes on as that: "+
-			"who votes stands in the metadata, and controller.quorum.voters only says where voters are", q.options.Self))
+		q.logLine(fmt.Sprintf("this data directory belongs to a cluster whose only voter is node %d, and stays in that cluster: "+
+			"the voter set is stored in the metadata log, and controller.quorum.voters only provides addresses", q.options.Self))
 	case votes && len(named) > 0 && !slices.Equal(ids, named):
-		q.logLine(fmt.Sprintf("the voters of this cluster are the nodes %d: "+
-			"who votes stands in the metadata, and controller.quorum.voters only says where voters are", ids))
+		q.logLine(fmt.Sprintf("the voters of this cluster are nodes %d: "+
+			"the voter set is stored in the metadata log, and controller.quorum.voters only provides addresses", ids))
 	case slices.Contains(ids, q.options.Self) && !votes:
-		q.logLine(fmt.Sprintf("node %d votes with another data folder: with this one it only follows, until it is made a voter anew", q.options.Self))
+		q.logLine(fmt.Sprintf("node %d is a voter with a different data directory: with this one it is an observer until it is added as a voter again", q.options.Self))
 	}
 	isPlaced := len(q.options.Bootstrap) > 0 || e.record != nil || slices.ContainsFunc(named, func(id int32) bool { return id != q.options.Self })
 	if !isPlaced && !(votes && len(ids) == 1) {
-		return fmt.Errorf("the voters of the metadata log are the nodes %d, and nothing says where they are: "+
-			"name them in controller.quorum.voters or controller.quorum.bootstrap.servers", ids)
+		return fmt.Errorf("the voters of the metadata quorum are nodes %d, but their addresses are unknown: "+
+			"list them in controller.quorum.voters or controller.quorum.bootstrap.servers", ids)
 	}
 	return nil
 }

@@ -274,7 +274,7 @@ func (c *cluster) handleFetchResponse(m *member, f Fetch, a FetchResponse, recor
 	case InstallSnapshot:
 		c.restore(m, snapshot)
 	case CommittedDiverged:
-		c.t.Fatalf("%s: voter %d: unexpected answer %+v to %+v", c.name, m.id, a, f)
+		c.t.Fatalf("%s: voter %d: unexpected response %+v to %+v", c.name, m.id, a, f)
 	case Ignore:
 	}
 	c.afterCall(m)
@@ -318,7 +318,7 @@ func (c *cluster) checkLeader(m *member, epoch int32) {
 func (c *cluster) checkCommitted(m *member) {
 	end := int(m.node.Committed())
 	if end > len(m.disk.log) || end < m.checkedEnd {
-		c.t.Fatalf("%s: voter %d calls %d records committed, after %d, and has %d durably", c.name, m.id, end, m.checkedEnd, len(m.disk.log))
+		c.t.Fatalf("%s: voter %d reports %d records committed, previously %d, and has %d durable", c.name, m.id, end, m.checkedEnd, len(m.disk.log))
 	}
 	for i := m.checkedEnd; i < end; i++ {
 		if i == len(c.committed) {
@@ -446,7 +446,7 @@ func TestVotersAgree(t *testing.T) {
 			c.trimsLogs = seed%2 > 0
 			if seed%3 > 0 { // bootstrapping needs all voters
 				if c.runUntilCommitted(200) < 0 {
-					t.Fatalf("%s: nobody leads at first", c.name)
+					t.Fatalf("%s: no initial leader", c.name)
 				}
 			}
 			for range steps {
@@ -468,7 +468,7 @@ func TestVotersAgree(t *testing.T) {
 			snapshots += c.snapshots
 		}
 	}
-	t.Logf("%d records committed in %d epochs, %d snapshots; the longest way to a new one took %d ticks", committed, epochs, snapshots, longest)
+	t.Logf("%d records committed in %d epochs, %d snapshots; the longest recovery took %d ticks", committed, epochs, snapshots, longest)
 	if committed < 10*seeds || epochs < 6*seeds || snapshots < seeds/10 {
 		t.Errorf("too little happened: %d records, %d epochs, %d snapshots", committed, epochs, snapshots)
 	}

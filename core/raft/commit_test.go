@@ -21,14 +21,14 @@ func TestRecordsOfEarlierEpochsAreCommittedWithOneOfThisEpoch(t *testing.T) {
 		leader.node.OnPersisted(leader.node.State())
 	}
 	if leader.node.Role() != Leader {
-		t.Fatalf("it is %v", leader.node.Role())
+		t.Fatalf("role: got %v, want leader", leader.node.Role())
 	}
 	if a := leader.node.HandleFetch(Fetch{Epoch: 3, Replica: 2, Offset: 2, LastEpoch: 2}); a.HighWatermark != -1 || leader.node.Committed() != 0 {
-		t.Errorf("two of three have records of epochs 1 and 2: the leader of epoch 3 says %d, and commits %d", a.HighWatermark, leader.node.Committed())
+		t.Errorf("a majority has records of epochs 1 and 2: the leader of epoch 3 reports %d and commits %d", a.HighWatermark, leader.node.Committed())
 	}
 	leader.log, leader.durableEnd = append(leader.log, entry{3, 0}), 3
 	if a := leader.node.HandleFetch(Fetch{Epoch: 3, Replica: 2, Offset: 3, LastEpoch: 3}); a.HighWatermark != 3 || leader.node.Committed() != 3 {
-		t.Errorf("two of three have a record of epoch 3: the leader says %d, and commits %d", a.HighWatermark, leader.node.Committed())
+		t.Errorf("a majority has a record of epoch 3: the leader reports %d and commits %d", a.HighWatermark, leader.node.Committed())
 	}
 }
 
@@ -44,7 +44,7 @@ func soleVoterRole(t *testing.T) Role {
 
 func TestTheLastVoterStands(t *testing.T) {
 	if role := soleVoterRole(t); role != Candidate {
-		t.Errorf("it is %v", role)
+		t.Errorf("role: got %v, want candidate", role)
 	}
 }
 
@@ -52,7 +52,7 @@ func TestTheLastVoterStands(t *testing.T) {
 func TestALeaderWhoseDiskHangsResigns(t *testing.T) {
 	c := newCluster(t, 3, 4)
 	if c.runUntilCommitted(200) < 0 {
-		t.Fatal("nobody leads at first")
+		t.Fatal("no initial leader")
 	}
 	leads := func(m *member) bool { return m.node.Role() == Leader }
 	old := c.members[slices.IndexFunc(c.members, leads)]

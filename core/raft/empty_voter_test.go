@@ -16,23 +16,23 @@ func TestAVoterThatLostItsDiskElectsNobody(t *testing.T) {
 	for seed := range uint64(100) {
 		c := newCluster(t, 3, seed)
 		if c.runUntilCommitted(200) < 0 {
-			t.Fatal("nobody leads at first")
+			t.Fatal("no initial leader")
 		}
 		first, second, behind := c.members[0], c.members[1], c.members[2]
 		c.crash(behind)
 		if c.runUntilCommitted(200) < 0 {
-			t.Fatal("two of three can't go on")
+			t.Fatal("two of three voters make no progress")
 		}
 		c.crash(first)
 		c.loseDisk(second)
 		c.start(second)
 		c.start(behind)
 		if c.runUntilCommitted(200) >= 0 {
-			t.Fatalf("%s: records were committed without those of before", c.name)
+			t.Fatalf("%s: records were committed although earlier committed records are unavailable", c.name)
 		}
 		c.start(first)
 		if c.runUntilCommitted(200) < 0 {
-			t.Fatalf("%s: nobody leads when all are back", c.name)
+			t.Fatalf("%s: no leader after all voters restarted", c.name)
 		}
 		c.crash(first)
 		if c.runUntilCommitted(200) < 0 {
@@ -60,6 +60,6 @@ func TestAClusterIsFoundedByAllItsVoters(t *testing.T) {
 	c.crash(c.members[0]) // a surviving leader would catch them up
 	c.start(c.members[0])
 	if c.runUntilCommitted(200) >= 0 {
-		t.Fatal("two voters lost their disks, and the cluster goes on as if nothing were lost")
+		t.Fatal("two voters lost their disks, but the cluster keeps committing")
 	}
 }

@@ -62,7 +62,7 @@ func Decode(p []byte) (State, error) {
 		IsNewVoter: binary.BigEndian.Uint16(p) == stateVersionNewVoter,
 	}
 	if s.Epoch < 0 {
-		return State{}, fmt.Errorf("quorum state has epoch %d", s.Epoch)
+		return State{}, fmt.Errorf("quorum state has an invalid epoch %d", s.Epoch)
 	}
 	return s, nil
 }

@@ -97,11 +97,11 @@ func AddSequence(sequence, delta int32) int32 {
 
 // Errors for invalid batches. They are wrapped with details.
 var (
-	ErrTruncated = errors.New("record batch is cut off")
-	ErrMagic     = errors.New("record batch has a format this broker does not read")
-	ErrOldFormat = fmt.Errorf("%w: that of clients before Kafka 0.11", ErrMagic)
-	ErrCRC       = errors.New("record batch fails its CRC-32C")
-	ErrInvalid   = errors.New("record batch contradicts itself")
+	ErrTruncated = errors.New("record batch is truncated")
+	ErrMagic     = errors.New("record batch has an unsupported format")
+	ErrOldFormat = fmt.Errorf("%w: message format from before Kafka 0.11", ErrMagic)
+	ErrCRC       = errors.New("record batch has a CRC-32C mismatch")
+	ErrInvalid   = errors.New("record batch is malformed")
 )
 
 var castagnoli = crc32.MakeTable(crc32.Castagnoli)
@@ -131,7 +131,7 @@ func ChecksumOf(parts ...[]byte) uint32 {
 // ErrInvalid.
 func ParseHeader(p []byte) (Header, error) {
 	if len(p) < HeaderBytes {
-		return Header{}, fmt.Errorf("%w: %d bytes, a header has %d", ErrTruncated, len(p), HeaderBytes)
+		return Header{}, fmt.Errorf("%w: got %d bytes, a header needs %d", ErrTruncated, len(p), HeaderBytes)
 	}
 	if p[16] < 2 {
 		return Header{}, fmt.Errorf("%w: magic %d, want 2", ErrOldFormat, p[16])
@@ -154,10 +154,10 @@ func ParseHeader(p []byte) (Header, error) {
 	}
 	length := int64(int32(binary.BigEndian.Uint32(p[8:]))) + logOverhead
 	if length < HeaderBytes {
-		return Header{}, fmt.Errorf("%w: length %d is less than its header", ErrInvalid, length)
+		return Header{}, fmt.Errorf("%w: length %d is shorter than the header", ErrInvalid, length)
 	}
 	if length > int64(len(p)) {
-		return Header{}, fmt.Errorf("%w: length %d, %d bytes are there", ErrTruncated, length, len(p))
+		return Header{}, fmt.Errorf("%w: length is %d, but only %d bytes remain", ErrTruncated, length, len(p))
 	}
 	h.Length = int(length)
 	if h.LastOffsetDelta < 0 || h.Count < 0 || h.BaseOffset < 0 && h.BaseOffset != -1 {

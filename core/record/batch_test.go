@@ -121,7 +121,7 @@ func TestInspectLooksAtEveryBatch(t *testing.T) {
 	}
 	p[len(p)-1] ^= 1
 	if f := Inspect(p); !errors.Is(f.Err, ErrCRC) || f.Batches != 1 {
-		t.Errorf("damage in the second batch: %+v", f)
+		t.Errorf("corrupt second batch: %+v", f)
 	}
 	if f := Inspect(nil); f.Err != nil || f.Batches != 0 {
 		t.Errorf("no batch: %+v", f)
@@ -131,7 +131,7 @@ func TestInspectLooksAtEveryBatch(t *testing.T) {
 		return append(p[:HeaderBytes], bytes.Repeat([]byte{0xff}, len(p)-HeaderBytes)...)
 	})
 	if f := Inspect(compressed); f.Err != nil || f.Keyless != 0 || f.Opened {
-		t.Errorf("compressed records are looked into: %+v", f)
+		t.Errorf("compressed records were inspected: %+v", f)
 	}
 }
 

@@ -111,7 +111,7 @@ func TestWhatWeWriteAClientReads(t *testing.T) {
 		}
 		p := builder.Finish(9)
 		if !bytes.HasPrefix(p, prefix) {
-			t.Fatal("what stood before is gone")
+			t.Fatal("the destination's prefix was overwritten")
 		}
 		p = p[len(prefix):]
 		var b kmsg.RecordBatch
@@ -124,7 +124,7 @@ func TestWhatWeWriteAClientReads(t *testing.T) {
 		}
 		sameHeader(t, h, b)
 		if !bytes.Equal(b.AppendTo(nil), p) {
-			t.Fatal("written anew it differs")
+			t.Fatal("the re-encoded batch differs")
 		}
 		rest := b.Records
 		for i, want := range rows {

@@ -20,7 +20,7 @@ func FuzzRecords(f *testing.F) {
 		facts := Inspect(p)
 		if facts.Err != nil {
 			if !errors.Is(facts.Err, ErrInvalid) && !errors.Is(facts.Err, ErrCRC) && !errors.Is(facts.Err, ErrTruncated) && !errors.Is(facts.Err, ErrMagic) {
-				t.Fatalf("%v is of no known kind", facts.Err)
+				t.Fatalf("unexpected kind of error: %v", facts.Err)
 			}
 			return
 		}
@@ -28,7 +28,7 @@ func FuzzRecords(f *testing.F) {
 			return
 		}
 		if err := Walk(p[HeaderBytes:], facts.Count, nil); err != nil {
-			t.Fatalf("its facts are good, its records are not: %v", err)
+			t.Fatalf("Inspect accepts the batch, but Walk fails: %v", err)
 		}
 	})
 }

@@ -39,15 +39,15 @@ func AppendMarker(dst []byte, m Marker, producer int64, producerEpoch int16, tim
 // Errors: ErrInvalid.
 func ParseMarker(batch []byte, h *Header) (m Marker, err error) {
 	if h.Count != 1 || h.Attributes.Codec() != 0 {
-		return m, fmt.Errorf("%w: a transaction's marker in a batch of %d records, codec %d", ErrInvalid, h.Count, h.Attributes.Codec())
+		return m, fmt.Errorf("%w: transaction marker in a batch of %d records, codec %d", ErrInvalid, h.Count, h.Attributes.Codec())
 	}
 	err = Walk(batch[HeaderBytes:h.Length], h.Count, func(r *Record) error {
 		if len(r.Key) < 4 || len(r.Value) < 6 {
-			return fmt.Errorf("%w: a transaction's marker with a key of %d and a value of %d bytes", ErrInvalid, len(r.Key), len(r.Value))
+			return fmt.Errorf("%w: transaction marker with a %d-byte key and a %d-byte value", ErrInvalid, len(r.Key), len(r.Value))
 		}
 		kind := binary.BigEndian.Uint16(r.Key[2:])
 		if kind > 1 {
-			return fmt.Errorf("%w: a transaction's marker of type %d", ErrInvalid, kind)
+			return fmt.Errorf("%w: transaction marker of unknown type %d", ErrInvalid, kind)
 		}
 		m = Marker{Committed: kind == 1, CoordinatorEpoch: int32(binary.BigEndian.Uint32(r.Value[2:]))}
 		return nil

@@ -67,7 +67,7 @@ func parseRecord(p []byte, r *Record) (rest []byte, err error) {
 		r.Headers = append(r.Headers, RecordHeader{Key: string(key), Value: c.bytes()})
 	}
 	if c.bad || len(c.p) != 0 {
-		return nil, fmt.Errorf("%w: record fields do not fill its length", ErrInvalid)
+		return nil, fmt.Errorf("%w: record fields do not match the record length", ErrInvalid)
 	}
 	return rest, nil
 }

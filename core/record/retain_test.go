@@ -105,7 +105,7 @@ func TestEmptyBatchesCoverEveryOffset(t *testing.T) {
 			at, p = h.EndOffset(), p[h.Length:]
 		}
 		if at != end {
-			t.Errorf("they end at %d, want %d", at, end)
+			t.Errorf("end offset: got %d, want %d", at, end)
 		}
 	}
 }

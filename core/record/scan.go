@@ -155,7 +155,7 @@ func (s *Scanner) next(r *Summary) error {
 		}
 	}
 	if s.malformed || s.remaining != 0 {
-		return s.invalid("record fields do not fill its %d bytes", length)
+		return s.invalid("record fields do not match the record length %d", length)
 	}
 	return nil
 }
@@ -166,7 +166,7 @@ func (s *Scanner) invalid(format string, args ...any) error {
 		return s.err
 	}
 	if len(s.buf) == 0 {
-		return fmt.Errorf("%w: the records end early", ErrInvalid)
+		return fmt.Errorf("%w: unexpected end of records", ErrInvalid)
 	}
 	return fmt.Errorf("%w: %s", ErrInvalid, fmt.Sprintf(format, args...))
 }

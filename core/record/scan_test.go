@@ -54,7 +54,7 @@ func TestAGlanceSeesWhatALookSees(t *testing.T) {
 			return s.ScanStream(bytes.NewReader(p), int32(count), visit)
 		})
 		if got != want {
-			t.Fatalf("as they lie there: %s\nin a stream:       %s", got, want)
+			t.Fatalf("in memory: %s\nstreamed:  %s", got, want)
 		}
 		s.buf, s.source = p, nil
 		if s.nextFast(new(Summary)) > 0 {
@@ -62,7 +62,7 @@ func TestAGlanceSeesWhatALookSees(t *testing.T) {
 		}
 	})
 	if glanced == 0 {
-		t.Error("no record was glanced at")
+		t.Error("no record took the fast path")
 	}
 }
 

@@ -14,7 +14,7 @@ func (m *Manager) Audit(a *assert.Audit, image *metadata.Image) {
 		return
 	}
 	if len(m.partitions) != m.byNumber.Len() {
-		a.Failf("there are %d replicas, and %d are found", m.byNumber.Len(), len(m.partitions))
+		a.Failf("there are %d replicas, but the index has %d", m.byNumber.Len(), len(m.partitions))
 	}
 	named, paused := make(map[*fetcher]int), make(map[*Partition]int)
 	for _, w := range m.backpressure.paused {
@@ -26,7 +26,7 @@ func (m *Manager) Audit(a *assert.Audit, image *metadata.Image) {
 	for _, p := range m.byNumber.All {
 		known := image.Partition(p.Log.TopicID, p.ID)
 		if m.partitions[Key{p.Log.TopicID, p.ID}] != p || known == nil || !slices.Contains(known.Replicas, m.self) {
-			a.Failf("%s is here, and the metadata do not say so", p.Log.Name)
+			a.Failf("%s has a local replica that is not in the metadata", p.Log.Name)
 			continue
 		}
 		p.auditMetadata(a, known)
@@ -48,11 +48,11 @@ func (m *Manager) Audit(a *assert.Audit, image *metadata.Image) {
 		m.auditConfigs(a, t)
 	}
 	if here != m.byNumber.Len() {
-		a.Failf("the metadata give this broker %d replicas, and %d are here", here, m.byNumber.Len())
+		a.Failf("the metadata assigns %d replicas to this broker, but it has %d", here, m.byNumber.Len())
 	}
 	for leader, f := range m.fetchers.All {
 		if f.sessionSize != named[f] {
-			a.Failf("broker %d is asked for %d partitions, and %d are counted", leader, named[f], f.sessionSize)
+			a.Failf("the fetch session with broker %d has %d partitions, but its counter is %d", leader, named[f], f.sessionSize)
 		}
 	}
 }
@@ -62,26 +62,26 @@ func (p *Partition) auditMetadata(a *assert.Audit, known *metadata.Partition) {
 	name := p.Log.Name
 	if p.leader != known.Leader || int32(p.epoch) != known.LeaderEpoch || p.isrState.partitionEpoch != known.PartitionEpoch ||
 		!slices.Equal(p.isr, known.ISR) || !slices.Equal(p.replicas, known.Replicas) {
-		a.Failf("%s goes by leader %d in epoch %d.%d, with %d of %d in sync, and the metadata say %d, %d.%d, %d and %d",
+		a.Failf("%s has leader %d, epochs %d.%d, ISR %d and replicas %d, but the metadata has %d, %d.%d, %d and %d",
 			name, p.leader, p.epoch, p.isrState.partitionEpoch, p.isr, p.replicas, known.Leader, known.LeaderEpoch, known.PartitionEpoch, known.ISR, known.Replicas)
 	}
 	if before := len(known.Before()); p.replicationFactor != before {
-		a.Failf("%s counts %d replicas for min.insync.replicas, and had %d before its move", name, p.replicationFactor, before)
+		a.Failf("%s uses a replication factor of %d for min.insync.replicas, but had %d before its reassignment", name, p.replicationFactor, before)
 	}
 	if p.role != roleLeader {
 		return
 	}
 	for _, id := range p.replicas {
 		if _, has := p.followers.Get(id); has == (id == p.manager.self) {
-			a.Failf("%s is led here, and knows its follower %d: %t", name, id, has)
+			a.Failf("%s: the leader has wrong follower state for broker %d (present: %t)", name, id, has)
 		}
 	}
 	if p.followers.Len() != len(p.replicas)-1 {
-		a.Failf("%s has %d followers, and %d replicas in all", name, p.followers.Len(), len(p.replicas))
+		a.Failf("%s has %d followers for %d replicas", name, p.followers.Len(), len(p.replicas))
 	}
 	for id, f := range p.followers.All {
 		if f.durableEnd > p.Log.End() {
-			a.Failf("%s ends at %d, and its follower %d counts as having it up to %d", name, p.Log.End(), id, f.durableEnd)
+			a.Failf("%s has log end offset %d, but follower %d is recorded at %d", name, p.Log.End(), id, f.durableEnd)
 		}
 	}
 }
@@ -95,26 +95,26 @@ func (p *Partition) auditWaiters(a *assert.Audit) {
 		waits   *waitQueue
 		reached bool
 	}{
-		{"its stable end", &p.durableWaits, p.durableWaits.hasDue(int64(p.Log.DurableEnd()))},
-		{"its high watermark", &p.commitWaits, p.commitWaits.hasDue(int64(p.highWatermark))},
+		{"the durable end offset", &p.durableWaits, p.durableWaits.hasDue(int64(p.Log.DurableEnd()))},
+		{"the high watermark", &p.commitWaits, p.commitWaits.hasDue(int64(p.highWatermark))},
 	} {
 		if q.reached || q.waits.count() > 0 && p.role != roleLeader {
-			a.Failf("%d requests wait for %s of %s, and the first need not (led here: %t)", q.waits.count(), q.of, name, p.role == roleLeader)
+			a.Failf("%d requests wait for %s of %s, but the first should have completed (leader: %t)", q.waits.count(), q.of, name, p.role == roleLeader)
 		}
 	}
 	switch {
 	case p.deleteWaits.count() > 0 && p.manager.deleting.At(p.Log.Number) != p:
-		a.Failf("deletions of %s wait for replicas, and are not told when one is gone", name)
+		a.Failf("%s has pending DeleteRecords requests, but is not registered for broker changes", name)
 	case (p.role == roleFollower) != (f.fetcher != nil):
-		a.Failf("%s follows: %t, and is fetched: %t", name, p.role == roleFollower, f.fetcher != nil)
+		a.Failf("%s: role and fetcher disagree (follower: %t, has fetcher: %t)", name, p.role == roleFollower, f.fetcher != nil)
 	case f.fetcher != nil && f.isDirty && !slices.Contains(f.fetcher.dirty, p):
-		a.Failf("%s waits to be named to its leader, and is not on the list", name)
+		a.Failf("%s is dirty, but is not in its fetcher's dirty list", name)
 	case f.fetcher != nil && f.isDelayed && !slices.ContainsFunc(f.fetcher.delayed, func(r delayedPartition) bool { return r.partition == p }):
-		a.Failf("%s is left out by its fetcher for ever", name)
+		a.Failf("%s is delayed, but is not in its fetcher's delayed list", name)
 	case f.fetcher != nil && !f.inSession && !f.isDirty && !f.isDelayed:
-		a.Failf("%s is not fetched, and nothing changes that", name)
+		a.Failf("%s is not in the fetch session, and is neither dirty nor delayed", name)
 	case p.isrState.changeQueued && p.manager.isrChanges.due.At(p.Log.Number) != p:
-		a.Failf("the replicas in sync of %s should change, and the controller will not be asked", name)
+		a.Failf("%s has a queued ISR change that will never be sent", name)
 	}
 }
 
@@ -126,7 +126,7 @@ func (m *Manager) auditConfigs(a *assert.Audit, t *metadata.Topic) {
 			continue
 		}
 		if p.Rules != m.options.ProduceConfigOf(t.Name) || p.minISR != m.options.MinISROf(t.Name) || !p.Log.HasConfig(m.options.LogConfigOf(t.Name)) {
-			a.Failf("%s does not go by the settings of its topic", p.Log.Name)
+			a.Failf("%s does not use its topic's current config", p.Log.Name)
 		}
 		return // all partitions of a topic get the same configs
 	}

@@ -62,7 +62,7 @@ func (n *changeLog) scheduleFlush() {
 // addRemoved records that a partition was reassigned to other brokers.
 func (n *changeLog) addRemoved(p *Partition, replicas []int32) {
 	n.scheduleFlush()
-	n.removed.add(p, "on %d", replicas)
+	n.removed.add(p, "replicas %d", replicas)
 }
 
 // logRoleChange queues a log entry for the partition's new role.
@@ -93,7 +93,7 @@ func (n *changeLog) flush() {
 		case p.role == roleLeader:
 			leads.add(p, "epoch %d", p.epoch)
 		case p.role == roleFollower:
-			follows.add(p, "of broker %d, epoch %d", p.leader, p.epoch)
+			follows.add(p, "leader %d, epoch %d", p.leader, p.epoch)
 		default:
 			leaderless.add(p, "epoch %d", p.epoch)
 		}
@@ -102,11 +102,11 @@ func (n *changeLog) flush() {
 		}
 	}
 	n.changed = n.changed[:0]
-	n.writeLine("led here", &leads)
-	n.writeLine("followed here", &follows)
+	n.writeLine("now led by this broker", &leads)
+	n.writeLine("now followed by this broker", &follows)
 	n.writeLine("without a leader", &leaderless)
-	n.writeLine("with other replicas in sync", &inSync)
-	n.writeLine("moved away, and deleted here", &n.removed)
+	n.writeLine("with a changed ISR", &inSync)
+	n.writeLine("reassigned and deleted from this broker", &n.removed)
 	n.removed = changeLine{}
 }
 

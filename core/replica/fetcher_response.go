@@ -64,7 +64,7 @@ func (p *Partition) handleFetchedPartition(row *protocol.FetchPartitionData) (ba
 	}
 	if len(row.Records.Bytes) > 0 {
 		if facts := record.Inspect(row.Records.Bytes); facts.Err != nil {
-			p.manager.env.Talk.Say("refusing fetched batches of " + p.Log.Name + ": " + facts.Err.Error())
+			p.manager.env.Talk.Say("rejecting fetched batches of " + p.Log.Name + ": " + facts.Err.Error())
 			return true // rule S8
 		}
 		_, err := p.Log.AppendAsFollower(p.dropFutureEpochs(row.Records.Bytes))

@@ -71,12 +71,12 @@ func TestAPartitionThatLeavesDoesNotStopTheOthers(t *testing.T) {
 		replicas.Apply(&image, []protocol.UUID{topic})
 	}, time.Microsecond)
 	if l := replicas.Find(topic, 0).Log; l.DurableEnd() == l.End() {
-		t.Fatal("the log is stable already: the test tests nothing")
+		t.Fatal("the log is already durable, so the test is vacuous")
 	}
 	place(0, 2, 3)
 	before := asked
 	in(func() { replicas.Apply(&image, []protocol.UUID{topic}) }, time.Minute)
 	if asked < before+10 {
-		t.Errorf("the leader of the other partition was asked for %d times in a minute", asked-before)
+		t.Errorf("the other partition was fetched only %d times in a minute", asked-before)
 	}
 }

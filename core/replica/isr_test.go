@@ -67,7 +67,7 @@ func newLeader(t *testing.T) *leader {
 		l.partition.FollowerFetched(2, 0, 0)
 	})
 	if l.respond == nil {
-		t.Fatal("the controller was not asked")
+		t.Fatal("no AlterPartition request was sent")
 	}
 	return l
 }
@@ -112,7 +112,7 @@ func TestARefusalThatMayBeAnAgreement(t *testing.T) {
 			}
 		})
 		if committed := l.partition.HighWatermark() == 1; committed != alone || l.partition.Log.DurableEnd() != 1 {
-			t.Errorf("%s: committed without the replica: %t, want %t; the log is stable up to %d", code, committed, alone, l.partition.Log.DurableEnd())
+			t.Errorf("%s: committed without the replica: %t, want %t; durable end offset %d", code, committed, alone, l.partition.Log.DurableEnd())
 		}
 	}
 }
@@ -137,7 +137,7 @@ func TestASilentFollowerDoesNotJoin(t *testing.T) {
 		})
 		l.machine.Kernel.Run(l.machine.Kernel.Now().Add(time.Second))
 		if asked := l.requestedISRSize == 2; asked == silent {
-			t.Errorf("a follower that is silent: %t; the controller is asked to add it: %t", silent, asked)
+			t.Errorf("follower unresponsive: %t; ISR expansion requested: %t", silent, asked)
 		}
 	}
 }
@@ -162,7 +162,7 @@ func TestAFencedReplicaDoesNotStayInSync(t *testing.T) {
 			l.inStep(func() { l.partition.FollowerFetched(2, 0, 0) })
 		}
 		if left := l.requestedISRSize == 1; left != fenced {
-			t.Errorf("fenced %t: the controller is asked for %d replicas", fenced, l.requestedISRSize)
+			t.Errorf("fenced %t: the requested ISR has %d replicas", fenced, l.requestedISRSize)
 		}
 	}
 }
@@ -181,7 +181,7 @@ func TestDeletedRecordsAreNotGoneWhileAFencedReplicaInSyncHasThem(t *testing.T) 
 	l.inStep(func() { l.replicas.Apply(&l.image, []protocol.UUID{topic}) })
 	l.inStep(func() { l.partition.FollowerFetched(2, 0, -1) })
 	if low := l.partition.LowWatermark(); low != -1 {
-		t.Errorf("the low watermark is %d, and broker 2 has not said where its log starts", low)
+		t.Errorf("the low watermark is %d before broker 2 has reported its log start offset", low)
 	}
 }
 
@@ -201,6 +201,6 @@ func TestANewProcessDoesNotJoinForWhatTheFormerOneHad(t *testing.T) {
 		}
 	})
 	if _, end := l.partition.FollowerOffsets(2); end != -1 {
-		t.Errorf("the leader takes the new process of broker 2 for one that has the log up to %d", end)
+		t.Errorf("the leader credits the new incarnation of broker 2 with offset %d", end)
 	}
 }

@@ -50,9 +50,9 @@ func TestThePlainModelTellsTheStories(t *testing.T) {
 			}
 		}
 	}
-	t.Logf("%d replicas stood as the model says", judged)
+	t.Logf("%d replica states matched the model", judged)
 	if judged < 40 {
-		t.Error("these are too few")
+		t.Error("too few states were compared")
 	}
 }
 

@@ -142,7 +142,7 @@ func (p *Partition) Append(batch []byte, h record.Header, acks Acks) (Appended, 
 		isUnderMinISR = true
 	}
 	if acks == AcksAll && isUnderMinISR {
-		return Appended{}, fmt.Errorf("%w: %d of min.insync.replicas=%d are in sync",
+		return Appended{}, fmt.Errorf("%w: ISR size %d is below min.insync.replicas=%d",
 			protocol.ErrNotEnoughReplicas, len(p.isr), p.effectiveMinISR())
 	}
 	duplicate, err := p.Log.CheckProducer(&h)
@@ -282,7 +282,7 @@ func (p *Partition) advanceHighWatermark() {
 }
 
 func (p *Partition) setHighWatermark(to record.Offset) {
-	assert.That(to <= p.Log.DurableEnd(), "the high watermark does not pass the stable end")
+	assert.That(to <= p.Log.DurableEnd(), "the high watermark must not exceed the durable end offset")
 	p.highWatermark = to
 	p.Log.AdvanceHighWatermark(to)
 	if p.role == roleLeader {
@@ -359,7 +359,7 @@ func (p *Partition) applyMetadata(m *metadata.Partition, minISR int) {
 		p.advanceHighWatermark()
 		return
 	}
-	assert.That(epoch >= p.epoch, "leader epochs do not go back")
+	assert.That(epoch >= p.epoch, "leader epochs must not decrease")
 	p.stopFollowing()
 	p.epoch, p.leader, p.diskFull = epoch, m.Leader, false
 	p.manager.env.Probe.Sometimes(env.ProbeLeaderChanged)

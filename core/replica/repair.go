@@ -17,7 +17,7 @@ func (p *Partition) resetIfCorrupt() {
 	if p.manager.options.AlterPartition == nil || len(p.Log.CorruptRanges()) == 0 || slices.Contains(p.isr, p.manager.self) {
 		return
 	}
-	p.manager.env.Talk.Say("replica of " + p.Log.Name + " is damaged, and is copied anew from its leader")
+	p.manager.env.Talk.Say("replica of " + p.Log.Name + " is corrupt and will be replicated again from its leader")
 	p.Log.Reset(p.Log.Start())
 	p.highWatermark = p.Log.Start()
 }

@@ -25,11 +25,11 @@ func TestAStoppingBrokerChangesNoLog(t *testing.T) {
 	c.send(1, m, 9, func(protocol.Message, error) {})
 	c.advance(2 * time.Second)
 	if first := c.brokers[0].partition().Log.End(); first != 1 || second.partition().Log.End() != 0 {
-		t.Errorf("the leader has %d records, and the broker that stops %d", first, second.partition().Log.End())
+		t.Errorf("the leader has %d records, and the stopping broker %d", first, second.partition().Log.End())
 	}
 	c.change(2, nil)
 	c.advance(time.Second)
 	if second.partition().IsLeader() {
-		t.Error("a broker that stops began to lead")
+		t.Error("a stopping broker became leader")
 	}
 }

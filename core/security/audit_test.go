@@ -20,10 +20,10 @@ func TestAnAuditFindsRulesThatAreNotLookedFor(t *testing.T) {
 		return len(a.Found)
 	}
 	if found() > 0 {
-		t.Error("it finds something wrong with rules that are right")
+		t.Error("the audit reports a problem in a consistent index")
 	}
 	r.prefixLengths[all[0].Resource].Delete(2)
 	if found() != 1 {
-		t.Error("a prefix that is not looked for is not found")
+		t.Error("the audit misses a prefix that is not indexed")
 	}
 }

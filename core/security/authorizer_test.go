@@ -86,7 +86,7 @@ func TestRulesDecideAsKafkas(t *testing.T) {
 		}
 		who.Principal = security.User("root")
 		if !a.Authorize(&rules, &who, c.o, security.ResourceTopic, c.name).Allowed {
-			t.Errorf("%s: a super user is refused", c.about)
+			t.Errorf("%s: a super user was denied", c.about)
 		}
 	}
 }
@@ -100,14 +100,14 @@ func TestTheFirstRuleShutsOutAllOthers(t *testing.T) {
 	}
 	rules.Add(topicACL(security.Allow, "b", security.OperationRead, security.PatternLiteral, "others"))
 	if !may() {
-		t.Error("a rule about another topic counts")
+		t.Error("an ACL for another topic applies")
 	}
 	first := topicACL(security.Allow, "b", security.OperationWrite, security.PatternPrefixed, "or")
 	if rules.Add(first); may() {
-		t.Error("the first rule changes nothing")
+		t.Error("the first ACL has no effect")
 	}
 	if rules.Remove(first); !may() {
-		t.Error("a rule that was removed counts")
+		t.Error("a removed ACL still applies")
 	}
 }
 

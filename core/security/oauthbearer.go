@@ -19,7 +19,7 @@ func ReadBearer(message []byte) (token, actsAs string, err error) {
 	header, pairs, found := strings.Cut(string(message), separator)
 	fields := strings.SplitN(header, ",", 4)
 	if !found || len(fields) != 3 || fields[2] != "" || !strings.HasSuffix(pairs, separator) {
-		return "", "", errors.New("the message of OAUTHBEARER is cut short")
+		return "", "", errors.New("the OAUTHBEARER message is truncated")
 	}
 	if fields[0] != "n" {
 		return "", "", errors.New("channel binding is not supported")
@@ -37,7 +37,7 @@ func ReadBearer(message []byte) (token, actsAs string, err error) {
 		}
 	}
 	if token == "" {
-		return "", "", errors.New("the message of OAUTHBEARER has no token")
+		return "", "", errors.New("the OAUTHBEARER message has no token")
 	}
 	return token, actsAs, nil
 }

@@ -11,17 +11,17 @@ const Plain = "PLAIN"
 
 // ReadPlain parses the client's PLAIN message.
 func ReadPlain(message []byte) (user, password string, err error) {
-	if err := checkLength("the message of PLAIN", message, proofBytesMax); err != nil {
+	if err := checkLength("the PLAIN message", message, proofBytesMax); err != nil {
 		return "", "", err
 	}
 	parts := strings.Split(string(message), "\x00")
 	switch {
 	case len(parts) != 3:
-		return "", "", errors.New("the message of PLAIN does not have three parts")
+		return "", "", errors.New("the PLAIN message does not have three parts")
 	case parts[1] == "" || parts[2] == "":
-		return "", "", errors.New("the message of PLAIN has no user name, or no password")
+		return "", "", errors.New("the PLAIN message has an empty user name or password")
 	case parts[0] != "" && parts[0] != parts[1]:
-		return "", "", errors.New("a client can't act as another user than the one that logs in")
+		return "", "", errors.New("the authorization ID must match the authenticated user")
 	}
 	return parts[1], parts[2], nil
 }

@@ -56,12 +56,12 @@ func cutRule(text string) (r *mappingRule, rest string, err error) {
 		case "":
 			return nil, strings.TrimSpace(rest), nil
 		}
-		return nil, "", fmt.Errorf("%q is no rule; write RULE:PATTERN/REPLACEMENT/ or DEFAULT", word)
+		return nil, "", fmt.Errorf("invalid rule %q; want RULE:PATTERN/REPLACEMENT/ or DEFAULT", word)
 	}
 	pattern, body, foundPattern := cutSlash(body)
 	replacement, body, foundReplacement := cutSlash(body)
 	if !foundPattern || !foundReplacement {
-		return nil, "", fmt.Errorf("%q is no rule; write RULE:PATTERN/REPLACEMENT/, with \\/ for a slash", text)
+		return nil, "", fmt.Errorf("invalid rule %q; want RULE:PATTERN/REPLACEMENT/, with \\/ for a slash", text)
 	}
 	r = &mappingRule{replacement: replacement}
 	if body != "" && (body[0] == 'L' || body[0] == 'U') {
@@ -69,10 +69,10 @@ func cutRule(text string) (r *mappingRule, rest string, err error) {
 	}
 	behind, rest, _ := strings.Cut(body, ",")
 	if strings.TrimSpace(behind) != "" {
-		return nil, "", fmt.Errorf("%q stands behind a rule; only L or U may, and a comma before the next one", behind)
+		return nil, "", fmt.Errorf("unexpected %q after a rule; want L, U or a comma before the next rule", behind)
 	}
 	if r.fullMatch, err = regexp.Compile(`\A(?:` + pattern + `)\z`); err != nil {
-		return nil, "", fmt.Errorf("the pattern %q can't be read: %w; lookaheads and the like are Java's alone", pattern, err)
+		return nil, "", fmt.Errorf("invalid pattern %q: %w; Java-only syntax such as lookahead is not supported", pattern, err)
 	}
 	r.emptyMatchAtEnd, err = regexp.Compile(`\A((?s:.*))(?:` + pattern + `)\z`)
 	return r, strings.TrimSpace(rest), err
@@ -92,7 +92,7 @@ func cutSlash(text string) (before, after string, found bool) {
 }
 
 // ErrNoRule is returned if no rule matches a certificate's subject.
-var ErrNoRule = errors.New("none of ssl.principal.mapping.rules is for the certificate's subject")
+var ErrNoRule = errors.New("no rule in ssl.principal.mapping.rules matches the certificate's subject")
 
 // Name returns the user name for a subject.
 func (m *PrincipalMapper) Name(subject string) (string, error) {

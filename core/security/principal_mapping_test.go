@@ -31,12 +31,12 @@ func TestMappingNamesClientsAsKafkaDoes(t *testing.T) {
 			got = err.Error()
 		}
 		if got != c.want {
-			t.Errorf("%s: %s is called %s, want %s", c.rules, c.subject, got, c.want)
+			t.Errorf("%s: %s maps to %s, want %s", c.rules, c.subject, got, c.want)
 		}
 	}
 	for _, rules := range []string{"default", "RULE:a", "RULE:a/b", "RULE:(?=a)/b/", "RULE:a/b/X", "RULE:a/b/L DEFAULT"} {
 		if _, err := ParsePrincipalMapper(rules); err == nil || strings.Contains(err.Error(), "\n") {
-			t.Errorf("%s is taken, or has no clear error: %v", rules, err)
+			t.Errorf("%s was accepted, or has a multi-line error: %v", rules, err)
 		}
 	}
 }

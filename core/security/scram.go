@@ -73,7 +73,7 @@ const (
 // normalized.
 func (s Scram) Salt(password string, salt []byte, iterations int) []byte {
 	salted, err := pbkdf2.Key(s.hash(), password, salt, iterations, s.hash()().Size())
-	assert.That(err == nil, "the length of the key is that of the hash")
+	assert.That(err == nil, "the key length must equal the hash length")
 	return salted
 }
 

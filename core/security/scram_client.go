@@ -35,21 +35,21 @@ func (c *ScramClient) Read(challenge []byte) (salt []byte, iterations int, err e
 	c.serverFirst = string(challenge)
 	fields := strings.Split(c.serverFirst, ",")
 	if len(fields) < 3 {
-		return nil, 0, fmt.Errorf("the server answered the first message of SCRAM with %q", c.serverFirst)
+		return nil, 0, fmt.Errorf("malformed SCRAM server-first message %q", c.serverFirst)
 	}
 	nonce, hasNonce := strings.CutPrefix(fields[0], "r=")
 	if !hasNonce || !strings.HasPrefix(nonce, c.nonce) || len(nonce) == len(c.nonce) {
-		return nil, 0, errors.New("the server has answered somebody else's first message of SCRAM")
+		return nil, 0, errors.New("the SCRAM server-first message does not extend the client's nonce")
 	}
 	c.nonce = nonce
 	encoded, hasSalt := strings.CutPrefix(fields[1], "s=")
 	salt, err = base64.StdEncoding.DecodeString(encoded)
 	if !hasSalt || err != nil {
-		return nil, 0, errors.New("the server's salt can't be read")
+		return nil, 0, errors.New("the SCRAM server-first message has an invalid salt")
 	}
 	count, _ := strings.CutPrefix(fields[2], "i=")
 	if iterations, err = strconv.Atoi(count); err != nil || iterations < IterationsMin || iterations > IterationsMax {
-		return nil, 0, fmt.Errorf("the server wants the password hashed %s times; %d to %d are taken", count, IterationsMin, IterationsMax)
+		return nil, 0, fmt.Errorf("the server requests %s SCRAM iterations; want %d to %d", count, IterationsMin, IterationsMax)
 	}
 	return salt, iterations, nil
 }
@@ -69,7 +69,7 @@ func (c *ScramClient) Check(serverFinal []byte) error {
 	encoded, ok := strings.CutPrefix(string(serverFinal), "v=")
 	signature, err := base64.StdEncoding.DecodeString(encoded)
 	if !ok || err != nil || !hmac.Equal(signature, c.serverSignature) {
-		return errors.New("the server does not prove that it knows this user")
+		return errors.New("the SCRAM server signature is invalid")
 	}
 	return nil
 }

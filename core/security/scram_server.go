@@ -43,13 +43,13 @@ func checkLength(what string, message []byte, limit int) error {
 
 // BeginScram parses the client-first message, which names the user.
 func BeginScram(kind Scram, message []byte) (*ScramServer, error) {
-	if err := checkLength("the first message of SCRAM", message, firstBytesMax); err != nil {
+	if err := checkLength("the SCRAM client-first message", message, firstBytesMax); err != nil {
 		return nil, err
 	}
 	s := &ScramServer{mechanism: kind}
 	parts := strings.SplitN(string(message), ",", 3)
 	if len(parts) != 3 {
-		return nil, errors.New("the first message of SCRAM is cut short")
+		return nil, errors.New("the SCRAM client-first message is truncated")
 	}
 	if parts[0] != "n" && parts[0] != "y" {
 		return nil, errors.New("channel binding is not supported")
@@ -57,18 +57,18 @@ func BeginScram(kind Scram, message []byte) (*ScramServer, error) {
 	s.gs2Header, s.clientFirstBare = parts[0]+","+parts[1]+",", parts[2]
 	fields := strings.Split(s.clientFirstBare, ",")
 	if len(fields) < 2 {
-		return nil, errors.New("the first message of SCRAM has no user name and nonce")
+		return nil, errors.New("the SCRAM client-first message lacks a user name or nonce")
 	}
 	name, isName := strings.CutPrefix(fields[0], "n=")
 	nonce, isNonce := strings.CutPrefix(fields[1], "r=")
 	user, err := decodeName(name)
 	switch {
 	case !isName || !isNonce || nonce == "":
-		return nil, errors.New("the first message of SCRAM has no user name and nonce")
+		return nil, errors.New("the SCRAM client-first message lacks a user name or nonce")
 	case err != nil:
 		return nil, err
 	case parts[1] != "" && parts[1] != "a="+name:
-		return nil, errors.New("a client can't act as another user than the one that logs in")
+		return nil, errors.New("the authorization ID must match the authenticated user")
 	}
 	for _, field := range fields[2:] {
 		if strings.EqualFold(field, "tokenauth=true") {
@@ -90,24 +90,24 @@ func (s *ScramServer) Challenge(c Credential, nonce string) []byte {
 // Finish verifies the client-final message and returns the server-final message. A wrong proof
 // yields ErrAuthenticationFailed.
 func (s *ScramServer) Finish(message []byte) ([]byte, error) {
-	if err := checkLength("the last message of SCRAM", message, proofBytesMax); err != nil {
+	if err := checkLength("the SCRAM client-final message", message, proofBytesMax); err != nil {
 		return nil, err
 	}
 	text := string(message)
 	at := strings.LastIndex(text, ",p=")
 	if at < 0 {
-		return nil, errors.New("the last message of SCRAM has no proof")
+		return nil, errors.New("the SCRAM client-final message has no proof")
 	}
 	fields := strings.Split(text[:at], ",")
 	proof, err := base64.StdEncoding.DecodeString(text[at+len(",p="):])
 	switch {
 	case err != nil:
-		return nil, errors.New("the last message of SCRAM has a proof that is no base64")
+		return nil, errors.New("the proof in the SCRAM client-final message is not valid base64")
 	case len(fields) < 2 || fields[0] != "c="+base64.StdEncoding.EncodeToString([]byte(s.gs2Header)):
-		return nil, errors.New("the last message of SCRAM does not say the same of channel binding as the first")
+		return nil, errors.New("the channel binding in the SCRAM client-final message differs from the first message")
 	// many librdkafka releases repeat their part of the nonce
 	case !strings.HasPrefix(fields[1], "r=") || !strings.HasSuffix(fields[1], s.nonce):
-		return nil, errors.New("the last message of SCRAM has another nonce")
+		return nil, errors.New("the SCRAM client-final message has the wrong nonce")
 	}
 	authMessage := s.clientFirstBare + "," + s.serverFirst + "," + text[:at]
 	signature := s.mechanism.mac(s.credential.StoredKey, authMessage)
@@ -136,7 +136,7 @@ func xor(a, b []byte) []byte {
 func decodeName(text string) (string, error) {
 	rest := strings.ReplaceAll(strings.ReplaceAll(text, "=2C", ""), "=3D", "")
 	if text == "" || strings.Contains(rest, "=") {
-		return "", errors.New("the user name of SCRAM is empty, or has an equals sign that is not written as =3D")
+		return "", errors.New("the SCRAM user name is empty, or has an equals sign that is not escaped as =3D")
 	}
 	return strings.ReplaceAll(strings.ReplaceAll(text, "=2C", ","), "=3D", "="), nil
 }

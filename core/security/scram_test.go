@@ -131,16 +131,16 @@ func TestWeLogInAtServersOfOthers(t *testing.T) {
 
 func TestWhatIsNoLoginIsRefused(t *testing.T) {
 	for first, want := range map[string]string{
-		"":                                   "cut short",
-		"n,,":                                "no user name",
-		"n,,n=a":                             "no user name",
-		"n,,r=1,n=a":                         "no user name",
+		"":                                   "is truncated",
+		"n,,":                                "lacks a user name",
+		"n,,n=a":                             "lacks a user name",
+		"n,,r=1,n=a":                         "lacks a user name",
 		"n,,n=,r=1":                          "empty",
 		"n,,n=a=b,r=1":                       "=3D",
-		"n,a=root,n=a,r=1":                   "another user",
+		"n,a=root,n=a,r=1":                   "must match the authenticated user",
 		"p=tls-unique,,n=a,r=1":              "channel binding",
 		"n,,n=a,r=1,tokenauth=true":          "tokens",
-		"n,,n=a,r=" + strings.Repeat(",", 3): "no user name",
+		"n,,n=a,r=" + strings.Repeat(",", 3): "lacks a user name",
 	} {
 		if _, err := security.BeginScram(security.ScramSHA256, []byte(first)); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%q: %v, want %q", first, err, want)
@@ -159,11 +159,11 @@ func TestWhatIsNoLoginIsRefused(t *testing.T) {
 		strings.Replace(good, "biws", "eSws", 1), good[:len(good)-8], good + "=",
 	} {
 		if _, err := server.Finish([]byte(last)); err == nil {
-			t.Errorf("%q is taken", last)
+			t.Errorf("%q was accepted", last)
 		}
 	}
 	if _, err := server.Finish([]byte(good)); err != nil {
-		t.Errorf("the right one is not: %v", err)
+		t.Errorf("the correct message was rejected: %v", err)
 	}
 }
 
@@ -174,7 +174,7 @@ func TestAFalseServerIsLeft(t *testing.T) {
 	} {
 		client := security.NewScramClient(security.ScramSHA256, "a", "mine")
 		if _, _, err := client.Read([]byte(challenge)); err == nil {
-			t.Errorf("%q is taken", challenge)
+			t.Errorf("%q was accepted", challenge)
 		}
 	}
 	client := security.NewScramClient(security.ScramSHA256, "a", "mine")
@@ -184,7 +184,7 @@ func TestAFalseServerIsLeft(t *testing.T) {
 	client.Prove([]byte("salted"))
 	for _, answer := range []string{"", "v=", "v=c2FsdA==", "e=other-error"} {
 		if client.Check([]byte(answer)) == nil {
-			t.Errorf("%q is taken for a proof", answer)
+			t.Errorf("%q was accepted as a server signature", answer)
 		}
 	}
 }
@@ -196,7 +196,7 @@ func TestADecoyLooksLikeAUser(t *testing.T) {
 			t.Errorf("%v: %v, %v, %v", kind, d, again, other)
 		}
 		if kind.Verify(d, kind.Salt("", d.Salt, d.Iterations)) {
-			t.Errorf("%v: a password fits a decoy", kind)
+			t.Errorf("%v: a password matches a decoy", kind)
 		}
 	}
 }
@@ -208,7 +208,7 @@ func TestPlain(t *testing.T) {
 	}
 	for _, message := range []string{"", "a", "\x00a\x00", "\x00\x00b", "root\x00a\x00b", "\x00a\x00b\x00c"} {
 		if _, _, err := security.ReadPlain([]byte(message)); err == nil {
-			t.Errorf("%q is taken", message)
+			t.Errorf("%q was accepted", message)
 		}
 	}
 }
@@ -222,7 +222,7 @@ func FuzzScram(f *testing.F) {
 		}
 		server.Challenge(security.ScramSHA256.Decoy(nil, server.User), "2")
 		if _, err := server.Finish([]byte(last)); err == nil {
-			t.Errorf("%q and %q log in as %q, which nobody can", first, last, server.User)
+			t.Errorf("%q and %q authenticated as %q, which must be impossible", first, last, server.User)
 		}
 	})
 }

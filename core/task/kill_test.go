@@ -70,14 +70,14 @@ func TestAPanicKeepsItsStack(t *testing.T) {
 	defer func() {
 		p, ok := recover().(*Panic)
 		if !ok {
-			t.Fatal("the step goes on")
+			t.Fatal("the step did not panic")
 		}
 		if p.Task != "the task" || p.Cause.(error).Error() != "it broke" || !strings.Contains(p.Stack, "theCulprit") {
 			t.Errorf("%+v", p)
 		}
 		for _, want := range []string{"the task", "it broke", "theCulprit"} {
 			if !strings.Contains(p.Error(), want) {
-				t.Errorf("the text says nothing of %q", want)
+				t.Errorf("the error does not contain %q", want)
 			}
 		}
 	}()
@@ -92,5 +92,5 @@ func TestOnlyTheRunningTaskWaits(t *testing.T) {
 		t.Sleep(10)
 	})
 	l.Go("second", func(*Task) { other.Sleep(5) })
-	expectAssertion(t, "only a running task waits", func() { l.Step(0, nil, nil) })
+	expectAssertion(t, "only the running task may wait", func() { l.Step(0, nil, nil) })
 }

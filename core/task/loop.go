@@ -78,8 +78,8 @@ func (l *Loop) Step(now Instant, completions, arrivals []Input) {
 	if l.dead {
 		return
 	}
-	assert.That(!l.stepping, "a step does not start inside a step")
-	assert.That(now >= l.now, "time does not go back")
+	assert.That(!l.stepping, "steps must not be nested")
+	assert.That(now >= l.now, "time must not go backward")
 	l.stepping = true
 	l.now = now
 	l.applyInputs(completions)
@@ -108,7 +108,7 @@ const maxWorkPerStep = 1 << 22
 
 func (l *Loop) runContinuations() {
 	for i := 0; i < len(l.continuations); i++ {
-		assert.That(i < maxWorkPerStep, "a step ends")
+		assert.That(i < maxWorkPerStep, "a step must terminate")
 		l.continuations[i].run()
 		l.continuations[i] = nil
 	}
@@ -118,7 +118,7 @@ func (l *Loop) runContinuations() {
 func (l *Loop) runReady() {
 	l.runContinuations()
 	for n := 0; len(l.ready) > 0 && !l.dead; n++ {
-		assert.That(n < maxWorkPerStep, "a step ends")
+		assert.That(n < maxWorkPerStep, "a step must terminate")
 		at := 0
 		if l.pick != nil && len(l.ready) > 1 {
 			at = l.pick(len(l.ready))

@@ -105,14 +105,14 @@ func TestAContinuationNeverRunsInsideACompletion(t *testing.T) {
 
 // Work that keeps rescheduling itself within a step would never end, and no timeout would notice.
 func TestAStepEnds(t *testing.T) {
-	expectAssertion(t, "a step ends", func() {
+	expectAssertion(t, "a step must terminate", func() {
 		l := NewLoop(0, nil)
 		var again func()
 		again = func() { l.Later(again) }
 		l.Later(again)
 		l.Step(1, nil, nil)
 	})
-	expectAssertion(t, "a step ends", func() {
+	expectAssertion(t, "a step must terminate", func() {
 		l := NewLoop(0, nil)
 		here, there := NewSignal(l), NewSignal(l)
 		play := func(mine, other *Signal) func(*Task) {
@@ -133,8 +133,8 @@ func TestAnOperationCompletesOnce(t *testing.T) {
 	l := NewLoop(0, nil)
 	p := NewPending[Done](l)
 	p.Complete(Done{}, nil)
-	expectAssertion(t, "completes once", func() { p.Complete(Done{}, nil) })
-	expectAssertion(t, "completes once", func() { Completed(l, 1, nil).Complete(2, nil) })
+	expectAssertion(t, "complete only once", func() { p.Complete(Done{}, nil) })
+	expectAssertion(t, "complete only once", func() { Completed(l, 1, nil).Complete(2, nil) })
 }
 
 func TestOneTaskWaitsForAnOutcome(t *testing.T) {
@@ -143,7 +143,7 @@ func TestOneTaskWaitsForAnOutcome(t *testing.T) {
 	wait := func(t *Task) { _, _ = p.Wait(t) }
 	l.Go("first", wait)
 	l.Go("second", wait)
-	expectAssertion(t, "one task waits", func() { l.Step(0, nil, nil) })
+	expectAssertion(t, "only one task may wait", func() { l.Step(0, nil, nil) })
 }
 
 func TestWhatIsThereIsNotWaitedFor(t *testing.T) {
@@ -216,8 +216,8 @@ func TestTimeStandsStillInAStepAndNeverGoesBack(t *testing.T) {
 			t.Errorf("now %d", l.Now())
 		}
 	}), nil)
-	expectAssertion(t, "time does not go back", func() { l.Step(7, nil, nil) })
-	expectAssertion(t, "inside a step", func() { l.Step(8, inputs(func() { l.Step(9, nil, nil) }), nil) })
+	expectAssertion(t, "time must not go backward", func() { l.Step(7, nil, nil) })
+	expectAssertion(t, "must not be nested", func() { l.Step(8, inputs(func() { l.Step(9, nil, nil) }), nil) })
 }
 
 func TestReadyTasksRunAsTheyArePicked(t *testing.T) {
@@ -241,7 +241,7 @@ func TestReadyTasksRunAsTheyArePicked(t *testing.T) {
 		}
 		l.Step(0, nil, nil)
 		if len(n) != 3 {
-			t.Errorf("%s: a task that yields goes on in the same step: %v", c.name, n)
+			t.Errorf("%s: a yielding task resumed in the same step: %v", c.name, n)
 		}
 		if l.NextDeadline() != 0 {
 			t.Errorf("%s: yielding tasks ask for a step at %d", c.name, l.NextDeadline())

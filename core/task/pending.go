@@ -36,14 +36,14 @@ func Completed[T any](l *Loop, value T, err error) *Pending[T] {
 // Begin initializes an incomplete Pending in memory that its owner manages. Requires: it is new or
 // has been released.
 func (p *Pending[T]) Begin(l *Loop, home Owner) {
-	assert.That(p.loop == nil || p.released, "memory of an outcome is used again when it was released")
+	assert.That(p.loop == nil || p.released, "a Pending must be released before it is reused")
 	*p = Pending[T]{loop: l, owner: home}
 }
 
 // Release lets the owner, if any, reuse the Pending. It is optional, and only the sole holder may
 // call it. Any later use fails an assertion.
 func (p *Pending[T]) Release() {
-	assert.That(p.done && !p.released, "an outcome is released once, when it is there")
+	assert.That(p.done && !p.released, "a Pending must be released once, after it completes")
 	p.released = true
 	if p.owner != nil {
 		p.owner.TakeBack()
@@ -53,7 +53,7 @@ func (p *Pending[T]) Release() {
 // Complete sets the result. It queues the callbacks and makes the waiting task ready, but runs
 // neither. Requires: called once, on the loop.
 func (p *Pending[T]) Complete(value T, err error) {
-	assert.That(!p.done, "an operation completes once")
+	assert.That(!p.done, "an operation must complete only once")
 	p.done, p.value, p.err = true, value, err
 	if p.then != nil {
 		p.loop.enqueue(p)
@@ -76,7 +76,7 @@ func (p *Pending[T]) run() {
 
 // Then calls f with the result, as a continuation of the loop, once the Pending has completed.
 func (p *Pending[T]) Then(f func(T, error)) {
-	assert.That(!p.released, "an outcome is not used after its release")
+	assert.That(!p.released, "a Pending must not be used after its release")
 	switch {
 	case p.done:
 		value, err := p.value, p.err
@@ -90,16 +90,16 @@ func (p *Pending[T]) Then(f func(T, error)) {
 
 // IsDone reports whether the Pending has completed.
 func (p *Pending[T]) IsDone() bool {
-	assert.That(!p.released, "an outcome is not used after its release")
+	assert.That(!p.released, "a Pending must not be used after its release")
 	return p.done
 }
 
 // Wait suspends the task until the Pending has completed, and returns the result. At most one task
 // may wait for it.
 func (p *Pending[T]) Wait(t *Task) (T, error) {
-	assert.That(!p.released, "an outcome is not used after its release")
+	assert.That(!p.released, "a Pending must not be used after its release")
 	for !p.done {
-		assert.That(p.waiter == nil || p.waiter == t, "one task waits for an outcome")
+		assert.That(p.waiter == nil || p.waiter == t, "only one task may wait for a Pending")
 		p.waiter = t
 		t.park()
 	}
@@ -137,7 +137,7 @@ func (s *Signal) Raise() {
 // and reports whether it was raised.
 func (s *Signal) Wait(t *Task, deadline Instant) bool {
 	if !s.raised {
-		assert.That(s.waiter == nil, "one task waits for a signal")
+		assert.That(s.waiter == nil, "only one task may wait for a Signal")
 		s.waiter = t
 		var timer *Timer
 		if deadline != Never {

@@ -42,7 +42,7 @@ func TestAReleasedOutcomeIsUsedAgain(t *testing.T) {
 		l.Step(now, complete, nil)
 	})
 	if sum != 202 || k.recycled != 101 || allocations != 0 {
-		t.Errorf("the outcomes are %d together, came back %d times, and took %v objects each", sum, k.recycled, allocations)
+		t.Errorf("sum of results %d, recycled %d times, %v allocations each", sum, k.recycled, allocations)
 	}
 }
 
@@ -66,8 +66,8 @@ func TestAReleasedOutcomeIsNotLookedAt(t *testing.T) {
 	expectAssertion(t, "after its release", func() { l.Step(1, nil, nil) })
 	var open pooledPending
 	open.Begin(l, &open)
-	expectAssertion(t, "when it is there", open.Release)
-	expectAssertion(t, "when it was released", func() { open.Begin(l, &open) })
+	expectAssertion(t, "after it completes", open.Release)
+	expectAssertion(t, "released before it is reused", func() { open.Begin(l, &open) })
 }
 
 func TestSleepingTakesNoMemory(t *testing.T) {
@@ -85,7 +85,7 @@ func TestSleepingTakesNoMemory(t *testing.T) {
 		l.Step(now, nil, nil)
 	})
 	if naps != 100 || allocations != 0 {
-		t.Errorf("%d naps took %v objects each", naps, allocations)
+		t.Errorf("%d sleeps, %v allocations each", naps, allocations)
 	}
 	l.Kill()
 }
@@ -123,14 +123,14 @@ func TestAStoryAfterAnotherTakesNoMemory(t *testing.T) {
 	}
 	tell()
 	if allocations := testing.AllocsPerRun(100, tell); told != 102*most || allocations != 0 {
-		t.Errorf("%d stories were told, and %d of them take %v objects", told, most, allocations)
+		t.Errorf("%d tasks ran, and %d of them take %v allocations", told, most, allocations)
 	}
 	for range 2 * most { // more than the pool keeps
 		l.Go("task", story)
 	}
 	tell()
 	if told != 105*most || len(l.idle) != most {
-		t.Errorf("%d stories were told, %d tasks are kept", told, len(l.idle))
+		t.Errorf("%d tasks ran, %d are pooled", told, len(l.idle))
 	}
 	l.Kill()
 	if len(l.idle) > 0 {

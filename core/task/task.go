@@ -135,7 +135,7 @@ func (t *Task) park() {
 
 // assertCanWait panics unless the task is running on a live loop.
 func (t *Task) assertCanWait() {
-	assert.That(t.loop.current == t || t.loop.dead, "only a running task waits")
+	assert.That(t.loop.current == t || t.loop.dead, "only the running task may wait")
 	if t.loop.dead {
 		panic(killed{})
 	}

@@ -22,7 +22,7 @@ func (l *Loop) At(when Instant, fire func()) *Timer {
 
 // Arm is like At, but reuses t, which must not be set. A zero Timer is valid.
 func (l *Loop) Arm(t *Timer, when Instant, fire func()) {
-	assert.That(!t.IsSet(), "a timer is set once at a time")
+	assert.That(!t.IsSet(), "a timer must not be set twice")
 	l.timerSequence++
 	*t = Timer{when: when, sequence: l.timerSequence, fire: fire, heap: &l.timers}
 	l.timers.push(t)

@@ -20,7 +20,7 @@ var (
 	// alarmingLine matches log lines that no process fault justifies.
 	alarmingLine = regexp.MustCompile(`\b(DAMAGED|LOST|MISSING|STRAY|CUT|SIGSEGV|SIGBUS)\b|` +
 		`(?i:panic|fatal error|data loss|corrupt|is damaged|below its high watermark|` +
-		`refusing fetched batches|can't be replayed|is passed over|cannot replay offset|skipping a record)`)
+		`rejecting fetched batches|can't be replayed|is passed over|cannot replay offset|skipping a record)`)
 
 	// recoveredLine matches the first line after recovery. In a cluster, a broker looks for the
 	// quorum between recovery and becoming ready.

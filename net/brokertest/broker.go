@@ -61,7 +61,7 @@ func (b *Broker) Kill() {
 	b.process = nil
 	_ = b.machine.Kill() // it may have just exited
 	if err := life.wait(); !errors.Is(err, fault.ErrKilled) {
-		b.t.Errorf("brokertest: the broker had ended before it was killed: %v", err)
+		b.t.Errorf("brokertest: the broker had exited before it was killed: %v", err)
 	}
 }
 
@@ -90,7 +90,7 @@ func (b *Broker) Restart() {
 	b.machine = b.machines.Of(int32(settings.Int("node.id")))
 	life, address, err := startProcess(server.Options{Settings: settings, Faults: &b.faults, Machine: b.machine, Log: func(line string) { b.t.Logf("barnabas: %s", line) }})
 	if err != nil {
-		b.t.Fatalf("brokertest: the broker does not start: %v", err)
+		b.t.Fatalf("brokertest: the broker failed to start: %v", err)
 	}
 	b.process, b.address = life, address
 }
@@ -125,7 +125,7 @@ func (c faultTarget) Do(d *fault.BrokerFault) error {
 	}
 	switch {
 	case d.Verb == fault.Kill && d.For > 0:
-		return errors.New("leave out for=…, and call Restart when it is time")
+		return errors.New("kill does not accept for=… here; call Restart instead")
 	case d.Verb == fault.Kill && b.process == nil:
 		return fault.ErrNotRunning
 	case d.Verb == fault.Kill:
@@ -147,7 +147,7 @@ func (b *Broker) Pause() {
 	b.t.Helper()
 	b.running()
 	if err := b.machine.Pause(); err != nil {
-		b.t.Errorf("brokertest: the broker had ended before it was paused: %v", err)
+		b.t.Errorf("brokertest: the broker had exited before it was paused: %v", err)
 	}
 }
 
@@ -161,7 +161,7 @@ func (b *Broker) Resume() {
 func (b *Broker) running() *process {
 	b.t.Helper()
 	if b.process == nil {
-		b.t.Fatal("brokertest: the broker does not run; Restart starts it again")
+		b.t.Fatal("brokertest: the broker is not running; call Restart first")
 	}
 	return b.process
 }
@@ -180,7 +180,7 @@ func (b *Broker) settings() (*config.Settings, error) {
 	for _, text := range b.overrides {
 		name, value, found := strings.Cut(text, "=")
 		if !found || name == "" {
-			return nil, errors.New(text + " is no setting; write key=value")
+			return nil, errors.New(text + " is not a config; want key=value")
 		}
 		pairs = append(pairs, config.Pair{Name: strings.TrimSpace(name), Value: value})
 	}

@@ -81,7 +81,7 @@ func TestAPausedBrokerAnswersWhenItGoesOn(t *testing.T) {
 	}
 	select {
 	case err := <-acknowledged:
-		t.Errorf("a paused broker answered: %v", err)
+		t.Errorf("a paused broker responded: %v", err)
 	default:
 	}
 	broker.Resume()
@@ -95,7 +95,7 @@ func TestBrokersKnowNothingOfEachOther(t *testing.T) {
 	send(t, client(t, one), "here")
 	err := client(t, other, kgo.UnknownTopicRetries(0)).ProduceSync(t.Context(), record("there")).FirstErr()
 	if err == nil {
-		t.Error("the setting has no effect, or the brokers share topics")
+		t.Error("the config has no effect, or the brokers share topics")
 	}
 }
 
@@ -125,10 +125,10 @@ func TestWhatIsWrongFailsTheTest(t *testing.T) {
 		does func(t testing.TB)
 		want string
 	}{
-		{func(t testing.TB) { brokertest.Start(t, "num.partitions") }, "num.partitions is no setting; write key=value"},
+		{func(t testing.TB) { brokertest.Start(t, "num.partitions") }, "num.partitions is not a config; want key=value"},
 		{func(t testing.TB) { brokertest.Start(t, "num.partition=3") }, "num.partitions"},
-		{func(t testing.TB) { brokertest.Start(t, "log.dirs=/dev/null/x") }, "the broker does not start"},
-		{func(t testing.TB) { b := brokertest.Start(t); b.Kill(); b.Pause() }, "the broker does not run; Restart starts it again"},
+		{func(t testing.TB) { brokertest.Start(t, "log.dirs=/dev/null/x") }, "the broker failed to start"},
+		{func(t testing.TB) { b := brokertest.Start(t); b.Kill(); b.Pause() }, "the broker is not running; call Restart first"},
 	} {
 		f := &recordingTB{TB: t}
 		func() {
@@ -140,7 +140,7 @@ func TestWhatIsWrongFailsTheTest(t *testing.T) {
 			c.does(f)
 		}()
 		if len(f.failures) != 1 || !strings.Contains(f.failures[0], c.want) {
-			t.Errorf("said %q, want %q", f.failures, c.want)
+			t.Errorf("got failures %q, want %q", f.failures, c.want)
 		}
 	}
 }
@@ -194,7 +194,7 @@ func TestRequestsFailOnCommand(t *testing.T) {
 		t.Errorf("%q are stored", values)
 	}
 	if lost() != 1 || refused() != 2 {
-		t.Errorf("%d answers are lost, and %d fetches refused", lost(), refused())
+		t.Errorf("%d responses were lost and %d fetches rejected", lost(), refused())
 	}
 }
 
@@ -228,7 +228,7 @@ func TestADiskIsFullOnCommand(t *testing.T) {
 	full := broker.Fail("disk=full")
 	for i := 0; full() == 0; i++ {
 		if i == 100 {
-			t.Fatal("a full disk takes 90 MB")
+			t.Fatal("a full disk accepted 90 MB")
 		}
 		if err := c.ProduceSync(t.Context(), &kgo.Record{Topic: "b", Value: make([]byte, 900_000)}).FirstErr(); err != nil {
 			t.Error(err)

@@ -36,7 +36,7 @@ func startProcess(options server.Options) (*process, string, error) {
 	case <-alive.Done():
 		return nil, "", l.err
 	case <-time.After(startStopTimeout):
-		return nil, "", errors.Join(fmt.Errorf("it is not ready after %v", startStopTimeout), options.Machine.Kill())
+		return nil, "", errors.Join(fmt.Errorf("not ready after %v", startStopTimeout), options.Machine.Kill())
 	}
 }
 
@@ -50,6 +50,6 @@ func (l *process) wait() error {
 	case <-l.alive.Done():
 		return l.err
 	case <-time.After(startStopTimeout):
-		return fmt.Errorf("it has not ended after %v", startStopTimeout)
+		return fmt.Errorf("still running after %v", startStopTimeout)
 	}
 }

@@ -134,10 +134,10 @@ func TestASetHasDeedsDone(t *testing.T) {
 		t.Errorf("%+v", all)
 	}
 	if !s.Of(1).Any() {
-		t.Error("no request may fail")
+		t.Error("Any is false with an active request fault")
 	}
 	if n, err := s.End(); n != 2 || err != nil || len(w.done) != 2 || w.done[0] != Kill || w.done[1] != Back || s.Of(1).Any() {
-		t.Errorf("%d faults are over, %v, and there were %v", n, err, w.done)
+		t.Errorf("End returned %d, %v; actions %v", n, err, w.done)
 	}
 	requests := &Set{}
 	if _, err := requests.Do("broker=2 kill"); err != errNoWorld {

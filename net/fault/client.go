@@ -46,7 +46,7 @@ func roundTrip[R protocol.Message](address string, m protocol.Message) (answer R
 	}
 	n := binary.BigEndian.Uint32(size[:])
 	if n > maxResponseBytes {
-		return answer, fmt.Errorf("an answer of %d bytes is none of Kafka's protocol", n)
+		return answer, fmt.Errorf("a response of %d bytes is too large to be a Kafka response", n)
 	}
 	frame := make([]byte, n)
 	if _, err := io.ReadFull(connection, frame); err != nil {

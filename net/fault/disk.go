@@ -26,8 +26,8 @@ const (
 )
 
 var (
-	errInjectedFull = fmt.Errorf("%w (on command)", env.ErrNoSpace)
-	errInjectedIO   = fmt.Errorf("%w (on command)", env.ErrIO)
+	errInjectedFull = fmt.Errorf("%w (injected fault)", env.ErrNoSpace)
+	errInjectedIO   = fmt.Errorf("%w (injected fault)", env.ErrIO)
 )
 
 // disk wraps a disk to make it slow, full or failing. It never corrupts data: a failed operation

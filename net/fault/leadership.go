@@ -48,7 +48,7 @@ func (a *Machines) anyAddress() (string, error) {
 			return at, nil
 		}
 	}
-	return "", errors.New("no broker is there to be asked: add back first")
+	return "", errors.New("no broker is available: heal one first")
 }
 
 // reachableAddress returns the broker's address, or "" if it cannot respond.
@@ -91,15 +91,15 @@ func moveLeader(at, topic string, which func(partitions int) int32, to int32) er
 	if to < 0 {
 		i := slices.IndexFunc(p.IsrNodes, func(id int32) bool { return id != p.LeaderId })
 		if i < 0 {
-			return fmt.Errorf("no other broker can lead %s-%d: its replicas in sync are %v", topic, p.PartitionIndex, p.IsrNodes)
+			return fmt.Errorf("no other broker can lead %s-%d: the ISR is %v", topic, p.PartitionIndex, p.IsrNodes)
 		}
 		to = p.IsrNodes[i]
 	}
 	switch {
 	case to == p.LeaderId:
-		return fmt.Errorf("broker %d leads %s-%d already", to, topic, p.PartitionIndex)
+		return fmt.Errorf("broker %d already leads %s-%d", to, topic, p.PartitionIndex)
 	case !slices.Contains(p.IsrNodes, to):
-		return fmt.Errorf("broker %d can't lead %s-%d: its replicas in sync are %v", to, topic, p.PartitionIndex, p.IsrNodes)
+		return fmt.Errorf("broker %d cannot lead %s-%d: the ISR is %v", to, topic, p.PartitionIndex, p.IsrNodes)
 	}
 	order := append([]int32{to}, slices.DeleteFunc(slices.Clone(p.ReplicaNodes), func(id int32) bool { return id == to })...)
 	prefer := protocol.NewAlterPartitionReassignmentsRequest()
@@ -128,7 +128,7 @@ func moveLeader(at, topic string, which func(partitions int) int32, to int32) er
 		case now.LeaderId == to:
 			return nil
 		case time.Now().After(deadline):
-			return fmt.Errorf("broker %d does not lead %s-%d after %v", to, topic, p.PartitionIndex, waitTimeout)
+			return fmt.Errorf("broker %d is not the leader of %s-%d after %v", to, topic, p.PartitionIndex, waitTimeout)
 		}
 	}
 }

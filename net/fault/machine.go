@@ -9,7 +9,7 @@ import (
 )
 
 // ErrKilled is the exit reason of a broker that an injected fault has killed.
-var ErrKilled = errors.New("killed on command")
+var ErrKilled = errors.New("killed by an injected fault")
 
 // ErrNotRunning is returned for a fault that requires a running broker.
 var ErrNotRunning = errors.New("the broker is not running")
@@ -99,7 +99,7 @@ func (m *Machine) Pause() error {
 	p.pauseRequests <- h
 	m.mu.Unlock()
 	p.post(func() {}) // wakes an idle loop, so that it sees the pause
-	return p.await(h.paused, "does not stand still")
+	return p.await(h.paused, "has not paused")
 }
 
 // Resume resumes a paused broker. It does nothing otherwise.
@@ -126,7 +126,7 @@ func (m *Machine) Kill() error {
 	case <-p.ended:
 		return nil
 	case <-time.After(waitTimeout):
-		return fmt.Errorf("it has not ended after %v", waitTimeout)
+		return fmt.Errorf("the broker has not exited after %v", waitTimeout)
 	}
 }
 
@@ -143,9 +143,9 @@ func (p *Process) await(done <-chan struct{}, what string) error {
 	case <-done:
 		return nil
 	case <-p.ended:
-		return errors.New("it has ended")
+		return errors.New("the broker has exited")
 	case <-time.After(waitTimeout):
-		return fmt.Errorf("it %s after %v", what, waitTimeout)
+		return fmt.Errorf("the broker %s after %v", what, waitTimeout)
 	}
 }
 
@@ -203,7 +203,7 @@ func (m *Machine) Back() error {
 			return p.await(p.ready, "is not ready")
 		}
 	}
-	return fmt.Errorf("it does not start within %v", waitTimeout)
+	return fmt.Errorf("the broker did not start within %v", waitTimeout)
 }
 
 // inject applies the fault to this broker, and schedules healing if it has a duration.

@@ -45,11 +45,11 @@ func (a *Machines) Named(d *BrokerFault) ([]int32, error) { return d.Among(a.ids
 func (d *BrokerFault) Among(ids []int32) ([]int32, error) {
 	switch {
 	case d.Broker >= 0 && !slices.Contains(ids, d.Broker):
-		return nil, fmt.Errorf("there is no broker %d; there %s", d.Broker, formatIDs(ids))
+		return nil, fmt.Errorf("broker %d does not exist; %s", d.Broker, formatIDs(ids))
 	case d.Broker >= 0:
 		return []int32{d.Broker}, nil
 	case d.Verb != Back && len(ids) != 1:
-		return nil, fmt.Errorf("say which broker, as in broker=%d; there %s", ids[0], formatIDs(ids))
+		return nil, fmt.Errorf("specify a broker, such as broker=%d; %s", ids[0], formatIDs(ids))
 	}
 	return ids, nil
 }
@@ -74,7 +74,7 @@ func (a *Machines) Do(d *BrokerFault) error {
 
 func formatIDs(ids []int32) string {
 	if len(ids) == 1 {
-		return fmt.Sprintf("is %d", ids[0])
+		return fmt.Sprintf("the only broker is %d", ids[0])
 	}
-	return "are " + strings.Trim(fmt.Sprint(ids), "[]")
+	return "the brokers are " + strings.Trim(fmt.Sprint(ids), "[]")
 }

@@ -154,7 +154,7 @@ func TestErrorsBelongToThings(t *testing.T) {
 		}
 	}
 	if fault := commit.chooseFault(newSet(t, "OffsetCommit error=27")); fault.Of != nil {
-		t.Error("an error of no thing is not that of the whole")
+		t.Error("an error without a resource filter does not apply to the whole request")
 	}
 }
 
@@ -180,7 +180,7 @@ func TestFaultsHappenSoOften(t *testing.T) {
 		t.Errorf("%v, want %v", all, want)
 	}
 	if n := s.Clear(); n != 2 || (testRequest{key: protocol.KeyProduce}).chooseFault(s) != nil || len(s.List()) != 0 {
-		t.Errorf("%d are cleared, and something is left", n)
+		t.Errorf("cleared %d faults, but some remain", n)
 	}
 }
 
@@ -197,7 +197,7 @@ func TestFaultsHappenByChance(t *testing.T) {
 	}
 	first := drawn("Produce lose=response chance=10% seed=7")
 	if !slices.Equal(first, drawn("Produce lose=response chance=10% seed=7")) || slices.Equal(first, drawn("Produce lose=response chance=10% seed=8")) {
-		t.Error("the seed does not decide")
+		t.Error("the seed does not determine the affected requests")
 	}
 	happened := 0
 	for _, x := range first {
@@ -206,10 +206,10 @@ func TestFaultsHappenByChance(t *testing.T) {
 		}
 	}
 	if happened < 70 || happened > 130 {
-		t.Errorf("10%% of %d requests are %d", requests, happened)
+		t.Errorf("chance=10%%: of %d requests, %d were affected", requests, happened)
 	}
 	if slices.Contains(drawn("Produce lose=response chance=100%"), false) {
-		t.Error("100% are not all")
+		t.Error("a chance of 100 percent missed a request")
 	}
 }
 
@@ -218,6 +218,6 @@ func TestThrottledAnswersSaySo(t *testing.T) {
 	fault := (testRequest{key: protocol.KeyProduce}).chooseFault(newSet(t, "Produce throttle=1500ms"))
 	answer := &protocol.ProduceResponse{}
 	if fault.Throttled(answer); fault.Throttle != 1500*time.Millisecond || answer.ThrottleTimeMs != 1500 {
-		t.Errorf("%v, and the answer says %d ms", fault.Throttle, answer.ThrottleTimeMs)
+		t.Errorf("throttle %v, but the response has %d ms", fault.Throttle, answer.ThrottleTimeMs)
 	}
 }

@@ -26,7 +26,7 @@ func runHost(t *testing.T, h *host.Host) (end func() error) {
 		case err := <-ended:
 			return err
 		case <-time.After(testTimeout):
-			t.Error("the host does not end")
+			t.Error("the host did not stop")
 			return nil
 		}
 	})
@@ -39,7 +39,7 @@ func await(t *testing.T, what string, c <-chan struct{}) {
 	select {
 	case <-c:
 	case <-time.After(testTimeout):
-		t.Fatalf("waited in vain for %s", what)
+		t.Fatalf("timed out waiting for %s", what)
 	}
 }
 
@@ -157,9 +157,9 @@ func TestStopWaitsForWhatIsRegistered(t *testing.T) {
 		t.Errorf("a clean stop returned %v", err)
 	}
 	if !slices.Equal(order, []string{"last made", "first made"}) {
-		t.Errorf("the parts ended in the order %q", order)
+		t.Errorf("components stopped in the order %q", order)
 	}
-	h.Post(host.Call(func() { t.Error("an input after the end happened") }), false)
+	h.Post(host.Call(func() { t.Error("an input ran after the host stopped") }), false)
 	if !h.Loop().Dead() {
 		t.Error("the loop was not ended")
 	}
@@ -181,7 +181,7 @@ func TestFailEndsTheHostWithTheFirstReason(t *testing.T) {
 		t.Errorf("Run returned %v", err)
 	}
 	if !slices.Equal(said, []string{"ready"}) || !flushed {
-		t.Errorf("said %q, flushed %v", said, flushed)
+		t.Errorf("logged %q, flushed %v", said, flushed)
 	}
 }
 
@@ -226,7 +226,7 @@ func TestElapsedGoesOnWithinAStep(t *testing.T) {
 func TestEveryStartHasItsOwnSeedAndSecrets(t *testing.T) {
 	one, two := host.New(host.Options{}).Env(nil, nil), host.New(host.Options{}).Env(nil, nil)
 	if one.Random.Uint64(1) == two.Random.Uint64(1) {
-		t.Error("two hosts have one seed")
+		t.Error("two hosts have the same seed")
 	}
 	var a, b [16]byte
 	one.Secrets.Fill(a[:])

@@ -41,7 +41,7 @@ func (s store) readJKS() (e entries, err error) {
 		key := keyEntry{name: name, open: func() (any, error) {
 			entry, err := java.GetPrivateKeyEntry(alias, []byte(s.keyPassword))
 			if err != nil {
-				return nil, fmt.Errorf("ssl.key.password does not open the private key: %w", err)
+				return nil, fmt.Errorf("ssl.key.password does not decrypt the private key: %w", err)
 			}
 			return x509.ParsePKCS8PrivateKey(entry.PrivateKey)
 		}}

@@ -37,7 +37,7 @@ func TestKeyStoreLayouts(t *testing.T) {
 		"chain.p12": chain, "rc2.p12": chain, "ca-first.p12": chain, "chain.jks": chain, "leaf-last.pem": chain, "md5-des.pem": chain,
 		"two-keys.p12": chain + "other ", "sha1.pem": "leaf signed with SHA-1",
 		"dek-info.pem": "error: block 1: the private key is encrypted in OpenSSL's legacy format",
-		"root.der":     "error: there is no private key in it",
+		"root.der":     "error: it contains no private key",
 	} {
 		pairs, warnings, err := layout(t, name).keys()
 		got := ""

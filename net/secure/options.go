@@ -23,7 +23,7 @@ func readOptions(s Settings, serves bool) (o options, err error) {
 	for _, word := range splitList(s("ssl.enabled.protocols")) {
 		v, ok := versions[word]
 		if !ok {
-			return o, fmt.Errorf("ssl.enabled.protocols holds %q, which is none of TLSv1.2, TLSv1.3", word)
+			return o, fmt.Errorf("ssl.enabled.protocols contains %q; want TLSv1.2 or TLSv1.3", word)
 		}
 		if o.minVersion == 0 || v < o.minVersion {
 			o.minVersion = v
@@ -44,7 +44,7 @@ func readOptions(s Settings, serves bool) (o options, err error) {
 	case "required":
 		o.clientAuth = tls.RequireAndVerifyClientCert
 	default:
-		return o, fmt.Errorf("ssl.client.auth=%s is none of none, requested, required", auth)
+		return o, fmt.Errorf("ssl.client.auth=%s is not one of none, requested, required", auth)
 	}
 	o.verifyHostname = !slices.Contains([]string{"", "none"}, strings.ToLower(s("ssl.endpoint.identification.algorithm")))
 	return o, nil
@@ -74,7 +74,7 @@ func (o *options) readSuites(names []string, serves bool) error {
 	}
 	switch list := strings.Join(names, ","); {
 	case o.minVersion > o.maxVersion:
-		return fmt.Errorf("ssl.cipher.suites=%s names none that is safe and fits ssl.enabled.protocols; "+
+		return fmt.Errorf("ssl.cipher.suites=%s has no secure suite for ssl.enabled.protocols; "+
 			"remove it, or add TLS_AES_128_GCM_SHA256 and TLS_ECDHE_RSA_WITH_AES_128_GCM_SHA256", list)
 	case serves && o.maxVersion == tls.VersionTLS13 && !slices.Contains(o.suites13, tls.TLS_AES_128_GCM_SHA256):
 		return fmt.Errorf("ssl.cipher.suites=%s cannot be enforced for TLS 1.3; "+

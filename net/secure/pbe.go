@@ -219,7 +219,7 @@ func decryptKey(der []byte, password encodedPassword) (any, error) {
 	case errors.Is(err, errWrongPassword) && password.text == "":
 		return nil, errors.New("the private key is encrypted, and ssl.key.password is not set")
 	case errors.Is(err, errWrongPassword):
-		return nil, fmt.Errorf("%w: ssl.key.password does not open the private key", err)
+		return nil, fmt.Errorf("%w: ssl.key.password does not decrypt the private key", err)
 	case err != nil:
 		return nil, fmt.Errorf("the private key is encrypted: %w", err)
 	}

@@ -154,7 +154,7 @@ func (k *Reloader) load() (now *tlsMaterial, err error) {
 		return nil, err
 	}
 	if now.keys == nil && k.isServer {
-		return nil, errors.New("there is no certificate for it: name one with ssl.keystore.location, or try things out with --tls, which makes one")
+		return nil, errors.New("no certificate is configured: set ssl.keystore.location, or use --tls to generate one for development")
 	}
 	err = load("ssl.truststore", []string{"ssl.truststore.certificates"}, func(st store) (warnings []string, err error) {
 		now.trusted, warnings, err = st.trusted()
@@ -165,7 +165,7 @@ func (k *Reloader) load() (now *tlsMaterial, err error) {
 	}
 	// otherwise every public CA would be trusted
 	if now.trusted == nil && k.isServer && now.options.clientAuth != tls.NoClientCert {
-		return nil, fmt.Errorf("ssl.client.auth=%s needs ssl.truststore.location, with the authorities that vouch for clients", s("ssl.client.auth"))
+		return nil, fmt.Errorf("ssl.client.auth=%s requires ssl.truststore.location, with the CAs that sign client certificates", s("ssl.client.auth"))
 	}
 	sum.Sum(now.digest[:0])
 	return now, nil

@@ -51,7 +51,7 @@ const SelfSignedSubject = "CN=barnabas-broker"
 func (t SelfSigned) Ensure(hosts []string, now time.Time) (made time.Duration, err error) {
 	defer func() {
 		if err != nil {
-			err = fmt.Errorf("could not make a certificate for trying things out: %w", err)
+			err = fmt.Errorf("cannot create a development certificate: %w", err)
 		}
 	}()
 	authority, key, err := t.ensureCA(now)

@@ -91,7 +91,7 @@ func (s store) keys() (pairs []tls.Certificate, warnings []string, err error) {
 		warnings = append(warnings, weakSignatures(pair)...)
 	}
 	if len(e.keys) == 0 {
-		e.skipped = slices.Insert(e.skipped, 0, "there is no private key in it")
+		e.skipped = slices.Insert(e.skipped, 0, "it contains no private key")
 	}
 	if len(pairs) == 0 {
 		return nil, nil, errors.New(strings.Join(e.skipped, "; "))
@@ -122,7 +122,7 @@ func (e *entries) pair(entry keyEntry) (pair tls.Certificate, err error) {
 		candidates = e.certificates
 	}
 	if len(candidates) == 0 {
-		return pair, errors.New("there is no certificate beside the private key")
+		return pair, errors.New("it contains a private key but no certificate")
 	}
 	var parsed []*x509.Certificate
 	problem := "no certificate matches the private key"
@@ -205,7 +205,7 @@ func (s store) trusted() (pool *x509.CertPool, warnings []string, err error) {
 	case len(e.certificates) > 0:
 		return nil, nil, errors.New("none of its certificates is marked as trusted; add the CA with keytool -importcert, or use PEM")
 	}
-	return nil, nil, errors.New("there is no certificate in it")
+	return nil, nil, errors.New("it contains no certificate")
 }
 
 const storeBytesMax = 16 << 20

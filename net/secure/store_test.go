@@ -45,16 +45,16 @@ func TestStoresOfJava(t *testing.T) {
 			}
 			leaf := k.current.Load().keys[0].Leaf
 			if got := Subject(leaf); got != "CN=broker1.example.com,OU=Kafka,O=Example\\, Inc.,C=DE" {
-				t.Errorf("%s is of %s", name, got)
+				t.Errorf("subject of %s: got %s", name, got)
 			}
 			if err := k.Covers("broker1.example.com"); err != nil {
 				t.Error(err)
 			}
 			if err := k.Covers("broker2.example.com"); err == nil {
-				t.Errorf("%s is taken for that of another host", name)
+				t.Errorf("%s covers another host", name)
 			}
 			if err := k.current.Load().verify([]*x509.Certificate{leaf}, "broker1.example.com"); err != nil {
-				t.Errorf("%s is not vouched for by its own trust store: %v", name, err)
+				t.Errorf("%s is not trusted by its own trust store: %v", name, err)
 			}
 		}
 	}
@@ -122,13 +122,13 @@ func TestWhatIsMissingIsNamed(t *testing.T) {
 	}
 	own := "ssl.keystore.location=" + trial.KeyStoreFile
 	for _, c := range []struct{ given, want string }{
-		{"", "there is no certificate for it"},
+		{"", "no certificate is configured"},
 		{"ssl.keystore.location=" + filepath.Join(t.TempDir(), "none"), "no such file"},
-		{"ssl.keystore.location=" + trial.CAFile, "there is no private key in it"},
-		{own + " ssl.client.auth=required", "ssl.client.auth=required needs ssl.truststore.location"},
-		{own + " ssl.client.auth=requested", "ssl.client.auth=requested needs ssl.truststore.location"},
-		{own + " ssl.enabled.protocols=SSLv3", `"SSLv3", which is none of`},
-		{own + " ssl.cipher.suites=TLS_RSA_WITH_RC4_128_SHA", "names none that is safe"},
+		{"ssl.keystore.location=" + trial.CAFile, "it contains no private key"},
+		{own + " ssl.client.auth=required", "ssl.client.auth=required requires ssl.truststore.location"},
+		{own + " ssl.client.auth=requested", "ssl.client.auth=requested requires ssl.truststore.location"},
+		{own + " ssl.enabled.protocols=SSLv3", `"SSLv3"; want TLSv1.2`},
+		{own + " ssl.cipher.suites=TLS_RSA_WITH_RC4_128_SHA", "has no secure suite"},
 	} {
 		if _, err := New(settingsFrom(strings.Fields(c.given)...), true); err == nil || !strings.Contains(err.Error(), c.want) {
 			t.Errorf("%s: %v, want %s", c.given, err, c.want)
@@ -185,10 +185,10 @@ func TestTrialIsRenewedByTheSameAuthority(t *testing.T) {
 		}
 		made, err := trial.Ensure(strings.Fields(c.hosts), now.Add(c.days*24*time.Hour))
 		if err != nil || (made > 0) != c.made {
-			t.Errorf("after %d days, for %s: made for %v, %v", c.days, c.hosts, made, err)
+			t.Errorf("after %d days, for %s: created for %v, %v", c.days, c.hosts, made, err)
 		}
 		if authority != "" && authority != read(t, trial.CAFile) {
-			t.Error("there is another authority")
+			t.Error("the CA has changed")
 		}
 	}
 	files, err := os.ReadDir(filepath.Dir(trial.KeyStoreFile))

@@ -10,7 +10,7 @@ import (
 // verify verifies the certificate chain of a dialed broker.
 func (k *tlsMaterial) verify(chain []*x509.Certificate, host string) error {
 	if len(chain) == 0 {
-		return errors.New("the broker showed no certificate")
+		return errors.New("the broker presented no certificate")
 	}
 	options := x509.VerifyOptions{Roots: k.trusted, Intermediates: x509.NewCertPool()}
 	for _, c := range chain[1:] {

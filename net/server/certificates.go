@@ -40,7 +40,7 @@ func (s *Server) readCertificates() (*certificates, error) {
 		}
 		k, err := secure.New(TLSOf(s.settings.Load, l), l.Address != "")
 		if err != nil {
-			return nil, fmt.Errorf("listener %s speaks TLS: %w", l.Name, err)
+			return nil, fmt.Errorf("listener %s uses TLS: %w", l.Name, err)
 		}
 		for _, warning := range k.Warnings() {
 			s.options.Log(fmt.Sprintf("listener %s: %s", l.Name, warning))
@@ -129,7 +129,7 @@ func (k *listenerCertificates) reload(say func(string)) {
 	case k.IsSuspended():
 		trouble = fmt.Sprintf("listener %s rejects new connections until its changed TLS configs can be loaded: %v", k.listener.Name, err)
 	case err != nil:
-		trouble = fmt.Sprintf("listener %s goes on with its old certificate: %v", k.listener.Name, err)
+		trouble = fmt.Sprintf("listener %s keeps its previous certificate: %v", k.listener.Name, err)
 	case changed:
 		lines = append(lines, fmt.Sprintf("listener %s reloaded its TLS configuration; its certificate is valid until %s",
 			k.listener.Name, k.Expires().UTC().Format(time.DateOnly)))
@@ -163,10 +163,10 @@ func (k *listenerCertificates) reloadAndCheckExpiry(now time.Time, say func(stri
 		return
 	}
 	if left <= 0 {
-		say(fmt.Sprintf("the certificate of listener %s has run out on %s: clients refuse it; put a new one in its place", k.listener.Name, expires.UTC().Format(time.DateTime)))
+		say(fmt.Sprintf("the certificate of listener %s expired on %s: clients will reject it; replace it", k.listener.Name, expires.UTC().Format(time.DateTime)))
 		return
 	}
-	say(fmt.Sprintf("the certificate of listener %s runs out in %d days: put a new one in its place, and this broker takes it by itself", k.listener.Name, left/day))
+	say(fmt.Sprintf("the certificate of listener %s expires in %d days: replace the file, and the broker reloads it automatically", k.listener.Name, left/day))
 }
 
 // checkAdvertisedHosts warns of advertised hosts that the certificate does not cover, to which
@@ -183,7 +183,7 @@ func (c *certificates) checkAdvertisedHosts(addresses []string) {
 			host = hostName()
 		}
 		if err := c.listeners[at].Covers(host); err != nil {
-			c.server.options.Log(fmt.Sprintf("clients of listener %s are told to connect to %s, which its certificate does not name: %s; most will refuse it",
+			c.server.options.Log(fmt.Sprintf("listener %s advertises %s, which its certificate does not cover: %s; most clients will reject it",
 				l.Name, told, strings.TrimPrefix(err.Error(), "x509: ")))
 		}
 	}
@@ -200,7 +200,7 @@ func (c *certificates) checkControllerHost() {
 			continue
 		}
 		if err := c.listeners[at].CoversForNodes(host); err != nil {
-			c.server.options.Log(fmt.Sprintf("other nodes reach this one's controller at %s, which its certificate does not name: %s; they will refuse it",
+			c.server.options.Log(fmt.Sprintf("other nodes connect to this controller at %s, which its certificate does not cover: %s; they will reject it",
 				v.Address, strings.TrimPrefix(err.Error(), "x509: ")))
 		}
 	}

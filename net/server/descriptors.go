@@ -46,12 +46,12 @@ func (d descriptorBudget) warning(s *config.Settings, brokers int) string {
 	if brokers > 1 {
 		who = fmt.Sprintf("each of the %d brokers", brokers)
 	}
-	line := fmt.Sprintf("%s may have only %d files and connections open: open.files.max=%d is lowered to %d, and at most %d connections are taken; ",
+	line := fmt.Sprintf("%s is limited to %d file descriptors: open.files.max=%d is lowered to %d, and at most %d connections are accepted; ",
 		who, d.total, files, d.files, d.connections)
 	if d.total < d.minimum {
-		line += fmt.Sprintf("that is too few to store records whatever comes: raise the limit to %d or more", d.minimum*max(brokers, 1))
+		line += fmt.Sprintf("that is too few to store records reliably: raise the limit to %d or more", d.minimum*max(brokers, 1))
 	} else {
-		line += "raise the limit for more"
+		line += "raise the limit to allow more"
 	}
-	return line + " (ulimit -n, LimitNOFILE of systemd)"
+	return line + " (ulimit -n, or LimitNOFILE in systemd)"
 }

@@ -17,12 +17,12 @@ func TestDescriptorsAreShared(t *testing.T) {
 	}{
 		{math.MaxInt32, "", 1024, math.MaxInt32 - 66 - 64 - 1024, ""},
 		{4096, "", 1024, 2942, ""},
-		{1024, "", 298, 596, "only 1024|open.files.max=1024 is lowered to 298|at most 596 connections|raise the limit for more"},
+		{1024, "", 298, 596, "limited to 1024|open.files.max=1024 is lowered to 298|at most 596 connections|raise the limit to allow more"},
 		{1024, "open.files.max=100", 100, 794, ""},
 		{1024, "open.files.max=100 max.connections=794", 100, 794, ""},
 		{1024, "open.files.max=100 max.connections=795", 100, 794, "at most 794 connections"},
 		{1024, "journal.max.bytes=134217728", 316, 634, "lowered to 316"},
-		{64, "", 16, 16, "too few to store records whatever comes: raise the limit to 162 or more"},
+		{64, "", 16, 16, "too few to store records reliably: raise the limit to 162 or more"},
 		{3, "", 16, 1, "too few"},
 	} {
 		var pairs []config.Pair
@@ -42,7 +42,7 @@ func TestDescriptorsAreShared(t *testing.T) {
 		line := got.warning(s, 0)
 		for _, part := range strings.Split(c.says, "|") {
 			if !strings.Contains(line, part) || c.says == "" && line != "" {
-				t.Errorf("%d descriptors, %s: it says %q, want %q", c.most, c.given, line, part)
+				t.Errorf("%d descriptors, %s: got %q, want %q", c.most, c.given, line, part)
 			}
 		}
 	}

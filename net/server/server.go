@@ -140,7 +140,7 @@ func (s *Server) Run(stop <-chan struct{}) error {
 		isReady(append(started.Addresses, "")[0])
 	})
 	s.host.AtStop(func(done func()) {
-		s.options.Log("stopping: what was taken is being stored")
+		s.options.Log("stopping: flushing accepted records")
 		s.broker.Stop().Then(func(_ task.Done, err error) {
 			if err != nil {
 				s.host.Fail(err)

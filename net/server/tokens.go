@@ -42,7 +42,7 @@ func newTokenValidator(ctx context.Context, t config.OAuth) (*tokens.Validator, 
 		return t.TLS(name)
 	}, false)
 	if err != nil {
-		return nil, fmt.Errorf("options of the JAAS config: %w", err)
+		return nil, fmt.Errorf("JAAS config options: %w", err)
 	}
 	return tokens.New(ctx, tokens.Settings{
 		JWKSURL: t.JWKSURL, Refresh: t.Refresh, TLS: endpoint.Client,
@@ -54,7 +54,7 @@ func newTokenValidator(ctx context.Context, t config.OAuth) (*tokens.Validator, 
 func (k tokenValidators) check(listener, token string) (user string, lasts time.Duration, err error) {
 	keeper := k[listener]
 	if keeper == nil {
-		return "", 0, fmt.Errorf("listener %s takes no tokens", listener)
+		return "", 0, fmt.Errorf("listener %s does not accept tokens", listener)
 	}
 	return keeper.Check(token)
 }

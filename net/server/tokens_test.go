@@ -72,7 +72,7 @@ func TestClientsComeInWithTokens(t *testing.T) {
 		}
 	}
 	if made.Load() == logins {
-		t.Error("the client goes on when its token has expired")
+		t.Error("the client did not reauthenticate after its token expired")
 	}
 	for user, lasts := range map[string]time.Duration{"billing": -time.Minute, "admin": time.Minute} {
 		if err := connect(user, lasts).Ping(ctx); !errors.Is(err, kerr.SaslAuthenticationFailed) {

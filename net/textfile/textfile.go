@@ -38,7 +38,7 @@ func Decode(file []byte) (string, error) {
 		return strings.TrimPrefix(decodeBytes(file), byteOrderMark), nil
 	}
 	if len(file)%2 != 0 {
-		return "", errors.New("it is in UTF-16, and ends in the middle of a character; save it as UTF-8")
+		return "", errors.New("it is truncated UTF-16; save it as UTF-8")
 	}
 	units := make([]uint16, len(file)/2)
 	for i := range units {
@@ -46,7 +46,7 @@ func Decode(file []byte) (string, error) {
 	}
 	text := string(utf16.Decode(units))
 	if strings.ContainsRune(text, 0) {
-		return "", errors.New("it is neither in UTF-8 nor in UTF-16; save it as UTF-8")
+		return "", errors.New("it is neither UTF-8 nor UTF-16; save it as UTF-8")
 	}
 	return strings.TrimPrefix(text, byteOrderMark), nil
 }

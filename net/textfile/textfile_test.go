@@ -19,8 +19,8 @@ func TestDecode(t *testing.T) {
 		{"a=\xFC\xC3\xBC", "a=üü"}, // ISO 8859-1, then UTF-8
 		{"a\x00=\x00", "a="},
 		{"\x00a\x00=", "a="},
-		{"\xFF\xFEa", "error: it is in UTF-16, and ends in the middle of a character; save it as UTF-8"},
-		{"\xFF\xFE\x00\x00a\x00\x00\x00", "error: it is neither in UTF-8 nor in UTF-16; save it as UTF-8"}, // UTF-32
+		{"\xFF\xFEa", "error: it is truncated UTF-16; save it as UTF-8"},
+		{"\xFF\xFE\x00\x00a\x00\x00\x00", "error: it is neither UTF-8 nor UTF-16; save it as UTF-8"}, // UTF-32
 	} {
 		got, err := Decode([]byte(c.file))
 		if err != nil {

@@ -14,14 +14,14 @@ import (
 func PathOf(address string) (string, error) {
 	u, err := url.Parse(address)
 	if err != nil || u.Scheme != "file" || u.Host != "" && u.Host != "localhost" {
-		return "", fmt.Errorf("%q names no file of this machine; write file:/PATH", address)
+		return "", fmt.Errorf("%q is not a local file; want file:/PATH", address)
 	}
 	path := u.Path
 	if u.Opaque != "" { // file:keys.json
 		path, err = url.PathUnescape(u.Opaque)
 	}
 	if err != nil || path == "" {
-		return "", fmt.Errorf("%q names no file; write file:/PATH", address)
+		return "", fmt.Errorf("%q has no path; want file:/PATH", address)
 	}
 	return path, nil
 }

@@ -60,7 +60,7 @@ func readKeys(text string) (*keySet, error) {
 		Keys []json.RawMessage `json:"keys"`
 	}
 	if err := json.Unmarshal([]byte(text), &jwks); err != nil {
-		return nil, fmt.Errorf("is no JSON with a list of keys (JWKS): %w", err)
+		return nil, fmt.Errorf("is not a valid JWKS: %w", err)
 	}
 	if jwks.Keys == nil {
 		return nil, errors.New(`has no public keys: a JWKS has a member "keys"; in an OpenID configuration, jwks_uri names the JWKS`)
@@ -95,7 +95,7 @@ func readKeys(text string) (*keySet, error) {
 		set.skipped = append(set.skipped[:skippedMax], fmt.Sprintf("skipped %d more JWKS keys", len(set.skipped)-skippedMax))
 	}
 	if len(set.keys) == 0 {
-		const problem = "has no public key that signs tokens: take one for RS256, ES256 or EdDSA"
+		const problem = "has no public key for signatures: add one for RS256, ES256 or EdDSA"
 		return set, errors.New(strings.Join(append([]string{problem}, set.skipped...), "; "))
 	}
 	return set, nil
@@ -111,10 +111,10 @@ func (w *jwk) publicKey() (public any, algorithms []string, err error) {
 	case "RSA":
 		n, e := decodeBigInt(w.N), decodeBigInt(w.E)
 		if n == nil || e == nil || !e.IsInt64() || e.Int64() < 3 || e.Int64() > 1<<31-1 {
-			return nil, nil, errors.New("is no RSA key: n or e can't be read")
+			return nil, nil, errors.New("is not a valid RSA key: n or e is malformed")
 		}
 		if n.BitLen() < rsaBitsMin {
-			return nil, nil, fmt.Errorf("has %d bits, which is too short: %d are needed", n.BitLen(), rsaBitsMin)
+			return nil, nil, fmt.Errorf("is too short: it has %d bits, and %d are required", n.BitLen(), rsaBitsMin)
 		}
 		return &rsa.PublicKey{N: n, E: int(e.Int64())}, rsaAlgorithms, nil
 	case "EC":
@@ -125,11 +125,11 @@ func (w *jwk) publicKey() (public any, algorithms []string, err error) {
 		size := (c.curve.Params().BitSize + 7) / 8
 		x, y := decodeBigInt(w.X), decodeBigInt(w.Y) // some issuers drop or add a leading zero byte
 		if x == nil || y == nil || max(x.BitLen(), y.BitLen()) > 8*size {
-			return nil, nil, fmt.Errorf("is no key on the curve %s: x or y can't be read", w.Curve)
+			return nil, nil, fmt.Errorf("is not a valid %s key: x or y is malformed", w.Curve)
 		}
 		k, err := ecdsa.ParseUncompressedPublicKey(c.curve, slices.Concat([]byte{4}, x.FillBytes(make([]byte, size)), y.FillBytes(make([]byte, size))))
 		if err != nil {
-			return nil, nil, fmt.Errorf("is no key on the curve %s: %w", w.Curve, err)
+			return nil, nil, fmt.Errorf("is not a valid %s key: %w", w.Curve, err)
 		}
 		return k, []string{c.algorithm}, nil
 	case "OKP":
@@ -138,7 +138,7 @@ func (w *jwk) publicKey() (public any, algorithms []string, err error) {
 		}
 		x := decodeBase64(w.X)
 		if len(x) != ed25519.PublicKeySize {
-			return nil, nil, errors.New("is no key of Ed25519: x can't be read")
+			return nil, nil, errors.New("is not a valid Ed25519 key: x is malformed")
 		}
 		return ed25519.PublicKey(x), []string{"EdDSA"}, nil
 	}

@@ -106,7 +106,7 @@ func TestKeysSurviveEndpointFailures(t *testing.T) {
 	for want, handler := range map[string]http.HandlerFunc{
 		"status 503":        func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(http.StatusServiceUnavailable) },
 		"redirects":         func(w http.ResponseWriter, r *http.Request) { http.Redirect(w, r, "/other", http.StatusFound) },
-		"no JSON":           func(w http.ResponseWriter, _ *http.Request) { _, _ = io.WriteString(w, "<html>") },
+		"not a valid JWKS":  func(w http.ResponseWriter, _ *http.Request) { _, _ = io.WriteString(w, "<html>") },
 		"jwks_uri":          func(w http.ResponseWriter, _ *http.Request) { _, _ = io.WriteString(w, `{"issuer":"a"}`) },
 		"exceeds the limit": func(w http.ResponseWriter, _ *http.Request) { _, _ = w.Write(make([]byte, 1<<20+1)) },
 		"deadline exceeded": func(_ http.ResponseWriter, r *http.Request) { <-r.Context().Done() },

@@ -43,7 +43,7 @@ type Validator struct {
 // New loads the keys. It fails if none is usable.
 func New(ctx context.Context, settings Settings) (*Validator, error) {
 	if len(settings.Audiences) == 0 || settings.Issuer == "" { // the parser would skip these checks
-		return nil, errors.New("nothing says for whom tokens are, or who makes them")
+		return nil, errors.New("an expected audience and an expected issuer are required")
 	}
 	source, err := newSource(settings)
 	if err != nil {
@@ -71,7 +71,7 @@ func (k *Validator) Check(token string) (user string, lasts time.Duration, err e
 	}
 	user, _ = claims[k.settings.Subject].(string)
 	if user == "" {
-		return "", 0, fmt.Errorf("the token names no user: it has no claim %q", k.settings.Subject)
+		return "", 0, fmt.Errorf("the token has no subject: claim %q is missing", k.settings.Subject)
 	}
 	expires, err := claims.GetExpirationTime()
 	if err != nil {
@@ -86,13 +86,13 @@ func (k *Validator) Check(token string) (user string, lasts time.Duration, err e
 
 var (
 	errExpired = errors.New("the token has expired")
-	errNoKey   = errors.New("the token is signed with a key that is not known here")
+	errNoKey   = errors.New("the token is signed with an unknown key")
 )
 
 // findKeys returns the keys that may have signed a token.
 func (k *Validator) findKeys(token *jwt.Token) (any, error) {
 	if _, has := token.Header[jwt.HeaderCritical]; has {
-		return nil, errors.New("the token has an extension that nobody knows here (crit)")
+		return nil, errors.New("the token has an unsupported critical extension (crit)")
 	}
 	id, named := token.Header["kid"].(string)
 	var set jwt.VerificationKeySet
@@ -113,8 +113,8 @@ func explainRejection(err error) error {
 		{errNoKey, errNoKey},
 		{jwt.ErrTokenExpired, errExpired},
 		{jwt.ErrTokenNotValidYet, errors.New("the token is not valid yet")},
-		{jwt.ErrTokenInvalidAudience, errors.New("the token is for somebody else: the claim aud does not name this cluster")},
-		{jwt.ErrTokenInvalidIssuer, errors.New("the token is of somebody else: the claim iss names another one")},
+		{jwt.ErrTokenInvalidAudience, errors.New("the token has the wrong audience: claim aud does not name this cluster")},
+		{jwt.ErrTokenInvalidIssuer, errors.New("the token has the wrong issuer: claim iss does not match")},
 	} {
 		if errors.Is(err, e.why) {
 			return e.says

@@ -159,23 +159,23 @@ func TestTokensThatAreRefused(t *testing.T) {
 		"a secret that is public, PEM": {sign(t, jwt.SigningMethodHS256, "r", public, claims(nil)), "HS256"},
 		"a secret that is public, DER": {sign(t, jwt.SigningMethodHS256, "r", der, claims(nil)), "HS256"},
 		"another's key":                {sign(t, jwt.SigningMethodES256, "e", stranger.ec, claims(nil)), "signature"},
-		"a key of another kind":        {sign(t, jwt.SigningMethodES256, "r", i.ec, claims(nil)), "not known"},
-		"a key that is not there":      {sign(t, jwt.SigningMethodES256, "x", i.ec, claims(nil)), "not known"},
+		"a key of another kind":        {sign(t, jwt.SigningMethodES256, "r", i.ec, claims(nil)), "unknown key"},
+		"a key that is not there":      {sign(t, jwt.SigningMethodES256, "x", i.ec, claims(nil)), "unknown key"},
 		"other claims":                 {parts[0] + "." + strings.Split(es(jwt.MapClaims{"sub": "admin"}), ".")[1] + "." + parts[2], "signature"},
 		"expired":                      {es(jwt.MapClaims{"exp": time.Now().Add(-11 * time.Second).Unix()}), "expired"},
 		"for ever":                     {es(jwt.MapClaims{"exp": nil}), "exp"},
 		"not valid yet":                {es(jwt.MapClaims{"nbf": time.Now().Add(time.Minute).Unix()}), "not valid yet"},
-		"for others":                   {es(jwt.MapClaims{"aud": "web"}), "somebody else"},
+		"for others":                   {es(jwt.MapClaims{"aud": "web"}), "wrong audience"},
 		"for nobody":                   {es(jwt.MapClaims{"aud": nil}), "aud"},
-		"of others":                    {es(jwt.MapClaims{"iss": "https://login.example.com.evil.example"}), "somebody else"},
-		"without a user":               {es(jwt.MapClaims{"sub": ""}), "names no user"},
+		"of others":                    {es(jwt.MapClaims{"iss": "https://login.example.com.evil.example"}), "wrong issuer"},
+		"without a user":               {es(jwt.MapClaims{"sub": ""}), "has no subject"},
 		"a user that is no text":       {es(jwt.MapClaims{"sub": 7}), "sub"},
 		"an extension":                 {extended, "crit"},
 		"no token":                     {"a.b", "malformed"},
 		"nothing":                      {"", "malformed"},
 	} {
 		if user, _, err := k.Check(c.token); err == nil || !strings.Contains(err.Error(), c.want) {
-			t.Errorf("%s: taken as %q, %v; want %q", what, user, err, c.want)
+			t.Errorf("%s: accepted as %q, %v; want %q", what, user, err, c.want)
 		}
 	}
 }
@@ -215,10 +215,10 @@ func TestKeysThatCannotBeUsed(t *testing.T) {
 		encodeJWKS(`{"kty":"oct","k":"c2VjcmV0"}`):                                                                                         "no public key",
 		encodeJWKS(strings.Replace(encodeJWK("r", i.rsa.Public()), `"sig"`, `"enc"`, 1)):                                                   "no public key",
 		encodeJWKS(`{"kty":"EC","crv":"secp256k1","x":"AA","y":"AA"}`):                                                                     "no public key",
-		encodeJWKS(`{"kty":"EC","crv":"P-256","x":"AA","y":"!"}`):                                                                          "can't be read",
-		encodeJWKS(`{"kty":"EC","crv":"P-256","x":"` + encodeBase64(make([]byte, 32)) + `","y":"` + encodeBase64(make([]byte, 32)) + `"}`): "no key on the curve",
+		encodeJWKS(`{"kty":"EC","crv":"P-256","x":"AA","y":"!"}`):                                                                          "is malformed",
+		encodeJWKS(`{"kty":"EC","crv":"P-256","x":"` + encodeBase64(make([]byte, 32)) + `","y":"` + encodeBase64(make([]byte, 32)) + `"}`): "is not a valid P-256 key",
 		encodeJWKS(encodeJWK("r", &rsa.PublicKey{N: short, E: 65537})):                                                                     "too short",
-		encodeJWKS(`{"kty":"RSA","n":"AQAB","e":""}`):                                                                                      "can't be read",
+		encodeJWKS(`{"kty":"RSA","n":"AQAB","e":""}`):                                                                                      "is malformed",
 	} {
 		i.publish(t, text)
 		if _, err := tokens.New(t.Context(), i.settings()); err == nil || !strings.Contains(err.Error(), want) {
@@ -275,7 +275,7 @@ func FuzzTokens(f *testing.F) {
 	f.Add("eyJhbGciOiJub25lIn0.eyJpc3MiOiJpIn0.")
 	f.Fuzz(func(t *testing.T, token string) {
 		if user, _, err := k.Check(token); err == nil {
-			t.Errorf("%q is taken as %q", token, user)
+			t.Errorf("%q was accepted as %q", token, user)
 		}
 	})
 }

@@ -143,7 +143,7 @@ func TestRealDoctor(t *testing.T) {
 			corrupt: func(t *testing.T, dir string) {
 				editFile(t, filepath.Join(dir, ordersLog), func(p []byte) []byte { p[70] ^= 1; return p })
 			},
-			want: []string{`doubt       log orders-0  base 0  last 0  DAMAGED: .*` + ordersLog + `, position 0: record batch fails its CRC-32C`},
+			want: []string{`doubt       log orders-0  base 0  last 0  DAMAGED: .*` + ordersLog + `, position 0: record batch has a CRC-32C mismatch`},
 			last: `replay [12] commits .* everything except the corrupt data: 1 offset ranges offline`,
 		},
 		{
@@ -267,7 +267,7 @@ func TestRealDoctorOfOtherFolders(t *testing.T) {
 	}
 	b := startBroker(t, used)
 	p := startCLI(t, "doctor", "--data", used, "--output", "json")
-	want := fmt.Sprintf("process %d: another process uses it", b.cmd.Process.Pid)
+	want := fmt.Sprintf("process %d: locked by another process", b.cmd.Process.Pid)
 	if code := p.waitExit(t); code != 6 || strings.Count(readFile(p.stdoutPath), want) < 2 || !strings.Contains(readFile(p.stdoutPath), `{"item":"verdict","a_start_would":"fail: `) {
 		t.Errorf("exit %d, no %q:\n%s", code, want, readFile(p.stdoutPath))
 	}

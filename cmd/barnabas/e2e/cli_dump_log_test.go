@@ -91,7 +91,7 @@ func TestRealDumpLogOfDamage(t *testing.T) {
 		{firstJournalSegment, func([]byte) int { return 4096 + 60 }, `commit      position 4096  sequence 1  DAMAGED: the commit header is missing or corrupt, and commits up to \d+ were durable\ncommit      position 8192  sequence 2 .*checksums good\n`},
 		{firstJournalSegment, func(p []byte) int { return bytes.LastIndex(p, []byte("orders 0003")) }, `DAMAGED: payload of commit \d+ fails its checksum, and commits up to \d+ were durable\n`},
 		{"journal-0.checkpoint", func([]byte) int { return 120 }, `header      DAMAGED: the checkpoint fails its checksum or is truncated\n`},
-		{ordersLog, func([]byte) int { return 40 }, `\Afile .*\ndamage      position 0  bytes \d+  expected 0  DAMAGED: record batch fails its CRC-32C.*\nbatch       base 1  last 1 .*missing from 0\n`},
+		{ordersLog, func([]byte) int { return 40 }, `\Afile .*\ndamage      position 0  bytes \d+  expected 0  DAMAGED: record batch has a CRC-32C mismatch.*\nbatch       base 1  last 1 .*missing from 0\n`},
 		{sealed + ".timeindex", func([]byte) int { return 7 }, `entry       timestamp \d+  last \d+  DAMAGED: time index: invalid format: the batch ending at offset`},
 		{"orders-0/partition.metadata", func([]byte) int { return 0 }, `topic       DAMAGED: partition\.metadata, line 1`},
 		{"meta.properties", func([]byte) int { return 7 }, `properties  DAMAGED: meta\.properties`},

@@ -157,7 +157,7 @@ func TestRealCluster(t *testing.T) {
 	nodes[at].waitReady(t, time.Now())
 	for i, n := range nodes {
 		n.stop(t)
-		if output := n.stderr(); strings.Contains(output, "failed") || strings.Contains(output, "refusing") {
+		if output := n.stderr(); strings.Contains(output, "failed") || strings.Contains(output, "refusing") || strings.Contains(output, "rejecting") {
 			t.Errorf("node %d said:\n%s", i+1, output)
 		}
 	}

@@ -44,7 +44,7 @@ func TestRealIdleConnectionsLeaveRoomForFiles(t *testing.T) {
 			t.Fatalf("batch %d: error %d, %v\n%s", i, response.ErrorCode, response.ErrorMessage, b.stderr())
 		}
 	}
-	if !strings.Contains(b.stderr(), "refusing a connection: ") {
+	if !strings.Contains(b.stderr(), "rejecting a connection: ") {
 		t.Errorf("rejected connections are not logged:\n%s", b.stderr())
 	}
 	b.stop(t)

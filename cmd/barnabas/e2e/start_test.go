@@ -165,7 +165,7 @@ func TestRealWarnings(t *testing.T) {
 	}
 	b := startBroker(t, t.TempDir(), "--config", file)
 	warnings := slices.DeleteFunc(strings.Split(b.stderr(), "\n"), func(line string) bool { return !strings.Contains(line, "warning") })
-	want := "warning: settings of Kafka that have no effect here: "
+	want := "warning: Kafka configs that have no effect here: "
 	if len(warnings) != 1 || !strings.HasPrefix(warnings[0], want) {
 		t.Fatalf("%q", warnings)
 	}

@@ -49,11 +49,11 @@ func checkAlignment(t *testing.T, s *task.Task, w *DiskHarness) {
 		{"memory", p[512 : 512+env.BlockBytes], 0},
 	} {
 		if !panics(func() { file.WriteSync(wrong.memory, wrong.offset) }) {
-			t.Errorf("a wrong %s is accepted", wrong.name)
+			t.Errorf("an unaligned %s was accepted", wrong.name)
 		}
 	}
 	if size, err := file.Size().Wait(s); size != 0 || err != nil {
-		t.Errorf("size %d, %v after refused writes", size, err)
+		t.Errorf("size after rejected writes: got %d, %v; want 0", size, err)
 	}
 }
 
@@ -85,7 +85,7 @@ func checkDisjoint(t *testing.T, s *task.Task, w *DiskHarness) {
 	for i := range count {
 		at := i * 7 % count * env.BlockBytes
 		if len(bytes.Trim(whole[at:at+env.BlockBytes], string(rune('a'+i)))) > 0 {
-			t.Errorf("write %d is not there whole", i)
+			t.Errorf("write %d is incomplete", i)
 		}
 	}
 }
@@ -120,7 +120,7 @@ func checkCloseInProgress(t *testing.T, s *task.Task, w *DiskHarness) {
 func checkDescription(t *testing.T, _ *task.Task, w *DiskHarness) {
 	d := w.Disk.Describe()
 	if d.FileSystem == "" || d.Backend == "" || d.Write == "" {
-		t.Errorf("%+v has an empty part", d)
+		t.Errorf("the description %+v has an empty field", d)
 	}
 }
 
@@ -261,7 +261,7 @@ func checkView(t *testing.T, s *task.Task, w *DiskHarness) {
 	no := errors.New("no")
 	for range 2 {
 		if _, err := file.View(7, 7, func([]byte) (any, error) { return nil, no }).Wait(s); !errors.Is(err, no) {
-			t.Errorf("the inspection's error became %v", err)
+			t.Errorf("got error %v, want the inspection's error", err)
 		}
 	}
 	block := w.Disk.Buffer(env.BlockBytes)
@@ -276,7 +276,7 @@ func checkView(t *testing.T, s *task.Task, w *DiskHarness) {
 	w.Disk.FreeBuffer(block)
 	for _, v := range views {
 		if !bytes.Equal(v.Bytes(), v.want) {
-			t.Errorf("%d bytes changed while they were held", len(v.want))
+			t.Errorf("a view of %d bytes changed before its release", len(v.want))
 		}
 		v.Release()
 	}

@@ -19,7 +19,7 @@ func sentExactlyOnce(t *testing.T, w *NetworkHarness) {
 		during = true
 		client.conn.Send([][]byte{frame(pattern(i, size))}, func() {
 			if during {
-				t.Errorf("send %d was called done inside the step that sent it", i)
+				t.Errorf("send %d completed within the step that started it", i)
 			}
 			order = append(order, i)
 		})
@@ -28,19 +28,19 @@ func sentExactlyOnce(t *testing.T, w *NetworkHarness) {
 	for i := range sends {
 		w.Client.Do(func() { sendOne(i, i*3000) })
 	}
-	w.Until(t, "every send being done", func() bool { return len(order) == sends })
-	w.Until(t, "every frame", func() bool { return len(server.got) == sends })
+	w.Until(t, "all sends to complete", func() bool { return len(order) == sends })
+	w.Until(t, "all frames", func() bool { return len(server.got) == sends })
 	w.Client.Do(func() {
 		client.conn.Close()
 		sendOne(sends, 10)
 	})
-	w.Until(t, "the send after the close being done", func() bool { return len(order) == sends+1 })
-	w.Until(t, "both ends closing", func() bool { return server.closed == 1 && client.closed == 1 })
+	w.Until(t, "the send after Close to complete", func() bool { return len(order) == sends+1 })
+	w.Until(t, "both ends to close", func() bool { return server.closed == 1 && client.closed == 1 })
 	w.Client.Do(func() { sendOne(sends+1, 10) })
-	w.Until(t, "the send on the dead connection being done", func() bool { return len(order) == sends+2 })
+	w.Until(t, "the send on the closed connection to complete", func() bool { return len(order) == sends+2 })
 	w.inspect(func() {
 		if !slices.IsSorted(order) || len(order) != sends+2 {
-			t.Errorf("sends were done in the order %v", order)
+			t.Errorf("sends completed in the order %v", order)
 		}
 		if len(server.got) != sends {
 			t.Errorf("the server got %d frames, want %d", len(server.got), sends)
@@ -65,7 +65,7 @@ func sendsOfOneStepKeepOrder(t *testing.T, w *NetworkHarness) {
 		client.send([]byte("b"))
 		client.send([]byte("c"))
 	})
-	w.Until(t, "all answers", func() bool { return len(client.got) == 7 })
+	w.Until(t, "all responses", func() bool { return len(client.got) == 7 })
 	w.inspect(func() {
 		large := slices.IndexFunc(client.got, func(b []byte) bool { return len(b) == 1<<20 })
 		var words []string
@@ -77,14 +77,14 @@ func sendsOfOneStepKeepOrder(t *testing.T, w *NetworkHarness) {
 		before := func(a, b string) bool { return slices.Index(words, a) < slices.Index(words, b) }
 		for _, word := range []string{"a", "b", "c"} {
 			if !before(word+" now", word+" later") {
-				t.Errorf("the answers came as %q", words)
+				t.Errorf("responses arrived out of order: %q", words)
 			}
 		}
 		if !before("a now", "b now") || !before("b now", "c now") || !before("b later", "c later") {
-			t.Errorf("the answers came as %q", words)
+			t.Errorf("responses arrived out of order: %q", words)
 		}
 		if large < 0 || !bytes.Equal(client.got[large], pattern(7, 1<<20)) {
-			t.Error("the large answer differs")
+			t.Error("the large response differs")
 		}
 	})
 }
@@ -98,17 +98,17 @@ func closeFlushesWhatIsQueued(t *testing.T, w *NetworkHarness) {
 			for i := range 3 {
 				server.conn.Send([][]byte{frame(pattern(i, size))}, func() {
 					if server.closed > 0 {
-						t.Error("a send was done after OnClose")
+						t.Error("a send completed after OnClose")
 					}
 					sent++
 				})
 			}
 			server.conn.Close()
 		})
-		w.Until(t, "both ends closing", func() bool { return server.closed > 0 && client.closed > 0 })
+		w.Until(t, "both ends to close", func() bool { return server.closed > 0 && client.closed > 0 })
 		w.inspect(func() {
 			if len(client.got) != 3 || sent != 3 {
-				t.Errorf("size %d: %d frames came, %d sends were done, want 3", size, len(client.got), sent)
+				t.Errorf("size %d: got %d frames and %d completed sends, want 3 each", size, len(client.got), sent)
 			}
 			for i, got := range client.got {
 				if !bytes.Equal(got, pattern(i, size)) {
@@ -132,7 +132,7 @@ func onCloseIsCalledOnceAndLast(t *testing.T, w *NetworkHarness) {
 			t.Error("OnClose was called inside Close")
 		}
 	})
-	w.Until(t, "both ends closing", func() bool { return server.closed > 0 && client.closed > 0 })
+	w.Until(t, "both ends to close", func() bool { return server.closed > 0 && client.closed > 0 })
 	w.Server.Do(func() {
 		server.conn.Close()
 		server.send([]byte("to nobody"))
@@ -144,13 +144,13 @@ func onCloseIsCalledOnceAndLast(t *testing.T, w *NetworkHarness) {
 			t.Errorf("OnClose was called %d and %d times", server.closed, client.closed)
 		}
 		if client.err != nil {
-			t.Errorf("the side that closed heard %v", client.err)
+			t.Errorf("the closing side got %v, want nil", client.err)
 		}
 		if !errors.Is(server.err, env.ErrClosed) {
-			t.Errorf("the other side heard %v, want %v", server.err, env.ErrClosed)
+			t.Errorf("the other side got %v, want %v", server.err, env.ErrClosed)
 		}
 		if server.framesAfterClose > 0 || len(server.got) != 20 {
-			t.Errorf("%d frames came, %d after the end", len(server.got), server.framesAfterClose)
+			t.Errorf("got %d frames, %d of them after OnClose", len(server.got), server.framesAfterClose)
 		}
 		listener.Close()
 	})
@@ -166,10 +166,10 @@ func noFrameAfterClose(t *testing.T, w *NetworkHarness) {
 			client.send(pattern(i, 10))
 		}
 	})
-	w.Until(t, "both ends closing", func() bool { return server.closed > 0 && client.closed > 0 })
+	w.Until(t, "both ends to close", func() bool { return server.closed > 0 && client.closed > 0 })
 	w.inspect(func() {
 		if len(server.got) != 1 {
-			t.Errorf("%d frames came, want none after Close", len(server.got))
+			t.Errorf("got %d frames, want none after Close", len(server.got))
 		}
 	})
 }
@@ -202,7 +202,7 @@ func manyConnectionsEndAtOnce(t *testing.T, w *NetworkHarness) {
 		}
 	})
 	all := slices.Concat(clients, servers)
-	w.Until(t, "all ends closing", func() bool {
+	w.Until(t, "all ends to close", func() bool {
 		return !slices.ContainsFunc(all, func(p *peer) bool { return p.closed == 0 })
 	})
 	w.inspect(func() {
@@ -221,7 +221,7 @@ func partialFrameAtTheEndIsNoFrame(t *testing.T, w *NetworkHarness) {
 		client.conn.Send([][]byte{frame(pattern(0, 100))[:50]}, nil)
 		client.conn.Close()
 	})
-	w.Until(t, "both ends closing", func() bool { return server.closed > 0 && client.closed > 0 })
+	w.Until(t, "both ends to close", func() bool { return server.closed > 0 && client.closed > 0 })
 	w.inspect(func() {
 		if len(server.got) != 1 || !errors.Is(server.err, env.ErrClosed) {
 			t.Errorf("%d frames and %v, want one and %v", len(server.got), server.err, env.ErrClosed)
@@ -239,10 +239,10 @@ func responsesToLastFramesAreSent(t *testing.T, w *NetworkHarness) {
 			step := steps
 			server.conn.Send([][]byte{frame(f.Bytes[:0])}, func() {
 				if step == steps {
-					t.Error("a send was done inside the step that sent it")
+					t.Error("a send completed within the step that started it")
 				}
 				if server.closed > 0 {
-					t.Error("a send was done after OnClose")
+					t.Error("a send completed after OnClose")
 				}
 				sent++
 			})
@@ -254,10 +254,10 @@ func responsesToLastFramesAreSent(t *testing.T, w *NetworkHarness) {
 		}
 		client.conn.Close()
 	})
-	w.Until(t, "both ends closing", func() bool { return server.closed > 0 && client.closed > 0 })
+	w.Until(t, "both ends to close", func() bool { return server.closed > 0 && client.closed > 0 })
 	w.inspect(func() {
 		if len(server.got) != 30 || sent != 30 {
-			t.Errorf("%d frames came and %d answers were done, want 30", len(server.got), sent)
+			t.Errorf("got %d frames and %d completed sends, want 30 each", len(server.got), sent)
 		}
 	})
 }
@@ -268,11 +268,11 @@ func dialRefused(t *testing.T, w *NetworkHarness) {
 	w.Server.Do(listener.Close)
 	p := &peer{}
 	if err := w.tryDial(t, address, defaultOptions(), p); !errors.Is(err, env.ErrRefused) {
-		t.Errorf("dialling a closed port gave %v, want %v", err, env.ErrRefused)
+		t.Errorf("dialing a closed port: got %v, want %v", err, env.ErrRefused)
 	}
 	w.inspect(func() {
 		if p.closed > 0 {
-			t.Error("a connection that never was has ended")
+			t.Error("OnClose was called after a failed dial")
 		}
 	})
 	again := w.listen(t, address[strings.LastIndex(address, ":")+1:], defaultOptions(), func(env.Conn) env.ConnHandler { return &peer{} })
@@ -283,7 +283,7 @@ func addressInUse(t *testing.T, w *NetworkHarness) {
 	listener := w.listen(t, "0", defaultOptions(), func(env.Conn) env.ConnHandler { return &peer{} })
 	_, err := w.tryListen(t, listener.Address(), defaultOptions(), func(env.Conn) env.ConnHandler { return nil })
 	if !errors.Is(err, env.ErrAddressInUse) {
-		t.Fatalf("listening twice gave %v, want %v", err, env.ErrAddressInUse)
+		t.Fatalf("listening twice: got %v, want %v", err, env.ErrAddressInUse)
 	}
 	if !strings.Contains(err.Error(), listener.Address()) {
 		t.Errorf("the error does not name the address: %v", err)
@@ -328,10 +328,10 @@ func rejectedByAccept(t *testing.T, w *NetworkHarness) {
 	listener := w.listen(t, "0", defaultOptions(), func(env.Conn) env.ConnHandler { return nil })
 	p := &peer{}
 	w.dial(t, listener.Address(), defaultOptions(), p)
-	w.Until(t, "the end", func() bool { return p.closed == 1 })
+	w.Until(t, "the connection to close", func() bool { return p.closed == 1 })
 	w.inspect(func() {
 		if !errors.Is(p.err, env.ErrClosed) {
-			t.Errorf("heard %v, want %v", p.err, env.ErrClosed)
+			t.Errorf("got %v, want %v", p.err, env.ErrClosed)
 		}
 	})
 }
@@ -342,7 +342,7 @@ func addressesAndIDs(t *testing.T, w *NetworkHarness) {
 	w.dial(t, listener.Address(), defaultOptions(), second)
 	w.inspect(func() {
 		if client.conn.ID() == second.conn.ID() {
-			t.Error("two connections have one id")
+			t.Error("two connections have the same ID")
 		}
 		if server.conn.RemoteAddress() != client.conn.LocalAddress() {
 			t.Errorf("the server sees %s, the client is %s", server.conn.RemoteAddress(), client.conn.LocalAddress())
@@ -352,7 +352,7 @@ func addressesAndIDs(t *testing.T, w *NetworkHarness) {
 		}
 		port := listener.Address()[strings.LastIndex(listener.Address(), ":"):]
 		if port == ":0" || !strings.HasSuffix(server.conn.LocalAddress(), port) {
-			t.Errorf("listening at %s, dialled at %s", listener.Address(), server.conn.LocalAddress())
+			t.Errorf("listening on %s, but the connection's local address is %s", listener.Address(), server.conn.LocalAddress())
 		}
 	})
 }

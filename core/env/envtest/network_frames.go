@@ -139,13 +139,13 @@ func negativeLengthCloses(t *testing.T, w *NetworkHarness) {
 // frames and then an invalid length.
 func expectFrameLengthError(t *testing.T, w *NetworkHarness, server, client *peer, frames int) {
 	t.Helper()
-	w.Until(t, "both ends closing", func() bool { return server.closed > 0 && client.closed > 0 })
+	w.Until(t, "both ends to close", func() bool { return server.closed > 0 && client.closed > 0 })
 	w.inspect(func() {
 		if !errors.Is(server.err, env.ErrFrameLength) {
-			t.Errorf("the server heard %v, want %v", server.err, env.ErrFrameLength)
+			t.Errorf("the server got %v, want %v", server.err, env.ErrFrameLength)
 		}
 		if !errors.Is(client.err, env.ErrClosed) {
-			t.Errorf("the client heard %v, want %v", client.err, env.ErrClosed)
+			t.Errorf("the client got %v, want %v", client.err, env.ErrClosed)
 		}
 		if len(server.got) != frames {
 			t.Errorf("the server got %d frames, want %d", len(server.got), frames)
@@ -165,13 +165,13 @@ func framesHeldStopReading(t *testing.T, w *NetworkHarness) {
 			client.send(pattern(i, 50+i))
 		}
 	})
-	w.Until(t, "the frames that may be held", func() bool { return len(first.got) == 3 })
+	w.Until(t, "frames up to the held-frame limit", func() bool { return len(first.got) == 3 })
 	other := w.listen(t, "0", defaultOptions(), func(c env.Conn) env.ConnHandler { return enableEcho(&peer{conn: c}) })
 	w.runSideTraffic(t, other)
 	for released := range frames {
 		w.Server.Do(func() {
 			if want := min(released+3, frames); len(first.got) != want {
-				t.Errorf("%d frames came with %d released, want %d", len(first.got), released, want)
+				t.Errorf("got %d frames after releasing %d, want %d", len(first.got), released, want)
 			}
 			first.releaseOne()
 		})
@@ -205,7 +205,7 @@ func inspectResultComesWithFrame(t *testing.T, w *NetworkHarness) {
 	w.Until(t, "two frames", func() bool { return len(server.got) == 2 })
 	w.inspect(func() {
 		if server.facts[0] != 6 || server.facts[1] != 300 {
-			t.Errorf("the facts are %v, want 6 and 300", server.facts)
+			t.Errorf("inspection results: got %v, want 6 and 300", server.facts)
 		}
 	})
 }

@@ -112,7 +112,7 @@ func (w *NetworkHarness) connectPair(t *testing.T, serverOptions, clientOptions 
 		return server
 	})
 	w.dial(t, listener.Address(), clientOptions, client)
-	w.Until(t, "the server taking the connection", func() bool { return server.conn != nil })
+	w.Until(t, "the server to accept the connection", func() bool { return server.conn != nil })
 	return server, client, listener
 }
 
@@ -136,7 +136,7 @@ func (w *NetworkHarness) tryListen(
 		pending = w.Server.Network.Listen(address, options, accept)
 		pending.Then(func(l env.Listener, e error) { listener, err = l, e })
 	})
-	w.Until(t, "an answer to listening", func() bool { return listener != nil || err != nil })
+	w.Until(t, "Listen to complete", func() bool { return listener != nil || err != nil })
 	return listener, err
 }
 
@@ -155,7 +155,7 @@ func (w *NetworkHarness) tryDial(t *testing.T, address string, options env.ConnO
 			p.conn, err, done = c, e, true
 		})
 	})
-	w.Until(t, "an answer to dialling", func() bool { return done })
+	w.Until(t, "Dial to complete", func() bool { return done })
 	return err
 }
 
@@ -166,10 +166,10 @@ func (w *NetworkHarness) runSideTraffic(t *testing.T, listener env.Listener) {
 	w.dial(t, listener.Address(), defaultOptions(), other)
 	for i := range 5 {
 		w.Client.Do(func() { other.send([]byte{byte(i)}) })
-		w.Until(t, "an echo beside", func() bool { return len(other.got) == i+1 })
+		w.Until(t, "an echo on another connection", func() bool { return len(other.got) == i+1 })
 	}
 	w.Client.Do(func() { other.conn.Close() })
-	w.Until(t, "the end of the connection beside", func() bool { return other.closed == 1 })
+	w.Until(t, "the other connection to close", func() bool { return other.closed == 1 })
 }
 
 // inspect runs f on the server's loop. f may read the state of both sides, because nothing else

@@ -148,7 +148,7 @@ func (p *parser) parseLine(line string) error {
 		p.beginMessage(p.def.name)
 		return nil
 	case indent == 0 || indent%2 != 0 || indent/2 > len(p.stack):
-		return fmt.Errorf("%q stands at the wrong depth", words[0])
+		return fmt.Errorf("%q is indented incorrectly", words[0])
 	}
 	p.stack = p.stack[:indent/2]
 	f, err := p.parseField(words)
@@ -158,10 +158,10 @@ func (p *parser) parseLine(line string) error {
 	owner := p.stack[len(p.stack)-1]
 	for _, other := range owner.fields {
 		if other.name == f.name {
-			return fmt.Errorf("%s has the field %s twice", owner.name, f.name)
+			return fmt.Errorf("%s has a duplicate field %s", owner.name, f.name)
 		}
 		if other.tag >= 0 && other.tag == f.tag {
-			return fmt.Errorf("%s has tag %d twice", owner.name, f.tag)
+			return fmt.Errorf("%s has a duplicate tag %d", owner.name, f.tag)
 		}
 	}
 	owner.fields = append(owner.fields, f)
@@ -289,7 +289,7 @@ func (f *field) parseOptions(words []string) error {
 			}
 		case "=", "tag":
 			if len(words) == 0 {
-				return fmt.Errorf("nothing after %q", word)
+				return fmt.Errorf("missing value after %q", word)
 			}
 			if word == "=" {
 				f.defaultValue = words[0]
@@ -313,21 +313,21 @@ func (p *parser) check(f *field) error {
 	case basic && !isBasicType(f.typ):
 		return fmt.Errorf("%s: unknown type %q", f.name, f.typ)
 	case f.array && (f.typ == "records" || f.typ == "bytes"):
-		return fmt.Errorf("%s: arrays of %s are not done", f.name, f.typ)
+		return fmt.Errorf("%s: arrays of %s are not supported", f.name, f.typ)
 	case f.tag >= 0 && f.typ == "records":
-		return fmt.Errorf("%s: tagged records would have to be moved", f.name)
+		return fmt.Errorf("%s: tagged records are not supported", f.name)
 	case f.tag >= 0 && f.versions.intersect(p.def.flexible) != f.versions:
-		return fmt.Errorf("%s: tagged where the message is not flexible", f.name)
+		return fmt.Errorf("%s: tagged in a version that is not flexible", f.name)
 	case f.versions.empty():
-		return fmt.Errorf("%s: in no version of the message", f.name)
+		return fmt.Errorf("%s: not in any version of the message", f.name)
 	case !f.nullable.empty() && !f.canBeNull():
 		return fmt.Errorf("%s: a %s cannot be null", f.name, f.typ)
 	case f.defaultValue == "null" && f.nullable.empty():
-		return fmt.Errorf("%s: null by default, but never null", f.name)
+		return fmt.Errorf("%s: null by default, but not nullable", f.name)
 	case f.nullStruct() && f.nullable != f.versions:
-		return fmt.Errorf("%s: a struct that may be null may be so in all its versions", f.name)
+		return fmt.Errorf("%s: a nullable struct must be nullable in all its versions", f.name)
 	case f.inflexible && f.typ != "string":
-		return fmt.Errorf("%s: only strings are inflexible", f.name)
+		return fmt.Errorf("%s: only strings can be inflexible", f.name)
 	}
 	return nil
 }

@@ -46,12 +46,12 @@ func (e *emitter) structure(s, top *structure) {
 	if m := s.message; m != nil {
 		what := map[string]string{
 			"api":     "of API key %d, versions %d to %d.",
-			"record":  "the metadata record of id %d, versions %d to %d.",
+			"record":  "the metadata record with ID %d, versions %d to %d.",
 			"control": "the control record of type %d, versions %d to %d.",
-			"key":     "is the key of " + m.topic + "'s records of type %d, version %d to %d.",
+			"key":     "is the key of " + m.topic + "'s records of type %d, versions %d to %d.",
 			"value":   "is the value of " + m.topic + "'s records of type %d, versions %d to %d.",
-			"data":    "stands within other messages' bytes (key %d: none), versions %d to %d.",
-			"header":  "begins a frame (key %d: none), versions %d to %d.",
+			"data":    "is embedded in other messages (key %d: none), versions %d to %d.",
+			"header":  "is a frame header (key %d: none), versions %d to %d.",
 		}[m.kind]
 		verb := "is "
 		if what[:3] == "is " || m.kind == "header" || m.kind == "data" {
@@ -61,7 +61,7 @@ func (e *emitter) structure(s, top *structure) {
 		}
 		e.p("// %s "+verb+what, s.name, m.key, m.versions.min, m.versions.max)
 	} else {
-		e.p("// %s is a part of [%s].", s.name, top.name)
+		e.p("// %s is nested in [%s].", s.name, top.name)
 	}
 	e.p("type %s struct {", s.name)
 	for _, f := range s.fields {
@@ -132,7 +132,7 @@ func (f *field) zero() string {
 
 func (e *emitter) defaults(s *structure) {
 	if s.message != nil {
-		e.p("// New%s returns one with Kafka's defaults.", s.name)
+		e.p("// New%s returns a value with Kafka's defaults.", s.name)
 		e.p("func New%s() *%s {", s.name, s.name)
 		e.p("m := new(%s)\nm.Default()\nreturn m\n}\n", s.name)
 		e.p("// APIKey implements [Message].")
@@ -145,11 +145,11 @@ func (e *emitter) defaults(s *structure) {
 		}
 		e.p("// Default implements [Message].")
 	} else if !s.hasDefault() {
-		e.p("// New%s returns one with Kafka's defaults, which are Go's zeros.", s.name)
+		e.p("// New%s returns a value with Kafka's defaults, which are all zero.", s.name)
 		e.p("func New%s() (m %s) { return m }\n", s.name, s.name)
 		return
 	} else {
-		e.p("// New%s returns one with Kafka's defaults.", s.name)
+		e.p("// New%s returns a value with Kafka's defaults.", s.name)
 		e.p("func New%s() (m %s) {", s.name, s.name)
 		e.p("m.Default()\nreturn m\n}\n")
 		e.p("// Default sets every field to Kafka's default.")
@@ -183,7 +183,7 @@ func (e *emitter) minSize(s *structure) {
 	if !s.element || isConstantSize(s.usedIn, size) {
 		return
 	}
-	e.p("// least%s is its least encoded size.", s.name)
+	e.p("// least%s returns the minimum encoded size.", s.name)
 	e.p("func least%s(version int16) int {", s.name)
 	for v := s.usedIn.max; v > s.usedIn.min; v-- {
 		if size(v) != size(v-1) {

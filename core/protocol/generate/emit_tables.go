@@ -16,7 +16,7 @@ func emitTables(defs []*definition) ([]byte, error) {
 	e.forEach(defs, "control", func(d *definition) { e.p("Control%s int16 = %d", d.name, d.key) })
 	e.p(")\n")
 
-	e.p("// APIByKey returns an API's row of the table.\nfunc APIByKey(key int16) (API, bool) {\nswitch key {")
+	e.p("// APIByKey returns the description of an API.\nfunc APIByKey(key int16) (API, bool) {\nswitch key {")
 	e.forEach(defs, "api", func(d *definition) {
 		flexible := int(d.flexible.min)
 		if d.flexible.empty() {
@@ -26,7 +26,7 @@ func emitTables(defs []*definition) ([]byte, error) {
 			d.key, d.key, d.name, d.versions.min, d.versions.max, flexible, d.advertised.min)
 	})
 	e.p("}\nreturn API{}, false\n}\n")
-	e.p("// maxKey is the greatest API key.")
+	e.p("// maxKey is the highest API key.")
 	e.p("const maxKey = %d\n", maxKey(defs, "api"))
 
 	for _, kind := range []string{"Request", "Response"} {
@@ -36,7 +36,7 @@ func emitTables(defs []*definition) ([]byte, error) {
 		e.forEach(defs, "api", func(d *definition) { e.p("case %d:\nreturn New%s%s()", d.key, d.name, kind) })
 		e.p("}\nreturn nil\n}\n")
 	}
-	e.constructor(defs, "record", "metadata record of an id", "newRecord")
+	e.constructor(defs, "record", "metadata record with an ID", "newRecord")
 	e.constructor(defs, "control", "control record of a type", "newControl")
 	for _, topic := range []string{"__consumer_offsets", "__share_group_state", "__transaction_state"} {
 		var own []*definition
@@ -49,9 +49,9 @@ func emitTables(defs []*definition) ([]byte, error) {
 		e.constructor(own, "key", "key of "+topic+"'s records of a type", "new"+name+"Key")
 		e.constructor(own, "value", "value of "+topic+"'s records of a type", "new"+name+"Value")
 	}
-	e.p("// maxInternalKey is the greatest type of an internal topic's records.")
+	e.p("// maxInternalKey is the highest record type of the internal topics.")
 	e.p("const maxInternalKey = %d\n", maxKey(defs, "value"))
-	e.p("// internalName is the name of the type that a value belongs to.")
+	e.p("// internalName returns the name of a value's record type.")
 	e.p("func internalName(m Message) string {\nswitch m.(type) {")
 	e.forEach(defs, "value", func(d *definition) {
 		e.p("case *%s:\nreturn %q", d.name, strings.TrimSuffix(d.name, "Value"))
@@ -61,7 +61,7 @@ func emitTables(defs []*definition) ([]byte, error) {
 }
 
 func (e *emitter) constructor(defs []*definition, kind, what, name string) {
-	e.p("// %s returns the %s, and its least and greatest versions, or nil if it is unknown.", name, what)
+	e.p("// %s returns the %s, and its lowest and highest versions, or nil if it is unknown.", name, what)
 	e.p("func %s(key int16) (m Message, least, greatest int16) {\nswitch key {", name)
 	e.forEach(defs, kind, func(d *definition) {
 		e.p("case %d:\nreturn New%s(), %d, %d", d.key, d.name, d.versions.min, d.versions.max)

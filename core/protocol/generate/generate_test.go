@@ -18,7 +18,7 @@ func TestTheCommittedFilesAreWhatTheDefinitionsSay(t *testing.T) {
 		if err != nil {
 			t.Error(err)
 		} else if !bytes.Equal(got, want) {
-			t.Errorf("%s is not what the definitions say: run go generate in core/protocol", name)
+			t.Errorf("%s is out of date: run go generate in core/protocol", name)
 		}
 	}
 	committed, err := filepath.Glob("../*.gen*.go")
@@ -68,18 +68,18 @@ func TestBadDefinitionsAreRefused(t *testing.T) {
 		{"thing 1 X 0", "unknown kind"},
 		{"record 1 X 0 flexible 0+\n  A int33", `unknown type "int33"`},
 		{"record 1 X 0 flexible 0+\n  A int32 null", "a int32 cannot be null"},
-		{"record 1 X 0 flexible 0+\n  A string = null", "null by default, but never null"},
-		{"record 1 X 0-3 flexible 2+\n  A int32 tag 0", "tagged where the message is not flexible"},
+		{"record 1 X 0 flexible 0+\n  A string = null", "null by default, but not nullable"},
+		{"record 1 X 0-3 flexible 2+\n  A int32 tag 0", "tagged in a version that is not flexible"},
 		{"record 1 X 0 flexible 0+\n  A records tag 0", "tagged records"},
-		{"record 1 X 0-3 flexible 0+\n  A int32 4+", "in no version of the message"},
-		{"record 1 X 0 flexible 0+\n    A int32", "wrong depth"},
+		{"record 1 X 0-3 flexible 0+\n  A int32 4+", "not in any version of the message"},
+		{"record 1 X 0 flexible 0+\n    A int32", "indented incorrectly"},
 		{"record 1 X 0 flexible 0+\n  A Inner", "struct Inner has no fields"},
 		{"record 1 X 0 flexible 0+\n  A int32 sometimes", `unknown word "sometimes"`},
-		{"record 1 X 0 flexible 0+\n  A int32 inflexible", "only strings are inflexible"},
+		{"record 1 X 0 flexible 0+\n  A int32 inflexible", "only strings can be inflexible"},
 		{"api 1 X 0-3\nrequest\n  A []B\n    C int8 2+", "an element takes no bytes in version 0"},
-		{"record 1 X 0 flexible 0+\n  A string tag", `nothing after "tag"`},
-		{"record 1 X 0 flexible 0+\n  A string\n  A string", "field A twice"},
-		{"record 1 X 0 flexible 0+\n  A int8 tag 1\n  B int8 tag 1", "tag 1 twice"},
+		{"record 1 X 0 flexible 0+\n  A string tag", `missing value after "tag"`},
+		{"record 1 X 0 flexible 0+\n  A string\n  A string", "duplicate field A"},
+		{"record 1 X 0 flexible 0+\n  A int8 tag 1\n  B int8 tag 1", "duplicate tag 1"},
 	} {
 		if _, err := parse(c.text); err == nil || !strings.Contains(err.Error(), c.want) {
 			t.Errorf("%q gives %v, not %q", c.text, err, c.want)

@@ -131,13 +131,13 @@ func TestASweepFailsEveryOperation(t *testing.T) {
 		t.Errorf("%v", r)
 	}
 	want := map[string]int{
-		"write numbers-# fails partly (no space left on the device)":   6,
-		"sync numbers-# fails partly (input/output error)":             6,
-		"sync numbers-# crashes during (power)":                        6,
-		"open numbers-# fails before (too many open files)":            1,
-		"sync folder / fails after (input/output error)":               1,
-		"make folder data crashes after (process)":                     1,
-		"sync folder data fails before (the file system is read-only)": 1,
+		"write numbers-# fails partly (no space left on device)": 6,
+		"sync numbers-# fails partly (input/output error)":       6,
+		"sync numbers-# crashes during (power)":                  6,
+		"open numbers-# fails before (too many open files)":      1,
+		"sync folder / fails after (input/output error)":         1,
+		"make folder data crashes after (process)":               1,
+		"sync folder data fails before (read-only file system)":  1,
 	}
 	for _, row := range r.Rows {
 		delete(want, fmt.Sprintf("%v %s %v", row.Kind, row.Class, row.Outcome))

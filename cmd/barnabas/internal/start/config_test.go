@@ -29,7 +29,7 @@ func TestSettingsFilesOfOthers(t *testing.T) {
 		if want := `{"setting":"num.partitions","value":"3","origin":"` + path + ` line 1"}` + "\n"; code != 0 || p.Out.String() != want {
 			t.Errorf("%s: exit %d, %s", name, code, p.Out.String())
 		}
-		want := "warning: unknown settings in " + path + " that have no effect: confluent.support.metrics.enable, my.reporter.interval\n"
+		want := "warning: unknown configs in " + path + " that have no effect: confluent.support.metrics.enable, my.reporter.interval\n"
 		if got := p.Err.String(); got != want {
 			t.Errorf("%s: said %s", name, got)
 		}

@@ -45,7 +45,7 @@ func TestStartSaysWhatRuns(t *testing.T) {
 	code := p.Run(strings.Fields("start --data /data/b --set background.threads=3 --ready-file " + ready))
 	lines := strings.Split(p.Err.String(), "\n")
 	want := []string{
-		"warning: settings of Kafka that have no effect here: background.threads",
+		"warning: Kafka configs that have no effect here: background.threads",
 		lines[1],
 		"  listeners    localhost:1234, [::1]:5678",
 		"  data         /data/b",
@@ -137,7 +137,7 @@ func TestStartInJSON(t *testing.T) {
 		got = append(got, fmt.Sprint(row["level"], " ", row["msg"], " ", row["durability"]))
 	}
 	want := []string{
-		"WARN settings of Kafka that have no effect here: background.threads <nil>", got[1], "INFO topic orders created <nil>", got[3],
+		"WARN Kafka configs that have no effect here: background.threads <nil>", got[1], "INFO topic orders created <nil>", got[3],
 		"ERROR barnabas start: the disk is gone <nil>",
 	}
 	if !slices.Equal(got, want) || !strings.HasPrefix(got[3], "INFO ready in ") || !strings.HasSuffix(got[3], " fsync") {
@@ -211,13 +211,13 @@ func TestStartThatFails(t *testing.T) {
 		want string
 	}{
 		{fmt.Errorf("%w: localhost:9092", env.ErrAddressInUse), "address already in use: localhost:9092: another program is listening there; stop it, or choose another port with --listen (0 for a free one)"},
-		{fmt.Errorf("process 7: %w", env.ErrLocked), "process 7: another process uses it: another broker is running in /d; stop it, or choose another directory with --data"},
+		{fmt.Errorf("process 7: %w", env.ErrLocked), "process 7: locked by another process: another broker is running in /d; stop it, or choose another directory with --data"},
 		{fmt.Errorf("make /d: %w", os.ErrPermission), "make /d: permission denied: give this user access to the data directory /d, or choose another with --data"},
 		{
 			fmt.Errorf("listen on :80: %w", &net.OpError{Op: "listen", Net: "tcp", Err: os.NewSyscallError("bind", syscall.EACCES)}),
 			"listen on :80: listen tcp: bind: permission denied: ports below 1024 need privileges; choose a higher port",
 		},
-		{fmt.Errorf("make /d: %w", env.ErrNoSpace), "make /d: no space left on the device: free up space for /d, or choose another directory with --data"},
+		{fmt.Errorf("make /d: %w", env.ErrNoSpace), "make /d: no space left on device: free up space for /d, or choose another directory with --data"},
 		{errors.New("odd"), "odd"},
 	} {
 		p, s := newTestProgram(), BrokerSpec{}
@@ -238,7 +238,7 @@ func TestDataFolderBelowAFile(t *testing.T) {
 		p, s := newTestProgram(), BrokerSpec{}
 		p.Serve = fakeServe(&s, true, fmt.Errorf("make: %w", env.ErrExist))
 		p.Run([]string{"start", "--data", dir})
-		if want := "barnabas start: make: the file exists: " + file + " is not a directory; choose another with --data"; p.Err.LastLine() != want {
+		if want := "barnabas start: make: file exists: " + file + " is not a directory; choose another with --data"; p.Err.LastLine() != want {
 			t.Errorf("got %s\nwant %s", p.Err.LastLine(), want)
 		}
 	}
