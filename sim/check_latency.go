@@ -68,8 +68,10 @@ const (
 // for a follower that is backing off, because its journal was full or the partition is new to it.
 func (s *simulation) maxLatency(what string) time.Duration {
 	limit := baseLatencyAllowance + s.diskLatencyAllowance()
-	isOfController := slices.Contains([]string{"create a topic", "find its leaders", "list end offsets", "alter a config",
-"delete the topic"}, what)
+	isOfController := slices.Contains([]string{
+		"create a topic", "find its leaders", "list end offsets", "alter a config",
+		"delete the topic",
+	}, what)
 	if config := s.brokers[0].config; len(s.brokers) > 1 && !isOfController {
 		limit += config.Duration("replica.fetch.wait.max.ms") + config.Duration("replica.fetch.backoff.ms")
 	}
