@@ -212,7 +212,7 @@ func TestElapsedGoesOnWithinAStep(t *testing.T) {
 	done := make(chan struct{})
 	h.Post(host.Call(func() {
 		defer close(done)
-		began, first := time.Now(), e.Elapsed()
+		first, began := e.Elapsed(), time.Now() // in this order, so that the wait starts after first
 		for time.Since(began) < time.Millisecond {
 		}
 		if last := e.Elapsed(); first < 0 || last-first < time.Millisecond || last > 10*time.Second {
