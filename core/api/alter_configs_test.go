@@ -152,7 +152,7 @@ func TestAlterationsThatAreRefused(t *testing.T) {
 		{topics, "", configOp(opSet, "retention.ms", "1"), "INVALID_REQUEST", "topic name must not be empty"},
 		{topics, "t", configOp(opSet, "retention.mx", "1"), "INVALID_CONFIG", "the nearest is retention.ms"},
 		{topics, "t", configOp(opSet, "remote.storage.enable", "true"), "INVALID_CONFIG", "tiered storage is not implemented"},
-		{topics, "t", configOp(opSet, "retention.ms", "soon"), "INVALID_CONFIG", "retention.ms=soon is no whole number"},
+		{topics, "t", configOp(opSet, "retention.ms", "soon"), "INVALID_CONFIG", "retention.ms=soon is not an integer"},
 		{topics, "t", configOp(opAppend, "retention.ms", "1"), "INVALID_CONFIG", "not a list"},
 		{topics, "t", configOp(opAppend, "cleanup.policy", "shred"), "INVALID_CONFIG", "shred"},
 		{topics, "t", configOp(7, "retention.ms", "1"), "INVALID_REQUEST", "unknown operation 7"},
@@ -169,7 +169,7 @@ func TestAlterationsThatAreRefused(t *testing.T) {
 		{metrics, "", configOp(opSet, "interval.ms", "1000"), "INVALID_REQUEST", "subscription name must not be empty"},
 		{metrics, "m", configOp(opSet, "interval.mx", "1000"), "INVALID_CONFIG", "want interval.ms, match or metrics"},
 		{metrics, "m", configOp(opSet, "interval.ms", "10"), "INVALID_CONFIG", "interval.ms=10 is out of range: use 100 to 3600000"},
-		{metrics, "m", configOp(opSet, "match", "client_id=a,software=b"), "INVALID_CONFIG", `holds "software=b"; write NAME=EXPRESSION`},
+		{metrics, "m", configOp(opSet, "match", "client_id=a,software=b"), "INVALID_CONFIG", `contains "software=b"; write NAME=EXPRESSION`},
 		{metrics, "m", configOp(opAppend, "match", "client_id=(["), "INVALID_CONFIG", "missing closing ]"},
 	} {
 		beside := map[int8]protocol.IncrementalAlterableConfig{
@@ -263,7 +263,7 @@ func TestATopicsSettingsAreCheckedTogether(t *testing.T) {
 	minimum, limit := configOp(opSet, "min.compaction.lag.ms", "2"), configOp(opSet, "max.compaction.lag.ms", "1")
 	r.mustAlter(topics, "t", limit)
 	for _, changes := range [][]protocol.IncrementalAlterableConfig{{minimum}, {minimum, configOp(opSet, "retention.ms", "1")}} {
-		if code, text := r.alterConfigs(alterConfigsRequest(topics, "t", changes...)); code != "INVALID_CONFIG" || !strings.Contains(text, "more than max.compaction.lag.ms=1") {
+		if code, text := r.alterConfigs(alterConfigsRequest(topics, "t", changes...)); code != "INVALID_CONFIG" || !strings.Contains(text, "greater than max.compaction.lag.ms=1") {
 			t.Errorf("%s: %s", code, text)
 		}
 	}

@@ -37,11 +37,11 @@ func TestAGroupsSettingsHoldForItsMembers(t *testing.T) {
 	for _, c := range []struct{ group, name, value, code, contains string }{
 		{"", "consumer.heartbeat.interval.ms", "7000", "INVALID_REQUEST", "group ID must not be empty"},
 		{"g", "consumer.heartbeat.interval", "7000", "INVALID_CONFIG", "the nearest is consumer.heartbeat.interval.ms"},
-		{"g", "consumer.heartbeat.interval.ms", "1", "INVALID_CONFIG", "does not lie between group.consumer.min.heartbeat.interval.ms=5000"},
+		{"g", "consumer.heartbeat.interval.ms", "1", "INVALID_CONFIG", "is not between group.consumer.min.heartbeat.interval.ms=5000"},
 		{"g", "consumer.session.timeout.ms", "soon", "INVALID_CONFIG", "not an integer"},
 		{"g", "share.isolation.level", "committed", "INVALID_CONFIG", "is not one of read_committed, read_uncommitted"},
 		{"g", "share.auto.offset.reset", "by_duration:1h", "INVALID_CONFIG", "use PT1H for an hour"},
-		{"g", "share.auto.offset.reset", "by_duration:P1H", "INVALID_CONFIG", "write PT1H"},
+		{"g", "share.auto.offset.reset", "by_duration:P1H", "INVALID_CONFIG", "use PT1H"},
 		{"g", "share.auto.offset.reset", "by_duration:P1DT2H", "NONE", ""},
 		{"g", "streams.num.standby.replicas", "3", "INVALID_CONFIG", "is greater than group.streams.max.standby.replicas=2"},
 	} {

@@ -247,7 +247,7 @@ func TestMutants(t *testing.T) {
 	p = newTestProgram()
 	code := p.Run(strings.Fields("sim mutants --output json"))
 	lines := strings.Split(strings.TrimSuffix(p.Out.String(), "\n"), "\n")
-	first := `{"name":"ack-before-sync","origin":"acknowledging at the append, as brokers with a write-back cache do","claim":"C1","oracle":"RecoveredCoversPromised","available":true,"package":"core/storage/journal"}`
+	first := `{"name":"ack-before-sync","origin":"a write is acknowledged before it is synced, as by brokers that rely on a write-back cache","claim":"C1","oracle":"RecoveredCoversPromised","available":true,"package":"core/storage/journal"}`
 	if code != 0 || len(lines) != len(mutant.All()) || lines[0] != first {
 		t.Errorf("exit %d: %s", code, p.Out.String())
 	}
