@@ -169,7 +169,7 @@ func TestAlterationsThatAreRefused(t *testing.T) {
 		{metrics, "", configOp(opSet, "interval.ms", "1000"), "INVALID_REQUEST", "subscription name must not be empty"},
 		{metrics, "m", configOp(opSet, "interval.mx", "1000"), "INVALID_CONFIG", "want interval.ms, match or metrics"},
 		{metrics, "m", configOp(opSet, "interval.ms", "10"), "INVALID_CONFIG", "interval.ms=10 is out of range: use 100 to 3600000"},
-		{metrics, "m", configOp(opSet, "match", "client_id=a,software=b"), "INVALID_CONFIG", `contains "software=b"; write NAME=EXPRESSION`},
+		{metrics, "m", configOp(opSet, "match", "client_id=a,software=b"), "INVALID_CONFIG", `contains "software=b"; want NAME=EXPRESSION`},
 		{metrics, "m", configOp(opAppend, "match", "client_id=(["), "INVALID_CONFIG", "missing closing ]"},
 	} {
 		beside := map[int8]protocol.IncrementalAlterableConfig{
