@@ -18,7 +18,7 @@ type auditLog struct {
 	denials, logins auditWindow
 }
 
-// The limits for one kind of event in one window.
+// The limits on logging one kind of audit event in one rate-limiting window.
 const (
 	auditInterval          = time.Minute
 	maxAuditLines          = 200

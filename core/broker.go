@@ -69,7 +69,7 @@ type Broker struct {
 	startupBlocker  func() string // describes what startup is waiting for; nil if nothing
 	fullUntil       task.Instant  // the disk is reported as full until then
 	startedAt       task.Instant
-	imageWaiters    []*imageWaiter // see whenImage
+	imageWaiters    []*imageWaiter // callbacks that wait for a condition on the metadata image; see whenImage
 	isRegistered    bool           // leadership is applied only after registration (rule S6)
 	incarnation     protocol.UUID
 	ready           *task.Pending[Started]
@@ -80,8 +80,8 @@ type Broker struct {
 
 // Started describes a broker that has started.
 type Started struct {
-	Addresses   []string // of the client and inter-broker listeners
-	Controllers []string // of the controller listeners
+	Addresses   []string // addresses of the client and inter-broker listeners
+	Controllers []string // addresses of the controller listeners
 	Recovery    string   // one-line summary of the data directory's recovery
 	Durability  string
 	ClusterID   string

@@ -138,7 +138,8 @@ func (c *cluster) request(to *node, m protocol.Message) protocol.Message {
 	return c.requestAt(to, 9092, m)
 }
 
-// requestAt is like request, but uses the given port.
+// requestAt sends a request to the given port of a node and returns the response, or nil if there
+// is none.
 func (c *cluster) requestAt(to *node, port int, m protocol.Message) protocol.Message {
 	api, _ := protocol.APIByKey(m.APIKey())
 	return c.requestVersion(to, port, m, api.Max)

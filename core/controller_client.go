@@ -36,7 +36,8 @@ func (r controllerClient) Send(m protocol.Message, done func(protocol.Message)) 
 	r.Forward(nil, m, done)
 }
 
-// Forward is Send on behalf of the client of a request. The controller authorizes that client.
+// Forward executes a request on the active controller on behalf of the client that sent from. The
+// controller authorizes that client. Retries and errors are those of Send.
 func (r controllerClient) Forward(from *wire.Request, m protocol.Message, done func(protocol.Message)) {
 	if mutant.On(mutant.ForwardedAsBroker) {
 		from = nil

@@ -20,21 +20,21 @@ type brokerSessions struct {
 	timer           task.Timer
 	metadataOffsets ordered.Map[int32, int64] // from each broker's last heartbeat
 	shutdownOffsets ordered.Map[int32, int64] // what the others must apply before a stopping broker may exit
-	waiters         []brokerWaiter            // see AwaitBrokers
+	waiters         []brokerWaiter            // AwaitBrokers calls that wait for brokers to apply the metadata
 
 	isChecking bool         // the timer's callback is running, and will rearm it
 	nextCheck  task.Instant // when the timer is due
 
 	heartbeatConns ordered.Map[int32, *wire.Connection]
-	lastSuspected  ordered.Map[int32, task.Instant] // see suspect
+	lastSuspected  ordered.Map[int32, task.Instant] // when each broker was last checked for a crash; see suspect
 	reachable      ordered.Map[int32, reachability] // on dedicated controllers; kept across terms
 	fencing        ordered.Map[int32, bool]         // brokers whose leaderships are being moved
 	term           int                              // counts this node's activations as controller
 
-	reconnectBy ordered.Map[int32, task.Instant] // see expectReconnect
+	reconnectBy ordered.Map[int32, task.Instant] // each broker's deadline for opening a heartbeat connection
 
-	lastRebalance      task.Instant // of the last preferred leader election
-	lastPartitionCheck task.Instant // see checkPartitions
+	lastRebalance      task.Instant // time of the last preferred leader election
+	lastPartitionCheck task.Instant // when reassignments and unclean elections were last checked
 }
 
 func (s *brokerSessions) timeout() time.Duration {

@@ -18,7 +18,7 @@ func (b *Broker) quorumOptions() quorum.Options {
 		SegmentBytes: s.Int("metadata.log.segment.bytes"), SegmentAge: s.Duration("metadata.log.segment.ms"),
 	}
 	if b.isStandalone || !slices.ContainsFunc(o.Bootstrap, func(address string) bool { return !s.IsOwnController(address) }) {
-		o.Bootstrap = nil // they name only this node
+		o.Bootstrap = nil // the bootstrap addresses name only this node
 	}
 	o.Listener = "CONTROLLER"
 	if names := s.List("controller.listener.names"); len(names) > 0 {

@@ -67,7 +67,8 @@ func (d *descriptors) tryAcquireDirect() (int, bool) {
 	return d.fds[direct], true
 }
 
-// acquireAny is acquire for calls that work on either descriptor.
+// acquireAny returns either of the file's descriptors and its I/O mode, for calls that work on
+// both. The caller must call release.
 func (d *descriptors) acquireAny() (int, ioMode) {
 	d.mutex.Lock()
 	defer d.mutex.Unlock()

@@ -71,7 +71,7 @@ func (f *file) WriteAt(p []byte, offset int64) *task.Pending[task.Done] {
 	return f.newWriteRequest((*request).writeAuto, p, offset).start(&f.disk.work)
 }
 
-// WriteParts is WriteAt for several parts of whole blocks, in one vectored write.
+// WriteParts writes several parts of whole blocks at offset, in one vectored write.
 func (f *file) WriteParts(parts [][]byte, offset int64) *task.Pending[task.Done] {
 	for _, p := range parts {
 		assert.That(isBlockAligned(p, offset), "parts are whole blocks from Buffer")

@@ -23,7 +23,8 @@ func (f *file) ReadAt(p []byte, offset int64) *task.Pending[int] {
 	return f.startRead(p, offset, false)
 }
 
-// ReadCached is like ReadAt, but uses the page cache if that has the whole range.
+// ReadCached reads at offset, from the page cache if that has the whole range, and otherwise as
+// ReadAt does.
 func (f *file) ReadCached(p []byte, offset int64) *task.Pending[int] {
 	return f.startRead(p, offset, true)
 }

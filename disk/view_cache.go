@@ -41,7 +41,7 @@ func (c viewCache) get(p fileRange) *region {
 		return nil
 	}
 	r, ok := c.entries.Get(p.key())
-	if !ok || r == nil || r.fileRange != p || !r.tryRef() { // it may be in the process of eviction
+	if !ok || r == nil || r.fileRange != p || !r.tryRef() { // the region may be in the process of eviction
 		return nil
 	}
 	return r

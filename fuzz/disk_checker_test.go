@@ -65,7 +65,7 @@ func (s *simProcess) state() (state diskState) {
 // only the order within a batch varies.
 type orderChecker struct {
 	script   [][]diskOp
-	outcomes [][]string // of the batches that completed
+	outcomes [][]string // outcomes of the batches that completed
 	allowed  func(order []diskOp) bool
 	replays  int
 }

@@ -51,7 +51,7 @@ const (
 	// ReadBeforeWrite (G1c-realtime): a record was read before it was sent.
 	ReadBeforeWrite
 	// StaleEnd: a leader reported an end offset that excludes records already acknowledged in its
-	// epoch or an earlier one.
+	// leader epoch or an earlier one.
 	StaleEnd
 	// RegisterOrder: a register's changes took effect in an order that contradicts real time, or
 	// two have the same metadata offset.
@@ -73,7 +73,8 @@ const (
 	// InputTwice: a transactional consume-transform-produce loop has two outputs for one input
 	// record.
 	InputTwice
-	// InputSkipped: such a loop passed an input record without an output.
+	// InputSkipped: a transactional consume-transform-produce loop passed an input record without
+	// an output.
 	InputSkipped
 	// NotLinearizable: Porcupine finds no order of operations that explains a history or one of its
 	// windows.

@@ -110,8 +110,8 @@ type sent struct {
 // instance is one occurrence of a batch at an offset, as far as clients observed it.
 type instance struct {
 	base  int64
-	call  int64 // it cannot have been appended before this time
-	ret   int64 // it had been appended by this time
+	call  int64 // the batch cannot have been appended before this time
+	ret   int64 // the batch had been appended by this time
 	first Value
 	op    int32 // the send, or -1 for a record that no client sent
 	count int32

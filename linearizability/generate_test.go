@@ -5,12 +5,12 @@ import (
 	"slices"
 )
 
-// generator generates small, legal histories of one partition, by executing each operation at a known
-// instant. lie may then corrupt them.
+// generator generates small, legal histories of one partition, by executing each operation at a
+// known instant. lie may then corrupt them.
 type generator struct {
 	*rand.Rand
 	h       *History
-	log     []Run        // one entry per record, with its epoch
+	log     []Run        // one entry per record, with its leader epoch
 	numbers []uint32     // each client's next value number
 	open    []*Operation // sends that may take effect later
 	poll    []int        // each client's last poll

@@ -144,7 +144,9 @@ type Run struct {
 	Offset int64
 	First  Value // or Refused
 	Count  int32
-	Epoch  int32 // of the serving leader, or NoEpoch; the batch's epoch suffices if no leader outlives its epoch
+	// the serving leader's epoch, or NoEpoch; the batch's leader epoch suffices if no leader
+	// outlives its epoch
+	Epoch int32
 }
 
 // Register holds the operands of an operation on a register.

@@ -11,7 +11,7 @@ import (
 // batch is the model's append operation: one send at one offset.
 type batch struct {
 	send  int32 // the operation's index
-	owner int   // its client's index in the state
+	owner int   // index of the sending client in the state
 	first Value
 	count int32
 	base  int64

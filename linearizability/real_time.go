@@ -8,7 +8,7 @@ import (
 // observedOffset is an observed end offset, or start offset, of the log.
 type observedOffset struct {
 	offset int64
-	epoch  int64 // of the responding leader, or anyEpoch
+	epoch  int64 // leader epoch of the responding leader, or anyEpoch
 	op     int32
 }
 
@@ -66,8 +66,8 @@ func (c *checker) reportLateCall(i, shown *instance) {
 	}
 }
 
-// reportStaleEnd reports a query that returned an end offset at or before batch i, although i or a later
-// batch was in the log before the query began.
+// reportStaleEnd reports a query that returned an end offset at or before batch i, although i or a
+// later batch was in the log before the query began.
 func (c *checker) reportStaleEnd(i, shown *instance, question int32) {
 	asked := &c.h.Operations[question]
 	proof := []int32{i.op, i.by, shown.by, question}
@@ -115,7 +115,8 @@ func (c *checker) bounds() []int32 {
 	return bounds
 }
 
-// latestQueryTree is a Fenwick tree that finds the latest query within a prefix of the epoch ranks.
+// latestQueryTree is a Fenwick tree that finds the latest query within a prefix of the leader epoch
+// ranks.
 type latestQueryTree struct {
 	calls []int64
 	ops   []int32

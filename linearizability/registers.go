@@ -12,7 +12,7 @@ type register struct {
 // change is a change with a known offset in the metadata log.
 type change struct {
 	metadata int64
-	ret      int64 // it had taken effect by this time
+	ret      int64 // the change had taken effect by this time
 	op       int32
 	by       int32 // the operation that establishes ret
 }
@@ -141,8 +141,8 @@ func (o *Operation) after() string {
 	return o.Register.Value
 }
 
-// checkRegisterRead checks that a read returned the last change before the end of its image, or a change
-// whose offset is unknown.
+// checkRegisterRead checks that a read returned the last change before the end of its image, or a
+// change whose offset is unknown.
 func (c *checker) checkRegisterRead(r *register, at int32) {
 	o := &c.h.Operations[at]
 	value, last := "", int32(-1)

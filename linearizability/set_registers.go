@@ -16,7 +16,7 @@ import (
 type valueInterval struct {
 	set         int32 // the Set operation, or -1 if there is none
 	firstReturn int64 // the earliest return of an operation that set or read the value
-	lastCall    int64 // the latest call of such an operation; the value was still there after it
+	lastCall    int64 // the latest call of an operation that set or read the value, which was still there after it
 	firstOp     int32 // the operation that establishes the earliest return
 	lastOp      int32 // the operation that establishes the latest call
 	read        bool
@@ -26,7 +26,7 @@ type valueInterval struct {
 type setRegister struct {
 	intervals    []valueInterval
 	indexByValue map[string]int // index of each value's interval
-	disqualified bool           // it turned out not to be set-only
+	disqualified bool           // the register turned out not to be set-only
 }
 
 // checkSetRegisters checks the set-only registers.
@@ -59,8 +59,8 @@ func (c *checker) checkIntervals(all []valueInterval) {
 	}
 }
 
-// setRegistersOf returns the set-only registers. A Set with an unknown outcome is dropped if its value was
-// never read, since it can be assumed to have had no effect.
+// setRegistersOf returns the set-only registers. A Set with an unknown outcome is dropped if its
+// value was never read, since it can be assumed to have had no effect.
 func setRegistersOf(h *History) map[string]*setRegister {
 	registers := make(map[string]*setRegister)
 	for at := range h.Operations {

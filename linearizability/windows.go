@@ -9,7 +9,7 @@ import (
 	"github.com/anishathalye/porcupine"
 )
 
-// Windows configures JudgeWindows.
+// Windows configures JudgeWindows. A window is a run of consecutive batches of one partition.
 type Windows struct {
 	Size     int           // batches per window; 0 means 64
 	Most     int           // windows per partition, evenly spaced; 0 means all
@@ -60,7 +60,7 @@ func (c *checker) locateBatches(number int, places []int32) error {
 	return nil
 }
 
-// windower builds the windows of one partition.
+// windower splits one partition's client history into windows of consecutive batches.
 type windower struct {
 	*checker
 	ends    []int64 // [n]: the end offset of the first n batches
@@ -113,7 +113,8 @@ func (w *windower) addSpan(at int32, o *Operation) {
 	}
 }
 
-// window is the input of one Porcupine check.
+// window is the input of one Porcupine check: consecutive batches of a partition, and the
+// operations that observed them.
 type window struct {
 	start      *logState
 	operations []porcupine.Operation

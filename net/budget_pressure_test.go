@@ -161,7 +161,7 @@ func (p *holdUntilPressure) OnMemoryPressure() {
 	p.held = nil
 }
 
-// A handler that holds frames for a long poll is told when others need the memory.
+// A handler that holds frames for a long poll is notified when other connections need the memory.
 func TestWhoHoldsMemoryIsHurried(t *testing.T) {
 	w := newHarness(t, net.Options{FrameMemoryMax: 1 << 20, StalledTimeout: 20 * time.Millisecond})
 	patients := 0

@@ -20,7 +20,7 @@ type conn struct {
 	local, remote string
 	peer          string
 	isAccepted    bool  // accepted by a listener rather than dialed
-	slot          *slot // its share of the connection limits, if accepted
+	slot          *slot // an accepted connection's share of the connection limits
 	progress      readProgress
 	reader        reader
 

@@ -46,7 +46,7 @@ func TestAnIdleConnectionIsNotHalfSent(t *testing.T) {
 	if _, err := io.ReadFull(socket, got); err != nil || !bytes.Equal(got, p) {
 		t.Fatal(err)
 	}
-	<-time.After(150 * time.Millisecond) // longer than that timeout
+	<-time.After(150 * time.Millisecond) // longer than PartialFrameTimeout
 	exchange(t, socket, []byte("two"))
 }
 

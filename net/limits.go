@@ -55,10 +55,11 @@ type ListenerOptions struct {
 
 // usage counts the open connections of a pool or a listener.
 type usage struct {
-	open            int
-	perIP           map[string]int // of a pool
-	rate            tokenBucket
-	unauthenticated list.List // of a listener that serves nodes: *slot, oldest first
+	open  int
+	perIP map[string]int // open connections by IP address; used for pools
+	rate  tokenBucket
+	// for a listener that serves nodes, the *slot of each unauthenticated connection, oldest first
+	unauthenticated list.List
 }
 
 // slot is an accepted connection's share of the limits. Its fields are guarded by Network.mu.

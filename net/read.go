@@ -36,7 +36,7 @@ type reader struct {
 	totalBytes       atomic.Int64 // received since the connection opened
 	totalFrames      atomic.Int64 // completed since the connection opened
 	received         int64        // bytes of the partial frame
-	frameStart       time.Time    // of the partial frame, shifted by any time spent waiting for memory
+	frameStart       time.Time    // when the partial frame began, shifted by any time spent waiting for memory
 	inFrame          bool         // frameStart and received are valid
 	hasDeadline      bool         // the socket has a read deadline
 }
@@ -62,7 +62,7 @@ func (r *reader) onRelease(f *env.Frame) {
 	r.inFlight.remove(bytes)
 }
 
-// onOverdraftRelease is onRelease for a frame that overdrew the budget, and ends the overdraft.
+// onOverdraftRelease frees a delivered frame that overdrew the budget, and ends the overdraft.
 func (r *reader) onOverdraftRelease(f *env.Frame) {
 	r.onRelease(f)
 	r.holdsOverdraft.Store(false)

@@ -41,7 +41,7 @@ func (c *conn) flushOut() {
 		c.sent.Add(int64(written))
 		if err != nil {
 			c.fail(err)
-			written = total // it will never be sent
+			written = total // the remaining data will never be sent
 		}
 	}
 	if written == total && !busy {

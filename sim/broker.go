@@ -34,8 +34,8 @@ type broker struct {
 	listeners             []config.Listener // the listeners of the current process
 	process               *core.Broker
 	up                    bool          // the current process is ready
-	formatted             bool          // it has been ready before, so its log directory exists
-	hasNewDisk            bool          // its disk was replaced, and it has not been ready since
+	formatted             bool          // the broker has been ready before, so its log directory exists
+	hasNewDisk            bool          // the broker's disk was replaced, and it has not been ready since
 	directoryID           protocol.UUID // last observed directory ID; only set in multi-broker runs
 	diskLostInEpoch       int64         // broker epoch in which it lost its disk while in an ISR, or 0
 	failure               error

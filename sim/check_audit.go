@@ -58,8 +58,8 @@ func (b *broker) auditIfDue() {
 	}
 }
 
-// auditFollowers checks that a leader resets its follower state in each epoch: it must not know the
-// log end of a follower that has not yet learned of the epoch.
+// auditFollowers checks that a leader resets its follower state in each leader epoch: it must not
+// know the log end of a follower that has not yet learned of the epoch.
 func (c *cluster) auditFollowers(b *broker) {
 	if b.process.Replicas() == nil {
 		return

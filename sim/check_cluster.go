@@ -119,7 +119,8 @@ func (c *cluster) checkISRsHaveCommitted(topics []protocol.UUID) {
 	}
 }
 
-// checkISRHasCommitted is checkISRsHaveCommitted for one partition.
+// checkISRHasCommitted checks that every ISR and ELR member of one partition has all records that
+// were ever committed.
 func (c *cluster) checkISRHasCommitted(key logKey) {
 	p, committed := c.partition(key), c.sim.committed[key]
 	if p == nil {
@@ -128,10 +129,10 @@ func (c *cluster) checkISRHasCommitted(key logKey) {
 	for _, id := range slices.Concat(p.ISR, p.ELR) {
 		b := c.sim.broker(id)
 		if b.lostAckedData || c.hasUndetectedDiskLoss(b) {
-			continue // it reported its log end correctly before it lost data, as durability=replicated allows
+			continue // the broker reported its log end correctly before it lost data, as durability=replicated allows
 		}
 		if b.hasNewDisk && !p.IsInISR(id) {
-			continue // its disk was replaced; it leaves the ELR when it registers
+			continue // the broker's disk was replaced; it leaves the ELR when it registers
 		}
 		if end, same := b.durableEndOf(key, committed); end < committed.end || !same {
 			missing := fmt.Sprintf("does not have offset %d on disk", end)
@@ -155,7 +156,8 @@ func (b *broker) durableEndOf(key logKey, committed commitPoint) (end record.Off
 	return b.observed.durableEnds[key], true
 }
 
-// checkLeader checks the leader replica of a partition. began is set in the first step of an epoch.
+// checkLeader checks the leader replica of a partition. began is set in the first step of a leader
+// epoch.
 func (c *cluster) checkLeader(b *broker, p *replica.Partition, began bool) {
 	key := logKey{p.Log.TopicID, p.Log.Partition}
 	_, epoch := p.Leader()

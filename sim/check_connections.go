@@ -41,8 +41,8 @@ type checkedConn struct {
 	sim            *simulation
 	broker         *broker
 	dialedAt       task.Instant
-	incarnation    uint64 // of the broker process at dial time
-	wasUp          bool   // that process was ready at dial time
+	incarnation    uint64 // incarnation of the broker process at dial time
+	wasUp          bool   // the broker process was ready at dial time
 	lastResponseAt task.Instant
 }
 

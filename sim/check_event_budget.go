@@ -36,7 +36,7 @@ func newEventBudget(p *plan.Plan) eventBudget {
 	}
 }
 
-// renew sets the kernel's event limit for the current one-second window.
+// renew sets the kernel's event limit for the current one-second period.
 func (b *eventBudget) renew(k *kernel.Kernel) {
 	if k.Now().Sub(b.windowStart) >= time.Second {
 		b.windowStart, b.windowLimit = k.Now(), k.Events+b.perSecond

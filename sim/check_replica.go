@@ -15,11 +15,11 @@ type logKey struct {
 	partition int32
 }
 
-// commitPoint is the highest offset ever committed in a partition, with the epoch of its last
-// record.
+// commitPoint is the highest offset ever committed in a partition, with the leader epoch of its
+// last record.
 type commitPoint struct {
 	end              record.Offset
-	writtenInEpoch   record.LeaderEpoch // -1 if the log no longer had that epoch
+	writtenInEpoch   record.LeaderEpoch // -1 if the log no longer had that leader epoch
 	committedInEpoch record.LeaderEpoch // may be later than writtenInEpoch; only set in multi-broker runs
 }
 
@@ -45,12 +45,12 @@ type observedState struct {
 	durableEnds map[logKey]record.Offset // kept across restarts
 	// the logs of durableEnds; a partition reassigned away and back has a new log
 	logNumbers map[logKey]storage.LogNumber
-	replicas   []replicaState // of the current process
+	replicas   []replicaState // the replicas of the broker's current process
 
 	recoveryChecked     bool          // only used in multi-broker runs
 	metadataEnd         record.Offset // last observed end of the metadata log
 	controllerEpoch     int32         // the latest epoch in which it led the metadata quorum
-	committedAtElection record.Offset // its commit offset at the start of that epoch
+	committedAtElection record.Offset // the metadata log's commit offset at the start of controllerEpoch
 	metadataCurrentAt   task.Instant  // when it last had all committed metadata
 }
 
@@ -212,7 +212,8 @@ func (b *broker) checkMinISR(p *replica.Partition, high record.Offset) {
 	}
 }
 
-// checkLastStableOffset checks that a leader's LSO never decreases within an epoch, and returns it.
+// checkLastStableOffset checks that a leader's LSO never decreases within a leader epoch, and
+// returns it.
 func (b *broker) checkLastStableOffset(prev *replicaState, p *replica.Partition, epoch record.LeaderEpoch) record.Offset {
 	if b.sim.transactions == nil || !p.IsLeader() {
 		return -1

@@ -25,13 +25,13 @@ import (
 type cluster struct {
 	sim                 *simulation
 	image               metadata.Image                // the committed metadata
-	batchHashes         map[record.Offset]uint64      // of each committed metadata batch, by base offset
+	batchHashes         map[record.Offset]uint64      // hash of each committed metadata batch, by base offset
 	voterSet            []raft.Voter                  // the committed voters; with directory IDs from kraft.version=1
 	growth              growth                        // for a cluster that began as a single broker
 	voterChangeDeadline task.Instant                  // until when a requested voter change may still begin
 	inOutage            bool                          // an outage is in effect, so voters must not change
 	controllers         map[int32]processID           // the quorum leader of each epoch
-	leaders             map[partitionEpoch]leaderTerm // the leader of each partition in each epoch
+	leaders             map[partitionEpoch]leaderTerm // the leader of each partition in each leader epoch
 	crashNextLeader     *plan.Fault                   // crashes the next broker that becomes a partition leader
 	adminClient         *client.Client                // started on first use; see admin
 	adminNode           *kernel.Node                  // the node of adminClient

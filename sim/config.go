@@ -57,7 +57,8 @@ func defaultRetention(p *plan.Plan) ledger.Retention {
 	return r
 }
 
-// topicRetention is defaultRetention with topic-level overrides applied.
+// topicRetention returns a topic's retention: the broker defaults with the topic's overrides
+// applied.
 func topicRetention(p *plan.Plan, configs []plan.Setting) ledger.Retention {
 	r := defaultRetention(p)
 	for _, s := range configs {

@@ -42,7 +42,7 @@ type diskFaultState struct {
 // diskSnapshot is an earlier state of a disk.
 type diskSnapshot struct {
 	simdisk.Snapshot
-	lostSyncedData bool // it lacked data that it had reported as synced
+	lostSyncedData bool // the disk lacked data that it had reported as synced
 
 	wasReady    bool // the broker was serving
 	directoryID protocol.UUID

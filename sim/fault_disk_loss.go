@@ -56,7 +56,7 @@ func (c *cluster) mayLoseMetadata(b *broker) bool {
 	}
 	for _, other := range voters {
 		if !other.up || c.sim.zombieOf(other.id) != nil {
-			return false // it may be a replacement that has not replicated the metadata yet
+			return false // the other voter may be a replacement that has not replicated the metadata yet
 		}
 	}
 	return len(voters) > 2
@@ -67,7 +67,7 @@ func (c *cluster) loseDiskWhenFenced(b *broker, l *diskLoss) {
 	s.kernel.At(s.kernel.Now().Add(faultPollInterval), func() {
 		switch {
 		case b.node.Alive() || s.healed:
-			return // it was restarted with its disk intact
+			return // the broker was restarted with its disk intact
 		case !c.isVoterChangePending() && (c.image.End > l.metadataEnd && c.isFencedAndUnneeded(b, l.fault.Kind == plan.Replace) || l.fault.Kind == plan.Replace && l.fault.Flag && c.isFullyReplicated(b)):
 			switch l.fault.Kind {
 			case plan.Replace:

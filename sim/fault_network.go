@@ -25,7 +25,8 @@ func (s *networkPartition) heal() {
 // partition separates the broker from the nodes that the fault specifies, for f.For.
 func (s *simulation) partition(b *broker, f *plan.Fault) { s.partitionFrom(b, nil, f) }
 
-// partitionFrom is partition with a given peer for plan.FromOne. A nil peer means a random broker.
+// partitionFrom separates broker b from the nodes that the fault specifies, for f.For. For
+// plan.FromOne the peer is one, or a random broker if one is nil.
 func (s *simulation) partitionFrom(b, one *broker, f *plan.Fault) {
 	partition := &networkPartition{}
 	out, in := f.Number != plan.OnlyIn, f.Number != plan.OnlyOut

@@ -65,7 +65,7 @@ func (s *simulation) restartAfter(b *broker, down time.Duration) {
 // machines lose power together.
 func (s *simulation) injectPowerLoss(b *broker, f *plan.Fault) {
 	if len(s.brokers) == 1 && s.plan.Value("durability") == "replicated" {
-		return // that mode relies on other replicas
+		return // durability=replicated relies on other replicas to survive a power loss
 	}
 	if f.Flag && b.node.Alive() {
 		s.crash(b, true, f.Down)

@@ -22,7 +22,7 @@ const faultPreconditionTimeout = 10 * time.Second
 // rewoundBroker is a broker whose directory has lost records, and that is not verified yet.
 type rewoundBroker struct {
 	broker *broker
-	epoch  int64 // its broker epoch at the time of the fault
+	epoch  int64 // the broker epoch at the time of the fault
 }
 
 // whenAllowed calls inject as soon as allowed returns true, unless faultPreconditionTimeout passes

@@ -10,14 +10,14 @@ import (
 // Profile is a named way to generate plans. Options.Profile accepts both of its names, and they
 // generate the same plans.
 type Profile struct {
-	Name string // the name that the profile was first released with; it never changes
+	Name string // the name that the simulator profile was first released with; it never changes
 	Doc  string
 	// PreferredName is the name to show in lists and help, such as "no-faults" for "calm". It
 	// equals Name unless the profile has been renamed.
 	PreferredName string
 }
 
-// Profiles returns all profiles.
+// Profiles returns all simulator profiles. A profile selects the workload and the faults of a run.
 func Profiles() []Profile {
 	var all []Profile
 	for _, p := range swarm.Profiles() {

@@ -17,7 +17,7 @@ const LogHead = "     SECONDS NODE      PARTITION   ROLE EPOCH  START STABLE    
 // eventLog writes a line for every step of a node.
 type eventLog struct {
 	sim       *simulation
-	inputs    []string // of the current step
+	inputs    []string // the inputs of the current step
 	node      int32
 	at        task.Instant
 	lastShown map[*replica.Partition]string // the last logged state of each replica

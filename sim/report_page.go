@@ -65,8 +65,8 @@ func (b *broker) recordCrash(power bool) {
 	b.sim.recorder.Record(fmt.Sprintf("broker %d", b.id), page.Fault, text)
 }
 
-// recordFault records a fault that lasts or waits for a trigger. Crashes are recorded when they
-// happen.
+// recordFault records a fault that lasts for a period or is deferred until a broker event. Crashes
+// are recorded when they happen.
 func (s *simulation) recordFault(f *plan.Fault) {
 	who, text := fmt.Sprintf("disk %d", f.Broker), ""
 	switch f.Kind {

@@ -31,7 +31,7 @@ type simulation struct {
 	weakness           Weakness // zero if there is none
 	plan               *plan.Plan
 	buggifyEnabled     [env.NumBuggifyPoints]bool
-	retention          ledger.Retention // of the plan's topics
+	retention          ledger.Retention // the retention of the plan's topics
 	world              *simworld.World
 	kernel             *kernel.Kernel  // world.Kernel
 	network            *simnet.Network // world.Network

@@ -85,7 +85,8 @@ func (g *Guard) isAllowed(r *wire.Request, o Operation, kind Resource, name stri
 	return true
 }
 
-// authorize is isAllowed for a resource that the request names explicitly. Its denials are audited.
+// authorize reports whether the operation is allowed on a resource that the request names
+// explicitly. Unlike isAllowed, it audits denials.
 func (g *Guard) authorize(r *wire.Request, o Operation, kind Resource, name string) bool {
 	if g.isAllowed(r, o, kind, name) {
 		return true
@@ -122,8 +123,8 @@ func (g *Guard) check(r *wire.Request, o Operation, kind Resource, name string) 
 	return protocol.ErrClusterAuthorizationFailed
 }
 
-// checkTopic is check for creating or deleting a topic. The same permission on the cluster covers
-// all topics.
+// checkTopic returns the injected error or the authorization error for creating or deleting a
+// topic, or nil. The same permission on the cluster covers all topics.
 func (g *Guard) checkTopic(r *wire.Request, o Operation, name string) error {
 	if err := injectedError(r, NamedResource{ResourceTopic, name, -1}); err != nil || g.isClusterAuthorized(r, o) {
 		return err

@@ -18,7 +18,8 @@ type Controller interface {
 	// and this broker's image contains it, or with an error response that means either that nothing
 	// was done or that the outcome is unknown.
 	Send(m protocol.Message, done func(protocol.Message))
-	// Forward is Send on behalf of the client of r. The controller authorizes that client again.
+	// Forward sends a request to the controller on behalf of the client of r, and calls done as
+	// Send does. The controller authorizes that client again.
 	Forward(r *wire.Request, m protocol.Message, done func(protocol.Message))
 }
 
@@ -30,8 +31,8 @@ type ActiveController interface {
 	// Commit appends the records atomically as one batch, and calls done when it is committed or
 	// has failed.
 	Commit(records []protocol.Record, done func(error))
-	// CommitInBatches is Commit for records that are valid individually. It splits them if they are
-	// too many for one batch.
+	// CommitInBatches appends records that are valid individually, in several batches if they are
+	// too many for one. It calls done when they are committed or have failed.
 	CommitInBatches(records []protocol.Record, done func(error))
 	// AwaitBrokers calls done when all unfenced brokers have applied everything appended so far, or
 	// with an error if this node stops being the controller first.

@@ -134,7 +134,8 @@ func (g *groupCoordinator) decide(r *wire.Request, o Operation, id string, bytes
 	shard.Decide(bytes, func() { decide(shard.Machine()) }, func(err error) { reject(coordinatorError(err)) })
 }
 
-// read is decide for a request that appends nothing.
+// read runs a request that appends nothing on the group's state machine. It calls reject with a
+// Kafka error if the group is not loaded here.
 func (g *groupCoordinator) read(r *wire.Request, o Operation, id string, decide func(*group.Groups), reject func(error)) {
 	shard, err := g.shardOf(r, o, id)
 	if err != nil {

@@ -190,7 +190,8 @@ func errorFromCode(code protocol.Error, text protocol.NullString) error {
 	return fmt.Errorf("%w: %s", code, text.Value)
 }
 
-// findReplica is lookupPartition for a partition that must have a replica on this broker.
+// findReplica authorizes the operation and returns this broker's replica of the partition. The
+// topic is identified by id if that is set, otherwise by name.
 func (h *Handlers) findReplica(r *wire.Request, o Operation, name string, id protocol.UUID, partition int32) (*replica.Partition, error) {
 	known, err := h.lookupPartition(r, o, name, id, partition)
 	if err != nil {

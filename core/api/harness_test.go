@@ -28,7 +28,7 @@ type harness struct {
 	broker        *core.Broker
 	secretCounter byte // the number of secrets generated so far
 	client        env.Env
-	env           env.Env // of the broker's process
+	env           env.Env // the environment of the broker's process
 	clientMachine *simworld.Machine
 	wrap          func(*harness, env.Disk) env.Disk
 	logs          []string

@@ -36,7 +36,7 @@ func (h *Handlers) initProducerID(r *wire.Request, m *protocol.InitProducerIdReq
 		err = h.check(r, OperationIdempotentWrite, ResourceCluster, ClusterName)
 	}
 	if err == nil && (m.ProducerId == -1) != (m.ProducerEpoch == -1) {
-		err = protocol.ErrInvalidRequest // the ID and the epoch must be set together
+		err = protocol.ErrInvalidRequest // the ID and the producer epoch must be set together
 	}
 	if err != nil {
 		h.reject(r, err)

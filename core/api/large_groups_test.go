@@ -57,7 +57,7 @@ func (r *harness) restartCoordinator() {
 	r.waitUntil("the groups", func() bool { return codeIn(r.request(&protocol.ListGroupsRequest{}, 4)) == protocol.ErrNone })
 }
 
-// largeMember is a member's state: its epoch and the single-partition topics that it owns.
+// largeMember is a member's state: its member epoch and the single-partition topics that it owns.
 type largeMember struct {
 	epoch  int32
 	topics []protocol.UUID

@@ -128,7 +128,8 @@ func (l *listOffsetsOp) readableEnd(p *replica.Partition) record.Offset {
 	return p.VisibleEnd()
 }
 
-// setNotAvailable reports that this leader does not yet know what was committed before its epoch.
+// setNotAvailable reports that this leader does not yet know what was committed before its leader
+// epoch.
 func (l *listOffsetsOp) setNotAvailable(row *protocol.ListOffsetsPartitionResponse) {
 	row.ErrorCode = protocol.ErrOffsetNotAvailable
 	if l.request.Header.RequestApiVersion < 5 {

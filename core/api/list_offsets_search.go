@@ -63,7 +63,7 @@ func (l *listOffsetsOp) findMaxTimestamp(p *replica.Partition, from, limit recor
 		case err != nil:
 			row.ErrorCode = protocol.ErrKafkaStorageError
 		case found && at.End > p.VisibleEnd():
-			l.setNotAvailable(row) // see findByTimestamp
+			l.setNotAvailable(row) // consumers may have seen the record under the previous leader
 		case found && at.Base >= l.readableEnd(p):
 		case found:
 			s := &timestampSearch{timestamp: at.MaxTimestamp, maxTimestamp: -1}

@@ -106,7 +106,7 @@ func TestListOffsetsVerdictsInEveryVersion(t *testing.T) {
 }
 
 // A new leader does not know what was committed until the high watermark reaches the start of its
-// epoch.
+// leader epoch.
 func TestTheLatestOffsetIsNotAvailableAtOnceAfterAnElection(t *testing.T) {
 	r := newScriptedHarness(t)
 	r.request(produce("halted", 1, batch("a"), 12), 12)

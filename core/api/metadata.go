@@ -117,7 +117,7 @@ func (h *Handlers) brokersAndTopics(t *task.Task, r *wire.Request, m *protocol.M
 	}
 	if isForAllTopics(r, m) {
 		for _, name := range slices.Clone(image.Topics.Keys()) {
-			// it may have been deleted since an earlier time slice
+			// the topic may have been deleted since an earlier time slice
 			if topic, ok := image.Topics.Get(name); ok && h.isAllowed(r, OperationDescribe, ResourceTopic, name) {
 				response.Topics = append(response.Topics, near.describeTopic(image, topic))
 				h.slicer.charge(t, topic.Partitions.Len())

@@ -155,7 +155,7 @@ type produceOp struct {
 	onEncoded                func() // recycle, bound once
 	retained                 bool   // still referenced after the response, so not returned to the pool
 	isQueued                 bool   // in the backpressure queue, so not returned to the pool either
-	isSuspended              bool   // see suspend
+	isSuspended              bool   // waiting for asynchronous work that will call resume
 	expiredWhileSuspended    bool
 	verifications            []txnVerification
 }

@@ -64,7 +64,7 @@ func (h *backpressureQueue) resume() {
 			return // produceOp.resume will call this method again
 		}
 		p.appendRemaining()
-		if p.isSuspended { // it stays at the head, and produceOp.resume will call this method again
+		if p.isSuspended { // the request stays at the head, and produceOp.resume will call this method again
 			return
 		}
 		if !p.appended {

@@ -55,7 +55,8 @@ func (p *produceOp) verifyTxn(part *replica.Partition, facts *record.Facts, at i
 	}
 	if e := p.findVerification(part, id); e != nil {
 		if e.err == nil && version < produceAddsPartitionsSince && part.Log.CompletedTransactions(id) != e.endedTxns {
-			// the transaction ended during verification; newer clients are fenced by the epoch bump
+			// the transaction ended during verification; newer clients are fenced by the producer
+			// epoch bump
 			return protocol.ErrInvalidTxnState
 		}
 		return e.err
@@ -107,7 +108,7 @@ func (p *produceOp) partitionsToVerify(of *record.Facts, from int) (topics []pro
 			}
 			first := facts.BaseSequence
 			if p.request.Header.RequestApiVersion >= produceAddsPartitionsSince {
-				first = 0 // each transaction has a new epoch, so sequences restart
+				first = 0 // each transaction has a new producer epoch, so sequences restart
 			}
 			part.Log.ExpectSequence(of.ProducerID, of.ProducerEpoch, first)
 			p.verifications = append(p.verifications, txnVerification{partition: part, producer: of.ProducerID, endedTxns: part.Log.CompletedTransactions(of.ProducerID)})

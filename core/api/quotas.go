@@ -16,7 +16,7 @@ import (
 type quotaManager struct {
 	handlers  *Handlers
 	usage     quota.Tracker
-	mutations quota.Tracker // controller_mutation_rate, which has its own window
+	mutations quota.Tracker // controller_mutation_rate, which has its own quota window
 	throttled [quota.NumKinds]ThrottleStats
 }
 
@@ -28,7 +28,7 @@ type ThrottleStats struct {
 
 func newQuotaManager(h *Handlers) *quotaManager {
 	q := &quotaManager{handlers: h, usage: quota.Tracker{Window: h.options.QuotaWindow}, mutations: quota.Tracker{Window: h.options.MutationWindow}}
-	q.mutations.Window.Count++ // the mutation burst covers all windows, while other quotas cover all but one
+	q.mutations.Window.Count++ // the mutation burst covers all quota windows, while other quotas cover all but one
 	return q
 }
 

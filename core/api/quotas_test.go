@@ -144,7 +144,7 @@ func TestChangesOfTopicsAreThrottled(t *testing.T) {
 	want("a deletion in time", c.Responses[0].ErrorCode, protocol.ErrNone, c.ThrottleTimeMs, 0, 0)
 }
 
-// The request quota throttles every request type, for at most one window.
+// The request quota throttles every request type, for at most one quota window.
 func TestRequestsAreThrottled(t *testing.T) {
 	var clock time.Duration
 	r := &harness{wrap: plainDisk, elapsed: func() time.Duration { clock += 10 * time.Millisecond; return clock }}

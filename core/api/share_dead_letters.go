@@ -34,7 +34,7 @@ type deadLetterBatch struct {
 	batch       []byte // nil if the log no longer has any of the records
 	count       int    // records in batch
 	form        deadLetterForm
-	rules       replica.ProduceConfig // of the dead-letter topic
+	rules       replica.ProduceConfig // the produce configs of the dead-letter topic
 	maxBytes    int                   // size limit for a batch of several records
 	err         error
 }

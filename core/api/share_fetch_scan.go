@@ -5,9 +5,9 @@ package api
 // step that read it, so no wake-up is lost while the later windows are read.
 type shareScan struct {
 	rotation   int  // the session's rotation when the scan began
-	window     int  // windows read so far without a response
+	window     int  // windows of partitions read so far without a response
 	isFinal    bool // began at or after the deadline, so it ends with a response
-	isStale    bool // a window that was already read has changed
+	isStale    bool // a window of partitions that was already read has changed
 	isYielding bool // continues in a later step
 }
 
@@ -26,7 +26,7 @@ func (f *shareFetchOp) window() (partitions []*shareSessionPartition, rotation i
 	return partitions[:min(size, len(partitions))], slice / count
 }
 
-// finishWindow continues after a window that had too little for a response.
+// finishWindow continues the scan after a window of partitions that had too little for a response.
 func (f *shareFetchOp) finishWindow() {
 	partitions, _ := f.window()
 	f.watch(partitions)

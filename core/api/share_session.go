@@ -130,7 +130,7 @@ func (s *shareSessionCache) find(r *wire.Request, group, member string, epoch in
 	return session, nil
 }
 
-// bumpEpoch advances the epoch that the next request must have.
+// bumpEpoch advances the share session epoch that the next request must have.
 func (s *shareSession) bumpEpoch() {
 	if s.epoch++; s.epoch == math.MaxInt32 {
 		s.epoch = 1

@@ -161,7 +161,7 @@ func TestMembersOfAShareGroupDivideAPartition(t *testing.T) {
 	if got := shareFetchSummary(waiting); got != "5-6×2" {
 		t.Errorf("after a disconnected, b gets %q", got)
 	}
-	// The same happens when an acquisition lock expires.
+	// Records are also redelivered when their acquisition lock expires.
 	c := r.newShareConsumer("c")
 	waiting = c.send(time.Minute)
 	r.advance(29 * time.Second)

@@ -44,7 +44,7 @@ type Spec struct {
 	// resource.
 	reject func(m protocol.Message, err error) protocol.Message
 	// adapt clears the response fields that the version lacks. It is nil if there are none or the
-	// handler does it.
+	// handler clears them.
 	adapt func(version int16, response protocol.Message)
 
 	// decide executes a ByController request on the active controller, and calls done once the
@@ -175,7 +175,8 @@ func rejectsWithMessage[R protocol.Message](at func(R) (*protocol.Error, *protoc
 	}
 }
 
-// rejectsWithCode is rejectsWithMessage for a response without a message.
+// rejectsWithCode builds Spec.reject for a response with a top-level error code and no error
+// message.
 func rejectsWithCode[R protocol.Message](at func(R) *protocol.Error) func(protocol.Message, error) protocol.Message {
 	return rejectsWithMessage(func(response R) (*protocol.Error, *protocol.NullString) { return at(response), nil })
 }

@@ -31,7 +31,7 @@ func (h *Handlers) streamsGroupDescribe(r *wire.Request, m *protocol.StreamsGrou
 	})
 }
 
-// topicsOfDescribed is topicsOfTopology for a described group.
+// topicsOfDescribed returns the source, repartition and changelog topics of a described group.
 func topicsOfDescribed(row *protocol.StreamsGroupDescribeDescribedGroup) (names []string) {
 	for i := 0; row.Topology != nil && i < len(row.Topology.Subtopologies); i++ {
 		s := &row.Topology.Subtopologies[i]

@@ -31,7 +31,7 @@ type txnCoordinator struct {
 	markers           markerSender
 	hanging           hangingTxnDetector
 	peers             peerPool
-	loggedUnsupported bool // see logUnsupported
+	loggedUnsupported bool // the reason why transactions are unavailable has been logged
 }
 
 func newTxnCoordinator(h *Handlers) *txnCoordinator {
@@ -102,7 +102,8 @@ func (t *txnCoordinator) decide(r *wire.Request, o Operation, id string, bytes i
 	shard.Decide(bytes, func() { decide(shard.Machine()) }, func(err error) { reject(coordinatorError(err)) })
 }
 
-// read is decide for a request that appends nothing.
+// read runs a request that appends nothing on the state machine of the transactional ID. It calls
+// reject with a Kafka error if the ID is not loaded here.
 func (t *txnCoordinator) read(r *wire.Request, o Operation, id string, decide func(*txn.Transactions), reject func(error)) {
 	shard, err := t.shardOf(r, o, id)
 	if err != nil {

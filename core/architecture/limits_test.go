@@ -38,7 +38,7 @@ type size struct {
 type limitFacts struct {
 	sizes     map[limitKey]size
 	knobs     map[string]position // the constants of type env.Limit
-	usedKnobs map[string]bool     // those that code outside core/env refers to
+	usedKnobs map[string]bool     // the knobs that code outside core/env refers to
 }
 
 func newLimitFacts() limitFacts {

@@ -132,7 +132,7 @@ func (b *snappyBlockStream) fill() {
 	}
 }
 
-// close releases the block, and the window if it is unusually large.
+// close releases the block, and the decoding window if it is unusually large.
 func (b *snappyBlockStream) close() {
 	window := b.window
 	if len(window) > maxRetainedBytes {

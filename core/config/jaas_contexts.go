@@ -14,7 +14,7 @@ import (
 const (
 	// JAASFileConfig is the path of a JAAS file. It has the name of Java's system property.
 	JAASFileConfig = "java.security.auth.login.config"
-	// JAASFileContent names the pair in which the caller of Parse passes the text of that file.
+	// JAASFileContent names the pair in which the caller of Parse passes the text of the JAAS file.
 	JAASFileContent = JAASFileConfig + " content"
 
 	serverSection = "KafkaServer"

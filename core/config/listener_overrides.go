@@ -95,8 +95,8 @@ func (s *Settings) listenerValue(listener, name string) value {
 	return s.values[i].value
 }
 
-// mechanismValue is listenerValue for a config that one SASL mechanism of the listener can
-// override.
+// mechanismValue returns a config's value for one SASL mechanism of a listener: the mechanism's
+// override, or else the listener's, or else the broker's value.
 func (s *Settings) mechanismValue(listener, mechanism, name string) value {
 	if o := s.findOverride(listener+"."+mechanism, rowIndex(name)); o != nil {
 		return o.value

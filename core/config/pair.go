@@ -17,7 +17,7 @@ const (
 // Origin records where a value came from.
 type Origin struct {
 	Source Source
-	Name   string // of the file, the environment variable or the flag
+	Name   string // the name of the file, the environment variable or the flag
 	Line   int    // in the file, starting at 1
 	// Reference is the value as it was written, if a config provider or another file supplied the
 	// actual value. Listings and messages show it instead of the value.

@@ -16,7 +16,7 @@ type Settings struct {
 	listeners           []Listener
 	interBroker         int        // index in listeners
 	voters              []Voter    // empty for a standalone broker
-	controllerListeners []Listener // those that this node opens
+	controllerListeners []Listener // the controller listeners that this node opens
 	overrides           []listenerOverride
 	jaas                []jaasConfig
 

@@ -228,7 +228,8 @@ func (c *Controller) retireBroker(id int32, update func(*partitionChange)) []pro
 	return c.retireBrokerUpTo(id, math.MaxInt, update)
 }
 
-// retireBrokerUpTo is like retireBroker, but changes at most limit partitions.
+// retireBrokerUpTo applies update to the partitions of a departing broker until limit of them have
+// changed, and returns the resulting records.
 func (c *Controller) retireBrokerUpTo(id int32, limit int, update func(*partitionChange)) (records []protocol.Record) {
 	for _, topic := range c.image.Topics.All {
 		for _, p := range topic.Partitions.All {

@@ -18,7 +18,7 @@ func TestAFirstStartFinalisesTheMetadataVersionOnce(t *testing.T) {
 	}
 }
 
-// Rule S6: a restarted broker never leads in an old epoch.
+// Rule S6: a restarted broker never leads in an old leader epoch.
 func TestRegisteringAndUnfencingRaiseTheLeaderEpochsOfWhatTheBrokerLed(t *testing.T) {
 	r := newHarness(t, 3)
 	r.create(assigned("t", []int32{1, 2}, []int32{2, 1}, []int32{2, 3}, []int32{1, 3}))

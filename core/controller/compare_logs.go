@@ -149,15 +149,16 @@ func compareWithNonMembers(member *logReport, reports []*logReport, complete boo
 	others := filterReports(reports, func(r *logReport) bool { return r != member && !r.Corrupt })
 	extensions := filterReports(others, func(r *logReport) bool { return r.Covers(&member.LogSummary) })
 	if len(extensions) > 0 {
-		// A suffix from before the member's latest epoch was abandoned when that epoch began.
+		// A suffix from before the member's latest leader epoch was abandoned when that epoch
+		// began.
 		best := slices.MaxFunc(extensions, compareLogs)
 		isAbandoned := best.LastEpoch() >= 0 && best.LastEpoch() < member.LatestEpoch()
 		if best.End > member.End && !isAbandoned || best.End == member.End && member.Corrupt {
 			return best
 		}
 	}
-	// A divergent log wins if its records are from an epoch after all that the member's history has
-	// seen.
+	// A divergent log wins if its records are from a leader epoch after all that the member's
+	// history has seen.
 	seen := member.LatestEpoch()
 	for _, r := range extensions {
 		seen = max(seen, r.LatestEpoch())

@@ -79,7 +79,7 @@ func checkTopicName(name string) *apiError {
 // creationContext is the state shared by the topics of one CreateTopics request.
 type creationContext struct {
 	defaults  *config.Settings
-	colliding map[string]string // see collidingTopics
+	colliding map[string]string // existing topics whose names differ from a requested one only in '.' and '_'
 	brokers   []BrokerLoad      // broker loads, updated as replicas are placed
 }
 

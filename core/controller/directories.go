@@ -37,7 +37,8 @@ func (t *partitionChange) withdrawReplica(id int32, newDisk bool) {
 	switch hasAll := len(isr)+len(elr) < len(t.isr)+len(t.elr); {
 	case hasAll && len(isr)+len(elr) > 0:
 		t.isr, t.elr, t.withdrawn = isr, elr, []int32{id}
-		// it may be nearly complete, and leads if the remaining replicas turn out to be empty
+		// the replica may be nearly complete, and leads if the remaining replicas turn out to be
+		// empty
 		if !newDisk && t.controller.isELREnabled() {
 			t.lastKnownELR = append(metadata.Except(t.lastKnownELR, t.withdrawn), id)
 		}
@@ -115,7 +116,7 @@ func (t *partitionChange) nextDirectories(leader int32) []protocol.UUID {
 			all[i] = t.controller.directoryFor(id)
 		case isInSyncOrNew && ok && len(b.LogDirs) > 0 && !slices.Contains(b.LogDirs, all[i]):
 			all[i] = b.LogDirs[0]
-		case all[i] == lostDirectory && leader != metadata.NoLeader: // it starts to replicate from the leader
+		case all[i] == lostDirectory && leader != metadata.NoLeader: // the replica starts to fetch from the leader
 			all[i] = unassignedDirectory
 		}
 	}

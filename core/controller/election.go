@@ -14,7 +14,8 @@ func (t *partitionChange) electLeader() int32 {
 		if t.isEligible(t.forcedLeader) {
 			return t.electClean(t.forcedLeader)
 		}
-		return t.electUnclean(t.forcedLeader) // it restores the partition, and its log becomes authoritative
+		// the forced leader restores the partition, and its log becomes authoritative
+		return t.electUnclean(t.forcedLeader)
 	}
 	for _, id := range t.controller.fullDisksLast(append([]int32{t.current.Leader}, t.replicas...)) {
 		if t.isEligible(id) && t.isActive(id) {

@@ -308,7 +308,7 @@ func (w *model) handleAlterPartition(q alterPartitionRequest) {
 }
 
 // restart replaces a broker's process. Its replica leads again only after it has learned of a new
-// epoch.
+// leader epoch.
 func (w *model) restart(i int, kind explore.Move) {
 	w.budget.Restarts--
 	b := w.cloneBroker(i)

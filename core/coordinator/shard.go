@@ -30,7 +30,7 @@ type Shard[M Machine] struct {
 	batch          *record.Builder // the records of the current decision; nil if none yet
 	marker         []byte          // or else its transaction marker
 	responses      []func(error)   // the responses of the current decision
-	onCommit       []func()        // its OnCommit callbacks
+	onCommit       []func()        // the OnCommit callbacks of the current decision
 	pendingCommits ordered.Map[uint64, *pendingCommit]
 	lastCommitID   uint64
 }
@@ -38,8 +38,8 @@ type Shard[M Machine] struct {
 // decision is a queued operation that may append records.
 type decision struct {
 	bytes         int  // upper bound on what its request adds
-	exact         bool // it appends at most bytes, regardless of the machine's state
-	transactional bool // its records belong to a transaction
+	exact         bool // the decision appends at most bytes, regardless of the machine's state
+	transactional bool // the decision's records belong to a transaction
 	decide        func()
 	reject        func(error)
 }

@@ -5,8 +5,8 @@ import (
 	"barnabas/core/replica"
 )
 
-// DecideTransactional is like DecideBounded, for a decision that appends transactional records or a
-// transaction marker.
+// DecideTransactional submits a decision that appends transactional records or a transaction
+// marker, of at most bytes regardless of the machine's state. See DecideBounded.
 func (s *Shard[M]) DecideTransactional(bytes int, decide func(), reject func(error)) {
 	s.submit(&decision{bytes: bytes, exact: true, transactional: true, decide: decide, reject: reject})
 }

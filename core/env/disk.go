@@ -62,8 +62,8 @@ type File interface {
 	// ReadAt reads len(p) bytes at offset. A short read occurs only at the end of the file and is
 	// not an error.
 	ReadAt(p []byte, offset int64) *task.Pending[int]
-	// ReadCached is like ReadAt, but may be served from the page cache. It does not show what is on
-	// the device.
+	// ReadCached reads len(p) bytes at offset, possibly from the page cache. Unlike ReadAt, it does
+	// not show what is on the device.
 	ReadCached(p []byte, offset int64) *task.Pending[int]
 	// View makes size bytes at offset available in memory for sending, fewer only at the end of the
 	// file. inspect runs on them first, off the loop; it must be pure and must not retain them. The

@@ -21,7 +21,7 @@ type Splitter struct {
 	length        [frameLengthBytes]byte
 	lengthFilled  int
 	frame         *Frame // the one being filled, or nil
-	size, filled  int    // of the current frame: its total and its received bytes
+	size, filled  int    // total and received bytes of the current frame
 	largestFrame  int
 }
 

@@ -15,7 +15,7 @@ const (
 	LimitCommitted                         // bytes of the metadata log that are applied at once
 	LimitKeyTable                          // upper bound on the bytes of compaction's offset map
 	LimitSnapshotPart                      // bytes of a metadata snapshot that a node fetches at once
-	LimitSnapshotBatch                     // bytes of a batch of such a snapshot
+	LimitSnapshotBatch                     // bytes of one batch of a metadata snapshot
 	LimitSessions                          // partitions in all fetch sessions of clients together
 	LimitSessionIdle                       // milliseconds of idleness after which a fetch session can be evicted
 	// bytes of one write-back to a partition log, unless a single batch is larger (rule A2)
@@ -26,12 +26,14 @@ const (
 	LimitNodeElements // array elements in one request between nodes, if its API allows that many
 	LimitReplicaFetch // bytes of records in one response to a follower's fetch
 
-	LimitColdRetained     // bytes in the cold read cache above which fully read runs are evicted
-	LimitColdCache        // capacity of the cold read cache in bytes
-	LimitRead             // bytes of the first read from a partition file
-	LimitSequentialRead   // bytes up to which sequential reads double
-	LimitDirectWrite      // bytes of large appends in one write to a partition file, unless one batch is larger
-	LimitDirectRows       // batches in such a write; two journal entries of them must fit into a small segment
+	LimitColdRetained   // bytes in the cold read cache above which fully read runs are evicted
+	LimitColdCache      // capacity of the cold read cache in bytes
+	LimitRead           // bytes of the first read from a partition file
+	LimitSequentialRead // bytes up to which sequential reads double
+	LimitDirectWrite    // bytes of large appends in one write to a partition file, unless one batch is larger
+	// batches in one write of large appends; two journal entries of them must fit into a small
+	// segment
+	LimitDirectRows
 	LimitDirectPending    // bytes of unwritten large appends above which producers wait
 	LimitManyLogs         // logs awaiting write-back from which more workers run and producers wait for the oldest
 	LimitAgingScan        // stale entries that one search for the oldest such log reorders (rule T2)
@@ -39,7 +41,7 @@ const (
 	LimitWalkRows         // rows that it encodes in one step; the segments and producers of a log are not split
 	LimitRemoveStep       // bytes by which a deleted file is truncated at once, rounded up to blocks
 	LimitReplacedSegments // segments that compaction replaces with one journal entry
-	LimitForgottenAborts  // aborted transactions that such an entry removes from the index
+	LimitForgottenAborts  // aborted transactions that one journal entry of compaction removes from the index
 	LimitHoles            // offset gaps that a log remembers, one for each concurrent reader at a gap
 	LimitUnsyncedJournal  // unsynced journal bytes that trigger a sync before the interval ends (rule J6)
 	LimitEagerCommit      // bytes from which a commit does not wait for the one in flight

@@ -106,7 +106,7 @@ const (
 	ProbeLargeAppendsWritten   // large appends reached a file before the journal
 	ProbeLargeAppendsSynced    // their files were synced, and the journal records that
 	ProbeLargeAppendsTruncated // a power loss discarded unsynced ones
-	ProbeLargeAppendsJournaled // they were journaled after all, because another entry of their log had to be
+	ProbeLargeAppendsJournaled // large appends were journaled after all, because another entry of their log had to be
 	ProbeGroupsLoaded          // a new coordinator loads its groups from disk
 	ProbeTransactionEnding     // a coordinator has appended its decision to commit or abort
 	ProbeMarkersSent           // … and the decision is committed

@@ -59,7 +59,7 @@ const (
 	StreamIncarnationID
 	StreamJournalID
 	StreamElection
-	StreamMemberID // of a consumer group
+	StreamMemberID // member IDs in consumer groups
 	StreamKeySecret
 	StreamACLID
 	StreamSimulator Stream = 1000

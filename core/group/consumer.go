@@ -26,7 +26,7 @@ type consumerGroup struct {
 	group  *group
 
 	epoch                      int32 // the group epoch
-	metadataHash               int64 // of the subscribed topics, at that epoch
+	metadataHash               int64 // hash of the subscribed topics' metadata at the current group epoch
 	hasMetadataRecord          bool  // the log has the record with the group epoch
 	hasPartitionMetadataRecord bool  // the log has the subscription metadata record written before Kafka 4.1
 	assignmentEpoch            int32

@@ -116,7 +116,7 @@ func (s *Groups) upgradeToConsumer(id string) *consumerGroup {
 		c.putMember(member, upgrades[i].metadata)
 	}
 	// The leader's assignment may be based on stale topic metadata. A hash that cannot match forces
-	// a new epoch at the next update.
+	// a new group epoch at the next update.
 	c.putGroupEpoch(old.generation, ^c.computeMetadataHash())
 	owned := make(map[topicPartition]bool)
 	for i, member := range members {

@@ -193,7 +193,7 @@ func (s *Groups) resetToClassic(g *group) {
 }
 
 // clearForNewType deletes the type-specific state of a group that may change type, and keeps its
-// offsets. It returns the epoch from which the new type continues.
+// offsets. It returns the group epoch from which the new type continues.
 func (s *Groups) clearForNewType(id string) (g *group, epoch int32) {
 	s.resetToClassic(s.groups.At(id))
 	g = s.getOrCreate(id)

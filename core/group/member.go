@@ -8,7 +8,7 @@ import "time"
 type memberState int8
 
 const (
-	memberStable     memberState = 0 // has reached the target assignment of its epoch
+	memberStable     memberState = 0 // has reached the target assignment of its member epoch
 	memberUnrevoked  memberState = 1 // has partitions to revoke
 	memberUnreleased memberState = 2 // waits for partitions that other members have yet to revoke
 )

@@ -136,7 +136,7 @@ func (s *Groups) CommitOffsets(version int16, m *protocol.OffsetCommitRequest, r
 }
 
 // validatePartitionCommit returns an error if the member, which may be nil, may not commit for the
-// partition with this epoch.
+// partition with this member epoch.
 func validatePartitionCommit(member commitValidator, epoch int32, topic protocol.UUID, partition int32) error {
 	if member != nil {
 		if code := member.validateCommit(epoch, topic, partition); code != protocol.ErrNone {

@@ -20,7 +20,7 @@ type shareGroup struct {
 	group  *group
 
 	epoch                  int32 // increases when members, subscriptions, topics or initialized partitions change
-	metadataHash           int64 // of the subscribed topics, at that epoch
+	metadataHash           int64 // hash of the subscribed topics' metadata at the current group epoch
 	hasMetadataRecord      bool  // the log has the record with the group epoch
 	assignmentEpoch        int32
 	hasTargetRecord        bool

@@ -19,9 +19,9 @@ type streamsGroup struct {
 	group  *group
 
 	epoch                  int32
-	metadataHash           int64 // of the topology's topics, at that epoch
-	validatedTopologyEpoch int32 // the topology epoch if its topics were valid at that epoch, or else -1
-	standbyReplicas        int   // standby replicas per task, at that epoch
+	metadataHash           int64 // hash of the metadata of the topology's topics at the current group epoch
+	validatedTopologyEpoch int32 // the topology epoch if its topics were valid at the current group epoch, or else -1
+	standbyReplicas        int   // standby replicas per task at the current group epoch
 	hasMetadataRecord      bool
 	assignmentEpoch        int32
 	hasTargetRecord        bool
@@ -151,7 +151,7 @@ func (c *streamsGroup) updateGroupEpoch(changed bool) {
 		validated = c.topology.Epoch
 	}
 	if l.metadataHash != c.metadataHash {
-		c.endpointChanges++ // the same tasks may now cover other partitions
+		c.endpointChanges++ // unchanged tasks may now cover other partitions
 	}
 	if changed || l.metadataHash != c.metadataHash || validated != c.validatedTopologyEpoch || standbys != c.standbyReplicas {
 		// members waiting for the first assignment are in epoch 1

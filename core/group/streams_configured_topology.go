@@ -36,7 +36,7 @@ type configuredSubtopology struct {
 	id         string
 	numTasks   int32 // the largest partition count of its source topics
 	topics     []sourceTopic
-	isStateful bool // it has a changelog topic, from which standby tasks are restored
+	isStateful bool // the subtopology has a changelog topic, from which standby tasks are restored
 }
 
 type sourceTopic struct {

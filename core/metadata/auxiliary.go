@@ -36,7 +36,8 @@ type Kept struct {
 	usersChanged  bool
 	quotasChanged bool
 
-	userGenerations    ordered.Map[string, int64] // see Life
+	// the generation of each user, which a password change keeps; see Life
+	userGenerations    ordered.Map[string, int64]
 	lastUserGeneration int64
 }
 
@@ -99,7 +100,7 @@ func (k *Kept) apply(m protocol.Message) (known bool, err error) {
 
 func credentialKey(mechanism int8, user string) string { return fmt.Sprintf("%d:%s", mechanism, user) }
 
-// String is Idle for a broker without an authorizer.
+// String describes the stored metadata that has no effect on a broker without an authorizer.
 func (k *Kept) String() string { return k.Idle(false) }
 
 // Idle describes the stored metadata that has no effect in Barnabas, or returns "" if there is

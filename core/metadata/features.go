@@ -12,7 +12,7 @@ type Feature struct {
 // The feature names.
 const (
 	FeatureMetadata = "metadata.version"
-	FeatureKRaft    = "kraft.version" // its level is stored in control records of the metadata log
+	FeatureKRaft    = "kraft.version" // this feature's level is stored in control records of the metadata log
 	FeatureGroup    = "group.version"
 	// From level 2 on, every transaction bumps the producer epoch, and brokers add partitions to
 	// transactions implicitly (KIP-890).

@@ -91,9 +91,9 @@ type Broker struct {
 	LogDirs     []protocol.UUID
 	Rack        protocol.NullString
 	Features    []protocol.BrokerFeature
-	Stopping    bool            // it is in controlled shutdown
+	Stopping    bool            // the broker is in controlled shutdown
 	Cordoned    []protocol.UUID // log directories that accept no new replicas; nil if unknown
-	Migrating   bool            // it is migrating from ZooKeeper
+	Migrating   bool            // the broker is migrating from ZooKeeper
 }
 
 // The config resource types, with their protocol values.

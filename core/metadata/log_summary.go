@@ -32,7 +32,8 @@ func (s *LogSummary) LatestEpoch() record.LeaderEpoch {
 	return s.Epochs[len(s.Epochs)-1].Epoch
 }
 
-// EpochAt returns the epoch that wrote the offset, or -1 if the summary does not reach back to it.
+// EpochAt returns the leader epoch that wrote the offset, or -1 if the summary does not reach back
+// to it.
 func (s *LogSummary) EpochAt(offset record.Offset) record.LeaderEpoch {
 	epoch := record.LeaderEpoch(-1)
 	for _, e := range s.Epochs {
@@ -43,7 +44,7 @@ func (s *LogSummary) EpochAt(offset record.Offset) record.LeaderEpoch {
 	return epoch
 }
 
-// LastEpoch returns the epoch of the last record, or -1.
+// LastEpoch returns the leader epoch of the last record, or -1.
 func (s *LogSummary) LastEpoch() record.LeaderEpoch { return s.EpochAt(s.End - 1) }
 
 // Covers reports whether the log loses nothing of the other one: the other log is a prefix of it,

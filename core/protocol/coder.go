@@ -164,7 +164,8 @@ func (c *coder) present(present bool, size int, field string) bool {
 	return c.r.Present(size, field)
 }
 
-// presentTagged is like present within a tagged field.
+// presentTagged codes the marker of a nullable struct within a tagged field, and reports whether
+// the struct follows.
 func (c *coder) presentTagged(present bool, size int, field string) bool {
 	if c.w != nil {
 		return c.w.PresentTagged(present)
@@ -188,7 +189,8 @@ func (c *coder) array(n, least, size int, field string) int {
 	return c.r.ArrayLen(c.flexible, false, least, size, field)
 }
 
-// nullArray is like array for an array that may be null if nullable is set.
+// nullArray writes the length of an array that may be null if nullable is set, or reads it and
+// returns the number of elements to allocate.
 func (c *coder) nullArray(n int, isNull, nullable bool, least, size int, field string) int {
 	if c.w != nil {
 		c.w.ArrayLen(c.flexible, nullable, isNull, n, field)

@@ -162,7 +162,7 @@ func TestKafkasDefaults(t *testing.T) {
 	})
 	for field, value := range want {
 		if strings.HasPrefix(field, "InitProducerIdResponse.OngoingTxn") {
-			continue // of version 6, which Kafka has not released
+			continue // these fields belong to version 6, which Kafka has not released
 		}
 		t.Errorf("Kafka's field %s = %s is missing here", field, value)
 	}

@@ -227,7 +227,8 @@ func (r *Reader) Present(size int, field string) bool {
 	return r.charge(size, field)
 }
 
-// PresentTagged is like Present within a tagged field.
+// PresentTagged reads the marker of a nullable struct within a tagged field, and charges size bytes
+// of memory if the struct follows.
 func (r *Reader) PresentTagged(size int, field string) bool {
 	if n := r.Uvarint(field); r.err != nil || n == 0 {
 		return false

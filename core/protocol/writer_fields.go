@@ -115,7 +115,7 @@ func (w *Writer) Present(present bool) bool {
 	return present
 }
 
-// PresentTagged is like Present within a tagged field.
+// PresentTagged appends the marker of a nullable struct within a tagged field, and returns present.
 func (w *Writer) PresentTagged(present bool) bool {
 	if present {
 		w.Uvarint(1)

@@ -48,7 +48,8 @@ func newCluster(t *testing.T, seed uint64, count int) *cluster {
 	return newClusterWithSnapshots(t, seed, count, 0)
 }
 
-// newClusterWithSnapshots is newCluster with a metadata snapshot every snapshotBytes.
+// newClusterWithSnapshots returns a cluster of count voters that write a metadata snapshot every
+// snapshotBytes.
 func newClusterWithSnapshots(t *testing.T, seed uint64, count int, snapshotBytes int64) *cluster {
 	w := &cluster{World: simworld.New(env.NewRandom(seed, 7)), t: t, snapshotBytes: snapshotBytes}
 	for range count {

@@ -15,8 +15,8 @@ import (
 // (rule S9).
 type electionStore struct {
 	written         raft.State
-	writtenSequence uint64 // of the last state submitted to the journal
-	durableSequence uint64 // of the last durable state
+	writtenSequence uint64 // sequence number of the last state submitted to the journal
+	durableSequence uint64 // sequence number of the last durable state
 	deferred        []deferredSend
 }
 

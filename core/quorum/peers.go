@@ -16,7 +16,7 @@ type peer struct {
 	voter       Voter
 	rpcClient   *wire.Peer
 	fetchClient *wire.Peer
-	lastErr     error // of the last request; nil if it succeeded or none was sent
+	lastErr     error // the error of the last request; nil if it succeeded or none was sent
 }
 
 // addConfiguredPeers adds the configured voters and bootstrap servers.

@@ -68,7 +68,7 @@ type Options struct {
 	IsObserver bool   // process.roles does not include controller
 	Formatted  bool   // kafka-storage formatted the directory; if it names no voters, the node joins the existing ones
 	Address    string // HOST:PORT at which other nodes reach this controller, or "" if unknown
-	Listener   string // the name of that listener
+	Listener   string // the name of the controller listener at Address
 	AutoJoin   bool   // the node adds itself as a voter once it has caught up
 	// FetchTimeout is how long a follower waits for its leader before it starts an election.
 	// ElectionTimeout is how long an election may take.
@@ -110,7 +110,7 @@ type Quorum struct {
 	applied             record.Offset // all records below have been applied to the state machine
 	applying            bool
 	lastKnownLeader     int32
-	leaderEpoch         int32 // the epoch that this node leads, or 0
+	leaderEpoch         int32 // the quorum epoch that this node leads, or 0
 	isActiveLeader      bool  // the state machine has been told BecameLeader
 	caughtUp            bool  // has reached a leader's high watermark since startup
 	stateChanged        *task.Signal
@@ -363,8 +363,8 @@ func (q *Quorum) append(batch []byte) error {
 	return err
 }
 
-// appendLeaderChange starts the epoch with a LeaderChange record. Records of earlier epochs take
-// effect only once it is committed.
+// appendLeaderChange starts the quorum epoch with a LeaderChange record. Records of earlier epochs
+// take effect only once it is committed.
 func (q *Quorum) appendLeaderChange() error {
 	message := &protocol.LeaderChangeMessage{Version: 0, LeaderId: q.options.Self}
 	e := q.voterHistory.current()

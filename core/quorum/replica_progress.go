@@ -14,13 +14,13 @@ import (
 // changes.
 type replicaProgress struct {
 	directory            protocol.UUID
-	lastFetchTime        env.Timestamp // -1 before its first fetch in this epoch
-	lastCaughtUpTime     env.Timestamp // when it last had the leader's whole log; -1 if never in this epoch
+	lastFetchTime        env.Timestamp // -1 before its first fetch in this quorum epoch
+	lastCaughtUpTime     env.Timestamp // when it last had the leader's whole log; -1 if never in this quorum epoch
 	leaderEndAtLastFetch record.Offset
 	endOffset            record.Offset // the replica's last fetch offset
 
 	lastFetchArrival task.Instant     // when the last fetch arrived, on the monotonic clock
-	connection       *wire.Connection // of the last fetch
+	connection       *wire.Connection // the connection of the last fetch
 }
 
 func (q *Quorum) resetProgress() {

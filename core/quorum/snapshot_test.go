@@ -51,8 +51,8 @@ func TestAReplayBeginsWithTheNewestSnapshot(t *testing.T) {
 	for _, c := range []struct {
 		name    string
 		files   map[string][]byte
-		start   record.Offset // of the empty log
-		end     record.Offset // of the restored snapshot
+		start   record.Offset // start offset of the empty log
+		end     record.Offset // end offset of the restored snapshot
 		names   []string
 		refused string
 	}{

@@ -17,7 +17,7 @@ type snapshotState struct {
 	retained       []storage.MetadataSnapshot // oldest first; the last one was validated or written by this process
 	bytesSinceLast int64                      // applied since the last snapshot
 	lastWritten    task.Instant
-	maxTimestamp   env.Timestamp // of the applied records
+	maxTimestamp   env.Timestamp // the highest timestamp of the applied records
 	writing        bool
 	lastFailure    string // the last logged write error, to avoid repeating it
 	cached         cachedSnapshot
@@ -97,8 +97,8 @@ func (q *Quorum) trimLog(t *task.Task) error {
 	return q.log.DeleteSnapshots(t, kept[0].End)
 }
 
-// epochBefore returns the epoch of the record before an offset. Requires: the log contains that
-// record or starts at the offset.
+// epochBefore returns the leader epoch of the record before an offset. Requires: the log contains
+// that record or starts at the offset.
 func (q *Quorum) epochBefore(offset record.Offset) record.LeaderEpoch {
 	if offset == q.log.Start() {
 		return raftLog{q}.EpochBeforeStart()

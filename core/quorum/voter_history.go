@@ -18,7 +18,8 @@ import (
 
 // voterSet is the set of voters according to one log record.
 type voterSet struct {
-	// of the record; a set from a snapshot, the journal or the config precedes the whole log
+	// the record's end offset; a set from a snapshot, the journal or the config precedes the whole
+	// log
 	end        record.Offset
 	version    int16                  // kraft.version
 	record     *protocol.VotersRecord // nil before kraft.version=1

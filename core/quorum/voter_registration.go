@@ -20,7 +20,7 @@ const (
 	registrationInterval = time.Second
 )
 
-// voterRegistration is the state of that process.
+// voterRegistration tracks this node's attempts to add or update its own entry in the voter set.
 type voterRegistration struct {
 	inFlight    bool
 	nextAttempt task.Instant

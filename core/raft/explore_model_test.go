@@ -18,7 +18,7 @@ type model struct {
 	messages          []hashedMessage
 	history           *history
 	budget            *eventBudget
-	sharedFingerprint *explore.Fingerprint // of history and budget
+	sharedFingerprint *explore.Fingerprint // covers the checkers' history and the event budget
 }
 
 // modelConfig holds the parameters that all states of a model share.

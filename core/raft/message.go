@@ -19,8 +19,8 @@ type Vote struct {
 	Candidate      int32
 	Directory      protocol.UUID
 	VoterDirectory protocol.UUID      // the recipient's directory ID in the voter set; zero matches any
-	LastEpoch      record.LeaderEpoch // of the candidate's last record
-	End            record.Offset      // of the candidate's log
+	LastEpoch      record.LeaderEpoch // leader epoch of the candidate's last record
+	End            record.Offset      // end offset of the candidate's log
 	PreVote        bool
 }
 
@@ -46,9 +46,9 @@ type Response struct {
 type Fetch struct {
 	Epoch     int32
 	Replica   int32
-	Directory protocol.UUID // of the replica
+	Directory protocol.UUID // the replica's directory ID
 	Offset    record.Offset
-	LastEpoch record.LeaderEpoch // of the record before Offset, or -1
+	LastEpoch record.LeaderEpoch // leader epoch of the record before Offset, or -1
 }
 
 // FetchResponse is the leader's response to a Fetch, without records. Unless it reports an error, a

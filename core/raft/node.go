@@ -67,7 +67,7 @@ type Node struct {
 
 	voters         []Voter
 	votersEnd      record.Offset // end offset of the record that defines voters
-	isBeingRemoved bool          // that record removed this node
+	isBeingRemoved bool          // the latest voters record removed this node
 
 	ticks                int // since the last role change or response from the leader
 	timeoutTicks         int // the node starts or abandons an election when ticks reaches this

@@ -68,7 +68,7 @@ const ControlBatch Attributes = 32
 // Header is the header of one batch.
 type Header struct {
 	BaseOffset      Offset
-	Length          int // of the whole batch, including the header
+	Length          int // bytes of the whole batch, including the header
 	LeaderEpoch     LeaderEpoch
 	CRC             uint32
 	Attributes      Attributes

@@ -36,7 +36,8 @@ func (s *Scanner) Scan(p []byte, count int32, visit func(i int32, r Summary) err
 	return s.scan(count, visit)
 }
 
-// ScanStream is like Scan for a stream, and also returns the stream's errors.
+// ScanStream reads count records from a stream and calls visit, unless it is nil, for each. Errors:
+// ErrInvalid, and those of visit and of the stream.
 func (s *Scanner) ScanStream(from io.Reader, count int32, visit func(i int32, r Summary) error) error {
 	if s.window == nil {
 		s.window = make([]byte, windowBytes)

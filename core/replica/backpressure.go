@@ -35,7 +35,7 @@ const (
 type backlog struct {
 	bytes  int          // appended with acks=all while the follower was in sync, and not fetched yet
 	sent   int          // in the last fetch response
-	sentAt task.Instant // of that response
+	sentAt task.Instant // when the last fetch response was sent
 
 	awaitsRead bool // counted in catchUp.reads
 }

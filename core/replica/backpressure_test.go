@@ -145,7 +145,8 @@ func TestInSyncFollowerPausesProducers(t *testing.T) {
 	l.wantPaused("by a stalled follower", 0)
 }
 
-// A backlog within the window is drained too if the follower never reaches the log end.
+// A backlog within the backpressure window is drained too if the follower never reaches the log
+// end.
 func TestLateFollowerPausesProducers(t *testing.T) {
 	l := newWideLeader(t, 1, []int32{1, 2}, replica.ThrottledReplicas{})
 	l.batchBytes = fetchBytes / 10

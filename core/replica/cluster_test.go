@@ -26,7 +26,7 @@ type cluster struct {
 	verbose   bool // include the brokers' partition log lines in the output
 	brokers   []*broker
 	client    *simworld.Machine
-	env       env.Env // of the client
+	env       env.Env // the client's environment
 	log       [][]byte
 	image     metadata.Image
 	topic     protocol.UUID

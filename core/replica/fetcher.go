@@ -19,10 +19,11 @@ type fetcher struct {
 	leader  int32
 	wake    *task.Signal // raised when a partition is added or a durable end offset advances
 	peer    *wire.Peer
-	address string // of peer
+	address string // the address that peer connects to
 
-	sessionID          int32        // 0 if there is no session
-	sessionEpoch       int32        // of the next request; 0 requests a full fetch and a new session
+	sessionID int32 // 0 if there is no session
+	// fetch session epoch of the next request; 0 requests a full fetch and a new session
+	sessionEpoch       int32
 	sessionSize        int          // number of partitions in the session
 	dirty              []*Partition // partitions whose fetch parameters may have changed
 	forgotten          []Key        // partitions to remove from the session

@@ -15,12 +15,12 @@ import (
 // fetchState is a follower replica's state in its fetcher's session.
 type fetchState struct {
 	fetcher   *fetcher // nil unless the replica is a follower
-	isDirty   bool     // its fetch parameters may have changed
+	isDirty   bool     // the partition's fetch parameters may have changed
 	inSession bool     // the leader's session contains it
-	isDelayed bool     // it is temporarily excluded from fetches
+	isDelayed bool     // the partition is temporarily excluded from fetches
 	// the journal was full for the last response; the delay ends when it has space
 	journalBusy bool
-	// it fetches below the high watermark to leave the ISR, and ignores the response
+	// the replica fetches below the high watermark to leave the ISR, and ignores the response
 	leavingISR          bool
 	lastSent            protocol.FetchPartition
 	leaderHighWatermark record.Offset // as last received; may exceed this replica's log end

@@ -27,7 +27,7 @@ type isrState struct {
 
 // fetchProgress is the leader's record of a follower's fetches.
 type fetchProgress struct {
-	brokerEpoch          int64        // of the last fetch
+	brokerEpoch          int64        // the follower's broker epoch in its last fetch
 	lastCaughtUpTime     task.Instant // when it last had the leader's whole log
 	lastFetchTime        task.Instant
 	leaderEndAtLastFetch record.Offset

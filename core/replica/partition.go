@@ -36,8 +36,8 @@ const (
 
 // follower is the leader's state for one follower.
 type follower struct {
-	durableEnd   record.Offset // its last fetch offset, or -1 before its first fetch in this epoch
-	durableStart record.Offset // its last reported log start offset, or -1
+	durableEnd   record.Offset // the follower's last fetch offset, or -1 before its first fetch in this leader epoch
+	durableStart record.Offset // the follower's last reported log start offset, or -1
 	backlog      backlog
 	fetchProgress
 }
@@ -50,7 +50,7 @@ type Partition struct {
 	Rules ProduceConfig
 
 	manager            *Manager
-	traffic            *Traffic // of its topic
+	traffic            *Traffic // the traffic counters of the partition's topic
 	role               role
 	leader             int32
 	epoch              record.LeaderEpoch
@@ -113,8 +113,8 @@ func (p *Partition) CheckLeader(epoch int32) error {
 	return nil
 }
 
-// CheckReplica is like CheckLeader, but also accepts a follower in the same epoch. It is for
-// consumer reads.
+// CheckReplica checks that this broker is the leader or a follower in the client's leader epoch. It
+// is for consumer reads, and returns the errors of CheckLeader.
 func (p *Partition) CheckReplica(epoch int32) error {
 	if err := p.CheckLeader(epoch); p.role != roleFollower || !errors.Is(err, protocol.ErrNotLeaderOrFollower) {
 		return err
@@ -212,8 +212,8 @@ func (p *Partition) Await(a Appended, acks Acks, w *Wait) {
 	queue.add(w, a.End)
 }
 
-// fetchingISRCount returns the number of ISR members that have fetched in this epoch, including the
-// leader.
+// fetchingISRCount returns the number of ISR members that have fetched in this leader epoch,
+// including the leader.
 func (p *Partition) fetchingISRCount() int {
 	n := 1
 	for _, id := range p.isr {
@@ -394,8 +394,8 @@ func (p *Partition) applyMetadata(m *metadata.Partition, minISR int) {
 	p.manager.notifyLeaderChange(p)
 }
 
-// becomeLeader records the new epoch in the log immediately, even if no record is ever written in
-// it (KAFKA-7415).
+// becomeLeader records the new leader epoch in the log immediately, even if no record is ever
+// written in it (KAFKA-7415).
 func (p *Partition) becomeLeader() {
 	p.role = roleLeader
 	p.epochStart, p.chargedEnd = p.Log.End(), 0

@@ -8,7 +8,7 @@ import (
 
 // truncate removes the suffix of a follower's log that differs from its leader's.
 func (p *Partition) truncate(end record.Offset) {
-	p.fetchState.leaderHighWatermark = 0 // it belonged to the diverged history
+	p.fetchState.leaderHighWatermark = 0 // the old value belonged to the log before it diverged
 	if committed := max(p.highWatermark, p.Log.KnownHighWatermark()); end < committed {
 		p.reportDataLoss(end, committed)
 	}

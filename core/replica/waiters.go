@@ -148,7 +148,8 @@ func (w *watcherList) wake() {
 // Watch notifies the watcher once, when the range visible to consumers or the leader changes.
 func (p *Partition) Watch(x *Watcher) { p.visibilityWatchers.add(x) }
 
-// WatchAppends is like Watch, but also notifies at the end of a step that appended to the log.
+// WatchAppends notifies the watcher when the range visible to consumers or the leader changes, and
+// at the end of a step that appended to the log.
 func (p *Partition) WatchAppends(x *Watcher) {
 	p.appendWatchers.add(x)
 	p.visibilityWatchers.add(x)

@@ -47,7 +47,7 @@ type Options struct {
 // partition.
 type State struct {
 	Epoch         int32         // the state epoch, which increases with each reset of the group's offsets
-	LeaderEpoch   int32         // of the newest partition leader that has read the state
+	LeaderEpoch   int32         // leader epoch of the newest partition leader that has read the state
 	Start         record.Offset // all records below are complete; -1 if the partition leader has yet to choose it
 	CompleteCount int32         // the number of complete offsets above Start; -1 if unknown
 	Batches       []StateBatch
@@ -61,7 +61,7 @@ type stateEntry struct {
 	updatesSinceSnapshot int
 	changesAtSnapshot    uint64        // Coordinator.changes at its newest snapshot
 	createTimestamp      int64         // wall-clock time in milliseconds
-	writeTimestamp       int64         // of the newest snapshot
+	writeTimestamp       int64         // write time of the newest snapshot
 	snapshotOffset       record.Offset // the offset of its newest committed snapshot; -1 if there is none
 }
 

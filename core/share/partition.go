@@ -18,13 +18,13 @@ type Holder struct{ Member, Host string }
 type span struct {
 	StateBatch
 	isDirty            bool          // changed since the last write
-	holder             *Holder       // of acquired records
+	holder             *Holder       // the lock holder, if the records are acquired
 	acquiredAt         task.Instant  // when they were acquired
 	deadline           task.Instant  // when the lock expires or, for available records, when the backoff ends
 	renewals           int           // how often the lock was renewed
 	releaseReason      ReleaseReason // why they were last released
 	lastHolder         *Holder       // the holder that last released them
-	finalDeliveryCount int16         // of records that will not be redelivered
+	finalDeliveryCount int16         // delivery count of records that will not be redelivered
 }
 
 // ReleaseReason is why a member's lock on a record ended without an accept.
@@ -118,7 +118,8 @@ func (p *Partition) findSpan(at record.Offset) int {
 	return sort.Search(len(p.spans), func(i int) bool { return p.spans[i].Last >= at })
 }
 
-// splitAt is like findSpan, but splits the span so that one starts at the offset.
+// splitAt splits the span that contains the offset, so that a span starts there, and returns that
+// span's index. If no span contains the offset, it returns the index of the next one.
 func (p *Partition) splitAt(at record.Offset) int {
 	i := p.findSpan(at)
 	if i < len(p.spans) && p.spans[i].First < at {

@@ -11,7 +11,7 @@ import (
 type Counts struct {
 	Start, End int64 // the first incomplete offset, and the first that was never delivered
 	Open       int64 // incomplete records from Start to End
-	Locked     int64 // those of them that are acquired
+	Locked     int64 // open records that are acquired
 	GaveUp     int64 // records that reached the delivery limit under this leader
 	Refused    int64 // records that members rejected under this leader
 	Oldest     time.Duration
@@ -34,7 +34,7 @@ type Stuck struct {
 	First, Last record.Offset
 	Tries       int16         // the delivery count
 	Member      string        // the current or last holder
-	Host        string        // that member's host
+	Host        string        // the host of Member
 	Held        time.Duration // how long the lock has been held; 0 if there is none
 	Renewed     int           // how often the lock was renewed
 	Next        time.Duration // the remaining retry backoff

@@ -23,9 +23,9 @@ const maxConcurrentSyncs = 16
 type checkpointerState struct {
 	wake *task.Signal
 
-	position      journal.Location // of the journal at the last checkpoint
+	position      journal.Location // the journal's position at the last checkpoint
 	oldestSegment uint32           // the oldest journal segment that the last checkpoint needs
-	marks         journal.Marks    // of the journal when the last checkpoint began
+	marks         journal.Marks    // the journal's marks when the last checkpoint began
 
 	// Reasons for the next checkpoint, besides the volume of the journal.
 	forced             bool // write back everything

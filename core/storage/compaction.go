@@ -37,14 +37,14 @@ type CompactionOptions struct {
 type compactionState struct {
 	cleanEnd          record.Offset // below it, no key has an older record left
 	offsetMapEnd      record.Offset // the highest end of an offset map that compaction has used
-	generation        uint32        // of the segment that compaction wrote last
+	generation        uint32        // generation of the segment that compaction wrote last
 	mayHaveKafkaNames bool          // a clean shutdown may have renamed the files, see compaction_file_names.go
 
 	lastPassEnd          record.Offset // where the last pass of this process ended, including what it skipped
 	pauses               int           // callers that have paused compaction
 	orphansRemoved       bool          // files of passes that an earlier process abandoned are gone
 	swaps                int           // segment replacements in this process
-	lastError            string        // of the last pass that failed, so that it is logged once
+	lastError            string        // the error of the last pass that failed, so that it is logged once
 	retainTombstonesFrom func() record.Offset
 }
 

@@ -138,7 +138,7 @@ func (m *compactionModel) check(when string) {
 	}
 }
 
-// readDecompressed is readKeyed for batches that may be compressed.
+// readDecompressed returns the keyed records of a log whose batches may be compressed.
 func readDecompressed(t *task.Task, l *Log) (all []keyedRecord, err error) {
 	var w filterScratch
 	next := l.Start()

@@ -16,7 +16,7 @@ import (
 type compactionPass struct {
 	log      *Log
 	version  uint64        // the log's version, including the pass's own changes
-	end      record.Offset // of the cleanable range
+	end      record.Offset // end offset of the cleanable range
 	offsets  *offsetMap
 	txns     *txnOutcomes
 	cleanEnd record.Offset // no segment below it was skipped

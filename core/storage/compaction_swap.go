@@ -16,7 +16,7 @@ import (
 type replacement struct {
 	segment       *logSegment
 	replaced      []segmentKey
-	cleanEnd      record.Offset // see compactionState
+	cleanEnd      record.Offset // below this offset, no key has an older record left
 	offsetMapEnd  record.Offset
 	removedAborts []record.Offset // markers of aborted transactions that were removed entirely
 }

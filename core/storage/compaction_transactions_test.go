@@ -134,7 +134,7 @@ func (m *compactionModel) drawTransactional(t *rapid.T) (id int64, sequence int3
 	return id, m.ids[id]
 }
 
-// endTransaction ends a transaction. For producer 11 it also bumps the epoch.
+// endTransaction ends a transaction. For producer 11 it also bumps the producer epoch.
 func (m *compactionModel) endTransaction(t *rapid.T) {
 	id, w := rapid.Int64Range(10, 12).Draw(t, "end of"), offsetOrigin{outcome: outcomeAbortMarker}
 	if w.producer = id; rapid.Bool().Draw(t, "commits") {

@@ -48,8 +48,8 @@ func (p *compactionPass) newSegmentWriter(group []*logSegment) (*segmentWriter, 
 	return w, nil
 }
 
-// write filters the group into the new segment file. Errors: as for compactionPass.run;
-// errCorruptSegment; errUnreadable.
+// write filters the group into the new segment file. Errors: errStale if the log was changed or
+// compaction was paused meanwhile; errCorruptSegment; errUnreadable; I/O errors.
 func (w *segmentWriter) write(t *task.Task) error {
 	l, d := w.pass.log, w.pass.log.directory
 	path := l.path(w.segment)

@@ -43,7 +43,7 @@ func explore(w crashScenario, s simdisk.Strictness, seed uint64, limit int) *exp
 	return exploreThen(w, s, seed, limit, nil)
 }
 
-// exploreThen is explore with a function to run after each recovery.
+// exploreThen runs a scenario, crashes it at every point, and calls after following each recovery.
 func exploreThen(w crashScenario, s simdisk.Strictness, seed uint64, limit int, after func(*modelHarness, *task.Task) error) *exploration {
 	x := &exploration{modelHarness: newModelHarness(seed, s), scenario: w, after: after}
 	x.options.Durability = w.durability

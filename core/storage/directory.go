@@ -59,7 +59,7 @@ type Directory struct {
 	journal *journal.Journal
 
 	logs          ordered.Map[LogNumber, *Log]
-	byPartition   map[partitionKey]*Log // the same logs
+	byPartition   map[partitionKey]*Log // the logs, indexed by partition
 	lastLogNumber LogNumber
 
 	node         nodeState

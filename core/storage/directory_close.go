@@ -73,7 +73,7 @@ func (d *Directory) flushAll(t *task.Task) error {
 	if !d.compactor.formatInUse {
 		return nil
 	}
-	if err := d.emptyTrash(t); err != nil { // that checkpoint released the files that compaction replaced
+	if err := d.emptyTrash(t); err != nil { // the last checkpoint released the files that compaction replaced
 		return err
 	}
 	for _, l := range d.logs.All {

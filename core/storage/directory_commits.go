@@ -21,7 +21,7 @@ type commitTracker struct {
 type inflightCommit struct {
 	sequence  uint64
 	advances  []logAdvance
-	callbacks []func() // of directory-wide entries; they run when the commit is synced
+	callbacks []func() // callbacks of directory-wide entries; they run when the commit is synced
 }
 
 type logAdvance struct {
@@ -60,7 +60,7 @@ func (d *Directory) trackAdvance(l *Log) {
 	d.trackAdvanceTo(l, l.journaledEnd())
 }
 
-// trackAdvanceTo is trackAdvance for a commit that covers the log only up to end.
+// trackAdvanceTo records that the current commit makes the log durable up to end.
 func (d *Directory) trackAdvanceTo(l *Log, end record.Offset) {
 	f := d.currentCommit()
 	if i := l.commitIndex; i < len(f.advances) && f.advances[i].log == l {

@@ -42,7 +42,7 @@ func createDirDurably(t *task.Task, disk env.Disk, dir string) error {
 	case err == nil && len(names) == 0:
 		ours, err = relinkDir(t, disk, dir)
 	case errors.Is(err, env.ErrPermission):
-		err = nil // its entries can still be opened by name
+		err = nil // the unreadable directory's entries can still be opened by name
 	}
 	if err != nil {
 		return err

@@ -15,7 +15,7 @@ type unsyncedState struct {
 	version    uint64
 	end        record.Offset
 	from       record.Offset // first offset that was not durable
-	epochAtEnd bool          // an epoch began at the log end, and is lost with the next batch
+	epochAtEnd bool          // a leader epoch began at the log end, and is lost with the next batch
 	contents   modelLog
 }
 
@@ -43,7 +43,7 @@ func unsyncedStates(d *Directory) (all []unsyncedState) {
 	return all
 }
 
-// isSafe reports whether the log's state at that point survives a power loss.
+// isSafe reports whether the log's state, as of when x was recorded, survives a power loss.
 func (x *unsyncedState) isSafe() bool {
 	if x.log.version != x.version || x.log.directory.logs.At(x.log.Number) != x.log {
 		return x.from >= x.end && !x.epochAtEnd

@@ -31,7 +31,7 @@ type InspectOptions struct {
 // Item describes one structure in a file.
 type Item struct {
 	Kind    string
-	Nested  bool   // it is part of the last item that is not nested
+	Nested  bool   // this item is part of the last item that is not nested
 	Problem string // describes the corruption, or is ""
 	Fields  []Field
 }

@@ -17,11 +17,11 @@ type Report struct {
 // LogReport describes one log.
 type LogReport struct {
 	Number     uint64
-	Name       string // of its partition directory
+	Name       string // the name of the log's partition directory
 	Start, End record.Offset
-	Bytes      int64 // of all its batches
+	Bytes      int64 // total size of the log's batches
 	Unfilled   int64 // the part of Bytes that is only in the journal
-	Folder     bool  // its partition directory exists durably
+	Folder     bool  // the log's partition directory exists durably
 	Doubts     []CorruptRangeReport
 	Segments   []SegmentReport
 }
@@ -34,7 +34,7 @@ type CorruptRangeReport struct {
 
 // SegmentReport describes what the files of a segment must hold.
 type SegmentReport struct {
-	Name      string // of its .log file
+	Name      string // the name of the segment's .log file
 	Base, End record.Offset
 	Bytes     uint32
 	Filled    uint32   // the part of Bytes that the file holds; later bytes in the file are meaningless

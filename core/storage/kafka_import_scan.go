@@ -46,7 +46,7 @@ func (im *importer) recoverLog(t *task.Task, l *Log, snapshots []record.Offset, 
 				return err
 			}
 			s.index = nil
-			s.mayHaveGaps = true // it may have been compacted, here or on the leader that it was copied from
+			s.mayHaveGaps = true // the segment may have been compacted, here or on the leader that it was copied from
 		} else if err := im.scanSegment(t, l, i, covered); err != nil {
 			return err
 		}

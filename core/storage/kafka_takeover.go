@@ -7,11 +7,14 @@ import (
 	"barnabas/core/task"
 )
 
-// The first import of a directory from Apache Kafka may be rejected for reasons that do not apply
-// to later imports (see ReturnedFromKafka). A journal normally shows that this broker has owned the
-// directory before. But an import creates its journal before it has succeeded, and a rejected or
-// interrupted import leaves it behind. A marker file therefore records that the directory has never
-// been ours, from before the journal is created until the import has been validated.
+// Only the first import of a directory from Apache Kafka is rejected for having ACLs that no
+// authorizer would enforce (see ReturnedFromKafka), so the broker must know whether it has owned
+// the directory before.
+//
+// An existing journal is not proof of that: an import creates its journal before it has succeeded,
+// and a rejected or interrupted import leaves it behind. A first import therefore creates a marker
+// file before the journal, and removes it once the import has been validated. While the marker
+// exists, the directory counts as never owned.
 
 // firstTakeoverFile is the name of the marker file.
 const firstTakeoverFile = "takeover-begun"

@@ -84,7 +84,7 @@ func (l *Log) shouldBypassJournal(h *record.Header, arrivingBytes int) bool {
 	switch {
 	case d.backpressure.shortage != nil || h.BaseOffset != l.end:
 		return false
-	case len(l.large.pending) > 0: // it must not overtake the pending batches
+	case len(l.large.pending) > 0: // the batch must not overtake the pending batches
 		return true
 	case d.options.LargeAppendBytes == 0 || arrivingBytes < d.options.LargeAppendBytes || l.alwaysSync || l.txnSync.bypassesCache ||
 		isCoordinatorLog(l.Name):
@@ -133,7 +133,8 @@ func (d *Directory) enableLargeAppendFormat() bool {
 	return false
 }
 
-// bufferLargeAppend is appendBatch for a batch that bypasses the journal.
+// bufferLargeAppend appends a batch that bypasses the journal, and returns the stored copy. See
+// appendBatch for the arguments.
 func (l *Log) bufferLargeAppend(p []byte, h *record.Header, arrivingBytes int) []byte {
 	d := l.directory
 	startsSegment := l.shouldRoll(h)

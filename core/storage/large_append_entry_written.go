@@ -58,7 +58,7 @@ const syncedEntryBytes = 8
 func (l *Log) journalSynced() {
 	d := l.directory
 	s, at := l.positionOf(l.writeback.syncedEnd)
-	// recovery had no space for its checkpoint; the next checkpoint records the same
+	// recovery had no space for its checkpoint; the next checkpoint records the synced position
 	if s == nil || !d.journal.Allows(journal.Synced) {
 		return
 	}

@@ -32,7 +32,7 @@ type Log struct {
 	Number    LogNumber
 	TopicID   [16]byte
 	Partition int32
-	Name      string // of its partition directory in Kafka's layout
+	Name      string // the name of the partition directory in Kafka's layout
 
 	directory  *Directory
 	config     LogConfig
@@ -68,8 +68,9 @@ type Log struct {
 	compaction compactionState
 	txnSync    txnSyncState
 
-	commitIndex    int            // the log's index in the advances of the newest commit, if it is among them
-	checkpointedAt journal.Moment // of the state that recovery loaded: entries up to it are not replayed
+	commitIndex int // the log's index in the advances of the newest commit, if it is among them
+	// when the state that recovery loaded was encoded; entries up to then are not replayed
+	checkpointedAt journal.Moment
 }
 
 // logLocks serialize the tasks that work on a log's files.

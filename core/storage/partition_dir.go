@@ -23,7 +23,7 @@ type partitionDir struct {
 
 	// the directory holds what a clean shutdown must leave, and the log is unchanged since
 	exported       bool
-	exportedEpochs epochs.Fingerprint // the leader epochs at that time
+	exportedEpochs epochs.Fingerprint // the leader epochs when the directory was exported
 
 	lastPath cachedPath
 }

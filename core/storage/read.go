@@ -30,7 +30,7 @@ type Slice struct {
 	pendingEmpty batchView // an empty batch that may be merged with the next
 	lastPartEnd  uint32    // end of the last part within its backing memory
 
-	poison bool // see Batches
+	poison bool // overwrite each batch's bytes after use, in simulation; see Batches
 }
 
 // Batches yields the batches one by one. Each batch's bytes are valid only until the next

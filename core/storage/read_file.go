@@ -42,7 +42,8 @@ type inflightLoad struct {
 // KAFKA_STORAGE_ERROR on an I/O error or a corrupt batch.
 func (l *Log) Load(offset record.Offset) *task.Pending[task.Done] { return l.load(offset, false) }
 
-// LoadToSend is Load for a Slice with ToSend.
+// LoadToSend loads the batch that contains the offset, and some that follow, for a Slice with
+// ToSend. See Load for the errors.
 func (l *Log) LoadToSend(offset record.Offset) *task.Pending[task.Done] { return l.load(offset, true) }
 
 func (l *Log) load(offset record.Offset, toSend bool) *task.Pending[task.Done] {

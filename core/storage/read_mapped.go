@@ -69,7 +69,7 @@ func (sc *scanner) mapRange(t *task.Task, r *cachedRange, offset record.Offset, 
 type rangeBoundaries struct {
 	segment *logSegment
 	version uint64
-	spacing uint32 // see add
+	spacing uint32 // the distance between boundaries that the lookup used, in bytes
 
 	position   uint32
 	nextOffset record.Offset // same encoding as scanner.nextOffset

@@ -144,8 +144,8 @@ func (s *logSegment) knowsMaxTimestamp(from, limit record.Offset) bool {
 	return s.syncedMaxTimestamp < 0 || s.syncedMaxTimestampOffset >= from && s.syncedMaxTimestampOffset < limit
 }
 
-// scanMaxTimestamp is cachedMaxTimestamp, except that it scans the files of segments whose max
-// timestamp is unknown.
+// scanMaxTimestamp finds the highest timestamp in [from, limit). It scans the files of segments
+// whose max timestamp is unknown.
 func (l *Log) scanMaxTimestamp(t *task.Task, from, limit record.Offset) (found TimestampMatch, err error) {
 	note := func(at TimestampMatch) {
 		if at.End > from && at.End <= limit && at.MaxTimestamp >= 0 &&
@@ -212,7 +212,7 @@ func (l *Log) cachedMaxTimestamp(from, limit record.Offset) (found TimestampMatc
 	return found
 }
 
-// segmentMaxTimestamp is cachedMaxTimestamp for one segment.
+// segmentMaxTimestamp finds the highest timestamp in [from, limit) within one segment, without I/O.
 func (l *Log) segmentMaxTimestamp(s *logSegment, from, limit record.Offset) (found TimestampMatch) {
 	note := func(timestamp int64, last record.Offset) {
 		if timestamp >= 0 && last >= from && last < limit && (!found.Found || timestamp > found.MaxTimestamp) {

@@ -72,15 +72,15 @@ type logSegment struct {
 	writeTimes               writeTimes // used for records without timestamps
 
 	generation        uint32 // unique within the log if compaction wrote the segment, otherwise 0
-	hasGenerationName bool   // its file names include the generation, unlike Kafka's
+	hasGenerationName bool   // the segment's file names include the generation, unlike Kafka's
 	mayHaveGaps       bool   // compacted by another program, so there may be offset gaps between batches
 	replacedTimestamp int64  // retentionTimestamp of the segments it replaced, or 0; it expires as they would have
 
 	index            *segment.Index // nil if not loaded
 	indexSums        indexSums      // checksums of the index files, once sealed or exported
-	sealed           bool           // its files are complete, trimmed, indexed and durable
-	fileExists       bool           // its log file has been created
-	unsynced         bool           // its file has unsynced writes
+	sealed           bool           // the segment's files are complete, trimmed, indexed and durable
+	fileExists       bool           // the .log file has been created
+	unsynced         bool           // the segment's file has unsynced writes
 	dirtyInPageCache bool           // some of those writes went to the page cache
 
 	loadingIndex bool                       // a task is in loadIndex

@@ -12,7 +12,7 @@ import "barnabas/core/record"
 type txnFormatState struct {
 	requested bool // the next checkpoint switches to the format
 	inUse     bool // checkpoints are written in the format
-	durable   bool // such a checkpoint is durable
+	durable   bool // a checkpoint in the format is durable
 }
 
 // admitsTransactions reports whether the on-disk format allows the batch. If transactions are not

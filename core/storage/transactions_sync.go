@@ -23,7 +23,7 @@ import (
 type txnSyncState struct {
 	bypassesCache bool   // large appends go through the journal
 	cacheFlushing bool   // a task is syncing the earlier large appends
-	cacheFlushed  bool   // they are durable, and the journal records that
+	cacheFlushed  bool   // the earlier large appends are durable, and the journal records that
 	sequence      uint64 // the durable end offset does not pass an unsynced commit until this one is durable
 }
 

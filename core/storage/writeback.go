@@ -252,7 +252,7 @@ func (l *Log) readFromJournal(t *task.Task, b *batchInfo, version uint64) (pinne
 			l.markBatchLost(b, err)
 			return nil, errStale
 		}
-		t.Sleep(d.env.Loop.Now().Add(retryDelay << try)) // see readWithRetry
+		t.Sleep(d.env.Loop.Now().Add(retryDelay << try)) // an I/O error may be transient
 	}
 }
 

@@ -24,7 +24,7 @@ type lastBlock struct {
 	synced  []byte // as of syncedEnd; checkpoints store it
 
 	blocksWriteback    bool // no durable checkpoint has the block yet, so it must not be rewritten
-	blocksLargeAppends bool // likewise for a block that recovery would read from the file
+	blocksLargeAppends bool // no large append may rewrite the block, because recovery would read it from the file
 	maybeTorn          bool // the last crash may have torn the block, see repairTornBlock
 }
 

@@ -20,7 +20,8 @@ func (l *Loop) At(when Instant, fire func()) *Timer {
 	return t
 }
 
-// Arm is like At, but reuses t, which must not be set. A zero Timer is valid.
+// Arm sets t to call fire in the first step at or after when. Unlike At, it reuses a timer, which
+// must not be set. A zero Timer is valid.
 func (l *Loop) Arm(t *Timer, when Instant, fire func()) {
 	assert.That(!t.IsSet(), "a timer must not be set twice")
 	l.timerSequence++

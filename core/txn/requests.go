@@ -11,7 +11,7 @@ import (
 )
 
 // ErrNeedsID tells the caller to retry with a fresh producer ID, because the transactional ID has
-// none yet or its epochs are exhausted.
+// none yet or its producer epochs are exhausted.
 var ErrNeedsID = errors.New("a fresh producer ID is required")
 
 // InitProducerID makes a producer the only owner of a transactional ID, fencing earlier ones.
@@ -88,7 +88,7 @@ func (t *transaction) isRetry(producer int64, epoch int16) bool {
 	if t.lastEpoch == noEpoch || epoch != t.lastEpoch {
 		return false
 	}
-	if t.lastEpoch > t.epoch { // the epochs were exhausted, and the producer ID changed
+	if t.lastEpoch > t.epoch { // the producer epochs were exhausted, and the producer ID changed
 		return producer == t.previousProducerID
 	}
 	return producer == t.producerID
@@ -234,7 +234,7 @@ func (s *Transactions) EndTxn(
 	case err != nil:
 	case t.state.isPrepared():
 		err = protocol.ErrConcurrentTransactions
-	case t.state == ongoing, bumpsEpoch && !m.Committed: // an abort without a transaction requests a new epoch
+	case t.state == ongoing, bumpsEpoch && !m.Committed: // an abort without a transaction requests a new producer epoch
 	case !bumpsEpoch && (t.state == completeCommit && m.Committed || t.state == completeAbort && !m.Committed):
 		done(t.producerID, t.epoch, nil)
 		return
@@ -270,8 +270,8 @@ func (s *Transactions) EndTxn(
 	done(producer, epoch, nil)
 }
 
-// retryEnd responds to an EndTxn with the epoch that the end of the last transaction replaced: the
-// response was lost, or the coordinator aborted the transaction.
+// retryEnd responds to an EndTxn with the producer epoch that the end of the last transaction
+// replaced: the response was lost, or the coordinator aborted the transaction.
 func (s *Transactions) retryEnd(t *transaction, commit bool, freshID int64, reply func(int64, int16, error)) {
 	var err error
 	switch {
@@ -282,7 +282,7 @@ func (s *Transactions) retryEnd(t *transaction, commit bool, freshID int64, repl
 	case t.epoch > maxProducerEpoch && freshID < 0:
 		reply(noProducer, noEpoch, ErrNeedsID)
 		return
-	case t.epoch > maxProducerEpoch: // the coordinator's abort used the epoch that is reserved for fencing
+	case t.epoch > maxProducerEpoch: // the coordinator's abort used the producer epoch that is reserved for fencing
 		t.previousProducerID, t.producerID, t.epoch = t.producerID, freshID, 0
 		s.transitionTo(t, t.state)
 	}

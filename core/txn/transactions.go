@@ -86,7 +86,7 @@ type transaction struct {
 	id                 string
 	producerID         int64
 	previousProducerID int64
-	nextProducerID     int64 // takes over when this transaction ends, if the epochs are exhausted
+	nextProducerID     int64 // takes over when this transaction ends, if the producer epochs are exhausted
 	epoch              int16
 	lastEpoch          int16 // the previous epoch, if its producer may still retry with it
 	timeout            time.Duration

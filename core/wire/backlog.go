@@ -23,7 +23,7 @@ type backlog struct {
 	server      *Server
 	maxBytes    int64 // 0 means unlimited
 	bytes       int64
-	connections []*Connection // those with unsent responses
+	connections []*Connection // the connections with unsent responses
 	waiting     ordered.Queue[func()]
 	timer       *task.Timer
 }

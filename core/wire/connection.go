@@ -29,7 +29,7 @@ type Connection struct {
 	isFlushQueued bool
 	closed        bool
 	pauseCount    int   // no request starts while it is positive
-	unsentBytes   int   // of encoded responses
+	unsentBytes   int   // bytes of encoded responses that are not sent yet
 	awaitsBacklog bool  // blocked by the server's backlog
 	backlogIndex  int   // position in backlog.connections
 	lastBytesSent int64 // as of the last check for slow clients
@@ -37,7 +37,7 @@ type Connection struct {
 	lastProgress task.Instant
 	lastActive   task.Instant // time of the last request or response
 	idleTimer    *task.Timer
-	onClose      func() // see OnDisconnect
+	onClose      func() // called when the connection closes; set by OnDisconnect
 }
 
 // OnDisconnect sets the function to call when the connection closes, replacing any earlier one.

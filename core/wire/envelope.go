@@ -13,7 +13,7 @@ import (
 
 // forwarded describes the Envelope that a request arrived in.
 type forwarded struct {
-	header protocol.RequestHeader // of the Envelope
+	header protocol.RequestHeader // the header of the Envelope request
 	client security.Client
 }
 

@@ -84,7 +84,8 @@ func NewInspect(work env.Workers, openedMax int64) env.Inspect {
 	return NewInspectWithin(work, openedMax, nil)
 }
 
-// NewInspectWithin is NewInspect for a node whose limits the simulator may have lowered.
+// NewInspectWithin returns the function that decodes a request and inspects its record batches,
+// under limits that the simulator may have lowered. See NewInspect.
 func NewInspectWithin(work env.Workers, openedMax int64, limits env.Limits) env.Inspect {
 	nodeElements := limits.Of(env.LimitNodeElements)
 	openers := make([]batchDecoder, work.Places())
@@ -102,7 +103,8 @@ func NewInspectWithin(work env.Workers, openedMax int64, limits env.Limits) env.
 // decode sets Header and Message, or Err.
 func (f *Facts) decode(frame []byte) { f.decodeWithin(frame, env.LimitNodeElements.Default()) }
 
-// decodeWithin is decode with the value of env.LimitNodeElements.
+// decodeWithin decodes a frame and sets Header and Message, or Err. nodeElements is the value of
+// env.LimitNodeElements.
 func (f *Facts) decodeWithin(frame []byte, nodeElements int) {
 	r := &f.reader
 	r.Reset(frame, decodeBudget(frame))

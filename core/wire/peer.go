@@ -27,7 +27,7 @@ func (e unsentError) Is(target error) bool { return target == ErrUnsent }
 
 // Reply is a response from another node.
 type Reply struct {
-	Message protocol.Message // its byte slices point into the frame
+	Message protocol.Message // the message's byte slices point into the frame
 	frame   *env.Frame
 }
 
@@ -53,11 +53,11 @@ type Peer struct {
 	unsent        [][][]byte // requests encoded while dialing
 	inFlight      ordered.Queue[*inFlightRequest]
 	onTimeout     func() // the callback of request timers, bound once
-	onLost        func() // see OnLost
+	onLost        func() // called when the other side closes the connection
 
-	announced announcedAPIs // see Serves
+	announced announcedAPIs // the APIs that the peer serves on the current connection
 
-	retired bool // see Retire
+	retired bool // close the connection once no request is in flight
 	wasSent bool // the requests in flight were handed to a connection
 }
 

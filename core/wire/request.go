@@ -28,16 +28,16 @@ type Request struct {
 	onEncoded        func()
 	responded        bool
 	noResponse       bool
-	pausesConnection bool             // see PauseConnection
-	isLarge          bool             // see EncodeOffLoop
+	pausesConnection bool             // later requests of the connection wait for ResumeConnection
+	isLarge          bool             // a worker encodes the response, off the event loop
 	isEncoding       bool             // a worker is encoding the response
 	encoded          *protocol.Writer // the worker's result
 	encodeErr        error            // why the response cannot be encoded in the request's version
-	onPressure       func()           // see OnPressure
+	onPressure       func()           // makes the parked request respond early; see OnPressure
 	abandoned        bool             // the connection closed before the response was ready
-	interceptor      func()           // see InterceptResponse
+	interceptor      func()           // called instead of sending the response; see InterceptResponse
 	isIntercepted    bool             // the response waits for ReleaseResponse
-	throttleTime     time.Duration    // see Throttle
+	throttleTime     time.Duration    // how long the connection is muted once the request completes
 	handlerStart     time.Duration    // elapsed time in the step when the handler started, if timed
 	handlerTime      time.Duration
 }

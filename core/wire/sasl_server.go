@@ -24,10 +24,10 @@ type saslSession struct {
 	isRaw       bool          // tokens have no request header (SaslHandshake version 0)
 	identity    *Identity     // nil until authenticated
 	handshakeAt task.Instant  // time of the last SaslHandshake
-	lifetime    time.Duration // of the current session; 0 means unlimited
+	lifetime    time.Duration // lifetime of the current session; 0 means unlimited
 	expiresAt   task.Instant  // re-authentication must start before it; task.Never if unlimited
 	timer       *task.Timer
-	mechanism   string // of the last SaslHandshake
+	mechanism   string // the mechanism requested by the last SaslHandshake
 }
 
 func newSASLSession(g *SASLConfig, c *Connection) *saslSession {
@@ -202,7 +202,7 @@ func (l *saslSession) evaluate(message []byte, respond func([]byte), reject func
 			respond(token)
 			return
 		}
-		err = fmt.Errorf("%.500s", err.Error()) // it may quote client input, and is retained during the delay
+		err = fmt.Errorf("%.500s", err.Error()) // the error may quote client input, and is retained during the delay
 		l.recordFailure(l.mechanism, l.exchange.User(), err)
 		c.server.loop.At(c.server.loop.Now().Add(l.config.FailureDelay), func() { reject(err) })
 	})

@@ -20,31 +20,32 @@ type Handler func(*Request)
 
 // Server manages the connections of one or more listeners.
 type Server struct {
-	loop              *task.Loop
-	work              env.Workers
-	handle            Handler
-	open              map[uint64]*Connection
-	pending           []*Connection // connections with responses to send at the end of the step
-	log               func(string)
-	serving           bool
-	suppressedLogs    int          // see logRateLimited
-	quietUntil        task.Instant // log lines are suppressed until then
-	probe             env.Probe
-	maxIdle           time.Duration
-	backlog           backlog
-	early             []*Connection // connections that received requests before Serve
-	traffic           Traffic
-	saslConfigs       []*SASLConfig        // by listener index; nil for a listener without SASL
-	elapsed           func() time.Duration // time spent in the current step; nil if not measured
-	onRespond         func(*Request)       // see OnRespond
-	isTimed           func() bool
-	principalMappings []*security.PrincipalMapper // see SetPrincipalMapping
-	toRecycle         []*Request                  // requests encoded in this step
+	loop           *task.Loop
+	work           env.Workers
+	handle         Handler
+	open           map[uint64]*Connection
+	pending        []*Connection // connections with responses to send at the end of the step
+	log            func(string)
+	serving        bool
+	suppressedLogs int          // log lines that logRateLimited has dropped
+	quietUntil     task.Instant // log lines are suppressed until then
+	probe          env.Probe
+	maxIdle        time.Duration
+	backlog        backlog
+	early          []*Connection // connections that received requests before Serve
+	traffic        Traffic
+	saslConfigs    []*SASLConfig        // by listener index; nil for a listener without SASL
+	elapsed        func() time.Duration // time spent in the current step; nil if not measured
+	onRespond      func(*Request)       // called with each completed request before its response is sent
+	isTimed        func() bool
+	// rules that derive principals from client certificates; see SetPrincipalMapping
+	principalMappings []*security.PrincipalMapper
+	toRecycle         []*Request // requests encoded in this step
 	freeRequests      []*Request
 	freeBuffers       []*sendBuffer
 	maxWaitingBytes   int64
 	maxUnsentBytes    int
-	abandoned         int // see Abandoned
+	abandoned         int // requests in progress whose connections have ended
 }
 
 // Limits bounds the resources that clients can hold.

@@ -17,7 +17,7 @@ type Traffic struct {
 	Crowded   int64 // times that the response backlog became full
 	LoggedIn  int64 // successful authentications
 	Strangers int64 // failed authentications
-	BytesIn   int64 // of whole frames
+	BytesIn   int64 // bytes of whole frames
 	BytesOut  int64
 	// Requests holds the latency from a request's start to its response, by API key.
 	Requests [apiKeyCount]metric.Histogram

@@ -14,8 +14,8 @@ import (
 // A broker is one of the two brokers under test.
 type broker struct {
 	address      string
-	timeout      time.Duration // of one request or one await
-	sharedPrefix string        // of the names of shared topics
+	timeout      time.Duration // time limit of one request or one await
+	sharedPrefix string        // prefix of the names of shared topics
 
 	mu     sync.Mutex
 	shared map[string]topic
@@ -53,7 +53,7 @@ func connect(kafka, barnabas string, timeout time.Duration) (*pair, error) {
 // A difference is a step with its result on each broker. Traces also use it for equal results.
 type difference struct {
 	workload        string
-	index           int // of the step in its sequence, or setupIndex
+	index           int // index of the step in its sequence, or setupIndex
 	step            string
 	kafka, barnabas string
 }

@@ -179,7 +179,8 @@ func (c *members) rejoin(m *groupMember, kind identityKind, o joinOptions, sameM
 	who, v := m.identity(kind), c.describe()
 	switch {
 	case v.isPreparing() && v.has(who.memberID):
-		// Nothing shows when the broker has processed such a request, unless it is the last one.
+		// Nothing shows when the broker has processed a join during a rebalance, unless it is the
+		// last one.
 		return c.completeJoin(longGroupTimeoutMillis)
 	case v.kind == "consumer" && len(v.members) == 0:
 		return "skipped: Kafka would drop the group in a way that becomes visible only with a later write"

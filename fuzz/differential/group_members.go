@@ -97,7 +97,7 @@ func (m *groupMember) setID(id string) {
 	}
 }
 
-// setEpoch stores the epoch of a response and returns the form in which it is compared.
+// setEpoch stores the member epoch of a response and returns the form in which it is compared.
 func (c *members) setEpoch(m *groupMember, epoch int32, joined bool) string {
 	changed := epoch != m.epoch
 	if joined {

@@ -15,7 +15,7 @@ import (
 // the step with failf.
 type session struct {
 	broker *broker
-	prefix string // of all names; unique to the execution and equal on both brokers
+	prefix string // prefix of all names; unique to the execution and equal on both brokers
 	conns  map[string]net.Conn
 	labels map[string][]any
 	topics []string // deleted when the session closes

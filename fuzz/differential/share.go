@@ -32,7 +32,7 @@ type shareClient struct {
 type shareMember struct {
 	id              string
 	epoch, previous int32   // member epochs; 0 outside the group
-	sessionEpoch    int32   // of the next request; 0 without a share session
+	sessionEpoch    int32   // share session epoch of the next request; 0 without a session
 	fetched         []int32 // the partitions of the share session
 	lastAcks        shareAcks
 }

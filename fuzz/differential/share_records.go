@@ -121,7 +121,8 @@ func (c *shareClient) awaitReleased(partition int32) {
 	})
 }
 
-// poll is await for an expectation that may be wrong: it gives up early and does not fail the step.
+// poll waits until done returns true, for an expectation that may be wrong. Unlike await, it gives
+// up early and does not fail the step.
 func (c *shareClient) poll(done func() bool) {
 	deadline := time.Now().Add(c.broker.timeout / 4)
 	c.await("the expected share state", func() bool { return done() || time.Now().After(deadline) })

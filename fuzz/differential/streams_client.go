@@ -25,9 +25,9 @@ const streamsGroup, neighborGroup = "group-Aa", "group-BB"
 type streamsClient struct {
 	*groupClient
 	shape    streamsShape
-	members  map[string]*streamsMember // those that are in the group
+	members  map[string]*streamsMember // the members that are in the group
 	stored   *topologyVersion          // the group's; nil if there is no streams group
-	counts   map[string]int32          // of each topic; kept for a deleted source topic
+	counts   map[string]int32          // partition count of each topic; kept for a deleted source topic
 	barriers int
 	// contested is set from when the group has a second member until it is empty. Meanwhile the
 	// epochs and tasks of a member depend on the assignor. It is also set when a member gets back
@@ -38,13 +38,13 @@ type streamsClient struct {
 type streamsMember struct {
 	epoch, previous int32
 	active, standby []kmsg.TaskIDs
-	isRevoking      bool // it has lost tasks, and not reported that yet
+	isRevoking      bool // the member has lost tasks, and not reported that yet
 }
 
 // A topologyVersion is a variant of the sequence's topology.
 type topologyVersion struct {
 	epoch    int32
-	extended bool // it has another subtopology
+	extended bool // the topology has an additional subtopology
 }
 
 var currentTopology = topologyVersion{epoch: 1}
@@ -205,7 +205,7 @@ func (c *streamsClient) heartbeat(member, epoch, content string) string {
 	return c.send(req)
 }
 
-// retry sends a heartbeat twice, as after a lost response. The new rack raises the epoch.
+// retry sends a heartbeat twice, as after a lost response. The new rack raises the group epoch.
 func (c *streamsClient) retry(member, rack string) string {
 	settled := c.settle()
 	req := c.request(member, "current")

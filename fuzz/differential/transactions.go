@@ -79,7 +79,7 @@ func (g *txnGenerator) add(run func(*txnClient) string, format string, args ...a
 	g.steps = append(g.steps, step[*txnClient]{fmt.Sprintf(format, args...), run})
 }
 
-// addRetried is add for a request that is sometimes sent again, as if its response had been lost.
+// addRetried adds a step whose request is sometimes sent twice, as if its response had been lost.
 func (g *txnGenerator) addRetried(who string, run func(*txnClient, producerEpoch) string, text string) {
 	attempts := pick(g.Rand, 1, 1, 2)
 	g.add(func(c *txnClient) string {

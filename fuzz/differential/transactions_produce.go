@@ -12,7 +12,7 @@ import (
 
 // A txnBatch is a batch of the transactions workload, before its sequence is resolved.
 type txnBatch struct {
-	version       int16 // of Produce
+	version       int16 // the version of the Produce request
 	partition     int32
 	records       int32
 	value         int
@@ -22,11 +22,13 @@ type txnBatch struct {
 
 // txnPartition is what the client knows about its writes to one partition.
 type txnPartition struct {
-	writer      producerEpoch   // of the last stored batch
-	first, next int32           // the first sequence of that batch, and the one after its last
-	producers   []int64         // the producer ids that DescribeProducers returned last
-	end         int64           // the high watermark that Fetch returned last
-	unstored    []producerEpoch // of the rejected and duplicate batches since the producer's last stored one
+	writer      producerEpoch // producer ID and epoch of the last stored batch
+	first, next int32         // the first sequence of the last stored batch, and the one after its last
+	producers   []int64       // the producer ids that DescribeProducers returned last
+	end         int64         // the high watermark that Fetch returned last
+	// producer ID and epoch of each rejected or duplicate batch since the producer's last stored
+	// one
+	unstored []producerEpoch
 }
 
 func (c *txnClient) produce(p producerEpoch, b txnBatch) string {

@@ -11,9 +11,9 @@ import (
 type layout struct {
 	typ       reflect.Type
 	kind      reflect.Kind
-	fields    []field // of a struct
+	fields    []field // the fields, if the type is a struct
 	elem      *layout // the element type of an array, slice or pointer
-	length    int     // of an array
+	length    int     // the length, if the type is an array
 	sliceFree bool    // contains no slices
 }
 

@@ -99,7 +99,7 @@ func (c *corpus) bombs() {
 	c.add("records/a framed snappy block of 1 GiB", c.produce(compressedBatch(2, 1, []byte("\x82SNAPPY\x00\x00\x00\x00\x01\x00\x00\x00\x01\x00\x00\x00\x07\x80\x80\x80\x80\x04\x00a")), 1))
 	c.add("records/a zstd frame of 4 EiB", c.produce(compressedBatch(4, 1, []byte("\x28\xb5\x2f\xfd\xe0\xff\xff\xff\xff\xff\xff\xff\x3f\x01\x00\x00")), 1))
 	// Zstd RLE blocks expand four bytes to 128 KiB.
-	runs := []byte("\x28\xb5\x2f\xfd\x00\x58") // a window of 2 MiB
+	runs := []byte("\x28\xb5\x2f\xfd\x00\x58") // a zstd window of 2 MiB
 	for range 8000 {
 		runs = append(runs, 0x02, 0x00, 0x10, 0x00)
 	}

@@ -47,7 +47,8 @@ type Replica struct {
 	Joining    []int32    // pending ISR additions, which the controller may already have applied
 }
 
-// Follower is a leader's view of another replica. End is -1 until it has fetched in this epoch.
+// Follower is a leader's view of another replica. End is -1 until it has fetched in this leader
+// epoch.
 type Follower struct {
 	ID, End int32
 	Process int64 // the broker epoch of the last fetch

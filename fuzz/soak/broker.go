@@ -36,7 +36,7 @@ type broker struct {
 	readyFile    string
 	process      *process      // nil while stopped
 	paused       atomic.Bool   // by SIGSTOP
-	recoveryTime time.Duration // of the last stopped process that finished recovery
+	recoveryTime time.Duration // recovery time of the last stopped process that finished recovery
 }
 
 // process is one run of a broker.

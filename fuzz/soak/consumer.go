@@ -37,7 +37,7 @@ func newConsumer(c *cluster, topic string, isolation kgo.IsolationLevel) (*consu
 		kgo.ConsumePartitions(map[string]map[int32]kgo.Offset{topic: offsets}),
 		kgo.ConsumeResetOffset(kgo.NoResetOffset()),
 		kgo.FetchIsolationLevel(isolation),
-		kgo.KeepControlRecords(), // see isStaleEpoch
+		kgo.KeepControlRecords(), // filtered markers would make franz-go report false data loss; see isStaleEpoch
 		kgo.FetchMaxPartitionBytes(4<<20),
 		kgo.FetchMaxWait(500*time.Millisecond),
 	)

@@ -32,7 +32,7 @@ type producerHistory struct {
 	acknowledged totals // records and bytes only
 }
 
-// history is indexed by producer.
+// history records what each producer did in a round, indexed by producer.
 type history []*producerHistory
 
 // send registers a record before it is produced and returns its sequence number.

@@ -14,7 +14,7 @@ import (
 type workload struct {
 	name               string
 	codec              kgo.CompressionCodec
-	minBytes, maxBytes int // of a value; sizes are log-uniform
+	minBytes, maxBytes int // bounds of a record value's size, which is log-uniform
 	linger             time.Duration
 	transactional      bool
 }

@@ -11,7 +11,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 )
 
-// producer runs a workload and records it in a history.
+// producer runs a workload and records its writes and their outcomes for verification.
 type producer struct {
 	workload
 	load         *load

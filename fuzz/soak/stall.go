@@ -22,7 +22,7 @@ type stallDetector struct {
 	since     [partitions]time.Time // start of the current stall
 	newest    [partitions]time.Time // when the newest acknowledged record was produced
 	longest   time.Duration
-	partition int // of the longest stall
+	partition int // the partition with the longest stall
 }
 
 func (d *stallDetector) watch(now time.Time)   { d.set(now, &d.watching, true) }

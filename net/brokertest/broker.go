@@ -59,7 +59,7 @@ func (b *Broker) Kill() {
 	b.t.Helper()
 	life := b.running()
 	b.process = nil
-	_ = b.machine.Kill() // it may have just exited
+	_ = b.machine.Kill() // the process may have just exited
 	if err := life.wait(); !errors.Is(err, fault.ErrKilled) {
 		b.t.Errorf("brokertest: the broker had exited before it was killed: %v", err)
 	}
@@ -121,7 +121,7 @@ func (c faultTarget) Do(d *fault.BrokerFault) error {
 		return err
 	}
 	if b.process != nil && b.process.alive.Err() != nil && b.machine.EndedOnCommand(b.process.err) {
-		b.process = nil // it exited because of an injected disk failure
+		b.process = nil // the process exited because of an injected disk failure
 	}
 	switch {
 	case d.Verb == fault.Kill && d.For > 0:

@@ -26,7 +26,7 @@ type Rule struct {
 	fault       api.Fault         // Of is not set
 	times       int               // maximum number of effects; 0 means unlimited
 	every       int               // affects every nth matching request
-	probability float64           // of affecting a matching request
+	probability float64           // the chance of affecting a matching request
 	seed        uint64            // for probability
 }
 

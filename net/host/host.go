@@ -35,7 +35,7 @@ type Host struct {
 	loop      *task.Loop
 	log       func(string)
 	start     time.Time
-	wall      env.Timestamp // of the current step
+	wall      env.Timestamp // wall clock time of the current step
 	stepStart time.Time
 	flushes   []func() // run after each step
 	stopHooks []func(done func())

@@ -33,7 +33,7 @@ type Reloader struct {
 
 // tlsMaterial is one loaded version of the configs and their files.
 type tlsMaterial struct {
-	digest   [sha256.Size]byte // of all inputs
+	digest   [sha256.Size]byte // SHA-256 of all inputs
 	options  options
 	keys     []tls.Certificate
 	trusted  *x509.CertPool // nil means the system's CAs

@@ -190,7 +190,8 @@ func (c *certificates) checkAdvertisedHosts(addresses []string) {
 	c.checkControllerHost()
 }
 
-// checkControllerHost is like checkAdvertisedHosts for this node's controller address.
+// checkControllerHost warns if the certificate does not cover the host of this node's controller
+// address.
 func (c *certificates) checkControllerHost() {
 	s := c.server.options.Settings
 	for _, v := range s.Voters() {

@@ -177,7 +177,8 @@ func (a *Administrator) reassign(to []int32) bool {
 		if to == nil {
 			return a.expect(m, code, protocol.ErrNoReassignmentInProgress, protocol.ErrInvalidReplicaAssignment) || a.attempts > 1
 		}
-		if code != protocol.ErrInvalidReplicaAssignment { // that code means that not all brokers have registered yet
+		// INVALID_REPLICA_ASSIGNMENT means that not all brokers have registered yet
+		if code != protocol.ErrInvalidReplicaAssignment {
 			return a.expect(m, code)
 		}
 		a.client.BackOff(a.task)

@@ -6,9 +6,9 @@ import (
 	"barnabas/core/task"
 )
 
-// A client that is told that its session is unknown opens a new one. A broker that loses sessions
-// would therefore only send redundant data and would violate no other invariant. The checks in this
-// file require a cause for each lost session.
+// A client opens a new session when the broker reports its session as unknown. A broker that loses
+// sessions would therefore only send redundant data and would violate no other invariant. The
+// checks in this file require a cause for each lost session.
 
 // sessionOrigin identifies the broker process and the connection on which a session was opened. A
 // session ends with the process, and a share session also with the connection.

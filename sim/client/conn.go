@@ -44,8 +44,8 @@ func (c *Client) SharedConn(address string, second bool) *Conn {
 // NewConn returns a new, unshared connection to a broker. name is the client ID.
 func (c *Client) NewConn(address, name string) *Conn { return c.NewConnAs(address, name, "") }
 
-// NewConnAs is like NewConn, but the connection is authenticated as user. An empty user is
-// anonymous.
+// NewConnAs returns a new, unshared connection to a broker, authenticated as user. An empty user is
+// anonymous. name is the client ID.
 func (c *Client) NewConnAs(address, name, user string) *Conn {
 	e := c.env
 	if user != "" {

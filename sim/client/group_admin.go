@@ -313,8 +313,8 @@ func (o *groupAdmin) joinClassic() (*soleMember, bool) {
 // administrator sends no heartbeats, so it stops checking after this time.
 const minSessionTimeout = 2 * time.Second
 
-// joinConsumer is like joinClassic but uses the consumer protocol, in which the broker sets the
-// session timeout.
+// joinConsumer joins the group as its only member with the consumer protocol, in which the broker
+// sets the session timeout.
 func (o *groupAdmin) joinConsumer() (*soleMember, bool) {
 	request := protocol.NewConsumerGroupHeartbeatRequest()
 	m, ok := &soleMember{id: "operator of " + o.group}, false

@@ -57,7 +57,7 @@ type Member struct {
 	leaderAssignment map[ledger.Partition]string
 	previousCommit   *offsetCommit // the last commit, which may be replayed in the next generation
 	lastConfirmed    membership
-	leaving          bool           // it has sent a leave request
+	leaving          bool           // the member has sent a leave request
 	lastCoordinator  coordinatorRef // the target of the last request
 	topicIncarnation int            // incarnation of a recreated topic when the generation began
 

@@ -10,7 +10,8 @@ import (
 	"barnabas/sim/plan"
 )
 
-// registerKey returns the name of the register that models the group's offset for p in the history.
+// registerKey returns the name of the register that models the group's offset for p in the client
+// history.
 func (m *Member) registerKey(p ledger.Partition) string { return offsetRegisterKey(m.plan.Group, p) }
 
 func offsetRegisterKey(group string, p ledger.Partition) string {

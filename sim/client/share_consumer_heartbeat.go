@@ -116,7 +116,7 @@ func (w *ShareConsumer) leaveGroup(t *task.Task) {
 		w.sleep(t, 10*time.Millisecond)
 	}
 	if w.membership.epoch == 0 && w.membership.coordinator == "" {
-		return // it never joined, or was already removed
+		return // the consumer never joined, or was already removed
 	}
 	request := protocol.NewShareGroupHeartbeatRequest()
 	request.GroupId, request.MemberId, request.MemberEpoch = shareGroupID, w.membership.id, leaveEpoch

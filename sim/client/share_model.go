@@ -97,7 +97,7 @@ type delivery struct {
 	returned                bool // the consumer has acknowledged or abandoned it
 }
 
-// record returns the history of the delivered record.
+// record returns the model's state for the delivered record: its deliveries and acknowledgement.
 func (g *delivery) record() *shareRecord { return g.partition.records[g.offset] }
 
 // lockConflict describes a record that was delivered while another session seemed to hold its lock.
@@ -107,7 +107,7 @@ type lockConflict struct {
 	detail string
 }
 
-// checkDelivery checks a delivery against the record's history, and adds it to that history.
+// checkDelivery checks a delivery against the record's earlier deliveries, and adds it to them.
 func (q *ShareGroupModel) checkDelivery(g *delivery, value []byte, violate func(invariant, detail string)) {
 	l := g.partition
 	j := l.records[g.offset]

@@ -144,7 +144,7 @@ func (a *TxnProducer) abortIfOpen(t *task.Task, p *txnInstance) *txnInstance {
 // txnInstance is one process that uses the transactional ID, from its first InitProducerId on.
 type txnInstance struct {
 	*TxnProducer
-	historyID       uint32 // index of the producer in the history
+	historyID       uint32 // index of the producer in the transaction history
 	producerID      int64
 	epoch           int16
 	sequences       map[ledger.Partition]int32 // next sequence for each partition
@@ -152,7 +152,7 @@ type txnInstance struct {
 	inTxn           bool                       // a transaction is open
 	sentInTxn       bool                       // a request was sent for the open transaction
 	txnStartedAt    task.Instant
-	txnID           uint32 // index of the transaction in the history
+	txnID           uint32 // index of the transaction in the transaction history
 	inputOffset     int64  // next input offset to transform; -1 if it must be fetched
 	// a delayed request may still arrive and become part of the next transaction
 	indeterminate bool

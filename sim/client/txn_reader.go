@@ -17,7 +17,7 @@ type txnReader struct {
 	client           *Client
 	state            *TxnState
 	partition        ledger.Partition
-	historyID        uint32 // index of the reader in the history
+	historyID        uint32 // index of the reader in the transaction history
 	position         int64
 	readUncommitted  bool  // read with read_uncommitted and skip nothing
 	lastStableOffset int64 // from the last response, as is highWatermark
@@ -138,7 +138,7 @@ func (r *txnReader) atEnd() bool {
 	return r.lastStableOffset >= 0 && r.position >= r.highWatermark && r.lastStableOffset == r.highWatermark
 }
 
-// recordReads appends records to a list of reads in the history.
+// recordReads appends records to a list of reads in the transaction history.
 func (r *txnReader) recordReads(to *[]linearizability.CommittedRead, all []txnRecord) {
 	now := int64(r.client.Now())
 	for _, one := range all {

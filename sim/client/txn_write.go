@@ -30,7 +30,7 @@ func (p *txnInstance) continueWriting(t *task.Task) bool {
 // writeBatches writes the given number of batches, each to a random partition.
 func (p *txnInstance) writeBatches(t *task.Task, batches uint64) bool {
 	for range batches {
-		part := p.state.AllPartitions()[p.random(uint64(p.state.Partitions))] // of the first topic
+		part := p.state.AllPartitions()[p.random(uint64(p.state.Partitions))] // a partition of the first topic
 		writes := make([]linearizability.TransactionalWrite, 1+p.random(3))
 		if !p.produce(t, part, writes) {
 			return false
@@ -180,7 +180,7 @@ func (p *txnInstance) endTransaction(t *task.Task, commits bool) {
 		p.indeterminate = p.indeterminate || indeterminate
 		return
 	}
-	p.indeterminate = false // delayed requests have an old epoch
+	p.indeterminate = false // delayed requests have an old producer epoch
 	if producer != p.producerID || epoch != p.epoch {
 		p.producerID, p.epoch, p.sequences = producer, epoch, make(map[ledger.Partition]int32)
 	}

@@ -21,7 +21,7 @@ type Broker struct {
 	host              *simworld.Machine
 	config            *config.Settings
 	process           *core.Broker // nil if not running
-	ready             bool         // it accepts records
+	ready             bool         // the broker accepts records
 	stopping          *shutdown    // nil unless it is shutting down
 	paused            bool
 	diskFailed        bool // a disk fault has hit this process, so it may fail

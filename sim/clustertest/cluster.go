@@ -26,11 +26,11 @@ type Cluster struct {
 	clientNetwork env.Network // the network of the test's clients
 	dials         atomic.Uint64
 	brokers       []*Broker
-	configs       []config.Pair   // of all brokers
+	configs       []config.Pair   // the configs common to all brokers
 	recorder      *story.Recorder // nil unless a failure page is wanted
 
 	clientsPartitioned bool      // the test's clients are partitioned from all brokers
-	partitionCounted   bool      // that partition has blocked a message
+	partitionCounted   bool      // the clients' network partition has blocked a message
 	faults             fault.Set // request faults on all brokers
 	nemesisRuns        uint64    // the number of calls to Trouble
 	nemesisFaults      fault.Set // request faults that Trouble injected
@@ -136,7 +136,8 @@ func (c *Cluster) logf(format string, arguments ...any) {
 	c.logEvent("", fmt.Sprintf(format, arguments...))
 }
 
-// logEvent is logf for the named broker, or for the whole cluster if who is "".
+// logEvent writes an event to the test log, for the named broker, or for the whole cluster if who
+// is "".
 func (c *Cluster) logEvent(who, what string) {
 	line := fmt.Sprintf("%10v %s", time.Duration(c.world.Kernel.Now()).Round(time.Millisecond), strings.TrimSpace(who+" "+what))
 	c.watchdog.recordLine(line)

@@ -9,7 +9,7 @@ import (
 
 // goroutine is a goroutine parsed from the runtime's stack dump.
 type goroutine struct {
-	state     string  // its wait reason
+	state     string  // the goroutine's wait reason
 	frames    []frame // innermost first
 	createdBy frame
 }

@@ -42,7 +42,7 @@ type Kernel struct {
 	now            task.Instant
 	queue          eventHeap
 	scheduled      uint64 // events scheduled so far; the final tie-breaker
-	scheduledCalls uint64 // those of them that were scheduled with At
+	scheduledCalls uint64 // events that were scheduled with At
 	digest         Digest
 	nodes          []*Node
 	halted         bool

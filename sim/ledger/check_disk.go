@@ -10,7 +10,8 @@ func (l *Ledger) CheckDisk(who string, held DiskContents) {
 	l.CheckDiskPartitions(who, held, func(Partition) bool { return true })
 }
 
-// CheckDiskPartitions is CheckDisk for the partitions for which inSync returns true.
+// CheckDiskPartitions checks that a disk image has every acknowledged or consumed record of the
+// partitions for which inSync returns true. See CheckDisk.
 func (l *Ledger) CheckDiskPartitions(who string, held DiskContents, inSync func(Partition) bool) {
 	for _, name := range l.Partitions() {
 		if !inSync(name) {

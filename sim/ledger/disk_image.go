@@ -18,7 +18,7 @@ type Image struct {
 type Log struct {
 	Topic     [16]byte
 	Partition int32
-	Name      string // its directory name, TOPIC-PARTITION
+	Name      string // the partition directory's name, TOPIC-PARTITION
 	Start     int64
 	End       int64
 	// Runs are its records from the journal and the segment files, unordered. An offset may occur
@@ -55,7 +55,7 @@ func NewReader() *Reader { return &Reader{scans: make(map[string]segmentScan)} }
 // segmentScan is the parsed prefix of a segment file: consecutive valid batches up to end.
 type segmentScan struct {
 	end  int
-	crc  uint32 // of the bytes before end
+	crc  uint32 // checksum of the bytes before end
 	runs []Run
 }
 

@@ -148,7 +148,7 @@ func buildFuzzyState(asOf, dropped uint64, start, end int64, segment uint32, pos
 		p = be.AppendUint64(p, uint64(v))
 	}
 	p = append(be.AppendUint16(p, 3), "abc"...)
-	p = append(be.AppendUint32(p, 1), make([]byte, 4+8)...)                                     // an epoch
+	p = append(be.AppendUint32(p, 1), make([]byte, 4+8)...)                                     // a leader epoch
 	p = append(be.AppendUint32(p, 1), make([]byte, 8+8)...)                                     // a corrupt range
 	p = append(append(be.AppendUint32(p, 1), make([]byte, 8+2)...), 2)                          // a producer
 	p = append(p, make([]byte, 2*(4+4+8+8+8))...)                                               // its recent batches

@@ -12,7 +12,7 @@ import (
 // exist only in the journal.
 type partialBlock struct {
 	segmentBase int64
-	position    int // of the block in the file
+	position    int // byte position of the block in the file
 	bytes       []byte
 }
 

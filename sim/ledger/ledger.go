@@ -89,7 +89,7 @@ type partitionState struct {
 	readEnd         int64
 	topicID         [16]byte
 	hasTopicID      bool
-	deleteRequested bool // its records are no longer required
+	deleteRequested bool // the partition's records are no longer required
 	logStartState
 }
 

@@ -15,7 +15,7 @@ type Transactor struct {
 	// transactors write, and commits its offsets along with the results.
 	Chain bool
 	Reads int32 // the partition that a chain reads
-	Deals []Ask // its transactions; What is one of Deals()
+	Deals []Ask // the transactions to run; What is one of Deals()
 }
 
 // Deals returns the ways in which a transaction can end. Package sim/client defines each.

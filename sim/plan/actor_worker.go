@@ -6,7 +6,7 @@ import "slices"
 // share group's topic.
 type Worker struct {
 	ID     uint64 // keys its random choices within the client
-	Shifts []Ask  // its actions, in sequence; What is one of Shifts()
+	Shifts []Ask  // the share consumer's actions, in sequence; What is one of Shifts()
 }
 
 // Shifts returns the kinds of Worker actions. Package sim/client defines each.

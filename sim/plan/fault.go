@@ -50,38 +50,39 @@ type Fault struct {
 // Kind is the type of a fault.
 type Kind uint8
 
-// The kinds of fault. Codes such as P1 are rows of the fault matrix.
+// The kinds of fault. Codes such as P1 are the IDs under which a run counts its faults;
+// sim.FaultKinds describes them.
 const (
-	Crash         Kind = iota // P1: the process is killed during disk I/O
-	Power                     // P2: the machine loses power during disk I/O
-	Pause                     // P3: the process is paused
-	Limp                      // D1: the disk is slow
+	Crash         Kind = iota // the process is killed during disk I/O (P1)
+	Power                     // the machine loses power during disk I/O (P2)
+	Pause                     // the process is paused (P3)
+	Limp                      // the disk is slow (D1)
 	Lead                      // leadership moves without a failure
-	Stop                      // P5: the process shuts down cleanly
-	Clock                     // T1: the wall clock jumps
-	FailSync                  // D5: the next sync fails
-	Fail                      // D6: some disk operations fail
-	Full                      // D7: the disk is full
-	ReadOnly                  // D7: the disk is read-only
-	NoDescriptors             // D7: no file can be opened
-	Damage                    // D8, D9, D10: a stored block is corrupted
-	Lie                       // D4: syncs report success without syncing
-	Rollback                  // D13: the disk reverts to an earlier snapshot
-	Aim                       // P1, P2: a crash at a specific kind of disk operation
+	Stop                      // the process shuts down cleanly (P5)
+	Clock                     // the wall clock jumps (T1)
+	FailSync                  // the next sync fails (D5)
+	Fail                      // some disk operations fail (D6)
+	Full                      // the disk is full (D7)
+	ReadOnly                  // the disk is read-only (D7)
+	NoDescriptors             // no file can be opened (D7)
+	Damage                    // a stored block is corrupted (D8, D9, D10)
+	Lie                       // syncs report success without syncing (D4)
+	Rollback                  // the disk reverts to an earlier snapshot (D13)
+	Aim                       // a crash at a specific kind of disk operation (P1, P2)
 	Depose                    // a leader is partitioned from its followers and replaced
-	RotLast                   // D9: a recent commit is corrupted while idle, and the process is killed
-	CrashTopic                // P1, P2: a crash soon after the next topic is created
-	Split                     // N5, N6: a network partition
-	Roll                      // P5: a rolling restart
-	Replace                   // D13: the machine is replaced by one with an empty disk
-	FailLoad                  // D6: loading state from disk fails at first
-	CrashWithin               // P1, P2: a crash after the next hit of a coverage probe
+	RotLast                   // a recent commit is corrupted while idle, and the process is killed (D9)
+	CrashTopic                // a crash soon after the next topic is created (P1, P2)
+	Split                     // a network partition (N5, N6)
+	Roll                      // a rolling restart (P5)
+	Replace                   // the machine is replaced by one with an empty disk (D13)
+	FailLoad                  // loading state from disk fails at first (D6)
+	CrashWithin               // a crash after the next hit of a coverage probe (P1, P2)
 	Grow                      // broker 1 starts standalone, and the others join it
-	Succeed                   // P3: the process is paused and replaced, and wakes as a zombie
+	Succeed                   // the process is paused and replaced, and wakes as a zombie (P3)
 	ChangeVoter               // the broker is added to or removed from the voters
 	Command                   // faults are injected into requests
-	Restore                   // D13: all brokers are killed, and this one returns with an older copy of its directory
-	Remount                   // D2: all brokers are killed, and this one loses its page cache without a reboot
+	Restore                   // all brokers are killed, and this one returns with an older copy of its directory (D13)
+	Remount                   // all brokers are killed, and this one loses its page cache without a reboot (D2)
 	Clone                     // a copy of the broker's directory starts beside it
 	numKinds
 )

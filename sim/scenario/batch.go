@@ -24,7 +24,7 @@ type Record struct {
 type Producer struct {
 	ID       int64
 	Epoch    int16
-	Sequence int32 // of the first record
+	Sequence int32 // sequence number of the first record
 }
 
 // Batch is a batch of records.
@@ -39,7 +39,7 @@ type Batch struct {
 	LeaderEpoch int32
 	MaxTime     int64
 	ByBroker    bool // LogAppendTime: all records have MaxTime
-	Control     bool // its only record is a transaction marker
+	Control     bool // the batch's only record is a transaction marker
 	Size        int  // in bytes
 }
 

@@ -65,7 +65,8 @@ func (r *Run) Read(topic string, index int32, from int64, committed bool) (recor
 	return records
 }
 
-// ReadBatches is Read for whole batches, including markers. It uses a random fetch size.
+// ReadBatches returns the whole batches of a partition from an offset on, including markers, within
+// the bounds that Read describes. It uses a random fetch size.
 func (r *Run) ReadBatches(topic string, index int32, from int64, committed bool) (all []Batch) {
 	bytesMax := Pick[int32](r, 1<<20, 1<<20, 2000, 300)
 	for moved := r.Now(); ; {

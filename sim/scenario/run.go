@@ -21,7 +21,7 @@ type Run struct {
 type runState struct {
 	env          env.Env
 	conns        []*Conn // all connections
-	defaultConns []*Conn // those that To returns
+	defaultConns []*Conn // the connections that To returns
 	lastStep     string  // the text of the last Step
 }
 

@@ -13,8 +13,8 @@ func (r *Run) MakeTopic(name string, partitions int32, settings ...string) proto
 	return r.createTopic(topic, settings)
 }
 
-// MakeTopicOn is MakeTopic with an explicit replica assignment. Each partition's first replica is
-// its leader.
+// MakeTopicOn creates a topic with an explicit replica assignment, and waits until its leaders are
+// ready. Each partition's first replica is its leader.
 func (r *Run) MakeTopicOn(name string, replicas [][]int32, settings ...string) protocol.UUID {
 	topic := protocol.NewCreatableTopic()
 	topic.Name, topic.NumPartitions, topic.ReplicationFactor = name, -1, -1

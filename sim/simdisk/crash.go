@@ -12,8 +12,8 @@ type Crash uint8
 
 // The kinds of crash.
 const (
-	ProcessDeath Crash = iota // P1: the process dies; the page cache survives
-	PowerLoss                 // P2: unsynced data may be lost as well
+	ProcessDeath Crash = iota // the process dies; the page cache survives (P1)
+	PowerLoss                 // unsynced data may be lost as well (P2)
 )
 
 func (c Crash) String() string { return [...]string{"process", "power"}[c] }

@@ -16,7 +16,7 @@ type dirChange struct {
 	dir        *inode
 	name       string
 	to         *inode // nil if the entry was removed
-	clock      uint64 // the same for both halves of a rename
+	clock      uint64 // Machine.clock when the change was made; equal for both halves of a rename
 	key        uint64 // keys its random choices
 	renameHalf uint64 // 1 for the second half of a rename, which directly follows the first
 

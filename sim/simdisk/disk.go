@@ -156,7 +156,7 @@ func (f *File) ReadAt(p []byte, offset int64) *task.Pending[int] {
 	return outcome
 }
 
-// ReadCached is the same as ReadAt.
+// ReadCached reads at offset. The simulated disk makes no difference between it and ReadAt.
 func (f *File) ReadCached(p []byte, offset int64) *task.Pending[int] { return f.ReadAt(p, offset) }
 
 // View reads a range into newly allocated memory.

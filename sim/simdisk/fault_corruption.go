@@ -59,7 +59,8 @@ func (m *Machine) Corruptions() (all []Corruption) {
 	return append(all, m.lostNames...)
 }
 
-// UncorruptedBytes is like Bytes, but with corrupt blocks replaced by their correct contents.
+// UncorruptedBytes returns the contents of the file at path, with corrupt blocks replaced by their
+// correct contents, and whether the file exists.
 func (m *Machine) UncorruptedBytes(path string) ([]byte, bool) {
 	p, ok := m.Bytes(path)
 	if !ok {

@@ -13,7 +13,7 @@ import (
 func TestRulesMeetWhatTheyMatch(t *testing.T) {
 	for _, c := range []struct {
 		rule Rule
-		want string // of six writes: two each to data-1/00.log, data-1/00.index and data-2/07.log
+		want string // the outcomes of six writes: two each to data-1/00.log, data-1/00.index and data-2/07.log
 	}{
 		{Rule{}, "111111"},
 		{Rule{Kinds: Of(OpWriteAt)}, "111111"},

@@ -32,7 +32,7 @@ type inode struct {
 	durableNames dirEntries
 
 	visitGeneration uint64 // Machine.visitGeneration of the last traversal that visited it
-	clonedAs        *inode // its copy, while the machine is being cloned
+	clonedAs        *inode // the inode's copy, while the machine is being cloned
 }
 
 // sizeVersion is a size that a file has had since the last sync.

@@ -80,7 +80,8 @@ func (m *Machine) DurableBytes(path string) ([]byte, bool) { return m.DurableByt
 
 func newBytes(size int) []byte { return make([]byte, size) }
 
-// BytesIn is like Bytes but gets its memory from take, which need not zero it.
+// BytesIn returns the contents that a process would read from the file at path, and whether the
+// file exists. It gets its memory from take, which need not zero it.
 func (m *Machine) BytesIn(path string, take func(size int) []byte) ([]byte, bool) {
 	m.applyCompleted()
 	f := m.find(path)
@@ -92,7 +93,8 @@ func (m *Machine) BytesIn(path string, take func(size int) []byte) ([]byte, bool
 	return p, true
 }
 
-// DurableBytesIn is like DurableBytes but gets its memory from take, which need not zero it.
+// DurableBytesIn returns the contents of the file at path as of the last sync (see DurableBytes).
+// It gets its memory from take, which need not zero it.
 func (m *Machine) DurableBytesIn(path string, take func(size int) []byte) ([]byte, bool) {
 	m.applyCompleted()
 	f := m.findDurable(path)

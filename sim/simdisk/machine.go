@@ -11,8 +11,8 @@ import (
 
 // Machine is the disk of one simulated machine. It outlives processes.
 type Machine struct {
-	// Counted, if set, is called when a fault takes effect, with its ID in the fault matrix, such
-	// as "D1".
+	// Counted, if set, is called when a fault takes effect, with the fault's ID, such as "D1" for a
+	// slow disk.
 	Counted func(kind string)
 	// OnCrash, if set, is called when a rule crashes the process or the machine. It must call
 	// ProcessDied or PowerLost and kill the node, which is also the default behavior.

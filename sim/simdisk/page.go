@@ -86,7 +86,8 @@ func (m *Machine) newPage(from []byte) *page {
 	return m.allocPage(from)
 }
 
-// allocPage is like newPage but never returns nil.
+// allocPage returns a page with the given contents, padded with zeros. Unlike newPage, it never
+// returns nil.
 func (m *Machine) allocPage(from []byte) *page {
 	from = trimZeros(from)
 	at := pageSizeClass(len(from))

@@ -64,7 +64,7 @@ type Profile struct {
 	Capacity int64
 }
 
-// Plain returns a profile similar to a good SSD in a virtual machine.
+// Plain returns a disk profile similar to a good SSD in a virtual machine.
 func Plain(s Strictness) Profile {
 	return Profile{
 		Strictness: s, Call: 4 * time.Microsecond, Read: 60 * time.Microsecond, Sync: 150 * time.Microsecond,

@@ -40,7 +40,7 @@ func TestSendBufferFillsWhenThePeerDoesNotRead(t *testing.T) {
 	w := newTestNetwork(1, 2)
 	server, client := w.connectPair(t)
 	server.hold = true
-	const sends = 100 // 10 KB each, which exceeds the window
+	const sends = 100 // 10 KB each, which exceeds the flow control window
 	sent := 0
 	w.do(1, func() {
 		for i := range sends {

@@ -92,7 +92,7 @@ func (e *connEnd) endCause() error {
 	return env.ErrClosed
 }
 
-// recycle returns the chunk to the pool and opens the sender's window by its size.
+// recycle returns the chunk to the pool and opens the sender's flow control window by its size.
 func (e *connEnd) recycle(c *chunk) {
 	size := len(c.bytes)
 	e.host.network.chunks.put(c)

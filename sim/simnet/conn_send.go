@@ -27,7 +27,7 @@ const maxSplits = 4
 // key identifies this direction of the connection in random choices.
 func (e *connEnd) key() uint64 { return e.number }
 
-// pump transmits as much queued data as the window allows.
+// pump transmits as much queued data as the flow control window allows.
 func (e *connEnd) pump() {
 	if e.closed || e.endpoint.dead {
 		return

@@ -44,8 +44,9 @@ const (
 	streamDial
 )
 
-// Faults sets the network's fault rates. The zero value is a healthy local network. N1, N2 and N8
-// are IDs in the simulator's fault matrix.
+// Faults sets the network's fault rates. The zero value is a healthy local network. A run counts
+// the faults by ID: long delays (N1), packet loss (N2), and fragmented, slow or half-open
+// connections (N8).
 type Faults struct {
 	// DelayMin is a link's minimum latency, and DelayMean the mean of an exponentially distributed
 	// addition (N1). Each link varies them by up to 50%. Zero means a local network.
@@ -110,7 +111,7 @@ type host struct {
 	network   *Network
 	node      *kernel.Node
 	name      string
-	subject   string // see SetSubject
+	subject   string // the subject of the node's simulated client certificate
 	endpoint  *endpoint
 	dirty     []*connEnd // connections with a pending send or close
 	conns     []*connEnd // connections of the current process

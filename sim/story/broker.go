@@ -18,7 +18,7 @@ import (
 type brokerState struct {
 	name, diskName string
 	replicas       func() *replica.Manager
-	manager        *replica.Manager          // of the current process
+	manager        *replica.Manager          // the replica manager of the current process
 	replicaStates  map[string]replicaState   // by partition name
 	unjournaled    []page.Records            // appended, but not yet part of a journal write
 	journalWrites  map[uint64][]page.Records // the records of each journal write, by operation number

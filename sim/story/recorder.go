@@ -39,7 +39,7 @@ type Recorder struct {
 	kernel         *kernel.Kernel
 	page           page.Page
 	violated       bool            // a violation was recorded, so later events are ignored
-	pendingCommits []pendingCommit // of the current step
+	pendingCommits []pendingCommit // the commits of the current step
 	brokers        map[int]*brokerState
 	names          map[int]string // by node ID
 	streams        map[uint64]*frameScanner

@@ -130,7 +130,7 @@ func (t *Recorder) markLastRequests() {
 
 // frameScanner extracts the head of each frame from one direction of a connection.
 type frameScanner struct {
-	head      []byte // of the current frame, as far as it has arrived
+	head      []byte // the first bytes of the current frame, as far as it has arrived
 	remaining int    // bytes of the current frame to skip
 }
 

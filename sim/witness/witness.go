@@ -15,7 +15,7 @@ import (
 	"barnabas/sim/ledger"
 )
 
-// Witness collects one run's history.
+// Witness collects the client history of one run: each operation with its times and outcome.
 type Witness struct {
 	now         func() task.Instant
 	history     linearizability.History

@@ -54,7 +54,7 @@ func (b *broker) waitReady(t testing.TB, start time.Time) {
 	b.startupTime = time.Since(start)
 }
 
-// launchBroker is startBroker without the wait.
+// launchBroker runs barnabas start on the data directory, without waiting until it is ready.
 func launchBroker(t testing.TB, dir string, args ...string) *broker {
 	t.Helper()
 	b := &broker{readyFile: filepath.Join(t.TempDir(), "ready")}

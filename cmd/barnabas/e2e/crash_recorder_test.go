@@ -17,7 +17,8 @@ import (
 
 var killHistory = flag.String("kill.history", "", "write the client history to this `file`, for barnabas check")
 
-// checkedWindows is the number of windows searched for a linearization, as in barnabas check.
+// checkedWindows is how many windows (runs of consecutive batches) of each partition Porcupine
+// checks for linearizability. barnabas check uses the same number by default.
 const checkedWindows = 16
 
 // recorder records the operations of real clients in a linearizability.History, as the simulator

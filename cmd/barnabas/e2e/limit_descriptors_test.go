@@ -11,7 +11,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// startWithFDLimit is startBroker with a limit on file descriptors.
+// startWithFDLimit starts a broker that may open at most limit file descriptors, and waits until it
+// is ready.
 func startWithFDLimit(t *testing.T, limit int, args ...string) *broker {
 	t.Helper()
 	path := binaryPath(t)

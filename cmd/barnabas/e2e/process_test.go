@@ -32,7 +32,7 @@ func runCLI(t testing.TB, args ...string) (stdout, stderr string, code int) {
 	return readFile(p.stdoutPath), p.stderr(), code
 }
 
-// startProcess is startCLI for a prepared command.
+// startProcess starts a prepared command. The process is killed when the test ends.
 func startProcess(t testing.TB, command *exec.Cmd) *process {
 	t.Helper()
 	dir := t.TempDir()

@@ -18,7 +18,7 @@ import (
 type rawConn struct {
 	t *testing.T
 	net.Conn
-	correlationID int32 // of the last request
+	correlationID int32 // correlation ID of the last request
 }
 
 // dialRaw connects to the broker. The connection is closed when the test ends.

@@ -170,7 +170,7 @@ func (d *scriptRunner) writeSync(file env.File, content []byte, offset int64) fu
 	}
 }
 
-// awaitOK is awaitValue for an operation without a value.
+// awaitOK returns a function that waits for an operation without a value and describes its outcome.
 func awaitOK(p *task.Pending[task.Done]) func(*task.Task) string {
 	return awaitValue(p, func(task.Done) string { return "ok" })
 }

@@ -3,7 +3,7 @@ package main
 // basicType describes a type that is not a struct.
 type basicType struct {
 	goType         string
-	method         string // of Reader and Writer, for types without a length or null
+	method         string // the Reader and Writer method, for types without a length or null
 	minEncodedSize int    // in non-flexible versions
 	size           int    // bytes in memory, on 64-bit machines
 	align          int

@@ -25,8 +25,9 @@ const (
 	Relocated      Kind = 12 // a copy of appended batches that recovery rewrote; never required
 	Replaced       Kind = 13 // compaction replaced segments with the one that Body describes; since format 2
 	Filed          Kind = 14 // Body describes batches that are already durable in the segment file; since format 3
-	Written        Kind = 15 // like Filed, but the batches may be only in the page cache; since format 4
-	Synced         Kind = 16 // the log's files are durable up to End; since format 4
+	// Body describes batches in the segment file that may be only in the page cache; since format 4
+	Written Kind = 15
+	Synced  Kind = 16 // the log's files are durable up to End; since format 4
 )
 
 // Entry flags.

@@ -34,7 +34,7 @@ type harness struct {
 	wrap    func(*harness, env.Disk) env.Disk // wraps the disk in a fault injector
 
 	options     Options
-	recyclesAll bool // see history
+	recyclesAll bool // checkpointed entries need no journal segments
 	probe       env.Probe
 	journal     *Journal
 	replayed    *history

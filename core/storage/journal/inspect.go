@@ -114,7 +114,7 @@ func InspectSegment(r io.ReaderAt, size int64, info SegmentInfo, known InspectCo
 func (k *InspectContext) InspectNext(r io.ReaderAt, info SegmentInfo, number uint32) error {
 	next, problem, err := InspectHeader(r, int64(number))
 	if errors.Is(err, ErrNotJournal) || err == nil && (problem != "" || next.Journal != info.Journal) {
-		return nil // it belongs to another journal or is unused
+		return nil // the next segment belongs to another journal or is unused
 	}
 	p := make([]byte, env.BlockBytes)
 	if _, err = readAt(r, p, segmentHeaderBytes); err != nil {
@@ -319,7 +319,7 @@ func readAt(r io.ReaderAt, p []byte, at int64) (int, error) {
 type CheckpointInfo struct {
 	Number, Generation uint64
 	Durable            uint64 // the highest sequence known durable when it was written
-	Sequence, Hash     uint64 // of the last covered commit
+	Sequence, Hash     uint64 // sequence number and hash of the last covered commit
 	Next               Location
 	Oldest             uint32
 	Journal, Directory [16]byte

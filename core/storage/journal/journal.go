@@ -50,9 +50,9 @@ type Journal struct {
 	id               identity
 	eagerCommitBytes int // env.LimitEagerCommit
 
-	format     uint16 // of the next checkpoint
+	format     uint16 // format version of the next checkpoint
 	generation uint64
-	sequence   uint64   // of the last commit that was opened
+	sequence   uint64   // sequence number of the last commit that was opened
 	position   Location // where the next commit goes
 	writtenEnd Location // the end of the commits whose writes have all returned: files can be read up to here
 	marks      Marks
@@ -68,7 +68,7 @@ type Journal struct {
 	startup startupState
 
 	arena          *arena
-	lastExternalID uint32 // see AllocateExternal
+	lastExternalID uint32 // the last ID that AllocateExternal assigned
 	reservedBytes  int    // for large appends that may still have to be journaled
 
 	checkpointFiles checkpointFiles

@@ -282,7 +282,7 @@ func (j *Journal) openSegments(t *task.Task, found bool, id identity) error {
 			return err
 		}
 		if number == spareNumber {
-			file.Close() // its creation may have stopped anywhere, so recreate it in the space it has
+			file.Close() // the spare's creation may have stopped anywhere, so recreate it in the space it has
 			continue
 		}
 		if number < j.files.first && found {

@@ -95,7 +95,7 @@ func (j *Journal) load(at Location, length, want uint32, done func(*chunk, error
 		done(nil, ErrOffline)
 		return
 	}
-	if at.IsExternal() { // it was never in the journal file and is now in a partition's segment file
+	if at.IsExternal() { // the data was never in the journal file and is now in a partition's segment file
 		done(nil, ErrRecycled)
 		return
 	}

@@ -3,7 +3,7 @@ package segment
 import "fmt"
 
 // EncodeCleanShutdown returns the contents of .kafka_cleanshutdown, which marks a log directory as
-// cleanly shut down by a broker with this epoch.
+// cleanly shut down by a broker with this broker epoch.
 func EncodeCleanShutdown(brokerEpoch int64) []byte {
 	return fmt.Appendf(nil, `{"version":0,"brokerEpoch":%d}`, brokerEpoch)
 }

@@ -110,7 +110,7 @@ func (k *kafkaDir) readPartition(t *testing.T, name string) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	var batches []kafkaBatch // of the whole partition; file names sort by offset, and .log before .snapshot
+	var batches []kafkaBatch // the whole partition's batches; file names sort by offset, and .log before .snapshot
 	var snapshots []record.Offset
 	for _, e := range entries {
 		content := readFile(t, k.root, name, e.Name())

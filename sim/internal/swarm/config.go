@@ -64,8 +64,8 @@ func (g *generator) avoidTinySegmentsOnSlowDisks() {
 	}
 }
 
-// setFastConfigs sets the configs of the fast profiles, which avoid all optional disk and network
-// work.
+// setFastConfigs sets the configs of the fast simulator profiles, which avoid all optional disk and
+// network work.
 func (g *generator) setFastConfigs() {
 	for _, setting := range []plan.Setting{
 		{Name: "durability", Value: "fsync"},

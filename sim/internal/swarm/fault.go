@@ -12,13 +12,13 @@ import (
 
 // faultIntervals holds the mean interval of each process fault. Zero disables the fault.
 type faultIntervals struct {
-	crash        time.Duration // P1, per broker
-	powerLoss    time.Duration // P2, for several brokers at once
-	pause        time.Duration // P3, per broker
-	slowDisk     time.Duration // D1, per disk
+	crash        time.Duration // process crashes (P1), per broker
+	powerLoss    time.Duration // power losses (P2), for several brokers at once
+	pause        time.Duration // process pauses (P3), per broker
+	slowDisk     time.Duration // periods of high disk latency (D1), per disk
 	leaderChange time.Duration // a leader change without a failure
-	stop         time.Duration // P5, per broker
-	clockJump    time.Duration // T1, per broker
+	stop         time.Duration // clean shutdowns (P5), per broker
+	clockJump    time.Duration // wall clock jumps (T1), per broker
 }
 
 // genSingleBrokerFaults enables a random subset of the fault kinds, chooses their rates, and
@@ -36,7 +36,7 @@ func (g *generator) genSingleBrokerFaults() {
 		pause: pick(4*time.Second, 40*time.Second), slowDisk: pick(5*time.Second, 40*time.Second),
 	}
 	if g.Value("durability") == "replicated" {
-		r.powerLoss = 0 // without other replicas, that mode does not survive power loss
+		r.powerLoss = 0 // without other replicas, durability=replicated does not survive power loss
 	}
 	g.genStopAndClockIntervals(&r)
 	g.genNetworkFaults()

@@ -10,12 +10,13 @@ import (
 
 // diskFaultIntervals holds the mean interval of each disk fault. Zero disables the fault.
 type diskFaultIntervals struct {
-	errors     time.Duration // D5, D6
-	full       time.Duration // D7, out of space
-	rejects    time.Duration // D7, read-only or out of file descriptors
-	corruption time.Duration // D8, D9, D10, single broker only; must be detected
-	falseSync  time.Duration // D4, multi-broker only
-	rollback   time.Duration // D13, multi-broker only
+	errors  time.Duration // failed syncs (D5) and other failed operations (D6)
+	full    time.Duration // the disk is out of space (D7)
+	rejects time.Duration // the disk is read-only, or file descriptors run out (D7)
+	// unreadable blocks, bit rot, misdirected I/O (D8-D10); single broker only; must be detected
+	corruption time.Duration
+	falseSync  time.Duration // a sync reports success without syncing (D4); multi-broker only
+	rollback   time.Duration // the disk reverts to an older state (D13); multi-broker only
 }
 
 // genDiskFaultIntervals enables disk errors in some runs, and data loss or corruption in a few.
@@ -37,7 +38,7 @@ func (g *generator) genDiskFaultIntervals() diskFaultIntervals {
 		corruption: pick(6, time.Second, 16*time.Second),
 	}
 	if g.Value("durability") == "replicated" {
-		r.errors = 0 // in that mode a failed sync may lose acknowledged records
+		r.errors = 0 // with durability=replicated, a failed sync may lose acknowledged records
 	}
 	return r
 }
@@ -48,7 +49,8 @@ func (g *generator) genDiskFaultIntervals() diskFaultIntervals {
 func (g *generator) genFlakyDiskIntervals(r *faultIntervals, disk *diskFaultIntervals) {
 	rnd := g.sequence(rng.StreamFlakyDisk)
 	*disk = diskFaultIntervals{}
-	if g.Value("durability") != "replicated" { // in that mode a failed sync may lose acknowledged records
+	// with durability=replicated, a failed sync may lose acknowledged records
+	if g.Value("durability") != "replicated" {
 		disk.errors = rnd.between(300*time.Millisecond, 4*time.Second)
 	}
 	if rnd.oneIn(2) {

@@ -8,11 +8,13 @@ import (
 	"barnabas/sim/plan"
 )
 
-// targetedFaultIntervals holds the mean interval of each fault that waits for a trigger.
+// targetedFaultIntervals holds the mean interval of each fault that is timed to a broker event,
+// such as a disk operation or the creation of a topic.
 type targetedFaultIntervals struct {
-	crashAtOperation      time.Duration // per broker
-	deposeLeader          time.Duration // multi-broker only
-	corruptLastCommit     time.Duration // D9, single broker only, and without other corruption
+	crashAtOperation time.Duration // per broker
+	deposeLeader     time.Duration // multi-broker only
+	// bit rot (D9) in a recent commit; single broker only, and without other corruption
+	corruptLastCommit     time.Duration
 	crashAfterCreateTopic time.Duration
 }
 

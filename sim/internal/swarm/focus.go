@@ -157,7 +157,8 @@ func (g *generator) focusFaults() {
 	g.sortAndNumberFaults()
 }
 
-// repeatFocusFault is repeatFault on the stream of the focus.
+// repeatFocusFault calls draw for a fault of the kind at random times until the end of the run. It
+// uses the random stream reserved for focus faults.
 func (g *generator) repeatFocusFault(interval time.Duration, kind plan.Kind, broker int32, draw func(rnd *sequence, f plan.Fault)) {
 	rnd := g.sequenceAt(rng.StreamFocusFaults, uint64(kind+1)<<48|uint64(broker)<<32)
 	for at := rnd.upTo(2 * interval); at < g.Virtual; at += time.Microsecond + rnd.upTo(2*interval) {

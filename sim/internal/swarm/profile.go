@@ -29,7 +29,7 @@ type Profile struct {
 	scenariosOnly         bool // a seed runs only scenarios
 }
 
-// Profiles returns all profiles.
+// Profiles returns all simulator profiles. A profile selects the workload and the faults of a run.
 func Profiles() []Profile {
 	return []Profile{
 		{Name: "swarm", Doc: "the seed chooses everything; one seed in ten has no faults"},

@@ -21,7 +21,8 @@ const (
 	loneUptime      = 4 * time.Second
 )
 
-// genLoneProducer turns some runs into such a run, replacing their producers and faults.
+// genLoneProducer turns some runs into lone-producer runs (see above), replacing their producers
+// and faults.
 func (g *generator) genLoneProducer(noFaults bool) {
 	rnd := g.sequence(rng.StreamLoneProducer)
 	var dataBrokers []int32

@@ -29,7 +29,7 @@ func intConfig(r *scenario.Run, configName string) int {
 	return n
 }
 
-// durationConfig is intConfig for a config in milliseconds.
+// durationConfig returns a config in milliseconds that the scenario's setup has set, as a duration.
 func durationConfig(r *scenario.Run, configName string) time.Duration {
 	return time.Duration(intConfig(r, configName)) * time.Millisecond
 }

@@ -24,7 +24,7 @@ type rawConn struct {
 	correlation int32
 	changed     *task.Signal
 	frames      []receivedFrame
-	unread      []*env.Frame // see isPaused
+	unread      []*env.Frame // frames held back while isPaused is set
 	isPaused    bool         // frames are not released, so the network delivers no more
 	closedAt    task.Instant // 0 while the connection is open
 }
@@ -138,7 +138,8 @@ func (l *rawConn) receive(c *call) protocol.Message {
 	return response
 }
 
-// mustReceive is like receive, but reports a violation if the connection has closed.
+// mustReceive returns the next response, which must belong to c. It reports a violation if the
+// connection has closed.
 func (l *rawConn) mustReceive(c *call) protocol.Message {
 	response := l.receive(c)
 	if response == nil {

@@ -59,8 +59,10 @@ type userSession struct {
 	*saslClient
 	credential *credential
 	broker     int32
-	isRevoked  bool // its credential was deleted
-	mayClose   bool // its credential changed while its broker was isolated, so the name may belong to a new user
+	isRevoked  bool // the user's credential was deleted
+	// the credential changed while the session's broker was isolated, so the name may belong to a
+	// new user
+	mayClose bool
 }
 
 func playUsers(r *scenario.Run) {

@@ -95,7 +95,7 @@ func (w *configsWalk) probeTopic(topic string) {
 	r, leader := w.r, w.r.Leader(topic, 0)
 	specs := w.view(resource{resourceTopic, topic}, brokerName(leader)).batchRules()
 	if specs.Level > fastLevelMax {
-		return // creating such an encoder exceeds the time budget of a run
+		return // creating an encoder of a higher level exceeds the time budget of a run
 	}
 	w.probes++
 	ahead := scenario.Pick[int64](r, -tenMinutes, tenMinutes)
@@ -160,7 +160,8 @@ func joinConsumerGroup(r *scenario.Run, group string) (protocol.Error, int32) {
 	return response.ErrorCode, response.HeartbeatIntervalMs
 }
 
-// joinShareGroup is joinConsumerGroup for a share group.
+// joinShareGroup sends a share group member's first heartbeat, and returns the response's error
+// code and heartbeat interval.
 func joinShareGroup(r *scenario.Run, group string) (protocol.Error, int32) {
 	request := protocol.NewShareGroupHeartbeatRequest()
 	request.GroupId, request.MemberId, request.SubscribedTopicNames = group, "member", []string{"unknown"}

@@ -138,7 +138,7 @@ func (w *featuresWalk) randomUpdate(version int16, errs *expectedErrors) protoco
 }
 
 // checkLevels compares the features in ApiVersions with the model. If allKnow is set, every broker
-// has reached the epoch that this one reports.
+// has reached the features epoch that this one reports.
 func (w *featuresWalk) checkLevels(to *scenario.Conn, allKnow bool) {
 	r, request := w.r, &protocol.ApiVersionsRequest{ClientSoftwareName: "scenario", ClientSoftwareVersion: "1"}
 	version := r.Version(request, 3, scenario.Latest)

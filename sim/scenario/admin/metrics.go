@@ -25,7 +25,7 @@ type topicPartition struct {
 // logOffsets holds the offsets of a partition. Consumers see the records below visible.
 type logOffsets struct {
 	start, highWatermark, end int64
-	sequence                  int32 // of the idempotent producer's next record
+	sequence                  int32 // sequence number of the idempotent producer's next record
 }
 
 // counters holds the counters of one process.

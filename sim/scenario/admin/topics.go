@@ -60,7 +60,7 @@ type topicsWalk struct {
 	outage
 	names     []string // the valid topic names that this run uses
 	topics    map[string]*topic
-	ids       []protocol.UUID // of all topics ever created
+	ids       []protocol.UUID // IDs of all topics ever created
 	racks     map[int32]string
 	clusterID string
 }

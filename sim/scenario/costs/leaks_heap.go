@@ -63,7 +63,7 @@ func (c *heapCounter) walkFields(v reflect.Value, field string) {
 	if name == "storage.ageEntry" || field == "storage.checkpointerState.buffer" {
 		return // these retain deleted logs until the journal advances
 	}
-	if name == "ordered.Queue" { // its slice still has the slots of removed elements
+	if name == "ordered.Queue" { // a queue's slice still has the slots of removed elements
 		c.walk(v.FieldByName("items").Slice(int(v.FieldByName("head").Int()), v.FieldByName("items").Len()), field)
 		return
 	}

@@ -7,8 +7,8 @@ import "time"
 // tracks each member's notification time and heartbeat interval.
 
 type heartbeatTracker struct {
-	last       timeRange // its latest heartbeat, or the start of its generation
-	isFirst    bool      // it has sent no heartbeat in this generation
+	last       timeRange // the member's latest heartbeat, or the start of its generation
+	isFirst    bool      // the member has sent no heartbeat in this generation
 	interval   timeRange // between its last two heartbeats
 	isNotified bool
 	notifiedAt timeRange

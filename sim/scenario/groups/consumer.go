@@ -56,8 +56,8 @@ func (g *group) updateGroupEpoch(changed bool) {
 	}
 }
 
-// discoverTarget reads the epoch and the target assignment from the description after an epoch
-// bump.
+// discoverTarget reads the group epoch and the target assignment from the description after an
+// epoch bump.
 func (g *group) discoverTarget() {
 	c := g.consumer
 	if c.unobservedEpochs == 0 {

@@ -17,7 +17,7 @@ func (s *harness) expiryInterval() time.Duration {
 // retentionStart returns when an offset's retention period starts, or false if it must not expire.
 func (g *group) retentionStart(topic string, c committedOffset) (timeRange, bool) {
 	switch {
-	case g.consumer == nil && g.protocolType == "": // it never had members
+	case g.consumer == nil && g.protocolType == "": // the group never had members
 		return c.committedAt, true
 	case g.consumer == nil && g.state == empty:
 		return g.emptiedAt, true

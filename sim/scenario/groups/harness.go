@@ -163,7 +163,7 @@ func ifVersion[T any](version, first int16, value T) (sent T) {
 	return sent
 }
 
-// expectSameSet is like scenario.Same, but ignores order.
+// expectSameSet reports a violation unless got and want have the same elements, in any order.
 func (s *harness) expectSameSet(what string, got, want []string) {
 	scenario.Same(s.Run, what, slices.Sorted(slices.Values(got)), slices.Sorted(slices.Values(want)))
 }

@@ -158,8 +158,8 @@ func (g *group) syncConsumer(m *member, c *call, r *protocol.SyncGroupRequest) {
 		protocol.SyncGroupResponse{ProtocolType: r.ProtocolType, ProtocolName: r.ProtocolName, Assignment: g.classicAssignment(m, m.assigned)})
 }
 
-// mustRejoin reports whether a classic member must rejoin: for a new epoch, to revoke partitions,
-// or to receive the rest of its target.
+// mustRejoin reports whether a classic member must rejoin: for a new group epoch, to revoke
+// partitions, or to receive the rest of its target.
 func (g *group) mustRejoin(m *member) bool {
 	return m.epoch < g.consumer.assignmentEpoch || len(m.revoking) > 0 || m.hasUnreleased && len(g.unownedPartitions(m)) == len(m.target.difference(m.assigned))
 }

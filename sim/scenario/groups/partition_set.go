@@ -31,7 +31,7 @@ func (a partitionSet) add(topic protocol.UUID, partitions []int32, epoch int32) 
 	}
 }
 
-// addNamed is like add, for a topic that may have been deleted.
+// addNamed adds a topic's partitions to the set, unless the topic has been deleted.
 func (a partitionSet) addNamed(t *topic, partitions []int32, epoch int32) {
 	if t.exists() {
 		a.add(t.id, partitions, epoch)

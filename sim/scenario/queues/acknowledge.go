@@ -94,7 +94,8 @@ func (w *harness) randomInvalidAcks(q *sharePartition, held []int64) partitionAc
 		return a
 	}
 	other := others[w.Below(min(len(others), 8))]
-	if len(held) == 0 || other > held[len(held)-1] { // it may be beyond every offset that this leader has delivered
+	// the offset may be beyond every offset that this leader has delivered
+	if len(held) == 0 || other > held[len(held)-1] {
 		a.wantErrors = append(a.wantErrors, protocol.ErrInvalidRequest)
 	}
 	for _, offset := range slices.Sorted(slices.Values(append(held, other))) {
@@ -116,7 +117,8 @@ func (w *harness) randomMalformedAcks(q *sharePartition, offset int64) partition
 	case 3:
 		b.AcknowledgeTypes = []int8{scenario.Pick(w, gap-1, renew+1)}
 	case 4:
-		if b.LastOffset = q.end(); offset < q.start { // its records were deleted, so none may be in flight
+		// the records at the offset were deleted, so none may be in flight
+		if b.LastOffset = q.end(); offset < q.start {
 			a.wantErrors = append(a.wantErrors, protocol.ErrInvalidRecordState)
 		}
 	}

@@ -73,14 +73,14 @@ func (l *fixture) acknowledgeRange(s *session, first, last int64, kind int8) win
 // maxWakeDelay is how long a waiting fetch may take to complete after its event.
 const maxWakeDelay = 300 * time.Millisecond
 
-// expectWithin requires that a response arrived within a window, or shortly after.
+// expectWithin requires that a response arrived within the time range due, or shortly after.
 func (l *fixture) expectWithin(what string, at task.Instant, due window) {
 	if at < due.from || at > due.to.Add(maxWakeDelay) {
 		l.Wrong("%s: arrived %v after the earliest possible time, want at most %v", what, at.Sub(due.from), due.to.Sub(due.from)+maxWakeDelay)
 	}
 }
 
-// timed runs do and returns its time window.
+// timed runs do and returns the time range in which it ran.
 func (l *fixture) timed(do func()) window {
 	start := l.Now()
 	do()

@@ -93,7 +93,7 @@ func (p *partition) write(r *scenario.Run, count int, age time.Duration) {
 	scenario.Same(r, "base offset of a batch", r.Write(p.topic, p.index, p.newBatch(r, count, age, dataEntry)), first)
 }
 
-// The last versions in which a producer adds partitions explicitly and keeps its epoch.
+// The last versions in which a producer adds partitions explicitly and keeps its producer epoch.
 const (
 	addVersion     = 3
 	endVersion     = 3

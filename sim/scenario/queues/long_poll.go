@@ -174,7 +174,7 @@ func sessionLimit(l *fixture) {
 	}
 	l.Expect(scenario.Answer[*protocol.ShareFetchResponse](l.poll(l.newSession("more"), 1, 0)), protocol.ErrShareSessionLimitReached)
 	l.deliveries(l.poll(l.newSession("one0"), 1, 0))
-	l.sessions[0].conn.Close() // its session was replaced by one on another connection
+	l.sessions[0].conn.Close() // this connection's session was replaced by one on another connection
 	l.sessions[1].conn.Close()
 	l.Sleep(responseTime)
 	l.deliveries(l.poll(l.sessions[maxSessions+1], 1, 0))

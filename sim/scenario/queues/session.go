@@ -13,12 +13,12 @@ type session struct {
 	group     *group
 	member    string
 	conn      *scenario.Conn // the connection that opened it
-	epoch     int32          // of its next request
+	epoch     int32          // share session epoch of the next request
 	fetched   []*sharePartition
 	forgotten []*sharePartition // no longer fetched, but the member keeps its locks in them
 }
 
-// The acknowledgement types, and the epoch that closes a session.
+// The acknowledgement types, and the share session epoch that closes a session.
 const (
 	gap int8 = iota
 	accept
@@ -71,7 +71,7 @@ func (s *session) String() string {
 // sharePartitions returns the share partitions in which the member may hold locks.
 func (s *session) sharePartitions() []*sharePartition { return slices.Concat(s.fetched, s.forgotten) }
 
-// nextEpoch returns the epoch of the next request, and increments it.
+// nextEpoch returns the share session epoch of the next request, and increments it.
 func (s *session) nextEpoch() int32 {
 	s.epoch++
 	return s.epoch - 1

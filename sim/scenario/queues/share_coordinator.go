@@ -80,7 +80,7 @@ func (k *coordinatorModel) randomEpochNear(epoch int32) int32 {
 	return epoch + scenario.Pick[int32](k, 0, 0, 0, 0, 0, 1, 2, -1)
 }
 
-// leaderError returns the expected error for a leader with this epoch.
+// leaderError returns the expected error for a leader with this leader epoch.
 func (s *shareState) leaderError(leaderEpoch int32) protocol.Error {
 	switch {
 	case !s.exists:

@@ -89,7 +89,7 @@ func (w *harness) handOver() {
 func (w *harness) checkProducers(l partitionSnapshot, crashed bool) {
 	if crashed && (l.start > 0 || l.compacted) {
 		// A producer with only a marker left in the log has lost its sequence number and needs a
-		// new epoch.
+		// new producer epoch.
 		for i := range l.producerSlots {
 			if x := &l.producerSlots[i]; x.transactionalID != "" && x.openTxn == nil {
 				x.next = nil

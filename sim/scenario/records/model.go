@@ -60,7 +60,7 @@ type partition struct {
 	*topic
 	index         int32
 	start, end    int64
-	batches       []scenario.Batch // those that end at or after start; a Size of 0 means unknown
+	batches       []scenario.Batch // the batches that end at or after start; a Size of 0 means unknown
 	segments      []segment
 	epochs        []epochStart // only epochs that have batches
 	transactions  []*transaction

@@ -36,7 +36,7 @@ func (m *controllerModel) compare() {
 		m.r.Wrong("%s", why)
 	}
 	for _, p := range m.partitions {
-		p.version = m.r.Partition(p.topic, p.index).PartitionEpoch // it may increase by more than one
+		p.version = m.r.Partition(p.topic, p.index).PartitionEpoch // the partition epoch may increase by more than one
 	}
 	switch m.r.Below(6) {
 	case 0:

@@ -153,8 +153,8 @@ func (l *leaderModel) sendInvalidFetch() {
 	l.r.Expect(l.sendFetch(request), code)
 }
 
-// fetchDiverged fetches with more records in an epoch than the leader has. The response must give
-// that epoch's end offset on the leader.
+// fetchDiverged fetches with more records in a leader epoch than the leader has. The response must
+// give that epoch's end offset on the leader.
 func (l *leaderModel) fetchDiverged(request *protocol.FetchRequest) {
 	row := &request.Topics[0].Partitions[0]
 	row.LastFetchedEpoch = int32(l.r.Below(int(l.epoch) + 1))
@@ -253,14 +253,14 @@ func (l *leaderModel) joinWhilePartitioned() {
 	l.updateISR(f)
 }
 
-// epochEnd returns the end offset of an epoch.
+// epochEnd returns the end offset of a leader epoch.
 func (l *leaderModel) epochEnd(epoch int32) int64 {
 	end, _ := slices.BinarySearchFunc(l.epochs, epoch+1, cmp.Compare)
 	return max(int64(end), l.logStart)
 }
 
-// compareEpochEnd checks the leader's result for an epoch. The leader may return any epoch between
-// the last one that has records and the requested one.
+// compareEpochEnd checks the leader's result for a leader epoch. The leader may return any epoch
+// between the last one that has records and the requested one.
 func (l *leaderModel) compareEpochEnd(requested, epoch int32, end int64) {
 	if end != l.epochEnd(requested) || epoch > requested || epoch < 0 || end > l.logStart && epoch < l.epochs[end-1] {
 		l.r.Wrong("requested epoch %d: got epoch %d with end offset %d; the log starts at %d and has epochs %d",

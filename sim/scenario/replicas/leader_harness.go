@@ -37,7 +37,7 @@ type follower struct {
 	*fakeBroker
 	start, end int64
 	fenced     bool
-	isNew      bool // its current incarnation has not fetched yet
+	isNew      bool // the follower's current incarnation has not fetched yet
 }
 
 func newLeaderHarness(r *scenario.Run) *leaderHarness {

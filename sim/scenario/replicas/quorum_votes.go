@@ -27,7 +27,7 @@ type voterModel struct {
 	conn         *scenario.Conn
 
 	ledEpoch   int32   // the epoch in which the voter led, and thus that of its last record
-	logEnds    []int64 // its log end offset at the start and after each change
+	logEnds    []int64 // the voter's log end offset at the start and after each change
 	changes    []*scenario.Sent
 	replicated map[int32]int // number of changes that each other voter has
 

@@ -22,7 +22,7 @@ type group struct {
 	standbyReplicas        int
 	initialDelay           time.Duration // streams.initial.rebalance.delay.ms
 	epoch, assignmentEpoch int32
-	inputsSignature        string // the topics and the number of standbys at that epoch
+	inputsSignature        string // the topics and the number of standbys at that group epoch
 	isDelayed              bool
 	isReady                bool // the topics were valid at the last heartbeat
 	isShuttingDown         bool // a member has requested an application shutdown
@@ -31,13 +31,13 @@ type group struct {
 
 type member struct {
 	id, process, rack, tag string
-	port                   uint16 // of its endpoint; 0 if it has none
+	port                   uint16 // port of the member's endpoint; 0 if it has none
 	topologyEpoch          int32
 	rebalanceTimeout       time.Duration
 
 	epoch, previousEpoch       int32
 	assigned, revoking, target taskSet
-	assignmentEpochs           map[assignedTask]int32 // the epoch in which each task was assigned
+	assignmentEpochs           map[assignedTask]int32 // the member epoch in which each task was assigned
 	// when its session was last renewed, and when it was told to revoke tasks
 	lastHeartbeat, revokedAt window
 
@@ -68,7 +68,7 @@ func (g *group) send(m *member, request *protocol.StreamsGroupHeartbeatRequest, 
 	g.reconcile(m, request.ActiveTasks != nil, has)
 	if isRetry := request.MemberEpoch > 0 && request.MemberEpoch != epoch; !isRetry &&
 		(!slices.Equal(had, m.assigned) || !slices.Equal(revoking, m.revoking)) {
-		m.previousEpoch = epoch // the member has confirmed this epoch
+		m.previousEpoch = epoch // the member has confirmed this member epoch
 	}
 	scenario.Same(g.Run, "member ID and epoch", []any{response.MemberId, response.MemberEpoch}, []any{m.id, m.epoch})
 	if response.ActiveTasks != nil || request.MemberEpoch != m.epoch || !slices.Equal(had, m.assigned) {

@@ -43,7 +43,7 @@ func (g *group) randomSourceTopology(epoch int32) *topology {
 	for _, id := range scenario.Some(g, []string{"0", "1"}) {
 		n := min(len(names), scenario.Pick(g, 1, 1, 2))
 		s := subtopology{SubtopologyId: id, SourceTopics: names[:n]}
-		if n == 1 { // it is stateful, and its source topic is its changelog, so that the two grow together
+		if n == 1 { // the subtopology is stateful, and its source topic is its changelog, so that the two grow together
 			s.StateChangelogTopics = []topicInfo{{Name: names[0]}}
 		}
 		t.Subtopologies, names = append(t.Subtopologies, s), names[n:]

@@ -135,7 +135,7 @@ func (w *harness) commitOffset(g *group) {
 // deleteOffset deletes the offset of a random partition, including those in open transactions.
 func (w *harness) deleteOffset(g *group) {
 	if g.groupType == classic || g.groupType == memberless && len(g.committed) == 0 {
-		return // the request fails as a whole for such a group
+		return // for these groups the request fails as a whole
 	}
 	p := scenario.Pick(w, w.partitions...).topicPartition
 	w.Step("delete the offset of %s for %v", g.name, p)

@@ -66,7 +66,7 @@ func (w *harness) writeUncoordinated(p *partition, producer identity) {
 // marker is one marker in a WriteTxnMarkers.
 type marker struct {
 	txnOutcome
-	bumped     bool // under transaction.version 2, where every marker has a new epoch
+	bumped     bool // under transaction.version 2, where every marker has a new producer epoch
 	partitions []*partition
 }
 

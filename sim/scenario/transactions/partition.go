@@ -60,7 +60,7 @@ type abortedTxn struct{ producer, first, marker int64 }
 // producerState is a partition's state for one producer.
 type producerState struct {
 	epoch            int16
-	window           []*scenario.Batch // of this epoch, oldest first
+	window           []*scenario.Batch // the deduplication window: recent batches of this producer epoch, oldest first
 	markerTimestamp  int64             // the time of its last marker, or -1
 	coordinatorEpoch int32             // the coordinator epoch in that marker, or -1
 	openTxnOffset    int64             // the first offset of its open transaction, or -1
@@ -94,7 +94,7 @@ func (p *partition) nextSequence(producer identity) int32 {
 	return sequenceAfter(last, 1)
 }
 
-// hasOpenTransaction reports whether a producer has an open transaction in its epoch.
+// hasOpenTransaction reports whether a producer has an open transaction in its producer epoch.
 func (p *partition) hasOpenTransaction(producer identity) bool {
 	k := p.producerStates[producer.id]
 	return k != nil && k.openTxnOffset >= 0 && k.epoch == producer.epoch

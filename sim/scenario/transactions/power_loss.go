@@ -21,7 +21,7 @@ type pipeline struct {
 }
 
 const (
-	pipelineName       = "pipeline" // of the topic, the group and the transactional ID
+	pipelineName       = "pipeline" // the name of the topic, the group and the transactional ID
 	pipelinePartitions = 2
 )
 

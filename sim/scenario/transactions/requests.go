@@ -48,8 +48,8 @@ func (w *harness) checkNewProducerID(producer identity) identity {
 	return producer
 }
 
-// checkNextIdentity checks the identity that follows the current one: the next epoch, or a new
-// producer ID if the epochs are exhausted.
+// checkNextIdentity checks the identity that follows the current one: the next producer epoch, or a
+// new producer ID if the epochs are exhausted.
 func (w *harness) checkNextIdentity(t *txnModel, got identity) identity {
 	if t.current == noProducer || t.current.epoch >= maxProducerEpoch {
 		return w.checkNewProducerID(got)
@@ -214,7 +214,7 @@ func (w *harness) checkEndResponse(t *txnModel, e endTxn, coordinator int32, res
 		w.Expect(response, protocol.ErrInvalidTxnState)
 	case code != protocol.ErrNone:
 		w.Expect(response, errorForVersion(code, e.version, producerFencedVersion))
-	case bumps && (t.state == ongoing || !e.commits): // an abort without a transaction also bumps the epoch
+	case bumps && (t.state == ongoing || !e.commits): // an abort without a transaction also bumps the producer epoch
 		w.Expect(response)
 		t.replace(w.checkNextIdentity(t, got), e.who)
 		t.prepare(txnOutcome{identity{e.who.id, e.who.epoch + 1}, e.commits, coordinator}, true, w.stepStart)

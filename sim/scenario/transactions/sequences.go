@@ -101,8 +101,8 @@ func (w *harness) resendWindow(p *partition, producer identity) {
 	}
 }
 
-// truncateBatches sends a leader batches that it truncates later, sometimes in a new epoch. They
-// must not evict other batches from the deduplication window.
+// truncateBatches sends a leader batches that it truncates later, sometimes in a new producer
+// epoch. They must not evict other batches from the deduplication window.
 func (w *harness) truncateBatches(p *partition, producer identity) {
 	producer.epoch += scenario.Pick[int16](w, 0, 0, 1)
 	var requests []protocol.Message

@@ -39,7 +39,7 @@ type txnModel struct {
 	hasProducer bool       // a producer has received the current identity
 	zombies     []identity // identities that producers received earlier
 	retrier     identity   // the previous identity, if its own request caused the bump; else noProducer
-	endBumped   bool       // the end of the last transaction bumped the epoch
+	endBumped   bool       // the end of the last transaction bumped the producer epoch
 	state       string
 	timeoutMs   int32
 	partitions  []topicPartition // sorted
@@ -132,7 +132,8 @@ func (t *txnModel) prepare(e txnOutcome, bumped bool, now int64) {
 	}
 }
 
-// fence aborts the open transaction in a new epoch. Its producer learns that epoch only by a retry.
+// fence aborts the open transaction in a new producer epoch. Its producer learns that epoch only by
+// a retry.
 func (t *txnModel) fence(coordinator int32) {
 	t.replace(identity{t.current.id, t.current.epoch + 1}, t.current)
 	t.hasProducer = false

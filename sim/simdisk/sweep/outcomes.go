@@ -42,7 +42,7 @@ func Failing(k simdisk.Kind) (all []Outcome) {
 func Crashing(k simdisk.Kind) (all []Outcome) {
 	for _, effect := range []simdisk.Effect{simdisk.CrashBefore, simdisk.CrashDuring, simdisk.CrashAfter} {
 		if effect != simdisk.CrashBefore && readOnlyKinds.Has(k) {
-			continue // it changes nothing, so the crash point makes no difference
+			continue // a read-only operation changes nothing, so the crash point makes no difference
 		}
 		for _, crash := range []simdisk.Crash{simdisk.ProcessDeath, simdisk.PowerLoss} {
 			all = append(all, Outcome{Effect: effect, Crash: crash})

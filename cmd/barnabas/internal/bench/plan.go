@@ -46,10 +46,10 @@ type Plan struct {
 
 // Result holds the measurements of a run.
 type Result struct {
-	Records    int64 // acknowledged or read within the window
+	Records    int64 // acknowledged or read within the measurement window
 	Bytes      int64 // value bytes of those records
 	Window     time.Duration
-	Errors     int64 // records due in the window that were not acknowledged, or not read
+	Errors     int64 // records due in the measurement window that were not acknowledged, or not read
 	FirstError error
 	Latency    *hdrhistogram.Histogram // in microseconds; nil in consume mode
 }
@@ -63,7 +63,7 @@ func observe(h *hdrhistogram.Histogram, d time.Duration, records int64) {
 	_ = h.RecordValues(min(max(d.Microseconds(), 1), h.HighestTrackableValue()), records) // clamped, so it cannot fail
 }
 
-// drainTimeout bounds the wait for outstanding records after the window.
+// drainTimeout bounds the wait for outstanding records after the measurement window.
 const drainTimeout = 30 * time.Second
 
 // Run executes the plan. It fails if a client cannot be created or ctx ends.

@@ -80,15 +80,15 @@ type produceRun struct {
 	window   window
 	payloads [][]byte
 	next     atomic.Int64 // next position in the schedule
-	due      atomic.Int64 // records sent that are due within the window
-	seen     atomic.Int64 // those of them that were acknowledged, or read in e2e mode
+	due      atomic.Int64 // records sent that are due within the measurement window
+	seen     atomic.Int64 // due records that were acknowledged, or read in e2e mode
 	done     atomic.Int64 // all acknowledged records
 
 	mu     sync.Mutex
 	result Result
 }
 
-// send produces records until the window ends.
+// send produces records until the measurement window ends.
 func (r *produceRun) send(ctx context.Context, c *kgo.Client) {
 	unacknowledged := make(chan struct{}, r.plan.Outstanding)
 	for {

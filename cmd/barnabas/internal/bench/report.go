@@ -57,7 +57,7 @@ type reportServer struct {
 	MaxRSS     int64   `json:"rss_max_bytes"`
 }
 
-// serverUsage is the broker's resource usage at the start and end of the window.
+// serverUsage is the broker's resource usage at the start and end of the measurement window.
 type serverUsage struct {
 	before, after ProcessUsage
 	known         bool

@@ -158,7 +158,8 @@ if [[ $zsh_eval_context[-1] == loadautofunc ]]; then _barnabas "$@"; else compde
 `
 }
 
-// zshCases is like bashCases, with a description for each candidate.
+// zshCases returns the arms of a zsh case statement on the command path, with a description for
+// each candidate.
 func zshCases(all []CompletionNode) string {
 	var b strings.Builder
 	for _, x := range all {

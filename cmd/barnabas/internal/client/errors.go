@@ -34,7 +34,8 @@ func BrokerError(err error, message string) error {
 	return fmt.Errorf("%s: %s", code.Name(), message)
 }
 
-// ResponseError is BrokerError for the error code and message fields of a response.
+// ResponseError formats the error code and message of a response as one line. It returns nil for
+// code 0.
 func ResponseError(code int16, message *string) error {
 	return BrokerError(kerr.ErrorForCode(code), StringOrEmpty(message))
 }

@@ -55,7 +55,7 @@ type groupView struct {
 	Lag         int64           `json:"lag"`
 	Partitions  []partitionView `json:"partitions"`
 
-	subscribes bool // its members subscribe to whole topics, or did
+	subscribes bool // the group's members subscribe to whole topics, or once did
 }
 
 // partitionView is a group's progress on one partition, and the member assigned to it.

@@ -33,7 +33,7 @@ func (all *connections) track(c net.Conn, state http.ConnState) {
 	case at >= 0:
 		all.open = slices.Delete(all.open, at, at+1)
 	case state != http.StateNew:
-		return // it was evicted
+		return // the connection was evicted
 	case len(all.open) >= maxConnections:
 		at = max(0, slices.IndexFunc(all.open, func(other connection) bool { return !other.isActive }))
 		evicted := all.open[at].Conn

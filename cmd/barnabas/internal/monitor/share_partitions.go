@@ -16,7 +16,7 @@ type SharePartition struct {
 	StartOffset        int64        `json:"start"`  // first record that is not yet acknowledged or archived
 	EndOffset          int64        `json:"end"`    // offset after the last delivered record
 	Open               int64        `json:"open"`   // unfinished records between the two
-	Acquired           int64        `json:"locked"` // those of them that members hold locks on
+	Acquired           int64        `json:"locked"` // open records that members hold locks on
 	DeliveryCountLimit int16        `json:"tries_max"`
 	Stuck              []StuckRange `json:"stuck,omitempty"`
 }

@@ -37,7 +37,8 @@ history is unreadable or malformed (the error names the line).
 `
 )
 
-// sampledWindows is how many windows of each partition --porcupine=some checks.
+// sampledWindows is how many windows (runs of consecutive batches) of each partition
+// --porcupine=some checks.
 const sampledWindows = 16
 
 // checkFlags are the flags of "barnabas check".
@@ -63,7 +64,7 @@ func prepareCheck(p *runner, flags *pflag.FlagSet) func() int {
 	}
 }
 
-// check checks the history at path and returns the exit code.
+// check checks the client history file at path and returns the exit code.
 func (p *runner) check(f checkFlags, path string) int {
 	h, err := p.readHistory(path)
 	if err != nil {
@@ -125,7 +126,8 @@ func decodeHistory(r io.Reader) (*linearizability.History, error) {
 	return linearizability.Read(text)
 }
 
-// checkHistory runs the offset-based checker, and Porcupine on all, some or none of the windows.
+// checkHistory runs the offset-based checker on a client history, and Porcupine on all, some or
+// none of its windows (runs of consecutive batches).
 func checkHistory(h *linearizability.History, porcupine string) (*linearizability.Report, error) {
 	switch porcupine {
 	case "none":

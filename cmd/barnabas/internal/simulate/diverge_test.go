@@ -57,7 +57,7 @@ func TestDiverge(t *testing.T) {
 func TestWhatDiverges(t *testing.T) {
 	for _, c := range []struct {
 		here, there uint64 // number of events in this process and in the child
-		digest      uint64 // of this process
+		digest      uint64 // the digest of this process
 		want        string
 	}{
 		{5, 5, 7, "seed 1: 5 identical events"},

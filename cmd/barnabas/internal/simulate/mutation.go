@@ -42,7 +42,7 @@ type mutationCampaign struct {
 	tablePath               string
 	testCheckers            bool     // test the weakened checkers and generators instead
 	invariants              []string // if not empty, ignore other invariants
-	explicitProfile         bool     // --profile overrides the mutants' own profiles
+	explicitProfile         bool     // --profile was given, and overrides the simulator profile that each mutant names
 }
 
 // optionsFor returns the simulator options for one seed with mutant e.

@@ -14,7 +14,7 @@ import (
 type weaknessResult struct {
 	weakness sim.Weakness
 	baseline []mutationTrial // trials with the weakness's canary mutant
-	weakened []mutationTrial // the same trials with the weakness, and twice as many seeds
+	weakened []mutationTrial // the baseline trials repeated with the weakness, and twice as many seeds
 	commit   string
 }
 

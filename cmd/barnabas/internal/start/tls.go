@@ -21,7 +21,8 @@ import (
 // clientFileName is the client properties file that --tls writes to the working directory.
 const clientFileName = "barnabas.client.properties"
 
-// clientFileHeader is the first line of that file. A file without it is never overwritten.
+// clientFileHeader is the first line of the generated client properties file. A file without it is
+// never overwritten.
 const clientFileHeader = "# Written by barnabas start --tls.\n"
 
 // defaultListenAddress is where --tls listens without --listen.

@@ -21,7 +21,7 @@ type Entry struct {
 // and start offset. An epoch in which nothing was written has an entry too (KAFKA-7415).
 type History struct {
 	entries []Entry
-	// before is the epoch of the record before the log start offset, plus one, or 0 if it is
+	// before is the leader epoch of the record before the log start offset, plus one, or 0 if it is
 	// unknown.
 	before record.LeaderEpoch
 }
@@ -38,14 +38,14 @@ func (e *History) Latest() record.LeaderEpoch {
 	return e.entries[len(e.entries)-1].Epoch
 }
 
-// Before returns the epoch of the record just before the log start offset, or -1.
+// Before returns the leader epoch of the record just before the log start offset, or -1.
 func (e *History) Before() record.LeaderEpoch { return e.before - 1 }
 
 // All returns the entries in ascending order. The caller must not modify the slice.
 func (e *History) All() []Entry { return e.entries }
 
-// Begin records that the epoch starts at the offset. It removes entries at or above the offset and
-// entries of later epochs, which belong to a divergent history.
+// Begin records that the leader epoch starts at the offset. It removes entries at or above the
+// offset and entries of later epochs, which belong to a divergent history.
 func (e *Cache) Begin(epoch record.LeaderEpoch, start record.Offset) {
 	for n := len(e.entries); n > 0; n-- {
 		last := e.entries[n-1]
@@ -60,15 +60,15 @@ func (e *Cache) Begin(epoch record.LeaderEpoch, start record.Offset) {
 	e.entries = append(e.entries, Entry{epoch, start})
 }
 
-// TruncateEnd removes the epochs that start at or after end.
+// TruncateEnd removes the leader epochs that start at or after end.
 func (e *Cache) TruncateEnd(end record.Offset) {
 	for n := len(e.entries); n > 0 && e.entries[n-1].Start >= end; n-- {
 		e.entries = e.entries[:n-1]
 	}
 }
 
-// TruncateStart removes the epochs that end at or before start, and moves the start offset of the
-// epoch that contains start up to it.
+// TruncateStart removes the leader epochs that end at or before start, and moves the start offset
+// of the epoch that contains start up to it.
 func (e *Cache) TruncateStart(start record.Offset) {
 	e.before = e.At(start-1) + 1
 	first := 0
@@ -126,7 +126,7 @@ func (e *History) EndForFollower(
 	return epoch, logStart - 1
 }
 
-// At returns the epoch that wrote the offset, or -1.
+// At returns the leader epoch that wrote the offset, or -1.
 func (e *History) At(offset record.Offset) record.LeaderEpoch {
 	for _, s := range slices.Backward(e.entries) {
 		if s.Start <= offset {
@@ -139,7 +139,7 @@ func (e *History) At(offset record.Offset) record.LeaderEpoch {
 // Restore appends an entry that was read from a checkpoint or from Kafka's leader-epoch-checkpoint.
 func (e *Cache) Restore(entry Entry) { e.entries = append(e.entries, entry) }
 
-// RestoreBefore sets the epoch of the record before the log start offset.
+// RestoreBefore sets the leader epoch of the record before the log start offset.
 func (e *Cache) RestoreBefore(epoch record.LeaderEpoch) { e.before = epoch + 1 }
 
 // Clone returns a copy that later changes do not affect.

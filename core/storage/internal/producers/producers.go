@@ -36,9 +36,9 @@ type RecentBatch struct {
 // Producer is the state of one producer ID.
 type Producer struct {
 	Epoch            int16
-	Window           []RecentBatch // oldest first; empty if only a marker is known in this epoch
-	CoordinatorEpoch int32         // of the marker that ended its last transaction, or -1
-	MarkerTimestamp  int64         // of that marker, or -1
+	Window           []RecentBatch // oldest first; empty if only a marker is known in this producer epoch
+	CoordinatorEpoch int32         // coordinator epoch of the marker that ended the last transaction, or -1
+	MarkerTimestamp  int64         // timestamp of the marker that ended the last transaction, or -1
 
 	firstSeen int64 // when Expire first saw the newest batch, if that has no timestamp
 	completed int   // transactions that have ended since this process has known the producer
@@ -170,7 +170,7 @@ func (p *State) Apply(b Batch) {
 		known.completed++
 		return
 	}
-	if b.Sequence < 0 { // see checkSequence
+	if b.Sequence < 0 { // the batch has no sequence number; see checkSequence
 		known.MarkerTimestamp = max(known.MarkerTimestamp, b.MaxTimestamp)
 		return
 	}

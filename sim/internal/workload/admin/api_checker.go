@@ -124,8 +124,8 @@ func (a *apiChecker) send(m protocol.Message, minVersion int16, check func(respo
 	return a.sendInRange(m, max(minVersion, api.Min), api.Max, check)
 }
 
-// sendInRange is like send but also has a maximum version, for requests whose shape changes in
-// later versions.
+// sendInRange sends m in a random version from minVersion to maxVersion and passes the response to
+// check. It is for requests whose shape changes in later versions.
 func (a *apiChecker) sendInRange(m protocol.Message, minVersion, maxVersion int16, check func(response protocol.Message, version int16)) (responded bool) {
 	version := minVersion + int16(a.random(uint64(maxVersion-minVersion+1), 2))
 	a.sentAt = a.client.Now()

@@ -120,14 +120,14 @@ func (r *racingAdmin) send(what linearizability.TopicDeed, m protocol.Message, v
 	case request.Outcome != linearizability.Unknown:
 		request.Return = int64(r.client.Now())
 	case isRead:
-		return // a failed read adds nothing to the history
+		return // a failed read adds nothing to the client history
 	default:
 		r.indeterminate++
 	}
 	r.plan.Record(request)
 }
 
-// outcome maps an error code to an outcome in the history.
+// outcome maps an error code to an outcome in the client history.
 func (r *racingAdmin) outcome(request *linearizability.TopicRequest, code protocol.Error, conflicts []protocol.Error) linearizability.Outcome {
 	switch code {
 	case protocol.ErrNone:

@@ -24,7 +24,7 @@ const missingTopic = listedPrefix + "never"
 // listedTopic is the model of one extra topic.
 type listedTopic struct {
 	name        string
-	deleteDelay string // its file.delete.delay.ms
+	deleteDelay string // the topic's file.delete.delay.ms
 	partitions  []offsetRange
 }
 
