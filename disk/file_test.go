@@ -30,7 +30,7 @@ func TestAFileTellsWhenItWasWritten(t *testing.T) {
 		}
 		defer file.Close()
 		if got, err := file.Modified().Wait(s); err != nil || int64(got) != want.UnixMilli() {
-			t.Errorf("it is of %d, %v, want %d", got, err, want.UnixMilli())
+			t.Errorf("modification time: got %d, %v, want %d", got, err, want.UnixMilli())
 		}
 	})
 }

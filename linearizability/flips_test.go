@@ -277,7 +277,7 @@ var (
 func flip(n int, is, other bool) bool {
 	if flipped >= 0 {
 		if flipCalls++; flipCalls > 3e8 {
-			panic("it does not end")
+			panic("the mutated checker does not terminate")
 		}
 	}
 	switch flipped {
@@ -293,7 +293,7 @@ func flip(n int, is, other bool) bool {
 func flipBool(n int, is bool) bool {
 	if flipped >= 0 {
 		if flipCalls++; flipCalls > 3e8 {
-			panic("it does not end")
+			panic("the mutated checker does not terminate")
 		}
 	}
 	return is != (flipped == n)

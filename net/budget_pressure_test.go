@@ -106,7 +106,7 @@ func TestWhoWasGivenUpHidesNobody(t *testing.T) {
 	last, begun := connect(t, address), time.Now()
 	send(last, 600<<10, 0) // needs the memory of both
 	if err := awaitResponse(last); err != nil || time.Since(begun) > 2*time.Second {
-		t.Errorf("it took %v: %v", time.Since(begun), err)
+		t.Errorf("response: got one after %v with error %v, want one within 2s without error", time.Since(begun), err)
 	}
 }
 

@@ -42,7 +42,7 @@ func TestReserve(t *testing.T) {
 	var taken int
 	l := w.listen(t, all[1].Address(), func(c env.Conn) env.ConnHandler { taken++; return &handler{conn: c} })
 	if l.Address() != all[1].Address() {
-		t.Errorf("it listens at %s", l.Address())
+		t.Errorf("listener address: got %s, want %s", l.Address(), all[1].Address())
 	}
 	w.until(t, "the early connection", func() bool { return taken == 1 })
 }

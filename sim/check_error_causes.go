@@ -117,9 +117,10 @@ func (s *simulation) unjustifiedCoordinatorError(kind int8, key, address string,
 		if now.Sub(since) < coordinatorLoadTimeout || s.mayBeDelayedAt(address, coordinatorLoadTimeout) {
 			return ""
 		}
-		return fmt.Sprintf("it has been the coordinator for %v, with no fault in effect", now.Sub(since))
+		return fmt.Sprintf("the broker became the coordinator %v ago and no fault is in effect; loading must finish within %v",
+			now.Sub(since), coordinatorLoadTimeout)
 	case protocol.ErrNotCoordinator:
-		return "it was the coordinator throughout"
+		return "the broker was the coordinator throughout the request, so it must not return this error"
 	}
 	if now.Sub(sentAt) >= b.config.Duration("offsets.commit.timeout.ms") || s.wasUnderMinISR(shard, current) {
 		return ""

@@ -119,7 +119,8 @@ func checkImage(t *rapid.T, r *harness) {
 				case p.LeaderEpoch > p.PartitionEpoch:
 					return fmt.Errorf("leader epoch %d, partition epoch %d", p.LeaderEpoch, p.PartitionEpoch)
 				case id != p.ID || p.Topic != name || p.TopicID != topic.ID:
-					return fmt.Errorf("it identifies itself as partition %d of %s", p.ID, p.Topic)
+					return fmt.Errorf("partition identity: got %s-%d (topic ID %v), want %s-%d (topic ID %v)",
+						p.Topic, p.ID, p.TopicID, name, id, topic.ID)
 				}
 				return nil
 			}(); err != nil {

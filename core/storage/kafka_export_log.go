@@ -128,7 +128,8 @@ func (l *Log) exportLogFile(t *task.Task, s *logSegment, cut bool) error {
 		return nil
 	}
 	if !cut {
-		return fmt.Errorf("%w: %s has %d bytes beyond its end", errNotExportable, l.path(s), size-int64(s.size))
+		return fmt.Errorf("%w: segment file %s has %d extra bytes after its last batch",
+			errNotExportable, l.path(s), size-int64(s.size))
 	}
 	if err := l.repairTornBlock(t); err != nil {
 		return err

@@ -251,7 +251,7 @@ func TestAFollowerThatWasCutToItsStartTakesABatchAroundIt(t *testing.T) {
 	l = r.mustOpen().Find(topic, 0)
 	r.checkpoint()
 	if got := readLogBytes(r, l); l.Start() != 4 || !bytes.Equal(got, want) {
-		t.Errorf("it starts at %d, and holds\n%x\nwant\n%x", l.Start(), got, want)
+		t.Errorf("log start offset: got %d, want 4; log contents: got\n%x\nwant\n%x", l.Start(), got, want)
 	}
 }
 
@@ -277,7 +277,7 @@ func TestAFollowerBridgesGaps(t *testing.T) {
 	l = r.mustOpen().Find(topic, 0)
 	want := slices.Concat(newBatch(0, 2, 1, "a"), record.Empty(2, 3, 1), newBatch(3, 2, 1, "b"))
 	if got := readLogBytes(r, l); !bytes.Equal(got, want) {
-		t.Errorf("it holds\n%x\nwant\n%x", got, want)
+		t.Errorf("log contents: got\n%x\nwant\n%x", got, want)
 	}
 }
 
@@ -294,7 +294,7 @@ func TestAFollowerEndsWithinAnEmptyBatch(t *testing.T) {
 	})
 	want := slices.Concat(newBatch(0, 2, 1, "a"), record.Empty(2, 5, 1), newBatch(5, 2, 1, "b"))
 	if got := readLogBytes(r, l); !bytes.Equal(got, want) {
-		t.Errorf("it holds\n%x\nwant\n%x", got, want)
+		t.Errorf("log contents: got\n%x\nwant\n%x", got, want)
 	}
 }
 

@@ -39,7 +39,7 @@ func TestACutAtAStartInsideABatchEmptiesTheLog(t *testing.T) {
 	}
 	r.runTask(func(s *task.Task) {
 		if p := readAllBatches(s, d.Find(topic, 0)); mustParseHeader(p).BaseOffset != 5 {
-			t.Errorf("it begins with offset %d", mustParseHeader(p).BaseOffset)
+			t.Errorf("base offset of the first batch: got %d, want 5", mustParseHeader(p).BaseOffset)
 		}
 	})
 }

@@ -99,7 +99,7 @@ func TestAContinuationNeverRunsInsideACompletion(t *testing.T) {
 	}), nil)
 	n.want(t, "completed", "then", "also then", "then, when it was there", "waiter")
 	if !p.IsDone() {
-		t.Error("it is not done")
+		t.Error("IsDone after completion: got false, want true")
 	}
 }
 

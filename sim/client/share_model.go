@@ -156,9 +156,9 @@ func (q *ShareGroupModel) uncommittedReason(value []byte) string {
 	}
 	switch written := &q.writes.History.Transactions[v.Transaction]; {
 	case written.Ends == linearizability.Never:
-		return "its transaction is open"
+		return "the record's transaction is open, but the group is read_committed"
 	case !written.Commits:
-		return "its transaction was aborted"
+		return "the record's transaction was aborted, but the group is read_committed"
 	}
 	return ""
 }
@@ -199,7 +199,7 @@ func (q *ShareGroupModel) reset() {
 func (l *sharePartition) describeRecord(offset int64) string {
 	j := l.records[offset]
 	if j == nil {
-		return "it was never delivered"
+		return "the record was never delivered"
 	}
 	text := ""
 	for _, g := range j.deliveries {

@@ -49,9 +49,9 @@ func (b *Broker) Restart() {
 		case b.ready || b.partitioned || !c.hasMajority():
 			return ""
 		case b.process == nil:
-			return "it exited after a fatal error"
+			return "the process exited after a fatal error"
 		}
-		return "it is not ready"
+		return "the process is running but not ready"
 	})
 }
 

@@ -236,7 +236,7 @@ func TestAnOlderCopyOfTheNewestSegmentIsRefused(t *testing.T) {
 	r.machine.Rewrite(firstSegment, func([]byte) []byte { return older })
 	err := r.open()
 	if err == nil {
-		t.Fatalf("it opened, with %d of %d entries", len(r.replayed.items), len(s.items))
+		t.Fatalf("the journal opened with %d of %d entries, want an error", len(r.replayed.items), len(s.items))
 	}
 	for _, want := range []string{firstSegment[5:], "position", "older copy", "Nothing was changed"} {
 		if !strings.Contains(err.Error(), want) {

@@ -27,7 +27,8 @@ func (g *group) commit(m *member) {
 	if slices.Contains(want, protocol.ErrStaleMemberEpoch) { // one stale partition fails the request
 		want = slices.Repeat([]protocol.Error{protocol.ErrStaleMemberEpoch}, len(want))
 	}
-	g.Step("%s in epoch %d commits with epoch %d; assignment epochs %v", m.id, m.epoch, epoch, m.assignmentEpochs)
+	g.Step("%s (member epoch %d) commits offsets with member epoch %d; its tasks were assigned in epochs %v",
+		m.id, m.epoch, epoch, m.assignmentEpochs)
 	for _, t := range sendToCoordinator[*protocol.OffsetCommitResponse](g.Run, applicationID, request).Topics {
 		for _, row := range t.Partitions {
 			got = append(got, row.ErrorCode)

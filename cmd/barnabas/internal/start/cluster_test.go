@@ -96,7 +96,7 @@ func TestStartClusterGoesOnWithoutOne(t *testing.T) {
 			output := p.Err.String()
 			for _, want := range c.want {
 				if !strings.Contains(output, want) {
-					t.Errorf("it does not say %q", want)
+					t.Errorf("stderr does not contain %q", want)
 				}
 			}
 			if text, _ := os.ReadFile(ready); code != cli.ExitFailure || strings.Count(string(text), "\n") != c.ready {

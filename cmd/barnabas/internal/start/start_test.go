@@ -38,7 +38,7 @@ func TestStartSaysWhatRuns(t *testing.T) {
 	serve := fakeServe(&s, true, nil)
 	p.Serve = func(s BrokerSpec, stop <-chan struct{}) error {
 		if _, err := os.Stat(ready); err == nil {
-			t.Error("the ready file of an earlier start stands while the broker is not ready")
+			t.Error("the ready file of an earlier start must be removed while the broker is not ready")
 		}
 		return serve(s, stop)
 	}

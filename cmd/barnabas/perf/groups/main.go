@@ -32,7 +32,7 @@ var measurements = []struct {
 
 func main() {
 	if len(os.Args) < 3 {
-		fmt.Fprintln(os.Stderr, "usage: groups BARNABAS FOLDER [FIGURE...]")
+		fmt.Fprintln(os.Stderr, "usage: groups BARNABAS DIR [MEASUREMENT...]")
 		os.Exit(2)
 	}
 	if os.Args[1] == "member" {
