@@ -133,6 +133,7 @@ func TestRealConsumeShared(t *testing.T) {
 	if err = errors.Join(err, killed.Start()); err != nil {
 		t.Fatal(err)
 	}
+	t.Cleanup(func() { _ = killed.Process.Kill() })
 	if _, err := pipe.Read(make([]byte, 1)); err != nil {
 		t.Fatal(err)
 	}
@@ -140,6 +141,18 @@ func TestRealConsumeShared(t *testing.T) {
 	for range 9 {
 		others = append(others, startCLI(t, args...))
 	}
+	// A process that has not joined yet may not handle SIGINT, which is sent below.
+	admin, err := kgo.NewClient(kgo.SeedBrokers(b.Address()))
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer admin.Close()
+	describe := kmsg.NewPtrShareGroupDescribeRequest()
+	describe.GroupIDs = []string{"workers"}
+	waitFor(t, others[0], "all members", func() bool {
+		response, err := describe.RequestWith(testContext(t), admin)
+		return err == nil && len(response.Groups) == 1 && len(response.Groups[0].Members) == len(others)+1
+	})
 	_ = killed.Process.Kill()
 	_ = killed.Wait()
 	done := func() (all []string) {
