@@ -8,6 +8,7 @@ import (
 	"path/filepath"
 	"runtime"
 	"strings"
+	"sync"
 	"testing"
 
 	"barnabas/cmd/barnabas/internal/cli"
@@ -181,6 +182,9 @@ func TestUnwritableOutputIsExitOne(t *testing.T) {
 // TestStrangers points commands at a listener that accepts connections but is not a Kafka broker.
 func TestStrangers(t *testing.T) {
 	t.Parallel()
+	// The subtests only wait, so they all run at once, whatever -test.parallel is.
+	var subtests sync.WaitGroup
+	defer subtests.Wait()
 	for name, response := range map[string]func(net.Conn){
 		"connection closed by peer": func(conn net.Conn) { _ = conn.Close() },
 		"a response size of 1213486160 bytes is not the Kafka protocol": func(conn net.Conn) {
@@ -189,8 +193,7 @@ func TestStrangers(t *testing.T) {
 		"timed out": func(net.Conn) {},
 	} {
 		for _, words := range []string{"topic list", "topic create x", "consume x", "produce x"} {
-			t.Run(words+": "+name, func(t *testing.T) {
-				t.Parallel()
+			test := func(t *testing.T) {
 				if name == "timed out" && testing.Short() {
 					t.Skip("waits until the client's patience ends")
 				}
@@ -214,7 +217,8 @@ func TestStrangers(t *testing.T) {
 				if want := address + " accepts connections but does not respond as a Kafka broker: " + name; code != 1 || !strings.Contains(p.Err.String(), want) {
 					t.Errorf("exit %d: %s", code, p.Err.String())
 				}
-			})
+			}
+			subtests.Go(func() { t.Run(words+": "+name, test) })
 		}
 	}
 }
