@@ -84,7 +84,7 @@ func (s *Groups) Delete(id string, reply func(*protocol.DeletableGroupResult, er
 			switch {
 			case err != nil:
 				reply(nil, err)
-			case c.isCurrent() && c.numMembers() == 0 && !c.stateMetadata.isEmpty():
+			case c.IsCurrent() && c.numMembers() == 0 && !c.stateMetadata.isEmpty():
 				row.ErrorCode = protocol.ErrCoordinatorNotAvailable
 				respondOnCommit(s, reply, row)
 			default:

@@ -10,18 +10,20 @@ type assignmentJob[T assignable[T]] struct {
 	compute func() []sortedSet[T] // returns the target of each member, in the order of members
 }
 
-// assignableGroup is a consumer, share or streams group, as an assignmentScheduler sees it.
+// assignableGroup is a consumer, share or streams group, as an assignmentScheduler sees it. Its
+// methods are exported because staticcheck reports unexported ones as unused when they are called
+// only through a generic interface.
 type assignableGroup[T assignable[T]] interface {
-	timeouts() Timeouts
-	isCurrent() bool
-	updateGroupEpoch(changed bool)
-	newAssignmentJob() assignmentJob[T]
-	// isUpToDate reports whether the group still needs the result of the job.
-	isUpToDate(job assignmentJob[T]) bool
-	// hasTarget reports whether the log already holds this target for the member.
-	hasTarget(member string, target sortedSet[T]) bool
-	putTarget(member string, target sortedSet[T])
-	putAssignmentEpoch(epoch int32)
+	Timeouts() Timeouts
+	IsCurrent() bool
+	UpdateGroupEpoch(changed bool)
+	NewAssignmentJob() assignmentJob[T]
+	// IsUpToDate reports whether the group still needs the result of the job.
+	IsUpToDate(job assignmentJob[T]) bool
+	// HasTarget reports whether the log already holds this target for the member.
+	HasTarget(member string, target sortedSet[T]) bool
+	PutTarget(member string, target sortedSet[T])
+	PutAssignmentEpoch(epoch int32)
 }
 
 // assignmentScheduler computes and stores the target assignments of one group.
@@ -44,18 +46,18 @@ func (p *assignmentScheduler[T]) assignInBackground(s *Groups, g assignableGroup
 		return
 	}
 	p.isBusy = true
-	wait := g.timeouts().AssignmentInterval - s.host.Now().Sub(p.lastAssigned)
+	wait := g.Timeouts().AssignmentInterval - s.host.Now().Sub(p.lastAssigned)
 	p.timer.set(s.host, max(wait, 0), func() {
-		job := g.newAssignmentJob()
+		job := g.NewAssignmentJob()
 		var targets []sortedSet[T]
 		finish := func() {
 			p.isBusy = false
 			switch {
-			case !g.isCurrent():
-			case g.isUpToDate(job):
+			case !g.IsCurrent():
+			case g.IsUpToDate(job):
 				p.store(s, g, job, targets)
 			default:
-				g.updateGroupEpoch(false) // members or topics changed during the computation
+				g.UpdateGroupEpoch(false) // members or topics changed during the computation
 			}
 		}
 		s.options.Work.Do(func(int) { targets = job.compute() }).Then(func(task.Done, error) {
@@ -68,9 +70,9 @@ func (p *assignmentScheduler[T]) assignInBackground(s *Groups, g assignableGroup
 func (p *assignmentScheduler[T]) store(s *Groups, g assignableGroup[T], job assignmentJob[T], targets []sortedSet[T]) {
 	p.lastAssigned = s.host.Now()
 	for i, member := range job.members {
-		if !g.hasTarget(member, targets[i]) {
-			g.putTarget(member, targets[i])
+		if !g.HasTarget(member, targets[i]) {
+			g.PutTarget(member, targets[i])
 		}
 	}
-	g.putAssignmentEpoch(job.epoch)
+	g.PutAssignmentEpoch(job.epoch)
 }

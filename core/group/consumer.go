@@ -83,7 +83,7 @@ type ConsumerConfig struct {
 
 func (s *Groups) consumerConfig() *ConsumerConfig { return &s.options.Config.Consumer }
 
-func (c *consumerGroup) timeouts() Timeouts { return c.groups.consumerConfig().TimeoutsOf(c.group.id) }
+func (c *consumerGroup) Timeouts() Timeouts { return c.groups.consumerConfig().TimeoutsOf(c.group.id) }
 
 func newConsumerGroup(s *Groups, g *group) *consumerGroup {
 	return &consumerGroup{groups: s, group: g, owners: make(map[topicPartition]string)}
@@ -103,9 +103,9 @@ func (c *consumerGroup) hasNoRecords() bool {
 	return !c.hasMetadataRecord && !c.hasPartitionMetadataRecord && !c.hasTargetRecord && c.members.Len() == 0 && c.resolvedRegexes.Len() == 0
 }
 
-// isCurrent reports whether c is still the live state of the group. Asynchronous work may finish
+// IsCurrent reports whether c is still the live state of the group. Asynchronous work may finish
 // after the group was deleted or converted to a classic group.
-func (c *consumerGroup) isCurrent() bool {
+func (c *consumerGroup) IsCurrent() bool {
 	g := c.groups.groups.At(c.group.id)
 	return g.asConsumer() == c
 }
@@ -141,7 +141,7 @@ func (c *consumerGroup) sessionTimeout(m *consumerMember) time.Duration {
 	if m.isClassic() {
 		return time.Duration(m.metadata.ClassicMemberMetadata.SessionTimeoutMs) * time.Millisecond
 	}
-	return c.timeouts().Session
+	return c.Timeouts().Session
 }
 
 // isClassic reports whether the member uses the classic protocol. A record without classic metadata

@@ -54,7 +54,7 @@ func (s *Groups) joinConsumerGroup(c *consumerGroup, from Client, version int16,
 		metadata.InstanceId = m.instanceID() // a static member stays static
 	}
 	changed := c.updateMemberMetadata(id, metadata)
-	c.updateGroupEpoch(changed)
+	c.UpdateGroupEpoch(changed)
 	m := c.members.At(id)
 	c.reconcile(m, ownedPartitions{isReported: true, partitions: partitionsFromNames(s.options.Topics, subscription.OwnedPartitions)})
 	c.resetSessionTimer(m)

@@ -113,7 +113,7 @@ func (s *Groups) consumerHeartbeat(from Client, m *protocol.ConsumerGroupHeartbe
 	changed := c.updateMember(id, from, m)
 	member = c.members.At(id)
 	changed = c.updateDeniedTopics(member, from) || changed
-	c.updateGroupEpoch(changed)
+	c.UpdateGroupEpoch(changed)
 	c.reconcile(member, ownedPartitions{isReported: m.TopicPartitions != nil, partitions: ownedPartitionsOf(m.TopicPartitions)})
 	c.resetSessionTimer(member)
 	response := c.heartbeatResponse(member)
@@ -188,7 +188,7 @@ func (c *consumerGroup) replaceStaticMember(old *consumerMember, id string) {
 	metadata, target, had := old.metadata, old.target, old.currentAssignment
 	c.writeMemberTombstones(old.id)
 	c.putMember(id, metadata)
-	c.putTarget(id, target)
+	c.PutTarget(id, target)
 	c.putCurrentAssignment(c.members.At(id), currentAssignment{assigned: had.assigned.withEpoch(0)})
 }
 
@@ -238,7 +238,7 @@ func (c *consumerGroup) updateMemberMetadata(id string, v *protocol.ConsumerGrou
 func (c *consumerGroup) heartbeatResponse(m *consumerMember) *protocol.ConsumerGroupHeartbeatResponse {
 	return &protocol.ConsumerGroupHeartbeatResponse{
 		MemberId: protocol.String(m.id), MemberEpoch: m.epoch,
-		HeartbeatIntervalMs: milliseconds(c.timeouts().Heartbeat),
+		HeartbeatIntervalMs: milliseconds(c.Timeouts().Heartbeat),
 	}
 }
 

@@ -124,10 +124,10 @@ func (s *Groups) upgradeToConsumer(id string) *consumerGroup {
 		for _, p := range has {
 			owned[p.key()] = true
 		}
-		c.putTarget(member, has)
+		c.PutTarget(member, has)
 		c.putCurrentAssignment(c.members.At(member), currentAssignment{epoch: old.generation, previousEpoch: old.generation, assigned: has})
 	}
-	c.putAssignmentEpoch(old.generation)
+	c.PutAssignmentEpoch(old.generation)
 	for _, m := range c.members.All {
 		c.resetSessionTimer(m)
 	}

@@ -130,5 +130,5 @@ func (c *consumerGroup) removeMembers(members ...*consumerMember) {
 	for _, m := range members {
 		c.writeMemberTombstones(m.id)
 	}
-	c.updateGroupEpoch(true)
+	c.UpdateGroupEpoch(true)
 }

@@ -160,8 +160,8 @@ func (c *consumerGroup) putCurrentAssignment(m *consumerMember, p currentAssignm
 		})
 }
 
-// putTarget writes a member's target assignment.
-func (c *consumerGroup) putTarget(id string, target partitionSet) {
+// PutTarget writes a member's target assignment.
+func (c *consumerGroup) PutTarget(id string, target partitionSet) {
 	v := &protocol.ConsumerGroupTargetAssignmentMemberValue{}
 	forEachTopic(target, func(topic protocol.UUID, partitions partitionSet) {
 		v.TopicPartitions = append(v.TopicPartitions, protocol.ConsumerGroupTargetAssignmentMemberTopicPartition{
@@ -171,8 +171,8 @@ func (c *consumerGroup) putTarget(id string, target partitionSet) {
 	c.groups.appendAndApply(&protocol.ConsumerGroupTargetAssignmentMemberKey{GroupId: c.group.id, MemberId: id}, v)
 }
 
-// putAssignmentEpoch writes the group epoch for which the target assignment was computed.
-func (c *consumerGroup) putAssignmentEpoch(epoch int32) {
+// PutAssignmentEpoch writes the group epoch for which the target assignment was computed.
+func (c *consumerGroup) PutAssignmentEpoch(epoch int32) {
 	c.groups.appendAndApply(&protocol.ConsumerGroupTargetAssignmentMetadataKey{GroupId: c.group.id},
 		&protocol.ConsumerGroupTargetAssignmentMetadataValue{AssignmentEpoch: epoch, AssignmentTimestamp: int64(c.groups.host.Wall())})
 }

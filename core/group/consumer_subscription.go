@@ -90,9 +90,9 @@ func (c *consumerGroup) computeMetadataHash() int64 {
 	return metadataHash(c.groups.options.Topics, c.forEachSubscribedTopic)
 }
 
-// updateGroupEpoch bumps the group epoch if the members or their subscribed topics have changed,
+// UpdateGroupEpoch bumps the group epoch if the members or their subscribed topics have changed,
 // and ensures that a target assignment is computed for it.
-func (c *consumerGroup) updateGroupEpoch(changed bool) {
+func (c *consumerGroup) UpdateGroupEpoch(changed bool) {
 	version := c.groups.options.Topics.Version()
 	if changed {
 		c.deleteUnusedRegexes()

@@ -19,24 +19,24 @@ func (c *consumerGroup) computeTarget() {
 		size += int(partitions)
 	})
 	if c.assignmentEpoch == 0 || size <= c.groups.consumerConfig().MaxInlineAssignment {
-		c.scheduler.assignNow(c.groups, c, c.newAssignmentJob())
+		c.scheduler.assignNow(c.groups, c, c.NewAssignmentJob())
 		return
 	}
 	c.scheduler.assignInBackground(c.groups, c)
 }
 
-func (c *consumerGroup) newAssignmentJob() assignmentJob[topicPartition] {
+func (c *consumerGroup) NewAssignmentJob() assignmentJob[topicPartition] {
 	return c.newAssignmentInput().job((*assignmentInput).assignConsumer)
 }
 
-// isUpToDate also checks the member IDs, because a static member is replaced without a new group
+// IsUpToDate also checks the member IDs, because a static member is replaced without a new group
 // epoch.
-func (c *consumerGroup) isUpToDate(job assignmentJob[topicPartition]) bool {
+func (c *consumerGroup) IsUpToDate(job assignmentJob[topicPartition]) bool {
 	isGone := func(member string) bool { return c.members.At(member) == nil }
 	return job.epoch > c.assignmentEpoch && job.epoch == c.epoch && !slices.ContainsFunc(job.members, isGone)
 }
 
-func (c *consumerGroup) hasTarget(member string, target partitionSet) bool {
+func (c *consumerGroup) HasTarget(member string, target partitionSet) bool {
 	m := c.members.At(member)
 	return m.hasTargetRecord && m.target.equal(target)
 }

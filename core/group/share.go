@@ -76,11 +76,11 @@ func (s *Groups) createShareGroup(id string) *shareGroup {
 
 func (c *shareGroup) config() *ShareConfig { return &c.groups.options.Config.Share }
 
-func (c *shareGroup) timeouts() Timeouts { return c.config().TimeoutsOf(c.group.id) }
+func (c *shareGroup) Timeouts() Timeouts { return c.config().TimeoutsOf(c.group.id) }
 
-// isCurrent reports whether c is still the live state of the group. Asynchronous work may finish
+// IsCurrent reports whether c is still the live state of the group. Asynchronous work may finish
 // after the group was deleted.
-func (c *shareGroup) isCurrent() bool {
+func (c *shareGroup) IsCurrent() bool {
 	now, is := groupAs[*shareGroup](c.groups.groups.At(c.group.id))
 	return is && now == c
 }
@@ -96,12 +96,12 @@ func (c *shareGroup) getOrCreateMember(id string) *shareMember {
 
 // resetSessionTimer restarts the timer that removes the member when its session expires.
 func (c *shareGroup) resetSessionTimer(m *shareMember) {
-	m.sessionTimer.set(c.groups.host, c.timeouts().Session, func() { c.removeMember(m) })
+	m.sessionTimer.set(c.groups.host, c.Timeouts().Session, func() { c.removeMember(m) })
 }
 
 func (c *shareGroup) removeMember(m *shareMember) {
 	c.writeMemberTombstones(m.id)
-	c.updateGroupEpoch(true)
+	c.UpdateGroupEpoch(true)
 }
 
 // topics returns the topics that the member subscribes to.
@@ -119,10 +119,10 @@ func (c *shareGroup) forEachSubscribedTopic(f func(name string)) {
 	}
 }
 
-// updateGroupEpoch bumps the group epoch if the members, subscriptions, topics or initialized
+// UpdateGroupEpoch bumps the group epoch if the members, subscriptions, topics or initialized
 // partitions have changed. It ensures that all subscribed partitions get initialized, and that the
 // initialized ones are assigned.
-func (c *shareGroup) updateGroupEpoch(changed bool) {
+func (c *shareGroup) UpdateGroupEpoch(changed bool) {
 	version := c.groups.options.Topics.Version()
 	if changed || c.topicsVersion != version {
 		c.topicsVersion = version

@@ -118,7 +118,7 @@ func (s *Groups) AlterShareOffsets(m *protocol.AlterShareGroupOffsetsRequest, re
 		if !finish() {
 			return
 		}
-		if c.isCurrent() {
+		if c.IsCurrent() {
 			c.onOffsetsAltered(initialize, result, names)
 		}
 		fillAlterResults(response, result)
@@ -154,7 +154,7 @@ func (c *shareGroup) onOffsetsAltered(requested *protocol.InitializeShareGroupSt
 			next = next.withTopicName(t.TopicId, names.topicNames[t.TopicId])
 		}
 		c.putStateMetadata(next)
-		c.updateGroupEpoch(true)
+		c.UpdateGroupEpoch(true)
 	}
 }
 

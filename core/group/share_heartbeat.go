@@ -69,7 +69,7 @@ func (s *Groups) shareHeartbeat(from Client, m *protocol.ShareGroupHeartbeatRequ
 	if member != nil {
 		had = member.assigned
 	}
-	c.updateGroupEpoch(c.updateMember(from, m))
+	c.UpdateGroupEpoch(c.updateMember(from, m))
 	member = c.members.At(m.MemberId)
 	if wanted := c.effectiveTarget(member); member.epoch != c.assignmentEpoch || !member.hasAssignmentRecord || !wanted.equal(member.assigned) {
 		c.putCurrentAssignment(member, c.assignmentEpoch, wanted)
@@ -87,7 +87,7 @@ func (s *Groups) shareHeartbeat(from Client, m *protocol.ShareGroupHeartbeatRequ
 
 func (c *shareGroup) heartbeatResponse(m *shareMember) *protocol.ShareGroupHeartbeatResponse {
 	return &protocol.ShareGroupHeartbeatResponse{
-		MemberId: protocol.String(m.id), MemberEpoch: m.epoch, HeartbeatIntervalMs: milliseconds(c.timeouts().Heartbeat),
+		MemberId: protocol.String(m.id), MemberEpoch: m.epoch, HeartbeatIntervalMs: milliseconds(c.Timeouts().Heartbeat),
 	}
 }
 

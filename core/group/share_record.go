@@ -101,7 +101,7 @@ func (c *shareGroup) putMember(id string, v *protocol.ShareGroupMemberMetadataVa
 	c.groups.appendAndApply(&protocol.ShareGroupMemberMetadataKey{GroupId: c.group.id, MemberId: id}, v)
 }
 
-func (c *shareGroup) putTarget(id string, target partitionSet) {
+func (c *shareGroup) PutTarget(id string, target partitionSet) {
 	v := &protocol.ShareGroupTargetAssignmentMemberValue{}
 	forEachTopic(target, func(topic protocol.UUID, partitions partitionSet) {
 		v.TopicPartitions = append(v.TopicPartitions, protocol.ShareGroupTargetAssignmentMemberTopicPartition{TopicId: topic, Partitions: partitionIndexes(partitions)})
@@ -109,7 +109,7 @@ func (c *shareGroup) putTarget(id string, target partitionSet) {
 	c.groups.appendAndApply(&protocol.ShareGroupTargetAssignmentMemberKey{GroupId: c.group.id, MemberId: id}, v)
 }
 
-func (c *shareGroup) putAssignmentEpoch(epoch int32) {
+func (c *shareGroup) PutAssignmentEpoch(epoch int32) {
 	c.groups.appendAndApply(&protocol.ShareGroupTargetAssignmentMetadataKey{GroupId: c.group.id},
 		&protocol.ShareGroupTargetAssignmentMetadataValue{AssignmentEpoch: epoch, AssignmentTimestamp: int64(c.groups.host.Wall())})
 }

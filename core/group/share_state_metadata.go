@@ -131,7 +131,7 @@ func (s *statePartitionMetadata) initialStartOffset(topic protocol.UUID) int64 {
 // sendStateRequests requests all pending initializations and deletions, once the current decision
 // is committed.
 func (c *shareGroup) sendStateRequests() {
-	if c.hasRequestInFlight || !c.isCurrent() {
+	if c.hasRequestInFlight || !c.IsCurrent() {
 		return
 	}
 	pending := c.stateMetadata
@@ -163,7 +163,7 @@ func (c *shareGroup) sendStateRequests() {
 		initialized := initializedPartitions(response)
 		c.groups.sendStateRequest(deleteRequest, func(response protocol.Message) {
 			c.hasRequestInFlight = false
-			if c.isCurrent() {
+			if c.IsCurrent() {
 				c.onStateResponses(initialized, deletedTopics(response))
 			}
 		})
@@ -241,7 +241,7 @@ func (c *shareGroup) onStateResponses(initialized partitionSet, deleted map[prot
 	hasNewStates := len(next.initialized) > len(c.stateMetadata.initialized)
 	if hasNewStates || len(next.deleting) < len(c.stateMetadata.deleting) {
 		c.putStateMetadata(next)
-		c.updateGroupEpoch(hasNewStates)
+		c.UpdateGroupEpoch(hasNewStates)
 	}
 	if len(next.initializing)+len(next.deleting) > 0 {
 		c.scheduleStateRequests(stateRetryBackoff)

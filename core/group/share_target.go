@@ -13,21 +13,21 @@ func (c *shareGroup) computeTarget() {
 		size += len(filterByTopic(c.stateMetadata.initialized, c.groups.options.Topics.ID(name)))
 	})
 	if c.assignmentEpoch == 0 || size <= c.config().MaxInlineAssignment {
-		c.scheduler.assignNow(c.groups, c, c.newAssignmentJob())
+		c.scheduler.assignNow(c.groups, c, c.NewAssignmentJob())
 		return
 	}
 	c.scheduler.assignInBackground(c.groups, c)
 }
 
-func (c *shareGroup) newAssignmentJob() assignmentJob[topicPartition] {
+func (c *shareGroup) NewAssignmentJob() assignmentJob[topicPartition] {
 	return c.newAssignmentInput().job((*assignmentInput).assignShare)
 }
 
-func (c *shareGroup) isUpToDate(job assignmentJob[topicPartition]) bool {
+func (c *shareGroup) IsUpToDate(job assignmentJob[topicPartition]) bool {
 	return job.epoch > c.assignmentEpoch && job.epoch == c.epoch
 }
 
-func (c *shareGroup) hasTarget(member string, target partitionSet) bool {
+func (c *shareGroup) HasTarget(member string, target partitionSet) bool {
 	m := c.members.At(member)
 	return m.hasTargetRecord && m.target.equal(target)
 }

@@ -77,11 +77,11 @@ func newStreamsGroup(s *Groups, g *group) *streamsGroup {
 
 func (c *streamsGroup) config() *StreamsConfig { return &c.groups.options.Config.Streams }
 
-func (c *streamsGroup) timeouts() Timeouts { return c.config().TimeoutsOf(c.group.id) }
+func (c *streamsGroup) Timeouts() Timeouts { return c.config().TimeoutsOf(c.group.id) }
 
-// isCurrent reports whether c is still the live state of the group. Asynchronous work may finish
+// IsCurrent reports whether c is still the live state of the group. Asynchronous work may finish
 // after the group was deleted.
-func (c *streamsGroup) isCurrent() bool {
+func (c *streamsGroup) IsCurrent() bool {
 	now, is := groupAs[*streamsGroup](c.groups.groups.At(c.group.id))
 	return is && now == c
 }
@@ -118,7 +118,7 @@ func (c *streamsGroup) isReconciled(m *streamsMember) bool {
 
 // resetSessionTimer restarts the timer that removes the member when its session expires.
 func (c *streamsGroup) resetSessionTimer(m *streamsMember) {
-	m.sessionTimer.set(c.groups.host, c.timeouts().Session, func() { c.removeMember(m) })
+	m.sessionTimer.set(c.groups.host, c.Timeouts().Session, func() { c.removeMember(m) })
 }
 
 // startRevocationTimer removes the member unless it revokes its tasks within its rebalance timeout.
@@ -139,10 +139,10 @@ func (c *streamsGroup) removeMember(m *streamsMember) {
 	c.estimateBytes()
 }
 
-// updateGroupEpoch bumps the group epoch if the members, the topology, its topics or the number of
+// UpdateGroupEpoch bumps the group epoch if the members, the topology, its topics or the number of
 // standby replicas have changed. It ensures that a target assignment is computed, except during the
 // initial rebalance delay.
-func (c *streamsGroup) updateGroupEpoch(changed bool) {
+func (c *streamsGroup) UpdateGroupEpoch(changed bool) {
 	if c.topology == nil {
 		return
 	}

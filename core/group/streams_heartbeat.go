@@ -108,11 +108,11 @@ func (s *Groups) streamsHeartbeat(from Client, m *protocol.StreamsGroupHeartbeat
 		had, report.isRetry = member.assigned, m.MemberEpoch > 0 && m.MemberEpoch != member.epoch
 	}
 	if delay := c.config().InitialDelayOf(m.GroupId); c.members.Len() == 0 && delay > 0 {
-		c.initialDelayTimer.set(s.host, delay, func() { c.updateGroupEpoch(false) })
+		c.initialDelayTimer.set(s.host, delay, func() { c.UpdateGroupEpoch(false) })
 	}
 	changed := c.updateTopology(m.Topology)
 	changed = c.updateMember(from, m) || changed
-	c.updateGroupEpoch(changed)
+	c.UpdateGroupEpoch(changed)
 	member = c.members.At(m.MemberId)
 	if m.ShutdownApplication {
 		c.shutdownRequester = m.MemberId
@@ -159,7 +159,7 @@ func (c *streamsGroup) ownedTasksOf(m *protocol.StreamsGroupHeartbeatRequest) (o
 // list is never null, which clients would take to mean unchanged.
 func (c *streamsGroup) heartbeatResponse(m *streamsMember, endpoints int32) *protocol.StreamsGroupHeartbeatResponse {
 	response := &protocol.StreamsGroupHeartbeatResponse{
-		MemberId: m.id, MemberEpoch: m.epoch, HeartbeatIntervalMs: milliseconds(c.timeouts().Heartbeat), Status: []protocol.Status{},
+		MemberId: m.id, MemberEpoch: m.epoch, HeartbeatIntervalMs: milliseconds(c.Timeouts().Heartbeat), Status: []protocol.Status{},
 		EndpointInformationEpoch: c.endpointEpoch(),
 	}
 	addStatus := func(code int8, text string, args ...any) {

@@ -149,8 +149,8 @@ func (c *streamsGroup) putCurrentAssignment(m *streamsMember, epoch, previous in
 	})
 }
 
-// putTarget writes a member's target assignment.
-func (c *streamsGroup) putTarget(id string, target taskSet) {
+// PutTarget writes a member's target assignment.
+func (c *streamsGroup) PutTarget(id string, target taskSet) {
 	rows := func(r taskRole) (rows []protocol.StreamsGroupTargetAssignmentMemberTaskIds) {
 		forEachSubtopology(target, r, func(subtopology string, partitions, _ []int32) {
 			rows = append(rows, protocol.StreamsGroupTargetAssignmentMemberTaskIds{SubtopologyId: subtopology, Partitions: partitions})
@@ -162,7 +162,7 @@ func (c *streamsGroup) putTarget(id string, target taskSet) {
 	})
 }
 
-func (c *streamsGroup) putAssignmentEpoch(epoch int32) {
+func (c *streamsGroup) PutAssignmentEpoch(epoch int32) {
 	c.groups.appendAndApply(&protocol.StreamsGroupTargetAssignmentMetadataKey{GroupId: c.group.id},
 		&protocol.StreamsGroupTargetAssignmentMetadataValue{AssignmentEpoch: epoch, AssignmentTimestamp: int64(c.groups.host.Wall())})
 }

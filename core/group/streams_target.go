@@ -10,13 +10,13 @@ func (c *streamsGroup) computeTarget() {
 	c.scheduler.assignInBackground(c.groups, c)
 }
 
-func (c *streamsGroup) newAssignmentJob() assignmentJob[assignedTask] { return c.newTaskInput().job() }
+func (c *streamsGroup) NewAssignmentJob() assignmentJob[assignedTask] { return c.newTaskInput().job() }
 
-func (c *streamsGroup) isUpToDate(job assignmentJob[assignedTask]) bool {
+func (c *streamsGroup) IsUpToDate(job assignmentJob[assignedTask]) bool {
 	return job.epoch > c.assignmentEpoch && job.epoch == c.epoch
 }
 
-func (c *streamsGroup) hasTarget(member string, target taskSet) bool {
+func (c *streamsGroup) HasTarget(member string, target taskSet) bool {
 	m := c.members.At(member)
 	return m.hasTargetRecord && m.target.equal(target)
 }

@@ -9,7 +9,7 @@ const maxTopicNameLength = 249
 // CheckTopicName validates a topic name by Kafka's rules.
 func CheckTopicName(name string) error {
 	if name == "" || name == "." || name == ".." || len(name) > maxTopicNameLength {
-		return fmt.Errorf("invalid topic name %q: must have 1 to %d characters, and must not be . or ..", name, maxTopicNameLength)
+		return fmt.Errorf("invalid topic name %q: must not be . or .., and must have 1 to %d characters", name, maxTopicNameLength)
 	}
 	for _, r := range name {
 		if !(r >= 'a' && r <= 'z' || r >= 'A' && r <= 'Z' || r >= '0' && r <= '9' || r == '.' || r == '_' || r == '-') {
