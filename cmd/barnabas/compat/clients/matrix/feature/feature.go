@@ -3,8 +3,10 @@
 package feature
 
 import (
+	"context"
 	"fmt"
 	"os"
+	"time"
 )
 
 // Records is the number of records that each codec test sends.
@@ -42,3 +44,10 @@ func Want[T comparable](what string, got, want T) error {
 
 // Value returns the value of record n.
 func Value(n int) string { return fmt.Sprintf("value %d, which compresses well, well, well", n) }
+
+// Context returns a context for one request. It is canceled after 30 seconds.
+func Context() context.Context {
+	ctx, cancel := context.WithCancel(context.Background())
+	time.AfterFunc(30*time.Second, cancel)
+	return ctx
+}

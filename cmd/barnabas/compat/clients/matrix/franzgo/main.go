@@ -2,7 +2,6 @@
 package main
 
 import (
-	"context"
 	"fmt"
 	"os"
 	"time"
@@ -15,13 +14,8 @@ import (
 
 var bootstrap = kgo.SeedBrokers(os.Getenv("BOOTSTRAP"))
 
-func within() context.Context {
-	ctx, _ := context.WithTimeout(context.Background(), 30*time.Second) //nolint:govet // it ends with the program
-	return ctx
-}
-
 func roundTrip(admin *kadm.Client, topic string, options ...kgo.Opt) error {
-	if _, err := admin.CreateTopic(within(), 1, 1, nil, topic); err != nil {
+	if _, err := admin.CreateTopic(feature.Context(), 1, 1, nil, topic); err != nil {
 		return err
 	}
 	c, err := kgo.NewClient(append(options, bootstrap, kgo.DefaultProduceTopic(topic))...)
@@ -30,13 +24,13 @@ func roundTrip(admin *kadm.Client, topic string, options ...kgo.Opt) error {
 	}
 	defer c.Close()
 	for i := range feature.Records {
-		c.Produce(within(), &kgo.Record{Key: fmt.Append(nil, i), Value: []byte(feature.Value(i))}, func(_ *kgo.Record, e error) {
+		c.Produce(feature.Context(), &kgo.Record{Key: fmt.Append(nil, i), Value: []byte(feature.Value(i))}, func(_ *kgo.Record, e error) {
 			if e != nil {
 				err = e
 			}
 		})
 	}
-	if flushed := c.Flush(within()); flushed != nil || err != nil {
+	if flushed := c.Flush(feature.Context()); flushed != nil || err != nil {
 		return fmt.Errorf("%w, %w", flushed, err)
 	}
 	return receive(topic, 0, feature.Records)
@@ -49,7 +43,7 @@ func receive(topic string, from int64, n int) error {
 	}
 	defer c.Close()
 	for i := 0; i < n; {
-		f := c.PollFetches(within())
+		f := c.PollFetches(feature.Context())
 		if err := f.Err(); err != nil {
 			return fmt.Errorf("%d of %d records came: %w", i, n, err)
 		}
@@ -72,7 +66,7 @@ func receiveInGroup(topic string, from int64, n int, options ...kgo.Opt) error {
 	}
 	defer c.Close()
 	for i := 0; i < n; {
-		f := c.PollRecords(within(), n-i)
+		f := c.PollRecords(feature.Context(), n-i)
 		if err := f.Err(); err != nil {
 			return fmt.Errorf("%d of %d records came: %w", i, n, err)
 		}
@@ -83,7 +77,7 @@ func receiveInGroup(topic string, from int64, n int, options ...kgo.Opt) error {
 			i++
 		}
 	}
-	return c.CommitUncommittedOffsets(within())
+	return c.CommitUncommittedOffsets(feature.Context())
 }
 
 func main() {
@@ -92,12 +86,12 @@ func main() {
 		if err != nil {
 			return err
 		}
-		return c.Ping(within())
+		return c.Ping(feature.Context())
 	})
 	admin := kadm.NewClient(c)
-	feature.Try("create topic", func() error { _, err := admin.CreateTopic(within(), 2, 1, nil, "franzgo"); return err })
+	feature.Try("create topic", func() error { _, err := admin.CreateTopic(feature.Context(), 2, 1, nil, "franzgo"); return err })
 	feature.Try("list topics", func() error {
-		all, err := admin.ListTopics(within(), "franzgo")
+		all, err := admin.ListTopics(feature.Context(), "franzgo")
 		if err != nil {
 			return err
 		}
@@ -134,14 +128,14 @@ func main() {
 		return receiveInGroup("franzgo-idempotent", 40, 60, kgo.ServerSideBalancer(), kgo.Balancers(kgo.RangeBalancer()))
 	})
 	feature.Try("offsets by time", func() error {
-		at, err := admin.ListOffsetsAfterMilli(within(), time.Now().Add(-time.Hour).UnixMilli(), "franzgo-all")
+		at, err := admin.ListOffsetsAfterMilli(feature.Context(), time.Now().Add(-time.Hour).UnixMilli(), "franzgo-all")
 		if err != nil {
 			return err
 		}
 		return feature.Want("an hour ago", at["franzgo-all"][0].Offset, int64(0))
 	})
 	feature.Try("describe configs", func() error {
-		rows, err := admin.DescribeTopicConfigs(within(), "franzgo")
+		rows, err := admin.DescribeTopicConfigs(feature.Context(), "franzgo")
 		if err != nil || len(rows) != 1 || rows[0].Err != nil || len(rows[0].Configs) == 0 {
 			return fmt.Errorf("%v: %w", rows, err)
 		}
@@ -149,14 +143,14 @@ func main() {
 	})
 	feature.Try("alter configs", func() error {
 		value := "12345678"
-		rows, err := admin.AlterTopicConfigs(within(), []kadm.AlterConfig{{Op: kadm.SetConfig, Name: "retention.ms", Value: &value}}, "franzgo")
+		rows, err := admin.AlterTopicConfigs(feature.Context(), []kadm.AlterConfig{{Op: kadm.SetConfig, Name: "retention.ms", Value: &value}}, "franzgo")
 		if err != nil {
 			return err
 		}
 		return rows[0].Err
 	})
 	feature.Try("add partitions", func() error {
-		rows, err := admin.UpdatePartitions(within(), 4, "franzgo")
+		rows, err := admin.UpdatePartitions(feature.Context(), 4, "franzgo")
 		if err != nil {
 			return err
 		}
@@ -165,21 +159,21 @@ func main() {
 	feature.Try("delete records", func() error {
 		var to kadm.Offsets
 		to.AddOffset("franzgo-all", 0, 10, -1)
-		rows, err := admin.DeleteRecords(within(), to)
+		rows, err := admin.DeleteRecords(feature.Context(), to)
 		if err != nil {
 			return err
 		}
 		return rows.Error()
 	})
 	feature.Try("describe cluster", func() error {
-		m, err := admin.BrokerMetadata(within())
+		m, err := admin.BrokerMetadata(feature.Context())
 		if err != nil {
 			return err
 		}
 		return feature.Want("brokers", len(m.Brokers), 1)
 	})
 	feature.Try("delete topic", func() error {
-		rows, err := admin.DeleteTopics(within(), "franzgo")
+		rows, err := admin.DeleteTopics(feature.Context(), "franzgo")
 		if err != nil {
 			return err
 		}

@@ -2,7 +2,6 @@
 package main
 
 import (
-	"context"
 	"fmt"
 	"os"
 	"time"
@@ -18,13 +17,8 @@ var (
 	client    = &kafka.Client{Addr: kafka.TCP(bootstrap), Timeout: 20 * time.Second}
 )
 
-func within() context.Context {
-	ctx, _ := context.WithTimeout(context.Background(), 30*time.Second) //nolint:govet // it ends with the program
-	return ctx
-}
-
 func create(topic string, partitions int) error {
-	r, err := client.CreateTopics(within(), &kafka.CreateTopicsRequest{
+	r, err := client.CreateTopics(feature.Context(), &kafka.CreateTopicsRequest{
 		Topics: []kafka.TopicConfig{{Topic: topic, NumPartitions: partitions, ReplicationFactor: 1}},
 	})
 	if err != nil {
@@ -42,7 +36,7 @@ func roundTrip(topic string, acks kafka.RequiredAcks, codec compress.Compression
 	for i := range feature.Records {
 		all = append(all, kafka.Message{Key: fmt.Append(nil, i), Value: []byte(feature.Value(i))})
 	}
-	if err := w.WriteMessages(within(), all...); err != nil {
+	if err := w.WriteMessages(feature.Context(), all...); err != nil {
 		return err
 	}
 	if err := w.Close(); err != nil {
@@ -59,7 +53,7 @@ func receive(topic string, from int64, n int) error {
 	}
 	first := max(from, 0)
 	for i := range n {
-		m, err := r.ReadMessage(within())
+		m, err := r.ReadMessage(feature.Context())
 		if err != nil {
 			return fmt.Errorf("%d of %d records came: %w", i, n, err)
 		}
@@ -77,7 +71,7 @@ func receiveInGroup(topic string, from int64, n int) error {
 	})
 	defer r.Close()
 	for i := range n {
-		m, err := r.ReadMessage(within()) // also commits
+		m, err := r.ReadMessage(feature.Context()) // also commits
 		if err != nil {
 			return fmt.Errorf("%d of %d records came: %w", i, n, err)
 		}
@@ -89,10 +83,10 @@ func receiveInGroup(topic string, from int64, n int) error {
 }
 
 func main() {
-	feature.Try("connect", func() error { _, err := client.ApiVersions(within(), &kafka.ApiVersionsRequest{}); return err })
+	feature.Try("connect", func() error { _, err := client.ApiVersions(feature.Context(), &kafka.ApiVersionsRequest{}); return err })
 	feature.Try("create topic", func() error { return create("kafkago", 2) })
 	feature.Try("list topics", func() error {
-		m, err := client.Metadata(within(), &kafka.MetadataRequest{Topics: []string{"kafkago"}})
+		m, err := client.Metadata(feature.Context(), &kafka.MetadataRequest{Topics: []string{"kafkago"}})
 		if err != nil {
 			return err
 		}
@@ -114,7 +108,7 @@ func main() {
 		return receiveInGroup("kafkago-all", 40, 60)
 	})
 	feature.Try("offsets by time", func() error {
-		r, err := client.ListOffsets(within(), &kafka.ListOffsetsRequest{Topics: map[string][]kafka.OffsetRequest{
+		r, err := client.ListOffsets(feature.Context(), &kafka.ListOffsetsRequest{Topics: map[string][]kafka.OffsetRequest{
 			"kafkago-all": {kafka.FirstOffsetOf(0), kafka.LastOffsetOf(0), kafka.TimeOffsetOf(0, time.Now().Add(-time.Hour))},
 		}})
 		if err != nil {
@@ -123,7 +117,7 @@ func main() {
 		return feature.Want("end", r.Topics["kafkago-all"][0].LastOffset, int64(feature.Records))
 	})
 	feature.Try("describe configs", func() error {
-		r, err := client.DescribeConfigs(within(), &kafka.DescribeConfigsRequest{
+		r, err := client.DescribeConfigs(feature.Context(), &kafka.DescribeConfigsRequest{
 			Resources: []kafka.DescribeConfigRequestResource{{ResourceType: kafka.ResourceTypeTopic, ResourceName: "kafkago"}},
 		})
 		if err != nil {
@@ -135,7 +129,7 @@ func main() {
 		return nil
 	})
 	feature.Try("alter configs", func() error {
-		r, err := client.IncrementalAlterConfigs(within(), &kafka.IncrementalAlterConfigsRequest{
+		r, err := client.IncrementalAlterConfigs(feature.Context(), &kafka.IncrementalAlterConfigsRequest{
 			Resources: []kafka.IncrementalAlterConfigsRequestResource{{
 				ResourceType: kafka.ResourceTypeTopic, ResourceName: "kafkago",
 				Configs: []kafka.IncrementalAlterConfigsRequestConfig{{Name: "retention.ms", Value: "12345678"}},
@@ -147,14 +141,14 @@ func main() {
 		return r.Resources[0].Error
 	})
 	feature.Try("add partitions", func() error {
-		r, err := client.CreatePartitions(within(), &kafka.CreatePartitionsRequest{Topics: []kafka.TopicPartitionsConfig{{Name: "kafkago", Count: 4}}})
+		r, err := client.CreatePartitions(feature.Context(), &kafka.CreatePartitionsRequest{Topics: []kafka.TopicPartitionsConfig{{Name: "kafkago", Count: 4}}})
 		if err != nil {
 			return err
 		}
 		return r.Errors["kafkago"]
 	})
 	feature.Try("delete topic", func() error {
-		r, err := client.DeleteTopics(within(), &kafka.DeleteTopicsRequest{Topics: []string{"kafkago"}})
+		r, err := client.DeleteTopics(feature.Context(), &kafka.DeleteTopicsRequest{Topics: []string{"kafkago"}})
 		if err != nil {
 			return err
 		}
