@@ -124,7 +124,8 @@ func TestLogComparison(t *testing.T) {
 	}
 }
 
-// No election picks an unverified replica while a leader could still confirm it.
+// A replica that crashed may lack records (rule S10). It is not elected while a live leader can
+// still confirm that it has caught up.
 func TestUnverifiedReplicaIsElectedOnlyAfterConfirmation(t *testing.T) {
 	r := newHarness(t, 2)
 	r.create(assigned("t", []int32{1, 2}))

@@ -6,10 +6,10 @@ import "barnabas/core/task"
 // written, truncated or removed.
 type View interface {
 	// Bytes must only be passed to system calls, such as a socket write. They may be memory-mapped,
-	// so reading them directly can crash the process on a device error. Use the inspector's result
+	// so reading them directly can crash the process on a device error. Use Found
 	// instead.
 	Bytes() []byte
-	// Found returns the inspector's result.
+	// Found returns what the ViewInspector, which a disk worker ran on the bytes, returned.
 	Found() any
 	// Release frees the view. Call it once, on the loop.
 	Release()

@@ -13,7 +13,7 @@ type Counts struct {
 	Open       int64 // incomplete records from Start to End
 	Locked     int64 // open records that are acquired
 	GaveUp     int64 // records that reached the delivery limit under this leader
-	Refused    int64 // records that members rejected under this leader
+	Refused    int64 // records that share consumers rejected under this leader
 	Oldest     time.Duration
 }
 

@@ -37,7 +37,7 @@ const (
 
 func (b *backlog) isFull() bool { return b.maxBytes > 0 && b.bytes >= b.maxBytes }
 
-// add accounts for an encoded response.
+// add counts an encoded response toward the unsent bytes of its connection and of the server.
 func (b *backlog) add(c *Connection, bytes int) {
 	if c.unsentBytes == 0 {
 		c.lastProgress, c.backlogIndex = b.server.loop.Now(), len(b.connections)

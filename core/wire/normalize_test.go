@@ -10,7 +10,7 @@ import (
 	"barnabas/core/wire"
 )
 
-// inspected returns the result of a request's off-loop inspection.
+// inspected encodes a request and returns it as decoded and validated before it reaches the loop.
 func inspected(t testing.TB, m protocol.Message, version int16) *wire.Facts {
 	t.Helper()
 	w := protocol.NewWriter(nil)

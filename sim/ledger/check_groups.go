@@ -99,9 +99,10 @@ func (g *Group) checkAssignmentDelivered(member string, generation int32, own []
 	}
 }
 
-// CheckCommit checks an accepted offset commit of a member in the generation. stays means that the
-// offset has no retention time of its own. fenced means that members of older generations must not
-// commit. In the consumer protocol they may, as long as they own the partition.
+// CheckCommit reports a violation if the broker accepted an offset commit from a fenced generation.
+// stays means that the offset has no retention time of its own. fenced means that members of older
+// generations must not commit. In the consumer protocol they may, as long as they own the
+// partition.
 func (g *Group) CheckCommit(atSend GroupSnapshot, member string, generation int32, stays, fenced bool) {
 	if fenced && atSend.persistent && generation < atSend.syncedGeneration {
 		g.ledger.Violate("FencedCommit", fmt.Sprintf("group %s: member %s committed in generation %d after members had received assignments of generation %d",

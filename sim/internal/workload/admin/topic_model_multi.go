@@ -15,7 +15,8 @@ import (
 // topics, or pages of partitions. No other client uses these topics, so each response is
 // predictable.
 
-// listedPrefix is the name prefix of the extra topics, and of no other topic.
+// listedPrefix starts the names of the topics that this workload creates for requests that list
+// several topics. No other topic has it.
 const listedPrefix = "listed-"
 
 // missingTopic has that prefix but is never created.
