@@ -38,6 +38,30 @@ func invariantPackages() map[string]string {
 	return all
 }
 
+// weakerClasses maps the invariants that are not safety invariants to their class. Safety is the
+// default, so that an invariant can take excuses only after it was listed here.
+func weakerClasses() map[string]Class {
+	all := map[string]Class{BadOptions: Harness}
+	add := func(class Class, invariants string) {
+		for _, name := range strings.Fields(invariants) {
+			all[name] = class
+		}
+	}
+	add(Progress, `Liveness GoesOnWithout QueueStands CompactionUndone NotInTime BrokerStarts RefusedRecoverable`)
+	add(Suspicion, `RefusedWithoutReason LostWithoutReason ClosedWithoutReason UnexpectedError BrokerFailed RecordsWithheld
+		Standstill TookTooLong OverBudget CostsTooMuch TaskIdle KeptForNobody QuotaExceeded ThrottledWithoutQuota`)
+	add(Suspicion, linearizability.LinearizabilityUnknown.String())
+	return all
+}
+
+// ClassOf returns the class of the invariant, or "" if there is no such invariant.
+func ClassOf(invariant string) Class {
+	if class, ok := weakerClasses()[invariant]; ok || OracleIn(invariant) == "" {
+		return class
+	}
+	return Safety
+}
+
 // OracleIn returns the directory of the package that checks the invariant, or "" if there is no
 // such invariant.
 func OracleIn(invariant string) string { return invariantPackages()[invariant] }

@@ -12,7 +12,7 @@ import (
 
 // Every reported invariant is listed in invariantPackages, with the package that reports it.
 func TestEveryInvariantHasItsHome(t *testing.T) {
-	report := regexp.MustCompile(`(?:violate|Violate|wrong|say|reportViolation|reportInternalViolation)\((?:\w+, )?"(\w+)"`)
+	report := regexp.MustCompile(`(?:violate|Violate|wrong|say|reportViolation|reportInternalViolation|newViolation)\((?:\w+, )?"(\w+)"`)
 	named := map[string]bool{ // reported through a variable or a struct literal
 		"LostWrite": true, "InconsistentOffset": true, "DigestMismatch": true, "TaskIdle": true, "TwoActive": true,
 	}
@@ -72,6 +72,26 @@ func TestMutantsAreExpectedByOraclesOutsideThem(t *testing.T) {
 	for _, m := range mutant.All() {
 		if !Outside(m.Invariant, m.Package) {
 			t.Errorf("%s of %s: oracle %q in %q", m.Name, m.Package, m.Invariant, OracleIn(m.Invariant))
+		}
+	}
+}
+
+func TestEveryInvariantHasAClass(t *testing.T) {
+	for name := range invariantPackages() {
+		if class := ClassOf(name); class != Safety && class != Progress && class != Suspicion {
+			t.Errorf("%s has class %q", name, class)
+		}
+	}
+	for name := range weakerClasses() {
+		if OracleIn(name) == "" && name != BadOptions {
+			t.Errorf("%s has a class, but is not an invariant", name)
+		}
+	}
+	for name, want := range map[string]Class{
+		"LostWrite": Safety, "G1a": Safety, "Liveness": Progress, "LostWithoutReason": Suspicion, BadOptions: Harness, "NoSuchThing": "",
+	} {
+		if got := ClassOf(name); got != want {
+			t.Errorf("class of %s: got %q, want %q", name, got, want)
 		}
 	}
 }

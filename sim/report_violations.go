@@ -10,8 +10,21 @@ import (
 // maxViolationsPerInvariant limits the violations kept per invariant. The first one matters most.
 const maxViolationsPerInvariant = 5
 
+// newViolation classifies a violation. names are omitted from its signature.
+func newViolation(invariant, detail string, at task.Instant, names []string) Violation {
+	return Violation{
+		Invariant: invariant, Detail: detail, At: at,
+		Class: ClassOf(invariant), Signature: signature(invariant, detail, names), Check: reportingCheck(),
+	}
+}
+
 // reportViolation reports a violation that is observable from outside the cluster.
 func (s *simulation) reportViolation(invariant, detail string) {
+	s.addViolation(invariant, detail, func() Violation { return newViolation(invariant, detail, s.kernel.Now(), s.planNames()) })
+}
+
+// addViolation records a violation. It calls build only if the violation is kept.
+func (s *simulation) addViolation(invariant, detail string, build func() Violation) {
 	if !s.weakness.detects(invariant) {
 		return
 	}
@@ -22,7 +35,7 @@ func (s *simulation) reportViolation(invariant, detail string) {
 		}
 	}
 	if kept < maxViolationsPerInvariant {
-		s.result.Violations = append(s.result.Violations, Violation{invariant, detail, s.kernel.Now()})
+		s.result.Violations = append(s.result.Violations, build())
 	}
 	s.recordViolation(invariant, detail)
 	s.trace(func() string { return "VIOLATED " + invariant + ": " + detail })
@@ -43,13 +56,22 @@ func (s *simulation) reportInternalViolation(invariant, detail string) {
 }
 
 // reportPanic reports a failed assertion or other panic. The stack goes only to the trace, because
-// it contains addresses and results must be identical in every process.
+// it contains addresses and results must be identical in every process. The panic is the
+// broker's only if it began in broker code on a broker's node.
 func (s *simulation) reportPanic(who string, cause any, stack string) {
 	text := fmt.Sprint(cause)
+	message := text
 	if p, ok := cause.(*task.Panic); ok {
 		text, stack = fmt.Sprintf("task %q: %v", p.Task, p.Cause), p.Stack
+		message = fmt.Sprint(p.Cause)
 	}
-	s.reportViolation("Panic", who+": "+text)
+	v := newViolation("Panic", message, s.kernel.Now(), s.planNames())
+	v.Detail, v.Check = who+": "+text, panickingFunc(stack)
+	v.Signature += " (in " + v.Check + ")"
+	if !strings.Contains(who, "broker") || strings.HasPrefix(v.Check, "sim") || strings.HasPrefix(v.Check, "linearizability") {
+		v.Class = Harness
+	}
+	s.addViolation(v.Invariant, v.Detail, func() Violation { return v })
 	s.trace(func() string { return "panic: " + text + "\n" + stack })
 }
 

@@ -48,6 +48,27 @@ type Violation struct {
 	Invariant string
 	Detail    string
 	At        task.Instant
+	// Class is ClassOf(Invariant), except that a panic in the simulator or a client is Harness.
+	Class Class
+	// Signature is one line that is the same for each occurrence of a bug, in any seed.
+	Signature string
+	// Check is the function that reported the violation, or that panicked.
+	Check string
+}
+
+// CheckCount is how often a check ran, and how often a fault excused what it found.
+type CheckCount struct {
+	Check      string
+	Evaluated  uint64       // cases that the check examined, including the excused ones
+	Excused    uint64       // the sum of ByCause
+	ByCause    []CauseCount // by cause, ascending
+	Applicable bool         // the run has the feature that the check is about
+}
+
+// CauseCount is how often a cause excused a check.
+type CauseCount struct {
+	Cause string
+	Count uint64
 }
 
 // FaultCount is how often a kind of fault took effect. FaultKinds describes the kinds.
@@ -70,6 +91,10 @@ type Result struct {
 	Violations []Violation
 	Unknown    uint64         // checks that were inconclusive
 	Seen       [MarksMax]bool // coverage probes that were hit, indexed like Marks
+
+	Checks        []CheckCount // the checks that a fault or a config can disable, in a fixed order
+	Vetoes        []FaultCount // planned faults that were withheld or weakened; by kind, ascending
+	OnlyScenarios bool         // the plan has no workload of its own, so Acked is 0
 
 	// Met lists the feature-fault pairs that overlapped, in the order of Features and
 	// MeetingFaults.
@@ -96,11 +121,22 @@ func (r *Result) merge(of *Result) {
 	for probe, seen := range of.Seen {
 		r.Seen[probe] = r.Seen[probe] || seen
 	}
-	for _, f := range of.Faults {
-		at, known := slices.BinarySearchFunc(r.Faults, f.Kind, func(a FaultCount, kind string) int { return strings.Compare(a.Kind, kind) })
+	r.Faults, r.Vetoes = addFaultCounts(r.Faults, of.Faults...), addFaultCounts(r.Vetoes, of.Vetoes...)
+}
+
+// addFaultCounts adds counts to a list that is sorted by kind.
+func addFaultCounts(sum []FaultCount, counts ...FaultCount) []FaultCount {
+	for _, f := range counts {
+		at, known := slices.BinarySearchFunc(sum, f.Kind, func(a FaultCount, kind string) int { return strings.Compare(a.Kind, kind) })
 		if !known {
-			r.Faults = slices.Insert(r.Faults, at, FaultCount{Kind: f.Kind})
+			sum = slices.Insert(sum, at, FaultCount{Kind: f.Kind})
 		}
-		r.Faults[at].Count += f.Count
+		sum[at].Count += f.Count
 	}
+	return sum
+}
+
+// countVeto records that a planned fault was withheld or weakened.
+func (s *simulation) countVeto(kind string) {
+	s.result.Vetoes = addFaultCounts(s.result.Vetoes, FaultCount{kind, 1})
 }

@@ -23,9 +23,7 @@ func RunPlan(p *plan.Plan, o Options) Result {
 	r := run(p, o)
 	if o.Twice {
 		if again := run(p, o); again.Digest != r.Digest {
-			r.Violations = append(r.Violations, Violation{
-				"DigestMismatch", "two runs of the same seed have different digests", task.Instant(r.Virtual),
-			})
+			r.Violations = append(r.Violations, newViolation("DigestMismatch", "two runs of the same seed have different digests", task.Instant(r.Virtual), nil))
 		}
 	}
 	return r
@@ -33,7 +31,7 @@ func RunPlan(p *plan.Plan, o Options) Result {
 
 // run runs the plan's cluster and then its scenarios, until one of them has a violation.
 func run(p *plan.Plan, o Options) Result {
-	began, r := wallClock(), Result{Seed: p.Seed}
+	began, r := wallClock(), Result{Seed: p.Seed, OnlyScenarios: p.HasOnlyScenarios()}
 	if !p.HasOnlyScenarios() {
 		r = runCluster(p, o)
 	}

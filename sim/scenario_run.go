@@ -54,6 +54,7 @@ func runScenario(one plan.Scenario, o Options) Result {
 	for i := range s.result.Violations {
 		v := &s.result.Violations[i]
 		v.Detail = "scenario " + chosen.Name + ": " + v.Detail
+		v.Signature += " (scenario " + chosen.Name + ")"
 	}
 	return s.result
 }

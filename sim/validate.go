@@ -23,15 +23,15 @@ func validateOptions(o Options) (violations []Violation) {
 		known = known || o.Profile == p.Name || o.Profile == p.PreferredName
 	}
 	if !known {
-		violations = append(violations, Violation{Invariant: BadOptions, Detail: fmt.Sprintf(
-			"unknown profile %q; valid profiles: %s", o.Profile, strings.Join(names, ", "))})
+		violations = append(violations, newViolation(BadOptions, fmt.Sprintf(
+			"unknown profile %q; valid profiles: %s", o.Profile, strings.Join(names, ", ")), 0, nil))
 	}
 	if len(scenariosMatching(o.Scenario)) == 0 {
-		violations = append(violations, Violation{Invariant: BadOptions, Detail: fmt.Sprintf("unknown scenario %q; sim.Scenarios lists the valid ones", o.Scenario)})
+		violations = append(violations, newViolation(BadOptions, fmt.Sprintf("unknown scenario %q; sim.Scenarios lists the valid ones", o.Scenario), 0, nil))
 	}
 	if o.Virtual <= 0 {
-		violations = append(violations, Violation{Invariant: BadOptions, Detail: fmt.Sprintf(
-			"Options.Virtual is %v; set it to the virtual duration of the run, such as time.Minute", o.Virtual)})
+		violations = append(violations, newViolation(BadOptions, fmt.Sprintf(
+			"Options.Virtual is %v; set it to the virtual duration of the run, such as time.Minute", o.Virtual), 0, nil))
 	}
 	return violations
 }

@@ -3,8 +3,8 @@
 // It applies delta debugging (Zeller and Hildebrandt, "Simplifying and Isolating Failure-Inducing
 // Input", 2002) to the parts of a plan, in order of expected benefit: time, clients, faults,
 // batches, network, disks, configs, brokers, and finally the remaining values. A candidate is
-// accepted if it still violates the same invariant. Rounds repeat until one changes nothing or time
-// runs out. The result is a failing plan in either case.
+// accepted if it still fails with the same signature. Rounds repeat until one changes nothing or
+// time runs out. The result is a failing plan in either case.
 //
 // A candidate that removes a lot is tried with several seeds, not only the original one.
 //

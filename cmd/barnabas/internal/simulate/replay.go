@@ -109,7 +109,7 @@ func (p *runner) replay(loaded *plan.Plan, f replayFlags) int {
 		p.Logf("%s: %v", replayPath, err)
 	}
 	p.Logf("%s", f.command(p.Invocation))
-	return cli.ExitViolation
+	return out.exitCode()
 }
 
 // writeReplayPage writes the failure report of a replay.

@@ -37,36 +37,42 @@ type jsonSeed struct {
 	Acked      uint64            `json:"acked"`
 	Faults     map[string]uint64 `json:"faults"`
 	Violations []jsonViolation   `json:"violations"`
+	Verdict    sim.Verdict       `json:"verdict"`
 }
 
 type jsonViolation struct {
 	Invariant string       `json:"invariant"`
 	Detail    string       `json:"detail"`
 	AtMs      milliseconds `json:"at_ms"`
+	Class     sim.Class    `json:"class"`
+	Signature string       `json:"signature"`
+	Check     string       `json:"check"`
 }
 
 type jsonSummary struct {
-	Seeds           uint64       `json:"seeds"`
-	Violations      uint64       `json:"violations"`
-	VirtualMs       milliseconds `json:"virtual_ms"`
-	WallMs          milliseconds `json:"wall_ms"`
-	Events          uint64       `json:"events"`
-	Unknown         uint64       `json:"unknown"`
-	SometimesMissed []string     `json:"sometimes_missed"`
-	Pairs           []jsonPair   `json:"pairs,omitempty"` // with --pairs
+	Seeds           uint64               `json:"seeds"`
+	Violations      uint64               `json:"violations"`
+	VirtualMs       milliseconds         `json:"virtual_ms"`
+	WallMs          milliseconds         `json:"wall_ms"`
+	Events          uint64               `json:"events"`
+	Unknown         uint64               `json:"unknown"`
+	SometimesMissed []string             `json:"sometimes_missed"`
+	Pairs           []jsonPair           `json:"pairs,omitempty"` // with --pairs
+	Vacuous         uint64               `json:"vacuous"`
+	Classes         map[sim.Class]uint64 `json:"classes"` // violations by class
 }
 
 func (j jsonReporter) seed(r *sim.Result) error {
 	line := jsonSeed{
 		Seed: r.Seed, Digest: fmt.Sprintf("%016x", r.Digest), VirtualMs: milliseconds(r.Virtual), WallMs: wallMs(r.Wall),
-		Events: r.Events, Operations: r.Operations, Acked: r.Acked,
+		Events: r.Events, Operations: r.Operations, Acked: r.Acked, Verdict: r.Verdict(),
 		Faults: make(map[string]uint64, len(r.Faults)), Violations: make([]jsonViolation, 0, len(r.Violations)),
 	}
 	for _, f := range r.Faults {
 		line.Faults[f.Kind] += f.Count
 	}
 	for _, v := range r.Violations {
-		line.Violations = append(line.Violations, jsonViolation{v.Invariant, v.Detail, instantMs(v.At)})
+		line.Violations = append(line.Violations, jsonViolation{v.Invariant, v.Detail, instantMs(v.At), v.Class, v.Signature, v.Check})
 	}
 	return j.encoder.Encode(line)
 }
@@ -77,7 +83,7 @@ func (j jsonReporter) legend() error { return nil }
 func (j jsonReporter) summary(t *totals) error {
 	s := jsonSummary{
 		Seeds: t.seeds, Violations: t.violations, VirtualMs: milliseconds(t.virtual), WallMs: wallMs(t.wall), Events: t.events,
-		Unknown: t.unknown, SometimesMissed: t.missedProbes(),
+		Unknown: t.unknown, SometimesMissed: t.missedProbes(), Vacuous: t.vacuous, Classes: t.classes,
 	}
 	if t.pairs != nil {
 		s.Pairs = t.pairs.json()
@@ -124,12 +130,9 @@ func (t *tableReporter) seed(r *sim.Result) error {
 		fmt.Fprintf(&b, "%-8s %-16s %9s %9s %10s %10s %8s  %-8s %s\n",
 			"SEED", "DIGEST", "VIRTUAL", "WALL", "EVENTS", "OPERATIONS", "ACKED", "VERDICT", "FAULTS")
 	}
-	status := "ok"
-	switch {
-	case len(r.Violations) > 0:
-		status = "VIOLATED"
-	case r.Unknown > 0:
-		status = "UNKNOWN"
+	status := string(r.Verdict())
+	if verdict := r.Verdict(); verdict != sim.VerdictOK && verdict != sim.VerdictVacuous {
+		status = strings.ToUpper(status)
 	}
 	var faults []string
 	for _, f := range r.Faults {
@@ -141,6 +144,10 @@ func (t *tableReporter) seed(r *sim.Result) error {
 	b.WriteString(strings.TrimRight(line, " ") + "\n")
 	for _, v := range r.Violations {
 		fmt.Fprintf(&b, "  %s at %v ms: %s\n", v.Invariant, instantMs(v.At), v.Detail)
+	}
+	if len(r.Violations) > 0 {
+		v := r.Violations[0]
+		fmt.Fprintf(&b, "  class %s, check %s, signature: %s\n", v.Class, v.Check, v.Signature)
 	}
 	if r.Unknown > 0 {
 		fmt.Fprintf(&b, "  %d checks were inconclusive\n", r.Unknown)
@@ -174,9 +181,18 @@ func faultLegend(wanted func(kind string) bool) string {
 func (t *tableReporter) summary(sum *totals) error {
 	var b strings.Builder
 	wall := max(sum.wall, 1)
-	fmt.Fprintf(&b, "\nseeds %d  violations %d  undecided %d  virtual %s  wall %s (%.0f× real time)  events %d  acked %d\n",
+	fmt.Fprintf(&b, "\nseeds %d  violations %d  undecided %d  virtual %s  wall %s (%.0f× real time)  events %d  acked %d",
 		sum.seeds, sum.violations, sum.unknown, formatDuration(sum.virtual), formatDuration(wall), sum.virtual.Seconds()/wall.Seconds(),
 		sum.events, sum.acked)
+	for _, class := range sim.Classes() {
+		if sum.classes[class] > 0 {
+			fmt.Fprintf(&b, "  %s %d", class, sum.classes[class])
+		}
+	}
+	if sum.vacuous > 0 {
+		fmt.Fprintf(&b, "  vacuous %d", sum.vacuous)
+	}
+	b.WriteString("\n")
 	if missed := sum.missedProbes(); t.showMissed && len(missed) > 0 {
 		fmt.Fprintf(&b, "coverage probes never hit: %s\n", strings.Join(missed, ", "))
 	}

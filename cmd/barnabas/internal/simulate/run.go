@@ -19,18 +19,37 @@ type seedOutcome struct {
 
 func (o *seedOutcome) clean() bool { return len(o.result.Violations) == 0 && o.result.Unknown == 0 }
 
+// exitCode returns the exit code for a seed that is not clean.
+func (o *seedOutcome) exitCode() int {
+	if o.result.Verdict() == sim.VerdictHarness {
+		return cli.ExitFailure
+	}
+	return cli.ExitViolation
+}
+
 // totals aggregates the results of all reported seeds.
 type totals struct {
 	seeds, violations, events, unknown uint64
 	operations, acked                  uint64
+	vacuous                            uint64
+	classes                            map[sim.Class]uint64 // violations by class
 	virtual, wall                      time.Duration
 	probesHit                          [sim.MarksMax]bool
 	pairs                              pairCoverage // nil without --pairs
 }
 
 func (t *totals) add(r *sim.Result) {
+	if t.classes == nil {
+		t.classes = make(map[sim.Class]uint64)
+	}
 	t.seeds++
 	t.violations += uint64(len(r.Violations))
+	for _, v := range r.Violations {
+		t.classes[v.Class]++
+	}
+	if r.Verdict() == sim.VerdictVacuous {
+		t.vacuous++
+	}
 	t.events += r.Events
 	t.operations += r.Operations
 	t.acked += r.Acked
@@ -78,6 +97,7 @@ func (p *runner) runCampaign(c campaign) int {
 	}
 	var firstFailing *uint64
 	var firstPage *page.Page
+	code := cli.ExitOK
 	for o := range p.runSeeds(&c) {
 		if o.crash != "" {
 			p.Logf("%s: seed %d: the simulator failed: %s", runPath, o.result.Seed, o.crash)
@@ -104,6 +124,9 @@ func (p *runner) runCampaign(c campaign) int {
 		if o.clean() {
 			continue
 		}
+		if code != cli.ExitFailure {
+			code = o.exitCode()
+		}
 		if firstFailing == nil {
 			firstFailing, firstPage = &o.result.Seed, failurePage
 		}
@@ -124,9 +147,8 @@ func (p *runner) runCampaign(c campaign) int {
 			p.Logf("%s: %v", runPath, err)
 		}
 		p.Logf("%s", c.replayCommand(p.Invocation, *firstFailing))
-		return cli.ExitViolation
 	}
-	return cli.ExitOK
+	return code
 }
 
 // slowSeedInterval is the interval between log lines about a seed that is still running.

@@ -35,7 +35,7 @@ command stops after the first seed with a violation, unless --keep-going is give
 --output json prints one object per seed, in seed order, followed by a summary.
 
 Exit codes: 0 no violation, 6 a violation or an inconclusive check (the last line of stderr is then
-the command that replays the first one), 2 usage error, 1 other failure.
+the command that replays the first one), 2 usage error, 1 a harness failure or another error.
 `
 
 const runColumnsHelp = `
@@ -47,7 +47,8 @@ Columns:
   EVENTS      messages, timers and disk completions that brokers and clients handled
   OPERATIONS  client requests that completed, successfully or not
   ACKED       record batches that brokers acknowledged
-  VERDICT     ok, VIOLATED (the invariants are listed below it), or UNKNOWN (inconclusive)
+  VERDICT     ok, VIOLATED (the invariants are listed below it), UNKNOWN (inconclusive), vacuous
+              (no record was acknowledged), or HARNESS (the simulator failed, not the broker)
   FAULTS      injected faults and their counts: P1×8 means fault P1, eight times
 
 Faults:

@@ -25,9 +25,15 @@ func fakeRun(o sim.Options) sim.Result {
 	}
 	switch o.Seed {
 	case 3:
-		r.Violations = []sim.Violation{{Invariant: "LostWrite", Detail: `<orders[2]@431> "gone"`, At: 12_381_000_500}}
+		r.Violations = []sim.Violation{{
+			Invariant: "LostWrite", Detail: `<orders[2]@431> "gone"`, At: 12_381_000_500, Class: sim.Safety, Signature: "LostWrite: gone", Check: "sim.check",
+		}}
 	case 5:
 		r.Unknown = 2
+	case 20:
+		r.Acked = 0
+	case 21:
+		r.Violations = []sim.Violation{{Invariant: "Panic", Class: sim.Harness}}
 	}
 	return r
 }
@@ -41,9 +47,9 @@ func runSim(words string) (p *testProgram, code int) {
 // TestJSONGolden pins the JSON output byte for byte, except for the total wall time.
 func TestJSONGolden(t *testing.T) {
 	p, code := runSim("--output json --first-seed 2 --seeds 9 --minutes 0.5")
-	want := `{"seed":2,"digest":"0000000000000ab2","virtual_ms":30000,"wall_ms":1.5,"events":1000,"operations":20,"acked":10,"faults":{"D1":2,"N10":1},"violations":[]}
-{"seed":3,"digest":"0000000000000ab3","virtual_ms":30000,"wall_ms":1.5,"events":1000,"operations":20,"acked":10,"faults":{"D1":2,"N10":1},"violations":[{"invariant":"LostWrite","detail":"<orders[2]@431> \"gone\"","at_ms":12381.0005}]}
-{"summary":{"seeds":2,"violations":1,"virtual_ms":60000,"wall_ms":WALL,"events":2000,"unknown":0,"sometimes_missed":["cold-read","step-of-many"]}}
+	want := `{"seed":2,"digest":"0000000000000ab2","virtual_ms":30000,"wall_ms":1.5,"events":1000,"operations":20,"acked":10,"faults":{"D1":2,"N10":1},"violations":[],"verdict":"ok"}
+{"seed":3,"digest":"0000000000000ab3","virtual_ms":30000,"wall_ms":1.5,"events":1000,"operations":20,"acked":10,"faults":{"D1":2,"N10":1},"violations":[{"invariant":"LostWrite","detail":"<orders[2]@431> \"gone\"","at_ms":12381.0005,"class":"safety","signature":"LostWrite: gone","check":"sim.check"}],"verdict":"violated"}
+{"summary":{"seeds":2,"violations":1,"virtual_ms":60000,"wall_ms":WALL,"events":2000,"unknown":0,"sometimes_missed":["cold-read","step-of-many"],"vacuous":0,"classes":{"safety":1}}}
 `
 	got := p.Out.String()
 	before, wall, found := strings.Cut(p.Out.LastLine(), `"wall_ms":`)
@@ -69,6 +75,8 @@ func TestExitCodesOfSeeds(t *testing.T) {
 		{"", "1", 0, ""},
 		{"--seeds 2", "1 2", 0, ""},
 		{"--seed 4", "4", 0, ""},
+		{"--seed 20", "20", 0, ""},
+		{"--first-seed 20 --seeds 3", "20 21", 1, "barnabas sim run --seed 21 --minutes 1 --profile swarm"},
 		{"--seeds 9", "1 2 3", 6, "barnabas sim run --seed 3 --minutes 1 --profile swarm"},
 		{"--seeds 9 --jobs 4", "1 2 3", 6, "barnabas sim run --seed 3 --minutes 1 --profile swarm"},
 		{"--seeds 6 --keep-going --jobs 3", "1 2 3 4 5 6", 6, "barnabas sim run --seed 3 --minutes 1 --profile swarm"},
@@ -141,7 +149,7 @@ func TestOrderOfSeeds(t *testing.T) {
 	code := p.Run(strings.Fields(fmt.Sprintf("sim run --output json --seeds %d --jobs %d", seeds, seeds)))
 	var want strings.Builder
 	for seed := 1; seed <= seeds; seed++ {
-		fmt.Fprintf(&want, `{"seed":%d,"digest":"0000000000000000","virtual_ms":0,"wall_ms":0.000001,"events":0,"operations":0,"acked":0,"faults":{},"violations":[]}`+"\n", seed)
+		fmt.Fprintf(&want, `{"seed":%d,"digest":"0000000000000000","virtual_ms":0,"wall_ms":0.000001,"events":0,"operations":0,"acked":0,"faults":{},"violations":[],"verdict":"vacuous"}`+"\n", seed)
 	}
 	if !strings.HasPrefix(p.Out.String(), want.String()) || code != 0 {
 		t.Errorf("exit %d\n%s", code, p.Out.String())
@@ -171,6 +179,7 @@ func TestTable(t *testing.T) {
 		"2        0000000000000ab2      1m0s     1.5ms       1000         20       10  ok       D1×2 N10×1",
 		"3        0000000000000ab3      1m0s     1.5ms       1000         20       10  VIOLATED D1×2 N10×1",
 		`  LostWrite at 12381.0005 ms: <orders[2]@431> "gone"`,
+		"  class safety, check sim.check, signature: LostWrite: gone",
 		"4        0000000000000ab4      1m0s     1.5ms       1000         20       10  ok       D1×2 N10×1",
 		"5        0000000000000ab5      1m0s     1.5ms       1000         20       10  UNKNOWN  D1×2 N10×1",
 		"  2 checks were inconclusive",

@@ -17,8 +17,9 @@ import (
 const shrinkPath = "barnabas sim shrink"
 
 const shrinkHelp = `Minimizes a failing plan by delta debugging. It removes clients, faults, batches, brokers, configs
-and time for as long as the run still violates the invariant that the original plan violates first.
-The result is written to --out, with comments on its size and violation.
+and time for as long as the run's first violation keeps its signature: the invariant, and the
+message without names and numbers. The result is written to --out, with comments on its size and
+violation.
 
 Exit codes: 0 a plan was written, 1 the plan does not fail or another failure, 2 usage error.
 `
@@ -68,7 +69,8 @@ func (p *runner) shrink(loaded *plan.Plan, from, to string, budget time.Duration
 			if o.crash != "" || len(o.result.Violations) == 0 {
 				return false
 			}
-			return o.result.Violations[0].Invariant == invariant
+			v := o.result.Violations[0]
+			return v.Invariant == invariant && v.Signature == first.result.Violations[0].Signature
 		},
 		Progress: func(what string, best *plan.Plan, runs int) {
 			p.Logf("%6d runs, %8s: %-10s %s", runs, time.Since(startTime).Round(time.Second), what, formatPlanSize(best))
