@@ -157,7 +157,17 @@ func coordinatorTopic(kind int8) string {
 // and the partition that stores the key.
 func (s *simulation) coordinatorSince(b *broker, topic, key string) (since task.Instant, shard ledger.Partition, ok bool) {
 	if s.cluster == nil {
-		return b.upSince, shard, b.up && b.process.Image().Topics.At(topic) != nil
+		if !b.up || b.process.Image().Topics.At(topic) == nil {
+			return 0, shard, false
+		}
+		t := b.process.Image().Topics.At(topic)
+		index := coordinatorPartition(key, t.Partitions.Len())
+		for i := range b.observed.replicas {
+			if r := &b.observed.replicas[i]; r.log.TopicID == t.ID && r.log.Partition == index {
+				return max(b.upSince, r.openedAt), shard, true
+			}
+		}
+		return 0, shard, false
 	}
 	t := s.cluster.image.Topics.At(topic)
 	if t == nil {

@@ -63,6 +63,7 @@ type ledEpoch struct {
 // replicaState is the last observed state of one replica.
 type replicaState struct {
 	log           *storage.Log
+	openedAt      task.Instant // when the current process created or recovered the replica
 	epoch         record.LeaderEpoch
 	highWatermark record.Offset
 	end           record.Offset
@@ -108,7 +109,7 @@ func (b *broker) checkAfterStep() {
 		if i == len(b.observed.replicas) || b.observed.replicas[i].log != p.Log {
 			b.observed.replicas = append(b.observed.replicas, replicaState{})
 			copy(b.observed.replicas[i+1:], b.observed.replicas[i:])
-			b.observed.replicas[i] = replicaState{log: p.Log, epoch: -1}
+			b.observed.replicas[i] = replicaState{log: p.Log, epoch: -1, openedAt: b.sim.kernel.Now()}
 			b.observed.trackLog(p.Log)
 		}
 		b.checkReplica(&b.observed.replicas[i], p)
@@ -178,7 +179,7 @@ func (b *broker) checkReplica(prev *replicaState, p *replica.Partition) {
 	if !isResetPending(log) {
 		b.observed.durableEnds[key] = max(b.observed.durableEnds[key], high, log.DurableEnd())
 	}
-	*prev = replicaState{log, epoch, high, log.End(), log.DurableEnd(), p.ISR(), isResetPending(log), b.checkLastStableOffset(prev, p, epoch)}
+	*prev = replicaState{log, prev.openedAt, epoch, high, log.End(), log.DurableEnd(), p.ISR(), isResetPending(log), b.checkLastStableOffset(prev, p, epoch)}
 }
 
 // isResetPending reports whether the log was reset to its leader's log start and the reset is not

@@ -29,7 +29,7 @@ func (c *cluster) injectZombie(b *broker, f *plan.Fault) {
 
 func (c *cluster) pauseUntilFenced(b *broker, f *plan.Fault, known record.Offset, deadline task.Instant) {
 	s := c.sim
-	if !b.node.Alive() || s.healed {
+	if !b.node.Alive() || s.healed || b.isZombie { // another fault may have replaced the broker meanwhile
 		return
 	}
 	b.node.Pause() // repeated, because the end of an earlier pause resumes the node

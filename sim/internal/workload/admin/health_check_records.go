@@ -113,6 +113,12 @@ func (r *sessionReader) checkResponse(pending *task.Pending[*wire.Reply], of []i
 		r.epoch = 0
 		return response.ErrorCode
 	}
+	// The broker has counted every partition, including those after one that causes a retry.
+	for _, topic := range response.Responses {
+		for i := range topic.Partitions {
+			r.expected.Fetched += int64(len(topic.Partitions[i].Records.Bytes))
+		}
+	}
 	var got []int32
 	for _, topic := range response.Responses {
 		for i := range topic.Partitions {
@@ -122,7 +128,6 @@ func (r *sessionReader) checkResponse(pending *task.Pending[*wire.Reply], of []i
 				return row.ErrorCode
 			}
 			got = append(got, row.PartitionIndex)
-			r.expected.Fetched += int64(len(row.Records.Bytes))
 			err := ledger.ReadBatches(row.Records.Bytes, func(offset int64, _ []byte) {
 				if offset == r.positions[row.PartitionIndex] {
 					r.positions[row.PartitionIndex]++

@@ -20,6 +20,7 @@ type quotaClient struct {
 	checker      *apiChecker
 	task         *task.Task
 	clientID     string
+	address      string // the broker of peer; the checker moves on to others
 	peer         *wire.Peer
 	disconnected bool          // the connection broke; throttling does not carry over to a new one
 	burstWindow  time.Duration // how long unused quota may accumulate
@@ -33,7 +34,7 @@ const (
 
 // startQuotaClient starts a quotaClient in its own task.
 func (a *apiChecker) startQuotaClient() {
-	m := &quotaClient{checker: a, clientID: fmt.Sprintf("meter-%d-%d-%d", a.client.Options().ID, a.plan.ID, a.stepID)}
+	m := &quotaClient{checker: a, address: a.address, clientID: fmt.Sprintf("meter-%d-%d-%d", a.client.Options().ID, a.plan.ID, a.stepID)}
 	m.peer = wire.NewPeer(a.client.Env(), a.address, m.clientID, client.MaxFrameBytes)
 	m.peer.OnLost(func() { m.disconnected = true })
 	m.burstWindow = max(m.numericConfig("quota.window.num", 11)-1, 1) * m.numericConfig("quota.window.size.seconds", 1) * time.Second
@@ -42,12 +43,11 @@ func (a *apiChecker) startQuotaClient() {
 		sizes[i] = 1 + int(a.random(produceQuota/2, uint64(10+i)))
 	}
 	sizes[0] += int(m.burstWindow.Seconds()) * produceQuota
-	address := a.address
 	a.client.Go("use up a quota", func(t *task.Task) {
 		m.task = t
 		defer m.peer.Close()
-		if m.checkUnthrottled(address) && m.setQuotas(address, false) && m.exceedProduceQuota(sizes) && m.exceedFetchQuota() && m.setQuotas(address, true) {
-			m.checkUnthrottled(address)
+		if m.checkUnthrottled() && m.setQuotas(false) && m.exceedProduceQuota(sizes) && m.exceedFetchQuota() && m.setQuotas(true) {
+			m.checkUnthrottled()
 		}
 	})
 }
@@ -88,7 +88,7 @@ func (m *quotaClient) reportViolation(invariant, format string, args ...any) {
 }
 
 // setQuotas sets or removes the quotas, and reports whether the broker has applied the change.
-func (m *quotaClient) setQuotas(address string, remove bool) (known bool) {
+func (m *quotaClient) setQuotas(remove bool) (known bool) {
 	alter := protocol.NewAlterClientQuotasRequest()
 	entry := protocol.AlterClientQuotasRequestEntryData{
 		Entity: []protocol.AlterClientQuotasRequestEntityData{{EntityType: "client-id", EntityName: protocol.String(m.clientID)}},
@@ -120,12 +120,12 @@ func (m *quotaClient) produceRequest(bytes int) *protocol.ProduceRequest {
 }
 
 // checkUnthrottled checks that a large produce request is not throttled.
-func (m *quotaClient) checkUnthrottled(address string) bool {
+func (m *quotaClient) checkUnthrottled() bool {
 	sent := m.now()
 	return m.send(m.produceRequest(3*produceQuota), func(response protocol.Message) {
 		ms := response.(*protocol.ProduceResponse).ThrottleTimeMs
 		// throttling may be an injected fault
-		if late := m.checker.client.Hooks().MayBeDelayed(address, m.now().Sub(sent)+time.Minute); ms > 0 && !late {
+		if late := m.checker.client.Hooks().MayBeDelayed(m.address, m.now().Sub(sent)+time.Minute); ms > 0 && !late {
 			m.reportViolation("ThrottledWithoutQuota", "throttled for %d ms without a quota", ms)
 		}
 	})
@@ -151,7 +151,7 @@ func (m *quotaClient) exceedProduceQuota(sizes []int) bool {
 // injected fault.
 func (m *quotaClient) checkRate(what string, bytes, rate int, start task.Instant) {
 	took := m.now().Sub(start)
-	if limit := int((took+m.burstWindow).Seconds()*float64(rate)) + 1; bytes > limit && !m.checker.client.Hooks().FaultInjected(m.checker.address, start) {
+	if limit := int((took+m.burstWindow).Seconds()*float64(rate)) + 1; bytes > limit && !m.checker.client.Hooks().FaultInjected(m.address, start) {
 		m.reportViolation("QuotaExceeded", "%d bytes were %s within %v, but the quota allows %d",
 			bytes, what, took, limit)
 	}
