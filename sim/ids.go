@@ -1,16 +1,16 @@
 package sim
 
 // IDs of the clients that a run starts in addition to those of its plan. They are above the ID of
-// any client of a plan. A client's ID keys its random choices, so the values are part of every
-// digest. That is why two clients still share one.
+// any client of a plan. A client's ID keys its random choices, so the values are distinct and
+// part of every digest.
 const (
 	finalReaderID            = 1 << 33   // reads every partition again at the end
 	compactedTopicClientID   = 1<<33 + 1 // writes and verifies the compacted topic
 	groupAdminID             = 1<<33 + 2 // administers consumer groups
 	clusterAdminID           = 1<<33 + 3 // reassigns partitions, elects leaders and changes voters
-	transactionReaderID      = 1<<33 + 3 // consumes the transactional topics during the run
 	transactionFinalReaderID = 1<<33 + 4 // reads the transactional topics again at the end
 	shareAdminID             = 1<<33 + 5 // administers the share group
+	transactionReaderID      = 1<<33 + 6 // consumes the transactional topics during the run
 	healthCheckID            = 1<<33 + 9 // measures the latency of each operation in an idle cluster
 )
 

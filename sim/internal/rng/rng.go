@@ -5,7 +5,7 @@
 //
 // The numbers are part of every digest: never renumber a stream. Packages kernel, simdisk, simnet,
 // simworld, client, scenario and clustertest allocate their streams from the same range. A few
-// numbers are used twice, which at worst correlates two unrelated choices.
+// numbers are used twice, but with different numbers of keys, so their values are independent.
 package rng
 
 import "barnabas/core/env"
@@ -72,8 +72,8 @@ const (
 	StreamClusterGrowth          = env.StreamSimulator + 309
 	StreamVoterChanges           = env.StreamSimulator + 310
 	StreamACLUsers               = env.StreamSimulator + 311
-	StreamZombies                = env.StreamSimulator + 311
 	StreamACLs                   = env.StreamSimulator + 312
+	StreamZombies                = env.StreamSimulator + 313
 	StreamAdmins                 = env.StreamSimulator + 321
 	StreamReauthentication       = env.StreamSimulator + 323
 	StreamTransactions           = env.StreamSimulator + 340
