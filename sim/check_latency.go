@@ -15,8 +15,10 @@ import (
 // after all faults and clients have ended, a single client runs each kind of operation. Each
 // operation has a latency bound, and their total cost is checked too.
 
-// healthCheckTimeout bounds the whole check.
-const healthCheckTimeout = 3 * time.Minute
+const (
+	healthCheckTimeout = 3 * time.Minute // for one attempt, and for the leaders to stop changing
+	leaderSettleTime   = 5 * time.Second // for followers and coordinators to follow a leader change
+)
 
 // checkIdleLatency runs each kind of operation on the idle cluster and checks its latency and cost.
 func (s *simulation) checkIdleLatency() {
@@ -25,14 +27,28 @@ func (s *simulation) checkIdleLatency() {
 	}
 	s.runUntil(s.progress.partitionedUntil) // a follower may still be waiting for a dial from during a partition
 	began := s.kernel.Now()
+	for attempt := 0; !s.shouldStop() && !s.runHealthCheck(attempt); attempt++ {
+		if s.kernel.Now().Sub(began) >= healthCheckTimeout {
+			s.reportInternalViolation("Liveness", fmt.Sprintf("leaders still change after %v without faults%s", healthCheckTimeout, s.describeReplicas()))
+			return
+		}
+		s.runUntil(s.kernel.Now().Add(leaderSettleTime))
+	}
+}
+
+// runHealthCheck makes one attempt. It returns false if a leader changed, as in a preferred leader
+// election, because the client looks up each leader only once.
+func (s *simulation) runHealthCheck(attempt int) (finished bool) {
+	began := s.kernel.Now()
 	c := s.startClient(s.clientOptions(healthCheckID, 18))
+	defer s.clientHosts[len(s.clientHosts)-1].Crash(false)
 	configs := s.brokers[0].config
 	retention := time.Duration(configs.Int("offsets.retention.minutes")) * time.Minute
 	if retention > time.Minute {
 		retention = 0
 	}
 	u := admin.StartHealthCheck(c, admin.HealthCheckPlan{
-		OffsetRetention: retention, OffsetRetentionCheck: configs.Duration("offsets.retention.check.interval.ms"),
+		Attempt: attempt, OffsetRetention: retention, OffsetRetentionCheck: configs.Duration("offsets.retention.check.interval.ms"),
 		Groups: s.plan.Value("offsets.topic.num.partitions") != "", Transactions: usesTransactions(s.plan), ReadMetrics: s.sumTopicMetrics,
 		RecordLatency: func(round int, what string, span time.Duration) {
 			s.trace(func() string { return fmt.Sprintf("health check: %q took %v", what, span) })
@@ -44,16 +60,15 @@ func (s *simulation) checkIdleLatency() {
 	})
 	for !s.shouldStop() && !u.Done() {
 		s.runUntil(s.kernel.Now().Add(20 * time.Millisecond))
-		// a preferred leader election made the client's metadata stale
 		if s.cluster != nil && s.cluster.lastLeaderChange >= began {
-			break
+			return false
 		}
 		if s.kernel.Now().Sub(began) >= healthCheckTimeout {
 			s.reportInternalViolation("Liveness", fmt.Sprintf("health check unfinished after %v: %s%s", healthCheckTimeout, u.Pending(), s.describeReplicas()))
-			return
+			break
 		}
 	}
-	s.clientHosts[len(s.clientHosts)-1].Crash(false)
+	return true
 }
 
 // The latency bound of an operation is a base allowance, plus a number of syncs of the slowest

@@ -12,6 +12,7 @@ import (
 
 // HealthCheckPlan configures a HealthCheck.
 type HealthCheckPlan struct {
+	Attempt              int  // the number of abandoned checks in this run, whose topics may still exist
 	Groups, Transactions bool // include them; set if the internal topic is configured to be small
 	// OffsetRetention is how long the offsets of an empty group are retained, or 0 if that is too
 	// long to test. OffsetRetentionCheck is the interval at which brokers look for expired offsets.
@@ -110,7 +111,7 @@ func (u *HealthCheck) send(address string, m protocol.Message, version int16, re
 
 // runRound performs every operation once, on a new topic.
 func (u *HealthCheck) runRound() {
-	u.topic, u.expected = fmt.Sprint("checkup-", u.round), TopicMetrics{}
+	u.topic, u.expected = fmt.Sprint("checkup-", u.plan.Attempt*healthCheckRounds+u.round), TopicMetrics{}
 	u.measure("create a topic", u.createTopic)
 	u.measure("find its leaders", u.findLeaders)
 	u.endOffsets = make([]int64, healthCheckPartitions)
