@@ -33,6 +33,7 @@ type membershipModel struct {
 	sessionTimeout, heartbeatInterval time.Duration
 	epoch                             int32 // the group epoch in the last description
 	joined, restartsLeft              int
+	hasDeletedTopic                   bool // since the coordinator last loaded its log
 }
 
 func membersSetup(d *scenario.Draws) scenario.Setup {
@@ -223,6 +224,7 @@ func (c *membershipModel) changeTopic() {
 		c.MakeTopic(name, int32(c.Between(1, 3)))
 	case name != "a" && c.OneIn(2):
 		c.DeleteTopic(name)
+		c.hasDeletedTopic = true
 	default:
 		c.GrowTopic(name, count+1)
 	}
@@ -242,7 +244,9 @@ func (c *membershipModel) disruptCoordinator() {
 	for _, m := range c.members {
 		m.lastHeartbeat = window{start, c.Now()}
 	}
-	if after.GroupEpoch > before.GroupEpoch { // the new coordinator may be the first to notice a deleted topic
+	mayBumpEpoch := c.hasDeletedTopic // the new coordinator may be the first to notice the deletion
+	c.hasDeletedTopic = false
+	if mayBumpEpoch && after.GroupEpoch > before.GroupEpoch {
 		c.converge()
 		return
 	}
