@@ -157,7 +157,7 @@ func (b *broker) onDiskFault(kind string) {
 // crash kills the process. If power is set, the machine also loses power.
 func (b *broker) crash(power bool) {
 	b.sim.cluster.killClone()
-	if b.sim.recorder != nil && b.process != nil {
+	if b.sim.tracesFaults() && b.process != nil {
 		b.recordCrash(power)
 	}
 	if (b.diskFaults.corrupted || b.diskFaults.lostSyncedData) && b.sim.cluster != nil && b.isRepaired() {

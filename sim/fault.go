@@ -47,7 +47,7 @@ func (s *simulation) injectFault(f *plan.Fault) {
 	}
 	s.cluster.killClone()
 	s.recordFaultDisruption(f)
-	if s.recorder != nil {
+	if s.tracesFaults() {
 		s.recordFault(f)
 	}
 	switch f.Kind {

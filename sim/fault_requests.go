@@ -36,6 +36,9 @@ func (c requestFaultInjector) Draw(r *wire.Request, things func(func(api.NamedRe
 	}
 	b := c.broker
 	b.sim.countFault("Command")
+	if b.sim.tracesFaults() {
+		b.recordRequestFault(&r.Header, chosen)
+	}
 	if chosen.Lost || chosen.AnswerLost {
 		b.injectedDisconnects++
 	}

@@ -4,8 +4,10 @@ import (
 	"fmt"
 	"strings"
 
+	"barnabas/core/api"
 	"barnabas/core/protocol"
 	"barnabas/core/replica"
+	"barnabas/sim/internal/traffic"
 	"barnabas/sim/page"
 	"barnabas/sim/plan"
 	"barnabas/sim/story"
@@ -62,7 +64,26 @@ func (b *broker) recordCrash(power bool) {
 	case b.failure != nil:
 		text = "exits after a fatal error"
 	}
-	b.sim.recorder.Record(fmt.Sprintf("broker %d", b.id), page.Fault, text)
+	b.sim.traceFault(fmt.Sprintf("broker %d", b.id), text)
+}
+
+// recordRequestFault records a request fault that takes effect.
+func (b *broker) recordRequestFault(h *protocol.RequestHeader, f *api.Fault) {
+	var effects []string
+	add := func(applies bool, format string, arguments ...any) {
+		if applies {
+			effects = append(effects, fmt.Sprintf(format, arguments...))
+		}
+	}
+	add(f.Delay > 0, "request delayed by %v", f.Delay)
+	add(f.Lost, "request dropped")
+	add(f.Error != protocol.ErrNone, "error %s", f.Error.Name())
+	add(f.AnswerDelay > 0, "response delayed by %v", f.AnswerDelay)
+	add(f.AnswerLost, "response dropped")
+	add(f.Throttle > 0, "throttled for %v", f.Throttle)
+	request, _ := protocol.APIByKey(h.RequestApiKey)
+	b.sim.traceFault(fmt.Sprintf("broker %d", b.id), fmt.Sprintf("injects a fault into %s v%d #%d (client ID %s): %s",
+		request.Name, h.RequestApiVersion, h.CorrelationId, traffic.Quote(h.ClientId.Value), strings.Join(effects, ", ")))
 }
 
 // recordFault records a fault that lasts for a period or is deferred until a broker event. Crashes
@@ -115,7 +136,7 @@ func (s *simulation) recordFault(f *plan.Fault) {
 	default:
 		return
 	}
-	s.recorder.Record(who, page.Fault, text)
+	s.traceFault(who, text)
 }
 
 // recordLeaders records the leaders of the changed topics' partitions.

@@ -21,9 +21,10 @@ type Options struct {
 	Profile string
 	// Scenario is the name of one of Scenarios, or a prefix of names up to a hyphen. If it is set,
 	// the run consists of one matching scenario.
-	Scenario string
-	Trace    func(line string) // if set, receives broker log lines and injected faults
-	Log      func(line string) // if set, receives a line per node step, and the trace
+	Scenario  string
+	Trace     func(line string) // if set, receives broker log lines and injected faults
+	Log       func(line string) // if set, receives a line per node step, request and response, and the trace
+	LogFilter LogFilter         // selects the lines that Log receives
 	// Event, if set, is called before every delivery, in order. what describes the delivery.
 	Event          func(e kernel.Event, what func() string)
 	UntilViolation bool   // stop at the first violation

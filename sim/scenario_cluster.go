@@ -258,7 +258,7 @@ func (c *scenarioCluster) SetClocksAhead(by time.Duration) {
 
 // recordFault records a fault for the failure page.
 func (c *scenarioCluster) recordFault(f plan.Fault) {
-	if c.sim.recorder != nil {
+	if c.sim.tracesFaults() {
 		c.sim.recordFault(&f)
 	}
 }

@@ -180,6 +180,9 @@ func (in *closeEvent) What() string {
 	return fmt.Sprintf("%s to %s closes: %v", in.local, in.remote, in.cause)
 }
 
+// ClosedEnd returns the ID of the connection end that closes.
+func (in *closeEvent) ClosedEnd() uint64 { return in.number }
+
 func (in *closeEvent) Happen() { (*connEnd)(in).handleClose() }
 
 // handleClose delivers the close to the process. Data sent earlier in the step is transmitted

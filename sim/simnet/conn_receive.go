@@ -7,23 +7,20 @@ import (
 	"barnabas/sim/kernel"
 )
 
-// What describes the chunk's length and direction and, if it starts a frame, the API key.
+// What describes the chunk's length and direction.
 func (c *chunk) What() string {
 	text := fmt.Sprintf("%d bytes from %s to %s", len(c.bytes), c.from.local, c.to.local)
 	if c.fin {
 		text += ", end of stream"
 	}
-	if len(c.bytes) >= 12 && c.to.number&1 == 1 {
-		text += fmt.Sprintf(", possibly API key %d v%d",
-			int16(c.bytes[4])<<8|int16(c.bytes[5]), int16(c.bytes[6])<<8|int16(c.bytes[7]))
-	}
 	return text
 }
 
-// Stream returns the sending node, the ID of its connection end, and the chunk's data. The IDs of
-// the two ends differ in the lowest bit. The caller must not retain or modify the data.
+// Stream returns the sending node, the ID of its connection end, and the part of the chunk's data
+// that is not lost. The IDs of the two ends differ in the lowest bit. The caller must not retain or
+// modify the data.
 func (c *chunk) Stream() (from *kernel.Node, end uint64, bytes []byte) {
-	return c.from.host.node, c.from.number, c.bytes
+	return c.from.host.node, c.from.number, c.bytes[:min(int64(len(c.bytes)), max(c.to.receiveLimit-c.streamOffset, 0))]
 }
 
 // Happen delivers the chunk to the receiving process.

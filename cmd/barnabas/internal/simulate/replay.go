@@ -18,8 +18,12 @@ const replayHelp = `Runs a plan from barnabas sim run --save or barnabas sim shr
 the digest equals that of the original run. A plan is an editable text file: removing or changing
 one line leaves the rest of the run the same, as far as the brokers' reactions allow.
 
---log table prints one line per step of a node before the result: the time, the node, its
-partition's state after the step, and the event.
+--log table prints the event log before the result: each step of a node with its partition's state,
+each request and response when it arrives, injected faults, and the brokers' log lines. Fields that
+have their default value are omitted. --log requests omits the steps.
+
+Filters imply --log table, and a line must match all of them. Only --from and --to hide injected
+faults and violations. Each scenario starts again at time 0.
 
 Exit codes: 0 no violation, 6 a violation or an inconclusive check (the last line of stderr is then
 the replay command), 2 usage error, 1 other failure.
@@ -30,7 +34,8 @@ type replayFlags struct {
 	file           string
 	withoutMutant  bool // ignore the plan's mutant
 	untilViolation bool
-	log, output    string
+	output         string
+	log            logFlags
 	twice          bool
 	blackBox       blackBoxFlag
 	nondeterminism string
@@ -44,7 +49,7 @@ func prepareReplay(p *runner, flags *pflag.FlagSet) func() int {
 	flags.StringVar(&f.history, "history", "", "write the client history to this `FILE`, for barnabas check")
 	flags.StringVar(&f.page, "report", "", pageFlagUsage)
 	cli.KeepFormerName(flags, "report", "picture")
-	flags.StringVar(&f.log, "log", "", "print every step in this `format`: table")
+	f.log.register(flags)
 	flags.BoolVar(&f.untilViolation, "until-violation", false, "stop at the first violation")
 	flags.BoolVar(&f.withoutMutant, "without-mutant", false, "disable the plan's mutant")
 	flags.BoolVar(&f.twice, "twice", false, "run twice and report different digests as a violation")
@@ -53,7 +58,7 @@ func prepareReplay(p *runner, flags *pflag.FlagSet) func() int {
 	f.blackBox.register(flags)
 	return func() int {
 		for _, err := range []error{
-			cli.OneOf("output", f.output, "table", "json"), cli.OneOf("log", f.log, "", "table"),
+			cli.OneOf("output", f.output, "table", "json"), f.log.validate(),
 			cli.OneOf("nondeterminism", f.nondeterminism, append([]string{""}, sim.Plants()...)...),
 		} {
 			if err != nil {
@@ -71,16 +76,9 @@ func prepareReplay(p *runner, flags *pflag.FlagSet) func() int {
 
 func (p *runner) replay(loaded *plan.Plan, f replayFlags) int {
 	o := sim.Options{Twice: f.twice, Plant: f.nondeterminism, LedgerOff: f.blackBox.enabled(), UntilViolation: f.untilViolation, KeepHistory: f.history != ""}
-	var logErr error
-	if f.log == "table" {
-		o.Log = func(line string) {
-			if _, err := fmt.Fprintln(p.Stdout, line); err != nil {
-				logErr = err
-			}
-		}
-		o.Log(sim.LogHead)
-	}
+	flushLog := f.log.attach(&o, p.Stdout)
 	out := p.runPlanGuarded(loaded, o)
+	logErr := flushLog()
 	if out.crash != "" {
 		p.Logf("%s: the simulator failed: %s", replayPath, out.crash)
 		p.Logf("%s", f.command(p.Invocation))
