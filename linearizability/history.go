@@ -3,6 +3,8 @@ package linearizability
 import (
 	"fmt"
 	"math"
+
+	"barnabas/linearizability/replication"
 )
 
 // Value identifies a record by its client and its number among that client's records. Within a
@@ -164,6 +166,9 @@ type History struct {
 	Clients    []Client
 	Partitions []Partition
 	Operations []Operation // in call order for each client; otherwise in any order
+	// Replication is the steps of the controller and the replicas, in the order in which they
+	// happened. It is empty if only clients were observed.
+	Replication []replication.Event
 
 	lines []int32 // each operation's line in the file, if it was read from one
 }

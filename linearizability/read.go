@@ -8,6 +8,8 @@ import (
 	"io"
 	"math"
 	"slices"
+
+	"barnabas/linearizability/replication"
 )
 
 // lineBytesMax limits the length of a line. It leaves room for a poll of a million runs.
@@ -31,7 +33,8 @@ const lineBytesMax = 64 << 20
 // was not seen to end. VALUES is CLIENT.NUMBER for one record of that client, or
 // CLIENT.NUMBER+COUNT for consecutive ones. A poll may also have ! or !+COUNT for records that the
 // broker declines to serve. eEPOCH is the leader epoch and mOFFSET an offset in the metadata log,
-// if known. Empty lines and lines that start with # are ignored.
+// if known. Empty lines and lines that start with # are ignored. Package replication describes the
+// lines of History.Replication.
 //
 // A malformed history yields an *InvalidError with the line number.
 func Read(r io.Reader) (*History, error) {
@@ -82,7 +85,12 @@ func (p *lineReader) fail(format string, arguments ...any) {
 }
 
 func (p *lineReader) read() {
+	line := p.rest
 	word := p.word()
+	if replication.IsEvent(string(word)) {
+		p.readReplicationEvent(line)
+		return
+	}
 	switch string(word) {
 	case "partition":
 		p.readPartition()
@@ -99,6 +107,15 @@ func (p *lineReader) read() {
 	if len(p.rest) > 0 {
 		p.fail("unexpected %q", p.rest)
 	}
+}
+
+func (p *lineReader) readReplicationEvent(line []byte) {
+	e, err := replication.ParseLine(string(line))
+	if err != nil {
+		p.fail("%v", err)
+		return
+	}
+	p.h.Replication = append(p.h.Replication, e)
 }
 
 func (p *lineReader) readPartition() {

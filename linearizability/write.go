@@ -36,6 +36,10 @@ func (h *History) WriteTo(w io.Writer) (int64, error) {
 		line = h.Operations[i].append(line[:0])
 		out.write(append(line, '\n'))
 	}
+	for _, e := range h.Replication {
+		line = append(e.AppendLine(line[:0]), '\n')
+		out.write(line)
+	}
 	if out.err == nil {
 		out.err = out.w.Flush()
 	}
