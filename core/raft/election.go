@@ -106,6 +106,12 @@ func (n *Node) HandleVote(v Vote) Response {
 	if v.Epoch < n.state.Epoch || !n.isCandidateUpToDate(v) {
 		return n.response(false)
 	}
+	if v.PreVote && n.role == Candidate && n.log.End() == 0 {
+		// This node may still win the epoch and append to its log. If a rival then began the next
+		// epoch, the new voters would forget their votes and reject the only nonempty log, whose
+		// owner would reject the empty ones: the cluster would never bootstrap.
+		return n.response(false)
+	}
 	if v.PreVote {
 		// A follower that has fetched from its leader knows that no new leader is needed.
 		return n.response(n.role != Leader && !(n.role == Follower && n.hasFetchedFromLeader))

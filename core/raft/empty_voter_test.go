@@ -63,3 +63,40 @@ func TestAClusterIsFoundedByAllItsVoters(t *testing.T) {
 		t.Fatal("two voters lost their disks, but the cluster keeps committing")
 	}
 }
+
+// A rival's pre-vote arrives while the first candidate still waits for its votes. The candidate
+// then wins, so it has the only nonempty log, and must remain electable.
+func TestBootstrapSurvivesARivalCandidate(t *testing.T) {
+	c := newCluster(t, 3, 1)
+	first, rival, third := c.members[0], c.members[1], c.members[2]
+	request := func(from, to *member, preVote bool) (deliverResponse func()) {
+		v := Vote{Epoch: from.node.state.Epoch, Candidate: from.id, Directory: from.node.options.Directory, LastEpoch: -1, PreVote: preVote}
+		response := to.node.HandleVote(v)
+		return func() { from.node.HandleVoteResponse(&v, to.id, response) }
+	}
+	first.node.startPreVote()
+	request(first, rival, true)()
+	request(first, third, true)()
+	first.node.OnPersisted(first.node.State())
+	votes := []func(){request(first, rival, false), request(first, third, false)}
+
+	rival.node.startPreVote()
+	request(rival, first, true)()
+	request(rival, third, true)()
+	if rival.node.Role() == Candidate {
+		request(rival, third, false)()
+	}
+
+	for _, deliver := range votes {
+		deliver()
+	}
+	if first.node.Role() != Leader {
+		t.Fatalf("role of the first candidate: got %v, want leader", first.node.Role())
+	}
+	for _, m := range c.members {
+		c.afterCall(m)
+	}
+	if c.runUntilCommitted(200) < 0 {
+		t.Fatal("the cluster never bootstraps")
+	}
+}
