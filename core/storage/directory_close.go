@@ -37,6 +37,9 @@ func (d *Directory) Close(t *task.Task) error {
 	}
 	err := d.flushAll(t)
 	if err != nil {
+		if failed := d.syncLargeAppendsAtClose(t); failed != nil {
+			d.journal.Fail(failed) // a closing commit would declare that nothing can have been lost
+		}
 		err = fmt.Errorf("writeback is incomplete, and the remaining records stay in the journal: %w", err)
 	} else {
 		err = d.export(t)

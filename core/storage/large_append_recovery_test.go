@@ -250,3 +250,31 @@ func TestFilesThatWereSyncedAfterACheckpointAreKept(t *testing.T) {
 		t.Errorf("log end %d, %d bytes, corrupt ranges %v", l.End(), len(got), l.CorruptRanges())
 	}
 }
+
+// On a full disk, the last checkpoint fails at the first segment that needs index files. A clean
+// shutdown must still sync the large appends in all other segments (rule S10).
+func TestCleanShutdownOnAFullDiskSyncsLargeAppends(t *testing.T) {
+	for seed := range uint64(6) {
+		r := newHarness(seed, simdisk.Adversarial)
+		r.options.CheckpointBytes = 512 << 10
+		l := r.openPageCacheLog()
+		r.step(func() { l.config.SegmentBytes = 3000 })
+		for range maxUnsealedSegments - 4 {
+			r.step(func() { mustAppendAsLeader(l, newBatch(l.End(), 1, 0, strings.Repeat("v", 2000)), 0) })
+			r.advance(10 * time.Millisecond)
+		}
+		end := l.DurableEnd()
+		if unsynced := end - l.writeback.syncedEnd; unsynced <= 2*maxConcurrentSegmentSyncs {
+			t.Fatalf("seed %d: only %d segments are unsynced", seed, unsynced)
+		}
+		r.machine.Fill(r.kernel.Now().Add(time.Minute), 0)
+		if err := r.stop(); err != nil {
+			t.Fatalf("seed %d: %v", seed, err)
+		}
+		r.crash(simdisk.PowerLoss)
+		r.advance(time.Minute)
+		if got := r.mustOpen().Find(topic, 0).End(); got != end {
+			t.Errorf("seed %d: log end after a power loss: got %d, want %d", seed, got, end)
+		}
+	}
+}

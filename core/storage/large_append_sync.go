@@ -73,3 +73,31 @@ func (l *Log) syncLargeAppends(t *task.Task) error {
 	}
 	return nil
 }
+
+// syncLargeAppendsAtClose makes the large appends that are only in the page cache durable, after
+// the last checkpoint has failed. It seals no segment, because index files need free space. The
+// next recovery verifies these batches.
+func (d *Directory) syncLargeAppendsAtClose(t *task.Task) error {
+	var logs []*Log
+	d.forEachLog(t, func(l *Log) {
+		if l.lastUnsyncedLargeAppend() != nil {
+			logs = append(logs, l)
+		}
+	})
+	if len(logs) > 0 && d.files.failure != nil { // a failed sync may have dropped their pages
+		return d.files.failure
+	}
+	return d.files.retryWithEviction(t, func(t *task.Task) error {
+		return forEachParallel(t, "sync large appends", maxConcurrentSyncs, logs, func(t *task.Task, l *Log) error {
+			for _, s := range l.segments {
+				if !s.unsynced {
+					continue
+				}
+				if err := l.syncSegment(t, s, false); err != nil {
+					return err
+				}
+			}
+			return l.syncNewFileNames(t)
+		})
+	})
+}
