@@ -144,6 +144,9 @@ func (r *sessionReader) checkResponse(pending *task.Pending[*wire.Reply], of []i
 			}
 		}
 	}
+	if len(got) == 0 && r.epoch > 0 && r.isSessionEvicted() {
+		return protocol.ErrFetchSessionIdNotFound
+	}
 	slices.Sort(got)
 	if !slices.Equal(got, of) {
 		r.failf("partitions in an incremental fetch response: got %v, want %v", got, of)
@@ -200,4 +203,17 @@ func (r *sessionReader) forgetPartition() protocol.Error {
 		}
 	}
 	return r.checkResponse(r.fetch(time.Second, nil, []int32{last}), []int32{first})
+}
+
+// isSessionEvicted reports whether the broker has evicted the fetch session, which completes a
+// waiting fetch without records. A follower's session may replace a consumer's (KIP-227).
+func (r *sessionReader) isSessionEvicted() bool {
+	r.epoch++
+	reply, err := r.fetch(0, nil, nil).Wait(r.task)
+	r.epoch = 0
+	if err != nil {
+		return false
+	}
+	defer reply.Release()
+	return reply.Message.(*protocol.FetchResponse).ErrorCode == protocol.ErrFetchSessionIdNotFound
 }
