@@ -38,6 +38,8 @@ type busyLoad struct {
 func playBackpressure(r *scenario.Run) {
 	const leader, steady, lagging = 1, 2, 3
 	r.MakeTopicOn(busyTopic, [][]int32{{leader, steady, lagging}})
+	// a follower causes congestion only once the leader knows its log end (rule S23)
+	first := r.Write(busyTopic, 0, r.Values("first")) + 1
 	r.Slow(steady, busySlowdown, time.Hour)
 	r.Slow(lagging, busySlowdown*3/2, time.Hour)
 	l := &busyLoad{r: r, acked: make([]int, r.Between(1, 2))}
@@ -82,7 +84,7 @@ func playBackpressure(r *scenario.Run) {
 		}
 		return ""
 	})
-	scenario.Same(r, "the end offset", r.Offset(busyTopic, 0, scenario.End, false), int64(l.total()))
+	scenario.Same(r, "the end offset", r.Offset(busyTopic, 0, scenario.End, false), first+int64(l.total()))
 }
 
 // produce keeps busyInFlight requests in flight until the load ends.
