@@ -261,13 +261,22 @@ func (r Row) isOptional() bool { return r.Default == "" && r.Rule.isNumber() }
 
 // findRow returns the index of the row with this name or alias, or -1.
 func findRow(name string) int {
-	for i := range brokerTable { // by index, to avoid copying rows on a hot path
-		if name == brokerTable[i].Name || brokerTable[i].Alias != "" && name == brokerTable[i].Alias {
-			return i
-		}
+	if i, ok := rowsByName[name]; ok {
+		return i
 	}
 	return -1
 }
+
+// rowsByName maps each name and alias to its index in brokerTable.
+var rowsByName = func() map[string]int {
+	index := make(map[string]int, len(brokerTable))
+	for i := range brokerTable {
+		if index[brokerTable[i].Name] = i; brokerTable[i].Alias != "" {
+			index[brokerTable[i].Alias] = i
+		}
+	}
+	return index
+}()
 
 // knownNames returns the supported config names, followed by the ignored ones.
 func knownNames() []string {
