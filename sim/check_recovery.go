@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"sync"
 
 	"barnabas/core/record"
 	"barnabas/core/storage"
@@ -18,7 +19,7 @@ func (b *broker) diskImage(durable bool) ledger.Image {
 	if durable {
 		files, read = b.disk.DurableFiles, b.disk.DurableBytesIn
 	}
-	memory := &b.sim.imageBuffer
+	memory := b.sim.imageBuffer
 	memory.used = 0
 	return ledger.Image{
 		Files: func() (names []string) {
@@ -39,6 +40,9 @@ type imageBuffer struct {
 	bytes []byte
 	used  int
 }
+
+// imageBuffers keeps the buffers, which grow to many megabytes, for later runs.
+var imageBuffers = sync.Pool{New: func() any { return new(imageBuffer) }}
 
 func (m *imageBuffer) alloc(size int) []byte {
 	if m.used+size > len(m.bytes) { // earlier allocations keep the old buffer

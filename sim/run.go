@@ -68,7 +68,7 @@ func runCluster(p *plan.Plan, o Options) Result {
 		s.cluster.checkProgressWhileIdle()
 	}
 	s.finish()
-	s.kernel.End()
+	s.release()
 	return s.result
 }
 
@@ -119,4 +119,10 @@ func (s *simulation) runUntil(end task.Instant) {
 		s.checkProgress()
 		s.checkEventBudget()
 	}
+}
+
+// release ends all processes and gives up the memory that later runs can reuse.
+func (s *simulation) release() {
+	s.kernel.End()
+	imageBuffers.Put(s.imageBuffer)
 }

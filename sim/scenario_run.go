@@ -50,7 +50,7 @@ func runScenario(one plan.Scenario, o Options) Result {
 		c.checkFinalState()
 	}
 	s.finalizeResult()
-	s.kernel.End()
+	s.release()
 	for i := range s.result.Violations {
 		v := &s.result.Violations[i]
 		v.Detail = "scenario " + chosen.Name + ": " + v.Detail

@@ -67,7 +67,7 @@ type simulation struct {
 	startRejected      bool         // the only broker no longer starts on its corrupt disk, which ends the run
 	maxClockShift      int64        // the largest wall clock error so far, in milliseconds
 	minClockShift      int64        // the smallest one; zero or negative
-	imageBuffer        imageBuffer
+	imageBuffer        *imageBuffer
 	budget             eventBudget
 	readProgress       int64        // the sum of all reader positions at the last check
 	readProgressAt     task.Instant // when readProgress last changed
@@ -87,7 +87,7 @@ func newSimulation(p *plan.Plan, o Options) *simulation {
 	s := &simulation{
 		options: o, weakness: weak, plan: p, world: simulated, kernel: simulated.Kernel, network: simulated.Network, retention: defaultRetention(p),
 		committed: make(map[logKey]commitPoint), faultCounts: make(map[string]uint64), result: Result{Seed: p.Seed}, pairCoverage: newPairCoverage(),
-		apiTable: api.NewSpecs(), errorWalkers: make(map[reflect.Type]errorWalker),
+		apiTable: api.NewSpecs(), imageBuffer: imageBuffers.Get().(*imageBuffer), errorWalkers: make(map[reflect.Type]errorWalker),
 	}
 	s.ledger = ledger.New(s.reportInternalViolation, s.maxWallMillis)
 	s.ledger.ProducerIDExpiration = planinfo.ProducerIDExpiration(p)
