@@ -37,7 +37,7 @@ type broker struct {
 	formatted             bool          // the broker has been ready before, so its log directory exists
 	hasNewDisk            bool          // the broker's disk was replaced, and it has not been ready since
 	directoryID           protocol.UUID // last observed directory ID; only set in multi-broker runs
-	diskLostInEpoch       int64         // broker epoch in which it lost its disk while in an ISR, or 0
+	diskLostInEpoch       int64         // broker epoch in which it lost its disk, or 0
 	failure               error
 	starts                uint64
 	upSince               task.Instant // when the latest process became ready

@@ -38,10 +38,15 @@ func (c *cluster) isFullyReplicated(b *broker) bool {
 	return true
 }
 
-// recordInSyncDiskLoss records the broker epoch in which a broker lost its disk while still in use.
+// recordInSyncDiskLoss records the broker epoch in which a broker lost its disk. Until it registers
+// again, an ISR may name its old process. That holds even if it is fenced now, because a delayed
+// heartbeat and a delayed fetch can still bring that process back.
 func (c *cluster) recordInSyncDiskLoss(b *broker) {
-	if registered, ok := c.image.Brokers.Get(b.id); ok && !c.isFencedAndUnneeded(b, true) {
-		b.diskLostInEpoch = registered.Epoch
+	registered, ok := c.image.Brokers.Get(b.id)
+	if !ok {
+		return
+	}
+	if b.diskLostInEpoch = registered.Epoch; !c.isFencedAndUnneeded(b, true) {
 		c.sim.probe("disk-replaced-in-sync")
 	}
 }

@@ -51,6 +51,7 @@ func (c *cluster) replaceZombie(b *broker, f *plan.Fault) {
 	next := newBroker(s, b.id, b.config)
 	next.node.Key = uint64(firstReplacementKey + len(s.zombies))
 	next.starts, next.hasNewDisk, next.clockShift = b.starts, true, b.clockShift
+	c.recordInSyncDiskLoss(next)
 	s.network.TransferNames(b.node, next.node)
 	b.isZombie = true
 	s.zombies, s.brokers[b.id-1] = append(s.zombies, b), next
