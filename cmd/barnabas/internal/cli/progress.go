@@ -12,7 +12,7 @@ type Progress struct {
 	unit       string
 	startTime  time.Time
 	nextUpdate time.Time
-	visible    bool
+	width      int // of the line on the screen; 0 if there is none
 	calls      int
 }
 
@@ -43,15 +43,18 @@ func (m *Progress) Count(n int) {
 // Show replaces the progress line.
 func (m *Progress) Show(line string) {
 	if m.p.showProgress {
-		m.visible = true
-		fmt.Fprintf(m.p.Stderr, "\r%s", line+strings.Repeat(" ", max(0, 60-len(line))))
+		m.width = max(m.width, len(line), 60)
+		fmt.Fprintf(m.p.Stderr, "\r%s", line+strings.Repeat(" ", m.width-len(line)))
 	}
 }
 
+// IsVisible reports whether a progress line is on the screen.
+func (m *Progress) IsVisible() bool { return m.width > 0 }
+
 // Clear erases the progress line.
 func (m *Progress) Clear() {
-	if m.visible {
-		fmt.Fprintf(m.p.Stderr, "\r%s\r", strings.Repeat(" ", 60))
-		m.visible = false
+	if m.IsVisible() {
+		fmt.Fprintf(m.p.Stderr, "\r%s\r", strings.Repeat(" ", m.width))
+		m.width = 0
 	}
 }

@@ -16,6 +16,22 @@ func Command(s *Simulator) *cli.Command {
 				Prepare: s.bind(prepareRun),
 			},
 			{
+				Name:        "campaign",
+				Short:       "run seeds for hours or on many machines, and group the findings",
+				Usage:       "DIR [flags]",
+				Long:        campaignHelp,
+				AcceptsArgs: true,
+				Prepare:     s.bind(prepareCampaign),
+			},
+			{
+				Name:        "report",
+				Short:       "merge the results of a campaign",
+				Usage:       "DIR... [flags]",
+				Long:        reportHelp,
+				AcceptsArgs: true,
+				Prepare:     s.bind(prepareReport),
+			},
+			{
 				Name:        "replay",
 				Short:       "replay a saved plan",
 				Usage:       "FILE [flags]",

@@ -1,0 +1,18 @@
+// Package campaign runs many seeds of the simulator in child processes, keeps the results in a
+// directory, and merges such directories into a report. It is the engine of "barnabas sim campaign"
+// and "barnabas sim report"; its Go API may still change.
+//
+// The seeds are divided into numbered blocks, and shard i of n runs the blocks whose number modulo
+// n is i. Shards never write the same file, so they can share a directory, and copying one
+// directory over another merges them:
+//
+//	campaign.json           the build and the options; identical for all shards
+//	blocks/N.json           the results of the finished seeds of block N
+//	shards/I-of-N.json      the time that a shard has used
+//	findings/NAME-seed-S/   an example of a finding: its plan, failure page and regression test
+//
+// Every file is replaced atomically, so a campaign can be killed at any moment.
+//
+// A seed's finding is its first violation, and findings are grouped by signature. A worker that
+// panics, hangs or exceeds its memory limit is replaced, and that is the finding of its seed.
+package campaign

@@ -1,0 +1,100 @@
+package campaign
+
+import (
+	"cmp"
+	_ "embed"
+	"fmt"
+	"html/template"
+	"io"
+	"maps"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"time"
+)
+
+//go:embed report.html
+var reportSource string
+
+var reportTemplate = template.Must(template.New("report").Funcs(template.FuncMap{
+	"percent": percent, "byCount": byCount,
+}).Parse(reportSource))
+
+// Limits on the examples' files that the HTML report embeds, so that a browser opens it quickly.
+const (
+	maxEmbeddedFileBytes  = 2 << 20
+	maxEmbeddedTotalBytes = 16 << 20
+)
+
+// htmlFinding is a finding with the contents of its files; each is "" if it is not embedded.
+type htmlFinding struct {
+	*Finding
+	Facts            []fact
+	Page, Plan, Test string
+}
+
+// WriteHTML writes the report as one HTML file that loads nothing and runs no script.
+func (r *Report) WriteHTML(w io.Writer) error {
+	var findings []htmlFinding
+	var foundAt []time.Duration
+	room := maxEmbeddedTotalBytes
+	embed := func(e *Example, name string) string {
+		content, err := os.ReadFile(filepath.Join(e.Dir, name))
+		if err != nil || len(content) > min(room, maxEmbeddedFileBytes) {
+			return "" // the report still names the file
+		}
+		room -= len(content)
+		return string(content)
+	}
+	for i := range r.Findings {
+		f := htmlFinding{Finding: &r.Findings[i], Facts: r.findingFacts(&r.Findings[i])}
+		if e := f.Example; e != nil {
+			f.Page, f.Plan, f.Test = embed(e, pageFile), embed(e, planFile), embed(e, testFile)
+		}
+		findings, foundAt = append(findings, f), append(foundAt, f.FoundAt)
+	}
+	slices.Sort(foundAt)
+	return reportTemplate.Execute(w, map[string]any{
+		"Report": r, "Facts": r.facts(), "Findings": findings, "Plots": []plot{
+			newPlot("Coverage probes", r.Probes.ReachedAt, r.Probes.Total, r.CPU),
+			newPlot("Feature-fault pairs", r.Pairs.ReachedAt, r.Pairs.Total, r.CPU),
+			newPlot("Distinct findings", foundAt, len(foundAt), r.CPU),
+		},
+	})
+}
+
+// plot is a step chart of a count over CPU time. report.html draws its axes.
+type plot struct {
+	Title       string
+	Count, Top  int
+	Path        string // in a box of plotWidth by plotHeight
+	Middle, End string // labels of the time axis
+	Last        string // when the count last rose
+}
+
+const plotWidth, plotHeight = 280, 130
+
+func newPlot(title string, steps []time.Duration, top int, total time.Duration) plot {
+	p := plot{Title: title, Count: len(steps), Top: max(top, 1), Middle: formatDuration(total / 2), End: formatDuration(total)}
+	p.Path = fmt.Sprintf("M0 %d", plotHeight)
+	for i, at := range steps {
+		if i+1 == len(steps) || steps[i+1] != at {
+			p.Path += fmt.Sprintf("H%.1fV%.1f", plotWidth*float64(at)/float64(max(total, 1)), plotHeight*(1-float64(i+1)/float64(p.Top)))
+			p.Last = formatDuration(at)
+		}
+	}
+	p.Path += fmt.Sprintf("H%d", plotWidth)
+	return p
+}
+
+// byCount lists names with their counts, the most frequent first.
+func byCount(counts map[string]uint64) string {
+	names := slices.SortedFunc(maps.Keys(counts), func(a, b string) int {
+		return cmp.Or(cmp.Compare(counts[b], counts[a]), cmp.Compare(a, b))
+	})
+	for i, name := range names {
+		names[i] = fmt.Sprintf("%s (%d)", name, counts[name])
+	}
+	return strings.Join(names, ", ")
+}
