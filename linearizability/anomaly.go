@@ -79,7 +79,7 @@ const (
 	// NotLinearizable: Porcupine finds no order of operations that explains a history or one of its
 	// windows.
 	NotLinearizable
-	// LinearizabilityUnknown: Porcupine timed out, which does not count as a pass.
+	// LinearizabilityUnknown: Porcupine ran out of its budget, which does not count as a pass.
 	LinearizabilityUnknown
 
 	anomalies
@@ -130,6 +130,7 @@ func (f *Finding) Proof() (all []int) {
 type Report struct {
 	Findings []Finding // the first few per anomaly and partition
 	Counts   [anomalies]int
+	Checked  Checked
 }
 
 // Clean reports whether no anomaly was found.

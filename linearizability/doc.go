@@ -18,8 +18,8 @@
 //
 // Porcupine, a general linearizability checker, cross-checks Check. Judge gives it small histories
 // whole, without trusting offsets for the order, and JudgeWindows gives it windows of large
-// histories. Tests require both checkers to agree. A timeout is not a pass; it is reported as
-// LinearizabilityUnknown.
+// histories. Tests require both checkers to agree. Porcupine has a budget of model steps. Running
+// out is not a pass; it is reported as LinearizabilityUnknown.
 //
 // Topics and their configs are modeled as registers. The controller serves them linearizably, so
 // Porcupine checks its responses. Brokers serve them from a metadata image that may lag, so their

@@ -1,10 +1,8 @@
 package linearizability
 
-import "cmp"
-
 // Examine runs Check, and then Porcupine on windows of each partition and on each register. If
-// Check passes, a finding from Porcupine means that the two disagree or that Porcupine timed out;
-// neither is a pass.
+// Check passes, a finding from Porcupine means that the two disagree or that Porcupine ran out
+// of its budget; neither is a pass.
 func Examine(h *History, w Windows) (*Report, error) {
 	report, err := Check(h)
 	if err != nil {
@@ -16,7 +14,7 @@ func Examine(h *History, w Windows) (*Report, error) {
 	}
 	report.add(windows)
 	b := reporter{h: h}
-	for _, v := range registerVerdicts(h, cmp.Or(w.Patience, defaultTimeout)) {
+	for _, v := range registerVerdicts(h, w.budget()) {
 		b.open(v.key, -1)
 		switch v.verdict {
 		case Illegal:
@@ -31,7 +29,28 @@ func Examine(h *History, w Windows) (*Report, error) {
 
 func (r *Report) add(o *Report) {
 	r.Findings = append(r.Findings, o.Findings...)
+	r.Checked.Add(o.Checked)
 	for a, n := range o.Counts {
 		r.Counts[a] += n
 	}
+}
+
+// Checked counts what a check has covered.
+type Checked struct {
+	// Batches is the number of batches in the history that were acknowledged or read.
+	Batches int `json:"batches"`
+	// PorcupineBatches is how many of them were in windows that Porcupine decided.
+	PorcupineBatches int `json:"porcupine_batches"`
+	// ReplicationEvents were checked against the replication model.
+	ReplicationEvents int `json:"replication_events"`
+	// ISROperations were checked by Porcupine against the ISR register.
+	ISROperations int `json:"isr_operations"`
+}
+
+// Add adds the counts of another check.
+func (c *Checked) Add(o Checked) {
+	c.Batches += o.Batches
+	c.PorcupineBatches += o.PorcupineBatches
+	c.ReplicationEvents += o.ReplicationEvents
+	c.ISROperations += o.ISROperations
 }

@@ -10,7 +10,7 @@ import (
 // Verdict is the result of a Porcupine check.
 type Verdict uint8
 
-// The verdicts. Undecided means a timeout, and is not a pass.
+// The verdicts. Undecided means that the budget ran out, and is not a pass.
 const (
 	Linearizable Verdict = iota
 	Illegal
@@ -21,20 +21,10 @@ func (v Verdict) String() string {
 	return [...]string{"linearizable", "illegal", "undecided"}[v]
 }
 
-func verdictOf(r porcupine.CheckResult) Verdict {
-	switch r {
-	case porcupine.Ok:
-		return Linearizable
-	case porcupine.Illegal:
-		return Illegal
-	default:
-		return Undecided
-	}
-}
-
 // Judge checks a small history, of up to a few dozen operations, with Porcupine. It checks the
 // whole history, including client positions and the guarantees of each Class, and assumes no order
-// of operations. It gives up after the timeout patience.
+// of operations. It gives up after the timeout patience or, if that is 0, after a fixed number of
+// steps.
 //
 // It shares only types with Check. The history must be well-formed, which Check verifies.
 func Judge(h *History, patience time.Duration) Verdict {
@@ -43,7 +33,7 @@ func Judge(h *History, patience time.Duration) Verdict {
 		if !possible {
 			return Illegal
 		}
-		if v := verdictOf(porcupine.CheckOperationsTimeout(logModel(emptyLog(len(h.Clients))), operations, patience)); v != Linearizable {
+		if v := (budget{timeout: patience}).check(logModel(emptyLog(len(h.Clients))), operations); v != Linearizable {
 			return v
 		}
 	}

@@ -117,7 +117,7 @@ func readOf(values []string, log []entry, r *request) []any {
 // is checked against that offset. Any other read must be linearizable, like a controller's.
 func JudgeRegisters(h *History, patience time.Duration) Verdict {
 	worst := Linearizable
-	for _, v := range registerVerdicts(h, patience) {
+	for _, v := range registerVerdicts(h, budget{timeout: patience}) {
 		worst = max(worst, v.verdict)
 	}
 	return worst
@@ -129,11 +129,10 @@ type registerVerdict struct {
 	verdict Verdict
 }
 
-func registerVerdicts(h *History, patience time.Duration) (all []registerVerdict) {
+func registerVerdicts(h *History, limit budget) (all []registerVerdict) {
 	registers := registersOf(h)
 	for _, key := range slices.Sorted(maps.Keys(registers)) {
-		r := porcupine.CheckOperationsTimeout(registerModel(), registers[key], patience)
-		all = append(all, registerVerdict{key, verdictOf(r)})
+		all = append(all, registerVerdict{key, limit.check(registerModel(), registers[key])})
 	}
 	return all
 }

@@ -55,7 +55,7 @@ func rawVerdict(h *History) Verdict {
 		}
 		operations = append(operations, porcupine.Operation{ClientId: int(o.Client), Input: &request{o, 0, true}, Call: o.Call, Return: ret})
 	}
-	return verdictOf(porcupine.CheckOperationsTimeout(registerModel(), operations, porcupineTimeout))
+	return budget{timeout: porcupineTimeout}.check(registerModel(), operations)
 }
 
 // plainTrials returns histories on which Check and Porcupine must agree.

@@ -125,6 +125,7 @@ func (r *TopicRequest) step(s TopicState) (after TopicState, possible bool) {
 }
 
 // JudgeTopic checks with Porcupine whether the requests about one topic name are linearizable.
+// patience is as for Judge.
 func JudgeTopic(requests []TopicRequest, patience time.Duration) Verdict {
 	var operations []porcupine.Operation
 	for i := range requests {
@@ -134,7 +135,7 @@ func JudgeTopic(requests []TopicRequest, patience time.Duration) Verdict {
 		}
 		operations = append(operations, porcupine.Operation{ClientId: int(r.Client), Input: r, Call: r.Call, Return: r.Return})
 	}
-	return verdictOf(porcupine.CheckOperationsTimeout(topicModel(), operations, patience))
+	return budget{timeout: patience}.check(topicModel(), operations)
 }
 
 // DescribeTopicHistory formats the end of the shortest prefix of the history that is not

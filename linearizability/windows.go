@@ -11,31 +11,34 @@ import (
 
 // Windows configures JudgeWindows. A window is a run of consecutive batches of one partition.
 type Windows struct {
-	Size     int           // batches per window; 0 means 64
-	Most     int           // windows per partition, evenly spaced; 0 means all
-	Patience time.Duration // timeout per window; 0 means 10 seconds
+	Size int // batches per window; 0 means 64
+	Most int // windows per partition, evenly spaced; 0 means all
+	// Steps limits each Porcupine check to this many steps of its model, and Patience to this much
+	// time. If both are 0, the limit is about ten million steps.
+	Steps    int
+	Patience time.Duration
 }
 
-const (
-	defaultSize    = 64
-	defaultTimeout = 10 * time.Second
-)
+const defaultSize = 64
+
+func (o Windows) budget() budget { return budget{o.Steps, o.Patience} }
 
 // JudgeWindows checks each partition with Porcupine, one window of batches at a time, together with
 // the polls and end offset queries that touch the window. Batch offsets come from acknowledgements
 // and polls, as in Check. The log before a window forms its initial state. Two extra operations
 // stand for the batches before the window and for those after it.
 //
-// It reports NotLinearizable, or LinearizabilityUnknown on a timeout. Only Check verifies client
-// positions.
+// It reports NotLinearizable, or LinearizabilityUnknown if the budget runs out. Only Check verifies
+// client positions.
 func JudgeWindows(h *History, o Windows) (*Report, error) {
-	o.Size, o.Patience = cmp.Or(o.Size, defaultSize), cmp.Or(o.Patience, defaultTimeout)
+	o.Size = cmp.Or(o.Size, defaultSize)
 	c := &checker{reporter: reporter{h: h}, senders: make([]clientState, len(h.Clients))}
 	starts, places := c.byPartition()
 	for number := range h.Partitions {
 		if err := c.locateBatches(number, places[starts[number]:starts[number+1]]); err != nil {
 			return nil, err
 		}
+		c.report.Checked.Batches += len(c.order)
 		all := (len(c.order) + o.Size - 1) / o.Size
 		step := 1
 		if o.Most > 0 {
@@ -43,7 +46,7 @@ func JudgeWindows(h *History, o Windows) (*Report, error) {
 		}
 		w := newWindower(c)
 		for n := 0; n < all; n += step {
-			w.check(n*o.Size, min((n+1)*o.Size, len(c.order)), o.Patience)
+			w.check(n*o.Size, min((n+1)*o.Size, len(c.order)), o.budget())
 		}
 	}
 	return &c.report, nil
@@ -63,10 +66,13 @@ func (c *checker) locateBatches(number int, places []int32) error {
 // windower splits one partition's client history into windows of consecutive batches.
 type windower struct {
 	*checker
-	ends    []int64 // [n]: the end offset of the first n batches
-	calls   []int64 // [n]: the latest call among the first n batches
-	returns []int64 // [n]: the earliest time at which batch n or a later one is known to be in the log
-	polls   []span
+	ends    []int64          // [n]: the end offset of the first n batches
+	calls   []int64          // [n]: the latest call among the first n batches
+	returns []int64          // [n]: the earliest time at which batch n or a later one is known to be in the log
+	polls   []span           // sorted by from; without those that earlier windows have reached
+	reached []span           // the polls that earlier windows have reached, and that may touch later ones
+	passed  int              // the number of batches that newest covers
+	newest  map[uint32]Value // by client: 1 + the first value of its last batch before the window
 }
 
 // span is a poll or an end offset query, with the batches that it touches.
@@ -78,6 +84,7 @@ type span struct {
 func newWindower(c *checker) *windower {
 	n := len(c.order)
 	w := &windower{checker: c, ends: make([]int64, n+1), calls: make([]int64, n+1), returns: make([]int64, n+1)}
+	w.newest = make(map[uint32]Value)
 	w.calls[0], w.returns[n] = math.MinInt64, Never
 	for _, at := range c.opIndexes {
 		w.addSpan(at, &c.h.Operations[at])
@@ -122,16 +129,17 @@ type window struct {
 	begin, end int64 // offsets
 }
 
-// check checks the batches [from, to), in offset order.
-func (w *windower) check(from, to int, patience time.Duration) {
+// check checks the batches [from, to), in offset order. Windows must be checked in ascending order.
+func (w *windower) check(from, to int, limit budget) {
 	cut := w.build(from, to)
-	v := verdictOf(porcupine.CheckOperationsTimeout(logModel(cut.start), cut.operations, patience))
-	switch v {
+	switch limit.check(logModel(cut.start), cut.operations) {
 	case Illegal:
 		w.addFinding(NotLinearizable, cut.begin, cut.sends(), "no order of operations explains offsets %d to %d", cut.begin, cut.end)
 	case Undecided:
-		w.addFinding(LinearizabilityUnknown, cut.begin, nil, "Porcupine could not decide offsets %d to %d in %v", cut.begin, cut.end, patience)
+		w.addFinding(LinearizabilityUnknown, cut.begin, nil, "Porcupine could not decide offsets %d to %d", cut.begin, cut.end)
+		return
 	}
+	w.report.Checked.PorcupineBatches += to - from
 }
 
 // proofMax limits how many sends of a window a finding names. The failure report shows the rest.
@@ -156,11 +164,13 @@ func (w *windower) build(from, to int) *window {
 	}
 	cut.start = emptyLog(len(cut.clients))
 	cut.start.end = -1 // so that the head operation must come first
-	for i := range from {
-		at := w.sorted(i)
-		if local, ok := cut.clients[at.first.Client()]; ok && at.op >= 0 {
-			cut.start.newest[local] = max(cut.start.newest[local], at.first+1)
+	for ; w.passed < from; w.passed++ {
+		if at := w.sorted(w.passed); at.op >= 0 {
+			w.newest[at.first.Client()] = max(w.newest[at.first.Client()], at.first+1)
 		}
+	}
+	for client, local := range cut.clients {
+		cut.start.newest[local] = w.newest[client]
 	}
 	head := &batch{send: -1, base: w.ends[from], epoch: NoEpoch, next: true, after: -1}
 	cut.operations = append(cut.operations, porcupine.Operation{Input: head, Call: w.calls[from], Return: Never})
@@ -193,13 +203,11 @@ func (w *windower) addBatch(cut *window, from, n int) {
 // addObservations adds the polls and end offset queries that touch the window.
 func (w *windower) addObservations(cut *window, from, to int) {
 	seen := make(map[int64][]int) // indexes in operations of the polls, by last offset
-	for _, s := range w.polls {
-		if s.from >= to {
-			break
-		}
-		if s.to <= from {
-			continue
-		}
+	for len(w.polls) > 0 && w.polls[0].from < to {
+		w.reached, w.polls = append(w.reached, w.polls[0]), w.polls[1:]
+	}
+	w.reached = slices.DeleteFunc(w.reached, func(s span) bool { return s.to <= from })
+	for _, s := range w.reached {
 		o := &w.h.Operations[s.op]
 		if o.Kind == Latest {
 			w.addLatest(cut, from, to, o)

@@ -76,3 +76,16 @@ func TestPatienceEnds(t *testing.T) {
 		t.Fatal(report, err)
 	}
 }
+
+// The step budget gives the same verdict on every machine, and only decided windows are counted.
+func TestStepBudget(t *testing.T) {
+	h := longHistory(2_000)
+	report, err := JudgeWindows(h, Windows{})
+	if c := report.Checked; err != nil || !report.Clean() || c.Batches == 0 || c.PorcupineBatches != c.Batches {
+		t.Errorf("default budget: %+v, %v", report, err)
+	}
+	report, err = JudgeWindows(h, Windows{Steps: 2})
+	if err != nil || !report.Has(LinearizabilityUnknown) || report.Has(NotLinearizable) || report.Checked.PorcupineBatches != 0 {
+		t.Errorf("two steps: %+v, %v", report, err)
+	}
+}

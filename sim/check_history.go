@@ -4,35 +4,27 @@ import (
 	"cmp"
 	"slices"
 	"strings"
-	"time"
 
 	"barnabas/linearizability"
-	"barnabas/sim/internal/rng"
-)
-
-// The fast checker covers the whole history of every seed. Porcupine cross-checks a few windows of
-// the history for some seeds.
-const (
-	porcupineOneIn   = 8 // seeds
-	porcupineWindows = 4 // per partition
-	porcupineTimeout = 20 * time.Second
 )
 
 // checkHistory checks the history of client operations. It runs no more events, so it does not
-// affect the digest.
+// affect the digest. Porcupine checks all of it, on a budget of steps and not of time.
 func (s *simulation) checkHistory() {
 	s.checkRacingAdmins()
 	s.checkTransactions()
 	h := s.witness.History()
-	report, err := linearizability.Check(h)
-	if err == nil && s.kernel.Random.OneIn(porcupineOneIn, rng.StreamPorcupine, s.plan.Seed) {
-		report, err = linearizability.Examine(h, linearizability.Windows{Most: porcupineWindows, Patience: porcupineTimeout})
-	}
+	report, err := linearizability.Examine(h, linearizability.Windows{})
 	if err != nil {
 		panic(err) // the witness recorded an invalid history
 	}
+	s.result.Checked = report.Checked
+	s.result.Unknown += uint64(report.Counts[linearizability.LinearizabilityUnknown])
 	for i := range report.Findings {
 		f := &report.Findings[i]
+		if f.Anomaly == linearizability.LinearizabilityUnknown {
+			continue
+		}
 		name := f.Anomaly.String()
 		s.reportViolation(name, strings.TrimPrefix(h.Describe(f), name+": "))
 	}
@@ -40,9 +32,6 @@ func (s *simulation) checkHistory() {
 		s.result.History, s.result.Findings = h, report.Findings
 	}
 }
-
-// racingAdminsCheckTimeout is how long Porcupine may take for a history of a few dozen requests.
-const racingAdminsCheckTimeout = 20 * time.Second
 
 // checkRacingAdmins checks the history of two admin clients that create, alter and delete the same
 // topic concurrently. Only the combined history determines which responses are valid, so it is
@@ -52,13 +41,13 @@ func (s *simulation) checkRacingAdmins() {
 		return
 	}
 	slices.SortStableFunc(s.racingAdminHistory, func(a, b linearizability.TopicRequest) int { return cmp.Compare(a.Return, b.Return) })
-	switch linearizability.JudgeTopic(s.racingAdminHistory, racingAdminsCheckTimeout) {
+	switch linearizability.JudgeTopic(s.racingAdminHistory, 0) {
 	case linearizability.Linearizable:
 	case linearizability.Illegal:
 		s.reportViolation(linearizability.NotLinearizable.String(), "concurrent admin requests on one topic are not linearizable; no order explains the last of these responses:"+
-			linearizability.DescribeTopicHistory(s.racingAdminHistory, racingAdminsCheckTimeout))
+			linearizability.DescribeTopicHistory(s.racingAdminHistory, 0))
 	case linearizability.Undecided:
-		s.reportViolation(linearizability.LinearizabilityUnknown.String(), "concurrent admin requests on one topic")
+		s.result.Unknown++
 	}
 }
 

@@ -103,6 +103,8 @@ type Result struct {
 
 	Cost Cost // Spread requires Options.Costs
 
+	// Checked counts what the checks of the history have covered.
+	Checked linearizability.Checked
 	// History is what clients observed, and Findings are its anomalies, each of which is also a
 	// violation. Package linearizability can visualize them. Both are nil if there is no anomaly,
 	// unless Options.KeepHistory is set.
@@ -119,6 +121,8 @@ func (r *Result) merge(of *Result) {
 	r.Digest = (r.Digest<<1 | r.Digest>>63) ^ of.Digest
 	r.Events, r.Operations = r.Events+of.Events, r.Operations+of.Operations
 	r.Violations, r.Page = append(r.Violations, of.Violations...), of.Page
+	r.Unknown += of.Unknown
+	r.Checked.Add(of.Checked)
 	for probe, seen := range of.Seen {
 		r.Seen[probe] = r.Seen[probe] || seen
 	}

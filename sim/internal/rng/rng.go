@@ -88,7 +88,6 @@ const (
 const (
 	StreamFaultDetails  = env.StreamSimulator + 31
 	StreamBuggify       = env.StreamSimulator + 61
-	StreamPorcupine     = env.StreamSimulator + 70
 	StreamIdleCheck     = env.StreamSimulator + 72
 	StreamAudits        = env.StreamSimulator + 73
 	StreamGroupOperator = env.StreamSimulator + 214

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"barnabas/core/task"
+	"barnabas/linearizability"
 	"barnabas/sim"
 )
 
@@ -50,16 +51,17 @@ type jsonViolation struct {
 }
 
 type jsonSummary struct {
-	Seeds           uint64               `json:"seeds"`
-	Violations      uint64               `json:"violations"`
-	VirtualMs       milliseconds         `json:"virtual_ms"`
-	WallMs          milliseconds         `json:"wall_ms"`
-	Events          uint64               `json:"events"`
-	Unknown         uint64               `json:"unknown"`
-	SometimesMissed []string             `json:"sometimes_missed"`
-	Pairs           []jsonPair           `json:"pairs,omitempty"` // with --pairs
-	Vacuous         uint64               `json:"vacuous"`
-	Classes         map[sim.Class]uint64 `json:"classes"` // violations by class
+	Seeds           uint64                  `json:"seeds"`
+	Violations      uint64                  `json:"violations"`
+	VirtualMs       milliseconds            `json:"virtual_ms"`
+	WallMs          milliseconds            `json:"wall_ms"`
+	Events          uint64                  `json:"events"`
+	Unknown         uint64                  `json:"unknown"`
+	SometimesMissed []string                `json:"sometimes_missed"`
+	Pairs           []jsonPair              `json:"pairs,omitempty"` // with --pairs
+	Vacuous         uint64                  `json:"vacuous"`
+	Classes         map[sim.Class]uint64    `json:"classes"` // violations by class
+	Checked         linearizability.Checked `json:"checked,omitzero"`
 }
 
 func (j jsonReporter) seed(r *sim.Result) error {
@@ -83,7 +85,7 @@ func (j jsonReporter) legend() error { return nil }
 func (j jsonReporter) summary(t *totals) error {
 	s := jsonSummary{
 		Seeds: t.seeds, Violations: t.violations, VirtualMs: milliseconds(t.virtual), WallMs: wallMs(t.wall), Events: t.events,
-		Unknown: t.unknown, SometimesMissed: t.missedProbes(), Vacuous: t.vacuous, Classes: t.classes,
+		Unknown: t.unknown, SometimesMissed: t.missedProbes(), Vacuous: t.vacuous, Classes: t.classes, Checked: t.checked,
 	}
 	if t.pairs != nil {
 		s.Pairs = t.pairs.json()

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"barnabas/cmd/barnabas/internal/cli"
+	"barnabas/linearizability"
 	"barnabas/sim"
 	"barnabas/sim/page"
 	"barnabas/sim/plan"
@@ -31,6 +32,7 @@ func (o *seedOutcome) exitCode() int {
 type totals struct {
 	seeds, violations, events, unknown uint64
 	operations, acked                  uint64
+	checked                            linearizability.Checked
 	vacuous                            uint64
 	classes                            map[sim.Class]uint64 // violations by class
 	virtual, wall                      time.Duration
@@ -54,6 +56,7 @@ func (t *totals) add(r *sim.Result) {
 	t.operations += r.Operations
 	t.acked += r.Acked
 	t.unknown += r.Unknown
+	t.checked.Add(r.Checked)
 	t.virtual += r.Virtual
 	for probe, seen := range r.Seen {
 		t.probesHit[probe] = t.probesHit[probe] || seen
