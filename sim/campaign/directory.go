@@ -138,13 +138,19 @@ func (d *directory) lockShard(shard Shard) (*os.File, error) {
 		}
 		lock, err := lockFile(filepath.Join(dir, entry.Name()), false)
 		if errors.Is(err, errLocked) {
-			return nil, fmt.Errorf("another campaign is running shard %v of %s, which has seeds of shard %v", other, d.path, shard)
+			pid, _ := os.ReadFile(filepath.Join(dir, entry.Name()))
+			return nil, fmt.Errorf("%s is in use: process %s is running shard %v, which shares seeds with shard %v",
+				d.path, printable(strings.TrimSpace(string(pid))), other, shard)
 		} else if err != nil {
 			return nil, err
 		}
 		lock.Close()
 	}
-	return lockFile(filepath.Join(dir, shard.fileName()+".lock"), false)
+	lock, err := lockFile(filepath.Join(dir, shard.fileName()+".lock"), false)
+	if err == nil && lock.Truncate(0) == nil {
+		fmt.Fprintln(lock, os.Getpid()) // only for operators and messages
+	}
+	return lock, err
 }
 
 // list returns the paths in a subdirectory, in name order, without hidden and temporary files.

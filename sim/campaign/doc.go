@@ -9,6 +9,7 @@
 //	campaign.json           the build and the options; identical for all shards
 //	blocks/N.json           the results of the finished seeds of block N
 //	shards/I-of-N.json      the time that a shard has used
+//	shards/I-of-N.lock      locked while the shard runs; contains its process ID
 //	findings/NAME-seed-S/   an example of a finding: its plan, failure page and regression test
 //
 // Every file is replaced atomically, so a campaign can be killed at any moment.
