@@ -52,6 +52,11 @@ swarm N='1000':
     ./barnabas sim run --profile swarm --brokers 1 --seeds {{N}} --jobs 2 --keep-going
     ./barnabas sim run --profile replicas --seeds {{N}} --jobs 2 --keep-going
 
+# Run a fuzzing campaign in DIR on all CPUs; the same command resumes it (FLAGS: barnabas help sim campaign).
+campaign DURATION='1h' DIR='_campaign' *FLAGS='':
+    go build -o barnabas ./cmd/barnabas
+    ./barnabas sim campaign {{quote(DIR)}} --for {{quote(DURATION)}} --known sim/testdata/campaign/known-findings.txt --html {{quote(DIR / 'report.html')}} {{FLAGS}}
+
 # Report the simulator's statement coverage of core, and list the uncovered branches of PACKAGE.
 sim-coverage SEEDS='200' PACKAGE='':
     #!/usr/bin/env bash
