@@ -70,6 +70,7 @@ var (
 			visitList(&c.Guests, each)
 			visitList(&c.Transactors, each)
 			visitList(&c.Workers, each)
+			visitList(&c.Visitors, each)
 			visitList(&c.Administrators, each)
 		}
 	})
@@ -109,6 +110,9 @@ var (
 			}
 			for k := range c.Workers {
 				visitList(&c.Workers[k].Shifts, each)
+			}
+			for k := range c.Visitors {
+				visitList(&c.Visitors[k].Visits, each)
 			}
 			for k := range c.Administrators {
 				visitList(&c.Administrators[k].Jobs, each)
