@@ -62,11 +62,14 @@ func AlteredConfigs() []string {
 // effectiveConfig returns a config's effective value and Kafka's code for its source. known is
 // false if the default depends on several broker configs.
 func (s *TopicModel) effectiveConfig(one *topicConfig) (value string, source int8, known bool) {
-	const ofTopic, ofBroker, byDefault = 1, 4, 5
+	const ofTopic, ofCluster, ofBroker, byDefault = 1, 3, 4, 5
 	if value, ok := s.overrides[one.name]; ok {
 		return value, ofTopic, true
 	}
 	if value = s.client.Hooks().BrokerConfig(one.brokerConfig); value != "" {
+		if one.name == "min.insync.replicas" && value != "1" { // a new cluster stores it in the metadata
+			return value, ofCluster, true
+		}
 		return value, ofBroker, true
 	}
 	return one.defaultValue, byDefault, one.defaultValue != ""
