@@ -146,7 +146,8 @@ regression MUTANT FIRST='50001':
 failures:
     #!/usr/bin/env bash
     set -euo pipefail
-    go build -tags mutants -o barnabas-mutants ./cmd/barnabas
+    # Without a commit, a page changes only if its run does.
+    go build -buildvcs=false -tags mutants -o barnabas-mutants ./cmd/barnabas
     for name in ack-before-sync unclean-elected lost-long-poll-wakeup; do
         code=0
         ./barnabas-mutants sim replay "sim/testdata/regressions/$name.plan" --report "docs/failures/$name.html" >/dev/null || code=$?

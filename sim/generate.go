@@ -27,7 +27,7 @@ func Profiles() []Profile {
 }
 
 // Draw generates the plan of a run. The plan is a function of the options Seed, Virtual, Profile,
-// Scenario, Brokers and Clients.
+// Scenario, Brokers, Clients and Set.
 func Draw(o Options) *plan.Plan {
 	var scenarios []string
 	for _, s := range scenariosMatching(o.Scenario) {
@@ -35,6 +35,6 @@ func Draw(o Options) *plan.Plan {
 	}
 	return swarm.Generate(swarm.Options{
 		Seed: o.Seed, Virtual: o.Virtual, Profile: o.Profile, Brokers: o.Brokers, Clients: o.Clients,
-		Scenarios: scenarios, SingleScenario: o.Scenario != "",
+		Scenarios: scenarios, SingleScenario: o.Scenario != "", Overrides: normalizeOverrides(o.Set),
 	})
 }

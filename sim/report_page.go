@@ -7,6 +7,7 @@ import (
 	"barnabas/core/api"
 	"barnabas/core/protocol"
 	"barnabas/core/replica"
+	"barnabas/linearizability"
 	"barnabas/sim/internal/traffic"
 	"barnabas/sim/page"
 	"barnabas/sim/plan"
@@ -19,6 +20,7 @@ func (s *simulation) startRecorder() {
 		return
 	}
 	s.recorder = story.New(s.kernel)
+	s.recorder.ResolveTopics(s.topicName)
 	for _, b := range s.brokers {
 		s.recorder.AddBroker(b.id, b.host, func() *replica.Manager {
 			if b.process == nil {
@@ -31,10 +33,57 @@ func (s *simulation) startRecorder() {
 
 // buildPage builds the failure page, if there was a violation.
 func (s *simulation) buildPage() {
-	if p := s.recorder.Page(page.ClientEvents(s.witness.History(), nil)); p != nil {
-		p.Facts = append(p.Facts, page.Fact{Name: "Seed", Value: fmt.Sprint(s.plan.Seed)})
-		s.result.Page = p
+	var finding *linearizability.Finding
+	if r := &s.result; len(r.Findings) > 0 && len(r.Violations) > 0 && r.Findings[0].Anomaly.String() == r.Violations[0].Invariant {
+		finding = &r.Findings[0]
 	}
+	p := s.recorder.Page(page.ClientEvents(s.witness.History(), finding))
+	if p == nil {
+		return
+	}
+	p.Facts = append(p.Facts, page.Fact{Name: "Brokers", Value: fmt.Sprint(len(s.brokers))})
+	for _, one := range s.plan.Settings {
+		p.Configs = append(p.Configs, page.Fact(one))
+	}
+	if s.scenario != nil {
+		markScenarioEvidence(p)
+	}
+	s.result.Page = p
+}
+
+// A scenario is sequential, so its last steps and requests are always evidence.
+const (
+	maxEvidenceSteps    = 3
+	maxEvidenceRequests = 4
+)
+
+// scenarioLane is the lane of a scenario's client.
+const scenarioLane = "client"
+
+func markScenarioEvidence(p *page.Page) {
+	steps, requests := maxEvidenceSteps, maxEvidenceRequests
+	for i := len(p.Events) - 1; i >= 0; i-- {
+		switch e := &p.Events[i]; {
+		case steps > 0 && strings.HasPrefix(e.Text, "scenario: "):
+			e.Proof, steps = true, steps-1
+		case requests > 0 && e.Who == scenarioLane && e.Subject != nil:
+			e.Proof, requests = true, requests-1
+		}
+	}
+}
+
+// completePage adds the seed and the first violation's classification to the result's page.
+func (r *Result) completePage() {
+	if r.Page == nil {
+		return
+	}
+	v := &r.Violations[0]
+	r.Page.Facts = append([]page.Fact{
+		{Name: "Class", Value: string(v.Class)},
+		{Name: "Check", Value: v.Check},
+		{Name: "Signature", Value: v.Signature},
+		{Name: "Seed", Value: fmt.Sprint(r.Seed)},
+	}, r.Page.Facts...)
 }
 
 // recordViolation records a violation. The state of all replicas is too long for a headline, so it
@@ -49,6 +98,9 @@ func (s *simulation) recordViolation(invariant, detail string) {
 		if len(more) > len("broker ") {
 			s.recorder.Record("", page.Other, more)
 		}
+	}
+	for _, b := range s.brokers { // the page's lanes have IDs, not addresses
+		sentence = strings.Replace(sentence, s.addressOf(b), fmt.Sprintf("%s (broker %d)", s.addressOf(b), b.id), 1)
 	}
 	s.recorder.RecordViolation(invariant, sentence)
 }

@@ -9,6 +9,7 @@ import (
 	"barnabas/linearizability"
 	"barnabas/sim/kernel"
 	"barnabas/sim/page"
+	"barnabas/sim/plan"
 )
 
 // Options select a simulation run and what is recorded about it.
@@ -21,7 +22,11 @@ type Options struct {
 	Profile string
 	// Scenario is the name of one of Scenarios, or a prefix of names up to a hyphen. If it is set,
 	// the run consists of one matching scenario.
-	Scenario  string
+	Scenario string
+	// Set overrides broker configs in the generated plan; the last value of a name applies. Faults
+	// and workloads are chosen to suit the result. Scenarios have their own configs, so the run
+	// omits them. See CheckOverrides.
+	Set       []plan.Setting
 	Trace     func(line string) // if set, receives broker log lines and injected faults
 	Log       func(line string) // if set, receives a line per node step, request and response, and the trace
 	LogFilter LogFilter         // selects the lines that Log receives

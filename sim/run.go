@@ -44,6 +44,7 @@ func run(p *plan.Plan, o Options) Result {
 			}
 		}
 	}
+	r.completePage()
 	r.Wall = max(wallClock().Sub(began), 1)
 	return r
 }

@@ -9,6 +9,7 @@ import (
 	"barnabas/core/task"
 	"barnabas/sim/internal/rng"
 	"barnabas/sim/internal/swarm"
+	"barnabas/sim/page"
 	"barnabas/sim/plan"
 	"barnabas/sim/scenario"
 	"barnabas/sim/simdisk"
@@ -37,7 +38,7 @@ func runScenario(one plan.Scenario, o Options) Result {
 	c.host.Node.Key = firstClientKey
 	c.host.Node.Crashed = func(cause any, stack string) { s.reportPanic("the client", cause, stack) }
 	s.clientNodes, s.clientHosts = append(s.clientNodes, c.host.Node), append(s.clientHosts, c.host)
-	s.recorder.NameNode(c.host.Node, "client")
+	s.recorder.NameNode(c.host.Node, scenarioLane)
 	done := false
 	scenario.Start(chosen, c.host.Start(), c, draws, func() { done = true })
 	c.host.Node.Poke()
@@ -51,6 +52,9 @@ func runScenario(one plan.Scenario, o Options) Result {
 	}
 	s.finalizeResult()
 	s.release()
+	if p := s.result.Page; p != nil {
+		p.Facts = append(p.Facts, page.Fact{Name: "Scenario", Value: chosen.Name + ": " + chosen.Doc})
+	}
 	for i := range s.result.Violations {
 		v := &s.result.Violations[i]
 		v.Detail = "scenario " + chosen.Name + ": " + v.Detail

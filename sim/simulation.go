@@ -91,7 +91,7 @@ func newSimulation(p *plan.Plan, o Options) *simulation {
 	}
 	s.ledger = ledger.New(s.reportInternalViolation, s.maxWallMillis)
 	s.ledger.ProducerIDExpiration = planinfo.ProducerIDExpiration(p)
-	s.ledger.LogAppendTime, s.ledger.Recompresses = p.Value("log.message.timestamp.type") == "LogAppendTime", p.Value("compression.type") != ""
+	s.ledger.LogAppendTime, s.ledger.Recompresses = p.Value("log.message.timestamp.type") == "LogAppendTime", !slices.Contains([]string{"", "producer"}, p.Value("compression.type"))
 	s.witness = witness.New(s.kernel.Now)
 	if o.Costs {
 		s.commitLatency.last = make(map[logKey]lastAppend)

@@ -33,6 +33,11 @@ func validateOptions(o Options) (violations []Violation) {
 		violations = append(violations, newViolation(BadOptions, fmt.Sprintf(
 			"Options.Virtual is %v; set it to the virtual duration of the run, such as time.Minute", o.Virtual), 0, nil))
 	}
+	if len(violations) == 0 {
+		if err := CheckOverrides(o); err != nil {
+			violations = append(violations, newViolation(BadOptions, err.Error(), 0, nil))
+		}
+	}
 	return violations
 }
 

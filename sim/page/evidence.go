@@ -3,12 +3,16 @@ package page
 import (
 	"math"
 	"regexp"
+	"slices"
 	"strconv"
 	"strings"
+	"time"
 )
 
 // MarkMentionedEvidence calls MarkEvidence with the partition, offset and lanes that Happened
-// mentions. A mentioned broker implies the disk with the same number.
+// mentions. A mentioned broker implies the disk with the same number. It also marks the requests
+// and log lines that concern the topics, partitions, groups, transactional IDs, requests and error
+// codes that Happened mentions.
 func (p *Page) MarkMentionedEvidence() {
 	on, lanes := Records{}, make(map[string]bool)
 	for i := range p.Events {
@@ -30,6 +34,20 @@ func (p *Page) MarkMentionedEvidence() {
 	}
 	if on.Partition != "" {
 		on.First, on.End = mentionedOffsets(p.Happened)
+	}
+	p.sortEvents()
+	p.horizon = mentionedTime(p.Happened)
+	p.subject = p.mentionedSubject()
+	r := relevance{subject: p.subject, lanes: named, identifiers: identifierPattern.FindAllString(p.Happened, -1), offset: -1, hasSubject: p.subject.String() != ""}
+	resources := slices.Concat(r.subject.Topics, r.subject.Partitions, r.subject.Groups, r.subject.TransactionalIDs)
+	r.identifiers = slices.DeleteFunc(r.identifiers, func(id string) bool { return slices.Contains(resources, id) })
+	if on.End == on.First+1 {
+		r.offset, r.isAboutRecords = on.First, len(r.subject.Groups)+len(r.subject.TransactionalIDs) == 0
+	}
+	p.markMessages(&p.subject)
+	servers := p.markRequests(&r)
+	if len(named) > 0 && on.Partition == "" { // otherwise the records' lanes, or all lanes, are concerned
+		named = append(named, servers...)
 	}
 	p.MarkEvidence(on, named...)
 }
@@ -53,8 +71,26 @@ func isNameChar(c byte) bool {
 	return c >= '0' && c <= '9' || c >= 'a' && c <= 'z' || c >= 'A' && c <= 'Z' || c == '_' || c == '-'
 }
 
+var timePattern = regexp.MustCompile(`\btime (\d{6,15})\b`)
+
+// mentionedTime returns the latest time in the text, or 0. Checks of the client history run at the
+// end, and give the times of the offending operations in nanoseconds.
+func mentionedTime(text string) (latest time.Duration) {
+	for _, match := range timePattern.FindAllStringSubmatch(text, -1) {
+		nanos, _ := strconv.ParseInt(match[1], 10, 64)
+		latest = max(latest, time.Duration(nanos))
+	}
+	return latest
+}
+
+// isLate reports whether the event follows everything that the violation is about.
+func (p *Page) isLate(e *Event) bool { return p.horizon > 0 && e.At > p.horizon+horizonSlack }
+
+// horizonSlack covers the delivery of a request that was sent at the horizon.
+const horizonSlack = 10 * time.Millisecond
+
 // An offset is mentioned either explicitly, or as the end of a range.
-var offsetPattern, endOffsetPattern = regexp.MustCompile(`\boffset (\d+)`), regexp.MustCompile(`\b(?:up to|ends at|is at|has) (\d+)\b`)
+var offsetPattern, endOffsetPattern = regexp.MustCompile(`(?:\boffset|^\S+-\d+ at) (\d+)`), regexp.MustCompile(`\b(?:up to|ends at|is at|has) (\d+)\b`)
 
 // mentionedOffsets returns the last offset that the text mentions, or all offsets if there is none.
 // Violation messages state the observed state first and the offending offset last.

@@ -61,7 +61,7 @@ func TestTextsOfHistoriesStayTexts(t *testing.T) {
 		Kind: linearizability.Set, Client: client, Call: 3, Return: 4, Register: &linearizability.Register{Key: evil, Value: evil, Metadata: -1},
 	})
 	text := render(t, FromFinding(&h, &linearizability.Finding{Where: evil, Detail: evil, Operations: []int{0, 1}}))
-	if strings.Contains(text, "<img") || strings.Contains(text, "</script") || strings.Count(text, "&lt;img onerror") < 8 {
+	if strings.Contains(text, "<img") || strings.Count(text, "</script") != 1 || strings.Count(text, "&lt;img onerror") < 8 {
 		t.Errorf("the escaped text appears %d times:\n%s", strings.Count(text, "&lt;img onerror"), text)
 	}
 }

@@ -1,7 +1,8 @@
-// Package page renders a failure as a self-contained HTML file that needs no network, server or
-// script. The header states the guarantee, the violation, and the command that reproduces it. Below
+// Package page renders a failure as a self-contained HTML file that needs no network or server.
+// The header states the guarantee, the violation, and the command that reproduces it. Below
 // it, a timeline has one lane per client, broker and disk. Events that are evidence for the
-// violation are shown, and the events between them can be expanded.
+// violation are shown, and the events between them can be expanded. An inline script adds a filter;
+// the page is readable without it.
 //
 //	p := &page.Page{Invariant: "LostWrite", Happened: "offset 7 is lost", Command: "go test …"}
 //	p.Events = append(p.Events, page.Event{At: at, Who: "broker 1", Text: "appends offset 7"})
@@ -27,8 +28,12 @@ type Page struct {
 	Facts     []Fact   // additional header lines, such as the seed
 	Lanes     []string // left to right; other lanes follow them
 	Events    []Event
+	Configs   []Fact // the brokers' configs; may be nil
 	// LeftOut is the number of events that were dropped during recording.
 	LeftOut int
+
+	subject Subject       // what MarkMentionedEvidence chose the evidence for
+	horizon time.Duration // the latest time that Happened mentions, or 0
 }
 
 // Fact is a line of the page's header.
@@ -44,6 +49,23 @@ type Event struct {
 	Of   []Records
 	// Proof marks the event as evidence for the violation.
 	Proof bool
+
+	// Subject is set if the event is a request. Request and Response are its decoded fields.
+	Subject           *Subject
+	Request, Response string
+
+	isRelated bool // concerns the violation's subject, so a full page keeps it longer
+}
+
+// subject returns what the event concerns, which its records imply unless it is a request.
+func (e *Event) subject() (s Subject) {
+	if e.Subject != nil {
+		return *e.Subject
+	}
+	for _, r := range e.Of {
+		s.Merge(&Subject{Topics: []string{cmp.Or(TopicOf(r.Partition), r.Partition)}, Partitions: []string{r.Partition}})
+	}
+	return s
 }
 
 // Records is an offset range of a partition. End is 0 for the partition as a whole.
@@ -134,7 +156,7 @@ func (p *Page) MarkEvidence(on Records, named ...string) {
 		switch {
 		case i == broken:
 			e.Proof = true
-		case e.Mark == Other:
+		case e.Mark == Other, p.isLate(e):
 		case e.Mark == Led:
 			if e.overlaps(on) && leaders < maxEvidenceLeaderChanges {
 				e.Proof, leaders = true, leaders+1

@@ -71,9 +71,10 @@ func TestTextsStayTexts(t *testing.T) {
 	for _, text := range []*string{&p.Invariant, &p.Promised, &p.Happened, &p.Command} {
 		*text = evil
 	}
-	p.Facts = []Fact{{evil, evil}}
+	p.Facts, p.Configs, p.Happened = []Fact{{evil, evil}}, []Fact{{evil, evil}}, "got "+evil+", want "+evil
+	p.Events = append(p.Events, Event{Subject: &Subject{Groups: []string{evil}}, Request: evil, Response: evil})
 	p.Events = append(p.Events, Event{Who: evil, Whom: evil, Mark: Broken, Text: evil, Proof: true}, Event{Who: evil, Text: evil})
-	text := render(t, p)
+	text := strings.Replace(render(t, p), "<script>"+filterScript+"</script>", "", 1)
 	if n := strings.Count(text, "&lt;img src=x"); n < 12 {
 		t.Errorf("the escaped text appears only %d times", n)
 	}

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"html/template"
 	"io"
+	"math"
 	"slices"
 	"strconv"
 	"strings"
@@ -14,9 +15,11 @@ import (
 
 // Size limits of a page, so that a browser opens it within a second.
 const (
-	maxEvents    = 10_000
-	maxTextBytes = 600 // per text
-	maxLanes     = 12  // further lanes share one column
+	maxEvents             = 10_000
+	maxTextBytes          = 600  // per text
+	maxEvidenceFieldBytes = 3000 // per decoded request or response that is evidence
+	maxOtherFieldBytes    = 300  // per other one
+	maxLanes              = 12   // further lanes share one column
 )
 
 //go:embed page.html
@@ -30,18 +33,27 @@ func (p *Page) Write(w io.Writer) error {
 	lanes := p.visibleLanes()
 	v := templateData{
 		Title: p.Invariant, Promised: truncateText(p.guarantee()), Happened: truncateText(p.Happened), Command: p.Command, Facts: p.Facts,
-		Lanes: lanes, Width: len(lanes) + 1,
+		Lanes: lanes, Width: len(lanes) + 1, Configs: p.Configs, Comparison: compare(p.Happened), Subject: truncateText(p.subject.String()),
+		Script: template.JS(filterScript), ScriptHash: filterScriptHash(),
+		HasEvidence: slices.ContainsFunc(p.Events, func(e Event) bool { return e.Proof && e.Mark != Broken && e.Mark != Fault }),
 	}
 	shown := p.visibleEvents()
 	v.Shown, v.Events = len(shown), len(p.Events)+p.LeftOut
-	v.Items = groupRows(shown, lanes)
+	subjects := subjectTable{indexes: make(map[string]int)}
+	v.Items = groupRows(shown, lanes, &subjects)
+	v.Subjects = subjects.String()
 	return pageTemplate.Execute(w, v)
 }
 
 // templateData is the input of page.html.
 type templateData struct {
 	Title, Promised, Happened, Command string
-	Facts                              []Fact
+	Facts, Configs                     []Fact
+	Comparison                         *comparison
+	Subject, Subjects                  string
+	HasEvidence                        bool
+	Script                             template.JS
+	ScriptHash                         string
 	Lanes                              []string
 	Width                              int
 	Shown, Events                      int
@@ -55,9 +67,11 @@ type rowGroup struct {
 }
 
 type row struct {
-	Time, Who, Text string
-	Mark            Mark
-	From, To        int // lane indexes
+	Time, Who, Text   string
+	Request, Response string
+	Subject           int // index in the subjectTable
+	Mark              Mark
+	From, To          int // lane indexes
 }
 
 // visibleLanes returns the lanes that get their own column: those with evidence.
@@ -95,28 +109,29 @@ func laneRank(lane string) int {
 	return 0
 }
 
-// visibleEvents returns the events to show, in order: all evidence, and the most recent other
-// events.
+// visibleEvents returns the events to show, in order: all evidence, the most recent related events
+// in up to half of the room, and the most recent others.
 func (p *Page) visibleEvents() (shown []*Event) {
-	room := maxEvents
-	for i := range p.Events {
-		if p.Events[i].Proof {
-			room--
-		}
-	}
-	for i := len(p.Events) - 1; i >= 0; i-- {
-		if e := &p.Events[i]; e.Proof || room > 0 {
-			shown = append(shown, e)
-			if !e.Proof {
-				room--
+	isShown, room := make([]bool, len(p.Events)), maxEvents
+	choose := func(reserved int, wanted func(*Event) bool) {
+		for i := len(p.Events) - 1; i >= 0 && room > reserved; i-- {
+			if !isShown[i] && wanted(&p.Events[i]) {
+				isShown[i], room = true, room-1
 			}
 		}
 	}
-	slices.Reverse(shown)
+	choose(math.MinInt, func(e *Event) bool { return e.Proof })
+	choose(maxEvents/2, func(e *Event) bool { return e.isRelated || e.Mark == Fault })
+	choose(0, func(*Event) bool { return true })
+	for i := range p.Events {
+		if isShown[i] {
+			shown = append(shown, &p.Events[i])
+		}
+	}
 	return shown
 }
 
-func groupRows(events []*Event, lanes []string) (all []rowGroup) {
+func groupRows(events []*Event, lanes []string, subjects *subjectTable) (all []rowGroup) {
 	laneOf := func(name string) int {
 		if at := slices.Index(lanes, name); at >= 0 {
 			return at
@@ -125,6 +140,11 @@ func groupRows(events []*Event, lanes []string) (all []rowGroup) {
 	}
 	for _, e := range events {
 		r := row{Time: formatSeconds(e.At), Who: e.Who, Text: truncateText(e.Text), Mark: e.Mark, From: laneOf(e.Who)}
+		limit := maxOtherFieldBytes
+		if e.Proof {
+			limit = maxEvidenceFieldBytes
+		}
+		r.Request, r.Response, r.Subject = truncate(e.Request, limit), truncate(e.Response, limit), subjects.add(e)
 		r.To = r.From
 		if e.Whom != "" {
 			r.To = laneOf(e.Whom)
@@ -161,9 +181,11 @@ func (r row) Class() string {
 func formatSeconds(d time.Duration) string { return fmt.Sprintf("%.6f", d.Seconds()) }
 
 // truncateText shortens a text that would fill the page.
-func truncateText(text string) string {
-	if len(text) <= maxTextBytes {
+func truncateText(text string) string { return truncate(text, maxTextBytes) }
+
+func truncate(text string, maxBytes int) string {
+	if len(text) <= maxBytes {
 		return text
 	}
-	return strings.ToValidUTF8(text[:maxTextBytes], "") + "…"
+	return strings.ToValidUTF8(text[:maxBytes], "") + "…"
 }

@@ -28,6 +28,21 @@ func (s *Subject) Merge(other *Subject) {
 	}
 }
 
+// String lists the first names of each kind, such as "group a, b; request Heartbeat".
+func (s *Subject) String() string {
+	const maxNames = 4
+	var parts []string
+	kinds := [...]string{"request", "topic", "partition", "group", "transactional ID", "error"}
+	for i, list := range s.lists() {
+		if names := *list; len(names) > maxNames {
+			parts = append(parts, kinds[i]+" "+strings.Join(names[:maxNames], ", ")+" and others")
+		} else if len(names) > 0 {
+			parts = append(parts, kinds[i]+" "+strings.Join(names, ", "))
+		}
+	}
+	return strings.Join(parts, "; ")
+}
+
 func (s *Subject) lists() [6]*[]string {
 	return [...]*[]string{&s.Requests, &s.Topics, &s.Partitions, &s.Groups, &s.TransactionalIDs, &s.Errors}
 }

@@ -21,10 +21,12 @@ package story
 
 import (
 	"fmt"
+	"slices"
 	"time"
 
 	"barnabas/core/replica"
 	"barnabas/core/task"
+	"barnabas/sim/internal/traffic"
 	"barnabas/sim/kernel"
 	"barnabas/sim/page"
 	"barnabas/sim/simdisk"
@@ -42,18 +44,19 @@ type Recorder struct {
 	pendingCommits []pendingCommit // the commits of the current step
 	brokers        map[int]*brokerState
 	names          map[int]string // by node ID
-	streams        map[uint64]*frameScanner
-	inFlight       map[callID]pendingRequest // requests without a response
-	leaderStates   map[string]leaderState    // by partition name
+	decoder        *traffic.Decoder
+	leaderStates   map[string]leaderState // by partition name
 
 	lastNode       int // the node of the latest delivery
 	lastDeliveryAt task.Instant
+	stepCalls      []*page.Subject // identify the events of the calls that ended in that delivery's step
 }
 
 // New starts recording on the kernel. It wraps k.Trace and k.AfterStep, so other observers must set
 // those first.
 func New(k *kernel.Kernel) *Recorder {
-	t := &Recorder{kernel: k, brokers: make(map[int]*brokerState), names: make(map[int]string), streams: make(map[uint64]*frameScanner), inFlight: make(map[callID]pendingRequest), leaderStates: make(map[string]leaderState)}
+	t := &Recorder{kernel: k, brokers: make(map[int]*brokerState), names: make(map[int]string), leaderStates: make(map[string]leaderState)}
+	t.decoder = traffic.NewDecoder(t.onCall)
 	trace, afterStep := k.Trace, k.AfterStep
 	k.Trace = func(e kernel.Event, in task.Input) {
 		t.onDelivery(e, in)
@@ -107,7 +110,7 @@ func (t *Recorder) RecordViolation(invariant, happened string) {
 		return
 	}
 	t.recordPendingCommits()
-	t.markLastRequests()
+	t.markLastResponses()
 	t.recordPendingRequests(invariant)
 	t.add(page.Event{Mark: page.Broken, Text: happened})
 	t.page.Invariant, t.page.Happened, t.violated = invariant, happened, true
@@ -121,7 +124,7 @@ func (t *Recorder) Page(clients []page.Event) *page.Page {
 	}
 	p := t.page
 	end := p.Events[len(p.Events)-1]
-	p.Events = p.Events[:len(p.Events)-1]
+	p.Events = slices.Clone(p.Events[:len(p.Events)-1])
 	leaders := t.firstWriters()
 	for _, e := range clients {
 		if e.At > end.At {

@@ -1,6 +1,7 @@
 package swarm
 
 import (
+	"slices"
 	"strconv"
 	"time"
 
@@ -13,10 +14,32 @@ import (
 // generator builds one plan.
 type generator struct {
 	*plan.Plan
-	profile Profile
-	random  env.Random
-	focus   focus
-	scale   scale
+	profile   Profile
+	random    env.Random
+	focus     focus
+	scale     scale
+	overrides []plan.Setting
+}
+
+// Set sets a broker config, unless Options.Overrides has it.
+func (g *generator) Set(name, value string) {
+	if !slices.ContainsFunc(g.overrides, func(s plan.Setting) bool { return s.Name == name }) {
+		g.Plan.Set(name, value)
+	}
+}
+
+// require sets the configs that a workload needs and returns true, unless one is overridden with
+// another value.
+func (g *generator) require(configs ...plan.Setting) bool {
+	for _, s := range g.overrides {
+		if slices.ContainsFunc(configs, func(c plan.Setting) bool { return c.Name == s.Name && c.Value != g.Value(s.Name) }) {
+			return false
+		}
+	}
+	for _, c := range configs {
+		g.Set(c.Name, c.Value)
+	}
+	return true
 }
 
 // Options are the inputs of Generate.
@@ -31,6 +54,9 @@ type Options struct {
 	Scenarios []string
 	// SingleScenario makes the plan consist of one of Scenarios and nothing else.
 	SingleScenario bool
+	// Overrides are broker configs that replace the generated ones. They are set first, so that
+	// the faults and workloads suit them.
+	Overrides []plan.Setting
 }
 
 // Generate returns the plan for the options. It is a pure function of them.
@@ -39,6 +65,10 @@ func Generate(o Options) *plan.Plan {
 	if o.SingleScenario || g.profile.scenariosOnly {
 		g.Disks, g.Topics, g.Scenarios = []simdisk.Profile{simdisk.Plain(simdisk.Ordered)}, []string{"unused"}, genScenarios(o, g.random)
 		return g.Plan
+	}
+	g.overrides = o.Overrides
+	for _, s := range o.Overrides {
+		g.Plan.Set(s.Name, s.Value)
 	}
 	topology := g.sequence(rng.StreamTopology)
 	buggify := topology.oneIn(2)
@@ -109,8 +139,8 @@ func Generate(o Options) *plan.Plan {
 	g.genSASLUsers()
 	g.genOffsetRetention()
 	g.genAdmins()
-	// scenarios choose their own brokers and clients
-	if isSwarm := o.Profile == "" || o.Profile == "swarm"; isSwarm && o.Brokers == 0 && o.Clients == 0 {
+	// scenarios choose their own brokers, clients and configs
+	if isSwarm := o.Profile == "" || o.Profile == "swarm"; isSwarm && o.Brokers == 0 && o.Clients == 0 && len(o.Overrides) == 0 {
 		g.Scenarios = genScenarios(o, g.random)
 	}
 	return g.Plan

@@ -36,10 +36,11 @@ func (g *generator) genLoneProducer(noFaults bool) {
 	if noFaults || g.profile.fast || len(dataBrokers) < 2 || !isElected || g.Virtual < 2*loneMinDowntime || len(g.Groups()) > 0 || !rnd.oneIn(6) {
 		return
 	}
+	if !g.require(plan.Setting{Name: "default.replication.factor", Value: "2"}, plan.Setting{Name: "durability", Value: "fsync"},
+		plan.Setting{Name: "min.insync.replicas", Value: "1"}) {
+		return
+	}
 	g.Network = simnet.Faults{}
-	g.Set("default.replication.factor", "2")
-	g.Set("durability", "fsync")
-	g.Set("min.insync.replicas", "1")
 	for i := range g.Clients {
 		g.Clients[i].Producers = nil
 	}

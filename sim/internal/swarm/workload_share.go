@@ -16,8 +16,8 @@ func (g *generator) genShareGroup(noFaults bool) {
 	if g.profile.fast || mayLose || !g.profile.shareGroups && !rnd.oneIn(6) {
 		return
 	}
-	if g.profile.shareGroups {
-		g.Set("durability", "fsync")
+	if g.profile.shareGroups && !g.require(plan.Setting{Name: "durability", Value: "fsync"}) {
+		return
 	}
 	for _, one := range []plan.Setting{
 		{Name: "share.coordinator.state.topic.num.partitions", Value: "3"},

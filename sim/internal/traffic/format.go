@@ -20,15 +20,16 @@ const (
 
 // formatter writes the fields of any message under their protocol names, and collects its subject.
 type formatter struct {
-	decoder *Decoder
-	subject *page.Subject
-	text    []byte
+	decoder   *Decoder
+	subject   *page.Subject
+	text      []byte
+	isProduce bool // the message's batches have no offsets yet
 }
 
 // format returns the fields of m that differ from their defaults, and adds the names in m to the
 // subject.
 func (d *Decoder) format(m protocol.Message, subject *page.Subject) string {
-	f := formatter{decoder: d, subject: subject}
+	f := formatter{decoder: d, subject: subject, isProduce: m.APIKey() == protocol.KeyProduce}
 	f.writeFields(reflect.ValueOf(m).Elem(), "")
 	if find, ok := m.(*protocol.FindCoordinatorRequest); ok {
 		list := &subject.Groups
@@ -165,7 +166,10 @@ func (f *formatter) writeRecords(batches []byte) {
 		for h := first; err == nil; h, err = record.ParseHeader(batches) {
 			last, count, batches = h, count+int(h.Count), batches[h.Length:]
 		}
-		f.text = fmt.Appendf(f.text, ", %d records, offsets %d to %d", count, first.BaseOffset, last.LastOffset())
+		f.text = fmt.Appendf(f.text, ", %d records", count)
+		if !f.isProduce {
+			f.text = fmt.Appendf(f.text, ", offsets %d to %d", first.BaseOffset, last.LastOffset())
+		}
 		if first.ProducerID != record.NoProducer {
 			f.text = fmt.Appendf(f.text, ", producer %d epoch %d sequence %d", first.ProducerID, first.ProducerEpoch, first.BaseSequence)
 		}

@@ -93,6 +93,7 @@ func (p *runner) check(f checkFlags, path string) int {
 	}
 	mostSevere := slices.MinFunc(report.Findings, func(a, b linearizability.Finding) int { return cmp.Compare(a.Anomaly, b.Anomaly) })
 	failurePage := page.FromFinding(h, &mostSevere)
+	failurePage.Facts = append(failurePage.Facts, commitFact())
 	if path != "-" {
 		failurePage.Command = fmt.Sprintf("%s check %s", p.Invocation, cli.ShellQuoteIfNeeded(path))
 	}

@@ -4,6 +4,8 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"runtime/debug"
+	"strings"
 
 	"barnabas/core/mutant"
 	"barnabas/sim"
@@ -55,11 +57,21 @@ func (f *failure) buildPage() (*page.Page, error) {
 	if failurePage == nil {
 		return nil, errors.New("no report was written: the failure did not reproduce")
 	}
-	failurePage.Command = f.command
+	failurePage.Command, failurePage.Facts = f.command, append(failurePage.Facts, commitFact())
 	if f.mutant.ID != mutant.None {
 		failurePage.Facts = append(failurePage.Facts, page.Fact{Name: "Injected bug", Value: f.mutant.Name + ": " + f.mutant.Origin})
 	}
 	return failurePage, nil
+}
+
+func commitFact() page.Fact {
+	return page.Fact{Name: "Commit", Value: describeCommit(debug.ReadBuildInfo)}
+}
+
+// describeCommit names the commit that the binary was built from, for reports and plans.
+func describeCommit(read func() (*debug.BuildInfo, bool)) string {
+	commit := strings.Replace(buildCommit(read), " and changes", ", with uncommitted changes", 1)
+	return strings.Replace(commit, "unknown", "unknown (the binary has no version control information)", 1)
 }
 
 // pageForSeed returns the report for a failing seed if it will be written: for every failure with
@@ -93,4 +105,19 @@ func writePage(path string, failurePage *page.Page) error {
 		return fmt.Errorf("could not write the report: %w", err)
 	}
 	return nil
+}
+
+// reportFailureWithoutMutant writes the report of a mutation trial's seed that also fails without
+// the mutant. No mutant may be enabled.
+func (p *runner) reportFailureWithoutMutant(m *mutationCampaign, e mutant.Entry, seed uint64) {
+	o, plain := m.optionsFor(e, seed), m.campaign
+	plain.profile, plain.mutant = o.Profile, mutant.Entry{}
+	failing := failure{result: &p.runSeedGuarded(o).result, options: o, run: p.RunSeed, command: plain.replayCommand(p.Invocation, seed)}
+	failurePage, err := failing.buildPage()
+	if err == nil {
+		err = p.writeFailurePage("", p.defaultPagePath, failurePage)
+	}
+	if err != nil {
+		p.Logf("%s: %v", mutationPath, err)
+	}
 }

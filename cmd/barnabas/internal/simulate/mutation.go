@@ -20,7 +20,8 @@ const mutationPath = "barnabas sim mutation"
 const mutationHelp = `Mutation testing: measures how many seeds it takes to detect each mutant. A trial enables the
 mutant and runs its own range of seeds until a checker outside the mutated package reports a
 violation. Mutants that lose data also get black-box trials (the column LEDGER OFF), which check
-only what clients observed. A seed that detects a mutant must pass without it.
+only what clients observed. A seed that detects a mutant must pass without it; the first one
+that does not is reported in barnabas-failure.html.
 
 --checkers tests the simulator instead. It weakens one generator or class of checkers at a time,
 which must then miss a canary mutant that depends on it, even with twice the seeds that the full
@@ -112,7 +113,7 @@ type mutationTrial struct {
 // testMutants tests the mutants one at a time, because the enabled mutant is global to the process.
 func (p *runner) testMutants(m *mutationCampaign) int {
 	var rows []mutantResult
-	failed := false
+	failed, hasPage := false, false
 	p.Print(mutantHeader)
 	for _, e := range mutant.All() {
 		if m.onlyMutant != "" && e.Name != m.onlyMutant {
@@ -128,6 +129,10 @@ func (p *runner) testMutants(m *mutationCampaign) int {
 			if h.crash != "" {
 				return p.Fail(mutationPath, fmt.Errorf("mutant %s: the simulator failed: %s", e.Name, h.crash))
 			}
+		}
+		if len(x.failingWithout) > 0 && !hasPage {
+			p.reportFailureWithoutMutant(m, e, x.failingWithout[0])
+			hasPage = true
 		}
 		failed = failed || !x.alwaysFound()
 		p.Print(x.line())

@@ -11,6 +11,7 @@ import (
 
 	"barnabas/core/mutant"
 	"barnabas/sim"
+	"barnabas/sim/page"
 )
 
 // runMutation runs mutation testing on a fake simulator. find returns the invariant that a seed
@@ -81,6 +82,19 @@ func TestMuseumThatFails(t *testing.T) {
 		if code != 6 || !strings.Contains(p.Out.String(), c.want) {
 			t.Errorf("%s: exit %d, %s\n%s", c.name, code, p.Err.String(), p.Out.String())
 		}
+	}
+}
+
+func TestASeedThatFailsWithoutTheMutantGetsAPage(t *testing.T) {
+	p := newTestProgram()
+	p.HasMutants, p.defaultPagePath = true, filepath.Join(t.TempDir(), "failure.html")
+	p.RunSeed = func(sim.Options) sim.Result {
+		return sim.Result{Violations: []sim.Violation{{Invariant: "AckedOnDisk"}}, Page: &page.Page{Invariant: "AckedOnDisk"}}
+	}
+	code := p.Run(strings.Fields("sim mutation --mutant lost-long-poll-wakeup --trials 1 --first-seed 10"))
+	written, err := os.ReadFile(p.defaultPagePath)
+	if text := string(written); code != 6 || !strings.Contains(text, "sim run --seed 10 ") || strings.Contains(text, "--mutant") {
+		t.Errorf("exit %d, %v; want 6 and a page with the command of seed 10 without the mutant: %s", code, err, p.Err.String())
 	}
 }
 

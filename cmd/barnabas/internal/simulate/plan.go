@@ -72,7 +72,7 @@ func (p *runner) saveRun(c *campaign, r *sim.Result, failurePage *page.Page) err
 	return nil
 }
 
-// writePlan writes comments followed by the plan.
+// writePlan writes comments, the commit of this binary, and the plan.
 func writePlan(path string, p *plan.Plan, comments []string) error {
 	var b strings.Builder
 	for _, c := range comments {
@@ -80,6 +80,7 @@ func writePlan(path string, p *plan.Plan, comments []string) error {
 			b.WriteString("# " + strings.TrimRight(line, "\n") + "\n")
 		}
 	}
+	b.WriteString("# commit " + commitFact().Value + "\n")
 	b.WriteString(p.String())
 	return os.WriteFile(path, []byte(b.String()), 0o644)
 }

@@ -107,6 +107,9 @@ func (p *runner) runCampaign(c campaign) int {
 			p.Logf("%s", c.replayCommand(p.Invocation, o.result.Seed))
 			return cli.ExitFailure
 		}
+		if v := o.result.Violations; len(c.overrides) > 0 && len(v) > 0 && v[0].Invariant == sim.BadOptions {
+			return p.FailUsage(runPath, cli.Usagef("--set: %s", v[0].Detail))
+		}
 		sum.add(&o.result)
 		if err := out.seed(&o.result); err != nil {
 			return p.Fail(runPath, err)

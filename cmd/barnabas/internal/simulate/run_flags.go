@@ -14,6 +14,7 @@ import (
 	"barnabas/core/config"
 	"barnabas/core/mutant"
 	"barnabas/sim"
+	"barnabas/sim/plan"
 )
 
 const (
@@ -79,7 +80,8 @@ type campaign struct {
 	twice            bool
 	nondeterminism   string
 	ledgerOff        bool
-	weakness         string // checker or generator to weaken
+	weakness         string         // checker or generator to weaken
+	overrides        []plan.Setting // broker configs from --set
 }
 
 // runFlags are the raw flags of "barnabas sim run".
@@ -95,6 +97,7 @@ type runFlags struct {
 	history, page                string
 	twice, missed                bool
 	blackBox                     blackBoxFlag
+	overrides                    []string
 	pairs                        bool
 }
 
@@ -110,6 +113,7 @@ func prepareRun(p *runner, flags *pflag.FlagSet) func() int {
 	flags.StringVar(&f.scenario, "scenario", "", "run only the scenarios with this `name` or name prefix, one per seed; help lists them")
 	flags.StringVar(&f.mutant, "mutant", "",
 		"enable the mutant with this `name` (see barnabas sim mutants); needs -tags mutants")
+	flags.StringArrayVar(&f.overrides, "set", nil, "override a broker config with `key=value` and omit scenarios; may be repeated")
 	flags.IntVar(&f.jobs, "jobs", 1, "seeds to run in parallel")
 	flags.BoolVar(&f.keepGoing, "keep-going", false, "continue after a seed with a violation")
 	flags.StringVar(&f.save, "save", "",
@@ -151,6 +155,9 @@ func (f *runFlags) campaign(p *runner) (campaign, error) {
 	err := errors.Join(f.parseSeeds(&c), f.parseMinutes(&c), f.validateCounts(), p.validateProfile(f.profile), f.validateScenario(),
 		p.resolveMutant(f.mutant, &c), cli.OneOf("output", f.output, "table", "json"),
 		cli.OneOf("nondeterminism", f.nondeterminism, append([]string{""}, sim.Plants()...)...))
+	if err == nil {
+		err = f.parseOverrides(&c)
+	}
 	if err == nil && c.savesSinglePlan() && c.seeds > 1 {
 		err = cli.Usagef("--save %s holds one plan, but there are %d seeds; specify a directory", c.save, c.seeds)
 	}
@@ -170,6 +177,20 @@ func (f *runFlags) parseSeeds(c *campaign) error {
 		return cli.Usagef("--seeds %d is out of range: must be 1 to %d", f.seeds, uint64(maxSeeds))
 	case f.firstSeed > math.MaxUint64-(f.seeds-1):
 		return cli.Usagef("--first-seed %d with --seeds %d exceeds the last seed, %d", f.firstSeed, f.seeds, uint64(math.MaxUint64))
+	}
+	return nil
+}
+
+func (f *runFlags) parseOverrides(c *campaign) error {
+	for _, pair := range f.overrides {
+		name, value, found := strings.Cut(pair, "=")
+		if name = strings.TrimSpace(name); !found || name == "" {
+			return cli.Usagef("--set %q: want key=value", pair)
+		}
+		c.overrides = append(c.overrides, plan.Setting{Name: name, Value: value})
+	}
+	if err := sim.CheckOverrides(c.options(c.firstSeed)); err != nil {
+		return cli.Usagef("--set: %v", err)
 	}
 	return nil
 }
@@ -230,7 +251,7 @@ func (p *runner) resolveMutant(name string, c *campaign) error {
 
 // options returns the simulator options for a seed.
 func (c *campaign) options(seed uint64) sim.Options {
-	return sim.Options{Seed: seed, Virtual: c.virtual, Brokers: c.brokers, Clients: c.clients, Profile: c.profile, Scenario: c.scenario, Twice: c.twice, Plant: c.nondeterminism, LedgerOff: c.ledgerOff, KeepHistory: c.history != "", Weakness: c.weakness}
+	return sim.Options{Seed: seed, Virtual: c.virtual, Brokers: c.brokers, Clients: c.clients, Profile: c.profile, Scenario: c.scenario, Twice: c.twice, Plant: c.nondeterminism, LedgerOff: c.ledgerOff, KeepHistory: c.history != "", Weakness: c.weakness, Set: c.overrides}
 }
 
 // replayCommand returns the command line that reruns one seed. It spells out every relevant flag,
@@ -247,6 +268,9 @@ func (c *campaign) replayCommand(program string, seed uint64) string {
 	}
 	if c.clients > 0 {
 		words = append(words, "--clients", strconv.Itoa(c.clients))
+	}
+	for _, s := range c.overrides {
+		words = append(words, "--set", cli.ShellQuoteIfNeeded(s.Name+"="+s.Value))
 	}
 	if c.mutant.ID != mutant.None {
 		words = append(words, "--mutant", c.mutant.Name)

@@ -215,6 +215,7 @@ func TestSave(t *testing.T) {
 	want := `# barnabas sim run --seed 3 --minutes 1 --profile swarm --mutant ack-before-sync
 # seed 3, digest 0000000000000ab3
 # LostWrite at 12381.0005 ms: <orders[2]@431> "gone"
+# commit unknown (the binary has no version control information)
 barnabas plan 1
 seed 3
 virtual 1m0s
