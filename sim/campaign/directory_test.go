@@ -6,6 +6,8 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"barnabas/sim/plan"
 )
 
 func TestOtherBuildsAndOptionsAreRefused(t *testing.T) {
@@ -14,6 +16,7 @@ func TestOtherBuildsAndOptionsAreRefused(t *testing.T) {
 	for want, change := range map[string]func(*Spec){
 		"belongs to another build":                           func(s *Spec) { s.Build.SHA256 = "bb" },
 		"has --seeds 2, but this command has --seeds 3":      func(s *Spec) { s.Seeds = 3 },
+		"this command has --set 'a=b c'":                     func(s *Spec) { s.Set = []plan.Setting{{Name: "a", Value: "b c"}} },
 		"has no --brokers, but this command has --brokers 3": func(s *Spec) { s.Brokers = 3 },
 	} {
 		changed := *c

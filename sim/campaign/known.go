@@ -5,11 +5,12 @@ import "strings"
 // Known is the set of signatures that do not count as new findings.
 type Known map[string]bool
 
-// ParseKnown parses one signature per line. It ignores empty lines and those that begin with #.
+// ParseKnown parses one signature per line. A # starts a comment; no signature contains one.
 func ParseKnown(text string) Known {
 	known := Known{}
 	for line := range strings.Lines(text) {
-		if line = strings.TrimSpace(line); line != "" && !strings.HasPrefix(line, "#") {
+		line, _, _ = strings.Cut(line, "#")
+		if line = strings.TrimSpace(line); line != "" {
 			known[line] = true
 		}
 	}

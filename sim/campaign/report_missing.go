@@ -35,7 +35,9 @@ func (r *Report) checkComplete(m *merger) {
 	if len(r.MissingBlocks) > 0 {
 		r.addIncomplete("missing blocks: %s", abbreviate(r.MissingBlocks))
 	}
-	if unfinished := m.unfinishedShards(); len(unfinished) > 0 {
+	if unfinished := m.unfinishedShards(); len(unfinished) == 1 && unfinished[0].Count == 1 {
+		r.addIncomplete("the campaign is running or was interrupted")
+	} else if len(unfinished) > 0 {
 		r.addIncomplete("shards that are absent, running or interrupted: %s", abbreviate(unfinished))
 	}
 	if r.Seeds == 0 && len(r.Incomplete) == 0 {

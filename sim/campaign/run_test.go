@@ -9,6 +9,8 @@ import (
 	"path/filepath"
 	"testing"
 	"time"
+
+	"barnabas/sim/plan"
 )
 
 func TestFindingsAreGroupedByFirstViolation(t *testing.T) {
@@ -21,7 +23,7 @@ func TestFindingsAreGroupedByFirstViolation(t *testing.T) {
 		t.Errorf("finding %+v, example %+v", f, f.Example)
 	}
 	wantText(t, r.Checks["Causes"], "{30 15 60 45 map[kill:45]}")
-	known := mustLoad(t, ParseKnown("# a comment\r\n\r\n "+lostSignature+"\r\nGone: fixed"), c.Dir)
+	known := mustLoad(t, ParseKnown("# a comment\r\n\r\n "+lostSignature+" # why\r\nGone: fixed"), c.Dir)
 	if known.Outcome != OutcomeNothingNew || len(known.KnownUnseen) != 1 {
 		t.Errorf("with --known: %s, unseen %q", known.Outcome, known.KnownUnseen)
 	}
@@ -167,4 +169,10 @@ func TestAHungWorkerExitsWithItsParent(t *testing.T) {
 	if err := w.responses.Decode(&response{}); err != io.EOF {
 		t.Errorf("got %v, want EOF", err)
 	}
+}
+
+func TestOverridesReachTheWorkers(t *testing.T) {
+	c := newConfig(t, "", 1)
+	c.Spec.Set = []plan.Setting{{Name: "no.such.config", Value: "1"}}
+	wantText(t, results(mustRun(t, c)), OutcomeHarnessFailure, "BadOptions", "no.such.config")
 }

@@ -8,25 +8,28 @@ import (
 	"io"
 	"math"
 	"os"
+	"regexp"
 	"runtime"
 	"strconv"
 	"strings"
 	"time"
 
 	"barnabas/sim"
+	"barnabas/sim/plan"
 )
 
 // Spec is everything that determines the results of a campaign. It cannot change on resume.
 type Spec struct {
-	Build     Build         `json:"build"`
-	FirstSeed uint64        `json:"first_seed"`
-	Seeds     uint64        `json:"seeds"` // 0 for no limit
-	Virtual   time.Duration `json:"virtual_ns"`
-	Profile   string        `json:"profile"`
-	Scenario  string        `json:"scenario,omitempty"`
-	Brokers   int           `json:"brokers,omitempty"`
-	Clients   int           `json:"clients,omitempty"`
-	Mutant    string        `json:"mutant,omitempty"`
+	Build     Build          `json:"build"`
+	FirstSeed uint64         `json:"first_seed"`
+	Seeds     uint64         `json:"seeds"` // 0 for no limit
+	Virtual   time.Duration  `json:"virtual_ns"`
+	Profile   string         `json:"profile"`
+	Scenario  string         `json:"scenario,omitempty"`
+	Brokers   int            `json:"brokers,omitempty"`
+	Clients   int            `json:"clients,omitempty"`
+	Mutant    string         `json:"mutant,omitempty"`
+	Set       []plan.Setting `json:"set,omitempty"`
 }
 
 // Build identifies a binary. A seed means something else in any other build.
@@ -76,16 +79,30 @@ func shortHash(text string) string {
 func (s *Spec) options(seed uint64) sim.Options {
 	return sim.Options{
 		Seed: seed, Virtual: s.Virtual, Profile: s.Profile, Scenario: s.Scenario, Brokers: s.Brokers, Clients: s.Clients,
+		Set: s.Set,
 	}
 }
 
 // runFlags returns the flags that the spec shares with "sim run", or "" for each that is not set.
 func (s *Spec) runFlags() []string {
 	minutes := strconv.FormatFloat(float64(s.Virtual.Microseconds())/60e6, 'f', -1, 64)
+	var overrides []string
+	for _, config := range s.Set {
+		overrides = append(overrides, "--set "+shellQuote(config.Name+"="+config.Value))
+	}
 	return []string{
 		formatFlag("minutes", minutes), formatFlag("profile", s.Profile), formatFlag("scenario", s.Scenario),
-		formatFlag("brokers", s.Brokers), formatFlag("clients", s.Clients), formatFlag("mutant", s.Mutant),
+		formatFlag("brokers", s.Brokers), formatFlag("clients", s.Clients), joinFlags(overrides), formatFlag("mutant", s.Mutant),
 	}
+}
+
+var plainWord = regexp.MustCompile(`^[\w.,:=/+-]+$`)
+
+func shellQuote(word string) string {
+	if plainWord.MatchString(word) {
+		return word
+	}
+	return "'" + strings.ReplaceAll(word, "'", `'\''`) + "'"
 }
 
 func (s *Spec) flags() []string {

@@ -93,6 +93,10 @@ func (s Simulator) respond(r *request) *response {
 	cpuBefore, options := cpuTime(), r.Spec.options(r.Seed)
 	var p *plan.Plan
 	if r.Plan == "" {
+		if err := sim.CheckOverrides(options); err != nil { // they may conflict with some seeds' configs
+			invalid := newViolation(sim.Harness, sim.BadOptions, "the overridden configs are invalid", err.Error())
+			return &response{Record: seedRecord{Seed: r.Seed}, Violation: invalid}
+		}
 		p = s.Draw(options)
 		p.Mutant = r.Spec.Mutant
 	} else {

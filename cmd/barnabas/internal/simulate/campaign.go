@@ -59,6 +59,7 @@ func prepareCampaign(p *runner, flags *pflag.FlagSet) func() int {
 	flags.IntVar(&f.run.clients, "clients", 0, "number of clients (default: chosen by the seed)")
 	flags.StringVar(&f.run.profile, "profile", defaultProfile, "`name` of the profile that generates the runs; help lists them")
 	flags.StringVar(&f.run.scenario, "scenario", "", "run only the scenarios with this `name` or name prefix")
+	flags.StringArrayVar(&f.run.overrides, "set", nil, "override a broker config with `key=value` and omit scenarios; may be repeated")
 	flags.StringVar(&f.run.mutant, "mutant", "", "enable the mutant with this `name`; needs -tags mutants")
 	flags.IntVar(&f.run.jobs, "jobs", 0, "worker processes (default: one per CPU)")
 	flags.StringVar(&f.shard, "shard", "", "run only shard `I/N`, from 0/N to N-1/N")
@@ -101,7 +102,7 @@ func (f *campaignFlags) config(p *runner, flags *pflag.FlagSet) (*engine.Config,
 		SeedTimeout: f.seedTimeout, SeedMemory: f.seedMemoryMiB << 20, WorkerArgs: []string{"sim", "campaign", "--worker"},
 		Spec: engine.Spec{
 			FirstSeed: b.firstSeed, Seeds: f.run.seeds, Virtual: b.virtual, Profile: b.profile, Scenario: b.scenario,
-			Brokers: b.brokers, Clients: b.clients, Mutant: b.mutant.Name,
+			Brokers: b.brokers, Clients: b.clients, Mutant: b.mutant.Name, Set: b.overrides,
 		},
 	}
 	if c.Jobs == 0 {

@@ -27,7 +27,7 @@ blocks of seeds. It runs no seed and changes no DIR, so the campaign may still b
 type reportFlags struct{ known, output, html, junit string }
 
 func (f *reportFlags) register(flags *pflag.FlagSet) {
-	flags.StringVar(&f.known, "known", "", "`FILE` with the signatures of known findings, one per line; # starts a comment line")
+	flags.StringVar(&f.known, "known", "", "`FILE` with the signatures of known findings, one per line; # starts a comment")
 	flags.StringVar(&f.html, "html", "", "also write the report to this HTML `FILE`")
 	flags.StringVar(&f.junit, "junit", "", "also write the report to this JUnit XML `FILE`")
 	flags.StringVar(&f.output, "output", "table", "output `format`: table or json")

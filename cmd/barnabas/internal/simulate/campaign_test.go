@@ -50,6 +50,7 @@ func TestCampaignExitCodes(t *testing.T) {
 		{"RUN --shard 1/2", 0, "seed 2: new finding: LostWrite: lost"},
 		{"RUN", 6, "1 new, 0 known"},
 		{"RUN --brokers 3", 2, "has --brokers 1, but this command has --brokers 3"},
+		{"RUN --set log.retention.ms=50000", 2, "has no --set, but this command has --set log.retention.ms=50000"},
 		{"report DIR --output json", 6, `"outcome":"new finding"`},
 		{"report DIR --known KNOWN", 0, "0 new, 1 known"},
 		{"report DIR --known KNOWN --html DIR/campaign.json/x", 1, "could not write the report"},
