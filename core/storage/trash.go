@@ -157,30 +157,60 @@ func (d *Directory) collectTrash(t *task.Task) (next task.Instant, err error) {
 	if err := d.renameTrash(t); err != nil {
 		return task.Never, err
 	}
+	if err := d.deleteTrash(t, d.env.Loop.Now()); err != nil {
+		return task.Never, err
+	}
 	next = task.Never
-	for _, w := range append([]*trashItem(nil), d.trash.items...) {
-		if d.stopping || d.journal.Failure() != nil {
-			return next, nil
-		}
-		if !w.renamed {
-			continue // the collector is woken when a commit becomes durable or the directory is unpinned
-		}
-		if d.env.Loop.Now() < w.due {
+	for _, w := range d.trash.items {
+		if w.renamed { // for the others, a durable commit or an unpinned directory wakes the collector
 			next = min(next, w.due)
+		}
+	}
+	return next, nil
+}
+
+// deleteTrash deletes the renamed items that are due by the given time. An item stays in the trash
+// until its deletion is complete and synced, because recovery does not search for leftover files.
+func (d *Directory) deleteTrash(t *task.Task, dueBy task.Instant) error {
+	var deleted []*trashItem
+	for _, w := range slices.Clone(d.trash.items) {
+		if !w.renamed || w.due > dueBy || d.mustYieldToClose() || d.journal.Failure() != nil {
 			continue
 		}
 		if err := d.deleteTrashItem(t, w); err != nil {
-			return next, err
+			return err
 		}
+		deleted = append(deleted, w)
+	}
+	if d.mustYieldToClose() { // a deletion may have been interrupted; Close repeats them
+		return nil
+	}
+	if err := d.syncParentDirs(t, deleted); err != nil {
+		return err
+	}
+	for _, w := range deleted {
 		d.trash.remove(w)
 	}
-	return next, nil
+	return nil
+}
+
+// syncParentDirs syncs each directory that contains one of the items, if it still exists.
+func (d *Directory) syncParentDirs(t *task.Task, items []*trashItem) error {
+	var parents ordered.Map[string, bool]
+	for _, w := range items {
+		parents.Set(w.parentDir(d.options.Dir), true)
+	}
+	for parent := range parents.All {
+		if err := d.syncDir(t, parent); err != nil && !errors.Is(err, env.ErrNotExist) {
+			return err
+		}
+	}
+	return nil
 }
 
 // renameTrash renames the eligible items and syncs the renames, one directory at a time.
 func (d *Directory) renameTrash(t *task.Task) error {
 	var moved []*trashItem
-	var parents ordered.Map[string, bool]
 	for _, w := range append([]*trashItem(nil), d.trash.items...) {
 		if w.renamed || w.replaced || w.sequence > d.journal.Marks().Durable ||
 			d.trash.inUse.At(w.partitionDir()) > 0 || d.mustYieldToClose() {
@@ -190,12 +220,9 @@ func (d *Directory) renameTrash(t *task.Task) error {
 			return err
 		}
 		moved = append(moved, w)
-		parents.Set(w.parentDir(d.options.Dir), true)
 	}
-	for parent := range parents.All {
-		if err := d.syncDir(t, parent); err != nil && !errors.Is(err, env.ErrNotExist) {
-			return err
-		}
+	if err := d.syncParentDirs(t, moved); err != nil {
+		return err
 	}
 	for _, w := range moved {
 		d.trash.markRenamed(w)
@@ -356,14 +383,5 @@ func (d *Directory) emptyTrash(t *task.Task) error {
 	if err := d.renameTrash(t); err != nil {
 		return err
 	}
-	for _, w := range append([]*trashItem(nil), d.trash.items...) {
-		if !w.renamed {
-			continue
-		}
-		if err := d.deleteTrashItem(t, w); err != nil {
-			return err
-		}
-		d.trash.remove(w)
-	}
-	return nil
+	return d.deleteTrash(t, task.Never)
 }

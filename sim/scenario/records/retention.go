@@ -5,7 +5,7 @@ package records
 
 import (
 	"fmt"
-	"slices"
+	"strconv"
 	"strings"
 	"time"
 
@@ -41,6 +41,7 @@ func playRetention(r *scenario.Run) {
 	}
 	w.checkAll()
 	w.checkListOffsets()
+	w.awaitPendingRemovals()
 	w.awaitRemoval(w.randomPartition())
 	w.deleteTopic(t)
 	scenario.Pick(w, w.checkExpiryInRealTime, w.checkExpiryWithoutTimestamps)()
@@ -110,24 +111,39 @@ func (w *harness) checkRetention() {
 	}
 }
 
-// awaitRemoval deletes all records of a partition and waits until the leader has no segment file
-// with data. Files that were already renamed for deletion are ignored, because a power loss may
-// have brought them back.
+// awaitPendingRemovals waits until no leader has a file of a deleted segment. Deletions that were
+// pending at a restart wait for the default file.delete.delay.ms, which is a minute.
+func (w *harness) awaitPendingRemovals() {
+	for _, p := range w.partitions() {
+		w.Within(time.Minute+scenario.Patience, func() string { return w.findDeletedSegment(p) })
+	}
+}
+
+// awaitRemoval deletes all records of a partition and waits until their files are gone.
 func (w *harness) awaitRemoval(p *partition) {
-	disk := w.Disk(w.leader(p))
-	before := disk.Names(p.dir())
 	w.setConfig(p.topic, "cleanup.policy", "delete")
 	w.checkRetention()
 	w.deleteUpTo([]*partition{p}, func(*partition) int64 { return scenario.End })
-	w.Within(scenario.Patience, func() string {
-		for _, name := range disk.Names(p.dir()) {
-			content, _ := disk.Bytes(p.dir() + "/" + name)
-			if len(content) > 0 && (strings.HasSuffix(name, ".log") || strings.HasSuffix(name, ".log.deleted") && !slices.Contains(before, name)) {
-				return fmt.Sprintf("%v has no records, but file %s still exists", p, name)
-			}
+	w.Within(scenario.Patience, func() string { return w.findDeletedSegment(p) })
+}
+
+// findDeletedSegment describes a file of the leader that has records of a deleted segment, or
+// returns "".
+func (w *harness) findDeletedSegment(p *partition) string {
+	first := p.end
+	if len(p.segments) > 0 {
+		first = p.segments[0].base
+	}
+	disk := w.Disk(w.leader(p))
+	for _, name := range disk.Names(p.dir()) {
+		number, kind, _ := strings.Cut(name, ".")
+		base, _ := strconv.ParseInt(number, 10, 64)
+		content, _ := disk.Bytes(p.dir() + "/" + name)
+		if len(content) > 0 && (kind == "log.deleted" || kind == "log" && base < first) {
+			return fmt.Sprintf("the first segment of %v begins at offset %d, but file %s still exists", p, first, name)
 		}
-		return ""
-	})
+	}
+	return ""
 }
 
 // checkExpiryInRealTime lets a record expire through elapsed time rather than a clock jump.
