@@ -105,6 +105,20 @@ func TestAnIdleConnectionIsClosed(t *testing.T) {
 	}
 }
 
+// The first idle check finds a request that is 900 ms old, and must not postpone the timeout.
+func TestIdleTimeoutIsExact(t *testing.T) {
+	w := newHarness(t)
+	w.serve(time.Second, true)
+	c := w.dial()
+	w.advance(100 * time.Millisecond)
+	c.sendRequests("V")
+	w.on(w.serverNode, func() { w.respond(w.started[0]) })
+	w.advance(1100 * time.Millisecond)
+	if !c.closed {
+		t.Fatal("still open 1.1 s after a response, with an idle timeout of 1 s")
+	}
+}
+
 func TestAConnectionThatWaitsForAnAnswerIsNotIdle(t *testing.T) {
 	w := newHarness(t)
 	w.serve(time.Second, true)

@@ -81,8 +81,12 @@ func (c *Connection) armIdleTimer() {
 		return
 	}
 	c.idleTimer = c.server.loop.At(c.lastActive.Add(c.server.maxIdle), func() {
-		if c.server.loop.Now().Sub(c.lastActive) < c.server.maxIdle || c.active.Len() > 0 || c.pauseCount > 0 {
-			c.lastActive = max(c.lastActive, c.server.loop.Now().Add(-c.server.maxIdle/2))
+		now := c.server.loop.Now()
+		isBusy := c.active.Len() > 0 || c.pauseCount > 0
+		if isBusy { // check again after half the limit
+			c.lastActive = max(c.lastActive, now.Add(-c.server.maxIdle/2))
+		}
+		if isBusy || now.Sub(c.lastActive) < c.server.maxIdle {
 			c.armIdleTimer()
 			return
 		}

@@ -10,8 +10,7 @@ import (
 )
 
 // idle checks that a connection is closed after the idle timeout passes without a request or
-// response. The broker may take up to 1.5 times the timeout. A connection with a pending request is
-// not idle.
+// response. A connection with a pending request is not idle.
 func (w *connectionsRun) idle() {
 	r, longest, since := w.r, durationConfig(w.r, "connections.max.idle.ms"), w.r.Now()
 	l := w.dial()
@@ -25,10 +24,7 @@ func (w *connectionsRun) idle() {
 		since = c.sentAt.Add(wait)
 	}
 	r.Step("a connection is idle")
-	l.nextFrame()
-	if took := l.closedAt.Sub(since); took < longest || took > longest+longest/2+slack {
-		r.Wrong("the connection closed after %v, but connections.max.idle.ms is %v", took, longest)
-	}
+	l.awaitClose(since, longest)
 }
 
 // queueBehindLongPoll returns a connection with a long-polling fetch and count requests of the
