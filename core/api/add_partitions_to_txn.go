@@ -1,6 +1,9 @@
 package api
 
 import (
+	"cmp"
+	"errors"
+
 	"barnabas/core/protocol"
 	"barnabas/core/txn"
 	"barnabas/core/wire"
@@ -111,16 +114,29 @@ func (h *Handlers) addPartitions(
 		return
 	}
 	h.transactions.decide(r, OperationWrite, m.TransactionalId, bytes, func(t *txn.Transactions) {
-		if m.VerifyOnly {
-			if t.RejectAhead(m.TransactionalId, m.ProducerId, m.ProducerEpoch, fail) {
-				return
-			}
-			done(rows(func(topic string, p int32) protocol.Error {
-				return txnErrorCode(t.VerifyPartition(m.TransactionalId, m.ProducerId, m.ProducerEpoch, topic, p), version, producerFencedSince)
-			}))
+		if !m.VerifyOnly {
+			t.AddPartitions(m.TransactionalId, m.ProducerId, m.ProducerEpoch, m.Topics, fail)
 			return
 		}
-		t.AddPartitions(m.TransactionalId, m.ProducerId, m.ProducerEpoch, m.Topics, fail)
+		if t.RejectAhead(m.TransactionalId, m.ProducerId, m.ProducerEpoch, fail) {
+			return
+		}
+		var first error
+		results := rows(func(topic string, p int32) protocol.Error {
+			err := t.VerifyPartition(m.TransactionalId, m.ProducerId, m.ProducerEpoch, topic, p)
+			first = cmp.Or(first, err)
+			return txnErrorCode(err, version, producerFencedSince)
+		})
+		reply := func(err error) {
+			if !errors.Is(err, first) { // this coordinator may be deposed
+				fail(err)
+				return
+			}
+			done(results)
+		}
+		if !t.RejectIfFatal(m.TransactionalId, first, reply) {
+			done(results)
+		}
 	}, fail)
 }
 

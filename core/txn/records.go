@@ -130,9 +130,13 @@ func (s *Transactions) expire(wall int64) {
 		expired = append(expired, id)
 	}
 	for _, id := range expired {
-		key, err := protocol.AppendKey(nil, &protocol.TransactionLogKey{TransactionalId: id})
-		assert.That(err == nil, "encoding a record key must not fail")
-		s.host.Append(key, nil)
+		s.appendTombstone(id)
 		s.byID.Delete(id)
 	}
+}
+
+func (s *Transactions) appendTombstone(id string) {
+	key, err := protocol.AppendKey(nil, &protocol.TransactionLogKey{TransactionalId: id})
+	assert.That(err == nil, "encoding a record key must not fail")
+	s.host.Append(key, nil)
 }

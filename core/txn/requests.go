@@ -21,13 +21,14 @@ var ErrNeedsID = errors.New("a fresh producer ID is required")
 // completing, including when this call aborts it; PRODUCER_FENCED for a producer that has been
 // replaced; those of RejectAhead.
 func (s *Transactions) InitProducerID(m *protocol.InitProducerIdRequest, freshID int64, reply func(producer int64, epoch int16, err error)) {
-	fail := func(err error) { s.host.Respond(func(error) { reply(noProducer, noEpoch, err) }) }
+	reject := func(err error) { reply(noProducer, noEpoch, err) }
+	fail := func(err error) { s.respond(m.TransactionalId.Value, err, reject) }
 	timeout := time.Duration(m.TransactionTimeoutMs) * time.Millisecond
 	if timeout <= 0 || timeout > s.options.MaxTimeout {
 		fail(fmt.Errorf("%w: %v, transaction.max.timeout.ms is %v", protocol.ErrInvalidTransactionTimeout, timeout, s.options.MaxTimeout))
 		return
 	}
-	if s.RejectAhead(m.TransactionalId.Value, m.ProducerId, m.ProducerEpoch, func(err error) { reply(noProducer, noEpoch, err) }) {
+	if s.RejectAhead(m.TransactionalId.Value, m.ProducerId, m.ProducerEpoch, reject) {
 		return
 	}
 	t := s.byID.At(m.TransactionalId.Value)
@@ -96,18 +97,31 @@ func (t *transaction) isRetry(producer int64, epoch int16) bool {
 
 // RejectAhead rejects a producer whose epoch is newer than the stored one, and reports whether it
 // did. Either another coordinator has replaced this one and issued the epoch, or the log has lost
-// records. Fencing is fatal for a client, so the coordinator first rewrites the transaction's
-// record, which a replaced one cannot commit. Errors: PRODUCER_FENCED once the record is committed;
-// otherwise the retriable error of the commit.
+// records. Errors: PRODUCER_FENCED, as for RejectIfFatal.
 func (s *Transactions) RejectAhead(id string, producer int64, epoch int16, reply func(error)) bool {
 	t := s.byID.At(id)
 	if t == nil || t.producerID != producer || epoch <= t.epoch {
 		return false
 	}
-	fenced := fmt.Errorf("%w: producer %d has epoch %d, but the coordinator's newest is %d",
-		protocol.ErrProducerFenced, producer, epoch, t.epoch)
-	s.appendRecord(t)
-	s.host.Respond(func(err error) { reply(cmp.Or(err, fenced)) })
+	return s.RejectIfFatal(id, fmt.Errorf("%w: producer %d has epoch %d, but the coordinator's newest is %d",
+		protocol.ErrProducerFenced, producer, epoch, t.epoch), reply)
+}
+
+// RejectIfFatal replies with err if it would end the producer or its transaction, and reports
+// whether it does. A deposed coordinator derives such errors from stale state. So the coordinator
+// first rewrites the ID's record or tombstone, which a deposed one cannot commit, and replies with
+// the retriable error of the commit if that fails.
+func (s *Transactions) RejectIfFatal(id string, err error, reply func(error)) bool {
+	if !errors.Is(err, protocol.ErrProducerFenced) && !errors.Is(err, protocol.ErrInvalidProducerIdMapping) &&
+		!errors.Is(err, protocol.ErrInvalidTxnState) && !errors.Is(err, protocol.ErrTransactionAbortable) {
+		return false
+	}
+	if t := s.byID.At(id); t != nil {
+		s.appendRecord(t)
+	} else {
+		s.appendTombstone(id)
+	}
+	s.host.Respond(func(commitErr error) { reply(cmp.Or(commitErr, err)) })
 	return true
 }
 
@@ -154,18 +168,15 @@ func (s *Transactions) AddPartitions(id string, producer int64, epoch int16, top
 		}
 		s.transitionTo(t, ongoing)
 	}
-	s.respond(err, reply)
+	s.respond(id, err, reply)
 }
 
-// respond replies when the decision is committed. err takes precedence over an error from the
-// commit.
-func (s *Transactions) respond(err error, reply func(error)) {
-	s.host.Respond(func(commitErr error) {
-		if err == nil {
-			err = commitErr
-		}
-		reply(err)
-	})
+// respond replies when the decision is committed. Unless err is fatal, it takes precedence over an
+// error from the commit.
+func (s *Transactions) respond(id string, err error, reply func(error)) {
+	if !s.RejectIfFatal(id, err, reply) {
+		s.host.Respond(func(commitErr error) { reply(cmp.Or(err, commitErr)) })
+	}
 }
 
 func (t *transaction) hasPartitions(topics []protocol.AddPartitionsToTxnTopic) bool {
@@ -191,7 +202,8 @@ func partitionsBytes(topics []protocol.AddPartitionsToTxnTopic) (n int) {
 
 // VerifyPartition checks that a partition is in the producer's open transaction. Errors: those of
 // validateProducer; TRANSACTION_ABORTABLE if it is not; CONCURRENT_TRANSACTIONS while the
-// transaction is completing. Requires: RejectAhead has returned false.
+// transaction is completing. Requires: RejectAhead has returned false, and the caller passes the
+// result to RejectIfFatal.
 func (s *Transactions) VerifyPartition(id string, producer int64, epoch int16, topic string, partition int32) error {
 	t, err := s.validateProducer(id, producer, epoch)
 	switch {
@@ -219,7 +231,7 @@ func (s *Transactions) EndTxn(
 	m *protocol.EndTxnRequest, bumpsEpoch bool, freshID int64, reply func(producer int64, epoch int16, err error),
 ) {
 	done := func(producer int64, epoch int16, err error) {
-		s.respond(err, func(err error) { reply(producer, epoch, err) })
+		s.respond(m.TransactionalId, err, func(err error) { reply(producer, epoch, err) })
 	}
 	t := s.byID.At(m.TransactionalId)
 	if bumpsEpoch && t != nil && t.state != empty && t.state != ongoing && t.isRetry(m.ProducerId, m.ProducerEpoch) {
@@ -287,5 +299,5 @@ func (s *Transactions) retryEnd(t *transaction, commit bool, freshID int64, repl
 		s.transitionTo(t, t.state)
 	}
 	producer, epoch := t.producerID, t.epoch
-	s.respond(err, func(err error) { reply(producer, epoch, err) })
+	s.respond(t.id, err, func(err error) { reply(producer, epoch, err) })
 }

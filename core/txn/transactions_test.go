@@ -207,6 +207,28 @@ func TestAReplacedCoordinatorFencesNobody(t *testing.T) {
 	d.expect("add with the known epoch", d.add(1001, 0), "1001/0")
 }
 
+// Another coordinator has issued the producer ID, or has continued the transaction. An error from
+// stale state must wait for a write, which this coordinator cannot commit.
+func TestDeposedCoordinatorReturnsNoFatalError(t *testing.T) {
+	d := newFakeHost(t)
+	expectRetriable := func(what string, request func() string) {
+		t.Helper()
+		before := len(d.log)
+		d.failure = protocol.ErrNotCoordinator
+		d.expect(what, request(), "NOT_COORDINATOR")
+		if d.failure = nil; len(d.log) == before {
+			t.Errorf("%s: the response did not wait for a write", what)
+		}
+	}
+	expectRetriable("add with an unknown ID", func() string { return d.add(7, 0) })
+	d.start()
+	d.expect("add after the tombstone is replayed", d.add(7, 0), "INVALID_PRODUCER_ID_MAPPING")
+	d.expect("first init", d.init(-1, -1), "1001/0")
+	expectRetriable("add by another producer", func() string { return d.add(7, 0) })
+	expectRetriable("init by another producer", func() string { return d.init(7, 0) })
+	expectRetriable("commit of an unknown transaction", func() string { return d.end(1001, 0, true, false) })
+}
+
 // The coordinator's log has lost the record of the producer's epoch.
 func TestAProducerAheadOfItsCoordinatorIsFenced(t *testing.T) {
 	d := newFakeHost(t)

@@ -100,11 +100,7 @@ func (p *txnInstance) produce(t *task.Task, part ledger.Partition, writes []line
 			p.indeterminate = p.indeterminate || indeterminate
 			c.ForgetLeader(part, address)
 		default:
-			// A broker with stale metadata may verify the transaction against a former coordinator,
-			// whose state is old.
-			if p.lastError = "Produce: " + code.Error(); !c.options.CanReassign || was.metadataAt >= sentAt {
-				p.checkFatalError("Produce", code)
-			}
+			p.checkFatalError("Produce", code)
 			p.indeterminate = p.indeterminate || indeterminate
 			return false
 		}
