@@ -100,6 +100,7 @@ func (c *classicGroup) completeJoin() {
 		if m.awaitingJoin != nil {
 			respondOnCommit(c.groups, m.awaitingJoin, c.joinResponse(m))
 			m.awaitingJoin = nil
+			c.holdSession(m)
 		}
 		c.resetSessionTimer(m, m.sessionTimeout)
 	}

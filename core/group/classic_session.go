@@ -13,6 +13,16 @@ func (c *classicGroup) resetSessionTimer(m *classicMember, d time.Duration) {
 	m.sessionTimer.set(c.groups.host, d, func() { c.onSessionTimeout(m) })
 }
 
+// holdSession keeps the member's session alive until the current decision is committed, and for a
+// session timeout after that. Its heartbeats queue behind the response that waits for the commit.
+func (c *classicGroup) holdSession(m *classicMember) {
+	m.heldResponses++
+	c.groups.host.Respond(func(error) {
+		m.heldResponses--
+		m.respondedAt = c.groups.host.Now()
+	})
+}
+
 // onSessionTimeout removes a member whose session has expired. A member that is waiting for a
 // response is kept, unless it is new: a client without an ID may have abandoned the request and
 // joined as another member.
@@ -23,6 +33,14 @@ func (c *classicGroup) onSessionTimeout(m *classicMember) {
 		awaitsResponse = false
 	}
 	if awaitsResponse {
+		return
+	}
+	left := m.respondedAt.Add(m.sessionTimeout).Sub(c.groups.host.Now())
+	if m.heldResponses > 0 {
+		left = m.sessionTimeout
+	}
+	if left > 0 && !m.isNew {
+		c.resetSessionTimer(m, left)
 		return
 	}
 	if m.awaitingJoin != nil {
@@ -119,6 +137,7 @@ func (c *classicGroup) respondToSync(m *classicMember, code protocol.Error) {
 	respondOnCommit(c.groups, m.awaitingSync, response)
 	m.awaitingSync = nil
 	c.resetSessionTimer(m, m.sessionTimeout)
+	c.holdSession(m)
 }
 
 // Heartbeat keeps a member's session alive and notifies it of a rebalance. It appends nothing.

@@ -62,6 +62,7 @@ func (c *classicGroup) validateOffsetCommit(_ int16, m *protocol.OffsetCommitReq
 		return nil, protocol.ErrRebalanceInProgress
 	}
 	c.resetSessionTimer(member, member.sessionTimeout)
+	c.holdSession(member)
 	return nil, nil
 }
 
