@@ -58,6 +58,9 @@ func (a *apiChecker) listOffsets() {
 	if !ok {
 		return
 	}
+	if !a.standalone && !was.IsLeader {
+		before.Deleted = 0 // a deposed leader does not learn of its successor's deletions
+	}
 	start := int64(1 << 62)
 	if is := a.client.Leadership(part, a.address); is.IsLeader && was.IsLeader && is.Epoch == was.Epoch && before.RetainedForever && !hooks.MayResetProducerState && !hooks.Corrupted() {
 		start = before.Start
