@@ -12,6 +12,7 @@ import (
 	"barnabas/core/record"
 	"barnabas/core/task"
 	"barnabas/sim/client"
+	"barnabas/sim/ledger"
 )
 
 // modelBatch is an acknowledged batch.
@@ -73,6 +74,8 @@ func (s *TopicModel) produce(t *task.Task) {
 		data.Name, data.TopicId, minVersion, maxVersion = "", s.topicID, 13, latestVersion
 	}
 	request.TopicData = []protocol.TopicProduceData{data}
+	var accepted protocol.PartitionProduceResponse
+	var acceptedAt *attempt
 	sendAndCheck(s, t, request, minVersion, maxVersion, func(m *protocol.ProduceResponse, a *attempt) protocol.Error {
 		if len(m.Responses) != 1 || len(m.Responses[0].PartitionResponses) != 1 {
 			s.failf("got %+v, want one partition result", m.Responses)
@@ -85,7 +88,7 @@ func (s *TopicModel) produce(t *task.Task) {
 		case row.ErrorCode == protocol.ErrNone && want != protocol.ErrNone && certain:
 			s.failf("version %d accepted a batch, want %v: %s", a.version, want, w)
 		case row.ErrorCode == protocol.ErrNone:
-			s.checkAccepted(w, row, a)
+			accepted, acceptedAt = *row, a
 		case row.ErrorCode == want:
 			s.checkRejected(w, row, a)
 			return protocol.ErrNone
@@ -96,6 +99,9 @@ func (s *TopicModel) produce(t *task.Task) {
 		}
 		return row.ErrorCode
 	})
+	if acceptedAt != nil {
+		s.checkAccepted(t, w, &accepted, acceptedAt)
+	}
 }
 
 func (w *outgoingBatch) String() string {
@@ -236,20 +242,32 @@ func (s *TopicModel) hasInvalidTimestamp(w *outgoingBatch, compacted bool) bool 
 
 // checkAccepted checks the response for an accepted batch. There is no other producer, so the base
 // offset is known.
-func (s *TopicModel) checkAccepted(w *outgoingBatch, row *protocol.PartitionProduceResponse, a *attempt) {
-	// an earlier attempt succeeded, and the producer ID then expired
-	again := a.count > 1 && s.plan.ProducerIDsExpire && row.BaseOffset == s.end+int64(len(w.records))
-	if again {
-		s.appendToModel(w, row, a)
-		// the first copy's append time is unknown
-		s.indeterminate = s.configValue("message.timestamp.type") == "LogAppendTime"
+func (s *TopicModel) checkAccepted(t *task.Task, w *outgoingBatch, row *protocol.PartitionProduceResponse, a *attempt) {
+	// Each attempt after the producer ID expired is stored again. The response names any of the
+	// copies, because recovery restores the producer's state from all of them.
+	size, copies := int64(len(w.records)), int64(1)
+	if a.count > 1 && s.plan.ProducerIDsExpire {
+		copies = min(max((s.logEndOffset(t)-s.end)/size, 1), int64(a.count))
 	}
-	if row.BaseOffset != s.end || a.version >= 5 && row.LogStartOffset != s.start || len(row.RecordErrors) > 0 {
+	skipped := row.BaseOffset - s.end
+	isCopy := skipped >= 0 && skipped < copies*size && skipped%size == 0
+	if !isCopy || a.version >= 5 && row.LogStartOffset != s.start || len(row.RecordErrors) > 0 {
 		s.failf("version %d: unexpected result with base offset %d and log start %d for batch: %s",
 			a.version, row.BaseOffset, row.LogStartOffset, w)
 		return
 	}
 	s.appendToModel(w, row, a)
+	s.indeterminate = copies > 1 // the model assumes unique keys and known append times
+}
+
+// logEndOffset requests the log end offset, without comparing it with the model.
+func (s *TopicModel) logEndOffset(t *task.Task) (end int64) {
+	request := listOffsetsRequest(ledger.Partition{Topic: s.plan.Topic}, client.LatestTimestamp)
+	sendAndCheck(s, t, request, 0, latestVersion, func(m *protocol.ListOffsetsResponse, _ *attempt) protocol.Error {
+		end = m.Topics[0].Partitions[0].Offset
+		return m.Topics[0].Partitions[0].ErrorCode
+	})
+	return end
 }
 
 // appendToModel checks the batch's append time and appends the batch to the model.
