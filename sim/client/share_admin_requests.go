@@ -22,12 +22,13 @@ func (c *Client) createShareTopic(t *task.Task, q *ShareGroupModel) {
 
 // addSharePartition adds a partition to the topic. The group must process it from its first record.
 func (c *Client) addSharePartition(t *task.Task, q *ShareGroupModel) {
+	q.addingPartition = true
 	request := protocol.NewCreatePartitionsRequest()
 	request.TimeoutMs, request.Topics = 1000, []protocol.CreatePartitionsTopic{{Name: ShareTopic, Count: int32(len(q.partitions)) + 1}}
 	c.retryOnAnyBroker(t, request, 3, func(m protocol.Message) protocol.Error {
 		return m.(*protocol.CreatePartitionsResponse).Results[0].ErrorCode
 	}, protocol.ErrInvalidPartitions) // an earlier attempt succeeded
-	q.addPartition()
+	q.confirmAddedPartition()
 	delete(c.topics, ShareTopic)
 	c.Hooks().Probe("queue-grown")
 }

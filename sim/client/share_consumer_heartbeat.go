@@ -96,6 +96,9 @@ func (w *ShareConsumer) heartbeat(t *task.Task) {
 				w.membership.assigned = append(w.membership.assigned, topic.Partitions...)
 			}
 			slices.Sort(w.membership.assigned)
+			if slices.Contains(w.membership.assigned, int32(len(w.model.partitions))) {
+				w.model.confirmAddedPartition()
+			}
 			w.model.groupStarted = w.model.groupStarted || len(w.membership.assigned) > 0
 		}
 	case protocol.ErrUnknownMemberId, protocol.ErrFencedMemberEpoch:

@@ -41,6 +41,7 @@ type ShareGroupModel struct {
 	writes          *TxnState         // numbers every write to the topic, transactional or not
 	ready           bool              // the topic exists and the group is configured
 	groupStarted    bool              // the group has had an assignment, so it consumes new partitions from their start
+	addingPartition bool              // CreatePartitions was sent, and the model lacks the new partition
 	draining        bool              // producing has ended, and all consumers drain the topic
 	pausing         bool              // all consumers must leave temporarily
 	finished        bool              // all consumers must leave permanently
@@ -67,6 +68,15 @@ func NewShareGroupModel(p ShareGroupPlan) *ShareGroupModel {
 		q.addPartition()
 	}
 	return q
+}
+
+// confirmAddedPartition adds the requested partition to the model, once. The group may be assigned
+// the partition before the administrator gets its response.
+func (q *ShareGroupModel) confirmAddedPartition() {
+	if q.addingPartition {
+		q.addingPartition = false
+		q.addPartition()
+	}
 }
 
 func (q *ShareGroupModel) addPartition() {
