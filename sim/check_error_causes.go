@@ -2,7 +2,6 @@ package sim
 
 import (
 	"fmt"
-	"slices"
 	"time"
 
 	"barnabas/core/metadata"
@@ -39,7 +38,7 @@ func (s *simulation) wasUnderMinISR(p ledger.Partition, since task.Instant) bool
 }
 
 // trackAvailability records which partitions of the topics are under min ISR, leaderless or waiting
-// for a log comparison, according to the committed metadata.
+// for a fenced broker, according to the committed metadata.
 func (c *cluster) trackAvailability(topics []protocol.UUID) {
 	for _, id := range topics {
 		t := c.image.Topic(id)
@@ -53,10 +52,10 @@ func (c *cluster) trackAvailability(topics []protocol.UUID) {
 			} else if !known || c.leaderlessUntil[key] == task.Never {
 				c.leaderlessUntil[key] = c.sim.kernel.Now()
 			}
-			if c.lacksSecondLog(p) {
-				c.unconfirmedUntil[key] = task.Never
-			} else if c.unconfirmedUntil[key] == task.Never {
-				c.unconfirmedUntil[key] = c.sim.kernel.Now()
+			if c.needsFencedBroker(p) {
+				c.needsFencedUntil[key] = task.Never
+			} else if c.needsFencedUntil[key] == task.Never {
+				c.needsFencedUntil[key] = c.sim.kernel.Now()
 			}
 			if underMinISR := len(p.ISR) < min(c.minISR(p.Topic), len(p.Before())); underMinISR {
 				c.underMinISRUntil[key] = task.Never
@@ -67,27 +66,45 @@ func (c *cluster) trackAvailability(topics []protocol.UUID) {
 	}
 }
 
-// lacksSecondLog reports whether the partition has no leader because its log comparison needs a
-// member of the ISR or the ELR that is fenced, and no two replicas are unfenced (rule S10).
-func (c *cluster) lacksSecondLog(p *metadata.Partition) bool {
-	fenced := slices.DeleteFunc(slices.Clone(p.Replicas), func(id int32) bool {
+// needsFencedBroker reports whether the partition cannot have a leader until a fenced broker
+// returns. Either all members of its ISR and ELR are fenced, or one is and the log comparison lacks
+// a second replica (rule S10).
+func (c *cluster) needsFencedBroker(p *metadata.Partition) bool {
+	var members, fencedMembers, unfenced int
+	for _, id := range p.Replicas {
 		b, ok := c.image.Brokers.Get(id)
-		return ok && !b.Fenced
-	})
-	return p.AwaitsLogComparison() && len(p.Replicas)-len(fenced) < 2 && slices.ContainsFunc(fenced, p.IsInISROrELR)
+		isFenced := !ok || b.Fenced
+		if !isFenced {
+			unfenced++
+		}
+		if p.IsInISROrELR(id) {
+			if members++; isFenced {
+				fencedMembers++
+			}
+		}
+	}
+	return p.Leader == metadata.NoLeader && fencedMembers > 0 &&
+		(fencedMembers == members || p.AwaitsLogComparison() && unfenced < 2)
 }
 
-// shareStateUnconfirmedUntil implements client.Hooks.ShareStateUnconfirmedUntil.
-func (s *simulation) shareStateUnconfirmedUntil(key string) task.Instant {
+// shareUnavailableUntil implements client.Hooks.ShareUnavailableUntil.
+func (s *simulation) shareUnavailableUntil(data ledger.Partition, group, stateKey string) task.Instant {
 	if s.cluster == nil {
 		return 0
 	}
-	t := s.cluster.image.Topics.At(coordinatorTopic(shareCoordinator))
-	if t == nil {
-		return 0
+	needed := []*metadata.Partition{s.cluster.partitionByName(data)}
+	for _, at := range [][2]string{{offsetsTopic, group}, {coordinatorTopic(shareCoordinator), stateKey}} {
+		if t := s.cluster.image.Topics.At(at[0]); t != nil {
+			needed = append(needed, t.Partitions.At(coordinatorPartition(at[1], t.Partitions.Len())))
+		}
 	}
-	p := t.Partitions.At(coordinatorPartition(key, t.Partitions.Len()))
-	return min(s.cluster.unconfirmedUntil[logKey{p.TopicID, p.ID}], s.kernel.Now())
+	var until task.Instant
+	for _, p := range needed {
+		if p != nil {
+			until = max(until, s.cluster.needsFencedUntil[logKey{p.TopicID, p.ID}])
+		}
+	}
+	return min(until, s.kernel.Now())
 }
 
 // mayBeDelayedAt reports whether a fault within the given period may have delayed the broker at the

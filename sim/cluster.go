@@ -41,9 +41,9 @@ type cluster struct {
 	clone               *clone                        // may be nil
 	// underMinISRUntil is when each partition was last under min ISR, or Never if it still is.
 	underMinISRUntil map[logKey]task.Instant
-	// unconfirmedUntil is when each partition last waited for a second replica to confirm an
-	// unverified one (rule S10), or Never if it still does.
-	unconfirmedUntil map[logKey]task.Instant
+	// needsFencedUntil is when each partition was last offline until the return of a fenced broker,
+	// or Never if it still is.
+	needsFencedUntil map[logKey]task.Instant
 	// leaderlessUntil is when each partition last had no leader, or Never if it still has none.
 	leaderlessUntil map[logKey]task.Instant
 	assignments     map[logKey]assignment // as of each partition's last metadata change
@@ -74,7 +74,7 @@ type partitionEpoch struct {
 func newCluster(s *simulation) *cluster {
 	return &cluster{
 		sim: s, batchHashes: make(map[record.Offset]uint64), controllers: make(map[int32]processID), leaders: make(map[partitionEpoch]leaderTerm),
-		unconfirmedUntil: make(map[logKey]task.Instant),
+		needsFencedUntil: make(map[logKey]task.Instant),
 
 		underMinISRUntil: make(map[logKey]task.Instant), leaderlessUntil: make(map[logKey]task.Instant), fencedUntil: make(map[int32]task.Instant), assignments: make(map[logKey]assignment),
 	}

@@ -31,7 +31,7 @@ func (s *simulation) clientOptions(id uint64, fetchVersion int16) client.Options
 			CoordinatorEpoch: s.coordinatorEpochAt, Stopping: s.wasStoppingSince, FaultInjected: s.injectedErrorSince, MetadataCurrentAt: s.metadataCurrentAt, IsLeader: s.isLeaderAt, RequestTimedOut: s.checkRequestTimeout,
 			LeaderEpoch: s.leaderEpochAt, UnderMinISR: s.wasUnderMinISR, MayBeDelayed: s.mayBeDelayedAt,
 
-			ShareStateUnconfirmedUntil:  s.shareStateUnconfirmedUntil,
+			ShareUnavailableUntil:       s.shareUnavailableUntil,
 			UnjustifiedCoordinatorError: s.unjustifiedCoordinatorError, CoordinatorSince: s.wasCoordinatorSince, ConsumerSessionTimeout: s.consumerSessionTimeout, UnjustifiedErrors: s.unjustifiedErrors, FaultFreeSince: s.isFaultFreeSince, InjectsFaults: s.plan.Has(plan.Command, 0),
 			Incarnation:     func(address string) uint64 { return s.brokerAt(address).starts },
 			MaxWriteLatency: func() time.Duration { return s.maxLatency("write") },

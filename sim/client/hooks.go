@@ -58,9 +58,10 @@ type Hooks struct {
 	// UnderMinISR reports whether the partition's ISR was smaller than min.insync.replicas at any
 	// point since the given time.
 	UnderMinISR func(p ledger.Partition, since task.Instant) bool
-	// ShareStateUnconfirmedUntil returns the last time at which the partition with that share state
-	// had no leader because no second replica could confirm its log (rule S10), or 0.
-	ShareStateUnconfirmedUntil func(key string) task.Instant
+	// ShareUnavailableUntil returns the last time at which the share group could not consume the
+	// partition, because that partition, the group's or the one of its share state needed a fenced
+	// broker. It returns 0 if there was no such time.
+	ShareUnavailableUntil func(p ledger.Partition, group, stateKey string) task.Instant
 	// UnjustifiedCoordinatorError explains why the broker at address had no reason to return the
 	// coordinator error code for a request about a group or transactional ID. It returns "" if the
 	// error may be legitimate. The request was sent at sentAt, and the broker's metadata was last

@@ -223,7 +223,8 @@ func (f *ShareAdmin) awaitPartitionDrained(t *task.Task, i int) {
 		if s.startOffset >= s.logEndOffset || s.logEndOffset == 0 {
 			return
 		}
-		s.advancedAt = max(s.advancedAt, c.Hooks().ShareStateUnconfirmedUntil(f.model.partitions[i].stateKey))
+		p := f.model.partitions[i]
+		s.advancedAt = max(s.advancedAt, c.Hooks().ShareUnavailableUntil(p.Partition, shareGroupID, p.stateKey))
 		if now := c.Now(); now.Sub(s.advancedAt) > maxShareStall {
 			c.Hooks().Violate("QueueStands", fmt.Sprintf("the share group has been stalled for %v at offset %d of %s, which ends at %d: %s",
 				now.Sub(s.advancedAt), s.startOffset, f.model.partitions[i], s.logEndOffset, f.model.partitions[i].describeRecord(s.startOffset)))
