@@ -38,6 +38,10 @@ func (p *Page) MarkMentionedEvidence() {
 	p.sortEvents()
 	p.horizon = mentionedTime(p.Happened)
 	p.subject = p.mentionedSubject()
+	_, end := mentionedOffsets(p.Happened)
+	if len(p.subject.Groups) > 0 && end == math.MaxInt64 { // about the group's members, not the partition's records
+		on, p.subject.Partitions, p.subject.Topics = Records{}, nil, nil
+	}
 	r := relevance{subject: p.subject, lanes: named, identifiers: identifierPattern.FindAllString(p.Happened, -1), offset: -1, hasSubject: p.subject.String() != ""}
 	resources := slices.Concat(r.subject.Topics, r.subject.Partitions, r.subject.Groups, r.subject.TransactionalIDs)
 	r.identifiers = slices.DeleteFunc(r.identifiers, func(id string) bool { return slices.Contains(resources, id) })

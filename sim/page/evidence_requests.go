@@ -10,7 +10,7 @@ import (
 
 // Limits of the evidence that is chosen by subject.
 const (
-	maxEvidenceRequests     = 8
+	maxEvidenceRequests     = 10
 	maxRequestsWithRecords  = 5 // if the violation names an offset, whose writes are the main evidence
 	maxEvidenceMessages     = 3
 	maxEvidenceCoordinators = 2
@@ -121,8 +121,8 @@ func coversOffset(fields string, offset int64) bool {
 }
 
 // markRequests marks the most relevant requests, preferring recent ones. A client's repetitions of
-// a request with the same outcome are marked at most twice; for a violation about records, each
-// kind of request is marked once. It returns the lanes that served them.
+// a request with the same outcome are marked once; for a violation about records, so are those of
+// all clients. It returns the lanes that served them.
 func (p *Page) markRequests(r *relevance) (servers []string) {
 	limit := maxEvidenceRequests
 	if r.isAboutRecords {
@@ -138,18 +138,18 @@ func (p *Page) markRequests(r *relevance) (servers []string) {
 		}
 	}
 	slices.SortStableFunc(candidates, func(a, b candidate) int { return b.score - a.score })
-	repetitions := make(map[string]int)
+	isMarked := make(map[string]bool)
 	for _, c := range candidates {
 		if limit == 0 || 2*c.score <= candidates[0].score && c.score < ownerScore {
 			break
 		}
 		e := &p.Events[c.at]
 		key := strings.Join(slices.Concat([]string{e.Who}, e.Subject.Requests, e.Subject.Errors), " ")
-		allowed := 2
 		if r.isAboutRecords {
-			key, allowed = strings.TrimPrefix(key, e.Who), 1
+			key = strings.TrimPrefix(key, e.Who)
 		}
-		if repetitions[key]++; repetitions[key] <= allowed {
+		if !isMarked[key] {
+			isMarked[key] = true
 			e.Proof, limit, servers = true, limit-1, append(servers, e.Whom)
 		}
 	}

@@ -9,6 +9,7 @@ import (
 func TestRequestsAreChosenByTheViolationsSubject(t *testing.T) {
 	for happened, want := range map[string]string{
 		"group billing has two owners":                      "heartbeat",
+		"group billing: orders-1 has two owners":            "heartbeat",
 		"a group of the billing team has two owners":        "",
 		`transactional ID "tx" committed twice`:             "commit",
 		"orders-1: offset 7 was delivered again":            "old fetch",
