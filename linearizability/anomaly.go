@@ -82,8 +82,27 @@ const (
 	// LinearizabilityUnknown: Porcupine ran out of its budget, which does not count as a pass.
 	LinearizabilityUnknown
 
+	// TwoHolders: a share group record was delivered while another member held its lock.
+	TwoHolders
+	// DoneAgain: a share group record was redelivered after its acceptance or rejection was
+	// confirmed.
+	DoneAgain
+	// CountFell: a record's delivery count repeated or decreased within a leader epoch.
+	CountFell
+	// TriedTooOften: a record's delivery count exceeded the limit.
+	TriedTooOften
+	// QueueLost: a share group passed a record that was neither accepted nor rejected, and had
+	// delivery attempts left.
+	QueueLost
+	// GivenUncommitted: a read_committed share group received a record of an open or aborted
+	// transaction.
+	GivenUncommitted
+
 	anomalies
 )
+
+// firstAnomalies is the length of Report.Counts, which is part of the released API and cannot grow.
+const firstAnomalies = LinearizabilityUnknown + 1
 
 var anomalyNames = [anomalies]string{
 	"inconsistent-offsets", "duplicate", "lost-write", "unseen", "G1a", "unwritten", "nonmonotonic-poll", "poll-skip",
@@ -91,12 +110,16 @@ var anomalyNames = [anomalies]string{
 	"real-time-order", "read-before-write", "stale-end", "register-order", "register-state", "register-read", "register-stale", "register-lost",
 	"torn-transaction", "zombie-commit", "input-twice", "input-skipped",
 	"NotLinearizable", "LinearizabilityUnknown",
+	"TwoHolders", "DoneAgain", "CountFell", "TriedTooOften", "QueueLost", "GivenUncommitted",
 }
 
 func (a Anomaly) String() string { return anomalyNames[a] }
 
-// Anomalies returns all anomalies.
-func Anomalies() []Anomaly {
+// Anomalies returns the anomalies that are indexes of Report.Counts.
+func Anomalies() []Anomaly { return AllAnomalies()[:firstAnomalies] }
+
+// AllAnomalies returns all anomalies, including those of replication and share groups.
+func AllAnomalies() []Anomaly {
 	all := make([]Anomaly, anomalies)
 	for i := range all {
 		all[i] = Anomaly(i)
@@ -111,8 +134,17 @@ type Finding struct {
 	Offset     int64  // where the anomaly shows, or -1
 	Detail     string
 	Operations []int // indexes of the operations that prove it, one per role in the proof
+	// Evidence is the proof of a finding about transactions, share groups or replication.
+	Evidence []Evidence
 
 	partition int32 // -1 for a register
+}
+
+// Evidence is an item of a history other than an operation.
+type Evidence struct {
+	Line int // in the file, or 0
+	Time int64
+	Text string // in the file format
 }
 
 // Proof returns the operations that prove the finding, without duplicates: one operation may have
@@ -128,23 +160,43 @@ func (f *Finding) Proof() (all []int) {
 
 // Report is the result of a check.
 type Report struct {
-	Findings []Finding // the first few per anomaly and partition
-	Counts   [anomalies]int
+	Findings []Finding           // the first few per anomaly and partition
+	Counts   [firstAnomalies]int // see Count for the other anomalies
 	Checked  Checked
+
+	otherCounts [anomalies - firstAnomalies]int
+}
+
+// Count returns how often the anomaly was found.
+func (r *Report) Count(a Anomaly) int { return *r.counter(a) }
+
+func (r *Report) addCount(a Anomaly, n int) { *r.counter(a) += n }
+
+func (r *Report) counter(a Anomaly) *int {
+	if a < firstAnomalies {
+		return &r.Counts[a]
+	}
+	return &r.otherCounts[a-firstAnomalies]
 }
 
 // Clean reports whether no anomaly was found.
-func (r *Report) Clean() bool { return r.Counts == [anomalies]int{} }
+func (r *Report) Clean() bool { return !slices.ContainsFunc(AllAnomalies(), r.Has) }
 
 // Has reports whether the anomaly was found.
-func (r *Report) Has(a Anomaly) bool { return r.Counts[a] > 0 }
+func (r *Report) Has(a Anomaly) bool { return r.Count(a) > 0 }
 
-// Describe formats a finding, with one line per operation of its proof.
+// Describe formats a finding, with one line per item of its proof.
 func (h *History) Describe(f *Finding) string {
 	var b strings.Builder
 	fmt.Fprintf(&b, "%s: %s: %s", f.Anomaly, f.Where, f.Detail)
 	for _, at := range f.Proof() {
 		fmt.Fprintf(&b, "\n    %s: %s", h.where(int32(at)), truncateLine(h.Operations[at].String()))
+	}
+	for _, e := range f.Evidence {
+		if b.WriteString("\n    "); e.Line > 0 {
+			fmt.Fprintf(&b, "line %d: ", e.Line)
+		}
+		b.WriteString(e.Text)
 	}
 	return b.String()
 }
@@ -177,7 +229,7 @@ func (b *reporter) open(where string, part int32) {
 
 // addFinding records an anomaly. The detail is formatted only if the finding is kept.
 func (b *reporter) addFinding(a Anomaly, offset int64, proof []int32, format string, arguments ...any) {
-	b.report.Counts[a]++
+	b.report.addCount(a, 1)
 	b.currentCounts[a]++
 	if b.currentCounts[a] > findingsMax {
 		return

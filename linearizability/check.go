@@ -15,6 +15,9 @@ func Check(h *History) (*Report, error) {
 	if err := c.checkRegisters(); err != nil {
 		return nil, err
 	}
+	c.countPartitionChanges()
+	c.checkTransactions()
+	c.checkShares()
 	c.checkSetRegisters()
 	return &c.report, nil
 }
@@ -67,6 +70,7 @@ func (c *checker) checkPartition(number int, places []int32) error {
 		return err
 	}
 	c.sortInstances()
+	c.report.Checked.Batches += len(c.order)
 	c.checkCopies()
 	c.checkOffsets()
 	if err := c.checkPolls(); err != nil {

@@ -25,13 +25,14 @@
 // Porcupine checks its responses. Brokers serve them from a metadata image that may lag, so their
 // responses are checked against the metadata offset of that image.
 //
-// Transactions have a separate history, checked by JudgeTransactions: the records that each
-// transaction wrote, and the records that read_committed consumers received.
+// A history may have three more parts, which Check also checks. A TransactionHistory has the records
+// that each transaction wrote, and those that consumers received. A ShareHistory has the
+// acquisitions and acknowledgements of a share group. Replication events are ISR changes and
+// replica states (see package replication); they are the only part that does not come from clients.
 //
 // # Limits
 //
 // For consumer groups only the committed offsets are checked (set_registers.go). Compacted topics
-// are not checked. Transaction histories have no file format. Polls need not be recent: recency is
-// required only of a Latest with a leader epoch, and of a poll that is marked final because its
-// client knows that all writes have ended.
+// are not checked. Polls need not be recent: recency is required only of a Latest with a leader
+// epoch, and of a poll that is marked final because its client knows that all writes have ended.
 package linearizability

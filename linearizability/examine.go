@@ -1,5 +1,7 @@
 package linearizability
 
+import "fmt"
+
 // Examine runs Check, and then Porcupine on windows of each partition and on each register. If
 // Check passes, a finding from Porcupine means that the two disagree or that Porcupine ran out
 // of its budget; neither is a pass.
@@ -12,6 +14,7 @@ func Examine(h *History, w Windows) (*Report, error) {
 	if err != nil {
 		return nil, err
 	}
+	windows.Checked.Batches = 0 // Check has counted them
 	report.add(windows)
 	b := reporter{h: h}
 	for _, v := range registerVerdicts(h, w.budget()) {
@@ -30,8 +33,8 @@ func Examine(h *History, w Windows) (*Report, error) {
 func (r *Report) add(o *Report) {
 	r.Findings = append(r.Findings, o.Findings...)
 	r.Checked.Add(o.Checked)
-	for a, n := range o.Counts {
-		r.Counts[a] += n
+	for a := range anomalies {
+		r.addCount(a, o.Count(a))
 	}
 }
 
@@ -45,6 +48,10 @@ type Checked struct {
 	ReplicationEvents int `json:"replication_events"`
 	// ISROperations were checked by Porcupine against the ISR register.
 	ISROperations int `json:"isr_operations"`
+	// PartitionChanges is how many of the replication events are states of a partition's metadata.
+	PartitionChanges int `json:"partition_changes"`
+	Transactions     int `json:"transactions"`
+	ShareDeliveries  int `json:"share_deliveries"`
 }
 
 // Add adds the counts of another check.
@@ -53,4 +60,12 @@ func (c *Checked) Add(o Checked) {
 	c.PorcupineBatches += o.PorcupineBatches
 	c.ReplicationEvents += o.ReplicationEvents
 	c.ISROperations += o.ISROperations
+	c.PartitionChanges += o.PartitionChanges
+	c.Transactions += o.Transactions
+	c.ShareDeliveries += o.ShareDeliveries
+}
+
+func (c Checked) String() string {
+	return fmt.Sprintf("%d batches (%d with Porcupine), %d transactions, %d share deliveries, %d partition changes, %d other replication events",
+		c.Batches, c.PorcupineBatches, c.Transactions, c.ShareDeliveries, c.PartitionChanges, c.ReplicationEvents-c.PartitionChanges)
 }

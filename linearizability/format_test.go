@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"errors"
 	"math/rand/v2"
+	"os"
 	"reflect"
 	"strings"
 	"testing"
@@ -11,7 +12,10 @@ import (
 
 // withoutLines returns the history without its line numbers.
 func (h *History) withoutLines() History {
-	return History{Clients: h.Clients, Partitions: h.Partitions, Operations: h.Operations}
+	return History{
+		Clients: h.Clients, Partitions: h.Partitions, Operations: h.Operations,
+		Replication: h.Replication, Transactions: h.Transactions, Shares: h.Shares,
+	}
 }
 
 func TestWhatIsWrittenIsRead(t *testing.T) {
@@ -46,6 +50,9 @@ func sameHistory(a, b *History) bool {
 	if !reflect.DeepEqual(a.Clients, b.Clients) || !reflect.DeepEqual(a.Partitions, b.Partitions) || len(a.Operations) != len(b.Operations) {
 		return false
 	}
+	if !reflect.DeepEqual([]any{a.Replication, a.Transactions, a.Shares}, []any{b.Replication, b.Transactions, b.Shares}) {
+		return false
+	}
 	for i := range a.Operations {
 		x, y := a.Operations[i], b.Operations[i]
 		for _, o := range []*Operation{&x, &y} {
@@ -65,6 +72,8 @@ func sameHistory(a, b *History) bool {
 
 func TestWhatCannotBeReadIsRefusedWithItsLine(t *testing.T) {
 	const head = "barnabas-history 1\npartition 0 t-0\nclient 0 consumer\nclient 1 plain\n"
+	const txn = "barnabas-history 1\ntxn-producer 0 a 5\ntxn 0 0 6\ntxn-reader 0 t-0 0 read_committed\n"
+	const share = "barnabas-history 1\nshare-group 100 5 read_committed\nshare-close 5 1\n"
 	for _, c := range []struct {
 		text string
 		line int
@@ -103,12 +112,54 @@ func TestWhatCannotBeReadIsRefusedWithItsLine(t *testing.T) {
 		{head + "create 0 1 2 ok", 5, "a register is written KEY=VALUE"},
 		{head + "create 0 1 2 ok t=A n5", 5, `unexpected "n5"`},
 		{head + "set 0 1 2 conflict t=A m5", 5, `a set has no outcome "conflict"`},
+		{head + "partition-state 1 t-0 isr=x", 5, `isr: "x" is not a number`},
+		{txn + "txn-end", 5, `unknown transaction line "txn-end"`},
+		{txn + "txn-producer 2 a 7", 5, "producer 2 follows 1 others: producers are numbered from 0"},
+		{txn + "txn-producer 1 a 4", 5, "the producer is ready at 4, before its predecessor at 5"},
+		{txn + "txn 1 1 7", 5, "there is no producer 1"},
+		{txn + "txn 1 0 7 commit 6 ok", 5, "the transaction ends at 6, before it begins at 7"},
+		{txn + "txn 1 0 7 commit 8 conflict", 5, `unknown outcome "conflict": want one of [ok failed unknown]`},
+		{txn + "txn-write 1.0 t-0", 5, "there is no transaction 1"},
+		{txn + "txn-write 0.1 t-0", 5, "record 1 follows 0 others"},
+		{txn + "txn-write 0.0@3", 5, "the partition is missing"},
+		{txn + "txn-write 0.0 t-0 input=0.0@1", 5, "an input is written without its offset"},
+		{txn + "txn-reader 1 t-0 0 all", 5, `unknown isolation level "all"`},
+		{txn + "txn-read 1 9 0.0@0", 5, "there is no reader 1"},
+		{txn + "txn-read 0 9 0.0", 5, "a record that was read is written TRANSACTION.RECORD@OFFSET"},
+		{txn + "txn-reader 1 t-0 0 read_committed\ntxn-read 0 9 0.0@0 final\ntxn-read 1 9 0.0@0 final", 7, "reader 0 already has"},
+		{txn + "txn-loss t-0 9 8", 5, "the loss ends at 8, before it begins at 9"},
+		{head + "share-close 5 1", 5, "share-close precedes the share-group line"},
+		{share + "share-group 100 5 read_committed", 4, "a history has only one share group"},
+		{share + "share-open 6 1", 4, `unknown share group line "share-open"`},
+		{share + "share-close 4 1", 4, "time 4 follows time 5"},
+		{share + "share-acquire 6 1 t-0 0 7 1", 4, "the event at 6 refers to the later time 7"},
+		{share + "share-acquire 6 1 t-0 0 5 1 t3 e1", 4, `unexpected "e1"`},
+		{share + "share-ack 6 1 t-0 0 gap", 4, `unknown acknowledgement type "gap"`},
 	} {
 		h, err := Read(strings.NewReader(c.text))
 		var invalid *InvalidError
 		if !errors.As(err, &invalid) || invalid.Line != c.line || !strings.HasPrefix(invalid.Text, c.want) || h != nil {
 			t.Errorf("%q: %v, want line %d: %s", c.text, err, c.line, c.want)
 		}
+	}
+}
+
+// released.history was written by the first release of the format.
+func TestReleasedHistoryStillLoads(t *testing.T) {
+	text, err := os.ReadFile("testdata/released.history")
+	if err != nil {
+		t.Fatal(err)
+	}
+	h, err := Read(bytes.NewReader(text))
+	if err != nil {
+		t.Fatal(err)
+	}
+	if report, err := Examine(h, Windows{}); err != nil || !report.Clean() || report.Checked.Batches == 0 {
+		t.Errorf("report: %+v, error: %v", report, err)
+	}
+	var again bytes.Buffer
+	if _, err := h.WriteTo(&again); err != nil || !bytes.Equal(again.Bytes(), text) {
+		t.Errorf("written again, with error %v:\n%s", err, &again)
 	}
 }
 
@@ -142,6 +193,7 @@ func FuzzRead(f *testing.F) {
 			f.Add([]byte(s.text))
 		}
 	}
+	f.Add([]byte(header + "\npartition-state 1 t-0 leader=1 replicas=1,2 isr=1,2\nregistration 2 - broker=1 broker-epoch=4"))
 	f.Fuzz(func(t *testing.T, text []byte) {
 		h, err := Read(bytes.NewReader(text))
 		if err != nil {

@@ -168,9 +168,13 @@ type History struct {
 	Operations []Operation // in call order for each client; otherwise in any order
 	// Replication is the steps of the controller and the replicas, in the order in which they
 	// happened. It is empty if only clients were observed.
-	Replication []replication.Event
+	Replication  []replication.Event
+	Transactions *TransactionHistory // may be nil
+	Shares       *ShareHistory       // may be nil
 
-	lines []int32 // each operation's line in the file, if it was read from one
+	// The line number of each item, if the history was read from a file.
+	lines, replicationLines, shareLines []int32
+	transactionLines                    transactionLines
 }
 
 // AddClient adds a client and returns its number.
@@ -192,11 +196,13 @@ func (h *History) Add(o Operation) int {
 }
 
 // Line returns the operation's line number, or 0 if the history was not read from a file.
-func (h *History) Line(operation int) int {
-	if operation >= len(h.lines) {
+func (h *History) Line(operation int) int { return lineAt(h.lines, operation) }
+
+func lineAt(lines []int32, item int) int {
+	if item >= len(lines) {
 		return 0
 	}
-	return int(h.lines[operation])
+	return int(lines[item])
 }
 
 // where names an operation, for errors and findings.

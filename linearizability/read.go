@@ -36,6 +36,35 @@ const lineBytesMax = 64 << 20
 // if known. Empty lines and lines that start with # are ignored. Package replication describes the
 // lines of History.Replication.
 //
+// The lines of a TransactionHistory:
+//
+//	txn-producer NUMBER TRANSACTIONAL-ID READY
+//	txn NUMBER PRODUCER BEGINS [commit|abort ENDS ok|failed|unknown]
+//	txn-write TXN.RECORD[@OFFSET] PARTITION [input=TXN.RECORD]
+//	txn-reader NUMBER PARTITION FROM-OFFSET read_committed|read_uncommitted
+//	txn-read READER RETURN TXN.RECORD@OFFSET [final]
+//	txn-loss PARTITION FROM-TIME TO-TIME
+//	txn-complete
+//
+// Here PARTITION is a name. A producer fences the earlier ones with its transactional ID. Final
+// reads follow all writes, and txn-complete states that they cover every partition at both
+// isolation levels. Without it, lost writes, atomicity, fencing and exactly-once processing are not
+// checked.
+//
+// The lines of a ShareHistory, in order of TIME (see ShareEventKind):
+//
+//	share-group LOCK-NANOSECONDS DELIVERY-LIMIT read_committed|read_uncommitted
+//	share-reset TIME PARTITION OFFSET
+//	share-commit TIME TRANSACTION
+//	share-acquire TIME SESSION PARTITION OFFSET CALL DELIVERY-COUNT [eEPOCH] [tTRANSACTION]
+//	share-ack TIME SESSION PARTITION OFFSET accept|release|reject|renew
+//	share-ack-ok|share-ack-failed TIME SESSION PARTITION OFFSET
+//	share-alive TIME SESSION CALL
+//	share-close TIME SESSION
+//	share-no-response TIME PARTITION
+//	share-drained TIME PARTITION OFFSET COUNT
+//	share-loss TIME PARTITION SINCE
+//
 // A malformed history yields an *InvalidError with the line number.
 func Read(r io.Reader) (*History, error) {
 	in := bufio.NewScanner(r)
@@ -76,6 +105,9 @@ type lineReader struct {
 	err  error
 	runs []Run // scratch space for one poll
 	slab []Run // backing storage for the polls' runs
+
+	lastReady    map[string]int64           // by transactional ID
+	finalReaders map[CommittedReader]uint32 // by partition and isolation level
 }
 
 func (p *lineReader) fail(format string, arguments ...any) {
@@ -91,11 +123,15 @@ func (p *lineReader) read() {
 		p.readReplicationEvent(line)
 		return
 	}
-	switch string(word) {
-	case "partition":
+	switch {
+	case string(word) == "partition":
 		p.readPartition()
-	case "client":
+	case string(word) == "client":
 		p.readClient()
+	case bytes.HasPrefix(word, []byte("txn")):
+		p.readTransactionLine(word)
+	case bytes.HasPrefix(word, []byte("share-")):
+		p.readShareLine(word)
 	default:
 		kind, ok := find(kindNames[:], word)
 		if !ok {
@@ -116,13 +152,11 @@ func (p *lineReader) readReplicationEvent(line []byte) {
 		return
 	}
 	p.h.Replication = append(p.h.Replication, e)
+	p.h.replicationLines = append(p.h.replicationLines, int32(p.line))
 }
 
 func (p *lineReader) readPartition() {
-	number := p.number(math.MaxUint32)
-	if number != int64(len(p.h.Partitions)) {
-		p.fail("partition %d follows %d others: partitions are numbered from 0", number, len(p.h.Partitions))
-	}
+	number := p.nextNumber("partition", len(p.h.Partitions))
 	partition := Partition{Name: string(p.word())}
 	if partition.Name == "" {
 		p.fail("partition %d has no name", number)
@@ -132,27 +166,15 @@ func (p *lineReader) readPartition() {
 }
 
 func (p *lineReader) readClient() {
-	number := p.number(math.MaxUint32)
-	if number != int64(len(p.h.Clients)) {
-		p.fail("client %d follows %d others: clients are numbered from 0", number, len(p.h.Clients))
-	}
-	word := p.word()
-	class, ok := find(classNames[:], word)
-	if !ok {
-		p.fail("unknown client class %q: want one of %v", word, classNames)
-	}
+	p.nextNumber("client", len(p.h.Clients))
+	class := p.oneOf("client class", classNames[:])
 	p.h.AddClient(Client{Class: Class(class), Lossy: p.isNext("lossy")})
 }
 
 func (p *lineReader) readOperation(kind Kind) {
 	o := Operation{Kind: kind, Epoch: NoEpoch, Offset: -1}
-	if o.Client = uint32(p.number(math.MaxUint32)); int(o.Client) >= len(p.h.Clients) {
-		p.fail("there is no client %d", o.Client)
-	}
-	if !kind.OfRegister() {
-		if o.Partition = uint32(p.number(math.MaxUint32)); int(o.Partition) >= len(p.h.Partitions) {
-			p.fail("there is no partition %d", o.Partition)
-		}
+	if o.Client = p.reference("client", len(p.h.Clients)); !kind.OfRegister() {
+		o.Partition = p.reference("partition", len(p.h.Partitions))
 	}
 	o.Call = p.number(Never)
 	if o.Return = Never; !p.isNext("-") {
@@ -161,12 +183,7 @@ func (p *lineReader) readOperation(kind Kind) {
 	if o.Return < o.Call {
 		p.fail("the operation returns at %d, before its call at %d", o.Return, o.Call)
 	}
-	word := p.word()
-	outcome, ok := find(outcomeNames[:], word)
-	if !ok {
-		p.fail("unknown outcome %q: want one of %v", word, outcomeNames)
-	}
-	o.Outcome = Outcome(outcome)
+	o.Outcome = Outcome(p.oneOf("outcome", outcomeNames[:]))
 	if p.err != nil {
 		return
 	}
@@ -253,6 +270,43 @@ func (p *lineReader) word() []byte {
 	word := p.rest[:end]
 	p.rest = bytes.TrimLeft(p.rest[end:], " ")
 	return word
+}
+
+// name consumes a word that must be present.
+func (p *lineReader) name(what string) string {
+	word := p.word()
+	if len(word) == 0 {
+		p.fail("the %s is missing", what)
+	}
+	return string(word)
+}
+
+// oneOf consumes one of the names, and returns its index.
+func (p *lineReader) oneOf(what string, names []string) int {
+	word := p.word()
+	index, ok := find(names, word)
+	if !ok {
+		p.fail("unknown %s %q: want one of %v", what, word, names)
+	}
+	return index
+}
+
+// nextNumber consumes the number in a declaration that follows count others.
+func (p *lineReader) nextNumber(what string, count int) int64 {
+	number := p.number(math.MaxUint32)
+	if number != int64(count) {
+		p.fail("%s %d follows %d others: %[1]ss are numbered from 0", what, number, count)
+	}
+	return number
+}
+
+// reference consumes the number of one of count declarations.
+func (p *lineReader) reference(what string, count int) uint32 {
+	number := p.number(math.MaxUint32)
+	if number >= int64(count) {
+		p.fail("there is no %s %d", what, number)
+	}
+	return uint32(number)
 }
 
 // isNext consumes the word if it is next, and reports whether it was.

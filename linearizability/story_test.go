@@ -24,7 +24,7 @@ type story struct {
 }
 
 // storyFiles are the files of scripted cases. Porcupine must agree on those in the first two.
-var storyFiles = []string{"stories.txt", "registers.txt", "stale.txt", "senseless.txt"}
+var storyFiles = []string{"stories.txt", "registers.txt", "stale.txt", "senseless.txt", "transactions.txt", "shares.txt"}
 
 func readStories(t testing.TB, file string) (all []story) {
 	t.Helper()
@@ -60,6 +60,9 @@ func (s *story) findings() (h *History, got []string, err error) {
 		line := f.Anomaly.String()
 		for _, at := range f.Operations {
 			line += fmt.Sprintf(" %d", h.Line(at)-1) // without the header
+		}
+		for _, e := range f.Evidence {
+			line += fmt.Sprintf(" %d", e.Line-1)
 		}
 		got = append(got, line)
 	}

@@ -40,6 +40,12 @@ func (h *History) WriteTo(w io.Writer) (int64, error) {
 		line = append(e.AppendLine(line[:0]), '\n')
 		out.write(line)
 	}
+	if h.Transactions != nil {
+		h.Transactions.writeTo(out)
+	}
+	if h.Shares != nil {
+		h.Shares.writeTo(out)
+	}
 	if out.err == nil {
 		out.err = out.w.Flush()
 	}

@@ -30,6 +30,7 @@ func (s *simulation) checkHistory() {
 	}
 	if s.options.KeepHistory || !report.Clean() {
 		s.result.History, s.result.Findings = h, report.Findings
+		s.addWorkloadHistories(h)
 	}
 }
 

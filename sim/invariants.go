@@ -28,9 +28,9 @@ func invariantPackages() map[string]string {
 	add("sim/client", `Skipped ReadAboveHighWatermark CorruptBatch UnexpectedError WrongAnswer StartAboveHighWatermark DeletedTopicServes
 		ReadAboveStableEnd RefusedWithoutReason ForbiddenServed RightRefused StrangerServed UserRefused RecordsWithheld
 		QuotaExceeded ThrottledWithoutQuota`)
-	add("sim/client", `QueueLost TwoHolders DoneAgain CountFell TriedTooOften QueueStands GivenUncommitted`)
+	add("sim/client", `QueueStands`)
 	add("sim/scenario", `UnlikeModel NotInTime CostsTooMuch ForwardedUnauthorized IdentityConfused`)
-	for _, a := range linearizability.Anomalies() {
+	for _, a := range linearizability.AllAnomalies() {
 		add("linearizability", a.String())
 	}
 	// Failures that the broker detects itself, in any package of core.

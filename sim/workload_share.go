@@ -8,7 +8,7 @@ import (
 	"barnabas/sim/ledger"
 )
 
-// Some runs have a share group. Package client checks its delivery guarantees.
+// Some runs have a share group. Package linearizability checks its delivery guarantees.
 
 // shareWorkload holds the model and the clients of the share group.
 type shareWorkload struct {

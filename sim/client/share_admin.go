@@ -59,7 +59,7 @@ func (f *ShareAdmin) run(t *task.Task) {
 			c.BackOff(t)
 		}
 		c.resetShareOffsets(t, q)
-		q.reset()
+		q.observeReset(c)
 		q.pausing = false
 		c.Hooks().Probe("queue-begun-again")
 		f.awaitDrained(t)
@@ -204,10 +204,7 @@ func (f *ShareAdmin) awaitDrained(t *task.Task) {
 			// otherwise a delayed write has arrived
 			isOver = len(log) == 0 || log[len(log)-1].Offset < f.progress[i].startOffset
 		}
-		if offset, is := q.findUnprocessed(l, log); is {
-			c.Hooks().Violate("QueueLost", fmt.Sprintf("the share group is at offset %d of %s, but offset %d was never processed: %s",
-				f.progress[i].startOffset, l, offset, l.describeRecord(offset)))
-		}
+		q.observeDrained(c, l, log)
 	}
 }
 
@@ -227,7 +224,8 @@ func (f *ShareAdmin) awaitPartitionDrained(t *task.Task, i int) {
 		s.advancedAt = max(s.advancedAt, c.Hooks().ShareUnavailableUntil(p.Partition, shareGroupID, p.stateKey))
 		if now := c.Now(); now.Sub(s.advancedAt) > maxShareStall {
 			c.Hooks().Violate("QueueStands", fmt.Sprintf("the share group has been stalled for %v at offset %d of %s, which ends at %d: %s",
-				now.Sub(s.advancedAt), s.startOffset, f.model.partitions[i], s.logEndOffset, f.model.partitions[i].describeRecord(s.startOffset)))
+				now.Sub(s.advancedAt), s.startOffset, f.model.partitions[i], s.logEndOffset,
+				f.model.checker.DescribeRecord(f.model.partitions[i].name, s.startOffset)))
 			s.advancedAt = now
 		}
 	}

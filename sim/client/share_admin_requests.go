@@ -28,7 +28,7 @@ func (c *Client) addSharePartition(t *task.Task, q *ShareGroupModel) {
 	c.retryOnAnyBroker(t, request, 3, func(m protocol.Message) protocol.Error {
 		return m.(*protocol.CreatePartitionsResponse).Results[0].ErrorCode
 	}, protocol.ErrInvalidPartitions) // an earlier attempt succeeded
-	q.confirmAddedPartition()
+	q.confirmAddedPartition(c.Now())
 	delete(c.topics, ShareTopic)
 	c.Hooks().Probe("queue-grown")
 }

@@ -175,6 +175,6 @@ func (w *ShareConsumer) dropSessions() {
 func (w *ShareConsumer) dropSession(s *shareSession) {
 	s.closed = true
 	s.conn.Close()
-	w.markReturned(func(g *delivery) bool { return g.session == s })
+	w.abandonRecords(s)
 	w.sessions = slices.DeleteFunc(w.sessions, func(one *shareSession) bool { return one == s })
 }

@@ -97,7 +97,7 @@ func (w *ShareConsumer) heartbeat(t *task.Task) {
 			}
 			slices.Sort(w.membership.assigned)
 			if slices.Contains(w.membership.assigned, int32(len(w.model.partitions))) {
-				w.model.confirmAddedPartition()
+				w.model.confirmAddedPartition(w.now())
 			}
 			w.model.groupStarted = w.model.groupStarted || len(w.membership.assigned) > 0
 		}

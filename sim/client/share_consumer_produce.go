@@ -21,9 +21,9 @@ func (w *ShareConsumer) randomPartition() ledger.Partition {
 func (w *ShareConsumer) produce(t *task.Task) {
 	c, part, s := w.client, w.randomPartition(), w.model.writes
 	address, _ := c.Leader(t, part)
-	number := s.beginTransaction(0)
-	written := &s.History.Transactions[number]
-	written.Commits, written.Ends = true, int64(w.now()) // non-transactional records are visible at once
+	number := s.beginTransaction(0, w.now())
+	// A non-transactional batch is visible at once, like a transaction that commits immediately.
+	w.model.observe(c, shareEvent{Kind: linearizability.ShareCommit, Transaction: int64(number)})
 	b := record.NewBuilder(nil, 0, -1)
 	for i := range 1 + w.random(30) {
 		b.Append(c.Hooks().WallClock(), nil, encodeTxnValue(linearizability.TransactionalValue{Transaction: number, Write: uint32(i)}))
@@ -51,7 +51,7 @@ func (w *ShareConsumer) produceInTransaction(t *task.Task) {
 	if p == nil || p.fenced || p.indeterminate && !p.bumpEpoch(t) {
 		p = w.txnProducer.startInstance(t)
 	}
-	p.inTxn, p.sentInTxn, p.txnStartedAt, p.txnID = true, false, p.now(), p.state.beginTransaction(p.historyID)
+	p.inTxn, p.sentInTxn, p.txnStartedAt, p.txnID = true, false, p.now(), p.state.beginTransaction(p.historyID, p.now())
 	p.addedPartitions = make(map[ledger.Partition]bool)
 	all := true
 	for range 1 + w.random(3) {
@@ -64,7 +64,11 @@ func (w *ShareConsumer) produceInTransaction(t *task.Task) {
 		w.txnInstance = nil
 		w.client.Hooks().Probe("queue-held-by-transaction")
 	default:
-		p.endTransaction(t, all && how > 1)
+		commits := all && how > 1
+		if commits {
+			w.model.observe(w.client, shareEvent{Kind: linearizability.ShareCommit, Transaction: int64(p.txnID)})
+		}
+		p.endTransaction(t, commits)
 		w.txnInstance = p
 	}
 }

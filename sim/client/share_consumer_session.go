@@ -7,21 +7,23 @@ import (
 
 	"barnabas/core/protocol"
 	"barnabas/core/task"
+	"barnabas/linearizability"
 	"barnabas/sim/ledger"
 )
 
 // shareSession is a consumer's share session with one partition leader. It ends with its
 // connection.
 type shareSession struct {
-	conn       *Conn
-	address    string
-	topicID    protocol.UUID
-	partitions []int32 // the partitions in the session
-	epoch      int32   // epoch of the next request; 0 opens the session
-	closed     bool
-	conflicts  []lockConflict
-	origin     sessionOrigin
-	openedAt   task.Instant
+	conn        *Conn
+	address     string
+	topicID     protocol.UUID
+	partitions  []int32 // the partitions in the session
+	epoch       int32   // epoch of the next request; 0 opens the session
+	closed      bool
+	number      uint32 // in the history
+	hasAcquired bool   // the history omits the session until it has acquired a record
+	origin      sessionOrigin
+	openedAt    task.Instant
 }
 
 // nextSession returns the session with the next leader in round-robin order, and the assigned
@@ -50,7 +52,8 @@ func (w *ShareConsumer) nextSession(t *task.Task) (s *shareSession, wants []int3
 	if at := slices.IndexFunc(w.sessions, func(s *shareSession) bool { return s.address == address }); at >= 0 {
 		return w.sessions[at], wants
 	}
-	s = &shareSession{conn: w.client.NewConn(address, "sim-worker"), address: address, topicID: topic}
+	s = &shareSession{conn: w.client.NewConn(address, "sim-worker"), address: address, topicID: topic, number: w.model.sessionCount}
+	w.model.sessionCount++
 	w.sessions = append(w.sessions, s)
 	return s, wants
 }
@@ -143,13 +146,16 @@ func (w *ShareConsumer) leaderEpoch(s *shareSession, index int32) int32 {
 	return -1
 }
 
-// markReturned marks the matching deliveries as returned and removes them from the acquired
-// records.
-func (w *ShareConsumer) markReturned(is func(*delivery) bool) {
-	w.acquired = slices.DeleteFunc(w.acquired, func(g *delivery) bool {
-		g.returned = g.returned || is(g)
-		return is(g)
-	})
+// forgetRecords removes the session's records from the acquired records.
+func (w *ShareConsumer) forgetRecords(s *shareSession) {
+	w.acquired = slices.DeleteFunc(w.acquired, func(g *delivery) bool { return g.session == s })
+}
+
+// abandonRecords gives up the records of a session that is about to end.
+func (w *ShareConsumer) abandonRecords(s *shareSession) {
+	if w.forgetRecords(s); s.hasAcquired {
+		w.model.observe(w.client, shareEvent{Kind: linearizability.ShareClose, Session: s.number})
+	}
 }
 
 // handleAcquired checks and records the records that a response has acquired for the consumer.
@@ -163,13 +169,16 @@ func (w *ShareConsumer) handleAcquired(s *shareSession, row *protocol.ShareFetch
 		for offset := a.FirstOffset; offset <= a.LastOffset; offset++ {
 			value, has := there[offset]
 			if !has {
-				hooks.Violate("QueueLost", fmt.Sprintf("offset %d of %s was acquired, but its record is not in the response",
-					offset, l))
+				hooks.Violate(linearizability.QueueLost.String(),
+					fmt.Sprintf("offset %d of %s was acquired, but its record is not in the response", offset, l))
 				continue
 			}
 			w.acquired = slices.DeleteFunc(w.acquired, func(g *delivery) bool { return g.partition == l && g.offset == offset }) // the earlier lock has expired
-			g := &delivery{partition: l, offset: offset, count: a.DeliveryCount, leaderEpoch: term, requestedAt: sentAt, receivedAt: w.now(), session: s}
-			w.model.checkDelivery(g, value, hooks.Violate)
+			g := &delivery{partition: l, offset: offset, session: s}
+			e := g.event(linearizability.ShareAcquire)
+			e.Call, e.Count, e.Epoch = int64(sentAt), int32(a.DeliveryCount), term
+			e.Transaction, s.hasAcquired = int64(decodeTxnValue(value).Transaction), true
+			w.model.observe(w.client, e)
 			w.acquired = append(w.acquired, g)
 		}
 	}
@@ -195,7 +204,7 @@ func (w *ShareConsumer) sendInSession(t *task.Task, s *shareSession, request pro
 		for _, index := range s.partitions {
 			w.client.ForgetLeader(ledger.Partition{Topic: ShareTopic, Index: index}, s.address)
 			if request.APIKey() == protocol.KeyShareFetch {
-				w.model.partitions[index].lostResponses++ // the lost response may have acquired records
+				w.model.observe(w.client, shareEvent{Kind: linearizability.ShareNoResponse, Partition: w.model.partitions[index].name})
 			}
 		}
 	}
@@ -204,9 +213,8 @@ func (w *ShareConsumer) sendInSession(t *task.Task, s *shareSession, request pro
 		w.client.BackOff(t)
 		return
 	}
-	for len(s.conflicts) > 0 && s.conflicts[0].at <= sentAt { // the session was open at the time of the conflict
-		hooks.Violate("TwoHolders", s.conflicts[0].detail)
-		s.conflicts = s.conflicts[1:]
+	if s.hasAcquired {
+		w.model.observe(w.client, shareEvent{Kind: linearizability.ShareAlive, Session: s.number, Call: int64(sentAt)})
 	}
 	if s.epoch++; s.epoch < 0 {
 		s.epoch = 1
@@ -233,12 +241,12 @@ func (w *ShareConsumer) acknowledgeAll(t *task.Task, of func(*delivery) int8) {
 			for _, g := range one.deliveries {
 				ack := of(g)
 				one.types, renews = append(one.types, ack), renews || ack == ackRenew
-				if ack == ackAccept || ack == ackReject {
-					g.record().maybeAcknowledged = true
-				}
+				e := g.event(linearizability.ShareAck)
+				e.Ack = linearizability.AckType(ack)
+				w.model.observe(w.client, e)
 			}
 		}
-		w.markReturned(func(g *delivery) bool { return g.session == s })
+		w.forgetRecords(s)
 		switch {
 		case len(batches) == 0 || s.closed:
 		case !renews && w.random(3) == 0:
@@ -285,23 +293,22 @@ func (w *ShareConsumer) acknowledge(t *task.Task, s *shareSession, batches []*ac
 	})
 }
 
-// handleAckResult applies the result of one partition's acknowledgments to the model. If the
-// request was rejected, none of them took effect.
+// handleAckResult records the result of one partition's acknowledgments. If the request was
+// rejected, none of them took effect.
 func (w *ShareConsumer) handleAckResult(batches *ackBatch, code protocol.Error) {
 	w.client.Hooks().CountResponse("acknowledge", code)
 	if batches.resets != w.model.resets {
 		return
 	}
 	for i, g := range batches.deliveries {
-		j := g.record()
-		isEnd := batches.types[i] == ackAccept || batches.types[i] == ackReject
-		switch {
-		case code == protocol.ErrNone && isEnd:
-			j.acknowledged, j.acknowledgedAt, j.acknowledgedBy = true, w.now(), g
-		case code == protocol.ErrNone && batches.types[i] == ackRenew:
-			w.acquired = append(w.acquired, g)
-		case code == protocol.ErrInvalidRecordState && isEnd && len(j.deliveries) == 1:
-			j.maybeAcknowledged = false
+		switch code {
+		case protocol.ErrNone:
+			w.model.observe(w.client, g.event(linearizability.ShareAckOK))
+			if batches.types[i] == ackRenew {
+				w.acquired = append(w.acquired, g)
+			}
+		case protocol.ErrInvalidRecordState:
+			w.model.observe(w.client, g.event(linearizability.ShareAckFailed))
 		}
 	}
 }
@@ -309,7 +316,7 @@ func (w *ShareConsumer) handleAckResult(batches *ackBatch, code protocol.Error) 
 // closeSessions closes all sessions gracefully, as a client does on shutdown.
 func (w *ShareConsumer) closeSessions(t *task.Task) {
 	for _, s := range slices.Clone(w.sessions) {
-		w.markReturned(func(g *delivery) bool { return g.session == s })
+		w.abandonRecords(s)
 		if s.epoch == 0 {
 			continue
 		}

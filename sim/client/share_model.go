@@ -1,7 +1,6 @@
 package client
 
 import (
-	"fmt"
 	"slices"
 	"time"
 
@@ -12,8 +11,8 @@ import (
 
 // The share group workload has one topic and one group. Each ShareConsumer produces to the topic
 // and consumes from it. A ShareAdmin creates the topic, adds a partition, and checks that the group
-// drains it. All of them report deliveries and acknowledgments to a ShareGroupModel, which checks
-// them.
+// drains it. All of them record their observations in the history of a ShareGroupModel, which
+// package linearizability checks event by event.
 
 // ShareTopic is the topic that the share group consumes.
 const ShareTopic = "jobs"
@@ -33,10 +32,12 @@ type ShareGroupPlan struct {
 	LeaderEpoch    func(p ledger.Partition, address string) (epoch int32, ok bool)
 }
 
-// ShareGroupModel is the state that a run's share consumers and their administrator share. It
-// tracks every delivery and checks the share group's guarantees.
+// ShareGroupModel is the state that a run's share consumers and their administrator share.
 type ShareGroupModel struct {
 	ShareGroupPlan
+	History         linearizability.ShareHistory
+	checker         *linearizability.ShareChecker
+	sessionCount    uint32            // share sessions opened so far
 	partitions      []*sharePartition // by partition
 	writes          *TxnState         // numbers every write to the topic, transactional or not
 	ready           bool              // the topic exists and the group is configured
@@ -54,169 +55,86 @@ type ShareGroupModel struct {
 // sharePartition is the model of one partition of the topic.
 type sharePartition struct {
 	ledger.Partition
-	firstOffset   int64 // the group must process every record from this offset on; -1 if unknown
-	records       map[int64]*shareRecord
-	lostResponses int // lost responses that may have acquired records
-
+	name     string // in the history
 	stateKey string // the coordinator key of its share state
 }
 
 // NewShareGroupModel returns a model without deliveries.
 func NewShareGroupModel(p ShareGroupPlan) *ShareGroupModel {
 	q := &ShareGroupModel{ShareGroupPlan: p, writes: NewTxnState(0)}
+	q.History = linearizability.ShareHistory{
+		LockDuration: p.LockDuration, DeliveryLimit: int32(p.MaxDeliveries), ReadCommitted: p.ReadCommitted,
+	}
+	q.checker = linearizability.NewShareChecker(&q.History)
 	for range p.Partitions {
-		q.addPartition()
+		q.addPartition(0)
 	}
 	return q
 }
 
 // confirmAddedPartition adds the requested partition to the model, once. The group may be assigned
 // the partition before the administrator gets its response.
-func (q *ShareGroupModel) confirmAddedPartition() {
+func (q *ShareGroupModel) confirmAddedPartition(now task.Instant) {
 	if q.addingPartition {
 		q.addingPartition = false
-		q.addPartition()
+		q.addPartition(now)
 	}
 }
 
-func (q *ShareGroupModel) addPartition() {
-	l := &sharePartition{Partition: ledger.Partition{Topic: ShareTopic, Index: int32(len(q.partitions))}, records: make(map[int64]*shareRecord)}
-	if q.StartsAtLatest && !q.groupStarted {
-		l.firstOffset = -1
-	}
+func (q *ShareGroupModel) addPartition(now task.Instant) {
+	part := ledger.Partition{Topic: ShareTopic, Index: int32(len(q.partitions))}
+	l := &sharePartition{Partition: part, name: part.String()}
 	q.partitions = append(q.partitions, l)
+	if !q.StartsAtLatest || q.groupStarted {
+		q.History.Events = append(q.History.Events, shareEvent{Kind: linearizability.ShareReset, Time: int64(now), Partition: l.name})
+	}
 }
 
-// shareRecord is the delivery history of one record.
-type shareRecord struct {
-	deliveries        []*delivery
-	acknowledged      bool // an accept or reject was confirmed
-	acknowledgedAt    task.Instant
-	acknowledgedBy    *delivery
-	maybeAcknowledged bool // an accept or reject was sent, with an unknown outcome
+type shareEvent = linearizability.ShareEvent
+
+// observe adds an event that c observes now to the history, and reports the anomalies that it
+// reveals.
+func (q *ShareGroupModel) observe(c *Client, e shareEvent) {
+	e.Time = int64(c.Now())
+	q.History.Events = append(q.History.Events, e)
+	for _, f := range q.checker.Check() {
+		c.Hooks().Violate(f.Anomaly.String(), f.Partition+": "+f.Detail)
+	}
 }
 
-// delivery is one delivery of a record to a consumer.
-type delivery struct {
-	partition               *sharePartition
-	offset                  int64
-	count                   int16
-	leaderEpoch             int32 // -1 if unknown
-	requestedAt, receivedAt task.Instant
-	session                 *shareSession
-	returned                bool // the consumer has acknowledged or abandoned it
+// observeDrained records that the group has passed all records of the log.
+func (q *ShareGroupModel) observeDrained(c *Client, l *sharePartition, log []linearizability.CommittedRead) {
+	for len(log) > 0 {
+		n := 1
+		for n < len(log) && log[n].Offset == log[0].Offset+int64(n) {
+			n++
+		}
+		q.observe(c, shareEvent{Kind: linearizability.ShareDrained, Partition: l.name, Offset: log[0].Offset, Count: int32(n)})
+		log = log[n:]
+	}
 }
 
-// record returns the model's state for the delivered record: its deliveries and acknowledgement.
-func (g *delivery) record() *shareRecord { return g.partition.records[g.offset] }
-
-// lockConflict describes a record that was delivered while another session seemed to hold its lock.
-// It becomes a violation if that session turns out to have been open at the time.
-type lockConflict struct {
-	at     task.Instant
-	detail string
-}
-
-// checkDelivery checks a delivery against the record's earlier deliveries, and adds it to them.
-func (q *ShareGroupModel) checkDelivery(g *delivery, value []byte, violate func(invariant, detail string)) {
-	l := g.partition
-	j := l.records[g.offset]
-	if j == nil {
-		j = &shareRecord{}
-		l.records[g.offset] = j
-	}
-	if l.firstOffset < 0 || g.offset < l.firstOffset {
-		l.firstOffset = g.offset
-	}
-	reportViolation := func(invariant, format string, values ...any) {
-		violate(invariant, fmt.Sprintf("offset %d of %s, delivery %d: ",
-			g.offset, l, g.count)+fmt.Sprintf(format, values...))
-	}
-	if why := q.uncommittedReason(value); why != "" && q.ReadCommitted {
-		reportViolation("GivenUncommitted", "%s", why)
-	}
-	if j.acknowledged && (g.requestedAt >= j.acknowledgedAt || g.leaderEpoch >= 0 && g.leaderEpoch == j.acknowledgedBy.leaderEpoch && g.count > j.acknowledgedBy.count) {
-		reportViolation("DoneAgain", "already acknowledged at %v", time.Duration(j.acknowledgedAt))
-	}
-	if g.count > q.MaxDeliveries {
-		reportViolation("TriedTooOften", "the delivery limit is %d", q.MaxDeliveries)
-	}
-	for _, before := range j.deliveries {
-		if g.leaderEpoch < 0 || before.leaderEpoch != g.leaderEpoch {
-			continue
-		}
-		if g.count == before.count || g.requestedAt >= before.receivedAt && g.count < before.count {
-			reportViolation("CountFell", "the same leader reported delivery count %d earlier", before.count)
-		}
-		if g.count > before.count && !before.returned && !before.session.closed && g.receivedAt < before.requestedAt.Add(q.LockDuration) {
-			before.session.conflicts = append(before.session.conflicts, lockConflict{g.receivedAt, fmt.Sprintf(
-				"offset %d of %s, delivery %d: still locked by another consumer, which acquired it at %v",
-				g.offset, l, g.count, time.Duration(before.receivedAt))})
-		}
-	}
-	j.deliveries = append(j.deliveries, g)
-}
-
-// uncommittedReason explains why a read_committed group must not receive the record with this value
-// yet. It returns "" if the record may be delivered.
-func (q *ShareGroupModel) uncommittedReason(value []byte) string {
-	v := decodeTxnValue(value)
-	if int(v.Transaction) >= len(q.writes.History.Transactions) {
-		return fmt.Sprintf("value %q was never produced", value)
-	}
-	switch written := &q.writes.History.Transactions[v.Transaction]; {
-	case written.Ends == linearizability.Never:
-		return "the record's transaction is open, but the group is read_committed"
-	case !written.Commits:
-		return "the record's transaction was aborted, but the group is read_committed"
-	}
-	return ""
-}
-
-// findUnprocessed returns a record in log, at or after the partition's first offset, that was never
-// accepted or rejected. It ignores records that may have reached the delivery limit, counting each
-// lost response as a possible delivery.
-func (q *ShareGroupModel) findUnprocessed(l *sharePartition, log []linearizability.CommittedRead) (offset int64, is bool) {
-	for _, r := range log {
-		j := l.records[r.Offset]
-		if l.firstOffset < 0 || r.Offset < l.firstOffset {
-			continue
-		}
-		if j == nil {
-			j = &shareRecord{}
-		}
-		attempts := l.lostResponses
-		for _, g := range j.deliveries {
-			attempts = max(attempts, int(g.count)+l.lostResponses)
-		}
-		if !j.acknowledged && !j.maybeAcknowledged && attempts < int(q.MaxDeliveries) {
-			return r.Offset, true
-		}
-	}
-	return 0, false
-}
-
-// reset clears all deliveries after an offset reset. The group must process every record again.
-func (q *ShareGroupModel) reset() {
+// observeReset records an offset reset. The group must process every record again.
+func (q *ShareGroupModel) observeReset(c *Client) {
 	q.resets++
 	for _, l := range q.partitions {
-		// each departed consumer may have had a fetch in flight
-		l.records, l.firstOffset, l.lostResponses = make(map[int64]*shareRecord), 0, q.activeConsumers
+		q.observe(c, shareEvent{Kind: linearizability.ShareReset, Partition: l.name})
+		for range q.activeConsumers { // each departed consumer may have had a fetch in flight
+			q.observe(c, shareEvent{Kind: linearizability.ShareNoResponse, Partition: l.name})
+		}
 	}
 }
 
-// describeRecord describes a record's deliveries for a violation message.
-func (l *sharePartition) describeRecord(offset int64) string {
-	j := l.records[offset]
-	if j == nil {
-		return "the record was never delivered"
-	}
-	text := ""
-	for _, g := range j.deliveries {
-		text += fmt.Sprintf("delivered at %v with delivery count %d in leader epoch %d; ",
-			time.Duration(g.receivedAt), g.count, g.leaderEpoch)
-	}
-	return text + fmt.Sprintf("%d responses were lost", l.lostResponses)
+// delivery is a record that a consumer has acquired.
+type delivery struct {
+	partition *sharePartition
+	offset    int64
+	session   *shareSession
+}
+
+// event returns an event of the given kind about the delivery.
+func (g *delivery) event(kind linearizability.ShareEventKind) shareEvent {
+	return shareEvent{Kind: kind, Session: g.session.number, Partition: g.partition.name, Offset: g.offset}
 }
 
 // ackBatch is a consumer's acknowledgments for one partition.

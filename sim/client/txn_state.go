@@ -56,9 +56,11 @@ func (s *TxnState) AllPartitions() (all []ledger.Partition) {
 }
 
 // beginTransaction adds an open transaction of producer to the history and returns its index.
-func (s *TxnState) beginTransaction(producer uint32) uint32 {
+func (s *TxnState) beginTransaction(producer uint32, now task.Instant) uint32 {
 	h := &s.History
-	h.Transactions = append(h.Transactions, linearizability.Transaction{Producer: producer, Ends: linearizability.Never, Outcome: linearizability.Unknown})
+	h.Transactions = append(h.Transactions, linearizability.Transaction{
+		Producer: producer, Begins: int64(now), Ends: linearizability.Never, Outcome: linearizability.Unknown,
+	})
 	return uint32(len(h.Transactions) - 1)
 }
 

@@ -13,7 +13,7 @@ import (
 // beginAndWrite begins a transaction and writes its first records. It reports whether there were
 // any and all were acknowledged.
 func (p *txnInstance) beginAndWrite(t *task.Task) bool {
-	p.inTxn, p.sentInTxn, p.txnStartedAt, p.txnID = true, false, p.now(), p.state.beginTransaction(p.historyID)
+	p.inTxn, p.sentInTxn, p.txnStartedAt, p.txnID = true, false, p.now(), p.state.beginTransaction(p.historyID, p.now())
 	p.addedPartitions = make(map[ledger.Partition]bool)
 	if p.plan.Chain {
 		return p.transform(t)

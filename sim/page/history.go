@@ -7,10 +7,14 @@ import (
 	"barnabas/linearizability"
 )
 
-// FromFinding returns the page for an anomaly in a client history. It shows only client operations.
+// FromFinding returns the page for an anomaly in a client history. It shows only client operations
+// and the finding's evidence.
 func FromFinding(h *linearizability.History, f *linearizability.Finding) *Page {
 	p := &Page{Invariant: f.Anomaly.String(), Happened: f.Where + ": " + f.Detail, Events: ClientEvents(h, f)}
 	on := Records{Partition: f.Where, First: f.Offset, End: f.Offset + 1}
+	for _, e := range f.Evidence {
+		p.Events = append(p.Events, Event{At: time.Duration(e.Time), Who: "history", Text: "has " + e.Text, Of: []Records{on}, Proof: true})
+	}
 	last := time.Duration(0)
 	for i := range p.Events {
 		if p.Events[i].Proof {

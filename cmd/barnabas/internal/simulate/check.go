@@ -25,10 +25,11 @@ const (
 	checkHelp = `HISTORY is a file of client operations, one per line, from barnabas sim run --history or from real
 clients; - reads stdin. For the format, see go doc barnabas/linearizability.Read.
 
-An offset-based checker looks for every anomaly of Jepsen's Kafka tests that involves neither
-groups nor transactions, and for several more. Porcupine, a general linearizability checker, checks
-registers and windows of each partition. Each anomaly is printed with the lines that prove it. Only
-the first few of each kind and partition are printed, but all are counted.
+An offset-based checker looks for the anomalies of Jepsen's Kafka tests, and for several more.
+Transactions, a share group and ISR changes are checked too, if the history has them. Porcupine, a
+general linearizability checker, checks registers and windows of each partition. Each anomaly is
+printed with the lines that prove it. Only the first few of each kind are printed, but all are
+counted.
 
 --output json prints one object per finding, followed by a summary.
 
@@ -146,14 +147,15 @@ func writeCheckTable(out io.Writer, h *linearizability.History, report *lineariz
 	}
 	status := "clean"
 	var counts []string
-	for _, a := range linearizability.Anomalies() {
-		if n := report.Counts[a]; n > 0 {
+	for _, a := range linearizability.AllAnomalies() {
+		if n := report.Count(a); n > 0 {
 			counts = append(counts, fmt.Sprintf("%s %d", a, n))
 		}
 	}
 	if len(counts) > 0 {
 		status = strings.Join(counts, ", ")
 	}
+	fmt.Fprintf(out, "checked %v\n", report.Checked)
 	fmt.Fprintf(out, "%d operations of %d clients on %d partitions, checked in %s: %s\n",
 		len(h.Operations), len(h.Clients), len(h.Partitions), formatDuration(elapsed), status)
 }
@@ -169,11 +171,12 @@ type jsonFinding struct {
 }
 
 type jsonCheckSummary struct {
-	Operations int            `json:"operations"`
-	Clients    int            `json:"clients"`
-	Partitions int            `json:"partitions"`
-	CheckedMs  milliseconds   `json:"judged_ms"`
-	Anomalies  map[string]int `json:"anomalies"`
+	Operations int                     `json:"operations"`
+	Clients    int                     `json:"clients"`
+	Partitions int                     `json:"partitions"`
+	CheckedMs  milliseconds            `json:"judged_ms"`
+	Anomalies  map[string]int          `json:"anomalies"`
+	Checked    linearizability.Checked `json:"checked"`
 }
 
 func writeCheckJSON(out io.Writer, h *linearizability.History, report *linearizability.Report, elapsed time.Duration) {
@@ -189,14 +192,17 @@ func writeCheckJSON(out io.Writer, h *linearizability.History, report *lineariza
 			line.Lines = append(line.Lines, h.Line(at))
 			line.Operations = append(line.Operations, h.Operations[at].String())
 		}
+		for _, e := range f.Evidence {
+			line.Lines, line.Operations = append(line.Lines, e.Line), append(line.Operations, e.Text)
+		}
 		_ = encoder.Encode(line) // the caller checks out for write errors
 	}
 	sum := jsonCheckSummary{
 		Operations: len(h.Operations), Clients: len(h.Clients), Partitions: len(h.Partitions), CheckedMs: wallMs(elapsed),
-		Anomalies: make(map[string]int),
+		Anomalies: make(map[string]int), Checked: report.Checked,
 	}
-	for _, a := range linearizability.Anomalies() {
-		if n := report.Counts[a]; n > 0 {
+	for _, a := range linearizability.AllAnomalies() {
+		if n := report.Count(a); n > 0 {
 			sum.Anomalies[a.String()] = n
 		}
 	}

@@ -1,0 +1,21 @@
+package sim
+
+import "barnabas/linearizability"
+
+// addWorkloadHistories adds the histories of the transactional and share group workloads to h, for
+// the history file. They have already been checked.
+func (s *simulation) addWorkloadHistories(h *linearizability.History) {
+	if s.shareGroup != nil {
+		h.Shares = &s.shareGroup.model.History
+	}
+	if s.transactions == nil {
+		return
+	}
+	h.Transactions = &s.transactions.state.History
+	if s.hasCorruption() { // of the only copy, in any log
+		for _, p := range s.transactions.state.AllPartitions() {
+			loss := linearizability.TransactionLoss{Partition: p.String(), To: int64(s.kernel.Now())}
+			h.Transactions.Losses = append(h.Transactions.Losses, loss)
+		}
+	}
+}
