@@ -32,6 +32,7 @@ type broker struct {
 	id           int
 	address      string
 	args         []string
+	dataDir      string
 	logFile      string
 	readyFile    string
 	process      *process      // nil while stopped

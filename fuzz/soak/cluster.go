@@ -40,7 +40,7 @@ func newCluster(binary, dir string, config configuration, stalls *stallDetector,
 	c := &cluster{binary: binary, stalls: stalls, fail: fail}
 	for i, address := range addresses[:config.brokers] {
 		data := filepath.Join(dir, fmt.Sprint("broker-", i+1))
-		b := &broker{id: i + 1, address: address, logFile: data + ".log", readyFile: data + ".ready"}
+		b := &broker{id: i + 1, address: address, dataDir: data, logFile: data + ".log", readyFile: data + ".ready"}
 		b.args = []string{"start", "--data", data, "--ready-file", b.readyFile, "--set", "durability=" + config.durability}
 		if config.brokers == 1 {
 			b.args = append(b.args, "--listen", address)

@@ -44,8 +44,7 @@ func newConsumer(c *cluster, topic string, isolation kgo.IsolationLevel) (*consu
 	return &consumer{client: client, topic: topic, isolation: isolation, lastProgress: lastProgress}, err
 }
 
-// consume reads every partition from offset 0 to its end record. Once finished is closed there are
-// no more faults, and it fails if a partition delivers nothing for longer than stallLimit.
+// consume runs a new consumer and returns what it received.
 func consume(
 	ctx context.Context, cl *cluster, topic string, isolation kgo.IsolationLevel, finished <-chan struct{},
 ) (view, error) {
@@ -54,21 +53,28 @@ func consume(
 		return view{}, err
 	}
 	defer c.client.Close()
+	err = c.run(ctx, finished, func() {})
+	return c.view, err
+}
 
+// run reads every partition to its end record. Once finished is closed there are no more faults, and
+// it fails if a partition delivers nothing for longer than stallLimit.
+func (c *consumer) run(ctx context.Context, finished <-chan struct{}, afterPoll func()) error {
 	for len(c.lastProgress) > 0 {
 		if err := c.poll(ctx); err != nil {
-			return c.view, err
+			return err
 		}
+		afterPoll()
 		for p, last := range c.lastProgress {
 			if !isClosed(finished) {
 				c.lastProgress[p] = time.Now()
 			} else if time.Since(last) > stallLimit {
-				return c.view, fmt.Errorf("stall: a consumer (read_committed=%t) got nothing from %s-%d for %v after %d records",
-					isolation == readCommitted, topic, p, stallLimit, len(c.view[p]))
+				return fmt.Errorf("stall: a consumer (read_committed=%t) got nothing from %s-%d for %v after %d records",
+					c.isolation == readCommitted, c.topic, p, stallLimit, len(c.view[p]))
 			}
 		}
 	}
-	return c.view, nil
+	return nil
 }
 
 // poll waits up to a second for records and adds them to the view.

@@ -9,10 +9,17 @@
 // durability=replicated. Each keeps one cluster for its whole share and works in rounds. A round
 // creates a topic, injects faults under load, stops the load, reads the topic from the beginning,
 // verifies it, and deletes it. So every record is read again after all faults that followed its
-// acknowledgement, and neither the history nor the data directories grow with the duration.
+// acknowledgement, and the data directories do not grow with the duration.
+//
+// Throughout all rounds, low-rate clients use one more topic (recorder.go): an idempotent producer,
+// a transactional one, consumers, and a read_committed share group. The producers stop after 50,000
+// batches or transactions. What these clients observe goes to a history file, along with every
+// state of every partition in the committed metadata log. The file has no replica states, and none
+// of the rounds' records. --histories DIR keeps it for "barnabas check".
 //
 // A run fails if
 //
+//   - the history file has an anomaly (history_file.go);
 //   - a record is lost, duplicated, reordered, moved or corrupt, or a transaction is not atomic or
 //     not isolated (verify.go);
 //   - a broker logs corruption, data loss or a panic, or exits unexpectedly (broker.go);

@@ -37,6 +37,7 @@ var configurations = []configuration{{1, "fsync"}, {1, "replicated"}, {3, "fsync
 type options struct {
 	binary         string
 	dir            string
+	historyDir     string // "" if the history files of a run that passes are not kept
 	duration       time.Duration
 	seed           uint64
 	configurations []configuration
@@ -69,6 +70,7 @@ func parseOptions(args []string, help io.Writer) (options, error) {
 	flags.SetOutput(help)
 	flags.StringVar(&o.binary, "binary", "./barnabas", "the broker binary")
 	flags.StringVar(&o.dir, "dir", os.TempDir(), "where to create the directory for data and logs")
+	flags.StringVar(&o.historyDir, "histories", "", "keep the history file of each configuration in this directory")
 	flags.DurationVar(&o.duration, "duration", 3*time.Minute, "how long to inject faults, in all configurations together")
 	flags.Uint64Var(&o.seed, "seed", 0, "seed of the fault schedule (default: random)")
 	names := flags.StringSlice("configurations", all, "the configurations to run, as BROKERS-DURABILITY")
@@ -106,6 +108,9 @@ func run(ctx context.Context, o options, out io.Writer) int {
 	var err error
 	if o.diskLimit == 0 {
 		o.diskLimit, err = defaultDiskLimit(o.dir)
+	}
+	if err == nil && o.historyDir != "" {
+		err = os.MkdirAll(o.historyDir, 0o755)
 	}
 	if err == nil {
 		o.dir, err = os.MkdirTemp(o.dir, "barnabas-soak-")

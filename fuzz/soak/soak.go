@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -11,6 +12,8 @@ import (
 	"sync"
 	"syscall"
 	"time"
+
+	"barnabas/linearizability"
 )
 
 // runner runs one configuration.
@@ -57,24 +60,35 @@ func soak(ctx context.Context, o options, c configuration, dir string, out io.Wr
 
 	var monitor sync.WaitGroup
 	monitor.Go(func() { r.monitor(ctx) })
-	if err := r.run(ctx); err != nil {
+	recorder := newRecorder(r)
+	if err := r.run(ctx, recorder); err != nil {
 		fail(err)
 	}
 	r.cluster.close() // also checks the brokers' last log lines
 	err = context.Cause(ctx)
 	fail(nil)
 	monitor.Wait()
+	recorder.wait()
+	historyFile := filepath.Join(cmp.Or(o.historyDir, dir), c.String()+".history")
+	err = errors.Join(err, recorder.save(historyFile, err == nil))
+	var checked linearizability.Checked
+	if err == nil {
+		checked, err = checkHistoryFile(historyFile)
+	}
 	if err != nil {
 		fmt.Fprintln(file, "FAILED:", err)
 		return "", err
 	}
-	return fmt.Sprintf("%d faults in %d rounds; verified %v; longest stall %.1f s; peak disk %s, memory %s",
+	return fmt.Sprintf("%d faults in %d rounds; verified %v; longest stall %.1f s; peak disk %s, memory %s; history: %v",
 		r.faults, r.rounds, r.verified, r.stalls.longestStall().Seconds(),
-		mib(r.resources.peakDisk), mib(r.resources.peakMemory)), nil
+		mib(r.resources.peakDisk), mib(r.resources.peakMemory), checked), nil
 }
 
-func (r *runner) run(ctx context.Context) error {
+func (r *runner) run(ctx context.Context, recorder *recorder) error {
 	if err := r.cluster.startAll(ctx); err != nil {
+		return err
+	}
+	if err := recorder.start(ctx); err != nil {
 		return err
 	}
 	for r.needsFault() {
@@ -87,6 +101,9 @@ func (r *runner) run(ctx context.Context) error {
 	}
 	if r.verified.commits == 0 || r.verified.aborts == 0 {
 		return fmt.Errorf("the load did not both commit and abort transactions: %v", r.verified)
+	}
+	if err := recorder.finish(ctx); err != nil {
+		return err
 	}
 	return r.cluster.stop(ctx, syscall.SIGTERM, r.cluster.brokers...)
 }
