@@ -19,9 +19,9 @@ import (
 //   - Offset -1 means the high watermark. An offset beyond it is OFFSET_OUT_OF_RANGE.
 //   - Topics with only cleanup.policy=compact fail with POLICY_VIOLATION, and internal topics with
 //     INVALID_TOPIC_EXCEPTION.
-//   - The response waits until the new start offset is durable on all live replicas, or until the
-//     timeout, and carries the low watermark. Kafka responds as soon as the offset has advanced in
-//     memory.
+//   - The response waits until the new start offset is durable on all live or electable
+//     replicas, or until the timeout, and carries the low watermark. Kafka responds as soon as the
+//     offset has advanced in memory.
 //   - The request needs no journal space for data, so it can relieve a full journal (rule J14).
 func (h *Handlers) deleteRecords(t *task.Task, r *wire.Request, m *protocol.DeleteRecordsRequest) {
 	d := &deleteRecordsOp{handlers: h, request: r}

@@ -37,6 +37,7 @@ func (p *Partition) DeleteRecords(to record.Offset) (record.Offset, error) {
 	if p.manager.stopped {
 		return -1, fmt.Errorf("%w: %w", protocol.ErrNotLeaderOrFollower, storage.ErrStopping)
 	}
+	p.deletedBelow = max(p.deletedBelow, to)
 	if to > p.Log.Start() {
 		p.Log.AdvanceStart(to)
 		p.onLogStartAdvanced()
@@ -45,7 +46,7 @@ func (p *Partition) DeleteRecords(to record.Offset) (record.Offset, error) {
 }
 
 // LowWatermark returns the minimum durable log start offset of the live replicas, or -1 while one
-// has not reported its own. An ISR member counts even while fenced, as it is just after a restart,
+// has not reported its own. A member of the maximal ISR or the ELR counts even while fenced,
 // because it may become the next leader. Requires: this broker is the leader.
 func (p *Partition) LowWatermark() record.Offset {
 	low := p.Log.DurableStart()
@@ -53,7 +54,7 @@ func (p *Partition) LowWatermark() record.Offset {
 		return low
 	}
 	for id, f := range p.followers.All {
-		counts := p.manager.options.IsAlive(id) || slices.Contains(p.isr, id)
+		counts := p.manager.options.IsAlive(id) || slices.Contains(p.maximalISR(), id) || slices.Contains(p.elr, id)
 		if f.durableStart < low && counts {
 			low = f.durableStart
 		}

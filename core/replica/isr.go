@@ -90,7 +90,9 @@ func (p *Partition) canJoinISR(id int32, f *follower) bool {
 		reachedEpochStart = true
 	}
 	hasCommitted := reachedEpochStart && f.durableEnd >= p.highWatermark && f.durableEnd >= 0
-	return hasCommitted && !p.isLagging(f) && o.IsAlive(id) && f.brokerEpoch == o.BrokerEpochOf(id)
+	// As a leader, a follower that missed a deletion would serve the deleted records again.
+	missedDeletion := max(f.durableStart, 0) < p.deletedBelow && !slices.Contains(p.isr, id)
+	return hasCommitted && !missedDeletion && !p.isLagging(f) && o.IsAlive(id) && f.brokerEpoch == o.BrokerEpochOf(id)
 }
 
 // isLagging reports whether a follower has not caught up within replica.lag.time.max.ms.

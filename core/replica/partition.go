@@ -55,8 +55,10 @@ type Partition struct {
 	leader             int32
 	epoch              record.LeaderEpoch
 	epochStart         record.Offset // the log end offset when this broker became leader
+	deletedBelow       record.Offset // leader only: a log start offset that DeleteRecords may have confirmed
 	diskFull           bool          // follower only: the last append failed because the disk is full
 	isr                []int32
+	elr                []int32 // eligible leader replicas (KIP-966)
 	replicas           []int32
 	replicationFactor  int // excludes replicas that a reassignment is adding
 	minISR             int
@@ -337,7 +339,7 @@ func (p *Partition) IsInSync(id int32) bool { return slices.Contains(p.isr, id) 
 // applyMetadata applies the partition's state from the metadata image.
 func (p *Partition) applyMetadata(m *metadata.Partition, minISR int) {
 	before := p.isr
-	p.replicas, p.isr, p.minISR, p.replicationFactor = m.Replicas, m.ISR, minISR, len(m.Before())
+	p.replicas, p.isr, p.elr, p.minISR, p.replicationFactor = m.Replicas, m.ISR, m.ELR, minISR, len(m.Before())
 	if mutant.On(mutant.CopyNeededForWrites) {
 		p.replicationFactor = len(m.Replicas)
 	}
@@ -398,7 +400,7 @@ func (p *Partition) applyMetadata(m *metadata.Partition, minISR int) {
 // written in it (KAFKA-7415).
 func (p *Partition) becomeLeader() {
 	p.role = roleLeader
-	p.epochStart, p.chargedEnd = p.Log.End(), 0
+	p.epochStart, p.deletedBelow, p.chargedEnd = p.Log.End(), p.Log.Start(), 0
 	if p.epoch > p.Log.Epochs().Latest() {
 		p.Log.BeginEpoch(p.epoch)
 	}

@@ -101,11 +101,12 @@ func (l *leaderModel) fetch(f *follower, offset int64) {
 }
 
 // updateISR removes a follower from the model's ISR if it lacks committed records. It adds an
-// unfenced follower that has all committed records and all records of earlier epochs.
+// unfenced follower that has all committed records and all records of earlier epochs, and no
+// deleted ones.
 func (l *leaderModel) updateISR(f *follower) {
 	if f.end < l.highWatermark {
 		l.isr = without(l.isr, f.id)
-	} else if !l.isInSync(f) && !f.fenced && f.end >= l.epochStart {
+	} else if !l.isInSync(f) && !f.fenced && f.end >= l.epochStart && f.start >= l.logStart {
 		l.isr = append(l.isr, f.id)
 	}
 }
@@ -230,6 +231,7 @@ func (l *leaderModel) joinWhilePartitioned() {
 	}
 	l.r.Sleep(isrChangeInterval)
 	l.r.Cut(realLeader, 1)
+	f.start = l.logStart
 	l.fetch(f, l.logEnd())
 	l.joining = []int32{f.id}
 	l.write()

@@ -63,10 +63,14 @@ func (l *leaderModel) deleteRecords() {
 	}
 }
 
-// isDue reports whether a request must have completed. A deletion waits for all unfenced followers.
+// isDue reports whether a request must have completed. A deletion waits for all unfenced followers
+// and for the ELR.
 func (l *leaderModel) isDue(w delayedRequest) bool {
 	if w.isDelete {
-		return !slices.ContainsFunc(l.followers, func(f *follower) bool { return !f.fenced && f.start < w.offset })
+		elr := l.r.Process(realLeader).Image().Partition(l.r.TopicID(leaderTopic), 0).ELR
+		return !slices.ContainsFunc(l.followers, func(f *follower) bool {
+			return (!f.fenced || slices.Contains(elr, f.id)) && f.start < w.offset
+		})
 	}
 	return l.highWatermark > w.offset
 }
