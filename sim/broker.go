@@ -59,7 +59,7 @@ type broker struct {
 	liveReader            *ledger.Reader // reads the disk as a process sees it
 	durableReader         *ledger.Reader // reads only what is guaranteed to survive a power loss
 	requestFaults         fault.Set
-	lastInjectedErrorAt   task.Instant   // when a request fault last returned an error
+	polledStarts          uint64         // starts, when causes were last polled
 	activity              brokerActivity // for feature-fault pair coverage
 	injectedDisconnects   int            // connections closed by request faults that clients have yet to notice
 	auditSchedule         auditSchedule
@@ -97,6 +97,7 @@ func (b *broker) start() {
 		s.probe("start-after-kill")
 	}
 	b.starts++
+	s.causes.Count("BrokerFailed", !b.diskFaults.corrupted && !b.diskFaults.recoverablyCorrupted && !b.diskFaults.lostSyncedData)
 	b.up, b.failure, b.runningConfig = false, nil, b.config
 	b.diskAtStart = b.readDisk()
 	b.checkDisk()
@@ -104,7 +105,7 @@ func (b *broker) start() {
 	e.Loop.KeepTasks(4) // as in production; ending the run kills the pooled tasks
 	e.Clock, e.Probe, e.Talk, e.Limits = brokerClock{b, e.Loop}, brokerProbe{b}, brokerLogger{b}, s.plan.EnvLimits()
 	b.observed.resetForNewProcess()
-	b.commitTracker = ledger.CommitTracker{}
+	b.commitTracker, b.journalWrites = ledger.CommitTracker{}, nil // a crash may have left writes unreported
 	b.diskFaults.resetForNewProcess()
 	o := core.Options{
 		Settings: b.config, Dir: dataDir,
@@ -151,6 +152,7 @@ func (b *broker) onDiskFault(kind string) {
 	if kind == "D5" || kind == "D6" {
 		b.markFaultActive(pairDiskError, b.sim.kernel.Now())
 	}
+	b.recordDiskFault(kind)
 	b.sim.countFault(kind)
 }
 

@@ -68,8 +68,10 @@ func (c *cluster) checkAvailabilityDuringOutage() {
 	}
 	c.killClone()
 	if c.isVoterChangePending() || c.image.End == 0 || c.rewound != nil {
+		s.causes.Count("GoesOnWithout", false)
 		return // the voter set is not settled, and bootstrapping needs all nodes
 	}
+	s.causes.Count("GoesOnWithout", true)
 	c.inOutage = true
 	o := &outage{broker: spare[choose(len(spare), 0)], kind: outageKind(choose(int(numOutageKinds), 1))}
 	if o.kind == outageLinkDown && usesTransactions(s.plan) {

@@ -128,7 +128,8 @@ func (c *cluster) checkISRHasCommitted(key logKey) {
 	}
 	for _, id := range slices.Concat(p.ISR, p.ELR) {
 		b := c.sim.broker(id)
-		if b.lostAckedData || c.hasUndetectedDiskLoss(b) {
+		mayLackRecords := b.lostAckedData || c.hasUndetectedDiskLoss(b)
+		if c.sim.causes.Count("InSyncHasCommitted", !mayLackRecords); mayLackRecords {
 			continue // the broker reported its log end correctly before it lost data, as durability=replicated allows
 		}
 		if b.hasNewDisk && !p.IsInISR(id) {
@@ -172,6 +173,7 @@ func (c *cluster) checkLeader(b *broker, p *replica.Partition, began bool) {
 	}
 	if began {
 		c.onBecameLeader(b)
+		c.sim.causes.Count("LeaderHasCommitted", !b.lostAckedData || c.isRewound(b))
 	}
 	committed := c.sim.committed[key]
 	// A broker that learns late of its leadership need not have what later leaders committed.

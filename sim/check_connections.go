@@ -7,7 +7,9 @@ import (
 	"time"
 
 	"barnabas/core/env"
+	"barnabas/core/protocol"
 	"barnabas/core/task"
+	"barnabas/sim/internal/excuse"
 	"barnabas/sim/simnet"
 )
 
@@ -30,6 +32,7 @@ func (n checkedNetwork) Dial(address string, options env.ConnOptions, handler en
 	c := &checkedConn{ConnHandler: handler, sim: n.sim, broker: n.sim.brokerAt(address)}
 	c.dialedAt, c.incarnation, c.wasUp = n.sim.kernel.Now(), c.broker.starts, c.broker.up
 	c.lastResponseAt = c.dialedAt
+	n.sim.causes.Count(excuse.ConnectionClosed.String(), c.wasUp)
 	pending := n.Network.Dial(address, options, c)
 	pending.Then(func(_ env.Conn, err error) { c.checkDialError(err) })
 	return pending
@@ -58,15 +61,18 @@ func (c *checkedConn) OnClose(err error) {
 	c.ConnHandler.OnClose(err)
 }
 
-// brokerRestartedOrStopping reports whether the broker has gone down, restarted or begun to shut
-// down since the dial. It then need not accept or keep connections.
-func (c *checkedConn) brokerRestartedOrStopping() bool {
-	return c.broker.starts != c.incarnation || !c.broker.up || c.sim.wasStoppingSince(c.sim.addressOf(c.broker), c.dialedAt)
+// isExcused reports whether the broker need not accept or keep the connection. The start of the
+// process that accepted the connection is no excuse.
+func (c *checkedConn) isExcused(code protocol.Error, since task.Instant) bool {
+	if c.broker.starts == c.incarnation && c.broker.up && code == protocol.ErrNone {
+		since = max(since, c.broker.upSince+1)
+	}
+	return c.sim.isExcused(excuse.ConnectionClosed, code, since, c.broker.id)
 }
 
 // checkDialError reports a refused connection to a broker that should be listening.
 func (c *checkedConn) checkDialError(err error) {
-	if errors.Is(err, env.ErrRefused) && c.wasUp && !c.brokerRestartedOrStopping() {
+	if errors.Is(err, env.ErrRefused) && c.wasUp && !c.isExcused(protocol.ErrNone, c.dialedAt) {
 		c.sim.reportViolation("ClosedWithoutReason", fmt.Sprintf("broker %d refuses connections although it is not shutting down", c.broker.id))
 	}
 }
@@ -79,11 +85,12 @@ const idleTimeoutSlack = 4 * time.Second
 // network fault breaks are reset instead, and are exempt.
 func (c *checkedConn) checkClose(err error) {
 	_, mayBeRejected := c.ConnHandler.(interface{ MayBeRefused() })
-	if err == nil || errors.Is(err, simnet.ErrReset) || mayBeRejected || c.brokerRestartedOrStopping() {
+	if err == nil || errors.Is(err, simnet.ErrReset) || mayBeRejected || c.isExcused(protocol.ErrNone, c.dialedAt) {
 		return
 	}
 	quiet := c.sim.kernel.Now().Sub(c.lastResponseAt)
-	if longest := c.broker.config.Duration("connections.max.idle.ms"); longest >= 0 && (quiet >= longest-idleTimeoutSlack || c.sim.mayBeDelayed(c.broker, longest)) {
+	longest := c.broker.config.Duration("connections.max.idle.ms")
+	if longest >= 0 && (quiet >= longest-idleTimeoutSlack || c.isExcused(protocol.ErrRequestTimedOut, max(c.dialedAt, c.sim.kernel.Now().Add(-longest)))) {
 		return
 	}
 	if c.broker.injectedDisconnects > 0 { // closed by a request fault

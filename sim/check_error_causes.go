@@ -8,8 +8,8 @@ import (
 	"barnabas/core/protocol"
 	"barnabas/core/record"
 	"barnabas/core/task"
+	"barnabas/sim/internal/excuse"
 	"barnabas/sim/ledger"
-	"barnabas/sim/plan"
 )
 
 // Cluster state that clients need to decide whether an error response is justified.
@@ -107,35 +107,22 @@ func (s *simulation) shareUnavailableUntil(data ledger.Partition, group, stateKe
 	return min(until, s.kernel.Now())
 }
 
-// mayBeDelayedAt reports whether a fault within the given period may have delayed the broker at the
-// address or its messages. Some runs have slow readers throughout.
-func (s *simulation) mayBeDelayedAt(address string, within time.Duration) bool {
-	return s.plan.Network.SlowPercent > 0 || s.mayBeDelayed(s.brokerAt(address), within)
-}
-
-// coordinatorLoadTimeout is how long a new coordinator may take to load the groups or transactions
-// of a partition.
-const coordinatorLoadTimeout = 10 * time.Second
-
 // unjustifiedCoordinatorError explains why a coordinator had no reason to return the error, or
 // returns "". See client.Hooks.
 func (s *simulation) unjustifiedCoordinatorError(kind int8, key, address string, code protocol.Error, sentAt, current task.Instant) string {
 	b := s.brokerAt(address)
 	since, shard, isCoordinator := s.coordinatorSince(b, coordinatorTopic(kind), key)
-	isFull := s.plan.Has(plan.Full, 0) || s.cluster != nil && s.cluster.fullDiskBroker != nil && s.cluster.fullDiskBroker == b
-	// a coordinator that cannot write is unavailable
-	isBroken := s.plan.MayEndDirectory() || isFull || s.hasCorruption()
-	if !isCoordinator || since > sentAt || isBroken || s.wasStoppingSince(address, sentAt) || s.injectedErrorSince(address, sentAt) {
+	if !isCoordinator || since > sentAt || s.isExcused(excuse.CoordinatorError, code, sentAt, b.id) {
 		return ""
 	}
 	now := s.kernel.Now()
 	switch code {
 	case protocol.ErrCoordinatorLoadInProgress:
-		if now.Sub(since) < coordinatorLoadTimeout || s.mayBeDelayedAt(address, coordinatorLoadTimeout) {
+		if now.Sub(since) < excuse.CoordinatorLoadTimeout {
 			return ""
 		}
 		return fmt.Sprintf("the broker became the coordinator %v ago and no fault is in effect; loading must finish within %v",
-			now.Sub(since), coordinatorLoadTimeout)
+			now.Sub(since), excuse.CoordinatorLoadTimeout)
 	case protocol.ErrNotCoordinator:
 		return "the broker was the coordinator throughout the request, so it must not return this error"
 	}

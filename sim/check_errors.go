@@ -3,13 +3,12 @@ package sim
 import (
 	"fmt"
 	"reflect"
-	"slices"
 	"time"
 
 	"barnabas/core/api"
 	"barnabas/core/protocol"
 	"barnabas/core/task"
-	"barnabas/sim/plan"
+	"barnabas/sim/internal/excuse"
 )
 
 // Every response to a client is scanned for error codes. Admin clients, group members and tools
@@ -73,6 +72,7 @@ func (s *simulation) newStructErrorWalker(t reflect.Type) errorWalker {
 // request was sent, and current is when the broker at the address last had all committed metadata.
 func (s *simulation) unjustifiedErrors(address string, request, response protocol.Message, sentAt, current task.Instant) (without []string) {
 	key := request.APIKey()
+	s.countResponseChecks(address, request, sentAt)
 	if key == protocol.KeyProduce || key == protocol.KeyFetch {
 		return nil
 	}
@@ -123,7 +123,7 @@ func (s *simulation) unjustifiedError(address string, request protocol.Message, 
 	switch code {
 	case protocol.ErrNotController, protocol.ErrRequestTimedOut:
 		if row != nil && row.DecidedBy == api.ByController {
-			return s.unjustifiedControllerError(address, sentAt)
+			return s.unjustifiedControllerError(address, code, sentAt)
 		}
 	case protocol.ErrNotCoordinator, protocol.ErrCoordinatorNotAvailable, protocol.ErrCoordinatorLoadInProgress:
 		if group := groupIDOf(request); group != "" && row != nil && row.DecidedBy == api.ByCoordinator {
@@ -150,26 +150,25 @@ func groupIDOf(request protocol.Message) string {
 	}
 }
 
-// mayRejectAnything reports whether the broker at the address may fail any request sent at that
-// time: its disk may be full or failing, it is starting or stopping, or a request fault fired.
-func (s *simulation) mayRejectAnything(address string, sentAt task.Instant) bool {
-	b := s.brokerAt(address)
-	isFull := s.plan.Has(plan.Full, 0) || s.cluster != nil && s.cluster.fullDiskBroker != nil
-	return isFull || s.plan.MayEndDirectory() || s.hasCorruption() || !b.up || b.upSince > sentAt || s.wasStoppingSince(address, sentAt) || s.injectedErrorSince(address, sentAt)
-}
-
 // unjustifiedControllerError explains why a controller should have been available, or returns "".
-func (s *simulation) unjustifiedControllerError(address string, sentAt task.Instant) string {
-	if s.mayRejectAnything(address, sentAt) {
+func (s *simulation) unjustifiedControllerError(address string, code protocol.Error, sentAt task.Instant) string {
+	check, since := s.controllerCheck(sentAt)
+	switch {
+	case s.isExcusedAt(check, address, code, since):
 		return ""
-	}
-	if s.cluster == nil {
+	case s.cluster == nil:
 		return "the only broker is its own controller, and is not shutting down"
 	}
-	if since := sentAt.Add(-s.maxElectionTime()); s.isFaultFreeSince(since) {
-		return fmt.Sprintf("no fault has disrupted any broker for %v", s.kernel.Now().Sub(since))
+	return fmt.Sprintf("no fault has disrupted any broker for %v", s.kernel.Now().Sub(since))
+}
+
+// controllerCheck returns the check of a request to the controller, and the start of the period in
+// which a cause can explain an error.
+func (s *simulation) controllerCheck(sentAt task.Instant) (excuse.Check, task.Instant) {
+	if s.cluster == nil {
+		return excuse.BrokerError, sentAt
 	}
-	return ""
+	return excuse.ControllerError, sentAt.Add(-s.maxElectionTime())
 }
 
 // maxElectionTime is how long a fault may affect requests to the controller: the time to detect the
@@ -179,26 +178,11 @@ func (s *simulation) maxElectionTime() time.Duration {
 	return config.Duration("controller.quorum.fetch.timeout.ms") + 3*config.Duration("controller.quorum.election.timeout.ms") + failureDetectionSlack
 }
 
-// isFaultFreeSince reports whether no fault has disrupted any broker or the network since the given
-// time.
-func (s *simulation) isFaultFreeSince(since task.Instant) bool {
-	if since < 0 || s.healed && s.healedAt > since {
-		return false
-	}
-	n := &s.plan.Network
-	if !s.healed && (n.SlowPercent > 0 || n.LossIn > 0 || n.TailIn > 0 || n.WindowBytes > 0) {
-		return false
-	}
-	s.updateDisruptions()
-	progress := &s.progress
-	return max(progress.partitionedUntil, progress.packetDelay.until) <= since && !slices.ContainsFunc(progress.disruptedUntil, func(until task.Instant) bool { return until > since }) &&
-		(s.cluster == nil || !s.cluster.inOutage && !s.cluster.isVoterChangePending())
-}
-
 // unjustifiedFindCoordinatorError explains why the broker at the address should have found a
 // coordinator for the key, or returns "".
 func (s *simulation) unjustifiedFindCoordinatorError(address string, kind int8, key string, sentAt, current task.Instant) string {
-	if s.mayRejectAnything(address, sentAt) {
+	const code = protocol.ErrCoordinatorNotAvailable
+	if s.isExcusedAt(excuse.BrokerError, address, code, sentAt) {
 		return ""
 	}
 	if s.cluster == nil {
@@ -206,7 +190,7 @@ func (s *simulation) unjustifiedFindCoordinatorError(address string, kind int8, 
 	}
 	t := s.cluster.image.Topics.At(coordinatorTopic(kind))
 	if t == nil {
-		return s.unjustifiedControllerError(address, sentAt) // the first request creates the topic
+		return s.unjustifiedControllerError(address, code, sentAt) // the first request creates the topic
 	}
 	p := t.Partitions.At(coordinatorPartition(key, t.Partitions.Len()))
 	if s.cluster.leaderlessUntil[logKey{p.TopicID, p.ID}] >= current || s.cluster.fencedUntil[p.Leader] >= current {

@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"barnabas/core/task"
+	"barnabas/sim/internal/excuse"
 	"barnabas/sim/simdisk"
 )
 
@@ -38,6 +39,6 @@ func (b *broker) markIfDiskHung() {
 	}
 	overdue := s.kernel.Now().Sub(b.journalWrites[0].startedAt) > b.config.Duration("controller.quorum.fetch.timeout.ms")
 	if overdue && s.cluster.isVoter(b) {
-		s.markDisrupted(b, s.kernel.Now())
+		b.recordCause(excuse.SlowDisk, s.kernel.Now())
 	}
 }

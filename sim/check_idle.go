@@ -25,6 +25,7 @@ const (
 // settles without client traffic.
 func (c *cluster) checkProgressWhileIdle() {
 	s := c.sim
+	s.causes.Count("Liveness/idle", !s.shouldStop())
 	if s.shouldStop() {
 		return
 	}

@@ -8,7 +8,7 @@ import (
 	"barnabas/core/metadata"
 	"barnabas/core/protocol"
 	"barnabas/core/task"
-	"barnabas/sim/internal/planinfo"
+	"barnabas/sim/internal/excuse"
 )
 
 // A replica that is removed from the ISR, or a broker that loses leadership, recovers soon and no
@@ -70,42 +70,102 @@ func (c *cluster) checkAssignmentChanges(topics []protocol.UUID) {
 // checkRemovalsJustified checks one partition change. It exempts replicas that were reassigned
 // away, and leadership that returns to the preferred replica.
 func (c *cluster) checkRemovalsJustified(p *metadata.Partition, was assignment) {
+	since := c.sim.kernel.Now().Add(-c.removalWindow())
 	for _, id := range was.isr {
-		if !p.IsInISR(id) && slices.Contains(p.Replicas, id) && c.hasCaughtUp(p, id, was.leader) && !c.mayBeRemoved(id, was.leader) {
+		if !p.IsInISR(id) && slices.Contains(p.Replicas, id) && c.hasKeptUp(p, id, was.leader, since) &&
+			!c.sim.isExcused(excuse.ISRShrink, protocol.ErrNone, since, id, was.leader) {
 			c.sim.reportInternalViolation("LostWithoutReason", fmt.Sprintf("%s-%d: broker %d was removed from the ISR of leader %d, although no fault disrupted either%s", p.Topic, p.ID, id, was.leader, c.sim.describeReplicas()))
 		}
 	}
-	if id := was.leader; id != metadata.NoLeader && p.Leader != id && p.Leader != p.Replicas[0] && slices.Contains(p.Replicas, id) && !c.mayBeRemoved(id, id) {
+	if id := was.leader; id != metadata.NoLeader && p.Leader != id && p.Leader != p.Replicas[0] && slices.Contains(p.Replicas, id) &&
+		!c.sim.isExcused(excuse.LeaderChange, protocol.ErrNone, since, id) {
 		c.sim.reportInternalViolation("LostWithoutReason", fmt.Sprintf("%s-%d: leadership moved from broker %d to broker %d, although no fault disrupted the former%s", p.Topic, p.ID, id, p.Leader, c.sim.describeReplicas()))
 	}
 }
 
-// hasCaughtUp reports whether the replica has everything that its leader has. A replica that is
-// behind may simply be slower than the producers.
-func (c *cluster) hasCaughtUp(p *metadata.Partition, id, leader int32) bool {
-	if leader == metadata.NoLeader {
-		return false
-	}
+// removalWindow returns for how long after its end a disruption can explain a removal.
+func (c *cluster) removalWindow() time.Duration {
+	configs := c.sim.brokers[0].config
+	return configs.Duration("replica.lag.time.max.ms") + configs.Duration("broker.session.timeout.ms") + failureDetectionSlack
+}
+
+// hasKeptUp reports whether the replica has everything that its leader has, and has not lagged
+// since the given time. A replica that lags may simply be slower than the producers.
+func (c *cluster) hasKeptUp(p *metadata.Partition, id, leader int32, since task.Instant) bool {
+	lagged := c.followerLags[followerKey{logKey{p.TopicID, p.ID}, id}].exceededAt
+	return leader != metadata.NoLeader && c.followersCanKeepUp() && !c.isBehind(p, id, leader) && (lagged == 0 || lagged < since)
+}
+
+func (c *cluster) isBehind(p *metadata.Partition, id, leader int32) bool {
 	key := logKey{p.TopicID, p.ID}
 	has, _ := c.sim.broker(id).durableEndOf(key, commitPoint{})
 	leaderEnd, _ := c.sim.broker(leader).durableEndOf(key, commitPoint{})
-	return has >= leaderEnd
+	return has < leaderEnd
 }
 
-// mayBeRemoved reports whether a fault may have separated the broker from its leader or the
-// controller for long enough to lose its ISR membership or leadership.
-func (c *cluster) mayBeRemoved(id, leader int32) bool {
-	s, configs := c.sim, c.sim.brokers[0].config
-	if c.inOutage || !planinfo.IsReliable(&s.plan.Network) {
-		return true // an outage is in effect, or the network may be slower than the producers
+// followersCanKeepUp reports whether followers fetch often enough for replica.lag.time.max.ms, also
+// when they back off after an early fetch.
+func (c *cluster) followersCanKeepUp() bool {
+	configs := c.sim.brokers[0].config
+	return configs.Duration("replica.lag.time.max.ms") >= max(2*configs.Duration("replica.fetch.wait.max.ms"), configs.Duration("replica.fetch.backoff.ms"))
+}
+
+// followerKey identifies a partition's replica on one broker.
+type followerKey struct {
+	logKey
+	broker int32
+}
+
+// followerLag tracks a follower that is behind its leader.
+type followerLag struct {
+	behindSince task.Instant // 0 if it is not behind
+	exceededAt  task.Instant // when it was last behind for over half of replica.lag.time.max.ms
+}
+
+// sampleFollowers tracks the lag of in-sync followers, and counts once a second for which of them
+// a removal would be a violation. c may be nil. Scenarios have an exact model of the ISR instead.
+func (c *cluster) sampleFollowers() {
+	if c == nil || c.sim.scenario != nil {
+		return
 	}
-	lag := configs.Duration("replica.lag.time.max.ms")
-	if lag < 2*configs.Duration("replica.fetch.wait.max.ms") || lag < configs.Duration("replica.fetch.backoff.ms") {
-		return true // followers fetch too rarely for that lag limit, or back off too long after an early fetch
+	s, since := c.sim, c.sim.kernel.Now().Add(-c.removalWindow())
+	now, maxLag := s.kernel.Now(), s.brokers[0].config.Duration("replica.lag.time.max.ms")/2
+	counts := now.Sub(c.followersCountedAt) >= time.Second
+	if counts {
+		c.followersCountedAt = now
 	}
-	s.updateDisruptions()
-	progress := &s.progress
-	since := s.kernel.Now().Add(-lag - configs.Duration("broker.session.timeout.ms") - failureDetectionSlack)
-	disrupted := func(id int32) bool { return id != metadata.NoLeader && progress.disruptedUntil[id-1] > since }
-	return max(progress.partitionedUntil, progress.packetDelay.until, s.healedAt, task.Instant(0)) > since || disrupted(id) || disrupted(leader) || s.votersDisruptedSince(since)
+	for _, t := range c.image.Topics.All {
+		for _, p := range t.Partitions.All {
+			for _, id := range p.ISR {
+				switch {
+				case p.Leader == metadata.NoLeader:
+				case id != p.Leader:
+					c.trackLag(p, id, maxLag)
+					if counts && c.followersCanKeepUp() {
+						s.causes.Examine(excuse.ISRShrink, c.hasKeptUp(p, id, p.Leader, since), since, id, p.Leader)
+					}
+				case counts:
+					s.causes.Examine(excuse.LeaderChange, true, since, id)
+				}
+			}
+		}
+	}
+}
+
+// trackLag records whether the follower is behind, and whether it has been for longer than limit.
+func (c *cluster) trackLag(p *metadata.Partition, id int32, limit time.Duration) {
+	key, now := followerKey{logKey{p.TopicID, p.ID}, id}, c.sim.kernel.Now()
+	lag, isBehind := c.followerLags[key], c.isBehind(p, id, p.Leader)
+	switch {
+	case lag.behindSince == 0 && !isBehind:
+		return
+	case lag.behindSince == 0:
+		lag.behindSince = now
+	case now.Sub(lag.behindSince) > limit:
+		lag.exceededAt = now
+	}
+	if !isBehind {
+		lag.behindSince = 0
+	}
+	c.followerLags[key] = lag
 }

@@ -7,6 +7,7 @@ import (
 
 	"barnabas/core"
 	"barnabas/core/task"
+	"barnabas/sim/internal/excuse"
 	"barnabas/sim/internal/workload/admin"
 	"barnabas/sim/kernel"
 )
@@ -22,10 +23,11 @@ const (
 
 // checkIdleLatency runs each kind of operation on the idle cluster and checks its latency and cost.
 func (s *simulation) checkIdleLatency() {
+	s.causes.Count("TookTooLong", !s.shouldStop() && !s.hasCorruption() && !s.options.Costs)
 	if s.shouldStop() || s.hasCorruption() || s.options.Costs { // measured costs cover only the plan
 		return
 	}
-	s.runUntil(s.progress.partitionedUntil) // a follower may still be waiting for a dial from during a partition
+	s.awaitLastExcuse()
 	began := s.kernel.Now()
 	for attempt := 0; !s.shouldStop() && !s.runHealthCheck(attempt); attempt++ {
 		if s.kernel.Now().Sub(began) >= healthCheckTimeout {
@@ -132,4 +134,18 @@ func (s *simulation) readMetrics(b *broker, done func(core.Metrics)) {
 	b.node.Deliver(s.kernel.Now(), kernel.KindControl, false, 0, kernel.Call(func() {
 		b.node.Loop().Go("count", func(t *task.Task) { done(process.Metrics(t)) })
 	}))
+}
+
+// awaitLastExcuse runs the idle cluster until no past fault excuses an ISR change or a controller
+// error. Under dense faults, those checks would otherwise never be active.
+func (s *simulation) awaitLastExcuse() {
+	until := s.causes.Until(excuse.Partition, excuse.Place{}) // a dial from during a partition may still hang
+	if s.cluster != nil {
+		cause, last := s.causes.ExcusedUntil(excuse.ControllerError)
+		s.trace(func() string {
+			return fmt.Sprintf("health check: the last cause is %v, until %v", cause, time.Duration(last))
+		})
+		until = min(last, s.kernel.Now().Add(dialTimeout)).Add(max(s.cluster.removalWindow(), s.maxElectionTime()) + time.Second)
+	}
+	s.runUntil(until)
 }

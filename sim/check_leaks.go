@@ -17,6 +17,7 @@ const leakTimeout = 45 * time.Second
 
 // checkLeaks kills all clients and checks that the brokers release their resources.
 func (s *simulation) checkLeaks() {
+	s.causes.Count("KeptForNobody", !s.shouldStop() && !s.hasCorruption())
 	if s.shouldStop() || s.hasCorruption() {
 		return
 	}

@@ -18,6 +18,7 @@ const readStallTimeout = 5 * time.Second
 // awaitSettled runs the simulation until unsettled returns "". Missing the deadline is a violation,
 // unless readers are still making progress.
 func (s *simulation) awaitSettled(deadline task.Instant, unsettled func() string) {
+	s.causes.Count("Liveness/settle", !s.shouldStop())
 	for !s.shouldStop() {
 		s.runUntil(s.kernel.Now().Add(100 * time.Millisecond))
 		reason := unsettled()

@@ -71,7 +71,8 @@ func (b *broker) checkLogStructure(err error) {
 // power loss counts.
 func (b *broker) checkDisk() {
 	s := b.sim
-	if b.lostAckedData || b.diskFaults.corrupted || b.diskFaults.lostSyncedData {
+	isIntact := !b.lostAckedData && !b.diskFaults.corrupted && !b.diskFaults.lostSyncedData
+	if s.causes.Count("AckedOnDisk", isIntact); !isIntact {
 		return
 	}
 	held := b.diskAtStart
@@ -108,6 +109,7 @@ func (b *broker) onDiskProgress(p simdisk.Progress) {
 // checkRecovery compares the recovered logs with their earlier durable ends and with the disk
 // contents.
 func (b *broker) checkRecovery() {
+	b.sim.causes.Count("RecoveredCoversPromised", !b.diskFaults.corrupted && !b.lostAckedData)
 	if b.diskFaults.corrupted {
 		return // the records that it serves are still checked individually
 	}
@@ -171,7 +173,8 @@ func (b *broker) checkFirstSegment(log *storage.Log) {
 // on every in-sync replica, so that the records cannot reappear after a crash or failover.
 func (s *simulation) checkRecordsDeleted(p ledger.Partition, before int64) {
 	for _, b := range s.brokers {
-		if !b.up || b.lostAckedData || b.diskFaults.corrupted || b.diskFaults.lostSyncedData {
+		isIntact := b.up && !b.lostAckedData && !b.diskFaults.corrupted && !b.diskFaults.lostSyncedData
+		if s.causes.Count("DeletedRecordsStay", isIntact); !isIntact {
 			continue
 		}
 		for r := range b.process.Replicas().All {

@@ -45,8 +45,10 @@ type cluster struct {
 	// or Never if it still is.
 	needsFencedUntil map[logKey]task.Instant
 	// leaderlessUntil is when each partition last had no leader, or Never if it still has none.
-	leaderlessUntil map[logKey]task.Instant
-	assignments     map[logKey]assignment // as of each partition's last metadata change
+	leaderlessUntil    map[logKey]task.Instant
+	assignments        map[logKey]assignment // as of each partition's last metadata change
+	followerLags       map[followerKey]followerLag
+	followersCountedAt task.Instant
 	// lastLeaderChange is when the leader of any partition last changed.
 	lastLeaderChange task.Instant
 	// fencedUntil is when each broker was last fenced or unregistered, or Never if it still is.
@@ -74,7 +76,7 @@ type partitionEpoch struct {
 func newCluster(s *simulation) *cluster {
 	return &cluster{
 		sim: s, batchHashes: make(map[record.Offset]uint64), controllers: make(map[int32]processID), leaders: make(map[partitionEpoch]leaderTerm),
-		needsFencedUntil: make(map[logKey]task.Instant),
+		needsFencedUntil: make(map[logKey]task.Instant), followerLags: make(map[followerKey]followerLag),
 
 		underMinISRUntil: make(map[logKey]task.Instant), leaderlessUntil: make(map[logKey]task.Instant), fencedUntil: make(map[int32]task.Instant), assignments: make(map[logKey]assignment),
 	}

@@ -1,6 +1,7 @@
 package sim
 
 import (
+	"barnabas/sim/internal/excuse"
 	"barnabas/sim/internal/rng"
 	"barnabas/sim/plan"
 	"barnabas/sim/simnet"
@@ -159,7 +160,7 @@ func (s *simulation) healExcept(out *broker) {
 	if s.cluster != nil {
 		s.cluster.forceGrowth()
 	}
-	s.updateDisruptions() // a network partition is disruptive for a while after it heals
+	s.pollCauses() // a network partition is disruptive for a while after it heals
 	for _, partition := range s.partitions {
 		partition.heal()
 	}
@@ -170,12 +171,14 @@ func (s *simulation) healExcept(out *broker) {
 		if b == out {
 			continue
 		}
+		s.causes.End(excuse.Disruption, b.place())
 		b.healDisk()
 		b.clockShift = 0
 		if !b.node.Alive() {
 			b.start()
 		} else {
 			b.node.Resume()
+			b.pausedUntil = min(b.pausedUntil, s.kernel.Now())
 		}
 	}
 }

@@ -9,6 +9,7 @@ import (
 
 	"barnabas/core/env"
 	"barnabas/core/protocol"
+	"barnabas/sim/internal/excuse"
 	"barnabas/sim/internal/planinfo"
 	"barnabas/sim/internal/rng"
 	"barnabas/sim/plan"
@@ -170,12 +171,19 @@ func (b *broker) handleFatalError(reason error) bool {
 	s := b.sim
 	// Only the first start needs disk space, to create the log directory (rules J15, A5).
 	justified := b.diskFaults.corrupted || b.diskFaults.recoverablyCorrupted || b.diskFaults.lostSyncedData || !b.formatted && errors.Is(reason, env.ErrNoSpace)
+	cause := excuse.Corruption
+	if errors.Is(reason, env.ErrNoSpace) {
+		cause = excuse.DiskFull
+	}
 	for _, e := range b.diskFaults.errors {
-		justified = justified || e.Fired > e.firedAtStart
+		if e.Fired > e.firedAtStart {
+			justified, cause = true, excuse.DiskError
+		}
 	}
 	if !justified {
 		return false
 	}
+	s.causes.CountExcuse("BrokerFailed", cause)
 	s.probe("broker-gave-up")
 	s.trace(func() string { return fmt.Sprintf("broker %d failed: %v", b.id, reason) })
 	incarnation := b.node.Incarnation()

@@ -2,6 +2,7 @@ package sim
 
 import (
 	"barnabas/core/env"
+	"barnabas/sim/internal/excuse"
 	"barnabas/sim/plan"
 	"barnabas/sim/simdisk"
 )
@@ -29,7 +30,7 @@ func (b *broker) failReads(f *plan.Fault, files string) {
 		return
 	}
 	until := b.sim.kernel.Now().Add(f.For)
-	b.sim.markDisrupted(b, until)
+	b.recordCause(excuse.DiskError, until)
 	rule := simdisk.Rule{Kinds: simdisk.Of(simdisk.OpReadAt), Files: files, Times: f.Number, Until: until, Effect: simdisk.FailBefore}
 	if f.Flag {
 		rule.Kinds, rule.Error = simdisk.Of(simdisk.OpOpen), env.ErrTooManyFiles

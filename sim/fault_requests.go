@@ -6,6 +6,7 @@ import (
 	"barnabas/core/task"
 	"barnabas/core/wire"
 	"barnabas/net/fault"
+	"barnabas/sim/internal/excuse"
 	"barnabas/sim/plan"
 )
 
@@ -20,6 +21,7 @@ func (s *simulation) addRequestFault(b *broker, f *plan.Fault) {
 		panic(err)
 	}
 	b.requestFaults.Add(rule)
+	b.recordCause(excuse.RequestFault, s.kernel.Now())
 }
 
 // requestFaultInjector wraps a broker's request faults and records each one that fires.
@@ -42,11 +44,14 @@ func (c requestFaultInjector) Draw(r *wire.Request, things func(func(api.NamedRe
 	if chosen.Lost || chosen.AnswerLost {
 		b.injectedDisconnects++
 	}
+	now := b.sim.kernel.Now()
+	until := now.Add(chosen.Delay + chosen.Throttle)
+	b.recordCause(excuse.RequestFault, until)
 	if chosen.Error != protocol.ErrNone {
-		b.lastInjectedErrorAt = b.sim.kernel.Now()
+		b.recordCause(excuse.InjectedError, now)
 	}
-	if chosen.Delay > 0 || chosen.Throttle > 0 || chosen.Error != protocol.ErrNone {
-		b.sim.markDisrupted(b, b.sim.kernel.Now().Add(chosen.Delay+chosen.Throttle))
+	if until > now {
+		b.recordCause(excuse.InjectedDelay, until)
 	}
 	return chosen
 }
@@ -54,6 +59,6 @@ func (c requestFaultInjector) Draw(r *wire.Request, things func(func(api.NamedRe
 // injectedErrorSince reports whether the broker at the address has returned an injected error since
 // the given time.
 func (s *simulation) injectedErrorSince(address string, since task.Instant) bool {
-	b := s.brokerAt(address)
-	return b != nil && b.lastInjectedErrorAt > 0 && b.lastInjectedErrorAt >= since
+	last := s.causes.Until(excuse.InjectedError, s.brokerAt(address).place())
+	return last > 0 && last >= since
 }

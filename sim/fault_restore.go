@@ -126,9 +126,8 @@ func (c *cluster) isUndisturbed() bool {
 	}
 	return !s.hasPartition() &&
 		!slices.ContainsFunc(s.brokers, func(b *broker) bool {
-			s.markDisrupted(b, b.pausedUntil)
 			return !b.up || b.stopping || b.lostAckedData || b.hasFalseSyncs() || b.diskFaults.corrupted || b.diskFaults.lostSyncedData ||
-				s.zombieOf(b.id) != nil || s.progress.disruptedUntil[b.id-1] > s.kernel.Now()
+				s.zombieOf(b.id) != nil || max(b.pausedUntil, b.disruptedUntil()) > s.kernel.Now()
 		})
 }
 

@@ -27,7 +27,7 @@ var (
 	// hexWord matches bytes in hexadecimal that happen to have no digit.
 	hexWord = regexp.MustCompile(`^([a-f]{2}){3,}$`)
 	// reporterFunc matches the functions that only pass a violation on.
-	reporterFunc = regexp.MustCompile(`(?i)(violat\w*|\.reportPanic|\.wrong|^sim/scenario\.Run\.\w+)$`)
+	reporterFunc = regexp.MustCompile(`\.((report|new|add)\w*Violation|Violate|reportUnjustifiedError|failf|wrong)$|^sim/scenario\.Run\.`)
 	// funcDecoration matches the parts of a function's symbol that are not its name.
 	funcDecoration = regexp.MustCompile(`\(\*|\)|\[\.\.\.\]|(\.func\d+|\.\d+|-range\d+|-fm|\.(defer|go)wrap\d+)`)
 )

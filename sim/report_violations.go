@@ -39,6 +39,9 @@ func (s *simulation) addViolation(invariant, detail string, build func() Violati
 	}
 	s.recordViolation(invariant, detail)
 	s.trace(func() string { return "VIOLATED " + invariant + ": " + detail })
+	if kept == 0 && ClassOf(invariant) == Suspicion {
+		s.trace(func() string { return "latest causes: " + s.causes.String() })
+	}
 	s.aborted = s.aborted || invariant == "Panic"
 	s.checkerFailed = s.checkerFailed || OracleIn(invariant) != "core"
 	if s.options.UntilViolation {

@@ -64,12 +64,16 @@ type Violation struct {
 
 // CheckCount is how often a check ran, and how often a fault excused what it found.
 type CheckCount struct {
-	Check      string
-	Evaluated  uint64       // cases that the check examined, including the excused ones
-	Excused    uint64       // the sum of ByCause
+	Check      string       // an invariant, and after a slash which part of it
+	Evaluated  uint64       // cases that the check examined, such as responses
+	Enforced   uint64       // those of them in which a finding would have been a violation
+	Excused    uint64       // findings that a cause explained: the sum of ByCause
 	ByCause    []CauseCount // by cause, ascending
 	Applicable bool         // the run has the feature that the check is about
 }
+
+// Active reports whether the check could have failed in the run.
+func (c *CheckCount) Active() bool { return c.Enforced > 0 }
 
 // CauseCount is how often a cause excused a check.
 type CauseCount struct {
@@ -98,7 +102,7 @@ type Result struct {
 	Unknown    uint64         // checks that were inconclusive
 	Seen       [MarksMax]bool // coverage probes that were hit, indexed like Marks
 
-	Checks        []CheckCount // the checks that a fault or a config can disable, in a fixed order
+	Checks        []CheckCount // the checks that a fault or a config can disable, by name; without scenarios
 	Vetoes        []FaultCount // planned faults that were withheld or weakened; by kind, ascending
 	OnlyScenarios bool         // the plan has no workload of its own, so Acked is 0
 

@@ -75,6 +75,7 @@ func runCluster(p *plan.Plan, o Options) Result {
 
 // finish runs the final checks and completes the result.
 func (s *simulation) finish() {
+	s.causes.Count("LostWrite", !s.shouldStop())
 	if !s.shouldStop() {
 		s.checkFinalState()
 	}
@@ -98,6 +99,7 @@ func (s *simulation) finalizeResult() {
 	slices.SortFunc(r.Faults, func(a, b FaultCount) int { return strings.Compare(a.Kind, b.Kind) })
 	r.Met, r.Cost = s.pairCoverage.coveredPairs(), s.cost()
 	s.checkHistory()
+	r.Checks = s.checkCounts()
 	if s.recorder != nil {
 		s.buildPage()
 	}
@@ -117,7 +119,9 @@ func (s *simulation) runUntil(end task.Instant) {
 	for s.kernel.Now() < end && !s.shouldStop() {
 		s.budget.renew(s.kernel)
 		s.kernel.Run(min(s.kernel.Now().Add(slice), end))
+		s.pollCauses()
 		s.checkProgress()
+		s.cluster.sampleFollowers()
 		s.checkEventBudget()
 	}
 }

@@ -9,6 +9,7 @@ import (
 	"barnabas/core/metadata"
 	"barnabas/core/protocol"
 	"barnabas/core/task"
+	"barnabas/sim/internal/excuse"
 	"barnabas/sim/plan"
 	"barnabas/sim/simdisk"
 	"barnabas/sim/simworld"
@@ -212,8 +213,9 @@ func (c *scenarioCluster) Freeze(id int32) {
 func (c *scenarioCluster) Thaw(id int32) {
 	s, b := c.sim, c.sim.broker(id)
 	delete(c.frozen, id)
-	s.updateDisruptions()
-	b.pausedUntil, s.progress.disruptedUntil[id-1] = s.kernel.Now(), s.kernel.Now()
+	s.pollCauses()
+	b.pausedUntil = s.kernel.Now()
+	s.causes.End(excuse.Disruption, b.place())
 	b.node.Resume()
 }
 
@@ -229,7 +231,7 @@ func (c *scenarioCluster) Cut(id int32, from ...int32) {
 		c.recordFault(f)
 		s.partitionFrom(s.broker(id), s.broker(other), &f)
 	}
-	s.updateDisruptions()
+	s.pollCauses()
 }
 
 func (c *scenarioCluster) Mend() {
@@ -245,7 +247,6 @@ func (c *scenarioCluster) Slow(id int32, factor int64, duration time.Duration) {
 
 func (c *scenarioCluster) Fill(id int32, duration time.Duration) {
 	f := plan.Fault{At: time.Duration(c.sim.kernel.Now() - task.Instant(0)), Kind: plan.Full, Broker: id, For: duration}
-	c.sim.plan.Faults = append(c.sim.plan.Faults, f) // checkers look for full-disk faults in the plan
 	c.sim.injectFault(&f)
 }
 

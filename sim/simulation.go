@@ -13,6 +13,7 @@ import (
 	"barnabas/core/task"
 	"barnabas/linearizability"
 	"barnabas/sim/client"
+	"barnabas/sim/internal/excuse"
 	"barnabas/sim/internal/planinfo"
 	"barnabas/sim/internal/rng"
 	"barnabas/sim/internal/workload/admin"
@@ -72,6 +73,7 @@ type simulation struct {
 	readProgress       int64        // the sum of all reader positions at the last check
 	readProgressAt     task.Instant // when readProgress last changed
 	progress           progressTracker
+	causes             *excuse.Table
 	racingAdminHistory []linearizability.TopicRequest
 	pairCoverage       pairCoverage
 	commitLatency      commitLatency
@@ -92,6 +94,7 @@ func newSimulation(p *plan.Plan, o Options) *simulation {
 	s.ledger = ledger.New(s.reportInternalViolation, s.maxWallMillis)
 	s.ledger.ProducerIDExpiration = planinfo.ProducerIDExpiration(p)
 	s.ledger.LogAppendTime, s.ledger.Recompresses = p.Value("log.message.timestamp.type") == "LogAppendTime", !slices.Contains([]string{"", "producer"}, p.Value("compression.type"))
+	s.causes = excuse.New(s.kernel.Now, func(id int32) bool { return s.cluster != nil && s.cluster.isVoter(s.broker(id)) })
 	s.witness = witness.New(s.kernel.Now)
 	if o.Costs {
 		s.commitLatency.last = make(map[logKey]lastAppend)
@@ -104,7 +107,7 @@ func newSimulation(p *plan.Plan, o Options) *simulation {
 func (s *simulation) build() {
 	o := s.options
 	s.network.SetFaults(s.plan.Network)
-	s.network.OnFault = s.countFault
+	s.network.OnFault, s.network.OnDelay = s.countFault, s.recordDelay
 	configs := s.brokerConfigs()
 	for site := range env.NumBuggifyPoints {
 		s.buggifyEnabled[site] = slices.Contains(s.plan.Chances, env.BuggifyPoint(site).String())

@@ -24,15 +24,15 @@ func (s *simulation) clientOptions(id uint64, fetchVersion int16) client.Options
 		ID: id, Random: s.kernel.Random, FetchVersion: fetchVersion,
 		Hooks: client.Hooks{
 			Ledger: s.ledger, Witness: s.witness, Violate: s.reportViolation, WallClock: s.wallMillis, ProducerIDsExpire: forgetful,
-			MayLoseProducerState: forgetful || s.plan.Value("durability") == "replicated" || troubled || resets, MayResetProducerState: resets, DiskMayFail: troubled, DiskMayFill: s.plan.Has(plan.Full, 0), Corrupted: s.hasCorruption,
+			MayLoseProducerState: forgetful || s.plan.Value("durability") == "replicated" || troubled || resets, MayResetProducerState: resets, Corrupted: s.hasCorruption,
 			CountOperation: func() { s.result.Operations++ }, Acked: func() { s.result.Acked++ }, CountChange: s.countFault,
 			SegmentBaseOffsets: s.segmentBaseOffsets, BrokerConfig: s.staticConfig, TopicConfigs: &s.topicConfigs, CountRequest: s.countRequest,
 			TopicCreated: s.onTopicCreated, RecordsDeleted: s.checkRecordsDeleted, NeverRetry: s.weakness.neverRetry, Probe: s.probe, CountResponse: s.countResponse,
 			CoordinatorEpoch: s.coordinatorEpochAt, Stopping: s.wasStoppingSince, FaultInjected: s.injectedErrorSince, MetadataCurrentAt: s.metadataCurrentAt, IsLeader: s.isLeaderAt, RequestTimedOut: s.checkRequestTimeout,
-			LeaderEpoch: s.leaderEpochAt, UnderMinISR: s.wasUnderMinISR, MayBeDelayed: s.mayBeDelayedAt,
+			LeaderEpoch: s.leaderEpochAt, UnderMinISR: s.wasUnderMinISR, Excused: s.isExcusedAt, Examined: s.examineAt, CountCheck: s.causes.Count,
 
 			ShareUnavailableUntil:       s.shareUnavailableUntil,
-			UnjustifiedCoordinatorError: s.unjustifiedCoordinatorError, CoordinatorSince: s.wasCoordinatorSince, ConsumerSessionTimeout: s.consumerSessionTimeout, UnjustifiedErrors: s.unjustifiedErrors, FaultFreeSince: s.isFaultFreeSince, InjectsFaults: s.plan.Has(plan.Command, 0),
+			UnjustifiedCoordinatorError: s.unjustifiedCoordinatorError, CoordinatorSince: s.wasCoordinatorSince, ConsumerSessionTimeout: s.consumerSessionTimeout, UnjustifiedErrors: s.unjustifiedErrors,
 			Incarnation:     func(address string) uint64 { return s.brokerAt(address).starts },
 			MaxWriteLatency: func() time.Duration { return s.maxLatency("write") },
 			ClockSkew:       func() time.Duration { return time.Duration(s.maxClockShift-s.minClockShift) * time.Millisecond },

@@ -133,7 +133,7 @@ func coverageOf(seed uint64, r *sim.Result) tally {
 		if c.Applicable {
 			check.Applicable = 1
 		}
-		if c.Evaluated > c.Excused {
+		if c.Active() {
 			check.Active = 1
 		}
 		for _, cause := range c.ByCause {

@@ -9,6 +9,7 @@ import (
 
 	"barnabas/core/protocol"
 	"barnabas/core/task"
+	"barnabas/sim/internal/excuse"
 )
 
 // jobMember is a group member that an administrator runs for one job. It does not consume; only its
@@ -156,7 +157,8 @@ func (m *jobMember) heartbeat() bool {
 		return true
 	}
 	if hooks, silent := m.client.Hooks(), sentAt.Sub(m.confirmedAt); r.MemberEpoch > 0 && code == protocol.ErrUnknownMemberId && len(m.owned) == 0 && m.attempts == 1 &&
-		was == m.term && was.isCurrent(m.client) && silent < hooks.ConsumerSessionTimeout()/2 && !hooks.MayBeDelayed(was.address, m.now().Sub(m.confirmedAt)+hooks.ConsumerSessionTimeout()) {
+		was == m.term && was.isCurrent(m.client) && silent < hooks.ConsumerSessionTimeout()/2 &&
+		!hooks.Excused(excuse.MemberRemoved, was.address, code, m.confirmedAt.Add(-hooks.ConsumerSessionTimeout())) {
 		m.reportViolation("RefusedWithoutReason", "member %s was removed from its group %v after its last heartbeat, with no revocation pending and a session timeout of %v",
 			m.id, silent, hooks.ConsumerSessionTimeout())
 	}

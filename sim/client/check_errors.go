@@ -6,6 +6,7 @@ import (
 
 	"barnabas/core/protocol"
 	"barnabas/core/task"
+	"barnabas/sim/internal/excuse"
 	"barnabas/sim/ledger"
 )
 
@@ -52,9 +53,16 @@ func (c *Client) checkNotLeader(request string, part ledger.Partition, code prot
 	}
 	hooks := c.Hooks()
 	is := c.Leadership(part, was.address)
-	if is.IsLeader && was.IsLeader && is.Epoch == was.Epoch && !hooks.Stopping(was.address, sentAt) && !hooks.FaultInjected(was.address, sentAt) {
+	if is.IsLeader && was.IsLeader && is.Epoch == was.Epoch && !hooks.Excused(excuse.LeaderError, was.address, code, sentAt) {
 		c.reportUnjustifiedError("%s for %s: %v after %v, although the broker was the leader throughout",
 			request, part, code, c.Now().Sub(sentAt))
+	}
+}
+
+// CheckStorageError checks that a disk fault explains a KAFKA_STORAGE_ERROR. It ignores other codes.
+func (c *Client) CheckStorageError(request, address string, code protocol.Error, sentAt task.Instant) {
+	if hooks := c.Hooks(); code == protocol.ErrKafkaStorageError && !hooks.Excused(excuse.StorageError, address, code, sentAt) {
+		hooks.Violate("UnexpectedError", fmt.Sprintf("%s at %s: %v after %v, although the disk is healthy", request, address, code, c.Now().Sub(sentAt)))
 	}
 }
 
@@ -120,6 +128,9 @@ type membership struct {
 // rebalance timeout. The latter applies because a member is removed despite its heartbeats if it
 // never sends SyncGroup or does not revoke its partitions.
 func (m *Member) confirmMembership(at task.Instant, r coordinatorTerm) {
+	if last := m.lastConfirmed; last.id == m.id && last.term.valid {
+		m.client.Hooks().Examined(excuse.MemberRemoved, last.term.address, last.confirmedAt.Add(-min(m.sessionTimeout(), m.plan.Rebalance)))
+	}
 	m.lastConfirmed = membership{m.id, at, r}
 }
 
@@ -139,8 +150,9 @@ func (m *Member) checkUnknownMember(request string, sentAt task.Instant) {
 	silent := sentAt.Sub(m.lastConfirmed.confirmedAt)
 	// The confirming response may itself have been delayed, and the coordinator's timer started
 	// when it sent that response.
-	since := m.client.Now().Sub(m.lastConfirmed.confirmedAt) + timeout
-	if m.leaving || m.lastConfirmed.id != m.id || !m.lastConfirmed.term.isCurrent(m.client) || silent > timeout-timeout/4 || m.client.Hooks().MayBeDelayed(m.lastConfirmed.term.address, since) {
+	since := m.lastConfirmed.confirmedAt.Add(-timeout)
+	if m.leaving || m.lastConfirmed.id != m.id || !m.lastConfirmed.term.isCurrent(m.client) || silent > timeout-timeout/4 ||
+		m.client.Hooks().Excused(excuse.MemberRemoved, m.lastConfirmed.term.address, protocol.ErrUnknownMemberId, since) {
 		return
 	}
 	m.client.reportUnjustifiedError("%s: the coordinator removed member %s of group %s, which it last confirmed %v ago (session timeout %v, rebalance timeout %v)",

@@ -104,7 +104,7 @@ func (c *Consumer) poll(t *task.Task) {
 	if c.plan.Session && version >= minFetchVersionWithSession {
 		c.session.apply(request, address)
 		if c.session.epoch == 0 {
-			c.session.origin = sessionOrigin{process: c.client.Hooks().Incarnation(address)}
+			c.session.origin = sessionOrigin{process: c.client.Hooks().Incarnation(address), openedAt: c.client.Now()}
 		}
 	}
 	leads, was, sentAt := c.client.Hooks().IsLeader(c.plan.Partition, address), c.client.Leadership(c.plan.Partition, address), c.client.Now()
@@ -120,7 +120,8 @@ func (c *Consumer) poll(t *task.Task) {
 	c.address = address
 	began := c.session.origin
 	code := c.handleFetchResponse(reply.Message.(*protocol.FetchResponse))
-	c.checkSessionError(code, began, sentAt)
+	c.checkSessionError(code, began)
+	c.client.CheckStorageError("fetch", address, code, sentAt)
 	reply.Release()
 	if fences := code == protocol.ErrFencedLeaderEpoch || code == protocol.ErrUnknownLeaderEpoch; !fences || c.leaderEpoch == was.Epoch {
 		c.client.checkNotLeader("fetch", c.plan.Partition, code, was, sentAt)
@@ -275,10 +276,6 @@ func (c *Consumer) handlePartition(row *protocol.FetchPartitionData) protocol.Er
 		}
 		return row.ErrorCode
 	case protocol.ErrKafkaStorageError:
-		if !hooks.DiskMayFail {
-			hooks.Violate("UnexpectedError", fmt.Sprintf("fetch of %s at offset %d: %v, although the disk is healthy",
-				part, c.position, row.ErrorCode))
-		}
 		return row.ErrorCode
 	default:
 		hooks.Violate("UnexpectedError", fmt.Sprintf("fetch of %s at offset %d: %v", part, c.position, row.ErrorCode))

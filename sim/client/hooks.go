@@ -5,6 +5,7 @@ import (
 
 	"barnabas/core/protocol"
 	"barnabas/core/task"
+	"barnabas/sim/internal/excuse"
 	"barnabas/sim/ledger"
 	"barnabas/sim/witness"
 )
@@ -28,8 +29,6 @@ type Hooks struct {
 	// MayLoseProducerState is set if brokers may lose producer state with lost or deleted records.
 	MayLoseProducerState  bool
 	MayResetProducerState bool        // a replica without any producer state may become leader
-	DiskMayFill           bool        // disks may be temporarily full
-	DiskMayFail           bool        // disks may fail, taking brokers down temporarily
 	Corrupted             func() bool // reports whether stored records may be corrupt
 	SegmentBaseOffsets    func(ledger.Partition) []int64
 	BrokerConfig          func(name string) string // returns a static broker config, or ""
@@ -75,19 +74,19 @@ type Hooks struct {
 	// ConsumerSessionTimeout returns the brokers' session timeout for the consumer protocol
 	// (KIP-848).
 	ConsumerSessionTimeout func() time.Duration
-	// MayBeDelayed reports whether a fault may have delayed the broker at address, or traffic to
-	// it, within the given duration before now.
-	MayBeDelayed func(address string, within time.Duration) bool
+	// Excused reports whether a fault since the given time explains what the check found at the
+	// broker. address is "" if no one broker is concerned, and code is ErrNone if no error is.
+	Excused func(check excuse.Check, address string, code protocol.Error, since task.Instant) bool
+	// Examined counts a case in which the check would ask Excused if something were wrong.
+	Examined func(check excuse.Check, address string, since task.Instant)
+	// CountCheck counts a case of a check that takes no excuses, and whether it could have failed.
+	CountCheck func(name string, enforced bool)
 	// UnjustifiedErrors is called with each request and its response, and describes the errors in
 	// the response that have no valid cause. The request was sent at sentAt, and the broker's
 	// metadata was last up to date at metadataAt.
 	UnjustifiedErrors func(address string, request, response protocol.Message, sentAt, metadataAt task.Instant) (unjustified []string)
-	// InjectsFaults is set if the plan injects request faults.
-	InjectsFaults bool
 	// Incarnation returns a number that changes whenever the broker at address restarts.
 	Incarnation func(address string) uint64
-	// FaultFreeSince reports whether no fault has affected any broker since the given time.
-	FaultFreeSince func(since task.Instant) bool
 	// MaxWriteLatency returns how long a write may take in the absence of faults.
 	MaxWriteLatency func() time.Duration
 	// HasTransactions is set if any client in the run uses transactions.

@@ -265,7 +265,7 @@ func (p *Producer) send(b *producerBatch, address string, topicID protocol.UUID,
 		b.lastResult = produceResult{address: address, err: err}
 		if err == nil {
 			b.lastResult.code, b.lastResult.baseOffset, b.lastResult.message = row.ErrorCode, row.BaseOffset, row.ErrorMessage.Value
-			p.checkStorageError(row, c.Now().Sub(sentAt))
+			p.checkStorageError(row.ErrorCode, was.address, sentAt)
 			p.checkErrorJustified(row, was, sentAt)
 		}
 		if err != nil || linearizability.OutcomeOf(int16(b.lastResult.code)) == linearizability.Unknown {
@@ -279,11 +279,9 @@ func (p *Producer) send(b *producerBatch, address string, topicID protocol.UUID,
 // checkStorageError checks that a storage error is not just backpressure. While the journal waits
 // for writeback to partition logs, the broker must hold a produce request until its timeout. An
 // earlier error is legitimate only for a persistent condition, such as a full disk.
-func (p *Producer) checkStorageError(row *protocol.PartitionProduceResponse, after time.Duration) {
-	hooks := p.client.Hooks()
-	if row.ErrorCode == protocol.ErrKafkaStorageError && !hooks.DiskMayFail && !hooks.DiskMayFill && after < p.timeout {
-		hooks.Violate("UnexpectedError", fmt.Sprintf("produce to %s: %v after %v (timeout %v), although the disk is healthy: %s",
-			p.plan.Partition, row.ErrorCode, after, p.timeout, row.ErrorMessage.Value))
+func (p *Producer) checkStorageError(code protocol.Error, address string, sentAt task.Instant) {
+	if p.client.Now().Sub(sentAt) < p.timeout {
+		p.client.CheckStorageError("produce", address, code, sentAt)
 	}
 }
 

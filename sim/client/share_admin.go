@@ -212,6 +212,7 @@ func (f *ShareAdmin) awaitDrained(t *task.Task) {
 // reports a violation if it stalls.
 func (f *ShareAdmin) awaitPartitionDrained(t *task.Task, i int) {
 	c, s := f.client, &f.progress[i]
+	c.Hooks().CountCheck("QueueStands", true)
 	for ; ; c.BackOff(t) {
 		if end, ok := f.logEndOffset(t, f.model.partitions[i]); ok {
 			s.logEndOffset = end

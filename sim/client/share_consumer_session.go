@@ -8,6 +8,7 @@ import (
 	"barnabas/core/protocol"
 	"barnabas/core/task"
 	"barnabas/linearizability"
+	"barnabas/sim/internal/excuse"
 	"barnabas/sim/ledger"
 )
 
@@ -23,7 +24,6 @@ type shareSession struct {
 	number      uint32 // in the history
 	hasAcquired bool   // the history omits the session until it has acquired a record
 	origin      sessionOrigin
-	openedAt    task.Instant
 }
 
 // nextSession returns the session with the next leader in round-robin order, and the assigned
@@ -196,9 +196,9 @@ func (w *ShareConsumer) sendInSession(t *task.Task, s *shareSession, request pro
 		reply.Release()
 		hooks.CountResponse("share", code)
 		if s.epoch == 0 {
-			s.origin, s.openedAt = s.conn.sessionOrigin(), w.now()
-		} else if !s.conn.mayBeDelayed(s.openedAt) {
-			s.conn.checkSessionError("share session", code, s.origin, sentAt)
+			s.origin = s.conn.sessionOrigin()
+		} else {
+			s.conn.checkSessionError(excuse.ShareSessionLost, "share session", code, s.origin)
 		}
 	} else {
 		for _, index := range s.partitions {

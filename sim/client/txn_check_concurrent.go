@@ -5,6 +5,7 @@ import (
 
 	"barnabas/core/protocol"
 	"barnabas/core/task"
+	"barnabas/sim/internal/excuse"
 )
 
 // maxTxnCompletionTime is the longest time that completing a transaction may take in the absence of
@@ -19,15 +20,17 @@ const txnCompletionWrites = 3
 // transaction is still completing. Such a coordinator would only be slow and would violate no other
 // invariant.
 func (p *txnInstance) checkConcurrentTransactions(request string, code protocol.Error) {
+	now, hooks := p.now(), p.client.Hooks()
+	limit := maxTxnCompletionTime + txnCompletionWrites*hooks.MaxWriteLatency()
+	hooks.Examined(excuse.TransactionBusy, "", now.Add(-2*limit))
 	if code != protocol.ErrConcurrentTransactions && code != protocol.ErrUnstableOffsetCommit {
 		p.concurrentSince = 0
 		return
 	}
-	now, hooks := p.now(), p.client.Hooks()
 	if p.concurrentSince == 0 {
 		p.concurrentSince = now
 	}
-	if limit := maxTxnCompletionTime + txnCompletionWrites*hooks.MaxWriteLatency(); now.Sub(p.concurrentSince) > limit && hooks.FaultFreeSince(p.concurrentSince.Add(-limit)) {
+	if now.Sub(p.concurrentSince) > limit && !hooks.Excused(excuse.TransactionBusy, "", code, p.concurrentSince.Add(-limit)) {
 		p.client.reportUnjustifiedError("%s of %s, producer %d in epoch %d: %v for %v without any fault",
 			request, p.id, p.producerID, p.epoch, code, now.Sub(p.concurrentSince))
 		p.concurrentSince = task.Never // report it only once

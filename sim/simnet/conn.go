@@ -28,11 +28,12 @@ type connEnd struct {
 	headOffset       int // bytes of sendQueue[0] already transmitted
 	queuedBytes      int // bytes not yet transmitted
 	dirty            bool
-	sentCallbacks    []func() // callbacks of transmitted sends
-	bytesSent        int64    // bytes transmitted
-	inFlight         int      // bytes transmitted but not yet read by the peer
-	chunksSent       uint64   // chunks transmitted
-	tail             *chunk   // the last chunk, while it is in flight
+	sentCallbacks    []func()     // callbacks of transmitted sends
+	bytesSent        int64        // bytes transmitted
+	waitingSince     task.Instant // since when the send queue has not been empty, or 0
+	inFlight         int          // bytes transmitted but not yet read by the peer
+	chunksSent       uint64       // chunks transmitted
+	tail             *chunk       // the last chunk, while it is in flight
 	lastArrival      task.Instant
 	stalled          []*chunk // held back by Network.Block
 	pumpDeferred     bool

@@ -43,6 +43,7 @@ func (e *connEnd) pump() {
 		}
 		done += e.write(size)
 	}
+	e.trackWindowWait()
 	if e.queuedBytes == 0 {
 		done += e.dequeue(nil, 0) // empty sends complete too
 	}
@@ -51,6 +52,19 @@ func (e *connEnd) pump() {
 	}
 	if e.closing && !e.finSent {
 		e.pumpClose()
+	}
+}
+
+// trackWindowWait reports data that has waited long for a lowered window.
+func (e *connEnd) trackWindowWait() {
+	n := e.host.network
+	if e.waitingSince > 0 && n.faults.WindowBytes > 0 && n.OnDelay != nil && n.now().Sub(e.waitingSince) > LateAfter {
+		n.OnDelay(e.host.node, e.peer.host.node, Slow, n.now())
+	}
+	if e.queuedBytes == 0 {
+		e.waitingSince = 0
+	} else if e.waitingSince == 0 {
+		e.waitingSince = n.now()
 	}
 }
 
@@ -214,6 +228,7 @@ func (e *connEnd) maybeLose() (lost bool, stall time.Duration) {
 		return false, 0
 	}
 	n.countFault("N2")
+	n.reportDelay(e.host, e.peer.host, Lost, 0)
 	random = n.kernel.Random.Uint64(streamLoss, e.key(), e.chunksSent, 1)
 	if random&1 == 0 {
 		e.reset()
@@ -231,6 +246,7 @@ func (e *connEnd) scheduleArrival(c *chunk, when task.Instant) {
 	if e.peer.slowNanosPerByte > 0 && len(c.bytes) > 0 {
 		e.host.network.countFault("N8")
 		when = max(when, e.lastArrival).Add(time.Duration(uint64(len(c.bytes)) * e.peer.slowNanosPerByte))
+		e.host.network.reportDelay(e.host, e.peer.host, Slow, when.Sub(e.host.network.now()))
 	}
 	when = max(when, e.lastArrival+1)
 	e.lastArrival, c.arrival = when, when

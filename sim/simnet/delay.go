@@ -5,6 +5,26 @@ import (
 	"time"
 )
 
+// Delay is why a message does not arrive promptly.
+type Delay uint8
+
+// The reasons for a delay.
+const (
+	Late Delay = iota // the link's latency
+	Lost              // packet loss: the message is retransmitted, or the connection is reset
+	Slow              // a slow reader, or a window that Faults.WindowBytes has lowered
+)
+
+// LateAfter is the delay above which Network.OnDelay is called. It is far below every timeout.
+const LateAfter = 50 * time.Millisecond
+
+// reportDelay reports a message that arrives after the given duration.
+func (n *Network) reportDelay(from, to *host, why Delay, after time.Duration) {
+	if n.OnDelay != nil && (why == Lost || after > LateAfter) {
+		n.OnDelay(from.node, to.node, why, n.now().Add(after))
+	}
+}
+
 // exponential maps a random number to an exponentially distributed duration with the given mean,
 // using only integer arithmetic. It computes -ln(u) as ln 2 times the leading zeros of u,
 // interpolating linearly between powers of two.
@@ -30,8 +50,9 @@ func (n *Network) delay(l *link, random uint64) time.Duration {
 	d := l.minDelay + exponential(random, l.meanDelay)
 	if in := n.faults.TailIn; in > 0 && bits.RotateLeft64(random*0x9e3779b97f4a7c15, 32)%in == 0 {
 		n.countFault("N1")
-		return d * tailFactor
+		d *= tailFactor
 	}
+	n.reportDelay(l.from, l.to, Late, d)
 	return d
 }
 

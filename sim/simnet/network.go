@@ -91,6 +91,8 @@ type Network struct {
 	OnFault func(kind string)
 	// OnBlocked, if set, is called whenever a Block stops something from arriving.
 	OnBlocked func(from, to *kernel.Node)
+	// OnDelay, if set, is called for each message that is lost, or takes longer than LateAfter.
+	OnDelay func(from, to *kernel.Node, why Delay, arrival task.Instant)
 	// Sent counts the bytes transmitted on all connections.
 	Sent uint64
 	// DialTimeout is how long a dial waits for a reply.
@@ -123,6 +125,7 @@ type host struct {
 
 // link is one direction between two hosts.
 type link struct {
+	from, to            *host
 	initialized         bool
 	minDelay, meanDelay time.Duration
 	blocked             int
@@ -284,7 +287,7 @@ func (n *Network) link(from, to *host) *link {
 
 // initLink chooses a link's latencies within 50% of the configured ones.
 func (n *Network) initLink(l *link, from, to *host) {
-	l.initialized = true
+	l.initialized, l.from, l.to = true, from, to
 	if from == to {
 		l.minDelay, l.meanDelay = localDelay, localDelay
 		return

@@ -62,6 +62,7 @@ type jsonSummary struct {
 	Vacuous         uint64                  `json:"vacuous"`
 	Classes         map[sim.Class]uint64    `json:"classes"` // violations by class
 	Checked         linearizability.Checked `json:"checked,omitzero"`
+	checkTotals
 }
 
 func (j jsonReporter) seed(r *sim.Result) error {
@@ -85,7 +86,7 @@ func (j jsonReporter) legend() error { return nil }
 func (j jsonReporter) summary(t *totals) error {
 	s := jsonSummary{
 		Seeds: t.seeds, Violations: t.violations, VirtualMs: milliseconds(t.virtual), WallMs: wallMs(t.wall), Events: t.events,
-		Unknown: t.unknown, SometimesMissed: t.missedProbes(), Vacuous: t.vacuous, Classes: t.classes, Checked: t.checked,
+		Unknown: t.unknown, SometimesMissed: t.missedProbes(), Vacuous: t.vacuous, Classes: t.classes, Checked: t.checked, checkTotals: t.checks,
 	}
 	if t.pairs != nil {
 		s.Pairs = t.pairs.json()
@@ -197,6 +198,9 @@ func (t *tableReporter) summary(sum *totals) error {
 	b.WriteString("\n")
 	if missed := sum.missedProbes(); t.showMissed && len(missed) > 0 {
 		fmt.Fprintf(&b, "coverage probes never hit: %s\n", strings.Join(missed, ", "))
+	}
+	if sum.showChecks {
+		b.WriteString("\n" + sum.checks.table())
 	}
 	if sum.pairs != nil {
 		b.WriteString("\n" + sum.pairs.table())

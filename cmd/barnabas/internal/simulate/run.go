@@ -38,6 +38,8 @@ type totals struct {
 	virtual, wall                      time.Duration
 	probesHit                          [sim.MarksMax]bool
 	pairs                              pairCoverage // nil without --pairs
+	checks                             checkTotals
+	showChecks                         bool // the table ends with checks
 }
 
 func (t *totals) add(r *sim.Result) {
@@ -45,6 +47,7 @@ func (t *totals) add(r *sim.Result) {
 		t.classes = make(map[sim.Class]uint64)
 	}
 	t.seeds++
+	t.checks.add(r)
 	t.violations += uint64(len(r.Violations))
 	for _, v := range r.Violations {
 		t.classes[v.Class]++
@@ -94,7 +97,7 @@ func (p *runner) runCampaign(c campaign) int {
 	p.EnableMutant(c.mutant.ID)
 	out := newReporter(p.Stdout, c.json, c.showMissed)
 	startTime := time.Now()
-	var sum totals
+	sum := totals{showChecks: c.showChecks}
 	if c.showPairs {
 		sum.pairs = make(pairCoverage)
 	}

@@ -77,6 +77,7 @@ type campaign struct {
 	json             bool
 	showMissed       bool // print the coverage probes that no seed hit
 	showPairs        bool // print the feature and fault coverage matrix
+	showChecks       bool // print how often each check was active
 	twice            bool
 	nondeterminism   string
 	ledgerOff        bool
@@ -98,7 +99,7 @@ type runFlags struct {
 	twice, missed                bool
 	blackBox                     blackBoxFlag
 	overrides                    []string
-	pairs                        bool
+	pairs, checks                bool
 }
 
 func prepareRun(p *runner, flags *pflag.FlagSet) func() int {
@@ -124,6 +125,7 @@ func prepareRun(p *runner, flags *pflag.FlagSet) func() int {
 	flags.StringVar(&f.output, "output", "table", "output `format`: table or json")
 	flags.BoolVar(&f.missed, "missed", false, "list the coverage probes that no seed hit (always included in JSON)")
 	flags.BoolVar(&f.pairs, "pairs", false, "print how many seeds combined each feature with each fault")
+	flags.BoolVar(&f.checks, "checks", false, "print how often each check was active and excused (always included in JSON)")
 	flags.BoolVar(&f.twice, "twice", false, "run every seed twice and report different digests as a violation")
 	flags.StringVar(&f.nondeterminism, "nondeterminism", "",
 		"inject this `kind` of nondeterminism ("+strings.Join(sim.Plants(), ", ")+"), to test the determinism check")
@@ -149,7 +151,7 @@ func prepareRun(p *runner, flags *pflag.FlagSet) func() int {
 func (f *runFlags) campaign(p *runner) (campaign, error) {
 	c := campaign{
 		firstSeed: f.firstSeed, seeds: f.seeds, brokers: f.brokers, clients: f.clients, profile: f.profile, scenario: f.scenario, jobs: f.jobs,
-		keepGoing: f.keepGoing, save: f.save, history: f.history, page: f.page, json: f.output == "json", showMissed: f.missed, showPairs: f.pairs,
+		keepGoing: f.keepGoing, save: f.save, history: f.history, page: f.page, json: f.output == "json", showMissed: f.missed, showPairs: f.pairs, showChecks: f.checks,
 		twice: f.twice, nondeterminism: f.nondeterminism, ledgerOff: f.blackBox.enabled(),
 	}
 	err := errors.Join(f.parseSeeds(&c), f.parseMinutes(&c), f.validateCounts(), p.validateProfile(f.profile), f.validateScenario(),

@@ -175,9 +175,8 @@ func (a *apiChecker) expect(code protocol.Error, wanted ...protocol.Error) (ok b
 			return false
 		}
 	case protocol.ErrKafkaStorageError:
-		if a.client.Hooks().DiskMayFail || a.client.Hooks().DiskMayFill {
-			return false
-		}
+		a.client.CheckStorageError("API check", a.address, code, a.sentAt)
+		return false
 	}
 	a.failf("got %v, want %v", code, wanted)
 	return false

@@ -29,6 +29,7 @@ func (k *CompactedTopic) checkCompactionCompletes(t *task.Task) {
 	for range finalWrites {
 		k.writeRandomBatch(t)
 	}
+	k.client.Hooks().CountCheck("CompactionUndone", true)
 	to, until := k.model.End(), k.client.Now().Add(compactionTimeout)
 	for {
 		k.rollSegment(t)

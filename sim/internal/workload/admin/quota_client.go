@@ -9,6 +9,7 @@ import (
 	"barnabas/core/task"
 	"barnabas/core/wire"
 	"barnabas/sim/client"
+	"barnabas/sim/internal/excuse"
 )
 
 // quotaClient sets quotas for its own client ID and tries to exceed them. It checks that the quotas
@@ -124,8 +125,9 @@ func (m *quotaClient) checkUnthrottled() bool {
 	sent := m.now()
 	return m.send(m.produceRequest(3*produceQuota), func(response protocol.Message) {
 		ms := response.(*protocol.ProduceResponse).ThrottleTimeMs
-		// throttling may be an injected fault
-		if late := m.checker.client.Hooks().MayBeDelayed(m.address, m.now().Sub(sent)+time.Minute); ms > 0 && !late {
+		hooks := m.checker.client.Hooks()
+		hooks.Examined(excuse.Throttled, m.address, sent)
+		if ms > 0 && !hooks.Excused(excuse.Throttled, m.address, protocol.ErrNone, sent) {
 			m.reportViolation("ThrottledWithoutQuota", "throttled for %d ms without a quota", ms)
 		}
 	})
@@ -150,8 +152,9 @@ func (m *quotaClient) exceedProduceQuota(sizes []int) bool {
 // the next response arrives, because throttling delays that response. The check is skipped after an
 // injected fault.
 func (m *quotaClient) checkRate(what string, bytes, rate int, start task.Instant) {
-	took := m.now().Sub(start)
-	if limit := int((took+m.burstWindow).Seconds()*float64(rate)) + 1; bytes > limit && !m.checker.client.Hooks().FaultInjected(m.address, start) {
+	took, hooks := m.now().Sub(start), m.checker.client.Hooks()
+	hooks.Examined(excuse.QuotaExceeded, m.address, start)
+	if limit := int((took+m.burstWindow).Seconds()*float64(rate)) + 1; bytes > limit && !hooks.Excused(excuse.QuotaExceeded, m.address, protocol.ErrNone, start) {
 		m.reportViolation("QuotaExceeded", "%d bytes were %s within %v, but the quota allows %d",
 			bytes, what, took, limit)
 	}

@@ -191,7 +191,10 @@ func (s *TopicModel) isRetriable(code protocol.Error, address string, sent task.
 	case protocol.ErrKafkaStorageError:
 		// While the journal waits for writeback to partition logs, the broker holds a produce
 		// request until its timeout.
-		return hooks.DiskMayFill || hooks.DiskMayFail || s.client.Now().Sub(sent) >= brokerTimeout
+		if s.client.Now().Sub(sent) < brokerTimeout {
+			s.client.CheckStorageError("topic model", address, code, sent)
+		}
+		return true
 	case protocol.ErrNotController, protocol.ErrNotLeaderOrFollower:
 		return hooks.Stopping(address, sent)
 	}

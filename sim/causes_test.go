@@ -1,0 +1,45 @@
+package sim
+
+import (
+	"testing"
+	"time"
+
+	"barnabas/core/protocol"
+	"barnabas/sim/internal/excuse"
+	"barnabas/sim/plan"
+)
+
+func TestOnlyProgressAndSuspicionChecksTakeExcuses(t *testing.T) {
+	for check := range excuse.NumChecks {
+		if class := (&CheckCount{Check: check.String()}).Class(); class != Progress && class != Suspicion {
+			t.Errorf("check %d (%s) has class %q", check, check, class)
+		}
+	}
+	s := newSimulation(&plan.Plan{}, Options{})
+	s.causes.CountExcuse("LostWrite", excuse.Down)
+	defer func() {
+		if recover() == nil {
+			t.Error("an excuse for a safety invariant did not fail the simulator")
+		}
+	}()
+	s.checkCounts()
+}
+
+// A full disk excuses controller errors while it lasts, but not for the whole run.
+func TestPlannedFaultIsNoExcuseBeforeOrLongAfter(t *testing.T) {
+	p := Draw(Options{Seed: 1, Virtual: time.Minute, Profile: "calm", Brokers: 1})
+	p.Clients, p.Faults = nil, []plan.Fault{{ID: 1, At: 5 * time.Second, Kind: plan.Full, Broker: 1, For: time.Second, Number: 1 << 30}}
+	s := newSimulation(p, Options{})
+	s.build()
+	defer s.kernel.End()
+	for _, c := range []struct {
+		at      time.Duration
+		excused bool
+	}{{4 * time.Second, false}, {5500 * time.Millisecond, true}, {20 * time.Second, false}} {
+		s.runUntil(instant(c.at))
+		reason := s.unjustifiedControllerError(s.addressOf(s.brokers[0]), protocol.ErrNotController, s.kernel.Now())
+		if (reason == "") != c.excused {
+			t.Errorf("at %v: got reason %q, want excused: %t", c.at, reason, c.excused)
+		}
+	}
+}

@@ -1,0 +1,147 @@
+// Package excuse decides whether a fault explains an error, a delay or an ISR change.
+//
+// Faults record causes in a [Table] when they take effect. A check that finds something suspicious
+// asks the table for an excuse, and rules.go declares which cause excuses what. The table also
+// counts how often each check could have failed, so that a check cannot be disabled unnoticed.
+//
+// Safety checks take no excuses: no [Check] exists for them, and they can only call [Table.Count].
+package excuse
+
+import (
+	"fmt"
+	"strings"
+	"time"
+
+	"barnabas/core/task"
+)
+
+// Cause is a set of fault effects.
+type Cause uint32
+
+// The causes. The first three affect a link, the last two the cluster, and the others one broker.
+const (
+	LateMessage Cause = 1 << iota
+	LostMessage
+	SlowLink // a slow reader, or a small flow control window
+	Down
+	Stopping
+	Zombie   // a replaced process with the broker's ID is still running
+	HalfOpen // peers may not have noticed that the broker's previous process is gone
+	Paused
+	SlowDisk
+	DiskError
+	DiskFull
+	Corruption // the disk has corrupt blocks, or has lost synced data
+	InjectedError
+	InjectedDelay
+	RequestFault // a request fault is set, or has fired
+	OtherFault   // a fault that has no cause of its own
+	Partition
+	Outage
+	VoterChange
+)
+
+const causeNames = `late-message lost-message slow-link down stopping zombie half-open paused slow-disk disk-error
+	disk-full corruption injected-error injected-delay request-fault other-fault partition outage voter-change`
+
+// Disruption is every cause that keeps a broker from responding promptly.
+const Disruption = Down | Stopping | Zombie | HalfOpen | Paused | SlowDisk | DiskError | DiskFull | InjectedError | InjectedDelay | OtherFault
+
+func (c Cause) String() string {
+	var names []string
+	for bit, name := range strings.Fields(causeNames) {
+		if c&(1<<bit) != 0 {
+			names = append(names, name)
+		}
+	}
+	return strings.Join(names, "|")
+}
+
+// Place is what a cause affects: a broker, a link, or the whole cluster if it is zero.
+type Place struct {
+	Broker int32
+	Peer   int32 // the other end of a link: a broker or Clients
+}
+
+// Clients is the Peer of the links between a broker and its clients.
+const Clients = -1
+
+type spanKey struct {
+	cause Cause
+	Place
+}
+
+// span is the latest period in which a cause was in effect at a place. Earlier periods do not
+// matter, because every question is about a period that ends now.
+type span struct {
+	spanKey
+	from, until task.Instant
+}
+
+// Table holds the causes and the check counts of one run.
+type Table struct {
+	now     func() task.Instant
+	isVoter func(broker int32) bool
+	spans   []span
+	index   map[spanKey]int
+	counts  map[string]*Count
+}
+
+// New returns an empty table.
+func New(now func() task.Instant, isVoter func(broker int32) bool) *Table {
+	return &Table{now: now, isVoter: isVoter, index: make(map[spanKey]int), counts: make(map[string]*Count)}
+}
+
+// Record notes that a cause is in effect until the given time, which may be past. 0 means never.
+func (t *Table) Record(cause Cause, at Place, until task.Instant) {
+	if until == 0 {
+		return
+	}
+	key, from := spanKey{cause, at}, min(t.now(), until)
+	i, known := t.index[key]
+	switch {
+	case !known:
+		t.index[key], t.spans = len(t.spans), append(t.spans, span{key, from, until})
+	case t.spans[i].until < from:
+		t.spans[i] = span{key, from, until}
+	default:
+		t.spans[i].until = max(t.spans[i].until, until)
+	}
+}
+
+// End ends the causes at a place now, if they were recorded to last longer.
+func (t *Table) End(causes Cause, at Place) {
+	for i := range t.spans {
+		if s := &t.spans[i]; s.cause&causes != 0 && s.Place == at {
+			s.until = min(s.until, t.now())
+		}
+	}
+}
+
+// Until returns when the last of the causes ends at a place, or 0 if none was ever in effect.
+func (t *Table) Until(causes Cause, at Place) (until task.Instant) {
+	for i := range t.spans {
+		if s := &t.spans[i]; s.cause&causes != 0 && s.Place == at {
+			until = max(until, s.until)
+		}
+	}
+	return until
+}
+
+// String lists the latest period of each cause.
+func (t *Table) String() string {
+	var parts []string
+	for _, s := range t.spans {
+		where := ""
+		switch {
+		case s.Peer == Clients:
+			where = fmt.Sprintf(" between broker %d and clients", s.Broker)
+		case s.Peer != 0:
+			where = fmt.Sprintf(" between brokers %d and %d", s.Broker, s.Peer)
+		case s.Broker != 0:
+			where = fmt.Sprintf(" at broker %d", s.Broker)
+		}
+		parts = append(parts, fmt.Sprintf("%v%s from %v until %v", s.cause, where, time.Duration(s.from), time.Duration(s.until)))
+	}
+	return strings.Join(parts, "; ")
+}

@@ -1,0 +1,157 @@
+package excuse
+
+import (
+	"time"
+
+	"barnabas/core/protocol"
+	"barnabas/sim/internal/planinfo"
+)
+
+// Check is a progress or suspicion check that takes excuses.
+type Check uint8
+
+// The checks. Their definitions say what each one is about.
+const (
+	CoordinatorError Check = iota
+	ControllerError
+	BrokerError
+	LeaderError
+	StorageError
+	MemberRemoved
+	FetchSessionLost
+	ShareSessionLost
+	TransactionBusy
+	ISRShrink
+	LeaderChange
+	ConnectionClosed
+	RequestTimeout
+	ClientStall
+	SlowReplication
+	Throttled
+	QuotaExceeded
+	NumChecks
+)
+
+// scope is where a cause must be in effect, relative to the brokers that a question names. A cause
+// that affects the whole cluster is in every scope.
+type scope uint8
+
+const (
+	own        scope = iota // the named brokers, and all their links
+	quorum                  // the named brokers and the voters, and the links among them
+	anyBroker               // all brokers, and the links among them
+	everywhere              // also the links to clients
+)
+
+// rule says that causes excuse a finding if one was in effect in the scope, during the period in
+// question or up to grace before it.
+type rule struct {
+	causes Cause
+	scope  scope
+	grace  time.Duration
+	only   protocol.Error // if set, the rule excuses only this error code
+}
+
+// definition is the name of a check, which begins with its invariant, and its rules.
+type definition struct {
+	name  string
+	rules []rule
+}
+
+const (
+	network = LateMessage | LostMessage | SlowLink | Partition
+	// notServing is why a broker may reject any request or close any connection.
+	notServing = Down | Stopping | Zombie
+	// delay is why a broker or a message may be arbitrarily late.
+	delay = Disruption | network | Outage
+	// diskRetry is how long a broker may take to retry after its disk has recovered.
+	diskRetry = 10 * time.Second
+	// CoordinatorLoadTimeout is how long a new coordinator may take to load a partition.
+	CoordinatorLoadTimeout = 10 * time.Second
+)
+
+// definitions is the one place that says which cause excuses what. Rule O8 in docs/RULES.md applies
+// to every change that widens a rule.
+var definitions = [NumChecks]definition{
+	// A broker that was the coordinator throughout a request returns a coordinator error.
+	CoordinatorError: {"RefusedWithoutReason/coordinator", []rule{
+		{causes: notServing | InjectedError | Corruption},
+		{causes: DiskError | DiskFull, grace: diskRetry},
+		// Loading waits for the high watermark, and a new producer ID for the controller.
+		{causes: delay, scope: anyBroker, grace: CoordinatorLoadTimeout, only: protocol.ErrCoordinatorLoadInProgress},
+	}},
+	// A request that needs a cluster's controller fails. The period includes an election.
+	ControllerError: {"RefusedWithoutReason/controller", []rule{
+		{causes: delay | VoterChange, scope: anyBroker},
+	}},
+	// A request fails that needs no other broker: FindCoordinator, or a single broker's controller.
+	BrokerError: {"RefusedWithoutReason/broker", []rule{
+		{causes: notServing | InjectedError | Corruption},
+		{causes: DiskError | DiskFull, grace: diskRetry},
+	}},
+	// A broker that was the leader throughout a request says that it is not.
+	LeaderError: {"RefusedWithoutReason/leader", []rule{
+		{causes: Stopping | Zombie | InjectedError},
+	}},
+	// KAFKA_STORAGE_ERROR, before the timeout of a request that waits for journal space.
+	StorageError: {"UnexpectedError/storage", []rule{
+		{causes: Corruption | InjectedError},
+		{causes: DiskError | DiskFull, grace: diskRetry},
+	}},
+	// A coordinator removes a member that sent its heartbeats in time.
+	MemberRemoved: {"RefusedWithoutReason/member", []rule{
+		{causes: delay},
+	}},
+	// A broker does not know a session. It rejects incremental fetches while a request fault is set.
+	FetchSessionLost: {"RefusedWithoutReason/fetch-session", []rule{
+		{causes: Stopping | Zombie | RequestFault},
+	}},
+	// Likewise. In addition, a late request may have replaced the session.
+	ShareSessionLost: {"RefusedWithoutReason/share-session", []rule{
+		{causes: delay | RequestFault},
+	}},
+	// CONCURRENT_TRANSACTIONS lasts longer than it takes to write the markers.
+	TransactionBusy: {"RefusedWithoutReason/transaction", []rule{
+		{causes: delay | VoterChange, scope: anyBroker},
+	}},
+	// A follower that has kept up leaves the ISR. The question names it and its leader.
+	ISRShrink: {"LostWithoutReason/isr", []rule{
+		{causes: delay, scope: quorum},
+	}},
+	// Leadership moves to a replica that is not the preferred one.
+	LeaderChange: {"LostWithoutReason/leader", []rule{
+		{causes: delay, scope: quorum},
+	}},
+	// A broker refuses or closes a connection. The code is set for a close that a delay can explain:
+	// the connection may have looked idle, or its responses were not read.
+	ConnectionClosed: {"ClosedWithoutReason", []rule{
+		{causes: notServing},
+		{causes: delay, only: protocol.ErrRequestTimedOut},
+	}},
+	// A request gets no response.
+	RequestTimeout: {"Standstill/request", []rule{
+		{causes: Disruption | Partition | Outage, scope: quorum},
+		{causes: LateMessage | LostMessage, scope: everywhere},
+		{causes: SlowLink},
+	}},
+	// A producer or consumer makes no progress. The question names the partition's ISR.
+	ClientStall: {"Standstill/client", []rule{
+		{causes: Disruption | Partition},
+		{causes: LostMessage, scope: everywhere},
+	}},
+	// A record waits for followers that are advancing, but slowly.
+	SlowReplication: {"Standstill/replication", []rule{
+		{causes: LateMessage | LostMessage | SlowLink, scope: anyBroker, grace: 2 * planinfo.StallTimeout},
+	}},
+	// A client without a quota is throttled.
+	Throttled: {"ThrottledWithoutQuota", []rule{
+		{causes: InjectedDelay},
+	}},
+	// A client exceeds its quota. Requests that fail by injection are not charged.
+	QuotaExceeded: {"QuotaExceeded", []rule{
+		{causes: InjectedError},
+	}},
+}
+
+// String returns the check's name: its invariant, and after a slash which part of it.
+func (c Check) String() string { return definitions[c].name }
