@@ -182,6 +182,17 @@ func (m *Metrics) addReplica(b *Broker, number storage.LogNumber, p *replica.Par
 	}
 }
 
+// UnsentBytes returns the size of the responses that are encoded but not sent yet. On an idle
+// broker it is 0.
+func (b *Broker) UnsentBytes() (n int64) {
+	for _, s := range []*wire.Server{b.server, b.controllerServer} {
+		if s != nil {
+			n += s.UnsentBytes()
+		}
+	}
+	return n
+}
+
 // Abandoned returns how many in-progress requests belong to closed connections. On an idle broker
 // it is 0.
 func (b *Broker) Abandoned() (n int) {

@@ -11,6 +11,13 @@ func (q *Quorum) Committed() (end record.Offset, isEstablished bool) {
 	return q.node.Committed(), q.node.IsEstablished()
 }
 
+// HasUncommittedVoters reports whether the voter set in effect comes from a record that this node
+// does not know to be committed.
+func (q *Quorum) HasUncommittedVoters() bool {
+	voters := q.voterHistory.current()
+	return voters.record != nil && voters.end > q.node.Committed()
+}
+
 // Audit checks that nothing is still waiting for an event that has already happened.
 func (q *Quorum) Audit(a *assert.Audit) {
 	if q.isShutDown() {

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"barnabas/core/env"
+	"barnabas/core/mutant"
 	"barnabas/core/protocol"
 	"barnabas/core/raft"
 	"barnabas/core/record"
@@ -100,6 +101,9 @@ func (q *Quorum) handleFetchResponse(f raft.Fetch, m *protocol.FetchResponse) (s
 		}
 	case raft.Truncate:
 		q.log.Truncate(end)
+		if mutant.On(mutant.TruncatedVotersKept) {
+			break
+		}
 		if q.voterHistory.truncate(end) {
 			q.votersChanged()
 		}

@@ -95,6 +95,9 @@ func (f *fetcher) leaderPeer() *wire.Peer {
 	if !known {
 		return nil
 	}
+	if mutant.On(mutant.FetcherKeepsAddress) && f.peer != nil {
+		return f.peer
+	}
 	if f.peer != nil && f.address != address { // the broker has restarted at another address
 		f.peer.Close()
 		f.peer = nil

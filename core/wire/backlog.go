@@ -56,6 +56,9 @@ func (b *backlog) add(c *Connection, bytes int) {
 // remove accounts for bytes that were sent or discarded, and resumes waiting requests if there is
 // room.
 func (b *backlog) remove(c *Connection, bytes int) {
+	if mutant.On(mutant.ClosedResponsesCounted) && c.closed {
+		return
+	}
 	wasFull := b.isFull()
 	c.unsentBytes -= bytes
 	b.bytes -= int64(bytes)

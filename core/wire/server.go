@@ -116,6 +116,9 @@ func (s *Server) Connections() int { return len(s.open) }
 // Abandoned returns how many requests are in progress whose connections have ended.
 func (s *Server) Abandoned() int { return s.abandoned }
 
+// UnsentBytes returns the bytes that count toward Limits.UnsentBytesMax.
+func (s *Server) UnsentBytes() int64 { return s.backlog.bytes }
+
 // logRateLimited logs a line about a misbehaving client, at most once per logInterval.
 func (s *Server) logRateLimited(line string) {
 	now := s.loop.Now()
