@@ -111,6 +111,10 @@ func (d *Directory) onJournalProgress(m journal.Marks) {
 				left = append(left, t)
 				continue
 			}
+			if !durable && t.start > t.log.durableStart { // a deletion is durable only when synced (rule S1)
+				left = append(left, t)
+				t.start = t.log.durableStart
+			}
 			if t.end > t.log.durableEnd || t.start > t.log.durableStart {
 				t.log.durableEnd = max(t.log.durableEnd, t.end)
 				t.log.durableStart = max(t.log.durableStart, t.start)

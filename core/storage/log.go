@@ -401,7 +401,8 @@ func (l *Log) appendEntry(e journal.Entry) {
 		return
 	}
 	l.journalPending()
-	l.directory.journal.Append(e, nil, l.alwaysSync)
+	movesStart := e.Kind == journal.StartMoved || e.Kind == journal.Reset // followers and DeleteRecords wait for the sync
+	l.directory.journal.Append(e, nil, l.alwaysSync || movesStart)
 	l.directory.trackAdvance(l)
 }
 
