@@ -74,11 +74,6 @@ func (c *cluster) checkAvailabilityDuringOutage() {
 	s.causes.Count("GoesOnWithout", true)
 	c.inOutage = true
 	o := &outage{broker: spare[choose(len(spare), 0)], kind: outageKind(choose(int(numOutageKinds), 1))}
-	if o.kind == outageLinkDown && usesTransactions(s.plan) {
-		// A coordinator that does not learn that it was replaced returns stale offsets, as in Kafka
-		// (docs/CLAIMS.md).
-		o.kind = outageIsolated
-	}
 	s.healExcept(o.broker)
 	c.beginOutage(o, choose)
 	since, begin, renewed := s.kernel.Now(), s.kernel.Now(), false
