@@ -48,7 +48,9 @@ type broker struct {
 	lostAckedData         bool                // a fault dropped acknowledged data, as durability=replicated allows
 	clockShift            int64               // wall clock error, in milliseconds
 	diskFaults            diskFaultState
-	pausedUntil           task.Instant   // when the latest pause ends
+	pausedUntil           task.Instant // when the latest pause ends
+	addressChanges        int          // how often plan.Readdress has moved it
+	probeHitAt            [env.NumCoverageProbes]task.Instant
 	isZombie              bool           // another machine has replaced it
 	stopping              bool           // the current process is shutting down cleanly
 	stoppedAt             task.Instant   // when the latest clean shutdown ended
@@ -79,6 +81,11 @@ func newBroker(s *simulation, id int32, configs *config.Settings) *broker {
 	b.disk.Counted, b.disk.OnCrash = b.onDiskFault, b.onTargetedCrash
 	b.disk.Told = b.onDiskProgress
 	b.node.Crashed = func(cause any, stack string) { s.reportPanic(fmt.Sprintf("broker %d", b.id), cause, stack) }
+	transmit := b.node.EndOfStep
+	b.node.EndOfStep = func() {
+		b.fireWaitingFault()
+		transmit()
+	}
 	s.registerNode(b)
 	return b
 }
@@ -117,7 +124,7 @@ func (b *broker) start() {
 		o.Faults = requestFaultInjector{b.requestFaults.Of(b.id), b}
 	}
 	if s.cluster != nil {
-		o.Listeners = b.config.Listeners()
+		o.Listeners = b.clusterListeners()
 		o.OnCommitted = func(batch []byte) { s.cluster.onMetadataCommitted(b, batch) }
 	}
 	if b.config.HasAuthorizer() { // TLS listeners let clients present a principal

@@ -55,6 +55,7 @@ func (b *broker) auditIfDue() {
 	}
 	if s.cluster != nil {
 		s.cluster.auditFollowers(b)
+		s.cluster.auditVoters(b)
 	}
 }
 

@@ -30,6 +30,7 @@ func (b *broker) checkQuorum() {
 	if log == nil {
 		return
 	}
+	b.trackVoterTruncation(log.End())
 	if log.End() < b.observed.metadataEnd { // a follower may truncate uncommitted records
 		b.observed.durableEnds[metadataKey] = min(b.observed.durableEnds[metadataKey], log.End())
 	}

@@ -48,6 +48,9 @@ func (s *simulation) findLeak() string {
 		if n := b.process.Abandoned(); n > 0 {
 			return fmt.Sprintf("broker %d still has %d requests in progress for closed connections", b.id, n)
 		}
+		if n := b.process.UnsentBytes(); n != 0 {
+			return fmt.Sprintf("broker %d still counts %d bytes toward queued.max.response.bytes", b.id, n)
+		}
 		if reason := b.findMemoryLeak(); reason != "" {
 			return fmt.Sprintf("broker %d, %s", b.id, reason)
 		}

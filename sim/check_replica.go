@@ -47,11 +47,12 @@ type observedState struct {
 	logNumbers map[logKey]storage.LogNumber
 	replicas   []replicaState // the replicas of the broker's current process
 
-	recoveryChecked     bool          // only used in multi-broker runs
-	metadataEnd         record.Offset // last observed end of the metadata log
-	controllerEpoch     int32         // the latest epoch in which it led the metadata quorum
-	committedAtElection record.Offset // the metadata log's commit offset at the start of controllerEpoch
-	metadataCurrentAt   task.Instant  // when it last had all committed metadata
+	recoveryChecked      bool          // only used in multi-broker runs
+	metadataEnd          record.Offset // last observed end of the metadata log
+	hasUncommittedVoters bool          // as of metadataEnd
+	controllerEpoch      int32         // the latest epoch in which it led the metadata quorum
+	committedAtElection  record.Offset // the metadata log's commit offset at the start of controllerEpoch
+	metadataCurrentAt    task.Instant  // when it last had all committed metadata
 }
 
 // ledEpoch is a leader epoch and the broker process that led in it.

@@ -1,6 +1,7 @@
 package sim
 
 import (
+	"fmt"
 	"slices"
 
 	"barnabas/core/protocol"
@@ -80,4 +81,28 @@ func (c *cluster) isVoterChangePending() bool {
 	return c.sim.kernel.Now() < c.voterChangeDeadline || slices.ContainsFunc(c.sim.brokers, func(b *broker) bool {
 		return b.process != nil && b.process.Quorum() != nil && b.process.Image().End == c.image.End && b.process.Quorum().VoterCount() != len(c.voterSet)
 	})
+}
+
+// auditVoters checks that a node whose metadata log is exactly the committed one has the committed
+// voter set. Voters change one at a time, so a change that outlives its record alters their number.
+func (c *cluster) auditVoters(b *broker) {
+	if !b.up || b.process.Quorum().End() != c.image.End || b.process.Image().End != c.image.End {
+		return
+	}
+	q := b.process.Quorum()
+	if q.VoterCount() != len(c.voterSet) || q.KRaftVersion() > 0 != c.votersHaveDirectoryIDs() {
+		c.sim.reportInternalViolation("MetadataAgree", fmt.Sprintf(
+			"metadata at offset %d: broker %d has %d voters and kraft.version=%d, but the committed voters are %v",
+			c.image.End, b.id, q.VoterCount(), q.KRaftVersion(), c.voterSet))
+	}
+}
+
+// trackVoterTruncation hits a probe if the step has truncated a voter change. end is the new end of
+// the metadata log.
+func (b *broker) trackVoterTruncation(end record.Offset) {
+	had, q := b.observed.hasUncommittedVoters, b.process.Quorum()
+	b.observed.hasUncommittedVoters = q != nil && q.HasUncommittedVoters()
+	if had && !b.observed.hasUncommittedVoters && end < b.observed.metadataEnd {
+		b.sim.probe("voter-change-truncated")
+	}
 }

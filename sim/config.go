@@ -83,7 +83,7 @@ func clusterConfigsOf(p *plan.Plan, id int) []config.Pair {
 			voters = append(voters, i+1)
 		}
 	}
-	return withSASLListener(p, id, simworld.ClusterConfigs(id, voters, p.Keeps(id)))
+	return withInternalListener(p, id, withSASLListener(p, id, simworld.ClusterConfigs(id, voters, p.Keeps(id))))
 }
 
 // saslPort is the port of the listener that authenticates clients.

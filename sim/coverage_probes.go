@@ -16,7 +16,9 @@ import (
 var simulatorProbes = append(requestProbes(), strings.Fields(`
 	fault-N1 fault-N2 fault-N5 fault-N6 fault-N8
 	fault-D1 fault-D2 fault-D3 fault-D4 fault-D5 fault-D6 fault-D7 fault-D8 fault-D9 fault-D10 fault-D11 fault-D13
-	fault-P1 fault-P2 fault-P3 fault-P5 fault-T1 fault-C2 fault-DeleteRecords fault-Command
+	fault-P1 fault-P2 fault-P3 fault-P5 fault-T1 fault-C2 fault-DeleteRecords fault-Command fault-Readdress fault-Disconnect
+	when-isr-change-pending when-high-watermark-behind when-reassigning when-follower-truncated when-transaction-decided when-voter-change-uncommitted
+	voter-change-truncated unsynced-records-at-blackout
 	broker-gave-up broker-refused-for-good broker-got-new-disk broker-stopped-cleanly broker-killed-stopping
 	crashed-at-operation crashed-twice leader-deposed crashed-after-cut last-commit-rotted crashed-after-topic load-failed crashed-within-transaction
 	all-brokers-down start-after-power-loss start-after-kill leader-moved-without-need

@@ -19,7 +19,11 @@ func (s *simulation) scheduleFaults() {
 	for i := range s.plan.Faults {
 		f := &s.plan.Faults[i]
 		s.kernel.At(instant(f.At), func() {
-			if !s.healed {
+			switch {
+			case s.healed:
+			case f.When != "":
+				s.awaitState(f)
+			default:
 				s.injectFault(f)
 			}
 		})
@@ -40,11 +44,10 @@ func (s *simulation) faultRandom(n uint64, f *plan.Fault, which uint64) uint64 {
 func (s *simulation) injectFault(f *plan.Fault) {
 	b := s.broker(f.Broker)
 	until := s.kernel.Now().Add(f.For)
-	if disrupts := f.Kind == plan.Pause || f.Kind == plan.Split || f.Kind == plan.Depose || f.Kind == plan.Succeed; disrupts && s.cluster != nil && !s.cluster.mayDisrupt() {
+	disrupts := f.Kind == plan.Pause || f.Kind == plan.Split || f.Kind == plan.Depose || f.Kind == plan.Succeed
+	if s.cluster != nil && (disrupts && !s.cluster.mayDisrupt() || s.cluster.rewound != nil) { // see fault_restore.go
+		s.veto(f.Kind)
 		return
-	}
-	if s.cluster != nil && s.cluster.rewound != nil {
-		return // see fault_restore.go
 	}
 	s.cluster.killClone()
 	s.recordFaultDisruption(f)
@@ -53,18 +56,18 @@ func (s *simulation) injectFault(f *plan.Fault) {
 	}
 	switch f.Kind {
 	case plan.Crash:
-		s.crashDuringIO(b, false, crashDuringIOAttempts, f.Down)
+		s.crashDuringIO(b, false, ioWaitAttempts(f), f.Down)
 	case plan.Power:
-		s.injectPowerLoss(b, f)
+		s.crashDuringIO(b, true, ioWaitAttempts(f), f.Down)
+	case plan.Blackout:
+		s.injectBlackout(f)
+	case plan.Disconnect:
+		s.injectDisconnect(b, f)
 	case plan.Pause:
 		s.pause(b, f.For)
 	case plan.Limp:
 		b.markFaultActive(pairSlowDisk, until)
 		b.disk.SlowDown(until, int64(f.Number))
-	case plan.Lead:
-		if s.cluster != nil {
-			s.cluster.transferLeadership(f)
-		}
 	case plan.Stop:
 		s.stop(b, f)
 	case plan.Clock:
@@ -82,21 +85,9 @@ func (s *simulation) injectFault(f *plan.Fault) {
 		b.diskFaults.errors = append(b.diskFaults.errors, diskError{Injection: b.disk.ExhaustDescriptors(until)})
 	case plan.Damage:
 		s.corruptBlock(b, f)
-	case plan.Lie:
-		if s.cluster != nil && s.cluster.mayLoseDurableData(b) {
-			b.diskFaults.falseSyncs = append(b.diskFaults.falseSyncs, b.disk.FakeSyncs("journal-*.segment", until, f.Number))
-		}
-	case plan.Rollback:
-		if s.cluster != nil {
-			s.cluster.rollBack(b, f)
-		}
 	case plan.Aim:
 		if b.node.Alive() {
 			s.armTargetedCrash(b, f)
-		}
-	case plan.Depose:
-		if s.cluster != nil {
-			s.cluster.deposeLeader(f)
 		}
 	case plan.RotLast:
 		if s.cluster != nil {
@@ -110,37 +101,56 @@ func (s *simulation) injectFault(f *plan.Fault) {
 		b.crashAfterCreateTopic = f
 	case plan.Roll:
 		s.rollingRestart(f, 0)
-	case plan.Replace:
-		if s.cluster != nil {
-			s.cluster.loseDisk(b, f)
-		}
 	case plan.CrashWithin:
 		s.crashAtProbe = f
-	case plan.Grow:
-		if s.cluster != nil {
-			s.cluster.beginGrowth(f)
-		}
-	case plan.Succeed:
-		if s.cluster != nil {
-			s.cluster.injectZombie(b, f)
-		}
-	case plan.ChangeVoter:
-		if s.cluster != nil {
-			s.cluster.changeVoter(b, f.How == plan.AddVoter)
-		}
 	case plan.FailLoad:
 		b.failLoad(f)
 	case plan.Command:
 		s.addRequestFault(b, f)
-	case plan.Restore, plan.Remount:
+	default:
 		if s.cluster != nil {
-			s.cluster.rewind(f)
-		}
-	case plan.Clone:
-		if s.cluster != nil {
-			s.cluster.injectClone(f)
+			s.cluster.injectFault(b, f)
 		}
 	}
+}
+
+// injectFault injects the faults that need several brokers.
+func (c *cluster) injectFault(b *broker, f *plan.Fault) {
+	switch f.Kind {
+	case plan.Lead:
+		c.transferLeadership(f)
+	case plan.Lie:
+		c.fakeSyncs(b, f)
+	case plan.Rollback:
+		c.rollBack(b, f)
+	case plan.Depose:
+		c.deposeLeader(f)
+	case plan.Replace:
+		c.loseDisk(b, f)
+	case plan.Grow:
+		c.beginGrowth(f)
+	case plan.Succeed:
+		c.injectZombie(b, f)
+	case plan.ChangeVoter:
+		if vetoed := c.changeVoter(b, f.How == plan.AddVoter); vetoed {
+			c.sim.veto(f.Kind)
+		}
+	case plan.Restore, plan.Remount:
+		c.rewind(f)
+	case plan.Clone:
+		c.injectClone(f)
+	case plan.Readdress:
+		c.readdress(b, f)
+	default:
+		panic("unhandled fault kind " + f.Kind.String())
+	}
+}
+
+// veto records that the fault budget (rule O3) has withheld or weakened a fault. A fault whose
+// target is down, or whose window never comes, is not vetoed.
+func (s *simulation) veto(kind plan.Kind) {
+	s.countVeto(kind.String())
+	s.trace(func() string { return "the fault budget vetoes a fault: " + kind.String() })
 }
 
 // heal ends all faults: it restarts brokers that are down and makes the network reliable.

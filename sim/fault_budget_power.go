@@ -8,42 +8,49 @@ import (
 )
 
 // With durability=replicated, or on a disk with false syncs, a power loss drops acknowledged
-// records. Power is therefore cut only when other replicas have those records, and on one machine
-// at a time, until that broker has left every ISR and ELR. After that it is an ordinary replica
-// that rejoins the ISR when it has caught up.
+// records. One machine at a time may lose power, if another replica has those records, until that
+// broker has left every ISR and ELR. After that it is an ordinary replica that rejoins the ISR when
+// it has caught up. fault_blackout.go has the power loss of all machines.
 
 // survivesPowerLoss reports whether the broker's acknowledged records survive a power loss.
 func (b *broker) survivesPowerLoss() bool {
 	return b.config.String("durability") == "fsync" && !b.hasFalseSyncs()
 }
 
-// mayLosePower reports whether the cluster can tolerate what the broker would lose in a power loss.
-func (c *cluster) mayLosePower(b *broker) bool {
-	if b.survivesPowerLoss() {
+// mayLosePower reports whether the guarantees cover a power loss of the broker now.
+func (s *simulation) mayLosePower(b *broker) bool {
+	c := s.cluster
+	switch {
+	case b.survivesPowerLoss():
 		return true
+	case c == nil:
+		return s.mayBlackOut()
+	case slices.ContainsFunc(s.brokers, func(other *broker) bool { return other != b && other.lostAckedData }):
+		return false
 	}
-	if b.up && b.process.Replicas() != nil && b.process.Replicas().HasPendingISRChanges() {
-		return false // a pending AlterPartition may shrink the ISR to this broker
+	return !c.anyPartition(func(p *metadata.Partition) bool { return !c.survivesLossOf(b, p) })
+}
+
+// survivesLossOf reports whether the partition keeps its committed records if the broker loses its
+// unsynced ones.
+//
+// With min.insync.replicas of 2 or more, another ISR or ELR member always remains. With 1, a second
+// failure can leave the broker as the only member, which docs/CLAIMS.md excludes. So another ISR
+// member must be running, and no pending AlterPartition may remove it. The same applies after false
+// syncs, which the broker cannot report.
+func (c *cluster) survivesLossOf(b *broker, p *metadata.Partition) bool {
+	switch {
+	case !p.IsInISROrELR(b.id):
+		return true
+	case min(c.minISR(p.Topic), len(p.Before())) > 1 && !b.hasFalseSyncs():
+		return c.hasIntactPeer(b, p)
+	case p.Leader == b.id && b.up && b.process.Replicas().HasPendingISRChanges():
+		return false
 	}
-	backed := func(p *metadata.Partition) bool {
-		return !p.IsInISR(b.id) && !slices.Contains(p.ELR, b.id) || slices.ContainsFunc(p.ISR, func(id int32) bool {
-			other := c.sim.broker(id)
-			return other != b && other.up && !other.stopping
-		})
-	}
-	for _, other := range c.sim.brokers {
-		if other != b && (other.lostAckedData || !other.survivesPowerLoss() && (!other.up || other.stopping)) {
-			return false
-		}
-	}
-	for _, t := range c.image.Topics.All {
-		for _, p := range t.Partitions.All {
-			if !backed(p) {
-				return false
-			}
-		}
-	}
-	return true
+	return slices.ContainsFunc(p.ISR, func(id int32) bool {
+		other := c.sim.broker(id)
+		return other != b && other.up && !other.stopping
+	})
 }
 
 // mustStayUp reports whether the broker's failure could lose committed records. That is so if it

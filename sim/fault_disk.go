@@ -116,6 +116,16 @@ func (c *cluster) mayLoseDurableData(b *broker) bool {
 	return !slices.ContainsFunc(c.sim.brokers, func(other *broker) bool { return other != b && (other.lostAckedData || !other.survivesPowerLoss()) })
 }
 
+// fakeSyncs injects plan.Lie, if the fault budget allows it.
+func (c *cluster) fakeSyncs(b *broker, f *plan.Fault) {
+	if !c.mayLoseDurableData(b) {
+		c.sim.veto(f.Kind)
+		return
+	}
+	until := c.sim.kernel.Now().Add(f.For)
+	b.diskFaults.falseSyncs = append(b.diskFaults.falseSyncs, b.disk.FakeSyncs("journal-*.segment", until, f.Number))
+}
+
 // hasFalseSyncs reports whether the broker's disk has acknowledged a sync that it did not perform.
 func (b *broker) hasFalseSyncs() bool {
 	for _, i := range b.diskFaults.falseSyncs {
@@ -148,8 +158,12 @@ func (s *simulation) scheduleDiskSnapshots(b *broker) {
 
 // rollBack reverts the broker's disk to an earlier snapshot, if the fault budget allows it.
 func (c *cluster) rollBack(b *broker, f *plan.Fault) {
-	if len(b.diskFaults.snapshots) > 0 && b.node.Alive() && c.mayLoseDurableData(b) {
+	switch {
+	case len(b.diskFaults.snapshots) == 0 || !b.node.Alive():
+	case c.mayLoseDurableData(b):
 		c.loseDisk(b, f)
+	default:
+		c.sim.veto(f.Kind)
 	}
 }
 

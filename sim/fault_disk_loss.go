@@ -27,12 +27,16 @@ const (
 // loseDisk cuts the power of the broker's machine, and applies the disk fault once the cluster has
 // moved on without it. If that does not happen in time, the broker restarts with its disk intact.
 func (c *cluster) loseDisk(b *broker, f *plan.Fault) {
-	if !b.up || b.stopping || !c.mayLoseMetadata(b) || !c.mayLosePower(b) {
+	if !b.up || b.stopping {
+		return
+	}
+	if !c.mayLoseMetadata(b) || !c.sim.mayLosePower(b) {
+		c.sim.veto(f.Kind)
 		return
 	}
 	l := &diskLoss{
 		fault: f, metadataEnd: b.process.Directory().Find(protocol.MetadataTopicID(), 0).End(), writes: b.disk.LastWrites("journal-*.segment"),
-		deadline: c.sim.kernel.Now().Add(fencingTimeout),
+		deadline: c.sim.kernel.Now().Add(fencingTimeout), lastBlackout: c.sim.lastBlackout,
 	}
 	c.sim.countFault("P2")
 	b.crash(true)
@@ -41,10 +45,11 @@ func (c *cluster) loseDisk(b *broker, f *plan.Fault) {
 
 // diskLoss is the state of a broker at the time it lost power, before its disk fault is applied.
 type diskLoss struct {
-	fault       *plan.Fault
-	metadataEnd record.Offset
-	writes      []simdisk.DirectWrite
-	deadline    task.Instant
+	fault        *plan.Fault
+	metadataEnd  record.Offset
+	writes       []simdisk.DirectWrite
+	deadline     task.Instant
+	lastBlackout task.Instant
 }
 
 // mayLoseMetadata reports whether the cluster tolerates the loss of the broker's metadata log and
@@ -68,6 +73,8 @@ func (c *cluster) loseDiskWhenFenced(b *broker, l *diskLoss) {
 		switch {
 		case b.node.Alive() || s.healed:
 			return // the broker was restarted with its disk intact
+		case s.lastBlackout != l.lastBlackout: // the other replicas have lost records too
+			s.veto(l.fault.Kind)
 		case !c.isVoterChangePending() && (c.image.End > l.metadataEnd && c.isFencedAndUnneeded(b, l.fault.Kind == plan.Replace) || l.fault.Kind == plan.Replace && l.fault.Flag && c.isFullyReplicated(b)):
 			switch l.fault.Kind {
 			case plan.Replace:
@@ -84,6 +91,8 @@ func (c *cluster) loseDiskWhenFenced(b *broker, l *diskLoss) {
 		case s.kernel.Now() < l.deadline:
 			c.loseDiskWhenFenced(b, l)
 			return
+		default:
+			s.veto(l.fault.Kind)
 		}
 		s.restartAfter(b, l.fault.Down)
 	})

@@ -54,7 +54,7 @@ func (s *simulation) corruptRedundantRange(b *broker, f *plan.Fault) {
 	if !b.up || !b.node.Alive() || s.healed || len(s.brokers) > 1 {
 		return
 	}
-	s.crash(b, f.Flag && s.isPowerLossSafe(), f.Down)
+	s.crash(b, f.Flag, f.Down)
 	all := ledger.RedundantRanges(b.diskImage(true))
 	if len(all) == 0 {
 		return

@@ -34,5 +34,7 @@ func FaultKinds() []FaultKind {
 		{"C2", "a client deleted a topic"},
 		{"DeleteRecords", "a client deleted the oldest records of a partition"},
 		{"Command", "a fault was injected into a client request"},
+		{"Readdress", "a broker got another inter-broker address"},
+		{"Disconnect", "a client disconnected without reading its responses"},
 	}
 }

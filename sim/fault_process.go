@@ -33,14 +33,16 @@ func (s *simulation) crash(b *broker, power bool, down time.Duration) {
 		return
 	}
 	if s.cluster != nil && s.cluster.mustStayUp(b) {
+		s.veto(plan.Crash)
 		return
 	}
-	if power && s.cluster != nil && !b.survivesPowerLoss() {
-		if b.hasFalseSyncs() {
-			s.cluster.loseDisk(b, &plan.Fault{Kind: plan.Lie, Down: down})
-			return
-		}
-		power = s.cluster.mayLosePower(b)
+	if power && s.cluster != nil && b.hasFalseSyncs() {
+		s.cluster.loseDisk(b, &plan.Fault{Kind: plan.Lie, Down: down})
+		return
+	}
+	if power && !s.mayLosePower(b) {
+		s.veto(plan.Power)
+		power = false
 	}
 	if power {
 		s.countFault("P2")
@@ -48,8 +50,17 @@ func (s *simulation) crash(b *broker, power bool, down time.Duration) {
 		s.countFault("P1")
 	}
 	s.trace(func() string { return fmt.Sprintf("broker %d crashes (power loss: %t)", b.id, power) })
-	b.crash(power)
+	s.endProcess(b, power)
 	s.restartAfter(b, down)
+}
+
+// endProcess kills the broker's process. A power loss of the only broker is a blackout.
+func (s *simulation) endProcess(b *broker, power bool) {
+	if power && s.cluster == nil {
+		s.blackOut()
+	} else {
+		b.crash(power)
+	}
 }
 
 // restartAfter starts a new process after down, unless one is running by then.
@@ -61,17 +72,13 @@ func (s *simulation) restartAfter(b *broker, down time.Duration) {
 	})
 }
 
-// injectPowerLoss cuts the power of a broker's machine. It waits for disk I/O, unless several
-// machines lose power together.
-func (s *simulation) injectPowerLoss(b *broker, f *plan.Fault) {
-	if len(s.brokers) == 1 && s.plan.Value("durability") == "replicated" {
-		return // durability=replicated relies on other replicas to survive a power loss
+// ioWaitAttempts returns how often a plan.Crash or plan.Power polls for disk I/O. It does not wait
+// if it has waited for a state, or if several machines lose power together.
+func ioWaitAttempts(f *plan.Fault) int {
+	if f.When != "" || f.Flag {
+		return 0
 	}
-	if f.Flag && b.node.Alive() {
-		s.crash(b, true, f.Down)
-		return
-	}
-	s.crashDuringIO(b, true, crashDuringIOAttempts, f.Down)
+	return crashDuringIOAttempts
 }
 
 // pause suspends a broker's process for the duration. Its network and disk keep running.
@@ -98,7 +105,11 @@ const shutdownTimeout = 10 * time.Second
 // stop shuts the broker down cleanly and restarts it. If f.Flag is set, the machine loses power
 // after the process exits. That must lose nothing in any durability mode.
 func (s *simulation) stop(b *broker, f *plan.Fault) {
-	if !b.up || !b.node.Alive() || s.cluster != nil && s.cluster.mustStayUp(b) {
+	if !b.up || !b.node.Alive() {
+		return
+	}
+	if s.cluster != nil && s.cluster.mustStayUp(b) {
+		s.veto(plan.Stop)
 		return
 	}
 	s.cluster.killClone()

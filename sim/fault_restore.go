@@ -34,6 +34,8 @@ func (s *simulation) whenAllowed(f *plan.Fault, allowed func() bool, inject func
 		inject()
 	case s.elapsed() < f.At+faultPreconditionTimeout:
 		s.kernel.At(s.kernel.Now().Add(faultPollInterval), func() { s.whenAllowed(f, allowed, inject) })
+	default:
+		s.veto(f.Kind)
 	}
 }
 

@@ -20,7 +20,7 @@ func (s *simulation) armTargetedCrash(b *broker, f *plan.Fault) {
 	sights := plan.Sights()
 	sight := sights[slices.IndexFunc(sights, func(target plan.Sight) bool { return target.Name == f.How })]
 	crash := simdisk.ProcessDeath
-	if f.Flag && s.isPowerLossSafe() {
+	if f.Flag {
 		crash = simdisk.PowerLoss
 	}
 	nth, effect, _ := f.Instant()
@@ -36,18 +36,17 @@ func (s *simulation) armTargetedCrash(b *broker, f *plan.Fault) {
 func (b *broker) onTargetedCrash(how simdisk.Crash) {
 	b.sim.trace(func() string { return "targeted crash: " + b.targetedCrash.How })
 	b.sim.probe("crashed-at-operation")
-	b.crash(how == simdisk.PowerLoss)
+	power := how == simdisk.PowerLoss
+	if power && (b.hasFalseSyncs() || !b.sim.mayLosePower(b)) {
+		b.sim.veto(plan.Power)
+		power = false
+	}
+	b.sim.endProcess(b, power)
 	b.sim.restartAfter(b, b.targetedCrash.Down)
 	if _, _, twice := b.targetedCrash.Instant(); twice && !b.sim.healed && !b.sim.weakness.noPowerLoss {
 		b.sim.probe("crashed-twice")
 		b.sim.armTargetedCrash(b, b.targetedCrash.Second())
 	}
-}
-
-// isPowerLossSafe reports whether any broker may lose power at any time: acknowledgments wait for
-// syncs, and no disk fakes them.
-func (s *simulation) isPowerLossSafe() bool {
-	return s.plan.Value("durability") == "fsync" && !s.plan.Has(plan.Lie, 0)
 }
 
 // onProbe is called for each coverage probe that the broker hits. It fires faults that wait for
@@ -56,6 +55,7 @@ func (b *broker) onProbe(probe env.CoverageProbe) {
 	if feature := b.sim.pairCoverage.featureOfProbe[probe]; feature >= 0 {
 		b.markFeatureActive(int(feature))
 	}
+	b.probeHitAt[probe] = b.sim.kernel.Now()
 	b.maybeCrashAtProbe(probe)
 	if probe == env.ProbeGroupsLoaded && b.failGroupLoad != nil {
 		f := b.failGroupLoad
@@ -71,7 +71,7 @@ func (b *broker) onProbe(probe env.CoverageProbe) {
 	s.kernel.At(s.kernel.Now().Add(time.Duration(f.Number)*time.Microsecond), func() {
 		if b.node.Incarnation() == incarnation && b.node.Alive() && !s.healed {
 			s.probe("crashed-after-cut")
-			s.crash(b, f.Flag && s.isPowerLossSafe(), f.Down)
+			s.crash(b, f.Flag, f.Down)
 		}
 	})
 }
@@ -108,7 +108,7 @@ func (s *simulation) corruptLastCommit(b *broker, f *plan.Fault, tries int) {
 	})
 	b.diskFaults.corrupted = true
 	s.probe("last-commit-rotted")
-	s.crash(b, f.Flag && s.isPowerLossSafe(), f.Down)
+	s.crash(b, f.Flag, f.Down)
 }
 
 // onTopicCreated is called when the broker of a single-broker run has created a topic. If a fault
@@ -123,7 +123,7 @@ func (s *simulation) onTopicCreated() {
 	s.kernel.At(s.kernel.Now().Add(f.For), func() {
 		if !s.healed && b.node.Alive() {
 			s.probe("crashed-after-topic")
-			s.crash(b, f.Flag && s.isPowerLossSafe(), f.Down)
+			s.crash(b, f.Flag, f.Down)
 		}
 	})
 }
@@ -142,7 +142,7 @@ func (b *broker) maybeCrashAtProbe(probe env.CoverageProbe) {
 			} else {
 				s.probe("crashed-within-transaction")
 			}
-			s.crash(b, f.Flag && s.isPowerLossSafe(), f.Down)
+			s.crash(b, f.Flag, f.Down)
 		}
 	})
 }

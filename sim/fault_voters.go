@@ -20,14 +20,15 @@ const (
 )
 
 // changeVoter adds the broker to the voters or removes it. A removal requires all voters to be up,
-// because the remaining ones might otherwise lack a majority.
-func (c *cluster) changeVoter(b *broker, add bool) {
+// because the remaining ones might otherwise lack a majority. It reports whether the change was
+// applicable but had to be withheld.
+func (c *cluster) changeVoter(b *broker, add bool) (vetoed bool) {
 	s := c.sim
-	if c.inOutage || c.isVoterChangePending() || !b.up || !s.plan.Votes(int(b.id)) || c.isVoter(b) == add || len(c.voterSet) == 0 || b.directoryID.IsZero() {
-		return
+	if !b.up || !s.plan.Votes(int(b.id)) || c.isVoter(b) == add || len(c.voterSet) == 0 || b.directoryID.IsZero() || !add && len(c.voterSet) == 1 {
+		return false
 	}
-	if !add && (len(c.voterSet) == 1 || !c.allVotersCurrent() || slices.ContainsFunc(c.voters(), func(v *broker) bool { return !v.up })) {
-		return
+	if c.inOutage || c.isVoterChangePending() || !add && (!c.allVotersCurrent() || slices.ContainsFunc(c.voters(), func(v *broker) bool { return !v.up })) {
+		return true
 	}
 	var request protocol.Message
 	probe, timeout := "voter-removed", removeVoterTimeout
@@ -55,4 +56,5 @@ func (c *cluster) changeVoter(b *broker, add bool) {
 			c.voterChangeDeadline = 0
 		}
 	})
+	return false
 }

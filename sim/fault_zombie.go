@@ -19,7 +19,11 @@ import (
 // injectZombie pauses the broker until the cluster has moved on without it, and then replaces it.
 func (c *cluster) injectZombie(b *broker, f *plan.Fault) {
 	s := c.sim
-	if !b.up || b.stopping || !c.mayLoseMetadata(b) || c.isVoter(b) && !c.votersHaveDirectoryIDs() {
+	if !b.up || b.stopping {
+		return
+	}
+	if !c.mayLoseMetadata(b) || c.isVoter(b) && !c.votersHaveDirectoryIDs() {
+		s.veto(f.Kind)
 		return
 	}
 	s.countFault("P3")
@@ -39,6 +43,7 @@ func (c *cluster) pauseUntilFenced(b *broker, f *plan.Fault, known record.Offset
 		c.replaceZombie(b, f)
 		return
 	case s.kernel.Now() >= deadline:
+		s.veto(f.Kind)
 		b.node.Resume()
 		return
 	}

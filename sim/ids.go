@@ -11,6 +11,7 @@ const (
 	transactionFinalReaderID = 1<<33 + 4 // reads the transactional topics again at the end
 	shareAdminID             = 1<<33 + 5 // administers the share group
 	transactionReaderID      = 1<<33 + 6 // consumes the transactional topics during the run
+	stalledClientID          = 1<<33 + 8 // disconnects in the middle of responses
 	healthCheckID            = 1<<33 + 9 // measures the latency of each operation in an idle cluster
 )
 

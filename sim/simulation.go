@@ -53,6 +53,10 @@ type simulation struct {
 	admins             []*client.Administrator
 	scenario           *scenarioCluster // nil unless this simulation runs a scenario
 	crashAtProbe       *plan.Fault      // a crash that waits for a coverage probe, or nil
+	waitingFaults      []*plan.Fault    // faults that wait for a state, oldest first
+	lastBlackout       task.Instant     // when a blackout last may have lost records, or 0
+	stalledClient      *client.Client   // started by the first plan.Disconnect
+	stalledClientNode  *kernel.Node
 	ledger             *ledger.Ledger
 	witness            *witness.Witness
 	committed          map[logKey]commitPoint

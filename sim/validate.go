@@ -2,6 +2,7 @@ package sim
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -44,6 +45,9 @@ func validateOptions(o Options) (violations []Violation) {
 // Check returns an error if the plan cannot be run: its configs are invalid, or it refers to
 // partitions or scenarios that do not exist.
 func Check(p *plan.Plan) error {
+	if p.Has(plan.Readdress, 0) && p.Value("inter.broker.listener.name") != "" {
+		return errors.New("a plan with the fault readdress cannot set inter.broker.listener.name")
+	}
 	configs, err := parseBrokerConfigs(p, nil)
 	if err = cmp.Or(err, validateScenarios(p)); err != nil {
 		return err

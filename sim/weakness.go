@@ -87,7 +87,7 @@ func (w *Weakness) weaken(p *plan.Plan) *plan.Plan {
 	}
 	weak := *p
 	weak.Faults = slices.DeleteFunc(slices.Clone(p.Faults), func(f plan.Fault) bool {
-		return slices.Contains(w.disabledFaults, f.Kind) || w.crashIdle && f.Kind == plan.Aim || w.noPowerLoss && f.Kind == plan.Power
+		return slices.Contains(w.disabledFaults, f.Kind) || w.crashIdle && f.Kind == plan.Aim || w.noPowerLoss && (f.Kind == plan.Power || f.Kind == plan.Blackout)
 	})
 	for i := range weak.Faults {
 		weak.Faults[i].Flag = weak.Faults[i].Flag && !w.noPowerLoss

@@ -139,7 +139,7 @@ func (s *simulation) startClient(o client.Options) *client.Client {
 	s.clientNodes, s.clientHosts = append(s.clientNodes, host.Node), append(s.clientHosts, host)
 	s.recorder.NameNode(host.Node, fmt.Sprintf("client %d", o.ID))
 	e := host.Start()
-	e.Network = checkedNetwork{e.Network, s}
+	e.Network = checkedNetwork{blackoutNetwork{e.Network, s}, s}
 	return client.Start(e, o)
 }
 

@@ -12,12 +12,12 @@ func staleStateMutants() []Entry {
 		{
 			ID: FetcherKeepsAddress, Name: "fetcher-keeps-address",
 			Origin: "a follower keeps dialing the old address of a leader that has restarted at another one",
-			Claim:  "C6", Invariant: "Liveness", Package: "core/replica",
+			Claim:  "C6", Invariant: "Liveness", Package: "core/replica", Profile: "cluster",
 		},
 		{
 			ID: TruncatedVotersKept, Name: "truncated-voters-kept",
 			Origin: "a voter change stays in effect after its record is truncated from the metadata log",
-			Claim:  "C16", Invariant: "MetadataAgree", Package: "core/quorum",
+			Claim:  "C16", Invariant: "MetadataAgree", Package: "core/quorum", Profile: "cluster",
 		},
 		{
 			ID: ClosedResponsesCounted, Name: "closed-responses-counted",

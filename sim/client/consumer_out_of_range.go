@@ -4,6 +4,7 @@ import (
 	"fmt"
 
 	"barnabas/core/protocol"
+	"barnabas/sim/ledger"
 )
 
 // checkOutOfRange checks an OFFSET_OUT_OF_RANGE error against the offsets in the same response.
@@ -30,4 +31,15 @@ func (c *Consumer) checkPositionBeyondEnd(start int64, leads bool) {
 	}
 	c.client.Hooks().Violate("UnexpectedError", fmt.Sprintf("fetch of %s at offset %d: %v, although the log start offset is %d",
 		c.plan.Partition, c.position, protocol.ErrOffsetOutOfRange, start))
+}
+
+// RewindConsumers moves the partition's consumers back to the offset from which a blackout may have
+// lost records. Real consumers detect that by leader epoch (KIP-320).
+func (c *Client) RewindConsumers(p ledger.Partition, offset int64) {
+	for _, consumer := range c.Consumers {
+		if consumer.plan.Partition == p && consumer.position > offset {
+			consumer.position, consumer.firstOffset = offset, min(consumer.firstOffset, offset)
+			c.Hooks().Witness.Seek(consumer.reader, offset)
+		}
+	}
 }

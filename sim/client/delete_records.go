@@ -44,6 +44,9 @@ func (c *Client) deleteRecords(t *task.Task, plan DeletionPlan, turn uint64) {
 		before = -1
 	}
 	address, _ := c.Leader(t, plan.Partition)
+	if before > ledger.AckedEnd(plan.Partition) {
+		return // a blackout may have lost those records meanwhile
+	}
 	row := protocol.NewDeleteRecordsPartition()
 	row.PartitionIndex, row.Offset = plan.Partition.Index, before
 	request := protocol.NewDeleteRecordsRequest()

@@ -9,12 +9,13 @@ type OffsetBounds struct {
 	Deleted         int64 // records before it are confirmed deleted
 	End             int64 // after the last record that was durably acknowledged or consumed
 	RetainedForever bool  // no retention applies, and no deletion was requested
+	Losses          int   // how often records may have been lost; the other fields hold until it changes
 }
 
 // Bounds returns the current OffsetBounds of the partition.
 func (l *Ledger) Bounds(name Partition) OffsetBounds {
 	p := l.stateOf(name)
-	return OffsetBounds{p.start, p.confirmedStart, l.End(name), p.retention == Forever && p.requestedStart == 0}
+	return OffsetBounds{p.start, p.confirmedStart, l.End(name), p.retention == Forever && p.requestedStart == 0, p.losses}
 }
 
 // HasProducerID reports whether a broker has issued the producer ID.
@@ -30,6 +31,9 @@ const maxTimestampQuery = -3
 // value beyond the log end if that is unknown.
 func (l *Ledger) CheckTimestampQuery(name Partition, time, offset, gotTimestamp int64, before OffsetBounds, start int64) {
 	p := l.stateOf(name)
+	if p.losses != before.Losses {
+		return // the offsets in the response may hold other records by now
+	}
 	wrong := func(reason string, at int64) {
 		l.Violate("OffsetOfTimestamp", fmt.Sprintf("%s: lookup of timestamp %d returned offset %d with timestamp %d; %s %d", name, time, offset, gotTimestamp, reason, at))
 	}

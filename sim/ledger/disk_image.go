@@ -28,6 +28,7 @@ type Log struct {
 	partialBlocks   []partialBlock
 	unsyncedBatches []unsyncedBatch
 	segmentBases    []int64
+	truncations     []truncation // since the checkpoint
 }
 
 // Run is a sequence of records of one producer with consecutive offsets and numbers.
@@ -41,6 +42,7 @@ type Run struct {
 type DiskContents struct {
 	Logs          map[uint64]*Log // by log number
 	CleanShutdown bool            // the last commit marks a clean shutdown
+	lastCommit    uint64          // the sequence of the last commit
 }
 
 // Reader reads successive images of one log directory. It caches the parsed prefix of each segment
@@ -85,7 +87,7 @@ func (r *Reader) Read(image Image) (DiskContents, error) {
 			}
 		}
 	}
-	return DiskContents{j.logs, j.cleanShutdown}, nil
+	return DiskContents{j.logs, j.cleanShutdown, j.sequence}, nil
 }
 
 // scanSegment returns the records of all valid batches in a segment file. It first parses

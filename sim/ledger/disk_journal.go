@@ -214,6 +214,9 @@ func (r *journalReader) applyEntry(p, commit []byte) error {
 	if p[1]&flagStartsSegment != 0 || len(log.segmentBases) == 0 && (kind == entryAppend || kind == entryFiled || kind == entryWritten) {
 		log.segmentBases = append(log.segmentBases, base)
 	}
+	if kind == entryTruncate || kind == entryReset {
+		log.truncations = append(log.truncations, truncation{r.sequence + 1, end})
+	}
 	switch kind {
 	case entryAppend:
 		position, size := int(be.Uint32(p[32:])), int(be.Uint32(p[36:]))

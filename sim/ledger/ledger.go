@@ -90,6 +90,7 @@ type partitionState struct {
 	topicID         [16]byte
 	hasTopicID      bool
 	deleteRequested bool // the partition's records are no longer required
+	losses          int  // calls of ForgetFrom
 	logStartState
 }
 

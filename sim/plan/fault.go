@@ -16,6 +16,7 @@ type Fault struct {
 	Down   time.Duration // time until the broker restarts
 	// For is the duration of the fault, with these exceptions:
 	//   - Clock: the clock error.
+	//   - Disconnect: the delay between the requests and the disconnect.
 	//   - CrashTopic, CrashWithin: the delay between the trigger and the crash.
 	//   - Succeed: the delay until the zombie wakes, once its replacement is up.
 	//   - Restore, Remount: how much later than the others the broker starts.
@@ -32,6 +33,7 @@ type Fault struct {
 	//   - RotLast: the commit, counted from the newest.
 	//   - Split: the blocked directions.
 	//   - FailLoad: the number of operations that fail.
+	//   - Disconnect: the number of requests.
 	Number uint64
 	Files  string // a pattern of the affected files
 	How    string // Split: the peers; Damage, RotLast: the corruption; Aim: a Sight
@@ -40,11 +42,15 @@ type Fault struct {
 	//   - Damage: the process is also killed.
 	//   - FailLoad: opens fail instead of reads.
 	//   - Replace: the machine may be replaced while the broker is in sync.
+	//   - Readdress: the process shuts down cleanly.
 	//   - Restore, Remount: dedicated controllers are killed too.
 	//   - Other kinds that end a process: the machine also loses power.
 	Flag bool
 	// Says is the rule of a Command, in the syntax of package fault.
 	Says string
+	// When is one of States, or "". If it is set, the fault waits from At, for up to ten seconds,
+	// until its broker is in that state. A Broker of 0 then means the first broker that is.
+	When string
 }
 
 // Kind is the type of a fault.
@@ -84,6 +90,9 @@ const (
 	Restore                   // all brokers are killed, and this one returns with an older copy of its directory (D13)
 	Remount                   // all brokers are killed, and this one loses its page cache without a reboot (D2)
 	Clone                     // a copy of the broker's directory starts beside it
+	Blackout                  // all machines lose power at once, and restart within Down (P2)
+	Readdress                 // the broker restarts with another inter-broker address
+	Disconnect                // a client sends fetches, stops reading the responses, and disconnects
 	numKinds
 )
 
@@ -132,6 +141,9 @@ func kindSyntaxes() [numKinds]kindSyntax {
 		Restore:       {name: "restore", hasBroker: true, hasDown: true, hasFor: true, numberName: "back", minNumber: 1, maxNumber: 1 << 20, flagName: "controllers", losesData: true},
 		Remount:       {name: "remount", hasBroker: true, hasDown: true, hasFor: true, flagName: "controllers", losesData: true},
 		Clone:         {name: "clone", hasBroker: true, hasFor: true},
+		Blackout:      {name: "blackout", hasDown: true},
+		Readdress:     {name: "readdress", hasBroker: true, hasDown: true, flagName: "clean"},
+		Disconnect:    {name: "disconnect", hasBroker: true, hasFor: true, numberName: "requests", minNumber: 1, maxNumber: 100},
 	}
 }
 
@@ -287,7 +299,7 @@ func (p *Plan) MayEndDirectory() bool {
 // Has reports whether the plan has a fault of the kind for the broker, or for any broker if that is 0.
 func (p *Plan) Has(kind Kind, broker int32) bool {
 	for _, f := range p.Faults {
-		if f.Kind == kind && (broker == 0 || f.Broker == broker) {
+		if f.Kind == kind && (broker == 0 || f.Broker == broker || f.Broker == 0 && f.When != "") {
 			return true
 		}
 	}

@@ -126,8 +126,8 @@ func (w *writer) network(f *simnet.Faults) {
 
 func (w *writer) fault(f *Fault) {
 	r := kindSyntaxes()[f.Kind]
-	words := []any{"fault", f.ID, "at", f.At, r.name}
-	if r.hasBroker {
+	words := []any{"fault", f.ID, "at", f.At, flagWord("when", f.When != ""), f.When, r.name}
+	if r.hasBroker && f.Broker != 0 {
 		words = append(words, "broker", f.Broker)
 	}
 	if r.variants != nil {

@@ -319,6 +319,9 @@ func (l *lineScanner) fault(brokers int) (f Fault) {
 	f.ID = l.unsigned(1 << 32)
 	l.expect("at")
 	f.At = l.duration()
+	if l.accept("when") {
+		f.When = l.oneOf("state", States())
+	}
 	var names []string
 	for _, k := range Kinds() {
 		names = append(names, k.String())
@@ -329,7 +332,7 @@ func (l *lineScanner) fault(brokers int) (f Fault) {
 	}
 	f.Kind = Kind(at)
 	row := kindSyntaxes()[f.Kind]
-	if row.hasBroker {
+	if row.hasBroker && (f.When == "" || len(l.words) > 0 && l.words[0] == "broker") {
 		l.expect("broker")
 		f.Broker = int32(l.unsigned(maxBrokers))
 		if f.Broker < 1 || int(f.Broker) > brokers {

@@ -139,7 +139,8 @@ func randomPlan(t *rapid.T) *Plan {
 func randomFault(t *rapid.T, p *Plan, times *rapid.Generator[time.Duration], id *rapid.Generator[uint64]) Fault {
 	f := Fault{ID: id.Draw(t, "id"), At: times.Draw(t, "at"), Kind: rapid.SampledFrom(Kinds()).Draw(t, "kind")}
 	r := kindSyntaxes()[f.Kind]
-	if r.hasBroker {
+	f.When = rapid.SampledFrom(append(States(), "", "", "")).Draw(t, "when")
+	if r.hasBroker && (f.When == "" || rapid.Bool().Draw(t, "named")) {
 		f.Broker = int32(rapid.IntRange(1, p.Brokers()).Draw(t, "broker"))
 	}
 	if r.hasDown {

@@ -3,6 +3,7 @@
 package planinfo
 
 import (
+	"slices"
 	"strconv"
 	"time"
 
@@ -71,4 +72,16 @@ func ProducerIDExpiration(p *plan.Plan) time.Duration {
 // IsReliable reports whether the network delivers every message promptly.
 func IsReliable(n *simnet.Faults) bool {
 	return n.SlowPercent == 0 && n.LossIn == 0 && n.TailIn == 0 && n.WindowBytes == 0
+}
+
+// ToleratesLostRecords reports whether the checkers of the plan's workloads can allow for the loss
+// of unsynced records. The models of groups, topics and administrators cannot. Nor is it known
+// what a corrupt disk has synced.
+func ToleratesLostRecords(p *plan.Plan) bool {
+	if p.Brokers() == 1 && (p.Has(plan.Damage, 0) || p.Has(plan.RotLast, 0)) {
+		return false
+	}
+	return !slices.ContainsFunc(p.Clients, func(c plan.Client) bool {
+		return len(c.Members)+len(c.Workers)+len(c.Solos)+len(c.Administrators) > 0
+	})
 }

@@ -82,6 +82,9 @@ const (
 	StreamScenarioSeeds          = env.StreamSimulator + 361
 	StreamScenarioCluster        = env.StreamSimulator + 362
 	StreamWriteBack              = env.StreamSimulator + 542
+	StreamFaultsAtStates         = env.StreamSimulator + 570
+	StreamReaddressing           = env.StreamSimulator + 571
+	StreamDisconnects            = env.StreamSimulator + 572
 )
 
 // Streams for running a plan.

@@ -35,8 +35,8 @@ func (g *generator) genSingleBrokerFaults() {
 		crash: pick(3*time.Second, 30*time.Second), powerLoss: pick(1500*time.Millisecond, 24*time.Second),
 		pause: pick(4*time.Second, 40*time.Second), slowDisk: pick(5*time.Second, 40*time.Second),
 	}
-	if g.Value("durability") == "replicated" {
-		r.powerLoss = 0 // without other replicas, durability=replicated does not survive power loss
+	if r.powerLoss == 0 && g.Value("durability") == "replicated" { // few of these runs tolerate it
+		r.powerLoss = pick(1500*time.Millisecond, 24*time.Second)
 	}
 	g.genStopAndClockIntervals(&r)
 	g.genNetworkFaults()
@@ -56,6 +56,7 @@ func (g *generator) genSingleBrokerFaults() {
 	g.genTargetedFaults(aimed)
 	g.genLoadFailures()
 	g.genClientPartitions()
+	g.genDisconnects()
 	g.sortAndNumberFaults()
 }
 
@@ -129,17 +130,35 @@ func (g *generator) genProcessFaults(r faultIntervals) {
 }
 
 // genPowerLoss cuts the power of several brokers at once: usually a minority, sometimes all.
+// Under durability=replicated the guarantees cover only one broker and all of them.
 func (g *generator) genPowerLoss(rnd *sequence, f plan.Fault) {
 	all := g.Brokers()
 	count := 1 + int(rnd.below(uint64(maxMinority(all))))
 	if rnd.oneIn(4) {
 		count = all
 	}
+	if all > 1 && g.Value("durability") == "replicated" {
+		if count == all || rnd.oneIn(4) {
+			g.addFault(plan.Fault{At: f.At, Kind: plan.Blackout, Down: rnd.upTo(planinfo.MaxDowntime)})
+			return
+		}
+		count = 1
+	}
 	first := int(rnd.below(uint64(all)))
 	for i := range count {
 		f.Broker, f.Down, f.Flag = int32((first+i)%all+1), rnd.upTo(planinfo.MaxDowntime), count > 1
 		g.addFault(f)
 	}
+}
+
+// fitFaultsToWorkloads removes the faults that the configs and workloads, which are chosen later,
+// do not support. The other faults keep their IDs.
+func (g *generator) fitFaultsToWorkloads() {
+	keepsPower := g.Value("durability") == "replicated" && !planinfo.ToleratesLostRecords(g.Plan)
+	g.Faults = slices.DeleteFunc(g.Faults, func(f plan.Fault) bool {
+		isBlackout := f.Kind == plan.Blackout || f.Kind == plan.Power && g.Brokers() == 1
+		return isBlackout && keepsPower || f.Kind == plan.Readdress && g.Value("inter.broker.listener.name") != ""
+	})
 }
 
 // genReferenceFaults generates one fault per second, of the kinds that any topology supports.

@@ -59,6 +59,9 @@ func (g *generator) genClusterFaults() {
 	g.genRestoresAndClones()
 	g.genGrowthAndVoterChanges()
 	g.genClusterDiskFaults(disk)
+	g.genReaddressing()
+	g.genDisconnects()
+	g.genFaultsAtStates()
 	g.sortAndNumberFaults()
 }
 
@@ -128,6 +131,9 @@ func (g *generator) genGrowthAndVoterChanges() {
 			g.repeatFault(interval*time.Duration(g.Brokers()), plan.ChangeVoter, int32(i+1), func(rnd *sequence, f plan.Fault) {
 				if f.How = plan.AddVoter; rnd.oneIn(2) {
 					f.How = plan.RemoveVoter
+				}
+				if rnd.oneIn(4) {
+					g.genVoterChangeTruncation(rnd, f.At)
 				}
 				g.addFault(f)
 			})

@@ -60,9 +60,7 @@ func (g *generator) genFlakyDiskIntervals(r *faultIntervals, disk *diskFaultInte
 		disk.rejects = rnd.between(time.Second, 10*time.Second)
 	}
 	r.crash = rnd.between(time.Second, 10*time.Second)
-	if g.Brokers() > 1 || g.Value("durability") != "replicated" {
-		r.powerLoss = rnd.between(time.Second, 10*time.Second)
-	}
+	r.powerLoss = rnd.between(time.Second, 10*time.Second)
 }
 
 // randomFaultDuration chooses how long a disk fault lasts.

@@ -3,6 +3,7 @@ package swarm
 import (
 	"time"
 
+	"barnabas/sim/internal/planinfo"
 	"barnabas/sim/internal/rng"
 	"barnabas/sim/plan"
 )
@@ -36,4 +37,38 @@ func (g *generator) genClientPartitions() {
 		}
 		g.addFault(f)
 	})
+}
+
+// genReaddressing restarts brokers at other addresses, in some multi-broker runs.
+func (g *generator) genReaddressing() {
+	rnd := g.sequence(rng.StreamReaddressing)
+	if !rnd.oneIn(4) {
+		return
+	}
+	interval := rnd.between(8*time.Second, 30*time.Second) * time.Duration(g.Brokers())
+	for i := range g.Brokers() {
+		if g.Keeps(i + 1) {
+			g.repeatFault(interval, plan.Readdress, int32(i+1), func(rnd *sequence, f plan.Fault) {
+				f.Down, f.Flag = rnd.upTo(planinfo.MaxDowntime), rnd.oneIn(2)
+				g.addFault(f)
+			})
+		}
+	}
+}
+
+// genDisconnects generates clients that disconnect in the middle of responses, in some runs.
+func (g *generator) genDisconnects() {
+	rnd := g.sequence(rng.StreamDisconnects)
+	if !rnd.oneIn(4) {
+		return
+	}
+	interval := rnd.between(2*time.Second, 12*time.Second) * time.Duration(g.Brokers())
+	for i := range g.Brokers() {
+		if g.Keeps(i + 1) {
+			g.repeatFault(interval, plan.Disconnect, int32(i+1), func(rnd *sequence, f plan.Fault) {
+				f.For, f.Number = rnd.upTo(10*time.Microsecond<<rnd.below(16)), 1+rnd.below(8)
+				g.addFault(f)
+			})
+		}
+	}
 }

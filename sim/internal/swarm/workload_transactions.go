@@ -9,13 +9,10 @@ import (
 )
 
 // genTransactions adds transactional producers and consume-transform-produce loops to some runs in
-// which no acknowledged record can be lost.
+// which no transactional record can be lost. They are synced under either durability (rule S24).
 func (g *generator) genTransactions(noFaults bool) {
 	rnd := g.sequence(rng.StreamTransactions)
-	if g.profile.transactions {
-		g.Set("durability", "fsync")
-	}
-	mayLose := g.Brokers() == 1 && g.MayEndDirectory() || g.Value("durability") == "replicated"
+	mayLose := g.Brokers() == 1 && g.MayEndDirectory()
 	if g.profile.fast || mayLose || !g.profile.transactions && !rnd.oneIn(4) {
 		return
 	}

@@ -1,0 +1,45 @@
+package witness
+
+import (
+	"barnabas/linearizability"
+	"barnabas/sim/ledger"
+)
+
+// ForgetFrom records that a fault may have lost the partition's records from the offset on, as the
+// guarantees allow. It removes what the history has observed of them: their sends get an unknown
+// outcome, and polls and offset queries end at the offset. Consumers beyond it must seek.
+func (w *Witness) ForgetFrom(p ledger.Partition, offset int64) {
+	partition, ok := w.partitions[p]
+	if !ok {
+		return
+	}
+	for i := range w.history.Operations {
+		o := &w.history.Operations[i]
+		if o.Partition != partition || o.Outcome != linearizability.OK {
+			continue
+		}
+		switch o.Kind {
+		case linearizability.Send:
+			if o.Offset+int64(o.Count) > offset {
+				o.Outcome, o.Offset, o.Return = linearizability.Unknown, -1, linearizability.Never
+			}
+		case linearizability.Poll:
+			o.Offset, o.Runs = min(o.Offset, offset), runsBelow(o.Runs, offset)
+		case linearizability.Latest, linearizability.Earliest:
+			o.Offset = min(o.Offset, offset)
+		default:
+		}
+	}
+}
+
+// runsBelow removes the records at and after the offset.
+func runsBelow(runs []linearizability.Run, offset int64) []linearizability.Run {
+	kept := runs[:0]
+	for _, r := range runs {
+		if r.Offset < offset {
+			r.Count = int32(min(int64(r.Count), offset-r.Offset))
+			kept = append(kept, r)
+		}
+	}
+	return kept
+}
