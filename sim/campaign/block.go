@@ -50,8 +50,9 @@ type Occurrences struct {
 // Check is how often a check was active.
 type Check struct {
 	Applicable uint64            `json:"applicable_seeds"` // seeds that have the check's feature
-	Active     uint64            `json:"active_seeds"`     // seeds with a case that was not excused
-	Evaluated  uint64            `json:"evaluated"`        // cases, including the excused ones
+	Active     uint64            `json:"active_seeds"`     // seeds in which it could have failed
+	Evaluated  uint64            `json:"evaluated"`        // cases that it examined
+	Enforced   uint64            `json:"enforced"`         // cases in which an anomaly would have been a violation
 	Excused    uint64            `json:"excused"`
 	ByCause    map[string]uint64 `json:"excused_by_cause"`
 }
@@ -74,8 +75,8 @@ func (t *tally) merge(other *tally) {
 	for name, c := range other.Checks {
 		sum := t.Checks[name]
 		t.Checks[name] = Check{
-			sum.Applicable + c.Applicable, sum.Active + c.Active, sum.Evaluated + c.Evaluated, sum.Excused + c.Excused,
-			addCounts(sum.ByCause, c.ByCause),
+			sum.Applicable + c.Applicable, sum.Active + c.Active, sum.Evaluated + c.Evaluated,
+			sum.Enforced + c.Enforced, sum.Excused + c.Excused, addCounts(sum.ByCause, c.ByCause),
 		}
 	}
 }
@@ -129,7 +130,7 @@ func coverageOf(seed uint64, r *sim.Result) tally {
 		t.Vetoes[f.Kind] += f.Count
 	}
 	for _, c := range r.Checks {
-		check := Check{Evaluated: c.Evaluated, Excused: c.Excused, ByCause: map[string]uint64{}}
+		check := Check{Evaluated: c.Evaluated, Enforced: c.Enforced, Excused: c.Excused, ByCause: map[string]uint64{}}
 		if c.Applicable {
 			check.Applicable = 1
 		}

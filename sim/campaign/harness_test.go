@@ -46,7 +46,10 @@ var hoard [][]byte
 
 func fakeRun(behavior string, p *plan.Plan, o sim.Options) sim.Result {
 	r := sim.Result{Seed: p.Seed, Digest: p.Seed, Virtual: p.Virtual, Acked: 1, Checks: []sim.CheckCount{
-		{Check: "Causes", Applicable: true, Evaluated: 2, Excused: 1 + p.Seed%2, ByCause: []sim.CauseCount{{Cause: "kill", Count: 1 + p.Seed%2}}},
+		{
+			Check: "Causes", Applicable: true, Evaluated: 2, Enforced: 1 - p.Seed%2,
+			Excused: 1 + p.Seed%2, ByCause: []sim.CauseCount{{Cause: "kill", Count: 1 + p.Seed%2}},
+		},
 	}}
 	r.Seen[p.Seed%5] = true
 	violate := func(signature string) {

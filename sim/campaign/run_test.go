@@ -22,7 +22,7 @@ func TestFindingsAreGroupedByFirstViolation(t *testing.T) {
 	if f := r.Findings[0]; f.Signature != lostSignature || f.Count != 3 || f.FirstSeed != 7 || f.Example.ShrinkRuns != 0 || !f.Example.HasPage {
 		t.Errorf("finding %+v, example %+v", f, f.Example)
 	}
-	wantText(t, r.Checks["Causes"], "{30 15 60 45 map[kill:45]}")
+	wantText(t, r.Checks["Causes"], "{30 15 60 15 45 map[kill:45]}")
 	known := mustLoad(t, ParseKnown("# a comment\r\n\r\n "+lostSignature+" # why\r\nGone: fixed"), c.Dir)
 	if known.Outcome != OutcomeNothingNew || len(known.KnownUnseen) != 1 {
 		t.Errorf("with --known: %s, unseen %q", known.Outcome, known.KnownUnseen)
