@@ -36,6 +36,12 @@ func (r controllerClient) Send(m protocol.Message, done func(protocol.Message)) 
 	r.Forward(nil, m, done)
 }
 
+// SendToController executes a request on the active controller as this broker, like Send. The
+// broker must be ready, and the response is valid only during the call of done.
+func (b *Broker) SendToController(m protocol.Message, done func(protocol.Message)) {
+	controllerClient{b}.Send(m, done)
+}
+
 // Forward executes a request on the active controller on behalf of the client that sent from. The
 // controller authorizes that client. Retries and errors are those of Send.
 func (r controllerClient) Forward(from *wire.Request, m protocol.Message, done func(protocol.Message)) {
