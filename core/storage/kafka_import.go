@@ -36,6 +36,9 @@ func (d *Directory) importFromKafka(t *task.Task, left ownership) error {
 	if d.options.QuorumStateCodec.FromFile == nil || d.options.ValidateImport == nil {
 		return fmt.Errorf("%s was written by Apache Kafka, but no metadata importer is configured", d.options.Dir)
 	}
+	if err := d.checkNotTiered(t); err != nil {
+		return err
+	}
 	if err := d.beginTakeover(t); err != nil {
 		return err
 	}
