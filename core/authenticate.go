@@ -141,7 +141,11 @@ func (c *scramExchange) Next(message []byte, done func([]byte, *wire.Identity, e
 			done(nil, nil, err)
 			return
 		}
-		done(response, &wire.Identity{Principal: security.User(c.server.User), IsValid: c.isValid}, nil)
+		identity := &wire.Identity{Principal: security.User(c.server.User), IsValid: c.isValid}
+		if c.server.IsToken {
+			identity, err = c.auth.tokenIdentity(c.server.User)
+		}
+		done(response, identity, err)
 		return
 	}
 	server, err := security.BeginScram(c.kind, message)
@@ -150,10 +154,20 @@ func (c *scramExchange) Next(message []byte, done func([]byte, *wire.Identity, e
 		return
 	}
 	c.server = server
-	c.auth.credential(c.kind, server.User, func(credential security.Credential, isValid func() bool) {
-		c.isValid = isValid
+	challenge := func(credential security.Credential) {
 		done(server.Challenge(credential, wire.Nonce(c.auth.broker.env.Secrets)), nil, nil)
-	})
+	}
+	switch {
+	case !server.IsToken:
+		c.auth.credential(c.kind, server.User, func(credential security.Credential, isValid func() bool) {
+			c.isValid = isValid
+			challenge(credential)
+		})
+	case c.auth.broker.options.Settings.DelegationTokenKey() == "":
+		done(nil, nil, errTokensDisabled)
+	default:
+		c.auth.tokenCredential(c.kind, server.User, challenge)
+	}
 }
 
 // plainExchange is the server side of one PLAIN authentication. For a user in the metadata, the
@@ -287,8 +301,8 @@ func clientLogin(l *config.Login) *security.Login {
 	return &security.Login{Mechanism: l.Mechanism, User: l.User, Password: l.Password}
 }
 
-// closeRevokedConnections closes the connections of deleted users. It then sends a heartbeat,
-// because the controller waits until all brokers have done this.
+// closeRevokedConnections closes the connections of deleted users and tokens. It then sends a
+// heartbeat, because the controller waits until all brokers have done this.
 func (b *Broker) closeRevokedConnections() {
 	if b.image.Kept.TakeUsersChanged() {
 		if mutant.On(mutant.ConnectionOutlivesUser) {

@@ -20,6 +20,7 @@ type machine struct {
 	t        *testing.T
 	process  env.Env // the current process
 	failures []string
+	logs     []string
 }
 
 func newMachine(t *testing.T) *machine {
@@ -88,7 +89,7 @@ func (m *machine) restart(power bool) {
 
 type testLogger struct{ m *machine }
 
-func (testLogger) Say(string)          {}
+func (t testLogger) Say(line string)   { t.m.logs = append(t.m.logs, line) }
 func (t testLogger) Fail(reason error) { t.m.failures = append(t.m.failures, reason.Error()) }
 
 func TestAStartSaysWhatItFound(t *testing.T) {

@@ -65,7 +65,9 @@ func (b *Broker) authorizeAtController(r *wire.Request, row *api.Spec) bool {
 // decideAuthorized executes, on the local controller, the part of m that the client of r is
 // authorized for.
 func (b *Broker) decideAuthorized(r *wire.Request, row *api.Spec, m protocol.Message, done func(protocol.Message)) {
-	decide := func(m protocol.Message, done func(protocol.Message)) { row.Decide(localController{b}, m, done) }
+	decide := func(m protocol.Message, done func(protocol.Message)) {
+		row.Decide(localController{b}, r.Client().Principal, m, done)
+	}
 	row.Authorized(b.guardOf(row), r, m, decide, done)
 }
 

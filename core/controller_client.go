@@ -7,6 +7,7 @@ import (
 	"barnabas/core/api"
 	"barnabas/core/mutant"
 	"barnabas/core/protocol"
+	"barnabas/core/security"
 	"barnabas/core/task"
 	"barnabas/core/wire"
 )
@@ -85,7 +86,7 @@ func (q *controllerCall) attempt() {
 	switch {
 	case isLocal:
 		if q.origin == nil {
-			q.spec.Decide(localController{b}, q.message, q.done)
+			q.spec.Decide(localController{b}, security.Principal{}, q.message, q.done)
 		} else {
 			b.decideAuthorized(q.origin, q.spec, q.message, q.done)
 		}

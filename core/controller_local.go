@@ -6,6 +6,7 @@ import (
 	"barnabas/core/api"
 	"barnabas/core/config"
 	"barnabas/core/controller"
+	"barnabas/core/env"
 	"barnabas/core/metadata"
 	"barnabas/core/protocol"
 	"barnabas/core/quorum"
@@ -17,6 +18,7 @@ type localController struct{ b *Broker }
 func (l localController) Controller() *controller.Controller { return l.b.controller }
 func (l localController) Quorum() *quorum.Quorum             { return l.b.quorum }
 func (l localController) Settings() *config.Settings         { return l.b.options.Settings }
+func (l localController) Env() *env.Env                      { return &l.b.env }
 func (l localController) LogChanges(lines []string)          { l.b.logChanges(lines) }
 func (l localController) ElectUnclean()                      { l.b.sessions.electUnclean() }
 

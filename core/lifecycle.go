@@ -59,9 +59,10 @@ func (b *Broker) joinCluster(t *task.Task) error {
 	if err := b.register(t); err != nil {
 		return err
 	}
-	if kept := b.image.Kept.Idle(b.config.HasAuthorizer()); kept != "" {
+	if kept := b.image.Kept.Idle(b.config.HasAuthorizer(), b.config.DelegationTokenKey() != ""); kept != "" {
 		b.env.Talk.Say("the metadata contains state that this release preserves but does not apply: " + kept)
 	}
+	b.warnTieredTopics()
 	if n := b.image.Kept.ClientQuotas(); n > 0 {
 		b.env.Talk.Say(fmt.Sprintf("client quotas configured: %d; see barnabas quota list", n))
 	}

@@ -38,6 +38,7 @@ func (m metadataListener) BecameLeader() {
 	m.b.controller.ResetTo(&m.b.image)
 	m.b.quorum.Append(m.b.controller.Bootstrap(m.b.bootstrapRecords...), func(error) {})
 	m.b.sessions.activate()
+	m.b.scheduleTokenExpiry()
 }
 
 // applyCommitted applies a committed batch of the metadata log to the image and, once this broker

@@ -3,6 +3,7 @@ package core
 import (
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"barnabas/core/api"
@@ -46,6 +47,9 @@ type Options struct {
 	// VerifySettings, if not nil, reports why the config that AlterConfigs would produce cannot
 	// take effect outside core. It runs on a worker.
 	VerifySettings func(*config.Settings) error
+	// DiskSpace, if not nil, returns the size of the data directory's file system and its usable
+	// space, for DescribeLogDirs. It runs on a worker.
+	DiskSpace func() (total, usable int64)
 	// OnCommitted, if not nil, is called on the event loop with each committed metadata batch. It
 	// is a hook for external checkers.
 	OnCommitted func(batch []byte)
@@ -134,6 +138,18 @@ func (b *Broker) checkMessageBytes(t *metadata.Topic) {
 	}
 }
 
+// warnTieredTopics logs the topics with tiered storage that an earlier release imported from Kafka.
+func (b *Broker) warnTieredTopics() {
+	var lines []string
+	for name := range b.image.Topics.All {
+		if text, _ := b.image.Setting(name, "remote.storage.enable"); strings.EqualFold(text, "true") {
+			lines = append(lines, fmt.Sprintf("warning: topic %s had tiered storage in Apache Kafka; "+
+				"its records in remote storage are not served", name))
+		}
+	}
+	b.logChanges(lines)
+}
+
 // throttledReplicas returns the topic's replicas that are subject to replication throttling.
 func throttledReplicas(t config.TopicSettings) replica.ThrottledReplicas {
 	return replica.ThrottledReplicas{
@@ -211,7 +227,7 @@ func (b *Broker) apiOptions() api.Options {
 		FollowerFetching: s.String("replica.selector.class") == config.RackAwareSelector,
 		Groups:           b.groupOptions(), Transactions: b.transactionOptions(), Shares: b.shareOptions(),
 		AddressOf: b.interBrokerAddress, FrameBytesMax: s.Int("socket.request.max.bytes"),
-		VerifySettings: b.options.VerifySettings,
-		Settings:       func() *config.Settings { return b.config }, DurabilityGuarantee: durabilityGuarantee(durability(s), b.env.Disk.Describe()),
+		VerifySettings: b.options.VerifySettings, DiskSpace: b.options.DiskSpace,
+		Settings: func() *config.Settings { return b.config }, DurabilityGuarantee: durabilityGuarantee(durability(s), b.env.Disk.Describe()),
 	}
 }

@@ -56,9 +56,7 @@ func (b *Broker) groupOptions() api.GroupOptions {
 			Partitions: int32(s.Int("offsets.topic.num.partitions")), SegmentBytes: s.Int("offsets.topic.segment.bytes"),
 		},
 	}
-	if s.Has("offsets.topic.replication.factor") {
-		o.Topic.ReplicationFactor = int16(s.Int("offsets.topic.replication.factor"))
-	}
+	o.Topic.ReplicationFactor = int16(s.Int("offsets.topic.replication.factor"))
 	return o
 }
 

@@ -31,9 +31,7 @@ func (b *Broker) shareOptions() api.ShareOptions {
 		DeadLetterPrefix: s.String("share.dead.letter.prefix"),
 		RulesOf:          func(topic string) replica.ProduceConfig { return batchRules(b.topicConfig(topic)) },
 	}
-	if s.Has("share.coordinator.state.topic.replication.factor") {
-		o.Topic.ReplicationFactor = int16(s.Int("share.coordinator.state.topic.replication.factor"))
-	}
+	o.Topic.ReplicationFactor = int16(s.Int("share.coordinator.state.topic.replication.factor"))
 	return o
 }
 

@@ -26,8 +26,6 @@ func (b *Broker) transactionOptions() api.TransactionOptions {
 			SegmentBytes: s.Int("transaction.state.log.segment.bytes"),
 		},
 	}
-	if s.Has("transaction.state.log.replication.factor") {
-		o.Topic.ReplicationFactor = int16(s.Int("transaction.state.log.replication.factor"))
-	}
+	o.Topic.ReplicationFactor = int16(s.Int("transaction.state.log.replication.factor"))
 	return o
 }

@@ -2,6 +2,7 @@ package core_test
 
 import (
 	"io/fs"
+	"maps"
 	"os"
 	"path"
 	"strings"
@@ -10,6 +11,7 @@ import (
 	"barnabas/core"
 	"barnabas/core/config"
 	"barnabas/core/env"
+	"barnabas/core/protocol"
 	"barnabas/core/task"
 )
 
@@ -84,6 +86,65 @@ func TestTheFirstTakeoverOfAFolderWithACLsTakesAWord(t *testing.T) {
 			m.markAsKafkaDir()
 		}
 	}
+}
+
+// A directory with a tiered topic is rejected untouched whenever Kafka used it last. It opens, with
+// a warning, if an earlier release has already imported it.
+func TestTieredTopicPreventsTakeover(t *testing.T) {
+	m := newMachine(t)
+	m.copyDir(securedDataDir)
+	options := core.Options{Dir: "data", Settings: m.config(config.Pair{Name: "takeover.ignore.acls", Value: "true"})}
+	stopWith := func(tiered string) {
+		b, _, err := m.open(options)
+		if err != nil {
+			t.Fatal(err)
+		}
+		record := &protocol.ConfigRecord{
+			ResourceType: config.ResourceTopic, ResourceName: "orders", Name: "remote.storage.enable", Value: protocol.String(tiered),
+		}
+		done := false
+		m.process.Loop.Later(func() { b.Quorum().Append([]protocol.Record{{Message: record}}, func(err error) { done = err == nil }) })
+		m.wait(func() bool { return done })
+		m.wait(b.Stop().IsDone)
+		m.restart(true)
+	}
+	stopWith("true")
+	stopWith("false")
+	if !strings.Contains(strings.Join(m.logs, "\n"), "topic orders had tiered storage") {
+		t.Errorf("no warning in %q", m.logs)
+	}
+	m.markAsKafkaDir()
+	stopWith("true")
+	m.markAsKafkaDir()
+	before := m.readFiles("data")
+	if _, _, err := m.open(options); err == nil || !strings.Contains(err.Error(), "remote.storage.enable=true: orders. ") {
+		t.Errorf("got %v, want an error that names the topic", err)
+	}
+	if after := m.readFiles("data"); !maps.Equal(after, before) || len(before) < 10 {
+		t.Errorf("the directory has changed: %d files before, %d after", len(before), len(after))
+	}
+}
+
+// readFiles returns the contents of all files below a directory, by path.
+func (m *machine) readFiles(dir string) map[string]string {
+	disk, files, done := m.process.Disk, make(map[string]string), false
+	m.process.Loop.Go("read files", func(t *task.Task) {
+		for paths := []string{dir}; len(paths) > 0; paths = paths[1:] {
+			if names, err := disk.List(paths[0]).Wait(t); err == nil {
+				for _, name := range names {
+					paths = append(paths, path.Join(paths[0], name))
+				}
+				continue
+			}
+			f := must(disk.Open(paths[0], env.OpenExisting).Wait(t))
+			p := make([]byte, must(f.Size().Wait(t)))
+			files[paths[0]] = string(p[:must(f.ReadCached(p, 0).Wait(t))])
+			f.Close()
+		}
+		done = true
+	})
+	m.wait(func() bool { return done })
+	return files
 }
 
 // markAsKafkaDir makes the directory look as if Kafka had last shut down on it.

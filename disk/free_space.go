@@ -4,11 +4,12 @@ package disk
 
 import "golang.org/x/sys/unix"
 
-// freeBytes returns the space available to this user on the directory's file system, or -1.
-func freeBytes(dir string) int64 {
+// Space returns the size of the directory's file system and the space available to this user. Both
+// are -1 if unknown.
+func Space(dir string) (total, usable int64) {
 	var status unix.Statfs_t
 	if err := retryOnEINTR(func() error { return unix.Statfs(dir, &status) }); err != nil {
-		return -1
+		return -1, -1
 	}
-	return int64(status.Bavail) * int64(status.Bsize)
+	return int64(status.Blocks) * int64(status.Bsize), int64(status.Bavail) * int64(status.Bsize)
 }

@@ -2,5 +2,5 @@
 
 package disk
 
-// freeBytes returns -1: free space is unknown on this platform.
-func freeBytes(string) int64 { return -1 }
+// Space returns -1 for the size and the usable space, which are unknown on this system.
+func Space(string) (total, usable int64) { return -1, -1 }

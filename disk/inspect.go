@@ -16,13 +16,16 @@ type DirInfo struct {
 
 // FreeBytes returns the space available to this user on the directory's file system, or -1 if
 // unknown. It does not touch the lock.
-func FreeBytes(dir string) int64 { return freeBytes(dir) }
+func FreeBytes(dir string) int64 {
+	_, usable := Space(dir)
+	return usable
+}
 
 // Inspect reports a directory's file system and whether a process has locked it. It has no side
 // effects: unlike New it does not probe with a write, and it only tests the lock. It fails if the
 // lock file exists but cannot be read.
 func Inspect(dir string) (DirInfo, error) {
-	s := DirInfo{FileSystem: fileSystem(dir), FreeBytes: freeBytes(dir)}
+	s := DirInfo{FileSystem: fileSystem(dir), FreeBytes: FreeBytes(dir)}
 	s.Durable = !isInMemoryFS(s.FileSystem)
 	name := dir + "/" + lockName
 	descriptor, err := openDescriptor(name, unix.O_RDONLY|unix.O_CLOEXEC)

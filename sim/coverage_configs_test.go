@@ -29,6 +29,9 @@ var configsNotGenerated = map[string]string{
 	"sasl.oauthbearer.jwks.endpoint.refresh.ms": "OAuth only", "config.providers": "real process only",
 	"java.security.auth.login.config": "real process only",
 
+	"delegation.token.secret.key": "scenarios only", "delegation.token.max.lifetime.ms": "scenarios only",
+	"delegation.token.expiry.time.ms": "scenarios only", "delegation.token.expiry.check.interval.ms": "scenarios only",
+
 	"metrics.token.file":    "real network only",
 	"ssl.keystore.location": "TLS only", "ssl.keystore.type": "TLS only", "ssl.keystore.password": "TLS only", "ssl.key.password": "TLS only",
 	"ssl.keystore.key": "TLS only", "ssl.keystore.certificate.chain": "TLS only", "ssl.truststore.location": "TLS only", "ssl.truststore.type": "TLS only",

@@ -79,7 +79,7 @@ func decideAlterUserScramCredentials(
 			done(rejectAlterUserScramCredentials(m, CommitErrorCode(err)))
 			return
 		}
-		s.LogChanges(credentialLogLines(records))
+		s.LogChanges(append(credentialLogLines(records), TokenLogLines(records)...))
 		s.AwaitBrokers(respondOnCommit(m, response, rejectAlterUserScramCredentials, done))
 	})
 }

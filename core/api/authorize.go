@@ -67,9 +67,13 @@ type Guard struct {
 }
 
 // isAuthorized returns the Authorizer's decision. A nil request stands for this broker, which may
-// do everything.
+// do everything. A delegation token never grants ClusterAction, because its owner may be the subject
+// of a node's certificate.
 func (g *Guard) isAuthorized(r *wire.Request, o Operation, kind Resource, name string) bool {
-	return g.Authorizer == nil || r == nil || g.Authorizer(r, Action{o, kind, name})
+	if g.Authorizer == nil || r == nil {
+		return true
+	}
+	return (o != OperationClusterAction || !r.Client().HasToken) && g.Authorizer(r, Action{o, kind, name})
 }
 
 // isAllowed is isAuthorized, except that nothing is denied during an ACL dry run. It filters

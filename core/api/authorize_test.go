@@ -45,6 +45,11 @@ var requiredActions = map[int16][]api.Action{
 	protocol.KeyDeleteAcls:                   {{api.OperationAlter, api.ResourceCluster, ""}},
 	protocol.KeyDescribeConfigs:              {{api.OperationDescribeConfigs, api.ResourceTopic, ""}},
 	protocol.KeyAlterConfigs:                 {{api.OperationAlterConfigs, api.ResourceTopic, ""}},
+	protocol.KeyAlterReplicaLogDirs:          {{api.OperationAlter, api.ResourceCluster, ""}},
+	protocol.KeyCreateDelegationToken:        {}, // the scenario access-tokens checks the rules for tokens
+	protocol.KeyRenewDelegationToken:         {},
+	protocol.KeyExpireDelegationToken:        {},
+	protocol.KeyDescribeDelegationToken:      {},
 	protocol.KeyDescribeLogDirs:              {{api.OperationDescribe, api.ResourceCluster, ""}},
 	protocol.KeyCreatePartitions:             {{api.OperationAlter, api.ResourceTopic, ""}},
 	protocol.KeyDeleteGroups:                 {{api.OperationDelete, api.ResourceGroup, ""}},

@@ -5,6 +5,7 @@ import (
 
 	"barnabas/core/config"
 	"barnabas/core/controller"
+	"barnabas/core/env"
 	"barnabas/core/protocol"
 	"barnabas/core/quorum"
 	"barnabas/core/task"
@@ -28,6 +29,7 @@ type ActiveController interface {
 	Controller() *controller.Controller
 	Quorum() *quorum.Quorum
 	Settings() *config.Settings
+	Env() *env.Env
 	// Commit appends the records atomically as one batch, and calls done when it is committed or
 	// has failed.
 	Commit(records []protocol.Record, done func(error))

@@ -29,8 +29,8 @@ const configResourceCost = 16
 //   - A resource that is listed twice gets INVALID_REQUEST the second time, to bound the size of
 //     the response.
 //   - Passwords are null and marked sensitive. So are unknown configs, which might be passwords.
-//   - Configs that have no effect here are still returned, as Kafka would: always for topics,
-//     otherwise only if set.
+//   - Configs that have no effect here are still returned, as Kafka would: always for topics
+//     and this broker, otherwise only if set.
 //   - There are no loggers, and no defaults for client metrics, which are not implemented.
 func (h *Handlers) describeConfigs(t *task.Task, r *wire.Request, m *protocol.DescribeConfigsRequest) {
 	response := &protocol.DescribeConfigsResponse{Results: make([]protocol.DescribeConfigsResult, len(m.Resources))}
@@ -49,7 +49,7 @@ func (h *Handlers) describeConfigs(t *task.Task, r *wire.Request, m *protocol.De
 		}
 		for k := range all {
 			if len(requested.ConfigurationKeys) == 0 || slices.Contains(requested.ConfigurationKeys, all[k].Name) {
-				row.Configs = append(row.Configs, h.describeConfig(m, &all[k], requested.ResourceType == metadata.ResourceBroker))
+				row.Configs = append(row.Configs, h.describeConfig(m, &all[k], requested.ResourceType))
 			}
 		}
 		h.slicer.charge(t, configResourceCost)
@@ -72,7 +72,7 @@ func (h *Handlers) resourceConfigs(r *wire.Request, requested *protocol.Describe
 	case metadata.ResourceBroker:
 		switch requested.ResourceName {
 		case self:
-			return append(h.options.Settings().Describe(), h.extraBrokerConfigs(self)...), nil
+			return h.brokerConfigs(self), nil
 		case "":
 			return append(h.options.Settings().DescribeDefaults(), h.extraBrokerConfigs("")...), nil
 		}
@@ -88,6 +88,17 @@ func (h *Handlers) resourceConfigs(r *wire.Request, requested *protocol.Describe
 		return nil, fmt.Errorf("%w: unknown resource type %d", protocol.ErrInvalidRequest, requested.ResourceType)
 	}
 	return nil, fmt.Errorf("%w: broker %s cannot describe broker %q", protocol.ErrInvalidRequest, self, requested.ResourceName)
+}
+
+// brokerConfigs returns all configs of this broker.
+func (h *Handlers) brokerConfigs(self string) []config.Description {
+	s := h.options.Settings()
+	ignored := slices.DeleteFunc(s.DescribeIgnored(), func(d config.Description) bool {
+		_, own := h.image().BrokerSetting(self, d.Name)
+		_, shared := h.image().BrokerSetting("", d.Name)
+		return own || shared // extraBrokerConfigs has the dynamic value
+	})
+	return slices.Concat(s.Describe(), ignored, h.extraBrokerConfigs(self))
 }
 
 // groupConfigs returns the configs of a group, which need not exist.
@@ -122,7 +133,7 @@ func (h *Handlers) clientMetricsConfigs(requested *protocol.DescribeConfigsResou
 // ineffectiveConfig describes a config that is stored but has no effect in this broker.
 func ineffectiveConfig(of int8, name, value string, source config.DescribedSource) config.Description {
 	return config.Description{
-		Name: name, Value: value, HasValue: true, Source: source, Type: config.TypeOf(of, name), Meaning: "has no effect here",
+		Name: name, Value: value, HasValue: true, Source: source, Type: config.TypeOf(of, name), Meaning: config.NoEffect,
 		Synonyms: []config.DescribedSynonym{{Name: name, Value: value, Source: source}},
 	}
 }
@@ -155,8 +166,8 @@ func (h *Handlers) extraBrokerConfigs(broker string) (all []config.Description) 
 }
 
 // describeConfig builds the response entry of one config, with sensitive values redacted.
-func (h *Handlers) describeConfig(m *protocol.DescribeConfigsRequest, d *config.Description, broker bool) protocol.DescribeConfigsResourceResult {
-	secret := d.Type.IsSecret() || d.IsSensitive
+func (h *Handlers) describeConfig(m *protocol.DescribeConfigsRequest, d *config.Description, of int8) protocol.DescribeConfigsResourceResult {
+	secret, broker := d.Type.IsSecret() || d.IsSensitive, of == metadata.ResourceBroker
 	shown := func(value string, has bool) protocol.NullString {
 		if secret || !has {
 			return protocol.NullString{}
@@ -165,7 +176,7 @@ func (h *Handlers) describeConfig(m *protocol.DescribeConfigsRequest, d *config.
 	}
 	row := protocol.DescribeConfigsResourceResult{
 		Name: d.Name, Value: shown(d.Value, d.HasValue), IsSensitive: secret, ReadOnly: broker && !config.IsDynamic(d.Name) && config.HasEffect(metadata.ResourceBroker, d.Name),
-		ConfigSource: int8(d.Source), ConfigType: configTypeID(d.Type),
+		ConfigSource: int8(d.Source), ConfigType: configTypeID(config.DescribedType(of, d.Name, d.Type)),
 	}
 	if m.IncludeSynonyms {
 		for _, s := range d.Synonyms {

@@ -16,7 +16,7 @@ import (
 //   - A replica's size counts only its records. Its lag is how far its log end offset is behind the
 //     high watermark that it knows.
 //   - An offline directory has KAFKA_STORAGE_ERROR and no topics.
-//   - Total and usable bytes are -1, which is Kafka's value for unknown.
+//   - Total and usable bytes are those of the file system, or -1 if they are unknown.
 func (h *Handlers) describeLogDirs(t *task.Task, r *wire.Request, m *protocol.DescribeLogDirsRequest) {
 	response := protocol.NewDescribeLogDirsResponse()
 	directory := h.replicas.Directory()
@@ -42,8 +42,17 @@ func (h *Handlers) describeLogDirs(t *task.Task, r *wire.Request, m *protocol.De
 		}
 	}
 	response.Results = []protocol.DescribeLogDirsResult{row}
-	r.Respond(response, nil)
+	if h.options.DiskSpace == nil || row.ErrorCode != protocol.ErrNone || r.Header.RequestApiVersion < diskSpaceSince {
+		r.Respond(response, nil)
+		return
+	}
+	result := &response.Results[0]
+	h.env.Work.Do(func(int) { result.TotalBytes, result.UsableBytes = h.options.DiskSpace() }).
+		Then(func(task.Done, error) { r.Respond(response, nil) })
 }
+
+// diskSpaceSince is the first DescribeLogDirs version that has total and usable bytes.
+const diskSpaceSince = 4
 
 // addLogDirPartition adds a replica to its topic's entry in the result.
 func addLogDirPartition(row *protocol.DescribeLogDirsResult, topicIndex map[string]int, p *replica.Partition) {

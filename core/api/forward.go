@@ -55,7 +55,7 @@ func (all *Specs) IsForwardable(m protocol.Message) bool {
 // listener, or 0 if its resources are authorized individually. Requests without a Spec are the
 // quorum's own, and require ClusterAction.
 func (row *Spec) ClusterOperation() Operation {
-	if row == nil || row.clusterOperation == 0 && row.items == nil {
+	if row == nil || row.clusterOperation == 0 && row.items == nil && row.authorize == nil {
 		return OperationClusterAction
 	}
 	return row.clusterOperation
@@ -67,6 +67,12 @@ func (row *Spec) Authorized(g *Guard, r *wire.Request, m protocol.Message, next 
 	if o := row.ClusterOperation(); o != 0 && !g.AllowsCluster(r, o) {
 		done(row.reject(m, protocol.ErrClusterAuthorizationFailed))
 		return
+	}
+	if row.authorize != nil {
+		if err := row.authorize(g, r, m); err != nil {
+			done(row.reject(m, err))
+			return
+		}
 	}
 	row.split(m, func(item int) error { return row.items.authorize(g, r, m, item) }, next, done)
 }

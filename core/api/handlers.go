@@ -57,6 +57,9 @@ type Options struct {
 	// DurabilityGuarantee describes what an acknowledged produce guarantees, given the durability
 	// config and the disk.
 	DurabilityGuarantee string
+	// DiskSpace, if not nil, returns the size of the data directory's file system and its usable
+	// space. It runs on a worker.
+	DiskSpace func() (total, usable int64)
 }
 
 // Handlers serves the client requests of one broker.
@@ -82,7 +85,8 @@ type Handlers struct {
 	sharePartitions  sharePartitionManager
 	shareSessions    shareSessionCache
 	quotas           *quotaManager
-	scratch          []workerScratch // one per worker
+	scratch          []workerScratch                  // one per worker
+	nextRejectionLog ordered.Map[int16, task.Instant] // by API key; see logRejection
 }
 
 // NewHandlers creates the handlers, and starts coordinators for the internal partitions that the

@@ -1,6 +1,9 @@
 package api
 
 import (
+	"errors"
+	"fmt"
+
 	"barnabas/core/protocol"
 	"barnabas/core/txn"
 	"barnabas/core/wire"
@@ -64,6 +67,9 @@ func (h *Handlers) initTxnProducer(r *wire.Request, m *protocol.InitProducerIdRe
 		h.transactions.decide(r, OperationWrite, m.TransactionalId.Value, len(m.TransactionalId.Value), func(t *txn.Transactions) { t.InitProducerID(m, unused, reply) },
 			func(err error) { reply(-1, -1, err) })
 	}, func(producer int64, epoch int16, err error) {
+		if errors.Is(err, protocol.ErrInvalidTransactionTimeout) {
+			h.logRejection(r, fmt.Errorf("transactional ID %.256q: %w", m.TransactionalId.Value, err))
+		}
 		r.Respond(&protocol.InitProducerIdResponse{
 			ErrorCode: txnErrorCode(err, r.Header.RequestApiVersion, initProducerFencedSince), ProducerId: producer, ProducerEpoch: epoch,
 		}, nil)

@@ -45,3 +45,19 @@ func TestOneLineAStateChange(t *testing.T) {
 	r.start()
 	wantLog("at the next start", "partitions now led by this broker: t-0 (epoch 2), t-1 (epoch 2), t-2 (epoch 2), t-3 (epoch 2), t-4 (epoch 2) and 101 more")
 }
+
+// InitProducerId has no error message, so the log names the config, at most every ten seconds.
+func TestRejectedTransactionTimeoutIsLogged(t *testing.T) {
+	r, _, _ := newResourceHarness(t, nil)
+	m := protocol.NewInitProducerIdRequest()
+	m.TransactionalId, m.TransactionTimeoutMs = protocol.String("tx"), 3_600_000
+	const want = "transaction.timeout.ms is 3600000, but must be from 1 to the broker's transaction.max.timeout.ms, which is 900000"
+	for round := 1; round <= 2; round++ {
+		r.checkEveryVersion("a timeout of one hour", m.APIKey(), 0, protocol.ErrInvalidTransactionTimeout,
+			func(int16) protocol.Message { return m })
+		if got := strings.Count(strings.Join(r.logs, "\n"), want); got != round {
+			t.Errorf("log lines: got %d, want %d: %q", got, round, r.logs)
+		}
+		r.advance(10 * time.Second)
+	}
+}

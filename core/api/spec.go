@@ -5,6 +5,7 @@ import (
 
 	"barnabas/core/metadata"
 	"barnabas/core/protocol"
+	"barnabas/core/security"
 	"barnabas/core/task"
 	"barnabas/core/wire"
 )
@@ -34,8 +35,10 @@ type Spec struct {
 	// clusterOperation is the permission on the cluster that the whole request requires. If it is
 	// 0, the handler authorizes each resource.
 	clusterOperation Operation
+	// authorize replaces clusterOperation for a ByController request that has rules of its own.
+	authorize func(g *Guard, r *wire.Request, m protocol.Message) error
 	// items lists the resources of a request that the controller authorizes individually. A request
-	// with neither clusterOperation nor items requires ClusterAction on a controller listener.
+	// without clusterOperation, authorize or items requires ClusterAction on a controller listener.
 	items *itemAccessor
 	// resources visits the resources that the request names. It is nil if there are none that ACLs
 	// or faults can target.
@@ -49,7 +52,7 @@ type Spec struct {
 
 	// decide executes a ByController request on the active controller, and calls done once the
 	// result is committed.
-	decide func(s ActiveController, m protocol.Message, done func(protocol.Message))
+	decide decideFunc
 	// errorCode returns the top-level error of a ByController response, or that of its first
 	// result.
 	errorCode func(response protocol.Message) protocol.Error
@@ -61,6 +64,9 @@ type Spec struct {
 	// wait.
 	applied func(image *metadata.Image, m, response protocol.Message) bool
 }
+
+// decideFunc is the type of Spec.decide. The requester is the zero value for a node's own request.
+type decideFunc func(s ActiveController, requester security.Principal, m protocol.Message, done func(protocol.Message))
 
 // Specs holds the Spec of each API key.
 type Specs [apiKeyCount]*Spec
@@ -127,8 +133,8 @@ func (row *Spec) Respond(r *wire.Request, response protocol.Message) {
 
 // Decide executes the request on the active controller, and calls done when the result is committed
 // or the commit has failed.
-func (row *Spec) Decide(s ActiveController, m protocol.Message, done func(protocol.Message)) {
-	row.decide(s, m, done)
+func (row *Spec) Decide(s ActiveController, requester security.Principal, m protocol.Message, done func(protocol.Message)) {
+	row.decide(s, requester, m, done)
 }
 
 // IsNotController reports whether the response is NOT_CONTROLLER, which means that the request had
@@ -208,9 +214,14 @@ func firstResultCode[R protocol.Message, Row any](rows func(R) []Row, code func(
 	}
 }
 
-func decides[Q, R protocol.Message](f func(ActiveController, Q, func(R))) func(ActiveController, protocol.Message, func(protocol.Message)) {
-	return func(s ActiveController, m protocol.Message, done func(protocol.Message)) {
-		f(s, m.(Q), func(response R) { done(response) })
+func decides[Q, R protocol.Message](f func(ActiveController, Q, func(R))) decideFunc {
+	return decidesFor(func(s ActiveController, _ security.Principal, m Q, done func(R)) { f(s, m, done) })
+}
+
+// decidesFor adapts a decision that depends on the requester.
+func decidesFor[Q, R protocol.Message](f func(ActiveController, security.Principal, Q, func(R))) decideFunc {
+	return func(s ActiveController, requester security.Principal, m protocol.Message, done func(protocol.Message)) {
+		f(s, requester, m.(Q), func(response R) { done(response) })
 	}
 }
 

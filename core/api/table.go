@@ -167,7 +167,7 @@ func (h *Handlers) table() []Spec {
 		{
 			Key: protocol.KeyDescribeConfigs, DecidedBy: ByBroker, serve: servesSliced(h.describeConfigs),
 			resources: listsResources(describeConfigsResources), reject: rejects(rejectDescribeConfigs),
-			Notes: "no broker loggers; client metrics configs are stored, but have no defaults and no effect",
+			Notes: "broker configs without effect are listed too; no broker loggers; client metrics configs are stored, but have no defaults and no effect",
 		},
 		{
 			Key: protocol.KeyAlterConfigs, DecidedBy: ByController, serve: serves(h.alterConfigs), items: alterConfigsItems(),
@@ -180,10 +180,16 @@ func (h *Handlers) table() []Spec {
 			Notes: "topics, brokers and groups, see IncrementalAlterConfigs",
 		},
 		{
+			Key: protocol.KeyAlterReplicaLogDirs, DecidedBy: ByBroker, OnPartialFailure: RestSkipped,
+			serve: serves(h.alterReplicaLogDirs), clusterOperation: OperationAlter,
+			resources: listsResources(alterReplicaLogDirsResources), reject: rejects(rejectAlterReplicaLogDirs),
+			Notes: "one log directory, so nothing moves",
+		},
+		{
 			Key: protocol.KeyDescribeLogDirs, DecidedBy: ByBroker, OnPartialFailure: RestSkipped, serve: servesSliced(h.describeLogDirs), clusterOperation: OperationDescribe,
 			resources: listsResources(describeLogDirsResources),
 			reject:    rejectsWithCode(func(a *protocol.DescribeLogDirsResponse) *protocol.Error { return &a.ErrorCode }),
-			Notes:     "one log directory; total and usable bytes are -1",
+			Notes:     "one log directory",
 		},
 		{
 			Key: protocol.KeySaslAuthenticate, DecidedBy: ByBroker, serve: serves(h.saslAuthenticate),
@@ -200,6 +206,31 @@ func (h *Handlers) table() []Spec {
 			),
 			decide: decides(decideCreatePartitions), reject: rejects(rejectCreatePartitions),
 			Notes: "at most 10,000 partitions per request",
+		},
+		{
+			Key: protocol.KeyCreateDelegationToken, DecidedBy: ByController, serve: serves(h.createDelegationToken), authorize: authorizeCreateToken,
+			errorCode: topLevelCode(func(a *protocol.CreateDelegationTokenResponse) protocol.Error { return a.ErrorCode }),
+			reject:    rejectsWithCode(func(a *protocol.CreateDelegationTokenResponse) *protocol.Error { return &a.ErrorCode }),
+			decide:    decidesFor(decideCreateToken), adapt: adapts(adaptCreateToken),
+			Notes: "the owner must be a user that nodes do not authenticate as; at most 16 KiB of names",
+		},
+		{
+			Key: protocol.KeyRenewDelegationToken, DecidedBy: ByController, serve: h.serveTokenChange, authorize: authorizeTokenRequest,
+			errorCode: topLevelCode(func(a *protocol.RenewDelegationTokenResponse) protocol.Error { return a.ErrorCode }),
+			reject:    rejectsWithCode(func(a *protocol.RenewDelegationTokenResponse) *protocol.Error { return &a.ErrorCode }),
+			decide:    decidesFor(decideRenewToken),
+			Notes:     "responds once all live brokers have applied the change",
+		},
+		{
+			Key: protocol.KeyExpireDelegationToken, DecidedBy: ByController, serve: h.serveTokenChange, authorize: authorizeTokenRequest,
+			errorCode: topLevelCode(func(a *protocol.ExpireDelegationTokenResponse) protocol.Error { return a.ErrorCode }),
+			reject:    rejectsWithCode(func(a *protocol.ExpireDelegationTokenResponse) *protocol.Error { return &a.ErrorCode }),
+			decide:    decidesFor(decideExpireToken),
+			Notes:     "connections that would outlive the token are closed",
+		},
+		{
+			Key: protocol.KeyDescribeDelegationToken, DecidedBy: ByBroker, serve: serves(h.describeDelegationToken),
+			reject: rejectsWithCode(func(a *protocol.DescribeDelegationTokenResponse) *protocol.Error { return &a.ErrorCode }),
 		},
 		{
 			Key: protocol.KeyDeleteGroups, DecidedBy: ByCoordinator, serve: serves(h.deleteGroups),

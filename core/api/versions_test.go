@@ -120,6 +120,8 @@ func minimalRequest(key, version int16) protocol.Message {
 			Entity: []protocol.AlterClientQuotasRequestEntityData{{EntityType: "user", EntityName: protocol.String("alice")}},
 			Ops:    []protocol.OpData{{Key: "producer_byte_rate", Value: 1000}},
 		}}
+	case *protocol.AlterReplicaLogDirsRequest:
+		return alterReplicaLogDirs("data", "led", 0)
 	case *protocol.DeleteRecordsRequest:
 		return deleteRecords("led", 0)
 	case *protocol.DescribeConfigsRequest:
@@ -165,8 +167,8 @@ func TestEveryAPIAnswersInEveryVersion(t *testing.T) {
 	create.Topics = []protocol.CreatableTopic{{Name: "led", NumPartitions: 1, ReplicationFactor: 1}}
 	id := r.request(create, 7).(*protocol.CreateTopicsResponse).Topics[0].TopicId
 	advertised := r.request(protocol.NewApiVersionsRequest(), 4).(*protocol.ApiVersionsResponse)
-	if len(advertised.ApiKeys) != 70 {
-		t.Errorf("%d APIs are advertised, this test knows 70", len(advertised.ApiKeys))
+	if len(advertised.ApiKeys) != 75 {
+		t.Errorf("%d APIs are advertised, this test knows 75", len(advertised.ApiKeys))
 	}
 	find := minimalRequest(protocol.KeyFindCoordinator, 4).(*protocol.FindCoordinatorRequest)
 	r.request(find, 4) // creates __consumer_offsets
@@ -205,6 +207,9 @@ func minimalRequestCode(key, version int16) protocol.Error {
 		return protocol.ErrSecurityDisabled
 	case protocol.KeySaslHandshake, protocol.KeySaslAuthenticate:
 		return protocol.ErrIllegalSaslState // the listener does not use SASL
+	case protocol.KeyCreateDelegationToken, protocol.KeyRenewDelegationToken, protocol.KeyExpireDelegationToken,
+		protocol.KeyDescribeDelegationToken:
+		return protocol.ErrDelegationTokenRequestNotAllowed // the client is not authenticated
 	case protocol.KeyLeaveGroup:
 		if version < 3 { // later versions report it per member, and the request names none
 			return protocol.ErrUnknownMemberId
@@ -268,7 +273,7 @@ func TestWhatIsNotAdvertisedIsRefused(t *testing.T) {
 		}
 		rejected++
 	}
-	if rejected < 19 { // lower this when more APIs are supported
+	if rejected < 14 { // lower this when more APIs are supported
 		t.Errorf("%d APIs are rejected", rejected)
 	}
 }

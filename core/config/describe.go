@@ -37,17 +37,21 @@ const (
 	SourceGroup          DescribedSource = 8
 )
 
-// Describe describes the broker configs in table order.
+// Describe describes the broker configs in table order, followed by their aliases.
 func (s *Settings) Describe() []Description {
 	all := make([]Description, len(brokerTable))
 	for i, row := range brokerTable {
 		e := &s.values[i]
 		all[i] = Description{
-			Name: row.Name, Value: e.text, HasValue: !e.unset, Type: row.Rule.Type, Meaning: row.Meaning,
+			Name: row.Name, Value: e.text, HasValue: e.isExplicit || !row.hasNullDefault(), Type: row.Rule.Type, Meaning: row.Meaning,
 			Synonyms: s.synonyms(Synonym{row.Name, 1}), Source: SourceDefault, IsSensitive: e.isProvidedText(row),
 		}
 		if e.isExplicit {
 			all[i].Source = all[i].Synonyms[0].Source
+		}
+		if alias := all[i]; row.Alias != "" {
+			alias.Name = row.Alias
+			all = append(all, alias)
 		}
 	}
 	return all
@@ -96,7 +100,7 @@ func (s *Settings) synonyms(of ...Synonym) []DescribedSynonym {
 		if e := &s.staticValues()[i]; e.isExplicit {
 			given = append(given, DescribedSynonym{synonym.Name, e.text, SourceBroker})
 		}
-		if !brokerTable[i].isOptional() {
+		if !brokerTable[i].hasNullDefault() {
 			defaults = append(defaults, DescribedSynonym{synonym.Name, brokerTable[i].Default, SourceDefault})
 		}
 	}

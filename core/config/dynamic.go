@@ -73,6 +73,7 @@ func (s *Settings) With(own, all func(name string) (string, bool)) *Settings {
 	with := &Settings{
 		values: slices.Clone(start), static: start, listeners: s.listeners, interBroker: s.interBroker, controllerListeners: s.controllerListeners,
 		overrides: slices.Clone(staticOfListeners), staticOverrides: staticOfListeners, jaas: s.jaas,
+		ignored: s.ignored,
 	}
 	with.clusterLayer = with.applyLayer(all)
 	with.applyListenerLayer(all)
@@ -177,6 +178,10 @@ func (s *Settings) ListValues(name string) []string {
 	}
 	if scope, row, ok := splitListenerOverride(name); ok {
 		return slices.Clone(s.listenerValue(scope, brokerTable[row].Name).list)
+	}
+	if row, ok := findIgnored(name); ok {
+		list, _ := Rule{}.parseList(s.describeIgnored(row).Value)
+		return list
 	}
 	return nil
 }

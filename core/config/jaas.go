@@ -160,7 +160,7 @@ func (m *loginModule) restrictTo(mechanism string) (ignored []string, err error)
 		case isToken && strings.HasPrefix(o.name, "unsecured"):
 			return nil, fmt.Errorf("has the option %s, but unsigned tokens are not supported; remove it", printable(o.name))
 		case o.name == "tokenauth" && strings.EqualFold(o.value, "true"):
-			return nil, errors.New("has the option tokenauth, but delegation tokens are not supported; use a SCRAM user")
+			return nil, errors.New("has the option tokenauth, but commands and nodes cannot authenticate with a delegation token; use a SCRAM user")
 		default:
 			ignored = append(ignored, printable(o.name))
 		}

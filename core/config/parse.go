@@ -27,6 +27,7 @@ func Parse(pairs []Pair) (*Settings, []Warning, error) {
 			s.addJAASConfig(p)
 		case isBuiltInPlugin(p), isProviderConfig(p.Name):
 		case isIgnored(p.Name), isLegacyConfig(p.Name):
+			s.ignored = slices.Insert(s.ignored, 0, p) // findPair must find the last one
 			if !slices.Contains(ignored, p.Name) {
 				ignored = append(ignored, p.Name)
 			}

@@ -17,7 +17,6 @@ var securityRelated = regexp.MustCompile(
 // unrestrictive gives the reason why ignoring a config, or those with a prefix, admits nobody whom
 // Kafka denies.
 var unrestrictive = map[string]string{
-	"delegation.token.":                     "delegation tokens are never accepted",
 	"early.start.listeners":                 "no client is served before the ACLs are loaded",
 	"sasl.client.callback.handler.class":    "only for the broker's own authentication to others",
 	"sasl.kerberos.":                        "GSSAPI is rejected",

@@ -38,7 +38,7 @@ const DefaultDataDir = "barnabas-data"
 
 // brokerTable holds all supported broker configs, grouped by subject.
 var brokerTable = slices.Concat(
-	brokerRows, tlsRows, saslRows, quotaRows, clusterRows, metadataRows, groupRows, shareGroupRows, shareStateRows, streamsGroupRows, transactionRows, journalRows, logRows,
+	brokerRows, tlsRows, saslRows, delegationTokenRows, quotaRows, clusterRows, metadataRows, groupRows, shareGroupRows, shareStateRows, streamsGroupRows, transactionRows, journalRows, logRows,
 	compactionRows,
 )
 

@@ -91,8 +91,8 @@ var groupRows = []Row{
 		Simulation: []string{"1", "3"},
 	},
 	{
-		Name: "offsets.topic.replication.factor", Rule: between(Int, 1, 1<<15-1), Default: "",
-		Meaning: "replication factor of __consumer_offsets at creation, capped at the number of brokers; not set: 3",
+		Name: "offsets.topic.replication.factor", Rule: between(Int, 1, 1<<15-1), Default: "3",
+		Meaning: "replication factor of __consumer_offsets at creation, capped at the number of brokers",
 	},
 	{
 		Name: "offsets.topic.segment.bytes", Rule: atLeast(Int, mib), Default: "104857600",

@@ -43,8 +43,8 @@ var shareStateRows = []Row{
 		Meaning: "partition count of __share_group_state at creation",
 	},
 	{
-		Name: "share.coordinator.state.topic.replication.factor", Rule: between(Int, 1, 1<<15-1), Default: "",
-		Meaning: "replication factor of __share_group_state at creation; not set: 3, or the number of brokers if lower",
+		Name: "share.coordinator.state.topic.replication.factor", Rule: between(Int, 1, 1<<15-1), Default: "3",
+		Meaning: "replication factor of __share_group_state at creation, capped at the number of brokers",
 	},
 	{
 		Name: "share.coordinator.state.topic.min.isr", Rule: atLeast(Int, 1), Default: "2",

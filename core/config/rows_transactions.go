@@ -23,8 +23,8 @@ var transactionRows = []Row{
 		Meaning: "partition count of __transaction_state at creation",
 	},
 	{
-		Name: "transaction.state.log.replication.factor", Rule: between(Int, 1, 1<<15-1), Default: "",
-		Meaning: "replication factor of __transaction_state at creation; not set: 3, or the number of brokers if lower",
+		Name: "transaction.state.log.replication.factor", Rule: between(Int, 1, 1<<15-1), Default: "3",
+		Meaning: "replication factor of __transaction_state at creation, capped at the number of brokers",
 	},
 	{
 		Name: "transaction.state.log.min.isr", Rule: atLeast(Int, 1), Default: "2",

@@ -18,6 +18,18 @@ func (s *Settings) NodeUsers() (users []User) {
 	return users
 }
 
+// IsNodeIdentity reports whether nodes may have the user's name on each other's listeners: admin,
+// a user that this node authenticates as, or ANONYMOUS, which nodes are without authentication.
+func (s *Settings) IsNodeIdentity(name string) bool {
+	logins := []*Login{s.Login(s.ControllerListener(), ControllerMechanism)}
+	if len(s.listeners) > 0 {
+		logins = append(logins, s.Login(s.listeners[s.interBroker], InterBrokerMechanism))
+	}
+	return name == "ANONYMOUS" || name == Administrator && s.AdminPassword() != "" ||
+		slices.ContainsFunc(s.NodeUsers(), func(u User) bool { return u.Name == name }) ||
+		slices.ContainsFunc(logins, func(l *Login) bool { return l != nil && l.Password != "" && l.User == name })
+}
+
 func (j *jaasConfig) user() User {
 	return User{j.module.option("username"), j.module.option("password"), j.mechanism}
 }

@@ -19,6 +19,7 @@ type Settings struct {
 	controllerListeners []Listener // the controller listeners that this node opens
 	overrides           []listenerOverride
 	jaas                []jaasConfig
+	ignored             []Pair // the static values of Kafka configs that have no effect
 
 	// The following are set by With.
 	static                    []entry // values at startup

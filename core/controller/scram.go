@@ -1,6 +1,8 @@
 package controller
 
 import (
+	"slices"
+
 	"barnabas/core/protocol"
 	"barnabas/core/security"
 )
@@ -12,7 +14,8 @@ type scramAlteration struct {
 	seen    map[int8]bool // by mechanism
 }
 
-// AlterUserScramCredentials sets and deletes SCRAM credentials, atomically per user.
+// AlterUserScramCredentials sets and deletes SCRAM credentials, atomically per user. Deleting a
+// user's last credential also removes the delegation tokens that the user owns.
 func (c *Controller) AlterUserScramCredentials(m *protocol.AlterUserScramCredentialsRequest) (
 	records []protocol.Record, response *protocol.AlterUserScramCredentialsResponse,
 ) {
@@ -50,6 +53,7 @@ func (c *Controller) AlterUserScramCredentials(m *protocol.AlterUserScramCredent
 		alter(u.Name, u.Mechanism, record, err)
 	}
 	response = protocol.NewAlterUserScramCredentialsResponse()
+	deleted := make(map[string]bool) // by principal
 	for _, name := range names {
 		u := users[name]
 		row := protocol.NewAlterUserScramCredentialsResult()
@@ -58,10 +62,24 @@ func (c *Controller) AlterUserScramCredentials(m *protocol.AlterUserScramCredent
 			row.ErrorCode, row.ErrorMessage = u.err.code, protocol.String(u.err.message)
 		} else {
 			records = append(records, u.records...)
+			deleted[security.User(name).String()] = c.deletesUser(name, u)
 		}
 		response.Results = append(response.Results, row)
 	}
-	return records, response
+	return append(c.removeTokensOf(deleted), records...), response
+}
+
+// deletesUser reports whether a valid alteration leaves the user without credentials.
+func (c *Controller) deletesUser(name string, u *scramAlteration) bool {
+	for _, kind := range security.Scrams() {
+		if _, exists := c.image.Kept.Credential(kind, name); exists && !u.seen[int8(kind)] {
+			return false
+		}
+	}
+	return !slices.ContainsFunc(u.records, func(r protocol.Record) bool {
+		_, sets := r.Message.(*protocol.UserScramCredentialRecord)
+		return sets
+	})
 }
 
 func checkUser(name string, mechanism int8) *apiError {

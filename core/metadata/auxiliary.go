@@ -13,8 +13,8 @@ import (
 // Kept holds the metadata other than brokers, topics, configs and features: ACLs, SCRAM
 // credentials, quotas, delegation tokens and the ZooKeeper migration state.
 //
-// Some of it has no effect in Barnabas: IP quotas, delegation tokens, and, as in Kafka, ACLs while
-// no authorizer is configured. It is preserved all the same, so that a data directory that goes
+// Some of it has no effect in Barnabas: IP quotas, and, as in Kafka, ACLs without an authorizer and
+// delegation tokens without a key. It is preserved all the same, so that a data directory that goes
 // back to Kafka has the same records, and because rejecting it would make the directory of every
 // secured cluster unreadable. The broker logs it at every start, because an operator may rely on
 // it. Metadata newer than Kafka 4.3 is rejected before anything is modified.
@@ -86,8 +86,10 @@ func (k *Kept) apply(m protocol.Message) (known bool, err error) {
 		k.setQuota(m)
 	case *protocol.DelegationTokenRecord:
 		k.Tokens.Set(m.TokenId, m)
+		k.usersChanged = true
 	case *protocol.RemoveDelegationTokenRecord:
 		k.Tokens.Delete(m.TokenId)
+		k.usersChanged = true
 	case *protocol.RegisterControllerRecord:
 		k.Controllers.Set(m.ControllerId, m)
 	case *protocol.ZkMigrationStateRecord:
@@ -101,14 +103,17 @@ func (k *Kept) apply(m protocol.Message) (known bool, err error) {
 func credentialKey(mechanism int8, user string) string { return fmt.Sprintf("%d:%s", mechanism, user) }
 
 // String describes the stored metadata that has no effect on a broker without an authorizer.
-func (k *Kept) String() string { return k.Idle(false) }
+func (k *Kept) String() string { return k.Idle(false, false) }
 
 // Idle describes the stored metadata that has no effect in Barnabas, or returns "" if there is
-// none. ACLs have an effect if hasAuthorizer is set.
-func (k *Kept) Idle(hasAuthorizer bool) string {
-	acls := k.ACLs.Len()
+// none. ACLs have an effect if hasAuthorizer is set, and delegation tokens if hasTokenKey is.
+func (k *Kept) Idle(hasAuthorizer, hasTokenKey bool) string {
+	acls, tokens := k.ACLs.Len(), k.Tokens.Len()
 	if hasAuthorizer {
 		acls = 0
+	}
+	if hasTokenKey {
+		tokens = 0
 	}
 	var all []string
 	for _, row := range []struct {
@@ -117,7 +122,7 @@ func (k *Kept) Idle(hasAuthorizer bool) string {
 	}{
 		{acls, "ACLs"},
 		{k.unenforcedQuotas(), "IP quotas"},
-		{k.Tokens.Len(), "delegation tokens"},
+		{tokens, "delegation tokens"},
 	} {
 		if row.count > 0 {
 			all = append(all, fmt.Sprintf("%s: %d", row.name, row.count))

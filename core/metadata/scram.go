@@ -9,7 +9,8 @@ import (
 	"barnabas/core/security"
 )
 
-// TakeUsersChanged reports whether SCRAM credentials have changed since the last call.
+// TakeUsersChanged reports whether SCRAM credentials or delegation tokens have changed since the
+// last call.
 func (k *Kept) TakeUsersChanged() bool {
 	changed := k.usersChanged
 	k.usersChanged = false

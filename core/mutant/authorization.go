@@ -9,6 +9,8 @@ const (
 	JAASLoginForClients
 	NodeUserAltered
 	PlainChecksOneCredential
+	SessionOutlivesToken
+	HolderRenewsToken
 )
 
 func authorizationMutants() []Entry {
@@ -47,6 +49,16 @@ func authorizationMutants() []Entry {
 			ID: PlainChecksOneCredential, Name: "plain-checks-one-credential", Claim: "C21", Invariant: "IdentityConfused",
 			Origin:  "PLAIN checks only the SCRAM-SHA-512 credential, so a replaced password still works",
 			Package: "core", Profile: "scenarios",
+		},
+		{
+			ID: SessionOutlivesToken, Name: "session-outlives-token", Claim: "C21", Invariant: "IdentityConfused",
+			Origin:  "connections stay authenticated after their delegation token is removed, as in Kafka",
+			Package: "core", Profile: "scenarios",
+		},
+		{
+			ID: HolderRenewsToken, Name: "holder-renews-token", Claim: "C21", Invariant: "UnlikeModel",
+			Origin:  "any user who knows a delegation token's HMAC can renew and expire it",
+			Package: "core/controller", Profile: "scenarios",
 		},
 	}
 }

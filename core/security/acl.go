@@ -84,6 +84,7 @@ type ACL struct {
 type Client struct {
 	Principal Principal
 	Host      string
+	HasToken  bool // the client authenticated with a delegation token
 }
 
 // appliesTo reports whether the ACL matches the client's host and the operation. Allowing Read,

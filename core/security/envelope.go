@@ -15,7 +15,8 @@ const principalVersion = 0
 func (c Client) Encode() (principal, address []byte, err error) {
 	w := protocol.NewWriter(nil)
 	w.Int16(principalVersion)
-	(&protocol.DefaultPrincipalData{Type: c.Principal.Type, Name: c.Principal.Name}).Encode(w, principalVersion)
+	data := protocol.DefaultPrincipalData{Type: c.Principal.Type, Name: c.Principal.Name, TokenAuthenticated: c.HasToken}
+	data.Encode(w, principalVersion)
 	if ip, err := netip.ParseAddr(c.Host); err == nil {
 		return w.Bytes(), ip.AsSlice(), w.Err()
 	}
@@ -39,6 +40,7 @@ func DecodeClient(principal, address []byte) (Client, error) {
 		return Client{}, fmt.Errorf("%w: %w", protocol.ErrPrincipalDeserializationFailure, err)
 	}
 	c := Client{Principal: Principal{data.Type, data.Name}, Host: strings.TrimSuffix(string(address), "\x00")}
+	c.HasToken = data.TokenAuthenticated
 	if ip, isIP := netip.AddrFromSlice(address); isIP {
 		c.Host = ip.String()
 	}

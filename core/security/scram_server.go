@@ -17,7 +17,8 @@ var ErrAuthenticationFailed = errors.New("wrong user name or password")
 // ScramServer is the broker side of one SCRAM exchange. Call BeginScram, Challenge and Finish in
 // that order.
 type ScramServer struct {
-	User string
+	User    string
+	IsToken bool // User is the ID of a delegation token
 
 	mechanism       Scram
 	credential      Credential
@@ -71,9 +72,7 @@ func BeginScram(kind Scram, message []byte) (*ScramServer, error) {
 		return nil, errors.New("the authorization ID must match the authenticated user")
 	}
 	for _, field := range fields[2:] {
-		if strings.EqualFold(field, "tokenauth=true") {
-			return nil, errors.New("delegation tokens are not supported")
-		}
+		s.IsToken = s.IsToken || strings.EqualFold(field, "tokenauth=true")
 	}
 	s.User, s.nonce = user, nonce
 	return s, nil

@@ -139,7 +139,6 @@ func TestWhatIsNoLoginIsRefused(t *testing.T) {
 		"n,,n=a=b,r=1":                       "=3D",
 		"n,a=root,n=a,r=1":                   "must match the authenticated user",
 		"p=tls-unique,,n=a,r=1":              "channel binding",
-		"n,,n=a,r=1,tokenauth=true":          "tokens",
 		"n,,n=a,r=" + strings.Repeat(",", 3): "lacks a user name",
 	} {
 		if _, err := security.BeginScram(security.ScramSHA256, []byte(first)); err == nil || !strings.Contains(err.Error(), want) {

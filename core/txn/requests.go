@@ -25,7 +25,9 @@ func (s *Transactions) InitProducerID(m *protocol.InitProducerIdRequest, freshID
 	fail := func(err error) { s.respond(m.TransactionalId.Value, err, reject) }
 	timeout := time.Duration(m.TransactionTimeoutMs) * time.Millisecond
 	if timeout <= 0 || timeout > s.options.MaxTimeout {
-		fail(fmt.Errorf("%w: %v, transaction.max.timeout.ms is %v", protocol.ErrInvalidTransactionTimeout, timeout, s.options.MaxTimeout))
+		fail(fmt.Errorf("%w: the producer's transaction.timeout.ms is %d, but must be from 1 to the broker's "+
+			"transaction.max.timeout.ms, which is %d",
+			protocol.ErrInvalidTransactionTimeout, m.TransactionTimeoutMs, s.options.MaxTimeout.Milliseconds()))
 		return
 	}
 	if s.RejectAhead(m.TransactionalId.Value, m.ProducerId, m.ProducerEpoch, reject) {

@@ -32,7 +32,7 @@ func (c *Connection) Client() security.Client {
 	if i := strings.LastIndexByte(host, ':'); i >= 0 {
 		host = strings.Trim(host[:i], "[]")
 	}
-	return security.Client{Principal: c.principal, Host: host}
+	return security.Client{Principal: c.principal, Host: host, HasToken: c.sasl != nil && c.sasl.identity != nil && c.sasl.identity.HasToken}
 }
 
 // decodeEnvelope decodes the embedded request of an Envelope. It does not recurse.

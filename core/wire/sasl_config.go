@@ -41,6 +41,7 @@ type SASLExchange interface {
 // Identity is an authenticated principal.
 type Identity struct {
 	security.Principal
+	HasToken bool // the credential is a delegation token
 	// IsValid reports whether the user still exists. If it is nil, the identity cannot be revoked.
 	IsValid func() bool
 	// Lifetime is how long the credential, such as a token, remains valid. If it is 0, only

@@ -223,7 +223,7 @@ func (l *saslSession) complete(identity *Identity) error {
 	if mutant.On(mutant.SessionNotRenewed) && !isNew {
 		return nil
 	}
-	if l.lifetime > 0 {
+	if l.expiresAt = task.Never; l.lifetime > 0 {
 		l.expiresAt = c.server.loop.Now().Add(l.lifetime)
 	}
 	if isNew {
@@ -244,7 +244,7 @@ func (l *saslSession) lifetimeOf(identity *Identity) time.Duration {
 	return limit
 }
 
-// CloseRevoked closes the connections of users that have been deleted.
+// CloseRevoked closes the connections whose user or delegation token has been revoked.
 func (s *Server) CloseRevoked() {
 	if len(s.saslConfigs) == 0 {
 		return
@@ -254,6 +254,10 @@ func (s *Server) CloseRevoked() {
 		if !isOpen || c.sasl == nil || c.sasl.identity == nil || c.sasl.identity.IsValid == nil || c.sasl.identity.IsValid() {
 			continue
 		}
-		c.sasl.reject(fmt.Sprintf("user %q was deleted", c.sasl.identity.Name))
+		reason := "user %q was deleted"
+		if c.sasl.identity.HasToken {
+			reason = "the delegation token of user %q was removed or shortened"
+		}
+		c.sasl.reject(fmt.Sprintf(reason, c.sasl.identity.Name))
 	}
 }

@@ -32,7 +32,7 @@ func TestParseRefuses(t *testing.T) {
 		"Produce error=6 lose=request":             "error= cannot be combined with lose=request",
 		"Produce throttle=2s lose=response":        "throttle= cannot be combined with lose=: the throttle time is sent in the response",
 		"SaslHandshake throttle=2s":                "SaslHandshake responses have no throttle time",
-		"ExpireDelegationToken throttle=2s":        `unknown API "ExpireDelegationToken"`,
+		"PushTelemetry throttle=2s":                `unknown API "PushTelemetry"`,
 		"Produce error=6 chance=10":                "chance=10: want a percentage such as 10%",
 		"Produce error=6 chance=0%":                "chance=0%: want a percentage such as 10%",
 		"Produce error=6 chance=NaN%":              "chance=NaN%: want a percentage such as 10%",

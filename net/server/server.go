@@ -124,6 +124,7 @@ func (s *Server) Run(stop <-chan struct{}) error {
 		Faults: faults, CheckToken: s.tokens.check,
 		Settings: settings, Listeners: s.listeners(), Host: hostName(),
 		Dir: absolutePath(settings.DataDir()), OpenFilesMax: share.files, ClusterID: s.options.ClusterID, SkipControlledShutdown: s.options.Brokers > 1,
+		DiskSpace:      func() (total, usable int64) { return disk.Space(settings.DataDir()) },
 		OnSettings:     func(now *config.Settings) { s.applySettings(ctx, now) },
 		VerifySettings: func(candidate *config.Settings) error { return s.verifySettings(ctx, candidate) },
 	})

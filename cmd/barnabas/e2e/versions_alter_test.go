@@ -2,6 +2,7 @@ package e2e
 
 import (
 	"fmt"
+	"reflect"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
@@ -21,6 +22,17 @@ func (v *versionTester) testAlterAPI(key, version int16) {
 		}}
 		response := v.rawConn.roundTrip(version, request).(*kmsg.AlterConfigsResponse)
 		v.checkCode(response.Resources[0].ErrorCode, errorNone, response)
+	case 34:
+		dirs := v.rawConn.roundTrip(1, kmsg.NewPtrDescribeLogDirsRequest()).(*kmsg.DescribeLogDirsResponse).Dirs
+		request := kmsg.NewPtrAlterReplicaLogDirsRequest()
+		request.Dirs = []kmsg.AlterReplicaLogDirsRequestDir{{
+			Dir: dirs[0].Dir, Topics: []kmsg.AlterReplicaLogDirsRequestDirTopic{{Topic: name, Partitions: []int32{0}}},
+		}}
+		response := v.rawConn.roundTrip(version, request).(*kmsg.AlterReplicaLogDirsResponse)
+		v.checkCode(response.Topics[0].Partitions[0].ErrorCode, errorNone, response)
+	case 38, 39, 40, 41: // the client is not authenticated
+		response := v.rawConn.roundTrip(version, kmsg.RequestForKey(key))
+		v.checkCode(int16(reflect.ValueOf(response).Elem().FieldByName("ErrorCode").Int()), errorTokenRequestNotAllowed, response)
 	case 37:
 		request := kmsg.NewPtrCreatePartitionsRequest()
 		request.Topics = []kmsg.CreatePartitionsRequestTopic{{Topic: name, Count: 3}}

@@ -23,6 +23,9 @@ func (v *versionTester) testDescribeAPI(key, version int16) {
 	case 35:
 		response := v.rawConn.roundTrip(version, kmsg.NewPtrDescribeLogDirsRequest()).(*kmsg.DescribeLogDirsResponse)
 		v.checkCode(response.Dirs[0].ErrorCode, errorNone, response)
+		if dir := response.Dirs[0]; version >= 4 && (dir.UsableBytes <= 0 || dir.UsableBytes >= dir.TotalBytes) {
+			v.t.Errorf("%d of %d bytes are usable", dir.UsableBytes, dir.TotalBytes)
+		}
 		for _, topic := range response.Dirs[0].Topics {
 			if topic.Topic == v.topic && topic.Partitions[0].Size == int64(len(encodeBatch(noProducer, "value")))*v.produced {
 				return

@@ -9,10 +9,11 @@ import (
 )
 
 const (
-	errorNone                  = 0
-	errorUnsupportedVersion    = 35
-	errorElectionNotNeeded     = 84
-	errorBrokerIDNotRegistered = 102
+	errorNone                   = 0
+	errorUnsupportedVersion     = 35
+	errorElectionNotNeeded      = 84
+	errorTokenRequestNotAllowed = 64
+	errorBrokerIDNotRegistered  = 102
 )
 
 // servedVersions are Kafka 4.3's version ranges for the APIs that the broker serves. Produce is
@@ -48,9 +49,14 @@ var servedVersions = []kmsg.ApiVersionsResponseApiKey{
 	{ApiKey: 31, MinVersion: 1, MaxVersion: 3},
 	{ApiKey: 32, MinVersion: 1, MaxVersion: 4},
 	{ApiKey: 33, MinVersion: 0, MaxVersion: 2},
+	{ApiKey: 34, MinVersion: 1, MaxVersion: 2},
 	{ApiKey: 35, MinVersion: 1, MaxVersion: 5},
 	{ApiKey: 36, MinVersion: 0, MaxVersion: 2},
 	{ApiKey: 37, MinVersion: 0, MaxVersion: 3},
+	{ApiKey: 38, MinVersion: 1, MaxVersion: 3},
+	{ApiKey: 39, MinVersion: 1, MaxVersion: 2},
+	{ApiKey: 40, MinVersion: 1, MaxVersion: 2},
+	{ApiKey: 41, MinVersion: 1, MaxVersion: 3},
 	{ApiKey: 42, MinVersion: 0, MaxVersion: 2},
 	{ApiKey: 43, MinVersion: 0, MaxVersion: 2},
 	{ApiKey: 44, MinVersion: 0, MaxVersion: 1},
@@ -172,7 +178,7 @@ func (v *versionTester) testAPI(key, version int16) {
 		v.testDescribeAPI(key, version)
 	case 8, 9, 11, 12, 13, 14, 15, 42, 47, 68, 69:
 		v.testGroupAPI(key, version)
-	case 33, 37, 43, 44, 45, 64, 80, 81:
+	case 33, 34, 37, 38, 39, 40, 41, 43, 44, 45, 64, 80, 81:
 		v.testAlterAPI(key, version)
 	case 24, 25, 26, 27, 28, 65, 66:
 		v.testTransactionAPI(key, version)

@@ -24,6 +24,7 @@ func All() []scenario.Scenario {
 		{Name: "access-forwarded", Doc: "a user loses its ACLs while a broker is stalled, and sends it requests for " +
 			"the controller", Setup: forwardedSetup, Play: playForwarded},
 		{Name: "access-identities", Doc: "certificates, tokens and old passwords claim the identities of others", Setup: identitiesSetup, Play: playIdentities},
+		{Name: "access-tokens", Doc: "delegation tokens are created, renewed, expired, described and used to authenticate", Setup: tokensSetup, Play: playTokens},
 	}
 }
 

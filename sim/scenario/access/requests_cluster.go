@@ -57,6 +57,9 @@ func (w *requestsRun) alterRequests() []protocol.Message {
 		&protocol.AlterUserScramCredentialsRequest{Upsertions: []protocol.ScramCredentialUpsertion{randomCredential(w.r, nobody, scramSHA256).upsertion()}},
 		move, features, voter, &protocol.RemoveRaftVoterRequest{VoterId: noVoter},
 		&protocol.UnregisterBrokerRequest{BrokerId: noVoter},
+		&protocol.AlterReplicaLogDirsRequest{Dirs: []protocol.AlterReplicaLogDir{
+			{Path: "data", Topics: []protocol.AlterReplicaLogDirTopic{{Name: topic, Partitions: []int32{0}}}},
+		}},
 	}
 }
 

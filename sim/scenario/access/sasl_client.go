@@ -40,6 +40,7 @@ type credential struct {
 	password     string // "" if salted is random, which saves the cost of hashing
 	salt, salted []byte // nil to take the salt from the broker's challenge
 	iterations   int32
+	isToken      bool // user is the ID of a delegation token
 }
 
 // randomCredential returns a random credential without a password.
@@ -156,6 +157,9 @@ func saslName(user string) string { return strings.NewReplacer("=", "=3D", ",", 
 func (l *saslClient) startScram(c *credential) *scramExchange {
 	r, name, nonce := l.r, saslName(c.user), fmt.Sprint("nonce", l.r.Below(1<<30))
 	e := &scramExchange{credential: c, header: scenario.Pick(r, "n,,", "n,,", "y,,", "n,a="+name+","), firstBare: "n=" + name + ",r=" + nonce + scenario.Pick(r, "", ",x=1")}
+	if c.isToken {
+		e.firstBare += ",tokenauth=true"
+	}
 	l.mustHandshake(c.mechanism())
 	e.challenge, _ = l.sendToken(e.header + e.firstBare)
 	fields := strings.Split(e.challenge, ",")

@@ -35,6 +35,9 @@ const (
 	sourceGroup          int8 = 8
 )
 
+// perIPOverrides is a list that Kafka declares as a string, whose default is empty and not null.
+const perIPOverrides = "max.connections.per.ip.overrides"
+
 // resource is a config resource. The broker resource with an empty name holds the cluster-wide
 // defaults.
 type resource struct {
@@ -107,7 +110,7 @@ func (l *configModel) brokerSynonyms(broker string, names ...string) (all []syno
 				has = value != ""
 			default:
 				u := l.spec(resourceBroker, name)
-				value, has = u.defaultValue, !u.isOptional() && !u.hasNoEffect
+				value, has = u.defaultValue, u.defaultValue != "" || name == perIPOverrides
 			}
 			if has {
 				all = append(all, synonym{Name: name, Value: protocol.String(value), Source: source})
@@ -212,6 +215,9 @@ func (v configView) describeOne(u configSpec) (d description, isShown bool) {
 		Name: u.name, ReadOnly: u.isReadOnly, ConfigSource: sourceDefault, ConfigType: u.kind, Synonyms: v.synonyms(u),
 		IsSensitive: u.kind == typePassword || u.kind == typeUnknown,
 	}
+	if u.name == perIPOverrides {
+		d.ConfigType = typeString
+	}
 	if len(d.Synonyms) > 0 {
 		d.ConfigSource = d.Synonyms[0].Source
 	}
@@ -223,9 +229,9 @@ func (v configView) describeOne(u configSpec) (d description, isShown bool) {
 	case v.resource == resource{resourceBroker, ""}, v.resource.kind == resourceClientMetrics, v.resource.kind == resourceTopic && u.isOptional():
 		isShown = isOwn
 	default:
-		isShown = !u.hasNoEffect || len(d.Synonyms) > 0
+		isShown = !u.hasNoEffect || len(d.Synonyms) > 0 || u.kind != typeUnknown && !strings.HasPrefix(u.name, "listener.name.")
 	}
-	if isShown && (u.hasNoEffect || v.resource == resource{resourceBroker, ""}) {
+	if isShown && len(d.Synonyms) > 0 && (u.hasNoEffect && d.ConfigSource != sourceStatic || v.resource == resource{resourceBroker, ""}) {
 		d.Synonyms = d.Synonyms[:1]
 	}
 	if d.IsSensitive {

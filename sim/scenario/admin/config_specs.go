@@ -174,7 +174,7 @@ func otherBrokerSpecs() []configSpec {
 	all := []configSpec{
 		enumSpec("max.connections", typeInt, "2147483647", "1000 2147483647", "-1 2147483648"),
 		enumSpec("max.connections.per.ip.overrides", typeList, "", "one:5 two:0 [::1]:7", "one two:-1 :3"),
-		numberSpec("producer.id.expiration.ms", typeLong, "86400000", 1, math.MaxInt32),
+		numberSpec("producer.id.expiration.ms", typeInt, "86400000", 1, math.MaxInt32),
 		enumSpec("leader.replication.throttled.rate", typeLong, maxLong, "50000000 60000000", "-1"),
 		enumSpec("log.cleaner.io.max.bytes.per.second", typeDouble, "1.7976931348623157E308", "1.5E6 200000", "0 0.5 -1 E6"),
 		boolSpec("transaction.partition.verification.enable", "true"),
@@ -183,9 +183,9 @@ func otherBrokerSpecs() []configSpec {
 		{name: "num.partitions", kind: typeInt, defaultValue: "1", valid: []string{"2"}, isReadOnly: true},
 	}
 	for _, u := range []configSpec{
-		enumSpec("num.io.threads", typeInt, "", "4 8", ""),
-		enumSpec("metric.reporters", typeList, "", "one two three", ""),
-		enumSpec("delegation.token.secret.key", typePassword, "", "secret hidden", ""),
+		enumSpec("num.io.threads", typeInt, "8", "4 8", ""),
+		enumSpec("metric.reporters", typeList, "org.apache.kafka.common.metrics.JmxReporter", "one two three", ""),
+		enumSpec("sasl.oauthbearer.assertion.private.key.passphrase", typePassword, "", "secret hidden", ""),
 		enumSpec("listener.name.outside.sasl.oauthbearer.client.credentials.client.secret", typePassword, "", "secret", ""),
 		enumSpec("listener.name.outside.sasl.jaas.config", typePassword, "", "secret", ""),
 		enumSpec("rsm.config.key", typeUnknown, "", "secret", ""),
@@ -208,14 +208,14 @@ func groupSpecs(started func(name, defaultValue string) string) []configSpec {
 		bounded("share", "delivery.count.limit", typeInt, "5", "2", "10"),
 		enumSpec("share.isolation.level", typeString, "read_uncommitted", "read_committed read_uncommitted", "committed"),
 		bounded("share", "partition.max.record.locks", typeInt, "2000", "100", "4000"),
-		bounded("share", "record.lock.duration.ms", typeLong, "30000", "15000", "60000"),
+		bounded("share", "record.lock.duration.ms", typeInt, "30000", "15000", "60000"),
 		boolSpec("share.renew.acknowledge.enable", "true"),
-		longSpec("streams.initial.rebalance.delay.ms", "3000", 0).withFallbacks("group.streams.initial.rebalance.delay.ms"),
+		numberSpec("streams.initial.rebalance.delay.ms", typeInt, "3000", 0, math.MaxInt64).withFallbacks("group.streams.initial.rebalance.delay.ms"),
 		numberSpec("streams.num.standby.replicas", typeInt, "0", 0, 2).withFallbacks("group.streams.num.standby.replicas"),
 	}
 	for _, of := range groupKinds() {
-		all = append(all, bounded(of, "assignment.interval.ms", typeLong, "1000", "0", "15000"),
-			bounded(of, "heartbeat.interval.ms", typeLong, "5000", "5000", "15000"), bounded(of, "session.timeout.ms", typeLong, "45000", "45000", "60000"))
+		all = append(all, bounded(of, "assignment.interval.ms", typeInt, "1000", "0", "15000"),
+			bounded(of, "heartbeat.interval.ms", typeInt, "5000", "5000", "15000"), bounded(of, "session.timeout.ms", typeInt, "45000", "45000", "60000"))
 	}
 	return all
 }

@@ -11,7 +11,8 @@ import org.apache.kafka.storage.internals.log.LogConfig;
 
 /**
  * Prints the configs that Apache Kafka defines, one per line: scope, name, type, and for broker
- * configs the update mode ("per-broker", "cluster-wide" or "read-only").
+ * configs the update mode ("per-broker", "cluster-wide" or "read-only"), "internal" for an
+ * undocumented config, and =DEFAULT unless the default is null.
  */
 public final class Configs {
     public static void main(String[] args) {
@@ -22,12 +23,18 @@ public final class Configs {
         for (ConfigDef.ConfigKey key : brokers.values()) {
             // Replication throttle rates are dynamic-only configs, so they have no update mode.
             String mode = AbstractKafkaConfig.CONFIG_DEF.configKeys().containsKey(key.name) ? "read-only" : "per-broker";
-            out.println("broker " + key.name + " " + key.type + " " + modes.getOrDefault(key.name, mode));
+            out.println("broker " + key.name + " " + key.type + " " + modes.getOrDefault(key.name, mode)
+                + (key.internalConfig ? " internal" : "") + defaultOf(key));
         }
         print(out, "topic", LogConfig.configKeys());
         print(out, "group", GroupConfig.CONFIG_DEF.configKeys());
         print(out, "client-metrics", ClientMetricsConfigs.configDef().configKeys());
         out.flush();
+    }
+
+    private static String defaultOf(ConfigDef.ConfigKey key) {
+        boolean isNull = !key.hasDefault() || key.defaultValue == null;
+        return isNull ? "" : " =" + ConfigDef.convertToString(key.defaultValue, key.type);
     }
 
     private static void print(PrintStream out, String whose, Map<String, ConfigDef.ConfigKey> keys) {

@@ -145,7 +145,14 @@ func describeConfigs(s *client.Session, resources *resourceFlags) ([]configEntry
 
 func configEntries(described *kadm.ResourceConfig, resources *resourceFlags) []configEntry {
 	var rows []configEntry
+	ignored := config.IgnoredConfigs()
+	// A Barnabas broker also describes the Kafka configs that it ignores. They are not effective.
+	isBarnabasBroker := slices.ContainsFunc(described.Configs, func(c kadm.Config) bool { return c.Key == "durability" })
 	for _, c := range described.Configs {
+		isDynamic := c.Source != kmsg.ConfigSourceDefaultConfig && c.Source != kmsg.ConfigSourceStaticBrokerConfig
+		if isBarnabasBroker && !isDynamic && slices.Contains(ignored, c.Key) {
+			continue
+		}
 		row := configEntry{Name: c.Key, Value: c.Value, Source: c.Source.String(), Synonyms: []configSynonym{}, sensitive: c.Sensitive}
 		switch {
 		case len(resources.topics) > 0:

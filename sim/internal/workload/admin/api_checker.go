@@ -72,6 +72,8 @@ func apiChecks() map[string]apiCheck {
 		"add-voter":               {protocol.KeyAddRaftVoter, (*apiChecker).addVoter},
 		"remove-voter":            {protocol.KeyRemoveRaftVoter, (*apiChecker).removeVoter},
 		"unregister-broker":       {protocol.KeyUnregisterBroker, (*apiChecker).unregisterBroker},
+		"alter-log-dirs":          {protocol.KeyAlterReplicaLogDirs, (*apiChecker).alterReplicaLogDirs},
+		"tokens":                  {protocol.KeyCreateDelegationToken, (*apiChecker).delegationTokens},
 	}
 }
 

@@ -186,6 +186,24 @@ func (a *apiChecker) describeLogDirs() {
 	})
 }
 
+// alterReplicaLogDirs checks that a replica can be assigned only to the directory that it is in.
+func (a *apiChecker) alterReplicaLogDirs() {
+	part := a.plan.Partition
+	path, wanted := "data", []protocol.Error{protocol.ErrNone}
+	switch {
+	case a.random(2, 3) == 0:
+		path, wanted = "other", []protocol.Error{protocol.ErrLogDirNotFound}
+	case !a.standalone:
+		wanted = append(wanted, protocol.ErrReplicaNotAvailable)
+	}
+	request := &protocol.AlterReplicaLogDirsRequest{Dirs: []protocol.AlterReplicaLogDir{
+		{Path: path, Topics: []protocol.AlterReplicaLogDirTopic{{Name: part.Topic, Partitions: []int32{part.Index}}}},
+	}}
+	a.send(request, 0, func(response protocol.Message, _ int16) {
+		a.expect(response.(*protocol.AlterReplicaLogDirsResponse).Results[0].Partitions[0].ErrorCode, wanted...)
+	})
+}
+
 // describeProducers checks that every producer that the leader lists has an ID that a broker
 // issued.
 func (a *apiChecker) describeProducers() {
