@@ -53,6 +53,8 @@ type Options struct {
 	// OnCommitted, if not nil, is called on the event loop with each committed metadata batch. It
 	// is a hook for external checkers.
 	OnCommitted func(batch []byte)
+	// ReplicaObserver, if not nil, is the same for the steps of the replicas.
+	ReplicaObserver replica.Observer
 }
 
 func durability(s *config.Settings) storage.Durability {
@@ -211,6 +213,7 @@ func (b *Broker) replicaOptions() replica.Options {
 		ProducerExpiration: func() time.Duration { return b.config.Duration("producer.id.expiration.ms") },
 		ProducerInterval:   s.Duration("producer.id.expiration.check.interval.ms"),
 		BrokerEpochOf:      b.brokerEpoch, LagMax: s.Duration("replica.lag.time.max.ms"),
+		Observer:       b.options.ReplicaObserver,
 		AlterPartition: controllerSender[*protocol.AlterPartitionRequest, *protocol.AlterPartitionResponse](b),
 	}
 }

@@ -285,7 +285,7 @@ func (w *model) sendAlterPartition(i int, other int32) {
 func (w *model) epochOf(id int32) int64 { return w.c.Image().Brokers.At(id).Epoch }
 
 // handleAlterPartition delivers a request to the controller. The leader learns of an accepted
-// change from the metadata. Only one error code proves that nothing has changed.
+// change from the metadata. No response proves that nothing will change.
 func (w *model) handleAlterPartition(q alterPartitionRequest) {
 	m := protocol.NewAlterPartitionRequest()
 	m.BrokerId, m.BrokerEpoch = q.From, q.BrokerEpoch
@@ -295,16 +295,8 @@ func (w *model) handleAlterPartition(q alterPartitionRequest) {
 			LeaderEpoch: q.LeaderEpoch, PartitionEpoch: q.PartitionEpoch, NewIsrWithEpochs: q.ISR,
 		}},
 	}}
-	records, response := w.c.AlterPartition(m)
+	records, _ := w.c.AlterPartition(m)
 	w.write(records)
-	if len(response.Topics) == 0 || response.Topics[0].Partitions[0].ErrorCode != protocol.ErrIneligibleReplica {
-		return
-	}
-	r := &w.cloneBroker(int(q.From - explore.A)).Replica
-	if r.Metadata.LeaderEpoch == q.LeaderEpoch && r.Metadata.PartitionEpoch == q.PartitionEpoch {
-		r.Joining = nil
-		r.Advance()
-	}
 }
 
 // restart replaces a broker's process. Its replica leads again only after it has learned of a new

@@ -65,6 +65,7 @@ func (p *Partition) expireProducers() {
 // onLogStartAdvanced wakes fetches: those below the new start must fail, and followers advance
 // their own start.
 func (p *Partition) onLogStartAdvanced() {
+	p.observe()
 	p.visibilityWatchers.wakeWithProbe(p.manager.env.Probe, env.ProbeFetchWokenByStart)
 }
 

@@ -210,6 +210,9 @@ func (c *isrChanges) sendNext() bool {
 				p.isrState.joining = append(p.isrState.joining, id)
 			}
 		}
+		if o := m.options.Observer; o != nil {
+			o.Requested(p, &row)
+		}
 		if mutant.On(mutant.ShrunkEarly) {
 			p.isr = p.desiredISR()
 			p.advanceHighWatermark()
@@ -224,15 +227,15 @@ func (c *isrChanges) sendNext() bool {
 		return false
 	}
 	c.inFlight = true
-	m.options.AlterPartition(request, func(answer *protocol.AlterPartitionResponse) { c.handleResponse(request, answer) })
+	m.options.AlterPartition(request, c.handleResponse)
 	return true
 }
 
 // handleResponse processes an AlterPartition response. Accepted changes arrive through the
-// metadata, and pending additions stay in the maximal ISR until then. Only INELIGIBLE_REPLICA
-// clears them, because it proves that the partition is unchanged. Other errors can result from
-// retrying a request that succeeded but whose response was lost.
-func (c *isrChanges) handleResponse(request *protocol.AlterPartitionRequest, response *protocol.AlterPartitionResponse) {
+// metadata, and pending additions stay in the maximal ISR until then. No error clears them: the
+// request may be a retry, and the first attempt may have succeeded or may still arrive. The leader
+// instead repeats its request, if need be with an unchanged ISR, until the partition epoch changes.
+func (c *isrChanges) handleResponse(response *protocol.AlterPartitionResponse) {
 	m := c.manager
 	if mutant.On(mutant.UnansweredISRIsFinal) && response.ErrorCode == protocol.ErrRequestTimedOut {
 		return
@@ -241,11 +244,10 @@ func (c *isrChanges) handleResponse(request *protocol.AlterPartitionRequest, res
 		for i := range topic.Partitions {
 			row := &topic.Partitions[i]
 			p := m.partitions[Key{topic.TopicId, row.PartitionIndex}]
-			isRejected := row.ErrorCode == protocol.ErrIneligibleReplica
-			if mutant.On(mutant.JoiningForgotten) {
-				isRejected = row.ErrorCode != protocol.ErrNone
+			if o := m.options.Observer; o != nil && p != nil {
+				o.Responded(p, row.ErrorCode)
 			}
-			if p != nil && isRejected && p.role == roleLeader && isUnchangedSince(request, p) {
+			if mutant.On(mutant.JoiningForgotten) && p != nil && row.ErrorCode != protocol.ErrNone {
 				p.isrState.joining = nil
 				p.advanceHighWatermark()
 			}
@@ -261,18 +263,6 @@ func (c *isrChanges) handleResponse(request *protocol.AlterPartitionRequest, res
 		}
 		c.startRound()
 	})
-}
-
-// isUnchangedSince reports whether the partition's epochs still match the request.
-func isUnchangedSince(request *protocol.AlterPartitionRequest, p *Partition) bool {
-	for _, topic := range request.Topics {
-		for i := range topic.Partitions {
-			if row := &topic.Partitions[i]; topic.TopicId == p.Log.TopicID && row.PartitionIndex == p.ID {
-				return row.LeaderEpoch == int32(p.epoch) && row.PartitionEpoch == p.isrState.partitionEpoch
-			}
-		}
-	}
-	return false
 }
 
 // applyPartitionEpoch records a new partition epoch. That resolves all pending additions: the

@@ -78,20 +78,19 @@ func (l *leader) inStep(f func()) {
 	l.machine.Kernel.Run(l.machine.Kernel.Now().Add(100 * time.Millisecond))
 }
 
-// Once a leader has asked to add a replica, nothing is committed without it. Only a response that
-// proves that no controller has accepted or will accept the change ends that. Other errors may
-// follow an accepted change, and there may even be a new leader by then.
+// Once a leader has asked to add a replica, nothing is committed without it, whatever the response.
+// An earlier attempt may have been accepted, or may be later.
 func TestARefusalThatMayBeAnAgreement(t *testing.T) {
-	for code, alone := range map[protocol.Error]bool{
-		protocol.ErrIneligibleReplica:       true,
-		protocol.ErrNewLeaderElected:        false, // the change completed a reassignment that removed this broker
-		protocol.ErrInvalidUpdateVersion:    false, // a retry of a request whose response was lost
-		protocol.ErrFencedLeaderEpoch:       false,
-		protocol.ErrInvalidRequest:          false,
-		protocol.ErrUnknownTopicOrPartition: false,
-		protocol.ErrUnknownTopicId:          false,
-		protocol.ErrNotController:           false,
-		protocol.ErrNone:                    false,
+	for _, code := range []protocol.Error{
+		protocol.ErrIneligibleReplica,    // the replica may be eligible again when a delayed attempt arrives
+		protocol.ErrNewLeaderElected,     // the change completed a reassignment that removed this broker
+		protocol.ErrInvalidUpdateVersion, // a retry of a request whose response was lost
+		protocol.ErrFencedLeaderEpoch,
+		protocol.ErrInvalidRequest,
+		protocol.ErrUnknownTopicOrPartition,
+		protocol.ErrUnknownTopicId,
+		protocol.ErrNotController,
+		protocol.ErrNone,
 	} {
 		l := newLeader(t)
 		answer := protocol.NewAlterPartitionResponse()
@@ -111,8 +110,8 @@ func TestARefusalThatMayBeAnAgreement(t *testing.T) {
 				t.Error(err)
 			}
 		})
-		if committed := l.partition.HighWatermark() == 1; committed != alone || l.partition.Log.DurableEnd() != 1 {
-			t.Errorf("%s: committed without the replica: %t, want %t; durable end offset %d", code, committed, alone, l.partition.Log.DurableEnd())
+		if high, durable := l.partition.HighWatermark(), l.partition.Log.DurableEnd(); high != 0 || durable != 1 {
+			t.Errorf("%s: high watermark %d and durable end offset %d, want 0 and 1", code, high, durable)
 		}
 	}
 }

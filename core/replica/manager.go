@@ -45,6 +45,7 @@ type Options struct {
 	RetentionDelay      time.Duration        // log.initial.task.delay.ms
 	ProducerExpiration  func() time.Duration // producer.id.expiration.ms
 	ProducerInterval    time.Duration        // producer.id.expiration.check.interval.ms
+	Observer            Observer             // may be nil
 }
 
 // OnLeaderChange registers f to be called when a local replica is dropped or its leader or leader

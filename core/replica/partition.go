@@ -287,6 +287,7 @@ func (p *Partition) setHighWatermark(to record.Offset) {
 	assert.That(to <= p.Log.DurableEnd(), "the high watermark must not exceed the durable end offset")
 	p.highWatermark = to
 	p.Log.AdvanceHighWatermark(to)
+	p.observe()
 	if p.role == roleLeader {
 		p.commitWaits.completeUpTo(to)
 	}
@@ -338,6 +339,7 @@ func (p *Partition) IsInSync(id int32) bool { return slices.Contains(p.isr, id) 
 
 // applyMetadata applies the partition's state from the metadata image.
 func (p *Partition) applyMetadata(m *metadata.Partition, minISR int) {
+	p.observe()
 	before := p.isr
 	p.replicas, p.isr, p.elr, p.minISR, p.replicationFactor = m.Replicas, m.ISR, m.ELR, minISR, len(m.Before())
 	if mutant.On(mutant.CopyNeededForWrites) {

@@ -1,0 +1,26 @@
+package replica
+
+import "barnabas/core/protocol"
+
+// Observer is a hook for checkers that follow the replicas step by step. It must not change them.
+type Observer interface {
+	// Observe is called before a replica applies metadata, and after its high watermark or its
+	// leader's log start has advanced. One step of the event loop may have several such changes.
+	Observe(p *Partition)
+	// Requested is called for each partition of an AlterPartition request.
+	Requested(p *Partition, request *protocol.AlterPartitionRequestPartitionData)
+	// Responded is called for each partition of an AlterPartition response.
+	Responded(p *Partition, code protocol.Error)
+}
+
+func (p *Partition) observe() {
+	if o := p.manager.options.Observer; o != nil {
+		o.Observe(p)
+	}
+}
+
+// PartitionEpoch returns the partition epoch as known to this broker.
+func (p *Partition) PartitionEpoch() int32 { return p.isrState.partitionEpoch }
+
+// PendingISR returns the replicas that this leader has asked to add to the ISR.
+func (p *Partition) PendingISR() []int32 { return p.isrState.joining }
