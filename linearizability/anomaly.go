@@ -98,6 +98,13 @@ const (
 	// transaction.
 	GivenUncommitted
 
+	// IllegalReplicationStep: the controller or a replica took a step that the replication model
+	// forbids.
+	IllegalReplicationStep
+	// ISRNotLinearizable: Porcupine finds no order of a partition's ISR changes and high watermark
+	// advances that a compare-and-set register allows.
+	ISRNotLinearizable
+
 	anomalies
 )
 
@@ -111,6 +118,7 @@ var anomalyNames = [anomalies]string{
 	"torn-transaction", "zombie-commit", "input-twice", "input-skipped",
 	"NotLinearizable", "LinearizabilityUnknown",
 	"TwoHolders", "DoneAgain", "CountFell", "TriedTooOften", "QueueLost", "GivenUncommitted",
+	"IllegalReplicationStep", "ISRNotLinearizable",
 }
 
 func (a Anomaly) String() string { return anomalyNames[a] }

@@ -19,6 +19,9 @@ func Check(h *History) (*Report, error) {
 	c.checkTransactions()
 	c.checkShares()
 	c.checkSetRegisters()
+	if err := c.checkReplication(); err != nil {
+		return nil, err
+	}
 	return &c.report, nil
 }
 

@@ -2,9 +2,9 @@ package linearizability
 
 import "fmt"
 
-// Examine runs Check, and then Porcupine on windows of each partition and on each register. If
-// Check passes, a finding from Porcupine means that the two disagree or that Porcupine ran out
-// of its budget; neither is a pass.
+// Examine runs Check, and then Porcupine on windows of each partition, on each register and on each
+// ISR. If Check passes, a finding from Porcupine means that the two disagree or that Porcupine ran
+// out of its budget; neither is a pass.
 func Examine(h *History, w Windows) (*Report, error) {
 	report, err := Check(h)
 	if err != nil {
@@ -27,6 +27,7 @@ func Examine(h *History, w Windows) (*Report, error) {
 		}
 	}
 	report.add(&b.report)
+	report.add(judgeISRs(h, w.budget()))
 	return report, nil
 }
 

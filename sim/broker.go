@@ -127,6 +127,9 @@ func (b *broker) start() {
 		o.Listeners = b.clusterListeners()
 		o.OnCommitted = func(batch []byte) { s.cluster.onMetadataCommitted(b, batch) }
 	}
+	if s.replication != nil {
+		o.ReplicaObserver = replicaObserver{b}
+	}
 	if b.config.HasAuthorizer() { // TLS listeners let clients present a principal
 		o.Listeners = slices.Clone(o.Listeners)
 		for i := range o.Listeners {

@@ -14,6 +14,9 @@ func (s *simulation) checkHistory() {
 	s.checkRacingAdmins()
 	s.checkTransactions()
 	h := s.witness.History()
+	if s.replication != nil {
+		h.Replication = s.replication.events
+	}
 	report, err := linearizability.Examine(h, linearizability.Windows{})
 	if err != nil {
 		panic(err) // the witness recorded an invalid history

@@ -127,6 +127,9 @@ func (b *broker) checkReplica(prev *replicaState, p *replica.Partition) {
 		return
 	}
 	s := b.sim
+	if s.replication != nil {
+		replicaObserver{b}.Observe(p)
+	}
 	if epoch != prev.epoch {
 		b.auditSchedule.onLeaderChange(s.kernel.Now())
 	}

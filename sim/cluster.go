@@ -106,6 +106,7 @@ func (c *cluster) onMetadataCommitted(b *broker, batch []byte) {
 	if err := cmp.Or(c.image.ApplyBatch(slices.Clone(batch)), c.applyVoterRecords(batch, &h)); err != nil {
 		c.sim.reportInternalViolation("MetadataApplies", err.Error())
 	}
+	c.sim.replication.recordMetadata(batch, &h)
 	c.clearRewoundIfVerified()
 	c.checkClone()
 	c.clearDataLossExemptions()

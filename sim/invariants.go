@@ -69,6 +69,9 @@ func OracleIn(invariant string) string { return invariantPackages()[invariant] }
 // SeenByClients reports whether the invariant is checked from client observations alone: a single
 // response, or the history of all operations.
 func SeenByClients(invariant string) bool {
+	if invariant == linearizability.IllegalReplicationStep.String() || invariant == linearizability.ISRNotLinearizable.String() {
+		return false
+	}
 	in := OracleIn(invariant)
 	return in == "linearizability" || in == "sim/client" || in == "sim/scenario"
 }

@@ -132,6 +132,9 @@ func (r *Result) merge(of *Result) {
 	r.Violations, r.Page = append(r.Violations, of.Violations...), of.Page
 	r.Unknown += of.Unknown
 	r.Checked.Add(of.Checked)
+	if r.History == nil || len(of.Findings) > 0 {
+		r.History, r.Findings = of.History, of.Findings
+	}
 	for probe, seen := range of.Seen {
 		r.Seen[probe] = r.Seen[probe] || seen
 	}

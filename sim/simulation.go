@@ -59,6 +59,7 @@ type simulation struct {
 	stalledClientNode  *kernel.Node
 	ledger             *ledger.Ledger
 	witness            *witness.Witness
+	replication        *replicationRecorder // may be nil
 	committed          map[logKey]commitPoint
 	faultCounts        map[string]uint64
 	partitions         []*networkPartition
@@ -119,6 +120,7 @@ func (s *simulation) build() {
 	if s.plan.Brokers() > 1 {
 		s.cluster = newCluster(s)
 	}
+	s.replication = newReplicationRecorder(s)
 	for i := range s.plan.Brokers() {
 		s.brokers = append(s.brokers, newBroker(s, int32(i+1), configs[i]))
 		s.network.Name(s.brokers[i].node, simworld.HostName(i+1))

@@ -219,6 +219,14 @@ var importViolations = []violation{
 		},
 	},
 	{
+		name: "the replication model imports the broker",
+		path: "barnabas/linearizability/replication",
+		text: `import _ "barnabas/core/replica"`,
+		want: []string{
+			"x.go:2: linearizability/replication imports core/replica: linearizability imports nothing from the module",
+		},
+	},
+	{
 		name: "someone imports a command",
 		path: "barnabas/sim",
 		text: `import _ "barnabas/cmd/barnabas"`,

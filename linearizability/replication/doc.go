@@ -2,6 +2,10 @@
 // ISR, eligible leader replicas (ELR), the high watermark and truncation. It imports nothing from
 // the broker. docs/REPLICATION.md explains the protocol and why it is safe.
 //
+// Model is the state of one partition, and its methods are the steps. Each step is guarded by rules
+// (see Rule). The same steps serve two checks: Check replays recorded events on them, and the tests
+// of fuzz/explore try them in all orders to verify the invariants.
+//
 // # Events
 //
 // A history lists events in the order in which they happened, one per line:

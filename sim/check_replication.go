@@ -1,0 +1,192 @@
+package sim
+
+import (
+	"fmt"
+	"slices"
+	"strconv"
+
+	"barnabas/core/metadata"
+	"barnabas/core/protocol"
+	"barnabas/core/record"
+	"barnabas/core/replica"
+	"barnabas/linearizability/replication"
+)
+
+// replicationRecorder records the steps of a cluster's controller and replicas, which checkHistory
+// checks against the replication model (docs/REPLICATION.md). It knows nothing of the injected
+// faults: what a disk has lost shows when the next process opens its logs.
+type replicationRecorder struct {
+	sim    *simulation
+	events []replication.Event
+	// image has the committed topics and configs. Unlike the cluster's, it is read after each record.
+	image      metadata.Image
+	partitions map[logKey]*recordedPartition
+	replicas   map[*replica.Partition]*recordedReplica
+	unused     []replication.ReplicaState // allocated in bulk
+}
+
+// recordedPartition is a partition's name in the history, and what was last recorded of it.
+type recordedPartition struct {
+	name     string
+	metadata *metadata.Partition
+	minISR   int32
+}
+
+// recordedReplica is the same for a replica.
+type recordedReplica struct {
+	name  string
+	state *replication.ReplicaState
+}
+
+// newReplicationRecorder returns nil in black-box mode, and for a single broker.
+func newReplicationRecorder(s *simulation) *replicationRecorder {
+	if s.options.LedgerOff || s.cluster == nil {
+		return nil
+	}
+	return &replicationRecorder{
+		sim: s, partitions: make(map[logKey]*recordedPartition), replicas: make(map[*replica.Partition]*recordedReplica),
+	}
+}
+
+func (r *replicationRecorder) add(partition string, step replication.Step) {
+	r.events = append(r.events, replication.Event{Time: int64(r.sim.kernel.Now()), Partition: partition, Step: step})
+}
+
+// recordMetadata records a committed metadata batch. The caller reports a batch that does not apply.
+func (r *replicationRecorder) recordMetadata(batch []byte, h *record.Header) {
+	if r == nil || h.Attributes.IsControl() {
+		return
+	}
+	_ = record.Walk(slices.Clone(batch[record.HeaderBytes:h.Length]), h.Count, func(encoded *record.Record) error {
+		decoded, err := protocol.DecodeRecord(encoded.Value)
+		if err != nil {
+			return err
+		}
+		switch m := decoded.Message.(type) {
+		case *protocol.RegisterBrokerRecord:
+			r.add("-", &replication.Registration{Broker: m.BrokerId, BrokerEpoch: m.BrokerEpoch})
+		case *protocol.TopicRecord, *protocol.RemoveTopicRecord, *protocol.ConfigRecord, *protocol.ClearElrRecord:
+			err = r.image.Apply(decoded, 0)
+		case *protocol.PartitionRecord:
+			err = r.image.Apply(decoded, 0)
+			r.recordPartition(r.image.Partition(m.TopicId, m.PartitionId))
+		case *protocol.PartitionChangeRecord:
+			r.recordPartition(r.image.Partition(m.TopicId, m.PartitionId)) // its ELR may have been cleared
+			err = r.image.Apply(decoded, 0)
+			r.recordPartition(r.image.Partition(m.TopicId, m.PartitionId))
+		}
+		return err
+	})
+	// A change of min.insync.replicas and the ELRs that it clears take effect together.
+	changed := r.image.TakeChanged()
+	if r.image.TakeBrokersChanged() {
+		for _, t := range r.image.Topics.All {
+			changed = append(changed, t.ID)
+		}
+	}
+	for _, id := range changed {
+		if t := r.image.Topic(id); t != nil {
+			for _, p := range t.Partitions.All {
+				r.recordPartition(p)
+			}
+		}
+	}
+}
+
+// recordPartition records a partition's metadata, if that has changed.
+func (r *replicationRecorder) recordPartition(p *metadata.Partition) {
+	if p == nil {
+		return
+	}
+	key, minISR := logKey{p.TopicID, p.ID}, r.minISR(p.Topic)
+	last := r.partitions[key]
+	if last == nil {
+		last = &recordedPartition{name: fmt.Sprintf("%s-%d/%s", p.Topic, p.ID, p.TopicID)}
+		r.partitions[key] = last
+	}
+	if last.metadata == p && last.minISR == minISR {
+		return
+	}
+	last.metadata, last.minISR = p, minISR
+	r.add(last.name, &replication.PartitionState{
+		Epoch: p.PartitionEpoch, Leader: p.Leader, LeaderEpoch: p.LeaderEpoch, Replicas: p.Replicas, Adding: p.Adding,
+		ISR: p.ISR, ELR: p.ELR, Unverified: p.Unverified(), MinISR: minISR, Recovering: p.Recovering,
+	})
+}
+
+// minISR returns the min.insync.replicas in the metadata, or 1: static configs may differ.
+func (r *replicationRecorder) minISR(topic string) int32 {
+	text, given := r.image.Setting(topic, "min.insync.replicas")
+	if !given {
+		text, _ = r.image.BrokerSetting("", "min.insync.replicas")
+	}
+	n, _ := strconv.ParseInt(text, 10, 32)
+	return max(int32(n), 1)
+}
+
+// replicaObserver records the steps of a broker's replicas.
+type replicaObserver struct{ b *broker }
+
+// Observe records the replica's state, if that has changed.
+func (o replicaObserver) Observe(p *replica.Partition) { o.observe(p) }
+
+func (o replicaObserver) observe(p *replica.Partition) *recordedReplica {
+	r, log := o.b.sim.replication, p.Log
+	last := r.replicas[p]
+	if last == nil {
+		last = &recordedReplica{r.partitions[logKey{log.TopicID, p.ID}].name, &replication.ReplicaState{
+			Broker: replication.None, BrokerEpoch: o.b.process.Image().Brokers.At(o.b.id).Epoch,
+		}}
+		r.replicas[p] = last
+	}
+	leader, epoch := p.Leader()
+	s := replication.ReplicaState{
+		Broker: o.b.id, BrokerEpoch: last.state.BrokerEpoch, Epoch: p.PartitionEpoch(), Leader: leader, LeaderEpoch: int32(epoch),
+		Start: int64(log.Start()), End: int64(log.End()), DurableEnd: int64(log.DurableEnd()), LastEpoch: replication.None,
+		HighWatermark: int64(p.HighWatermark()), Corrupt: len(log.CorruptRanges()) > 0,
+	}
+	if epoch < 0 {
+		s.Epoch = replication.None
+	}
+	if s.Start < s.End {
+		s.LastEpoch = int32(log.Epochs().At(log.End() - 1))
+	}
+	if p.IsLeader() {
+		s.ISR, s.Pending = p.ISR(), slices.Clone(p.PendingISR())
+	}
+	if isSameReplicaState(&s, last.state) {
+		return last
+	}
+	if len(r.unused) == 0 {
+		r.unused = make([]replication.ReplicaState, 128)
+	}
+	last.state, r.unused = &r.unused[0], r.unused[1:]
+	*last.state = s
+	r.add(last.name, last.state)
+	return last
+}
+
+func isSameReplicaState(a, b *replication.ReplicaState) bool {
+	return a.Broker == b.Broker && a.Epoch == b.Epoch && a.Start == b.Start && a.End == b.End && a.DurableEnd == b.DurableEnd &&
+		a.HighWatermark == b.HighWatermark && a.Corrupt == b.Corrupt && slices.Equal(a.ISR, b.ISR) && slices.Equal(a.Pending, b.Pending)
+}
+
+// Requested records an AlterPartition request.
+func (o replicaObserver) Requested(p *replica.Partition, request *protocol.AlterPartitionRequestPartitionData) {
+	last := o.observe(p)
+	step := &replication.AlterPartition{
+		Broker: o.b.id, BrokerEpoch: last.state.BrokerEpoch, Epoch: request.PartitionEpoch, LeaderEpoch: request.LeaderEpoch,
+	}
+	for _, member := range request.NewIsrWithEpochs {
+		step.ISR, step.BrokerEpochs = append(step.ISR, member.BrokerId), append(step.BrokerEpochs, member.BrokerEpoch)
+	}
+	o.b.sim.replication.add(last.name, step)
+}
+
+// Responded records an AlterPartition response.
+func (o replicaObserver) Responded(p *replica.Partition, code protocol.Error) {
+	last := o.observe(p)
+	o.b.sim.replication.add(last.name, &replication.AlterResponse{
+		Broker: o.b.id, BrokerEpoch: last.state.BrokerEpoch, Accepted: code == protocol.ErrNone,
+	})
+}
