@@ -15,7 +15,6 @@ func Check(h *History) (*Report, error) {
 	if err := c.checkRegisters(); err != nil {
 		return nil, err
 	}
-	c.countPartitionChanges()
 	c.checkTransactions()
 	c.checkShares()
 	c.checkSetRegisters()

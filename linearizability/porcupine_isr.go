@@ -224,8 +224,8 @@ func judgeISRs(h *History, limit budget) *Report {
 				verdict, _ := c.check(events[:i+1])
 				return verdict == Illegal
 			})
-			c.addFinding(ISRNotLinearizable, -1, nil, "no order of ISR changes and high watermark advances explains the last of these events%s",
-				h.describeEvents(c.context(events[:last+1])))
+			c.addReplicationFinding(ISRNotLinearizable, c.context(events[:last+1]),
+				"no order of ISR changes and high watermark advances explains the last of these events")
 		case Undecided:
 			c.addFinding(LinearizabilityUnknown, -1, nil, "Porcupine could not decide the ISR register")
 		}

@@ -1,7 +1,8 @@
 package linearizability
 
 import (
-	"strings"
+	"errors"
+	"fmt"
 
 	"barnabas/linearizability/replication"
 )
@@ -9,23 +10,33 @@ import (
 // checkReplication checks that every replication event is a step of the replication model.
 func (c *checker) checkReplication() error {
 	violations, err := replication.Check(c.h.Replication)
-	if err != nil {
-		return &InvalidError{Text: err.Error()}
+	if invalid, is := errors.AsType[*replication.EventError](err); is {
+		return &InvalidError{lineAt(c.h.replicationLines, invalid.Index), err.Error()}
+	} else if err != nil {
+		return err
 	}
 	for _, v := range violations {
 		c.open(v.Partition, -1)
-		c.addFinding(IllegalReplicationStep, -1, nil, "the last of these events breaks the rule that %s%s",
-			v.Rule, c.h.describeEvents(v.Events))
+		c.addReplicationFinding(IllegalReplicationStep, v.Events, fmt.Sprintf("the last of these events breaks the rule that %s", v.Rule))
 	}
 	c.report.Checked.ReplicationEvents = len(c.h.Replication)
+	for _, e := range c.h.Replication {
+		if _, is := e.Step.(*replication.PartitionState); is {
+			c.report.Checked.PartitionChanges++
+		}
+	}
 	return nil
 }
 
-// describeEvents returns the lines of replication events, each after a line break.
-func (h *History) describeEvents(indexes []int) string {
-	var b strings.Builder
-	for _, at := range indexes {
-		b.WriteString("\n    " + h.Replication[at].String())
+// addReplicationFinding records an anomaly that the events with the given indexes prove.
+func (b *reporter) addReplicationFinding(a Anomaly, events []int, detail string) {
+	kept := len(b.report.Findings)
+	if b.addFinding(a, -1, nil, "%s", detail); len(b.report.Findings) == kept {
+		return
 	}
-	return b.String()
+	f := &b.report.Findings[kept]
+	for _, at := range events {
+		e := &b.h.Replication[at]
+		f.Evidence = append(f.Evidence, Evidence{lineAt(b.h.replicationLines, at), e.Time, e.String()})
+	}
 }

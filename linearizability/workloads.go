@@ -1,16 +1,5 @@
 package linearizability
 
-import "barnabas/linearizability/replication"
-
-// countPartitionChanges counts the states of partition metadata among the replication events.
-func (c *checker) countPartitionChanges() {
-	for _, e := range c.h.Replication {
-		if _, is := e.Step.(*replication.PartitionState); is {
-			c.report.Checked.PartitionChanges++
-		}
-	}
-}
-
 // checkTransactions adds the anomalies of the history's transactions to the report.
 func (c *checker) checkTransactions() {
 	h := c.h.Transactions

@@ -38,9 +38,10 @@ type recordedReplica struct {
 	state *replication.ReplicaState
 }
 
-// newReplicationRecorder returns nil in black-box mode, and for a single broker.
+// newReplicationRecorder returns nil for a single broker, and in black-box mode unless the history
+// is kept.
 func newReplicationRecorder(s *simulation) *replicationRecorder {
-	if s.options.LedgerOff || s.cluster == nil {
+	if s.options.LedgerOff && !s.options.KeepHistory || s.cluster == nil {
 		return nil
 	}
 	return &replicationRecorder{

@@ -15,8 +15,16 @@ type Violation struct {
 	Events []int
 }
 
+// EventError reports an event that cannot be replayed.
+type EventError struct {
+	Index int
+	Text  string
+}
+
+func (e *EventError) Error() string { return e.Text }
+
 // Check replays the events on one Model per partition, and returns the first violation of each. It
-// returns an error only if the events cannot be replayed.
+// returns an *EventError if the events cannot be replayed.
 func Check(events []Event) (violations []Violation, err error) {
 	c := checker{observed: make(map[int32]bool), byName: make(map[string]*partition)}
 	for _, e := range events {
@@ -38,7 +46,7 @@ func Check(events []Event) (violations []Violation, err error) {
 			err = fmt.Errorf("the partition has had more than %d brokers", maxBrokers)
 		}
 		if err != nil {
-			return nil, fmt.Errorf("%v: %w", e, err)
+			return nil, &EventError{at, fmt.Sprintf("%v: %v", e, err)}
 		}
 		if p.hasFailed = rule != Legal; p.hasFailed {
 			slices.Sort(evidence)
