@@ -38,9 +38,9 @@ func (m *Member) consumerHeartbeat(t *task.Task) bool {
 	held := m.OwnedPartitions()
 	if full := m.heartbeatStreak == 0; full || m.needsAssignmentAck && m.isReconciled(held) || !slices.Equal(held, m.reported) {
 		request.TopicPartitions = []protocol.ConsumerGroupHeartbeatRequestTopicPartitions{}
-		if len(held) > 0 {
-			row := protocol.ConsumerGroupHeartbeatRequestTopicPartitions{TopicId: m.topicID(t, held[0])}
-			for _, p := range held {
+		if claimed := m.claimedPartitions(held); len(claimed) > 0 {
+			row := protocol.ConsumerGroupHeartbeatRequestTopicPartitions{TopicId: m.topicID(t, claimed[0])}
+			for _, p := range claimed {
 				row.Partitions = append(row.Partitions, p.Index)
 			}
 			request.TopicPartitions = append(request.TopicPartitions, row)
@@ -96,6 +96,19 @@ func (m *Member) consumerHeartbeat(t *task.Task) bool {
 		m.confirmMembership(calledAt, term)
 	}
 	return true
+}
+
+// claimedPartitions returns the partitions that a heartbeat reports as owned. They include those
+// that the member may start consuming before the response, or the coordinator could reassign them.
+func (m *Member) claimedPartitions(held []ledger.Partition) []ledger.Partition {
+	claimed := slices.Clone(held)
+	for _, p := range m.target {
+		isLive := m.churn == nil || p.Incarnation == m.churn.liveIncarnation
+		if isLive && !slices.Contains(claimed, p) && (len(claimed) == 0 || p.Incarnation == claimed[0].Incarnation) {
+			claimed = append(claimed, p)
+		}
+	}
+	return claimed
 }
 
 // isReconciled reports whether held equals the member's target assignment.

@@ -2,6 +2,7 @@ package client
 
 import (
 	"fmt"
+	"slices"
 
 	"barnabas/core/protocol"
 	"barnabas/core/task"
@@ -198,6 +199,10 @@ func (m *Member) startConsuming(t *task.Task, own []ledger.Partition) bool {
 		if m.plan.Expires == 0 {
 			m.recordFetchedOffsets(calledAt, term, own, from)
 		}
+	}
+	isRevoked := func(p ledger.Partition) bool { return !slices.Contains(m.target, p) }
+	if m.versions.consumerProtocol && slices.ContainsFunc(own, isRevoked) {
+		return false // a heartbeat changed the assignment while the offsets were fetched
 	}
 	hooks := m.client.Hooks()
 	if !m.versions.consumerProtocol { // the consumer protocol adds to the owned partitions instead
