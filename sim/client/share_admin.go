@@ -25,6 +25,9 @@ type shareProgress struct {
 	firstStartOffset, startOffset int64 // first and latest observed start offset; -1 before the group has started
 	logEndOffset                  int64
 	advancedAt                    task.Instant
+	// maxStateEpoch is the highest state epoch in a summary. Summaries below minStateEpoch precede
+	// the offset reset, and come from a deposed coordinator.
+	minStateEpoch, maxStateEpoch int32
 }
 
 // maxShareStall is how long the start offset may stay unchanged. It exceeds the time for an
@@ -60,6 +63,9 @@ func (f *ShareAdmin) run(t *task.Task) {
 		}
 		c.resetShareOffsets(t, q)
 		q.observeReset(c)
+		for i := range f.progress {
+			f.progress[i].minStateEpoch = f.progress[i].maxStateEpoch + 1
+		}
 		q.pausing = false
 		c.Hooks().Probe("queue-begun-again")
 		f.awaitDrained(t)
@@ -176,7 +182,11 @@ func (f *ShareAdmin) readSummary(t *task.Task, i int) {
 		}}}
 	}, int16(f.client.randomByTime(2, streamTxn)), func(m protocol.Message) protocol.Error {
 		row, s := &m.(*protocol.ReadShareGroupStateSummaryResponse).Results[0].Partitions[0], &f.progress[i]
-		if row.ErrorCode == protocol.ErrNone && row.StartOffset != s.startOffset {
+		if row.ErrorCode != protocol.ErrNone || s.minStateEpoch > 0 && row.StateEpoch < s.minStateEpoch {
+			return row.ErrorCode
+		}
+		s.maxStateEpoch = max(s.maxStateEpoch, row.StateEpoch)
+		if row.StartOffset != s.startOffset {
 			s.startOffset, s.advancedAt = row.StartOffset, f.client.Now()
 			if s.firstStartOffset < 0 {
 				s.firstStartOffset = s.startOffset
