@@ -69,8 +69,8 @@ func (u *HealthCheck) fetchInSessions() {
 			}
 		}
 		u.measure("read", r.readAll)
-		u.measure("long-poll for a record", r.awaitNewRecord)
-		u.measure("forget a partition", r.forgetPartition)
+		u.measure("long-poll for a record", r.unlessEvicted(r.awaitNewRecord))
+		u.measure("forget a partition", r.unlessEvicted(r.forgetPartition))
 		r.conn.Close()
 	}
 }
@@ -177,6 +177,19 @@ func (r *sessionReader) awaitNewRecord() protocol.Error {
 		return code
 	}
 	return r.checkResponse(pending, []int32{last})
+}
+
+// unlessEvicted gives up the session if it is evicted from a small cache during the step. A retry
+// would evict a follower's session, whose replacement would evict this one again (KIP-227).
+func (r *sessionReader) unlessEvicted(step func() protocol.Error) func() protocol.Error {
+	return func() protocol.Error {
+		code := step()
+		if code == protocol.ErrFetchSessionIdNotFound && r.client.Hooks().BrokerConfig("max.incremental.fetch.session.cache.slots") != "" {
+			r.sessionID = 0
+			return protocol.ErrNone
+		}
+		return code
+	}
 }
 
 // reopenIfLost opens a new session if the previous one was lost.
