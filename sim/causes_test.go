@@ -1,6 +1,7 @@
 package sim
 
 import (
+	"io"
 	"testing"
 	"time"
 
@@ -40,6 +41,22 @@ func TestPlannedFaultIsNoExcuseBeforeOrLongAfter(t *testing.T) {
 		reason := s.unjustifiedControllerError(s.addressOf(s.brokers[0]), protocol.ErrNotController, s.kernel.Now())
 		if (reason == "") != c.excused {
 			t.Errorf("at %v: got reason %q, want excused: %t", c.at, reason, c.excused)
+		}
+	}
+}
+
+// A delay excuses the close of a connection that was open at the time, but not of a later one.
+func TestCloseNeedsACauseDuringTheConnection(t *testing.T) {
+	p := Draw(Options{Seed: 1, Virtual: time.Minute, Profile: "calm", Brokers: 1})
+	p.Clients, p.Faults = nil, []plan.Fault{{ID: 1, At: 2 * time.Second, Kind: plan.Pause, Broker: 1, For: time.Second}}
+	s := newSimulation(p, Options{})
+	s.build()
+	defer s.kernel.End()
+	s.runUntil(instant(5 * time.Second))
+	for want, dialedAt := range []time.Duration{time.Second, 4 * time.Second} {
+		c := checkedConn{sim: s, broker: s.brokers[0], dialedAt: instant(dialedAt), incarnation: 1, lastResponseAt: s.kernel.Now()}
+		if c.checkClose(io.EOF); len(s.result.Violations) != want {
+			t.Errorf("dialed at %v: got violations %v, want %d", dialedAt, s.result.Violations, want)
 		}
 	}
 }
