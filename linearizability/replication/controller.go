@@ -158,8 +158,8 @@ func (m *Model) checkProposed(before, next *Metadata, promoted Set) Rule {
 		return Legal
 	case before.Leader == 0 || !(before.Replicas & next.ISR).Has(promoted):
 		return JoinByProposal
-	case !m.Observed.Has(before.Leader):
-		return Legal
+	case !m.Observed.Has(before.Leader) && next.ISR.Has(before.Leader&next.Replicas):
+		return Legal // the proposal was not observed, but it must include its leader
 	}
 	broken := JoinByProposal
 	for _, p := range m.Proposals {
