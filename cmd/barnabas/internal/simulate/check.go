@@ -143,7 +143,9 @@ func checkHistory(h *linearizability.History, porcupine string) (*linearizabilit
 
 func writeCheckTable(out io.Writer, h *linearizability.History, report *linearizability.Report, elapsed time.Duration) {
 	for i := range report.Findings {
-		fmt.Fprintf(out, "%s\n", h.Describe(&report.Findings[i]))
+		for line := range strings.SplitSeq(h.Describe(&report.Findings[i]), "\n") {
+			fmt.Fprintln(out, cli.EscapeControls(line))
+		}
 	}
 	status := "clean"
 	var counts []string
