@@ -25,8 +25,8 @@
 // Porcupine checks its responses. Brokers serve them from a metadata image that may lag, so their
 // responses are checked against the metadata offset of that image.
 //
-// A history may have three more parts, which Check also checks. A TransactionHistory has the records
-// that each transaction wrote, and those that consumers received. A ShareHistory has the
+// A history may have three more parts, which Check also checks. A TransactionHistory has the
+// records that each transaction wrote, and those that consumers received. A ShareHistory has the
 // acquisitions and acknowledgements of a share group. Replication events are ISR changes and
 // replica states (see package replication); they are the only part that does not come from clients.
 //

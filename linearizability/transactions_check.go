@@ -107,7 +107,8 @@ func (j *transactionChecker) describe(v TransactionalValue) string {
 	return fmt.Sprintf("record %d of transaction %d of %s (process %d), %s", v.Write, v.Transaction, j.Producers[t.Producer].ID, t.Producer, end)
 }
 
-// observe records that a record is at an offset, and reports a conflict with any other record there.
+// observe records that a record is at an offset, and reports a conflict with any other record
+// there.
 func (j *transactionChecker) observe(proof transactionProof, v TransactionalValue) {
 	p := proof.partitionOffset
 	if other, known := j.at[p]; known && other != v {

@@ -57,8 +57,8 @@ func consume(
 	return c.view, err
 }
 
-// run reads every partition to its end record. Once finished is closed there are no more faults, and
-// it fails if a partition delivers nothing for longer than stallLimit.
+// run reads every partition to its end record. Once finished is closed there are no more faults,
+// and it fails if a partition delivers nothing for longer than stallLimit.
 func (c *consumer) run(ctx context.Context, finished <-chan struct{}, afterPoll func()) error {
 	for len(c.lastProgress) > 0 {
 		if err := c.poll(ctx); err != nil {

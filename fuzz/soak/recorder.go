@@ -89,7 +89,8 @@ func (r *recorder) start(ctx context.Context) error {
 	return nil
 }
 
-// finish stops the producers, reads the topic again, and waits until the share group has drained it.
+// finish stops the producers, reads the topic again, and waits until the share group has drained
+// it.
 func (r *recorder) finish(ctx context.Context) error {
 	r.stopping.Store(true)
 	go func() {

@@ -12,8 +12,8 @@ import (
 	"barnabas/linearizability"
 )
 
-// The client does not tell in which leader epoch a share fetch was served. The epoch is known if all
-// brokers reported the same one both before and after the fetch.
+// The client does not tell in which leader epoch a share fetch was served. The epoch is known if
+// all brokers reported the same one both before and after the fetch.
 
 // epochSample has the leader epochs that all brokers reported between began and ended.
 type epochSample struct {

@@ -105,8 +105,8 @@ func (r *recorder) runShareMember(ctx context.Context) error {
 	return nil
 }
 
-// observeAcquired records the records of one poll. The client does not expose its share sessions, so
-// each poll has its own in the history.
+// observeAcquired records the records of one poll. The client does not expose its share sessions,
+// so each poll has its own in the history.
 func (r *recorder) observeAcquired(records []*kgo.Record, call int64) (events []shareEvent, _ error) {
 	session := r.sessions.Add(1)
 	for _, record := range records {

@@ -13,8 +13,8 @@ import (
 // transaction has the next number, and the sequence is the record's index in its transaction.
 const firstTransaction = firstBulkProducer
 
-// runTransactions replaces the client after an error. Initializing the new client's producer ID ends
-// the transaction that the old client left open.
+// runTransactions replaces the client after an error. Initializing the new client's producer ID
+// ends the transaction that the old client left open.
 func (r *recorder) runTransactions(ctx context.Context) error {
 	for n := 0; sleep(ctx, recordedInterval) == nil; {
 		client, err := r.newProducer(kgo.TransactionalID(recordedTopic))
