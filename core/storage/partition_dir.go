@@ -36,9 +36,17 @@ type partitionDir struct {
 // A leftover directory of the same name is recreated for the same reason as a leftover file (see
 // openOrCreate), unless it belongs to another log.
 func (l *Log) createDir(t *task.Task) error {
-	if l.dir.durable {
+	// A compacted segment implies a durable directory, although no checkpoint may record it yet.
+	isCompacted := func(s *logSegment) bool { return s.generation > 0 && s.fileExists }
+	if l.dir.durable || slices.ContainsFunc(l.segments, isCompacted) {
+		l.dir.durable = true
 		return nil
 	}
+	return l.recreateDir(t)
+}
+
+// recreateDir replaces whatever has the partition directory's name with an empty directory.
+func (l *Log) recreateDir(t *task.Task) error {
 	d := l.directory
 	if err := l.renameStrayDir(t); err != nil {
 		return err
