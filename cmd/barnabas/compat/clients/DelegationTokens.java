@@ -41,9 +41,9 @@ public class DelegationTokens {
             expect("expire as another user", renewer.expireDelegationToken(own.hmac()).expiryTimestamp(),
                 "DelegationTokenOwnerMismatchException");
             for (Admin admin : List.of(owner, renewer, scheduler)) {
-                var want = admin == owner ? Set.of(token, own) : Set.of(token);
+                var want = admin == owner ? List.of(token, own) : List.of(token);
                 var got = admin.describeDelegationToken().delegationTokens().get();
-                check("describe", "" + new HashSet<>(got).equals(want), "true");
+                check("describe returns " + got, "" + (got.size() == want.size() && got.containsAll(want)), "true");
             }
             for (String mechanism : List.of("SCRAM-SHA-256", "SCRAM-SHA-512")) {
                 try (var holder = connect(mechanism, token)) {
