@@ -217,3 +217,45 @@ func TestCompactionIsConfiguredWhileItWaits(t *testing.T) {
 		t.Errorf("%d of 100 records of one key are left", n)
 	}
 }
+
+// If the process dies after a swap, no checkpoint may record that the partition directory exists.
+// The next writeback must not take the directory for a leftover and recreate it.
+func TestCompactedSegmentSurvivesCrashBeforeFirstCheckpoint(t *testing.T) {
+	r := newHarness(1, simdisk.PosixMin)
+	enableFastCompaction(&r.options)
+	r.options.CheckpointBytes = 512 << 10
+	d := r.mustOpen()
+	var l *Log
+	r.step(func() {
+		l = d.Create(topic, 0, "orders-0")
+		l.Configure(compactedConfig())
+		for i := range 20 {
+			mustAppendAsLeader(l, keyedBatch(0, keyValue{fmt.Sprint("k", i%7), strings.Repeat("v", 100)}), 0)
+		}
+	})
+	for deadline := r.kernel.Now().Add(time.Second); l.compaction.swaps == 0; r.advance(50 * time.Microsecond) {
+		if r.kernel.Now() > deadline {
+			t.Fatal("no segment was compacted")
+		}
+		r.step(func() { l.AdvanceHighWatermark(l.DurableEnd()) })
+	}
+	for last := d.journal.LastSequence(); d.journal.Marks().Durable < last; {
+		r.advance(10 * time.Microsecond)
+	}
+	r.crash(simdisk.ProcessDeath)
+	r.options.Compaction.Enabled = false
+	l = r.mustOpen().Find(topic, 0)
+	compacted := l.path(l.segments[0])
+	if l.segments[0].generation == 0 {
+		t.Fatal("the swap was not recovered")
+	}
+	l.dir.durable = false // as after a recovery from a checkpoint that precedes the directory
+	r.runTask(func(s *task.Task) {
+		if err := l.createDir(s); err != nil { // as the next writeback does
+			t.Error(err)
+		}
+	})
+	if _, ok := r.machine.Bytes(compacted); !ok {
+		t.Errorf("%s is gone: %q", compacted, r.machine.Files())
+	}
+}
