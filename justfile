@@ -171,7 +171,7 @@ checker-speed:
 perf-broker DIR='':
     go test ./cmd/barnabas/e2e -run '^$' -bench '^BenchmarkRealFigures$' -benchtime 1x -timeout 1h -figures.folder '{{DIR}}'
 
-# Explore all crash states of small storage models (100,000), then up to STATES states of each quorum and partition model.
+# Explore all crash states of small storage models (100,000), up to STATES states of each quorum and partition model, and the replication model.
 explore STATES='3000000':
     go test ./core/storage ./core/storage/journal -run '^TestEveryCrashOfASmallWorldRecovers' -count=1 -v -timeout 30m -explore.seeds 5
     go test ./core/raft ./core/controller -run '^TestSmall(Worlds|Partitions)$' -count=1 -v -timeout 2h -explore.most {{STATES}}

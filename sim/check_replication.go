@@ -53,7 +53,7 @@ func (r *replicationRecorder) add(partition string, step replication.Step) {
 	r.events = append(r.events, replication.Event{Time: int64(r.sim.kernel.Now()), Partition: partition, Step: step})
 }
 
-// recordMetadata records a committed metadata batch. The caller reports a batch that does not apply.
+// recordMetadata records a committed metadata batch. The caller reports an invalid one.
 func (r *replicationRecorder) recordMetadata(batch []byte, h *record.Header) {
 	if r == nil || h.Attributes.IsControl() {
 		return

@@ -44,7 +44,7 @@ const (
 	c
 )
 
-// newCluster returns a cluster in which all brokers have applied the first metadata. Broker a leads.
+// newCluster returns a cluster whose brokers have applied the first metadata. Broker a leads.
 func newCluster(first replication.Metadata, left bounds, without replication.Rule) *cluster {
 	w := &cluster{Model: replication.Model{Observed: a | b | c, Without: without}, left: left}
 	first.Leader = a

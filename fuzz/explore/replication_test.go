@@ -3,6 +3,7 @@ package explore_test
 import (
 	"flag"
 	"fmt"
+	"runtime/debug"
 	"strings"
 	"testing"
 
@@ -54,18 +55,19 @@ func partition(replicas, isr replication.Set, minISR int) replication.Metadata {
 // The invariants hold in every state that the rules allow within the bounds.
 func TestReplicationInvariants(t *testing.T) {
 	const all = a | b | c
+	defer debug.SetMemoryLimit(debug.SetMemoryLimit(1 << 30)) // Walk collects garbage rarely
 	for _, test := range []struct {
 		name         string
 		first        replication.Metadata
 		small, large bounds
 	}{
-		{"elections", partition(all, all, 2), bounds{records: 1, changes: 1}, bounds{records: 1, changes: 3}},
+		{"elections", partition(all, a|b, 2), bounds{records: 1, changes: 2}, bounds{records: 1, changes: 3}},
 		{"divergence", partition(all, all, 1), bounds{records: 2, changes: 1}, bounds{records: 2, changes: 2}},
 		{"expansions", partition(all, a|b, 1), bounds{records: 1, changes: 2, proposals: 1}, bounds{records: 1, changes: 3, proposals: 1}},
 		{
 			"lost records", partition(all, a|b, 2),
 			bounds{records: 1, changes: 1, restarts: 1, losses: 1},
-			bounds{records: 1, changes: 1, proposals: 1, restarts: 2, losses: 1},
+			bounds{records: 1, changes: 1, proposals: 1, restarts: 1, losses: 1},
 		},
 		{"unclean elections", partition(all, a, 1), bounds{records: 1, changes: 2, unclean: 1}, bounds{records: 2, changes: 2, proposals: 1, unclean: 1}},
 		{

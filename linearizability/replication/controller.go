@@ -102,8 +102,8 @@ func (m *Model) checkChange(before, next *Metadata) Rule {
 }
 
 // restoresELR reports whether the next version undoes the current one, while there is no leader and
-// no broker has registered. A change of min.insync.replicas clears all ELRs with one record, and then
-// restores those of the leaderless partitions.
+// no broker has registered. A change of min.insync.replicas clears all ELRs with one record, and
+// then restores those of the leaderless partitions.
 func (m *Model) restoresELR(next Metadata) bool {
 	current := m.Current()
 	undone := m.Version(current.Epoch - 1)

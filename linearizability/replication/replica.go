@@ -69,8 +69,8 @@ func (m *Model) Append(r *Replica, to Log) Rule {
 }
 
 // Truncate is the step in which a follower removes a suffix of its log. It may also drop records
-// that its leader has deleted. It may drop all if it is corrupt, or if its leader lacks a record that
-// an earlier leader committed: a log is truncated exactly only above its high watermark.
+// that its leader has deleted. It may drop all if it is corrupt, or if its leader lacks a record
+// that an earlier leader committed: a log is truncated exactly only above its high watermark.
 func (m *Model) Truncate(r *Replica, end int64) Rule {
 	v := m.Version(r.Epoch)
 	switch t := m.Term(v.LeaderEpoch); {
@@ -210,7 +210,7 @@ func (m *Model) publish(r *Replica) {
 	if r.Start == r.Log.End {
 		r.Log.Epoch = None // an empty log is a prefix of any other
 	}
-	if v.Leader == 0 {
+	if v.Leader == 0 || !v.Replicas.Has(r.Broker) {
 		return
 	}
 	next := Fetch{r.Broker, r.BrokerEpoch, v.LeaderEpoch, r.Log, r.DurableEnd}

@@ -22,7 +22,7 @@ const (
 
 // The rules of the replicas.
 const (
-	ApplyMetadata   Rule = "a replica applies committed metadata in order, and none from before its registration"
+	ApplyMetadata   Rule = "a replica acts only on committed metadata, applied in order, and on none from before its registration"
 	LeadNewEpoch    Rule = "a process leads only in a leader epoch that began after its registration and after its log's last record"
 	OffsetsInOrder  Rule = "log start <= high watermark <= durable end <= log end"
 	LeaderAppends   Rule = "a leader only appends, in its own leader epoch, and never lowers its high watermark"
