@@ -1,6 +1,7 @@
 package quorum
 
 import (
+	"errors"
 	"fmt"
 
 	"barnabas/core/env"
@@ -31,6 +32,9 @@ func (q *Quorum) installSnapshot(t *task.Task, f raft.Fetch, leader int32, name 
 		return err
 	}
 	if err := q.log.WriteSnapshot(t, name, p); err != nil {
+		if errors.Is(err, env.ErrNoSpace) { // each retry downloads the whole snapshot again
+			t.Sleep(q.env.Loop.Now().Add(q.options.FetchTimeout / 2))
+		}
 		return err
 	}
 	if err := q.log.AwaitDirCheckpointed(t); err != nil {

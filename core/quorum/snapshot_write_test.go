@@ -211,3 +211,31 @@ func TestADamagedSnapshotIsGivenToNobody(t *testing.T) {
 		t.Errorf("the voter has %d of 80 records; leader log %q, voter log %q", len(recordValues(t, away.committed)), said, away.logLines)
 	}
 }
+
+// A voter that has no space for the leader's snapshot cannot learn of new leaderships, so it must
+// report its disk as full (rule S20).
+func TestAVoterWithoutSpaceForASnapshotReportsAFullDisk(t *testing.T) {
+	w := newClusterWithSnapshots(t, 1, 3, 1500)
+	var told []string
+	away := w.voters[0]
+	if away == w.awaitLeader() {
+		away = w.voters[1]
+	}
+	away.machine.Node.Pause()
+	for i := range 80 {
+		w.awaitLeader().append(&told, fmt.Sprint("v", i))
+		w.advance(50 * time.Millisecond)
+	}
+	away.machine.Disk.Fill(away.machine.Kernel.Now().Add(10*time.Second), 0)
+	reports := 0
+	away.dir.OnFull(func() { reports++ })
+	away.machine.Node.Resume()
+	w.advance(9 * time.Second)
+	if away.snapshots > 0 || reports == 0 {
+		t.Fatalf("installed %d snapshots and reported a full disk %d times; log %q", away.snapshots, reports, away.logLines)
+	}
+	w.advance(5 * time.Second)
+	if got := recordValues(t, away.committed); len(got) != 80 {
+		t.Errorf("records after space was freed: got %d, want 80", len(got))
+	}
+}

@@ -71,6 +71,9 @@ func (l *Log) WriteSnapshot(t *task.Task, s MetadataSnapshot, p []byte) error {
 	case errors.Is(err, errSync):
 		d.journal.Fail(err)
 	case err != nil:
+		// A node that cannot store its leader's snapshot learns no more metadata, so the controller
+		// must hear that its disk is full, and give it no leadership (rule S20).
+		d.handleShortage(err)
 		_, _ = d.env.Disk.Remove(path + partialSuffix).Wait(t) // if this fails, the next snapshot removes the file
 	}
 	return err
