@@ -4,6 +4,7 @@ package transactions
 // one partition, and another partition is replicated on all three.
 
 import (
+	"math"
 	"fmt"
 	"slices"
 	"time"
@@ -166,7 +167,10 @@ func (w *harness) writeTooEarly(t *txnModel, p *partition) {
 		version, want = w.randomNewProduceVersion(), append(want, protocol.ErrConcurrentTransactions)
 	}
 	w.Step("%s writes to %v in version %d", t.name, p, version)
-	w.Expect(scenario.Ask[*protocol.ProduceResponse](w.To(w.leader(p.topicPartition)), w.produceRequest(t, w.randomBatch(p, t.current, true)), version), want...)
+	write := w.randomBatch(p, t.current, true)
+	w.Expect(scenario.Ask[*protocol.ProduceResponse](w.To(w.leader(p.topicPartition)), w.produceRequest(t, write), version), want...)
+	// The leader expects a retry of this batch. With sequence 0, the next one is always acceptable.
+	p.attempts[identityOf(write.batch)] = firstSequenceAttempt{ever: 0, recent: math.MaxInt32}
 }
 
 // delayMarkerCommit keeps a marker from reaching one follower. Until it is committed, consumers and
