@@ -23,8 +23,7 @@ func (v Verdict) String() string {
 
 // Judge checks a small history, of up to a few dozen operations, with Porcupine. It checks the
 // whole history, including client positions and the guarantees of each Class, and assumes no order
-// of operations. It gives up after the timeout patience or, if that is 0, after a fixed number of
-// steps.
+// of operations. It gives up after the timeout patience, which may be StepBudget, or 0 for none.
 //
 // It shares only types with Check. The history must be well-formed, which Check verifies.
 func Judge(h *History, patience time.Duration) Verdict {
@@ -33,7 +32,7 @@ func Judge(h *History, patience time.Duration) Verdict {
 		if !possible {
 			return Illegal
 		}
-		if v := (budget{timeout: patience}).check(logModel(emptyLog(len(h.Clients))), operations); v != Linearizable {
+		if v := budgetFor(patience).check(logModel(emptyLog(len(h.Clients))), operations); v != Linearizable {
 			return v
 		}
 	}

@@ -16,8 +16,23 @@ const (
 // budget limits one Porcupine check. With the zero value the limit is the default number of steps,
 // so the verdict depends only on the history.
 type budget struct {
-	steps   int
+	steps   int // negative for no limit
 	timeout time.Duration
+}
+
+// StepBudget, in place of a timeout, limits a check to about ten million steps of its model. The
+// verdict then depends only on the history.
+const StepBudget time.Duration = -1
+
+// budgetFor returns the budget for a timeout, which may be StepBudget, or 0 for no limit.
+func budgetFor(timeout time.Duration) budget {
+	switch timeout {
+	case StepBudget:
+		return budget{}
+	case 0:
+		return budget{steps: -1}
+	}
+	return budget{timeout: timeout}
 }
 
 // check runs Porcupine. The verdict is Undecided if the budget runs out.
@@ -25,7 +40,7 @@ func (b budget) check(model porcupine.Model, operations []porcupine.Operation) V
 	if b.steps == 0 && b.timeout == 0 {
 		b.steps = defaultSteps + defaultStepsPerOperation*len(operations)
 	}
-	left := b.steps
+	left := max(b.steps, 0)
 	if left > 0 {
 		// Once every step is rejected, the search backtracks to its start and ends.
 		step := model.Step

@@ -117,7 +117,7 @@ func readOf(values []string, log []entry, r *request) []any {
 // is checked against that offset. Any other read must be linearizable, like a controller's.
 func JudgeRegisters(h *History, patience time.Duration) Verdict {
 	worst := Linearizable
-	for _, v := range registerVerdicts(h, budget{timeout: patience}) {
+	for _, v := range registerVerdicts(h, budgetFor(patience)) {
 		worst = max(worst, v.verdict)
 	}
 	return worst

@@ -135,7 +135,7 @@ func JudgeTopic(requests []TopicRequest, patience time.Duration) Verdict {
 		}
 		operations = append(operations, porcupine.Operation{ClientId: int(r.Client), Input: r, Call: r.Call, Return: r.Return})
 	}
-	return budget{timeout: patience}.check(topicModel(), operations)
+	return budgetFor(patience).check(topicModel(), operations)
 }
 
 // DescribeTopicHistory formats the end of the shortest prefix of the history that is not

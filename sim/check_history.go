@@ -45,11 +45,11 @@ func (s *simulation) checkRacingAdmins() {
 		return
 	}
 	slices.SortStableFunc(s.racingAdminHistory, func(a, b linearizability.TopicRequest) int { return cmp.Compare(a.Return, b.Return) })
-	switch linearizability.JudgeTopic(s.racingAdminHistory, 0) {
+	switch linearizability.JudgeTopic(s.racingAdminHistory, linearizability.StepBudget) {
 	case linearizability.Linearizable:
 	case linearizability.Illegal:
 		s.reportViolation(linearizability.NotLinearizable.String(), "concurrent admin requests on one topic are not linearizable; no order explains the last of these responses:"+
-			linearizability.DescribeTopicHistory(s.racingAdminHistory, 0))
+			linearizability.DescribeTopicHistory(s.racingAdminHistory, linearizability.StepBudget))
 	case linearizability.Undecided:
 		s.result.Unknown++
 	}
