@@ -30,7 +30,7 @@ const (
 	KeepShared      Rule = "a follower truncates only records that its leader does not have"
 	CommitOnMinISR  Rule = "the high watermark advances only while the ISR has min.insync.replicas members"
 	CommitOnISR     Rule = "the high watermark passes only records that the ISR and its pending members have fetched durably"
-	FollowCommitted Rule = "a follower's high watermark passes only records that a leader has committed"
+	FollowCommitted Rule = "a follower's high watermark passes only records that a leader has committed or deleted"
 	JoinCaughtUp    Rule = "a leader proposes a replica only if its process has reached the high watermark and the start of the leader epoch"
 	KeepPending     Rule = "a leader counts a proposed replica until it applies a newer partition epoch"
 	LeaderProposes  Rule = "only a leader sends AlterPartition, with the epochs that it has applied"
