@@ -20,6 +20,8 @@ type Options struct {
 	Workers int
 	// Buffered disables direct I/O.
 	Buffered bool
+	// NoSync skips all syncs, and implies Buffered. A power loss may then corrupt the directory.
+	NoSync bool
 	// CacheBytes limits the cache of file ranges returned by View; 0 disables it.
 	CacheBytes int64
 	// Ring makes WriteSync use io_uring. If the system lacks io_uring or the directory does not
@@ -43,6 +45,7 @@ type Disk struct {
 	freeReads    freeList[readRequest]
 	ring         *ring // nil without io_uring
 	direct       bool
+	noSync       bool
 	description  env.DiskDescription
 	permissions  permissions
 	stopping     chan struct{} // closed by Stop
@@ -60,14 +63,17 @@ func New(loop *task.Loop, post func(task.Input), options Options) *Disk {
 	if options.Workers == 0 {
 		options.Workers = 16
 	}
-	d := &Disk{loop: loop, post: post, stopping: make(chan struct{})}
+	d := &Disk{loop: loop, post: post, noSync: options.NoSync, stopping: make(chan struct{})}
 	for _, p := range []*workerPool{&d.work, &d.commits, &d.syncs} {
 		p.init(options.Workers)
 	}
 	d.permissions = permissionsFor(options.Dir)
 	d.mappings.init()
 	d.viewCache = newViewCache(options.CacheBytes)
-	d.description, d.direct = describe(options.Dir, options.Buffered)
+	d.description, d.direct = describe(options.Dir, options.Buffered || options.NoSync)
+	if options.NoSync {
+		d.description.Write = "pwrite"
+	}
 	if options.Ring {
 		if err := d.openRing(); err != nil && options.Say != nil {
 			options.Say(fmt.Sprintf("not using io_uring: %v", err))

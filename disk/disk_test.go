@@ -79,7 +79,7 @@ func requireRing(t testing.TB) {
 
 func TestConformance(t *testing.T) {
 	for name, options := range map[string]Options{
-		"direct": {}, "buffered": {Buffered: true}, "one worker": {Workers: 1}, "ring": {Ring: true},
+		"direct": {}, "buffered": {Buffered: true}, "no sync": {NoSync: true}, "one worker": {Workers: 1}, "ring": {Ring: true},
 	} {
 		t.Run(name, func(t *testing.T) {
 			if options.Ring {

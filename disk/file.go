@@ -131,7 +131,12 @@ func (f *file) Sync() *task.Pending[task.Done] {
 
 func (f *file) sync() error {
 	return f.withAnyDescriptor(func(descriptor int) error {
-		return f.gate.sync(func() error { return syncData(descriptor) })
+		return f.gate.sync(func() error {
+			if f.disk.noSync {
+				return nil
+			}
+			return syncData(descriptor)
+		})
 	})
 }
 

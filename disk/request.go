@@ -105,7 +105,13 @@ func (o *request) rename() error { return rename(o.path, o.newPath) }
 
 func (o *request) remove() error { return os.Remove(o.path) }
 
-func (o *request) syncDir() error { return syncDir(o.path) }
+func (o *request) syncDir() error {
+	if o.disk.noSync {
+		_, err := os.Stat(o.path)
+		return err
+	}
+	return syncDir(o.path)
+}
 
 func (o *request) lock() error {
 	d := o.disk
