@@ -56,11 +56,27 @@ func (l *listener) open(address string) error {
 		l.address = address
 		return l.register()
 	}
-	if err := l.openSockets(address); err != nil {
-		return err
+	n := l.network
+	var unresolvedLog rateLimitedLog
+	for {
+		err := l.openSockets(address)
+		if err == nil {
+			return l.register()
+		}
+		if !n.options.AwaitHostNames || !errors.As(err, new(*stdnet.DNSError)) {
+			return err
+		}
+		unresolvedLog.log(n, fmt.Sprintf("waiting for a host name to resolve: %v", err))
+		select {
+		case <-n.context.Done():
+			return err
+		case <-time.After(resolveBackoff):
+		}
 	}
-	return l.register()
 }
+
+// resolveBackoff is the delay between lookups under Options.AwaitHostNames.
+const resolveBackoff = 500 * time.Millisecond
 
 func (l *listener) openSockets(address string) error {
 	hostname, port, err := stdnet.SplitHostPort(address)
@@ -73,7 +89,10 @@ func (l *listener) openSockets(address string) error {
 		err = l.bind(address)
 	}
 	if err != nil {
-		l.closeSockets()
+		for _, s := range l.sockets {
+			_ = s.Close()
+		}
+		l.sockets = nil
 		return listenError(address, err)
 	}
 	_, port, _ = stdnet.SplitHostPort(l.sockets[0].Addr().String())

@@ -44,6 +44,9 @@ type Options struct {
 	// HoldClients leaves connections in the kernel's backlog until AcceptAll, except those to
 	// controller listeners.
 	HoldClients bool
+	// AwaitHostNames makes Listen wait until the host name of its address resolves, instead of
+	// failing. An orchestrator may publish a container's name only after it has started.
+	AwaitHostNames bool
 	// FrameMemoryMax bounds the memory of received frames. At the limit, sockets are not read. Zero
 	// means unlimited.
 	FrameMemoryMax int64
