@@ -39,6 +39,7 @@ func commands(rt *start.Runtime, s *simulate.Simulator) *cli.Command {
 			codes.Command(),
 			doctor.DumpLogCommand(),
 			doctor.Command(),
+			start.HealthCommand(),
 			simulate.CheckCommand(s),
 			simulate.Command(s),
 			cli.CompletionCommand(),

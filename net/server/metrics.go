@@ -16,7 +16,13 @@ import (
 func (s *Server) Metrics(ctx context.Context) (core.Metrics, error) {
 	counted := make(chan core.Metrics, 1)
 	s.host.Post(host.Call(func() {
-		s.host.Loop().Go("metrics", func(t *task.Task) { counted <- s.broker.Metrics(t) })
+		s.host.Loop().Go("metrics", func(t *task.Task) {
+			m := s.broker.Metrics(t)
+			if s.startupBlocker != "" {
+				m.Ready, m.Waits = false, s.startupBlocker
+			}
+			counted <- m
+		})
 	}), false)
 	select {
 	case m := <-counted:

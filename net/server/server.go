@@ -10,6 +10,7 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
+	"sync"
 	"sync/atomic"
 
 	"barnabas/core"
@@ -38,15 +39,19 @@ type Options struct {
 	// Addresses, if not nil, are the listener addresses of the previous run. A listener with port 0
 	// reuses its previous port.
 	Addresses []string
+	// ClusterID is the cluster ID for a new data directory. A directory with another ID is
+	// rejected. "" accepts the directory's own.
+	ClusterID string
+	// Declared is created before Ready is called.
+	Declared Declared
+	// NoSync disables all syncs, for a data directory that is discarded.
+	NoSync bool
 
 	// For several brokers in one process:
 
 	// Brokers is the number of brokers that share the process's open file limit. They form one
 	// cluster and stop together. Zero means one.
 	Brokers int
-	// ClusterID is the cluster ID for a new data directory. A directory with another ID is
-	// rejected. "" accepts the directory's own.
-	ClusterID string
 	// Reserved are prebound addresses for the configured listeners. The caller must close them.
 	Reserved []*net.Reserved
 }
@@ -69,6 +74,10 @@ type Server struct {
 	certificates *certificates
 	tokens       tokenValidators
 	hosts        hostCache
+
+	// Owned by the loop:
+	startupBlocker string // what is awaited after the broker itself is ready; "" if nothing
+	isStopping     bool
 }
 
 // New returns a server. It touches neither disk nor network until Run.
@@ -101,7 +110,7 @@ func (s *Server) Run(stop <-chan struct{}) error {
 	}
 	files := disk.New(s.host.Loop(), func(in task.Input) { s.host.Post(in, true) }, disk.Options{
 		Dir: settings.DataDir(), CacheBytes: settings.Long("read.cache.bytes"),
-		Ring: settings.String("disk.backend") == "io_uring", Say: s.options.Log,
+		Ring: settings.String("disk.backend") == "io_uring", Say: s.options.Log, NoSync: s.options.NoSync,
 	})
 	s.host.AtEnd(files.Stop)
 	s.files = files
@@ -128,9 +137,17 @@ func (s *Server) Run(stop <-chan struct{}) error {
 		OnSettings:     func(now *config.Settings) { s.applySettings(ctx, now) },
 		VerifySettings: func(candidate *config.Settings) error { return s.verifySettings(ctx, candidate) },
 	})
-	s.broker.Ready().Then(func(started core.Started, err error) {
+	s.host.Loop().Go("ready", func(t *task.Task) {
+		admitClients := sync.OnceFunc(func() { s.admitClients(ctx) })
+		started, err := s.broker.Ready().Wait(t)
 		if err == nil {
-			s.admitClients(ctx)
+			err = s.createDeclared(t, admitClients)
+			if s.isStopping {
+				return
+			}
+		}
+		if err == nil {
+			admitClients()
 			certificates.checkAdvertisedHosts(started.Addresses)
 			err = s.options.Ready(Started{Started: started, Disk: files.Describe()})
 		}
@@ -141,6 +158,7 @@ func (s *Server) Run(stop <-chan struct{}) error {
 		isReady(append(started.Addresses, "")[0])
 	})
 	s.host.AtStop(func(done func()) {
+		s.isStopping = true
 		s.options.Log("stopping: flushing accepted records")
 		s.broker.Stop().Then(func(_ task.Done, err error) {
 			if err != nil {

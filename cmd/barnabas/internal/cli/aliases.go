@@ -70,7 +70,7 @@ var CommandAliases = []CommandAlias{
 	{"", "kafka-log-dirs kafka-log-dirs.sh du", "topic size"},
 	{"", "kafka-consumer-groups kafka-consumer-groups.sh groups", "group"},
 	{"", "kafka-leader-election kafka-leader-election.sh", "cluster elect"},
-	{"", "-L info health brokers nodes node metadata", "cluster status"},
+	{"", "-L info brokers nodes node metadata", "cluster status"},
 	{"", "rebalance kafka-reassign-partitions kafka-reassign-partitions.sh", "cluster reassign"},
 	{"", "configs kafka-configs kafka-configs.sh", "config"},
 	{"", "acls kafka-acls kafka-acls.sh security permission permissions rights", "acl"},

@@ -109,7 +109,7 @@ func handler(version string, b Broker) http.Handler {
 		ErrorHandling: promhttp.HTTPErrorOnError, MaxRequestsInFlight: 2, Timeout: 2 * scrapeTimeout,
 	}))
 	mux.HandleFunc("GET /livez", func(w http.ResponseWriter, r *http.Request) { respondHealth(w, "live", checkLive(r.Context(), b)) })
-	mux.HandleFunc("GET /readyz", func(w http.ResponseWriter, r *http.Request) { respondHealth(w, "ready", checkReady(r.Context(), b)) })
+	mux.HandleFunc("GET /readyz", func(w http.ResponseWriter, r *http.Request) { respondHealth(w, "ready", CheckReady(r.Context(), b)) })
 	mux.HandleFunc("GET /queues", func(w http.ResponseWriter, r *http.Request) { serveSharePartitions(w, r, b) })
 	mux.HandleFunc("GET /{$}", func(w http.ResponseWriter, _ *http.Request) {
 		_, _ = fmt.Fprintln(w, "Barnabas: /metrics /livez /readyz /queues")
@@ -126,7 +126,8 @@ func checkLive(ctx context.Context, b Broker) error {
 	return nil
 }
 
-func checkReady(ctx context.Context, b Broker) error {
+// CheckReady returns the reason why the broker should get no clients, or nil.
+func CheckReady(ctx context.Context, b Broker) error {
 	ctx, cancel := context.WithTimeout(ctx, healthTimeout)
 	defer cancel()
 	switch m, err := b.Metrics(ctx); {

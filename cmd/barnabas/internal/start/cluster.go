@@ -1,6 +1,7 @@
 package start
 
 import (
+	"cmp"
 	"fmt"
 	stdnet "net"
 	"strconv"
@@ -10,7 +11,6 @@ import (
 	"barnabas/cmd/barnabas/internal/cli"
 	"barnabas/core/config"
 	"barnabas/net"
-	"barnabas/net/fault"
 )
 
 // maxBrokers limits --brokers. More brokers would only get smaller shares of the memory.
@@ -30,10 +30,13 @@ func (p *launcher) startCluster(f startFlags) int {
 		return p.FailUsage(startPath, err)
 	}
 	var certificate *devTLS
-	return p.runProcess(f, shared, nil, func(log *logger, version string, faults *fault.Set, stopped <-chan struct{}) error {
+	return p.runProcess(f, shared, nil, func(log *logger, base BrokerSpec, stopped <-chan struct{}) error {
 		dir, err := openClusterDir(shared.DataDir(), f.brokers)
 		if err != nil {
 			return explainStartError(err, shared)
+		}
+		if dir.isNew {
+			dir.clusterID = cmp.Or(base.clusterID, dir.clusterID)
 		}
 		all, err := reservePorts(shared, f.brokers)
 		if err != nil {
@@ -47,7 +50,7 @@ func (p *launcher) startCluster(f startFlags) int {
 				addresses = append(addresses, s.Addresses...)
 			}
 			certificate.writeClientFile(log, addresses)
-			return p.announceReady(log, all, shared, f.readyFile, time.Since(startTime))
+			return p.announceReady(log, all, shared, f, time.Since(startTime))
 		}}
 		for i, d := range all {
 			settings, warnings, err := f.brokerConfig(p.Environ, shared, dir, all, i)
@@ -56,13 +59,14 @@ func (p *launcher) startCluster(f startFlags) int {
 				return err
 			}
 			if i == 0 { // all brokers have the same warnings
-				for _, w := range append(warnings, migrationWarnings(p.Program, settings)...) {
+				for _, w := range append(warnings, f.migrationWarnings(p.Program, settings)...) {
 					log.warn(string(w))
 				}
 			}
-			c.specs = append(c.specs, BrokerSpec{Settings: settings, version: version, Faults: faults, Machine: FaultMachine(faults, settings), cluster: &clusterSpec{
-				brokers: f.brokers, clusterID: dir.clusterID, reserved: []*net.Reserved{d.client, d.controller},
-			}})
+			s := base
+			s.Settings, s.Machine, s.clusterID = settings, FaultMachine(s.Faults, settings), cmp.Or(s.clusterID, dir.clusterID)
+			s.cluster = &clusterSpec{brokers: f.brokers, reserved: []*net.Reserved{d.client, d.controller}}
+			c.specs = append(c.specs, s)
 		}
 		if err := dir.persist(); err != nil { // after binding, so that a port conflict leaves no files behind
 			closePorts(all)

@@ -30,7 +30,16 @@ func (f startFlags) configPairs(environ []string) ([]config.Pair, error) {
 			return nil, cli.Usagef("%v", err)
 		}
 	}
-	pairs = append(pairs, config.Environment(environ)...)
+	pairs, err := f.withEnvironment(pairs, environ)
+	if err != nil {
+		return nil, err
+	}
+	if f.dev {
+		if f.dataDir != "" {
+			return nil, cli.Usagef("--dev uses a temporary data directory and cannot be used with --data")
+		}
+		pairs = append(devDefaults(), pairs...)
+	}
 	for _, word := range f.set {
 		name, value, found := strings.Cut(word, "=")
 		if !found || name == "" {
@@ -54,13 +63,16 @@ func (f startFlags) configPairs(environ []string) ([]config.Pair, error) {
 		}
 		pairs = append(pairs, FlagPair("--data", "log.dirs", f.dataDir))
 	}
+	if f.dev {
+		pairs = append(pairs, FlagPair(devFlag, "log.dirs", f.devDir))
+	}
 	if f.metricsAddress != "" {
 		pairs = append(pairs, FlagPair("--metrics-listen", "metrics.listen", f.metricsAddress))
 	}
 	if f.logFormat != "" {
 		pairs = append(pairs, FlagPair("--log-format", "logging.format", f.logFormat))
 	}
-	pairs, err := providers.Resolve(pairs, environ, func(name string) bool { return config.HasEffect(config.ResourceBroker, name) })
+	pairs, err = providers.Resolve(pairs, environ, func(name string) bool { return config.HasEffect(config.ResourceBroker, name) })
 	if err != nil {
 		return nil, cli.Usagef("%v", err)
 	}
@@ -113,15 +125,17 @@ func loadConfig(p *cli.Program, path string, f startFlags) (*config.Settings, []
 	if err != nil {
 		return nil, nil, p.FailUsage(path, err)
 	}
-	return settings, append(warnings, migrationWarnings(p, settings)...), cli.ExitOK
+	return settings, append(warnings, f.migrationWarnings(p, settings)...), cli.ExitOK
 }
 
 // migrationWarnings warns about valid setups that behave differently than a user coming from a
 // Kafka cluster expects.
-func migrationWarnings(p *cli.Program, settings *config.Settings) []config.Warning {
+func (f startFlags) migrationWarnings(p *cli.Program, settings *config.Settings) []config.Warning {
 	warnings := jaas.Warnings(settings, p.Environ)
-	if w := config.WarnKafkaVariables(p.Environ); w != "" {
-		warnings = append(warnings, w)
+	if f.kafkaEnv {
+		warnings = append(warnings, f.fromKafkaEnv.Warnings...)
+	} else if w := config.WarnKafkaVariables(p.Environ); w != "" {
+		warnings = append(warnings, w+", or add --kafka-env")
 	}
 	if n := settings.Int("default.replication.factor"); n > 1 && len(settings.Voters()) == 0 && len(settings.List("controller.quorum.bootstrap.servers")) == 0 {
 		warnings = append(warnings, config.Warning(fmt.Sprintf(

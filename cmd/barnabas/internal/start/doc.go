@@ -1,3 +1,4 @@
 // Package start implements "barnabas start", which runs one broker or a whole cluster in this
-// process, and "barnabas config show", which prints the config that start would use.
+// process, "barnabas config show", which prints the config that start would use, and "barnabas
+// health", which checks a started broker.
 package start

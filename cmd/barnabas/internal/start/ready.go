@@ -13,10 +13,13 @@ import (
 )
 
 // announceReady logs the startup summary, writes the ready file and notifies systemd.
-func (p *launcher) announceReady(log *logger, all []BrokerInfo, settings *config.Settings, readyFile string, elapsed time.Duration) error {
+func (p *launcher) announceReady(log *logger, all []BrokerInfo, settings *config.Settings, f startFlags, elapsed time.Duration) error {
 	s := all[0] // all brokers share the disk and the durability config
 	durability := s.durability
-	if !s.disk.Durable {
+	switch {
+	case f.dev:
+		durability = "none (--dev)"
+	case !s.disk.Durable:
 		durability = "none (memory)"
 	}
 	var addresses, metrics, recoveries []string
@@ -46,8 +49,12 @@ func (p *launcher) announceReady(log *logger, all []BrokerInfo, settings *config
 	}
 	log.infoWithFields(fmt.Sprintf("ready in %v", elapsed.Round(100*time.Microsecond)), fields)
 	log.ready = true
-	if readyFile != "" {
-		if err := writeReadyFile(readyFile, addresses); err != nil {
+	if f.kafkaEnv { // Testcontainers and scripts search the log for one of these phrases
+		log.info(fmt.Sprintf("Kafka's ready messages: Transitioning from RECOVERY to RUNNING; "+
+			"Kafka Server started; [KafkaServer id=%d] started (kafka.server.KafkaServer)", settings.Int("node.id")))
+	}
+	if f.readyFile != "" {
+		if err := writeReadyFile(f.readyFile, addresses); err != nil {
 			return err
 		}
 	}

@@ -13,9 +13,13 @@ import (
 
 // BrokerSpec describes a broker to run, and its callbacks.
 type BrokerSpec struct {
-	Settings *config.Settings
-	version  string
-	Log      func(line string)
+	Settings  *config.Settings
+	version   string
+	clusterID string // "" accepts the data directory's, or generates one
+	declared  server.Declared
+	noSync    bool
+	health    *healthServer
+	Log       func(line string)
 	// OnReady is called once, when the broker accepts produce requests. An error stops the broker.
 	OnReady func(BrokerInfo) error
 
@@ -27,9 +31,8 @@ type BrokerSpec struct {
 
 // clusterSpec describes a broker's part in an in-process cluster.
 type clusterSpec struct {
-	brokers   int
-	clusterID string
-	reserved  []*net.Reserved
+	brokers  int
+	reserved []*net.Reserved
 }
 
 // BrokerInfo describes a broker that has become ready.
@@ -85,8 +88,9 @@ func (s *BrokerSpec) serveOnce(stop <-chan struct{}) error {
 			Addresses:     b.Addresses, controllerAddresses: b.Controllers, MetricsAddress: metrics.Address(), metricsURL: metrics.URL(), recovery: b.Recovery, durability: b.Durability, disk: b.Disk,
 		})
 	}}
+	options.ClusterID, options.Declared, options.NoSync = s.clusterID, s.declared, s.noSync
 	if s.cluster != nil {
-		options.Brokers, options.ClusterID, options.Reserved = s.cluster.brokers, s.cluster.clusterID, s.cluster.reserved
+		options.Brokers, options.Reserved = s.cluster.brokers, s.cluster.reserved
 	}
 	broker := server.New(options)
 	metrics, err := s.startMonitor(broker)
@@ -94,6 +98,7 @@ func (s *BrokerSpec) serveOnce(stop <-chan struct{}) error {
 		return err
 	}
 	defer metrics.Close()
+	defer s.health.watch(s.Settings.Int("node.id"), broker)()
 	return broker.Run(stop)
 }
 

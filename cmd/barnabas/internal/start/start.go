@@ -9,13 +9,23 @@ import (
 	"github.com/spf13/pflag"
 
 	"barnabas/cmd/barnabas/internal/cli"
+	"barnabas/cmd/barnabas/internal/kafkaenv"
 	"barnabas/core/config"
-	"barnabas/net/fault"
+	"barnabas/net/server"
 )
 
 const startHelp = `Config sources, in increasing order of precedence: the defaults (barnabas help configs), the
 --config file (key=value lines, like Kafka's server.properties), the environment
 (BARNABAS_NUM_PARTITIONS sets num.partitions), --set, and the dedicated flags.
+
+--dev is for tests and experiments. It uses a temporary data directory, whatever log.dirs says, and
+never syncs. Groups rebalance without delay and internal topics have one partition, unless set.
+
+--topic orders:3 creates a topic before the broker reports ready. An existing topic is not changed.
+BARNABAS_TOPICS=orders:3,payments does the same.
+
+--kafka-env also reads the variables of Kafka's container images (KAFKA_*, KAFKA_CFG_*, CLUSTER_ID),
+which BARNABAS_* overrides, and logs the lines by which tools recognize that Kafka is ready.
 
 --brokers 3 runs a whole cluster in this process, on consecutive ports, with one subdirectory of
 --data per broker. New topics get three replicas, and the cluster survives a broker failure. The
@@ -40,6 +50,14 @@ type startFlags struct {
 
 	metricsAddress, logFormat string
 
+	topics []server.Topic // from --topic and the environment
+
+	dev    bool
+	devDir string // the data directory if dev is set
+
+	kafkaEnv     bool
+	fromKafkaEnv *kafkaenv.Config // set when the config is loaded; shared by copies of the flags
+
 	tls               bool
 	acls              bool
 	generatedPassword *string // admin password generated for --tls; shared by copies of the flags
@@ -48,6 +66,7 @@ type startFlags struct {
 func prepareStart(p *launcher, flags *pflag.FlagSet) func() int {
 	var f startFlags
 	f.registerConfigFlags(flags)
+	topics := flags.StringArray("topic", nil, "topic to create if it is missing: `NAME[:PARTITIONS[:REPLICAS]]` (repeatable)")
 	flags.StringVar(&f.readyFile, "ready-file", "",
 		"`file` to create when the broker is ready, with one HOST:PORT per line; an existing one is removed at startup")
 	flags.IntVar(&f.brokers, "brokers", 1, "number of brokers to run as one cluster in this process")
@@ -57,6 +76,10 @@ func prepareStart(p *launcher, flags *pflag.FlagSet) func() int {
 	flags.Lookup("faults").NoOptDefVal = "loopback"
 	return func() int {
 		if err := f.resolveFaultsAddress(); err != nil {
+			return p.FailUsage(startPath, err)
+		}
+		var err error
+		if f.topics, err = declaredTopics(*topics, p.Getenv(topicsEnv)); err != nil {
 			return p.FailUsage(startPath, err)
 		}
 		if f.brokers != 1 {
@@ -70,7 +93,8 @@ func prepareStart(p *launcher, flags *pflag.FlagSet) func() int {
 func (f *startFlags) registerConfigFlags(flags *pflag.FlagSet) {
 	flags.StringArrayVar(&f.listen, "listen", nil,
 		"`HOST:PORT` to listen on, with port 0 for a free one (repeatable) (default: localhost:9092)")
-	f.generatedPassword = new(string)
+	f.generatedPassword, f.fromKafkaEnv, f.devDir = new(string), new(kafkaenv.Config), newDevDir()
+	flags.BoolVar(&f.dev, "dev", false, "development mode: temporary data directory, no fsync, no rebalance delay")
 	flags.BoolVar(&f.tls, "tls", false,
 		"enable TLS and SASL/SCRAM authentication; without ssl.keystore.location, generate a certificate for development")
 	flags.BoolVar(&f.acls, "acls", false, "with --tls: enforce ACLs, with admin as the super user; otherwise every user may do everything")
@@ -78,6 +102,7 @@ func (f *startFlags) registerConfigFlags(flags *pflag.FlagSet) {
 	flags.StringVar(&f.metricsAddress, "metrics-listen", "", "serve /metrics, /livez and /readyz over HTTP at `HOST:PORT`")
 	flags.StringVar(&f.logFormat, "log-format", "", "log `FORMAT`: text or json (default: text)")
 	flags.StringVar(&f.configFile, "config", "", "broker properties `file`")
+	flags.BoolVar(&f.kafkaEnv, "kafka-env", false, "read the environment variables of Kafka's container images")
 	flags.StringArrayVar(&f.set, "set", nil, "set a config: `key=value` (repeatable)")
 }
 
@@ -89,7 +114,7 @@ func (p *launcher) startBroker(f startFlags) int {
 	if settings == nil {
 		return code
 	}
-	return p.runProcess(f, settings, warnings, func(log *logger, version string, faults *fault.Set, stopped <-chan struct{}) error {
+	return p.runProcess(f, settings, warnings, func(log *logger, s BrokerSpec, stopped <-chan struct{}) error {
 		if err := rejectClusterDir(settings.DataDir()); err != nil {
 			return err
 		}
@@ -98,14 +123,12 @@ func (p *launcher) startBroker(f startFlags) int {
 			return err
 		}
 		defer certificate.startRenewal(log)()
-		err = p.Serve(BrokerSpec{
-			Settings: settings, version: version, Log: log.event, Faults: faults, Machine: FaultMachine(faults, settings),
-			OnReady: func(s BrokerInfo) error {
-				certificate.writeClientFile(log, s.Addresses)
-				return p.announceReady(log, []BrokerInfo{s}, settings, f.readyFile, time.Since(startTime))
-			},
-		}, stopped)
-		if err != nil {
+		s.Settings, s.Log, s.Machine = settings, log.event, FaultMachine(s.Faults, settings)
+		s.OnReady = func(now BrokerInfo) error {
+			certificate.writeClientFile(log, now.Addresses)
+			return p.announceReady(log, []BrokerInfo{now}, settings, f, time.Since(startTime))
+		}
+		if err := p.Serve(s, stopped); err != nil {
 			return explainStartError(err, settings)
 		}
 		return nil
@@ -116,7 +139,7 @@ func (p *launcher) startBroker(f startFlags) int {
 // API. It first removes a stale ready file.
 func (p *launcher) runProcess(
 	f startFlags, settings *config.Settings, warnings []config.Warning,
-	serve func(log *logger, version string, faults *fault.Set, stopped <-chan struct{}) error,
+	serve func(log *logger, base BrokerSpec, stopped <-chan struct{}) error,
 ) int {
 	signal.Ignore(syscall.SIGPIPE) // survive the exit of the log's reader, such as a journald restart
 	log := newLogger(p.Program, settings)
@@ -138,7 +161,14 @@ func (p *launcher) runProcess(
 	defer control.Close()
 	stopped, release := p.NotifyStop()
 	defer release()
-	if err := serve(log, cli.Version(info, p.HasMutants), set, stopped); err != nil {
+	defer f.beginDev(log)()
+	health := startHealthServer(p.Getenv(healthSocketEnv), f.brokers, log)
+	defer health.close()
+	base := BrokerSpec{
+		version: cli.Version(info, p.HasMutants), Faults: set, health: health, noSync: f.dev,
+		clusterID: f.fromKafkaEnv.ClusterID, declared: server.Declared{Topics: f.topics, Users: f.fromKafkaEnv.Users},
+	}
+	if err := serve(log, base, stopped); err != nil {
 		return log.fail(startPath, err)
 	}
 	log.info("stopped")

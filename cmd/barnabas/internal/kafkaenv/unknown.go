@@ -1,0 +1,60 @@
+package kafkaenv
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"barnabas/cmd/barnabas/internal/cli"
+	"barnabas/core/config"
+)
+
+// accessWords mark an unknown name as one that may restrict access: a vendor's authorizer, say, or
+// a misspelled security config.
+var accessWords = []string{
+	"acl", "acls", "auth", "authentication", "authorization", "authorizer", "everyone", "jaas", "kerberos", "ldap",
+	"principal", "rbac", "sasl", "security", "ssl", "super", "tls",
+}
+
+// clientPrefixes start names that configure a client, which does not protect the broker. Vendors
+// embed such clients in their brokers, and compose files often share variables among services.
+var clientPrefixes = []string{
+	"confluent.license.", "confluent.metrics.reporter.", "confluent.telemetry.", "consumer.", "producer.", "kafka.rest.",
+	"rest.", "schema.registry.", "security.protocol", "sasl.mechanism", "sasl.username", "sasl.password",
+}
+
+// addressConfigs set the address of old brokers, which had no listeners config.
+var addressConfigs = []string{"advertised.host.name", "advertised.port", "host.name", "port"}
+
+func mayRestrictAccess(name string) bool {
+	words := strings.FieldsFunc(name, func(c rune) bool { return strings.ContainsRune("._-", c) })
+	return !hasAnyPrefix(name, clientPrefixes) && slices.ContainsFunc(words, func(w string) bool { return slices.Contains(accessWords, w) })
+}
+
+// reportUnread warns of the remaining variables, and rejects those whose loss would leave the
+// broker open or unreachable.
+func (r *reader) reportUnread() {
+	var known, ignored []string
+	for _, row := range config.Rows() {
+		known = append(known, row.Name)
+	}
+	for _, variable := range slices.Sorted(maps.Keys(r.unread)) {
+		name, shown := configName(variable), cli.EscapeControls(variable)
+		if nearest, found := config.Near(name, known); found {
+			shown += " (did you mean " + nearest + "?)"
+		}
+		switch {
+		case r.unread[variable] == "":
+		case mayRestrictAccess(name):
+			r.errs = append(r.errs, fmt.Errorf("%s is unknown and may be meant to restrict access; correct or remove it", shown))
+		case slices.Contains(addressConfigs, name) && r.value("listeners") == "":
+			r.errs = append(r.errs, fmt.Errorf("%s is no longer a Kafka config; use KAFKA_ADVERTISED_LISTENERS=PLAINTEXT://HOST:PORT", variable))
+		default:
+			ignored = append(ignored, shown)
+		}
+	}
+	if len(ignored) > 0 {
+		r.Warnings = append(r.Warnings, config.Warning("unknown environment variables that have no effect: "+strings.Join(ignored, ", ")))
+	}
+}
