@@ -1,13 +1,19 @@
-# docker build -f cmd/barnabas/package/Dockerfile -t barnabas .
+# The small image: only the binary.
+#
+#   docker build -f cmd/barnabas/package/Dockerfile -t barnabas .
 FROM golang:1.26 AS build
 WORKDIR /src
 COPY . .
-RUN CGO_ENABLED=0 go build -trimpath -o /image/barnabas ./cmd/barnabas && mkdir -m 700 /image/data
+RUN CGO_ENABLED=0 go build -trimpath -o /image/barnabas ./cmd/barnabas && mkdir -m 700 /image/data && mkdir -m 1777 /image/tmp
 
 FROM scratch
 COPY --from=build --chown=65534:65534 /image /
 USER 65534:65534
+ENV BARNABAS_DEFAULTS="listeners=PLAINTEXT://:9092 log.dir=/data"
+# /dev/shm is writable even if the root file system is read-only.
+ENV BARNABAS_HEALTH_SOCKET=/dev/shm/barnabas-health
 VOLUME /data
 EXPOSE 9092
+HEALTHCHECK --interval=2s --timeout=10s --start-period=5m CMD ["/barnabas", "health"]
 ENTRYPOINT ["/barnabas"]
-CMD ["start", "--listen", ":9092", "--data", "/data"]
+CMD ["start"]
