@@ -51,7 +51,7 @@ func Read(m Machine, file []config.Pair) (Config, error) {
 			r.isBitnami = r.isBitnami || strings.HasPrefix(name, bitnamiPrefix)
 		}
 	}
-	for _, name := range []string{"CLUSTER_ID", "KAFKA_CLUSTER_ID", "KAFKA_KRAFT_CLUSTER_ID"} {
+	for _, name := range []string{"KAFKA_CLUSTER_ID", "KAFKA_KRAFT_CLUSTER_ID", "CLUSTER_ID"} {
 		if id := strings.TrimSpace(r.take(name)); id != "" {
 			r.ClusterID = id
 		}

@@ -22,7 +22,8 @@ const startHelp = `Config sources, in increasing order of precedence: the defaul
 never syncs. Groups rebalance without delay and internal topics have one partition, unless set.
 
 --topic orders:3 creates a topic before the broker reports ready. An existing topic is not changed.
-BARNABAS_TOPICS=orders:3,payments does the same.
+BARNABAS_TOPICS=orders:3,payments does the same. In a cluster, a topic with more replicas than there
+are voters waits up to a minute for enough brokers.
 
 --kafka-env also reads the variables of Kafka's container images (KAFKA_*, KAFKA_CFG_*, CLUSTER_ID),
 which BARNABAS_* overrides, and logs the lines by which tools recognize that Kafka is ready.
@@ -66,7 +67,7 @@ type startFlags struct {
 func prepareStart(p *launcher, flags *pflag.FlagSet) func() int {
 	var f startFlags
 	f.registerConfigFlags(flags)
-	topics := flags.StringArray("topic", nil, "topic to create if it is missing: `NAME[:PARTITIONS[:REPLICAS]]` (repeatable)")
+	topics := flags.StringArray("topic", nil, "`TOPIC` to create if it is missing: NAME[:PARTITIONS[:REPLICAS]] (repeatable)")
 	flags.StringVar(&f.readyFile, "ready-file", "",
 		"`file` to create when the broker is ready, with one HOST:PORT per line; an existing one is removed at startup")
 	flags.IntVar(&f.brokers, "brokers", 1, "number of brokers to run as one cluster in this process")

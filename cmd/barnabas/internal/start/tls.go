@@ -42,11 +42,18 @@ func (f *startFlags) withTLS(pairs []config.Pair) ([]config.Pair, error) {
 	isGiven := func(names ...string) int {
 		return slices.IndexFunc(pairs, func(p config.Pair) bool { return slices.Contains(names, p.Name) && p.Value != "" })
 	}
-	if i := isGiven("listeners"); len(f.listen) == 0 && i >= 0 {
-		return nil, cli.Usagef("--tls needs --listen HOST:PORT, because %v sets listeners with their own protocols; alternatively, drop --tls and use SASL_SSL://HOST:PORT there", pairs[i].Origin)
-	}
 	if len(f.listen) == 0 {
-		pairs = append(pairs, listenPairs(flag, f.scheme()+defaultListenAddress)...)
+		address := defaultListenAddress
+		for _, p := range pairs {
+			switch {
+			case p.Name != "listeners" || p.Value == "":
+			case p.Origin.Name == defaultsEnv:
+				_, address, _ = strings.Cut(p.Value, "://")
+			default:
+				return nil, cli.Usagef("--tls needs --listen HOST:PORT, because %v sets listeners with their own protocols; alternatively, drop --tls and use SASL_SSL://HOST:PORT there", p.Origin)
+			}
+		}
+		pairs = append(pairs, listenPairs(flag, f.scheme()+address)...)
 	}
 	settings, _, err := config.Parse(pairs)
 	if err != nil {
