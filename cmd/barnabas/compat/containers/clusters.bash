@@ -1,5 +1,6 @@
-# Runs three brokers with the environments of the compose file, and three with those of the
-# Kubernetes manifest. No host name resolves until all brokers are waiting.
+# Runs three brokers with the environments of the compose file, three with those of the
+# Kubernetes manifest, and three nodes of the drop-in image. No host name resolves until they are
+# waiting.
 # shellcheck shell=bash disable=SC2154,SC2016 # run sets the variables; jq expands its own
 
 compose=cmd/barnabas/package/compose.yaml manifest=cmd/barnabas/package/kubernetes.yaml
@@ -32,27 +33,36 @@ probe() {
 	curl -fsS --noproxy '*' "http://${addresses[$1]}:$(jq -r --arg probe "$2" \
 		'.[$probe].httpGet as $get | "\(.ports[] | select(.name == $get.port).containerPort)\($get.path)"' <<<"$container")"
 }
-waits_for_name() { { healthy "$1" 2>&1 || true; } | grep 'lookup '; }
+waits_for() { { healthy "$1" 2>&1 || true; } | grep "$2"; }
 
-# This broker binds its listeners to its own name.
-create late kafka KAFKA_NODE_ID=1 KAFKA_LISTENERS=PLAINTEXT://late:9092,CONTROLLER://late:9093 KAFKA_CONTROLLER_LISTENER_NAMES=CONTROLLER \
-	KAFKA_CONTROLLER_QUORUM_VOTERS=1@late:9093 KAFKA_GROUP_INITIAL_REBALANCE_DELAY_MS=0
-start late
-await late grep -q 'waiting for a host name to resolve' "$work/late.log"
+# A controller and two brokers bind their listeners to their own names. The first broker waits for
+# the second to create their topic.
+shared=(
+	KAFKA_CONTROLLER_QUORUM_VOTERS=1@kafka1:9093 KAFKA_CONTROLLER_LISTENER_NAMES=CONTROLLER CLUSTER_ID=4L6g3nShT-eMCtK--X86sw
+	KAFKA_GROUP_INITIAL_REBALANCE_DELAY_MS=0 BARNABAS_TOPICS=greetings:1:2
+)
+create kafka1 kafka "${shared[@]}" KAFKA_NODE_ID=1 KAFKA_PROCESS_ROLES=controller KAFKA_LISTENERS=CONTROLLER://kafka1:9093
+for id in 2 3; do
+	create kafka$id kafka "${shared[@]}" KAFKA_NODE_ID=$id KAFKA_PROCESS_ROLES=broker KAFKA_LISTENERS=PLAINTEXT://kafka$id:9092
+done
+start kafka1
+start kafka2
+await kafka1 grep -q 'waiting for a host name to resolve' "$work/kafka1.log"
 for name in "${brokers[@]}" "${pods[@]}"; do
-	await "$name" waits_for_name "$name"
+	await "$name" waits_for "$name" 'lookup '
 done
 for name in "${pods[@]}"; do
 	probe "$name" livenessProbe >/dev/null || fail "$name is not live while it waits"
 	! probe "$name" readinessProbe >/dev/null 2>&1 || fail "$name is ready without a quorum"
 done
 
-for name in late "${brokers[@]}"; do resolve "$name"; done
+for name in kafka{1,2,3} "${brokers[@]}"; do resolve "$name"; done
 for name in "${pods[@]}"; do resolve "$name" "$name.$domain"; done
-for name in late "${brokers[@]}"; do await "$name" healthy "$name"; done
+await kafka2 waits_for kafka2 'cannot create the declared topic'
+start kafka3
+for name in kafka{1,2,3} "${brokers[@]}"; do await "$name" healthy "$name"; done
 for name in "${pods[@]}"; do await "$name" probe "$name" readinessProbe; done
-round_trip late late:9092
-stop late
+round_trip kafka2 kafka2:9092
 
 replicas=$(kcat -L -J -b localhost:29092 | jq -c '[.topics[] | select(.topic == "orders").partitions[].replicas | length]')
 [[ $replicas == '[3,3,3]' ]] || fail "replicas of the declared topic: got $replicas, want [3,3,3]"
@@ -69,4 +79,4 @@ for name in broker2 barnabas-1; do
 done
 [[ $(kcat -C -e -q -b broker2:9092 -t greetings) == compose ]] || fail "compose: the record is lost"
 [[ $(kcat -C -e -q -b "barnabas-1.$domain:9092" -t greetings) == kubernetes ]] || fail "kubernetes: the record is lost"
-echo "ok: both clusters waited for their host names, and survive a broker's restart"
+echo "ok: the clusters waited for their host names, and survive a broker's restart"
