@@ -21,6 +21,11 @@ var clientsTable string
 //go:embed differences.md
 var differencesSection string
 
+// applicationsSection lists the jobs of cmd/barnabas/compat/ecosystem.
+//
+//go:embed applications.md
+var applicationsSection string
+
 // protocolReference generates docs/PROTOCOL.md.
 func protocolReference() string {
 	served := make(map[int16]api.Spec)
@@ -78,7 +83,7 @@ tested, mostly because the client lacks the feature. kcat, which is librdkafka, 
 acks, codec and idempotence (` + "`.ci/parts/40-kcat`" + `).
 
 `)
-	b.WriteString(clientsTable)
+	b.WriteString(clientsTable + "\n" + applicationsSection)
 	return b.String()
 }
 
