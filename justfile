@@ -95,6 +95,10 @@ soak DURATION='3m' *FLAGS='':
 differential N='500' *FLAGS='':
     cmd/barnabas/compat/kafka/differential run --sequences {{quote(N)}} {{FLAGS}}
 
+# Run the Flink, Debezium and Spring jobs against a broker. CI runs one of them per commit (needs Java, kcat and PostgreSQL).
+ecosystem:
+    for job in cmd/barnabas/compat/ecosystem/*/run; do "$job" || exit; done
+
 # Cut the power of a broker's emulated disk under load; then check that a mutant loses data (needs root).
 power-cut CUTS='50':
     go test ./cmd/barnabas/e2e -run '^TestPowerCut$' -count=1 -v -timeout 2h -power.cuts {{CUTS}}
@@ -193,6 +197,10 @@ kafka-messages:
 # Benchmark Barnabas against Apache Kafka on an idle disk (DIR). WHAT is durability or tls (needs Java).
 compare DIR='compare-data' ROUNDS='5' WHAT='durability':
     cmd/barnabas/perf/compare {{DIR}} {{ROUNDS}} {{WHAT}}
+
+# Measure the time from process start to the first record consumed in a group, also on Apache Kafka (idle machine; needs Java).
+perf-startup ROUNDS='5':
+    cmd/barnabas/perf/startup {{ROUNDS}}
 
 # Compare transaction rate and commit latency with Apache Kafka on an idle disk (DIR; needs Java).
 perf-transactions DIR='transaction-data' SECONDS='10':
