@@ -28,7 +28,12 @@ type quorumModel struct {
 	r       *scenario.Run
 	voters  []int32
 	changes int // number of changes; the last one set retention.bytes to this value
+
+	mayHaveHungDials bool // a partition has ended, but a dial from during it may still hang
 }
+
+// maxDialTime is how long a dial that began during a partition may hang after it heals.
+const maxDialTime = 10 * time.Second
 
 func playQuorum(r *scenario.Run) {
 	q := &quorumModel{r: r, voters: r.Nodes()[:3]}
@@ -101,6 +106,7 @@ func (q *quorumModel) isolateFollower() {
 	leader, id := q.r.Controller(), q.randomVoterExcept(q.r.Controller())
 	epoch := q.r.Process(leader).Quorum().Epoch()
 	q.r.Step("partition voter %d, then heal", id)
+	q.mayHaveHungDials = true
 	q.r.Cut(id, scenario.Pick(q.r, nil, []int32{leader})...)
 	q.r.Sleep(fetchTimeout + time.Duration(q.r.Between(200, 1500))*time.Millisecond)
 	q.r.Mend()
@@ -118,6 +124,7 @@ func (q *quorumModel) isolateLeader() {
 	const topic = "uncommitted"
 	r, old := q.r, q.r.Controller()
 	r.Step("isolate controller %d with many uncommitted records", old)
+	q.mayHaveHungDials = true
 	r.Cut(old)
 	sent := r.To(old).Send(createTopicRequest(topic, slices.Repeat([][]int32{{old}}, 30)), scenario.Latest)
 	if r.OneIn(2) { // truncating this record must restore the voter
@@ -175,6 +182,10 @@ func (q *quorumModel) changeConcurrently() {
 // stopLeader shuts down the leader. It notifies the other voters, so they elect a successor without
 // waiting for the fetch timeout. The notification may be lost, but not on every attempt.
 func (q *quorumModel) stopLeader() {
+	if q.mayHaveHungDials { // a voter cannot request votes over such a connection
+		q.r.Sleep(maxDialTime)
+		q.mayHaveHungDials = false
+	}
 	for range 4 {
 		old := q.r.Controller()
 		q.r.Step("controller %d stops", old)
@@ -198,6 +209,7 @@ func (q *quorumModel) fallBehind() {
 	if r.OneIn(2) {
 		r.End(id)
 	} else {
+		q.mayHaveHungDials = true
 		r.Cut(id)
 		back = r.Mend
 	}
