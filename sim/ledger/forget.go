@@ -55,7 +55,7 @@ func (l *Ledger) CheckDeletionsSynced(held DiskContents) {
 		p := l.partitions[name]
 		log := held.find(name.String(), p.topicID, p.hasTopicID)
 		if p.confirmedStart > 0 && (log == nil || log.Start < p.confirmedStart) {
-			l.Violate("DeletedRecordsStay", fmt.Sprintf("%s: DeleteRecords confirmed log start offset %d, but the synced log is %v", name, p.confirmedStart, log))
+			l.Violate("DeletedRecordsBack", fmt.Sprintf("%s: DeleteRecords confirmed log start offset %d, but the synced log is %v", name, p.confirmedStart, log))
 		}
 	}
 }
