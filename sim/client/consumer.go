@@ -303,10 +303,10 @@ func (c *Consumer) handlePartition(row *protocol.FetchPartitionData) protocol.Er
 
 // readRecords checks the fetched records, passes each to saw and advances the position.
 func (c *Consumer) readRecords(row *protocol.FetchPartitionData, saw func(offset int64, value []byte)) error {
-	hooks, part := c.client.Hooks(), c.plan.Partition
+	hooks, part, fetchOffset := c.client.Hooks(), c.plan.Partition, c.position
 	return ledger.ReadBatches(row.Records.Bytes, func(offset int64, value []byte) {
 		switch {
-		case offset < c.position: // the batch began before the position
+		case offset < fetchOffset: // the batch began before the fetch offset
 			return
 		case offset > c.position:
 			hooks.Violate("Skipped", fmt.Sprintf("%s: a consumer got offset %d, want offset %d",

@@ -97,6 +97,7 @@ func (r *txnReader) handlePartition(row *protocol.FetchPartitionData) (all []txn
 	r.client.checkEmptyFetch("fetch of "+r.partition.String(), row, r.position, end)
 	aborted := make(map[int64]bool)
 	started := make([]bool, len(row.AbortedTransactions))
+	fetchOffset := r.position
 	for p := row.Records.Bytes; len(p) >= record.HeaderBytes; {
 		h, err := record.ParseHeader(p)
 		if err != nil || int(h.Length) > len(p) {
@@ -119,7 +120,7 @@ func (r *txnReader) handlePartition(row *protocol.FetchPartitionData) (all []txn
 		case h.Attributes.IsTransactional() && aborted[h.ProducerID], h.Attributes.IsControl():
 		default:
 			err := ledger.ReadBatches(p[:h.Length], func(offset int64, value []byte) {
-				if offset >= r.position {
+				if offset >= fetchOffset {
 					all = append(all, txnRecord{offset, decodeTxnValue(value)})
 				}
 			})
