@@ -19,6 +19,7 @@ import (
 	"barnabas/core/controller"
 	"barnabas/core/env"
 	"barnabas/core/metadata"
+	"barnabas/core/mutant"
 	"barnabas/core/ordered"
 	"barnabas/core/protocol"
 	"barnabas/core/quorum"
@@ -106,6 +107,9 @@ func Open(e env.Env, o Options) *Broker {
 	b.guard, b.controllerGuard = b.newGuard(b.Image), b.newGuard(b.latestImage)
 	e.Loop.Go("start", func(t *task.Task) {
 		started, err := b.start(t)
+		if mutant.On(mutant.StartErrorVague) && err != nil {
+			err = protocol.ErrKafkaStorageError
+		}
 		b.ready.Complete(started, err)
 	})
 	return b

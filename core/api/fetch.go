@@ -1,6 +1,7 @@
 package api
 
 import (
+	"bytes"
 	"errors"
 	"math"
 	"time"
@@ -326,6 +327,9 @@ const isolationReadCommitted = 1
 
 func (f *fetchOp) setOffsets(p *replica.Partition, row *protocol.FetchPartitionData) {
 	row.HighWatermark, row.LastStableOffset, row.LogStartOffset = int64(p.VisibleEnd()), int64(p.LastStableOffset()), int64(p.Log.Start())
+	if mutant.On(mutant.EndReportedAsStart) && !f.isFollower() {
+		row.LogStartOffset = int64(p.Log.End())
+	}
 	if f.message.IsolationLevel == isolationReadCommitted {
 		row.AbortedTransactions = []protocol.FetchAbortedTransaction{}
 	}
@@ -391,6 +395,33 @@ func (f *fetchOp) readRecords(p *replica.Partition, requested *protocol.FetchPar
 	f.mustRespond = f.mustRespond || slice.More && slice.Bytes > 0
 	if slice.Bytes > 0 {
 		row.Records = protocol.Records{Parts: slice.Parts}
+		if mutant.On(mutant.BatchesRepeated) && !f.isFollower() {
+			row.Records = protocol.Records{Bytes: bytes.Repeat(bytes.Join(slice.Parts, nil), 2)}
+		}
+		if mutant.On(mutant.BatchOmitted) && !f.isFollower() && len(slice.Parts) > 1 {
+			at := len(slice.Parts) - 2
+			row.Records.Parts = append(slice.Parts[:at:at], slice.Parts[at+1])
+		}
+		if mutant.On(mutant.FetchedByteFlipped) && !f.isFollower() {
+			row.Records = protocol.Records{Bytes: bytes.Join(slice.Parts, nil)}
+			row.Records.Bytes[len(row.Records.Bytes)-1] ^= 1
+		}
+		if mutant.On(mutant.ValuesShuffled) && !f.isFollower() {
+			row.Records = protocol.Records{Bytes: bytes.Join(slice.Parts, nil)}
+			h, _ := record.ParseHeader(row.Records.Bytes)
+			batch, values := row.Records.Bytes[:h.Length], [2][][]byte{} // at even and at odd offset deltas
+			_ = record.Walk(bytes.Clone(batch[record.HeaderBytes:]), h.Count, func(r *record.Record) error {
+				values[r.OffsetDelta&1] = append(values[r.OffsetDelta&1], r.Value)
+				return nil
+			})
+			shuffled := append(values[0], values[1]...)
+			_ = record.Walk(batch[record.HeaderBytes:], int32(len(shuffled)), func(r *record.Record) error {
+				copy(r.Value, shuffled[0])
+				shuffled = shuffled[1:]
+				return nil
+			})
+			record.Repack(batch, &h, h.Attributes.Codec())
+		}
 		f.bytes += slice.Bytes
 		if f.isReadCommitted() {
 			end := slice.End

@@ -106,6 +106,9 @@ func (l *listOffsetsOp) listPartition(topic string, requested *protocol.ListOffs
 			return
 		}
 		row.Offset, row.LeaderEpoch = int64(l.readableEnd(p)), int32(leaderEpoch)
+		if mutant.On(mutant.LatestOffByOne) {
+			row.Offset++
+		}
 		if mutant.On(mutant.LatestBeyondOpen) {
 			row.Offset = int64(visible)
 		}

@@ -36,6 +36,9 @@ func (l *listOffsetsOp) findByTimestamp(p *replica.Partition, timestamp int64, f
 ) {
 	l.pending++
 	p.Log.FindTimestamp(timestamp, from, limit).Then(func(at storage.TimestampMatch, err error) {
+		if mutant.On(mutant.UnreadHasNoTime) && err != nil {
+			at.Found, err = false, nil
+		}
 		switch {
 		case err != nil:
 			row.ErrorCode = protocol.ErrKafkaStorageError
@@ -87,6 +90,10 @@ func (l *listOffsetsOp) loadAndSearch(p *replica.Partition, at storage.Timestamp
 	if errors.Is(err, storage.ErrNotInMemory) {
 		l.pending++
 		p.Log.Load(max(at.Base, s.logStart)).Then(func(_ task.Done, err error) {
+			if mutant.On(mutant.UnreadHasNoTime) && err != nil {
+				l.finish()
+				return
+			}
 			if err != nil {
 				row.ErrorCode = protocol.ErrKafkaStorageError
 			} else {

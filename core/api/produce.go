@@ -179,6 +179,9 @@ func (p *produceOp) producePartition(topic *protocol.TopicProduceData, data *pro
 		return true
 	}
 	row.BaseOffset, row.LogStartOffset = int64(at.Base), int64(part.Log.Start())
+	if mutant.On(mutant.EndOffsetAcknowledged) {
+		row.BaseOffset = int64(at.End)
+	}
 	acks := p.acks
 	if facts.Attributes.IsTransactional() {
 		acks = replica.AcksAll // records of a committed transaction must not be lost

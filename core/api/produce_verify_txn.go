@@ -54,6 +54,9 @@ func (p *produceOp) verifyTxn(part *replica.Partition, facts *record.Facts, at i
 		return err
 	}
 	if e := p.findVerification(part, id); e != nil {
+		if mutant.On(mutant.VerifiedBeforeMarker) {
+			return e.err
+		}
 		if e.err == nil && version < produceAddsPartitionsSince && part.Log.CompletedTransactions(id) != e.endedTxns {
 			// the transaction ended during verification; newer clients are fenced by the producer
 			// epoch bump

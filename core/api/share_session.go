@@ -164,6 +164,9 @@ func (s *shareSessionCache) addPartitions(session *shareSession, topics []protoc
 		for k := range topics[i].Partitions {
 			id := sharePartitionID{topics[i].TopicId, topics[i].Partitions[k].PartitionIndex}
 			if p := session.byID[id]; p != nil {
+				if mutant.On(mutant.ForgottenPartitionStays) {
+					continue
+				}
 				if p.isForgotten {
 					p.isForgotten, session.partitions = false, append(session.partitions, p)
 				}

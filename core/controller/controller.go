@@ -75,6 +75,9 @@ func (c *Controller) SetReplicationFactor(factor int16) { c.options.ReplicationF
 // Replay applies a batch from the log.
 func (c *Controller) Replay(batch []byte) error {
 	err := c.image.ApplyBatch(batch)
+	if mutant.On(mutant.DeletionWrittenTwice) {
+		err = nil
+	}
 	c.image.TakeChanged()
 	return err
 }

@@ -32,6 +32,9 @@ func (c *Controller) DeleteTopics(m *protocol.DeleteTopicsRequest) (records []pr
 		}
 		response.Responses = append(response.Responses, row)
 	}
+	if mutant.On(mutant.DeletionWrittenTwice) {
+		records = append(records, records...)
+	}
 	if mutant.On(mutant.DeletionNotWritten) {
 		records = nil
 	}

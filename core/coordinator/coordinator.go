@@ -83,6 +83,9 @@ func (c *Coordinator[M]) LeaderChanged(p *replica.Partition) {
 // COORDINATOR_LOAD_IN_PROGRESS while its log is being replayed.
 func (c *Coordinator[M]) Find(partition int32) (*Shard[M], error) {
 	s := c.shards.At(partition)
+	if mutant.On(mutant.LoadingRefusesAll) && s != nil && c.IsLoading() {
+		return nil, protocol.ErrCoordinatorLoadInProgress
+	}
 	switch {
 	case s == nil:
 		return nil, protocol.ErrNotCoordinator

@@ -1,6 +1,7 @@
 package coordinator
 
 import (
+	"barnabas/core/mutant"
 	"barnabas/core/record"
 	"barnabas/core/replica"
 )
@@ -48,6 +49,9 @@ func (s *Shard[M]) runWhenCommitted(end record.Offset, callbacks []func()) {
 		}
 	})
 	s.partition.Await(replica.Appended{End: end}, replica.AcksAll, wait)
+	if mutant.On(mutant.MarkersGivenUp) {
+		s.coordinator.env.Loop.At(s.Now().Add(s.coordinator.options.CommitTimeout), wait.Cancel)
+	}
 }
 
 // Epoch returns the coordinator epoch, which is the shard's leader epoch.

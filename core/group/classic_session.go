@@ -100,6 +100,9 @@ func (c *classicGroup) applyAssignment(parts []protocol.SyncGroupRequestAssignme
 	for _, m := range c.members.All {
 		m.assignment = nil
 	}
+	if mutant.On(mutant.AssignmentDropped) && len(parts) > 1 {
+		parts = parts[1:]
+	}
 	largest := 0
 	for _, part := range parts {
 		largest = max(largest, len(part.Assignment))

@@ -45,6 +45,9 @@ func (c *classicGroup) retentionStart(topic string, committed int64) (since int6
 }
 
 func (c *classicGroup) validateOffsetCommit(_ int16, m *protocol.OffsetCommitRequest) (commitValidator, error) {
+	if mutant.On(mutant.EvictedMemberCommits) {
+		return nil, nil
+	}
 	if m.GenerationIdOrMemberEpoch < 0 && c.members.Len() == 0 && c.state == stateEmpty {
 		return nil, nil
 	}

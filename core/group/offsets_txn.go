@@ -145,6 +145,9 @@ func (s *Groups) EndTransaction(producer int64, isCommitted bool) error {
 		return nil
 	}
 	s.openTxns.Delete(producer)
+	if mutant.On(mutant.AbortedOffsetsApplied) {
+		isCommitted = true
+	}
 	if mutant.On(mutant.StagedOffsetsKept) {
 		return nil
 	}

@@ -16,7 +16,8 @@ func restoreMutants() []Entry {
 		{
 			ID: CloneEvictsBroker, Name: "clone-evicts-broker",
 			Origin: "a copy of a data directory is registered while the original broker is running",
-			Claim:  "C7", Invariant: "CloneRegistered", Package: "core",
+			Claim:  "C7", Invariant: "CloneRegistered", Package: "core", Profile: "cluster",
+			Test: "sim TestPlansFindTheirMutants",
 		},
 	}
 }

@@ -41,6 +41,7 @@ type voter struct {
 	snapshots        int     // number of snapshots restored
 	configuredVoters []int32 // controller.quorum.voters
 	observes         bool
+	limits           env.Limits
 	openErr          error
 }
 
@@ -111,7 +112,7 @@ func (v *voter) Fail(reason error) { v.logLines = append(v.logLines, reason.Erro
 func (v *voter) start() {
 	v.quorum, v.joined, v.leads, v.committed = nil, false, false, nil
 	e := v.machine.Start()
-	e.Talk = v
+	e.Talk, e.Limits = v, v.limits
 	o := quorum.Options{Self: v.id, FetchTimeout: 2 * time.Second, ElectionTimeout: time.Second, FrameBytesMax: 1 << 20, SnapshotBytes: v.cluster.snapshotBytes}
 	o.Address, o.Listener = fmt.Sprintf("n%d:9093", v.id-1), "CONTROLLER"
 	for _, id := range v.configuredVoters {

@@ -5,6 +5,7 @@ import (
 	"fmt"
 
 	"barnabas/core/env"
+	"barnabas/core/mutant"
 	"barnabas/core/protocol"
 	"barnabas/core/raft"
 	"barnabas/core/record"
@@ -83,6 +84,9 @@ func (q *Quorum) downloadSnapshot(t *task.Task, f raft.Fetch, leader int32, name
 		reply.Release()
 		if err != nil || q.isShutDown() {
 			return nil, err
+		}
+		if mutant.On(mutant.DownloadIsSilence) {
+			continue
 		}
 		q.node.OnSnapshotChunk(f.Epoch)
 	}

@@ -92,6 +92,9 @@ func (p *Partition) handleFetchedPartition(row *protocol.FetchPartitionData) (ba
 // updateFollowerHighWatermark advances the high watermark to the leader's, capped at the durable
 // end offset. It runs again after each sync, because the leader sends each value only once.
 func (p *Partition) updateFollowerHighWatermark() {
+	if mutant.On(mutant.FollowerWatermarkUncapped) {
+		p.highWatermark = max(p.highWatermark, p.fetchState.leaderHighWatermark)
+	}
 	if hw := min(p.fetchState.leaderHighWatermark, p.Log.DurableEnd()); hw > p.highWatermark {
 		p.setHighWatermark(hw)
 	}

@@ -258,7 +258,11 @@ func (p *Partition) onDurable() {
 
 // advanceHighWatermark advances the high watermark as far as the maximal ISR allows (rule S3).
 func (p *Partition) advanceHighWatermark() {
-	if p.role != roleLeader || len(p.isr) < p.effectiveMinISR() {
+	isUnderMinISR := len(p.isr) < p.effectiveMinISR()
+	if mutant.On(mutant.WatermarkUnderMinISR) {
+		isUnderMinISR = false
+	}
+	if p.role != roleLeader || isUnderMinISR {
 		return
 	}
 	least, isr := p.Log.DurableEnd(), p.maximalISR()
@@ -309,6 +313,9 @@ func (p *Partition) FollowerFetched(id int32, durableEnd, durableStart record.Of
 		p.creditFetch(id, f)
 	}
 	p.advanceHighWatermark()
+	if mutant.On(mutant.WatermarkFollowsLaggard) {
+		p.highWatermark = min(p.highWatermark, durableEnd)
+	}
 	p.completeDeleteWaits()
 	if !slices.Contains(p.isr, id) || p.lacksCommitted(durableEnd) {
 		p.maybeAlterISR()
@@ -372,6 +379,9 @@ func (p *Partition) applyMetadata(m *metadata.Partition, minISR int) {
 		p.becomeLeader()
 	case m.Leader == metadata.NoLeader:
 		p.role = roleNone
+		if mutant.On(mutant.LeaderlessEpochReset) {
+			p.epoch = 0
+		}
 	default:
 		p.role = roleFollower
 		if mutant.On(mutant.CutToHighWatermark) {
@@ -401,6 +411,9 @@ func (p *Partition) applyMetadata(m *metadata.Partition, minISR int) {
 // becomeLeader records the new leader epoch in the log immediately, even if no record is ever
 // written in it (KAFKA-7415).
 func (p *Partition) becomeLeader() {
+	if mutant.On(mutant.LeaderTruncates) && p.highWatermark > p.Log.Start() {
+		p.truncate(p.highWatermark)
+	}
 	p.role = roleLeader
 	p.epochStart, p.deletedBelow, p.chargedEnd = p.Log.End(), p.Log.Start(), 0
 	if p.epoch > p.Log.Epochs().Latest() {
@@ -417,6 +430,9 @@ func (p *Partition) addMissingFollowers() {
 	for _, id := range p.replicas {
 		if _, known := p.followers.Get(id); p.role == roleLeader && id != p.manager.self && !known {
 			p.followers.Set(id, &follower{durableEnd: -1, durableStart: -1, fetchProgress: fetchProgress{lastCaughtUpTime: p.manager.env.Loop.Now(), brokerEpoch: -1}})
+			if mutant.On(mutant.FollowersAssumedCurrent) {
+				p.followers.At(id).durableEnd = p.Log.End()
+			}
 		}
 	}
 }

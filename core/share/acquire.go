@@ -167,6 +167,9 @@ func (t *acquisition) acquireRange(first, last record.Offset) bool {
 
 func (t *acquisition) lock(s *span) {
 	s.State, s.DeliveryCount, s.holder = Acquired, s.DeliveryCount+1, t.holder
+	if mutant.On(mutant.RedeliveryCountJumps) && s.DeliveryCount > 1 {
+		s.DeliveryCount += t.config.DeliveryLimit
+	}
 	s.acquiredAt, s.deadline, s.renewals = t.now, t.now.Add(t.config.LockDuration), 0
 	t.count += int(s.Last-s.First) + 1
 	if n := len(t.acquired); n > 0 && t.acquired[n-1].Last+1 == s.First && t.acquired[n-1].DeliveryCount == s.DeliveryCount {

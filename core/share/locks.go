@@ -16,6 +16,9 @@ func (p *Partition) release(s *span, reason ReleaseReason, now task.Instant, o *
 		p.archive(s, o)
 		return
 	}
+	if mutant.On(mutant.ReleaseUncounted) {
+		s.DeliveryCount--
+	}
 	p.setState(s, Available)
 	if d := o.retryBackoff(s.DeliveryCount); d > 0 {
 		s.deadline = now.Add(d)

@@ -167,6 +167,9 @@ func (s *batchFilter) filterBatch(w *filterScratch, p []byte, h *record.Header) 
 	if err != nil {
 		return errors.Join(errUnreadable, err)
 	}
+	if mutant.On(mutant.CompactionClearsValues) {
+		_ = record.Walk(left.Records, left.Count, func(r *record.Record) error { clear(r.Value); return nil })
+	}
 	// from now on the time runs for records that delete
 	setHorizon := left.HasTombstones && !h.Attributes.HasDeleteHorizon()
 	if mutant.On(mutant.DeletionsStay) {

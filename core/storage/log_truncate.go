@@ -72,6 +72,9 @@ func (l *Log) truncate(cutoff record.Offset, position uint32) {
 	l.truncateSegments(cutoff, position)
 	l.end = cutoff
 	l.durableEnd, l.highWatermark = min(l.durableEnd, cutoff), min(l.highWatermark, cutoff)
+	if mutant.On(mutant.TruncatedOffsetDurable) {
+		l.durableEnd = cutoff + 1
+	}
 	l.epochs.TruncateEnd(cutoff)
 	l.corrupt.truncate(cutoff)
 	if cutoff < l.writeback.fileEnd {

@@ -244,6 +244,10 @@ func (s *Transactions) EndTxn(
 		return
 	}
 	t, err := s.validateProducer(m.TransactionalId, m.ProducerId, m.ProducerEpoch)
+	if mutant.On(mutant.FencedCommitConfirmed) && errors.Is(err, protocol.ErrProducerFenced) {
+		done(m.ProducerId, m.ProducerEpoch, nil)
+		return
+	}
 	switch {
 	case err != nil:
 	case t.state.isPrepared():

@@ -220,6 +220,9 @@ func (c *recovery) finish() error {
 	c.dropDurable()
 	// anything after a closing commit is older and was dropped by an earlier recovery
 	c.result.Clean = c.sawClosingCommit
+	if mutant.On(mutant.CleanShutdownMissed) {
+		c.result.Clean = false
+	}
 	if c.result.TornTail {
 		j.env.Probe.Sometimes(env.ProbeRecoveredTornTail)
 	} else {

@@ -289,6 +289,9 @@ func (p *State) CheckMarker(producer int64, epoch int16, coordinator int32, vers
 	}
 	_, open := p.Txns.open.Get(producer)
 	isLate := version >= epochBumpSince && epoch == known.Epoch && open
+	if mutant.On(mutant.LateMarkersTaken) {
+		isLate = false
+	}
 	switch {
 	case epoch < known.Epoch || isLate:
 		return fmt.Errorf("%w: marker with epoch %d for producer %d, whose current epoch is %d",
