@@ -3,56 +3,88 @@
 package sim
 
 import (
+	"path/filepath"
+	"slices"
 	"testing"
-	"time"
 
 	"barnabas/core/mutant"
+	"barnabas/sim/plan"
 )
+
+// maxAttempts bounds the seeds that a plan is run with. A change to the broker shifts its timing and
+// its random choices, so the plan's own seed may miss. Plans should hit with one seed in five.
+const maxAttempts = 100
+
+// firstViolatingSeed runs the plan with its mutant and with consecutive seeds, starting at its own,
+// until a violation matches.
+func firstViolatingSeed(t *testing.T, p plan.Plan, o Options, matches func(Violation) bool) (seed uint64, ok bool) {
+	m, exists := mutant.Find(p.Mutant)
+	if !exists {
+		t.Fatalf("mutant %s does not exist", p.Mutant)
+	}
+	mutant.Switch(m.ID)
+	defer mutant.Switch(mutant.None)
+	for range maxAttempts {
+		if slices.ContainsFunc(RunPlan(&p, o).Violations, matches) {
+			return p.Seed, true
+		}
+		p.Seed++
+	}
+	return 0, false
+}
 
 // The client history alone reveals lost records, which the ledger merely finds earlier.
 func TestClientsNoticeLostRecords(t *testing.T) {
-	defer mutant.Switch(mutant.None)
-	mutant.Switch(mutant.AckBeforeSync)
-	for seed := uint64(1); seed <= 100; seed++ {
-		for _, v := range Run(Options{Seed: seed, Virtual: time.Minute, Profile: "swarm", LedgerOff: true}).Violations {
-			switch v.Invariant {
-			case "lost-write", "unseen":
-				t.Logf("found at seed %d: %s", seed, v.Detail)
-				return
-			case "AckedOnDisk", "RecoveredCoversPromised", "LostWrite":
-				t.Fatalf("seed %d: %s with the ledger off", seed, v.Invariant)
-			}
+	p := regressionPlans(t)["testdata/regressions/ack-before-sync.plan"]
+	_, ok := firstViolatingSeed(t, *p, Options{LedgerOff: true}, func(v Violation) bool {
+		if slices.Contains([]string{"AckedOnDisk", "RecoveredCoversPromised", "LostWrite"}, v.Invariant) {
+			t.Fatalf("%s with the ledger off", v.Invariant)
 		}
+		return v.Invariant == "lost-write" || v.Invariant == "unseen"
+	})
+	if !ok {
+		t.Errorf("not found in %d seeds", maxAttempts)
 	}
-	t.Fatal("not found in 100 seeds")
 }
 
-// A plan that was recorded with a mutant still detects it, possibly with a different seed. Changes
-// to the broker shift its timing, so a fault may miss the window that the plan was minimized for.
+// A plan that was recorded with a mutant still detects it, possibly with a later seed. The plans of
+// the pages in docs/failures must violate their expected invariant with their own seed.
 func TestPlansFindTheirMutants(t *testing.T) {
-	defer mutant.Switch(mutant.None)
-	const tries = 100
 	for file, p := range regressionPlans(t) {
 		if p.Mutant == "" {
 			continue
 		}
-		m, ok := mutant.Find(p.Mutant)
-		if !ok {
-			t.Errorf("%s: mutant %s does not exist", file, p.Mutant)
-			continue
-		}
-		mutant.Switch(m.ID)
-		found := 0
-		for try := 1; try <= tries && found == 0; try++ {
-			for _, v := range RunPlan(p, Options{UntilViolation: true}).Violations {
-				if v.Invariant == p.Expect || Outside(v.Invariant, m.Package) {
-					found = try
-				}
+		t.Run(filepath.Base(file), func(t *testing.T) {
+			m, _ := mutant.Find(p.Mutant)
+			pages, _ := filepath.Glob("../docs/failures/" + p.Mutant + ".html")
+			hasPage := len(pages) > 0
+			seed, ok := firstViolatingSeed(t, *p, Options{UntilViolation: true}, func(v Violation) bool {
+				return v.Invariant == p.Expect || !hasPage && Outside(v.Invariant, m.Package)
+			})
+			switch {
+			case !ok:
+				t.Errorf("%s no longer finds its mutant; regenerate it with: just regression %s", file, p.Mutant)
+			case hasPage && seed != p.Seed:
+				t.Errorf("%s no longer fails with seed %d; change it to %d, and run: just failures", file, p.Seed, seed)
+			default:
+				t.Logf("found on attempt %d", seed-p.Seed+1)
 			}
-			p.Seed++
-		}
-		if t.Logf("%s: found on attempt %d", file, found); found == 0 {
-			t.Errorf("%s no longer finds its mutant; regenerate it with: just regression %s", file, p.Mutant)
-		}
+		})
+	}
+}
+
+// With OnlyInvariant, an earlier violation neither stops the run nor is reported.
+func TestOnlyInvariantOutlastsEarlierViolations(t *testing.T) {
+	defer mutant.Switch(mutant.None)
+	mutant.Switch(mutant.EndOffsetAcknowledged)
+	p := regressionPlans(t)["testdata/regressions/unsynced-trusted.plan"]
+	all := RunPlan(p, Options{}).Violations
+	r := RunPlan(p, Options{OnlyInvariant: "unseen"})
+	isUnseen := func(v Violation) bool { return v.Invariant == "unseen" }
+	if len(all) == 0 || slices.ContainsFunc(all, isUnseen) {
+		t.Fatalf("violations: got %v, want some that preempt unseen", all)
+	}
+	if len(r.Violations) == 0 || len(slices.DeleteFunc(slices.Clone(r.Violations), isUnseen)) > 0 || !slices.Contains(r.Ignored, all[0].Invariant) {
+		t.Errorf("got violations %v and ignored %v, want only unseen, and %s ignored", r.Violations, r.Ignored, all[0].Invariant)
 	}
 }

@@ -28,6 +28,11 @@ func (s *simulation) addViolation(invariant, detail string, build func() Violati
 	if !s.weakness.detects(invariant) {
 		return
 	}
+	s.aborted = s.aborted || invariant == "Panic"
+	if only := s.options.OnlyInvariant; only != "" && invariant != only {
+		s.result.addIgnored(invariant)
+		return
+	}
 	kept := 0
 	for _, v := range s.result.Violations {
 		if v.Invariant == invariant {
@@ -42,7 +47,6 @@ func (s *simulation) addViolation(invariant, detail string, build func() Violati
 	if kept == 0 && ClassOf(invariant) == Suspicion {
 		s.trace(func() string { return "latest causes: " + s.causes.String() })
 	}
-	s.aborted = s.aborted || invariant == "Panic"
 	s.checkerFailed = s.checkerFailed || OracleIn(invariant) != "core"
 	if s.options.UntilViolation {
 		s.aborted = true

@@ -38,6 +38,9 @@ type Options struct {
 	// LedgerOff restricts checking to what clients observed (black-box mode, rule O5). The run is
 	// the same, except that it continues after a violation.
 	LedgerOff bool
+	// OnlyInvariant, if set, is the only invariant that is reported. Violations of others do not
+	// stop the run, so they cannot preempt it. Scenarios and panics still end at the first one.
+	OnlyInvariant string
 	// KeepHistory includes the client history in the result even if it has no anomalies.
 	KeepHistory bool
 	// Page includes a failure page for the first violation in the result. The run is the same, but
@@ -99,6 +102,7 @@ type Result struct {
 	Acked      uint64       // batches acknowledged
 	Faults     []FaultCount // by kind, ascending
 	Violations []Violation
+	Ignored    []string       // the violated invariants that Options.OnlyInvariant suppressed
 	Unknown    uint64         // checks that were inconclusive
 	Seen       [MarksMax]bool // coverage probes that were hit, indexed like Marks
 
@@ -131,6 +135,9 @@ func (r *Result) merge(of *Result) {
 	r.Events, r.Operations = r.Events+of.Events, r.Operations+of.Operations
 	r.Violations, r.Page = append(r.Violations, of.Violations...), of.Page
 	r.Unknown += of.Unknown
+	for _, invariant := range of.Ignored {
+		r.addIgnored(invariant)
+	}
 	r.Checked.Add(of.Checked)
 	if r.History == nil || len(of.Findings) > 0 {
 		r.History, r.Findings = of.History, of.Findings
@@ -139,6 +146,12 @@ func (r *Result) merge(of *Result) {
 		r.Seen[probe] = r.Seen[probe] || seen
 	}
 	r.Faults, r.Vetoes = addFaultCounts(r.Faults, of.Faults...), addFaultCounts(r.Vetoes, of.Vetoes...)
+}
+
+func (r *Result) addIgnored(invariant string) {
+	if !slices.Contains(r.Ignored, invariant) {
+		r.Ignored = append(r.Ignored, invariant)
+	}
 }
 
 // addFaultCounts adds counts to a list that is sorted by kind.

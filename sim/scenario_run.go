@@ -42,7 +42,7 @@ func runScenario(one plan.Scenario, o Options) Result {
 	done := false
 	scenario.Start(chosen, c.host.Start(), c, draws, func() { done = true })
 	c.host.Node.Poke()
-	for !done && len(s.result.Violations) == 0 && !s.shouldStop() {
+	for !done && len(s.result.Violations) == 0 && len(s.result.Ignored) == 0 && !s.shouldStop() {
 		if s.runUntil(s.kernel.Now().Add(50 * time.Millisecond)); s.kernel.Now() > task.Instant(0).Add(scenarioTimeout) {
 			s.reportViolation("Liveness", fmt.Sprintf("not finished after %v", scenarioTimeout))
 		}

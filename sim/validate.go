@@ -30,6 +30,9 @@ func validateOptions(o Options) (violations []Violation) {
 	if len(scenariosMatching(o.Scenario)) == 0 {
 		violations = append(violations, newViolation(BadOptions, fmt.Sprintf("unknown scenario %q; sim.Scenarios lists the valid ones", o.Scenario), 0, nil))
 	}
+	if o.OnlyInvariant != "" && OracleIn(o.OnlyInvariant) == "" {
+		violations = append(violations, newViolation(BadOptions, fmt.Sprintf("unknown invariant %q", o.OnlyInvariant), 0, nil))
+	}
 	if o.Virtual <= 0 {
 		violations = append(violations, newViolation(BadOptions, fmt.Sprintf(
 			"Options.Virtual is %v; set it to the virtual duration of the run, such as time.Minute", o.Virtual), 0, nil))

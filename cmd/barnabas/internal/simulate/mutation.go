@@ -23,6 +23,9 @@ violation. Mutants that lose data also get black-box trials (the column LEDGER O
 only what clients observed. A seed that detects a mutant must pass without it; the first one
 that does not is reported in barnabas-failure.html.
 
+--invariant ignores all other invariants, which would often stop the run before this one is
+checked. It needs --mutant, and runs no black-box trials.
+
 --checkers tests the simulator instead. It weakens one generator or class of checkers at a time,
 which must then miss a canary mutant that depends on it, even with twice the seeds that the full
 simulator needs.
@@ -40,6 +43,7 @@ type mutationCampaign struct {
 	campaign
 	trials, ledgerOffTrials int
 	onlyMutant              string // "" for all mutants
+	onlyInvariant           string // "" for all invariants
 	tablePath               string
 	testCheckers            bool     // test the weakened checkers and generators instead
 	invariants              []string // if not empty, ignore other invariants
@@ -49,6 +53,7 @@ type mutationCampaign struct {
 // optionsFor returns the simulator options for one seed with mutant e.
 func (m *mutationCampaign) optionsFor(e mutant.Entry, seed uint64) sim.Options {
 	o := m.options(seed)
+	o.OnlyInvariant = m.onlyInvariant
 	if !m.explicitProfile && e.Profile != "" {
 		o.Profile = e.Profile
 	}
@@ -62,6 +67,7 @@ func prepareMutation(p *runner, flags *pflag.FlagSet) func() int {
 	flags.IntVar(&m.ledgerOffTrials, "black-box-trials", 3, "black-box trials per mutant that loses data")
 	cli.KeepFormerName(flags, "black-box-trials", "off-trials")
 	flags.StringVar(&m.onlyMutant, "mutant", "", "test only the mutant with this `name` (see barnabas sim mutants)")
+	flags.StringVar(&m.onlyInvariant, "invariant", "", "report only the invariant with this `name`")
 	flags.Uint64Var(&m.seeds, "seeds", 1000, "maximum seeds per trial")
 	flags.Uint64Var(&m.firstSeed, "first-seed", 1_000_001, "first seed of the first trial")
 	flags.Float64Var(&f.minutes, "minutes", 1, "virtual minutes per seed")
@@ -90,6 +96,10 @@ func (m *mutationCampaign) validate(p *runner, f *runFlags) error {
 		return err
 	case !p.HasMutants:
 		return cli.Usagef("this binary has no mutants; build it with: go build -tags mutants ./cmd/barnabas")
+	case m.onlyInvariant != "" && sim.OracleIn(m.onlyInvariant) == "":
+		return cli.Usagef("unknown invariant %q; docs/CLAIMS.md lists them", m.onlyInvariant)
+	case m.onlyInvariant != "" && (m.onlyMutant == "" || m.testCheckers || m.tablePath != ""):
+		return cli.Usagef("--invariant needs --mutant, and cannot be combined with --checkers or --write")
 	case m.trials < 1 || m.trials > maxNodes || m.ledgerOffTrials < 0 || m.ledgerOffTrials > maxNodes:
 		return cli.Usagef("--trials must be at least 1, --black-box-trials at least 0, and both at most %d", maxNodes)
 	case m.seeds < 1 || m.seeds > maxSeeds || m.firstSeed > math.MaxUint64-m.seeds*uint64(m.trials+m.ledgerOffTrials):
@@ -152,7 +162,7 @@ func (p *runner) testMutants(m *mutationCampaign) int {
 // planTrials returns a mutant's trials, with disjoint seed ranges.
 func (m *mutationCampaign) planTrials(e mutant.Entry) []mutationTrial {
 	count := m.trials
-	if e.Loss {
+	if e.Loss && m.onlyInvariant == "" {
 		count += m.ledgerOffTrials
 	}
 	trials := make([]mutationTrial, count)
@@ -174,6 +184,10 @@ func (p *runner) runTrial(m *mutationCampaign, e mutant.Entry, h *mutationTrial)
 			return
 		}
 		for _, v := range out.result.Violations {
+			if v.Invariant == m.onlyInvariant && v.Class != sim.Harness { // even if the broker checks it itself
+				h.foundBy = v.Invariant
+				return
+			}
 			if len(m.invariants) > 0 && !slices.Contains(m.invariants, v.Invariant) {
 				continue
 			}
@@ -187,7 +201,7 @@ func (p *runner) runTrial(m *mutationCampaign, e mutant.Entry, h *mutationTrial)
 		if h.foundBy != "" {
 			return
 		}
-		if len(out.result.Violations) > 0 {
+		if len(out.result.Violations) > 0 || len(out.result.Ignored) > 0 {
 			h.ignoredSeeds++
 		}
 	}

@@ -59,6 +59,22 @@ func TestMuseumMeasures(t *testing.T) {
 	}
 }
 
+func TestMutationWithOneInvariant(t *testing.T) {
+	const words = "--mutant ack-before-sync --trials 1 --seeds 20 --first-seed 10 --invariant "
+	find := func(id mutant.ID, o sim.Options) string {
+		if id != mutant.None && o.OnlyInvariant == "StateFits" && o.Seed == 12 {
+			return "StateFits"
+		}
+		return ""
+	}
+	if p, code := runMutation(words+"StateFits", find); code != 0 || !strings.Contains(p.Out.String(), "3, 3–3 (1)") {
+		t.Errorf("exit %d, want 0 and a detection by the third seed: %s%s", code, p.Err.String(), p.Out.String())
+	}
+	if p, code := runMutation(words+"Order", find); code != 6 {
+		t.Errorf("exit %d, want 6: %s%s", code, p.Err.String(), p.Out.String())
+	}
+}
+
 func TestMuseumThatFails(t *testing.T) {
 	for _, c := range []struct {
 		name, want string
@@ -129,10 +145,12 @@ func TestMuseumKeepsTrialsApart(t *testing.T) {
 
 func TestMuseumUsage(t *testing.T) {
 	for words, want := range map[string]string{
-		"--mutant nobody": `barnabas sim mutation: unknown mutant "nobody"`,
-		"--trials 0":      "barnabas sim mutation: --trials must be at least 1, --black-box-trials at least 0, and both at most",
-		"--seeds 0":       "barnabas sim mutation: --seeds 0 or --first-seed 1000001 is out of range",
-		"--profile x":     `barnabas sim mutation: unknown profile "x"`,
+		"--mutant nobody":   `barnabas sim mutation: unknown mutant "nobody"`,
+		"--trials 0":        "barnabas sim mutation: --trials must be at least 1, --black-box-trials at least 0, and both at most",
+		"--seeds 0":         "barnabas sim mutation: --seeds 0 or --first-seed 1000001 is out of range",
+		"--profile x":       `barnabas sim mutation: unknown profile "x"`,
+		"--invariant x":     `barnabas sim mutation: unknown invariant "x"`,
+		"--invariant Order": "barnabas sim mutation: --invariant needs --mutant",
 	} {
 		if p, code := runMutation(words, everySixthSeed); code != 2 || !strings.HasPrefix(p.Err.String(), want) {
 			t.Errorf("%s: exit %d, %s", words, code, p.Err.String())
