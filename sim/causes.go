@@ -63,15 +63,32 @@ func (b *broker) recordDiskFault(kind string) {
 	}
 }
 
-// recordDelay records a late or lost message on its link.
-func (s *simulation) recordDelay(from, to *kernel.Node, why simnet.Delay, arrival task.Instant) {
+// linkBetween returns the link between two nodes, whatever their order.
+func (s *simulation) linkBetween(from, to *kernel.Node) excuse.Place {
 	id := func(n *kernel.Node) int32 {
 		if b := s.brokerOfNode(n.ID); b != nil {
 			return b.id
 		}
 		return excuse.Clients
 	}
-	link := excuse.Place{Broker: max(id(from), id(to)), Peer: min(id(from), id(to))}
+	return excuse.Place{Broker: max(id(from), id(to)), Peer: min(id(from), id(to))}
+}
+
+// recordPartitions records the network partitions in effect on the links that they cut.
+func (s *simulation) recordPartitions() {
+	for _, p := range s.partitions {
+		if p.undo == nil {
+			continue
+		}
+		for _, link := range p.links {
+			s.causes.Record(excuse.Partition, link, s.kernel.Now().Add(dialTimeout))
+		}
+	}
+}
+
+// recordDelay records a late or lost message on its link.
+func (s *simulation) recordDelay(from, to *kernel.Node, why simnet.Delay, arrival task.Instant) {
+	link := s.linkBetween(from, to)
 	switch why {
 	case simnet.Late:
 		s.causes.Record(excuse.LateMessage, link, arrival)
@@ -105,9 +122,7 @@ func (s *simulation) pollCauses() {
 			b.recordCause(excuse.HalfOpen, now.Add(s.maxHalfOpenTime(isPartitioned)))
 		}
 	}
-	if isPartitioned {
-		s.causes.Record(excuse.Partition, excuse.Place{}, now.Add(dialTimeout))
-	}
+	s.recordPartitions()
 	if c := s.cluster; c != nil {
 		s.causes.Record(excuse.Outage, excuse.Place{}, nowIf(c.inOutage, 0))
 		s.causes.Record(excuse.VoterChange, excuse.Place{}, nowIf(c.isVoterChangePending(), 0))

@@ -139,7 +139,8 @@ func (s *simulation) readMetrics(b *broker, done func(core.Metrics)) {
 // awaitLastExcuse runs the idle cluster until no past fault excuses an ISR change or a controller
 // error. Under dense faults, those checks would otherwise never be active.
 func (s *simulation) awaitLastExcuse() {
-	until := s.causes.Until(excuse.Partition, excuse.Place{}) // a dial from during a partition may still hang
+	// A dial from during a partition may still hang.
+	until := s.causes.Until(excuse.Partition, excuse.Place{Broker: 1, Peer: excuse.Clients})
 	if s.cluster != nil {
 		cause, last := s.causes.ExcusedUntil(excuse.ControllerError)
 		s.trace(func() string {

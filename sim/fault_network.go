@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"slices"
 
+	"barnabas/sim/internal/excuse"
 	"barnabas/sim/kernel"
 	"barnabas/sim/plan"
 )
@@ -11,7 +12,10 @@ import (
 // During a network partition, connections stay open but deliver nothing, and dials hang.
 
 // networkPartition is one network partition. undo is nil once it is healed.
-type networkPartition struct{ undo []func() }
+type networkPartition struct {
+	undo  []func()
+	links []excuse.Place // the links that it cuts, in either direction
+}
 
 // heal unblocks the partition's links. Links that another partition also blocks stay blocked.
 func (s *networkPartition) heal() {
@@ -31,6 +35,7 @@ func (s *simulation) partitionFrom(b, one *broker, f *plan.Fault) {
 	partition := &networkPartition{}
 	out, in := f.Number != plan.OnlyIn, f.Number != plan.OnlyOut
 	from := func(other *kernel.Node) {
+		partition.links = append(partition.links, s.linkBetween(b.node, other))
 		if out {
 			s.network.Block(b.node, other)
 			partition.undo = append(partition.undo, func() { s.network.Unblock(b.node, other) })
@@ -72,7 +77,9 @@ func (s *simulation) partitionFrom(b, one *broker, f *plan.Fault) {
 		s.countFault("N6")
 	}
 	s.trace(func() string { return fmt.Sprintf("broker %d is partitioned (peers: %s) for %v", b.id, f.How, f.For) })
+	partition.links = slices.Compact(partition.links) // all clients share one
 	s.partitions = append(s.partitions, partition)
+	s.recordPartitions()
 	s.kernel.At(s.kernel.Now().Add(f.For), partition.heal)
 }
 

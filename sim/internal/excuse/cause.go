@@ -18,11 +18,12 @@ import (
 // Cause is a set of fault effects.
 type Cause uint32
 
-// The causes. The first three affect a link, the last two the cluster, and the others one broker.
+// The causes. The first four affect a link, the last two the cluster, and the others one broker.
 const (
 	LateMessage Cause = 1 << iota
 	LostMessage
 	SlowLink // a slow reader, or a small flow control window
+	Partition
 	Down
 	Stopping
 	Zombie   // a replaced process with the broker's ID is still running
@@ -36,13 +37,12 @@ const (
 	InjectedDelay
 	RequestFault // a request fault is set, or has fired
 	OtherFault   // a fault that has no cause of its own
-	Partition
 	Outage
 	VoterChange
 )
 
-const causeNames = `late-message lost-message slow-link down stopping zombie half-open paused slow-disk disk-error
-	disk-full corruption injected-error injected-delay request-fault other-fault partition outage voter-change`
+const causeNames = `late-message lost-message slow-link partition down stopping zombie half-open paused slow-disk
+	disk-error disk-full corruption injected-error injected-delay request-fault other-fault outage voter-change`
 
 // Disruption is every cause that keeps a broker from responding promptly.
 const Disruption = Down | Stopping | Zombie | HalfOpen | Paused | SlowDisk | DiskError | DiskFull | InjectedError | InjectedDelay | OtherFault

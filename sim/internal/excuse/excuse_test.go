@@ -38,7 +38,9 @@ func TestExcuseIsBoundToPlaceTimeAndCode(t *testing.T) {
 		{"a link to another broker", LostMessage, Place{2, 1}, LeaderChange, 0, 19, false},
 		{"a link to clients", LostMessage, Place{1, Clients}, LeaderChange, 0, 19, false},
 		{"an own link to clients", LostMessage, Place{1, Clients}, MemberRemoved, 0, 19, true},
-		{"the whole cluster", Partition, Place{}, LeaderChange, 0, 19, true},
+		{"the whole cluster", Outage, Place{}, LeaderChange, 0, 19, true},
+		{"a partition of an own link", Partition, Place{2, 1}, LeaderChange, 0, 19, true},
+		{"a partition of another link", Partition, Place{2, Clients}, MemberRemoved, 0, 19, false},
 	} {
 		now := 20 * second
 		table := newTable(&now)

@@ -83,6 +83,7 @@ var definitions = [NumChecks]definition{
 	// A request that needs a cluster's controller fails. The period includes an election.
 	ControllerError: {"RefusedWithoutReason/controller", []rule{
 		{causes: delay | VoterChange, scope: anyBroker},
+		{causes: Partition, scope: everywhere},
 	}},
 	// A request fails that needs no other broker: FindCoordinator, or a single broker's controller.
 	BrokerError: {"RefusedWithoutReason/broker", []rule{
@@ -113,14 +114,17 @@ var definitions = [NumChecks]definition{
 	// CONCURRENT_TRANSACTIONS lasts longer than it takes to write the markers.
 	TransactionBusy: {"RefusedWithoutReason/transaction", []rule{
 		{causes: delay | VoterChange, scope: anyBroker},
+		{causes: Partition, scope: everywhere},
 	}},
 	// A follower that has kept up leaves the ISR. The question names it and its leader.
 	ISRShrink: {"LostWithoutReason/isr", []rule{
 		{causes: delay, scope: quorum},
+		{causes: Partition},
 	}},
 	// Leadership moves to a replica that is not the preferred one.
 	LeaderChange: {"LostWithoutReason/leader", []rule{
 		{causes: delay, scope: quorum},
+		{causes: Partition},
 	}},
 	// A broker refuses or closes a connection. The code is set for a close that a delay can explain:
 	// the connection may have looked idle, or its responses were not read.
@@ -130,14 +134,14 @@ var definitions = [NumChecks]definition{
 	}},
 	// A request gets no response.
 	RequestTimeout: {"Standstill/request", []rule{
-		{causes: Disruption | Partition | Outage, scope: quorum},
-		{causes: LateMessage | LostMessage, scope: everywhere},
+		{causes: Disruption | Outage, scope: quorum},
+		{causes: LateMessage | LostMessage | Partition, scope: everywhere},
 		{causes: SlowLink},
 	}},
 	// A producer or consumer makes no progress. The question names the partition's ISR.
 	ClientStall: {"Standstill/client", []rule{
-		{causes: Disruption | Partition},
-		{causes: LostMessage, scope: everywhere},
+		{causes: Disruption},
+		{causes: LostMessage | Partition, scope: everywhere},
 	}},
 	// A record waits for followers that are advancing, but slowly.
 	SlowReplication: {"Standstill/replication", []rule{
