@@ -35,8 +35,7 @@ func (l *Conn) sessionOrigin() sessionOrigin {
 }
 
 // checkSessionError checks that a session-not-found or invalid-epoch error has a valid cause. It
-// requires that every earlier request of the session got a response. A request that was sent
-// before the session was opened may have reached the broker later, and replaced the session.
+// requires that every earlier request of the session got a response.
 func (l *Conn) checkSessionError(check excuse.Check, what string, code protocol.Error, began sessionOrigin) {
 	hooks, since := l.client.Hooks(), began.openedAt.Add(-RequestTimeout)
 	hooks.Examined(check, l.address, since)

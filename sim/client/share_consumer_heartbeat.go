@@ -21,6 +21,8 @@ type shareMembership struct {
 	inactive            bool   // the consumer is not in the group and is not trying to join
 	stalled             bool   // the process is paused
 	heartbeatInFlight   bool
+	// abandonedAt lists the brokers at which a session request with this member ID got no response.
+	abandonedAt []string
 }
 
 // restart starts a new incarnation of the consumer, which is not yet in the group.

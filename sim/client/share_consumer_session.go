@@ -198,9 +198,16 @@ func (w *ShareConsumer) sendInSession(t *task.Task, s *shareSession, request pro
 		if s.epoch == 0 {
 			s.origin = s.conn.sessionOrigin()
 		} else {
-			s.conn.checkSessionError(excuse.ShareSessionLost, "share session", code, s.origin)
+			check := excuse.ShareSessionLost
+			if slices.Contains(w.membership.abandonedAt, s.address) {
+				check = excuse.ShareSessionReplaced
+			}
+			s.conn.checkSessionError(check, "share session", code, s.origin)
 		}
 	} else {
+		if !slices.Contains(w.membership.abandonedAt, s.address) {
+			w.membership.abandonedAt = append(w.membership.abandonedAt, s.address)
+		}
 		for _, index := range s.partitions {
 			w.client.ForgetLeader(ledger.Partition{Topic: ShareTopic, Index: index}, s.address)
 			if request.APIKey() == protocol.KeyShareFetch {

@@ -20,6 +20,7 @@ const (
 	MemberRemoved
 	FetchSessionLost
 	ShareSessionLost
+	ShareSessionReplaced
 	TransactionBusy
 	ISRShrink
 	LeaderChange
@@ -107,8 +108,13 @@ var definitions = [NumChecks]definition{
 	FetchSessionLost: {"RefusedWithoutReason/fetch-session", []rule{
 		{causes: Stopping | Zombie | RequestFault},
 	}},
-	// Likewise. In addition, a late request may have replaced the session.
+	// A broker does not know a share session, or expects another epoch.
 	ShareSessionLost: {"RefusedWithoutReason/share-session", []rule{
+		{causes: Stopping | Zombie | RequestFault},
+	}},
+	// Likewise, but the member has given up on an earlier request to the broker. If that request was
+	// delayed, it may have replaced, advanced or closed the session.
+	ShareSessionReplaced: {"RefusedWithoutReason/share-session", []rule{
 		{causes: delay | RequestFault},
 	}},
 	// CONCURRENT_TRANSACTIONS lasts longer than it takes to write the markers.
