@@ -28,6 +28,7 @@ func (s *simulation) startFinalRead() {
 		})
 	}
 	s.finalReader = s.startClient(o)
+	s.checkProgress() // the readers are waiting from now on
 }
 
 // pendingFinalRead describes what the final read has not covered yet, or returns "".

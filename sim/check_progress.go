@@ -23,6 +23,7 @@ import (
 type progressTracker struct {
 	partitions []partitionHealth // per partition of the shared topic; one entry with a single broker
 	checkedAt  task.Instant
+	ended      bool // the clients have finished their work, and may be killed
 	producers  map[*client.Producer]waitState
 	consumers  map[*client.Consumer]waitState
 }
@@ -31,6 +32,7 @@ type progressTracker struct {
 type partitionHealth struct {
 	leaderAndISR leaderAndISR
 	changedAt    task.Instant // when the leader or the ISR last changed
+	isHealthy    bool         // at the last check
 	healthyTime  time.Duration
 	replicated   int64 // see replicationProgress
 }
@@ -102,13 +104,16 @@ func (s *simulation) partitionHealthySince(index int) (since task.Instant, cause
 // for too much of it.
 func (s *simulation) checkProgress() {
 	s.trackPartitions()
-	if s.healed || s.shouldStop() || s.hasCorruption() { // consumers retry corrupt records indefinitely
+	progress, now := &s.progress, s.kernel.Now()
+	if progress.ended || s.shouldStop() || s.hasCorruption() { // consumers retry corrupt records indefinitely
 		return
 	}
-	progress, now := &s.progress, s.kernel.Now()
+	if progress.producers == nil || s.healed && progress.checkedAt <= s.healedAt { // recovery gets the full timeout
+		progress.producers, progress.consumers = make(map[*client.Producer]waitState), make(map[*client.Consumer]waitState)
+	}
 	for i := range progress.partitions {
 		since, cause := s.partitionHealthySince(i)
-		s.causes.Count(excuse.ClientStall.String(), since < now)
+		progress.partitions[i].isHealthy = since < now
 		if since != task.Never {
 			progress.partitions[i].healthyTime += now.Sub(max(since, progress.checkedAt))
 		} else if cause != 0 {
@@ -116,10 +121,11 @@ func (s *simulation) checkProgress() {
 		}
 	}
 	progress.checkedAt = now
-	if progress.producers == nil {
-		progress.producers, progress.consumers = make(map[*client.Producer]waitState), make(map[*client.Consumer]waitState)
+	clients := s.clients
+	if s.finalReader != nil && !s.options.LedgerOff {
+		clients = append(slices.Clip(clients), s.finalReader)
 	}
-	for _, c := range s.clients {
+	for _, c := range clients {
 		for _, p := range c.Producers {
 			if oldest, waits := p.Oldest(); !waits {
 				delete(progress.producers, p)
@@ -179,9 +185,11 @@ func (s *simulation) replicationProgress(part ledger.Partition) int64 {
 }
 
 // checkStalled records a client's position, and reports the client if the position has not changed
-// for too much healthy time.
+// for too much healthy time. Once the faults have ended, every stall reaches that limit.
 func checkStalled[T comparable](s *simulation, all map[T]waitState, who T, part ledger.Partition, at int64, what func() string) {
-	calm := s.progress.healthOf(part).healthyTime
+	health := s.progress.healthOf(part)
+	s.causes.Count(excuse.ClientStall.String(), health.isHealthy || s.faultsEnded())
+	calm := health.healthyTime
 	before, known := all[who]
 	if !known || before.position != at {
 		all[who] = waitState{at, calm}

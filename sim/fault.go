@@ -193,4 +193,7 @@ func (s *simulation) healExcept(out *broker) {
 	}
 }
 
+// faultsEnded reports whether the plan's faults and the outage are over.
+func (s *simulation) faultsEnded() bool { return s.healed && (s.cluster == nil || !s.cluster.inOutage) }
+
 func (s *simulation) countFault(kind string) { s.faultCounts[kind]++ }

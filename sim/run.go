@@ -63,6 +63,7 @@ func runCluster(p *plan.Plan, o Options) Result {
 	s.awaitSettled(end.Add(settleTimeout), s.pendingWork)
 	s.startFinalRead()
 	s.awaitSettled(s.kernel.Now().Add(finalReadTimeout), s.pendingFinalRead)
+	s.progress.ended = true
 	s.checkLeaks()
 	s.checkIdleLatency()
 	if s.cluster != nil {

@@ -146,7 +146,7 @@ var definitions = [NumChecks]definition{
 	}},
 	// A producer or consumer makes no progress. The question names the partition's ISR.
 	ClientStall: {"Standstill/client", []rule{
-		{causes: Disruption},
+		{causes: Disruption | Outage},
 		{causes: LostMessage | Partition, scope: everywhere},
 	}},
 	// A record waits for followers that are advancing, but slowly.
