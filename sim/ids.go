@@ -4,15 +4,16 @@ package sim
 // any client of a plan. A client's ID keys its random choices, so the values are distinct and
 // part of every digest.
 const (
-	finalReaderID            = 1 << 33   // reads every partition again at the end
-	compactedTopicClientID   = 1<<33 + 1 // writes and verifies the compacted topic
-	groupAdminID             = 1<<33 + 2 // administers consumer groups
-	clusterAdminID           = 1<<33 + 3 // reassigns partitions, elects leaders and changes voters
-	transactionFinalReaderID = 1<<33 + 4 // reads the transactional topics again at the end
-	shareAdminID             = 1<<33 + 5 // administers the share group
-	transactionReaderID      = 1<<33 + 6 // consumes the transactional topics during the run
-	stalledClientID          = 1<<33 + 8 // disconnects in the middle of responses
-	healthCheckID            = 1<<33 + 9 // measures the latency of each operation in an idle cluster
+	finalReaderID            = 1 << 33    // reads every partition again at the end
+	compactedTopicClientID   = 1<<33 + 1  // writes and verifies the compacted topic
+	groupAdminID             = 1<<33 + 2  // administers consumer groups
+	clusterAdminID           = 1<<33 + 3  // reassigns partitions, elects leaders and changes voters
+	transactionFinalReaderID = 1<<33 + 4  // reads the transactional topics again at the end
+	shareAdminID             = 1<<33 + 5  // administers the share group
+	transactionReaderID      = 1<<33 + 6  // consumes the transactional topics during the run
+	stalledClientID          = 1<<33 + 8  // disconnects in the middle of responses
+	healthCheckID            = 1<<33 + 9  // measures the latency of each operation in an idle cluster
+	lastTransactionsID       = 1<<33 + 10 // runs transactions once no fault excuses an error
 )
 
 // Node keys, which key the random choices of a node. Each kind of node has its own range above the

@@ -64,8 +64,10 @@ func runCluster(p *plan.Plan, o Options) Result {
 	s.startFinalRead()
 	s.awaitSettled(s.kernel.Now().Add(finalReadTimeout), s.pendingFinalRead)
 	s.progress.ended = true
+	s.runMembersWithoutExcuse()
 	s.checkLeaks()
 	s.checkIdleLatency()
+	s.runTransactionsWithoutExcuse()
 	if s.cluster != nil {
 		s.cluster.checkProgressWhileIdle()
 	}

@@ -124,14 +124,26 @@ type membership struct {
 }
 
 // confirmMembership records that the coordinator considered the member part of the group at the
-// given time. The coordinator must keep the member for the shorter of the session timeout and the
-// rebalance timeout. The latter applies because a member is removed despite its heartbeats if it
-// never sends SyncGroup or does not revoke its partitions.
+// given time.
 func (m *Member) confirmMembership(at task.Instant, r coordinatorTerm) {
-	if last := m.lastConfirmed; last.id == m.id && last.term.valid {
-		m.client.Hooks().Examined(excuse.MemberRemoved, last.term.address, last.confirmedAt.Add(-min(m.sessionTimeout(), m.plan.Rebalance)))
+	if last := m.lastConfirmed; m.mustBeKnown(at) {
+		m.client.Hooks().Examined(excuse.MemberRemoved, last.term.address, last.confirmedAt.Add(-m.RemovalTimeout()))
+	} else {
+		m.client.Hooks().CountCheck(excuse.MemberRemoved.String(), false)
 	}
 	m.lastConfirmed = membership{m.id, at, r}
+}
+
+// RemovalTimeout returns how long the coordinator must keep the member after a confirmation. The
+// rebalance timeout applies because a member is removed despite its heartbeats if it never sends
+// SyncGroup or does not revoke its partitions.
+func (m *Member) RemovalTimeout() time.Duration { return min(m.sessionTimeout(), m.plan.Rebalance) }
+
+// mustBeKnown reports whether only a fault can explain that the coordinator does not know the
+// member, in a request sent at sentAt.
+func (m *Member) mustBeKnown(sentAt task.Instant) bool {
+	last, timeout := &m.lastConfirmed, m.RemovalTimeout()
+	return !m.leaving && last.id == m.id && last.term.isCurrent(m.client) && sentAt.Sub(last.confirmedAt) <= timeout-timeout/4
 }
 
 // sessionTimeout returns the member's session timeout. In the consumer protocol, the broker sets
@@ -146,12 +158,11 @@ func (m *Member) sessionTimeout() time.Duration {
 // checkUnknownMember checks that an UNKNOWN_MEMBER_ID error has a valid cause, such as an expired
 // session.
 func (m *Member) checkUnknownMember(request string, sentAt task.Instant) {
-	timeout := min(m.sessionTimeout(), m.plan.Rebalance)
 	silent := sentAt.Sub(m.lastConfirmed.confirmedAt)
 	// The confirming response may itself have been delayed, and the coordinator's timer started
 	// when it sent that response.
-	since := m.lastConfirmed.confirmedAt.Add(-timeout)
-	if m.leaving || m.lastConfirmed.id != m.id || !m.lastConfirmed.term.isCurrent(m.client) || silent > timeout-timeout/4 ||
+	since := m.lastConfirmed.confirmedAt.Add(-m.RemovalTimeout())
+	if !m.mustBeKnown(sentAt) ||
 		m.client.Hooks().Excused(excuse.MemberRemoved, m.lastConfirmed.term.address, protocol.ErrUnknownMemberId, since) {
 		return
 	}

@@ -79,6 +79,8 @@ type Hooks struct {
 	Excused func(check excuse.Check, address string, code protocol.Error, since task.Instant) bool
 	// Examined counts a case in which the check would ask Excused if something were wrong.
 	Examined func(check excuse.Check, address string, since task.Instant)
+	// FaultsEnded reports whether no more faults will be injected.
+	FaultsEnded func() bool
 	// CountCheck counts a case of a check that takes no excuses, and whether it could have failed.
 	CountCheck func(name string, enforced bool)
 	// UnjustifiedErrors is called with each request and its response, and describes the errors in

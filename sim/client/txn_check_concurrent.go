@@ -16,13 +16,23 @@ const maxTxnCompletionTime = time.Second
 // record, the markers, and the complete record.
 const txnCompletionWrites = 3
 
+// TxnCompletionLimit returns how long a transaction may take to complete in the absence of faults.
+func (h *Hooks) TxnCompletionLimit() time.Duration {
+	return maxTxnCompletionTime + txnCompletionWrites*h.MaxWriteLatency()
+}
+
 // checkConcurrentTransactions checks that the producer is not told for too long that its previous
 // transaction is still completing. Such a coordinator would only be slow and would violate no other
 // invariant.
 func (p *txnInstance) checkConcurrentTransactions(request string, code protocol.Error) {
 	now, hooks := p.now(), p.client.Hooks()
-	limit := maxTxnCompletionTime + txnCompletionWrites*hooks.MaxWriteLatency()
-	hooks.Examined(excuse.TransactionBusy, "", now.Add(-2*limit))
+	limit := hooks.TxnCompletionLimit()
+	// A violation needs one limit without a cause before the first error, and one after it.
+	needed := 2 * limit
+	if hooks.FaultsEnded() {
+		needed = limit
+	}
+	hooks.Examined(excuse.TransactionBusy, "", now.Add(-needed))
 	if code != protocol.ErrConcurrentTransactions && code != protocol.ErrUnstableOffsetCommit {
 		p.concurrentSince = 0
 		return
