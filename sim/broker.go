@@ -126,6 +126,8 @@ func (b *broker) start() {
 	if s.cluster != nil {
 		o.Listeners = b.clusterListeners()
 		o.OnCommitted = func(batch []byte) { s.cluster.onMetadataCommitted(b, batch) }
+	} else {
+		o.OnCommitted = b.witnessTopicRecords
 	}
 	if s.replication != nil {
 		o.ReplicaObserver = replicaObserver{b}

@@ -10,6 +10,7 @@ import (
 	"barnabas/core/task"
 	"barnabas/linearizability"
 	"barnabas/sim/internal/excuse"
+	"barnabas/sim/witness"
 )
 
 // countHistoryChecks counts the checks of the history that do not cover every run.
@@ -20,13 +21,29 @@ func (s *simulation) countHistoryChecks() {
 	if len(s.racingAdminHistory) > 0 {
 		s.causes.Count(linearizability.NotLinearizable.String()+"/topic", !s.hasCorruption())
 	}
+	s.countRegisterChecks()
+}
+
+// countRegisterChecks counts the checks that need metadata offsets, which only topics have.
+func (s *simulation) countRegisterChecks() {
+	var changes, unplacedChanges, reads int
 	operations := s.witness.History().Operations
 	for i := range operations {
-		if register := operations[i].Register; register != nil {
-			for anomaly := linearizability.RegisterOrder; anomaly <= linearizability.RegisterStale; anomaly++ {
-				s.causes.Count(anomaly.String(), register.Metadata >= 0)
-			}
+		switch o := &operations[i]; {
+		case o.Register == nil || !strings.HasPrefix(o.Register.Key, witness.TopicKeyPrefix):
+		case o.Kind == linearizability.Get:
+			reads++
+		case o.Register.Metadata >= 0:
+			changes++
+		default:
+			unplacedChanges++
 		}
+	}
+	if changes+unplacedChanges > 0 {
+		s.causes.Count(linearizability.RegisterOrder.String(), changes > 1)
+		s.causes.Count(linearizability.RegisterState.String(), unplacedChanges == 0)
+		s.causes.Count(linearizability.RegisterRead.String(), reads > 0)
+		s.causes.Count(linearizability.RegisterStale.String(), reads > 1)
 	}
 }
 

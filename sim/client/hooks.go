@@ -89,6 +89,9 @@ type Hooks struct {
 	UnjustifiedErrors func(address string, request, response protocol.Message, sentAt, metadataAt task.Instant) (unjustified []string)
 	// Incarnation returns a number that changes whenever the broker at address restarts.
 	Incarnation func(address string) uint64
+	// ImageEnd returns the end offset of the metadata image of the broker at address, or -1 if it is
+	// unknown.
+	ImageEnd func(address string) int64
 	// MaxWriteLatency returns how long a write may take in the absence of faults.
 	MaxWriteLatency func() time.Duration
 	// HasTransactions is set if any client in the run uses transactions.

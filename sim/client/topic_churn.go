@@ -57,6 +57,7 @@ func (c *Churn) run(t *task.Task) {
 		spec := c.topicSpec()
 		part := ledger.Partition{Topic: c.plan.Topic, Incarnation: c.incarnation, Index: int32(c.client.Random(uint64(spec.Partitions), streamChurnPartition, uint64(c.incarnation)))}
 		id := c.createTopic(t)
+		c.lookUpTopicID(t)
 		c.checkConfigs(t, spec)
 		retention := c.plan.Retention(spec.Settings)
 		all := c.partitions(spec)
@@ -89,6 +90,7 @@ func (c *Churn) run(t *task.Task) {
 			model.MarkPartitionDeleted(p)
 		}
 		c.deleteTopic(t, id)
+		c.lookUpTopicID(t)
 	}
 }
 
@@ -188,18 +190,29 @@ func (c *Churn) createTopic(t *task.Task) protocol.UUID {
 	}
 }
 
-// lookUpTopicID returns the ID of the topic that currently has the name.
-func (c *Churn) lookUpTopicID(t *task.Task) (protocol.UUID, bool) {
+// lookUpTopicID returns the ID of the topic that currently has the name. It records the read in the
+// witness if the broker had the same metadata image throughout.
+func (c *Churn) lookUpTopicID(t *task.Task) (id protocol.UUID, exists bool) {
 	request := protocol.NewMetadataRequest()
 	request.AllowAutoTopicCreation = false
 	request.Topics = []protocol.MetadataRequestTopic{{Name: protocol.String(c.plan.Topic)}}
+	hooks, address, calledAt := c.client.Hooks(), c.client.Brokers()[0], c.client.Now()
+	process, end := hooks.Incarnation(address), hooks.ImageEnd(address)
 	reply := c.send(t, request, 12)
 	defer reply.Release()
 	topics := reply.Message.(*protocol.MetadataResponse).Topics
-	if len(topics) != 1 || topics[0].ErrorCode != protocol.ErrNone {
-		return protocol.UUID{}, false
+	switch {
+	case len(topics) != 1:
+		return id, false
+	case topics[0].ErrorCode == protocol.ErrNone:
+		id, exists = topics[0].TopicId, true
+	case topics[0].ErrorCode != protocol.ErrUnknownTopicOrPartition || hooks.FaultInjected(address, calledAt):
+		return id, false
 	}
-	return topics[0].TopicId, true
+	if end >= 0 && end == hooks.ImageEnd(address) && process == hooks.Incarnation(address) {
+		hooks.Witness.TopicRead(c.witnessID, calledAt, c.plan.Topic, id, end)
+	}
+	return id, exists
 }
 
 // deleteTopic deletes the topic by ID and checks that it is no longer served.

@@ -17,12 +17,13 @@ import (
 
 // Witness collects the client history of one run: each operation with its times and outcome.
 type Witness struct {
-	now         func() task.Instant
-	history     linearizability.History
-	partitions  map[ledger.Partition]uint32
-	producers   []producer // indexed by the ledger's producer numbers
-	readers     []reader
-	undecodable uint32 // payloads that were not ledger values
+	now          func() task.Instant
+	history      linearizability.History
+	partitions   map[ledger.Partition]uint32
+	producers    []producer // indexed by the ledger's producer numbers
+	readers      []reader
+	undecodable  uint32                // payloads that were not ledger values
+	topicRecords map[topicChange]int64 // the metadata offset of each committed change
 }
 
 // producer maps a ledger producer to a client of the history.
@@ -262,14 +263,5 @@ func (w *Witness) Register(kind linearizability.Kind, client uint32, call task.I
 	w.history.Add(linearizability.Operation{
 		Kind: kind, Outcome: outcome, Client: client, Epoch: linearizability.NoEpoch, Offset: -1, Call: int64(call), Return: ret,
 		Register: &linearizability.Register{Key: key, Value: value, Metadata: -1},
-	})
-}
-
-// TopicChanged records the creation or deletion of a topic, in a request that began at call.
-func (w *Witness) TopicChanged(kind linearizability.Kind, client uint32, call task.Instant, name string, id [16]byte, outcome linearizability.Outcome) {
-	w.history.Add(linearizability.Operation{
-		Kind: kind, Outcome: outcome, Client: client, Epoch: linearizability.NoEpoch, Offset: -1,
-		Call: int64(call), Return: int64(w.now()),
-		Register: &linearizability.Register{Key: "topic/" + name, Value: fmt.Sprintf("%x", id), Metadata: -1},
 	})
 }
