@@ -222,15 +222,22 @@ func (c *ShareChecker) applyAckResult(e *ShareEvent) {
 	}
 }
 
+// DetectsLoss reports whether a record of the partition that was never delivered would be reported
+// as lost. It would not once lost responses can account for all its delivery attempts.
+func (c *ShareChecker) DetectsLoss(partition string) bool {
+	p := c.partition(partition)
+	return p.firstOffset >= 0 && p.lostResponses < int(c.history.DeliveryLimit)
+}
+
 // checkDrained reports the first of the event's records that was never accepted or rejected. It
 // ignores records that may have reached the delivery limit, counting each lost response as a
 // possible delivery.
 func (c *ShareChecker) checkDrained(e *ShareEvent) {
-	p := c.partition(e.Partition)
-	attemptsLeft := int(c.history.DeliveryLimit) - p.lostResponses
-	if p.firstOffset < 0 || attemptsLeft <= 0 {
+	if !c.DetectsLoss(e.Partition) {
 		return
 	}
+	p := c.partition(e.Partition)
+	attemptsLeft := int(c.history.DeliveryLimit) - p.lostResponses
 	for offset := max(e.Offset, p.firstOffset); offset < e.Offset+int64(e.Count); offset++ {
 		var proof []int
 		if r := p.records[offset]; r != nil {

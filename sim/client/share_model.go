@@ -104,6 +104,9 @@ func (q *ShareGroupModel) observe(c *Client, e shareEvent) {
 
 // observeDrained records that the group has passed all records of the log.
 func (q *ShareGroupModel) observeDrained(c *Client, l *sharePartition, log []linearizability.CommittedRead) {
+	if len(log) > 0 {
+		c.Hooks().CountCheck(linearizability.QueueLost.String(), q.checker.DetectsLoss(l.name))
+	}
 	for len(log) > 0 {
 		n := 1
 		for n < len(log) && log[n].Offset == log[0].Offset+int64(n) {
