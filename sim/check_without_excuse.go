@@ -14,8 +14,8 @@ import (
 // seconds, and dense faults leave no gap that long. So both workloads also run briefly after the
 // last excuse has expired.
 
-// maxExcuseWait bounds the wait for an excuse to expire.
-const maxExcuseWait = 30 * time.Second
+// maxExcuseWait bounds the wait for an excuse to expire. Slow disks lengthen the excuses.
+const maxExcuseWait = 90 * time.Second
 
 // mayRunWithoutExcuse reports whether the run continues after its final read. Measured costs cover
 // only the plan.
@@ -62,8 +62,9 @@ func (s *simulation) runTransactionsWithoutExcuse() {
 		return
 	}
 	o := s.clientOptions(lastTransactionsID, 12)
-	s.runPastLastExcuse(excuse.TransactionBusy, o.Hooks.TxnCompletionLimit())
-	deadline := s.kernel.Now().Add(settleTimeout)
+	limit := o.Hooks.TxnCompletionLimit()
+	s.runPastLastExcuse(excuse.TransactionBusy, limit)
+	deadline := s.kernel.Now().Add(limit + settleTimeout)
 	p := client.TxnProducerPlan{StopAt: deadline, Transactor: plan.Transactor{
 		Newer: s.plan.Seed%2 == 0, Timeout: 8 * time.Second,
 		Deals: []plan.Ask{{ID: 0, What: "commit"}, {ID: 1, What: "abort"}, {ID: 2, What: "commit"}},
