@@ -21,13 +21,15 @@ type shareMembership struct {
 	inactive            bool   // the consumer is not in the group and is not trying to join
 	stalled             bool   // the process is paused
 	heartbeatInFlight   bool
-	// abandonedAt lists the brokers at which a session request with this member ID got no response.
-	abandonedAt []string
+	// abandonedAt has, by address, the last broker process that did not respond to a session request
+	// with this member ID.
+	abandonedAt map[string]uint64
 }
 
 // restart starts a new incarnation of the consumer, which is not yet in the group.
 func (p *shareMembership) restart(w *ShareConsumer) {
 	*p = shareMembership{incarnation: p.incarnation + 1, inactive: true, heartbeatInFlight: p.heartbeatInFlight}
+	p.abandonedAt = make(map[string]uint64)
 	p.id = fmt.Sprintf("%s-%d", w.name(), p.incarnation)
 }
 

@@ -199,15 +199,13 @@ func (w *ShareConsumer) sendInSession(t *task.Task, s *shareSession, request pro
 			s.origin = s.conn.sessionOrigin()
 		} else {
 			check := excuse.ShareSessionLost
-			if slices.Contains(w.membership.abandonedAt, s.address) {
+			if process, ok := w.membership.abandonedAt[s.address]; ok && process == s.origin.process {
 				check = excuse.ShareSessionReplaced
 			}
 			s.conn.checkSessionError(check, "share session", code, s.origin)
 		}
 	} else {
-		if !slices.Contains(w.membership.abandonedAt, s.address) {
-			w.membership.abandonedAt = append(w.membership.abandonedAt, s.address)
-		}
+		w.membership.abandonedAt[s.address] = hooks.Incarnation(s.address)
 		for _, index := range s.partitions {
 			w.client.ForgetLeader(ledger.Partition{Topic: ShareTopic, Index: index}, s.address)
 			if request.APIKey() == protocol.KeyShareFetch {
