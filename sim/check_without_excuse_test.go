@@ -12,19 +12,12 @@ import (
 	"barnabas/sim/plan"
 )
 
-// shortPlanWith returns the first short single-broker plan without faults that has the clients, and
-// removes its other clients.
+// shortPlanWith returns the first short single-broker plan without faults that has the clients.
 func shortPlanWith(t *testing.T, wanted ...func(plan.Client) bool) *plan.Plan {
 	for seed := uint64(1); seed <= 1000; seed++ {
 		p := Draw(Options{Seed: seed, Virtual: 3 * time.Second, Profile: "no-faults", Brokers: 1})
-		var kept []plan.Client
-		for _, isWanted := range wanted {
-			if i := slices.IndexFunc(p.Clients, isWanted); i >= 0 {
-				kept = append(kept, p.Clients[i])
-			}
-		}
-		if len(kept) == len(wanted) {
-			p.Clients = kept
+		isMissing := func(isWanted func(plan.Client) bool) bool { return !slices.ContainsFunc(p.Clients, isWanted) }
+		if !slices.ContainsFunc(wanted, isMissing) {
 			return p
 		}
 	}
@@ -47,7 +40,7 @@ func requireActive(t *testing.T, r *Result, checks ...string) {
 }
 
 func TestChecksAreActiveAfterConstantExcuses(t *testing.T) {
-	p := shortPlanWith(t, hasProducer,
+	p := shortPlanWith(t,
 		func(c plan.Client) bool { return len(c.Members) > 0 && c.Members[0].Group == "group" },
 		func(c plan.Client) bool { return len(c.Transactors) > 0 })
 	p.Faults = []plan.Fault{{ID: 1, Kind: plan.Split, Broker: 1, How: plan.FromClients, For: time.Millisecond}}
@@ -85,8 +78,9 @@ func TestPartitionIsNoExcuseAtOtherBrokers(t *testing.T) {
 }
 
 func TestTopicOperationsHaveMetadataOffsets(t *testing.T) {
-	p := shortPlanWith(t, func(c plan.Client) bool { return len(c.Churns) > 0 })
-	p.Clients[0].Churns[0].Deletes = []time.Duration{time.Second}
+	hasChurn := func(c plan.Client) bool { return len(c.Churns) > 0 }
+	p := shortPlanWith(t, hasChurn)
+	p.Clients[slices.IndexFunc(p.Clients, hasChurn)].Churns[0].Deletes = []time.Duration{time.Second}
 	r := RunPlan(p, Options{KeepHistory: true})
 	requireActive(t, &r, "register-order", "register-state", "register-read", "register-stale")
 	var topic []*linearizability.Register // create, read, delete, read, create, read
