@@ -96,8 +96,21 @@ func (w *ShareConsumer) run(t *task.Task) {
 		w.acknowledgeAll(t, func(*delivery) int8 { return ackAccept })
 	}
 	w.leaveGroup(t)
+	w.runLastSession(t)
 	w.model.activeConsumers--
 	w.done = true
+}
+
+// runLastSession sends a few fetches under a new member ID, which need not join the group. No
+// abandoned request has that ID, so no delay excuses the loss of this session.
+func (w *ShareConsumer) runLastSession(t *task.Task) {
+	w.membership.restart(w)
+	w.membership.assigned = []int32{0}
+	for range 3 {
+		w.fetch(t, 10*time.Millisecond)
+	}
+	w.dropSessions()
+	w.membership.assigned = nil
 }
 
 // maxLongPoll is longer than maxShareStall, so a broker that fails to wake a waiting fetch causes a
