@@ -61,20 +61,26 @@ func (s *simulation) runTransactionsWithoutExcuse() {
 	if s.transactions == nil && s.shareGroup == nil || !s.mayRunWithoutExcuse() {
 		return
 	}
-	o := s.clientOptions(lastTransactionsID, 12)
-	limit := o.Hooks.TxnCompletionLimit()
+	hooks := s.clientOptions(lastTransactionsID, 12).Hooks
+	limit := hooks.TxnCompletionLimit()
 	s.runPastLastExcuse(excuse.TransactionBusy, limit)
-	deadline := s.kernel.Now().Add(limit + settleTimeout)
-	p := client.TxnProducerPlan{StopAt: deadline, Transactor: plan.Transactor{
-		Newer: s.plan.Seed%2 == 0, Timeout: 8 * time.Second,
-		Deals: []plan.Ask{{ID: 0, What: "commit"}, {ID: 1, What: "abort"}, {ID: 2, What: "commit"}},
-	}}
-	producer := s.startClient(o).StartTxnProducer(client.NewTxnState(planinfo.TransactionPartitions), p, "1048576")
-	defer s.clientHosts[len(s.clientHosts)-1].Crash(false)
-	s.awaitSettled(deadline, func() string {
-		if !producer.Done() {
-			return producer.Pending()
-		}
-		return ""
-	})
+	state := client.NewTxnState(planinfo.TransactionPartitions)
+	run := func(id uint64, steps ...plan.Ask) {
+		c := s.startClient(s.clientOptions(id, 12))
+		defer s.clientHosts[len(s.clientHosts)-1].Crash(false)
+		deadline := s.kernel.Now().Add(limit + settleTimeout)
+		p := plan.Transactor{Newer: s.plan.Seed%2 == 0, Timeout: 8 * time.Second, Deals: steps}
+		producer := c.StartTxnProducer(state, client.TxnProducerPlan{Transactor: p, StopAt: deadline}, "1048576")
+		s.awaitSettled(deadline, func() string {
+			switch {
+			case !producer.Done():
+				return producer.Pending()
+			case s.cluster != nil:
+				return s.cluster.pendingWork()
+			}
+			return ""
+		})
+	}
+	run(lastTopicsID) // the coordinator must know a new topic before the first write to it
+	run(lastTransactionsID, plan.Ask{ID: 0, What: "commit"}, plan.Ask{ID: 1, What: "abort"}, plan.Ask{ID: 2, What: "commit"})
 }
