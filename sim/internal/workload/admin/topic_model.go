@@ -287,6 +287,8 @@ func (s *TopicModel) deleteTopic(t *task.Task) {
 	request, want := protocol.NewDeleteTopicsRequest(), protocol.ErrNone
 	if s.client.Hooks().BrokerConfig("delete.topic.enable") == "false" {
 		want = protocol.ErrTopicDeletionDisabled
+	} else {
+		s.client.Hooks().Ledger.MarkTopicDeleted(s.topicID)
 	}
 	minVersion, maxVersion := int16(0), int16(5)
 	if request.TopicNames = []string{s.plan.Topic}; s.oneIn(2) {
