@@ -4,8 +4,8 @@ package transactions
 // one partition, and another partition is replicated on all three.
 
 import (
-	"math"
 	"fmt"
+	"math"
 	"slices"
 	"time"
 
