@@ -4,7 +4,9 @@ import (
 	"bytes"
 	"errors"
 	"slices"
+	"strings"
 	"testing"
+	"time"
 
 	"barnabas/core/env"
 	"barnabas/core/task"
@@ -396,5 +398,26 @@ func TestADiskFillsUpAndEmpties(t *testing.T) {
 	}
 	if shorts < 3 || shorts > 17 {
 		t.Errorf("short writes in %d of 20 seeds, want 3 to 17", shorts)
+	}
+}
+
+// TestSlowSyncCoversAllEarlierWrites overtakes a sync with more versions of a block and of the file
+// size than the disk remembers.
+func TestSlowSyncCoversAllEarlierWrites(t *testing.T) {
+	r, f := newMachineWithFile(t, 1, PosixMin, 0)
+	const before = 2 * maxSizeVersions
+	r.machine.profile.Sync = time.Second
+	r.run(func(s *task.Task) {
+		var slow *task.Pending[task.Done]
+		for at := range int64(2 * before) {
+			if at == before {
+				slow = f.Sync()
+			}
+			mustWait(t, s, f.WriteAt([]byte("x"), at))
+		}
+		mustWait(t, s, slow)
+	})
+	if got, _ := r.machine.DurableBytes("f"); string(got) != strings.Repeat("x", before) {
+		t.Errorf("durable contents: got %q, want %d times x", got, before)
 	}
 }

@@ -45,6 +45,14 @@ type sizeVersion struct {
 // maxSizeVersions limits the number of unsynced sizes per file, like maxBlockVersions for blocks.
 const maxSizeVersions = 16
 
+// mayDropVersion reports whether an unsynced version that was current from one clock until the next
+// may be forgotten. A sync that was submitted in that period has to make it durable.
+func (m *Machine) mayDropVersion(f *inode, from, until uint64) bool {
+	return !m.exhaustive && !slices.ContainsFunc(m.pending[m.pendingHead:], func(o *operation) bool {
+		return o.kind == OpSync && o.file == f && from <= o.submitClock && o.submitClock < until
+	})
+}
+
 // nextSeq returns the sequence number of the file's next operation.
 func (f *inode) nextSeq() uint64 {
 	f.seq++
@@ -75,7 +83,7 @@ func (m *Machine) resize(f *inode, size int64, seq uint64) {
 		return
 	}
 	f.size = size
-	if n := len(f.unsyncedSizes); n >= maxSizeVersions && !m.exhaustive {
+	if n := len(f.unsyncedSizes); n >= maxSizeVersions && m.mayDropVersion(f, f.unsyncedSizes[n-2].clock, f.unsyncedSizes[n-1].clock) {
 		f.unsyncedSizes = slices.Delete(f.unsyncedSizes, n-2, n-1)
 	}
 	f.unsyncedSizes = append(f.unsyncedSizes, sizeVersion{size, m.clock, seq})

@@ -179,7 +179,7 @@ func (m *Machine) putVersion(f *inode, at int, v blockVersion) {
 	if s.dirty == nil {
 		s.dirty = &dirtyBlock{durable: s.live}
 		f.dirtyBlocks = append(f.dirtyBlocks, at)
-	} else if n := len(s.dirty.versions); n >= maxBlockVersions && !m.exhaustive {
+	} else if n := len(s.dirty.versions); n >= maxBlockVersions && m.mayDropVersion(f, s.dirty.versions[n-2].clock, s.dirty.versions[n-1].clock) {
 		m.freePage(s.dirty.versions[n-2].page)
 		s.dirty.dropVersions(n-2, n-1)
 	}
