@@ -32,11 +32,13 @@ func (f *fetcher) handleResponse(response *protocol.FetchResponse) {
 }
 
 // expectsResponseFrom reports whether a response still applies: the replica must be unchanged since
-// the request (KAFKA-18991, KAFKA-13207).
+// the request (KAFKA-18991, KAFKA-13207). That includes its last epoch. If a change did not fit into
+// the request, the leader repeats a divergence that was resolved, and whose epoch the log may now
+// lack altogether.
 func (p *Partition) expectsResponseFrom(f *fetcher) bool {
 	a := &p.fetchState
 	return a.fetcher == f && a.inSession && !a.leavingISR && p.role == roleFollower && int32(p.epoch) == a.lastSent.CurrentLeaderEpoch &&
-		int64(p.Log.End()) == a.lastSent.FetchOffset
+		int64(p.Log.End()) == a.lastSent.FetchOffset && int32(p.Log.Epochs().Latest()) == a.lastSent.LastFetchedEpoch
 }
 
 // handleFetchedPartition applies one partition of a response, and reports whether to back off

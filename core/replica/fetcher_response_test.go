@@ -1,0 +1,72 @@
+package replica
+
+import (
+	"testing"
+	"time"
+
+	"barnabas/core/env"
+	"barnabas/core/metadata"
+	"barnabas/core/protocol"
+	"barnabas/core/record"
+	"barnabas/core/storage"
+	"barnabas/core/task"
+	"barnabas/sim/simdisk"
+	"barnabas/sim/simworld"
+)
+
+// The follower led epoch 2 without writing, and never saw epoch 1. The leader's response removes
+// only that empty epoch. If the next request has no room for the partition, the response repeats.
+func TestRepeatedDivergenceTruncatesNothing(t *testing.T) {
+	machine := simworld.New(env.NewRandom(3, 4)).Add(simdisk.Plain(simdisk.Ordered))
+	e, topic := machine.Start(), protocol.UUID{1}
+	var image metadata.Image
+	partition := protocol.NewPartitionRecord()
+	partition.TopicId, partition.PartitionId, partition.Leader, partition.LeaderEpoch = topic, 0, 2, 4
+	partition.Replicas, partition.Isr = []int32{1, 2}, []int32{2}
+	for _, m := range []protocol.Message{&protocol.TopicRecord{Name: "t", TopicId: topic}, partition} {
+		if err := image.Apply(protocol.Record{Message: m}, 0); err != nil {
+			t.Fatal(err)
+		}
+	}
+	var p *Partition
+	e.Loop.Go("open", func(task *task.Task) {
+		directory, err := storage.Open(task, e, storage.Options{
+			Dir: "data", NodeID: 1, ClusterID: "cluster",
+			Journal: storage.JournalOptions{SegmentBytes: 64 << 10, BytesMax: 8 << 20, CommitBytesMax: 16 << 10, ArenaBytesMax: 256 << 10, ChunkBytes: 16 << 10},
+		})
+		if err != nil {
+			t.Error(err)
+			return
+		}
+		m := NewManager(e, directory, Options{
+			Self: 1, LagMax: time.Hour, RetentionInterval: time.Hour, RetentionDelay: time.Hour, ProducerInterval: time.Hour, FetchBackoff: time.Hour,
+			MinISROf:        func(string) int { return 1 },
+			LogConfigOf:     func(string) storage.LogConfig { return storage.LogConfig{SegmentBytes: 1 << 20} },
+			ProduceConfigOf: func(string) ProduceConfig { return ProduceConfig{} },
+			AddressOf:       func(int32) (string, bool) { return "", false },
+		})
+		m.Apply(&image, []protocol.UUID{topic})
+		p = m.Find(topic, 0)
+		b := record.NewBuilder(nil, 0, 0)
+		b.Append(0, nil, []byte("value"))
+		if _, err := p.Log.AppendAsFollower(b.Finish(0)); err != nil {
+			t.Error(err)
+		}
+		p.Log.BeginEpoch(2)
+	})
+	machine.Node.Poke()
+	machine.Kernel.Run(machine.Kernel.Now().Add(time.Second))
+
+	row := protocol.NewFetchPartitionData()
+	row.DivergingEpoch = protocol.FetchEpochEndOffset{Epoch: 1, EndOffset: 2}
+	response := &protocol.FetchResponse{Responses: []protocol.FetchableTopicResponse{{TopicId: topic, Partitions: []protocol.FetchPartitionData{row}}}}
+	machine.Do(func() {
+		f := p.fetchState.fetcher
+		f.addPartition(f.newRequest(), p)
+		f.handleResponse(response)
+		f.handleResponse(response)
+	})
+	if end, epoch := p.Log.End(), p.Log.Epochs().Latest(); end != 1 || epoch != 0 {
+		t.Errorf("log end and last epoch: got %d and %d, want 1 and 0", end, epoch)
+	}
+}
