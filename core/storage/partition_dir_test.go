@@ -1,6 +1,7 @@
 package storage
 
 import (
+	"errors"
 	"slices"
 	"strings"
 	"testing"
@@ -54,5 +55,26 @@ func TestAFolderOfSomethingElseIsSetAside(t *testing.T) {
 				t.Errorf("%s: %s holds %q, %v", name, names[i], p, err)
 			}
 		})
+	}
+}
+
+// A full disk interrupts the creation of a partition directory, so the retry replaces the directory.
+// It must not write partition.metadata through the handle of the file that it has just deleted.
+func TestRecreatedDirectoryHasItsMetadataFile(t *testing.T) {
+	r := newHarness(53, simdisk.PosixMin)
+	d := r.mustOpen()
+	r.machine.Inject(simdisk.Rule{Kinds: simdisk.Of(simdisk.OpWriteAt), Files: segment.PartitionMetadataFile, Times: 1, Error: env.ErrNoSpace})
+	r.step(func() { _ = appendBytes(d.Create(topic, 0, "orders-0"), 1000) })
+	r.runTask(func(task *task.Task) {
+		l := d.Find(topic, 0)
+		if err := l.createDir(task); !errors.Is(err, env.ErrNoSpace) {
+			t.Errorf("first attempt: got %v, want a full disk", err)
+		}
+		if err := l.createDir(task); err != nil {
+			t.Error(err)
+		}
+	})
+	if got, _ := r.machine.Bytes("data/orders-0/" + segment.PartitionMetadataFile); !slices.Equal(got, segment.EncodePartitionMetadata(topic)) {
+		t.Errorf("partition.metadata: got %q, want the topic ID", got)
 	}
 }

@@ -349,6 +349,7 @@ func (d *Directory) removeDir(t *task.Task, path string, shouldAbort func() bool
 // removeFile truncates the file in small steps and then removes it. Freeing a large file at once
 // can stall every commit on the same file system for hundreds of milliseconds.
 func (d *Directory) removeFile(t *task.Task, path string, shouldAbort func() bool) error {
+	d.files.invalidate(path) // otherwise a new file of that name would be written through the old handle
 	file, err := d.env.Disk.Open(path, env.OpenExisting).Wait(t)
 	if errors.Is(err, env.ErrNotExist) {
 		return nil
