@@ -9,6 +9,7 @@ import (
 	"barnabas/core/raft"
 	"barnabas/core/record"
 	"barnabas/core/storage"
+	"barnabas/core/task"
 )
 
 // electionStore tracks writes of the election state, and defers messages until the state is durable
@@ -97,6 +98,23 @@ func (q *Quorum) persistVoters() {
 		q.storedVoters = storedVoters{true, ids}
 		q.directory.Vote(q.encodeElectionState(q.election.written), nil)
 	}
+}
+
+// awaitVotersStored makes the voter set durable, or the fact that it is not known yet. It precedes
+// storing a leader's snapshot, which before kraft.version=1 lists no voters: a process that found
+// only the snapshot would take them from its config.
+func (q *Quorum) awaitVotersStored(t *task.Task) {
+	var ids []int32
+	if e := q.voterHistory.current(); !e.fromConfig {
+		ids = e.voterIDs()
+	}
+	if q.storedVoters.known && slices.Equal(ids, q.storedVoters.voters) {
+		return
+	}
+	q.storedVoters = storedVoters{true, ids}
+	stored := task.NewSignal(q.env.Loop)
+	q.directory.Vote(q.encodeElectionState(q.election.written), stored.Raise)
+	stored.Wait(t, task.Never)
 }
 
 // isDurable reports whether the latest election state is durable.

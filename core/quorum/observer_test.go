@@ -6,6 +6,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"barnabas/core/quorum"
 )
 
 // Observers follow a sole voter known only by its address: from the start of the log, from a
@@ -85,5 +87,37 @@ func TestANewNodeFoundsNoClusterOfOthers(t *testing.T) {
 	w.advance(time.Second)
 	if v.openErr == nil || !strings.Contains(v.openErr.Error(), "does not list this node") || v.leads {
 		t.Errorf("open error %v; leader %t", v.openErr, v.leads)
+	}
+}
+
+// A node whose config names three voters joins a cluster that has one, and is killed while it
+// installs the leader's snapshot. It must not fall back to its config.
+func TestKillDuringSnapshotInstallKeepsTheVoters(t *testing.T) {
+	w := newClusterWithSnapshots(t, 1, 1, 1500)
+	leader := w.awaitLeader()
+	var told []string
+	for i := range 80 {
+		leader.append(&told, fmt.Sprint("v", i))
+		w.advance(50 * time.Millisecond)
+	}
+	late := w.addObserver()
+	late.observes, late.configuredVoters = false, []int32{1, 2, 3}
+	late.start()
+	hasSnapshot := func() bool {
+		return slices.ContainsFunc(late.machine.Disk.Files(), func(name string) bool {
+			return strings.Contains(name, quorum.LogName) && strings.HasSuffix(name, ".checkpoint")
+		})
+	}
+	for limit := w.Kernel.Now().Add(10 * time.Second); !hasSnapshot(); w.advance(20 * time.Microsecond) {
+		if w.Kernel.Now() > limit {
+			t.Fatalf("no snapshot was fetched; log %q", late.logLines)
+		}
+	}
+	late.crash(false)
+	late.start()
+	w.waitUntil("the node has caught up", func() bool { return len(recordValues(t, late.committed)) == len(told) })
+	w.advance(time.Second)
+	if got := late.quorum.VoterCount(); got != 1 {
+		t.Errorf("voters: got %d, want 1", got)
 	}
 }

@@ -32,6 +32,7 @@ func (q *Quorum) installSnapshot(t *task.Task, f raft.Fetch, leader int32, name 
 		q.logLine(fmt.Sprintf("rejecting %s from node %d: %v", name, leader, err))
 		return err
 	}
+	q.awaitVotersStored(t)
 	if err := q.log.WriteSnapshot(t, name, p); err != nil {
 		if errors.Is(err, env.ErrNoSpace) { // each retry downloads the whole snapshot again
 			t.Sleep(q.env.Loop.Now().Add(q.options.FetchTimeout / 2))
