@@ -104,10 +104,11 @@ func (c *cluster) isBehind(p *metadata.Partition, id, leader int32) bool {
 }
 
 // followersCanKeepUp reports whether followers fetch often enough for replica.lag.time.max.ms, also
-// when they back off after an early fetch.
+// when they back off after an early fetch and then wait for the fetch of their other partitions.
 func (c *cluster) followersCanKeepUp() bool {
 	configs := c.sim.brokers[0].config
-	return configs.Duration("replica.lag.time.max.ms") >= max(2*configs.Duration("replica.fetch.wait.max.ms"), configs.Duration("replica.fetch.backoff.ms"))
+	wait := configs.Duration("replica.fetch.wait.max.ms")
+	return configs.Duration("replica.lag.time.max.ms") >= wait+max(wait, configs.Duration("replica.fetch.backoff.ms"))
 }
 
 // followerKey identifies a partition's replica on one broker.
