@@ -34,6 +34,7 @@ type membershipModel struct {
 	epoch                             int32 // the group epoch in the last description
 	joined, restartsLeft              int
 	hasDeletedTopic                   bool // since the coordinator last loaded its log
+	everSubscribed                    []string
 }
 
 func membersSetup(d *scenario.Draws) scenario.Setup {
@@ -89,6 +90,7 @@ func (c *membershipModel) roundTrip(request *protocol.ShareGroupHeartbeatRequest
 // send sends a heartbeat that must succeed, and applies the response to the model.
 func (c *membershipModel) send(m *member, request *protocol.ShareGroupHeartbeatRequest) {
 	request.GroupId, request.MemberId, m.lastHeartbeat.from = groupName, m.id, c.Now()
+	c.everSubscribed = append(c.everSubscribed, request.SubscribedTopicNames...)
 	response := c.roundTrip(request)
 	c.Expect(response)
 	scenario.Same(c.Run, "member ID and heartbeat interval", []any{response.MemberId.Value, int64(response.HeartbeatIntervalMs)},
@@ -230,6 +232,13 @@ func (c *membershipModel) changeTopic() {
 	}
 }
 
+// hasAbandonedTopic reports whether some topic has lost all of its subscribers.
+func (c *membershipModel) hasAbandonedTopic() bool {
+	return slices.ContainsFunc(c.everSubscribed, func(topic string) bool {
+		return !slices.ContainsFunc(c.members, func(m *member) bool { return slices.Contains(m.topics, topic) })
+	})
+}
+
 // disruptCoordinator makes the coordinator reload its log. The group must be unchanged, and every
 // session restarts.
 func (c *membershipModel) disruptCoordinator() {
@@ -247,6 +256,12 @@ func (c *membershipModel) disruptCoordinator() {
 	mayBumpEpoch := c.hasDeletedTopic // the new coordinator may be the first to notice the deletion
 	c.hasDeletedTopic = false
 	if mayBumpEpoch && after.GroupEpoch > before.GroupEpoch {
+		c.converge()
+		return
+	}
+	if c.hasAbandonedTopic() && after.GroupEpoch > before.GroupEpoch {
+		// Its share partitions may still have been initializing, which ends with a new group epoch.
+		scenario.Same(c.Run, "members after a coordinator change", after.Members, before.Members)
 		c.converge()
 		return
 	}
