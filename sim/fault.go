@@ -44,8 +44,7 @@ func (s *simulation) faultRandom(n uint64, f *plan.Fault, which uint64) uint64 {
 func (s *simulation) injectFault(f *plan.Fault) {
 	b := s.broker(f.Broker)
 	until := s.kernel.Now().Add(f.For)
-	disrupts := f.Kind == plan.Pause || f.Kind == plan.Split || f.Kind == plan.Depose || f.Kind == plan.Succeed
-	if s.cluster != nil && (disrupts && !s.cluster.mayDisrupt() || s.cluster.rewound != nil) { // see fault_restore.go
+	if s.cluster != nil && (mayGetBrokerFenced(f.Kind) && !s.cluster.mayDisrupt() || s.cluster.rewound != nil) { // see fault_restore.go
 		s.veto(f.Kind)
 		return
 	}

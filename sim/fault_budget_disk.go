@@ -1,6 +1,10 @@
 package sim
 
-import "slices"
+import (
+	"slices"
+
+	"barnabas/sim/plan"
+)
 
 // A machine may be lost while its replicas are in sync, and be replaced at once. The controller
 // detects the new disk only when the replacement registers. Until then the metadata lists replicas
@@ -12,6 +16,16 @@ import "slices"
 // lost disk, because the controller could shrink the ISR to that replica.
 func (c *cluster) mayDisrupt() bool {
 	return !slices.ContainsFunc(c.sim.brokers, c.hasUndetectedDiskLoss)
+}
+
+// mayGetBrokerFenced reports whether a fault can make a broker unresponsive or end its process at a
+// time that the budget does not control.
+func mayGetBrokerFenced(kind plan.Kind) bool {
+	switch kind {
+	case plan.Pause, plan.Split, plan.Depose, plan.Succeed, plan.Aim, plan.FailSync, plan.Fail, plan.ReadOnly:
+		return true
+	}
+	return false
 }
 
 // isFullyReplicated reports whether other healthy brokers have all of the broker's committed data.
@@ -29,7 +43,7 @@ func (c *cluster) isFullyReplicated(b *broker) bool {
 		for _, p := range t.Partitions.All {
 			if slices.Contains(p.ELR, b.id) && !c.hasIntactPeer(b, p) || p.IsInISR(b.id) && !slices.ContainsFunc(p.ISR, func(id int32) bool {
 				other := c.sim.broker(id)
-				return other != b && other.up && !other.stopping && other.pausedUntil <= c.sim.kernel.Now() && !other.lostAckedData && !other.diskFaults.corrupted && !other.diskFaults.lostSyncedData && !c.hasUndetectedDiskLoss(other)
+				return other != b && other.up && !other.disk.HasArmedFault() && !other.stopping && other.pausedUntil <= c.sim.kernel.Now() && !other.lostAckedData && !other.diskFaults.corrupted && !other.diskFaults.lostSyncedData && !c.hasUndetectedDiskLoss(other)
 			}) {
 				return false
 			}

@@ -1,6 +1,7 @@
 package simdisk
 
 import (
+	"slices"
 	"time"
 
 	"barnabas/core/assert"
@@ -79,6 +80,14 @@ type Injection struct {
 
 // End removes the rule. Operations that it has already selected are still affected.
 func (i *Injection) End() { i.ended = true }
+
+// HasArmedFault reports whether an installed rule may still fail an operation or crash the process.
+func (m *Machine) HasArmedFault() bool {
+	return slices.ContainsFunc(m.rules, func(i *Injection) bool {
+		isOver := i.ended || i.Until != 0 && m.kernel.Now() >= i.Until || i.Times > 0 && i.selected >= i.Times
+		return !isOver && (i.Effect.fails() || i.Effect.Crashes())
+	})
+}
 
 // Inject installs a rule for all processes of the machine. If several rules would select an
 // operation, the oldest wins.
