@@ -159,6 +159,9 @@ func Open(t *task.Task, e env.Env, d *storage.Directory, o Options, machine Stat
 	if n := len(q.snapshots.retained); n > 0 && q.isLogBehindSnapshot(q.snapshots.retained[n-1]) {
 		// A crash interrupted the installation of a leader's snapshot, or Kafka lost the log's tail
 		// in a crash.
+		if err := q.log.SyncSnapshots(t); err != nil {
+			return nil, err
+		}
 		q.log.Reset(q.applied)
 	}
 	if err := q.readVoters(t); err != nil {

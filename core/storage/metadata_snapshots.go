@@ -36,6 +36,10 @@ func (l *Log) Snapshots(t *task.Task) (snapshots []MetadataSnapshot, err error) 
 	return snapshots, err
 }
 
+// SyncSnapshots makes the names of the snapshots durable. The previous process may have died
+// between renaming one and syncing its directory. It returns an I/O error.
+func (l *Log) SyncSnapshots(t *task.Task) error { return l.directory.syncDir(t, l.dirPath()) }
+
 // ReadSnapshot returns the contents of a snapshot file, which are record batches. As in
 // WriteSnapshot, there is no size limit.
 func (l *Log) ReadSnapshot(t *task.Task, s MetadataSnapshot) ([]byte, error) {

@@ -36,9 +36,10 @@ type partitionDir struct {
 // A leftover directory of the same name is recreated for the same reason as a leftover file (see
 // openOrCreate), unless it belongs to another log.
 func (l *Log) createDir(t *task.Task) error {
-	// A compacted segment implies a durable directory, although no checkpoint may record it yet.
+	// A compacted segment implies a durable directory, although no checkpoint may record it yet. So
+	// does a metadata log that starts above 0, because it depends on a snapshot.
 	isCompacted := func(s *logSegment) bool { return s.generation > 0 && s.fileExists }
-	if l.dir.durable || slices.ContainsFunc(l.segments, isCompacted) {
+	if l.dir.durable || l.alwaysSync && l.start > 0 || slices.ContainsFunc(l.segments, isCompacted) {
 		l.dir.durable = true
 		return nil
 	}

@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"barnabas/core/env"
+	"barnabas/core/protocol"
 	"barnabas/core/storage/segment"
 	"barnabas/core/task"
 	"barnabas/sim/simdisk"
@@ -76,5 +77,31 @@ func TestRecreatedDirectoryHasItsMetadataFile(t *testing.T) {
 	})
 	if got, _ := r.machine.Bytes("data/orders-0/" + segment.PartitionMetadataFile); !slices.Equal(got, segment.EncodePartitionMetadata(topic)) {
 		t.Errorf("partition.metadata: got %q, want the topic ID", got)
+	}
+}
+
+// A process stores a leader's snapshot, and dies before a checkpoint records the directory. Its
+// successor resets the log to that snapshot, which is then the only copy of the earlier metadata.
+func TestSnapshotSurvivesCrashBeforeFirstCheckpoint(t *testing.T) {
+	r := newHarness(54, simdisk.PosixMin)
+	d, snapshot := r.mustOpen(), MetadataSnapshot{End: 54, Epoch: 3}
+	r.runTask(func(task *task.Task) {
+		l := d.Create(protocol.MetadataTopicID(), 0, "__cluster_metadata-0")
+		mustWait(task, d.journal.AwaitDurable(d.journal.LastSequence()))
+		if err := l.WriteSnapshot(task, snapshot, []byte("metadata")); err != nil {
+			t.Error(err)
+		}
+	})
+	r.crash(simdisk.ProcessDeath)
+	l := r.mustOpen().Find(protocol.MetadataTopicID(), 0)
+	r.step(func() {
+		l.Reset(snapshot.End)
+		mustAppendAsLeader(l, newBatch(snapshot.End, 1, 3, "next"), 3)
+	})
+	if err := r.stop(); err != nil {
+		t.Fatal(err)
+	}
+	if _, ok := r.readFile("__cluster_metadata-0/" + snapshot.String()); !ok {
+		t.Error("the snapshot was deleted")
 	}
 }
