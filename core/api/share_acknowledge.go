@@ -161,7 +161,9 @@ func (h *Handlers) acknowledgePartition(r *wire.Request, s *shareSession, a *par
 	}
 	q := h.sharePartitions.loaded(s.group, p)
 	if q == nil {
-		if err = share.CheckAcks(a.batches); err == nil {
+		// Deleting the acquired records may have left nothing to keep the state loaded. As with loaded
+		// state, acknowledging them succeeds.
+		if err = share.CheckAcks(a.batches); err == nil && a.batches[len(a.batches)-1].Last >= p.Log.Start() {
 			err = fmt.Errorf("%w: the member has acquired no records in this partition", protocol.ErrInvalidRecordState)
 		}
 		done(err)
