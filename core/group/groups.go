@@ -117,6 +117,9 @@ func (s *Groups) Loaded() {
 	s.removeObsoleteTypes()
 	s.expiry.ages.Begin(s.host.Now(), s.host.Wall())
 	s.scheduleExpiry()
+	if s.hasOffsetsOfMissingTopic() {
+		s.TopicsDeleted()
+	}
 }
 
 // Resigned fails the pending requests, such as JoinGroup and SyncGroup, with err. The next

@@ -40,6 +40,17 @@ func (s *Groups) TopicsDeleted() {
 	s.expiry.topicDeletionTimer.set(s.host, 0, func() { s.expireGroups(&s.expiry.topicDeletionTimer, "", 0, neverExpires, func() {}) })
 }
 
+// hasOffsetsOfMissingTopic reports whether a group has offsets of a topic that does not exist. The
+// replay skips those only if they have a topic ID.
+func (s *Groups) hasOffsetsOfMissingTopic() bool {
+	for _, g := range s.groups.All {
+		if slices.ContainsFunc(g.offsets.Keys(), func(topic string) bool { return s.options.Topics.ID(topic).IsZero() }) {
+			return true
+		}
+	}
+	return false
+}
+
 // neverExpires is an infinite retention.
 const neverExpires = time.Duration(1<<63 - 1)
 

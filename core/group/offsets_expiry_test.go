@@ -38,6 +38,20 @@ func TestReloadedOffsetDoesNotOutliveItsTopic(t *testing.T) {
 	}
 }
 
+// An offset without a topic ID is replayed whatever became of its topic.
+func TestOffsetOfATopicDeletedDuringTheLoadIsDeleted(t *testing.T) {
+	d := newFakeHost(t)
+	d.groups.commitOffset(d.groups.getOrCreate("billing"), "orders", 0, offsetAndMetadata{offset: 7, expireTimestamp: 1 << 50})
+	delete(d.topics, "orders")
+	d.groups = d.reload()
+	d.groups.Loaded()
+	d.advance(time.Second)
+	d.topics["orders"] = protocol.UUID{2}
+	if got := committedOffsetIn(d.reload()); got != -1 {
+		t.Errorf("offset of the re-created topic: got %d, want none", got)
+	}
+}
+
 // The test host fails an operation that appends more bytes than were reserved for it.
 func TestEmptyGroupsExpireInBoundedBatches(t *testing.T) {
 	w := newHarness(t)
