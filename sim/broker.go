@@ -46,6 +46,7 @@ type broker struct {
 	diskAtStart           ledger.DiskContents // disk contents when the current process started
 	lostPower             bool                // the previous process ended in a power loss
 	lostAckedData         bool                // a fault dropped acknowledged data, as durability=replicated allows
+	lostAckedDataInEpoch  int64               // the registered broker epoch when a power loss last did so, or 0
 	clockShift            int64               // wall clock error, in milliseconds
 	diskFaults            diskFaultState
 	pausedUntil           task.Instant // when the latest pause ends
@@ -186,6 +187,9 @@ func (b *broker) crash(power bool) {
 	b.host.Crash(power)
 	if power {
 		b.lostAckedData = b.lostAckedData || b.config.String("durability") == "replicated" || b.hasFalseSyncs()
+		if c := b.sim.cluster; c != nil && !b.survivesPowerLoss() {
+			b.lostAckedDataInEpoch = c.registeredEpoch(b)
+		}
 		b.diskFaults.lostSyncedData = b.diskFaults.lostSyncedData || b.hasFalseSyncs()
 		for _, i := range b.diskFaults.falseSyncs {
 			i.End()

@@ -129,7 +129,7 @@ func (c *cluster) checkISRHasCommitted(key logKey) {
 	}
 	for _, id := range slices.Concat(p.ISR, p.ELR) {
 		b := c.sim.broker(id)
-		mayLackRecords := b.lostAckedData || c.hasUndetectedDiskLoss(b)
+		mayLackRecords := b.lostAckedData || c.hasUnreportedPowerLoss(b) || c.hasUndetectedDiskLoss(b)
 		if c.sim.causes.Count("InSyncHasCommitted", !mayLackRecords); mayLackRecords {
 			continue // the broker reported its log end correctly before it lost data, as durability=replicated allows
 		}
@@ -195,7 +195,7 @@ func (c *cluster) checkLeader(b *broker, p *replica.Partition, began bool) {
 func (c *cluster) checkDisk(b *broker, held ledger.DiskContents) {
 	c.sim.ledger.CheckDiskPartitions(fmt.Sprintf("broker %d's disk", b.id), held, func(name ledger.Partition) bool {
 		p := c.partitionByName(name)
-		return p != nil && p.IsInISR(b.id) && !c.hasUndetectedDiskLoss(b)
+		return p != nil && p.IsInISR(b.id) && !c.hasUnreportedPowerLoss(b) && !c.hasUndetectedDiskLoss(b)
 	})
 }
 

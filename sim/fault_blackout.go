@@ -54,7 +54,7 @@ func (s *simulation) blackOut() {
 	for _, b := range slices.Concat(s.brokers, s.zombies) {
 		if b.node.Alive() {
 			b.crash(true)
-			b.lostAckedData = false
+			b.lostAckedData, b.lostAckedDataInEpoch = false, 0
 		} else {
 			b.disk.PowerLost()
 		}

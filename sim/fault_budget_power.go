@@ -103,6 +103,20 @@ func (c *cluster) clearDataLossExemptions() {
 	}
 }
 
+// hasUnreportedPowerLoss reports whether the broker lost unsynced records and has not registered
+// since. Until then, a fetch of its previous process can still get it added to an ISR.
+func (c *cluster) hasUnreportedPowerLoss(b *broker) bool {
+	return b.lostAckedDataInEpoch > 0 && b.lostAckedDataInEpoch == c.registeredEpoch(b)
+}
+
+// registeredEpoch returns the broker epoch in the committed metadata, or 0.
+func (c *cluster) registeredEpoch(b *broker) int64 {
+	if registered, ok := c.image.Brokers.Get(b.id); ok {
+		return registered.Epoch
+	}
+	return 0
+}
+
 // isInAnyISROrELR reports whether the broker is in the ISR or ELR of any partition.
 func (c *cluster) isInAnyISROrELR(b *broker) bool {
 	for _, t := range c.image.Topics.All {
