@@ -79,9 +79,9 @@ func (g *Group) CheckAssignment(atSend GroupSnapshot, member string, generation 
 }
 
 // RecordAssignment records the group leader's assignment for a generation, once the coordinator has
-// accepted it.
+// accepted it. Generations are unique only once the group is persistent.
 func (g *Group) RecordAssignment(generation int32, parts map[Partition]string) {
-	if g.assignments[generation] == nil {
+	if g.persistent && g.assignments[generation] == nil {
 		g.assignments[generation] = parts
 	}
 }
