@@ -58,7 +58,7 @@ func (s *simulation) runMembersWithoutExcuse() {
 // runTransactionsWithoutExcuse runs a few transactions back to back, once nothing would excuse a
 // coordinator that stays busy. They follow the final read, so they are not part of the history.
 func (s *simulation) runTransactionsWithoutExcuse() {
-	if s.transactions == nil && s.shareGroup == nil || !s.mayRunWithoutExcuse() {
+	if !usesTransactions(s.plan) || !s.mayRunWithoutExcuse() {
 		return
 	}
 	hooks := s.clientOptions(lastTransactionsID, 12).Hooks
