@@ -206,7 +206,7 @@ func (q *Quorum) applyVoterRecords(batches []byte) error {
 func (q *Quorum) votersChanged() {
 	e := q.voterHistory.current()
 	if q.caughtUp || q.isActiveLeader { // otherwise it has just started, possibly from an outdated disk
-		q.registration.wasVoter = q.registration.wasVoter || slices.Contains(q.node.Voters(), raft.Voter{ID: q.options.Self, Directory: q.directory.Identity.Directory})
+		q.registration.wasVoter = q.registration.wasVoter || q.isInVoterSet()
 	}
 	q.node.SetVoters(e.voters(), e.end)
 	q.addPeersFromLog()

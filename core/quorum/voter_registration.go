@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"barnabas/core/protocol"
+	"barnabas/core/raft"
 	"barnabas/core/task"
 	"barnabas/core/wire"
 )
@@ -32,6 +33,9 @@ type voterRegistration struct {
 // the response, because the leader may need this node's fetches to commit the change.
 func (q *Quorum) maintainRegistration(leader int32) {
 	e, now := q.voterHistory.current(), q.env.Loop.Now()
+	if q.registration.mustRejoin && e.end <= q.node.Committed() && q.isInVoterSet() {
+		q.registration.mustRejoin = false // a later removal is an operator's
+	}
 	if e.record == nil || !q.caughtUp || q.options.IsObserver || q.registration.inFlight || now < q.registration.nextAttempt || q.peerOf(leader) == nil {
 		return
 	}
@@ -69,6 +73,11 @@ func (q *Quorum) maintainRegistration(leader int32) {
 		m.Listeners = []protocol.UpdateRaftVoterListener{protocol.UpdateRaftVoterListener(endpoints[0])}
 		q.sendRegistrationRequest(leader, m, updateVoterVersion, nil)
 	}
+}
+
+// isInVoterSet reports whether this node's directory is in the Raft node's voter set.
+func (q *Quorum) isInVoterSet() bool {
+	return slices.Contains(q.node.Voters(), raft.Voter{ID: q.options.Self, Directory: q.directory.Identity.Directory})
 }
 
 // sendRegistrationRequest sends a request to the leader and passes the response to then.
