@@ -25,11 +25,15 @@ func (s *Shard[M]) load(t *task.Task) {
 	// compaction must not remove a tombstone after the record that it deletes was replayed
 	release := log.PauseCompaction()
 	defer release()
-	logged := false
+	logged, retriedAt := false, record.Offset(-1)
 	for at, end := log.Start(), log.End(); at < end && !s.resigned; t.Yield() {
 		next, err := s.replayChunk(t, at, end)
 		if s.resigned {
 			return
+		}
+		if errors.Is(err, storage.ErrNotInMemory) && retriedAt != at {
+			retriedAt = at // a loaded batch is not pinned, so it can be gone when the task resumes
+			continue
 		}
 		if err != nil {
 			if !logged {
