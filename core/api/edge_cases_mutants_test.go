@@ -16,6 +16,7 @@ func TestEdgeCasesFindMutants(t *testing.T) {
 		"late-markers-taken":        checkDelayedMarker,
 		"verified-before-marker":    checkOvertakenVerification,
 		"unread-has-no-time":        checkUnreadableLookup,
+		"unread-is-empty":           checkUnreadableFetch,
 		"forgotten-partition-stays": checkReaddedPartition,
 	} {
 		m, _ := mutant.Find(name)

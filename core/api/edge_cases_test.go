@@ -129,6 +129,17 @@ func checkOvertakenVerification(t *testing.T) error {
 func TestTimestampLookupReportsReadErrors(t *testing.T) { mustPass(t, checkUnreadableLookup) }
 
 func checkUnreadableLookup(t *testing.T) error {
+	return wantCode("lookup", requestFromUnreadableLog(t, listOffsets("orders", 1000), 7), protocol.ErrKafkaStorageError)
+}
+
+func TestFetchReportsReadErrors(t *testing.T) { mustPass(t, checkUnreadableFetch) }
+
+func checkUnreadableFetch(t *testing.T) error {
+	return wantCode("fetch", requestFromUnreadableLog(t, fetch("orders", 0, 12), 12), protocol.ErrKafkaStorageError)
+}
+
+// requestFromUnreadableLog sends a request while the segment file of topic "orders" cannot be opened.
+func requestFromUnreadableLog(t *testing.T, m protocol.Message, version int16) protocol.Message {
 	r := newHarness(t)
 	r.createTopic("orders", 1)
 	r.mustProduce("orders", batchAt(int64(r.env.Clock.Wall()), "a")) // too recent for retention
@@ -137,11 +148,11 @@ func checkUnreadableLookup(t *testing.T) error {
 	r.crash(false)
 	r.start() // none of the log is in memory now
 	fault := r.machine.Disk.Inject(simdisk.Rule{Kinds: 1 << simdisk.OpOpen, Effect: simdisk.FailBefore})
-	response := r.request(listOffsets("orders", 1000), 7)
+	response := r.request(m, version)
 	if fault.Fired == 0 {
-		t.Fatalf("the lookup opened no file: %+v", response)
+		t.Fatalf("the request opened no file: %+v", response)
 	}
-	return wantCode("lookup", response, protocol.ErrKafkaStorageError)
+	return response
 }
 
 func TestForgottenSharePartitionCanBeAddedAgain(t *testing.T) { mustPass(t, checkReaddedPartition) }
