@@ -20,7 +20,8 @@ func TestCostsFindMutants(t *testing.T) {
 		mutant.Switch(m.ID)
 		found := ""
 		for _, name := range names {
-			if changed := changedCosts(kept[name], measureCosts(t, name, plans[name])); len(changed) > 0 {
+			r := RunPlan(plans[name], Options{Costs: true}) // the mutant may also violate an invariant
+			if changed := changedCosts(kept[name], costMetricsOf(&r)); len(changed) > 0 {
 				found = name + ": " + strings.Join(changed, "; ")
 				break
 			}
