@@ -23,20 +23,20 @@ func (v Verdict) String() string {
 
 // Judge checks a small history, of up to a few dozen operations, with Porcupine. It checks the
 // whole history, including client positions and the guarantees of each Class, and assumes no order
-// of operations. It gives up after the timeout patience, which may be StepBudget, or 0 for none.
+// of operations. It gives up after the timeout, which may be StepBudget, or 0 for none.
 //
 // It shares only types with Check. The history must be well-formed, which Check verifies.
-func Judge(h *History, patience time.Duration) Verdict {
+func Judge(h *History, timeout time.Duration) Verdict {
 	for p := range h.Partitions {
 		operations, possible := translatePartition(h, uint32(p))
 		if !possible {
 			return Illegal
 		}
-		if v := budgetFor(patience).check(logModel(emptyLog(len(h.Clients))), operations); v != Linearizable {
+		if v := budgetFor(timeout).check(logModel(emptyLog(len(h.Clients))), operations); v != Linearizable {
 			return v
 		}
 	}
-	return JudgeRegisters(h, patience)
+	return JudgeRegisters(h, timeout)
 }
 
 // translatePartition translates one partition's operations for Porcupine. An observation that no order can

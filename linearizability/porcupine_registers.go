@@ -115,9 +115,9 @@ func readOf(values []string, log []entry, r *request) []any {
 
 // JudgeRegisters checks the history of each register with Porcupine. A read with a metadata offset
 // is checked against that offset. Any other read must be linearizable, like a controller's.
-func JudgeRegisters(h *History, patience time.Duration) Verdict {
+func JudgeRegisters(h *History, timeout time.Duration) Verdict {
 	worst := Linearizable
-	for _, v := range registerVerdicts(h, budgetFor(patience)) {
+	for _, v := range registerVerdicts(h, budgetFor(timeout)) {
 		worst = max(worst, v.verdict)
 	}
 	return worst

@@ -125,8 +125,8 @@ func (r *TopicRequest) step(s TopicState) (after TopicState, possible bool) {
 }
 
 // JudgeTopic checks with Porcupine whether the requests about one topic name are linearizable.
-// patience is as for Judge.
-func JudgeTopic(requests []TopicRequest, patience time.Duration) Verdict {
+// The timeout is as for Judge.
+func JudgeTopic(requests []TopicRequest, timeout time.Duration) Verdict {
 	var operations []porcupine.Operation
 	for i := range requests {
 		r := &requests[i]
@@ -135,15 +135,15 @@ func JudgeTopic(requests []TopicRequest, patience time.Duration) Verdict {
 		}
 		operations = append(operations, porcupine.Operation{ClientId: int(r.Client), Input: r, Call: r.Call, Return: r.Return})
 	}
-	return budgetFor(patience).check(topicModel(), operations)
+	return budgetFor(timeout).check(topicModel(), operations)
 }
 
 // DescribeTopicHistory formats the end of the shortest prefix of the history that is not
 // linearizable; its last request is the one that does not fit. The requests must be sorted by
 // return time.
-func DescribeTopicHistory(requests []TopicRequest, patience time.Duration) string {
+func DescribeTopicHistory(requests []TopicRequest, timeout time.Duration) string {
 	end := 1
-	for end < len(requests) && JudgeTopic(prefixAsOf(requests, end), patience) == Linearizable {
+	for end < len(requests) && JudgeTopic(prefixAsOf(requests, end), timeout) == Linearizable {
 		end++
 	}
 	var b strings.Builder
