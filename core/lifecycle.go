@@ -34,6 +34,7 @@ func (b *Broker) joinCluster(t *task.Task) error {
 		ReplicationFactor: int16(b.options.Settings.Int("default.replication.factor")),
 		ValidateConfig:    b.options.Settings.ValidateTopicConfig,
 		Config:            b.options.Settings,
+		ElectionVariant:   b.options.ElectionVariant,
 		IsController: func(node int32) bool {
 			return slices.ContainsFunc(b.quorum.Controllers(), func(v quorum.Voter) bool { return v.ID == node })
 		},

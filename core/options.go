@@ -9,6 +9,7 @@ import (
 	"barnabas/core/api"
 	"barnabas/core/compress"
 	"barnabas/core/config"
+	"barnabas/core/controller"
 	"barnabas/core/env"
 	"barnabas/core/metadata"
 	"barnabas/core/protocol"
@@ -55,6 +56,10 @@ type Options struct {
 	OnCommitted func(batch []byte)
 	// ReplicaObserver, if not nil, is the same for the steps of the replicas.
 	ReplicaObserver replica.Observer
+	// LeaderVariant and ElectionVariant change the replication protocol. Only the simulator sets
+	// them.
+	LeaderVariant   replica.Variant
+	ElectionVariant controller.ElectionVariant
 }
 
 func durability(s *config.Settings) storage.Durability {
@@ -214,6 +219,7 @@ func (b *Broker) replicaOptions() replica.Options {
 		ProducerInterval:   s.Duration("producer.id.expiration.check.interval.ms"),
 		BrokerEpochOf:      b.brokerEpoch, LagMax: s.Duration("replica.lag.time.max.ms"),
 		Observer:       b.options.ReplicaObserver,
+		Variant:        b.options.LeaderVariant,
 		AlterPartition: controllerSender[*protocol.AlterPartitionRequest, *protocol.AlterPartitionResponse](b),
 	}
 }

@@ -37,6 +37,8 @@ type Options struct {
 	// IsController reports whether a node is a controller, which can have dynamic configs too. If
 	// it is nil, only brokers can.
 	IsController func(node int32) bool
+	// ElectionVariant is nil for the standard protocol.
+	ElectionVariant ElectionVariant
 }
 
 // The record versions that the controller writes.

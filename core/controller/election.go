@@ -17,6 +17,14 @@ func (t *partitionChange) electLeader() int32 {
 		// the forced leader restores the partition, and its log becomes authoritative
 		return t.electUnclean(t.forcedLeader)
 	}
+	if elect := t.controller.options.ElectionVariant; elect != nil {
+		return t.electByVariant(elect)
+	}
+	return t.electStandard()
+}
+
+// electStandard is electLeader without a forced leader or a variant.
+func (t *partitionChange) electStandard() int32 {
 	for _, id := range t.controller.fullDisksLast(append([]int32{t.current.Leader}, t.replicas...)) {
 		if t.isEligible(id) && t.isActive(id) {
 			return t.electClean(id)

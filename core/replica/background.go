@@ -1,6 +1,7 @@
 package replica
 
 import (
+	"cmp"
 	"slices"
 	"time"
 
@@ -17,7 +18,8 @@ func (m *Manager) startBackgroundTasks() {
 		m.runPeriodically(t, min(o.RetentionDelay, o.RetentionInterval), o.RetentionInterval, (*Partition).enforceRetention)
 	})
 	if o.AlterPartition != nil {
-		m.env.Loop.Go("in-sync replicas", func(t *task.Task) { m.runPeriodically(t, o.LagMax/2, o.LagMax/2, (*Partition).maybeAlterISR) })
+		interval := cmp.Or(o.Variant.ISRCheckInterval, o.LagMax/2)
+		m.env.Loop.Go("in-sync replicas", func(t *task.Task) { m.runPeriodically(t, interval, interval, (*Partition).maybeAlterISR) })
 	}
 	m.env.Loop.Go("producer expiration", func(t *task.Task) {
 		m.runPeriodically(t, o.ProducerInterval, o.ProducerInterval, (*Partition).expireProducers)

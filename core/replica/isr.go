@@ -92,7 +92,8 @@ func (p *Partition) canJoinISR(id int32, f *follower) bool {
 	hasCommitted := reachedEpochStart && f.durableEnd >= p.highWatermark && f.durableEnd >= 0
 	// As a leader, a follower that missed a deletion would serve the deleted records again.
 	missedDeletion := max(f.durableStart, 0) < p.deletedBelow && !slices.Contains(p.isr, id)
-	return hasCommitted && !missedDeletion && !p.isLagging(f) && o.IsAlive(id) && f.brokerEpoch == o.BrokerEpochOf(id)
+	return hasCommitted && !missedDeletion && !p.isLagging(f) && o.IsAlive(id) && f.brokerEpoch == o.BrokerEpochOf(id) &&
+		p.applyInSyncVariant(id, true)
 }
 
 // isLagging reports whether a follower has not caught up within replica.lag.time.max.ms.
@@ -105,7 +106,7 @@ func (p *Partition) isLagging(f *follower) bool {
 // leader it must be removed: the controller rejects any ISR that includes a fenced replica, which
 // would block all other removals.
 func (p *Partition) canStayInISR(id int32, f *follower) bool {
-	return p.manager.options.IsAlive(id) && !p.isLagging(f) && !p.lacksCommitted(f.durableEnd)
+	return p.manager.options.IsAlive(id) && p.applyInSyncVariant(id, !p.isLagging(f) && !p.lacksCommitted(f.durableEnd))
 }
 
 // desiredISR returns the ISR that the leader wants, in replica order.

@@ -46,6 +46,7 @@ type Options struct {
 	ProducerExpiration  func() time.Duration // producer.id.expiration.ms
 	ProducerInterval    time.Duration        // producer.id.expiration.check.interval.ms
 	Observer            Observer             // may be nil
+	Variant             Variant
 }
 
 // OnLeaderChange registers f to be called when a local replica is dropped or its leader or leader

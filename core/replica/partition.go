@@ -258,12 +258,27 @@ func (p *Partition) onDurable() {
 
 // advanceHighWatermark advances the high watermark as far as the maximal ISR allows (rule S3).
 func (p *Partition) advanceHighWatermark() {
+	if p.role != roleLeader {
+		return
+	}
+	to := p.committableEnd()
+	if commit := p.manager.options.Variant.Commit; commit != nil {
+		to = commit(p, max(to, p.highWatermark))
+	}
+	if to > p.highWatermark {
+		p.setHighWatermark(to)
+	}
+}
+
+// committableEnd returns the offset up to which the leader and its maximal ISR are durable, or -1
+// if nothing may be committed.
+func (p *Partition) committableEnd() record.Offset {
 	isUnderMinISR := len(p.isr) < p.effectiveMinISR()
 	if mutant.On(mutant.WatermarkUnderMinISR) {
 		isUnderMinISR = false
 	}
-	if p.role != roleLeader || isUnderMinISR {
-		return
+	if isUnderMinISR {
+		return -1
 	}
 	least, isr := p.Log.DurableEnd(), p.maximalISR()
 	if mutant.On(mutant.WatermarkOfTooFew) {
@@ -278,13 +293,11 @@ func (p *Partition) advanceHighWatermark() {
 		}
 		f := p.followers.At(id)
 		if f == nil {
-			return
+			return -1
 		}
 		least = min(least, f.durableEnd)
 	}
-	if least > p.highWatermark {
-		p.setHighWatermark(least)
-	}
+	return least
 }
 
 func (p *Partition) setHighWatermark(to record.Offset) {
