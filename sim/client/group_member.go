@@ -291,6 +291,9 @@ func (m *Member) consume(t *task.Task) {
 		wait = 0 // do not block on one partition while another has records
 	}
 	for _, p := range m.owned {
+		if !m.awaitTopic(t, p.Partition()) {
+			return
+		}
 		from := p.position
 		p.plan.WaitMax = wait
 		p.poll(t)
@@ -323,6 +326,19 @@ func (m *Member) consume(t *task.Task) {
 			m.verifyCommitted(t)
 		}
 	}
+}
+
+// awaitTopic waits until the client knows the topic of p, and returns false if the generation ends
+// first. A topic cannot be auto-created while there are fewer brokers than it needs replicas, and
+// the member must take part in rebalances meanwhile.
+func (m *Member) awaitTopic(t *task.Task, p ledger.Partition) bool {
+	for m.churn == nil && m.client.topics[p.Topic] == nil {
+		if m.rejoin {
+			return false
+		}
+		m.client.lookUpLeader(t, p)
+	}
+	return true
 }
 
 // findCoordinator returns the address of the group's coordinator, retrying until the lookup

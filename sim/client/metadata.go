@@ -25,10 +25,15 @@ func (c *Client) Leader(t *task.Task, p ledger.Partition) (string, protocol.UUID
 				return address, known.id
 			}
 		}
-		c.refreshMetadata(t, p.Topic)
-		if known := c.topics[p.Topic]; known == nil || known.leaders[p.Index] == "" {
-			c.BackOff(t)
-		}
+		c.lookUpLeader(t, p)
+	}
+}
+
+// lookUpLeader refreshes the metadata once, and backs off if the leader of p is still unknown.
+func (c *Client) lookUpLeader(t *task.Task, p ledger.Partition) {
+	c.refreshMetadata(t, p.Topic)
+	if known := c.topics[p.Topic]; known == nil || known.leaders[p.Index] == "" {
+		c.BackOff(t)
 	}
 }
 
