@@ -145,9 +145,12 @@ func (s *simulation) checkProgress() {
 
 // checkRequestTimeout reports a request that timed out although no fault disrupted the broker.
 // After a timeout, the client closes the connection and retries.
-func (s *simulation) checkRequestTimeout(address, request string, since task.Instant) {
-	b := s.brokerAt(address)
-	if s.hasCorruption() || s.isExcused(excuse.RequestTimeout, protocol.ErrNone, since, b.id) {
+func (s *simulation) checkRequestTimeout(address, request string, since task.Instant, isQueued bool) {
+	b, code := s.brokerAt(address), protocol.ErrNone
+	if isQueued {
+		code = protocol.ErrRequestTimedOut
+	}
+	if s.hasCorruption() || s.isExcused(excuse.RequestTimeout, code, since, b.id) {
 		return
 	}
 	s.trackPartitions()

@@ -46,8 +46,9 @@ type Hooks struct {
 	// MetadataCurrentAt returns when the broker at address last had all committed metadata. It
 	// applies only to clusters with a controller quorum.
 	MetadataCurrentAt func(address string) task.Instant
-	// RequestTimedOut is called when a request to address, sent at since, times out.
-	RequestTimedOut func(address, request string, since task.Instant)
+	// RequestTimedOut is called when a request to address, sent at since, times out. isQueued is
+	// true if Produce requests before it on the connection may have delayed it until now.
+	RequestTimedOut func(address, request string, since task.Instant, isQueued bool)
 	// IsLeader reports whether the broker at address leads the partition. It returns false for a
 	// deposed leader that is not yet aware of its successor.
 	IsLeader func(p ledger.Partition, address string) bool

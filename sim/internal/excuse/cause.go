@@ -36,13 +36,15 @@ const (
 	InjectedError
 	InjectedDelay
 	RequestFault // a request fault is set, or has fired
+	Backpressure // the broker has paused a producer's connection until followers catch up (rule S23)
 	OtherFault   // a fault that has no cause of its own
 	Outage
 	VoterChange
 )
 
 const causeNames = `late-message lost-message slow-link partition down stopping zombie half-open paused slow-disk
-	disk-error disk-full corruption injected-error injected-delay request-fault other-fault outage voter-change`
+	disk-error disk-full corruption injected-error injected-delay request-fault backpressure other-fault
+	outage voter-change`
 
 // Disruption is every cause that keeps a broker from responding promptly.
 const Disruption = Down | Stopping | Zombie | HalfOpen | Paused | SlowDisk | DiskError | DiskFull | InjectedError | InjectedDelay | OtherFault

@@ -34,6 +34,8 @@ func TestExcuseIsBoundToPlaceTimeAndCode(t *testing.T) {
 		{"after the grace period", DiskFull, Place{Broker: 1}, CoordinatorError, notCoordinator, 31, false},
 		{"the rule's code", Paused, Place{Broker: 1}, CoordinatorError, loading, 19, true},
 		{"another code", Paused, Place{Broker: 1}, CoordinatorError, notCoordinator, 19, false},
+		{"queued behind paused requests", Backpressure, Place{Broker: 1}, RequestTimeout, protocol.ErrRequestTimedOut, 19, true},
+		{"not queued behind paused requests", Backpressure, Place{Broker: 1}, RequestTimeout, 0, 19, false},
 		{"a link to a voter", LostMessage, Place{3, 1}, LeaderChange, 0, 19, true},
 		{"a link to another broker", LostMessage, Place{2, 1}, LeaderChange, 0, 19, false},
 		{"a link to clients", LostMessage, Place{1, Clients}, LeaderChange, 0, 19, false},

@@ -138,11 +138,13 @@ var definitions = [NumChecks]definition{
 		{causes: notServing},
 		{causes: delay, only: protocol.ErrRequestTimedOut},
 	}},
-	// A request gets no response.
+	// A request gets no response. The code is set if its connection is still working through the
+	// Produce requests before it, each of which may pause the connection for its timeout (rule S23).
 	RequestTimeout: {"Standstill/request", []rule{
 		{causes: Disruption | Outage, scope: quorum},
 		{causes: LateMessage | LostMessage | Partition, scope: everywhere},
 		{causes: SlowLink},
+		{causes: Backpressure, only: protocol.ErrRequestTimedOut},
 	}},
 	// A producer or consumer makes no progress. The question names the partition's ISR.
 	ClientStall: {"Standstill/client", []rule{
