@@ -70,6 +70,12 @@ func (p *Partition) handleFetchedPartition(row *protocol.FetchPartitionData) (ba
 			return true // rule S8
 		}
 		_, err := p.Log.AppendAsFollower(p.dropFutureEpochs(row.Records.Bytes))
+		if errors.Is(err, storage.ErrOffsetMismatch) && p.endsAt(record.Offset(row.LogStartOffset)) {
+			// This log ends inside the leader's first batch, so it diverged below the leader's log
+			// start, where the leader has no epochs to compare.
+			p.restartAt(p.Log.End())
+			return false
+		}
 		lacked := p.diskFull
 		p.diskFull = errors.Is(err, storage.ErrFull)
 		p.fetchState.journalBusy = errors.Is(err, storage.ErrBusy)
@@ -118,9 +124,19 @@ func (p *Partition) dropFutureEpochs(batches []byte) []byte {
 // restarts there. Otherwise the fetcher backs off.
 func (p *Partition) handleOutOfRange(leaderStart record.Offset) (backOff bool) {
 	if leaderStart > p.Log.End() {
-		p.Log.Reset(leaderStart)
-		p.highWatermark = leaderStart
+		p.restartAt(leaderStart)
 		return false
 	}
 	return true
+}
+
+// endsAt reports whether the log has records, and they end at the offset.
+func (p *Partition) endsAt(offset record.Offset) bool {
+	return p.Log.Start() < offset && p.Log.End() == offset
+}
+
+// restartAt empties the log and continues at the leader's log start offset.
+func (p *Partition) restartAt(leaderStart record.Offset) {
+	p.Log.Reset(leaderStart)
+	p.highWatermark = leaderStart
 }

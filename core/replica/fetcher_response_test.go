@@ -14,9 +14,8 @@ import (
 	"barnabas/sim/simworld"
 )
 
-// The follower led epoch 2 without writing, and never saw epoch 1. The leader's response removes
-// only that empty epoch. If the next request has no room for the partition, the response repeats.
-func TestRepeatedDivergenceTruncatesNothing(t *testing.T) {
+// newFollower returns a replica that follows broker 2 in epoch 4, and has one record of epoch 0.
+func newFollower(t *testing.T) (*simworld.Machine, *Partition) {
 	machine := simworld.New(env.NewRandom(3, 4)).Add(simdisk.Plain(simdisk.Ordered))
 	e, topic := machine.Start(), protocol.UUID{1}
 	var image metadata.Image
@@ -52,21 +51,51 @@ func TestRepeatedDivergenceTruncatesNothing(t *testing.T) {
 		if _, err := p.Log.AppendAsFollower(b.Finish(0)); err != nil {
 			t.Error(err)
 		}
-		p.Log.BeginEpoch(2)
 	})
 	machine.Node.Poke()
 	machine.Kernel.Run(machine.Kernel.Now().Add(time.Second))
+	return machine, p
+}
 
+// respond sends a fetch for the partition and applies the response the given number of times.
+func respond(p *Partition, row protocol.FetchPartitionData, times int) {
+	topic := protocol.FetchableTopicResponse{TopicId: p.Log.TopicID, Partitions: []protocol.FetchPartitionData{row}}
+	f := p.fetchState.fetcher
+	f.addPartition(f.newRequest(), p)
+	for range times {
+		f.handleResponse(&protocol.FetchResponse{Responses: []protocol.FetchableTopicResponse{topic}})
+	}
+}
+
+// The follower led epoch 2 without writing, and never saw epoch 1. The leader's response removes
+// only that empty epoch. If the next request has no room for the partition, the response repeats.
+func TestRepeatedDivergenceTruncatesNothing(t *testing.T) {
+	machine, p := newFollower(t)
+	machine.Do(func() { p.Log.BeginEpoch(2) })
+	machine.Kernel.Run(machine.Kernel.Now().Add(time.Second))
 	row := protocol.NewFetchPartitionData()
 	row.DivergingEpoch = protocol.FetchEpochEndOffset{Epoch: 1, EndOffset: 2}
-	response := &protocol.FetchResponse{Responses: []protocol.FetchableTopicResponse{{TopicId: topic, Partitions: []protocol.FetchPartitionData{row}}}}
-	machine.Do(func() {
-		f := p.fetchState.fetcher
-		f.addPartition(f.newRequest(), p)
-		f.handleResponse(response)
-		f.handleResponse(response)
-	})
+	machine.Do(func() { respond(p, row, 2) })
 	if end, epoch := p.Log.End(), p.Log.Epochs().Latest(); end != 1 || epoch != 0 {
 		t.Errorf("log end and last epoch: got %d and %d, want 1 and 0", end, epoch)
+	}
+}
+
+// An unclean election replaced the follower's record with a batch of two, and the first of those
+// was deleted. The leader copied its log from that log start, so it cannot detect the divergence.
+func TestFollowerThatEndsInsideLeadersFirstBatchRestarts(t *testing.T) {
+	machine, p := newFollower(t)
+	b := record.NewBuilder(nil, 0, 0)
+	b.Append(0, nil, []byte("deleted"))
+	b.Append(0, nil, []byte("retained"))
+	row := protocol.NewFetchPartitionData()
+	row.LogStartOffset, row.HighWatermark, row.Records.Bytes = 1, 2, b.Finish(0)
+	record.Patch(row.Records.Bytes, 0, 3)
+	for range 2 {
+		machine.Do(func() { respond(p, row, 1) })
+		machine.Kernel.Run(machine.Kernel.Now().Add(time.Second))
+	}
+	if start, end := p.Log.Start(), p.Log.End(); start != 1 || end != 2 {
+		t.Errorf("log: got offsets %d to %d, want 1 to 2", start, end)
 	}
 }

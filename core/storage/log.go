@@ -142,10 +142,13 @@ func (l *Log) AppendAsLeader(p []byte, h record.Header, epoch record.LeaderEpoch
 	return h.BaseOffset, nil
 }
 
+// ErrOffsetMismatch is returned by AppendAsFollower for a batch that starts below the log end offset.
+var ErrOffsetMismatch = errors.New("the batch does not follow the log end offset")
+
 // AppendAsFollower appends a copy of batches fetched from the leader and returns the new log end
 // offset. Each batch must have been validated (rule S8) and must start at the log end offset or
-// beyond it (see fillGap). Errors: ErrBusy, journal.ErrFull, journal.ErrOffline, or an offset
-// mismatch.
+// beyond it (see fillGap). Errors: ErrBusy, journal.ErrFull, journal.ErrOffline, or
+// ErrOffsetMismatch.
 func (l *Log) AppendAsFollower(p []byte) (record.Offset, error) {
 	for len(p) > 0 {
 		h, err := record.ParseHeader(p)
@@ -171,7 +174,7 @@ func (l *Log) AppendAsFollower(p []byte) (record.Offset, error) {
 			continue
 		}
 		if !l.canFollow(h.BaseOffset, h.EndOffset()) {
-			return l.end, fmt.Errorf("batch at offset %d does not follow the log end offset %d", h.BaseOffset, l.end)
+			return l.end, fmt.Errorf("%w: got base offset %d, want %d", ErrOffsetMismatch, h.BaseOffset, l.end)
 		}
 		// a truncation left an empty segment whose base offset is past the batch's
 		if h.BaseOffset < l.end && len(l.segments) > 0 {
@@ -294,7 +297,7 @@ func (l *Log) BeginEpoch(epoch record.LeaderEpoch) {
 }
 
 // Reset empties the log and restarts it at the offset. A follower calls it when the leader's log
-// starts beyond the follower's end.
+// starts at or beyond the follower's end.
 func (l *Log) Reset(start record.Offset) {
 	l.reset(start)
 	l.appendEntry(journal.Entry{Kind: journal.Reset, End: int64(start)})
