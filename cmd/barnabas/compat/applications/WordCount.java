@@ -41,7 +41,7 @@ public class WordCount {
                 } catch (InvalidStateStoreException moving) { // a rebalance is in progress
                     continue;
                 }
-                if (counts.values().stream().mapToLong(n -> n).sum() >= total && isCommitted(admin, settings)) {
+                if (counts.values().stream().mapToLong(n -> n).sum() >= total && isCommitted(admin, settings.getProperty("application.id"), input)) {
                     System.out.println(counts);
                     Thread.sleep(Long.MAX_VALUE);
                 }
@@ -49,12 +49,19 @@ public class WordCount {
         }
     }
 
-    static boolean isCommitted(Admin admin, Properties settings) throws Exception {
-        var committed = admin.listConsumerGroupOffsets(settings.getProperty("application.id")).partitionsToOffsetAndMetadata().get();
-        var asked = new HashMap<TopicPartition, OffsetSpec>();
-        committed.keySet().forEach(p -> asked.put(p, OffsetSpec.latest()));
-        for (var end : admin.listOffsets(asked).all().get().entrySet())
-            if (committed.get(end.getKey()).offset() < end.getValue().offset()) return false;
-        return asked.size() > 1;
+    /**
+     * Reports whether the group has committed the end of every partition that it reads. A partition
+     * that has records but no committed offset yet would be counted again after a restart.
+     */
+    static boolean isCommitted(Admin admin, String group, String input) throws Exception {
+        var committed = admin.listConsumerGroupOffsets(group).partitionsToOffsetAndMetadata().get();
+        var partitions = new HashMap<TopicPartition, OffsetSpec>();
+        for (var topic : admin.describeTopics(List.of(input, group + "-counts-repartition")).allTopicNames().get().values())
+            topic.partitions().forEach(p -> partitions.put(new TopicPartition(topic.name(), p.partition()), OffsetSpec.latest()));
+        for (var end : admin.listOffsets(partitions).all().get().entrySet()) {
+            var offset = committed.get(end.getKey());
+            if ((offset == null ? 0 : offset.offset()) < end.getValue().offset()) return false;
+        }
+        return true;
     }
 }
