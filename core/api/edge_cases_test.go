@@ -2,6 +2,7 @@ package api_test
 
 import (
 	"fmt"
+	"strings"
 	"testing"
 	"time"
 
@@ -132,6 +133,14 @@ func checkUnreadableLookup(t *testing.T) error {
 	return wantCode("lookup", requestFromUnreadableLog(t, listOffsets("orders", 1000), 7), protocol.ErrKafkaStorageError)
 }
 
+// Unreadable blocks take their offsets offline. A lookup must not point past them.
+func TestTimestampLookupDoesNotSkipCorruptRanges(t *testing.T) {
+	response := requestDuringDiskFault(t, simdisk.OpReadAt, listOffsets("orders", 1000), 7)
+	if err := wantCode("lookup", response, protocol.ErrKafkaStorageError); err != nil {
+		t.Error(err)
+	}
+}
+
 func TestFetchReportsReadErrors(t *testing.T) { mustPass(t, checkUnreadableFetch) }
 
 func checkUnreadableFetch(t *testing.T) error {
@@ -140,17 +149,24 @@ func checkUnreadableFetch(t *testing.T) error {
 
 // requestFromUnreadableLog sends a request while the segment file of topic "orders" cannot be opened.
 func requestFromUnreadableLog(t *testing.T, m protocol.Message, version int16) protocol.Message {
+	return requestDuringDiskFault(t, simdisk.OpOpen, m, version)
+}
+
+// requestDuringDiskFault sends a request that must read topic "orders" from its segment file, while
+// one kind of disk operation fails.
+func requestDuringDiskFault(t *testing.T, failing simdisk.Kind, m protocol.Message, version int16) protocol.Message {
 	r := newHarness(t)
 	r.createTopic("orders", 1)
-	r.mustProduce("orders", batchAt(int64(r.env.Clock.Wall()), "a")) // too recent for retention
-	r.onLoop(func() { r.broker.Stop() })                             // a clean stop writes the segment file
+	value := strings.Repeat("a", 10_000)                               // recovery keeps a file's last block in memory
+	r.mustProduce("orders", batchAt(int64(r.env.Clock.Wall()), value)) // too recent for retention
+	r.onLoop(func() { r.broker.Stop() })                               // a clean stop writes the segment file
 	r.advance(10 * time.Second)
 	r.crash(false)
 	r.start() // none of the log is in memory now
-	fault := r.machine.Disk.Inject(simdisk.Rule{Kinds: 1 << simdisk.OpOpen, Effect: simdisk.FailBefore})
+	fault := r.machine.Disk.Inject(simdisk.Rule{Kinds: 1 << failing, Effect: simdisk.FailBefore})
 	response := r.request(m, version)
 	if fault.Fired == 0 {
-		t.Fatalf("the request opened no file: %+v", response)
+		t.Fatalf("the request met no disk fault: %+v", response)
 	}
 	return response
 }

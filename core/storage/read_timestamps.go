@@ -22,8 +22,8 @@ func timestampMatch(b *batchInfo) TimestampMatch {
 }
 
 // FindTimestamp finds the first batch that overlaps [from, limit), ends at or before limit, and has
-// a record at or after the timestamp. That record may be below from. It fails on an I/O error or if
-// the log is dropped meanwhile.
+// a record at or after the timestamp. That record may be below from. It fails on an I/O error, if
+// the log is dropped meanwhile, or if the match may be in a corrupt range.
 func (l *Log) FindTimestamp(timestamp int64, from, limit record.Offset) *task.Pending[TimestampMatch] {
 	loop := l.directory.env.Loop
 	from = max(from, l.start)
@@ -40,7 +40,21 @@ func (l *Log) FindTimestamp(timestamp int64, from, limit record.Offset) *task.Pe
 		}
 		break
 	}
-	return task.Completed(loop, l.findInTail(timestamp, from, limit), nil)
+	found := l.findInTail(timestamp, from, limit)
+	return task.Completed(loop, found, l.checkCorruptionBefore(found, from, limit))
+}
+
+// checkCorruptionBefore returns an error if a corrupt range directly precedes the match, or the
+// limit if there is no match. Its timestamps are unknown, so a consumer that started at the result
+// could skip its records unawares.
+func (l *Log) checkCorruptionBefore(found TimestampMatch, from, limit record.Offset) error {
+	if found.Found {
+		limit = found.Base
+	}
+	if d := l.corrupt.at(limit - 1); d != nil && limit > from {
+		return l.corruptionError(d)
+	}
+	return nil
 }
 
 func (l *Log) findInTail(timestamp int64, from, limit record.Offset) TimestampMatch {
@@ -236,7 +250,11 @@ func (l *Log) segmentMaxTimestamp(s *logSegment, from, limit record.Offset) (fou
 // offset moves meanwhile. It returns the same errors as FindTimestamp.
 func (l *Log) findInFilesWithRetry(t *task.Task, timestamp int64, from, limit record.Offset) (TimestampMatch, error) {
 	return retryIfStale(t, l, func(t *task.Task) (TimestampMatch, error) {
-		return l.findInFiles(t, timestamp, max(from, l.start), limit)
+		found, err := l.findInFiles(t, timestamp, max(from, l.start), limit)
+		if err == nil {
+			err = l.checkCorruptionBefore(found, max(from, l.start), limit)
+		}
+		return found, err
 	})
 }
 
