@@ -158,3 +158,26 @@ func TestAnAnswerThatIsWaitedForWaitsForRoom(t *testing.T) {
 		t.Fatalf("%d callbacks after the backlog drained", again)
 	}
 }
+
+// A connection closes in the step that encoded its response. The memory that this frees resumes
+// another request, whose response must still be sent.
+func TestResponseResumedByAClosedConnectionIsSent(t *testing.T) {
+	w := newHarness(t)
+	w.maxUnsentBytes = 1 << 19
+	s := w.serve(-1, true)
+	w.dial().sendRequests("F")
+	w.dial().sendRequests("F")
+	closing, waiting := w.started[0], w.started[1]
+	w.on(w.serverNode, func() {
+		connection := closing.Connection()
+		closing.Respond(largeFetchResponse(largest), nil)
+		if !waiting.AwaitBacklog(func() { w.respond(waiting) }) {
+			t.Error("the backlog is not full")
+		}
+		connection.OnClose(nil)
+	})
+	w.advance(time.Second)
+	if got := s.Traffic().BytesOut; got == 0 || s.Unsent() != 0 {
+		t.Fatalf("sent %d bytes, and %d are unsent; want the second response sent", got, s.Unsent())
+	}
+}

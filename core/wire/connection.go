@@ -230,16 +230,12 @@ func (c *Connection) send() {
 	c.isFlushQueued = false
 	out := c.out
 	c.out = nil
-	switch {
-	case out != nil && !c.closed:
+	if out != nil {
 		out.release, c.release = c.release, out.release
 		out.parts = out.writer.Pieces(out.parts)
 		c.server.traffic.sent(out.parts)
 		c.conn.Send(out.parts, out.onSent) // the network owns the buffer until onSent
 		return
-	case out != nil:
-		c.server.backlog.remove(c, out.bytes)
-		out.recycle()
 	}
 	release := c.release
 	c.release = nil
@@ -313,5 +309,10 @@ func (c *Connection) cleanUp() {
 	}
 	if c.onClose != nil {
 		c.onClose()
+	}
+	// Freeing response memory resumes other requests, so it cannot wait for the flush hook.
+	if out := c.out; out != nil {
+		c.out = nil
+		c.server.loop.Later(out.onSent)
 	}
 }
