@@ -27,6 +27,7 @@ const (
 	BatchOmitted
 	FetchedByteFlipped
 	ValuesShuffled
+	MetadataRolledBack
 )
 
 func invariantMutants() []Entry {
@@ -150,6 +151,11 @@ func invariantMutants() []Entry {
 			ID: ValuesShuffled, Name: "values-shuffled", Claim: "C5", Invariant: "InconsistentOffset",
 			Origin:  "the values of a fetched batch are reordered, and its CRC is recomputed",
 			Package: "core/api", Loss: true, Profile: "single",
+		},
+		{
+			ID: MetadataRolledBack, Name: "metadata-rolled-back", Claim: "C16", Invariant: "register-order",
+			Origin:  "a single broker drops the second half of its metadata log when it restarts",
+			Package: "core/quorum", Profile: "single",
 		},
 	}
 }

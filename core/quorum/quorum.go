@@ -21,6 +21,7 @@ import (
 	"barnabas/core/assert"
 	"barnabas/core/env"
 	"barnabas/core/ordered"
+	"barnabas/core/mutant"
 	"barnabas/core/protocol"
 	"barnabas/core/raft"
 	"barnabas/core/record"
@@ -169,6 +170,9 @@ func Open(t *task.Task, e env.Env, d *storage.Directory, o Options, machine Stat
 	}
 	if err := q.initVoters(); err != nil {
 		return nil, err
+	}
+	if mutant.On(mutant.MetadataRolledBack) && q.IsSoleVoter() {
+		q.log.Truncate((q.applied + q.log.End() + 1) / 2)
 	}
 	if q.IsSoleVoter() {
 		if err := q.replay(t); err != nil {
