@@ -32,6 +32,7 @@ const configResourceCost = 16
 //   - Configs that have no effect here are still returned, as Kafka would: always for topics
 //     and this broker, otherwise only if set.
 //   - There are no loggers, and no defaults for client metrics, which are not implemented.
+//   - SharePartitionsKey returns the state of a share group instead of its configs.
 func (h *Handlers) describeConfigs(t *task.Task, r *wire.Request, m *protocol.DescribeConfigsRequest) {
 	response := &protocol.DescribeConfigsResponse{Results: make([]protocol.DescribeConfigsResult, len(m.Resources))}
 	named := make(map[metadata.Resource]bool)
@@ -39,6 +40,11 @@ func (h *Handlers) describeConfigs(t *task.Task, r *wire.Request, m *protocol.De
 		requested, row := &m.Resources[i], &response.Results[i]
 		row.ResourceType, row.ResourceName = requested.ResourceType, requested.ResourceName
 		key := metadata.ResourceOf(requested.ResourceType, requested.ResourceName)
+		if isSharePartitionsQuery(requested) && !named[key] {
+			named[key] = true
+			h.describeSharePartitions(t, r, row)
+			continue
+		}
 		all, err := h.resourceConfigs(r, requested)
 		if named[key] {
 			err = fmt.Errorf("%w: resource %q appears more than once in the request", protocol.ErrInvalidRequest, requested.ResourceName)

@@ -19,18 +19,22 @@ const maxStuckRanges = 20
 func (h *Handlers) SharePartitions(yield func(SharePartitionStats) bool) {
 	for _, all := range h.sharePartitions.byLog.All {
 		for group, q := range all.All {
-			if q.state == nil {
-				continue
-			}
-			settings := q.config()
-			row := SharePartitionStats{Group: group, Topic: q.partition.Topic, Partition: q.partition.ID, Counts: q.state.Counts(q.now()), TriesMax: settings.DeliveryLimit}
-			q.state.Stuck(q.now(), func(s share.Stuck) bool {
-				row.Stuck = append(row.Stuck, s)
-				return len(row.Stuck) < maxStuckRanges
-			})
-			if !yield(row) {
+			if q.state != nil && !yield(q.stats(group)) {
 				return
 			}
 		}
 	}
+}
+
+// stats returns a snapshot of a loaded share partition.
+func (q *sharePartition) stats(group string) SharePartitionStats {
+	row := SharePartitionStats{
+		Group: group, Topic: q.partition.Topic, Partition: q.partition.ID,
+		Counts: q.state.Counts(q.now()), TriesMax: q.config().DeliveryLimit,
+	}
+	q.state.Stuck(q.now(), func(s share.Stuck) bool {
+		row.Stuck = append(row.Stuck, s)
+		return len(row.Stuck) < maxStuckRanges
+	})
+	return row
 }

@@ -167,7 +167,8 @@ func (h *Handlers) table() []Spec {
 		{
 			Key: protocol.KeyDescribeConfigs, DecidedBy: ByBroker, serve: servesSliced(h.describeConfigs),
 			resources: listsResources(describeConfigsResources), reject: rejects(rejectDescribeConfigs),
-			Notes: "broker configs without effect are listed too; no broker loggers; client metrics configs are stored, but have no defaults and no effect",
+			Notes: "broker configs without effect are listed too; no broker loggers; client metrics configs are stored, but have no defaults and no effect; " +
+				"the group key `barnabas.share.partitions` returns locks and delivery counts, and needs only Describe",
 		},
 		{
 			Key: protocol.KeyAlterConfigs, DecidedBy: ByController, serve: serves(h.alterConfigs), items: alterConfigsItems(),
