@@ -14,6 +14,9 @@ func WriteJSON(b *strings.Builder, row any) {
 	_ = encoder.Encode(row)
 }
 
+// NonNil returns a slice that is encoded as [] instead of null if it is empty.
+func NonNil[T any](all []T) []T { return append([]T{}, all...) }
+
 // SafeName makes a client-chosen name safe to print: it quotes the name if it contains spaces,
 // quotes or unprintable characters.
 func SafeName(name string) string {

@@ -39,6 +39,9 @@ type Program struct {
 
 	Interactive  bool // stdin and stderr are terminals, so the user can be prompted
 	showProgress bool // stderr is a terminal
+	// ScreenSize returns the size of the terminal, or zeros if it is unknown. It is nil unless
+	// stdout is a terminal.
+	ScreenSize func() (columns, rows int)
 
 	Now        func() time.Time // timestamps the broker log; nil for none
 	Dial       func(address string, timeout time.Duration) (net.Conn, error)
@@ -47,12 +50,19 @@ type Program struct {
 
 // NewProgram returns a Program that is connected to this process.
 func NewProgram(root *Command, hasMutants bool) *Program {
-	return &Program{
+	p := &Program{
 		Root: root, Invocation: invocationName(os.Args[0], hasMutants), HasMutants: hasMutants,
 		Stdin: os.Stdin, Stdout: os.Stdout, Stderr: os.Stderr, Environ: os.Environ(),
 		Interactive: isTerminal(os.Stdin) && isTerminal(os.Stderr), showProgress: isTerminal(os.Stderr),
 		Now: time.Now, Dial: DialTCP, NotifyStop: notifyOnSignal,
 	}
+	if isTerminal(os.Stdout) {
+		p.ScreenSize = func() (columns, rows int) {
+			columns, rows, _ = term.GetSize(int(os.Stdout.Fd()))
+			return columns, rows
+		}
+	}
+	return p
 }
 
 // Run executes a command line and returns the exit code. It turns a panic into ExitFailure, because

@@ -1,6 +1,7 @@
 package client
 
 import (
+	"cmp"
 	"encoding/binary"
 	"errors"
 	"fmt"
@@ -19,6 +20,7 @@ import (
 type Conn struct {
 	conn          net.Conn
 	address       string
+	timeout       time.Duration
 	correlationID int32
 	MaxVersions   map[int16]int16 // the broker's highest version, by API key
 	authenticated bool            // SASL authentication has completed
@@ -49,11 +51,12 @@ func (f *ClusterFlags) Connect() (*Conn, error) {
 
 // ConnectTo connects to a broker, negotiates API versions, and authenticates if SASL is configured.
 func (f *ClusterFlags) ConnectTo(address string) (*Conn, error) {
-	conn, err := f.dial(address, RequestTimeout)
+	timeout := cmp.Or(f.ConnTimeout, RequestTimeout)
+	conn, err := f.dial(address, timeout)
 	if err != nil {
 		return nil, unreachableError(f.p, address, err)
 	}
-	a := &Conn{conn: conn, address: address}
+	a := &Conn{conn: conn, address: address, timeout: timeout}
 	request := protocol.NewApiVersionsRequest()
 	request.ClientSoftwareName, request.ClientSoftwareVersion = "barnabas", "1"
 	response, err := a.roundTrip(request, apiVersionsVersion)
@@ -114,7 +117,7 @@ func (a *Conn) roundTrip(m protocol.Message, version int16) (protocol.Message, e
 	if err := protocol.EncodeRequest(w, header, m); err != nil {
 		return nil, err
 	}
-	if err := a.conn.SetDeadline(time.Now().Add(RequestTimeout)); err != nil {
+	if err := a.conn.SetDeadline(time.Now().Add(a.timeout)); err != nil {
 		return nil, err
 	}
 	if _, err := a.conn.Write(w.Bytes()); err != nil {

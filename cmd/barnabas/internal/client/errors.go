@@ -57,6 +57,21 @@ func ErrorCode(err error) (protocol.Error, bool) {
 	return 0, false
 }
 
+var errUnavailable = errors.New("a broker is unavailable")
+
+// IsUnavailable reports whether err is a timeout or a connection error.
+func IsUnavailable(err error) bool {
+	return isTimeout(err) || isConnectionClosed(err) || errors.As(err, new(*net.OpError)) || errors.Is(err, errUnavailable)
+}
+
+// ExplainUnavailable is BrokerError that also rewords timeouts and connection errors.
+func ExplainUnavailable(err error) error {
+	if IsUnavailable(err) && !errors.Is(err, errUnavailable) {
+		return fmt.Errorf("%w: %s", errUnavailable, DescribeNetError(err))
+	}
+	return BrokerError(err, "")
+}
+
 // ExplainUnsupported rewords franz-go's errors for a request that the broker does not support, or
 // for an unknown broker.
 func ExplainUnsupported(err error, request string) error {

@@ -2,6 +2,7 @@ package client
 
 import (
 	"strings"
+	"time"
 
 	"github.com/spf13/pflag"
 
@@ -23,8 +24,9 @@ type ClusterFlags struct {
 
 	commandConfig      string
 	p                  *cli.Program
-	Security           Security    // loaded from --command-config by Load
-	hasExplicitServers func() bool // set by the flag or the environment
+	Security           Security      // loaded from --command-config by Load
+	ConnTimeout        time.Duration // replaces RequestTimeout for a Conn, if set
+	hasExplicitServers func() bool   // set by the flag or the environment
 }
 
 // Register declares the connection flags and --output.
@@ -56,6 +58,11 @@ func (f *ClusterFlags) Addresses() []string {
 		}
 	}
 	return all
+}
+
+// UsesDefaultServer reports whether no flag, variable or file names a bootstrap server.
+func (f *ClusterFlags) UsesDefaultServer() bool {
+	return !f.hasExplicitServers() && f.bootstrapServers == defaultBootstrapServer
 }
 
 // JSON reports whether --output json is set.

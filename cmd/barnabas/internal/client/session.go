@@ -5,7 +5,9 @@ import (
 	"errors"
 	"net"
 	"slices"
+	"strconv"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/spf13/pflag"
@@ -22,6 +24,7 @@ type Session struct {
 	Admin   *kadm.Client
 	Ctx     context.Context
 	release func()
+	current atomic.Pointer[kgo.Client] // Client, for a Close that is concurrent with Reconnect
 }
 
 // Close cancels the context and closes the client.
@@ -29,6 +32,9 @@ func (s *Session) Close() { s.release() }
 
 // RetryTimeout bounds a request, including its retries.
 const RetryTimeout = 30 * time.Second
+
+// BriefTimeout replaces RetryTimeout where an unknown value is better than a long wait.
+const BriefTimeout = 3 * time.Second
 
 // PrepareWithSession declares the cluster flags and returns a function that calls run with an open
 // Session.
@@ -80,11 +86,39 @@ func (f *ClusterFlags) OpenSession(options ...kgo.Opt) (*Session, error) {
 		case <-ctx.Done():
 		}
 	}()
-	return &Session{Client: c, Admin: kadm.NewClient(c), Ctx: ctx, release: func() {
+	s := &Session{Ctx: ctx}
+	s.setClient(c)
+	s.release = func() {
 		cancel()
 		release()
-		runWithTimeout(closeTimeout, c.Close) // a group member could wait a long time for its coordinator
-	}}, nil
+		runWithTimeout(closeTimeout, s.current.Load().Close) // a group member could wait a long time for its coordinator
+	}
+	return s, nil
+}
+
+func (s *Session) setClient(c *kgo.Client) {
+	s.Client, s.Admin = c, kadm.NewClient(c)
+	s.current.Store(c)
+}
+
+// Reconnect replaces the client with one that has nothing cached, if any broker responds. For
+// batched requests, franz-go keeps a group's coordinator even after that broker has stopped. Only
+// Close may be called concurrently.
+func (s *Session) Reconnect(f *ClusterFlags) {
+	ctx, cancel := context.WithTimeout(s.Ctx, BriefTimeout)
+	defer cancel()
+	metadata, err := s.Admin.BrokerMetadata(ctx)
+	if err != nil {
+		return
+	}
+	var seeds []string
+	for _, b := range metadata.Brokers {
+		seeds = append(seeds, net.JoinHostPort(b.Host, strconv.Itoa(int(b.Port))))
+	}
+	if c, err := kgo.NewClient(append(slices.Clone(s.Opts()), kgo.SeedBrokers(append(seeds, f.Addresses()...)...))...); err == nil {
+		go s.Client.Close()
+		s.setClient(c)
+	}
 }
 
 // closeTimeout bounds the client's shutdown. The process exits afterwards, which closes the

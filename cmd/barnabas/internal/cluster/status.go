@@ -2,6 +2,7 @@ package cluster
 
 import (
 	"cmp"
+	"context"
 	"fmt"
 	"net"
 	"slices"
@@ -31,6 +32,7 @@ replica are listed; they do not affect the exit code.
 --output json prints one object per line: the cluster, the brokers, the unhealthy partitions, and
 the voters.
 
+` + cli.WatchHelp + `
 Exit codes: 0 healthy, 1 failure, 2 usage error, 6 an unreachable broker, an unresponsive voter, no
 active controller, or an unhealthy partition.
 `
@@ -77,34 +79,74 @@ type unhealthyPartition struct {
 
 func prepareStatus(p *cli.Program, flags *pflag.FlagSet) func() int {
 	const path = "barnabas cluster status"
-	return client.PrepareWithSession(p, path, flags, func(s *client.Session, f *client.ClusterFlags) int {
-		metadata, err := s.Admin.Metadata(s.Ctx)
-		if err != nil {
-			return p.Fail(path, err)
-		}
-		status := newClusterStatus(metadata)
-		conn, err := f.Connect()
-		if err != nil {
-			return p.Fail(path, err)
-		}
-		status.describeQuorum(conn)
-		conn.Close()
-		for i := range status.brokers {
-			if status.brokers[i].Error != "" {
-				continue
+	var f client.ClusterFlags
+	f.Register(p, flags)
+	watch := cli.RegisterWatch(flags)
+	return func() int {
+		return f.WithSession(path, watch.Validate(), func(s *client.Session) int {
+			if watch.Enabled {
+				f.ConnTimeout = client.BriefTimeout
+				return watch.Run(s.Ctx, p, f.JSON(), func() cli.Frame { return statusFrame(s, &f) })
 			}
-			if a, err := f.ConnectTo(status.brokers[i].Address); err != nil {
-				status.brokers[i].Error = err.Error()
-			} else {
-				a.Close()
+			status, err := fetchStatus(s.Ctx, s, &f)
+			if err != nil {
+				return p.Fail(path, err)
 			}
+			code := p.Print(status.format(f.JSON()))
+			if code == cli.ExitOK && !status.isHealthy() {
+				return cli.ExitViolation
+			}
+			return code
+		})
+	}
+}
+
+// statusFrame returns one refresh of --watch.
+func statusFrame(s *client.Session, f *client.ClusterFlags) cli.Frame {
+	ctx, cancel := context.WithTimeout(s.Ctx, client.BriefTimeout)
+	defer cancel()
+	v, err := fetchStatus(ctx, s, f)
+	if err != nil {
+		return cli.Frame{Errors: []error{client.ExplainUnavailable(err)}}
+	}
+	return cli.Frame{Text: v.format(false), JSON: map[string]any{
+		"healthy": v.isHealthy(), "cluster": v, "brokers": cli.NonNil(v.brokers),
+		"unhealthy_partitions": cli.NonNil(v.unhealthy), "voters": cli.NonNil(v.voters),
+	}}
+}
+
+// fetchStatus reads the metadata and connects to each unfenced broker. It describes the quorum
+// through the first that is reachable, because the bootstrap server may have stopped during
+// --watch.
+func fetchStatus(ctx context.Context, s *client.Session, f *client.ClusterFlags) (*clusterStatus, error) {
+	metadata, err := s.Admin.Metadata(ctx)
+	if err != nil {
+		return nil, err
+	}
+	status := newClusterStatus(metadata)
+	var reachable *client.Conn
+	for i := range status.brokers {
+		broker := &status.brokers[i]
+		if broker.Error != "" {
+			continue
 		}
-		code := p.Print(status.format(f.JSON()))
-		if code == cli.ExitOK && !status.isHealthy() {
-			return cli.ExitViolation
+		switch conn, err := f.ConnectTo(broker.Address); {
+		case err != nil:
+			broker.Error = err.Error()
+		case reachable == nil:
+			reachable = conn
+		default:
+			conn.Close()
 		}
-		return code
-	})
+	}
+	if reachable == nil {
+		if reachable, err = f.Connect(); err != nil {
+			return nil, err
+		}
+	}
+	defer reachable.Close()
+	status.describeQuorum(reachable)
+	return status, nil
 }
 
 func newClusterStatus(m kadm.Metadata) *clusterStatus {
