@@ -16,7 +16,7 @@ func Command() *cli.Command {
 		Subcommands: []*cli.Command{
 			{
 				Name:    "list",
-				Short:   "list groups",
+				Short:   "list groups with their members and lag",
 				Usage:   "[flags]",
 				Long:    listHelp,
 				Prepare: prepareList,

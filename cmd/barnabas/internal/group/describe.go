@@ -2,135 +2,92 @@ package group
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/spf13/pflag"
-	"github.com/twmb/franz-go/pkg/kadm"
 
 	"barnabas/cmd/barnabas/internal/cli"
 	"barnabas/cmd/barnabas/internal/client"
 )
 
 const describeHelp = `Without GROUP, describes all groups. COMMITTED is the offset from which the group resumes, LAG is
-the number of records after it, and MEMBER is the partition's current owner.
+the number of records after it, and MEMBER is the partition's current owner. A lag that is denied or
+unavailable is shown as unknown, or null in JSON.
 
 In a share group, several members can read one partition. COMMITTED is then the first unfinished
 record, and LAG is the number of records that remain.
 
+` + cli.WatchHelp + `
 Exit codes: 0 success, 1 failure or a group does not exist, 2 usage error.
 `
 
 func prepareDescribe(p *cli.Program, flags *pflag.FlagSet) func() int {
 	const path = "barnabas group describe"
-	return client.PrepareWithSession(p, path, flags, func(s *client.Session, f *client.ClusterFlags) int {
-		names := flags.Args()
-		if len(names) == 0 {
-			all, err := s.Admin.ListGroups(s.Ctx)
-			if err != nil {
-				return p.Fail(path, client.BrokerError(err, ""))
+	var f client.ClusterFlags
+	f.Register(p, flags)
+	watch := cli.RegisterWatch(flags)
+	return func() int {
+		return f.WithSession(path, watch.Validate(), func(s *client.Session) int {
+			if watch.Enabled {
+				return watch.Run(s.Ctx, p, f.JSON(), func() cli.Frame {
+					groups, errs := describeNamed(describer{s, client.BriefTimeout}, flags.Args())
+					if slices.ContainsFunc(errs, client.IsUnavailable) {
+						s.Reconnect(&f)
+					}
+					return cli.Frame{Text: formatGroups(groups, false), JSON: map[string]any{"groups": cli.NonNil(groups)}, Errors: errs}
+				})
 			}
-			names = all.Groups()
-		}
-		code := cli.ExitOK
-		var b strings.Builder
-		for _, name := range names {
-			g, err := describeGroup(s, name)
-			if err != nil {
-				code = p.Fail(path, fmt.Errorf("group %s: %w", name, client.BrokerError(err, "")))
-				continue
+			groups, errs := describeNamed(describer{s, client.RetryTimeout}, flags.Args())
+			code := p.Print(formatGroups(groups, f.JSON()))
+			for _, err := range errs {
+				code = p.Fail(path, err)
 			}
-			g.write(&b, f.JSON())
-		}
-		return max(code, p.Print(b.String()))
-	})
+			return code
+		})
+	}
 }
 
-// groupView is the output of "group describe" for one group.
-type groupView struct {
-	Group       string          `json:"group"`
-	State       string          `json:"state"`
-	Protocol    string          `json:"protocol"` // classic, consumer, share or streams
-	Coordinator int32           `json:"coordinator"`
-	Members     int             `json:"members"`
-	Lag         int64           `json:"lag"`
-	Partitions  []partitionView `json:"partitions"`
-
-	subscribes bool // the group's members subscribe to whole topics, or once did
+// describeNamed describes the named groups, or all groups if there are no names. A group whose lag
+// is unknown is returned along with the error.
+func describeNamed(d describer, names []string) (described []*groupView, errs []error) {
+	if len(names) == 0 {
+		ctx, cancel := d.context()
+		defer cancel()
+		all, err := d.Admin.ListGroups(ctx)
+		if err != nil {
+			errs = append(errs, fmt.Errorf("could not list all groups: %w", client.ExplainUnavailable(err)))
+		}
+		names = all.Groups()
+	}
+	byName := make(map[string]*groupView)
+	var groups []*groupView
+	for _, name := range names {
+		if byName[name] == nil {
+			byName[name] = newGroupView(name)
+			groups = append(groups, byName[name])
+		}
+	}
+	d.describe(groups)
+	for _, g := range groups {
+		if g.err != nil {
+			errs = append(errs, groupError(g.Group, g.err))
+		}
+		if g.isDescribed() {
+			described = append(described, g)
+		}
+	}
+	return described, errs
 }
 
-// partitionView is a group's progress on one partition, and the member assigned to it.
-type partitionView struct {
-	Topic     string `json:"topic"`
-	Partition int32  `json:"partition"`
-	Committed int64  `json:"committed"` // -1 if there is none
-	End       int64  `json:"end"`
-	Lag       int64  `json:"lag"`
-	Member    string `json:"member,omitempty"`
-	Client    string `json:"client,omitempty"`
-	Host      string `json:"host,omitempty"`
+func groupError(group string, err error) error {
+	return fmt.Errorf("group %s: %w", cli.SafeName(group), client.ExplainUnavailable(err))
 }
 
-// assignee is the member that a partition is assigned to.
-type assignee struct{ member, client, host string }
-
-// describeGroup returns a group's members, offsets and lag. Each group protocol has its own
-// describe request, so it tries them in turn.
-func describeGroup(s *client.Session, name string) (*groupView, error) {
-	if g, err := describeShareGroup(s, name); err == nil {
-		return g, nil
+func formatGroups(groups []*groupView, asJSON bool) string {
+	var b strings.Builder
+	for _, g := range groups {
+		g.write(&b, asJSON)
 	}
-	g, assignees, err := describeConsumerGroup(s, name)
-	if err != nil {
-		g, assignees, err = describeStreamsGroup(s, name)
-	}
-	if err != nil {
-		if g, assignees, err = describeClassicGroup(s, name); err != nil {
-			return nil, err
-		}
-	}
-	committed, err := s.Admin.FetchOffsets(s.Ctx, name)
-	if err != nil {
-		return nil, err
-	}
-	partitions := make(kadm.TopicsSet)
-	committed.Each(func(o kadm.OffsetResponse) { partitions.Add(o.Topic, o.Partition) })
-	for topic, owners := range assignees {
-		for n := range owners {
-			partitions.Add(topic, n)
-		}
-	}
-	if len(partitions) == 0 {
-		return g, nil
-	}
-	starts, err := s.Admin.ListStartOffsets(s.Ctx, partitions.Topics()...)
-	if err != nil {
-		return nil, err
-	}
-	ends, err := s.Admin.ListEndOffsets(s.Ctx, partitions.Topics()...)
-	if err != nil {
-		return nil, err
-	}
-	if g.subscribes { // partitions without a committed offset add to the lag too
-		ends.Each(func(o kadm.ListedOffset) { partitions.Add(o.Topic, o.Partition) })
-	}
-	for _, t := range partitions.Sorted() {
-		for _, n := range t.Partitions {
-			owner := assignees[t.Topic][n]
-			row := partitionView{Topic: t.Topic, Partition: n, Committed: -1, End: -1, Member: owner.member, Client: owner.client, Host: owner.host}
-			if o, found := committed.Lookup(t.Topic, n); found && o.Err == nil {
-				row.Committed = o.At
-			}
-			if end, found := ends.Lookup(t.Topic, n); found && end.Err == nil {
-				row.End = end.Offset
-				start, _ := starts.Lookup(t.Topic, n)
-				row.Lag = max(0, row.End-max(row.Committed, start.Offset, 0)) // deleted records are not lag
-			}
-			if row.Committed < 0 && row.Member == "" && row.Lag == 0 {
-				continue // nothing to report
-			}
-			g.Lag += row.Lag
-			g.Partitions = append(g.Partitions, row)
-		}
-	}
-	return g, nil
+	return b.String()
 }

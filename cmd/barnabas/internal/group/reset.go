@@ -61,7 +61,9 @@ func resetGroup(p *cli.Program, f *client.ClusterFlags, group string, to client.
 		return p.Fail(resetPath, err)
 	}
 	defer s.Close()
-	g, err := describeGroup(s, group)
+	g := newGroupView(group)
+	describer{s, client.RetryTimeout}.describe([]*groupView{g})
+	err = g.err
 	if errors.Is(err, kerr.GroupIDNotFound) && len(wanted) > 0 {
 		g, err = &groupView{Group: group}, nil // committing offsets creates the group
 	}

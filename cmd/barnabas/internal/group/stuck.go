@@ -1,6 +1,7 @@
 package group
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"slices"
@@ -16,63 +17,76 @@ import (
 
 const stuckHelp = `Shows the records of a share group that are redelivered repeatedly, or that a member has held for a
 long time. Each broker reports this for the partitions that it leads, while the group has members.
-Pass the metrics.listen addresses of all brokers:
+It needs Describe on the group, and omits topics without Describe. Apache Kafka does not report it.
+
+With --monitor, the command queries the metrics.listen addresses instead. Pass those of all brokers,
+and for HTTPS also the token file and a client properties file with the trusted CA:
 
   barnabas group stuck workers --monitor host-1:9644,host-2:9644
-
-For HTTPS, also pass the token file, and a client properties file with the trusted CA:
-
   barnabas group stuck workers --monitor https://host-1:9644 \
       --token-file metrics-token --command-config client.properties
+
+If no broker is specified and localhost:9092 cannot report it, the command tries localhost:9644.
 
 Exit codes: 0 success, even if nothing is stuck, 1 a broker could not be queried, 2 usage error.
 `
 
 const stuckPath = "barnabas group stuck"
 
+// defaultMonitor is the only address that earlier releases queried by default.
+const defaultMonitor = "localhost:9644"
+
 func prepareStuck(p *cli.Program, flags *pflag.FlagSet) func() int {
-	monitors := flags.StringSlice("monitor", []string{"localhost:9644"}, "comma-separated metrics.listen `addresses`: HOST:PORT or https://HOST:PORT")
+	var f client.ClusterFlags
+	f.Register(p, flags)
+	monitors := flags.StringSlice("monitor", nil, "comma-separated metrics.listen `addresses`: HOST:PORT or https://HOST:PORT")
 	tokenFile := flags.String("token-file", "", "`file` with the bearer token for HTTPS (metrics.token.file)")
-	commandConfig := flags.String("command-config", p.Getenv(client.CommandConfigEnv),
-		"client properties `file` with the trusted CAs for HTTPS (env "+client.CommandConfigEnv+")")
-	output := flags.String("output", "table", "output `format`: table or json")
 	return func() int {
-		switch {
-		case flags.NArg() != 1 || flags.Arg(0) == "":
+		group := flags.Arg(0)
+		if flags.NArg() != 1 || group == "" {
 			return p.FailUsage(stuckPath, cli.Usagef("specify exactly one share group"))
-		case *output != "table" && *output != "json":
-			return p.FailUsage(stuckPath, cli.Usagef("--output %s: use table or json", *output))
 		}
-		monitorAPI, err := newMonitorClient(*commandConfig, *tokenFile, p.Environ)
+		if err := f.Load(); errors.As(err, new(cli.UsageError)) {
+			return p.FailUsage(stuckPath, err)
+		} else if err != nil {
+			return p.Fail(stuckPath, err)
+		}
+		monitorAPI, err := newMonitorClient(f.Security, *tokenFile)
 		if err != nil {
 			return p.Fail(stuckPath, err)
 		}
 		var all []monitor.SharePartition
-		var errs []error
-		for _, address := range *monitors {
-			partitions, err := monitorAPI.sharePartitions(address, flags.Arg(0))
-			all, errs = append(all, partitions...), append(errs, err)
-		}
-		slices.SortFunc(all, func(a, b monitor.SharePartition) int {
-			if a.Topic != b.Topic {
-				return strings.Compare(a.Topic, b.Topic)
-			}
-			return int(a.Partition - b.Partition)
-		})
-		var b strings.Builder
-		for i := range all {
-			if *output == "json" {
-				cli.WriteJSON(&b, &all[i])
-			} else {
-				writeStuck(&b, &all[i])
+		if len(*monitors) > 0 {
+			all, err = monitorAPI.queryAll(*monitors, group)
+		} else if all, err = queryBrokers(&f, group); errors.As(err, new(noReportError)) && f.UsesDefaultServer() {
+			if local, localErr := monitorAPI.sharePartitions(defaultMonitor, group); localErr == nil {
+				all, err = local, nil
 			}
 		}
-		code := p.Print(b.String())
-		if err := errors.Join(errs...); err != nil {
+		code := p.Print(formatStuck(all, f.JSON()))
+		if err != nil {
 			return p.Fail(stuckPath, err)
+		}
+		if len(all) == 0 {
+			p.Logf("no active partitions: %s is not a share group, has no members, or reads no topic that you may describe", cli.SafeName(group))
 		}
 		return code
 	}
+}
+
+func formatStuck(all []monitor.SharePartition, asJSON bool) string {
+	slices.SortFunc(all, func(a, b monitor.SharePartition) int {
+		return cmp.Or(cmp.Compare(a.Topic, b.Topic), cmp.Compare(a.Partition, b.Partition))
+	})
+	var b strings.Builder
+	for i := range all {
+		if asJSON {
+			cli.WriteJSON(&b, &all[i])
+		} else {
+			writeStuck(&b, &all[i])
+		}
+	}
+	return b.String()
 }
 
 // writeStuck writes a line for each range of records.

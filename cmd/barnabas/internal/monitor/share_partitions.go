@@ -35,7 +35,8 @@ type StuckRange struct {
 	Reason         string  `json:"why,omitempty"`          // why the last attempt failed
 }
 
-func newSharePartition(q *api.SharePartitionStats) SharePartition {
+// NewSharePartition converts a broker's snapshot to its JSON form.
+func NewSharePartition(q *api.SharePartitionStats) SharePartition {
 	one := SharePartition{
 		Group: q.Group, Topic: q.Topic, Partition: q.Partition, StartOffset: q.Start, EndOffset: q.End, Open: q.Open, Acquired: q.Locked, DeliveryCountLimit: q.TriesMax,
 	}
@@ -66,7 +67,7 @@ func serveSharePartitions(w http.ResponseWriter, r *http.Request, b Broker) {
 	lines := json.NewEncoder(w)
 	for i := range m.ByQueue {
 		if group := r.URL.Query().Get("group"); group == "" || group == m.ByQueue[i].Group {
-			_ = lines.Encode(newSharePartition(&m.ByQueue[i]))
+			_ = lines.Encode(NewSharePartition(&m.ByQueue[i]))
 		}
 	}
 }

@@ -25,9 +25,10 @@ type monitorClient struct {
 	token    string          // sent only over HTTPS
 }
 
-func newMonitorClient(commandConfig, tokenFile string, environ []string) (a monitorClient, err error) {
-	if a.security, err = client.LoadSecurity(commandConfig, environ); err != nil || tokenFile == "" {
-		return a, err
+func newMonitorClient(security client.Security, tokenFile string) (monitorClient, error) {
+	a := monitorClient{security: security}
+	if tokenFile == "" {
+		return a, nil
 	}
 	token, err := textfile.FirstLine(tokenFile)
 	if err != nil {
@@ -37,6 +38,15 @@ func newMonitorClient(commandConfig, tokenFile string, environ []string) (a moni
 		return a, fmt.Errorf("--token-file: %s is empty", tokenFile)
 	}
 	return a, nil
+}
+
+// queryAll returns a group's share partitions on the brokers that respond, and the others' errors.
+func (a *monitorClient) queryAll(addresses []string, group string) (all []monitor.SharePartition, errs error) {
+	for _, address := range addresses {
+		partitions, err := a.sharePartitions(address, group)
+		all, errs = append(all, partitions...), errors.Join(errs, err)
+	}
+	return all, errs
 }
 
 // sharePartitions returns a group's share partitions on one broker. address may start with
