@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"slices"
 	"strings"
 
 	"barnabas/cmd/barnabas/internal/cli"
@@ -125,7 +126,24 @@ func loadConfig(p *cli.Program, path string, f startFlags) (*config.Settings, []
 	if err != nil {
 		return nil, nil, p.FailUsage(path, err)
 	}
-	return settings, append(warnings, f.migrationWarnings(p, settings)...), cli.ExitOK
+	return settings, slices.Concat(warnings, listenWarnings(pairs), f.migrationWarnings(p, settings)), cli.ExitOK
+}
+
+// listenWarnings warns if --listen replaces a different listeners config. The defaults of a
+// container image are meant to be replaced.
+func listenWarnings(pairs []config.Pair) []config.Warning {
+	var replaced config.Pair
+	for _, p := range pairs {
+		switch {
+		case p.Name != "listeners" || p.Origin.Name == defaultsEnv:
+		case p.Origin.Name != "--listen":
+			replaced = p
+		case replaced.Value != "" && replaced.Value != p.Value:
+			return []config.Warning{config.Warning(fmt.Sprintf(
+				"--listen replaces the listeners config from %v, including its security protocols; remove one of them", replaced.Origin))}
+		}
+	}
+	return nil
 }
 
 // migrationWarnings warns about valid setups that behave differently than a user coming from a

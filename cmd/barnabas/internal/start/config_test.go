@@ -38,3 +38,33 @@ func TestSettingsFilesOfOthers(t *testing.T) {
 		}
 	}
 }
+
+func TestListenWarnsWhenItReplacesListeners(t *testing.T) {
+	const listeners = "listeners=PLAINTEXT://localhost:1"
+	path := filepath.Join(t.TempDir(), "server.properties")
+	if err := os.WriteFile(path, []byte(listeners), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	for _, c := range []struct{ flags, variable, origin string }{
+		{"--listen localhost:2 --config " + path, "", path + " line 1"},
+		{"--listen localhost:2 --config " + path + " --set " + listeners, "", "flag --set"},
+		{"--listen localhost:2", "BARNABAS_LISTENERS=PLAINTEXT://localhost:1", "environment variable BARNABAS_LISTENERS"},
+		{"--listen localhost:2", defaultsEnv + "=" + listeners, ""},
+		{"--listen localhost:2 --set listeners=PLAINTEXT://localhost:2", "", ""},
+		{"--set listeners=PLAINTEXT://localhost:2 --config " + path, "", ""},
+	} {
+		p := newTestProgram()
+		p.Environ = strings.Fields(c.variable)
+		p.Serve = func(spec BrokerSpec, _ <-chan struct{}) error {
+			if got := spec.Settings.ListenAddresses()[0]; got != "localhost:2" {
+				t.Errorf("%+v: listeners %s", c, got)
+			}
+			return nil
+		}
+		code := p.Run(strings.Fields("start " + c.flags))
+		_, warning, warned := strings.Cut(p.Err.String(), "--listen replaces the listeners config from ")
+		if code != cli.ExitOK || warned != (c.origin != "") || !strings.HasPrefix(warning, c.origin) {
+			t.Errorf("%+v: exit %d, %s", c, code, p.Err.String())
+		}
+	}
+}
