@@ -74,7 +74,7 @@ func runDoctor(p *cli.Program, f doctorFlags) int {
 	switch code := p.Print(text.String()); {
 	case code != cli.ExitOK:
 		return code
-	case d.problems > 0, d.inUse:
+	case d.problems > 0, d.inUse, d.unsupported:
 		return cli.ExitViolation
 	}
 	return cli.ExitOK
@@ -82,11 +82,12 @@ func runDoctor(p *cli.Program, f doctorFlags) int {
 
 // doctor collects the findings about one data directory.
 type doctor struct {
-	dir      string
-	deep     bool
-	items    []storage.Item
-	problems int  // number of items that report corruption
-	inUse    bool // locked by a running broker, so nothing was inspected
+	dir         string
+	deep        bool
+	items       []storage.Item
+	problems    int  // number of items that report corruption
+	inUse       bool // locked by a running broker, so nothing was inspected
+	unsupported bool // a start rejects the directory for a reason other than corruption
 }
 
 // addItem appends a finding. problem describes corruption, or is "".
@@ -131,12 +132,23 @@ func (d *doctor) examine() error {
 	switch {
 	case errors.Is(err, fs.ErrPermission):
 		return err
+	case isTieredStorageError(err):
+		d.unsupported = true
+		d.addItem("recovery", "", field("is", "not attempted: Barnabas does not take over a Kafka directory with tiered topics"))
+		d.addVerdict("fail: " + err.Error())
+		return nil
 	case err != nil:
 		d.addItem("recovery", err.Error())
 		d.addVerdict("fail: " + err.Error())
 		return nil
 	}
 	return d.reportRecovery(found)
+}
+
+// isTieredStorageError reports whether storage.Open rejected a Kafka directory for its tiered
+// topics. That error has no type of its own.
+func isTieredStorageError(err error) bool {
+	return err != nil && strings.Contains(err.Error(), "from Apache Kafka: tiered storage is not supported")
 }
 
 // reportFileSystem reports the directory's file system and its durability.
