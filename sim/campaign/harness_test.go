@@ -64,9 +64,7 @@ func fakeRun(behavior string, p *plan.Plan, o sim.Options) sim.Result {
 		violate(lostSignature)
 		violate("Liveness: a consequence")
 	case behavior == "hang":
-		for {
-			time.Sleep(time.Hour)
-		}
+		select {} // not a deadlock to the runtime, because Serve keeps reading stdin
 	case behavior == "nondeterminism":
 		r.Digest = uint64(os.Getpid())
 	case p.Seed != 2:
