@@ -39,7 +39,7 @@ func (t *subjectTable) add(e *Event) int {
 	}{
 		slices.DeleteFunc([]string{e.Who, e.Whom}, func(lane string) bool { return lane == "" }),
 		s.Requests, s.Topics, s.Partitions, s.Groups, s.TransactionalIDs,
-		len(s.Errors) > 0 || e.Mark == Lost && e.Subject != nil,
+		len(s.Errors) > 0 || e.Mark == Failed || e.Mark == Lost && e.Subject != nil,
 	})
 	at, known := t.indexes[string(entry)]
 	if !known {

@@ -29,6 +29,10 @@ type Page struct {
 	Lanes     []string // left to right; other lanes follow them
 	Events    []Event
 	Configs   []Fact // the brokers' configs; may be nil
+	// Heading replaces the default, which names the invariant.
+	Heading string
+	// Listings are preformatted texts below the header, such as a test's log.
+	Listings []Fact
 	// LeftOut is the number of events that were dropped during recording.
 	LeftOut int
 
@@ -95,9 +99,20 @@ const (
 	Lost          // data is dropped, or a response never arrives
 	Fault         // a fault is injected
 	Broken        // an invariant is violated
+
+	Healed     // a fault ends
+	Lifecycle  // a client's process starts or exits
+	Failed     // a client gets an error
+	Rebalanced // a client joins or leaves a group, or gets an assignment
+	Committed  // a client commits a transaction or offsets
+	Aborted    // a client aborts a transaction
+	Logged     // a client writes a log line
 )
 
-var markNames = [...]string{"other", "sent", "written", "synced", "answered", "leader", "lost", "fault", "broken"}
+var markNames = [...]string{
+	"other", "sent", "written", "synced", "answered", "leader", "lost", "fault", "broken",
+	"healed", "process", "error", "rebalance", "commit", "abort", "log",
+}
 
 func (m Mark) String() string { return markNames[m] }
 

@@ -68,9 +68,10 @@ func TestWhatThePromiseRestsOnStandsOut(t *testing.T) {
 func TestTextsStayTexts(t *testing.T) {
 	const evil = `</script><img src=x onerror=alert(1)>"'--></style>{{.}}`
 	p := lostWritePage()
-	for _, text := range []*string{&p.Invariant, &p.Promised, &p.Happened, &p.Command} {
+	for _, text := range []*string{&p.Invariant, &p.Promised, &p.Happened, &p.Command, &p.Heading} {
 		*text = evil
 	}
+	p.Listings = []Fact{{evil, evil}}
 	p.Facts, p.Configs, p.Happened = []Fact{{evil, evil}}, []Fact{{evil, evil}}, "got "+evil+", want "+evil
 	p.Events = append(p.Events, Event{Subject: &Subject{Groups: []string{evil}}, Request: evil, Response: evil})
 	p.Events = append(p.Events, Event{Who: evil, Whom: evil, Mark: Broken, Text: evil, Proof: true}, Event{Who: evil, Text: evil})

@@ -32,7 +32,8 @@ func (p *Page) Write(w io.Writer) error {
 	p.sortEvents()
 	lanes := p.visibleLanes()
 	v := templateData{
-		Title: p.Invariant, Promised: truncateText(p.guarantee()), Happened: truncateText(p.Happened), Command: p.Command, Facts: p.Facts,
+		Title: cmp.Or(p.Heading, "Invariant violated: "+p.Invariant), Listings: p.Listings,
+		Promised: truncateText(p.guarantee()), Happened: truncateText(p.Happened), Command: p.Command, Facts: p.Facts,
 		Lanes: lanes, Width: len(lanes) + 1, Configs: p.Configs, Comparison: compare(p.Happened), Subject: truncateText(p.subject.String()),
 		Script: template.JS(filterScript), ScriptHash: filterScriptHash(),
 		HasEvidence: slices.ContainsFunc(p.Events, func(e Event) bool { return e.Proof && e.Mark != Broken && e.Mark != Fault }),
@@ -48,7 +49,7 @@ func (p *Page) Write(w io.Writer) error {
 // templateData is the input of page.html.
 type templateData struct {
 	Title, Promised, Happened, Command string
-	Facts, Configs                     []Fact
+	Facts, Configs, Listings           []Fact
 	Comparison                         *comparison
 	Subject, Subjects                  string
 	HasEvidence                        bool
@@ -121,7 +122,7 @@ func (p *Page) visibleEvents() (shown []*Event) {
 		}
 	}
 	choose(math.MinInt, func(e *Event) bool { return e.Proof })
-	choose(maxEvents/2, func(e *Event) bool { return e.isRelated || e.Mark == Fault })
+	choose(maxEvents/2, func(e *Event) bool { return e.isRelated || e.Mark == Fault || e.Mark == Logged })
 	choose(0, func(*Event) bool { return true })
 	for i := range p.Events {
 		if isShown[i] {

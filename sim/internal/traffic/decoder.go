@@ -27,6 +27,9 @@ type Call struct {
 	Response       string // the fields of the response
 	State          State
 	Subject        page.Subject // of the request and the response together
+	// Message is the decoded request or response that has just arrived, or nil. It aliases the
+	// frame, so it is valid only during the decoder's callback.
+	Message protocol.Message
 
 	forwarded   *protocol.RequestHeader // of the request in an Envelope
 	sequence    int                     // the order of arrival
@@ -127,7 +130,13 @@ func (d *Decoder) onRequest(e kernel.Event, from *kernel.Node, connection uint64
 	if c.State == Waiting {
 		d.calls[connection] = append(d.calls[connection], c)
 	}
+	d.notify(c, m)
+}
+
+func (d *Decoder) notify(c *Call, m protocol.Message) {
+	c.Message = m
 	d.onChange(c)
+	c.Message = nil
 }
 
 // decodeRequest sets the call's name and request. The message is nil if the frame is malformed.
@@ -167,7 +176,7 @@ func (d *Decoder) onResponse(connection uint64, frame []byte) {
 		d.decodeResponse(c, c.forwarded, envelope.ResponseData)
 	}
 	c.State = Responded
-	d.onChange(c)
+	d.notify(c, m)
 }
 
 func (d *Decoder) decodeResponse(c *Call, h *protocol.RequestHeader, frame []byte) protocol.Message {
