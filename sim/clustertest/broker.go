@@ -98,10 +98,9 @@ func (b *Broker) start() {
 	e.Clock, e.Talk = clock{c.driver.startTime.UnixMilli(), e.Loop}, brokerLogger{b}
 	b.host.Disk.Wall = e.Clock.Wall
 	b.paused, b.ready, b.stopping, b.diskFailed = false, false, nil, false
-	id := int32(b.id)
 	process := core.Open(e, core.Options{
 		Settings: b.config, Listeners: b.config.Listeners(), Dir: "data",
-		Faults: faultChain{c.nemesisFaults.Of(id), c.faults.Of(id), b.faults.Of(id)},
+		Faults: requestFaults{b},
 	})
 	b.process = process
 	process.Ready().Then(func(_ core.Started, err error) {
@@ -198,5 +197,8 @@ func (t brokerLogger) Fail(reason error) {
 
 // logf writes an event of the broker to the test log.
 func (b *Broker) logf(format string, arguments ...any) {
-	b.cluster.logEvent(fmt.Sprintf("broker %d", b.id), fmt.Sprintf(format, arguments...))
+	b.cluster.logEvent(b.lane(), fmt.Sprintf(format, arguments...))
 }
+
+// lane returns the broker's name in the log and on the failure page.
+func (b *Broker) lane() string { return fmt.Sprintf("broker %d", b.id) }

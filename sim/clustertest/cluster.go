@@ -11,48 +11,58 @@ import (
 	"barnabas/core/config"
 	"barnabas/core/env"
 	"barnabas/net/fault"
-	"barnabas/sim/simdisk"
 	"barnabas/sim/simworld"
 	"barnabas/sim/story"
 )
 
 // Cluster is a cluster of simulated brokers. Its methods fail the test on error, so they must be
-// called from the test's goroutine. Dial and Addresses may be called from any goroutine.
+// called from the test's goroutine. Dial, Addresses and Logf may be called from any goroutine.
 type Cluster struct {
-	t             testing.TB
-	world         *simworld.World
-	driver        *driver
-	watchdog      *watchdog
-	clientNetwork env.Network // the network of the test's clients
-	dials         atomic.Uint64
-	brokers       []*Broker
-	configs       []config.Pair   // the configs common to all brokers
-	recorder      *story.Recorder // nil unless a failure page is wanted
+	t        testing.TB
+	world    *simworld.World
+	driver   *driver
+	watchdog *watchdog
+	dials    atomic.Uint64
+	brokers  []*Broker
+	configs  []config.Pair // the configs common to all brokers
+	hasEnded bool          // the test function has returned
+
+	instances   []*Instance
+	testHost    *clientHost                // of the clients that use Dial
+	checkHost   *clientHost                // of the assertions, which no fault affects; nil until the first one
+	hosts       []*clientHost              // testHost, and the host of each process
+	drainHost   atomic.Pointer[clientHost] // of killed processes after the test; see startDraining
+	hostsByNode map[int]*clientHost
+	hostsByName map[string]*clientHost
 
 	clientsPartitioned bool      // the test's clients are partitioned from all brokers
 	partitionCounted   bool      // the clients' network partition has blocked a message
 	faults             fault.Set // request faults on all brokers
-	nemesisRuns        uint64    // the number of calls to Trouble
-	nemesisFaults      fault.Set // request faults that Trouble injected
 	faultCounts        map[string]int
+	nemesis            nemesis
+
+	timeline timeline
+	recorder *story.Recorder // nil except in a rerun for a failure page
 }
 
 // newCluster creates a cluster whose brokers are not running yet.
 func newCluster(t testing.TB, l *watchdog, seed uint64, brokers int, settings []string) *Cluster {
 	w := simworld.New(env.NewRandom(seed, 0))
-	c := &Cluster{t: t, watchdog: l, world: w, faultCounts: make(map[string]int)}
+	c := &Cluster{
+		t: t, watchdog: l, world: w, faultCounts: make(map[string]int),
+		hostsByNode: make(map[int]*clientHost), hostsByName: make(map[string]*clientHost),
+	}
 	c.faults.World = faultTarget{cluster: c}
+	c.nemesis.sent, c.timeline.repeated = requestTimes{}, make(map[string]map[string]int)
 	for id := 1; id <= brokers; id++ {
 		c.brokers = append(c.brokers, newBroker(c, id))
 	}
-	own := w.Add(simdisk.Plain(simdisk.Ordered))
-	c.clientNetwork = own.Start().Network
-	c.driver = newDriver(own.Node)
+	c.testHost = c.newClientHost(testLane, 0)
+	c.attachHost(c.testHost)
+	c.driver = newDriver(w.Kernel, c.noticeFailure)
 	l.attach(c.driver)
 	w.Network.OnBlocked = c.onMessageBlocked
-	if isSingleSeedRun() {
-		c.startRecorder()
-	}
+	c.observeClients()
 	for _, text := range settings {
 		name, value, found := strings.Cut(text, "=")
 		if !found || name == "" {
@@ -60,17 +70,19 @@ func newCluster(t testing.TB, l *watchdog, seed uint64, brokers int, settings []
 		}
 		c.configs = append(c.configs, config.Pair{Name: strings.TrimSpace(name), Value: value})
 	}
-	return c
-}
-
-// start starts all brokers and waits until they accept records.
-func (c *Cluster) start() {
 	for _, b := range c.brokers {
 		settings, err := b.buildConfig()
 		if err != nil {
 			c.t.Fatalf("clustertest: %v", err)
 		}
 		b.config = settings
+	}
+	return c
+}
+
+// start starts all brokers and waits until they accept records.
+func (c *Cluster) start() {
+	for _, b := range c.brokers {
 		b.start()
 	}
 	go c.driver.run()
@@ -80,6 +92,8 @@ func (c *Cluster) start() {
 // close ends the simulation. It first lets a virtual minute pass, because many clients keep working
 // briefly after Close, and virtual time stops when the test ends.
 func (c *Cluster) close() {
+	c.driver.do(c.endTimeline)
+	c.endInstances()
 	time.Sleep(time.Minute)
 	c.driver.stop()
 	c.world.Kernel.End()
@@ -131,16 +145,7 @@ func (c *Cluster) findLeader(topic string, partition int32) (leader *Broker, rea
 	return nil, fmt.Sprintf("replicas %d, ISR %d", p.Replicas, p.ISR)
 }
 
-// logf writes an event and its virtual time to the test log.
-func (c *Cluster) logf(format string, arguments ...any) {
-	c.logEvent("", fmt.Sprintf(format, arguments...))
-}
-
-// logEvent writes an event to the test log, for the named broker, or for the whole cluster if who
-// is "".
-func (c *Cluster) logEvent(who, what string) {
-	line := fmt.Sprintf("%10v %s", time.Duration(c.world.Kernel.Now()).Round(time.Millisecond), strings.TrimSpace(who+" "+what))
-	c.watchdog.recordLine(line)
-	_, _ = fmt.Fprintln(c.t.Output(), line)
-	c.recordEvent(who, what)
+// after runs f between simulation steps once the delay has passed. The driver must be the caller.
+func (c *Cluster) after(delay time.Duration, f func()) {
+	c.world.Kernel.At(c.world.Kernel.Now().Add(delay), f)
 }

@@ -25,6 +25,7 @@ const (
 // and any goroutine may call the net.Conn methods.
 type conn struct {
 	driver        *driver
+	host          *clientHost
 	id            uint64 // unique within the test
 	remote        address
 	readDeadline  deadline
@@ -55,9 +56,10 @@ func (address) Network() string { return "tcp" }
 // String returns HOST:PORT.
 func (a address) String() string { return string(a) }
 
-func newConn(d *driver, number uint64, to string) *conn {
+func newConn(d *driver, h *clientHost, number uint64, to string) *conn {
 	return &conn{
-		driver: d, id: number, remote: address(to), readDeadline: newDeadline(), writeDeadline: newDeadline(),
+		driver: d, host: h, id: number, remote: address(to),
+		readDeadline: newDeadline(), writeDeadline: newDeadline(),
 		dialResult: make(chan error, 1), readable: make(chan struct{}, 1), writable: make(chan struct{}, 1),
 	}
 }
@@ -82,7 +84,7 @@ func (c *conn) onDialed(end env.Conn, err error) {
 
 // post runs f on the driver once the connection is established.
 func (c *conn) post(f func()) {
-	c.driver.post(c.id, func() {
+	c.driver.post(c.host.machine.Node, c.id, func() {
 		if c.simConn == nil {
 			c.deferred = append(c.deferred, f)
 		} else {
@@ -118,6 +120,7 @@ func (c *conn) OnClose(err error) {
 
 // Read blocks until data from the broker is available.
 func (c *conn) Read(p []byte) (int, error) {
+	defer c.host.awaitResume()
 	for {
 		n, err := c.tryRead(p)
 		if n > 0 || err != nil || len(p) == 0 {
@@ -125,6 +128,7 @@ func (c *conn) Read(p []byte) (int, error) {
 		}
 		select {
 		case <-c.readable:
+		case <-c.host.killed:
 		case <-c.readDeadline.done():
 			return 0, c.opError("read", os.ErrDeadlineExceeded)
 		}
@@ -139,6 +143,8 @@ func (c *conn) tryRead(p []byte) (int, error) {
 	case c.closed:
 		signal(c.readable) // wake the next reader
 		return 0, c.opError("read", net.ErrClosed)
+	case c.host.isKilled():
+		return 0, c.opError("read", errKilled)
 	case c.readDeadline.isExpired():
 		return 0, c.opError("read", os.ErrDeadlineExceeded)
 	case len(c.unread) > 0:
@@ -168,6 +174,7 @@ func (c *conn) releaseHeldFrame() {
 
 // Write sends bytes to the broker. It blocks while the send buffer is full.
 func (c *conn) Write(p []byte) (int, error) {
+	defer c.host.awaitResume()
 	for {
 		done, err := c.tryWrite(p)
 		if err != nil {
@@ -178,6 +185,7 @@ func (c *conn) Write(p []byte) (int, error) {
 		}
 		select {
 		case <-c.writable:
+		case <-c.host.killed:
 		case <-c.writeDeadline.done():
 			return 0, c.opError("write", os.ErrDeadlineExceeded)
 		}
@@ -194,6 +202,8 @@ func (c *conn) tryWrite(p []byte) (bool, error) {
 	switch {
 	case c.closed:
 		return false, c.opError("write", net.ErrClosed)
+	case c.host.isKilled():
+		return false, c.opError("write", errKilled)
 	case c.writeDeadline.isExpired():
 		return false, c.opError("write", os.ErrDeadlineExceeded)
 	case c.err != nil:

@@ -7,6 +7,7 @@ import (
 	"net"
 	"slices"
 	"strings"
+	"time"
 
 	"barnabas/core/env"
 )
@@ -17,7 +18,15 @@ import (
 //	kgo.Dialer(c.Dial)            // franz-go
 //	kafka.Transport{Dial: c.Dial} // kafka-go; readers use kafka.Dialer{DialFunc: c.Dial}
 func (c *Cluster) Dial(ctx context.Context, _, address string) (net.Conn, error) {
-	conn, err := c.connect(address)
+	return c.dial(ctx, c.testHost, address)
+}
+
+// killedDialDelay keeps a killed process that redials without a backoff from stopping virtual time.
+const killedDialDelay = 100 * time.Millisecond
+
+func (c *Cluster) dial(ctx context.Context, from *clientHost, address string) (net.Conn, error) {
+	defer from.awaitResume()
+	conn, err := c.connect(from, address)
 	if err != nil {
 		return nil, err
 	}
@@ -25,6 +34,9 @@ func (c *Cluster) Dial(ctx context.Context, _, address string) (net.Conn, error)
 	case err = <-conn.dialResult:
 	case <-ctx.Done():
 		err = ctx.Err()
+	case <-conn.host.killed:
+		time.Sleep(killedDialDelay)
+		err = errKilled
 	case <-c.driver.done:
 		err = net.ErrClosed
 	}
@@ -42,14 +54,17 @@ func (c *Cluster) Dial(ctx context.Context, _, address string) (net.Conn, error)
 //
 // Its Dial returns immediately, because virtual time cannot advance while another goroutine waits
 // for the lock. The first Read reports a connection failure.
-func (c *Cluster) Proxy() Proxy { return Proxy{c} }
+func (c *Cluster) Proxy() Proxy { return Proxy{c, c.testHost} }
 
 // Proxy is a golang.org/x/net/proxy.Dialer.
-type Proxy struct{ cluster *Cluster }
+type Proxy struct {
+	cluster *Cluster
+	host    *clientHost
+}
 
 // Dial connects to a broker.
 func (p Proxy) Dial(_, address string) (net.Conn, error) {
-	conn, err := p.cluster.connect(address)
+	conn, err := p.cluster.connect(p.host, address)
 	if err != nil {
 		return nil, err // avoid a nil *conn in a non-nil interface
 	}
@@ -57,15 +72,23 @@ func (p Proxy) Dial(_, address string) (net.Conn, error) {
 }
 
 // connect starts to dial a broker.
-func (c *Cluster) connect(to string) (*conn, error) {
+func (c *Cluster) connect(from *clientHost, to string) (*conn, error) {
 	if !slices.Contains(c.Addresses(), to) {
 		return nil, &net.OpError{Op: "dial", Net: "tcp", Addr: address(to), Err: fmt.Errorf(
 			"no such broker; the simulated cluster has %s", strings.Join(c.Addresses(), ", "))}
 	}
-	conn := newConn(c.driver, c.dials.Add(1), to)
-	c.driver.post(conn.id, func() {
+	if drain := c.drainHost.Load(); drain != nil && from.isKilled() {
+		from = drain
+	}
+	conn := newConn(c.driver, from, c.dials.Add(1), to)
+	c.driver.post(from.machine.Node, conn.id, func() {
 		options := env.ConnOptions{FrameBytesMax: math.MaxInt32, FramesHeldMax: 1}
-		c.clientNetwork.Dial(to, options, conn).Then(conn.onDialed)
+		from.network.Dial(to, options, conn).Then(func(end env.Conn, err error) {
+			if err != nil {
+				c.recordDialError(from, to, err)
+			}
+			conn.onDialed(end, err)
+		})
 	})
 	return conn, nil
 }

@@ -7,7 +7,7 @@
 //			…
 //			c.Leader("orders", 0).CutOff()
 //			time.Sleep(10 * time.Minute) // takes less than a second
-//			c.Trouble(5 * time.Minute)   // random faults, chosen by the seed
+//			c.RandomFaults(time.Minute)  // random faults, chosen by the seed
 //			…
 //		})
 //	}
@@ -19,4 +19,9 @@
 // so a test can partition a broker, cut its power or fail its disk, and ten virtual minutes take
 // less than a second. Each seed has different faults. A seed always repeats its faults, but the
 // test's goroutines may be scheduled differently.
+//
+// [Cluster.Start] runs an instance of your service, which can be killed, paused, partitioned or
+// replaced by a successor. [Cluster.RandomFaults] injects these faults too. [Cluster.AssertNoLag],
+// [Cluster.AssertExactlyOnce] and [Cluster.AssertKeyOrder] check the result. After a failure,
+// [Explore] writes a timeline and prints the faults that matter as a test that calls [Replay].
 package clustertest

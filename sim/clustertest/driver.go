@@ -19,7 +19,7 @@ import (
 // then, all calls of the same instant have been posted.
 type driver struct {
 	kernel     *kernel.Kernel
-	clientNode *kernel.Node // the network node of the test's code
+	afterRound func()
 	startTime  time.Time
 
 	// For the watchdog: how many times the simulation has run, and up to what time.
@@ -36,23 +36,25 @@ type driver struct {
 // postedCall is a call from one of the test's goroutines into the simulation.
 type postedCall struct {
 	at     task.Instant
-	connID uint64 // if nonzero, the call runs in a step of clientNode
+	node   *kernel.Node // if set, the call runs in a step of this node
+	connID uint64       // 0 if node is nil
 	do     func()
 }
 
-func newDriver(own *kernel.Node) *driver {
+func newDriver(k *kernel.Kernel, afterRound func()) *driver {
 	return &driver{
-		kernel: own.Kernel, clientNode: own, startTime: time.Now(), wake: make(chan struct{}, 1), quit: make(chan struct{}), done: make(chan struct{}),
+		kernel: k, afterRound: afterRound, startTime: time.Now(),
+		wake: make(chan struct{}, 1), quit: make(chan struct{}), done: make(chan struct{}),
 	}
 }
 
 func (d *driver) now() task.Instant { return task.Instant(time.Since(d.startTime)) }
 
-// post schedules f without blocking. f runs between simulation steps if who is 0, and otherwise in
-// a step of clientNode for that connection.
-func (d *driver) post(who uint64, f func()) {
+// post schedules f without blocking. f runs between simulation steps if node is nil, and otherwise
+// in a step of the node for that connection.
+func (d *driver) post(node *kernel.Node, connID uint64, f func()) {
 	d.mu.Lock()
-	d.posts = append(d.posts, postedCall{d.now(), who, f})
+	d.posts = append(d.posts, postedCall{d.now(), node, connID, f})
 	d.mu.Unlock()
 	signal(d.wake)
 }
@@ -61,7 +63,7 @@ func (d *driver) post(who uint64, f func()) {
 // stopped.
 func (d *driver) do(f func()) {
 	done := make(chan struct{})
-	d.post(0, func() { defer close(done); f() })
+	d.post(nil, 0, func() { defer close(done); f() })
 	select {
 	case <-done:
 	case <-d.done:
@@ -78,6 +80,7 @@ func (d *driver) run() {
 		d.kernel.Run(now)
 		more := d.runPosted(now)
 		d.kernel.Run(now)
+		d.afterRound()
 		d.rounds.Add(1)
 		d.virtualTime.Store(int64(now))
 		if more {
@@ -115,9 +118,12 @@ func (d *driver) runPosted(now task.Instant) (more bool) {
 		posts[0].do()
 		posts = posts[1:]
 	}
-	if len(posts) > 0 {
-		d.clientNode.Deliver(now, kernel.KindControl, false, 0, kernel.Call(func() {
-			for _, p := range posts {
+	for len(posts) > 0 {
+		node := posts[0].node
+		own := slices.DeleteFunc(slices.Clone(posts), func(p postedCall) bool { return p.node != node })
+		posts = slices.DeleteFunc(posts, func(p postedCall) bool { return p.node == node })
+		node.Deliver(now, kernel.KindControl, false, 0, kernel.Call(func() {
+			for _, p := range own {
 				p.do()
 			}
 		}))

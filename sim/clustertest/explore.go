@@ -1,21 +1,32 @@
 package clustertest
 
 import (
-	"flag"
 	"fmt"
-	"regexp"
-	"runtime/debug"
 	"strings"
+	"sync"
 	"testing"
 	"testing/synctest"
+	"time"
+
+	"barnabas/sim/page"
 )
 
 // Explore runs test once for each seed from 1 to seeds, each time against a new cluster with the
-// given number of brokers. The seed determines the faults of Trouble and all latencies. Explore
-// stops at the first failing seed, and logs how to rerun it. settings are configs of all brokers,
-// as for brokertest.Start:
+// given number of brokers. The seed determines the random faults and all latencies. settings are
+// configs of all brokers, as for brokertest.Start:
 //
 //	clustertest.Explore(t, 100, 3, test, "min.insync.replicas=2")
+//
+// Explore stops at the first failing seed. It writes an HTML timeline, shrinks the random faults to
+// those that the failure needs, and prints them as a test that calls Replay. For that it reruns the
+// calling test in child processes.
+//
+// A seed that -run names always runs, as in -run 'TestLedger/seed=500$'. Otherwise these
+// environment variables apply to each call of Explore:
+//
+//	CLUSTERTEST_SEEDS   a seed (500), a range (100-199), a first seed (100-), or random
+//	CLUSTERTEST_TIME    run seeds for this much real time, such as 10m, instead of a fixed number
+//	CLUSTERTEST_SHRINK  the real time for shrinking; the default is 1m, and 0 disables it
 //
 // The test runs in a testing/synctest bubble, and must create and close its clients there. Explore
 // sets GOMAXPROCS to 1 while it runs, and disables finalizers for the rest of the process.
@@ -27,25 +38,129 @@ func Explore(t *testing.T, seeds, brokers int, test func(t *testing.T, c *Cluste
 	case seeds < 1 || brokers < 1:
 		t.Fatalf("clustertest: seeds and brokers must be at least 1, got %d and %d", seeds, brokers)
 	}
+	e := &exploration{name: t.Name(), brokers: brokers, test: test, settings: settings, calls: callsOf(t)}
+	e.call = e.calls.count
+	e.calls.count++
+	e.deadline, _ = t.Deadline()
+	var err error
+	if e.options, err = readOptions(seeds); err == nil {
+		e.replay, err = findReplay(e.name)
+	}
+	if err != nil {
+		t.Fatalf("clustertest: %v", err)
+	}
 	blockFinalizers()
 	defer useSingleProc()()
-	for seed := 1; seed <= seeds; seed++ {
-		if !t.Run(fmt.Sprint("seed=", seed), func(t *testing.T) { run(t, uint64(seed), brokers, test, settings) }) {
+	requested, _ := requestedSeeds(runPattern(), e.name)
+	switch r := e.replay; {
+	case r != nil:
+		if r.Test == e.name && r.Call == e.call {
+			r.wasReached.Store(true)
+			e.runSeed(t, r.Seed)
+		}
+	case len(requested) > 0:
+		e.runRequestedSeeds(t, uint64(seeds), requested)
+	default:
+		e.runRange(t)
+	}
+}
+
+// exploration is one call of Explore.
+type exploration struct {
+	options
+	name     string    // of the calling test
+	call     int       // the number of earlier calls in that test
+	deadline time.Time // of go test, or zero
+	brokers  int
+	test     func(t *testing.T, c *Cluster)
+	settings []string
+	replay   *replay // nil unless the faults are fixed
+	calls    *exploreCalls
+}
+
+// exploreCalls counts the calls of Explore in one test, and the seeds that they have run.
+type exploreCalls struct{ count, seeds int }
+
+// callsByTest holds the *exploreCalls of each running *testing.T.
+var callsByTest sync.Map
+
+// callsOf returns the counters of a test. The test fails if -run asks for seeds and none runs.
+func callsOf(t *testing.T) *exploreCalls {
+	value, isKnown := callsByTest.LoadOrStore(t, &exploreCalls{})
+	calls := value.(*exploreCalls)
+	if !isKnown {
+		t.Cleanup(func() {
+			callsByTest.Delete(t)
+			if _, isFiltered := requestedSeeds(runPattern(), t.Name()); isFiltered && calls.seeds == 0 && !t.Failed() {
+				t.Errorf("clustertest: -run %q matches no seed; name a seed, or set %s", runPattern(), seedsVariable)
+			}
+		})
+	}
+	return calls
+}
+
+// runRequestedSeeds offers go test the test's own seeds, and the others that -run names.
+func (e *exploration) runRequestedSeeds(t *testing.T, own uint64, requested []uint64) {
+	for seed := uint64(1); seed <= own; seed++ {
+		if !e.runSeed(t, seed) {
+			return
+		}
+	}
+	for _, seed := range requested {
+		if (seed < 1 || seed > own) && !e.runSeed(t, seed) {
 			return
 		}
 	}
 }
 
-// run runs the test with one seed.
-func run(t *testing.T, seed uint64, brokers int, test func(t *testing.T, c *Cluster), settings []string) {
-	defer func() {
-		if t.Failed() {
-			_, _ = fmt.Fprintf(t.Output(), "To reproduce these faults, run:\n%s\n", rerunCommand(t.Name()))
+// maxFilteredSeeds ends a time budget early if -run or -skip excludes that many seeds.
+const maxFilteredSeeds = 100_000
+
+// runRange runs the seeds that the environment selects.
+func (e *exploration) runRange(t *testing.T) {
+	t.Helper()
+	end, before := time.Now().Add(e.budget), e.calls.seeds
+	if e.budget > 0 && !e.deadline.IsZero() && end.After(e.deadline) {
+		t.Fatalf("clustertest: %s=%v exceeds the time that go test has left; raise -timeout, or use -timeout 0", timeVariable, e.budget)
+	}
+	for seed := e.first; e.runSeed(t, seed); seed++ {
+		ran := e.calls.seeds - before
+		if e.budget > 0 && (seed == e.last || time.Now().After(end) || seed-e.first > uint64(ran)+maxFilteredSeeds) {
+			t.Logf("clustertest: %d seeds passed, from %d to %d", ran, e.first, seed)
+			return
 		}
-	}()
+		if seed == e.last {
+			return
+		}
+	}
+}
+
+// seedRun is what a run leaves for the report of its failure.
+type seedRun struct {
+	schedule Schedule
+	page     *page.Page // nil if the cluster could not be created
+	took     time.Duration
+}
+
+// runSeed runs the test with one seed as a subtest, and reports whether it passed.
+func (e *exploration) runSeed(t *testing.T, seed uint64) bool {
+	return t.Run(fmt.Sprint("seed=", seed), func(t *testing.T) {
+		e.calls.seeds++
+		run, began := &seedRun{schedule: Schedule{Seed: seed, Call: e.call}}, time.Now()
+		defer func() { // a failure ends the goroutine
+			if run.took = time.Since(began); t.Failed() {
+				e.reportFailure(t, run)
+			}
+		}()
+		e.runInBubble(t, run)
+	})
+}
+
+func (e *exploration) runInBubble(t *testing.T, run *seedRun) {
 	drainPools()
 	l := newWatchdog(t.Name())
 	defer close(l.quit)
+	var c *Cluster
 	defer func() {
 		switch cause := recover(); {
 		case cause == nil:
@@ -54,42 +169,21 @@ func run(t *testing.T, seed uint64, brokers int, test func(t *testing.T, c *Clus
 		default:
 			panic(cause)
 		}
+		if c != nil && t.Failed() {
+			run.schedule.Faults, run.page = c.nemesis.injected, c.buildPage()
+		}
 	}()
 	synctest.Test(t, func(t *testing.T) {
-		c := newCluster(t, l, seed, brokers, settings)
-		t.Cleanup(c.close)
-		t.Cleanup(c.writeFailurePage)
-		c.start()
-		test(t, c)
-	})
-}
-
-// rerunCommand returns the command that reruns a test or subtest.
-func rerunCommand(name string) string {
-	command := "go test -tags synctests"
-	if info, ok := debug.ReadBuildInfo(); ok {
-		for _, s := range info.Settings {
-			if s.Key == "-race" && s.Value == "true" {
-				command += " -race"
+		c = newCluster(t, l, run.schedule.Seed, e.brokers, e.settings)
+		if r := e.replay; r != nil {
+			c.nemesis.replay, c.timeline.marksFailure = &r.Schedule, r.isRerun
+			if r.PageFile != "" {
+				c.startRecorder()
 			}
 		}
-		if tested, ok := strings.CutSuffix(info.Path, ".test"); ok {
-			command += " " + tested
-		}
-	}
-	var names []string
-	for _, part := range strings.Split(name, "/") {
-		names = append(names, "^"+regexp.QuoteMeta(part)+"$")
-	}
-	command += fmt.Sprintf(" -run '%s'", strings.Join(names, "/"))
-	own := "" // flags that the test's author defined
-	flag.Visit(func(f *flag.Flag) {
-		if !strings.HasPrefix(f.Name, "test.") {
-			own += fmt.Sprintf(" -%s=%s", f.Name, f.Value)
-		}
+		t.Cleanup(c.close)
+		c.start()
+		e.test(t, c)
+		c.checkReplayed()
 	})
-	if own != "" {
-		command += " -args" + own
-	}
-	return command
 }

@@ -4,22 +4,24 @@ import (
 	"maps"
 	"time"
 
-	"barnabas/core/api"
 	"barnabas/core/task"
-	"barnabas/core/wire"
 	"barnabas/net/fault"
+	"barnabas/sim/page"
 )
 
-// faultPrefix starts the log line of an injected fault. The failure page recognizes faults by it.
-const faultPrefix = "fault injected: "
-
 // Faults returns how often each fault took effect, keyed by the name of the method that injected it
-// or by the rule passed to Fail. A test of a fault should check that the fault took effect.
+// or by the rule passed to Fail. The keys for instances have a prefix, as in "Instance.Kill". A test
+// of a fault should check that the fault took effect.
 func (c *Cluster) Faults() map[string]int {
 	var all map[string]int
 	c.driver.do(func() {
 		all = maps.Clone(c.faultCounts)
-		addFaultCounts(all, &c.nemesisFaults)
+		for _, r := range c.nemesis.rules {
+			addFaultCounts(all, &r.set)
+		}
+		for _, i := range c.instances {
+			addFaultCounts(all, &i.faults)
+		}
 		addFaultCounts(all, &c.faults)
 		for _, b := range c.brokers {
 			addFaultCounts(all, &b.faults)
@@ -42,7 +44,7 @@ func addFaultCounts(all map[string]int, s *fault.Set) {
 //	c.Fail("broker=2 pause for=10s")
 func (c *Cluster) Fail(words string) (happened func() int) {
 	c.t.Helper()
-	return c.injectFault(&c.faults, words)
+	return c.injectFault(&c.faults, "", words)
 }
 
 // Fail injects a fault into requests, the broker or its disk, using the syntax of barnabas fault
@@ -54,62 +56,44 @@ func (c *Cluster) Fail(words string) (happened func() int) {
 //	b.Fail("restart")
 func (b *Broker) Fail(words string) (happened func() int) {
 	b.cluster.t.Helper()
-	return b.cluster.injectFault(&b.faults, words)
+	return b.cluster.injectFault(&b.faults, b.lane(), words)
 }
 
-func (c *Cluster) injectFault(at *fault.Set, words string) (happened func() int) {
+func (c *Cluster) injectFault(at *fault.Set, lane, words string) (happened func() int) {
 	c.t.Helper()
 	done, err := at.Do(words)
 	if err != nil {
 		c.t.Fatalf("clustertest: %q: %v", words, err)
 	}
+	if _, err := fault.Parse(words); err == nil { // a broker logs its own faults
+		c.logFault(lane, done.Fault)
+	}
 	return func() int { return at.Happened(done.Number) }
-}
-
-// faultChain combines several sets of request faults. The first set that matches a request wins.
-type faultChain []api.Faults
-
-// Any reports whether any fault may still fire.
-func (all faultChain) Any() bool {
-	for _, f := range all {
-		if f.Any() {
-			return true
-		}
-	}
-	return false
-}
-
-// Draw returns the fault to inject into a request, or nil.
-func (all faultChain) Draw(r *wire.Request, things func(func(api.NamedResource))) *api.Fault {
-	for _, f := range all {
-		if drawn := f.Draw(r, things); drawn != nil {
-			return drawn
-		}
-	}
-	return nil
 }
 
 // SlowDisk makes each sync take the given time, and slows other disk operations by the same factor,
 // until MendDisk.
 func (b *Broker) SlowDisk(sync time.Duration) {
-	b.injectDiskFault(faultPrefix+"SlowDisk", func() { b.slowDisk(sync) })
+	b.injectDiskFault(page.Fault, "SlowDisk", func() { b.slowDisk(sync) })
 }
 
 // FillDisk makes the disk full until MendDisk.
 func (b *Broker) FillDisk() {
-	b.injectDiskFault(faultPrefix+"FillDisk", func() { b.host.Disk.Fill(task.Never, 0) })
+	b.injectDiskFault(page.Fault, "FillDisk", func() { b.host.Disk.Fill(task.Never, 0) })
 }
 
 // FailDisk makes every disk operation fail until MendDisk. The broker then exits, and Restart
 // starts it again.
-func (b *Broker) FailDisk() { b.injectDiskFault(faultPrefix+"FailDisk", b.failDisk) }
+func (b *Broker) FailDisk() { b.injectDiskFault(page.Fault, "FailDisk", b.failDisk) }
 
 // MendDisk ends SlowDisk, FillDisk and FailDisk.
-func (b *Broker) MendDisk() { b.injectDiskFault("has its disk repaired", b.host.Disk.EndFaults) }
+func (b *Broker) MendDisk() {
+	b.injectDiskFault(page.Healed, "has its disk repaired", b.host.Disk.EndFaults)
+}
 
-func (b *Broker) injectDiskFault(what string, f func()) {
+func (b *Broker) injectDiskFault(mark page.Mark, what string, f func()) {
 	b.cluster.driver.do(func() {
-		b.logf("%s", what)
+		b.cluster.log(b.lane(), mark, what)
 		b.injectedDiskFault = nil
 		f()
 	})

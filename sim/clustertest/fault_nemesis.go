@@ -1,72 +1,93 @@
 package clustertest
 
 import (
-	"strings"
+	"fmt"
+	"slices"
 	"time"
 
-	"barnabas/core/env"
 	"barnabas/core/task"
 	"barnabas/net/fault"
-	"barnabas/sim/simdisk"
 )
 
-// nemesisFault is a temporary fault that Trouble can inject. Its functions run between simulation
-// steps.
-type nemesisFault struct {
-	name  string // the equivalent method, or the rule for Fail
-	begin func(b *Broker)
-	end   func(b *Broker)
+// FaultKind selects faults for RandomFaults.
+type FaultKind int
+
+const (
+	// BrokerFaults hit one broker at a time. It is killed, stopped, paused or partitioned, loses
+	// power, or has a slow, full or failing disk. Sometimes all clients are partitioned instead.
+	BrokerFaults FaultKind = iota + 1
+	// InstanceFaults hit each instance independently. It is killed, stopped, paused or partitioned,
+	// and sometimes replaced meanwhile. Such a zombie is killed 15 seconds after its fault ends.
+	InstanceFaults
+	// RequestFaults are retriable errors and lost responses, for request types that the target has
+	// sent. The targets are the instances or, if there are none, the clients that use Dial.
+	RequestFaults
+)
+
+// nemesis is the state of Trouble and RandomFaults.
+type nemesis struct {
+	replay   *Schedule // if set, its faults replace the random ones
+	rounds   int       // the number of calls so far
+	injected []Fault   // the faults that began
+	rules    []*activeRule
+	zombies  []*Process   // of the current round
+	sent     requestTimes // by the clients that use Dial
 }
 
-// scheduledFault is a nemesisFault with its target and duration.
-type scheduledFault struct {
-	nemesisFault
-	broker   *Broker
-	duration time.Duration
-}
-
-// nemesisFaults returns the faults that Trouble chooses from. Repeated entries are more likely.
-func nemesisFaults() []nemesisFault {
-	kill := nemesisFault{"Kill", func(b *Broker) { b.crash(false) }, (*Broker).restartWhenStopped}
-	all := []nemesisFault{
-		kill,
-		kill,
-		{"PowerCut", func(b *Broker) { b.crash(true) }, (*Broker).restartWhenStopped},
-		{"Stop", func(b *Broker) { b.stop() }, (*Broker).restartWhenStopped},
-		{"CutOff", func(b *Broker) { b.setPartitioned(true) }, func(b *Broker) { b.setPartitioned(false) }},
-		{"CutOffClients", func(b *Broker) { b.cluster.setClientsPartitioned(true) }, func(b *Broker) { b.cluster.setClientsPartitioned(false) }},
-		{"Pause", (*Broker).pause, (*Broker).resume},
-		{"SlowDisk", func(b *Broker) { b.slowDisk(50 * time.Millisecond) }, (*Broker).repairDisk},
-		{"FillDisk", func(b *Broker) { b.host.Disk.Fill(task.Never, 0) }, (*Broker).repairDisk},
-		{"FailDisk", (*Broker).failDisk, (*Broker).repairDisk},
+// RandomFaults injects random, overlapping faults of the given kinds for the given duration. The
+// default is all kinds. A majority of the brokers stays healthy, and no acknowledged record is
+// lost. RandomFaults returns when all faults are healed and the brokers have caught up. Your own
+// code may need more time; see AssertNoLag.
+func (c *Cluster) RandomFaults(lasts time.Duration, kinds ...FaultKind) {
+	c.t.Helper()
+	if lasts <= 0 {
+		c.t.Fatalf("clustertest: RandomFaults: the duration must be positive, got %v", lasts)
 	}
-	for _, words := range lostResponseRules {
-		all = append(all, nemesisFault{words, func(b *Broker) { b.cluster.dropResponses(words) }, func(*Broker) {}})
+	for _, kind := range kinds {
+		switch {
+		case kind < BrokerFaults || kind > RequestFaults:
+			c.t.Fatalf("clustertest: RandomFaults: unknown FaultKind %d", kind)
+		case kind == InstanceFaults && len(c.instances) == 0:
+			c.t.Fatal("clustertest: RandomFaults: InstanceFaults needs an instance; call Start first")
+		}
 	}
-	return all
+	c.runNemesis(lasts, func() []plannedFault { return c.planRandomFaults(lasts, kinds) })
 }
 
-// lostResponseRules drop responses to requests that the broker has executed.
-var lostResponseRules = []string{
-	"Produce lose=answer times=2", "OffsetCommit lose=answer times=1", "SyncGroup lose=answer times=1", "EndTxn lose=answer times=1",
-}
-
-// recoveryTime is slightly longer than replicas need to rejoin the ISR.
-const recoveryTime = 6 * time.Second
-
-// maxFaultDuration exceeds the default consumer session timeout of 45 seconds.
-const maxFaultDuration = time.Minute
-
-const streamNemesis env.Stream = env.StreamSimulator + 400
-
-// Trouble injects random faults, one at a time, for the given duration. A broker is killed,
-// stopped, paused or partitioned, or loses power; a disk is slow, full or failing; or responses are
-// dropped. A majority of the brokers stays healthy, and no acknowledged record is lost. Trouble
-// returns when all faults are healed and the brokers have caught up. Your own code may need more
-// time.
+// Trouble injects random faults, one at a time, for the given duration: BrokerFaults, and lost
+// responses to four fixed request types. It returns like RandomFaults. If the test has started an
+// instance, Trouble is RandomFaults.
 func (c *Cluster) Trouble(lasts time.Duration) {
 	c.t.Helper()
-	c.driver.do(func() { c.scheduleNemesis(lasts) })
+	if len(c.instances) > 0 {
+		c.RandomFaults(lasts)
+		return
+	}
+	c.runNemesis(lasts, func() []plannedFault { return c.planBrokerFaults(lasts, troubleRules) })
+}
+
+// runNemesis injects the faults of one round. They are planned in advance, so that they depend
+// neither on the brokers' behavior nor on when the round starts.
+func (c *Cluster) runNemesis(lasts time.Duration, plan func() []plannedFault) {
+	c.t.Helper()
+	n := &c.nemesis
+	var err error
+	c.driver.do(func() {
+		var planned []plannedFault
+		if n.replay != nil {
+			planned, err = c.planReplay(lasts)
+		} else {
+			planned = plan()
+		}
+		for _, f := range planned {
+			f.Round = n.rounds
+			c.after(f.At, func() { c.beginFault(f) })
+		}
+		n.rounds++
+	})
+	if err != nil {
+		c.t.Fatalf("clustertest: %v", err)
+	}
 	time.Sleep(lasts)
 	c.await("the brokers did not recover", func() string {
 		for _, b := range c.brokers {
@@ -74,86 +95,144 @@ func (c *Cluster) Trouble(lasts time.Duration) {
 				b.start()
 			}
 		}
+		if slices.ContainsFunc(n.zombies, func(p *Process) bool { return !p.host.isKilled() }) {
+			return "a zombie is still running"
+		}
 		return c.unsettledReason()
 	})
 	c.driver.do(func() {
-		addFaultCounts(c.faultCounts, &c.nemesisFaults)
-		c.nemesisFaults.Clear()
+		for len(n.rules) > 0 {
+			c.endRule(n.rules[0])
+		}
+		n.zombies = nil
 		for _, b := range c.brokers {
 			b.hitByNemesis = false
 		}
 	})
 }
 
-// scheduleNemesis chooses all faults in advance, so that they depend neither on the brokers'
-// behavior nor on when the test calls Trouble.
-func (c *Cluster) scheduleNemesis(duration time.Duration) {
-	c.nemesisRuns++
-	k, all := c.world.Kernel, nemesisFaults()
-	for at, n := time.Duration(0), uint64(0); at < duration; n++ {
-		choose := func(bound time.Duration, what uint64) time.Duration {
-			return time.Duration(k.Random.Below(uint64(bound), streamNemesis, c.nemesisRuns, n, what))
-		}
-		at += choose(min(10*time.Second, duration/4+1), 0)
-		p := scheduledFault{
-			all[choose(time.Duration(len(all)), 1)], c.brokers[choose(time.Duration(len(c.brokers)), 2)], min(time.Second+choose(maxFaultDuration, 3), duration-at),
-		}
-		if p.duration > 0 {
-			k.At(k.Now().Add(at), func() { c.beginNemesisFault(p) })
-		}
-		at += p.duration + recoveryTime
+// beginFault injects a fault, unless its target is down or the cluster has not recovered yet.
+func (c *Cluster) beginFault(f plannedFault) {
+	i := c.findInstance(f.Instance)
+	if f.Action == "" {
+		f.Action = c.chooseRule(i, f.key)
 	}
-}
-
-// beginNemesisFault injects a fault, unless the cluster has not recovered yet or the test has
-// already made the broker unreachable.
-func (c *Cluster) beginNemesisFault(p scheduledFault) {
-	b := p.broker
-	if !b.isReachable() || c.unsettledReason() != "" {
+	_, hitsProcess := instanceActions[f.Action]
+	if c.hasEnded || f.Action == "" || hitsProcess && i != nil && i.current == nil ||
+		f.guard != nil && (!f.guard.isReachable() || c.unsettledReason() != "") {
+		if c.nemesis.replay != nil {
+			c.logEvent(f.lane(), fmt.Sprintf("skips %s, because an earlier fault has not healed", f.Action))
+		}
 		return
 	}
-	b.hitByNemesis = true
-	switch duration := p.duration.Round(time.Millisecond); {
-	case p.name == "CutOffClients":
-		c.logf(faultPrefix+"clients partitioned from all brokers for %v", duration)
-	case strings.Contains(p.name, " "):
-		c.logf(faultPrefix+"%s (all brokers)", p.name)
-	default:
-		b.logf(faultPrefix+"%s for %v", p.name, duration)
+	if f.guard != nil {
+		f.guard.hitByNemesis = true
 	}
-	switch p.name {
-	case "Kill", "PowerCut", "Stop", "Pause":
-		c.faultCounts[p.name]++ // the others are counted when they affect something
-	}
-	p.begin(b)
-	c.world.Kernel.At(b.now().Add(p.duration), func() { p.end(b) })
-}
-
-// restartWhenStopped restarts the broker if it is down, or after a shutdown in progress.
-func (b *Broker) restartWhenStopped() {
+	c.nemesis.injected = append(c.nemesis.injected, f.Fault)
+	c.logFault(f.lane(), f.describe())
 	switch {
-	case b.stopping != nil:
-		b.stopping.restart = true
-	case b.process == nil:
-		b.start()
+	case f.Broker > 0:
+		c.beginBrokerFault(f.Fault)
+	case hitsProcess:
+		c.beginInstanceFault(f.Fault, i)
+	case f.Action == cutOffClients:
+		c.setClientsPartitioned(true)
+		c.endAfter(f.Fault, func() { c.setClientsPartitioned(false) })
+	default:
+		c.beginRule(f.Fault, i)
 	}
 }
 
-func (b *Broker) failDisk() {
-	b.host.Disk.Inject(simdisk.Rule{Effect: simdisk.FailBefore, Fault: "FailDisk"})
+// endAfter ends a fault once its duration has passed.
+func (c *Cluster) endAfter(f Fault, end func()) {
+	c.after(f.For, func() {
+		c.recordHealed(f.lane(), "end of "+f.Action)
+		end()
+	})
 }
 
-// repairDisk ends the disk's faults, and restarts the broker if it has exited.
-func (b *Broker) repairDisk() {
-	b.host.Disk.EndFaults()
-	b.injectedDiskFault = nil
-	b.restartWhenStopped()
+const cutOffClients = "CutOffClients"
+
+// brokerActions are the functions that begin and end each fault of a broker.
+var brokerActions = map[string]struct{ begin, end func(*Broker) }{
+	"Kill":     {func(b *Broker) { b.crash(false) }, (*Broker).restartWhenStopped},
+	"PowerCut": {func(b *Broker) { b.crash(true) }, (*Broker).restartWhenStopped},
+	"Stop":     {func(b *Broker) { b.stop() }, (*Broker).restartWhenStopped},
+	"CutOff":   {func(b *Broker) { b.setPartitioned(true) }, func(b *Broker) { b.setPartitioned(false) }},
+	"Pause":    {(*Broker).pause, (*Broker).resume},
+	"SlowDisk": {func(b *Broker) { b.slowDisk(50 * time.Millisecond) }, (*Broker).repairDisk},
+	"FillDisk": {func(b *Broker) { b.host.Disk.Fill(task.Never, 0) }, (*Broker).repairDisk},
+	"FailDisk": {(*Broker).failDisk, (*Broker).repairDisk},
 }
 
-func (c *Cluster) dropResponses(words string) {
-	rule, err := fault.Parse(words)
+func (c *Cluster) beginBrokerFault(f Fault) {
+	switch f.Action {
+	case "Kill", "PowerCut", "Stop", "Pause":
+		c.faultCounts[f.Action]++ // the others are counted when they affect something
+	}
+	b, action := c.brokers[f.Broker-1], brokerActions[f.Action]
+	action.begin(b)
+	c.endAfter(f, func() { action.end(b) })
+}
+
+// instanceActions are the functions that begin and end each fault of an instance.
+var instanceActions = map[string]struct {
+	method     string // the equivalent method, which is the fault's key in Cluster.Faults
+	begin, end func(*Instance)
+	replaces   bool
+}{
+	"Kill":             {"Kill", (*Instance).kill, (*Instance).start, false},
+	"Stop":             {"Stop", (*Instance).stop, (*Instance).startAfterStop, false},
+	"Pause":            {"Pause", (*Instance).pause, (*Instance).resume, false},
+	"CutOff":           {"CutOff", (*Instance).cutOff, (*Instance).reconnect, false},
+	"PauseAndReplace":  {"Pause", (*Instance).pause, (*Instance).resume, true},
+	"CutOffAndReplace": {"CutOff", (*Instance).cutOff, (*Instance).reconnect, true},
+}
+
+// zombieLifetime is how long a zombie runs beside its successor after its fault has ended.
+const zombieLifetime = 15 * time.Second
+
+func (c *Cluster) beginInstanceFault(f Fault, i *Instance) {
+	action, p := instanceActions[f.Action], i.current
+	i.countFault(action.method)
+	action.begin(i)
+	c.after(f.For, func() { action.end(i) })
+	if action.replaces {
+		i.countFault("Replace")
+		i.replace()
+		c.nemesis.zombies = append(c.nemesis.zombies, p)
+		c.after(f.For+zombieLifetime, func() { p.killBecause("it was replaced") })
+	}
+}
+
+// startAfterStop starts the instance. A process that is still shutting down is killed first.
+func (i *Instance) startAfterStop() {
+	if p := i.current; p != nil && p.isStopping {
+		p.killBecause("it did not shut down in time")
+	}
+	i.start()
+}
+
+func (c *Cluster) beginRule(f Fault, i *Instance) {
+	parsed, err := fault.Parse(f.Action)
 	if err != nil {
-		panic(err)
+		panic(err) // Replay has validated its rules
 	}
-	c.nemesisFaults.Add(rule)
+	r := &activeRule{Fault: f, instance: i}
+	r.set.Add(parsed)
+	c.nemesis.rules = append(c.nemesis.rules, r)
+	if f.For > 0 {
+		c.after(f.For, func() { c.endRule(r) })
+	}
+}
+
+// endRule deactivates a request fault, and says so if it had no effect.
+func (c *Cluster) endRule(r *activeRule) {
+	if at := slices.Index(c.nemesis.rules, r); at >= 0 {
+		c.nemesis.rules = slices.Delete(c.nemesis.rules, at, at+1)
+		addFaultCounts(c.faultCounts, &r.set)
+		if r.set.List()[0].Happened == 0 {
+			c.logHealed(r.lane(), fmt.Sprintf("end of %s, which matched no request", r.Action))
+		}
+	}
 }

@@ -1,12 +1,18 @@
 package clustertest
 
-import "barnabas/sim/kernel"
+import (
+	"cmp"
+
+	"barnabas/sim/kernel"
+)
+
+const clientsPartitionedText = "clients partitioned from all brokers"
 
 // CutOff partitions the broker from the other brokers and from all clients. Messages are silently
 // blocked.
 func (b *Broker) CutOff() {
 	b.cluster.driver.do(func() {
-		b.logf(faultPrefix + "CutOff")
+		b.cluster.logFault(b.lane(), "CutOff")
 		b.setPartitioned(true)
 	})
 }
@@ -14,7 +20,7 @@ func (b *Broker) CutOff() {
 // Reconnect ends CutOff.
 func (b *Broker) Reconnect() {
 	b.cluster.driver.do(func() {
-		b.logf("is reconnected")
+		b.cluster.logHealed(b.lane(), "is reconnected")
 		b.setPartitioned(false)
 	})
 }
@@ -24,7 +30,9 @@ func (b *Broker) setPartitioned(cut bool) {
 		return
 	}
 	b.partitioned, b.partitionCounted = cut, false
-	b.cluster.setBlocked(cut, b.host.Node, b.cluster.driver.clientNode)
+	for _, h := range b.cluster.hosts {
+		b.cluster.setBlocked(cut, b.host.Node, h.machine.Node)
+	}
 	for _, other := range b.cluster.brokers {
 		if other != b {
 			b.cluster.setBlocked(cut, b.host.Node, other.host.Node)
@@ -32,11 +40,11 @@ func (b *Broker) setPartitioned(cut bool) {
 	}
 }
 
-// CutOffClients partitions the test's clients from all brokers, which keep running. Messages are
-// silently blocked, so group sessions eventually expire.
+// CutOffClients partitions all clients and instances from all brokers, which keep running. Messages
+// are silently blocked, so group sessions eventually expire.
 func (c *Cluster) CutOffClients() {
 	c.driver.do(func() {
-		c.logf(faultPrefix + "clients partitioned from all brokers")
+		c.logFault("", clientsPartitionedText)
 		c.setClientsPartitioned(true)
 	})
 }
@@ -44,7 +52,7 @@ func (c *Cluster) CutOffClients() {
 // ReconnectClients ends CutOffClients.
 func (c *Cluster) ReconnectClients() {
 	c.driver.do(func() {
-		c.logf("clients are reconnected")
+		c.logHealed("", "clients are reconnected")
 		c.setClientsPartitioned(false)
 	})
 }
@@ -54,8 +62,21 @@ func (c *Cluster) setClientsPartitioned(cut bool) {
 		return
 	}
 	c.clientsPartitioned, c.partitionCounted = cut, false
+	for _, h := range c.hosts {
+		c.setHostBlocked(cut, h)
+	}
+}
+
+func (c *Cluster) setHostPartitioned(h *clientHost, cut bool) {
+	if h.partitioned != cut {
+		h.partitioned, h.partitionCounted = cut, false
+		c.setHostBlocked(cut, h)
+	}
+}
+
+func (c *Cluster) setHostBlocked(cut bool, h *clientHost) {
 	for _, b := range c.brokers {
-		c.setBlocked(cut, b.host.Node, c.driver.clientNode)
+		c.setBlocked(cut, b.host.Node, h.machine.Node)
 	}
 }
 
@@ -71,7 +92,12 @@ func (c *Cluster) setBlocked(cut bool, a, b *kernel.Node) {
 
 // onMessageBlocked counts each network partition once, when it first blocks a message.
 func (c *Cluster) onMessageBlocked(from, to *kernel.Node) {
-	if own := c.driver.clientNode; c.clientsPartitioned && !c.partitionCounted && (own == from || own == to) {
+	h := cmp.Or(c.hostsByNode[from.ID], c.hostsByNode[to.ID])
+	if h != nil && h.partitioned && !h.partitionCounted {
+		h.partitionCounted = true
+		c.faultCounts["Instance.CutOff"]++
+	}
+	if h != nil && c.clientsPartitioned && !c.partitionCounted {
 		c.partitionCounted = true
 		c.faultCounts["CutOffClients"]++
 	}

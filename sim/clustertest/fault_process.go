@@ -41,7 +41,7 @@ func (b *Broker) Restart() {
 		b.Stop()
 	}
 	c.driver.do(func() {
-		b.logf("starts")
+		c.logHealed(b.lane(), "starts")
 		b.start()
 	})
 	c.await(fmt.Sprintf("broker %d did not start", b.id), func() string {
@@ -72,14 +72,19 @@ func (b *Broker) Pause() { b.injectNamedFault("Pause", b.pause) }
 // Resume resumes a paused broker. It does nothing if the broker is not paused.
 func (b *Broker) Resume() {
 	b.cluster.t.Helper()
-	b.doIfRunning(b.resume)
+	b.doIfRunning(func() {
+		if b.paused {
+			b.cluster.logHealed(b.lane(), "resumes")
+		}
+		b.resume()
+	})
 }
 
 // injectNamedFault logs, counts and applies a fault to a running broker.
 func (b *Broker) injectNamedFault(what string, f func()) {
 	b.cluster.t.Helper()
 	b.doIfRunning(func() {
-		b.logf(faultPrefix+"%s", what)
+		b.cluster.logFault(b.lane(), what)
 		b.cluster.faultCounts[what]++
 		f()
 	})

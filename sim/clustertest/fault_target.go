@@ -8,6 +8,7 @@ import (
 
 	"barnabas/core/task"
 	"barnabas/net/fault"
+	"barnabas/sim/simdisk"
 )
 
 // faultTarget applies the broker faults of Broker.Fail and Cluster.Fail.
@@ -58,7 +59,7 @@ func (b *Broker) inject(d *fault.BrokerFault) error {
 	if b.process == nil && d.Verb != fault.Back {
 		return fmt.Errorf("broker %d: %w", b.id, fault.ErrNotRunning)
 	}
-	b.logf(faultPrefix+"%s", d.Text)
+	b.cluster.logFault(b.lane(), d.Text)
 	switch d.Verb {
 	case fault.SlowDisk, fault.FullDisk, fault.FailingDisk:
 		b.injectedDiskFault = d // counted when the disk reports that it took effect
@@ -95,4 +96,25 @@ func (b *Broker) heal() {
 func (b *Broker) slowDisk(sync time.Duration) {
 	d := b.host.Disk
 	d.SlowDown(task.Never, int64(sync/d.Profile().Sync))
+}
+
+// restartWhenStopped restarts the broker if it is down, or after a shutdown in progress.
+func (b *Broker) restartWhenStopped() {
+	switch {
+	case b.stopping != nil:
+		b.stopping.restart = true
+	case b.process == nil:
+		b.start()
+	}
+}
+
+func (b *Broker) failDisk() {
+	b.host.Disk.Inject(simdisk.Rule{Effect: simdisk.FailBefore, Fault: "FailDisk"})
+}
+
+// repairDisk ends the disk's faults, and restarts the broker if it has exited.
+func (b *Broker) repairDisk() {
+	b.host.Disk.EndFaults()
+	b.injectedDiskFault = nil
+	b.restartWhenStopped()
 }

@@ -10,19 +10,27 @@ import (
 )
 
 // runFailingTest runs a deliberately failing test in a subprocess and returns its output.
-func runFailingTest(t *testing.T, name string) string {
+func runFailingTest(t *testing.T, name string, variables ...string) string {
+	t.Helper()
+	out, err := runSubprocess(t, []string{"-test.run", "^" + name + "$"}, variables...)
+	if err == nil {
+		t.Errorf("%s passed, but should fail:\n%s", name, out)
+	}
+	return out
+}
+
+// runSubprocess runs the test binary. Shrinking is off unless the variables enable it.
+func runSubprocess(t *testing.T, arguments []string, variables ...string) (string, error) {
 	t.Helper()
 	program, err := os.Executable()
 	if err != nil {
 		t.Fatal(err)
 	}
-	run := exec.Command(program, "-test.run", "^"+name+"$")
-	run.Env = append(os.Environ(), "ON_PURPOSE=yes")
+	run := exec.Command(program, arguments...)
+	run.Env = append(os.Environ(), "ON_PURPOSE=yes", "TMPDIR="+t.TempDir(), "CLUSTERTEST_SEEDS=", "CLUSTERTEST_TIME=", "CLUSTERTEST_SHRINK=0")
+	run.Env = append(run.Env, variables...)
 	out, err := run.CombinedOutput()
-	if err == nil {
-		t.Errorf("%s passed, but should fail:\n%s", name, out)
-	}
-	return string(out)
+	return string(out), err
 }
 
 // skipUnlessSubprocess skips a test unless runFailingTest started it.

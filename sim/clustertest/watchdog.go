@@ -150,7 +150,7 @@ func findLockHolder(waiting frame, all []goroutine) *lockHolder {
 // testLocation returns the line at which the test function is blocked.
 func testLocation(all []goroutine) string {
 	for _, g := range all {
-		body := slices.IndexFunc(g.frames, func(f frame) bool { return strings.HasPrefix(f.function, thisPackage+".run.") }) - 1
+		body := slices.IndexFunc(g.frames, func(f frame) bool { return strings.HasPrefix(f.function, thisPackage+".(*exploration).runInBubble.") }) - 1
 		if body < 0 {
 			continue
 		}

@@ -1,0 +1,72 @@
+package clustertest
+
+import (
+	"slices"
+	"strings"
+
+	"barnabas/core/api"
+	"barnabas/core/wire"
+	"barnabas/net/fault"
+)
+
+// requestFaults combines the request faults that apply on a broker. The first one that matches a
+// request wins.
+type requestFaults struct{ broker *Broker }
+
+// Any reports whether the broker must disable fetch sessions, so that a fault can match any
+// partition.
+func (f requestFaults) Any() bool {
+	c, id := f.broker.cluster, int32(f.broker.id)
+	return c.faults.Of(id).Any() || f.broker.faults.Of(id).Any() ||
+		slices.ContainsFunc(c.instances, func(i *Instance) bool { return i.faults.Of(id).Any() }) ||
+		slices.ContainsFunc(c.nemesis.rules, func(r *activeRule) bool { return r.disablesSessions() && r.set.Of(id).Any() })
+}
+
+// Draw returns the fault to inject into a request, or nil.
+func (f requestFaults) Draw(r *wire.Request, resources func(func(api.NamedResource))) *api.Fault {
+	c := f.broker.cluster
+	if r.Header.ClientId.Value == checkClientID || c.drainHost.Load() != nil {
+		return nil
+	}
+	sender := c.senderOf(r)
+	sets := make([]*fault.Set, 0, 8)
+	for _, rule := range c.nemesis.rules {
+		if rule.instance == nil || rule.instance == sender {
+			sets = append(sets, &rule.set)
+		}
+	}
+	if sender != nil {
+		sets = append(sets, &sender.faults)
+	}
+	for _, set := range append(sets, &c.faults, &f.broker.faults) {
+		if drawn := set.Of(int32(f.broker.id)).Draw(r, resources); drawn != nil {
+			return drawn
+		}
+	}
+	return nil
+}
+
+// senderOf returns the instance that sent a request, or nil.
+func (c *Cluster) senderOf(r *wire.Request) *Instance {
+	if len(c.instances) == 0 {
+		return nil
+	}
+	name, _, _ := strings.Cut(r.RemoteAddress(), ":")
+	if h := c.hostsByName[name]; h != nil {
+		return h.instance
+	}
+	return nil
+}
+
+// activeRule is a request fault of the nemesis.
+type activeRule struct {
+	Fault
+	set      fault.Set
+	instance *Instance // nil for all clients
+}
+
+// disablesSessions reports whether fetch sessions are off while the rule can fire. For the rules of
+// Trouble, which have no duration, that is part of what a seed means.
+func (r *activeRule) disablesSessions() bool {
+	return r.For == 0 || strings.Contains(r.Action, "topic=")
+}
