@@ -58,7 +58,8 @@ func (c *Cluster) AssertExactlyOnce(input, output string, inputID, outputID func
 		case len(p.out) == 0:
 			problems = append(problems, fmt.Sprintf("input %.100q at %s has no output in topic %s", id, p.in[0], output))
 		default:
-			problems = append(problems, fmt.Sprintf("input %.100q has %d outputs instead of %d, at %s", id, len(p.out), len(p.in), listFirst(p.out, " and ")))
+			problems = append(problems, fmt.Sprintf("input %.100q has %d outputs instead of %d, at %s",
+				id, len(p.out), len(p.in), listFirst(p.out, " and ")))
 		}
 	}
 	c.reportProblems(problems)
@@ -82,7 +83,8 @@ func (c *Cluster) AssertKeyOrder(topic string, sequence func(Record) int) {
 			continue
 		case !isKnown:
 		case before.Partition != r.Partition:
-			problems = append(problems, fmt.Sprintf("key %.100q is in two partitions, at %s and %s", r.Key, before.position(), r.position()))
+			problems = append(problems, fmt.Sprintf("key %.100q is in two partitions, at %s and %s",
+				r.Key, before.position(), r.position()))
 		case sequence(r) < sequence(before):
 			problems = append(problems, fmt.Sprintf("key %.100q is out of order: sequence %d at %s is followed by %d at %s",
 				r.Key, sequence(before), before.position(), sequence(r), r.position()))

@@ -1,5 +1,3 @@
-//go:build synctests
-
 package clustertest_test
 
 import (

@@ -121,7 +121,8 @@ func (e *exploration) runRange(t *testing.T) {
 	t.Helper()
 	end, before := time.Now().Add(e.budget), e.calls.seeds
 	if e.budget > 0 && !e.deadline.IsZero() && end.After(e.deadline) {
-		t.Fatalf("clustertest: %s=%v exceeds the time that go test has left; raise -timeout, or use -timeout 0", timeVariable, e.budget)
+		t.Fatalf("clustertest: %s=%v exceeds the time that go test has left; raise -timeout, or use -timeout 0",
+			timeVariable, e.budget)
 	}
 	for seed := e.first; e.runSeed(t, seed); seed++ {
 		ran := e.calls.seeds - before
@@ -165,7 +166,8 @@ func (e *exploration) runInBubble(t *testing.T, run *seedRun) {
 		switch cause := recover(); {
 		case cause == nil:
 		case strings.Contains(fmt.Sprint(cause), "blocked goroutines remain"):
-			t.Errorf("clustertest: goroutines are still running after the test. Are all clients closed?\n%s", describeLeakedGoroutines(bubbleGoroutines(l.bubble)))
+			t.Errorf("clustertest: goroutines are still running after the test. Are all clients closed?\n%s",
+				describeLeakedGoroutines(bubbleGoroutines(l.bubble)))
 		default:
 			panic(cause)
 		}

@@ -10,8 +10,8 @@ import (
 )
 
 // Faults returns how often each fault took effect, keyed by the name of the method that injected it
-// or by the rule passed to Fail. The keys for instances have a prefix, as in "Instance.Kill". A test
-// of a fault should check that the fault took effect.
+// or by the rule passed to Fail. The keys for instances have a prefix, as in "Instance.Kill". A
+// test of a fault should check that the fault took effect.
 func (c *Cluster) Faults() map[string]int {
 	var all map[string]int
 	c.driver.do(func() {

@@ -35,8 +35,10 @@ var (
 	brokerChoices = []string{
 		"Kill", "Kill", "PowerCut", "Stop", "CutOff", cutOffClients, "Pause", "SlowDisk", "FillDisk", "FailDisk",
 	}
-	instanceChoices = []string{"Kill", "Kill", "Stop", "Pause", "CutOff", "PauseAndReplace", "PauseAndReplace", "CutOffAndReplace"}
-	troubleRules    = []string{
+	instanceChoices = []string{
+		"Kill", "Kill", "Stop", "Pause", "CutOff", "PauseAndReplace", "PauseAndReplace", "CutOffAndReplace",
+	}
+	troubleRules = []string{
 		"Produce lose=answer times=2", "OffsetCommit lose=answer times=1", "SyncGroup lose=answer times=1", "EndTxn lose=answer times=1",
 	}
 )
@@ -111,7 +113,8 @@ func (c *Cluster) planSequence(lasts time.Duration, stream env.Stream, instance 
 		}
 		f, longest := plannedFault{Fault: Fault{At: at, Instance: instance}, key: random(1)}, maxRuleDuration
 		if stream == streamInstanceFaults {
-			f.Action, longest = pick(instanceChoices, f.key), pick([]time.Duration{maxShortFaultDuration, maxLongFaultDuration}, random(2))
+			f.Action = pick(instanceChoices, f.key)
+			longest = pick([]time.Duration{maxShortFaultDuration, maxLongFaultDuration}, random(2))
 		}
 		f.For = min(time.Second+time.Duration(random(3)%uint64(longest)), lasts-at)
 		all, at = append(all, f), at+f.For

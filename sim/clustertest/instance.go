@@ -40,7 +40,8 @@ const stopTimeout = 30 * time.Second
 //
 // run must create its clients with p.Dial, and must close them and return once ctx is canceled. If
 // it returns earlier, with or without an error, the instance restarts after a backoff of 1 to 16
-// seconds. All processes are killed when the test ends.
+// seconds. A panic in run fails the test, unless the process has been killed. All processes are
+// killed when the test ends.
 func (c *Cluster) Start(name string, run func(ctx context.Context, p *Process) error) *Instance {
 	c.t.Helper()
 	switch {

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"io"
 	"net"
+	"runtime/debug"
 	"strings"
 	"time"
 
@@ -45,6 +46,9 @@ func startProcess(i *Instance) *Process {
 		var err error
 		startedAt := time.Now()
 		defer func() { // also after t.Fatal
+			if cause := recover(); cause != nil && !p.host.isKilled() {
+				c.t.Errorf("instance %q panicked: %v\n%s", i.name, cause, debug.Stack())
+			}
 			p.host.awaitResume()
 			time.Sleep(exitDelay)
 			c.driver.do(func() { p.onExit(err, time.Since(startedAt)) })

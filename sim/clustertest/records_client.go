@@ -44,7 +44,9 @@ func (c *Cluster) retry(what string, attempt func() error) {
 
 // roundTrip sends a request over a new connection to the broker that target returns. target runs
 // between simulation steps, and returns a reason if there is no such broker.
-func roundTrip[R protocol.Message](c *Cluster, target func() (*Broker, string), request protocol.Message, version int16) (response R, err error) {
+func roundTrip[R protocol.Message](
+	c *Cluster, target func() (*Broker, string), request protocol.Message, version int16,
+) (response R, err error) {
 	var b *Broker
 	var reason string
 	c.driver.do(func() {
@@ -56,7 +58,8 @@ func roundTrip[R protocol.Message](c *Cluster, target func() (*Broker, string), 
 		return response, fmt.Errorf("no broker to ask: %s", reason)
 	}
 	w := protocol.NewWriter(nil)
-	if err := protocol.EncodeRequest(w, protocol.RequestHeader{RequestApiVersion: version, ClientId: protocol.String(checkClientID)}, request); err != nil {
+	header := protocol.RequestHeader{RequestApiVersion: version, ClientId: protocol.String(checkClientID)}
+	if err := protocol.EncodeRequest(w, header, request); err != nil {
 		return response, err
 	}
 	frame, err := c.exchange(b, w.Bytes())
@@ -107,7 +110,8 @@ func (c *Cluster) listOffset(topic string, partition int32, timestamp int64) (in
 	request := protocol.NewListOffsetsRequest()
 	request.ReplicaId = -1
 	request.Topics = []protocol.ListOffsetsTopic{{
-		Name: topic, Partitions: []protocol.ListOffsetsPartition{{PartitionIndex: partition, CurrentLeaderEpoch: -1, Timestamp: timestamp}},
+		Name:       topic,
+		Partitions: []protocol.ListOffsetsPartition{{PartitionIndex: partition, CurrentLeaderEpoch: -1, Timestamp: timestamp}},
 	}}
 	response, err := roundTrip[*protocol.ListOffsetsResponse](c, c.leaderOf(topic, partition), request, 7)
 	if err != nil {

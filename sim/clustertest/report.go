@@ -107,13 +107,15 @@ func (r *failureReport) reportShrunk(original *failure) {
 	test, subtest, _ := strings.Cut(r.name, "/")
 	s.Subtest = subtest
 	source := s.testSource(test)
-	r.printf("Shrunk the random faults from %d to %d. This test replays them:\n\n%s\n", len(r.run.schedule.Faults), len(faults), source)
+	r.printf("Shrunk the random faults from %d to %d. This test replays them:\n\n%s\n",
+		len(r.run.schedule.Faults), len(faults), source)
 	shrunk, failures, err := r.confirm(s, original, maxReruns)
 	switch {
 	case err != nil:
 		r.printf("It could not be confirmed: %v\n", err)
 	case failures < maxReruns:
-		r.printf("It failed in %d of %d runs, because goroutines are scheduled differently. Run it with -count=10.\n", failures, maxReruns)
+		r.printf("It failed in %d of %d runs, because goroutines are scheduled differently. Run it with -count=10.\n",
+			failures, maxReruns)
 	default:
 		r.printf("It failed in %d of %d runs.\n", failures, maxReruns)
 	}

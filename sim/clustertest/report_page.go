@@ -73,7 +73,8 @@ const maxLogBytes = 100 << 10
 // writePage completes a page and writes it to a new file. It returns the path, or why there is
 // none. f is nil if the test's message is unknown, and source is "" unless the run was shrunk.
 func (r *failureReport) writePage(p *page.Page, f *failure, source string) string {
-	p.Heading, p.Command, p.Happened = "Test failed: "+r.t.Name(), r.command, "The failure did not recur in a rerun; see the test's log for its message."
+	p.Heading, p.Command = "Test failed: "+r.t.Name(), r.command
+	p.Happened = "The failure did not recur in a rerun; see the test's log for its message."
 	if f != nil {
 		p.Happened = f.message
 		p.Facts = append(p.Facts, page.Fact{Name: "Failed at", Value: f.location})

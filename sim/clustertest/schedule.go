@@ -44,9 +44,10 @@ type Fault struct {
 // Replay calls a test that uses Explore, and makes it run only the given schedule:
 //
 //	func TestLedgerSeed7(t *testing.T) {
-//		clustertest.Replay(t, TestLedger, clustertest.Schedule{Seed: 7, Faults: []clustertest.Fault{
-//			{At: 12 * time.Second, For: 50 * time.Second, Instance: "ledger-1", Action: "PauseAndReplace"},
-//		}})
+//		faults := []clustertest.Fault{
+//			{At: 12 * time.Second, For: time.Minute, Instance: "ledger-1", Action: "Pause"},
+//		}
+//		clustertest.Replay(t, TestLedger, clustertest.Schedule{Seed: 7, Faults: faults})
 //	}
 //
 // RandomFaults and Trouble then inject the schedule's faults. Faults that the test injects itself
@@ -66,7 +67,8 @@ func Replay(t *testing.T, test func(t *testing.T), schedule Schedule) {
 	t.Cleanup(func() {
 		replays.Delete(t.Name())
 		if !r.wasReached.Load() && !t.Failed() && !t.Skipped() {
-			t.Errorf("clustertest: Replay: the test has no call of Explore with Subtest %q and Call %d", schedule.Subtest, schedule.Call)
+			t.Errorf("clustertest: Replay: the test has no call of Explore with Subtest %q and Call %d",
+				schedule.Subtest, schedule.Call)
 		}
 	})
 	test(t)
@@ -161,10 +163,12 @@ func (f *Fault) describe() string {
 func (s *Schedule) testSource(test string) string {
 	var b strings.Builder
 	fmt.Fprintf(&b, "func %sSeed%d(t *testing.T) {\n\tclustertest.Replay(t, %s, clustertest.Schedule{", test, s.Seed, test)
-	fmt.Fprintf(&b, "%s%sSeed: %d, Faults: []clustertest.Fault{\n", fieldSource("Subtest", s.Subtest), fieldSource("Call", s.Call), s.Seed)
+	fmt.Fprintf(&b, "%s%sSeed: %d, Faults: []clustertest.Fault{\n",
+		fieldSource("Subtest", s.Subtest), fieldSource("Call", s.Call), s.Seed)
 	for _, f := range s.Faults {
 		fmt.Fprintf(&b, "\t\t{%sAt: %s, For: %s, %s%sAction: %q},\n", fieldSource("Round", f.Round),
-			durationSource(f.At), durationSource(f.For), fieldSource("Broker", f.Broker), fieldSource("Instance", f.Instance), f.Action)
+			durationSource(f.At), durationSource(f.For),
+			fieldSource("Broker", f.Broker), fieldSource("Instance", f.Instance), f.Action)
 	}
 	b.WriteString("\t}})\n}\n")
 	return b.String()

@@ -48,7 +48,8 @@ func TestOnPurposeHasAZombie(t *testing.T) {
 // The printed test has only the fault that matters. It compiles, and fails in the same way.
 func TestAFailureIsShrunkToATest(t *testing.T) {
 	output := runFailingTest(t, "TestOnPurposeHasAZombie", "CLUSTERTEST_SHRINK=5m")
-	assertContains(t, output, "to 1. This test replays them", `Subtest: "one_writer", Call: 1`, "{Round: 1, ", `AndReplace"},`, "It failed in 3 of 3 runs.")
+	assertContains(t, output, "to 1. This test replays them", `Subtest: "one_writer", Call: 1`,
+		"{Round: 1, ", `AndReplace"},`, "It failed in 3 of 3 runs.")
 	if all, shrunk := readPage(t, output, "Timeline"), readPage(t, output, "shrunk run"); strings.Count(all, "fault injected") < 5 ||
 		strings.Count(shrunk, "fault injected") != 1 {
 		t.Errorf("the pages have %d and %d faults", strings.Count(all, "fault injected"), strings.Count(shrunk, "fault injected"))
@@ -102,6 +103,10 @@ func TestOnPurposeMisusesTheAPI(t *testing.T) {
 		func(c *clustertest.Cluster) { c.Start("a", nil) },
 		func(c *clustertest.Cluster) { c.Start("a", idle); c.Start("a", idle) },
 		func(c *clustertest.Cluster) { c.Start("a", idle).Fail("kill") },
+		func(c *clustertest.Cluster) {
+			c.Start("a", func(context.Context, *clustertest.Process) error { panic("out of balance") })
+			time.Sleep(time.Second)
+		},
 		func(c *clustertest.Cluster) { c.RandomFaults(0) },
 		func(c *clustertest.Cluster) { c.RandomFaults(time.Second, 9) },
 		func(c *clustertest.Cluster) { c.RandomFaults(time.Second, clustertest.InstanceFaults) },
@@ -133,7 +138,7 @@ func TestMisuseIsNamed(t *testing.T) {
 	assertContains(t, runFailingTest(t, "TestOnPurposeMisusesTheAPI"),
 		`invalid name "a b"`, `the run function of instance "a" is nil`, `instance "a" already exists`, "only request faults",
 		"the duration must be positive", "unknown FaultKind 9", "InstanceFaults needs an instance", "inputID or outputID is nil",
-		`instance "stuck" has not returned`,
+		`instance "stuck" has not returned`, `instance "a" panicked: out of balance`,
 		`Faults[0]: unknown Action "kill" for a broker`, "Kill needs a duration in For", "Kill needs a Broker or an Instance",
 		`unknown Action "Freeze" for an instance`, `unknown API "Prodce"`, "unknown Broker 2", `unknown Instance "a"`, "For is 1h0m0s",
 		"Round is 1", `no call of Explore with Subtest "gone"`)

@@ -27,7 +27,8 @@ func runSubprocess(t *testing.T, arguments []string, variables ...string) (strin
 		t.Fatal(err)
 	}
 	run := exec.Command(program, arguments...)
-	run.Env = append(os.Environ(), "ON_PURPOSE=yes", "TMPDIR="+t.TempDir(), "CLUSTERTEST_SEEDS=", "CLUSTERTEST_TIME=", "CLUSTERTEST_SHRINK=0")
+	run.Env = append(os.Environ(), "ON_PURPOSE=yes", "TMPDIR="+t.TempDir(),
+		"CLUSTERTEST_SEEDS=", "CLUSTERTEST_TIME=", "CLUSTERTEST_SHRINK=0")
 	run.Env = append(run.Env, variables...)
 	out, err := run.CombinedOutput()
 	return string(out), err
