@@ -133,6 +133,7 @@ func (b *broker) start() {
 	if s.replication != nil {
 		o.ReplicaObserver = replicaObserver{b}
 	}
+	b.applyVariant(&o)
 	if b.config.HasAuthorizer() { // TLS listeners let clients present a principal
 		o.Listeners = slices.Clone(o.Listeners)
 		for i := range o.Listeners {

@@ -160,6 +160,7 @@ func (b *broker) checkReplica(prev *replicaState, p *replica.Partition) {
 		}
 	}
 	key := logKey{log.TopicID, log.Partition}
+	b.checkOwnInvariantsOfReplica(key)
 	if s.commitLatency.last != nil {
 		s.recordCommitLatency(key, p, prev)
 	}

@@ -38,10 +38,10 @@ type recordedReplica struct {
 	state *replication.ReplicaState
 }
 
-// newReplicationRecorder returns nil for a single broker, and in black-box mode unless the history
-// is kept.
+// newReplicationRecorder returns nil for a single broker, for a variant of the protocol, and in
+// black-box mode unless the history is kept.
 func newReplicationRecorder(s *simulation) *replicationRecorder {
-	if s.options.LedgerOff && !s.options.KeepHistory || s.cluster == nil {
+	if s.options.LedgerOff && !s.options.KeepHistory || s.cluster == nil || s.plan.Variant != "" {
 		return nil
 	}
 	return &replicationRecorder{

@@ -117,6 +117,7 @@ func (c *cluster) onMetadataCommitted(b *broker, batch []byte) {
 	c.trackAvailability(changed)
 	c.checkAssignmentChanges(changed)
 	c.trackFencing()
+	c.checkOwnInvariantsOfTopics(changed)
 }
 
 // partition returns the committed metadata of a partition, or nil.

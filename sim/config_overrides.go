@@ -46,7 +46,7 @@ func CheckOverrides(o Options) error {
 	if len(p.Scenarios) > 0 {
 		return errors.New("scenarios choose their own configs, which cannot be overridden")
 	}
-	if err := Check(p); err != nil {
+	if err := o.Extensions.Check(p); err != nil {
 		return fmt.Errorf("seed %d: %w", o.Seed, err)
 	}
 	return nil

@@ -51,6 +51,9 @@ func (s *simulation) countRegisterChecks() {
 func (s *simulation) checkCounts() (all []CheckCount) {
 	s.countHistoryChecks()
 	for name, c := range s.causes.Counts {
+		if invariant, _, _ := strings.Cut(name, "/"); s.isExemptByVariant(invariant) {
+			continue
+		}
 		count := CheckCount{Check: name, Evaluated: c.Evaluated, Enforced: c.Enforced, Applicable: true}
 		for _, cause := range slices.Sorted(maps.Keys(c.Excused)) {
 			count.Excused, count.ByCause = count.Excused+c.Excused[cause], append(count.ByCause, CauseCount{cause, c.Excused[cause]})

@@ -30,8 +30,9 @@
 //	fault*      fault injection, and the budget that keeps faults within what brokers must tolerate
 //	check_*     invariant checks
 //	scenario*   running scenarios (package scenario)
+//	extension*  a program's own scenarios, workloads, invariants and variants
 //	coverage_*  which states, requests and feature-fault pairs a run reached
-//	report_*    violations, the event log, the failure page and costs
+//	report_*    violations, the event log, the failure page, costs and measurements
 //
 // Not simulated yet: replacing a broker by another machine that has a copy of its disk.
 package sim

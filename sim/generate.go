@@ -3,6 +3,7 @@ package sim
 import (
 	"cmp"
 
+	"barnabas/sim/internal/rng"
 	"barnabas/sim/internal/swarm"
 	"barnabas/sim/plan"
 )
@@ -27,14 +28,27 @@ func Profiles() []Profile {
 }
 
 // Draw generates the plan of a run. The plan is a function of the options Seed, Virtual, Profile,
-// Scenario, Brokers, Clients and Set.
+// Scenario, Brokers, Clients, Set and Variant, and of the names in Extensions. The plans of two
+// variants differ only in the variant's name.
 func Draw(o Options) *plan.Plan {
-	var scenarios []string
-	for _, s := range scenariosMatching(o.Scenario) {
-		scenarios = append(scenarios, s.Name)
+	e := &o.Extensions
+	scenarios := e.Scenarios
+	if o.Scenario != "" || len(scenarios) == 0 {
+		scenarios = e.scenariosMatching(o.Scenario)
 	}
-	return swarm.Generate(swarm.Options{
+	p := swarm.Generate(swarm.Options{
 		Seed: o.Seed, Virtual: o.Virtual, Profile: o.Profile, Brokers: o.Brokers, Clients: o.Clients,
-		Scenarios: scenarios, SingleScenario: o.Scenario != "", Overrides: normalizeOverrides(o.Set),
+		Scenarios: scenarioNames(scenarios), SingleScenario: o.Scenario != "", Overrides: normalizeOverrides(o.Set),
 	})
+	p.Variant, p.Invariants = o.Variant, e.invariantNames()
+	if p.HasOnlyScenarios() {
+		return p
+	}
+	if o.Variant != "" && len(e.Scenarios) == 0 {
+		p.Scenarios = nil
+	}
+	for i, w := range e.Workloads {
+		p.Workloads = append(p.Workloads, plan.Workload{Name: w.Name, Seed: rng.ForSeed(o.Seed).Below(1<<32, rng.StreamOwnWorkloads, uint64(i))})
+	}
+	return p
 }

@@ -15,6 +15,7 @@ const (
 	healthCheckID            = 1<<33 + 9  // measures the latency of each operation in an idle cluster
 	lastTransactionsID       = 1<<33 + 10 // runs transactions once no fault excuses an error
 	lastTopicsID             = 1<<33 + 11 // creates their topics if necessary
+	firstWorkloadID          = 1 << 34    // plus the seed of a plan.Workload
 )
 
 // Node keys, which key the random choices of a node. Each kind of node has its own range above the

@@ -1,6 +1,7 @@
 package sim
 
 import (
+	"cmp"
 	"fmt"
 	"strings"
 
@@ -42,6 +43,10 @@ func (s *simulation) buildPage() {
 		return
 	}
 	p.Facts = append(p.Facts, page.Fact{Name: "Brokers", Value: fmt.Sprint(len(s.brokers))})
+	if s.plan.Variant != "" {
+		p.Facts = append(p.Facts, page.Fact{Name: "Variant", Value: s.plan.Variant})
+	}
+	p.Promised = cmp.Or(p.Promised, s.options.Extensions.guarantee(p.Invariant))
 	for _, one := range s.plan.Settings {
 		p.Configs = append(p.Configs, page.Fact(one))
 	}

@@ -1,6 +1,7 @@
 package sim
 
 import (
+	"cmp"
 	"fmt"
 	"strings"
 
@@ -14,7 +15,7 @@ const maxViolationsPerInvariant = 5
 func newViolation(invariant, detail string, at task.Instant, names []string) Violation {
 	return Violation{
 		Invariant: invariant, Detail: detail, At: at,
-		Class: ClassOf(invariant), Signature: signature(invariant, detail, names), Check: reportingCheck(),
+		Class: cmp.Or(ClassOf(invariant), Safety), Signature: signature(invariant, detail, names), Check: reportingCheck(),
 	}
 }
 
@@ -25,7 +26,7 @@ func (s *simulation) reportViolation(invariant, detail string) {
 
 // addViolation records a violation. It calls build only if the violation is kept.
 func (s *simulation) addViolation(invariant, detail string, build func() Violation) {
-	if !s.weakness.detects(invariant) {
+	if !s.weakness.detects(invariant) || s.isExemptByVariant(invariant) {
 		return
 	}
 	s.aborted = s.aborted || invariant == "Panic"

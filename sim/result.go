@@ -49,6 +49,17 @@ type Options struct {
 	Weakness string // the name of one of Weaknesses, or ""
 	Costs    bool   // measure Cost.Spread
 
+	// Extensions are the program's own scenarios, workloads, invariants and protocol variants.
+	// RunPlan needs those that the plan names.
+	Extensions Extensions
+	// Variant is the name of one of Extensions.Variants, StandardVariant, or "" for none. The plan
+	// records it. Built-in scenarios model the standard protocol, so a plan with a variant has them
+	// only on request.
+	Variant string
+	// Measure fills Result.Measurements. A violation then stops the run no earlier than Virtual,
+	// unless UntilViolation is set.
+	Measure bool
+
 	sentVersions map[[2]int16]bool // if set, collects the API key and version of each request
 }
 
@@ -115,6 +126,9 @@ type Result struct {
 	Met []Meeting
 
 	Cost Cost // Spread requires Options.Costs
+	// Measurements requires Options.Measure. It is nil if the run has only scenarios, or ended
+	// before its virtual time was over.
+	Measurements *Measurements
 
 	// Checked counts what the checks of the history have covered.
 	Checked linearizability.Checked

@@ -18,8 +18,12 @@ func Run(o Options) Result {
 }
 
 // RunPlan runs a plan, twice if Options.Twice is set, and returns the result. It ignores the
-// options that only affect plan generation. The plan must pass Check.
+// options that only affect plan generation. The plan must pass Options.Extensions.Check. Invalid
+// options and missing extensions yield violations of BadOptions.
 func RunPlan(p *plan.Plan, o Options) Result {
+	if violations := validatePlanOptions(p, o); len(violations) > 0 {
+		return Result{Seed: p.Seed, Wall: 1, Violations: violations}
+	}
 	r := run(p, o)
 	if o.Twice {
 		if again := run(p, o); again.Digest != r.Digest {
@@ -37,7 +41,7 @@ func run(p *plan.Plan, o Options) Result {
 	}
 	for _, one := range p.Scenarios {
 		if len(r.Violations) == 0 && o.Weakness == "" { // scenarios could find the canary and mask the weakness
-			of := runScenario(one, o)
+			of := runScenario(one, p.Variant, o)
 			r.merge(&of)
 			if p.HasOnlyScenarios() { // otherwise a scenario's idle hours would distort the simulation speed
 				r.Virtual += of.Virtual
@@ -54,13 +58,14 @@ func runCluster(p *plan.Plan, o Options) Result {
 	s := newSimulation(p, o)
 	s.build()
 	end := task.Instant(0).Add(p.Virtual)
-	s.runUntil(end)
+	s.runFaultPhase()
 	if s.cluster != nil {
 		s.cluster.checkAvailabilityDuringOutage()
 		end = s.kernel.Now()
 	}
 	s.heal()
 	s.awaitSettled(end.Add(settleTimeout), s.pendingWork)
+	s.finishOwnWorkloads()
 	s.startFinalRead()
 	s.awaitSettled(s.kernel.Now().Add(finalReadTimeout), s.pendingFinalRead)
 	s.progress.ended = true
@@ -102,6 +107,7 @@ func (s *simulation) finalizeResult() {
 	slices.SortFunc(r.Faults, func(a, b FaultCount) int { return strings.Compare(a.Kind, b.Kind) })
 	r.Met, r.Cost = s.pairCoverage.coveredPairs(), s.cost()
 	s.checkHistory()
+	s.checkOwnHistoryInvariants()
 	r.Checks = s.checkCounts()
 	if s.recorder != nil {
 		s.buildPage()
@@ -113,7 +119,7 @@ func (s *simulation) finalizeResult() {
 // still find the cause. With the ledger off, the run continues to the final read, where clients
 // observe most anomalies.
 func (s *simulation) shouldStop() bool {
-	return s.aborted || s.startRejected || !s.options.LedgerOff && s.checkerFailed
+	return s.aborted || s.startRejected || !s.options.LedgerOff && !s.measuring && s.checkerFailed
 }
 
 // runUntil runs events until the given time, or until shouldStop.

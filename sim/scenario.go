@@ -19,15 +19,22 @@ import (
 // After the main cluster with its randomly timed faults, a run executes some scenarios (package
 // scenario).
 
-// Scenarios returns all scenarios.
+// Scenarios returns the built-in scenarios.
 func Scenarios() []scenario.Scenario {
 	return slices.Concat(records.All(), replicas.All(), groups.All(), transactions.All(), queues.All(), streams.All(), access.All(), admin.All(), costs.All())
 }
 
+// AllScenarios returns the built-in scenarios, followed by e.Scenarios.
+func (e *Extensions) AllScenarios() []scenario.Scenario { return append(Scenarios(), e.Scenarios...) }
+
+func scenarioNames(all []scenario.Scenario) []string {
+	return namesOf(all, func(s scenario.Scenario) string { return s.Name })
+}
+
 // scenariosMatching returns the scenario with this name or, failing that, those whose names start
 // with it and a hyphen. "" matches all.
-func scenariosMatching(name string) []scenario.Scenario {
-	all := Scenarios()
+func (e *Extensions) scenariosMatching(name string) []scenario.Scenario {
+	all := e.AllScenarios()
 	if at := slices.IndexFunc(all, func(s scenario.Scenario) bool { return s.Name == name }); at >= 0 {
 		return all[at : at+1]
 	}

@@ -20,10 +20,14 @@ import (
 const scenarioTimeout = 4 * time.Hour
 
 // runScenario runs one scenario in a simulation of its own.
-func runScenario(one plan.Scenario, o Options) Result {
-	chosen, draws := scenariosMatching(one.Name)[0], scenario.NewDraws(rng.ForSeed(one.Seed))
-	setup := chosen.Setup(draws)
-	s := newSimulation(swarm.GenerateScenario(one.Seed, setup, scenarioTimeout), o)
+func runScenario(one plan.Scenario, variant string, o Options) Result {
+	chosen, draws := o.Extensions.scenariosMatching(one.Name)[0], scenario.NewDraws(rng.ForSeed(one.Seed))
+	setup, p, problem := setUpScenario(chosen, one.Seed, draws)
+	if problem != "" {
+		return Result{Violations: []Violation{extensionFunc{"scenario", chosen.Name, "Setup"}.badExtension(problem)}}
+	}
+	p.Variant = variant
+	s := newSimulation(p, o)
 	c := &scenarioCluster{sim: s, nodeConfigs: make(map[int32][]plan.Setting), frozen: make(map[int32]bool), isolated: make(map[int32]bool)}
 	for id, own := range setup.Own {
 		c.nodeConfigs[id] = own
@@ -61,6 +65,26 @@ func runScenario(one plan.Scenario, o Options) Result {
 		v.Signature += " (scenario " + chosen.Name + ")"
 	}
 	return s.result
+}
+
+// setUpScenario returns the scenario's setup and the plan of its cluster, or what is wrong with its
+// Setup function.
+func setUpScenario(chosen scenario.Scenario, seed uint64, draws *scenario.Draws) (setup scenario.Setup, p *plan.Plan, problem string) {
+	defer func() {
+		if cause := recover(); cause != nil {
+			problem = fmt.Sprint("panicked: ", cause)
+		}
+	}()
+	setup = chosen.Setup(draws)
+	if setup.Brokers < 1 || setup.Brokers > maxNodes || setup.Voters < 0 || setup.Voters > setup.Brokers ||
+		setup.Apart && (setup.Voters == 0 || setup.Voters == setup.Brokers) {
+		return setup, nil, fmt.Sprintf("returned an invalid cluster: Brokers %d, Voters %d, Apart %t", setup.Brokers, setup.Voters, setup.Apart)
+	}
+	p = swarm.GenerateScenario(seed, setup, scenarioTimeout)
+	if _, err := parseBrokerConfigs(p, setup.Own); err != nil {
+		return setup, nil, "returned " + err.Error()
+	}
+	return setup, p, ""
 }
 
 // checkFinalState kills the client and checks the brokers' final state, provided that the scenario

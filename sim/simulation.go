@@ -51,11 +51,13 @@ type simulation struct {
 	transactions       *transactionWorkload // may be nil
 	shareGroup         *shareWorkload       // may be nil
 	admins             []*client.Administrator
-	scenario           *scenarioCluster // nil unless this simulation runs a scenario
-	crashAtProbe       *plan.Fault      // a crash that waits for a coverage probe, or nil
-	waitingFaults      []*plan.Fault    // faults that wait for a state, oldest first
-	lastBlackout       task.Instant     // when a blackout last may have lost records, or 0
-	stalledClient      *client.Client   // started by the first plan.Disconnect
+	ownClients         []*Client                 // the clients of Extensions.Workloads
+	partitionStates    map[logKey]PartitionState // as last passed to Invariant.Step; nil if there is none
+	scenario           *scenarioCluster          // nil unless this simulation runs a scenario
+	crashAtProbe       *plan.Fault               // a crash that waits for a coverage probe, or nil
+	waitingFaults      []*plan.Fault             // faults that wait for a state, oldest first
+	lastBlackout       task.Instant              // when a blackout last may have lost records, or 0
+	stalledClient      *client.Client            // started by the first plan.Disconnect
 	stalledClientNode  *kernel.Node
 	ledger             *ledger.Ledger
 	witness            *witness.Witness
@@ -68,6 +70,8 @@ type simulation struct {
 	recorder           *story.Recorder // may be nil
 	healed             bool
 	healedAt           task.Instant // when healExcept last ran
+	recovered          bool         // the cluster has settled after the last fault
+	measuring          bool         // the run continues after a violation, for Options.Measure
 	aborted            bool         // the run cannot continue
 	checkerFailed      bool         // a checker outside the brokers reported a violation
 	startRejected      bool         // the only broker no longer starts on its corrupt disk, which ends the run
@@ -103,6 +107,9 @@ func newSimulation(p *plan.Plan, o Options) *simulation {
 	s.witness = witness.New(s.kernel.Now)
 	if o.Costs {
 		s.commitLatency.last = make(map[logKey]lastAppend)
+	}
+	if o.hasStepInvariants() {
+		s.partitionStates = make(map[logKey]PartitionState)
 	}
 	s.budget = newEventBudget(p)
 	return s
@@ -170,6 +177,7 @@ func (s *simulation) build() {
 	s.startShareGroup()
 	s.startSASLUsers()
 	s.startAdmins()
+	s.startOwnWorkloads()
 	s.scheduleFaults()
 }
 

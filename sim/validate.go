@@ -15,44 +15,95 @@ import (
 // not indicate a broker bug.
 const BadOptions = "BadOptions"
 
+// maxNodes bounds the brokers and the clients of a run.
+const maxNodes = 1000
+
+// badOptions collects a violation for each invalid option.
+type badOptions []Violation
+
+func (b *badOptions) addf(format string, arguments ...any) {
+	*b = append(*b, newViolation(BadOptions, fmt.Sprintf(format, arguments...), 0, nil))
+}
+
+// requireOneOf adds a violation unless the option is empty or has one of the valid values.
+func (b *badOptions) requireOneOf(option, value string, valid []string) {
+	if value != "" && !slices.Contains(valid, value) {
+		b.addf("Options.%s is %q; valid values: %s", option, value, strings.Join(valid, ", "))
+	}
+}
+
 // validateOptions returns a violation for each invalid option. An empty profile means "swarm".
-func validateOptions(o Options) (violations []Violation) {
-	var names []string
-	known := o.Profile == ""
-	for _, p := range Profiles() {
-		names = append(names, p.PreferredName)
-		known = known || o.Profile == p.Name || o.Profile == p.PreferredName
+func validateOptions(o Options) []Violation {
+	bad := validateRunOptions(o)
+	profiles := Profiles()
+	if o.Profile != "" && !slices.ContainsFunc(profiles, func(p Profile) bool { return o.Profile == p.Name || o.Profile == p.PreferredName }) {
+		names := namesOf(profiles, func(p Profile) string { return p.PreferredName })
+		bad.addf("unknown profile %q; valid profiles: %s (Options.Profile)", o.Profile, strings.Join(names, ", "))
 	}
-	if !known {
-		violations = append(violations, newViolation(BadOptions, fmt.Sprintf(
-			"unknown profile %q; valid profiles: %s", o.Profile, strings.Join(names, ", ")), 0, nil))
-	}
-	if len(scenariosMatching(o.Scenario)) == 0 {
-		violations = append(violations, newViolation(BadOptions, fmt.Sprintf("unknown scenario %q; sim.Scenarios lists the valid ones", o.Scenario), 0, nil))
-	}
-	if o.OnlyInvariant != "" && OracleIn(o.OnlyInvariant) == "" {
-		violations = append(violations, newViolation(BadOptions, fmt.Sprintf("unknown invariant %q", o.OnlyInvariant), 0, nil))
+	if len(o.Extensions.scenariosMatching(o.Scenario)) == 0 {
+		bad.addf("unknown scenario %q; sim.Scenarios lists the valid ones (Options.Scenario)", o.Scenario)
 	}
 	if o.Virtual <= 0 {
-		violations = append(violations, newViolation(BadOptions, fmt.Sprintf(
-			"Options.Virtual is %v; set it to the virtual duration of the run, such as time.Minute", o.Virtual), 0, nil))
+		bad.addf("Options.Virtual is %v; set it to the virtual duration of the run, such as time.Minute", o.Virtual)
 	}
-	if len(violations) == 0 {
+	if o.Brokers < 0 || o.Brokers > maxNodes {
+		bad.addf("Options.Brokers is %d; want 0 to %d", o.Brokers, maxNodes)
+	}
+	if o.Clients < 0 || o.Clients > maxNodes {
+		bad.addf("Options.Clients is %d; want 0 to %d", o.Clients, maxNodes)
+	}
+	bad.requireOneOf("Variant", o.Variant, o.Extensions.variantNames())
+	if len(bad) == 0 {
 		if err := CheckOverrides(o); err != nil {
-			violations = append(violations, newViolation(BadOptions, err.Error(), 0, nil))
+			bad.addf("%v (Options.Set)", err)
 		}
 	}
-	return violations
+	return bad
+}
+
+// validateRunOptions is validateOptions for the options that do not affect the plan.
+func validateRunOptions(o Options) (bad badOptions) {
+	e := &o.Extensions
+	if err := e.Validate(); err != nil {
+		for line := range strings.Lines(err.Error()) {
+			bad.addf("Options.%s", strings.TrimSpace(line))
+		}
+	}
+	if only := o.OnlyInvariant; only != "" && OracleIn(only) == "" && !slices.Contains(append(e.invariantNames(), e.workloadNames()...), only) {
+		bad.addf("unknown invariant %q (Options.OnlyInvariant)", only)
+	}
+	bad.requireOneOf("Plant", o.Plant, Plants())
+	bad.requireOneOf("Weakness", o.Weakness, namesOf(Weaknesses(), func(w Weakness) string { return w.Name }))
+	return bad
+}
+
+// validatePlanOptions returns a violation for each option that is invalid, or does not suit the
+// plan.
+func validatePlanOptions(p *plan.Plan, o Options) []Violation {
+	bad := validateRunOptions(o)
+	if err := o.Extensions.checkNames(p); err != nil {
+		bad.addf("%v (Options.Extensions)", err)
+	}
+	if o.Variant != "" && o.Variant != p.Variant {
+		bad.addf("Options.Variant is %q, but the plan has %q; set Plan.Variant to run a plan with another variant", o.Variant, p.Variant)
+	}
+	if p.Variant != "" && slices.Contains(StandardProtocolInvariants(), o.OnlyInvariant) {
+		bad.addf("Options.OnlyInvariant is %s, which a run with a variant does not check", o.OnlyInvariant)
+	}
+	return bad
 }
 
 // Check returns an error if the plan cannot be run: its configs are invalid, or it refers to
-// partitions or scenarios that do not exist.
-func Check(p *plan.Plan) error {
+// partitions, scenarios or extensions that do not exist.
+func Check(p *plan.Plan) error { return new(Extensions).Check(p) }
+
+// Check is the function Check for a program with these extensions.
+func (e *Extensions) Check(p *plan.Plan) error {
 	if p.Has(plan.Readdress, 0) && p.Value("inter.broker.listener.name") != "" {
 		return errors.New("a plan with the fault readdress cannot set inter.broker.listener.name")
 	}
 	configs, err := parseBrokerConfigs(p, nil)
-	if err = cmp.Or(err, validateScenarios(p)); err != nil {
+	if err = cmp.Or(err, e.checkNames(p)); err != nil {
 		return err
 	}
 	all := partitionsPerTopic(p)
@@ -78,12 +129,9 @@ func Check(p *plan.Plan) error {
 	return nil
 }
 
-// validateScenarios returns an error if the plan names an unknown scenario.
-func validateScenarios(p *plan.Plan) error {
-	var names []string
-	for _, s := range Scenarios() {
-		names = append(names, s.Name)
-	}
+// checkScenarioNames returns an error if the plan names an unknown scenario.
+func (e *Extensions) checkScenarioNames(p *plan.Plan) error {
+	names := scenarioNames(e.AllScenarios())
 	for _, one := range p.Scenarios {
 		if !slices.Contains(names, one.Name) {
 			return fmt.Errorf("unknown scenario %q; did you mean %s?", one.Name, config.Nearest(one.Name, names))

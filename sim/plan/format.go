@@ -21,7 +21,11 @@ func (p *Plan) String() string {
 	w.line("seed", p.Seed)
 	w.line("virtual", p.Virtual)
 	w.optional("mutant", p.Mutant)
+	w.optional("variant", p.Variant)
 	w.optional("expect", p.Expect)
+	for _, name := range p.Invariants {
+		w.line("invariant", name)
+	}
 	for _, s := range p.Settings {
 		w.line("set", s.Name, quotable(s.Value))
 	}
@@ -46,6 +50,9 @@ func (p *Plan) String() string {
 	}
 	for _, s := range p.Scenarios {
 		w.line("scenario", s.Name, s.Seed)
+	}
+	for _, one := range p.Workloads {
+		w.line("workload", one.Name, one.Seed)
 	}
 	for i := range p.Clients {
 		w.client(&p.Clients[i])

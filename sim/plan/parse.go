@@ -77,6 +77,12 @@ func (r *parser) parseLine(l *lineScanner) {
 		p.Virtual = l.duration()
 	case "mutant":
 		p.Mutant = l.name()
+	case "variant":
+		p.Variant = l.name()
+	case "invariant":
+		p.Invariants = append(p.Invariants, l.name())
+	case "workload":
+		p.Workloads = append(p.Workloads, Workload{Name: l.name(), Seed: l.unsigned(1<<32 - 1)})
 	case "expect":
 		p.Expect = l.name()
 	case "set":

@@ -40,6 +40,12 @@ type Plan struct {
 	Clients  []Client
 	// Scenarios run after the plan's own cluster.
 	Scenarios []Scenario
+
+	// The remaining fields name extensions, which the program that runs the plan must define
+	// (sim.Extensions).
+	Variant    string // the protocol variant, or ""
+	Workloads  []Workload
+	Invariants []string
 }
 
 // Brokers returns the number of nodes, which is the number of disks.
@@ -239,6 +245,7 @@ func (p *Plan) Operations() (n int) {
 func (p *Plan) Clone() *Plan {
 	c := *p
 	c.Settings, c.Disks, c.Chances = slices.Clone(p.Settings), slices.Clone(p.Disks), slices.Clone(p.Chances)
+	c.Workloads, c.Invariants = slices.Clone(p.Workloads), slices.Clone(p.Invariants)
 	c.Limits, c.Scenarios = slices.Clone(p.Limits), slices.Clone(p.Scenarios)
 	c.Topics, c.Faults, c.Clients = slices.Clone(p.Topics), slices.Clone(p.Faults), slices.Clone(p.Clients)
 	for i := range c.Clients {

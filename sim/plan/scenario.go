@@ -10,5 +10,5 @@ type Scenario struct {
 // HasOnlyScenarios reports whether the plan's own cluster has nothing to do, so that a run can skip
 // it.
 func (p *Plan) HasOnlyScenarios() bool {
-	return len(p.Scenarios) > 0 && len(p.Clients) == 0 && len(p.Faults) == 0
+	return len(p.Scenarios) > 0 && len(p.Clients) == 0 && len(p.Faults) == 0 && len(p.Workloads) == 0
 }

@@ -55,6 +55,8 @@ var (
 
 	scenarios = singleList(func(p *plan.Plan) *[]plan.Scenario { return &p.Scenarios })
 
+	workloads = singleList(func(p *plan.Plan) *[]plan.Workload { return &p.Workloads })
+
 	// scripts are the clients' actors, each as a whole.
 	scripts = multiList(func(p *plan.Plan, each func(int, func(*int, func(int) bool))) {
 		for i := range p.Clients {

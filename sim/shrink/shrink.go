@@ -54,6 +54,7 @@ func Minimize(p *plan.Plan, at time.Duration, o Options) (smallest *plan.Plan, r
 	for round := 0; !s.Expired(); round++ {
 		before := s.best.String()
 		s.runPass("clients", func() { s.reduceList(clients) })
+		s.runPass("workloads", func() { s.reduceList(workloads) })
 		s.runPass("faults", func() { s.reduceList(faults) })
 		s.runPass("scripts", func() { s.reduceList(scripts) })
 		s.runPass("batches", func() {
@@ -95,7 +96,7 @@ func (s *shrinker) reduceScenarios() {
 	if len(s.best.Scenarios) == 0 {
 		return
 	}
-	if s.try(func(p *plan.Plan) { p.Clients, p.Faults = nil, nil }) {
+	if s.try(func(p *plan.Plan) { p.Clients, p.Faults, p.Workloads = nil, nil, nil }) {
 		s.removeChunks(scenarios, 1)
 	} else {
 		s.try(func(p *plan.Plan) { p.Scenarios = nil })

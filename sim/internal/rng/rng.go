@@ -84,6 +84,7 @@ const (
 	StreamWriteBack              = env.StreamSimulator + 542
 	StreamFaultsAtStates         = env.StreamSimulator + 570
 	StreamReaddressing           = env.StreamSimulator + 571
+	StreamOwnWorkloads           = env.StreamSimulator + 590
 	StreamDisconnects            = env.StreamSimulator + 572
 )
 

@@ -1,0 +1,144 @@
+package sim
+
+import (
+	"slices"
+	"time"
+
+	"barnabas/core/metadata"
+	"barnabas/core/protocol"
+	"barnabas/linearizability"
+)
+
+// Invariant is a safety property of a program's own. An error from one of its functions is a
+// violation with the invariant's name. Either function may be nil.
+type Invariant struct {
+	Name string
+	Doc  string // the guarantee, in one sentence
+
+	// Step is called after each change of a partition's replicas or committed metadata. In the
+	// first call for a partition, before equals after. It must not modify their slices.
+	// Options.LedgerOff disables it.
+	Step func(before, after PartitionState) error
+	// History is called at the end of a run, with what the built-in clients observed.
+	History func(*linearizability.History) error
+}
+
+// PartitionState is a partition's committed metadata, and the state of its replicas.
+type PartitionState struct {
+	Time        time.Duration // virtual
+	Topic       string
+	Partition   int32
+	Leader      int32 // or NoLeader
+	LeaderEpoch int32
+	ISR, ELR    []int32
+	Replicas    []ReplicaState // the preferred first
+	Committed   int64          // the highest high watermark that any leader has had
+}
+
+// ReplicaState is the state of a partition on one broker, which may have stale metadata.
+type ReplicaState struct {
+	Broker int32
+	// Open means that a process of the broker has opened the replica. Otherwise all epochs and
+	// offsets are -1.
+	Open          bool
+	IsLeader      bool
+	LeaderEpoch   int32 // the latest that the broker knows
+	LastEpoch     int32 // the leader epoch of its last record, or -1
+	LogStart      int64
+	LogEnd        int64
+	DurableEnd    int64
+	HighWatermark int64
+}
+
+func (s *simulation) replicaStateOf(id int32, key logKey) ReplicaState {
+	state := ReplicaState{Broker: id, LeaderEpoch: -1, LastEpoch: -1, LogStart: -1, LogEnd: -1, DurableEnd: -1, HighWatermark: -1}
+	b := s.broker(id)
+	if b == nil || b.process == nil || b.process.Replicas() == nil {
+		return state
+	}
+	p := b.process.Replicas().Find(key.topic, key.partition)
+	if p == nil {
+		return state
+	}
+	_, epoch := p.Leader()
+	state.Open, state.IsLeader, state.LeaderEpoch, state.HighWatermark = true, p.IsLeader(), int32(epoch), int64(p.HighWatermark())
+	state.LogStart, state.LogEnd, state.DurableEnd = int64(p.Log.Start()), int64(p.Log.End()), int64(p.Log.DurableEnd())
+	if p.Log.Start() < p.Log.End() {
+		state.LastEpoch = int32(p.Log.Epochs().At(p.Log.End() - 1))
+	}
+	return state
+}
+
+// hasStepInvariants reports whether the run calls any Invariant.Step.
+func (o *Options) hasStepInvariants() bool {
+	return !o.LedgerOff && slices.ContainsFunc(o.Extensions.Invariants, func(v Invariant) bool { return v.Step != nil })
+}
+
+// checkOwnInvariantsOfReplica calls the Step functions after a replica on the broker has changed.
+func (b *broker) checkOwnInvariantsOfReplica(key logKey) {
+	s := b.sim
+	if s.partitionStates == nil {
+		return
+	}
+	image := s.committedImage()
+	if image == nil {
+		image = b.process.Image()
+	}
+	if p := image.Partition(key.topic, key.partition); p != nil {
+		s.checkOwnInvariants(p)
+	}
+}
+
+// checkOwnInvariantsOfTopics calls the Step functions after the topics' metadata has changed.
+func (c *cluster) checkOwnInvariantsOfTopics(topics []protocol.UUID) {
+	for _, id := range topics {
+		if t := c.image.Topic(id); t != nil && c.sim.partitionStates != nil {
+			for _, p := range t.Partitions.All {
+				c.sim.checkOwnInvariants(p)
+			}
+		}
+	}
+}
+
+func (s *simulation) checkOwnInvariants(p *metadata.Partition) {
+	key := logKey{p.TopicID, p.ID}
+	after := PartitionState{
+		Time: s.elapsed(), Topic: p.Topic, Partition: p.ID, Leader: p.Leader, LeaderEpoch: p.LeaderEpoch,
+		ISR: slices.Clone(p.ISR), ELR: slices.Clone(p.ELR), Committed: int64(s.committed[key].end),
+	}
+	for _, id := range p.Replicas {
+		after.Replicas = append(after.Replicas, s.replicaStateOf(id, key))
+	}
+	before, known := s.partitionStates[key]
+	if !known {
+		before = after
+	}
+	s.partitionStates[key] = after
+	for _, v := range s.options.Extensions.Invariants {
+		if v.Step != nil {
+			step := func(after PartitionState) error { return v.Step(before, after) }
+			s.reportOwnViolation(v.Name, callExtension(s, extensionFunc{"invariant", v.Name, "Step"}, step, after, nil))
+		}
+	}
+}
+
+// checkOwnHistoryInvariants calls the History functions, unless the run was cut short.
+func (s *simulation) checkOwnHistoryInvariants() {
+	for _, v := range s.options.Extensions.Invariants {
+		if v.History != nil && !s.shouldStop() {
+			s.reportOwnViolation(v.Name, callExtension(s, extensionFunc{"invariant", v.Name, "History"}, v.History, s.witness.History(), nil))
+		}
+	}
+}
+
+// reportOwnViolation reports the error of an invariant or workload, if there is one.
+func (s *simulation) reportOwnViolation(name string, err error) {
+	if err == nil {
+		return
+	}
+	s.addViolation(name, err.Error(), func() Violation {
+		v := newViolation(name, err.Error(), s.kernel.Now(), s.planNames())
+		v.Check = name
+		return v
+	})
+}
