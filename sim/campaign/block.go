@@ -29,6 +29,9 @@ type seedRecord struct {
 	CPU       time.Duration `json:"cpu_ns"`
 	Virtual   time.Duration `json:"virtual_ns"`
 	Rechecked bool          `json:"rechecked,omitempty"` // it also ran in a second process
+	Invariant string        `json:"invariant,omitempty"` // of its finding
+
+	Measurements *sim.Measurements `json:"measurements,omitempty"` // only with a variant
 }
 
 // Violation is the first violation of a run, or the failure of its worker.

@@ -29,7 +29,7 @@ func TestOtherBuildsAndOptionsAreRefused(t *testing.T) {
 	}
 	other := newConfig(t, "", 1)
 	mustRun(t, other)
-	_, err := Load([]string{c.Dir, other.Dir}, nil)
+	_, err := Compare([]string{c.Dir, other.Dir}, nil)
 	wantText(t, err, "has --seeds 1, but "+c.Dir+" has --seeds 2")
 }
 
@@ -66,7 +66,7 @@ func TestBadFilesAreNamed(t *testing.T) {
 		path, original := filepath.Join(c.Dir, test.file), mustRead(t, c.Dir, test.file)
 		mustWrite(t, path, test.content)
 		_, runErr := Run(t.Context(), c)
-		_, loadErr := Load([]string{c.Dir}, nil)
+		_, loadErr := Compare([]string{c.Dir}, nil)
 		wantText(t, runErr, path+" "+test.want)
 		wantText(t, loadErr, path+" "+test.want)
 		mustWrite(t, path, original)

@@ -14,6 +14,8 @@
 //
 // Every file is replaced atomically, so a campaign can be killed at any moment.
 //
+// Campaigns that differ only in their protocol variant are compared seed by seed (Compare).
+//
 // A seed's finding is its first violation, and findings are grouped by signature. A worker that
 // panics, hangs or exceeds its memory limit is replaced, and that is the finding of its seed.
 package campaign

@@ -144,16 +144,21 @@ func (b *exampleBuilder) setPlan(p *plan.Plan) error {
 	b.plan, b.Size, b.Replayed = p.Clone(), sizeOf(p), false
 	b.plan.Expect = b.Violation.Invariant
 	header := fmt.Sprintf("# %s\n# from: %s\n# build: %v\n", printable(b.Violation.Signature), b.spec.seedCommand(b.Seed), b.spec.Build)
-	test, err := regressionTest(b.spec, b.Example, b.plan)
-	if err == nil {
-		err = cmp.Or(
-			writeAtomically(filepath.Join(b.Dir, planFile), header+b.plan.String()),
-			writeAtomically(filepath.Join(b.Dir, testFile), test))
-	}
-	if err != nil {
+	if err := cmp.Or(writeAtomically(filepath.Join(b.Dir, planFile), header+b.plan.String()), b.writeTest()); err != nil {
 		return err
 	}
 	return b.save()
+}
+
+func (b *exampleBuilder) writeTest() error {
+	if !b.spec.hasRegressionTests() {
+		return nil
+	}
+	test, err := regressionTest(b.spec, b.Example, b.plan)
+	if err != nil {
+		return err
+	}
+	return writeAtomically(filepath.Join(b.Dir, testFile), test)
 }
 
 func (b *exampleBuilder) save() error {
@@ -171,7 +176,7 @@ func (b *exampleBuilder) replay() error {
 	if b.Replayed || !b.Violation.isReplayable() {
 		return nil
 	}
-	out := b.run(request{Seed: b.Seed, Plan: b.plan.String(), PageCommand: "barnabas sim replay " + planFile}, false)
+	out := b.run(request{Seed: b.Seed, Plan: b.plan.String(), PageCommand: b.spec.command("replay ") + planFile}, false)
 	if out == nil {
 		return nil
 	}

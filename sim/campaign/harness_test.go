@@ -51,7 +51,10 @@ func fakeRun(behavior string, p *plan.Plan, o sim.Options) sim.Result {
 			Excused: 1 + p.Seed%2, ByCause: []sim.CauseCount{{Cause: "kill", Count: 1 + p.Seed%2}},
 		},
 	}}
-	r.Seen[p.Seed%5] = true
+	r.Seen[p.Seed%5], r.Measurements = true, fakeMeasurements(o)
+	if o.Variant == "fast" && p.Seed == 7 {
+		r.Digest++
+	}
 	violate := func(signature string) {
 		r.Violations = append(r.Violations, sim.Violation{
 			Invariant: "LostWrite", Class: sim.Safety, Signature: signature, Detail: fmt.Sprint("seed ", p.Seed, markup), At: 1e6,
@@ -116,11 +119,11 @@ func runUntilFinding(t *testing.T, c Config) *Report {
 
 func mustLoad(t *testing.T, known Known, dirs ...string) *Report {
 	t.Helper()
-	r, err := Load(dirs, known)
+	c, err := Compare(dirs, known)
 	if err != nil {
 		t.Fatal(err)
 	}
-	return r
+	return c.Variants[0].Report
 }
 
 func mustRead(t *testing.T, path ...string) string {

@@ -2,7 +2,6 @@ package campaign
 
 import (
 	"cmp"
-	"errors"
 	"fmt"
 	"maps"
 	"slices"
@@ -34,6 +33,8 @@ type Report struct {
 	Checks map[string]Check  `json:"checks"`
 	Faults map[string]uint64 `json:"faults"` // that took effect, by kind
 	Vetoes map[string]uint64 `json:"vetoes"` // planned faults that were withheld or weakened
+
+	records []seedRecord // ascending
 }
 
 // The values of Report.Outcome. The first that applies is chosen.
@@ -68,25 +69,6 @@ type BlockRange struct {
 	Last      uint64 `json:"last"`
 	FirstSeed uint64 `json:"first_seed"`
 	LastSeed  uint64 `json:"last_seed"`
-}
-
-// Load merges directories of one campaign. It only reads, so the campaign may be running.
-func Load(paths []string, known Known) (*Report, error) {
-	if len(paths) == 0 {
-		return nil, errors.New("no campaign directory")
-	}
-	var dirs []*directory
-	for _, path := range paths {
-		d, err := openDirectory(path)
-		if err != nil {
-			return nil, err
-		}
-		dirs = append(dirs, d)
-		if err := d.Spec.conflict(path, &dirs[0].Spec, paths[0]); err != nil {
-			return nil, err
-		}
-	}
-	return load(dirs, Shard{0, 1}, known)
 }
 
 // merger accumulates the directories of a campaign.
@@ -179,7 +161,7 @@ func (m *merger) addBlocks(dirs []*directory, shard Shard) error {
 func (m *merger) report(manifest *manifest, known Known) *Report {
 	r := &Report{
 		Spec: *m.spec, Seeds: uint64(len(m.Seeds)), Verdicts: map[sim.Verdict]uint64{}, Checks: m.Checks, Faults: m.Faults, Vetoes: m.Vetoes,
-		Incomplete: []string{}, MissingBlocks: []BlockRange{}, Findings: []Finding{}, KnownUnseen: []string{},
+		Incomplete: []string{}, MissingBlocks: []BlockRange{}, Findings: []Finding{}, KnownUnseen: []string{}, records: m.Seeds,
 	}
 	cpuUpTo := make(map[uint64]time.Duration, len(m.Seeds))
 	for _, record := range m.Seeds {

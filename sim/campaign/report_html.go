@@ -17,9 +17,12 @@ import (
 //go:embed report.html
 var reportSource string
 
+//go:embed comparison.html
+var comparisonSource string
+
 var reportTemplate = template.Must(template.New("report").Funcs(template.FuncMap{
 	"percent": percent, "byCount": byCount,
-}).Parse(reportSource))
+}).Parse(reportSource + comparisonSource))
 
 // Limits on the examples' files that the HTML report embeds, so that a browser opens it quickly.
 const (
@@ -34,11 +37,8 @@ type htmlFinding struct {
 	Page, Plan, Test string
 }
 
-// WriteHTML writes the report as one HTML file that loads nothing and runs no script.
-func (r *Report) WriteHTML(w io.Writer) error {
-	var findings []htmlFinding
-	var foundAt []time.Duration
-	room := maxEmbeddedTotalBytes
+// htmlFindings returns the findings with as many of their files as fit into room bytes.
+func (r *Report) htmlFindings(room int) (findings []htmlFinding) {
 	embed := func(e *Example, name string) string {
 		content, err := os.ReadFile(filepath.Join(e.Dir, name))
 		if err != nil || len(content) > min(room, maxEmbeddedFileBytes) {
@@ -52,11 +52,20 @@ func (r *Report) WriteHTML(w io.Writer) error {
 		if e := f.Example; e != nil {
 			f.Page, f.Plan, f.Test = embed(e, pageFile), embed(e, planFile), embed(e, testFile)
 		}
-		findings, foundAt = append(findings, f), append(foundAt, f.FoundAt)
+		findings = append(findings, f)
+	}
+	return findings
+}
+
+// WriteHTML writes the report as one HTML file that loads nothing and runs no script.
+func (r *Report) WriteHTML(w io.Writer) error {
+	var foundAt []time.Duration
+	for i := range r.Findings {
+		foundAt = append(foundAt, r.Findings[i].FoundAt)
 	}
 	slices.Sort(foundAt)
 	return reportTemplate.Execute(w, map[string]any{
-		"Report": r, "Facts": r.facts(), "Findings": findings, "Plots": []plot{
+		"Report": r, "Facts": r.facts(), "Findings": r.htmlFindings(maxEmbeddedTotalBytes), "Plots": []plot{
 			newPlot("Coverage probes", r.Probes.ReachedAt, r.Probes.Total, r.CPU),
 			newPlot("Feature-fault pairs", r.Pairs.ReachedAt, r.Pairs.Total, r.CPU),
 			newPlot("Distinct findings", foundAt, len(foundAt), r.CPU),

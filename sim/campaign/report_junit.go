@@ -41,8 +41,11 @@ type junitMessage struct {
 
 // WriteJUnit writes a JUnit XML file with one test for completeness and one for each finding. New
 // findings are failures, or errors if they are the harness's. Known findings are skipped tests.
-func (r *Report) WriteJUnit(w io.Writer) error {
-	suite := junitSuite{Name: "barnabas sim campaign", Tests: 1 + len(r.Findings), Seconds: fmt.Sprintf("%.3f", r.CPU.Seconds())}
+func (r *Report) WriteJUnit(w io.Writer) error { return writeJUnit(w, r.junitSuite()) }
+
+func (r *Report) junitSuite() junitSuite {
+	name := joinFlags([]string{r.Spec.command("campaign"), formatFlag("variant", r.Spec.Variant)})
+	suite := junitSuite{Name: name, Tests: 1 + len(r.Findings), Seconds: fmt.Sprintf("%.3f", r.CPU.Seconds())}
 	for _, fact := range r.facts() {
 		suite.Properties = append(suite.Properties, junitProperty(fact))
 	}
@@ -68,7 +71,11 @@ func (r *Report) WriteJUnit(w io.Writer) error {
 		}
 		suite.Cases = append(suite.Cases, test)
 	}
-	encoded, err := xml.MarshalIndent(suite, "  ", "  ")
+	return suite
+}
+
+func writeJUnit(w io.Writer, suites ...junitSuite) error {
+	encoded, err := xml.MarshalIndent(suites, "  ", "  ")
 	if err == nil {
 		_, err = fmt.Fprintf(w, "%s<testsuites>\n%s\n</testsuites>\n", xml.Header, encoded)
 	}

@@ -43,10 +43,12 @@ func (r *Report) WriteText(w io.Writer) error {
 }
 
 // WriteJSON writes the report as one line of JSON.
-func (r *Report) WriteJSON(w io.Writer) error {
+func (r *Report) WriteJSON(w io.Writer) error { return writeJSONLine(w, r) }
+
+func writeJSONLine(w io.Writer, value any) error {
 	encoder := json.NewEncoder(w)
 	encoder.SetEscapeHTML(false)
-	return encoder.Encode(r)
+	return encoder.Encode(value)
 }
 
 // fact is a labeled line that all formats show.
@@ -88,7 +90,10 @@ func (r *Report) findingFacts(f *Finding) []fact {
 	if e.HasPage {
 		facts = append(facts, fact{"page", filepath.Join(e.Dir, pageFile)})
 	}
-	return append(facts, fact{"test", filepath.Join(e.Dir, testFile)})
+	if r.Spec.hasRegressionTests() {
+		facts = append(facts, fact{"test", filepath.Join(e.Dir, testFile)})
+	}
+	return facts
 }
 
 func (e *Example) describeSize() string {

@@ -80,7 +80,7 @@ func (q *seedQueue) record(out *response) (isFirst bool) {
 	result, record := out.Coverage, out.Record
 	if v := out.Violation; v != nil {
 		_, seen := q.findings.Findings[v.Signature]
-		isFirst = !seen
+		isFirst, record.Invariant = !seen, v.Invariant
 		result.Findings = map[string]Occurrences{v.Signature: {*v, record.Seed, 1}}
 		if record.Verdict = sim.VerdictViolated; v.Class == sim.Harness {
 			record.Verdict = sim.VerdictHarness

@@ -30,6 +30,9 @@ type Spec struct {
 	Clients   int            `json:"clients,omitempty"`
 	Mutant    string         `json:"mutant,omitempty"`
 	Set       []plan.Setting `json:"set,omitempty"`
+	Variant   string         `json:"variant,omitempty"`
+	// Program is the name of a program with its own extensions, or "" for "barnabas sim".
+	Program string `json:"program,omitempty"`
 }
 
 // Build identifies a binary. A seed means something else in any other build.
@@ -79,7 +82,7 @@ func shortHash(text string) string {
 func (s *Spec) options(seed uint64) sim.Options {
 	return sim.Options{
 		Seed: seed, Virtual: s.Virtual, Profile: s.Profile, Scenario: s.Scenario, Brokers: s.Brokers, Clients: s.Clients,
-		Set: s.Set,
+		Set: s.Set, Variant: s.Variant, Measure: s.Variant != "",
 	}
 }
 
@@ -93,6 +96,7 @@ func (s *Spec) runFlags() []string {
 	return []string{
 		formatFlag("minutes", minutes), formatFlag("profile", s.Profile), formatFlag("scenario", s.Scenario),
 		formatFlag("brokers", s.Brokers), formatFlag("clients", s.Clients), joinFlags(overrides), formatFlag("mutant", s.Mutant),
+		formatFlag("variant", s.Variant),
 	}
 }
 
@@ -131,8 +135,15 @@ func joinFlags(flags []string) (line string) {
 
 // seedCommand returns the command line that runs one seed again.
 func (s *Spec) seedCommand(seed uint64) string {
-	return fmt.Sprintf("barnabas sim run --seed %d %s", seed, joinFlags(s.runFlags()))
+	return fmt.Sprintf("%s --seed %d %s", s.command("run"), seed, joinFlags(s.runFlags()))
 }
+
+// command returns the full name of a command of the campaign's program.
+func (s *Spec) command(name string) string { return cmp.Or(s.Program, "barnabas sim") + " " + name }
+
+// hasRegressionTests reports whether a plan alone makes a Go test. It does not if it needs a
+// program's extensions.
+func (s *Spec) hasRegressionTests() bool { return s.Program == "" }
 
 // ConflictError means that a directory belongs to another build or to other options.
 type ConflictError struct{ message string }

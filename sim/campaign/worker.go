@@ -19,6 +19,8 @@ import (
 type Simulator struct {
 	Draw    func(sim.Options) *plan.Plan
 	RunPlan func(*plan.Plan, sim.Options) sim.Result
+	// Extensions are added to the options of both.
+	Extensions sim.Extensions
 }
 
 // request is a job for a worker.
@@ -91,6 +93,7 @@ func enforceMemoryLimit(limit int64) {
 
 func (s Simulator) respond(r *request) *response {
 	cpuBefore, options := cpuTime(), r.Spec.options(r.Seed)
+	options.Extensions = s.Extensions
 	var p *plan.Plan
 	if r.Plan == "" {
 		if err := sim.CheckOverrides(options); err != nil { // they may conflict with some seeds' configs
@@ -101,10 +104,10 @@ func (s Simulator) respond(r *request) *response {
 		p.Mutant = r.Spec.Mutant
 	} else {
 		var err error
-		if p, err = plan.Parse(r.Plan); err != nil || sim.Check(p) != nil {
+		if p, err = plan.Parse(r.Plan); err != nil || s.Extensions.Check(p) != nil {
 			return &response{} // the shrinker's candidates may be invalid
 		}
-		options = sim.Options{UntilViolation: true, Page: r.PageCommand != ""}
+		options = sim.Options{UntilViolation: true, Page: r.PageCommand != "", Extensions: s.Extensions}
 	}
 	if r.DrawOnly {
 		return &response{Plan: p.String()}
@@ -113,7 +116,7 @@ func (s Simulator) respond(r *request) *response {
 	out := &response{Violation: firstViolation(&result), Coverage: coverageOf(r.Seed, &result), Page: renderPage(r, &result)}
 	out.Record = seedRecord{
 		Seed: r.Seed, Digest: fmt.Sprintf("%016x", result.Digest), Verdict: result.Verdict(),
-		CPU: cpuTime() - cpuBefore, Virtual: result.Virtual,
+		CPU: cpuTime() - cpuBefore, Virtual: result.Virtual, Measurements: result.Measurements,
 	}
 	return out
 }

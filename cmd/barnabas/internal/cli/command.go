@@ -46,7 +46,7 @@ func Usagef(format string, args ...any) error {
 
 // dispatch finds the command, parses its flags and runs it.
 func (p *Program) dispatch(args []string) int {
-	c, path := p.Root, "barnabas"
+	c, path := p.Root, p.Root.Name
 	if slices.Equal(args, []string{"--version"}) { // the conventional spelling
 		args = []string{"version"}
 	}
@@ -111,7 +111,7 @@ func isHelpFlag(word string) bool { return word == "-h" || word == "--help" }
 // FailUsage prints a usage error and returns ExitUsage.
 func (p *Program) FailUsage(path string, err error) int {
 	p.Logf("%s: %v", path, err)
-	p.Logf("see: %s help%s", p.Invocation, strings.TrimPrefix(path, "barnabas"))
+	p.Logf("see: %s help%s", p.Invocation, strings.TrimPrefix(path, p.Root.Name))
 	return ExitUsage
 }
 

@@ -38,14 +38,14 @@ func prepareHelp(p *Program, flags *pflag.FlagSet, topics map[string]func() stri
 		if len(words) == 1 && topics[words[0]] != nil {
 			return p.Print(topics[words[0]]())
 		}
-		c, path := p.Root, "barnabas"
+		c, path := p.Root, p.Root.Name
 		for _, word := range words {
 			next := c.Find(word)
 			switch {
 			case len(c.Subcommands) == 0:
-				return p.FailUsage("barnabas help", Usagef("%s has no subcommands", path))
+				return p.FailUsage(p.Root.Name+" help", Usagef("%s has no subcommands", path))
 			case next == nil:
-				return p.FailUsage("barnabas help", unknownCommandError(p.Root, c, path, word))
+				return p.FailUsage(p.Root.Name+" help", unknownCommandError(p.Root, c, path, word))
 			}
 			c, path = next, path+" "+next.Name
 		}

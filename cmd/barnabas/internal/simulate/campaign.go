@@ -15,8 +15,6 @@ import (
 	engine "barnabas/sim/campaign"
 )
 
-const campaignPath = "barnabas sim campaign"
-
 const campaignHelp = `Runs seeds in worker processes until --seeds or --for is reached, or until Ctrl-C, and keeps the
 results in DIR. The same command resumes, also after kill -9. --for counts the time of all
 invocations together: raise it to continue a campaign that has used its time. The binary and the
@@ -60,6 +58,7 @@ func prepareCampaign(p *runner, flags *pflag.FlagSet) func() int {
 	flags.StringVar(&f.run.profile, "profile", defaultProfile, "`name` of the profile that generates the runs; help lists them")
 	flags.StringVar(&f.run.scenario, "scenario", "", "run only the scenarios with this `name` or name prefix")
 	flags.StringArrayVar(&f.run.overrides, "set", nil, "override a broker config with `key=value` and omit scenarios; may be repeated")
+	p.registerVariant(flags, &f.run.variant, variantFlagUsage)
 	flags.StringVar(&f.run.mutant, "mutant", "", "enable the mutant with this `name`; needs -tags mutants")
 	flags.IntVar(&f.run.jobs, "jobs", 0, "worker processes (default: one per CPU)")
 	flags.StringVar(&f.shard, "shard", "", "run only shard `I/N`, from 0/N to N-1/N")
@@ -72,15 +71,17 @@ func prepareCampaign(p *runner, flags *pflag.FlagSet) func() int {
 	return func() int {
 		switch {
 		case f.isWorker:
-			engine.Serve(engine.Simulator{Draw: sim.Draw, RunPlan: sim.RunPlan})
+			engine.Serve(engine.Simulator{Draw: sim.Draw, RunPlan: sim.RunPlan, Extensions: p.extensions})
 		case f.run.profile == "help":
 			return p.listProfiles()
 		case f.run.scenario == "help":
 			return p.listScenarios()
+		case f.run.variant == "help":
+			return p.listVariants()
 		}
 		config, err := f.config(p, flags)
 		if err != nil {
-			return p.FailUsage(campaignPath, err)
+			return p.FailUsage(p.path("campaign"), err)
 		}
 		return p.runShard(config, &f)
 	}
@@ -102,8 +103,11 @@ func (f *campaignFlags) config(p *runner, flags *pflag.FlagSet) (*engine.Config,
 		SeedTimeout: f.seedTimeout, SeedMemory: f.seedMemoryMiB << 20, WorkerArgs: []string{"sim", "campaign", "--worker"},
 		Spec: engine.Spec{
 			FirstSeed: b.firstSeed, Seeds: f.run.seeds, Virtual: b.virtual, Profile: b.profile, Scenario: b.scenario,
-			Brokers: b.brokers, Clients: b.clients, Mutant: b.mutant.Name, Set: b.overrides,
+			Brokers: b.brokers, Clients: b.clients, Mutant: b.mutant.Name, Set: b.overrides, Variant: b.variant, Program: p.program,
 		},
+	}
+	if p.program != "" {
+		c.WorkerArgs = c.WorkerArgs[1:]
 	}
 	if c.Jobs == 0 {
 		c.Jobs = runtime.GOMAXPROCS(0)
@@ -130,7 +134,7 @@ func (p *runner) runShard(c *engine.Config, f *campaignFlags) int {
 	c.Known, knownErr = f.report.readKnown()
 	c.Spec.Build, buildErr = engine.ThisBuild(cli.Version(info, p.HasMutants))
 	if err := errors.Join(knownErr, buildErr); err != nil {
-		return p.Fail(campaignPath, err)
+		return p.Fail(p.path("campaign"), err)
 	}
 	stopped, release := p.NotifyStop()
 	defer release()
@@ -147,17 +151,17 @@ func (p *runner) runShard(c *engine.Config, f *campaignFlags) int {
 	report, err := engine.Run(ctx, c)
 	progress.Clear()
 	if err != nil {
-		return p.failCampaign(campaignPath, err)
+		return p.failCampaign(p.path("campaign"), err)
 	}
 	if ctx.Err() != nil {
-		p.Logf("%s: stopped; the same command resumes", campaignPath)
+		p.Logf("%s: stopped; the same command resumes", p.path("campaign"))
 	}
-	code := p.writeReport(campaignPath, report, &f.report)
+	code := p.writeReport(p.path("campaign"), report, &f.report)
 	switch {
 	case code != cli.ExitOK:
 		return code
 	case f.shard == "":
-		return outcomeExitCode(report)
+		return outcomeExitCode(report.Outcome)
 	case ctx.Err() != nil:
 		return cli.ExitFailure
 	}

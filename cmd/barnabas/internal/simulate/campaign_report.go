@@ -3,6 +3,7 @@ package simulate
 import (
 	"errors"
 	"fmt"
+	"io"
 	"os"
 
 	"github.com/spf13/pflag"
@@ -11,8 +12,6 @@ import (
 	"barnabas/net/textfile"
 	engine "barnabas/sim/campaign"
 )
-
-const reportPath = "barnabas sim report"
 
 const reportExitHelp = `Exit codes: 0 nothing new, 6 a new finding, 1 seeds or shards are missing, only the simulator itself
 failed, or another failure, 2 usage error, including a DIR of another build or with other flags.
@@ -53,23 +52,27 @@ func prepareReport(p *runner, flags *pflag.FlagSet) func() int {
 	f.register(flags)
 	return func() int {
 		if flags.NArg() == 0 {
-			return p.FailUsage(reportPath, cli.Usagef("specify at least one DIR, as written by barnabas sim campaign"))
+			return p.FailUsage(p.path("report"), cli.Usagef("specify at least one DIR, as written by %s", p.path("campaign")))
 		}
 		if err := cli.OneOf("output", f.output, "table", "json"); err != nil {
-			return p.FailUsage(reportPath, err)
+			return p.FailUsage(p.path("report"), err)
 		}
 		known, err := f.readKnown()
 		if err != nil {
-			return p.Fail(reportPath, err)
+			return p.Fail(p.path("report"), err)
 		}
-		report, err := engine.Load(flags.Args(), known)
+		compared, err := engine.Compare(flags.Args(), known)
 		if err != nil {
-			return p.failCampaign(reportPath, err)
+			return p.failCampaign(p.path("report"), err)
 		}
-		if code := p.writeReport(reportPath, report, &f); code != cli.ExitOK {
+		var report reportWriter = compared
+		if len(compared.Variants) == 1 {
+			report = compared.Variants[0].Report
+		}
+		if code := p.writeReport(p.path("report"), report, &f); code != cli.ExitOK {
 			return code
 		}
-		return outcomeExitCode(report)
+		return outcomeExitCode(compared.Outcome)
 	}
 }
 
@@ -80,8 +83,16 @@ func (p *runner) failCampaign(path string, err error) int {
 	return p.Fail(path, err)
 }
 
+// reportWriter is the report of one campaign, or a comparison of variants.
+type reportWriter interface {
+	WriteText(io.Writer) error
+	WriteJSON(io.Writer) error
+	WriteHTML(io.Writer) error
+	WriteJUnit(io.Writer) error
+}
+
 // writeReport prints the report and writes the requested files.
-func (p *runner) writeReport(path string, report *engine.Report, f *reportFlags) int {
+func (p *runner) writeReport(path string, report reportWriter, f *reportFlags) int {
 	write := report.WriteText
 	if f.output == "json" {
 		write = report.WriteJSON
@@ -99,8 +110,8 @@ func (p *runner) writeReport(path string, report *engine.Report, f *reportFlags)
 	return cli.ExitOK
 }
 
-func outcomeExitCode(report *engine.Report) int {
-	switch report.Outcome {
+func outcomeExitCode(outcome string) int {
+	switch outcome {
 	case engine.OutcomeNothingNew:
 		return cli.ExitOK
 	case engine.OutcomeNewFinding:

@@ -1,3 +1,3 @@
-// Package simulate implements "barnabas sim" and "barnabas check". It is the only command package
-// that imports the simulator.
+// Package simulate implements "barnabas sim", "barnabas check" and the commands of package
+// research. No other command family imports the simulator.
 package simulate

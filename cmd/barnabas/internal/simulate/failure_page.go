@@ -112,7 +112,7 @@ func writePage(path string, failurePage *page.Page) error {
 func (p *runner) reportFailureWithoutMutant(m *mutationCampaign, e mutant.Entry, seed uint64) {
 	o, plain := m.optionsFor(e, seed), m.campaign
 	plain.profile, plain.mutant = o.Profile, mutant.Entry{}
-	failing := failure{result: &p.runSeedGuarded(o).result, options: o, run: p.RunSeed, command: plain.replayCommand(p.Invocation, seed)}
+	failing := failure{result: &p.runSeedGuarded(o).result, options: o, run: p.RunSeed, command: plain.replayCommand(p.simInvocation(), seed)}
 	failurePage, err := failing.buildPage()
 	if err == nil {
 		err = p.writeFailurePage("", p.defaultPagePath, failurePage)

@@ -51,12 +51,15 @@ func (p *runner) saveRun(c *campaign, r *sim.Result, failurePage *page.Page) err
 	path := c.save
 	if !c.savesSinglePlan() {
 		name := fmt.Sprintf("seed-%d", r.Seed)
+		if c.variant != "" {
+			name += "-" + c.variant
+		}
 		if c.mutant.ID != mutant.None {
 			name += "-" + c.mutant.Name
 		}
 		path = filepath.Join(path, name+planSuffix)
 	}
-	comments := []string{c.replayCommand(p.Invocation, r.Seed), fmt.Sprintf("seed %d, digest %016x", r.Seed, r.Digest)}
+	comments := []string{c.replayCommand(p.simInvocation(), r.Seed), fmt.Sprintf("seed %d, digest %016x", r.Seed, r.Digest)}
 	for _, v := range r.Violations {
 		comments = append(comments, fmt.Sprintf("%s at %v ms: %s", v.Invariant, instantMs(v.At), v.Detail))
 	}
@@ -86,7 +89,7 @@ func writePlan(path string, p *plan.Plan, comments []string) error {
 }
 
 // readPlan parses and validates a plan file.
-func readPlan(path string) (*plan.Plan, error) {
+func (s *Simulator) readPlan(path string) (*plan.Plan, error) {
 	file, err := os.ReadFile(path)
 	if err != nil {
 		return nil, fmt.Errorf("could not read the plan: %w", err)
@@ -97,7 +100,7 @@ func readPlan(path string) (*plan.Plan, error) {
 		parsed, err = plan.Parse(written)
 	}
 	if err == nil {
-		err = sim.Check(parsed)
+		err = s.extensions.Check(parsed)
 	}
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", path, err)
@@ -109,9 +112,9 @@ func readPlan(path string) (*plan.Plan, error) {
 // exit code.
 func (p *runner) loadPlan(path string, args []string, withoutMutant bool) (loaded *plan.Plan, code int) {
 	if len(args) != 1 {
-		return nil, p.FailUsage(path, cli.Usagef("specify exactly one plan FILE, as written by barnabas sim run --save"))
+		return nil, p.FailUsage(path, cli.Usagef("specify exactly one plan FILE, as written by %s --save", p.path("run")))
 	}
-	loaded, err := readPlan(args[0])
+	loaded, err := p.readPlan(args[0])
 	if err != nil {
 		return nil, p.Fail(path, err)
 	}

@@ -107,7 +107,7 @@ func TestShrink(t *testing.T) {
 		return r
 	}
 	code := p.Run(strings.Fields("sim shrink --jobs 2 " + path))
-	small, err := readPlan(filepath.Join(dir, "seed.small.plan"))
+	small, err := new(Simulator).readPlan(filepath.Join(dir, "seed.small.plan"))
 	if code != 0 || err != nil || p.Err.LastLine() != "barnabas sim replay "+filepath.Join(dir, "seed.small.plan") {
 		t.Fatalf("exit %d, %v: %s", code, err, p.Err.String())
 	}

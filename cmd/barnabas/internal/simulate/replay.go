@@ -1,6 +1,7 @@
 package simulate
 
 import (
+	"cmp"
 	"fmt"
 	"strings"
 
@@ -11,8 +12,6 @@ import (
 	"barnabas/sim"
 	"barnabas/sim/plan"
 )
-
-const replayPath = "barnabas sim replay"
 
 const replayHelp = `Runs a plan from barnabas sim run --save or barnabas sim shrink. With the same simulator version,
 the digest equals that of the original run. A plan is an editable text file: removing or changing
@@ -32,7 +31,8 @@ the replay command), 2 usage error, 1 other failure.
 // replayFlags are the flags of "barnabas sim replay".
 type replayFlags struct {
 	file           string
-	withoutMutant  bool // ignore the plan's mutant
+	withoutMutant  bool   // ignore the plan's mutant
+	variant        string // replaces the plan's
 	untilViolation bool
 	output         string
 	log            logFlags
@@ -52,36 +52,41 @@ func prepareReplay(p *runner, flags *pflag.FlagSet) func() int {
 	f.log.register(flags)
 	flags.BoolVar(&f.untilViolation, "until-violation", false, "stop at the first violation")
 	flags.BoolVar(&f.withoutMutant, "without-mutant", false, "disable the plan's mutant")
+	p.registerVariant(flags, &f.variant, "replace the plan's protocol variant with the one of this `name`")
 	flags.BoolVar(&f.twice, "twice", false, "run twice and report different digests as a violation")
 	flags.StringVar(&f.nondeterminism, "nondeterminism", "", "inject this `kind` of nondeterminism ("+strings.Join(sim.Plants(), ", ")+")")
 	cli.KeepFormerName(flags, "nondeterminism", "plant")
 	f.blackBox.register(flags)
 	return func() int {
+		if f.variant == "help" {
+			return p.listVariants()
+		}
 		for _, err := range []error{
-			cli.OneOf("output", f.output, "table", "json"), f.log.validate(),
+			cli.OneOf("output", f.output, "table", "json"), f.log.validate(), p.validateVariant(f.variant),
 			cli.OneOf("nondeterminism", f.nondeterminism, append([]string{""}, sim.Plants()...)...),
 		} {
 			if err != nil {
-				return p.FailUsage(replayPath, err)
+				return p.FailUsage(p.path("replay"), err)
 			}
 		}
-		loaded, code := p.loadPlan(replayPath, flags.Args(), f.withoutMutant)
+		loaded, code := p.loadPlan(p.path("replay"), flags.Args(), f.withoutMutant)
 		if loaded == nil {
 			return code
 		}
-		f.file = flags.Arg(0)
+		f.file, loaded.Variant = flags.Arg(0), cmp.Or(f.variant, loaded.Variant)
 		return p.replay(loaded, f)
 	}
 }
 
 func (p *runner) replay(loaded *plan.Plan, f replayFlags) int {
 	o := sim.Options{Twice: f.twice, Plant: f.nondeterminism, LedgerOff: f.blackBox.enabled(), UntilViolation: f.untilViolation, KeepHistory: f.history != ""}
+	o.Extensions = p.extensions
 	flushLog := f.log.attach(&o, p.Stdout)
 	out := p.runPlanGuarded(loaded, o)
 	logErr := flushLog()
 	if out.crash != "" {
-		p.Logf("%s: the simulator failed: %s", replayPath, out.crash)
-		p.Logf("%s", f.command(p.Invocation))
+		p.Logf("%s: the simulator failed: %s", p.path("replay"), out.crash)
+		p.Logf("%s", f.command(p.simInvocation()))
 		return cli.ExitFailure
 	}
 	printer := newReporter(p.Stdout, f.output == "json", false)
@@ -90,23 +95,23 @@ func (p *runner) replay(loaded *plan.Plan, f replayFlags) int {
 		err = printer.legend()
 	}
 	if err != nil || logErr != nil {
-		return p.Fail(replayPath, fmt.Errorf("could not print: %v %v", err, logErr))
+		return p.Fail(p.path("replay"), fmt.Errorf("could not print: %v %v", err, logErr))
 	}
 	if f.history != "" {
 		if err := writeHistory(f.history, out.result.History); err != nil {
-			return p.Fail(replayPath, err)
+			return p.Fail(p.path("replay"), err)
 		}
 	}
 	if out.clean() {
 		if loaded.Expect != "" {
-			p.Logf("%s: no violation, although the plan expects %s", replayPath, loaded.Expect)
+			p.Logf("%s: no violation, although the plan expects %s", p.path("replay"), loaded.Expect)
 		}
 		return cli.ExitOK
 	}
 	if err := p.writeReplayPage(loaded, f, o, &out.result); err != nil {
-		p.Logf("%s: %v", replayPath, err)
+		p.Logf("%s: %v", p.path("replay"), err)
 	}
-	p.Logf("%s", f.command(p.Invocation))
+	p.Logf("%s", f.command(p.simInvocation()))
 	return out.exitCode()
 }
 
@@ -118,7 +123,7 @@ func (p *runner) writeReplayPage(loaded *plan.Plan, f replayFlags, o sim.Options
 	}
 	o.Log = nil
 	bug, _ := mutant.Find(loaded.Mutant)
-	failing := failure{found, o, func(o sim.Options) sim.Result { return p.runPlan(loaded, o) }, f.command(p.Invocation), bug}
+	failing := failure{found, o, func(o sim.Options) sim.Result { return p.runPlan(loaded, o) }, f.command(p.simInvocation()), bug}
 	failurePage, err := failing.buildPage()
 	if err != nil {
 		return err
@@ -128,7 +133,10 @@ func (p *runner) writeReplayPage(loaded *plan.Plan, f replayFlags, o sim.Options
 
 // command returns the command line that replays the plan, without --log.
 func (f *replayFlags) command(program string) string {
-	words := []string{program, "sim replay", cli.ShellQuoteIfNeeded(f.file)}
+	words := []string{program, "replay", cli.ShellQuoteIfNeeded(f.file)}
+	if f.variant != "" {
+		words = append(words, "--variant", f.variant)
+	}
 	if f.withoutMutant {
 		words = append(words, "--without-mutant")
 	}

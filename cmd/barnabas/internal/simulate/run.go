@@ -92,7 +92,7 @@ type reporter interface {
 // runCampaign runs the seeds and reports them in seed order, regardless of which finishes first.
 func (p *runner) runCampaign(c campaign) int {
 	if err := c.createSaveDir(); err != nil {
-		return p.Fail(runPath, err)
+		return p.Fail(p.path("run"), err)
 	}
 	p.EnableMutant(c.mutant.ID)
 	out := newReporter(p.Stdout, c.json, c.showMissed)
@@ -106,28 +106,28 @@ func (p *runner) runCampaign(c campaign) int {
 	code := cli.ExitOK
 	for o := range p.runSeeds(&c) {
 		if o.crash != "" {
-			p.Logf("%s: seed %d: the simulator failed: %s", runPath, o.result.Seed, o.crash)
-			p.Logf("%s", c.replayCommand(p.Invocation, o.result.Seed))
+			p.Logf("%s: seed %d: the simulator failed: %s", p.path("run"), o.result.Seed, o.crash)
+			p.Logf("%s", c.replayCommand(p.simInvocation(), o.result.Seed))
 			return cli.ExitFailure
 		}
 		if v := o.result.Violations; len(c.overrides) > 0 && len(v) > 0 && v[0].Invariant == sim.BadOptions {
-			return p.FailUsage(runPath, cli.Usagef("--set: %s", v[0].Detail))
+			return p.FailUsage(p.path("run"), cli.Usagef("--set: %s", v[0].Detail))
 		}
 		sum.add(&o.result)
 		if err := out.seed(&o.result); err != nil {
-			return p.Fail(runPath, err)
+			return p.Fail(p.path("run"), err)
 		}
-		failing := failure{&o.result, c.options(o.result.Seed), p.RunSeed, c.replayCommand(p.Invocation, o.result.Seed), c.mutant}
+		failing := failure{&o.result, c.options(o.result.Seed), p.RunSeed, c.replayCommand(p.simInvocation(), o.result.Seed), c.mutant}
 		failurePage, err := p.pageForSeed(&c, &failing, firstFailing == nil)
 		if err != nil {
-			p.Logf("%s: %v", runPath, err)
+			p.Logf("%s: %v", p.path("run"), err)
 		}
 		if err := p.saveRun(&c, &o.result, failurePage); err != nil {
-			p.Logf("%s: %v", runPath, err)
+			p.Logf("%s: %v", p.path("run"), err)
 		}
 		if c.history != "" {
 			if err := writeHistory(c.history, o.result.History); err != nil {
-				return p.Fail(runPath, err)
+				return p.Fail(p.path("run"), err)
 			}
 		}
 		if o.clean() {
@@ -149,13 +149,13 @@ func (p *runner) runCampaign(c campaign) int {
 		err = out.summary(&sum)
 	}
 	if err != nil {
-		return p.Fail(runPath, err)
+		return p.Fail(p.path("run"), err)
 	}
 	if firstFailing != nil {
 		if err := p.writeFailurePage(c.page, p.pagePath(c.page, c.json), firstPage); err != nil {
-			p.Logf("%s: %v", runPath, err)
+			p.Logf("%s: %v", p.path("run"), err)
 		}
-		p.Logf("%s", c.replayCommand(p.Invocation, *firstFailing))
+		p.Logf("%s", c.replayCommand(p.simInvocation(), *firstFailing))
 	}
 	return code
 }
@@ -208,7 +208,7 @@ func (p *runner) runSeedGuarded(o sim.Options) *seedOutcome {
 			case <-done:
 				return
 			case <-time.After(slowSeedInterval):
-				p.Logf("%s: seed %d has been running for %v", runPath, o.Seed, elapsed)
+				p.Logf("%s: seed %d has been running for %v", p.path("run"), o.Seed, elapsed)
 			}
 		}
 	}()

@@ -18,8 +18,6 @@ import (
 )
 
 const (
-	runPath = "barnabas sim run"
-
 	defaultProfile = "swarm"
 
 	maxMinutes = 1e6 // almost two years, far from overflowing virtual nanoseconds
@@ -83,6 +81,8 @@ type campaign struct {
 	ledgerOff        bool
 	weakness         string         // checker or generator to weaken
 	overrides        []plan.Setting // broker configs from --set
+	variant          string
+	extensions       sim.Extensions
 }
 
 // runFlags are the raw flags of "barnabas sim run".
@@ -92,7 +92,7 @@ type runFlags struct {
 	minutes                      float64
 	brokers, clients, jobs       int
 	profile, mutant              string
-	scenario                     string
+	scenario, variant            string
 	keepGoing                    bool
 	save, output, nondeterminism string
 	history, page                string
@@ -112,6 +112,7 @@ func prepareRun(p *runner, flags *pflag.FlagSet) func() int {
 	flags.IntVar(&f.clients, "clients", 0, "number of clients (default: chosen by the seed)")
 	flags.StringVar(&f.profile, "profile", defaultProfile, "`name` of the profile that generates the runs; help lists them")
 	flags.StringVar(&f.scenario, "scenario", "", "run only the scenarios with this `name` or name prefix, one per seed; help lists them")
+	p.registerVariant(flags, &f.variant, variantFlagUsage)
 	flags.StringVar(&f.mutant, "mutant", "",
 		"enable the mutant with this `name` (see barnabas sim mutants); needs -tags mutants")
 	flags.StringArrayVar(&f.overrides, "set", nil, "override a broker config with `key=value` and omit scenarios; may be repeated")
@@ -139,9 +140,12 @@ func prepareRun(p *runner, flags *pflag.FlagSet) func() int {
 		if f.scenario == "help" {
 			return p.listScenarios()
 		}
+		if f.variant == "help" {
+			return p.listVariants()
+		}
 		c, err := f.campaign(p)
 		if err != nil {
-			return p.FailUsage(runPath, err)
+			return p.FailUsage(p.path("run"), err)
 		}
 		return p.runCampaign(c)
 	}
@@ -152,10 +156,10 @@ func (f *runFlags) campaign(p *runner) (campaign, error) {
 	c := campaign{
 		firstSeed: f.firstSeed, seeds: f.seeds, brokers: f.brokers, clients: f.clients, profile: f.profile, scenario: f.scenario, jobs: f.jobs,
 		keepGoing: f.keepGoing, save: f.save, history: f.history, page: f.page, json: f.output == "json", showMissed: f.missed, showPairs: f.pairs, showChecks: f.checks,
-		twice: f.twice, nondeterminism: f.nondeterminism, ledgerOff: f.blackBox.enabled(),
+		twice: f.twice, nondeterminism: f.nondeterminism, ledgerOff: f.blackBox.enabled(), variant: f.variant, extensions: p.extensions,
 	}
-	err := errors.Join(f.parseSeeds(&c), f.parseMinutes(&c), f.validateCounts(), p.validateProfile(f.profile), f.validateScenario(),
-		p.resolveMutant(f.mutant, &c), cli.OneOf("output", f.output, "table", "json"),
+	err := errors.Join(f.parseSeeds(&c), f.parseMinutes(&c), f.validateCounts(), p.validateProfile(f.profile), f.validateScenario(p),
+		p.validateVariant(f.variant), p.resolveMutant(f.mutant, &c), cli.OneOf("output", f.output, "table", "json"),
 		cli.OneOf("nondeterminism", f.nondeterminism, append([]string{""}, sim.Plants()...)...))
 	if err == nil {
 		err = f.parseOverrides(&c)
@@ -253,14 +257,18 @@ func (p *runner) resolveMutant(name string, c *campaign) error {
 
 // options returns the simulator options for a seed.
 func (c *campaign) options(seed uint64) sim.Options {
-	return sim.Options{Seed: seed, Virtual: c.virtual, Brokers: c.brokers, Clients: c.clients, Profile: c.profile, Scenario: c.scenario, Twice: c.twice, Plant: c.nondeterminism, LedgerOff: c.ledgerOff, KeepHistory: c.history != "", Weakness: c.weakness, Set: c.overrides}
+	return sim.Options{
+		Seed: seed, Virtual: c.virtual, Brokers: c.brokers, Clients: c.clients, Profile: c.profile, Scenario: c.scenario,
+		Twice: c.twice, Plant: c.nondeterminism, LedgerOff: c.ledgerOff, KeepHistory: c.history != "", Weakness: c.weakness,
+		Set: c.overrides, Variant: c.variant, Extensions: c.extensions,
+	}
 }
 
 // replayCommand returns the command line that reruns one seed. It spells out every relevant flag,
 // so that a changed default does not alter the run.
 func (c *campaign) replayCommand(program string, seed uint64) string {
 	words := []string{
-		program, "sim run --seed", strconv.FormatUint(seed, 10), "--minutes", formatMinutes(c.virtual), "--profile", c.profile,
+		program, "run --seed", strconv.FormatUint(seed, 10), "--minutes", formatMinutes(c.virtual), "--profile", c.profile,
 	}
 	if c.scenario != "" {
 		words = append(words, "--scenario", c.scenario)
@@ -273,6 +281,9 @@ func (c *campaign) replayCommand(program string, seed uint64) string {
 	}
 	for _, s := range c.overrides {
 		words = append(words, "--set", cli.ShellQuoteIfNeeded(s.Name+"="+s.Value))
+	}
+	if c.variant != "" {
+		words = append(words, "--variant", c.variant)
 	}
 	if c.mutant.ID != mutant.None {
 		words = append(words, "--mutant", c.mutant.Name)

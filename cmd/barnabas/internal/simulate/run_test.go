@@ -225,14 +225,14 @@ set `
 	if !strings.HasPrefix(string(got), want) || err != nil {
 		t.Errorf("%v, got\n%.1000s", err, got)
 	}
-	if _, err := readPlan(filepath.Join(dir, "seed-3-ack-before-sync.plan")); err != nil {
+	if _, err := new(Simulator).readPlan(filepath.Join(dir, "seed-3-ack-before-sync.plan")); err != nil {
 		t.Error(err)
 	}
 	one := filepath.Join(dir, "one.plan")
 	if _, code := runSim("--seed 4 --save " + one); code != 0 {
 		t.Errorf("exit %d", code)
 	}
-	if p, err := readPlan(one); err != nil || p.Seed != 4 || p.Expect != "" {
+	if p, err := new(Simulator).readPlan(one); err != nil || p.Seed != 4 || p.Expect != "" {
 		t.Error(p, err)
 	}
 	if p, code := runSim("--seeds 4 --save " + one); code != 2 || !strings.Contains(p.Err.String(), "holds one plan, but there are 4 seeds; specify a directory") {

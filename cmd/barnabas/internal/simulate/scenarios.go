@@ -7,11 +7,10 @@ import (
 
 	"barnabas/cmd/barnabas/internal/cli"
 	"barnabas/core/config"
-	"barnabas/sim"
 )
 
 // validateScenario rejects an unknown --scenario and the flags that conflict with it.
-func (f *runFlags) validateScenario() error {
+func (f *runFlags) validateScenario(p *runner) error {
 	if f.scenario == "" {
 		return nil
 	}
@@ -21,7 +20,7 @@ func (f *runFlags) validateScenario() error {
 		}
 	}
 	var names []string
-	for _, s := range sim.Scenarios() {
+	for _, s := range p.extensions.AllScenarios() {
 		names = append(names, s.Name)
 	}
 	if slices.ContainsFunc(names, func(name string) bool { return strings.HasPrefix(name+"-", f.scenario+"-") }) {
@@ -32,7 +31,7 @@ func (f *runFlags) validateScenario() error {
 
 func (p *runner) listScenarios() int {
 	var b strings.Builder
-	for _, s := range sim.Scenarios() {
+	for _, s := range p.extensions.AllScenarios() {
 		fmt.Fprintf(&b, "%-28s %s\n", s.Name, s.Doc)
 	}
 	return p.Print(b.String())

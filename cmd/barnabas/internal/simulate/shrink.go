@@ -14,8 +14,6 @@ import (
 	"barnabas/sim/shrink"
 )
 
-const shrinkPath = "barnabas sim shrink"
-
 const shrinkHelp = `Minimizes a failing plan by delta debugging. It removes clients, faults, batches, brokers, configs
 and time for as long as the run's first violation keeps its signature: the invariant, and the
 message without names and numbers. The result is written to --out, with comments on its size and
@@ -32,11 +30,11 @@ func prepareShrink(p *runner, flags *pflag.FlagSet) func() int {
 	return func() int {
 		switch {
 		case budget <= 0:
-			return p.FailUsage(shrinkPath, cli.Usagef("--budget %v is out of range: must be positive", budget))
+			return p.FailUsage(p.path("shrink"), cli.Usagef("--budget %v is out of range: must be positive", budget))
 		case *jobs < 1 || *jobs > maxNodes:
-			return p.FailUsage(shrinkPath, cli.Usagef("--jobs %d is out of range: must be 1 to %d", *jobs, maxNodes))
+			return p.FailUsage(p.path("shrink"), cli.Usagef("--jobs %d is out of range: must be 1 to %d", *jobs, maxNodes))
 		}
-		loaded, code := p.loadPlan(shrinkPath, flags.Args(), false)
+		loaded, code := p.loadPlan(p.path("shrink"), flags.Args(), false)
 		if loaded == nil {
 			return code
 		}
@@ -48,13 +46,13 @@ func prepareShrink(p *runner, flags *pflag.FlagSet) func() int {
 }
 
 func (p *runner) shrink(loaded *plan.Plan, from, to string, budget time.Duration, jobs int) int {
-	startTime := time.Now()
-	first := p.runPlanGuarded(loaded, sim.Options{UntilViolation: true})
+	startTime, options := time.Now(), sim.Options{UntilViolation: true, Extensions: p.extensions}
+	first := p.runPlanGuarded(loaded, options)
 	switch {
 	case first.crash != "":
-		return p.Fail(shrinkPath, fmt.Errorf("%s: the simulator failed: %s", from, first.crash))
+		return p.Fail(p.path("shrink"), fmt.Errorf("%s: the simulator failed: %s", from, first.crash))
 	case len(first.result.Violations) == 0:
-		return p.Fail(shrinkPath, fmt.Errorf("%s: the plan has no violation, so there is nothing to shrink", from))
+		return p.Fail(p.path("shrink"), fmt.Errorf("%s: the plan has no violation, so there is nothing to shrink", from))
 	}
 	invariant, at := first.result.Violations[0].Invariant, time.Duration(first.result.Violations[0].At)
 	p.Logf("%s violates %s at %v", from, invariant, at)
@@ -62,10 +60,10 @@ func (p *runner) shrink(loaded *plan.Plan, from, to string, budget time.Duration
 		Jobs:    jobs,
 		Expired: func() bool { return time.Since(startTime) > budget },
 		Fails: func(candidate *plan.Plan) bool {
-			if sim.Check(candidate) != nil {
+			if p.extensions.Check(candidate) != nil {
 				return false
 			}
-			o := p.runPlanGuarded(candidate, sim.Options{UntilViolation: true})
+			o := p.runPlanGuarded(candidate, options)
 			if o.crash != "" || len(o.result.Violations) == 0 {
 				return false
 			}
@@ -77,16 +75,16 @@ func (p *runner) shrink(loaded *plan.Plan, from, to string, budget time.Duration
 		},
 	})
 	small.Expect = invariant
-	last := p.runPlanGuarded(small, sim.Options{UntilViolation: true})
+	last := p.runPlanGuarded(small, options)
 	comments := []string{fmt.Sprintf("shrunk from %s in %s, %d runs: %s", from, time.Since(startTime).Round(time.Second), runs, formatPlanSize(small))}
 	if len(last.result.Violations) > 0 {
 		v := last.result.Violations[0]
 		comments = append(comments, fmt.Sprintf("%s at %v ms: %s", v.Invariant, instantMs(v.At), v.Detail))
 	}
 	if err := writePlan(to, small, comments); err != nil {
-		return p.Fail(shrinkPath, fmt.Errorf("could not write the plan: %w", err))
+		return p.Fail(p.path("shrink"), fmt.Errorf("could not write the plan: %w", err))
 	}
-	command := p.Invocation + " sim replay " + cli.ShellQuoteIfNeeded(to)
+	command := p.simInvocation() + " replay " + cli.ShellQuoteIfNeeded(to)
 	if m, _ := mutant.Find(small.Mutant); m.ID != mutant.None {
 		p.Logf("the plan enables the mutant %s", m.Name)
 	}

@@ -21,6 +21,10 @@ type Simulator struct {
 	Profiles        func() []sim.Profile
 	EnableMutant    func(mutant.ID)
 	defaultPagePath string // default path of the failure report; "" for none
+
+	// program is the name of a research program, which has the commands at its top level, or "".
+	program    string
+	extensions sim.Extensions
 }
 
 // NewSimulator returns the real simulator.
@@ -38,7 +42,15 @@ type runner struct {
 }
 
 func (s *Simulator) bind(prepare func(*runner, *pflag.FlagSet) func() int) cli.PrepareFunc {
-	return func(p *cli.Program, flags *pflag.FlagSet) func() int { return prepare(&runner{p, s}, flags) }
+	return func(p *cli.Program, flags *pflag.FlagSet) func() int {
+		run := prepare(&runner{p, s}, flags)
+		return func() int {
+			if err := s.extensions.Validate(); err != nil {
+				return p.Fail(s.program, err)
+			}
+			return run()
+		}
+	}
 }
 
 func runSimulation(o sim.Options) sim.Result {
