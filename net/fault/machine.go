@@ -179,6 +179,29 @@ func (m *Machine) setIsolation(cut *BrokerFault) {
 	}
 }
 
+func (m *Machine) active() (faults []string) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	if m.process == nil {
+		faults = append(faults, "down")
+	} else if m.process.paused != nil {
+		faults = append(faults, "paused")
+	}
+	if m.isolation != nil {
+		faults = append(faults, "isolated")
+	}
+	switch d := m.disk.Load(); {
+	case d == nil:
+	case d.full:
+		faults = append(faults, "disk full")
+	case d.fails:
+		faults = append(faults, "disk failing")
+	default:
+		faults = append(faults, "disk slow")
+	}
+	return faults
+}
+
 // Heal clears the disk, network and pause faults. It does not start the broker.
 func (m *Machine) Heal() {
 	m.disk.Store(nil)

@@ -38,6 +38,16 @@ func (a *Machines) ids() (all []int32) {
 	return all
 }
 
+// Active returns, for each broker, what is wrong with it now: any of "down", "paused", "isolated",
+// "disk full", "disk failing" and "disk slow".
+func (a *Machines) Active() map[int32][]string {
+	all := make(map[int32][]string)
+	for _, id := range a.ids() {
+		all[id] = a.Of(id).active()
+	}
+	return all
+}
+
 // Named returns the brokers that the fault targets.
 func (a *Machines) Named(d *BrokerFault) ([]int32, error) { return d.Among(a.ids()) }
 

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"sync"
 	"sync/atomic"
+	"time"
 
 	"barnabas/core/api"
 	"barnabas/core/protocol"
@@ -23,6 +24,7 @@ type Set struct {
 	mu         sync.Mutex
 	rules      []*activeFault
 	lastNumber int
+	observer   func(began time.Time, fault string)
 }
 
 // World applies broker faults.
@@ -62,6 +64,31 @@ func (s *Set) Add(r *Rule) Status {
 // Do parses a fault and injects it. A request fault is active from then on, and a broker fault has
 // been applied when Do returns.
 func (s *Set) Do(text string) (Status, error) {
+	began := time.Now()
+	status, err := s.inject(text)
+	if err == nil {
+		s.notify(began, status.Fault)
+	}
+	return status, err
+}
+
+// Observe sets a function to call after each successful Do, and with "clear" after each End.
+func (s *Set) Observe(observer func(began time.Time, fault string)) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.observer = observer
+}
+
+func (s *Set) notify(began time.Time, fault string) {
+	s.mu.Lock()
+	observer := s.observer
+	s.mu.Unlock()
+	if observer != nil {
+		observer(began, fault)
+	}
+}
+
+func (s *Set) inject(text string) (Status, error) {
 	if !isBrokerFault(strings.Fields(text)) {
 		r, err := Parse(text)
 		if err != nil {
@@ -112,6 +139,7 @@ func Check(text string) (err error) {
 
 // End clears all request faults and heals all brokers. It returns the number of faults.
 func (s *Set) End() (int, error) {
+	defer s.notify(time.Now(), "clear")
 	n := s.Clear()
 	if s.World == nil {
 		return n, nil
@@ -200,8 +228,15 @@ func (d brokerFaults) Draw(r *wire.Request, things func(func(api.NamedResource))
 	return nil
 }
 
+// ConsoleClientID is the client ID of the web console. A request fault applies to it only through
+// the filter client, so that an open console does not use up a fault that is meant for a test.
+const ConsoleClientID = "barnabas-console"
+
 // matches reports whether the request matches the rule's filters.
 func (r *Rule) matches(broker int32, key int16, client string, things func(func(api.NamedResource))) bool {
+	if client == ConsoleClientID && r.client == "" {
+		return false
+	}
 	if r.key != key || r.broker >= 0 && r.broker != broker || r.client != "" && !matchGlob(r.client, client) {
 		return false
 	}
