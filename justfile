@@ -219,6 +219,10 @@ perf-groups DIR='group-data' *FIGURES='':
     go build -o barnabas ./cmd/barnabas
     go run ./cmd/barnabas/perf/groups ./barnabas {{DIR}} {{FIGURES}}
 
+# Measure the load time and CPU cost of each view of the web console, with 10,000 partitions and 1,000 groups (needs Node.js and Chromium).
+perf-console SECONDS='60' BROKERS='1':
+    cmd/barnabas/perf/console/run {{SECONDS}} {{BROKERS}}
+
 # Former names.
 alias transaction-figures := perf-transactions
 alias share-figures := perf-share-groups

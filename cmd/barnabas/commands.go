@@ -7,6 +7,7 @@ import (
 	"barnabas/cmd/barnabas/internal/cluster"
 	"barnabas/cmd/barnabas/internal/codes"
 	"barnabas/cmd/barnabas/internal/configs"
+	"barnabas/cmd/barnabas/internal/console"
 	"barnabas/cmd/barnabas/internal/doctor"
 	"barnabas/cmd/barnabas/internal/faults"
 	"barnabas/cmd/barnabas/internal/group"
@@ -32,6 +33,7 @@ func commands(rt *start.Runtime, s *simulate.Simulator) *cli.Command {
 			access.ACLCommand(),
 			access.QuotaCommand(),
 			cluster.Command(),
+			console.Command(),
 			access.UserCommand(),
 			faults.Command(),
 			configs.Command(start.ShowConfigCommand()),

@@ -29,6 +29,16 @@ type ClusterFlags struct {
 	hasExplicitServers func() bool   // set by the flag or the environment
 }
 
+// NewClusterFlags returns loaded flags for a client that has no command line. The properties file
+// may be "", and its bootstrap.servers replaces addresses.
+func NewClusterFlags(p *cli.Program, addresses []string, propertiesFile string) (*ClusterFlags, error) {
+	f := &ClusterFlags{
+		bootstrapServers: strings.Join(addresses, ","), output: "table", commandConfig: propertiesFile, p: p,
+		hasExplicitServers: func() bool { return false },
+	}
+	return f, f.Load()
+}
+
 // Register declares the connection flags and --output.
 func (f *ClusterFlags) Register(p *cli.Program, flags *pflag.FlagSet) {
 	f.RegisterConnection(p, flags)

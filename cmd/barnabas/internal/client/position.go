@@ -59,9 +59,9 @@ func ParsePosition(word string) (Position, error) {
 	return Position{Kind: AtOffset, Value: n}, nil
 }
 
-// resolve returns the offset in a partition with the range [start, end). timed is the first offset
+// Resolve returns the offset in a partition with the range [start, end). timed is the first offset
 // at or after the position's time.
-func (b Position) resolve(start, end, timed int64) int64 {
+func (b Position) Resolve(start, end, timed int64) int64 {
 	switch b.Kind {
 	case AtEnd:
 		return end

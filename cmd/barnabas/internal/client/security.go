@@ -34,6 +34,11 @@ type Security struct {
 	credentials *config.Login     // nil without SASL
 }
 
+// HasIdentity reports whether the client authenticates, with SASL or with a certificate.
+func (s *Security) HasIdentity() bool {
+	return s.credentials != nil || s.TLS != nil && s.Properties["ssl.keystore.location"]+s.Properties["ssl.keystore.key"] != ""
+}
+
 // LoadSecurity reads a Java client properties file. Properties unrelated to security are not
 // validated.
 func LoadSecurity(file string, environ []string) (s Security, err error) {

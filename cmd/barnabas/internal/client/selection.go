@@ -158,7 +158,7 @@ func (w *Selection) ListRanges(s *Session, partitions map[string][]int32, logf f
 			if err := errors.Join(start.Err, end.Err, timed.Err); err != nil {
 				return nil, fmt.Errorf("%s[%d]: %w", topic, n, BrokerError(err, ""))
 			}
-			offset := w.From.resolve(start.Offset, end.Offset, timed.Offset)
+			offset := w.From.Resolve(start.Offset, end.Offset, timed.Offset)
 			if offset > end.Offset {
 				return nil, fmt.Errorf("%s[%d] has no offset %d; its end offset is %d; choose another with -o, or partitions with -p",
 					topic, n, offset, end.Offset)

@@ -23,6 +23,9 @@ type connection struct {
 	isActive bool // a request is being served
 }
 
+// LimitConnections returns an http.Server.ConnState hook that enforces maxConnections.
+func LimitConnections() func(net.Conn, http.ConnState) { return new(connections).track }
+
 // track is an http.Server.ConnState hook. It evicts the connection that has been idle longest, or
 // else the oldest request.
 func (all *connections) track(c net.Conn, state http.ConnState) {

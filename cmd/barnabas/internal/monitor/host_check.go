@@ -9,10 +9,10 @@ import (
 	"strings"
 )
 
-// checkHost protects a port on the loopback interface from DNS rebinding: a web page whose name
+// CheckHost protects a port on the loopback interface from DNS rebinding: a web page whose name
 // resolves to 127.0.0.1 could otherwise read topic names. A port that other machines reach is
 // scraped under names that the broker cannot know, so it accepts any Host.
-func checkHost(configured string, bound net.Addr, next http.Handler) http.Handler {
+func CheckHost(configured string, bound net.Addr, next http.Handler) http.Handler {
 	if tcp, ok := bound.(*net.TCPAddr); ok && !tcp.IP.IsLoopback() {
 		return next
 	}

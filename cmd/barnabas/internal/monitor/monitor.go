@@ -58,7 +58,7 @@ func Start(address, version string, b Broker, auth *Auth) (*Server, error) {
 		l = tls.NewListener(l, auth.TLS)
 	}
 	s := &Server{listener: l, usesTLS: auth != nil, done: make(chan struct{}), server: http.Server{
-		Handler: checkHost(address, l.Addr(), auth.requireToken(handler(version, b))), ConnState: new(connections).track,
+		Handler: CheckHost(address, l.Addr(), auth.requireToken(handler(version, b))), ConnState: LimitConnections(),
 		ReadHeaderTimeout: 5 * time.Second, ReadTimeout: 5 * time.Second,
 		WriteTimeout: 30 * time.Second, IdleTimeout: 30 * time.Second, MaxHeaderBytes: 16 << 10,
 	}}

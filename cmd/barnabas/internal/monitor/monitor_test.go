@@ -244,7 +244,7 @@ func TestHostIsCheckedOnLoopback(t *testing.T) {
 		{everywhere, "broker1.example.com:9644", "/metrics", http.StatusOK},
 	} {
 		w, served := httptest.NewRecorder(), http.HandlerFunc(func(http.ResponseWriter, *http.Request) {})
-		checkHost("configured.example:9644", c.bound, served).ServeHTTP(w, httptest.NewRequest(http.MethodGet, "http://"+c.host+c.path, nil))
+		CheckHost("configured.example:9644", c.bound, served).ServeHTTP(w, httptest.NewRequest(http.MethodGet, "http://"+c.host+c.path, nil))
 		if w.Code != c.want {
 			t.Errorf("%s%s on %v: got %d, want %d", c.host, c.path, c.bound, w.Code, c.want)
 		}

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"barnabas/cmd/barnabas/internal/cli"
+	"barnabas/cmd/barnabas/internal/console"
 	"barnabas/cmd/barnabas/internal/kafkaenv"
 	"barnabas/core/config"
 )
@@ -41,7 +42,7 @@ func (f startFlags) withEnvironment(file []config.Pair, environ []string) ([]con
 		pairs = append(pairs, read.Pairs...)
 	}
 	for _, p := range config.Environment(environ) {
-		if !slices.Contains([]string{defaultsEnv, topicsEnv, healthSocketEnv}, p.Origin.Name) {
+		if !slices.Contains([]string{defaultsEnv, topicsEnv, healthSocketEnv, console.TokenEnv}, p.Origin.Name) {
 			p.Name = kafkaenv.RestoreSeparators(p.Name)
 			pairs = append(pairs, p)
 		}

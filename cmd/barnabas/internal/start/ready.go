@@ -47,6 +47,13 @@ func (p *launcher) announceReady(log *logger, all []BrokerInfo, settings *config
 	if len(metrics) > 0 {
 		fields = append(fields, [2]string{"metrics", strings.Join(metrics, ", ")})
 	}
+	consoleURL, err := f.console.start(p.Program, log, f.dev, all)
+	if err != nil {
+		return err
+	}
+	if consoleURL != "" {
+		fields = append(fields, [2]string{"console", consoleURL})
+	}
 	log.infoWithFields(fmt.Sprintf("ready in %v", elapsed.Round(100*time.Microsecond)), fields)
 	log.ready = true
 	if f.kafkaEnv { // Testcontainers and scripts search the log for one of these phrases

@@ -21,6 +21,11 @@ const startHelp = `Config sources, in increasing order of precedence: the defaul
 --dev is for tests and experiments. It uses a temporary data directory, whatever log.dirs says, and
 never syncs. Groups rebalance without delay and internal topics have one partition, unless set.
 
+--console serves a web page with the cluster's state, and with --faults, buttons that inject them.
+The startup summary has its URL. --dev turns it on if the first listener is PLAINTEXT. The console
+is an ordinary client, anonymous unless --console-config gives it an identity. To choose an address,
+write --console=HOST:PORT; barnabas help console says when the page requires a token.
+
 --topic orders:3 creates a topic before the broker reports ready. An existing topic is not changed.
 BARNABAS_TOPICS=orders:3,payments does the same. In a cluster, a topic with more replicas than there
 are voters waits up to a minute for enough brokers.
@@ -50,6 +55,7 @@ type startFlags struct {
 	faultsAddress string // listen address of the fault API; "" if disabled
 
 	metricsAddress, logFormat string
+	console                   *embeddedConsole // shared by copies of the flags
 
 	topics []server.Topic // from --topic and the environment
 
@@ -75,6 +81,8 @@ func prepareStart(p *launcher, flags *pflag.FlagSet) func() int {
 		"enable fault injection (see barnabas fault) on loopback, or on this `address`: HOST:PORT, or open for all interfaces (port "+
 			faultsOpenPort+")")
 	flags.Lookup("faults").NoOptDefVal = "loopback"
+	f.console = new(embeddedConsole)
+	f.console.register(flags)
 	return func() int {
 		if err := f.resolveFaultsAddress(); err != nil {
 			return p.FailUsage(startPath, err)
@@ -142,6 +150,9 @@ func (p *launcher) runProcess(
 	f startFlags, settings *config.Settings, warnings []config.Warning,
 	serve func(log *logger, base BrokerSpec, stopped <-chan struct{}) error,
 ) int {
+	if err := f.console.resolve(f.dev, settings); err != nil {
+		return p.FailUsage(startPath, err)
+	}
 	signal.Ignore(syscall.SIGPIPE) // survive the exit of the log's reader, such as a journald restart
 	log := newLogger(p.Program, settings)
 	for _, w := range warnings {
@@ -160,6 +171,8 @@ func (p *launcher) runProcess(
 		return log.fail(startPath, err)
 	}
 	defer control.Close()
+	f.console.faults = set
+	defer f.console.close()
 	stopped, release := p.NotifyStop()
 	defer release()
 	defer f.beginDev(log)()

@@ -1,0 +1,63 @@
+package console
+
+import (
+	"errors"
+
+	"github.com/spf13/pflag"
+
+	"barnabas/cmd/barnabas/internal/cli"
+	"barnabas/cmd/barnabas/internal/client"
+	"barnabas/core/config"
+)
+
+const help = `Serves a web page with the brokers, topics, records, groups, transactions and recent events of a
+Barnabas or Apache Kafka cluster. It prints the page's URL and runs until it is interrupted.
+
+The console is an ordinary client with the identity in --command-config, so ACLs apply. If it has
+credentials, or listens on another address than loopback, the page requires a token. The token is
+part of the printed URL, unless you choose one with ` + TokenEnv + `.
+
+For buttons that inject faults, run barnabas start --console --faults instead.
+
+Exit codes: 0 after SIGINT or SIGTERM, 1 could not listen, 2 usage error.
+`
+
+// Command returns the "console" command.
+func Command() *cli.Command {
+	return &cli.Command{
+		Name: "console", Short: "serve a web console for a cluster", Usage: "[flags]", Long: help, Prepare: prepare,
+	}
+}
+
+func prepare(p *cli.Program, flags *pflag.FlagSet) func() int {
+	const path = "barnabas console"
+	o := Options{Cluster: &client.ClusterFlags{}, Token: p.Getenv(TokenEnv), WritesFlag: "--writes"}
+	o.Cluster.RegisterConnection(p, flags)
+	flags.StringVar(&o.Listen, "listen", "",
+		"`HOST:PORT` to serve the page on (default: "+DefaultAddress+", or a free port if that is in use)")
+	flags.BoolVar(&o.AllowsWrites, "writes", false, "allow creating topics and producing records from the page")
+	return func() int {
+		err := o.Cluster.Load()
+		if invalid := config.CheckAddress(o.Listen); o.Listen != "" && invalid != nil {
+			err = errors.Join(err, cli.Usagef("--listen: %v", invalid))
+		}
+		if err != nil {
+			return p.FailUsage(path, err)
+		}
+		stopped, release := p.NotifyStop()
+		defer release()
+		s, err := Start(o)
+		if err != nil {
+			return p.Fail(path, err)
+		}
+		defer s.Close()
+		if s.Warning != "" {
+			p.Logf("warning: %s", s.Warning)
+		}
+		if code := p.Print(s.URL + "\n"); code != cli.ExitOK {
+			return code
+		}
+		<-stopped
+		return cli.ExitOK
+	}
+}

@@ -1,0 +1,168 @@
+package console
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"net/url"
+	"slices"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"barnabas/cmd/barnabas/internal/client"
+)
+
+// topicDetail is a sample of one topic's partitions.
+type topicDetail struct {
+	Partitions []partitionView `json:"partitions"`
+	Rates      []point         `json:"rates"`
+	ByteRates  []point         `json:"byte_rates"`
+
+	id          [16]byte
+	ends, sizes counters            // sizes are the leaders'
+	positions   map[replicaID]int64 // the last high watermark that each replica was seen to have
+	warnings    warnings
+	refresh     time.Duration
+}
+
+type replicaID struct{ partition, broker int32 }
+
+// partitionView has -1 for what is unknown.
+type partitionView struct {
+	Partition   int32         `json:"partition"`
+	Leader      int32         `json:"leader"`
+	LeaderEpoch int32         `json:"leader_epoch"`
+	Replicas    []replicaView `json:"replicas"`
+	Start       int64         `json:"start"`
+	End         int64         `json:"end"`
+	LastStable  int64         `json:"last_stable"`
+	Bytes       int64         `json:"bytes"`
+}
+
+type replicaView struct {
+	Broker      int32 `json:"broker"`
+	IsInSync    bool  `json:"in_sync"`
+	IsDown      bool  `json:"down"`
+	Lag         int64 `json:"lag"`       // records behind the high watermark
+	IsEstimated bool  `json:"estimated"` // Lag is from an earlier sample of the replica
+}
+
+const (
+	// topicPace is the number of partitions of one topic that are sampled per interval.
+	topicPace = 150
+	// maxReplicaFetches bounds the out-of-sync replicas whose position one sample requests.
+	maxReplicaFetches = 32
+)
+
+func (c *console) topicView(t *topology, query url.Values) (view, error) {
+	x, err := c.requireTopic(t, query.Get("name"))
+	if err != nil {
+		return view{}, err
+	}
+	d := *c.topicDetails.get(x.name)
+	d.Rates, d.ByteRates = c.rateHistory.points(x.name), c.bytesHistory.points(x.name)
+	return view{d, d.warnings, d.refresh}, nil
+}
+
+func (c *console) loadTopic(name string, previous *topicDetail) (*topicDetail, time.Duration) {
+	t := c.topology.get()
+	x := cmp.Or(t.topic(name), &topic{name: name})
+	if previous == nil || previous.id != x.id || time.Since(previous.ends.at) > maxRateGap {
+		previous = &topicDetail{}
+	}
+	d := &topicDetail{id: x.id, positions: make(map[replicaID]int64), refresh: c.pace(len(x.partitions), topicPace)}
+	ids := x.partitionIDs()
+	starts := c.listOffsets(t, ids, logStart, &d.warnings)
+	stables := c.listOffsets(t, ids, lastStableOffset, &d.warnings) // first, so that it is not above the end
+	d.ends = counters{values: c.listOffsets(t, ids, highWatermark, &d.warnings), at: time.Now()}
+	d.sizes = counters{values: make(offsets), at: d.ends.at}
+	c.describeLogDirs(t, x, &d.warnings, func(broker int32, id partitionID, bytes int64) {
+		if p := t.partition(id); p != nil && p.Leader == broker {
+			d.sizes.values[id] = bytes
+		}
+	})
+	for i, id := range ids {
+		p := &x.partitions[i]
+		row := partitionView{
+			Partition: id.index, Leader: p.Leader, LeaderEpoch: p.LeaderEpoch, Start: starts.get(id),
+			End: d.ends.values.get(id), LastStable: stables.get(id), Bytes: d.sizes.values.get(id),
+		}
+		for _, b := range p.Replicas {
+			row.Replicas = append(row.Replicas, replicaView{Broker: b, IsInSync: slices.Contains(p.ISR, b), IsDown: t.broker(b).Error != ""})
+		}
+		d.Partitions = append(d.Partitions, row)
+	}
+	c.measureReplicaLag(t, name, d, previous)
+	if rate, found := d.ends.ratesSince(previous.ends)[name]; found {
+		c.rateHistory.add(name, d.ends.at, rate, true)
+	}
+	if rate, found := d.sizes.ratesSince(previous.sizes)[name]; found {
+		c.bytesHistory.add(name, d.sizes.at, rate, true)
+	}
+	return d, d.refresh
+}
+
+// measureReplicaLag fills in how far each replica is behind the high watermark. No Kafka request
+// reports that. An in-sync replica is not behind by definition, another one tells its own high
+// watermark in a fetch response, and one that does not respond stays where it was last seen.
+func (c *console) measureReplicaLag(t *topology, topic string, d, previous *topicDetail) {
+	fetches := 0
+	for _, p := range d.Partitions {
+		for i := range p.Replicas {
+			r := &p.Replicas[i]
+			id := replicaID{p.Partition, r.Broker}
+			position, isKnown := previous.positions[id]
+			r.IsEstimated = true
+			switch {
+			case p.End < 0:
+			case r.IsInSync && !r.IsDown:
+				position, isKnown, r.IsEstimated = p.End, true, false
+			case !r.IsDown && fetches < maxReplicaFetches:
+				fetches++
+				if f, err := c.fetch(t.broker(r.Broker), partitionID{topic, p.Partition}, p.Start, 1, false); err == nil {
+					position, isKnown, r.IsEstimated = f.highWatermark, true, false
+				}
+			}
+			if r.Lag = -1; isKnown {
+				d.positions[id] = position
+			}
+			if isKnown && p.End >= 0 {
+				r.Lag = max(p.End-position, 0)
+			}
+		}
+	}
+}
+
+type configView struct {
+	Name        string  `json:"name"`
+	Value       *string `json:"value"`
+	IsOverride  bool    `json:"override"` // set on the topic
+	IsSensitive bool    `json:"sensitive"`
+}
+
+func (c *console) configsView(t *topology, query url.Values) (view, error) {
+	x, err := c.requireTopic(t, query.Get("name"))
+	if err != nil {
+		return view{}, err
+	}
+	response, err := send[*kmsg.DescribeConfigsResponse](c, t.source, &kmsg.DescribeConfigsRequest{
+		Resources: []kmsg.DescribeConfigsRequestResource{{ResourceType: kmsg.ConfigResourceTypeTopic, ResourceName: x.name}},
+	})
+	if err != nil {
+		return view{}, err
+	}
+	if len(response.Resources) != 1 {
+		return view{}, errors.New("the DescribeConfigs response lacks the topic")
+	}
+	r := &response.Resources[0]
+	if err := client.ResponseError(r.ErrorCode, r.ErrorMessage); err != nil {
+		return view{}, fmt.Errorf("configs of topic %s: %w", x.name, err)
+	}
+	var all []configView
+	for _, config := range r.Configs {
+		all = append(all, configView{config.Name, config.Value, config.Source == kmsg.ConfigSourceDynamicTopicConfig, config.IsSensitive})
+	}
+	slices.SortFunc(all, func(a, b configView) int { return cmp.Compare(a.Name, b.Name) })
+	return view{data: map[string]any{"configs": all}, refresh: 5 * c.interval}, nil
+}

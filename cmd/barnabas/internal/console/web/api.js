@@ -1,0 +1,44 @@
+// Calls the console's API.
+
+/**
+ * @typedef {object} Reply
+ * @property {any} [data]
+ * @property {string} [error]
+ * @property {string[]} [warnings]
+ * @property {number} status
+ * @property {number} refresh_ms
+ * @property {number} now
+ * @property {boolean} can_write
+ */
+
+// Unlike a cookie, local storage is not sent to other ports of the same host.
+const tokenKey = "barnabas-console-token";
+
+/** @param {string} token */
+export function setToken(token) {
+  localStorage.setItem(tokenKey, token.trim().replace(/[^\x20-\x7e]/g, "?")); // a header must be ASCII
+}
+
+/**
+ * Sends a GET request, or a POST request if there is a body. A failure is a reply with an error.
+ * @param {string} path
+ * @param {object} [body]
+ * @returns {Promise<Reply>}
+ */
+export async function call(path, body) {
+  const token = localStorage.getItem(tokenKey);
+  const failure = { status: 0, refresh_ms: 2000, now: Date.now(), can_write: false };
+  try {
+    const response = await fetch("api/" + path, {
+      method: body ? "POST" : "GET",
+      headers: { "Content-Type": "application/json", ...(token && { Authorization: "Bearer " + token }) },
+      body: JSON.stringify(body),
+    });
+    if (response.headers.get("Content-Type") !== "application/json") {
+      return { ...failure, error: `the console responded with ${response.status}: ${await response.text()}` };
+    }
+    return { ...(await response.json()), status: response.status };
+  } catch {
+    return { ...failure, error: "the console does not respond; is its process still running?" };
+  }
+}

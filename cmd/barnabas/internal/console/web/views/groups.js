@@ -1,0 +1,120 @@
+// The list of groups, and a group's members and lag.
+
+import { chart, sparkline } from "../chart.js";
+import { h } from "../dom.js";
+import { compact, count, duration } from "../format.js";
+import { List, badge, card, heading, numberColumn, partitionList, stats, topicLink } from "../widgets.js";
+
+/** @import {Point} from "../chart.js" */
+/** @import {View} from "../page.js" */
+
+/** @typedef {{lag: number, lag_seconds: number, lag_partial?: boolean, lag_seconds_partial?: boolean}} Lag */
+/**
+ * @typedef {object} GroupInfo
+ * @property {string} name
+ * @property {string} key
+ * @property {string} protocol
+ * @property {string} state
+ * @property {number} coordinator
+ * @property {number} member_count
+ * @property {string[] | null} topics
+ * @property {number[]} [trend]
+ */
+/** @typedef {GroupInfo & Lag} Group */
+/** @typedef {{id: string, client: string, host: string, assignment: Record<string, number[]>}} Member */
+/** @typedef {{topic: string, partition: number, committed: number, end: number} & Lag} Progress */
+/** @typedef {Group & {members: Member[] | null, partitions: Progress[] | null, lags: Point[] | null, delays: Point[] | null}} GroupDetail */
+
+/** @param {string} state */
+function stateBadge(state) {
+  return badge(state === "Stable" ? "ok" : state === "Empty" || state === "Dead" ? "neutral" : "warning", state || "unknown");
+}
+
+/** @param {Lag} l */
+const records = (l) => (l.lag_partial ? "≥ " : "") + count(l.lag);
+/** @param {Lag} l */
+const seconds = (l) => (l.lag_seconds > 0 && (l.lag_partial || l.lag_seconds_partial) ? "≥ " : "") + duration(l.lag_seconds);
+
+const lagColumns = [
+  { title: "Lag", isNumber: true, cell: records, order: (/** @type {Lag} */ l) => l.lag },
+  { title: "Time lag", isNumber: true, cell: seconds, order: (/** @type {Lag} */ l) => l.lag_seconds },
+];
+
+/** @param {string} text */
+function name(text) {
+  return h("span.name", { title: text }, text);
+}
+
+/** @returns {View} */
+export function groupsView() {
+  const list = new List();
+  return {
+    title: "Groups",
+    path: () => "groups",
+    header: () => heading("Groups"),
+    body: (/** @type {{groups: Group[]}} */ { groups }) => card("All groups", list.search("Filter groups"),
+      list.table(groups, (g) => g.name, "There are no groups that the console's user may describe.", [
+        { title: "Group", cell: (g) => h("a.name", { href: "#/groups/" + g.key, title: g.name }, g.name || '""'), order: (g) => g.name },
+        { title: "Protocol", cell: (g) => g.protocol, order: (g) => g.protocol },
+        { title: "State", cell: (g) => stateBadge(g.state), order: (g) => g.state },
+        { title: "Topics", cell: ({ topics }) => topics && [topicLink(topics[0]), topics.length > 1 && ` +${topics.length - 1}`] },
+        numberColumn("Members", (g) => g.member_count),
+        ...lagColumns,
+        { title: "Lag trend", cell: (g) => sparkline(g.trend) },
+      ])),
+  };
+}
+
+/**
+ * Returns the clients that each partition is assigned to. In a share group there can be several.
+ * @param {Member[]} members
+ */
+function owners(members) {
+  /** @type {Map<string, string[]>} */
+  const all = new Map();
+  for (const m of members) {
+    for (const [topic, partitions] of Object.entries(m.assignment)) {
+      for (const p of partitions) all.set(`${topic}-${p}`, [...(all.get(`${topic}-${p}`) ?? []), m.client || m.id]);
+    }
+  }
+  return all;
+}
+
+/**
+ * @param {string} key
+ * @returns {View}
+ */
+export function groupView(key) {
+  const title = new URLSearchParams("name=" + key).get("name") ?? "";
+  const memberList = new List();
+  const partitionTable = new List();
+  return {
+    title,
+    path: () => "group?name=" + key,
+    header: () => heading([h("a", { href: "#/groups" }, "Groups"), " / ", name(title)]),
+    body(/** @type {GroupDetail} */ g) {
+      const assigned = owners(g.members ?? []);
+      const id = (/** @type {Progress} */ p) => `${p.topic}-${p.partition}`;
+      return [
+        stats(["State", stateBadge(g.state)], ["Protocol", g.protocol], ["Coordinator", `broker ${g.coordinator}`],
+          ["Members", count(g.member_count)], ["Lag", records(g)], ["Time lag", seconds(g)]),
+        h("div.columns", {}, chart("Lag in records", g.lags, compact), chart("Age of the oldest unconsumed record", g.delays, duration)),
+        card("Members", null, memberList.table(g.members ?? [], (m) => m.id, g.member_count ? "The members are unknown." : "The group has no members.", [
+          { title: "Client", cell: (m) => name(m.client), order: (m) => m.client },
+          { title: "Member ID", cell: (m) => name(m.id) },
+          { title: "Host", cell: (m) => m.host, order: (m) => m.host },
+          { title: "Assignment", cell: (m) => partitionList(m.assignment) },
+        ])),
+        card("Partitions", partitionTable.search("Filter partitions"),
+          partitionTable.table(g.partitions ?? [], id, "The group has no committed offsets and no assignment.", [
+            { title: "Topic", cell: (p) => topicLink(p.topic), order: (p) => p.topic },
+            numberColumn("Partition", (p) => p.partition),
+            { title: "Assigned to", cell: (p) => name(assigned.get(id(p))?.join(", ") ?? "–") },
+            numberColumn(g.protocol === "share" ? "Start offset" : "Committed", (p) => p.committed),
+            numberColumn("High watermark", (p) => p.end),
+            ...lagColumns,
+          ])),
+      ];
+    },
+  };
+}

@@ -1,0 +1,69 @@
+// Shows the bytes of a key, value or header.
+
+import { h } from "../dom.js";
+import { bytes } from "../format.js";
+import { badge } from "../widgets.js";
+
+/** @import {Child} from "../dom.js" */
+/** @typedef {{format: "text" | "json" | "binary", text: string, bytes: number, shown: number}} Payload */
+
+const maxIndent = 20;
+
+/**
+ * Indents and colors JSON, which may be truncated. It works on tokens, because JSON.parse would
+ * round large numbers and drop duplicate keys.
+ * @param {string} text
+ */
+function prettyJSON(text) {
+  const tokens = text.match(/"(?:[^"\\]|\\.)*"?|\{\s*\}|\[\s*\]|[{}[\],:]|[^\s{}[\],:"]+/g) ?? [];
+  let depth = 0;
+  const newline = () => "\n" + "  ".repeat(Math.min(Math.max(depth, 0), maxIndent));
+  return tokens.map((token, i) => {
+    switch (token) {
+      case "{":
+      case "[":
+        depth++;
+        return token + newline();
+      case "}":
+      case "]":
+        depth--;
+        return newline() + token;
+      case ",":
+        return token + newline();
+      case ":":
+        return ": ";
+      default:
+        return h(tokens[i + 1] === ":" ? "span.json-key" : token[0] === '"' ? "span.json-string" : "span.json-literal", {}, token);
+    }
+  });
+}
+
+/**
+ * @param {Payload | null} p
+ * @param {number} maxLength
+ * @returns {Child}
+ */
+export function payloadPreview(p, maxLength) {
+  if (!p?.bytes) return h("span.muted", {}, p ? "empty" : "null");
+  const isCut = p.text.length > maxLength;
+  return [
+    p.format === "binary" && [badge("neutral", "binary"), " "],
+    p.shown < p.bytes && [badge("neutral", "truncated"), " "],
+    h("code", {}, p.text.slice(0, maxLength), isCut && "…"),
+  ];
+}
+
+/**
+ * @param {string} title
+ * @param {Payload | null} p
+ * @param {string} ifNull
+ */
+export function payloadDetail(title, p, ifNull) {
+  if (!p) return [h("h3", {}, title), h("p.muted", {}, ifNull)];
+  const format = { text: "text", json: "JSON", binary: "binary, in hexadecimal" }[p.format];
+  return [
+    h("h3", {}, title, " ", h("small", {}, `${format}, ${bytes(p.bytes)}`)),
+    h("pre", {}, p.format === "json" ? prettyJSON(p.text) : p.text),
+    p.shown < p.bytes && h("p.muted", {}, `Truncated to the first ${bytes(p.shown)} of ${bytes(p.bytes)}. barnabas consume prints all of it.`),
+  ];
+}

@@ -1,0 +1,147 @@
+// The list of topics, and a topic's partitions and configs.
+
+import { chart, sparkline } from "../chart.js";
+import { createTopicButton, produceButton } from "../dialogs.js";
+import { h } from "../dom.js";
+import { bytes, compact, count } from "../format.js";
+import { List, badge, brokerChip, card, heading, numberColumn, stats, topicLink } from "../widgets.js";
+
+/** @import {Point} from "../chart.js" */
+/** @import {View} from "../page.js" */
+
+/**
+ * @typedef {object} Topic
+ * @property {string} name
+ * @property {boolean} internal
+ * @property {number} partitions
+ * @property {number} replicas
+ * @property {number} offline
+ * @property {number} under_replicated
+ * @property {number | null} rate
+ * @property {number | null} bytes
+ * @property {number[]} [trend]
+ * @property {[leader: number, inSync: number, replicas: number][]} [cells]
+ */
+/** @typedef {{broker: number, in_sync: boolean, down: boolean, lag: number, estimated: boolean}} Replica */
+/**
+ * @typedef {object} Partition
+ * @property {number} partition
+ * @property {number} leader
+ * @property {number} leader_epoch
+ * @property {Replica[]} replicas
+ * @property {number} start
+ * @property {number} end
+ * @property {number} last_stable
+ * @property {number} bytes
+ */
+/** @typedef {{name: string, value: string | null, override: boolean, sensitive: boolean}} Config */
+
+/** @param {Topic} t */
+function health(t) {
+  if (t.offline) return badge("error", `${count(t.offline)} offline`);
+  return t.under_replicated ? badge("warning", `${count(t.under_replicated)} under-replicated`) : badge("ok", "in sync");
+}
+
+/** @returns {View} */
+export function topicsView() {
+  const list = new List();
+  return {
+    title: "Topics",
+    path: () => "topics",
+    header: () => heading("Topics", createTopicButton()),
+    body: (/** @type {{topics: Topic[]}} */ { topics }) => card("All topics", list.search("Filter topics"),
+      list.table(topics.toSorted((a, b) => Number(a.internal) - Number(b.internal)), (t) => t.name,
+        "There are no topics that the console's user may describe.", [
+          { title: "Topic", cell: (t) => [topicLink(t.name), " ", t.internal && badge("neutral", "internal")], order: (t) => t.name },
+          { title: "Health", cell: health, order: (t) => -t.offline * 1e6 - t.under_replicated },
+          numberColumn("Partitions", (t) => t.partitions),
+          numberColumn("Replicas", (t) => t.replicas),
+          numberColumn("Size on all brokers", (t) => t.bytes, bytes),
+          numberColumn("Records/s", (t) => t.rate, compact),
+          { title: "Trend", cell: (t) => sparkline(t.trend) },
+        ])),
+  };
+}
+
+/**
+ * @param {string} name
+ * @param {string} current the title of the open tab
+ */
+export function topicHeader(name, current) {
+  const tabs = { Partitions: "", Records: "/records", Configs: "/configs" };
+  return [
+    heading([h("a", { href: "#/topics" }, "Topics"), " / ", name], produceButton(name)),
+    h("nav.tabs", { "aria-label": "Topic" }, Object.entries(tabs).map(([title, path]) =>
+      h("a", { href: `#/topics/${name}${path}`, "aria-current": title === current && "page" }, title))),
+  ];
+}
+
+/** @param {Replica} r */
+function replica(r) {
+  const lag = r.lag < 0 ? "lag unknown" : `lag ${r.estimated && r.lag ? "≈" : ""}${count(r.lag)}`;
+  const state = r.down ? "down" : r.in_sync ? "" : "out of sync";
+  return h("span.replica", {}, brokerChip(r.broker), state ? badge(r.down ? "error" : "warning", `${state}, ${lag}`) : h("span.muted", {}, lag));
+}
+
+/** @param {Partition} p */
+function isUnhealthy(p) {
+  return p.leader < 0 || p.replicas.some((r) => !r.in_sync);
+}
+
+/**
+ * @param {string} name
+ * @returns {View}
+ */
+export function topicView(name) {
+  const list = new List();
+  return {
+    title: name,
+    path: () => "topic?name=" + name,
+    header: () => topicHeader(name, "Partitions"),
+    body(/** @type {{partitions: Partition[] | null, rates: Point[] | null, byte_rates: Point[] | null}} */ topic) {
+      const partitions = (topic.partitions ?? []).toSorted((a, b) => Number(isUnhealthy(b)) - Number(isUnhealthy(a)));
+      const total = (/** @type {(p: Partition) => number} */ value) =>
+        partitions.some((p) => value(p) < 0) ? -1 : partitions.reduce((n, p) => n + value(p), 0);
+      const unhealthy = partitions.filter(isUnhealthy).length;
+      return [
+        stats(
+          ["Partitions", count(partitions.length)],
+          ["Not fully in sync", count(unhealthy), unhealthy > 0 && "warning"],
+          ["Retained offsets", count(total((p) => (p.start < 0 ? -1 : p.end - p.start)))],
+          ["Size at leaders", bytes(total((p) => p.bytes))]),
+        h("div.columns", {}, chart("Records per second", topic.rates, compact), chart("Log growth per second", topic.byte_rates, bytes)),
+        card("Partitions", null, list.table(partitions, (p) => String(p.partition), "The topic has no partitions.", [
+          { title: "Partition", cell: (p) => p.partition, order: (p) => p.partition },
+          { title: "Leader", cell: (p) => [brokerChip(p.leader), h("span.muted", {}, ` epoch ${count(p.leader_epoch)}`)], order: (p) => p.leader },
+          { title: "Replicas", cell: (p) => p.replicas.map(replica) },
+          numberColumn("Log start", (p) => p.start),
+          numberColumn("High watermark", (p) => p.end),
+          {
+            ...numberColumn("Last stable", (/** @type {Partition} */ p) => p.last_stable),
+            cell: (p) => (p.last_stable >= 0 && p.last_stable < p.end ? badge("info", count(p.last_stable)) : count(p.last_stable)),
+          },
+          numberColumn("Size", (p) => p.bytes, bytes),
+        ])),
+      ];
+    },
+  };
+}
+
+/**
+ * @param {string} name
+ * @returns {View}
+ */
+export function configsView(name) {
+  const list = new List();
+  return {
+    title: name,
+    path: () => "configs?name=" + name,
+    header: () => topicHeader(name, "Configs"),
+    body: (/** @type {{configs: Config[] | null}} */ { configs }) => card("Configs", list.search("Filter configs"),
+      list.table((configs ?? []).toSorted((a, b) => Number(b.override) - Number(a.override)), (c) => c.name, "The topic has no configs.", [
+        { title: "Name", cell: (c) => h("code", {}, c.name), order: (c) => c.name },
+        { title: "Value", cell: (c) => (c.sensitive ? h("span.muted", {}, "hidden") : h("code.wrap", {}, c.value ?? "null")) },
+        { title: "Source", cell: (c) => (c.override ? badge("info", "topic") : h("span.muted", {}, "default")) },
+      ])),
+  };
+}

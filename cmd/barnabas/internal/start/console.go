@@ -1,0 +1,108 @@
+package start
+
+import (
+	"fmt"
+	"io"
+	"net"
+	"strings"
+
+	"github.com/spf13/pflag"
+
+	"barnabas/cmd/barnabas/internal/cli"
+	"barnabas/cmd/barnabas/internal/client"
+	"barnabas/cmd/barnabas/internal/console"
+	"barnabas/core/config"
+	"barnabas/net/fault"
+)
+
+// The values of --console that are not addresses.
+const (
+	consoleLoopback = "loopback"
+	consoleOff      = "off"
+)
+
+// embeddedConsole is the web console of this process.
+type embeddedConsole struct {
+	address      string // the value of --console; "" leaves the choice to --dev
+	clientFile   string
+	allowsWrites bool
+
+	faults *fault.Set
+	server *console.Server // nil until the brokers are ready
+}
+
+func (c *embeddedConsole) register(flags *pflag.FlagSet) {
+	flags.StringVar(&c.address, "console", "",
+		"serve the web console on "+console.DefaultAddress+" or a free port, or on this `address`: HOST:PORT, or off")
+	flags.Lookup("console").NoOptDefVal = consoleLoopback
+	flags.StringVar(&c.clientFile, "console-config", "",
+		"client properties `file` with the console's TLS and SASL configs, like --command-config")
+	flags.BoolVar(&c.allowsWrites, "console-writes", false, "let the console create topics and produce records, as --dev does")
+}
+
+// resolve validates the flags and decides whether the console runs. The console has no identity but
+// the one in --console-config: it never borrows the broker's, which would bypass the ACLs.
+func (c *embeddedConsole) resolve(isDev bool, settings *config.Settings) error {
+	listeners := settings.Listeners()
+	canConnect := c.clientFile != "" || len(listeners) > 0 && listeners[0].Protocol == config.Plaintext
+	hasOptions := c.clientFile != "" || c.allowsWrites
+	switch {
+	case c.address == "" && !isDev && hasOptions:
+		return cli.Usagef("--console-config and --console-writes require --console")
+	case c.address == consoleOff, c.address == "" && !isDev, c.address == "" && !canConnect && !hasOptions:
+		c.address = consoleOff
+	case len(listeners) == 0:
+		return cli.Usagef("--console needs a client listener; on a controller, run barnabas console -b HOST:PORT")
+	case !canConnect:
+		return cli.Usagef("the console is a client of the %s listener and needs --console-config FILE; "+
+			"with --tls, %s makes it the user admin", listeners[0].Protocol, clientFileName)
+	case c.address != "" && c.address != consoleLoopback:
+		if err := config.CheckAddress(c.address); err != nil {
+			return cli.Usagef("--console: %v", err)
+		}
+	}
+	return nil
+}
+
+// start serves the console and returns its URL, or "" if it is off. It runs when the brokers are
+// ready, so that it cannot take one of their ports and --tls has written its client file.
+func (c *embeddedConsole) start(p *cli.Program, log *logger, isDev bool, brokers []BrokerInfo) (string, error) {
+	if c.address == consoleOff {
+		return "", nil
+	}
+	var addresses []string
+	for _, b := range brokers {
+		address := b.Addresses[0]
+		if host, port, _ := net.SplitHostPort(address); host == "" || net.ParseIP(host).IsUnspecified() {
+			address = net.JoinHostPort("localhost", port)
+		}
+		addresses = append(addresses, address)
+	}
+	quiet := *p // the page shows the client's warnings, so they stay out of the broker's log
+	quiet.Stderr = io.Discard
+	cluster, err := client.NewClusterFlags(&quiet, addresses, c.clientFile)
+	if err != nil {
+		return "", fmt.Errorf("--console-config: %s", strings.TrimLeft(strings.TrimPrefix(err.Error(), "--command-config"), ": "))
+	}
+	isImplied := c.address == ""
+	options := console.Options{
+		Cluster: cluster, Token: p.Getenv(console.TokenEnv), Faults: c.faults,
+		AllowsWrites: c.allowsWrites || isDev, WritesFlag: "--console-writes",
+		WaitsForVisitor: isImplied, // a test's broker gets no requests but the test's
+	}
+	if c.address != consoleLoopback {
+		options.Listen = c.address
+	}
+	switch c.server, err = console.Start(options); {
+	case err != nil && isImplied:
+		log.warn("the console is off: " + err.Error())
+		return "", nil
+	case err != nil:
+		return "", fmt.Errorf("--console: %w", err)
+	case c.server.Warning != "":
+		log.warn(c.server.Warning)
+	}
+	return c.server.URL, nil
+}
+
+func (c *embeddedConsole) close() { c.server.Close() }
