@@ -3,7 +3,6 @@ package group
 import (
 	"context"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kadm"
@@ -57,10 +56,14 @@ func (g *groupView) hasOffsets() bool {
 	return slices.ContainsFunc(g.Partitions, func(p partitionView) bool { return p.Committed >= 0 || g.Protocol != "share" })
 }
 
-func (g *groupView) assign(topic string, partitions []int32, member, clientID, host string) {
-	for _, n := range partitions {
-		key := topicPartition{topic, n}
-		g.assignees[key] = append(g.assignees[key], assignee{member, clientID, strings.TrimPrefix(host, "/")})
+func (g *groupView) assign(members []client.Member) {
+	for _, m := range members {
+		for topic, partitions := range m.Assignment {
+			for _, n := range partitions {
+				key := topicPartition{topic, n}
+				g.assignees[key] = append(g.assignees[key], assignee{m.ID, m.Client, m.Host})
+			}
+		}
 	}
 }
 

@@ -83,11 +83,7 @@ func (d describer) describeShare(ctx context.Context, set groupSet, names []stri
 		for _, r := range shard.Resp.(*kmsg.ShareGroupDescribeResponse).Groups {
 			if g := set.record(r.GroupID, r.ErrorCode, r.GroupState, shard.Meta.NodeID, len(r.Members)); g != nil {
 				g.subscribes = false // the coordinator lists all of a share group's partitions
-				for _, m := range r.Members {
-					for _, t := range m.Assignment.TopicPartitions {
-						g.assign(t.Topic, t.Partitions, m.MemberID, m.ClientID, m.ClientHost)
-					}
-				}
+				g.assign(client.ShareMembers(&r))
 			}
 		}
 	}
@@ -101,11 +97,7 @@ func (d describer) describeConsumer(ctx context.Context, set groupSet, names []s
 		}
 		for _, r := range shard.Resp.(*kmsg.ConsumerGroupDescribeResponse).Groups {
 			if g := set.record(r.Group, r.ErrorCode, r.State, shard.Meta.NodeID, len(r.Members)); g != nil {
-				for _, m := range r.Members {
-					for _, t := range m.Assignment.TopicPartitions {
-						g.assign(t.Topic, t.Partitions, m.MemberID, m.ClientID, m.ClientHost)
-					}
-				}
+				g.assign(client.ConsumerMembers(&r))
 			}
 		}
 	}
@@ -122,23 +114,9 @@ func (d describer) describeClassic(ctx context.Context, set groupSet, names []st
 				r.ErrorCode = kerr.GroupIDNotFound.Code
 			}
 			if g := set.record(r.Group, r.ErrorCode, r.State, shard.Meta.NodeID, len(r.Members)); g != nil {
-				g.assignClassic(&r)
+				g.subscribes = r.ProtocolType == "consumer"
+				g.assign(client.ClassicMembers(&r))
 			}
-		}
-	}
-}
-
-// assignClassic decodes the assignment of a classic group of consumers. Other protocol types, such
-// as Kafka Connect's, assign no partitions.
-func (g *groupView) assignClassic(r *kmsg.DescribeGroupsResponseGroup) {
-	if g.subscribes = r.ProtocolType == "consumer"; !g.subscribes {
-		return
-	}
-	for _, m := range r.Members {
-		var assignment kmsg.ConsumerMemberAssignment
-		_ = assignment.ReadFrom(m.MemberAssignment) // empty during a rebalance
-		for _, t := range assignment.Topics {
-			g.assign(t.Topic, t.Partitions, m.MemberID, m.ClientID, m.ClientHost)
 		}
 	}
 }
@@ -167,33 +145,10 @@ func (d describer) describeStreams(ctx context.Context, set groupSet, names []st
 			}
 			for _, r := range response.Groups {
 				if g := set.record(r.Group, r.ErrorCode, r.State, coordinator, len(r.Members)); g != nil {
-					g.assignStreams(&r)
+					g.assign(client.StreamsMembers(&r))
 				}
 			}
 		})
 	}
 	requests.Wait()
-}
-
-// assignStreams derives the assignment from the active tasks. Task n reads partition n of every
-// source topic of its subtopology.
-func (g *groupView) assignStreams(r *kmsg.StreamsGroupDescribeResponseGroup) {
-	if r.Topology == nil {
-		return
-	}
-	topics := make(map[string][]string)
-	for _, subtopology := range r.Topology.Subtopologies {
-		id := subtopology.SubtopologyID
-		topics[id] = append(topics[id], subtopology.SourceTopics...)
-		for _, t := range subtopology.RepartitionSourceTopics {
-			topics[id] = append(topics[id], t.Topic)
-		}
-	}
-	for _, m := range r.Members {
-		for _, task := range m.Assignment.ActiveTasks {
-			for _, topic := range topics[task.SubtopologyID] {
-				g.assign(topic, task.Partitions, m.MemberID, m.ClientID, m.ClientHost)
-			}
-		}
-	}
 }
