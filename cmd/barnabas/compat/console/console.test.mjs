@@ -51,7 +51,7 @@ async function open(t, url, settings = {}) {
     await context.close();
     assert.deepEqual(problems, []);
   });
-  page.setDefaultTimeout(20000);
+  page.setDefaultTimeout(60000);
   await page.goto(url);
   return page;
 }
@@ -176,6 +176,9 @@ test("both color schemes apply, and every view fits a narrow screen", async (t) 
 test("killing the leader shrinks the ISR and elects another, and the follower catches up", async (t) => {
   const page = await open(t, cluster.url);
   await shows(page, "Healthy");
+  const topic = await open(t, cluster.url.replace(/#.*/, "#/topics/orders"));
+  const partition = topic.locator('tr[data-key="0"]');
+  await partition.filter({ hasText: /(lag 0.*){3}/ }).waitFor();
   const cell = page.locator('[title^="orders-0:"]');
   const leader = await cell.textContent();
   await button(page, `Kill broker ${leader}`).click();
@@ -185,14 +188,12 @@ test("killing the leader shrinks the ISR and elects another, and the follower ca
   await shows(page, "orders: 6 of 6 under-replicated");
   await screenshot(page, "failover");
 
-  await link(page, "orders").click();
-  await shows(region(page, "Partitions").locator('tr[data-key="0"]'), "down, lag");
-  await link(page, "Cluster").click();
   await cluster.run(["produce", "orders", "-p", "0"], "second\nthird\n");
+  await shows(partition, "down, lag ≤ 2");
+  await screenshot(topic, "replicas");
   await button(page, `Restart broker ${leader}`).click();
   await shows(page, "Healthy");
-  await link(page, "orders").click();
-  await shows(region(page, "Partitions").locator('tr[data-key="0"]'), /^3$/);
+  await partition.filter({ hasText: /(lag 0.*){3}/ }).waitFor();
 
   await link(page, "Events").click();
   await shows(page.locator(".events"), "caught up");

@@ -31,6 +31,7 @@ type brokerClients struct {
 
 	mu      sync.Mutex
 	clients map[route]*kgo.Client
+	probes  map[string]error // the latest result for each address
 }
 
 // route identifies a client, and with it a connection. A broker responds in order, so a request
@@ -41,10 +42,13 @@ type route struct {
 	dependency string
 }
 
+// dependencyNone is that of the requests that a broker serves from memory, including the probe.
+const dependencyNone = ""
+
 func newRoute(address string, key kmsg.Key) route {
 	switch key {
 	case kmsg.Metadata, kmsg.DescribeConfigs:
-		return route{address, "metadata"}
+		return route{address, dependencyNone}
 	case kmsg.DescribeQuorum:
 		return route{address, "controller"}
 	case kmsg.ListOffsets, kmsg.Fetch, kmsg.DescribeLogDirs:
@@ -64,6 +68,9 @@ func (b *brokerClients) client(r route) (*kgo.Client, error) {
 	if c := b.clients[r]; c != nil || b.ctx.Err() != nil {
 		return c, b.ctx.Err()
 	}
+	if err := b.probes[r.address]; err != nil && r.dependency != dependencyNone {
+		return nil, err
+	}
 	versions := kversion.Stable() // limited to the last versions that identify topics by name
 	versions.SetMaxKeyVersion(kmsg.Fetch.Int16(), 12)
 	versions.SetMaxKeyVersion(kmsg.OffsetFetch.Int16(), 9)
@@ -75,12 +82,14 @@ func (b *brokerClients) client(r route) (*kgo.Client, error) {
 	return c, err
 }
 
-// retain closes the clients of all addresses that are not wanted.
-func (b *brokerClients) retain(isWanted func(address string) bool) {
+// setProbes records which addresses respond. It closes the clients of unknown addresses, and ends
+// the requests that are waiting for an unreachable broker.
+func (b *brokerClients) setProbes(probes map[string]error) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
+	b.probes = probes
 	for r, c := range b.clients {
-		if !isWanted(r.address) {
+		if err, isKnown := probes[r.address]; !isKnown || err != nil && r.dependency != dependencyNone {
 			delete(b.clients, r)
 			go c.Close()
 		}
@@ -89,23 +98,23 @@ func (b *brokerClients) retain(isWanted func(address string) bool) {
 
 func (b *brokerClients) close() {
 	b.cancel()
-	b.retain(func(string) bool { return false })
+	b.setProbes(nil)
 }
 
 // request sends a request that has no side effects. It retries once, because the connection may be
 // to an earlier process of the broker.
 func (b *brokerClients) request(address string, r kmsg.Request, timeout time.Duration) (kmsg.Response, error) {
-	c, err := b.client(newRoute(address, kmsg.Key(r.Key())))
-	if err != nil {
-		return nil, err
-	}
 	ctx, cancel := context.WithTimeout(b.ctx, timeout)
 	defer cancel()
-	response, err := c.SeedBrokers()[0].Request(ctx, r)
-	if err != nil && ctx.Err() == nil {
-		response, err = c.SeedBrokers()[0].Request(ctx, r)
+	for isRetry := false; ; isRetry = true {
+		c, err := b.client(newRoute(address, kmsg.Key(r.Key())))
+		if err != nil {
+			return nil, err
+		}
+		if response, err := c.SeedBrokers()[0].Request(ctx, r); err == nil || isRetry || ctx.Err() != nil {
+			return response, err
+		}
 	}
-	return response, err
 }
 
 // send sends a request to a broker, unless the broker is known to be down.

@@ -2,11 +2,14 @@ package console
 
 import (
 	"cmp"
+	"maps"
 	"slices"
 	"strings"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"barnabas/cmd/barnabas/internal/client"
 )
 
 // groupList is a sample of all groups and their members.
@@ -23,14 +26,9 @@ type group struct {
 	coordinator int32
 	subscribes  bool // its members consume whole topics, or once did
 
-	isDescribed bool  // the fields below are known
-	epoch       int32 // 0 for a classic group
-	members     []member
-}
-
-type member struct {
-	id, client, host string
-	partitions       []partitionID // sorted
+	isDescribed bool            // the fields below are known
+	epoch       int32           // 0 for a classic group
+	members     []client.Member // sorted by ID
 }
 
 const (
@@ -50,8 +48,8 @@ func (g *group) isRebalancing() bool {
 }
 
 func (g *group) hasSameAssignment(other *group) bool {
-	return g.epoch == other.epoch && slices.EqualFunc(g.members, other.members, func(a, b member) bool {
-		return a.id == b.id && slices.Equal(a.partitions, b.partitions)
+	return g.epoch == other.epoch && slices.EqualFunc(g.members, other.members, func(a, b client.Member) bool {
+		return a.ID == b.ID && maps.EqualFunc(a.Assignment, b.Assignment, slices.Equal)
 	})
 }
 

@@ -3,10 +3,11 @@ package console
 import (
 	"cmp"
 	"slices"
-	"strings"
 
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"barnabas/cmd/barnabas/internal/client"
 )
 
 // describeGroups fills in the members of the groups that are not described yet. Each protocol has
@@ -41,93 +42,40 @@ func (c *console) describeGroups(t *topology, l *groupList) {
 }
 
 // setDescription records the result of describing a group.
-func (l *groupList) setDescription(name string, code int16, state string, epoch int32, members []member) {
+func (l *groupList) setDescription(name string, code int16, state string, epoch int32, members []client.Member) {
 	g := l.group(name)
 	if g == nil || code == kerr.GroupIDNotFound.Code || !l.warnings.check("members of a group", code) {
 		return
 	}
-	slices.SortFunc(members, func(a, b member) int { return cmp.Compare(a.id, b.id) })
-	for i := range members {
-		members[i].host = strings.TrimPrefix(members[i].host, "/")
-		slices.SortFunc(members[i].partitions, partitionID.compare)
+	slices.SortFunc(members, func(a, b client.Member) int { return cmp.Compare(a.ID, b.ID) })
+	for _, m := range members {
+		for _, partitions := range m.Assignment {
+			slices.Sort(partitions)
+		}
 	}
 	g.isDescribed, g.state, g.epoch, g.members = true, state, epoch, members
 }
 
-func (m *member) assign(topic string, partitions []int32) {
-	for _, index := range partitions {
-		m.partitions = append(m.partitions, partitionID{topic, index})
-	}
-}
-
 func (l *groupList) mergeClassic(_ *broker, response *kmsg.DescribeGroupsResponse) {
 	for _, g := range response.Groups {
-		var members []member
-		for _, d := range g.Members {
-			m := member{id: d.MemberID, client: d.ClientID, host: d.ClientHost}
-			var assignment kmsg.ConsumerMemberAssignment
-			if g.ProtocolType == "consumer" && assignment.ReadFrom(d.MemberAssignment) == nil {
-				for _, x := range assignment.Topics {
-					m.assign(x.Topic, x.Partitions)
-				}
-			}
-			members = append(members, m)
-		}
-		l.setDescription(g.Group, g.ErrorCode, g.State, 0, members)
+		l.setDescription(g.Group, g.ErrorCode, g.State, 0, client.ClassicMembers(&g))
 	}
 }
 
 func (l *groupList) mergeConsumer(_ *broker, response *kmsg.ConsumerGroupDescribeResponse) {
 	for _, g := range response.Groups {
-		var members []member
-		for _, d := range g.Members {
-			m := member{id: d.MemberID, client: d.ClientID, host: d.ClientHost}
-			for _, x := range d.Assignment.TopicPartitions {
-				m.assign(x.Topic, x.Partitions)
-			}
-			members = append(members, m)
-		}
-		l.setDescription(g.Group, g.ErrorCode, g.State, g.Epoch, members)
+		l.setDescription(g.Group, g.ErrorCode, g.State, g.Epoch, client.ConsumerMembers(&g))
 	}
 }
 
 func (l *groupList) mergeShare(_ *broker, response *kmsg.ShareGroupDescribeResponse) {
 	for _, g := range response.Groups {
-		var members []member
-		for _, d := range g.Members {
-			m := member{id: d.MemberID, client: d.ClientID, host: d.ClientHost}
-			for _, x := range d.Assignment.TopicPartitions {
-				m.assign(x.Topic, x.Partitions)
-			}
-			members = append(members, m)
-		}
-		l.setDescription(g.GroupID, g.ErrorCode, g.GroupState, g.GroupEpoch, members)
+		l.setDescription(g.GroupID, g.ErrorCode, g.GroupState, g.GroupEpoch, client.ShareMembers(&g))
 	}
 }
 
-// mergeStreams maps tasks to partitions: task n reads partition n of each source topic of its
-// subtopology.
 func (l *groupList) mergeStreams(_ *broker, response *kmsg.StreamsGroupDescribeResponse) {
 	for _, g := range response.Groups {
-		sources := make(map[string][]string)
-		if g.Topology != nil {
-			for _, s := range g.Topology.Subtopologies {
-				sources[s.SubtopologyID] = s.SourceTopics
-				for _, x := range s.RepartitionSourceTopics {
-					sources[s.SubtopologyID] = append(sources[s.SubtopologyID], x.Topic)
-				}
-			}
-		}
-		var members []member
-		for _, d := range g.Members {
-			m := member{id: d.MemberID, client: d.ClientID, host: d.ClientHost}
-			for _, tasks := range d.Assignment.ActiveTasks {
-				for _, topic := range sources[tasks.SubtopologyID] {
-					m.assign(topic, tasks.Partitions)
-				}
-			}
-			members = append(members, m)
-		}
-		l.setDescription(g.Group, g.ErrorCode, g.State, g.Epoch, members)
+		l.setDescription(g.Group, g.ErrorCode, g.State, g.Epoch, client.StreamsMembers(&g))
 	}
 }

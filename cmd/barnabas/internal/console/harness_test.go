@@ -21,7 +21,7 @@ import (
 	"barnabas/net/brokertest"
 )
 
-var externalBroker = flag.String("console.broker", "", "run the TestView tests against this empty broker, such as Apache Kafka")
+var externalBroker = flag.String("console.broker", "", "run the TestView tests against this single broker, such as Apache Kafka")
 
 // fixture is a console without caching, and a client of its cluster.
 type fixture struct {

@@ -7,10 +7,10 @@ import (
 	"time"
 )
 
-// A history holds at most maxSeries * historyWindow / minSpacing points of 16 bytes: 10 MB.
+// A history holds at most maxSeries * historyWindow / minSpacing points of 16 bytes: 24 MB.
 const (
 	historyWindow = 10 * time.Minute
-	minSpacing    = 1900 * time.Millisecond
+	minSpacing    = 800 * time.Millisecond // below the sampling interval, so that no burst is dropped
 	maxSeries     = 2000
 )
 

@@ -45,8 +45,8 @@ type partitionLag struct {
 
 func (p *partitionLag) id() partitionID { return partitionID{p.Topic, p.Partition} }
 
-// lagPace is the number of committed offsets that are requested per interval.
-const lagPace = 700
+// lagPace is the number of committed, start and end offsets that are requested per interval.
+const lagPace = 3000
 
 func (c *console) loadAllLags(*groupLags) (*groupLags, time.Duration) {
 	l := c.groups.get()
@@ -81,7 +81,9 @@ func (c *console) loadLags(groups []*group, isViewed bool) *groupLags {
 	c.fetchCommitted(t, s)
 	wanted, rows := make(map[partitionID]bool), len(groups)
 	for _, g := range s.groups {
-		for _, id := range g.partitionIDs(t) {
+		ids := g.partitionIDs(t)
+		g.partitions = slices.Grow(g.partitions, len(ids))
+		for _, id := range ids {
 			wanted[id] = true
 			g.partitions = append(g.partitions, partitionLag{Topic: id.topic, Partition: id.index, Committed: g.committed.get(id)})
 		}
@@ -92,6 +94,7 @@ func (c *console) loadLags(groups []*group, isViewed bool) *groupLags {
 	starts := c.listOffsets(t, slices.DeleteFunc(ids, func(id partitionID) bool { return ends[id] == 0 }), logStart, &s.warnings)
 	for _, g := range s.groups {
 		g.countRecords(starts, ends)
+		g.committed, g.shareLags = nil, nil // the sample keeps only the rows
 	}
 	slices.SortStableFunc(s.groups, func(a, b *groupLag) int { return cmp.Compare(b.total.Records, a.total.Records) })
 	fetches := c.measureSeconds(t, s)
@@ -104,7 +107,7 @@ func (c *console) loadLags(groups []*group, isViewed bool) *groupLags {
 			c.delayHistory.add(g.name, now, g.total.Seconds, isViewed)
 		}
 	}
-	s.refresh = c.pace(rows+fetches*fetchWeight, lagPace)
+	s.refresh = c.pace(rows+2*len(wanted)+fetches*fetchWeight, lagPace)
 	return s
 }
 
@@ -178,20 +181,28 @@ func (g *groupLag) partitionIDs(t *topology) []partitionID {
 	if g.committed == nil {
 		return nil
 	}
-	ids := slices.Collect(maps.Keys(g.committed))
+	byTopic := make(map[string][]int32)
+	for id := range g.committed {
+		byTopic[id.topic] = append(byTopic[id.topic], id.index)
+	}
 	for _, m := range g.members {
-		ids = append(ids, m.partitions...)
+		for name, partitions := range m.Assignment {
+			byTopic[name] = append(byTopic[name], partitions...)
+		}
 	}
-	slices.SortFunc(ids, partitionID.compare)
-	ids = slices.DeleteFunc(slices.Compact(ids), func(id partitionID) bool { return t.partition(id) == nil })
-	if !g.subscribes {
-		return ids
+	var ids []partitionID
+	for _, name := range slices.Sorted(maps.Keys(byTopic)) {
+		switch x := t.topic(name); {
+		case x == nil: // deleted, or the console may not describe it
+		case g.subscribes:
+			ids = append(ids, x.partitionIDs()...)
+		default:
+			for _, index := range slices.Compact(slices.Sorted(slices.Values(byTopic[name]))) {
+				ids = append(ids, partitionID{name, index})
+			}
+		}
 	}
-	var all []partitionID
-	for _, id := range slices.CompactFunc(ids, func(a, b partitionID) bool { return a.topic == b.topic }) {
-		all = append(all, t.topic(id.topic).partitionIDs()...)
-	}
-	return all
+	return ids
 }
 
 // countRecords computes the lag in records. Deleted records are not lag.

@@ -14,7 +14,7 @@ const (
 	maxTimestampFetchBytes = 4 << 20
 	maxTimestampFetchTime  = 300 * time.Millisecond
 	timestampFetchBytes    = 1 << 10 // a fetch returns the first batch even if it is larger
-	fetchWeight            = 20      // the cost of a fetch, in committed offsets
+	fetchWeight            = 100     // the cost of a fetch, in offsets
 	maxCachedTimestamps    = 50_000
 )
 

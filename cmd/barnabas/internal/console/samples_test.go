@@ -54,8 +54,8 @@ func TestMemoryIsBounded(t *testing.T) {
 	for i := range 3600 {
 		h.add("viewed", start.Add(time.Duration(i)*time.Second), 1, true)
 	}
-	if n := len(h.points("viewed")); len(h.series) != 1 || n != 301 {
-		t.Errorf("after an hour: got %d series and %d points, want 1 and 301", len(h.series), n)
+	if n := len(h.points("viewed")); len(h.series) != 1 || n != 601 {
+		t.Errorf("after an hour: got %d series and %d points, want 1 and 601", len(h.series), n)
 	}
 }
 

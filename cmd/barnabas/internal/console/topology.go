@@ -137,7 +137,7 @@ func (c *console) loadTopology(previous *topology) (*topology, time.Duration) {
 			t.source = t.brokers[i]
 		}
 	}
-	c.brokers.retain(func(address string) bool { _, isProbed := probes[address]; return isProbed })
+	c.brokers.setProbes(probes)
 	t.refresh = c.pace(t.partitions+len(t.topics), metadataPace)
 	if previous.brokers != nil {
 		c.events.addTopologyChanges(previous, t)

@@ -71,11 +71,7 @@ func (c *console) groupView(_ *topology, query url.Values) (view, error) {
 	g := s.groups[0]
 	v := groupView{groupSummary: g.summary(), Partitions: g.partitions, Lags: c.lagHistory.points(name), Delays: c.delayHistory.points(name)}
 	for _, m := range g.members {
-		assignment := make(map[string][]int32)
-		for _, id := range m.partitions {
-			assignment[id.topic] = append(assignment[id.topic], id.index)
-		}
-		v.Members = append(v.Members, memberView{m.id, m.client, m.host, assignment})
+		v.Members = append(v.Members, memberView(m))
 	}
 	return view{v, s.warnings, s.refresh}, nil
 }

@@ -33,8 +33,11 @@ func TestViewClusterAndTopic(t *testing.T) {
 	producer := f.client(kgo.TransactionalID("console-checkout"))
 	f.must(producer.BeginTransaction())
 	f.must(producer.ProduceSync(t.Context(), &kgo.Record{Topic: "console-shop", Partition: 1, Value: []byte("open")}).FirstErr())
-	open := await[openTransactions](f, "transactions", nil).Transactions
-	if len(open) != 1 || open[0].ID != "console-checkout" || !slices.Equal(open[0].Partitions["console-shop"], []int32{1}) {
+	ours := func(s openTransactions) []transactionView {
+		return slices.DeleteFunc(s.Transactions, func(x transactionView) bool { return x.ID != "console-checkout" })
+	}
+	open := ours(await[openTransactions](f, "transactions", nil))
+	if len(open) != 1 || !slices.Equal(open[0].Partitions["console-shop"], []int32{1}) {
 		t.Errorf("open transactions: got %+v", open)
 	}
 	p := await[topicDetail](f, "topic?name=console-shop", nil).Partitions[1]
@@ -42,7 +45,7 @@ func TestViewClusterAndTopic(t *testing.T) {
 		t.Errorf("partition: got %+v, want offsets 0, 2 and 1", p)
 	}
 	f.must(producer.EndTransaction(t.Context(), kgo.TryAbort))
-	await(f, "transactions", func(s openTransactions) bool { return len(s.Transactions) == 0 })
+	await(f, "transactions", func(s openTransactions) bool { return len(ours(s)) == 0 })
 	for query, want := range map[string]int{"": 2, "&committed=true": 1} {
 		if got := await[recordsView](f, "records?name=console-shop"+query, nil).Records; len(got) != want {
 			t.Errorf("records%s after the abort: got %d, want %d", query, len(got), want)

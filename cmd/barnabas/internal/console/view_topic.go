@@ -41,11 +41,12 @@ type partitionView struct {
 }
 
 type replicaView struct {
-	Broker      int32 `json:"broker"`
-	IsInSync    bool  `json:"in_sync"`
-	IsDown      bool  `json:"down"`
-	Lag         int64 `json:"lag"`       // records behind the high watermark
-	IsEstimated bool  `json:"estimated"` // Lag is from an earlier sample of the replica
+	Broker   int32 `json:"broker"`
+	IsInSync bool  `json:"in_sync"`
+	IsDown   bool  `json:"down"`
+	Lag      int64 `json:"lag"`       // records behind the high watermark
+	IsBound  bool  `json:"bound"`     // Lag is an upper bound, from an earlier sample of the replica
+	LagBytes int64 `json:"lag_bytes"` // how much smaller than the leader's its log is; 0 if unknown
 }
 
 const (
@@ -77,7 +78,9 @@ func (c *console) loadTopic(name string, previous *topicDetail) (*topicDetail, t
 	stables := c.listOffsets(t, ids, lastStableOffset, &d.warnings) // first, so that it is not above the end
 	d.ends = counters{values: c.listOffsets(t, ids, highWatermark, &d.warnings), at: time.Now()}
 	d.sizes = counters{values: make(offsets), at: d.ends.at}
+	sizes := make(map[replicaID]int64)
 	c.describeLogDirs(t, x, &d.warnings, func(broker int32, id partitionID, bytes int64) {
+		sizes[replicaID{id.index, broker}] = bytes
 		if p := t.partition(id); p != nil && p.Leader == broker {
 			d.sizes.values[id] = bytes
 		}
@@ -89,7 +92,11 @@ func (c *console) loadTopic(name string, previous *topicDetail) (*topicDetail, t
 			End: d.ends.values.get(id), LastStable: stables.get(id), Bytes: d.sizes.values.get(id),
 		}
 		for _, b := range p.Replicas {
-			row.Replicas = append(row.Replicas, replicaView{Broker: b, IsInSync: slices.Contains(p.ISR, b), IsDown: t.broker(b).Error != ""})
+			r := replicaView{Broker: b, IsInSync: slices.Contains(p.ISR, b), IsDown: t.broker(b).Error != ""}
+			if size, found := sizes[replicaID{id.index, b}]; found && !r.IsInSync {
+				r.LagBytes = max(row.Bytes-size, 0)
+			}
+			row.Replicas = append(row.Replicas, r)
 		}
 		d.Partitions = append(d.Partitions, row)
 	}
@@ -104,24 +111,26 @@ func (c *console) loadTopic(name string, previous *topicDetail) (*topicDetail, t
 }
 
 // measureReplicaLag fills in how far each replica is behind the high watermark. No Kafka request
-// reports that. An in-sync replica is not behind by definition, another one tells its own high
-// watermark in a fetch response, and one that does not respond stays where it was last seen.
+// reports that. An in-sync replica is not behind by definition. Another one has its own high
+// watermark in a fetch response, if it serves consumers. Otherwise it is at least where it was last
+// seen.
 func (c *console) measureReplicaLag(t *topology, topic string, d, previous *topicDetail) {
-	fetches := 0
+	fetches, hasFailed := 0, make(map[int32]bool)
 	for _, p := range d.Partitions {
 		for i := range p.Replicas {
 			r := &p.Replicas[i]
 			id := replicaID{p.Partition, r.Broker}
 			position, isKnown := previous.positions[id]
-			r.IsEstimated = true
+			r.IsBound = true
 			switch {
 			case p.End < 0:
 			case r.IsInSync && !r.IsDown:
-				position, isKnown, r.IsEstimated = p.End, true, false
-			case !r.IsDown && fetches < maxReplicaFetches:
+				position, isKnown, r.IsBound = p.End, true, false
+			case !r.IsDown && !hasFailed[r.Broker] && fetches < maxReplicaFetches:
 				fetches++
-				if f, err := c.fetch(t.broker(r.Broker), partitionID{topic, p.Partition}, p.Start, 1, false); err == nil {
-					position, isKnown, r.IsEstimated = f.highWatermark, true, false
+				f, err := c.fetch(t.broker(r.Broker), partitionID{topic, p.Partition}, p.Start, 1, false)
+				if hasFailed[r.Broker] = err != nil; err == nil {
+					position, isKnown, r.IsBound = f.highWatermark, true, false
 				}
 			}
 			if r.Lag = -1; isKnown {

@@ -126,7 +126,7 @@ export class List {
       h("div.scroll", {}, h("table", {},
         h("thead", {}, h("tr", {}, headers)),
         h("tbody", {}, shown.slice(0, this.limit).map((row) =>
-          h("tr", { "data-key": key(row) }, columns.map((c) => h(c.isNumber ? "td.number" : "td", {}, c.cell(row)))))))),
+          h("tr", { "data-key": key(row) }, columns.map((c) => h(c.isNumber ? "td.number" : "td", { "data-label": c.title }, c.cell(row)))))))),
       this.more(shown.length),
     ];
   }

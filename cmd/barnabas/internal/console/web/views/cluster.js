@@ -84,7 +84,7 @@ function cells({ name, cells = [] }) {
 function grid(topics, list) {
   const shown = topics.filter((t) => list.matches(t.name));
   return card("Partitions", list.search("Filter topics"),
-    !shown.length && h("p.empty", {}, topics.length ? "Nothing matches the filter." : "There are no topics yet."),
+    !shown.length && h("p.empty", {}, topics.length ? "Nothing matches the filter." : "The console sees no topics."),
     h("div.grid", { "data-key": "grid" }, shown.slice(0, list.limit).map((t) => h("div.grid-row", { "data-key": t.name },
       h("div", {}, topicLink(t.name), h("div.muted", {}, plural(t.partitions, "partition"), t.rate ? ` · ${compact(t.rate)}/s` : "")),
       h("div.cells", { role: "img", "aria-label": `${t.offline} offline, ${t.under_replicated} under-replicated` }, cells(t))))),

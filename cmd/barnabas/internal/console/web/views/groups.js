@@ -53,7 +53,7 @@ export function groupsView() {
     path: () => "groups",
     header: () => heading("Groups"),
     body: (/** @type {{groups: Group[]}} */ { groups }) => card("All groups", list.search("Filter groups"),
-      list.table(groups, (g) => g.name, "There are no groups that the console's user may describe.", [
+      list.table(groups, (g) => g.name, "The console sees no groups.", [
         { title: "Group", cell: (g) => h("a.name", { href: "#/groups/" + g.key, title: g.name }, g.name || '""'), order: (g) => g.name },
         { title: "Protocol", cell: (g) => g.protocol, order: (g) => g.protocol },
         { title: "State", cell: (g) => stateBadge(g.state), order: (g) => g.state },

@@ -61,12 +61,12 @@ function recordTable(records, expanded) {
     return [
       h("tr.expandable", { "data-key": key, onclick },
         h("td", {}, h("button.expander", { "aria-expanded": String(expanded.has(key)), "aria-label": label }, count(r.offset))),
-        h("td", {}, r.partition),
+        h("td", { "data-label": "Partition" }, r.partition),
         h("td.muted", {}, timestamp(r.timestamp)),
-        h("td.key", {}, payloadPreview(r.key, 60)),
-        h("td.value", {}, r.value ? payloadPreview(r.value, 200) : badge("warning", "tombstone")),
+        h("td.key", { "data-label": "Key" }, payloadPreview(r.key, 60)),
+        h("td.value", { "data-label": "Value" }, r.value ? payloadPreview(r.value, 200) : badge("warning", "tombstone")),
         h("td.number.muted", {}, r.value && bytes(r.value.bytes))),
-      expanded.has(key) && h("tr", { "data-key": key + " details" }, h("td", { colspan: 6 }, details(r))),
+      expanded.has(key) && h("tr", { "data-key": key + " details" }, h("td.details", { colspan: 6 }, details(r))),
     ];
   });
   const titles = ["Offset", "Partition", "Timestamp", "Key", "Value"].map((title) => h("th", { scope: "col" }, title));

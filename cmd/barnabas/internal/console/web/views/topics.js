@@ -22,7 +22,7 @@ import { List, badge, brokerChip, card, heading, numberColumn, stats, topicLink 
  * @property {number[]} [trend]
  * @property {[leader: number, inSync: number, replicas: number][]} [cells]
  */
-/** @typedef {{broker: number, in_sync: boolean, down: boolean, lag: number, estimated: boolean}} Replica */
+/** @typedef {{broker: number, in_sync: boolean, down: boolean, lag: number, bound: boolean, lag_bytes: number}} Replica */
 /**
  * @typedef {object} Partition
  * @property {number} partition
@@ -51,7 +51,7 @@ export function topicsView() {
     header: () => heading("Topics", createTopicButton()),
     body: (/** @type {{topics: Topic[]}} */ { topics }) => card("All topics", list.search("Filter topics"),
       list.table(topics.toSorted((a, b) => Number(a.internal) - Number(b.internal)), (t) => t.name,
-        "There are no topics that the console's user may describe.", [
+        "The console sees no topics.", [
           { title: "Topic", cell: (t) => [topicLink(t.name), " ", t.internal && badge("neutral", "internal")], order: (t) => t.name },
           { title: "Health", cell: health, order: (t) => -t.offline * 1e6 - t.under_replicated },
           numberColumn("Partitions", (t) => t.partitions),
@@ -78,7 +78,8 @@ export function topicHeader(name, current) {
 
 /** @param {Replica} r */
 function replica(r) {
-  const lag = r.lag < 0 ? "lag unknown" : `lag ${r.estimated && r.lag ? "≈" : ""}${count(r.lag)}`;
+  const records = r.lag >= 0 && (r.bound && r.lag ? "≤ " : "") + count(r.lag);
+  const lag = "lag " + ([records, r.lag_bytes && bytes(r.lag_bytes)].filter(Boolean).join(", ") || "unknown");
   const state = r.down ? "down" : r.in_sync ? "" : "out of sync";
   return h("span.replica", {}, brokerChip(r.broker), state ? badge(r.down ? "error" : "warning", `${state}, ${lag}`) : h("span.muted", {}, lag));
 }
@@ -110,7 +111,7 @@ export function topicView(name) {
           ["Retained offsets", count(total((p) => (p.start < 0 ? -1 : p.end - p.start)))],
           ["Size at leaders", bytes(total((p) => p.bytes))]),
         h("div.columns", {}, chart("Records per second", topic.rates, compact), chart("Log growth per second", topic.byte_rates, bytes)),
-        card("Partitions", null, list.table(partitions, (p) => String(p.partition), "The topic has no partitions.", [
+        card("Partitions", list.search("Filter partitions"), list.table(partitions, (p) => String(p.partition), "The topic has no partitions.", [
           { title: "Partition", cell: (p) => p.partition, order: (p) => p.partition },
           { title: "Leader", cell: (p) => [brokerChip(p.leader), h("span.muted", {}, ` epoch ${count(p.leader_epoch)}`)], order: (p) => p.leader },
           { title: "Replicas", cell: (p) => p.replicas.map(replica) },

@@ -27,7 +27,7 @@ export function transactionsView() {
     path: () => "transactions",
     header: () => heading("Transactions"),
     body: (/** @type {{transactions: Transaction[] | null}} */ { transactions }) => card("Open transactions", list.search("Filter IDs"),
-      list.table(transactions ?? [], (t) => t.id, "No transaction that the console's user may describe is open.", [
+      list.table(transactions ?? [], (t) => t.id, "The console sees no open transactions.", [
         { title: "Transactional ID", cell: (t) => h("span.name", { title: t.id }, t.id), order: (t) => t.id },
         { title: "State", cell: (t) => badge(t.state === "Ongoing" ? "info" : "warning", t.state) },
         { title: "Partitions", cell: (t) => partitionList(t.partitions) },
