@@ -124,7 +124,8 @@ func (b *broker) checkRecovery() {
 		// step.
 		recovered := log.DurableEnd()
 		b.observed.trackLog(log)
-		if b.lostAckedData {
+		// lostAckedData ends when the broker leaves every ISR, which may be before it restarts.
+		if b.lostAckedData || key == metadataKey && b.diskFaults.lostSyncedData {
 			b.observed.durableEnds[key] = min(b.observed.durableEnds[key], recovered)
 		}
 		if promised := b.observed.durableEnds[key]; recovered < promised && !(key == metadataKey && b.hasMetadataSnapshot(promised)) {
