@@ -124,10 +124,13 @@ func (l *Log) readLargeAppend(t *task.Task, b *batchInfo, version uint64) ([]byt
 	blockOffset := int(b.position % env.BlockBytes)
 	pinned := &diskBuffer{disk: d.env.Disk, bytes: d.env.Disk.Buffer(blockOffset + int(b.bytes))}
 	n, err := l.readAvailable(t, s, pinned.bytes[:roundUp(blockOffset+int(b.bytes))], int64(b.position)-int64(blockOffset))
+	isUnwritten := true
+	if errors.Is(err, errBadBlock) {
+		isUnwritten, err = false, nil
+	}
 	if l.version != version || d.logs.At(l.Number) != l {
 		err = errStale
 	}
-	isUnwritten := true
 	if err == nil && n >= blockOffset+int(b.bytes) {
 		p := pinned.bytes[blockOffset:][:b.bytes]
 		if h, problem := record.Check(p); problem == nil && h.Length == int(b.bytes) &&
@@ -164,8 +167,11 @@ func hasZeroSector(p []byte, offset int) bool {
 	return false
 }
 
-// readAvailable reads part of the segment file. It returns 0 bytes if the file is missing or a
-// block is unreadable.
+// errBadBlock means that reads of a block keep failing, which is corruption of that block.
+var errBadBlock = errors.New("a block is unreadable")
+
+// readAvailable reads part of the segment file. It returns 0 bytes if the file is missing. Errors:
+// errBadBlock; I/O errors.
 func (l *Log) readAvailable(t *task.Task, s *logSegment, p []byte, at int64) (int, error) {
 	d := l.directory
 	file, err := d.files.acquire(t, l.path(s), env.OpenExisting)
@@ -181,7 +187,7 @@ func (l *Log) readAvailable(t *task.Task, s *logSegment, p []byte, at int64) (in
 		n, err = d.readWithRetry(t, file, p, at)
 	}
 	if errors.Is(err, env.ErrIO) {
-		return 0, nil
+		return 0, errBadBlock
 	}
 	return n, err
 }

@@ -133,6 +133,22 @@ func TestRecoveryTellsCorruptionFromALostPageCache(t *testing.T) {
 	}
 }
 
+// Without a reboot, an unreadable block is corruption, so its offsets are not reused.
+func TestRecoveryKeepsTheOffsetsOfAnUnreadableBatch(t *testing.T) {
+	r := newHarness(1, simdisk.Adversarial)
+	r.appendUnsynced(t, 5000, 9000, 5000)
+	r.crash(simdisk.ProcessDeath)
+	file, _ := r.machine.Bytes(firstSegment)
+	r.replaceFile(firstSegment, file) // only synced blocks can become unreadable
+	if !r.machine.Unreadable(simdisk.Target{Path: firstSegment, Block: 2}) {
+		t.Fatal("the block does not exist")
+	}
+	l := r.mustOpen().Find(topic, 0)
+	if got := fmt.Sprint(l.CorruptRanges()); got != "[[2 3]]" || l.End() != 4 {
+		t.Errorf("corrupt ranges %s, end %d; want [[2 3]], 4", got, l.End())
+	}
+}
+
 // The journal's copy of a batch is corrupt, so the batch is marked lost. The copy in the segment
 // file must not be destroyed, even if recovery is killed.
 func TestRecoveryQuarantinesACorruptBatch(t *testing.T) {
