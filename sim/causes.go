@@ -96,6 +96,10 @@ func (s *simulation) recordDelay(from, to *kernel.Node, why simnet.Delay, arriva
 		s.causes.Record(excuse.LostMessage, link, s.kernel.Now().Add(maxRetransmitDelay))
 	case simnet.Slow:
 		s.causes.Record(excuse.SlowLink, link, arrival)
+	case simnet.Long:
+		if link.Peer == excuse.Clients && s.brokerOfNode(from.ID) != nil {
+			s.causes.Record(excuse.LongResponse, link, arrival)
+		}
 	}
 }
 

@@ -7,6 +7,7 @@ import (
 
 	"barnabas/core/task"
 	"barnabas/sim/client"
+	"barnabas/sim/internal/excuse"
 )
 
 // settleTimeout is how long the cluster may take to settle after the last fault.
@@ -54,10 +55,17 @@ func (s *simulation) isMakingProgress() bool {
 	if s.cluster != nil {
 		total += s.cluster.totalDurableEnd()
 	}
-	if total != s.readProgress {
+	if total != s.readProgress || slices.ContainsFunc(s.brokers, s.isSendingLongResponse) {
 		s.readProgress, s.readProgressAt = total, s.kernel.Now()
 	}
 	return s.kernel.Now().Sub(s.readProgressAt) < readStallTimeout && s.kernel.Now() < task.Instant(0).Add(s.plan.Virtual+2*finalReadTimeout)
+}
+
+// isSendingLongResponse reports whether a slow link was carrying a long response of the broker
+// during the last slice of the run.
+func (s *simulation) isSendingLongResponse(b *broker) bool {
+	_, until := s.causes.ExcusedUntil(excuse.SlowRead, b.id)
+	return until > 0 && until.Add(runSlice) >= s.kernel.Now()
 }
 
 // pendingWork describes the first thing that has not settled yet, or returns "".

@@ -134,13 +134,23 @@ func (s *simulation) checkProgress() {
 			}
 		}
 		for _, consumer := range c.Consumers {
-			if end := s.ledger.End(consumer.Partition()); consumer.Stopped() || consumer.Position() >= end || consumer.MayWait(end) {
+			if end := s.ledger.End(consumer.Partition()); consumer.Stopped() || consumer.Position() >= end || consumer.MayWait(end) || s.isReceivingSlowly(consumer) {
 				delete(progress.consumers, consumer)
 			} else {
 				checkStalled(s, progress.consumers, consumer, consumer.Partition(), consumer.Position(), func() string { return s.describeLag(consumer, "consumer") })
 			}
 		}
 	}
+}
+
+// isReceivingSlowly reports whether a long response of the partition's leader may be on its way to
+// the consumer.
+func (s *simulation) isReceivingSlowly(c *client.Consumer) bool {
+	leader := s.brokers[0]
+	if len(s.brokers) > 1 {
+		leader = s.broker(s.progress.healthOf(c.Partition()).leaderAndISR.leader)
+	}
+	return leader != nil && s.isSendingLongResponse(leader)
 }
 
 // checkRequestTimeout reports a request that timed out although no fault disrupted the broker.

@@ -122,12 +122,14 @@ func (s *simulation) shouldStop() bool {
 	return s.aborted || s.startRejected || !s.options.LedgerOff && !s.measuring && s.checkerFailed
 }
 
+// runSlice is how often the progress checks run.
+const runSlice = 100 * time.Millisecond
+
 // runUntil runs events until the given time, or until shouldStop.
 func (s *simulation) runUntil(end task.Instant) {
-	const slice = 100 * time.Millisecond
 	for s.kernel.Now() < end && !s.shouldStop() {
 		s.budget.renew(s.kernel)
-		s.kernel.Run(min(s.kernel.Now().Add(slice), end))
+		s.kernel.Run(min(s.kernel.Now().Add(runSlice), end))
 		s.pollCauses()
 		s.checkProgress()
 		s.cluster.sampleFollowers()

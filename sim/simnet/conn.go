@@ -35,7 +35,8 @@ type connEnd struct {
 	chunksSent       uint64       // chunks transmitted
 	tail             *chunk       // the last chunk, while it is in flight
 	lastArrival      task.Instant
-	stalled          []*chunk // held back by Network.Block
+	busySince        task.Instant // since when data has been queued or in flight without a break
+	stalled          []*chunk     // held back by Network.Block
 	pumpDeferred     bool
 	slowNanosPerByte uint64 // read time per byte if the peer is a slow reader, else 0
 

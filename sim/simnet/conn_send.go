@@ -33,6 +33,9 @@ func (e *connEnd) pump() {
 		return
 	}
 	n, done := e.host.network, 0
+	if e.waitingSince == 0 && e.lastArrival <= n.now() {
+		e.busySince = n.now()
+	}
 	for pieces := 0; e.queuedBytes > 0 && !e.pumpDeferred; pieces++ {
 		size := min(e.queuedBytes, n.window()-e.inFlight)
 		if size <= 0 {
@@ -65,6 +68,15 @@ func (e *connEnd) trackWindowWait() {
 		e.waitingSince = 0
 	} else if e.waitingSince == 0 {
 		e.waitingSince = n.now()
+	}
+}
+
+// trackLongTransfer reports data that a slow reader or a lowered window has long kept in transit.
+func (e *connEnd) trackLongTransfer() {
+	n := e.host.network
+	isSlow := e.peer.slowNanosPerByte > 0 || n.faults.WindowBytes > 0 && e.waitingSince > 0
+	if isSlow && n.OnDelay != nil && e.lastArrival.Sub(e.busySince) > LongAfter {
+		n.OnDelay(e.host.node, e.peer.host.node, Long, e.lastArrival)
 	}
 }
 
@@ -250,6 +262,7 @@ func (e *connEnd) scheduleArrival(c *chunk, when task.Instant) {
 	}
 	when = max(when, e.lastArrival+1)
 	e.lastArrival, c.arrival = when, when
+	e.trackLongTransfer()
 	e.tail = c
 	kind, payload := kernel.KindBytes, e.number<<32|uint64(crc32.Checksum(c.bytes, castagnoli))
 	if c.fin {

@@ -13,7 +13,11 @@ const (
 	Late Delay = iota // the link's latency
 	Lost              // packet loss: the message is retransmitted, or the connection is reset
 	Slow              // a slow reader, or a window that Faults.WindowBytes has lowered
+	Long              // like Slow, and the connection has been busy for longer than LongAfter
 )
+
+// LongAfter is how long a slow connection must be busy without a break to count as a long transfer.
+const LongAfter = time.Second
 
 // LateAfter is the delay above which Network.OnDelay is called. It is far below every timeout.
 const LateAfter = 50 * time.Millisecond

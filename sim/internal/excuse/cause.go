@@ -18,11 +18,12 @@ import (
 // Cause is a set of fault effects.
 type Cause uint32
 
-// The causes. The first four affect a link, the last two the cluster, and the others one broker.
+// The causes. The first five affect a link, the last two the cluster, and the others one broker.
 const (
 	LateMessage Cause = 1 << iota
 	LostMessage
-	SlowLink // a slow reader, or a small flow control window
+	SlowLink     // a slow reader, or a small flow control window
+	LongResponse // a slow link has been carrying a response to a client for over a second
 	Partition
 	Down
 	Stopping
@@ -42,9 +43,9 @@ const (
 	VoterChange
 )
 
-const causeNames = `late-message lost-message slow-link partition down stopping zombie half-open paused slow-disk
-	disk-error disk-full corruption injected-error injected-delay request-fault backpressure other-fault
-	outage voter-change`
+const causeNames = `late-message lost-message slow-link long-response partition down stopping zombie
+	half-open paused slow-disk disk-error disk-full corruption injected-error injected-delay
+	request-fault backpressure other-fault outage voter-change`
 
 // Disruption is every cause that keeps a broker from responding promptly.
 const Disruption = Down | Stopping | Zombie | HalfOpen | Paused | SlowDisk | DiskError | DiskFull | InjectedError | InjectedDelay | OtherFault

@@ -28,6 +28,7 @@ const (
 	RequestTimeout
 	ClientStall
 	SlowReplication
+	SlowRead
 	Throttled
 	QuotaExceeded
 	NumChecks
@@ -154,6 +155,10 @@ var definitions = [NumChecks]definition{
 	// A record waits for followers that are advancing, but slowly.
 	SlowReplication: {"Standstill/replication", []rule{
 		{causes: LateMessage | LostMessage | SlowLink, scope: anyBroker, grace: 2 * planinfo.StallTimeout},
+	}},
+	// A consumer's position does not advance, because it moves only once a whole response has arrived.
+	SlowRead: {"Standstill/read", []rule{
+		{causes: LongResponse},
 	}},
 	// A client without a quota is throttled.
 	Throttled: {"ThrottledWithoutQuota", []rule{
