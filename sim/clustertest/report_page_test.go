@@ -62,6 +62,24 @@ func TestTheFirstFailureWritesAPage(t *testing.T) {
 	}
 }
 
+func TestOnPurposeCommitsOffsets(t *testing.T) {
+	skipUnlessSubprocess(t)
+	clustertest.Explore(t, 1, 1, func(t *testing.T, c *clustertest.Cluster) {
+		client := newClient(t, c, kgo.ConsumerGroup("g"), kgo.ConsumeTopics("in"), kgo.DisableAutoCommit())
+		defer client.Close()
+		produceWords(t, client, "in", "a=1 b=2")
+		for range 2 {
+			_ = client.CommitRecords(t.Context(), client.PollRecords(t.Context(), 1).Records()...)
+		}
+		t.Error("so that a page is written")
+	})
+}
+
+func TestThePageShowsCommittedOffsets(t *testing.T) {
+	shown := readPage(t, runFailingTest(t, "TestOnPurposeCommitsOffsets"), "Timeline")
+	assertContains(t, shown, "commits offsets of group g (2 times, until ", "): in-0 at 2")
+}
+
 func TestOnPurposeFailsOnlyOnce(t *testing.T) {
 	skipUnlessSubprocess(t)
 	clustertest.Explore(t, 1, 1, func(t *testing.T, c *clustertest.Cluster) {

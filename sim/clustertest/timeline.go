@@ -2,6 +2,8 @@ package clustertest
 
 import (
 	"fmt"
+	"maps"
+	"slices"
 	"strings"
 	"sync"
 	"time"
@@ -34,6 +36,18 @@ type timelineEntry struct {
 	page.Event
 	repetitions int
 	lastAt      time.Duration
+	offsets     partitionOffsets // the latest that its commits of offsets had for each partition
+}
+
+// partitionOffsets holds offsets by partition name.
+type partitionOffsets map[string]int64
+
+func (o partitionOffsets) String() string {
+	var items []string
+	for _, partition := range slices.Sorted(maps.Keys(o)) {
+		items = append(items, fmt.Sprintf("%s at %d", partition, o[partition]))
+	}
+	return strings.Join(items, ", ")
 }
 
 // Logf writes a line with the virtual time to the test's log, and to the failure page.
@@ -83,9 +97,12 @@ func (c *Cluster) endTimeline() {
 	c.timeline.endedAt = c.elapsed()
 }
 
-// add adds an event. A client's errors and commits are counted instead if they repeat an earlier
-// one. A fault ends all such runs, and any new event of a client ends that client's run of commits.
-func (l *timeline) add(e page.Event) {
+func (l *timeline) add(e page.Event) { l.addWithOffsets(e, nil) }
+
+// addWithOffsets adds an event, and the offsets that it commits. A client's errors and commits are
+// counted instead if they repeat an earlier one. A fault ends all such runs, and any new event of a
+// client ends that client's run of commits.
+func (l *timeline) addWithOffsets(e page.Event, offsets partitionOffsets) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	own := l.repeated[e.Who]
@@ -96,6 +113,7 @@ func (l *timeline) add(e page.Event) {
 	case isRepetition:
 		l.entries[at].repetitions++
 		l.entries[at].lastAt = e.At
+		maps.Copy(l.entries[at].offsets, offsets)
 		return
 	case e.Mark == page.Fault || e.Mark == page.Healed:
 		clear(l.repeated)
@@ -113,7 +131,9 @@ func (l *timeline) add(e page.Event) {
 		}
 		own[e.Text] = len(l.entries)
 	}
-	l.entries = append(l.entries, timelineEntry{Event: e})
+	entry := timelineEntry{Event: e, offsets: partitionOffsets{}}
+	maps.Copy(entry.offsets, offsets)
+	l.entries = append(l.entries, entry)
 }
 
 // finish returns the events, including the failure without its message.
@@ -123,6 +143,9 @@ func (l *timeline) finish() (events []page.Event) {
 	for _, e := range l.entries {
 		if e.repetitions > 0 {
 			e.Text += fmt.Sprintf(" (%d times, until %.3f)", e.repetitions+1, e.lastAt.Seconds())
+		}
+		if e.Mark == page.Committed && len(e.offsets) > 0 {
+			e.Text += ": " + e.offsets.String()
 		}
 		events = append(events, e.Event)
 	}

@@ -17,12 +17,13 @@ import (
 // traffic, so it works with any client library.
 type clientObserver struct {
 	cluster *Cluster
-	aborts  map[*traffic.Call]bool // the EndTxn requests in flight that abort
+	aborts  map[*traffic.Call]bool             // the EndTxn requests in flight that abort
+	offsets map[*traffic.Call]partitionOffsets // of the OffsetCommit requests in flight
 }
 
 // observeClients starts decoding the traffic of the test's clients and of the instances.
 func (c *Cluster) observeClients() {
-	o := &clientObserver{c, make(map[*traffic.Call]bool)}
+	o := &clientObserver{c, make(map[*traffic.Call]bool), make(map[*traffic.Call]partitionOffsets)}
 	decoder := traffic.NewDecoder(o.onCall)
 	decoder.TopicName = c.topicName
 	c.world.Kernel.Trace = func(e kernel.Event, in task.Input) {
@@ -67,17 +68,33 @@ func (o *clientObserver) onCall(call *traffic.Call) {
 		sent[call.Name] = times
 		if end, ok := call.Message.(*protocol.EndTxnRequest); ok && !end.Committed {
 			o.aborts[call] = true
+		} else if commit, ok := call.Message.(*protocol.OffsetCommitRequest); ok {
+			o.offsets[call] = c.offsetsOf(commit)
 		}
 		return
 	}
 	if mark, text := o.describe(call, h, broker); text != "" {
 		subject := call.Subject
 		lane := laneOf(h, call.Header.ClientId.Value)
-		c.timeline.add(page.Event{At: c.elapsed(), Who: lane, Mark: mark, Text: text, Subject: &subject})
+		event := page.Event{At: c.elapsed(), Who: lane, Mark: mark, Text: text, Subject: &subject}
+		c.timeline.addWithOffsets(event, o.offsets[call])
 	}
 	if call.State == traffic.Responded {
 		delete(o.aborts, call)
+		delete(o.offsets, call)
 	}
+}
+
+// offsetsOf returns the offsets that a request commits.
+func (c *Cluster) offsetsOf(request *protocol.OffsetCommitRequest) partitionOffsets {
+	offsets := partitionOffsets{}
+	for _, topic := range request.Topics {
+		name := cmp.Or(topic.Name, c.topicName(topic.TopicId))
+		for _, p := range topic.Partitions {
+			offsets[fmt.Sprintf("%s-%d", name, p.PartitionIndex)] = p.CommittedOffset
+		}
+	}
+	return offsets
 }
 
 // routineErrors are part of the normal protocol.
