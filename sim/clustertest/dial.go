@@ -21,9 +21,6 @@ func (c *Cluster) Dial(ctx context.Context, _, address string) (net.Conn, error)
 	return c.dial(ctx, c.testHost, address)
 }
 
-// killedDialDelay keeps a killed process that redials without a backoff from stopping virtual time.
-const killedDialDelay = 100 * time.Millisecond
-
 func (c *Cluster) dial(ctx context.Context, from *clientHost, address string) (net.Conn, error) {
 	defer from.awaitResume()
 	conn, err := c.connect(from, address)
@@ -35,7 +32,7 @@ func (c *Cluster) dial(ctx context.Context, from *clientHost, address string) (n
 	case <-ctx.Done():
 		err = ctx.Err()
 	case <-conn.host.killed:
-		time.Sleep(killedDialDelay)
+		time.Sleep(killedCallDelay)
 		err = errKilled
 	case <-c.driver.done:
 		err = net.ErrClosed

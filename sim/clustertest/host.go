@@ -3,6 +3,7 @@ package clustertest
 import (
 	"errors"
 	"sync"
+	"time"
 
 	"barnabas/core/env"
 	"barnabas/sim/simdisk"
@@ -11,6 +12,10 @@ import (
 
 // errKilled is the result of all I/O of a killed process.
 var errKilled = errors.New("the process was killed")
+
+// killedCallDelay is how long a killed process takes to dial or sleep. Without it, a retry loop
+// would never block, and so would stop virtual time.
+const killedCallDelay = 100 * time.Millisecond
 
 // clientHost is a simulated machine from which clients connect: that of the test itself, or that of
 // one process of an instance.

@@ -112,6 +112,22 @@ func TestAnInstanceRestartsAndSleeps(t *testing.T) {
 	})
 }
 
+// A killed process that retries with Sleep as its backoff does not stop virtual time.
+func TestSleepBlocksAfterAKill(t *testing.T) {
+	clustertest.Explore(t, 1, 1, func(t *testing.T, c *clustertest.Cluster) {
+		var retries atomic.Int32
+		c.Start("a", func(_ context.Context, p *clustertest.Process) error {
+			for p.Sleep(time.Minute) != nil && retries.Add(1) < 100 {
+			}
+			return nil
+		}).Kill()
+		time.Sleep(time.Second)
+		if n := retries.Load(); n == 0 || n > 20 {
+			t.Errorf("retries in a second: got %d, want about 10", n)
+		}
+	})
+}
+
 // A killed process whose producer still waits for a response does not keep the test from ending.
 func TestAKilledProducerReturns(t *testing.T) {
 	clustertest.Explore(t, 1, 1, func(_ *testing.T, c *clustertest.Cluster) {

@@ -75,6 +75,10 @@ func (p *Process) Proxy() Proxy { return Proxy{p.instance.cluster, p.host} }
 // pause, and returns an error once the process has been killed. Call it at the start of each method
 // of a fake, such as a database, so that a paused or killed process cannot use the fake.
 func (p *Process) Sleep(d time.Duration) error {
+	if p.host.isKilled() {
+		time.Sleep(killedCallDelay)
+		return errKilled
+	}
 	timer := time.NewTimer(d)
 	defer timer.Stop()
 	select {
