@@ -56,7 +56,7 @@ func Explore(t *testing.T, seeds, brokers int, test func(t *testing.T, c *Cluste
 	case r != nil:
 		if r.Test == e.name && r.Call == e.call {
 			r.wasReached.Store(true)
-			e.runSeed(t, r.Seed)
+			e.runReplay(t)
 		}
 	case len(requested) > 0:
 		e.runRequestedSeeds(t, uint64(seeds), requested)
@@ -91,12 +91,22 @@ func callsOf(t *testing.T) *exploreCalls {
 	if !isKnown {
 		t.Cleanup(func() {
 			callsByTest.Delete(t)
-			if _, isFiltered := requestedSeeds(runPattern(), t.Name()); isFiltered && calls.seeds == 0 && !t.Failed() {
+			if _, isFiltered := requestedSeeds(runPattern(), t.Name()); isFiltered && calls.seeds == 0 && !t.Failed() && !t.Skipped() {
 				t.Errorf("clustertest: -run %q matches no seed; name a seed, or set %s", runPattern(), seedsVariable)
 			}
 		})
 	}
 	return calls
+}
+
+// runReplay runs the seed of a schedule. It skips the test if -run excludes that seed, because a
+// pattern for another seed of TestLedger also matches the printed test TestLedgerSeed7.
+func (e *exploration) runReplay(t *testing.T) {
+	t.Helper()
+	before := e.calls.seeds
+	if e.runSeed(t, e.replay.Seed); e.calls.seeds == before {
+		t.Skipf("clustertest: Replay: -run or -skip excludes seed %d", e.replay.Seed)
+	}
 }
 
 // runRequestedSeeds offers go test the test's own seeds, and the others that -run names.
@@ -173,6 +183,9 @@ func (e *exploration) runInBubble(t *testing.T, run *seedRun) {
 		}
 		if c != nil && t.Failed() {
 			run.schedule.Faults, run.page = c.nemesis.injected, c.buildPage()
+			if e.replay != nil { // a rerun also needs the faults that were skipped or rejected
+				run.schedule.Faults = e.replay.Faults
+			}
 		}
 	}()
 	synctest.Test(t, func(t *testing.T) {

@@ -40,8 +40,8 @@ type nemesis struct {
 // code may need more time; see AssertNoLag.
 func (c *Cluster) RandomFaults(lasts time.Duration, kinds ...FaultKind) {
 	c.t.Helper()
-	if lasts <= 0 {
-		c.t.Fatalf("clustertest: RandomFaults: the duration must be positive, got %v", lasts)
+	if lasts < time.Millisecond { // faults last whole milliseconds, so none would be injected
+		c.t.Fatalf("clustertest: RandomFaults: the duration must be at least 1ms, got %v", lasts)
 	}
 	for _, kind := range kinds {
 		switch {

@@ -134,7 +134,7 @@ func (c *Cluster) checkReplayed() {
 		return
 	}
 	if at := slices.IndexFunc(n.replay.Faults, func(f Fault) bool { return f.Round >= n.rounds }); at >= 0 {
-		c.t.Errorf("clustertest: Replay: Faults[%d]: Round is %d, but the test has %d calls of RandomFaults or Trouble",
+		c.t.Errorf("clustertest: Replay: Faults[%d]: Round is %d; want less than %d, the number of calls of RandomFaults or Trouble",
 			at, n.replay.Faults[at].Round, n.rounds)
 	}
 }

@@ -107,7 +107,7 @@ func TestOnPurposeMisusesTheAPI(t *testing.T) {
 			c.Start("a", func(context.Context, *clustertest.Process) error { panic("out of balance") })
 			time.Sleep(time.Second)
 		},
-		func(c *clustertest.Cluster) { c.RandomFaults(0) },
+		func(c *clustertest.Cluster) { c.RandomFaults(60) },
 		func(c *clustertest.Cluster) { c.RandomFaults(time.Second, 9) },
 		func(c *clustertest.Cluster) { c.RandomFaults(time.Second, clustertest.InstanceFaults) },
 		func(c *clustertest.Cluster) { c.AssertExactlyOnce("a", "b", nil, nil) },
@@ -135,9 +135,13 @@ func TestOnPurposeMisusesTheAPI(t *testing.T) {
 }
 
 func TestMisuseIsNamed(t *testing.T) {
-	assertContains(t, runFailingTest(t, "TestOnPurposeMisusesTheAPI"),
+	output := runFailingTest(t, "TestOnPurposeMisusesTheAPI")
+	if strings.Contains(output, "did not recur") {
+		t.Errorf("a rerun does not repeat a misuse:\n%s", output)
+	}
+	assertContains(t, output,
 		`invalid name "a b"`, `the run function of instance "a" is nil`, `instance "a" already exists`, "only request faults",
-		"the duration must be positive", "unknown FaultKind 9", "InstanceFaults needs an instance", "inputID or outputID is nil",
+		"must be at least 1ms, got 60ns", "unknown FaultKind 9", "InstanceFaults needs an instance", "inputID or outputID is nil",
 		`instance "stuck" has not returned`, `instance "a" panicked: out of balance`,
 		`Faults[0]: unknown Action "kill" for a broker`, "Kill needs a duration in For", "Kill needs a Broker or an Instance",
 		`unknown Action "Freeze" for an instance`, `unknown API "Prodce"`, "unknown Broker 2", `unknown Instance "a"`, "For is 1h0m0s",

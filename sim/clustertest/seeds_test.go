@@ -15,6 +15,15 @@ func TestOnPurposePasses(t *testing.T) {
 	clustertest.Explore(t, 2, 1, func(*testing.T, *clustertest.Cluster) {})
 }
 
+func TestOnPurposeReplaysSeed7(t *testing.T) {
+	clustertest.Replay(t, TestOnPurposePasses, clustertest.Schedule{Seed: 7})
+}
+
+func TestAReplayOfAnotherSeedIsSkipped(t *testing.T) {
+	output, _ := runSubprocess(t, []string{"-test.v", "-test.run=TestOnPurposeReplays/seed=500$"})
+	assertContains(t, output, "--- SKIP: TestOnPurposeReplaysSeed7", "excludes seed 7")
+}
+
 func TestSeedsCanBeChosen(t *testing.T) {
 	passed := regexp.MustCompile(`--- PASS: \S+/seed=(\d+)`)
 	for _, tt := range []struct{ run, variables, want string }{
