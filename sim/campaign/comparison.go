@@ -45,7 +45,7 @@ type MetricResult struct {
 // metric is a quantity that variants are compared by.
 type metric struct {
 	name, title string
-	isShare     bool // from 0 to 1; the others span orders of magnitude
+	isFraction  bool // from 0 to 1; the others span orders of magnitude
 	of          func(m *sim.Measurements) (value float64, exists bool)
 	format      func(value float64) string
 }
@@ -202,7 +202,7 @@ func (m *metric) summarize(values, baseline []float64) MetricResult {
 			changes = append(changes, value/baseline[i]-1)
 		}
 	}
-	if r.MedianChange = median(changes); m.isShare {
+	if r.MedianChange = median(changes); m.isFraction {
 		r.Value = sum / float64(max(len(values), 1))
 	}
 	return r

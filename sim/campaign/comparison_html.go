@@ -70,7 +70,7 @@ const (
 func (c *Comparison) scatterPlot(k int) scatterPlot {
 	m := &comparedMetrics[k]
 	scale, unscale := func(v float64) float64 { return math.Log10(max(v, 1)) }, func(v float64) float64 { return math.Pow(10, v) }
-	if m.isShare {
+	if m.isFraction {
 		scale = func(v float64) float64 { return v }
 		unscale = scale
 	}

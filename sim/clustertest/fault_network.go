@@ -25,17 +25,17 @@ func (b *Broker) Reconnect() {
 	})
 }
 
-func (b *Broker) setPartitioned(cut bool) {
-	if b.partitioned == cut {
+func (b *Broker) setPartitioned(isPartitioned bool) {
+	if b.partitioned == isPartitioned {
 		return
 	}
-	b.partitioned, b.partitionCounted = cut, false
+	b.partitioned, b.partitionCounted = isPartitioned, false
 	for _, h := range b.cluster.hosts {
-		b.cluster.setBlocked(cut, b.host.Node, h.machine.Node)
+		b.cluster.setBlocked(isPartitioned, b.host.Node, h.machine.Node)
 	}
 	for _, other := range b.cluster.brokers {
 		if other != b {
-			b.cluster.setBlocked(cut, b.host.Node, other.host.Node)
+			b.cluster.setBlocked(isPartitioned, b.host.Node, other.host.Node)
 		}
 	}
 }
@@ -57,33 +57,33 @@ func (c *Cluster) ReconnectClients() {
 	})
 }
 
-func (c *Cluster) setClientsPartitioned(cut bool) {
-	if c.clientsPartitioned == cut {
+func (c *Cluster) setClientsPartitioned(isPartitioned bool) {
+	if c.clientsPartitioned == isPartitioned {
 		return
 	}
-	c.clientsPartitioned, c.partitionCounted = cut, false
+	c.clientsPartitioned, c.partitionCounted = isPartitioned, false
 	for _, h := range c.hosts {
-		c.setHostBlocked(cut, h)
+		c.setHostBlocked(isPartitioned, h)
 	}
 }
 
-func (c *Cluster) setHostPartitioned(h *clientHost, cut bool) {
-	if h.partitioned != cut {
-		h.partitioned, h.partitionCounted = cut, false
-		c.setHostBlocked(cut, h)
+func (c *Cluster) setHostPartitioned(h *clientHost, isPartitioned bool) {
+	if h.partitioned != isPartitioned {
+		h.partitioned, h.partitionCounted = isPartitioned, false
+		c.setHostBlocked(isPartitioned, h)
 	}
 }
 
-func (c *Cluster) setHostBlocked(cut bool, h *clientHost) {
+func (c *Cluster) setHostBlocked(isPartitioned bool, h *clientHost) {
 	for _, b := range c.brokers {
-		c.setBlocked(cut, b.host.Node, h.machine.Node)
+		c.setBlocked(isPartitioned, b.host.Node, h.machine.Node)
 	}
 }
 
 // setBlocked blocks or unblocks both directions between two nodes.
-func (c *Cluster) setBlocked(cut bool, a, b *kernel.Node) {
+func (c *Cluster) setBlocked(isPartitioned bool, a, b *kernel.Node) {
 	change := c.world.Network.Unblock
-	if cut {
+	if isPartitioned {
 		change = c.world.Network.Block
 	}
 	change(a, b)

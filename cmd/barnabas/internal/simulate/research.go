@@ -38,8 +38,8 @@ func programName() string {
 }
 
 const compareHelp = `
-Campaigns that differ only in --variant are compared seed by seed, against the first DIR: violations,
-availability, commit latency and bytes sent. --html adds plots.
+Campaigns that differ only in --variant are compared seed by seed, against the first DIR:
+violations, availability, commit latency and bytes sent. --html adds plots.
 `
 
 // researchCommand returns a root command with the subcommands of "sim" that support extensions.
