@@ -149,6 +149,8 @@ type delayedFetch struct {
 	committed record.Offset // the high watermark known to the replica
 	deadline  task.Instant
 	timer     task.Timer
+	isLoading bool  // its records are being read from disk
+	loadErr   error // why that failed
 }
 
 // handleFetch handles Fetch for the metadata log. It delays the response if there is nothing new.
@@ -204,6 +206,18 @@ func (q *Quorum) completeDelayedFetches() {
 	}
 }
 
+// loadForFetch reads a fetch's records from disk, unless it is already doing so.
+func (q *Quorum) loadForFetch(p *delayedFetch) {
+	if p.isLoading {
+		return
+	}
+	p.isLoading = true
+	q.log.Load(p.fetch.Offset).Then(func(_ task.Done, err error) {
+		p.isLoading, p.loadErr = false, err
+		q.scheduleFetchCheck()
+	})
+}
+
 // tryCompleteFetch responds to a fetch if there is something new or its deadline has passed, and
 // reports whether it did.
 func (q *Quorum) tryCompleteFetch(p *delayedFetch, a raft.FetchResponse) bool {
@@ -219,8 +233,8 @@ func (q *Quorum) tryCompleteFetch(p *delayedFetch, a raft.FetchResponse) bool {
 	}
 	if a.Error == protocol.ErrNone && !a.Diverges && !a.NeedsSnapshot && p.fetch.Offset < q.log.End() {
 		err := q.log.Read(slice, p.fetch.Offset, q.log.End(), q.fetchBytes(), true)
-		if errors.Is(err, storage.ErrNotInMemory) {
-			q.log.Load(p.fetch.Offset).Then(func(task.Done, error) { q.scheduleFetchCheck() })
+		if errors.Is(err, storage.ErrNotInMemory) && p.loadErr == nil {
+			q.loadForFetch(p)
 			return false
 		}
 		if err != nil {

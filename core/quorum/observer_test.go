@@ -1,6 +1,7 @@
 package quorum_test
 
 import (
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -8,6 +9,7 @@ import (
 	"time"
 
 	"barnabas/core/quorum"
+	"barnabas/sim/simdisk"
 )
 
 // Observers follow a sole voter known only by its address: from the start of the log, from a
@@ -119,5 +121,27 @@ func TestKillDuringSnapshotInstallKeepsTheVoters(t *testing.T) {
 	w.advance(time.Second)
 	if got := late.quorum.VoterCount(); got != 1 {
 		t.Errorf("voters: got %d, want 1", got)
+	}
+}
+
+// A leader that cannot read its log fails the fetch, and the observer backs off.
+func TestFailedReadsOfTheLogAreNotRetriedAtOnce(t *testing.T) {
+	w := newCluster(t, 1, 1)
+	leader := w.voters[0]
+	w.waitUntil("a leader", func() bool { return leader.leads })
+	var told []string
+	for i := range 60 { // more than the leader keeps in memory
+		leader.append(&told, fmt.Sprint(i, strings.Repeat("x", 10_000)))
+		w.advance(20 * time.Millisecond)
+	}
+	fault := leader.machine.Disk.Inject(simdisk.Rule{
+		Kinds: simdisk.Of(simdisk.OpReadAt), Effect: simdisk.FailBefore, Error: errors.New("out of memory"),
+		Until: w.Kernel.Now().Add(time.Second),
+	})
+	observer := w.addObserver()
+	observer.start()
+	w.waitUntil("the observer has joined", func() bool { return observer.joined })
+	if fault.Fired == 0 || fault.Fired > 100 {
+		t.Errorf("failed reads in one second: got %d, want 1 to 100", fault.Fired)
 	}
 }
