@@ -2,6 +2,7 @@ package sim
 
 import (
 	"fmt"
+	"regexp"
 	"slices"
 	"time"
 
@@ -163,11 +164,44 @@ func (s *simulation) checkRequestTimeout(address, request string, since task.Ins
 	if s.hasCorruption() || s.isExcused(excuse.RequestTimeout, code, since, b.id) {
 		return
 	}
+	if s.needsUnderMinISRCoordinator(request, since) {
+		s.causes.CountExcuse(excuse.RequestTimeout.String(), excuse.UnderMinISR)
+		return
+	}
 	s.trackPartitions()
 	if s.allPartitionsHealthySince(since) {
 		s.reportViolation("Standstill", fmt.Sprintf("broker %d did not respond to a request (%s) within %v, although no fault was in effect%s",
 			b.id, request, s.kernel.Now().Sub(since), s.describeReplicas()))
 	}
+}
+
+// coordinatedRequests matches the names of the requests that may wait for a commit to each internal
+// topic.
+var coordinatedRequests = [...]*regexp.Regexp{
+	protocol.ConsumerOffsets:  regexp.MustCompile(`Offset(Commit|Fetch|Delete)|Group(s|Offsets|Describe|Heartbeat)?$|^Heartbeat`),
+	protocol.TransactionState: regexp.MustCompile(`InitProducerId|Txn$|^Txn|Transactions`),
+	protocol.ShareGroupState:  regexp.MustCompile(`Share(Fetch|Acknowledge|GroupState|GroupOffsets)|DeleteGroups`),
+}
+
+// needsUnderMinISRCoordinator reports whether the request may have waited for a partition of an
+// internal topic that was under min ISR since the given time. Records that were appended before the
+// ISR shrank cannot be committed then, and a coordinator waits for them longer than clients do.
+func (s *simulation) needsUnderMinISRCoordinator(request string, since task.Instant) bool {
+	if s.cluster == nil {
+		return false
+	}
+	for topic, names := range coordinatedRequests {
+		t := s.cluster.image.Topics.At(protocol.InternalTopic(topic).String())
+		if t == nil || !names.MatchString(request) {
+			continue
+		}
+		for _, p := range t.Partitions.All {
+			if s.wasUnderMinISR(ledger.Partition{Topic: p.Topic, Index: p.ID}, since) {
+				return true
+			}
+		}
+	}
+	return false
 }
 
 // allPartitionsHealthySince reports whether every partition has been healthy since the given time.

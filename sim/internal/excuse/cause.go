@@ -18,7 +18,7 @@ import (
 // Cause is a set of fault effects.
 type Cause uint32
 
-// The causes. The first five affect a link, the last two the cluster, and the others one broker.
+// The causes. The first five affect a link, the last three the cluster, and the others one broker.
 const (
 	LateMessage Cause = 1 << iota
 	LostMessage
@@ -39,13 +39,14 @@ const (
 	RequestFault // a request fault is set, or has fired
 	Backpressure // the broker has paused a producer's connection until followers catch up (rule S23)
 	OtherFault   // a fault that has no cause of its own
+	UnderMinISR  // a partition of an internal topic cannot commit
 	Outage
 	VoterChange
 )
 
 const causeNames = `late-message lost-message slow-link long-response partition down stopping zombie
 	half-open paused slow-disk disk-error disk-full corruption injected-error injected-delay
-	request-fault backpressure other-fault outage voter-change`
+	request-fault backpressure other-fault under-min-isr outage voter-change`
 
 // Disruption is every cause that keeps a broker from responding promptly.
 const Disruption = Down | Stopping | Zombie | HalfOpen | Paused | SlowDisk | DiskError | DiskFull | InjectedError | InjectedDelay | OtherFault
