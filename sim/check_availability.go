@@ -83,8 +83,8 @@ func (c *cluster) checkAvailabilityDuringOutage() {
 			o.broker.node.Pause() // repeated, because the end of an earlier pause resumes the node
 		}
 		s.runUntil(s.kernel.Now().Add(100 * time.Millisecond))
-		if !slices.Contains(c.dispensableBrokers(), o.broker) {
-			return // the voter set has changed: a voter now has a new disk
+		if !slices.Contains(c.dispensableBrokers(), o.broker) || c.hasUncommittedVoterChange() {
+			return // the voter set has changed: a voter has a new disk, or restarted with a pending change
 		}
 		reason, timeout := c.pendingPartitionsDuring(o), outageRecoveryTimeout
 		// groups need not progress if only one link is down

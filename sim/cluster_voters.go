@@ -78,8 +78,18 @@ func (c *cluster) applyVoterRecords(batch []byte, h *record.Header) error {
 
 // isVoterChangePending reports whether the voter set may soon differ from the committed one.
 func (c *cluster) isVoterChangePending() bool {
-	return c.sim.kernel.Now() < c.voterChangeDeadline || slices.ContainsFunc(c.sim.brokers, func(b *broker) bool {
-		return b.process != nil && b.process.Quorum() != nil && b.process.Image().End == c.image.End && b.process.Quorum().VoterCount() != len(c.voterSet)
+	return c.sim.kernel.Now() < c.voterChangeDeadline || c.hasUncommittedVoterChange()
+}
+
+// hasUncommittedVoterChange reports whether a running node has a voter change beyond the committed
+// log. A change applies as soon as it is appended, also after a restart.
+func (c *cluster) hasUncommittedVoterChange() bool {
+	return slices.ContainsFunc(c.sim.brokers, func(b *broker) bool {
+		if b.process == nil || b.process.Quorum() == nil {
+			return false
+		}
+		q := b.process.Quorum()
+		return q.End() > c.image.End && q.VoterCount() != len(c.voterSet)
 	})
 }
 
