@@ -1,6 +1,7 @@
 package console
 
 import (
+	"cmp"
 	"sync"
 	"time"
 )
@@ -52,7 +53,8 @@ func (c *cache[T]) get() *T {
 }
 
 func (c *cache[T]) refresh(previous *T) {
-	sample, lifetime := c.load(previous)
+	sample, lifetime := cmp.Or(previous, new(T)), maxStaleness // if load panics
+	contain(func() { sample, lifetime = c.load(previous) })
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	// The sample expires a little early, so that a poll after one lifetime gets a new one.

@@ -1,6 +1,8 @@
 package console
 
 import (
+	"log"
+	"runtime/debug"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -103,7 +105,18 @@ func (c *console) sampleEvents() *topology {
 func concurrently(all ...func()) {
 	var running sync.WaitGroup
 	for _, f := range all {
-		running.Go(f)
+		running.Go(func() { contain(f) })
 	}
 	running.Wait()
+}
+
+// contain logs a panic of f, as net/http does for a handler. The console may share its process with
+// brokers, which its bugs must not stop.
+func contain(f func()) {
+	defer func() {
+		if cause := recover(); cause != nil {
+			log.Printf("console: internal error: %v\n%s", cause, debug.Stack())
+		}
+	}()
+	f()
 }

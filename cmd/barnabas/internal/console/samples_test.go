@@ -2,6 +2,8 @@ package console
 
 import (
 	"fmt"
+	"log"
+	"os"
 	"strconv"
 	"strings"
 	"testing"
@@ -31,6 +33,18 @@ func TestCacheSharesLoadsAndOutlastsAStall(t *testing.T) {
 			t.Errorf("after the stall: got sample %d, want 2", got)
 		}
 	})
+}
+
+func TestAPanicDoesNotEndTheProcess(t *testing.T) {
+	log.SetOutput(t.Output())
+	defer log.SetOutput(os.Stderr)
+	c := cache[int]{load: func(*int) (*int, time.Duration) {
+		concurrently(func() { panic("in a request") })
+		panic("in a load")
+	}}
+	if c.get() == nil {
+		t.Error("got no sample")
+	}
 }
 
 func TestMemoryIsBounded(t *testing.T) {

@@ -89,13 +89,16 @@ func TestViewRecordPages(t *testing.T) {
 		return page, values
 	}
 	page, forward := read("from=start")
-	for more := forward; page.HasNewer; forward = append(forward, more...) {
+	var more []int
+	for page.HasNewer {
 		page, more = read("after=" + page.Newer)
+		forward = append(forward, more...)
 	}
 	page, backward := read("")
 	newest := page.Newer
-	for more := backward; page.HasOlder; backward = append(more, backward...) {
+	for page.HasOlder {
 		page, more = read("before=" + page.Older)
+		backward = append(more, backward...)
 	}
 	if len(forward) != total || !slices.IsSorted(forward) || !slices.Equal(forward, backward) || len(slices.Compact(forward)) != total {
 		t.Errorf("forward: %v\nbackward: %v", forward, backward)
@@ -155,19 +158,18 @@ func TestViewGroups(t *testing.T) {
 		await[any](f, "events", nil)
 		join(name)
 		g := await(f, "group?name="+url.QueryEscape(name), func(g groupView) bool {
-			return len(g.Members) == 1 && slices.Equal(g.Members[0].Assignment[topic], []int32{0}) && g.State == stateStable
+			return len(g.Members) == 1 && slices.Equal(g.Members[0].Assignment[topic], []int32{0}) && g.State == stateStable &&
+				g.Records > 0
 		})
 		if g.Protocol != protocol || g.Records != 2 || g.Seconds < 3600 || g.Seconds > 4200 || g.Partitions[0].Committed != 1 {
 			t.Errorf("%s: got %+v, want a lag of 2 records and an hour", protocol, g)
 		}
-		list := await[map[string][]groupSummary](f, "groups", nil)["groups"]
-		if !slices.ContainsFunc(list, func(s groupSummary) bool { return s.Name == name && s.Records == 2 && s.MemberCount == 1 }) {
-			t.Errorf("the list lacks %s: %+v", name, list)
-		}
-		events := await[map[string][]event](f, "events", nil)["events"]
-		if !slices.ContainsFunc(events, func(e event) bool { return e.Text == "Rebalanced 1 group: "+name+" (1 member)" }) {
-			t.Errorf("no rebalance of %s: %+v", name, events)
-		}
+		await(f, "groups", func(v map[string][]groupSummary) bool {
+			return slices.ContainsFunc(v["groups"], func(s groupSummary) bool { return s.Name == name && s.Records == 2 && s.MemberCount == 1 })
+		})
+		await(f, "events", func(v map[string][]event) bool {
+			return slices.ContainsFunc(v["events"], func(e event) bool { return e.Text == "Rebalanced 1 group: "+name+" (1 member)" })
+		})
 	}
 }
 

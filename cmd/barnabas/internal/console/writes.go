@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
+	"sync"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kadm"
@@ -53,10 +54,11 @@ func (c *console) withWriter(t *topology, write func(context.Context, *kgo.Clien
 	if err != nil {
 		return err
 	}
-	defer writer.Close()
+	closeWriter := sync.OnceFunc(writer.Close)
+	defer closeWriter()
 	ctx, cancel := context.WithTimeout(c.brokers.ctx, writeTimeout)
 	defer cancel()
-	defer context.AfterFunc(ctx, writer.Close)() // a record in flight ignores its context
+	defer context.AfterFunc(ctx, closeWriter)() // a record in flight ignores its context
 	if err = write(ctx, writer); err != nil && ctx.Err() != nil {
 		return fmt.Errorf("no acknowledgment within %v; the request may still take effect", writeTimeout)
 	}
