@@ -125,7 +125,7 @@ func TestViewRecordPages(t *testing.T) {
 	}
 }
 
-// Each group has one member and has consumed one of three records, the next of which is an hour old.
+// Each group has one member and has consumed one of three records. The next is an hour old.
 func TestViewGroups(t *testing.T) {
 	t.Parallel()
 	const topic = "console-work"
