@@ -50,8 +50,17 @@ func (d *Directory) resolveFileNames(t *task.Task) error {
 		if err != nil && !errors.Is(err, env.ErrNotExist) {
 			return err
 		}
+		needsSync := false
 		for _, s := range l.segments {
+			needsSync = needsSync || s.hasGenerationName && len(names) > 0
 			if err := l.resolveFileName(t, s, names); err != nil {
+				return err
+			}
+		}
+		// A process that was killed may have left its renames unsynced. A power loss must not undo
+		// them once a checkpoint has recorded the new names.
+		if needsSync {
+			if err := d.syncDir(t, l.dirPath()); err != nil {
 				return err
 			}
 		}
