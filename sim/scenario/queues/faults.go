@@ -24,6 +24,11 @@ func (w *harness) injectFault() {
 	if !changesLeader && w.restartsLeft == 0 {
 		return
 	}
+	for _, q := range w.sharePartitions {
+		if q.producer != nil {
+			w.AwaitMarkersRecorded(q.partition.String())
+		}
+	}
 	w.releaseFinalDeliveries()
 	if w.awaitAllPersisted(); w.isAmbiguous {
 		return

@@ -117,27 +117,13 @@ func (w *harness) endTransaction(p *partition, x *producerModel) {
 	request.TransactionalId, request.ProducerId, request.ProducerEpoch, request.Committed = x.transactionalID, x.next.ID, x.next.Epoch, !t.aborted
 	w.Expect(scenario.AskCoordinator[*protocol.EndTxnResponse](w.Run, scenario.OfTransaction, x.transactionalID, request, maxExplicitTxnVersion))
 	w.awaitEnd(p, p.end+1)
-	w.awaitCompletion(x)
+	w.AwaitMarkersRecorded(x.transactionalID)
 	got := w.ReadBatches(p.name, p.index, p.end, false)
 	if len(got) != 1 || !got[0].Control || got[0].Commits() == t.aborted || got[0].Producer.ID != t.producer {
 		w.Wrong("%v: got %+v, want the transaction marker", p, got)
 	}
 	p.appendBatch(got[0])
 	t.stable = p.readLimit(true)
-}
-
-// awaitCompletion waits until the coordinator has recorded the transaction as complete. If it
-// restarted before that, it would write a second marker.
-func (w *harness) awaitCompletion(x *producerModel) {
-	request := protocol.NewDescribeTransactionsRequest()
-	request.TransactionalIds = []string{x.transactionalID}
-	w.Within(scenario.Patience, func() string {
-		response := scenario.AskCoordinator[*protocol.DescribeTransactionsResponse](w.Run, scenario.OfTransaction, x.transactionalID, request, 0)
-		if state := response.TransactionStates[0].TransactionState; state != "CompleteCommit" && state != "CompleteAbort" {
-			return "the transaction is in state " + state
-		}
-		return ""
-	})
 }
 
 // describeProducers returns the partition's active producers as reported by the leader.
