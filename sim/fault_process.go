@@ -92,7 +92,9 @@ func (s *simulation) pause(b *broker, duration time.Duration) {
 	b.markFaultActive(pairPause, s.kernel.Now())
 	b.pausedUntil = max(b.pausedUntil, s.kernel.Now().Add(duration))
 	s.kernel.At(s.kernel.Now().Add(duration), func() {
-		if b.node.Incarnation() == incarnation {
+		// A zombie stays paused until its replacement has registered. Otherwise it would keep the
+		// broker ID, and could have the only copy of a partition when it is killed (rule O3).
+		if b.node.Incarnation() == incarnation && !b.isZombie {
 			b.node.Resume()
 		}
 	})
