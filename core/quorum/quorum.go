@@ -20,8 +20,8 @@ import (
 
 	"barnabas/core/assert"
 	"barnabas/core/env"
-	"barnabas/core/ordered"
 	"barnabas/core/mutant"
+	"barnabas/core/ordered"
 	"barnabas/core/protocol"
 	"barnabas/core/raft"
 	"barnabas/core/record"
