@@ -21,6 +21,9 @@ const (
 	timestampEarliestPendingTiers = -6 // KIP-1023
 )
 
+// debuggingReplicaID is the replica ID of tools that compare replicas.
+const debuggingReplicaID = -2
+
 // listOffsets returns the earliest or latest offset, or that of the first record at or after a
 // timestamp.
 //
@@ -31,12 +34,15 @@ const (
 //     (LEADER_NOT_AVAILABLE before version 5). It does the same if a timestamp matches a record
 //     above its high watermark that consumers may have seen from the previous leader.
 //   - For a read_committed consumer the log ends at the last stable offset.
+//   - With debuggingReplicaID, any replica returns its own log start or log end offset. Unlike in
+//     Kafka, lookups by timestamp treat that ID as a consumer.
 //   - A negative timestamp that the request's version does not define is UNSUPPORTED_VERSION. A
 //     partition that is listed twice is INVALID_REQUEST.
 //   - A compressed batch is decompressed off the event loop, so that the result is the record's
 //     exact offset and timestamp.
 func (h *Handlers) listOffsets(t *task.Task, r *wire.Request, m *protocol.ListOffsetsRequest) {
 	l := &listOffsetsOp{handlers: h, request: r, seen: make(partitionSet), isReadCommitted: m.IsolationLevel == isolationReadCommitted}
+	l.isDebugging = m.ReplicaId == debuggingReplicaID
 	l.response.Topics = make([]protocol.ListOffsetsTopicResponse, len(m.Topics))
 	l.pending = 1
 	for i := range m.Topics {
@@ -65,6 +71,7 @@ type listOffsetsOp struct {
 	seen     partitionSet
 
 	isReadCommitted bool // the log ends at the last stable offset
+	isDebugging     bool // the request has debuggingReplicaID
 }
 
 func (l *listOffsetsOp) finish() {
@@ -87,7 +94,12 @@ func (l *listOffsetsOp) listPartition(topic string, requested *protocol.ListOffs
 	if err == nil {
 		p, err = l.handlers.findReplica(l.request, OperationDescribe, topic, protocol.UUID{}, requested.PartitionIndex)
 	}
-	if err == nil {
+	isAnyReplica := l.isDebugging && (requested.Timestamp == timestampLatest || requested.Timestamp == timestampEarliest)
+	switch {
+	case err != nil:
+	case isAnyReplica:
+		err = p.CheckReplica(requested.CurrentLeaderEpoch)
+	default:
 		err = p.CheckLeader(requested.CurrentLeaderEpoch)
 	}
 	if err == nil && requested.Timestamp < 0 && l.request.Header.RequestApiVersion < timestampSince(requested.Timestamp) {
@@ -101,6 +113,10 @@ func (l *listOffsetsOp) listPartition(topic string, requested *protocol.ListOffs
 	_, leaderEpoch := p.Leader()
 	switch requested.Timestamp {
 	case timestampLatest:
+		if isAnyReplica {
+			row.Offset, row.LeaderEpoch = int64(p.Log.End()), int32(leaderEpoch)
+			return
+		}
 		if visible < p.EpochStart() {
 			l.setNotAvailable(row)
 			return

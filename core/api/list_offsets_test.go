@@ -163,3 +163,23 @@ func TestListOffsetsRefusesTimestampsOfLaterVersionsAndRepeats(t *testing.T) {
 		t.Errorf("named four times: %v, want %v", got, want)
 	}
 }
+
+// The debugging replica ID gets the log end offset, also from a follower.
+func TestListOffsetsOfAnyReplica(t *testing.T) {
+	r := newScriptedHarness(t)
+	r.request(produce("halted", 1, batch("a", "b"), 12), 12) // the follower does not fetch it
+	latest := func(replicaID int32) protocol.ListOffsetsPartitionResponse {
+		m := listOffsets("halted", -1)
+		m.ReplicaId = replicaID
+		return r.request(m, 7).(*protocol.ListOffsetsResponse).Topics[0].Partitions[0]
+	}
+	if consumer, tool := latest(-1), latest(-2); consumer.Offset != 0 || tool.Offset != 2 {
+		t.Errorf("leader: got %+v and %+v, want offsets 0 and 2", consumer, tool)
+	}
+	change := protocol.NewPartitionChangeRecord()
+	change.PartitionId, change.TopicId, change.Leader = 0, idOf("halted"), 2
+	r.publish(protocol.Record{Message: change, Version: 1})
+	if consumer, tool := latest(-1), latest(-2); consumer.ErrorCode != protocol.ErrNotLeaderOrFollower || tool.Offset != 2 {
+		t.Errorf("follower: got %+v and %+v, want NOT_LEADER_OR_FOLLOWER and offset 2", consumer, tool)
+	}
+}

@@ -22,7 +22,7 @@ func (h *Handlers) table() []Spec {
 		{
 			Key: protocol.KeyListOffsets, DecidedBy: ByLeader, serve: servesSliced(h.listOffsets),
 			resources: listsResources(listOffsetsResources), reject: rejects(rejectListOffsets),
-			Notes: "all special timestamps; there is no tiered storage, so -5 and -6 return no offset",
+			Notes: "all special timestamps; there is no tiered storage, so -5 and -6 return no offset; followers respond to replica ID -2 only for the earliest and latest offset",
 		},
 		{
 			Key: protocol.KeyMetadata, DecidedBy: ByBroker, serve: servesSliced(h.metadata),
