@@ -14,10 +14,9 @@ import (
 
 // fetched is the result of one fetch from one replica.
 type fetched struct {
-	records       []*kgo.Record // without transaction markers
-	next          int64         // the offset to continue from
-	highWatermark int64         // as the replica knows it
-	bytes         int
+	records []*kgo.Record // without transaction markers
+	next    int64         // the offset to continue from
+	bytes   int
 }
 
 // fetch reads from a replica without waiting for records. A nil broker is that of an offline
@@ -53,5 +52,5 @@ func (c *console) fetch(b *broker, id partitionID, offset int64, maxBytes int32,
 	if decoded.Err != nil && len(decoded.Records) == 0 {
 		return fetched{}, fmt.Errorf("topic %s: %w", id.topic, client.BrokerError(decoded.Err, ""))
 	}
-	return fetched{decoded.Records, next, raw.HighWatermark, len(raw.RecordBatches)}, nil
+	return fetched{decoded.Records, next, len(raw.RecordBatches)}, nil
 }

@@ -59,3 +59,31 @@ func (c *console) listOffsets(t *topology, ids []partitionID, q offsetQuery, w *
 	})
 	return found
 }
+
+// debuggingReplicaID makes a follower respond to ListOffsets, with its own log end offset.
+const debuggingReplicaID = -2
+
+// listLogEnds returns the log end offsets of a topic's replicas, given as partitions by broker.
+func (c *console) listLogEnds(t *topology, topic string, partitions map[int32][]int32, w *warnings) map[replicaID]int64 {
+	ends := make(map[replicaID]int64)
+	gather(c, t, w, func(b *broker) kmsg.Request {
+		x := kmsg.ListOffsetsRequestTopic{Topic: topic}
+		for _, index := range partitions[b.ID] {
+			x.Partitions = append(x.Partitions,
+				kmsg.ListOffsetsRequestTopicPartition{Partition: index, CurrentLeaderEpoch: -1, Timestamp: highWatermark.timestamp})
+		}
+		if x.Partitions == nil {
+			return nil
+		}
+		return &kmsg.ListOffsetsRequest{ReplicaID: debuggingReplicaID, Topics: []kmsg.ListOffsetsRequestTopic{x}}
+	}, func(b *broker, response *kmsg.ListOffsetsResponse) {
+		for _, x := range response.Topics {
+			for i := range x.Partitions {
+				if p := &x.Partitions[i]; w.check("offsets of topic "+topic, p.ErrorCode) {
+					ends[replicaID{p.Partition, b.ID}] = p.Offset
+				}
+			}
+		}
+	})
+	return ends
+}

@@ -210,3 +210,23 @@ func (f *fixture) joinStreams(group, topic string) {
 		return len(response.ActiveTasks) > 0
 	})
 }
+
+// The lag of a replica outside the ISR comes from its log end offset.
+func TestViewOfALaggingReplica(t *testing.T) {
+	t.Parallel()
+	f := newFixture(t, "")
+	f.createTopic("lagging", 1)
+	f.must(f.client().ProduceSync(t.Context(), &kgo.Record{Topic: "lagging"}, &kgo.Record{Topic: "lagging"}).FirstErr())
+	c := newConsole(testOptions(t, f.address))
+	defer c.brokers.close()
+	cluster := c.topology.get()
+	f.must(cluster.err)
+	// The only broker stands in for a follower whose leader has reached offset 5.
+	d := &topicDetail{positions: make(map[replicaID]int64), Partitions: []partitionView{
+		{End: 5, Replicas: []replicaView{{Broker: cluster.source.ID}}},
+	}}
+	c.measureReplicaLag(cluster, "lagging", d, &topicDetail{})
+	if r := d.Partitions[0].Replicas[0]; r.Lag != 3 || r.IsBound {
+		t.Errorf("got %+v, want an exact lag of 3; warnings %q", r, d.warnings)
+	}
+}

@@ -21,7 +21,7 @@ type topicDetail struct {
 
 	id          [16]byte
 	ends, sizes counters            // sizes are the leaders'
-	positions   map[replicaID]int64 // the last high watermark that each replica was seen to have
+	positions   map[replicaID]int64 // the offset that each replica was last seen to have reached
 	warnings    warnings
 	refresh     time.Duration
 }
@@ -49,12 +49,8 @@ type replicaView struct {
 	LagBytes int64 `json:"lag_bytes"` // how much smaller than the leader's its log is; 0 if unknown
 }
 
-const (
-	// topicPace is the number of partitions of one topic that are sampled per interval.
-	topicPace = 150
-	// maxReplicaFetches bounds the out-of-sync replicas whose position one sample requests.
-	maxReplicaFetches = 32
-)
+// topicPace is the number of partitions of one topic that are sampled per interval.
+const topicPace = 150
 
 func (c *console) topicView(t *topology, query url.Values) (view, error) {
 	x, err := c.requireTopic(t, query.Get("name"))
@@ -110,28 +106,28 @@ func (c *console) loadTopic(name string, previous *topicDetail) (*topicDetail, t
 	return d, d.refresh
 }
 
-// measureReplicaLag fills in how far each replica is behind the high watermark. No Kafka request
-// reports that. An in-sync replica is not behind by definition. Another one has its own high
-// watermark in a fetch response, if it serves consumers. Otherwise it is at least where it was last
-// seen.
+// measureReplicaLag fills in how far each replica is behind the high watermark. An in-sync replica
+// is not behind by definition. One that does not respond is at least where it was last seen.
 func (c *console) measureReplicaLag(t *topology, topic string, d, previous *topicDetail) {
-	fetches, hasFailed := 0, make(map[int32]bool)
+	lagging := make(map[int32][]int32)
+	for _, p := range d.Partitions {
+		for _, r := range p.Replicas {
+			if !r.IsInSync && !r.IsDown {
+				lagging[r.Broker] = append(lagging[r.Broker], p.Partition)
+			}
+		}
+	}
+	ends := c.listLogEnds(t, topic, lagging, &d.warnings)
 	for _, p := range d.Partitions {
 		for i := range p.Replicas {
 			r := &p.Replicas[i]
 			id := replicaID{p.Partition, r.Broker}
-			position, isKnown := previous.positions[id]
-			r.IsBound = true
-			switch {
-			case p.End < 0:
-			case r.IsInSync && !r.IsDown:
-				position, isKnown, r.IsBound = p.End, true, false
-			case !r.IsDown && !hasFailed[r.Broker] && fetches < maxReplicaFetches:
-				fetches++
-				f, err := c.fetch(t.broker(r.Broker), partitionID{topic, p.Partition}, p.Start, 1, false)
-				if hasFailed[r.Broker] = err != nil; err == nil {
-					position, isKnown, r.IsBound = f.highWatermark, true, false
-				}
+			position, isKnown := ends[id]
+			if r.IsInSync && !r.IsDown && p.End >= 0 {
+				position, isKnown = p.End, true
+			}
+			if r.IsBound = !isKnown; r.IsBound {
+				position, isKnown = previous.positions[id]
 			}
 			if r.Lag = -1; isKnown {
 				d.positions[id] = position
