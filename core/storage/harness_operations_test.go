@@ -198,11 +198,15 @@ func (p *modelHarness) verifyTimestamps(t *task.Task) error {
 		l := p.directory.Logs().At(s.number)
 		for _, b := range s.batches {
 			found, err := l.FindTimestamp(int64(b.number), 0, l.End()).Wait(t)
+			// the timestamps in a corrupt range are unknown, so the first match may be there
+			if l.corrupt.at(b.base) != nil || l.corrupt.at(b.base-1) != nil && b.base > l.start {
+				if err == nil {
+					return fmt.Errorf("%w: %s finds %+v at or after %d, past a corrupt range", errViolation, l.Name, found, b.number)
+				}
+				continue
+			}
 			if err != nil {
 				return err
-			}
-			if l.corrupt.at(b.base) != nil {
-				continue
 			}
 			if !found.Found || found.Base != b.base || found.MaxTimestamp != int64(b.number) {
 				return fmt.Errorf("%w: %s finds %+v at or after %d, want %v", errViolation, l.Name, found, b.number, b)
