@@ -44,13 +44,12 @@ func createShareGroup(s *client.Session, name string) error {
 func deleteShareGroup(p *cli.Program, s *client.Session, name string) {
 	ctx, cancel := client.CleanupContext(s.Ctx)
 	defer cancel()
-	own := *s
-	own.Ctx = ctx
+	own := &client.Session{Client: s.Client, Admin: s.Admin, Ctx: ctx}
 	_, err := s.Admin.DeleteGroup(ctx, name)
 	if errors.Is(err, kerr.GroupIDNotFound) {
 		err = nil
 	}
-	if err = errors.Join(err, configs.SetShareAutoOffsetReset(&own, name, "")); err != nil {
+	if err = errors.Join(err, configs.SetShareAutoOffsetReset(own, name, "")); err != nil {
 		p.Logf("warning: could not delete share group %s: %v", name, err)
 	}
 }
