@@ -3,9 +3,11 @@ package sim
 import (
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"barnabas/core"
+	"barnabas/core/protocol"
 	"barnabas/core/task"
 	"barnabas/sim/internal/excuse"
 	"barnabas/sim/internal/workload/admin"
@@ -54,7 +56,7 @@ func (s *simulation) runHealthCheck(attempt int) (finished bool) {
 		Groups: s.plan.Value("offsets.topic.num.partitions") != "", Transactions: usesTransactions(s.plan), ReadMetrics: s.sumTopicMetrics,
 		RecordLatency: func(round int, what string, span time.Duration) {
 			s.trace(func() string { return fmt.Sprintf("health check: %q took %v", what, span) })
-			if limit := s.maxLatency(what); span > limit {
+			if limit := s.maxLatency(what); span > limit && !s.awaitedTransactionFormat(round, what, span) {
 				s.reportInternalViolation("TookTooLong", fmt.Sprintf("idle cluster: %q in round %d took %v, want at most %v%s",
 					what, round+1, span, limit, s.describeReplicas()))
 			}
@@ -71,6 +73,14 @@ func (s *simulation) runHealthCheck(attempt int) (finished bool) {
 		}
 	}
 	return true
+}
+
+// awaitedTransactionFormat reports whether an operation that has just ended waited for the
+// checkpoint that a directory writes once, before its first transactional batch. That takes as long
+// as syncing all files written since the last checkpoint.
+func (s *simulation) awaitedTransactionFormat(round int, what string, span time.Duration) bool {
+	return round == 0 && strings.Contains(what, "transaction") &&
+		s.isExcused(excuse.SlowTransaction, protocol.ErrNone, s.kernel.Now().Add(-span))
 }
 
 // The latency bound of an operation is a base allowance, plus a number of syncs of the slowest

@@ -28,6 +28,12 @@ func (d *Directory) admitsTransactions(a record.Attributes) bool {
 	return false
 }
 
+// AwaitsTransactionFormat reports whether the directory's first transactional batch is waiting for
+// a checkpoint.
+func (d *Directory) AwaitsTransactionFormat() bool {
+	return d.txnFormat.requested && !d.txnFormat.durable
+}
+
 // useTransactionFormat switches checkpoints to the format that older versions reject.
 func (d *Directory) useTransactionFormat() {
 	d.txnFormat.inUse, d.compactor.formatInUse = true, true

@@ -38,6 +38,7 @@ const (
 	InjectedDelay
 	RequestFault // a request fault is set, or has fired
 	Backpressure // the broker has paused a producer's connection until followers catch up (rule S23)
+	FormatChange // the directory's first transactional batch waits for a checkpoint
 	OtherFault   // a fault that has no cause of its own
 	UnderMinISR  // a partition of an internal topic cannot commit
 	Outage
@@ -46,7 +47,7 @@ const (
 
 const causeNames = `late-message lost-message slow-link long-response partition down stopping zombie
 	half-open paused slow-disk disk-error disk-full corruption injected-error injected-delay
-	request-fault backpressure other-fault under-min-isr outage voter-change`
+	request-fault backpressure format-change other-fault under-min-isr outage voter-change`
 
 // Disruption is every cause that keeps a broker from responding promptly.
 const Disruption = Down | Stopping | Zombie | HalfOpen | Paused | SlowDisk | DiskError | DiskFull | InjectedError | InjectedDelay | OtherFault

@@ -29,6 +29,7 @@ const (
 	ClientStall
 	SlowReplication
 	SlowRead
+	SlowTransaction
 	Throttled
 	QuotaExceeded
 	NumChecks
@@ -159,6 +160,10 @@ var definitions = [NumChecks]definition{
 	// A consumer's position does not advance, because it moves only once a whole response has arrived.
 	SlowRead: {"Standstill/read", []rule{
 		{causes: LongResponse},
+	}},
+	// A transactional operation of the first round exceeds its latency bound in an idle cluster.
+	SlowTransaction: {"TookTooLong", []rule{
+		{causes: FormatChange, scope: anyBroker},
 	}},
 	// A client without a quota is throttled.
 	Throttled: {"ThrottledWithoutQuota", []rule{
