@@ -19,6 +19,8 @@ import (
 // and all other requests continue until the backlog is an eighth over the limit. So the total is at
 // most that plus one response. While it is full, clients that have read nothing for
 // slowClientTimeout are disconnected, longest stalled first.
+//
+// A follower's Fetch never waits and comes on top, because slow consumers must not shrink the ISR.
 type backlog struct {
 	server      *Server
 	maxBytes    int64 // 0 means unlimited
@@ -81,11 +83,17 @@ func (b *backlog) remove(c *Connection, bytes int) {
 	}
 }
 
-// blocks reports whether a request with this API key must wait. If so, the connection is resumed
-// when there is room.
-func (b *backlog) blocks(c *Connection, key int16) bool {
+// isFollowerFetch reports whether a request is a Fetch with a replica ID. The handler returns no
+// records for it unless the client may act as a broker.
+func isFollowerFetch(facts *Facts) bool {
+	m, ok := facts.Message.(*protocol.FetchRequest)
+	return ok && max(m.ReplicaId, m.ReplicaState.ReplicaId) >= 0
+}
+
+// blocks reports whether a request must wait. If so, the connection is resumed when there is room.
+func (b *backlog) blocks(c *Connection, key int16, facts *Facts) bool {
 	short := c.unsentBytes == 0 && (key == protocol.KeyProduce || key != protocol.KeyFetch && b.bytes < b.maxBytes+b.maxBytes/8)
-	if !b.isFull() || short {
+	if !b.isFull() || short || isFollowerFetch(facts) {
 		return false
 	}
 	if !c.awaitsBacklog {
@@ -132,7 +140,7 @@ func (b *backlog) closeSlowest() {
 // If so, again is called when there may be room.
 func (r *Request) AwaitBacklog(again func()) bool {
 	b := &r.connection.server.backlog
-	if !b.isFull() {
+	if !b.isFull() || isFollowerFetch(r.Facts) {
 		return false
 	}
 	b.waiting.Push(again)

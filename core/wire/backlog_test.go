@@ -181,3 +181,18 @@ func TestResponseResumedByAClosedConnectionIsSent(t *testing.T) {
 		t.Fatalf("sent %d bytes, and %d are unsent; want the second response sent", got, s.Unsent())
 	}
 }
+
+// Slow consumers must not stop replication.
+func TestFollowerFetchesPassAFullBacklog(t *testing.T) {
+	w := newHarness(t)
+	w.maxUnsentBytes = 1 << 20
+	w.serve(-1, true)
+	w.stalledClient(1 << 20)
+	m := protocol.NewFetchRequest()
+	m.ReplicaState.ReplicaId = 2
+	w.dial().send(request(m, 1))
+	w.dial().sendRequests("F")
+	if w.keys() != "F" || w.started[0].AwaitBacklog(func() {}) {
+		t.Fatalf("%q started; want only the follower's fetch, and that it need not wait", w.keys())
+	}
+}

@@ -145,15 +145,15 @@ func (c *Connection) isUnderPressure() bool {
 func (c *Connection) dispatch() {
 	for c.waiting.Len() > 0 && !c.closed && c.pauseCount == 0 && c.unsentBytes < c.server.maxUnsentBytes {
 		f := c.waiting.First()
+		facts, ok := f.Facts.(*Facts)
+		assert.That(ok, "a server's frames must have been inspected by Inspect")
 		overlaps := isProduce(f)
 		if c.active.Len() > 0 && !(overlaps && c.active.Last().Header.RequestApiKey == protocol.KeyProduce) ||
-			c.server.backlog.blocks(c, apiKey(f.Bytes)) {
+			c.server.backlog.blocks(c, apiKey(f.Bytes), facts) {
 			return
 		}
 		c.waiting.Pop()
 		c.waitingBytes -= int64(len(f.Bytes))
-		facts, ok := f.Facts.(*Facts)
-		assert.That(ok, "a server's frames must have been inspected by Inspect")
 		r := c.server.newRequest()
 		*r = Request{
 			Header: facts.Header, Message: facts.Message, Facts: facts, Arrived: c.server.loop.Now(),
