@@ -110,6 +110,10 @@ func (s *simulation) unjustifiedError(address string, request protocol.Message, 
 		// these use the coordinator of a share partition, not of the group
 		*protocol.WriteShareGroupStateRequest, *protocol.DeleteShareGroupStateRequest:
 		return ""
+	case *protocol.AlterShareGroupOffsetsRequest, *protocol.DeleteShareGroupOffsetsRequest: // these need both
+		if s.isExcusedAt(excuse.ShareCoordinatorError, address, code, sentAt) {
+			return ""
+		}
 	case *protocol.FindCoordinatorRequest:
 		keys := m.CoordinatorKeys
 		if len(keys) == 0 {

@@ -13,6 +13,7 @@ type Check uint8
 // The checks. Their definitions say what each one is about.
 const (
 	CoordinatorError Check = iota
+	ShareCoordinatorError
 	ControllerError
 	BrokerError
 	LeaderError
@@ -82,6 +83,11 @@ var definitions = [NumChecks]definition{
 		{causes: DiskError | DiskFull, grace: diskRetry},
 		// Loading waits for the high watermark, and a new producer ID for the controller.
 		{causes: delay, scope: anyBroker, grace: CoordinatorLoadTimeout, only: protocol.ErrCoordinatorLoadInProgress},
+	}},
+	// A group coordinator passes on that it could not reach a share coordinator, which may be any
+	// broker.
+	ShareCoordinatorError: {"RefusedWithoutReason/coordinator", []rule{
+		{causes: delay, scope: anyBroker, only: protocol.ErrCoordinatorNotAvailable},
 	}},
 	// A request that needs a cluster's controller fails. The period includes an election.
 	ControllerError: {"RefusedWithoutReason/controller", []rule{
