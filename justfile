@@ -121,6 +121,10 @@ sim-reference MINUTES='10':
     go test ./sim -run '^$' -bench Reference -benchtime 1x -cpuprofile sim.profile -o sim.test
     go tool pprof -top -nodecount 40 sim.test sim.profile
 
+# Measure the CPU time to find the slowest mutants, in runs of 10 and 60 virtual seconds. HALF is tune or holdout.
+sim-yardstick HALF='holdout' TRIALS='2':
+    cmd/barnabas/perf/yardstick {{HALF}} {{TRIALS}} 0.17 1
+
 # Record the costs of fault-free simulations as this release's baseline for TestCosts in package sim.
 costs RELEASE:
     go test ./sim -run '^TestCosts$' -count=1 -costs.write {{RELEASE}}
