@@ -109,7 +109,10 @@ func TestWorldsLeaveNothingBehind(t *testing.T) {
 	for seed := range uint64(8) {
 		Run(Options{Seed: 40 + seed, Virtual: 5 * time.Second, Profile: "swarm"})
 	}
-	if after := runtime.NumGoroutine(); after > before {
-		t.Fatalf("goroutine leak: %d before, %d after", before, after)
+	// Porcupine's goroutines may still be exiting after they have delivered its result.
+	for deadline := time.Now().Add(time.Minute); runtime.NumGoroutine() > before; runtime.Gosched() {
+		if time.Now().After(deadline) {
+			t.Fatalf("goroutine leak: %d before, %d after", before, runtime.NumGoroutine())
+		}
 	}
 }
