@@ -61,14 +61,8 @@ func (l localController) BrokerHeartbeat(m *protocol.BrokerHeartbeatRequest, don
 		return
 	}
 	records, response := l.b.controller.BrokerHeartbeat(m, func() bool { return l.b.sessions.isHandoverComplete(m.BrokerId) })
-	if response.ErrorCode == protocol.ErrNone {
-		l.b.sessions.touch(m.BrokerId)
-		l.b.sessions.metadataOffsets.Set(m.BrokerId, m.CurrentMetadataOffset)
-		l.b.sessions.notifyWaiters()
-	}
-	if len(records) == 0 { // a heartbeat without changes must not wait for unrelated commits
-		done(response)
-	} else {
+	isAccepted := response.ErrorCode == protocol.ErrNone
+	if len(records) > 0 {
 		l.b.logChanges(l.b.controller.DescribeDataLoss(records))
 		l.b.appendRecords(records, func(err error) {
 			if err != nil {
@@ -76,6 +70,16 @@ func (l localController) BrokerHeartbeat(m *protocol.BrokerHeartbeatRequest, don
 			}
 			done(response)
 		})
+	}
+	// A waiter's response starts the next request of its connection. That request may change the
+	// metadata, so the records must be appended first.
+	if isAccepted {
+		l.b.sessions.touch(m.BrokerId)
+		l.b.sessions.metadataOffsets.Set(m.BrokerId, m.CurrentMetadataOffset)
+		l.b.sessions.notifyWaiters()
+	}
+	if len(records) == 0 { // a heartbeat without changes must not wait for unrelated commits
+		done(response)
 	}
 	if response.ErrorCode == protocol.ErrNone {
 		l.b.sessions.onDiskStatus(m.BrokerId, len(m.OfflineLogDirs) > 0)
