@@ -63,7 +63,8 @@ func (g *group) joinFirstMembers() {
 	g.isDelayed, g.isShuttingDown = g.initialDelay > 0, false
 	g.joinWith(g.topology)
 	if first := g.members[0].lastHeartbeat; g.isDelayed {
-		g.Sleep(g.initialDelay / 2)
+		// The delay may have started long before the first response, which waits for replication.
+		g.Sleep(min(g.initialDelay/2, first.from.Add(g.initialDelay-2*stepTime).Sub(g.Now())))
 		g.join()
 		g.Sleep(first.from.Add(g.initialDelay - stepTime).Sub(g.Now()))
 		g.heartbeat(g.members[0])
