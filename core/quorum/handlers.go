@@ -267,11 +267,13 @@ func (q *Quorum) endpointOf(leader int32) []protocol.FetchNodeEndpoint {
 }
 
 // setSnapshotID names the snapshot to fetch. There may briefly be none if the last one was corrupt.
+// The fetch then triggers the rewrite, since the next commit may depend on the fetching voter.
 func (q *Quorum) setSnapshotID(row *protocol.FetchPartitionData) {
 	if n := len(q.snapshots.retained); n > 0 {
 		row.SnapshotId = protocol.FetchSnapshotId{EndOffset: int64(q.snapshots.retained[n-1].End), Epoch: int32(q.snapshots.retained[n-1].Epoch)}
 	} else {
 		row.ErrorCode = protocol.ErrKafkaStorageError
+		q.snapshotIfDue()
 	}
 }
 

@@ -23,8 +23,14 @@ type snapshotState struct {
 	cached         cachedSnapshot
 }
 
-// snapshotRetryInterval is the backoff after a failed snapshot write.
-const snapshotRetryInterval = time.Minute
+// snapshotRetryInterval returns the backoff after a failed snapshot write. It is short if the log
+// is trimmed and no snapshot is left, because lagging nodes cannot catch up without one.
+func (q *Quorum) snapshotRetryInterval() time.Duration {
+	if len(q.snapshots.retained) == 0 && q.log.Start() > 0 {
+		return time.Second
+	}
+	return time.Minute
+}
 
 // snapshotIfDue starts writing a snapshot if the size or time threshold has been reached.
 func (q *Quorum) snapshotIfDue() {
@@ -32,7 +38,7 @@ func (q *Quorum) snapshotIfDue() {
 	now := q.env.Loop.Now()
 	large := o.SnapshotBytes > 0 && s.bytesSinceLast >= o.SnapshotBytes
 	old := o.SnapshotInterval > 0 && s.bytesSinceLast > 0 && now.Sub(s.lastWritten) >= o.SnapshotInterval
-	if s.writing || !large && !old || q.isShutDown() || s.lastFailure != "" && now.Sub(s.lastWritten) < snapshotRetryInterval {
+	if s.writing || !large && !old || q.isShutDown() || s.lastFailure != "" && now.Sub(s.lastWritten) < q.snapshotRetryInterval() {
 		return
 	}
 	s.writing = true

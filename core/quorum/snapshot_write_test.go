@@ -212,6 +212,38 @@ func TestADamagedSnapshotIsGivenToNobody(t *testing.T) {
 	}
 }
 
+// A leader that has discarded all its snapshots retries a failed write soon, even if nothing is
+// committed: the voters that wait for the snapshot may be needed for the next commit.
+func TestLeaderWithoutSnapshotRetriesAFailedWrite(t *testing.T) {
+	w := newClusterWithSnapshots(t, 1, 3, 1500)
+	leader := w.awaitLeader()
+	away := w.voters[0]
+	if away == leader {
+		away = w.voters[1]
+	}
+	away.crash(true)
+	var told []string
+	for i := range 80 {
+		leader.append(&told, fmt.Sprint("v", i))
+		w.advance(50 * time.Millisecond)
+	}
+	for _, name := range leader.machine.Disk.Files() {
+		if strings.HasSuffix(name, ".checkpoint") && strings.Contains(name, quorum.LogName) {
+			corruptFile(t, leader.machine.Disk, name)
+		}
+	}
+	leader.machine.Disk.Fill(w.Kernel.Now().Add(3*time.Second), 0)
+	away.start()
+	w.advance(3 * time.Second)
+	if said := strings.Join(leader.logLines, "\n"); !strings.Contains(said, "cannot write a metadata snapshot") || away.snapshots > 0 {
+		t.Fatalf("want a failed write and no installed snapshot, got %d snapshots; leader log %q", away.snapshots, said)
+	}
+	w.advance(5 * time.Second)
+	if got := recordValues(t, away.committed); len(got) != 80 {
+		t.Errorf("records after space was freed: got %d, want 80", len(got))
+	}
+}
+
 // A voter that has no space for the leader's snapshot cannot learn of new leaderships, so it must
 // report its disk as full (rule S20).
 func TestAVoterWithoutSpaceForASnapshotReportsAFullDisk(t *testing.T) {
