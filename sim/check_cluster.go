@@ -182,12 +182,21 @@ func (c *cluster) checkLeader(b *broker, p *replica.Partition, began bool) {
 		c.sim.reportInternalViolation("LeaderHasCommitted", fmt.Sprintf("%s: records through offset %d were committed in epoch %d, but broker %d leads in epoch %d with a log that is divergent or missing at offset %d",
 			p.Log.Name, committed.end-1, committed.committedInEpoch, b.id, epoch, min(p.Log.End(), committed.end-1)))
 	}
-	if high := p.HighWatermark(); high > committed.end {
+	if high := p.HighWatermark(); high > committed.end && !c.commitsOnlyDeleted(key, p) {
 		committed = commitPointAt(p.Log, high)
 		committed.committedInEpoch = epoch
 		c.sim.committed[key] = committed
 		c.checkISRHasCommitted(key)
 	}
+}
+
+// commitsOnlyDeleted reports whether a leader's high watermark is merely its log start offset,
+// while a blackout has left the partition with an unverified member. Retention may have deleted
+// records on the leader that the member had not synced. The member need not have those offsets
+// until it is verified (guarantee C4).
+func (c *cluster) commitsOnlyDeleted(key logKey, leader *replica.Partition) bool {
+	p := c.partition(key)
+	return c.sim.lastBlackout != 0 && leader.HighWatermark() == leader.Log.Start() && p != nil && len(p.Unverified()) > 0
 }
 
 // checkDisk checks that the broker's disk has all acknowledged records of the partitions whose ISR
