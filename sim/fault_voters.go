@@ -44,8 +44,13 @@ func (c *cluster) changeVoter(b *broker, add bool) (vetoed bool) {
 		request = m
 	}
 	s.trace(func() string { return fmt.Sprintf("voter change requested for broker %d (add: %t)", b.id, add) })
+	needsUpgrade := !c.votersHaveDirectoryIDs()
 	c.voterChangeDeadline = s.kernel.Now().Add(2 * timeout) // the cluster may have to upgrade kraft.version first
-	c.admin().ChangeVoters(request, !c.votersHaveDirectoryIDs(), timeout, func(code protocol.Error, answered bool) {
+	if !add && !needsUpgrade {
+		// Twice a removal's timeout would keep a growing cluster from settling in time.
+		c.voterChangeDeadline = s.kernel.Now().Add(timeout)
+	}
+	c.admin().ChangeVoters(request, needsUpgrade, timeout, func(code protocol.Error, answered bool) {
 		s.trace(func() string {
 			return fmt.Sprintf("voter change for broker %d: responded: %t, %v", b.id, answered, code)
 		})
