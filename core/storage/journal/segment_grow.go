@@ -3,6 +3,7 @@ package journal
 import (
 	"errors"
 	"fmt"
+	"time"
 
 	"barnabas/core/assert"
 	"barnabas/core/env"
@@ -63,12 +64,17 @@ func (j *Journal) CheckMetadataCapacity(size int) error {
 // growth tracks increases of the segment size.
 type growth struct {
 	running  bool
-	shortage error // the lack of space or descriptors that failed the last attempt; reported once
+	shortage error        // the lack of space or descriptors that failed the last attempt; reported once
+	endedAt  task.Instant // when the last attempt ended
 	// Segments up to this number predate the last increase. Those not yet created were laid out for
 	// the old size.
 	lastOldSegment  uint32
 	oldSegmentBytes int
 }
+
+// growthShortageTimeout is how long a failed attempt is reported. The batch that caused it may
+// never be retried, and a much later batch must not be rejected for a shortage that has ended.
+const growthShortageTimeout = 5 * time.Second
 
 // errGrowing is the ErrBusy returned while a larger segment is being created.
 var errGrowing = fmt.Errorf("%w: a larger segment is being created for a large batch", ErrBusy)
@@ -76,8 +82,9 @@ var errGrowing = fmt.Errorf("%w: a larger segment is being created for a large b
 // startGrowth starts growing segments in the background to fit an entry, and returns the reason why
 // the entry cannot be appended yet.
 func (j *Journal) startGrowth(entry int) error {
-	if want := j.growth.shortage; want != nil {
-		j.growth.shortage = nil
+	want := j.growth.shortage
+	j.growth.shortage = nil
+	if want != nil && j.env.Loop.Now().Sub(j.growth.endedAt) < growthShortageTimeout {
 		return fmt.Errorf("%w for a batch of %d bytes, which needs a larger segment: %s: %w", ErrFull,
 			entry, Advice(want), want)
 	}
@@ -93,7 +100,7 @@ func (j *Journal) startGrowth(entry int) error {
 // grow enlarges the spare segment and then raises the size of all new segments. An error is either
 // reported through startGrowth or fails the journal.
 func (j *Journal) grow(t *task.Task, bytes int) {
-	defer func() { j.growth.running = false }()
+	defer func() { j.growth.running, j.growth.endedAt = false, j.env.Loop.Now() }()
 	for len(j.files.spares) == 0 || j.files.replenishing ||
 		j.growth.lastOldSegment >= j.files.first && j.files.segment(j.growth.lastOldSegment) == nil {
 		if j.failure != nil || j.closed {

@@ -82,6 +82,26 @@ func TestSegmentsDoNotGrowOnAFullDisk(t *testing.T) {
 	})
 }
 
+// A failed growth whose batch was never retried does not reject a batch long after the shortage.
+func TestStaleGrowthShortageIsNotReported(t *testing.T) {
+	r := newHarness(6, simdisk.PosixMin, growableOptions())
+	r.mustOpen()
+	r.advance(time.Second)
+	r.machine.SetCapacity(1)
+	r.step(func() { _ = r.journal.CheckCapacity(120_000) })
+	r.advance(time.Second)
+	r.machine.SetCapacity(0)
+	r.advance(growthShortageTimeout)
+	for _, want := range []error{ErrBusy, nil} {
+		r.step(func() {
+			if err := r.journal.CheckCapacity(120_000); !errors.Is(err, want) {
+				t.Errorf("capacity after space was freed: got %v, want %v", err, want)
+			}
+		})
+		r.advance(time.Second)
+	}
+}
+
 // The model test, with batches that make segments grow up to two times.
 func TestEveryCrashKeepsLargeBatches(t *testing.T) {
 	grown := 0
