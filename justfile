@@ -218,6 +218,11 @@ perf-share-groups DIR='share-data' BYTES='500000000':
 perf-cluster KILLS='20':
     go test ./cmd/barnabas/e2e -run '^$' -bench '^BenchmarkRealCluster$' -benchtime 1x -timeout 1h -cluster.kills {{KILLS}}
 
+# Measure real brokers at N and 10 N in DIR. WHAT is partitions, producers, cold-reads or cluster (Linux; ARGS: sizes, or --help).
+perf-scale WHAT='partitions' DIR='scale-data' *ARGS='':
+    go build -o barnabas ./cmd/barnabas
+    go run ./cmd/barnabas/perf/scale ./barnabas {{quote(DIR)}} {{quote(WHAT)}} {{ARGS}}
+
 # Measure the cost of consumer groups and compaction on an idle disk (DIR).
 perf-groups DIR='group-data' *FIGURES='':
     go build -o barnabas ./cmd/barnabas
