@@ -227,7 +227,11 @@ type coordinatorTerm struct {
 }
 
 func (m *Member) coordinatorTerm() coordinatorTerm {
-	return m.client.coordinatorTerm(m.plan.Group, m.coordinator)
+	address := m.coordinator
+	if m.client.IsStandalone() { // the coordinator is known even before the member has looked it up
+		address = m.client.Brokers()[0]
+	}
+	return m.client.coordinatorTerm(m.plan.Group, address)
 }
 
 // coordinatorTerm returns the current term of the broker at address as the group's coordinator.
