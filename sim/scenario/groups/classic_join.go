@@ -148,7 +148,7 @@ func (g *group) addNewMember(id string, j joinCall) {
 }
 
 // rejoin models a member that joins with its ID. If nothing changed, the generation continues,
-// unless the member is the leader of a stable group.
+// unless the member is the leader of a stable group. The response then renews the member's session.
 func (g *group) rejoin(j joinCall) {
 	m, code := g.validateMember(j.memberIdentity)
 	if m == nil {
@@ -157,6 +157,7 @@ func (g *group) rejoin(j joinCall) {
 	}
 	if reflect.DeepEqual(m.protocols, j.request.Protocols) && (g.state == completing || g.state == stable && g.leader != m.id) {
 		g.checkJoinResponse(j.call, g.joinResponse(m, j.version))
+		g.resetSessionTimer(m)
 		return
 	}
 	g.expectError(m.awaitingJoin, protocol.ErrRebalanceInProgress)
