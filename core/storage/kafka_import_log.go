@@ -70,7 +70,7 @@ func (im *importer) importLog(t *task.Task, name string, f segment.PartitionDir)
 	l.writeback.fileEnd, l.writeback.syncedEnd, l.anchor.offset = l.end, l.end, l.end
 	l.highWatermark = min(max(im.highWatermarks[f], l.start), l.end)
 	l.producers = l.anchor.producers.Clone()
-	if l.anchor.producers.Txns.InUse() {
+	if l.anchor.producers.HasTransactionState() {
 		d.useTransactionFormat()
 	}
 	if im.cleanShutdown {

@@ -113,6 +113,32 @@ func TestTransactionsSurviveWhateverALogSurvives(t *testing.T) {
 	}
 }
 
+// The coordinator epoch fences the markers of a deposed coordinator. After a commit, it is the only
+// transaction state in Kafka's producer snapshot.
+func TestImportedCoordinatorEpochSurvivesARestart(t *testing.T) {
+	r := newHarness(23, simdisk.PosixMin)
+	r.mustOpen()
+	var l *Log
+	r.step(func() {
+		l = r.directory.Create(topic, 0, "orders-0")
+		mustAppendAsLeader(r.directory.Create([16]byte{15: 1}, 0, "__cluster_metadata-0"), newBatch(0, 1, 0, "metadata"), 0)
+		r.directory.Vote([]byte("a vote"), func() {})
+	})
+	appendTransactional(t, r, l, newTransactionalBatch(1, 0))
+	appendTransactional(t, r, l, newMarker(1, true))
+	want := describeTransactions(l)
+	if err := r.stop(); err != nil {
+		t.Fatal(err)
+	}
+	r.crash(simdisk.PowerLoss)
+	r.markLeftByKafka(true)
+	r.mustOpen()
+	r.crash(simdisk.PowerLoss)
+	if got := describeTransactions(r.mustOpen().Find(topic, 0)); got != want {
+		t.Errorf("got %s, want %s", got, want)
+	}
+}
+
 // A version without transaction support would serve aborted records, so it must reject the
 // directory before any exist.
 func TestOlderVersionsRefuseAFolderWithTransactions(t *testing.T) {

@@ -162,9 +162,15 @@ func (t *Transactions) clone() Transactions {
 	return c
 }
 
-// InUse reports whether there is any transaction state to keep.
-func (t *Transactions) InUse() bool {
-	return t.open.Len() > 0 || len(t.aborted) > 0 || t.lastCommitEnd > 0
+// HasTransactionState reports whether any state would be lost by encoding it without transactions.
+// A committed transaction leaves only its coordinator epoch in a producer snapshot.
+func (p *State) HasTransactionState() bool {
+	for _, known := range p.byID.All {
+		if known.CoordinatorEpoch >= 0 || known.MarkerTimestamp >= 0 {
+			return true
+		}
+	}
+	return p.Txns.open.Len() > 0 || len(p.Txns.aborted) > 0 || p.Txns.lastCommitEnd > 0
 }
 
 // FirstOffset returns the first offset of the producer's open transaction, or -1.
