@@ -76,17 +76,12 @@ func (tr *trash) markRenamed(w *trashItem) {
 	}
 }
 
-// discardSegment removes the segment from the log and moves its files to the trash.
+// discardSegment removes the segment from the log and moves its files to the trash. That includes
+// files that are not known to exist, because a write in progress, a failed write or an earlier
+// process may have created them.
 func (l *Log) discardSegment(s *logSegment) {
-	d := l.directory
 	l.bytes -= int64(s.size)
-	if !s.fileExists && !d.recovery.active {
-		return
-	}
 	for _, kind := range segmentKinds {
-		if kind != segment.Log && !s.sealed && s.indexSums == (indexSums{}) && !d.recovery.active {
-			continue
-		}
 		l.discardFile(s, kind, false)
 	}
 }

@@ -81,3 +81,39 @@ func TestCloseFinishesInterruptedDeletion(t *testing.T) {
 		t.Errorf("deleted files remain: %q", left)
 	}
 }
+
+// A segment's files may exist before the log records them: while the first write or the sealing is
+// in progress, and after a crash that precedes the next checkpoint.
+func TestSegmentDeletedDuringWritebackLeavesNoFiles(t *testing.T) {
+	for _, crashes := range []bool{false, true} {
+		for steps, isWritten := 0, false; !isWritten; steps++ {
+			r := newHarness(1, simdisk.PosixMin)
+			d := r.mustOpen()
+			var l *Log
+			r.step(func() {
+				l = d.Create(topic, 0, "t-0")
+				l.config.SegmentBytes = 100
+				mustAppendAsLeader(l, newBatch(0, 1, 0, "first segment"), 0)
+				mustAppendAsLeader(l, newBatch(0, 1, 0, "second segment"), 0)
+			})
+			r.advance(10 * time.Millisecond)
+			r.step(func() {
+				d.checkpointer.forced = true
+				d.checkpointer.wake.Raise()
+			})
+			r.advance(time.Duration(steps) * 20 * time.Microsecond)
+			isWritten = l.segments[0].sealed
+			if crashes {
+				r.crash(simdisk.ProcessDeath)
+				l = r.mustOpen().Find(topic, 0)
+			}
+			r.step(func() { l.AdvanceStart(1) })
+			r.advance(2 * time.Minute)
+			for _, name := range r.machine.Files() {
+				if strings.HasPrefix(name, "data/t-0/00000000000000000000.") {
+					t.Fatalf("crashes %t, step %d: %s remains", crashes, steps, name)
+				}
+			}
+		}
+	}
+}
