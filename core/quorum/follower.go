@@ -55,6 +55,7 @@ func (q *Quorum) runFetchLoop(t *task.Task) {
 		}
 		if err == nil {
 			q.maintainRegistration(leader)
+			q.redialReplacedLeader(leader)
 		}
 		if err != nil {
 			t.Sleep(q.env.Loop.Now().Add(fetchBackoff))
@@ -123,6 +124,22 @@ func (q *Quorum) handleFetchResponse(f raft.Fetch, m *protocol.FetchResponse) (s
 		q.joined.Raise()
 	}
 	return snapshot, err
+}
+
+// noteSender is called for each Vote and Fetch. A leader sends neither, so one with its node ID may
+// come from another process.
+func (q *Quorum) noteSender(node int32) {
+	q.leaderMayBeReplaced = q.leaderMayBeReplaced || node == q.Leader() && node != raft.NoVoter
+}
+
+// redialReplacedLeader closes the fetch connection if another process has used the leader's node
+// ID. If that process has also taken the address, the old connections would keep a leader in office
+// that no other node can reach (rule S22). Otherwise the next fetch just reconnects.
+func (q *Quorum) redialReplacedLeader(leader int32) {
+	if p := q.peerOf(leader); p != nil && q.leaderMayBeReplaced {
+		p.fetchClient.Close()
+	}
+	q.leaderMayBeReplaced = false
 }
 
 // failOnLostCommits shuts this node down because the leader lacks records that are committed here.

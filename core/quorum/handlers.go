@@ -74,6 +74,7 @@ func (q *Quorum) handleVote(r *wire.Request, m *protocol.VoteRequest) {
 		return
 	}
 	partition := &m.Topics[0].Partitions[0]
+	q.noteSender(partition.ReplicaId)
 	a := q.node.HandleVote(raft.Vote{
 		Epoch: partition.ReplicaEpoch, Candidate: partition.ReplicaId, Directory: partition.ReplicaDirectoryId, VoterDirectory: partition.VoterDirectoryId,
 		LastEpoch: record.LeaderEpoch(partition.LastOffsetEpoch), End: record.Offset(partition.LastOffset), PreVote: partition.PreVote,
@@ -176,6 +177,7 @@ func (q *Quorum) handleFetch(r *wire.Request, m *protocol.FetchRequest) {
 		},
 		deadline: r.Arrived.Add(time.Duration(m.MaxWaitMs) * time.Millisecond),
 	}
+	q.noteSender(p.fetch.Replica)
 	a := q.node.HandleFetch(p.fetch)
 	if a.Error == protocol.ErrNone {
 		q.recordFetch(p.fetch, r.Connection())

@@ -119,6 +119,7 @@ type Quorum struct {
 	pendingCommits      []pendingCommit
 	delayedFetches      []*delayedFetch
 	fetchCheckScheduled bool // completeDelayedFetches is queued on the loop
+	leaderMayBeReplaced bool // see redialReplacedLeader
 	failed              error
 	stopped             bool
 }

@@ -311,5 +311,20 @@ func TestAFormerVoterGivesWay(t *testing.T) {
 	}
 }
 
+// A leader whose address now belongs to its replacement is reachable only on existing connections.
+// Those must not keep it the leader, because no other node could ever fetch from it.
+func TestAReplacedLeaderGivesWay(t *testing.T) {
+	for seed := range uint64(4) {
+		w := newCluster(t, 410+seed, 3)
+		w.waitUntil("kraft.version is 1", func() bool { return w.awaitLeader().quorum.KRaftVersion() == 1 })
+		former := w.awaitLeader()
+		next := w.addObserver()
+		next.id, next.configuredVoters, next.observes = former.id, former.configuredVoters, false
+		w.Network.TransferNames(former.machine.Node, next.machine.Node)
+		next.start()
+		w.waitUntil("the replacement votes", func() bool { return next.joined && !next.quorum.IsObserver() })
+	}
+}
+
 // pastReplaceTimeout exceeds the time after which an unresponsive voter can be replaced.
 const pastReplaceTimeout = 6 * time.Second
