@@ -107,6 +107,37 @@ func (s *simulation) shareUnavailableUntil(data ledger.Partition, group, stateKe
 	return min(until, s.kernel.Now())
 }
 
+// shareStateReplicas returns the brokers that store the share state which an AlterShareGroupOffsets
+// or DeleteShareGroupOffsets request may change. It returns all brokers if a topic does not exist.
+func (s *simulation) shareStateReplicas(request protocol.Message) (replicas []int32) {
+	var topics []string
+	switch m := request.(type) {
+	case *protocol.AlterShareGroupOffsetsRequest:
+		for _, t := range m.Topics {
+			topics = append(topics, t.TopicName)
+		}
+	case *protocol.DeleteShareGroupOffsetsRequest:
+		for _, t := range m.Topics {
+			topics = append(topics, t.TopicName)
+		}
+	}
+	if s.cluster == nil {
+		return s.brokerIDs()
+	}
+	state := s.cluster.image.Topics.At(coordinatorTopic(shareCoordinator))
+	for _, name := range topics {
+		t := s.cluster.image.Topics.At(name)
+		if t == nil || state == nil {
+			return s.brokerIDs()
+		}
+		for index := range t.Partitions.All {
+			key := fmt.Sprintf("%s:%s:%d", groupIDOf(request), t.ID, index)
+			replicas = append(replicas, state.Partitions.At(coordinatorPartition(key, state.Partitions.Len())).Replicas...)
+		}
+	}
+	return replicas
+}
+
 // unjustifiedCoordinatorError explains why a coordinator had no reason to return the error, or
 // returns "". See client.Hooks.
 func (s *simulation) unjustifiedCoordinatorError(kind int8, key, address string, code protocol.Error, sentAt, current task.Instant) string {

@@ -111,7 +111,8 @@ func (s *simulation) unjustifiedError(address string, request protocol.Message, 
 		*protocol.WriteShareGroupStateRequest, *protocol.DeleteShareGroupStateRequest:
 		return ""
 	case *protocol.AlterShareGroupOffsetsRequest, *protocol.DeleteShareGroupOffsetsRequest: // these need both
-		if s.isExcusedAt(excuse.ShareCoordinatorError, address, code, sentAt) {
+		needed := append(s.shareStateReplicas(request), s.brokerAt(address).id)
+		if s.isExcused(excuse.ShareCoordinatorError, code, sentAt, needed...) {
 			return ""
 		}
 	case *protocol.FindCoordinatorRequest:

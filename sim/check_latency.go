@@ -12,6 +12,7 @@ import (
 	"barnabas/sim/internal/excuse"
 	"barnabas/sim/internal/workload/admin"
 	"barnabas/sim/kernel"
+	"barnabas/sim/ledger"
 )
 
 // An operation can be correct but needlessly slow or expensive, and faults would mask that. So
@@ -51,12 +52,13 @@ func (s *simulation) runHealthCheck(attempt int) (finished bool) {
 	if retention > time.Minute {
 		retention = 0
 	}
-	u := admin.StartHealthCheck(c, admin.HealthCheckPlan{
+	var u *admin.HealthCheck
+	u = admin.StartHealthCheck(c, admin.HealthCheckPlan{
 		Attempt: attempt, OffsetRetention: retention, OffsetRetentionCheck: configs.Duration("offsets.retention.check.interval.ms"),
 		Groups: s.plan.Value("offsets.topic.num.partitions") != "", Transactions: usesTransactions(s.plan), ReadMetrics: s.sumTopicMetrics,
 		RecordLatency: func(round int, what string, span time.Duration) {
 			s.trace(func() string { return fmt.Sprintf("health check: %q took %v", what, span) })
-			if limit := s.maxLatency(what); span > limit && !s.awaitedTransactionFormat(round, what, span) {
+			if limit := s.maxLatency(what); span > limit && !s.awaitedTransactionFormat(u.TransactionPartition(), round, what, span) {
 				s.reportInternalViolation("TookTooLong", fmt.Sprintf("idle cluster: %q in round %d took %v, want at most %v%s",
 					what, round+1, span, limit, s.describeReplicas()))
 			}
@@ -78,9 +80,15 @@ func (s *simulation) runHealthCheck(attempt int) (finished bool) {
 // awaitedTransactionFormat reports whether an operation that has just ended waited for the
 // checkpoint that a directory writes once, before its first transactional batch. That takes as long
 // as syncing all files written since the last checkpoint.
-func (s *simulation) awaitedTransactionFormat(round int, what string, span time.Duration) bool {
-	return round == 0 && strings.Contains(what, "transaction") &&
-		s.isExcused(excuse.SlowTransaction, protocol.ErrNone, s.kernel.Now().Add(-span))
+func (s *simulation) awaitedTransactionFormat(written ledger.Partition, round int, what string, span time.Duration) bool {
+	if round > 0 || !strings.Contains(what, "transaction") {
+		return false
+	}
+	replicas := s.brokerIDs()
+	if s.cluster != nil {
+		replicas = s.cluster.partitionByName(written).Replicas
+	}
+	return s.isExcused(excuse.SlowTransaction, protocol.ErrNone, s.kernel.Now().Add(-span), replicas...)
 }
 
 // The latency bound of an operation is a base allowance, plus a number of syncs of the slowest

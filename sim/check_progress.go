@@ -164,7 +164,7 @@ func (s *simulation) checkRequestTimeout(address, request string, since task.Ins
 	if s.hasCorruption() || s.isExcused(excuse.RequestTimeout, code, since, b.id) {
 		return
 	}
-	if s.needsUnderMinISRCoordinator(request, since) {
+	if s.needsUnderMinISRCoordinator(b, request, since) {
 		s.causes.CountExcuse(excuse.RequestTimeout.String(), excuse.UnderMinISR)
 		return
 	}
@@ -183,10 +183,18 @@ var coordinatedRequests = [...]*regexp.Regexp{
 	protocol.ShareGroupState:  regexp.MustCompile(`Share(Fetch|Acknowledge|GroupState|GroupOffsets)|DeleteGroups`),
 }
 
-// needsUnderMinISRCoordinator reports whether the request may have waited for a partition of an
-// internal topic that was under min ISR since the given time. Records that were appended before the
-// ISR shrank cannot be committed then, and a coordinator waits for them longer than clients do.
-func (s *simulation) needsUnderMinISRCoordinator(request string, since task.Instant) bool {
+// remotelyCoordinatedRequests matches those of the requests that wait for a coordinator at any
+// broker. The others wait only for partitions that the requested broker leads.
+var remotelyCoordinatedRequests = [len(coordinatedRequests)]*regexp.Regexp{
+	protocol.TransactionState: regexp.MustCompile(`^TxnOffsetCommit$`),
+	protocol.ShareGroupState:  regexp.MustCompile(`Share(Fetch|Acknowledge|GroupOffsets)|DeleteGroups`),
+}
+
+// needsUnderMinISRCoordinator reports whether the request to the broker may have waited for a
+// partition of an internal topic that was under min ISR since the given time. Records that were
+// appended before the ISR shrank cannot be committed then, and a coordinator waits for them longer
+// than clients do.
+func (s *simulation) needsUnderMinISRCoordinator(b *broker, request string, since task.Instant) bool {
 	if s.cluster == nil {
 		return false
 	}
@@ -195,8 +203,11 @@ func (s *simulation) needsUnderMinISRCoordinator(request string, since task.Inst
 		if t == nil || !names.MatchString(request) {
 			continue
 		}
+		remote := remotelyCoordinatedRequests[topic]
+		isRemote := remote != nil && remote.MatchString(request)
 		for _, p := range t.Partitions.All {
-			if s.wasUnderMinISR(ledger.Partition{Topic: p.Topic, Index: p.ID}, since) {
+			mayHaveLed := p.Leader == b.id || s.cluster.lastLeaderChange >= since && slices.Contains(p.Replicas, b.id)
+			if (isRemote || mayHaveLed) && s.wasUnderMinISR(ledger.Partition{Topic: p.Topic, Index: p.ID}, since) {
 				return true
 			}
 		}

@@ -25,11 +25,7 @@ func (s *simulation) mayRunWithoutExcuse() bool {
 
 // runPastLastExcuse runs until the last cause that excuses the check is older than age.
 func (s *simulation) runPastLastExcuse(check excuse.Check, age time.Duration) {
-	var all []int32
-	for _, b := range s.brokers {
-		all = append(all, b.id)
-	}
-	_, last := s.causes.ExcusedUntil(check, all...)
+	_, last := s.causes.ExcusedUntil(check, s.brokerIDs()...)
 	s.runUntil(min(last.Add(age), s.kernel.Now().Add(maxExcuseWait)))
 }
 

@@ -201,6 +201,13 @@ func (s *simulation) broker(id int32) *broker {
 	return s.brokers[id-1]
 }
 
+func (s *simulation) brokerIDs() (all []int32) {
+	for _, b := range s.brokers {
+		all = append(all, b.id)
+	}
+	return all
+}
+
 // wallMillis returns the time of an accurate wall clock, in milliseconds.
 func (s *simulation) wallMillis() int64 { return wallEpochMillis + int64(s.kernel.Now()/1e6) }
 

@@ -84,10 +84,10 @@ var definitions = [NumChecks]definition{
 		// Loading waits for the high watermark, and a new producer ID for the controller.
 		{causes: delay, scope: anyBroker, grace: CoordinatorLoadTimeout, only: protocol.ErrCoordinatorLoadInProgress},
 	}},
-	// A group coordinator passes on that it could not reach a share coordinator, which may be any
-	// broker.
+	// A group coordinator passes on that it could not reach a share coordinator. The question names
+	// it and the replicas of the share state.
 	ShareCoordinatorError: {"RefusedWithoutReason/coordinator", []rule{
-		{causes: delay, scope: anyBroker, only: protocol.ErrCoordinatorNotAvailable},
+		{causes: delay, scope: quorum, only: protocol.ErrCoordinatorNotAvailable},
 	}},
 	// A request that needs a cluster's controller fails. The period includes an election.
 	ControllerError: {"RefusedWithoutReason/controller", []rule{
@@ -167,9 +167,10 @@ var definitions = [NumChecks]definition{
 	SlowRead: {"Standstill/read", []rule{
 		{causes: LongResponse},
 	}},
-	// A transactional operation of the first round exceeds its latency bound in an idle cluster.
+	// A transactional operation of the first round exceeds its latency bound in an idle cluster. The
+	// question names the replicas of the partition that the transaction writes to.
 	SlowTransaction: {"TookTooLong", []rule{
-		{causes: FormatChange, scope: anyBroker},
+		{causes: FormatChange},
 	}},
 	// A client without a quota is throttled.
 	Throttled: {"ThrottledWithoutQuota", []rule{

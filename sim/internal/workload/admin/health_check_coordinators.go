@@ -6,6 +6,7 @@ import (
 	"barnabas/core/protocol"
 	"barnabas/core/record"
 	"barnabas/sim/client"
+	"barnabas/sim/ledger"
 )
 
 const healthCheckID = "checkup"
@@ -70,6 +71,11 @@ func (u *HealthCheck) checkCommittedOffset(at string, offset int64) {
 			return response.Topics[0].Partitions[0].ErrorCode
 		})
 	})
+}
+
+// TransactionPartition returns the partition that the current round's transactions write to.
+func (u *HealthCheck) TransactionPartition() ledger.Partition {
+	return ledger.Partition{Topic: u.topic}
 }
 
 // runTransactions runs two transactions back to back.
