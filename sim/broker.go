@@ -177,7 +177,7 @@ func (b *broker) crash(power bool) {
 		b.recordCrash(power)
 	}
 	if (b.diskFaults.corrupted || b.diskFaults.lostSyncedData) && b.sim.cluster != nil && b.isRepaired() {
-		b.diskFaults.corrupted, b.diskFaults.lostSyncedData = false, false
+		b.diskFaults.clearCorruption()
 	}
 	switch {
 	case power:

@@ -109,6 +109,7 @@ func (b *broker) onDiskProgress(p simdisk.Progress) {
 // checkRecovery compares the recovered logs with their earlier durable ends and with the disk
 // contents.
 func (b *broker) checkRecovery() {
+	b.checkOfflineRanges()
 	b.sim.causes.Count("RecoveredCoversPromised", !b.diskFaults.corrupted && !b.lostAckedData)
 	if b.diskFaults.corrupted {
 		return // the records that it serves are still checked individually

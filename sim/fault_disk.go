@@ -36,6 +36,7 @@ type diskFaultState struct {
 	recoverablyCorrupted bool                 // blocks are corrupt, but only redundant or rebuildable ones
 	falseSyncs           []*simdisk.Injection // rules since the last power loss that may have faked syncs
 	lostSyncedData       bool                 // a power loss dropped more than the unsynced tail
+	wasCorrupted         bool                 // corrupted or lostSyncedData was set before a repair
 	failedStarts         int                  // consecutive
 	snapshots            []diskSnapshot       // for rollbacks and restores, oldest first
 }

@@ -101,7 +101,8 @@ func (c *cluster) loseDiskWhenFenced(b *broker, l *diskLoss) {
 // replaceDisk gives a broker that is not running an empty disk.
 func (b *broker) replaceDisk() {
 	b.disk.Restore(simdisk.Snapshot{})
-	b.formatted, b.hasNewDisk, b.diskFaults.corrupted, b.diskFaults.lostSyncedData, b.diskFaults.failedStarts = false, true, false, false, 0
+	b.formatted, b.hasNewDisk, b.diskFaults.failedStarts = false, true, 0
+	b.diskFaults.clearCorruption()
 	b.forgetDurableEnds()
 	b.sim.probe("disk-replaced")
 	b.sim.trace(func() string { return fmt.Sprintf("broker %d has an empty disk", b.id) })

@@ -18,7 +18,7 @@ func invariantPackages() map[string]string {
 	add("sim", `EpochMonotone EndsInOrder HighWatermarkStable HighWatermarkMonotone LeaderAppendOnly
 		LedInOldEpoch HighWatermarkBacked RecoveredCoversPromised LogStructure CleanStop DigestMismatch Liveness TaskIdle OverBudget Standstill ClosedWithoutReason`)
 	add("sim", `CloneRegistered`)
-	add("sim", `DurableWhenSaid RefusalNamesPlace RefusedRecoverable DeletedRecordsStay`)
+	add("sim", `DurableWhenSaid FalseCorruption RefusalNamesPlace RefusedRecoverable DeletedRecordsStay`)
 	add("sim", `CommittedMetadata CommittedByMajority OneController OneLeader LeaderHasCommitted InSyncHasCommitted GoesOnWithout MetadataAgree KeptForNobody StableEndMonotone LostWithoutReason TookTooLong FollowersAsTold`)
 	add("sim/ledger", `CompactedRecordChanged CompactionLostKey DeletedKeyBack DeletionGoneEarly`)
 	add("sim/client", `CompactionUndone`)

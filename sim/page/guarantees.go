@@ -81,6 +81,7 @@ var guarantees = map[string]string{
 	"ForwardedUnauthorized":   "The controller executes a request only if the current ACLs authorize the client.",
 	"IdentityConfused":        "A client acts only as the principal that it authenticated as.",
 	"DurableWhenSaid":         "The journal declares data durable only after it is synced.",
+	"FalseCorruption":         "A broker reports corruption only if its disk was corrupted.",
 	"CostsTooMuch":            "Work uses no more time, messages, writes or memory than it needs.",
 	"WrongAnswer":             "Responses are correct.",
 	"RecordsWithheld":         "A fetch returns records if any are available.",

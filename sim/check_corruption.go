@@ -1,0 +1,47 @@
+package sim
+
+import (
+	"fmt"
+	"strings"
+)
+
+// A broker takes corrupt offsets offline, and a follower then replicates them again. So a broker
+// that corrupts its own files, or takes intact ones for corrupt, may lose no record in a cluster
+// and violate no other invariant. Each report of corruption therefore needs a fault on that disk.
+
+// mayHaveLostBytes reports whether a fault has ever destroyed synced bytes that have no second copy
+// on the broker's disk. Such bytes may be found long after the fault, or return with a backup.
+func (t *diskFaultState) mayHaveLostBytes() bool {
+	return t.corrupted || t.lostSyncedData || t.wasCorrupted
+}
+
+// clearCorruption records that the disk was repaired or replaced.
+func (t *diskFaultState) clearCorruption() {
+	t.wasCorrupted, t.corrupted, t.lostSyncedData = t.mayHaveLostBytes(), false, false
+}
+
+// checkCorruptionReport checks a line of the broker's log. Recovery also reports a corrupt commit
+// that it repairs from redundant data.
+func (b *broker) checkCorruptionReport(line string) {
+	switch faults := &b.diskFaults; {
+	case !strings.HasPrefix(line, "DAMAGED:"), faults.mayHaveLostBytes():
+	case faults.recoverablyCorrupted && !strings.HasPrefix(line, "DAMAGED: offsets"):
+	default:
+		b.sim.reportViolation("FalseCorruption", fmt.Sprintf("broker %d reports corruption that no fault explains: %s", b.id, line))
+	}
+}
+
+// checkOfflineRanges checks that no offsets are offline without a fault. Recovery takes offsets
+// offline without naming them in the log.
+func (b *broker) checkOfflineRanges() {
+	isIntact := !b.diskFaults.mayHaveLostBytes()
+	if b.sim.causes.Count("FalseCorruption", isIntact); !isIntact {
+		return
+	}
+	for _, log := range b.process.Directory().Logs().All {
+		for _, r := range log.CorruptRanges() {
+			b.sim.reportInternalViolation("FalseCorruption", fmt.Sprintf(
+				"broker %d has offsets %d to %d of %s offline, which no fault explains", b.id, r[0], r[1]-1, log.Name))
+		}
+	}
+}
