@@ -14,6 +14,7 @@ import (
 	"barnabas/core/metadata"
 	"barnabas/core/protocol"
 	"barnabas/core/record"
+	"barnabas/core/replica"
 	"barnabas/core/task"
 	"barnabas/core/wire"
 	"barnabas/sim/simdisk"
@@ -47,6 +48,7 @@ type node struct {
 	failures   []string
 	configs    []config.Pair                 // configs of this broker only
 	authorizer api.Authorizer                // nil to use the configured authorizer
+	observer   replica.Observer              // for its next process; may be nil
 	network    func(env.Network) env.Network // wraps the network of its next process; may be nil
 }
 
@@ -100,7 +102,10 @@ func (n *node) start() {
 	if n.network != nil {
 		e.Network = n.network(e.Network)
 	}
-	n.broker = core.Open(e, core.Options{Settings: s, Listeners: s.Listeners(), Dir: "data", SkipControlledShutdown: c.stopsWithAll, Authorizer: n.authorizer})
+	n.broker = core.Open(e, core.Options{
+		Settings: s, Listeners: s.Listeners(), Dir: "data", SkipControlledShutdown: c.stopsWithAll, Authorizer: n.authorizer,
+		ReplicaObserver: n.observer,
+	})
 	n.broker.Ready().Then(func(_ core.Started, err error) {
 		if n.ready = err == nil; err != nil {
 			n.failures = append(n.failures, err.Error())

@@ -6,6 +6,7 @@ import (
 	"strconv"
 
 	"barnabas/core/config"
+	"barnabas/core/metadata"
 	"barnabas/core/protocol"
 	"barnabas/core/quorum"
 )
@@ -98,23 +99,32 @@ func (b *Broker) isReplaced() bool {
 // applyImage updates the replicas to match the image. A change of broker configs affects all
 // topics.
 func (b *Broker) applyImage() {
-	changed := b.image.TakeChanged()
-	if b.image.TakeBrokersChanged() {
+	changes, isConfigChanged := b.image.TakeChanges(), b.image.TakeBrokersChanged()
+	if isConfigChanged {
 		b.applyDynamicConfig()
 		b.directory.ConfigureCompaction(compactionOptions(b.config))
+	}
+	b.replicas.ApplyChanges(&b.image, changes)
+	var configured []protocol.UUID // the topics whose effective config may have changed
+	if isConfigChanged {
 		for _, t := range b.image.Topics.All {
-			if !slices.Contains(changed, t.ID) {
-				changed = append(changed, t.ID)
-			}
+			configured = append(configured, t.ID)
+		}
+		b.replicas.Apply(&b.image, configured)
+	}
+	for _, c := range changes {
+		if c.Partitions == nil && !isConfigChanged {
+			configured = append(configured, c.Topic)
 		}
 	}
-	for _, id := range changed {
+	for _, id := range configured {
 		b.checkMessageBytes(b.image.Topic(id))
 	}
-	if b.replicas.Apply(&b.image, changed); b.replicas.HasSummariesDue() {
+	if b.replicas.HasSummariesDue() {
 		b.heartbeatNow.Raise()
 	}
-	if b.handlers != nil && slices.ContainsFunc(changed, func(id protocol.UUID) bool { return b.image.Topic(id) == nil }) {
+	isDeleted := func(c metadata.Change) bool { return b.image.Topic(c.Topic) == nil }
+	if b.handlers != nil && slices.ContainsFunc(changes, isDeleted) {
 		b.handlers.TopicsDeleted()
 	}
 }
@@ -134,7 +144,11 @@ func (b *Broker) applyDynamicConfig() {
 // applyControllerConfig applies dynamic configs on a dedicated controller, which never runs
 // applyImage.
 func (b *Broker) applyControllerConfig() {
-	if !b.options.Settings.IsBroker() && b.image.TakeBrokersChanged() {
+	if b.options.Settings.IsBroker() {
+		return
+	}
+	b.image.TakeChanges() // no replica needs them, and they would accumulate
+	if b.image.TakeBrokersChanged() {
 		b.applyDynamicConfig()
 	}
 }

@@ -105,7 +105,7 @@ func (i *Image) Restore(batches [][]byte, end record.Offset) error {
 		return errors.New("snapshot: ends inside a metadata transaction")
 	}
 	for _, t := range i.Topics.All {
-		next.changed = append(next.changed, t.ID)
+		next.markChanged(t.ID, wholeTopic)
 	}
 	next.End, next.TopicsEnd, next.brokersChanged = end, end, next.brokersChanged || i.brokersChanged || i.End > 0
 	next.Kept.inheritFrom(&i.Kept)

@@ -35,24 +35,9 @@ type Image struct {
 
 	openTxn *transaction // the open metadata transaction, if any
 	byID    map[protocol.UUID]*Topic
-	changed []protocol.UUID
+	changed []changeEntry // since the last TakeChanges
 
 	brokersChanged bool // broker configs have changed
-}
-
-// TakeChanged returns the IDs of the topics that changed since the last call, in order and without
-// duplicates. Some may have been deleted.
-func (i *Image) TakeChanged() []protocol.UUID {
-	seen := make(map[protocol.UUID]bool, len(i.changed))
-	var changed []protocol.UUID
-	for _, id := range i.changed { // changed has an entry per partition change
-		if !seen[id] {
-			seen[id] = true
-			changed = append(changed, id)
-		}
-	}
-	i.changed = nil
-	return changed
 }
 
 // Topic is a topic with its partitions.
@@ -229,7 +214,7 @@ func (i *Image) addTopic(m *protocol.TopicRecord) error {
 		i.byID = make(map[protocol.UUID]*Topic)
 	}
 	i.byID[m.TopicId] = t
-	i.changed = append(i.changed, m.TopicId)
+	i.markChanged(m.TopicId, wholeTopic)
 	return nil
 }
 
@@ -238,7 +223,7 @@ func (i *Image) addPartition(m *protocol.PartitionRecord) error {
 	if t == nil {
 		return fmt.Errorf("cannot add partition %d to topic ID %s, which does not exist", m.PartitionId, m.TopicId)
 	}
-	i.changed = append(i.changed, m.TopicId)
+	i.markChanged(m.TopicId, m.PartitionId)
 	t.Partitions.Set(m.PartitionId, &Partition{
 		ID: m.PartitionId, TopicID: m.TopicId, Topic: t.Name, Replicas: m.Replicas, ISR: m.Isr,
 		ELR: m.EligibleLeaderReplicas, LastKnownELR: m.LastKnownElr,
@@ -295,7 +280,7 @@ func (i *Image) changePartition(m *protocol.PartitionChangeRecord) error {
 		}
 	}
 	i.byID[m.TopicId].Partitions.Set(p.ID, &p)
-	i.changed = append(i.changed, m.TopicId)
+	i.markChanged(m.TopicId, m.PartitionId)
 	return nil
 }
 
@@ -315,7 +300,7 @@ func (i *Image) clearELR(topic string) {
 			p.PartitionEpoch++
 			t.Partitions.Set(id, &p)
 		}
-		i.changed = append(i.changed, t.ID)
+		i.markChanged(t.ID, wholeTopic)
 	}
 }
 
@@ -325,7 +310,7 @@ func (i *Image) removeTopic(m *protocol.RemoveTopicRecord) error {
 		return fmt.Errorf("cannot remove topic ID %s, which does not exist", m.TopicId)
 	}
 	delete(i.byID, m.TopicId)
-	i.changed = append(i.changed, m.TopicId)
+	i.markChanged(m.TopicId, wholeTopic)
 	i.Topics.Delete(t.Name)
 	if mutant.On(mutant.SettingsOutliveTopic) {
 		return nil
@@ -339,7 +324,7 @@ func (i *Image) setConfig(m *protocol.ConfigRecord) {
 		i.brokersChanged = true
 	}
 	if t := i.Topics.At(m.ResourceName); t != nil && m.ResourceType == ResourceTopic {
-		i.changed = append(i.changed, t.ID)
+		i.markChanged(t.ID, wholeTopic)
 	}
 	key := ResourceOf(m.ResourceType, m.ResourceName)
 	c, ok := i.Configs.Get(key)

@@ -171,17 +171,26 @@ func (m *Manager) wakeAppendWatchers() {
 	m.afterNotify = m.afterNotify[:0]
 }
 
-// Apply creates, drops or changes the role of the topics' replicas to match the image. After Stop
-// it does nothing: a closing directory accepts no writes, and the next startup applies the image.
-// Requests consult the image, so a deleted topic is not served in the meantime.
+// Apply is ApplyChanges for all partitions of the topics.
 func (m *Manager) Apply(image *metadata.Image, topics []protocol.UUID) {
+	changes := make([]metadata.Change, len(topics))
+	for i, id := range topics {
+		changes[i].Topic = id
+	}
+	m.ApplyChanges(image, changes)
+}
+
+// ApplyChanges creates, drops or changes the role of the changed replicas to match the image. After
+// Stop it does nothing: a closing directory accepts no writes, and the next startup applies the
+// image. Requests consult the image, so a deleted topic is not served in the meantime.
+func (m *Manager) ApplyChanges(image *metadata.Image, changes []metadata.Change) {
 	if m.stopped {
 		return
 	}
-	for _, id := range topics {
-		t := image.Topic(id)
+	for _, c := range changes {
+		t := image.Topic(c.Topic)
 		if t == nil {
-			m.dropTopic(id)
+			m.dropTopic(c.Topic)
 			continue
 		}
 		minISR, config, rules := m.options.MinISROf(t.Name), m.options.LogConfigOf(t.Name), m.options.ProduceConfigOf(t.Name)
@@ -189,8 +198,12 @@ func (m *Manager) Apply(image *metadata.Image, topics []protocol.UUID) {
 		if m.options.ThrottledReplicasOf != nil {
 			slowed = m.options.ThrottledReplicasOf(t.Name)
 		}
-		for _, partition := range t.Partitions.All {
-			if p := m.applyPartition(partition, minISR, config, rules); p != nil {
+		partitions := c.Partitions
+		if partitions == nil {
+			partitions = t.Partitions.Keys()
+		}
+		for _, id := range partitions {
+			if p := m.applyPartition(t.Partitions.At(id), minISR, config, rules); p != nil {
 				p.setThrottle(slowed)
 			}
 		}
