@@ -15,11 +15,12 @@ const fetchVersion = 18
 // incremental fetch session (KIP-227): a request lists only the partitions whose fetch parameters
 // have changed, so idle partitions cost nothing.
 type fetcher struct {
-	manager *Manager
-	leader  int32
-	wake    *task.Signal // raised when a partition is added or a durable end offset advances
-	peer    *wire.Peer
-	address string // the address that peer connects to
+	manager      *Manager
+	leader       int32
+	wake         *task.Signal // raised when a partition is added or a durable end offset advances
+	peer         *wire.Peer
+	lastAddition task.Instant // when a partition last began to follow this leader
+	address      string       // the address that peer connects to
 
 	sessionID int32 // 0 if there is no session
 	// fetch session epoch of the next request; 0 requests a full fetch and a new session
@@ -69,6 +70,7 @@ func (f *fetcher) run(t *task.Task) {
 		reply, err := peer.Send(request, fetchVersion, f.manager.options.RequestTimeout).Wait(t)
 		if err != nil {
 			f.requestFullFetch() // the leader may or may not have advanced the session epoch
+			f.manager.expectFailover(f.manager.options.FetchBackoff)
 			t.Sleep(f.manager.after(f.manager.options.FetchBackoff))
 			continue
 		}

@@ -21,7 +21,7 @@ func (f *fetcher) handleResponse(response *protocol.FetchResponse) {
 				continue
 			}
 			if p.fetchState.journalBusy = false; p.handleFetchedPartition(row) {
-				f.delay(p, f.manager.after(f.manager.options.FetchBackoff))
+				f.delay(p, f.manager.after(f.backoffAfter(row.ErrorCode)))
 				f.awaitJournalSpace(p)
 			} else if until, waits := p.throttleFetch(len(row.Records.Bytes)); waits {
 				f.delay(p, until)

@@ -67,6 +67,27 @@ func respond(p *Partition, row protocol.FetchPartitionData, times int) {
 	}
 }
 
+// A follower can learn of an election before the new leader does. It retries soon, and then less and
+// less often.
+func TestBackoffGrowsWhileLeaderIsBehind(t *testing.T) {
+	machine, p := newFollower(t)
+	f, row := p.fetchState.fetcher, protocol.NewFetchPartitionData()
+	row.ErrorCode = protocol.ErrUnknownLeaderEpoch
+	machine.Do(func() { p.startFollowing(f) })
+	for _, want := range []time.Duration{20 * time.Millisecond, 25 * time.Millisecond, 55 * time.Millisecond} {
+		var got time.Duration
+		machine.Do(func() {
+			f.resumeDelayed()
+			respond(p, row, 1)
+			got = f.nextResume().Sub(f.manager.env.Loop.Now())
+		})
+		machine.Kernel.Run(machine.Kernel.Now().Add(want + 5*time.Millisecond))
+		if got.Round(time.Millisecond) != want {
+			t.Fatalf("backoff: got %v, want %v", got, want)
+		}
+	}
+}
+
 // The follower led epoch 2 without writing, and never saw epoch 1. The leader's response removes
 // only that empty epoch. If the next request has no room for the partition, the response repeats.
 func TestRepeatedDivergenceTruncatesNothing(t *testing.T) {

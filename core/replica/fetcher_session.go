@@ -34,7 +34,7 @@ type delayedPartition struct {
 }
 
 func (p *Partition) startFollowing(f *fetcher) {
-	p.fetchState = fetchState{fetcher: f}
+	p.fetchState, f.lastAddition = fetchState{fetcher: f}, f.manager.env.Loop.Now()
 	p.markFetchDirty()
 	f.wake.Raise()
 }
@@ -220,7 +220,7 @@ func (f *fetcher) newRequest() *protocol.FetchRequest {
 	if o.BrokerEpochOf != nil {
 		request.ReplicaState.ReplicaEpoch = o.BrokerEpochOf(f.manager.self)
 	}
-	request.MaxWaitMs, request.MinBytes, request.MaxBytes = int32(o.FetchWaitMax.Milliseconds()), 1, int32(o.FetchBytesMax)
+	request.MaxWaitMs, request.MinBytes, request.MaxBytes = int32(f.manager.fetchWait().Milliseconds()), 1, int32(o.FetchBytesMax)
 	request.SessionId, request.SessionEpoch = f.sessionID, f.sessionEpoch
 	return request
 }

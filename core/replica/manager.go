@@ -75,6 +75,7 @@ type Manager struct {
 	partitions     map[Key]*Partition
 	byNumber       ordered.Map[storage.LogNumber, *Partition]
 	fetchers       ordered.Map[int32, *fetcher]
+	failoverUntil  task.Instant // until then partitions may move between fetchers; see expectFailover
 	appendedInStep []*Partition
 	notifying      bool                                       // wakeAppendWatchers is running
 	afterNotify    []func()                                   // callbacks to run when it has finished
