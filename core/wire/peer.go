@@ -57,6 +57,10 @@ type Peer struct {
 
 	announced announcedAPIs // the APIs that the peer serves on the current connection
 
+	redials       bool // see RedialAfterTimeout
+	isDialOverdue bool // a request has timed out during the latest dial
+	latestDial    *peerHandler
+
 	retired bool // close the connection once no request is in flight
 	wasSent bool // the requests in flight were handed to a connection
 }
@@ -74,7 +78,10 @@ func NewPeer(e env.Env, address, clientID string, frameBytesMax int) *Peer {
 		env: e, address: address, clientID: clientID,
 		options: env.ConnOptions{FrameBytesMax: frameBytesMax, FramesHeldMax: 16},
 	}
-	p.onTimeout = func() { p.fail(ErrPeerTimeout) }
+	p.onTimeout = func() {
+		p.isDialOverdue = true
+		p.fail(ErrPeerTimeout)
+	}
 	return p
 }
 
@@ -108,18 +115,26 @@ func (p *Peer) Send(m protocol.Message, version int16, timeout time.Duration) *t
 }
 
 func (p *Peer) dial() {
-	if p.dialing {
+	if p.dialing && !(p.redials && p.isDialOverdue) {
 		return
 	}
-	p.dialing = true
 	h := &peerHandler{peer: p}
+	p.dialing, p.isDialOverdue, p.latestDial = true, false, h
 	p.env.Network.Dial(p.address, p.options, h).Then(func(c env.Conn, err error) {
-		p.dialing = false
+		if h == p.latestDial {
+			p.dialing = false
+		}
 		if mutant.On(mutant.UnansweredDialIsFinal) && errors.Is(err, env.ErrNoResponse) {
 			p.dialing = true
 		}
 		if err != nil {
-			p.fail(fmt.Errorf("broker at %s: %w", p.address, err))
+			if h == p.latestDial && p.conn == nil {
+				p.fail(fmt.Errorf("broker at %s: %w", p.address, err))
+			}
+			return
+		}
+		if p.conn != nil { // another dial was faster
+			c.Close()
 			return
 		}
 		h.conn = c
@@ -133,6 +148,11 @@ func (p *Peer) dial() {
 		}
 	})
 }
+
+// RedialAfterTimeout makes the first request after a timeout dial again, even if a dial is still in
+// progress. That dial may hang long after the network has recovered. It may also just be slow, so
+// the first dial to succeed is used.
+func (p *Peer) RedialAfterTimeout() { p.redials = true }
 
 // OnLost sets a function to call whenever the other side closes the connection.
 func (p *Peer) OnLost(f func()) { p.onLost = f }
