@@ -75,6 +75,7 @@ func (l localController) BrokerHeartbeat(m *protocol.BrokerHeartbeatRequest, don
 	// metadata, so the records must be appended first.
 	if isAccepted {
 		l.b.sessions.touch(m.BrokerId)
+		l.b.sessions.suspicions.Delete(m.BrokerId)
 		l.b.sessions.metadataOffsets.Set(m.BrokerId, m.CurrentMetadataOffset)
 		l.b.sessions.notifyWaiters()
 	}

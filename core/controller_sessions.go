@@ -26,7 +26,8 @@ type brokerSessions struct {
 	nextCheck  task.Instant // when the timer is due
 
 	heartbeatConns ordered.Map[int32, *wire.Connection]
-	lastSuspected  ordered.Map[int32, task.Instant] // when each broker was last checked for a crash; see suspect
+	suspicions     ordered.Map[int32, *suspicion]   // also on standby controllers; see suspect
+	verdicts       ordered.Map[int32, verdict]      // the last time that each broker was declared dead
 	reachable      ordered.Map[int32, reachability] // on dedicated controllers; kept across terms
 	fencing        ordered.Map[int32, bool]         // brokers whose leaderships are being moved
 	term           int                              // counts this node's activations as controller
@@ -57,6 +58,7 @@ func (s *brokerSessions) isMonitored(id int32) bool {
 // onRegistered resets the session of a broker that has registered a new process.
 func (s *brokerSessions) onRegistered(id int32) {
 	s.touch(id)
+	s.suspicions.Delete(id)
 	s.metadataOffsets.Delete(id)
 	s.shutdownOffsets.Delete(id)
 }
@@ -73,7 +75,7 @@ func (s *brokerSessions) activate() {
 	now := s.broker.env.Loop.Now()
 	s.lastHeartbeat, s.lastRebalance, s.lastPartitionCheck = ordered.Map[int32, task.Instant]{}, now, now
 	s.metadataOffsets, s.shutdownOffsets = ordered.Map[int32, int64]{}, ordered.Map[int32, int64]{}
-	s.heartbeatConns, s.lastSuspected, s.fencing = ordered.Map[int32, *wire.Connection]{}, ordered.Map[int32, task.Instant]{}, ordered.Map[int32, bool]{}
+	s.heartbeatConns, s.fencing = ordered.Map[int32, *wire.Connection]{}, ordered.Map[int32, bool]{}
 	s.term++
 	s.broker.controller.AwaitAllHeartbeats()
 	for id := range s.broker.controller.Image().Brokers.All {
@@ -87,6 +89,7 @@ func (s *brokerSessions) activate() {
 // NOT_CONTROLLER, so that their requests are retried on the next controller.
 func (s *brokerSessions) deactivate() {
 	s.timer.Stop()
+	s.suspicions = ordered.Map[int32, *suspicion]{}
 	waiting := s.waiters
 	s.waiters = nil
 	for _, w := range waiting {
@@ -180,6 +183,9 @@ func (s *brokerSessions) extendAfterStall(late time.Duration) {
 	}
 	for id, last := range s.lastHeartbeat.All {
 		s.lastHeartbeat.Set(id, min(s.broker.env.Loop.Now(), last.Add(late)))
+	}
+	for _, c := range s.suspicions.All {
+		c.refusingSince = task.Never
 	}
 }
 

@@ -37,7 +37,7 @@ func newDedicatedCluster(t *testing.T, isFirewalled bool) (c *cluster, controlle
 		n.start()
 	}
 	c.awaitAllReady()
-	c.advance(12 * time.Second) // a controller suspects no broker during its first session timeout
+	c.advance(time.Second) // the controllers probe the brokers' listeners
 	return c, controllers, brokers
 }
 

@@ -1,6 +1,7 @@
 package quorum
 
 import (
+	"errors"
 	"fmt"
 	"time"
 
@@ -11,6 +12,7 @@ import (
 	"barnabas/core/record"
 	"barnabas/core/storage"
 	"barnabas/core/task"
+	"barnabas/core/wire"
 )
 
 const (
@@ -35,7 +37,7 @@ func (q *Quorum) runFetchLoop(t *task.Task) {
 			q.stateChanged.Wait(t, task.Never)
 			continue
 		}
-		reply, err := q.peerOf(leader).fetchClient.Send(q.fetchRequest(f), fetchVersion, q.fetchWait()+q.options.FetchTimeout).Wait(t)
+		reply, err := q.fetchFrom(t, leader, f)
 		if err != nil {
 			t.Sleep(q.env.Loop.Now().Add(fetchBackoff))
 			continue
@@ -61,6 +63,27 @@ func (q *Quorum) runFetchLoop(t *task.Task) {
 			t.Sleep(q.env.Loop.Now().Add(fetchBackoff))
 		}
 	}
+}
+
+// fetchFrom sends a fetch to the leader. A refused connection indicates a crash, unless the leader
+// has never responded to this process: when a whole cluster starts, it may not be listening yet.
+func (q *Quorum) fetchFrom(t *task.Task, leader int32, f raft.Fetch) (*wire.Reply, error) {
+	p, m := q.peerOf(leader), q.fetchRequest(f)
+	if p.isRefusing {
+		m.MaxWaitMs = 0 // a live leader must respond before the shortened fetch timeout
+	}
+	reply, err := p.fetchClient.Send(m, fetchVersion, q.fetchWait()+q.options.FetchTimeout).Wait(t)
+	switch {
+	case err == nil:
+		p.hasResponded, p.isRefusing = true, false
+	case errors.Is(err, env.ErrRefused) && p.hasResponded && !q.isShutDown():
+		p.isRefusing = true
+		q.node.OnLeaderRefused(f.Epoch)
+		if notify := q.options.OnLeaderRefused; notify != nil && q.Leader() == leader {
+			notify(leader)
+		}
+	}
+	return reply, err
 }
 
 func (q *Quorum) fetchRequest(f raft.Fetch) *protocol.FetchRequest {

@@ -17,6 +17,9 @@ type peer struct {
 	rpcClient   *wire.Peer
 	fetchClient *wire.Peer
 	lastErr     error // the error of the last request; nil if it succeeded or none was sent
+
+	hasResponded bool // it has responded to a fetch of this process
+	isRefusing   bool // it has refused a connection since its last fetch response
 }
 
 // addConfiguredPeers adds the configured voters and bootstrap servers.
@@ -47,10 +50,13 @@ func (q *Quorum) addPeersFromLog() {
 }
 
 func (q *Quorum) addPeer(v Voter) {
-	q.peers = append(q.peers, &peer{
+	p := &peer{
 		voter: v, rpcClient: wire.NewPeer(q.env, v.Address, "raft", q.options.FrameBytesMax),
 		fetchClient: wire.NewPeer(q.env, v.Address, "raft-fetch", q.options.FrameBytesMax),
-	})
+	}
+	p.rpcClient.RedialAfterTimeout()
+	p.fetchClient.RedialAfterTimeout()
+	q.peers = append(q.peers, p)
 }
 
 // peerOf returns the node's peer, or nil if its address is unknown.

@@ -77,6 +77,9 @@ type Options struct {
 	FrameBytesMax                 int
 	// OnLeader, if not nil, is called whenever this node learns of a different leader.
 	OnLeader func(leader int32)
+	// OnLeaderRefused, if not nil, is called for each connection that the leader refuses after this
+	// process has fetched from it.
+	OnLeaderRefused func(leader int32)
 	// A snapshot is written after SnapshotBytes of committed records, or SnapshotInterval after the
 	// last one. Zero disables either trigger.
 	SnapshotBytes    int64

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"barnabas/core/env"
 	"barnabas/core/protocol"
 	"barnabas/core/raft"
 	"barnabas/core/record"
@@ -64,6 +65,7 @@ func (q *Quorum) scheduleTick() {
 	q.env.Loop.At(q.env.Loop.Now().Add(tickInterval), func() {
 		if !q.isShutDown() {
 			q.node.Tick()
+			q.announceToDisconnected()
 			q.processNodeOutput()
 			q.scheduleTick()
 		}
@@ -102,6 +104,11 @@ func (q *Quorum) send(r raft.Request) {
 	}
 	p.rpcClient.Send(message, version, q.options.ElectionTimeout).Then(func(reply *wire.Reply, err error) {
 		p.lastErr = err
+		if r.Vote != nil && r.To == q.Leader() && p.isRefusing && errors.Is(err, env.ErrRefused) && !q.isShutDown() {
+			// Count the dead leader as a rejection, so that a lost pre-vote need not time out.
+			q.node.HandleVoteResponse(r.Vote, r.To, raft.Response{Epoch: r.Vote.Epoch, Leader: r.To})
+			q.processNodeOutput()
+		}
 		if err != nil || q.isShutDown() {
 			return
 		}

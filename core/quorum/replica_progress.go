@@ -57,6 +57,17 @@ func (q *Quorum) isLive(id int32) bool {
 		ok && !seen.connection.Closed() && q.env.Loop.Now().Sub(seen.lastFetchArrival) < 2*fetchWaitMax
 }
 
+// announceToDisconnected sends BeginEpoch to the voters whose fetch connection has recently closed.
+// If they cannot reconnect, they soon elect another leader, which suspects this node's broker. This
+// node must then learn of that leader in time to send it a heartbeat.
+func (q *Quorum) announceToDisconnected() {
+	for id, seen := range q.voterProgress.All {
+		if seen.connection.Closed() && q.env.Loop.Now().Sub(seen.lastFetchArrival) < q.options.FetchTimeout {
+			q.node.Announce(id)
+		}
+	}
+}
+
 // maxObservers bounds the observers that are tracked. An observer that has not fetched for
 // observerExpiryMs is no longer described.
 const (

@@ -88,8 +88,9 @@ type cluster struct {
 	starts   uint64
 	next     int
 
-	snapshots int // number of snapshots installed
-	trimsLogs bool
+	snapshots     int // number of snapshots installed
+	trimsLogs     bool
+	falseRefusals bool // live leaders refuse some fetches
 
 	leaders   map[int32]int32 // by epoch
 	committed []entry         // everything that was ever committed
@@ -240,7 +241,8 @@ func (c *cluster) fetch(m *member) {
 	asker := m.node
 	c.send(m, func() {
 		to := c.members[leader-1]
-		if to.node == nil {
+		if isRefused := to.node == nil || c.falseRefusals && c.random.IntN(4) == 0; isRefused {
+			asker.OnLeaderRefused(f.Epoch)
 			return
 		}
 		a := to.node.HandleFetch(f)
@@ -449,9 +451,11 @@ func TestVotersAgree(t *testing.T) {
 					t.Fatalf("%s: no initial leader", c.name)
 				}
 			}
+			c.falseRefusals = seed%5 == 0
 			for range steps {
 				c.step(true)
 			}
+			c.falseRefusals = false
 			c.checkLogs()
 			down := c.stopMinority()
 			took := c.runUntilCommitted(400)

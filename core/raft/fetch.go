@@ -82,8 +82,31 @@ func (n *Node) HandleFetchSnapshot(epoch, replica int32, directory protocol.UUID
 // OnSnapshotChunk resets the fetch timeout after the epoch's leader has sent a snapshot chunk.
 func (n *Node) OnSnapshotChunk(epoch int32) {
 	if n.role == Follower && n.state.Epoch == epoch {
-		n.ticks, n.hasFetchedFromLeader = 0, true
+		n.resetFetchTimeout()
 	}
+}
+
+// resetFetchTimeout records that a follower has heard from its leader.
+func (n *Node) resetFetchTimeout() {
+	n.ticks, n.timeoutTicks, n.hasFetchedFromLeader = 0, n.options.FetchTicks, true
+}
+
+// OnLeaderRefused tells a follower that the epoch's leader refuses connections, so its process has
+// probably ended. Until a fetch succeeds, the follower grants pre-votes, and its fetch timeout is a
+// fraction of the election timeout. The voters time out in turn, which avoids a split vote. A false
+// report cannot depose the leader while a majority still fetches from it.
+func (n *Node) OnLeaderRefused(epoch int32) {
+	if n.role != Follower || n.state.Epoch != epoch {
+		return
+	}
+	turn := 1
+	for _, v := range n.voters {
+		if n.IsVoter() && v.ID < n.options.ID && v.ID != n.state.LeaderID {
+			turn++
+		}
+	}
+	n.hasFetchedFromLeader = false
+	n.timeoutTicks = min(n.timeoutTicks, n.ticks+1+turn*max(2, n.options.ElectionTicks/5))
 }
 
 // OnSnapshotInstalled tells the node that a snapshot, which holds only committed records, has
@@ -137,7 +160,7 @@ func (n *Node) HandleFetchResponse(request Fetch, a FetchResponse) (FetchAction,
 	if !ok || now != request || a.Error != protocol.ErrNone {
 		return Ignore, 0
 	}
-	n.ticks, n.hasFetchedFromLeader = 0, true
+	n.resetFetchTimeout()
 	switch {
 	case a.NeedsSnapshot:
 		return InstallSnapshot, 0

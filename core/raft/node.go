@@ -323,6 +323,16 @@ func (n *Node) sendBeginEpoch(v Voter) {
 	n.outbox = append(n.outbox, Request{To: v.ID, Begin: &BeginEpoch{Epoch: n.state.Epoch, Leader: n.options.ID}})
 }
 
+// Announce resends BeginEpoch to a voter, if this node is the leader. The response reveals a newer
+// epoch.
+func (n *Node) Announce(voter int32) {
+	for _, r := range n.replicas {
+		if r.voter.ID == voter {
+			n.sendBeginEpoch(r.voter)
+		}
+	}
+}
+
 // OnDurable tells the node that the log's durable end offset has advanced.
 func (n *Node) OnDurable() {
 	if n.role == Leader {
