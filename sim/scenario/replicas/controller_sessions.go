@@ -125,7 +125,7 @@ func (s *sessionModel) disconnect() {
 	}
 	b, lives := s.brokers[scenario.Pick(s.r, s.responsive()...)], s.r.OneIn(3)
 	s.r.Step("broker %d loses its connection to the controller (still alive: %t)", b.id, lives)
-	s.expectNoChangeUntil(s.r.Now().Add(sessionTimeout)) // a broker is suspected at most once per session timeout
+	s.expectNoChangeUntil(s.r.Now().Add(sessionTimeout)) // a process is declared dead at most once in that time
 	s.heartbeatAll()
 	b.conn.Close()
 	if end := s.r.Now().Add(deadAfterRefusing); lives {
