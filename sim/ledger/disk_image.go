@@ -71,7 +71,7 @@ func (r *Reader) Read(image Image) (DiskContents, error) {
 	}
 	dirs := make(map[string][]*Log)
 	for _, log := range j.logs {
-		log.truncateAtTornBatch(image)
+		log.readUnsyncedBatches(image)
 		dirs[log.Name] = append(dirs[log.Name], log)
 	}
 	for _, name := range image.Files() {

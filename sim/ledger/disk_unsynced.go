@@ -85,8 +85,10 @@ func (l *Log) advanceStart(start int64) {
 	l.unsyncedBatches = slices.DeleteFunc(l.unsyncedBatches, func(w unsyncedBatch) bool { return w.segmentBase < first })
 }
 
-// truncateAtTornBatch ends the log at the first unsynced batch that is missing or torn in its file.
-func (l *Log) truncateAtTornBatch(image Image) {
+// readUnsyncedBatches adds the records of the unsynced batches, and ends the log at the first that
+// is missing or torn in its file. A scan of the file may miss them: recovery's rewrite of a block
+// can leave zeros before them, in place of batches that the journal still has.
+func (l *Log) readUnsyncedBatches(image Image) {
 	var p []byte
 	open := int64(-1)
 	for _, w := range l.unsyncedBatches {
@@ -98,6 +100,7 @@ func (l *Log) truncateAtTornBatch(image Image) {
 			l.End = max(w.base, l.Start)
 			return
 		}
+		l.Runs, _ = appendRuns(l.Runs, p[w.position:w.position+w.size])
 	}
 }
 
