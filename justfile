@@ -198,17 +198,17 @@ kafka-and-back DIR:
 kafka-messages:
     cmd/barnabas/compat/kafka/messages
 
-# Benchmark Barnabas against Apache Kafka on an idle disk (DIR). WHAT is durability or tls (needs Java).
-compare DIR='compare-data' ROUNDS='5' WHAT='durability':
-    cmd/barnabas/perf/compare {{DIR}} {{ROUNDS}} {{WHAT}}
+# Benchmark Barnabas against Apache Kafka on an idle disk (DIR). WHAT lists suites (needs Java and fio; FLAGS: --help).
+compare DIR='compare-data' ROUNDS='2' WHAT='all' *FLAGS='':
+    cmd/barnabas/perf/compare/run {{DIR}} {{ROUNDS}} {{WHAT}} {{FLAGS}}
 
 # Measure the time from process start to the first record consumed in a group, also on Apache Kafka (idle machine; needs Java).
 perf-startup ROUNDS='5':
     cmd/barnabas/perf/startup {{ROUNDS}}
 
-# Compare transaction rate and commit latency with Apache Kafka on an idle disk (DIR; needs Java).
+# Compare transaction rate and commit latency with Apache Kafka on an idle disk (DIR; needs Java and fio).
 perf-transactions DIR='transaction-data' SECONDS='10':
-    cmd/barnabas/perf/transactions {{DIR}} {{SECONDS}}
+    cmd/barnabas/perf/compare/run {{DIR}} 1 transactions --duration {{SECONDS}}s
 
 # Compare ten share consumers with ordinary consumers, also on Apache Kafka, on an idle disk (DIR; needs Java).
 perf-share-groups DIR='share-data' BYTES='500000000':

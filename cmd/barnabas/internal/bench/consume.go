@@ -32,8 +32,11 @@ func (p *Plan) newConsumers() ([]*kgo.Client, error) {
 	return all, nil
 }
 
-// prefill produces the records to consume and returns their number.
-func (p *Plan) prefill(ctx context.Context) (int64, error) {
+// Prefill produces the records to consume and returns their number.
+func (p *Plan) Prefill(ctx context.Context) (int64, error) {
+	if p.Prepared != nil {
+		return p.prefillPrepared(ctx)
+	}
 	c, err := p.NewProducer(kgo.MaxBufferedRecords(p.Outstanding))
 	if err != nil {
 		return 0, err
@@ -73,15 +76,15 @@ func (p *Plan) prefill(ctx context.Context) (int64, error) {
 // it would use up most of them.
 func (p *Plan) consume(ctx context.Context) (Result, error) {
 	run := &consumeRun{plan: p, seen: make(map[recordID]bool)}
-	fill, read := p.prefill, run.read
+	read := run.read
 	if p.ShareGroup != "" {
 		read = run.readShared
 	}
 	if p.Prepared != nil {
-		fill, read = p.prefillPrepared, run.readPrepared
+		read = run.readPrepared
 	}
 	var err error
-	if run.records, err = fill(ctx); err != nil {
+	if run.records, err = p.Prefill(ctx); err != nil {
 		return run.result, err
 	}
 	consumers, err := p.newConsumers()

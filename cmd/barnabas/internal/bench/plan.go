@@ -36,6 +36,9 @@ type Plan struct {
 	PrefillBytes int64     // value bytes to write before consuming
 	ShareGroup   string    // consume through this share group; "" to divide the partitions
 	Prepared     *Prepared // nil to encode and decode records as an ordinary client does; not for e2e
+	// Stop, when closed, ends the schedule of producers without Prepared early. Records that were
+	// sent are still awaited, so that their latency counts.
+	Stop <-chan struct{}
 	// NewProducer and NewConsumer create a client with these options added to the caller's.
 	NewProducer, NewConsumer func(...kgo.Opt) (*kgo.Client, error)
 	// Progress is called periodically with the number of records done and the current activity.

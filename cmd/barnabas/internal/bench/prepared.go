@@ -105,7 +105,7 @@ func (r *produceRun) sendNext(ctx context.Context, c *kgo.Client, to *topicLayou
 	return err == nil
 }
 
-// prefillPrepared is the counterpart of prefill for prepared batches.
+// prefillPrepared is the counterpart of Prefill for prepared batches.
 func (p *Plan) prefillPrepared(ctx context.Context) (int64, error) {
 	c, err := p.NewProducer()
 	if err != nil {

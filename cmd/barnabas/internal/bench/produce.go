@@ -92,6 +92,11 @@ type produceRun struct {
 func (r *produceRun) send(ctx context.Context, c *kgo.Client) {
 	unacknowledged := make(chan struct{}, r.plan.Outstanding)
 	for {
+		select {
+		case <-r.plan.Stop:
+			return
+		default:
+		}
 		n := r.next.Add(1) - 1
 		if r.plan.Rate == 0 {
 			unacknowledged <- struct{}{} // wait before taking the due time, so that the wait is not latency

@@ -1,0 +1,234 @@
+//go:build linux
+
+package main
+
+import (
+	"context"
+	"crypto/ecdsa"
+	"crypto/elliptic"
+	"crypto/rand"
+	"crypto/tls"
+	"crypto/x509"
+	"crypto/x509/pkix"
+	"encoding/pem"
+	"errors"
+	"fmt"
+	"log"
+	"net"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"slices"
+	"strings"
+	"sync"
+	"syscall"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kadm"
+	"github.com/twmb/franz-go/pkg/kgo"
+	"github.com/twmb/franz-go/pkg/kmsg"
+)
+
+// javaOptions are those of Kafka's kafka-run-class.sh.
+var javaOptions = strings.Fields(`-server -XX:+UseG1GC -XX:MaxGCPauseMillis=20 -XX:InitiatingHeapOccupancyPercent=35
+	-XX:+ExplicitGCInvokesConcurrent -XX:MaxInlineLevel=15 -Djava.awt.headless=true -Dlog4j2.level=WARN`)
+
+// commonConfig is given to both systems. Clients choose between two listeners; replication is
+// always in plaintext. The short delays free the space of a deleted topic before the next load.
+const commonConfig = `process.roles=broker,controller
+node.id=%[1]d
+log.dirs=%[2]s/data-%[1]d
+listeners=PLAINTEXT://%[3]s,SSL://%[4]s,CONTROLLER://%[5]s
+listener.security.protocol.map=PLAINTEXT:PLAINTEXT,SSL:SSL,CONTROLLER:PLAINTEXT
+inter.broker.listener.name=PLAINTEXT
+controller.listener.names=CONTROLLER
+controller.quorum.voters=%[6]s
+ssl.keystore.type=PEM
+ssl.keystore.location=%[2]s/keystore.pem
+group.initial.rebalance.delay.ms=0
+offsets.topic.num.partitions=2
+offsets.topic.replication.factor=%[7]d
+transaction.state.log.num.partitions=2
+transaction.state.log.replication.factor=%[7]d
+transaction.state.log.min.isr=%[8]d
+min.insync.replicas=%[8]d
+log.segment.delete.delay.ms=100
+log.initial.task.delay.ms=100
+`
+
+// kafkaConfig keeps brokers from being fenced while they create thousands of partitions on a
+// saturated machine.
+const kafkaConfig = `broker.session.timeout.ms=60000
+controller.quorum.fetch.timeout.ms=20000
+`
+
+// cluster is one or three broker processes of one system.
+type cluster struct {
+	*options
+	system, root             string
+	brokers                  int
+	ctx                      context.Context // ends when a broker exits
+	cancel                   context.CancelCauseFunc
+	pids                     []int
+	exited                   sync.WaitGroup
+	plainAddress, tlsAddress string
+	tls                      *tls.Config
+	admin                    *kadm.Client
+	freeAtStart              float64 // GB
+	topics                   int     // number of topic names used
+}
+
+// startCluster returns a cluster that must be killed, also with an error.
+func startCluster(ctx context.Context, o *options, system string, brokers int) (*cluster, error) {
+	log.Printf("starting %s, %s", system, countBrokers(brokers))
+	c := &cluster{options: o, system: system, brokers: brokers, root: filepath.Join(o.dir, "cluster"), freeAtStart: freeGB(o.dir)}
+	c.ctx, c.cancel = context.WithCancelCause(ctx)
+	addresses, err := freeAddresses(3 * brokers)
+	if err = errors.Join(err, os.Mkdir(c.root, 0o755), c.writeKeystore()); err != nil {
+		return c, err
+	}
+	c.plainAddress, c.tlsAddress = addresses[0], addresses[1]
+	var voters []string
+	for i := range brokers {
+		voters = append(voters, fmt.Sprintf("%d@%s", i+1, addresses[3*i+2]))
+	}
+	for i := range brokers {
+		own := addresses[3*i:]
+		config := fmt.Sprintf(commonConfig, i+1, c.root, own[0], own[1], own[2], strings.Join(voters, ","), brokers, min(brokers, 2))
+		if err := c.startBroker(i+1, config); err != nil {
+			return c, err
+		}
+	}
+	client, err := kgo.NewClient(kgo.SeedBrokers(c.plainAddress), kgo.MetadataMinAge(10*time.Millisecond))
+	if err != nil {
+		return c, err
+	}
+	c.admin = kadm.NewClient(client)
+	c.admin.SetTimeoutMillis(int32(setupTimeout.Milliseconds()))
+	ctx, cancel := context.WithTimeout(c.ctx, setupTimeout)
+	defer cancel()
+	err = poll(ctx, 100*time.Millisecond, func() bool {
+		m, err := kmsg.NewPtrMetadataRequest().RequestWith(ctx, client) // c.admin caches the list of brokers
+		return err == nil && len(m.Brokers) == brokers
+	})
+	if err != nil {
+		return c, fmt.Errorf("start: %w", err)
+	}
+	return c, nil
+}
+
+func (c *cluster) startBroker(id int, config string) error {
+	file := filepath.Join(c.root, fmt.Sprintf("%d.properties", id))
+	extra, args := "durability="+c.system+"\n", []string{c.binary, "start", "--config", file}
+	if c.system == kafka {
+		// The start script's heap is 1 GiB. In a cluster it may grow, for 10,000 partitions.
+		heap := fmt.Sprintf("-Xmx%dG", min(c.brokers, 2))
+		extra, args = kafkaConfig, slices.Concat([]string{"java", "-Xms1G", heap}, javaOptions, []string{"kafka.Kafka", file})
+	}
+	if err := os.WriteFile(file, []byte(config+extra), 0o644); err != nil {
+		return err
+	}
+	if c.system == kafka {
+		ctx, cancel := context.WithTimeout(c.ctx, setupTimeout)
+		defer cancel()
+		_, err := output(ctx, "java", "-XX:TieredStopAtLevel=1", "kafka.tools.StorageTool", "format", "--config", file, "--cluster-id", "Y29tcGFyZS1jbHVzdGVyMQ")
+		if err != nil {
+			return err
+		}
+	}
+	logFile, err := os.Create(file + ".log")
+	if err != nil {
+		return err
+	}
+	defer logFile.Close()
+	process := command(c.ctx, args...)
+	process.Stdout, process.Stderr = logFile, logFile
+	if err := process.Start(); err != nil {
+		return err
+	}
+	c.pids = append(c.pids, process.Process.Pid)
+	c.exited.Go(func() {
+		err := process.Wait()
+		text, _ := os.ReadFile(logFile.Name()) // only adds detail to the error
+		c.cancel(fmt.Errorf("broker %d exited: %v: %s", id, err, tail(text)))
+	})
+	return nil
+}
+
+// kill ends the brokers with SIGKILL: a clean shutdown would only flush data that is then deleted.
+func (c *cluster) kill() {
+	c.cancel(nil)
+	c.exited.Wait()
+	if c.admin != nil {
+		c.admin.Close()
+	}
+	if err := os.RemoveAll(c.root); err != nil {
+		log.Print(err)
+	}
+	syncDisk(c.dir)
+}
+
+// writeKeystore creates a self-signed certificate for the brokers, and sets c.tls to trust it.
+func (c *cluster) writeKeystore() error {
+	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
+	if err != nil {
+		return err
+	}
+	template := &x509.Certificate{
+		Subject: pkix.Name{CommonName: "localhost"}, IPAddresses: []net.IP{{127, 0, 0, 1}},
+		NotBefore: time.Now().Add(-time.Hour), NotAfter: time.Now().AddDate(1, 0, 0),
+	}
+	certificate, errCertificate := x509.CreateCertificate(rand.Reader, template, template, key.Public(), key)
+	private, errKey := x509.MarshalPKCS8PrivateKey(key)
+	text := slices.Concat(
+		pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: private}),
+		pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: certificate}))
+	c.tls = &tls.Config{RootCAs: x509.NewCertPool()}
+	c.tls.RootCAs.AppendCertsFromPEM(text)
+	return errors.Join(errCertificate, errKey, os.WriteFile(filepath.Join(c.root, "keystore.pem"), text, 0o600))
+}
+
+// freeAddresses returns unused loopback addresses below the kernel's range of ephemeral ports.
+func freeAddresses(count int) ([]string, error) {
+	var all []string
+	for port := 20000 + os.Getpid()%500*20; port < 32000; port++ {
+		if l, err := net.Listen("tcp", fmt.Sprintf("127.0.0.1:%d", port)); err == nil {
+			l.Close()
+			if all = append(all, l.Addr().String()); len(all) == count {
+				return all, nil
+			}
+		}
+	}
+	return nil, errors.New("no free ports")
+}
+
+// command returns a process that is killed when ctx or this program ends.
+func command(ctx context.Context, args ...string) *exec.Cmd {
+	process := exec.CommandContext(ctx, args[0], args[1:]...)
+	process.SysProcAttr = &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL, Setpgid: true}
+	process.WaitDelay = time.Second
+	return process
+}
+
+// output runs a command and returns its standard output.
+func output(ctx context.Context, args ...string) (string, error) {
+	out, err := command(ctx, args...).Output()
+	if exit, ok := errors.AsType[*exec.ExitError](err); ok {
+		err = fmt.Errorf("%s: %w: %s", args[0], err, tail(append(out, exit.Stderr...)))
+	}
+	return string(out), err
+}
+
+func tail(text []byte) []byte { return text[max(0, len(text)-600):] }
+
+// poll waits until done returns true or ctx ends.
+func poll(ctx context.Context, interval time.Duration, done func() bool) error {
+	for !done() {
+		select {
+		case <-ctx.Done():
+			return context.Cause(ctx)
+		case <-time.After(interval):
+		}
+	}
+	return nil
+}
