@@ -24,6 +24,7 @@ func describe(dir string, buffered bool) (env.DiskDescription, bool) {
 		d.Write = directWrite
 	}
 	d.Durable = !isInMemoryFS(d.FileSystem)
+	d.CanSyncAll = canSyncFileSystem(d.FileSystem)
 	return d, direct
 }
 

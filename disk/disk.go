@@ -36,7 +36,7 @@ type Disk struct {
 	post         func(task.Input)
 	work         workerPool // all other operations
 	commits      workerPool // WriteSync and WriteCached
-	syncs        workerPool // Sync and SyncDir
+	syncs        workerPool // Sync, SyncDir and SyncAll
 	buffers      bufferAllocator
 	mappings     mappings
 	viewCache    viewCache
@@ -48,6 +48,7 @@ type Disk struct {
 	noSync       bool
 	description  env.DiskDescription
 	permissions  permissions
+	fileSystems  fileSystems
 	stopping     chan struct{} // closed by Stop
 
 	mutex sync.Mutex
@@ -112,6 +113,7 @@ func (d *Disk) Stop() {
 		unlock(descriptor)
 	}
 	d.locks = nil
+	d.fileSystems.close()
 	d.buffers.unmap()
 }
 

@@ -2,8 +2,8 @@
 //
 // Operations are system calls that run on bounded pools of goroutines. Each completion is posted as
 // an input to the event loop that started the operation; pool goroutines never touch the loop.
-// WriteSync has its own pool, and so do Sync and SyncDir, so that slow reads cannot delay a commit
-// and a long flush cannot delay a read.
+// WriteSync has its own pool, and so do the syncs, so that slow reads cannot delay a commit and a
+// long flush cannot delay a read.
 //
 // With Options.Ring, WriteSync uses io_uring on Linux whenever the file is open for direct I/O and
 // has no dirty pages in the page cache. Otherwise a pool performs the write. A pool also repeats

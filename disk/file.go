@@ -43,6 +43,9 @@ func (d *Disk) open(path string, mode env.OpenMode) (*file, error) {
 	f := &file{disk: d, path: path, descriptors: newDescriptors(descriptor, !d.direct), gate: newWriteGate()}
 	f.refs.Store(1)
 	status, err := f.stat()
+	if err == nil {
+		err = d.fileSystems.addOpened(uint64(status.Dev), descriptor)
+	}
 	if err != nil {
 		f.release()
 		return nil, err

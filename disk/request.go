@@ -58,6 +58,9 @@ func (o *request) start(p *workerPool) *task.Pending[task.Done] {
 func (o *request) run() {
 	if err := o.call(o); err != nil {
 		o.err = wrapError(o.op, o.subject(), err)
+		if errors.As(err, new(syncError)) {
+			o.disk.fileSystems.fail(o.err)
+		}
 	}
 	if o.file != nil {
 		o.file.release()
@@ -118,6 +121,11 @@ func (o *request) lock() error {
 	descriptor, err := lock(o.path, d.permissions.fileMode(), d.stopping)
 	if err == nil && d.ring != nil {
 		if err = d.ring.holdLockFile(descriptor); err != nil {
+			unlock(descriptor)
+		}
+	}
+	if err == nil {
+		if err = d.fileSystems.addLocked(descriptor); err != nil {
 			unlock(descriptor)
 		}
 	}

@@ -31,6 +31,11 @@ type Disk interface {
 	Remove(path string) *task.Pending[task.Done]
 	// SyncDir makes creations, renames and removals in the directory durable.
 	SyncDir(folder string) *task.Pending[task.Done]
+	// SyncAll makes every completed change below the locked directories durable: the bytes and sizes
+	// of open and closed files, and all names. It also fails if an earlier sync of this process
+	// failed, or if a write was lost after its file was closed. It may have to wait for the writes
+	// of other programs. Requires: Lock has completed, and DiskDescription.CanSyncAll.
+	SyncAll() *task.Pending[task.Done]
 	// Lock locks the directory until this process exits. It may take a while, because it completes
 	// only when no write of a dead previous owner can still land. Errors: ErrLocked if another
 	// process holds the lock.
@@ -101,6 +106,8 @@ type DiskDescription struct {
 	Write string
 	// Durable is false if even a completed WriteSync is lost on power loss (tmpfs, ramfs).
 	Durable bool
+	// CanSyncAll reports whether the system implements SyncAll, including its error reporting.
+	CanSyncAll bool
 	// Boot identifies the current boot of the machine, or is "" if unknown. Unsynced writes remain
 	// visible as long as it is unchanged.
 	Boot string
@@ -108,9 +115,9 @@ type DiskDescription struct {
 
 // Disk errors, to be tested with errors.Is. Treat any other error as ErrIO.
 //
-// One rule overrides the descriptions below: if Sync or SyncDir fails with any error, the state of
-// everything it should have covered is unknown, and a later success proves nothing. Only bytes that
-// are rewritten and then synced are durable.
+// One rule overrides the descriptions below: if Sync, SyncDir or SyncAll fails with any error, the
+// state of everything it should have covered is unknown, and a later success proves nothing. Only
+// bytes that are rewritten and then synced are durable.
 var (
 	// ErrNotExist, ErrExist and ErrLocked concern a path. Nothing has changed, and the disk is
 	// healthy.

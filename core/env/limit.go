@@ -50,6 +50,7 @@ const (
 	LimitLeaderChanges    // partitions that the controller changes in one step of fencing or unclean election
 	LimitDescribePage     // partitions in a DescribeTopicPartitions response (Kafka's max.request.partition.size.limit)
 	LimitSharePartition   // bytes of one partition in a ShareFetch response
+	LimitSyncAllLogs      // logs to write back or export from which one sync of the file system replaces their own
 
 	numLimits
 )
@@ -79,6 +80,7 @@ func limitRows() [numLimits]limitRow {
 		LimitDirectRows:       {"direct-rows", 128, 1},
 		LimitDirectPending:    {"direct-pending", 16 << 20, 4096},
 		LimitManyLogs:         {"many-logs", 64, 1},
+		LimitSyncAllLogs:      {"sync-all-logs", 512, 1},
 		LimitAgingScan:        {"ageing-scan", 256, 1},
 		LimitWalkLogs:         {"walk-logs", 128, 1},
 		LimitWalkRows:         {"walk-rows", 4096, 4},

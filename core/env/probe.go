@@ -119,6 +119,7 @@ const (
 	ProbeShareStateWriting     // a share state write is in flight
 	ProbeShareStateWritten     // the share coordinator has committed a state but not responded
 	ProbeShareStateInitialized // share states are initialized, but the group coordinator has not recorded that
+	ProbeSyncedAll             // one sync of the file system made the writes of many logs durable
 	numMarks
 )
 
@@ -143,7 +144,7 @@ func (m CoverageProbe) String() string {
 		"compacted", "compaction-given-up", "compaction-passed-over", "keys-full",
 		"block-mended", "appends-filed", "appends-proved", "appends-cut", "appends-entered", "groups-read",
 		"transaction-ending", "markers-sent", "markers-half", "markers-written", "marker-appended", "batch-enlisted", "offsets-staged",
-		"queue-given", "queue-writing", "queue-written", "queue-begun",
+		"queue-given", "queue-writing", "queue-written", "queue-begun", "synced-all",
 	}
 	return names[m]
 }

@@ -131,6 +131,11 @@ func (d *disk) SyncDir(folder string) *task.Pending[task.Done] {
 	return withDiskFault(d, needsNoSpace, func() *task.Pending[task.Done] { return d.Disk.SyncDir(folder) })
 }
 
+// SyncAll implements env.Disk.
+func (d *disk) SyncAll() *task.Pending[task.Done] {
+	return withDiskFault(d, needsNoSpace, d.Disk.SyncAll)
+}
+
 // file wraps a file of a disk.
 type file struct {
 	env.File

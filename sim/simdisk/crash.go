@@ -134,6 +134,8 @@ func (m *Machine) applyOrphaned(o *operation) {
 		_ = m.truncate(o.file, o.offset, o.seq)
 	case OpSync:
 		m.sync(o.file, o.submitClock)
+	case OpSyncAll:
+		m.syncAll(o.submitClock)
 	case OpSize, OpReadAt, OpList, OpLock, OpWriteSync:
 	default:
 		m.applyToTree(o)
@@ -144,7 +146,7 @@ func (m *Machine) applyOrphaned(o *operation) {
 // direct writes are torn.
 func (m *Machine) losePower(pending []*operation, c crashChooser) {
 	for _, o := range pending {
-		if o.kind != OpSync && o.kind != OpSyncDir { // durability is chosen below
+		if o.kind != OpSync && o.kind != OpSyncDir && o.kind != OpSyncAll { // durability is chosen below
 			m.clock++
 			m.applyOrphaned(o)
 		}

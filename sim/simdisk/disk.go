@@ -18,6 +18,8 @@ type Disk struct {
 	dead        bool
 	buffers     bufferPool
 	openFiles   []*File
+
+	syncFailed, syncAllFailed bool // see failsAfterLostWrites
 }
 
 func (d *Disk) alive() bool {
@@ -108,7 +110,10 @@ func (d *Disk) FreeBuffer(p []byte) {
 
 // Describe identifies the disk as simulated.
 func (d *Disk) Describe() env.DiskDescription {
-	return env.DiskDescription{FileSystem: "simulated", Backend: "simulated", Write: "simulated", Durable: true, Boot: strconv.Itoa(d.machine.boots)}
+	return env.DiskDescription{
+		FileSystem: "simulated", Backend: "simulated", Write: "simulated", Durable: true, CanSyncAll: true,
+		Boot: strconv.Itoa(d.machine.boots),
+	}
 }
 
 // File is an open file of a process.

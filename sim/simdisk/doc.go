@@ -11,8 +11,8 @@
 //
 // Every file has a durable image, which always survives a power loss, and above it the unsynced
 // versions of each 4 KiB page. File sizes and directory entries have the same two levels; only
-// SyncDir makes entries durable. A crash is a sequence of choices among the outcomes that the
-// [Strictness] allows:
+// SyncDir and SyncAll make entries durable. A crash is a sequence of choices among the outcomes
+// that the [Strictness] allows:
 //
 //   - Process death: completed operations keep their effect. Each in-flight operation takes effect
 //     fully, partly or not at all.
@@ -39,7 +39,7 @@
 // # Files
 //
 //   - machine.go, disk.go, operation*.go, profile.go: the API, and the scheduling of operations
-//   - inode.go, page.go, dir_*.go: live and durable state
+//   - inode.go, page.go, dir_*.go, sync_all.go: live and durable state
 //   - crash*.go: crash states and their enumeration
 //   - fault_*.go: rules and corruption; fault_inject.go has the common rules
 //   - inspect.go, snapshot.go, clone.go, resources.go: access for checkers and tests

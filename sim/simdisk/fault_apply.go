@@ -70,8 +70,11 @@ func (m *Machine) performPartially(o *operation) {
 	case OpWriteSync:
 		m.writeSomeBlocks(o)
 	case OpSync:
-		m.failSync(o)
+		m.failSync(o, o.file, 0)
 	case OpSyncDir:
+		m.failSyncDir(o)
+	case OpSyncAll:
+		m.forEachInode(func(f *inode) { m.failSync(o, f, f.key) })
 		m.failSyncDir(o)
 	default:
 		if m.randomPart(2, o, 0) == 1 {
@@ -112,14 +115,13 @@ const (
 
 // failSync applies a failed sync. Each block that it covers is written, stays dirty, or is lost,
 // and reads may not reveal the loss until after a power loss. The choice is often biased to treat
-// all blocks alike.
-func (m *Machine) failSync(o *operation) {
-	f := o.file
-	bias := m.randomPart(4, o, 0)
+// all blocks alike. salt makes the choices differ between the files of one operation.
+func (m *Machine) failSync(o *operation, f *inode, salt uint64) {
+	bias := m.randomPart(4, o, salt)
 	slices.Sort(f.dirtyBlocks)
 	left := f.dirtyBlocks[:0]
 	for _, block := range slices.Compact(f.dirtyBlocks) {
-		outcome := m.randomPart(failedSyncOutcomes, o, uint64(block)<<8|1)
+		outcome := m.randomPart(failedSyncOutcomes, o, salt^(uint64(block)<<8|1))
 		switch bias {
 		case 0:
 			outcome = failedSyncMarkedClean + outcome/3
@@ -168,10 +170,13 @@ func (m *Machine) failSyncDir(o *operation) {
 		}
 		return
 	}
-	dir := m.find(o.path)
+	var dir *inode // nil means all directories
+	if o.kind == OpSyncDir {
+		dir = m.find(o.path)
+	}
 	for i := range m.dirChanges {
 		c := &m.dirChanges[i]
-		if c.dir == dir && c.clock <= o.submitClock {
+		if (c.dir == dir || o.kind == OpSyncAll) && c.clock <= o.submitClock {
 			c.markedClean = c.markedClean || m.randomPart(3, o, c.key) == 0
 			m.hasCleanChanges = m.hasCleanChanges || c.markedClean
 		}
@@ -191,6 +196,9 @@ func (m *Machine) fakeSync(o *operation) {
 		faked = m.fakeDirectWrite(o)
 	case OpSyncDir:
 		faked = m.fakeDirSync(o)
+	case OpSyncAll:
+		faked = m.fakeDirSync(o)
+		m.forEachInode(func(f *inode) { faked = m.fakeFileSync(f, o.submitClock) || faked })
 	}
 	if faked {
 		m.markFired(o.fault)
@@ -243,7 +251,7 @@ func (m *Machine) fakeDirSync(o *operation) (faked bool) {
 	}
 	for i := range m.dirChanges {
 		c := &m.dirChanges[i]
-		if c.clock <= o.submitClock && (c.dir == dir || m.profile.Strictness == Ordered) {
+		if c.clock <= o.submitClock && (c.dir == dir || o.kind == OpSyncAll || m.profile.Strictness == Ordered) {
 			c.fakeSynced, faked = true, true
 		}
 	}

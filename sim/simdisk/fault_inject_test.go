@@ -276,6 +276,7 @@ func TestEveryKindFailsBeforeAndAfter(t *testing.T) {
 		OpRename:  func(d *Disk, _ env.File) func(*task.Task) error { return errOf(d.Rename("f", "new")) },
 		OpRemove:  func(d *Disk, _ env.File) func(*task.Task) error { return errOf(d.Remove("f")) },
 		OpSyncDir: func(d *Disk, _ env.File) func(*task.Task) error { return errOf(d.SyncDir("")) },
+		OpSyncAll: func(d *Disk, _ env.File) func(*task.Task) error { return errOf(d.SyncAll()) },
 		OpLock:    func(d *Disk, _ env.File) func(*task.Task) error { return errOf(d.Lock("")) },
 		OpSize:    func(_ *Disk, f env.File) func(*task.Task) error { return errOf(f.Size()) },
 		OpReadAt:  func(_ *Disk, f env.File) func(*task.Task) error { return errOf(f.ReadAt(make([]byte, 9), 1)) },

@@ -49,7 +49,8 @@ const maxSizeVersions = 16
 // may be forgotten. A sync that was submitted in that period has to make it durable.
 func (m *Machine) mayDropVersion(f *inode, from, until uint64) bool {
 	return !m.exhaustive && !slices.ContainsFunc(m.pending[m.pendingHead:], func(o *operation) bool {
-		return o.kind == OpSync && o.file == f && from <= o.submitClock && o.submitClock < until
+		covers := o.kind == OpSyncAll || o.kind == OpSync && o.file == f
+		return covers && from <= o.submitClock && o.submitClock < until
 	})
 }
 

@@ -136,6 +136,7 @@ func (m *Machine) apply(o *operation) {
 	}
 	if o.fault != nil {
 		m.applyFault(o)
+		o.recordFailedSync()
 	} else {
 		m.perform(o)
 		if len(m.misdirectedWrites) > 0 && o.kind == OpWriteSync && o.err == nil {
@@ -147,6 +148,10 @@ func (m *Machine) apply(o *operation) {
 
 // perform applies the operation's normal effect.
 func (m *Machine) perform(o *operation) {
+	if o.failsAfterLostWrites() {
+		o.err = env.ErrIO
+		return
+	}
 	switch o.kind {
 	case OpSize:
 		o.result = o.file.size
@@ -164,6 +169,9 @@ func (m *Machine) perform(o *operation) {
 	case OpSync:
 		m.Syncs++
 		m.sync(o.file, o.submitClock)
+	case OpSyncAll:
+		m.Syncs++
+		m.syncAll(o.submitClock)
 	default:
 		m.applyToTree(o)
 	}

@@ -18,12 +18,13 @@ const (
 	OpWriteSync
 	OpTruncate
 	OpSync
+	OpSyncAll
 )
 
 func (k Kind) String() string {
 	return [...]string{
 		"open", "list", "make folder", "rename", "remove", "sync folder", "lock",
-		"size", "read", "write", "direct write", "truncate", "sync",
+		"size", "read", "write", "direct write", "truncate", "sync", "sync all",
 	}[k]
 }
 
@@ -33,7 +34,7 @@ type Kinds uint16
 // Common sets of kinds.
 const (
 	// Syncs are the operations that guarantee durability.
-	Syncs = 1<<OpSync | 1<<OpSyncDir | 1<<OpWriteSync
+	Syncs = 1<<OpSync | 1<<OpSyncDir | 1<<OpSyncAll | 1<<OpWriteSync
 	// Changes are the operations that a read-only file system rejects. They include Open, because
 	// files are opened for writing.
 	Changes = Syncs | 1<<OpOpen | 1<<OpMakeDir | 1<<OpRename | 1<<OpRemove | 1<<OpLock | 1<<OpWriteAt | 1<<OpTruncate

@@ -92,7 +92,7 @@ func (m *Machine) latency(o *operation) time.Duration {
 	switch o.kind {
 	case OpReadAt:
 		d = p.Read
-	case OpWriteSync, OpSync, OpSyncDir:
+	case OpWriteSync, OpSync, OpSyncDir, OpSyncAll:
 		d = p.Sync
 	}
 	d += time.Duration(o.bytes()) * time.Microsecond / time.Duration(p.BytesPerMicrosecond)

@@ -20,7 +20,7 @@ import (
 //	sync HANDLE                              syncdir PATH                  mkdir PATH
 //	list PATH -> NAMES                       rename PATH PATH              remove PATH
 //	lock PATH                                lock2 PATH                    (from another process)
-//	wait                                     for all started operations
+//	syncall                                  wait                          (for all started operations)
 //
 // The prefix "start" leaves an operation in progress until "wait".
 
@@ -113,6 +113,8 @@ func (d *scriptRunner) startOperation(words []string) func(*task.Task) string {
 		return awaitOK(disk.Remove(place(1)))
 	case "syncdir":
 		return awaitOK(disk.SyncDir(place(1)))
+	case "syncall":
+		return awaitOK(disk.SyncAll())
 	case "lock":
 		return awaitOK(disk.Lock(place(1)))
 	case "lock2":

@@ -55,11 +55,12 @@ var (
 	readOnlyKinds = simdisk.Of(simdisk.OpList, simdisk.OpSize, simdisk.OpReadAt, simdisk.OpLock)
 	// partialKinds are the operations that can take partial effect.
 	partialKinds = simdisk.Of(
-		simdisk.OpReadAt, simdisk.OpWriteAt, simdisk.OpWriteSync, simdisk.OpSync, simdisk.OpSyncDir)
+		simdisk.OpReadAt, simdisk.OpWriteAt, simdisk.OpWriteSync, simdisk.OpSync, simdisk.OpSyncDir, simdisk.OpSyncAll)
 	// allocatingKinds are the operations that can run out of space.
 	allocatingKinds = simdisk.Of(
 		simdisk.OpOpen, simdisk.OpMakeDir, simdisk.OpRename, simdisk.OpLock, simdisk.OpWriteAt, simdisk.OpWriteSync,
 		simdisk.OpTruncate, simdisk.OpSync)
+	flushKinds = simdisk.Of(simdisk.OpSync, simdisk.OpSyncDir, simdisk.OpSyncAll)
 	writeKinds = simdisk.Of(simdisk.OpWriteAt, simdisk.OpWriteSync, simdisk.OpSync)
 )
 
@@ -74,7 +75,7 @@ func isLegal(k simdisk.Kind, effect simdisk.Effect, err error) bool {
 	case env.ErrNoSpace:
 		return allocatingKinds.Has(k) && (before || writeKinds.Has(k))
 	case env.ErrReadOnly:
-		return simdisk.Kinds.Has(simdisk.Changes, k) && (before || k == simdisk.OpSync || k == simdisk.OpSyncDir)
+		return simdisk.Kinds.Has(simdisk.Changes, k) && (before || flushKinds.Has(k))
 	case env.ErrTooManyFiles:
 		return simdisk.Kinds.Has(simdisk.Descriptors, k) && before
 	}

@@ -134,6 +134,9 @@ func (d *overlayDisk) Remove(path string) *task.Pending[task.Done] {
 // SyncDir is a no-op.
 func (d *overlayDisk) SyncDir(string) *task.Pending[task.Done] { return d.done(nil) }
 
+// SyncAll is a no-op.
+func (d *overlayDisk) SyncAll() *task.Pending[task.Done] { return d.done(nil) }
+
 // Lock is a no-op: the doctor has already checked that the directory is not locked.
 func (d *overlayDisk) Lock(string) *task.Pending[task.Done] { return d.done(nil) }
 
