@@ -18,6 +18,7 @@ const (
 	RecycledEarly
 	FrameUsedAfterRelease
 	DroppedLogRedone
+	DeferredWritesTrusted
 )
 
 // Mutants of large appends, which are written to partition files before the journal. Most need a
@@ -55,5 +56,6 @@ func storageMutants() []Entry {
 		{ID: RecycledEarly, Name: "recycled-early", Origin: "the journal is recycled before the checkpoint is durable (rule J9)", Claim: "C1", Invariant: "RecoveredCoversPromised", Package: "core/storage/journal", Loss: true},
 		{ID: FrameUsedAfterRelease, Name: "frame-used-after-release", Origin: "a batch is copied from its pooled frame after the frame was released (rule T6)", Claim: "C5", Invariant: "UnexpectedError", Package: "core/storage"},
 		{ID: DroppedLogRedone, Name: "dropped-log-redone", Origin: "redo looks up logs by name, so entries of a deleted topic reach its successor", Claim: "C2", Invariant: "LogStructure", Package: "core/storage"},
+		{ID: DeferredWritesTrusted, Name: "deferred-writes-trusted", Origin: "a checkpoint relies on small writes without the file system sync that they wait for (rule J18)", Claim: "C1", Invariant: "AckedOnDisk", Package: "core/storage", Loss: true},
 	}
 }

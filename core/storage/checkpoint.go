@@ -147,19 +147,13 @@ func (d *Directory) checkpoint(t *task.Task, everything bool) error {
 		}
 	})
 	shortage := error(nil) // a full disk must not prevent recycling as much of the journal as possible
-	workers := writebackWorkers
-	if d.closing { // there are no commits left to compete with
-		workers = maxWritebackWorkers
-	}
-	writeBack := func(t *task.Task, l *Log) error { return l.writeBackAll(t) }
-	if err := forEachParallel(t, "fill partition logs for a checkpoint", workers, chosen, writeBack); err != nil {
+	if err := d.writeBackLogs(t, chosen); err != nil {
 		if !d.handleShortage(err) {
 			return err
 		}
 		shortage = err
 	}
-	sync := func(t *task.Task, l *Log) error { return l.syncOrRecreate(t) }
-	if err := forEachParallel(t, "sync partition logs", maxConcurrentSyncs, chosen, sync); err != nil {
+	if err := d.syncLogs(t, chosen); err != nil {
 		if !d.handleShortage(err) {
 			return err
 		}

@@ -63,5 +63,5 @@ func (l *Log) ensureDir(t *task.Task) ([]string, error) {
 		return names, err
 	}
 	l.dir.durable = false
-	return nil, l.recreateDir(t)
+	return nil, l.recreateDir(t, false)
 }

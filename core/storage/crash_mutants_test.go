@@ -34,6 +34,16 @@ func TestSmallWorldsFindMutants(t *testing.T) {
 	}
 }
 
+func TestSmallWorldsFindTrustedDeferredWrites(t *testing.T) {
+	mutant.Switch(mutant.DeferredWritesTrusted)
+	defer mutant.Switch(mutant.None)
+	w := crashScenarios[1]
+	w.before = withDeferredSyncs(w.before)
+	if x := explore(w, simdisk.PosixMin, 0, 8); len(x.violations) == 0 {
+		t.Error("the mutant was not detected")
+	}
+}
+
 // TestTheSweepFindsMutants checks that the fault sweep detects the mutants that retry a failed
 // sync.
 func TestTheSweepFindsMutants(t *testing.T) {

@@ -66,6 +66,7 @@ type Directory struct {
 	commits      commitTracker
 	backpressure backpressureState
 	writeback    writebackScheduler
+	deferred     deferredSync
 	large        largeAppendWriter
 	checkpointer checkpointerState
 	compactor    compactorState

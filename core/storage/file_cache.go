@@ -15,7 +15,8 @@ import (
 //
 // A file with unsynced writes is synced before it is closed (rule S15). Linux remembers a failed
 // writeback only while the inode is cached, and only an open descriptor keeps it there: a sync
-// after reopening the file could succeed although the bytes are lost.
+// after reopening the file could succeed although the bytes are lost. Deferred writes do not count,
+// because the file system remembers their errors (see deferredSync).
 type fileCache struct {
 	disk    env.Disk
 	maxOpen int

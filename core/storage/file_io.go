@@ -60,13 +60,41 @@ func (d *Directory) writeWholeFile(t *task.Task, path string, p []byte) error {
 }
 
 // recreateFile is writeWholeFile for a newly created file. After a failed directory sync, an
-// existing name may be in the page cache only.
+// existing name may be in the page cache only. An export of many logs defers the sync.
 func (d *Directory) recreateFile(t *task.Task, path string, p []byte) error {
+	if d.deferred.exporting {
+		return d.createUnsynced(t, path, p)
+	}
 	d.files.invalidate(path)
 	if _, err := d.env.Disk.Remove(path).Wait(t); err != nil && !errors.Is(err, env.ErrNotExist) {
 		return err
 	}
 	return d.writeWholeFile(t, path, p)
+}
+
+// createUnsynced writes a new file, which replaces any of that name. The caller must sync the file
+// system before it relies on the file.
+func (d *Directory) createUnsynced(t *task.Task, path string, p []byte) error {
+	if len(p) > maxWholeFileBytes {
+		return fmt.Errorf("%s: %w: %d bytes", path, errTooLarge, len(p))
+	}
+	d.files.invalidate(path)
+	return d.files.retryWithEviction(t, func(t *task.Task) error {
+		file, err := d.env.Disk.Open(path, env.OpenNew).Wait(t)
+		if errors.Is(err, env.ErrExist) {
+			if _, err = d.env.Disk.Remove(path).Take(t); err == nil {
+				file, err = d.env.Disk.Open(path, env.OpenNew).Wait(t)
+			}
+		}
+		if err != nil {
+			return err
+		}
+		defer file.Close()
+		if len(p) > 0 {
+			_, err = file.WriteAt(p, 0).Take(t)
+		}
+		return err
+	})
 }
 
 // readFile reads a whole file, bypassing the file cache. Errors: errTooLarge if it exceeds limit;

@@ -3,6 +3,7 @@ package storage
 import (
 	"errors"
 	"fmt"
+	"slices"
 
 	"barnabas/core/storage/segment"
 	"barnabas/core/task"
@@ -49,8 +50,7 @@ func (d *Directory) export(t *task.Task) error {
 		}
 		logs = append(logs, l)
 	}
-	export := func(t *task.Task, l *Log) error { return d.files.retryWithEviction(t, l.export) }
-	if err := forEachParallel(t, "export partition logs", maxConcurrentSyncs, logs, export); err != nil {
+	if err := d.exportLogs(t, logs); err != nil {
 		return err
 	}
 	for _, l := range logs {
@@ -62,6 +62,20 @@ func (d *Directory) export(t *task.Task) error {
 		return err
 	}
 	return d.syncDir(t, d.options.Dir)
+}
+
+// exportLogs completes the partition directories and makes them durable: each on its own or, if
+// many have changed, with one sync of the file system.
+func (d *Directory) exportLogs(t *task.Task, logs []*Log) error {
+	changed := slices.DeleteFunc(slices.Clone(logs), (*Log).isExported)
+	d.deferred.exporting = d.deferSyncsIfMany(len(changed))
+	defer func() { d.deferred.exporting = false }()
+	export := func(t *task.Task, l *Log) error { return d.files.retryWithEviction(t, l.export) }
+	err := forEachParallel(t, "export partition logs", maxConcurrentSyncs, changed, export)
+	if err != nil || !d.deferred.exporting {
+		return err
+	}
+	return d.syncAll(t, d.deferred.begun+1)
 }
 
 // checkExportable returns an error if the log cannot be exported.

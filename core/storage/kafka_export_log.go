@@ -14,15 +14,19 @@ import (
 // snapshot files. Errors: errNotExportable, I/O errors.
 func (l *Log) export(t *task.Task) error {
 	d := l.directory
-	if err := l.createDir(t); err != nil {
-		return err
-	}
-	if l.dir.exported && !l.alwaysSync { // only the leader epochs can have changed
-		if l.epochs.Fingerprint() == l.dir.exportedEpochs {
-			return nil
+	if l.dir.exported && !l.alwaysSync { // only the leader epochs have changed
+		write := d.writeWholeFile // the file's name is already durable, so overwrite it in place
+		if d.deferred.exporting {
+			write = d.createUnsynced
 		}
-		// The file's name is already durable, so overwrite it in place.
-		return d.writeWholeFile(t, l.dirPath()+"/"+segment.LeaderEpochFile, l.encodeEpochFile())
+		return write(t, l.dirPath()+"/"+segment.LeaderEpochFile, l.encodeEpochFile())
+	}
+	err := l.createDirOnce(t, d.deferred.exporting)
+	if err == nil && !d.deferred.exporting {
+		err = l.syncDeferred(t, l.writeback.syncAll)
+	}
+	if err != nil {
+		return err
 	}
 	if err := l.renameForKafka(t); err != nil {
 		return err
@@ -48,10 +52,15 @@ func (l *Log) export(t *task.Task) error {
 	if err := l.exportQuorumState(t); err != nil {
 		return err
 	}
-	if err := l.removeStaleFiles(t, names, wanted); err != nil {
+	if err := l.removeStaleFiles(t, names, wanted); err != nil || d.deferred.exporting {
 		return err
 	}
 	return d.syncDir(t, l.dirPath())
+}
+
+// isExported reports whether the partition directory needs no change.
+func (l *Log) isExported() bool {
+	return l.dir.exported && !l.alwaysSync && l.epochs.Fingerprint() == l.dir.exportedEpochs
 }
 
 // markExported records that the partition directory holds what a clean shutdown must leave.
@@ -131,10 +140,13 @@ func (l *Log) exportLogFile(t *task.Task, s *logSegment, cut bool) error {
 		return fmt.Errorf("%w: segment file %s has %d extra bytes after its last batch",
 			errNotExportable, l.path(s), size-int64(s.size))
 	}
+	if d.deferred.exporting && size == int64(s.size) && !l.lastBlock.maybeTorn {
+		return nil
+	}
 	if err := l.repairTornBlock(t); err != nil {
 		return err
 	}
-	if err := l.trimFile(t, file, s); err != nil {
+	if err := l.trimFile(t, file, s); err != nil || d.deferred.exporting {
 		return err
 	}
 	_, err = file.Sync().Wait(t)
@@ -144,8 +156,12 @@ func (l *Log) exportLogFile(t *task.Task, s *logSegment, cut bool) error {
 // exportIndex writes the index files of a segment that has none yet. It does not record them in the
 // log's state: the next process starts from the checkpoint, and does not depend on these files.
 func (l *Log) exportIndex(t *task.Task, s *logSegment) error {
-	if s.index == nil && s.size == 0 {
+	// The index of a segment within one index interval holds only the max timestamp. If the offset
+	// of that is known, the file need not be read.
+	isKnown := s.maxTimestamp < 0 || s.maxTimestampOffset >= s.base
+	if s.index == nil && int(s.size) <= l.config.IndexIntervalBytes && isKnown {
 		s.index = newIndex(s.base, &l.config)
+		s.index.Append(max(s.maxTimestampOffset, s.base), 0, s.maxTimestamp)
 	}
 	_, err := l.writeIndex(t, s, true)
 	if errors.Is(err, errStale) {

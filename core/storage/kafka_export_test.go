@@ -235,9 +235,17 @@ func TestACleanStopExportsWhatChanged(t *testing.T) {
 // startup. Whenever the directory has version 1 and a clean shutdown file, it must hold everything
 // that Kafka needs. Recovery must always succeed.
 func TestNoCrashOfAStopHandsOverTooEarly(t *testing.T) {
+	t.Run("own syncs", func(t *testing.T) { crashDuringStop(t, false) })
+	t.Run("deferred syncs", func(t *testing.T) { crashDuringStop(t, true) })
+}
+
+func crashDuringStop(t *testing.T, deferred bool) {
 	shared, own := 0, 0
 	for at := task.Instant(0); at < 12_000_000; at += 97_000 {
 		r := newHarness(uint64(at), simdisk.Strictness(at%3))
+		if deferred {
+			r.deferSyncsFrom(1)
+		}
 		populateDirectory(r)
 		before, l := stateHash(r.directory), r.directory.Find(topic, 0)
 		r.directory.env.Loop.Go("stop", func(s *task.Task) {

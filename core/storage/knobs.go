@@ -6,7 +6,7 @@ import "barnabas/core/env"
 type knobs struct {
 	readBytes, sequentialReadBytes                        int
 	largeWriteBytes, largeWriteBatches, largePendingBytes int
-	manyLogs, ageQueueScan                                int
+	manyLogs, ageQueueScan, syncAllLogs                   int
 	logsPerStep, batchesPerStep                           int
 }
 
@@ -16,6 +16,7 @@ func newKnobs(l env.Limits) knobs {
 		largeWriteBytes: l.Of(env.LimitDirectWrite), largeWriteBatches: l.Of(env.LimitDirectRows),
 		largePendingBytes: l.Of(env.LimitDirectPending),
 		manyLogs:          l.Of(env.LimitManyLogs), ageQueueScan: l.Of(env.LimitAgingScan),
+		syncAllLogs: l.Of(env.LimitSyncAllLogs),
 		logsPerStep: l.Of(env.LimitWalkLogs), batchesPerStep: l.Of(env.LimitWalkRows),
 	}
 }

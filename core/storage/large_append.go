@@ -100,7 +100,7 @@ func (l *Log) shouldBypassJournal(h *record.Header, arrivingBytes int) bool {
 // write.
 func (l *Log) canBypassJournal() bool {
 	return l.canWriteBack() && !l.lastBlock.blocksWriteback && !l.lastBlock.blocksLargeAppends &&
-		l.directory.backpressure.shortage == nil
+		l.directory.backpressure.shortage == nil && !l.hasDeferredWrites()
 }
 
 // isDiskBusy reports whether writes arrive faster than the disk completes them.

@@ -16,10 +16,11 @@ import (
 // Invariant: syncedEnd passes into a new file only after the directory has been synced, so that
 // the file's name is as durable as its contents.
 type partitionDir struct {
-	durable       bool // the directory exists and its name is durable
-	checkpoints   int  // how many checkpoints record that; counted for the metadata log only
-	hasNewFiles   bool // a file was created whose name may not be durable
-	syncsInFlight int  // directory syncs for such files
+	durable       bool   // the directory exists and its name is durable
+	syncAll       uint64 // if not 0, the directory exists, and this sync of the file system makes it durable
+	checkpoints   int    // how many checkpoints record that; counted for the metadata log only
+	hasNewFiles   bool   // a file was created whose name may not be durable
+	syncsInFlight int    // directory syncs for such files
 
 	// the directory holds what a clean shutdown must leave, and the log is unchanged since
 	exported       bool
@@ -28,14 +29,27 @@ type partitionDir struct {
 	lastPath cachedPath
 }
 
-// createDir durably creates the partition directory and its partition.metadata file. It runs at the
-// first writeback rather than at log creation, so that creating a topic with 1,000 partitions takes
-// one journal commit instead of 2,000 directory syncs. The checkpoint records which directories are
-// durable, so a missing one is still detected.
+// createDir makes sure that the partition directory exists, and that it is durable together with
+// the log's deferred writes.
+func (l *Log) createDir(t *task.Task) error {
+	if err := l.createDirOnce(t, false); err != nil {
+		return err
+	}
+	return l.syncDeferred(t, l.writeback.syncAll)
+}
+
+// createDirOnce creates the partition directory and its partition.metadata file, durably unless
+// that is deferred to a sync of the file system. It runs at the first writeback rather than at log
+// creation, so that creating a topic with 1,000 partitions takes one journal commit instead of
+// 2,000 directory syncs. The checkpoint records which directories are durable, so a missing one is
+// still detected.
 //
 // A leftover directory of the same name is recreated for the same reason as a leftover file (see
 // openOrCreate), unless it belongs to another log.
-func (l *Log) createDir(t *task.Task) error {
+func (l *Log) createDirOnce(t *task.Task, deferred bool) error {
+	if l.dir.syncAll != 0 {
+		return nil
+	}
 	// A compacted segment implies a durable directory, although no checkpoint may record it yet. So
 	// does a metadata log that starts above 0, because it depends on a snapshot.
 	isCompacted := func(s *logSegment) bool { return s.generation > 0 && s.fileExists }
@@ -43,23 +57,28 @@ func (l *Log) createDir(t *task.Task) error {
 		l.dir.durable = true
 		return nil
 	}
-	return l.recreateDir(t)
+	return l.recreateDir(t, deferred)
 }
 
 // recreateDir replaces whatever has the partition directory's name with an empty directory.
-func (l *Log) recreateDir(t *task.Task) error {
+func (l *Log) recreateDir(t *task.Task, deferred bool) error {
 	d := l.directory
-	if err := l.renameStrayDir(t); err != nil {
-		return err
-	}
-	if err := d.removeDir(t, l.dirPath(), neverAbort); err != nil {
+	l.dir.syncAll = 0
+	if err := l.clearDirName(t); err != nil {
 		return err
 	}
 	if _, err := d.env.Disk.MakeFolder(l.dirPath()).Wait(t); err != nil {
 		return err
 	}
-	if err := d.writeWholeFile(t, l.dirPath()+"/"+segment.PartitionMetadataFile,
-		segment.EncodePartitionMetadata(l.TopicID)); err != nil {
+	path, metadata := l.dirPath()+"/"+segment.PartitionMetadataFile, segment.EncodePartitionMetadata(l.TopicID)
+	if deferred {
+		err := d.createUnsynced(t, path, metadata)
+		if err == nil {
+			l.dir.syncAll = l.deferSync()
+		}
+		return err
+	}
+	if err := d.writeWholeFile(t, path, metadata); err != nil {
 		return err
 	}
 	for _, dir := range []string{l.dirPath(), d.options.Dir} {
@@ -69,6 +88,21 @@ func (l *Log) recreateDir(t *task.Task) error {
 	}
 	l.dir.durable = true
 	return nil
+}
+
+// clearDirName removes an existing directory with this log's name, or renames it if it is stray.
+func (l *Log) clearDirName(t *task.Task) error {
+	names, err := l.directory.env.Disk.List(l.dirPath()).Wait(t)
+	if errors.Is(err, env.ErrNotExist) {
+		return nil
+	}
+	if err == nil && slices.ContainsFunc(names, isSegmentFile) {
+		err = l.renameStrayDir(t)
+	}
+	if err != nil {
+		return err
+	}
+	return l.directory.removeDir(t, l.dirPath(), neverAbort)
 }
 
 // renameStrayDir renames a directory that has this log's name but holds other records, for example
@@ -97,19 +131,11 @@ func (l *Log) renameStrayDir(t *task.Task) error {
 	}
 }
 
-// isStrayDir reports whether the directory with this log's name holds records and identifies itself
-// as another log's. A directory that an earlier process left for this log at a power loss may lack
-// any identification.
+// isStrayDir reports whether the directory with this log's name identifies itself as another log's.
+// A directory that an earlier process left for this log at a power loss may lack any
+// identification.
 func (l *Log) isStrayDir(t *task.Task) (bool, error) {
-	d := l.directory
-	names, err := d.env.Disk.List(l.dirPath()).Wait(t)
-	if errors.Is(err, env.ErrNotExist) {
-		return false, nil
-	}
-	if err != nil || !slices.ContainsFunc(names, isSegmentFile) {
-		return false, err
-	}
-	p, err := readFile(t, d.env.Disk, l.dirPath()+"/"+segment.PartitionMetadataFile, maxSmallFileBytes)
+	p, err := readFile(t, l.directory.env.Disk, l.dirPath()+"/"+segment.PartitionMetadataFile, maxSmallFileBytes)
 	if errors.Is(err, env.ErrTooManyFiles) {
 		return false, err
 	}

@@ -121,7 +121,8 @@ func (l *Log) buildIndex(t *task.Task, s *logSegment, version uint64) (*segment.
 	return x, nil
 }
 
-// writeIndex writes and syncs the segment's index files. It returns an I/O error or errStale.
+// writeIndex writes the segment's index files, and syncs them unless an export defers that. It
+// returns an I/O error or errStale.
 func (l *Log) writeIndex(t *task.Task, s *logSegment, sealed bool) (indexSums, error) {
 	if err := l.ensureIndex(t, s); err != nil {
 		return indexSums{}, err
@@ -131,8 +132,12 @@ func (l *Log) writeIndex(t *task.Task, s *logSegment, sealed bool) (indexSums, e
 	}
 	sums := indexSumsOf(s.index)
 	offsets, times := s.index.OffsetBytes(0), s.index.TimeBytes(0)
-	if err := l.directory.writeWholeFile(t, l.filePath(s, segment.OffsetIndex), offsets); err != nil {
+	write := l.directory.writeWholeFile
+	if l.directory.deferred.exporting && !s.sealed { // the next export would trust the files of a sealed segment
+		write = l.directory.createUnsynced
+	}
+	if err := write(t, l.filePath(s, segment.OffsetIndex), offsets); err != nil {
 		return sums, err
 	}
-	return sums, l.directory.writeWholeFile(t, l.filePath(s, segment.TimeIndex), times)
+	return sums, write(t, l.filePath(s, segment.TimeIndex), times)
 }

@@ -23,6 +23,9 @@ type writebackState struct {
 	// barrier is the commit of the last truncation. The files are not written before it is durable,
 	// because until then recovery needs what they hold (rule J10).
 	barrier uint64
+	// syncAll is the number of the sync of the file system that covers the log's deferred writes,
+	// see deferredSync.
+	syncAll uint64
 
 	needsSeal   bool // a large append rolled a segment: no backlog leads to the sync that seals the old one
 	inFullQueue bool // the log is in writebackScheduler.fullQueue
@@ -79,15 +82,22 @@ func (l *Log) writeBack(t *task.Task) (more bool, err error) {
 	if err != nil {
 		return errors.Is(err, errStale), ignoreStale(err)
 	}
-	err = l.writeParts(t, s, w.parts, int64(first.position)-int64(len(l.lastBlock.written)))
+	position, deferred := int64(first.position)-int64(len(l.lastBlock.written)), l.canDeferSync(s, bytes)
+	if deferred {
+		err = l.writeDeferred(t, s, w, position)
+	} else {
+		err = l.writeParts(t, s, w.parts, position)
+	}
 	if l.version != version || d.logs.At(l.Number) != l {
 		return true, nil // whatever the write left in the file is past the new file end
 	}
 	if err != nil {
 		return false, err
 	}
-	l.dir.hasNewFiles, l.lastBlock.maybeTorn = l.dir.hasNewFiles || !s.fileExists, false
-	s.fileExists, s.unsynced = true, true
+	if !deferred {
+		l.dir.hasNewFiles, s.unsynced = l.dir.hasNewFiles || !s.fileExists, true
+	}
+	s.fileExists, l.lastBlock.maybeTorn = true, false
 	l.writeback.fileEnd = last.end
 	l.writeback.setBacklog(l.writeback.backlogBytes - bytes)
 	l.lastBlock.setWritten(w.lastBlock())
@@ -268,7 +278,7 @@ func (l *Log) markBatchLost(b *batchInfo, reason error) {
 // needed.
 func (l *Log) writeParts(t *task.Task, s *logSegment, parts [][]byte, position int64) error {
 	d := l.directory
-	if err := l.createDir(t); err != nil {
+	if err := l.createDirOnce(t, false); err != nil {
 		return err
 	}
 	file, err := l.openOrCreate(t, s)
@@ -281,7 +291,12 @@ func (l *Log) writeParts(t *task.Task, s *logSegment, parts [][]byte, position i
 		_, err = file.WriteParts(parts, position).Take(t)
 		return err
 	}
-	for _, p := range parts { // a direct write would block until the dirty pages are flushed, and stall other writes
+	return writeCached(t, file, parts, position) // a direct write would wait for the dirty pages, and stall other writes
+}
+
+// writeCached writes consecutive parts through the page cache.
+func writeCached(t *task.Task, file env.File, parts [][]byte, position int64) error {
+	for _, p := range parts {
 		if _, err := file.WriteCached(p, position).Take(t); err != nil {
 			return err
 		}
@@ -319,7 +334,17 @@ func (l *Log) writeBackAll(t *task.Task) error {
 		if _, err = l.handleMissingFiles(t, err); err != nil || !more || d.journal.Failure() != nil {
 			return err
 		}
-		d.throttleWriteback(t)
+		l.pauseAfterWrite(t)
 	}
 	return nil
+}
+
+// writeBackLogs writes back the logs concurrently, for a checkpoint.
+func (d *Directory) writeBackLogs(t *task.Task, logs []*Log) error {
+	workers := writebackWorkers
+	if d.deferSyncsIfMany(len(logs)) || d.closing { // these writes do not compete with commits
+		workers = maxWritebackWorkers
+	}
+	writeBack := func(t *task.Task, l *Log) error { return l.writeBackAll(t) }
+	return forEachParallel(t, "fill partition logs for a checkpoint", workers, logs, writeBack)
 }

@@ -64,6 +64,12 @@ func (w *writeBuffer) pad() []byte {
 	return w.buffer[used:roundUp(used)]
 }
 
+// dropPadding removes what pad added from the last part.
+func (w *writeBuffer) dropPadding() {
+	last := &w.parts[len(w.parts)-1]
+	*last = (*last)[:len(*last)-(roundUp(w.used)-w.used)]
+}
+
 // lastBlock returns the used bytes of the last block, if it is partial.
 func (w *writeBuffer) lastBlock() []byte { return w.buffer[w.used&^(env.BlockBytes-1) : w.used] }
 

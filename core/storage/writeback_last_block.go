@@ -25,14 +25,15 @@ type lastBlock struct {
 
 	blocksWriteback    bool // no durable checkpoint has the block yet, so it must not be rewritten
 	blocksLargeAppends bool // no large append may rewrite the block, because recovery would read it from the file
+	isShared           bool // a syncPoint refers to the memory of written
 	maybeTorn          bool // the last crash may have torn the block, see repairTornBlock
 }
 
 // setWritten stores a copy of p as the block that the next write starts with. It reuses the old
-// memory unless the checkpointed block shares it.
+// memory unless that is shared.
 func (b *lastBlock) setWritten(p []byte) {
-	if len(b.written) > 0 && len(b.synced) > 0 && &b.written[0] == &b.synced[0] {
-		b.written = nil
+	if b.isShared || len(b.written) > 0 && len(b.synced) > 0 && &b.written[0] == &b.synced[0] {
+		b.written, b.isShared = nil, false
 	}
 	b.written = append(b.written[:0], p...)
 }
@@ -96,7 +97,11 @@ func (l *Log) repairTornBlock(t *task.Task) error {
 		return err
 	}
 	defer d.files.release(file)
-	if _, err := file.WriteSync(p, int64(at)-int64(len(l.lastBlock.written))).Take(t); err != nil {
+	write := file.WriteSync
+	if d.deferred.exporting { // no checkpoint follows, so the block stays restorable
+		write = file.WriteCached
+	}
+	if _, err := write(p, int64(at)-int64(len(l.lastBlock.written))).Take(t); err != nil {
 		return err
 	}
 	if l.version != version {

@@ -9,9 +9,50 @@ import (
 	"barnabas/core/task"
 )
 
+// syncPoint is a state of a log's files that a sync makes durable. Writeback continues meanwhile.
+type syncPoint struct {
+	version uint64
+	fileEnd record.Offset
+	block   []byte // the partial block before fileEnd
+	syncAll uint64 // see writebackState.syncAll
+}
+
+func (l *Log) syncPoint() *syncPoint {
+	l.lastBlock.isShared = true
+	return &syncPoint{l.version, l.writeback.fileEnd, l.lastBlock.written, l.writeback.syncAll}
+}
+
+// syncLogs syncs the logs concurrently, for a checkpoint. Logs with deferred writes are synced as
+// of one moment before any of them starts, so that a single sync of the file system covers them all
+// although they are still being written.
+func (d *Directory) syncLogs(t *task.Task, logs []*Log) error {
+	type job struct {
+		log   *Log
+		point *syncPoint
+	}
+	jobs := make([]job, len(logs))
+	for i, l := range logs {
+		if jobs[i].log = l; l.hasDeferredWrites() {
+			jobs[i].point = l.syncPoint()
+		}
+		if (i+1)%d.knobs.logsPerStep == 0 {
+			t.Yield()
+		}
+	}
+	started := 0
+	return forEachParallel(t, "sync partition logs", maxConcurrentSyncs, jobs, func(t *task.Task, j job) error {
+		if started++; started%max(d.knobs.logsPerStep/maxConcurrentSyncs, 1) == 0 {
+			t.Yield() // most logs with deferred writes need no I/O of their own (rule T2)
+		}
+		return j.log.recreateIfMissing(t, j.log.sync(t, j.point))
+	})
+}
+
 // syncOrRecreate is sync, except that it recreates missing files so that the log can continue.
-func (l *Log) syncOrRecreate(t *task.Task) error {
-	err := l.sync(t)
+func (l *Log) syncOrRecreate(t *task.Task) error { return l.recreateIfMissing(t, l.sync(t, nil)) }
+
+// recreateIfMissing handles the error of a sync that found files missing, and returns any other.
+func (l *Log) recreateIfMissing(t *task.Task, err error) error {
 	if !errors.Is(err, env.ErrNotExist) {
 		return err
 	}
@@ -21,12 +62,18 @@ func (l *Log) syncOrRecreate(t *task.Task) error {
 	return err
 }
 
-// sync makes the written data durable, seals closed segments, and advances the synced end.
-func (l *Log) sync(t *task.Task) error {
+// sync makes the written data durable, seals closed segments, and advances the synced end. It
+// covers the writes up to p, or all completed ones if p is nil.
+func (l *Log) sync(t *task.Task, p *syncPoint) error {
 	l.locks.sync.lock(t)
 	defer l.locks.sync.unlock()
-	d, version, fileEnd := l.directory, l.version, l.writeback.fileEnd
-	block := append([]byte(nil), l.lastBlock.written...) // copy, because writeback continues during the sync
+	if p == nil {
+		p = l.syncPoint()
+	}
+	d, version, fileEnd := l.directory, p.version, p.fileEnd
+	if err := l.syncDeferred(t, p.syncAll); err != nil || l.version != version {
+		return err
+	}
 	if l.awaitsTrashRename() || d.logs.At(l.Number) != l {
 		return nil
 	}
@@ -43,7 +90,7 @@ func (l *Log) sync(t *task.Task) error {
 		return err
 	}
 	if l.version == version {
-		l.advanceSyncedEnd(fileEnd, block)
+		l.advanceSyncedEnd(fileEnd, p.block)
 		l.writeback.needsSeal = false
 	}
 	return nil

@@ -68,7 +68,7 @@ func (d *Directory) runWritebackWorker(t *task.Task, f *worker) {
 		err := d.writeBackOnce(t, l)
 		switch {
 		case err == nil:
-			d.throttleWriteback(t)
+			l.pauseAfterWrite(t)
 		case d.handleShortage(err):
 			t.Sleep(d.env.Loop.Now().Add(retryDelay))
 		default:
@@ -234,6 +234,13 @@ func (l *Log) unlockAndRequeue() {
 	l.directory.enqueueByAge(l)
 	l.directory.updateLag()
 	l.directory.wakeWritebackWorkers()
+}
+
+// pauseAfterWrite throttles writeback, unless the log's writes only go to the page cache.
+func (l *Log) pauseAfterWrite(t *task.Task) {
+	if !l.hasDeferredWrites() {
+		l.directory.throttleWriteback(t)
+	}
 }
 
 // throttleWriteback briefly yields the device to journal commits (rule A2), unless the journal is

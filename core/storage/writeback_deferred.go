@@ -1,0 +1,112 @@
+package storage
+
+import (
+	"fmt"
+
+	"barnabas/core/env"
+	"barnabas/core/mutant"
+	"barnabas/core/task"
+)
+
+// A sync costs about the same for one small write as for a large one, and a new partition directory
+// needs five. So while many logs await writeback, small writes are deferred: they go to the page
+// cache, their files are closed without a sync, and one sync of the whole file system makes them
+// durable together with their names and directories (rule J18). Until then the journal keeps their
+// batches, as it does for any write that is not synced.
+
+// deferredSync numbers the syncs of the file system, from 1. A deferred write records the number of
+// the next one to begin, which is the first that covers it.
+//
+// Invariant: completed ≤ begun ≤ completed+1, and a log's synced end passes a deferred write only
+// once completed has reached the write's number.
+type deferredSync struct {
+	begun, completed uint64
+	mutex            taskMutex // held during a sync
+	isActive         bool      // small writes are deferred until the next sync begins
+	exporting        bool      // the export defers all its syncs, see exportLogs
+}
+
+// maxDeferredWriteBytes is the size up to which a write is deferred. Larger ones bypass the page
+// cache, and have enough bytes to amortize a sync of their own.
+const maxDeferredWriteBytes = 128 << 10
+
+// deferSyncsIfMany starts to defer syncs if that many logs would need one, and reports whether
+// they are deferred.
+func (d *Directory) deferSyncsIfMany(logs int) bool {
+	d.deferred.isActive = d.deferred.isActive || logs >= d.knobs.syncAllLogs && d.env.Disk.Describe().CanSyncAll
+	return d.deferred.isActive
+}
+
+// canDeferSync reports whether a write to the segment is deferred. A sync of the file system can
+// take seconds, so that excludes the logs whose acknowledgements may have to wait for a sync.
+func (l *Log) canDeferSync(s *logSegment, bytes int) bool {
+	d := l.directory
+	return bytes <= maxDeferredWriteBytes && !s.unsynced && !l.alwaysSync && len(l.large.pending) == 0 &&
+		!l.large.verifying && d.deferSyncsIfMany(d.writeback.ageQueue.Len())
+}
+
+// hasDeferredWrites reports whether some write of the log awaits a sync of the file system.
+func (l *Log) hasDeferredWrites() bool { return l.writeback.syncAll > l.directory.deferred.completed }
+
+// deferSync records a completed deferred write, and returns the number of the sync that covers it.
+func (l *Log) deferSync() uint64 {
+	l.writeback.syncAll = l.directory.deferred.begun + 1
+	return l.writeback.syncAll
+}
+
+// writeDeferred is writeParts without any sync. A new file is written without the padding, so that
+// the export need not trim it.
+func (l *Log) writeDeferred(t *task.Task, s *logSegment, w *writeBuffer, position int64) error {
+	if err := l.createDirOnce(t, true); err != nil {
+		return err
+	}
+	file, err := l.openOrCreate(t, s)
+	if err != nil {
+		return err
+	}
+	defer l.directory.files.release(file)
+	if !s.fileExists {
+		w.dropPadding()
+	}
+	err = writeCached(t, file, w.parts, position)
+	l.deferSync()
+	return err
+}
+
+// syncDeferred makes the log's deferred writes with numbers up to n durable. Errors: errSync.
+func (l *Log) syncDeferred(t *task.Task, n uint64) error {
+	if mutant.On(mutant.DeferredWritesTrusted) {
+		l.directory.deferred.completed = max(l.directory.deferred.completed, n)
+	}
+	if err := l.directory.syncAll(t, n); err != nil {
+		return err
+	}
+	if l.dir.syncAll != 0 && l.dir.syncAll <= l.directory.deferred.completed {
+		l.dir.durable, l.dir.syncAll = true, 0
+	}
+	return nil
+}
+
+// syncAll returns once the sync of the file system with number n has completed, and performs it if
+// no other task does. A failure may have lost the writes of any file, so it takes the directory
+// offline. Errors: errSync.
+func (d *Directory) syncAll(t *task.Task, n uint64) error {
+	s := &d.deferred
+	if n <= s.completed {
+		return nil
+	}
+	s.mutex.lock(t)
+	defer s.mutex.unlock()
+	if n <= s.completed || d.files.failure != nil {
+		return d.files.failure
+	}
+	s.begun, s.isActive = s.begun+1, false
+	if _, err := d.env.Disk.SyncAll().Take(t); err != nil {
+		d.files.failure = fmt.Errorf("%w: %w", errSync, err)
+		d.journal.Fail(d.files.failure)
+		return d.files.failure
+	}
+	s.completed = s.begun
+	d.env.Probe.Sometimes(env.ProbeSyncedAll)
+	return nil
+}

@@ -1,0 +1,162 @@
+package storage
+
+import (
+	"errors"
+	"fmt"
+	"strings"
+	"testing"
+	"time"
+
+	"barnabas/core/env"
+	"barnabas/core/task"
+	"barnabas/sim/simdisk"
+	"barnabas/sim/simdisk/sweep"
+)
+
+// deferSyncsFrom makes the next processes defer their syncs from the given number of logs on.
+func (r *harness) deferSyncsFrom(logs int) {
+	r.limits = make(env.Limits, len(env.AllLimits()))
+	r.limits[env.LimitSyncAllLogs] = logs
+}
+
+// withDeferredSyncs returns a setup after which every small write is deferred.
+func withDeferredSyncs(setUp func(*modelHarness, *task.Task) error) func(*modelHarness, *task.Task) error {
+	return func(p *modelHarness, t *task.Task) error {
+		p.deferSyncsFrom(1)
+		if setUp == nil {
+			return nil
+		}
+		return setUp(p, t)
+	}
+}
+
+// countOperations counts the disk operations on partition directories and on the root by kind.
+func (r *harness) countOperations() map[simdisk.Kind]int {
+	counts := map[simdisk.Kind]int{}
+	r.machine.Told = func(p simdisk.Progress) {
+		if p.Stage == simdisk.Submitted && !strings.Contains(p.Path, "journal-") {
+			counts[p.Kind]++
+		}
+	}
+	return counts
+}
+
+// costOfManyLogs appends one batch to each of n logs, stops cleanly, and counts the syncs and all
+// disk operations.
+func costOfManyLogs(t *testing.T, n int) (syncs, operations int) {
+	r := newHarness(1, simdisk.PosixMin)
+	r.useDefaultSizes()
+	d := r.mustOpen()
+	counts := r.countOperations()
+	r.step(func() {
+		for i := range n {
+			mustAppendAsLeader(d.Create(topic, int32(i), fmt.Sprint("orders-", i)), newBatch(0, 1, 0, "v"), 0)
+		}
+	})
+	if err := r.stop(); err != nil {
+		t.Fatal(err)
+	}
+	r.crash(simdisk.PowerLoss)
+	if text, _ := r.readFile("meta.properties"); !strings.HasPrefix(text, "version=1\n") {
+		t.Fatalf("%d logs were not exported", n)
+	}
+	for _, l := range d.logs.All {
+		if names := r.machine.Names(l.dirPath()); len(names) != 6 {
+			t.Fatalf("files of %s: got %q, want 6", l.Name, names)
+		}
+	}
+	for kind, count := range counts {
+		if operations += count; simdisk.Kinds(simdisk.Syncs).Has(kind) {
+			syncs += count
+		}
+	}
+	return syncs, operations
+}
+
+func TestSyncsDoNotGrowWithTheNumberOfLogs(t *testing.T) {
+	n := env.LimitSyncAllLogs.Default()
+	few, _ := costOfManyLogs(t, n)
+	many, operations := costOfManyLogs(t, 10*n)
+	if many > 2*few {
+		t.Errorf("syncs: got %d for %d logs, but %d for %d", many, 10*n, few, n)
+	}
+	if perLog := operations / (10 * n); perLog > 16 {
+		t.Errorf("disk operations per log: got %d, want at most 16", perLog)
+	}
+}
+
+// Writeback continues during a checkpoint. Its writes must not cause further syncs.
+func TestACheckpointSyncsTheFileSystemOnce(t *testing.T) {
+	r := newHarness(1, simdisk.PosixMin)
+	r.deferSyncsFrom(8)
+	r.options.CheckpointBytes = 256 << 10
+	d := r.mustOpen()
+	r.step(func() {
+		for i := range 100 {
+			d.Create(topic, int32(i), fmt.Sprint("orders-", i))
+		}
+	})
+	counts, checkpoints := r.countOperations(), 0
+	for i, last := 0, d.checkpointer.position; i < 3000; i++ {
+		r.step(func() { _ = appendBytes(d.Find(topic, int32(i%100)), 500) }) // backpressure may reject some
+		if r.advance(10 * time.Microsecond); d.checkpointer.position != last {
+			last, checkpoints = d.checkpointer.position, checkpoints+1
+		}
+	}
+	if got := counts[simdisk.OpSyncAll]; checkpoints < 3 || got == 0 || got > checkpoints+1 {
+		t.Errorf("syncs of the file system: got %d in %d checkpoints", got, checkpoints)
+	}
+}
+
+func TestLargeWritesAreNotDeferred(t *testing.T) {
+	for bytes, want := range map[int]simdisk.Kind{1000: simdisk.OpSyncAll, maxDeferredWriteBytes: simdisk.OpSync} {
+		r := newHarness(1, simdisk.PosixMin)
+		r.useDefaultSizes()
+		r.deferSyncsFrom(1)
+		d := r.mustOpen()
+		r.step(func() { _ = appendBytes(d.Create(topic, 0, "orders-0"), bytes) })
+		r.advance(time.Second)
+		counts := r.countOperations()
+		r.step(func() {
+			d.checkpointer.forced = true
+			d.checkpointer.wake.Raise()
+		})
+		r.advance(time.Second)
+		if d.Find(topic, 0).writeback.syncedEnd != 1 || counts[want] != counts[simdisk.OpSync]+counts[simdisk.OpSyncAll] {
+			t.Errorf("%d bytes: got operations %v, want no sync but %v", bytes, counts, want)
+		}
+	}
+}
+
+func TestEveryCrashWithDeferredSyncsRecovers(t *testing.T) {
+	if testing.Short() {
+		t.Skip("-short: every crash of the small scenarios")
+	}
+	for i, w := range crashScenarios {
+		w.before = withDeferredSyncs(w.before)
+		x := explore(w, simdisk.Strictness(1+i%2), 0, 3)
+		if err := errors.Join(x.violations...); err != nil {
+			t.Errorf("%s: %v", w.name, err)
+		}
+		if i == 0 && !x.probesHit[env.ProbeSyncedAll] {
+			t.Errorf("%s did not sync the file system", w.name)
+		}
+	}
+}
+
+// A failed sync of the file system takes the directory offline, and loses nothing.
+func TestASyncOfTheFileSystemFails(t *testing.T) {
+	for _, class := range []faultClass{{"crash", expectCrash, false}, {"sync", expectOffline, false}} {
+		options := sweep.Options{
+			Keep: func(s simdisk.Site) bool { return s.Kind == simdisk.OpSyncAll }, Outcomes: class.outcomes, Variants: 2,
+		}
+		report, err := sweep.Over(options, multiProcessProgram(1, simdisk.PosixMin, class.expect,
+			withDeferredSyncs(setUpSegments), (*faultRun).mixedWorkload, (*faultRun).restartWorkload))
+		if err != nil || report.Tries == 0 || report.Fired != report.Tries {
+			t.Errorf("%s: %d of %d faults took effect, %v", class.name, report.Fired, report.Tries, err)
+		}
+		for _, f := range report.Failures {
+			t.Errorf("%v: %.700v", f.Try, f.Err)
+		}
+	}
+}
