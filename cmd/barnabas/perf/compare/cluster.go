@@ -21,6 +21,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"syscall"
 	"time"
 
@@ -74,8 +75,9 @@ type cluster struct {
 	plainAddress, tlsAddress string
 	tls                      *tls.Config
 	admin                    *kadm.Client
-	freeAtStart              float64 // GB
-	topics                   int     // number of topic names used
+	freeAtStart              float64      // GB
+	topics                   int          // number of topic names used
+	widePartitions           atomic.Int64 // partitions of the wide topic that are ready
 }
 
 // startCluster returns a cluster that must be killed, also with an error.
@@ -114,6 +116,7 @@ func startCluster(ctx context.Context, o *options, system string, brokers int) (
 	if err != nil {
 		return c, fmt.Errorf("start: %w", err)
 	}
+	log.Print("started")
 	return c, nil
 }
 
@@ -162,6 +165,16 @@ func (c *cluster) kill() {
 	if c.admin != nil {
 		c.admin.Close()
 	}
+	// Deleting waits for the disk, and there may be 30,000 directories.
+	var removers sync.WaitGroup
+	for paths := range slices.Chunk(c.topicFiles(wideTopic+"-*"), 500) {
+		removers.Go(func() {
+			for _, path := range paths {
+				_ = os.RemoveAll(path) // reported below
+			}
+		})
+	}
+	removers.Wait()
 	if err := os.RemoveAll(c.root); err != nil {
 		log.Print(err)
 	}

@@ -17,8 +17,8 @@ import (
 )
 
 const (
-	// setupTimeout bounds the start of a cluster, and the creation of a topic.
-	setupTimeout = 2 * time.Minute
+	// setupTimeout bounds the start of a cluster, and the creation of the wide topic.
+	setupTimeout = 3 * time.Minute
 	// wideTopic serves all loads with more than 100 partitions. It only grows, because creating and
 	// deleting that many partitions takes much longer than a load.
 	wideTopic = "wide"
@@ -57,7 +57,11 @@ func (c *cluster) measure(l load, flush bool) (row, error) {
 // runTrial runs a load on a topic that is ready, with no earlier writes pending.
 func (c *cluster) runTrial(t *trial) (row, error) {
 	defer t.deleteTopic()
-	if _, err := c.bounded(setupTimeout, func(ctx context.Context) (values, error) { return nil, t.createTopic(ctx) }); err != nil {
+	timeout := c.loadTimeout()
+	if t.topic == wideTopic {
+		timeout = setupTimeout
+	}
+	if _, err := c.bounded(timeout, func(ctx context.Context) (values, error) { return nil, t.createTopic(ctx) }); err != nil {
 		return row{}, fmt.Errorf("create topic: %w", err)
 	}
 	syncDisk(c.dir)
@@ -93,43 +97,43 @@ func (c *cluster) bounded(timeout time.Duration, f func(context.Context) (values
 }
 
 // createTopic creates or grows the topic, and waits until all replicas are in sync and hold a
-// record, so that no load pays for creating files.
+// record. The records of the wide topic are large enough that Barnabas writes them back from its
+// journal, so that the load does not pay for creating thousands of files.
 func (t *trial) createTopic(ctx context.Context) error {
-	have := 0
+	// Kafka's controller writes at most 10,000 records per request, so that many partitions take two.
+	const most = 9000
+	_, err := t.admin.CreateTopic(ctx, int32(min(t.partitions, most)), int16(t.brokers), nil, t.topic)
+	if err != nil && !errors.Is(err, kerr.TopicAlreadyExists) {
+		return err
+	}
+	first, size := 0, 100
 	if t.topic == wideTopic {
-		topics, err := t.admin.ListTopics(ctx)
-		if err != nil {
+		first, size = int(t.widePartitions.Load()), 160e6/t.partitions
+		responses, err := t.admin.UpdatePartitions(ctx, t.partitions, t.topic)
+		// INVALID_PARTITIONS means that the topic already has them.
+		if err = errors.Join(err, responses.Error()); err != nil && !errors.Is(err, kerr.InvalidPartitions) {
 			return err
 		}
-		have = len(topics[t.topic].Partitions)
 	}
-	existing := have
-	for have < t.partitions {
-		add := min(t.partitions-have, 9000) // Kafka's controller writes at most 10,000 records per request
-		if have == 0 {
-			if _, err := t.admin.CreateTopic(ctx, int32(add), int16(t.brokers), nil, t.topic); err != nil {
-				return err
-			}
-		} else {
-			responses, err := t.admin.CreatePartitions(ctx, add, t.topic)
-			if err = errors.Join(err, responses.Error()); err != nil {
-				return err
-			}
+	interval := 20*time.Millisecond + time.Duration(t.partitions)*50*time.Microsecond
+	if err := poll(ctx, interval, func() bool { return t.isInSync(ctx) }); err != nil {
+		return err
+	}
+	// Both steps can fail on a broker whose metadata is still behind.
+	errTimeout := poll(ctx, interval, func() bool {
+		var client *kgo.Client
+		if client, err = t.newClient(ctx); err == nil {
+			err = errors.Join(t.setFlush(ctx, t.topic), client.ProduceSync(ctx, t.recordPerPartition(first, size)...).FirstErr())
 		}
-		have += add
+		if err != nil && ctx.Err() == nil {
+			log.Printf("topic %s is not ready: %v", t.topic, err)
+		}
+		return err == nil
+	})
+	if errTimeout == nil && t.topic == wideTopic {
+		t.widePartitions.Store(int64(t.partitions))
 	}
-	if err := poll(ctx, 20*time.Millisecond+time.Duration(have)*50*time.Microsecond, func() bool { return t.isInSync(ctx) }); err != nil {
-		return err
-	}
-	if err := t.setFlush(ctx, t.topic); err != nil {
-		return err
-	}
-	client, err := t.newClient(ctx)
-	if err != nil {
-		return err
-	}
-	defer client.Close()
-	return client.ProduceSync(ctx, t.recordPerPartition(existing)...).FirstErr()
+	return errTimeout
 }
 
 func (t *trial) isInSync(ctx context.Context) bool {
@@ -143,11 +147,12 @@ func (t *trial) isInSync(ctx context.Context) bool {
 	return err == nil && ready == t.partitions
 }
 
-// recordPerPartition returns a record of 100 bytes for each partition from first on.
-func (t *trial) recordPerPartition(first int) []*kgo.Record {
+// recordPerPartition returns a record of the given size for each partition from first on.
+func (t *trial) recordPerPartition(first, size int) []*kgo.Record {
+	value := make([]byte, size)
 	var records []*kgo.Record
 	for p := first; p < t.partitions; p++ {
-		records = append(records, &kgo.Record{Topic: t.topic, Partition: int32(p), Value: make([]byte, 100)})
+		records = append(records, &kgo.Record{Topic: t.topic, Partition: int32(p), Value: value})
 	}
 	return records
 }
@@ -185,16 +190,20 @@ func (t *trial) deleteTopic() {
 	}
 }
 
-// newClient returns a franz-go client that stops when ctx ends. By default it is idempotent and
+// newClient returns a franz-go client that is closed when ctx ends. By default it is idempotent and
 // uses acks=all.
 func (t *trial) newClient(ctx context.Context, more ...kgo.Opt) (*kgo.Client, error) {
 	all := []kgo.Opt{
-		kgo.WithContext(ctx), kgo.SeedBrokers(t.plainAddress), kgo.MetadataMinAge(100 * time.Millisecond),
+		kgo.DisableClientMetrics(), kgo.SeedBrokers(t.plainAddress), kgo.MetadataMinAge(100 * time.Millisecond),
 		kgo.RecordPartitioner(kgo.ManualPartitioner()), kgo.ProducerBatchCompression(kgo.NoCompression()), kgo.ProducerLinger(0),
 		kgo.RetryBackoffFn(func(int) time.Duration { return 20 * time.Millisecond }),
 	}
 	if t.encrypted {
 		all = append(all, kgo.SeedBrokers(t.tlsAddress), kgo.DialTLSConfig(t.tls))
 	}
-	return kgo.NewClient(append(all, more...)...)
+	client, err := kgo.NewClient(append(all, more...)...)
+	if err == nil {
+		context.AfterFunc(ctx, client.Close) // only Close fails idempotent records that are in flight
+	}
+	return client, err
 }

@@ -13,11 +13,10 @@ import (
 
 // transactions measures the sequential transactions of one producer.
 func transactions(ctx context.Context, t *trial) (values, error) {
-	client, err := t.newTransactionalClient(ctx)
+	client, err := t.newClient(ctx, kgo.TransactionalID(t.topic))
 	if err != nil {
 		return nil, err
 	}
-	defer client.Close()
 	if _, _, err := client.ProducerID(ctx); err != nil { // creates the coordinator's topic
 		return nil, err
 	}
@@ -37,17 +36,11 @@ func transactions(ctx context.Context, t *trial) (values, error) {
 	return values{commits: float64(n) / time.Since(start).Seconds(), p50: millis[n/2], commitP99: millis[n*99/100]}, nil
 }
 
-// newTransactionalClient shortens the backoff after CONCURRENT_TRANSACTIONS, which would otherwise
-// limit the rate.
-func (t *trial) newTransactionalClient(ctx context.Context) (*kgo.Client, error) {
-	return t.newClient(ctx, kgo.TransactionalID(t.topic), kgo.ConcurrentTransactionsBackoff(time.Millisecond))
-}
-
 // commitFor repeatedly writes to each partition, waits for the acknowledgements, and commits. It
 // returns the commit latencies in milliseconds, at least one.
 func (t *trial) commitFor(ctx context.Context, client *kgo.Client, d time.Duration) (millis []float64, err error) {
 	for end := time.Now().Add(d); len(millis) == 0 || time.Now().Before(end); {
-		if err := errors.Join(client.BeginTransaction(), client.ProduceSync(ctx, t.recordPerPartition(0)...).FirstErr()); err != nil {
+		if err := errors.Join(client.BeginTransaction(), client.ProduceSync(ctx, t.recordPerPartition(0, 100)...).FirstErr()); err != nil {
 			return nil, err
 		}
 		start := time.Now()

@@ -16,6 +16,8 @@ import (
 	"syscall"
 	"time"
 
+	"github.com/twmb/franz-go/pkg/kgo"
+
 	"barnabas/cmd/barnabas/internal/bench"
 )
 
@@ -32,6 +34,7 @@ func (c *cluster) warmUp(selected []load) (row, error) {
 	if c.brokers == 1 {
 		limit /= 2
 	}
+	timeout := limit + c.loadTimeout()
 	var mix []*trial
 	for i := range 5 {
 		t := c.newTrial(load{partitions: 6, encrypted: i == 2}, i == 3)
@@ -39,15 +42,15 @@ func (c *cluster) warmUp(selected []load) (row, error) {
 		mix = append(mix, t)
 	}
 	c.setCompilerNice(warmupNice)
-	v, err := c.bounded(setupTimeout+limit, func(ctx context.Context) (values, error) {
+	v, err := c.bounded(timeout, func(ctx context.Context) (values, error) {
 		for _, t := range mix {
 			if err := t.createTopic(ctx); err != nil {
 				return nil, err
 			}
 		}
 		ctx, cancel := context.WithCancelCause(ctx)
-		var clients sync.WaitGroup
-		defer clients.Wait()
+		var rehearsal sync.WaitGroup
+		defer rehearsal.Wait()
 		defer cancel(nil)
 		plans := []bench.Plan{
 			mix[0].preparedPlan(ctx, 4, 5, 4<<10), mix[1].endToEndPlan(ctx), mix[2].endToEndPlan(ctx), mix[3].preparedPlan(ctx, 1, 1, 1_000_000),
@@ -56,24 +59,23 @@ func (c *cluster) warmUp(selected []load) (row, error) {
 		var records atomic.Int64
 		for _, p := range plans {
 			var counted int64
-			p.Duration, p.Progress = setupTimeout+limit, func(n int64, _ string) { records.Add(n - counted); counted = n }
-			clients.Go(func() {
+			p.Duration, p.Progress = timeout, func(n int64, _ string) { records.Add(n - counted); counted = n }
+			go func() {
 				result, err := bench.Run(ctx, p)
 				cancel(errors.Join(err, result.FirstError))
-			})
+			}()
 		}
 		if c.brokers == 1 && slices.Contains(c.suites, "transactions") {
-			clients.Go(func() {
-				client, err := mix[4].newTransactionalClient(ctx)
+			go func() {
+				client, err := mix[4].newClient(ctx, kgo.TransactionalID(mix[4].topic))
 				if err == nil {
-					defer client.Close()
-					_, err = mix[4].commitFor(ctx, client, setupTimeout+limit)
+					_, err = mix[4].commitFor(ctx, client, timeout)
 				}
 				cancel(err)
-			})
+			}()
 		}
 		var rehearsed atomic.Bool
-		clients.Go(func() { c.rehearse(ctx, selected); rehearsed.Store(true) })
+		rehearsal.Go(func() { c.rehearse(ctx, selected); rehearsed.Store(true) })
 		return c.awaitSteady(ctx, limit, records.Load, &rehearsed)
 	})
 	return row{Load: warmupLoad(c.brokers), Column: c.system, Values: v}, err
