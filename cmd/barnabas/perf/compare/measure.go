@@ -65,7 +65,11 @@ func (c *cluster) runTrial(t *trial) (row, error) {
 		return row{}, fmt.Errorf("create topic: %w", err)
 	}
 	syncDisk(c.dir)
+	cpu, jit := c.usage().CPU, c.compilerSeconds()
 	v, err := c.bounded(c.loadTimeout(), func(ctx context.Context) (values, error) { return t.run(ctx, t) })
+	if _, ok := v[jitPercent]; err == nil && !ok { // the load has no measurement window of its own
+		v[jitPercent] = 100 * (c.compilerSeconds() - jit) / max((c.usage().CPU-cpu).Seconds(), 0.01)
+	}
 	return row{Values: v}, err
 }
 
