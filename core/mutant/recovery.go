@@ -4,6 +4,9 @@ package mutant
 const (
 	PaddingOverwritesBatch ID = iota + 2000
 	CheckpointTooLargeToRead
+	IncrementInOneFile
+	IncrementOmitsProducers
+	ProducerLimitRejectsKnown
 )
 
 func recoveryMutants() []Entry {
@@ -17,6 +20,21 @@ func recoveryMutants() []Entry {
 			ID: CheckpointTooLargeToRead, Name: "checkpoint-too-large-to-read",
 			Origin: "a checkpoint's size is limited on read but not on write, so the broker cannot restart",
 			Claim:  "C2", Invariant: "Liveness", Package: "core/storage/journal",
+		},
+		{
+			ID: IncrementInOneFile, Name: "increment-in-one-file",
+			Origin: "a log's change is appended to only one of the two checkpoint files",
+			Claim:  "C2", Invariant: "AckedOnDisk", Package: "core/storage", Loss: true,
+		},
+		{
+			ID: IncrementOmitsProducers, Name: "increment-omits-producers",
+			Origin: "an incremental checkpoint omits the producers that have changed",
+			Claim:  "C3", Invariant: "WrongAnswer", Package: "core/storage/internal/producers",
+		},
+		{
+			ID: ProducerLimitRejectsKnown, Name: "producer-limit-rejects-known",
+			Origin: "at producer.state.max.entries, known producers are rejected too",
+			Claim:  "C3", Invariant: "WrongAnswer", Package: "core/replica",
 		},
 	}
 }

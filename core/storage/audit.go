@@ -13,7 +13,7 @@ func (d *Directory) Audit(a *assert.Audit) {
 	if len(d.byPartition) != d.logs.Len() {
 		a.Failf("directory has %d logs, but its partition index has %d", d.logs.Len(), len(d.byPartition))
 	}
-	pending := 0
+	pending, producers := 0, 0
 	for _, l := range d.logs.All {
 		if d.byPartition[partitionKey{l.TopicID, l.Partition}] != l {
 			a.Failf("%s is missing from the partition index", l.Name)
@@ -21,7 +21,11 @@ func (d *Directory) Audit(a *assert.Audit) {
 		for _, g := range l.large.pending {
 			pending += g.bytes
 		}
+		producers += l.producers.Len()
 		l.audit(a)
+	}
+	if producers != d.producerEntries {
+		a.Failf("producer entries: actual %d, counter %d", producers, d.producerEntries)
 	}
 	if pending != d.large.pendingBytes {
 		a.Failf("pending large append bytes: actual %d, counter %d", pending, d.large.pendingBytes)
@@ -74,7 +78,8 @@ func (l *Log) audit(a *assert.Audit) {
 		a.Failf("%s still has %d reads in flight", l.Name, len(l.reads.inflight))
 	}
 	l.epochs.Audit(a, l.Name, l.end)
-	l.producers.Txns.Audit(a, l.Name)
+	l.producers.Audit(a, l.Name)
+	l.auditChanges(a)
 }
 
 func (tr *trash) audit(a *assert.Audit) {

@@ -1,6 +1,7 @@
 package storage
 
 import (
+	"errors"
 	"time"
 
 	"barnabas/core/env"
@@ -36,6 +37,7 @@ type checkpointerState struct {
 	dueForDir          bool // to record that the metadata log's directory exists
 
 	snapshot *stateSnapshot // the one being encoded, or nil
+	current  *stateSnapshot // the one being encoded or written, or nil
 	buffer   []byte         // reused for the first chunk of the next snapshot
 }
 
@@ -134,8 +136,8 @@ func (d *Directory) checkpoint(t *task.Task, everything bool) error {
 		d.compactor.awaitsCheckpoint = false
 		defer d.compactor.wake.Raise()
 	}
-	chosen := make([]*Log, 0, min(d.logs.Len(), d.knobs.logsPerStep))
-	d.forEachLog(t, func(l *Log) {
+	chosen := make([]*Log, 0, min(len(d.changes.logs), d.knobs.logsPerStep))
+	d.forEachChangedLog(t, func(l *Log) {
 		i := l.firstUnsynced()
 		missing := i < len(l.tail) && l.tail[i].base < l.journaledEnd()
 		// With half the interval as the threshold, the backlog that is left for the next checkpoint
@@ -178,7 +180,7 @@ func (d *Directory) checkpoint(t *task.Task, everything bool) error {
 
 // anyBlockedWriteback reports whether the writeback of some log is waiting for a checkpoint.
 func (d *Directory) anyBlockedWriteback(t *task.Task) (any bool) {
-	d.forEachLog(t, func(l *Log) { any = any || l.lastBlock.blocksWriteback })
+	d.forEachChangedLog(t, func(l *Log) { any = any || l.lastBlock.blocksWriteback })
 	return any
 }
 
@@ -186,7 +188,7 @@ func (d *Directory) anyBlockedWriteback(t *task.Task) (any bool) {
 // to its segment file.
 func (d *Directory) oldestNeededSegment(t *task.Task, position journal.Location) uint32 {
 	oldest := position.Segment
-	d.forEachLog(t, func(l *Log) { oldest = l.oldestNeededSegment(oldest) })
+	d.forEachChangedLog(t, func(l *Log) { oldest = l.oldestNeededSegment(oldest) })
 	return oldest
 }
 
@@ -215,18 +217,11 @@ func (d *Directory) writeCheckpoint(t *task.Task) error {
 	if d.txnFormat.requested {
 		d.useTransactionFormat()
 	}
-	boundary := d.journal.Boundary()
-	position := boundary.Next()
-	s := d.beginSnapshot(d.journal.Now, position)
-	d.checkpointer.snapshot = s
-	s.encodeAll(t)
-	d.checkpointer.snapshot = nil
-	if mutant.On(mutant.RedoFromTheEnd) {
-		boundary = d.journal.Boundary()
+	s, boundary, err := d.writeSnapshot(t, d.nextEncoding())
+	if s.increment && (errors.Is(err, journal.ErrCannotExtend) || errors.Is(err, env.ErrNoSpace) && !errors.Is(err, errSync)) {
+		s, boundary, err = d.writeSnapshot(t, stateEncoding{packed: true}) // it may fit in the preallocated space
 	}
-	until := d.journal.LastSequence()
-	d.journal.Flush()
-	if err := d.journal.Checkpoint(t, boundary, until, s.chunks, s.oldestSegment); err != nil {
+	if err != nil {
 		return err
 	}
 	d.checkpointer.buffer = s.chunks[0]
@@ -239,9 +234,31 @@ func (d *Directory) writeCheckpoint(t *task.Task) error {
 	if s.metadataLog != nil {
 		s.metadataLog.dir.checkpoints = min(s.metadataLog.dir.checkpoints+1, checkpointFiles)
 	}
-	d.checkpointer.position, d.checkpointer.oldestSegment = position, s.oldestSegment
+	d.checkpointer.position, d.checkpointer.oldestSegment = boundary.Next(), s.oldestSegment
 	d.releaseReplaced(boundary.Sequence())
 	d.env.Probe.Sometimes(env.ProbeCheckpointWritten)
-	d.forEachLog(t, (*Log).trimTail)
+	d.trimChangedLogs(t)
 	return nil
+}
+
+// writeSnapshot encodes the current state and writes it to the older checkpoint file. It returns
+// the snapshot and the boundary at which replay will begin.
+func (d *Directory) writeSnapshot(t *task.Task, e stateEncoding) (*stateSnapshot, journal.Boundary, error) {
+	boundary := d.journal.Boundary()
+	s := d.beginSnapshot(d.journal.Now, boundary.Next(), e)
+	d.checkpointer.snapshot, d.checkpointer.current = s, s
+	s.encodeAll(t)
+	d.checkpointer.snapshot = nil
+	if mutant.On(mutant.RedoFromTheEnd) {
+		boundary = d.journal.Boundary()
+	}
+	until, write := d.journal.LastSequence(), d.journal.Checkpoint
+	if e.increment {
+		write = d.journal.ExtendCheckpoint
+	}
+	d.journal.Flush()
+	err := write(t, boundary, until, s.chunks, s.oldestSegment)
+	d.checkpointer.current = nil
+	d.changes.onCheckpoint(d.stateVersion(), e.packed && err == nil)
+	return s, boundary, err
 }

@@ -42,22 +42,44 @@ func (d *Directory) decode(state []byte) error {
 	}
 	r := &stateReader{}
 	r.in.Reset(state, len(state))
-	v := r.Int16()
-	if v < 1 || v > stateVersionTransactions {
-		return fmt.Errorf("the checkpoint state has version %d, but this broker supports up to %d: use a newer version with this directory",
-			v, stateVersionTransactions)
+	var trash []*trashItem
+	for more := true; more; {
+		v := r.Int16()
+		packed := v == stateVersionIncremental
+		if packed {
+			v = r.Int16()
+		}
+		if v < 1 || v > stateVersionTransactions {
+			return fmt.Errorf("the checkpoint state has version %d, but this broker supports up to %d: use a newer version with this directory",
+				v, stateVersionIncremental)
+		}
+		var err error
+		if trash, err = d.decodeSection(r, v, packed); err != nil {
+			return err
+		}
+		more = packed && r.in.Remaining() > 0
 	}
+	for _, w := range trash {
+		d.trash.add(w)
+	}
+	for _, l := range d.logs.All {
+		l.rebuildProducers()
+	}
+	return r.in.Done()
+}
+
+// decodeSection loads a state of version v, or applies it to the previous sections. It returns the
+// trash.
+func (d *Directory) decodeSection(r *stateReader, v int16, packed bool) (trash []*trashItem, err error) {
 	d.compactor.formatInUse = v > stateVersionBase
 	d.txnFormat.inUse, d.txnFormat.durable = v > stateVersionCompaction, v > stateVersionCompaction
 	d.lastLogNumber, d.node.brokerEpoch = LogNumber(r.Int64()), r.Int64()
-	d.node.pastDurability = append(d.node.pastDurability, Durability(r.Int8()))
-	if n := int(r.Int32()); n > 0 {
-		d.node.quorumState = append([]byte(nil), r.Bytes(n)...)
-	}
+	d.node.pastDurability = []Durability{Durability(r.Int8())}
+	d.node.quorumState = append([]byte(nil), r.Bytes(int(r.Int32()))...)
 	for range r.Count(60) {
-		l, err := d.decodeLog(r, v > 1)
+		l, err := d.decodeLog(r, v > 1, packed)
 		if err != nil {
-			return err
+			return nil, err
 		}
 		d.addLog(l)
 	}
@@ -65,22 +87,26 @@ func (d *Directory) decode(state []byte) error {
 		w := &trashItem{log: LogNumber(r.Int64()), from: readString(r), to: readString(r)}
 		f := byte(r.Int8())
 		w.isDir, w.renamed, w.replaced = f&trashIsDir != 0, f&trashRenamed != 0, f&trashReplaced != 0
-		d.trash.add(w)
+		trash = append(trash, w)
 	}
 	if v > 1 {
 		for range r.Count(8) {
-			d.recovery.droppedLogs.Set(LogNumber(r.Int64()), true)
+			number := LogNumber(r.Int64())
+			if l := d.logs.At(number); l != nil {
+				d.unregisterLog(l)
+			}
+			d.recovery.droppedLogs.Set(number, true)
 		}
 		d.recovery.droppedUntil = readMoment(r)
 	}
-	return r.in.Done()
+	return trash, r.in.Err()
 }
 
 func readMoment(r *stateReader) journal.Moment {
 	return journal.Moment{Sequence: uint64(r.Int64()), Entries: uint32(r.Int32())}
 }
 
-func (d *Directory) decodeLog(r *stateReader, hasMoments bool) (*Log, error) {
+func (d *Directory) decodeLog(r *stateReader, hasMoments, packed bool) (*Log, error) {
 	number := LogNumber(r.Int64())
 	var asOf journal.Moment
 	if hasMoments {
@@ -90,6 +116,9 @@ func (d *Directory) decodeLog(r *stateReader, hasMoments bool) (*Log, error) {
 	copy(id[:], r.Bytes(16))
 	l := newLog(d, number, id, r.Int32(), readString(r))
 	l.checkpointedAt = asOf
+	if previous := d.logs.At(number); previous != nil { // from an earlier section
+		l.producers, l.changes = previous.producers, previous.changes
+	}
 	f := byte(r.Int8())
 	if l.dir.durable, l.compaction.mayHaveKafkaNames = f&logDirDurable != 0, f&logEitherName != 0; l.dir.durable {
 		l.dir.checkpoints = checkpointFiles // recovery rewrites the checkpoint that it found, then writes a second one
@@ -113,7 +142,11 @@ func (d *Directory) decodeLog(r *stateReader, hasMoments bool) (*Log, error) {
 	for range r.Count(16) {
 		l.corrupt = append(l.corrupt, corruptRange{base: readOffset(r), end: readOffset(r)})
 	}
-	l.anchor.producers.Decode(r, d.txnFormat.inUse)
+	if !packed {
+		l.producers.Decode(r, d.txnFormat.inUse)
+	} else if !l.producers.DecodePacked(r, d.txnFormat.inUse) {
+		r.in.Fail(stateField, "malformed producer entry")
+	}
 	for range r.Count(69) {
 		s := decodeSegment(r)
 		if d.compactor.formatInUse {
@@ -130,8 +163,7 @@ func (d *Directory) decodeLog(r *stateReader, hasMoments bool) (*Log, error) {
 	for range r.Count(batchInfoBytes) {
 		l.tail = append(l.tail, decodeBatchInfo(r))
 	}
-	l.highWatermark, l.anchor.offset = l.start, min(l.writeback.syncedEnd, l.tailStart())
-	l.rebuildProducers()
+	l.highWatermark, l.anchor = l.start, min(l.writeback.syncedEnd, l.tailStart())
 	if err := r.in.Err(); err != nil {
 		return nil, err
 	}

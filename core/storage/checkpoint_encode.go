@@ -61,7 +61,18 @@ import (
 //
 // In version 1 everything is as of the location where replay begins: there are no moments and no
 // deleted logs.
+//
+// A large state has version 5 (see checkpoint_increment.go). It is a sequence of sections, each of
+// which is the uint16 5 followed by a state of version 2, 3 or 4. The first section has all logs. A
+// later one replaces the logs that it has, removes those that it lists as deleted, and replaces the
+// directory-wide fields and the trash. In a section, the producers of a log are packed:
+//
+//	uint8: 0 they replace the log's producers and transactions, 1 they update them
+//	length uint64, entries: ID int64, length uint8, varints (see Producer.pack), or none if removed
+//	since version 4: two offsets int64, and the transactions as above. Earlier aborted transactions
+//	  are kept if their markers are at or after the first offset and before the second.
 const (
+	stateVersionIncremental  = 5
 	stateVersionTransactions = 4
 	stateVersionCompaction   = 3
 	stateVersionBase         = 2
@@ -83,8 +94,11 @@ const (
 
 // encodeHeader appends the directory-wide fields. The log count comes last, so that it can be
 // filled in later.
-func (d *Directory) encodeHeader(p []byte) []byte {
+func (d *Directory) encodeHeader(p []byte, e stateEncoding) []byte {
 	be := binary.BigEndian
+	if e.packed {
+		p = be.AppendUint16(p, stateVersionIncremental)
+	}
 	p = be.AppendUint16(p, d.stateVersion())
 	p = be.AppendUint64(p, uint64(d.lastLogNumber))
 	p = be.AppendUint64(p, uint64(d.node.brokerEpoch))
@@ -119,8 +133,8 @@ func appendString(p []byte, s string) []byte {
 	return append(binary.BigEndian.AppendUint16(p, uint16(len(s))), s...)
 }
 
-// encode appends the state of the log as of now. Of the tail it writes only the count.
-func (l *Log) encode(p []byte, now journal.Moment, batches int) []byte {
+// encodeOffsets appends the state of the log as of now, up to the length of its last block.
+func (l *Log) encodeOffsets(p []byte, now journal.Moment) []byte {
 	be := binary.BigEndian
 	p = appendMoment(be.AppendUint64(p, uint64(l.Number)), now)
 	p = append(p, l.TopicID[:]...)
@@ -136,8 +150,12 @@ func (l *Log) encode(p []byte, now journal.Moment, batches int) []byte {
 		p = be.AppendUint64(p, uint64(l.compaction.offsetMapEnd))
 		p = be.AppendUint32(p, l.compaction.generation)
 	}
-	p = be.AppendUint16(p, uint16(len(l.lastBlock.synced)))
-	p = append(p, l.lastBlock.synced...)
+	return be.AppendUint16(p, uint16(len(l.lastBlock.synced)))
+}
+
+// encodeRanges appends the log's leader epochs and corrupt ranges.
+func (l *Log) encodeRanges(p []byte) []byte {
+	be := binary.BigEndian
 	entries := l.epochs.All()
 	if before := l.epochs.Before(); before >= 0 { // stored as an entry at the offset before the log start
 		entries = slices.Concat([]EpochStart{{Epoch: before, Start: l.start - 1}}, entries)
@@ -152,7 +170,12 @@ func (l *Log) encode(p []byte, now journal.Moment, batches int) []byte {
 		p = be.AppendUint64(p, uint64(x.base))
 		p = be.AppendUint64(p, uint64(x.end))
 	}
-	p = l.anchor.producers.Encode(p, l.directory.txnFormat.inUse)
+	return p
+}
+
+// encodeSegments appends the log's segments and the count of its tail.
+func (l *Log) encodeSegments(p []byte, batches int) []byte {
+	be := binary.BigEndian
 	p = be.AppendUint32(p, uint32(len(l.segments)))
 	for _, s := range l.segments {
 		p = s.encode(p, s.fileExists && s.base < l.writeback.syncedEnd)

@@ -22,20 +22,28 @@ import (
 // broker epoch and the durability config hold the complete value, so the last one wins. Operations
 // on the trash are idempotent.
 //
-// Encoding each log on its first change would give a consistent snapshot. But every function that
-// changes a log would have to remember that, and only a crash would reveal one that does not.
+// Encoding each log just before its first change would give a consistent snapshot. But every change
+// would have to be announced in advance, and only a crash would reveal one that is not.
+
+// stateEncoding is the form of one checkpoint's state.
+type stateEncoding struct {
+	packed    bool // version 5
+	increment bool // only the changes; implies packed
+}
 
 // stateSnapshot encodes the state of one checkpoint.
 type stateSnapshot struct {
 	*logIterator
+	stateEncoding
 	now              func() journal.Moment
-	chunks           [][]byte
+	chunks           [][]byte // the last one is being appended to
+	scratch          []byte
 	logCount         uint32
 	logCountPosition int          // in the first chunk
 	oldestSegment    uint32       // the oldest journal segment with an unsynced batch
 	savedBlocks      []logVersion // logs whose last block this checkpoint stores
 	metadataLog      *Log         // set if this checkpoint records that its directory exists
-	droppedLogs      []LogNumber  // deleted before they were encoded
+	droppedLogs      []LogNumber  // deleted before they were encoded, or since the state that is extended
 }
 
 // logVersion identifies a log and its version at the time it was encoded.
@@ -45,13 +53,19 @@ type logVersion struct {
 }
 
 // beginSnapshot starts a snapshot for the journal location at which replay will begin.
-func (d *Directory) beginSnapshot(now func() journal.Moment, place journal.Location) *stateSnapshot {
-	head := d.encodeHeader(d.checkpointer.buffer[:0])
+func (d *Directory) beginSnapshot(now func() journal.Moment, place journal.Location, e stateEncoding) *stateSnapshot {
+	head := d.encodeHeader(d.checkpointer.buffer[:0], e)
 	d.checkpointer.buffer = nil // in use until the checkpoint has been written
-	return &stateSnapshot{
-		logIterator: d.iterateLogs(nil), now: now, chunks: [][]byte{head},
+	s := &stateSnapshot{
+		logIterator: d.iterateLogs(nil), stateEncoding: e, now: now, chunks: [][]byte{head},
 		logCountPosition: len(head) - 4, oldestSegment: place.Segment,
 	}
+	c := &d.changes
+	if e.increment {
+		s.logIterator, s.droppedLogs = d.iterateChangedLogs(nil), slices.Concat(c.previousDropped, c.dropped)
+	}
+	c.previousDropped, c.dropped = c.dropped, nil
+	return s
 }
 
 // logDropped records the deletion of a log, if the snapshot has yet to reach it. s may be nil.
@@ -64,19 +78,40 @@ func (s *stateSnapshot) logDropped(l *Log) {
 // snapshotChunkBytes is the approximate size of a chunk of the encoded state.
 const snapshotChunkBytes = 64 << 10
 
-// currentChunk returns the chunk to append to.
+// minSharedBytes is the size from which a packed snapshot refers to bytes instead of copying them.
+const minSharedBytes = 256
+
+// currentChunk returns the chunk to append to. The pointer is valid until the next call of
+// currentChunk or share.
 func (s *stateSnapshot) currentChunk() *[]byte {
-	if len(s.chunks[len(s.chunks)-1]) >= snapshotChunkBytes {
+	last := s.chunks[len(s.chunks)-1]
+	if len(last) >= snapshotChunkBytes || len(s.chunks) > 1 && cap(last)-len(last) < snapshotChunkBytes/16 {
 		s.chunks = append(s.chunks, make([]byte, 0, snapshotChunkBytes+snapshotChunkBytes/8))
 	}
 	return &s.chunks[len(s.chunks)-1]
+}
+
+// share continues the current chunk p with bytes that stay unchanged until the checkpoint has been
+// written, and returns the new current chunk. A large state is thereby not held in memory twice.
+func (s *stateSnapshot) share(p, shared []byte) []byte {
+	if !s.packed || len(shared) < minSharedBytes {
+		return append(p, shared...)
+	}
+	if s.chunks = s.chunks[:len(s.chunks)-1]; len(p) > 0 {
+		s.chunks = append(s.chunks, p)
+	}
+	p = p[len(p):]
+	s.chunks = append(s.chunks, shared, p)
+	return p
 }
 
 // encodeAll encodes the logs and the trash. It yields at intervals unless t is nil.
 func (s *stateSnapshot) encodeAll(t *task.Task) {
 	s.t = t
 	for l := s.next(); l != nil; l = s.next() {
-		s.addLog(l)
+		if !s.increment || l.changes.staleFiles > 0 {
+			s.addLog(l)
+		}
 	}
 	// an item that is deleted meanwhile may reappear after a crash, which is harmless
 	items := slices.Clone(s.d.trash.items)
@@ -119,12 +154,13 @@ func (s *stateSnapshot) addLog(l *Log) {
 // encodeLog appends the state of a log and its tail to the snapshot. Requires: the log has no
 // pending large appends.
 func (s *stateSnapshot) encodeLog(l *Log) {
-	batches := l.tail[l.tail.search(l.anchor.offset):]
-	p := s.currentChunk()
-	*p = l.encode(*p, s.now(), len(batches))
+	batches := l.tailFromAnchor()
+	p := s.share(l.encodeOffsets(*s.currentChunk(), s.now()), l.lastBlock.synced)
+	p = l.encodeSegments(s.encodeProducers(l.encodeRanges(p), l), len(batches))
+	s.chunks[len(s.chunks)-1] = p
+	l.onEncoded(s)
 	s.logCount++
-	s.batches += len(l.segments) + len(l.epochs.All()) + len(l.corrupt) + l.anchor.producers.Len() +
-		len(l.anchor.producers.Txns.Aborted())
+	s.batches += len(l.segments) + len(l.epochs.All()) + len(l.corrupt)
 	s.oldestSegment = l.oldestNeededSegment(s.oldestSegment)
 	if l.alwaysSync && l.dir.durable {
 		s.metadataLog = l
@@ -141,4 +177,15 @@ func (s *stateSnapshot) encodeLog(l *Log) {
 			s.yield()
 		}
 	}
+}
+
+// encodeProducers appends the log's producers and transactions as of its anchor.
+func (s *stateSnapshot) encodeProducers(p []byte, l *Log) []byte {
+	if !s.packed {
+		s.batches += l.producers.Len() + len(l.producers.AnchorTxns.Aborted())
+		return l.producers.Encode(p, s.d.txnFormat.inUse)
+	}
+	p, work := l.producers.EncodePacked(p, s.increment, s.d.txnFormat.inUse, s.share)
+	s.batches += work
+	return p
 }

@@ -161,7 +161,7 @@ func TestRedoGoesOnWithinACommit(t *testing.T) {
 	r.step(func() {
 		boundary := d.journal.Boundary()
 		mustAppendAsLeader(l, newBatch(0, 1, 0, "first"), 0)
-		p := d.beginSnapshot(d.journal.Now, boundary.Next())
+		p := d.beginSnapshot(d.journal.Now, boundary.Next(), stateEncoding{})
 		p.encodeAll(nil)
 		state = p.chunks
 		mustAppendAsLeader(l, newBatch(0, 1, 0, "second"), 0)

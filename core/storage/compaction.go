@@ -174,7 +174,7 @@ func (l *Log) dirtyRatio(wall int64, durable bool) (share int64, due bool) {
 func (l *Log) cleanableEnd(wall int64, durable bool) record.Offset {
 	end, stableEnd := l.start, min(l.LastStableOffset(l.highWatermark), l.durableEnd)
 	for i, s := range l.segments {
-		young := l.config.CompactionLag > 0 && !isOlderThan(wall, s.retentionTimestamp(wall), l.config.CompactionLag)
+		young := l.config.CompactionLag > 0 && !isOlderThan(wall, l.retentionTimestamp(s, wall), l.config.CompactionLag)
 		unsynced := durable && (!s.sealed || s.end > l.writeback.syncedEnd)
 		if i == len(l.segments)-1 || unsynced || s.end > stableEnd || young {
 			break

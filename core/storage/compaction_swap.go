@@ -132,7 +132,7 @@ func (l *Log) replace(r *replacement) error {
 		l.bytes += int64(r.segment.size)
 		l.compaction.generation = max(l.compaction.generation, r.segment.generation)
 		l.compaction.swaps++
-		l.anchor.producers.Txns.RemoveAborted(r.removedAborts)
+		l.producers.AnchorTxns.RemoveAborted(r.removedAborts)
 		l.producers.Txns.RemoveAborted(r.removedAborts)
 		l.invalidate()
 	}

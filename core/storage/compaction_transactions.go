@@ -39,7 +39,7 @@ func (l *Log) txnOutcomesBelow(end record.Offset) *txnOutcomes {
 		o.aborted[a.Producer] = append(o.aborted[a.Producer], a)
 	}
 	for id, known := range l.producers.All {
-		if len(known.Window) == 0 {
+		if len(known.Window()) == 0 {
 			o.lastMarkers[id] = markerStamp{known.Epoch, known.MarkerTimestamp}
 		}
 	}

@@ -25,6 +25,7 @@ type segmentWriter struct {
 func (p *compactionPass) newSegmentWriter(group []*logSegment) (*segmentWriter, error) {
 	l, d := p.log, p.log.directory
 	l.compaction.generation++ // even if the pass is abandoned: a file name is never reused
+	l.markChanged()
 	first, last := group[0], group[len(group)-1]
 	s := &logSegment{
 		base: first.base, end: last.end, generation: l.compaction.generation, hasGenerationName: true,
@@ -33,7 +34,7 @@ func (p *compactionPass) newSegmentWriter(group []*logSegment) (*segmentWriter, 
 	s.index = newIndex(s.base, &l.config)
 	now := int64(d.env.Clock.Wall())
 	for _, x := range group {
-		s.replacedTimestamp = max(s.replacedTimestamp, x.retentionTimestamp(now))
+		s.replacedTimestamp = max(s.replacedTimestamp, l.retentionTimestamp(x, now))
 	}
 	retainFrom := min(p.cleanEnd, p.offsets.end)
 	if l.compaction.retainTombstonesFrom != nil {

@@ -62,6 +62,6 @@ func (l *Log) ensureDir(t *task.Task) ([]string, error) {
 	if !errors.Is(err, env.ErrNotExist) {
 		return names, err
 	}
-	l.dir.durable = false
+	l.setDirDurable(false)
 	return nil, l.recreateDir(t, false)
 }

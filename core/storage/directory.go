@@ -58,9 +58,10 @@ type Directory struct {
 	knobs   knobs
 	journal *journal.Journal
 
-	logs          ordered.Map[LogNumber, *Log]
-	byPartition   map[partitionKey]*Log // the logs, indexed by partition
-	lastLogNumber LogNumber
+	logs            ordered.Map[LogNumber, *Log]
+	byPartition     map[partitionKey]*Log // the logs, indexed by partition
+	lastLogNumber   LogNumber
+	producerEntries int // the sum of the logs' countedProducers
 
 	node         nodeState
 	commits      commitTracker
@@ -69,6 +70,7 @@ type Directory struct {
 	deferred     deferredSync
 	large        largeAppendWriter
 	checkpointer checkpointerState
+	changes      changeTracker
 	compactor    compactorState
 	txnFormat    txnFormatState
 	recovery     recoveryState
@@ -158,6 +160,7 @@ func Open(t *task.Task, e env.Env, o Options) (*Directory, error) {
 	d.readBootFile(t)
 	d.recovery.droppedLogs = ordered.Map[LogNumber, bool]{}
 	for _, l := range d.logs.All {
+		l.markChanged()
 		l.durableEnd, l.durableStart = l.end, l.start
 		l.lastBlock.blocksLargeAppends, l.lastBlock.maybeTorn = !l.hasSyncedBlock(), len(l.lastBlock.synced) > 0
 	}
@@ -242,6 +245,7 @@ func (d *Directory) Find(topicID [16]byte, partition int32) *Log {
 // addLog registers a log with the directory.
 func (d *Directory) addLog(l *Log) {
 	d.logs.Set(l.Number, l)
+	l.markChanged()
 	if d.byPartition == nil {
 		d.byPartition = make(map[partitionKey]*Log)
 	}
@@ -283,13 +287,21 @@ func (d *Directory) Drop(l *Log) {
 	l.onDurable = nil
 }
 
-// removeLog unregisters the log and moves its partition directory to the trash.
-func (d *Directory) removeLog(l *Log, sequence uint64) {
+// unregisterLog is the inverse of addLog.
+func (d *Directory) unregisterLog(l *Log) {
 	d.logs.Delete(l.Number)
-	d.checkpointer.snapshot.logDropped(l)
 	if key := (partitionKey{l.TopicID, l.Partition}); d.byPartition[key] == l {
 		delete(d.byPartition, key)
 	}
+	d.producerEntries -= l.countedProducers
+	l.setStateSize(stateSize{})
+}
+
+// removeLog unregisters the log and moves its partition directory to the trash.
+func (d *Directory) removeLog(l *Log, sequence uint64) {
+	d.unregisterLog(l)
+	d.checkpointer.snapshot.logDropped(l)
+	d.changes.dropped = append(d.changes.dropped, l.Number)
 	l.invalidate()
 	l.writeback.setBacklog(0)
 	l.discardDir(sequence)

@@ -81,6 +81,7 @@ func (d *Directory) flushAll(t *task.Task) error {
 	}
 	for _, l := range d.logs.All {
 		l.compaction.mayHaveKafkaNames = true // see compaction_file_names.go
+		l.markChanged()
 	}
 	return d.files.retryWithEviction(t, write)
 }

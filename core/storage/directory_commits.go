@@ -62,6 +62,7 @@ func (d *Directory) trackAdvance(l *Log) {
 
 // trackAdvanceTo records that the current commit makes the log durable up to end.
 func (d *Directory) trackAdvanceTo(l *Log, end record.Offset) {
+	l.markChanged()
 	f := d.currentCommit()
 	if i := l.commitIndex; i < len(f.advances) && f.advances[i].log == l {
 		f.advances[i].start, f.advances[i].end = l.start, end

@@ -14,11 +14,15 @@ const buggifyYieldDelay = 3 * time.Millisecond
 // logIterator visits a directory's logs in the order of their numbers, and yields to the event loop
 // at intervals (rule T2).
 type logIterator struct {
-	d       *Directory
-	t       *task.Task // nil during recovery, which never yields
-	last    LogNumber  // the newest log when the iteration began; later ones are skipped
-	current LogNumber  // the log that was visited last
-	logs    int        // visited since the last yield
+	d *Directory
+	t *task.Task // nil during recovery, which never yields
+
+	only       []LogNumber // if isFiltered, the logs that are left to visit, ascending
+	isFiltered bool
+
+	last    LogNumber // the newest log when the iteration began; later ones are skipped
+	current LogNumber // the log that was visited last
+	logs    int       // visited since the last yield
 	batches int
 
 	visits int // in total
@@ -38,6 +42,12 @@ func (w *logIterator) next() *Log {
 		w.t.Sleep(w.d.env.Loop.Now().Add(buggifyYieldDelay))
 	}
 	keys := w.d.logs.Keys()
+	if w.isFiltered {
+		for len(w.only) > 0 && (w.only[0] <= w.current || w.d.logs.At(w.only[0]) == nil) {
+			w.only = w.only[1:]
+		}
+		keys = w.only[:min(len(w.only), 1)]
+	}
 	i, _ := slices.BinarySearch(keys, w.current+1)
 	if i == len(keys) || keys[i] > w.last {
 		w.current = w.last

@@ -2,6 +2,7 @@ package storage
 
 import (
 	"archive/tar"
+	"bytes"
 	"compress/gzip"
 	"errors"
 	"fmt"
@@ -13,6 +14,7 @@ import (
 
 	"barnabas/core/env"
 	"barnabas/core/record"
+	"barnabas/core/storage/journal"
 	"barnabas/core/task"
 	"barnabas/sim/simdisk"
 )
@@ -173,5 +175,38 @@ func TestDirectoriesKilledWithLargeBatchesOpen(t *testing.T) {
 				r.crash(simdisk.PowerLoss)
 			}
 		})
+	}
+}
+
+// The sample has state version 5, with several increments in both checkpoint files. Producers 0 to
+// 205 have each written one batch to orders-0, the last one only to the journal. Of the other 40
+// logs, the increments delete orders-3 and append to orders-1.
+func TestIncrementalCheckpointsOpen(t *testing.T) {
+	for removed := range uint64(3) {
+		r := newHarness(1, simdisk.PosixMin)
+		r.unpack(t, "testdata/state-5.tar.gz")
+		if removed < 2 {
+			r.replaceFile("data/"+journal.CheckpointName(removed), nil)
+		}
+		for which := range uint64(2) {
+			if p, ok := r.machine.Bytes("data/" + journal.CheckpointName(which)); ok {
+				checkInspects(t, journal.CheckpointName(which), bytes.NewReader(p), int64(len(p)))
+			}
+		}
+		d := r.mustOpen()
+		if d.Logs().Len() != 40 || d.Find(topic, 3) != nil || d.Find(topic, 1).End() != 2 || d.Find(topic, 2).End() != 1 {
+			t.Fatalf("the %d logs differ from the sample's", d.Logs().Len())
+		}
+		for id := range int64(206) {
+			h := mustParseHeader(newIdempotentBatch(id, 0, 0, 1))
+			if first, err := d.Find(topic, 0).CheckProducer(&h); err != nil || first == nil || first.Base != record.Offset(id) {
+				t.Errorf("retry of producer %d: got %+v and error %v, want a duplicate", id, first, err)
+			}
+		}
+		for _, l := range d.Logs().All {
+			if got := int64(len(readLogBytes(r, l))); got != l.Bytes() || got == 0 {
+				t.Errorf("%s: read %d bytes, want %d", l.Name, got, l.Bytes())
+			}
+		}
 	}
 }

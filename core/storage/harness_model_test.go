@@ -172,7 +172,7 @@ func describeMetadata(l *Log) string {
 	var text strings.Builder
 	fmt.Fprintf(&text, "epochs %v before %d producers", l.epochs.All(), l.epochs.Before()+1)
 	for id, known := range l.producers.All {
-		fmt.Fprintf(&text, " %d.%d%v", id, known.Epoch, known.Window)
+		fmt.Fprintf(&text, " %d.%d%v", id, known.Epoch, known.Window())
 	}
 	return text.String()
 }

@@ -46,7 +46,8 @@ func (p *modelHarness) append(t *task.Task, l *Log, count, size int, producer in
 	if producer >= 0 {
 		sequence := int32(0)
 		if known, ok := l.producers.Get(producer); ok {
-			sequence = record.AddSequence(known.Window[len(known.Window)-1].LastSequence, 1)
+			last, _ := known.LastBatch()
+			sequence = record.AddSequence(last.LastSequence, 1)
 		}
 		b.SetProducer(producer, 1, sequence)
 	}

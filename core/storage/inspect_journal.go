@@ -288,8 +288,8 @@ func (in *inspector) logState(l *Log) error {
 			err = in.reportNested("doubt", "", Field{"base", x.base}, Field{"last", x.end - 1})
 		}
 	}
-	for id, known := range l.anchor.producers.All {
-		for _, b := range known.Window {
+	for id, known := range l.producers.AllAtAnchor {
+		for _, b := range known.Window() {
 			if err == nil {
 				err = in.reportNested("producer", "", Field{"id", id}, Field{"epoch", known.Epoch},
 					Field{"first sequence", b.FirstSequence}, Field{"last sequence", b.LastSequence},

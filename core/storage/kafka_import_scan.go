@@ -77,7 +77,7 @@ func (im *importer) importProducers(t *task.Task, l *Log, snapshots []record.Off
 			im.d.env.Talk.Say(fmt.Sprintf("%s/%s: %v: falling back to an older snapshot", l.Name, name, err))
 			continue
 		}
-		l.anchor.producers = producers.FromSnapshot(states)
+		l.producers = producers.FromSnapshot(states)
 		return snapshots[i], nil
 	}
 	return 0, nil
@@ -227,7 +227,7 @@ func (l *Log) importBatch(s *logSegment, p []byte, h *record.Header, covered rec
 	}
 	if h.BaseOffset >= covered {
 		b := newBatchInfo(p, h, journal.Location{})
-		l.anchor.producers.Apply(b.producerBatch())
+		l.producers.AdvanceAnchor(b.producerBatch())
 	}
 }
 

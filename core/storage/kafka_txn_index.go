@@ -32,7 +32,7 @@ func (im *importer) importTxnIndexes(t *task.Task, l *Log, covered record.Offset
 		}
 		for _, a := range all {
 			if a.Marker < covered {
-				l.anchor.producers.Txns.RestoreAborted(a)
+				l.producers.AnchorTxns.AddAborted(a)
 			}
 		}
 	}

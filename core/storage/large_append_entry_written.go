@@ -62,6 +62,7 @@ func (l *Log) journalSynced() {
 	if s == nil || !d.journal.Allows(journal.Synced) {
 		return
 	}
+	l.markChanged()
 	body := binary.BigEndian.AppendUint32(make([]byte, 0, syncedEntryBytes), at)
 	d.journal.Append(journal.Entry{
 		Kind: journal.Synced, Flags: journal.FlagRequired, Log: uint64(l.Number), Base: int64(s.base),

@@ -196,7 +196,7 @@ func (l *Log) writeFirstGroup(t *task.Task) error {
 		return err
 	}
 	l.writeback.fileEnd, l.lastBlock.maybeTorn = g.end, false
-	l.lastBlock.setWritten(partialBlock)
+	l.setWrittenBlock(partialBlock)
 	if len(l.large.pending) == 0 || l.large.pending[0] != g { // the group was journaled during the write
 		l.writeback.setBacklog(l.writeback.backlogBytes - g.bytes)
 		return nil

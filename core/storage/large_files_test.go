@@ -72,12 +72,12 @@ func TestStateIsReadInSeveralChunks(t *testing.T) {
 	r.step(func() {
 		l := d.Create(topic, 0, "orders-0")
 		for id := range int64(count) {
-			l.anchor.producers.Apply(producers.Batch{ProducerID: id, End: 1})
+			l.producers.AdvanceAnchor(producers.Batch{ProducerID: id, End: 1})
 		}
 	})
 	r.checkpoint()
 	r.crash(simdisk.PowerLoss)
-	if got := r.mustOpen().Find(topic, 0).anchor.producers.Len(); got != count || r.directory.Recovered.Fallback != "" {
+	if got := r.mustOpen().Find(topic, 0).producers.Len(); got != count || r.directory.Recovered.Fallback != "" {
 		t.Errorf("producers: got %d, want %d; %s", got, count, r.directory.Recovered.Fallback)
 	}
 }

@@ -55,9 +55,13 @@ type Log struct {
 	gaps     offsetGaps
 	corrupt  corruptRanges
 
-	epochs    epochs.Cache
-	producers producers.State // producer state at the log end offset
-	anchor    tailAnchor
+	epochs epochs.Cache
+	// anchor is the oldest offset to which the log can be truncated exactly. Every batch from it on
+	// is in the tail, so applying those batches to the producer state at the anchor yields the state
+	// at any later offset.
+	anchor           record.Offset
+	producers        producers.State
+	countedProducers int // the log's part of Directory.producerEntries
 
 	writeback  writebackState
 	lastBlock  lastBlock
@@ -67,6 +71,7 @@ type Log struct {
 	reads      readState
 	compaction compactionState
 	txnSync    txnSyncState
+	changes    logChanges
 
 	commitIndex int // the log's index in the advances of the newest commit, if it is among them
 	// when the state that recovery loaded was encoded; entries up to then are not replayed
@@ -115,13 +120,16 @@ func (l *Log) OnDurable(f func()) { l.onDurable = f }
 // AdvanceHighWatermark records the high watermark, below which no truncation is expected. Batches
 // above it stay in the tail.
 func (l *Log) AdvanceHighWatermark(offset record.Offset) {
+	if offset > l.highWatermark && len(l.tail) > 0 {
+		l.markChanged() // the next checkpoint may advance the anchor
+	}
 	l.highWatermark = max(l.highWatermark, offset)
 	l.producers.Txns.AdvanceHighWatermark(l.highWatermark)
 }
 
 // KnownHighWatermark returns a lower bound of the high watermark, from this process or from the
 // last checkpoint.
-func (l *Log) KnownHighWatermark() record.Offset { return max(l.highWatermark, l.anchor.offset) }
+func (l *Log) KnownHighWatermark() record.Offset { return max(l.highWatermark, l.anchor) }
 
 // AppendAsLeader assigns the next offsets and the leader epoch to the batch, appends a copy of p,
 // and returns the base offset. The caller must have validated the batch and its producer. Errors:
@@ -274,6 +282,8 @@ func (l *Log) addBatch(b batchInfo) {
 	l.dir.exported = false
 	l.addToSegment(&b)
 	l.producers.Apply(b.producerBatch()) // also for a lost batch, because it was acknowledged
+	l.countProducers()
+	l.markChanged()
 }
 
 // addToSegment appends the batch to the active segment and to the tail.
@@ -314,14 +324,15 @@ func (l *Log) reset(start record.Offset) {
 	l.segments, l.tail, l.bytes = nil, nil, 0
 	l.start, l.end, l.durableEnd = start, start, start
 	l.durableStart = min(l.durableStart, start)
-	l.writeback.fileEnd, l.writeback.syncedEnd, l.anchor.offset = start, start, start
+	l.writeback.fileEnd, l.writeback.syncedEnd, l.anchor = start, start, start
 	l.highWatermark = min(l.highWatermark, start)
 	l.compaction.cleanEnd, l.compaction.offsetMapEnd, l.compaction.lastPassEnd = start, start, start
 	l.lastBlock = lastBlock{}
 	l.corrupt = nil
 	l.invalidate()
 	l.epochs = epochs.Cache{}
-	l.producers, l.anchor.producers = producers.State{}, producers.State{}
+	l.producers = producers.State{}
+	l.countProducers()
 }
 
 // AdvanceStart moves the log start offset forward and deletes the segments entirely below it. start
@@ -349,7 +360,7 @@ func (l *Log) advanceStart(start record.Offset) {
 	l.start = start
 	l.epochs.TruncateStart(start)
 	l.producers.Txns.AdvanceStart(start)
-	l.anchor.producers.Txns.AdvanceStart(start)
+	l.producers.AnchorTxns.AdvanceStart(start)
 	if mutant.On(mutant.RedoAfterRetention) && l.directory.recovery.active {
 		return
 	}
@@ -388,6 +399,7 @@ func (l *Log) dropTailBelow(start record.Offset) {
 
 // invalidate makes all operations in progress on the log stale.
 func (l *Log) invalidate() {
+	l.markChanged()
 	l.dir.exported, l.gaps = false, nil
 	l.version++
 	l.directory.readCache.invalidate(l.Number)

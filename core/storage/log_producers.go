@@ -83,3 +83,16 @@ func (l *Log) OpenTransactions(yield func(producer int64, first record.Offset) b
 func (l *Log) TransactionStart(producer int64) record.Offset {
 	return l.producers.Txns.FirstOffset(producer)
 }
+
+// HasProducer reports whether the log has state for the producer.
+func (l *Log) HasProducer(producer int64) bool { return l.producers.Has(producer) }
+
+// ProducerEntries returns the number of producers that the logs have state for, counted once per
+// log.
+func (d *Directory) ProducerEntries() int { return d.producerEntries }
+
+// countProducers updates ProducerEntries after the log's producers have changed.
+func (l *Log) countProducers() {
+	l.directory.producerEntries += l.producers.Len() - l.countedProducers
+	l.countedProducers = l.producers.Len()
+}

@@ -19,7 +19,7 @@ func (l *Log) ApplyRetention(wall env.Timestamp, limit record.Offset) int {
 	}
 	start, gone, bytes := l.start, 0, l.bytes
 	for _, s := range l.segments {
-		byTime := c.RetentionAge >= 0 && isOlderThan(int64(wall), s.retentionTimestamp(int64(wall)), c.RetentionAge)
+		byTime := c.RetentionAge >= 0 && isOlderThan(int64(wall), l.retentionTimestamp(s, int64(wall)), c.RetentionAge)
 		excess := bytes - c.RetentionBytes
 		bySize := c.RetentionBytes >= 0 && excess >= int64(s.size)
 		if mutant.On(mutant.RetentionTooEager) {
@@ -41,8 +41,11 @@ func (l *Log) ApplyRetention(wall env.Timestamp, limit record.Offset) int {
 // ExpireProducers removes the producers whose newest batch is older than age
 // (producer.id.expiration.ms) and returns their number.
 func (l *Log) ExpireProducers(wall env.Timestamp, age time.Duration) int {
-	l.anchor.producers.Expire(int64(wall), age.Milliseconds())
-	n := l.producers.Expire(int64(wall), age.Milliseconds())
+	n, anchorChanged := l.producers.Expire(int64(wall), age.Milliseconds())
+	if anchorChanged {
+		l.markChanged()
+	}
+	l.countProducers()
 	if n > 0 {
 		l.directory.env.Probe.Sometimes(env.ProbeProducerExpired)
 	}

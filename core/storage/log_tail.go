@@ -34,28 +34,23 @@ func (l *Log) tailStart() record.Offset {
 	return l.tail[0].base
 }
 
-// tailAnchor is the oldest point to which the log can be truncated exactly.
-//
-// Invariant: every batch from offset on is in the tail, so applying those batches to producers
-// yields the producer state at any later offset.
-type tailAnchor struct {
-	offset    record.Offset
-	producers producers.State // producer state at offset
-}
+// tailFromAnchor returns the batches that a checkpoint stores.
+func (l *Log) tailFromAnchor() logTail { return l.tail[l.tail.search(l.anchor):] }
 
 // advanceAnchor moves the anchor toward the lowest offset that may still be truncated, over a
 // limited number of batches. It reports whether the anchor got there.
 func (l *Log) advanceAnchor(to record.Offset, limit int) (done bool) {
-	for i := l.tail.search(l.anchor.offset); i < len(l.tail) && l.tail[i].end <= to; i++ {
+	for i := l.tail.search(l.anchor); i < len(l.tail) && l.tail[i].end <= to; i++ {
 		if limit--; limit < 0 {
 			return false
 		}
-		if b := &l.tail[i]; b.base >= l.anchor.offset {
-			l.anchor.producers.Apply(b.producerBatch())
+		if b := &l.tail[i]; b.base >= l.anchor {
+			l.producers.AdvanceAnchor(b.producerBatch())
 		}
-		l.anchor.offset = l.tail[i].end
+		l.anchor = l.tail[i].end
+		l.markChanged()
 	}
-	l.anchor.offset = max(l.anchor.offset, min(to, l.tailStart()))
+	l.anchor = max(l.anchor, min(to, l.tailStart()))
 	return true
 }
 
@@ -154,7 +149,7 @@ func (b *batchInfo) decodeProducer(p []byte) {
 func (l *Log) trimTail() {
 	n := 0
 	for n < len(l.tail) {
-		if b := &l.tail[n]; b.end > l.anchor.offset || !l.directory.journal.IsGone(b.location) {
+		if b := &l.tail[n]; b.end > l.anchor || !l.directory.journal.IsGone(b.location) {
 			break
 		}
 		n++

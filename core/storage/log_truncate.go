@@ -27,7 +27,7 @@ func (l *Log) Truncate(end record.Offset) record.Offset {
 	}
 	cutoff, position := l.truncationPoint(min(end, l.end))
 	// the first offsets of the transactions open at the cutoff are unknown
-	if cutoff < l.anchor.offset && cutoff < l.anchor.producers.Txns.LastCommitEnd() {
+	if cutoff < l.anchor && cutoff < l.producers.AnchorTxns.LastCommitEnd() {
 		l.Reset(l.start)
 		return l.end
 	}
@@ -90,9 +90,9 @@ func (l *Log) truncate(cutoff record.Offset, position uint32) {
 		l.lastBlock.blocksWriteback = int(position%env.BlockBytes) != len(syncedBlock)
 		l.lastBlock.blocksLargeAppends = l.lastBlock.blocksLargeAppends || l.lastBlock.blocksWriteback
 	}
-	if cutoff < l.anchor.offset {
-		l.anchor.offset = cutoff
-		l.anchor.producers.Truncate(cutoff)
+	if cutoff < l.anchor {
+		l.anchor = cutoff
+		l.producers.TruncateAnchor(cutoff)
 	}
 	l.rebuildProducers()
 	l.recountBacklog()
@@ -101,12 +101,13 @@ func (l *Log) truncate(cutoff record.Offset, position uint32) {
 
 // rebuildProducers recomputes the producer state at the log end offset.
 func (l *Log) rebuildProducers() {
-	l.producers = l.anchor.producers.Clone()
-	for i := l.tail.search(l.anchor.offset); i < len(l.tail); i++ {
-		if b := &l.tail[i]; b.base >= l.anchor.offset {
+	l.producers.Rewind()
+	for i := l.tail.search(l.anchor); i < len(l.tail); i++ {
+		if b := &l.tail[i]; b.base >= l.anchor {
 			l.producers.Apply(b.producerBatch())
 		}
 	}
+	l.countProducers()
 }
 
 // truncateSegments discards the segments after the cutoff and shortens the one that contains it,

@@ -54,7 +54,7 @@ func (l *Log) createDirOnce(t *task.Task, deferred bool) error {
 	// does a metadata log that starts above 0, because it depends on a snapshot.
 	isCompacted := func(s *logSegment) bool { return s.generation > 0 && s.fileExists }
 	if l.dir.durable || l.alwaysSync && l.start > 0 || slices.ContainsFunc(l.segments, isCompacted) {
-		l.dir.durable = true
+		l.setDirDurable(true)
 		return nil
 	}
 	return l.recreateDir(t, deferred)
@@ -86,8 +86,15 @@ func (l *Log) recreateDir(t *task.Task, deferred bool) error {
 			return err
 		}
 	}
-	l.dir.durable = true
+	l.setDirDurable(true)
 	return nil
+}
+
+func (l *Log) setDirDurable(durable bool) {
+	if l.dir.durable != durable {
+		l.dir.durable = durable
+		l.markChanged()
+	}
 }
 
 // clearDirName removes an existing directory with this log's name, or renames it if it is stray.

@@ -33,7 +33,10 @@ func (r replayer) State(p []byte) error { return r.d.decode(p) }
 
 // Snapshot encodes the current state.
 func (r replayer) Snapshot(now journal.Moment, position journal.Location) ([][]byte, uint32) {
-	s := r.d.beginSnapshot(func() journal.Moment { return now }, position)
+	for _, l := range r.d.logs.All {
+		l.setStateSize(l.estimateStateSize())
+	}
+	s := r.d.beginSnapshot(func() journal.Moment { return now }, position, r.d.nextEncoding())
 	s.encodeAll(nil)
 	return s.chunks, s.oldestSegment
 }

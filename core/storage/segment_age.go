@@ -26,7 +26,7 @@ func (l *Log) recordWriteTime(s *logSegment) {
 // retentionTimestamp returns the time that retention compares with the clock: the max record
 // timestamp, or the time of the last append if no record has one. If that is unknown too, the
 // current time is recorded and used.
-func (s *logSegment) retentionTimestamp(now int64) int64 {
+func (l *Log) retentionTimestamp(s *logSegment, now int64) int64 {
 	if s.replacedTimestamp > 0 {
 		return max(s.maxTimestamp, s.replacedTimestamp)
 	}
@@ -35,6 +35,7 @@ func (s *logSegment) retentionTimestamp(now int64) int64 {
 	}
 	if s.writeTimes.last == 0 {
 		s.writeTimes.last = now
+		l.markChanged()
 	}
 	return s.writeTimes.last
 }

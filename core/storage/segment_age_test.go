@@ -87,8 +87,8 @@ func TestATimeOfWritingThatIsNotKnownIsNow(t *testing.T) {
 			t.Errorf("%d was decoded as %d, %d", c.number, timestamp, written)
 		}
 	}
-	s := &logSegment{maxTimestamp: -1}
-	if first, later := s.retentionTimestamp(1000), s.retentionTimestamp(5000); first != 1000 || later != 1000 {
+	l, s := &Log{directory: &Directory{}}, &logSegment{maxTimestamp: -1}
+	if first, later := l.retentionTimestamp(s, 1000), l.retentionTimestamp(s, 5000); first != 1000 || later != 1000 {
 		t.Errorf("the segment's retention timestamp changed from %d to %d", first, later)
 	}
 }

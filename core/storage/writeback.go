@@ -100,7 +100,7 @@ func (l *Log) writeBack(t *task.Task) (more bool, err error) {
 	s.fileExists, l.lastBlock.maybeTorn = true, false
 	l.writeback.fileEnd = last.end
 	l.writeback.setBacklog(l.writeback.backlogBytes - bytes)
-	l.lastBlock.setWritten(w.lastBlock())
+	l.setWrittenBlock(w.lastBlock())
 	d.env.Probe.Sometimes(env.ProbeLogWrittenBack)
 	return true, nil
 }
@@ -149,7 +149,7 @@ func (l *Log) loadLastBlock(t *task.Task, s *logSegment, position uint32) error 
 	if l.version != version {
 		return errStale
 	}
-	l.lastBlock.setWritten(p[:need])
+	l.setWrittenBlock(p[:need])
 	if l.writeback.syncedEnd == l.writeback.fileEnd {
 		l.lastBlock.synced = l.lastBlock.written
 	}

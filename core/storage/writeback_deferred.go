@@ -82,7 +82,8 @@ func (l *Log) syncDeferred(t *task.Task, n uint64) error {
 		return err
 	}
 	if l.dir.syncAll != 0 && l.dir.syncAll <= l.directory.deferred.completed {
-		l.dir.durable, l.dir.syncAll = true, 0
+		l.dir.syncAll = 0
+		l.setDirDurable(true)
 	}
 	return nil
 }

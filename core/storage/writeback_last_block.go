@@ -29,10 +29,12 @@ type lastBlock struct {
 	maybeTorn          bool // the last crash may have torn the block, see repairTornBlock
 }
 
-// setWritten stores a copy of p as the block that the next write starts with. It reuses the old
-// memory unless that is shared.
-func (b *lastBlock) setWritten(p []byte) {
-	if b.isShared || len(b.written) > 0 && len(b.synced) > 0 && &b.written[0] == &b.synced[0] {
+// setWrittenBlock stores a copy of p as the block that the next write starts with. It reuses the
+// old memory unless that is shared, or the checkpoint in progress may refer to it.
+func (l *Log) setWrittenBlock(p []byte) {
+	b, s := &l.lastBlock, l.directory.checkpointer.current
+	if s != nil && s.packed || b.isShared ||
+		len(b.written) > 0 && len(b.synced) > 0 && &b.written[0] == &b.synced[0] {
 		b.written, b.isShared = nil, false
 	}
 	b.written = append(b.written[:0], p...)

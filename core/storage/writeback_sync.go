@@ -191,6 +191,7 @@ func (l *Log) sealIfClosed(t *task.Task, s *logSegment, closed bool, version uin
 	}
 	if l.version == version {
 		s.indexSums, s.sealed, s.index = sums, true, nil
+		l.markChanged()
 		l.directory.env.Probe.Sometimes(env.ProbeSegmentSealed)
 	}
 	return nil
@@ -300,4 +301,5 @@ func (l *Log) advanceSyncedEnd(end record.Offset, block []byte) {
 		}
 	}
 	l.writeback.syncedEnd, l.lastBlock.synced = end, block
+	l.markChanged()
 }

@@ -4,6 +4,8 @@ import (
 	"encoding/binary"
 	"errors"
 	"fmt"
+	"maps"
+	"slices"
 )
 
 // readState loads the logs that the checkpoint describes, in the layout documented in package
@@ -14,15 +16,49 @@ func (r *journalReader) readState() error {
 		return nil
 	}
 	s := &stateReader{rest: r.checkpoint.state}
-	version := s.uint(2)
-	if version < stateVersion || version > stateVersionTransactions {
-		return fmt.Errorf("unsupported state version %d", version)
+	records := make(map[uint64]logRecord)
+	for more := true; more; {
+		version := s.uint(2)
+		packed := version == stateVersionIncremental
+		if packed {
+			version = s.uint(2)
+		}
+		if version < stateVersion || version > stateVersionTransactions {
+			return fmt.Errorf("unsupported state version %d", version)
+		}
+		if err := r.readSection(s, records, version, packed); err != nil {
+			return err
+		}
+		more = packed && len(s.rest) > 0
 	}
+	for _, number := range slices.Sorted(maps.Keys(records)) {
+		log, rows := records[number].log, records[number].rows
+		r.logs[number] = log
+		for ; len(rows) > 0; rows = rows[stateRowBytes:] {
+			if err := r.readStateRow(log, rows[:stateRowBytes]); err != nil {
+				return fmt.Errorf("log %d (%s): %w", number, log.Name, err)
+			}
+		}
+	}
+	return nil
+}
+
+// logRecord is a log of a state, and its rows.
+type logRecord struct {
+	log  *Log
+	rows []byte
+}
+
+// readSection reads a whole state, or one section of an incremental state. The section replaces the
+// records of its logs and removes those of deleted logs.
+func (r *journalReader) readSection(s *stateReader, records map[uint64]logRecord, version uint64, packed bool) error {
 	s.take(8 + 8 + 1)      // last log number, broker epoch, durability
 	s.take(int(s.uint(4))) // quorum state
 	for range s.uint(4) {
-		if err := r.readLogState(s, version); err != nil {
-			return err
+		number := s.uint(8)
+		r.checkpointedUpTo[number] = s.journalPosition()
+		if records[number] = s.logRecord(version, packed); s.err != nil {
+			return s.err
 		}
 	}
 	for range s.uint(4) { // directories that await deletion
@@ -43,16 +79,18 @@ func (r *journalReader) readState() error {
 	until := s.journalPosition()
 	for _, number := range gone {
 		r.checkpointedUpTo[number] = until
+		delete(records, number)
 	}
 	return s.err
 }
 
-// The state versions: for directories that never used compaction, those that did, and those that
-// have had transactions.
+// The state versions: for directories that never used compaction, those that did, those that have
+// had transactions, and the prefix of each section of a large state.
 const (
 	stateVersion             = 2
 	stateVersionCompaction   = 3
 	stateVersionTransactions = 4
+	stateVersionIncremental  = 5
 )
 
 // journalPosition is a position between journal entries: after the commit sequence, plus a number
@@ -86,9 +124,7 @@ const (
 	stateAbortedTxnBytes     = 32
 )
 
-func (r *journalReader) readLogState(s *stateReader, version uint64) error {
-	number := s.uint(8)
-	r.checkpointedUpTo[number] = s.journalPosition()
+func (s *stateReader) logRecord(version uint64, packed bool) logRecord {
 	log := &Log{Topic: s.uuid(), Partition: int32(s.uint(4)), Name: string(s.take(int(s.uint(2))))}
 	s.take(1) // flags
 	log.Start, log.End = int64(s.uint(8)), int64(s.uint(8))
@@ -101,35 +137,37 @@ func (r *journalReader) readLogState(s *stateReader, version uint64) error {
 	block := s.take(int(s.uint(2)))          // the partial last block of the segment file
 	s.take(int(s.uint(4)) * stateEpochBytes) // leader epochs
 	s.take(int(s.uint(4)) * stateCorruptRangeBytes)
-	for range s.uint(4) { // producers
-		s.take(8 + 2)
-		s.take(int(s.uint(1)) * stateProducerBatchBytes)
-		if version >= stateVersionTransactions {
-			s.take(stateProducerMarkerBytes)
-		}
-		if s.err != nil {
-			return s.err
-		}
-	}
-	if version >= stateVersionTransactions {
-		s.take(8)
-		s.take(int(s.uint(4)) * stateOpenTxnBytes)
-		s.take(int(s.uint(4)) * stateAbortedTxnBytes)
-	}
+	s.skipProducers(version, packed)
 	segments := s.take(int(s.uint(4)) * segmentBytes)
-	r.logs[number] = log
 	rows := s.take(int(s.uint(4)) * stateRowBytes)
 	log.addPartialBlockFromState(saved, block, segments, segmentBytes, rows)
 	log.addUnsyncedFromState(saved, segments, segmentBytes, rows)
-	for ; len(rows) > 0; rows = rows[stateRowBytes:] {
-		if err := r.readStateRow(log, rows[:stateRowBytes]); err != nil {
-			return fmt.Errorf("log %d (%s): %w", number, log.Name, err)
-		}
-		if s.err != nil {
-			return s.err
+	return logRecord{log, rows}
+}
+
+// skipProducers skips a log's producers and transactions.
+func (s *stateReader) skipProducers(version uint64, packed bool) {
+	if packed {
+		s.take(1)
+		s.take(int(s.uint(8)))
+	} else {
+		for n := s.uint(4); n > 0 && s.err == nil; n-- {
+			s.take(8 + 2)
+			s.take(int(s.uint(1)) * stateProducerBatchBytes)
+			if version >= stateVersionTransactions {
+				s.take(stateProducerMarkerBytes)
+			}
 		}
 	}
-	return s.err
+	if version < stateVersionTransactions {
+		return
+	}
+	if packed {
+		s.take(8 + 8) // the range of earlier aborted transactions that are kept
+	}
+	s.take(8)
+	s.take(int(s.uint(4)) * stateOpenTxnBytes)
+	s.take(int(s.uint(4)) * stateAbortedTxnBytes)
 }
 
 // readStateRow reads the batch that a row locates in the journal. A corrupt batch is treated as

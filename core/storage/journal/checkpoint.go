@@ -12,7 +12,7 @@ import (
 	"barnabas/core/task"
 )
 
-// The two checkpoint files (rule J9) are written alternately, each time in full:
+// The two checkpoint files (rule J9) are written alternately:
 //
 //	 0 magic "BARNJCHK"     28 journal ID   16 bytes   76 sequence of the last covered commit   uint64
 //	 8 format   uint16      44 directory ID 16 bytes   84 hash of that commit                   uint64
@@ -28,6 +28,9 @@ import (
 //
 // The state size is a 48-bit number whose upper 16 bits are in high. Neither the writer nor the
 // reader limits it further.
+//
+// A checkpoint either replaces a file's state or extends it. Both rewrite the header, whose checksum
+// covers the whole state, so a reader sees no difference.
 const (
 	checkpointMagic       = "BARNJCHK"
 	checkpointHeaderBytes = 108
@@ -47,6 +50,7 @@ type checkpoint struct {
 	next       Location
 	oldest     uint32
 	state      [][]byte // in chunks, so that no event loop step handles all of it
+	extends    bool     // the state is appended to the one that the file has
 }
 
 // joinedState returns the state as one slice.
@@ -57,18 +61,29 @@ func (c *checkpoint) joinedState() []byte {
 	return bytes.Join(c.state, nil)
 }
 
-// encode returns the file contents in chunks, the first of which holds the header. It yields after
-// checksumming each chunk of the state (rule T2).
-func (c *checkpoint) encode(t *task.Task, chunkBytes int) [][]byte {
-	size := 0
-	for _, s := range c.state {
-		size += len(s)
+// stateSum is the size and the checksum of a checkpoint's state.
+type stateSum struct {
+	bytes int
+	crc   uint32
+}
+
+// add returns the sum of the state with the chunks appended. It yields after checksumming
+// chunkBytes (rule T2).
+func (s stateSum) add(t *task.Task, chunks [][]byte, chunkBytes int) stateSum {
+	share := 0
+	for _, p := range chunks {
+		if share += len(p); share > chunkBytes {
+			t.Yield()
+			share = len(p)
+		}
+		s = stateSum{s.bytes + len(p), record.UpdateChecksum(s.crc, p)}
 	}
-	first := 0
-	if len(c.state) > 0 {
-		first = len(c.state[0])
-	}
-	p := make([]byte, checkpointHeaderBytes, checkpointHeaderBytes+first)
+	return s
+}
+
+// encodeHeader returns the header of a file whose whole state has the given sum.
+func (c *checkpoint) encodeHeader(state stateSum) []byte {
+	p := make([]byte, checkpointHeaderBytes)
 	be := binary.BigEndian
 	copy(p, checkpointMagic)
 	be.PutUint16(p[8:], max(c.format, formatBase))
@@ -82,21 +97,10 @@ func (c *checkpoint) encode(t *task.Task, chunkBytes int) [][]byte {
 	be.PutUint64(p[84:], c.hash)
 	be.PutUint32(p[92:], c.next.Segment)
 	be.PutUint32(p[96:], c.next.Position)
-	be.PutUint16(p[10:], uint16(size>>32))
-	be.PutUint32(p[100:], uint32(size))
-	sum, share := record.Checksum(p[:104]), 0
-	for _, s := range c.state {
-		if share += len(s); share > chunkBytes {
-			t.Yield()
-			share = len(s)
-		}
-		sum = record.UpdateChecksum(sum, s)
-	}
-	be.PutUint32(p[104:], sum)
-	if len(c.state) == 0 {
-		return [][]byte{p}
-	}
-	return append([][]byte{append(p, c.state[0]...)}, c.state[1:]...)
+	be.PutUint16(p[10:], uint16(state.bytes>>32))
+	be.PutUint32(p[100:], uint32(state.bytes))
+	be.PutUint32(p[104:], record.CombineChecksums(record.Checksum(p[:104]), state.crc, state.bytes))
+	return p
 }
 
 // CheckpointLength returns the size of the header and the state of the checkpoint file that begins
@@ -281,13 +285,35 @@ func (j *Journal) Boundary() Boundary {
 // corruption of either file loses nothing. Everything that exists only in older segments must
 // already be durable elsewhere. Checkpoint returns an I/O error or ErrOffline.
 func (j *Journal) Checkpoint(t *task.Task, b Boundary, until uint64, state [][]byte, oldest uint32) error {
+	return j.checkpoint(t, b, until, checkpoint{state: state, oldest: oldest})
+}
+
+// ErrCannotExtend means that a checkpoint file no longer holds what this process wrote to it.
+var ErrCannotExtend = errors.New("the checkpoint file was changed or removed")
+
+// ExtendCheckpoint is Checkpoint, except that it appends the increment to the state of the
+// checkpoint before the last one. It returns ErrCannotExtend unless the file still has that state.
+func (j *Journal) ExtendCheckpoint(t *task.Task, b Boundary, until uint64, increment [][]byte, oldest uint32) error {
+	return j.checkpoint(t, b, until, checkpoint{state: increment, extends: true, oldest: oldest})
+}
+
+// Extensible returns the size of the state that ExtendCheckpoint would extend, and the number of
+// increments in it.
+func (j *Journal) Extensible() (bytes, increments int) {
+	c := &j.checkpointFiles.contents[(j.lastCheckpoint.number+1)%2]
+	return c.state.bytes, c.increments
+}
+
+// checkpoint completes the header fields of c and writes it.
+func (j *Journal) checkpoint(t *task.Task, b Boundary, until uint64, c checkpoint) error {
 	if _, err := j.AwaitDurable(until).Wait(t); err != nil {
 		return err
 	}
-	c := checkpoint{
+	c = checkpoint{
 		format: j.format, number: j.lastCheckpoint.number + 1, id: j.id, generation: j.generation,
 		durable:  j.checkpointDurable(until),
-		sequence: b.sequence, hash: b.hash, next: b.next, oldest: min(oldest, b.next.Segment), state: state,
+		sequence: b.sequence, hash: b.hash, next: b.next, oldest: min(c.oldest, b.next.Segment),
+		state: c.state, extends: c.extends,
 	}
 	if mutant.On(mutant.RecycledEarly) {
 		j.recycle(c.oldest)

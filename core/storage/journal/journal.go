@@ -125,12 +125,17 @@ func (c *callbacks) notifyCapacity() {
 
 // Counts holds statistics of the commits written since the journal was opened.
 type Counts struct {
-	Bytes int64
-	Took  metric.Histogram // write latency, including the sync under durability=fsync
+	Bytes           int64
+	CheckpointBytes int64            // written to the checkpoint files, including preallocation
+	Took            metric.Histogram // write latency, including the sync under durability=fsync
 }
 
 // Counts returns the commit statistics.
-func (j *Journal) Counts() Counts { return j.counts }
+func (j *Journal) Counts() Counts {
+	counts := j.counts
+	counts.CheckpointBytes = j.checkpointFiles.written
+	return counts
+}
 
 // Marks returns the written and durable sequences.
 func (j *Journal) Marks() Marks { return j.marks }

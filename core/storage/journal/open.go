@@ -134,7 +134,7 @@ func (j *Journal) resyncNewestCheckpoint(t *task.Task, found loadedCheckpoints) 
 	if found.intact < 2 {
 		return nil
 	}
-	err := j.checkpointFiles.writeOne(t, found.newest.number, found.newest.encode(t, j.checkpointFiles.chunkBytes))
+	err := j.checkpointFiles.writeOne(t, &found.newest, j.checkpointFiles.sumOf(t, &found.newest))
 	if errors.Is(err, env.ErrNoSpace) {
 		return nil
 	}

@@ -31,9 +31,9 @@ func (t *Transactions) Audit(a *assert.Audit, log string) {
 
 // Hash feeds the state to add in a fixed order.
 func (p *State) Hash(add func(uint64)) {
-	for id, known := range p.byID.All {
+	for id, known := range p.All {
 		add(uint64(id))
-		for _, b := range known.Window {
+		for _, b := range known.Window() {
 			add(uint64(b.FirstSequence)<<32 | uint64(uint32(b.LastSequence)))
 			add(uint64(b.Base))
 		}
@@ -44,4 +44,16 @@ func (p *State) Hash(add func(uint64)) {
 	for _, a := range p.Txns.aborted {
 		add(uint64(a.Marker))
 	}
+}
+
+// Audit checks the counters of the state and its transactions at the log end.
+func (p *State) Audit(a *assert.Audit, log string) {
+	count := 0
+	for range p.entriesAtEnd {
+		count++
+	}
+	if count != p.count {
+		a.Failf("%s: producers: actual %d, counter %d", log, count, p.count)
+	}
+	p.Txns.Audit(a, log)
 }

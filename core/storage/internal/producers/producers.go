@@ -12,10 +12,6 @@ import (
 	"barnabas/core/record"
 )
 
-// maxWindowBatches is the number of batches kept per producer for duplicate detection. It equals
-// the client's limit on in-flight requests (KIP-98).
-const maxWindowBatches = 5
-
 // Batch is the part of an appended batch that producer state depends on.
 type Batch struct {
 	Base, End     record.Offset
@@ -26,43 +22,17 @@ type Batch struct {
 	Attributes    record.Attributes // includes AbortMarker
 }
 
-// RecentBatch is a batch in a producer's deduplication window.
-type RecentBatch struct {
-	FirstSequence, LastSequence int32
-	Base, End                   record.Offset
-	MaxTimestamp                int64
-}
-
-// Producer is the state of one producer ID.
-type Producer struct {
-	Epoch            int16
-	Window           []RecentBatch // oldest first; empty if only a marker is known in this producer epoch
-	CoordinatorEpoch int32         // coordinator epoch of the marker that ended the last transaction, or -1
-	MarkerTimestamp  int64         // timestamp of the marker that ended the last transaction, or -1
-
-	firstSeen int64 // when Expire first saw the newest batch, if that has no timestamp
-	completed int   // transactions that have ended since this process has known the producer
-}
-
-func newProducer(epoch int16) *Producer {
-	return &Producer{Epoch: epoch, CoordinatorEpoch: -1, MarkerTimestamp: record.NoTimestamp}
-}
-
-// LastBatch returns the producer's newest batch, if one is known.
-func (p *Producer) LastBatch() (b RecentBatch, ok bool) {
-	if n := len(p.Window); n > 0 {
-		return p.Window[n-1], true
-	}
-	return RecentBatch{FirstSequence: -1, LastSequence: -1, Base: -1, MaxTimestamp: record.NoTimestamp}, false
-}
-
-// State is the state of a log's idempotent producers and their transactions, as of some offset. The
-// zero value is empty.
+// State is the state of a log's idempotent producers and their transactions, at the log end and at
+// the anchor (see anchor.go). Methods refer to the log end unless they name the anchor. The zero
+// value is empty.
 type State struct {
-	Txns Transactions
+	Txns       Transactions
+	AnchorTxns Transactions
 
-	byID     ordered.Map[int64, *Producer]
-	expected ordered.Map[int64, expectedSequence] // by epochKey, for producers that are not in byID
+	anchor, ahead table
+	count         int                                  // of the producers at the log end
+	expected      ordered.Map[int64, expectedSequence] // by epochKey, for unknown producers
+	changes       changeSet
 }
 
 // expectedSequence is the lowest sequence with which an unknown producer has tried to begin a
@@ -76,7 +46,7 @@ type expectedSequence struct {
 func epochKey(producer int64, epoch int16) int64 { return producer<<16 | int64(uint16(epoch)) }
 
 // Len returns the number of known producers.
-func (p *State) Len() int { return p.byID.Len() }
+func (p *State) Len() int { return p.count }
 
 // Duplicate describes the original of a duplicate batch.
 type Duplicate struct {
@@ -108,7 +78,7 @@ func (p *State) Check(h *record.Header) (*Duplicate, error) {
 
 // checkSequence is the part of Check that validates the producer epoch and the sequence.
 func (p *State) checkSequence(h *record.Header) (*Duplicate, error) {
-	known, ok := p.byID.Get(h.ProducerID)
+	known, ok := p.Get(h.ProducerID)
 	if !ok {
 		if f, ok := p.expected.Get(epochKey(h.ProducerID, h.ProducerEpoch)); ok && h.BaseSequence > f.sequence {
 			return nil, fmt.Errorf("%w: the transaction of producer %d starts at sequence %d, want %d",
@@ -124,19 +94,19 @@ func (p *State) checkSequence(h *record.Header) (*Duplicate, error) {
 	if h.BaseSequence == -1 && h.Attributes.IsTransactional() {
 		return nil, nil
 	}
-	if h.ProducerEpoch > known.Epoch || len(known.Window) == 0 {
+	if h.ProducerEpoch > known.Epoch || known.batches == 0 {
 		if h.BaseSequence != 0 {
 			return nil, fmt.Errorf("%w: epoch %d of producer %d starts at sequence %d, want 0",
 				protocol.ErrOutOfOrderSequenceNumber, h.ProducerEpoch, h.ProducerID, h.BaseSequence)
 		}
 		return nil, nil
 	}
-	for _, b := range known.Window {
+	for _, b := range known.Window() {
 		if b.FirstSequence == h.BaseSequence && b.LastSequence == h.LastSequence() {
 			return &Duplicate{b.Base, b.End, b.MaxTimestamp}, nil
 		}
 	}
-	last := known.Window[len(known.Window)-1].LastSequence
+	last := known.window[known.batches-1].LastSequence
 	if mutant.On(mutant.SequencesEndEarly) && last == math.MaxInt32-1 {
 		last = math.MaxInt32
 	}
@@ -150,45 +120,6 @@ func (p *State) checkSequence(h *record.Header) (*Duplicate, error) {
 	return nil, nil
 }
 
-// Apply records an appended batch. Followers and replay call it without Check.
-func (p *State) Apply(b Batch) {
-	if b.ProducerID == record.NoProducer {
-		return
-	}
-	p.Txns.apply(b)
-	known, ok := p.byID.Get(b.ProducerID)
-	if !ok {
-		known = newProducer(b.ProducerEpoch)
-		p.byID.Set(b.ProducerID, known)
-		p.expected.Delete(epochKey(b.ProducerID, b.ProducerEpoch))
-	}
-	if b.ProducerEpoch != known.Epoch {
-		known.Epoch, known.Window = b.ProducerEpoch, known.Window[:0]
-	}
-	if b.Attributes.IsMarker() {
-		known.CoordinatorEpoch, known.MarkerTimestamp = b.Sequence, b.MaxTimestamp
-		known.completed++
-		return
-	}
-	if b.Sequence < 0 { // the batch has no sequence number; see checkSequence
-		known.MarkerTimestamp = max(known.MarkerTimestamp, b.MaxTimestamp)
-		return
-	}
-	capacity := maxWindowBatches
-	if mutant.On(mutant.WindowOffByOne) {
-		capacity--
-	}
-	if len(known.Window) == capacity {
-		known.Window = append(known.Window[:0], known.Window[1:]...)
-	}
-	known.firstSeen = 0
-	known.Window = append(known.Window, RecentBatch{
-		FirstSequence: b.Sequence, LastSequence: record.AddSequence(b.Sequence, int32(b.End-b.Base-1)),
-		Base: b.Base, End: b.End,
-		MaxTimestamp: b.MaxTimestamp,
-	})
-}
-
 // Description is a producer's state as reported by DescribeProducers.
 type Description struct {
 	ID            int64
@@ -199,35 +130,11 @@ type Description struct {
 	OpenSince     record.Offset // first offset of its open transaction, or -1
 }
 
-// Clone returns a deep copy.
-func (p *State) Clone() State {
-	c := State{Txns: p.Txns.clone()}
-	for id, known := range p.byID.All {
-		copied := *known
-		copied.Window = slices.Clone(known.Window)
-		c.byID.Set(id, &copied)
-	}
-	return c
-}
-
-// Truncate removes the batches that end beyond the offset, and the producers that have no state
-// left.
-func (p *State) Truncate(end record.Offset) {
-	p.Txns.truncate(end)
-	p.removeIf(func(_ int64, known *Producer) bool {
-		n := len(known.Window)
-		for n > 0 && known.Window[n-1].End > end {
-			n--
-		}
-		known.Window = known.Window[:n]
-		return n == 0
-	})
-}
-
 // Expire removes the producers whose newest batch or marker is older than the given number of
-// milliseconds, and returns their number. A batch without a timestamp ages from the first call that
-// saw it. Producers with an open transaction never expire.
-func (p *State) Expire(now, age int64) int {
+// milliseconds. It returns their number, and whether the state at the anchor has changed. A batch
+// without a timestamp ages from the first call that saw it. Producers with an open transaction
+// never expire.
+func (p *State) Expire(now, age int64) (removed int, anchorChanged bool) {
 	for _, key := range slices.Clone(p.expected.Keys()) {
 		f := p.expected.At(key)
 		f.firstSeen = cmp.Or(f.firstSeen, now)
@@ -235,39 +142,35 @@ func (p *State) Expire(now, age int64) int {
 			p.expected.Delete(key)
 		}
 	}
-	return p.removeIf(func(id int64, known *Producer) bool {
-		if _, open := p.Txns.open.Get(id); open {
-			return false
+	if p.anchor.entries+p.ahead.entries == 0 {
+		return 0, false
+	}
+	_, removed = update(p.entriesAtEnd, p.setEnd, p.Txns.unexpired(now, age))
+	p.count -= removed
+	changed, _ := update(p.anchor.all, p.setAnchor, p.AnchorTxns.unexpired(now, age))
+	return removed, changed > 0
+}
+
+// unexpired returns the function that tells Expire which producers to keep.
+func (t *Transactions) unexpired(now, age int64) func(int64, *Producer) bool {
+	return func(id int64, known *Producer) bool {
+		if _, open := t.open.Get(id); open {
+			return true
 		}
 		last, _ := known.LastBatch()
 		newest := max(last.MaxTimestamp, known.MarkerTimestamp)
 		if newest < 0 {
-			if known.firstSeen == 0 {
-				known.firstSeen = now
-			}
+			known.firstSeen = cmp.Or(known.firstSeen, now)
 			newest = known.firstSeen
 		}
-		return newest < now-age
-	})
-}
-
-func (p *State) removeIf(shouldRemove func(int64, *Producer) bool) int {
-	var gone []int64
-	for id, known := range p.byID.All {
-		if shouldRemove(id, known) {
-			gone = append(gone, id)
-		}
+		return newest >= now-age
 	}
-	for _, id := range gone {
-		p.byID.Delete(id)
-	}
-	return len(gone)
 }
 
 // ExpectSequence records that an unknown producer starts its transaction at or below this sequence,
 // so that a later batch cannot overtake a first batch that is rejected and retried.
 func (p *State) ExpectSequence(producer int64, epoch int16, sequence int32) {
-	if _, known := p.byID.Get(producer); known {
+	if p.Has(producer) {
 		return
 	}
 	key := epochKey(producer, epoch)
@@ -283,7 +186,7 @@ func (p *State) ExpectSequence(producer int64, epoch int16, sequence int32) {
 // transaction.version 2 every marker bumps the epoch, so a delayed marker cannot end the next
 // transaction.
 func (p *State) CheckMarker(producer int64, epoch int16, coordinator int32, version int16) error {
-	known, ok := p.byID.Get(producer)
+	known, ok := p.Get(producer)
 	if !ok {
 		return nil
 	}
@@ -310,7 +213,7 @@ const epochBumpSince = 2
 // CompletedTransactions returns a value that changes whenever one of the producer's transactions
 // completes in the log.
 func (p *State) CompletedTransactions(producer int64) int {
-	if known, ok := p.byID.Get(producer); ok {
+	if known, ok := p.Get(producer); ok {
 		return known.completed
 	}
 	return 0
@@ -318,7 +221,7 @@ func (p *State) CompletedTransactions(producer int64) int {
 
 // Active yields the known producers in ID order.
 func (p *State) Active(yield func(Description) bool) {
-	for id, known := range p.byID.All {
+	for id, known := range p.All {
 		last, _ := known.LastBatch()
 		if !yield(Description{
 			id, known.Epoch, last.LastSequence, max(last.MaxTimestamp, known.MarkerTimestamp),
@@ -334,7 +237,7 @@ func (p *State) Active(yield func(Description) bool) {
 // epoch belong to the next transaction.
 func (p *State) InTransaction(producer int64, epoch int16) bool {
 	_, open := p.Txns.open.Get(producer)
-	known, ok := p.byID.Get(producer)
+	known, ok := p.Get(producer)
 	if mutant.On(mutant.NextTransactionInLast) {
 		return open && ok
 	}
@@ -345,16 +248,10 @@ func (p *State) InTransaction(producer int64, epoch int16) bool {
 // end.
 func (p *State) LastOffsets(end record.Offset) map[int64]record.Offset {
 	offsets := make(map[int64]record.Offset)
-	for id, known := range p.byID.All {
+	for id, known := range p.All {
 		if last, ok := known.LastBatch(); ok && last.End <= end {
 			offsets[id] = last.End - 1
 		}
 	}
 	return offsets
 }
-
-// All yields the producers in the order of their IDs. The caller must not change them.
-func (p *State) All(yield func(id int64, known *Producer) bool) { p.byID.All(yield) }
-
-// Get returns the producer with the ID. The caller must not change it.
-func (p *State) Get(id int64) (*Producer, bool) { return p.byID.Get(id) }

@@ -108,14 +108,14 @@ func TestAProducerWithoutTimestampsIsNotForgottenAtOnce(t *testing.T) {
 		now  int64
 		gone int
 	}{{5000, 0}, {6000, 0}, {6001, 1}} {
-		if gone := p.Expire(c.now, 1000); gone != c.gone {
+		if gone, _ := p.Expire(c.now, 1000); gone != c.gone {
 			t.Errorf("at %d: %d are forgotten, want %d", c.now, gone, c.gone)
 		}
 	}
 	p.Apply(b)
 	p.Expire(5000, 1000)
 	p.Apply(b)
-	if gone := p.Expire(9000, 1000); gone != 0 {
+	if gone, _ := p.Expire(9000, 1000); gone != 0 {
 		t.Error("a new batch did not postpone expiry")
 	}
 }

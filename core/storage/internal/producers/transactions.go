@@ -2,7 +2,6 @@ package producers
 
 import (
 	"slices"
-	"sort"
 
 	"barnabas/core/mutant"
 	"barnabas/core/ordered"
@@ -21,6 +20,9 @@ type Transactions struct {
 	unreplicated  []completedTxn
 	aborted       []segment.Aborted // in order of marker offset
 	lastCommitEnd record.Offset     // end offset of the latest marker that committed records
+	// changedFrom is the lowest marker offset at which aborted has changed since the last
+	// checkpoint, other than by AdvanceStart.
+	changedFrom record.Offset
 }
 
 // completedTxn is a transaction whose marker is in the log.
@@ -52,7 +54,7 @@ func (t *Transactions) apply(b Batch) {
 		if t.open.Len() > 0 {
 			stable = t.firstOpen
 		}
-		t.aborted = append(t.aborted, segment.Aborted{Producer: b.ProducerID, First: first, Marker: b.Base, Stable: stable})
+		t.AddAborted(segment.Aborted{Producer: b.ProducerID, First: first, Marker: b.Base, Stable: stable})
 	}
 }
 
@@ -108,7 +110,7 @@ func (t *Transactions) LastStableOffset(highWatermark record.Offset) record.Offs
 
 // AbortedIn returns the aborted transactions that have records in the given half-open offset range.
 func (t *Transactions) AbortedIn(from, end record.Offset) (all []segment.Aborted) {
-	i := sort.Search(len(t.aborted), func(i int) bool { return t.aborted[i].Marker >= from })
+	i := t.searchAborted(from)
 	for ; i < len(t.aborted); i++ {
 		if t.aborted[i].First < end {
 			all = append(all, t.aborted[i])
@@ -121,7 +123,7 @@ func (t *Transactions) AbortedIn(from, end record.Offset) (all []segment.Aborted
 }
 
 // truncate undoes the changes at and after the offset. No commit marker with records may be in that
-// range; see Truncate.
+// range; see TruncateAnchor.
 func (t *Transactions) truncate(end record.Offset) {
 	var gone []int64
 	for id, first := range t.open.All {
@@ -132,13 +134,13 @@ func (t *Transactions) truncate(end record.Offset) {
 	for _, id := range gone {
 		t.end(id)
 	}
-	n := sort.Search(len(t.aborted), func(i int) bool { return t.aborted[i].Marker >= end })
+	n := t.searchAborted(end)
 	for _, a := range t.aborted[n:] {
 		if a.First < end {
 			t.begin(a.Producer, a.First)
 		}
 	}
-	t.aborted = t.aborted[:n:n]
+	t.aborted, t.changedFrom = t.aborted[:n:n], min(t.changedFrom, end)
 	for len(t.unreplicated) > 0 && t.unreplicated[len(t.unreplicated)-1].marker >= end {
 		t.unreplicated = t.unreplicated[:len(t.unreplicated)-1]
 	}
@@ -146,8 +148,7 @@ func (t *Transactions) truncate(end record.Offset) {
 
 // AdvanceStart drops the aborted transactions that are entirely below the log start offset.
 func (t *Transactions) AdvanceStart(start record.Offset) {
-	n := sort.Search(len(t.aborted), func(i int) bool { return t.aborted[i].Marker >= start })
-	t.aborted = t.aborted[n:]
+	t.aborted = t.aborted[t.searchAborted(start):]
 }
 
 // clone returns a copy that shares no mutable state.
@@ -165,7 +166,7 @@ func (t *Transactions) clone() Transactions {
 // HasTransactionState reports whether any state would be lost by encoding it without transactions.
 // A committed transaction leaves only its coordinator epoch in a producer snapshot.
 func (p *State) HasTransactionState() bool {
-	for _, known := range p.byID.All {
+	for _, known := range p.All {
 		if known.CoordinatorEpoch >= 0 || known.MarkerTimestamp >= 0 {
 			return true
 		}
@@ -187,6 +188,7 @@ func (t *Transactions) RemoveAborted(markers []record.Offset) {
 	if len(markers) == 0 {
 		return
 	}
+	t.changedFrom = min(t.changedFrom, markers[0])
 	t.aborted = slices.DeleteFunc(slices.Clone(t.aborted), func(a segment.Aborted) bool {
 		_, removed := slices.BinarySearch(markers, a.Marker)
 		return removed
@@ -200,9 +202,10 @@ func (t *Transactions) Open(yield func(producer int64, first record.Offset) bool
 // them.
 func (t *Transactions) Aborted() []segment.Aborted { return t.aborted }
 
-// RestoreAborted appends an aborted transaction that was read from one of Kafka's transaction
-// indexes.
-func (t *Transactions) RestoreAborted(a segment.Aborted) { t.aborted = append(t.aborted, a) }
+// AddAborted appends an aborted transaction, whose marker must follow those of all others.
+func (t *Transactions) AddAborted(a segment.Aborted) {
+	t.aborted, t.changedFrom = append(t.aborted, a), min(t.changedFrom, a.Marker)
+}
 
 // LastCommitEnd returns the offset after the newest commit marker, or 0.
 func (t *Transactions) LastCommitEnd() record.Offset { return t.lastCommitEnd }
