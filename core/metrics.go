@@ -37,6 +37,9 @@ type Metrics struct {
 	LogBytes        int64
 	DataLosses      int64 // truncations below the high watermark
 
+	// ProducerEntries counts the producers that have state on this broker, once per partition.
+	ProducerEntries, ProducerEntriesMax int64
+
 	JournalBytes, JournalBytesMax int
 	Journal                       storage.JournalCounts
 
@@ -108,6 +111,7 @@ func (b *Broker) Metrics(t *task.Task) Metrics {
 	}
 	if b.directory != nil {
 		m.JournalBytes, m.JournalBytesMax, m.Journal = b.directory.BytesUsed(), b.directory.BytesMax(), b.directory.JournalCounts()
+		m.ProducerEntries, m.ProducerEntriesMax = int64(b.directory.ProducerEntries()), b.config.Long("producer.state.max.entries")
 	}
 	if b.handlers != nil {
 		for kind := range quota.NumKinds {

@@ -216,6 +216,7 @@ func (b *Broker) replicaOptions() replica.Options {
 		FollowerRate:        func() int64 { return b.config.Long("follower.replication.throttled.rate") },
 		RetentionInterval:   s.Duration("log.retention.check.interval.ms"), RetentionDelay: s.Duration("log.initial.task.delay.ms"),
 		ProducerExpiration: func() time.Duration { return b.config.Duration("producer.id.expiration.ms") },
+		ProducerEntriesMax: func() int64 { return b.config.Long("producer.state.max.entries") },
 		ProducerInterval:   s.Duration("producer.id.expiration.check.interval.ms"),
 		BrokerEpochOf:      b.brokerEpoch, LagMax: s.Duration("replica.lag.time.max.ms"),
 		Observer:       b.options.ReplicaObserver,

@@ -27,6 +27,8 @@ import (
 //     at least minRequestTimeout.
 //   - From version 10, a broker that is not the leader names the current leader and its endpoint
 //     (KIP-951).
+//   - A producer that is new to the partition gets POLICY_VIOLATION if the broker is at
+//     producer.state.max.entries (rule A6).
 //   - acks=0 has no response. An error closes the connection, as in Kafka.
 //   - If the journal is full only because writeback to the partition logs lags, this and later
 //     requests are queued in order, and their connections are not read. This is backpressure, not
@@ -247,6 +249,9 @@ func (p *produceOp) append(topic *protocol.TopicProduceData, data *protocol.Part
 		facts.Changed = false
 	}
 	at, err := part.Append(data.Records.Bytes, facts.Header, p.acks)
+	if errors.Is(err, protocol.ErrPolicyViolation) {
+		h.logRejection(p.request, err)
+	}
 	if at.Duplicate && rules.LogAppendTime {
 		row.LogAppendTimeMs = at.Timestamp // the timestamp of the original batch
 	}

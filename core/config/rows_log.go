@@ -103,6 +103,10 @@ var logRows = []Row{
 		Simulation: []string{"1000", "600000"},
 	},
 	{
+		Name: "producer.state.max.entries", Rule: atLeast(Long, 1), Default: "10000000", Dynamic: true,
+		Meaning: "maximum number of producer IDs that a broker tracks, counted once per partition; beyond it, a partition rejects producers that are new to it with POLICY_VIOLATION",
+	},
+	{
 		Name: "scrub.bytes.per.second", Rule: atLeast(Long, 0), Default: "10485760",
 		Meaning:    "the rate of the background scrub that detects corruption; 0: disabled",
 		Simulation: []string{"0", "1048576"},

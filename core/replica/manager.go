@@ -45,6 +45,7 @@ type Options struct {
 	RetentionDelay      time.Duration        // log.initial.task.delay.ms
 	ProducerExpiration  func() time.Duration // producer.id.expiration.ms
 	ProducerInterval    time.Duration        // producer.id.expiration.check.interval.ms
+	ProducerEntriesMax  func() int64         // producer.state.max.entries; nil means no limit
 	Observer            Observer             // may be nil
 	Variant             Variant
 }

@@ -134,7 +134,8 @@ type Appended struct {
 
 // Append appends a copy of a client's batch, or detects that it is a duplicate. Errors:
 // NOT_LEADER_OR_FOLLOWER, NOT_ENOUGH_REPLICAS, producer epoch and sequence errors,
-// MESSAGE_TOO_LARGE, KAFKA_STORAGE_ERROR. After storage.ErrBusy, retry with AwaitJournalSpace.
+// POLICY_VIOLATION, MESSAGE_TOO_LARGE, KAFKA_STORAGE_ERROR. After storage.ErrBusy, retry with
+// AwaitJournalSpace.
 func (p *Partition) Append(batch []byte, h record.Header, acks Acks) (Appended, error) {
 	if p.role != roleLeader {
 		return Appended{}, protocol.ErrNotLeaderOrFollower
@@ -154,6 +155,9 @@ func (p *Partition) Append(batch []byte, h record.Header, acks Acks) (Appended, 
 	if duplicate != nil {
 		p.manager.env.Probe.Sometimes(env.ProbeProduceDuplicate)
 		return Appended{duplicate.Base, duplicate.End, true, duplicate.Timestamp}, nil
+	}
+	if err := p.checkProducerLimit(&h); err != nil {
+		return Appended{}, err
 	}
 	p.updateCaughtUpTimes()
 	base, err := p.Log.AppendAsLeader(batch, h, p.epoch)

@@ -25,6 +25,7 @@ func All() []scenario.Scenario {
 		{Name: "replicas-restores", Doc: "a replica is restored, remounted or cloned, and no committed record is lost", Setup: restoresSetup, Play: playRestores},
 		{Name: "replicas-votes", Doc: "one voter handles random fetches and votes, and remembers its vote after a crash", Setup: votesSetup, Play: playVotes},
 		{Name: "replicas-limits", Doc: "fetches, ISR changes and markers exceed the size of one request", Setup: limitsSetup, Play: playLimits},
+		{Name: "replicas-producer-limit", Doc: "only new producers are rejected at the limit on producer state, which survives restarts", Setup: producerLimitSetup, Play: playProducerLimit},
 		{Name: "replicas-backpressure", Doc: "followers stay in the ISR, and rejoin it, under full acks=all load", Setup: backpressureSetup, Play: playBackpressure},
 	}
 }

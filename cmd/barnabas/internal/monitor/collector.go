@@ -116,12 +116,15 @@ func (c *collector) collectPartitions(s emitter, m *core.Metrics) {
 	s.value(metricOfflineRanges, float64(m.Offline))
 	s.value(metricDataLoss, float64(m.DataLosses))
 	s.value(metricLogBytes, float64(m.LogBytes))
+	s.value(metricProducerEntries, float64(m.ProducerEntries))
+	s.value(metricProducerEntriesLimit, float64(m.ProducerEntriesMax))
 }
 
 func (c *collector) collectDisk(s emitter, m *core.Metrics) {
 	s.value(metricJournalUsed, float64(m.JournalBytes))
 	s.value(metricJournalLimit, float64(m.JournalBytesMax))
 	s.value(metricJournalWritten, float64(m.Journal.Bytes))
+	s.value(metricCheckpointWritten, float64(m.Journal.CheckpointBytes))
 	s.histogram(metricJournalCommitTime, &m.Journal.Took)
 	views := c.broker.Views()
 	s.value(metricSegmentReads, float64(views.Cached), "kept")

@@ -58,9 +58,13 @@ var (
 	metricDataLoss        = newFamily("data_loss_truncations_total", counter, "truncations of a local replica below its high watermark, which lose committed records")
 	metricLogBytes        = newFamily("log_size_bytes", gauge, "record bytes of all replicas on this broker")
 
+	metricProducerEntries      = newFamily("producer_entries", gauge, "idempotent producers that the broker tracks, counted once per partition")
+	metricProducerEntriesLimit = newFamily("producer_entries_limit", gauge, "producer entries from which new producers are rejected (producer.state.max.entries)")
+
 	metricJournalUsed       = newFamily("journal_used_bytes", gauge, "journal bytes that are still needed for recovery")
 	metricJournalLimit      = newFamily("journal_limit_bytes", gauge, "limit of the journal's size (journal.max.bytes)")
 	metricJournalWritten    = newFamily("journal_written_bytes_total", counter, "bytes written to the journal")
+	metricCheckpointWritten = newFamily("checkpoint_written_bytes_total", counter, "bytes written to the journal's checkpoint files")
 	metricJournalCommitTime = newFamily("journal_commit_seconds", histogram, "latency of a journal write, including its sync with durability=fsync")
 	metricSegmentReads      = newFamily("segment_reads_total", counter, "consumer reads of older segments, by source: kept (the read cache, read.cache.bytes), "+
 		"mapped (the OS page cache) or read (bypassing the page cache)", "from")
