@@ -25,6 +25,8 @@ type broker struct {
 	cmd     *exec.Cmd     // nil while stopped
 	exited  chan struct{} // closed when cmd has exited
 	past    usage         // of the processes that have been stopped
+
+	metricsAddress string // set for a single broker
 }
 
 // usage is what processes have consumed. The bytes are those of the block device.

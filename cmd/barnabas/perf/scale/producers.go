@@ -33,7 +33,7 @@ func measureProducers(r *run, producers int) {
 	}
 
 	batches := make([][]byte, producers)
-	produce := r.step("produce", t.forEachRound(32, func(s *sender, round int) error {
+	r.measureWrites("produce", t, t.forEachRound(32, func(s *sender, round int) error {
 		p, err := initProducer(r, s.client[0])
 		if err == nil {
 			batches[round] = newBatch(p, t.batchBytes)
@@ -42,8 +42,7 @@ func measureProducers(r *run, producers int) {
 		return err
 	}), r.awaitIdle)
 	r.report("produce: MB", t.bytes()/1e6)
-	r.report("produce: CPU s", produce.cpu.Seconds())
-	r.report("produce: bytes written per byte", float64(produce.written)/t.bytes())
+
 	reportPairs("produce")
 
 	r.step("kill -9", r.kill)
@@ -52,9 +51,7 @@ func measureProducers(r *run, producers int) {
 	reportPairs("after kill -9")
 
 	r.step("after the start", r.awaitIdle)
-	load := r.step("steady load", steady.produceAll(4), r.awaitIdle)
-	r.report("steady load: CPU s", load.cpu.Seconds())
-	r.report("steady load: bytes written per byte", float64(load.written)/steady.bytes())
+	r.measureWrites("steady load", steady, steady.produceAll(4), r.awaitIdle)
 	r.step("read", t.verify, steady.verify)
 }
 

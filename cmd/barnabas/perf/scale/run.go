@@ -86,7 +86,8 @@ func (r *run) createBrokers(n int, configs ...string) {
 			b := &broker{id: int32(i + 1), address: address, dataDir: filepath.Join(r.dir, fmt.Sprint("broker-", i+1))}
 			own := []string{fmt.Sprint("node.id=", b.id)}
 			if n == 1 {
-				b.args = []string{"--listen", address}
+				b.metricsAddress = addresses[1]
+				b.args = []string{"--listen", address, "--metrics-listen", b.metricsAddress}
 			} else {
 				own = append(own, fmt.Sprintf("listeners=PLAINTEXT://%s,CONTROLLER://%s", address, addresses[n+i]),
 					"controller.listener.names=CONTROLLER", "controller.quorum.voters="+strings.Join(voters, ","))
