@@ -195,14 +195,18 @@ func (m *Manager) ApplyChanges(image *metadata.Image, changes []metadata.Change)
 			m.dropTopic(c.Topic)
 			continue
 		}
+		partitions := c.Partitions
+		if partitions == nil {
+			partitions = t.Partitions.Keys()
+		}
+		// In a large cluster most changes concern other brokers, and resolving configs is expensive.
+		if !slices.ContainsFunc(partitions, func(id int32) bool { return m.isOrWasLocal(t.Partitions.At(id)) }) {
+			continue
+		}
 		minISR, config, rules := m.options.MinISROf(t.Name), m.options.LogConfigOf(t.Name), m.options.ProduceConfigOf(t.Name)
 		slowed := ThrottledReplicas{}
 		if m.options.ThrottledReplicasOf != nil {
 			slowed = m.options.ThrottledReplicasOf(t.Name)
-		}
-		partitions := c.Partitions
-		if partitions == nil {
-			partitions = t.Partitions.Keys()
 		}
 		for _, id := range partitions {
 			if p := m.applyPartition(t.Partitions.At(id), minISR, config, rules); p != nil {
@@ -212,6 +216,11 @@ func (m *Manager) ApplyChanges(image *metadata.Image, changes []metadata.Change)
 	}
 	m.recheckDeleteWaits()
 	m.maybeVerifyAllISRs()
+}
+
+// isOrWasLocal reports whether the partition is assigned to this broker, or still has a replica here.
+func (m *Manager) isOrWasLocal(p *metadata.Partition) bool {
+	return slices.Contains(p.Replicas, m.self) || m.partitions[Key{p.TopicID, p.ID}] != nil
 }
 
 func (m *Manager) applyPartition(partition *metadata.Partition, minISR int, config storage.LogConfig, rules ProduceConfig) *Partition {
