@@ -189,14 +189,13 @@ func (s *brokerSessions) extendAfterStall(late time.Duration) {
 	}
 }
 
-// fenceExpired fences a broker whose session has expired.
+// fenceExpired fences all brokers whose sessions have expired, such as those of a lost rack.
 func (s *brokerSessions) fenceExpired() {
 	b := s.broker
 	for id, broker := range b.controller.Image().Brokers.All {
 		if !broker.Fenced && s.isMonitored(id) && !s.isAlive(id) && !s.fencing.At(id) {
 			b.env.Talk.Say(fmt.Sprintf("broker %d sent no heartbeat for %v: fencing it and moving its leaderships", id, s.timeout()))
 			s.fence(id)
-			return // the image has changed, so leave other brokers to the next check
 		}
 	}
 }
