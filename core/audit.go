@@ -26,6 +26,9 @@ func (b *Broker) Audit(a *assert.Audit) {
 	if b.handlers != nil && b.isRegistered {
 		b.handlers.Audit(a.For("requests"))
 	}
+	if b.controller != nil && b.quorum.IsLeader() {
+		b.controller.Audit(a.For("controller"))
+	}
 	if b.quorum != nil {
 		b.quorum.Audit(a.For("quorum"))
 	}

@@ -131,6 +131,14 @@ func (b *Broker) Directory() *storage.Directory { return b.directory }
 // Quorum returns this node's member of the metadata quorum, or nil before it is open.
 func (b *Broker) Quorum() *quorum.Quorum { return b.quorum }
 
+// ControllerVisits returns how many partitions this node's controller has visited in its scans.
+func (b *Broker) ControllerVisits() uint64 {
+	if b.controller == nil {
+		return 0
+	}
+	return b.controller.Visits()
+}
+
 // Failure returns why the broker stopped serving, or nil.
 func (b *Broker) Failure() error { return b.failure }
 

@@ -152,15 +152,23 @@ func (c *Controller) Fence(id int32) []protocol.Record {
 
 // FenceChunk is Fence in chunks: it returns the changes for at most limit partitions. The last
 // chunk fences the broker and has all set.
+//
+// Each chunk continues where the previous one ended. Between chunks the broker can rejoin an ISR or
+// get new replicas, so only a chunk that has visited all its partitions fences it.
 func (c *Controller) FenceChunk(id int32, limit int) (records []protocol.Record, all bool) {
+	rest := c.unretired.At(id)
+	c.unretired.Delete(id)
 	b, ok := c.image.Brokers.Get(id)
 	if !ok || b.Fenced {
 		return nil, true
 	}
-	if records = c.retireBrokerUpTo(id, limit, leaveISR(id)); len(records) == limit {
-		return records, false
+	if records, rest = c.retireReplicas(id, rest, limit, leaveISR(id)); len(records) == 0 {
+		if records, rest = c.retireReplicas(id, c.partitionsOf(id), limit, leaveISR(id)); len(records) < limit {
+			return append(records, fenceChangeRecord(b, 1)), true
+		}
 	}
-	return append(records, fenceChangeRecord(b, 1)), true
+	c.unretired.Set(id, rest)
+	return records, false
 }
 
 // Unfence unfences a broker, and elects it for the leaderless partitions whose ISR it is in. This
@@ -171,27 +179,20 @@ func (c *Controller) Unfence(id int32) []protocol.Record {
 		return nil
 	}
 	records := []protocol.Record{fenceChangeRecord(b, -1)}
-	for _, topic := range c.image.Topics.All {
-		for _, p := range topic.Partitions.All {
-			if p.Leader != metadata.NoLeader {
-				continue
-			}
-			t := c.newPartitionChange(p)
-			t.isActive = func(other int32) bool { return other == id || c.isActive(other) }
-			change, _ := t.build()
-			records = append(records, change...)
-		}
+	for _, p := range c.leaderlessPartitions() {
+		t := c.newPartitionChange(p)
+		t.isActive = func(other int32) bool { return other == id || c.isActive(other) }
+		change, _ := t.build()
+		records = append(records, change...)
 	}
 	return records
 }
 
 // LeaderCount returns the number of partitions that the broker leads.
 func (c *Controller) LeaderCount(id int32) (led int) {
-	for _, topic := range c.image.Topics.All {
-		for _, p := range topic.Partitions.All {
-			if p.Leader == id {
-				led++
-			}
+	for _, p := range c.partitionsOf(id) {
+		if p.Leader == id {
+			led++
 		}
 	}
 	return led
@@ -225,28 +226,28 @@ func leaveISR(id int32) func(*partitionChange) {
 // records. Leadership moves to another active replica that has all committed records, if there is
 // one.
 func (c *Controller) retireBroker(id int32, update func(*partitionChange)) []protocol.Record {
-	return c.retireBrokerUpTo(id, math.MaxInt, update)
+	records, _ := c.retireReplicas(id, c.partitionsOf(id), math.MaxInt, update)
+	return records
 }
 
-// retireBrokerUpTo applies update to the partitions of a departing broker until limit of them have
-// changed, and returns the resulting records.
-func (c *Controller) retireBrokerUpTo(id int32, limit int, update func(*partitionChange)) (records []protocol.Record) {
-	for _, topic := range c.image.Topics.All {
-		for _, p := range topic.Partitions.All {
-			if !slices.Contains(p.Replicas, id) {
-				continue
-			}
-			t := c.newPartitionChange(p)
-			t.isActive = func(other int32) bool { return other != id && c.isActive(other) }
-			if update(t); p.Leader != id && slices.Equal(t.isr, p.ISR) && slices.Equal(t.elr, p.ELR) && slices.Equal(t.directories, p.Directories) {
-				continue
-			}
-			change, _ := t.build()
-			records = append(records, change...)
-			if len(records) == limit {
-				return records
-			}
+// retireReplicas is retireBroker for the given partitions, which may be outdated, until limit of
+// them have changed. It also returns those that it has not reached.
+func (c *Controller) retireReplicas(
+	id int32, partitions []*metadata.Partition, limit int, update func(*partitionChange),
+) (records []protocol.Record, rest []*metadata.Partition) {
+	isActive := func(other int32) bool { return other != id && c.isActive(other) }
+	for rest = partitions; len(rest) > 0 && len(records) < limit; rest = rest[1:] {
+		p := c.image.Partition(rest[0].TopicID, rest[0].ID)
+		if p == nil || !slices.Contains(p.Replicas, id) {
+			continue
 		}
+		t := c.newPartitionChange(p)
+		t.isActive = isActive
+		if update(t); p.Leader != id && slices.Equal(t.isr, p.ISR) && slices.Equal(t.elr, p.ELR) && slices.Equal(t.directories, p.Directories) {
+			continue
+		}
+		change, _ := t.build()
+		records = append(records, change...)
 	}
-	return records
+	return records, rest
 }

@@ -66,6 +66,11 @@ type Controller struct {
 	awaitedBrokers ordered.Map[int32, bool] // brokers that have sent no heartbeat since a reassignment was requested
 
 	reporters ordered.Map[int32, *brokerLogReports] // the logs that brokers have reported
+
+	index  partitionIndex
+	visits uint64 // see Visits
+	// unretired holds, for each broker that is being fenced, the partitions for the next chunks.
+	unretired ordered.Map[int32, []*metadata.Partition]
 }
 
 // New returns a controller with an empty image. The caller then replays the log into it.
@@ -80,21 +85,22 @@ func (c *Controller) Replay(batch []byte) error {
 	if mutant.On(mutant.DeletionWrittenTwice) {
 		err = nil
 	}
-	c.image.TakeChanged()
+	c.updateIndex()
 	return err
 }
 
 // Restore loads a snapshot of the state below end. Requires: nothing has been replayed.
 func (c *Controller) Restore(batches [][]byte, end record.Offset) error {
 	err := c.image.Restore(batches, end)
-	c.image.TakeChanged()
+	c.rebuildIndex()
 	return err
 }
 
 // ResetTo discards uncommitted state, and continues from the given committed image.
 func (c *Controller) ResetTo(image *metadata.Image) {
 	c.image, c.fullBrokers, c.awaitedBrokers = *image.Copy(), ordered.Map[int32, bool]{}, ordered.Map[int32, bool]{}
-	c.reporters = ordered.Map[int32, *brokerLogReports]{}
+	c.reporters, c.unretired = ordered.Map[int32, *brokerLogReports]{}, ordered.Map[int32, []*metadata.Partition]{}
+	c.rebuildIndex()
 }
 
 // Image returns the image of all appended records. The caller must not modify it.

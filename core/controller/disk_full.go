@@ -3,7 +3,6 @@ package controller
 import (
 	"slices"
 
-	"barnabas/core/metadata"
 	"barnabas/core/mutant"
 	"barnabas/core/protocol"
 )
@@ -36,9 +35,9 @@ func (c *Controller) MoveLeadersOffFullDisks() (records []protocol.Record) {
 	if mutant.On(mutant.FullLeadsOn) {
 		return nil
 	}
-	for _, topic := range c.image.Topics.All {
-		for _, p := range topic.Partitions.All {
-			if p.Leader != metadata.NoLeader && c.fullBrokers.At(p.Leader) {
+	for id := range c.fullBrokers.All {
+		for _, p := range c.partitionsOf(id) {
+			if p.Leader == id {
 				change, _ := c.newPartitionChange(p).build()
 				records = append(records, change...)
 			}

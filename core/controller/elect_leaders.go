@@ -51,6 +51,7 @@ func (c *Controller) ElectLeaders(m *protocol.ElectLeadersRequest) (records []pr
 	}
 	for name, t := range c.image.Topics.All {
 		topic := protocol.ReplicaElectionResult{Topic: name}
+		c.visits += uint64(t.Partitions.Len())
 		for id := range t.Partitions.All {
 			elect(name, id, &topic.PartitionResult)
 		}

@@ -1,9 +1,6 @@
 package controller
 
-import (
-	"barnabas/core/metadata"
-	"barnabas/core/protocol"
-)
+import "barnabas/core/protocol"
 
 // With unclean.leader.election.enable, a partition prefers data loss to having no leader. Kafka
 // elects another replica as soon as the last ISR member is gone. Barnabas decides slightly later,
@@ -16,26 +13,23 @@ const uncleanElectionConfig = "unclean.leader.election.enable"
 // ElectUnclean elects active replicas for at most limit leaderless partitions whose config allows
 // unclean elections. A partition keeps waiting if all its active replicas have lost their disks.
 func (c *Controller) ElectUnclean(limit int) (records []protocol.Record) {
-	for name, topic := range c.image.Topics.All {
-		isAllowed := false
-		for id, p := range topic.Partitions.All {
-			if p.Leader != metadata.NoLeader || len(c.activeBrokers(p.Unverified())) > 0 { // a log comparison decides these
-				continue
-			}
-			if !isAllowed && !c.allowsUncleanElection(name) {
-				break
-			}
-			isAllowed = true
-			_, leader, err := c.electLeader(name, id, electionUnclean, true)
-			if err != nil {
-				continue
-			}
-			t := c.newPartitionChange(p)
-			t.forcedLeader = leader
-			change, _ := t.build()
-			if records = append(records, change...); len(records) >= limit {
-				return records
-			}
+	topic, isAllowed := "", false
+	for _, p := range c.leaderlessPartitions() {
+		if p.Topic != topic {
+			topic, isAllowed = p.Topic, c.allowsUncleanElection(p.Topic)
+		}
+		if !isAllowed || len(c.activeBrokers(p.Unverified())) > 0 { // a log comparison decides the latter
+			continue
+		}
+		_, leader, err := c.electLeader(p.Topic, p.ID, electionUnclean, true)
+		if err != nil {
+			continue
+		}
+		t := c.newPartitionChange(p)
+		t.forcedLeader = leader
+		change, _ := t.build()
+		if records = append(records, change...); len(records) >= limit {
+			break
 		}
 	}
 	return records

@@ -108,14 +108,12 @@ func (c *Controller) clearELRRecords(topic string) []protocol.Record {
 		return nil
 	}
 	records := []protocol.Record{versioned(0, &protocol.ClearElrRecord{TopicName: topic})}
-	for name, t := range c.image.Topics.All {
-		for _, p := range t.Partitions.All {
-			if (topic == "" || topic == name) && p.Leader == metadata.NoLeader && len(p.ISR) == 0 && len(p.ELR)+len(p.LastKnownELR) > 0 {
-				change := protocol.NewPartitionChangeRecord()
-				change.TopicId, change.PartitionId = p.TopicID, p.ID
-				change.EligibleLeaderReplicas, change.LastKnownElr = nonNil(p.ELR), nonNil(p.LastKnownELR)
-				records = append(records, versioned(partitionChangeELRVersion, change))
-			}
+	for _, p := range c.leaderlessPartitions() {
+		if (topic == "" || topic == p.Topic) && len(p.ISR) == 0 && len(p.ELR)+len(p.LastKnownELR) > 0 {
+			change := protocol.NewPartitionChangeRecord()
+			change.TopicId, change.PartitionId = p.TopicID, p.ID
+			change.EligibleLeaderReplicas, change.LastKnownElr = nonNil(p.ELR), nonNil(p.LastKnownELR)
+			records = append(records, versioned(partitionChangeELRVersion, change))
 		}
 	}
 	return records

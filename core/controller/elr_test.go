@@ -34,6 +34,7 @@ func TestAnEligibleReplicaLeadsAgain(t *testing.T) {
 				t.Fatal(err)
 			}
 		}
+		controller.updateIndex()
 		for _, r := range controller.Unfence(1) {
 			b, err := protocol.AppendRecord(nil, r)
 			if err != nil {

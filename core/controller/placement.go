@@ -120,29 +120,17 @@ func (p *Placement) distance(from, to int) int {
 	return (to - from - 1 + len(p.brokers)) % len(p.brokers)
 }
 
-// placementBrokers returns the brokers with their load. It scans the partitions once per request.
+// placementBrokers returns the brokers with their load.
 func (c *Controller) placementBrokers() []BrokerLoad {
-	brokers, at := make([]BrokerLoad, 0, c.image.Brokers.Len()), make(map[int32]int)
+	brokers := make([]BrokerLoad, 0, c.image.Brokers.Len())
 	hasRoom := func(id int32) bool { return c.isActive(id) && !c.IsDiskFull(id) }
 	isAnyWithRoom := slices.ContainsFunc(c.image.Brokers.Keys(), hasRoom)
 	for id, b := range c.image.Brokers.All {
-		at[id] = len(brokers)
-		brokers = append(brokers, BrokerLoad{Broker: id, Rack: b.Rack.Value, Away: !c.isActive(id) || isAnyWithRoom && c.IsDiskFull(id)})
-	}
-	if len(brokers) < 2 {
-		return brokers
-	}
-	for _, t := range c.image.Topics.All {
-		for _, p := range t.Partitions.All {
-			for i, id := range p.Replicas {
-				if k, ok := at[id]; ok && i == 0 {
-					brokers[k].Leads++
-				}
-				if k, ok := at[id]; ok {
-					brokers[k].Replicas++
-				}
-			}
+		load := BrokerLoad{Broker: id, Rack: b.Rack.Value, Away: !c.isActive(id) || isAnyWithRoom && c.IsDiskFull(id)}
+		if hosted := c.index.byBroker.At(id); hosted != nil {
+			load.Replicas, load.Leads = hosted.len(), hosted.preferred
 		}
+		brokers = append(brokers, load)
 	}
 	return brokers
 }

@@ -164,13 +164,9 @@ func (c *Controller) OnHeartbeat(broker int32) bool {
 // CompleteReassignments completes the reassignments that became unblocked without an ISR change,
 // because a heartbeat arrived or min.insync.replicas was lowered.
 func (c *Controller) CompleteReassignments() (records []protocol.Record) {
-	for _, topic := range c.image.Topics.All {
-		for _, p := range topic.Partitions.All {
-			if p.IsMoving() {
-				change, _ := c.newPartitionChange(p).build()
-				records = append(records, change...)
-			}
-		}
+	for _, p := range c.reassigningPartitions() {
+		change, _ := c.newPartitionChange(p).build()
+		records = append(records, change...)
 	}
 	return records
 }

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"testing"
 
+	"barnabas/core/assert"
 	"barnabas/core/controller"
 	"barnabas/core/protocol"
 
@@ -104,6 +105,10 @@ func replayed(t *rapid.T, log [][]byte) *controller.Controller {
 // checkImage verifies the invariants of an image: the leader is in the ISR, the ISR is a subset of
 // the replicas, and the epochs are consistent.
 func checkImage(t *rapid.T, r *harness) {
+	audit := assert.Audit{}
+	if r.c.Audit(&audit); len(audit.Found) > 0 {
+		t.Fatal(audit.Found)
+	}
 	for name, topic := range r.c.Image().Topics.All {
 		for id, p := range topic.Partitions.All {
 			if err := func() error {
