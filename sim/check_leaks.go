@@ -70,17 +70,17 @@ func (s *simulation) findLeak() string {
 // findOrphanDir returns a partition directory that the metadata does not assign to this broker, or
 // "". Directories that await deletion have the suffix -delete and are exempt.
 func (b *broker) findOrphanDir() string {
-	var needed []string
+	needed := make(map[string]bool)
 	for _, t := range b.process.Image().Topics.All {
 		for id, p := range t.Partitions.All {
 			if slices.Contains(p.Replicas, b.id) {
-				needed = append(needed, fmt.Sprintf("%s-%d", p.Topic, id))
+				needed[fmt.Sprintf("%s-%d", p.Topic, id)] = true
 			}
 		}
 	}
 	for _, path := range b.disk.Files() {
 		dir, _, isIn := strings.Cut(strings.TrimPrefix(path, dataDir+"/"), "/")
-		if isIn && dir != "__cluster_metadata-0" && !strings.HasSuffix(dir, "-delete") && !slices.Contains(needed, dir) {
+		if isIn && dir != "__cluster_metadata-0" && !strings.HasSuffix(dir, "-delete") && !needed[dir] {
 			return dir
 		}
 	}

@@ -41,7 +41,7 @@ type recordedReplica struct {
 // newReplicationRecorder returns nil for a single broker, for a variant of the protocol, and in
 // black-box mode unless the history is kept.
 func newReplicationRecorder(s *simulation) *replicationRecorder {
-	if s.options.LedgerOff && !s.options.KeepHistory || s.cluster == nil || s.plan.Variant != "" {
+	if s.options.LedgerOff && !s.options.KeepHistory || s.cluster == nil || s.plan.Variant != "" || s.options.skipsReplicationModel {
 		return nil
 	}
 	return &replicationRecorder{

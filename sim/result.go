@@ -61,6 +61,8 @@ type Options struct {
 	Measure bool
 
 	sentVersions map[[2]int16]bool // if set, collects the API key and version of each request
+	// skipsReplicationModel omits the steps of replicas from the history, to save memory.
+	skipsReplicationModel bool
 }
 
 // Violation is a violated invariant or, with the invariant BadOptions, the reason why nothing ran.

@@ -27,7 +27,11 @@ func runScenario(one plan.Scenario, variant string, o Options) Result {
 		return Result{Violations: []Violation{extensionFunc{"scenario", chosen.Name, "Setup"}.badExtension(problem)}}
 	}
 	p.Variant = variant
-	s := newSimulation(p, o)
+	return newSimulation(p, o).playScenario(chosen, setup, draws)
+}
+
+// playScenario starts the cluster, runs the scenario and ends the simulation.
+func (s *simulation) playScenario(chosen scenario.Scenario, setup scenario.Setup, draws *scenario.Draws) Result {
 	c := &scenarioCluster{sim: s, nodeConfigs: make(map[int32][]plan.Setting), frozen: make(map[int32]bool), isolated: make(map[int32]bool)}
 	for id, own := range setup.Own {
 		c.nodeConfigs[id] = own
