@@ -4,6 +4,7 @@ package main
 
 import (
 	"errors"
+	"fmt"
 	"io/fs"
 	"os"
 	"path/filepath"
@@ -21,6 +22,9 @@ func measureColdReads(r *run, partitions int) {
 		r.step("produce", t.create, t.produceAll(4))
 		r.step("restart", r.terminate, evict, r.start, r.awaitIdle, evict)
 		read := r.step("read", t.verify)
+		if r.err == nil && float64(read.read) < t.bytes()/2 {
+			r.err = fmt.Errorf("only %d of %.0f bytes came from a block device: name a directory on a disk", read.read, t.bytes())
+		}
 		r.report(mode+": MB served", t.bytes()/1e6)
 		r.report(mode+": bytes read per byte served", float64(read.read)/t.bytes())
 		r.reportTimes(mode, read)
