@@ -35,7 +35,7 @@ type tlsTransport struct {
 	first   [1]byte
 }
 
-// tlsRecordBytes is the maximum payload of a TLS record. Each record costs a system call.
+// tlsRecordBytes is the maximum payload of a TLS record.
 const tlsRecordBytes = 16 << 10
 
 // tlsRecordPool holds the write buffers that all connections share.
@@ -155,16 +155,18 @@ func (e *tlsTransport) tryWrite([]outgoing) (int, error) { return 0, nil }
 func (e *tlsTransport) writeAll(buffers stdnet.Buffers) error {
 	record := tlsRecordPool.Get().(*[tlsRecordBytes]byte)
 	defer tlsRecordPool.Put(record)
-	for len(buffers) > 0 {
-		n, err := copyFromBuffers(record[:], &buffers)
-		if err != nil {
-			return err
+	return e.socket.coalesce(func() error {
+		for len(buffers) > 0 {
+			n, err := copyFromBuffers(record[:], &buffers)
+			if err != nil {
+				return err
+			}
+			if _, err = e.tls.Write(record[:n]); err != nil {
+				return err
+			}
 		}
-		if _, err = e.tls.Write(record[:n]); err != nil {
-			return err
-		}
-	}
-	return nil
+		return nil
+	})
 }
 
 // closeWrite runs in its own goroutine, because it blocks if the peer is not reading.
@@ -180,88 +182,6 @@ func (e *tlsTransport) SetReadDeadline(at time.Time) error { return e.socket.Set
 func (e *tlsTransport) SetWriteDeadline(at time.Time) error { return e.socket.SetWriteDeadline(at) }
 
 func (e *tlsTransport) Close() error { return e.socket.Close() }
-
-// tlsSocket is the socket under crypto/tls. It handles write timeouts itself, because crypto/tls
-// never writes again after one and a peer is allowed to pause.
-type tlsSocket struct {
-	socket         *stdnet.TCPConn
-	conn           *conn
-	handshakeSlots chan struct{} // nil if handshakes are not limited
-
-	inHandshake  bool
-	received     int  // bytes received during the handshake
-	bufferedOnly bool // reads must not block
-}
-
-// beginHandshake and endHandshake bracket a handshake, which holds a slot while it uses the CPU.
-// That leaves cores for existing clients when thousands connect at once.
-func (b *tlsSocket) beginHandshake() {
-	b.inHandshake = true
-	b.acquireSlot()
-}
-
-func (b *tlsSocket) endHandshake() {
-	b.releaseSlot()
-	b.inHandshake = false
-}
-
-func (b *tlsSocket) acquireSlot() {
-	if b.handshakeSlots != nil {
-		b.handshakeSlots <- struct{}{}
-	}
-}
-
-func (b *tlsSocket) releaseSlot() {
-	if b.handshakeSlots != nil {
-		<-b.handshakeSlots
-	}
-}
-
-// Read reads from the socket. A handshake releases its slot while it waits for the peer.
-func (b *tlsSocket) Read(p []byte) (int, error) {
-	switch {
-	case b.bufferedOnly:
-		return 0, errWouldBlock{}
-	case b.inHandshake && b.received >= handshakeBytesMax:
-		return 0, fmt.Errorf("the TLS handshake is longer than %d bytes", handshakeBytesMax)
-	case b.inHandshake:
-		b.releaseSlot()
-		defer b.acquireSlot()
-		n, err := b.socket.Read(p[:min(len(p), handshakeBytesMax-b.received)])
-		b.received += n
-		return n, err
-	}
-	return b.socket.Read(p)
-}
-
-// Write writes everything or fails permanently.
-func (b *tlsSocket) Write(p []byte) (int, error) {
-	if b.inHandshake {
-		return b.socket.Write(p)
-	}
-	done := 0
-	err := b.conn.retryWrite(func() (int64, error) {
-		n, err := b.socket.Write(p[done:])
-		done += n
-		return int64(n), err
-	})
-	return done, err
-}
-
-func (b *tlsSocket) Close() error                        { return b.socket.Close() }
-func (b *tlsSocket) LocalAddr() stdnet.Addr              { return b.socket.LocalAddr() }
-func (b *tlsSocket) RemoteAddr() stdnet.Addr             { return b.socket.RemoteAddr() }
-func (b *tlsSocket) SetDeadline(at time.Time) error      { return b.socket.SetDeadline(at) }
-func (b *tlsSocket) SetReadDeadline(at time.Time) error  { return b.socket.SetReadDeadline(at) }
-func (b *tlsSocket) SetWriteDeadline(at time.Time) error { return b.socket.SetWriteDeadline(at) }
-
-// errWouldBlock ends a read that must not block. It is a temporary error, so crypto/tls stays
-// usable.
-type errWouldBlock struct{}
-
-func (errWouldBlock) Error() string   { return "no data available yet" }
-func (errWouldBlock) Timeout() bool   { return true }
-func (errWouldBlock) Temporary() bool { return true }
 
 // tlsDialError explains a failed TLS connection to another broker.
 func tlsDialError(address string, err error) error {
