@@ -218,6 +218,11 @@ perf-transactions DIR='transaction-data' SECONDS='10':
 perf-share-groups DIR='share-data' BYTES='500000000':
     cmd/barnabas/perf/share-groups {{DIR}} {{BYTES}}
 
+# Measure the event loop's share of a broker's CPU under five loads (DIR; needs perf and openssl).
+perf-event-loop DIR='loop-data' SECONDS='5':
+    go build -o barnabas ./cmd/barnabas
+    cmd/barnabas/perf/event-loop ./barnabas {{quote(DIR)}} {{quote(SECONDS)}}
+
 # Measure failover time and the cost of thousands of partitions, with three brokers on one machine.
 perf-cluster KILLS='20':
     go test ./cmd/barnabas/e2e -run '^$' -bench '^BenchmarkRealCluster$' -benchtime 1x -timeout 1h -cluster.kills {{KILLS}}

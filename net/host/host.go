@@ -17,6 +17,7 @@ import (
 	"crypto/rand"
 	"encoding/binary"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"barnabas/core/env"
@@ -40,6 +41,7 @@ type Host struct {
 	flushes   []func() // run after each step
 	stopHooks []func(done func())
 	endHooks  []func()
+	busy      atomic.Int64 // nanoseconds spent in steps and their flush hooks
 
 	mu          sync.Mutex
 	completions []task.Input
@@ -77,6 +79,10 @@ func New(options Options) *Host {
 
 // Loop returns the loop the host runs.
 func (h *Host) Loop() *task.Loop { return h.loop }
+
+// BusyTime returns the total time that the loop has spent working rather than waiting. It may be
+// called from any goroutine.
+func (h *Host) BusyTime() time.Duration { return time.Duration(h.busy.Load()) }
 
 // Env returns the environment for a broker on this host, with a fresh random seed (rule T5).
 func (h *Host) Env(disk env.Disk, network env.Network) env.Env {

@@ -88,6 +88,7 @@ func (h *Host) step() bool {
 	clear(completions)
 	clear(arrivals)
 	h.spare = [2][]task.Input{completions[:0], arrivals[:0]}
+	h.busy.Add(int64(time.Since(now)))
 	return true
 }
 

@@ -45,6 +45,10 @@ func (s *Server) Turns(ctx context.Context) error {
 	}
 }
 
+// LoopBusyTime returns the total time that the broker's loop has spent working. It may be called
+// from any goroutine.
+func (s *Server) LoopBusyTime() time.Duration { return s.host.BusyTime() }
+
 // FreeBytes returns the free space of the data directory's file system, or -1 if it is unknown.
 func (s *Server) FreeBytes() int64 { return disk.FreeBytes(s.options.Settings.DataDir()) }
 

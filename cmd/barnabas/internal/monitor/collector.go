@@ -39,6 +39,7 @@ func (c *collector) Collect(out chan<- prometheus.Metric) {
 	s := emitter{out}
 	s.value(metricBuildInfo, 1, c.version)
 	s.value(metricReady, boolToFloat(m.Ready))
+	s.value(metricLoopBusy, c.broker.LoopBusyTime().Seconds())
 	c.collectNetwork(s, &m)
 	c.collectPartitions(s, &m)
 	c.collectDisk(s, &m)

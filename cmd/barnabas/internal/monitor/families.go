@@ -20,6 +20,8 @@ const (
 var (
 	metricBuildInfo = newFamily("build_info", gauge, "always 1, labeled with the build's version", "version")
 	metricReady     = newFamily("ready", gauge, "1 while clients are served, from the end of recovery until the broker stops or fails; stays 1 when the disk is full")
+	metricLoopBusy  = newFamily("event_loop_busy_seconds_total", counter,
+		"time that the event loop spent working; at a rate near 1, more cores do not make this broker faster")
 
 	metricConnections         = newFamily("connections", gauge, "open client connections")
 	metricConnectionsAccepted = newFamily("connections_accepted_total", counter, "accepted connections")

@@ -26,6 +26,8 @@ type Broker interface {
 	Metrics(ctx context.Context) (core.Metrics, error)
 	// Turns waits for the broker's loop to run one step. It fails if ctx ends first.
 	Turns(ctx context.Context) error
+	// LoopBusyTime returns the total time that the broker's loop has spent working.
+	LoopBusyTime() time.Duration
 	// FreeBytes returns the free disk space, or -1 if it is unknown.
 	FreeBytes() int64
 	// Views counts the reads of older segments.

@@ -41,7 +41,9 @@ func (s *fakeBroker) Counts() listen.Counts { return listen.Counts{Rejected: 3, 
 func (s *fakeBroker) Certificates() []server.Certificate {
 	return []server.Certificate{{Listener: "SSL", Expires: time.Now().Add(36 * time.Hour)}}
 }
-func (s *fakeBroker) FreeBytes() int64       { return 1000 }
+func (s *fakeBroker) FreeBytes() int64            { return 1000 }
+func (s *fakeBroker) LoopBusyTime() time.Duration { return 1500 * time.Millisecond }
+
 func (s *fakeBroker) Views() disk.ViewCounts { return disk.ViewCounts{Cached: 3, Mapped: 2, Read: 1} }
 
 func (s *fakeBroker) Turns(context.Context) error {
@@ -153,6 +155,7 @@ func TestEveryFamilyIsListedAndThere(t *testing.T) {
 		"\nbarnabas_throttled_answers_total{quota=\"consumer_byte_rate\"} 2\n", "\nbarnabas_throttle_seconds_total{quota=\"consumer_byte_rate\"} 3\n",
 		"\nbarnabas_partition_end_offset{partition=\"1\",topic=\"orders\"} 9\n",
 		`barnabas_group_lag_records{group="\"a\\xfe\"",partition="0",topic="orders"} 4`,
+		"\nbarnabas_event_loop_busy_seconds_total 1.5\n",
 		"\nbarnabas_disk_free_bytes 1000\n", "\ngo_goroutines ", "\nprocess_resident_memory_bytes ",
 	} {
 		if !strings.Contains(body, want) {
