@@ -48,19 +48,25 @@ func (d *Directory) peekOldest() (*Log, int) {
 	return nil, 0
 }
 
-// A backlog is old when it is a quarter of the arena behind the end of the journal, and late at
-// half. The margin is needed because the arena evicts large chunks and read-backs use part of it.
-// At three quarters, some batches had to be read back, which evicted more, until everything was
-// read back.
-const (
-	oldArenaDivisor  = 4
-	lateArenaDivisor = 2
-)
+// ageLimits returns how far behind the end of the journal a backlog is old, so that workers write
+// it, and late, so that producers wait. The longer a backlog may grow, the fewer and larger are the
+// writes, but it must be written before it leaves the arena: read-backs evict more, until
+// everything is read back.
+//
+// A quarter and half of the arena are always safe. Both limits grow by what remains after an eighth
+// for read-backs, two chunks for eviction, and the memory of large appends. With the default sizes
+// and no large appends they are 80 and 96 MiB, so the next checkpoint usually comes first.
+func (d *Directory) ageLimits() (old, late int) {
+	o := &d.options.Journal
+	quarter := o.ArenaBytesMax / 4
+	spare := min(quarter, max(0, quarter+quarter/2-2*o.ChunkBytes-d.journal.ExternalBytes()))
+	return quarter + spare + spare/2, 2*quarter + spare
+}
 
 // popOld dequeues a log with an old backlog, or returns nil.
 func (d *Directory) popOld() *Log {
 	l, distance := d.peekOldest()
-	if l == nil || oldArenaDivisor*distance < d.options.Journal.ArenaBytesMax {
+	if old, _ := d.ageLimits(); l == nil || distance < old {
 		return nil
 	}
 	d.writeback.ageQueue.Pop()
@@ -73,7 +79,6 @@ func (d *Directory) popOld() *Log {
 // throttles its producers anyway (see isLate).
 func (d *Directory) backlogAge() (isOld, isLate bool) {
 	_, distance := d.peekOldest()
-	limit := d.options.Journal.ArenaBytesMax
-	return oldArenaDivisor*distance >= limit,
-		lateArenaDivisor*distance >= limit && d.writeback.ageQueue.Len() >= d.knobs.manyLogs
+	old, late := d.ageLimits()
+	return distance >= old, distance >= late && d.writeback.ageQueue.Len() >= d.knobs.manyLogs
 }

@@ -38,6 +38,8 @@ type arena struct {
 	segments   map[uint32][]*chunk
 	freeChunks []*chunk   // pool of evicted chunks
 	freeLists  [][]*chunk // pool of empty per-segment chunk lists
+
+	externalBytes int // bytes in the chunks of large appends
 }
 
 // maxFreeChunks limits the pools of chunk structs (without their memory) and of chunk lists.
@@ -83,6 +85,9 @@ func (a *arena) adopt(c *chunk) {
 	a.bytes += len(c.memory)
 	if c.cold {
 		a.coldBytes += len(c.memory)
+	}
+	if c.segment >= firstExternalSegment {
+		a.externalBytes += len(c.memory)
 	}
 	a.chunks = append(a.chunks, c)
 	of := a.segments[c.segment]
@@ -144,6 +149,9 @@ func (a *arena) drop(c *chunk) {
 	a.bytes -= len(c.memory)
 	if c.cold {
 		a.coldBytes -= len(c.memory)
+	}
+	if c.segment >= firstExternalSegment {
+		a.externalBytes -= len(c.memory)
 	}
 	if a.newest == c {
 		a.newest = nil

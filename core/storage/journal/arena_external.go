@@ -25,6 +25,9 @@ func (j *Journal) AllocateExternal(position uint32, bytes int) Pin {
 	return c
 }
 
+// ExternalBytes returns how much of the arena holds external memory instead of the journal.
+func (j *Journal) ExternalBytes() int { return j.arena.externalBytes }
+
 // Put appends a copy of p and returns its location and the copy, which the caller may patch during
 // this event loop step. Available must be at least len(p).
 func (c *chunk) Put(p []byte) (Location, []byte) {

@@ -117,7 +117,7 @@ type span struct{ from, to int }
 
 // minChecksumReuseBytes is the batch size from which reusing the batch's CRC is cheaper than
 // checksumming its bytes again.
-const minChecksumReuseBytes = 16 << 10
+const minChecksumReuseBytes = 12 << 10
 
 // payloadSum returns the checksum of the payload. For a large batch it reuses the batch's own CRC,
 // which was verified on arrival. If the bytes have changed since, the commit fails verification
