@@ -155,7 +155,7 @@ func (d *Directory) checkpoint(t *task.Task, everything bool) error {
 		}
 		shortage = err
 	}
-	if err := d.syncLogs(t, chosen); err != nil {
+	if err := d.measureSync(func() error { return d.syncLogs(t, chosen) }); err != nil {
 		if !d.handleShortage(err) {
 			return err
 		}

@@ -69,6 +69,7 @@ type Directory struct {
 	writeback    writebackScheduler
 	deferred     deferredSync
 	large        largeAppendWriter
+	cachePolicy  cachePolicy
 	checkpointer checkpointerState
 	changes      changeTracker
 	compactor    compactorState

@@ -48,6 +48,7 @@
 //	backpressure*       when appends are rejected
 //	writeback*          copying batches from the journal to segment files
 //	large_append*       appends that bypass the journal
+//	page_cache_bypass   when durability=replicated uses direct I/O
 //	checkpoint*         writing checkpoints, and their format
 //	recovery*           replaying the journal
 //	read*               fetches and timestamp lookups

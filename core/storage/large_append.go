@@ -53,6 +53,8 @@ type largeAppendState struct {
 	writing    bool           // a writer task is working on the pending groups
 	syncQueued bool           // the log is in largeAppendWriter.syncQueue
 	verifying  bool           // recovery is verifying batches that exist only in the segment files
+
+	usedPageCache bool // a segment file was written through the page cache since the last direct write
 }
 
 // appendGroup is a sequence of pending batches that go to the segment file in one write.
@@ -68,6 +70,7 @@ type appendGroup struct {
 // appendBatch appends a batch and returns the stored copy, which the caller may patch during this
 // step. arrivingBytes is the size of this batch plus those that arrive with it.
 func (l *Log) appendBatch(p []byte, h *record.Header, arrivingBytes int) []byte {
+	l.directory.recordLoad(len(p), 0)
 	if l.shouldBypassJournal(h, arrivingBytes) {
 		return l.bufferLargeAppend(p, h, arrivingBytes)
 	}

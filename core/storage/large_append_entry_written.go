@@ -11,7 +11,7 @@ import (
 
 // Under durability=replicated a batch is acknowledged once it would survive a process crash, for
 // which the page cache suffices. A large append therefore goes through the page cache, and does not
-// wait for the device:
+// wait for the device, unless that is faster (page_cache_bypass.go):
 //
 //	write     one buffered write puts the batches in the file
 //	journal   a Written entry lists them with their CRCs; they are acknowledged when it is written

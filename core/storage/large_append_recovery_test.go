@@ -14,7 +14,7 @@ import (
 
 // openPageCacheLog returns a directory with a log whose large appends go to the page cache.
 func (r *harness) openPageCacheLog() *Log {
-	r.options.Durability, r.options.LargeAppendBytes, r.probe = Replicated, 1000, largeAppendOnlyProbe{}
+	r.options.Durability, r.options.LargeAppendBytes = Replicated, 1000
 	d := r.mustOpen()
 	var l *Log
 	r.step(func() {

@@ -30,7 +30,8 @@ func (d *Directory) runLargeAppendSyncer(t *task.Task) {
 			d.large.wakeSyncer.Wait(t, task.Never)
 			continue
 		}
-		for next := d.env.Loop.Now().Add(largeAppendSyncInterval); d.env.Loop.Now() < next && !d.stopping; {
+		next := d.env.Loop.Now().Add(largeAppendSyncInterval)
+		for d.env.Loop.Now() < next && !d.stopping && d.cachePolicy.mode != drainCache {
 			d.large.wakeSyncer.Wait(t, next)
 		}
 		if d.stopping {
@@ -41,12 +42,15 @@ func (d *Directory) runLargeAppendSyncer(t *task.Task) {
 		for _, l := range logs {
 			l.large.syncQueued = false
 		}
-		err := forEachParallel(t, "sync large appends", maxConcurrentSyncs, logs, func(t *task.Task, l *Log) error {
-			return l.syncLargeAppends(t)
+		err := d.measureSync(func() error {
+			return forEachParallel(t, "sync large appends", maxConcurrentSyncs, logs, func(t *task.Task, l *Log) error {
+				return l.syncLargeAppends(t)
+			})
 		})
 		switch {
 		case err == nil:
 		case d.handleShortage(err):
+			d.cachePolicy.mode = useCache // so that the retry waits for the interval
 			for _, l := range logs {
 				d.large.scheduleSync(l)
 			}

@@ -223,8 +223,8 @@ func (l *Log) writeBlocks(t *task.Task, s *logSegment, blocks []byte, position i
 		writeSync = file.WriteAt
 	}
 	if d.acksFromPageCache() {
-		_, err = file.WriteCached(blocks, position).Take(t)
-		s.unsynced, s.dirtyInPageCache, file.unsynced = true, true, true
+		err = l.writeUnsynced(t, s, file, [][]byte{blocks}, position)
+		s.unsynced, file.unsynced = true, true
 	} else {
 		_, err = writeSync(blocks, position).Take(t)
 	}

@@ -287,11 +287,7 @@ func (l *Log) writeParts(t *task.Task, s *logSegment, parts [][]byte, position i
 	}
 	defer d.files.release(file)
 	defer func() { file.unsynced = true }() // a direct write may fall back to the page cache
-	if !s.dirtyInPageCache && !d.acksFromPageCache() {
-		_, err = file.WriteParts(parts, position).Take(t)
-		return err
-	}
-	return writeCached(t, file, parts, position) // a direct write would wait for the dirty pages, and stall other writes
+	return l.writeUnsynced(t, s, file, parts, position)
 }
 
 // writeCached writes consecutive parts through the page cache.
