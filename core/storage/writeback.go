@@ -84,7 +84,7 @@ func (l *Log) writeBack(t *task.Task) (more bool, err error) {
 	}
 	position, deferred := int64(first.position)-int64(len(l.lastBlock.written)), l.canDeferSync(s, bytes)
 	if deferred {
-		err = l.writeDeferred(t, s, w, position)
+		err = l.writeDeferred(t, s, w, position, bytes)
 	} else {
 		err = l.writeParts(t, s, w.parts, position)
 	}

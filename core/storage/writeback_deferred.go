@@ -9,10 +9,10 @@ import (
 )
 
 // A sync costs about the same for one small write as for a large one, and a new partition directory
-// needs five. So while many logs await writeback, small writes are deferred: they go to the page
-// cache, their files are closed without a sync, and one sync of the whole file system makes them
-// durable together with their names and directories (rule J18). Until then the journal keeps their
-// batches, as it does for any write that is not synced.
+// needs five. So while many logs await writeback, small writes are deferred: their files are closed
+// without a sync, and one sync of the whole file system makes them durable together with their
+// names and directories (rule J18). Until then the journal keeps their batches, as it does for any
+// write that is not synced.
 
 // deferredSync numbers the syncs of the file system, from 1. A deferred write records the number of
 // the next one to begin, which is the first that covers it.
@@ -26,9 +26,13 @@ type deferredSync struct {
 	exporting        bool      // the export defers all its syncs, see exportLogs
 }
 
-// maxDeferredWriteBytes is the size up to which a write is deferred. Larger ones bypass the page
-// cache, and have enough bytes to amortize a sync of their own.
+// maxDeferredWriteBytes is the size up to which a write is deferred. Larger ones have enough bytes
+// to amortize a sync of their own.
 const maxDeferredWriteBytes = 128 << 10
+
+// minDeferredDirectBytes is the size from which a deferred write may bypass the page cache, because
+// allocating its pages would cost more than a write to the device.
+const minDeferredDirectBytes = 8 << 10
 
 // deferSyncsIfMany starts to defer syncs if that many logs would need one, and reports whether
 // they are deferred.
@@ -54,9 +58,9 @@ func (l *Log) deferSync() uint64 {
 	return l.writeback.syncAll
 }
 
-// writeDeferred is writeParts without any sync. A new file is written without the padding, so that
-// the export need not trim it.
-func (l *Log) writeDeferred(t *task.Task, s *logSegment, w *writeBuffer, position int64) error {
+// writeDeferred is writeParts without any sync. A tiny new file is written without the padding, so
+// that the export need not trim it.
+func (l *Log) writeDeferred(t *task.Task, s *logSegment, w *writeBuffer, position int64, bytes int) error {
 	if err := l.createDirOnce(t, true); err != nil {
 		return err
 	}
@@ -65,12 +69,14 @@ func (l *Log) writeDeferred(t *task.Task, s *logSegment, w *writeBuffer, positio
 		return err
 	}
 	defer l.directory.files.release(file)
+	defer l.deferSync()
+	if bytes >= minDeferredDirectBytes {
+		return l.writeUnsynced(t, s, file, w.parts, position)
+	}
 	if !s.fileExists {
 		w.dropPadding()
 	}
-	err = writeCached(t, file, w.parts, position)
-	l.deferSync()
-	return err
+	return writeCached(t, file, w.parts, position)
 }
 
 // syncDeferred makes the log's deferred writes with numbers up to n durable. Errors: errSync.

@@ -160,3 +160,28 @@ func TestASyncOfTheFileSystemFails(t *testing.T) {
 		}
 	}
 }
+
+// A deferred write of a few blocks is whole blocks, so that it can bypass the page cache, and still
+// needs no sync of its own.
+func TestDeferredWritesOfSeveralBlocksAreDirect(t *testing.T) {
+	for _, bytes := range []int{minDeferredDirectBytes / 2, minDeferredDirectBytes} {
+		r := newHarness(1, simdisk.PosixMin)
+		r.deferSyncsFrom(1)
+		d := r.mustOpen()
+		var l *Log
+		r.step(func() {
+			l = d.Create(topic, 0, "orders-0")
+			mustAppendAsLeader(l, newBatch(0, 1, 0, strings.Repeat("v", bytes)), 0)
+		})
+		counts := r.countOperations()
+		r.checkpoint()
+		file, _ := r.machine.DurableBytes(l.path(l.segments[0]))
+		if isPadded := len(file)%env.BlockBytes == 0; len(file) < bytes || isPadded != (bytes == minDeferredDirectBytes) {
+			t.Errorf("a batch of %d bytes: the file has %d durable bytes", bytes, len(file))
+		}
+		if counts[simdisk.OpSync] != 0 || counts[simdisk.OpSyncAll] != 1 {
+			t.Errorf("a batch of %d bytes: got %d file syncs and %d of the file system, want 0 and 1",
+				bytes, counts[simdisk.OpSync], counts[simdisk.OpSyncAll])
+		}
+	}
+}

@@ -236,7 +236,7 @@ func (l *Log) unlockAndRequeue() {
 	l.directory.wakeWritebackWorkers()
 }
 
-// pauseAfterWrite throttles writeback, unless the log's writes only go to the page cache.
+// pauseAfterWrite throttles writeback, unless the log's writes are deferred, and therefore small.
 func (l *Log) pauseAfterWrite(t *task.Task) {
 	if !l.hasDeferredWrites() {
 		l.directory.throttleWriteback(t)
