@@ -103,3 +103,15 @@ func TestLargeBuffersAreAlignedAndReturned(t *testing.T) {
 		t.Errorf("%d bytes are kept and %d mapped, want %d", m.freeLargeBytes, mapped, maxFreeLargeBytes)
 	}
 }
+
+func TestBuffersForLargeReadsShareAHugePage(t *testing.T) {
+	var m bufferAllocator
+	defer m.unmap()
+	pages := make(map[uintptr]bool)
+	for range hugePageBytes / minHugeBufferBytes {
+		pages[uintptr(unsafe.Pointer(&m.allocate(minHugeBufferBytes)[0]))/hugePageBytes] = true
+	}
+	if len(pages) != 1 || len(m.slabs) != 1 {
+		t.Errorf("got %d huge pages in %d slabs, want 1 in 1", len(pages), len(m.slabs))
+	}
+}

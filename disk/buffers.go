@@ -19,9 +19,14 @@ const slabBytes = 1 << 20
 // than filling it.
 const maxFreeLargeBytes = 64 << 20
 
-// hugePageBytes is the size of a huge page, where the system has them. Larger buffers are aligned
-// to it, so that direct I/O, which pins a buffer page by page, pins one page instead of 512.
+// hugePageBytes is the size of a huge page, where the system has them. Direct I/O pins a buffer
+// page by page, and passes each page to the device as a separate segment, so it is faster with
+// one page instead of 512.
 const hugePageBytes = 2 << 20
+
+// minHugeBufferBytes is the size from which buffers are placed in huge pages. For smaller ones, a
+// huge page for each size class would stay mostly unused.
+const minHugeBufferBytes = 256 << 10
 
 // bufferAllocator allocates from anonymous mappings in power-of-two multiples of the block size,
 // with one free list per size class.
@@ -68,20 +73,32 @@ func (m *bufferAllocator) allocateClass(c int) []byte {
 func (m *bufferAllocator) grow(c int) {
 	size := env.BlockBytes << c
 	if size > slabBytes {
-		whole := mmapAnonymous(size + hugePageBytes)
-		from := -uintptr(unsafe.Pointer(&whole[0])) & (hugePageBytes - 1)
-		p := whole[from : from+uintptr(size) : from+uintptr(size)]
-		preferHugePages(p)
+		p, whole := mmapHugePages(size)
 		m.large[&p[0]] = whole
 		m.freeLargeBytes += size
 		m.free[c] = append(m.free[c], p)
 		return
 	}
-	slab := mmapAnonymous(slabBytes)
-	m.slabs = append(m.slabs, slab)
+	var slab, whole []byte
+	if size >= minHugeBufferBytes {
+		slab, whole = mmapHugePages(hugePageBytes)
+	} else {
+		slab = mmapAnonymous(slabBytes)
+		whole = slab
+	}
+	m.slabs = append(m.slabs, whole)
 	for at := 0; at < len(slab); at += size {
 		m.free[c] = append(m.free[c], slab[at:at+size:at+size])
 	}
+}
+
+// mmapHugePages returns memory that is aligned to a huge page, and the mapping that contains it.
+func mmapHugePages(size int) (p, whole []byte) {
+	whole = mmapAnonymous(size + hugePageBytes)
+	from := -uintptr(unsafe.Pointer(&whole[0])) & (hugePageBytes - 1)
+	p = whole[from : from+uintptr(size) : from+uintptr(size)]
+	preferHugePages(p)
+	return p, whole
 }
 
 // mmapAnonymous returns a new anonymous mapping.
