@@ -43,6 +43,9 @@ type Host struct {
 	endHooks  []func()
 	busy      atomic.Int64 // nanoseconds spent in steps and their flush hooks
 
+	jobs      sync.RWMutex // read-locked while a job of env.Workers runs
+	jobsEnded bool         // no further job may start
+
 	mu          sync.Mutex
 	completions []task.Input
 	arrivals    []task.Input

@@ -2,8 +2,10 @@ package host_test
 
 import (
 	"errors"
+	"runtime"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -250,4 +252,36 @@ func BenchmarkPost(b *testing.B) {
 	}
 	close(stop)
 	<-ended
+}
+
+// A job may read disk buffers, which an AtEnd hook unmaps.
+func TestEndHooksWaitForRunningJobs(t *testing.T) {
+	h := host.New(host.Options{})
+	started, stopping := make(chan struct{}), make(chan struct{})
+	var isRunning atomic.Bool
+	h.AtStop(func(done func()) {
+		close(stopping)
+		done()
+	})
+	h.AtEnd(func() {
+		if isRunning.Load() {
+			t.Error("an end hook ran during a job")
+		}
+	})
+	h.Post(host.Call(func() {
+		h.Env(nil, nil).Work.Do(func(int) {
+			isRunning.Store(true)
+			close(started)
+			<-stopping
+			for range 100_000 {
+				runtime.Gosched()
+			}
+			isRunning.Store(false)
+		})
+	}), false)
+	end := runHost(t, h)
+	await(t, "the job", started)
+	if err := end(); err != nil {
+		t.Error(err)
+	}
 }

@@ -154,6 +154,9 @@ func (h *Host) finish() error {
 	h.mu.Lock()
 	h.finished = true
 	h.mu.Unlock()
+	h.jobs.Lock() // running jobs may use memory that the hooks unmap
+	h.jobsEnded = true
+	h.jobs.Unlock()
 	for i := len(h.endHooks) - 1; i >= 0; i-- {
 		h.endHooks[i]()
 	}

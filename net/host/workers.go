@@ -25,12 +25,16 @@ func (w *workerPool) Places() int     { return cap(w.slots) }
 func (w *workerPool) Enter() int      { return <-w.slots }
 func (w *workerPool) Leave(place int) { w.slots <- place }
 
-// Do runs f on a new goroutine. Shutdown does not wait for it, and drops a late completion.
+// Do runs f on a new goroutine. Shutdown waits for f if it has started, and drops its completion.
 func (w *workerPool) Do(f func(place int)) *task.Pending[task.Done] {
 	done := task.NewPending[task.Done](w.host.loop)
 	go func() {
 		place := w.Enter()
-		f(place)
+		w.host.jobs.RLock()
+		if !w.host.jobsEnded {
+			f(place)
+		}
+		w.host.jobs.RUnlock()
 		w.Leave(place)
 		w.host.Post(Call(func() { done.Complete(task.Done{}, nil) }), true)
 	}()
