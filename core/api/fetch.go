@@ -86,11 +86,13 @@ type fetchOp struct {
 	isReading        bool             // a time-sliced read is in progress
 	missedWakeup     bool             // a partition changed during that read
 
-	response    protocol.FetchResponse
-	slices      []*storage.Slice
-	bytes       int
-	mustRespond bool // has a reason to respond regardless of MinBytes
-	cold        []coldRead
+	response     protocol.FetchResponse
+	slices       []*storage.Slice
+	bytes        int
+	mustRespond  bool // has a reason to respond regardless of MinBytes
+	fromFile     bool // some of the records were loaded from disk
+	cold         []coldRead
+	maxColdReads int
 }
 
 // failedLoad is a cold read that failed.
@@ -103,6 +105,7 @@ type failedLoad struct {
 type coldRead struct {
 	partition *replica.Partition
 	offset    record.Offset
+	bytesMax  int // the size limit of the read
 }
 
 // tryComplete reads the available records and responds if they suffice. Otherwise it loads cold
@@ -175,7 +178,8 @@ func (f *fetchOp) tryCompleteIn(t *task.Task) {
 // read builds the response from what is in memory.
 func (f *fetchOp) read(t *task.Task) {
 	f.response.Responses, f.response.NodeEndpoints = make([]protocol.FetchableTopicResponse, len(f.message.Topics)), nil
-	f.bytes, f.mustRespond, f.cold = 0, false, f.cold[:0]
+	f.bytes, f.mustRespond, f.fromFile, f.cold = 0, false, false, f.cold[:0]
+	f.maxColdReads = f.coldReadLimit()
 	left, n := min(int(f.message.MaxBytes), f.handlers.options.FetchBytesMax, f.quotaBytes), 0
 	for i := range f.message.Topics {
 		topic := &f.message.Topics[i]
@@ -199,6 +203,16 @@ func (f *fetchOp) read(t *task.Task) {
 			f.handlers.slicer.charge(t, 1)
 		}
 	}
+}
+
+// coldReadLimit returns how many partitions the fetch may load at once. It grows with the request,
+// because each fetch visits all of its partitions, however few it loads.
+func (f *fetchOp) coldReadLimit() int {
+	partitions := 0
+	for i := range f.message.Topics {
+		partitions += len(f.message.Topics[i].Partitions)
+	}
+	return f.handlers.maxColdReads * (1 + partitions/f.handlers.slicer.budget)
 }
 
 // readPartition fills in the result of one partition.
@@ -382,12 +396,12 @@ func (f *fetchOp) readRecords(p *replica.Partition, requested *protocol.FetchPar
 				return b.err
 			}
 		}
-		if len(f.cold) < f.handlers.maxColdReads {
-			f.cold = append(f.cold, coldRead{p, offset})
+		if len(f.cold) < f.maxColdReads {
+			f.cold = append(f.cold, coldRead{p, offset, bytesMax})
 		}
 		return nil
 	}
-	f.slices = append(f.slices, slice)
+	f.slices, f.fromFile = append(f.slices, slice), f.fromFile || slice.FromFile
 	if err != nil {
 		return err
 	}
@@ -447,8 +461,10 @@ func (f *fetchOp) readRecords(p *replica.Partition, requested *protocol.FetchPar
 // respond sends the response. Its memory stays pinned until it has been written. Cold batches are
 // prefetched, because the next fetch may also have to respond without waiting for them.
 func (f *fetchOp) respond(t *task.Task) {
-	for _, c := range f.cold {
-		f.startRead(c)
+	if f.isFollower() {
+		f.startLoads(storage.LoadAwaited) // the ISR depends on the follower's progress
+	} else {
+		f.startLoads(storage.LoadPrefetch)
 	}
 	slices := f.slices
 	f.slices = nil
@@ -592,9 +608,10 @@ func (f *fetchOp) onBacklogDrained() {
 // loadCold loads the cold batches concurrently, and then retries the fetch.
 func (f *fetchOp) loadCold() {
 	f.releaseReads()
-	f.pendingLoads, f.failedLoads = len(f.cold), f.failedLoads[:0]
-	for _, c := range f.cold {
-		f.startRead(c).Then(func(_ task.Done, err error) {
+	loads := f.startLoads(storage.LoadAwaited)
+	f.pendingLoads, f.failedLoads = len(loads), f.failedLoads[:0]
+	for _, c := range loads {
+		c.done.Then(func(_ task.Done, err error) {
 			if err != nil {
 				f.failedLoads = append(f.failedLoads, failedLoad{c.partition, err})
 			}
@@ -605,13 +622,30 @@ func (f *fetchOp) loadCold() {
 	}
 }
 
-// startRead loads a batch that is not in memory.
-func (f *fetchOp) startRead(c coldRead) *task.Pending[task.Done] {
-	read := c.partition.Log.LoadToSend(c.offset)
-	if f.isFollower() {
-		c.partition.FollowerAwaitsRead(f.replicaID, read)
+// coldLoad is a cold read in progress.
+type coldLoad struct {
+	partition *replica.Partition
+	done      *task.Pending[task.Done]
+}
+
+// startLoads loads the cold batches for which the read cache has room. If the fetch found nothing
+// in that cache, the first is loaded regardless, so that other readers cannot starve it.
+func (f *fetchOp) startLoads(priority storage.LoadPriority) (loads []coldLoad) {
+	for i, c := range f.cold {
+		priority := priority
+		if i == 0 && !f.fromFile {
+			priority = storage.LoadRequired
+		}
+		done := c.partition.Log.LoadToSend(c.offset, c.bytesMax, priority)
+		if done == nil {
+			break // later partitions must not overtake this one
+		}
+		if f.isFollower() {
+			c.partition.FollowerAwaitsRead(f.replicaID, done)
+		}
+		loads = append(loads, coldLoad{c.partition, done})
 	}
-	return read
+	return loads
 }
 
 func rejectFetch(m *protocol.FetchRequest, err error) *protocol.FetchResponse {

@@ -77,7 +77,7 @@ type Handlers struct {
 	produceErrors ordered.Map[protocol.Error, int64]
 	fetchSessions *fetchSessionCache
 	slicer        timeSlicer
-	// maxColdReads is how many partitions one fetch loads from disk concurrently.
+	// maxColdReads is how many partitions one fetch loads from disk concurrently; see coldReadLimit.
 	maxColdReads     int
 	groups           *groupCoordinator
 	transactions     *txnCoordinator

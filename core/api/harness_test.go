@@ -35,6 +35,7 @@ type harness struct {
 	offline       bool // the log directory may go offline
 	authorizer    api.Authorizer
 	faults        api.Faults
+	limits        env.Limits
 	elapsed       func() time.Duration // the time spent in the current step; nil for none
 }
 
@@ -76,6 +77,7 @@ func (r *harness) start() {
 	r.t.Helper()
 	e := r.machine.Start()
 	e.Disk, e.Secrets, e.Talk, e.Elapsed = r.wrap(r, e.Disk), countingSecrets{&r.secretCounter}, testLogger{r}, r.elapsed
+	e.Limits = r.limits
 	r.env = e
 	r.broker = core.Open(e, core.Options{
 		Settings: r.config, Listeners: config.PlainListener("n0:9092"), Dir: "data", ClusterID: "cluster",

@@ -284,7 +284,7 @@ func (f *shareFetchOp) readPartition(one *shareRead, bytesMax int, whole bool, c
 				}
 			}
 			if len(*cold) < h.maxColdReads {
-				*cold = append(*cold, coldRead{p, at})
+				*cold = append(*cold, coldRead{p, at, bytesMax})
 			}
 			break
 		}

@@ -109,6 +109,9 @@ func (c *readCache) audit(a *assert.Audit) {
 			a.Failf("%d pins remain on the cached range at offset %d", r.pins, r.base())
 		}
 	}
+	if a.Quiet && (c.reservedBytes != 0 || c.gate.bytes != 0) {
+		a.Failf("no load is in progress, but %d bytes are reserved and %d being read", c.reservedBytes, c.gate.bytes)
+	}
 	if bytes != c.bytes {
 		a.Failf("read cache bytes: actual %d, counter %d", bytes, c.bytes)
 	}

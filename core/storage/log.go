@@ -400,7 +400,7 @@ func (l *Log) dropTailBelow(start record.Offset) {
 // invalidate makes all operations in progress on the log stale.
 func (l *Log) invalidate() {
 	l.markChanged()
-	l.dir.exported, l.gaps = false, nil
+	l.dir.exported, l.gaps, l.reads.loaded = false, nil, nil
 	l.version++
 	l.directory.readCache.invalidate(l.Number)
 }

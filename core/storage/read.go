@@ -26,6 +26,7 @@ type Slice struct {
 
 	End          record.Offset // the offset after the last batch
 	More         bool          // another batch follows, but it exceeds the size limit or is not in memory
+	FromFile     bool          // some batches came from the read cache
 	pins         []pin
 	pendingEmpty batchView // an empty batch that may be merged with the next
 	lastPartEnd  uint32    // end of the last part within its backing memory
@@ -111,6 +112,9 @@ func (s *Slice) add(v batchView) {
 // must be loaded; KAFKA_STORAGE_ERROR for a corrupt batch.
 func (l *Log) Read(s *Slice, from, limit record.Offset, bytesMax int, whole bool) error {
 	err := l.read(s, from, limit, bytesMax, whole)
+	if len(l.reads.loaded) > 0 {
+		l.directory.readCache.touch(l.Number, from, max(from, s.End))
+	}
 	s.poison = !s.ToSend && l.directory.env.Probe.Chance(env.BuggifyPoisonRead)
 	if s.pendingEmpty.pin != nil {
 		s.add(s.pendingEmpty)
@@ -159,6 +163,7 @@ func (l *Log) read(s *Slice, from, limit record.Offset, bytesMax int, whole bool
 		}
 		if r, ok := v.pin.(*cachedRange); ok {
 			r.markRead(v)
+			s.FromFile = true
 		}
 		if s.MergesEmpty {
 			s.merge(v)

@@ -6,6 +6,7 @@ import (
 
 	"barnabas/core/env"
 	"barnabas/core/record"
+	"barnabas/core/task"
 )
 
 // cachedRange is a sequence of whole, verified batches read from a segment file.
@@ -14,10 +15,11 @@ type cachedRange struct {
 	memory     []byte
 	batches    []cachedBatch // in offset order
 	pins       int
-	sequential bool // the log is being read sequentially, so the next range will be needed soon
-	accessed   bool // a reader has accessed the range
-	consumed   bool // a reader has reached its last batch
-	reread     bool // another reader started on it after it was consumed
+	sequential bool         // the log is being read sequentially, so the next range will be needed soon
+	accessed   bool         // a reader has accessed the range
+	consumed   bool         // a reader has reached its last batch
+	reread     bool         // another reader started on it after it was consumed
+	usedAt     task.Instant // when it was loaded, or a reader was last in it or just before it
 	reader     *readState
 	toSend     bool // loaded for a Slice with ToSend
 	evicted    bool // removed from the cache; freed when the last pin is released
@@ -64,9 +66,12 @@ func (r *cachedRange) Release() {
 type readCache struct {
 	softLimit, hardLimit int
 
-	disk   env.Disk
-	bytes  int
-	ranges []*cachedRange // oldest first
+	disk          env.Disk
+	loop          *task.Loop
+	gate          readGate
+	reservedBytes int // estimated size of the loads in progress
+	bytes         int
+	ranges        []*cachedRange // oldest first
 	// byLog indexes the same ranges by log, in offset order. No range contains another, so their
 	// end offsets are sorted too.
 	byLog map[LogNumber][]*cachedRange
@@ -75,7 +80,8 @@ type readCache struct {
 func newReadCache(e env.Env) readCache {
 	return readCache{
 		softLimit: e.Limits.Of(env.LimitColdRetained), hardLimit: e.Limits.Of(env.LimitColdCache),
-		disk: e.Disk, byLog: make(map[LogNumber][]*cachedRange),
+		disk: e.Disk, loop: e.Loop, byLog: make(map[LogNumber][]*cachedRange),
+		gate: readGate{limit: e.Limits.Of(env.LimitColdCache) / readGateDivisor},
 	}
 }
 
@@ -101,6 +107,24 @@ func (c *readCache) find(l *Log, at record.Offset, toSend bool) (batchView, bool
 	return batchView{b.base, b.end, r.memory[b.from:b.to], b.from, r}, true
 }
 
+// touch records that a reader has advanced from one offset to another, so that the ranges ahead of
+// it keep their room. Those that it has passed are consumed, even if the arena served their end.
+func (c *readCache) touch(log LogNumber, from, to record.Offset) {
+	runs := c.byLog[log]
+	next, ahead := to, 0
+	for _, r := range runs[sort.Search(len(runs), func(i int) bool { return runs[i].end() > from }):] {
+		if r.end() <= to {
+			r.consumed = true
+			continue
+		}
+		if r.base() > next || ahead > readAheadRanges {
+			return
+		}
+		r.usedAt, next = c.loop.Now(), r.end()
+		ahead++
+	}
+}
+
 // add inserts a range. It evicts the ranges that contain it or that it contains, and the oldest
 // ranges if the cache is full.
 func (c *readCache) add(r *cachedRange) {
@@ -109,7 +133,7 @@ func (c *readCache) add(r *cachedRange) {
 			c.drop(other)
 		}
 	}
-	r.cache = c
+	r.cache, r.usedAt = c, c.loop.Now()
 	c.bytes += len(r.memory)
 	c.ranges = append(c.ranges, r)
 	of := c.byLog[r.log]
@@ -117,7 +141,7 @@ func (c *readCache) add(r *cachedRange) {
 	c.evict()
 }
 
-// evict drops the oldest ranges, but never the newest, which a reader is waiting for.
+// evict drops the oldest ranges, last of all those that a reader awaits, and never the newest.
 func (c *readCache) evict() {
 	for i := 0; i < len(c.ranges)-1 && c.bytes > c.softLimit; {
 		if r := c.ranges[i]; r.consumed && !r.reader.multipleReaders {
@@ -126,9 +150,15 @@ func (c *readCache) evict() {
 			i++
 		}
 	}
-	for len(c.ranges) > 1 && c.bytes > c.hardLimit {
-		c.ranges[0].reader.multipleReaders = c.ranges[0].reread
-		c.drop(c.ranges[0])
+	for _, awaitedToo := range []bool{false, true} {
+		for i := 0; i < len(c.ranges)-1 && c.bytes > c.hardLimit; {
+			if r := c.ranges[i]; awaitedToo || !c.isAwaited(r) {
+				r.reader.multipleReaders = r.reread
+				c.drop(r)
+			} else {
+				i++
+			}
+		}
 	}
 }
 
@@ -146,18 +176,6 @@ func (c *readCache) unread(r *cachedRange) (last *cachedRange, count int) {
 		}
 	}
 	return runs[at], count
-}
-
-// canReadAhead reports whether the cache has room for read-ahead. Half of it is reserved for ranges
-// that were requested.
-func (c *readCache) canReadAhead() bool {
-	bytes := 0
-	for _, r := range c.ranges {
-		if !r.accessed {
-			bytes += len(r.memory)
-		}
-	}
-	return bytes < c.hardLimit/2
 }
 
 func (c *readCache) drop(r *cachedRange) {

@@ -79,3 +79,26 @@ func TestWhatSeveralReadStays(t *testing.T) {
 		}
 	}
 }
+
+// Unread ranges keep their room while their reader comes back, and lose it when it stays away.
+func TestAbandonedRangesGiveUpTheirRoom(t *testing.T) {
+	const size = 1 << 20
+	r := newHarness(1, simdisk.Ordered)
+	c := newReadCache(r.startProcess())
+	for log := range LogNumber(c.hardLimit / size) {
+		c.add(&cachedRange{log: log, reader: new(readState), memory: c.disk.Buffer(size), batches: []cachedBatch{{end: 1}}})
+	}
+	for _, returns := range []bool{true, false} {
+		r.advance(abandonedRangeAge)
+		r.step(func() {
+			for log := range LogNumber(c.hardLimit / size) {
+				if returns {
+					c.touch(log, 0, 0)
+				}
+			}
+			if got := c.hasRoom(size, LoadAwaited); got == returns {
+				t.Errorf("the reader returns: %t; room for another load: got %t, want %t", returns, got, !returns)
+			}
+		})
+	}
+}

@@ -14,21 +14,10 @@ import (
 
 // readState tracks the reads of a log's segment files.
 type readState struct {
-	nextOffset   record.Offset   // end of the last range; a read that starts here is sequential
-	nextPosition filePosition    // file position of nextOffset
-	readSize     int             // size of the last read
-	inflight     []inflightLoad  // loads in progress
-	boundaries   rangeBoundaries // range boundaries in the memory-mapped segment
+	loaded   []loadedRange  // the most recent loads, oldest first
+	inflight []inflightLoad // loads in progress
 
 	multipleReaders bool // several readers are following each other through the log
-}
-
-// filePosition is the position of a batch in a segment file. It is valid until the log is
-// truncated.
-type filePosition struct {
-	segment  *logSegment
-	position uint32
-	version  uint64
 }
 
 // inflightLoad is a range that is being read.
@@ -40,15 +29,29 @@ type inflightLoad struct {
 
 // Load reads the batch that contains the offset, and some that follow, into memory. It returns
 // KAFKA_STORAGE_ERROR on an I/O error or a corrupt batch.
-func (l *Log) Load(offset record.Offset) *task.Pending[task.Done] { return l.load(offset, false) }
+func (l *Log) Load(offset record.Offset) *task.Pending[task.Done] {
+	return l.load(rangeLoad{offset: offset, priority: LoadRequired})
+}
 
 // LoadToSend loads the batch that contains the offset, and some that follow, for a Slice with
-// ToSend. See Load for the errors.
-func (l *Log) LoadToSend(offset record.Offset) *task.Pending[task.Done] { return l.load(offset, true) }
+// ToSend and the given size limit. It returns nil if the read cache has no room for a load of that
+// priority. See Load for the errors.
+func (l *Log) LoadToSend(offset record.Offset, bytesMax int, priority LoadPriority) *task.Pending[task.Done] {
+	return l.load(rangeLoad{offset: offset, toSend: true, bytesMax: bytesMax, priority: priority})
+}
 
-func (l *Log) load(offset record.Offset, toSend bool) *task.Pending[task.Done] {
+// rangeLoad is a request to load a range.
+type rangeLoad struct {
+	offset   record.Offset
+	toSend   bool
+	bytesMax int // what the reader takes at once; 0 if unknown
+	priority LoadPriority
+}
+
+func (l *Log) load(q rangeLoad) *task.Pending[task.Done] {
 	loop := l.directory.env.Loop
-	offset = l.gaps.skip(offset)
+	q.offset = l.gaps.skip(q.offset)
+	offset := q.offset
 	if i := l.tail.search(offset); i < len(l.tail) && l.tail[i].base <= offset && l.tail[i].end > l.writeback.fileEnd {
 		done := task.NewPending[task.Done](loop)
 		if l.tail[i].bypassesJournal() { // writeback will hit the same corruption and mark the range corrupt
@@ -66,7 +69,7 @@ func (l *Log) load(offset record.Offset, toSend bool) *task.Pending[task.Done] {
 	if offset >= l.end {
 		return task.Completed(loop, task.Done{}, nil)
 	}
-	return l.loadRange(offset, toSend)
+	return l.loadRange(q)
 }
 
 // loadError converts a load's error for the caller. It returns nil if the batch has moved and the
@@ -82,27 +85,70 @@ func loadError(err error) error {
 }
 
 // loadRange reads a range that starts with the batch containing the offset, unless such a read is
-// already in progress.
-func (l *Log) loadRange(offset record.Offset, toSend bool) *task.Pending[task.Done] {
+// already in progress. It returns nil if the read cache has no room.
+func (l *Log) loadRange(q rangeLoad) *task.Pending[task.Done] {
 	for _, u := range l.reads.inflight {
-		if u.offset == offset && (toSend || !u.toSend) {
+		if u.offset == q.offset && (q.toSend || !u.toSend) {
 			return u.done
 		}
 	}
-	loop := l.directory.env.Loop
-	done := task.NewPending[task.Done](loop)
-	l.reads.inflight = append(l.reads.inflight, inflightLoad{offset, done, toSend})
-	loop.Go("read a partition log", func(t *task.Task) {
-		err := l.loadFile(t, offset, toSend)
+	d := l.directory
+	readSize, reserved := l.sizeLoad(q.offset)
+	if !d.readCache.hasRoom(reserved, q.priority) {
+		if q.priority != LoadRequired {
+			return nil
+		}
+		// What the reader does not take at once would be evicted before it comes back.
+		readSize = min(readSize, max(q.bytesMax, d.knobs.readBytes/minReadDivisor))
+	}
+	d.readCache.reservedBytes += reserved
+	done := task.NewPending[task.Done](d.env.Loop)
+	l.reads.inflight = append(l.reads.inflight, inflightLoad{q.offset, done, q.toSend})
+	d.env.Loop.Go("read a partition log", func(t *task.Task) {
+		r, err := l.loadFile(t, q.offset, readSize, q.toSend)
+		d.readCache.reservedBytes -= reserved
 		for i, u := range l.reads.inflight {
 			if u.done == done {
 				l.reads.inflight = append(l.reads.inflight[:i:i], l.reads.inflight[i+1:]...)
 				break
 			}
 		}
+		if r != nil {
+			d.readCache.add(r)
+			if !l.segments.containing(r.base()).mayHaveGaps { // with gaps, the next range may already be cached
+				l.readAhead(r)
+			}
+		}
 		done.Complete(task.Done{}, loadError(err))
 	})
 	return done
+}
+
+// minReadDivisor is the ratio of the first read size to the smallest, which a full cache allows.
+const minReadDivisor = 4
+
+// maxOptionalLoads limits the concurrent loads that need room in the cache, because even a small
+// one holds a file open.
+const maxOptionalLoads = 256
+
+// sizeLoad returns the read size for a load, which doubles for a sequential reader, and an estimate
+// of the range's size. A range is larger than the read size if its batches are.
+func (l *Log) sizeLoad(offset record.Offset) (readSize, estimate int) {
+	k := &l.directory.knobs
+	readSize, estimate = k.readBytes, max(k.readBytes, k.sequentialReadBytes)
+	previous, isSequential := l.reads.rangeBefore(offset)
+	if isSequential {
+		readSize = min(2*previous.readSize, k.sequentialReadBytes)
+		estimate = max(estimate, int(previous.to-previous.from))
+	}
+	if s := l.segments.containing(offset); s != nil {
+		left := int(l.fileBytes(s))
+		if offset > s.base {
+			left -= int(previous.to)
+		}
+		estimate = min(estimate, roundUp(max(left, 0)))
+	}
+	return readSize, max(estimate, l.directory.readCache.hardLimit/maxOptionalLoads)
 }
 
 // readAheadRanges is the number of ranges to read ahead, so that the device reads the next range
@@ -115,9 +161,8 @@ func (l *Log) readAhead(r *cachedRange) {
 	last, unread := l.directory.readCache.unread(r)
 	next := last.end()
 	if r.sequential && unread < readAheadRanges && next < l.writeback.fileEnd && !l.isInArena(next) &&
-		l.directory.readCache.canReadAhead() {
+		l.loadRange(rangeLoad{offset: next, toSend: r.toSend, priority: loadReadAhead}) != nil {
 		l.directory.env.Probe.Sometimes(env.ProbeReadAhead)
-		l.loadRange(next, r.toSend)
 	}
 }
 
@@ -128,45 +173,53 @@ func (l *Log) isInArena(offset record.Offset) bool {
 }
 
 // loadFile reads the batch that contains the offset, and some that follow, from the segment file
-// and verifies them (rule A4). It returns an I/O error, KAFKA_STORAGE_ERROR for corruption, or
-// errStale.
-func (l *Log) loadFile(t *task.Task, offset record.Offset, toSend bool) error {
+// and verifies them (rule A4). The range is nil if the reader should retry instead. It returns an
+// I/O error, KAFKA_STORAGE_ERROR for corruption, or errStale.
+func (l *Log) loadFile(t *task.Task, offset record.Offset, readSize int, toSend bool) (*cachedRange, error) {
 	d := l.directory
 	d.env.Probe.Sometimes(env.ProbeFileRead)
 	s := l.segments.containing(offset)
 	if s == nil {
-		return fmt.Errorf("no segment of %s has offset %d", l.Name, offset)
+		return nil, fmt.Errorf("no segment of %s has offset %d", l.Name, offset)
 	}
-	version := l.version
-	ahead := offset == l.reads.nextOffset
-	if ahead && l.reads.readSize > 0 {
-		l.reads.readSize = min(2*l.reads.readSize, d.knobs.sequentialReadBytes)
-	} else {
-		l.reads.readSize = d.knobs.readBytes
+	previous, isSequential := l.reads.rangeBefore(offset)
+	if offset == s.base {
+		previous = loadedRange{} // its positions are in another file
 	}
-	sc := &scanner{log: l, segment: s, version: version, readSize: l.reads.readSize}
-	p := l.reads.nextPosition
-	// the index would point to the previous batch, which would be read twice
-	known := ahead && p.segment == s && p.version == version
-	r := &cachedRange{log: l.Number, reader: &l.reads, sequential: ahead, toSend: toSend}
+	sc := &scanner{log: l, segment: s, version: l.version, readSize: readSize, position: previous.to, nextOffset: offset}
+	isPositioned := isSequential || offset == s.base
+	r := &cachedRange{log: l.Number, reader: &l.reads, sequential: isSequential || offset == l.start, toSend: toSend}
 	if toSend {
-		if ok, err := sc.mapRange(t, r, offset, known); ok || err != nil {
-			return err
+		sc.gate = &d.readCache.gate
+		if ok, err := sc.mapRange(t, r, offset, isPositioned, previous); err != nil {
+			return nil, err
+		} else if ok {
+			return r, nil
 		}
 	}
-	// After a crash the active segment has no index, and a rebuild reads up to 1 GiB. Followers
-	// fetch near the log end, where the tail has the positions.
-	if b := l.activeTailBatch(s, offset); known {
-		sc.position, sc.nextOffset = p.position, offset
-	} else if b != nil && s.index == nil {
-		sc.position, sc.nextOffset = b.position, b.base
-	} else if err := l.ensureIndex(t, s); err != nil {
-		return err
-	} else {
-		sc.seek(offset)
+	if !isPositioned || offset == s.base && s.sealed { // also replaces a closed segment's corrupt index
+		if err := sc.seekBatch(t, offset); err != nil {
+			return nil, err
+		}
 	}
-	sc.alignReadToBatch()
-	err := sc.scan(t, func(h *record.Header, p []byte) bool {
+	if ok, err := sc.readRange(t, r, offset); !ok {
+		return nil, err
+	}
+	from := sc.memoryStart + r.batches[0].from
+	to := sc.memoryStart + r.batches[len(r.batches)-1].to
+	l.reads.remember(loadedRange{base: r.base(), end: r.end(), from: from, to: to, readSize: readSize})
+	return r, nil
+}
+
+// readRange fills r with the batch that contains the offset and those that follow in the same read.
+// If it cannot, ok is false, and it returns the same errors as loadFile.
+func (sc *scanner) readRange(t *task.Task, r *cachedRange, offset record.Offset) (ok bool, err error) {
+	l, s, d := sc.log, sc.segment, sc.log.directory
+	if err := sc.bufferRange(t); err != nil {
+		sc.free()
+		return false, err
+	}
+	err = sc.scan(t, func(h *record.Header, p []byte) bool {
 		if h.EndOffset() > offset {
 			from := sc.position - sc.memoryStart
 			r.batches = append(r.batches,
@@ -178,28 +231,23 @@ func (l *Log) loadFile(t *task.Task, offset record.Offset, toSend bool) error {
 	switch {
 	case r.memory == nil && err == nil && l.corrupt.at(offset) == nil && s.mayHaveGaps && l.fileEndOffset(s) > offset:
 		l.addGap(offset, l.fileEndOffset(s))
-		return nil
+		return false, nil
 	case r.memory == nil && err == nil && l.corrupt.at(offset) == nil:
-		return l.loadFromJournal(t, s, offset)
+		return false, l.loadFromJournal(t, s, offset)
 	case r.memory == nil:
-		return err
+		return false, err
 	case err != nil:
 		d.env.Disk.FreeBuffer(r.memory)
-		return err
+		return false, err
 	}
 	if first := r.batches[0].base; first > offset && l.corrupt.at(offset) == nil {
 		if !s.mayHaveGaps { // otherwise the caller would miss the cache and reload forever
 			d.env.Disk.FreeBuffer(r.memory)
-			return l.loadFromJournal(t, s, offset)
+			return false, l.loadFromJournal(t, s, offset)
 		}
 		l.addGap(offset, first)
 	}
-	l.reads.nextOffset, l.reads.nextPosition = r.end(), filePosition{s, sc.position, version}
-	d.readCache.add(r)
-	if !s.mayHaveGaps { // with gaps, the next range may already be cached
-		l.readAhead(r)
-	}
-	return nil
+	return true, nil
 }
 
 // loadFromJournal reads a batch from the journal because the segment file should have it but does

@@ -1,10 +1,14 @@
 package storage
 
 import (
+	"fmt"
+	"slices"
 	"strings"
 	"testing"
 	"time"
 
+	"barnabas/core/env"
+	"barnabas/core/record"
 	"barnabas/core/task"
 	"barnabas/sim/simdisk"
 )
@@ -61,4 +65,60 @@ func TestALargeBatchIsRecovered(t *testing.T) {
 	if l = d.Find(topic, 0); l.End() != 4 || len(d.Recovered.Damaged) > 0 || len(l.CorruptRanges()) > 0 {
 		t.Errorf("the log ends at %d, want 4; damaged %v", l.End(), d.Recovered.Damaged)
 	}
+}
+
+// countingWorkers counts the jobs that run off the event loop.
+type countingWorkers struct {
+	env.Workers
+	jobs int
+}
+
+func (w *countingWorkers) Do(f func(place int)) *task.Pending[task.Done] {
+	w.jobs++
+	return w.Workers.Do(f)
+}
+
+// The active segment is verified off the event loop. Only its corrupt batch is withheld, although
+// it is in the middle of a read.
+func TestTheActiveSegmentIsVerifiedBeforeItIsSent(t *testing.T) {
+	r, _, _ := crashedWithLargeSegment(t)
+	r.crash(simdisk.ProcessDeath)
+	p, _ := r.machine.Bytes(firstSegment)
+	p = slices.Clone(p)
+	p[2_050_000] ^= 1
+	r.replaceFile(firstSegment, p)
+	l := r.mustOpen().Find(topic, 0)
+	workers := &countingWorkers{Workers: r.directory.env.Work}
+	r.directory.env.Work = workers
+	all, _, refused := r.fetchAll(l, 0)
+	if !slices.Equal(refused, []record.Offset{21}) || (l.Bytes()-int64(len(all)))/1000 != 100 {
+		t.Errorf("failed offsets: got %v, want [21]; %d of %d bytes were sent", refused, len(all), l.Bytes())
+	}
+	if workers.jobs < 8 {
+		t.Errorf("reads verified off the loop: got %d, want at least 8", workers.jobs)
+	}
+}
+
+// Small partitions take little room in the cache, but each load holds a file open.
+func TestSmallLoadsAreLimitedInNumber(t *testing.T) {
+	r := newHarness(1, simdisk.Ordered)
+	r.useDefaultSizes()
+	d := r.mustOpen()
+	r.step(func() {
+		for i := range int32(maxOptionalLoads) {
+			mustAppendAsLeader(d.Create(topic, i, fmt.Sprint("orders-", i)), newBatch(0, 1, 0, "v"), 0)
+		}
+	})
+	r.checkpoint()
+	r.step(func() {
+		started := 0
+		for _, l := range d.logs.All {
+			if l.LoadToSend(0, 1<<20, LoadAwaited) != nil {
+				started++
+			}
+		}
+		if want := maxOptionalLoads * int(LoadAwaited) / int(LoadRequired); started != want {
+			t.Errorf("loads started: got %d, want %d", started, want)
+		}
+	})
 }

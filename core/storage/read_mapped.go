@@ -9,10 +9,12 @@ import (
 	"barnabas/core/task"
 )
 
-// mapRange memory-maps a range of a closed segment and verifies it in place. known means that the
-// offset's batch starts where the previous range ended. ok is false if the caller must fall back to
-// the scanner, which handles corruption. Errors: errStale.
-func (sc *scanner) mapRange(t *task.Task, r *cachedRange, offset record.Offset, known bool) (ok bool, err error) {
+// mapRange memory-maps a range of a closed segment and verifies it in place. isPositioned means
+// that the scanner is at the offset's batch, and previous is the range before it, if any. ok is
+// false if the caller must fall back to the scanner, which handles corruption. Errors: errStale.
+func (sc *scanner) mapRange(
+	t *task.Task, r *cachedRange, offset record.Offset, isPositioned bool, previous loadedRange,
+) (ok bool, err error) {
 	l, s, d := sc.log, sc.segment, sc.log.directory
 	if !s.sealed || s.mayHaveGaps || s.end >= l.end || s.end > l.writeback.syncedEnd {
 		return false, nil
@@ -23,15 +25,20 @@ func (sc *scanner) mapRange(t *task.Task, r *cachedRange, offset record.Offset, 
 			*sc = original
 		}
 	}()
-	end, ok := sc.seekRange(t, offset, known)
-	if !ok {
-		return false, nil
+	ends := previous.nextEnds
+	if len(ends) == 0 || previous.readSize != sc.readSize {
+		if ends = sc.seekRange(t, offset, isPositioned); len(ends) == 0 {
+			return false, sc.checkStale()
+		}
 	}
+	size := int(ends[0] - sc.position)
 	file, err := d.files.acquire(t, l.path(s), env.OpenExisting)
 	if err != nil {
 		return false, nil //nolint:nilerr // the scanner reads the file next and reports the error
 	}
-	v, err := file.View(int64(sc.position), int(end-sc.position), verifyBatches).Wait(t)
+	sc.gate.enter(t, size)
+	v, err := file.View(int64(sc.position), size, verifyBatches).Wait(t)
+	sc.gate.leave(size)
 	d.files.release(file)
 	if err != nil {
 		return false, nil //nolint:nilerr // the scanner reads the file next and reports the error
@@ -58,87 +65,72 @@ func (sc *scanner) mapRange(t *task.Task, r *cachedRange, offset record.Offset, 
 		return false, nil
 	}
 	r.memory, r.batches, r.mapping = v.Bytes(), batches[first:], v
-	l.reads.nextOffset, l.reads.nextPosition = r.end(), filePosition{s, sc.position, sc.version}
-	d.readCache.add(r)
-	l.readAhead(r)
+	l.reads.remember(loadedRange{
+		base: r.base(), end: r.end(), from: from + r.batches[0].from, to: sc.position,
+		readSize: sc.readSize, nextEnds: endsAfter(ends, sc.position),
+	})
 	return true, nil
-}
-
-// rangeBoundaries caches the result of one lookup in a closed segment's index: a start position and
-// the ends of the ranges after it. The index itself then need not be in memory.
-type rangeBoundaries struct {
-	segment *logSegment
-	version uint64
-	spacing uint32 // the distance between boundaries that the lookup used, in bytes
-
-	position   uint32
-	nextOffset record.Offset // same encoding as scanner.nextOffset
-	ends       []uint32
 }
 
 // maxRangeBoundaries is the number of range ends that one index lookup collects.
 const maxRangeBoundaries = 64
 
-// seekRange positions the scanner at or before the offset and returns the end position of the range
-// that starts there.
-func (sc *scanner) seekRange(t *task.Task, offset record.Offset, known bool) (end uint32, ok bool) {
+// seekRange positions the scanner at or before the offset, unless it is there already. It returns
+// the end positions of the next ranges, so that the index need not stay in memory, or nil if the
+// index cannot be used.
+func (sc *scanner) seekRange(t *task.Task, offset record.Offset, isPositioned bool) (ends []uint32) {
 	l, s := sc.log, sc.segment
-	g := &l.reads.boundaries
 	// The spacing is slightly less than the read size, because a range starts before a boundary and
 	// its memory size is a power of two.
 	spacing := uint32(sc.readSize - sc.readSize/8)
-	if known {
-		sc.position, sc.nextOffset = l.reads.nextPosition.position, offset
-		if g.segment == s && g.version == sc.version && g.spacing == spacing {
-			for _, end := range g.ends {
-				if end > sc.position {
-					return end, true
-				}
+	position, nextOffset, size, base := sc.position, sc.nextOffset, s.size, s.base
+	var next segment.Entry
+	inspect := func(x *segment.Index) { // runs again if the index must be reread
+		if !isPositioned {
+			position, nextOffset, next = 0, base, entryAfter(x, offset)
+			if at, last, ok := x.Lookup(offset); ok && at < size {
+				position, nextOffset = at, -1-last
 			}
 		}
-	}
-	fresh := rangeBoundaries{
-		segment: s, version: sc.version, spacing: spacing, position: sc.position,
-		nextOffset: sc.nextOffset,
-	}
-	size, base := s.size, s.base
-	inspect := func(x *segment.Index) {
-		fresh.ends = nil // the callback runs again if the index must be reread
-		if !known {
-			fresh.position, fresh.nextOffset = 0, base
-			if position, last, ok := x.Lookup(offset); ok && position < size {
-				fresh.position, fresh.nextOffset = position, -1-last
-			}
-		}
-		fresh.add(x, size)
+		ends = rangeEnds(x, position, size, spacing)
 	}
 	if s.index != nil {
 		inspect(s.index)
 	} else if !l.withMappedIndex(t, s, inspect) {
-		return 0, false
+		return nil
 	}
-	if len(fresh.ends) == 0 {
-		return 0, false
+	sc.position, sc.nextOffset = position, nextOffset
+	if sc.checkStale() != nil || sc.skipToEntry(t, next, offset) != nil {
+		return nil
 	}
-	sc.position, sc.nextOffset, l.reads.boundaries = fresh.position, fresh.nextOffset, fresh
-	return fresh.ends[0], true
+	return endsAfter(ends, sc.position)
 }
 
-// add records range ends. The segment is divided at fixed intervals, and a range ends before the
-// batch that crosses the next division. All readers therefore use the same ranges wherever they
-// start, and the disk layer can share its mappings among them.
-func (g *rangeBoundaries) add(x *segment.Index, size uint32) {
-	for at := g.position; at < size && len(g.ends) < maxRangeBoundaries; {
+// rangeEnds returns the end positions of the ranges from a position on. The segment is divided at
+// fixed intervals, and a range ends before the batch that crosses the next division. All readers
+// therefore use the same ranges wherever they start, and the disk layer can share its mappings
+// among them.
+func rangeEnds(x *segment.Index, at, size, spacing uint32) (ends []uint32) {
+	for at < size && len(ends) < maxRangeBoundaries {
 		end := size
-		for border := (at/g.spacing + 1) * g.spacing; border < size; border += g.spacing {
+		for border := (at/spacing + 1) * spacing; border < size; border += spacing {
 			if position := x.LookupPosition(border); position > at {
 				end = position
 				break
 			}
 		}
-		g.ends = append(g.ends, end)
+		ends = append(ends, end)
 		at = end
 	}
+	return ends
+}
+
+// endsAfter drops the range ends up to the position.
+func endsAfter(ends []uint32, position uint32) []uint32 {
+	for len(ends) > 0 && ends[0] <= position {
+		ends = ends[1:]
+	}
+	return ends
 }
 
 // withMappedIndex memory-maps the offset index of a closed segment and passes it to the callback,

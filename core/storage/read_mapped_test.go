@@ -48,7 +48,7 @@ func (r *harness) fetchAll(l *Log, from record.Offset) (all []byte, views []reco
 			err := l.Read(s, at, l.End(), 100<<10, true)
 			switch {
 			case errors.Is(err, ErrNotInMemory):
-				_, _ = l.LoadToSend(at).Wait(t)
+				_, _ = l.LoadToSend(at, 100<<10, LoadRequired).Wait(t)
 				continue
 			case errors.Is(err, protocol.ErrKafkaStorageError):
 				refused = append(refused, at)
@@ -131,7 +131,7 @@ func TestACutIntoWhatIsShown(t *testing.T) {
 	l := r.mustOpen().Find(topic, 0)
 	s := &Slice{ToSend: true}
 	r.runTask(func(t *task.Task) {
-		_, _ = l.LoadToSend(20).Wait(t)
+		_, _ = l.LoadToSend(20, 100<<10, LoadRequired).Wait(t)
 		if err := l.Read(s, 20, l.End(), 100<<10, true); err != nil {
 			panic(err)
 		}

@@ -29,10 +29,12 @@ type scanner struct {
 	nextOffset  record.Offset // expected base offset of the next batch
 	readSize    int           // bytes per read
 	bypassCache bool          // read from the device, to detect corruption there
+	gate        *readGate     // limits concurrent reads; may be nil
 
 	memory      []byte
 	memoryStart uint32        // file position of memory[0]
 	validBytes  int           // length of the file data in memory
+	verifiedEnd uint32        // the buffered batches from position up to here have passed their checksums
 	detached    bool          // the caller has taken ownership of memory
 	header      record.Header // header of the current batch
 	gaveUp      bool          // stopped at an invalid batch that the journal still has
@@ -48,17 +50,6 @@ func (sc *scanner) seek(offset record.Offset) {
 	if position, last, ok := sc.segment.index.Lookup(offset); ok && position < sc.log.fileBytes(sc.segment) {
 		// The entry holds the batch's last offset. Its base offset is known only once it is read.
 		sc.position, sc.nextOffset = position, -1-last
-	}
-}
-
-// alignReadToBatch makes the first read end at a batch boundary known from the index, because a
-// partial batch would be read twice.
-func (sc *scanner) alignReadToBatch() {
-	if sc.segment.index == nil {
-		return
-	}
-	if position := sc.segment.index.LookupPosition(sc.position + uint32(sc.readSize)); position > sc.position {
-		sc.readSize = int(position - sc.position&^(env.BlockBytes-1))
 	}
 }
 
@@ -108,7 +99,7 @@ func (sc *scanner) free() {
 	if sc.memory != nil && !sc.detached {
 		sc.log.directory.env.Disk.FreeBuffer(sc.memory)
 	}
-	sc.memory, sc.validBytes = nil, 0
+	sc.memory, sc.validBytes, sc.verifiedEnd = nil, 0, 0
 }
 
 // limit returns the end of the valid data in the file.
@@ -148,26 +139,44 @@ func (sc *scanner) buffered() []byte {
 	return sc.memory[from:sc.validBytes]
 }
 
-// refill buffers at least the given number of bytes from the current position.
+// refill buffers at least the given number of bytes from the current position. Whole blocks that
+// are already buffered are not read again.
 func (sc *scanner) refill(t *task.Task, need int) error {
-	l, d := sc.log, sc.log.directory
 	base := sc.position &^ (env.BlockBytes - 1)
 	size := min(roundUp(max(need+int(sc.position-base), sc.readSize)), roundUp(int(sc.limit()-base)))
-	if len(sc.memory) < size {
-		sc.free()
-		sc.memory = d.env.Disk.Buffer(size)
+	var kept []byte
+	if from, to := int(base)-int(sc.memoryStart), sc.validBytes&^(env.BlockBytes-1); 0 <= from && from < to {
+		kept = sc.memory[from:min(to, from+size)]
 	}
+	memory := sc.memory
+	if len(memory) < size {
+		memory = sc.log.directory.env.Disk.Buffer(size)
+	}
+	have := copy(memory, kept)
+	if len(memory) != len(sc.memory) {
+		sc.free()
+	}
+	sc.memory, sc.validBytes, sc.verifiedEnd = memory, 0, 0
 	known := sc.limit() // data written back during the read may be missing from the result
-	n, err := sc.readFile(t, base, sc.memory[:size])
+	n, err := sc.readFile(t, base+uint32(have), memory[have:size])
 	if err != nil {
 		return err
 	}
-	if l.version != sc.version || d.logs.At(l.Number) != l || l.segments.withBase(sc.segment.base) != sc.segment {
-		return errStale // the file may have been deleted with its segment, which is not corruption
+	if err := sc.checkStale(); err != nil {
+		return err // the file may have been deleted with its segment, which is not corruption
 	}
-	clear(sc.memory[n:])
+	clear(memory[have+n:])
 	sc.memoryStart, sc.validBytes = base, min(size, int(min(known, sc.limit())-base))
 	sc.overlayLastBlock()
+	return nil
+}
+
+// checkStale returns errStale if the log has changed since the scan began.
+func (sc *scanner) checkStale() error {
+	l := sc.log
+	if l.version != sc.version || l.directory.logs.At(l.Number) != l || l.segments.withBase(sc.segment.base) != sc.segment {
+		return errStale
+	}
 	return nil
 }
 
@@ -189,7 +198,9 @@ func (sc *scanner) readFile(t *task.Task, base uint32, p []byte) (int, error) {
 	if sc.bypassCache {
 		read = file.ReadAt
 	}
+	sc.gate.enter(t, len(p))
 	n, err := read(p, int64(base)).Take(t)
+	sc.gate.leave(len(p))
 	if !errors.Is(err, env.ErrIO) {
 		return n, err
 	}
@@ -227,7 +238,11 @@ func (sc *scanner) overlayLastBlock() {
 
 // check validates the batch at the start of p.
 func (sc *scanner) check(p []byte) (record.Header, error) {
-	h, err := record.Check(p)
+	parse := record.Check
+	if sc.position < sc.verifiedEnd {
+		parse = record.ParseHeader
+	}
+	h, err := parse(p)
 	if err != nil {
 		return h, err
 	}
@@ -273,6 +288,7 @@ func (sc *scanner) expectedOffset(base, end record.Offset) record.Offset {
 func (sc *scanner) skipCorruption(t *task.Task, reason error) error {
 	l := sc.log
 	from, begin := sc.position, sc.nextOffset
+	sc.verifiedEnd = 0 // the scan may resume at any byte
 	if begin < 0 {
 		// An index entry led here. Rescan from the start of the segment to find the exact bounds of
 		// the corruption.
