@@ -12,16 +12,20 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// measureColdReads has one consumer read all partitions of a restarted broker whose files are not
-// in the page cache.
+// measureColdReads has consumers read all partitions of a restarted broker whose files are not in
+// the page cache.
 func measureColdReads(r *run, partitions int) {
 	for _, mode := range r.durabilities {
 		r.createBrokers(1, "durability="+mode)
 		t := r.newTopics("events", partitions, r.partitionBytes/r.batchBytes, r.batchBytes)
 		evict := func() error { return evictFiles(r.brokers[0].dataDir) }
 		r.step("produce", t.create, t.produceAll(4))
-		r.step("restart", r.terminate, evict, r.start, r.awaitIdle, evict)
-		read := r.step("read", t.verify)
+		stop := r.terminate
+		if r.crashes {
+			stop = r.kill
+		}
+		r.step("restart", stop, evict, r.start, r.awaitIdle, evict)
+		read := r.step("read", func() error { return t.verifyWith(r.consumers) })
 		if r.err == nil && float64(read.read) < t.bytes()/2 {
 			r.err = fmt.Errorf("only %d of %.0f bytes came from a block device: name a directory on a disk", read.read, t.bytes())
 		}

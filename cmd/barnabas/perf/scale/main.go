@@ -43,6 +43,8 @@ type options struct {
 	idle, timeout   time.Duration
 	batchBytes      int
 	partitionBytes  int
+	consumers       int
+	crashes         bool
 	steadyBytes     int
 	killsController bool
 }
@@ -57,6 +59,8 @@ func main() {
 	flags.StringSliceVar(&o.durabilities, "durability", []string{"fsync", "replicated"}, "cold-reads: the modes to measure")
 	flags.IntVar(&o.batchBytes, "batch-bytes", 16_000, "cold-reads: the size of a batch")
 	flags.IntVar(&o.partitionBytes, "partition-bytes", 7_680_000, "cold-reads: the size of a partition")
+	flags.IntVar(&o.consumers, "consumers", 1, "cold-reads: the number of consumers, which divide the partitions")
+	flags.BoolVar(&o.crashes, "crash", false, "cold-reads: restart after kill -9 instead of a clean stop")
 	flags.IntVar(&o.steadyBytes, "steady-bytes", 500_000_000, "producers: the size of the load on one partition")
 	flags.BoolVar(&o.killsController, "kill-controller", false, "cluster: kill the active controller instead of another broker")
 	flags.Usage = func() {
@@ -101,6 +105,9 @@ func (o *options) parse(args []string) (m measurement, err error) {
 	}
 	if o.batchBytes < minBatchBytes || o.partitionBytes < o.batchBytes || o.steadyBytes < steadyBatchBytes {
 		return m, fmt.Errorf("want %d <= --batch-bytes <= --partition-bytes, and --steady-bytes >= %d", minBatchBytes, steadyBatchBytes)
+	}
+	if o.consumers < 1 {
+		return m, errors.New("want --consumers >= 1")
 	}
 	for _, bound := range o.bounds {
 		if _, _, err := parseBound(bound); err != nil {

@@ -3,7 +3,9 @@
 package main
 
 import (
+	"errors"
 	"fmt"
+	"sync"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
@@ -17,11 +19,26 @@ type verifier struct {
 
 // verify checks that every acknowledged batch is at its offset. A retry without idempotence may
 // have left further copies.
-func (t *topics) verify() error {
-	c := t.newClient()
-	defer c.close()
+func (t *topics) verify() error { return t.verifyWith(1) }
+
+// verifyWith divides the partitions among concurrent consumers. More than one needs a single
+// broker, as forEachRound does.
+func (t *topics) verifyWith(consumers int) error {
 	v := &verifier{topics: t, positions: make([]int64, len(t.leaders)), found: make([]int, len(t.leaders))}
-	return t.forEachLeader(c, t.allIndexes(), v.fetch)
+	assigned, errs := make([][]int, consumers), make([]error, consumers)
+	for _, index := range t.allIndexes() {
+		assigned[index%consumers] = append(assigned[index%consumers], index)
+	}
+	var running sync.WaitGroup
+	for i := range consumers {
+		running.Go(func() {
+			c := t.newClient()
+			defer c.close()
+			errs[i] = t.forEachLeader(c, assigned[i], v.fetch)
+		})
+	}
+	running.Wait()
+	return errors.Join(errs...)
 }
 
 // fetch returns the unfinished partitions. Those that got records go last, as in Kafka's consumer.
