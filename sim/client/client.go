@@ -50,6 +50,8 @@ type Client struct {
 	randomCount  uint64
 	lingering    map[produceRoute]*pendingProduce // produce requests that wait for more batches
 	encoder      compress.Encoder
+
+	metadataSources metadataSources
 }
 
 // RequestTimeout is how long a client waits for a response, in addition to any wait time in the

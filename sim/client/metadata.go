@@ -1,8 +1,11 @@
 package client
 
 import (
+	"errors"
+
 	"barnabas/core/protocol"
 	"barnabas/core/task"
+	"barnabas/core/wire"
 	"barnabas/sim/ledger"
 )
 
@@ -55,14 +58,49 @@ func (c *Client) LeaderEpoch(p ledger.Partition) int32 {
 	return -1
 }
 
+// metadataSources tracks which brokers respond to Metadata requests. Like real clients, a client
+// must not wait for one unresponsive broker after another while it knows a responsive one.
+type metadataSources struct {
+	lastResponder string          // "" if there is none, or its latest request failed
+	suspects      map[string]bool // after a timeout, the brokers that have not responded since
+}
+
+// requestMetadata sends the request to a broker and records whether it responds.
+func (c *Client) requestMetadata(address string, request *protocol.MetadataRequest) *task.Pending[*wire.Reply] {
+	response := c.SharedConn(address, true).Send(request, 12, RequestTimeout)
+	response.Then(func(_ *wire.Reply, err error) {
+		switch s := &c.metadataSources; {
+		case err == nil:
+			s.lastResponder = address
+			delete(s.suspects, address)
+		case s.lastResponder == address:
+			s.lastResponder = ""
+		case errors.Is(err, wire.ErrPeerTimeout):
+			s.suspects = make(map[string]bool)
+			for _, b := range c.Brokers() {
+				s.suspects[b] = b != s.lastResponder
+			}
+		}
+	})
+	return response
+}
+
 // refreshMetadata requests a topic's metadata from a random broker, with automatic topic creation
-// allowed.
+// allowed. If that broker may be unresponsive, it waits for the last responsive one instead.
 func (c *Client) refreshMetadata(t *task.Task, name string) {
 	address := c.RandomBroker()
 	request := protocol.NewMetadataRequest()
 	request.Topics = []protocol.MetadataRequestTopic{{Name: protocol.String(name)}}
 	request.AllowAutoTopicCreation = true
-	reply, err := c.SharedConn(address, true).Send(request, 12, RequestTimeout).Wait(t)
+	if s := &c.metadataSources; s.suspects[address] && s.lastResponder != "" {
+		c.requestMetadata(address, request).Then(func(reply *wire.Reply, err error) {
+			if err == nil {
+				reply.Release()
+			}
+		})
+		address = s.lastResponder
+	}
+	reply, err := c.requestMetadata(address, request).Wait(t)
 	c.Hooks().CountOperation()
 	if err != nil {
 		return

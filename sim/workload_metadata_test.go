@@ -1,0 +1,39 @@
+package sim
+
+import (
+	"testing"
+	"time"
+
+	"barnabas/core/task"
+	"barnabas/sim/client"
+	"barnabas/sim/ledger"
+)
+
+// A client that waited for the same unresponsive brokers at each lookup would stall although its
+// partition is healthy.
+func TestClientAvoidsUnresponsiveBrokers(t *testing.T) {
+	p := Draw(Options{Seed: 1, Virtual: time.Minute, Profile: "no-faults", Brokers: 3})
+	p.Clients, p.Faults = nil, nil
+	s := newSimulation(p, Options{})
+	s.build()
+	defer s.kernel.End()
+	s.runUntil(instant(2 * time.Second))
+	const lookups = 30
+	c, done := s.startClient(s.clientOptions(healthCheckID, 12)), 0
+	c.Go("lookups", func(lookup *task.Task) {
+		for part := (ledger.Partition{Topic: p.Topics[0]}); done < lookups; done++ {
+			leader, _ := c.Leader(lookup, part)
+			c.ForgetLeader(part, leader)
+			if done == 0 {
+				lookup.Sleep(c.Now().Add(time.Second)) // all brokers learn of the topic
+				for _, b := range s.brokers[1:] {
+					b.node.Pause()
+				}
+			}
+		}
+	})
+	s.runUntil(s.kernel.Now().Add(3 * client.RequestTimeout))
+	if done < lookups {
+		t.Errorf("completed lookups: got %d, want %d", done, lookups)
+	}
+}
