@@ -24,6 +24,7 @@ type leader struct {
 	respond          func(*protocol.AlterPartitionResponse)
 	requestedISRSize int // in the last AlterPartition request
 	fenced           bool
+	livenessChecks   int // calls of Options.IsAlive
 	image            metadata.Image
 }
 
@@ -40,7 +41,11 @@ func newLeader(t *testing.T) *leader {
 		}
 		l.replicas = replica.NewManager(e, directory, replica.Options{
 			Self: 1, LagMax: time.Hour, RetentionInterval: 24 * time.Hour, RetentionDelay: 24 * time.Hour, ProducerInterval: 24 * time.Hour,
-			BrokerEpochOf: func(int32) int64 { return 7 }, IsAlive: func(int32) bool { return !l.fenced }, MinISROf: func(string) int { return 1 },
+			BrokerEpochOf: func(int32) int64 { return 7 }, MinISROf: func(string) int { return 1 },
+			IsAlive: func(int32) bool {
+				l.livenessChecks++
+				return !l.fenced
+			},
 			LogConfigOf:     func(string) storage.LogConfig { return storage.LogConfig{SegmentBytes: 1 << 20} },
 			ProduceConfigOf: func(string) replica.ProduceConfig { return replica.ProduceConfig{} },
 			AlterPartition: func(m *protocol.AlterPartitionRequest, done func(*protocol.AlterPartitionResponse)) {
@@ -201,5 +206,35 @@ func TestANewProcessDoesNotJoinForWhatTheFormerOneHad(t *testing.T) {
 	})
 	if _, end := l.partition.FollowerOffsets(2); end != -1 {
 		t.Errorf("the leader credits the new incarnation of broker 2 with offset %d", end)
+	}
+}
+
+// A restart makes all of a broker's replicas unverified, and verifies them again, in many metadata
+// batches. Only a change of a broker may revisit all of them.
+func TestUnverifiedReplicasAreRevisitedOnlyIfABrokerChanges(t *testing.T) {
+	for _, count := range []int{10, 100} {
+		l, topic := newLeader(t), protocol.UUID{1}
+		apply := func(m protocol.Message) (livenessChecks int) {
+			if err := l.image.Apply(protocol.Record{Message: m}, 1); err != nil {
+				t.Fatal(err)
+			}
+			l.livenessChecks = 0
+			l.inStep(func() { l.replicas.ApplyChanges(&l.image, l.image.TakeChanges()) })
+			return l.livenessChecks
+		}
+		l.fenced = true
+		for id := int32(1); id <= int32(count); id++ {
+			apply(&protocol.PartitionRecord{
+				TopicId: topic, PartitionId: id, Leader: 1, Replicas: []int32{1, 2}, Isr: []int32{1, 2},
+				Directories: []protocol.UUID{{7}, metadata.UnverifiedDirectory()},
+			})
+			l.inStep(func() { l.replicas.Find(topic, id).FollowerFetched(2, 0, 0) })
+		}
+		if got := apply(&protocol.NoOpRecord{}); got != 0 {
+			t.Errorf("%d partitions, an unrelated batch: got %d checks, want 0", count, got)
+		}
+		if got := apply(&protocol.RegisterBrokerRecord{BrokerId: 2, BrokerEpoch: 7}); got != count {
+			t.Errorf("%d partitions, a registration: got %d checks, want %[1]d", count, got)
+		}
 	}
 }

@@ -88,7 +88,9 @@ type Manager struct {
 
 	backpressure backpressure
 
-	unverified    []*Partition // have unverified replicas, as of the last Apply
+	unverified    []*Partition              // have or recently had unverified replicas
+	summariesDue  ordered.Queue[*Partition] // may contain partitions whose summary is no longer due
+	brokerStates  []brokerState             // as of the last ApplyChanges
 	dataLosses    int64
 	leaderQuota   replicationQuota // shared by all throttled leader replicas
 	followerQuota replicationQuota // shared by all throttled follower replicas
@@ -215,7 +217,7 @@ func (m *Manager) ApplyChanges(image *metadata.Image, changes []metadata.Change)
 		}
 	}
 	m.recheckDeleteWaits()
-	m.maybeVerifyAllISRs()
+	m.maybeVerifyAllISRs(image)
 }
 
 // isOrWasLocal reports whether the partition is assigned to this broker, or still has a replica here.
@@ -242,6 +244,7 @@ func (m *Manager) applyPartition(partition *metadata.Partition, minISR int, conf
 	p.Log.Configure(config)
 	p.Rules = rules
 	p.applyMetadata(partition, minISR)
+	p.maybeVerifyISR()
 	return p
 }
 

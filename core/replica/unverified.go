@@ -23,7 +23,7 @@ const (
 type verification struct {
 	unverified []int32 // as in the metadata
 	listed     bool    // in Manager.unverified
-	summaryDue bool
+	summaryDue bool    // implies an entry in Manager.summariesDue
 }
 
 // applyUnverified takes the unverified replicas from the metadata. Call it before the leader epoch
@@ -32,11 +32,18 @@ func (p *Partition) applyUnverified(m *metadata.Partition) {
 	v := &p.verification
 	wasAwaiting := len(v.unverified) > 0 && p.epoch == record.LeaderEpoch(m.LeaderEpoch)
 	v.unverified = m.Unverified()
-	v.summaryDue = m.AwaitsLogComparison() && (v.summaryDue || !wasAwaiting)
+	p.setSummaryDue(m.AwaitsLogComparison() && (v.summaryDue || !wasAwaiting))
 	if len(v.unverified) > 0 && !v.listed {
 		v.listed = true
 		p.manager.unverified = append(p.manager.unverified, p)
 	}
+}
+
+func (p *Partition) setSummaryDue(isDue bool) {
+	if isDue && !p.verification.summaryDue {
+		p.manager.summariesDue.Push(p)
+	}
+	p.verification.summaryDue = isDue
 }
 
 // isVerifiedInSync reports whether the broker is in the ISR and known to have every committed
@@ -66,34 +73,60 @@ func (p *Partition) maybeVerifyISR() {
 	}
 }
 
-// maybeVerifyAllISRs is called when the metadata has changed, which may have unfenced a broker.
-func (m *Manager) maybeVerifyAllISRs() {
-	m.unverified = slices.DeleteFunc(m.unverified, func(p *Partition) bool {
-		p.verification.listed = len(p.verification.unverified) > 0 && m.byNumber.At(p.Log.Number) == p
-		return !p.verification.listed
-	})
+// brokerState is the part of a broker's registration that maybeVerifyISR depends on.
+type brokerState struct {
+	epoch    int64
+	isActive bool
+}
+
+// maybeVerifyAllISRs is called when the metadata has changed. It visits the partitions only if a
+// broker has registered or was unfenced, because a restart changes them in hundreds of batches.
+func (m *Manager) maybeVerifyAllISRs(image *metadata.Image) {
+	states := make([]brokerState, 0, image.Brokers.Len())
+	for _, b := range image.Brokers.All {
+		states = append(states, brokerState{b.Epoch, !b.Fenced && !b.Stopping})
+	}
+	if slices.Equal(states, m.brokerStates) {
+		return
+	}
+	m.brokerStates = states
+	m.pruneUnverified()
 	for _, p := range m.unverified {
 		p.maybeVerifyISR()
 	}
 }
 
-// HasSummariesDue reports whether the next heartbeat should be sent at once.
+// pruneUnverified forgets the partitions that were verified or dropped.
+func (m *Manager) pruneUnverified() {
+	m.unverified = slices.DeleteFunc(m.unverified, func(p *Partition) bool {
+		p.verification.listed = len(p.verification.unverified) > 0 && m.byNumber.At(p.Log.Number) == p
+		return !p.verification.listed
+	})
+}
+
+// HasSummariesDue reports whether the next heartbeat should be sent at once. It discards obsolete
+// entries at the head of the queue.
 func (m *Manager) HasSummariesDue() bool {
-	return slices.ContainsFunc(m.unverified, func(p *Partition) bool { return p.verification.summaryDue })
+	for m.summariesDue.Len() > 0 {
+		if p := m.summariesDue.First(); p.verification.summaryDue && m.byNumber.At(p.Log.Number) == p {
+			return true
+		}
+		m.summariesDue.Pop()
+	}
+	return false
 }
 
 // TakeSummaries returns the log summaries for a heartbeat. When all have been sent, the next
 // heartbeat begins to repeat them: a heartbeat may be lost, and the controller may change.
 func (m *Manager) TakeSummaries() (summaries []metadata.LogSummary) {
 	if !m.HasSummariesDue() {
+		m.pruneUnverified()
 		for _, p := range m.unverified {
-			p.verification.summaryDue = p.leader == metadata.NoLeader
+			p.setSummaryDue(p.leader == metadata.NoLeader)
 		}
 	}
-	for _, p := range m.unverified {
-		if !p.verification.summaryDue || len(summaries) == summariesPerHeartbeat {
-			continue
-		}
+	for len(summaries) < summariesPerHeartbeat && m.HasSummariesDue() {
+		p := m.summariesDue.Pop()
 		p.verification.summaryDue = false
 		if p.Log.DurableEnd() == p.Log.End() { // only durable records are reported (rule S1)
 			summaries = append(summaries, p.summary())
