@@ -294,6 +294,7 @@ func (l *Log) addToSegment(b *batchInfo) {
 		l.recordWriteTime(s)
 	}
 	s.add(b)
+	l.queueIndexPrefix(s, b)
 	l.tail = append(l.tail, *b)
 	l.bytes += int64(b.bytes)
 	l.end = b.end

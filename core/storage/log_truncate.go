@@ -125,7 +125,10 @@ func (l *Log) truncateSegments(cutoff record.Offset, position uint32) {
 	s := l.segments[n-1]
 	l.bytes -= int64(s.size - min(s.size, position))
 	if position < s.size || cutoff < s.end {
-		s.truncate(cutoff, position)
+		prefix, keepsPrefix := s.indexSums, !s.sealed && cutoff >= l.KnownHighWatermark() // rule J19
+		if s.truncate(cutoff, position); keepsPrefix {
+			s.indexSums = prefix
+		}
 		l.truncateIndex(s)
 	}
 	for i := range l.tail {

@@ -77,7 +77,7 @@ type logSegment struct {
 	replacedTimestamp int64  // retentionTimestamp of the segments it replaced, or 0; it expires as they would have
 
 	index            *segment.Index // nil if not loaded
-	indexSums        indexSums      // checksums of the index files, once sealed or exported
+	indexSums        indexSums      // checksums of the index files, once sealed; before that, of their prefix
 	sealed           bool           // the segment's files are complete, trimmed, indexed and durable
 	fileExists       bool           // the .log file has been created
 	unsynced         bool           // the segment's file has unsynced writes

@@ -9,8 +9,8 @@ import (
 	"barnabas/core/task"
 )
 
-// ensureIndex loads the segment's index from its files if they match their checksums. Otherwise it
-// rebuilds the index from the batches, verifying each. It returns an I/O error or errStale.
+// ensureIndex loads the segment's index from its files if they match their checksums, and builds
+// whatever they lack from the batches, verifying each. It returns an I/O error or errStale.
 func (l *Log) ensureIndex(t *task.Task, s *logSegment) error {
 	version := l.version
 	for s.index == nil && s.loadingIndex { // a rebuild reads the whole segment, so concurrent readers share one
@@ -39,10 +39,19 @@ func (l *Log) loadIndex(t *task.Task, s *logSegment, version uint64) error {
 	if err != nil {
 		return err
 	}
+	if l.version != version {
+		return errStale
+	}
 	if ok {
 		l.directory.env.Probe.Sometimes(env.ProbeIndexLoaded)
-	} else if x, err = l.buildIndex(t, s, version); err != nil {
-		return err
+	} else if x = newIndex(s.base, &l.config); !s.sealed && s.indexSums != (indexSums{}) {
+		s.indexSums = indexSums{} // the prefix must be written again
+		l.markChanged()
+	}
+	if !ok || !s.sealed {
+		if err := l.completeIndex(t, s, x, version); err != nil {
+			return err
+		}
 	}
 	if l.version != version || l.segments.withBase(s.base) != s {
 		return errStale
@@ -64,10 +73,11 @@ func (l *Log) activeTailBatch(s *logSegment, offset record.Offset) *batchInfo {
 	return &l.tail[i]
 }
 
-// readIndex reads a segment's index files. ok is false if they are missing or fail their checksums,
-// which loses nothing because indexes are derived data.
+// readIndex reads a segment's index files, or their prefix if it is not sealed. ok is false if they
+// are missing or fail their checksums, which loses nothing because indexes are derived data.
 func (l *Log) readIndex(t *task.Task, s *logSegment) (x *segment.Index, ok bool, err error) {
-	if s.indexSums == (indexSums{}) || l.fileBytes(s) < s.size {
+	want := s.indexSums
+	if want == (indexSums{}) || s.sealed && l.fileBytes(s) < s.size {
 		return nil, false, nil
 	}
 	var parts [2][]byte
@@ -81,8 +91,13 @@ func (l *Log) readIndex(t *task.Task, s *logSegment) (x *segment.Index, ok bool,
 		}
 		parts[i] = p
 	}
+	if !s.sealed {
+		want = want.asPrefix()
+		parts[0] = parts[0][:min(len(parts[0]), int(want.offsetEntries)*segment.EntryBytes)]
+		parts[1] = parts[1][:min(len(parts[1]), int(want.timeEntries)*segment.TimeEntryBytes)]
+	}
 	parsed, err := segment.ParseIndex(s.base, l.config.IndexIntervalBytes, parts[0], parts[1])
-	if err != nil || indexSumsOf(&parsed) != s.indexSums {
+	if err != nil || indexSumsOf(&parsed) != want {
 		return nil, false, nil //nolint:nilerr // the index is rebuilt
 	}
 	return &parsed, true, nil
@@ -94,12 +109,15 @@ func indexSumsOf(x *segment.Index) indexSums {
 	return indexSums{uint32(offsets), uint32(times), offsetSum, timeSum}
 }
 
-// buildIndex builds the index from the segment file and the tail batches beyond it.
-func (l *Log) buildIndex(t *task.Task, s *logSegment, version uint64) (*segment.Index, error) {
+// completeIndex adds the batches from the index's last entry on, first those in the segment file
+// and then those of the tail.
+func (l *Log) completeIndex(t *task.Task, s *logSegment, x *segment.Index, version uint64) error {
 	l.directory.env.Probe.Sometimes(env.ProbeIndexRebuilt)
-	x := newIndex(s.base, &l.config)
 	sc := &scanner{log: l, segment: s, version: version, readSize: scanBytes}
 	sc.nextOffset = s.base
+	if position, last, ok := x.Lookup(s.end); ok {
+		sc.position, sc.nextOffset = position, -1-last // see seek
+	}
 	err := sc.scan(t, func(h *record.Header, _ []byte) bool {
 		if l.activeTailBatch(s, h.BaseOffset) != nil {
 			return false // the tail describes the rest, and the file may grow faster than it is read
@@ -108,17 +126,17 @@ func (l *Log) buildIndex(t *task.Task, s *logSegment, version uint64) (*segment.
 		return true
 	}, nil)
 	if err != nil {
-		return nil, err
+		return err
 	}
 	if l.version != version {
-		return nil, errStale
+		return errStale
 	}
 	for i := range l.tail {
 		if b := &l.tail[i]; b.base >= s.base && b.end <= s.end && b.position >= sc.position && !b.lost {
 			x.Append(b.end-1, b.position, b.maxTimestamp)
 		}
 	}
-	return x, nil
+	return nil
 }
 
 // writeIndex writes the segment's index files, and syncs them unless an export defers that. It

@@ -1,10 +1,12 @@
 package storage
 
 import (
+	"errors"
 	"strings"
 	"testing"
 	"time"
 
+	"barnabas/core/env"
 	"barnabas/core/record"
 	"barnabas/core/task"
 	"barnabas/sim/simdisk"
@@ -67,5 +69,95 @@ func TestConcurrentReadersShareOneIndexRebuild(t *testing.T) {
 	r.loadAll(l, 5, 15, 25, 35)
 	if size := int(l.Bytes()); *bytesRead < size/2 || *bytesRead > 2*size {
 		t.Errorf("bytes read: got %d, want about one scan of %d", *bytesRead, size)
+	}
+}
+
+// restartedWithIndexPrefix returns a recovered log of small batches, whose active segment has grown
+// by the given number of steps of its index prefix, and a counter of the bytes that are read from it.
+func restartedWithIndexPrefix(steps int, stop func(*harness)) (r *harness, l *Log, bytesRead *int) {
+	r = newHarness(1, simdisk.Adversarial)
+	r.limits = make(env.Limits, len(env.AllLimits()))
+	r.limits[env.LimitWritebackBytes] = indexStepBytes / indexPrefixFactor
+	d := r.mustOpen()
+	r.step(func() { l = d.Create(topic, 0, "orders-0") })
+	for l.Bytes() < int64(steps*indexStepBytes) {
+		r.step(func() {
+			l.AdvanceHighWatermark(l.DurableEnd())
+			mustAppendAsLeader(l, newBatch(l.End(), 1, 0, strings.Repeat("v", 3000)), 0)
+		})
+		r.advance(5 * time.Millisecond)
+	}
+	stop(r)
+	l, bytesRead = r.mustOpen().Find(topic, 0), new(int)
+	r.machine.Told = func(p simdisk.Progress) {
+		if p.Stage == simdisk.Submitted && p.Kind == simdisk.OpReadAt && p.Path == firstSegment {
+			*bytesRead += len(p.Memory)
+		}
+	}
+	return r, l, bytesRead
+}
+
+const indexStepBytes = 128 << 10
+
+// checkIndex loads the index of the log's only segment, and compares it with a complete rebuild. It
+// returns how many bytes of the segment the load read.
+func checkIndex(t *testing.T, r *harness, l *Log, bytesRead *int) (n int) {
+	t.Helper()
+	r.runTask(func(task *task.Task) {
+		s, want := l.segments[0], newIndex(0, &l.config)
+		err := l.ensureIndex(task, s)
+		n = *bytesRead
+		if err = errors.Join(err, l.completeIndex(task, s, want, l.version)); err != nil {
+			t.Error(err)
+		} else if indexSumsOf(s.index) != indexSumsOf(want) || s.index.MaxTimestamp() != want.MaxTimestamp() {
+			t.Errorf("index: got %+v, want %+v", indexSumsOf(s.index), indexSumsOf(want))
+		}
+	})
+	return n
+}
+
+func TestAnIndexRebuildDoesNotGrowWithTheSegment(t *testing.T) {
+	kill := func(r *harness) { r.crash(simdisk.ProcessDeath) }
+	stop := func(r *harness) {
+		if err := r.stop(); err != nil {
+			t.Fatal(err)
+		}
+		r.crash(simdisk.PowerLoss)
+	}
+	truncateAndKill := func(r *harness) { // as a former leader does
+		r.step(func() { l := r.directory.Find(topic, 0); l.Truncate(l.End() - 1) })
+		r.advance(time.Second)
+		kill(r)
+	}
+	for name, end := range map[string]func(*harness){"kill": kill, "stop": stop, "truncation": truncateAndKill} {
+		for _, steps := range []int{4, 40} {
+			r, l, bytesRead := restartedWithIndexPrefix(steps, end)
+			if got := checkIndex(t, r, l, bytesRead); got > 2*indexStepBytes {
+				t.Errorf("%s at %d bytes: the rebuild read %d, want at most %d", name, l.Bytes(), got, 2*indexStepBytes)
+			}
+		}
+	}
+}
+
+func TestAnInvalidIndexPrefixIsNotUsed(t *testing.T) {
+	for name, end := range map[string]func(*harness){
+		"corrupt": func(r *harness) {
+			r.crash(simdisk.ProcessDeath)
+			r.machine.Rewrite(strings.TrimSuffix(firstSegment, "log")+"index", func(p []byte) []byte { p[7] ^= 1; return p })
+		},
+		"truncated": func(r *harness) {
+			l := r.directory.Find(topic, 0)
+			r.step(func() { l.Truncate(0) })
+			for range 100 {
+				r.step(func() { mustAppendAsLeader(l, newBatch(l.End(), 1, 1, strings.Repeat("w", 500)), 1) })
+				r.advance(5 * time.Millisecond)
+			}
+			r.crash(simdisk.ProcessDeath)
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			r, l, bytesRead := restartedWithIndexPrefix(4, end)
+			checkIndex(t, r, l, bytesRead)
+		})
 	}
 }

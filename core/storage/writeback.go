@@ -27,9 +27,10 @@ type writebackState struct {
 	// see deferredSync.
 	syncAll uint64
 
-	needsSeal   bool // a large append rolled a segment: no backlog leads to the sync that seals the old one
-	inFullQueue bool // the log is in writebackScheduler.fullQueue
-	inAgeQueue  bool // the log is in writebackScheduler.ageQueue
+	needsSeal    bool // a large append rolled a segment: no backlog leads to the sync that seals the old one
+	inFullQueue  bool // the log is in writebackScheduler.fullQueue
+	inIndexQueue bool // the log is in writebackScheduler.indexQueue
+	inAgeQueue   bool // the log is in writebackScheduler.ageQueue
 }
 
 // setBacklog sets the number of the log's bytes that await writeback.

@@ -40,12 +40,16 @@ func (d *Directory) syncLogs(t *task.Task, logs []*Log) error {
 		}
 	}
 	started := 0
-	return forEachParallel(t, "sync partition logs", maxConcurrentSyncs, jobs, func(t *task.Task, j job) error {
+	err := forEachParallel(t, "sync partition logs", maxConcurrentSyncs, jobs, func(t *task.Task, j job) error {
 		if started++; started%max(d.knobs.logsPerStep/maxConcurrentSyncs, 1) == 0 {
 			t.Yield() // most logs with deferred writes need no I/O of their own (rule T2)
 		}
 		return j.log.recreateIfMissing(t, j.log.sync(t, j.point))
 	})
+	if err == nil {
+		d.extendIndexPrefixes(t)
+	}
+	return err
 }
 
 // syncOrRecreate is sync, except that it recreates missing files so that the log can continue.

@@ -27,6 +27,7 @@ type writebackScheduler struct {
 	writeBytes  int                    // the size of a full write, env.LimitWritebackBytes
 	fullQueue   []*Log                 // logs with a backlog of at least writeBytes that no task is writing
 	ageQueue    ordered.Heap[ageEntry] // logs with any backlog, oldest first
+	indexQueue  []*Log                 // logs whose index prefix the next checkpoint extends
 	locked      []*Log                 // logs whose files lock is held
 	workers     []*worker
 	freeBuffers []*writeBuffer

@@ -45,8 +45,8 @@ type TimeEntry struct {
 }
 
 const (
-	EntryBytes     = 8 // size of an offset index entry
-	timeEntryBytes = 12
+	EntryBytes     = 8  // size of an offset index entry
+	TimeEntryBytes = 12 // size of a time index entry
 )
 
 var castagnoli = crc32.MakeTable(crc32.Castagnoli)
@@ -66,7 +66,7 @@ func (x *Index) Fits(offset record.Offset) bool {
 // rolled. The time index reserves room for the entry that Seal adds.
 func (x *Index) Full(bytesMax int) bool {
 	offsets, times := x.Len()
-	return offsets >= bytesMax/EntryBytes || times >= bytesMax/timeEntryBytes-1
+	return offsets >= bytesMax/EntryBytes || times >= bytesMax/TimeEntryBytes-1
 }
 
 // Append indexes a batch, given its last offset, position and max timestamp. Batches must be
@@ -100,7 +100,7 @@ func (x *Index) appendTimeEntry() {
 	}
 	x.times = binary.BigEndian.AppendUint64(x.times, uint64(x.maxTime.Timestamp))
 	x.times = binary.BigEndian.AppendUint32(x.times, uint32(x.maxTime.Last-x.base))
-	x.timeSum = crc32.Update(x.timeSum, castagnoli, x.times[len(x.times)-timeEntryBytes:])
+	x.timeSum = crc32.Update(x.timeSum, castagnoli, x.times[len(x.times)-TimeEntryBytes:])
 }
 
 // Truncate removes the batches at or after end, which must be a batch boundary, and unseals the
@@ -113,7 +113,7 @@ func (x *Index) Truncate(end record.Offset) {
 	if len(x.offsets) > 0 {
 		times = x.timeEntriesBelow(x.lastEntry().Last + 1)
 	}
-	x.times = x.times[:timeEntryBytes*times]
+	x.times = x.times[:TimeEntryBytes*times]
 	x.timeSum = crc32.Checksum(x.times, castagnoli)
 	x.maxTime = x.lastTimeEntry()
 }
@@ -128,7 +128,7 @@ func (x *Index) MaxTimestamp() TimeEntry { return x.maxTime }
 
 // Len returns the number of entries in each index.
 func (x *Index) Len() (offsets, times int) {
-	return len(x.offsets) / EntryBytes, len(x.times) / timeEntryBytes
+	return len(x.offsets) / EntryBytes, len(x.times) / TimeEntryBytes
 }
 
 // Sums returns the CRC-32C of the offset index file and of the time index file.

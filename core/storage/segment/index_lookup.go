@@ -57,7 +57,7 @@ func (x *Index) Entry(n int) Entry {
 
 // TimeEntry returns entry n of the time index.
 func (x *Index) TimeEntry(n int) TimeEntry {
-	e := x.times[n*timeEntryBytes:]
+	e := x.times[n*TimeEntryBytes:]
 	return TimeEntry{int64(binary.BigEndian.Uint64(e)), x.base + record.Offset(binary.BigEndian.Uint32(e[8:]))}
 }
 
@@ -65,7 +65,7 @@ func (x *Index) TimeEntry(n int) TimeEntry {
 func (x *Index) OffsetBytes(from int) []byte { return bytes.Clone(x.offsets[from*EntryBytes:]) }
 
 // TimeBytes returns a copy of the .timeindex file contents, starting at entry from.
-func (x *Index) TimeBytes(from int) []byte { return bytes.Clone(x.times[from*timeEntryBytes:]) }
+func (x *Index) TimeBytes(from int) []byte { return bytes.Clone(x.times[from*TimeEntryBytes:]) }
 
 // lastEntry returns the last offset index entry, or the base offset at position 0.
 func (x *Index) lastEntry() Entry {
@@ -80,7 +80,7 @@ func (x *Index) lastTimeEntry() TimeEntry {
 	if len(x.times) == 0 {
 		return TimeEntry{-1, x.base}
 	}
-	return x.TimeEntry(len(x.times)/timeEntryBytes - 1)
+	return x.TimeEntry(len(x.times)/TimeEntryBytes - 1)
 }
 
 // entriesBelow counts the entries of the offset index for offsets below the end.

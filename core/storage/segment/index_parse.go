@@ -19,7 +19,7 @@ func ParseIndex(base record.Offset, interval int, offsets, times []byte) (Index,
 	if len(offsets)%EntryBytes != 0 {
 		return x, fmt.Errorf("offset index: %w: %d bytes is not a multiple of the entry size", ErrInvalid, len(offsets))
 	}
-	if len(times)%timeEntryBytes != 0 {
+	if len(times)%TimeEntryBytes != 0 {
 		return x, fmt.Errorf("time index: %w: %d bytes is not a multiple of the entry size", ErrInvalid, len(times))
 	}
 	if err := checkOffsets(base, offsets); err != nil {
@@ -38,8 +38,8 @@ func ParseIndex(base record.Offset, interval int, offsets, times []byte) (Index,
 // ParseKafkaIndex is ParseIndex for files that Kafka may leave after an unclean shutdown. The
 // active segment's indexes are preallocated to their maximum size, with zeros after the last entry.
 func ParseKafkaIndex(base record.Offset, interval int, offsets, times []byte) (Index, error) {
-	if len(times) != timeEntryBytes { // a single all-zero entry is valid: timestamp 0 at the base offset
-		times = trimZeroEntries(times, timeEntryBytes)
+	if len(times) != TimeEntryBytes { // a single all-zero entry is valid: timestamp 0 at the base offset
+		times = trimZeroEntries(times, TimeEntryBytes)
 	}
 	return ParseIndex(base, interval, trimZeroEntries(offsets, EntryBytes), times)
 }
@@ -77,8 +77,8 @@ func checkOffsets(base record.Offset, p []byte) error {
 
 func checkTimes(base record.Offset, p []byte) error {
 	before := TimeEntry{-1, -1}
-	for n := range len(p) / timeEntryBytes {
-		e := p[n*timeEntryBytes:]
+	for n := range len(p) / TimeEntryBytes {
+		e := p[n*TimeEntryBytes:]
 		timestamp, o := int64(binary.BigEndian.Uint64(e)), int32(binary.BigEndian.Uint32(e[8:]))
 		switch {
 		case timestamp <= before.Timestamp:

@@ -191,7 +191,7 @@ func (k *kafkaDir) readSegment(t *testing.T, name string, base record.Offset, lo
 		return batches
 	}
 	usedOffsets, usedTimes := x.Len()
-	if len(offsets) > usedOffsets*EntryBytes && len(times) > usedTimes*timeEntryBytes {
+	if len(offsets) > usedOffsets*EntryBytes && len(times) > usedTimes*TimeEntryBytes {
 		k.zeros++
 	}
 	verifyIndex(t, name, &x, batches)
@@ -202,7 +202,7 @@ func (k *kafkaDir) readSegment(t *testing.T, name string, base record.Offset, lo
 		ours.Append(b.LastOffset(), b.position, b.MaxTimestamp)
 		restarted = restarted || i > 0 && b.LeaderEpoch != batches[i-1].LeaderEpoch
 	}
-	if !crashed || usedTimes*timeEntryBytes == len(times) {
+	if !crashed || usedTimes*TimeEntryBytes == len(times) {
 		ours.Seal()
 	}
 	if restarted {

@@ -1,0 +1,97 @@
+package storage
+
+import (
+	"barnabas/core/env"
+	"barnabas/core/storage/segment"
+	"barnabas/core/task"
+)
+
+// Rebuilding the index of an active segment after a restart would read up to 1 GiB. So checkpoints
+// append the entries below the high watermark to the index files as the segment grows, and record
+// the checksums of that prefix in the segment's indexSums. A rebuild then reads only the batches
+// after it (rule J19). The files are not synced: if they fail the checksums, all batches are read.
+
+// indexPrefixFactor is the growth of a segment between two extensions of its index prefix, as a
+// multiple of the size of a full write.
+const indexPrefixFactor = 16
+
+// asPrefix converts between the checksums of index entries and the form that marks them as a
+// prefix. Older releases find a mismatch, and do not take the prefix for a complete index.
+func (x indexSums) asPrefix() indexSums {
+	x.offsetSum, x.timeSum = ^x.offsetSum, ^x.timeSum
+	return x
+}
+
+// queueIndexPrefix makes the next checkpoint extend the index prefix, if the appended batch
+// completes a step of the segment's growth.
+func (l *Log) queueIndexPrefix(s *logSegment, b *batchInfo) {
+	w := &l.directory.writeback
+	step := uint32(indexPrefixFactor * w.writeBytes)
+	if b.position/step == s.size/step || l.writeback.inIndexQueue {
+		return
+	}
+	if s.index == nil && s.indexSums == (indexSums{}) && b.position >= 2*step {
+		return // the checkpoint would have to wait for a scan of the whole segment
+	}
+	l.writeback.inIndexQueue = true
+	w.indexQueue = append(w.indexQueue, l)
+}
+
+// extendIndexPrefixes extends the index prefixes of the queued logs. A prefix only saves time, so a
+// failure to extend it is ignored.
+func (d *Directory) extendIndexPrefixes(t *task.Task) {
+	logs := d.writeback.indexQueue
+	d.writeback.indexQueue = nil
+	_ = forEachParallel(t, "write index prefixes", writebackWorkers, logs, func(t *task.Task, l *Log) error {
+		l.writeback.inIndexQueue = false
+		if n := len(l.segments); n > 0 && l.segments[n-1].fileExists && d.logs.At(l.Number) == l {
+			_ = l.extendIndexPrefix(t, l.segments[n-1])
+		}
+		return nil
+	})
+}
+
+// extendIndexPrefix appends the new entries below the high watermark and the synced end to the
+// index files. It returns an I/O error or errStale.
+func (l *Log) extendIndexPrefix(t *task.Task, s *logSegment) error {
+	d, version := l.directory, l.version
+	if err := l.ensureIndex(t, s); err != nil {
+		return err
+	}
+	l.locks.sync.lock(t) // sealing rewrites the files
+	defer l.locks.sync.unlock()
+	if l.version != version || s.sealed || s.index == nil || l.awaitsTrashRename() {
+		return errStale
+	}
+	d.trash.pinDir(l.Name)
+	defer d.trash.unpinDir(l.Name)
+	prefix, old := *s.index, s.indexSums
+	prefix.Truncate(max(min(l.highWatermark, l.writeback.syncedEnd), s.base))
+	sums := indexSumsOf(&prefix)
+	if sums.offsetEntries <= old.offsetEntries || sums.timeEntries < old.timeEntries {
+		return nil
+	}
+	offsets, times := prefix.OffsetBytes(int(old.offsetEntries)), prefix.TimeBytes(int(old.timeEntries))
+	err := d.writeUnsynced(t, l.filePath(s, segment.OffsetIndex), offsets, old.offsetEntries*segment.EntryBytes)
+	if err == nil {
+		err = d.writeUnsynced(t, l.filePath(s, segment.TimeIndex), times, old.timeEntries*segment.TimeEntryBytes)
+	}
+	if err == nil && l.version == version {
+		s.indexSums = sums.asPrefix()
+		l.markChanged()
+	}
+	return err
+}
+
+// writeUnsynced writes into a file, which it creates if needed.
+func (d *Directory) writeUnsynced(t *task.Task, path string, p []byte, position uint32) error {
+	file, err := d.files.acquire(t, path, env.OpenCreate)
+	if err != nil {
+		return err
+	}
+	defer d.files.release(file)
+	if len(p) > 0 {
+		_, err = file.WriteAt(p, int64(position)).Take(t)
+	}
+	return err
+}
