@@ -34,7 +34,7 @@ type checkpointerState struct {
 	dueForCompaction   bool // to switch formats, or to release replaced files
 	dueForLargeAppends bool // to switch formats
 	dueForTransactions bool // to switch formats
-	dueForDir          bool // to record that the metadata log's directory exists
+	dueForDir          bool // to record that the metadata log's directory exists, or many others
 
 	snapshot *stateSnapshot // the one being encoded, or nil
 	current  *stateSnapshot // the one being encoded or written, or nil

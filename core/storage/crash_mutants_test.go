@@ -34,7 +34,7 @@ func TestSmallWorldsFindMutants(t *testing.T) {
 	}
 }
 
-func TestSmallWorldsFindTrustedDeferredWrites(t *testing.T) {
+func TestDeferredScenariosFindMutants(t *testing.T) {
 	mutant.Switch(mutant.DeferredWritesTrusted)
 	defer mutant.Switch(mutant.None)
 	w := crashScenarios[1]

@@ -23,6 +23,7 @@ type deferredSync struct {
 	begun, completed uint64
 	mutex            taskMutex // held during a sync
 	isActive         bool      // small writes are deferred until the next sync begins
+	newDirs          int       // partition directories created since they last requested a checkpoint
 	exporting        bool      // the export defers all its syncs, see exportLogs
 }
 
@@ -56,6 +57,19 @@ func (l *Log) hasDeferredWrites() bool { return l.writeback.syncAll > l.director
 func (l *Log) deferSync() uint64 {
 	l.writeback.syncAll = l.directory.deferred.begun + 1
 	return l.writeback.syncAll
+}
+
+// deferredDirsFactor is how many new partition directories request a checkpoint, as a multiple of
+// the number of logs from which syncs are deferred.
+const deferredDirsFactor = 8
+
+// countDeferredDir requests a checkpoint for every few thousand new directories. After a crash,
+// each one that no checkpoint records must be removed and created again.
+func (d *Directory) countDeferredDir() {
+	if d.deferred.newDirs++; d.deferred.newDirs >= deferredDirsFactor*d.knobs.syncAllLogs {
+		d.deferred.newDirs, d.checkpointer.dueForDir = 0, true
+		d.checkpointer.wake.Raise()
+	}
 }
 
 // writeDeferred is writeParts without any sync. A tiny new file is written without the padding, so

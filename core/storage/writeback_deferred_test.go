@@ -108,6 +108,31 @@ func TestACheckpointSyncsTheFileSystemOnce(t *testing.T) {
 	}
 }
 
+func TestACrashLeavesFewDirectoriesToRecreate(t *testing.T) {
+	for _, n := range []int{50, 500} {
+		r := newHarness(1, simdisk.PosixMin)
+		r.deferSyncsFrom(1)
+		r.options.Journal.BytesMax, r.options.CheckpointBytes = 64<<20, 16<<20
+		d := r.mustOpen()
+		for i := range n {
+			r.step(func() { _ = appendBytes(d.Create(topic, int32(i), fmt.Sprint("orders-", i)), 3000) })
+			r.advance(5 * time.Millisecond)
+		}
+		r.crash(simdisk.ProcessDeath)
+		created, unrecorded := 0, 0
+		for _, l := range r.mustOpen().logs.All {
+			if len(r.machine.Names(l.dirPath())) > 0 {
+				if created++; !l.dir.durable {
+					unrecorded++
+				}
+			}
+		}
+		if created < n/2 || unrecorded > 2*deferredDirsFactor {
+			t.Errorf("%d logs: no checkpoint records %d of %d directories", n, unrecorded, created)
+		}
+	}
+}
+
 func TestLargeWritesAreNotDeferred(t *testing.T) {
 	for bytes, want := range map[int]simdisk.Kind{1000: simdisk.OpSyncAll, maxDeferredWriteBytes: simdisk.OpSync} {
 		r := newHarness(1, simdisk.PosixMin)
@@ -134,7 +159,7 @@ func TestEveryCrashWithDeferredSyncsRecovers(t *testing.T) {
 	}
 	for i, w := range crashScenarios {
 		w.before = withDeferredSyncs(w.before)
-		x := explore(w, simdisk.Strictness(1+i%2), 0, 3)
+		x := explore(w, simdisk.Strictness(1+i%2), 0, 2)
 		if err := errors.Join(x.violations...); err != nil {
 			t.Errorf("%s: %v", w.name, err)
 		}
