@@ -34,7 +34,8 @@ type checkpointerState struct {
 	dueForCompaction   bool // to switch formats, or to release replaced files
 	dueForLargeAppends bool // to switch formats
 	dueForTransactions bool // to switch formats
-	dueForDir          bool // to record that the metadata log's directory exists, or many others
+	dueForDir          bool // to record that the metadata log's directory exists
+	dueForLogs         bool // see countAwaitingLog
 
 	snapshot *stateSnapshot // the one being encoded, or nil
 	current  *stateSnapshot // the one being encoded or written, or nil
@@ -43,13 +44,13 @@ type checkpointerState struct {
 
 // isRequested reports whether another part of the directory is waiting for a checkpoint.
 func (c *checkpointerState) isRequested() bool {
-	return c.dueForCompaction || c.dueForDir || c.dueForLargeAppends || c.dueForTransactions
+	return c.dueForLogs || c.dueForCompaction || c.dueForDir || c.dueForLargeAppends || c.dueForTransactions
 }
 
 // begin clears the reasons for a checkpoint, which is about to start at these marks.
 func (c *checkpointerState) begin(marks journal.Marks) {
 	c.dueForCompaction, c.dueForDir, c.dueForLargeAppends, c.dueForTransactions = false, false, false, false
-	c.forced, c.unblocked, c.marks = false, false, marks
+	c.dueForLogs, c.forced, c.unblocked, c.marks = false, false, false, marks
 }
 
 // runCheckpointer writes checkpoints until the directory fails or closes.
@@ -229,6 +230,7 @@ func (d *Directory) writeCheckpoint(t *task.Task) error {
 	for _, r := range s.savedBlocks {
 		if r.log.version == r.version {
 			r.log.lastBlock.blocksWriteback, r.log.lastBlock.blocksLargeAppends = false, false
+			d.enqueueByAge(r.log)
 		}
 	}
 	if s.metadataLog != nil {

@@ -164,6 +164,7 @@ func Open(t *task.Task, e env.Env, o Options) (*Directory, error) {
 		l.markChanged()
 		l.durableEnd, l.durableStart = l.end, l.start
 		l.lastBlock.blocksLargeAppends, l.lastBlock.maybeTorn = !l.hasSyncedBlock(), len(l.lastBlock.synced) > 0
+		l.lastBlock.isReleased = !l.hasSyncedBlock()
 	}
 	if d.Recovered.Fallback != "" {
 		e.Talk.Say(o.Dir + ": " + d.Recovered.Fallback)

@@ -75,7 +75,7 @@ func (l *Log) recreateDir(t *task.Task, deferred bool) error {
 		err := d.createUnsynced(t, path, metadata)
 		if err == nil {
 			l.dir.syncAll = l.deferSync()
-			d.countDeferredDir()
+			d.countAwaitingLog()
 		}
 		return err
 	}

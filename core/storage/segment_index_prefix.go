@@ -72,9 +72,9 @@ func (l *Log) extendIndexPrefix(t *task.Task, s *logSegment) error {
 		return nil
 	}
 	offsets, times := prefix.OffsetBytes(int(old.offsetEntries)), prefix.TimeBytes(int(old.timeEntries))
-	err := d.writeUnsynced(t, l.filePath(s, segment.OffsetIndex), offsets, old.offsetEntries*segment.EntryBytes)
+	err := d.writeIndexEntries(t, l.filePath(s, segment.OffsetIndex), offsets, old.offsetEntries*segment.EntryBytes)
 	if err == nil {
-		err = d.writeUnsynced(t, l.filePath(s, segment.TimeIndex), times, old.timeEntries*segment.TimeEntryBytes)
+		err = d.writeIndexEntries(t, l.filePath(s, segment.TimeIndex), times, old.timeEntries*segment.TimeEntryBytes)
 	}
 	if err == nil && l.version == version {
 		s.indexSums = sums.asPrefix()
@@ -83,8 +83,8 @@ func (l *Log) extendIndexPrefix(t *task.Task, s *logSegment) error {
 	return err
 }
 
-// writeUnsynced writes into a file, which it creates if needed.
-func (d *Directory) writeUnsynced(t *task.Task, path string, p []byte, position uint32) error {
+// writeIndexEntries writes into an index file, which it creates if needed.
+func (d *Directory) writeIndexEntries(t *task.Task, path string, p []byte, position uint32) error {
 	file, err := d.files.acquire(t, path, env.OpenCreate)
 	if err != nil {
 		return err

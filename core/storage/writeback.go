@@ -69,6 +69,9 @@ func (l *Log) writeBack(t *task.Task) (more bool, err error) {
 		return errors.Is(err, errStale), ignoreStale(err)
 	}
 	if l.lastBlock.blocksWriteback {
+		if l.writeback.backlogBytes >= d.writeback.writeBytes && d.releasesIdleBlocks() {
+			d.requestCheckpointForLogs() // the log has become busy
+		}
 		return false, nil
 	}
 	bytes := int(last.position + last.bytes - first.position)
@@ -85,7 +88,7 @@ func (l *Log) writeBack(t *task.Task) (more bool, err error) {
 	}
 	position, deferred := int64(first.position)-int64(len(l.lastBlock.written)), l.canDeferSync(s, bytes)
 	if deferred {
-		err = l.writeDeferred(t, s, w, position, bytes)
+		err = l.writeDeferred(t, s, w, position, version)
 	} else {
 		err = l.writeParts(t, s, w.parts, position)
 	}
@@ -153,6 +156,7 @@ func (l *Log) loadLastBlock(t *task.Task, s *logSegment, position uint32) error 
 	l.setWrittenBlock(p[:need])
 	if l.writeback.syncedEnd == l.writeback.fileEnd {
 		l.lastBlock.synced = l.lastBlock.written
+		l.restoreIdleBlock()
 	}
 	return nil
 }

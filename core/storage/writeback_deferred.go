@@ -23,7 +23,7 @@ type deferredSync struct {
 	begun, completed uint64
 	mutex            taskMutex // held during a sync
 	isActive         bool      // small writes are deferred until the next sync begins
-	newDirs          int       // partition directories created since they last requested a checkpoint
+	awaitingLogs     int       // see countAwaitingLog
 	exporting        bool      // the export defers all its syncs, see exportLogs
 }
 
@@ -59,22 +59,26 @@ func (l *Log) deferSync() uint64 {
 	return l.writeback.syncAll
 }
 
-// deferredDirsFactor is how many new partition directories request a checkpoint, as a multiple of
-// the number of logs from which syncs are deferred.
-const deferredDirsFactor = 8
+// awaitingLogsFactor is how many logs that await a checkpoint request one, as a multiple of the
+// number of logs from which syncs are deferred.
+const awaitingLogsFactor = 8
 
-// countDeferredDir requests a checkpoint for every few thousand new directories. After a crash,
-// each one that no checkpoint records must be removed and created again.
-func (d *Directory) countDeferredDir() {
-	if d.deferred.newDirs++; d.deferred.newDirs >= deferredDirsFactor*d.knobs.syncAllLogs {
-		d.deferred.newDirs, d.checkpointer.dueForDir = 0, true
-		d.checkpointer.wake.Raise()
+// countAwaitingLog requests a checkpoint for every few thousand logs that await one: to resume
+// their writeback, or to record a new directory, which a crash would make them create again.
+func (d *Directory) countAwaitingLog() {
+	if d.deferred.awaitingLogs++; d.deferred.awaitingLogs >= awaitingLogsFactor*d.knobs.syncAllLogs {
+		d.requestCheckpointForLogs()
 	}
 }
 
-// writeDeferred is writeParts without any sync. A tiny new file is written without the padding, so
-// that the export need not trim it.
-func (l *Log) writeDeferred(t *task.Task, s *logSegment, w *writeBuffer, position int64, bytes int) error {
+func (d *Directory) requestCheckpointForLogs() {
+	d.deferred.awaitingLogs, d.checkpointer.dueForLogs = 0, true
+	d.checkpointer.wake.Raise()
+}
+
+// writeDeferred is writeParts without any sync. It leaves a tiny new file at its exact size, so
+// that the export need not trim it, and also the file of a log that may release its last block.
+func (l *Log) writeDeferred(t *task.Task, s *logSegment, w *writeBuffer, position int64, version uint64) error {
 	if err := l.createDirOnce(t, true); err != nil {
 		return err
 	}
@@ -84,13 +88,25 @@ func (l *Log) writeDeferred(t *task.Task, s *logSegment, w *writeBuffer, positio
 	}
 	defer l.directory.files.release(file)
 	defer l.deferSync()
-	if bytes >= minDeferredDirectBytes {
+	last := &w.batches[len(w.batches)-1]
+	size := last.position + last.bytes
+	mayRelease := func() bool { return l.version == version && last.end == l.end && l.directory.releasesIdleBlocks() }
+	if size-w.batches[0].position >= minDeferredDirectBytes && !mayRelease() {
 		return l.writeUnsynced(t, s, file, w.parts, position)
 	}
-	if !s.fileExists {
+	isExact := !s.fileExists
+	if isExact {
 		w.dropPadding()
 	}
-	return writeCached(t, file, w.parts, position)
+	err = writeCached(t, file, w.parts, position)
+	if err == nil && !isExact && mayRelease() {
+		_, err = file.Truncate(int64(size)).Take(t)
+		isExact = true
+	}
+	if err == nil && isExact {
+		l.lastBlock.trimmed = trimmedFile{version, last.end}
+	}
+	return err
 }
 
 // syncDeferred makes the log's deferred writes with numbers up to n durable. Errors: errSync.

@@ -3,11 +3,13 @@ package storage
 import (
 	"errors"
 	"fmt"
+	"maps"
 	"strings"
 	"testing"
 	"time"
 
 	"barnabas/core/env"
+	"barnabas/core/record"
 	"barnabas/core/task"
 	"barnabas/sim/simdisk"
 	"barnabas/sim/simdisk/sweep"
@@ -127,9 +129,122 @@ func TestACrashLeavesFewDirectoriesToRecreate(t *testing.T) {
 				}
 			}
 		}
-		if created < n/2 || unrecorded > 2*deferredDirsFactor {
+		if created < n/2 || unrecorded > 2*awaitingLogsFactor {
 			t.Errorf("%d logs: no checkpoint records %d of %d directories", n, unrecorded, created)
 		}
+	}
+}
+
+// heldBlockBytes returns the size of the copies of last blocks.
+func heldBlockBytes(d *Directory) (bytes int) {
+	for _, l := range d.logs.All {
+		bytes += max(len(l.lastBlock.written), len(l.lastBlock.synced))
+	}
+	return bytes
+}
+
+func TestIdleLogsReleaseTheirLastBlocks(t *testing.T) {
+	for _, n := range []int{50, 500} {
+		r := newHarness(1, simdisk.PosixMin)
+		r.deferSyncsFrom(1)
+		r.options.Journal.BytesMax = 64 << 20
+		d := r.mustOpen()
+		for round := range 2 { // the second one restores the blocks, and extends existing files
+			for i := range int32(n) {
+				r.step(func() {
+					if round == 0 {
+						d.Create(topic, i, fmt.Sprint("orders-", i))
+					}
+					mustAppendAsLeader(d.Find(topic, i), newBatch(0, 1, 0, strings.Repeat("v", 3000)), 0)
+				})
+				r.advance(5 * time.Millisecond)
+			}
+			if got, limit := heldBlockBytes(d), 3*r.options.CheckpointBytes; got > limit {
+				t.Errorf("%d logs, round %d: last blocks take %d bytes, want at most %d", n, round, got, limit)
+			}
+		}
+		if err := r.stop(); err != nil {
+			t.Fatal(err)
+		}
+		for _, l := range d.logs.All {
+			text, _ := r.readFile(l.Name + "/00000000000000000000.log")
+			if first := mustParseHeader([]byte(text)); 2*first.Length != len(text) {
+				t.Fatalf("%s: got %d bytes, want two batches of %d", l.Name, len(text), first.Length)
+			}
+			mustParseHeader([]byte(text[len(text)/2:]))
+		}
+	}
+}
+
+// A released block is rewritten only once a checkpoint has it, also after a restart.
+func TestAReleasedBlockIsCheckpointedBeforeItIsRewritten(t *testing.T) {
+	for _, restart := range []bool{false, true} {
+		r := newHarness(1, simdisk.PosixMin)
+		r.deferSyncsFrom(1)
+		d := r.mustOpen()
+		checkpoint := func() {
+			r.advance(time.Second)
+			r.step(func() {
+				d.checkpointer.forced = true
+				d.checkpointer.wake.Raise()
+			})
+			r.advance(time.Second)
+		}
+		for i := range int32(30) {
+			r.step(func() { _ = appendBytes(d.Create(topic, i, fmt.Sprint("orders-", i)), 3000) })
+			checkpoint()
+		}
+		if restart {
+			r.crash(simdisk.ProcessDeath)
+			d = r.mustOpen()
+		}
+		l := d.Find(topic, 29)
+		if len(l.lastBlock.synced) > 0 {
+			t.Fatal("the block was not released")
+		}
+		r.step(func() { _ = appendBytes(l, 100) })
+		for want := record.Offset(1); want <= 2; want++ {
+			if checkpoint(); l.writeback.fileEnd != want {
+				t.Errorf("restart %t: file end after checkpoint %d: got %d, want %d", restart, want, l.writeback.fileEnd, want)
+			}
+		}
+	}
+}
+
+// Kafka gets the same files whether syncs are deferred or not, and whether the indexes were in
+// memory or not.
+func TestADeferredExportLeavesTheSameFiles(t *testing.T) {
+	export := func(deferred bool) map[string]string {
+		r := newHarness(3, simdisk.Adversarial)
+		if deferred {
+			r.deferSyncsFrom(1)
+		}
+		populateDirectory(r)
+		r.step(func() { mustAppendAsLeader(r.directory.Create(topic, 3, "small-0"), newBatch(5, 3, 0, "v"), 0) })
+		r.advance(time.Second)
+		r.step(func() {
+			r.directory.checkpointer.forced = true
+			r.directory.checkpointer.wake.Raise()
+		})
+		if r.advance(time.Second); deferred {
+			config := r.directory.Find(topic, 0).config
+			r.crash(simdisk.ProcessDeath)
+			r.mustOpen().Find(topic, 0).config = config
+		}
+		if err := r.stop(); err != nil {
+			t.Fatal(err)
+		}
+		r.crash(simdisk.PowerLoss)
+		files := map[string]string{}
+		for _, path := range r.machine.Files() {
+			if name := strings.TrimPrefix(path, "data/"); strings.Contains(name, "/") {
+				files[name], _ = r.readFile(name)
+			}
+		}
+		return files
+	}
+	if got, want := export(true), export(false); len(want) < 20 || !maps.Equal(got, want) {
+		t.Errorf("files: got %.60q, want %.60q", got, want)
 	}
 }
 

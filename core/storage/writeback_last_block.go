@@ -26,6 +26,8 @@ type lastBlock struct {
 	blocksWriteback    bool // no durable checkpoint has the block yet, so it must not be rewritten
 	blocksLargeAppends bool // no large append may rewrite the block, because recovery would read it from the file
 	isShared           bool // a syncPoint refers to the memory of written
+	isReleased         bool // the log has no copy of the block, see releaseIdleBlock
+	trimmed            trimmedFile
 	maybeTorn          bool // the last crash may have torn the block, see repairTornBlock
 }
 

@@ -44,6 +44,7 @@ func (d *Directory) syncLogs(t *task.Task, logs []*Log) error {
 		if started++; started%max(d.knobs.logsPerStep/maxConcurrentSyncs, 1) == 0 {
 			t.Yield() // most logs with deferred writes need no I/O of their own (rule T2)
 		}
+		defer j.log.releaseIdleBlock()
 		return j.log.recreateIfMissing(t, j.log.sync(t, j.point))
 	})
 	if err == nil {
@@ -242,7 +243,11 @@ func (l *Log) openAndTrim(t *task.Task, s *logSegment) (*openFile, error) {
 // Otherwise the block is rebuilt here from whatever the journal still has.
 func (l *Log) trimFile(t *task.Task, file env.File, s *logSegment) error {
 	size := int64(s.size)
-	_, err := file.Truncate(size).Take(t)
+	now, err := file.Size().Wait(t)
+	if err != nil || now == size { // even a truncation to the same size rewrites the last block
+		return err
+	}
+	_, err = file.Truncate(size).Take(t)
 	blockOffset := size % env.BlockBytes
 	if blockOffset == 0 || !errors.Is(err, env.ErrIO) {
 		return err
@@ -292,7 +297,7 @@ func (l *Log) rebuildFromJournal(t *task.Task, s *logSegment, p []byte, from uin
 // advanceSyncedEnd advances the synced end, unless another task has moved it further. block holds
 // the bytes of the partial block before the new synced end.
 func (l *Log) advanceSyncedEnd(end record.Offset, block []byte) {
-	if end < l.writeback.syncedEnd {
+	if end < l.writeback.syncedEnd || end == l.writeback.syncedEnd && len(block) == 0 && l.hasSyncedBlock() {
 		return
 	}
 	for i := l.tail.search(l.writeback.syncedEnd); i < len(l.tail) && l.tail[i].end <= end; i++ {

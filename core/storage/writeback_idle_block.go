@@ -1,0 +1,44 @@
+package storage
+
+import (
+	"barnabas/core/record"
+)
+
+// The copy of a log's last block takes up to 4 KiB of memory and of each checkpoint file, which
+// with 100,000 logs is most of both. The copy is needed only while the block may be rewritten. So
+// once the state is large, an idle log releases it if its file is synced and has its exact size:
+// neither sealing nor an export then touches the block. The next writeback reads the block from the
+// file, and waits until a checkpoint has it again (rule J10).
+
+// trimmedFile records a write that left the active segment's file at its exact size.
+type trimmedFile struct {
+	version uint64
+	end     record.Offset
+}
+
+// releasesIdleBlocks reports whether the state has outgrown a checkpoint interval.
+func (d *Directory) releasesIdleBlocks() bool {
+	return d.changes.size.packed > d.options.CheckpointBytes
+}
+
+// releaseIdleBlock drops the copies of the last block, if the log is idle and nothing needs them.
+// Requires: no checkpoint is being encoded or written.
+func (l *Log) releaseIdleBlock() {
+	b := &l.lastBlock
+	if !l.directory.releasesIdleBlocks() || len(b.synced) == 0 || l.writeback.syncedEnd != l.end ||
+		b.trimmed != (trimmedFile{l.version, l.end}) {
+		return
+	}
+	*b = lastBlock{isReleased: true, blocksLargeAppends: true}
+	l.markChanged()
+}
+
+// restoreIdleBlock makes writeback wait for a checkpoint of the block that was just read from the
+// file.
+func (l *Log) restoreIdleBlock() {
+	if l.lastBlock.isReleased && !l.large.verifying {
+		l.lastBlock.isReleased, l.lastBlock.blocksWriteback = false, true
+		l.markChanged()
+		l.directory.countAwaitingLog()
+	}
+}
