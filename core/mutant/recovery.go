@@ -24,17 +24,17 @@ func recoveryMutants() []Entry {
 		{
 			ID: IncrementInOneFile, Name: "increment-in-one-file",
 			Origin: "a log's change is appended to only one of the two checkpoint files",
-			Claim:  "C2", Invariant: "AckedOnDisk", Package: "core/storage", Loss: true,
+			Claim:  "C2", Invariant: "LogStructure", Package: "core/storage", Loss: true,
 		},
 		{
 			ID: IncrementOmitsProducers, Name: "increment-omits-producers",
 			Origin: "an incremental checkpoint omits the producers that have changed",
-			Claim:  "C3", Invariant: "WrongAnswer", Package: "core/storage/internal/producers",
+			Claim:  "C3", Invariant: "UnlikeModel", Package: "core/storage/internal/producers",
 		},
 		{
 			ID: ProducerLimitRejectsKnown, Name: "producer-limit-rejects-known",
 			Origin: "at producer.state.max.entries, known producers are rejected too",
-			Claim:  "C3", Invariant: "WrongAnswer", Package: "core/replica",
+			Claim:  "C3", Invariant: "UnlikeModel", Package: "core/replica",
 		},
 	}
 }
