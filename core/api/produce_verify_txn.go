@@ -18,10 +18,13 @@ import (
 // (KIP-890). Newer clients rely on the broker to add the partition in the same call.
 
 const (
-	verifyTxnVersion     = 5
-	concurrentTxnBackoff = 20 * time.Millisecond // between retries while the previous transaction is still completing
-	concurrentTxnTimeout = 100 * time.Millisecond
-	verifyTxnTimeout     = 2 * time.Second // for the coordinator's response
+	verifyTxnVersion = 5
+	// While the previous transaction is still completing, the backoff between retries doubles from
+	// the first value to the second. Markers usually take about a millisecond.
+	firstConcurrentTxnBackoff = time.Millisecond
+	concurrentTxnBackoff      = 20 * time.Millisecond
+	concurrentTxnTimeout      = 100 * time.Millisecond
+	verifyTxnTimeout          = 2 * time.Second // for the coordinator's response
 	// From these versions of Produce and TxnOffsetCommit on, the broker adds the partition to the
 	// transaction instead of only verifying it.
 	produceAddsPartitionsSince = 12
@@ -213,12 +216,13 @@ func commitVerificationError(code protocol.Error, version int16) error {
 // verifyTxnPartitions adds partitions to a transaction, or verifies them, and calls done with one
 // code per partition in request order. It retries briefly on CONCURRENT_TRANSACTIONS.
 func (h *Handlers) verifyTxnPartitions(m *protocol.AddPartitionsToTxnTransaction, done func([]protocol.Error)) {
-	limit := h.env.Loop.Now().Add(concurrentTxnTimeout)
+	limit, backoff := h.env.Loop.Now().Add(concurrentTxnTimeout), firstConcurrentTxnBackoff
 	var send func()
 	send = func() {
 		h.sendAddPartitionsToTxn(m, func(codes []protocol.Error) {
 			if now := h.env.Loop.Now(); codes[0] == protocol.ErrConcurrentTransactions && now < limit {
-				h.env.Loop.At(now.Add(concurrentTxnBackoff), send)
+				h.env.Loop.At(now.Add(backoff), send)
+				backoff = min(2*backoff, concurrentTxnBackoff)
 				return
 			}
 			done(codes)

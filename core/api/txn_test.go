@@ -70,6 +70,23 @@ func TestSecondBatchCannotOvertakeFirst(t *testing.T) {
 	r.expect("old protocol, second batch again", r.produceRequest(41), 11, protocol.ErrNone)
 }
 
+// The first batch of a transaction arrives while the markers of the previous one are being written.
+func TestNextTransactionStartsSoonAfterTheMarkers(t *testing.T) {
+	r := newTxnHarness(t)
+	r.expect("first batch", r.produceRequest(0), 12, protocol.ErrNone)
+	r.expect("commit", r.commitRequest(), 5, protocol.ErrNone)
+	b := record.NewBuilder(nil, record.TransactionalBatch, 0)
+	b.SetProducer(r.producer, 1, 0)
+	b.Append(1000, nil, []byte("v"))
+	m := r.produceRequest(0)
+	m.TopicData[0].PartitionData[0].Records.Bytes = b.Finish(0)
+	start := r.machine.Kernel.Now()
+	r.expect("batch of the next transaction", m, 12, protocol.ErrNone)
+	if took := r.machine.Kernel.Now().Sub(start); took >= 20*time.Millisecond {
+		t.Errorf("the batch was acknowledged after %v, want under 20ms", took)
+	}
+}
+
 func TestBatchIsVerifiedBeforeItsSequence(t *testing.T) {
 	r := newTxnHarness(t)
 	r.expect("AddPartitionsToTxn", r.addRequest(), 3, protocol.ErrNone)
