@@ -195,7 +195,7 @@ func checkCommandLine(line string) error {
 func TestDocsNameDefaults(t *testing.T) {
 	sentence := regexp.MustCompile("`([a-z][a-z. -]+)`,\\s+(?:which\\s+is\\s+)?([\\w`]+(?:\\s+\\w+)?)\\s+by\\s+default")
 	units := map[string]int64{
-		"": 1, "KiB": 1 << 10, "MiB": 1 << 20, "GiB": 1 << 30, "ms": 1, "seconds": 1000, "minutes": 60_000, "hours": 3_600_000, "days": 24 * 3_600_000,
+		"": 1, "million": 1_000_000, "KiB": 1 << 10, "MiB": 1 << 20, "GiB": 1 << 30, "ms": 1, "seconds": 1000, "minutes": 60_000, "hours": 3_600_000, "days": 24 * 3_600_000,
 	}
 	rows := make(map[string]string)
 	for _, r := range config.Rows() {

@@ -156,7 +156,7 @@ func (d *Directory) checkpoint(t *task.Task, everything bool) error {
 		}
 		shortage = err
 	}
-	if err := d.measureSync(func() error { return d.syncLogs(t, chosen) }); err != nil {
+	if err := d.measureSync(t, func(t *task.Task) error { return d.syncLogs(t, chosen) }); err != nil {
 		if !d.handleShortage(err) {
 			return err
 		}

@@ -126,7 +126,7 @@ func (d *Directory) nextEncoding() stateEncoding {
 	}
 	bytes, increments := d.journal.Extensible()
 	e.increment = bytes-c.size.packed < c.size.packed/obsoleteStateDivisor &&
-		increments <= refreshFactor*c.size.packed/d.options.CheckpointBytes
+		increments*d.options.CheckpointBytes <= refreshFactor*c.size.packed
 	return e
 }
 

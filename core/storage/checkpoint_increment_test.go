@@ -179,3 +179,20 @@ func TestFailedIncrementLosesNoChange(t *testing.T) {
 	}
 	r.checkRecovers(t, nil)
 }
+
+func TestPackedSnapshotSharesLargeValues(t *testing.T) {
+	for size, wantShared := range map[int]bool{minSharedBytes - 1: false, minSharedBytes: true} {
+		value := slices.Repeat([]byte{7}, size)
+		s := &stateSnapshot{chunks: [][]byte{nil}}
+		s.packed = true
+		rest := append(s.share([]byte{1}, value), 2)
+		s.chunks[len(s.chunks)-1] = rest
+		if got, want := slices.Concat(s.chunks...), slices.Concat([]byte{1}, value, []byte{2}); !slices.Equal(got, want) {
+			t.Errorf("%d bytes: got %v, want %v", size, got, want)
+		}
+		isValue := func(chunk []byte) bool { return len(chunk) > 0 && &chunk[0] == &value[0] }
+		if got := slices.ContainsFunc(s.chunks, isValue); got != wantShared {
+			t.Errorf("%d bytes: shared is %t, want %t", size, got, wantShared)
+		}
+	}
+}

@@ -42,7 +42,7 @@ func (d *Directory) runLargeAppendSyncer(t *task.Task) {
 		for _, l := range logs {
 			l.large.syncQueued = false
 		}
-		err := d.measureSync(func() error {
+		err := d.measureSync(t, func(t *task.Task) error {
 			return forEachParallel(t, "sync large appends", maxConcurrentSyncs, logs, func(t *task.Task, l *Log) error {
 				return l.syncLargeAppends(t)
 			})

@@ -97,10 +97,10 @@ func (d *Directory) recordLoad(appendedBytes, writes int) {
 
 // measureSync runs a sync of the logs with unsynced writes. Draining ends if no more was written
 // meanwhile than producers may have pending, because then the device keeps up.
-func (d *Directory) measureSync(sync func() error) error {
+func (d *Directory) measureSync(t *task.Task, sync func(*task.Task) error) error {
 	p := &d.cachePolicy
 	before := p.cachedBytes
-	err := sync()
+	err := sync(t)
 	if err == nil && p.mode == drainCache && p.cachedBytes-before <= int64(d.knobs.largePendingBytes) {
 		p.mode = bypassCache
 	}

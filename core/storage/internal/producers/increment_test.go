@@ -215,3 +215,21 @@ func TestLargestProducerFitsAnEntry(t *testing.T) {
 		t.Error("an entry of the wrong length is accepted")
 	}
 }
+
+func TestFullPagesAreSplit(t *testing.T) {
+	var entries table
+	ids := rand.New(rand.NewPCG(1, 2)).Perm(maxPageBytes)
+	for _, id := range ids {
+		entries.set(int64(id), []byte{byte(id)})
+	}
+	for i, p := range entries.pages {
+		if len(p.data) > maxPageBytes {
+			t.Errorf("page %d: got %d bytes, want at most %d", i, len(p.data), maxPageBytes)
+		}
+	}
+	for _, id := range ids {
+		if value, _ := entries.get(int64(id)); !slices.Equal(value, []byte{byte(id)}) {
+			t.Errorf("ID %d: got %v, want [%d]", id, value, byte(id))
+		}
+	}
+}
