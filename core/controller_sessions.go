@@ -29,7 +29,8 @@ type brokerSessions struct {
 	suspicions     ordered.Map[int32, *suspicion]   // also on standby controllers; see suspect
 	verdicts       ordered.Map[int32, verdict]      // the last time that each broker was declared dead
 	reachable      ordered.Map[int32, reachability] // on dedicated controllers; kept across terms
-	fencing        ordered.Map[int32, bool]         // brokers whose leaderships are being moved
+	fencing        ordered.Map[int32, bool]         // the brokers in fenceQueue
+	fenceQueue     []int32                          // brokers to fence; the leaderships of the first are being moved
 	term           int                              // counts this node's activations as controller
 
 	reconnectBy ordered.Map[int32, task.Instant] // each broker's deadline for opening a heartbeat connection
@@ -76,6 +77,7 @@ func (s *brokerSessions) activate() {
 	s.lastHeartbeat, s.lastRebalance, s.lastPartitionCheck = ordered.Map[int32, task.Instant]{}, now, now
 	s.metadataOffsets, s.shutdownOffsets = ordered.Map[int32, int64]{}, ordered.Map[int32, int64]{}
 	s.heartbeatConns, s.fencing = ordered.Map[int32, *wire.Connection]{}, ordered.Map[int32, bool]{}
+	s.fenceQueue = nil
 	s.term++
 	s.broker.controller.AwaitAllHeartbeats()
 	for id := range s.broker.controller.Image().Brokers.All {
@@ -200,27 +202,39 @@ func (s *brokerSessions) fenceExpired() {
 	}
 }
 
-// fence fences a broker. It may lead thousands of partitions, so leadership moves in chunks, with
-// other work in between. The fencing record is in the last chunk. After a failover before that, the
-// next controller sees an unfenced broker and starts over.
+// fence queues a broker for fencing. Brokers are fenced one at a time: a broker can be elected until
+// its last chunk, so two whose chunks alternated would hand their leaderships back and forth.
 func (s *brokerSessions) fence(id int32) {
-	b, term := s.broker, s.term
+	if s.fencing.At(id) {
+		return
+	}
 	s.fencing.Set(id, true)
-	b.env.Loop.Go("give a broker's partitions to others", func(t *task.Task) {
-		for s.term == term && b.quorum.IsLeader() && !b.isStopped() {
-			records, all := b.controller.FenceChunk(id, b.env.Limits.Of(env.LimitLeaderChanges))
-			b.logChanges(b.controller.DescribeDataLoss(records))
-			b.appendRecords(records, func(error) {})
-			if all {
-				if mutant.On(mutant.FencedOnlyOnce) {
-					s.electUnclean()
-					return
-				}
-				s.fencing.Delete(id)
-				s.electUnclean()
+	if s.fenceQueue = append(s.fenceQueue, id); len(s.fenceQueue) == 1 {
+		term := s.term
+		s.broker.env.Loop.Go("fence brokers", func(t *task.Task) { s.drainFenceQueue(t, term) })
+	}
+}
+
+// drainFenceQueue fences the queued brokers. Each may lead thousands of partitions, so leadership
+// moves in chunks, with other work in between. The fencing record is in the last chunk. After a
+// failover before that, the next controller sees an unfenced broker and starts over.
+func (s *brokerSessions) drainFenceQueue(t *task.Task, term int) {
+	b := s.broker
+	for s.term == term && b.quorum.IsLeader() && !b.isStopped() {
+		id := s.fenceQueue[0]
+		records, all := b.controller.FenceChunk(id, b.env.Limits.Of(env.LimitLeaderChanges))
+		b.logChanges(b.controller.DescribeDataLoss(records))
+		b.appendRecords(records, func(error) {})
+		if all {
+			s.fencing.Delete(id)
+			if mutant.On(mutant.FencedOnlyOnce) {
+				s.fencing.Set(id, true)
+			}
+			s.fenceQueue = s.fenceQueue[1:]
+			if s.electUnclean(); len(s.fenceQueue) == 0 {
 				return
 			}
-			t.Yield()
 		}
-	})
+		t.Yield()
+	}
 }

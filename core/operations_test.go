@@ -295,3 +295,41 @@ func TestLogComparisonOfManyLeaderEpochs(t *testing.T) {
 		t.Errorf("records: got %q, want %q; logs were compared: %t", got, want, c.logged("compared replica logs"))
 	}
 }
+
+// Brokers whose sessions expire together are fenced one after the other. If their chunks alternated,
+// each would hand its leaderships to the other, which is not fenced until its last chunk.
+func TestBrokersThatExpireTogetherAreFencedInTurn(t *testing.T) {
+	c := newNodes(t, 1, 3, config.Pair{Name: "controller.quorum.voters", Value: "1@n0:9093"},
+		config.Pair{Name: "journal.segment.bytes", Value: "1048576"})
+	for _, n := range c.nodes {
+		if n.id > 1 {
+			n.setConfig("process.roles", "broker")
+		}
+		n.start()
+	}
+	c.awaitAllReady()
+	topic := protocol.CreatableTopic{Name: "t", NumPartitions: -1, ReplicationFactor: -1}
+	topic.Configs = []protocol.CreatableTopicConfig{{Name: "min.insync.replicas", Value: protocol.String("2")}}
+	for i := range int32(2*env.LimitLeaderChanges.Default() + 1) {
+		assignment := protocol.CreatableReplicaAssignment{PartitionIndex: i, BrokerIds: []int32{2, 3}}
+		topic.Assignments = append(topic.Assignments, assignment)
+	}
+	c.request(c.nodes[0], &protocol.CreateTopicsRequest{Topics: []protocol.CreatableTopic{topic}})
+	for _, n := range c.nodes {
+		n.crash(true)
+	}
+	controller := c.nodes[0]
+	controller.start() // both sessions start when it becomes active
+	c.wait("both brokers are fenced", func() bool {
+		if !controller.ready {
+			return false
+		}
+		brokers := &controller.broker.Image().Brokers
+		return brokers.At(2).Fenced && brokers.At(3).Fenced
+	})
+	for _, p := range controller.broker.Image().Topics.At("t").Partitions.All {
+		if p.Leader != metadata.NoLeader || p.LeaderEpoch != 2 {
+			t.Fatalf("partition %d: got leader %d in epoch %d, want none in epoch 2", p.ID, p.Leader, p.LeaderEpoch)
+		}
+	}
+}
