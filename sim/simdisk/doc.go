@@ -42,5 +42,5 @@
 //   - inode.go, page.go, dir_*.go, sync_all.go: live and durable state
 //   - crash*.go: crash states and their enumeration
 //   - fault_*.go: rules and corruption; fault_inject.go has the common rules
-//   - inspect.go, snapshot.go, clone.go, resources.go: access for checkers and tests
+//   - inspect.go, snapshot.go, clone.go, deduplicate.go, resources.go: for checkers and tests
 package simdisk
