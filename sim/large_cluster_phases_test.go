@@ -36,6 +36,7 @@ func (l *largeRun) play(r *scenario.Run) {
 			scenario.Same(r, fmt.Sprintf("records of %s-%d", topic, index), len(l.Read(topic, index, 0, false)), l.rounds)
 		}
 	}
+	l.logProgress("read all records back")
 }
 
 // createTopics sends one request per broker, so that a request has the same size in all clusters.
@@ -101,13 +102,19 @@ func (l *largeRun) restartAll() (replicas int) {
 	for _, id := range l.Nodes()[:largeRacks+min(l.brokers, *largeRestarts)] {
 		hosted := l.hostedBy(id)
 		replicas += len(hosted)
+		image := l.Process(id).Image()
 		l.BeginStop(id)
 		handover = max(handover, l.awaitFailover(hosted))
 		l.Stop(id)
+		releaseImage(image)
 		l.BeginStart(id)
 		catchUp = max(catchUp, l.awaitInSync(hosted, id))
 		if !l.Process(id).Directory().ClosedCleanly() {
 			l.Wrong("node %d did not shut down cleanly", id)
+		}
+		l.logProgress("restarted node %d", id)
+		if id%largeDeduplicateInterval == 0 {
+			l.deduplicateDisks()
 		}
 	}
 	l.Calm()
@@ -133,7 +140,9 @@ func (l *largeRun) loseRack(rack []int32) (replicas int) {
 func (l *largeRun) restoreRack(rack []int32) (replicas int) {
 	hosted := l.hostedBy(rack...)
 	for _, id := range rack {
+		image := l.Process(id).Image()
 		l.Crash(id, true)
+		releaseImage(image)
 		l.BeginStart(id)
 	}
 	l.reportTime("start until in sync", l.awaitInSync(hosted, rack...), false)

@@ -3,12 +3,14 @@ package sim
 import (
 	"flag"
 	"fmt"
+	"runtime/metrics"
 	"slices"
 	"strconv"
 	"strings"
 	"testing"
 	"time"
 
+	"barnabas/core/metadata"
 	"barnabas/core/protocol"
 	"barnabas/sim/kernel"
 	"barnabas/sim/plan"
@@ -35,13 +37,14 @@ func TestLargeCluster(t *testing.T) {
 		if err != nil || brokers < largeRacks || brokers > maxNodes {
 			t.Fatalf("-large.brokers: got %q, want %d to %d", size, largeRacks, maxNodes)
 		}
-		l := &largeRun{brokers: brokers}
+		l := &largeRun{t: t, began: time.Now(), brokers: brokers}
 		for _, v := range l.run().Violations {
 			t.Errorf("%d brokers: %s: %.2000s", brokers, v.Invariant, v.Detail)
 		}
 		if t.Failed() {
 			return
 		}
+		l.logProgress("passed")
 		runs = append(runs, l)
 	}
 	table := "\n| brokers | " + strings.ReplaceAll(*largeBrokers, ",", " | ") + " | ratio |\n|---|" + strings.Repeat("--:|", len(runs)+1)
@@ -66,6 +69,8 @@ func TestLargeCluster(t *testing.T) {
 // can be told from a broker's.
 type largeRun struct {
 	*scenario.Run
+	t       *testing.T
+	began   time.Time // only for progress lines
 	sim     *simulation
 	brokers int
 	rows    []largeRow
@@ -125,6 +130,21 @@ func (l *largeRun) watchSteps() {
 	}
 }
 
+// largeDeduplicateInterval is the number of restarts between two calls of deduplicateDisks.
+const largeDeduplicateInterval = 10
+
+// deduplicateDisks keeps one copy of the metadata log in memory, instead of one per node.
+func (l *largeRun) deduplicateDisks() {
+	var disks []*simdisk.Machine
+	for _, b := range l.sim.brokers {
+		disks = append(disks, b.disk)
+	}
+	simdisk.Deduplicate(disks...)
+}
+
+// releaseImage frees the largest part of a dead process, which stays reachable in a simulation.
+func releaseImage(image *metadata.Image) { *image = metadata.Image{} }
+
 // largeCosts are totals since the start of the run.
 type largeCosts struct {
 	seconds, records, batches, bytes, visits, events, sent float64
@@ -149,6 +169,7 @@ func (l *largeRun) measure(name string, phase func() (replicas int)) {
 	before, at := l.costs(), len(l.rows)
 	replicas := float64(phase())
 	after := l.costs()
+	l.deduplicateDisks()
 	seconds, batches, bytes, events := after.seconds-before.seconds, after.batches-before.batches, after.bytes-before.bytes, after.events-before.events
 	l.rows = slices.Insert(l.rows, at, []largeRow{
 		{"replicas affected", replicas, false},
@@ -165,7 +186,17 @@ func (l *largeRun) measure(name string, phase func() (replicas int)) {
 	}...)
 	for i := at; i < len(l.rows); i++ {
 		l.rows[i].name = name + ": " + l.rows[i].name
+		l.logProgress("%s: %.2f", l.rows[i].name, l.rows[i].value)
 	}
+}
+
+// logProgress logs a line that -v prints at once, so that an interrupted run leaves its results.
+func (l *largeRun) logProgress(format string, arguments ...any) {
+	l.t.Helper()
+	live := []metrics.Sample{{Name: "/gc/heap/live:bytes"}}
+	metrics.Read(live)
+	l.t.Logf("%d brokers, %.0f s, live heap %d MB: %s",
+		l.brokers, time.Since(l.began).Seconds(), live[0].Value.Uint64()/1e6, fmt.Sprintf(format, arguments...))
 }
 
 func (l *largeRun) reportTime(name string, d time.Duration, isBounded bool) {
