@@ -13,9 +13,10 @@ import (
 // voters must be able to vote.
 
 // mayDisrupt reports whether faults may disrupt brokers now. They may not while an ISR includes a
-// lost disk, because the controller could shrink the ISR to that replica.
+// replica that has lost its disk or records, and the controller could shrink the ISR to it.
 func (c *cluster) mayDisrupt() bool {
-	return !slices.ContainsFunc(c.sim.brokers, c.hasUndetectedDiskLoss)
+	return !slices.ContainsFunc(c.sim.brokers, c.hasUndetectedDiskLoss) &&
+		!slices.ContainsFunc(c.sim.brokers, c.sharesISRWithDataLoss)
 }
 
 // mayGetBrokerFenced reports whether a fault can make a broker unresponsive or end its process at a

@@ -36,31 +36,33 @@ func (s *simulation) mayLosePower(b *broker) bool {
 //
 // With min.insync.replicas of 2 or more, another ISR or ELR member always remains. With 1, a second
 // failure can leave the broker as the only member, which docs/CLAIMS.md excludes. So another ISR
-// member must be running, and no pending AlterPartition may remove it. The same applies after false
-// syncs, which the broker cannot report.
+// member must be running and reachable, and no pending AlterPartition may remove it. The same
+// applies after false syncs, which the broker cannot report.
 func (c *cluster) survivesLossOf(b *broker, p *metadata.Partition) bool {
 	switch {
 	case !p.IsInISROrELR(b.id):
 		return true
 	case min(c.minISR(p.Topic), len(p.Before())) > 1 && !b.hasFalseSyncs():
 		return c.hasIntactPeer(b, p)
-	case p.Leader == b.id && b.up && b.process.Replicas().HasPendingISRChanges():
+	case c.sim.hasPartition(), p.Leader == b.id && b.up && b.process.Replicas().HasPendingISRChanges():
 		return false
 	}
 	return slices.ContainsFunc(p.ISR, func(id int32) bool {
 		other := c.sim.broker(id)
-		return other != b && other.up && !other.stopping
+		return other != b && other.up && !other.stopping && other.pausedUntil <= c.sim.kernel.Now()
 	})
 }
 
-// mustStayUp reports whether the broker's failure could lose committed records. That is so if it
-// shares an ISR with a broker that has lost acknowledged records, and min.insync.replicas is 1: the
-// other broker could then commit alone, and its shortened log would win. With a higher minimum,
-// this broker stays in the ELR and leads when it returns.
+// mustStayUp reports whether the broker's failure could lose committed records.
 func (c *cluster) mustStayUp(b *broker) bool {
-	if c.isLastIntactReplica(b) || c.rewound != nil {
-		return true
-	}
+	return c.isLastIntactReplica(b) || c.rewound != nil || c.sharesISRWithDataLoss(b)
+}
+
+// sharesISRWithDataLoss reports whether the broker shares an ISR with one that has lost acknowledged
+// records, and min.insync.replicas is 1. If this broker were fenced, the other could commit alone,
+// and its shortened log would win. With a higher minimum, this broker stays in the ELR and leads
+// when it returns.
+func (c *cluster) sharesISRWithDataLoss(b *broker) bool {
 	if !slices.ContainsFunc(c.sim.brokers, func(other *broker) bool { return other != b && other.lostAckedData }) {
 		return false
 	}
