@@ -92,10 +92,11 @@ type WatcherGroup struct{ canceled bool }
 // Cancel stops notifications for all watchers of the group.
 func (w *WatcherGroup) Cancel() { w.canceled = true }
 
-// Cancel stops notifications for the watcher. It does nothing for a nil watcher.
+// Cancel stops notifications for the watcher. It does nothing for a nil watcher. Idle partitions
+// keep the watcher on their lists, so it must let go of its request.
 func (w *Watcher) Cancel() {
 	if w != nil {
-		w.canceled = true
+		w.canceled, w.Notify = true, nil
 	}
 }
 

@@ -1,0 +1,32 @@
+package replica
+
+import (
+	"runtime"
+	"testing"
+	"weak"
+)
+
+// An idle partition keeps canceled watchers on its list. Each fetch that they retained could hold a
+// row for every partition of the broker.
+func TestCanceledWatchersRetainNoRequests(t *testing.T) {
+	var list watcherList
+	var requests []weak.Pointer[[64]byte]
+	for range watchersMin {
+		request := new([64]byte)
+		w := &Watcher{Notify: func() { request[0]++ }}
+		list.add(w)
+		w.Cancel()
+		requests = append(requests, weak.Make(request))
+	}
+	runtime.GC()
+	retained := 0
+	for _, request := range requests {
+		if request.Value() != nil {
+			retained++
+		}
+	}
+	if retained > 0 {
+		t.Errorf("requests retained: got %d, want 0", retained)
+	}
+	runtime.KeepAlive(&list)
+}
