@@ -89,19 +89,22 @@ func (tr *trash) audit(a *assert.Audit) {
 			names[w.partitionDir()]++
 		}
 	}
-	for dir, n := range tr.pendingRenames.All {
-		if names[dir] != n {
+	for _, w := range tr.items {
+		if dir, n := w.partitionDir(), tr.pendingRenames[w.partitionDir()]; names[dir] != n {
 			a.Failf("%d files of %s await a trash rename, but the counter is %d", names[dir], dir, n)
 		}
 	}
-	if len(names) != tr.pendingRenames.Len() {
-		a.Failf("%d directories have pending trash renames, but %d are tracked", len(names), tr.pendingRenames.Len())
+	if len(names) != len(tr.pendingRenames) {
+		a.Failf("%d directories have pending trash renames, but %d are tracked", len(names), len(tr.pendingRenames))
 	}
 }
 
 func (c *readCache) audit(a *assert.Audit) {
-	bytes := 0
+	bytes, unread := 0, 0
 	for _, r := range c.ranges {
+		if !r.consumed {
+			unread += len(r.memory)
+		}
 		if bytes += len(r.memory); r.evicted || r.pins < 0 {
 			a.Failf("the read cache holds a range that is freed or pinned (%d pins)", r.pins)
 		}
@@ -112,8 +115,8 @@ func (c *readCache) audit(a *assert.Audit) {
 	if a.Quiet && (c.reservedBytes != 0 || c.gate.bytes != 0) {
 		a.Failf("no load is in progress, but %d bytes are reserved and %d being read", c.reservedBytes, c.gate.bytes)
 	}
-	if bytes != c.bytes {
-		a.Failf("read cache bytes: actual %d, counter %d", bytes, c.bytes)
+	if bytes != c.bytes || unread != c.unreadBytes {
+		a.Failf("read cache bytes: actual %d (%d unread), counter %d (%d unread)", bytes, unread, c.bytes, c.unreadBytes)
 	}
 }
 

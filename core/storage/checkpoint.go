@@ -89,7 +89,7 @@ func (d *Directory) wakeWorkers() {
 	d.updateLag()
 	d.wakeWritebackWorkers()
 	d.wakeLargeAppendWriters()
-	if d.trash.pendingRenames.Len() > 0 { // renames wait for a commit; deletions have a timer
+	if len(d.trash.pendingRenames) > 0 { // renames wait for a commit; deletions have a timer
 		d.trash.wake.Raise()
 	}
 }

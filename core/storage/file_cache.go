@@ -195,9 +195,10 @@ func (f *fileCache) closeIdle(unsyncedToo bool) (closed int) {
 
 // invalidateDir invalidates all files below dir.
 func (f *fileCache) invalidateDir(dir string) {
+	prefix := dir + "/"
 	for o := f.lru.prev; o != nil && o != &f.lru; {
 		before := o.prev
-		if strings.HasPrefix(o.path, dir+"/") {
+		if strings.HasPrefix(o.path, prefix) {
 			f.drop(o)
 		}
 		o = before

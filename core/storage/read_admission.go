@@ -9,6 +9,10 @@ import (
 // Readers can request far more than the read cache holds: one fetch may name thousands of
 // partitions. A range that is evicted before it is sent must be read again, so a load starts only
 // if the cache has room for it beside the unread ranges and the loads in progress.
+//
+// A running load also needs a slot, because even a small one holds a file open. Prefetches queue
+// for a slot. If they were refused, a consumer of many small partitions would get only a few of
+// them per fetch, although each fetch visits them all.
 
 // LoadPriority determines how much of the read cache a load may fill with unread data. Apart from
 // LoadRequired, its value is that share in eighths.
@@ -33,7 +37,7 @@ func (c *readCache) isAwaited(r *cachedRange) bool {
 // hasRoom reports whether a load of the given size fits into the share of its priority.
 func (c *readCache) hasRoom(bytes int, priority LoadPriority) bool {
 	room := c.hardLimit/int(LoadRequired)*int(priority) - c.reservedBytes - bytes
-	if c.bytes <= room {
+	if c.unreadBytes <= room {
 		return true
 	}
 	for _, r := range c.ranges {
@@ -42,6 +46,25 @@ func (c *readCache) hasRoom(bytes int, priority LoadPriority) bool {
 		}
 	}
 	return room >= 0
+}
+
+// hasSlot reports whether the running loads are below the share of the priority.
+func (c *readCache) hasSlot(priority LoadPriority) bool {
+	return priority == LoadRequired || c.running*int(LoadRequired) < c.slots*int(priority)
+}
+
+// startQueued starts queued prefetches, oldest first, while they have a slot.
+func (c *readCache) startQueued() {
+	for c.queued.Len() > 0 && c.hasSlot(LoadPrefetch) {
+		switch u := c.queued.Pop(); {
+		case !u.isQueued: // started early for a waiting reader
+		case u.isObsolete():
+			u.unregister()
+			u.done.Complete(task.Done{}, nil)
+		default:
+			u.start()
+		}
+	}
 }
 
 // readGate limits the bytes that fetches read from the device at once, because journal commits

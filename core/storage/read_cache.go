@@ -5,6 +5,7 @@ import (
 	"sort"
 
 	"barnabas/core/env"
+	"barnabas/core/ordered"
 	"barnabas/core/record"
 	"barnabas/core/task"
 )
@@ -48,7 +49,16 @@ func (r *cachedRange) markRead(v batchView) {
 	if r.consumed && v.base == r.base() {
 		r.reread, r.reader.multipleReaders = true, true
 	}
-	r.consumed = r.consumed || v.end == r.end()
+	if v.end == r.end() {
+		r.markConsumed()
+	}
+}
+
+func (r *cachedRange) markConsumed() {
+	if !r.consumed && !r.evicted {
+		r.cache.unreadBytes -= len(r.memory)
+	}
+	r.consumed = true
 }
 
 // Release drops one pin.
@@ -70,7 +80,12 @@ type readCache struct {
 	loop          *task.Loop
 	gate          readGate
 	reservedBytes int // estimated size of the loads in progress
+	slots         int // limit of the running loads from segment files
+	running       int
+	queued        ordered.Queue[*inflightLoad]
+	journalLoads  []journalLoad
 	bytes         int
+	unreadBytes   int            // the part of bytes in ranges that are not consumed
 	ranges        []*cachedRange // oldest first
 	// byLog indexes the same ranges by log, in offset order. No range contains another, so their
 	// end offsets are sorted too.
@@ -78,24 +93,37 @@ type readCache struct {
 }
 
 func newReadCache(e env.Env) readCache {
+	perFetch := e.Limits.Of(env.LimitColdReads)
 	return readCache{
+		slots:     perFetch * perFetch, // for as many fetches as each has loads
 		softLimit: e.Limits.Of(env.LimitColdRetained), hardLimit: e.Limits.Of(env.LimitColdCache),
 		disk: e.Disk, loop: e.Loop, byLog: make(map[LogNumber][]*cachedRange),
 		gate: readGate{limit: e.Limits.Of(env.LimitColdCache) / readGateDivisor},
 	}
 }
 
+// contains reports whether a range includes the offset.
+func (c *readCache) contains(log LogNumber, at record.Offset) bool {
+	r, _ := c.lookup(log, at)
+	return r != nil
+}
+
+// lookup returns the range and the index of the batch that contains the offset, or nil.
+func (c *readCache) lookup(log LogNumber, at record.Offset) (*cachedRange, int) {
+	runs := c.byLog[log]
+	if last := sort.Search(len(runs), func(i int) bool { return runs[i].base() > at }) - 1; last >= 0 {
+		if i, ok := runs[last].search(at); ok {
+			return runs[last], i
+		}
+	}
+	return nil, 0
+}
+
 // find returns the batch that contains the offset, pinned. Memory-mapped ranges are returned only
 // to callers that just send the bytes.
 func (c *readCache) find(l *Log, at record.Offset, toSend bool) (batchView, bool) {
-	runs := c.byLog[l.Number]
-	last := sort.Search(len(runs), func(i int) bool { return runs[i].base() > at }) - 1
-	if last < 0 {
-		return batchView{}, false
-	}
-	r := runs[last]
-	i, ok := r.search(at)
-	if !ok || r.mapping != nil && !toSend {
+	r, i := c.lookup(l.Number, at)
+	if r == nil || r.mapping != nil && !toSend {
 		return batchView{}, false
 	}
 	if !r.accessed {
@@ -114,7 +142,7 @@ func (c *readCache) touch(log LogNumber, from, to record.Offset) {
 	next, ahead := to, 0
 	for _, r := range runs[sort.Search(len(runs), func(i int) bool { return runs[i].end() > from }):] {
 		if r.end() <= to {
-			r.consumed = true
+			r.markConsumed()
 			continue
 		}
 		if r.base() > next || ahead > readAheadRanges {
@@ -135,6 +163,9 @@ func (c *readCache) add(r *cachedRange) {
 	}
 	r.cache, r.usedAt = c, c.loop.Now()
 	c.bytes += len(r.memory)
+	if !r.consumed {
+		c.unreadBytes += len(r.memory)
+	}
 	c.ranges = append(c.ranges, r)
 	of := c.byLog[r.log]
 	c.byLog[r.log] = slices.Insert(of, sort.Search(len(of), func(i int) bool { return of[i].base() > r.base() }), r)
@@ -143,7 +174,7 @@ func (c *readCache) add(r *cachedRange) {
 
 // evict drops the oldest ranges, last of all those that a reader awaits, and never the newest.
 func (c *readCache) evict() {
-	for i := 0; i < len(c.ranges)-1 && c.bytes > c.softLimit; {
+	for i := 0; i < len(c.ranges)-1 && c.bytes > max(c.softLimit, c.unreadBytes); {
 		if r := c.ranges[i]; r.consumed && !r.reader.multipleReaders {
 			c.drop(r)
 		} else {
@@ -184,6 +215,9 @@ func (c *readCache) drop(r *cachedRange) {
 		delete(c.byLog, r.log)
 	}
 	c.bytes -= len(r.memory)
+	if !r.consumed {
+		c.unreadBytes -= len(r.memory)
+	}
 	if r.evicted = true; r.pins == 0 {
 		c.free(r)
 	}

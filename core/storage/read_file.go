@@ -3,6 +3,7 @@ package storage
 import (
 	"errors"
 	"fmt"
+	"slices"
 
 	"barnabas/core/assert"
 	"barnabas/core/env"
@@ -14,17 +15,20 @@ import (
 
 // readState tracks the reads of a log's segment files.
 type readState struct {
-	loaded   []loadedRange  // the most recent loads, oldest first
-	inflight []inflightLoad // loads in progress
+	loaded   []loadedRange   // the most recent loads, oldest first
+	inflight []*inflightLoad // loads that are running or queued
 
 	multipleReaders bool // several readers are following each other through the log
 }
 
-// inflightLoad is a range that is being read.
+// inflightLoad is a range that is being read, or that is queued for it.
 type inflightLoad struct {
-	offset record.Offset
-	done   *task.Pending[task.Done]
-	toSend bool
+	rangeLoad
+	log                *Log
+	version            uint64 // the log's version when the load was admitted
+	readSize, reserved int
+	isQueued           bool
+	done               *task.Pending[task.Done]
 }
 
 // Load reads the batch that contains the offset, and some that follow, into memory. It returns
@@ -34,8 +38,8 @@ func (l *Log) Load(offset record.Offset) *task.Pending[task.Done] {
 }
 
 // LoadToSend loads the batch that contains the offset, and some that follow, for a Slice with
-// ToSend and the given size limit. It returns nil if the read cache has no room for a load of that
-// priority. See Load for the errors.
+// ToSend and the given size limit. It returns nil if a load of that priority is not admitted
+// now. See Load for the errors.
 func (l *Log) LoadToSend(offset record.Offset, bytesMax int, priority LoadPriority) *task.Pending[task.Done] {
 	return l.load(rangeLoad{offset: offset, toSend: true, bytesMax: bytesMax, priority: priority})
 }
@@ -53,20 +57,16 @@ func (l *Log) load(q rangeLoad) *task.Pending[task.Done] {
 	q.offset = l.gaps.skip(q.offset)
 	offset := q.offset
 	if i := l.tail.search(offset); i < len(l.tail) && l.tail[i].base <= offset && l.tail[i].end > l.writeback.fileEnd {
-		done := task.NewPending[task.Done](loop)
 		if l.tail[i].bypassesJournal() { // writeback will hit the same corruption and mark the range corrupt
-			done.Complete(task.Done{}, fmt.Errorf("%w: offset %d of %s was in a file that was removed",
+			return task.Completed(loop, task.Done{}, fmt.Errorf("%w: offset %d of %s was in a file that was removed",
 				protocol.ErrKafkaStorageError, offset, l.Name))
-			return done
 		}
 		assert.That(l.tail[i].lost || l.tail[i].location.Segment >= l.directory.journal.FirstSegment(),
 			"a batch that is in no segment file is in the journal")
-		l.directory.journal.Load(l.tail[i].location, l.tail[i].bytes).Then(func(_ task.Done, err error) {
-			done.Complete(task.Done{}, loadError(err))
-		})
-		return done
+		return l.directory.loadJournalRange(l.tail[i].location, l.tail[i].bytes, q.priority)
 	}
-	if offset >= l.end {
+	// A time-sliced fetch may request a range that has arrived since it read the partition.
+	if offset >= l.end || q.priority != LoadRequired && l.directory.readCache.contains(l.Number, offset) {
 		return task.Completed(loop, task.Done{}, nil)
 	}
 	return l.loadRange(q)
@@ -85,51 +85,83 @@ func loadError(err error) error {
 }
 
 // loadRange reads a range that starts with the batch containing the offset, unless such a read is
-// already in progress. It returns nil if the read cache has no room.
+// already in progress. It returns nil if the load is not admitted.
 func (l *Log) loadRange(q rangeLoad) *task.Pending[task.Done] {
+	d, c := l.directory, &l.directory.readCache
 	for _, u := range l.reads.inflight {
-		if u.offset == q.offset && (q.toSend || !u.toSend) {
-			return u.done
+		if u.offset != q.offset || !q.toSend && u.toSend {
+			continue
 		}
+		if u.isQueued && q.priority > LoadPrefetch { // a waiting reader must not wait for the queue
+			if !c.hasSlot(q.priority) {
+				return nil
+			}
+			u.start()
+		}
+		return u.done
 	}
-	d := l.directory
+	if !c.hasSlot(q.priority) && q.priority != LoadPrefetch {
+		return nil
+	}
 	readSize, reserved := l.sizeLoad(q.offset)
-	if !d.readCache.hasRoom(reserved, q.priority) {
+	if !c.hasRoom(reserved, q.priority) {
 		if q.priority != LoadRequired {
 			return nil
 		}
 		// What the reader does not take at once would be evicted before it comes back.
 		readSize = min(readSize, max(q.bytesMax, d.knobs.readBytes/minReadDivisor))
 	}
-	d.readCache.reservedBytes += reserved
-	done := task.NewPending[task.Done](d.env.Loop)
-	l.reads.inflight = append(l.reads.inflight, inflightLoad{q.offset, done, q.toSend})
-	d.env.Loop.Go("read a partition log", func(t *task.Task) {
-		r, err := l.loadFile(t, q.offset, readSize, q.toSend)
-		d.readCache.reservedBytes -= reserved
-		for i, u := range l.reads.inflight {
-			if u.done == done {
-				l.reads.inflight = append(l.reads.inflight[:i:i], l.reads.inflight[i+1:]...)
-				break
-			}
-		}
+	c.reservedBytes += reserved
+	u := &inflightLoad{
+		rangeLoad: q, log: l, version: l.version, readSize: readSize, reserved: reserved,
+		done: task.NewPending[task.Done](d.env.Loop),
+	}
+	l.reads.inflight = append(l.reads.inflight, u)
+	if u.isQueued = !c.hasSlot(q.priority); u.isQueued {
+		c.queued.Push(u)
+	} else {
+		u.start()
+	}
+	return u.done
+}
+
+// start runs the load, and afterwards the queued loads that have a slot.
+func (u *inflightLoad) start() {
+	l, c := u.log, &u.log.directory.readCache
+	u.isQueued = false
+	c.running++
+	c.loop.Go("read a partition log", func(t *task.Task) {
+		r, err := l.loadFile(t, u.offset, u.readSize, u.toSend)
+		c.running--
+		u.unregister()
 		if r != nil {
-			d.readCache.add(r)
+			c.add(r)
 			if !l.segments.containing(r.base()).mayHaveGaps { // with gaps, the next range may already be cached
 				l.readAhead(r)
 			}
 		}
-		done.Complete(task.Done{}, loadError(err))
+		c.startQueued()
+		u.done.Complete(task.Done{}, loadError(err))
 	})
-	return done
+}
+
+// unregister removes the load from its log and returns its room in the read cache.
+func (u *inflightLoad) unregister() {
+	reads := &u.log.reads
+	u.log.directory.readCache.reservedBytes -= u.reserved
+	if reads.inflight = slices.DeleteFunc(reads.inflight, func(v *inflightLoad) bool { return v == u }); len(reads.inflight) == 0 {
+		reads.inflight = nil
+	}
+}
+
+// isObsolete reports whether the offset may have left the log's files since the load was admitted.
+func (u *inflightLoad) isObsolete() bool {
+	l, d := u.log, u.log.directory
+	return l.version != u.version || u.offset < l.start || d.logs.At(l.Number) != l || d.isDone()
 }
 
 // minReadDivisor is the ratio of the first read size to the smallest, which a full cache allows.
 const minReadDivisor = 4
-
-// maxOptionalLoads limits the concurrent loads that need room in the cache, because even a small
-// one holds a file open.
-const maxOptionalLoads = 256
 
 // sizeLoad returns the read size for a load, which doubles for a sequential reader, and an estimate
 // of the range's size. A range is larger than the read size if its batches are.
@@ -148,7 +180,7 @@ func (l *Log) sizeLoad(offset record.Offset) (readSize, estimate int) {
 		}
 		estimate = min(estimate, roundUp(max(left, 0)))
 	}
-	return readSize, max(estimate, l.directory.readCache.hardLimit/maxOptionalLoads)
+	return readSize, max(estimate, env.BlockBytes)
 }
 
 // readAheadRanges is the number of ranges to read ahead, so that the device reads the next range

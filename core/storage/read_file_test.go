@@ -105,7 +105,7 @@ func TestSmallLoadsAreLimitedInNumber(t *testing.T) {
 	r.useDefaultSizes()
 	d := r.mustOpen()
 	r.step(func() {
-		for i := range int32(maxOptionalLoads) {
+		for i := range int32(d.readCache.slots) {
 			mustAppendAsLeader(d.Create(topic, i, fmt.Sprint("orders-", i)), newBatch(0, 1, 0, "v"), 0)
 		}
 	})
@@ -117,7 +117,7 @@ func TestSmallLoadsAreLimitedInNumber(t *testing.T) {
 				started++
 			}
 		}
-		if want := maxOptionalLoads * int(LoadAwaited) / int(LoadRequired); started != want {
+		if want := d.readCache.slots * int(LoadAwaited) / int(LoadRequired); started != want {
 			t.Errorf("loads started: got %d, want %d", started, want)
 		}
 	})

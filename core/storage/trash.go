@@ -32,7 +32,7 @@ type trashItem struct {
 // a crash.
 type trash struct {
 	items          []*trashItem
-	pendingRenames ordered.Map[string, int] // partition directories with items that are not yet renamed
+	pendingRenames map[string]int           // partition directories with items that are not yet renamed
 	inUse          ordered.Map[string, int] // partition directories being written to, in which nothing may be renamed
 	wake           *task.Signal
 	hitShortage    bool // the last attempt ran out of disk space or file descriptors
@@ -57,22 +57,27 @@ func (tr *trash) unpinDir(dir string) {
 const pendingSequence = ^uint64(0)
 
 // blocks reports whether pending renames forbid creating the partition directory or files in it.
-func (tr *trash) blocks(dir string) bool { return tr.pendingRenames.At(dir) > 0 }
+func (tr *trash) blocks(dir string) bool { return tr.pendingRenames[dir] > 0 }
 
 func (tr *trash) add(w *trashItem) {
 	tr.items = append(tr.items, w)
 	if !w.renamed && !w.replaced {
-		tr.pendingRenames.Set(w.partitionDir(), tr.pendingRenames.At(w.partitionDir())+1)
+		tr.addPendingRename(w)
 	}
+}
+
+func (tr *trash) addPendingRename(w *trashItem) {
+	if tr.pendingRenames == nil {
+		tr.pendingRenames = make(map[string]int)
+	}
+	tr.pendingRenames[w.partitionDir()]++
 }
 
 func (tr *trash) markRenamed(w *trashItem) {
 	w.renamed = true
 	dir := w.partitionDir()
-	if n := tr.pendingRenames.At(dir) - 1; n > 0 {
-		tr.pendingRenames.Set(dir, n)
-	} else {
-		tr.pendingRenames.Delete(dir)
+	if tr.pendingRenames[dir]--; tr.pendingRenames[dir] <= 0 {
+		delete(tr.pendingRenames, dir)
 	}
 }
 
@@ -183,19 +188,18 @@ func (d *Directory) deleteTrash(t *task.Task, dueBy task.Instant) error {
 	if err := d.syncParentDirs(t, deleted); err != nil {
 		return err
 	}
-	for _, w := range deleted {
-		d.trash.remove(w)
-	}
+	d.trash.remove(deleted)
 	return nil
 }
 
 // syncParentDirs syncs each directory that contains one of the items, if it still exists.
 func (d *Directory) syncParentDirs(t *task.Task, items []*trashItem) error {
-	var parents ordered.Map[string, bool]
+	var parents []string
 	for _, w := range items {
-		parents.Set(w.parentDir(d.options.Dir), true)
+		parents = append(parents, w.parentDir(d.options.Dir))
 	}
-	for parent := range parents.All {
+	slices.Sort(parents)
+	for _, parent := range slices.Compact(parents) {
 		if err := d.syncDir(t, parent); err != nil && !errors.Is(err, env.ErrNotExist) {
 			return err
 		}
@@ -206,12 +210,13 @@ func (d *Directory) syncParentDirs(t *task.Task, items []*trashItem) error {
 // renameTrash renames the eligible items and syncs the renames, one directory at a time.
 func (d *Directory) renameTrash(t *task.Task) error {
 	var moved []*trashItem
+	var owners logsByName
 	for _, w := range append([]*trashItem(nil), d.trash.items...) {
 		if w.renamed || w.replaced || w.sequence > d.journal.Marks().Durable ||
 			d.trash.inUse.At(w.partitionDir()) > 0 || d.mustYieldToClose() {
 			continue
 		}
-		if err := d.renameTrashItem(t, w); err != nil {
+		if err := d.renameTrashItem(t, w, &owners); err != nil {
 			return err
 		}
 		moved = append(moved, w)
@@ -244,19 +249,18 @@ func (w *trashItem) parentDir(root string) string {
 	return root + "/" + w.from[:strings.LastIndexByte(w.from, '/')]
 }
 
-func (tr *trash) remove(w *trashItem) {
-	for i, x := range tr.items {
-		if x == w {
-			tr.items = append(tr.items[:i:i], tr.items[i+1:]...)
-			return
-		}
+func (tr *trash) remove(items []*trashItem) {
+	isRemoved := make(map[*trashItem]bool, len(items))
+	for _, w := range items {
+		isRemoved[w] = true
 	}
+	tr.items = slices.DeleteFunc(tr.items, func(w *trashItem) bool { return isRemoved[w] })
 }
 
 // renameTrashItem renames the item. If it is missing, an earlier process already renamed it.
-func (d *Directory) renameTrashItem(t *task.Task, w *trashItem) error {
+func (d *Directory) renameTrashItem(t *task.Task, w *trashItem, owners *logsByName) error {
 	root := d.options.Dir + "/"
-	if d.isNameReused(w) {
+	if d.isNameReused(w, owners) {
 		return nil
 	}
 	if w.isDir {
@@ -279,17 +283,31 @@ func (d *Directory) renameTrashItem(t *task.Task, w *trashItem) error {
 // under that name, or in that directory, before the item is renamed. So an earlier process renamed
 // the item and may have deleted it. The live file must be kept, because it may hold the only copy
 // of large appends.
-func (d *Directory) isNameReused(w *trashItem) bool {
+func (d *Directory) isNameReused(w *trashItem, owners *logsByName) bool {
 	if w.sequence > 0 { // discarded by this process
 		return false
 	}
-	for _, l := range d.logs.All {
+	for _, l := range owners.find(d, w.partitionDir()) {
 		usesName := func(s *logSegment) bool { return s.fileExists && (w.isDir || l.isFileOf(s, w)) }
-		if l.Name == w.partitionDir() && slices.ContainsFunc(l.segments, usesName) {
+		if d.logs.At(l.Number) == l && slices.ContainsFunc(l.segments, usesName) {
 			return true
 		}
 	}
 	return false
+}
+
+// logsByName indexes the logs for one pass over the trash, and is built on first use. A log created
+// after that is missing, but it can have no file in a directory that awaits a rename.
+type logsByName map[string][]*Log
+
+func (index *logsByName) find(d *Directory, name string) []*Log {
+	if *index == nil {
+		*index = make(logsByName, d.logs.Len())
+		for _, l := range d.logs.All {
+			(*index)[l.Name] = append((*index)[l.Name], l)
+		}
+	}
+	return (*index)[name]
 }
 
 // isFileOf reports whether the item has the name of one of the segment's files.

@@ -34,7 +34,7 @@ func (d *Directory) releaseReplaced(covered uint64) {
 				continue
 			}
 			w.replaced = false
-			d.trash.pendingRenames.Set(w.partitionDir(), d.trash.pendingRenames.At(w.partitionDir())+1)
+			d.trash.addPendingRename(w)
 			d.trash.wake.Raise()
 		}
 		kept = append(kept, w)

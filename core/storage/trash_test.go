@@ -1,6 +1,8 @@
 package storage
 
 import (
+	"fmt"
+	"runtime"
 	"slices"
 	"strings"
 	"testing"
@@ -115,5 +117,31 @@ func TestSegmentDeletedDuringWritebackLeavesNoFiles(t *testing.T) {
 				}
 			}
 		}
+	}
+}
+
+// Removing the items one by one would copy the trash for each.
+func TestDeletingLogsTakesLinearWork(t *testing.T) {
+	bytesPerLog := func(logs int) uint64 {
+		r := newHarness(1, simdisk.Ordered)
+		r.useDefaultSizes()
+		d := r.mustOpen()
+		r.step(func() {
+			for i := range logs {
+				d.trash.add(&trashItem{from: fmt.Sprint("t-", i), to: fmt.Sprint("t-", i, "-delete"), isDir: true})
+			}
+		})
+		var before, after runtime.MemStats
+		runtime.ReadMemStats(&before)
+		r.step(d.trash.wake.Raise)
+		r.advance(time.Minute)
+		runtime.ReadMemStats(&after)
+		if len(d.trash.items) > 0 {
+			t.Fatalf("items left in the trash: got %d, want 0", len(d.trash.items))
+		}
+		return (after.TotalAlloc - before.TotalAlloc) / uint64(logs)
+	}
+	if few, many := bytesPerLog(500), bytesPerLog(5000); many > 2*few {
+		t.Errorf("bytes allocated per log: got %d for 5,000 logs, want at most twice the %d for 500", many, few)
 	}
 }

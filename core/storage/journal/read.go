@@ -10,9 +10,9 @@ import (
 	"barnabas/core/task"
 )
 
-// readAheadBytes is the minimum size of a cold read, because neighboring batches are likely to be
+// ReadAheadBytes is the minimum size of a cold read, because neighboring batches are likely to be
 // needed next.
-const readAheadBytes = 256 << 10
+const ReadAheadBytes = 256 << 10
 
 // Pin keeps an arena chunk from being evicted. Each call of Bytes returns one, and pins of the same
 // chunk are equal.
@@ -62,7 +62,7 @@ var ErrRecycled = errors.New("the journal segment was recycled")
 // error, ErrOffline or ErrRecycled.
 func (j *Journal) Load(at Location, length uint32) *task.Pending[task.Done] {
 	pending := task.NewPending[task.Done](j.env.Loop)
-	j.load(at, length, max(length, readAheadBytes), func(c *chunk, err error) {
+	j.load(at, length, max(length, ReadAheadBytes), func(c *chunk, err error) {
 		if err == nil {
 			j.arena.adopt(c)
 			// Keep the pin until the step ends, by which time all waiting continuations and tasks

@@ -1,0 +1,50 @@
+package storage
+
+import (
+	"slices"
+
+	"barnabas/core/storage/journal"
+	"barnabas/core/task"
+)
+
+// journalLoad is a read of the journal that is in progress for a reader of a log.
+type journalLoad struct {
+	at   journal.Location
+	done *task.Pending[task.Done]
+}
+
+// covers reports whether the load's read-ahead includes the batch.
+func (u journalLoad) covers(at journal.Location, bytes uint32) bool {
+	return at.Segment == u.at.Segment && at.Position >= u.at.Position &&
+		at.Position+bytes <= u.at.Position+journal.ReadAheadBytes
+}
+
+// loadJournalRange loads a batch that is only in the journal file. After a crash, one fetch can
+// request thousands of those, so neighbors share a read, and each read needs room in the read cache
+// while it runs. It returns nil if the load is not admitted.
+func (d *Directory) loadJournalRange(at journal.Location, bytes uint32, priority LoadPriority) *task.Pending[task.Done] {
+	c, done := &d.readCache, task.NewPending[task.Done](d.env.Loop)
+	// The upper bound lets a small cache admit several loads.
+	reserved := min(max(int(bytes), journal.ReadAheadBytes), c.hardLimit/int(LoadRequired))
+	if priority != LoadRequired {
+		if d.journal.IsInMemory(at, bytes) {
+			return task.Completed(d.env.Loop, task.Done{}, nil)
+		}
+		if i := slices.IndexFunc(c.journalLoads, func(u journalLoad) bool { return u.covers(at, bytes) }); i >= 0 {
+			// An error may concern another batch, so the reader just retries.
+			c.journalLoads[i].done.Then(func(task.Done, error) { done.Complete(task.Done{}, nil) })
+			return done
+		}
+		if !c.hasRoom(reserved, priority) {
+			return nil
+		}
+	}
+	c.reservedBytes += reserved
+	c.journalLoads = append(c.journalLoads, journalLoad{at, done})
+	d.journal.Load(at, bytes).Then(func(_ task.Done, err error) {
+		c.reservedBytes -= reserved
+		c.journalLoads = slices.DeleteFunc(c.journalLoads, func(u journalLoad) bool { return u.done == done })
+		done.Complete(task.Done{}, loadError(err))
+	})
+	return done
+}
