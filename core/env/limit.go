@@ -51,6 +51,8 @@ const (
 	LimitDescribePage     // partitions in a DescribeTopicPartitions response (Kafka's max.request.partition.size.limit)
 	LimitSharePartition   // bytes of one partition in a ShareFetch response
 	LimitSyncAllLogs      // logs to write back or export from which one sync of the file system replaces their own
+	LimitLargeState       // upper bound on the checkpoint interval against which the state's size is measured (rule J20)
+	LimitIndexPrefix      // bytes by which a segment grows between two extensions of its index prefix (rule J19)
 
 	numLimits
 )
@@ -81,6 +83,8 @@ func limitRows() [numLimits]limitRow {
 		LimitDirectPending:    {"direct-pending", 16 << 20, 4096},
 		LimitManyLogs:         {"many-logs", 64, 1},
 		LimitSyncAllLogs:      {"sync-all-logs", 512, 1},
+		LimitLargeState:       {"large-state", 1 << 30, 256},
+		LimitIndexPrefix:      {"index-prefix", 16 << 20, 512},
 		LimitAgingScan:        {"ageing-scan", 256, 1},
 		LimitWalkLogs:         {"walk-logs", 128, 1},
 		LimitWalkRows:         {"walk-rows", 4096, 4},

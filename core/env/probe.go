@@ -120,6 +120,13 @@ const (
 	ProbeShareStateWritten     // the share coordinator has committed a state but not responded
 	ProbeShareStateInitialized // share states are initialized, but the group coordinator has not recorded that
 	ProbeSyncedAll             // one sync of the file system made the writes of many logs durable
+	ProbeWriteDeferred         // a write to a segment file was left to such a sync
+	ProbeLastBlockReleased     // an idle log dropped the copy of its last block
+	ProbeLastBlockReloaded     // … and read it from its file again
+	ProbeIncrementRecovered    // recovery applied an incremental checkpoint
+	ProbeIndexPrefixLoaded     // an index rebuild started from a saved prefix
+	ProbePageCacheBypassed     // a segment file was written with direct I/O under durability=replicated
+	ProbeVerifiedOffLoop       // a worker verified batches of an active segment
 	numMarks
 )
 
@@ -145,6 +152,8 @@ func (m CoverageProbe) String() string {
 		"block-mended", "appends-filed", "appends-proved", "appends-cut", "appends-entered", "groups-read",
 		"transaction-ending", "markers-sent", "markers-half", "markers-written", "marker-appended", "batch-enlisted", "offsets-staged",
 		"queue-given", "queue-writing", "queue-written", "queue-begun", "synced-all",
+		"write-deferred", "last-block-released", "last-block-reloaded", "increment-recovered", "index-prefix-loaded",
+		"page-cache-bypassed", "verified-off-loop",
 	}
 	return names[m]
 }

@@ -7,6 +7,9 @@ const (
 	IncrementInOneFile
 	IncrementOmitsProducers
 	ProducerLimitRejectsKnown
+	IndexPrefixKept
+	ReleasedBlockRewritten
+	WorkerSkipsChecksums
 )
 
 func recoveryMutants() []Entry {
@@ -35,6 +38,21 @@ func recoveryMutants() []Entry {
 			ID: ProducerLimitRejectsKnown, Name: "producer-limit-rejects-known",
 			Origin: "at producer.state.max.entries, known producers are rejected too",
 			Claim:  "C3", Invariant: "UnlikeModel", Package: "core/replica",
+		},
+		{
+			ID: IndexPrefixKept, Name: "index-prefix-kept",
+			Origin: "the saved index prefix survives a truncation below its end (rule J19)",
+			Claim:  "C5", Invariant: "FalseCorruption", Package: "core/storage", Test: "core/storage TestRecoveryMutantsAreFound",
+		},
+		{
+			ID: ReleasedBlockRewritten, Name: "released-block-rewritten",
+			Origin: "a released last block is rewritten before a checkpoint has it again (rule J10)",
+			Claim:  "C2", Invariant: "AckedOnDisk", Package: "core/storage", Test: "core/storage TestRecoveryMutantsAreFound",
+		},
+		{
+			ID: WorkerSkipsChecksums, Name: "worker-skips-checksums",
+			Origin: "batches count as verified off the event loop although only their headers were parsed (rule A4)",
+			Claim:  "C5", Invariant: "LogStructure", Package: "core/storage", Test: "core/storage TestRecoveryMutantsAreFound",
 		},
 	}
 }

@@ -58,6 +58,7 @@ func (d *Directory) decode(state []byte) error {
 			return err
 		}
 		more = packed && r.in.Remaining() > 0
+		d.recovery.appliedIncrement = d.recovery.appliedIncrement || more
 	}
 	for _, w := range trash {
 		d.trash.add(w)

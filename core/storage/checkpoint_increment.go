@@ -117,16 +117,19 @@ const (
 	refreshFactor = 32
 )
 
+// stateScale returns the checkpoint interval against which the state's size is measured.
+func (d *Directory) stateScale() int { return min(d.options.CheckpointBytes, d.knobs.largeStateBytes) }
+
 // nextEncoding returns how the next checkpoint is encoded.
 func (d *Directory) nextEncoding() stateEncoding {
 	c := &d.changes
-	e := stateEncoding{packed: c.size.plain > d.options.CheckpointBytes/largeStateDivisor}
+	e := stateEncoding{packed: c.size.plain > d.stateScale()/largeStateDivisor}
 	if !e.packed || c.extensibleFiles < checkpointFiles || c.version != d.stateVersion() {
 		return e
 	}
 	bytes, increments := d.journal.Extensible()
 	e.increment = bytes-c.size.packed < c.size.packed/obsoleteStateDivisor &&
-		increments*d.options.CheckpointBytes <= refreshFactor*c.size.packed
+		increments*d.stateScale() <= refreshFactor*c.size.packed
 	return e
 }
 

@@ -7,6 +7,7 @@ type knobs struct {
 	readBytes, sequentialReadBytes                        int
 	largeWriteBytes, largeWriteBatches, largePendingBytes int
 	manyLogs, ageQueueScan, syncAllLogs                   int
+	largeStateBytes, indexPrefixBytes                     int
 	logsPerStep, batchesPerStep                           int
 }
 
@@ -16,7 +17,8 @@ func newKnobs(l env.Limits) knobs {
 		largeWriteBytes: l.Of(env.LimitDirectWrite), largeWriteBatches: l.Of(env.LimitDirectRows),
 		largePendingBytes: l.Of(env.LimitDirectPending),
 		manyLogs:          l.Of(env.LimitManyLogs), ageQueueScan: l.Of(env.LimitAgingScan),
-		syncAllLogs: l.Of(env.LimitSyncAllLogs),
+		syncAllLogs:     l.Of(env.LimitSyncAllLogs),
+		largeStateBytes: l.Of(env.LimitLargeState), indexPrefixBytes: l.Of(env.LimitIndexPrefix),
 		logsPerStep: l.Of(env.LimitWalkLogs), batchesPerStep: l.Of(env.LimitWalkRows),
 	}
 }

@@ -126,6 +126,9 @@ func (l *Log) truncateSegments(cutoff record.Offset, position uint32) {
 	l.bytes -= int64(s.size - min(s.size, position))
 	if position < s.size || cutoff < s.end {
 		prefix, keepsPrefix := s.indexSums, !s.sealed && cutoff >= l.KnownHighWatermark() // rule J19
+		if mutant.On(mutant.IndexPrefixKept) {
+			keepsPrefix = !s.sealed
+		}
 		if s.truncate(cutoff, position); keepsPrefix {
 			s.indexSums = prefix
 		}

@@ -132,6 +132,9 @@ func (l *Log) writeUnsynced(t *task.Task, s *logSegment, file *openFile, parts [
 			return err
 		}
 	}
+	if d.acksFromPageCache() {
+		d.env.Probe.Sometimes(env.ProbePageCacheBypassed)
+	}
 	_, err := file.WriteParts(parts, position).Take(t)
 	return err
 }

@@ -4,6 +4,7 @@ import (
 	"encoding/binary"
 
 	"barnabas/core/env"
+	"barnabas/core/mutant"
 	"barnabas/core/record"
 	"barnabas/core/task"
 )
@@ -81,12 +82,18 @@ func (sc *scanner) verifyBuffered(t *task.Task) error {
 	_, _ = d.env.Work.Do(func(int) {
 		for verified < len(p) {
 			h, err := record.Check(p[verified:])
+			if mutant.On(mutant.WorkerSkipsChecksums) && h.Length > 0 && h.Length <= len(p)-verified {
+				err = nil
+			}
 			if err != nil {
 				return
 			}
 			verified += h.Length
 		}
 	}).Wait(t)
+	if verified > 0 && !sc.segment.sealed {
+		d.env.Probe.Sometimes(env.ProbeVerifiedOffLoop)
+	}
 	sc.verifiedEnd = sc.position + uint32(verified)
 	return sc.checkStale()
 }

@@ -82,6 +82,11 @@ func (w *countingWorkers) Do(f func(place int)) *task.Pending[task.Done] {
 // it is in the middle of a read.
 func TestTheActiveSegmentIsVerifiedBeforeItIsSent(t *testing.T) {
 	r, _, _ := crashedWithLargeSegment(t)
+	checkActiveSegmentIsVerified(t, r)
+}
+
+// checkActiveSegmentIsVerified corrupts a batch of crashedWithLargeSegment, and fetches the log.
+func checkActiveSegmentIsVerified(t testing.TB, r *harness) {
 	r.crash(simdisk.ProcessDeath)
 	p, _ := r.machine.Bytes(firstSegment)
 	p = slices.Clone(p)

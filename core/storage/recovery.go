@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"slices"
 
+	"barnabas/core/env"
 	"barnabas/core/mutant"
 	"barnabas/core/ordered"
 	"barnabas/core/record"
@@ -14,6 +15,8 @@ import (
 
 // recoveryState is used only while Open replays the journal.
 type recoveryState struct {
+	appliedIncrement bool // the checkpoint had an increment (rule J20)
+
 	active bool
 
 	// droppedLogs were deleted while the checkpoint was being encoded, before it reached them.
@@ -29,7 +32,13 @@ type recoveryState struct {
 type replayer struct{ d *Directory }
 
 // State loads the checkpointed state.
-func (r replayer) State(p []byte) error { return r.d.decode(p) }
+func (r replayer) State(p []byte) error {
+	err := r.d.decode(p)
+	if r.d.recovery.appliedIncrement {
+		r.d.env.Probe.Sometimes(env.ProbeIncrementRecovered)
+	}
+	return err
+}
 
 // Snapshot encodes the current state.
 func (r replayer) Snapshot(now journal.Moment, position journal.Location) ([][]byte, uint32) {

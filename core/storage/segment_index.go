@@ -48,6 +48,9 @@ func (l *Log) loadIndex(t *task.Task, s *logSegment, version uint64) error {
 		s.indexSums = indexSums{} // the prefix must be written again
 		l.markChanged()
 	}
+	if ok && !s.sealed {
+		l.directory.env.Probe.Sometimes(env.ProbeIndexPrefixLoaded)
+	}
 	if !ok || !s.sealed {
 		if err := l.completeIndex(t, s, x, version); err != nil {
 			return err

@@ -11,10 +11,6 @@ import (
 // the checksums of that prefix in the segment's indexSums. A rebuild then reads only the batches
 // after it (rule J19). The files are not synced: if they fail the checksums, all batches are read.
 
-// indexPrefixFactor is the growth of a segment between two extensions of its index prefix, as a
-// multiple of the size of a full write.
-const indexPrefixFactor = 16
-
 // asPrefix converts between the checksums of index entries and the form that marks them as a
 // prefix. Older releases find a mismatch, and do not take the prefix for a complete index.
 func (x indexSums) asPrefix() indexSums {
@@ -26,7 +22,7 @@ func (x indexSums) asPrefix() indexSums {
 // completes a step of the segment's growth.
 func (l *Log) queueIndexPrefix(s *logSegment, b *batchInfo) {
 	w := &l.directory.writeback
-	step := uint32(indexPrefixFactor * w.writeBytes)
+	step := uint32(l.directory.knobs.indexPrefixBytes)
 	if b.position/step == s.size/step || l.writeback.inIndexQueue {
 		return
 	}

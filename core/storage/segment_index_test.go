@@ -77,7 +77,7 @@ func TestConcurrentReadersShareOneIndexRebuild(t *testing.T) {
 func restartedWithIndexPrefix(steps int, stop func(*harness)) (r *harness, l *Log, bytesRead *int) {
 	r = newHarness(1, simdisk.Adversarial)
 	r.limits = make(env.Limits, len(env.AllLimits()))
-	r.limits[env.LimitWritebackBytes] = indexStepBytes / indexPrefixFactor
+	r.limits[env.LimitIndexPrefix] = indexStepBytes
 	d := r.mustOpen()
 	r.step(func() { l = d.Create(topic, 0, "orders-0") })
 	for l.Bytes() < int64(steps*indexStepBytes) {
@@ -99,9 +99,20 @@ func restartedWithIndexPrefix(steps int, stop func(*harness)) (r *harness, l *Lo
 
 const indexStepBytes = 128 << 10
 
+// truncateAndRefill replaces the log's batches with smaller ones, and kills the process.
+func truncateAndRefill(r *harness) {
+	l := r.directory.Find(topic, 0)
+	r.step(func() { l.Truncate(0) })
+	for range 100 {
+		r.step(func() { mustAppendAsLeader(l, newBatch(l.End(), 1, 1, strings.Repeat("w", 500)), 1) })
+		r.advance(5 * time.Millisecond)
+	}
+	r.crash(simdisk.ProcessDeath)
+}
+
 // checkIndex loads the index of the log's only segment, and compares it with a complete rebuild. It
 // returns how many bytes of the segment the load read.
-func checkIndex(t *testing.T, r *harness, l *Log, bytesRead *int) (n int) {
+func checkIndex(t testing.TB, r *harness, l *Log, bytesRead *int) (n int) {
 	t.Helper()
 	r.runTask(func(task *task.Task) {
 		s, want := l.segments[0], newIndex(0, &l.config)
@@ -145,15 +156,7 @@ func TestAnInvalidIndexPrefixIsNotUsed(t *testing.T) {
 			r.crash(simdisk.ProcessDeath)
 			r.machine.Rewrite(strings.TrimSuffix(firstSegment, "log")+"index", func(p []byte) []byte { p[7] ^= 1; return p })
 		},
-		"truncated": func(r *harness) {
-			l := r.directory.Find(topic, 0)
-			r.step(func() { l.Truncate(0) })
-			for range 100 {
-				r.step(func() { mustAppendAsLeader(l, newBatch(l.End(), 1, 1, strings.Repeat("w", 500)), 1) })
-				r.advance(5 * time.Millisecond)
-			}
-			r.crash(simdisk.ProcessDeath)
-		},
+		"truncated": truncateAndRefill,
 	} {
 		t.Run(name, func(t *testing.T) {
 			r, l, bytesRead := restartedWithIndexPrefix(4, end)

@@ -88,6 +88,7 @@ func (l *Log) writeDeferred(t *task.Task, s *logSegment, w *writeBuffer, positio
 	}
 	defer l.directory.files.release(file)
 	defer l.deferSync()
+	l.directory.env.Probe.Sometimes(env.ProbeWriteDeferred)
 	last := &w.batches[len(w.batches)-1]
 	size := last.position + last.bytes
 	mayRelease := func() bool { return l.version == version && last.end == l.end && l.directory.releasesIdleBlocks() }

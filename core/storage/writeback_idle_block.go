@@ -1,6 +1,8 @@
 package storage
 
 import (
+	"barnabas/core/env"
+	"barnabas/core/mutant"
 	"barnabas/core/record"
 )
 
@@ -18,7 +20,7 @@ type trimmedFile struct {
 
 // releasesIdleBlocks reports whether the state has outgrown a checkpoint interval.
 func (d *Directory) releasesIdleBlocks() bool {
-	return d.changes.size.packed > d.options.CheckpointBytes
+	return d.changes.size.packed > d.stateScale()
 }
 
 // releaseIdleBlock drops the copies of the last block, if the log is idle and nothing needs them.
@@ -30,7 +32,11 @@ func (l *Log) releaseIdleBlock() {
 		return
 	}
 	*b = lastBlock{isReleased: true, blocksLargeAppends: true}
+	if mutant.On(mutant.ReleasedBlockRewritten) {
+		*b = lastBlock{}
+	}
 	l.markChanged()
+	l.directory.env.Probe.Sometimes(env.ProbeLastBlockReleased)
 }
 
 // restoreIdleBlock makes writeback wait for a checkpoint of the block that was just read from the
@@ -40,5 +46,6 @@ func (l *Log) restoreIdleBlock() {
 		l.lastBlock.isReleased, l.lastBlock.blocksWriteback = false, true
 		l.markChanged()
 		l.directory.countAwaitingLog()
+		l.directory.env.Probe.Sometimes(env.ProbeLastBlockReloaded)
 	}
 }

@@ -17,9 +17,28 @@ func (g *generator) genWriteBack() {
 		return
 	}
 	g.Set("large.append.bytes", "1")
-	name := env.LimitWritebackBytes.String()
+	g.shrinkLimit(env.LimitWritebackBytes, env.LimitWritebackBytes.Min()<<rnd.below(3))
+}
+
+// genManyLogs makes some runs resemble a broker with very many partitions: writes are deferred,
+// checkpoints are incremental, idle logs release their last blocks, and index prefixes are saved.
+// These paths depend on each other, and their knobs would rarely be chosen together.
+func (g *generator) genManyLogs() {
+	limits := []env.Limit{env.LimitSyncAllLogs, env.LimitLargeState, env.LimitIndexPrefix}
+	rnd := g.sequenceAt(rng.StreamLimits, 1<<48)
+	if g.profile.fast || g.profile.reference || !rnd.oneIn(4) {
+		return
+	}
+	for _, limit := range limits {
+		g.shrinkLimit(limit, limit.Min()<<rnd.below(2))
+	}
+}
+
+// shrinkLimit sets a knob, unless the plan already has a value for it.
+func (g *generator) shrinkLimit(limit env.Limit, value int) {
+	name := limit.String()
 	if !slices.ContainsFunc(g.Limits, func(l plan.Limit) bool { return l.Name == name }) {
-		g.Limits = append(g.Limits, plan.Limit{Name: name, Value: env.LimitWritebackBytes.Min() << rnd.below(3)})
+		g.Limits = append(g.Limits, plan.Limit{Name: name, Value: value})
 	}
 }
 

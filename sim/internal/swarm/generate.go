@@ -121,6 +121,7 @@ func Generate(o Options) *plan.Plan {
 	g.genTopicIncarnations()
 	g.genLimits()
 	g.genWriteBack()
+	g.genManyLogs()
 	g.genLongOutage(noFaults)
 	g.focusClients()
 	g.scaleClients()
