@@ -229,6 +229,10 @@ func (d *Directory) writeCheckpoint(t *task.Task) error {
 	d.onTransactionFormatDurable()
 	for _, r := range s.savedBlocks {
 		if r.log.version == r.version {
+			if r.log.lastBlock.blocksWriteback { // a full journal would not trigger the next checkpoint
+				d.checkpointer.unblocked = true
+				d.checkpointer.wake.Raise()
+			}
 			r.log.lastBlock.blocksWriteback, r.log.lastBlock.blocksLargeAppends = false, false
 			d.enqueueByAge(r.log)
 		}

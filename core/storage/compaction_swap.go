@@ -146,7 +146,7 @@ func (l *Log) replace(r *replacement) error {
 func (l *Log) markSyncedBelow(end record.Offset) {
 	if l.writeback.syncedEnd <= end { // the stored last block belongs to a replaced file
 		l.advanceSyncedEnd(end, nil)
-		l.lastBlock.blocksWriteback = false
+		l.lastBlock.synced, l.lastBlock.blocksWriteback = nil, false
 		for _, s := range l.segments {
 			s.fileExists = s.fileExists || s.end <= end
 		}

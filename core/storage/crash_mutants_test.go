@@ -4,6 +4,7 @@ package storage
 
 import (
 	"errors"
+	"fmt"
 	"testing"
 
 	"barnabas/core/mutant"
@@ -41,6 +42,44 @@ func TestDeferredScenariosFindMutants(t *testing.T) {
 	w.before = withDeferredSyncs(w.before)
 	if x := explore(w, simdisk.PosixMin, 0, 8); len(x.violations) == 0 {
 		t.Error("the mutant was not detected")
+	}
+}
+
+// errorRecorder records that a check has failed, without failing the test.
+type errorRecorder struct {
+	testing.TB
+	failed bool
+}
+
+func (e *errorRecorder) Error(args ...any) { e.Errorf("%v", args) }
+
+func (e *errorRecorder) Errorf(format string, args ...any) {
+	e.Logf("%.300s", fmt.Sprintf(format, args...))
+	e.failed = true
+}
+
+func TestRecoveryMutantsAreFound(t *testing.T) {
+	for id, check := range map[mutant.ID]func(*errorRecorder){
+		mutant.IndexPrefixKept: func(e *errorRecorder) {
+			r, l, bytesRead := restartedWithIndexPrefix(4, truncateAndRefill)
+			checkIndex(e, r, l, bytesRead)
+		},
+		mutant.ReleasedBlockRewritten: func(e *errorRecorder) {
+			if x := explore(releasedBlockScenario, simdisk.Adversarial, 0, 16); len(x.violations) > 0 {
+				e.Error(x.violations[0])
+			}
+		},
+		mutant.WorkerSkipsChecksums: func(e *errorRecorder) {
+			r, _, _ := crashedWithLargeSegment(t)
+			checkActiveSegmentIsVerified(e, r)
+		},
+	} {
+		mutant.Switch(id)
+		e := &errorRecorder{TB: t}
+		check(e)
+		if mutant.Switch(mutant.None); !e.failed {
+			t.Errorf("mutant %d was not detected", id)
+		}
 	}
 }
 
