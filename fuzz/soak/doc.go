@@ -17,6 +17,10 @@
 // state of every partition in the committed metadata log. The file has no replica states, and none
 // of the rounds' records. --histories DIR keeps it for "barnabas check".
 //
+// With --wide-partitions, a single broker also has a topic with that many partitions, which is
+// written slowly throughout all rounds and verified after the last (wide.go). From 6,000 partitions
+// on, the broker syncs the whole file system and writes incremental checkpoints.
+//
 // A run fails if
 //
 //   - the history file has an anomaly (history_file.go);

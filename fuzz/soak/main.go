@@ -41,6 +41,7 @@ type options struct {
 	duration       time.Duration
 	seed           uint64
 	configurations []configuration
+	widePartitions int   // of the wide topic on a single broker; 0 means no such topic
 	rate           int64 // bytes per second of all producers together; 0 is unlimited
 	diskLimit      int64 // bytes; 0 selects defaultDiskLimit
 }
@@ -76,6 +77,7 @@ func parseOptions(args []string, help io.Writer) (options, error) {
 	names := flags.StringSlice("configurations", all, "the configurations to run, as BROKERS-DURABILITY")
 	rate := flags.Uint32("rate", 0, "limit the producers to this many MiB/s in total (default: full speed)")
 	disk := flags.Uint32("disk-limit", 0, "fail above this many GiB of data (default: half the free space, at most 64)")
+	wide := flags.Uint16("wide-partitions", 0, "on a single broker, also use a topic with this many partitions")
 	if err := flags.Parse(args); err != nil {
 		return o, err
 	}
@@ -99,6 +101,7 @@ func parseOptions(args []string, help io.Writer) (options, error) {
 		o.seed = uint64(rand.Uint32())
 	}
 	o.rate, o.diskLimit = int64(*rate)<<20, int64(*disk)<<30
+	o.widePartitions = int(*wide)
 	_, err := exec.LookPath(o.binary)
 	return o, err
 }

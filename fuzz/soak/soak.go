@@ -91,6 +91,10 @@ func (r *runner) run(ctx context.Context, recorder *recorder) error {
 	if err := recorder.start(ctx); err != nil {
 		return err
 	}
+	finishWide, err := r.startWideTopic(ctx)
+	if err != nil {
+		return err
+	}
 	for r.needsFault() {
 		if err := r.runRound(ctx); err != nil {
 			return err
@@ -101,6 +105,9 @@ func (r *runner) run(ctx context.Context, recorder *recorder) error {
 	}
 	if r.verified.commits == 0 || r.verified.aborts == 0 {
 		return fmt.Errorf("the load did not both commit and abort transactions: %v", r.verified)
+	}
+	if err := finishWide(); err != nil {
+		return err
 	}
 	if err := recorder.finish(ctx); err != nil {
 		return err
