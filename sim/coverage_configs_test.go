@@ -29,6 +29,8 @@ var configsNotGenerated = map[string]string{
 	"sasl.oauthbearer.jwks.endpoint.refresh.ms": "OAuth only", "config.providers": "real process only",
 	"java.security.auth.login.config": "real process only",
 
+	"producer.state.max.entries": "scenarios only",
+
 	"delegation.token.secret.key": "scenarios only", "delegation.token.max.lifetime.ms": "scenarios only",
 	"delegation.token.expiry.time.ms": "scenarios only", "delegation.token.expiry.check.interval.ms": "scenarios only",
 
