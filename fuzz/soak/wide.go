@@ -33,7 +33,7 @@ type wideLoad struct {
 }
 
 // startWideTopic creates the wide topic, if this configuration has one, and starts its producer. It
-// returns a function that stops the producer and verifies the topic.
+// returns a function that stops the producer, kills the broker and verifies the topic.
 func (r *runner) startWideTopic(ctx context.Context) (finish func() error, err error) {
 	if r.widePartitions == 0 || len(r.cluster.brokers) > 1 {
 		return func() error { return nil }, nil
@@ -49,6 +49,10 @@ func (r *runner) startWideTopic(ctx context.Context) (finish func() error, err e
 	return func() error {
 		w.stopping.Store(true)
 		if err := await(ctx, flushed, stallLimit, "stall: the wide topic's producer has not flushed"); err != nil {
+			return err
+		}
+		// The scheduled kills may all have preceded the checkpoint that made the state large.
+		if err := r.inject(ctx, fault{kind: killAll}); err != nil {
 			return err
 		}
 		if err := w.verify(ctx); err != nil {
