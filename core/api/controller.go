@@ -50,20 +50,27 @@ type ActiveController interface {
 	BrokerHeartbeat(*protocol.BrokerHeartbeatRequest, func(*protocol.BrokerHeartbeatResponse))
 }
 
-// commitResults commits the records and then calls done. If the commit fails, every result gets its
-// error, including results that already had one: a rejection such as an unknown topic may rest on
-// records that were never committed either.
+// commitResults commits the records atomically, and then does what failResults describes.
 func commitResults[Row any](
 	s ActiveController, records []protocol.Record, rows []Row, outcome func(*Row) (*protocol.Error, *protocol.NullString), done func(error),
 ) {
-	s.Commit(records, func(err error) {
+	s.Commit(records, failResults(rows, outcome, done))
+}
+
+// failResults returns a commit callback that calls done. If the commit fails, every result first
+// gets its error, including results that already had one: a rejection such as an unknown topic may
+// rest on records that were never committed either.
+func failResults[Row any](
+	rows []Row, outcome func(*Row) (*protocol.Error, *protocol.NullString), done func(error),
+) func(error) {
+	return func(err error) {
 		for i := range rows {
 			if code, text := outcome(&rows[i]); err != nil {
 				*code, *text = CommitErrorCode(err), protocol.String(err.Error())
 			}
 		}
 		done(err)
-	})
+	}
 }
 
 // CommitErrorCode returns the error code that a client gets for a failed commit.

@@ -24,9 +24,9 @@ func decideElectLeaders(s ActiveController, m *protocol.ElectLeadersRequest, don
 			rows = append(rows, &response.ReplicaElectionResults[i].PartitionResult[k])
 		}
 	}
-	commitResults(s, records, rows, func(row **protocol.ElectLeadersPartitionResult) (*protocol.Error, *protocol.NullString) {
+	s.CommitInBatches(records, failResults(rows, func(row **protocol.ElectLeadersPartitionResult) (*protocol.Error, *protocol.NullString) {
 		return &(*row).ErrorCode, &(*row).ErrorMessage
-	}, func(error) { done(response) })
+	}, func(error) { done(response) }))
 }
 
 func rejectElectLeaders(m *protocol.ElectLeadersRequest, err error) *protocol.ElectLeadersResponse {
