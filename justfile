@@ -121,8 +121,8 @@ sim-reference MINUTES='10':
     go test ./sim -run '^$' -bench Reference -benchtime 1x -cpuprofile sim.profile -o sim.test
     go tool pprof -top -nodecount 40 sim.test sim.profile
 
-# Simulate clusters with 2,000 replicas per broker through a rolling restart of RESTARTS brokers and the loss of a rack, and count the costs (needs 14 GB; more RESTARTS need more).
-sim-scale BROKERS='10,100' RESTARTS='20':
+# Simulate clusters with 2,000 replicas per broker through a rolling restart of RESTARTS brokers and the loss of a rack, and count the costs (needs 14 GB).
+sim-scale BROKERS='10,100' RESTARTS='100':
     GOGC=400 GOMEMLIMIT=13GiB go test ./sim -run '^TestLargeCluster$' -count=1 -v -timeout 2h -large.brokers {{BROKERS}} -large.restarts {{RESTARTS}} -large.replicas 2000 -large.sampled
 
 # Measure the CPU time to find the slowest mutants, in runs of 10 and 60 virtual seconds. HALF is tune or holdout.

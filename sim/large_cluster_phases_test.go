@@ -102,11 +102,9 @@ func (l *largeRun) restartAll() (replicas int) {
 	for _, id := range l.Nodes()[:largeRacks+min(l.brokers, *largeRestarts)] {
 		hosted := l.hostedBy(id)
 		replicas += len(hosted)
-		image := l.Process(id).Image()
 		l.BeginStop(id)
 		handover = max(handover, l.awaitFailover(hosted))
 		l.Stop(id)
-		releaseImage(image)
 		l.BeginStart(id)
 		catchUp = max(catchUp, l.awaitInSync(hosted, id))
 		if !l.Process(id).Directory().ClosedCleanly() {
@@ -140,9 +138,7 @@ func (l *largeRun) loseRack(rack []int32) (replicas int) {
 func (l *largeRun) restoreRack(rack []int32) (replicas int) {
 	hosted := l.hostedBy(rack...)
 	for _, id := range rack {
-		image := l.Process(id).Image()
 		l.Crash(id, true)
-		releaseImage(image)
 		l.BeginStart(id)
 	}
 	l.reportTime("start until in sync", l.awaitInSync(hosted, rack...), false)

@@ -10,7 +10,6 @@ import (
 	"testing"
 	"time"
 
-	"barnabas/core/metadata"
 	"barnabas/core/protocol"
 	"barnabas/sim/kernel"
 	"barnabas/sim/plan"
@@ -141,9 +140,6 @@ func (l *largeRun) deduplicateDisks() {
 	}
 	simdisk.Deduplicate(disks...)
 }
-
-// releaseImage frees the largest part of a dead process, which stays reachable in a simulation.
-func releaseImage(image *metadata.Image) { *image = metadata.Image{} }
 
 // largeCosts are totals since the start of the run.
 type largeCosts struct {

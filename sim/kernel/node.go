@@ -83,7 +83,8 @@ func (k *Kernel) Add() *Node {
 // Start starts a process on the node and returns its loop. No process may be running.
 func (n *Node) Start() *task.Loop {
 	n.incarnation++
-	n.pending, n.wakeups = n.pending[:0], n.wakeups[:0]
+	n.pending, n.completions, n.arrivals = nil, nil, nil // old elements refer to the dead process
+	n.wakeups = n.wakeups[:0]
 	n.busyUntil, n.nextStepAt, n.paused = n.Kernel.now, task.Never, false
 	var picks uint64
 	var pickedAt task.Instant

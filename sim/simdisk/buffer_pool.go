@@ -154,6 +154,14 @@ func (b *bufferPool) addOwners(p []byte, by int) {
 	}
 }
 
+// dropFree leaves the free buffers to the garbage collector.
+func (b *bufferPool) dropFree() {
+	for _, u := range b.free {
+		assert.That(isPoisonIntact(u.memory), "a freed buffer is not modified")
+	}
+	b.all, b.free = slices.DeleteFunc(b.all, func(u *buffer) bool { return !u.inUse }), nil
+}
+
 // abandon moves all buffers of a dead process to the machine's free list.
 func (b *bufferPool) abandon() {
 	for _, u := range b.all {

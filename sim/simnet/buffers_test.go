@@ -2,8 +2,10 @@ package simnet_test
 
 import (
 	"bytes"
+	"runtime"
 	"testing"
 	"time"
+	"weak"
 
 	"barnabas/sim/kernel"
 	"barnabas/sim/simnet"
@@ -94,5 +96,26 @@ func TestBacklogKeepsItsOrder(t *testing.T) {
 			t.Errorf("seed %d: only %d frames arrived", seed, len(server.got))
 		}
 		checkPrefix(t, server.got, 10)
+	}
+}
+
+func TestPeerDoesNotRetainADeadProcess(t *testing.T) {
+	for _, closesFirst := range []bool{false, true} {
+		w := newTestNetwork(1, 2)
+		server, client := w.connectPair(t)
+		if closesFirst {
+			w.do(1, client.conn.Close)
+			w.runUntil(hour, func() bool { return client.closed > 0 })
+		}
+		handler, node := weak.Make(client), w.nodes[1]
+		w.net.ProcessDied(node)
+		node.Kill()
+		node.Start()
+		w.endpoints[1] = w.net.Endpoint(node)
+		if runtime.GC(); handler.Value() != nil {
+			t.Errorf("closed first: %t: the dead process's handler is still reachable", closesFirst)
+		}
+		runtime.KeepAlive(server)
+		runtime.KeepAlive(w)
 	}
 }

@@ -229,14 +229,20 @@ func (e *connEnd) finish() {
 	for _, sent := range sents {
 		sent()
 	}
-	if e.handler == nil {
-		return
-	}
-	if e.closing {
+	switch {
+	case e.handler == nil:
+	case e.closing:
 		e.handler.OnClose(nil)
-	} else {
+	default:
 		e.handler.OnClose(e.cause)
 	}
+	e.detach()
+}
+
+// detach drops the references to the process of an end that gets no more events. The peer still
+// refers to the end, and would otherwise keep all memory of a dead process reachable.
+func (e *connEnd) detach() {
+	e.handler, e.options.Inspect, e.sendQueue, e.sentCallbacks = nil, nil, nil, nil
 }
 
 func (e *connEnd) unlink() {

@@ -16,7 +16,8 @@ type endpoint struct {
 	host       *host
 	loop       *task.Loop
 	dead       bool
-	heldFrames int // frames that the process has not released
+	heldFrames int        // frames that the process has not released
+	abandoned  []*connEnd // the connections that were open when the process died
 }
 
 // listener is a port on which a process accepts connections.

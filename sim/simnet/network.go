@@ -163,6 +163,13 @@ func (n *Network) SetFaults(f Faults) {
 // process dies.
 func (n *Network) Endpoint(node *kernel.Node) env.Network {
 	p := n.hostFor(node)
+	if old := p.endpoint; old != nil && old.dead {
+		// ProcessDied cannot do this, because a process may die in a step that still uses its ends.
+		for _, e := range old.abandoned {
+			e.detach()
+		}
+		old.loop, old.abandoned = nil, nil
+	}
 	p.endpoint = &endpoint{host: p, loop: node.Loop()}
 	return p.endpoint
 }
@@ -235,9 +242,9 @@ func (n *Network) ProcessDied(node *kernel.Node) {
 	for _, e := range p.conns {
 		e.peer.onPeerDied()
 	}
-	clear(p.conns)
 	clear(p.dirty)
-	p.conns, p.dirty, p.listeners = p.conns[:0], p.dirty[:0], nil
+	p.endpoint.abandoned = p.conns
+	p.conns, p.dirty, p.listeners = nil, p.dirty[:0], nil
 }
 
 // Block partitions the network in one direction: data is held back, and dials get no reply. Calls
