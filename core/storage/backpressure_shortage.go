@@ -81,7 +81,7 @@ func (d *Directory) beginShortage(want, err error) {
 // prevents the deletion of files.
 func (d *Directory) endShortage() {
 	switch {
-	case d.backpressure.shortage == nil || d.trash.hitShortage:
+	case d.backpressure.shortage == nil || d.trash.renameHitShortage || d.trash.deletionHitShortage:
 		return
 	case errors.Is(d.backpressure.shortage, env.ErrTooManyFiles):
 		d.env.Talk.Say("file descriptors are available again")

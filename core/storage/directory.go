@@ -196,7 +196,7 @@ func Open(t *task.Task, e env.Env, o Options) (*Directory, error) {
 		d.startTask("sync large appends", d.runLargeAppendSyncer)
 	}
 	d.startWritebackWorkers(writebackWorkers)
-	d.startTask("remove files", d.runTrashCollector)
+	d.startTask("collect trash", d.runTrashCollector)
 	d.startTask("scrub", d.scrub)
 	d.startTask("look whether the folder is there", d.watchDir)
 	if o.Compaction.Enabled {

@@ -35,7 +35,10 @@ type trash struct {
 	pendingRenames map[string]int           // partition directories with items that are not yet renamed
 	inUse          ordered.Map[string, int] // partition directories being written to, in which nothing may be renamed
 	wake           *task.Signal
-	hitShortage    bool // the last attempt ran out of disk space or file descriptors
+	isDeleting     bool // a task is in runTrashDeletion
+
+	// The last attempt ran out of disk space or file descriptors.
+	renameHitShortage, deletionHitShortage bool
 }
 
 // pinDir postpones renames in a partition directory until it is unpinned, because a concurrent
@@ -131,12 +134,12 @@ func (d *Directory) assignTrashSequence(l *Log) {
 	d.trash.wake.Raise()
 }
 
-// runTrashCollector renames and deletes trash items as they become due, until the directory fails
-// or closes.
+// runTrashCollector renames trash items and starts their deletion as they become due, until the
+// directory fails or closes.
 func (d *Directory) runTrashCollector(t *task.Task) {
 	for !d.stopping && d.journal.Failure() == nil {
 		next, err := d.collectTrash(t)
-		d.trash.hitShortage = err != nil
+		d.trash.renameHitShortage = err != nil
 		switch {
 		case err == nil:
 		case d.handleShortage(err):
@@ -157,8 +160,8 @@ func (d *Directory) collectTrash(t *task.Task) (next task.Instant, err error) {
 	if err := d.renameTrash(t); err != nil {
 		return task.Never, err
 	}
-	if err := d.deleteTrash(t, d.env.Loop.Now()); err != nil {
-		return task.Never, err
+	if d.trash.isDeleting || d.stopping {
+		return task.Never, nil
 	}
 	next = task.Never
 	for _, w := range d.trash.items {
@@ -166,7 +169,30 @@ func (d *Directory) collectTrash(t *task.Task) (next task.Instant, err error) {
 			next = min(next, w.due)
 		}
 	}
-	return next, nil
+	if next > d.env.Loop.Now() {
+		return next, nil
+	}
+	d.trash.isDeleting = true
+	d.startTask("delete renamed files", d.runTrashDeletion)
+	return task.Never, nil
+}
+
+// runTrashDeletion deletes the items that are due, and then wakes the collector. It is a separate
+// task because deletion is throttled and can take minutes, whereas a pending rename blocks the
+// writeback of its log, and therefore the recycling of the journal.
+func (d *Directory) runTrashDeletion(t *task.Task) {
+	err := d.deleteTrash(t, d.env.Loop.Now())
+	d.trash.deletionHitShortage = err != nil
+	switch {
+	case err == nil:
+	case d.handleShortage(err):
+		t.Sleep(d.env.Loop.Now().Add(retryDelay))
+	default:
+		d.journal.Fail(err)
+	}
+	d.trash.isDeleting = false
+	d.trash.wake.Raise()
+	d.tasks.done()
 }
 
 // deleteTrash deletes the renamed items that are due by the given time. An item stays in the trash

@@ -145,3 +145,32 @@ func TestDeletingLogsTakesLinearWork(t *testing.T) {
 		t.Errorf("bytes allocated per log: got %d for 5,000 logs, want at most twice the %d for 500", many, few)
 	}
 }
+
+// A log is not written back while its directory has a pending rename. If the rename waited for a
+// long deletion, the journal would fill up and block the producers of all logs.
+func TestALongDeletionDoesNotBlockAppends(t *testing.T) {
+	r := newHarness(1, simdisk.PosixMin)
+	l := openWithSegments(r)
+	r.machine.Inject(simdisk.Rule{
+		Kinds: simdisk.Of(simdisk.OpRemove), Files: "*.deleted", Times: 1,
+		Effect: simdisk.FailAfter, Error: env.ErrNotExist, Longer: time.Minute, // the error counts as success
+	})
+	r.step(func() { l.AdvanceStart(1) })
+	r.advance(2 * time.Second)
+	r.step(func() { l.AdvanceStart(2) })
+	for i := range 500 { // more than the journal holds
+		r.step(func() {
+			if err := appendBytes(l, 3000); err != nil {
+				t.Fatalf("append %d: %v", i, err)
+			}
+		})
+		r.advance(20 * time.Millisecond)
+	}
+	if len(trashFiles(r)) == 0 {
+		t.Fatal("the deletion was not delayed")
+	}
+	r.advance(time.Minute)
+	if left := trashFiles(r); len(left) > 0 {
+		t.Errorf("deleted files remain: %q", left)
+	}
+}
