@@ -48,6 +48,12 @@ func (g *generator) genShareGroup(noFaults bool) {
 	if !noFaults && g.Brokers() > 1 {
 		g.genShareGroupFaults(rnd)
 	}
+	// Each lost response may have used up a delivery attempt, and QueueLost is inactive once they
+	// reach the limit. So most long runs with faults get the highest limit that is allowed by default.
+	const limit = "group.share.delivery.count.limit"
+	if !noFaults && g.Virtual >= 30*time.Second && g.Value(limit) == "" && !rnd.oneIn(4) {
+		g.Set(limit, "10")
+	}
 }
 
 // genShareGroupFaults moves the leaders of the share partitions, the group coordinator and the
