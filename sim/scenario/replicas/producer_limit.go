@@ -132,6 +132,10 @@ func (m *producerLimitModel) beginTransaction(topic string) (commit func()) {
 	m.others++
 
 	return func() {
+		// FindCoordinator creates __consumer_offsets, and the transaction coordinator rejects the
+		// topic until it has learned of it.
+		m.Coordinator(scenario.OfGroup, id)
+		m.Calm()
 		offsets := protocol.NewTxnOffsetCommitRequest()
 		offsets.TransactionalId, offsets.GroupId = id, id
 		offsets.ProducerId, offsets.ProducerEpoch = producer.ProducerId, producer.ProducerEpoch
