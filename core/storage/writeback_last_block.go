@@ -101,6 +101,9 @@ func (l *Log) repairTornBlock(t *task.Task) error {
 		return err
 	}
 	defer d.files.release(file)
+	if l.version != version { // a truncation has changed the block and its position
+		return errStale
+	}
 	write := file.WriteSync
 	if d.deferred.exporting { // no checkpoint follows, so the block stays restorable
 		write = file.WriteCached

@@ -1,0 +1,49 @@
+package storage
+
+import (
+	"strings"
+	"testing"
+	"time"
+
+	"barnabas/core/record"
+	"barnabas/sim/simdisk"
+)
+
+// After a crash, writeback repairs the last block of a segment before it continues with the next
+// one. The log is truncated at every moment of that repair.
+func TestTruncationDuringRepairOfTheLastBlock(t *testing.T) {
+	batch := func() []byte { return newBatch(0, 1, 0, strings.Repeat("v", 1000)) }
+	for delay := time.Duration(0); delay < 100*time.Microsecond; delay += 2 * time.Microsecond {
+		r := newHarness(1, simdisk.PosixMin)
+		var l *Log
+		r.mustOpen()
+		r.step(func() {
+			l = r.directory.Create(topic, 0, "orders-0")
+			for range 3 {
+				mustAppendAsLeader(l, batch(), 0)
+			}
+		})
+		r.checkpoint()
+		r.crash(simdisk.ProcessDeath)
+		l = r.mustOpen().Find(topic, 0)
+		r.step(func() {
+			l.Configure(LogConfig{SegmentBytes: 3500})
+			mustAppendAsLeader(l, batch(), 0)
+		})
+		r.advance(10 * time.Millisecond)
+		if !l.lastBlock.maybeTorn || len(l.segments) != 2 {
+			t.Fatalf("needs a repair: %t, with %d segments, want true and 2", l.lastBlock.maybeTorn, len(l.segments))
+		}
+		r.step(func() {
+			r.directory.checkpointer.forced = true
+			r.directory.checkpointer.wake.Raise()
+		})
+		r.advance(delay)
+		r.step(func() { l.Truncate(1) })
+		r.checkpoint()
+		r.crash(simdisk.PowerLoss)
+		if l = r.mustOpen().Find(topic, 0); l.End() != record.Offset(1) || len(l.CorruptRanges()) > 0 {
+			t.Fatalf("truncated after %v: got end offset %d and corrupt ranges %v, want 1 and none", delay, l.End(), l.CorruptRanges())
+		}
+	}
+}
