@@ -184,6 +184,13 @@ func (d *Disk) Rename(from, to string) *task.Pending[task.Done] {
 	return o.start(&d.work)
 }
 
+// Link gives a file a second name, or renames it if the file system has no hard links.
+func (d *Disk) Link(from, to string) *task.Pending[task.Done] {
+	o := d.newRequest("link", (*request).link)
+	o.path, o.newPath = from, to
+	return o.start(&d.work)
+}
+
 // Remove removes a file or an empty directory.
 func (d *Disk) Remove(path string) *task.Pending[task.Done] {
 	o := d.newRequest("remove", (*request).remove)

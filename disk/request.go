@@ -106,6 +106,8 @@ func (o *request) mkdir() error {
 
 func (o *request) rename() error { return rename(o.path, o.newPath) }
 
+func (o *request) link() error { return link(o.path, o.newPath) }
+
 func (o *request) remove() error { return os.Remove(o.path) }
 
 func (o *request) syncDir() error {

@@ -124,6 +124,15 @@ func rename(from, to string) error {
 	return retryOnEINTR(func() error { return unix.Rename(from, to) })
 }
 
+// link creates a hard link, or renames the file if the file system or a sandbox allows none.
+func link(from, to string) error {
+	err := retryOnEINTR(func() error { return unix.Link(from, to) })
+	if err == unix.EPERM || err == unix.EOPNOTSUPP || err == unix.ENOSYS || err == unix.EMLINK || err == unix.EACCES {
+		return rename(from, to)
+	}
+	return err
+}
+
 // syncDir syncs a directory.
 func syncDir(dir string) error {
 	descriptor, err := openDescriptor(dir, unix.O_RDONLY|unix.O_DIRECTORY|unix.O_CLOEXEC)

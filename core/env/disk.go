@@ -27,6 +27,9 @@ type Disk interface {
 	MakeFolder(folder string) *task.Pending[task.Done]
 	// Rename renames a file or directory, replacing an existing file.
 	Rename(from, to string) *task.Pending[task.Done]
+	// Link gives a file a second name. A file system without hard links renames it instead.
+	// Errors: ErrNotExist, ErrExist.
+	Link(from, to string) *task.Pending[task.Done]
 	// Remove removes a file or an empty directory. Errors: ErrNotExist.
 	Remove(path string) *task.Pending[task.Done]
 	// SyncDir makes creations, renames and removals in the directory durable.

@@ -100,25 +100,57 @@ func (l *Log) useKafkaNames() {
 	l.compaction.mayHaveKafkaNames, l.dir.lastPath = false, cachedPath{}
 }
 
-// renameForKafka renames the log's files to Kafka's names. Requires: a durable checkpoint records
-// that either name is valid.
+// renameForKafka gives the log's files Kafka's names. A power loss may keep only half of a rename,
+// so a .log file keeps its old name until the new one is durable. Requires: a durable checkpoint
+// records that either name is valid.
 func (l *Log) renameForKafka(t *task.Task) error {
-	d := l.directory
-	for _, s := range l.segments {
-		if !s.hasGenerationName {
-			continue
+	renamed := slices.DeleteFunc(slices.Clone(l.segments), func(s *logSegment) bool { return !s.hasGenerationName })
+	if len(renamed) == 0 {
+		return nil
+	}
+	for _, s := range renamed {
+		if err := l.addKafkaNames(t, s); err != nil {
+			return err
 		}
-		for _, kind := range segmentKinds {
-			from := l.filePath(s, kind)
-			to := l.dirPath() + "/" + segment.FileName{Offset: s.base, Kind: kind}.String()
-			d.files.invalidate(from)
-			d.files.invalidate(to)
-			_, err := d.env.Disk.Rename(from, to).Wait(t)
-			if err != nil && (kind == segment.Log || !errors.Is(err, env.ErrNotExist)) { // a missing index is rebuilt
-				return err
-			}
+	}
+	if err := l.directory.syncDir(t, l.dirPath()); err != nil {
+		return err
+	}
+	for _, s := range renamed {
+		// removeFile would truncate the file that both names refer to
+		_, err := l.directory.env.Disk.Remove(l.filePath(s, segment.Log)).Wait(t)
+		if err != nil && !errors.Is(err, env.ErrNotExist) {
+			return err
 		}
 		s.hasGenerationName, l.dir.lastPath = false, cachedPath{}
+	}
+	return nil
+}
+
+// addKafkaNames links the segment's .log file to Kafka's name, and renames its indexes, which can
+// be rebuilt.
+func (l *Log) addKafkaNames(t *task.Task, s *logSegment) error {
+	d := l.directory
+	for _, kind := range segmentKinds {
+		from := l.filePath(s, kind)
+		to := l.dirPath() + "/" + segment.FileName{Offset: s.base, Kind: kind}.String()
+		d.files.invalidate(from)
+		d.files.invalidate(to)
+		if kind != segment.Log {
+			if _, err := d.env.Disk.Rename(from, to).Wait(t); err != nil && !errors.Is(err, env.ErrNotExist) {
+				return err
+			}
+			continue
+		}
+		_, err := d.env.Disk.Link(from, to).Wait(t)
+		if errors.Is(err, env.ErrExist) { // a replaced segment's file, or the link of an earlier attempt
+			if _, err = d.env.Disk.Remove(to).Wait(t); err == nil {
+				_, err = d.env.Disk.Link(from, to).Wait(t)
+			}
+		}
+		if err != nil {
+			return err
+		}
 	}
 	return nil
 }

@@ -121,6 +121,11 @@ func (d *disk) Rename(from, to string) *task.Pending[task.Done] {
 	return withDiskFault(d, needsNoSpace, func() *task.Pending[task.Done] { return d.Disk.Rename(from, to) })
 }
 
+// Link implements env.Disk.
+func (d *disk) Link(from, to string) *task.Pending[task.Done] {
+	return withDiskFault(d, needsNoSpace, func() *task.Pending[task.Done] { return d.Disk.Link(from, to) })
+}
+
 // Remove implements env.Disk.
 func (d *disk) Remove(path string) *task.Pending[task.Done] {
 	return withDiskFault(d, needsNoSpace, func() *task.Pending[task.Done] { return d.Disk.Remove(path) })

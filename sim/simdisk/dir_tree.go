@@ -145,7 +145,7 @@ func (m *Machine) applyToTree(o *operation) {
 	case OpMakeDir:
 		o.err = m.makeDir(o.path)
 	case OpRename:
-		o.err = m.rename(o.path, o.to)
+		o.err = m.rename(o.path, o.to, o.isLink)
 	case OpRemove:
 		o.err = m.remove(o.path)
 	case OpSyncDir:
@@ -220,7 +220,7 @@ func (m *Machine) makeDir(path string) error {
 	return nil
 }
 
-func (m *Machine) rename(from, to string) error {
+func (m *Machine) rename(from, to string, isLink bool) error {
 	source, oldName := m.parent(from)
 	target, newName := m.parent(to)
 	if source == nil || target == nil {
@@ -231,7 +231,13 @@ func (m *Machine) rename(from, to string) error {
 		return env.ErrNotExist
 	}
 	existing := target.names.At(newName)
-	if existing == f {
+	switch {
+	case isLink && existing != nil:
+		return env.ErrExist
+	case isLink:
+		m.setEntry(target, newName, f, 0)
+		return nil
+	case existing == f:
 		return nil
 	}
 	if existing != nil && (existing.isDir || f.isDir) {

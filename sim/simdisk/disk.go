@@ -84,6 +84,13 @@ func (d *Disk) Rename(from, to string) *task.Pending[task.Done] {
 	return d.start(o)
 }
 
+// Link gives a file a second name. Fault rules treat it as an OpRename.
+func (d *Disk) Link(from, to string) *task.Pending[task.Done] {
+	o := d.newPathOp(OpRename, from)
+	o.to, o.isLink = to, true
+	return d.start(o)
+}
+
 // Remove removes a file or an empty directory.
 func (d *Disk) Remove(path string) *task.Pending[task.Done] {
 	return d.start(d.newPathOp(OpRemove, path))

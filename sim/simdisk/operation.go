@@ -25,6 +25,7 @@ type operation struct {
 	file   *inode
 	path   string
 	to     string
+	isLink bool // an OpRename that keeps the old name
 	mode   env.OpenMode
 	offset int64
 	buf    []byte   // the caller's memory, owned by the operation until completion

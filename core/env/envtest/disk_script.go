@@ -18,7 +18,7 @@ import (
 //	read HANDLE OFFSET BYTES -> RUNS         write HANDLE OFFSET RUNS
 //	writecached HANDLE OFFSET RUNS           writesync HANDLE OFFSET RUNS
 //	sync HANDLE                              syncdir PATH                  mkdir PATH
-//	list PATH -> NAMES                       rename PATH PATH              remove PATH
+//	list PATH -> NAMES                       rename|link PATH PATH         remove PATH
 //	lock PATH                                lock2 PATH                    (from another process)
 //	syncall                                  wait                          (for all started operations)
 //
@@ -109,6 +109,8 @@ func (d *scriptRunner) startOperation(words []string) func(*task.Task) string {
 		return awaitOK(disk.MakeFolder(place(1)))
 	case "rename":
 		return awaitOK(disk.Rename(place(1), place(2)))
+	case "link":
+		return awaitOK(disk.Link(place(1), place(2)))
 	case "remove":
 		return awaitOK(disk.Remove(place(1)))
 	case "syncdir":

@@ -122,6 +122,9 @@ func (d *overlayDisk) Rename(from, to string) *task.Pending[task.Done] {
 	return d.done(err)
 }
 
+// Link renames the file, like a file system without hard links.
+func (d *overlayDisk) Link(from, to string) *task.Pending[task.Done] { return d.Rename(from, to) }
+
 // Remove hides the file from the overlay.
 func (d *overlayDisk) Remove(path string) *task.Pending[task.Done] {
 	_, err := d.find(path)
