@@ -34,8 +34,8 @@ type backpressureState struct {
 }
 
 // checkCapacity returns an error unless a batch of this size may be appended. The metadata log may
-// use the journal's reserve (rule J14).
-func (l *Log) checkCapacity(size int) error {
+// use the journal's reserve, and coordinator logs and control batches half of it (rule J14).
+func (l *Log) checkCapacity(size int, isControl bool) error {
 	d := l.directory
 	if limit := d.BatchBytesMax(); size > limit && !l.alwaysSync {
 		return fmt.Errorf("%w: the batch has %d bytes and the journal accepts at most %d: raise journal.max.bytes to slightly more than eight times the batch size",
@@ -48,7 +48,7 @@ func (l *Log) checkCapacity(size int) error {
 	switch {
 	case l.alwaysSync:
 		enter = d.journal.CheckMetadataCapacity
-	case isCoordinatorLog(l.Name):
+	case isControl || isCoordinatorLog(l.Name):
 		enter = d.journal.CheckOffsetsCapacity
 	}
 	err := enter(size)
@@ -65,7 +65,7 @@ func (l *Log) checkCapacity(size int) error {
 
 // CheckCapacity returns the error with which AppendAsLeader would now reject a batch of this size.
 // If it returns nil, there is capacity for the rest of this step.
-func (l *Log) CheckCapacity(size int) error { return l.checkLeaderCapacity(size) }
+func (l *Log) CheckCapacity(size int) error { return l.checkLeaderCapacity(size, false) }
 
 // BatchBytesMax returns the size of the largest batch that can be appended.
 func (d *Directory) BatchBytesMax() int {
@@ -75,8 +75,9 @@ func (d *Directory) BatchBytesMax() int {
 // checkLeaderCapacity is checkCapacity for a leader. It also applies backpressure to producers when
 // writeback lags so far that its backlog is about to leave the journal's arena. The backlog would
 // then have to be read back from disk, which is so much slower that writeback would never catch up.
-func (l *Log) checkLeaderCapacity(size int) error {
-	if err := l.checkCapacity(size); err != nil || l.alwaysSync || isCoordinatorLog(l.Name) {
+// Transaction markers are exempt: producers could starve them, and with them read_committed consumers.
+func (l *Log) checkLeaderCapacity(size int, isControl bool) error {
+	if err := l.checkCapacity(size, isControl); err != nil || isControl || l.alwaysSync || isCoordinatorLog(l.Name) {
 		return err
 	}
 	if d := l.directory; d.isLagging() {

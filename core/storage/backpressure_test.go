@@ -49,8 +49,8 @@ func TestAFullJournalIsEmptiedWhenThereIsRoomAgain(t *testing.T) {
 	}
 }
 
-// Offset commits are accepted while producers are blocked, but may not use the whole control entry
-// reserve.
+// Offset commits and transaction markers are accepted while producers are blocked, but may not use
+// the whole control entry reserve.
 func TestOffsetsOfGroupsHaveRoomWhenProducersHaveNone(t *testing.T) {
 	p := newModelHarness(1, simdisk.PosixMin)
 	err := p.startAndRun(func(t *task.Task) error {
@@ -64,6 +64,9 @@ func TestOffsetsOfGroupsHaveRoomWhenProducersHaveNone(t *testing.T) {
 		}
 		if _, err := fill(orders); err == nil {
 			return errors.New("the journal never fills up")
+		}
+		if err := orders.checkLeaderCapacity(1000, true); err != nil {
+			return fmt.Errorf("transaction marker rejected: %w", err)
 		}
 		switch n, err := fill(offsets); {
 		case n == 0:

@@ -135,7 +135,7 @@ func (l *Log) KnownHighWatermark() record.Offset { return max(l.highWatermark, l
 // and returns the base offset. The caller must have validated the batch and its producer. Errors:
 // ErrBusy, ErrStopping, journal.ErrFull, journal.ErrOffline.
 func (l *Log) AppendAsLeader(p []byte, h record.Header, epoch record.LeaderEpoch) (record.Offset, error) {
-	if err := l.checkLeaderCapacity(len(p)); err != nil {
+	if err := l.checkLeaderCapacity(len(p), h.Attributes.IsControl()); err != nil {
 		return -1, err
 	}
 	if !l.admitsBatch(h.Attributes) {
@@ -188,7 +188,7 @@ func (l *Log) AppendAsFollower(p []byte) (record.Offset, error) {
 		if h.BaseOffset < l.end && len(l.segments) > 0 {
 			l.Reset(l.start)
 		}
-		if err := l.checkCapacity(h.Length); err != nil {
+		if err := l.checkCapacity(h.Length, h.Attributes.IsControl()); err != nil {
 			return l.end, err
 		}
 		if !l.admitsBatch(h.Attributes) {
@@ -206,7 +206,7 @@ func (l *Log) fillGap(to record.Offset, epoch record.LeaderEpoch) error {
 	for p := record.AppendEmpty(nil, l.end, to, epoch); len(p) > 0; {
 		h, err := record.ParseHeader(p)
 		if err == nil {
-			err = l.checkCapacity(h.Length)
+			err = l.checkCapacity(h.Length, false)
 		}
 		if err != nil {
 			return err
