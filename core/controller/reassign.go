@@ -118,8 +118,9 @@ func (c *Controller) cancelReassignment(p *metadata.Partition) (*partitionChange
 //     the others leave.
 //   - The ISR would shrink, to below min.insync.replicas. Records were acknowledged on the basis of
 //     that many copies. Kafka would complete the reassignment.
-//   - A remaining ISR member may have died and lost its disk without the controller having noticed
-//     yet (see AwaitAllHeartbeats). Kafka would complete the reassignment here too.
+//   - A complete replica would be removed, while a remaining ISR member may have died and lost its
+//     disk without the controller having noticed yet (see AwaitAllHeartbeats). Kafka would complete
+//     the reassignment here too.
 func (t *partitionChange) maybeCompleteReassignment() {
 	if len(t.adding)+len(t.removing) == 0 {
 		return
@@ -134,13 +135,18 @@ func (t *partitionChange) maybeCompleteReassignment() {
 	if len(isr) < len(t.isr) && len(isr) < min(t.controller.minISR(t.current.Topic), len(stay)) {
 		return
 	}
-	if len(isr) < len(t.isr) && slices.ContainsFunc(isr, t.controller.awaitedBrokers.At) {
+	if slices.ContainsFunc(t.removing, t.hasCompleteLog) && slices.ContainsFunc(isr, t.controller.awaitedBrokers.At) {
 		return
 	}
 	if slices.ContainsFunc(isr, t.isUnverified) { // the removing replicas may have the only complete logs
 		return
 	}
 	t.replicas, t.isr, t.adding, t.removing = stay, isr, nil, nil
+}
+
+// hasCompleteLog reports whether the replica is in the ISR or ELR, before or after this change.
+func (t *partitionChange) hasCompleteLog(id int32) bool {
+	return slices.Contains(t.isr, id) || t.current.IsInISR(id) || slices.Contains(t.elr, id)
 }
 
 // AwaitAllHeartbeats makes reassignments wait for a heartbeat from the brokers that keep the

@@ -131,6 +131,17 @@ func TestMovingAPartition(t *testing.T) {
 			{"one heartbeat", "", "[2 3 1] in sync [1 2 3] led by 1(0) removing [1]", heard(2)},
 			{"both heartbeats", "", "[2 3] in sync [2 3] led by 2(1)", heard(3)},
 		}},
+		"the one that stays may be dead, and is elected from the ELR": {[]int32{1, 2}, []step{
+			{"require two", "", "[1 2] in sync [1 2] led by 1(0)", cfg("2")},
+			{"the follower joins the ELR", "NONE", "[1 2] in sync [1] led by 1(0)", inSync(1)},
+			{"start", "NONE", "[2 1] in sync [1] led by 1(0) removing [1]", func(r *harness) string {
+				r.c.AwaitAllHeartbeats()
+				return r.reassign(2)
+			}},
+			{"fence the leader", "", "[2 1] in sync [2] led by 2(1) removing [1]", fence(1)},
+			{"another broker's heartbeat", "", "[2 1] in sync [2] led by 2(1) removing [1]", heard(3)},
+			{"its heartbeat", "", "[2] in sync [2] led by 2(2)", heard(2)},
+		}},
 		"fewer replicas, and one that stays is away": {[]int32{1, 2, 3}, []step{
 			{"fence the remaining replica", "", "[1 2 3] in sync [1 3] led by 1(0)", fence(2)},
 			{"start", "NONE", "[2 3 1] in sync [1 3] led by 1(0) removing [1]", move(2, 3)},

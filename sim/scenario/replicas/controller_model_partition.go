@@ -82,11 +82,13 @@ func (d *partitionChange) commit() {
 func (d *partitionChange) maybeCompleteReassignment() {
 	stay, isr := without(d.replicas, d.removing...), without(d.isr, d.removing...)
 	shrinks := len(isr) < len(d.isr)
+	complete := slices.Concat(d.isr, d.previous.isr, d.elr)
+	dropsCompleteLog := len(without(complete, d.removing...)) < len(complete)
 	switch {
 	case len(isr) == 0, !containsAll(isr, without(d.adding, d.removing...)):
 	case len(d.adding) < len(d.removing) && !containsAll(isr, stay):
 	case shrinks && len(isr) < min(d.m.minISROf(d.topic), len(stay)):
-	case shrinks && slices.ContainsFunc(isr, func(id int32) bool { return d.m.brokers[id].awaitsHeartbeat }):
+	case dropsCompleteLog && slices.ContainsFunc(isr, func(id int32) bool { return d.m.brokers[id].awaitsHeartbeat }):
 	default:
 		d.replicas, d.isr, d.adding, d.removing = stay, isr, nil, nil
 	}
