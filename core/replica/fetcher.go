@@ -21,6 +21,8 @@ type fetcher struct {
 	peer         *wire.Peer
 	lastAddition task.Instant // when a partition last began to follow this leader
 	address      string       // the address that peer connects to
+	responseDue  task.Instant // when the request in flight is overdue, or Never
+	abandoned    bool         // the request in flight was abandoned, see abandonStaleFetch
 
 	sessionID int32 // 0 if there is no session
 	// fetch session epoch of the next request; 0 requests a full fetch and a new session
@@ -37,7 +39,7 @@ type fetcher struct {
 func (m *Manager) fetcherOf(leader int32) *fetcher {
 	f, ok := m.fetchers.Get(leader)
 	if !ok {
-		f = &fetcher{manager: m, leader: leader, wake: task.NewSignal(m.env.Loop)}
+		f = &fetcher{manager: m, leader: leader, wake: task.NewSignal(m.env.Loop), responseDue: task.Never}
 		m.fetchers.Set(leader, f)
 		m.env.Loop.Go("fetch from a leader", f.run)
 	}
@@ -67,11 +69,14 @@ func (f *fetcher) run(t *task.Task) {
 			f.wake.Wait(t, f.manager.after(f.manager.options.FetchBackoff))
 			continue
 		}
+		f.responseDue, f.abandoned = f.manager.after(f.manager.options.FetchWaitMax+failoverFetchWait), false
 		reply, err := peer.Send(request, fetchVersion, f.manager.options.RequestTimeout).Wait(t)
-		if err != nil {
+		if f.responseDue = task.Never; err != nil {
 			f.requestFullFetch() // the leader may or may not have advanced the session epoch
-			f.manager.expectFailover(f.manager.options.FetchBackoff)
-			t.Sleep(f.manager.after(f.manager.options.FetchBackoff))
+			if !f.abandoned {
+				f.manager.expectFailover(f.manager.options.FetchBackoff)
+				t.Sleep(f.manager.after(f.manager.options.FetchBackoff))
+			}
 			continue
 		}
 		if f.manager.stopped {

@@ -4,11 +4,13 @@ import (
 	"time"
 
 	"barnabas/core/protocol"
+	"barnabas/core/task"
 )
 
-// A new leader commits nothing until its followers have fetched from it. Two things would delay
-// that first fetch: a parked fetch for the leader's other partitions, and the backoff after a fetch
-// that arrives before the leader has applied its election.
+// A new leader commits nothing until its followers have fetched from it. Three things would delay
+// that first fetch: a parked fetch for the leader's other partitions, the backoff after a fetch that
+// arrives before the leader has applied its election, and a fetch that has been stuck since the
+// broker was last a leader.
 
 const (
 	// failoverFetchWait bounds how long a leader parks a fetch while a failover is expected.
@@ -29,6 +31,15 @@ func (m *Manager) fetchWait() time.Duration {
 		return min(m.options.FetchWaitMax, failoverFetchWait)
 	}
 	return m.options.FetchWaitMax
+}
+
+// abandonStaleFetch closes the connection if the request in flight is overdue and all its partitions
+// have left. After a network partition, TCP may take seconds to retransmit it or its response.
+func (f *fetcher) abandonStaleFetch() {
+	if f.sessionSize == 0 && f.manager.env.Loop.Now() > f.responseDue {
+		f.responseDue, f.abandoned = task.Never, true
+		f.peer.Close()
+	}
 }
 
 // backoffAfter returns how long to delay a partition whose fetch has failed. If the leader's

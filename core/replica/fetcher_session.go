@@ -36,6 +36,7 @@ type delayedPartition struct {
 func (p *Partition) startFollowing(f *fetcher) {
 	p.fetchState, f.lastAddition = fetchState{fetcher: f}, f.manager.env.Loop.Now()
 	p.markFetchDirty()
+	f.abandonStaleFetch()
 	f.wake.Raise()
 }
 
