@@ -79,6 +79,28 @@ func TestALeaderStaysWhereAllAreFull(t *testing.T) {
 	c.wait("produce succeeds again", func() bool { return c.produce("t", "last") })
 }
 
+// A broker that is behind the start of the metadata log cannot catch up while its disk is full. It
+// is fenced until then, so that it is not elected for partitions that it would never lead.
+func TestBrokerThatCannotStoreASnapshotIsFenced(t *testing.T) {
+	c := newCluster(t, 1, 3, config.Pair{Name: "metadata.log.max.record.bytes.between.snapshots", Value: "3000"})
+	c.awaitAllReady()
+	controller := c.controller()
+	lagging := c.nodes[controller.id%3]
+	isFenced := func() bool { return controller.broker.Image().Brokers.At(lagging.id).Fenced }
+	lagging.machine.Node.Pause()
+	for i := range 60 {
+		c.createTopic(fmt.Sprint("t", i), controller)
+	}
+	c.advance(time.Second)
+	lagging.machine.Disk.Fill(c.Kernel.Now().Add(time.Minute), 0)
+	lagging.machine.Node.Resume()
+	c.advance(40 * time.Second)
+	if lagging.partition("t59") != nil || !isFenced() {
+		t.Fatalf("on a full disk: caught up: %t, fenced: %t, want false, true", lagging.partition("t59") != nil, isFenced())
+	}
+	c.wait("the broker catches up and is unfenced", func() bool { return lagging.partition("t59") != nil && !isFenced() })
+}
+
 // Journal limits are per broker, and the controller's may be larger. A broker with a tiny journal
 // must still replicate the metadata. On a full disk it does so as long as its segments are large
 // enough.

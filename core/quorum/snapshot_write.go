@@ -21,6 +21,7 @@ type snapshotState struct {
 	writing        bool
 	lastFailure    string // the last logged write error, to avoid repeating it
 	cached         cachedSnapshot
+	stall          metadataStall
 }
 
 // snapshotRetryInterval returns the backoff after a failed snapshot write. It is short if the log
