@@ -24,6 +24,8 @@ func (t *diskFaultState) clearCorruption() {
 // that it repairs from redundant data.
 func (b *broker) checkCorruptionReport(line string) {
 	switch faults := &b.diskFaults; {
+	case b.sim.cluster == nil && faults.corrupted && strings.HasPrefix(line, "groups in ") && strings.Contains(line, "are corrupt and offline"):
+		b.sim.ledger.ForgetGroupGenerations()
 	case !strings.HasPrefix(line, "DAMAGED:"), faults.mayHaveLostBytes():
 	case faults.recoverablyCorrupted && !strings.HasPrefix(line, "DAMAGED: offsets"):
 	default:

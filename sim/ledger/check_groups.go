@@ -54,9 +54,19 @@ type GroupSnapshot struct {
 // at least as much.
 func (g *Group) Snapshot() GroupSnapshot { return GroupSnapshot{g.persistent, g.syncedGeneration} }
 
+// ForgetGroupGenerations records that a coordinator has skipped corrupt records in the only copy of
+// its log. Its groups may then repeat generations.
+func (l *Ledger) ForgetGroupGenerations() { l.groupStateLost = true }
+
+// hasUniqueGenerations reports whether the coordinator that handles the request must remember the
+// group's generations.
+func (g *Group) hasUniqueGenerations(atSend GroupSnapshot) bool {
+	return atSend.persistent && !g.ledger.groupStateLost
+}
+
 // CheckJoin checks the generation in a JoinGroup response.
 func (g *Group) CheckJoin(atSend GroupSnapshot, member string, generation int32) {
-	if atSend.persistent && generation < atSend.syncedGeneration {
+	if g.hasUniqueGenerations(atSend) && generation < atSend.syncedGeneration {
 		g.ledger.Violate("GenerationMonotone", fmt.Sprintf("group %s: member %s joined generation %d after members had received assignments of generation %d",
 			g.name, member, generation, atSend.syncedGeneration))
 	}
@@ -64,7 +74,7 @@ func (g *Group) CheckJoin(atSend GroupSnapshot, member string, generation int32)
 
 // CheckAssignment checks the assignment that a member received for a generation.
 func (g *Group) CheckAssignment(atSend GroupSnapshot, member string, generation int32, parts []Partition) {
-	if !atSend.persistent {
+	if !g.hasUniqueGenerations(atSend) {
 		return
 	}
 	g.syncedGeneration = max(g.syncedGeneration, generation)
