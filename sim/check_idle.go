@@ -14,8 +14,8 @@ import (
 // after all clients have stopped, an admin client triggers one change and disconnects. The brokers
 // must complete that change without any further requests.
 
-// idleProgressTimeout is how long the brokers may take, and idleAdminTime is how long the admin
-// client stays connected.
+// idleProgressTimeout is how long the brokers may take unless a follower is still catching up, and
+// idleAdminTime is how long the admin client stays connected.
 const (
 	idleProgressTimeout = 30 * time.Second
 	idleAdminTime       = 2 * time.Second
@@ -48,7 +48,7 @@ func (c *cluster) checkProgressWhileIdle() {
 			s.probe("finished-in-silence")
 			return
 		}
-		if s.kernel.Now() >= deadline {
+		if !s.isMakingProgress() && s.kernel.Now() >= deadline {
 			s.reportInternalViolation("Liveness", fmt.Sprintf("%s, and the cluster did not settle within %v without traffic: %s%s", what, idleProgressTimeout, reason, s.describeReplicas()))
 			return
 		}
