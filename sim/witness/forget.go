@@ -13,6 +13,7 @@ func (w *Witness) ForgetFrom(p ledger.Partition, offset int64) {
 	if !ok {
 		return
 	}
+	base := w.batchBase(partition, offset)
 	for i := range w.history.Operations {
 		o := &w.history.Operations[i]
 		if o.Partition != partition || o.Outcome != linearizability.OK {
@@ -24,12 +25,32 @@ func (w *Witness) ForgetFrom(p ledger.Partition, offset int64) {
 				o.Outcome, o.Offset, o.Return = linearizability.Unknown, -1, linearizability.Never
 			}
 		case linearizability.Poll:
-			o.Offset, o.Runs = min(o.Offset, offset), runsBelow(o.Runs, offset)
+			o.Offset, o.Runs = min(o.Offset, offset), runsBelow(o.Runs, base)
 		case linearizability.Latest, linearizability.Earliest:
 			o.Offset = min(o.Offset, offset)
 		default:
 		}
 	}
+}
+
+// batchBase returns the base offset of the batch that was read at the offset, or else the offset. A
+// log can restart inside a batch, at a start offset that DeleteRecords has synced.
+func (w *Witness) batchBase(partition uint32, offset int64) int64 {
+	for _, poll := range w.history.Operations {
+		for _, r := range poll.Runs {
+			if poll.Partition != partition || offset < r.Offset || offset >= r.Offset+int64(r.Count) {
+				continue
+			}
+			value := r.First + linearizability.Value(offset-r.Offset)
+			for _, o := range w.history.Operations {
+				if o.Kind == linearizability.Send && o.Partition == partition && o.First <= value && value < o.First+linearizability.Value(o.Count) {
+					return offset - int64(value-o.First)
+				}
+			}
+			return offset
+		}
+	}
+	return offset
 }
 
 // runsBelow removes the records at and after the offset.
