@@ -76,6 +76,7 @@ func (s *TopicModel) produce(t *task.Task) {
 	request.TopicData = []protocol.TopicProduceData{data}
 	var accepted protocol.PartitionProduceResponse
 	var acceptedAt *attempt
+	mayBeStored := false // a retry was rejected, but the clock may have jumped since the first attempt
 	sendAndCheck(s, t, request, minVersion, maxVersion, func(m *protocol.ProduceResponse, a *attempt) protocol.Error {
 		if len(m.Responses) != 1 || len(m.Responses[0].PartitionResponses) != 1 {
 			s.failf("got %+v, want one partition result", m.Responses)
@@ -95,12 +96,15 @@ func (s *TopicModel) produce(t *task.Task) {
 		case !certain && row.ErrorCode == protocol.ErrMessageTooLarge:
 			return protocol.ErrNone
 		case row.ErrorCode == protocol.ErrInvalidTimestamp && !s.plan.ClocksAccurate && s.configValue("message.timestamp.type") == "CreateTime":
+			mayBeStored = a.count > 1
 			return protocol.ErrNone // the broker's clock may be wrong
 		}
 		return row.ErrorCode
 	})
 	if acceptedAt != nil {
 		s.checkAccepted(t, w, &accepted, acceptedAt)
+	} else if mayBeStored {
+		s.indeterminate = s.logEndOffset(t) != s.end
 	}
 }
 
