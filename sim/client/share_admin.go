@@ -202,8 +202,7 @@ func (f *ShareAdmin) awaitDrained(t *task.Task) {
 	c, q := f.client, f.model
 	f.trackNewPartitions()
 	for i := range f.progress {
-		s := &f.progress[i]
-		s.startOffset, s.advancedAt = -1, c.Now()
+		f.progress[i].startOffset = -1
 	}
 	for i, l := range q.partitions {
 		var log []linearizability.CommittedRead
@@ -223,6 +222,9 @@ func (f *ShareAdmin) awaitDrained(t *task.Task) {
 func (f *ShareAdmin) awaitPartitionDrained(t *task.Task, i int) {
 	c, s := f.client, &f.progress[i]
 	c.Hooks().CountCheck("QueueStands", true)
+	if s.startOffset < 0 { // not read yet, so it may have advanced until now
+		s.advancedAt = c.Now()
+	}
 	for ; ; c.BackOff(t) {
 		if end, ok := f.logEndOffset(t, f.model.partitions[i]); ok {
 			s.logEndOffset = end
