@@ -217,13 +217,13 @@ func (b *broker) handleFatalError(reason error) bool {
 			return
 		case b.diskFaults.corrupted:
 			b.checkErrorNamesLocation(reason)
-			b.replaceDisk()
+			s.cluster.replaceFailedDisk(b)
 		case b.diskFaults.recoverablyCorrupted:
 			b.reportRecoverableStartFailure(reason)
 			return
 		case b.diskFaults.lostSyncedData:
 			s.probe("broker-got-new-disk")
-			b.replaceDisk()
+			s.cluster.replaceFailedDisk(b)
 		}
 		s.restartAfter(b, time.Duration(s.kernel.Random.Below(uint64(planinfo.MaxDowntime), rng.StreamFaultDetails, uint64(b.id), b.starts, 1)))
 	})

@@ -9,6 +9,7 @@ import (
 	"barnabas/core/protocol"
 	"barnabas/core/record"
 	"barnabas/core/task"
+	"barnabas/sim/ledger"
 	"barnabas/sim/plan"
 	"barnabas/sim/simdisk"
 )
@@ -106,6 +107,35 @@ func (b *broker) replaceDisk() {
 	b.forgetDurableEnds()
 	b.sim.probe("disk-replaced")
 	b.sim.trace(func() string { return fmt.Sprintf("broker %d has an empty disk", b.id) })
+}
+
+// replaceFailedDisk acts as the operator of a broker that no longer starts. A partition whose only
+// ISR or ELR member was on that disk then needs an unclean election (CLAIMS, Durability). The
+// checkers still require all its committed records.
+func (c *cluster) replaceFailedDisk(b *broker) {
+	b.replaceDisk()
+	for _, t := range c.image.Topics.All {
+		for _, p := range t.Partitions.All {
+			if slices.Equal(slices.Concat(p.ISR, p.ELR), []int32{b.id}) {
+				c.electUncleanWhenOffline(logKey{p.TopicID, p.ID})
+			}
+		}
+	}
+}
+
+// electUncleanWhenOffline requests unclean elections once the partition has no ISR or ELR member,
+// until it has a leader.
+func (c *cluster) electUncleanWhenOffline(key logKey) {
+	c.sim.kernel.At(c.sim.kernel.Now().Add(time.Second), func() {
+		p := c.partition(key)
+		if p == nil || p.Leader != metadata.NoLeader && c.sim.leaderReplica(p) != nil {
+			return
+		}
+		if len(p.ISR)+len(p.ELR) == 0 {
+			c.admin().ElectUnclean(ledger.Partition{Topic: p.Topic, Index: p.ID})
+		}
+		c.electUncleanWhenOffline(key)
+	})
 }
 
 // forgetDurableEnds discards the observed durable ends when the cluster no longer relies on them.

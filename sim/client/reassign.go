@@ -30,6 +30,15 @@ func (c *Client) TransferLeadership(p ledger.Partition, replicas []int32) {
 	})
 }
 
+// ElectUnclean starts a task that requests one unclean election.
+func (c *Client) ElectUnclean(p ledger.Partition) {
+	const unclean = 1
+	elect := protocol.NewElectLeadersRequest()
+	elect.ElectionType, elect.TimeoutMs = unclean, 1000
+	elect.TopicPartitions = []protocol.ElectLeadersTopicPartitions{{Topic: p.Topic, Partitions: []int32{p.Index}}}
+	c.Go("elect unclean", func(t *task.Task) { c.sendAdminRequest(t, elect, 1) })
+}
+
 // maxReassignAttempts is the number of attempts to start a reassignment.
 const maxReassignAttempts = 10
 
