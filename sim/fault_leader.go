@@ -23,7 +23,12 @@ func (c *cluster) transferLeadership(f *plan.Fault) {
 		return
 	}
 	p := all[c.sim.faultRandom(uint64(len(all)), f, 0)]
-	c.admin().TransferLeadership(ledger.Partition{Topic: p.Topic, Index: p.ID}, p.Replicas)
+	s, name := c.sim, ledger.Partition{Topic: p.Topic, Index: p.ID}
+	if s.reorderedReplicas == nil {
+		s.reorderedReplicas = make(map[ledger.Partition][][]int32)
+	}
+	s.reorderedReplicas[name] = append(s.reorderedReplicas[name], p.Replicas)
+	c.admin().TransferLeadership(name, p.Replicas)
 }
 
 // deposeLeader partitions a leader from the other brokers while it keeps appending, so that a new

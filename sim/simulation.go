@@ -63,6 +63,7 @@ type simulation struct {
 	witness            *witness.Witness
 	replication        *replicationRecorder // may be nil
 	committed          map[logKey]commitPoint
+	reorderedReplicas  map[ledger.Partition][][]int32 // as requested by leadership transfers
 	faultCounts        map[string]uint64
 	partitions         []*networkPartition
 	result             Result

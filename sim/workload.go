@@ -31,6 +31,7 @@ func (s *simulation) clientOptions(id uint64, fetchVersion int16) client.Options
 			CoordinatorEpoch: s.coordinatorEpochAt, Stopping: s.wasStoppingSince, FaultInjected: s.injectedErrorSince, MetadataCurrentAt: s.metadataCurrentAt, IsLeader: s.isLeaderAt, RequestTimedOut: s.checkRequestTimeout,
 			LeaderEpoch: s.leaderEpochAt, UnderMinISR: s.wasUnderMinISR, Excused: s.isExcusedAt, Examined: s.examineAt, CountCheck: s.causes.Count,
 
+			ReorderedReplicas:           func(p ledger.Partition) [][]int32 { return s.reorderedReplicas[p] },
 			ShareUnavailableUntil:       s.shareUnavailableUntil,
 			UnjustifiedCoordinatorError: s.unjustifiedCoordinatorError, CoordinatorSince: s.wasCoordinatorSince, ConsumerSessionTimeout: s.consumerSessionTimeout, UnjustifiedErrors: s.unjustifiedErrors,
 			Incarnation:     func(address string) uint64 { return s.brokerAt(address).starts },

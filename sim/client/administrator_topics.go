@@ -155,7 +155,8 @@ func (a *Administrator) runReassignJob() {
 	}
 	a.await(fmt.Sprintf("%s to finish its reassignment, to one of %d", a.name(), want), func() bool {
 		is, moves := a.replicas()
-		return !moves && slices.ContainsFunc(want, func(r []int32) bool { return slices.Equal(slices.Sorted(slices.Values(r)), is) })
+		allowed := slices.Concat(want, a.client.Hooks().ReorderedReplicas(a.partition(0)))
+		return !moves && slices.ContainsFunc(allowed, func(r []int32) bool { return slices.Equal(slices.Sorted(slices.Values(r)), is) })
 	})
 	a.deleteTopic()
 }

@@ -55,6 +55,9 @@ type Hooks struct {
 	// LeaderEpoch returns the epoch in which the broker at address leads the partition. ok is false
 	// unless the broker is the leader and knows it.
 	LeaderEpoch func(p ledger.Partition, address string) (number int32, ok bool)
+	// ReorderedReplicas returns the assignments that leadership transfers have requested for the
+	// partition. A delayed request can override a later reassignment.
+	ReorderedReplicas func(p ledger.Partition) [][]int32
 	// UnderMinISR reports whether the partition's ISR was smaller than min.insync.replicas at any
 	// point since the given time.
 	UnderMinISR func(p ledger.Partition, since task.Instant) bool
