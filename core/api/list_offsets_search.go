@@ -84,8 +84,11 @@ func (l *listOffsetsOp) findMaxTimestamp(p *replica.Partition, from, limit recor
 
 // loadAndSearch searches a batch, loading it from disk first if necessary.
 func (l *listOffsetsOp) loadAndSearch(p *replica.Partition, at storage.TimestampMatch, row *protocol.ListOffsetsPartitionResponse, s *timestampSearch) {
+	if s.logStart = p.Log.Start(); s.logStart >= at.End { // the batch was deleted in the meantime
+		s.onMiss()
+		return
+	}
 	slice := &storage.Slice{}
-	s.logStart = p.Log.Start()
 	err := p.Log.Read(slice, max(at.Base, s.logStart), at.End, 0, true)
 	if errors.Is(err, storage.ErrNotInMemory) {
 		l.pending++

@@ -211,6 +211,9 @@ func (l *Log) loadFile(t *task.Task, offset record.Offset, readSize int, toSend 
 	d := l.directory
 	d.env.Probe.Sometimes(env.ProbeFileRead)
 	s := l.segments.containing(offset)
+	if s == nil && (offset < l.start || offset >= l.end) { // deleted or truncated since the load was requested
+		return nil, errStale
+	}
 	if s == nil {
 		return nil, fmt.Errorf("no segment of %s has offset %d", l.Name, offset)
 	}

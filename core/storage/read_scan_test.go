@@ -29,7 +29,13 @@ func TestASegmentRemovedUnderItsReaderIsNotDamaged(t *testing.T) {
 	r.checkpoint()
 	l := r.directory.Find(topic, 0)
 	first := l.segments[0]
-	r.step(func() { l.AdvanceStart(9) })
+	r.runTask(func(s *task.Task) {
+		loaded := l.Load(0)
+		l.AdvanceStart(9)
+		if _, err := loaded.Wait(s); err != nil {
+			t.Errorf("a load that was requested before the deletion failed: %v", err)
+		}
+	})
 	r.checkpoint()
 	r.advance(2 * time.Minute)
 	r.runTask(func(s *task.Task) {
