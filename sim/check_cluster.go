@@ -45,6 +45,9 @@ func (b *broker) checkQuorum() {
 		c.sim.reportInternalViolation("OneController", fmt.Sprintf("broker %d leads the metadata quorum in epoch %d, which another process of broker %d already led",
 			b.id, epoch, before.broker))
 	}
+	if _, isKnown := c.controllers[epoch]; !isKnown {
+		c.lastControllerChange = c.sim.kernel.Now()
+	}
 	c.controllers[epoch] = now
 	b.checkNewLeaderCommit(q, epoch)
 }

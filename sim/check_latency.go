@@ -42,7 +42,8 @@ func (s *simulation) checkIdleLatency() {
 }
 
 // runHealthCheck makes one attempt. It returns false if a leader changed, as in a preferred leader
-// election, because the client looks up each leader only once.
+// election, because the client looks up each leader only once. The same holds for a controller
+// that a slow disk has deposed, and for a targeted crash at the end of a slow disk operation.
 func (s *simulation) runHealthCheck(attempt int) (finished bool) {
 	began := s.kernel.Now()
 	c := s.startClient(s.clientOptions(healthCheckID, 18))
@@ -66,7 +67,7 @@ func (s *simulation) runHealthCheck(attempt int) (finished bool) {
 	})
 	for !s.shouldStop() && !u.Done() {
 		s.runUntil(s.kernel.Now().Add(20 * time.Millisecond))
-		if s.cluster != nil && s.cluster.lastLeaderChange >= began {
+		if s.lastTargetedCrash >= began || s.cluster != nil && (s.cluster.lastLeaderChange >= began || s.lostControllerToSlowDisk(began)) {
 			return false
 		}
 		if s.kernel.Now().Sub(began) >= healthCheckTimeout {
@@ -75,6 +76,13 @@ func (s *simulation) runHealthCheck(attempt int) (finished bool) {
 		}
 	}
 	return true
+}
+
+// lostControllerToSlowDisk reports whether the controller has changed since the given time, and a
+// disk's outliers can take longer than the quorum waits for a commit (rule S14).
+func (s *simulation) lostControllerToSlowDisk(since task.Instant) bool {
+	timeout := s.brokers[0].config.Duration("controller.quorum.fetch.timeout.ms")
+	return s.cluster.lastControllerChange >= since && s.diskLatencyAllowance() > timeout
 }
 
 // awaitedTransactionFormat reports whether an operation that has just ended waited for the

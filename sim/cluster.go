@@ -51,6 +51,8 @@ type cluster struct {
 	followersCountedAt task.Instant
 	// lastLeaderChange is when the leader of any partition last changed.
 	lastLeaderChange task.Instant
+	// lastControllerChange is when a node last became the active controller.
+	lastControllerChange task.Instant
 	// fencedUntil is when each broker was last fenced or unregistered, or Never if it still is.
 	fencedUntil map[int32]task.Instant
 }

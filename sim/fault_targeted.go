@@ -36,6 +36,7 @@ func (s *simulation) armTargetedCrash(b *broker, f *plan.Fault) {
 func (b *broker) onTargetedCrash(how simdisk.Crash) {
 	b.sim.trace(func() string { return "targeted crash: " + b.targetedCrash.How })
 	b.sim.probe("crashed-at-operation")
+	b.sim.lastTargetedCrash = b.sim.kernel.Now()
 	power := how == simdisk.PowerLoss
 	if power && (b.hasFalseSyncs() || !b.sim.mayLosePower(b)) {
 		b.sim.veto(plan.Power)

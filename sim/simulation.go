@@ -57,7 +57,8 @@ type simulation struct {
 	crashAtProbe       *plan.Fault               // a crash that waits for a coverage probe, or nil
 	waitingFaults      []*plan.Fault             // faults that wait for a state, oldest first
 	lastBlackout       task.Instant              // when a blackout last may have lost records, or 0
-	stalledClient      *client.Client            // started by the first plan.Disconnect
+	lastTargetedCrash  task.Instant
+	stalledClient      *client.Client // started by the first plan.Disconnect
 	stalledClientNode  *kernel.Node
 	ledger             *ledger.Ledger
 	witness            *witness.Witness
