@@ -147,7 +147,7 @@ func (s *simulation) scheduleDiskSnapshots(b *broker) {
 		if s.healed {
 			return
 		}
-		if b.starts > 0 {
+		if b.starts > 0 && !b.isOnlyVoter() {
 			b.diskFaults.snapshots = append(b.diskFaults.snapshots, diskSnapshot{b.disk.Snapshot(), b.diskFaults.lostSyncedData || b.hasFalseSyncs(), b.up && !b.diskFaults.corrupted, b.directoryID})
 		}
 		if len(b.diskFaults.snapshots) > planinfo.MaxDiskSnapshots {
@@ -155,6 +155,13 @@ func (s *simulation) scheduleDiskSnapshots(b *broker) {
 		}
 		s.scheduleDiskSnapshots(b)
 	})
+}
+
+// isOnlyVoter reports whether the broker's disk may name it as its cluster's only voter. Restored
+// after other voters were added, it would lead a second cluster (CLAIMS, Restores).
+func (b *broker) isOnlyVoter() bool {
+	c := b.sim.cluster
+	return c != nil && c.isVoter(b) && (len(c.voters()) == 1 || b.up && b.process.Quorum().VoterCount() == 1)
 }
 
 // rollBack reverts the broker's disk to an earlier snapshot, if the fault budget allows it.
