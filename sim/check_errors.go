@@ -3,6 +3,7 @@ package sim
 import (
 	"fmt"
 	"reflect"
+	"slices"
 	"time"
 
 	"barnabas/core/api"
@@ -202,4 +203,11 @@ func (s *simulation) unjustifiedFindCoordinatorError(address string, kind int8, 
 		return ""
 	}
 	return fmt.Sprintf("%s-%d had a leader throughout, currently broker %d", p.Topic, p.ID, p.Leader)
+}
+
+// wereAllFenced implements client.Hooks.AllFenced.
+func (s *simulation) wereAllFenced(since task.Instant) bool {
+	return s.cluster != nil && !slices.ContainsFunc(s.brokers, func(b *broker) bool {
+		return s.plan.Keeps(int(b.id)) && s.cluster.fencedUntil[b.id] < since && !s.wasStoppingSince(s.addressOf(b), since)
+	})
 }

@@ -58,6 +58,9 @@ type Hooks struct {
 	// ReorderedReplicas returns the assignments that leadership transfers have requested for the
 	// partition. A delayed request can override a later reassignment.
 	ReorderedReplicas func(p ledger.Partition) [][]int32
+	// AllFenced reports whether every broker was fenced or shutting down at some point since the
+	// given time.
+	AllFenced func(since task.Instant) bool
 	// UnderMinISR reports whether the partition's ISR was smaller than min.insync.replicas at any
 	// point since the given time.
 	UnderMinISR func(p ledger.Partition, since task.Instant) bool

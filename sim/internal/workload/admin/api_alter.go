@@ -15,7 +15,10 @@ func (a *apiChecker) createPartitions() {
 	request.Topics = []protocol.CreatePartitionsTopic{{Name: part.Topic, Count: count}}
 	a.send(request, 0, func(response protocol.Message, _ int16) {
 		if rows := response.(*protocol.CreatePartitionsResponse).Results; len(rows) == 1 {
-			a.expectChange(rows[0].ErrorCode, want)
+			// As in Kafka, new partitions need an unfenced broker.
+			if rows[0].ErrorCode != protocol.ErrInvalidReplicationFactor || !a.client.Hooks().AllFenced(a.sentAt) {
+				a.expectChange(rows[0].ErrorCode, want)
+			}
 		} else if a.standalone {
 			a.failf("unexpected number of results: %d", len(rows))
 		}
