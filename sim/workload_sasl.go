@@ -47,7 +47,8 @@ func (s *simulation) wasFencedSince(address string, since task.Instant) bool {
 	}
 	for _, b := range s.brokers {
 		if s.saslAddressOf(b) == address {
-			return b.isZombie || s.cluster.fencedUntil[b.id] >= since
+			// older connections to that address lead to the zombie
+			return b.isZombie || s.zombieOf(b.id) != nil || s.cluster.fencedUntil[b.id] >= since
 		}
 	}
 	return true // another machine has replaced it
