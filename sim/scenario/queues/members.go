@@ -246,7 +246,13 @@ func (c *membershipModel) disruptCoordinator() {
 		return
 	}
 	c.converge()
-	before, start := c.describe(), c.Now()
+	before := c.describe()
+	// The initialization of an abandoned topic may have ended since the last heartbeat.
+	for c.hasAbandonedTopic() && len(c.members) > 0 && c.members[0].epoch < before.AssignmentEpoch {
+		c.converge()
+		before = c.describe()
+	}
+	start := c.Now()
 	c.Step("disrupt the coordinator")
 	c.Shake(c.Coordinator(scenario.OfGroup, groupName))
 	after := c.describe()
