@@ -131,7 +131,7 @@ func (c *ShareChecker) acquire(e *ShareEvent) {
 	if c.history.ReadCommitted && e.Transaction != NoTransaction && !c.commits[e.Transaction] {
 		report(GivenUncommitted, nil, "the group is read_committed, but no commit of transaction %d was requested", e.Transaction)
 	}
-	if d := r.finished; d != nil && (e.Call >= c.timeOf(d.confirmed) || d.sameLeader(e) && e.Count > d.Count) {
+	if d := r.finished; d != nil && !d.succeeds(e) && (e.Call >= c.timeOf(d.confirmed) || d.sameLeader(e) && e.Count > d.Count) {
 		report(DoneAgain, []int{d.index, d.confirmed}, "already acknowledged at %v", time.Duration(c.timeOf(d.confirmed)))
 	}
 	if e.Count > c.history.DeliveryLimit {
@@ -163,6 +163,10 @@ func (c *ShareChecker) deliveryFinding(a Anomaly, proof []int, format string, ar
 func (c *ShareChecker) timeOf(event int) int64 { return c.history.Events[event].Time }
 
 func (d *delivery) sameLeader(e *ShareEvent) bool { return e.Epoch >= 0 && e.Epoch == d.Epoch }
+
+// succeeds reports whether e comes from a leader that the one of d has deposed. Until it learns of
+// that, it delivers records from the state that it has.
+func (d *delivery) succeeds(e *ShareEvent) bool { return e.Epoch >= 0 && e.Epoch < d.Epoch }
 
 // isLocked reports whether the member of d still had its lock during the later delivery e, provided
 // that its session was open. A renewal applies only to fetches that were sent after its
