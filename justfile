@@ -140,7 +140,7 @@ perf-shrink BUDGET='5m':
 
 # Detect all mutants and record the seeds. CI then rotates through them until their package changes.
 mutants:
-    BARNABAS_MUTANTS=all .ci/run mutants
+    CI_MUTANTS=all .ci/run mutants
 
 # Fuzz every target. CI fuzzes a third of them in each run.
 fuzz:
