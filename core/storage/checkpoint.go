@@ -66,6 +66,9 @@ func (d *Directory) runCheckpointer(t *task.Task) {
 		case err == nil:
 		case d.handleShortage(err):
 			deadline = d.env.Loop.Now().Add(retryDelay)
+			if errors.Is(d.backpressure.shortage, env.ErrTooManyFiles) {
+				t.Sleep(deadline) // the failed attempt may itself have requested the next one
+			}
 		default:
 			d.journal.Fail(err)
 		}
