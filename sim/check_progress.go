@@ -135,13 +135,25 @@ func (s *simulation) checkProgress() {
 			}
 		}
 		for _, consumer := range c.Consumers {
-			if end := s.ledger.End(consumer.Partition()); consumer.Stopped() || consumer.Position() >= end || consumer.MayWait(end) || s.isReceivingSlowly(consumer) {
+			if end := s.ledger.End(consumer.Partition()); consumer.Stopped() || consumer.Position() >= end || consumer.MayWait(end) ||
+				s.isReceivingSlowly(consumer) || s.awaitsDisruptedFormerReplica(consumer) {
 				delete(progress.consumers, consumer)
 			} else {
 				checkStalled(s, progress.consumers, consumer, consumer.Partition(), consumer.Position(), func() string { return s.describeLag(consumer, "consumer") })
 			}
 		}
 	}
+}
+
+// awaitsDisruptedFormerReplica reports whether the consumer's fetch is at a broker that has left the
+// ISR and may have half-open connections. A long poll on one ends only with its timeout.
+func (s *simulation) awaitsDisruptedFormerReplica(c *client.Consumer) bool {
+	if len(s.brokers) == 1 || c.FetchingFrom() == "" {
+		return false
+	}
+	b := s.brokerAt(c.FetchingFrom())
+	return !slices.Contains(s.progress.healthOf(c.Partition()).leaderAndISR.isr, b.id) &&
+		s.causes.Until(excuse.HalfOpen, b.place()) > s.kernel.Now()
 }
 
 // isReceivingSlowly reports whether a long response of the partition's leader may be on its way to

@@ -38,6 +38,7 @@ type Consumer struct {
 	endOffsetRolls   uint64
 	leaderEpoch      int32  // current leader epoch to send in fetches; -1: any
 	address          string // the broker that responded last
+	fetchingFrom     string // the broker of the fetch in flight, or ""
 	finalFetches     int    // completed so far
 	session          fetchSession
 	storageErrors    int              // consecutive storage errors at the position
@@ -66,6 +67,9 @@ func (c *Consumer) FirstOffset() int64 { return c.firstOffset }
 
 // Reader returns the consumer's ID in the witness.
 func (c *Consumer) Reader() witness.Reader { return c.reader }
+
+// FetchingFrom returns the address of the broker that has the consumer's fetch, or "".
+func (c *Consumer) FetchingFrom() string { return c.fetchingFrom }
 
 // AtEnd reports whether the last response reached the high watermark.
 func (c *Consumer) AtEnd() bool { return c.atEnd }
@@ -108,7 +112,9 @@ func (c *Consumer) poll(t *task.Task) {
 		}
 	}
 	leads, was, sentAt := c.client.Hooks().IsLeader(c.plan.Partition, address), c.client.Leadership(c.plan.Partition, address), c.client.Now()
+	c.fetchingFrom = address
 	reply, err := c.conn(address).Send(request, version, c.plan.WaitMax+RequestTimeout).Wait(t)
+	c.fetchingFrom = ""
 	c.client.Hooks().CountOperation()
 	if err != nil {
 		c.client.Hooks().Probe("fetch-no-answer")
