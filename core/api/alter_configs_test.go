@@ -151,7 +151,7 @@ func TestAlterationsThatAreRefused(t *testing.T) {
 		{topics, "x", configOp(opSet, "retention.ms", "1"), "UNKNOWN_TOPIC_OR_PARTITION", `topic "x" does not exist`},
 		{topics, "", configOp(opSet, "retention.ms", "1"), "INVALID_REQUEST", "topic name must not be empty"},
 		{topics, "t", configOp(opSet, "retention.mx", "1"), "INVALID_CONFIG", "the nearest is retention.ms"},
-		{topics, "t", configOp(opSet, "remote.storage.enable", "true"), "INVALID_CONFIG", "tiered storage is not implemented"},
+		{topics, "t", configOp(opSet, "remote.storage.enable", "true"), "INVALID_CONFIG", "needs tiered storage"},
 		{topics, "t", configOp(opSet, "retention.ms", "soon"), "INVALID_CONFIG", "retention.ms=soon is not an integer"},
 		{topics, "t", configOp(opAppend, "retention.ms", "1"), "INVALID_CONFIG", "not a list"},
 		{topics, "t", configOp(opAppend, "cleanup.policy", "shred"), "INVALID_CONFIG", "shred"},

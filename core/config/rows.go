@@ -39,7 +39,7 @@ const DefaultDataDir = "barnabas-data"
 // brokerTable holds all supported broker configs, grouped by subject.
 var brokerTable = slices.Concat(
 	brokerRows, tlsRows, saslRows, delegationTokenRows, quotaRows, clusterRows, metadataRows, groupRows, shareGroupRows, shareStateRows, streamsGroupRows, transactionRows, journalRows, logRows,
-	compactionRows,
+	compactionRows, tieredRows,
 )
 
 // compressionTypes are the values of compression.type.

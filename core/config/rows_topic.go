@@ -59,12 +59,12 @@ var topicTable = []TopicRow{
 		About:  "leaders that serve out-of-sync replicas at no more than leader.replication.throttled.rate: PARTITION:BROKER, or * for all",
 	},
 	{
-		Name: "local.retention.bytes", Rule: atLeast(Long, -2), Default: "-2",
-		About: "retention.bytes for the local copy of tiered data; -2: same as retention.bytes",
+		Name: "local.retention.bytes", Rule: atLeast(Long, -2), Default: "-2", Broker: synonymOf("log.local.retention.bytes"),
+		Effect: true,
 	},
 	{
-		Name: "local.retention.ms", Rule: atLeast(Duration, -2), Default: "-2",
-		About: "retention.ms for the local copy of tiered data; -2: same as retention.ms",
+		Name: "local.retention.ms", Rule: atLeast(Duration, -2), Default: "-2", Broker: synonymOf("log.local.retention.ms"),
+		Effect: true,
 	},
 	{
 		Name: "max.compaction.lag.ms", Rule: atLeast(Duration, 1), Default: longMaxText,
@@ -101,16 +101,16 @@ var topicTable = []TopicRow{
 		About: "whether segment files are preallocated",
 	},
 	{
-		Name: "remote.log.copy.disable", Rule: Rule{Type: Bool}, Default: "false",
-		About: "stops copying segments to remote storage",
+		Name: "remote.log.copy.disable", Rule: Rule{Type: Bool}, Default: "false", Effect: true,
+		About: "stops uploads; the remote records stay readable",
 	},
 	{
-		Name: "remote.log.delete.on.disable", Rule: Rule{Type: Bool}, Default: "false",
-		About: "whether remote data is deleted when tiered storage is disabled",
+		Name: "remote.log.delete.on.disable", Rule: Rule{Type: Bool}, Default: "false", Effect: true,
+		About: "must be true to set remote.storage.enable=false again, which deletes the remote records",
 	},
 	{
-		Name: "remote.storage.enable", Rule: Rule{Type: Bool}, Default: "false",
-		About: "whether segments are copied to remote storage",
+		Name: "remote.storage.enable", Rule: Rule{Type: Bool}, Default: "false", Effect: true,
+		About: "whether closed segments are uploaded to the object store (tiered storage)",
 	},
 	{
 		Name: "retention.bytes", Rule: between(Long, -1<<63, longMax), Default: "-1", Broker: synonymOf("log.retention.bytes"),

@@ -88,9 +88,6 @@ func ValidateTopicConfig(name, text string) error {
 	if err == nil && strings.HasSuffix(name, ".throttled.replicas") {
 		err = checkReplicas(v.list)
 	}
-	if err == nil && name == "remote.storage.enable" && v.number != 0 {
-		err = fmt.Errorf("is not supported: tiered storage is not implemented")
-	}
 	if err == nil && name == "compression.gzip.level" && v.number == 0 {
 		err = fmt.Errorf("is not a gzip level: use 1 to 9, or -1 for the default")
 	}

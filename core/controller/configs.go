@@ -185,7 +185,7 @@ func (c *Controller) alterResource(res configResource, alterations []configOp, i
 	}
 	var records []protocol.Record
 	seen := make(map[string]bool)
-	newValues, related := make(map[string]protocol.NullString), false
+	newValues := make(map[string]protocol.NullString)
 	for _, a := range alterations {
 		if seen[a.name] {
 			return nil, apiErrorf(protocol.ErrInvalidRequest, "%s: duplicate config %q", res, a.name)
@@ -204,7 +204,7 @@ func (c *Controller) alterResource(res configResource, alterations []configOp, i
 			records = append(records, versioned(0, &protocol.ConfigRecord{
 				ResourceType: res.kind, ResourceName: res.name, Name: a.name, Value: value,
 			}))
-			newValues[a.name], related = value, related || config.HasCrossConstraint(a.name)
+			newValues[a.name] = value
 		}
 	}
 	if _, changes := newValues[minISRConfig]; changes {
@@ -214,13 +214,8 @@ func (c *Controller) alterResource(res configResource, alterations []configOp, i
 		}
 		records = append(records, c.clearELRRecords(topic)...)
 	}
-	if res.kind == metadata.ResourceTopic && related {
-		return records, c.checkTopicConfig(res.name, func(name string) (string, bool) {
-			if value, ok := newValues[name]; ok {
-				return value.Value, value.Valid
-			}
-			return c.image.Setting(res.name, name)
-		})
+	if res.kind == metadata.ResourceTopic {
+		return records, c.checkTopicConfig(res.name, alterations, newValues)
 	}
 	if res.kind == metadata.ResourceGroup && len(records) > 0 {
 		return records, c.checkGroupConfig(res.name, newValues)
@@ -243,8 +238,27 @@ func (c *Controller) checkGroupConfig(group string, newValues map[string]protoco
 }
 
 // checkTopicConfig rejects topic configs that conflict with each other or with the broker configs.
-func (c *Controller) checkTopicConfig(topic string, own func(name string) (string, bool)) *apiError {
-	if err := c.brokerConfig("").OfTopic(own).Check(); err != nil {
+// It checks only the constraints on configs that change.
+func (c *Controller) checkTopicConfig(topic string, ops []configOp, newValues map[string]protocol.NullString) *apiError {
+	changes := func(matches func(name string) bool) bool {
+		return slices.ContainsFunc(ops, func(op configOp) bool { _, ok := newValues[op.name]; return ok && matches(op.name) })
+	}
+	before := func(name string) (string, bool) { return c.image.Setting(topic, name) }
+	after := func(name string) (string, bool) {
+		if value, ok := newValues[name]; ok {
+			return value.Value, value.Valid
+		}
+		return before(name)
+	}
+	var err error
+	if changes(config.HasCrossConstraint) {
+		err = c.brokerConfig("").OfTopic(after).Check()
+	}
+	if err == nil && changes(config.AffectsTieredStorage) {
+		defaults := c.brokerConfig("")
+		err = defaults.OfTopic(after).CheckTiered(defaults.OfTopic(before).IsTiered())
+	}
+	if err != nil {
 		return apiErrorf(protocol.ErrInvalidConfig, "topic %q: %v", topic, err)
 	}
 	return nil

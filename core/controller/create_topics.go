@@ -125,6 +125,9 @@ func (c *Controller) createTopic(request *protocol.CreatableTopic, isDuplicate b
 	if err := settings.Check(); err != nil && related {
 		return nil, apiErrorf(protocol.ErrInvalidConfig, "topic %q: %v", request.Name, err)
 	}
+	if err := settings.CheckTiered(false); err != nil {
+		return nil, apiErrorf(protocol.ErrInvalidConfig, "topic %q: %v", request.Name, err)
+	}
 	for i, replicas := range assignments {
 		records = append(records, versioned(partitionRecordVersion, c.newPartition(id, int32(i), replicas)))
 	}

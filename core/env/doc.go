@@ -21,6 +21,7 @@ type Env struct {
 	Clock   Clock
 	Disk    Disk
 	Network Network
+	Store   Store // nil without tiered storage
 	Work    Workers
 	Random  Random
 	Secrets Secrets

@@ -54,6 +54,10 @@ const (
 	LimitLargeState       // upper bound on the checkpoint interval against which the state's size is measured (rule J20)
 	LimitIndexPrefix      // bytes by which a segment grows between two extensions of its index prefix (rule J19)
 
+	LimitObjectBytes // bytes of batches in one object of tiered storage, unless a single batch is larger
+	LimitChunkBytes  // bytes of batches in one checksummed chunk of such an object, with the same exception
+	LimitRemoteCache // capacity of the cache for such chunks in bytes
+	LimitListPage    // names in one page of an object store's listing
 	numLimits
 )
 
@@ -99,6 +103,11 @@ func limitRows() [numLimits]limitRow {
 		LimitLeaderChanges:    {"leader-changes", 500, 1},
 		LimitDescribePage:     {"describe-page", 2000, 1},
 		LimitSharePartition:   {"share-partition", 1 << 20, 1},
+
+		LimitObjectBytes: {"object-bytes", 32 << 20, 2048},
+		LimitChunkBytes:  {"chunk-bytes", 1 << 20, 200},
+		LimitRemoteCache: {"remote-cache", 64 << 20, 16384},
+		LimitListPage:    {"list-page", 1000, 2},
 	}
 }
 

@@ -127,6 +127,12 @@ const (
 	ProbeIndexPrefixLoaded     // an index rebuild started from a saved prefix
 	ProbePageCacheBypassed     // a segment file was written with direct I/O under durability=replicated
 	ProbeVerifiedOffLoop       // a worker verified batches of an active segment
+	ProbeObjectUploaded        // a leader has stored an object of tiered storage
+	ProbeSegmentEvicted        // a replica has deleted a local segment that the object store has
+	ProbeRemoteRead            // a reader got records from the object store
+	ProbeFollowerBootstrapped  // a follower restarted its log from a snapshot in the object store
+	ProbeStartMarkerWritten    // a leader has stored its log start offset, and has not deleted the objects below it
+	ProbeObjectDeleted
 	numMarks
 )
 
@@ -154,6 +160,7 @@ func (m CoverageProbe) String() string {
 		"queue-given", "queue-writing", "queue-written", "queue-begun", "synced-all",
 		"write-deferred", "last-block-released", "last-block-reloaded", "increment-recovered", "index-prefix-loaded",
 		"page-cache-bypassed", "verified-off-loop",
+		"object-uploaded", "segment-evicted", "remote-read", "follower-bootstrapped", "start-marker-written", "object-deleted",
 	}
 	return names[m]
 }
