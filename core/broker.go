@@ -26,6 +26,7 @@ import (
 	"barnabas/core/replica"
 	"barnabas/core/storage"
 	"barnabas/core/task"
+	"barnabas/core/tier"
 	"barnabas/core/wire"
 )
 
@@ -47,6 +48,7 @@ type Broker struct {
 	handlers   *api.Handlers
 	directory  *storage.Directory
 	replicas   *replica.Manager
+	tier       *tier.Manager
 	controller *controller.Controller
 	quorum     *quorum.Quorum
 	image      metadata.Image // the committed metadata
@@ -125,6 +127,9 @@ func (b *Broker) Image() *metadata.Image { return &b.image }
 // Replicas returns the replica manager, or nil before the data directory is open.
 func (b *Broker) Replicas() *replica.Manager { return b.replicas }
 
+// Tier returns the tiered storage manager, or nil before the data directory is open.
+func (b *Broker) Tier() *tier.Manager { return b.tier }
+
 // Directory returns the data directory, or nil before it is open.
 func (b *Broker) Directory() *storage.Directory { return b.directory }
 
@@ -162,6 +167,7 @@ func (b *Broker) start(t *task.Task) (Started, error) {
 	b.directory.OnFailure(b.fail)
 	b.directory.OnFull(b.onDiskFull)
 	b.replicas = replica.NewManager(b.env, b.directory, b.replicaOptions())
+	b.tier = tier.NewManager(b.env, b.replicas, b.tierOptions())
 	if err := b.joinCluster(t); err != nil {
 		return Started{}, err
 	}
@@ -201,6 +207,7 @@ func (b *Broker) fail(err error) {
 	}
 	if b.replicas != nil {
 		b.replicas.Fail()
+		b.tier.Stop()
 	}
 	if b.quorum != nil {
 		b.quorum.Fail(err)
@@ -231,6 +238,7 @@ func (b *Broker) Stop() *task.Pending[task.Done] {
 		}
 		if b.replicas != nil {
 			b.replicas.Stop()
+			b.tier.Stop()
 		}
 		if b.quorum != nil {
 			b.quorum.Stop()

@@ -114,7 +114,7 @@ func durabilityGuarantee(d storage.Durability, disk env.DiskDescription) string 
 }
 
 // logConfig translates a topic's config for its logs.
-func logConfig(t config.TopicSettings) storage.LogConfig {
+func logConfig(topic string, t config.TopicSettings) storage.LogConfig {
 	c := storage.LogConfig{
 		SegmentBytes: t.Int("segment.bytes"), SegmentAge: t.Duration("segment.ms"), SegmentJitter: t.Duration("segment.jitter.ms"),
 		IndexIntervalBytes: t.Int("index.interval.bytes"), IndexBytesMax: t.Int("segment.index.bytes"),
@@ -128,6 +128,7 @@ func logConfig(t config.TopicSettings) storage.LogConfig {
 	if t.Has("internal.segment.bytes") {
 		c.SegmentBytes = t.Int("internal.segment.bytes")
 	}
+	setTieredConfig(&c, topic, t)
 	return c
 }
 
@@ -209,7 +210,7 @@ func (b *Broker) replicaOptions() replica.Options {
 			return ok && !broker.Fenced && !broker.Stopping
 		},
 		MinISROf:            func(topic string) int { return b.topicConfig(topic).Int("min.insync.replicas") },
-		LogConfigOf:         func(topic string) storage.LogConfig { return logConfig(b.topicConfig(topic)) },
+		LogConfigOf:         func(topic string) storage.LogConfig { return logConfig(topic, b.topicConfig(topic)) },
 		ProduceConfigOf:     func(topic string) replica.ProduceConfig { return batchRules(b.topicConfig(topic)) },
 		ThrottledReplicasOf: func(topic string) replica.ThrottledReplicas { return throttledReplicas(b.topicConfig(topic)) },
 		LeaderRate:          func() int64 { return b.config.Long("leader.replication.throttled.rate") },
@@ -237,7 +238,7 @@ func (b *Broker) apiOptions() api.Options {
 		FollowerFetching: s.String("replica.selector.class") == config.RackAwareSelector,
 		Groups:           b.groupOptions(), Transactions: b.transactionOptions(), Shares: b.shareOptions(),
 		AddressOf: b.interBrokerAddress, FrameBytesMax: s.Int("socket.request.max.bytes"),
-		VerifySettings: b.options.VerifySettings, DiskSpace: b.options.DiskSpace,
+		Tier: b.tier, VerifySettings: b.options.VerifySettings, DiskSpace: b.options.DiskSpace,
 		Settings: func() *config.Settings { return b.config }, DurabilityGuarantee: durabilityGuarantee(durability(s), b.env.Disk.Describe()),
 	}
 }

@@ -12,6 +12,7 @@ import (
 	"barnabas/core/quota"
 	"barnabas/core/replica"
 	"barnabas/core/task"
+	"barnabas/core/tier"
 	"barnabas/core/wire"
 )
 
@@ -49,6 +50,8 @@ type Options struct {
 	Guard *Guard
 	// HasACLs is set if Guard uses ACLs, which clients can then describe and change.
 	HasACLs bool
+	// Tier serves the offsets below the logs' local start offsets.
+	Tier *tier.Manager
 	// Faults, if not nil, injects faults into client requests.
 	Faults Faults
 	// QuotaWindow is the window over which client rates are averaged. MutationWindow is the same

@@ -16,7 +16,7 @@ var layers = map[string]int{
 
 	"controller": 5, "group": 5, "txn": 5, "share": 5,
 
-	"coordinator": 4, "quorum": 4,
+	"coordinator": 4, "quorum": 4, "tier": 4,
 
 	"replica": 3,
 

@@ -21,6 +21,13 @@ type LogConfig struct {
 	// max.compaction.lag.ms: an older record triggers compaction regardless of the dirty ratio
 	CompactionDue   time.Duration
 	DeleteRetention time.Duration // delete.retention.ms: how long a tombstone is kept after its first compaction
+
+	// Tiered is remote.storage.enable, and false for compacted and internal topics.
+	Tiered              bool
+	CopyDisabled        bool          // remote.log.copy.disable
+	DeleteOnDisable     bool          // remote.log.delete.on.disable
+	LocalRetentionAge   time.Duration // local.retention.ms, with -2 resolved; negative means unlimited
+	LocalRetentionBytes int64         // local.retention.bytes, with -2 resolved; negative means unlimited
 }
 
 // rollAge returns the age at which a segment is rolled. As in Kafka, max.compaction.lag.ms caps it,
@@ -32,6 +39,9 @@ func (c *LogConfig) rollAge() time.Duration {
 	}
 	return age - c.SegmentJitter
 }
+
+// Config returns the log's configs. The caller must not modify them.
+func (l *Log) Config() *LogConfig { return &l.config }
 
 // Configure sets the log's configs. They apply from the next append.
 func (l *Log) Configure(c LogConfig) {
