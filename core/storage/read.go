@@ -116,10 +116,7 @@ func (l *Log) Read(s *Slice, from, limit record.Offset, bytesMax int, whole bool
 		l.directory.readCache.touch(l.Number, from, max(from, s.End))
 	}
 	s.poison = !s.ToSend && l.directory.env.Probe.Chance(env.BuggifyPoisonRead)
-	if s.pendingEmpty.pin != nil {
-		s.add(s.pendingEmpty)
-		s.pendingEmpty = batchView{}
-	}
+	s.Flush()
 	return err
 }
 
