@@ -133,7 +133,7 @@ func NewDescribeLogDirsTopic() (m DescribeLogDirsTopic) { return m }
 
 func (m *DescribeLogDirsTopic) code(c *coder, version int16) {
 	c.string(&m.Name, "DescribeLogDirsTopic.Name")
-	if n := c.array(len(m.Partitions), leastDescribeLogDirsPartition(version), 32, "DescribeLogDirsTopic.Partitions"); n > 0 {
+	if n := c.array(len(m.Partitions), leastDescribeLogDirsPartition(version), 40, "DescribeLogDirsTopic.Partitions"); n > 0 {
 		m.Partitions = make([]DescribeLogDirsPartition, n)
 	}
 	for i := range m.Partitions {
@@ -158,17 +158,36 @@ type DescribeLogDirsPartition struct {
 	PartitionSize  int64
 	OffsetLag      int64
 	IsFutureKey    bool
+	Tiered         *DescribeLogDirsTiered // 2+, nullable, tag 63
 }
 
 // NewDescribeLogDirsPartition returns a value with Kafka's defaults, which are all zero.
 func NewDescribeLogDirsPartition() (m DescribeLogDirsPartition) { return m }
 
-func (m *DescribeLogDirsPartition) code(c *coder, _ int16) {
+func (m *DescribeLogDirsPartition) code(c *coder, version int16) {
 	c.int32(&m.PartitionIndex, "DescribeLogDirsPartition.PartitionIndex")
 	c.int64(&m.PartitionSize, "DescribeLogDirsPartition.PartitionSize")
 	c.int64(&m.OffsetLag, "DescribeLogDirsPartition.OffsetLag")
 	c.bool(&m.IsFutureKey, "DescribeLogDirsPartition.IsFutureKey")
-	c.noTags("DescribeLogDirsPartition")
+	if c.flexible {
+		sent := uint64(0)
+		if m.Tiered != nil {
+			sent |= 1 << 63
+		}
+		for t := c.tags(sent, "DescribeLogDirsPartition"); t.next(c); {
+			switch {
+			case t.tag == 63:
+				if c.presentTagged(m.Tiered != nil, 48, "DescribeLogDirsPartition.Tiered") {
+					if m.Tiered == nil {
+						m.Tiered = new(DescribeLogDirsTiered)
+					}
+					m.Tiered.code(c, version)
+				}
+			default:
+				t.skip(c)
+			}
+		}
+	}
 }
 
 // leastDescribeLogDirsPartition returns the minimum encoded size.
@@ -177,4 +196,25 @@ func leastDescribeLogDirsPartition(version int16) int {
 		return 22
 	}
 	return 21
+}
+
+// DescribeLogDirsTiered is nested in [DescribeLogDirsResponse].
+type DescribeLogDirsTiered struct {
+	LocalStart  int64
+	TieredEnd   int64
+	RemoteBytes int64
+	LagBytes    int64
+	UploadError string
+}
+
+// NewDescribeLogDirsTiered returns a value with Kafka's defaults, which are all zero.
+func NewDescribeLogDirsTiered() (m DescribeLogDirsTiered) { return m }
+
+func (m *DescribeLogDirsTiered) code(c *coder, _ int16) {
+	c.int64(&m.LocalStart, "DescribeLogDirsTiered.LocalStart")
+	c.int64(&m.TieredEnd, "DescribeLogDirsTiered.TieredEnd")
+	c.int64(&m.RemoteBytes, "DescribeLogDirsTiered.RemoteBytes")
+	c.int64(&m.LagBytes, "DescribeLogDirsTiered.LagBytes")
+	c.string(&m.UploadError, "DescribeLogDirsTiered.UploadError")
+	c.noTags("DescribeLogDirsTiered")
 }

@@ -253,7 +253,11 @@ func kmsgFields(t *testing.T, ours, theirs reflect.Type) []int {
 }
 
 // extensions are the tagged fields that Kafka does not have. Each is the last field of its message.
-var extensions = map[string]bool{"BrokerHeartbeatRequest.LogSummaries": true, "BrokerRegistrationRequest.Shutdown": true}
+var extensions = map[string]bool{
+	"BrokerHeartbeatRequest.LogSummaries": true,
+	"BrokerRegistrationRequest.Shutdown":  true,
+	"DescribeLogDirsPartition.Tiered":     true,
+}
 
 // kafkaFieldCount returns the number of a struct's fields, excluding any extension.
 func kafkaFieldCount(ours reflect.Type) int {
