@@ -1,4 +1,4 @@
-// Package envtest has the conformance suites for env.Disk and env.Network.
+// Package envtest has the conformance suites for env.Disk, env.Network and env.Store.
 //
 // Each suite runs against both the simulated and the real implementation, so that the broker cannot
 // depend on a difference between them. The disk scripts are text files in testdata. A crash script
