@@ -96,6 +96,9 @@ func (b *Broker) start() {
 	e := b.host.Start()
 	e.Loop.KeepTasks(4)
 	e.Clock, e.Talk = clock{c.driver.startTime.UnixMilli(), e.Loop}, brokerLogger{b}
+	if b.config.HasTieredStorage() {
+		e.Store = b.host.Store.Client(b.host.Node, int32(b.id))
+	}
 	b.host.Disk.Wall = e.Clock.Wall
 	b.paused, b.ready, b.stopping, b.diskFailed = false, false, nil, false
 	process := core.Open(e, core.Options{

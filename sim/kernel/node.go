@@ -12,7 +12,7 @@ type Kind uint8
 
 // String returns the kind's name.
 func (k Kind) String() string {
-	return [...]string{"timer", "disk", "bytes", "connection", "control", "work"}[k]
+	return [...]string{"timer", "disk", "bytes", "connection", "control", "work", "store"}[k]
 }
 
 // The kinds of deliveries.
@@ -23,6 +23,7 @@ const (
 	KindConnection
 	KindControl
 	KindWork
+	KindStore
 )
 
 // delivery is a pending input, with the values that go into the digest.

@@ -19,18 +19,20 @@ import (
 	"barnabas/sim/kernel"
 	"barnabas/sim/simdisk"
 	"barnabas/sim/simnet"
+	"barnabas/sim/simstore"
 )
 
-// World is a kernel with a network.
+// World is a kernel with a network and an object store.
 type World struct {
 	Kernel  *kernel.Kernel
 	Network *simnet.Network
+	Store   *simstore.Store // a process that needs it gets Store.Client as its Env.Store
 }
 
 // New returns a world without machines.
 func New(random env.Random) *World {
 	k := kernel.New(random)
-	return &World{Kernel: k, Network: simnet.New(k)}
+	return &World{Kernel: k, Network: simnet.New(k), Store: simstore.New(k)}
 }
 
 // Machine is a simulated machine. Its disk outlives its processes.

@@ -4,8 +4,8 @@
 // adding a random choice to one concern does not change the choices of any other.
 //
 // The numbers are part of every digest: never renumber a stream. Packages kernel, simdisk, simnet,
-// simworld, client, scenario and clustertest allocate their streams from the same range. A few
-// numbers are used twice, but with different numbers of keys, so their values are independent.
+// simstore, simworld, client, scenario and clustertest allocate their streams from the same range.
+// A few numbers are used twice, but with different numbers of keys, so their values are independent.
 package rng
 
 import "barnabas/core/env"
