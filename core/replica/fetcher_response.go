@@ -120,11 +120,18 @@ func (p *Partition) dropFutureEpochs(batches []byte) []byte {
 	return batches
 }
 
-// handleOutOfRange handles OFFSET_OUT_OF_RANGE. If the local log ends below the leader's start, it
-// restarts there. Otherwise the fetcher backs off.
+// handleOutOfRange handles OFFSET_OUT_OF_RANGE. The log restarts at the leader's start if it ends
+// below that, or if it is empty and beyond the leader's end. Otherwise the fetcher backs off.
 func (p *Partition) handleOutOfRange(leaderStart record.Offset) (backOff bool) {
 	if leaderStart > p.Log.End() {
 		p.restartAt(leaderStart)
+		return false
+	}
+	// Without an epoch, the leader cannot report a divergence. It is not an earlier leader than the
+	// one that set this log's start: a broker follows only metadata as new as its registration.
+	isEmpty := p.Log.Start() == p.Log.End() && p.Log.Epochs().Latest() < 0
+	if isEmpty && 0 <= leaderStart && leaderStart < p.Log.Start() {
+		p.truncate(leaderStart)
 		return false
 	}
 	return true

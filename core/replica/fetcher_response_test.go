@@ -120,3 +120,31 @@ func TestFollowerThatEndsInsideLeadersFirstBatchRestarts(t *testing.T) {
 		t.Errorf("log: got offsets %d to %d, want 1 to 2", start, end)
 	}
 }
+
+// The follower restarted its log at 15, and an unclean election then chose a log of offsets 6 to 8.
+// An empty log has no epoch with which the leader could report the divergence.
+func TestEmptyFollowerAboveLeadersEndRestarts(t *testing.T) {
+	machine, p := newFollower(t)
+	row := protocol.NewFetchPartitionData()
+	row.ErrorCode, row.LogStartOffset, row.HighWatermark = protocol.ErrOffsetOutOfRange, 6, 9
+	machine.Do(func() { p.restartAt(15) })
+	machine.Kernel.Run(machine.Kernel.Now().Add(time.Second))
+	machine.Do(func() { respond(p, row, 1) })
+	if start, end, hw := p.Log.Start(), p.Log.End(), p.HighWatermark(); start != 6 || end != 6 || hw != 6 {
+		t.Errorf("log start, log end and high watermark: got %d, %d and %d, want 6", start, end, hw)
+	}
+	if got := p.manager.DataLosses(); got != 1 {
+		t.Errorf("reported data losses: got %d, want 1", got)
+	}
+}
+
+// A leader also responds with OFFSET_OUT_OF_RANGE if the follower's last epoch is newer than its own.
+func TestOutOfRangeDiscardsNoRecordsAboveLeadersStart(t *testing.T) {
+	machine, p := newFollower(t)
+	row := protocol.NewFetchPartitionData()
+	row.ErrorCode, row.LogStartOffset, row.HighWatermark = protocol.ErrOffsetOutOfRange, 0, 0
+	machine.Do(func() { respond(p, row, 1) })
+	if end := p.Log.End(); end != 1 {
+		t.Errorf("log end: got %d, want 1", end)
+	}
+}
