@@ -91,7 +91,7 @@ func (q *Quorum) resumeApply(err error) {
 // completePendingCommits completes the appends whose records have been applied.
 func (q *Quorum) completePendingCommits() {
 	if !q.isActiveLeader && q.node.IsEstablished() && q.applied > q.node.EpochStart() {
-		q.isActiveLeader = true
+		q.isActiveLeader, q.registration.wasVoter = true, true
 		q.machine.BecameLeader()
 		q.joined.Raise()
 	}

@@ -290,9 +290,15 @@ func TestALeaderThatRemovedItselfIsNeeded(t *testing.T) {
 
 // A voter that stalled and was replaced does not reclaim its entry while the replacement is down.
 func TestAFormerVoterGivesWay(t *testing.T) {
+	t.Run("follower", func(t *testing.T) { checkFormerVoterExits(t, 1) })
+	t.Run("leader that never followed", func(t *testing.T) { checkFormerVoterExits(t, 0) })
+}
+
+// checkFormerVoterExits replaces the voter whose ID is the leader's plus afterLeader.
+func checkFormerVoterExits(t *testing.T, afterLeader int32) {
 	w := newCluster(t, 400, 3)
 	w.waitUntil("kraft.version is 1", func() bool { return w.awaitLeader().quorum.KRaftVersion() == 1 })
-	former := w.voters[w.awaitLeader().id%3]
+	former := w.voters[(w.awaitLeader().id-1+afterLeader)%3]
 	former.machine.Node.Pause()
 	next := w.addObserver()
 	next.id, next.configuredVoters, next.observes = former.id, former.configuredVoters, false

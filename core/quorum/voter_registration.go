@@ -26,7 +26,7 @@ type voterRegistration struct {
 	inFlight    bool
 	nextAttempt task.Instant
 	mustRejoin  bool // the former entry was removed, and this directory has to be added
-	wasVoter    bool // this process has been in the log's voter set
+	wasVoter    bool // this process has led, or has been in the log's voter set
 }
 
 // maintainRegistration sends the next request that this node's entry needs. It does not wait for
