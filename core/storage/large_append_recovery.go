@@ -144,8 +144,9 @@ func (l *Log) readLargeAppend(t *task.Task, b *batchInfo, version uint64) ([]byt
 		return nil, nil, err
 	}
 	reason := fmt.Errorf("%s does not contain the batch that was written at position %d", l.path(s), b.position)
-	// anything that compaction has read was durable
-	if l.large.verifying && (!d.node.sameBoot || isUnwritten) && b.base >= l.compaction.offsetMapEnd {
+	// Anything that compaction has read was durable, and writeback zeroes batches in corrupt ranges.
+	mayBeTorn := b.base >= l.compaction.offsetMapEnd && !l.corrupt.covers(b.base, b.end)
+	if l.large.verifying && (!d.node.sameBoot || isUnwritten) && mayBeTorn {
 		l.truncateLost(b, reason)
 	} else {
 		l.markBatchLost(b, reason)

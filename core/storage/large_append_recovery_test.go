@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"barnabas/core/record"
 	"barnabas/core/storage/journal"
 	"barnabas/core/task"
 	"barnabas/sim/simdisk"
@@ -276,5 +277,27 @@ func TestCleanShutdownOnAFullDiskSyncsLargeAppends(t *testing.T) {
 		if got := r.mustOpen().Find(topic, 0).End(); got != end {
 			t.Errorf("seed %d: log end after a power loss: got %d, want %d", seed, got, end)
 		}
+	}
+}
+
+// Recovery zeroes a corrupt batch. The next recovery must not take those zeros for a write that
+// never reached the device, because truncating there would reuse offsets that consumers have read.
+func TestCorruptLargeAppendStaysOfflineAfterRepeatedRecovery(t *testing.T) {
+	r := newHarness(1, simdisk.PosixMin)
+	l := r.openPageCacheLog()
+	for range 2 {
+		r.step(func() { mustAppendAsLeader(l, newBatch(0, 1, 0, strings.Repeat("v", 5000)), 0) })
+		r.advance(10 * time.Millisecond)
+	}
+	path := l.path(l.segments[0])
+	r.crash(simdisk.ProcessDeath)
+	r.machine.Rewrite(path, func(p []byte) []byte { p[5000] ^= 1; return p })
+	for start := range 2 {
+		l = r.mustOpen().Find(topic, 0)
+		if got := l.CorruptRanges(); l.End() != 3 || !slices.Equal(got, [][2]record.Offset{{1, 2}}) {
+			t.Fatalf("start %d: got log end %d and corrupt ranges %v, want 3 and [[1 2]]", start, l.End(), got)
+		}
+		r.advance(10 * time.Millisecond)
+		r.crash(simdisk.ProcessDeath)
 	}
 }
