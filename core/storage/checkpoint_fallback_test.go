@@ -4,6 +4,7 @@ import (
 	"encoding/binary"
 	"strings"
 	"testing"
+	"time"
 
 	"barnabas/core/storage/journal"
 	"barnabas/core/task"
@@ -33,6 +34,7 @@ func TestOneCheckpointIsEnough(t *testing.T) {
 				if told != (start == 0) { // the first start rewrote it
 					t.Errorf("%s %s, start %d: logged %q", lost, name, start, said)
 				}
+				p.kernel.Run(p.kernel.Now().Add(time.Second)) // the power loss must not tear a later checkpoint
 				p.crash(simdisk.PowerLoss)
 			}
 			p.kernel.End()

@@ -61,3 +61,39 @@ func TestAStartRemovesNothingThatTheOlderCheckpointNeeds(t *testing.T) {
 		t.Error("no checkpoint was interrupted")
 	}
 }
+
+// A commit that recovery read from the page cache may never reach the device. Whichever checkpoint
+// is corrupted afterwards, replay from the other must not depend on that commit (rule S15).
+func TestNeitherCheckpointNeedsAnUnsyncedCommit(t *testing.T) {
+	rewritten := 0
+	for seed := range uint64(40) {
+		r := newHarness(seed/2, simdisk.Adversarial, smallOptions)
+		r.mustOpen()
+		var issued history
+		r.step(func() { r.append(&issued, 700) })
+		r.advance(20 * time.Millisecond)
+		r.machine.FailSync("journal-*.segment")
+		r.step(func() { r.append(&issued, 5000) })
+		r.advance(20 * time.Millisecond)
+		r.crash(simdisk.ProcessDeath)
+		r.mustOpen()
+		recovered := len(r.replayed.items)
+		if r.replayed.items[recovered-1].relocated {
+			rewritten++
+		}
+		r.step(func() { r.journal.Append(Entry{Kind: Relocated, Base: -1}, nil, true) }) // declares all durable
+		r.advance(20 * time.Millisecond)
+		r.crash(simdisk.PowerLoss)
+		r.machine.Flip("data/"+checkpointName(seed), 30)
+		err := r.open()
+		if err == nil {
+			err = issued.compare(r.replayed, recovered)
+		}
+		if err != nil || len(r.recovered.Damaged) > 0 {
+			t.Errorf("seed %d: error %v, corrupt commits %q", seed, err, r.recovered.Damaged)
+		}
+	}
+	if rewritten == 0 {
+		t.Error("no batch was rewritten")
+	}
+}

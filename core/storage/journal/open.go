@@ -180,12 +180,29 @@ func (j *Journal) writeStartupCheckpoint(t *task.Task, found loadedCheckpoints, 
 	if err != nil {
 		return err
 	}
+	if j.startup.limitsDurable && c.sequence >= j.startup.lastUnsynced {
+		j.startup.limitsDurable = false
+		if err := j.replaceOlderCheckpoint(t, &c); err != nil {
+			return err
+		}
+	}
 	c.state = nil
 	j.lastCheckpoint = c
-	j.startup.limitsDurable = j.startup.limitsDurable && c.sequence < j.startup.lastUnsynced
 	j.recycle(min(c.oldest, max(last.oldest, 1)))
 	j.replenish()
 	return nil
+}
+
+// replaceOlderCheckpoint writes the startup checkpoint to the other file too, with the next number,
+// because replay from that file would pass through unsynced commits (rule S15).
+func (j *Journal) replaceOlderCheckpoint(t *task.Task, c *checkpoint) error {
+	c.number++
+	err := j.checkpointFiles.write(t, *c)
+	if errors.Is(err, env.ErrNoSpace) && retryable(err) {
+		c.number-- // the next checkpoint must not overwrite the only intact file
+		return nil
+	}
+	return err
 }
 
 // checkpointDurable returns the sequence that a checkpoint covering the given sequence may declare

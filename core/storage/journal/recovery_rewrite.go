@@ -19,10 +19,10 @@ import (
 // write would destroy it. Nor can the process that saw the failed sync record the failure: it may
 // crash first, and it would have to write to the failing disk.
 //
-// One case is not covered. The original commit stays in the chain. If the startup checkpoint is
-// corrupted, replay from the previous checkpoint passes through it. If a failed sync and a power
-// loss have destroyed the commit, it is then reported as corrupt, or recovery fails, although its
-// batches exist later in the journal. That takes three disk faults, and no wrong data is served.
+// The original commit stays in the chain, and a power loss may still destroy it. So the startup
+// checkpoint replaces both files, and replay from either begins after the commit. If the disk is
+// too full for that, a corrupt checkpoint and a power loss can together make recovery report the
+// commit as corrupt, or fail. No wrong data is served.
 
 // startupState tracks the commits that recovery found and does not know to be durable.
 //
