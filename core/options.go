@@ -146,13 +146,17 @@ func (b *Broker) checkMessageBytes(t *metadata.Topic) {
 	}
 }
 
-// warnTieredTopics logs the topics with tiered storage that an earlier release imported from Kafka.
+// warnTieredTopics logs the tiered topics if this broker has no object store.
 func (b *Broker) warnTieredTopics() {
+	if b.env.Store != nil {
+		return
+	}
 	var lines []string
 	for name := range b.image.Topics.All {
 		if text, _ := b.image.Setting(name, "remote.storage.enable"); strings.EqualFold(text, "true") {
-			lines = append(lines, fmt.Sprintf("warning: topic %s had tiered storage in Apache Kafka; "+
-				"its records in remote storage are not served", name))
+			lines = append(lines, fmt.Sprintf("warning: topic %s has remote.storage.enable=true, but this broker "+
+				"has no object store, so it neither uploads nor serves remote records: "+
+				"set remote.log.storage.system.enable=true and remote.log.storage.url", name))
 		}
 	}
 	b.logChanges(lines)

@@ -88,8 +88,8 @@ func TestTheFirstTakeoverOfAFolderWithACLsTakesAWord(t *testing.T) {
 	}
 }
 
-// A directory with a tiered topic is rejected untouched whenever Kafka used it last. It opens, with
-// a warning, if an earlier release has already imported it.
+// A directory with a tiered topic is rejected untouched whenever Kafka used it last. If this broker
+// did, it opens, with a warning if there is no object store.
 func TestTieredTopicPreventsTakeover(t *testing.T) {
 	m := newMachine(t)
 	m.copyDir(securedDataDir)
@@ -110,7 +110,7 @@ func TestTieredTopicPreventsTakeover(t *testing.T) {
 	}
 	stopWith("true")
 	stopWith("false")
-	if !strings.Contains(strings.Join(m.logs, "\n"), "topic orders had tiered storage") {
+	if !strings.Contains(strings.Join(m.logs, "\n"), "topic orders has remote.storage.enable=true, but this broker has no object store") {
 		t.Errorf("no warning in %q", m.logs)
 	}
 	m.markAsKafkaDir()

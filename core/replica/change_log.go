@@ -16,6 +16,7 @@ type changeLog struct {
 	manager    *Manager
 	changed    []*Partition
 	removed    changeLine // partitions reassigned to other brokers
+	restarted  changeLine // followers that bootstrapped from the object store
 	lastFlush  task.Instant
 	hasFlushed bool
 }
@@ -49,7 +50,7 @@ func (n *changeLog) add(p *Partition) *unloggedChange {
 
 // scheduleFlush schedules a flush unless one is already pending.
 func (n *changeLog) scheduleFlush() {
-	if len(n.changed)+len(n.removed.partitions) > 0 {
+	if len(n.changed)+len(n.removed.partitions)+len(n.restarted.partitions) > 0 {
 		return
 	}
 	at := n.manager.after(changeLogDelay)
@@ -63,6 +64,12 @@ func (n *changeLog) scheduleFlush() {
 func (n *changeLog) addRemoved(p *Partition, replicas []int32) {
 	n.scheduleFlush()
 	n.removed.add(p, "replicas %d", replicas)
+}
+
+// addBootstrapped records that a follower has restarted its log from the object store.
+func (n *changeLog) addBootstrapped(p *Partition) {
+	n.scheduleFlush()
+	n.restarted.add(p, "local start offset %d", p.Log.LocalStart())
 }
 
 // logRoleChange queues a log entry for the partition's new role.
@@ -107,7 +114,8 @@ func (n *changeLog) flush() {
 	n.writeLine("without a leader", &leaderless)
 	n.writeLine("with a changed ISR", &inSync)
 	n.writeLine("reassigned and deleted from this broker", &n.removed)
-	n.removed = changeLine{}
+	n.writeLine("bootstrapped from the object store", &n.restarted)
+	n.removed, n.restarted = changeLine{}, changeLine{}
 }
 
 // changeLine lists the partitions with one kind of change.

@@ -11,7 +11,8 @@
 //
 // Followers are fed by one fetcher task per leader broker (fetcher*.go). It fetches at the durable
 // end offset, appends the records, and fetches again once they are durable. Truncation uses leader
-// epochs (KIP-101, KIP-279), never the high watermark.
+// epochs (KIP-101, KIP-279), never the high watermark. A follower that is behind the leader's local
+// start offset restarts from the object store (bootstrap.go).
 //
 // Delayed requests, which Kafka keeps in a purgatory, wait on the partition (waiters.go): produces
 // in queues ordered by offset, and fetches as watchers.

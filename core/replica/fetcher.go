@@ -24,6 +24,8 @@ type fetcher struct {
 	responseDue  task.Instant // when the request in flight is overdue, or Never
 	abandoned    bool         // the request in flight was abandoned, see abandonStaleFetch
 
+	offsets offsetsConnection
+
 	sessionID int32 // 0 if there is no session
 	// fetch session epoch of the next request; 0 requests a full fetch and a new session
 	sessionEpoch       int32

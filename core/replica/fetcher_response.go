@@ -48,6 +48,9 @@ func (p *Partition) handleFetchedPartition(row *protocol.FetchPartitionData) (ba
 	switch {
 	case row.ErrorCode == protocol.ErrOffsetOutOfRange:
 		return p.handleOutOfRange(record.Offset(row.LogStartOffset))
+	case row.ErrorCode == protocol.ErrOffsetMovedToTieredStorage:
+		p.handleMovedToTiered(row)
+		return true
 	case row.ErrorCode != protocol.ErrNone:
 		return true
 	case row.DivergingEpoch.EndOffset >= 0 && row.DivergingEpoch.Epoch >= 0:
@@ -87,14 +90,19 @@ func (p *Partition) handleFetchedPartition(row *protocol.FetchPartitionData) (ba
 		}
 		p.markAppended()
 	}
-	if leaders := record.Offset(row.HighWatermark); leaders >= 0 {
-		p.fetchState.leaderHighWatermark = leaders
+	p.followLeaderOffsets(row.HighWatermark, row.LogStartOffset)
+	return false
+}
+
+// followLeaderOffsets advances the high watermark and the log start offset toward the leader's.
+func (p *Partition) followLeaderOffsets(highWatermark, logStart int64) {
+	if highWatermark >= 0 {
+		p.fetchState.leaderHighWatermark = record.Offset(highWatermark)
 		p.updateFollowerHighWatermark()
 	}
-	if start := min(record.Offset(row.LogStartOffset), p.highWatermark); start > p.Log.Start() {
+	if start := min(record.Offset(logStart), p.highWatermark); start > p.Log.Start() {
 		p.Log.AdvanceStart(start)
 	}
-	return false
 }
 
 // updateFollowerHighWatermark advances the high watermark to the leader's, capped at the durable

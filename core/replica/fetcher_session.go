@@ -24,6 +24,7 @@ type fetchState struct {
 	leavingISR          bool
 	lastSent            protocol.FetchPartition
 	leaderHighWatermark record.Offset // as last received; may exceed this replica's log end
+	bootstrap           *Bootstrap    // set while the log ends below the leader's local start offset
 }
 
 // delayedPartition is a partition that is not fetched until the given time, because of an error or

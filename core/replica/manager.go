@@ -96,6 +96,8 @@ type Manager struct {
 	followerQuota replicationQuota // shared by all throttled follower replicas
 	// onLeaderChange is the callback of OnLeaderChange, or nil.
 	onLeaderChange func(*Partition)
+	// onBootstrap is the callback of OnBootstrap, or nil.
+	onBootstrap func(*Bootstrap)
 }
 
 // NewManager returns a manager for the directory's logs. It has no replicas until Apply is called.
@@ -255,7 +257,7 @@ func (m *Manager) open(key Key, topic string) *Partition {
 		log = m.directory.Create(key.Topic, key.Partition, topic+"-"+strconv.Itoa(int(key.Partition)))
 	}
 	p := &Partition{
-		Topic: topic, ID: key.Partition, Log: log, manager: m, traffic: m.trafficOf(topic, key.Topic), leader: metadata.NoLeader, epoch: -1, highWatermark: log.Start(),
+		Topic: topic, ID: key.Partition, Log: log, manager: m, traffic: m.trafficOf(topic, key.Topic), leader: metadata.NoLeader, epoch: -1, highWatermark: log.LocalStart(),
 	}
 	log.OnDurable(p.onDurable)
 	log.RetainTombstonesFrom(p.minReplicaEnd)

@@ -4,8 +4,9 @@ import "barnabas/core/protocol"
 
 // Observer is a hook for checkers that follow the replicas step by step. It must not change them.
 type Observer interface {
-	// Observe is called before a replica applies metadata, and after its high watermark or its
-	// leader's log start has advanced. One step of the event loop may have several such changes.
+	// Observe is called before a replica applies metadata, after its high watermark or its leader's
+	// log start has advanced, and after a bootstrap has replaced its log. One step of the event loop
+	// may have several such changes.
 	Observe(p *Partition)
 	// Requested is called for each partition of an AlterPartition request.
 	Requested(p *Partition, request *protocol.AlterPartitionRequestPartitionData)

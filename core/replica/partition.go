@@ -245,6 +245,10 @@ func (p *Partition) markAppended() {
 
 // onDurable is called when the log's durable end or start offset has advanced.
 func (p *Partition) onDurable() {
+	// Remote records are committed, even if the leader has changed since a bootstrap.
+	if remoteEnd := min(p.Log.LocalStart(), p.Log.DurableEnd()); p.Log.HasRemote() && remoteEnd > p.highWatermark {
+		p.setHighWatermark(remoteEnd)
+	}
 	switch p.role {
 	case roleLeader:
 		if p.durableWaits.completeUpTo(p.Log.DurableEnd()) {

@@ -18,7 +18,7 @@ func (p *Partition) resetIfCorrupt() {
 		return
 	}
 	p.manager.env.Talk.Say("replica of " + p.Log.Name + " is corrupt and will be replicated again from its leader")
-	p.Log.Reset(p.Log.Start())
+	p.Log.Clear()
 	p.highWatermark = p.Log.Start()
 }
 

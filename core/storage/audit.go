@@ -71,6 +71,9 @@ func (l *Log) audit(a *assert.Audit) {
 		a.Failf("%s: offsets out of order: start %d, end %d, durable end %d, file end %d, synced end %d", l.Name, l.start, l.end,
 			l.durableEnd, l.writeback.fileEnd, l.writeback.syncedEnd)
 	}
+	if l.logStart > l.start || l.HasRemote() && l.start != l.end && l.segments[0].base != l.start {
+		a.Failf("%s has log start offset %d, and local start offset %d is below it or inside a segment", l.Name, l.logStart, l.start)
+	}
 	if l.compaction.pauses < 0 || a.Quiet && l.compaction.pauses > 0 {
 		a.Failf("%s: compaction is still paused by %d readers", l.Name, l.compaction.pauses)
 	}

@@ -34,8 +34,11 @@ type checkpointerState struct {
 	dueForCompaction   bool // to switch formats, or to release replaced files
 	dueForLargeAppends bool // to switch formats
 	dueForTransactions bool // to switch formats
+	dueForTiering      bool // to switch formats
 	dueForDir          bool // to record that the metadata log's directory exists
 	dueForLogs         bool // see countAwaitingLog
+
+	awaitsTieredFormat bool // an eviction or a bootstrap waits for a checkpoint
 
 	snapshot *stateSnapshot // the one being encoded, or nil
 	current  *stateSnapshot // the one being encoded or written, or nil
@@ -44,13 +47,14 @@ type checkpointerState struct {
 
 // isRequested reports whether another part of the directory is waiting for a checkpoint.
 func (c *checkpointerState) isRequested() bool {
-	return c.dueForLogs || c.dueForCompaction || c.dueForDir || c.dueForLargeAppends || c.dueForTransactions
+	return c.dueForLogs || c.dueForCompaction || c.dueForDir || c.dueForLargeAppends || c.dueForTransactions ||
+		c.dueForTiering
 }
 
 // begin clears the reasons for a checkpoint, which is about to start at these marks.
 func (c *checkpointerState) begin(marks journal.Marks) {
 	c.dueForCompaction, c.dueForDir, c.dueForLargeAppends, c.dueForTransactions = false, false, false, false
-	c.dueForLogs, c.forced, c.unblocked, c.marks = false, false, false, marks
+	c.dueForTiering, c.dueForLogs, c.forced, c.unblocked, c.marks = false, false, false, false, marks
 }
 
 // runCheckpointer writes checkpoints until the directory fails or closes.
@@ -169,7 +173,7 @@ func (d *Directory) checkpoint(t *task.Task, everything bool) error {
 		d.checkpointer.unblocked = true // the shortage may end at any time, and no event signals that
 		if d.journal.Position() == d.checkpointer.position &&
 			d.oldestNeededSegment(t, d.checkpointer.position) == d.checkpointer.oldestSegment &&
-			!d.anyBlockedWriteback(t) {
+			!d.anyBlockedWriteback(t) && !d.checkpointer.awaitsTieredFormat { // eviction would end the shortage
 			return shortage // another checkpoint would have the same contents
 		}
 	}
@@ -230,6 +234,7 @@ func (d *Directory) writeCheckpoint(t *task.Task) error {
 	}
 	d.checkpointer.buffer = s.chunks[0]
 	d.onTransactionFormatDurable()
+	d.onTieredFormatDurable()
 	for _, r := range s.savedBlocks {
 		if r.log.version == r.version {
 			if r.log.lastBlock.blocksWriteback { // a full journal would not trigger the next checkpoint

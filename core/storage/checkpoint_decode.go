@@ -5,6 +5,7 @@ import (
 
 	"barnabas/core/protocol"
 	"barnabas/core/record"
+	"barnabas/core/storage/internal/epochs"
 	"barnabas/core/storage/journal"
 )
 
@@ -124,7 +125,11 @@ func (d *Directory) decodeLog(r *stateReader, hasMoments, packed bool) (*Log, er
 	if l.dir.durable, l.compaction.mayHaveKafkaNames = f&logDirDurable != 0, f&logEitherName != 0; l.dir.durable {
 		l.dir.checkpoints = checkpointFiles // recovery rewrites the checkpoint that it found, then writes a second one
 	}
-	l.start, l.end, l.writeback.syncedEnd = readOffset(r), readOffset(r), readOffset(r)
+	l.logStart = readOffset(r)
+	if l.start = l.logStart; f&logHasRemote != 0 {
+		l.start = readOffset(r)
+	}
+	l.end, l.writeback.syncedEnd = readOffset(r), readOffset(r)
 	if d.compactor.formatInUse {
 		l.compaction.cleanEnd, l.compaction.offsetMapEnd = readOffset(r), readOffset(r)
 		l.compaction.generation = uint32(r.Int32())
@@ -133,13 +138,7 @@ func (d *Directory) decodeLog(r *stateReader, hasMoments, packed bool) (*Log, er
 	l.writeback.fileEnd = l.writeback.syncedEnd
 	l.lastBlock.synced = append([]byte(nil), r.Bytes(int(uint16(r.Int16())))...)
 	l.lastBlock.written = l.lastBlock.synced
-	for range r.Count(12) {
-		if e := (EpochStart{Epoch: record.LeaderEpoch(r.Int32()), Start: readOffset(r)}); e.Start < l.start {
-			l.epochs.RestoreBefore(e.Epoch)
-		} else {
-			l.epochs.Restore(e)
-		}
-	}
+	l.epochs = decodeEpochs(r, l.logStart)
 	for range r.Count(16) {
 		l.corrupt = append(l.corrupt, corruptRange{base: readOffset(r), end: readOffset(r)})
 	}
@@ -171,6 +170,17 @@ func (d *Directory) decodeLog(r *stateReader, hasMoments, packed bool) (*Log, er
 	return l, l.validateDecoded(end)
 }
 
+func decodeEpochs(r *stateReader, logStart record.Offset) (c epochs.Cache) {
+	for range r.Count(12) {
+		if e := (EpochStart{Epoch: record.LeaderEpoch(r.Int32()), Start: readOffset(r)}); e.Start < logStart {
+			c.RestoreBefore(e.Epoch)
+		} else {
+			c.Restore(e)
+		}
+	}
+	return c
+}
+
 // validateDecoded checks that the offsets of a decoded log are consistent.
 func (l *Log) validateDecoded(end record.Offset) error {
 	at := l.writeback.syncedEnd
@@ -184,7 +194,7 @@ func (l *Log) validateDecoded(end record.Offset) error {
 		}
 		at = l.tail[i].end
 	}
-	if at != end || l.start > end || l.writeback.syncedEnd > end {
+	if at != end || l.logStart > l.start || l.start > end || l.writeback.syncedEnd > end {
 		return fmt.Errorf("inconsistent checkpoint: log %d (%s) has batches up to offset %d but ends at %d",
 			l.Number, l.Name, at, end)
 	}

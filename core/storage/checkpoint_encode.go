@@ -4,6 +4,7 @@ import (
 	"encoding/binary"
 	"slices"
 
+	"barnabas/core/record"
 	"barnabas/core/storage/journal"
 )
 
@@ -20,8 +21,10 @@ import (
 //	  number uint64, moment: commit sequence uint64, entries of the next commit uint32
 //	  topic ID 16 bytes, partition int32, name (length uint16)
 //	  flags uint8: 1 the directory is durable, 2 some segment may have offset gaps,
-//	    4 a clean shutdown has begun to rename the files, so each may have either name
-//	  start int64, end int64
+//	    4 a clean shutdown has begun to rename the files, so each may have either name,
+//	    8 some records are only in the object store (only with journal format 5)
+//	  with flag 8: log start int64
+//	  local start int64, end int64
 //	  synced end int64: the files are durable below it, up to the position of the first tail batch
 //	  since version 3: clean end int64, offset map end int64, generation uint32 (see compactionState)
 //	  last block: length uint16, the bytes before the synced end in its block of 4096
@@ -82,6 +85,7 @@ const (
 	logDirDurable         = 1
 	logHasGaps            = 2
 	logEitherName         = 4
+	logHasRemote          = 8
 	segmentSealed         = 1
 	segmentFileExists     = 2
 	segmentHasGaps        = 4
@@ -141,7 +145,10 @@ func (l *Log) encodeOffsets(p []byte, now journal.Moment) []byte {
 	p = be.AppendUint32(p, uint32(l.Partition))
 	p = appendString(p, l.Name)
 	p = append(p, flagIf(l.dir.durable, logDirDurable)|flagIf(l.segments.mayHaveGaps(), logHasGaps)|
-		flagIf(l.compaction.mayHaveKafkaNames, logEitherName))
+		flagIf(l.compaction.mayHaveKafkaNames, logEitherName)|flagIf(l.HasRemote(), logHasRemote))
+	if l.HasRemote() {
+		p = be.AppendUint64(p, uint64(l.logStart))
+	}
 	p = be.AppendUint64(p, uint64(l.start))
 	p = be.AppendUint64(p, uint64(l.end))
 	p = be.AppendUint64(p, uint64(l.writeback.syncedEnd))
@@ -153,19 +160,24 @@ func (l *Log) encodeOffsets(p []byte, now journal.Moment) []byte {
 	return be.AppendUint16(p, uint16(len(l.lastBlock.synced)))
 }
 
-// encodeRanges appends the log's leader epochs and corrupt ranges.
-func (l *Log) encodeRanges(p []byte) []byte {
+func appendEpochs(p []byte, history *Epochs, logStart record.Offset) []byte {
 	be := binary.BigEndian
-	entries := l.epochs.All()
-	if before := l.epochs.Before(); before >= 0 { // stored as an entry at the offset before the log start
-		entries = slices.Concat([]EpochStart{{Epoch: before, Start: l.start - 1}}, entries)
+	entries := history.All()
+	if before := history.Before(); before >= 0 { // stored as an entry at the offset before the log start
+		entries = slices.Concat([]EpochStart{{Epoch: before, Start: logStart - 1}}, entries)
 	}
 	p = be.AppendUint32(p, uint32(len(entries)))
 	for _, e := range entries {
 		p = be.AppendUint32(p, uint32(e.Epoch))
 		p = be.AppendUint64(p, uint64(e.Start))
 	}
-	p = be.AppendUint32(p, uint32(len(l.corrupt)))
+	return p
+}
+
+// encodeRanges appends the log's leader epochs and corrupt ranges.
+func (l *Log) encodeRanges(p []byte) []byte {
+	be := binary.BigEndian
+	p = be.AppendUint32(appendEpochs(p, l.Epochs(), l.logStart), uint32(len(l.corrupt)))
 	for _, x := range l.corrupt {
 		p = be.AppendUint64(p, uint64(x.base))
 		p = be.AppendUint64(p, uint64(x.end))

@@ -40,6 +40,9 @@ func (p *compactionPass) newSegmentWriter(group []*logSegment) (*segmentWriter, 
 	if l.compaction.retainTombstonesFrom != nil {
 		retainFrom = min(retainFrom, l.compaction.retainTombstonesFrom())
 	}
+	if l.HasRemote() { // the topic was tiered, and its remote records are not compacted
+		retainFrom = 0
+	}
 	w := &segmentWriter{pass: p, group: group, segment: s, batchFilter: &batchFilter{
 		offsets: p.offsets, epochs: l.epochs.Clone(), producerLastOffsets: l.producers.LastOffsets(last.end),
 		now: now, deleteRetention: l.config.DeleteRetention.Milliseconds(), retainTombstonesFrom: retainFrom, txns: p.txns,

@@ -162,7 +162,7 @@ func Open(t *task.Task, e env.Env, o Options) (*Directory, error) {
 	d.recovery.droppedLogs = ordered.Map[LogNumber, bool]{}
 	for _, l := range d.logs.All {
 		l.markChanged()
-		l.durableEnd, l.durableStart = l.end, l.start
+		l.durableEnd, l.durableStart = l.end, l.logStart
 		l.lastBlock.blocksLargeAppends, l.lastBlock.maybeTorn = !l.hasSyncedBlock(), len(l.lastBlock.synced) > 0
 		l.lastBlock.isReleased = !l.hasSyncedBlock()
 	}

@@ -65,11 +65,11 @@ func (d *Directory) trackAdvanceTo(l *Log, end record.Offset) {
 	l.markChanged()
 	f := d.currentCommit()
 	if i := l.commitIndex; i < len(f.advances) && f.advances[i].log == l {
-		f.advances[i].start, f.advances[i].end = l.start, end
+		f.advances[i].start, f.advances[i].end = l.logStart, end
 		return
 	}
 	l.commitIndex = len(f.advances)
-	f.advances = append(f.advances, logAdvance{l, l.start, end})
+	f.advances = append(f.advances, logAdvance{l, l.logStart, end})
 }
 
 // recycle clears a completed commit and keeps its memory for reuse.

@@ -41,9 +41,17 @@
 // A journal entry removes files from their log. Once the entry is durable they are renamed, and
 // after a delay they are deleted in small steps.
 //
+// # Tiered logs
+//
+// The oldest records of a tiered log may be only in an object store, which package tier reads and
+// writes. The log then has a local start offset above its log start offset, and Read fails below
+// it. Evict advances the local start offset, and Bootstrap restarts an empty log there from a
+// Snapshot of the leader epochs and producers. A log that must be emptied restarts at its log start
+// offset, so that it gives up no remote record.
+//
 // # Files
 //
-//	log*, segment*      a log: append, truncation, retention, segments and indexes
+//	log*, segment*      a log: append, truncation, retention, tiering, segments and indexes
 //	directory*          opening, closing, identity, and the tracking of commits
 //	backpressure*       when appends are rejected
 //	writeback*          copying batches from the journal to segment files

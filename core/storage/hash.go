@@ -14,6 +14,9 @@ func (d *Directory) hashLogs(add func(uint64)) {
 	for _, l := range d.logs.All {
 		add(uint64(l.Number))
 		add(uint64(l.start))
+		if l.HasRemote() {
+			add(uint64(l.logStart))
+		}
 		add(uint64(l.end))
 		add(uint64(l.durableEnd))
 		add(uint64(l.epochs.Before() + 1))

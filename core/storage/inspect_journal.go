@@ -122,7 +122,8 @@ var entryNames = [...]string{
 	journal.StartMoved: "start-moved", journal.EpochStart: "epoch-start", journal.Drop: "drop", journal.CorruptRange: "doubt",
 	journal.Vote: "vote", journal.BrokerEpoch: "broker-epoch", journal.DurabilityMode: "setting",
 	journal.Relocated: "carried", journal.Replaced: "replaced", journal.Filed: "filed",
-	journal.Written: "written", journal.Synced: "synced",
+	journal.Written: "written", journal.Synced: "synced", journal.Evicted: "evicted",
+	journal.Bootstrapped: "bootstrapped",
 }
 
 // entry reports one entry of a commit, with the fields of its kind.
@@ -150,8 +151,11 @@ func (in *inspector) entry(e journal.Entry) error {
 					Field{"first sequence", b.sequence}, Field{"max timestamp", b.maxTimestamp})
 			}
 		}
-	case journal.Truncate, journal.Reset, journal.StartMoved:
+	case journal.Truncate, journal.Reset, journal.StartMoved, journal.Evicted:
 		fields = append(fields, Field{"to", e.End})
+	case journal.Bootstrapped:
+		fields = append(fields, Field{"start", e.Base}, Field{"local start", e.End}, Field{"epoch", e.Epoch},
+			Field{"bytes", e.Bytes})
 	case journal.EpochStart:
 		fields = append(fields, Field{"epoch", e.Epoch}, Field{"start", e.End})
 	case journal.CorruptRange:
@@ -274,10 +278,14 @@ func (in *inspector) state(d *Directory) error {
 
 // logState reports one log of a checkpoint and its nested items.
 func (in *inspector) logState(l *Log) error {
-	err := in.report("log", "", Field{"number", uint64(l.Number)}, Field{"name", l.Name},
-		Field{"topic", uuidEncoding.EncodeToString(l.TopicID[:])}, Field{"start", l.start}, Field{"end", l.end},
+	fields := append([]Field(nil), Field{"number", uint64(l.Number)}, Field{"name", l.Name},
+		Field{"topic", uuidEncoding.EncodeToString(l.TopicID[:])}, Field{"start", l.logStart}, Field{"end", l.end},
 		Field{"saved", l.writeback.syncedEnd}, Field{"folder durable", l.dir.durable},
 		Field{"gaps", l.segments.mayHaveGaps()}, Field{"safe bytes", len(l.lastBlock.synced)})
+	if l.HasRemote() {
+		fields = append(fields, Field{"local start", l.start})
+	}
+	err := in.report("log", "", fields...)
 	for _, e := range l.epochs.All() {
 		if err == nil {
 			err = in.reportNested("epoch", "", Field{"epoch", e.Epoch}, Field{"start", e.Start})

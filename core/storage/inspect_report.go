@@ -19,9 +19,10 @@ type LogReport struct {
 	Number     uint64
 	Name       string // the name of the log's partition directory
 	Start, End record.Offset
-	Bytes      int64 // total size of the log's batches
-	Unfilled   int64 // the part of Bytes that is only in the journal
-	Folder     bool  // the log's partition directory exists durably
+	LocalStart record.Offset // the records below it are only in the object store
+	Bytes      int64         // total size of the log's batches
+	Unfilled   int64         // the part of Bytes that is only in the journal
+	Folder     bool          // the log's partition directory exists durably
 	Doubts     []CorruptRangeReport
 	Segments   []SegmentReport
 }
@@ -66,7 +67,7 @@ func (d *Directory) Report() Report {
 
 func (l *Log) report() LogReport {
 	r := LogReport{
-		Number: uint64(l.Number), Name: l.Name, Start: l.start, End: l.end,
+		Number: uint64(l.Number), Name: l.Name, Start: l.logStart, LocalStart: l.start, End: l.end,
 		Bytes: l.bytes, Folder: l.dir.durable,
 	}
 	for _, x := range l.corrupt {

@@ -87,6 +87,9 @@ func (l *Log) checkExportable() error {
 	case len(l.corrupt) > 0:
 		return fmt.Errorf("%w: offsets %d to %d of %s are corrupt", errNotExportable, l.corrupt[0].base,
 			l.corrupt[0].end-1, l.Name)
+	case l.HasRemote():
+		return fmt.Errorf("%w: offsets %d to %d of %s are only in the object store, and Kafka cannot read its objects",
+			errNotExportable, l.logStart, l.start-1, l.Name)
 	case l.writeback.syncedEnd < l.end || l.durableEnd < l.end || l.lastBlock.blocksWriteback:
 		return fmt.Errorf("%w: %s has %d of %d offsets in its files", errNotExportable, l.Name,
 			l.writeback.syncedEnd, l.end)

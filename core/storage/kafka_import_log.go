@@ -67,7 +67,7 @@ func (im *importer) importLog(t *task.Task, name string, f segment.PartitionDir)
 	if l.start > l.end {
 		return fmt.Errorf("its log start offset %d is beyond its end offset %d", l.start, l.end)
 	}
-	l.writeback.fileEnd, l.writeback.syncedEnd, l.anchor = l.end, l.end, l.end
+	l.logStart, l.writeback.fileEnd, l.writeback.syncedEnd, l.anchor = l.start, l.end, l.end, l.end
 	l.highWatermark = min(max(im.highWatermarks[f], l.start), l.end)
 	l.producers.Rewind()
 	l.countProducers()

@@ -14,9 +14,10 @@ import (
 	"barnabas/core/task"
 )
 
-// The older records of a topic with tiered storage (KIP-405) exist only in remote storage, and an
-// import would silently drop them. The check for such topics reads Kafka's metadata files directly,
-// because it must come before the import, which repairs logs and replaces the journal.
+// The older records of a topic with Kafka's tiered storage (KIP-405) exist only in the format of a
+// Kafka plugin, and an import would silently drop them. The check for such topics reads Kafka's
+// metadata files directly, because it must come before the import, which repairs logs and replaces
+// the journal. It applies only to a directory that Kafka used last.
 
 // tieredTopicScan follows remote.storage.enable through the metadata records.
 type tieredTopicScan struct {
@@ -41,7 +42,7 @@ func (d *Directory) checkNotTiered(t *task.Task) error {
 	if more := len(names) - maxTieredTopicNames; more > 0 {
 		names = append(names[:maxTieredTopicNames], fmt.Sprintf("and %d more", more))
 	}
-	return fmt.Errorf("cannot import %s from Apache Kafka: tiered storage is not supported, and these topics have "+
+	return fmt.Errorf("cannot import %s from Apache Kafka: its remote storage cannot be read, and these topics have "+
 		"remote.storage.enable=true: %s. Their records in remote storage would be missing. Nothing was changed. "+
 		"In Kafka, copy each to a topic without tiered storage and delete it, or give up its remote records by setting "+
 		"remote.storage.enable=false and remote.log.delete.on.disable=true", d.options.Dir, strings.Join(names, ", "))

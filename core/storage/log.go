@@ -25,7 +25,7 @@ type EpochStart = epochs.Entry
 
 // Log is one replica of a partition.
 //
-// Invariants: start ≤ end and durableEnd ≤ end, as Audit checks. All methods run on the event
+// Invariants: logStart ≤ start ≤ end and durableEnd ≤ end, as Audit checks. All methods run on the event
 // loop. A task that waits must afterwards check that version is unchanged and that the log is still
 // in its directory, because anything may have happened meanwhile.
 type Log struct {
@@ -38,7 +38,8 @@ type Log struct {
 	config     LogConfig
 	alwaysSync bool // appends are synced before they are acknowledged, whatever the durability config (rule S9)
 
-	start         record.Offset // the log start offset
+	logStart      record.Offset // the log start offset
+	start         record.Offset // the local start offset, see log_tiered.go
 	end           record.Offset // the log end offset
 	durableStart  record.Offset // the log start offset that a crash would leave
 	durableEnd    record.Offset // batches below it may be acknowledged (rule S1)
@@ -95,7 +96,7 @@ func newLog(d *Directory, number LogNumber, topicID [16]byte, partition int32, n
 }
 
 // Start returns the log start offset.
-func (l *Log) Start() record.Offset { return l.start }
+func (l *Log) Start() record.Offset { return l.logStart }
 
 // DurableStart returns the log start offset that would survive a crash.
 func (l *Log) DurableStart() record.Offset { return l.durableStart }
@@ -186,7 +187,7 @@ func (l *Log) AppendAsFollower(p []byte) (record.Offset, error) {
 		}
 		// a truncation left an empty segment whose base offset is past the batch's
 		if h.BaseOffset < l.end && len(l.segments) > 0 {
-			l.Reset(l.start)
+			l.Clear()
 		}
 		if err := l.checkCapacity(h.Length, h.Attributes.IsControl()); err != nil {
 			return l.end, err
@@ -260,7 +261,7 @@ func (l *Log) journalBatch(
 // empty log, contain the log start offset, because DeleteRecords can move the start into the middle
 // of a batch (KIP-107).
 func (l *Log) canFollow(base, end record.Offset) bool {
-	return base == l.end || l.start == l.end && base < l.end && l.end < end
+	return base == l.end || l.logStart == l.end && base < l.end && l.end < end
 }
 
 // addJournaled adds a batch that is in the journal but not yet in a segment file.
@@ -290,7 +291,7 @@ func (l *Log) addBatch(b batchInfo) {
 func (l *Log) addToSegment(b *batchInfo) {
 	s := l.segments[len(l.segments)-1]
 	b.position = s.size
-	if b.maxTimestamp < 0 {
+	if b.maxTimestamp < 0 || l.config.Tiered {
 		l.recordWriteTime(s)
 	}
 	s.add(b)
@@ -316,6 +317,16 @@ func (l *Log) Reset(start record.Offset) {
 	l.setWriteBarrier()
 }
 
+// Clear empties the log at its log start offset, so that it is replicated again. Restarting at the
+// local start offset would give up the remote records, and forget their leader epochs and producers.
+func (l *Log) Clear() {
+	if mutant.On(mutant.ResetAtLocalStart) {
+		l.Reset(l.start)
+		return
+	}
+	l.Reset(l.logStart)
+}
+
 func (l *Log) reset(start record.Offset) {
 	l.truncatePending(l.start)
 	l.writeback.setBacklog(0)
@@ -323,7 +334,7 @@ func (l *Log) reset(start record.Offset) {
 		l.discardSegment(s)
 	}
 	l.segments, l.tail, l.bytes = nil, nil, 0
-	l.start, l.end, l.durableEnd = start, start, start
+	l.logStart, l.start, l.end, l.durableEnd = start, start, start, start
 	l.durableStart = min(l.durableStart, start)
 	l.writeback.fileEnd, l.writeback.syncedEnd, l.anchor = start, start, start
 	l.highWatermark = min(l.highWatermark, start)
@@ -339,7 +350,7 @@ func (l *Log) reset(start record.Offset) {
 // AdvanceStart moves the log start offset forward and deletes the segments entirely below it. start
 // must not exceed the durable end.
 func (l *Log) AdvanceStart(start record.Offset) {
-	if start <= l.start {
+	if start <= l.logStart {
 		return
 	}
 	assert.That(start <= l.durableEnd, "the log start offset does not exceed the durable end offset")
@@ -358,8 +369,19 @@ func (l *Log) journalStart(start record.Offset) {
 }
 
 func (l *Log) advanceStart(start record.Offset) {
-	l.start = start
+	if l.HasRemote() {
+		l.corrupt = l.corrupt.without(l.logStart, min(start, l.start))
+	}
+	l.logStart = start
 	l.epochs.TruncateStart(start)
+	if start > l.start {
+		l.advanceLocalStart(start)
+	}
+}
+
+// advanceLocalStart deletes the segments and the aborted transactions entirely below the offset.
+func (l *Log) advanceLocalStart(start record.Offset) {
+	l.start = start
 	l.producers.Txns.AdvanceStart(start)
 	l.producers.AnchorTxns.AdvanceStart(start)
 	if mutant.On(mutant.RedoAfterRetention) && l.directory.recovery.active {
@@ -373,7 +395,7 @@ func (l *Log) advanceStart(start record.Offset) {
 	if kept > 0 {
 		l.segments = append([]*logSegment(nil), l.segments[kept:]...)
 		l.dropTailBelow(start)
-		l.corrupt.dropBelow(start)
+		l.corrupt.dropBelow(l.logStart)
 	}
 }
 
@@ -391,6 +413,7 @@ func (l *Log) dropTailBelow(start record.Offset) {
 	l.tail = l.tail[n:]
 	if l.writeback.fileEnd < from {
 		l.writeback.fileEnd, l.lastBlock.written = from, nil
+		l.recountBacklog()
 	}
 	if l.writeback.syncedEnd < from {
 		l.writeback.syncedEnd, l.lastBlock.synced, l.lastBlock.blocksWriteback = from, nil, false
@@ -417,7 +440,8 @@ func (l *Log) appendEntry(e journal.Entry) {
 		return
 	}
 	l.journalPending()
-	movesStart := e.Kind == journal.StartMoved || e.Kind == journal.Reset // followers and DeleteRecords wait for the sync
+	// followers, DeleteRecords and the deletion of files wait for the sync
+	movesStart := e.Kind == journal.StartMoved || e.Kind == journal.Reset || e.Kind == journal.Evicted
 	l.directory.journal.Append(e, nil, l.alwaysSync || movesStart)
 	l.directory.trackAdvance(l)
 }

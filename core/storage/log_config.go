@@ -50,5 +50,8 @@ func (l *Log) Configure(c LogConfig) {
 			s.index = nil // the index depends on the interval, so rebuild it on demand
 		}
 	}
+	if c.Tiered && !l.config.Tiered {
+		l.boundWriteTimes()
+	}
 	l.config = c
 }

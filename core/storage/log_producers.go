@@ -59,11 +59,11 @@ func (l *Log) ActiveProducers(yield func(ActiveProducer) bool) {
 // LastStableOffset returns the last stable offset (LSO) for the given high watermark.
 // read_committed consumers read up to it.
 func (l *Log) LastStableOffset(highWatermark record.Offset) record.Offset {
-	return max(l.producers.Txns.LastStableOffset(highWatermark), min(l.start, highWatermark))
+	return max(l.producers.Txns.LastStableOffset(highWatermark), min(l.logStart, highWatermark))
 }
 
 // AbortedIn returns the aborted transactions that have records in [from, end). read_committed
-// consumers skip their records.
+// consumers skip their records. from must not be below the local start offset.
 func (l *Log) AbortedIn(from, end record.Offset) []segment.Aborted {
 	return l.producers.Txns.AbortedIn(from, end)
 }

@@ -11,10 +11,11 @@ import (
 // ApplyRetention advances the log start offset past the expired segments, oldest first, and returns
 // their number. It keeps any segment that extends beyond limit (the high watermark, in Kafka). Age
 // is the wall clock minus the record timestamps, or minus the write time if the records have none.
-// ApplyRetention never blocks; the files are deleted later, incrementally.
+// ApplyRetention never blocks; the files are deleted later, incrementally. It does nothing while
+// older records are remote, because only the leader gives those up (rule R4).
 func (l *Log) ApplyRetention(wall env.Timestamp, limit record.Offset) int {
 	c := &l.config
-	if !c.Delete || l.directory.journal.Failure() != nil {
+	if !c.Delete || l.HasRemote() || l.directory.journal.Failure() != nil {
 		return 0
 	}
 	start, gone, bytes := l.start, 0, l.bytes

@@ -19,16 +19,16 @@ import (
 //
 // Truncating records that compaction relied on empties the log, which is then replicated from
 // scratch, because the records they superseded are already gone. So does a truncation that would
-// reopen transactions whose first offsets are no longer known.
+// reopen transactions whose first offsets are no longer known, or one into the remote records.
 func (l *Log) Truncate(end record.Offset) record.Offset {
-	if l.truncatesCompacted(end) {
-		l.Reset(l.start)
+	if l.truncatesCompacted(end) || l.HasRemote() && end < l.start {
+		l.Clear()
 		return l.end
 	}
 	cutoff, position := l.truncationPoint(min(end, l.end))
 	// the first offsets of the transactions open at the cutoff are unknown
 	if cutoff < l.anchor && cutoff < l.producers.AnchorTxns.LastCommitEnd() {
-		l.Reset(l.start)
+		l.Clear()
 		return l.end
 	}
 	l.truncate(cutoff, position)
@@ -153,7 +153,7 @@ func (s *logSegment) truncate(cutoff record.Offset, position uint32) {
 		s.end = s.base
 		s.firstTimestamp, s.maxTimestamp, s.syncedMaxTimestamp = -1, -1, -1
 	}
-	s.sealed, s.indexSums = false, indexSums{}
+	s.sealed, s.mustRoll, s.indexSums = false, false, indexSums{}
 }
 
 // truncateIndex shortens the segment's index, or drops it if the batches needed to restore its

@@ -109,7 +109,8 @@ func (r replayer) Entry(e journal.Entry, after journal.Moment, at journal.Locati
 		r.Relocated(journal.BatchRef{Log: e.Log, Base: e.Base, End: e.End, Epoch: e.Epoch}, at)
 		return nil
 	case journal.Append, journal.Truncate, journal.Reset, journal.StartMoved, journal.EpochStart, journal.Drop,
-		journal.CorruptRange, journal.Replaced, journal.Filed, journal.Written, journal.Synced:
+		journal.CorruptRange, journal.Replaced, journal.Filed, journal.Written, journal.Synced, journal.Evicted,
+		journal.Bootstrapped:
 	}
 	l, ok := d.logs.Get(LogNumber(e.Log))
 	if !ok && d.recovery.droppedLogs.At(LogNumber(e.Log)) && !d.recovery.droppedUntil.Before(after) {
@@ -136,6 +137,10 @@ func (r replayer) Entry(e journal.Entry, after journal.Moment, at journal.Locati
 		l.reset(record.Offset(e.End))
 	case journal.StartMoved:
 		l.advanceStart(record.Offset(e.End))
+	case journal.Evicted:
+		l.evict(record.Offset(e.End))
+	case journal.Bootstrapped:
+		return l.replayBootstrap(&e, payload)
 	case journal.EpochStart:
 		l.epochs.Begin(record.LeaderEpoch(e.Epoch), record.Offset(e.End))
 	case journal.CorruptRange:
@@ -159,6 +164,9 @@ func (r replayer) CorruptEntry(e journal.Entry, after journal.Moment, at journal
 	}
 	if e.Kind == journal.Filed || e.Kind == journal.Synced {
 		return r.Entry(e, after, at, payload) // the batches, including the payload, are in the segment files
+	}
+	if e.Kind == journal.Bootstrapped {
+		return r.Entry(e, after, at, payload) // the entry has its payload's CRC
 	}
 	h, err := record.Check(payload)
 	if err == nil && int(h.Length) == int(e.Bytes) && h.BaseOffset == record.Offset(e.Base) &&

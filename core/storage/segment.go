@@ -79,6 +79,7 @@ type logSegment struct {
 	index            *segment.Index // nil if not loaded
 	indexSums        indexSums      // checksums of the index files, once sealed; before that, of their prefix
 	sealed           bool           // the segment's files are complete, trimmed, indexed and durable
+	mustRoll         bool           // the next append starts a new segment, see RollIfDue
 	fileExists       bool           // the .log file has been created
 	unsynced         bool           // the segment's file has unsynced writes
 	dirtyInPageCache bool           // some of those writes went to the page cache
@@ -147,6 +148,8 @@ func (l *Log) shouldRoll(h *record.Header) bool {
 	}
 	s, c := l.segments[len(l.segments)-1], &l.config
 	switch {
+	case s.mustRoll:
+		return true
 	case int64(s.size)+int64(h.Length) > int64(min(c.SegmentBytes, math.MaxInt32)):
 		return s.size > 0
 	case s.size > 0 && l.exceedsRollAge(s, h):

@@ -1,26 +1,39 @@
 package storage
 
-import "barnabas/core/record"
+import (
+	"cmp"
+
+	"barnabas/core/record"
+)
 
 // Some producers send records without timestamps. For a segment of such records, retention and
 // rolling use the broker's clock at the time of the append. Apache Kafka uses the file modification
 // time and the in-memory segment creation time instead.
 
 // writeTimes records when a segment's batches were appended, in broker wall-clock milliseconds, if
-// the records have no timestamps. Zero means unknown, as in checkpoints of older versions.
+// the records have no timestamps. Zero means unknown, as in checkpoints of older versions. A tiered
+// log records them for all batches (see ageBasis), but checkpoints do not store those.
 type writeTimes struct {
 	first int64 // time of the first batch, if it has no timestamp
 	last  int64 // time of the last batch, while no record in the segment has a timestamp
 }
 
-// recordWriteTime records the append time of a batch without a timestamp, before it is added to the
-// segment.
+// recordWriteTime records the append time of a batch, before it is added to the segment.
 func (l *Log) recordWriteTime(s *logSegment) {
 	now := int64(l.directory.env.Clock.Wall())
 	if s.size == 0 {
 		s.writeTimes.first = now
 	}
 	s.writeTimes.last = now
+}
+
+// boundWriteTimes replaces the unknown write times with the current time, which is an upper bound.
+func (l *Log) boundWriteTimes() {
+	now := int64(l.directory.env.Clock.Wall())
+	for _, s := range l.segments {
+		s.writeTimes = writeTimes{cmp.Or(s.writeTimes.first, now), cmp.Or(s.writeTimes.last, now)}
+	}
+	l.markChanged()
 }
 
 // retentionTimestamp returns the time that retention compares with the clock: the max record

@@ -52,6 +52,7 @@
 //	2  adds Replaced entries, for compaction
 //	3  adds Filed entries, for large appends that bypass the journal
 //	4  adds Written and Synced entries, for large appends that go through the page cache
+//	5  adds Evicted and Bootstrapped entries, and a second start offset in checkpoints, for tiered logs
 //
 // # Torn writes and corruption (rule J3)
 //

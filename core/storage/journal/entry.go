@@ -28,6 +28,9 @@ const (
 	// Body describes batches in the segment file that may be only in the page cache; since format 4
 	Written Kind = 15
 	Synced  Kind = 16 // the log's files are durable up to End; since format 4
+	Evicted Kind = 17 // advances the local start offset to End; since format 5
+	// empties the log and restarts it at End with the state in the payload; since format 5
+	Bootstrapped Kind = 18
 )
 
 // Entry flags.
@@ -101,7 +104,7 @@ func parseTable(p []byte, visit func(Entry) error) error {
 			Body:     p[40 : entryHeaderBytes+body],
 		}
 		p = p[entryHeaderBytes+body:]
-		if e.Kind < Create || e.Kind > Synced {
+		if e.Kind < Create || e.Kind > Bootstrapped {
 			if e.Flags&FlagRequired != 0 {
 				return fmt.Errorf("the journal has a required entry of unknown kind %d, written by a newer version",
 					e.Kind)

@@ -14,7 +14,8 @@ const (
 	formatReplaced = 2
 	formatFiled    = 3
 	formatWritten  = 4
-	formatNewest   = formatWritten
+	formatTiered   = 5
+	formatNewest   = formatTiered
 	featuresKnown  = 0
 )
 
@@ -27,6 +28,8 @@ func formatOf(k Kind) uint16 {
 		return formatFiled
 	case Written, Synced:
 		return formatWritten
+	case Evicted, Bootstrapped:
+		return formatTiered
 	default:
 		return formatBase
 	}

@@ -148,7 +148,7 @@ func (d *doctor) examine() error {
 // isTieredStorageError reports whether storage.Open rejected a Kafka directory for its tiered
 // topics. That error has no type of its own.
 func isTieredStorageError(err error) bool {
-	return err != nil && strings.Contains(err.Error(), "from Apache Kafka: tiered storage is not supported")
+	return err != nil && strings.Contains(err.Error(), "from Apache Kafka: its remote storage cannot be read")
 }
 
 // reportFileSystem reports the directory's file system and its durability.
