@@ -41,4 +41,6 @@
 //
 // The package retries only interrupted and short system calls, and guarantees no ordering beyond
 // what env.Disk requires.
+//
+// Store is independent of the above. It is the object store for file:// URLs.
 package disk

@@ -79,6 +79,10 @@ var top = map[string][]string{
 	"net/brokertest": {"core/..."},
 	"net/fault":      {"core/..."}, // the fault injection rules
 
+	// The object store that a broker's config selects, and a fake S3 server on a directory store.
+	"net/objectstore": {"core/config", "core/env", "core/task", "disk"},
+	"net/s3/s3test":   {"core/env", "disk"},
+
 	// A simulated cluster for users' Go tests. One of its tests also runs against a real broker.
 	"sim/clustertest": {"core/...", "net/fault", "net/brokertest"},
 }

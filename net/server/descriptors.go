@@ -12,6 +12,9 @@ import (
 // mode.
 const reservedDescriptors = 64
 
+// storeDescriptors covers the connections or files of concurrent requests to the object store.
+const storeDescriptors = 64
+
 // descriptorBudget divides the open file limit between files and connections. Without it, idle
 // connections could use up the descriptors that the journal needs, and all writes would fail.
 type descriptorBudget struct {
@@ -27,10 +30,14 @@ type descriptorBudget struct {
 func divideDescriptors(most int, s *config.Settings) descriptorBudget {
 	const filesLeast = 16 // the minimum of open.files.max
 	journal := int(s.Long("journal.max.bytes")/int64(s.Int("journal.segment.bytes"))) + 2
-	left := most - journal - reservedDescriptors
+	reserved := reservedDescriptors
+	if s.HasTieredStorage() {
+		reserved += storeDescriptors
+	}
+	left := most - journal - reserved
 	files := min(s.Int("open.files.max"), max(left/3, filesLeast))
 	return descriptorBudget{
-		total: most, minimum: journal + reservedDescriptors + 2*filesLeast,
+		total: most, minimum: journal + reserved + 2*filesLeast,
 		files: files, connections: max(left-files, most/4, 1),
 	}
 }

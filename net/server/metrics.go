@@ -9,6 +9,7 @@ import (
 	"barnabas/disk"
 	"barnabas/net"
 	"barnabas/net/host"
+	"barnabas/net/objectstore"
 )
 
 // Metrics collects the broker's metrics on its loop. It may be called from any goroutine, even
@@ -54,6 +55,15 @@ func (s *Server) FreeBytes() int64 { return disk.FreeBytes(s.options.Settings.Da
 
 // Views returns the counters of reads from older segments. It has the same precondition as Counts.
 func (s *Server) Views() disk.ViewCounts { return s.files.Views() }
+
+// StoreCache returns the counters of the cache in front of the object store, which are zero without
+// tiered storage. It has the same precondition as Counts.
+func (s *Server) StoreCache() objectstore.CacheCounts {
+	if s.store == nil {
+		return objectstore.CacheCounts{}
+	}
+	return s.store.CacheCounts()
+}
 
 // Certificate describes a listener's certificates.
 type Certificate struct {

@@ -22,6 +22,7 @@ import (
 	"barnabas/net"
 	"barnabas/net/fault"
 	"barnabas/net/host"
+	"barnabas/net/objectstore"
 )
 
 // Options configure a Server.
@@ -68,6 +69,7 @@ type Server struct {
 	host    *host.Host
 	network *net.Network
 	files   *disk.Disk
+	store   *objectstore.Store // nil without tiered storage
 	broker  *core.Broker
 
 	settings     atomic.Pointer[config.Settings] // including dynamic configs
@@ -104,6 +106,9 @@ func (s *Server) Run(stop <-chan struct{}) error {
 	if err := s.hosts.resolve(ctx, settings); err != nil {
 		return err
 	}
+	if err := s.openStore(); err != nil {
+		return err
+	}
 	share := divideDescriptors(disk.DescriptorsMax()/max(s.options.Brokers, 1), settings)
 	if line := share.warning(settings, s.options.Brokers); line != "" {
 		s.options.Log(line)
@@ -124,6 +129,9 @@ func (s *Server) Run(stop <-chan struct{}) error {
 		faults = s.options.Faults.Of(int32(settings.Int("node.id")))
 	}
 	world, isReady := s.host.Env(files, s.network), func(string) {}
+	if s.store != nil {
+		world.Store = s.store.OnLoop(s.host)
+	}
 	if s.options.Machine != nil {
 		process := s.enableFaultInjection(&world, stop)
 		defer process.End()
@@ -168,6 +176,21 @@ func (s *Server) Run(stop <-chan struct{}) error {
 		})
 	})
 	return s.host.Run(stop)
+}
+
+// openStore sets up the object store of tiered storage, without contacting it.
+func (s *Server) openStore() (err error) {
+	settings := s.options.Settings
+	if !settings.HasTieredStorage() {
+		return objectstore.CheckConfig(settings, os.Getenv)
+	}
+	s.store, err = objectstore.Open(settings, objectstore.Options{Getenv: os.Getenv, MayCreate: true, NoSync: s.options.NoSync})
+	if err != nil {
+		return err
+	}
+	s.host.AtEnd(s.store.Close)
+	s.options.Log("tiered storage uses " + s.store.String())
+	return nil
 }
 
 // enableFaultInjection wraps the broker's disk and network. All faults are healed when stop is

@@ -12,6 +12,7 @@ import (
 
 	"barnabas/cmd/barnabas/internal/start"
 	"barnabas/core/storage"
+	"barnabas/disk"
 )
 
 // inspectFile parses one file as dump-log does, and returns its items of the given kind.
@@ -171,6 +172,7 @@ func (d *doctor) reportUnknownFiles(known expectedPaths) error {
 var metadataFiles = []string{
 	"partition.metadata", "leader-epoch-checkpoint", "quorum-state", "recovery-point-offset-checkpoint",
 	"log-start-offset-checkpoint", "replication-offset-checkpoint", ".kafka_cleanshutdown", "last-boot", "takeover-begun", "tls.pem", "tls-authority.pem", "tls-authority-key.pem", "metrics-token", start.AdminPasswordFile, propertiesFile, propertiesFile + ".tmp",
+	disk.StoreRecordFile,
 }
 
 // has reports whether a path belongs in the directory.

@@ -203,6 +203,7 @@ var memoryBudgets = []memoryBudget{
 	{"queued.max.request.bytes", oneMiB},
 	{"queued.max.response.bytes", oneMiB},
 	{"log.cleaner.dedupe.buffer.size", oneMiB},
+	{"remote.log.storage.cache.bytes", oneMiB},
 }
 
 type memoryBudget struct {

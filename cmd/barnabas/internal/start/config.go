@@ -11,6 +11,7 @@ import (
 	"barnabas/cmd/barnabas/internal/jaas"
 	"barnabas/cmd/barnabas/internal/providers"
 	"barnabas/core/config"
+	"barnabas/net/objectstore"
 	"barnabas/net/textfile"
 )
 
@@ -123,6 +124,9 @@ func loadConfig(p *cli.Program, path string, f startFlags) (*config.Settings, []
 		return nil, nil, p.Fail(path, err)
 	}
 	settings, warnings, err := config.Parse(pairs)
+	if err == nil {
+		err = objectstore.CheckConfig(settings, p.Getenv)
+	}
 	if err != nil {
 		return nil, nil, p.FailUsage(path, err)
 	}
