@@ -53,7 +53,7 @@ func TestCheckConfig(t *testing.T) {
 func TestConfiguredKeysReplaceAllVariables(t *testing.T) {
 	getenv := func(name string) string { return name }
 	for configs, want := range map[string]s3.Keys{
-		"": {ID: "AWS_ACCESS_KEY_ID", Secret: "AWS_hunter2_ACCESS_KEY", SessionToken: "AWS_SESSION_TOKEN"},
+		"": {ID: "AWS_ACCESS_KEY_ID", Secret: "AWS_SECRET_ACCESS_KEY", SessionToken: "AWS_SESSION_TOKEN"},
 		".s3.access.key.id=id .s3.secret.access.key=secret": {ID: "id", Secret: "secret"},
 	} {
 		if got, err := readKeys(parse(t, strings.Fields(configs)...), false, getenv); got != want || err != nil {
