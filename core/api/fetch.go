@@ -13,6 +13,7 @@ import (
 	"barnabas/core/replica"
 	"barnabas/core/storage"
 	"barnabas/core/task"
+	"barnabas/core/tier"
 	"barnabas/core/wire"
 )
 
@@ -36,6 +37,8 @@ import (
 //   - A consumer over its quota gets an empty response with a throttle time (KIP-219).
 //   - From version 11, a consumer sends its rack and may be redirected to a follower there
 //     (KIP-392, see fetch_read_replica.go).
+//   - Below the local start offset, a consumer reads from the object store (see fetch_remote.go), and
+//     a follower gets OFFSET_MOVED_TO_TIERED_STORAGE (KIP-405).
 func (h *Handlers) fetch(t *task.Task, r *wire.Request, m *protocol.FetchRequest) {
 	f := &fetchOp{handlers: h, request: r, message: m, replicaID: m.ReplicaState.ReplicaId, isSliced: t != nil, quotaBytes: math.MaxInt}
 	if r.Header.RequestApiVersion < 15 {
@@ -55,7 +58,7 @@ func (h *Handlers) fetch(t *task.Task, r *wire.Request, m *protocol.FetchRequest
 	if f.context.incremental {
 		f.context.session.inFlight = f
 	}
-	f.deadline = h.env.Loop.Now().Add(time.Duration(m.MaxWaitMs) * time.Millisecond)
+	f.deadline = h.env.Loop.Now().Add(f.maxWait())
 	f.tryCompleteIn(t)
 }
 
@@ -91,6 +94,7 @@ type fetchOp struct {
 	bytes        int
 	mustRespond  bool // has a reason to respond regardless of MinBytes
 	fromFile     bool // some of the records were loaded from disk
+	awaitsStore  bool // a partition's records could not be read from the object store yet
 	cold         []coldRead
 	maxColdReads int
 }
@@ -155,8 +159,14 @@ func (f *fetchOp) tryCompleteIn(t *task.Task) {
 	if mutant.On(mutant.ExpiredFetchSpins) {
 		late = false
 	}
+	if mutant.On(mutant.FetchWaitsForStore) && f.awaitsStore {
+		f.context.finishUnsent(&f.response)
+		f.releaseReads()
+		f.park()
+		return
+	}
 	switch {
-	case f.mustRespond || len(f.cold) == 0 && (late || minBytes <= 0 || len(f.message.Topics) == 0 && !f.context.incremental),
+	case f.mustRespond || len(f.cold) == 0 && (late || f.skipsWait(minBytes) || len(f.message.Topics) == 0 && !f.context.incremental),
 		f.bytes > 0 && f.bytes >= minBytes:
 		if late && f.bytes == 0 {
 			f.handlers.env.Probe.Sometimes(env.ProbeFetchTimedOut)
@@ -178,7 +188,7 @@ func (f *fetchOp) tryCompleteIn(t *task.Task) {
 // read builds the response from what is in memory.
 func (f *fetchOp) read(t *task.Task) {
 	f.response.Responses, f.response.NodeEndpoints = make([]protocol.FetchableTopicResponse, len(f.message.Topics)), nil
-	f.bytes, f.mustRespond, f.fromFile, f.cold = 0, false, false, f.cold[:0]
+	f.bytes, f.mustRespond, f.fromFile, f.awaitsStore, f.cold = 0, false, false, false, f.cold[:0]
 	f.maxColdReads = f.coldReadLimit()
 	left, n := min(int(f.message.MaxBytes), f.handlers.options.FetchBytesMax, f.quotaBytes), 0
 	for i := range f.message.Topics {
@@ -288,6 +298,9 @@ func (f *fetchOp) readPartition(topic *protocol.FetchTopic, requested *protocol.
 		}
 	}
 	f.setOffsets(p, row)
+	if f.isFollower() && offset < p.Log.LocalStart() { // its offsets were recorded above, for the ISR and DeleteRecords
+		return protocol.ErrOffsetMovedToTieredStorage
+	}
 	if preferred, has := f.preferredReadReplica(p, offset); has {
 		row.PreferredReadReplica = preferred
 		f.mustRespond = true
@@ -386,7 +399,14 @@ func (f *fetchOp) readRecords(p *replica.Partition, requested *protocol.FetchPar
 		offset--
 	}
 	slice := &storage.Slice{ToSend: true, MergesEmpty: !f.isFollower()}
-	err := p.Log.Read(slice, offset, limit, bytesMax, f.bytes == 0)
+	read, err := logReader{f.handlers, p}.read(slice, offset, limit, bytesMax, f.bytes == 0)
+	if read.isStoreFailure(err) {
+		row.ErrorCode, err = protocol.ErrKafkaStorageError, tier.ErrPending
+	}
+	if errors.Is(err, tier.ErrPending) {
+		f.awaitsStore = true
+		return nil
+	}
 	if errors.Is(err, storage.ErrNotInMemory) {
 		for _, b := range f.failedLoads {
 			if mutant.On(mutant.UnreadIsEmpty) && b.partition == p {
@@ -442,18 +462,20 @@ func (f *fetchOp) readRecords(p *replica.Partition, requested *protocol.FetchPar
 			if mutant.On(mutant.AbortedListShort) {
 				end = offset + 1
 			}
-			for _, a := range p.Log.AbortedIn(offset, end) {
+			for _, a := range read.abortedBelow(end) {
 				row.AbortedTransactions = append(row.AbortedTransactions, protocol.FetchAbortedTransaction{
 					ProducerId: a.Producer, FirstOffset: int64(a.First),
 				})
 			}
 		}
-	} else if end := min(p.Log.GapEnd(offset), limit); end > offset && !f.isFollower() {
+		read.remote.Consume(slice.End)
+	} else if end := min(read.gapEnd(), limit); end > offset && !f.isFollower() {
 		// No records remain in this gap. Send an empty batch that covers it, or the consumer would
 		// never advance.
 		row.Records.Bytes = record.Empty(offset, end, p.Log.Epochs().At(offset))
 		f.bytes += len(row.Records.Bytes)
 		f.mustRespond = true
+		read.remote.Consume(end)
 	}
 	return nil
 }

@@ -8,6 +8,7 @@ import (
 	"barnabas/core/record"
 	"barnabas/core/replica"
 	"barnabas/core/task"
+	"barnabas/core/tier"
 	"barnabas/core/wire"
 )
 
@@ -40,9 +41,11 @@ const debuggingReplicaID = -2
 //     partition that is listed twice is INVALID_REQUEST.
 //   - A compressed batch is decompressed off the event loop, so that the result is the record's
 //     exact offset and timestamp.
+//   - A lookup that needs the object store returns REQUEST_TIMED_OUT if the store does not respond in
+//     time (see list_offsets_tiered.go).
 func (h *Handlers) listOffsets(t *task.Task, r *wire.Request, m *protocol.ListOffsetsRequest) {
 	l := &listOffsetsOp{handlers: h, request: r, seen: make(partitionSet), isReadCommitted: m.IsolationLevel == isolationReadCommitted}
-	l.isDebugging = m.ReplicaId == debuggingReplicaID
+	l.isDebugging, l.isFollower, l.wait = m.ReplicaId == debuggingReplicaID, m.ReplicaId >= 0, h.remoteWaitLimit(r, m)
 	l.response.Topics = make([]protocol.ListOffsetsTopicResponse, len(m.Topics))
 	l.pending = 1
 	for i := range m.Topics {
@@ -69,9 +72,11 @@ type listOffsetsOp struct {
 	response protocol.ListOffsetsResponse
 	pending  int
 	seen     partitionSet
+	wait     tier.WaitLimit
 
 	isReadCommitted bool // the log ends at the last stable offset
 	isDebugging     bool // the request has debuggingReplicaID
+	isFollower      bool // the request has a broker's ID
 }
 
 func (l *listOffsetsOp) finish() {
@@ -92,7 +97,7 @@ func (l *listOffsetsOp) listPartition(topic string, requested *protocol.ListOffs
 	var p *replica.Partition
 	err := l.seen.add(topic, requested.PartitionIndex)
 	if err == nil {
-		p, err = l.handlers.findReplica(l.request, OperationDescribe, topic, protocol.UUID{}, requested.PartitionIndex)
+		p, err = l.handlers.findReplica(l.request, l.operationFor(requested.Timestamp), topic, protocol.UUID{}, requested.PartitionIndex)
 	}
 	isAnyReplica := l.isDebugging && (requested.Timestamp == timestampLatest || requested.Timestamp == timestampEarliest)
 	switch {
@@ -128,10 +133,14 @@ func (l *listOffsetsOp) listPartition(topic string, requested *protocol.ListOffs
 		if mutant.On(mutant.LatestBeyondOpen) {
 			row.Offset = int64(visible)
 		}
-	case timestampEarliest, timestampEarliestLocal:
+	case timestampEarliest:
 		row.Offset = int64(p.Log.Start())
 		row.LeaderEpoch = epochAt(p, p.Log.Start(), leaderEpoch)
-	case timestampLatestTiered, timestampEarliestPendingTiers: // there is no tiered storage
+	case timestampEarliestLocal:
+		row.Offset = int64(p.Log.LocalStart())
+		row.LeaderEpoch = epochAt(p, p.Log.LocalStart(), leaderEpoch)
+	case timestampLatestTiered, timestampEarliestPendingTiers:
+		l.findTieredEnd(p, requested.Timestamp, row)
 	case timestampMax:
 		l.findMaxTimestamp(p, p.Log.Start(), max(visible, p.EpochStart()), nil, row)
 	default:

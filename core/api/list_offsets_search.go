@@ -35,13 +35,13 @@ func (l *listOffsetsOp) findByTimestamp(p *replica.Partition, timestamp int64, f
 	row *protocol.ListOffsetsPartitionResponse,
 ) {
 	l.pending++
-	p.Log.FindTimestamp(timestamp, from, limit).Then(func(at storage.TimestampMatch, err error) {
+	logReader{l.handlers, p}.findTimestamp(timestamp, from, limit, l.wait, func(at storage.TimestampMatch, err error) {
 		if mutant.On(mutant.UnreadHasNoTime) && err != nil {
 			at.Found, err = false, nil
 		}
 		switch {
 		case err != nil:
-			row.ErrorCode = protocol.ErrKafkaStorageError
+			setSearchError(p, row, err)
 		case at.Found && at.End > p.VisibleEnd():
 			l.setNotAvailable(row) // consumers may have seen it under the previous leader
 		case at.Found && at.Base >= l.readableEnd(p): // the match is not visible to this client
@@ -60,11 +60,11 @@ func (l *listOffsetsOp) findByTimestamp(p *replica.Partition, timestamp int64, f
 // record of its batch is passed on as before, and compared with the result for the later batches.
 func (l *listOffsetsOp) findMaxTimestamp(p *replica.Partition, from, limit record.Offset, before *timestampSearch, row *protocol.ListOffsetsPartitionResponse) {
 	l.pending++
-	p.Log.FindMaxTimestamp(from, limit).Then(func(at storage.TimestampMatch, err error) {
+	logReader{l.handlers, p}.findMaxTimestamp(from, limit, l.wait, func(at storage.TimestampMatch, err error) {
 		found := at.Found && (before == nil || at.MaxTimestamp > before.maxTimestamp)
 		switch {
 		case err != nil:
-			row.ErrorCode = protocol.ErrKafkaStorageError
+			setSearchError(p, row, err)
 		case found && at.End > p.VisibleEnd():
 			l.setNotAvailable(row) // consumers may have seen the record under the previous leader
 		case found && at.Base >= l.readableEnd(p):
@@ -82,23 +82,31 @@ func (l *listOffsetsOp) findMaxTimestamp(p *replica.Partition, from, limit recor
 	})
 }
 
-// loadAndSearch searches a batch, loading it from disk first if necessary.
+// setSearchError reports a search that has failed.
+func setSearchError(_ *replica.Partition, row *protocol.ListOffsetsPartitionResponse, err error) {
+	row.ErrorCode = protocol.ErrKafkaStorageError
+	if errors.Is(err, protocol.ErrRequestTimedOut) || errors.Is(err, protocol.ErrNotLeaderOrFollower) {
+		row.ErrorCode, _ = errorCode(err)
+	}
+}
+
+// loadAndSearch searches a batch, loading it first if necessary.
 func (l *listOffsetsOp) loadAndSearch(p *replica.Partition, at storage.TimestampMatch, row *protocol.ListOffsetsPartitionResponse, s *timestampSearch) {
 	if s.logStart = p.Log.Start(); s.logStart >= at.End { // the batch was deleted in the meantime
 		s.onMiss()
 		return
 	}
 	slice := &storage.Slice{}
-	err := p.Log.Read(slice, max(at.Base, s.logStart), at.End, 0, true)
-	if errors.Is(err, storage.ErrNotInMemory) {
+	_, load, err := logReader{l.handlers, p}.readBatch(slice, max(at.Base, s.logStart), at.End, l.wait)
+	if load != nil {
 		l.pending++
-		p.Log.Load(max(at.Base, s.logStart)).Then(func(_ task.Done, err error) {
+		load.Then(func(_ task.Done, err error) {
 			if mutant.On(mutant.UnreadHasNoTime) && err != nil {
 				l.finish()
 				return
 			}
 			if err != nil {
-				row.ErrorCode = protocol.ErrKafkaStorageError
+				setSearchError(p, row, err)
 			} else {
 				l.loadAndSearch(p, at, row, s)
 			}

@@ -15,6 +15,7 @@ import (
 	"barnabas/core/share"
 	"barnabas/core/storage"
 	"barnabas/core/task"
+	"barnabas/core/tier"
 	"barnabas/core/wire"
 )
 
@@ -85,10 +86,11 @@ func deadLetterTopic(prefix, group string) string {
 func (l *deadLetterBatch) read() {
 	log, h := l.source.partition.Log, l.source.handlers
 	slice := &storage.Slice{}
-	err := log.Read(slice, l.first, l.source.partition.VisibleEnd(), 0, true)
+	wait := tier.WaitLimit{Deadline: task.Never, IsCanceled: func() bool { return l.source.isClosed }}
+	read, load, err := logReader{h, l.source.partition}.readBatch(slice, l.first, l.source.partition.VisibleEnd(), wait)
 	switch {
-	case errors.Is(err, storage.ErrNotInMemory):
-		log.Load(l.first).Then(func(_ task.Done, err error) {
+	case load != nil:
+		load.Then(func(_ task.Done, err error) {
 			if err != nil {
 				l.complete(err)
 			} else if !l.source.isClosed {
@@ -104,8 +106,8 @@ func (l *deadLetterBatch) read() {
 		return
 	}
 	header, err := firstBatchHeader(slice)
-	if slice.Bytes == 0 && log.GapEnd(l.first) > l.first {
-		header.BaseOffset, err = log.GapEnd(l.first), nil
+	if slice.Bytes == 0 && read.gapEnd() > l.first {
+		header.BaseOffset, err = read.gapEnd(), nil
 	}
 	if err != nil || header.BaseOffset > l.first { // compaction has removed the record
 		slice.Release()

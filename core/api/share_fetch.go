@@ -16,6 +16,7 @@ import (
 	"barnabas/core/share"
 	"barnabas/core/storage"
 	"barnabas/core/task"
+	"barnabas/core/tier"
 	"barnabas/core/wire"
 )
 
@@ -137,8 +138,18 @@ type shareRead struct {
 	partition *shareSessionPartition
 	from      record.Offset
 	slice     *storage.Slice
+	source    logRead
 	batches   []shareBatch
 	err       error
+}
+
+// isUrgent reports whether the result completes the fetch regardless of MinBytes. Remote records do,
+// because waiting would hold their room in the cache.
+func (one *shareRead) isUrgent() bool {
+	if one.err != nil {
+		return !one.source.isStoreFailure(one.err)
+	}
+	return one.source.isRemote
 }
 
 // shareBatch locates one record batch within a storage.Slice.
@@ -176,7 +187,7 @@ func (f *shareFetchOp) tryComplete() {
 	reads, cold := f.read(quotaBytes)
 	bytes, urgent := 0, false
 	for i := range reads {
-		urgent = urgent || reads[i].err != nil
+		urgent = urgent || reads[i].isUrgent()
 		if reads[i].slice != nil {
 			bytes += reads[i].slice.Bytes
 		}
@@ -276,7 +287,10 @@ func (f *shareFetchOp) readPartition(one *shareRead, bytesMax int, whole bool, c
 			break
 		}
 		slice := &storage.Slice{}
-		err := p.Log.Read(slice, at, limit, bytesMax, whole)
+		one.source, err = logReader{h, p}.read(slice, at, limit, bytesMax, whole)
+		if errors.Is(err, tier.ErrPending) && !one.source.isStoreFailure(err) {
+			break
+		}
 		if errors.Is(err, storage.ErrNotInMemory) {
 			for _, b := range f.failedLoads {
 				if b.partition == p {
@@ -292,7 +306,7 @@ func (f *shareFetchOp) readPartition(one *shareRead, bytesMax int, whole bool, c
 			slice.Release()
 			return err
 		}
-		parts := f.listBatches(p, slice, at, limit)
+		parts := f.listBatches(&one.source, slice, at, limit)
 		if len(parts) == 0 {
 			slice.Release()
 			break
@@ -303,6 +317,7 @@ func (f *shareFetchOp) readPartition(one *shareRead, bytesMax int, whole bool, c
 		}
 		// Nothing here is deliverable, so let the share partition advance past it.
 		slice.Release()
+		one.source.remote.Consume(parts[len(parts)-1].Last + 1)
 		q.state.Acquire(f.session.holder, q.now(), &f.config.Config, at, piecesOf(parts), 0, 0)
 	}
 	q.onStateChanged()
@@ -311,14 +326,14 @@ func (f *shareFetchOp) readPartition(one *shareRead, bytesMax int, whole bool, c
 
 // listBatches lists the batches of a slice. A gap without batches, up to limit, is returned as one
 // batch to skip.
-func (f *shareFetchOp) listBatches(p *replica.Partition, slice *storage.Slice, at, limit record.Offset) (all []shareBatch) {
+func (f *shareFetchOp) listBatches(read *logRead, slice *storage.Slice, at, limit record.Offset) (all []shareBatch) {
 	if slice.Bytes == 0 {
-		if end := min(p.Log.GapEnd(at), limit); end > at {
+		if end := min(read.gapEnd(), limit); end > at {
 			all = append(all, shareBatch{LogBatch: share.LogBatch{First: at, Last: end - 1, Skip: true}})
 		}
 		return all
 	}
-	aborted := p.Log.AbortedIn(at, slice.End)
+	aborted := read.abortedBelow(slice.End)
 	isAborted := func(h *record.Header) bool {
 		for _, a := range aborted {
 			if h.Attributes.IsTransactional() && h.ProducerID == a.Producer && a.First <= h.BaseOffset && h.BaseOffset < a.Marker {
@@ -378,6 +393,7 @@ func (f *shareFetchOp) respond(reads []shareRead) {
 			q.onStateChanged()
 			if len(acquired) > 0 {
 				h.env.Probe.Sometimes(env.ProbeShareAcquired)
+				one.source.remote.Consume(acquired[len(acquired)-1].Last + 1)
 			}
 			for _, g := range acquired {
 				maxRecords -= int(g.Last-g.First) + 1

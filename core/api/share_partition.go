@@ -15,6 +15,7 @@ import (
 	"barnabas/core/share"
 	"barnabas/core/storage"
 	"barnabas/core/task"
+	"barnabas/core/tier"
 )
 
 // ShareSettings is the part of a share group's config that governs record delivery.
@@ -224,9 +225,13 @@ func (q *sharePartition) findStartOffset(found func(record.Offset)) {
 		found(log.Start())
 	case settings.ResetDuration > 0:
 		since := int64(q.handlers.env.Clock.Wall()) - settings.ResetDuration.Milliseconds()
-		log.FindTimestamp(since, log.Start(), q.partition.VisibleEnd()).Then(func(at storage.TimestampMatch, err error) {
+		wait := tier.WaitLimit{Deadline: task.Never, IsCanceled: func() bool { return q.isClosed || q.members == 0 }}
+		reader := logReader{q.handlers, q.partition}
+		reader.findTimestamp(since, log.Start(), q.partition.VisibleEnd(), wait, func(at storage.TimestampMatch, err error) {
 			switch {
 			case q.isClosed:
+			case errors.Is(err, protocol.ErrRequestTimedOut), errors.Is(err, protocol.ErrNotLeaderOrFollower):
+				q.handlers.sharePartitions.drop(q) // the next fetch searches again
 			case err != nil:
 				q.handlers.env.Talk.Say(fmt.Sprintf("share group %.100q starts at the beginning of %s because its "+
 					"configured start offset cannot be resolved: %v",

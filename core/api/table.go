@@ -17,12 +17,13 @@ func (h *Handlers) table() []Spec {
 		{
 			Key: protocol.KeyFetch, DecidedBy: ByLeader, serve: servesSliced(h.fetch),
 			resources: listsResources(fetchResources), reject: rejects(rejectFetch), adapt: adapts(adaptFetch),
-			Notes: "fetch sessions (KIP-227); fetch from follower (KIP-392)",
+			Notes: "fetch sessions (KIP-227); fetch from follower (KIP-392); tiered storage (KIP-405)",
 		},
 		{
 			Key: protocol.KeyListOffsets, DecidedBy: ByLeader, serve: servesSliced(h.listOffsets),
 			resources: listsResources(listOffsetsResources), reject: rejects(rejectListOffsets),
-			Notes: "all special timestamps; there is no tiered storage, so -5 and -6 return no offset; followers respond to replica ID -2 only for the earliest and latest offset",
+			Notes: "all special timestamps; -5 and -6 return no offset for a topic that is not tiered; " +
+				"followers respond to replica ID -2 only for the earliest and latest offset",
 		},
 		{
 			Key: protocol.KeyMetadata, DecidedBy: ByBroker, serve: servesSliced(h.metadata),

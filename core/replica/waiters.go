@@ -155,3 +155,7 @@ func (p *Partition) WatchAppends(x *Watcher) {
 	p.appendWatchers.add(x)
 	p.visibilityWatchers.add(x)
 }
+
+// WakeWatchers notifies the watchers although the log has not changed, because a read from the
+// object store may now succeed.
+func (p *Partition) WakeWatchers() { p.visibilityWatchers.wake() }

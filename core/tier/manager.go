@@ -27,13 +27,14 @@ type Manager struct {
 	options  Options
 	replicas *replica.Manager
 	store    storeClient
+	reads    readCache
 	stats    Stats
 	stopped  bool
 }
 
 // NewManager returns a manager for the replicas.
 func NewManager(e env.Env, replicas *replica.Manager, o Options) *Manager {
-	return &Manager{env: e, options: o, replicas: replicas}
+	return &Manager{env: e, options: o, replicas: replicas, reads: newReadCache(e.Limits)}
 }
 
 // Stop ends the background tasks, because a closing log directory accepts no more writes.
