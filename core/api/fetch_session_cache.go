@@ -112,6 +112,9 @@ func (all *fetchSessionCache) newContext(
 		all.remove(s)
 		return nil, fmt.Errorf("%w: the session exceeds the partition limit of the fetch session cache", protocol.ErrFetchSessionIdNotFound)
 	}
+	if s.isRemoved { // during a time-sliced update; nothing would wake a fetch of this session
+		return nil, protocol.ErrFetchSessionIdNotFound
+	}
 	if len(s.partitions) == 0 { // the client removed the last partition
 		all.remove(s)
 		m.Topics = nil

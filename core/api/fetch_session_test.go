@@ -186,3 +186,28 @@ func TestAFetchIsAnsweredWhenItsSessionGivesWay(t *testing.T) {
 	}
 	r.wantSessionFetch(12, sessionFetchRequest(12, 1, 2), 0, "FETCH_SESSION_ID_NOT_FOUND")
 }
+
+// A removed session has no watchers, so a fetch of it would stay parked until MaxWaitMs.
+func TestASessionThatIsRemovedDuringItsUpdateRejectsTheFetch(t *testing.T) {
+	const partitions = 1000
+	r := newManyPartitionHarness(t, partitions, largeMemoryConfigs...)
+	m := largeRequests(partitions)["Fetch"].message.(*protocol.FetchRequest)
+	m.SessionEpoch = 0
+	large, other := r.peer(), r.peer()
+	first := []*call{r.sendOver(large, 11, m)[0], r.sendOver(other, 3, protocol.NewApiVersionsRequest())[0]}
+	r.waitUntil("the session", func() bool { return first[0].done && first[1].done })
+	id := first[0].response.(*protocol.FetchResponse).SessionId
+
+	r.machine.Node.CostBase = 10 * time.Millisecond // per step, and the update takes four
+	m.SessionId, m.SessionEpoch, m.MinBytes, m.MaxWaitMs = id, 1, 1, 30_000
+	q := r.sendOver(large, 11, m)[0]
+	r.advance(15 * time.Millisecond)
+	r.sendOver(other, 11, sessionFetchRequest(11, id, -1))
+	r.advance(time.Second)
+	if !q.done {
+		t.Fatal("the fetch is still parked")
+	}
+	if code := q.response.(*protocol.FetchResponse).ErrorCode; code != protocol.ErrFetchSessionIdNotFound {
+		t.Errorf("error: got %s, want FETCH_SESSION_ID_NOT_FOUND", code.Name())
+	}
+}
