@@ -82,16 +82,25 @@ func (l *listOffsetsOp) findMaxTimestamp(p *replica.Partition, from, limit recor
 	})
 }
 
-// setSearchError reports a search that has failed.
-func setSearchError(_ *replica.Partition, row *protocol.ListOffsetsPartitionResponse, err error) {
-	row.ErrorCode = protocol.ErrKafkaStorageError
-	if errors.Is(err, protocol.ErrRequestTimedOut) || errors.Is(err, protocol.ErrNotLeaderOrFollower) {
-		row.ErrorCode, _ = errorCode(err)
+// setSearchError reports a search that has failed. A reassignment drops the log under the search,
+// which is no failure of the disk.
+func setSearchError(p *replica.Partition, row *protocol.ListOffsetsPartitionResponse, err error) {
+	switch {
+	case !p.IsLeader() || errors.Is(err, protocol.ErrNotLeaderOrFollower):
+		row.ErrorCode = protocol.ErrNotLeaderOrFollower
+	case errors.Is(err, protocol.ErrRequestTimedOut):
+		row.ErrorCode = protocol.ErrRequestTimedOut
+	default:
+		row.ErrorCode = protocol.ErrKafkaStorageError
 	}
 }
 
 // loadAndSearch searches a batch, loading it first if necessary.
 func (l *listOffsetsOp) loadAndSearch(p *replica.Partition, at storage.TimestampMatch, row *protocol.ListOffsetsPartitionResponse, s *timestampSearch) {
+	if !p.IsLeader() { // the log may have been truncated or dropped in the meantime
+		row.ErrorCode = protocol.ErrNotLeaderOrFollower
+		return
+	}
 	if s.logStart = p.Log.Start(); s.logStart >= at.End { // the batch was deleted in the meantime
 		s.onMiss()
 		return
