@@ -17,6 +17,7 @@ func (b *Broker) Audit(a *assert.Audit) {
 	}
 	if b.isRegistered && b.replicas != nil {
 		b.replicas.Audit(a.For("replicas"), &b.image)
+		b.tier.Audit(a.For("tiered storage"))
 		b.tier.AuditReads(a.For("remote reads"))
 	}
 	for _, s := range []*wire.Server{b.server, b.controllerServer} {

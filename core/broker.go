@@ -261,6 +261,7 @@ func (b *Broker) Hash(add func(uint64)) {
 	if b.replicas == nil {
 		return
 	}
+	b.tier.Hash(add)
 	for p := range b.replicas.All {
 		leader, epoch := p.Leader()
 		add(uint64(leader)<<32 | uint64(uint32(epoch)))

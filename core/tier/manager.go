@@ -5,7 +5,10 @@ import (
 
 	"barnabas/core/env"
 	"barnabas/core/metadata"
+	"barnabas/core/ordered"
 	"barnabas/core/replica"
+	"barnabas/core/storage"
+	"barnabas/core/task"
 )
 
 // Options configure tiered storage.
@@ -30,12 +33,44 @@ type Manager struct {
 	reads    readCache
 	stats    Stats
 	stopped  bool
+
+	states   ordered.Map[storage.LogNumber, *replicaState]
+	jobs     [numJobs]jobQueue
+	uploader uploader
 }
 
 // NewManager returns a manager for the replicas.
 func NewManager(e env.Env, replicas *replica.Manager, o Options) *Manager {
-	return &Manager{env: e, options: o, replicas: replicas, reads: newReadCache(e.Limits)}
+	m := &Manager{env: e, options: o, replicas: replicas, reads: newReadCache(e.Limits)}
+	m.store = newStoreClient(e, &m.stats)
+	m.uploader.memory.free, m.uploader.quota.turn.free = bufferedObjects*e.Limits.Of(env.LimitObjectBytes), 1
+	if e.Store != nil {
+		e.Loop.Go("tiered storage", m.run)
+		e.Loop.Go("tiered storage sweep", m.sweep)
+	}
+	return m
 }
 
-// Stop ends the background tasks, because a closing log directory accepts no more writes.
-func (m *Manager) Stop() { m.stopped = true }
+// Stop ends the background tasks, because a closing log directory accepts no more writes. It does
+// not wait for requests to the object store.
+func (m *Manager) Stop() { m.stopped, m.store.stopped = true, true }
+
+// after returns the instant d from now.
+func (m *Manager) after(d time.Duration) task.Instant { return addClamped(m.env.Loop.Now(), d) }
+
+// afterIntervals returns the instant n task intervals from now.
+func (m *Manager) afterIntervals(n int) task.Instant {
+	at := m.env.Loop.Now()
+	for range n {
+		at = addClamped(at, m.options.Interval)
+	}
+	return at
+}
+
+// addClamped adds a configured duration, which may be large enough to overflow.
+func addClamped(at task.Instant, d time.Duration) task.Instant {
+	if sum := at.Add(d); sum >= at {
+		return sum
+	}
+	return task.Never
+}

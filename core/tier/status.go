@@ -1,6 +1,8 @@
 package tier
 
 import (
+	"cmp"
+
 	"barnabas/core/record"
 	"barnabas/core/replica"
 )
@@ -26,5 +28,46 @@ type Status struct {
 }
 
 // Status returns what is known of the replica without a request to the object store. It returns
-// false if the topic is not tiered.
-func (m *Manager) Status(p *replica.Partition) (Status, bool) { return Status{}, false }
+// false if the topic is not tiered. Only a leader knows the offset and the sizes.
+func (m *Manager) Status(p *replica.Partition) (Status, bool) {
+	l, status := p.Log, Status{TieredEnd: -1, RemoteBytes: -1, LagBytes: -1}
+	if !l.Config().Tiered {
+		return Status{}, false
+	}
+	var state epochState
+	if s := m.states.At(l.Number); s != nil && s.epoch == leaderEpochOf(p) {
+		state = s.epochState
+		if s.catalog != nil {
+			status.Err = s.catalog.conflictError()
+		}
+		if s.isBusy() { // a job may be waiting for the backoff
+			status.Err = cmp.Or(status.Err, m.store.health.backoffs[opPut].err, m.store.health.backoffs[opList].err)
+		}
+	}
+	if status.Err = cmp.Or(status.Err, state.uploadRetry.err, state.maintenanceRetry.err); m.env.Store == nil {
+		status.Err = errNoStore
+	}
+	switch {
+	case !p.IsLeader():
+	case state.summary.isKnown:
+		status.TieredEnd, status.RemoteBytes = max(state.summary.tieredEnd, l.LocalStart()), state.summary.remoteBytes
+		status.LagBytes = closedBytesFrom(l, status.TieredEnd)
+	case l.ClosedEnd() <= l.LocalStart():
+		if status.TieredEnd, status.LagBytes = l.LocalStart(), 0; !l.HasRemote() {
+			status.RemoteBytes = 0
+		}
+	case status.Err != nil: // an upper bound, so that an outage is visible even before the first listing
+		status.LagBytes = closedBytesFrom(l, l.LocalStart())
+	}
+	return status, true
+}
+
+// LoadStatus queues a listing if Status lacks a leader's remote size. It does not wait.
+func (m *Manager) LoadStatus(p *replica.Partition) {
+	if status, isTiered := m.Status(p); isTiered && p.IsLeader() && status.RemoteBytes < 0 && m.env.Store != nil {
+		s := m.stateOf(p)
+		if s.isStatusWanted = true; s.maintenanceRetry.intervals == 0 {
+			m.queueJob(s, jobListing)
+		}
+	}
+}

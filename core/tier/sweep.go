@@ -1,0 +1,198 @@
+package tier
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"barnabas/core/env"
+	"barnabas/core/mutant"
+	"barnabas/core/ordered"
+	"barnabas/core/protocol"
+	"barnabas/core/record"
+	"barnabas/core/task"
+)
+
+const (
+	// sweepInterval is how often the topic objects are listed while no topic is created or deleted.
+	sweepInterval = time.Hour
+	// topicObjectAge is how long a deleted topic's topic object outlives its last other object. A
+	// broker that has not heard of the deletion may still be uploading.
+	topicObjectAge = 24 * time.Hour
+)
+
+// sweeper deletes the objects of deleted topics. The unfenced broker with the lowest ID does that.
+// Dropping a replica never touches the object store, because the partition may just have moved.
+type sweeper struct {
+	*Manager
+	topicsEnd record.Offset // Image.TopicsEnd at the last check, or -1 if another broker was sweeping
+	listAt    task.Instant
+	lateUntil task.Instant                      // a listing that begins before then may miss a late write
+	absent    ordered.Map[string, *absentTopic] // by the name of the topic object
+}
+
+// absentTopic is a topic that has a topic object, and that this broker's image lacks.
+type absentTopic struct {
+	id          protocol.UUID
+	objectBytes int64
+	object      *Topic // nil until the topic object was read
+	isDeleted   bool   // the image is known to be newer than the topic's creation
+	isReported  bool   // the topic object was logged as unreadable
+	dueAt       task.Instant
+	activeAt    task.Instant // the time between two attempts doubles from here on
+}
+
+func (m *Manager) sweep(t *task.Task) {
+	w := &sweeper{Manager: m, topicsEnd: -1, listAt: task.Never}
+	for t.Sleep(m.afterIntervals(1)); !m.stopped; t.Sleep(m.afterIntervals(1)) {
+		if !w.isResponsible() {
+			w.topicsEnd, w.listAt = -1, task.Never
+			continue
+		}
+		if end := m.options.Image().TopicsEnd; end != w.topicsEnd {
+			w.topicsEnd, w.lateUntil = end, m.after(lateWriteWindow)
+			w.listAt = min(w.listAt, m.afterIntervals(settleIntervals))
+		}
+		if w.listAt <= m.env.Loop.Now() {
+			_ = m.store.inBackground(t, opList, w.listTopics) // repeated after the interval
+		}
+		for _, name := range slices.Clone(w.absent.Keys()) {
+			if a := w.absent.At(name); a.dueAt <= m.env.Loop.Now() && w.sweepTopic(t, name, a) {
+				w.absent.Delete(name)
+			}
+		}
+	}
+}
+
+func (w *sweeper) isResponsible() bool {
+	for id, b := range w.options.Image().Brokers.All {
+		if !b.Fenced {
+			return id == w.options.Self
+		}
+	}
+	return false
+}
+
+// listTopics finds the topic objects whose topics the image lacks.
+func (w *sweeper) listTopics(t *task.Task) error {
+	prefix, began := TopicsPrefix(w.options.ClusterID), w.env.Loop.Now()
+	err := w.store.listAll(t, prefix, "", func(_ *task.Task, page []env.ListedObject) error {
+		for _, listed := range page {
+			id, ok := ParseTopicID(strings.TrimPrefix(listed.Name, prefix))
+			if !ok || w.options.Image().Topic(id) != nil {
+				continue
+			}
+			if w.absent.At(listed.Name) == nil {
+				w.absent.Set(listed.Name, &absentTopic{id: id, dueAt: began, activeAt: began})
+			}
+			w.absent.At(listed.Name).objectBytes = listed.Bytes
+		}
+		return nil
+	})
+	if err != nil {
+		return err
+	}
+	if w.listAt = began.Add(sweepInterval); began < w.lateUntil {
+		w.listAt = w.lateUntil
+	}
+	return nil
+}
+
+// sweepTopic takes the next step for an absent topic, and reports whether none is left.
+func (w *sweeper) sweepTopic(t *task.Task, name string, a *absentTopic) (isDone bool) {
+	if a.object == nil {
+		if err := w.readTopic(t, name, a); err != nil {
+			return errors.Is(err, env.ErrNotExist)
+		}
+	}
+	image := w.options.Image()
+	isImageStale := image.End < a.object.ImageEnd
+	if mutant.On(mutant.SweptByStaleImage) {
+		isImageStale = false
+	}
+	switch {
+	case image.Topic(a.id) != nil:
+		return true
+	case isImageStale:
+		return false
+	case !a.isDeleted:
+		a.isDeleted, a.dueAt = true, w.after(w.options.DeleteDelay)
+		a.activeAt = a.dueAt
+		w.env.Talk.Say(fmt.Sprintf("tiered storage: topic %q was deleted; its objects under %s will be deleted in %s",
+			a.object.Name, TopicPrefix(w.options.ClusterID, a.id), w.options.DeleteDelay))
+		return false
+	}
+	found, err := w.deleteAll(t, TopicPrefix(w.options.ClusterID, a.id))
+	if found {
+		a.activeAt = w.env.Loop.Now()
+	}
+	if err != nil {
+		return false
+	}
+	quiet := w.postpone(a)
+	if mutant.On(mutant.SweptOnce) {
+		quiet = topicObjectAge
+	}
+	return quiet >= topicObjectAge && w.deleteName(t, name) == nil
+}
+
+// postpone schedules the topic's next attempt, and returns the time since activeAt.
+func (w *sweeper) postpone(a *absentTopic) time.Duration {
+	quiet := w.env.Loop.Now().Sub(a.activeAt)
+	a.dueAt = w.after(quiet)
+	return quiet
+}
+
+// readTopic reads the topic object. A topic whose object is corrupt keeps all its objects.
+func (w *sweeper) readTopic(t *task.Task, name string, a *absentTopic) error {
+	p := make([]byte, min(max(a.objectBytes, 1), MaxTopicBytes))
+	err := w.store.get(t, name, 0, p, env.GetFresh)
+	if isStoreFailure(err) || errors.Is(err, env.ErrNotExist) || w.stopped {
+		return err
+	}
+	var topic Topic
+	if err == nil {
+		topic, err = DecodeTopic(p)
+	}
+	if err == nil && topic.ID != a.id {
+		err = fmt.Errorf("topic ID: got %s, want %s", topic.ID, a.id)
+	}
+	if err == nil {
+		a.object = &topic
+		return nil
+	}
+	if w.postpone(a); !a.isReported {
+		a.isReported = true
+		w.env.Talk.Say(fmt.Sprintf("tiered storage: cannot read %s, so the objects under %s are kept: %s",
+			name, TopicPrefix(w.options.ClusterID, a.id), err))
+	}
+	return err
+}
+
+// deleteAll deletes all names with the prefix, and reports whether there were any.
+func (m *Manager) deleteAll(t *task.Task, prefix string) (found bool, err error) {
+	var page env.Listing
+	after := ""
+	list := func(t *task.Task) (err error) {
+		page, err = m.store.list(t, prefix, after)
+		return err
+	}
+	for {
+		if err := m.store.inBackground(t, opList, list); err != nil {
+			return found, err
+		}
+		for _, listed := range page.Objects {
+			if found, after = true, listed.Name; !strings.HasPrefix(after, prefix) {
+				return found, fmt.Errorf("list %s: got the name %q", prefix, after)
+			}
+			if err := m.deleteName(t, listed.Name); err != nil {
+				return found, err
+			}
+		}
+		if !page.More {
+			return found, nil
+		}
+	}
+}
