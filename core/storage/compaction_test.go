@@ -47,7 +47,7 @@ type keyedRecord struct {
 
 // readKeyed reads a log batch by batch and checks that the offsets are contiguous.
 func readKeyed(t *task.Task, l *Log) (all []keyedRecord, err error) {
-	next := l.Start()
+	next := l.LocalStart()
 	for p := readAllBatches(t, l); len(p) > 0; {
 		h, err := record.Check(p)
 		if err != nil {

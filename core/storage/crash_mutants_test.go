@@ -100,3 +100,11 @@ func TestTheSweepFindsMutants(t *testing.T) {
 		})
 	}
 }
+
+func TestCrashScenarioFindsBootstrapInTwoEntries(t *testing.T) {
+	mutant.Switch(mutant.BootstrapInTwoEntries)
+	defer mutant.Switch(mutant.None)
+	if x := explore(tieredCrashScenarios[2], simdisk.PosixMin, 0, 2); len(x.violations) == 0 {
+		t.Error("the mutant was not detected")
+	}
+}

@@ -121,10 +121,11 @@ func (x *exploration) recover(left *simdisk.Machine, n uint64, moments []directo
 }
 
 // unexpectedWarnings filters out the warnings that do not indicate corruption: a checkpoint torn by
-// the crash, and unsynced data lost with the power.
+// the crash, unsynced data lost with the power, and remote records that prevent an export.
 func unexpectedWarnings(said []string) (left []string) {
 	for _, line := range said {
-		if !strings.Contains(line, "a crash interrupted its write") && !strings.HasPrefix(line, "LOST: ") {
+		if !strings.Contains(line, "a crash interrupted its write") && !strings.HasPrefix(line, "LOST: ") &&
+			!strings.Contains(line, "only in the object store") {
 			left = append(left, line)
 		}
 	}

@@ -53,7 +53,7 @@ type logState struct {
 	name       string
 	start, end record.Offset
 	batches    []modelBatch
-	metadata   string // epochs and producers
+	metadata   string // log start offset, epochs and producers
 	corrupt    [][2]record.Offset
 }
 
@@ -167,10 +167,10 @@ func (p *modelHarness) recordState() {
 	p.history = append(p.history, s)
 }
 
-// describeMetadata describes a log's leader epochs and producers.
+// describeMetadata describes a log's start offset, leader epochs and producers.
 func describeMetadata(l *Log) string {
 	var text strings.Builder
-	fmt.Fprintf(&text, "epochs %v before %d producers", l.epochs.All(), l.epochs.Before()+1)
+	fmt.Fprintf(&text, "log start %d epochs %v before %d producers", l.Start(), l.epochs.All(), l.epochs.Before()+1)
 	for id, known := range l.producers.All {
 		fmt.Fprintf(&text, " %d.%d%v", id, known.Epoch, known.Window())
 	}
@@ -209,7 +209,7 @@ func (p *modelHarness) observe(t *task.Task) (directoryState, error) {
 	d := p.directory
 	s := directoryState{votes: string(d.QuorumState()), epoch: d.BrokerEpoch()}
 	for number, l := range d.Logs().All {
-		o := logState{number: number, name: l.Name, start: l.Start(), end: l.End(), metadata: describeMetadata(l)}
+		o := logState{number: number, name: l.Name, start: l.LocalStart(), end: l.End(), metadata: describeMetadata(l)}
 		if l.DurableEnd() > l.End() {
 			return s, fmt.Errorf("%s has durable end %d, log end %d", l.Name, l.DurableEnd(), l.End())
 		}
@@ -225,7 +225,7 @@ func (p *modelHarness) observe(t *task.Task) (directoryState, error) {
 
 // batches reads a log's batches, skipping corrupt ranges.
 func (p *modelHarness) batches(t *task.Task, l *Log) (all []modelBatch, err error) {
-	for at := l.Start(); at < l.End(); {
+	for at := l.LocalStart(); at < l.End(); {
 		s := &Slice{}
 		err := l.Read(s, at, l.End(), 1<<20, true)
 		if errors.Is(err, ErrNotInMemory) {

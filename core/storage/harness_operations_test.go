@@ -103,7 +103,9 @@ func (p *modelHarness) retryAppend(t *task.Task, l *Log, count int, appended fun
 // truncate truncates a log to the offset or below.
 func (p *modelHarness) truncate(l *Log, end record.Offset) {
 	l.Truncate(end)
-	p.expectedFor(l).modelLog.truncate(l.End())
+	s := p.expectedFor(l)
+	s.start = min(s.start, l.LocalStart())
+	s.modelLog.truncate(l.End())
 	p.recordState()
 }
 
@@ -114,10 +116,10 @@ func (p *modelHarness) expire(l *Log) int {
 	return n
 }
 
-// updateStart copies the log start offset to the model.
+// updateStart copies the local start offset to the model.
 func (p *modelHarness) updateStart(l *Log) {
 	s := p.expectedFor(l)
-	s.start = l.Start()
+	s.start = l.LocalStart()
 	for len(s.batches) > 0 && s.batches[0].end <= s.start {
 		s.batches = s.batches[1:]
 	}
@@ -135,6 +137,33 @@ func (p *modelHarness) reset(l *Log, start record.Offset) {
 	l.Reset(start)
 	p.expectedFor(l).modelLog = modelLog{start: start, end: start}
 	p.recordState()
+}
+
+// evict evicts the segments below the offset, once a checkpoint allows that.
+func (p *modelHarness) evict(t *task.Task, l *Log, to record.Offset) error {
+	for !l.Evict(to) {
+		if err := p.sleep(t, time.Millisecond); err != nil {
+			return err
+		}
+	}
+	p.updateStart(l)
+	return nil
+}
+
+// bootstrap restarts a log at end, with a batch of producer 7 before that.
+func (p *modelHarness) bootstrap(t *task.Task, l *Log, end record.Offset) error {
+	s := NewSnapshot(l.Start())
+	applyAt(s, newBatch(0, int(end-l.Start())-1, 0, "v"), 0)
+	applyAt(s, newIdempotentBatch(7, 1, 40, 1), 1)
+	for err := l.Bootstrap(l.Start(), s); err != nil; err = l.Bootstrap(l.Start(), s) {
+		if !errors.Is(err, ErrBusy) {
+			return err
+		}
+		t.Sleep(p.loop.Now().Add(time.Millisecond))
+	}
+	p.expectedFor(l).modelLog = modelLog{start: end, end: end}
+	p.recordState()
+	return nil
 }
 
 // drop deletes a log.
@@ -221,7 +250,7 @@ func (p *modelHarness) verifyTimestamps(t *task.Task) error {
 func (p *modelHarness) adopt(s directoryState) {
 	p.expected = nil
 	for _, l := range s.logs {
-		p.expected = append(p.expected, &expectedLog{modelLog{l.start, l.end, l.batches}, l.number, l.name})
+		p.expected = append(p.expected, &expectedLog{modelLog{start: l.start, end: l.end, batches: l.batches}, l.number, l.name})
 		for _, b := range l.batches {
 			p.number = max(p.number, b.number)
 		}

@@ -155,7 +155,7 @@ func mustAppendAsFollower(l *Log, p []byte) {
 
 // readAllBatches reads all of a log's batches, from memory or from the journal.
 func readAllBatches(t *task.Task, l *Log) (all []byte) {
-	for at := l.Start(); at < l.End(); {
+	for at := l.LocalStart(); at < l.End(); {
 		s := &Slice{}
 		switch err := l.Read(s, at, l.End(), 1<<20, true); err {
 		case nil:

@@ -64,7 +64,7 @@ func (x *unsyncedState) possibleOutcomes() (all []string) {
 	}
 	for _, b := range x.contents.batches {
 		if b.base >= from {
-			left := modelLog{x.contents.start, x.contents.end, slices.Clone(x.contents.batches)}
+			left := x.contents.clone()
 			left.truncate(b.base)
 			all = append(all, fmt.Sprintf("1: %v\n", &left))
 		}

@@ -18,8 +18,22 @@ import (
 
 // modelLog is the expected contents of a log. Each batch is identified by the number in its value.
 type modelLog struct {
-	start, end record.Offset
+	start, end record.Offset // start is the local start offset
 	batches    []modelBatch
+	remote     record.Offset // how far the log start offset is below start
+}
+
+func (m *modelLog) clone() modelLog {
+	return modelLog{m.start, m.end, slices.Clone(m.batches), m.remote}
+}
+
+// advanceStart moves the local start offset forward, and sets the log start offset.
+func (m *modelLog) advanceStart(logStart, start record.Offset) {
+	m.start = max(m.start, start)
+	m.remote = m.start - logStart
+	for len(m.batches) > 0 && m.batches[0].end <= m.start {
+		m.batches = m.batches[1:]
+	}
 }
 
 type modelBatch struct {
@@ -37,7 +51,9 @@ func (m *modelLog) truncate(end record.Offset) {
 	}
 }
 
-func (m *modelLog) String() string { return fmt.Sprintf("[%d,%d) %v", m.start, m.end, m.batches) }
+func (m *modelLog) String() string {
+	return fmt.Sprintf("%d remote, [%d,%d) %v", m.remote, m.start, m.end, m.batches)
+}
 
 // modelState is the model after one operation, and the commit that holds the operation.
 type modelState struct {
@@ -57,6 +73,7 @@ type model struct {
 	number  uint32
 
 	segmentBytes int
+	isTiered     bool // logs are also evicted and bootstrapped
 }
 
 func (m *model) render() string {
@@ -85,7 +102,7 @@ func (m *model) recordState() {
 	}
 	at := modelState{m.render(), m.directory.journal.LastSequence(), pendingAppendOf(m.directory), unsyncedStates(m.directory)}
 	for i := range at.unsynced {
-		at.unsynced[i].contents = modelLog{m.logs[i].start, m.logs[i].end, slices.Clone(m.logs[i].batches)}
+		at.unsynced[i].contents = m.logs[i].clone()
 	}
 	m.history = append(m.history, at)
 }
@@ -123,29 +140,43 @@ func (m *model) act(t *rapid.T) {
 func (m *model) change(t *rapid.T) {
 	l, shadow := m.log(t)
 	at := record.Offset(rapid.IntRange(int(l.Start()), int(l.End())).Draw(t, "offset"))
-	switch rapid.IntRange(0, 9).Draw(t, "change") {
+	logStart, changes := shadow.start-shadow.remote, 9
+	if m.isTiered {
+		changes = 13
+	}
+	switch rapid.IntRange(0, changes).Draw(t, "change") {
 	case 7:
 		if got := l.Truncate(at); got > at {
 			m.t.Fatalf("truncated to %d, but the log ends at %d", at, got)
+		}
+		if at < shadow.start {
+			*shadow = modelLog{start: logStart}
 		}
 		shadow.truncate(l.End())
 	case 8:
 		at = min(at, l.DurableEnd())
 		l.AdvanceStart(at)
-		if at > shadow.start {
-			shadow.start = at
-			for len(shadow.batches) > 0 && shadow.batches[0].end <= at {
-				shadow.batches = shadow.batches[1:]
-			}
-		}
+		shadow.advanceStart(max(logStart, at), at)
 	case 9:
 		l.Reset(l.End() + 10)
 		*shadow = modelLog{start: shadow.end + 10, end: shadow.end + 10}
+	case 10, 11:
+		if l.Evict(at); l.LocalStart() > max(at, shadow.start) {
+			m.t.Fatalf("evicted up to %d, but the local start offset is %d", at, l.LocalStart())
+		}
+		shadow.advanceStart(logStart, l.LocalStart())
+	case 12:
+		s := NewSnapshot(logStart)
+		applyAt(s, newBatch(0, int(shadow.end-logStart)+3, 0, "v"), 0)
+		if end := s.End(); l.Bootstrap(at, s) == nil {
+			*shadow = modelLog{start: end, end: end, remote: end - at}
+		}
 	default:
 		m.append(t, l, shadow)
 	}
 	m.recordState()
-	if l.End() != shadow.end || l.Start() != shadow.start || l.DurableEnd() > l.End() {
+	if l.End() != shadow.end || l.LocalStart() != shadow.start || l.Start() != shadow.start-shadow.remote ||
+		l.DurableEnd() > l.End() {
 		m.t.Fatalf("the log is [%d,%d) with durable end %d, but the model is %v", l.Start(), l.End(), l.DurableEnd(), shadow)
 	}
 }
@@ -223,7 +254,7 @@ func (m *model) readState() string {
 }
 
 func readLog(s *task.Task, l *Log) *modelLog {
-	found := &modelLog{start: l.Start(), end: l.End()}
+	found := &modelLog{start: l.LocalStart(), end: l.End(), remote: l.LocalStart() - l.Start()}
 	for p := readAllBatches(s, l); len(p) > 0; {
 		h := mustParseHeader(p)
 		b := modelBatch{base: h.BaseOffset, end: h.EndOffset()}
@@ -289,7 +320,7 @@ func TestRecoveryLeadsToAMomentThatWas(t *testing.T) {
 		if oneIn := rapid.IntRange(0, 3).Draw(rt, "share ends in"); oneIn > 0 {
 			r.probe = &yieldProbe{random: env.NewRandom(r.seed, 77), oneIn: uint64(oneIn)}
 		}
-		m := &model{harness: r, t: rt}
+		m := &model{harness: r, t: rt, isTiered: rapid.Bool().Draw(rt, "tiered")}
 		logs := 2
 		// one log only: its pending batches are not ordered relative to another log's entries
 		if rapid.Bool().Draw(rt, "large") {
@@ -305,6 +336,10 @@ func TestRecoveryLeadsToAMomentThatWas(t *testing.T) {
 		m.configure()
 		r.step(func() { // force the checkpoint that enables large appends, which few runs would reach otherwise
 			d.large.formatRequested, d.checkpointer.forced = r.options.LargeAppendBytes > 0, true
+			if m.isTiered {
+				d.admitsTieredEntries()
+				d.admitsTransactions(record.TransactionalBatch)
+			}
 			d.checkpointer.wake.Raise()
 		})
 		r.advance(1200 * time.Millisecond)
