@@ -44,6 +44,7 @@ func NewManager(e env.Env, replicas *replica.Manager, o Options) *Manager {
 	m := &Manager{env: e, options: o, replicas: replicas, reads: newReadCache(e.Limits)}
 	m.store = newStoreClient(e, &m.stats)
 	m.uploader.memory.free, m.uploader.quota.turn.free = bufferedObjects*e.Limits.Of(env.LimitObjectBytes), 1
+	m.registerBootstrap()
 	if e.Store != nil {
 		e.Loop.Go("tiered storage", m.run)
 		e.Loop.Go("tiered storage sweep", m.sweep)
