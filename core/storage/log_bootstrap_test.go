@@ -54,15 +54,18 @@ func (r *harness) bootstrap(t *testing.T, l *Log, start record.Offset, s *Snapsh
 }
 
 // A follower that bootstraps at any offset and copies the rest has the state of the leader, apart
-// from the aborted transactions that ended earlier.
+// from the aborted transactions that ended earlier. So has one that starts from an approximation.
 func TestBootstrappedLogEqualsItsLeader(t *testing.T) {
 	rapid.Check(t, func(rt *rapid.T) {
 		r := newHarness(1, simdisk.Ordered)
 		defer r.kernel.End()
 		d := r.mustOpen()
-		var leader, follower *Log
+		var leader, follower, other *Log
+		var local []byte
 		r.step(func() {
 			leader, follower = d.Create(topic, 0, "orders-0"), d.Create(topic, 1, "orders-1")
+			other = d.Create(topic, 2, "orders-2")
+			leader.Configure(tieredConfig())
 			_ = follower.Bootstrap(0, NewSnapshot(0)) // requests the formats
 		})
 		r.advance(50 * time.Millisecond)
@@ -78,6 +81,7 @@ func TestBootstrappedLogEqualsItsLeader(t *testing.T) {
 				epoch := record.LeaderEpoch(i / 7)
 				if record.Patch(p, mustAppendAsLeader(leader, p, epoch), epoch); i > split {
 					mustAppendAsFollower(follower, p)
+					local = append(local, p...)
 					continue
 				}
 				applyAt(s, p, epoch)
@@ -91,12 +95,28 @@ func TestBootstrappedLogEqualsItsLeader(t *testing.T) {
 			}
 		})
 		describe := func(l *Log) string {
-			return fmt.Sprint(describeMetadata(l), l.producers.Snapshot(), l.LastStableOffset(l.End()), l.AbortedIn(follower.start, l.End()))
+			text := fmt.Sprint(describeMetadata(l), l.producers.Snapshot(), l.LastStableOffset(l.End()))
+			for _, a := range l.AbortedIn(follower.start, l.End()) {
+				text += fmt.Sprint(" aborted ", a.Producer, a.First, a.Marker)
+			}
+			return text
 		}
 		want := describe(leader)
 		r.advance(50 * time.Millisecond)
+		r.step(func() {
+			leader.Evict(follower.start)
+			leader.advanceAnchor(record.Offset(rapid.Int64Range(0, int64(leader.end)).Draw(rt, "anchor")), count)
+			s, err := DecodeSnapshot(leader.ApproximateSnapshot().AppendTo(nil))
+			if err == nil {
+				err = other.Bootstrap(0, s)
+			}
+			if err != nil {
+				rt.Fatal(err)
+			}
+			mustAppendAsFollower(other, local)
+		})
 		r.crash(simdisk.PowerLoss)
-		for _, l := range []*Log{follower, r.mustOpen().Find(topic, 1)} {
+		for _, l := range []*Log{follower, other, r.mustOpen().Find(topic, 1)} {
 			if got := describe(l); got != want {
 				rt.Fatalf("got  %s\nwant %s", got, want)
 			}

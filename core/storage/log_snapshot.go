@@ -34,6 +34,16 @@ const snapshotVersion = 1
 // NewSnapshot returns the state of a log that starts at the offset.
 func NewSnapshot(start record.Offset) *Snapshot { return &Snapshot{start: start, end: start} }
 
+// ApproximateSnapshot derives the state at the local start offset from the log's later state. The
+// leader epochs are exact. The producers become so as the local batches are applied; see
+// producers.State.CopyBelow.
+func (l *Log) ApproximateSnapshot() *Snapshot {
+	s := &Snapshot{start: l.logStart, end: l.start, producers: l.producers.CopyBelow(l.start)}
+	s.epochs.History = l.epochs.Clone()
+	s.epochs.TruncateEnd(s.end)
+	return s
+}
+
 // DecodeSnapshot is the inverse of AppendTo. It accepts any input, and does not retain it.
 func DecodeSnapshot(p []byte) (*Snapshot, error) {
 	r := &stateReader{}

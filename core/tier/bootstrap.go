@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"time"
 
+	"barnabas/core/env"
 	"barnabas/core/mutant"
 	"barnabas/core/ordered"
 	"barnabas/core/replica"
@@ -24,7 +25,8 @@ const (
 // bootstrapper restarts followers at their leaders' tiered ends, so that they copy only the records
 // that are not in the object store (rule R7, KIP-1023). Package replica decides when to retry.
 type bootstrapper struct {
-	manager *Manager
+	env     env.Env
+	attempt func(*task.Task, *replica.Bootstrap) error
 	queue   ordered.Queue[*replica.Bootstrap]
 	workers int
 	nextLog task.Instant
@@ -32,33 +34,34 @@ type bootstrapper struct {
 
 // registerBootstrap makes the manager serve the followers that are behind their leaders' local
 // start offsets.
-func (m *Manager) registerBootstrap() { m.replicas.OnBootstrap((&bootstrapper{manager: m}).enqueue) }
+func (m *Manager) registerBootstrap() {
+	m.replicas.OnBootstrap((&bootstrapper{env: m.env, attempt: m.bootstrap}).enqueue)
+}
 
 func (q *bootstrapper) enqueue(b *replica.Bootstrap) {
-	if q.manager.env.Store == nil {
+	if q.env.Store == nil {
 		q.finish(b, errNoStore)
 		return
 	}
 	if q.queue.Push(b); q.workers < maxBootstraps {
 		q.workers++
-		q.manager.env.Loop.Go("bootstrap followers", q.run)
+		q.env.Loop.Go("bootstrap followers", q.run)
 	}
 }
 
 func (q *bootstrapper) run(t *task.Task) {
 	for q.queue.Len() > 0 {
 		b := q.queue.Pop()
-		q.finish(b, q.manager.bootstrap(t, b))
+		q.finish(b, q.attempt(t, b))
 	}
 	q.workers--
 }
 
 func (q *bootstrapper) finish(b *replica.Bootstrap, err error) {
 	b.Finish(err)
-	e := &q.manager.env
-	if now := e.Loop.Now(); err != nil && !b.IsObsolete() && b.Failures >= quietBootstrapFailures && now >= q.nextLog {
+	if now := q.env.Loop.Now(); err != nil && !b.IsObsolete() && b.Failures >= quietBootstrapFailures && now >= q.nextLog {
 		q.nextLog = now.Add(bootstrapLogInterval)
-		e.Talk.Say(fmt.Sprintf("replica of %s cannot bootstrap from the object store and will retry: %v",
+		q.env.Talk.Say(fmt.Sprintf("replica of %s cannot bootstrap from the object store and will retry: %v",
 			b.Partition.Log.Name, err))
 	}
 }

@@ -2,6 +2,7 @@ package tier
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
 
 	"barnabas/core/env"
@@ -18,12 +19,22 @@ import (
 // snapshotAt returns the leader epochs and producers of the replica's log at a batch boundary
 // between its local start offset and its tiered end. It starts from the last trailer that belongs to
 // the replica's history, or from nothing at the log start offset, and applies the remaining batches.
+//
+// If that object is missing or corrupt, and some of its records are still local, the error stands
+// until they are uploaded again. Otherwise the log's own state is used, because one lost object must
+// not stop all uploads.
 func (m *Manager) snapshotAt(t *task.Task, p *replica.Partition, c *catalog, offset record.Offset) (*storage.Snapshot, error) {
 	b := snapshotBuilder{manager: m, catalog: c, start: p.Log.Start()}
 	if offset <= b.start {
 		return storage.NewSnapshot(offset), nil
 	}
-	return b.build(t, offset, p.Log.Epochs().At(offset-1))
+	s, err := b.build(t, offset, p.Log.Epochs().At(offset-1))
+	if err == nil || isStoreFailure(err) || !m.isLive(p) || offset != p.Log.LocalStart() {
+		return s, err
+	}
+	m.env.Talk.Say(fmt.Sprintf("uploads of %s resume at offset %d with the producer state of the local log: %v",
+		p.Log.Name, offset, err))
+	return p.Log.ApproximateSnapshot(), nil
 }
 
 // snapshotBuilder builds snapshots from the objects of one partition. It does not use the replica's
@@ -118,19 +129,22 @@ func applyBatchesBelow(s *storage.Snapshot, p []byte, end record.Offset) error {
 	return nil
 }
 
-// read downloads a range of the object and calls use for it, off the event loop. If use rejects the
-// bytes, they are requested once more, past any cache (rule R8).
+// read downloads a range of the object and calls use for it, off the event loop. If the bytes are
+// short or use rejects them, they are requested once more, past any cache (rule R8).
 func (b *snapshotBuilder) read(t *task.Task, o Object, position, size int64, use func([]byte) error) (err error) {
 	m, name := b.manager, b.catalog.prefix+o.Name()
 	for _, mode := range []env.GetMode{env.GetCached, env.GetFresh} {
 		p := make([]byte, size)
-		if err := m.store.get(t, name, position, p, mode); err != nil {
+		if err = m.store.get(t, name, position, p, mode); isStoreFailure(err) || errors.Is(err, env.ErrNotExist) {
 			return err
+		} else if err != nil {
+			continue
 		}
 		if _, _ = m.env.Work.Do(func(int) { err = use(p) }).Wait(t); err == nil {
 			return nil
 		}
 		m.stats.CorruptReads++
+		err = fmt.Errorf("object %s: %w", name, err)
 	}
-	return fmt.Errorf("object %s: %w", name, err)
+	return err
 }

@@ -62,6 +62,9 @@ func (d *doctor) reportLog(l *storage.LogReport, found *recoveryResult, known ex
 	known[l.Name] = true
 	d.addItem("log", "", field("name", l.Name), field("number", l.Number), field("start", l.Start), field("end", l.End),
 		field("bytes", l.Bytes), field("segments", len(l.Segments)), field("only in the journal", l.Unfilled))
+	if l.Start < l.LocalStart {
+		d.addItem("remote", "", field("log", l.Name), field("base", l.Start), field("last", l.LocalStart-1))
+	}
 	found.segmentsMissing += d.checkSegments(l, known)
 	for _, x := range l.Doubts {
 		reason := x.Why

@@ -102,11 +102,26 @@ func (p *State) AdvanceAnchor(b Batch) {
 func (p *State) TruncateAnchor(end record.Offset) {
 	p.AnchorTxns.truncate(end)
 	update(p.anchor.all, p.setAnchor, func(_ int64, known *Producer) bool {
-		for known.batches > 0 && known.window[known.batches-1].End > end {
-			known.batches--
-		}
+		known.truncate(end)
 		return known.batches > 0
 	})
+}
+
+// CopyBelow returns a copy of the state at the anchor, without the batches that end beyond the
+// offset. It is inexact where later batches have overwritten something: producer epochs, the oldest
+// batches of a window, and the start of transactions that have committed since. Applying those later
+// batches makes it exact again. Aborted transactions are reopened exactly.
+func (p *State) CopyBelow(end record.Offset) (c State) {
+	c.AnchorTxns = p.AnchorTxns.clone()
+	c.AnchorTxns.truncate(end)
+	c.AnchorTxns.AdvanceStart(end)
+	c.AnchorTxns.lastCommitEnd = min(c.AnchorTxns.lastCommitEnd, end)
+	var buffer packBuffer
+	for id, known := range p.AllAtAnchor {
+		known.truncate(end)
+		c.anchor.set(id, known.pack(&buffer))
+	}
+	return c
 }
 
 // Rewind makes the state at the log end that of the anchor.

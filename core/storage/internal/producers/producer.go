@@ -79,6 +79,13 @@ func (p *Producer) push(b RecentBatch) {
 	p.batches++
 }
 
+// truncate removes the batches that end beyond the offset from the window.
+func (p *Producer) truncate(end record.Offset) {
+	for p.batches > 0 && p.window[p.batches-1].End > end {
+		p.batches--
+	}
+}
+
 // maxPackedBytes bounds the size of a packed producer, which is 40 bytes for a typical full window.
 const maxPackedBytes = 255
 
