@@ -11,7 +11,6 @@ import (
 	"barnabas/core/assert"
 	"barnabas/core/protocol"
 	"barnabas/core/record"
-	"barnabas/core/storage/journal"
 	"barnabas/sim/simdisk"
 
 	"pgregory.net/rapid"
@@ -179,11 +178,14 @@ func TestCorruptSnapshotInTheJournalIsReported(t *testing.T) {
 	r.step(func() { mustAppendAsFollower(l, newBatch(20, 1, 3, "v")) })
 	r.advance(time.Second)
 	r.crash(simdisk.PowerLoss)
-	r.machine.Rewrite("data/"+journal.SegmentName(r.directory.journal.Position().Segment), func(p []byte) []byte {
-		p[bytes.Index(p, payload)+len(payload)/2] ^= 1
-		return p
-	})
-	r.mustOpen()
+	for _, path := range r.machine.Files() {
+		if p, _ := r.machine.Bytes(path); bytes.Contains(p, payload) {
+			r.machine.Flip(path, int64(bytes.Index(p, payload)+len(payload)/2))
+		}
+	}
+	if damaged := r.mustOpen().Recovered.Damaged; len(damaged) != 1 {
+		t.Fatalf("corrupt commits: got %q, want one", damaged)
+	}
 	l = r.checkTiered(t, "start 2, local start 20, end 21, epochs [{0 19} {3 20}], aborted [], 0 producers")
 	if r.evict(t, l, 21); fmt.Sprint(l.CorruptRanges()) != "[[2 20]]" || r.directory.NoLossDetected() {
 		t.Errorf("corrupt ranges: got %v, want [[2 20]]", l.CorruptRanges())
