@@ -226,7 +226,7 @@ func (f *ShareAdmin) awaitPartitionDrained(t *task.Task, i int) {
 		s.advancedAt = c.Now()
 	}
 	for ; ; c.BackOff(t) {
-		if end, ok := f.logEndOffset(t, f.model.partitions[i]); ok {
+		if end, ok := c.latestOffset(t, f.model.partitions[i].Partition); ok {
 			s.logEndOffset = end
 		}
 		f.readSummary(t, i)
@@ -242,23 +242,4 @@ func (f *ShareAdmin) awaitPartitionDrained(t *task.Task, i int) {
 			s.advancedAt = now
 		}
 	}
-}
-
-// logEndOffset requests the partition's latest offset.
-func (f *ShareAdmin) logEndOffset(t *task.Task, l *sharePartition) (end int64, ok bool) {
-	address, _ := f.client.Leader(t, l.Partition)
-	request := protocol.NewListOffsetsRequest()
-	row := protocol.NewListOffsetsPartition()
-	row.PartitionIndex, row.CurrentLeaderEpoch, row.Timestamp = l.Index, -1, LatestTimestamp
-	request.ReplicaId, request.Topics = -1, []protocol.ListOffsetsTopic{{Name: ShareTopic, Partitions: []protocol.ListOffsetsPartition{row}}}
-	code, ok := f.client.sendOnce(t, address, request, 7, func(m protocol.Message) protocol.Error {
-		found := m.(*protocol.ListOffsetsResponse).Topics[0].Partitions[0]
-		end = found.Offset
-		return found.ErrorCode
-	})
-	if !ok || code != protocol.ErrNone {
-		f.client.ForgetLeader(l.Partition, address)
-		return 0, false
-	}
-	return end, true
 }

@@ -189,11 +189,43 @@ func (r *txnReader) readAll(t *task.Task, to *[]linearizability.CommittedRead) {
 		// A restarted leader learns its high watermark only once enough replicas are in sync.
 		if now := c.Now(); len(all) > 0 || r.position < r.state.endOffsets[r.partition] && c.Hooks().UnderMinISR(r.partition, now) {
 			moved = now
-		} else if ok && r.atEnd() && (r.position >= r.state.endOffsets[r.partition] || now.Sub(moved) >= finalReadTimeout) {
+		} else if ok && r.atEnd() && (r.position >= r.state.endOffsets[r.partition] || now.Sub(moved) >= finalReadTimeout && r.confirmEnd(t)) {
 			return
 		}
 		if !ok {
 			c.BackOff(t)
 		}
 	}
+}
+
+// confirmEnd reports whether the current leader confirms that the partition ends at the reader's
+// position. A fetch cannot, because the high watermark of a new or deposed leader may be stale.
+func (r *txnReader) confirmEnd(t *task.Task) bool {
+	c := r.client
+	if address, _ := c.Leader(t, r.partition); !c.Hooks().IsLeader(r.partition, address) {
+		c.ForgetLeader(r.partition, address)
+		return false
+	}
+	end, ok := c.latestOffset(t, r.partition)
+	return ok && end <= r.position
+}
+
+// latestOffset requests the partition's high watermark, which a new leader withholds until it has
+// reached the start of its epoch (KIP-207).
+func (c *Client) latestOffset(t *task.Task, p ledger.Partition) (end int64, ok bool) {
+	address, _ := c.Leader(t, p)
+	request := protocol.NewListOffsetsRequest()
+	row := protocol.NewListOffsetsPartition()
+	row.PartitionIndex, row.CurrentLeaderEpoch, row.Timestamp = p.Index, -1, LatestTimestamp
+	request.ReplicaId, request.Topics = -1, []protocol.ListOffsetsTopic{{Name: p.Topic, Partitions: []protocol.ListOffsetsPartition{row}}}
+	code, ok := c.sendOnce(t, address, request, 7, func(m protocol.Message) protocol.Error {
+		found := m.(*protocol.ListOffsetsResponse).Topics[0].Partitions[0]
+		end = found.Offset
+		return found.ErrorCode
+	})
+	if !ok || code != protocol.ErrNone {
+		c.ForgetLeader(p, address)
+		return 0, false
+	}
+	return end, true
 }
