@@ -28,12 +28,14 @@ func (c *cluster) injectZombie(b *broker, f *plan.Fault) {
 	}
 	s.countFault("P3")
 	known := b.process.Directory().Find(protocol.MetadataTopicID(), 0).End()
-	c.pauseUntilFenced(b, f, known, s.kernel.Now().Add(fencingTimeout))
+	c.pauseUntilFenced(b, b.starts, f, known, s.kernel.Now().Add(fencingTimeout))
 }
 
-func (c *cluster) pauseUntilFenced(b *broker, f *plan.Fault, known record.Offset, deadline task.Instant) {
+// pauseUntilFenced ends if another fault kills or replaces the process of that start. A later
+// process has not registered, so it could not tell that it was replaced (rule S18).
+func (c *cluster) pauseUntilFenced(b *broker, start uint64, f *plan.Fault, known record.Offset, deadline task.Instant) {
 	s := c.sim
-	if !b.node.Alive() || s.healed || b.isZombie { // another fault may have replaced the broker meanwhile
+	if !b.node.Alive() || b.starts != start || s.healed || b.isZombie {
 		return
 	}
 	b.node.Pause() // repeated, because the end of an earlier pause resumes the node
@@ -47,7 +49,7 @@ func (c *cluster) pauseUntilFenced(b *broker, f *plan.Fault, known record.Offset
 		b.node.Resume()
 		return
 	}
-	s.kernel.At(s.kernel.Now().Add(faultPollInterval), func() { c.pauseUntilFenced(b, f, known, deadline) })
+	s.kernel.At(s.kernel.Now().Add(faultPollInterval), func() { c.pauseUntilFenced(b, start, f, known, deadline) })
 }
 
 // replaceZombie replaces the broker's machine with a new one. The old process stays paused.
