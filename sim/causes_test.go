@@ -5,6 +5,7 @@ import (
 	"testing"
 	"time"
 
+	"barnabas/core/metadata"
 	"barnabas/core/protocol"
 	"barnabas/sim/internal/excuse"
 	"barnabas/sim/plan"
@@ -57,6 +58,28 @@ func TestCloseNeedsACauseDuringTheConnection(t *testing.T) {
 		c := checkedConn{sim: s, broker: s.brokers[0], dialedAt: instant(dialedAt), incarnation: 1, lastResponseAt: s.kernel.Now()}
 		if c.checkClose(io.EOF); len(s.result.Violations) != want {
 			t.Errorf("dialed at %v: got violations %v, want %d", dialedAt, s.result.Violations, want)
+		}
+	}
+}
+
+// Only a network partition between a share partition's leader and its share coordinator excuses a
+// stall of the group.
+func TestShareStallNeedsAPartitionFromTheCoordinator(t *testing.T) {
+	s := newSimulation(&plan.Plan{}, Options{})
+	s.cluster = &cluster{sim: s}
+	state := protocol.NewPartitionRecord()
+	state.TopicId, state.PartitionId, state.Leader = protocol.UUID{1}, 0, 2
+	state.Replicas, state.Isr = []int32{2}, []int32{2}
+	topic := &protocol.TopicRecord{Name: coordinatorTopic(shareCoordinator), TopicId: state.TopicId}
+	for _, m := range []protocol.Message{topic, state} {
+		if err := s.cluster.image.Apply(protocol.Record{Message: m}, 0); err != nil {
+			t.Fatal(err)
+		}
+	}
+	s.causes.Record(excuse.Partition, excuse.Place{Broker: 2, Peer: 1}, instant(time.Second))
+	for leader, want := range []time.Duration{1: time.Second, 2: 0, 3: 0} {
+		if got := s.shareStatePartitionedUntil(&metadata.Partition{Leader: int32(leader)}, "key"); got != instant(want) {
+			t.Errorf("leader %d: excused until %v, want %v", leader, time.Duration(got), want)
 		}
 	}
 }

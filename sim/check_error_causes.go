@@ -98,13 +98,28 @@ func (s *simulation) shareUnavailableUntil(data ledger.Partition, group, stateKe
 			needed = append(needed, t.Partitions.At(coordinatorPartition(at[1], t.Partitions.Len())))
 		}
 	}
-	var until task.Instant
+	until := s.shareStatePartitionedUntil(needed[0], stateKey)
 	for _, p := range needed {
 		if p != nil {
 			until = max(until, s.cluster.needsFencedUntil[logKey{p.TopicID, p.ID}])
 		}
 	}
 	return min(until, s.kernel.Now())
+}
+
+// shareStatePartitionedUntil returns until when a network partition separates the leader of a share
+// partition from its share coordinator, or 0 if none ever did.
+func (s *simulation) shareStatePartitionedUntil(data *metadata.Partition, stateKey string) task.Instant {
+	t := s.cluster.image.Topics.At(coordinatorTopic(shareCoordinator))
+	if t == nil || data == nil {
+		return 0
+	}
+	coordinator := t.Partitions.At(coordinatorPartition(stateKey, t.Partitions.Len())).Leader
+	if data.Leader == metadata.NoLeader || coordinator == metadata.NoLeader {
+		return 0
+	}
+	s.recordPartitions()
+	return s.causes.Until(excuse.Partition, excuse.Place{Broker: max(data.Leader, coordinator), Peer: min(data.Leader, coordinator)})
 }
 
 // shareStateReplicas returns the brokers that store the share state which an AlterShareGroupOffsets

@@ -66,7 +66,8 @@ type Hooks struct {
 	UnderMinISR func(p ledger.Partition, since task.Instant) bool
 	// ShareUnavailableUntil returns the last time at which the share group could not consume the
 	// partition, because that partition, the group's or the one of its share state needed a fenced
-	// broker. It returns 0 if there was no such time.
+	// broker, or its leader was partitioned from the share coordinator. It returns 0 if there was no
+	// such time.
 	ShareUnavailableUntil func(p ledger.Partition, group, stateKey string) task.Instant
 	// UnjustifiedCoordinatorError explains why the broker at address had no reason to return the
 	// coordinator error code for a request about a group or transactional ID. It returns "" if the
