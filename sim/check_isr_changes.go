@@ -7,6 +7,8 @@ import (
 
 	"barnabas/core/metadata"
 	"barnabas/core/protocol"
+	"barnabas/core/record"
+	"barnabas/core/storage"
 	"barnabas/core/task"
 	"barnabas/sim/internal/excuse"
 )
@@ -90,9 +92,11 @@ func (c *cluster) removalWindow() time.Duration {
 }
 
 // hasKeptUp reports whether the replica has everything that its leader has, and has not lagged
-// since the given time. A replica that lags may simply be slower than the producers.
+// since the given time. A replica that lags may simply be slower than the producers, and one whose
+// fetcher waited for the disk could not fetch any partition of that leader (rule S2).
 func (c *cluster) hasKeptUp(p *metadata.Partition, id, leader int32, since task.Instant) bool {
 	lagged := c.followerLags[followerKey{logKey{p.TopicID, p.ID}, id}].exceededAt
+	lagged = max(lagged, c.fetcherStalledAt[fetcherKey{id, leader}])
 	return leader != metadata.NoLeader && c.followersCanKeepUp() && !c.isBehind(p, id, leader) && (lagged == 0 || lagged < since)
 }
 
@@ -123,6 +127,33 @@ type followerLag struct {
 	exceededAt  task.Instant // when it was last behind for over half of replica.lag.time.max.ms
 }
 
+// fetcherKey identifies the fetcher with which one broker follows another.
+type fetcherKey struct{ follower, leader int32 }
+
+// pendingWrite is a follower's append or new log start offset that is not durable yet.
+type pendingWrite struct {
+	durableStart, durableEnd record.Offset
+	since                    task.Instant
+}
+
+// trackPendingWrite records a stall of the follower's fetcher while one of its writes has been
+// pending for longer than limit. A slow disk has such outliers without any fault in the plan.
+func (c *cluster) trackPendingWrite(p *metadata.Partition, id int32, limit time.Duration) {
+	b, key, now := c.sim.broker(id), followerKey{logKey{p.TopicID, p.ID}, id}, c.sim.kernel.Now()
+	var log *storage.Log
+	if id != p.Leader && b != nil && b.up {
+		log = b.process.Directory().Find(p.TopicID, p.ID)
+	}
+	switch pending, known := c.pendingWrites[key]; {
+	case log == nil || log.DurableEnd() == log.End() && log.DurableStart() == log.Start():
+		delete(c.pendingWrites, key)
+	case !known || pending.durableStart != log.DurableStart() || pending.durableEnd != log.DurableEnd():
+		c.pendingWrites[key] = pendingWrite{log.DurableStart(), log.DurableEnd(), now}
+	case now.Sub(pending.since) > limit:
+		c.fetcherStalledAt[fetcherKey{id, p.Leader}] = now
+	}
+}
+
 // sampleFollowers tracks the lag of in-sync followers, and counts once a second for which of them
 // a removal would be a violation. c may be nil. Scenarios have an exact model of the ISR instead.
 func (c *cluster) sampleFollowers() {
@@ -137,6 +168,9 @@ func (c *cluster) sampleFollowers() {
 	}
 	for _, t := range c.image.Topics.All {
 		for _, p := range t.Partitions.All {
+			for _, id := range p.Replicas {
+				c.trackPendingWrite(p, id, maxLag)
+			}
 			for _, id := range p.ISR {
 				switch {
 				case p.Leader == metadata.NoLeader:

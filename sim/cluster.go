@@ -48,6 +48,8 @@ type cluster struct {
 	leaderlessUntil    map[logKey]task.Instant
 	assignments        map[logKey]assignment // as of each partition's last metadata change
 	followerLags       map[followerKey]followerLag
+	pendingWrites      map[followerKey]pendingWrite
+	fetcherStalledAt   map[fetcherKey]task.Instant
 	followersCountedAt task.Instant
 	// lastLeaderChange is when the leader of any partition last changed.
 	lastLeaderChange task.Instant
@@ -79,6 +81,7 @@ func newCluster(s *simulation) *cluster {
 	return &cluster{
 		sim: s, batchHashes: make(map[record.Offset]uint64), controllers: make(map[int32]processID), leaders: make(map[partitionEpoch]leaderTerm),
 		needsFencedUntil: make(map[logKey]task.Instant), followerLags: make(map[followerKey]followerLag),
+		pendingWrites: make(map[followerKey]pendingWrite), fetcherStalledAt: make(map[fetcherKey]task.Instant),
 
 		underMinISRUntil: make(map[logKey]task.Instant), leaderlessUntil: make(map[logKey]task.Instant), fencedUntil: make(map[int32]task.Instant), assignments: make(map[logKey]assignment),
 	}
