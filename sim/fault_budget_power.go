@@ -40,6 +40,8 @@ func (s *simulation) mayLosePower(b *broker) bool {
 // applies after false syncs, which the broker cannot report.
 func (c *cluster) survivesLossOf(b *broker, p *metadata.Partition) bool {
 	switch {
+	case p.IsMoving() && slices.Equal(p.Target(), []int32{b.id}):
+		return false // a request in flight may complete the reassignment, and leave it the only replica
 	case !p.IsInISROrELR(b.id):
 		return true
 	case min(c.minISR(p.Topic), len(p.Before())) > 1 && !b.hasFalseSyncs():
