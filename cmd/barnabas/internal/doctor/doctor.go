@@ -26,10 +26,14 @@ kept in memory, so nothing in the directory changes.
 It verifies every journal commit that a start would replay, and checks that segment files exist and
 have the expected sizes. --deep also reads and verifies every batch.
 
+With --config or --set, it reads the broker's config as barnabas start does. If that enables tiered
+storage, it also tests the object store, even while the broker runs: it puts, lists, reads and
+deletes one small object.
+
 The last line is the verdict: what a start would do. --output json prints one object per line.
 
 Exit codes: 0 a start would succeed, 1 the directory could not be inspected, 2 usage error, 6
-corruption was found or a start would fail.
+corruption was found, a start would fail, or the object store failed.
 `
 
 // doctorFlags are the flags of "barnabas doctor".
@@ -37,6 +41,9 @@ type doctorFlags struct {
 	dataDir string
 	output  string
 	deep    bool
+
+	configFile string
+	set        []string
 }
 
 const doctorPath = "barnabas doctor"
@@ -44,23 +51,44 @@ const doctorPath = "barnabas doctor"
 func prepareDoctor(p *cli.Program, flags *pflag.FlagSet) func() int {
 	var f doctorFlags
 	flags.StringVar(&f.dataDir, "data", config.DefaultDataDir, "data directory `path`")
+	flags.StringVar(&f.configFile, "config", "", "broker properties `file`, for the object store and log.dirs")
+	flags.StringArrayVar(&f.set, "set", nil, "set a broker config: `key=value` (repeatable)")
 	flags.BoolVar(&f.deep, "deep", false, "verify every batch in the segment files")
 	flags.StringVar(&f.output, "output", "table", "output `format`: table or json")
 	return func() int {
 		if err := cli.OneOf("output", f.output, "table", "json"); err != nil {
 			return p.FailUsage(doctorPath, err)
 		}
-		return runDoctor(p, f)
+		if f.configFile == "" && len(f.set) == 0 {
+			return runDoctor(p, f, nil)
+		}
+		if !flags.Changed("data") {
+			f.dataDir = ""
+		}
+		settings, code := start.LoadConfig(p, doctorPath, f.configFile, f.set, f.dataDir)
+		if settings == nil {
+			return code
+		}
+		f.dataDir = settings.DataDir()
+		return runDoctor(p, f, settings)
 	}
 }
 
-func runDoctor(p *cli.Program, f doctorFlags) int {
+// runDoctor prints the report. settings is nil if no config was given.
+func runDoctor(p *cli.Program, f doctorFlags, settings *config.Settings) int {
 	if c, err := start.ReadClusterDir(f.dataDir); err == nil {
 		return p.Fail(doctorPath, fmt.Errorf("%s holds a cluster of %d brokers with one directory each; inspect them one at a time, as in --data %s",
 			f.dataDir, c.Brokers, c.BrokerDir(1)))
 	}
 	d := &doctor{dir: f.dataDir, deep: f.deep}
-	if err := d.examine(); err != nil {
+	if settings != nil {
+		if err := d.checkStore(settings, p.Getenv); err != nil {
+			return p.Fail(doctorPath, err)
+		}
+	}
+	if _, err := os.Stat(d.dir); settings != nil && errors.Is(err, fs.ErrNotExist) {
+		d.addVerdict("create the data directory " + d.dir) // a config can be tested before the first start
+	} else if err := d.examine(); err != nil {
 		return p.Fail(doctorPath, err)
 	}
 	show := writeItem
@@ -74,7 +102,7 @@ func runDoctor(p *cli.Program, f doctorFlags) int {
 	switch code := p.Print(text.String()); {
 	case code != cli.ExitOK:
 		return code
-	case d.problems > 0, d.inUse, d.unsupported:
+	case d.problems > 0, d.inUse, d.unsupported, d.storeFailure != "":
 		return cli.ExitViolation
 	}
 	return cli.ExitOK
@@ -88,6 +116,8 @@ type doctor struct {
 	problems    int  // number of items that report corruption
 	inUse       bool // locked by a running broker, so nothing was inspected
 	unsupported bool // a start rejects the directory for a reason other than corruption
+
+	storeFailure string // the consequence of the first store operation that failed, or ""
 }
 
 // addItem appends a finding. problem describes corruption, or is "".
@@ -163,6 +193,9 @@ func (d *doctor) reportFileSystem(seen disk.DirInfo) {
 
 // addVerdict appends the last line, which states what a start would do.
 func (d *doctor) addVerdict(action string) {
+	if d.storeFailure != "" {
+		action += "; with this object store the broker would " + d.storeFailure
+	}
 	d.items = append(d.items, storage.Item{Kind: "verdict", Fields: []storage.Field{field("a start would:", action)}})
 }
 

@@ -133,6 +133,16 @@ func loadConfig(p *cli.Program, path string, f startFlags) (*config.Settings, []
 	return settings, slices.Concat(warnings, listenWarnings(pairs), f.migrationWarnings(p, settings)), cli.ExitOK
 }
 
+// LoadConfig is loadConfig for another command with the flags --config, --set and --data. It prints
+// the warnings.
+func LoadConfig(p *cli.Program, path, configFile string, set []string, dataDir string) (*config.Settings, int) {
+	settings, warnings, code := loadConfig(p, path, startFlags{configFile: configFile, set: set, dataDir: dataDir})
+	for _, w := range warnings {
+		p.Logf("warning: %s", w)
+	}
+	return settings, code
+}
+
 // listenWarnings warns if --listen replaces a different listeners config. The defaults of a
 // container image are meant to be replaced.
 func listenWarnings(pairs []config.Pair) []config.Warning {
