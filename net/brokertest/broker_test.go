@@ -9,7 +9,9 @@ import (
 	"os"
 	"strings"
 	"testing"
+	"time"
 
+	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"barnabas/net/brokertest"
@@ -238,5 +240,31 @@ func TestADiskIsFullOnCommand(t *testing.T) {
 	send(t, c, "after")
 	if got := strings.Join(read(t, broker, 2), " "); got != "before after" {
 		t.Errorf("read %s", got)
+	}
+}
+
+func TestTieredStorage(t *testing.T) {
+	broker := brokertest.Start(t, "remote.log.storage.system.enable=true", "remote.log.storage.url=file://"+t.TempDir(),
+		"remote.log.manager.task.interval.ms=10")
+	c := client(t, broker)
+	admin := kadm.NewClient(c)
+	configs := map[string]*string{"remote.storage.enable": new("true"), "local.retention.ms": new("1")}
+	if _, err := admin.CreateTopic(t.Context(), 1, 1, configs, "a"); err != nil {
+		t.Fatal(err)
+	}
+	send(t, c, "evicted")
+	ctx, cancel := context.WithTimeout(t.Context(), 30*time.Second)
+	defer cancel()
+	for localStart := int64(0); localStart < 1; {
+		starts, err := admin.ListLocalLogStartOffsets(ctx, "a")
+		if err != nil {
+			t.Fatalf("waiting for the eviction: %v", err)
+		}
+		localStart = starts["a"][0].Offset
+	}
+	broker.Kill()
+	broker.Restart()
+	if got := read(t, broker, 1); got[0] != "evicted" {
+		t.Errorf("got %q, want the evicted record", got)
 	}
 }
