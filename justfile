@@ -232,6 +232,13 @@ perf-scale WHAT='partitions' DIR='scale-data' *ARGS='':
     go build -o barnabas ./cmd/barnabas
     go run ./cmd/barnabas/perf/scale ./barnabas {{quote(DIR)}} {{quote(WHAT)}} {{ARGS}}
 
+# Measure tiered storage against a loopback S3 server in DIR: produce latency, cold reads, memory, and a new replica of MIB MiB (idle Linux machine).
+perf-tiered DIR='tiered-data' MIB='10240':
+    go build -o barnabas ./cmd/barnabas
+    go run ./cmd/barnabas/perf/scale ./barnabas {{quote(DIR)}} tiered-latency
+    go run ./cmd/barnabas/perf/scale ./barnabas {{quote(DIR)}} tiered-reads
+    go run ./cmd/barnabas/perf/scale ./barnabas {{quote(DIR)}} tiered-replica {{quote(MIB)}}
+
 # Measure the cost of consumer groups and compaction on an idle disk (DIR).
 perf-groups DIR='group-data' *FIGURES='':
     go build -o barnabas ./cmd/barnabas

@@ -130,7 +130,7 @@ func (b *broker) memory(field string) int64 {
 // procValue returns 0 if the process has exited, which checkAlive reports.
 func (b *broker) procValue(file, field string) int64 {
 	text, _ := os.ReadFile(fmt.Sprintf("/proc/%d/%s", b.cmd.Process.Pid, file))
-	_, rest, _ := strings.Cut(string(text), "\n"+field+":")
+	_, rest, _ := strings.Cut("\n"+string(text), "\n"+field+":")
 	number, _, _ := strings.Cut(rest, "\n")
 	value, _ := strconv.ParseInt(strings.Trim(number, " \tkB"), 10, 64)
 	return value

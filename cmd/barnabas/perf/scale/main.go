@@ -33,20 +33,24 @@ var measurements = []measurement{
 	{"producers", "producers", []int{160, 1600}, measureProducers},
 	{"cold-reads", "partitions", []int{30, 300}, measureColdReads},
 	{"cluster", "partitions", []int{10_000, 100_000}, measureCluster},
+	{"tiered-latency", "MB/s", []int{20}, measureTieredLatency},
+	{"tiered-reads", "MiB", []int{1024}, measureTieredReads},
+	{"tiered-replica", "MiB", []int{1024, 10_240}, measureTieredReplica},
 }
 
 type options struct {
-	binary, dir     string
-	configs         []string
-	durabilities    []string
-	bounds          []string
-	idle, timeout   time.Duration
-	batchBytes      int
-	partitionBytes  int
-	consumers       int
-	crashes         bool
-	steadyBytes     int
-	killsController bool
+	binary, dir       string
+	configs           []string
+	durabilities      []string
+	bounds            []string
+	idle, timeout     time.Duration
+	batchBytes        int
+	partitionBytes    int
+	consumers         int
+	crashes           bool
+	steadyBytes       int
+	killsController   bool
+	phase, storeDelay time.Duration
 }
 
 func main() {
@@ -63,10 +67,12 @@ func main() {
 	flags.BoolVar(&o.crashes, "crash", false, "cold-reads: restart after kill -9 instead of a clean stop")
 	flags.IntVar(&o.steadyBytes, "steady-bytes", 500_000_000, "producers: the size of the load on one partition")
 	flags.BoolVar(&o.killsController, "kill-controller", false, "cluster: kill the active controller instead of another broker")
+	flags.DurationVar(&o.phase, "phase", 10*time.Second, "tiered-latency: the length of each of the five phases")
+	flags.DurationVar(&o.storeDelay, "store-delay", 50*time.Millisecond, "tiered-reads: the time added to each request to the object store")
 	flags.Usage = func() {
 		fmt.Fprint(os.Stderr, "usage: scale [FLAGS] BARNABAS DIR MEASUREMENT [SIZE...]\n\nMeasurements and default sizes:\n")
 		for _, m := range measurements {
-			fmt.Fprintf(os.Stderr, "  %-12s%v %s\n", m.name, m.sizes, m.unit)
+			fmt.Fprintf(os.Stderr, "  %-16s%v %s\n", m.name, m.sizes, m.unit)
 		}
 		fmt.Fprint(os.Stderr, "\nFlags:\n", flags.FlagUsages())
 	}
@@ -108,6 +114,9 @@ func (o *options) parse(args []string) (m measurement, err error) {
 	}
 	if o.consumers < 1 {
 		return m, errors.New("want --consumers >= 1")
+	}
+	if o.phase < time.Second {
+		return m, errors.New("want --phase >= 1s")
 	}
 	for _, bound := range o.bounds {
 		if _, _, err := parseBound(bound); err != nil {

@@ -3,9 +3,11 @@
 package main
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kerr"
@@ -14,7 +16,7 @@ import (
 
 const partitionsPerTopic = 1000
 
-// topics is a set of topics with a replica on every broker. Its partitions are identified by an
+// topics is a set of topics with the same configs. Its partitions are identified by an
 // index that runs through all topics.
 type topics struct {
 	*run
@@ -24,6 +26,9 @@ type topics struct {
 	outOfSync  int            // partitions with an incomplete ISR, as of the last refresh
 	batchBytes int
 	offsets    [][]int64 // acknowledged offsets, by round and index
+
+	configs  []string // of the topics, as KEY=VALUE
+	replicas int      // 0 means one on every broker
 }
 
 // newTopics prepares a load of several rounds. A round is one batch for each partition.
@@ -58,13 +63,19 @@ func (t *topics) bytes() float64 {
 	return float64(len(t.offsets)) * float64(len(t.leaders)) * float64(t.batchBytes)
 }
 
+func (t *topics) replicationFactor() int { return cmp.Or(t.replicas, len(t.brokers)) }
+
 func (t *topics) create() error {
 	c := t.newClient()
 	defer c.close()
 	for _, name := range t.names {
 		request := &kmsg.CreateTopicsRequest{TimeoutMillis: 60_000, Topics: []kmsg.CreateTopicsRequestTopic{{
-			Topic: name, NumPartitions: int32(min(partitionsPerTopic, len(t.leaders)-t.first[name])), ReplicationFactor: int16(len(c)),
+			Topic: name, NumPartitions: int32(min(partitionsPerTopic, len(t.leaders)-t.first[name])), ReplicationFactor: int16(t.replicationFactor()),
 		}}}
+		for _, config := range t.configs {
+			key, value, _ := strings.Cut(config, "=")
+			request.Topics[0].Configs = append(request.Topics[0].Configs, kmsg.CreateTopicsRequestTopicConfig{Name: key, Value: &value})
+		}
 		err := t.retry(100*time.Millisecond, func() error {
 			response, err := call[*kmsg.CreateTopicsResponse](c[0], request, 7)
 			if err != nil {
@@ -103,7 +114,7 @@ func (t *topics) refresh() error {
 	for _, topic := range response.Topics {
 		for _, p := range topic.Partitions {
 			t.leaders[t.first[*topic.Topic]+int(p.Partition)] = p.Leader
-			if p.Leader > 0 && len(p.ISR) == len(c) {
+			if p.Leader > 0 && len(p.ISR) == t.replicationFactor() && len(p.Replicas) == len(p.ISR) {
 				t.outOfSync--
 			}
 		}

@@ -3,7 +3,6 @@
 package main
 
 import (
-	"fmt"
 	"io"
 	"net/http"
 	"os"
@@ -19,29 +18,32 @@ type writeCauses struct {
 	checkpoints   float64
 }
 
-// readWriteCauses reads the counters of a broker that serves metrics. A counter that the broker
-// lacks is 0.
-func (b *broker) readWriteCauses() (c writeCauses, err error) {
+// readMetrics returns the samples of a broker that serves metrics, by name and labels.
+func (b *broker) readMetrics() (map[string]float64, error) {
 	response, err := http.Get("http://" + b.metricsAddress + "/metrics") //nolint:noctx // a local process
 	if err != nil {
-		return c, err
+		return nil, err
 	}
 	defer response.Body.Close()
 	text, err := io.ReadAll(response.Body)
+	samples := map[string]float64{}
+	for line := range strings.Lines(string(text)) {
+		name, value, _ := strings.Cut(strings.TrimSpace(line), " ")
+		if number, err := strconv.ParseFloat(value, 64); err == nil { // not a comment
+			samples[name] = number
+		}
+	}
+	return samples, err
+}
+
+// readWriteCauses reads the counters of a broker that serves metrics. A counter that the broker
+// lacks is 0.
+func (b *broker) readWriteCauses() (c writeCauses, err error) {
+	samples, err := b.readMetrics()
 	if err != nil {
 		return c, err
 	}
-	for line := range strings.Lines(string(text)) {
-		switch name, value, _ := strings.Cut(strings.TrimSpace(line), " "); name {
-		case "barnabas_journal_written_bytes_total":
-			c.journal, err = strconv.ParseFloat(value, 64)
-		case "barnabas_checkpoint_written_bytes_total":
-			c.checkpoints, err = strconv.ParseFloat(value, 64)
-		}
-		if err != nil {
-			return c, fmt.Errorf("metrics of broker %d: %w", b.id, err)
-		}
-	}
+	c.journal, c.checkpoints = samples["barnabas_journal_written_bytes_total"], samples["barnabas_checkpoint_written_bytes_total"]
 	segments, err := filepath.Glob(filepath.Join(b.dataDir, "journal-*.segment"))
 	for _, path := range segments {
 		if info, err := os.Stat(path); err == nil { // a segment may be renamed meanwhile
