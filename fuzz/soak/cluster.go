@@ -25,6 +25,8 @@ type cluster struct {
 	admin   *kgo.Client
 	stalls  *stallDetector
 	fail    func(error)
+
+	topicConfigs map[string]*string // nil without tiered storage
 }
 
 func newCluster(binary, dir string, config configuration, stalls *stallDetector, fail func(error)) (*cluster, error) {

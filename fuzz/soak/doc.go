@@ -21,6 +21,9 @@
 // written slowly throughout all rounds and verified after the last (wide.go). From 6,000 partitions
 // on, the broker syncs the whole file system and writes incremental checkpoints.
 //
+// With --tiered, the brokers share a directory store, and all but the wide topic evict their
+// segments as soon as they are uploaded (tiered.go). Most records are then verified from the store.
+//
 // A run fails if
 //
 //   - the history file has an anomaly (history_file.go);

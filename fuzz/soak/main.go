@@ -12,6 +12,7 @@ import (
 	"path/filepath"
 	"runtime/debug"
 	"slices"
+	"strings"
 	"syscall"
 	"time"
 
@@ -41,9 +42,10 @@ type options struct {
 	duration       time.Duration
 	seed           uint64
 	configurations []configuration
-	widePartitions int   // of the wide topic on a single broker; 0 means no such topic
-	rate           int64 // bytes per second of all producers together; 0 is unlimited
-	diskLimit      int64 // bytes; 0 selects defaultDiskLimit
+	tiered         []string // names of the configurations that use tiered storage
+	widePartitions int      // of the wide topic on a single broker; 0 means no such topic
+	rate           int64    // bytes per second of all producers together; 0 is unlimited
+	diskLimit      int64    // bytes; 0 selects defaultDiskLimit
 }
 
 func main() {
@@ -75,6 +77,8 @@ func parseOptions(args []string, help io.Writer) (options, error) {
 	flags.DurationVar(&o.duration, "duration", 3*time.Minute, "how long to inject faults, in all configurations together")
 	flags.Uint64Var(&o.seed, "seed", 0, "seed of the fault schedule (default: random)")
 	names := flags.StringSlice("configurations", all, "the configurations to run, as BROKERS-DURABILITY")
+	flags.StringSliceVar(&o.tiered, "tiered", nil, "use tiered storage, in all configurations or in the listed ones")
+	flags.Lookup("tiered").NoOptDefVal = strings.Join(all, ",")
 	rate := flags.Uint32("rate", 0, "limit the producers to this many MiB/s in total (default: full speed)")
 	disk := flags.Uint32("disk-limit", 0, "fail above this many GiB of data (default: half the free space, at most 64)")
 	wide := flags.Uint16("wide-partitions", 0, "on a single broker, also use a topic with this many partitions")
@@ -87,12 +91,13 @@ func parseOptions(args []string, help io.Writer) (options, error) {
 	if o.duration <= 0 {
 		return o, fmt.Errorf("--duration must be positive, got %v", o.duration)
 	}
-	for _, name := range *names {
-		i := slices.Index(all, name)
-		if i < 0 {
+	for _, name := range slices.Concat(*names, o.tiered) {
+		if !slices.Contains(all, name) {
 			return o, fmt.Errorf("unknown configuration %q, want one of %v", name, all)
 		}
-		o.configurations = append(o.configurations, configurations[i])
+	}
+	for _, name := range *names {
+		o.configurations = append(o.configurations, configurations[slices.Index(all, name)])
 	}
 	if len(o.configurations) == 0 {
 		return o, errors.New("--configurations is empty")
@@ -137,7 +142,11 @@ func run(ctx context.Context, o options, out io.Writer) int {
 		}
 		if err != nil {
 			fmt.Fprintf(out, "FAILED %v: %v\nlogs and data directories are kept in %s\n", c, err, dir)
-			fmt.Fprintf(out, "the same faults again: --seed %d --configurations %v\n", o.seed, c)
+			again := fmt.Sprintf("--seed %d --configurations %v", o.seed, c)
+			if o.isTiered(c) {
+				again += " --tiered"
+			}
+			fmt.Fprintln(out, "the same faults again:", again)
 			return exitFailed
 		}
 		summaries = append(summaries, fmt.Sprintf("%v: %s", c, summary))

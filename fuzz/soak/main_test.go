@@ -15,6 +15,7 @@ import (
 func TestBadOptions(t *testing.T) {
 	for args, want := range map[string]string{
 		"--configurations 2-fsync": "unknown configuration",
+		"--tiered=2-fsync":         "unknown configuration",
 		"--configurations=":        "is empty",
 		"--duration 0s":            "must be positive",
 		"--duration 20":            "missing unit",

@@ -66,6 +66,9 @@ func (r *runner) runRound(ctx context.Context) (err error) {
 		return err
 	}
 
+	if err := r.countEvicted(ctx, topic); err != nil {
+		return err
+	}
 	began := time.Now()
 	spawn(func() (err error) {
 		views.uncommitted, err = consume(ctx, r.cluster, topic, readUncommitted, l.finished)

@@ -29,6 +29,7 @@ type runner struct {
 
 	faults, rounds int
 	verified       totals
+	evicted        int64 // offsets that were only in the object store when they were verified
 }
 
 // soak runs one configuration in dir and returns its summary. No broker is running when it returns.
@@ -55,6 +56,11 @@ func soak(ctx context.Context, o options, c configuration, dir string, out io.Wr
 	}
 	if r.cluster, err = newCluster(o.binary, dir, c, r.stalls, fail); err != nil {
 		return "", err
+	}
+	if o.isTiered(c) {
+		if err := r.cluster.enableTiering(filepath.Join(dir, "store")); err != nil {
+			return "", err
+		}
 	}
 	r.log.Printf("seed %d, brokers %v", o.seed, r.cluster.addresses())
 
@@ -105,6 +111,9 @@ func (r *runner) run(ctx context.Context, recorder *recorder) error {
 	}
 	if r.verified.commits == 0 || r.verified.aborts == 0 {
 		return fmt.Errorf("the load did not both commit and abort transactions: %v", r.verified)
+	}
+	if r.cluster.topicConfigs != nil && r.evicted == 0 {
+		return errors.New("tiered storage was not tested: no record was evicted")
 	}
 	if err := finishWide(); err != nil {
 		return err

@@ -12,9 +12,9 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// createTopic creates a topic with default configs and a replica on every broker.
+// createTopic creates a topic with a replica on every broker.
 func (c *cluster) createTopic(ctx context.Context, topic string) error {
-	_, err := kadm.NewClient(c.admin).CreateTopic(ctx, partitions, int16(len(c.brokers)), nil, topic)
+	_, err := kadm.NewClient(c.admin).CreateTopic(ctx, partitions, int16(len(c.brokers)), c.topicConfigs, topic)
 	if err != nil && !errors.Is(err, kerr.TopicAlreadyExists) { // the client may have retried
 		return fmt.Errorf("creating topic %s: %w", topic, err)
 	}
