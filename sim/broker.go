@@ -113,7 +113,7 @@ func (b *broker) start() {
 	e.Loop.KeepTasks(4) // as in production; ending the run kills the pooled tasks
 	e.Clock, e.Probe, e.Talk, e.Limits = brokerClock{b, e.Loop}, brokerProbe{b}, brokerLogger{b}, s.plan.EnvLimits()
 	if b.config.HasTieredStorage() {
-		e.Store = s.world.Store.Client(b.node, b.id)
+		e.Store = s.storeClient(b.node, b.id)
 	}
 	b.observed.resetForNewProcess()
 	b.commitTracker, b.journalWrites = ledger.CommitTracker{}, nil // a crash may have left writes unreported

@@ -194,9 +194,9 @@ func (c *cluster) pendingPartitionsDuring(o *outage) string {
 				return fmt.Sprintf("broker %d does not know that it leads %s-%d", p.Leader, name, id)
 			case isOut && slices.Contains(p.ISR, o.broker.id):
 				return fmt.Sprintf("the unavailable broker is still in the ISR of %s-%d: %d", name, id, p.ISR)
-			case slices.ContainsFunc(p.Replicas, func(id int32) bool { return !o.affects(id) && !p.IsInISR(id) }):
+			case slices.ContainsFunc(p.Replicas, func(id int32) bool { return !o.affects(id) && !p.IsInISR(id) && !c.isBootstrapExcused(p, id) }):
 				return fmt.Sprintf("%s-%d has ISR %d, but replicas %d", name, id, p.ISR, p.Replicas)
-			case p.IsMoving() && !slices.ContainsFunc(p.Target(), o.affects):
+			case p.IsMoving() && !slices.ContainsFunc(p.Target(), o.affects) && !c.hasExcusedBootstrap(p):
 				return fmt.Sprintf("the reassignment of %s-%d to %d has not completed", name, id, p.Target())
 			}
 		}
@@ -237,7 +237,7 @@ func (c *cluster) isSoleISRLeader(b *broker) bool {
 }
 
 // pendingGroupsDuringOutage describes a consumer group that has not settled, or returns "". Groups
-// are exempt if any partition is leaderless or under min ISR.
+// are exempt if any partition is leaderless or under min ISR, or remote records are unreadable.
 func (c *cluster) pendingGroupsDuringOutage() string {
 	minISR := c.sim.brokers[0].config.Int("min.insync.replicas")
 	for _, t := range c.image.Topics.All {
@@ -246,6 +246,9 @@ func (c *cluster) pendingGroupsDuringOutage() string {
 				return ""
 			}
 		}
+	}
+	if c.sim.hasExcusedRemoteReads(outageRecoveryTimeout) {
+		return ""
 	}
 	return c.sim.pendingGroups()
 }

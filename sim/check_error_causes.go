@@ -89,6 +89,9 @@ func (c *cluster) needsFencedBroker(p *metadata.Partition) bool {
 
 // shareUnavailableUntil implements client.Hooks.ShareUnavailableUntil.
 func (s *simulation) shareUnavailableUntil(data ledger.Partition, group, stateKey string) task.Instant {
+	if s.isRemoteReadExcused(data, 0) {
+		return s.kernel.Now()
+	}
 	if s.cluster == nil {
 		return 0
 	}

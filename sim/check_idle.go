@@ -48,7 +48,7 @@ func (c *cluster) checkProgressWhileIdle() {
 			s.probe("finished-in-silence")
 			return
 		}
-		if !s.isMakingProgress() && s.kernel.Now() >= deadline {
+		if !s.isMakingProgress() && s.kernel.Now() >= deadline && !s.awaitsOnlyStore() {
 			s.reportInternalViolation("Liveness", fmt.Sprintf("%s, and the cluster did not settle within %v without traffic: %s%s", what, idleProgressTimeout, reason, s.describeReplicas()))
 			return
 		}

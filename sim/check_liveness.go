@@ -26,7 +26,7 @@ func (s *simulation) awaitSettled(deadline task.Instant, unsettled func() string
 		if reason == "" {
 			return
 		}
-		if s.kernel.Now() >= deadline && !s.isMakingProgress() {
+		if s.kernel.Now() >= deadline && !s.isMakingProgress() && !s.awaitsOnlyStore() {
 			invariant := "Liveness"
 			if reason == s.unassignedStreamsTask() {
 				invariant = "TaskIdle"
@@ -70,31 +70,18 @@ func (s *simulation) isSendingLongResponse(b *broker) bool {
 
 // pendingWork describes the first thing that has not settled yet, or returns "".
 func (s *simulation) pendingWork() string {
-	for _, b := range s.brokers {
-		if !b.up {
-			return fmt.Sprintf("broker %d is not up", b.id)
-		}
-		// a controller-only zombie may continue with its own directory
-		if s.zombieOf(b.id) != nil && s.plan.Keeps(int(b.id)) {
-			return fmt.Sprintf("a zombie process of broker %d has not exited", b.id)
-		}
+	if reason := s.pendingBrokers(); reason != "" {
+		return reason
 	}
 	if s.cluster != nil {
 		if reason := s.cluster.pendingWork(); reason != "" {
 			return reason
 		}
 	}
+	if reason := s.pendingProducers(); reason != "" {
+		return reason
+	}
 	for _, c := range s.clients {
-		for _, p := range c.Producers {
-			if !p.Settled() {
-				return p.Pending()
-			}
-		}
-		for _, churn := range c.Churns {
-			if !churn.Settled() {
-				return churn.Pending()
-			}
-		}
 		for _, consumer := range c.Consumers {
 			if consumer.Stopped() {
 				continue
@@ -120,6 +107,37 @@ func (s *simulation) pendingWork() string {
 		return reason
 	}
 	return s.staleStreamsEndpoint()
+}
+
+// pendingBrokers describes a broker that is not running as it should, or returns "".
+func (s *simulation) pendingBrokers() string {
+	for _, b := range s.brokers {
+		if !b.up {
+			return fmt.Sprintf("broker %d is not up", b.id)
+		}
+		// a controller-only zombie may continue with its own directory
+		if s.zombieOf(b.id) != nil && s.plan.Keeps(int(b.id)) {
+			return fmt.Sprintf("a zombie process of broker %d has not exited", b.id)
+		}
+	}
+	return ""
+}
+
+// pendingProducers describes an unfinished producer or topic change, or returns "".
+func (s *simulation) pendingProducers() string {
+	for _, c := range s.clients {
+		for _, p := range c.Producers {
+			if !p.Settled() {
+				return p.Pending()
+			}
+		}
+		for _, churn := range c.Churns {
+			if !churn.Settled() {
+				return churn.Pending()
+			}
+		}
+	}
+	return ""
 }
 
 func (s *simulation) describeLag(c *client.Consumer, who string) string {

@@ -136,7 +136,8 @@ func (s *simulation) checkProgress() {
 		}
 		for _, consumer := range c.Consumers {
 			if end := s.ledger.End(consumer.Partition()); consumer.Stopped() || consumer.Position() >= end || consumer.MayWait(end) ||
-				s.isReceivingSlowly(consumer) || s.awaitsDisruptedFormerReplica(consumer) {
+				s.isReceivingSlowly(consumer) || s.awaitsDisruptedFormerReplica(consumer) ||
+				!consumer.HasStarted() || s.isRemoteReadExcused(consumer.Partition(), consumer.Position()) {
 				delete(progress.consumers, consumer)
 			} else {
 				checkStalled(s, progress.consumers, consumer, consumer.Partition(), consumer.Position(), func() string { return s.describeLag(consumer, "consumer") })

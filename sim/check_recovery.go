@@ -81,6 +81,7 @@ func (b *broker) checkDisk() {
 		held, err = b.durableReader.Read(b.diskImage(true))
 		b.checkLogStructure(err)
 	}
+	s.tiering.addRemoteRecords(held)
 	if s.cluster != nil {
 		s.cluster.checkDisk(b, held)
 		return
@@ -139,6 +140,10 @@ func (b *broker) checkRecovery() {
 			b.sim.reportInternalViolation("LogStructure", fmt.Sprintf(
 				"broker %d recovered %s with log start offset %d, but its disk has log start offset %d", b.id, log.Name, log.Start(), onDisk.Start))
 		}
+		if ok && onDisk.LocalStart > int64(log.LocalStart()) {
+			b.sim.reportInternalViolation("LogStructure", fmt.Sprintf(
+				"broker %d recovered %s with local start offset %d, but its disk has local start offset %d", b.id, log.Name, log.LocalStart(), onDisk.LocalStart))
+		}
 		// Recovery repairs data lost to a false sync from the next commit, which the ledger's
 		// parser does not do.
 		if isData := log.Name != "__cluster_metadata-0"; ok && isData && !b.diskFaults.lostSyncedData && onDisk.End != int64(recovered) {
@@ -165,9 +170,9 @@ func (b *broker) hasMetadataSnapshot(end record.Offset) bool {
 // checkFirstSegment checks that the log has no segment entirely below its start offset. The files
 // of such a segment may already be deleted.
 func (b *broker) checkFirstSegment(log *storage.Log) {
-	if base, end, bytes, ok := log.FirstSegment(); ok && (end < log.Start() || end == log.Start() && bytes > 0) {
+	if base, end, bytes, ok := log.FirstSegment(); ok && (end < log.LocalStart() || end == log.LocalStart() && bytes > 0) {
 		b.sim.reportInternalViolation("LogStructure", fmt.Sprintf(
-			"broker %d recovered %s with segment [%d, %d), which is below the log start offset %d", b.id, log.Name, base, end, log.Start()))
+			"broker %d recovered %s with segment [%d, %d), which is below the local start offset %d", b.id, log.Name, base, end, log.LocalStart()))
 	}
 }
 

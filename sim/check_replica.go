@@ -114,6 +114,9 @@ func (b *broker) checkAfterStep() {
 			b.observed.trackLog(p.Log)
 		}
 		b.checkReplica(&b.observed.replicas[i], p)
+		if b.sim.tiering != nil {
+			b.sim.tiering.observeReplica(b, p)
+		}
 		i++
 	}
 }

@@ -6,7 +6,9 @@ import (
 	"time"
 
 	"barnabas/core/config"
+	"barnabas/sim/client"
 	"barnabas/sim/internal/workload/admin"
+	"barnabas/sim/plan"
 )
 
 // configsNotGenerated lists the broker configs that affect behavior but that no generated plan
@@ -34,6 +36,9 @@ var configsNotGenerated = map[string]string{
 	"delegation.token.secret.key": "scenarios only", "delegation.token.max.lifetime.ms": "scenarios only",
 	"delegation.token.expiry.time.ms": "scenarios only", "delegation.token.expiry.check.interval.ms": "scenarios only",
 
+	"remote.log.storage.s3.endpoint": "real store only", "remote.log.storage.s3.region": "real store only",
+	"remote.log.storage.s3.credentials": "real store only", "remote.log.storage.s3.access.key.id": "real store only",
+	"remote.log.storage.s3.secret.access.key": "real store only", "remote.log.storage.cache.bytes": "real store only",
 	"metrics.token.file":    "real network only",
 	"ssl.keystore.location": "TLS only", "ssl.keystore.type": "TLS only", "ssl.keystore.password": "TLS only", "ssl.key.password": "TLS only",
 	"ssl.keystore.key": "TLS only", "ssl.keystore.certificate.chain": "TLS only", "ssl.truststore.location": "TLS only", "ssl.truststore.type": "TLS only",
@@ -66,6 +71,9 @@ var configsNotAltered = map[string]string{"unclean.leader.election.enable": "it 
 // checker must know its expected effect.
 func TestEverySettingHasAPlaceInTheSwarm(t *testing.T) {
 	altered, defaults := admin.AlteredConfigs(), make(map[string]bool)
+	for _, s := range client.TieringConfigs(plan.TierEnable) {
+		altered = append(altered, s.Name)
+	}
 	for _, row := range config.TopicRows() {
 		if row.Effect && !slices.Contains(altered, row.Name) && configsNotAltered[row.Name] == "" {
 			t.Errorf("%s: no simulated client alters it; see topicConfigs in sim/internal/workload/admin", row.Name)

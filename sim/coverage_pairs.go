@@ -53,6 +53,9 @@ func allFeatures() []feature {
 		{Named{"new-coordinator", "a new coordinator loads its groups"}, 20 * time.Millisecond, []env.CoverageProbe{env.ProbeGroupsLoaded}},
 		{Named{"transaction-end", "transaction markers are being written"}, 20 * time.Millisecond, []env.CoverageProbe{env.ProbeTransactionEnding, env.ProbeMarkersSent, env.ProbeMarkersPartlyWritten}},
 		{Named{"transaction-offsets", "transactional offsets are pending"}, 20 * time.Millisecond, []env.CoverageProbe{env.ProbeOffsetsStaged}},
+		{Named{"tiering", "records are uploaded and evicted"}, 20 * time.Millisecond, []env.CoverageProbe{env.ProbeObjectUploaded, env.ProbeSegmentEvicted}},
+		{Named{"remote-read", "a consumer reads from the object store"}, 20 * time.Millisecond, []env.CoverageProbe{env.ProbeRemoteRead}},
+		{Named{"bootstrap", "a follower restarts from the object store"}, 100 * time.Millisecond, []env.CoverageProbe{env.ProbeFollowerBootstrapped}},
 	}
 }
 

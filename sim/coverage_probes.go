@@ -17,6 +17,7 @@ var simulatorProbes = append(requestProbes(), strings.Fields(`
 	fault-N1 fault-N2 fault-N5 fault-N6 fault-N8
 	fault-D1 fault-D2 fault-D3 fault-D4 fault-D5 fault-D6 fault-D7 fault-D8 fault-D9 fault-D10 fault-D11 fault-D13
 	fault-P1 fault-P2 fault-P3 fault-P5 fault-T1 fault-C2 fault-DeleteRecords fault-Command fault-Readdress fault-Disconnect
+	fault-StoreSlow fault-StoreDown fault-StoreLate fault-StoreCorrupt fault-StoreListing fault-Tier crashed-within-tiering
 	when-isr-change-pending when-high-watermark-behind when-reassigning when-follower-truncated when-transaction-decided when-voter-change-uncommitted
 	voter-change-truncated unsynced-records-at-blackout
 	broker-gave-up broker-refused-for-good broker-got-new-disk broker-stopped-cleanly broker-killed-stopping
@@ -49,7 +50,7 @@ var simulatorProbes = append(requestProbes(), strings.Fields(`
 `)...)
 
 // MarksMax is an upper bound on the number of coverage probes. Those of core come first.
-const MarksMax = 320
+const MarksMax = 384
 
 // Marks returns the names of all coverage probes, indexed like Result.Seen.
 func Marks() []string {

@@ -42,6 +42,10 @@ func (s *simulation) faultRandom(n uint64, f *plan.Fault, which uint64) uint64 {
 
 // injectFault injects one fault, if the state of the cluster allows it.
 func (s *simulation) injectFault(f *plan.Fault) {
+	if f.Kind == plan.Store || f.Kind == plan.Tier {
+		s.injectTieringFault(f)
+		return
+	}
 	b := s.broker(f.Broker)
 	until := s.kernel.Now().Add(f.For)
 	if s.cluster != nil && (mayGetBrokerFenced(f.Kind) && !s.cluster.mayDisrupt() || s.cluster.rewound != nil) { // see fault_restore.go
@@ -174,6 +178,7 @@ func (s *simulation) healExcept(out *broker) {
 		partition.heal()
 	}
 	s.network.SetFaults(simnet.Faults{HalfOpenMax: s.plan.Network.HalfOpenMax})
+	s.world.Store.EndFaults()
 	s.healZombies()
 	for _, b := range s.brokers {
 		b.requestFaults.Clear()

@@ -54,7 +54,7 @@ func (c *cluster) startClone(b *broker, duration time.Duration) {
 	e := machine.Start()
 	e.Clock, e.Limits = brokerClock{b, e.Loop}, s.plan.EnvLimits()
 	if b.runningConfig.HasTieredStorage() {
-		e.Store = s.world.Store.Client(machine.Node, b.id)
+		e.Store = s.storeClient(machine.Node, b.id)
 	}
 	core.Open(e, core.Options{Settings: b.runningConfig, Dir: dataDir, Listeners: listeners})
 

@@ -36,5 +36,11 @@ func FaultKinds() []FaultKind {
 		{"Command", "a fault was injected into a client request"},
 		{"Readdress", "a broker got another inter-broker address"},
 		{"Disconnect", "a client disconnected without reading its responses"},
+		{"StoreSlow", "a request to the object store was delayed"},
+		{"StoreDown", "the object store failed or denied a request"},
+		{"StoreLate", "a PUT or DELETE failed, but took effect then or later"},
+		{"StoreCorrupt", "a GET returned too few or wrong bytes"},
+		{"StoreListing", "a listing was stale, incomplete or had a short page"},
+		{"Tier", "a client changed a topic's tiered storage configs"},
 	}
 }

@@ -138,9 +138,12 @@ func (b *broker) maybeCrashAtProbe(probe env.CoverageProbe) {
 	s.crashAtProbe = nil
 	s.kernel.At(s.kernel.Now().Add(f.For), func() {
 		if b.node.Incarnation() == incarnation && b.node.Alive() && !s.healed {
-			if slices.Contains(plan.QueueMoments(), f.How) {
+			switch {
+			case slices.Contains(plan.QueueMoments(), f.How):
 				s.probe("crashed-within-queue")
-			} else {
+			case slices.Contains(plan.TierMoments(), f.How):
+				s.probe("crashed-within-tiering")
+			default:
 				s.probe("crashed-within-transaction")
 			}
 			s.crash(b, f.Flag, f.Down)

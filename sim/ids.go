@@ -15,6 +15,8 @@ const (
 	healthCheckID            = 1<<33 + 9  // measures the latency of each operation in an idle cluster
 	lastTransactionsID       = 1<<33 + 10 // runs transactions once no fault excuses an error
 	lastTopicsID             = 1<<33 + 11 // creates their topics if necessary
+	tieringAdminID           = 1<<33 + 12 // changes the tiered storage configs of topics
+	lateTransactionReaderID  = 1<<33 + 13 // consumes tiered transactional topics from their start
 	firstWorkloadID          = 1 << 34    // plus the seed of a plan.Workload
 )
 

@@ -29,6 +29,7 @@ func invariantPackages() map[string]string {
 		ReadAboveStableEnd RefusedWithoutReason ForbiddenServed RightRefused StrangerServed UserRefused RecordsWithheld
 		QuotaExceeded ThrottledWithoutQuota`)
 	add("sim/client", `QueueStands`)
+	add("sim", `TieredLost TieredUncommitted ObjectChanged TieringStalled OrphanedObject`)
 	add("sim/scenario", `UnlikeModel NotInTime CostsTooMuch ForwardedUnauthorized IdentityConfused`)
 	for _, a := range linearizability.AllAnomalies() {
 		add("linearizability", a.String())
@@ -47,7 +48,8 @@ func weakerClasses() map[string]Class {
 			all[name] = class
 		}
 	}
-	add(Progress, `Liveness GoesOnWithout QueueStands CompactionUndone NotInTime BrokerStarts RefusedRecoverable`)
+	add(Progress, `Liveness GoesOnWithout QueueStands CompactionUndone NotInTime BrokerStarts RefusedRecoverable
+		TieringStalled OrphanedObject`)
 	add(Suspicion, `RefusedWithoutReason LostWithoutReason ClosedWithoutReason UnexpectedError BrokerFailed RecordsWithheld
 		Standstill TookTooLong OverBudget CostsTooMuch TaskIdle KeptForNobody QuotaExceeded ThrottledWithoutQuota`)
 	add(Suspicion, linearizability.LinearizabilityUnknown.String())

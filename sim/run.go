@@ -71,6 +71,7 @@ func runCluster(p *plan.Plan, o Options) Result {
 	s.progress.ended = true
 	s.runMembersWithoutExcuse()
 	s.checkLeaks()
+	s.checkTieringSettles()
 	s.checkIdleLatency()
 	s.runTransactionsWithoutExcuse()
 	if s.cluster != nil {

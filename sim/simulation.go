@@ -63,6 +63,7 @@ type simulation struct {
 	ledger             *ledger.Ledger
 	witness            *witness.Witness
 	replication        *replicationRecorder // may be nil
+	tiering            *tieringChecker      // nil if no broker has an object store
 	committed          map[logKey]commitPoint
 	reorderedReplicas  map[ledger.Partition][][]int32 // as requested by leadership transfers
 	faultCounts        map[string]uint64
@@ -146,7 +147,7 @@ func (s *simulation) build() {
 		for index := range partitionsPerTopic(s.plan) {
 			p := ledger.Partition{Topic: topic, Index: index}
 			s.ledger.SetRetention(p, s.retention)
-			if s.retention != ledger.Forever {
+			if s.mayExpire(topic) {
 				s.witness.MarkExpiring(p)
 			}
 		}

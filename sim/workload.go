@@ -39,6 +39,7 @@ func (s *simulation) clientOptions(id uint64, fetchVersion int16) client.Options
 			MaxWriteLatency: func() time.Duration { return s.maxLatency("write") },
 			ClockSkew:       func() time.Duration { return time.Duration(s.maxClockShift-s.minClockShift) * time.Millisecond },
 			HasTransactions: usesTransactions(s.plan), FaultsEnded: s.faultsEnded, ImageEnd: s.imageEndAt,
+			Tiering: s.tieringStateAt, HasObjectStore: s.tiering != nil,
 		},
 	}
 	for _, b := range s.brokers {
@@ -60,6 +61,7 @@ func (s *simulation) mayResetProducerState() bool {
 	for i := range s.plan.Clients {
 		goes = goes || len(s.plan.Clients[i].Deletions) > 0
 	}
+	goes = goes || disablesTiering(s.plan, s.plan.Topics[0])
 	return goes && s.plan.Brokers() > 1
 }
 

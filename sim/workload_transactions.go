@@ -47,6 +47,14 @@ func (s *simulation) startTxnProducers() {
 			watcher.WatchTransactions(s.transactions.state, part, true, stopAt)
 		}
 	}
+	if s.tiering != nil { // the first reader never falls behind the local start offset
+		s.kernel.At(instant(s.plan.Virtual*2/3), func() {
+			late := s.startClient(s.clientOptions(lateTransactionReaderID, 12))
+			for _, part := range s.transactions.state.AllPartitions() {
+				late.WatchTransactions(s.transactions.state, part, false, instant(s.plan.Virtual))
+			}
+		})
+	}
 }
 
 // pendingTransactions describes an unfinished producer or a hanging transaction, or returns "".

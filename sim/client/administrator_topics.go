@@ -125,7 +125,11 @@ func (a *Administrator) runReassignJob() {
 		return all[from : from+1+a.random(limit)]
 	}
 	targets := [][]int32{some(len(ids) - 1)}
-	a.createTopic(1, targets[0], "min.insync.replicas", "2", "leader.replication.throttled.replicas", "*")
+	configs := []string{"min.insync.replicas", "2", "leader.replication.throttled.replicas", "*"}
+	if a.client.Hooks().HasObjectStore {
+		configs = append(configs, "remote.storage.enable", "true", "local.retention.bytes", "0", "internal.segment.bytes", "2000")
+	}
+	a.createTopic(1, targets[0], configs...)
 	for range 2 + a.random(3) {
 		a.expect(protocol.NewProduceRequest(), a.produce(0, 1500))
 	}

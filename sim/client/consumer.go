@@ -90,7 +90,17 @@ func (c *Consumer) MayWait(end int64) bool {
 	return c.plan.WaitMax > 10*time.Second && (end-c.position)*minRecordBytes < int64(c.plan.BytesMin)
 }
 
+// HasStarted reports whether the consumer's start time has come.
+func (c *Consumer) HasStarted() bool { return c.client.Now() >= c.startTime() }
+
+func (c *Consumer) startTime() task.Instant {
+	return min(task.Instant(0).Add(c.plan.StartAt), c.plan.StopAt)
+}
+
 func (c *Consumer) run(t *task.Task) {
+	if !c.HasStarted() {
+		t.Sleep(c.startTime())
+	}
 	for !c.stopped {
 		c.poll(t)
 	}
@@ -124,10 +134,10 @@ func (c *Consumer) poll(t *task.Task) {
 		return
 	}
 	c.address = address
-	began := c.session.origin
+	began, offset := c.session.origin, c.position
 	code := c.handleFetchResponse(reply.Message.(*protocol.FetchResponse))
 	c.checkSessionError(code, began)
-	c.client.CheckStorageError("fetch", address, code, sentAt)
+	c.checkFetchError(address, offset, code, sentAt)
 	reply.Release()
 	if fences := code == protocol.ErrFencedLeaderEpoch || code == protocol.ErrUnknownLeaderEpoch; !fences || c.leaderEpoch == was.Epoch {
 		c.client.checkNotLeader("fetch", c.plan.Partition, code, was, sentAt)
@@ -295,7 +305,7 @@ func (c *Consumer) handlePartition(row *protocol.FetchPartitionData) protocol.Er
 		hooks.Violate("StartAboveHighWatermark", fmt.Sprintf("%s: log start offset %d is above the high watermark at offset %d",
 			part, row.LogStartOffset, row.HighWatermark))
 	}
-	c.client.checkEmptyFetch("fetch of "+part.String(), row, c.position, row.HighWatermark)
+	c.client.checkEmptyFetch(part, c.address, row, c.position, row.HighWatermark)
 	hooks.Ledger.CheckLogStart(part, row.LogStartOffset)
 	c.storageErrors = 0
 	var err error

@@ -66,8 +66,8 @@ type Hooks struct {
 	UnderMinISR func(p ledger.Partition, since task.Instant) bool
 	// ShareUnavailableUntil returns the last time at which the share group could not consume the
 	// partition, because that partition, the group's or the one of its share state needed a fenced
-	// broker, or its leader was partitioned from the share coordinator. It returns 0 if there was no
-	// such time.
+	// broker, its leader was partitioned from the share coordinator, or its remote records were
+	// unreadable. It returns 0 if there was no such time.
 	ShareUnavailableUntil func(p ledger.Partition, group, stateKey string) task.Instant
 	// UnjustifiedCoordinatorError explains why the broker at address had no reason to return the
 	// coordinator error code for a request about a group or transactional ID. It returns "" if the
@@ -102,6 +102,10 @@ type Hooks struct {
 	ImageEnd func(address string) int64
 	// MaxWriteLatency returns how long a write may take in the absence of faults.
 	MaxWriteLatency func() time.Duration
+	// Tiering returns the state of the partition's replica on the broker at address.
+	Tiering func(p ledger.Partition, address string) TieringState
+	// HasObjectStore is set if topics may be tiered.
+	HasObjectStore bool
 	// HasTransactions is set if any client in the run uses transactions.
 	HasTransactions bool
 }

@@ -6,6 +6,7 @@ import (
 
 	"barnabas/core/task"
 	"barnabas/linearizability"
+	"barnabas/sim/internal/planinfo"
 	"barnabas/sim/ledger"
 )
 
@@ -15,7 +16,7 @@ import (
 // package linearizability checks event by event.
 
 // ShareTopic is the topic that the share group consumes.
-const ShareTopic = "jobs"
+const ShareTopic = planinfo.ShareTopic
 
 const shareGroupID = "crew"
 

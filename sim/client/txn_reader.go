@@ -79,11 +79,11 @@ func (r *txnReader) poll(t *task.Task, bytesMax int32, wait time.Duration) (all 
 		c.ForgetLeader(r.partition, address)
 		return nil, false
 	}
-	return r.handlePartition(&response.Responses[0].Partitions[0]), true
+	return r.handlePartition(address, &response.Responses[0].Partitions[0]), true
 }
 
 // handlePartition checks one partition of a fetch response and returns its visible records.
-func (r *txnReader) handlePartition(row *protocol.FetchPartitionData) (all []txnRecord) {
+func (r *txnReader) handlePartition(address string, row *protocol.FetchPartitionData) (all []txnRecord) {
 	hooks := r.client.Hooks()
 	if row.LastStableOffset > row.HighWatermark {
 		hooks.Violate("ReadAboveHighWatermark", fmt.Sprintf("%s: last stable offset %d is above high watermark %d",
@@ -94,7 +94,7 @@ func (r *txnReader) handlePartition(row *protocol.FetchPartitionData) (all []txn
 	if r.readUncommitted {
 		end = r.highWatermark
 	}
-	r.client.checkEmptyFetch("fetch of "+r.partition.String(), row, r.position, end)
+	r.client.checkEmptyFetch(r.partition, address, row, r.position, end)
 	aborted := make(map[int64]bool)
 	started := make([]bool, len(row.AbortedTransactions))
 	fetchOffset := r.position

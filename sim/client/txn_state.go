@@ -9,6 +9,7 @@ import (
 	"barnabas/core/protocol"
 	"barnabas/core/task"
 	"barnabas/linearizability"
+	"barnabas/sim/internal/planinfo"
 	"barnabas/sim/ledger"
 )
 
@@ -19,8 +20,8 @@ const streamTxn env.Stream = env.StreamSimulator + 290
 // The topics of the transactional workload. Producers write to the first. Consume-transform-produce
 // loops, called chains in plans, read it and write to the second.
 const (
-	PaymentsTopic = "payments"
-	TotalsTopic   = "totals"
+	PaymentsTopic = planinfo.PaymentsTopic
+	TotalsTopic   = planinfo.TotalsTopic
 )
 
 // TxnState is the state that transactional producers and their readers share, including the history

@@ -114,6 +114,7 @@ const (
 	rowPositionOffset       = 36
 	rowSizeOffset           = 44
 	rowFlagsOffset          = 60
+	logFlagRemote           = 8
 	rowFlagGap              = 1
 	// Additional fields from stateVersionCompaction on.
 	stateCompactionBytes = 20 // per log
@@ -126,8 +127,12 @@ const (
 
 func (s *stateReader) logRecord(version uint64, packed bool) logRecord {
 	log := &Log{Topic: s.uuid(), Partition: int32(s.uint(4)), Name: string(s.take(int(s.uint(2))))}
-	s.take(1) // flags
-	log.Start, log.End = int64(s.uint(8)), int64(s.uint(8))
+	hasRemote := s.uint(1)&logFlagRemote != 0
+	log.Start = int64(s.uint(8))
+	if log.LocalStart = log.Start; hasRemote {
+		log.LocalStart = int64(s.uint(8))
+	}
+	log.End = int64(s.uint(8))
 	saved := int64(s.uint(8))
 	segmentBytes := stateSegmentBytes
 	if version >= stateVersionCompaction {

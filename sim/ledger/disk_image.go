@@ -20,7 +20,9 @@ type Log struct {
 	Partition int32
 	Name      string // the partition directory's name, TOPIC-PARTITION
 	Start     int64
-	End       int64
+	// LocalStart is the first offset on the disk. Those from Start on are in the object store.
+	LocalStart int64
+	End        int64
 	// Runs are its records from the journal and the segment files, unordered. An offset may occur
 	// twice, and truncated records may be included.
 	Runs []Run

@@ -160,15 +160,17 @@ func (r *journalReader) repairCommit(p []byte, number uint32, at int) (next int,
 
 // The kinds of entries that the ledger understands.
 const (
-	entryCreate   = 1
-	entryAppend   = 2
-	entryTruncate = 3
-	entryReset    = 4
-	entryStart    = 5
-	entryDrop     = 7
-	entryFiled    = 14 // the batches were already durable in the segment file
-	entryWritten  = 15 // the batches are in the segment file, possibly unsynced
-	entrySynced   = 16 // the segment files are durable up to an offset
+	entryCreate       = 1
+	entryAppend       = 2
+	entryTruncate     = 3
+	entryReset        = 4
+	entryStart        = 5
+	entryDrop         = 7
+	entryFiled        = 14 // the batches were already durable in the segment file
+	entryWritten      = 15 // the batches are in the segment file, possibly unsynced
+	entrySynced       = 16 // the segment files are durable up to an offset
+	entryEvicted      = 17
+	entryBootstrapped = 18
 
 	flagStartsSegment = 2
 )
@@ -214,7 +216,7 @@ func (r *journalReader) applyEntry(p, commit []byte) error {
 	if p[1]&flagStartsSegment != 0 || len(log.segmentBases) == 0 && (kind == entryAppend || kind == entryFiled || kind == entryWritten) {
 		log.segmentBases = append(log.segmentBases, base)
 	}
-	if kind == entryTruncate || kind == entryReset {
+	if kind == entryTruncate || kind == entryReset || kind == entryBootstrapped {
 		log.truncations = append(log.truncations, truncation{r.sequence + 1, end})
 	}
 	switch kind {
@@ -243,15 +245,24 @@ func (r *journalReader) applyEntry(p, commit []byte) error {
 		log.End = end
 		log.truncateTo(end)
 	case entryReset:
-		log.Start, log.End = end, end
-		log.unsyncedBatches, log.segmentBases = nil, nil
+		log.restart(end, end)
+	case entryBootstrapped:
+		log.restart(base, end)
 	case entryStart:
 		log.Start = end
-		log.advanceStart(end)
+		log.advanceLocalStart(end)
+	case entryEvicted:
+		log.advanceLocalStart(end)
 	case entryDrop:
 		delete(r.logs, number)
 	}
 	return nil
+}
+
+// restart empties the log.
+func (l *Log) restart(start, localStart int64) {
+	l.Start, l.LocalStart, l.End = start, localStart, localStart
+	l.unsyncedBatches, l.segmentBases = nil, nil
 }
 
 // applyAppend applies an append entry. Its batches must begin at the log end. The exception is the

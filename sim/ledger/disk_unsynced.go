@@ -70,9 +70,13 @@ func (l *Log) truncateTo(end int64) {
 	l.segmentBases = slices.DeleteFunc(l.segmentBases, func(base int64) bool { return base > end })
 }
 
-// advanceStart drops the unsynced batches of segments before the log start, whose files may be
+// advanceLocalStart drops the unsynced batches of segments before the offset, whose files may be
 // deleted.
-func (l *Log) advanceStart(start int64) {
+func (l *Log) advanceLocalStart(start int64) {
+	if start <= l.LocalStart {
+		return
+	}
+	l.LocalStart = start
 	first := l.End
 	for _, base := range l.segmentBases {
 		if base <= start {
@@ -97,7 +101,7 @@ func (l *Log) readUnsyncedBatches(image Image) {
 			open = w.segmentBase
 		}
 		if !w.isIntact(p) {
-			l.End = max(w.base, l.Start)
+			l.End = max(w.base, l.LocalStart)
 			return
 		}
 		l.Runs, _ = appendRuns(l.Runs, p[w.position:w.position+w.size])

@@ -11,12 +11,12 @@ type truncation struct {
 // SyncedEnd returns the offset up to which a log's current records survive any power loss. h must
 // be the durable image of a disk, and written what a process would read. The result excludes large
 // appends that the journal has not declared synced (rule J13), and records after a truncation that
-// is not synced.
+// is not synced. It includes evicted records, which the object store has.
 func (h DiskContents) SyncedEnd(number uint64, written DiskContents) int64 {
 	log := h.Logs[number]
 	end := log.End
 	if len(log.unsyncedBatches) > 0 {
-		end = min(end, max(log.unsyncedBatches[0].base, log.Start))
+		end = min(end, max(log.unsyncedBatches[0].base, log.LocalStart))
 	}
 	if current := written.Logs[number]; current != nil {
 		for _, t := range current.truncations {

@@ -115,6 +115,13 @@ var guarantees = map[string]string{
 	"QuotaExceeded":         "A client does not exceed its quota.",
 	"ThrottledWithoutQuota": "A client without a quota is not throttled.",
 
+	// Tiered storage.
+	"TieredLost":        "An evicted record stays in the object store until the log start offset has passed it.",
+	"TieredUncommitted": "An object is well-formed, and holds only committed records below the last stable offset.",
+	"ObjectChanged":     "The bytes under an object's name never change.",
+	"TieringStalled":    "With a healthy object store, closed segments are uploaded and due segments evicted.",
+	"OrphanedObject":    "Objects below the log start offset, and those of deleted topics, are deleted.",
+
 	// Anomalies in the client history (package linearizability).
 	"inconsistent-offsets":   "The record at an offset never changes.",
 	"duplicate":              "A record that is sent once is stored once.",

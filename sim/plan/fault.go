@@ -1,6 +1,7 @@
 package plan
 
 import (
+	"slices"
 	"time"
 
 	"barnabas/core/env"
@@ -23,7 +24,7 @@ type Fault struct {
 	For time.Duration
 	// Number is a parameter that depends on the kind:
 	//   - Limp: the slowdown factor.
-	//   - Fail, Lie: one in this many operations is affected.
+	//   - Fail, Lie, Store: one in this many operations is affected.
 	//   - Full: the free bytes that remain.
 	//   - Rollback, Restore: the snapshot, counted from the newest.
 	//   - Aim: the operation and the point within it; see Instant.
@@ -51,6 +52,10 @@ type Fault struct {
 	// When is one of States, or "". If it is set, the fault waits from At, for up to ten seconds,
 	// until its broker is in that state. A Broker of 0 then means the first broker that is.
 	When string
+	// Topic is the topic of a Tier.
+	Topic string
+	// Delay is the simstore.Rule.Delay of a Store.
+	Delay time.Duration
 }
 
 // Kind is the type of a fault.
@@ -93,6 +98,8 @@ const (
 	Blackout                  // all machines lose power at once, and restart within Down (P2)
 	Readdress                 // the broker restarts with another inter-broker address
 	Disconnect                // a client sends fetches, stops reading the responses, and disconnects
+	Store                     // requests to the object store fail; a Broker of 0 means all
+	Tier                      // a client changes a topic's tiered storage configs
 	numKinds
 )
 
@@ -102,7 +109,8 @@ type kindSyntax struct {
 	hasBroker, hasDown, hasFor, hasFiles        bool
 	variants                                    []string // the valid values of How, or nil
 	hasShift                                    bool     // For is a signed offset
-	hasRule                                     bool
+	hasRule, hasTopic, hasDelay                 bool
+	mayOmitBroker                               bool
 	numberName, flagName                        string // keywords of Number and Flag; "" if unused
 	minNumber, maxNumber                        uint64
 	mayFailDirectory, losesData, corruptsAtRest bool
@@ -133,7 +141,7 @@ func kindSyntaxes() [numKinds]kindSyntax {
 		Roll:          {name: "roll", hasDown: true, flagName: "cut"},
 		Replace:       {name: "replace", hasBroker: true, hasDown: true, flagName: "in-sync", losesData: true},
 		FailLoad:      {name: "fail-load", hasBroker: true, hasFor: true, variants: Loads(), numberName: "times", minNumber: 1, maxNumber: 1 << 20, flagName: "open", mayFailDirectory: true},
-		CrashWithin:   {name: "crash-within", hasDown: true, hasFor: true, variants: append(Moments(), QueueMoments()...), flagName: "cut"},
+		CrashWithin:   {name: "crash-within", hasDown: true, hasFor: true, variants: slices.Concat(Moments(), QueueMoments(), TierMoments()), flagName: "cut"},
 		Grow:          {name: "grow", hasDown: true, flagName: "cut"},
 		Succeed:       {name: "succeed", hasBroker: true, hasDown: true, hasFor: true},
 		ChangeVoter:   {name: "voter", hasBroker: true, variants: []string{AddVoter, RemoveVoter}},
@@ -144,6 +152,8 @@ func kindSyntaxes() [numKinds]kindSyntax {
 		Blackout:      {name: "blackout", hasDown: true},
 		Readdress:     {name: "readdress", hasBroker: true, hasDown: true, flagName: "clean"},
 		Disconnect:    {name: "disconnect", hasBroker: true, hasFor: true, numberName: "requests", minNumber: 1, maxNumber: 100},
+		Store:         {name: "store", hasBroker: true, mayOmitBroker: true, variants: StoreFaults(), hasFor: true, numberName: "one-in", minNumber: 1, maxNumber: 1 << 20, hasDelay: true},
+		Tier:          {name: "tier", variants: TierChanges(), hasTopic: true},
 	}
 }
 

@@ -155,6 +155,12 @@ func (w *writer) fault(f *Fault) {
 	if r.hasDown {
 		words = append(words, "down", f.Down)
 	}
+	if r.hasDelay {
+		words = append(words, "delay", f.Delay)
+	}
+	if r.hasTopic {
+		words = append(words, "topic", f.Topic)
+	}
 	if r.hasRule {
 		words = append(words, quotable(f.Says))
 	}
@@ -267,6 +273,9 @@ func (w *writer) consumer(keyword string, c *Consumer) {
 	words = append(words, flagWord("session", c.Session))
 	if c.Ends != 0 {
 		words = append(words, "ends", c.Ends)
+	}
+	if c.StartAt != 0 {
+		words = append(words, "start-at", c.StartAt)
 	}
 	w.line(words...)
 }

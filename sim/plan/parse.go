@@ -338,13 +338,19 @@ func (l *lineScanner) fault(brokers int) (f Fault) {
 	}
 	f.Kind = Kind(at)
 	row := kindSyntaxes()[f.Kind]
-	if row.hasBroker && (f.When == "" || len(l.words) > 0 && l.words[0] == "broker") {
+	if row.hasBroker && (f.When == "" && !row.mayOmitBroker || len(l.words) > 0 && l.words[0] == "broker") {
 		l.expect("broker")
 		f.Broker = int32(l.unsigned(maxBrokers))
 		if f.Broker < 1 || int(f.Broker) > brokers {
 			l.failf("broker %d does not exist; each broker needs a disk line before the faults", f.Broker)
 		}
 	}
+	l.faultFields(&f, &row)
+	return f
+}
+
+// faultFields parses what follows a fault's broker.
+func (l *lineScanner) faultFields(f *Fault, row *kindSyntax) {
 	if row.variants != nil {
 		f.How = l.oneOf("variant of "+row.name, row.variants)
 	}
@@ -370,6 +376,14 @@ func (l *lineScanner) fault(brokers int) (f Fault) {
 		l.expect("down")
 		f.Down = l.duration()
 	}
+	if row.hasDelay {
+		l.expect("delay")
+		f.Delay = l.duration()
+	}
+	if row.hasTopic {
+		l.expect("topic")
+		f.Topic = l.name()
+	}
 	if row.hasRule {
 		f.Says = l.word()
 		if _, err := fault.Parse(f.Says); err != nil && l.err == nil {
@@ -377,7 +391,6 @@ func (l *lineScanner) fault(brokers int) (f Fault) {
 		}
 	}
 	f.Flag = row.flagName != "" && l.accept(row.flagName)
-	return f
 }
 
 // topic parses the name of one of the plan's topics. If p is nil, as for a churn's own topic, any
@@ -437,6 +450,9 @@ func (l *lineScanner) consumer(p *Plan) (c Consumer) {
 	c.Session = l.accept("session")
 	if l.accept("ends") {
 		c.Ends = l.unsigned(1 << 32)
+	}
+	if l.accept("start-at") {
+		c.StartAt = l.duration()
 	}
 	return c
 }

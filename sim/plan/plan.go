@@ -115,6 +115,8 @@ type Consumer struct {
 	Wanders   uint64 // at the log end, fetch a random offset after one in this many; 0 means never
 	Session   bool   // use a fetch session if the version supports it
 	Ends      uint64 // track leader epochs, and query the log end after one in this many; 0 means never
+
+	StartAt time.Duration // when it sends its first request
 }
 
 // Churn is a topic that is repeatedly created, used, deleted and recreated under the same name. It

@@ -85,6 +85,9 @@ func (r *Request) begin() {
 	if r.number = s.sent[r.Broker]; r.Op == OpPut {
 		s.BytesPut += uint64(len(r.Bytes))
 	}
+	if s.OnSend != nil {
+		s.OnSend(r)
+	}
 	if s.applyRules(r); s.Intercept != nil {
 		s.Intercept(r)
 	}

@@ -31,6 +31,8 @@ type Store struct {
 	// Intercept, if set, is called when a request is sent, after the rules were applied. It may set
 	// the request's Effect and Delay.
 	Intercept func(*Request)
+	// OnSend, if set, is called for each request when it is sent.
+	OnSend func(*Request)
 	// OnFault, if set, is called for each request with an effect. until is when the client gets the
 	// response, or task.Never for Hold.
 	OnFault func(r *Request, until task.Instant)

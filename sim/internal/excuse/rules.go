@@ -33,6 +33,10 @@ const (
 	SlowTransaction
 	Throttled
 	QuotaExceeded
+	RemoteReadError
+	RemoteReadStall
+	BootstrapStall
+	TieringStall
 	NumChecks
 )
 
@@ -70,6 +74,10 @@ const (
 	delay = Disruption | network | Outage
 	// diskRetry is how long a broker may take to retry after its disk has recovered.
 	diskRetry = 10 * time.Second
+	// storeRetry is how long a broker may back off after a failed request to the object store.
+	storeRetry = 30 * time.Second
+	// remoteReadRetry replaces storeRetry for the requests that a client waits for.
+	remoteReadRetry = 3 * time.Second
 	// CoordinatorLoadTimeout is how long a new coordinator may take to load a partition.
 	CoordinatorLoadTimeout = 10 * time.Second
 )
@@ -171,6 +179,29 @@ var definitions = [NumChecks]definition{
 	// question names the replicas of the partition that the transaction writes to.
 	SlowTransaction: {"TookTooLong", []rule{
 		{causes: FormatChange},
+	}},
+	// A request that needs the object store fails. The client asks only for remote offsets.
+	RemoteReadError: {"UnexpectedError/remote-read", []rule{
+		{causes: SlowStore | Paused, only: protocol.ErrKafkaStorageError},
+		{causes: StoreError, grace: remoteReadRetry, only: protocol.ErrKafkaStorageError},
+		{causes: SlowStore | Paused | SlowDisk, only: protocol.ErrRequestTimedOut},
+		{causes: StoreError, grace: remoteReadRetry, only: protocol.ErrRequestTimedOut},
+	}},
+	// A reader makes no progress at a remote offset. The question names the leader.
+	RemoteReadStall: {"Standstill/remote-read", []rule{
+		{causes: SlowStore},
+		{causes: StoreError, grace: remoteReadRetry},
+	}},
+	// A replica that ends below its leader's local start offset stays out of the ISR. The question
+	// names both. The grace periods include the time to catch up.
+	BootstrapStall: {"Liveness/bootstrap", []rule{
+		{causes: SlowStore, grace: planinfo.StallTimeout},
+		{causes: StoreError, grace: storeRetry + planinfo.StallTimeout},
+	}},
+	// A segment is not uploaded or evicted, or an object is not deleted.
+	TieringStall: {"TieringStalled", []rule{
+		{causes: SlowStore | LateWrite, scope: anyBroker},
+		{causes: StoreError, scope: anyBroker, grace: storeRetry},
 	}},
 	// A client without a quota is throttled.
 	Throttled: {"ThrottledWithoutQuota", []rule{

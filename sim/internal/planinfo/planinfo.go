@@ -30,6 +30,13 @@ const (
 	TransactionPartitions = 3
 )
 
+// The topics of the transactional workload and of the share group.
+const (
+	PaymentsTopic = "payments"
+	TotalsTopic   = "totals"
+	ShareTopic    = "jobs"
+)
+
 // The record lock duration and the session timeout of the share group workload.
 const (
 	ShareLockDuration   = 2 * time.Second

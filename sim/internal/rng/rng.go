@@ -86,6 +86,7 @@ const (
 	StreamReaddressing           = env.StreamSimulator + 571
 	StreamOwnWorkloads           = env.StreamSimulator + 590
 	StreamDisconnects            = env.StreamSimulator + 572
+	StreamTiering                = env.StreamSimulator + 601
 )
 
 // Streams for running a plan.
@@ -96,4 +97,5 @@ const (
 	StreamAudits        = env.StreamSimulator + 73
 	StreamGroupOperator = env.StreamSimulator + 214
 	StreamOutage        = env.StreamSimulator + 305
+	StreamStoreLatency  = env.StreamSimulator + 602
 )

@@ -140,9 +140,11 @@ func Generate(o Options) *plan.Plan {
 	g.genSASLUsers()
 	g.genOffsetRetention()
 	g.genAdmins()
+	isSwarm := o.Profile == "" || o.Profile == "swarm"
+	g.genTieredStorage(isSwarm, noFaults)
 	g.fitFaultsToWorkloads()
 	// scenarios choose their own brokers, clients and configs
-	if isSwarm := o.Profile == "" || o.Profile == "swarm"; isSwarm && o.Brokers == 0 && o.Clients == 0 && len(o.Overrides) == 0 {
+	if isSwarm && o.Brokers == 0 && o.Clients == 0 && len(o.Overrides) == 0 {
 		g.Scenarios = genScenarios(o, g.random)
 	}
 	return g.Plan

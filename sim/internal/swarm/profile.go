@@ -26,6 +26,7 @@ type Profile struct {
 	requestFaults         bool // every seed injects request faults
 	shareGroups           bool // every seed has a share group
 	saslUsers             bool // every seed creates and deletes SASL users
+	tiered                bool // every seed has tiered topics
 	scenariosOnly         bool // a seed runs only scenarios
 }
 
@@ -91,6 +92,7 @@ func Profiles() []Profile {
 			Name: "sasl", FormerName: "users", saslUsers: true,
 			Doc: "swarm with SASL authentication, and users that are created and deleted",
 		},
+		{Name: "tiered", Doc: "swarm with tiered topics in every seed, and an object store that fails", tiered: true},
 		{Name: "scenarios", Doc: "only the scenarios: small clusters whose responses are checked by models", scenariosOnly: true},
 		{Name: "speed", Doc: "simulator benchmark: a small fixed workload without faults", brokers: 1, noFaults: true, fast: true},
 		{

@@ -67,6 +67,9 @@ func (a *apiChecker) alterConfigs() {
 	}
 	a.send(request, 0, func(response protocol.Message, _ int16) {
 		row := &response.(*protocol.AlterConfigsResponse).Responses[0]
+		if row.ErrorCode == protocol.ErrInvalidConfig && a.client.Hooks().Tiering(a.plan.Partition, a.address).WasTiered {
+			return // dropping remote.storage.enable needs remote.log.delete.on.disable
+		}
 		if a.expectChange(row.ErrorCode, protocol.ErrNone) {
 			for _, end := range ends {
 				end(true)

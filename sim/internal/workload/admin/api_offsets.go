@@ -27,13 +27,18 @@ func (a *apiChecker) listOffsets() {
 	request := listOffsetsRequest(part, time)
 	found, ok := protocol.ListOffsetsPartitionResponse{}, false
 	before, sentAt, was := hooks.Ledger.Bounds(part), a.client.Now(), a.client.Leadership(part, a.address)
+	tiering := hooks.Tiering(part, a.address)
 	a.send(request, minListOffsetsVersion(time), func(response protocol.Message, version int16) {
 		found = response.(*protocol.ListOffsetsResponse).Topics[0].Partitions[0]
 		hooks.CountResponse("list-offsets", found.ErrorCode)
 		if found.ErrorCode == protocol.ErrOffsetNotAvailable && version >= 5 || found.ErrorCode == protocol.ErrLeaderNotAvailable && version < 5 {
 			return // a new leader does not know the high watermark yet
 		}
-		if !a.expect(found.ErrorCode, protocol.ErrNone) {
+		if a.isExcusedByStore(time, found.ErrorCode) || !a.expect(found.ErrorCode, protocol.ErrNone) {
+			return
+		}
+		if time <= client.EarliestLocalTimestamp && hooks.Tiering(part, a.address).WasTiered {
+			a.checkTieredOffset(time, found.Offset, tiering)
 			return
 		}
 		switch time {
@@ -48,7 +53,7 @@ func (a *apiChecker) listOffsets() {
 			}
 		case client.LatestTieredTimestamp, client.EarliestPendingUploadTimestamp:
 			if found.Offset != -1 {
-				a.failf("got offset %d for timestamp %d, want -1 because there is no tiered storage",
+				a.failf("got offset %d for timestamp %d, want -1 because the topic is not tiered",
 					found.Offset, time)
 			}
 		default:

@@ -1,0 +1,93 @@
+package sim
+
+import (
+	"fmt"
+	"slices"
+
+	"barnabas/core/task"
+	"barnabas/sim/client"
+	"barnabas/sim/internal/excuse"
+	"barnabas/sim/ledger"
+	"barnabas/sim/plan"
+	"barnabas/sim/simstore"
+)
+
+// The object store holds the only copy of evicted records. So its faults affect requests, and never
+// an object at rest (rule O3). They need no budget: a replica that waits for the store is outside
+// the ISR, on which the budgets of disk faults depend.
+
+// injectTieringFault injects plan.Store or plan.Tier, if the brokers have an object store.
+func (s *simulation) injectTieringFault(f *plan.Fault) {
+	switch {
+	case s.tiering == nil:
+	case f.Kind == plan.Tier:
+		s.traceFault("", fmt.Sprintf("tiering change of topic %s: %s", f.Topic, f.How))
+		s.tiering.admin().ChangeTiering(f.Topic, f.How, instant(s.plan.Virtual))
+	default:
+		who := "all brokers"
+		if f.Broker != 0 {
+			who = fmt.Sprintf("broker %d", f.Broker)
+		}
+		s.traceFault("", fmt.Sprintf("the object store has the fault %s for %v, in one of %d requests of %s", f.How, f.For, f.Number, who))
+		s.world.Store.Inject(simstore.Rule{
+			Effect: f.StoreEffect(), Broker: f.Broker, Until: s.kernel.Now().Add(f.For + 1), OneIn: f.Number, Delay: f.Delay,
+		})
+	}
+}
+
+// onStoreFault counts a fault that has affected a request, and records its cause.
+func (s *simulation) onStoreFault(r *simstore.Request, until task.Instant) {
+	kind, cause := "StoreDown", excuse.StoreError
+	switch r.Effect {
+	case simstore.Slow, simstore.Hold:
+		kind, cause = "StoreSlow", excuse.SlowStore
+	case simstore.FailAfter, simstore.Late:
+		kind = "StoreLate"
+	case simstore.ShortRead, simstore.FlipBit, simstore.WrongRange, simstore.WrongObject:
+		kind = "StoreCorrupt"
+	case simstore.Stale, simstore.Incomplete:
+		kind = "StoreListing"
+	case simstore.ShortPage: // within the contract, so it excuses nothing
+		s.countFault("StoreListing")
+		return
+	}
+	s.countFault(kind)
+	if s.scenario != nil { // its model has its own deadlines
+		return
+	}
+	s.broker(r.Broker).recordCause(cause, until)
+	if r.Effect == simstore.Late {
+		s.broker(r.Broker).recordCause(excuse.LateWrite, until.Add(r.Delay))
+	}
+}
+
+// disablesTiering reports whether the plan may delete the remote records of the topic.
+func disablesTiering(p *plan.Plan, topic string) bool {
+	return slices.ContainsFunc(p.Faults, func(f plan.Fault) bool {
+		return f.Kind == plan.Tier && f.How == plan.TierDisable && f.Topic == topic
+	})
+}
+
+// mayExpire reports whether retention or disabled tiering may delete records of one of the plan's
+// topics.
+func (s *simulation) mayExpire(topic string) bool {
+	return s.retention != ledger.Forever || disablesTiering(s.plan, topic)
+}
+
+// lastLateWrite returns when the last PUT or DELETE that a fault has delayed takes effect.
+func (s *simulation) lastLateWrite() (last task.Instant) {
+	for _, b := range s.brokers {
+		last = max(last, s.causes.Until(excuse.LateWrite|excuse.SlowStore, b.place()))
+	}
+	return last
+}
+
+// admin returns the client that changes the tiered storage configs of topics.
+func (c *tieringChecker) admin() *client.Client {
+	if s := c.sim; c.adminClient == nil {
+		c.adminClient = s.startClient(s.clientOptions(tieringAdminID, 13))
+		c.adminNode = s.clientNodes[len(s.clientNodes)-1]
+	}
+	c.adminNode.Poke()
+	return c.adminClient
+}
