@@ -149,11 +149,11 @@ func (c *tieringChecker) findOrphan() string {
 // The following functions name the work that a fault of the object store may delay.
 
 // isRemoteReadExcused reports whether the partition's leader has the offset only in the object
-// store, and a fault keeps it from reading there.
+// store, and a fault or other readers keep it from reading there.
 func (s *simulation) isRemoteReadExcused(p ledger.Partition, offset int64) bool {
-	b := s.leaderOf(p)
+	b, now := s.leaderOf(p), s.kernel.Now()
 	return b != nil && offset < s.tieringStateAt(p, s.addressOf(b)).LocalStart &&
-		s.isExcused(excuse.RemoteReadStall, protocol.ErrNone, s.kernel.Now(), b.id)
+		(s.isExcused(excuse.RemoteReadStall, protocol.ErrNone, now, b.id) || s.isExcused(excuse.RemoteReadQueued, protocol.ErrNone, now, b.id))
 }
 
 // leaderOf returns the partition's leader in a run with tiered storage, or nil.

@@ -183,6 +183,11 @@ func (p *cachePool) charge(size int) int { return max(size, p.capacity/maxPoolEn
 
 func (p *cachePool) hasQueue() bool { return len(p.searches)+len(p.fetches) > 0 }
 
+// HasQueuedReads reports whether a remote read waits for room in the cache, or for the fetch quota.
+func (m *Manager) HasQueuedReads() bool {
+	return m.reads.chunks.hasQueue() || m.reads.trailers.hasQueue()
+}
+
 // heldBytes returns the room that cannot be freed.
 func (p *cachePool) heldBytes(now task.Instant) (held int) {
 	for _, e := range p.resident {

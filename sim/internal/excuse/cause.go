@@ -36,22 +36,23 @@ const (
 	Corruption // the disk has corrupt blocks, or has lost synced data
 	InjectedError
 	InjectedDelay
-	RequestFault // a request fault is set, or has fired
-	Backpressure // the broker has paused a producer's connection until followers catch up (rule S23)
-	FormatChange // the directory's first transactional batch waits for a checkpoint
-	SlowStore    // a request of the broker to the object store is delayed
-	StoreError   // such a request has failed, or has returned wrong bytes or names
-	LateWrite    // a PUT or DELETE that has failed is yet to take effect
-	OtherFault   // a fault that has no cause of its own
-	UnderMinISR  // a partition of an internal topic cannot commit
+	RequestFault    // a request fault is set, or has fired
+	Backpressure    // the broker has paused a producer's connection until followers catch up (rule S23)
+	FormatChange    // the directory's first transactional batch waits for a checkpoint
+	SlowStore       // a request of the broker to the object store is delayed
+	StoreError      // such a request has failed, or has returned wrong bytes or names
+	LateWrite       // a PUT or DELETE that has failed is yet to take effect
+	RemoteReadQueue // a remote read waits for room that other readers hold, or for the fetch quota
+	OtherFault      // a fault that has no cause of its own
+	UnderMinISR     // a partition of an internal topic cannot commit
 	Outage
 	VoterChange
 )
 
 const causeNames = `late-message lost-message slow-link long-response partition down stopping zombie
 	half-open paused slow-disk disk-error disk-full corruption injected-error injected-delay
-	request-fault backpressure format-change slow-store store-error late-write other-fault
-	under-min-isr outage voter-change`
+	request-fault backpressure format-change slow-store store-error late-write
+	remote-read-queue other-fault under-min-isr outage voter-change`
 
 // Disruption is every cause that keeps a broker from responding promptly.
 const Disruption = Down | Stopping | Zombie | HalfOpen | Paused | SlowDisk | DiskError | DiskFull | InjectedError | InjectedDelay | OtherFault

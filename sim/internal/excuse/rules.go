@@ -35,6 +35,7 @@ const (
 	QuotaExceeded
 	RemoteReadError
 	RemoteReadStall
+	RemoteReadQueued
 	BootstrapStall
 	TieringStall
 	NumChecks
@@ -184,13 +185,17 @@ var definitions = [NumChecks]definition{
 	RemoteReadError: {"UnexpectedError/remote-read", []rule{
 		{causes: SlowStore | Paused, only: protocol.ErrKafkaStorageError},
 		{causes: StoreError, grace: remoteReadRetry, only: protocol.ErrKafkaStorageError},
-		{causes: SlowStore | Paused | SlowDisk, only: protocol.ErrRequestTimedOut},
+		{causes: SlowStore | Paused | SlowDisk | RemoteReadQueue, only: protocol.ErrRequestTimedOut},
 		{causes: StoreError, grace: remoteReadRetry, only: protocol.ErrRequestTimedOut},
 	}},
 	// A reader makes no progress at a remote offset. The question names the leader.
 	RemoteReadStall: {"Standstill/remote-read", []rule{
 		{causes: SlowStore},
 		{causes: StoreError, grace: remoteReadRetry},
+	}},
+	// Likewise, but this does not extend the time in which the cluster must settle.
+	RemoteReadQueued: {"Standstill/remote-read", []rule{
+		{causes: RemoteReadQueue},
 	}},
 	// A replica that ends below its leader's local start offset stays out of the ISR. The question
 	// names both. The grace periods include the time to catch up.
