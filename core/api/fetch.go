@@ -469,13 +469,12 @@ func (f *fetchOp) readRecords(p *replica.Partition, requested *protocol.FetchPar
 			}
 		}
 		read.remote.Consume(slice.End)
-	} else if end := min(read.gapEnd(), limit); end > offset && !f.isFollower() {
+	} else if end := min(p.Log.GapEnd(offset), limit); end > offset && !f.isFollower() {
 		// No records remain in this gap. Send an empty batch that covers it, or the consumer would
 		// never advance.
 		row.Records.Bytes = record.Empty(offset, end, p.Log.Epochs().At(offset))
 		f.bytes += len(row.Records.Bytes)
 		f.mustRespond = true
-		read.remote.Consume(end)
 	}
 	return nil
 }

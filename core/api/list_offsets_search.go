@@ -106,7 +106,7 @@ func (l *listOffsetsOp) loadAndSearch(p *replica.Partition, at storage.Timestamp
 		return
 	}
 	slice := &storage.Slice{}
-	_, load, err := logReader{l.handlers, p}.readBatch(slice, max(at.Base, s.logStart), at.End, l.wait)
+	load, err := logReader{l.handlers, p}.readBatch(slice, max(at.Base, s.logStart), at.End, l.wait)
 	if load != nil {
 		l.pending++
 		load.Then(func(_ task.Done, err error) {

@@ -54,14 +54,6 @@ func (r *logRead) abortedBelow(end record.Offset) []storage.AbortedTransaction {
 	return r.log.AbortedIn(r.from, end)
 }
 
-// gapEnd returns the end of the offset gap at which a read found no batch, or its offset.
-func (r *logRead) gapEnd() record.Offset {
-	if r.isRemote {
-		return r.remote.GapEnd
-	}
-	return r.log.GapEnd(r.from)
-}
-
 // isStoreFailure reports whether the read's error comes from the object store. Such an error never
 // completes a fetch early, or its client would retry in a tight loop.
 func (r *logRead) isStoreFailure(err error) bool {
@@ -70,21 +62,20 @@ func (r *logRead) isStoreFailure(err error) bool {
 
 // readBatch reads the one batch that contains the offset, on the leader. If that needs a load, it
 // returns the load instead, after which the caller must call it again.
-func (r logReader) readBatch(s *storage.Slice, offset, limit record.Offset, wait tier.WaitLimit,
-) (logRead, *task.Pending[task.Done], error) {
+func (r logReader) readBatch(s *storage.Slice, offset, limit record.Offset, wait tier.WaitLimit) (*task.Pending[task.Done], error) {
 	read, err := r.read(s, offset, limit, 0, true)
 	switch {
 	case errors.Is(err, storage.ErrNotInMemory):
-		return read, r.partition.Log.Load(offset), nil
+		return r.partition.Log.Load(offset), nil
 	case errors.Is(err, tier.ErrPending):
 		done := task.NewPending[task.Done](r.handlers.env.Loop)
 		r.handlers.env.Loop.Go("load a remote batch", func(t *task.Task) {
 			done.Complete(task.Done{}, r.handlers.options.Tier.Load(t, r.partition, offset, wait))
 		})
-		return read, done, nil
+		return done, nil
 	}
 	read.remote.Release()
-	return read, nil, err
+	return nil, err
 }
 
 // searchDone receives the result of a search.

@@ -87,7 +87,7 @@ func (l *deadLetterBatch) read() {
 	log, h := l.source.partition.Log, l.source.handlers
 	slice := &storage.Slice{}
 	wait := tier.WaitLimit{Deadline: task.Never, IsCanceled: func() bool { return l.source.isClosed }}
-	read, load, err := logReader{h, l.source.partition}.readBatch(slice, l.first, l.source.partition.VisibleEnd(), wait)
+	load, err := logReader{h, l.source.partition}.readBatch(slice, l.first, l.source.partition.VisibleEnd(), wait)
 	switch {
 	case load != nil:
 		load.Then(func(_ task.Done, err error) {
@@ -106,8 +106,8 @@ func (l *deadLetterBatch) read() {
 		return
 	}
 	header, err := firstBatchHeader(slice)
-	if slice.Bytes == 0 && read.gapEnd() > l.first {
-		header.BaseOffset, err = read.gapEnd(), nil
+	if slice.Bytes == 0 && log.GapEnd(l.first) > l.first {
+		header.BaseOffset, err = log.GapEnd(l.first), nil
 	}
 	if err != nil || header.BaseOffset > l.first { // compaction has removed the record
 		slice.Release()

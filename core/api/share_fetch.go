@@ -328,7 +328,7 @@ func (f *shareFetchOp) readPartition(one *shareRead, bytesMax int, whole bool, c
 // batch to skip.
 func (f *shareFetchOp) listBatches(read *logRead, slice *storage.Slice, at, limit record.Offset) (all []shareBatch) {
 	if slice.Bytes == 0 {
-		if end := min(read.gapEnd(), limit); end > at {
+		if end := min(read.log.GapEnd(at), limit); end > at {
 			all = append(all, shareBatch{LogBatch: share.LogBatch{First: at, Last: end - 1, Skip: true}})
 		}
 		return all

@@ -21,8 +21,6 @@ var ErrPending = errors.New("the read from the object store is pending")
 type Read struct {
 	// Aborted lists the aborted transactions that have records in the batches.
 	Aborted []storage.AbortedTransaction
-	// GapEnd is the end of an offset gap at the requested offset. It applies if there are no batches.
-	GapEnd record.Offset
 
 	manager *Manager
 	at      location
@@ -36,8 +34,8 @@ type location struct {
 }
 
 // Read is Log.Read for an offset between the log start offset and the local start offset. It never
-// waits, and adds batches of one object only. The caller must call Consume or Release for what it
-// will not read again.
+// waits, and adds batches of one object only. Objects have no offset gaps. The caller must call
+// Consume or Release for what it will not read again.
 //
 // Errors: ErrPending; KAFKA_STORAGE_ERROR if the load has been failing for failureGrace or there is
 // no object store. That error also wraps ErrPending unless the records are missing or corrupt. A load
@@ -47,10 +45,10 @@ func (m *Manager) Read(p *replica.Partition, s *storage.Slice, from, limit recor
 	if err != nil {
 		return Read{}, err
 	}
-	r, o := Read{GapEnd: from, manager: m, at: at}, at.object
+	r, o := Read{manager: m, at: at}, at.object
 	end := min(limit, at.validEnd) // the rest of the object may be from a diverged history (rule R1)
 	s.End = from
-	for i := at.chunk; i < len(o.chunks) && r.GapEnd < end; i++ {
+	for i := at.chunk; i < len(o.chunks) && o.chunks[i].Base < end; i++ {
 		e := o.ranges[i]
 		if e == nil || e.state != entryCached {
 			break
@@ -59,11 +57,10 @@ func (m *Manager) Read(p *replica.Partition, s *storage.Slice, from, limit recor
 		if data := e.chunkData(i); s.AddExternal(data, from, end, bytesMax, whole) < len(data) {
 			break
 		}
-		r.GapEnd = min(o.chunks[i].End, end)
 	}
 	s.Flush()
 	if s.Bytes == 0 {
-		if !s.More && r.GapEnd == from && end < limit {
+		if !s.More && end < limit {
 			return Read{}, remoteReadError(p, fmt.Errorf("object %s, offset %d: %w", o.name, from, errSpansEpochs))
 		}
 		return r, nil

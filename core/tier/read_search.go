@@ -176,9 +176,7 @@ func (s *remoteSearch) refine(span searchSpan) error {
 		}
 		span.from, at.object.trailer.isAwaited = end, false
 	} else {
-		if at.chunk+1 < len(at.object.chunks) {
-			end = min(end, at.object.chunks[at.chunk].End)
-		}
+		end = min(end, at.object.chunks[at.chunk].End)
 		s.scanChunk(at.object.ranges[at.chunk].chunkData(at.chunk), span.from, end)
 		span.from = end
 		(&Read{manager: m, at: at}).Release()
