@@ -17,6 +17,7 @@ import (
 	"barnabas/core/task"
 	"barnabas/core/wire"
 	"barnabas/sim/simdisk"
+	"barnabas/sim/simstore"
 	"barnabas/sim/simworld"
 )
 
@@ -36,6 +37,7 @@ type harness struct {
 	authorizer    api.Authorizer
 	faults        api.Faults
 	limits        env.Limits
+	store         *simstore.Store      // nil for a broker without an object store
 	elapsed       func() time.Duration // the time spent in the current step; nil for none
 }
 
@@ -68,6 +70,9 @@ func (r *harness) open(t testing.TB, configs []string) {
 	if r.config, _, err = config.Parse(pairs); err != nil {
 		t.Fatal(err)
 	}
+	if r.config.HasTieredStorage() {
+		r.store = w.Store
+	}
 	r.client = r.clientMachine.Start()
 	r.start()
 }
@@ -77,7 +82,9 @@ func (r *harness) start() {
 	r.t.Helper()
 	e := r.machine.Start()
 	e.Disk, e.Secrets, e.Talk, e.Elapsed = r.wrap(r, e.Disk), countingSecrets{&r.secretCounter}, testLogger{r}, r.elapsed
-	e.Limits = r.limits
+	if e.Limits = r.limits; r.store != nil {
+		e.Store = r.store.Client(r.machine.Node, 1)
+	}
 	r.env = e
 	r.broker = core.Open(e, core.Options{
 		Settings: r.config, Listeners: config.PlainListener("n0:9092"), Dir: "data", ClusterID: "cluster",

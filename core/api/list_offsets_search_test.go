@@ -59,8 +59,11 @@ func TestASearchInAPartitionThatIsReassignedAwayIsNoStorageError(t *testing.T) {
 	change.TopicId, change.PartitionId, change.Leader = r.broker.Image().Topics.At("cold").ID, 0, 2
 	change.Replicas, change.Isr = []int32{2}, []int32{2}
 	r.publish(protocol.Record{Message: change, Version: 1})
+	r.advance(3 * time.Second)
 	for i, q := range searches {
-		r.waitUntil("the search", func() bool { return q.done })
+		if !q.done {
+			t.Fatalf("search %d has not completed", i)
+		}
 		if code := q.response.(*protocol.ListOffsetsResponse).Topics[0].Partitions[0].ErrorCode; code != protocol.ErrNotLeaderOrFollower {
 			t.Errorf("search %d: got %s, want NOT_LEADER_OR_FOLLOWER", i, code.Name())
 		}

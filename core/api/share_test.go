@@ -26,14 +26,18 @@ type shareConsumer struct {
 // With -1, the group's configs determine it.
 func newShareHarness(t *testing.T, start int64, settings ...string) *harness {
 	r := newScriptedHarness(t, settings...)
+	r.enableShareGroup(start)
+	return r
+}
+
+func (r *harness) enableShareGroup(start int64) {
 	r.publish(protocol.Record{Message: &protocol.FeatureLevelRecord{Name: metadata.FeatureShare, FeatureLevel: 1}})
 	find := protocol.NewFindCoordinatorRequest()
 	find.KeyType, find.CoordinatorKeys = 2, []string{share.Key{Group: "workers", Topic: idOf("led")}.String()}
 	if row := r.request(find, 6).(*protocol.FindCoordinatorResponse).Coordinators[0]; row.ErrorCode != protocol.ErrNone || row.NodeId != 1 {
-		t.Fatalf("share coordinator: %+v", row)
+		r.t.Fatalf("share coordinator: %+v", row)
 	}
 	r.initializeShareState(1, start)
-	return r
 }
 
 // initializeShareState begins a new state epoch for the group.
