@@ -10,6 +10,7 @@ import (
 	"barnabas/core/replica"
 	"barnabas/core/storage"
 	"barnabas/core/task"
+	"barnabas/core/tier"
 	"barnabas/core/wire"
 )
 
@@ -53,6 +54,8 @@ type Metrics struct {
 	Refused     []ProduceErrorCount // sorted by error code
 	// Throttled holds the throttle statistics of each kind of quota.
 	Throttled [quota.NumKinds]api.ThrottleStats
+
+	Tiered *TieredMetrics // nil without an object store
 }
 
 // ProduceErrorCount is the number of produce partitions that failed with one error code.
@@ -73,6 +76,8 @@ type PartitionMetrics struct {
 	Partition  int32
 	Start, End int64
 	Late       time.Duration // age of a hanging transaction, or 0
+	LocalBytes int64
+	Tiered     *tier.Status // nil if the topic is not tiered
 }
 
 // GroupMetrics is a group's lag in one partition.
@@ -130,6 +135,9 @@ func (b *Broker) Metrics(t *task.Task) Metrics {
 		return m
 	}
 	m.DataLosses = b.replicas.DataLosses()
+	if b.env.Store != nil {
+		m.Tiered = &TieredMetrics{Stats: b.tier.Stats()}
+	}
 	if b.handlers != nil {
 		m.addGroupLags(t, b)
 		for q := range b.handlers.SharePartitions {
@@ -168,8 +176,13 @@ func (m *Metrics) addReplica(b *Broker, number storage.LogNumber, p *replica.Par
 		return
 	}
 	m.Leads++
+	var tiered *tier.Status
+	if m.Tiered != nil {
+		tiered = m.Tiered.addLeader(b.tier, p)
+	}
 	if len(m.ByPartition) < SeriesMax {
 		row := PartitionMetrics{Topic: p.Topic, Partition: p.ID, Start: int64(p.Log.Start()), End: int64(p.VisibleEnd())}
+		row.LocalBytes, row.Tiered = p.Log.Bytes(), tiered
 		if b.handlers != nil {
 			row.Late = b.handlers.HangingTxnAge(number)
 		}

@@ -17,6 +17,9 @@ import (
 //     high watermark that it knows.
 //   - An offline directory has KAFKA_STORAGE_ERROR and no topics.
 //   - Total and usable bytes are those of the file system, or -1 if they are unknown.
+//   - A replica of a tiered topic also has its tiered storage state, in a tagged field that Kafka
+//     does not have. Its size is the local one. The response never waits for the object store, but
+//     naming a partition makes its leader list the objects if it has not yet.
 func (h *Handlers) describeLogDirs(t *task.Task, r *wire.Request, m *protocol.DescribeLogDirsRequest) {
 	response := protocol.NewDescribeLogDirsResponse()
 	directory := h.replicas.Directory()
@@ -34,7 +37,7 @@ func (h *Handlers) describeLogDirs(t *task.Task, r *wire.Request, m *protocol.De
 		topicIndex := make(map[string]int) // position of each topic in the response
 		for p := h.replicas.Next(0); p != nil; {
 			if m.Topics == nil || requested[topicPartition{p.Topic, p.ID}] {
-				addLogDirPartition(&row, topicIndex, p)
+				addLogDirPartition(&row, topicIndex, p, h.tieredState(p, m.Topics != nil))
 			}
 			number := p.Log.Number
 			h.slicer.charge(t, 1)
@@ -55,7 +58,9 @@ func (h *Handlers) describeLogDirs(t *task.Task, r *wire.Request, m *protocol.De
 const diskSpaceSince = 4
 
 // addLogDirPartition adds a replica to its topic's entry in the result.
-func addLogDirPartition(row *protocol.DescribeLogDirsResult, topicIndex map[string]int, p *replica.Partition) {
+func addLogDirPartition(
+	row *protocol.DescribeLogDirsResult, topicIndex map[string]int, p *replica.Partition, tiered *protocol.DescribeLogDirsTiered,
+) {
 	i, ok := topicIndex[p.Topic]
 	if !ok {
 		i = len(row.Topics)
@@ -64,7 +69,29 @@ func addLogDirPartition(row *protocol.DescribeLogDirsResult, topicIndex map[stri
 	}
 	row.Topics[i].Partitions = append(row.Topics[i].Partitions, protocol.DescribeLogDirsPartition{
 		PartitionIndex: p.ID, PartitionSize: p.Log.Bytes(), OffsetLag: max(int64(p.HighWatermark()-p.Log.End()), 0),
+		Tiered: tiered,
 	})
+}
+
+// tieredState returns a replica's tiered storage state, or nil if its topic is not tiered.
+func (h *Handlers) tieredState(p *replica.Partition, isNamed bool) *protocol.DescribeLogDirsTiered {
+	if h.options.Tier == nil {
+		return nil
+	}
+	s, isTiered := h.options.Tier.Status(p)
+	if !isTiered {
+		return nil
+	}
+	if isNamed && s.RemoteBytes < 0 {
+		h.options.Tier.LoadStatus(p)
+	}
+	state := &protocol.DescribeLogDirsTiered{
+		LocalStart: int64(p.Log.LocalStart()), TieredEnd: int64(s.TieredEnd), RemoteBytes: s.RemoteBytes, LagBytes: s.LagBytes,
+	}
+	if s.Err != nil {
+		state.UploadError = s.Err.Error()
+	}
+	return state
 }
 
 func describeLogDirsResources(m *protocol.DescribeLogDirsRequest, name resourceVisitor) {

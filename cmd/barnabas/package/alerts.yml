@@ -66,3 +66,20 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "an open transaction blocks read_committed consumers of {{ $labels.topic }}-{{ $labels.partition }}: barnabas transaction describe {{ $labels.topic }}:{{ $labels.partition }}"
+      - alert: BarnabasUploadsStalled
+        expr: barnabas_remote_stalled_partitions > 0
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} cannot upload {{ $value }} tiered partitions, so its disk fills: barnabas topic describe"
+      - alert: BarnabasUploadsFallBehind # for 30 minutes, the lag was always higher than 30 minutes earlier
+        expr: barnabas_remote_upload_lag_bytes > barnabas_remote_upload_lag_bytes offset 30m
+        for: 30m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} has a growing upload lag of {{ $value | humanize1024 }}B"
+      - alert: BarnabasCorruptRemoteReads
+        expr: increase(barnabas_remote_corrupt_reads_total[15m]) > 0
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }} read corrupt data from the object store; its log names the objects"

@@ -4,9 +4,10 @@
 import assert from "node:assert/strict";
 import { execFile, spawn } from "node:child_process";
 import { once } from "node:events";
-import { mkdtempSync, rmSync } from "node:fs";
+import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { after, before, test } from "node:test";
+import { pathToFileURL } from "node:url";
 import { promisify } from "node:util";
 
 import { launchBrowser } from "./browser.mjs";
@@ -112,6 +113,24 @@ test("names and records are text, and large or binary values are truncated", asy
   await screenshot(page, "hostile");
   await visit(page, "#/topics/missing");
   await shows(page.getByRole("alert"), 'Topic "missing" does not exist');
+});
+
+test("a tiered topic shows its sizes, and as text why its uploads stall", async (t) => {
+  const store = home + "/<img src=x>";
+  const broker = await startBroker(...["remote.log.storage.system.enable=true", "remote.log.storage.url=" + pathToFileURL(store),
+    "remote.log.manager.task.interval.ms=50"].flatMap((config) => ["--set", config]));
+  await broker.run(["topic", "create", "archive", "-c", "remote.storage.enable=true", "-c", "local.retention.ms=1"]);
+  await broker.run(["produce", "archive"], "first\n");
+  const page = await open(t, broker.url + "#/topics/archive");
+  const row = region(page, "Tiered storage").locator("tbody tr");
+  await row.filter({ hasText: /^0110 B\d+ B0 Bok$/ }).waitFor();
+  await shows(page.locator(".stats"), "Upload lag");
+  rmSync(store, { recursive: true });
+  writeFileSync(store, "");
+  await broker.run(["produce", "archive"], "second\n");
+  await row.filter({ hasText: /stalled.*<img src=x>/ }).waitFor();
+  assert.equal(await page.locator("main img").count(), 0);
+  await screenshot(page, "tiered");
 });
 
 test("the keyboard creates a topic, produces, tails and seeks", async (t) => {

@@ -448,7 +448,7 @@ var adviceByCode = map[protocol.Error]advice{
 	},
 	protocol.ErrOffsetMovedToTieredStorage: {
 		"a follower fetches offsets that the leader no longer stores locally",
-		"the follower restarts from the leader's local start offset",
+		"nothing: the follower gets its state from the object store, and copies only the newer records",
 	},
 	protocol.ErrFencedMemberEpoch: {
 		"the member's epoch is stale, because the group has moved on without it",

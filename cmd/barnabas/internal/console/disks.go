@@ -20,14 +20,16 @@ type diskUse struct {
 	FreeBytes  int64 `json:"free_bytes"`
 }
 
+type logDirReplica = kmsg.DescribeLogDirsResponseDirTopicPartition
+
 // logDirsPace is the number of replicas whose size is requested per interval.
 const logDirsPace = 200
 
 func (c *console) loadDisks(*disks) (*disks, time.Duration) {
 	d := &disks{topics: make(map[string]int64)}
 	replicas := 0
-	d.brokers = c.describeLogDirs(c.topology.get(), nil, &d.warnings, func(_ int32, id partitionID, bytes int64) {
-		d.topics[id.topic] += bytes
+	d.brokers = c.describeLogDirs(c.topology.get(), nil, &d.warnings, func(_ int32, id partitionID, r *logDirReplica) {
+		d.topics[id.topic] += r.Size
 		replicas++
 	})
 	return d, max(3*c.interval, c.pace(replicas, logDirsPace))
@@ -35,7 +37,7 @@ func (c *console) loadDisks(*disks) (*disks, time.Duration) {
 
 // describeLogDirs visits the replicas of a topic, or of all topics if it is nil, and returns the
 // disk use of the brokers that responded.
-func (c *console) describeLogDirs(t *topology, only *topic, w *warnings, visit func(broker int32, id partitionID, bytes int64)) map[int32]*diskUse {
+func (c *console) describeLogDirs(t *topology, only *topic, w *warnings, visit func(broker int32, id partitionID, r *logDirReplica)) map[int32]*diskUse {
 	var selection []kmsg.DescribeLogDirsRequestTopic
 	if only != nil {
 		selection = []kmsg.DescribeLogDirsRequestTopic{{Topic: only.name}}
@@ -62,7 +64,7 @@ func (c *console) describeLogDirs(t *topology, only *topic, w *warnings, visit f
 				for i := range x.Partitions {
 					p := &x.Partitions[i]
 					use.LogBytes += p.Size
-					visit(b.ID, partitionID{x.Topic, p.Partition}, p.Size)
+					visit(b.ID, partitionID{x.Topic, p.Partition}, p)
 				}
 			}
 		}

@@ -4,6 +4,8 @@ import (
 	"errors"
 	"fmt"
 	"net/url"
+	"os"
+	"path/filepath"
 	"slices"
 	"strconv"
 	"strings"
@@ -14,6 +16,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"barnabas/net/brokertest"
 )
 
 func TestViewClusterAndTopic(t *testing.T) {
@@ -62,6 +66,33 @@ func TestViewClusterAndTopic(t *testing.T) {
 	}
 	if !slices.ContainsFunc(v.Events, func(e event) bool { return e.Kind == kindTopic }) {
 		t.Errorf("no event for the new topic: %+v", v.Events)
+	}
+}
+
+func TestTieredTopic(t *testing.T) {
+	t.Parallel()
+	store := filepath.Join(t.TempDir(), "store")
+	f := newFixture(t, brokertest.Start(t, "remote.log.storage.system.enable=true", "remote.log.storage.url=file://"+store,
+		"remote.log.manager.task.interval.ms=10").Address())
+	f.createTopic("plain", 1)
+	if p := await[topicDetail](f, "topic?name=plain", nil).Partitions[0]; p.Tiered != nil {
+		t.Errorf("a topic without tiered storage has %+v", p.Tiered)
+	}
+	_, err := f.admin().CreateTopic(t.Context(), 1, 1, map[string]*string{"remote.storage.enable": new("true"), "local.retention.ms": new("1")}, "tiered")
+	f.must(err)
+	produceUntil := func(isWanted func(*tieredView) bool) tieredView {
+		f.must(f.client().ProduceSync(t.Context(), &kgo.Record{Topic: "tiered"}).FirstErr())
+		return *await(f, "topic?name=tiered", func(d topicDetail) bool {
+			return d.Partitions[0].Tiered != nil && isWanted(d.Partitions[0].Tiered)
+		}).Partitions[0].Tiered
+	}
+	if v := produceUntil(func(v *tieredView) bool { return v.LocalStart == 1 }); v.TieredEnd != 1 || v.RemoteBytes <= 0 || v.LagBytes != 0 {
+		t.Errorf("after the upload: got %+v", v)
+	}
+	f.must(os.RemoveAll(store))
+	f.must(os.WriteFile(store, nil, 0o600))
+	if v := produceUntil(func(v *tieredView) bool { return v.UploadError != "" }); v.TieredEnd != 1 || v.LagBytes <= 0 {
+		t.Errorf("with a broken store: got %+v", v)
 	}
 }
 

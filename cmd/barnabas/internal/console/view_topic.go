@@ -38,6 +38,7 @@ type partitionView struct {
 	End         int64         `json:"end"`
 	LastStable  int64         `json:"last_stable"`
 	Bytes       int64         `json:"bytes"`
+	Tiered      *tieredView   `json:"tiered,omitempty"`
 }
 
 type replicaView struct {
@@ -74,18 +75,18 @@ func (c *console) loadTopic(name string, previous *topicDetail) (*topicDetail, t
 	stables := c.listOffsets(t, ids, lastStableOffset, &d.warnings) // first, so that it is not above the end
 	d.ends = counters{values: c.listOffsets(t, ids, highWatermark, &d.warnings), at: time.Now()}
 	d.sizes = counters{values: make(offsets), at: d.ends.at}
-	sizes := make(map[replicaID]int64)
-	c.describeLogDirs(t, x, &d.warnings, func(broker int32, id partitionID, bytes int64) {
-		sizes[replicaID{id.index, broker}] = bytes
+	sizes, tiered := make(map[replicaID]int64), make(map[partitionID]*tieredView)
+	c.describeLogDirs(t, x, &d.warnings, func(broker int32, id partitionID, r *logDirReplica) {
+		sizes[replicaID{id.index, broker}] = r.Size
 		if p := t.partition(id); p != nil && p.Leader == broker {
-			d.sizes.values[id] = bytes
+			d.sizes.values[id], tiered[id] = r.Size, decodeTiered(r)
 		}
 	})
 	for i, id := range ids {
 		p := &x.partitions[i]
 		row := partitionView{
 			Partition: id.index, Leader: p.Leader, LeaderEpoch: p.LeaderEpoch, Start: starts.get(id),
-			End: d.ends.values.get(id), LastStable: stables.get(id), Bytes: d.sizes.values.get(id),
+			End: d.ends.values.get(id), LastStable: stables.get(id), Bytes: d.sizes.values.get(id), Tiered: tiered[id],
 		}
 		for _, b := range p.Replicas {
 			r := replicaView{Broker: b, IsInSync: slices.Contains(p.ISR, b), IsDown: t.broker(b).Error != ""}

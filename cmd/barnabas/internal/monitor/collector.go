@@ -43,6 +43,7 @@ func (c *collector) Collect(out chan<- prometheus.Metric) {
 	c.collectNetwork(s, &m)
 	c.collectPartitions(s, &m)
 	c.collectDisk(s, &m)
+	c.collectTiered(s, &m)
 	for kind, t := range m.Throttled {
 		s.value(metricThrottledResponses, float64(t.Answers), quota.Kind(kind).String())
 		s.value(metricThrottleTime, t.Time.Seconds(), quota.Kind(kind).String())
@@ -133,6 +134,41 @@ func (c *collector) collectDisk(s emitter, m *core.Metrics) {
 	s.value(metricSegmentReads, float64(views.Read), "read")
 	if free := c.broker.FreeBytes(); free >= 0 {
 		s.value(metricDiskFree, float64(free))
+	}
+}
+
+func (c *collector) collectTiered(s emitter, m *core.Metrics) {
+	t := m.Tiered
+	if t == nil {
+		return
+	}
+	s.value(metricRemoteBytes, float64(t.RemoteBytes))
+	s.value(metricRemoteUnlisted, float64(t.Unlisted))
+	s.value(metricUploadLag, float64(t.LagBytes))
+	s.value(metricUploadsStalled, float64(t.Stalled))
+	s.value(metricRemoteRequests, float64(t.Puts), "put")
+	s.value(metricRemoteRequests, float64(t.Gets), "get")
+	s.value(metricRemoteRequests, float64(t.Lists), "list")
+	s.value(metricRemoteRequests, float64(t.Deletes), "delete")
+	s.value(metricRemoteErrors, float64(t.Errors))
+	s.value(metricUploadedBytes, float64(t.UploadedBytes))
+	s.value(metricDownloadedBytes, float64(t.DownloadedBytes))
+	s.value(metricCorruptReads, float64(t.CorruptReads))
+	cache := c.broker.StoreCache()
+	s.value(metricRemoteCache, float64(cache.Hits), "hit")
+	s.value(metricRemoteCache, float64(cache.Misses), "miss")
+	for _, p := range m.ByPartition {
+		if p.Tiered == nil {
+			continue
+		}
+		labels := []string{p.Topic, strconv.Itoa(int(p.Partition))}
+		s.value(metricPartitionLocalBytes, float64(p.LocalBytes), labels...)
+		if p.Tiered.RemoteBytes >= 0 {
+			s.value(metricPartitionRemoteBytes, float64(p.Tiered.RemoteBytes), labels...)
+		}
+		if p.Tiered.LagBytes >= 0 {
+			s.value(metricPartitionUploadLag, float64(p.Tiered.LagBytes), labels...)
+		}
 	}
 }
 

@@ -58,7 +58,7 @@ var (
 	metricUnderMinISR     = newFamily("under_min_isr_partitions", gauge, "partitions led by this broker that reject acks=all because their ISR is below min.insync.replicas")
 	metricOfflineRanges   = newFamily("offline_ranges", gauge, "offset ranges that are not served because their data is corrupt")
 	metricDataLoss        = newFamily("data_loss_truncations_total", counter, "truncations of a local replica below its high watermark, which lose committed records")
-	metricLogBytes        = newFamily("log_size_bytes", gauge, "record bytes of all replicas on this broker")
+	metricLogBytes        = newFamily("log_size_bytes", gauge, "record bytes of all replicas on this broker's disk")
 
 	metricProducerEntries      = newFamily("producer_entries", gauge, "idempotent producers that the broker tracks, counted once per partition")
 	metricProducerEntriesLimit = newFamily("producer_entries_limit", gauge, "producer entries from which new producers are rejected (producer.state.max.entries)")
@@ -88,6 +88,23 @@ var (
 		"group", "topic", "partition", "why")
 	metricSeriesOmitted   = newFamily("series_left_out", gauge, "partitions and group offsets that have no series because there are more than 1,000")
 	metricReplicatedBytes = newFamily("topic_replicated_bytes_total", counter, "record bytes sent to followers", "topic")
+
+	metricRemoteBytes = newFamily("remote_size_bytes", gauge,
+		"object store bytes of the tiered partitions that this broker leads; like all remote series, present only with tiered storage")
+	metricRemoteUnlisted = newFamily("remote_unlisted_partitions", gauge,
+		"tiered partitions that remote_size_bytes omits, because this broker has not listed their objects since it became leader")
+	metricUploadLag       = newFamily("remote_upload_lag_bytes", gauge, "bytes of closed segments that await their upload, in partitions that this broker leads")
+	metricUploadsStalled  = newFamily("remote_stalled_partitions", gauge, "partitions led by this broker whose uploads fail; barnabas topic describe says why")
+	metricRemoteRequests  = newFamily("remote_requests_total", counter, "object store requests, including failed ones: put, get, list or delete", "operation")
+	metricRemoteErrors    = newFamily("remote_errors_total", counter, "failed object store requests")
+	metricUploadedBytes   = newFamily("remote_uploaded_bytes_total", counter, "bytes written to the object store")
+	metricDownloadedBytes = newFamily("remote_downloaded_bytes_total", counter, "bytes read from the object store or its cache")
+	metricCorruptReads    = newFamily("remote_corrupt_reads_total", counter, "reads from the object store that failed their checksum")
+	metricRemoteCache     = newFamily("remote_cache_reads_total", counter, "lookups in the object store's cache (remote.log.storage.cache.bytes): hit or miss", "result")
+
+	metricPartitionLocalBytes  = newFamily("partition_local_bytes", gauge, "bytes on this broker's disk of a tiered partition that it leads", "topic", "partition")
+	metricPartitionRemoteBytes = newFamily("partition_remote_bytes", gauge, "object store bytes of a tiered partition that this broker leads", "topic", "partition")
+	metricPartitionUploadLag   = newFamily("partition_upload_lag_bytes", gauge, "bytes of closed segments that await their upload, in a tiered partition that this broker leads", "topic", "partition")
 )
 
 // registeredFamily is a Family with its Prometheus descriptor.

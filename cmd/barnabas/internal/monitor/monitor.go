@@ -17,6 +17,7 @@ import (
 	"barnabas/core"
 	"barnabas/disk"
 	listen "barnabas/net"
+	"barnabas/net/objectstore"
 	"barnabas/net/server"
 )
 
@@ -32,6 +33,8 @@ type Broker interface {
 	FreeBytes() int64
 	// Views counts the reads of older segments.
 	Views() disk.ViewCounts
+	// StoreCache counts the lookups in the object store's cache.
+	StoreCache() objectstore.CacheCounts
 	// Counts returns the listeners' connection counters.
 	Counts() listen.Counts
 	// Certificates returns the expiry times of the listeners' certificates.

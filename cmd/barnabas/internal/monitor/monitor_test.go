@@ -21,8 +21,10 @@ import (
 	"barnabas/core/quota"
 	"barnabas/core/replica"
 	"barnabas/core/share"
+	"barnabas/core/tier"
 	"barnabas/disk"
 	listen "barnabas/net"
+	"barnabas/net/objectstore"
 	"barnabas/net/server"
 )
 
@@ -45,6 +47,10 @@ func (s *fakeBroker) FreeBytes() int64            { return 1000 }
 func (s *fakeBroker) LoopBusyTime() time.Duration { return 1500 * time.Millisecond }
 
 func (s *fakeBroker) Views() disk.ViewCounts { return disk.ViewCounts{Cached: 3, Mapped: 2, Read: 1} }
+
+func (s *fakeBroker) StoreCache() objectstore.CacheCounts {
+	return objectstore.CacheCounts{Hits: 8, Misses: 9}
+}
 
 func (s *fakeBroker) Turns(context.Context) error {
 	if s.stuck {
@@ -119,6 +125,10 @@ func TestEveryFamilyIsListedAndThere(t *testing.T) {
 	b.metrics.Refused = []core.ProduceErrorCount{{Error: protocol.ErrKafkaStorageError, Partitions: 5}}
 	b.metrics.Throttled[quota.Consume] = api.ThrottleStats{Answers: 2, Time: 3 * time.Second}
 	b.metrics.ByPartition = []core.PartitionMetrics{{Topic: "orders", Partition: 1, Start: 2, End: 9, Late: time.Hour}}
+	b.metrics.ByPartition = append(b.metrics.ByPartition,
+		core.PartitionMetrics{Topic: "tiered", LocalBytes: 10, Tiered: &tier.Status{RemoteBytes: 70, LagBytes: 6}},
+		core.PartitionMetrics{Topic: "unlisted", LocalBytes: 20, Tiered: &tier.Status{RemoteBytes: -1, LagBytes: -1}})
+	b.metrics.Tiered = &core.TieredMetrics{Stats: tier.Stats{Puts: 1, Gets: 2, Lists: 3, Deletes: 4}, RemoteBytes: 70, Unlisted: 1}
 	b.metrics.ByGroup = []core.GroupMetrics{{Group: "a\xff", Topic: "orders", Lag: 1}, {Group: "a\xfe", Topic: "orders", Lag: 4}}
 	b.metrics.ByQueue = []api.SharePartitionStats{{Group: "workers", Topic: "jobs", TriesMax: 5, Counts: share.Counts{End: 3, Open: 2}, Stuck: []share.Stuck{
 		{First: 1, Last: 2, Tries: 4, Member: "w", Next: 8 * time.Second, Why: share.LockExpired},
@@ -156,6 +166,9 @@ func TestEveryFamilyIsListedAndThere(t *testing.T) {
 		"\nbarnabas_partition_end_offset{partition=\"1\",topic=\"orders\"} 9\n",
 		`barnabas_group_lag_records{group="\"a\\xfe\"",partition="0",topic="orders"} 4`,
 		"\nbarnabas_event_loop_busy_seconds_total 1.5\n",
+		`barnabas_remote_requests_total{operation="list"} 3`, `barnabas_remote_cache_reads_total{result="miss"} 9`,
+		`barnabas_partition_local_bytes{partition="0",topic="unlisted"} 20`,
+		"\nbarnabas_partition_remote_bytes{partition=\"0\",topic=\"tiered\"} 70\n# HELP", // no series for an unknown size
 		"\nbarnabas_disk_free_bytes 1000\n", "\ngo_goroutines ", "\nprocess_resident_memory_bytes ",
 	} {
 		if !strings.Contains(body, want) {

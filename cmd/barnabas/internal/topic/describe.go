@@ -37,6 +37,8 @@ type partitionView struct {
 	End        int64   `json:"end"`
 	LastStable int64   `json:"stable"` // read_committed consumers read up to here
 	Error      string  `json:"error,omitempty"`
+
+	Tiered *tieredView `json:"tiered,omitempty"`
 }
 
 type brokerView struct {
@@ -114,7 +116,7 @@ func fillConfigs(a *client.Conn, topics []topicView) error {
 	return nil
 }
 
-// describeBroker fetches a broker's durability and the offsets of the partitions that it leads.
+// describeBroker fetches a broker's durability and the state of the partitions that it leads.
 func describeBroker(f *client.ClusterFlags, b protocol.MetadataResponseBroker, topics []topicView) brokerView {
 	view := brokerView{Broker: b.NodeId, Address: net.JoinHostPort(b.Host, strconv.Itoa(int(b.Port)))}
 	a, err := f.ConnectTo(view.Address)
@@ -124,6 +126,9 @@ func describeBroker(f *client.ClusterFlags, b protocol.MetadataResponseBroker, t
 	}
 	if err == nil {
 		err = fillOffsets(a, topics, b.NodeId)
+	}
+	if err == nil {
+		err = fillTiered(a, topics, b.NodeId)
 	}
 	if err != nil {
 		view.Error = err.Error()
@@ -213,6 +218,8 @@ func (t *topicView) formatConfigs() string {
 }
 
 const describeHelp = `Without TOPIC, describes all topics. START is the log start offset, and END is the high watermark.
+A tiered topic also shows the bytes on the leader's disk, in the object store, and in closed
+segments that await their upload (UPLOAD-LAG). That needs the Describe permission on the cluster.
 The output ends with each broker's durability guarantee for acknowledged records, given its disk.
 
 --output json prints one object per line: the topics, then the brokers.

@@ -62,10 +62,17 @@ func (d *description) format(asJSON bool) string {
 func (t *topicView) write(b *strings.Builder) {
 	fmt.Fprintf(b, "%s  id %s%s\n", t.Topic, t.ID, t.formatConfigs())
 	table := tabwriter.NewWriter(b, 0, 0, 2, ' ', 0)
-	fmt.Fprintln(table, "  PARTITION\tLEADER\tREPLICAS\tISR\tSTART\tEND")
+	header, isTiered := "  PARTITION\tLEADER\tREPLICAS\tISR\tSTART\tEND", t.hasTieredState()
+	if isTiered {
+		header += tieredColumns
+	}
+	fmt.Fprintln(table, header)
 	for _, p := range t.Partitions {
 		fmt.Fprintf(table, "  %d\t%s\t%s\t%s\t%s\t%s", p.Partition, cli.NumberOr(int64(p.Leader), "none"), cli.JoinIDs(p.Replicas),
 			cli.JoinIDs(p.ISR), cli.NumberOr(p.Start, "-"), cli.NumberOr(p.End, "-"))
+		if isTiered {
+			p.Tiered.writeColumns(table)
+		}
 		if p.LastStable >= 0 && p.LastStable < p.End {
 			fmt.Fprintf(table, "\ta transaction is open since offset %d", p.LastStable)
 		}

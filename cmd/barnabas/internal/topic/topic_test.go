@@ -58,6 +58,39 @@ broker 3 at h:3: durability unknown
 	}
 }
 
+func TestShowTieredTopic(t *testing.T) {
+	views := []*partitionView{{Partition: 0}, {Partition: 1}, {Partition: 2, Leader: -1}}
+	led := map[topicPartition]*partitionView{{"a", 0}: views[0], {"a", 1}: views[1]}
+	unlisted := &protocol.DescribeLogDirsTiered{TieredEnd: -1, RemoteBytes: -1, LagBytes: -1}
+	response := &protocol.DescribeLogDirsResponse{Results: []protocol.DescribeLogDirsResult{{Topics: []protocol.DescribeLogDirsTopic{{
+		Name: "a", Partitions: []protocol.DescribeLogDirsPartition{
+			{PartitionIndex: 0, PartitionSize: 100, Tiered: &protocol.DescribeLogDirsTiered{LocalStart: 3, TieredEnd: 4, RemoteBytes: 900, LagBytes: 50}},
+			{PartitionIndex: 1, PartitionSize: 200, Tiered: unlisted},
+		},
+	}}}}}
+	if !applyTiered(response, led) {
+		t.Error("an unknown remote size is not requested again")
+	}
+	if unlisted.UploadError = "denied\n\x1b[2J"; applyTiered(response, led) {
+		t.Error("the description waits for a store that fails")
+	}
+	d := &description{topics: []topicView{{Topic: "a", ID: "AAAA", Partitions: views}}}
+	want := `a  id AAAA
+  PARTITION  LEADER  REPLICAS  ISR  START  END  LOCAL-BYTES  REMOTE-BYTES  UPLOAD-LAG
+  0          0                      0      0    100          900           50
+  1          0                      0      0    200          -             -  uploads are stalled: denied\n\x1b[2J
+  2          none                   0      0    -            -             -
+
+`
+	if got := d.format(false); got != want {
+		t.Errorf("got\n%s\nwant\n%s", got, want)
+	}
+	want = `"stable":0,"tiered":{"local_start":3,"tiered_end":4,"local_bytes":100,"remote_bytes":900,"upload_lag_bytes":50}}`
+	if got := d.format(true); !strings.Contains(got, want) {
+		t.Errorf("%s lacks %s", got, want)
+	}
+}
+
 func TestShowList(t *testing.T) {
 	topics := []protocol.MetadataResponseTopic{
 		{Name: protocol.String("orders"), Partitions: []protocol.MetadataResponsePartition{{ReplicaNodes: []int32{1, 2}}, {ReplicaNodes: []int32{1}}}},

@@ -23,6 +23,7 @@ import { List, badge, brokerChip, card, heading, numberColumn, stats, topicLink 
  * @property {[leader: number, inSync: number, replicas: number][]} [cells]
  */
 /** @typedef {{broker: number, in_sync: boolean, down: boolean, lag: number, bound: boolean, lag_bytes: number}} Replica */
+/** @typedef {{local_start: number, tiered_end: number, remote_bytes: number, upload_lag_bytes: number, upload_error?: string}} Tiered */
 /**
  * @typedef {object} Partition
  * @property {number} partition
@@ -33,6 +34,7 @@ import { List, badge, brokerChip, card, heading, numberColumn, stats, topicLink 
  * @property {number} end
  * @property {number} last_stable
  * @property {number} bytes
+ * @property {Tiered} [tiered]
  */
 /** @typedef {{name: string, value: string | null, override: boolean, sensitive: boolean}} Config */
 
@@ -89,12 +91,38 @@ function isUnhealthy(p) {
   return p.leader < 0 || p.replicas.some((r) => !r.in_sync);
 }
 
+/** @param {Partition} p */
+function uploads({ tiered }) {
+  if (tiered?.upload_error) return [badge("error", "stalled"), " ", h("code.wrap", {}, tiered.upload_error)];
+  return tiered && tiered.remote_bytes >= 0 ? badge("ok", "ok") : h("span.muted", {}, "unknown");
+}
+
+/**
+ * Returns the card of a tiered topic, with the state at each partition's leader.
+ * @param {List} list
+ * @param {Partition[]} partitions
+ */
+function tieredCard(list, partitions) {
+  const isStalled = (/** @type {Partition} */ p) => Number(Boolean(p.tiered?.upload_error));
+  const rows = partitions.toSorted((a, b) => isStalled(b) - isStalled(a) || a.partition - b.partition);
+  return card("Tiered storage", null, list.table(rows, (p) => String(p.partition), "", [
+    { title: "Partition", cell: (p) => p.partition, order: (p) => p.partition },
+    numberColumn("Local start", (p) => p.tiered?.local_start ?? -1),
+    numberColumn("Tiered end", (p) => p.tiered?.tiered_end ?? -1),
+    numberColumn("Local size", (p) => p.bytes, bytes),
+    numberColumn("Remote size", (p) => p.tiered?.remote_bytes ?? -1, bytes),
+    numberColumn("Upload lag", (p) => p.tiered?.upload_lag_bytes ?? -1, bytes),
+    { title: "Uploads", cell: uploads, order: isStalled },
+  ]));
+}
+
 /**
  * @param {string} name
  * @returns {View}
  */
 export function topicView(name) {
   const list = new List();
+  const tieredList = new List();
   return {
     title: name,
     path: () => "topic?name=" + name,
@@ -104,12 +132,19 @@ export function topicView(name) {
       const total = (/** @type {(p: Partition) => number} */ value) =>
         partitions.some((p) => value(p) < 0) ? -1 : partitions.reduce((n, p) => n + value(p), 0);
       const unhealthy = partitions.filter(isUnhealthy).length;
+      const isTiered = partitions.some((p) => p.tiered);
+      /** @type {[string, string][]} */
+      const tieredStats = [
+        ["Remote size", bytes(total((p) => p.tiered?.remote_bytes ?? -1))],
+        ["Upload lag", bytes(total((p) => p.tiered?.upload_lag_bytes ?? -1))],
+      ];
       return [
         stats(
           ["Partitions", count(partitions.length)],
           ["Not fully in sync", count(unhealthy), unhealthy > 0 && "warning"],
           ["Retained offsets", count(total((p) => (p.start < 0 ? -1 : p.end - p.start)))],
-          ["Size at leaders", bytes(total((p) => p.bytes))]),
+          ["Size at leaders", bytes(total((p) => p.bytes))],
+          ...(isTiered ? tieredStats : [])),
         h("div.columns", {}, chart("Records per second", topic.rates, compact), chart("Log growth per second", topic.byte_rates, bytes)),
         card("Partitions", list.search("Filter partitions"), list.table(partitions, (p) => String(p.partition), "The topic has no partitions.", [
           { title: "Partition", cell: (p) => p.partition, order: (p) => p.partition },
@@ -123,6 +158,7 @@ export function topicView(name) {
           },
           numberColumn("Size", (p) => p.bytes, bytes),
         ])),
+        isTiered && tieredCard(tieredList, partitions),
       ];
     },
   };
