@@ -12,6 +12,7 @@ import (
 	"barnabas/cmd/barnabas/internal/faults"
 	"barnabas/cmd/barnabas/internal/group"
 	"barnabas/cmd/barnabas/internal/records"
+	"barnabas/cmd/barnabas/internal/restore"
 	"barnabas/cmd/barnabas/internal/simulate"
 	"barnabas/cmd/barnabas/internal/start"
 	"barnabas/cmd/barnabas/internal/topic"
@@ -41,6 +42,7 @@ func commands(rt *start.Runtime, s *simulate.Simulator) *cli.Command {
 			codes.Command(),
 			doctor.DumpLogCommand(),
 			doctor.Command(),
+			restore.Command(),
 			start.HealthCommand(),
 			simulate.CheckCommand(s),
 			simulate.Command(s),

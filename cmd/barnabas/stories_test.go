@@ -13,6 +13,7 @@ import (
 	"strconv"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/rogpeppe/go-internal/testscript"
 
@@ -41,10 +42,11 @@ func TestMain(m *testing.M) {
 //	exits CODE WORD...   run the command and require this exit code
 //	get PATH             GET http://METRICS/PATH; needs metrics.listen=127.0.0.1:0
 //	plain FILE           write the last stdout to FILE, with IDs, timestamps and ports masked
+//	until REGEXP WORD... repeat the command until its stdout matches
 func TestStories(t *testing.T) {
 	testscript.Run(t, testscript.Params{
 		Dir: "testdata/stories", UpdateScripts: *updateStories, Setup: startStoryBroker,
-		Cmds: map[string]func(*testscript.TestScript, bool, []string){"exits": cmdExits, "get": cmdGet, "plain": cmdPlain},
+		Cmds: map[string]func(*testscript.TestScript, bool, []string){"exits": cmdExits, "get": cmdGet, "plain": cmdPlain, "until": cmdUntil},
 	})
 }
 
@@ -53,7 +55,7 @@ func startStoryBroker(e *testscript.Env) error {
 		start.FlagPair("--data", "log.dirs", filepath.Join(e.WorkDir, "data")), start.FlagPair("--listen", "listeners", "PLAINTEXT://localhost:0"),
 	}
 	if text, err := os.ReadFile(filepath.Join(e.WorkDir, "broker.properties")); err == nil {
-		more, err := config.Properties("broker.properties", string(text))
+		more, err := config.Properties("broker.properties", strings.ReplaceAll(string(text), "$WORK", e.WorkDir))
 		if err != nil {
 			return err
 		}
@@ -121,6 +123,20 @@ func cmdExits(ts *testscript.TestScript, neg bool, words []string) {
 	if got != want {
 		ts.Fatalf("exit code %d, want %d", got, want)
 	}
+}
+
+func cmdUntil(ts *testscript.TestScript, neg bool, words []string) {
+	if neg || len(words) < 2 {
+		ts.Fatalf("usage: until REGEXP WORD...")
+	}
+	pattern, err := regexp.Compile(words[0])
+	ts.Check(err)
+	for deadline := time.Now().Add(time.Minute); time.Now().Before(deadline); {
+		if ts.Check(ts.Exec(words[1], words[2:]...)); pattern.MatchString(ts.ReadFile("stdout")) {
+			return
+		}
+	}
+	ts.Fatalf("no match for %s within a minute", pattern)
 }
 
 func cmdGet(ts *testscript.TestScript, neg bool, words []string) {

@@ -12,7 +12,7 @@ var variants = []string{"", "mutants"}
 var layers = map[string]int{
 	"": 7,
 
-	"api": 6,
+	"api": 6, "restore": 6,
 
 	"controller": 5, "group": 5, "txn": 5, "share": 5,
 

@@ -93,6 +93,9 @@ func New(options Options) *Server {
 // writes are flushed, or else the broker's fatal error. Call it once.
 func (s *Server) Run(stop <-chan struct{}) error {
 	settings := s.options.Settings
+	if err := CheckRestoreComplete(settings.DataDir()); err != nil {
+		return err
+	}
 	certificates, err := s.readCertificates()
 	if err != nil {
 		return err

@@ -18,6 +18,7 @@ import (
 	"barnabas/core/task"
 	"barnabas/disk"
 	"barnabas/net/host"
+	"barnabas/net/server"
 )
 
 const doctorHelp = `Inspects the data directory of a stopped broker. It runs the broker's own recovery with all writes
@@ -152,6 +153,11 @@ func (d *doctor) examine() error {
 		return nil
 	}
 	d.addItem("lock", "", field("is", "free"))
+	if err := server.CheckRestoreComplete(d.dir); err != nil {
+		d.unsupported = true
+		d.addVerdict("fail: " + err.Error())
+		return nil
+	}
 	if err := d.checkMetaProperties(); err != nil {
 		return err
 	}

@@ -1,0 +1,157 @@
+package e2e
+
+import (
+	"encoding/json"
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kadm"
+	"github.com/twmb/franz-go/pkg/kgo"
+)
+
+// describedPartition is a tiered topic's partition in the output of topic describe.
+type describedPartition struct {
+	Leader int
+	End    int64
+	Tiered struct {
+		LocalStart int64 `json:"local_start"`
+		TieredEnd  int64 `json:"tiered_end"`
+	}
+}
+
+// awaitOrders describes the topic "orders" until its first partition satisfies the condition.
+func awaitOrders(t *testing.T, b *broker, what string, condition func(describedPartition) bool) (p describedPartition) {
+	t.Helper()
+	waitFor(t, b.process, what, func() bool {
+		var topic struct{ Partitions []describedPartition }
+		stdout, _, _ := runCLI(t, "topic", "describe", "orders", "--output", "json", "-b", b.address())
+		if json.NewDecoder(strings.NewReader(stdout)).Decode(&topic) != nil || len(topic.Partitions) == 0 {
+			return false
+		}
+		p = topic.Partitions[0]
+		return condition(p)
+	})
+	return p
+}
+
+// TestRestoreLostCluster loses all disks of a cluster that has had a failover, while one committed
+// and one aborted transaction are uploaded without their markers.
+func TestRestoreLostCluster(t *testing.T) {
+	t.Parallel()
+	must := func(err error) {
+		t.Helper()
+		if err != nil {
+			t.Fatal(err)
+		}
+	}
+	disks, url := t.TempDir(), "file://"+filepath.ToSlash(t.TempDir())
+	const fast = "remote.log.manager.task.interval.ms=20"
+	var nodes []*broker
+	for _, file := range writeClusterConfigs(t, disks) {
+		must(os.WriteFile(file, fmt.Appendf([]byte(readFile(file)), "remote.log.storage.system.enable=true\nremote.log.storage.url=%s\n%s\n"+
+			"transaction.state.log.num.partitions=1\n", url, fast), 0o600))
+		nodes = append(nodes, launchNode(t, file))
+	}
+	for _, n := range nodes {
+		n.waitReady(t, time.Now())
+	}
+	client := func(b *broker, options ...kgo.Opt) *kgo.Client {
+		c, err := kgo.NewClient(append(options, kgo.SeedBrokers(b.address()), kgo.DefaultProduceTopic("orders"), kgo.ProducerLinger(0),
+			kgo.MetadataMinAge(10*time.Millisecond), kgo.RecordDeliveryTimeout(waitTimeout),
+			kgo.RetryBackoffFn(func(int) time.Duration { return 20 * time.Millisecond }))...)
+		must(err)
+		t.Cleanup(c.Close)
+		return c
+	}
+	var want []string
+	produce := func(c *kgo.Client, value string) {
+		t.Helper()
+		must(c.ProduceSync(testContext(t), kgo.StringRecord(value)).FirstErr())
+		if !strings.HasPrefix(value, "aborted") {
+			want = append(want, value)
+		}
+	}
+	begin := func(b *broker, value string) *kgo.Client {
+		c := client(b, kgo.TransactionalID(value))
+		must(c.BeginTransaction())
+		produce(c, value)
+		return c
+	}
+	end := func(c *kgo.Client, outcome kgo.TransactionEndTry) { must(c.EndTransaction(testContext(t), outcome)) }
+	isTiered := func(p describedPartition) bool { return p.End > 0 && p.Tiered.TieredEnd == p.End }
+
+	_, err := kadm.NewClient(client(nodes[0])).CreateTopic(testContext(t), 1, 3,
+		map[string]*string{"remote.storage.enable": new("true"), "local.retention.ms": new("1")}, "orders")
+	must(err)
+	end(begin(nodes[0], "committed"), kgo.TryCommit)
+	end(begin(nodes[0], "aborted"), kgo.TryAbort)
+	leader := awaitOrders(t, nodes[0], "the first upload", isTiered).Leader
+	nodes[leader-1].stop(t)
+	survivor := nodes[leader%3]
+	produce(client(survivor), "after the failover")
+	// The third transaction holds back the last stable offset, so the markers are never uploaded.
+	committed, aborted := begin(survivor, "committed without its marker"), begin(survivor, "aborted without its marker")
+	begin(survivor, "aborted by the loss")
+	end(committed, kgo.TryCommit)
+	end(aborted, kgo.TryAbort)
+	awaitOrders(t, survivor, "the second upload", func(p describedPartition) bool { return p.Tiered.TieredEnd == 7 })
+	for _, n := range nodes {
+		n.kill()
+	}
+	must(os.RemoveAll(disks))
+
+	dir := filepath.Join(t.TempDir(), "restored")
+	stdout, stderr, code := runCLI(t, "restore", "--from", url, "--data", dir, "--set", fast)
+	_, command, _ := strings.Cut(stdout, " start --data "+dir)
+	if code != 0 || command == "" || !strings.Contains(stdout, "orders: 1 committed transaction ended after the last upload") {
+		t.Fatalf("exit %d:\n%s%s", code, stdout, stderr)
+	}
+	b := startBroker(t, dir, strings.Fields(strings.ReplaceAll(command, "'", ""))...)
+	end(begin(b, "aborted after the restore"), kgo.TryAbort)
+	end(begin(b, "committed"), kgo.TryCommit)
+	produce(client(b), "last")
+	check := func(b *broker) {
+		t.Helper()
+		c, ctx := client(b, kgo.ConsumeTopics("orders"), kgo.FetchIsolationLevel(kgo.ReadCommitted())), testContext(t)
+		var got []string
+		for !slices.Contains(got, "last") {
+			for _, r := range pollRecords(t, ctx, c) {
+				got = append(got, string(r.Value))
+			}
+		}
+		if !slices.Equal(got, want) {
+			t.Errorf("got %q, want %q", got, want)
+		}
+	}
+	check(b)
+	awaitOrders(t, b, "the eviction of the new records", func(p describedPartition) bool { return p.End == 14 && p.Tiered.LocalStart == p.End })
+	b.kill()
+
+	// The restored cluster can be restored again, and a new broker can take over its partition.
+	dir = filepath.Join(t.TempDir(), "again")
+	if stdout, stderr, code = runCLI(t, "restore", "--from", url, "--data", dir); code != 0 {
+		t.Fatalf("exit %d:\n%s%s", code, stdout, stderr)
+	}
+	ports := freePorts(t, 3)
+	tiered := fmt.Sprintf("controller.listener.names=CONTROLLER\nremote.log.storage.system.enable=true\nremote.log.storage.url=%s\n", url)
+	nodes = nil
+	for _, text := range []string{
+		fmt.Sprintf("log.dirs=%s\nlisteners=PLAINTEXT://localhost:%d,CONTROLLER://localhost:%d", dir, ports[0], ports[1]),
+		fmt.Sprintf("log.dirs=%s\nlisteners=PLAINTEXT://localhost:%d\ncontroller.quorum.bootstrap.servers=localhost:%d\n"+
+			"node.id=2\nprocess.roles=broker", t.TempDir(), ports[2], ports[1]),
+	} {
+		file := filepath.Join(t.TempDir(), "server.properties")
+		must(os.WriteFile(file, []byte(tiered+text), 0o600))
+		nodes = append(nodes, launchNode(t, file))
+		nodes[len(nodes)-1].waitReady(t, time.Now())
+	}
+	_, err = kadm.NewClient(client(nodes[0])).AlterPartitionAssignments(testContext(t), kadm.AlterPartitionAssignmentsReq{"orders": {0: {2}}})
+	must(err)
+	awaitOrders(t, nodes[0], "the reassignment", func(p describedPartition) bool { return p.Leader == 2 })
+	check(nodes[1])
+}

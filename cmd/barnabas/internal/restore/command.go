@@ -1,0 +1,212 @@
+// Package restore implements "barnabas restore", which rebuilds a data directory from the object
+// store of a lost cluster. The logic that needs no operating system is in core/restore.
+package restore
+
+import (
+	"errors"
+	"fmt"
+	"strings"
+
+	"github.com/spf13/pflag"
+
+	"barnabas/cmd/barnabas/internal/cli"
+	"barnabas/cmd/barnabas/internal/start"
+	"barnabas/core/config"
+	"barnabas/core/env"
+	"barnabas/core/restore"
+	"barnabas/core/task"
+	"barnabas/net/host"
+	"barnabas/net/objectstore"
+)
+
+const help = `Rebuilds the data directory of one broker from the object store of a lost cluster. The tiered topics
+keep their IDs, configs and offsets, and get one replica. No records are copied: the broker reads
+them from the store. The directory must be new or empty, and restore never writes to the store.
+
+The old cluster must be gone for good, because the restored one takes over its objects and deletes
+those that expire. For a rehearsal while the old cluster runs, use --dry-run or a copy of the store.
+
+Not restored: records that were not uploaded, compacted and other topics without tiered storage,
+group offsets, users, ACLs, quotas and broker configs. Each partition ends at its own last upload.
+
+Broker configs come from the same sources as for barnabas start. Pass S3 keys in the --config file,
+or as AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY.
+
+A gap between objects, or a corrupt object that restore reads, is an error that says what --partial
+would do about it. Restore reads only the topics' configs and the last object of each partition.
+
+--output json prints one object per line: the topics, then a summary.
+
+Exit codes: 0 success, 1 failure, 2 usage error.
+`
+
+const path = "barnabas restore"
+
+// Command returns the "restore" command.
+func Command() *cli.Command {
+	return &cli.Command{
+		Name:    "restore",
+		Short:   "rebuild a data directory from the tiered storage of a lost cluster",
+		Usage:   "--from URL [flags]",
+		Long:    help,
+		Prepare: prepare,
+	}
+}
+
+// options are the flags of "barnabas restore".
+type options struct {
+	dataDir, configFile          string
+	set                          []string
+	from, clusterID, output      string
+	dryRun, partial, noRetention bool
+}
+
+func prepare(p *cli.Program, flags *pflag.FlagSet) func() int {
+	var o options
+	flags.StringVar(&o.from, "from", "", "the lost cluster's remote.log.storage.url: `URL` s3://BUCKET/PREFIX or file:///DIRECTORY")
+	flags.StringVar(&o.dataDir, "data", "", "data directory `path` (default: ./"+config.DefaultDataDir+")")
+	flags.StringVar(&o.configFile, "config", "", "broker properties `file`")
+	flags.StringArrayVar(&o.set, "set", nil, "set a broker config: `key=value` (repeatable)")
+	flags.StringVar(&o.clusterID, "cluster-id", "", "the `ID` of the cluster to restore, if the store holds several")
+	flags.BoolVar(&o.dryRun, "dry-run", false, "print what would be restored, and write nothing")
+	flags.BoolVar(&o.noRetention, "no-retention", false, "set retention.ms and retention.bytes to -1, so that no restored record expires")
+	flags.BoolVar(&o.partial, "partial", false, "restore what is intact, even if objects are missing or corrupt")
+	flags.StringVar(&o.output, "output", "table", "output `format`: table or json")
+	return func() int {
+		settings, code := o.loadConfig(p)
+		if settings == nil {
+			return code
+		}
+		store, err := objectstore.Open(settings, objectstore.Options{Getenv: p.Getenv})
+		if err != nil {
+			return p.FailUsage(path, err)
+		}
+		defer store.Close()
+		r, err := o.run(p, settings, store)
+		if err != nil {
+			return p.Fail(path, err)
+		}
+		return p.Print(r.format(o.output == "json"))
+	}
+}
+
+// loadConfig returns the restored broker's config, or nil and the exit code.
+func (o *options) loadConfig(p *cli.Program) (*config.Settings, int) {
+	if err := cli.OneOf("output", o.output, "table", "json"); err != nil {
+		return nil, p.FailUsage(path, err)
+	}
+	o.set = append(o.set, "remote.log.storage.system.enable=true")
+	if o.from != "" {
+		o.set = append(o.set, "remote.log.storage.url="+o.from)
+	}
+	settings, code := start.LoadConfig(p, path, o.configFile, o.set, o.dataDir)
+	switch {
+	case settings == nil:
+		return nil, code
+	case !settings.HasTieredStorage():
+		return nil, p.FailUsage(path, cli.Usagef("specify the object store with --from s3://BUCKET/PREFIX or --from file:///DIRECTORY"))
+	case !settings.IsBroker() || !settings.IsVoter() || len(settings.Voters()) > 1:
+		return nil, p.FailUsage(path, cli.Usagef("the restored node is its cluster's only broker and voter: "+
+			"remove process.roles and the other nodes in controller.quorum.voters from the config, and add nodes afterwards"))
+	}
+	return settings, cli.ExitOK
+}
+
+func (o *options) run(p *cli.Program, settings *config.Settings, store *objectstore.Store) (*report, error) {
+	if err := checkEmpty(settings.DataDir()); err != nil && !o.dryRun {
+		return nil, err
+	}
+	plan, err := o.readPlan(store)
+	if err != nil {
+		return nil, err
+	}
+	for _, problem := range plan.Problems {
+		p.Logf("%s: %s", path, cli.EscapeControls(describeProblem(problem)))
+	}
+	switch {
+	case len(plan.Problems) > 0 && !o.partial:
+		return nil, errors.New("objects are missing or corrupt, so nothing was written; add --partial to restore the rest")
+	case len(plan.Topics) == 0:
+		return nil, fmt.Errorf("%s holds no records of cluster %s", store, plan.ClusterID)
+	}
+	if o.noRetention {
+		for _, topic := range plan.Topics {
+			topic.Configs.Set("retention.ms", "-1")
+			topic.Configs.Set("retention.bytes", "-1")
+		}
+	}
+	r := newReport(plan, settings, o.dryRun, o.startCommand(p))
+	if o.dryRun {
+		return r, nil
+	}
+	return r, writeDataDir(plan, settings)
+}
+
+// startCommand returns the command line that starts the restored broker, with a placeholder for
+// each secret.
+func (o *options) startCommand(p *cli.Program) string {
+	words := []string{p.Invocation, "start"}
+	if o.dataDir != "" {
+		words = append(words, "--data", cli.ShellQuoteIfNeeded(o.dataDir))
+	}
+	if o.configFile != "" {
+		words = append(words, "--config", cli.ShellQuoteIfNeeded(o.configFile))
+	}
+	for _, word := range o.set {
+		name, value, _ := strings.Cut(word, "=")
+		if name = strings.TrimSpace(name); config.TypeOf(config.ResourceBroker, name).IsSecret() {
+			value = "SECRET"
+		}
+		words = append(words, "--set", name+"="+cli.ShellQuoteIfNeeded(value))
+	}
+	return strings.Join(words, " ")
+}
+
+// readPlan selects the cluster, and reads what the store has of it.
+func (o *options) readPlan(store *objectstore.Store) (plan *restore.Plan, err error) {
+	h := host.New(host.Options{Log: func(string) {}})
+	e := env.Env{Loop: h.Loop(), Store: store.OnLoop(h)}
+	err = runTask(h, func(t *task.Task) error {
+		clusters, err := restore.Clusters(t, e)
+		if err != nil {
+			return err
+		}
+		cluster, err := o.chooseCluster(clusters, store)
+		if err != nil {
+			return err
+		}
+		plan, err = restore.Read(t, e, cluster)
+		return err
+	})
+	return plan, err
+}
+
+func (o *options) chooseCluster(clusters []string, store fmt.Stringer) (string, error) {
+	for _, id := range clusters {
+		if id == o.clusterID || o.clusterID == "" && len(clusters) == 1 {
+			return id, nil
+		}
+	}
+	switch {
+	case len(clusters) == 0:
+		return "", fmt.Errorf("%s holds no tiered topics; --from must be the lost cluster's remote.log.storage.url, including its prefix", store)
+	case o.clusterID != "":
+		return "", fmt.Errorf("%s has no cluster %q, only %s", store, o.clusterID, cli.SafeNames(clusters))
+	}
+	return "", fmt.Errorf("%s holds %d clusters; choose one with --cluster-id: %s", store, len(clusters), cli.SafeNames(clusters))
+}
+
+// errDone stops the host's loop when its task has ended.
+var errDone = errors.New("done")
+
+// runTask runs the host's loop until do returns.
+func runTask(h *host.Host, do func(*task.Task) error) (err error) {
+	h.Loop().Go("restore", func(t *task.Task) {
+		err = do(t)
+		h.Fail(errDone)
+	})
+	if failed := h.Run(nil); !errors.Is(failed, errDone) {
+		return failed
+	}
+	return err
+}

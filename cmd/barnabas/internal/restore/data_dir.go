@@ -1,0 +1,84 @@
+package restore
+
+import (
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+
+	"barnabas/core"
+	"barnabas/core/config"
+	"barnabas/core/restore"
+	"barnabas/core/task"
+	"barnabas/disk"
+	"barnabas/net/host"
+	"barnabas/net/server"
+)
+
+// checkEmpty returns an error unless the directory is missing or empty, as a new volume is.
+func checkEmpty(dir string) error {
+	if err := server.CheckRestoreComplete(dir); err != nil {
+		return err
+	}
+	entries, err := os.ReadDir(dir)
+	if err != nil && !errors.Is(err, os.ErrNotExist) {
+		return fmt.Errorf("%w: choose another directory with --data", err)
+	}
+	for _, entry := range entries {
+		if entry.Name() != "lost+found" {
+			return fmt.Errorf("%s is not empty: it contains %q; choose a new or empty directory with --data", dir, entry.Name())
+		}
+	}
+	return nil
+}
+
+// writeDataDir writes the plan to the data directory. A marker file is durable before the first
+// write and removed after the last, so that no broker starts on a part of the result.
+func writeDataDir(plan *restore.Plan, settings *config.Settings) error {
+	dir, err := filepath.Abs(settings.DataDir())
+	if err != nil {
+		return err
+	}
+	if err := checkEmpty(dir); err != nil { // again, because reading the store may have taken long
+		return err
+	}
+	if err := createMarker(dir); err != nil {
+		return err
+	}
+	h := host.New(host.Options{Log: func(string) {}})
+	files := disk.New(h.Loop(), func(in task.Input) { h.Post(in, true) }, disk.Options{Dir: dir, Say: func(string) {}})
+	h.AtEnd(files.Stop)
+	e := h.Env(files, nil)
+	o := core.StorageOptions(core.Options{Settings: settings, Dir: dir, OpenFilesMax: disk.DescriptorsMax() / 2})
+	if err := runTask(h, func(t *task.Task) error { return plan.Write(t, e, o, settings) }); err != nil {
+		return fmt.Errorf("%w; delete everything in %s before you try again", err, dir)
+	}
+	if err := os.Remove(filepath.Join(dir, server.RestoreMarker)); err != nil {
+		return err
+	}
+	return syncDir(dir)
+}
+
+// createMarker creates the directory with the marker in it. It fails if another restore has begun.
+func createMarker(dir string) error {
+	if err := os.MkdirAll(filepath.Dir(dir), 0o755); err != nil {
+		return err
+	}
+	mode := disk.DirMode(dir)
+	if err := os.Mkdir(dir, mode); err != nil && !errors.Is(err, os.ErrExist) {
+		return err
+	}
+	marker, err := os.OpenFile(filepath.Join(dir, server.RestoreMarker), os.O_WRONLY|os.O_CREATE|os.O_EXCL, mode&0o666)
+	if err != nil {
+		return err
+	}
+	return errors.Join(marker.Sync(), marker.Close(), syncDir(dir))
+}
+
+func syncDir(dir string) error {
+	file, err := os.Open(dir)
+	if err != nil {
+		return err
+	}
+	return errors.Join(file.Sync(), file.Close())
+}

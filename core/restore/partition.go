@@ -1,0 +1,209 @@
+package restore
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+
+	"barnabas/core/config"
+	"barnabas/core/env"
+	"barnabas/core/record"
+	"barnabas/core/storage"
+	"barnabas/core/task"
+	"barnabas/core/tier"
+)
+
+// Partition is a partition to restore.
+type Partition struct {
+	Index      int32
+	Start, End record.Offset // the log start offset and the tiered end
+	Bytes      int64         // the size of the objects between them
+	Open       []OpenTransaction
+
+	topic    *Topic
+	prefix   string
+	objects  []tier.Object // as listed, of all histories
+	markers  []tier.StartMarker
+	history  []tier.Object     // the objects that cover [Start, End), in offset order
+	snapshot *storage.Snapshot // at End; nil if no records are restored
+	problems []Problem
+}
+
+// OpenTransaction is a transaction whose marker was beyond the tiered end. Its outcome is known,
+// because only records below the last stable offset are uploaded.
+type OpenTransaction struct {
+	storage.OpenTransaction
+	IsCommitted bool
+}
+
+// epochGap separates the restored leader epoch from the highest one in the store. The lost cluster
+// may have had later epochs without an upload, and a client that saw one ignores lower ones.
+const epochGap = 1000
+
+// leaderEpoch returns the epoch in which the restored log continues. No object or start marker in
+// the store applies to its records.
+func (p *Partition) leaderEpoch() (highest record.LeaderEpoch) {
+	for _, o := range p.objects {
+		highest = max(highest, o.Epoch)
+	}
+	for _, m := range p.markers {
+		highest = max(highest, m.Epoch)
+	}
+	return highest + epochGap
+}
+
+// readPartition takes the partition's history from the object with the highest epoch and end. The
+// leader of that epoch had the last word on all lower offsets.
+func (s storeReader) readPartition(t *task.Task, p *Partition) error {
+	newestFirst := slices.Clone(p.objects)
+	slices.SortStableFunc(newestFirst, func(a, b tier.Object) int {
+		return cmp.Or(cmp.Compare(b.Epoch, a.Epoch), cmp.Compare(b.End, a.End))
+	})
+	for len(newestFirst) > 0 && !p.isGivenUp(newestFirst[0]) {
+		o := newestFirst[0]
+		listed := env.ListedObject{Name: p.prefix + o.Name(), Bytes: o.Size}
+		problem, err := s.read(t, listed, o.BatchBytes, func(trailer []byte) error { return p.applyTrailer(o, trailer) })
+		if err != nil {
+			return err
+		}
+		if problem != nil {
+			p.addProblem(problem, "ends the partition before it")
+			newestFirst = newestFirst[1:]
+			continue
+		}
+		gaps := p.findHistory()
+		last, isInterrupted := p.lastBeforeInterruption(gaps)
+		if i := slices.Index(newestFirst, last); isInterrupted && i > 0 {
+			p.addProblem(p.gapError(gaps[len(gaps)-1]), "ends the partition there, because the last uploads may have been interrupted")
+			newestFirst = newestFirst[i:]
+			continue
+		}
+		p.addGaps(gaps)
+		return nil
+	}
+	p.Start, p.Bytes, p.Open, p.history, p.snapshot = 0, 0, nil, nil, nil
+	for _, m := range p.markers {
+		p.Start = max(p.Start, m.Offset)
+	}
+	p.End = p.Start
+	return nil
+}
+
+// isGivenUp reports whether a start marker covers the object, which may then be deleted at any time.
+func (p *Partition) isGivenUp(o tier.Object) bool {
+	return slices.ContainsFunc(p.markers, func(m tier.StartMarker) bool { return o.End <= m.Offset && o.Epoch <= m.Epoch })
+}
+
+func (p *Partition) addProblem(err error, workaround string) {
+	p.problems = append(p.problems, Problem{fmt.Errorf("partition %s-%d: %w", p.topic.Name, p.Index, err), workaround})
+}
+
+// applyTrailer makes the object the partition's last one, unless its trailer is corrupt.
+func (p *Partition) applyTrailer(o tier.Object, data []byte) error {
+	trailer, err := tier.DecodeTrailer(o, data)
+	if err != nil {
+		return err
+	}
+	if trailer.TopicID != p.topic.ID || trailer.Partition != p.Index {
+		return fmt.Errorf("it belongs to partition %d of topic ID %s", trailer.Partition, trailer.TopicID)
+	}
+	snapshot, err := storage.DecodeSnapshot(trailer.Snapshot)
+	if err != nil {
+		return err
+	}
+	if snapshot.End() != o.End || snapshot.Epochs().Latest() != o.Epoch {
+		return fmt.Errorf("its snapshot ends at offset %d in leader epoch %d", snapshot.End(), snapshot.Epochs().Latest())
+	}
+	p.snapshot, p.End, p.Open = snapshot, o.End, nil
+	for open := range snapshot.OpenTransactions {
+		isAborted := slices.ContainsFunc(trailer.Aborted, func(a storage.AbortedTransaction) bool {
+			return a.Producer == open.Producer && a.Marker >= o.End
+		})
+		p.Open = append(p.Open, OpenTransaction{open, !isAborted})
+	}
+	return nil
+}
+
+// gap is a range of the history that no object has.
+type gap struct {
+	base, end record.Offset
+	next      int // the index in history of the object after it
+}
+
+// findHistory determines the log start offset and the objects from there on, given the snapshot
+// (rules R1, R5).
+func (p *Partition) findHistory() (gaps []gap) {
+	p.Start, p.Bytes, p.history = p.snapshot.Start(), 0, nil
+	for _, m := range p.markers {
+		p.Start = max(p.Start, min(m.Offset, p.epochEnd(m.Epoch)))
+	}
+	slices.SortStableFunc(p.objects, func(a, b tier.Object) int { return cmp.Compare(a.Base, b.Base) })
+	covered := p.Start
+	for _, o := range p.objects {
+		base, end := max(o.Base, p.Start), min(o.End, p.epochEnd(o.Epoch))
+		if end <= max(base, covered) || p.snapshot.Epochs().At(base) != o.Epoch || o.Size <= o.BatchBytes {
+			continue
+		}
+		if base > covered {
+			gaps = append(gaps, gap{covered, base, len(p.history)})
+		}
+		p.history, p.Bytes, covered = append(p.history, o), p.Bytes+o.Size, end
+	}
+	return gaps
+}
+
+// epochEnd returns the first offset of the history that a later epoch has written, or End.
+func (p *Partition) epochEnd(epoch record.LeaderEpoch) record.Offset {
+	return tier.StartMarker{Offset: p.End, Epoch: epoch}.StartIn(p.snapshot.Epochs().All())
+}
+
+// overtakingObjects is how many objects are assumed to overtake an upload in progress.
+const overtakingObjects = 8
+
+// lastBeforeInterruption returns the object before the last gap, if so few objects follow the gap
+// that its upload may have been in progress when the cluster was lost.
+func (p *Partition) lastBeforeInterruption(gaps []gap) (tier.Object, bool) {
+	if len(gaps) == 0 {
+		return tier.Object{}, false
+	}
+	g := gaps[len(gaps)-1]
+	if len(p.history)-g.next > min(g.next, overtakingObjects) {
+		return tier.Object{}, false
+	}
+	last := p.history[g.next-1]
+	return last, last.End == g.base // otherwise its trailer is of another history
+}
+
+// addGaps reports the gaps that remain, and starts the log after a leading one.
+func (p *Partition) addGaps(gaps []gap) {
+	for _, g := range gaps {
+		if g.next == 0 {
+			p.Start = g.end
+			p.addProblem(p.gapError(g), "starts the partition after them")
+		} else {
+			p.addProblem(p.gapError(g), "keeps the gap, which consumers cannot read until the object is back or the topic is trimmed")
+		}
+	}
+}
+
+func (p *Partition) gapError(g gap) error {
+	return fmt.Errorf("no intact object has offsets %d to %d; the next one is %s", g.base, g.end-1, p.prefix+p.history[g.next].Name())
+}
+
+// Expired returns how many offsets the topic's retention deletes as soon as the broker runs.
+func (p *Partition) Expired(now env.Timestamp, topic config.TopicSettings) int64 {
+	if !slices.Contains(topic.List("cleanup.policy"), "delete") {
+		return 0
+	}
+	retentionMs, retentionBytes := topic.Milliseconds("retention.ms"), topic.Long("retention.bytes")
+	start, bytes := p.Start, p.Bytes
+	for _, o := range p.history {
+		isOld := retentionMs >= 0 && int64(now)-o.MaxTimestamp > retentionMs
+		isSurplus := retentionBytes >= 0 && bytes-o.Size >= retentionBytes
+		if !isOld && !isSurplus {
+			break
+		}
+		start, bytes = min(o.End, p.epochEnd(o.Epoch)), bytes-o.Size
+	}
+	return int64(start - p.Start)
+}

@@ -1,0 +1,127 @@
+// Package restore rebuilds the data directory of one broker from the objects of a lost cluster.
+//
+// Read turns the object store's names, topic objects and newest trailers into a Plan, and
+// Plan.Write formats a directory from it. No records are copied: each log begins empty at its
+// tiered end, and the broker reads the rest from the store. Nothing here writes to the store.
+package restore
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+
+	"barnabas/core/env"
+	"barnabas/core/metadata"
+	"barnabas/core/ordered"
+	"barnabas/core/protocol"
+	"barnabas/core/record"
+	"barnabas/core/task"
+)
+
+// Plan is what can be restored of one cluster.
+type Plan struct {
+	ClusterID string
+	Topics    []*Topic  // sorted by name
+	Deleted   []Deleted // topics that are evidently deleted, and so are left out
+	Problems  []Problem // the user must accept their workarounds before the plan is written
+	Ignored   []string  // names below the cluster's prefix that no broker has written
+
+	metadataEnd record.Offset // the highest image end in any topic object
+}
+
+// Topic is a topic to restore.
+type Topic struct {
+	Name       string
+	ID         protocol.UUID
+	Configs    ordered.Map[string, string] // topic-level overrides
+	Partitions []*Partition                // by index
+}
+
+// Problem is a corrupt or missing object.
+type Problem struct {
+	Err        error  // names the object
+	Workaround string // what the plan does about it, as the predicate of a sentence
+}
+
+// Deleted is a topic that still has a topic object, but is not restored.
+type Deleted struct {
+	Name   string
+	ID     protocol.UUID
+	Reason string
+}
+
+// Read makes the plan for a cluster. It fails only if the store does; what is wrong with the
+// objects themselves is in Problems.
+func Read(t *task.Task, e env.Env, cluster string) (*Plan, error) {
+	s := storeReader{e}
+	found, err := s.listCluster(t, cluster)
+	if err != nil {
+		return nil, err
+	}
+	p := &Plan{ClusterID: cluster, Ignored: found.ignored}
+	if err := forEach(t, found.topics, s.readTopicObject); err != nil {
+		return nil, err
+	}
+	p.chooseTopics(found.topics)
+	var partitions []*Partition
+	for _, topic := range p.Topics {
+		partitions = append(partitions, topic.Partitions...)
+	}
+	if err := forEach(t, partitions, s.readPartition); err != nil {
+		return nil, err
+	}
+	for _, partition := range partitions {
+		p.Problems = append(p.Problems, partition.problems...)
+	}
+	return p, nil
+}
+
+// chooseTopics decides which of the listed topic IDs are restored. Of several IDs with one name
+// only the last can have existed, and its topic object was written from the newest metadata image.
+func (p *Plan) chooseTopics(all []*listedTopic) {
+	var readable []*listedTopic
+	for _, l := range all {
+		if l.problem != nil {
+			p.Problems = append(p.Problems, Problem{l.problem, "leaves out the topic with ID " + l.id.String()})
+			continue
+		}
+		readable = append(readable, l)
+		p.metadataEnd = max(p.metadataEnd, l.object.ImageEnd)
+	}
+	slices.SortStableFunc(readable, func(a, b *listedTopic) int {
+		return cmp.Or(cmp.Compare(a.object.Name, b.object.Name), cmp.Compare(b.object.ImageEnd, a.object.ImageEnd))
+	})
+	for i, l := range readable {
+		switch name := l.object.Name; {
+		case i > 0 && readable[i-1].object.Name == name:
+			p.Deleted = append(p.Deleted, Deleted{name, l.id, "it was deleted, and a later topic has its name"})
+		case l.partitions.Len() == 0:
+			p.Deleted = append(p.Deleted, Deleted{name, l.id, "the object store has none of its records"})
+		default:
+			p.Topics = append(p.Topics, newTopic(l))
+		}
+	}
+}
+
+func newTopic(l *listedTopic) *Topic {
+	topic := &Topic{Name: l.object.Name, ID: l.id}
+	for _, c := range l.object.Configs {
+		topic.Configs.Set(c.Name, c.Value)
+	}
+	// The topic object may predate an increase of the partition count.
+	indexes := l.partitions.Keys()
+	for index := range max(l.object.Partitions, indexes[len(indexes)-1]+1) {
+		p := cmp.Or(l.partitions.At(index), &Partition{Index: index})
+		p.topic = topic
+		topic.Partitions = append(topic.Partitions, p)
+	}
+	return topic
+}
+
+// checkTopicName rejects a name that a topic object cannot have. It becomes part of a path.
+func checkTopicName(name string) error {
+	if protocol.IsInternal(name) {
+		return fmt.Errorf("topic %s is internal", name)
+	}
+	return metadata.CheckTopicName(name)
+}

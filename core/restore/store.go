@@ -1,0 +1,79 @@
+package restore
+
+import (
+	"errors"
+	"fmt"
+	"time"
+
+	"barnabas/core/env"
+	"barnabas/core/task"
+)
+
+const (
+	storeAttempts = 4
+	storeBackoff  = 250 * time.Millisecond // doubles with each attempt
+	storeWorkers  = 16                     // concurrent reads
+)
+
+// storeReader reads from the object store, and retries while it is unavailable.
+type storeReader struct{ env env.Env }
+
+// retry repeats a request until it succeeds, fails permanently or has used up its attempts.
+func retry[T any](t *task.Task, request func() *task.Pending[T]) (T, error) {
+	for attempt := 1; ; attempt++ {
+		result, err := request().Wait(t)
+		if err == nil || attempt == storeAttempts || errors.Is(err, env.ErrStoreDenied) || errors.Is(err, env.ErrNotExist) {
+			return result, err
+		}
+		t.Sleep(t.Loop().Now().Add(storeBackoff << (attempt - 1)))
+	}
+}
+
+func (s storeReader) list(t *task.Task, prefix, after string, limit int) (env.Listing, error) {
+	page, err := retry(t, func() *task.Pending[env.Listing] { return s.env.Store.List(prefix, after, limit) })
+	if err != nil {
+		err = fmt.Errorf("cannot list the object store: %w", err)
+	}
+	return page, err
+}
+
+// read passes the bytes of an object from an offset on to decode, and reads them once more if that
+// fails. problem is set if the object is corrupt or gone, and err if the store has failed.
+func (s storeReader) read(t *task.Task, o env.ListedObject, from int64, decode func([]byte) error) (problem, err error) {
+	for _, mode := range []env.GetMode{env.GetCached, env.GetFresh} {
+		p := make([]byte, max(o.Bytes-from, 0))
+		n, err := retry(t, func() *task.Pending[int] { return s.env.Store.Get(o.Name, from, p, mode) })
+		if errors.Is(err, env.ErrNotExist) {
+			return fmt.Errorf("object %s was listed, but is gone", o.Name), nil
+		}
+		if err != nil {
+			return nil, fmt.Errorf("cannot read object %s: %w", o.Name, err)
+		}
+		if problem = decode(p[:n]); problem == nil {
+			return nil, nil
+		}
+	}
+	return fmt.Errorf("object %s: %w", o.Name, problem), nil
+}
+
+// forEach calls do for the items from several tasks, and stops at the first error.
+func forEach[T any](t *task.Task, items []T, do func(*task.Task, T) error) (err error) {
+	running, done := storeWorkers, task.NewSignal(t.Loop())
+	for range storeWorkers {
+		t.Loop().Go("read objects", func(t *task.Task) {
+			for len(items) > 0 && err == nil {
+				item := items[0]
+				items = items[1:]
+				if failed := do(t, item); err == nil {
+					err = failed
+				}
+			}
+			running--
+			done.Raise()
+		})
+	}
+	for running > 0 {
+		done.Wait(t, task.Never)
+	}
+	return err
+}
