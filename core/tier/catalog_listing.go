@@ -1,6 +1,7 @@
 package tier
 
 import (
+	"slices"
 	"strings"
 
 	"barnabas/core/env"
@@ -100,7 +101,8 @@ func (m *Manager) listPartition(t *task.Task, s *replicaState, c *catalog) error
 	if err != nil {
 		return err
 	}
-	c.replace(append(objects, c.listing.inserted...), s.Log.LocalStart())
+	// Objects below the log start offset only await deletion, and a listing may have missed them.
+	c.replace(slices.Concat(c.objects[:c.firstAbove(s.Log.Start())], objects, c.listing.inserted), s.Log.LocalStart())
 	c.isListed, c.listedEpoch = true, epoch
 	if m.isLeaderIn(s.Partition, epoch) {
 		s.recordListing(began, m.options.DeleteDelay)

@@ -164,11 +164,13 @@ func (m *Manager) finishJob(s *replicaState, r *jobRetry, err error) {
 		return
 	case errors.Is(err, errNotUploaded):
 		err = nil
-	case r.err == nil || isStoreFailure(r.err):
+	case !s.uploadRetry.isReported() && !s.maintenanceRetry.isReported():
 		m.env.Talk.Say("tiered storage of " + s.Log.Name + " is stalled: " + err.Error())
 	}
 	*r = jobRetry{err: err, intervals: 1 << r.doublings, doublings: min(r.doublings+1, maxRetryDoublings)}
 }
+
+func (r *jobRetry) isReported() bool { return r.err != nil && !isStoreFailure(r.err) }
 
 // tick is called once per task interval.
 func (r *jobRetry) tick() { r.intervals -= min(r.intervals, 1) }

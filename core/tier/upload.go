@@ -138,11 +138,17 @@ func (m *Manager) resumePipeline(t *task.Task, s *replicaState, c *catalog, isDe
 		return nil, nil
 	}
 	snapshot, err := m.snapshotAt(t, s.Partition, c, from)
-	switch {
+	switch unusable := c.covering(s.Partition, from-1); {
 	case isDeposed() || from < s.Log.LocalStart():
 		return nil, errObsolete
+	case err != nil && !isStoreFailure(err) && from > s.Log.LocalStart() && len(unusable) > 0:
+		// The tiered end falls back, so that the records are uploaded again before they are evicted.
+		m.env.Talk.Say(fmt.Sprintf("tiered storage of %s: uploading the records below offset %d again: %v", s.Log.Name, from, err))
+		for _, e := range unusable {
+			c.remove(e.Object)
+		}
+		return nil, nil
 	case err != nil:
-		s.mayLack = true // a listing may show other objects, or a start marker
 		return nil, err
 	}
 	s.pipeline = &uploadPipeline{end: from, snapshot: snapshot}
