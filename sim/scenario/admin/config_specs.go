@@ -114,8 +114,8 @@ func topicSpecs() []configSpec {
 		intSpec("index.interval.bytes", "4096", 0, "1003").withFallbacks("log.index.interval.bytes"),
 		intSpec("internal.segment.bytes", "", 1, "10004").withFallbacks("internal.log.segment.bytes"),
 		enumSpec("leader.replication.throttled.replicas", typeList, "", "0:1 0:2 1:1 *", "1 x:0 1:-1"),
-		longSpec("local.retention.bytes", "-2", -2),
-		longSpec("local.retention.ms", "-2", -2),
+		longSpec("local.retention.bytes", "-2", -2).withFallbacks("log.local.retention.bytes"),
+		longSpec("local.retention.ms", "-2", -2).withFallbacks("log.local.retention.ms"),
 		longSpec("max.compaction.lag.ms", maxLong, 1, "70000", "69999").withFallbacks("log.cleaner.max.compaction.lag.ms"),
 		// bounded by the journal's batch size limit
 		enumSpec("max.message.bytes", typeInt, "1048588", "0 400 1000 5000", "-1 2147483647 90000000").withFallbacks("message.max.bytes"),
@@ -128,7 +128,7 @@ func topicSpecs() []configSpec {
 		boolSpec("preallocate", "false"),
 		boolSpec("remote.log.copy.disable", "false"),
 		boolSpec("remote.log.delete.on.disable", "false"),
-		boolSpec("remote.storage.enable", "false").withInvalid("true").withInvalid("TRUE"),
+		boolSpec("remote.storage.enable", "false").withInvalid("true").withInvalid("TRUE"), // without an object store
 		numberSpec("retention.bytes", typeLong, "-1", math.MinInt64, math.MaxInt64, "-1", "1005").withFallbacks("log.retention.bytes"),
 		longSpec("retention.ms", "604800000", -1, "0", "1006").withFallbacks("log.retention.ms", "log.retention.minutes", "log.retention.hours"),
 		intSpec("segment.bytes", "1073741824", 1<<20, "2000007").withFallbacks("log.segment.bytes"),

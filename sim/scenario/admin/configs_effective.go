@@ -70,6 +70,16 @@ func (v configView) logConfig() storage.LogConfig {
 	if bytes := v.number("internal.segment.bytes"); bytes > 0 {
 		c.SegmentBytes = int(bytes)
 	}
+	c.CopyDisabled = strings.EqualFold(v.value("remote.log.copy.disable"), "true")
+	c.DeleteOnDisable = strings.EqualFold(v.value("remote.log.delete.on.disable"), "true")
+	c.LocalRetentionAge, c.LocalRetentionBytes = v.duration("local.retention.ms"), v.number("local.retention.bytes")
+	const sameAsTotal = -2
+	if v.number("local.retention.ms") == sameAsTotal {
+		c.LocalRetentionAge = c.RetentionAge
+	}
+	if c.LocalRetentionBytes == sameAsTotal {
+		c.LocalRetentionBytes = c.RetentionBytes
+	}
 	return c
 }
 

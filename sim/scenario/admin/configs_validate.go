@@ -21,7 +21,13 @@ func checkAllValues(r *scenario.Run) {
 		scenario.Same(r, "whether "+u.name+" is dynamic", config.IsDynamic(u.name), !u.isReadOnly && !u.hasNoEffect)
 	}
 	checkValues(r, slices.DeleteFunc(brokers, func(u configSpec) bool { return u.isReadOnly || u.hasNoEffect }), s.ValidateBrokerConfig)
-	checkValues(r, topicSpecs(), s.ValidateTopicConfig)
+	topics := topicSpecs()
+	for i, u := range topics {
+		if u.name == "remote.storage.enable" { // the object store is required only when the configs are checked together
+			topics[i] = boolSpec(u.name, u.defaultValue)
+		}
+	}
+	checkValues(r, topics, s.ValidateTopicConfig)
 	checkValues(r, groups, s.ValidateGroupConfig)
 	checkValues(r, clientMetricsSpecs(), config.ValidateClientMetrics)
 }
