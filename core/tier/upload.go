@@ -87,6 +87,9 @@ func (m *Manager) upload(t *task.Task, s *replicaState) error {
 	if pipeline == nil {
 		return err
 	}
+	if mutant.On(mutant.UploadOutlivesEpoch) { // also before the PUT, which would otherwise discard the object
+		isDeposed = func() bool { return !m.isLive(s.Partition) }
+	}
 	if err := m.writeTopic(t, s.Log.TopicID); err != nil {
 		return err
 	}
@@ -165,9 +168,6 @@ func (m *Manager) buildObject(
 	isObsolete := func() bool { return isDeposed() || l.LocalStart() > from }
 	if isObsolete() {
 		return nil, errObsolete
-	}
-	if mutant.On(mutant.UploadOutlivesEpoch) {
-		isObsolete = func() bool { return !m.isLive(s.Partition) || l.LocalStart() > from }
 	}
 	b, err := m.newBuilder(s, pipeline)
 	if err != nil {
