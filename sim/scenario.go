@@ -13,6 +13,7 @@ import (
 	"barnabas/sim/scenario/records"
 	"barnabas/sim/scenario/replicas"
 	"barnabas/sim/scenario/streams"
+	"barnabas/sim/scenario/tiered"
 	"barnabas/sim/scenario/transactions"
 )
 
@@ -21,7 +22,8 @@ import (
 
 // Scenarios returns the built-in scenarios.
 func Scenarios() []scenario.Scenario {
-	return slices.Concat(records.All(), replicas.All(), groups.All(), transactions.All(), queues.All(), streams.All(), access.All(), admin.All(), costs.All())
+	return slices.Concat(records.All(), replicas.All(), groups.All(), transactions.All(), queues.All(), streams.All(), access.All(), admin.All(),
+		costs.All(), tiered.All())
 }
 
 // AllScenarios returns the built-in scenarios, followed by e.Scenarios.

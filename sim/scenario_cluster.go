@@ -12,6 +12,7 @@ import (
 	"barnabas/sim/internal/excuse"
 	"barnabas/sim/plan"
 	"barnabas/sim/simdisk"
+	"barnabas/sim/simstore"
 	"barnabas/sim/simworld"
 )
 
@@ -190,9 +191,17 @@ func (c *scenarioCluster) Wipe(id int32) {
 }
 
 func (c *scenarioCluster) Restore(id int32, backup simdisk.Snapshot) {
-	c.sim.broker(id).disk.Restore(backup)
-	c.sim.cluster.recordRewound(c.sim.broker(id), plan.Restore)
+	b := c.sim.broker(id)
+	b.disk.Restore(backup)
+	if c.sim.cluster == nil { // no other replica has the later records
+		b.lostAckedData = true
+		b.forgetDurableEnds()
+		return
+	}
+	c.sim.cluster.recordRewound(b, plan.Restore)
 }
+
+func (c *scenarioCluster) Store() *simstore.Store { return c.sim.world.Store }
 
 func (c *scenarioCluster) LoseCache(id int32) {
 	c.sim.broker(id).disk.LoseCache()

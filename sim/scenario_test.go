@@ -3,6 +3,7 @@ package sim
 import (
 	"regexp"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -43,6 +44,10 @@ func TestSeedsOfTheSwarmTakeTurnsWithAllScenarios(t *testing.T) {
 	swarm, only := Draw(Options{Seed: 7, Virtual: time.Minute}), Draw(Options{Seed: 7, Virtual: time.Minute, Profile: "scenarios"})
 	if !slices.Equal(swarm.Scenarios, only.Scenarios) || swarm.HasOnlyScenarios() || !only.HasOnlyScenarios() {
 		t.Errorf("profile swarm has the scenarios %v, but profile scenarios has %v", swarm.Scenarios, only.Scenarios)
+	}
+	tiered := Draw(Options{Seed: 7, Virtual: time.Minute, Profile: "tiered"}).Scenarios
+	if len(tiered) != each || slices.ContainsFunc(tiered, func(s plan.Scenario) bool { return !strings.HasPrefix(s.Name, "tiered-") }) {
+		t.Errorf("scenarios of profile tiered: got %v, want %d about tiered storage", tiered, each)
 	}
 	if p := Draw(Options{Seed: 7, Virtual: time.Minute, Brokers: 1}); len(p.Scenarios) > 0 {
 		t.Errorf("a run with a fixed broker count has scenarios: %v", p.Scenarios)

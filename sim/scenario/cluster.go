@@ -9,6 +9,7 @@ import (
 	"barnabas/core/protocol"
 	"barnabas/sim/plan"
 	"barnabas/sim/simdisk"
+	"barnabas/sim/simstore"
 )
 
 // Cluster is a scenario's interface for inspecting the simulated cluster and injecting faults. A
@@ -87,6 +88,12 @@ type Copies interface {
 	// Clone runs a copy of a broker's directory on another machine for a while. The broker must not
 	// be a voter.
 	Clone(id int32, lasts time.Duration)
+}
+
+// Stores gives access to the object store, which brokers use if their configs enable tiered storage.
+// The Cluster of a simulation run implements it.
+type Stores interface {
+	Store() *simstore.Store
 }
 
 // Start runs the scenario in a task of the process with the given env, and calls done when it

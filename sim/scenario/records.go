@@ -92,7 +92,7 @@ func (r *Run) ReadBatches(topic string, index int32, from int64, committed bool)
 			}
 			from, moved = batches[n-1].Last+1, r.Now()
 		}
-		if all = append(all, withoutAborted(batches, row)...); from >= end {
+		if all = append(all, WithoutAborted(batches, row)...); from >= end {
 			return all
 		}
 		if r.Now().Sub(moved) > Patience {
@@ -104,8 +104,8 @@ func (r *Run) ReadBatches(topic string, index int32, from int64, committed bool)
 	}
 }
 
-// withoutAborted removes the batches of the transactions that the response lists as aborted.
-func withoutAborted(batches []Batch, row *protocol.FetchPartitionData) (kept []Batch) {
+// WithoutAborted removes the batches of the transactions that the response lists as aborted.
+func WithoutAborted(batches []Batch, row *protocol.FetchPartitionData) (kept []Batch) {
 	aborted := slices.Clone(row.AbortedTransactions)
 	for _, b := range batches {
 		begun := func(a protocol.FetchAbortedTransaction) bool {

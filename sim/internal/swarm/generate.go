@@ -144,7 +144,10 @@ func Generate(o Options) *plan.Plan {
 	g.genTieredStorage(isSwarm, noFaults)
 	g.fitFaultsToWorkloads()
 	// scenarios choose their own brokers, clients and configs
-	if isSwarm && o.Brokers == 0 && o.Clients == 0 && len(o.Overrides) == 0 {
+	if g.profile.tiered {
+		o.Scenarios = tieredScenarios(o.Scenarios)
+	}
+	if (isSwarm || g.profile.tiered) && len(o.Scenarios) > 0 && o.Brokers == 0 && o.Clients == 0 && len(o.Overrides) == 0 {
 		g.Scenarios = genScenarios(o, g.random)
 	}
 	return g.Plan

@@ -29,6 +29,11 @@ func genScenarios(o Options, random env.Random) (chosen []plan.Scenario) {
 	return chosen
 }
 
+// tieredScenarios returns the names of the scenarios about tiered storage.
+func tieredScenarios(names []string) []string {
+	return slices.DeleteFunc(slices.Clone(names), func(name string) bool { return !strings.HasPrefix(name, "tiered-") })
+}
+
 // transparentConfigs are the randomized configs that do not affect any response.
 const transparentConfigs = `journal.segment.bytes journal.max.bytes journal.checkpoint.bytes journal.commit.max.bytes arena.max.bytes arena.chunk.bytes
 	large.append.bytes log.index.interval.bytes scrub.bytes.per.second open.files.max metadata.log.max.record.bytes.between.snapshots
