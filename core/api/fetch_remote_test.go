@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"barnabas/core/config"
 	"barnabas/core/env"
 	"barnabas/core/metadata"
 	"barnabas/core/protocol"
@@ -179,9 +180,7 @@ func TestCorruptRemoteBytesAreNeverServed(t *testing.T) {
 	// Another leader has uploaded the same records under another name.
 	objects[0].MaxTimestamp++
 	r.store.Write(tier.PartitionPrefix("cluster", idOf("led"), 0)+objects[0].Name(), intact)
-	r.crash(false)
-	r.start()
-	r.advance(time.Second)
+	r.restart()
 	r.wantFetchAt(corrupt, time.Second, fmt.Sprint(corrupt))
 	r.store.Write(names[0], intact)
 	r.store.Corrupt(tier.PartitionPrefix("cluster", idOf("led"), 0)+objects[0].Name(), 20*tieredChunkBytes)
@@ -197,9 +196,7 @@ func TestAMissingObjectIsNotOutOfRange(t *testing.T) {
 	r.wantFetchAt(batchesPerObject+1, 15*time.Second, "KAFKA_STORAGE_ERROR")
 	r.wantLogged(names[1], 1)
 
-	r.crash(false)
-	r.start()
-	r.advance(time.Second)
+	r.restart()
 	r.logs = nil
 	r.wantFetchAt(batchesPerObject+1, 15*time.Second, "KAFKA_STORAGE_ERROR")
 	r.wantLogged(fmt.Sprintf("offsets %d to %d", batchesPerObject+1, 2*batchesPerObject-1), 1)
@@ -212,10 +209,8 @@ func TestRemoteRecordsWithoutAStoreAreAnError(t *testing.T) {
 	r := newTieredHarness(t, 1, tieredCacheBytes)
 	r.fill(8)
 	r.mustProduce("led", numberedBatch(8))
-	r.crash(false)
 	r.store = nil
-	r.start()
-	r.advance(time.Second)
+	r.restart()
 	r.wantFetchAt(0, time.Second, "KAFKA_STORAGE_ERROR")
 	r.wantFetchAt(8, time.Second, "8")
 	r.wantLogged("this broker has no object store", 1)
@@ -324,4 +319,56 @@ func TestAShareGroupReadsRemoteRecords(t *testing.T) {
 	if got := r.deadLetters(1000); len(got) != 1 || len(r.gets) == 0 {
 		t.Errorf("dead letters: got %q after %d requests, want one from the store", got, len(r.gets))
 	}
+}
+
+// The store has offsets 0 to 11 from epoch 3, but an unclean election has replaced them from 8 on.
+func TestOnlyTheReplicasOwnHistoryIsServed(t *testing.T) {
+	former := newTieredHarness(t, 1, tieredCacheBytes)
+	former.fill(12)
+	r := newTieredHarness(t, 1, tieredCacheBytes)
+	r.fill(8)
+	r.changeLeader(1)
+	r.mustProduce("led", numberedBatch(80))
+	r.evictAll()
+	own, _ := r.objects()
+	diverged, _ := former.objects()
+	content, _ := former.store.Read(diverged[0])
+	r.store.Remove(own[0])
+	r.store.Write(diverged[0], content)
+	r.restart()
+	if got := valuesOf(firstFetchResult(r.request(fetch("led", 0, 12), 12)).Records.Bytes); len(got) == 0 {
+		t.Fatal("the valid part of the object was not served")
+	}
+	r.advance(time.Second) // the following chunks are cached
+	if got := valuesOf(firstFetchResult(r.request(fetch("led", 4, 12), 12)).Records.Bytes); len(got) != 4 {
+		t.Errorf("records from offset 4: got %d, want 4", len(got))
+	}
+	r.wantFetchAt(8, time.Second, "80")
+	r.wantOffset(listOffsets("led", 1080), "8 1800 4")
+}
+
+func TestAFollowerServesRemoteRecordsToConsumers(t *testing.T) {
+	r := newTieredHarness(t, 1, tieredCacheBytes, "replica.selector.class", config.RackAwareSelector)
+	r.fill(8)
+	r.registerSecondBroker(false)
+	r.changeLeader(2)
+	if r.partition(0).IsLeader() {
+		t.Fatal("the broker is still the leader")
+	}
+	r.wantFetchAt(3, time.Second, "3")
+}
+
+func TestARecreatedTopicSharesNoCachedChunks(t *testing.T) {
+	r := newTieredHarness(t, 1, tieredCacheBytes)
+	r.fill(1)
+	r.wantFetchAt(0, time.Second, "0")
+	r.publish(protocol.Record{Message: &protocol.RemoveTopicRecord{TopicId: idOf("led")}})
+	me := []int32{1}
+	again := topic("led", 1, me, me, "remote.storage.enable", "true", "retention.ms", "-1", "local.retention.ms", "1")
+	id := idOf("other")
+	again[0].Message.(*protocol.TopicRecord).TopicId, again[1].Message.(*protocol.PartitionRecord).TopicId = id, id
+	r.publish(again...)
+	r.mustProduce("led", numberedBatch(7))
+	r.waitUntil("the eviction", func() bool { return r.broker.Replicas().Find(id, 0).Log.LocalStart() == 1 })
+	r.wantFetchAt(0, time.Second, "7")
 }

@@ -29,9 +29,7 @@ func TestListOffsetsReportsTheBoundariesOfTheTiers(t *testing.T) {
 	r.wantOffset(listOffsets("led", -5), "-1 -1 -1")
 	r.wantOffset(listOffsets("led", -6), "0 -1 3")
 	r.fill(8)
-	change := protocol.NewPartitionChangeRecord()
-	change.TopicId, change.PartitionId, change.Leader = idOf("led"), 0, 1
-	r.publish(protocol.Record{Message: change, Version: 1})
+	r.changeLeader(1)
 	r.mustProduce("led", numberedBatch(8))
 	r.wantOffset(listOffsets("led", -2), "0 -1 3")
 	r.wantOffset(listOffsets("led", -4), "8 -1 4")
@@ -107,4 +105,11 @@ func TestASearchWaitsForTheStoreOnlyUntilItsTimeout(t *testing.T) {
 	names, _ := r.objects()
 	r.store.Corrupt(names[0], 100)
 	r.wantOffset(m, "KAFKA_STORAGE_ERROR")
+}
+
+func TestAStoppingBrokerStillReportsItsTieredEnd(t *testing.T) {
+	r := newTieredHarness(t, 1, tieredCacheBytes)
+	r.fill(8)
+	r.onLoop(r.broker.Tier().Stop)
+	r.wantOffset(listOffsets("led", -5), "7 -1 3")
 }

@@ -222,3 +222,20 @@ func (r *tieredHarness) wantLogged(text string, times int) {
 		r.t.Errorf("log lines with %q: got %d, want %d: %q", text, n, times, r.logs)
 	}
 }
+
+// restart empties the broker's cache and catalogs.
+func (r *tieredHarness) restart() {
+	r.crash(false)
+	r.start()
+	r.advance(time.Second)
+}
+
+// changeLeader begins a new leader epoch of the first partition, in which the broker is a replica.
+func (r *tieredHarness) changeLeader(leader int32) {
+	change := protocol.NewPartitionChangeRecord()
+	change.TopicId, change.PartitionId, change.Leader = idOf("led"), 0, leader
+	if leader != 1 {
+		change.Replicas, change.Isr = []int32{1, leader}, []int32{1, leader}
+	}
+	r.publish(protocol.Record{Message: change, Version: 1})
+}

@@ -24,7 +24,7 @@ type WaitLimit struct {
 // are missing or corrupt.
 func (m *Manager) await(t *task.Task, p *replica.Partition, limit WaitLimit, attempt func() error) error {
 	for {
-		if m.stopped || !p.IsLeader() {
+		if !p.IsLeader() {
 			return protocol.ErrNotLeaderOrFollower
 		}
 		if err := attempt(); !errors.Is(err, ErrPending) {
