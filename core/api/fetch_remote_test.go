@@ -41,6 +41,16 @@ func TestOneRemoteReaderIsReadAheadOf(t *testing.T) {
 			t.Errorf("a request for %d bytes at position %d is not an aligned group", size, q.Offset)
 		}
 	}
+
+	// A reader that stops wastes one window, rounded up to a group.
+	const read, window = 10, 16
+	r.restart()
+	r.gets = nil
+	r.consume(read*batchesPerChunk, tieredChunkBytes)
+	r.advance(time.Second)
+	if got, _ := r.downloadedBytes(); got < (read+window)*tieredChunkBytes || got > (read+window+4)*tieredChunkBytes {
+		t.Errorf("downloaded chunks: got %d, want %d to %d", got/tieredChunkBytes, read+window, read+window+4)
+	}
 }
 
 func TestRemoteReadsDownloadEachByteOnce(t *testing.T) {
@@ -71,13 +81,14 @@ func TestRemoteReadsDownloadEachByteOnce(t *testing.T) {
 
 // Each load scans the cache, so tiny objects must not fill it with entries.
 func TestTheRemoteCacheBoundsItsEntries(t *testing.T) {
-	const objects = 1100
+	const maxEntries = 1024
+	const objects, recent = maxEntries + 50, 100
 	r := newTieredHarness(t, 1, 1<<30)
 	r.limits[env.LimitObjectBytes] = tieredChunkBytes / batchesPerChunk
 	r.fill(objects)
 	r.consume(objects, tieredChunkBytes)
 	r.gets = nil
-	if r.wantFetchAt(objects-1000, time.Second, fmt.Sprint(objects-1000)); len(r.gets) != 0 {
+	if r.wantFetchAt(recent, time.Second, fmt.Sprint(recent)); len(r.gets) != 0 {
 		t.Errorf("requests for a recent object: got %d, want 0", len(r.gets))
 	}
 	if r.wantFetchAt(0, time.Second, "0"); len(r.gets) == 0 {
@@ -226,15 +237,16 @@ func TestCachedChunksAreNotServedBelowTheLogStart(t *testing.T) {
 }
 
 func TestRemoteReadsAreThrottled(t *testing.T) {
-	const chunksPerSecond, chunks = 4, 64
-	r := newTieredHarness(t, 1, tieredCacheBytes,
-		"remote.log.manager.fetch.max.bytes.per.second", fmt.Sprint(chunksPerSecond*tieredChunkBytes))
-	r.fill(chunks * batchesPerChunk)
-	start := r.machine.Kernel.Now()
-	r.consume(chunks*batchesPerChunk, tieredChunkBytes)
-	const want = chunks / chunksPerSecond * time.Second
-	if took := r.machine.Kernel.Now().Sub(start); took < want-2*time.Second || took > want+2*time.Second {
-		t.Errorf("simulated time: got %s, want about %s", took, want)
+	const chunks, unlimitedRate = 40, 1 << 40
+	for _, rate := range []int64{4 * tieredChunkBytes, unlimitedRate - 1, unlimitedRate} {
+		r := newTieredHarness(t, 1, tieredCacheBytes, "remote.log.manager.fetch.max.bytes.per.second", fmt.Sprint(rate))
+		r.fill(chunks * batchesPerChunk)
+		start := r.machine.Kernel.Now()
+		r.consume(chunks*batchesPerChunk, tieredChunkBytes)
+		want := chunks * tieredChunkBytes * time.Second / time.Duration(rate)
+		if took := r.machine.Kernel.Now().Sub(start); took < want-2*time.Second || took > want+2*time.Second {
+			t.Errorf("simulated time at %d bytes per second: got %s, want about %s", rate, took, want)
+		}
 	}
 }
 

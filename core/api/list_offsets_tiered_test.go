@@ -47,7 +47,8 @@ func TestListOffsetsReportsTheBoundariesOfTheTiers(t *testing.T) {
 }
 
 func TestSearchesByTimestampSpanBothTiers(t *testing.T) {
-	const remote = 70 * batchesPerObject // more objects than a search visits in one step
+	const spansPerStep = 64
+	const remote = (spansPerStep + 2) * batchesPerObject
 	r := newTieredHarness(t, 1, tieredChunkBytes)
 	r.fill(remote)
 	result := func(n int) string { return fmt.Sprint(n, 1000+10*n, 3) }
