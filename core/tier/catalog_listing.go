@@ -92,7 +92,7 @@ func (m *Manager) listPartition(t *task.Task, s *replicaState, c *catalog) error
 			name := strings.TrimPrefix(listed.Name, c.prefix)
 			if o, ok := ParseObject(name, listed.Bytes); ok {
 				objects = append(objects, o)
-			} else if k, ok := ParseStartMarker(name); ok {
+			} else if k, ok := ParseStartMarker(name); ok && k.appliesTo(epoch, s.Log.Start()) {
 				c.addMarker(k, m.after(m.options.DeleteDelay))
 			}
 		}

@@ -98,7 +98,7 @@ func TestFirstUnmarked(t *testing.T) {
 		want := noOffset
 		for _, o := range m.objects {
 			for offset := o.Base; offset < o.End && o.Epoch <= epoch; offset++ {
-				givesUp := func(k seenMarker) bool { return offset < k.Offset && o.Epoch <= k.Epoch && k.Epoch <= epoch }
+				givesUp := func(k seenMarker) bool { return offset < k.Offset && o.Epoch <= k.Epoch }
 				if !slices.ContainsFunc(m.markers, givesUp) {
 					want = min(want, offset)
 				}

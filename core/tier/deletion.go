@@ -32,7 +32,7 @@ func (c *catalog) firstUnmarked(epoch record.LeaderEpoch) record.Offset {
 	for i := 0; i < len(c.objects) && c.minBaseFrom(i) < first; i++ {
 		o := &c.objects[i]
 		if o.Epoch != markedEpoch {
-			marked, markedEpoch = c.markedEnd(o.Epoch, epoch), o.Epoch
+			marked, markedEpoch = c.markedEnd(o.Epoch), o.Epoch
 		}
 		if o.Epoch <= epoch && marked < o.End {
 			first = min(first, max(o.Base, marked))
@@ -41,10 +41,10 @@ func (c *catalog) firstUnmarked(epoch record.LeaderEpoch) record.Offset {
 	return first
 }
 
-// markedEnd returns the highest offset of the markers whose epoch is in [from, to].
-func (c *catalog) markedEnd(from, to record.LeaderEpoch) (end record.Offset) {
+// markedEnd returns the offset below which markers have given up the records of the leader epoch.
+func (c *catalog) markedEnd(epoch record.LeaderEpoch) (end record.Offset) {
 	for _, k := range c.markers {
-		if from <= k.Epoch && k.Epoch <= to {
+		if k.Epoch >= epoch {
 			end = max(end, k.Offset)
 		}
 	}
@@ -70,12 +70,11 @@ func (c *catalog) firstSuperseded(k StartMarker) (StartMarker, bool) {
 	return StartMarker{}, false
 }
 
-// nextMarker returns the marker up to the leader epoch that first allows a deletion. Its dueAt is
-// Never if there is none.
-func (c *catalog) nextMarker(epoch record.LeaderEpoch) seenMarker {
+// nextMarker returns the marker that first allows a deletion. Its dueAt is Never if there is none.
+func (c *catalog) nextMarker() seenMarker {
 	next := seenMarker{dueAt: task.Never}
 	for _, k := range c.markers {
-		if k.Epoch > epoch || k.dueAt >= next.dueAt {
+		if k.dueAt >= next.dueAt {
 			continue
 		}
 		_, covers := c.firstCovered(k.StartMarker)
@@ -86,15 +85,10 @@ func (c *catalog) nextMarker(epoch record.LeaderEpoch) seenMarker {
 	return next
 }
 
-// nextDeletion returns when the leader of the epoch has something to delete, or Never.
-func (c *catalog) nextDeletion(epoch record.LeaderEpoch) task.Instant {
-	return c.nextMarker(epoch).dueAt
-}
-
 // needsDeletion reports whether a leader has a marker to write or something to delete.
 func (m *Manager) needsDeletion(s *replicaState) bool {
 	return s.summary.isKnown && s.LowWatermark() > s.summary.unmarked ||
-		s.catalog.isCurrent(s.Partition) && s.catalog.nextDeletion(s.epoch) <= m.env.Loop.Now()
+		s.catalog.isCurrent(s.Partition) && s.catalog.nextMarker().dueAt <= m.env.Loop.Now()
 }
 
 // writeMarker stores the low watermark as a start marker, if that gives up any stored records.
@@ -125,7 +119,7 @@ func (m *Manager) writeMarker(t *task.Task, s *replicaState, c *catalog, epoch r
 // deleteCovered deletes the objects and markers that are due, or as many as one job may.
 func (m *Manager) deleteCovered(t *task.Task, s *replicaState, c *catalog, epoch record.LeaderEpoch) error {
 	for range m.env.Limits.Of(env.LimitBackgroundPartitions) {
-		k := c.nextMarker(epoch)
+		k := c.nextMarker()
 		if k.dueAt > m.env.Loop.Now() || c.conflict != nil || !m.isLeaderIn(s.Partition, epoch) {
 			break
 		}

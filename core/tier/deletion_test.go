@@ -75,9 +75,12 @@ func TestRetentionStopsAtAMissingObject(t *testing.T) {
 	b := newEvictedBroker(t)
 	objects, _ := b.stored(0)
 	b.Store.Remove(testPrefix(0) + objects[1].Name())
-	b.config.RetentionAge = time.Second
 	b.restart()
-	b.advance(30 * time.Second)
+	b.run(func(*task.Task) { b.tier.LoadStatus(b.partition(0)) })
+	b.advance(2 * minCatalogAge)
+	b.config.RetentionAge = time.Second
+	b.publish()
+	b.advance(10 * time.Second)
 	b.wantStarts(8, 24)
 	b.wantLines("offset 8")
 	b.deleteRecords(16)
@@ -164,6 +167,28 @@ func TestMarkerSparesLaterEpochs(t *testing.T) {
 	b.advance(time.Minute)
 	b.wantStarts(6, 20)
 	b.wantObjects(6, 14, 14, 16, 16, 17, 17, 20)
+}
+
+func TestMarkersOfALostFutureAreIgnored(t *testing.T) {
+	b := newTestBroker(t, 1)
+	for _, k := range []StartMarker{{100, 1}, {100, 2}} {
+		b.Store.Write(testPrefix(0)+k.Name(), nil)
+	}
+	b.produce(9)
+	b.advance(time.Minute)
+	b.wantStarts(0, 8)
+	b.wantObjects(0, 8)
+}
+
+func TestDeposedLeaderSparesItsSuccessorsObjects(t *testing.T) {
+	b := newEvictedBroker(t)
+	successors := Object{Base: 2, End: 5, Epoch: 2, BatchBytes: 100}
+	b.Store.Write(testPrefix(0)+successors.Name(), make([]byte, 200))
+	b.deleteRecords(24)
+	b.advance(2 * lateWriteWindow)
+	if objects, _ := b.stored(0); len(objects) != 1 || objects[0].Epoch != 2 {
+		t.Errorf("objects: got %+v, want only that of leader epoch 2", objects)
+	}
 }
 
 func TestDisableAndEnableAgain(t *testing.T) {

@@ -49,6 +49,13 @@ func (k StartMarker) StartIn(epochs []storage.EpochStart) record.Offset {
 	return k.Offset
 }
 
+// appliesTo reports whether a replica in the leader epoch may act on the marker. That excludes a
+// successor's marker, and one of the same epoch that is ahead of the log. Either would keep deleting
+// new records if the cluster was restored from a backup and uses its leader epochs a second time.
+func (k StartMarker) appliesTo(epoch record.LeaderEpoch, start record.Offset) bool {
+	return k.Epoch < epoch || k.Epoch == epoch && k.Offset <= start
+}
+
 // covers reports whether the marker allows the object's deletion.
 func (k StartMarker) covers(o Object) bool {
 	if mutant.On(mutant.DeletesAnyEpoch) {

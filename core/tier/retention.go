@@ -13,7 +13,7 @@ import (
 // partition is quiet. No record is given up on the basis of a summary alone.
 type catalogSummary struct {
 	isKnown bool // the partition was listed in this leader epoch
-	hasGap  bool // retention applies, and no object has some offset below the local start offset
+	hasGap  bool // no object has some offset below the local start offset
 
 	tieredEnd   record.Offset
 	unmarked    record.Offset // a low watermark above this needs a start marker
@@ -41,7 +41,7 @@ func summarize(p *replica.Partition, c *catalog) catalogSummary {
 	if mutant.On(mutant.OverlapCountsTwice) {
 		s.bytesAfterOldest = s.remoteBytes
 	}
-	s.hasGap = end < l.LocalStart() && hasRemoteRetention(l)
+	s.hasGap = end < l.LocalStart()
 	return s
 }
 
@@ -123,7 +123,7 @@ func (m *Manager) applyMarkers(s *replicaState, c *catalog) {
 // checkRetentionGap returns an error if an object is missing. Retention stops there, because the
 // age of the missing records is unknown, and the listing may be wrong (rule R6).
 func (m *Manager) checkRetentionGap(s *replicaState, c *catalog, epoch record.LeaderEpoch) error {
-	if !m.isLeaderIn(s.Partition, epoch) || !summarize(s.Partition, c).hasGap {
+	if !m.isLeaderIn(s.Partition, epoch) || !hasRemoteRetention(s.Log) || !summarize(s.Partition, c).hasGap {
 		return nil
 	}
 	gap := c.walk(historyOf(s.Partition), s.Log.Start(), func(extent) bool { return true })

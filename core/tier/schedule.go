@@ -163,7 +163,7 @@ func (m *Manager) maintain(t *task.Task, s *replicaState) error {
 		return m.prepareFollowerEviction(t, s)
 	}
 	epoch := s.epoch
-	c, err := m.loadInBackground(t, s, s.summary.hasGap)
+	c, err := m.loadInBackground(t, s, s.summary.hasGap && hasRemoteRetention(s.Log))
 	if err == nil {
 		err = m.verifyObjects(t, s, c, 0, m.evictableEnd(s, noOffset))
 	}

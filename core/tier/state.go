@@ -126,7 +126,7 @@ func (m *Manager) releaseMemory(s *replicaState) {
 	idle := m.env.Loop.Now().Sub(c.usedAt)
 	isIdle := idle >= minCatalogAge && idle/idleIntervals >= m.options.Interval
 	switch {
-	case isIdle && c.conflict == nil && !(s.IsLeader() && c.nextDeletion(s.epoch) != task.Never):
+	case isIdle && c.conflict == nil && !(s.IsLeader() && c.nextMarker().dueAt != task.Never):
 		s.catalog, s.pipeline = nil, nil
 	case !c.isListed:
 		c.forgetBelow(s.Log.LocalStart())
