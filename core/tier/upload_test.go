@@ -397,3 +397,53 @@ func TestBuilderNormalizesCompactedRanges(t *testing.T) {
 		}
 	}
 }
+
+func TestLatePutStoresTheSameBytes(t *testing.T) {
+	b := newTestBroker(t, 1)
+	isFirst := true
+	b.Store.Intercept = func(r *simstore.Request) {
+		if r.Op == simstore.OpPut && strings.HasPrefix(r.Name, testPrefix(0)) && isFirst {
+			r.Effect, r.Delay, isFirst = simstore.Late, time.Minute, false
+		}
+	}
+	for range 3 {
+		b.produce(4)
+		b.advance(5 * testInterval)
+	}
+	b.advance(time.Minute)
+	b.wantObjects(0, 4, 4, 8)
+}
+
+func TestUploadsResumeAtTheLogStart(t *testing.T) {
+	b := newTestBroker(t, 1)
+	b.produce(5)
+	b.advance(2 * testInterval)
+	b.produce(8)
+	b.deleteRecords(9)
+	b.advance(2 * testInterval)
+	b.wantObjects(0, 4, 9, 12)
+}
+
+func TestDeposedLeaderSendsNothing(t *testing.T) {
+	b := newTestBroker(t, 1, func(b *testBroker) { b.copyRate = 1 })
+	b.produce(17)
+	b.advance(2 * testInterval) // the second object is built, and waits for the quota
+	b.elect(2)
+	b.copyRate = 1 << 62
+	b.advance(time.Minute)
+	b.wantObjects(0, 8)
+}
+
+func TestObjectsOfAnotherHistoryAreLeftAlone(t *testing.T) {
+	lost := newTestBroker(t, 1)
+	lost.produce(5)
+	lost.advance(2 * testInterval)
+	lost.Crash(false)
+
+	b := newTestBrokerIn(t, lost.World, 1, func(b *testBroker) { b.epoch = 1 }) // elected with an empty log
+	b.produce(9)
+	b.advance(3 * testInterval)
+	b.wantObjects(0, 4, 0, 8)
+	b.wantStarts(0, 8)
+	b.wantLines()
+}
