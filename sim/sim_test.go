@@ -34,7 +34,7 @@ func mustBeClean(t *testing.T, o Options) Result {
 
 // This is a small campaign. CI and `just swarm` run larger ones.
 func TestSwarmIsClean(t *testing.T) {
-	for _, profile := range []string{"swarm", "single", "replicas", "full"} {
+	for _, profile := range []string{"swarm", "single", "replicas", "full", "tiered"} {
 		t.Run(profile, func(t *testing.T) {
 			var acked uint64
 			seeds := uint64(6)

@@ -189,17 +189,17 @@ var definitions = [NumChecks]definition{
 		{causes: StoreError, grace: remoteReadRetry, only: protocol.ErrRequestTimedOut},
 	}},
 	// A reader makes no progress at a remote offset. The question names the leader.
-	RemoteReadStall: {"Standstill/remote-read", []rule{
+	RemoteReadStall: {"Standstill/client", []rule{
 		{causes: SlowStore},
 		{causes: StoreError, grace: remoteReadRetry},
 	}},
 	// Likewise, but this does not extend the time in which the cluster must settle.
-	RemoteReadQueued: {"Standstill/remote-read", []rule{
+	RemoteReadQueued: {"Standstill/client", []rule{
 		{causes: RemoteReadQueue},
 	}},
 	// A replica that ends below its leader's local start offset stays out of the ISR. The question
 	// names both. The grace periods include the time to catch up.
-	BootstrapStall: {"Liveness/bootstrap", []rule{
+	BootstrapStall: {"Liveness/settle", []rule{
 		{causes: SlowStore, grace: planinfo.StallTimeout},
 		{causes: StoreError, grace: storeRetry + planinfo.StallTimeout},
 	}},
