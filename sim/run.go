@@ -57,7 +57,12 @@ func run(p *plan.Plan, o Options) Result {
 func runCluster(p *plan.Plan, o Options) Result {
 	s := newSimulation(p, o)
 	s.build()
-	end := task.Instant(0).Add(p.Virtual)
+	return s.runPhases()
+}
+
+// runPhases runs a simulation that was just built to its end.
+func (s *simulation) runPhases() Result {
+	end := task.Instant(0).Add(s.plan.Virtual)
 	s.runFaultPhase()
 	if s.cluster != nil {
 		s.cluster.checkAvailabilityDuringOutage()

@@ -72,7 +72,7 @@ func randomPlan(t *rapid.T) *Plan {
 		return Consumer{
 			ID: id.Draw(t, "id"), Topic: p.Topics[0], Partition: rapid.Int32Range(0, 3).Draw(t, "partition"), WaitMax: times.Draw(t, "wait"), BytesMin: rapid.Int32Range(0, 9).Draw(t, "least"),
 			BytesMax: rapid.Int32Range(1, 1<<31-1).Draw(t, "most"), Rereads: id.Draw(t, "rereads"), Wanders: id.Draw(t, "wanders"),
-			Ends: id.Draw(t, "ends"), Session: rapid.Bool().Draw(t, "session"),
+			Ends: id.Draw(t, "ends"), StartAt: times.Draw(t, "start"), Session: rapid.Bool().Draw(t, "session"),
 		}
 	}
 	for range rapid.IntRange(0, 3).Draw(t, "clients") {
@@ -140,7 +140,7 @@ func randomFault(t *rapid.T, p *Plan, times *rapid.Generator[time.Duration], id 
 	f := Fault{ID: id.Draw(t, "id"), At: times.Draw(t, "at"), Kind: rapid.SampledFrom(Kinds()).Draw(t, "kind")}
 	r := kindSyntaxes()[f.Kind]
 	f.When = rapid.SampledFrom(append(States(), "", "", "")).Draw(t, "when")
-	if r.hasBroker && (f.When == "" || rapid.Bool().Draw(t, "named")) {
+	if r.hasBroker && (f.When == "" && !r.mayOmitBroker || rapid.Bool().Draw(t, "named")) {
 		f.Broker = int32(rapid.IntRange(1, p.Brokers()).Draw(t, "broker"))
 	}
 	if r.hasDown {
@@ -160,6 +160,12 @@ func randomFault(t *rapid.T, p *Plan, times *rapid.Generator[time.Duration], id 
 	}
 	if r.numberName != "" {
 		f.Number = rapid.Uint64Range(r.minNumber, r.maxNumber).Draw(t, "number")
+	}
+	if r.hasDelay {
+		f.Delay = times.Draw(t, "delay")
+	}
+	if r.hasTopic {
+		f.Topic = p.Topics[0]
 	}
 	if r.hasRule {
 		f.Says = rapid.SampledFrom([]string{"Produce lose=answer", "Fetch delay=2s times=3"}).Draw(t, "says")
