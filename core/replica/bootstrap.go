@@ -84,6 +84,7 @@ func (b *Bootstrap) Restart(s *storage.Snapshot) error {
 	state := &p.fetchState
 	state.bootstrap, state.isDelayed = nil, false
 	p.highWatermark = max(p.highWatermark, p.Log.Start())
+	p.diskFull = false // the journal took the entry, and there may be no batch left to fetch
 	p.observe()
 	p.markFetchDirty()
 	state.fetcher.wake.Raise()

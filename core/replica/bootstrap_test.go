@@ -91,6 +91,15 @@ func TestFollowerReportsABootstrapOnceItIsDurable(t *testing.T) {
 	}
 }
 
+// The follower would otherwise ask to leave the ISR again and again until the next append.
+func TestBootstrapEndsAFullDisk(t *testing.T) {
+	machine, p, attempts := newBootstrappingFollower(t)
+	p.diskFull = true
+	if err := restart(machine, (*attempts)[0], snapshotTo(0, 50)); err != nil || p.diskFull {
+		t.Errorf("got error %v, and a full disk: %t", err, p.diskFull)
+	}
+}
+
 func TestObsoleteBootstrapChangesNothing(t *testing.T) {
 	for name, change := range map[string]func(*Partition){
 		"new leader epoch": func(p *Partition) { f := p.fetchState.fetcher; p.stopFollowing(); p.startFollowing(f) },
