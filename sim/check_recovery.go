@@ -81,7 +81,7 @@ func (b *broker) checkDisk() {
 		held, err = b.durableReader.Read(b.diskImage(true))
 		b.checkLogStructure(err)
 	}
-	s.tiering.addRemoteRecords(held)
+	s.tiering.useRemoteRecords(held)
 	if s.cluster != nil {
 		s.cluster.checkDisk(b, held)
 		return

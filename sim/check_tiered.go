@@ -274,15 +274,14 @@ func (c *tieringChecker) onDelete(r *simstore.Request) {
 	}
 }
 
-// addRemoteRecords adds the records in the object store to the logs of a disk that have evicted
-// them. c may be nil.
-func (c *tieringChecker) addRemoteRecords(held ledger.DiskContents) {
+// useRemoteRecords takes the evicted records of a disk's logs from the object store. c may be nil.
+func (c *tieringChecker) useRemoteRecords(held ledger.DiskContents) {
 	if c == nil {
 		return
 	}
 	for _, log := range held.Logs {
 		if log.Start < log.LocalStart {
-			log.AddRemoteRuns(&c.partition(logKey{log.Topic, log.Partition}).StoredPartition)
+			log.UseRemoteRuns(&c.partition(logKey{log.Topic, log.Partition}).StoredPartition)
 		}
 	}
 }

@@ -58,9 +58,14 @@ func (s *StoredPartition) CoveredEnd(from int64, epoch int32) int64 {
 	return from
 }
 
-// AddRemoteRuns adds the stored records below the log's local start offset to its runs, so that
-// CheckDisk finds them there.
-func (l *Log) AddRemoteRuns(s *StoredPartition) {
+// UseRemoteRuns replaces the log's records below its local start offset with those in the store, so
+// that CheckDisk looks for them there. The broker never reads what its disk may still have of them.
+func (l *Log) UseRemoteRuns(s *StoredPartition) {
+	for i := range l.Runs {
+		run := &l.Runs[i]
+		evicted := min(max(l.LocalStart-run.Base, 0), int64(run.Count))
+		run.Base, run.First.Number, run.Count = run.Base+evicted, run.First.Number+uint32(evicted), run.Count-int32(evicted)
+	}
 	for _, o := range s.Objects {
 		for _, run := range o.Runs {
 			if run.Base < l.LocalStart {
