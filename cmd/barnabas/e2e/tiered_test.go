@@ -78,9 +78,9 @@ func (topic *tieredTopic) verify(b *broker, from int64) {
 	c := newClient(topic.t, b, kgo.ConsumeTopics(topic.name), kgo.ConsumeStartOffset(kgo.NewOffset().At(from)),
 		kgo.ConsumeResetOffset(kgo.NoResetOffset()))
 	defer c.Close()
-	read, ctx := make([]int64, len(topic.ends)), testContext(topic.t)
+	read := make([]int64, len(topic.ends))
 	for unfinished := len(read); unfinished > 0; {
-		for _, r := range pollRecords(topic.t, ctx, c) {
+		for _, r := range pollRecords(topic.t, testContext(topic.t), c) {
 			if want := from + read[r.Partition]; r.Offset != want || !bytes.Equal(r.Value, topic.value(r.Partition, want)) {
 				topic.t.Fatalf("partition %d: got offset %d with %.8x, want the record at %d", r.Partition, r.Offset, r.Value, want)
 			}
@@ -91,27 +91,32 @@ func (topic *tieredTopic) verify(b *broker, from int64) {
 	}
 }
 
-// localStarts returns the lowest and the highest local start offset of the topic's leaders, or -1.
-func localStarts(t *testing.T, admin *kadm.Client, topic string) (lowest, highest int64) {
+// localStarts returns the lowest local start offset of the topic's leaders and the sum of all, or -1.
+func localStarts(t *testing.T, admin *kadm.Client, topic string) (lowest, sum int64) {
 	starts, err := admin.ListLocalLogStartOffsets(testContext(t), topic)
 	if cmp.Or(err, starts.Error()) != nil || len(starts[topic]) == 0 {
 		return -1, -1
 	}
 	lowest = starts[topic][0].Offset
-	starts.Each(func(o kadm.ListedOffset) { lowest, highest = min(lowest, o.Offset), max(highest, o.Offset) })
-	return lowest, highest
+	starts.Each(func(o kadm.ListedOffset) { lowest, sum = min(lowest, o.Offset), sum+o.Offset })
+	return lowest, sum
 }
 
-// awaitEvicted waits until no leader has more than localBytes of values on its disk.
+// awaitEvicted waits until no leader has more than localBytes of values on its disk. The timeout
+// applies to each step of progress, because the store's speed determines the total time.
 func (topic *tieredTopic) awaitEvicted(b *broker, localBytes int) {
 	topic.t.Helper()
 	c := newClient(topic.t, b)
 	defer c.Close()
-	waitFor(topic.t, b.process, "eviction of "+topic.name, func() bool {
-		time.Sleep(time.Duration(20+len(topic.ends)/4) * time.Millisecond) // polling is expensive
-		lowest, _ := localStarts(topic.t, kadm.NewClient(c), topic.name)
-		return lowest >= topic.ends[0]-int64(localBytes/topic.valueBytes)
-	})
+	lowest, sum := int64(-1), int64(-1)
+	for lowest < topic.ends[0]-int64(localBytes/topic.valueBytes) {
+		before := sum
+		waitFor(topic.t, b.process, "eviction of "+topic.name, func() bool {
+			time.Sleep(time.Duration(20+len(topic.ends)/4) * time.Millisecond) // polling is expensive
+			lowest, sum = localStarts(topic.t, kadm.NewClient(c), topic.name)
+			return sum > before
+		})
+	}
 }
 
 // segmentBytes returns the size of the segment files in a partition's directory.
