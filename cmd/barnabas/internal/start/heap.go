@@ -15,28 +15,45 @@ const (
 	minGCPercent      = 40
 )
 
+// Tiered storage keeps over 100 MiB of buffers in the heap, and replaces them as fast as it transfers
+// data. They hold no pointers and cost the collector almost nothing, so they get less headroom.
+const (
+	bufferHeadroomBytes = 32 << 20
+	minTieredGCPercent  = 20
+)
+
 // limitHeapHeadroom adjusts GOGC after each collection, unless the operator has set GOGC or
 // GOMEMLIMIT.
-func limitHeapHeadroom() {
+func limitHeapHeadroom(isTiered bool) {
 	if os.Getenv("GOGC") == "" && os.Getenv("GOMEMLIMIT") == "" {
-		adjustGCPercent(gcPercent(0))
+		adjustGCPercent(gcPercent(0), isTiered)
 	}
 }
 
 // adjustGCPercent replaces the current GOGC if the live heap calls for another, and runs again
 // after the next collection.
-func adjustGCPercent(current int) {
-	live := []metrics.Sample{{Name: "/gc/heap/live:bytes"}}
-	metrics.Read(live)
-	percent := gcPercent(live[0].Value.Uint64())
+func adjustGCPercent(current int, isTiered bool) {
+	heap := []metrics.Sample{{Name: "/gc/heap/live:bytes"}, {Name: "/gc/scan/heap:bytes"}}
+	metrics.Read(heap)
+	percent := gcPercent(heap[0].Value.Uint64())
+	if isTiered {
+		percent = tieredGCPercent(heap[0].Value.Uint64(), heap[1].Value.Uint64())
+	}
 	if percent != current {
 		debug.SetGCPercent(percent)
 	}
-	runtime.AddCleanup(new(*byte), adjustGCPercent, percent)
+	runtime.AddCleanup(new(*byte), func(current int) { adjustGCPercent(current, isTiered) }, percent)
 }
 
 // gcPercent returns the GOGC for a live heap. It is a multiple of 10, because each change briefly
 // stops all goroutines.
 func gcPercent(liveBytes uint64) int {
 	return max(int(heapHeadroomBytes*10/max(liveBytes, heapHeadroomBytes))*10, minGCPercent)
+}
+
+// tieredGCPercent is gcPercent with the usual headroom only for the part of the heap that has
+// pointers.
+func tieredGCPercent(liveBytes, scannedBytes uint64) int {
+	headroom := bufferHeadroomBytes + scannedBytes*uint64(gcPercent(scannedBytes))/100
+	return min(max(int(headroom*10/max(liveBytes, 1))*10, minTieredGCPercent), gcPercent(liveBytes))
 }

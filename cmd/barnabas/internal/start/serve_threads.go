@@ -17,7 +17,7 @@ func serveWithThreads(s BrokerSpec, stop <-chan struct{}) error {
 	if n := threadCount(os.Getenv("GOMAXPROCS"), now, runtime.NumCPU()); n != now {
 		runtime.GOMAXPROCS(n)
 	}
-	limitHeapHeadroom()
+	limitHeapHeadroom(s.Settings.HasTieredStorage())
 	return Serve(s, stop)
 }
 
