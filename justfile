@@ -237,6 +237,7 @@ perf-tiered DIR='tiered-data' MIB='10240':
     go build -o barnabas ./cmd/barnabas
     go run ./cmd/barnabas/perf/scale ./barnabas {{quote(DIR)}} tiered-latency
     go run ./cmd/barnabas/perf/scale ./barnabas {{quote(DIR)}} tiered-reads
+    go run ./cmd/barnabas/perf/scale ./barnabas {{quote(DIR)}} tiered-memory
     go run ./cmd/barnabas/perf/scale ./barnabas {{quote(DIR)}} tiered-replica {{quote(MIB)}}
 
 # Measure the cost of consumer groups and compaction on an idle disk (DIR).

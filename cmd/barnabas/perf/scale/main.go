@@ -35,6 +35,7 @@ var measurements = []measurement{
 	{"cluster", "partitions", []int{10_000, 100_000}, measureCluster},
 	{"tiered-latency", "MB/s", []int{20}, measureTieredLatency},
 	{"tiered-reads", "MiB", []int{1024}, measureTieredReads},
+	{"tiered-memory", "MiB", []int{1024}, measureTieredMemory},
 	{"tiered-replica", "MiB", []int{1024, 10_240}, measureTieredReplica},
 }
 
@@ -68,7 +69,7 @@ func main() {
 	flags.IntVar(&o.steadyBytes, "steady-bytes", 500_000_000, "producers: the size of the load on one partition")
 	flags.BoolVar(&o.killsController, "kill-controller", false, "cluster: kill the active controller instead of another broker")
 	flags.DurationVar(&o.phase, "phase", 10*time.Second, "tiered-latency: the length of each of the five phases")
-	flags.DurationVar(&o.storeDelay, "store-delay", 50*time.Millisecond, "tiered-reads: the time added to each request to the object store")
+	flags.DurationVar(&o.storeDelay, "store-delay", 50*time.Millisecond, "tiered-reads, tiered-memory: the time added to each request to the object store")
 	flags.Usage = func() {
 		fmt.Fprint(os.Stderr, "usage: scale [FLAGS] BARNABAS DIR MEASUREMENT [SIZE...]\n\nMeasurements and default sizes:\n")
 		for _, m := range measurements {

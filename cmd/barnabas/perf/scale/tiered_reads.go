@@ -6,14 +6,10 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
-	"sync"
-	"time"
 )
 
 const (
 	tieredBatchBytes = 128 << 10
-	widePartitions   = 200
-	wideConsumers    = 50
 	repeatedReaders  = 10
 	mebibyte         = 1 << 20
 	gibibyte         = 1 << 30
@@ -27,24 +23,16 @@ func (r *run) newEvictingTopics(prefix string, partitions, mebibytes int) *topic
 	return t
 }
 
-// measureTieredReads measures consumers of evicted records. It compares the broker's memory with
-// that of a broker without tiering under the same load.
+// measureTieredReads measures consumers of evicted records.
 func measureTieredReads(r *run, mebibytes int) {
-	r.createBrokers(1)
-	plainPeak, plainAnonymous := r.measureMixedLoad(mebibytes, nil)
-	r.removeBrokers()
-
 	store := r.startStore()
 	defer store.close(r)
 	store.delay.Store(int64(r.storeDelay))
 	r.createBrokers(1, store.brokerConfigs()...)
 	r.measureOneReader(mebibytes, store)
-	for _, size := range []int{24, 48, 96} {
-		r.measureRepeatedReaders(size, store)
-	}
-	peak, anonymous := r.measureMixedLoad(mebibytes, store)
-	r.report("mixed load: extra peak resident MiB", peak-plainPeak)
-	r.report("mixed load: extra peak anonymous MiB", anonymous-plainAnonymous)
+	// The smaller partition fits into the broker's read-ahead buffers, which precede the cache.
+	r.measureRepeatedReaders(48, store)
+	r.measureRepeatedReaders(96, store)
 }
 
 func (r *run) measureOneReader(mebibytes int, store *objectStore) {
@@ -84,46 +72,4 @@ func (r *run) measureRepeatedReaders(mebibytes int, store *objectStore) {
 		return nil
 	})
 	r.report(name+": bytes got per byte served", store.takeCounts().bytesSent/(repeatedReaders*t.bytes()))
-}
-
-// measureMixedLoad has many consumers read a restarted broker while another topic is written at full
-// speed, and returns the peaks of its memory in MiB. Without a store, no topic is tiered.
-func (r *run) measureMixedLoad(mebibytes int, store *objectStore) (peak, anonymous float64) {
-	name := "mixed load with tiering"
-	wide, written := r.newEvictingTopics("wide", widePartitions, mebibytes), r.newEvictingTopics("written", 8, mebibytes)
-	wideSettles, writtenSettles := wide.awaitEvicted(0), written.awaitEvicted(0)
-	if store == nil {
-		name, wide.configs, written.configs = "mixed load without tiering", nil, nil
-		wideSettles, writtenSettles = wide.awaitInSync, written.awaitInSync
-	}
-	r.step(name, wide.create, written.create, wide.produceAll(2), wideSettles, r.terminate, r.start)
-	if store != nil {
-		store.takeCounts()
-	}
-	r.step(name, func() error {
-		var running sync.WaitGroup
-		var readErr, writeErr error
-		running.Go(func() { readErr = wide.verifyWith(wideConsumers) })
-		running.Go(func() { writeErr = errors.Join(written.produceAll(2)(), writtenSettles()) })
-		done := make(chan struct{})
-		go func() {
-			running.Wait()
-			close(done)
-		}()
-		for b := r.brokers[0]; ; {
-			anonymous = max(anonymous, float64(b.memory("RssAnon"))/mebibyte)
-			select {
-			case <-done:
-				peak = float64(b.memory("VmHWM")) / mebibyte
-				return errors.Join(readErr, writeErr)
-			case <-time.After(10 * time.Millisecond):
-			}
-		}
-	})
-	r.report(name+": peak resident MiB", peak)
-	r.report(name+": peak anonymous MiB", anonymous)
-	if store != nil {
-		r.report(name+": bytes got per byte served", store.takeCounts().bytesSent/wide.bytes())
-	}
-	return peak, anonymous
 }
