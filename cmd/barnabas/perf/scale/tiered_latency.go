@@ -5,6 +5,7 @@ package main
 import (
 	"fmt"
 	"slices"
+	"syscall"
 	"time"
 )
 
@@ -13,24 +14,27 @@ const (
 	latencySegmentBytes = 32 << 20
 )
 
-// measureTieredLatency produces at a fixed rate, in turns to a topic without tiering and to one that
-// uploads and evicts each segment. The last phase has tiering on and the store down.
+// measureTieredLatency produces at a fixed rate, in turns to a topic that deletes each closed segment
+// and to one that uploads it first. The last phase has tiering on and the store down.
 func measureTieredLatency(r *run, megabytesPerSecond int) {
 	store := r.startStore()
 	defer store.close(r)
-	r.createBrokers(1, store.brokerConfigs()...)
+	store.discards.Store(true)
+	r.createBrokers(1, append(store.brokerConfigs(), "log.retention.check.interval.ms=1000")...)
 	interval := time.Second * latencyBatchBytes / time.Duration(megabytesPerSecond*1e6)
 	rounds := int(r.phase / interval)
 	plain, tiered := r.newTopics("plain", 1, rounds, latencyBatchBytes), r.newTopics("tiered", 1, rounds, latencyBatchBytes)
-	plain.configs = []string{fmt.Sprint("segment.bytes=", latencySegmentBytes)}
-	tiered.configs = append(slices.Clone(plain.configs), "remote.storage.enable=true", "local.retention.bytes=1")
+	segment := fmt.Sprint("segment.bytes=", latencySegmentBytes)
+	plain.configs = []string{segment, "retention.bytes=1"}
+	tiered.configs = []string{segment, "remote.storage.enable=true", "local.retention.bytes=1"}
+	syncAll := func() error { syscall.Sync(); return nil } // earlier writes of other programs
 	// The warm-up makes the journal allocate its segments.
 	warmUp := r.newTopics("warm-up", 1, 512, 1<<20)
-	r.step("create", plain.create, tiered.create, warmUp.create, warmUp.produceAll(2), r.awaitIdle)
+	r.step("create", plain.create, tiered.create, warmUp.create, warmUp.produceAll(2), syncAll, r.awaitIdle)
 	var off, on, down []time.Duration
 	for range 2 {
-		r.step("without tiering", plain.produceAtRate(interval, &off))
-		r.step("with tiering", tiered.produceAtRate(interval, &on), tiered.awaitEvicted(2*latencySegmentBytes))
+		r.step("without tiering", plain.produceAtRate(interval, &off), r.awaitIdle)
+		r.step("with tiering", tiered.produceAtRate(interval, &on), tiered.awaitEvicted(2*latencySegmentBytes), r.awaitIdle)
 	}
 	store.isDown.Store(true)
 	r.step("with the store down", tiered.produceAtRate(interval, &down))
