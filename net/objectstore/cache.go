@@ -13,6 +13,8 @@ import (
 const (
 	// smallRangeBytes is the size up to which a range, such as a trailer, is cached on its first read.
 	smallRangeBytes = 64 << 10
+	// headStart is the number of reads that are credited to a range when it enters the cache.
+	headStart = 2
 	// hashSlots is the size of the cache's two hash tables.
 	hashSlots = 4096
 )
@@ -89,9 +91,17 @@ func (c *cache) offer(key string, p []byte) {
 	}
 	c.closing.RLock()
 	defer c.closing.RUnlock()
-	if c.entries != nil && int64(len(p)) <= c.entries.MaxCost() {
-		c.entries.Set(key, bytes.Clone(p), int64(len(p)))
-		c.entries.Wait() // for the admission, so that copies cannot pile up in ristretto's queue
+	if c.entries == nil || int64(len(p)) > c.entries.MaxCost() {
+		return
+	}
+	c.entries.Set(key, bytes.Clone(p), int64(len(p)))
+	c.entries.Wait() // for the admission, so that copies cannot pile up in ristretto's queue
+	// In a repeated scan, each missed range has been read once more than the cached ones ahead of it,
+	// and would evict them just before their turn. So an admitted range gets a head start.
+	if _, isAdmitted := c.entries.GetTTL(key); isAdmitted {
+		for range headStart {
+			c.entries.Get(key)
+		}
 	}
 }
 
