@@ -157,8 +157,8 @@ func (p *Partition) epochEnd(epoch record.LeaderEpoch) record.Offset {
 	return tier.StartMarker{Offset: p.End, Epoch: epoch}.StartIn(p.snapshot.Epochs().All())
 }
 
-// overtakingObjects is how many objects are assumed to overtake an upload in progress.
-const overtakingObjects = 8
+// OvertakingObjects is how many objects are assumed to overtake an upload in progress.
+const OvertakingObjects = 8
 
 // lastBeforeInterruption returns the object before the last gap, if so few objects follow the gap
 // that its upload may have been in progress when the cluster was lost.
@@ -167,7 +167,7 @@ func (p *Partition) lastBeforeInterruption(gaps []gap) (tier.Object, bool) {
 		return tier.Object{}, false
 	}
 	g := gaps[len(gaps)-1]
-	if len(p.history)-g.next > min(g.next, overtakingObjects) {
+	if len(p.history)-g.next > min(g.next, OvertakingObjects) {
 		return tier.Object{}, false
 	}
 	last := p.history[g.next-1]

@@ -98,24 +98,35 @@ func (p *Plan) chooseTopics(all []*listedTopic) {
 		case l.partitions.Len() == 0:
 			p.Deleted = append(p.Deleted, Deleted{name, l.id, "the object store has none of its records"})
 		default:
-			p.Topics = append(p.Topics, newTopic(l))
+			p.addTopic(l)
 		}
 	}
 }
 
-func newTopic(l *listedTopic) *Topic {
+// MaxAddedPartitions is how many partitions a topic can have gained since its topic object was
+// written. A higher index is taken for a stray copy, instead of creating all partitions below it.
+const MaxAddedPartitions = 10_000
+
+func (p *Plan) addTopic(l *listedTopic) {
 	topic := &Topic{Name: l.object.Name, ID: l.id}
 	for _, c := range l.object.Configs {
 		topic.Configs.Set(c.Name, c.Value)
 	}
-	// The topic object may predate an increase of the partition count.
-	indexes := l.partitions.Keys()
-	for index := range max(l.object.Partitions, indexes[len(indexes)-1]+1) {
-		p := cmp.Or(l.partitions.At(index), &Partition{Index: index})
-		p.topic = topic
-		topic.Partitions = append(topic.Partitions, p)
+	count := l.object.Partitions
+	for index, partition := range l.partitions.All {
+		if index-l.object.Partitions < MaxAddedPartitions {
+			count = max(count, index+1)
+			continue
+		}
+		err := fmt.Errorf("topic %s has %d partitions, but there are objects under %s", topic.Name, l.object.Partitions, partition.prefix)
+		p.Problems = append(p.Problems, Problem{err, "leaves them out"})
 	}
-	return topic
+	for index := range count {
+		partition := cmp.Or(l.partitions.At(index), &Partition{Index: index})
+		partition.topic = topic
+		topic.Partitions = append(topic.Partitions, partition)
+	}
+	p.Topics = append(p.Topics, topic)
 }
 
 // checkTopicName rejects a name that a topic object cannot have. It becomes part of a path.

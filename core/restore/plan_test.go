@@ -26,6 +26,7 @@ func offsets(end record.Offset) (all []record.Offset) {
 }
 
 func TestPartitionHistory(t *testing.T) {
+	const many = restore.OvertakingObjects
 	for name, c := range map[string]struct {
 		fill       func(f *fixture) (named string) // returns the object that the only problem must name
 		start, end record.Offset
@@ -70,15 +71,15 @@ func TestPartitionHistory(t *testing.T) {
 		"a missing first object": {start: 4, end: 8, workaround: "starts the partition after", fill: func(f *fixture) string {
 			return f.history().add(1, 8).upload(4, 8)[0]
 		}},
-		"an interrupted upload": {start: 0, end: 10, workaround: "ends the partition there", fill: func(f *fixture) string {
-			names := f.history().add(1, 19).upload(offsets(19)...)
-			f.store.Remove(names[10])
-			return names[11]
+		"an interrupted upload": {start: 0, end: 2 * many, workaround: "ends the partition there", fill: func(f *fixture) string {
+			names := f.history().add(1, 3*many+1).upload(offsets(3*many + 1)...)
+			f.store.Remove(names[2*many])
+			return names[2*many+1]
 		}},
-		"a gap before many objects": {start: 0, end: 20, workaround: "keeps the gap", fill: func(f *fixture) string {
-			names := f.history().add(1, 20).upload(offsets(20)...)
-			f.store.Remove(names[10])
-			return names[11]
+		"a gap before many objects": {start: 0, end: 3*many + 2, workaround: "keeps the gap", fill: func(f *fixture) string {
+			names := f.history().add(1, 3*many+2).upload(offsets(3*many + 2)...)
+			f.store.Remove(names[2*many])
+			return names[2*many+1]
 		}},
 		"a truncated object": {start: 0, end: 4, workaround: "keeps the gap", fill: func(f *fixture) string {
 			names := f.history().add(1, 4).upload(offsets(4)...)
@@ -121,6 +122,7 @@ func TestTopicsToRestore(t *testing.T) {
 		h.upload(0, 1)
 	}
 	upload(1, 2) // the topic object has one partition
+	upload(1, 1+restore.MaxAddedPartitions)
 	f.putTopic(tier.Topic{ID: protocol.UUID{2}, Name: "orders", Partitions: 1, ImageEnd: 400})
 	f.putTopic(tier.Topic{ID: protocol.UUID{3}, Name: "recreated", Partitions: 1, ImageEnd: 10})
 	f.putTopic(tier.Topic{ID: protocol.UUID{4}, Name: "recreated", Partitions: 1, ImageEnd: 20})
@@ -128,6 +130,7 @@ func TestTopicsToRestore(t *testing.T) {
 		f.corruptEnd(f.putTopic(tier.Topic{ID: protocol.UUID{5}, Name: "corrupt", Partitions: 1})),
 		f.putTopic(tier.Topic{ID: protocol.UUID{6}, Name: "../outside", Partitions: 1}),
 		tier.TopicsPrefix(cluster) + protocol.UUID{7}.String(),
+		tier.PartitionPrefix(cluster, ordersID, 1+restore.MaxAddedPartitions),
 	}
 	for _, id := range []byte{2, 3, 5, 6, 7} {
 		upload(id, 0)
@@ -194,6 +197,23 @@ func TestStoreFailures(t *testing.T) {
 		if !errors.Is(err, c.want) || err != nil && !strings.Contains(err.Error(), name) {
 			t.Errorf("%+v: got %v", c, err)
 		}
+	}
+}
+
+func TestReadsAreConcurrentAndBounded(t *testing.T) {
+	f := newFixture(t)
+	h := f.history().add(1, 1)
+	for h.partition = range 2 * restore.StoreWorkers {
+		h.upload(0, 1)
+	}
+	perInstant, most := make(map[task.Instant]int), 0
+	f.store.Intercept = func(r *simstore.Request) {
+		now := f.env.Loop.Now()
+		perInstant[now]++
+		most = max(most, perInstant[now])
+	}
+	if last := f.read().Topics[0].Partitions[h.partition]; most != restore.StoreWorkers || last.End != 1 {
+		t.Errorf("got %d reads at once, and the end offset %d", most, last.End)
 	}
 }
 

@@ -12,8 +12,10 @@ import (
 const (
 	storeAttempts = 4
 	storeBackoff  = 250 * time.Millisecond // doubles with each attempt
-	storeWorkers  = 16                     // concurrent reads
 )
+
+// StoreWorkers is how many objects are read at once.
+const StoreWorkers = 16
 
 // storeReader reads from the object store, and retries while it is unavailable.
 type storeReader struct{ env env.Env }
@@ -58,8 +60,8 @@ func (s storeReader) read(t *task.Task, o env.ListedObject, from int64, decode f
 
 // forEach calls do for the items from several tasks, and stops at the first error.
 func forEach[T any](t *task.Task, items []T, do func(*task.Task, T) error) (err error) {
-	running, done := storeWorkers, task.NewSignal(t.Loop())
-	for range storeWorkers {
+	running, done := StoreWorkers, task.NewSignal(t.Loop())
+	for range StoreWorkers {
 		t.Loop().Go("read objects", func(t *task.Task) {
 			for len(items) > 0 && err == nil {
 				item := items[0]

@@ -81,6 +81,9 @@ func TestBrokerStartsOnTheRestoredDirectory(t *testing.T) {
 		if l := p.Log; l.Start() != 2 || l.LocalStart() != 6 || l.Epochs().At(3) != 1 || l.Epochs().At(5) != 4 || l.Epochs().At(6) <= 2000 {
 			t.Errorf("got start %d, local start %d, epochs %v", l.Start(), l.LocalStart(), l.Epochs().All())
 		}
+		if image.Partition(ordersID, 0).Recovering {
+			t.Error("the leader was elected from outside the ISR")
+		}
 		if got := p.Log.AbortedIn(6, 8); len(got) != 1 || got[0].Producer != aborted || got[0].First != 5 {
 			t.Errorf("aborted transactions: got %+v, want that of producer %d", got, aborted)
 		}

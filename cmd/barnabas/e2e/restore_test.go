@@ -12,6 +12,8 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
+
+	"barnabas/net/s3/s3test"
 )
 
 // describedPartition is a tiered topic's partition in the output of topic describe.
@@ -21,6 +23,7 @@ type describedPartition struct {
 	Tiered struct {
 		LocalStart int64 `json:"local_start"`
 		TieredEnd  int64 `json:"tiered_end"`
+		Bytes      int64 `json:"remote_bytes"`
 	}
 }
 
@@ -39,9 +42,10 @@ func awaitOrders(t *testing.T, b *broker, what string, condition func(describedP
 	return p
 }
 
-// TestRestoreLostCluster loses all disks of a cluster that has had a failover, while one committed
-// and one aborted transaction are uploaded without their markers.
-func TestRestoreLostCluster(t *testing.T) {
+// TestTieredRestore loses all disks of a cluster that has had a failover, while one committed and
+// one aborted transaction are uploaded without their markers. The store is a directory, unless a
+// real S3 server is given.
+func TestTieredRestore(t *testing.T) {
 	t.Parallel()
 	must := func(err error) {
 		t.Helper()
@@ -49,13 +53,22 @@ func TestRestoreLostCluster(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	disks, url := t.TempDir(), "file://"+filepath.ToSlash(t.TempDir())
 	const fast = "remote.log.manager.task.interval.ms=20"
+	disks, url, credentials := t.TempDir(), "file://"+filepath.ToSlash(t.TempDir()), ""
+	if os.Getenv(s3test.EndpointVariable) != "" {
+		proxy := newStoreProxy(t)
+		url = proxy.url
+		credentials = strings.Join(slices.DeleteFunc(proxy.configs(), func(c string) bool { return !strings.Contains(c, ".s3.") }), "\n")
+	}
+	tiered := fmt.Sprintf("remote.log.storage.system.enable=true\nremote.log.storage.url=%s\n%s\n", url, credentials)
+	properties := func(text string, values ...any) string {
+		file := filepath.Join(t.TempDir(), "server.properties")
+		must(os.WriteFile(file, fmt.Appendf(nil, text, values...), 0o600))
+		return file
+	}
 	var nodes []*broker
 	for _, file := range writeClusterConfigs(t, disks) {
-		must(os.WriteFile(file, fmt.Appendf([]byte(readFile(file)), "remote.log.storage.system.enable=true\nremote.log.storage.url=%s\n%s\n"+
-			"transaction.state.log.num.partitions=1\n", url, fast), 0o600))
-		nodes = append(nodes, launchNode(t, file))
+		nodes = append(nodes, launchNode(t, properties("%s%s%s\ntransaction.state.log.num.partitions=1", readFile(file), tiered, fast)))
 	}
 	for _, n := range nodes {
 		n.waitReady(t, time.Now())
@@ -105,8 +118,8 @@ func TestRestoreLostCluster(t *testing.T) {
 	}
 	must(os.RemoveAll(disks))
 
-	dir := filepath.Join(t.TempDir(), "restored")
-	stdout, stderr, code := runCLI(t, "restore", "--from", url, "--data", dir, "--set", fast)
+	dir, config := filepath.Join(t.TempDir(), "restored"), properties("transaction.state.log.num.partitions=1\n%s", credentials)
+	stdout, stderr, code := runCLI(t, "restore", "--from", url, "--data", dir, "--config", config, "--set", fast)
 	_, command, _ := strings.Cut(stdout, " start --data "+dir)
 	if code != 0 || command == "" || !strings.Contains(stdout, "orders: 1 committed transaction ended after the last upload") {
 		t.Fatalf("exit %d:\n%s%s", code, stdout, stderr)
@@ -134,22 +147,21 @@ func TestRestoreLostCluster(t *testing.T) {
 
 	// The restored cluster can be restored again, and a new broker can take over its partition.
 	dir = filepath.Join(t.TempDir(), "again")
-	if stdout, stderr, code = runCLI(t, "restore", "--from", url, "--data", dir); code != 0 {
+	if stdout, stderr, code = runCLI(t, "restore", "--from", url, "--data", dir, "--config", config); code != 0 {
 		t.Fatalf("exit %d:\n%s%s", code, stdout, stderr)
 	}
 	ports := freePorts(t, 3)
-	tiered := fmt.Sprintf("controller.listener.names=CONTROLLER\nremote.log.storage.system.enable=true\nremote.log.storage.url=%s\n", url)
-	nodes = nil
-	for _, text := range []string{
-		fmt.Sprintf("log.dirs=%s\nlisteners=PLAINTEXT://localhost:%d,CONTROLLER://localhost:%d", dir, ports[0], ports[1]),
-		fmt.Sprintf("log.dirs=%s\nlisteners=PLAINTEXT://localhost:%d\ncontroller.quorum.bootstrap.servers=localhost:%d\n"+
-			"node.id=2\nprocess.roles=broker", t.TempDir(), ports[2], ports[1]),
-	} {
-		file := filepath.Join(t.TempDir(), "server.properties")
-		must(os.WriteFile(file, []byte(tiered+text), 0o600))
-		nodes = append(nodes, launchNode(t, file))
-		nodes[len(nodes)-1].waitReady(t, time.Now())
+	tiered += "controller.listener.names=CONTROLLER\nremote.log.manager.task.interval.ms=3600000\n"
+	nodes = []*broker{
+		launchNode(t, properties("%slog.dirs=%s\nlisteners=PLAINTEXT://localhost:%d,CONTROLLER://localhost:%d", tiered, dir, ports[0], ports[1])),
+		launchNode(t, properties("%slog.dirs=%s\nlisteners=PLAINTEXT://localhost:%d\ncontroller.quorum.bootstrap.servers=localhost:%d\n"+
+			"node.id=2\nprocess.roles=broker", tiered, t.TempDir(), ports[2], ports[1])),
 	}
+	for _, n := range nodes {
+		n.waitReady(t, time.Now())
+	}
+	// With that task interval, only the description makes the leader list the partition.
+	awaitOrders(t, nodes[0], "the remote size", func(p describedPartition) bool { return p.Tiered.Bytes > 0 })
 	_, err = kadm.NewClient(client(nodes[0])).AlterPartitionAssignments(testContext(t), kadm.AlterPartitionAssignmentsReq{"orders": {0: {2}}})
 	must(err)
 	awaitOrders(t, nodes[0], "the reassignment", func(p describedPartition) bool { return p.Leader == 2 })

@@ -14,7 +14,7 @@ import (
 
 const sizeHelp = `BYTES is the stored (compressed) size of all replicas on all brokers. Without TOPIC, lists all
 topics, largest first. A broker that does not respond is reported on stderr, and its replicas are
-not included.
+not included. Neither is tiered storage, whose size barnabas topic describe shows.
 
 Exit codes: 0 success, 1 a broker could not be queried or a topic does not exist, 2 usage error.
 `
