@@ -169,7 +169,7 @@ func TestKafkasDefaults(t *testing.T) {
 }
 
 func checkKafkaDefaults(t *testing.T, path string, v reflect.Value, want map[string]string) {
-	for i := range v.NumField() {
+	for i := range kafkaFieldCount(v.Type()) {
 		name := path + "." + v.Type().Field(i).Name
 		expected, listed := want[name]
 		delete(want, name)

@@ -125,8 +125,14 @@ func TestNullDefaultsAreKafkas(t *testing.T) {
 	}
 }
 
+// extensionTag is the tag of the fields that Kafka does not have.
+const extensionTag = 63
+
 func nullsBelow(path string, s *structure, out map[string]bool) {
 	for _, f := range s.fields {
+		if f.tag == extensionTag {
+			continue
+		}
 		name := path + "." + f.name
 		if f.defaultValue == "null" {
 			out[name] = true
