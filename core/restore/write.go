@@ -57,21 +57,16 @@ func (p *Plan) writeLogsAndMetadata(t *task.Task, e env.Env, d *storage.Director
 			t.Yield()
 		}
 	}
-	// The metadata log continues above every offset in a topic object. The sweep of deleted topics
-	// compares them with the image's end, and works as if the cluster had never been lost.
-	end := p.metadataEnd + 1
-	// The broker is registered and has shut down cleanly, so its first start keeps it in the ISRs.
-	c := controller.New(e.Random, controller.Options{Config: settings})
-	registration, epoch := c.Register(controller.Registration{ID: d.Identity.NodeID, LogDirs: []protocol.UUID{d.Identity.Directory}}, end-1)
-	d.SetBrokerEpoch(epoch)
-	records := append(c.Bootstrap(), registration...)
+	records := controller.New(e.Random, controller.Options{Config: settings}).Bootstrap()
 	for _, topic := range p.Topics {
 		records = topic.appendRecords(records, d.Identity)
 	}
 	records = append(records, protocol.Record{
 		Message: &protocol.ProducerIdsRecord{BrokerId: -1, BrokerEpoch: -1, NextProducerId: highestProducer + producerIDGap},
 	})
-	return quorum.Format(t, e, d, end, records)
+	// The metadata log continues above every offset in a topic object. The sweep of deleted topics
+	// compares them with the image's end, and works as if the cluster had never been lost.
+	return quorum.Format(t, e, d, p.metadataEnd+1, records)
 }
 
 // writeLog starts the empty log at the tiered end, and ends the transactions that are open there.
