@@ -299,6 +299,8 @@ func (s *simulation) tieringStateAt(p ledger.Partition, address string) (state c
 	key := logKey{id, p.Index}
 	if r := s.tiering.replicas[followerKey{key, b.id}]; r != nil {
 		state = r.TieringState
+	} else if local := b.replicaOn(key); local != nil { // this broker has yet to learn that the topic is tiered
+		state.Start, state.LocalStart = int64(local.Log.Start()), int64(local.Log.LocalStart())
 	}
 	if r := s.tiering.replicas[followerKey{key, -b.id}]; r != nil && s.zombieOf(b.id) != nil { // either may respond
 		state.RemoteEnd, state.Changes = max(state.RemoteEnd, r.RemoteEnd), -int(s.kernel.Now())
