@@ -69,7 +69,8 @@ func (t *truncation) truncateWithinObject() {
 // truncateDuringUpload delays the first disk read of an upload until its log has another
 // history. The upload begins once the topic object is stored.
 func (t *truncation) truncateDuringUpload() {
-	const slowdown, slowOperationTime = 50_000, 6 * time.Second
+	// With this slowdown, opening a file takes less than slowTime and reading it less than readTime.
+	const slowdown, slowTime, readTime = 150_000, 2500 * time.Millisecond, 15 * time.Second
 	t.Stop(t.ahead) // so that the upload must read the segment files
 	t.Start(t.ahead)
 	t.Settle()
@@ -77,13 +78,14 @@ func (t *truncation) truncateDuringUpload() {
 	t.setConfig(t.long, tieredConfig, "true")
 	t.awaitHeld(topicObject, "the topic object")
 	t.Step("the disk of broker %d delays an upload", t.ahead)
-	t.Slow(t.ahead, slowdown, 900*time.Millisecond)
+	t.Slow(t.ahead, slowdown, slowTime)
 	topicObject.release()
-	t.Cut(t.ahead)
+	t.Sleep(slowTime)
+	t.Freeze(t.ahead)
 	t.Start(t.behind)
 	t.electUnclean(t.short)
 	t.setConfig(t.short, localBytesConfig, "-2") // so that the old leader truncates and need not bootstrap
 	t.writeSegments(t.short, 3)
-	t.Mend()
-	t.Sleep(slowOperationTime)
+	t.Thaw(t.ahead)
+	t.Sleep(readTime - slowTime)
 }
