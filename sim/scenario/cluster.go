@@ -90,8 +90,8 @@ type Copies interface {
 	Clone(id int32, lasts time.Duration)
 }
 
-// Stores gives access to the object store, which brokers use if their configs enable tiered storage.
-// The Cluster of a simulation run implements it.
+// Stores gives access to the object store, which brokers use if their configs enable tiered
+// storage. The Cluster of a simulation run implements it.
 type Stores interface {
 	Store() *simstore.Store
 }

@@ -38,7 +38,8 @@ func (h *harness) pauseUploads(p *partition) {
 	localStart := h.localStart(p)
 	h.writeSegments(p, 2)
 	h.Sleep(settleTime)
-	scenario.Same(h.Run, "uploads and local start offset", []any{len(uploads.requests), h.localStart(p)}, []any{0, localStart})
+	scenario.Same(h.Run, "uploads and local start offset",
+		[]any{len(uploads.requests), h.localStart(p)}, []any{0, localStart})
 	uploads.release()
 	h.checkLog(p)
 	h.setConfig(p, copyDisabledConfig, "false")
@@ -63,8 +64,9 @@ func (h *harness) disableAndEnable(p *partition) {
 func (h *harness) changeRandomConfigs() {
 	limits := []string{"-1", "1000000", "2000000"}
 	choices := map[string][]string{
-		tieredConfig: {"true", "true", "false"}, copyDisabledConfig: {"true", "false"}, deleteOnDisableConfig: {"true", "false"},
-		"cleanup.policy": {"delete", "compact", "compact,delete"}, "retention.ms": limits, "retention.bytes": limits,
+		tieredConfig: {"true", "true", "false"}, copyDisabledConfig: {"true", "false"},
+		deleteOnDisableConfig: {"true", "false"},
+		"cleanup.policy":      {"delete", "compact", "compact,delete"}, "retention.ms": limits, "retention.bytes": limits,
 		localAgeConfig: append([]string{"-2"}, limits...), localBytesConfig: append([]string{"-2"}, limits...),
 	}
 	p := h.createTopic("validated", localBytesConfig, "-2")

@@ -110,8 +110,10 @@ func (h *harness) countReaderBytes() {
 	for _, p := range all {
 		h.Go(func(r *scenario.Run) {
 			reader := newHarness(r)
-			for c := (&consumer{partition: p, broker: h.leader(p), maxBytes: 1}); !c.isDone(); r.Sleep(50 * time.Millisecond) {
+			c := &consumer{partition: p, broker: h.leader(p), maxBytes: 1}
+			for !c.isDone() {
 				reader.advance(c)
+				r.Sleep(50 * time.Millisecond)
 			}
 			running--
 		})

@@ -50,7 +50,8 @@ func (h *harness) fetchRequest(c *consumer) *protocol.FetchRequest {
 // fetch sends one fetch, checks any records and advances past them. It returns the error code.
 func (h *harness) fetch(c *consumer) protocol.Error {
 	request := h.fetchRequest(c)
-	response := scenario.Ask[*protocol.FetchResponse](h.To(c.broker), request, h.Version(request, minFetchVersion, scenario.Latest))
+	version := h.Version(request, minFetchVersion, scenario.Latest)
+	response := scenario.Ask[*protocol.FetchResponse](h.To(c.broker), request, version)
 	h.consume(c, &response.Responses[0].Partitions[0])
 	return scenario.Code(response)
 }

@@ -48,11 +48,13 @@ const (
 	localAgeConfig   = "local.retention.ms"
 )
 
-// topicConfigs returns the configs of a tiered topic that keeps its records forever, and evicts each
-// closed segment. Both overrides and the result are alternating names and values.
+// topicConfigs returns the configs of a tiered topic that keeps its records forever, and evicts
+// each closed segment. Both overrides and the result are alternating names and values.
 func topicConfigs(overrides []string) []string {
 	configs := slices.Clone(overrides)
-	defaults := []string{tieredConfig, "true", localBytesConfig, "0", "retention.ms", "-1", "internal.segment.bytes", itoa(segmentBytes)}
+	defaults := []string{
+		tieredConfig, "true", localBytesConfig, "0", "retention.ms", "-1", "internal.segment.bytes", itoa(segmentBytes),
+	}
 	for pair := range slices.Chunk(defaults, 2) {
 		if !slices.Contains(overrides, pair[0]) {
 			configs = append(configs, pair...)

@@ -43,8 +43,8 @@ func (h *harness) listOffset(p *partition, timestamp int64) position {
 func (h *harness) logStart(p *partition) int64   { return h.listOffset(p, scenario.Earliest).Offset }
 func (h *harness) localStart(p *partition) int64 { return h.listOffset(p, earliestLocal).Offset }
 
-// search returns the first record at or after the timestamp, or the first with the highest one. As in
-// Kafka, that includes markers and aborted records.
+// search returns the first record at or after the timestamp, or the first with the highest one. As
+// in Kafka, that includes markers and aborted records.
 func (p *partition) search(timestamp int64) position {
 	best := notFound
 	for _, b := range p.batchesFrom(p.start) {
@@ -73,7 +73,8 @@ func (h *harness) checkSearch(p *partition) {
 }
 
 // checkTierBoundaries compares the lookups of the local start offset and the tiered end with the
-// objects in the store. Uploads continue meanwhile, so the tiered end needs to match only eventually.
+// objects in the store. Uploads continue meanwhile, so the tiered end needs to match only
+// eventually.
 func (h *harness) checkTierBoundaries(p *partition) {
 	at := func(offset int64) position {
 		if offset == p.end {
@@ -82,9 +83,10 @@ func (h *harness) checkTierBoundaries(p *partition) {
 		return position{offset, -1, p.epochAt(offset)}
 	}
 	h.Within(scenario.Patience, func() string {
-		local, last, pending := h.listOffset(p, earliestLocal), h.listOffset(p, latestTiered), h.listOffset(p, earliestPending)
-		stored := h.storedEnd(p, p.start)
-		if local.Offset < p.start || local.Offset > pending.Offset || last.Offset >= pending.Offset || pending.Offset > stored {
+		local, last := h.listOffset(p, earliestLocal), h.listOffset(p, latestTiered)
+		pending, stored := h.listOffset(p, earliestPending), h.storedEnd(p, p.start)
+		if local.Offset < p.start || local.Offset > pending.Offset ||
+			last.Offset >= pending.Offset || pending.Offset > stored {
 			h.Wrong("%v has earliest local %d, latest tiered %d and earliest pending %d, but the store has offsets [%d, %d)",
 				p, local.Offset, last.Offset, pending.Offset, p.start, stored)
 		}
@@ -92,7 +94,8 @@ func (h *harness) checkTierBoundaries(p *partition) {
 		if stored > p.start {
 			want[1] = at(stored - 1)
 		}
-		return unless(got == want, "earliest local, latest tiered and earliest pending of %v: got %+v, want %+v", p, got, want)
+		return unless(got == want, "earliest local, latest tiered and earliest pending of %v: got %+v, want %+v",
+			p, got, want)
 	})
 }
 
@@ -102,7 +105,9 @@ func (h *harness) checkEpochs(p *partition) {
 		row := protocol.NewOffsetForLeaderPartition()
 		row.Partition, row.LeaderEpoch = p.index, p.epochAt(offset)
 		request := protocol.NewOffsetForLeaderEpochRequest()
-		request.Topics = []protocol.OffsetForLeaderTopic{{Topic: p.topic, Partitions: []protocol.OffsetForLeaderPartition{row}}}
+		request.Topics = []protocol.OffsetForLeaderTopic{
+			{Topic: p.topic, Partitions: []protocol.OffsetForLeaderPartition{row}},
+		}
 		response := scenario.Ask[*protocol.OffsetForLeaderEpochResponse](h.To(h.leader(p)), request, scenario.Latest)
 		h.Expect(response)
 		got := response.Topics[0].Partitions[0]

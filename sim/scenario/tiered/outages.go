@@ -50,7 +50,7 @@ func (h *harness) surviveOutage(p *partition) {
 
 	search := listOffsetsRequest(p, 0)
 	search.TimeoutMs = int32(fetchWait.Milliseconds())
-	h.Expect(scenario.Ask[*protocol.ListOffsetsResponse](h.To(h.leader(p)), search, scenario.Latest), protocol.ErrRequestTimedOut)
+	h.Expect(scenario.Ask[protocol.Message](h.To(h.leader(p)), search, scenario.Latest), protocol.ErrRequestTimedOut)
 
 	began, requests := h.Now(), h.requestCount()
 	h.awaitStorageError(&consumer{partition: p, broker: h.leader(p), maxBytes: 1 << 20})
@@ -71,7 +71,8 @@ func (h *harness) checkMixedFetch(remote, local *partition) {
 	request.Topics = append(request.Topics, h.fetchRequest(c).Topics...)
 	sent := h.To(c.broker).Send(request, scenario.Latest)
 	if h.Sleep(promptly); sent.Ended == 0 {
-		h.Wrong("a fetch of %v and %v is still waiting after %v, although the second has local records", remote, local, promptly)
+		h.Wrong("a fetch of %v and %v is still waiting after %v, although the second has local records",
+			remote, local, promptly)
 	}
 	row := &scenario.Answer[*protocol.FetchResponse](sent).Responses[1].Partitions[0]
 	if h.consume(c, row); c.offset == 0 {
@@ -80,14 +81,16 @@ func (h *harness) checkMixedFetch(remote, local *partition) {
 }
 
 // awaitStorageError checks that fetches of an unreadable offset return nothing at first, and then
-// KAFKA_STORAGE_ERROR. Each must take its whole wait time, or the client would retry in a tight loop.
+// KAFKA_STORAGE_ERROR. Each must take its whole wait time, or the client would retry in a tight
+// loop.
 func (h *harness) awaitStorageError(c *consumer) {
 	from := c.offset
 	h.Within(errorDelay+4*fetchWait, func() string {
 		sentAt := h.Now()
 		code := h.fetch(c)
 		if code != protocol.ErrNone && code != protocol.ErrKafkaStorageError || c.offset != from {
-			h.Wrong("%v: got %v and offsets up to %d, want no records or %v", c, code, c.offset-1, protocol.ErrKafkaStorageError)
+			h.Wrong("%v: got %v and offsets up to %d, want no records or %v",
+				c, code, c.offset-1, protocol.ErrKafkaStorageError)
 		}
 		if took := h.Now().Sub(sentAt); took < fetchWait {
 			h.Wrong("%v returned %v after %v, want after %v", c, code, took, fetchWait)
@@ -109,7 +112,8 @@ func (h *harness) surviveSlowStore(p *partition) {
 	h.checkEvictedIsStored(p)
 }
 
-// surviveLateUploads fails the first attempt of each upload, which takes effect after later uploads.
+// surviveLateUploads fails the first attempt of each upload, which takes effect after later
+// uploads.
 func (h *harness) surviveLateUploads(p *partition) {
 	const delay = 3 * time.Second
 	h.Step("uploads time out, and take effect %v later", delay)

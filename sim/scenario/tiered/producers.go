@@ -58,8 +58,8 @@ func (h *harness) askCoordinator(x *producer, request protocol.Message) {
 		explicitTransactionVersion))
 }
 
-// endTransaction commits or aborts the producer's open transaction. The model copies the marker from
-// the log, because the coordinator chooses its timestamp.
+// endTransaction commits or aborts the producer's open transaction. The model copies the marker
+// from the log, because the coordinator chooses its timestamp.
 func (h *harness) endTransaction(p *partition, x *producer) {
 	t := x.transaction
 	t.isOpen, t.isAborted = false, !h.OneIn(3)
@@ -119,6 +119,7 @@ func (h *harness) checkProducers(p *partition) {
 			h.Wrong("the leader of %v does not know producer %d, which wrote offset %d", p, x.next.ID, x.last.First)
 		}
 		scenario.Same(h.Run, "last sequence and open transaction of a producer",
-			[]any{active[i].LastSequence, active[i].CurrentTxnStartOffset >= 0}, []any{x.next.Sequence - 1, x.isInTransaction()})
+			[]any{active[i].LastSequence, active[i].CurrentTxnStartOffset >= 0},
+			[]any{x.next.Sequence - 1, x.isInTransaction()})
 	}
 }

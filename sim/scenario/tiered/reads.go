@@ -86,7 +86,8 @@ func (h *harness) checkShareGroup(p *partition) {
 		request.ShareSessionEpoch++
 		got = append(got, h.acquiredRecords(scenario.Ask[*protocol.ShareFetchResponse](conn, &next, scenario.Latest))...)
 		if len(got) > len(want) || !slices.EqualFunc(got, want[:len(got)], isSameRecord) {
-			h.Wrong("offsets that a share group acquired: got %d, want %d with the written values", offsetsOf(got), offsetsOf(want))
+			h.Wrong("offsets that a share group acquired: got %d, want %d with the written values",
+				offsetsOf(got), offsetsOf(want))
 		}
 		return unless(len(got) == len(want), "a share group has acquired %d of %d records", len(got), len(want))
 	})
@@ -95,9 +96,12 @@ func (h *harness) checkShareGroup(p *partition) {
 }
 
 func (h *harness) joinShareGroup(p *partition) (leave func()) {
-	request := &protocol.ShareGroupHeartbeatRequest{GroupId: shareGroup, MemberId: shareMember, SubscribedTopicNames: []string{p.topic}}
+	request := &protocol.ShareGroupHeartbeatRequest{
+		GroupId: shareGroup, MemberId: shareMember, SubscribedTopicNames: []string{p.topic},
+	}
 	heartbeat := func() *protocol.ShareGroupHeartbeatResponse {
-		response := scenario.AskCoordinator[*protocol.ShareGroupHeartbeatResponse](h.Run, scenario.OfGroup, shareGroup, request, scenario.Latest)
+		response := scenario.AskCoordinator[*protocol.ShareGroupHeartbeatResponse](h.Run, scenario.OfGroup, shareGroup,
+			request, scenario.Latest)
 		h.Expect(response)
 		request.MemberEpoch = response.MemberEpoch
 		return response

@@ -10,8 +10,8 @@ import (
 const (
 	// retentionObjectBytes is the size limit of objects, which expire as a whole.
 	retentionObjectBytes = 2 * segmentBytes
-	// clockStep is the step by which the clocks advance. retention.ms lies between two steps, so the
-	// time that a run takes decides nothing.
+	// clockStep is the step by which the clocks advance. retention.ms lies between two steps, so
+	// the time that a run takes decides nothing.
 	clockStep = 20 * time.Minute
 )
 
@@ -27,7 +27,8 @@ func playRetention(r *scenario.Run) {
 	size, age := h.Between(4, 8)*segmentBytes, (clockStep * 3 / 2).Milliseconds()
 	localBytes := h.Below(size)
 	h.runOneOf(func() { size = -1 }, func() { age = -1 }, func() { age = -1 }, func() {})
-	p := h.createTopic("expiring", "retention.bytes", itoa(size), "retention.ms", itoa(age), localBytesConfig, itoa(localBytes))
+	p := h.createTopic("expiring",
+		"retention.bytes", itoa(size), "retention.ms", itoa(age), localBytesConfig, itoa(localBytes))
 	for range 6 {
 		h.writeSegments(p, h.Between(1, 4))
 		h.runOneOf(
@@ -50,7 +51,8 @@ func (h *harness) advanceClocks() {
 func (p *partition) expiredEnd(size int, age, now int64) int64 {
 	end := p.start
 	for _, b := range p.batchesFrom(p.start) {
-		if isOld, isSpare := age >= 0 && now-b.MaxTime > age, size >= 0 && p.bytesIn(b.Last+1, p.end) >= size; !isOld && !isSpare {
+		isOld, isSpare := age >= 0 && now-b.MaxTime > age, size >= 0 && p.bytesIn(b.Last+1, p.end) >= size
+		if !isOld && !isSpare {
 			break
 		}
 		end = b.Last + 1
@@ -59,7 +61,8 @@ func (p *partition) expiredEnd(size int, age, now int64) int64 {
 }
 
 // checkRetention checks that the log start offset approaches the expired end, and never passes it.
-// It may stay behind by the oldest object, and by one that is partly local and so has no known size.
+// It may stay behind by the oldest object, and by one that is partly local and so has no known
+// size.
 func (h *harness) checkRetention(p *partition, size int, age int64) {
 	expired := p.expiredEnd(size, age, h.Wall())
 	h.Sleep(3 * taskInterval)

@@ -69,12 +69,15 @@ func (t *truncation) truncateWithinObject() {
 // truncateDuringUpload delays the first disk read of an upload until its log has another
 // history. The upload begins once the topic object is stored.
 func (t *truncation) truncateDuringUpload() {
-	// With this slowdown, opening a file takes less than slowTime and reading it less than readTime.
+	// With this slowdown, opening a file takes less than slowTime and reading it less than
+	// readTime.
 	const slowdown, slowTime, readTime = 150_000, 2500 * time.Millisecond, 15 * time.Second
 	t.Stop(t.ahead) // so that the upload must read the segment files
 	t.Start(t.ahead)
 	t.Settle()
-	topicObject := t.hold(func(r *simstore.Request) bool { return r.Op == simstore.OpPut && strings.Contains(r.Name, "/topics/") })
+	topicObject := t.hold(func(r *simstore.Request) bool {
+		return r.Op == simstore.OpPut && strings.Contains(r.Name, "/topics/")
+	})
 	t.setConfig(t.long, tieredConfig, "true")
 	t.awaitHeld(topicObject, "the topic object")
 	t.Step("the disk of broker %d delays an upload", t.ahead)
