@@ -96,6 +96,24 @@ func TestTheRemoteCacheBoundsItsEntries(t *testing.T) {
 	}
 }
 
+// The last chunk of the first object is too large to read ahead, so the second object's trailer
+// takes the room of the first one's. The reader then needs that room back.
+func TestAReaderDoesNotWaitForItsOwnReadAhead(t *testing.T) {
+	const cacheBytes, large, batches = 2 * tieredChunkBytes, 30 * batchesPerChunk, 34 * batchesPerChunk
+	r := newTieredHarness(t, 1, cacheBytes)
+	r.fillWith(batches, func(n int) []byte {
+		if n == large {
+			return batchAt(1000+10*large, fmt.Sprintf("%-*d", cacheBytes-200, n))
+		}
+		return numberedBatch(n)
+	})
+	start := r.machine.Kernel.Now()
+	r.consume(batches, tieredChunkBytes)
+	if took := r.machine.Kernel.Now().Sub(start); took > 2*time.Second {
+		t.Errorf("simulated time: got %s, want at most 2s", took)
+	}
+}
+
 func TestAbandonedRemoteChunksFreeTheirRoom(t *testing.T) {
 	r := newTieredHarness(t, 1, tieredChunkBytes)
 	r.fill(batchesPerObject)

@@ -77,13 +77,16 @@ func numberedBatch(n int) []byte {
 }
 
 // fill appends numbered batches to each partition, and evicts them.
-func (r *tieredHarness) fill(batches int) {
+func (r *tieredHarness) fill(batches int) { r.fillWith(batches, numberedBatch) }
+
+// fillWith is fill for the batches that the function returns.
+func (r *tieredHarness) fillWith(batches int, batch func(n int) []byte) {
 	for partition := range r.partitions {
 		n := 0
 		r.waitUntil("the appends", func() bool {
 			r.onLoop(func() {
 				for ; n < batches; n++ {
-					p := numberedBatch(n)
+					p := batch(n)
 					h, _ := record.ParseHeader(p)
 					if _, err := r.partition(partition).Append(p, h, replica.AcksAll); errors.Is(err, storage.ErrBusy) {
 						return

@@ -163,7 +163,7 @@ func (m *Manager) locate(p *replica.Partition, offset record.Offset, need readNe
 // request records that a reader wants the entry now, and queues it again if a retry is due.
 func (m *Manager) request(e *cacheEntry, need readNeed) *cacheEntry {
 	now := m.env.Loop.Now()
-	e.usedAt, e.isAwaited = now, true
+	e.usedAt, e.isAwaited, e.isRequested = now, true, true
 	if e.state == entryLoading || e.state == entryFailed {
 		e.since = min(e.since, now)
 	}

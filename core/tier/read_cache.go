@@ -99,16 +99,17 @@ const (
 
 // cacheEntry is a trailer, a range of chunks, or a listing that readers wait for.
 type cacheEntry struct {
-	partition  *replica.Partition // its watchers are woken when a load ends
-	pool       *cachePool         // nil for a listing
-	object     *cachedObject      // nil for a listing
-	first, end int                // the chunks of a range; end is 0 for a trailer
-	data       []byte             // the bytes of a cached range; responses may outlive the entry
-	bytes      int                // the room that it takes while resident
-	state      entryState
-	isAwaited  bool // a reader has yet to read it to the end
-	isSearched bool // is in the queue of searches
-	window     int  // how many chunks to read ahead of its reader
+	partition   *replica.Partition // its watchers are woken when a load ends
+	pool        *cachePool         // nil for a listing
+	object      *cachedObject      // nil for a listing
+	first, end  int                // the chunks of a range; end is 0 for a trailer
+	data        []byte             // the bytes of a cached range; responses may outlive the entry
+	bytes       int                // the room that it takes while resident
+	state       entryState
+	isAwaited   bool // a reader has yet to read it to the end
+	isRequested bool // a reader has reached it; otherwise it was only read ahead
+	isSearched  bool // is in the queue of searches
+	window      int  // how many chunks to read ahead of its reader
 
 	usedAt, loadedAt task.Instant
 	loadFailure
@@ -224,6 +225,12 @@ func (m *Manager) admitSoon() {
 func (m *Manager) admit(p *cachePool) {
 	if !p.hasQueue() {
 		return
+	}
+	// A trailer that was read ahead may have displaced the one that its reader needs first.
+	for _, e := range p.resident {
+		if e.isTrailer() && !e.isRequested {
+			e.isAwaited = false
+		}
 	}
 	held := p.heldBytes(m.env.Loop.Now())
 	for _, queue := range []*[]*cacheEntry{&p.searches, &p.fetches} {
