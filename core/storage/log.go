@@ -126,6 +126,7 @@ func (l *Log) AdvanceHighWatermark(offset record.Offset) {
 	}
 	l.highWatermark = max(l.highWatermark, offset)
 	l.producers.Txns.AdvanceHighWatermark(l.highWatermark)
+	l.producers.AnchorTxns.AdvanceHighWatermark(l.highWatermark)
 }
 
 // KnownHighWatermark returns a lower bound of the high watermark, from this process or from the
