@@ -3,8 +3,11 @@ package objectstore
 import (
 	"bytes"
 	"crypto/rand"
+	"encoding/pem"
 	"errors"
 	"fmt"
+	"io"
+	"log"
 	"net/http/httptest"
 	"os"
 	"path/filepath"
@@ -164,4 +167,23 @@ func TestCache(t *testing.T) {
 	uncached := open(t, ".url=file://"+dir, ".cache.bytes=0")
 	read(uncached, "first read without a cache", small, env.GetCached, 10)
 	read(uncached, "second read without a cache", small, env.GetCached, 11)
+}
+
+func TestHTTPSVerifiesTheServer(t *testing.T) {
+	server := httptest.NewUnstartedServer(s3test.Handler(t.TempDir()))
+	server.Config.ErrorLog = log.New(io.Discard, "", 0) // the rejected handshake
+	server.StartTLS()
+	defer server.Close()
+	configs := append(s3Configs(t), ".s3.endpoint="+server.URL)
+	if err := open(t, configs...).Put("a", []byte("a")); !errors.Is(err, env.ErrStoreUnavailable) || !strings.Contains(err.Error(), "certificate") {
+		t.Errorf("with an unknown CA: got error %v, want one about the certificate", err)
+	}
+	file := filepath.Join(t.TempDir(), "ca.pem")
+	if err := os.WriteFile(file, pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: server.Certificate().Raw}), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	t.Setenv("SSL_CERT_FILE", file)
+	if err := open(t, configs...).Put("a", []byte("a")); err != nil {
+		t.Errorf("with SSL_CERT_FILE: %v", err)
+	}
 }
