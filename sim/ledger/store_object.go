@@ -10,7 +10,7 @@ import (
 	"strings"
 )
 
-// The format of tiered storage, deliberately duplicated here. See the documentation of package tier.
+// The format of objects, deliberately duplicated here. See the documentation of package tier.
 var (
 	partitionName = regexp.MustCompile(`^[^/]+/([\w-]{22})/(\d+)/(.+)$`)
 	objectName    = regexp.MustCompile(`^(\d{20})-(\d+)-(\d+)-(\d+)-(\d+)-([0-9a-f]{8})-([0-9a-f]{8})$`)

@@ -18,7 +18,7 @@ const (
 // TierChanges returns all variants of Tier.
 func TierChanges() []string { return []string{TierEnable, TierEvict, TierPause, TierDisable} }
 
-// TierMoments returns the names of the tiered storage coverage probes at which CrashWithin can fire.
+// TierMoments returns the names of the tiered storage probes at which CrashWithin can fire.
 func TierMoments() []string {
 	return probeNames(env.ProbeObjectUploaded, env.ProbeSegmentEvicted, env.ProbeRemoteRead, env.ProbeFollowerBootstrapped,
 		env.ProbeStartMarkerWritten, env.ProbeObjectDeleted)

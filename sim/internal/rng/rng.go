@@ -5,7 +5,7 @@
 //
 // The numbers are part of every digest: never renumber a stream. Packages kernel, simdisk, simnet,
 // simstore, simworld, client, scenario and clustertest allocate their streams from the same range.
-// A few numbers are used twice, but with different numbers of keys, so their values are independent.
+// A few numbers are used twice, but with different numbers of keys, so their values are unrelated.
 package rng
 
 import "barnabas/core/env"
