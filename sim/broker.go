@@ -65,6 +65,7 @@ type broker struct {
 	polledStarts          uint64         // starts, when causes were last polled
 	activity              brokerActivity // for feature-fault pair coverage
 	injectedDisconnects   int            // connections closed by request faults that clients have yet to notice
+	disconnectedAt        task.Instant   // when a request fault last closed a connection
 	auditSchedule         auditSchedule
 	commitTracker         ledger.CommitTracker // journal commits of the current process
 

@@ -41,10 +41,10 @@ func (c requestFaultInjector) Draw(r *wire.Request, things func(func(api.NamedRe
 	if b.sim.tracesFaults() {
 		b.recordRequestFault(&r.Header, chosen)
 	}
-	if chosen.Lost || chosen.AnswerLost {
-		b.injectedDisconnects++
-	}
 	now := b.sim.kernel.Now()
+	if chosen.Lost || chosen.AnswerLost {
+		b.injectedDisconnects, b.disconnectedAt = b.injectedDisconnects+1, now
+	}
 	until := now.Add(chosen.Delay + chosen.Throttle)
 	b.recordCause(excuse.RequestFault, until)
 	if chosen.Error != protocol.ErrNone {

@@ -62,7 +62,7 @@ func (s *simulation) keptConnectionsSince(address string, since task.Instant) bo
 			idle := b.config.Duration("connections.max.idle.ms")
 			address := s.addressOf(b)
 			return b.up && b.upSince <= since && !s.wasStoppingSince(address, since) && !s.injectedErrorSince(address, since) &&
-				(idle < 0 || idle > time.Minute)
+				b.disconnectedAt < since && (idle < 0 || idle > time.Minute)
 		}
 	}
 	return false
