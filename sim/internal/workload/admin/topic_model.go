@@ -148,6 +148,8 @@ type attempt struct {
 	firstSentAt int64 // wall clock time of the first attempt
 	count       int
 	want        protocol.Error // the expected error code, for violation messages
+	// An earlier attempt got no response, and may still be in the network.
+	mayArriveLate bool
 }
 
 // sendAndCheck sends m in a random version in [minVersion, maxVersion] and passes the response to
@@ -177,6 +179,8 @@ func sendAndCheck[T protocol.Message](s *TopicModel, t *task.Task, m protocol.Me
 		case !client.IsNetworkError(err):
 			s.failf("%s version %d: %v", api.Name, a.version, err)
 			return
+		default:
+			a.mayArriveLate = true
 		}
 		s.client.BackOff(t)
 	}

@@ -315,6 +315,8 @@ func (s *TopicModel) deleteRecords(t *task.Task) {
 					a.version, to, got.LowWatermark, want)
 			}
 			s.advanceLogStart(max(to, s.start))
+			// Such an attempt would delete up to the high watermark at the time of its arrival.
+			s.indeterminate = s.indeterminate || row.Offset < 0 && a.mayArriveLate
 			return protocol.ErrNone
 		}
 		return ignoreExpected(got.ErrorCode, want)
