@@ -276,8 +276,10 @@ func (m *Manager) listForReader(t *task.Task, p *replica.Partition, offset recor
 
 // waitError returns the error for a reader of an entry that is not cached.
 func (m *Manager) waitError(e *cacheEntry) error {
+	// A retry that only waits for room has no failure to report once other requests succeed again.
+	hasRecovered := e.state == entryQueued && isStoreFailure(e.err) && m.store.health.backoffs[opGet].failures == 0
 	switch {
-	case e.isOverdue(m.env.Loop.Now()):
+	case e.isOverdue(m.env.Loop.Now()) && !hasRecovered:
 		return remoteReadError(e.partition, e.failure())
 	case e.state == entryQueued && m.reads.stall != nil:
 		return remoteReadError(e.partition, fmt.Errorf("waiting for another read: %v", m.reads.stall))
