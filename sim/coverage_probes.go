@@ -12,12 +12,12 @@ import (
 // core, and others are observed by the simulator.
 
 // simulatorProbes are the probes that the simulator observes itself: one per served API, one per
-// fault kind that takes effect, broker lifecycle events, and errors returned to clients.
+// fault kind that takes effect, broker lifecycle events, and errors returned to clients. New
+// ones go last, so that Marks keeps the names that it has.
 var simulatorProbes = append(requestProbes(), strings.Fields(`
 	fault-N1 fault-N2 fault-N5 fault-N6 fault-N8
 	fault-D1 fault-D2 fault-D3 fault-D4 fault-D5 fault-D6 fault-D7 fault-D8 fault-D9 fault-D10 fault-D11 fault-D13
 	fault-P1 fault-P2 fault-P3 fault-P5 fault-T1 fault-C2 fault-DeleteRecords fault-Command fault-Readdress fault-Disconnect
-	fault-StoreSlow fault-StoreDown fault-StoreLate fault-StoreCorrupt fault-StoreListing fault-Tier crashed-within-tiering
 	when-isr-change-pending when-high-watermark-behind when-reassigning when-follower-truncated when-transaction-decided when-voter-change-uncommitted
 	voter-change-truncated unsynced-records-at-blackout
 	broker-gave-up broker-refused-for-good broker-got-new-disk broker-stopped-cleanly broker-killed-stopping
@@ -47,13 +47,20 @@ var simulatorProbes = append(requestProbes(), strings.Fields(`
 	former-process-woke former-process-ended cluster-grown voter-added voter-removed
 	offset-expired-in-time
 	user-served user-refused producer-throttled consumer-throttled topic-came-back-otherwise rival-make-TOPIC_ALREADY_EXISTS rival-grow-INVALID_PARTITIONS rival-count-UNKNOWN_TOPIC_OR_PARTITION
+	fault-StoreSlow fault-StoreDown fault-StoreLate fault-StoreCorrupt fault-StoreListing fault-Tier crashed-within-tiering
 `)...)
 
-// MarksMax is an upper bound on the number of coverage probes. Those of core come first.
-const MarksMax = 384
+// MarksMax is the number of coverage probes that Result.Seen has room for.
+const MarksMax = 320
 
-// Marks returns the names of all coverage probes, indexed like Result.Seen.
+// Marks returns the first MarksMax of Probes, indexed like Result.Seen.
 func Marks() []string {
+	all := Probes()
+	return all[:min(len(all), MarksMax)]
+}
+
+// Probes returns the names of all coverage probes. Those of core come first.
+func Probes() []string {
 	var names []string
 	for probe := range env.NumCoverageProbes {
 		names = append(names, env.CoverageProbe(probe).String())
@@ -64,7 +71,24 @@ func Marks() []string {
 // probe records that one of simulatorProbes was hit. It ignores other names.
 func (s *simulation) probe(name string) {
 	if at := slices.Index(simulatorProbes, name); at >= 0 {
-		s.result.Seen[env.NumCoverageProbes+at] = true
+		s.result.SetHit(env.NumCoverageProbes + at)
+	}
+}
+
+// Hit reports whether the run hit the probe with this index in Probes.
+func (r *Result) Hit(probe int) bool {
+	if probe < MarksMax {
+		return r.Seen[probe]
+	}
+	return slices.Contains(r.MoreSeen, probe)
+}
+
+// SetHit records a hit of the probe with this index in Probes.
+func (r *Result) SetHit(probe int) {
+	if probe < MarksMax {
+		r.Seen[probe] = true
+	} else if !r.Hit(probe) {
+		r.MoreSeen = append(r.MoreSeen, probe)
 	}
 }
 

@@ -27,7 +27,7 @@ func TestEveryServedRequestIsSentInTheSwarm(t *testing.T) {
 	for _, row := range api.Table() {
 		missing[requestProbe(row.Key)] = true
 	}
-	probes, sent := Marks(), make(map[[2]int16]bool)
+	probes, sent := Probes(), make(map[[2]int16]bool)
 	// unsent returns the API versions that have not been sent yet.
 	unsent := func() (all []string) {
 		for _, row := range api.Table() {
@@ -46,9 +46,9 @@ func TestEveryServedRequestIsSentInTheSwarm(t *testing.T) {
 			profile = "settings"
 		}
 		r := Run(Options{Seed: seed, Virtual: 20 * time.Second, Profile: profile, sentVersions: sent})
-		for at, seen := range r.Seen {
-			if seen {
-				delete(missing, probes[at])
+		for at, name := range probes {
+			if r.Hit(at) {
+				delete(missing, name)
 			}
 		}
 	}
@@ -58,7 +58,10 @@ func TestEveryServedRequestIsSentInTheSwarm(t *testing.T) {
 	for name := range missing {
 		t.Errorf("%s: no simulated client sends it; see apiChecks in sim/internal/workload/admin", name)
 	}
-	if len(probes) > MarksMax || len(slices.Compact(slices.Sorted(slices.Values(probes)))) != len(probes) {
-		t.Errorf("%d coverage probes: names are not unique, or there are more than MarksMax", len(probes))
+	if len(slices.Compact(slices.Sorted(slices.Values(probes)))) != len(probes) {
+		t.Errorf("%d coverage probes: names are not unique", len(probes))
+	}
+	if last := "rival-count-UNKNOWN_TOPIC_OR_PARTITION"; !slices.Contains(Marks(), last) {
+		t.Errorf("Marks has lost the released probe %s", last)
 	}
 }

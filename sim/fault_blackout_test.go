@@ -32,7 +32,7 @@ func requireClean(t *testing.T, p *plan.Plan, probes ...string) {
 		t.Errorf("vetoes: got %v, want none", r.Vetoes)
 	}
 	for _, probe := range probes {
-		if !r.Seen[slices.Index(Marks(), probe)] {
+		if !r.Hit(slices.Index(Probes(), probe)) {
 			t.Errorf("probe %s was not hit", probe)
 		}
 	}

@@ -14,7 +14,7 @@ func TestEveryFaultIsExplained(t *testing.T) {
 		}
 		explained[k.Kind] = true
 	}
-	for _, probe := range Marks() {
+	for _, probe := range Probes() {
 		if kind, isFault := strings.CutPrefix(probe, "fault-"); isFault {
 			if !explained[kind] {
 				t.Errorf("sim/fault_kinds.go does not describe %s", kind)

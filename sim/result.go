@@ -118,6 +118,7 @@ type Result struct {
 	Ignored    []string       // the violated invariants that Options.OnlyInvariant suppressed
 	Unknown    uint64         // checks that were inconclusive
 	Seen       [MarksMax]bool // coverage probes that were hit, indexed like Marks
+	MoreSeen   []int          // the indexes in Probes of the other probes that were hit; see Hit
 
 	Checks        []CheckCount // the checks that a fault or a config can disable, by name; without scenarios
 	Vetoes        []FaultCount // planned faults that were withheld or weakened; by kind, ascending
@@ -160,6 +161,9 @@ func (r *Result) merge(of *Result) {
 	}
 	for probe, seen := range of.Seen {
 		r.Seen[probe] = r.Seen[probe] || seen
+	}
+	for _, probe := range of.MoreSeen {
+		r.SetHit(probe)
 	}
 	r.Faults, r.Vetoes = addFaultCounts(r.Faults, of.Faults...), addFaultCounts(r.Vetoes, of.Vetoes...)
 }

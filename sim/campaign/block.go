@@ -118,8 +118,8 @@ func addCounts(sum, other map[string]uint64) map[string]uint64 {
 // coverageOf returns the tally of what a run reached, without its seed record and finding.
 func coverageOf(seed uint64, r *sim.Result) tally {
 	t := newTally()
-	for probe, name := range sim.Marks() {
-		if r.Seen[probe] {
+	for probe, name := range sim.Probes() {
+		if r.Hit(probe) {
 			t.Probes[name] = seed
 		}
 	}

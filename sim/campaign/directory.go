@@ -32,7 +32,7 @@ type manifest struct {
 }
 
 func newManifest(spec *Spec) *manifest {
-	m := &manifest{Format: manifestFormat, Spec: *spec, Probes: sim.Marks()}
+	m := &manifest{Format: manifestFormat, Spec: *spec, Probes: sim.Probes()}
 	for _, feature := range sim.Features() {
 		for _, fault := range sim.MeetingFaults() {
 			m.Pairs = append(m.Pairs, pairName(sim.Meeting{Feature: feature.Name, Fault: fault.Name}))

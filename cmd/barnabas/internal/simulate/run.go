@@ -36,7 +36,7 @@ type totals struct {
 	vacuous                            uint64
 	classes                            map[sim.Class]uint64 // violations by class
 	virtual, wall                      time.Duration
-	probesHit                          [sim.MarksMax]bool
+	probesHit                          sim.Result   // only its probes are set
 	pairs                              pairCoverage // nil without --pairs
 	checks                             checkTotals
 	showChecks                         bool // the table ends with checks
@@ -61,8 +61,10 @@ func (t *totals) add(r *sim.Result) {
 	t.unknown += r.Unknown
 	t.checked.Add(r.Checked)
 	t.virtual += r.Virtual
-	for probe, seen := range r.Seen {
-		t.probesHit[probe] = t.probesHit[probe] || seen
+	for probe := range sim.Probes() {
+		if r.Hit(probe) {
+			t.probesHit.SetHit(probe)
+		}
 	}
 	if t.pairs != nil {
 		for _, met := range r.Met {
@@ -74,8 +76,8 @@ func (t *totals) add(r *sim.Result) {
 // missedProbes returns the names of the coverage probes that no seed hit.
 func (t *totals) missedProbes() []string {
 	names := []string{}
-	for probe, name := range sim.Marks() {
-		if !t.probesHit[probe] {
+	for probe, name := range sim.Probes() {
+		if !t.probesHit.Hit(probe) {
 			names = append(names, name)
 		}
 	}

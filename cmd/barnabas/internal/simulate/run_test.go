@@ -20,8 +20,10 @@ func fakeRun(o sim.Options) sim.Result {
 		Seed: o.Seed, Digest: 0xab0 + o.Seed, Virtual: o.Virtual, Wall: 1500 * time.Microsecond, Events: 1000, Operations: 20, Acked: 10,
 		Faults: []sim.FaultCount{{Kind: "D1", Count: 2}, {Kind: "N10", Count: 1}},
 	}
-	for probe := range r.Seen {
-		r.Seen[probe] = probe != int(env.ProbeColdRead) && (probe != int(env.ProbeStepOfMany) || o.Seed == 4)
+	for probe := range sim.Probes() {
+		if probe != int(env.ProbeColdRead) && (probe != int(env.ProbeStepOfMany) || o.Seed == 4) {
+			r.SetHit(probe)
+		}
 	}
 	switch o.Seed {
 	case 3:
