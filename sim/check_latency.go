@@ -43,9 +43,14 @@ func (s *simulation) checkIdleLatency() {
 
 // runHealthCheck makes one attempt. It returns false if a leader changed, as in a preferred leader
 // election, because the client looks up each leader only once. The same holds for a controller
-// that a slow disk has deposed, and for a targeted crash at the end of a slow disk operation.
+// that a slow disk has deposed, and for a targeted crash at the end of a slow disk operation, also
+// if that came just before the attempt.
 func (s *simulation) runHealthCheck(attempt int) (finished bool) {
 	began := s.kernel.Now()
+	isDown := func(b *broker) bool { return !b.up }
+	if s.lastTargetedCrash > 0 && began.Sub(s.lastTargetedCrash) < leaderSettleTime && slices.ContainsFunc(s.brokers, isDown) {
+		return false
+	}
 	c := s.startClient(s.clientOptions(healthCheckID, 18))
 	defer s.clientHosts[len(s.clientHosts)-1].Crash(false)
 	configs := s.brokers[0].config
