@@ -78,5 +78,6 @@ func mayGrow(what string) bool {
 	return slices.Contains([]string{
 		"journal.segmentFiles.segments", "journal.arena.chunks", "journal.arena.segments", "journal.chunk.memory", "segment.Index.offsets", "segment.Index.times", "storage.Log.tail",
 		"storage.writebackScheduler.ageQueue", "storage.checkpointerState.buffer",
+		"storage.changeTracker.logs", "storage.changeTracker.dropped", // numbers of deleted logs, until the next checkpoint
 	}, what)
 }
