@@ -123,6 +123,14 @@ func (c *cluster) replaceFailedDisk(b *broker) {
 	}
 }
 
+// electIfCreatedOnLostDisk acts as the operator of a new partition whose only ISR member has lost
+// its disk, but was not fenced yet. The controller cannot know that the old disk has no records of it.
+func (c *cluster) electIfCreatedOnLostDisk(p *metadata.Partition) {
+	if b := c.sim.broker(p.Leader); b != nil && b.hasNewDisk && len(p.ISR) == 1 {
+		c.electUncleanWhenOffline(logKey{p.TopicID, p.ID})
+	}
+}
+
 // electUncleanWhenOffline requests unclean elections once the partition has no ISR or ELR member,
 // until it has a leader.
 func (c *cluster) electUncleanWhenOffline(key logKey) {
