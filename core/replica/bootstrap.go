@@ -15,8 +15,8 @@ import (
 
 // A follower whose log ends below the leader's local start offset gets
 // OFFSET_MOVED_TO_TIERED_STORAGE, and restarts its log from the object store (rule R7). Package tier
-// does that. Meanwhile the follower repeats its fetch after each backoff, so that it follows the log
-// start offset while the store is down. Each such response may start another attempt.
+// runs the bootstrap. Meanwhile the follower repeats its fetch after each backoff, so that it follows
+// the log start offset while the store is down. Each such response may start another attempt.
 
 // ErrBootstrapObsolete means that the replica or its leader has changed during a bootstrap.
 var ErrBootstrapObsolete = errors.New("the replica no longer needs this bootstrap")

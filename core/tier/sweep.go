@@ -23,7 +23,7 @@ const (
 	topicObjectAge = 24 * time.Hour
 )
 
-// sweeper deletes the objects of deleted topics. The unfenced broker with the lowest ID does that.
+// sweeper deletes the objects of deleted topics. It runs on the unfenced broker with the lowest ID.
 // Dropping a replica never touches the object store, because the partition may just have moved.
 type sweeper struct {
 	*Manager

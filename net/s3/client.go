@@ -195,7 +195,7 @@ func (c *Client) List(ctx context.Context, prefix, after string, limit int) (pag
 			switch {
 			case o.Err != nil:
 				return o.Err
-			case strings.HasSuffix(o.Key, "/"): // a placeholder that a console shows as a folder
+			case strings.HasSuffix(o.Key, "/"): // a directory placeholder, as S3 consoles create them
 				continue
 			case !strings.HasPrefix(o.Key, options.Prefix) || o.Key <= previous:
 				return fmt.Errorf("the listing of %q is not sorted or not filtered: got %q after %q", options.Prefix, o.Key, previous)

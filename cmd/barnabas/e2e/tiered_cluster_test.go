@@ -157,7 +157,7 @@ func (c *tieredCluster) awaitPartition(topic, what string, condition func(kadm.P
 }
 
 // TestTieredCluster kills leaders under a transactional load, and replaces one broker's disk. That
-// broker must copy only the tail, and must then serve all committed transactions by itself.
+// broker must copy only the tail, and must then serve all committed transactions alone.
 func TestTieredCluster(t *testing.T) {
 	skipUnlessTieredAll(t)
 	t.Parallel()
