@@ -212,15 +212,14 @@ func (m *Machine) Heal() {
 // Back heals all faults, restarts the broker if it is down, and returns when it is ready.
 func (m *Machine) Back() error {
 	m.Heal()
-	m.mu.Lock()
-	if m.process == nil && m.restartRequested != nil && !m.isRestartRequested {
-		close(m.restartRequested)
-		m.isRestartRequested = true
-	}
-	m.mu.Unlock()
 	for deadline := time.Now().Add(waitTimeout); time.Now().Before(deadline); time.Sleep(time.Millisecond) {
 		m.mu.Lock()
 		p := m.process
+		// The broker may exit at any time, so the request is made under the same lock.
+		if p == nil && m.restartRequested != nil && !m.isRestartRequested {
+			close(m.restartRequested)
+			m.isRestartRequested = true
+		}
 		m.mu.Unlock()
 		if p != nil {
 			return p.await(p.ready, "is not ready")
