@@ -74,7 +74,7 @@ func (s *Groups) SyncGroup(m *protocol.SyncGroupRequest, reply func(*protocol.Sy
 		reject(err)
 	case m.GenerationId != c.generation:
 		reject(protocol.ErrIllegalGeneration)
-	case m.ProtocolType.Valid && m.ProtocolType != c.protocolType, m.ProtocolName.Valid && m.ProtocolName != c.protocol:
+	case isProtocolMismatch(m.ProtocolType, c.protocolType), isProtocolMismatch(m.ProtocolName, c.protocol):
 		reject(protocol.ErrInconsistentGroupProtocol)
 	case c.state == statePreparingRebalance:
 		member.heartbeats.markNotified(c.groups.host.Now())
@@ -93,6 +93,12 @@ func (s *Groups) SyncGroup(m *protocol.SyncGroupRequest, reply func(*protocol.Sy
 			c.applyAssignment(m.Assignments)
 		}
 	}
+}
+
+// isProtocolMismatch reports whether a request and its group name different protocols or protocol
+// types. A group that has been empty has no protocol until its next generation begins.
+func isProtocolMismatch(requested, chosen protocol.NullString) bool {
+	return requested.Valid && chosen.Valid && requested != chosen
 }
 
 // applyAssignment stores the leader's assignment and responds to the members that are waiting.

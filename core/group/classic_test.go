@@ -273,6 +273,20 @@ func TestAMemberThatNeverSyncsIsRemoved(t *testing.T) {
 	}
 }
 
+// INCONSISTENT_GROUP_PROTOCOL is fatal for clients, so a group without a protocol must not return it.
+func TestSyncGroupBeforeAProtocolIsChosen(t *testing.T) {
+	d := newFakeHost(t)
+	id, _ := d.joinNewMember()
+	request := &protocol.SyncGroupRequest{GroupId: "billing", MemberId: id, ProtocolName: protocol.String("range")}
+	var code protocol.Error
+	d.decide(func() {
+		d.groups.SyncGroup(request, func(r *protocol.SyncGroupResponse, _ error) { code = r.ErrorCode })
+	})
+	if code != protocol.ErrRebalanceInProgress {
+		t.Errorf("SyncGroup: got %s, want %s", code, protocol.ErrRebalanceInProgress)
+	}
+}
+
 // A restarted static member replaces its old instance without a rebalance. The old instance is
 // fenced.
 func TestAStaticMemberTakesItsPlace(t *testing.T) {

@@ -22,7 +22,8 @@ func (g *group) findClassic(w memberIdentity, generation int32) (*member, protoc
 	return m, protocol.ErrNone
 }
 
-// protocolOf returns the protocol type and name that a member's SyncGroup must have.
+// protocolOf returns the protocol type and name that a member's SyncGroup must have. The name is
+// empty while the group has chosen none.
 func (g *group) protocolOf(m *member) (protocolType, name protocol.NullString) {
 	if g.consumer != nil {
 		return protocol.String(consumerProtocolType), protocol.String(m.protocols[0].Name)
@@ -42,7 +43,7 @@ func (g *group) sync(r *protocol.SyncGroupRequest) {
 		return
 	}
 	switch protocolType, name := g.protocolOf(m); {
-	case r.ProtocolType.Valid && r.ProtocolType != protocolType, r.ProtocolName.Valid && r.ProtocolName != name:
+	case r.ProtocolType.Valid && r.ProtocolType != protocolType, r.ProtocolName.Valid && name.Value != "" && r.ProtocolName != name:
 		g.expectError(c, protocol.ErrInconsistentGroupProtocol)
 	case g.consumer != nil:
 		g.syncConsumer(m, c, r)
