@@ -167,6 +167,15 @@ func (s *simulation) isExcusedAt(check excuse.Check, address string, code protoc
 	return s.isExcused(check, code, since, s.brokerAt(address).id)
 }
 
+// isExcusedAtGroupReplicas implements client.Hooks.ExcusedAtGroupReplicas.
+func (s *simulation) isExcusedAtGroupReplicas(check excuse.Check, group string, code protocol.Error, since task.Instant) bool {
+	if s.cluster == nil {
+		return false
+	}
+	t := s.cluster.image.Topics.At(offsetsTopic)
+	return s.isExcused(check, code, since, t.Partitions.At(coordinatorPartition(group, t.Partitions.Len())).Replicas...)
+}
+
 // examineAt implements client.Hooks.Examined.
 func (s *simulation) examineAt(check excuse.Check, address string, since task.Instant) {
 	if address == "" {

@@ -32,6 +32,7 @@ func (s *simulation) clientOptions(id uint64, fetchVersion int16) client.Options
 			LeaderEpoch: s.leaderEpochAt, UnderMinISR: s.wasUnderMinISR, Excused: s.isExcusedAt, Examined: s.examineAt, CountCheck: s.causes.Count,
 
 			ReorderedReplicas:           func(p ledger.Partition) [][]int32 { return s.reorderedReplicas[p] },
+			ExcusedAtGroupReplicas:      s.isExcusedAtGroupReplicas,
 			AllFenced:                   s.wereAllFenced,
 			ShareUnavailableUntil:       s.shareUnavailableUntil,
 			UnjustifiedCoordinatorError: s.unjustifiedCoordinatorError, CoordinatorSince: s.wasCoordinatorSince, ConsumerSessionTimeout: s.consumerSessionTimeout, UnjustifiedErrors: s.unjustifiedErrors,

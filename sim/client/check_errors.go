@@ -166,6 +166,11 @@ func (m *Member) checkUnknownMember(request string, sentAt task.Instant) {
 		m.client.Hooks().Excused(excuse.MemberRemoved, m.lastConfirmed.term.address, protocol.ErrUnknownMemberId, since) {
 		return
 	}
+	// The request may have waited behind the member's own commit, and that for a follower.
+	if servedFrom := m.coordinatorConn(m.lastConfirmed.term.address).servedFrom; !m.mustBeKnown(servedFrom) &&
+		m.client.Hooks().ExcusedAtGroupReplicas(excuse.MemberBlocked, m.plan.Group, protocol.ErrUnknownMemberId, since) {
+		return
+	}
 	m.client.reportUnjustifiedError("%s: the coordinator removed member %s of group %s, which it last confirmed %v ago (session timeout %v, rebalance timeout %v)",
 		request, m.name(), m.plan.Group, silent.Round(time.Millisecond), m.sessionTimeout(), m.plan.Rebalance)
 }

@@ -22,6 +22,9 @@ type Conn struct {
 	// nextResponseBy is when the next response is due if the last acks=all Produce request that got
 	// a response has paused the connection.
 	nextResponseBy task.Instant
+	// lastResponseAt is when the latest response arrived, and servedFrom when the one before it did.
+	// The broker could not begin the latest request earlier, unless both were Produce (rule T4).
+	lastResponseAt, servedFrom task.Instant
 }
 
 // resumeDelay is how long after a request's timeout a broker may resume a paused connection.
@@ -78,6 +81,7 @@ func (l *Conn) Send(m protocol.Message, version int16, timeout time.Duration) *t
 	response, pause := l.peer.Send(m, version, timeout), maxPause(m)
 	response.Then(func(reply *wire.Reply, err error) {
 		if err == nil {
+			l.servedFrom, l.lastResponseAt = l.lastResponseAt, l.client.Now()
 			if pause > 0 { // the next request then waits for its own replication
 				l.nextResponseBy = l.client.Now().Add(2 * pause)
 			}

@@ -85,6 +85,9 @@ type Hooks struct {
 	// Excused reports whether a fault since the given time explains what the check found at the
 	// broker. address is "" if no one broker is concerned, and code is ErrNone if no error is.
 	Excused func(check excuse.Check, address string, code protocol.Error, since task.Instant) bool
+	// ExcusedAtGroupReplicas is Excused for the replicas of the group's partition of
+	// __consumer_offsets.
+	ExcusedAtGroupReplicas func(check excuse.Check, group string, code protocol.Error, since task.Instant) bool
 	// Examined counts a case in which the check would ask Excused if something were wrong.
 	Examined func(check excuse.Check, address string, since task.Instant)
 	// FaultsEnded reports whether no more faults will be injected.

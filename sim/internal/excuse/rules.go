@@ -19,6 +19,7 @@ const (
 	LeaderError
 	StorageError
 	MemberRemoved
+	MemberBlocked
 	FetchSessionLost
 	ShareSessionLost
 	ShareSessionReplaced
@@ -120,6 +121,12 @@ var definitions = [NumChecks]definition{
 	// A coordinator removes a member that sent its heartbeats in time.
 	MemberRemoved: {"RefusedWithoutReason/member", []rule{
 		{causes: delay},
+	}},
+	// Likewise, but the member's own commit held its heartbeat back until the session had nearly
+	// expired (rule T4). The question names the replicas that the commit waited for.
+	MemberBlocked: {"RefusedWithoutReason/member", []rule{
+		{causes: Disruption, only: protocol.ErrUnknownMemberId},
+		{causes: network, scope: quorum, only: protocol.ErrUnknownMemberId},
 	}},
 	// A broker does not know a session. It rejects incremental fetches while a request fault is set.
 	FetchSessionLost: {"RefusedWithoutReason/fetch-session", []rule{
