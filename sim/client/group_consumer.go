@@ -64,6 +64,7 @@ func (m *Member) consumerHeartbeat(t *task.Task) bool {
 		return false
 	}
 	if response.ErrorCode != protocol.ErrNone {
+		m.heartbeatStreak = 0 // the request may have taken effect, so the next one is full (KIP-848)
 		m.handleError("consumer-heartbeat", response.ErrorCode, calledAt)
 		return false
 	}
