@@ -16,6 +16,10 @@ const settleTimeout = 30 * time.Second
 // readStallTimeout is how long readers may make no progress before they count as stuck.
 const readStallTimeout = 5 * time.Second
 
+// remoteCacheHold is how long a broker keeps cached remote records for a reader that does not
+// return, while the loads of other readers wait for that memory.
+const remoteCacheHold = 5 * time.Second
+
 // awaitSettled runs the simulation until unsettled returns "". Missing the deadline is a violation,
 // unless readers are still making progress.
 func (s *simulation) awaitSettled(deadline task.Instant, unsettled func() string) {
@@ -58,7 +62,11 @@ func (s *simulation) isMakingProgress() bool {
 	if total != s.readProgress || slices.ContainsFunc(s.brokers, s.isSendingLongResponse) {
 		s.readProgress, s.readProgressAt = total, s.kernel.Now()
 	}
-	return s.kernel.Now().Sub(s.readProgressAt) < readStallTimeout && s.kernel.Now() < task.Instant(0).Add(s.plan.Virtual+2*finalReadTimeout)
+	timeout := readStallTimeout
+	if _, queued := s.causes.ExcusedUntil(excuse.RemoteReadQueued, s.brokerIDs()...); queued > s.readProgressAt {
+		timeout += remoteCacheHold
+	}
+	return s.kernel.Now().Sub(s.readProgressAt) < timeout && s.kernel.Now() < task.Instant(0).Add(s.plan.Virtual+2*finalReadTimeout)
 }
 
 // isSendingLongResponse reports whether a slow link was carrying a long response of the broker

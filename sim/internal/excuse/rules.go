@@ -200,7 +200,7 @@ var definitions = [NumChecks]definition{
 		{causes: SlowStore},
 		{causes: StoreError, grace: remoteReadRetry},
 	}},
-	// Likewise, but this does not extend the time in which the cluster must settle.
+	// Likewise, but once the cluster must have settled, this excuses only one wait for an absent reader.
 	RemoteReadQueued: {"Standstill/client", []rule{
 		{causes: RemoteReadQueue},
 	}},
