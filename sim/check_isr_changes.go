@@ -64,9 +64,8 @@ func (c *cluster) checkAssignmentChanges(topics []protocol.UUID) {
 			if known {
 				c.trackPartitionCoverage(now, was)
 				c.checkRemovalsJustified(p, was)
-			} else {
-				c.electIfCreatedOnLostDisk(p)
 			}
+			c.electIfOnlyOnLostDisk(p)
 		}
 	}
 }

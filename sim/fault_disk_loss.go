@@ -123,9 +123,10 @@ func (c *cluster) replaceFailedDisk(b *broker) {
 	}
 }
 
-// electIfCreatedOnLostDisk acts as the operator of a new partition whose only ISR member has lost
-// its disk, but was not fenced yet. The controller cannot know that the old disk has no records of it.
-func (c *cluster) electIfCreatedOnLostDisk(p *metadata.Partition) {
+// electIfOnlyOnLostDisk acts as the operator of a partition whose only ISR member has lost its disk,
+// but is not fenced yet. The fault budget cannot prevent that for a partition that is created while
+// its replicas are down, and the controller cannot know that the old disk has no records of it.
+func (c *cluster) electIfOnlyOnLostDisk(p *metadata.Partition) {
 	if b := c.sim.broker(p.Leader); b != nil && b.hasNewDisk && len(p.ISR) == 1 {
 		c.electUncleanWhenOffline(logKey{p.TopicID, p.ID})
 	}
