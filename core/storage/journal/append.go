@@ -58,8 +58,11 @@ func (j *Journal) openFor(entry, payload int) *commit {
 	need := roundUp(HeaderBytes + payload + entry + len(j.sealed.table) + env.BlockBytes)
 	for int(j.position.Position)+need > j.segmentBytes(j.position.Segment) {
 		if j.position.Position == segmentHeaderBytes {
-			assert.That(j.position.Segment <= j.growth.lastOldSegment && payload > 0, "an entry fits in a segment")
-			j.openFor(0, 0) // this segment predates the size increase, but the commit chain must pass through it
+			// A larger segment follows, after a size increase or for a batch that recovery rewrites. The
+			// commit chain must still pass through this one.
+			isReserved := j.startup.resuming && j.files.segment(j.position.Segment+1) != nil
+			assert.That((j.position.Segment <= j.growth.lastOldSegment || isReserved) && payload > 0, "an entry fits in a segment")
+			j.openFor(0, 0)
 			j.seal()
 			need = roundUp(HeaderBytes + payload + entry + len(j.sealed.table) + env.BlockBytes)
 		}
