@@ -2,11 +2,13 @@ package storage
 
 import (
 	"bytes"
+	"fmt"
 	"strings"
 	"testing"
 	"time"
 
 	"barnabas/core/env"
+	"barnabas/core/record"
 	"barnabas/core/task"
 	"barnabas/sim/simdisk"
 )
@@ -65,6 +67,32 @@ func (r *harness) makeLastBlockUnreadable(t *testing.T) {
 	r.checkpoint()
 	if !r.machine.Unreadable(simdisk.Target{Path: "data/orders-0/00000000000000000000.log", Block: 1}) {
 		t.Fatal("the file has no second block")
+	}
+}
+
+// Batches that are only in the journal are read with their neighbors. A reader must get the intact
+// ones, and the others must go offline although nothing writes the log back.
+func TestUnreadableJournalBlockLosesOnlyItsBatch(t *testing.T) {
+	r := newHarness(48, simdisk.PosixMin)
+	r.options.CheckpointBytes = 64 << 20
+	d := r.mustOpen()
+	r.step(func() { d.Create(topic, 0, "orders-0").Configure(defaultConfig()) })
+	for i := range record.Offset(3) {
+		r.step(func() { mustAppendAsLeader(d.Find(topic, 0), newBatch(i, 1, 0, "v"), 0) })
+		r.advance(50 * time.Millisecond)
+	}
+	r.crash(simdisk.PowerLoss)
+	l := r.mustOpen().Find(topic, 0)
+	at := l.tail[1].location
+	if !r.machine.Unreadable(simdisk.Target{Path: fmt.Sprintf("data/journal-%010d.segment", at.Segment), Block: int(at.Position / env.BlockBytes)}) {
+		t.Fatalf("the journal has no block at %v", at)
+	}
+	if got := r.readableOffsets(l); got != "02" {
+		t.Errorf("readable offsets: got %q, want %q", got, "02")
+	}
+	r.advance(10 * time.Second)
+	if got := fmt.Sprint(l.CorruptRanges()); got != "[[1 2]]" {
+		t.Errorf("offline ranges: got %s, want [[1 2]]", got)
 	}
 }
 

@@ -19,6 +19,7 @@ type readState struct {
 	inflight []*inflightLoad // loads that are running or queued
 
 	multipleReaders bool // several readers are following each other through the log
+	isRechecking    bool // recheckJournaled is running
 }
 
 // inflightLoad is a range that is being read, or that is queued for it.
@@ -63,7 +64,7 @@ func (l *Log) load(q rangeLoad) *task.Pending[task.Done] {
 		}
 		assert.That(l.tail[i].lost || l.tail[i].location.Segment >= l.directory.journal.FirstSegment(),
 			"a batch that is in no segment file is in the journal")
-		return l.directory.loadJournalRange(l.tail[i].location, l.tail[i].bytes, q.priority)
+		return l.loadJournaled(l.tail[i], q.priority)
 	}
 	// A time-sliced fetch may request a range that has arrived since it read the partition.
 	if offset >= l.end || q.priority != LoadRequired && l.directory.readCache.contains(l.Number, offset) {

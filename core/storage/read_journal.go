@@ -1,8 +1,10 @@
 package storage
 
 import (
+	"errors"
 	"slices"
 
+	"barnabas/core/env"
 	"barnabas/core/storage/journal"
 	"barnabas/core/task"
 )
@@ -17,6 +19,39 @@ type journalLoad struct {
 func (u journalLoad) covers(at journal.Location, bytes uint32) bool {
 	return at.Segment == u.at.Segment && at.Position >= u.at.Position &&
 		at.Position+bytes <= u.at.Position+journal.ReadAheadBytes
+}
+
+// loadJournaled loads a batch that is only in the journal file, or returns nil if the load is not
+// admitted. After an I/O error it checks in the background whether the batch is lost. Writeback
+// would do that too, but an idle log may never be written back, and its readers would retry forever.
+func (l *Log) loadJournaled(b batchInfo, priority LoadPriority) *task.Pending[task.Done] {
+	d, version := l.directory, l.version
+	load := d.loadJournalRange(b.location, b.bytes, priority)
+	if load == nil {
+		return nil
+	}
+	done := task.NewPending[task.Done](d.env.Loop)
+	load.Then(func(_ task.Done, err error) {
+		if errors.Is(err, env.ErrIO) && !l.reads.isRechecking {
+			l.reads.isRechecking = true
+			d.env.Loop.Go("recheck an unreadable batch", func(t *task.Task) { l.recheckJournaled(t, &b, version) })
+		}
+		done.Complete(task.Done{}, err)
+	})
+	return done
+}
+
+// recheckJournaled marks the batch as lost if reads of it keep failing.
+func (l *Log) recheckJournaled(t *task.Task, b *batchInfo, version uint64) {
+	defer func() { l.reads.isRechecking = false }()
+	l.lockFiles(t)
+	defer l.unlockAndRequeue()
+	if l.version != version || b.end <= l.writeback.fileEnd || l.directory.isDone() {
+		return
+	}
+	if pinned, _ := l.readFromJournal(t, b, version); pinned != nil {
+		pinned.Release()
+	}
 }
 
 // loadJournalRange loads a batch that is only in the journal file. After a crash, one fetch can

@@ -124,6 +124,10 @@ func (j *Journal) load(at Location, length, want uint32, done func(*chunk, error
 		}
 		if err != nil {
 			j.arena.free(c)
+			if errors.Is(err, env.ErrIO) && want > length { // the bad block may be in the read-ahead
+				j.load(at, length, length, done)
+				return
+			}
 			done(nil, err)
 			return
 		}
