@@ -159,7 +159,9 @@ func (s *Transactions) AddPartitions(id string, producer int64, epoch int16, top
 	if limit := s.options.MaxPartitionsBytes; err == nil && t.partitionsBytes()+partitionsBytes(topics) > limit {
 		err = fmt.Errorf("%w: the partitions of a transaction may take at most %d bytes", protocol.ErrInvalidRequest, limit)
 	}
-	if err == nil && (t.state != ongoing || !t.hasPartitions(topics)) {
+	// The record is written even if it adds nothing. A deposed coordinator may still have the
+	// producer's previous transaction open, and only a failed write reveals that.
+	if err == nil {
 		if t.state != ongoing {
 			t.startTimestamp = int64(s.host.Wall())
 		}
@@ -179,17 +181,6 @@ func (s *Transactions) respond(id string, err error, reply func(error)) {
 	if !s.RejectIfFatal(id, err, reply) {
 		s.host.Respond(func(commitErr error) { reply(cmp.Or(err, commitErr)) })
 	}
-}
-
-func (t *transaction) hasPartitions(topics []protocol.AddPartitionsToTxnTopic) bool {
-	for _, topic := range topics {
-		for _, p := range topic.Partitions {
-			if !t.hasPartition(topic.Name, p) {
-				return false
-			}
-		}
-	}
-	return true
 }
 
 // partitionsBytes estimates the size of the transaction's partitions in its record.

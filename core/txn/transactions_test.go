@@ -310,6 +310,18 @@ func TestEachEndHasItsEpoch(t *testing.T) {
 	d.expect("add with the next producer ID", d.add(1002, 0), "1002/0")
 }
 
+// A deposed coordinator cannot commit a record, so it cannot confirm a partition from stale state.
+func TestRepeatedAddPartitionsIsWritten(t *testing.T) {
+	d := newFakeHost(t)
+	d.expect("first init", d.init(-1, -1), "1001/0")
+	d.expect("add", d.add(1001, 0), "1001/0")
+	before := len(d.log)
+	d.expect("repeated add", d.add(1001, 0), "1001/0")
+	if got := len(d.log) - before; got != 1 {
+		t.Errorf("batches written: got %d, want 1", got)
+	}
+}
+
 // A transaction's record must fit into one batch, however small the journal is.
 func TestPartitionsOfATransactionAreBounded(t *testing.T) {
 	d := newFakeHost(t)
