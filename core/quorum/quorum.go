@@ -279,6 +279,7 @@ func (q *Quorum) End() record.Offset { return q.log.End() }
 // queued requests and applies committed records.
 func (q *Quorum) processNodeOutput() {
 	q.persistElectionState()
+	q.failIfReplacementLeads()
 	epoch, leader := q.node.Epoch()
 	if leader != q.lastKnownLeader && leader != raft.NoVoter {
 		q.lastKnownLeader = leader

@@ -27,6 +27,27 @@ type voterRegistration struct {
 	nextAttempt task.Instant
 	mustRejoin  bool // the former entry was removed, and this directory has to be added
 	wasVoter    bool // this process has led, or has been in the log's voter set
+	// predecessorEpoch is an epoch that another process with this node ID led before wasVoter was set.
+	predecessorEpoch int32
+}
+
+// failIfReplacementLeads ends a voter's process if another process with its node ID has become the
+// leader. No node fetches from its own ID, so it would never see the record that replaced it.
+func (q *Quorum) failIfReplacementLeads() {
+	r, foreign := &q.registration, q.node.ForeignEpoch()
+	switch {
+	case !r.wasVoter:
+		r.predecessorEpoch = foreign
+	case foreign > r.predecessorEpoch && q.failed == nil:
+		r.predecessorEpoch = foreign
+		q.failAsReplaced()
+	}
+}
+
+func (q *Quorum) failAsReplaced() {
+	err := fmt.Errorf("another node with node.id=%d has replaced this one as a voter", q.options.Self)
+	q.Fail(err)
+	q.env.Talk.Fail(err)
 }
 
 // maintainRegistration sends the next request that this node's entry needs. It does not wait for
@@ -53,9 +74,7 @@ func (q *Quorum) maintainRegistration(leader int32) {
 	case e.record.Voters[i].VoterDirectoryId != q.directory.Identity.Directory && q.registration.wasVoter:
 		// This process stalled and was replaced. If it reclaimed the entry, two nodes would keep
 		// replacing each other.
-		err := fmt.Errorf("another node with node.id=%d has replaced this one as a voter", q.options.Self)
-		q.Fail(err)
-		q.env.Talk.Fail(err)
+		q.failAsReplaced()
 	case e.record.Voters[i].VoterDirectoryId != q.directory.Identity.Directory:
 		former := e.record.Voters[i].VoterDirectoryId
 		q.sendRegistrationRequest(leader, DescribeRequest(), describeVersion, func(answer protocol.Message) {

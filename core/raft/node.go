@@ -74,6 +74,7 @@ type Node struct {
 	timeoutCount         uint64
 	hasFetchedFromLeader bool // a fetch from the current leader succeeded, so it is known to be alive
 	votes                []voteResult
+	foreignEpoch         int32 // see ForeignEpoch
 
 	grantingVoters []int32        // leader only: the voters that elected it
 	replicas       []replicaState // leader only: the other voters
@@ -190,10 +191,17 @@ func (n *Node) randomElectionTimeout() int {
 	return n.options.ElectionTicks + int(n.options.Random.Below(maxJitter, env.StreamElection, uint64(n.options.ID), n.timeoutCount))
 }
 
+// ForeignEpoch returns the latest epoch whose leader has this node's ID, although this node was no
+// candidate in it, or 0. That leader is a predecessor with another disk, or a replacement.
+func (n *Node) ForeignEpoch() int32 { return n.foreignEpoch }
+
 // observeEpoch adopts a newer epoch, or learns the leader of the current one. A leader of an older
 // epoch steps down.
 func (n *Node) observeEpoch(epoch, leader int32) {
 	if leader == n.options.ID {
+		if epoch > n.state.Epoch || epoch == n.state.Epoch && n.state.VotedID != leader {
+			n.foreignEpoch = epoch
+		}
 		leader = NoVoter
 	}
 	switch {
