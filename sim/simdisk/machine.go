@@ -2,6 +2,7 @@ package simdisk
 
 import (
 	"maps"
+	"slices"
 
 	"barnabas/core/assert"
 	"barnabas/core/env"
@@ -193,10 +194,15 @@ func (m *Machine) applyCompleted() {
 	}
 	now := m.kernel.Now()
 	for m.pendingHead < len(m.pending) && m.pending[m.pendingHead].due <= now {
-		o := m.pending[m.pendingHead]
-		if o.fault != nil && o.fault.Effect == CrashDuring {
+		// An operation that a crash will interrupt stays in flight, but others that are due at the
+		// same instant may be delivered before that crash.
+		due := m.pending[m.pendingHead:]
+		i := slices.IndexFunc(due, func(o *operation) bool { return o.fault == nil || o.fault.Effect != CrashDuring })
+		if i < 0 || due[i].due > now {
 			break
 		}
+		o := due[i]
+		copy(due[1:], due[:i])
 		m.pending[m.pendingHead] = nil
 		m.pendingHead++
 		if o.number < m.maxCompleted {
