@@ -213,7 +213,9 @@ func (b *broker) handleFatalError(reason error) bool {
 		if b.node.Incarnation() != incarnation {
 			return
 		}
-		b.diskFaults.failedStarts++
+		if cause != excuse.DiskError || b.diskFaults.corrupted || b.diskFaults.lostSyncedData {
+			b.diskFaults.failedStarts++ // a transient error says nothing about recoverable corruption
+		}
 		b.crash(false)
 		switch {
 		case b.diskFaults.failedStarts < maxFailedStarts && !(s.healed && (b.diskFaults.corrupted || b.diskFaults.recoverablyCorrupted) && b.diskFaults.failedStarts >= maxFailedStartsAfterHeal):
