@@ -150,7 +150,9 @@ func (c *cluster) electUncleanWhenOffline(key logKey) {
 // forgetDurableEnds discards the observed durable ends when the cluster no longer relies on them.
 func (b *broker) forgetDurableEnds() {
 	clear(b.observed.durableEnds)
-	clear(b.observed.logNumbers)
+	if !b.node.Alive() { // a running process keeps its logs, and their durable ends are observed again
+		clear(b.observed.logNumbers)
+	}
 }
 
 // corruptRecentCommit corrupts a block of one of the last journal commits. The next process must
