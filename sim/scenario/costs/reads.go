@@ -40,6 +40,7 @@ func playReads(r *scenario.Run) {
 	r.Offset(topic, 0, first+longLogBatches-1, false) // the first lookup after a restart may have to build an index
 	cost = measure(r, func() { scenario.Same(r, "offset for the timestamp", r.Offset(topic, 0, first+at, false), at) })
 	checkAtMost(r, "bytes read for a timestamp lookup", cost.bytesRead, longLogBytes/2)
+	r.Sleep(100 * time.Millisecond) // a read at the log start offset is followed by read-ahead
 
 	at = int64(r.Below(longLogBatches))
 	r.Step("fetch the batch at offset %d", at)
