@@ -107,6 +107,7 @@ func (w *harness) resolveStart(q *sharePartition) {
 func (w *harness) alterOffsets(g *group) {
 	request, want := &protocol.AlterShareGroupOffsetsRequest{GroupId: g.name}, make(map[topicPartition]protocol.Error)
 	var changes []func()
+	var reset []*sharePartition
 	for _, topic := range scenario.Some(w, w.topics()) {
 		sharePartitions, row := w.sharePartitionsIn(g, topic), protocol.AlterShareGroupOffsetsRequestTopic{TopicName: topic}
 		if !hasStates(sharePartitions) {
@@ -118,12 +119,22 @@ func (w *harness) alterOffsets(g *group) {
 			start := int64(w.Between(-1, int(q.end())))
 			row.Partitions = append(row.Partitions, protocol.AlterShareGroupOffsetsRequestPartition{PartitionIndex: q.index, StartOffset: start})
 			want[topicPartition{q.id, q.index}], changes = protocol.ErrNone, append(changes, w.prepareReset(q, start))
+			reset = append(reset, q)
 		}
 		if beyond := int32(len(sharePartitions)); w.OneIn(4) {
 			row.Partitions = scenario.Shuffled(w, append(row.Partitions, protocol.AlterShareGroupOffsetsRequestPartition{PartitionIndex: beyond}))
 			want[topicPartition{sharePartitions[0].id, beyond}] = protocol.ErrUnknownTopicOrPartition
 		}
 		request.Topics = append(request.Topics, row)
+	}
+	// Only a holder's acknowledgement tells the leader of a reset while sessions stay open, and
+	// closing the sessions of one share partition may have removed the last holder of another.
+	for range reset {
+		for _, q := range reset {
+			if s, _ := q.anyHolder(); s == nil {
+				w.closeSessionsOf(q)
+			}
+		}
 	}
 	w.Step("alter the offsets of %s: %+v", g.name, request.Topics)
 	got := make(map[topicPartition]protocol.Error)
