@@ -27,6 +27,7 @@ type cluster struct {
 	image               metadata.Image                // the committed metadata
 	batchHashes         map[record.Offset]uint64      // hash of each committed metadata batch, by base offset
 	voterSet            []raft.Voter                  // the committed voters; with directory IDs from kraft.version=1
+	lastVoterAt         map[int32]task.Instant        // when a voter set with each node was last replaced
 	growth              growth                        // for a cluster that began as a single broker
 	voterChangeDeadline task.Instant                  // until when a requested voter change may still begin
 	inOutage            bool                          // an outage is in effect, so voters must not change
@@ -82,6 +83,7 @@ func newCluster(s *simulation) *cluster {
 		sim: s, batchHashes: make(map[record.Offset]uint64), controllers: make(map[int32]processID), leaders: make(map[partitionEpoch]leaderTerm),
 		needsFencedUntil: make(map[logKey]task.Instant), followerLags: make(map[followerKey]followerLag),
 		pendingWrites: make(map[followerKey]pendingWrite), fetcherStalledAt: make(map[fetcherKey]task.Instant),
+		lastVoterAt: make(map[int32]task.Instant),
 
 		underMinISRUntil: make(map[logKey]task.Instant), leaderlessUntil: make(map[logKey]task.Instant), fencedUntil: make(map[int32]task.Instant), assignments: make(map[logKey]assignment),
 	}

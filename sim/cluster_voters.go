@@ -32,6 +32,13 @@ func (c *cluster) isVoter(b *broker) bool {
 	return slices.ContainsFunc(c.voterSet, func(v raft.Voter) bool { return v.ID == b.id })
 }
 
+// isRecentVoter also holds for a node that has just left the voter set. Its faults may have delayed
+// the metadata that commits together with its removal.
+func (c *cluster) isRecentVoter(b *broker) bool {
+	at, wasVoter := c.lastVoterAt[b.id]
+	return c.isVoter(b) || wasVoter && c.sim.kernel.Now().Sub(at) <= failureDetectionSlack
+}
+
 // votersHaveDirectoryIDs reports whether the committed voter set includes directory IDs.
 func (c *cluster) votersHaveDirectoryIDs() bool {
 	return len(c.voterSet) > 0 && !c.voterSet[0].Directory.IsZero()
@@ -60,6 +67,9 @@ func (c *cluster) applyVoterRecords(batch []byte, h *record.Header) error {
 		m, err := protocol.DecodeControl(kind, r.Value, 0)
 		if err != nil {
 			return err
+		}
+		for _, v := range c.voterSet {
+			c.lastVoterAt[v.ID] = c.sim.kernel.Now()
 		}
 		c.voterSet = nil
 		switch m := m.(type) {

@@ -106,7 +106,7 @@ func newSimulation(p *plan.Plan, o Options) *simulation {
 	s.ledger = ledger.New(s.reportInternalViolation, s.maxWallMillis)
 	s.ledger.ProducerIDExpiration = planinfo.ProducerIDExpiration(p)
 	s.ledger.LogAppendTime, s.ledger.Recompresses = p.Value("log.message.timestamp.type") == "LogAppendTime", !slices.Contains([]string{"", "producer"}, p.Value("compression.type"))
-	s.causes = excuse.New(s.kernel.Now, func(id int32) bool { return s.cluster != nil && s.cluster.isVoter(s.broker(id)) })
+	s.causes = excuse.New(s.kernel.Now, func(id int32) bool { return s.cluster != nil && s.cluster.isRecentVoter(s.broker(id)) })
 	s.witness = witness.New(s.kernel.Now)
 	if o.Costs {
 		s.commitLatency.last = make(map[logKey]lastAppend)
