@@ -136,7 +136,7 @@ func (s *simulation) checkProgress() {
 		}
 		for _, consumer := range c.Consumers {
 			if end := s.ledger.End(consumer.Partition()); consumer.Stopped() || consumer.Position() >= end || consumer.MayWait(end) ||
-				s.isReceivingSlowly(consumer) || s.awaitsDisruptedFormerReplica(consumer) ||
+				s.isReceivingSlowly(consumer) || s.awaitsDisruptedFormerReplica(consumer) || s.awaitsUninformedLeader(consumer) ||
 				!consumer.HasStarted() || s.isRemoteReadExcused(consumer.Partition(), consumer.Position()) {
 				delete(progress.consumers, consumer)
 			} else {
@@ -155,6 +155,20 @@ func (s *simulation) awaitsDisruptedFormerReplica(c *client.Consumer) bool {
 	b := s.brokerAt(c.FetchingFrom())
 	return !slices.Contains(s.progress.healthOf(c.Partition()).leaderAndISR.isr, b.id) &&
 		s.causes.Until(excuse.HalfOpen, b.place()) > s.kernel.Now()
+}
+
+// awaitsUninformedLeader reports whether the consumer's fetch is at a deposed leader that a fault
+// keeps from the controller. Its empty responses give the consumer no reason to look elsewhere.
+func (s *simulation) awaitsUninformedLeader(c *client.Consumer) bool {
+	if len(s.brokers) == 1 || c.FetchingFrom() == "" {
+		return false
+	}
+	b, p := s.brokerAt(c.FetchingFrom()), s.cluster.partitionByName(c.Partition())
+	if p == nil || p.Leader == b.id {
+		return false
+	}
+	r := b.replicaOn(logKey{p.TopicID, p.ID})
+	return r != nil && r.IsLeader() && s.isExcused(excuse.DeposedLeaderStall, protocol.ErrNone, s.kernel.Now(), b.id)
 }
 
 // isReceivingSlowly reports whether a long response of the partition's leader may be on its way to

@@ -29,6 +29,7 @@ const (
 	ConnectionClosed
 	RequestTimeout
 	ClientStall
+	DeposedLeaderStall
 	SlowReplication
 	SlowRead
 	SlowTransaction
@@ -174,6 +175,10 @@ var definitions = [NumChecks]definition{
 	ClientStall: {"Standstill/client", []rule{
 		{causes: Disruption | Outage},
 		{causes: LostMessage | Partition, scope: everywhere},
+	}},
+	// A consumer makes no progress at a deposed leader, which the question names.
+	DeposedLeaderStall: {"Standstill/client", []rule{
+		{causes: Down | Paused | Partition, scope: quorum},
 	}},
 	// A record waits for followers that are advancing, but slowly.
 	SlowReplication: {"Standstill/replication", []rule{
