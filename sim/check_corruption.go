@@ -2,6 +2,9 @@ package sim
 
 import (
 	"fmt"
+	"regexp"
+	"slices"
+	"strconv"
 	"strings"
 )
 
@@ -26,10 +29,32 @@ func (b *broker) checkCorruptionReport(line string) {
 	switch faults := &b.diskFaults; {
 	case b.sim.cluster == nil && faults.corrupted && strings.HasPrefix(line, "groups in ") && strings.Contains(line, "are corrupt and offline"):
 		b.sim.ledger.ForgetGroupGenerations()
+	case strings.HasPrefix(line, "LOST:"):
+		b.acceptTruncatedCorruption(line)
 	case !strings.HasPrefix(line, "DAMAGED:"), faults.mayHaveLostBytes():
 	case faults.recoverablyCorrupted && !strings.HasPrefix(line, "DAMAGED: offsets"):
 	default:
 		b.sim.reportViolation("FalseCorruption", fmt.Sprintf("broker %d reports corruption that no fault explains: %s", b.id, line))
+	}
+}
+
+// tornLargeAppend matches the log line of a truncation at a large append that recovery took for
+// torn. Its groups are the log, its new end offset, and the file.
+var tornLargeAppend = regexp.MustCompile(`^LOST: (\S+) ends at offset (\d+),.*\((\S+) does not contain the batch`)
+
+// acceptTruncatedCorruption lowers the guarantee for a log that recovery has truncated in a file
+// with injected corruption. Under durability=replicated, a corrupt batch with a sector of zeros
+// cannot be told from one that the file system lost, unless it is known to be synced (rule J13).
+func (b *broker) acceptTruncatedCorruption(line string) {
+	match := tornLargeAppend.FindStringSubmatch(line)
+	if match == nil || !slices.Contains(b.diskFaults.corruptFiles, match[3]) {
+		return
+	}
+	end, _ := strconv.ParseInt(match[2], 10, 64)
+	for _, p := range b.sim.ledger.Partitions() {
+		if p.String() == match[1] {
+			b.sim.forgetFrom(p, end)
+		}
 	}
 }
 

@@ -12,6 +12,7 @@ import (
 	"barnabas/core/task"
 	"barnabas/sim/client"
 	"barnabas/sim/internal/planinfo"
+	"barnabas/sim/ledger"
 	"barnabas/sim/plan"
 )
 
@@ -102,11 +103,16 @@ func (s *simulation) forgetUnsynced() {
 			s.probe("unsynced-records-at-blackout")
 			s.trace(func() string { return fmt.Sprintf("%s may lose its unsynced offsets %d to %d", p, end, known-1) })
 		}
-		s.ledger.ForgetFrom(p, end)
-		s.witness.ForgetFrom(p, end)
-		for _, c := range s.clients {
-			c.RewindConsumers(p, end)
-		}
+		s.forgetFrom(p, end)
+	}
+}
+
+// forgetFrom makes the checkers treat the partition's records from the offset on as unacknowledged.
+func (s *simulation) forgetFrom(p ledger.Partition, offset int64) {
+	s.ledger.ForgetFrom(p, offset)
+	s.witness.ForgetFrom(p, offset)
+	for _, c := range s.clients {
+		c.RewindConsumers(p, offset)
 	}
 }
 
