@@ -425,8 +425,9 @@ func (f *fetchOp) readRecords(p *replica.Partition, requested *protocol.FetchPar
 	if err != nil {
 		return err
 	}
-	// A size limit cut the read short, so waiting for MinBytes could not enlarge the response.
-	f.mustRespond = f.mustRespond || slice.More && slice.Bytes > 0
+	// If a size limit cut the read short, waiting for MinBytes could not enlarge the response. Remote
+	// records do not wait either, as in Kafka, because they might leave the cache meanwhile.
+	f.mustRespond = f.mustRespond || (slice.More || read.isRemote) && slice.Bytes > 0
 	if slice.Bytes > 0 {
 		row.Records = protocol.Records{Parts: slice.Parts}
 		if mutant.On(mutant.BatchesRepeated) && !f.isFollower() {

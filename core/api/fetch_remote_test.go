@@ -143,6 +143,17 @@ func TestAbandonedRemoteChunksFreeTheirRoom(t *testing.T) {
 	}
 }
 
+// Other readers could evict the records during each wait, and the consumer would never get them.
+func TestRemoteRecordsDoNotWaitForMinBytes(t *testing.T) {
+	r := newTieredHarness(t, 1, tieredCacheBytes)
+	r.fill(8)
+	m := fetch("led", int64(r.partition(0).Log.End())-1, 12)
+	m.MinBytes, m.MaxWaitMs = 1<<20, 5000
+	if response, took := r.timedFetch(m); took > time.Second || firstFetchResult(response).Records.Len() == 0 {
+		t.Errorf("after %s: got %d bytes, want the last batch at once", took, firstFetchResult(response).Records.Len())
+	}
+}
+
 func TestASlowStoreDelaysNoOtherPartition(t *testing.T) {
 	r := newTieredHarness(t, 1, tieredCacheBytes)
 	r.fill(8)
