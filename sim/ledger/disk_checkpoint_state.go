@@ -113,6 +113,7 @@ const (
 	rowSegmentOffset        = 32
 	rowPositionOffset       = 36
 	rowSizeOffset           = 44
+	rowEpochOffset          = 48
 	rowFlagsOffset          = 60
 	logFlagRemote           = 8
 	rowFlagGap              = 1

@@ -11,8 +11,8 @@ import (
 type unsyncedBatch struct {
 	base, end      int64
 	segmentBase    int64
-	position, size int // in the file
-	crc            uint32
+	position, size int    // in the file
+	crc, epoch     uint32 // the CRC does not cover the leader epoch
 }
 
 // addUnsyncedFromEntry records the batches of an entryWritten.
@@ -32,6 +32,7 @@ func parseUnsyncedRow(row []byte, segment int64) unsyncedBatch {
 	return unsyncedBatch{
 		base: int64(be.Uint64(row)), end: int64(be.Uint64(row[8:])), segmentBase: segment,
 		position: int(be.Uint32(row[rowFilePositionOffset:])), size: int(be.Uint32(row[rowSizeOffset:])), crc: be.Uint32(row[rowPositionOffset:]),
+		epoch: be.Uint32(row[rowEpochOffset:]),
 	}
 }
 
@@ -114,5 +115,6 @@ func (w unsyncedBatch) isIntact(file []byte) bool {
 	}
 	p := file[w.position : w.position+w.size]
 	length, err := checkBatch(p)
-	return err == nil && length == w.size && binary.BigEndian.Uint32(p[17:]) == w.crc && int64(binary.BigEndian.Uint64(p)) == w.base
+	return err == nil && length == w.size && binary.BigEndian.Uint32(p[17:]) == w.crc && int64(binary.BigEndian.Uint64(p)) == w.base &&
+		binary.BigEndian.Uint32(p[12:]) == w.epoch
 }

@@ -16,7 +16,7 @@ func TestUnsyncedBatchIsFoundBehindZeros(t *testing.T) {
 			file, want = file[:len(file)-1], nil
 		}
 		l := &Log{Name: "t-0", End: 2, unsyncedBatches: []unsyncedBatch{
-			{base: 1, end: 2, position: zeros, size: len(batch), crc: binary.BigEndian.Uint32(batch[17:])},
+			{base: 1, end: 2, position: zeros, size: len(batch), crc: binary.BigEndian.Uint32(batch[17:]), epoch: binary.BigEndian.Uint32(batch[12:])},
 		}}
 		l.readUnsyncedBatches(fakeDir{"t-0/00000000000000000000.log": file}.image())
 		if !slices.Equal(l.Runs, want) {
