@@ -35,6 +35,8 @@ type broker struct {
 	process               *core.Broker
 	up                    bool          // the current process is ready
 	formatted             bool          // the broker has been ready before, so its log directory exists
+	lostDirectory         protocol.UUID // the directory ID of its last replaced disk
+	lostMetadataEnd       record.Offset // the durable end of the metadata log on that disk
 	hasNewDisk            bool          // the broker's disk was replaced, and it has not been ready since
 	directoryID           protocol.UUID // last observed directory ID; only set in multi-broker runs
 	diskLostInEpoch       int64         // broker epoch in which it lost its disk, or 0

@@ -68,6 +68,14 @@ func (c *cluster) mayLoseMetadata(b *broker) bool {
 	return len(voters) > 2
 }
 
+// keepsQuorumWithout reports whether a majority of the voters can vote if the broker's disk is lost
+// now. Another disk may have been lost since mayLoseMetadata allowed the fault (rule O3).
+func (c *cluster) keepsQuorumWithout(b *broker) bool {
+	voters := c.voters()
+	others := slices.DeleteFunc(slices.Clone(voters), func(v *broker) bool { return v == b || !c.isCurrentVoter(v) })
+	return !c.isVoter(b) || len(others) > len(voters)/2
+}
+
 func (c *cluster) loseDiskWhenFenced(b *broker, l *diskLoss) {
 	s := c.sim
 	s.kernel.At(s.kernel.Now().Add(faultPollInterval), func() {
@@ -76,7 +84,7 @@ func (c *cluster) loseDiskWhenFenced(b *broker, l *diskLoss) {
 			return // the broker was restarted with its disk intact
 		case s.lastBlackout != l.lastBlackout: // the other replicas have lost records too
 			s.veto(l.fault.Kind)
-		case !c.isVoterChangePending() && (c.image.End > l.metadataEnd && c.isFencedAndUnneeded(b, l.fault.Kind == plan.Replace) || l.fault.Kind == plan.Replace && l.fault.Flag && c.isFullyReplicated(b)):
+		case !c.isVoterChangePending() && c.keepsQuorumWithout(b) && (c.image.End > l.metadataEnd && c.isFencedAndUnneeded(b, l.fault.Kind == plan.Replace) || l.fault.Kind == plan.Replace && l.fault.Flag && c.isFullyReplicated(b)):
 			switch l.fault.Kind {
 			case plan.Replace:
 				c.recordInSyncDiskLoss(b)
@@ -101,6 +109,7 @@ func (c *cluster) loseDiskWhenFenced(b *broker, l *diskLoss) {
 
 // replaceDisk gives a broker that is not running an empty disk.
 func (b *broker) replaceDisk() {
+	b.lostDirectory, b.lostMetadataEnd = b.directoryID, b.durableMetadataEnd()
 	b.disk.Restore(simdisk.Snapshot{})
 	b.formatted, b.hasNewDisk, b.diskFaults.failedStarts = false, true, 0
 	b.diskFaults.clearCorruption()

@@ -41,7 +41,7 @@ func (c *cluster) pauseUntilFenced(b *broker, start uint64, f *plan.Fault, known
 	b.node.Pause() // repeated, because the end of an earlier pause resumes the node
 	b.pausedUntil = s.kernel.Now().Add(faultPollInterval)
 	switch {
-	case !c.isVoterChangePending() && c.image.End > known && c.isFencedAndUnneeded(b, true):
+	case !c.isVoterChangePending() && c.keepsQuorumWithout(b) && c.image.End > known && c.isFencedAndUnneeded(b, true):
 		c.replaceZombie(b, f)
 		return
 	case s.kernel.Now() >= deadline:
@@ -123,12 +123,16 @@ func (s *simulation) zombieOf(id int32) *broker {
 }
 
 // voterDurableEnd returns the durable end of a voter's metadata log. While a replacement is only an
-// observer, the voter is the zombie.
+// observer, the voter is the zombie or the lost disk. What it has acknowledged still counts, because
+// it never votes again (rule S22).
 func (c *cluster) voterDurableEnd(b *broker) record.Offset {
 	for _, zombie := range c.sim.zombies {
 		if slices.Contains(c.voterSet, raft.Voter{ID: b.id, Directory: zombie.directoryID}) {
 			return zombie.durableMetadataEnd()
 		}
+	}
+	if !b.lostDirectory.IsZero() && slices.Contains(c.voterSet, raft.Voter{ID: b.id, Directory: b.lostDirectory}) {
+		return b.lostMetadataEnd
 	}
 	return b.durableMetadataEnd()
 }
