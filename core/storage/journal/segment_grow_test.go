@@ -53,6 +53,45 @@ func TestSegmentsGrowForALargeBatch(t *testing.T) {
 	}
 }
 
+// After a restart, a segment of the default size can follow a larger one. If its first commit is
+// torn, recovery must rewrite the large batch before that commit beyond this segment.
+func TestLargeBatchIsRewrittenBeyondASmallSegment(t *testing.T) {
+	for seed := range uint64(100) {
+		r := newHarness(seed, simdisk.PosixMin, growableOptions())
+		var issued history
+		openAndGrow := func() {
+			r.mustOpen()
+			r.step(func() { r.append(&issued, 100) })
+			r.advance(time.Second)
+			r.step(func() { _ = r.journal.CheckCapacity(120_000) })
+			r.advance(time.Second)
+		}
+		openAndGrow()
+		for r.journal.segmentBytes(r.journal.position.Segment) == smallOptions.SegmentBytes {
+			r.step(func() { r.append(&issued, 20_000) })
+			r.advance(time.Second)
+		}
+		if err := r.close(); err != nil {
+			t.Fatal(err)
+		}
+		openAndGrow()
+		r.step(func() { r.append(&issued, 100_000) })
+		r.advance(time.Second)
+		acked := len(issued.items)
+		r.step(func() {
+			r.append(&issued, 80_000)
+			r.append(&issued, 40_000)
+			r.journal.seal()
+			r.journal.submit()
+		})
+		r.crash(simdisk.ProcessDeath)
+		r.mustOpen()
+		if err := issued.compare(r.replayed, acked); err != nil {
+			t.Errorf("seed %d: %v", seed, err)
+		}
+	}
+}
+
 // On a full disk, the batch is rejected with the reason, and the journal keeps working.
 func TestSegmentsDoNotGrowOnAFullDisk(t *testing.T) {
 	r := newHarness(6, simdisk.PosixMin, growableOptions())
