@@ -3,6 +3,7 @@ package api
 import (
 	"errors"
 	"slices"
+	"strings"
 	"time"
 
 	"barnabas/core/env"
@@ -255,8 +256,20 @@ func (h *Handlers) sendAddPartitionsToTxn(m *protocol.AddPartitionsToTxnTransact
 		return codes
 	}
 	if coordinator.ID == h.options.Self {
+		// The decision may wait for journal space, and so outlive the request that needs it.
+		own, isLate := *m, false
+		own.TransactionalId = strings.Clone(m.TransactionalId)
+		timeout := h.env.Loop.At(h.env.Loop.Now().Add(verifyTxnTimeout), func() {
+			isLate = true
+			done(same(protocol.ErrCoordinatorNotAvailable))
+		})
 		h.env.Loop.Later(func() {
-			h.addPartitions(nil, m, verifyTxnVersion, func(rows []protocol.AddPartitionsToTxnTopicResult) { done(codesIn(rows)) })
+			h.addPartitions(nil, &own, verifyTxnVersion, func(rows []protocol.AddPartitionsToTxnTopicResult) {
+				if !isLate {
+					timeout.Stop()
+					done(codesIn(rows))
+				}
+			})
 		})
 		return
 	}
