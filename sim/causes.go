@@ -122,6 +122,7 @@ func (s *simulation) pollCauses() {
 		b.recordCause(excuse.RequestFault, nowIf(b.requestFaults.Of(b.id).Any(), 0))
 		b.recordCause(excuse.Backpressure, nowIf(b.up && b.process.Replicas().HasPausedProducers(), 0))
 		b.recordCause(excuse.FormatChange, nowIf(b.up && b.process.Directory().AwaitsTransactionFormat(), 0))
+		b.recordCause(excuse.JournalFull, nowIf(b.up && b.process.Directory().BytesUsed() > b.process.Directory().BytesMax()/8*7, 0))
 		b.recordCause(excuse.RemoteReadQueue, nowIf(b.up && s.tiering != nil && b.process.Tier() != nil && b.process.Tier().HasQueuedReads(), 0))
 		b.markIfDiskHung()
 		if !b.up || b.stopping || b.starts != b.polledStarts || hasZombie {

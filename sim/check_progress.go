@@ -191,6 +191,10 @@ func (s *simulation) checkRequestTimeout(address, request string, since task.Ins
 	if s.hasCorruption() || s.isExcused(excuse.RequestTimeout, code, since, b.id) {
 		return
 	}
+	isCoordinated := slices.ContainsFunc(coordinatedRequests[:], func(names *regexp.Regexp) bool { return names.MatchString(request) })
+	if isCoordinated && s.isExcused(excuse.CoordinatorTimeout, code, since, b.id) {
+		return
+	}
 	if s.needsUnderMinISRCoordinator(b, request, since) {
 		s.causes.CountExcuse(excuse.RequestTimeout.String(), excuse.UnderMinISR)
 		return

@@ -39,6 +39,7 @@ const (
 	RequestFault    // a request fault is set, or has fired
 	Backpressure    // the broker has paused a producer's connection until followers catch up (rule S23)
 	FormatChange    // the directory's first transactional batch waits for a checkpoint
+	JournalFull     // the broker's journal is nearly full until a checkpoint ends
 	SlowStore       // a request of the broker to the object store is delayed
 	StoreError      // such a request has failed, or has returned wrong bytes or names
 	LateWrite       // a PUT or DELETE that has failed is yet to take effect
@@ -51,8 +52,8 @@ const (
 
 const causeNames = `late-message lost-message slow-link long-response partition down stopping zombie
 	half-open paused slow-disk disk-error disk-full corruption injected-error injected-delay
-	request-fault backpressure format-change slow-store store-error late-write
-	remote-read-queue other-fault under-min-isr outage voter-change`
+	request-fault backpressure format-change journal-full slow-store store-error
+	late-write remote-read-queue other-fault under-min-isr outage voter-change`
 
 // Disruption is every cause that keeps a broker from responding promptly.
 const Disruption = Down | Stopping | Zombie | HalfOpen | Paused | SlowDisk | DiskError | DiskFull | InjectedError | InjectedDelay | OtherFault

@@ -28,6 +28,7 @@ const (
 	LeaderChange
 	ConnectionClosed
 	RequestTimeout
+	CoordinatorTimeout
 	ClientStall
 	DeposedLeaderStall
 	SlowReplication
@@ -170,6 +171,10 @@ var definitions = [NumChecks]definition{
 		{causes: LateMessage | LostMessage | Partition, scope: everywhere},
 		{causes: SlowLink},
 		{causes: Backpressure, only: protocol.ErrRequestTimedOut},
+	}},
+	// Likewise for a request that a coordinator must write for, which has no timeout of its own.
+	CoordinatorTimeout: {"Standstill/request", []rule{
+		{causes: JournalFull},
 	}},
 	// A producer or consumer makes no progress. The question names the partition's ISR.
 	ClientStall: {"Standstill/client", []rule{
