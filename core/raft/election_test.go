@@ -20,3 +20,14 @@ func TestAVoterVotesOnceInAnEpoch(t *testing.T) {
 		t.Errorf("the first candidate gets the vote: %t, the second: %t", first, second)
 	}
 }
+
+func TestOnlyAnEpochWonByAnotherProcessIsForeign(t *testing.T) {
+	voter := &newModel(&modelConfig{maxEpoch: 3}, eventBudget{}, bootstrappedDisks()).voters[2].Node
+	self := voter.options.ID
+	voter.state.Epoch, voter.state.VotedID = 2, self
+	for _, c := range []struct{ epoch, want int32 }{{1, 0}, {2, 0}, {3, 3}} {
+		if voter.HandleEpochResponse(Response{Epoch: c.epoch, Leader: self}); voter.ForeignEpoch() != c.want {
+			t.Errorf("foreign epoch after hearing of epoch %d: got %d, want %d", c.epoch, voter.ForeignEpoch(), c.want)
+		}
+	}
+}
