@@ -218,6 +218,7 @@ func (u *HealthCheck) deleteRecords() protocol.Error {
 }
 
 func (u *HealthCheck) deleteTopic() protocol.Error {
+	u.client.Hooks().Ledger.MarkTopicDeleted(u.topicID)
 	row := protocol.NewDeleteTopicState()
 	row.TopicId = u.topicID
 	row.Name = protocol.NullString{}
