@@ -179,5 +179,8 @@ func (s *simulation) awaitLastExcuse() {
 		})
 		until = min(last, s.kernel.Now().Add(dialTimeout)).Add(max(s.cluster.removalWindow(), s.maxElectionTime()) + time.Second)
 	}
+	for _, b := range s.brokers { // an operation stays slow after the fault that slowed it has ended
+		until = max(until, b.disk.BusyUntil())
+	}
 	s.runUntil(until)
 }

@@ -158,6 +158,14 @@ func (m *Machine) InFlight() int {
 
 func (m *Machine) inFlight() int { return len(m.pending) - m.pendingHead }
 
+// BusyUntil returns when the operations that are in flight will have completed, or 0 if there is none.
+func (m *Machine) BusyUntil() task.Instant {
+	if m.inFlight() == 0 {
+		return 0
+	}
+	return m.pending[len(m.pending)-1].due
+}
+
 // submit schedules an operation to be applied and delivered to the process at its due time.
 func (m *Machine) submit(o *operation) {
 	m.issued++
