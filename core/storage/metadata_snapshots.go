@@ -21,14 +21,17 @@ type MetadataSnapshot = segment.MetadataSnapshot
 // partialSuffix marks a snapshot file that is still being written, as in Kafka.
 const partialSuffix = ".part"
 
-// Snapshots lists the snapshots in the metadata log's directory, newest first.
+// Snapshots lists the snapshots in the metadata log's directory, newest first. It omits those that
+// writeback is about to remove with a directory that no checkpoint has recorded, except for a
+// bootstrap snapshot. A log that was reset to one of them could never be opened again (rule S17).
 func (l *Log) Snapshots(t *task.Task) (snapshots []MetadataSnapshot, err error) {
+	isKept := l.keepsDir()
 	names, err := l.directory.env.Disk.List(l.dirPath()).Wait(t)
 	if errors.Is(err, env.ErrNotExist) {
 		return nil, nil
 	}
 	for _, name := range names {
-		if s, ok := segment.ParseMetadataSnapshot(name); ok {
+		if s, ok := segment.ParseMetadataSnapshot(name); ok && (isKept || s.End == 0) {
 			snapshots = append(snapshots, s)
 		}
 	}

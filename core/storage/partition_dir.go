@@ -50,14 +50,19 @@ func (l *Log) createDirOnce(t *task.Task, deferred bool) error {
 	if l.dir.syncAll != 0 {
 		return nil
 	}
-	// A compacted segment implies a durable directory, although no checkpoint may record it yet. So
-	// does a metadata log that starts above 0, because it depends on a snapshot.
-	isCompacted := func(s *logSegment) bool { return s.generation > 0 && s.fileExists }
-	if l.dir.durable || l.alwaysSync && l.start > 0 || slices.ContainsFunc(l.segments, isCompacted) {
+	if l.keepsDir() {
 		l.setDirDurable(true)
 		return nil
 	}
 	return l.recreateDir(t, deferred)
+}
+
+// keepsDir reports whether the partition directory is known to be durable. Otherwise the first
+// writeback recreates it. A compacted segment implies a durable directory, although no checkpoint
+// may record it yet. So does a metadata log that starts above 0, because it depends on a snapshot.
+func (l *Log) keepsDir() bool {
+	isCompacted := func(s *logSegment) bool { return s.generation > 0 && s.fileExists }
+	return l.dir.durable || l.alwaysSync && l.start > 0 || slices.ContainsFunc(l.segments, isCompacted)
 }
 
 // recreateDir replaces whatever has the partition directory's name with an empty directory.

@@ -81,7 +81,8 @@ func TestRecreatedDirectoryHasItsMetadataFile(t *testing.T) {
 }
 
 // A process stores a leader's snapshot, and dies before a checkpoint records the directory. Its
-// successor resets the log to that snapshot, which is then the only copy of the earlier metadata.
+// successor must not load that snapshot, which writeback may remove at any time. If the log is
+// reset to it nevertheless, it is the only copy of the earlier metadata and must stay.
 func TestSnapshotSurvivesCrashBeforeFirstCheckpoint(t *testing.T) {
 	r := newHarness(54, simdisk.PosixMin)
 	d, snapshot := r.mustOpen(), MetadataSnapshot{End: 54, Epoch: 3}
@@ -94,6 +95,11 @@ func TestSnapshotSurvivesCrashBeforeFirstCheckpoint(t *testing.T) {
 	})
 	r.crash(simdisk.ProcessDeath)
 	l := r.mustOpen().Find(protocol.MetadataTopicID(), 0)
+	r.runTask(func(task *task.Task) {
+		if got, err := l.Snapshots(task); len(got) > 0 || err != nil {
+			t.Errorf("snapshots before the reset: got %v, %v, want none", got, err)
+		}
+	})
 	r.step(func() {
 		l.Reset(snapshot.End)
 		mustAppendAsLeader(l, newBatch(snapshot.End, 1, 3, "next"), 3)
