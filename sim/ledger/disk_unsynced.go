@@ -65,9 +65,10 @@ func (l *Log) markSynced(end int64) {
 	l.unsyncedBatches = slices.DeleteFunc(l.unsyncedBatches, func(w unsyncedBatch) bool { return w.end <= end })
 }
 
-// truncateTo drops the unsynced batches at or after the offset.
+// truncateTo drops the unsynced batches at or after the offset, or all if that empties the log. A
+// torn batch below the local start offset causes a truncation at that offset.
 func (l *Log) truncateTo(end int64) {
-	l.unsyncedBatches = slices.DeleteFunc(l.unsyncedBatches, func(w unsyncedBatch) bool { return w.base >= end })
+	l.unsyncedBatches = slices.DeleteFunc(l.unsyncedBatches, func(w unsyncedBatch) bool { return w.base >= end || end <= l.LocalStart })
 	l.segmentBases = slices.DeleteFunc(l.segmentBases, func(base int64) bool { return base > end })
 }
 
