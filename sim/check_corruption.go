@@ -1,11 +1,13 @@
 package sim
 
 import (
+	"bytes"
 	"fmt"
 	"regexp"
-	"slices"
 	"strconv"
 	"strings"
+
+	"barnabas/core/record"
 )
 
 // A broker takes corrupt offsets offline, and a follower then replicates them again. So a broker
@@ -39,23 +41,52 @@ func (b *broker) checkCorruptionReport(line string) {
 }
 
 // tornLargeAppend matches the log line of a truncation at a large append that recovery took for
-// torn. Its groups are the log, its new end offset, and the file.
-var tornLargeAppend = regexp.MustCompile(`^LOST: (\S+) ends at offset (\d+),.*\((\S+) does not contain the batch`)
+// torn. Its groups are the log, its new end offset, the file, and the position of the batch.
+var tornLargeAppend = regexp.MustCompile(
+	`^LOST: (\S+) ends at offset (\d+),.*\((\S+) does not contain the batch that was written at position (\d+)`)
 
-// acceptTruncatedCorruption lowers the guarantee for a log that recovery has truncated in a file
-// with injected corruption. Under durability=replicated, a corrupt batch with a sector of zeros
-// cannot be told from one that the file system lost, unless it is known to be synced (rule J13).
+// acceptTruncatedCorruption lowers the guarantee for a log that recovery has truncated at a batch
+// with injected corruption. Under durability=replicated, such a batch cannot be told from a torn one
+// after a power loss, or if it has a sector of zeros (rule J13).
 func (b *broker) acceptTruncatedCorruption(line string) {
 	match := tornLargeAppend.FindStringSubmatch(line)
-	if match == nil || !slices.Contains(b.diskFaults.corruptFiles, match[3]) {
+	if match == nil {
 		return
 	}
 	end, _ := strconv.ParseInt(match[2], 10, 64)
+	position, _ := strconv.Atoi(match[4])
+	stored, _ := b.disk.Bytes(match[3])
+	intact, _ := b.disk.UncorruptedBytes(match[3])
+	if !corruptionLooksTorn(stored, intact, position, b.lostPower) {
+		return
+	}
 	for _, p := range b.sim.ledger.Partitions() {
 		if p.String() == match[1] {
 			b.sim.forgetFrom(p, end)
 		}
 	}
+}
+
+// corruptionLooksTorn reports whether the batch at the position differs between a file's stored and
+// intact contents in a way that rule J13 lets recovery take for a torn write.
+func corruptionLooksTorn(stored, intact []byte, position int, rebooted bool) bool {
+	const sectorBytes = 512
+	h, err := record.ParseHeader(intact[min(position, len(intact)):])
+	end := position + h.Length
+	switch {
+	case err != nil:
+		return false
+	case end > len(stored):
+		return true
+	case bytes.Equal(stored[position:end], intact[position:end]):
+		return false
+	}
+	for sector := position / sectorBytes * sectorBytes; sector < end; sector += sectorBytes {
+		if part := stored[max(sector, position):min(sector+sectorBytes, end)]; bytes.Count(part, []byte{0}) == len(part) {
+			return true
+		}
+	}
+	return rebooted
 }
 
 // checkOfflineRanges checks that no offsets are offline without a fault. Recovery takes offsets

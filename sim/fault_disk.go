@@ -37,7 +37,6 @@ type diskFaultState struct {
 	falseSyncs           []*simdisk.Injection // rules since the last power loss that may have faked syncs
 	lostSyncedData       bool                 // a power loss dropped more than the unsynced tail
 	wasCorrupted         bool                 // corrupted or lostSyncedData was set before a repair
-	corruptFiles         []string             // the paths of the files in which corruptBlock has corrupted a block
 	failedStarts         int                  // consecutive
 	snapshots            []diskSnapshot       // for rollbacks and restores, oldest first
 }
@@ -87,7 +86,7 @@ func (s *simulation) corruptBlock(b *broker, f *plan.Fault) {
 		s.corruptRecoverable(b, f, func() { s.applyCorruption(b, f, target) })
 		return
 	}
-	b.diskFaults.corrupted, b.diskFaults.corruptFiles = true, append(b.diskFaults.corruptFiles, target.Path)
+	b.diskFaults.corrupted = true
 	s.applyCorruption(b, f, target)
 	s.trace(func() string { return fmt.Sprintf("corruption of %s, block %d", target.Path, target.Block) })
 	if f.Flag {
