@@ -144,6 +144,7 @@ func (q *Quorum) handleFetchResponse(f raft.Fetch, m *protocol.FetchResponse) (s
 	q.processNodeOutput()
 	if accepted == raft.Append && a.HighWatermark >= 0 && q.applied >= a.HighWatermark && !q.caughtUp {
 		q.caughtUp = true
+		q.registration.wasVoter = q.registration.wasVoter || q.isInVoterSet()
 		q.joined.Raise()
 	}
 	return snapshot, err

@@ -317,6 +317,42 @@ func checkFormerVoterExits(t *testing.T, afterLeader int32) {
 	}
 }
 
+// A replaced voter cannot fetch from a leader that has its own node ID, so the log never tells it.
+func TestFormerVoterExitsWhileItsReplacementLeads(t *testing.T) {
+	w := newCluster(t, 400, 3)
+	w.waitUntil("kraft.version is 1", func() bool { return w.awaitLeader().quorum.KRaftVersion() == 1 })
+	leader := w.awaitLeader()
+	former := w.voters[leader.id%3]
+	former.crash(false) // its next process sees no voter change before it stalls
+	former.start()
+	w.awaitLeader()
+	former.machine.Node.Pause()
+	next := w.addObserver()
+	next.id, next.configuredVoters, next.observes = former.id, former.configuredVoters, false
+	w.Network.TransferNames(former.machine.Node, next.machine.Node)
+	next.start()
+	w.waitUntil("the replacement votes", func() bool { return next.joined && !next.quorum.IsObserver() })
+	w.advance(time.Second)
+	// The third voter misses a record, so only the replacement can succeed the leader.
+	third := w.voters[former.id%3]
+	third.crash(false)
+	var told []string
+	leader.append(&told, "missed")
+	w.waitUntil("the record commits", func() bool { return len(told) == 1 })
+	leader.crash(false)
+	third.start()
+	w.waitUntil("the replacement leads", func() bool { return next.leads })
+	leader.start()
+	w.advance(3 * pastReplaceTimeout) // the connections of the former voter time out
+	former.machine.Node.Resume()
+	w.waitUntil("the former voter exits", func() bool {
+		return strings.Contains(strings.Join(former.logLines, "\n"), "has replaced this one as a voter")
+	})
+	if !next.leads {
+		t.Error("the replacement lost its leadership")
+	}
+}
+
 // A leader whose address now belongs to its replacement is reachable only on existing connections.
 // Those must not keep it the leader, because no other node could ever fetch from it.
 func TestAReplacedLeaderGivesWay(t *testing.T) {

@@ -26,7 +26,7 @@ type voterRegistration struct {
 	inFlight    bool
 	nextAttempt task.Instant
 	mustRejoin  bool // the former entry was removed, and this directory has to be added
-	wasVoter    bool // this process has led, or has been in the log's voter set
+	wasVoter    bool // this process has led, or has been in the voter set while caught up
 	// predecessorEpoch is an epoch that another process with this node ID led before wasVoter was set.
 	predecessorEpoch int32
 }
