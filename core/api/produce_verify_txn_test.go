@@ -50,3 +50,17 @@ func TestManyPartitionsEnterATransactionWhileOthersWait(t *testing.T) {
 		}
 	}
 }
+
+// The coordinator is on the same broker, and waits for journal space because the disk has stalled.
+func TestVerificationAtLocalCoordinatorTimesOut(t *testing.T) {
+	r := newTxnHarness(t, "journal.max.bytes", "1048576", "journal.checkpoint.bytes", "65536")
+	r.machine.Disk.SlowDown(r.machine.Kernel.Now().Add(time.Second), 100_000)
+	r.flood(300, time.Minute)
+	r.advance(5 * time.Millisecond)
+	m, start := r.produceRequest(0), r.machine.Kernel.Now()
+	m.TimeoutMs = 30_000
+	r.expect("first batch", m, 12, protocol.ErrNotEnoughReplicas)
+	if took := r.machine.Kernel.Now().Sub(start); took < 2*time.Second || took > 3*time.Second {
+		t.Errorf("the response came after %v, want about 2s", took)
+	}
+}
