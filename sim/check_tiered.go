@@ -67,6 +67,7 @@ func newTieringChecker(s *simulation) *tieringChecker {
 	}
 	store := s.world.Store
 	store.OnSend, store.OnPut, store.OnDelete, store.OnFault = c.onSend, c.onPut, c.onDelete, s.onStoreFault
+	store.OnFaultReceived = s.onStoreFaultReceived
 	// With short pages, a slow store would not list a partition within any deadline.
 	if s.scenario == nil && s.plan.EnvLimits().Of(env.LimitListPage) == env.LimitListPage.Default() {
 		store.Latency = time.Millisecond << s.kernel.Random.Below(6, rng.StreamStoreLatency)

@@ -37,7 +37,7 @@ client 0 fetch-version 13
 func TestTieringChecksFailWithoutACause(t *testing.T) {
 	failAll := func(op simstore.Op) func(*simstore.Store) {
 		return func(store *simstore.Store) {
-			store.OnFault, store.Intercept = nil, func(r *simstore.Request) {
+			store.OnFault, store.OnFaultReceived, store.Intercept = nil, nil, func(r *simstore.Request) {
 				if r.Op == op {
 					r.Effect = simstore.Down
 				}

@@ -61,6 +61,13 @@ func (s *simulation) onStoreFault(r *simstore.Request, until task.Instant) {
 	}
 }
 
+// onStoreFaultReceived extends the cause to when the broker sees the failure, and begins to back off.
+func (s *simulation) onStoreFaultReceived(r *simstore.Request) {
+	if s.scenario == nil && r.Effect != simstore.Slow && r.Effect != simstore.Hold && r.Effect != simstore.ShortPage {
+		s.broker(r.Broker).recordCause(excuse.StoreError, s.kernel.Now())
+	}
+}
+
 // disablesTiering reports whether the plan may delete the remote records of the topic.
 func disablesTiering(p *plan.Plan, topic string) bool {
 	return slices.ContainsFunc(p.Faults, func(f plan.Fault) bool {

@@ -225,7 +225,12 @@ func (r *Request) respond(when task.Instant) {
 type response struct{ *Request }
 
 // Happen completes the request.
-func (r response) Happen() { r.complete() }
+func (r response) Happen() {
+	if s := r.client.store; r.Effect != None && s.OnFaultReceived != nil {
+		s.OnFaultReceived(r.Request)
+	}
+	r.complete()
+}
 
 // What describes the response for the event log.
 func (r response) What() string {

@@ -33,9 +33,12 @@ type Store struct {
 	Intercept func(*Request)
 	// OnSend, if set, is called for each request when it is sent.
 	OnSend func(*Request)
-	// OnFault, if set, is called for each request with an effect. until is when the client gets the
-	// response, or task.Never for Hold.
+	// OnFault, if set, is called for each request with an effect. until is when the response
+	// arrives, or task.Never for Hold.
 	OnFault func(r *Request, until task.Instant)
+	// OnFaultReceived, if set, is called when the client handles that response, which is later than
+	// its arrival if the client's process was paused.
+	OnFaultReceived func(r *Request)
 	// OnPut, if set, is called after a Put has taken effect. It must not change the content.
 	OnPut func(r *Request, content []byte)
 	// OnDelete, if set, is called after a Delete has removed an object.
