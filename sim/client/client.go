@@ -52,6 +52,8 @@ type Client struct {
 	encoder      compress.Encoder
 
 	metadataSources metadataSources
+	avoided         string // the broker of the latest timeout, which RandomBroker skips until avoidUntil
+	avoidUntil      task.Instant
 }
 
 // RequestTimeout is how long a client waits for a response, in addition to any wait time in the

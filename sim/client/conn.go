@@ -89,6 +89,9 @@ func (l *Conn) Send(m protocol.Message, version int16, timeout time.Duration) *t
 				l.client.reportUnjustifiedError("%s", reason)
 			}
 		}
+		if errors.Is(err, wire.ErrPeerTimeout) {
+			l.client.avoided, l.client.avoidUntil = l.address, l.client.Now().Add(RequestTimeout)
+		}
 		// A timeout also fails the requests queued behind it. Check only the one that timed out.
 		if late := l.client.Now().Sub(sentAt) >= timeout; late || !errors.Is(err, wire.ErrPeerTimeout) {
 			l.checkNoResponse(m.APIKey(), version, sentAt, err)

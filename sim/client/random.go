@@ -51,7 +51,13 @@ func (c *Client) BackOff(t *task.Task) {
 	t.Sleep(c.Now().Add(time.Duration(10+c.randomByTime(90, streamBackOff)) * time.Millisecond))
 }
 
-// RandomBroker returns the address of a randomly chosen broker.
+// RandomBroker returns the address of a randomly chosen broker. Like real clients, it backs off from
+// a broker that has just timed out. Otherwise a few unlucky choices in a row would look like a stall.
 func (c *Client) RandomBroker() string {
-	return c.Brokers()[c.randomByTime(uint64(len(c.Brokers())), streamBootstrap)]
+	all := c.Brokers()
+	i := int(c.randomByTime(uint64(len(all)), streamBootstrap))
+	if all[i] == c.avoided && c.Now() < c.avoidUntil {
+		i = (i + 1) % len(all)
+	}
+	return all[i]
 }
