@@ -167,10 +167,23 @@ func (j *Journal) reserveForRewrite(t *task.Task, pieces []BatchRef) (bool, erro
 	for _, s := range j.files.segments {
 		size = max(size, int(s.bytes)) // the batch may come from a segment with a larger configured size
 	}
+	// Small batches share commits, so the batches of one region of the journal are charged for one.
+	// A shortfall delays the start until another segment is created, but that has the configured size.
+	regionBytes := uint32(max(1, min(j.options.CommitBytesMax, j.options.ChunkBytes, j.rewriteWindowBytes())/8))
+	if size > j.options.SegmentBytes {
+		regionBytes = 1
+	}
+	var previous Location
 	for _, p := range pieces {
-		// Worst case: each entry has its own commit, and each commit copies the previous table.
-		need := roundUp(HeaderBytes+int(p.Bytes)+len(j.sealed.table)+2*(entryHeaderBytes+entryFixedBytes)) + env.BlockBytes
-		if bytes+need <= room {
+		// Each commit copies the previous table, and may be followed by a witness commit.
+		entry := int(p.Bytes) + 2*(entryHeaderBytes+entryFixedBytes)
+		need := roundUp(HeaderBytes+entry+len(j.sealed.table)) + env.BlockBytes
+		region := Location{p.At.Segment, p.At.Position / regionBytes}
+		sharesCommit := region == previous
+		if previous = region; bytes+need <= room {
+			if sharesCommit {
+				need = entry
+			}
 			bytes += need
 			continue
 		}

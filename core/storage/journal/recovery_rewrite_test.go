@@ -191,6 +191,34 @@ func TestCommitsGoToSegmentsWhoseNamesAreDurable(t *testing.T) {
 	}
 }
 
+// The space that recovery reserves depends on the bytes to rewrite, not on the number of batches.
+func TestRewriteOfSmallBatchesReservesLittleSpace(t *testing.T) {
+	const batches = 20_000
+	r := newHarness(3, simdisk.PosixMin, Options{
+		Dir: "data", SegmentBytes: 1 << 20, BytesMax: 64 << 20, CommitBytesMax: 256 << 10, ArenaBytesMax: 8 << 20,
+		ChunkBytes: 1 << 20,
+	})
+	r.mustOpen()
+	var s history
+	r.step(func() {
+		for range batches {
+			r.append(&s, 20)
+		}
+	})
+	for r.journal.Marks().Written < r.journal.LastSequence() {
+		r.advance(time.Millisecond)
+	}
+	before := len(r.journal.files.segments)
+	r.crash(simdisk.ProcessDeath)
+	r.mustOpen()
+	if err := s.compare(r.replayed, batches); err != nil || !r.replayed.items[0].relocated {
+		t.Fatalf("the batches were not rewritten: %v", err)
+	}
+	if after := len(r.journal.files.segments); after > 3*before {
+		t.Errorf("the journal grew from %d to %d segments, want at most three times as many", before, after)
+	}
+}
+
 // Recovery on a completely full disk neither fails nor blocks.
 func TestAStartOnAFullDiskCarriesIntoTheRoomThereIs(t *testing.T) {
 	for _, size := range []int{300, 12000} {
