@@ -90,7 +90,14 @@ func (c *cluster) checkMajority(by *broker, end record.Offset) {
 		}
 	}
 	required := len(voters)/2 + 1
-	if q := by.process.Quorum(); q == nil || q.VoterCount() != len(voters) {
+	// A voter set takes effect when the leader appends it. The reporter may not have fetched it yet.
+	q := by.process.Quorum()
+	if q != nil && q.VoterCount() == len(voters) {
+		if leader := c.sim.broker(q.Leader()); leader != nil && leader.process != nil && leader.process.Quorum() != nil {
+			q = leader.process.Quorum()
+		}
+	}
+	if q == nil || q.VoterCount() != len(voters) {
 		required = (len(voters) + 1) / 2 // a majority of the next voter set
 	}
 	if have < required {
