@@ -110,6 +110,7 @@ type Quorum struct {
 	isFirstLeader    bool // this node leads the cluster's first epoch
 	registration     voterRegistration
 	snapshots        snapshotState
+	journalStall     metadataStall
 
 	applied             record.Offset // all records below have been applied to the state machine
 	applying            bool

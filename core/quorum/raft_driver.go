@@ -66,6 +66,7 @@ func (q *Quorum) scheduleTick() {
 		if !q.isShutDown() {
 			q.node.Tick()
 			q.announceToDisconnected()
+			q.trackJournalStall()
 			q.processNodeOutput()
 			q.scheduleTick()
 		}

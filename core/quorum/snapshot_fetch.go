@@ -3,7 +3,6 @@ package quorum
 import (
 	"errors"
 	"fmt"
-	"time"
 
 	"barnabas/core/env"
 	"barnabas/core/mutant"
@@ -36,9 +35,7 @@ func (q *Quorum) installSnapshot(t *task.Task, f raft.Fetch, leader int32, name 
 	q.awaitVotersStored(t)
 	if err := q.log.WriteSnapshot(t, name, p); err != nil {
 		if errors.Is(err, env.ErrNoSpace) { // each retry downloads the whole snapshot again
-			if q.StalledFor() == 0 {
-				q.snapshots.stall = metadataStall{q.env.Loop.Now(), q.applied}
-			}
+			q.beginStall(&q.snapshots.stall)
 			t.Sleep(q.env.Loop.Now().Add(q.options.FetchTimeout / 2))
 		}
 		return err
@@ -60,21 +57,6 @@ func (q *Quorum) installSnapshot(t *task.Task, f raft.Fetch, leader int32, name 
 	q.node.OnSnapshotInstalled(name.End)
 	q.processNodeOutput()
 	return q.log.DeleteSnapshots(t, name.End)
-}
-
-// metadataStall records when a full disk first kept this node from storing a snapshot that it
-// needs, and what it had applied by then.
-type metadataStall struct {
-	since   task.Instant
-	applied record.Offset
-}
-
-// StalledFor returns how long a full disk has kept this node from applying metadata, or 0.
-func (q *Quorum) StalledFor() time.Duration {
-	if s := q.snapshots.stall; s.since != 0 && s.applied == q.applied {
-		return q.env.Loop.Now().Sub(s.since)
-	}
-	return 0
 }
 
 // downloadSnapshot fetches a snapshot in chunks.
