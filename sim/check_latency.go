@@ -54,7 +54,7 @@ func (s *simulation) runHealthCheck(attempt int) (finished bool) {
 	c := s.startClient(s.clientOptions(healthCheckID, 18))
 	defer s.clientHosts[len(s.clientHosts)-1].Crash(false)
 	configs := s.brokers[0].config
-	retention := time.Duration(configs.Int("offsets.retention.minutes")) * time.Minute
+	retention := s.offsetRetention()
 	if retention > time.Minute {
 		retention = 0
 	}

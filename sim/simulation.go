@@ -214,6 +214,10 @@ func (s *simulation) brokerIDs() (all []int32) {
 // wallMillis returns the time of an accurate wall clock, in milliseconds.
 func (s *simulation) wallMillis() int64 { return wallEpochMillis + int64(s.kernel.Now()/1e6) }
 
+func (s *simulation) offsetRetention() time.Duration {
+	return time.Duration(s.brokers[0].config.Int("offsets.retention.minutes")) * time.Minute
+}
+
 // maxWallMillis returns the latest time that any broker's wall clock may have shown.
 func (s *simulation) maxWallMillis() int64 { return s.wallMillis() + s.maxClockShift }
 

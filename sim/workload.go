@@ -39,6 +39,7 @@ func (s *simulation) clientOptions(id uint64, fetchVersion int16) client.Options
 			Incarnation:     func(address string) uint64 { return s.brokerAt(address).starts },
 			MaxWriteLatency: func() time.Duration { return s.maxLatency("write") },
 			ClockSkew:       func() time.Duration { return time.Duration(s.maxClockShift-s.minClockShift) * time.Millisecond },
+			OffsetRetention: s.offsetRetention,
 			HasTransactions: usesTransactions(s.plan), FaultsEnded: s.faultsEnded, ImageEnd: s.imageEndAt,
 			Tiering: s.tieringStateAt, HasObjectStore: s.tiering != nil,
 		},

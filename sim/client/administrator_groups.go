@@ -220,11 +220,11 @@ func (a *Administrator) runCommitJob() {
 	for i := range committed {
 		committed[i] = -1
 	}
-	to := a.coordinator(GroupCoordinator, group)
+	to, sentAt := a.coordinator(GroupCoordinator, group), make([]task.Instant, parts)
 	for range 2 + a.random(6) {
 		index := a.random(parts)
 		if offset := int64(a.random(1000)); offset > 200 || committed[index] < 0 {
-			committed[index] = offset
+			committed[index], sentAt[index] = offset, a.client.Now()
 			a.commitOffset(group, to, int32(index), offset)
 		} else {
 			committed[index] = -1
@@ -242,7 +242,7 @@ func (a *Administrator) runCommitJob() {
 		if a.indeterminate { // a delayed request may still change the offsets
 			break
 		}
-		a.checkOffsets(group, to, committed)
+		a.checkOffsets(group, to, committed, sentAt)
 		if a.oneIn(3) {
 			a.sleepUpTo(time.Second)
 		}
@@ -262,8 +262,9 @@ func (a *Administrator) commitOffset(group string, to func() string, index int32
 }
 
 // checkOffsets fetches the group's offsets and compares them with committed. A deposed coordinator
-// that is not yet aware of its successor may return older offsets.
-func (a *Administrator) checkOffsets(group string, to func() string, committed []int64) {
+// that is not yet aware of its successor may return older offsets. sentAt is when each commit was
+// first sent: its offset may expire once a broker's wall clock has advanced by the retention.
+func (a *Administrator) checkOffsets(group string, to func() string, committed []int64, sentAt []task.Instant) {
 	var term coordinatorTerm
 	m := protocol.NewOffsetFetchRequest()
 	m.Groups = []protocol.OffsetFetchRequestGroup{{GroupId: group, MemberEpoch: -1, Topics: []protocol.OffsetFetchRequestTopics{{Name: a.name(), PartitionIndexes: partitionIndexes(len(committed))}}}}
@@ -280,6 +281,10 @@ func (a *Administrator) checkOffsets(group string, to func() string, committed [
 		for _, row := range got.Topics[0].Partitions {
 			if row.ErrorCode != protocol.ErrNone {
 				return row.ErrorCode
+			}
+			hooks := a.client.Hooks()
+			if age := a.client.Now().Sub(sentAt[row.PartitionIndex]); row.CommittedOffset == -1 && age+hooks.ClockSkew() >= hooks.OffsetRetention() {
+				continue
 			}
 			if want := committed[row.PartitionIndex]; row.CommittedOffset != want && term.isCurrent(a.client) {
 				a.reportViolation("WrongAnswer", "group %s committed offset %d for partition %d, but the coordinator returned %d",

@@ -79,6 +79,8 @@ type Hooks struct {
 	CoordinatorSince func(kind int8, key, address string, since task.Instant) bool
 	// ClockSkew returns the largest skew between brokers' wall clocks so far.
 	ClockSkew func() time.Duration
+	// OffsetRetention returns offsets.retention.minutes.
+	OffsetRetention func() time.Duration
 	// ConsumerSessionTimeout returns the brokers' session timeout for the consumer protocol
 	// (KIP-848).
 	ConsumerSessionTimeout func() time.Duration
