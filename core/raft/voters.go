@@ -75,8 +75,12 @@ func (n *Node) IsVoter() bool {
 // canCampaign reports whether this node may request votes. A voter that is being removed may do so
 // until the removal is committed, without counting its own vote. It may hold the only copy of the
 // removal record, and would then reject every other candidate for having a shorter log.
+//
+// The first record with directory IDs does not remove a node that has a voter's ID and a new disk:
+// that node only matched the earlier set, which lists no directories.
 func (n *Node) canCampaign() bool {
-	return n.IsVoter() || n.isBeingRemoved && n.committed < n.votersEnd
+	hasOwnID := func(v Voter) bool { return v.ID == n.options.ID }
+	return n.IsVoter() || n.isBeingRemoved && n.committed < n.votersEnd && !slices.ContainsFunc(n.voters, hasOwnID)
 }
 
 // MayChangeVoters reports whether this node may append a record that adds or removes one voter. It
