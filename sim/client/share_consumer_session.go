@@ -68,6 +68,9 @@ func (w *ShareConsumer) fetch(t *task.Task, wait time.Duration) {
 	if len(wants) < len(w.membership.assigned) {
 		wait = min(wait, time.Second) // other leaders may have records
 	}
+	if wait == maxLongPoll && w.now().Sub(s.conn.lastResponseAt) > time.Second {
+		wait = 0 // the cached leader may be unresponsive, and a long poll would time out too late
+	}
 	w.shareFetch(t, s, wants, nil, wait)
 }
 
