@@ -49,6 +49,7 @@ func (b *broker) checkQuorum() {
 		c.lastControllerChange = c.sim.kernel.Now()
 	}
 	c.controllers[epoch] = now
+	c.trackAppendedVoters(q)
 	b.checkNewLeaderCommit(q, epoch)
 }
 
@@ -76,33 +77,6 @@ func (s *simulation) metadataCurrentAt(address string) task.Instant {
 		return s.kernel.Now()
 	}
 	return b.observed.metadataCurrentAt
-}
-
-// checkMajority checks that committed metadata is durable on a majority of the voters.
-func (c *cluster) checkMajority(by *broker, end record.Offset) {
-	have, ends := 0, ""
-	voters := c.voters()
-	for _, b := range voters {
-		stable := c.voterDurableEnd(b)
-		ends += fmt.Sprintf(" %d:%d", b.id, stable)
-		if stable >= end {
-			have++
-		}
-	}
-	required := len(voters)/2 + 1
-	// A voter set takes effect when the leader appends it. The reporter may not have fetched it yet.
-	q := by.process.Quorum()
-	if q != nil && q.VoterCount() == len(voters) {
-		if leader := c.sim.broker(q.Leader()); leader != nil && leader.process != nil && leader.process.Quorum() != nil {
-			q = leader.process.Quorum()
-		}
-	}
-	if q == nil || q.VoterCount() != len(voters) {
-		required = (len(voters) + 1) / 2 // a majority of the next voter set
-	}
-	if have < required {
-		c.sim.reportInternalViolation("CommittedByMajority", fmt.Sprintf("broker %d committed metadata up to %d without a durable majority; durable end offsets by voter:%s", by.id, end, ends))
-	}
 }
 
 // durableMetadataEnd returns the durable end of the broker's metadata log, or its last known value

@@ -27,6 +27,7 @@ type cluster struct {
 	image               metadata.Image                // the committed metadata
 	batchHashes         map[record.Offset]uint64      // hash of each committed metadata batch, by base offset
 	voterSet            []raft.Voter                  // the committed voters; with directory IDs from kraft.version=1
+	appendedVoters      []appendedVoterSet            // voter sets that leaders have used and that are not committed
 	lastVoterAt         map[int32]task.Instant        // when a voter set with each node was last replaced
 	growth              growth                        // for a cluster that began as a single broker
 	voterChangeDeadline task.Instant                  // until when a requested voter change may still begin

@@ -5,7 +5,6 @@ import (
 	"slices"
 
 	"barnabas/core/protocol"
-	"barnabas/core/raft"
 	"barnabas/core/record"
 	"barnabas/core/task"
 	"barnabas/sim/plan"
@@ -120,19 +119,4 @@ func (s *simulation) zombieOf(id int32) *broker {
 		return s.zombies[i]
 	}
 	return nil
-}
-
-// voterDurableEnd returns the durable end of a voter's metadata log. While a replacement is only an
-// observer, the voter is the zombie or the lost disk. What it has acknowledged still counts, because
-// it never votes again (rule S22).
-func (c *cluster) voterDurableEnd(b *broker) record.Offset {
-	for _, zombie := range c.sim.zombies {
-		if slices.Contains(c.voterSet, raft.Voter{ID: b.id, Directory: zombie.directoryID}) {
-			return zombie.durableMetadataEnd()
-		}
-	}
-	if !b.lostDirectory.IsZero() && slices.Contains(c.voterSet, raft.Voter{ID: b.id, Directory: b.lostDirectory}) {
-		return b.lostMetadataEnd
-	}
-	return b.durableMetadataEnd()
 }

@@ -240,6 +240,9 @@ func (q *Quorum) VoterCount() int {
 	return max(len(q.options.Voters), len(q.options.Bootstrap), 1) // estimated from the config
 }
 
+// VoterSet returns the voters that this node uses. The caller must not modify them.
+func (q *Quorum) VoterSet() []raft.Voter { return q.node.Voters() }
+
 // AddressOf returns the controller address of another node.
 func (q *Quorum) AddressOf(node int32) (address string, known bool) {
 	if p := q.peerOf(node); p != nil {
