@@ -219,6 +219,45 @@ func TestRewriteOfSmallBatchesReservesLittleSpace(t *testing.T) {
 	}
 }
 
+// On a full disk no segment can be created during the rewrite, so the reservation must suffice.
+func TestRewriteOfSmallBatchesOnAFullDisk(t *testing.T) {
+	rewritten, synced := 0, 0
+	for _, commitBytes := range []int{8 << 10, 64 << 10} {
+		for _, size := range []int{1, 200} {
+			for batches := 50; batches < 6000; batches += batches / 3 {
+				r := newHarness(3, simdisk.PosixMin, Options{
+					Dir: "data", SegmentBytes: 256 << 10, BytesMax: 16 << 20, CommitBytesMax: commitBytes,
+					ArenaBytesMax: 8 << 20, ChunkBytes: 128 << 10,
+				})
+				r.mustOpen()
+				var s history
+				r.step(func() {
+					for range batches {
+						r.append(&s, size)
+					}
+				})
+				for r.journal.Marks().Written < r.journal.LastSequence() {
+					r.advance(time.Millisecond)
+				}
+				r.machine.SetCapacity(r.machine.Used())
+				r.crash(simdisk.ProcessDeath)
+				r.mustOpen()
+				if err := s.compare(r.replayed, batches); err != nil {
+					t.Fatalf("%d batches of %d bytes in commits of %d: %v", batches, size, commitBytes, err)
+				}
+				if r.replayed.items[batches-1].relocated {
+					rewritten++
+				} else {
+					synced++
+				}
+			}
+		}
+	}
+	if rewritten == 0 || synced == 0 {
+		t.Errorf("%d recoveries rewrote the batches and %d synced them in place, want some of each", rewritten, synced)
+	}
+}
+
 // Recovery on a completely full disk neither fails nor blocks.
 func TestAStartOnAFullDiskCarriesIntoTheRoomThereIs(t *testing.T) {
 	for _, size := range []int{300, 12000} {
