@@ -300,11 +300,7 @@ func checkFormerVoterExits(t *testing.T, afterLeader int32) {
 	w.waitUntil("kraft.version is 1", func() bool { return w.awaitLeader().quorum.KRaftVersion() == 1 })
 	former := w.voters[(w.awaitLeader().id-1+afterLeader)%3]
 	former.machine.Node.Pause()
-	next := w.addObserver()
-	next.id, next.configuredVoters, next.observes = former.id, former.configuredVoters, false
-	w.Network.TransferNames(former.machine.Node, next.machine.Node)
-	next.start()
-	w.waitUntil("the next one votes", func() bool { return next.joined && !next.quorum.IsObserver() })
+	next := w.replace(former)
 	w.advance(time.Second)
 	next.crash(true)
 	w.advance(3 * pastReplaceTimeout)
@@ -327,11 +323,7 @@ func TestFormerVoterExitsWhileItsReplacementLeads(t *testing.T) {
 	former.start()
 	w.awaitLeader()
 	former.machine.Node.Pause()
-	next := w.addObserver()
-	next.id, next.configuredVoters, next.observes = former.id, former.configuredVoters, false
-	w.Network.TransferNames(former.machine.Node, next.machine.Node)
-	next.start()
-	w.waitUntil("the replacement votes", func() bool { return next.joined && !next.quorum.IsObserver() })
+	next := w.replace(former)
 	w.advance(time.Second)
 	// The third voter misses a record, so only the replacement can succeed the leader.
 	third := w.voters[former.id%3]
@@ -359,13 +351,18 @@ func TestAReplacedLeaderGivesWay(t *testing.T) {
 	for seed := range uint64(4) {
 		w := newCluster(t, 410+seed, 3)
 		w.waitUntil("kraft.version is 1", func() bool { return w.awaitLeader().quorum.KRaftVersion() == 1 })
-		former := w.awaitLeader()
-		next := w.addObserver()
-		next.id, next.configuredVoters, next.observes = former.id, former.configuredVoters, false
-		w.Network.TransferNames(former.machine.Node, next.machine.Node)
-		next.start()
-		w.waitUntil("the replacement votes", func() bool { return next.joined && !next.quorum.IsObserver() })
+		w.replace(w.awaitLeader())
 	}
+}
+
+// replace starts a node with a voter's ID and address but a new disk, and waits until it votes.
+func (w *cluster) replace(former *voter) *voter {
+	next := w.addObserver()
+	next.id, next.configuredVoters, next.observes = former.id, former.configuredVoters, false
+	w.Network.TransferNames(former.machine.Node, next.machine.Node)
+	next.start()
+	w.waitUntil("the replacement votes", func() bool { return next.joined && !next.quorum.IsObserver() })
+	return next
 }
 
 // pastReplaceTimeout exceeds the time after which an unresponsive voter can be replaced.
