@@ -267,7 +267,8 @@ func (a *Administrator) commitOffset(group string, to func() string, index int32
 func (a *Administrator) checkOffsets(group string, to func() string, committed []int64, sentAt []task.Instant) {
 	var term coordinatorTerm
 	m := protocol.NewOffsetFetchRequest()
-	m.Groups = []protocol.OffsetFetchRequestGroup{{GroupId: group, MemberEpoch: -1, Topics: []protocol.OffsetFetchRequestTopics{{Name: a.name(), PartitionIndexes: partitionIndexes(len(committed))}}}}
+	topics := []protocol.OffsetFetchRequestTopics{{Name: a.name(), PartitionIndexes: partitionIndexes(len(committed))}}
+	m.Groups = []protocol.OffsetFetchRequestGroup{{GroupId: group, MemberEpoch: -1, Topics: topics}}
 	coordinator := func() string {
 		address := to()
 		term = a.client.coordinatorTerm(group, address)
@@ -282,8 +283,8 @@ func (a *Administrator) checkOffsets(group string, to func() string, committed [
 			if row.ErrorCode != protocol.ErrNone {
 				return row.ErrorCode
 			}
-			hooks := a.client.Hooks()
-			if age := a.client.Now().Sub(sentAt[row.PartitionIndex]); row.CommittedOffset == -1 && age+hooks.ClockSkew() >= hooks.OffsetRetention() {
+			hooks, age := a.client.Hooks(), a.client.Now().Sub(sentAt[row.PartitionIndex])
+			if row.CommittedOffset == -1 && age+hooks.ClockSkew() >= hooks.OffsetRetention() {
 				continue
 			}
 			if want := committed[row.PartitionIndex]; row.CommittedOffset != want && term.isCurrent(a.client) {
