@@ -117,9 +117,12 @@ func (r *harness) open() error {
 	var result error
 	done := false
 	r.startOpen(func(err error) { result, done = err, true })
-	for !done {
+	for start := r.kernel.Now(); !done; {
 		if !r.kernel.Run(r.kernel.Now()+5000) && !done {
 			panic("Open is deadlocked")
+		}
+		if r.kernel.Now().Sub(start) > time.Minute {
+			panic("Open did not return within a simulated minute")
 		}
 	}
 	return result
