@@ -315,15 +315,39 @@ func checkFormerVoterExits(t *testing.T, afterLeader int32) {
 
 // A replaced voter cannot fetch from a leader that has its own node ID, so the log never tells it.
 func TestFormerVoterExitsWhileItsReplacementLeads(t *testing.T) {
+	for _, history := range []string{"restarted", "rejoined", "not a voter"} {
+		t.Run(history, func(t *testing.T) { checkExitWhileReplacementLeads(t, history) })
+	}
+}
+
+// checkExitWhileReplacementLeads replaces a process that has the given history when it stalls.
+func checkExitWhileReplacementLeads(t *testing.T, history string) {
 	w := newCluster(t, 400, 3)
 	w.waitUntil("kraft.version is 1", func() bool { return w.awaitLeader().quorum.KRaftVersion() == 1 })
 	leader := w.awaitLeader()
 	former := w.voters[leader.id%3]
-	former.crash(false) // its next process sees no voter change before it stalls
-	former.start()
-	w.awaitLeader()
+	former.crash(false)
+	switch history {
+	case "rejoined":
+		former = w.replace(former)
+	case "not a voter":
+		if code := w.removeVoter(former.id, former.directoryID()); code != protocol.ErrNone {
+			t.Fatalf("RemoveRaftVoter: %v", code)
+		}
+		fallthrough
+	default:
+		former.start()
+	}
+	w.advance(3 * time.Second)
 	former.machine.Node.Pause()
-	next := w.replace(former)
+	next := w.startReplacement(former)
+	if history == "not a voter" {
+		w.waitUntil("the replacement catches up", func() bool { return next.joined })
+		if code := w.addVoter(next); code != protocol.ErrNone {
+			t.Fatalf("AddRaftVoter: %v", code)
+		}
+	}
+	w.awaitVoter(next)
 	w.advance(time.Second)
 	// The third voter misses a record, so only the replacement can succeed the leader.
 	third := w.voters[former.id%3]
@@ -355,13 +379,24 @@ func TestAReplacedLeaderGivesWay(t *testing.T) {
 	}
 }
 
-// replace starts a node with a voter's ID and address but a new disk, and waits until it votes.
+// replace starts a replacement for a voter and waits until it votes.
 func (w *cluster) replace(former *voter) *voter {
+	next := w.startReplacement(former)
+	w.awaitVoter(next)
+	return next
+}
+
+// awaitVoter waits until the node votes.
+func (w *cluster) awaitVoter(v *voter) {
+	w.waitUntil("the node votes", func() bool { return v.joined && !v.quorum.IsObserver() })
+}
+
+// startReplacement starts a node with another's ID and address, but a new disk.
+func (w *cluster) startReplacement(former *voter) *voter {
 	next := w.addObserver()
 	next.id, next.configuredVoters, next.observes = former.id, former.configuredVoters, false
 	w.Network.TransferNames(former.machine.Node, next.machine.Node)
 	next.start()
-	w.waitUntil("the replacement votes", func() bool { return next.joined && !next.quorum.IsObserver() })
 	return next
 }
 

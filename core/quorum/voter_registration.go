@@ -27,16 +27,17 @@ type voterRegistration struct {
 	nextAttempt task.Instant
 	mustRejoin  bool // the former entry was removed, and this directory has to be added
 	wasVoter    bool // this process has led, or has been in the voter set while caught up
-	// predecessorEpoch is an epoch that another process with this node ID led before wasVoter was set.
+	wasUnlisted bool // this process has been caught up while no voter had its node ID
+	// predecessorEpoch is an epoch that another process with this node ID led before either was set.
 	predecessorEpoch int32
 }
 
-// failIfReplacementLeads ends a voter's process if another process with its node ID has become the
+// failIfReplacementLeads ends this process if a later process with its node ID has become the
 // leader. No node fetches from its own ID, so it would never see the record that replaced it.
 func (q *Quorum) failIfReplacementLeads() {
 	r, foreign := &q.registration, q.node.ForeignEpoch()
 	switch {
-	case !r.wasVoter:
+	case !r.wasVoter && !r.wasUnlisted:
 		r.predecessorEpoch = foreign
 	case foreign > r.predecessorEpoch && q.failed == nil:
 		r.predecessorEpoch = foreign
@@ -50,12 +51,25 @@ func (q *Quorum) failAsReplaced() {
 	q.env.Talk.Fail(err)
 }
 
+// noteCommittedVoters records this node's place in a committed voter set.
+func (q *Quorum) noteCommittedVoters() {
+	r := &q.registration
+	switch {
+	case q.isInVoterSet():
+		r.mustRejoin = false // a later removal is an operator's
+		r.wasVoter = r.wasVoter || q.caughtUp
+	case q.caughtUp && !r.mustRejoin:
+		hasOwnID := func(v raft.Voter) bool { return v.ID == q.options.Self }
+		r.wasUnlisted = r.wasUnlisted || !slices.ContainsFunc(q.node.Voters(), hasOwnID)
+	}
+}
+
 // maintainRegistration sends the next request that this node's entry needs. It does not wait for
 // the response, because the leader may need this node's fetches to commit the change.
 func (q *Quorum) maintainRegistration(leader int32) {
 	e, now := q.voterHistory.current(), q.env.Loop.Now()
-	if q.registration.mustRejoin && e.end <= q.node.Committed() && q.isInVoterSet() {
-		q.registration.mustRejoin = false // a later removal is an operator's
+	if e.record != nil && e.end <= q.node.Committed() {
+		q.noteCommittedVoters()
 	}
 	if e.record == nil || !q.caughtUp || q.options.IsObserver || q.registration.inFlight || now < q.registration.nextAttempt || q.peerOf(leader) == nil {
 		return
