@@ -216,9 +216,11 @@ func (c *cluster) hasLaterNonMember(p *metadata.Partition) bool {
 		switch log := b.process.Directory().Find(p.TopicID, p.ID); {
 		case log == nil:
 		case p.IsInISROrELR(id):
-			members = max(members, log.Epochs().Latest())
+			members = max(members, log.Epochs().Latest(), log.Epochs().Before())
 		case log.End() > log.Start():
 			others = max(others, log.Epochs().At(log.End()-1))
+		default:
+			others = max(others, log.Epochs().Before())
 		}
 	}
 	return others > members
