@@ -158,8 +158,11 @@ func compareWithNonMembers(member *logReport, reports []*logReport, complete boo
 		}
 	}
 	// A divergent log wins if its records are from a leader epoch after all that the member's
-	// history has seen.
+	// history has seen. An empty log without epochs is known by its offsets alone.
 	seen := member.LatestEpoch()
+	if seen < 0 && member.End > 0 {
+		return member
+	}
 	for _, r := range extensions {
 		seen = max(seen, r.LatestEpoch())
 	}

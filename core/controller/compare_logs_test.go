@@ -83,6 +83,11 @@ func TestLogComparison(t *testing.T) {
 		{"it is corrupt", "1", logs{1: old, 2: full, 3: corrupt(full)}, "2[2]", ""},
 		{"a suffix that it abandoned loses", "1", logs{1: old, 2: full, 3: logOf(20, 0, 0, 2, 20)}, "3[3]", ""},
 		{"a divergent suffix loses", "1", logs{1: old, 2: logOf(30, 0, 0, 1, 10), 3: logOf(20, 0, 0, 2, 20)}, "3[3]", ""},
+		{"a shorter log loses to one without epochs", "1", logs{1: old, 2: full, 3: from(150, logOf(150))}, "3[3]", ""},
+		{"so does one that missed its log start", "1", logs{1: old, 2: full, 3: from(50, logOf(50))}, "3[3]", ""},
+		{"one that continues it wins", "1", logs{1: old, 2: from(50, logOf(99, 0, 50)), 3: from(50, logOf(50))}, "2[2]", ""},
+		{"an emptied log is extended", "1", logs{1: old, 2: full, 3: from(50, logOf(50, 0, 49))}, "2[2]", ""},
+		{"but not by a divergent one", "2", logs{1: logOf(99, 4, 0), 3: from(50, logOf(50, 0, 49))}, "-1[]", "-1[]"},
 		{"a newer divergent log needs all reports", "1", logs{2: logOf(30, 0, 0, 1, 10), 3: logOf(20, 0, 0)}, "-1[]", "-1[]"},
 		{"it wins then", "1", logs{1: old, 2: logOf(30, 0, 0, 1, 10), 3: logOf(20, 0, 0)}, "2[2]", ""},
 		{

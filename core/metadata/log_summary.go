@@ -14,7 +14,8 @@ type LogSummary struct {
 	LeaderEpoch int32
 	Start, End  record.Offset
 	Corrupt     bool
-	// Epochs are the log's newest leader epochs, ascending. The last one may have no records.
+	// Epochs are the log's newest leader epochs, ascending. The last one may have no records. For a log
+	// whose records were all deleted, the first is the epoch of its last record, if that is known.
 	Epochs []EpochStart
 }
 
@@ -53,8 +54,12 @@ func (s *LogSummary) Covers(other *LogSummary) bool {
 	switch {
 	case other.End > s.End:
 		return false
-	case other.End <= s.Start || other.End == other.Start:
+	case other.End <= s.Start:
 		return true
+	case other.End == other.Start && other.LastEpoch() < 0:
+		// Without any epoch, the other log was restarted at its leader's log start offset. This log
+		// starts earlier, so it has not followed that leader since.
+		return len(other.Epochs) > 0
 	}
 	return other.LastEpoch() >= 0 && s.EpochAt(other.End-1) == other.LastEpoch()
 }

@@ -141,6 +141,9 @@ func (p *Partition) summary() metadata.LogSummary {
 		Start: p.Log.Start(), End: p.Log.End(), Corrupt: len(p.Log.CorruptRanges()) > 0,
 	}
 	epochs := p.Log.Epochs().All()
+	if before := p.Log.Epochs().Before(); before >= 0 && s.Start == s.End {
+		s.Epochs = append(s.Epochs, metadata.EpochStart{Epoch: before, Start: s.End - 1})
+	}
 	for _, e := range epochs[max(len(epochs)-summaryEpochs, 0):] {
 		s.Epochs = append(s.Epochs, metadata.EpochStart(e))
 	}
