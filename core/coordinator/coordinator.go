@@ -40,6 +40,12 @@ type Machine interface {
 	Resigned(err error)
 }
 
+// GapObserver is a Machine that must know if its replay was incomplete.
+type GapObserver interface {
+	// RecordsSkipped is called before Loaded, in place of Replay, for each corrupt range of the log.
+	RecordsSkipped()
+}
+
 // Options configures a Coordinator.
 type Options[M Machine] struct {
 	Topic         string                             // the internal topic

@@ -46,6 +46,9 @@ func (s *Shard[M]) load(t *task.Task) {
 				t.Sleep(s.Now().Add(loadRetryBackoff))
 				continue
 			}
+			if m, ok := any(s.machine).(GapObserver); ok {
+				m.RecordsSkipped()
+			}
 		}
 		if next <= at { // a gap extends to the end
 			break

@@ -177,6 +177,13 @@ func (c *consumerGroup) onLoaded() {
 	c.estimateBytes()
 }
 
+func (c *consumerGroup) onReplayGap() {
+	for _, m := range c.members.All {
+		c.epoch = max(c.epoch, m.epoch)
+	}
+	c.epoch, c.metadataHash = max(c.epoch, c.assignmentEpoch), c.metadataHash+1
+}
+
 // stopTimers stops all timers of the group and its members.
 func (c *consumerGroup) stopTimers() {
 	c.scheduler.timer.stop()

@@ -62,8 +62,8 @@ func (s *Groups) TryFastConsumerHeartbeat(from Client, m *protocol.ConsumerGroup
 		return false
 	}
 	member := c.members.At(m.MemberId)
-	if member == nil || member.isClassic() || member.epoch != m.MemberEpoch || !c.isReconciled(member) || c.topicsVersion != s.options.Topics.Version() ||
-		member.hasStaleVisibility(s, from) ||
+	if member == nil || member.metadata == nil || member.isClassic() || member.epoch != m.MemberEpoch || !c.isReconciled(member) ||
+		c.topicsVersion != s.options.Topics.Version() || member.hasStaleVisibility(s, from) ||
 		m.InstanceId.Valid && m.InstanceId != member.instanceID() {
 		return false
 	}
@@ -157,6 +157,8 @@ func (s *Groups) resolveConsumerMember(from Client, m *protocol.ConsumerGroupHea
 	switch {
 	case !isJoin && member == nil:
 		return nil, nil, fmt.Errorf("%w: member %s is not in the group", protocol.ErrUnknownMemberId, m.MemberId)
+	case !isJoin && member.metadata == nil:
+		return nil, nil, errMemberRecordsLost
 	case !isJoin:
 		return c, member, member.checkEpoch(m)
 	case member == nil && c.members.Len() >= s.consumerConfig().MaxSize:

@@ -23,7 +23,7 @@ func TestAPartitionNeverHasTwoReaders(t *testing.T) {
 			p.step(t)
 			p.check()
 		}
-		p.converge()
+		p.converge(p.check)
 	})
 }
 
@@ -142,8 +142,8 @@ func (p *mixedGroup) check() {
 	}
 }
 
-// converge runs the clients and expects the group to stabilize.
-func (p *mixedGroup) converge() {
+// converge runs the clients, calls check after each round, and expects the group to stabilize.
+func (p *mixedGroup) converge(check func()) {
 	for range 60 {
 		for _, c := range p.clients {
 			if m, ok := c.(*consumerClient); ok {
@@ -152,7 +152,7 @@ func (p *mixedGroup) converge() {
 			c.poll(false)
 		}
 		p.advance(time.Second)
-		p.check()
+		check()
 	}
 	read, wanted := 0, make(map[string]bool)
 	for _, c := range p.clients {

@@ -57,6 +57,9 @@ type serverSideGroup interface {
 	hasNoRecords() bool
 	// estimateBytes includes the group's largest decision in Groups.MaxDecisionBytes.
 	estimateBytes()
+	// onReplayGap invalidates the metadata hash, so that the next heartbeat bumps the group epoch past
+	// every epoch that was replayed.
+	onReplayGap()
 	// stopTimers stops all timers of the group and its members.
 	stopTimers()
 }

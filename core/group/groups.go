@@ -85,6 +85,7 @@ type Groups struct {
 
 	remoteRequests ordered.Map[uint64, func(error)] // requests waiting for other brokers; see trackRemoteRequest
 	lastRemoteID   uint64
+	hasReplayGap   bool // see RecordsSkipped
 }
 
 // group is a group of any type. It is a classic group unless serverSide is set.
@@ -109,10 +110,17 @@ type Client struct {
 // New returns the state for an empty log.
 func New(host Host, o Options) *Groups { return &Groups{host: host, options: o} }
 
+// RecordsSkipped implements coordinator.GapObserver. The target assignments may now be a mix of old
+// and new ones, so each group computes a new one at its next heartbeat.
+func (s *Groups) RecordsSkipped() { s.hasReplayGap = true }
+
 // Loaded is called after the replay. It starts the session timers and offset expiration.
 func (s *Groups) Loaded() {
 	for _, g := range s.groups.All {
 		g.typed().onLoaded()
+		if s.hasReplayGap && g.serverSide != nil {
+			g.serverSide.onReplayGap()
+		}
 	}
 	s.removeObsoleteTypes()
 	s.expiry.ages.Begin(s.host.Now(), s.host.Wall())

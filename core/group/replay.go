@@ -13,6 +13,10 @@ import (
 // maxDecompressedBytes limits the decompressed size of a batch of the internal topic.
 const maxDecompressedBytes = 64 << 20
 
+// errMemberRecordsLost makes a member rejoin, and so resend what only a join carries. The coordinator
+// lacks that data if it skipped a corrupt range of its log.
+var errMemberRecordsLost = fmt.Errorf("%w: the member's records were lost; it must rejoin", protocol.ErrUnknownMemberId)
+
 // decompressRecords returns the uncompressed records of a batch. Kafka compresses them if
 // offsets.topic.compression.codec is set.
 func decompressRecords(batch []byte, h *record.Header) ([]byte, error) {

@@ -182,6 +182,13 @@ func (c *shareGroup) onLoaded() {
 	}
 }
 
+func (c *shareGroup) onReplayGap() {
+	for _, m := range c.members.All {
+		c.epoch = max(c.epoch, m.epoch)
+	}
+	c.epoch, c.metadataHash = max(c.epoch, c.assignmentEpoch), c.metadataHash+1
+}
+
 // stopTimers stops all timers of the group and its members.
 func (c *shareGroup) stopTimers() {
 	c.scheduler.timer.stop()

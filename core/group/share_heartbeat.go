@@ -34,7 +34,8 @@ func (s *Groups) TryFastShareHeartbeat(m *protocol.ShareGroupHeartbeatRequest, r
 		return false
 	}
 	member := c.members.At(m.MemberId)
-	if member == nil || member.epoch != m.MemberEpoch || member.epoch != c.assignmentEpoch || c.epoch != c.assignmentEpoch || c.topicsVersion != s.options.Topics.Version() {
+	if member == nil || member.metadata == nil || member.epoch != m.MemberEpoch || member.epoch != c.assignmentEpoch ||
+		c.epoch != c.assignmentEpoch || c.topicsVersion != s.options.Topics.Version() {
 		return false
 	}
 	c.resetSessionTimer(member)
@@ -131,6 +132,8 @@ func (s *Groups) resolveShareMember(from Client, m *protocol.ShareGroupHeartbeat
 	case member == nil:
 		return nil, nil, fmt.Errorf("%w: member %s is not in the group", protocol.ErrUnknownMemberId, m.MemberId)
 	case m.MemberEpoch == leaveEpoch:
+	case member.metadata == nil:
+		return nil, nil, errMemberRecordsLost
 	case m.MemberEpoch != member.epoch && (m.MemberEpoch != member.previousEpoch || m.MemberEpoch > member.epoch):
 		// The previous epoch is accepted too, because the response with the current one may have
 		// been lost.

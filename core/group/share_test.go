@@ -191,28 +191,32 @@ func TestSharingPartitions(t *testing.T) {
 			w.advance(time.Second)
 			check()
 		}
-		subscribers, wanted := make(map[topicPartition]int), 0
-		for _, c := range all {
-			partitions := 0
-			for _, topic := range c.topics {
-				partitions += int(w.topics.At(topic))
-			}
-			if len(c.assigned) == 0 && partitions > 0 {
-				t.Fatalf("%s has no partitions\n%s", c.id, dump(w.groups))
-			}
-			for _, p := range c.assigned {
-				subscribers[p.key()]++
-			}
-		}
-		for topic, partitions := range w.topics.All {
-			if slices.ContainsFunc(all, func(c *shareConsumer) bool { return slices.Contains(c.topics, topic) }) {
-				wanted += int(partitions)
-			}
-		}
-		if len(subscribers) != wanted {
-			t.Fatalf("only %d of %d partitions are assigned\n%s", len(subscribers), wanted, dump(w.groups))
-		}
+		checkConvergedShares(w, all)
 	})
+}
+
+func checkConvergedShares(w *harness, all []*shareConsumer) {
+	subscribers, wanted := make(map[topicPartition]int), 0
+	for _, c := range all {
+		partitions := 0
+		for _, topic := range c.topics {
+			partitions += int(w.topics.At(topic))
+		}
+		if len(c.assigned) == 0 && partitions > 0 {
+			w.t.Fatalf("%s has no partitions\n%s", c.id, dump(w.groups))
+		}
+		for _, p := range c.assigned {
+			subscribers[p.key()]++
+		}
+	}
+	for topic, partitions := range w.topics.All {
+		if slices.ContainsFunc(all, func(c *shareConsumer) bool { return slices.Contains(c.topics, topic) }) {
+			wanted += int(partitions)
+		}
+	}
+	if len(subscribers) != wanted {
+		w.t.Fatalf("only %d of %d partitions are assigned\n%s", len(subscribers), wanted, dump(w.groups))
+	}
 }
 
 // A share group starts a new topic where its config says, and a new partition of a known topic at

@@ -201,6 +201,13 @@ func (c *streamsGroup) onLoaded() {
 	c.estimateBytes()
 }
 
+func (c *streamsGroup) onReplayGap() {
+	for _, m := range c.members.All {
+		c.epoch = max(c.epoch, m.epoch)
+	}
+	c.epoch, c.metadataHash = max(c.epoch, c.assignmentEpoch), c.metadataHash+1
+}
+
 // stopTimers stops all timers of the group and its members.
 func (c *streamsGroup) stopTimers() {
 	c.scheduler.timer.stop()

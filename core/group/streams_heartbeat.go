@@ -59,8 +59,8 @@ func (s *Groups) TryFastStreamsHeartbeat(m *protocol.StreamsGroupHeartbeatReques
 		return false
 	}
 	member := c.members.At(m.MemberId)
-	if member == nil || member.epoch != m.MemberEpoch || !c.isReconciled(member) || c.epoch != c.assignmentEpoch || !c.configureTopology().isReady() ||
-		c.configured.metadataHash != c.metadataHash || c.standbyReplicas != c.config().StandbyReplicasOf(m.GroupId) {
+	if member == nil || !c.hasJoinData(member) || member.epoch != m.MemberEpoch || !c.isReconciled(member) || c.epoch != c.assignmentEpoch ||
+		!c.configureTopology().isReady() || c.configured.metadataHash != c.metadataHash || c.standbyReplicas != c.config().StandbyReplicasOf(m.GroupId) {
 		return false
 	}
 	c.resetSessionTimer(member)
@@ -212,8 +212,15 @@ func (s *Groups) resolveStreamsMember(m *protocol.StreamsGroupHeartbeatRequest) 
 		return c, nil, fmt.Errorf("%w: member %s is not in the group", protocol.ErrUnknownMemberId, m.MemberId)
 	case m.MemberEpoch == leaveEpoch:
 		return c, member, nil
+	case !c.hasJoinData(member):
+		return c, nil, errMemberRecordsLost
 	}
 	return c, member, c.checkEpoch(member, m)
+}
+
+// hasJoinData reports whether the group has what the member sent in its join. See errMemberRecordsLost.
+func (c *streamsGroup) hasJoinData(m *streamsMember) bool {
+	return m.metadata != nil && c.topology != nil
 }
 
 // validateJoin checks that a member may join. The topology cannot change while the group has other
