@@ -1,6 +1,7 @@
 package api
 
 import (
+	"errors"
 	"fmt"
 	"slices"
 	"time"
@@ -225,7 +226,35 @@ const shareStateTimeout = 5 * time.Second
 // step. A partition whose coordinator did not respond has an error. Its outcome is then unknown,
 // and the caller should retry.
 func (s *shareCoordinator) Send(m protocol.Message, done func(protocol.Message)) {
-	s.topic.ensure(func() { s.forEachCall(m, s.send, done) })
+	send := s.send
+	if key := m.APIKey(); key == protocol.KeyInitializeShareGroupState || key == protocol.KeyReadShareGroupStateSummary {
+		send = func(form stateAPI, c *stateCall, reply func(stateReply)) {
+			s.sendAcrossFailover(form, c, failoverRetries, reply)
+		}
+	}
+	s.topic.ensure(func() { s.forEachCall(m, send, done) })
+}
+
+// A call for an admin client is retried this often while its share coordinator moves or loads.
+const (
+	failoverRetries = 10
+	failoverBackoff = 100 * time.Millisecond
+)
+
+// sendAcrossFailover sends an idempotent call whose result goes to an admin client. That client would
+// take NOT_COORDINATOR and COORDINATOR_LOAD_IN_PROGRESS to be about its group coordinator.
+func (s *shareCoordinator) sendAcrossFailover(form stateAPI, c *stateCall, retries int, reply func(stateReply)) {
+	s.send(form, c, func(got stateReply) {
+		loop := s.handlers.env.Loop
+		switch {
+		case !errors.Is(got.err, protocol.ErrNotCoordinator) && !errors.Is(got.err, protocol.ErrCoordinatorLoadInProgress):
+			reply(got)
+		case retries > 0:
+			loop.At(loop.Now().Add(failoverBackoff), func() { s.sendAcrossFailover(form, c, retries-1, reply) })
+		default:
+			reply(stateReply{err: fmt.Errorf("%w: the share coordinator is moving or loading", protocol.ErrCoordinatorNotAvailable)})
+		}
+	})
 }
 
 // send routes one call to its coordinator.
