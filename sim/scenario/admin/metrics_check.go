@@ -187,11 +187,18 @@ func checkConnections(r *scenario.Run) {
 		apis := scenario.Ask[*protocol.ApiVersionsResponse](conns[i], &protocol.ApiVersionsRequest{}, 0).ApiKeys
 		sent += 4 + 4 + 2 + 4 + 6*len(apis) // size, correlation ID, error code, array
 	}
+	// The client can have its response before the broker sees the send complete.
+	r.Within(time.Second, func() string {
+		if unsent := metricsOf(r, 1).Unsent; unsent != 0 {
+			return fmt.Sprintf("%d bytes are unsent, although all responses have arrived", unsent)
+		}
+		return ""
+	})
 	after, n := metricsOf(r, 1), int64(len(conns))
-	scenario.Same(r, "increase in open and accepted connections, bytes in and out, and unsent bytes", []int64{
+	scenario.Same(r, "increase in open and accepted connections, and in bytes in and out", []int64{
 		int64(after.Connections - before.Connections), after.Traffic.Accepted - before.Traffic.Accepted,
-		after.Traffic.BytesIn - before.Traffic.BytesIn, after.Traffic.BytesOut - before.Traffic.BytesOut, after.Unsent,
-	}, []int64{n, n, n * (headerBytes + 1), int64(sent), 0})
+		after.Traffic.BytesIn - before.Traffic.BytesIn, after.Traffic.BytesOut - before.Traffic.BytesOut,
+	}, []int64{n, n, n * (headerBytes + 1), int64(sent)})
 	for _, c := range conns {
 		c.Close()
 	}
