@@ -1,0 +1,27 @@
+package api_test
+
+import (
+	"testing"
+	"time"
+
+	"barnabas/core/protocol"
+)
+
+// An admin client never sees the NOT_COORDINATOR of a share coordinator.
+func TestAlterShareOffsetsWaitsForTheShareCoordinator(t *testing.T) {
+	r := newHarness(t)
+	r.publish(topic("jobs", 1, []int32{1}, []int32{1})...)
+	// The metadata names this broker as the share coordinator, but it has no replica to load.
+	state := protocol.ShareGroupState.String()
+	r.publish(topic(state, 1, []int32{2}, []int32{2})...)
+	r.request(&protocol.FindCoordinatorRequest{Key: "crew"}, 0)
+	r.advance(time.Second)
+	alter := &protocol.AlterShareGroupOffsetsRequest{GroupId: "crew", Topics: []protocol.AlterShareGroupOffsetsRequestTopic{{
+		TopicName: "jobs", Partitions: []protocol.AlterShareGroupOffsetsRequestPartition{{}},
+	}}}
+	sentAt := r.machine.Kernel.Now()
+	code := r.request(alter, 0).(*protocol.AlterShareGroupOffsetsResponse).Responses[0].Partitions[0].ErrorCode
+	if took := r.machine.Kernel.Now().Sub(sentAt); code != protocol.ErrCoordinatorNotAvailable || took < time.Second {
+		t.Errorf("got %s after %v, want COORDINATOR_NOT_AVAILABLE after a second of retries", code, took)
+	}
+}
