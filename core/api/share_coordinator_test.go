@@ -19,9 +19,10 @@ func TestAlterShareOffsetsWaitsForTheShareCoordinator(t *testing.T) {
 	alter := &protocol.AlterShareGroupOffsetsRequest{GroupId: "crew", Topics: []protocol.AlterShareGroupOffsetsRequestTopic{{
 		TopicName: "jobs", Partitions: []protocol.AlterShareGroupOffsetsRequestPartition{{}},
 	}}}
+	const retries, backoff = 10, 100 * time.Millisecond
 	sentAt := r.machine.Kernel.Now()
 	code := r.request(alter, 0).(*protocol.AlterShareGroupOffsetsResponse).Responses[0].Partitions[0].ErrorCode
-	if took := r.machine.Kernel.Now().Sub(sentAt); code != protocol.ErrCoordinatorNotAvailable || took < time.Second {
-		t.Errorf("got %s after %v, want COORDINATOR_NOT_AVAILABLE after a second of retries", code, took)
+	if took := r.machine.Kernel.Now().Sub(sentAt); code != protocol.ErrCoordinatorNotAvailable || took < retries*backoff {
+		t.Errorf("got %s after %v, want COORDINATOR_NOT_AVAILABLE after %d retries", code, took, retries)
 	}
 }
