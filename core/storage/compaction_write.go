@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"math"
+	"time"
 
 	"barnabas/core/env"
 	"barnabas/core/record"
@@ -145,17 +146,38 @@ func (w *segmentWriter) finish(t *task.Task) error {
 	return w.syncNames(t)
 }
 
-// syncNames syncs the partition directory. No other task creates or renames files in it meanwhile,
-// because a failed sync leaves every name that it covered undefined, and should affect only this
-// pass.
+// errDirBusy means that another task is renaming files in the partition directory or syncing it.
+var errDirBusy = errors.New("the partition directory is busy")
+
+// busyDirDelay is the interval between attempts to sync a busy partition directory.
+const busyDirDelay = 10 * time.Millisecond
+
+// syncNames syncs the partition directory, once it is not busy. The pass itself makes it busy: a
+// checkpoint releases the files that the pass has replaced so far. Abandoning the pass then could
+// leave the rest of the log below the dirty ratio.
 func (w *segmentWriter) syncNames(t *task.Task) error {
+	for {
+		if err := w.trySyncNames(t); !errors.Is(err, errDirBusy) {
+			return err
+		}
+		t.Sleep(t.Loop().Now().Add(busyDirDelay))
+		if err := w.pass.checkStale(); err != nil {
+			return err
+		}
+	}
+}
+
+// trySyncNames syncs the partition directory, or returns errDirBusy. No other task creates or
+// renames files in it meanwhile, because a failed sync leaves every name that it covered undefined,
+// and should affect only this pass.
+func (w *segmentWriter) trySyncNames(t *task.Task) error {
 	l, d := w.pass.log, w.pass.log.directory
 	l.locks.sync.lock(t) // sealing a segment creates index files, which must not happen meanwhile
 	defer l.locks.sync.unlock()
 	l.lockFiles(t)
 	defer l.unlockAndRequeue()
 	if d.trash.blocks(l.Name) || l.dir.syncsInFlight > 0 {
-		return errStale
+		return errDirBusy
 	}
 	d.trash.pinDir(l.Name)
 	defer d.trash.unpinDir(l.Name)
