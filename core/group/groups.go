@@ -125,7 +125,7 @@ func (s *Groups) Loaded() {
 	s.removeObsoleteTypes()
 	s.expiry.ages.Begin(s.host.Now(), s.host.Wall())
 	s.scheduleExpiry()
-	if s.hasOffsetsOfMissingTopic() {
+	if s.hasOffsetsOfDeletedTopic() {
 		s.TopicsDeleted()
 	}
 }

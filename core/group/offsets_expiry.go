@@ -6,6 +6,7 @@ import (
 
 	"barnabas/core/env"
 	"barnabas/core/mutant"
+	"barnabas/core/protocol"
 )
 
 // offsetExpiry removes expired offsets, offsets of deleted topics, and empty groups without
@@ -40,15 +41,24 @@ func (s *Groups) TopicsDeleted() {
 	s.expiry.topicDeletionTimer.set(s.host, 0, func() { s.expireGroups(&s.expiry.topicDeletionTimer, "", 0, neverExpires, func() {}) })
 }
 
-// hasOffsetsOfMissingTopic reports whether a group has offsets of a topic that does not exist. The
-// replay skips those only if they have a topic ID.
-func (s *Groups) hasOffsetsOfMissingTopic() bool {
+// hasOffsetsOfDeletedTopic reports whether a group has offsets of a deleted topic. The previous
+// coordinator may have resigned before their tombstones were replicated.
+func (s *Groups) hasOffsetsOfDeletedTopic() bool {
 	for _, g := range s.groups.All {
-		if slices.ContainsFunc(g.offsets.Keys(), func(topic string) bool { return s.options.Topics.ID(topic).IsZero() }) {
-			return true
+		for topic, t := range g.offsets.All {
+			for _, c := range t.partitions.All {
+				if s.isTopicDeleted(topic, c.topicID) {
+					return true
+				}
+			}
 		}
 	}
 	return false
+}
+
+// isTopicDeleted reports whether the topic no longer exists, or was re-created with another ID.
+func (s *Groups) isTopicDeleted(name string, id protocol.UUID) bool {
+	return s.options.Topics.ID(name).IsZero() || !isSameTopic(s.options.Topics, name, id)
 }
 
 // neverExpires is an infinite retention.
@@ -80,8 +90,7 @@ func (s *Groups) expireGroup(g *group, now int64, limit int, retention time.Dura
 		t := g.offsets.At(topic)
 		for _, partition := range append([]int32(nil), t.partitions.Keys()...) {
 			c := t.partitions.At(partition)
-			isTopicDeleted := s.options.Topics.ID(topic).IsZero() || !isSameTopic(s.options.Topics, topic, c.topicID)
-			if (isTopicDeleted || g.isOffsetExpired(topic, &c, now, retention)) && !s.hasPendingOffset(g.id, topic, partition) {
+			if (s.isTopicDeleted(topic, c.topicID) || g.isOffsetExpired(topic, &c, now, retention)) && !s.hasPendingOffset(g.id, topic, partition) {
 				if bytes >= limit {
 					return bytes
 				}

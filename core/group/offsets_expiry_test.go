@@ -52,6 +52,19 @@ func TestOffsetOfATopicDeletedDuringTheLoadIsDeleted(t *testing.T) {
 	}
 }
 
+// The previous coordinator resigned before its tombstones were replicated.
+func TestOffsetOfARecreatedTopicIsDeletedAfterTheLoad(t *testing.T) {
+	d := newFakeHost(t)
+	d.groups.commitOffset(d.groups.getOrCreate("billing"), "orders", 0, offsetAndMetadata{offset: 7, expireTimestamp: -1, topicID: d.topics["orders"]})
+	d.topics["orders"] = protocol.UUID{2}
+	d.groups = d.reload()
+	d.groups.Loaded()
+	d.advance(time.Second)
+	if listed := d.groups.List(&protocol.ListGroupsRequest{}, nil); len(listed) != 0 {
+		t.Errorf("listed groups: got %v, want none", listed)
+	}
+}
+
 // The test host fails an operation that appends more bytes than were reserved for it.
 func TestEmptyGroupsExpireInBoundedBatches(t *testing.T) {
 	w := newHarness(t)
