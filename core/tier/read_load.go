@@ -277,7 +277,9 @@ func (m *Manager) listForReader(t *task.Task, p *replica.Partition, offset recor
 // waitError returns the error for a reader of an entry that is not cached.
 func (m *Manager) waitError(e *cacheEntry) error {
 	// A retry that only waits for room has no failure to report once other requests succeed again.
-	hasRecovered := e.state == entryQueued && isStoreFailure(e.err) && m.store.health.backoffs[opGet].failures == 0
+	// Wrong bytes may have come from the network or a cache, so only the retry can confirm them.
+	mayBeTransient := isStoreFailure(e.err) || errors.Is(e.err, errWrongBytes)
+	hasRecovered := e.state == entryQueued && mayBeTransient && m.store.health.backoffs[opGet].failures == 0
 	switch {
 	case e.isOverdue(m.env.Loop.Now()) && !hasRecovered:
 		return remoteReadError(e.partition, e.failure())
