@@ -187,6 +187,8 @@ func produceVerificationError(code protocol.Error, version int16) error {
 		}
 	case protocol.ErrNotCoordinator, protocol.ErrCoordinatorNotAvailable, protocol.ErrCoordinatorLoadInProgress, protocol.ErrRequestTimedOut:
 		return verificationError{code}
+	case protocol.ErrUnknownTopicOrPartition: // this broker leads it, so the coordinator's metadata differs
+		return verificationError{code}
 	}
 	return code
 }
