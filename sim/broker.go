@@ -110,6 +110,7 @@ func (b *broker) start() {
 	b.starts++
 	s.causes.Count("BrokerFailed", !b.diskFaults.corrupted && !b.diskFaults.recoverablyCorrupted && !b.diskFaults.lostSyncedData)
 	b.up, b.failure, b.runningConfig = false, nil, b.config
+	b.acceptUndeclaredCorruption()
 	b.diskAtStart = b.readDisk()
 	b.checkDisk()
 	e := b.host.Start()

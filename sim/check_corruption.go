@@ -4,10 +4,12 @@ import (
 	"bytes"
 	"fmt"
 	"regexp"
+	"slices"
 	"strconv"
 	"strings"
 
 	"barnabas/core/record"
+	"barnabas/sim/ledger"
 )
 
 // A broker takes corrupt offsets offline, and a follower then replicates them again. So a broker
@@ -63,6 +65,28 @@ func (b *broker) acceptTruncatedCorruption(line string) {
 	for _, p := range b.sim.ledger.Partitions() {
 		if p.String() == match[1] {
 			b.sim.forgetFrom(p, end)
+		}
+	}
+}
+
+// acceptUndeclaredCorruption lowers the guarantee for the records that a starting broker will drop
+// with a corrupt journal commit. Under durability=replicated, the commits since the last declared
+// sync may be torn by a power loss, so their corruption cannot be detected (rules J3, J6).
+func (b *broker) acceptUndeclaredCorruption() {
+	if !b.sim.hasCorruption() || b.config.String("durability") != "replicated" {
+		return
+	}
+	stored := b.diskImage(false)
+	intact := ledger.Image{Files: stored.Files, Read: func(name string) ([]byte, bool) {
+		return b.disk.UncorruptedBytes(dataDir + "/" + name)
+	}}
+	shortened := ledger.LostToUndeclaredCorruption(stored, intact)
+	for _, p := range b.sim.ledger.Partitions() {
+		if i := slices.IndexFunc(shortened, func(l *ledger.Log) bool { return l.Name == p.String() }); i >= 0 {
+			b.sim.trace(func() string {
+				return fmt.Sprintf("%s loses the offsets from %d with a corrupt commit that is not declared synced", p, shortened[i].End)
+			})
+			b.sim.forgetFrom(p, shortened[i].End)
 		}
 	}
 }

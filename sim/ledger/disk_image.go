@@ -67,7 +67,7 @@ type segmentScan struct {
 // files. It is independent of the broker's recovery code, and trusts no data without a valid
 // checksum. It fails if valid commits contradict each other.
 func (r *Reader) Read(image Image) (DiskContents, error) {
-	j := &journalReader{image: image, segments: make(map[uint32][]byte), logs: make(map[uint64]*Log), checkpointedUpTo: make(map[uint64]journalPosition)}
+	j := newJournalReader(image)
 	if err := j.read(); err != nil {
 		return DiskContents{Logs: j.logs}, err
 	}

@@ -30,6 +30,13 @@ type journalReader struct {
 	commits          []commitInfo
 }
 
+func newJournalReader(image Image) *journalReader {
+	return &journalReader{
+		image: image, segments: make(map[uint32][]byte), logs: make(map[uint64]*Log),
+		checkpointedUpTo: make(map[uint64]journalPosition),
+	}
+}
+
 // commitInfo describes a replayed commit.
 type commitInfo struct {
 	segment                  uint32

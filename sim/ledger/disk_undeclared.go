@@ -1,0 +1,28 @@
+package ledger
+
+import (
+	"maps"
+	"slices"
+)
+
+// LostToUndeclaredCorruption compares an image with injected corruption to its intact counterpart.
+// If the corruption ends the journal at a commit that nothing declares synced, recovery must take
+// that commit for torn (rule J3). The function then returns the logs that lose records, as they are
+// in the stored image. In any other case it returns nothing.
+func LostToUndeclaredCorruption(stored, intact Image) (shortened []*Log) {
+	got, want := newJournalReader(stored), newJournalReader(intact)
+	if got.read() != nil || want.read() != nil || got.checkpoint.number != want.checkpoint.number {
+		return nil
+	}
+	bad := got.sequence + 1
+	declaresBad := func(c commitInfo) bool { return c.durableSequence >= bad }
+	if want.sequence < bad || want.checkpoint.durableSequence >= bad || slices.ContainsFunc(want.commits, declaresBad) {
+		return nil
+	}
+	for _, number := range slices.Sorted(maps.Keys(got.logs)) {
+		if log, whole := got.logs[number], want.logs[number]; whole != nil && log.End < whole.End {
+			shortened = append(shortened, log)
+		}
+	}
+	return shortened
+}
