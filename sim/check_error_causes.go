@@ -102,9 +102,14 @@ func (s *simulation) shareUnavailableUntil(data ledger.Partition, group, stateKe
 		}
 	}
 	until := s.shareStatePartitionedUntil(needed[0], stateKey)
-	for _, p := range needed {
-		if p != nil {
-			until = max(until, s.cluster.needsFencedUntil[logKey{p.TopicID, p.ID}])
+	for i, p := range needed {
+		if p == nil {
+			continue
+		}
+		key := logKey{p.TopicID, p.ID}
+		until = max(until, s.cluster.needsFencedUntil[key])
+		if isCoordinator := i > 0; isCoordinator { // it cannot commit under min ISR
+			until = max(until, s.cluster.underMinISRUntil[key])
 		}
 	}
 	return min(until, s.kernel.Now())
