@@ -165,12 +165,12 @@ var definitions = [NumChecks]definition{
 		{causes: delay, only: protocol.ErrRequestTimedOut},
 	}},
 	// A request gets no response. The code is set if its connection is still working through the
-	// Produce requests before it, each of which may pause the connection for its timeout (rule S23).
+	// Produce requests before it, each of which may take its whole timeout (rules S23, J14).
 	RequestTimeout: {"Standstill/request", []rule{
 		{causes: Disruption | Outage, scope: quorum},
 		{causes: LateMessage | LostMessage | Partition, scope: everywhere},
 		{causes: SlowLink},
-		{causes: Backpressure, only: protocol.ErrRequestTimedOut},
+		{causes: Backpressure | JournalFull, only: protocol.ErrRequestTimedOut},
 	}},
 	// Likewise for a request that a coordinator must write for, which has no timeout of its own.
 	CoordinatorTimeout: {"Standstill/request", []rule{
