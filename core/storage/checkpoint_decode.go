@@ -138,7 +138,7 @@ func (d *Directory) decodeLog(r *stateReader, hasMoments, packed bool) (*Log, er
 	l.writeback.fileEnd = l.writeback.syncedEnd
 	l.lastBlock.synced = append([]byte(nil), r.Bytes(int(uint16(r.Int16())))...)
 	l.lastBlock.written = l.lastBlock.synced
-	l.epochs = decodeEpochs(r, l.logStart)
+	l.epochs = decodeEpochs(r, l.logStart, &l.progress)
 	for range r.Count(16) {
 		l.corrupt = append(l.corrupt, corruptRange{base: readOffset(r), end: readOffset(r)})
 	}
@@ -170,9 +170,11 @@ func (d *Directory) decodeLog(r *stateReader, hasMoments, packed bool) (*Log, er
 	return l, l.validateDecoded(end)
 }
 
-func decodeEpochs(r *stateReader, logStart record.Offset) (c epochs.Cache) {
+func decodeEpochs(r *stateReader, logStart record.Offset, progress *logProgress) (c epochs.Cache) {
 	for range r.Count(12) {
-		if e := (EpochStart{Epoch: record.LeaderEpoch(r.Int32()), Start: readOffset(r)}); e.Start < logStart {
+		if e := (EpochStart{Epoch: record.LeaderEpoch(r.Int32()), Start: readOffset(r)}); e.Start <= progressBase {
+			progress.restore(e)
+		} else if e.Start < logStart {
 			c.RestoreBefore(e.Epoch)
 		} else {
 			c.Restore(e)

@@ -29,7 +29,8 @@ import (
 //	  since version 3: clean end int64, offset map end int64, generation uint32 (see compactionState)
 //	  last block: length uint16, the bytes before the synced end in its block of 4096
 //	  leader epochs: count uint32, each epoch int32, start int64;
-//	    an entry below the log start gives the epoch of the record before the start
+//	    an entry below the log start gives the epoch of the record before the start,
+//	    and entries below -1 give the caught-up epoch and the floor (see progressBase)
 //	  corrupt ranges: count uint32, each base int64, end int64
 //	  producers as of the first tail batch: count uint32, each:
 //	    ID int64, epoch int16, window: count uint8, each:
@@ -160,12 +161,13 @@ func (l *Log) encodeOffsets(p []byte, now journal.Moment) []byte {
 	return be.AppendUint16(p, uint16(len(l.lastBlock.synced)))
 }
 
-func appendEpochs(p []byte, history *Epochs, logStart record.Offset) []byte {
+func appendEpochs(p []byte, history *Epochs, logStart record.Offset, progress ...EpochStart) []byte {
 	be := binary.BigEndian
 	entries := history.All()
 	if before := history.Before(); before >= 0 { // stored as an entry at the offset before the log start
 		entries = slices.Concat([]EpochStart{{Epoch: before, Start: logStart - 1}}, entries)
 	}
+	entries = slices.Concat(progress, entries)
 	p = be.AppendUint32(p, uint32(len(entries)))
 	for _, e := range entries {
 		p = be.AppendUint32(p, uint32(e.Epoch))
@@ -177,7 +179,7 @@ func appendEpochs(p []byte, history *Epochs, logStart record.Offset) []byte {
 // encodeRanges appends the log's leader epochs and corrupt ranges.
 func (l *Log) encodeRanges(p []byte) []byte {
 	be := binary.BigEndian
-	p = be.AppendUint32(appendEpochs(p, l.Epochs(), l.logStart), uint32(len(l.corrupt)))
+	p = be.AppendUint32(appendEpochs(p, l.Epochs(), l.logStart, l.progress.entries()...), uint32(len(l.corrupt)))
 	for _, x := range l.corrupt {
 		p = be.AppendUint64(p, uint64(x.base))
 		p = be.AppendUint64(p, uint64(x.end))

@@ -61,7 +61,8 @@ type Directory struct {
 	logs            ordered.Map[LogNumber, *Log]
 	byPartition     map[partitionKey]*Log // the logs, indexed by partition
 	lastLogNumber   LogNumber
-	producerEntries int // the sum of the logs' countedProducers
+	producerEntries int    // the sum of the logs' countedProducers
+	changedFloors   []*Log // if not empty, a timer for journalFloors is set
 
 	node         nodeState
 	commits      commitTracker
@@ -162,7 +163,7 @@ func Open(t *task.Task, e env.Env, o Options) (*Directory, error) {
 	d.recovery.droppedLogs = ordered.Map[LogNumber, bool]{}
 	for _, l := range d.logs.All {
 		l.markChanged()
-		l.durableEnd, l.durableStart = l.end, l.logStart
+		l.durableEnd, l.durableStart, l.progress.durableEpoch = l.end, l.logStart, l.progress.epoch
 		l.lastBlock.blocksLargeAppends, l.lastBlock.maybeTorn = !l.hasSyncedBlock(), len(l.lastBlock.synced) > 0
 		l.lastBlock.isReleased = !l.hasSyncedBlock()
 	}

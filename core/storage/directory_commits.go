@@ -27,6 +27,7 @@ type inflightCommit struct {
 type logAdvance struct {
 	log        *Log
 	start, end record.Offset
+	caughtUp   record.LeaderEpoch
 }
 
 // maxFreeCommits limits the inflightCommit values that are kept for reuse. One that has grown
@@ -64,12 +65,13 @@ func (d *Directory) trackAdvance(l *Log) {
 func (d *Directory) trackAdvanceTo(l *Log, end record.Offset) {
 	l.markChanged()
 	f := d.currentCommit()
+	advance := logAdvance{l, l.logStart, end, l.progress.epoch}
 	if i := l.commitIndex; i < len(f.advances) && f.advances[i].log == l {
-		f.advances[i].start, f.advances[i].end = l.logStart, end
+		f.advances[i] = advance
 		return
 	}
 	l.commitIndex = len(f.advances)
-	f.advances = append(f.advances, logAdvance{l, l.logStart, end})
+	f.advances = append(f.advances, advance)
 }
 
 // recycle clears a completed commit and keeps its memory for reuse.
@@ -88,7 +90,7 @@ func (c *commitTracker) capAtEnd(l *Log) {
 	for i := range c.inFlight {
 		for k := range c.inFlight[i].advances {
 			if t := &c.inFlight[i].advances[k]; t.log == l {
-				t.end = min(t.end, l.end)
+				t.end, t.caughtUp = min(t.end, l.end), min(t.caughtUp, l.progress.epoch)
 			}
 		}
 	}
@@ -116,7 +118,8 @@ func (d *Directory) onJournalProgress(m journal.Marks) {
 				left = append(left, t)
 				t.start = t.log.durableStart
 			}
-			if t.end > t.log.durableEnd || t.start > t.log.durableStart {
+			if t.end > t.log.durableEnd || t.start > t.log.durableStart || t.caughtUp > t.log.progress.durableEpoch {
+				t.log.progress.durableEpoch = max(t.log.progress.durableEpoch, t.caughtUp)
 				t.log.durableEnd = max(t.log.durableEnd, t.end)
 				t.log.durableStart = max(t.log.durableStart, t.start)
 				advanced = append(advanced, t.log)

@@ -123,7 +123,7 @@ var entryNames = [...]string{
 	journal.Vote: "vote", journal.BrokerEpoch: "broker-epoch", journal.DurabilityMode: "setting",
 	journal.Relocated: "carried", journal.Replaced: "replaced", journal.Filed: "filed",
 	journal.Written: "written", journal.Synced: "synced", journal.Evicted: "evicted",
-	journal.Bootstrapped: "bootstrapped",
+	journal.Bootstrapped: "bootstrapped", journal.Progress: "progress",
 }
 
 // entry reports one entry of a commit, with the fields of its kind.
@@ -156,6 +156,8 @@ func (in *inspector) entry(e journal.Entry) error {
 	case journal.Bootstrapped:
 		fields = append(fields, Field{"start", e.Base}, Field{"local start", e.End}, Field{"epoch", e.Epoch},
 			Field{"bytes", e.Bytes})
+	case journal.Progress:
+		fields = append(fields, Field{"high watermark", e.End}, Field{"caught-up epoch", e.Epoch})
 	case journal.EpochStart:
 		fields = append(fields, Field{"epoch", e.Epoch}, Field{"start", e.End})
 	case journal.CorruptRange:

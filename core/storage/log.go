@@ -44,6 +44,7 @@ type Log struct {
 	durableStart  record.Offset // the log start offset that a crash would leave
 	durableEnd    record.Offset // batches below it may be acknowledged (rule S1)
 	highWatermark record.Offset // no truncation below it is expected
+	progress      logProgress
 	onDurable     func()
 
 	// version is incremented whenever batches are removed or moved: by truncation, retention,
@@ -91,7 +92,7 @@ type logLocks struct {
 func newLog(d *Directory, number LogNumber, topicID [16]byte, partition int32, name string) *Log {
 	return &Log{
 		Number: number, TopicID: topicID, Partition: partition, Name: name, directory: d, config: defaultConfig(),
-		alwaysSync: isMetadataTopic(topicID),
+		alwaysSync: isMetadataTopic(topicID), progress: logProgress{epoch: -1, durableEpoch: -1},
 	}
 }
 
@@ -114,8 +115,8 @@ func (l *Log) Epochs() *Epochs { return &l.epochs.History }
 // Bytes returns the total size of the log's batches.
 func (l *Log) Bytes() int64 { return l.bytes }
 
-// OnDurable registers f to be called when the durable end or the durable start advances, and when
-// corruption is found.
+// OnDurable registers f to be called when the durable end, the durable start or the durable
+// caught-up epoch advances, and when corruption is found.
 func (l *Log) OnDurable(f func()) { l.onDurable = f }
 
 // AdvanceHighWatermark records the high watermark, below which no truncation is expected. Batches
@@ -125,13 +126,16 @@ func (l *Log) AdvanceHighWatermark(offset record.Offset) {
 		l.markChanged() // the next checkpoint may advance the anchor
 	}
 	l.highWatermark = max(l.highWatermark, offset)
+	l.advanceFloor()
 	l.producers.Txns.AdvanceHighWatermark(l.highWatermark)
 	l.producers.AnchorTxns.AdvanceHighWatermark(l.highWatermark)
 }
 
-// KnownHighWatermark returns a lower bound of the high watermark, from this process or from the
-// last checkpoint.
-func (l *Log) KnownHighWatermark() record.Offset { return max(l.highWatermark, l.anchor) }
+// KnownHighWatermark returns a lower bound of the high watermark. After a crash it may be about a
+// second old (rule J21).
+func (l *Log) KnownHighWatermark() record.Offset {
+	return max(l.highWatermark, l.anchor, l.progress.floor)
+}
 
 // AppendAsLeader assigns the next offsets and the leader epoch to the batch, appends a copy of p,
 // and returns the base offset. The caller must have validated the batch and its producer. Errors:
@@ -339,6 +343,8 @@ func (l *Log) reset(start record.Offset) {
 	l.durableStart = min(l.durableStart, start)
 	l.writeback.fileEnd, l.writeback.syncedEnd, l.anchor = start, start, start
 	l.highWatermark = min(l.highWatermark, start)
+	l.progress.truncate(start)
+	l.progress.revokeEpoch()
 	l.compaction.cleanEnd, l.compaction.offsetMapEnd, l.compaction.lastPassEnd = start, start, start
 	l.lastBlock = lastBlock{}
 	l.corrupt = nil

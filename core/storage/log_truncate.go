@@ -75,6 +75,7 @@ func (l *Log) truncate(cutoff record.Offset, position uint32) {
 	if mutant.On(mutant.TruncatedOffsetDurable) {
 		l.durableEnd = cutoff + 1
 	}
+	l.progress.truncate(cutoff)
 	l.epochs.TruncateEnd(cutoff)
 	l.corrupt.truncate(cutoff)
 	if cutoff < l.writeback.fileEnd {

@@ -103,6 +103,9 @@ func (r replayer) Entry(e journal.Entry, after journal.Moment, at journal.Locati
 	case journal.DurabilityMode:
 		d.node.pastDurability = append(d.node.pastDurability, Durability(e.Base))
 		return nil
+	case journal.Progress:
+		d.replayProgress(&e, after)
+		return nil
 	case journal.Create:
 		return r.create(e)
 	case journal.Relocated:

@@ -178,6 +178,7 @@ const (
 	entrySynced       = 16 // the segment files are durable up to an offset
 	entryEvicted      = 17
 	entryBootstrapped = 18
+	entryProgress     = 19 // changes no records, and does not count in a journalPosition
 
 	flagStartsSegment = 2
 )
@@ -189,6 +190,10 @@ func (r *journalReader) applyTable(p, commit []byte) error {
 		body := int(binary.BigEndian.Uint16(p[2:]))
 		if body < entryFixedBytes || body > len(p)-entryHeaderBytes {
 			return fmt.Errorf("entry has length %d, with %d bytes available", body, len(p)-entryHeaderBytes)
+		}
+		if p[0] == entryProgress {
+			p = p[entryHeaderBytes+body:]
+			continue
 		}
 		now.entries++
 		if number := binary.BigEndian.Uint64(p[4:]); !r.checkpointedUpTo[number].covers(now) {

@@ -38,6 +38,7 @@ func (j *Journal) append(e Entry, payload []byte, mustSync bool, c *commit) (Loc
 	c.payload += len(payload)
 	c.table = e.append(c.table)
 	c.entries++
+	c.moments += e.Kind.moments()
 	c.mustSync = c.mustSync || mustSync
 	c.chunk.used = uint32(at + len(payload))
 	// Sealing computes checksums, so it is deferred to the next entry or the end of the step, after

@@ -245,7 +245,7 @@ func (m Moment) Before(o Moment) bool {
 // Now returns the moment after the latest entry.
 func (j *Journal) Now() Moment {
 	if c := j.commits.open; c != nil {
-		return Moment{c.header.sequence - 1, uint32(c.entries)}
+		return Moment{c.header.sequence - 1, c.moments}
 	}
 	return Moment{Sequence: j.sequence}
 }

@@ -24,6 +24,7 @@ type commit struct {
 	payload     int
 	table       []byte
 	entries     int
+	moments     uint32 // the entries that count in a Moment
 	checksummed []span // batches in the payload whose checksum is already known
 	mustSync    bool   // holds an entry that must be synced under any durability setting (rule S9)
 	written     bool

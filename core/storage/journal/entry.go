@@ -31,7 +31,18 @@ const (
 	Evicted Kind = 17 // advances the local start offset to End; since format 5
 	// empties the log and restarts it at End with the state in the payload; since format 5
 	Bootstrapped Kind = 18
+	// the high watermark is at least End, and the log caught up with Epoch at Base; never required
+	Progress Kind = 19
 )
+
+// moments returns how far an entry of this kind advances a Moment. Releases that skip a kind do not
+// count it, and must arrive at the same moments.
+func (k Kind) moments() uint32 {
+	if k == Progress {
+		return 0
+	}
+	return 1
+}
 
 // Entry flags.
 const (
@@ -104,7 +115,7 @@ func parseTable(p []byte, visit func(Entry) error) error {
 			Body:     p[40 : entryHeaderBytes+body],
 		}
 		p = p[entryHeaderBytes+body:]
-		if e.Kind < Create || e.Kind > Bootstrapped {
+		if e.Kind < Create || e.Kind > Progress {
 			if e.Flags&FlagRequired != 0 {
 				return fmt.Errorf("the journal has a required entry of unknown kind %d, written by a newer version",
 					e.Kind)

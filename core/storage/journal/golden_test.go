@@ -320,7 +320,7 @@ func TestAnUnknownEntryStopsRecoveryOnlyWhenRequired(t *testing.T) {
 		r.mustOpen()
 		var s history
 		r.step(func() {
-			e := Entry{Kind: Bootstrapped + 1, Log: 1}
+			e := Entry{Kind: Progress + 1, Log: 1}
 			if required {
 				e.Flags = FlagRequired
 			}

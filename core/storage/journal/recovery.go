@@ -120,7 +120,7 @@ func (c *recovery) replayCommit(s *segment, memory []byte, at int) (total int, o
 	}
 	after := Moment{Sequence: h.sequence - 1}
 	err = parseTable(table, func(e Entry) error {
-		after.Entries++
+		after.Entries += e.Kind.moments()
 		begin := int(e.Position) - HeaderBytes
 		if e.Bytes == 0 {
 			return c.replayEntry(e, after, Location{}, nil)

@@ -124,7 +124,7 @@ func (c *recovery) tableOf(
 func (c *recovery) replayCorrupt(sequence uint64, table []byte, location Location, memory []byte, reason string) error {
 	after := Moment{Sequence: sequence - 1}
 	return parseTable(table, func(e Entry) error {
-		after.Entries++
+		after.Entries += e.Kind.moments()
 		if e.Bytes == 0 {
 			return c.replayEntry(e, after, Location{}, nil)
 		}

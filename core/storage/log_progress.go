@@ -1,0 +1,153 @@
+package storage
+
+import (
+	"time"
+
+	"barnabas/core/record"
+	"barnabas/core/storage/journal"
+)
+
+// logProgress is what a log stores about its replication (rule J21). Progress entries and
+// checkpoints hold it in a form that older releases ignore.
+//
+// Invariant: floor and caughtUpAt do not exceed the log end offset, and durableEpoch ≤ epoch.
+type logProgress struct {
+	floor    record.Offset // a lower bound of the high watermark
+	isQueued bool          // the log is in Directory.changedFloors
+
+	epoch        record.LeaderEpoch // as passed to SetCaughtUpEpoch, or -1
+	durableEpoch record.LeaderEpoch
+	caughtUpAt   record.Offset // a truncation below this offset revokes the epoch
+}
+
+// floorInterval is how long a changed high watermark may wait for its journal entry.
+const floorInterval = time.Second
+
+// SetCaughtUpEpoch records that the log matches that of the epoch's leader and has reached the
+// epoch's start offset. It takes effect in journal order with the appends, and does nothing if this
+// epoch or a later one is already set.
+func (l *Log) SetCaughtUpEpoch(epoch record.LeaderEpoch) {
+	if epoch <= l.progress.epoch {
+		return
+	}
+	l.journalPending()
+	l.progress.epoch, l.progress.caughtUpAt = epoch, l.end
+	if all := l.epochs.All(); l.epochs.Latest() == epoch { // the epoch's own records are not required
+		l.progress.caughtUpAt = all[len(all)-1].Start
+	}
+	l.journalProgress(l.alwaysSync)
+	l.directory.trackAdvance(l)
+}
+
+// CaughtUpEpoch returns the newest leader epoch whose start offset the log has reached, or -1. It is
+// at least the last record's epoch, and falls back to that when the log is emptied or truncated
+// below the offset at which it caught up.
+func (l *Log) CaughtUpEpoch() record.LeaderEpoch { return max(l.progress.epoch, l.epochBefore(l.end)) }
+
+// DurableCaughtUpEpoch returns the caught-up epoch that would survive a crash.
+func (l *Log) DurableCaughtUpEpoch() record.LeaderEpoch {
+	return max(l.progress.durableEpoch, l.epochBefore(l.durableEnd))
+}
+
+// epochBefore returns the leader epoch of the record before the offset, or -1.
+func (l *Log) epochBefore(offset record.Offset) record.LeaderEpoch {
+	return max(l.epochs.At(offset-1), l.epochs.Before())
+}
+
+// truncate applies a truncation of the log.
+func (p *logProgress) truncate(end record.Offset) {
+	if p.floor = min(p.floor, end); end < p.caughtUpAt {
+		p.revokeEpoch()
+	}
+}
+
+func (p *logProgress) revokeEpoch() { p.epoch, p.durableEpoch, p.caughtUpAt = -1, -1, 0 }
+
+// advanceFloor raises the floor to the high watermark, and schedules its journal entry.
+func (l *Log) advanceFloor() {
+	d, floor := l.directory, min(l.highWatermark, l.journaledEnd())
+	if floor <= l.progress.floor {
+		return
+	}
+	l.progress.floor = floor
+	l.markChanged()
+	if l.progress.isQueued {
+		return
+	}
+	l.progress.isQueued = true
+	if d.changedFloors = append(d.changedFloors, l); len(d.changedFloors) == 1 {
+		d.env.Loop.At(d.env.Loop.Now().Add(floorInterval), d.journalFloors)
+	}
+}
+
+// journalFloors journals the floors that have changed.
+func (d *Directory) journalFloors() {
+	logs := d.changedFloors
+	d.changedFloors = nil
+	d.journalFloorsOf(logs)
+}
+
+// journalFloorsOf journals a few floors per step (rule T2). They do not use the journal's reserve.
+func (d *Directory) journalFloorsOf(logs []*Log) {
+	for i, l := range logs {
+		if d.isDone() {
+			return // the last checkpoint has the floors
+		}
+		if isFull := d.journal.CheckCapacity(0) != nil; isFull || i == d.knobs.logsPerStep {
+			delay := time.Millisecond
+			if isFull {
+				delay = floorInterval
+			}
+			d.env.Loop.At(d.env.Loop.Now().Add(delay), func() { d.journalFloorsOf(logs[i:]) })
+			return
+		}
+		if l.progress.isQueued = false; d.logs.At(l.Number) == l {
+			l.journalProgress(false)
+		}
+	}
+}
+
+func (l *Log) journalProgress(mustSync bool) {
+	p := &l.progress
+	l.directory.journal.Append(journal.Entry{
+		Kind: journal.Progress, Log: uint64(l.Number), Base: int64(p.caughtUpAt), End: int64(p.floor), Epoch: int32(p.epoch),
+	}, nil, mustSync)
+}
+
+// replayProgress replays a Progress entry. It shares its moment with the preceding entry, so a
+// checkpoint of that moment may already include it. Applying it again is harmless.
+func (d *Directory) replayProgress(e *journal.Entry, at journal.Moment) {
+	l := d.logs.At(LogNumber(e.Log))
+	if l == nil || at.Before(l.checkpointedAt) {
+		return
+	}
+	p := &l.progress
+	p.floor = max(p.floor, record.Offset(e.End))
+	p.epoch, p.caughtUpAt = record.LeaderEpoch(e.Epoch), record.Offset(e.Base)
+	p.truncate(l.end)
+}
+
+// A checkpoint stores the progress at the head of the log's leader epochs, in entries whose start is
+// progressBase minus an offset. The floor's entry has epoch -1.
+const progressBase record.Offset = -2
+
+// entries returns the progress in that form.
+func (p *logProgress) entries() (entries []EpochStart) {
+	if p.epoch >= 0 {
+		entries = append(entries, EpochStart{Epoch: p.epoch, Start: progressBase - p.caughtUpAt})
+	}
+	// Older releases take the last entry below the log start for the epoch before it. -1 means none.
+	if p.epoch >= 0 || p.floor > 0 {
+		entries = append(entries, EpochStart{Epoch: -1, Start: progressBase - p.floor})
+	}
+	return entries
+}
+
+// restore loads one of the entries.
+func (p *logProgress) restore(e EpochStart) {
+	if e.Epoch < 0 {
+		p.floor = progressBase - e.Start
+	} else {
+		p.epoch, p.caughtUpAt = e.Epoch, progressBase-e.Start
+	}
+}
