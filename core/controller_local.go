@@ -84,7 +84,12 @@ func (l localController) BrokerHeartbeat(m *protocol.BrokerHeartbeatRequest, don
 	}
 	if response.ErrorCode == protocol.ErrNone {
 		l.b.sessions.onDiskStatus(m.BrokerId, len(m.OfflineLogDirs) > 0)
-		if l.b.controller.OnHeartbeat(m.BrokerId) {
+		moves, mayUnblock := l.b.controller.ReportCorruption(m.BrokerId, metadata.DecodeCorruptReplicas(m.CorruptReplicas))
+		if len(moves) > 0 {
+			l.b.env.Talk.Say(fmt.Sprintf("broker %d has corrupt replicas: moving the leadership of %d partitions", m.BrokerId, len(moves)))
+			l.b.appendRecords(moves, func(error) {})
+		}
+		if l.b.controller.OnHeartbeat(m.BrokerId) || mayUnblock {
 			l.b.appendRecords(l.b.controller.CompleteReassignments(), func(error) {})
 		}
 		elections, lines := l.b.controller.ReportLogs(m.BrokerId, summaries, l.b.env.Loop.Now(), l.b.sessions.timeout())

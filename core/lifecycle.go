@@ -164,6 +164,7 @@ func (b *Broker) sendHeartbeat(m *protocol.BrokerHeartbeatRequest, done func(*pr
 func (b *Broker) heartbeatRequest() *protocol.BrokerHeartbeatRequest {
 	m := protocol.NewBrokerHeartbeatRequest()
 	m.BrokerId, m.BrokerEpoch, m.CurrentMetadataOffset, m.OfflineLogDirs = b.self, b.epoch, int64(b.image.End)-1, b.offlineLogDirs()
+	m.CorruptReplicas = metadata.EncodeCorruptReplicas(b.replicas.CorruptReplicas())
 	// A broker that cannot apply metadata would not learn of its leaderships, and so block them.
 	m.WantFence = b.quorum.StalledFor() > b.sessions.timeout()
 	if m.LogSummaries = metadata.EncodeLogSummaries(b.replicas.TakeSummaries()); b.replicas.HasSummariesDue() {

@@ -40,6 +40,10 @@ import (
 //   - Below the local start offset, a consumer reads from the object store (see fetch_remote.go), and
 //     a follower gets OFFSET_MOVED_TO_TIERED_STORAGE (KIP-405).
 func (h *Handlers) fetch(t *task.Task, r *wire.Request, m *protocol.FetchRequest) {
+	if len(m.Repair) > 0 {
+		h.fetchForRepair(r, m)
+		return
+	}
 	f := &fetchOp{handlers: h, request: r, message: m, replicaID: m.ReplicaState.ReplicaId, isSliced: t != nil, quotaBytes: math.MaxInt}
 	if r.Header.RequestApiVersion < 15 {
 		f.replicaID = m.ReplicaId

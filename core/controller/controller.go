@@ -59,11 +59,12 @@ const producerIDBlockSize = 1000
 
 // Controller turns requests into metadata records.
 type Controller struct {
-	image          metadata.Image
-	random         env.Random
-	options        Options
-	fullBrokers    ordered.Map[int32, bool] // brokers whose disks are full
-	awaitedBrokers ordered.Map[int32, bool] // brokers that have sent no heartbeat since a reassignment was requested
+	image           metadata.Image
+	random          env.Random
+	options         Options
+	fullBrokers     ordered.Map[int32, bool] // brokers whose disks are full
+	corruptReplicas ordered.Map[int32, map[partitionKey]replicaHealth]
+	awaitedBrokers  ordered.Map[int32, bool] // brokers that have sent no heartbeat since a reassignment was requested
 
 	reporters ordered.Map[int32, *brokerLogReports] // the logs that brokers have reported
 
@@ -99,6 +100,7 @@ func (c *Controller) Restore(batches [][]byte, end record.Offset) error {
 // ResetTo discards uncommitted state, and continues from the given committed image.
 func (c *Controller) ResetTo(image *metadata.Image) {
 	c.image, c.fullBrokers, c.awaitedBrokers = *image.Copy(), ordered.Map[int32, bool]{}, ordered.Map[int32, bool]{}
+	c.corruptReplicas = ordered.Map[int32, map[partitionKey]replicaHealth]{}
 	c.reporters, c.unretired = ordered.Map[int32, *brokerLogReports]{}, ordered.Map[int32, []*metadata.Partition]{}
 	c.rebuildIndex()
 }

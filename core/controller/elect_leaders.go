@@ -77,12 +77,12 @@ func (c *Controller) electLeader(topic string, partition int32, election int8, a
 	}
 	alive := c.fullDisksLast(c.activeBrokers(p.Replicas))
 	for _, id := range alive {
-		if p.IsEligible(id) && (id == p.Replicas[0] && (!c.IsDiskFull(id) || c.IsDiskFull(p.Leader)) || p.Leader == metadata.NoLeader) {
+		if p.IsEligible(id) && (id == p.Replicas[0] && c.healthiestFirst(p, []int32{id, p.Leader})[0] == id || p.Leader == metadata.NoLeader) {
 			return p, id, nil
 		}
 	}
 	if election == electionPreferred {
-		return nil, 0, apiErrorf(protocol.ErrPreferredLeaderNotAvailable, "preferred leader %d is offline, has a full disk, or is not in the ISR of %s-%d",
+		return nil, 0, apiErrorf(protocol.ErrPreferredLeaderNotAvailable, "preferred leader %d is offline, has a full disk or a corrupt replica, or is not in the ISR of %s-%d",
 			p.Replicas[0], topic, partition)
 	}
 	if len(alive) == 0 {

@@ -8,7 +8,8 @@ import (
 )
 
 // electLeader returns the partition's leader, or NoLeader, and updates the change accordingly. The
-// current leader stays if it is eligible. A broker with a full disk leads only if no other can.
+// current leader stays if it is eligible. A corrupt replica, or one on a full disk, leads only if
+// no other can.
 func (t *partitionChange) electLeader() int32 {
 	if t.forcedLeader != metadata.NoLeader && slices.Contains(t.replicas, t.forcedLeader) {
 		if t.isEligible(t.forcedLeader) {
@@ -25,7 +26,7 @@ func (t *partitionChange) electLeader() int32 {
 
 // electStandard is electLeader without a forced leader or a variant.
 func (t *partitionChange) electStandard() int32 {
-	for _, id := range t.controller.fullDisksLast(append([]int32{t.current.Leader}, t.replicas...)) {
+	for _, id := range t.controller.healthiestFirst(t.current, append([]int32{t.current.Leader}, t.replicas...)) {
 		if t.isEligible(id) && t.isActive(id) {
 			return t.electClean(id)
 		}

@@ -141,6 +141,9 @@ func (t *partitionChange) maybeCompleteReassignment() {
 	if slices.ContainsFunc(isr, t.isUnverified) { // the removing replicas may have the only complete logs
 		return
 	}
+	if len(t.removing) > 0 && t.controller.allAwaitRepair(t.current, isr) {
+		return
+	}
 	t.replicas, t.isr, t.adding, t.removing = stay, isr, nil, nil
 }
 

@@ -25,10 +25,14 @@ func (s *Shard[M]) load(t *task.Task) {
 	// compaction must not remove a tombstone after the record that it deletes was replayed
 	release := log.PauseCompaction()
 	defer release()
-	logged, retriedAt := false, record.Offset(-1)
+	logged, retriedAt, rewrites := false, record.Offset(-1), log.Rewrites()
 	for at, end := log.Start(), log.End(); at < end && !s.resigned; t.Yield() {
 		next, err := s.replayChunk(t, at, end)
 		if s.resigned {
+			return
+		}
+		if log.Rewrites() != rewrites { // the rest may lack the tombstones of what was replayed
+			s.coordinator.LeaderChanged(s.partition)
 			return
 		}
 		if errors.Is(err, storage.ErrNotInMemory) && retriedAt != at {
@@ -39,13 +43,14 @@ func (s *Shard[M]) load(t *task.Task) {
 			if !logged {
 				s.coordinator.options.Log(s.partition.ID, fmt.Sprintf("cannot replay offset %d: %v", at, err))
 			}
-			// Corrupt ranges are skipped. Any other error may be transient, and skipping the
-			// records would lose acknowledged state.
+			// A corrupt range is skipped once no replica has it. Any other error may be transient, and
+			// skipping the records would lose acknowledged state.
 			logged, next = true, log.SkipCorruption(at)
-			if next == at {
+			if next == at || s.partition.AwaitsRepair() {
 				t.Sleep(s.Now().Add(loadRetryBackoff))
 				continue
 			}
+			s.coordinator.options.Log(s.partition.ID, fmt.Sprintf("skipping offsets %d to %d, which no replica has", at, next-1))
 			if m, ok := any(s.machine).(GapObserver); ok {
 				m.RecordsSkipped()
 			}

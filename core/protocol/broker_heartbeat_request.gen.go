@@ -11,6 +11,7 @@ type BrokerHeartbeatRequest struct {
 	WantShutDown          bool
 	OfflineLogDirs        []UUID // 1+, tag 0
 	CordonedLogDirs       []UUID // 2+, nullable, tag 1
+	CorruptReplicas       []byte // tag 50
 	LogSummaries          []byte // tag 63
 }
 
@@ -66,6 +67,9 @@ func (m *BrokerHeartbeatRequest) code(c *coder, version int16) {
 		if version >= 2 && m.CordonedLogDirs != nil {
 			sent |= 1 << 1
 		}
+		if len(m.CorruptReplicas) > 0 {
+			sent |= 1 << 50
+		}
 		if len(m.LogSummaries) > 0 {
 			sent |= 1 << 63
 		}
@@ -85,6 +89,8 @@ func (m *BrokerHeartbeatRequest) code(c *coder, version int16) {
 				for i := range m.CordonedLogDirs {
 					c.uuid(&m.CordonedLogDirs[i], "BrokerHeartbeatRequest.CordonedLogDirs")
 				}
+			case t.tag == 50:
+				c.bytes(&m.CorruptReplicas, false, "BrokerHeartbeatRequest.CorruptReplicas")
 			case t.tag == 63:
 				c.bytes(&m.LogSummaries, false, "BrokerHeartbeatRequest.LogSummaries")
 			default:

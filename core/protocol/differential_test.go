@@ -252,8 +252,12 @@ func kmsgFields(t *testing.T, ours, theirs reflect.Type) []int {
 	return fields
 }
 
-// extensions are the tagged fields that Kafka does not have. Each is the last field of its message.
+// extensions are the tagged fields that Kafka does not have. They are the last fields of their structs.
 var extensions = map[string]bool{
+	"BrokerHeartbeatRequest.CorruptReplicas": true,
+	"FetchRequest.Repair":                    true,
+	"FetchResponse.Repair":                   true,
+
 	"BrokerHeartbeatRequest.LogSummaries": true,
 	"BrokerRegistrationRequest.Shutdown":  true,
 	"DescribeLogDirsPartition.Tiered":     true,
@@ -262,8 +266,8 @@ var extensions = map[string]bool{
 // kafkaFieldCount returns the number of a struct's fields, excluding any extension.
 func kafkaFieldCount(ours reflect.Type) int {
 	n := ours.NumField()
-	if n > 0 && extensions[ours.Name()+"."+ours.Field(n-1).Name] {
-		return n - 1
+	for n > 0 && extensions[ours.Name()+"."+ours.Field(n-1).Name] {
+		n--
 	}
 	return n
 }

@@ -16,6 +16,7 @@ type FetchRequest struct {
 	Topics              []FetchTopic
 	ForgottenTopicsData []FetchForgottenTopic // 7+
 	RackId              string                // 11+
+	Repair              []byte                // 12+, tag 50
 }
 
 // NewFetchRequest returns a value with Kafka's defaults.
@@ -78,12 +79,18 @@ func (m *FetchRequest) Encode(w *Writer, version int16) {
 	if version >= 11 {
 		w.String(flexible, m.RackId, "FetchRequest.RackId")
 	}
+	if version < 12 && len(m.Repair) > 0 {
+		w.absent("FetchRequest.Repair", version)
+	}
 	if flexible {
 		tags := uint32(0)
 		if m.ClusterId.Valid {
 			tags++
 		}
 		if version >= 15 && !m.ReplicaState.isDefault() {
+			tags++
+		}
+		if len(m.Repair) > 0 {
 			tags++
 		}
 		w.Uvarint(tags)
@@ -95,6 +102,11 @@ func (m *FetchRequest) Encode(w *Writer, version int16) {
 		if version >= 15 && !m.ReplicaState.isDefault() {
 			start := w.beginTag(1)
 			m.ReplicaState.encode(w, version)
+			w.endTag(start)
+		}
+		if len(m.Repair) > 0 {
+			start := w.beginTag(50)
+			w.BytesField(flexible, false, m.Repair)
 			w.endTag(start)
 		}
 	}
@@ -154,6 +166,9 @@ func (m *FetchRequest) Decode(r *Reader, version int16) {
 			case tag == 1 && version >= 15:
 				m.ReplicaState.decode(r, version)
 				r.leaveTag(outer, "FetchRequest.ReplicaState")
+			case tag == 50:
+				m.Repair = r.Bytes(flexible, false, "FetchRequest.Repair")
+				r.leaveTag(outer, "FetchRequest.Repair")
 			default:
 				r.skipTag(outer)
 			}

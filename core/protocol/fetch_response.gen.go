@@ -9,6 +9,7 @@ type FetchResponse struct {
 	SessionId      int32 // 7+
 	Responses      []FetchableTopicResponse
 	NodeEndpoints  []FetchNodeEndpoint // 16+, tag 0
+	Repair         []byte              // 12+, tag 50
 }
 
 // NewFetchResponse returns a value with Kafka's defaults.
@@ -52,9 +53,15 @@ func (m *FetchResponse) Encode(w *Writer, version int16) {
 	if version < 16 && len(m.NodeEndpoints) > 0 {
 		w.absent("FetchResponse.NodeEndpoints", version)
 	}
+	if version < 12 && len(m.Repair) > 0 {
+		w.absent("FetchResponse.Repair", version)
+	}
 	if flexible {
 		tags := uint32(0)
 		if version >= 16 && len(m.NodeEndpoints) > 0 {
+			tags++
+		}
+		if len(m.Repair) > 0 {
 			tags++
 		}
 		w.Uvarint(tags)
@@ -64,6 +71,11 @@ func (m *FetchResponse) Encode(w *Writer, version int16) {
 			for i := range m.NodeEndpoints {
 				m.NodeEndpoints[i].encode(w, version)
 			}
+			w.endTag(start)
+		}
+		if len(m.Repair) > 0 {
+			start := w.beginTag(50)
+			w.BytesField(flexible, false, m.Repair)
 			w.endTag(start)
 		}
 	}
@@ -108,6 +120,9 @@ func (m *FetchResponse) Decode(r *Reader, version int16) {
 					}
 				}
 				r.leaveTag(outer, "FetchResponse.NodeEndpoints")
+			case tag == 50:
+				m.Repair = r.Bytes(flexible, false, "FetchResponse.Repair")
+				r.leaveTag(outer, "FetchResponse.Repair")
 			default:
 				r.skipTag(outer)
 			}

@@ -150,7 +150,7 @@ func (f *fetcher) buildRequest() (request *protocol.FetchRequest, durable bool) 
 		if p.fetchState.fetcher != f || !p.fetchState.isDirty {
 			continue
 		}
-		p.resetIfCorrupt()
+		p.clearForBootstrap()
 		if p.fetchOffset() < p.Log.End() || p.Log.DurableStart() < p.Log.Start() {
 			return nil, false
 		}

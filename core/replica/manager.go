@@ -87,6 +87,7 @@ type Manager struct {
 	isrChanges     isrChanges
 
 	backpressure backpressure
+	repairs      repairs
 
 	unverified    []*Partition              // have or recently had unverified replicas
 	summariesDue  ordered.Queue[*Partition] // may contain partitions whose summary is no longer due
@@ -247,6 +248,7 @@ func (m *Manager) applyPartition(partition *metadata.Partition, minISR int, conf
 	p.Rules = rules
 	p.applyMetadata(partition, minISR)
 	p.maybeVerifyISR()
+	p.maybeRepair()
 	return p
 }
 

@@ -245,6 +245,7 @@ func (p *Partition) markAppended() {
 
 // onDurable is called when the log's durable end or start offset has advanced.
 func (p *Partition) onDurable() {
+	p.maybeRepair()
 	// Remote records are committed, even if the leader has changed since a bootstrap.
 	if remoteEnd := min(p.Log.LocalStart(), p.Log.DurableEnd()); p.Log.HasRemote() && remoteEnd > p.highWatermark {
 		p.setHighWatermark(remoteEnd)
@@ -408,7 +409,7 @@ func (p *Partition) applyMetadata(m *metadata.Partition, minISR int) {
 		if mutant.On(mutant.CutToHighWatermark) {
 			p.truncate(p.highWatermark)
 		}
-		p.resetIfCorrupt()
+		p.clearForBootstrap()
 		p.startFollowing(p.manager.fetcherOf(m.Leader))
 	}
 	if was == roleLeader && p.role != roleLeader {

@@ -1,39 +1,180 @@
 package replica
 
 import (
+	"bytes"
+	"errors"
+	"fmt"
 	"slices"
 	"time"
 
+	"barnabas/core/metadata"
+	"barnabas/core/ordered"
+	"barnabas/core/protocol"
 	"barnabas/core/record"
+	"barnabas/core/storage"
+	"barnabas/core/task"
+	"barnabas/core/wire"
 )
 
-// A follower repairs a corrupt log by replicating it again from the leader (rules S11, S12). It
-// must leave the ISR before it discards anything. To do so it fetches below the high watermark,
-// which an in-sync replica never does otherwise, and the leader asks the controller to remove it.
-// Once the follower sees the new ISR, it empties its log.
+// A replica with corrupt ranges keeps its role, and fetches those ranges from the other replicas
+// (rule S12). Package storage makes each attempt. This file schedules the attempts and carries their
+// requests.
 
-// resetIfCorrupt empties a corrupt log if this replica is not in the ISR.
-func (p *Partition) resetIfCorrupt() {
-	if p.manager.options.AlterPartition == nil || len(p.Log.CorruptRanges()) == 0 || slices.Contains(p.isr, p.manager.self) {
+const (
+	maxConcurrentRepairs = 4
+	// The pause after a failed attempt doubles up to maxRepairBackoff.
+	minRepairBackoff = 50 * time.Millisecond
+	maxRepairBackoff = 3 * time.Second
+	// A request's timeout doubles after each timeout. It starts low, so that an unresponsive replica
+	// does not delay the request to the next.
+	minRepairTimeout = 2 * time.Second
+)
+
+// repairs is a manager's state for its corrupt replicas.
+type repairs struct {
+	all     ordered.Map[storage.LogNumber, *replicaRepair]
+	due     ordered.Queue[*replicaRepair]
+	workers int
+}
+
+// replicaRepair is the repair of one replica. It is due, in an attempt, or backing off.
+type replicaRepair struct {
+	partition        *Partition
+	backoff, timeout time.Duration
+	noCopy           [][2]record.Offset // the corrupt ranges when all other replicas last lacked them
+	isDelayLogged    bool
+}
+
+// maybeRepair starts to repair the replica if it is corrupt and there are others.
+func (p *Partition) maybeRepair() {
+	if m := p.manager; p.needsRepair() && m.repairs.all.At(p.Log.Number) == nil {
+		r := &replicaRepair{partition: p, timeout: minRepairTimeout}
+		m.repairs.all.Set(p.Log.Number, r)
+		r.enqueue()
+	}
+}
+
+func (p *Partition) needsRepair() bool {
+	return p.Log.IsCorrupt() && len(p.replicas) > 1 && p.isWritable()
+}
+
+// AwaitsRepair reports whether another replica may have some of this replica's corrupt records.
+func (p *Partition) AwaitsRepair() bool {
+	r := p.manager.repairs.all.At(p.Log.Number)
+	return p.Log.IsCorrupt() && len(p.replicas) > 1 && (r == nil || !slices.Equal(r.noCopy, p.Log.CorruptRanges()))
+}
+
+// CorruptReplicas returns the corrupt replicas for a heartbeat, as many as fit (rule T7).
+func (m *Manager) CorruptReplicas() (all []metadata.CorruptReplica) {
+	for _, r := range m.repairs.all.All {
+		if p := r.partition; p.needsRepair() && len(all)*metadata.CorruptReplicaBytes < m.options.FrameBytesMax/4 {
+			all = append(all, metadata.CorruptReplica{TopicID: p.Log.TopicID, Partition: p.ID, AwaitsRepair: p.AwaitsRepair()})
+		}
+	}
+	return all
+}
+
+func (r *replicaRepair) enqueue() {
+	m := r.partition.manager
+	if m.repairs.due.Push(r); m.repairs.workers == maxConcurrentRepairs {
 		return
 	}
-	p.manager.env.Talk.Say("replica of " + p.Log.Name + " is corrupt and will be replicated again from its leader")
-	p.Log.Clear()
-	p.highWatermark = p.Log.Start()
+	m.repairs.workers++
+	m.env.Loop.Go("repair replicas", func(t *task.Task) {
+		for m.repairs.due.Len() > 0 {
+			m.repairs.due.Pop().run(t)
+		}
+		m.repairs.workers--
+	})
 }
 
-// wantsToLeaveISR reports whether the follower should leave the ISR, either to repair its log or
-// because its full disk would block all commits. It stays if the ISR would fall below the minimum:
-// it may be needed, and most of its data is intact.
-func (p *Partition) wantsToLeaveISR() bool {
-	return (len(p.Log.CorruptRanges()) > 0 || p.diskFull) && p.manager.options.AlterPartition != nil && slices.Contains(p.isr, p.manager.self) &&
-		len(p.isr) > p.effectiveMinISR() && p.highWatermark > p.Log.Start()
+// run makes one attempt, and schedules the next if one is needed.
+func (r *replicaRepair) run(t *task.Task) {
+	p, m := r.partition, r.partition.manager
+	if p.needsRepair() {
+		r.report(r.attempt(t))
+	}
+	if !p.needsRepair() {
+		m.repairs.all.Delete(p.Log.Number)
+		return
+	}
+	r.backoff = min(max(2*r.backoff, minRepairBackoff), maxRepairBackoff)
+	m.env.Loop.At(m.after(r.backoff), r.enqueue)
 }
 
-// leaveISRBackoff is the pause between fetches that ask to leave the ISR.
-const leaveISRBackoff = 20 * time.Millisecond
+func (r *replicaRepair) attempt(t *task.Task) error {
+	p := r.partition
+	var donors []storage.Donor
+	for _, id := range slices.Concat(p.isr, metadata.Except(p.replicas, p.isr)) {
+		if id != p.manager.self {
+			c := &donorConnection{repair: r, broker: id}
+			defer c.close()
+			donors = append(donors, c.send)
+		}
+	}
+	return p.Log.Repair(t, donors)
+}
 
-// lacksCommitted reports whether a follower's fetch offset is known and below the high watermark.
-func (p *Partition) lacksCommitted(durableEnd record.Offset) bool {
-	return durableEnd >= 0 && durableEnd < p.highWatermark
+// report records the result of an attempt, and logs it if it is news.
+func (r *replicaRepair) report(err error) {
+	p, talk := r.partition, r.partition.manager.env.Talk
+	switch {
+	case !p.isWritable():
+	case err == nil:
+		talk.Say("REPAIRED: " + p.Log.Name + " has no corrupt offsets left")
+	case errors.Is(err, storage.ErrNoCopy):
+		ranges := p.Log.CorruptRanges()
+		for _, c := range ranges {
+			if !slices.Contains(r.noCopy, c) {
+				talk.Say(fmt.Sprintf("NO COPY: offsets %d to %d of %s stay offline, because %v", c[0], c[1]-1, p.Log.Name, err))
+			}
+		}
+		r.noCopy = ranges
+	case r.backoff == maxRepairBackoff && !r.isDelayLogged:
+		r.isDelayLogged = true
+		talk.Say(fmt.Sprintf("the repair of %s is delayed and will be retried: %v", p.Log.Name, err))
+	}
+}
+
+// donorConnection carries the requests of one attempt to one broker.
+type donorConnection struct {
+	repair   *replicaRepair
+	broker   int32
+	peer     *wire.Peer
+	isClosed bool
+}
+
+// send implements storage.Donor. The Fetch lists no partition, so it acknowledges nothing, and a
+// release without repair responds with nothing.
+func (c *donorConnection) send(t *task.Task, request []byte) ([]byte, error) {
+	r, m := c.repair, c.repair.partition.manager
+	o := &m.options
+	address, known := o.AddressOf(c.broker)
+	if !known || !o.IsAlive(c.broker) || c.isClosed {
+		return nil, fmt.Errorf("broker %d is not available", c.broker)
+	}
+	if c.peer == nil {
+		c.peer = wire.NewPeer(m.env, address, wire.ClientFetcher, max(o.FrameBytesMax, 2*o.FetchBytesMax))
+	}
+	fetch, deadline := protocol.NewFetchRequest(), m.after(r.timeout)
+	fetch.ReplicaState.ReplicaId, fetch.Repair = m.self, request
+	reply, err := c.peer.Send(fetch, fetchVersion, r.timeout).Wait(t)
+	if err != nil {
+		if m.env.Loop.Now() >= deadline {
+			r.timeout = max(r.timeout, min(2*r.timeout, o.RequestTimeout))
+		}
+		return nil, fmt.Errorf("broker %d: %w", c.broker, err)
+	}
+	defer reply.Release()
+	response := reply.Message.(*protocol.FetchResponse)
+	if response.ErrorCode != protocol.ErrNone {
+		return nil, fmt.Errorf("broker %d: %w", c.broker, response.ErrorCode)
+	}
+	return bytes.Clone(response.Repair), nil
+}
+
+func (c *donorConnection) close() {
+	if c.isClosed = true; c.peer != nil {
+		c.peer.Close()
+	}
 }

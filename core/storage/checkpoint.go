@@ -28,6 +28,8 @@ type checkpointerState struct {
 	oldestSegment uint32           // the oldest journal segment that the last checkpoint needs
 	marks         journal.Marks    // the journal's marks when the last checkpoint began
 
+	begun, completed uint64 // the numbers of the last checkpoints that began and that succeeded
+
 	// Reasons for the next checkpoint, besides the volume of the journal.
 	forced             bool // write back everything
 	unblocked          bool // something that prevented writeback has ended
@@ -53,6 +55,7 @@ func (c *checkpointerState) isRequested() bool {
 
 // begin clears the reasons for a checkpoint, which is about to start at these marks.
 func (c *checkpointerState) begin(marks journal.Marks) {
+	c.begun++
 	c.dueForCompaction, c.dueForDir, c.dueForLargeAppends, c.dueForTransactions = false, false, false, false
 	c.dueForTiering, c.dueForLogs, c.forced, c.unblocked, c.marks = false, false, false, false, marks
 }
@@ -180,6 +183,7 @@ func (d *Directory) checkpoint(t *task.Task, everything bool) error {
 	if err := d.writeCheckpoint(t); err != nil {
 		return err
 	}
+	d.checkpointer.completed = d.checkpointer.begun
 	if shortage == nil {
 		d.endShortage()
 	}

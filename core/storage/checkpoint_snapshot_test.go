@@ -112,7 +112,7 @@ func TestTheScrubberLooksAtAShareOfLogsAtOnce(t *testing.T) {
 		d.startTask("scrub", d.scrub)
 	})
 	r.advance(time.Second)
-	if len(shares) != logs/d.knobs.logsPerStep {
+	if len(shares) != 2*(logs/d.knobs.logsPerStep) { // once for the file sizes, and once for the batches
 		t.Errorf("%d logs in steps that end at %d", logs, shares)
 	}
 	shares = nil

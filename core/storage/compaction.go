@@ -42,6 +42,7 @@ type compactionState struct {
 
 	lastPassEnd          record.Offset // where the last pass of this process ended, including what it skipped
 	pauses               int           // callers that have paused compaction
+	inPass               bool          // compactionPass.run is in progress
 	orphansRemoved       bool          // files of passes that an earlier process abandoned are gone
 	swaps                int           // segment replacements in this process
 	lastError            string        // the error of the last pass that failed, so that it is logged once

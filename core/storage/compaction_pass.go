@@ -24,12 +24,18 @@ type compactionPass struct {
 	started  task.Instant
 	bytes    int64 // read and written since started
 	rate     int64 // the rate limit that applied to those bytes
+	isRepair bool  // it only writes the segments of a repair, and is neither paused nor throttled
 }
 
 // run executes the pass. Errors: errStale if the log was changed or compaction was paused
 // meanwhile; I/O errors.
 func (p *compactionPass) run(t *task.Task) error {
 	l := p.log
+	if err := p.checkStale(); err != nil {
+		return err
+	}
+	l.compaction.inPass = true
+	defer func() { l.compaction.inPass = false }()
 	if !l.compaction.orphansRemoved {
 		if err := l.removeOrphanedFiles(t); err != nil {
 			return err
@@ -61,7 +67,7 @@ func (p *compactionPass) run(t *task.Task) error {
 func (p *compactionPass) checkStale() error {
 	l, d := p.log, p.log.directory
 	if d.journal.Failure() != nil || d.stopping || d.logs.At(l.Number) != l || l.version != p.version ||
-		l.compaction.pauses > 0 {
+		l.compaction.pauses > 0 && !p.isRepair {
 		return errStale
 	}
 	return nil
@@ -158,7 +164,7 @@ func (p *compactionPass) readSegment(t *task.Task, s *logSegment, take func(w *f
 func (p *compactionPass) throttle(t *task.Task, bytes int64) {
 	d := p.log.directory
 	p.bytes += bytes
-	for !d.stopping {
+	for !d.stopping && !p.isRepair {
 		rate := d.options.Compaction.BytesPerSecond
 		if rate != p.rate { // restart the accounting when the limit changes
 			p.rate, p.started, p.bytes = rate, d.env.Loop.Now(), bytes

@@ -68,9 +68,9 @@ func (r *replacement) entry() journal.Entry {
 		} {
 			p = be.AppendUint32(p, v)
 		}
-		for _, at := range r.removedAborts {
-			p = be.AppendUint64(p, uint64(at))
-		}
+	}
+	for _, at := range r.removedAborts {
+		p = be.AppendUint64(p, uint64(at))
 	}
 	e.Body = p
 	return e
@@ -99,9 +99,9 @@ func decodeReplacement(e *journal.Entry) (*replacement, error) {
 		s.indexSums = indexSums{uint32(r.Int32()), uint32(r.Int32()), uint32(r.Int32()), uint32(r.Int32())}
 		s.markCompacted()
 		x.segment = s
-		for r.in.Remaining() > 0 && r.in.Err() == nil {
-			x.removedAborts = append(x.removedAborts, readOffset(r))
-		}
+	}
+	for r.in.Remaining() > 0 && r.in.Err() == nil {
+		x.removedAborts = append(x.removedAborts, readOffset(r))
 	}
 	return x, r.in.Done()
 }
@@ -132,11 +132,16 @@ func (l *Log) replace(r *replacement) error {
 		l.bytes += int64(r.segment.size)
 		l.compaction.generation = max(l.compaction.generation, r.segment.generation)
 		l.compaction.swaps++
-		l.producers.AnchorTxns.RemoveAborted(r.removedAborts)
-		l.producers.Txns.RemoveAborted(r.removedAborts)
+		l.corrupt = l.corrupt.without(r.segment.base, r.segment.end)
+		if s := r.segment; at == len(l.segments)-1 { // a repair has replaced the active segment
+			s.sealed, s.indexSums, s.mustRoll = false, indexSums{}, true
+			l.lastBlock = lastBlock{isReleased: true, blocksLargeAppends: true}
+		}
 		l.invalidate()
 	}
-	l.compaction.cleanEnd = max(l.compaction.cleanEnd, r.cleanEnd)
+	l.producers.AnchorTxns.RemoveAborted(r.removedAborts)
+	l.producers.Txns.RemoveAborted(r.removedAborts)
+	l.compaction.cleanEnd = r.cleanEnd // only a repair lowers it
 	l.compaction.offsetMapEnd = max(l.compaction.offsetMapEnd, r.offsetMapEnd)
 	return nil
 }

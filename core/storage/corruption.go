@@ -31,6 +31,26 @@ func (l *Log) CorruptRanges() [][2]record.Offset {
 	return all
 }
 
+// IsCorrupt reports whether the log has a corrupt range.
+func (l *Log) IsCorrupt() bool { return len(l.corrupt) > 0 }
+
+// NeedsBootstrap reports whether the log has lost the leader epochs and producers of its remote
+// records, which Repair cannot restore.
+func (l *Log) NeedsBootstrap() bool {
+	return l.IsCorrupt() && l.HasRemote() && l.corrupt[0].base < l.start
+}
+
+// within returns the smallest range that covers the corrupt offsets of the segment.
+func (c corruptRanges) within(s *logSegment) (base, end record.Offset) {
+	base, end = s.end, s.base
+	for _, d := range c {
+		if d.base < s.end && s.base < d.end {
+			base, end = min(base, max(d.base, s.base)), min(d.end, s.end)
+		}
+	}
+	return base, end
+}
+
 // at returns the range that contains the offset, or nil.
 func (c corruptRanges) at(offset record.Offset) *corruptRange {
 	for i := range c {
@@ -84,7 +104,7 @@ func (l *Log) markCorrupt(base, end record.Offset, reason string) {
 	})
 	l.directory.env.Probe.Sometimes(env.ProbeCorruptRangeFound)
 	l.directory.env.Talk.Say(fmt.Sprintf(
-		"DAMAGED: offsets %d to %d of %s are offline: %s. Nothing was truncated; restore the whole data directory from a backup, or let the partition replicate from another broker",
+		"DAMAGED: offsets %d to %d of %s are offline: %s. Nothing was truncated; they are repaired automatically if another replica has them",
 		base, end-1, l.Name, reason))
 }
 

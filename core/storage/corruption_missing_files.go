@@ -33,7 +33,7 @@ func (l *Log) handleMissingFiles(t *task.Task, err error) (again bool, _ error) 
 		return false, failed
 	}
 	if l.markMissingFiles(names) {
-		d.env.Talk.Say(fmt.Sprintf("MISSING: files of %s were removed (%v); the log continues with new files, and records that were only in the removed ones are lost",
+		d.env.Talk.Say(fmt.Sprintf("MISSING: files of %s were removed (%v); the log continues with new files, and records that were only in the removed ones are offline unless another replica has them",
 			l.dirPath(), err))
 	}
 	d.checkpointer.unblocked = true

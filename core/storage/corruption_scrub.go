@@ -15,26 +15,34 @@ const scrubInterval = time.Second
 // scrub reads segment files at a limited rate to detect corruption before a client needs the
 // records.
 func (d *Directory) scrub(t *task.Task) {
-	var at LogNumber
-	var base record.Offset
-	for d.options.ScrubBytes > 0 && !d.stopping && d.journal.Failure() == nil {
-		l, s := d.nextSegmentToScrub(t, at, base)
-		pause := scrubInterval
-		if s == nil {
-			at, base = 0, 0
-			pause = 10 * scrubInterval
+	defer d.tasks.done()
+	if d.options.ScrubBytes == 0 {
+		return
+	}
+	at, base := d.readScrubPosition(t)
+	savedAt, checksSizes := d.env.Loop.Now(), true
+	for !d.isDone() {
+		var err error
+		var pause time.Duration
+		if checksSizes {
+			checksSizes, err = false, d.checkFileSizes(t)
+		} else if l, s := d.nextSegmentToScrub(t, at, base); s == nil {
+			at, base, checksSizes, pause = 0, 0, true, 10*scrubInterval
 		} else {
-			at, base = l.Number, s.end
-			if err := d.scrubSegment(t, l, s); err != nil && !errors.Is(err, errStale) && !d.handleShortage(err) {
-				d.journal.Fail(err)
-				break
-			}
+			at, base, pause = l.Number, s.end, scrubInterval
+			err = d.scrubSegment(t, l, s)
 		}
-		if !d.stopping {
+		if err != nil && !errors.Is(err, errStale) && !d.handleShortage(err) {
+			d.journal.Fail(err)
+		}
+		if !d.isDone() && at > 0 && d.env.Loop.Now().Sub(savedAt) >= scrubSaveInterval {
+			savedAt = d.env.Loop.Now()
+			d.writeScrubPosition(t, at, base)
+		}
+		if !d.isDone() && pause > 0 {
 			d.tasks.wakeScrubber.Wait(t, d.env.Loop.Now().Add(pause))
 		}
 	}
-	d.tasks.done()
 }
 
 // nextSegmentToScrub returns the first segment with synced data at or after the given log and base

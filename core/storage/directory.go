@@ -78,6 +78,7 @@ type Directory struct {
 	recovery     recoveryState
 	files        fileCache
 	readCache    readCache
+	repairBlocks taskMutex // held while repairBlocksFile is in use
 	trash        trash
 	tasks        taskGroup
 
@@ -181,6 +182,9 @@ func Open(t *task.Task, e env.Env, o Options) (*Directory, error) {
 		}
 	}
 	if err := d.takeOwnership(t, left); err != nil {
+		return nil, err
+	}
+	if err := d.restoreSavedBlocks(t); err != nil {
 		return nil, err
 	}
 	if err := d.resolveFileNames(t); err != nil {

@@ -64,12 +64,12 @@
 //	transactions_*      durability and format rules for transactions
 //	trash*              deleting files
 //	corruption*         corrupt ranges, scrubbing, missing files
+//	repair*             restoring corrupt ranges from other replicas
 //	kafka_*             importing and exporting Apache Kafka's log directories
 //	inspect*            decoding files for tools
 //
 // Leader epochs and producer state are in internal/epochs and internal/producers, and Kafka's file
 // formats are in package segment.
 //
-// The package does not move logs between directories, and does not itself fetch corrupt ranges from
-// other replicas.
+// The package does not move logs between directories.
 package storage

@@ -56,6 +56,7 @@ type Log struct {
 	bytes    int64 // total size of all segments
 	gaps     offsetGaps
 	corrupt  corruptRanges
+	repair   repairState
 
 	epochs epochs.Cache
 	// anchor is the oldest offset to which the log can be truncated exactly. Every batch from it on
@@ -403,6 +404,9 @@ func (l *Log) advanceLocalStart(start record.Offset) {
 		l.segments = append([]*logSegment(nil), l.segments[kept:]...)
 		l.dropTailBelow(start)
 		l.corrupt.dropBelow(l.logStart)
+		if !l.HasRemote() && len(l.segments) > 0 {
+			l.corrupt = l.corrupt.without(0, l.segments[0].base)
+		}
 	}
 }
 

@@ -36,8 +36,14 @@ func (sc *scanner) mapRange(
 	if err != nil {
 		return false, nil //nolint:nilerr // the scanner reads the file next and reports the error
 	}
+	if l.corrupt.overlaps(s) { // a repair may write to the file
+		d.files.release(file)
+		return false, nil
+	}
+	s.viewsInFlight++
 	sc.gate.enter(t, size)
 	v, err := file.View(int64(sc.position), size, verifyBatches).Wait(t)
+	s.viewsInFlight--
 	sc.gate.leave(size)
 	d.files.release(file)
 	if err != nil {

@@ -1,6 +1,8 @@
 package storage
 
 import (
+	"bytes"
+	"cmp"
 	"encoding/binary"
 	"errors"
 	"fmt"
@@ -30,6 +32,7 @@ type scanner struct {
 	readSize    int           // bytes per read
 	bypassCache bool          // read from the device, to detect corruption there
 	gate        *readGate     // limits concurrent reads; may be nil
+	cause       error         // why batches are expected to be corrupt; may be nil
 
 	memory      []byte
 	memoryStart uint32        // file position of memory[0]
@@ -303,7 +306,7 @@ func (sc *scanner) skipCorruption(t *task.Task, reason error) error {
 	if base <= begin {
 		base = l.fileEndOffset(sc.segment)
 	}
-	l.markCorrupt(begin, base, fmt.Sprintf("%s, position %d: %s", l.path(sc.segment), from, reason))
+	l.markCorrupt(begin, base, fmt.Sprintf("%s, position %d: %s", l.path(sc.segment), from, cmp.Or(sc.cause, reason)))
 	sc.position, sc.nextOffset = good, base
 	return nil
 }
@@ -338,8 +341,13 @@ func (sc *scanner) resync(t *task.Task) (uint32, record.Offset, error) {
 		if len(p) < record.HeaderBytes {
 			break
 		}
+		if p[16] != 2 { // skip to the next magic byte
+			before, _, _ := bytes.Cut(p[17:], []byte{2})
+			sc.position += uint32(len(before))
+			continue
+		}
 		base := record.Offset(binary.BigEndian.Uint64(p))
-		if p[16] != 2 || base <= from || base >= end {
+		if base <= from || base >= end {
 			continue
 		}
 		whole, err := sc.peekBatch(t, nil)
@@ -347,10 +355,28 @@ func (sc *scanner) resync(t *task.Task) (uint32, record.Offset, error) {
 			return 0, 0, err
 		}
 		if h, err := record.Check(whole); err == nil && h.EndOffset() <= end && sc.agreesWithTail(base) {
-			return sc.position, base, nil
+			if ok, err := sc.agreesWithSuccessor(t, &h); ok || err != nil {
+				return sc.position, base, err
+			}
 		}
 	}
 	return sc.limit(), end, nil
+}
+
+// agreesWithSuccessor reports whether the batch at the current position ends where the next one
+// begins, if that is valid. After a corrupt batch, nothing else confirms a base offset.
+func (sc *scanner) agreesWithSuccessor(t *task.Task, h *record.Header) (bool, error) {
+	if sc.segment.mayHaveGaps || h.BaseOffset >= sc.log.tailStart() {
+		return true, nil
+	}
+	sc.position += uint32(h.Length)
+	defer func() { sc.position -= uint32(h.Length) }()
+	if sc.position == sc.limit() {
+		return h.EndOffset() == sc.log.fileEndOffset(sc.segment), nil
+	}
+	p, err := sc.peekBatch(t, nil)
+	next, invalid := record.Check(p)
+	return invalid != nil || next.BaseOffset == h.EndOffset(), err
 }
 
 // fileEndOffset returns the end offset of the data in the segment file.

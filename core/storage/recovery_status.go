@@ -4,12 +4,13 @@ package storage
 // Only that proves that the logs are complete (rule S10).
 func (d *Directory) ClosedCleanly() bool { return d.Recovered.Clean && d.NoLossDetected() }
 
-// NoLossDetected reports whether recovery found no sign of data loss: no log is corrupt, and the
-// shutdown was clean, every acknowledgment waited for a sync, or the machine did not reboot. This
-// is not proof, because a restored disk snapshot or a lost page cache may leave no trace.
+// NoLossDetected reports whether recovery found no sign of data loss: the shutdown was clean, every
+// acknowledgment waited for a sync, or the machine did not reboot. This is not proof, because a
+// restored disk snapshot or a lost page cache may leave no trace. A corrupt range that Repair can
+// restore is no such sign, because the log knows what it lacks.
 func (d *Directory) NoLossDetected() bool {
 	for _, l := range d.logs.All {
-		if len(l.corrupt) > 0 {
+		if l.NeedsBootstrap() {
 			return false
 		}
 	}

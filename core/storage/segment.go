@@ -84,6 +84,8 @@ type logSegment struct {
 	unsynced         bool           // the segment's file has unsynced writes
 	dirtyInPageCache bool           // some of those writes went to the page cache
 
+	viewsInFlight int // ranges of the file that are being mapped, and must not be written meanwhile
+
 	loadingIndex bool                       // a task is in loadIndex
 	indexWaiters []*task.Pending[task.Done] // tasks waiting for that load
 }

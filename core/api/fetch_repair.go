@@ -1,0 +1,22 @@
+package api
+
+import (
+	"bytes"
+
+	"barnabas/core/protocol"
+	"barnabas/core/task"
+	"barnabas/core/wire"
+)
+
+// fetchForRepair serves batches to a replica whose own are corrupt (rule S12). That needs
+// ClusterAction, because it reads any log beyond its high watermark.
+func (h *Handlers) fetchForRepair(r *wire.Request, m *protocol.FetchRequest) {
+	if !h.AllowsCluster(r, OperationClusterAction) {
+		r.Respond(&protocol.FetchResponse{ErrorCode: protocol.ErrClusterAuthorizationFailed}, nil)
+		return
+	}
+	request := bytes.Clone(m.Repair)
+	h.env.Loop.Go("serve a repair", func(t *task.Task) {
+		r.Respond(&protocol.FetchResponse{Repair: h.replicas.Directory().ServeRepair(t, request)}, nil)
+	})
+}

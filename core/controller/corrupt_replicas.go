@@ -1,0 +1,78 @@
+package controller
+
+import (
+	"cmp"
+	"slices"
+
+	"barnabas/core/metadata"
+	"barnabas/core/protocol"
+)
+
+// Each heartbeat lists the broker's corrupt replicas. They stay in the ISR and the ELR, because they
+// may have the last copy of other records, but lead only if no better replica can (rule S11). Like
+// full disks, they are not recorded in the metadata.
+
+// replicaHealth orders replicas by how much of their log they can serve, the best first.
+type replicaHealth int
+
+const (
+	healthIntact    replicaHealth = iota
+	healthNoCopy                  // it lacks only what all other replicas lack
+	healthRepairing               // other replicas may have more
+)
+
+// ReportCorruption takes the corrupt replicas of an accepted heartbeat, and moves their leaderships.
+// mayUnblock reports whether a reassignment may have waited for the change.
+func (c *Controller) ReportCorruption(
+	broker int32, replicas []metadata.CorruptReplica,
+) (records []protocol.Record, mayUnblock bool) {
+	mayUnblock = len(c.corruptReplicas.At(broker)) > 0
+	if len(replicas) == 0 {
+		c.corruptReplicas.Delete(broker)
+		return nil, mayUnblock
+	}
+	health := make(map[partitionKey]replicaHealth)
+	c.corruptReplicas.Set(broker, health)
+	for _, r := range replicas {
+		p, key := c.image.Partition(r.TopicID, r.Partition), partitionKey{r.TopicID, r.Partition}
+		if p == nil || health[key] != healthIntact {
+			continue
+		}
+		if health[key] = healthNoCopy; r.AwaitsRepair {
+			health[key] = healthRepairing
+		}
+		if p.Leader != broker {
+			continue
+		}
+		t := c.newPartitionChange(p)
+		// An intact member of the ELR has every committed record. If it lacks the range, that was
+		// never committed, and no follower could fetch past it to join the ISR.
+		if !r.AwaitsRepair && len(p.ISR) == 1 && slices.ContainsFunc(p.ELR, func(id int32) bool {
+			return c.isActive(id) && !c.IsDiskFull(id) && !p.IsUnverified(id) && c.healthOf(p, id) == healthIntact
+		}) {
+			t.isr = nil
+		}
+		change, _ := t.build()
+		records = append(records, change...)
+	}
+	return records, mayUnblock
+}
+
+func (c *Controller) healthOf(p *metadata.Partition, broker int32) replicaHealth {
+	return c.corruptReplicas.At(broker)[partitionKey{p.TopicID, p.ID}]
+}
+
+// healthiestFirst returns the brokers in the same order, but with corrupt replicas of the partition
+// after intact ones, and full disks last.
+func (c *Controller) healthiestFirst(p *metadata.Partition, brokers []int32) []int32 {
+	if c.corruptReplicas.Len() > 0 {
+		brokers = slices.Clone(brokers)
+		slices.SortStableFunc(brokers, func(a, b int32) int { return cmp.Compare(c.healthOf(p, a), c.healthOf(p, b)) })
+	}
+	return c.fullDisksLast(brokers)
+}
+
+// allAwaitRepair reports whether each of these replicas may need records from another.
+func (c *Controller) allAwaitRepair(p *metadata.Partition, brokers []int32) bool {
+	return !slices.ContainsFunc(brokers, func(id int32) bool { return c.healthOf(p, id) != healthRepairing })
+}

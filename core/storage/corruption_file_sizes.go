@@ -1,0 +1,48 @@
+package storage
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+
+	"barnabas/core/env"
+	"barnabas/core/record"
+	"barnabas/core/task"
+)
+
+// checkFileSizes finds the segment files that were removed or truncated. Recovery opens none (rule
+// J11), and the scrub may take days to reach them.
+func (d *Directory) checkFileSizes(t *task.Task) error {
+	w := d.iterateLogs(t)
+	for l := w.next(); l != nil && !d.isDone(); l = w.next() {
+		for _, s := range slices.Clone(l.segments) {
+			if err := ignoreStale(d.checkFileSize(t, l, s)); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
+}
+
+// checkFileSize marks the synced batches as corrupt that a segment's file is too short for.
+func (d *Directory) checkFileSize(t *task.Task, l *Log, s *logSegment) error {
+	sc := &scanner{log: l, segment: s, version: l.version, readSize: scanBytes, nextOffset: s.base}
+	if d.isDone() || d.logs.At(l.Number) != l || l.segments.containing(s.base) != s ||
+		s.base >= l.writeback.syncedEnd || l.corrupt.overlaps(s) {
+		return nil
+	}
+	_, want := l.positionOf(min(s.end, l.writeback.syncedEnd))
+	size, err := fileSize(t, d.env.Disk, l.path(s))
+	isMissing := errors.Is(err, env.ErrNotExist) && d.checkDirExists(t, err) == nil
+	if !isMissing && (err != nil || size >= int64(want)) || sc.checkStale() != nil {
+		return nil // a reader reports other errors
+	}
+	if isMissing && s.fileExists {
+		if err := l.recreateIfMissing(t, err); err != nil {
+			return err
+		}
+		sc.version = l.version
+	}
+	sc.cause = fmt.Errorf("the file has %d of %d bytes", size, want)
+	return sc.scan(t, func(*record.Header, []byte) bool { return !d.stopping }, nil)
+}

@@ -1,0 +1,179 @@
+package storage
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"barnabas/core/task"
+)
+
+// Repair replaces the corrupt ranges of a log with batches from other replicas, the donors (rule
+// S12). An offset and its leader epoch identify a record, so any replica can be a donor, whatever
+// its role.
+//
+//	locate    find the holes, which are the bytes of the corrupt ranges (repair_holes.go)
+//	fetch     ask the donors for the batches (repair_fetch.go, repair_serve.go)
+//	patch     write them into the holes, if they fit (repair_patch.go, repair_write.go)
+//	rewrite   otherwise swap in new segments (repair_rewrite.go)
+
+// Donor sends a request to another node's Directory.ServeRepair, and returns the response.
+type Donor func(t *task.Task, request []byte) (response []byte, err error)
+
+// ErrNoCopy is returned by Repair if every donor lacks every batch that is still corrupt.
+var ErrNoCopy = errors.New("no replica has an intact copy")
+
+// repairState is what a log keeps between repairs.
+type repairState struct {
+	located  []locatedHoles
+	rewrites int
+}
+
+// Rewrites returns how often a repair has replaced whole segments in this process. State that was
+// built from the log's earlier batches may not match the later ones.
+func (l *Log) Rewrites() int { return l.repair.rewrites }
+
+// repair is one attempt to repair a log.
+type repair struct {
+	log     *Log
+	version uint64 // the log's version, including the attempt's own changes
+	donors  []*donor
+}
+
+// Repair makes one attempt to repair the log's corrupt ranges, and returns nil if none is left.
+// Any other result, even ErrNoCopy, may change when the attempt is repeated. Requires: no other
+// attempt for this log is in progress.
+func (l *Log) Repair(t *task.Task, donors []Donor) error {
+	d, r := l.directory, &repair{log: l, version: l.version}
+	if err := r.checkStale(); err != nil {
+		return err
+	}
+	d.tasks.running++
+	defer d.tasks.done()
+	for _, send := range donors {
+		r.donors = append(r.donors, &donor{send: send})
+	}
+	before := slices.Clone(l.corrupt)
+	err := r.run(t)
+	isChanged := !slices.Equal(before, l.corrupt)
+	if isChanged && d.logs.At(l.Number) == l {
+		l.writeback.needsSeal = true
+		l.markChanged()
+		d.requestCheckpointForLogs()
+	}
+	switch {
+	case errors.Is(err, errSync):
+		d.journal.Fail(err)
+		return err
+	case len(l.corrupt) == 0:
+		return nil
+	case err != nil:
+		return err
+	case isChanged:
+		return errors.New("some ranges are still corrupt")
+	}
+	return ErrNoCopy
+}
+
+// run repairs each corrupt segment. A batch that no donor has is not an error.
+func (r *repair) run(t *task.Task) (failed error) {
+	l := r.log
+	for _, s := range slices.Clone(l.segments) {
+		if !l.corrupt.overlaps(s) || l.segments.withBase(s.base) != s {
+			continue
+		}
+		err := r.repairSegment(t, s)
+		if errors.Is(err, errStale) || errors.Is(err, errSync) {
+			return err
+		}
+		if err != nil {
+			failed = err
+		}
+	}
+	return failed
+}
+
+func (r *repair) repairSegment(t *task.Task, s *logSegment) (failed error) {
+	if err := r.prepare(t, s); err != nil {
+		return err
+	}
+	holes, err := r.log.locateHoles(t, s)
+	if err != nil {
+		return err
+	}
+	needsRewrite := false
+	for _, h := range holes {
+		switch err := r.patchHole(t, s, h); {
+		case errors.Is(err, errStale) || errors.Is(err, errSync):
+			return err
+		case errors.Is(err, errOtherLayout):
+			needsRewrite = true
+		case err != nil:
+			failed = err
+		}
+	}
+	if needsRewrite {
+		return r.rewrite(t, s)
+	}
+	return failed
+}
+
+// prepare makes sure that a checkpoint relies on the segment's file for the corrupt ranges.
+// Otherwise recovery would recreate the file, or write zeros over the repaired batches.
+func (r *repair) prepare(t *task.Task, s *logSegment) error {
+	l := r.log
+	isCreated, err := r.ensureFile(t, s)
+	if err != nil {
+		return err
+	}
+	_, end := l.corrupt.within(s)
+	hasLost := slices.ContainsFunc(l.tail, func(b batchInfo) bool { return b.lost && b.base >= s.base && b.base < s.end })
+	if _, isLocated := l.cachedHoles(s); isCreated || end > l.writeback.syncedEnd || hasLost && !isLocated {
+		if err := r.checkpoint(t); err != nil {
+			return err
+		}
+	}
+	if _, end := l.corrupt.within(s); end > l.writeback.syncedEnd {
+		return errors.New("the corrupt range is not written back yet")
+	}
+	return nil
+}
+
+// checkpoint writes back all logs, and waits for the checkpoint that records it.
+func (r *repair) checkpoint(t *task.Task) error {
+	c := &r.log.directory.checkpointer
+	begun := c.begun
+	c.forced = true
+	c.wake.Raise()
+	return r.await(t, "a checkpoint", func() bool { return c.completed > begun })
+}
+
+// repairWaitMax bounds each wait of an attempt for local work.
+const repairWaitMax = 5 * time.Second
+
+// await polls a condition. Repairs are too rare to justify a signal for each.
+func (r *repair) await(t *task.Task, what string, condition func() bool) error {
+	deadline := t.Loop().Now().Add(repairWaitMax)
+	for r.checkStale() == nil && !condition() {
+		if t.Loop().Now() >= deadline {
+			return fmt.Errorf("timed out waiting for %s", what)
+		}
+		t.Sleep(t.Loop().Now().Add(busyDirDelay))
+	}
+	return r.checkStale()
+}
+
+// checkStale returns errStale if the attempt must stop.
+func (r *repair) checkStale() error {
+	if l, d := r.log, r.log.directory; d.isDone() || d.logs.At(l.Number) != l || l.version != r.version {
+		return errStale
+	}
+	return nil
+}
+
+// mayBeCompacted reports whether replicas may differ in which records of the segment they have.
+func (r *repair) mayBeCompacted(s *logSegment) bool {
+	l := r.log
+	return l.config.Compact || l.compaction.offsetMapEnd > max(s.base, l.start)
+}

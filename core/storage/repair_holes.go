@@ -1,0 +1,111 @@
+package storage
+
+import (
+	"slices"
+	"time"
+
+	"barnabas/core/record"
+	"barnabas/core/task"
+)
+
+// hole is the part of a segment file that belongs to a corrupt range.
+type hole struct {
+	base, end record.Offset
+	from, to  uint32 // file positions
+	// isIntact means that the file has valid batches there after all: a read error was transient, or
+	// a crash came between a repair and its checkpoint.
+	isIntact bool
+	newest   newestRecord // only if isIntact
+}
+
+// newestRecord is the max timestamp of some batches, and the last offset of the batch that has it.
+type newestRecord struct {
+	timestamp int64
+	offset    record.Offset
+	isSet     bool
+}
+
+func (n *newestRecord) add(h *record.Header) {
+	if h.Count > 0 && (!n.isSet || h.MaxTimestamp > n.timestamp) {
+		*n = newestRecord{h.MaxTimestamp, h.LastOffset(), true}
+	}
+}
+
+// locatedHoles caches the holes of a segment, so that retries do not scan it again.
+type locatedHoles struct {
+	segment *logSegment
+	version uint64
+	corrupt corruptRanges
+	expires task.Instant
+	holes   []hole
+}
+
+// holeRescanInterval is how long located holes are trusted.
+const holeRescanInterval = 20 * time.Second
+
+// cachedHoles returns the segment's holes, if they were located recently and nothing has changed.
+func (l *Log) cachedHoles(s *logSegment) (holes []hole, ok bool) {
+	l.repair.located = slices.DeleteFunc(l.repair.located, func(c locatedHoles) bool {
+		return c.version != l.version || c.expires <= l.directory.env.Loop.Now() || !slices.Equal(c.corrupt, l.corrupt)
+	})
+	for _, c := range l.repair.located {
+		if c.segment == s {
+			return c.holes, true
+		}
+	}
+	return nil, false
+}
+
+// locateHoles returns the holes of a segment in ascending order. Requires: its corrupt ranges are
+// below the synced end. Errors: errStale, I/O errors.
+func (l *Log) locateHoles(t *task.Task, s *logSegment) ([]hole, error) {
+	holes, ok := l.cachedHoles(s)
+	if ok {
+		return holes, nil
+	}
+	sc := &scanner{log: l, segment: s, version: l.version, readSize: scanBytes, bypassCache: true}
+	if err := l.ensureIndex(t, s); err != nil {
+		return nil, err
+	}
+	corrupt := slices.Clone(l.corrupt)
+	first, last := corrupt.within(s)
+	sc.seek(first - 1)
+	next := hole{base: s.base} // begins after the last valid batch
+	isPlaced := sc.position == 0
+	endAt := func(end record.Offset, position uint32) {
+		if next.end, next.to = end, position; isPlaced && next.from < next.to && next.base < end {
+			holes = append(holes, next)
+		}
+	}
+	err := sc.scan(t, func(h *record.Header, _ []byte) bool {
+		endAt(h.BaseOffset, sc.position)
+		next, isPlaced = hole{base: h.EndOffset(), from: sc.position + uint32(h.Length)}, true
+		if corrupt.at(h.BaseOffset) != nil {
+			holes = appendIntact(holes, h)
+		}
+		return h.EndOffset() < last
+	}, nil)
+	if err != nil {
+		return nil, err
+	}
+	if sc.checkStale() != nil || !slices.Equal(corrupt, l.corrupt) {
+		return nil, errStale
+	}
+	if next.base < last {
+		endAt(sc.nextOffset, sc.position)
+	}
+	expires := t.Loop().Now().Add(holeRescanInterval)
+	l.repair.located = append(l.repair.located, locatedHoles{s, l.version, corrupt, expires, holes})
+	return holes, nil
+}
+
+// appendIntact adds a valid batch of a corrupt range.
+func appendIntact(holes []hole, h *record.Header) []hole {
+	if n := len(holes); n == 0 || !holes[n-1].isIntact {
+		holes = append(holes, hole{base: h.BaseOffset, isIntact: true})
+	}
+	last := &holes[len(holes)-1]
+	last.end = h.EndOffset()
+	last.newest.add(h)
+	return holes
+}

@@ -1,0 +1,86 @@
+package storage
+
+import (
+	"barnabas/core/protocol"
+	"barnabas/core/record"
+	"barnabas/core/storage/segment"
+)
+
+// The messages of a repair have their fields in the order of these structs. Readers ignore
+// trailing bytes, so that a later release can add fields.
+
+// repairRequest asks a donor for the batches from the one that contains an offset.
+type repairRequest struct {
+	partitionKey
+	from, end record.Offset
+	// isWhole means that the requester copies the whole log. The donor must have no corrupt range,
+	// and pauses compaction.
+	isWhole bool
+}
+
+func (q *repairRequest) encode() []byte {
+	w := protocol.NewWriter(nil)
+	w.UUID(q.topic)
+	w.Int32(q.partition)
+	w.Int64(int64(q.from))
+	w.Int64(int64(q.end))
+	w.Bool(q.isWhole)
+	return w.Buffer()
+}
+
+func decodeRepairRequest(p []byte) (q repairRequest, err error) {
+	const field = "FetchRequest.Repair"
+	r := protocol.NewReader(p, 0)
+	q.partitionKey = partitionKey{r.UUID(field), r.Int32(field)}
+	q.from, q.end, q.isWhole = record.Offset(r.Int64(field)), record.Offset(r.Int64(field)), r.Bool(field)
+	return q, r.Err()
+}
+
+// repairResponse has some of the requested batches, or says that the donor lacks the first.
+type repairResponse struct {
+	failure string   // why the donor cannot tell now, or ""
+	stamp   [3]int64 // changes whenever the donor removes or replaces batches
+	// Without batches, next is the next offset that the donor may have, and holeBytes is the size of
+	// the batches before it, or 0 if that is unknown.
+	next      record.Offset
+	holeBytes uint32
+	aborted   []segment.Aborted // the aborted transactions that have records in the batches
+	batches   []byte
+}
+
+func (m *repairResponse) encode() []byte {
+	w := protocol.NewWriter(nil)
+	w.Uvarint(uint32(len(m.failure)))
+	w.Raw([]byte(m.failure))
+	for _, v := range m.stamp {
+		w.Int64(v)
+	}
+	w.Int64(int64(m.next))
+	w.Uvarint(m.holeBytes)
+	w.Uvarint(uint32(len(m.aborted)))
+	for _, a := range m.aborted {
+		w.Int64(a.Producer)
+		w.Int64(int64(a.First))
+		w.Int64(int64(a.Marker))
+	}
+	w.Uvarint(uint32(len(m.batches)))
+	w.Raw(m.batches)
+	return w.Buffer()
+}
+
+func decodeRepairResponse(p []byte) (m repairResponse, err error) {
+	const field = "FetchResponse.Repair"
+	r := protocol.NewReader(p, 0)
+	m.failure = string(r.Raw(int(r.Uvarint(field)), field))
+	for i := range m.stamp {
+		m.stamp[i] = r.Int64(field)
+	}
+	m.next, m.holeBytes = record.Offset(r.Int64(field)), r.Uvarint(field)
+	for n := r.Uvarint(field); n > 0 && r.Err() == nil; n-- {
+		m.aborted = append(m.aborted, segment.Aborted{
+			Producer: r.Int64(field), First: record.Offset(r.Int64(field)), Marker: record.Offset(r.Int64(field)),
+		})
+	}
+	m.batches = r.Raw(int(r.Uvarint(field)), field)
+	return m, r.Err()
+}

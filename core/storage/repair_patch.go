@@ -1,0 +1,165 @@
+package storage
+
+import (
+	"errors"
+	"fmt"
+
+	"barnabas/core/record"
+	"barnabas/core/task"
+)
+
+// errOtherLayout means that the donors' batches are not known to be the bytes that the hole had.
+var errOtherLayout = errors.New("the other replicas have compacted or deleted other records")
+
+// patchWritesFactor is the size of a patch relative to a write of writeback.
+const patchWritesFactor = 4
+
+// maxCompactedPatchBytes limits a hole in a compacted log that is patched. Only its total size shows
+// that the donors have kept the same records, so it is collected in memory first.
+const maxCompactedPatchBytes = 8 << 20
+
+// patch is consecutive batches, and their place in a segment file.
+type patch struct {
+	base, end record.Offset
+	position  uint32
+	bytes     []byte
+	headers   []record.Header
+}
+
+func (p *patch) endPosition() int64 { return int64(p.position) + int64(len(p.bytes)) }
+
+// holePatcher fills one hole from front to back.
+type holePatcher struct {
+	*repair
+	segment     *logSegment
+	hole        hole
+	pending     patch
+	isCompacted bool // the hole must be filled by one patch
+	isUnplaced  bool // pending.position is unknown, because no donor has an earlier batch
+}
+
+// patchHole writes the batches that the donors have into a hole. Errors: errOtherLayout; errStale;
+// I/O errors; why a batch that may have a copy is still missing.
+func (r *repair) patchHole(t *task.Task, s *logSegment, h hole) (unknown error) {
+	l := r.log
+	if h.isIntact {
+		return r.withFiles(t, func(*task.Task) error {
+			r.markRepaired(s, h.base, h.end, h.newest)
+			return nil
+		})
+	}
+	if h.end <= l.start {
+		return errOtherLayout
+	}
+	p := &holePatcher{repair: r, segment: s, hole: h, isCompacted: r.mayBeCompacted(s)}
+	p.pending = patch{base: h.base, end: h.base, position: h.from}
+	for p.pending.end < h.end {
+		m, err := r.fetch(t, r.donors, repairRequest{from: max(p.pending.end, l.start), end: h.end})
+		switch {
+		case err != nil:
+		case len(m.headers) > 0:
+			err = p.add(t, &m)
+		default:
+			err = p.skip(t, &m)
+		}
+		if m.unknown != nil {
+			unknown = m.unknown
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return unknown
+}
+
+// add takes a donor's batches, and writes them once there are enough.
+func (p *holePatcher) add(t *task.Task, m *donation) error {
+	next := &p.pending
+	if p.isUnplaced {
+		return fmt.Errorf("offset %d has a copy, but the batch before it has none", next.end)
+	}
+	for h, batch := range m.each {
+		if h.BaseOffset != next.end {
+			return errOtherLayout
+		}
+		p.isCompacted = p.isCompacted || !hasAllRecords(h)
+		next.end, next.bytes, next.headers = h.EndOffset(), append(next.bytes, batch...), append(next.headers, *h)
+	}
+	switch {
+	case p.isCompacted && (next.base != p.hole.base || p.hole.to-p.hole.from > maxCompactedPatchBytes):
+		return errOtherLayout
+	case next.end == p.hole.end && next.endPosition() == int64(p.hole.to):
+		return p.flush(t)
+	case next.end >= p.hole.end || next.endPosition() >= int64(p.hole.to):
+		return errOtherLayout
+	case !p.isCompacted && len(next.bytes) >= patchWritesFactor*p.log.directory.writeback.writeBytes:
+		return p.flush(t)
+	}
+	return nil
+}
+
+// skip continues after batches that no donor has.
+func (p *holePatcher) skip(t *task.Task, m *donation) error {
+	next := &p.pending
+	if p.isCompacted && len(next.bytes) > 0 {
+		return fmt.Errorf("offset %d has no available copy, and a compacted range is not repaired in part", next.end)
+	}
+	if err := p.flush(t); err != nil {
+		return err
+	}
+	p.isUnplaced = p.isUnplaced || p.isCompacted || next.end < p.log.start ||
+		m.holeBytes == 0 || m.holeBytes >= p.hole.to-next.position
+	*next = patch{base: m.next, end: m.next, position: next.position + m.holeBytes}
+	return nil
+}
+
+// flush writes the pending batches and brings them online.
+func (p *holePatcher) flush(t *task.Task) error {
+	l, done := p.log, p.pending
+	if len(done.bytes) == 0 {
+		return nil
+	}
+	if err := p.await(t, "mapped reads", func() bool { return p.segment.viewsInFlight == 0 }); err != nil {
+		return err
+	}
+	p.pending = patch{base: done.end, end: done.end, position: uint32(done.endPosition())}
+	return p.withFiles(t, func(t *task.Task) error {
+		if err := p.write(t, p.segment, p.hole, &done); err != nil {
+			return err
+		}
+		var newest newestRecord
+		for i := range done.headers {
+			h := &done.headers[i]
+			if k := l.tail.search(h.BaseOffset); k < len(l.tail) && l.tail[k].base == h.BaseOffset {
+				l.tail[k].maxTimestamp = h.MaxTimestamp
+			}
+			newest.add(h)
+		}
+		p.markRepaired(p.segment, done.base, done.end, newest)
+		p.hole.from = p.pending.position
+		return nil
+	})
+}
+
+// markRepaired brings offsets online that the segment file has durably. Only the next checkpoint
+// records that: if a crash comes first, the next repair finds them intact. Requires: withFiles.
+func (r *repair) markRepaired(s *logSegment, base, end record.Offset, newest newestRecord) {
+	l := r.log
+	l.corrupt = l.corrupt.without(base, end)
+	for i := l.tail.search(base); i < len(l.tail) && l.tail[i].end <= end; i++ {
+		l.tail[i].lost, l.tail[i].quarantined = false, false
+	}
+	// The timestamps and the index may have been computed without these batches.
+	isNewer := func(timestamp int64, offset record.Offset) bool {
+		return newest.isSet && (newest.timestamp > timestamp || newest.timestamp == timestamp && newest.offset < offset)
+	}
+	if isNewer(s.maxTimestamp, s.maxTimestampOffset) {
+		s.maxTimestamp, s.maxTimestampOffset = newest.timestamp, newest.offset
+	}
+	if isNewer(s.syncedMaxTimestamp, s.syncedMaxTimestampOffset) {
+		s.syncedMaxTimestamp, s.syncedMaxTimestampOffset = newest.timestamp, newest.offset
+	}
+	s.index, s.indexSums, s.sealed = nil, indexSums{}, false
+	l.invalidate()
+	r.version, l.repair.located = l.version, nil
+}

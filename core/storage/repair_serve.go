@@ -1,0 +1,105 @@
+package storage
+
+import (
+	"errors"
+	"time"
+
+	"barnabas/core/record"
+	"barnabas/core/task"
+)
+
+// donorPause is how long a request for a whole log pauses its compaction.
+const donorPause = time.Second
+
+// ServeRepair responds to a request of another node's Log.Repair. It serves all durable batches,
+// committed or not, so the caller must have authorized the requester as a node of the cluster.
+func (d *Directory) ServeRepair(t *task.Task, request []byte) []byte {
+	var m repairResponse
+	q, err := decodeRepairRequest(request)
+	if err == nil {
+		m, err = d.readForRepair(t, q)
+	}
+	if err != nil {
+		m = repairResponse{failure: err.Error()}
+	}
+	return m.encode()
+}
+
+func (d *Directory) readForRepair(t *task.Task, q repairRequest) (m repairResponse, err error) {
+	for range maxReadRetries { // a loaded batch is not pinned, so it can be gone when the task resumes
+		l := d.byPartition[q.partitionKey]
+		switch {
+		case d.isDone():
+			return m, ErrStopping
+		case l == nil || q.from >= min(l.end, q.end):
+			return repairResponse{next: q.end}, nil
+		case q.isWhole && (len(l.corrupt) > 0 || l.durableEnd < q.end):
+			return m, errors.New("its log is corrupt or incomplete too")
+		case q.from < l.logStart:
+			return repairResponse{next: l.logStart}, nil
+		case q.from < l.start:
+			return m, errors.New("its copy is in the object store")
+		case l.corrupt.at(q.from) != nil:
+			return l.describeHole(t, q.from)
+		}
+		if q.isWhole {
+			d.env.Loop.At(d.env.Loop.Now().Add(donorPause), l.PauseCompaction())
+		}
+		if m, err = l.readDonated(q); !errors.Is(err, ErrNotInMemory) {
+			return m, err
+		}
+		loaded := task.NewPending[task.Done](d.env.Loop) // other readers may wait for the same load
+		l.Load(q.from).Then(loaded.Complete)
+		if _, err := loaded.Wait(t); err != nil && l.corrupt.at(q.from) == nil {
+			return m, err
+		}
+	}
+	return m, err
+}
+
+// readDonated returns the requested batches that are in memory, and at least one. Errors: as for
+// Read.
+func (l *Log) readDonated(q repairRequest) (m repairResponse, err error) {
+	s, end := &Slice{}, q.from
+	defer s.Release()
+	if err := l.Read(s, q.from, l.durableEnd, l.directory.knobs.sequentialReadBytes, true); err != nil {
+		return m, err
+	}
+	for p := range s.Batches {
+		h, err := record.ParseHeader(p)
+		if err != nil || end >= q.end {
+			break
+		}
+		m.batches, end = append(m.batches, p...), h.EndOffset()
+	}
+	if len(m.batches) == 0 {
+		return m, errors.New("its copy is not durable yet")
+	}
+	m.stamp = [...]int64{int64(l.directory.OpenCount()), int64(l.Number), int64(l.version)}
+	if q.isWhole {
+		m.aborted = l.AbortedIn(q.from, end)
+	}
+	return m, nil
+}
+
+// describeHole returns the response for an offset that is corrupt here too. With the size of the
+// hole, the requester can place the batches that follow it.
+func (l *Log) describeHole(t *task.Task, from record.Offset) (repairResponse, error) {
+	m, s := repairResponse{next: l.SkipCorruption(from)}, l.segments.containing(from)
+	if s == nil {
+		return m, nil
+	}
+	if _, end := l.corrupt.within(s); end > l.writeback.syncedEnd {
+		return m, nil
+	}
+	holes, err := l.locateHoles(t, s)
+	for _, h := range holes {
+		switch {
+		case h.isIntact:
+			return m, errors.New("it is repairing its own copy")
+		case h.base == from:
+			m.next, m.holeBytes = h.end, h.to-h.from
+		}
+	}
+	return m, err
+}

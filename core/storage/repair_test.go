@@ -1,0 +1,296 @@
+package storage
+
+import (
+	"bytes"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"pgregory.net/rapid"
+
+	"barnabas/core/record"
+	"barnabas/core/task"
+	"barnabas/sim/simdisk"
+)
+
+// In these tests, the partitions of one directory stand for the replicas of one partition.
+
+func (r *harness) replica(id int32) *Log { return r.directory.Find(topic, id) }
+
+// donors returns the given replicas as donors, which add the size of their responses to traffic.
+func (r *harness) donors(traffic *int, ids ...int32) (donors []Donor) {
+	for _, id := range ids {
+		donors = append(donors, func(t *task.Task, request []byte) ([]byte, error) {
+			q, err := decodeRepairRequest(request)
+			q.partition = id
+			response := r.directory.ServeRepair(t, q.encode())
+			*traffic += len(response)
+			return response, err
+		})
+	}
+	return donors
+}
+
+// scrubAndRepair finds a replica's corruption, and returns the result of the last of a few attempts.
+func (r *harness) scrubAndRepair(id int32, donors []Donor) (err error) {
+	r.runTask(func(t *task.Task) {
+		l := r.replica(id)
+		for range 4 {
+			for _, s := range l.segments {
+				sc := &scanner{log: l, segment: s, version: l.version, readSize: scanBytes, nextOffset: s.base}
+				_ = sc.scan(t, func(*record.Header, []byte) bool { return true }, nil)
+			}
+			err = l.Repair(t, donors)
+		}
+	})
+	return err
+}
+
+// addReplica creates a replica with these committed batches in its files.
+func (r *harness) addReplica(id int32, c LogConfig, batches [][]byte) {
+	r.step(func() { r.directory.Create(topic, id, fmt.Sprint("orders-", id)).Configure(c) })
+	for _, p := range batches {
+		for err := ErrBusy; errors.Is(err, ErrBusy); r.advance(time.Millisecond) {
+			r.step(func() { _, err = r.replica(id).AppendAsFollower(p) })
+		}
+	}
+	r.advance(time.Second)
+	r.step(func() { r.replica(id).AdvanceHighWatermark(r.replica(id).End()) })
+	r.checkpoint()
+	r.checkpoint()
+}
+
+func (r *harness) reopen() {
+	r.crash(simdisk.PowerLoss)
+	r.mustOpen()
+}
+
+// batchAt returns the batch that contains the offset, or nil if it is offline.
+func (r *harness) batchAt(l *Log, offset record.Offset) (p []byte) {
+	r.runTask(func(t *task.Task) {
+		s := &Slice{}
+		for errors.Is(l.Read(s, offset, l.End(), 1, true), ErrNotInMemory) {
+			if _, err := l.Load(offset).Wait(t); err != nil {
+				return
+			}
+		}
+		p = slices.Concat(s.Parts...)
+		s.Release()
+	})
+	return p
+}
+
+// numberedBatches returns batches of one record each.
+func numberedBatches(count, size int, epoch record.LeaderEpoch) (batches [][]byte) {
+	for i := range count {
+		batches = append(batches, newBatch(record.Offset(i), 1, epoch, strings.Repeat(string(rune('a'+i%26)), size)))
+	}
+	return batches
+}
+
+const firstFile = "data/orders-0/00000000000000000000.log"
+
+// damage flips a bit in one of the log's files, or truncates or removes it.
+func (r *harness) damage(t *rapid.T, l *Log) {
+	s := l.segments[rapid.IntRange(0, len(l.segments)-1).Draw(t, "segment")]
+	at := rapid.IntRange(0, max(int(s.size)-1, 0)).Draw(t, "position")
+	switch rapid.IntRange(0, 3).Draw(t, "damage") {
+	case 0:
+		r.machine.Remove(l.path(s))
+	case 1:
+		r.machine.Rewrite(l.path(s), func(p []byte) []byte { return p[:min(at, len(p))] })
+	default:
+		r.machine.Flip(l.path(s), int64(at))
+	}
+}
+
+func TestRepairRestoresEveryBatchThatHasACopy(t *testing.T) {
+	rapid.Check(t, func(t *rapid.T) {
+		r := newHarness(rapid.Uint64().Draw(t, "seed"), simdisk.Adversarial)
+		defer r.kernel.End()
+		r.mustOpen()
+		c, batches := defaultConfig(), numberedBatches(12, rapid.IntRange(1, 5000).Draw(t, "size"), 0)
+		c.SegmentBytes = rapid.IntRange(5000, 50000).Draw(t, "segment bytes")
+		for id := range int32(3) {
+			r.addReplica(id, c, batches)
+		}
+		r.crash(simdisk.PowerLoss)
+		for range rapid.IntRange(1, 8).Draw(t, "faults") {
+			r.damage(t, r.replica(rapid.Int32Range(0, 2).Draw(t, "replica")))
+		}
+		r.mustOpen()
+		var wantErr error
+		for i := range batches {
+			if !slices.ContainsFunc([]int32{0, 1, 2}, func(id int32) bool { return r.batchAt(r.replica(id), record.Offset(i)) != nil }) {
+				batches[i], wantErr = nil, ErrNoCopy
+			}
+		}
+		for round := range int32(9) {
+			err := r.scrubAndRepair(round%3, r.donors(new(int), (round+1)%3, (round+2)%3))
+			if round >= 6 && !errors.Is(err, wantErr) {
+				t.Fatalf("replica %d: got %v, want %v", round%3, err, wantErr)
+			}
+		}
+		r.advance(time.Second)
+		r.reopen()
+		for id := range int32(3) {
+			for i, want := range batches {
+				if got := r.batchAt(r.replica(id), record.Offset(i)); !bytes.Equal(got, want) {
+					t.Fatalf("replica %d, offset %d: got %d bytes, want %d", id, i, len(got), len(want))
+				}
+			}
+		}
+	})
+}
+
+// newReplicaPair returns two replicas, of which the first has a flipped bit in the batch at offset 3.
+func newReplicaPair(t *testing.T, donorEpoch record.LeaderEpoch) (*harness, [][]byte) {
+	r, batches := newHarness(1, simdisk.Adversarial), numberedBatches(12, 1500, 0)
+	t.Cleanup(r.kernel.End)
+	r.mustOpen()
+	r.addReplica(0, defaultConfig(), batches)
+	r.addReplica(1, defaultConfig(), numberedBatches(12, 1500, donorEpoch))
+	r.machine.Flip(firstFile, int64(3*len(batches[0])+100))
+	r.reopen()
+	return r, batches
+}
+
+func TestRepairFetchesOnlyTheCorruptBatch(t *testing.T) {
+	// The second start offset is inside the corrupt range, so the segment is rewritten.
+	for _, start := range []record.Offset{0, 3} {
+		r, batches := newReplicaPair(t, 0)
+		if start > 0 {
+			r.machine.Flip(firstFile, int64(2*len(batches[0])+100))
+			r.step(func() { r.replica(0).AdvanceStart(start) })
+		}
+		traffic := 0
+		if err := r.scrubAndRepair(0, r.donors(&traffic, 1)); err != nil || traffic == 0 || traffic > 3*len(batches[3]) {
+			t.Fatalf("start %d: got %v after %d bytes", start, err, traffic)
+		}
+		for range 2 { // the log continues, also after a restart
+			next := newBatch(r.replica(0).End(), 1, 0, "next")
+			r.reopen()
+			r.step(func() { mustAppendAsFollower(r.replica(0), next) })
+			r.checkpoint()
+			err := r.scrubAndRepair(0, r.donors(&traffic, 1))
+			if batches = append(batches, next); err != nil || !bytes.Equal(readLogBytes(r, r.replica(0)), slices.Concat(batches[start:]...)) {
+				t.Fatalf("start %d: the log differs, repair: %v", start, err)
+			}
+		}
+	}
+}
+
+func TestRepairRejectsAnotherHistoryAndWaitsForAnUnreachableDonor(t *testing.T) {
+	r, _ := newReplicaPair(t, 1)
+	donors := r.donors(new(int), 1)
+	if err := r.scrubAndRepair(0, donors); !errors.Is(err, ErrNoCopy) {
+		t.Errorf("with a divergent donor: got %v, want %v", err, ErrNoCopy)
+	}
+	down := errors.New("down")
+	donors = append(donors, func(*task.Task, []byte) ([]byte, error) { return nil, down })
+	if err := r.scrubAndRepair(0, donors); !errors.Is(err, down) {
+		t.Errorf("with an unreachable donor: got %v, want %v", err, down)
+	}
+}
+
+func TestCrashDuringRepairKeepsTheIntactBatches(t *testing.T) {
+	r, batches := newReplicaPair(t, 0)
+	check := func(left *simdisk.Machine, _ simdisk.Crash) error {
+		next := newModelHarnessOn(left, 1, r.options).harness
+		defer next.kernel.End()
+		if err := next.open(); err != nil {
+			return err
+		}
+		for i, want := range batches {
+			if i != 3 && !bytes.Equal(next.batchAt(next.replica(0), record.Offset(i)), want) {
+				return fmt.Errorf("offset %d was intact, and is lost", i)
+			}
+		}
+		return next.scrubAndRepair(0, next.donors(new(int), 1))
+	}
+	result := r.machine.Explore(simdisk.Exploration{CombinationsMax: 12, Judge: check}, func() {
+		if err := r.scrubAndRepair(0, r.donors(new(int), 1)); err != nil {
+			t.Error(err)
+		}
+	})
+	if len(result.Wrong) > 0 || result.States < 10 {
+		t.Errorf("%d crash states: %v", result.States, result.Wrong)
+	}
+}
+
+// Whichever replica has compacted further, no deleted key or aborted record returns.
+func TestRepairOfDifferentlyCompactedLogs(t *testing.T) {
+	rewrites := 0
+	rapid.Check(t, func(t *rapid.T) {
+		r, c := newHarness(rapid.Uint64().Draw(t, "seed"), simdisk.PosixMin), compactedConfig()
+		defer r.kernel.End()
+		r.options.Compaction.KeyBytes, r.options.Compaction.Backoff = 1<<20, time.Second
+		c.SegmentBytes, c.DeleteRetention = 2000, 0
+		m := &compactionModel{harness: r, t: t, config: c, ids: map[int64]int32{}, epochs: map[int64]int16{}}
+		r.mustOpen()
+		r.addReplica(0, c, nil)
+		r.step(func() { _ = m.log().CheckTransactionFormat() })
+		r.advance(time.Second)
+		for i := range 40 {
+			if m.append(t); i%2 == 1 {
+				m.endTransaction(t)
+			}
+			r.advance(time.Millisecond)
+		}
+		r.advance(time.Second)
+		r.step(func() { m.log().AdvanceHighWatermark(m.log().End()) })
+		c.SegmentBytes = 3000
+		r.addReplica(1, c, slices.Collect((&Slice{Parts: [][]byte{readLogBytes(r, m.log())}}).Batches))
+		compact := func(id int32) {
+			r.directory.compactor.scratch = make([]filterScratch, 1)
+			for range rapid.IntRange(0, 3).Draw(t, "passes") {
+				r.runTask(func(t *task.Task) { r.directory.compactLog(t, r.replica(id)) })
+				r.advance(time.Second)
+			}
+		}
+		compact(0)
+		compact(1)
+		r.checkpoint()
+		r.crash(simdisk.PowerLoss)
+		r.damage(t, m.log())
+		r.mustOpen()
+		r.step(func() { m.log().Configure(m.config) })
+		if err := r.scrubAndRepair(0, r.donors(new(int), 1)); err != nil {
+			t.Fatal(err)
+		}
+		rewrites += m.log().Rewrites()
+		r.step(func() { m.log().AdvanceHighWatermark(m.log().End()) })
+		m.check("after the repair")
+		r.advance(time.Second)
+		compact(0)
+		m.restart(t)
+	})
+	if rewrites < 10 {
+		t.Errorf("rewrites: got %d, want at least 10", rewrites)
+	}
+}
+
+func TestLargeHoleOfCompactedLogIsRewritten(t *testing.T) {
+	r, c := newHarness(1, simdisk.PosixMin), defaultConfig()
+	defer r.kernel.End()
+	r.useDefaultSizes()
+	r.mustOpen()
+	c.Compact = true
+	batches := numberedBatches(17, maxCompactedPatchBytes/16, 0)
+	r.addReplica(0, c, batches)
+	r.addReplica(1, c, batches)
+	r.crash(simdisk.PowerLoss)
+	r.machine.Remove(firstFile)
+	r.reopen()
+	l := r.replica(0)
+	r.step(func() { l.Configure(c) })
+	if err := r.scrubAndRepair(0, r.donors(new(int), 1)); err != nil || l.Rewrites() != 1 {
+		t.Fatalf("got %v after %d rewrites, want 1", err, l.Rewrites())
+	}
+	if !bytes.Equal(readLogBytes(r, l), slices.Concat(batches...)) {
+		t.Error("the log differs")
+	}
+}

@@ -1,0 +1,129 @@
+package storage
+
+import (
+	"bytes"
+	"errors"
+	"fmt"
+
+	"barnabas/core/env"
+	"barnabas/core/record"
+	"barnabas/core/task"
+)
+
+// withFiles calls do while no other task writes, syncs or renames the log's files.
+func (r *repair) withFiles(t *task.Task, do func(*task.Task) error) error {
+	l, d := r.log, r.log.directory
+	if err := r.await(t, "the log's files", l.canWriteBack); err != nil {
+		return err
+	}
+	l.locks.sync.lock(t)
+	defer l.locks.sync.unlock()
+	l.lockFiles(t)
+	defer l.unlockAndRequeue()
+	if r.checkStale() != nil || !l.canWriteBack() {
+		return errStale
+	}
+	d.trash.pinDir(l.Name)
+	defer d.trash.unpinDir(l.Name)
+	return do(t)
+}
+
+// ensureFile creates the segment's file durably if it was removed.
+func (r *repair) ensureFile(t *task.Task, s *logSegment) (isCreated bool, err error) {
+	l, d := r.log, r.log.directory
+	err = r.withFiles(t, func(t *task.Task) error {
+		if s.base >= l.writeback.syncedEnd {
+			return nil // writeback creates it
+		}
+		_, err := fileSize(t, d.env.Disk, l.path(s))
+		if _, err = l.handleMissingFiles(t, err); err != nil {
+			return err
+		}
+		if r.version = l.version; r.checkStale() != nil || l.segments.withBase(s.base) != s {
+			return errStale
+		}
+		if s.fileExists {
+			return nil
+		}
+		file, err := l.openForSync(t, s)
+		if err != nil {
+			return err
+		}
+		d.files.release(file)
+		isCreated = true
+		l.markChanged()
+		return l.syncNewFileNames(t)
+	})
+	if err == nil {
+		err = r.checkStale()
+	}
+	return isCreated, err
+}
+
+// write puts a patch into the segment file durably, in whole blocks. Requires: withFiles.
+func (r *repair) write(t *task.Task, s *logSegment, h hole, p *patch) error {
+	l, d := r.log, r.log.directory
+	file, err := d.files.acquire(t, l.path(s), env.OpenExisting)
+	if err != nil {
+		return err
+	}
+	defer d.files.release(file)
+	start := int64(p.position &^ (env.BlockBytes - 1))
+	w := blockWrite{position: start, blocks: make([]byte, roundUp(int(p.endPosition()-start)))}
+	for _, edge := range w.edges() {
+		if err := r.readEdge(t, file, s, h, edge); err != nil {
+			return err
+		}
+	}
+	if err := r.checkStale(); err != nil {
+		return err
+	}
+	overlay(w.blocks, start, p.bytes, int64(p.position))
+	name := l.path(s)[len(d.options.Dir)+1:]
+	if err := d.writeWithSavedEdges(t, file, name, int64(l.fileBytes(s)), w); err != nil {
+		return err
+	}
+	if err := r.checkStale(); err != nil {
+		return err
+	}
+	patchCopy := func(block []byte, end record.Offset) []byte {
+		if owner, at := l.positionOf(end); owner == s {
+			block = bytes.Clone(block) // a checkpoint in progress may refer to it
+			overlay(block, int64(at)-int64(len(block)), p.bytes, int64(p.position))
+		}
+		return block
+	}
+	l.lastBlock.written = patchCopy(l.lastBlock.written, l.writeback.fileEnd)
+	l.lastBlock.synced = patchCopy(l.lastBlock.synced, l.writeback.syncedEnd)
+	return nil
+}
+
+// readEdge reads a block that a patch may cover only in part. An unreadable block is an error if it
+// holds the only local copy of bytes outside the hole.
+func (r *repair) readEdge(t *task.Task, file env.File, s *logSegment, h hole, edge blockWrite) error {
+	l := r.log
+	_, err := file.ReadCached(edge.blocks, edge.position).Wait(t)
+	if stale := r.checkStale(); stale != nil {
+		return stale
+	}
+	last, at := l.positionOf(l.writeback.fileEnd)
+	hasCopy := last == s && len(l.lastBlock.written) > 0 && int64(at)-int64(len(l.lastBlock.written)) == edge.position
+	isInHole := edge.position >= int64(h.from) && min(edge.end(), int64(l.fileBytes(s))) <= int64(h.to)
+	if err != nil {
+		if !errors.Is(err, env.ErrIO) || !hasCopy && !isInHole {
+			return fmt.Errorf("%s, position %d: %w", l.path(s), edge.position, err)
+		}
+		clear(edge.blocks)
+	}
+	if hasCopy { // the file's version may be torn
+		copy(edge.blocks, l.lastBlock.written)
+	}
+	return nil
+}
+
+// overlay copies the part of src that overlaps dst. Each is at the given position of a file.
+func overlay(dst []byte, dstAt int64, src []byte, srcAt int64) {
+	if from := max(dstAt, srcAt); from < min(dstAt+int64(len(dst)), srcAt+int64(len(src))) {
+		copy(dst[from-dstAt:], src[from-srcAt:])
+	}
+}
