@@ -46,6 +46,7 @@ type node struct {
 	ready      bool
 	logs       []string
 	failures   []string
+	clockShift time.Duration
 	configs    []config.Pair                 // configs of this broker only
 	authorizer api.Authorizer                // nil to use the configured authorizer
 	observer   replica.Observer              // for its next process; may be nil
@@ -98,7 +99,7 @@ func (n *node) start() {
 		c.t.Fatal(err)
 	}
 	e := n.machine.Start()
-	e.Talk = n
+	e.Talk, e.Clock = n, shiftedClock{e.Clock, n}
 	if n.network != nil {
 		e.Network = n.network(e.Network)
 	}

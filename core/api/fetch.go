@@ -28,6 +28,7 @@ import (
 //     transactions.
 //   - A follower's fetch offset is its durable end offset (rule S2). A diverging epoch is returned
 //     without records (KIP-595).
+//   - A follower and its leader exchange their cleanup limits and clocks (rule S28).
 //   - From version 18, a follower sends its high watermark, and a newer one completes the fetch
 //     (KIP-1166).
 //   - A broker that is not the leader names the current leader, and from version 16 its endpoint
@@ -57,6 +58,9 @@ func (h *Handlers) fetch(t *task.Task, r *wire.Request, m *protocol.FetchRequest
 	if f.context, err = h.fetchSessions.newContext(t, m, r.Header.RequestApiVersion, f.replicaID, r.Connection().Principal()); err != nil {
 		h.rejectFetchSession(r, err)
 		return
+	}
+	if m.WallClockMs != 0 && h.image().Brokers.At(f.replicaID) != nil && h.AllowsCluster(r, OperationClusterAction) {
+		h.replicas.RecordPeerClock(f.replicaID, m.WallClockMs)
 	}
 	f.context.createsSession = f.context.createsSession && !fails
 	if f.context.incremental {
@@ -254,6 +258,7 @@ func (f *fetchOp) readPartition(topic *protocol.FetchTopic, requested *protocol.
 		if err := p.CheckFollower(f.replicaID, f.message.ReplicaState.ReplicaEpoch); err != nil {
 			return err
 		}
+		row.Cleanup = p.ExchangeCleanupLimits(f.replicaID, requested.Cleanup)
 	} else if f.isReadCommitted() {
 		limit = p.LastStableOffset()
 	}
@@ -489,6 +494,7 @@ func (f *fetchOp) readRecords(p *replica.Partition, requested *protocol.FetchPar
 func (f *fetchOp) respond(t *task.Task) {
 	if f.isFollower() {
 		f.startLoads(storage.LoadAwaited) // the ISR depends on the follower's progress
+		f.response.WallClockMs = int64(f.handlers.env.Clock.Wall())
 	} else {
 		f.startLoads(storage.LoadPrefetch)
 	}

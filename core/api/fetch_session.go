@@ -47,6 +47,7 @@ type cachedPartition struct {
 	request       protocol.FetchPartition
 	highWatermark int64 // -1 if nothing was sent yet, or the last result was an error
 	logStart      int64
+	cleanup       protocol.FetchLeaderCleanup
 	isDirty       bool
 	isCaughtUp    bool             // the last read left nothing to send
 	hadRecords    bool             // the current response has records for it
@@ -101,6 +102,9 @@ func (all *fetchSessionCache) upsertPartition(s *fetchSession, topic *protocol.F
 	}
 	if mutant.On(mutant.SessionKeepsOldOffset) && p.request.PartitionMaxBytes != 0 {
 		requested = p.request
+	}
+	if requested.CurrentLeaderEpoch != p.request.CurrentLeaderEpoch {
+		p.cleanup = protocol.FetchLeaderCleanup{} // a follower forgets the limits with each epoch
 	}
 	p.request = requested
 	p.markDirty()
@@ -292,7 +296,7 @@ func (p *cachedPartition) hasChanged(row *protocol.FetchPartitionData) bool {
 	if mutant.On(mutant.WatermarkWithRecords) && p.session.replicaID >= 0 {
 		watermarkChanged = false
 	}
-	return row.ErrorCode != protocol.ErrNone || row.Records.Len() > 0 || watermarkChanged ||
+	return row.ErrorCode != protocol.ErrNone || row.Records.Len() > 0 || watermarkChanged || row.Cleanup != p.cleanup ||
 		row.LogStartOffset != p.logStart || row.DivergingEpoch.Epoch >= 0 || row.PreferredReadReplica >= 0
 }
 
@@ -300,6 +304,7 @@ func (p *cachedPartition) hasChanged(row *protocol.FetchPartitionData) bool {
 // notified when the error clears.
 func (p *cachedPartition) recordSent(row *protocol.FetchPartitionData) {
 	p.highWatermark, p.logStart, p.hadRecords = row.HighWatermark, row.LogStartOffset, row.Records.Len() > 0
+	p.cleanup = row.Cleanup
 	if row.ErrorCode != protocol.ErrNone {
 		p.highWatermark = -1
 	}

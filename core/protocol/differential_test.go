@@ -261,6 +261,10 @@ var extensions = map[string]bool{
 	"BrokerHeartbeatRequest.LogSummaries": true,
 	"BrokerRegistrationRequest.Shutdown":  true,
 	"DescribeLogDirsPartition.Tiered":     true,
+	"FetchPartition.Cleanup":              true,
+	"FetchPartitionData.Cleanup":          true,
+	"FetchRequest.WallClockMs":            true,
+	"FetchResponse.WallClockMs":           true,
 }
 
 // kafkaFieldCount returns the number of a struct's fields, excluding any extension.

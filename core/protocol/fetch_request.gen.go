@@ -17,6 +17,7 @@ type FetchRequest struct {
 	ForgottenTopicsData []FetchForgottenTopic // 7+
 	RackId              string                // 11+
 	Repair              []byte                // 12+, tag 50
+	WallClockMs         int64                 // 18+, tag 65
 }
 
 // NewFetchRequest returns a value with Kafka's defaults.
@@ -93,6 +94,9 @@ func (m *FetchRequest) Encode(w *Writer, version int16) {
 		if len(m.Repair) > 0 {
 			tags++
 		}
+		if version >= 18 && m.WallClockMs != 0 {
+			tags++
+		}
 		w.Uvarint(tags)
 		if m.ClusterId.Valid {
 			start := w.beginTag(0)
@@ -107,6 +111,11 @@ func (m *FetchRequest) Encode(w *Writer, version int16) {
 		if len(m.Repair) > 0 {
 			start := w.beginTag(50)
 			w.BytesField(flexible, false, m.Repair)
+			w.endTag(start)
+		}
+		if version >= 18 && m.WallClockMs != 0 {
+			start := w.beginTag(65)
+			w.Int64(m.WallClockMs)
 			w.endTag(start)
 		}
 	}
@@ -169,6 +178,9 @@ func (m *FetchRequest) Decode(r *Reader, version int16) {
 			case tag == 50:
 				m.Repair = r.Bytes(flexible, false, "FetchRequest.Repair")
 				r.leaveTag(outer, "FetchRequest.Repair")
+			case tag == 65 && version >= 18:
+				m.WallClockMs = r.Int64("FetchRequest.WallClockMs")
+				r.leaveTag(outer, "FetchRequest.WallClockMs")
 			default:
 				r.skipTag(outer)
 			}
@@ -256,7 +268,7 @@ func (m *FetchTopic) decode(r *Reader, version int16) {
 	if version >= 13 {
 		m.TopicId = r.UUID("FetchTopic.TopicId")
 	}
-	if n := r.ArrayLen(flexible, false, leastFetchPartition(version), 64, "FetchTopic.Partitions"); n > 0 {
+	if n := r.ArrayLen(flexible, false, leastFetchPartition(version), 88, "FetchTopic.Partitions"); n > 0 {
 		m.Partitions = reuseSlice(m.Partitions, n)
 		for i := range m.Partitions {
 			m.Partitions[i].decode(r, version)
@@ -361,8 +373,9 @@ type FetchPartition struct {
 	LastFetchedEpoch   int32 // 12+
 	LogStartOffset     int64 // 5+
 	PartitionMaxBytes  int32
-	ReplicaDirectoryId UUID  // 17+, tag 0
-	HighWatermark      int64 // 18+, tag 1
+	ReplicaDirectoryId UUID                 // 17+, tag 0
+	HighWatermark      int64                // 18+, tag 1
+	Cleanup            FetchFollowerCleanup // 18+, tag 65
 }
 
 // NewFetchPartition returns a value with Kafka's defaults.
@@ -405,6 +418,9 @@ func (m *FetchPartition) encode(w *Writer, version int16) {
 		if version >= 18 && m.HighWatermark != 9223372036854775807 {
 			tags++
 		}
+		if version >= 18 && !m.Cleanup.isDefault() {
+			tags++
+		}
 		w.Uvarint(tags)
 		if version >= 17 && !m.ReplicaDirectoryId.IsZero() {
 			start := w.beginTag(0)
@@ -414,6 +430,11 @@ func (m *FetchPartition) encode(w *Writer, version int16) {
 		if version >= 18 && m.HighWatermark != 9223372036854775807 {
 			start := w.beginTag(1)
 			w.Int64(m.HighWatermark)
+			w.endTag(start)
+		}
+		if version >= 18 && !m.Cleanup.isDefault() {
+			start := w.beginTag(65)
+			m.Cleanup.encode(w, version)
 			w.endTag(start)
 		}
 	}
@@ -444,6 +465,9 @@ func (m *FetchPartition) decode(r *Reader, version int16) {
 			case tag == 1 && version >= 18:
 				m.HighWatermark = r.Int64("FetchPartition.HighWatermark")
 				r.leaveTag(outer, "FetchPartition.HighWatermark")
+			case tag == 65 && version >= 18:
+				m.Cleanup.decode(r, version)
+				r.leaveTag(outer, "FetchPartition.Cleanup")
 			default:
 				r.skipTag(outer)
 			}
@@ -463,4 +487,41 @@ func leastFetchPartition(version int16) int {
 		return 24
 	}
 	return 16
+}
+
+// FetchFollowerCleanup is nested in [FetchRequest].
+type FetchFollowerCleanup struct {
+	RetentionMs     int64
+	RetentionBytes  int64
+	CompactionLagMs int64
+}
+
+// NewFetchFollowerCleanup returns a value with Kafka's defaults.
+func NewFetchFollowerCleanup() (m FetchFollowerCleanup) {
+	m.Default()
+	return m
+}
+
+// Default sets every field to Kafka's default.
+func (m *FetchFollowerCleanup) Default() {
+	*m = FetchFollowerCleanup{}
+}
+
+func (m *FetchFollowerCleanup) encode(w *Writer, _ int16) {
+	w.Int64(m.RetentionMs)
+	w.Int64(m.RetentionBytes)
+	w.Int64(m.CompactionLagMs)
+	w.Uvarint(0)
+}
+
+func (m *FetchFollowerCleanup) decode(r *Reader, _ int16) {
+	m.Default()
+	m.RetentionMs = r.Int64("FetchFollowerCleanup.RetentionMs")
+	m.RetentionBytes = r.Int64("FetchFollowerCleanup.RetentionBytes")
+	m.CompactionLagMs = r.Int64("FetchFollowerCleanup.CompactionLagMs")
+	r.skipTags("FetchFollowerCleanup")
+}
+
+func (m *FetchFollowerCleanup) isDefault() bool {
+	return !(m.RetentionMs != 0 || m.RetentionBytes != 0 || m.CompactionLagMs != 0)
 }

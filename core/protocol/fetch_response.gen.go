@@ -10,6 +10,7 @@ type FetchResponse struct {
 	Responses      []FetchableTopicResponse
 	NodeEndpoints  []FetchNodeEndpoint // 16+, tag 0
 	Repair         []byte              // 12+, tag 50
+	WallClockMs    int64               // 18+, tag 65
 }
 
 // NewFetchResponse returns a value with Kafka's defaults.
@@ -64,6 +65,9 @@ func (m *FetchResponse) Encode(w *Writer, version int16) {
 		if len(m.Repair) > 0 {
 			tags++
 		}
+		if version >= 18 && m.WallClockMs != 0 {
+			tags++
+		}
 		w.Uvarint(tags)
 		if version >= 16 && len(m.NodeEndpoints) > 0 {
 			start := w.beginTag(0)
@@ -76,6 +80,11 @@ func (m *FetchResponse) Encode(w *Writer, version int16) {
 		if len(m.Repair) > 0 {
 			start := w.beginTag(50)
 			w.BytesField(flexible, false, m.Repair)
+			w.endTag(start)
+		}
+		if version >= 18 && m.WallClockMs != 0 {
+			start := w.beginTag(65)
+			w.Int64(m.WallClockMs)
 			w.endTag(start)
 		}
 	}
@@ -123,6 +132,9 @@ func (m *FetchResponse) Decode(r *Reader, version int16) {
 			case tag == 50:
 				m.Repair = r.Bytes(flexible, false, "FetchResponse.Repair")
 				r.leaveTag(outer, "FetchResponse.Repair")
+			case tag == 65 && version >= 18:
+				m.WallClockMs = r.Int64("FetchResponse.WallClockMs")
+				r.leaveTag(outer, "FetchResponse.WallClockMs")
 			default:
 				r.skipTag(outer)
 			}
@@ -173,7 +185,7 @@ func (m *FetchableTopicResponse) decode(r *Reader, version int16) {
 	if version >= 13 {
 		m.TopicId = r.UUID("FetchableTopicResponse.TopicId")
 	}
-	if n := r.ArrayLen(flexible, false, leastFetchPartitionData(version), 152, "FetchableTopicResponse.Partitions"); n > 0 {
+	if n := r.ArrayLen(flexible, false, leastFetchPartitionData(version), 176, "FetchableTopicResponse.Partitions"); n > 0 {
 		m.Partitions = reuseSlice(m.Partitions, n)
 		for i := range m.Partitions {
 			m.Partitions[i].decode(r, version)
@@ -247,6 +259,7 @@ type FetchPartitionData struct {
 	AbortedTransactions  []FetchAbortedTransaction // nullable
 	PreferredReadReplica int32                     // 11+
 	Records              Records                   // nullable
+	Cleanup              FetchLeaderCleanup        // 18+, tag 65
 }
 
 // NewFetchPartitionData returns a value with Kafka's defaults.
@@ -307,6 +320,9 @@ func (m *FetchPartitionData) encode(w *Writer, version int16) {
 		if !m.SnapshotId.isDefault() {
 			tags++
 		}
+		if version >= 18 && !m.Cleanup.isDefault() {
+			tags++
+		}
 		w.Uvarint(tags)
 		if !m.DivergingEpoch.isDefault() {
 			start := w.beginTag(0)
@@ -321,6 +337,11 @@ func (m *FetchPartitionData) encode(w *Writer, version int16) {
 		if !m.SnapshotId.isDefault() {
 			start := w.beginTag(2)
 			m.SnapshotId.encode(w, version)
+			w.endTag(start)
+		}
+		if version >= 18 && !m.Cleanup.isDefault() {
+			start := w.beginTag(65)
+			m.Cleanup.encode(w, version)
 			w.endTag(start)
 		}
 	}
@@ -363,6 +384,9 @@ func (m *FetchPartitionData) decode(r *Reader, version int16) {
 			case tag == 2:
 				m.SnapshotId.decode(r, version)
 				r.leaveTag(outer, "FetchPartitionData.SnapshotId")
+			case tag == 65 && version >= 18:
+				m.Cleanup.decode(r, version)
+				r.leaveTag(outer, "FetchPartitionData.Cleanup")
 			default:
 				r.skipTag(outer)
 			}
@@ -528,4 +552,41 @@ func leastFetchAbortedTransaction(version int16) int {
 		return 17
 	}
 	return 16
+}
+
+// FetchLeaderCleanup is nested in [FetchResponse].
+type FetchLeaderCleanup struct {
+	RetentionMs     int64
+	RetentionBytes  int64
+	CompactionLagMs int64
+}
+
+// NewFetchLeaderCleanup returns a value with Kafka's defaults.
+func NewFetchLeaderCleanup() (m FetchLeaderCleanup) {
+	m.Default()
+	return m
+}
+
+// Default sets every field to Kafka's default.
+func (m *FetchLeaderCleanup) Default() {
+	*m = FetchLeaderCleanup{}
+}
+
+func (m *FetchLeaderCleanup) encode(w *Writer, _ int16) {
+	w.Int64(m.RetentionMs)
+	w.Int64(m.RetentionBytes)
+	w.Int64(m.CompactionLagMs)
+	w.Uvarint(0)
+}
+
+func (m *FetchLeaderCleanup) decode(r *Reader, _ int16) {
+	m.Default()
+	m.RetentionMs = r.Int64("FetchLeaderCleanup.RetentionMs")
+	m.RetentionBytes = r.Int64("FetchLeaderCleanup.RetentionBytes")
+	m.CompactionLagMs = r.Int64("FetchLeaderCleanup.CompactionLagMs")
+	r.skipTags("FetchLeaderCleanup")
+}
+
+func (m *FetchLeaderCleanup) isDefault() bool {
+	return !(m.RetentionMs != 0 || m.RetentionBytes != 0 || m.CompactionLagMs != 0)
 }

@@ -11,11 +11,13 @@ import (
 )
 
 // startBackgroundTasks starts retention, ISR shrinking and producer expiration, which run until
-// Stop. Each replica enforces retention independently, whether leader or follower.
+// Stop. Each replica enforces retention on its own segments, within the agreed limits (rule S28).
 func (m *Manager) startBackgroundTasks() {
 	o := &m.options
 	m.env.Loop.Go("retention", func(t *task.Task) {
-		m.runPeriodically(t, min(o.RetentionDelay, o.RetentionInterval), o.RetentionInterval, (*Partition).enforceRetention)
+		for t.Sleep(m.after(min(o.RetentionDelay, o.RetentionInterval))); !m.stopped; t.Sleep(m.after(o.RetentionInterval)) {
+			m.checkRetention(t)
+		}
 	})
 	if o.AlterPartition != nil {
 		interval := cmp.Or(o.Variant.ISRCheckInterval, o.LagMax/2)

@@ -12,11 +12,15 @@ import (
 
 // handleResponse applies a fetch response to each of its partitions.
 func (f *fetcher) handleResponse(response *protocol.FetchResponse) {
+	if response.WallClockMs != 0 {
+		f.manager.RecordPeerClock(f.leader, response.WallClockMs)
+	}
 	for i := range response.Responses {
 		topic := &response.Responses[i]
 		for k := range topic.Partitions {
 			row := &topic.Partitions[k]
 			p := f.manager.partitions[Key{topic.TopicId, row.PartitionIndex}]
+			f.recordLeaderCleanup(p, row)
 			if p == nil || !p.expectsResponseFrom(f) {
 				continue
 			}

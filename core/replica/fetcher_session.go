@@ -22,6 +22,7 @@ type fetchState struct {
 	journalBusy bool
 	// the replica fetches below the high watermark to leave the ISR, and ignores the response
 	leavingISR          bool
+	leaderCleanup       cleanupReport
 	lastSent            protocol.FetchPartition
 	leaderHighWatermark record.Offset // as last received; may exceed this replica's log end
 	bootstrap           *Bootstrap    // set while the log ends below the leader's local start offset
@@ -223,6 +224,7 @@ func (f *fetcher) newRequest() *protocol.FetchRequest {
 		request.ReplicaState.ReplicaEpoch = o.BrokerEpochOf(f.manager.self)
 	}
 	request.MaxWaitMs, request.MinBytes, request.MaxBytes = int32(f.manager.fetchWait().Milliseconds()), 1, int32(o.FetchBytesMax)
+	request.WallClockMs = int64(f.manager.env.Clock.Wall())
 	request.SessionId, request.SessionEpoch = f.sessionID, f.sessionEpoch
 	return request
 }
@@ -242,6 +244,7 @@ func (f *fetcher) addPartition(request *protocol.FetchRequest, p *Partition) (el
 	if p.fetchState.leavingISR || p.diskFull { // one batch is enough to see whether the condition persists
 		row.PartitionMaxBytes = 1
 	}
+	row.Cleanup = protocol.FetchFollowerCleanup(p.Log.Config().CleanupLimits())
 	if p.fetchState.inSession && row == p.fetchState.lastSent {
 		return 0
 	}

@@ -88,6 +88,7 @@ type Manager struct {
 
 	backpressure backpressure
 	repairs      repairs
+	cleanup      cleanupAgreement
 
 	unverified    []*Partition              // have or recently had unverified replicas
 	summariesDue  ordered.Queue[*Partition] // may contain partitions whose summary is no longer due
@@ -108,6 +109,7 @@ func NewManager(e env.Env, directory *storage.Directory, o Options) *Manager {
 	}
 	m.changeLog.manager, m.isrChanges.manager = m, m
 	m.backpressure = backpressure{manager: m, catchUps: make(map[int32]catchUp)}
+	m.cleanup.clocks = make(map[int32]clockReport)
 	m.leaderQuota.rate, m.followerQuota.rate = o.LeaderRate, o.FollowerRate
 	e.Loop.AtStepEnd(m.wakeAppendWatchers)
 	m.startBackgroundTasks()
@@ -244,7 +246,7 @@ func (m *Manager) applyPartition(partition *metadata.Partition, minISR int, conf
 	if p == nil {
 		p = m.open(key, partition.Topic)
 	}
-	p.Log.Configure(config)
+	p.configure(config)
 	p.Rules = rules
 	p.applyMetadata(partition, minISR)
 	p.maybeVerifyISR()
@@ -263,6 +265,7 @@ func (m *Manager) open(key Key, topic string) *Partition {
 	}
 	log.OnDurable(p.onDurable)
 	log.RetainTombstonesFrom(p.minReplicaEnd)
+	log.RestrictCleanup(p.peerCleanup)
 	m.partitions[key] = p
 	m.byNumber.Set(log.Number, p)
 	return p

@@ -39,6 +39,7 @@ type follower struct {
 	durableEnd   record.Offset // the follower's last fetch offset, or -1 before its first fetch in this leader epoch
 	durableStart record.Offset // the follower's last reported log start offset, or -1
 	backlog      backlog
+	cleanup      cleanupReport
 	fetchProgress
 }
 

@@ -171,11 +171,12 @@ func (l *Log) dirtyRatio(wall int64, durable bool) (share int64, due bool) {
 
 // cleanableEnd returns the offset below which the log may be compacted now. The segments below it
 // are closed and synced, cannot be truncated any more, hold no open transaction, and are older than
-// min.compaction.lag.ms.
+// the agreed min.compaction.lag.ms.
 func (l *Log) cleanableEnd(wall int64, durable bool) record.Offset {
+	limits, now := l.AgreedCleanup(env.Timestamp(wall))
 	end, stableEnd := l.start, min(l.LastStableOffset(l.highWatermark), l.durableEnd)
 	for i, s := range l.segments {
-		young := l.config.CompactionLag > 0 && !isOlderThan(wall, l.retentionTimestamp(s, wall), l.config.CompactionLag)
+		young := limits.CompactionLagMs > 0 && now-l.retentionTimestamp(s, wall) <= limits.CompactionLagMs
 		unsynced := durable && (!s.sealed || s.end > l.writeback.syncedEnd)
 		if i == len(l.segments)-1 || unsynced || s.end > stableEnd || young {
 			break
@@ -194,6 +195,9 @@ func (d *Directory) compactLog(t *task.Task, l *Log) bool {
 	p := &compactionPass{
 		log: l, version: l.version, end: l.cleanableEnd(int64(d.env.Clock.Wall()), true),
 		started: d.env.Loop.Now(), rate: d.options.Compaction.BytesPerSecond,
+	}
+	if p.end <= max(l.compaction.cleanEnd, l.start) { // the agreement ended after the log was chosen
+		return false
 	}
 	err := p.run(t)
 	if p.replaced > 0 {

@@ -79,6 +79,8 @@ type Log struct {
 	commitIndex int // the log's index in the advances of the newest commit, if it is among them
 	// when the state that recovery loaded was encoded; entries up to then are not replayed
 	checkpointedAt journal.Moment
+
+	peerCleanup func() (CleanupLimits, env.Timestamp) // see RestrictCleanup; may be nil
 }
 
 // logLocks serialize the tasks that work on a log's files.

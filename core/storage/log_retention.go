@@ -14,17 +14,17 @@ import (
 // ApplyRetention never blocks; the files are deleted later, incrementally. It does nothing while
 // older records are remote, because only the leader gives those up (rule R4).
 func (l *Log) ApplyRetention(wall env.Timestamp, limit record.Offset) int {
-	c := &l.config
-	if !c.Delete || l.HasRemote() || l.directory.journal.Failure() != nil {
+	if !l.config.Delete || l.HasRemote() || l.directory.journal.Failure() != nil {
 		return 0
 	}
+	c, now := l.AgreedCleanup(wall)
 	start, gone, bytes := l.start, 0, l.bytes
 	for _, s := range l.segments {
-		byTime := c.RetentionAge >= 0 && isOlderThan(int64(wall), l.retentionTimestamp(s, int64(wall)), c.RetentionAge)
+		byTime := c.RetentionMs != KeepForever && now-l.retentionTimestamp(s, int64(wall)) > c.RetentionMs
 		excess := bytes - c.RetentionBytes
-		bySize := c.RetentionBytes >= 0 && excess >= int64(s.size)
+		bySize := excess >= int64(s.size)
 		if mutant.On(mutant.RetentionTooEager) {
-			bySize = c.RetentionBytes >= 0 && excess >= 0
+			bySize = excess >= 0
 		}
 		if s.size == 0 || s.end > min(limit, l.durableEnd) || !byTime && !bySize {
 			break

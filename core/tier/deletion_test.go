@@ -27,8 +27,27 @@ func (b *testBroker) wantMarkers(want ...StartMarker) {
 	}
 }
 
+// reportFollowerLimits lets broker 2 report its cleanup limits in the current leader epoch.
+func (b *testBroker) reportFollowerLimits(retention time.Duration) {
+	b.apply(&protocol.RegisterBrokerRecord{BrokerId: 2})
+	limits := protocol.FetchFollowerCleanup{RetentionMs: retention.Milliseconds()}
+	b.run(func(*task.Task) { b.partition(0).ExchangeCleanupLimits(2, limits) })
+}
+
+func TestRemoteRetentionWaitsForTheFollower(t *testing.T) {
+	b := newEvictedBroker(t)
+	b.reportFollowerLimits(10 * time.Minute)
+	b.config.RetentionAge = time.Second
+	b.publish()
+	b.advance(9 * time.Minute)
+	b.wantStarts(0, 24)
+	b.advance(3 * time.Minute)
+	b.wantStarts(25, 25)
+}
+
 func TestRetentionBySizeCountsEachOffsetOnce(t *testing.T) {
 	b := newTestBroker(t, 1, func(b *testBroker) { b.config.LocalRetentionBytes = 9 * testBatchBytes })
+	b.reportFollowerLimits(0)
 	b.produce(33)
 	b.advance(3 * testInterval)
 	b.wantObjects(0, 8, 8, 16, 16, 24, 24, 32)
@@ -46,6 +65,7 @@ func TestRetentionBySizeCountsEachOffsetOnce(t *testing.T) {
 
 func TestRetentionByTimeOnAQuietPartition(t *testing.T) {
 	b := newTestBroker(t, 1, func(b *testBroker) { b.config.RetentionAge = 10 * time.Minute })
+	b.reportFollowerLimits(0)
 	b.produce(8)
 	b.advance(time.Minute)
 	b.produce(9)
@@ -59,6 +79,7 @@ func TestRetentionByTimeOnAQuietPartition(t *testing.T) {
 	b.advance(5 * testInterval)
 	b.wantStarts(4, 16) // the next object also has newer records
 	b.restart()
+	b.reportFollowerLimits(0)
 	b.advance(time.Minute)
 	b.wantStarts(17, 17) // local retention has taken over
 }
@@ -78,6 +99,7 @@ func TestRetentionStopsAtAMissingObject(t *testing.T) {
 	b.restart()
 	b.run(func(*task.Task) { b.tier.LoadStatus(b.partition(0)) })
 	b.advance(2 * minCatalogAge)
+	b.reportFollowerLimits(0)
 	b.config.RetentionAge = time.Second
 	b.publish()
 	b.advance(10 * time.Second)

@@ -72,16 +72,23 @@ func hasRemoteRetention(l *storage.Log) bool {
 // isExpired reports whether retention gives up the log's oldest object, given its timestamp and
 // the size of the remote records after it.
 func (m *Manager) isExpired(l *storage.Log, timestamp, bytesAfter int64) bool {
+	c, now := l.AgreedCleanup(m.env.Clock.Wall())
+	return now-timestamp > c.RetentionMs || bytesAfter+l.Bytes() >= c.RetentionBytes
+}
+
+// abandonsRemote reports whether tiering is off and the remote records are to be deleted. Compaction
+// turns tiering off too, which applies only if the other replicas agree (rule S28).
+func (m *Manager) abandonsRemote(l *storage.Log) bool {
 	c := l.Config()
-	return c.RetentionAge >= 0 && int64(m.env.Clock.Wall())-timestamp > c.RetentionAge.Milliseconds() ||
-		c.RetentionBytes >= 0 && bytesAfter+l.Bytes() >= c.RetentionBytes
+	agreed, _ := l.AgreedCleanup(m.env.Clock.Wall())
+	return !c.Tiered && c.DeleteOnDisable && (!c.Compact || agreed.CompactionLagMs != storage.KeepForever)
 }
 
 // advanceStart moves a leader's log start offset over remote records (rule R4), and updates its
 // summary. It reports whether that needs a listing.
 func (m *Manager) advanceStart(s *replicaState) (needsMaintenance bool) {
 	l, c := s.Log, s.catalog
-	if config := l.Config(); !config.Tiered && config.DeleteOnDisable {
+	if m.abandonsRemote(l) {
 		s.AdvanceLogStart(l.LocalStart())
 	}
 	isCurrent := c.isCurrent(s.Partition)

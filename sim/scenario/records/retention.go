@@ -18,7 +18,8 @@ const (
 )
 
 func retentionSetup(d *scenario.Draws) scenario.Setup {
-	return usuallySingleBrokerSetup(d).With("log.retention.check.interval.ms", itoa(retentionCheckInterval.Milliseconds()), "log.cleaner.enable", "false")
+	return usuallySingleBrokerSetup(d).With("log.retention.check.interval.ms", itoa(retentionCheckInterval.Milliseconds()), "log.cleaner.enable", "false",
+		"replica.fetch.wait.max.ms", "10") // replicas learn each other's limits and clocks from fetches (rule S28)
 }
 
 // playRetention writes records of various ages, changes the retention limits and advances the

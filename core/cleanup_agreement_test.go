@@ -1,0 +1,126 @@
+package core_test
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"barnabas/core/config"
+	"barnabas/core/env"
+	"barnabas/core/storage"
+)
+
+// shiftedClock is a wall clock that is wrong by its node's clockShift.
+type shiftedClock struct {
+	env.Clock
+	node *node
+}
+
+func (c shiftedClock) Wall() env.Timestamp {
+	return c.Clock.Wall() + env.Timestamp(c.node.clockShift.Milliseconds())
+}
+
+func (n *node) log(topic string) *storage.Log {
+	return n.broker.Directory().Find(n.partition(topic).TopicID, 0)
+}
+
+// cleanupCauses each make a node want to remove the records of newCleanupCluster.
+var cleanupCauses = []struct {
+	name    string
+	apply   func(*node)
+	warning string
+}{
+	{"age", func(n *node) { n.setConfig("log.retention.ms", "168") }, "retention.ms=168 "},
+	{"size", func(n *node) { n.setConfig("log.retention.bytes", "1") }, "retention.bytes=1"},
+	{"policy", func(n *node) { n.setConfig("log.cleanup.policy", "compact") }, "cleanup.policy=compact"},
+	{"clock", func(n *node) { n.clockShift = 30 * 24 * time.Hour }, "the clock of broker"},
+}
+
+const cleanupRecords = 80
+
+// newCleanupCluster returns three brokers with two segments of topic t on the given replicas.
+func newCleanupCluster(t *testing.T, replicas ...int32) *cluster {
+	c := newCluster(t, 1, 3,
+		config.Pair{Name: "log.retention.check.interval.ms", Value: "1000"},
+		config.Pair{Name: "log.cleaner.backoff.ms", Value: "1000"},
+		config.Pair{Name: "log.segment.bytes", Value: "1048576"},
+		config.Pair{Name: "log.segment.delete.delay.ms", Value: "100"},
+		config.Pair{Name: "journal.max.bytes", Value: "1048576"},
+		config.Pair{Name: "journal.checkpoint.bytes", Value: "131072"},
+		config.Pair{Name: "min.insync.replicas", Value: "1"},
+		config.Pair{Name: "leader.imbalance.check.interval.seconds", Value: "5"})
+	c.awaitAllReady()
+	c.createAssigned("t", replicas...)
+	for i := range cleanupRecords {
+		if !c.produce("t", strings.Repeat("x", 15000)) {
+			t.Fatalf("record %d was rejected", i)
+		}
+	}
+	return c
+}
+
+func (c *cluster) restartWith(n *node, change func(*node)) {
+	c.stop(n)
+	change(n)
+	n.start()
+	c.awaitAllReady()
+}
+
+func hasRemovedRecords(n *node) bool { return n.log("t").Start() > 0 || n.log("t").CleanEnd() > 0 }
+
+func TestOneNodesConfigOrClockRemovesNothing(t *testing.T) {
+	for _, cause := range cleanupCauses {
+		for wrong, role := range []string{"leader", "follower"} {
+			t.Run(cause.name+"/"+role, func(t *testing.T) {
+				c := newCleanupCluster(t, 1, 2, 3)
+				c.restartWith(c.nodes[wrong], cause.apply)
+				c.wait("broker 1 leads", func() bool { return c.leader("t").id == 1 })
+				c.advance(70 * time.Second)
+				if i := slices.IndexFunc(c.nodes, hasRemovedRecords); i >= 0 {
+					t.Fatalf("broker %d has removed records", i+1)
+				}
+				if got := len(c.consume("t")); got != cleanupRecords {
+					t.Fatalf("records: got %d, want %d", got, cleanupRecords)
+				}
+				if !slices.ContainsFunc(c.nodes[0].logs, func(line string) bool {
+					return strings.Contains(line, "do not agree") && strings.Contains(line, cause.warning)
+				}) {
+					t.Errorf("the leader logged no warning with %q: %q", cause.warning, c.nodes[0].logs)
+				}
+				c.restartWith(c.nodes[1-wrong], cause.apply)
+				c.restartWith(c.nodes[2], cause.apply)
+				for _, n := range c.nodes {
+					c.wait(fmt.Sprintf("broker %d removes records once all agree", n.id), func() bool { return hasRemovedRecords(n) })
+				}
+			})
+		}
+	}
+}
+
+func TestLeaderWithoutFollowersRemovesRecordsOnlyFromAFullDisk(t *testing.T) {
+	c := newCleanupCluster(t, 1, 2)
+	leader := c.nodes[0]
+	c.stop(c.nodes[1])
+	leader.clockShift = 30 * 24 * time.Hour
+	c.advance(70 * time.Second)
+	if removed, warned := hasRemovedRecords(leader), c.logged("its followers are offline"); removed || !warned {
+		t.Fatalf("removed records: %t, logged a warning: %t", removed, warned)
+	}
+	c.fillDisk("t", leader)
+	c.wait("retention frees the disk", func() bool { return hasRemovedRecords(leader) && c.produce("t", "last") })
+}
+
+func TestRetentionFreesTheFullDisksOfAllReplicas(t *testing.T) {
+	c := newCleanupCluster(t, 1, 2, 3)
+	c.fillDisk("t", c.nodes...)
+	c.advance(20 * time.Second)
+	for _, n := range c.nodes {
+		n.clockShift = 30 * 24 * time.Hour
+	}
+	for _, n := range c.nodes {
+		c.wait("retention frees the disk", func() bool { return hasRemovedRecords(n) && !n.broker.Directory().IsFull() })
+	}
+	c.wait("produce succeeds again", func() bool { return c.produce("t", "last") })
+}

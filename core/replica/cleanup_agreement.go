@@ -1,0 +1,174 @@
+package replica
+
+import (
+	"fmt"
+	"math"
+	"slices"
+	"strconv"
+	"time"
+
+	"barnabas/core/env"
+	"barnabas/core/protocol"
+	"barnabas/core/storage"
+	"barnabas/core/task"
+)
+
+// Retention and compaction remove only what the config and the clock of other replicas allow too
+// (rule S28). Fetch requests and responses carry the sender's cleanup limits and wall clock, not
+// offsets: limits do not depend on segment boundaries, cover remote records, and do not change
+// while a partition is idle. A broker of an older release sends zeros, which restrict nothing.
+
+const (
+	clockSkewMax            = time.Minute // a larger difference between clocks is logged
+	disagreementLogDelay    = time.Minute
+	disagreementLogInterval = 30 * time.Minute
+)
+
+// cleanupReport holds the limits that another replica has sent in the current leader epoch.
+type cleanupReport struct {
+	isKnown bool
+	limits  storage.CleanupLimits
+}
+
+// clockReport is the last reading of another broker's wall clock.
+type clockReport struct {
+	wall       env.Timestamp
+	receivedAt task.Instant
+}
+
+// cleanupAgreement is the manager's state for rule S28.
+type cleanupAgreement struct {
+	clocks    map[int32]clockReport
+	disagrees bool // the last retention check found a disagreement
+	logAt     task.Instant
+}
+
+// RecordPeerClock records the wall clock that a broker has sent.
+func (m *Manager) RecordPeerClock(broker int32, wallMs int64) {
+	m.cleanup.clocks[broker] = clockReport{env.Timestamp(wallMs), m.env.Loop.Now()}
+}
+
+// peerClock estimates a broker's wall clock. Without a report, it returns this broker's.
+func (m *Manager) peerClock(broker int32) env.Timestamp {
+	c, isKnown := m.cleanup.clocks[broker]
+	if !isKnown {
+		return m.env.Clock.Wall()
+	}
+	return c.wall + env.Timestamp(m.env.Loop.Now().Sub(c.receivedAt).Milliseconds())
+}
+
+// ExchangeCleanupLimits records a follower's limits and returns the leader's. Requires:
+// CheckFollower has accepted the fetch.
+func (p *Partition) ExchangeCleanupLimits(id int32, limits protocol.FetchFollowerCleanup) protocol.FetchLeaderCleanup {
+	p.followers.At(id).cleanup = cleanupReport{true, storage.CleanupLimits(limits)}
+	return protocol.FetchLeaderCleanup(p.Log.Config().CleanupLimits())
+}
+
+// recordLeaderCleanup records the leader's limits, also from a response that is otherwise
+// obsolete, because a fetch session does not repeat them.
+func (f *fetcher) recordLeaderCleanup(p *Partition, row *protocol.FetchPartitionData) {
+	if p != nil && p.fetchState.fetcher == f && row.ErrorCode == protocol.ErrNone {
+		p.fetchState.leaderCleanup = cleanupReport{true, storage.CleanupLimits(row.Cleanup)}
+	}
+}
+
+// configure sets the log's config, and lets follower fetches see changed limits.
+func (p *Partition) configure(config storage.LogConfig) {
+	if p.role == roleLeader && config.CleanupLimits() != p.Log.Config().CleanupLimits() {
+		p.markAppended()
+	}
+	p.Log.Configure(config)
+}
+
+// visitCleanupPeers visits the reports of the replicas that must agree, and returns whether none
+// is missing. A follower needs its leader. A leader needs its ISR or, if it is alone there, the
+// live followers that have reported, and at least one.
+func (p *Partition) visitCleanupPeers(visit func(id int32, limits storage.CleanupLimits)) (isComplete bool) {
+	if p.role != roleLeader {
+		report := p.fetchState.leaderCleanup
+		if report.isKnown {
+			visit(p.leader, report.limits)
+		}
+		return report.isKnown || len(p.replicas) == 1
+	}
+	isr, hasReport, lacksMember := p.maximalISR(), false, false
+	for id, f := range p.followers.All {
+		isMember := slices.Contains(isr, id)
+		switch {
+		case !f.cleanup.isKnown:
+			lacksMember = lacksMember || isMember
+		case isMember || len(isr) == 1 && p.manager.options.IsAlive(id):
+			hasReport = true
+			visit(id, f.cleanup.limits)
+		}
+	}
+	return !lacksMember && (hasReport || p.replicationFactor == 1)
+}
+
+// peerCleanup returns the largest limits and the earliest clock of the replicas that must agree. A
+// missing report suspends cleanup, unless the disk is full and there is no leader to follow.
+func (p *Partition) peerCleanup() (limits storage.CleanupLimits, wall env.Timestamp) {
+	wall = math.MaxInt64
+	isComplete := p.visitCleanupPeers(func(id int32, peer storage.CleanupLimits) {
+		limits, wall = limits.Max(peer), min(wall, p.manager.peerClock(id))
+	})
+	if !isComplete && (p.role == roleFollower || !p.manager.directory.IsFull()) {
+		limits = storage.NoCleanup()
+	}
+	return limits, wall
+}
+
+// cleanupDisagreement describes how a leader's followers differ from it, or returns "".
+func (p *Partition) cleanupDisagreement() (reason string) {
+	if p.role != roleLeader {
+		return ""
+	}
+	m, own := p.manager, p.Log.Config().CleanupLimits()
+	isComplete := p.visitCleanupPeers(func(id int32, peer storage.CleanupLimits) {
+		skewMs := int64(m.peerClock(id) - m.env.Clock.Wall())
+		switch {
+		case peer != own && peer != storage.CleanupLimits{}:
+			reason = fmt.Sprintf("broker %d has %s, but this broker has %s", id, formatLimits(peer), formatLimits(own))
+		case max(skewMs, -skewMs) > clockSkewMax.Milliseconds():
+			reason = fmt.Sprintf("the clock of broker %d differs from this broker's by %+d s", id, skewMs/1000)
+		}
+	})
+	if !isComplete && own != storage.NoCleanup() {
+		return "its followers are offline, so nothing is removed until they return or space runs out"
+	}
+	return reason
+}
+
+func formatLimits(c storage.CleanupLimits) string {
+	format := func(limit int64) string {
+		if limit == storage.KeepForever {
+			return "unlimited"
+		}
+		return strconv.FormatInt(limit, 10)
+	}
+	text := "retention.ms=" + format(c.RetentionMs) + " retention.bytes=" + format(c.RetentionBytes)
+	if c.CompactionLagMs != storage.KeepForever {
+		text += " cleanup.policy=compact min.compaction.lag.ms=" + format(c.CompactionLagMs)
+	}
+	return text
+}
+
+// checkRetention enforces retention on all replicas, and logs a lasting disagreement.
+func (m *Manager) checkRetention(t *task.Task) {
+	count, example := 0, ""
+	m.forEachPartition(t, func(p *Partition) {
+		p.enforceRetention()
+		if reason := p.cleanupDisagreement(); reason != "" {
+			count, example = count+1, p.Log.Name+": "+reason
+		}
+	})
+	c := &m.cleanup
+	if !c.disagrees {
+		c.logAt = m.after(disagreementLogDelay)
+	}
+	if c.disagrees = count > 0; c.disagrees && m.env.Loop.Now() >= c.logAt {
+		c.logAt = m.after(disagreementLogInterval)
+		m.env.Talk.Say(fmt.Sprintf("warning: replicas do not agree on retention or compaction, and keep what any "+
+			"of them would keep (partitions: %d); %s", count, example))
+	}
+}

@@ -1,0 +1,58 @@
+package storage
+
+import (
+	"math"
+
+	"barnabas/core/env"
+)
+
+// KeepForever is the cleanup limit that no record exceeds.
+const KeepForever = math.MaxInt64
+
+// CleanupLimits are the configs that protect records from retention and compaction. Larger values
+// keep more, so the zero value restricts nothing.
+type CleanupLimits struct {
+	RetentionMs     int64
+	RetentionBytes  int64
+	CompactionLagMs int64
+}
+
+// NoCleanup returns the limits that keep every record.
+func NoCleanup() CleanupLimits { return CleanupLimits{KeepForever, KeepForever, KeepForever} }
+
+// Max returns limits that keep every record that c or other keeps.
+func (c CleanupLimits) Max(other CleanupLimits) CleanupLimits {
+	return CleanupLimits{
+		max(c.RetentionMs, other.RetentionMs), max(c.RetentionBytes, other.RetentionBytes),
+		max(c.CompactionLagMs, other.CompactionLagMs),
+	}
+}
+
+// CleanupLimits returns the limits that this config sets.
+func (c *LogConfig) CleanupLimits() CleanupLimits {
+	limits := NoCleanup()
+	if c.Delete && c.RetentionAge >= 0 {
+		limits.RetentionMs = c.RetentionAge.Milliseconds()
+	}
+	if c.Delete && c.RetentionBytes >= 0 {
+		limits.RetentionBytes = c.RetentionBytes
+	}
+	if c.Compact {
+		limits.CompactionLagMs = c.CompactionLag.Milliseconds()
+	}
+	return limits
+}
+
+// RestrictCleanup makes retention and compaction also respect the limits and the wall clock that f
+// returns, which are those of the other replicas (rule S28).
+func (l *Log) RestrictCleanup(f func() (CleanupLimits, env.Timestamp)) { l.peerCleanup = f }
+
+// AgreedCleanup returns the limits that retention and compaction apply, and the time at which they
+// measure the age of records. wall is this broker's time.
+func (l *Log) AgreedCleanup(wall env.Timestamp) (limits CleanupLimits, now int64) {
+	if l.peerCleanup == nil {
+		return l.config.CleanupLimits(), int64(wall)
+	}
+	peers, peerWall := l.peerCleanup()
+	return l.config.CleanupLimits().Max(peers), int64(min(wall, peerWall))
+}
