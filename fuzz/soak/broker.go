@@ -11,6 +11,7 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"sync"
 	"sync/atomic"
 	"syscall"
 	"time"
@@ -18,7 +19,7 @@ import (
 
 var (
 	// alarmingLine matches log lines that no process fault justifies.
-	alarmingLine = regexp.MustCompile(`\b(DAMAGED|LOST|MISSING|STRAY|CUT|SIGSEGV|SIGBUS)\b|` +
+	alarmingLine = regexp.MustCompile(`\b(DAMAGED|LOST|MISSING|STRAY|CUT|NO COPY|SIGSEGV|SIGBUS)\b|` +
 		`(?i:panic|fatal error|data loss|corrupt|is damaged|below its high watermark|` +
 		`rejecting fetched batches|can't be replayed|is passed over|cannot replay offset|skipping a record)`)
 
@@ -37,6 +38,7 @@ type broker struct {
 	readyFile    string
 	process      *process      // nil while stopped
 	paused       atomic.Bool   // by SIGSTOP
+	damaged      sync.Map      // the names of the partitions that a disk fault may have hit
 	recoveryTime time.Duration // recovery time of the last stopped process that finished recovery
 }
 
@@ -78,7 +80,9 @@ func (b *broker) start(binary string, fail func(error)) error {
 		defer close(p.exited)
 		defer log.Close()
 		last := p.scan(io.TeeReader(output, log), func(line string) {
-			fail(fmt.Errorf("broker %d logged: %.500q", b.id, line))
+			if b.isAlarming(line) {
+				fail(fmt.Errorf("broker %d logged: %.500q", b.id, line))
+			}
 		})
 		cmd.Wait() // the status is in ProcessState
 		if !isExpectedExit(syscall.Signal(p.signal.Load()), cmd.ProcessState) {

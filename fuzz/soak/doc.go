@@ -11,6 +11,8 @@
 // verifies it, and deletes it. So every record is read again after all faults that followed its
 // acknowledgement, and the data directories do not grow with the duration.
 //
+// With three brokers, faults also flip bits and remove partition directories (damage.go).
+//
 // Throughout all rounds, low-rate clients use one more topic (recorder.go): an idempotent producer,
 // a transactional one, consumers, and a read_committed share group. The producers stop after 50,000
 // batches or transactions. What these clients observe goes to a history file, along with every
@@ -29,7 +31,8 @@
 //   - the history file has an anomaly (history_file.go);
 //   - a record is lost, duplicated, reordered, moved or corrupt, or a transaction is not atomic or
 //     not isolated (verify.go);
-//   - a broker logs corruption, data loss or a panic, or exits unexpectedly (broker.go);
+//   - a broker logs data loss, a panic or corruption that no fault explains, or exits unexpectedly
+//     (broker.go);
 //   - a partition stalls for more than 15 seconds (stall.go has the definition);
 //   - 30 seconds after a fault, still under load, an ISR is incomplete or a producer has not
 //     resumed (round.go);

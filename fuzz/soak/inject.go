@@ -12,8 +12,13 @@ import (
 func (r *runner) inject(ctx context.Context, f fault) error {
 	c := r.cluster
 	one := c.brokers[f.broker]
-	if f.kind == pauseShort || f.kind == pauseLong {
+	switch f.kind {
+	case pauseShort, pauseLong:
 		return r.pause(ctx, one, f)
+	case flipBits:
+		return r.flipBits(one, f.killPoints[0])
+	case removeFiles:
+		return r.removeFiles(ctx, one, f.killPoints[0])
 	}
 
 	signal, targets := syscall.SIGKILL, c.brokers

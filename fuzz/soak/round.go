@@ -24,11 +24,14 @@ const (
 	roundRecords = 2_000_000
 )
 
+// topic returns the topic of the current round.
+func (r *runner) topic() string { return fmt.Sprint("soak-", r.rounds) }
+
 // runRound creates a topic, injects at least one fault under load, verifies the topic and deletes
 // it.
 func (r *runner) runRound(ctx context.Context) (err error) {
 	r.rounds++
-	topic := fmt.Sprint("soak-", r.rounds)
+	topic := r.topic()
 	if err := r.cluster.createTopic(ctx, topic); err != nil {
 		return err
 	}

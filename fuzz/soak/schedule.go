@@ -22,6 +22,8 @@ const (
 	killOneInRecovery // killed again while it recovers
 	killAllTwoReturn  // the third is restarted after the other two have served every partition
 	terminateOne
+	flipBits
+	removeFiles
 	faultKinds
 )
 
@@ -39,6 +41,7 @@ type fault struct {
 	delay  time.Duration // load before the fault
 	pause  time.Duration // minimum length of a SIGSTOP
 	// killPoints are the moments of the kills during recovery, as fractions of a recovery's length.
+	// A disk fault uses the first to choose its target.
 	killPoints [2]float64
 }
 
@@ -57,6 +60,8 @@ func (f fault) String() string {
 		killOneInRecovery: fmt.Sprintf("kill -9 broker %d, %s", id, recovery),
 		killAllTwoReturn:  fmt.Sprintf("kill -9 all brokers and resume without broker %d", id),
 		terminateOne:      fmt.Sprintf("SIGTERM broker %d", id),
+		flipBits:          fmt.Sprintf("flip bits in the segments of broker %d", id),
+		removeFiles:       fmt.Sprintf("restart broker %d without a partition directory", id),
 	}[f.kind])
 }
 
