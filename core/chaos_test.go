@@ -227,7 +227,7 @@ func TestDamageIsMendedWhileABrokerRuns(t *testing.T) {
 	if corrupted != 1 || len(log().CorruptRanges()) > 0 {
 		t.Fatalf("corrupted %d files; corrupt ranges: %v", corrupted, log().CorruptRanges())
 	}
-	for limit := c.Kernel.Now().Add(5 * time.Minute); len(log().CorruptRanges()) == 0; c.advance(10 * time.Millisecond) {
+	for limit := c.Kernel.Now().Add(5 * time.Minute); !c.logged("DAMAGED"); c.advance(10 * time.Millisecond) {
 		if c.Kernel.Now() > limit {
 			t.Fatal("the corruption was not detected")
 		}
@@ -242,8 +242,8 @@ func TestDamageIsMendedWhileABrokerRuns(t *testing.T) {
 	}
 }
 
-// A replica with a corrupt log re-replicates it from the leader and can lead afterward.
-func TestADamagedReplicaIsCopiedAnew(t *testing.T) {
+// A replica with a corrupt journal commit repairs its log and can lead afterward.
+func TestCorruptJournalCommitIsRepaired(t *testing.T) {
 	c := newCluster(t, 3, 3)
 	c.awaitAllReady()
 	leader, replica := c.nodes[0], c.nodes[1]
@@ -274,9 +274,9 @@ func TestADamagedReplicaIsCopiedAnew(t *testing.T) {
 	}
 	replica.start()
 	c.awaitAllReady()
-	c.wait("the replica is in sync again", func() bool { return len(leader.partition("t").ISR) == 2 })
+	c.advance(time.Second)
 	p := replica.broker.Replicas().Find(replica.partition("t").TopicID, 0)
-	if !slices.ContainsFunc(replica.logs, func(line string) bool { return strings.Contains(line, "replicated again") }) || len(p.Log.CorruptRanges()) > 0 {
+	if !c.logged("REPAIRED: t-0") || len(p.Log.CorruptRanges()) > 0 {
 		t.Errorf("corrupted %d places; corrupt ranges: %v; log: %q", corrupted, p.Log.CorruptRanges(), replica.logs)
 	}
 	leader.crash(false)

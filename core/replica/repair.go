@@ -42,6 +42,7 @@ type replicaRepair struct {
 	partition        *Partition
 	backoff, timeout time.Duration
 	noCopy           [][2]record.Offset // the corrupt ranges when all other replicas last lacked them
+	fetchedBytes     int64
 	isDelayLogged    bool
 }
 
@@ -121,7 +122,7 @@ func (r *replicaRepair) report(err error) {
 	switch {
 	case !p.isWritable():
 	case err == nil:
-		talk.Say("REPAIRED: " + p.Log.Name + " has no corrupt offsets left")
+		talk.Say(fmt.Sprintf("REPAIRED: %s is whole again, after fetching %d bytes", p.Log.Name, r.fetchedBytes))
 	case errors.Is(err, storage.ErrNoCopy):
 		ranges := p.Log.CorruptRanges()
 		for _, c := range ranges {
@@ -170,6 +171,7 @@ func (c *donorConnection) send(t *task.Task, request []byte) ([]byte, error) {
 	if response.ErrorCode != protocol.ErrNone {
 		return nil, fmt.Errorf("broker %d: %w", c.broker, response.ErrorCode)
 	}
+	r.fetchedBytes += int64(len(response.Repair))
 	return bytes.Clone(response.Repair), nil
 }
 

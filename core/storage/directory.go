@@ -131,6 +131,9 @@ func Open(t *task.Task, e env.Env, o Options) (*Directory, error) {
 	d.large.wakeSyncer = task.NewSignal(e.Loop)
 	d.tasks.wakeScrubber, d.tasks.wakeDirWatcher = task.NewSignal(e.Loop), task.NewSignal(e.Loop)
 	d.compactor.wake = task.NewSignal(e.Loop)
+	if err := d.restoreSavedBlocks(t); err != nil {
+		return nil, err
+	}
 	d.recovery.active = true
 	if left.leftByKafka() {
 		if err := d.importFromKafka(t, left); err != nil {
@@ -182,9 +185,6 @@ func Open(t *task.Task, e env.Env, o Options) (*Directory, error) {
 		}
 	}
 	if err := d.takeOwnership(t, left); err != nil {
-		return nil, err
-	}
-	if err := d.restoreSavedBlocks(t); err != nil {
 		return nil, err
 	}
 	if err := d.resolveFileNames(t); err != nil {

@@ -126,7 +126,7 @@ func TestRecoveryTellsCorruptionFromALostPageCache(t *testing.T) {
 		c.harm(file[len(batches[0])+len(batches[1]):])
 		r.replaceFile(firstSegment, file)
 		d := r.mustOpen()
-		if l := d.Find(topic, 0); int(l.End()) != c.end || len(l.CorruptRanges()) != c.corrupt || d.NoLossDetected() {
+		if l := d.Find(topic, 0); int(l.End()) != c.end || len(l.CorruptRanges()) != c.corrupt || d.NoLossDetected() != l.IsCorrupt() {
 			t.Errorf("%s: got log end %d and corrupt ranges %v, want %d and %d; the loss is reported: %t",
 				name, l.End(), l.CorruptRanges(), c.end, c.corrupt, !d.NoLossDetected())
 		}

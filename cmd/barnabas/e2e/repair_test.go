@@ -1,0 +1,152 @@
+package e2e
+
+import (
+	"bytes"
+	"context"
+	"fmt"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kadm"
+	"github.com/twmb/franz-go/pkg/kgo"
+)
+
+// repairCluster is three processes with one partition of 1 KiB records in its segment files.
+type repairCluster struct {
+	t     testing.TB
+	dir   string
+	files []string
+	nodes []*broker
+}
+
+func repairValue(offset int64) []byte { return bytes.Repeat(fmt.Appendf(nil, "%016d", offset), 64) }
+
+// newRepairCluster returns a stopped cluster.
+func newRepairCluster(t testing.TB, records int64) *repairCluster {
+	c := &repairCluster{t: t, dir: t.TempDir()}
+	c.files = writeClusterConfigs(t, c.dir)
+	c.start()
+	client := newClient(t, c.nodes[0], kgo.ProducerBatchCompression(kgo.NoCompression()))
+	defer client.Close()
+	configs := map[string]*string{"min.insync.replicas": new("3")}
+	if _, err := kadm.NewClient(client).CreateTopic(testContext(t), 1, 3, configs, "orders"); err != nil {
+		t.Fatal(err)
+	}
+	ctx, cancel := context.WithTimeout(t.Context(), 5*time.Minute)
+	defer cancel()
+	produced := kgo.AbortingFirstErrPromise(client)
+	for i := range records {
+		client.Produce(ctx, &kgo.Record{Topic: "orders", Value: repairValue(i)}, produced.Promise())
+	}
+	if err := produced.Err(); err != nil {
+		t.Fatal(err)
+	}
+	for _, n := range c.nodes {
+		n.stop(t)
+	}
+	return c
+}
+
+func (c *repairCluster) start() {
+	c.nodes = nil
+	for _, file := range c.files {
+		c.nodes = append(c.nodes, launchNode(c.t, file))
+	}
+	for _, n := range c.nodes {
+		n.waitReady(c.t, time.Now())
+	}
+}
+
+func (c *repairCluster) firstSegment(node int32) string {
+	return filepath.Join(c.dir, fmt.Sprint("data", node), "orders-0", "00000000000000000000.log")
+}
+
+func (c *repairCluster) flipBit(node int32, at int64) {
+	f, err := os.OpenFile(c.firstSegment(node), os.O_RDWR, 0)
+	if err != nil {
+		c.t.Fatal(err)
+	}
+	defer f.Close()
+	p := []byte{0}
+	if _, err = f.ReadAt(p, at); err == nil {
+		_, err = f.WriteAt([]byte{p[0] ^ 1}, at)
+	}
+	if err != nil {
+		c.t.Fatal(err)
+	}
+}
+
+// read verifies the records in [from, end), and returns the longest wait for one.
+func (c *repairCluster) read(from, end int64) (longest time.Duration) {
+	start := map[string]map[int32]kgo.Offset{"orders": {0: kgo.NewOffset().At(from)}}
+	client := newClient(c.t, c.nodes[0], kgo.ConsumePartitions(start), kgo.MetadataMinAge(250*time.Millisecond))
+	defer client.Close()
+	for ctx, last := testContext(c.t), time.Now(); from < end; {
+		for _, r := range client.PollFetches(ctx).Records() {
+			if r.Offset != from || !bytes.Equal(r.Value, repairValue(from)) {
+				c.t.Fatalf("got offset %d with value %.16s, want %d", r.Offset, r.Value, from)
+			}
+			from, longest, last = from+1, max(longest, time.Since(last)), time.Now()
+		}
+		if ctx.Err() != nil {
+			c.t.Fatalf("the consumer stopped at offset %d of %d", from, end)
+		}
+	}
+	return longest
+}
+
+// No replica is intact, but each batch has a copy.
+func TestClusterRepairsAllReplicas(t *testing.T) {
+	t.Parallel()
+	const records = 8000
+	c := newRepairCluster(t, records)
+	want := readFile(c.firstSegment(1))
+	c.flipBit(1, 2<<20)
+	if err := os.Truncate(c.firstSegment(2), 5<<20); err != nil {
+		t.Fatal(err)
+	}
+	if err := os.RemoveAll(filepath.Dir(c.firstSegment(3))); err != nil {
+		t.Fatal(err)
+	}
+	c.start()
+	c.read(0, records)
+	for i, n := range c.nodes {
+		waitFor(t, n.process, "the repair", func() bool { return strings.Contains(n.stderr(), "REPAIRED: orders-0") })
+		if readFile(c.firstSegment(int32(i+1))) != want {
+			t.Errorf("the segment of broker %d differs after the repair", i+1)
+		}
+	}
+}
+
+// BenchmarkRepair flips a bit near the end of the leader's first segment, in a partition of 2 GiB.
+// It reports the longest wait of a consumer that reads across it, with and without the flip.
+func BenchmarkRepair(b *testing.B) {
+	const records, damaged = 2 << 20, 900 << 10
+	c := newRepairCluster(b, records)
+	for b.Loop() {
+		c.start()
+		intact := c.read(records-50000, records)
+		topics, err := kadm.NewClient(newClient(b, c.nodes[0])).ListTopics(testContext(b), "orders")
+		if err != nil {
+			b.Fatal(err)
+		}
+		leader := topics["orders"].Partitions[0].Leader
+		c.flipBit(leader, damaged<<10)
+		b.ReportMetric(intact.Seconds(), "intact-wait-s")
+		b.ReportMetric(c.read(damaged-30000, damaged+20000).Seconds(), "damaged-wait-s")
+		var fetched float64
+		for began := time.Now(); fetched == 0; pollSleep() {
+			_, line, _ := strings.Cut(c.nodes[leader-1].stderr(), "REPAIRED: orders-0 is whole again, after fetching ")
+			if _, err := fmt.Sscan(line, &fetched); err != nil && time.Since(began) > waitTimeout {
+				b.Fatal("the leader was not repaired")
+			}
+		}
+		b.ReportMetric(fetched/(1<<20), "fetched-MiB")
+		for _, n := range c.nodes {
+			n.stop(b)
+		}
+	}
+}

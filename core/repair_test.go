@@ -1,0 +1,92 @@
+package core_test
+
+import (
+	"bytes"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"barnabas/core/config"
+	"barnabas/core/protocol"
+)
+
+// flipAt flips a bit where a segment file of the stopped node has the text.
+func (n *node) flipAt(text string) {
+	for _, path := range n.machine.Disk.Files() {
+		p, _ := n.machine.Disk.Bytes(path)
+		if at := bytes.Index(p, []byte(text)); at >= 0 && strings.HasSuffix(path, ".log") {
+			n.machine.Disk.Flip(path, int64(at))
+			return
+		}
+	}
+	n.cluster.t.Fatalf("no segment of broker %d has %q", n.id, text)
+}
+
+// atCoordinator sends a request to each running broker, until code says that one has served it.
+func atCoordinator[R protocol.Message](c *cluster, m protocol.Message, code func(R) protocol.Error) (response R, ok bool) {
+	for range 20 {
+		for _, n := range c.nodes {
+			if !n.ready {
+				continue
+			}
+			if response, ok = c.requestVersion(n, 9092, m, 7).(R); ok && code(response) == protocol.ErrNone {
+				return response, true
+			}
+		}
+		c.advance(time.Second)
+	}
+	return response, false
+}
+
+func (c *cluster) commitOffset(topic string, offset int64, metadata string) {
+	m := protocol.NewOffsetCommitRequest()
+	m.GroupId, m.Topics = "g", []protocol.OffsetCommitRequestTopic{{Name: topic, Partitions: []protocol.OffsetCommitRequestPartition{
+		{CommittedOffset: offset, CommittedMetadata: protocol.String(metadata)},
+	}}}
+	if _, ok := atCoordinator(c, m, func(r *protocol.OffsetCommitResponse) protocol.Error { return r.Topics[0].Partitions[0].ErrorCode }); !ok {
+		c.t.Fatal("the commit failed")
+	}
+}
+
+// committedOffset returns the group's offset, or -1 if no coordinator serves it.
+func (c *cluster) committedOffset(topic string) int64 {
+	m := protocol.NewOffsetFetchRequest()
+	m.GroupId, m.Topics = "g", []protocol.OffsetFetchRequestTopic{{Name: topic, PartitionIndexes: []int32{0}}}
+	if r, ok := atCoordinator(c, m, func(r *protocol.OffsetFetchResponse) protocol.Error { return r.ErrorCode }); ok {
+		return r.Topics[0].Partitions[0].CommittedOffset
+	}
+	return -1
+}
+
+// The two running replicas have a corrupt commit. The coordinator waits for the third, and skips
+// the commit only if that lacks it too.
+func TestCoordinatorWaitsForTheLastCopy(t *testing.T) {
+	for _, hasCopy := range []bool{true, false} {
+		c := newCluster(t, 1, 3, config.Pair{Name: "offsets.topic.num.partitions", Value: "1"})
+		c.awaitAllReady()
+		c.createTopic("t", c.nodes[0])
+		c.createTopic("other", c.nodes[0])
+		c.request(c.nodes[0], &protocol.FindCoordinatorRequest{CoordinatorKeys: []string{"g"}})
+		c.commitOffset("t", 100, "")
+		c.commitOffset("t", 900, "the newest commit")
+		for range 2 { // checkpoints have a copy of the last block
+			c.commitOffset("other", 1, strings.Repeat("x", 4000))
+		}
+		for i, n := range slices.Backward(c.nodes) {
+			if c.stop(n); i < 2 || !hasCopy {
+				n.flipAt("the newest commit")
+			}
+		}
+		c.nodes[0].start()
+		c.nodes[1].start()
+		if got := c.committedOffset("t"); got != -1 || !c.logged("cannot replay offset 1") {
+			t.Errorf("without the third replica: got offset %d, want a coordinator that waits", got)
+		}
+		c.nodes[2].start()
+		want := map[bool]int64{true: 900, false: 100}[hasCopy]
+		if got := c.committedOffset("t"); got != want || c.logged("NO COPY: offsets 1 to 1") == hasCopy {
+			t.Errorf("got offset %d, want %d; NO COPY was logged: %t", got, want, c.logged("NO COPY"))
+		}
+	}
+}
