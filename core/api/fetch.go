@@ -281,7 +281,7 @@ func (f *fetchOp) readPartition(topic *protocol.FetchTopic, requested *protocol.
 		f.mustRespond = true
 		return nil
 	}
-	if offset < p.Log.Start() || offset > p.Log.End() || !known {
+	if offset < p.Log.Start() || offset > p.Log.End() || !known || f.isFollower() && p.MustRestartLog(f.replicaID, requested) {
 		f.setOffsets(p, row)
 		return protocol.ErrOffsetOutOfRange
 	}

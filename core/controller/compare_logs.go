@@ -64,7 +64,7 @@ func (c *Controller) ReportLogs(
 			decided[key] = true
 			records = append(records, c.electLog(p, best, reports)...)
 			elected = append(elected, fmt.Sprintf("%s-%d continues at offset %d", p.Topic, p.ID, best.End))
-		} else if now.Sub(r.receivedAt) > timeout && p.IsUnverified(broker) && !r.announced {
+		} else if now.Sub(r.receivedAt) > timeout && c.isComparisonMember(p, broker) && !r.announced {
 			r.announced = true
 			waiting = append(waiting, fmt.Sprintf("%s-%d", p.Topic, p.ID))
 		}
@@ -116,10 +116,26 @@ func (c *Controller) reportsOf(p *metadata.Partition) (reports []*logReport) {
 	return reports
 }
 
+// isComparisonMember reports whether the replica's disk has received every committed record. If the
+// ISR and the ELR are empty, that is true of their last members' original disks.
+func (c *Controller) isComparisonMember(p *metadata.Partition, id int32) bool {
+	if len(p.ISR)+len(p.ELR) > 0 {
+		return p.IsInISROrELR(id)
+	}
+	return slices.Contains(p.LastKnownELR, id) && c.newPartitionChange(p).hasOriginalDirectory(id)
+}
+
+// activeMembers returns the active replicas for which isComparisonMember holds.
+func (c *Controller) activeMembers(p *metadata.Partition) []int32 {
+	return slices.DeleteFunc(slices.Clone(p.Replicas), func(id int32) bool {
+		return !c.isActive(id) || !c.isComparisonMember(p, id)
+	})
+}
+
 // bestLog returns the log to elect, or nil if the partition has to wait for more reports. Waits
 // that began before the deadline have timed out.
 func (c *Controller) bestLog(p *metadata.Partition, reports []*logReport, deadline task.Instant) *logReport {
-	members := filterReports(reports, func(r *logReport) bool { return p.IsInISROrELR(r.broker) })
+	members := filterReports(reports, func(r *logReport) bool { return c.isComparisonMember(p, r.broker) })
 	if len(members) == 0 {
 		return nil
 	}
@@ -135,7 +151,7 @@ func (c *Controller) bestLog(p *metadata.Partition, reports []*logReport, deadli
 		return nil // the other brokers may be starting too
 	case c.allowsUncleanElection(p.Topic):
 		complete = true
-	case len(reports) == 1 && len(p.ISR)+len(p.ELR) > 1:
+	case len(reports) == 1 && cmp.Or(len(p.ISR)+len(p.ELR), len(p.LastKnownELR)) > 1:
 		return nil // nothing confirms this log, and an absent replica has every committed record
 	}
 	return compareWithNonMembers(best, reports, complete)
@@ -192,7 +208,7 @@ func compareLogs(a, b *logReport) int {
 // electLog makes the best log's replica, and the members with an identical log, the verified ISR.
 func (c *Controller) electLog(p *metadata.Partition, best *logReport, reports []*logReport) []protocol.Record {
 	t := c.newPartitionChange(p)
-	t.isr = nil
+	t.isr, t.recovering = nil, p.Recovering || len(p.ISR)+len(p.ELR) == 0
 	for _, r := range reports {
 		if r == best || p.IsInISROrELR(r.broker) && compareLogs(r, best) == 0 {
 			t.isr = append(t.isr, r.broker)
@@ -208,7 +224,7 @@ func (c *Controller) electLog(p *metadata.Partition, best *logReport, reports []
 // election.
 func (c *Controller) bestReportedReplica(p *metadata.Partition) (broker int32, ok bool) {
 	reports := c.reportsOf(p)
-	members := filterReports(reports, func(r *logReport) bool { return p.IsInISROrELR(r.broker) })
+	members := filterReports(reports, func(r *logReport) bool { return c.isComparisonMember(p, r.broker) })
 	if len(members) == 0 {
 		return 0, false
 	}

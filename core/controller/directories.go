@@ -13,8 +13,8 @@ import (
 // logs.
 //
 // A replica that gets a new disk while the partition has no leader stays empty until there is one,
-// and its directory is recorded as lost until then. If that is true of all replicas, there is
-// nothing to wait for, and the partition restarts empty.
+// and its directory is recorded as lost until then. Even if that is true of all replicas, the
+// disks may only be unmounted, so it takes an unclean election to restart the partition empty.
 
 // Directory IDs that Kafka reserves.
 var (
@@ -31,15 +31,14 @@ func isAssignedDirectory(directory protocol.UUID) bool {
 // withdrawReplica removes the replica of a re-registering broker from the ISR and the ELR, because
 // it may have lost records. The last such replica stays if it still has its disk: no other replica
 // has more, and after a power loss all its data may be intact (rule S10). If the last one turns out
-// to have a new disk, a replica that left earlier and still has its disk leads instead.
+// to have a new disk, the logs are compared once a former member has its disk.
 func (t *partitionChange) withdrawReplica(id int32, newDisk bool) {
 	isr, elr := metadata.Except(t.isr, []int32{id}), metadata.Except(t.elr, []int32{id})
 	switch hasAll := len(isr)+len(elr) < len(t.isr)+len(t.elr); {
 	case hasAll && len(isr)+len(elr) > 0:
 		t.isr, t.elr, t.withdrawn = isr, elr, []int32{id}
-		// the replica may be nearly complete, and leads if the remaining replicas turn out to be
-		// empty
-		if !newDisk && t.controller.isELREnabled() {
+		// the replica may be nearly complete, or its disk may return
+		if t.controller.isELREnabled() {
 			t.lastKnownELR = append(metadata.Except(t.lastKnownELR, t.withdrawn), id)
 		}
 	case hasAll && newDisk:

@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"barnabas/core/controller"
+	"barnabas/core/metadata"
 	"barnabas/core/protocol"
 )
 
@@ -15,6 +16,15 @@ func (r *harness) restart(id int32, disk byte, whole bool) {
 	}, r.end())
 	r.append(records)
 	r.append(r.c.Unfence(id))
+	// Each broker reports its log, which has records only on its original disk.
+	logs := make(map[int32]metadata.LogSummary)
+	for id, b := range r.c.Image().Brokers.All {
+		if logs[id] = logOf(0); b.LogDirs[0][15] == byte(id) {
+			logs[id] = logOf(10, 0, 0)
+		}
+	}
+	r.reportLogs(logs, 0)
+	r.reportLogs(logs, 2*comparisonTimeout)
 }
 
 // setFeatureLevel sets the level of a feature.
@@ -40,8 +50,8 @@ func TestWhoComesBackWithAnotherDisk(t *testing.T) {
 		"the last ISR member loses its disk":                      {[]int32{1, 2, 3}, []int32{1, 2, 3}, []back{{3, 9, false}, {1, 1, true}, {2, 2, true}}, "-1[] -1[] -1[]"},
 		"the last ISR member gets its disk back":                  {[]int32{1, 2, 3}, []int32{1, 2, 3}, []back{{3, 9, false}, {1, 1, true}, {3, 3, false}}, "-1[] -1[] 3[3]"},
 		"another replica loses its disk":                          {[]int32{1, 2, 3}, []int32{1, 2, 3}, []back{{1, 9, false}, {2, 2, true}, {3, 3, true}}, "-1[3] -1[3] 3[3]"},
-		"all disks are new":                                       {[]int32{1, 2, 3}, []int32{1, 2, 3}, []back{{3, 9, false}, {1, 8, false}, {2, 7, false}}, "-1[] -1[] 1[1]"},
-		"all disks are new, and the last ISR member returns last": {[]int32{1, 2, 3}, []int32{1, 2, 3}, []back{{1, 8, false}, {2, 7, false}, {3, 9, false}}, "-1[3] -1[3] 1[1]"},
+		"all disks are new":                                       {[]int32{1, 2, 3}, []int32{1, 2, 3}, []back{{3, 9, false}, {1, 8, false}, {2, 7, false}}, "-1[] -1[] -1[]"},
+		"all disks are new, and the last ISR member returns last": {[]int32{1, 2, 3}, []int32{1, 2, 3}, []back{{1, 8, false}, {2, 7, false}, {3, 9, false}}, "-1[3] -1[3] -1[]"},
 		"all disks are new, and one broker gets its own back":     {[]int32{1, 2, 3}, []int32{1, 2, 3}, []back{{1, 8, false}, {1, 1, false}, {2, 7, false}, {3, 9, false}}, "-1[3] -1[3] -1[3] -1[]"},
 		"the only replica has a new disk":                         {[]int32{1}, []int32{1}, []back{{1, 9, false}}, "1[1]"},
 		"other replicas are in the ISR":                           {[]int32{1, 2, 3}, []int32{1}, []back{{1, 9, false}}, "2[2 3]"},

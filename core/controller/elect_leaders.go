@@ -91,14 +91,14 @@ func (c *Controller) electLeader(topic string, partition int32, election int8, a
 	if id, ok := c.bestReportedReplica(p); ok {
 		return p, id, nil
 	}
-	if at := slices.IndexFunc(alive, p.IsUnverified); at >= 0 {
-		return p, alive[at], nil
+	if members := c.fullDisksLast(c.activeMembers(p)); len(members) > 0 {
+		return p, members[0], nil
 	}
 	change := c.newPartitionChange(p)
 	if at := slices.IndexFunc(alive, change.mayHaveRecords); at >= 0 {
 		return p, alive[at], nil
 	}
-	if all {
+	if all && !change.allReplicasEmpty() {
 		return nil, 0, apiErrorf(protocol.ErrEligibleLeadersNotAvailable,
 			"%s-%d: the only available replicas %d have lost their disks, so the partition would restart empty; name the partition explicitly to accept that", topic, partition, alive)
 	}

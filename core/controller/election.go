@@ -31,13 +31,9 @@ func (t *partitionChange) electStandard() int32 {
 			return t.electClean(id)
 		}
 	}
-	if len(t.isr)+len(t.elr) > 0 {
-		return metadata.NoLeader
-	}
-	for _, id := range t.replicas {
-		if t.isActive(id) && (slices.Contains(t.lastKnownELR, id) && t.hasOriginalDirectory(id) || t.allReplicasEmpty()) {
-			return t.electUnclean(id)
-		}
+	// A partition's only replica has nothing to be compared with, and no other log to truncate.
+	if id := t.replicas[0]; len(t.replicas) == 1 && len(t.isr)+len(t.elr) == 0 && t.isActive(id) {
+		return t.electUnclean(id)
 	}
 	return metadata.NoLeader
 }

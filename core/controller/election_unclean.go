@@ -11,14 +11,15 @@ import "barnabas/core/protocol"
 const uncleanElectionConfig = "unclean.leader.election.enable"
 
 // ElectUnclean elects active replicas for at most limit leaderless partitions whose config allows
-// unclean elections. A partition keeps waiting if all its active replicas have lost their disks.
+// unclean elections. A partition keeps waiting if a log comparison can decide it, or if only
+// inactive replicas may have records.
 func (c *Controller) ElectUnclean(limit int) (records []protocol.Record) {
 	topic, isAllowed := "", false
 	for _, p := range c.leaderlessPartitions() {
 		if p.Topic != topic {
 			topic, isAllowed = p.Topic, c.allowsUncleanElection(p.Topic)
 		}
-		if !isAllowed || len(c.activeBrokers(p.Unverified())) > 0 { // a log comparison decides the latter
+		if !isAllowed || p.AwaitsLogComparison() && len(c.activeMembers(p)) > 0 {
 			continue
 		}
 		_, leader, err := c.electLeader(p.Topic, p.ID, electionUnclean, true)

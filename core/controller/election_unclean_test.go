@@ -48,3 +48,18 @@ func TestATopicMayLoseRecords(t *testing.T) {
 		}
 	}
 }
+
+func TestEmptyReplicasAreElectedOnlyUncleanly(t *testing.T) {
+	r := newHarness(t, 2)
+	r.create(assigned("t", []int32{1, 2}))
+	r.append(r.c.Fence(1))
+	r.append(r.c.Fence(2))
+	r.restart(1, 8, false)
+	r.restart(2, 9, false)
+	for _, c := range [][2]string{{"false", "-1[]"}, {"true", "1[1]"}} {
+		r.setConfig(2, "t", c[0])
+		if r.append(r.c.ElectUnclean(math.MaxInt)); r.leaderAndISR() != c[1] {
+			t.Errorf("unclean.leader.election.enable=%s: got %s, want %s", c[0], r.leaderAndISR(), c[1])
+		}
+	}
+}

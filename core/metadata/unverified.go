@@ -34,9 +34,9 @@ func (p *Partition) IsInISROrELR(broker int32) bool {
 }
 
 // AwaitsLogComparison reports whether the partition has no leader, and could get one by comparing
-// the logs of its replicas.
+// the logs of its replicas: a member of its ISR or ELR is unverified, or none is left.
 func (p *Partition) AwaitsLogComparison() bool {
-	return p.Leader == NoLeader && len(p.Unverified()) > 0
+	return p.Leader == NoLeader && (len(p.Unverified()) > 0 || len(p.ISR)+len(p.ELR) == 0 && len(p.Replicas) > 1)
 }
 
 // The values of BrokerRegistrationRequest.Shutdown: how the broker's previous process ended.

@@ -51,7 +51,7 @@ func (p *Partition) handleFetchedPartition(row *protocol.FetchPartitionData) (ba
 	probe := p.manager.env.Probe
 	switch {
 	case row.ErrorCode == protocol.ErrOffsetOutOfRange:
-		return p.handleOutOfRange(record.Offset(row.LogStartOffset))
+		return p.handleOutOfRange(row)
 	case row.ErrorCode == protocol.ErrOffsetMovedToTieredStorage:
 		p.handleMovedToTiered(row)
 		return true
@@ -133,8 +133,9 @@ func (p *Partition) dropFutureEpochs(batches []byte) []byte {
 }
 
 // handleOutOfRange handles OFFSET_OUT_OF_RANGE. The log restarts at the leader's start if it ends
-// below that, or if it is empty and beyond the leader's end. Otherwise the fetcher backs off.
-func (p *Partition) handleOutOfRange(leaderStart record.Offset) (backOff bool) {
+// below that, or if it is empty and starts later (MustRestartLog). Otherwise it backs off.
+func (p *Partition) handleOutOfRange(row *protocol.FetchPartitionData) (backOff bool) {
+	leaderStart := record.Offset(row.LogStartOffset)
 	if leaderStart > p.Log.End() {
 		p.restartAt(leaderStart)
 		return false
@@ -143,7 +144,11 @@ func (p *Partition) handleOutOfRange(leaderStart record.Offset) (backOff bool) {
 	// one that set this log's start: a broker follows only metadata as new as its registration.
 	isEmpty := p.Log.Start() == p.Log.End() && p.Log.Epochs().Latest() < 0
 	if isEmpty && 0 <= leaderStart && leaderStart < p.Log.Start() {
-		p.truncate(leaderStart)
+		if row.HighWatermark < int64(p.Log.Start()) { // otherwise the leader may only have deleted less
+			p.reportDataLoss(leaderStart, p.Log.Start())
+		}
+		p.fetchState.leaderHighWatermark = 0
+		p.restartAt(leaderStart)
 		return false
 	}
 	return true

@@ -21,19 +21,22 @@ const (
 
 // verification is a partition's state for verifying replicas.
 type verification struct {
-	unverified []int32 // as in the metadata
-	listed     bool    // in Manager.unverified
-	summaryDue bool    // implies an entry in Manager.summariesDue
+	unverified       []int32 // as in the metadata
+	awaitsComparison bool    // as in the metadata
+	listed           bool    // in Manager.unverified
+	summaryDue       bool    // implies an entry in Manager.summariesDue
 }
+
+func (v *verification) isPending() bool { return len(v.unverified) > 0 || v.awaitsComparison }
 
 // applyUnverified takes the unverified replicas from the metadata. Call it before the leader epoch
 // is applied.
 func (p *Partition) applyUnverified(m *metadata.Partition) {
 	v := &p.verification
-	wasAwaiting := len(v.unverified) > 0 && p.epoch == record.LeaderEpoch(m.LeaderEpoch)
-	v.unverified = m.Unverified()
-	p.setSummaryDue(m.AwaitsLogComparison() && (v.summaryDue || !wasAwaiting))
-	if len(v.unverified) > 0 && !v.listed {
+	wasAwaiting := v.awaitsComparison && p.epoch == record.LeaderEpoch(m.LeaderEpoch)
+	v.unverified, v.awaitsComparison = m.Unverified(), m.AwaitsLogComparison()
+	p.setSummaryDue(v.awaitsComparison && (v.summaryDue || !wasAwaiting))
+	if v.isPending() && !v.listed {
 		v.listed = true
 		p.manager.unverified = append(p.manager.unverified, p)
 	}
@@ -99,7 +102,7 @@ func (m *Manager) maybeVerifyAllISRs(image *metadata.Image) {
 // pruneUnverified forgets the partitions that were verified or dropped.
 func (m *Manager) pruneUnverified() {
 	m.unverified = slices.DeleteFunc(m.unverified, func(p *Partition) bool {
-		p.verification.listed = len(p.verification.unverified) > 0 && m.byNumber.At(p.Log.Number) == p
+		p.verification.listed = p.verification.isPending() && m.byNumber.At(p.Log.Number) == p
 		return !p.verification.listed
 	})
 }
@@ -122,7 +125,7 @@ func (m *Manager) TakeSummaries() (summaries []metadata.LogSummary) {
 	if !m.HasSummariesDue() {
 		m.pruneUnverified()
 		for _, p := range m.unverified {
-			p.setSummaryDue(p.leader == metadata.NoLeader)
+			p.setSummaryDue(p.verification.awaitsComparison)
 		}
 	}
 	for len(summaries) < summariesPerHeartbeat && m.HasSummariesDue() {

@@ -148,10 +148,13 @@ func (m *controllerModel) candidate(p *partition, kind int8, all bool) (int32, p
 	case kind == preferredElection:
 		return noBrokerID, protocol.ErrPreferredLeaderNotAvailable
 	}
-	if !all {
-		candidates = append(filter(candidates, m.newChange(p).mayHaveRecords), candidates...)
-	} else {
-		candidates = filter(candidates, m.newChange(p).mayHaveRecords)
+	d, active := m.newChange(p), candidates
+	wasMember := func(id int32) bool {
+		return len(p.isr)+len(p.elr) == 0 && slices.Contains(p.lastKnown, id) && d.hasSameDisk(id)
+	}
+	candidates = append(filter(active, wasMember), filter(active, d.mayHaveRecords)...)
+	if !all || d.allDisksLost() {
+		candidates = append(candidates, active...)
 	}
 	if len(candidates) == 0 {
 		return noBrokerID, protocol.ErrEligibleLeadersNotAvailable

@@ -95,12 +95,12 @@ func (d *partitionChange) maybeCompleteReassignment() {
 }
 
 // elect keeps the current leader if possible. Otherwise it elects the first replica that has all
-// committed records, or the last known leader that the partition is waiting for (rule S10).
+// committed records, or the only replica (rule S10). Fake brokers report no logs to compare.
 func (d *partitionChange) elect() {
 	mayLead := func(id int32) bool { return id != noBrokerID && id != d.excluded && d.m.isActive(id) }
 	candidates := d.m.fullDisksLast(filter(filter(append([]int32{d.leader}, d.replicas...), mayLead), d.isEligible))
-	if len(d.isr)+len(d.elr) == 0 {
-		candidates = filter(filter(d.replicas, mayLead), func(id int32) bool { return slices.Contains(d.lastKnown, id) && d.hasSameDisk(id) || d.allDisksLost() })
+	if len(d.isr)+len(d.elr) == 0 && len(d.replicas) == 1 {
+		candidates = filter(d.replicas, mayLead)
 	}
 	if slices.Contains(d.replicas, d.forcedLeader) {
 		candidates = []int32{d.forcedLeader}
@@ -134,7 +134,7 @@ func (d *partitionChange) applyUncleanRegistration(id int32, newDisk bool) {
 	isLast := len(d.isr)+len(d.elr) == 1
 	if hadAll && (newDisk || !isLast) {
 		d.isr, d.elr, d.uncleanReplica = without(d.isr, id), without(d.elr, id), id
-		if isLast || !newDisk && d.m.elrEnabled {
+		if isLast || d.m.elrEnabled {
 			d.lastKnown = append(without(d.lastKnown, id), id)
 		}
 	}

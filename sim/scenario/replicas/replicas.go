@@ -5,8 +5,8 @@
 // scenario full control over what a broker or voter sends and when.
 //
 // [All] lists the scenarios. controller*.go tests the controller against fake brokers, leader*.go
-// tests one real leader against fake followers, and quorum*.go tests the metadata quorum. Each of
-// the remaining scenarios has one file and uses only real brokers.
+// tests one real leader against fake followers, and quorum*.go tests the metadata quorum. The
+// remaining scenarios use only real brokers.
 package replicas
 
 import "barnabas/sim/scenario"
@@ -23,6 +23,8 @@ func All() []scenario.Scenario {
 		{Name: "replicas-quorum", Doc: "voters are partitioned, deposed, replaced, removed and added", Setup: quorumSetup, Play: playQuorum},
 		{Name: "replicas-returns", Doc: "a replica or controller returns after compaction, topic growth or other controllers' terms", Setup: returnsSetup, Play: playReturns},
 		{Name: "replicas-restores", Doc: "a replica is restored, remounted or cloned, and no committed record is lost", Setup: restoresSetup, Play: playRestores},
+		{Name: "replicas-empty-follower", Doc: "an empty follower copies the offsets that an unclean election has reused", Setup: emptyFollowerSetup, Play: playEmptyFollower},
+		{Name: "replicas-wrong-disks", Doc: "all brokers start on empty disks, and lose nothing once their own disks return", Setup: electionsSetup, Play: playWrongDisks},
 		{Name: "replicas-votes", Doc: "one voter handles random fetches and votes, and remembers its vote after a crash", Setup: votesSetup, Play: playVotes},
 		{Name: "replicas-limits", Doc: "fetches, ISR changes and markers exceed the size of one request", Setup: limitsSetup, Play: playLimits},
 		{Name: "replicas-producer-limit", Doc: "only new producers are rejected at the limit on producer state, which survives restarts", Setup: producerLimitSetup, Play: playProducerLimit},

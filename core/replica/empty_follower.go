@@ -1,0 +1,17 @@
+package replica
+
+import (
+	"slices"
+
+	"barnabas/core/protocol"
+)
+
+// MustRestartLog reports whether a follower has to restart its log at this leader's log start
+// offset before its fetches count. An empty log without leader epochs cannot show that the offsets
+// below its start were deleted in this leader's history: an unclean election may have reused them.
+// An electable replica shares the leader's history, and must not lower its end offset.
+func (p *Partition) MustRestartLog(id int32, fetch *protocol.FetchPartition) bool {
+	isEmpty := fetch.LastFetchedEpoch < 0 && fetch.LogStartOffset == fetch.FetchOffset
+	return isEmpty && fetch.LogStartOffset > int64(p.Log.Start()) &&
+		!slices.Contains(p.maximalISR(), id) && !slices.Contains(p.elr, id)
+}

@@ -1,0 +1,109 @@
+package replicas
+
+// These scenarios lead to elections in which a plausible candidate lacks acknowledged records. An
+// intact copy of those records exists, so all of them must be readable afterward (rule S10).
+
+import (
+	"fmt"
+	"time"
+
+	"barnabas/core/metadata"
+	"barnabas/core/protocol"
+	"barnabas/sim/scenario"
+	"barnabas/sim/simdisk"
+)
+
+const electionTopic = "elected"
+
+func electionsSetup(*scenario.Draws) scenario.Setup {
+	return scenario.Setup{Brokers: 4, Voters: 1, Apart: true}.With("replica.lag.time.max.ms", "30000")
+}
+
+// emptyFollowerSetup allows for an unclean election.
+func emptyFollowerSetup(d *scenario.Draws) scenario.Setup {
+	setup := electionsSetup(d)
+	setup.Unjudged = []string{"InSyncHasCommitted", "LeaderHasCommitted"}
+	return setup
+}
+
+// createElectionTopic creates a topic with one partition, and returns its replicas in order.
+func createElectionTopic(r *scenario.Run, minISR string) (a, b, c int32) {
+	ids := scenario.Shuffled(r, r.Brokers())
+	r.MakeTopicOn(electionTopic, [][]int32{ids}, "min.insync.replicas", minISR)
+	return ids[0], ids[1], ids[2]
+}
+
+// expectValues waits for all replicas to be in sync, and compares the partition's records.
+func expectValues(r *scenario.Run, want ...string) {
+	r.Calm()
+	var got []string
+	for _, record := range r.Read(electionTopic, 0, 0, false) {
+		got = append(got, string(record.Value))
+	}
+	scenario.Same(r, "the partition's records", got, want)
+}
+
+// playEmptyFollower leaves a follower with an empty log that starts within the log of a leader that
+// was elected uncleanly. That follower leads next.
+func playEmptyFollower(r *scenario.Run) {
+	a, b, c := createElectionTopic(r, "1")
+	r.Kill(b)
+	r.Kill(c)
+	r.Settle()
+	r.Step("broker %d writes and deletes records, and broker %d restarts its log after them", a, b)
+	r.Write(electionTopic, 0, r.Values("a", "b", "c"))
+	trim := protocol.NewDeleteRecordsRequest()
+	trim.TimeoutMs = 60_000
+	trim.Topics = []protocol.DeleteRecordsTopic{
+		{Name: electionTopic, Partitions: []protocol.DeleteRecordsPartition{{Offset: 3}}},
+	}
+	r.Expect(scenario.Ask[protocol.Message](r.To(a), trim, scenario.Latest))
+	r.Start(b)
+	r.Settle()
+	r.Kill(b)
+	r.Settle()
+	r.Kill(a)
+	r.Start(c)
+	r.Settle()
+	r.Step("elect broker %d uncleanly", c)
+	elect(r, electionTopic, uncleanElection)
+	r.Settle()
+	var values []string
+	for i := range r.Between(2, 6) {
+		values = append(values, fmt.Sprint(i))
+		r.Write(electionTopic, 0, r.Values(values[i]))
+	}
+	r.Start(a, b)
+	expectValues(r, values...)
+	r.Lead(electionTopic, 0, b)
+	expectValues(r, values...)
+}
+
+// playWrongDisks starts all brokers on empty disks, as with a mistyped data path, and then gives
+// them their own disks back one by one.
+func playWrongDisks(r *scenario.Run) {
+	createElectionTopic(r, scenario.Pick(r, "1", "2"))
+	r.Write(electionTopic, 0, r.Values("a", "b"))
+	disks := make(map[int32]simdisk.Snapshot)
+	for _, id := range scenario.Shuffled(r, r.Brokers()) {
+		r.End(id)
+		r.Settle()
+		disks[id] = r.Disk(id).Snapshot()
+	}
+	for _, id := range scenario.Shuffled(r, r.Brokers()) {
+		r.Step("broker %d starts on an empty disk", id)
+		r.Wipe(id)
+		r.Start(id)
+	}
+	r.Sleep(time.Second)
+	scenario.Same(r, "the leader while all replicas are empty", r.Partition(electionTopic, 0).Leader, metadata.NoLeader)
+	for _, id := range scenario.Shuffled(r, r.Brokers()) {
+		r.Step("broker %d gets its disk back", id)
+		r.Stop(id)
+		r.Cluster.(scenario.Copies).Restore(id, disks[id])
+		r.Start(id)
+		r.Sleep(time.Second)
+		r.Settle()
+	}
+	expectValues(r, "a", "b")
+}
