@@ -56,7 +56,7 @@ func (l localController) BrokerRegistration(m *protocol.BrokerRegistrationReques
 // BrokerHeartbeat renews a broker's session, and responds once any resulting changes are committed.
 func (l localController) BrokerHeartbeat(m *protocol.BrokerHeartbeatRequest, done func(*protocol.BrokerHeartbeatResponse)) {
 	summaries, err := metadata.DecodeLogSummaries(m.LogSummaries)
-	if err != nil {
+	if err != nil || metadata.DecodeLogRanks(m.LogRanks, summaries) != nil {
 		done(errorResponse[*protocol.BrokerHeartbeatResponse](l.b, m, protocol.ErrInvalidRequest))
 		return
 	}

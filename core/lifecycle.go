@@ -35,6 +35,7 @@ func (b *Broker) joinCluster(t *task.Task) error {
 		ValidateConfig:    b.options.Settings.ValidateTopicConfig,
 		Config:            b.options.Settings,
 		ElectionVariant:   b.options.ElectionVariant,
+		OnComparison:      b.options.OnLogComparison,
 		IsController: func(node int32) bool {
 			return slices.ContainsFunc(b.quorum.Controllers(), func(v quorum.Voter) bool { return v.ID == node })
 		},
@@ -167,7 +168,9 @@ func (b *Broker) heartbeatRequest() *protocol.BrokerHeartbeatRequest {
 	m.CorruptReplicas = metadata.EncodeCorruptReplicas(b.replicas.CorruptReplicas())
 	// A broker that cannot apply metadata would not learn of its leaderships, and so block them.
 	m.WantFence = b.quorum.StalledFor() > b.sessions.timeout()
-	if m.LogSummaries = metadata.EncodeLogSummaries(b.replicas.TakeSummaries()); b.replicas.HasSummariesDue() {
+	summaries := b.replicas.TakeSummaries()
+	m.LogSummaries, m.LogRanks = metadata.EncodeLogSummaries(summaries), metadata.EncodeLogRanks(summaries)
+	if b.replicas.HasSummariesDue() {
 		b.heartbeatNow.Raise()
 	}
 	return m

@@ -56,7 +56,7 @@ func TestTheLastReplicaComesBackWithAnEmptyDisk(t *testing.T) {
 			t.Errorf("min.insync.replicas=%s: %+v; logged as leaderless: %t", minISR, *p, waits)
 		}
 		if waits {
-			if code := c.electUnclean("t"); code != protocol.ErrNone || !c.logged("t-0 continues with the log of broker 1") {
+			if code := c.electUnclean("t"); code != protocol.ErrNone || !c.logged("t-0 continues with the log of broker 2") {
 				t.Errorf("min.insync.replicas=%s: an unclean election: %v", minISR, code)
 			}
 		}

@@ -56,6 +56,8 @@ type Options struct {
 	OnCommitted func(batch []byte)
 	// ReplicaObserver, if not nil, is the same for the steps of the replicas.
 	ReplicaObserver replica.Observer
+	// OnLogComparison, if not nil, is the same for the log comparisons of the controller.
+	OnLogComparison controller.ComparisonObserver
 	// LeaderVariant and ElectionVariant change the replication protocol. Only the simulator sets
 	// them.
 	LeaderVariant   replica.Variant

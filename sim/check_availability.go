@@ -6,7 +6,6 @@ import (
 	"time"
 
 	"barnabas/core/metadata"
-	"barnabas/core/record"
 	"barnabas/sim/client"
 	"barnabas/sim/internal/planinfo"
 	"barnabas/sim/internal/rng"
@@ -186,8 +185,6 @@ func (c *cluster) pendingPartitionsDuring(o *outage) string {
 			case p.AwaitsLogComparison() && len(slices.DeleteFunc(slices.Clone(p.Replicas), o.affects)) < 2 &&
 				// no second log can confirm the unverified one (rule S10)
 				slices.ContainsFunc(slices.Concat(p.ISR, p.ELR), o.affects):
-			// only the absent replica can tell which of two divergent logs is committed (rule S10)
-			case p.AwaitsLogComparison() && slices.ContainsFunc(p.Replicas, o.affects) && c.hasLaterNonMember(p):
 			case p.Leader == metadata.NoLeader || isOut && p.Leader == o.broker.id:
 				return fmt.Sprintf("%s-%d has leader %d and ISR %d", name, id, p.Leader, p.ISR)
 			case c.sim.leaderReplica(p) == nil:
@@ -202,28 +199,6 @@ func (c *cluster) pendingPartitionsDuring(o *outage) string {
 		}
 	}
 	return ""
-}
-
-// hasLaterNonMember reports whether a replica outside the ISR and ELR has records of a later leader
-// epoch than any running member knows.
-func (c *cluster) hasLaterNonMember(p *metadata.Partition) bool {
-	members, others := record.LeaderEpoch(-1), record.LeaderEpoch(-1)
-	for _, id := range p.Replicas {
-		b := c.sim.broker(id)
-		if !b.up {
-			continue
-		}
-		switch log := b.process.Directory().Find(p.TopicID, p.ID); {
-		case log == nil:
-		case p.IsInISROrELR(id):
-			members = max(members, log.Epochs().Latest(), log.Epochs().Before())
-		case log.End() > log.Start():
-			others = max(others, log.Epochs().At(log.End()-1))
-		default:
-			others = max(others, log.Epochs().Before())
-		}
-	}
-	return others > members
 }
 
 // isSoleISRLeader reports whether the broker leads a partition whose ISR has no other member.

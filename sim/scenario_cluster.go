@@ -136,10 +136,6 @@ func (c *scenarioCluster) pendingOnPartition(p *metadata.Partition, whole bool) 
 		// member (rule S10).
 		serving := slices.DeleteFunc(slices.Clone(p.Replicas), func(id int32) bool { return !c.IsServing(id) })
 		isComparable := slices.ContainsFunc(serving, p.IsUnverified) && (len(serving) > 1 || len(p.ISR)+len(p.ELR) == 1)
-		// Only an absent replica can decide between one member and a later, divergent log.
-		if len(serving) < len(p.Replicas) && countServingMembers(p, serving) == 1 && c.sim.cluster.hasLaterNonMember(p) {
-			isComparable = false
-		}
 		if whole || isComparable || slices.ContainsFunc(serving, p.IsEligible) {
 			return "has no leader"
 		}
@@ -159,16 +155,6 @@ func (c *scenarioCluster) pendingOnPartition(p *metadata.Partition, whole bool) 
 		return "has uncommitted records"
 	}
 	return ""
-}
-
-// countServingMembers returns how many of the serving replicas are in the ISR or ELR.
-func countServingMembers(p *metadata.Partition, serving []int32) (n int) {
-	for _, id := range serving {
-		if p.IsInISROrELR(id) {
-			n++
-		}
-	}
-	return n
 }
 
 func (c *scenarioCluster) Crash(id int32, power bool) {

@@ -281,11 +281,16 @@ func (f *fetchOp) readPartition(topic *protocol.FetchTopic, requested *protocol.
 		f.mustRespond = true
 		return nil
 	}
+	if f.isFollower() && requested.NeedsEpochStart {
+		row.EpochStartOffset = int64(p.EpochStart())
+		f.mustRespond = f.mustRespond || offset >= p.EpochStart() // commits wait for the follower (rule S27)
+	}
 	if offset < p.Log.Start() || offset > p.Log.End() || !known || f.isFollower() && p.MustRestartLog(f.replicaID, requested) {
 		f.setOffsets(p, row)
 		return protocol.ErrOffsetOutOfRange
 	}
 	if f.isFollower() {
+		p.SetNeedsEpochStart(f.replicaID, requested.NeedsEpochStart)
 		p.FollowerFetched(f.replicaID, offset, record.Offset(requested.LogStartOffset))
 		if f.sessionPartition != nil {
 			p.AddToSession(f.context.session.follower)

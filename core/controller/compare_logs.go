@@ -30,7 +30,7 @@ type partitionKey struct {
 
 // logReport is the summary of one replica's log.
 type logReport struct {
-	metadata.LogSummary
+	Candidate
 	broker     int32
 	receivedAt task.Instant // when it was first received for this leader epoch
 	announced  bool         // the wait has been logged
@@ -60,7 +60,7 @@ func (c *Controller) ReportLogs(
 		}
 		r := from.add(broker, s, now)
 		reports := c.reportsOf(p)
-		if best := c.bestLog(p, reports, now.Add(-timeout)); best != nil {
+		if best := c.decideComparison(p, reports, now.Add(-timeout)); best != nil {
 			decided[key] = true
 			records = append(records, c.electLog(p, best, reports)...)
 			elected = append(elected, fmt.Sprintf("%s-%d continues at offset %d", p.Topic, p.ID, best.End))
@@ -110,6 +110,7 @@ func (c *Controller) reportsOf(p *metadata.Partition) (reports []*logReport) {
 			continue
 		}
 		if r := from.logs[partitionKey{p.TopicID, p.ID}]; r != nil && r.LeaderEpoch == p.LeaderEpoch {
+			r.IsMember = c.isComparisonMember(p, id)
 			reports = append(reports, r)
 		}
 	}
@@ -132,109 +133,69 @@ func (c *Controller) activeMembers(p *metadata.Partition) []int32 {
 	})
 }
 
-// bestLog returns the log to elect, or nil if the partition has to wait for more reports. Waits
-// that began before the deadline have timed out.
-func (c *Controller) bestLog(p *metadata.Partition, reports []*logReport, deadline task.Instant) *logReport {
-	members := filterReports(reports, func(r *logReport) bool { return c.isComparisonMember(p, r.broker) })
+// decideComparison returns the log to elect, or nil if the partition has to wait for more reports.
+// Waits that began before the deadline have timed out.
+func (c *Controller) decideComparison(p *metadata.Partition, reports []*logReport, deadline task.Instant) *logReport {
+	members := slices.DeleteFunc(slices.Clone(reports), func(r *logReport) bool { return !r.IsMember })
 	if len(members) == 0 {
 		return nil
 	}
-	best := slices.MaxFunc(members, compareLogs)
-	complete := len(reports) == len(p.Replicas)
-	switch {
-	case len(reports) < len(c.activeBrokers(p.Replicas)) && best.receivedAt > deadline:
+	switch member := bestReport(members); {
+	case len(reports) < len(c.activeBrokers(p.Replicas)) && member.receivedAt > deadline:
 		return nil // a live replica is about to report
-	case len(members) > 1:
-		return best
-	case complete:
-	case c.reporters.At(best.broker).firstHeartbeat > deadline:
+	case len(members) > 1, len(reports) == len(p.Replicas):
+	case c.reporters.At(member.broker).firstHeartbeat > deadline:
 		return nil // the other brokers may be starting too
-	case c.allowsUncleanElection(p.Topic):
-		complete = true
-	case len(reports) == 1 && cmp.Or(len(p.ISR)+len(p.ELR), len(p.LastKnownELR)) > 1:
+	case len(reports) == 1 && cmp.Or(len(p.ISR)+len(p.ELR), len(p.LastKnownELR)) > 1 && !c.allowsUncleanElection(p.Topic):
 		return nil // nothing confirms this log, and an absent replica has every committed record
 	}
-	return compareWithNonMembers(best, reports, complete)
+	return bestReport(reports)
 }
 
-// compareWithNonMembers compares the log of the only member with those of replicas that had left
-// the ISR. They may have what the member lost, but they may also have a divergent suffix that was
-// never committed. It returns nil if only a replica that has not reported can tell which is the
-// case.
-func compareWithNonMembers(member *logReport, reports []*logReport, complete bool) *logReport {
-	others := filterReports(reports, func(r *logReport) bool { return r != member && !r.Corrupt })
-	extensions := filterReports(others, func(r *logReport) bool { return r.Covers(&member.LogSummary) })
-	if len(extensions) > 0 {
-		// A suffix from before the member's latest leader epoch was abandoned when that epoch
-		// began.
-		best := slices.MaxFunc(extensions, compareLogs)
-		isAbandoned := best.LastEpoch() >= 0 && best.LastEpoch() < member.LatestEpoch()
-		if best.End > member.End && !isAbandoned || best.End == member.End && member.Corrupt {
-			return best
-		}
+// bestReport applies BestLog to one or more reports.
+func bestReport(reports []*logReport) *logReport {
+	candidates := make([]Candidate, len(reports))
+	for i, r := range reports {
+		candidates[i] = r.Candidate
 	}
-	// A divergent log wins if its records are from a leader epoch after all that the member's
-	// history has seen. An empty log without epochs is known by its offsets alone.
-	seen := member.LatestEpoch()
-	if seen < 0 && member.End > 0 {
-		return member
-	}
-	for _, r := range extensions {
-		seen = max(seen, r.LatestEpoch())
-	}
-	switch newer := filterReports(others, func(r *logReport) bool { return r.LastEpoch() > seen }); {
-	case len(newer) == 0:
-		return member
-	case complete:
-		return slices.MaxFunc(newer, compareLogs)
-	}
-	return nil
+	return reports[BestLog(candidates)]
 }
 
-// compareLogs orders logs from the least to the most complete.
-func compareLogs(a, b *logReport) int {
-	byEpoch := cmp.Compare(a.LastEpoch(), b.LastEpoch())
-	switch {
-	case a.Corrupt && !b.Corrupt:
-		return -1
-	case b.Corrupt && !a.Corrupt:
-		return 1
-	case a.LastEpoch() < 0 || b.LastEpoch() < 0: // an empty log is known by its offsets alone
-		byEpoch = 0
-	}
-	return cmp.Or(byEpoch, cmp.Compare(a.End, b.End), cmp.Compare(a.Start, b.Start))
-}
+// ComparisonObserver is a hook for checkers. It gets a partition as it will be if the result of a log
+// comparison commits, and the members that took part.
+type ComparisonObserver func(after *metadata.Partition, members []int32)
 
 // electLog makes the best log's replica, and the members with an identical log, the verified ISR.
+// Without an ISR or ELR, the election is recorded as unclean.
 func (c *Controller) electLog(p *metadata.Partition, best *logReport, reports []*logReport) []protocol.Record {
 	t := c.newPartitionChange(p)
 	t.isr, t.recovering = nil, p.Recovering || len(p.ISR)+len(p.ELR) == 0
+	var members []int32
 	for _, r := range reports {
-		if r == best || p.IsInISROrELR(r.broker) && compareLogs(r, best) == 0 {
+		isIdentical := compareLogs(&r.Candidate, &best.Candidate) == 0 && compareLastRecords(&r.Candidate, &best.Candidate) == 0
+		if r == best || p.IsInISROrELR(r.broker) && isIdentical {
 			t.isr = append(t.isr, r.broker)
 			t.markVerified(r.broker)
 		}
+		if r.IsMember {
+			members = append(members, r.broker)
+		}
 		delete(c.reporters.At(r.broker).logs, partitionKey{p.TopicID, p.ID})
 	}
-	records, _ := t.build()
+	records, after := t.build()
+	if observe := c.options.OnComparison; observe != nil {
+		observe(&after, members)
+	}
 	return records
 }
 
 // bestReportedReplica returns the replica with the most complete reported log, for an unclean
-// election.
+// election. Unless a member has reported, all active replicas must have, and not all be empty.
 func (c *Controller) bestReportedReplica(p *metadata.Partition) (broker int32, ok bool) {
 	reports := c.reportsOf(p)
-	members := filterReports(reports, func(r *logReport) bool { return c.isComparisonMember(p, r.broker) })
-	if len(members) == 0 {
+	if len(reports) == 0 {
 		return 0, false
 	}
-	best := slices.MaxFunc(members, compareLogs)
-	if len(members) == 1 {
-		best = compareWithNonMembers(best, reports, true)
-	}
-	return best.broker, true
-}
-
-func filterReports(reports []*logReport, keep func(*logReport) bool) []*logReport {
-	return slices.DeleteFunc(slices.Clone(reports), func(r *logReport) bool { return !keep(r) })
+	best, hasMember := bestReport(reports), slices.ContainsFunc(reports, func(r *logReport) bool { return r.IsMember })
+	return best.broker, hasMember || best.End > 0 && len(reports) == len(c.activeBrokers(p.Replicas))
 }

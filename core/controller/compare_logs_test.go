@@ -25,12 +25,14 @@ func (r *harness) crashAndRestart(id int32) {
 	r.append(r.c.Unfence(id))
 }
 
-// logOf returns a log with the end offset and pairs of epoch and start offset.
+// logOf returns a log with the end offset and pairs of epoch and start offset. It has caught up
+// with the last of these epochs.
 func logOf(end record.Offset, epochs ...int) metadata.LogSummary {
 	s := metadata.LogSummary{End: end}
 	for i := 0; i < len(epochs); i += 2 {
 		s.Epochs = append(s.Epochs, metadata.EpochStart{Epoch: record.LeaderEpoch(epochs[i]), Start: record.Offset(epochs[i+1])})
 	}
+	s.HasRank, s.CaughtUpEpoch = true, s.LatestEpoch()
 	return s
 }
 
@@ -56,7 +58,13 @@ func (r *harness) leaderAndISR() string {
 // All brokers are fenced in ID order, and those with a log return after a crash.
 func TestLogComparison(t *testing.T) {
 	type logs = map[int32]metadata.LogSummary
-	corrupt := func(s metadata.LogSummary) metadata.LogSummary { s.Corrupt = true; return s }
+	corrupt := func(end record.Offset, s metadata.LogSummary) metadata.LogSummary {
+		s.Corrupt, s.CorruptEnd = true, end
+		return s
+	}
+	caughtUp := func(e record.LeaderEpoch, s metadata.LogSummary) metadata.LogSummary { s.CaughtUpEpoch = e; return s }
+	older := func(s metadata.LogSummary) metadata.LogSummary { s.HasRank, s.CaughtUpEpoch = false, 0; return s }
+	stale := logOf(30, 0, 0, 1, 10)
 	from := func(start record.Offset, s metadata.LogSummary) metadata.LogSummary { s.Start = start; return s }
 	full, old := logOf(100, 0, 0), logOf(10, 0, 0)
 	for _, c := range []struct {
@@ -69,8 +77,13 @@ func TestLogComparison(t *testing.T) {
 		{"one is restored", "3", logs{1: old, 2: full, 3: full}, "2[2 3]", ""},
 		{"two of three return", "3", logs{1: old, 2: full}, "2[2]", ""},
 		{"a later epoch beats a longer log", "3", logs{1: logOf(200, 0, 0), 2: logOf(100, 0, 0, 1, 50)}, "2[2]", ""},
-		{"an epoch without records does not", "3", logs{1: logOf(10, 0, 0, 1, 10), 2: full}, "2[2]", ""},
-		{"an intact log beats a corrupt one", "3", logs{1: corrupt(logOf(101, 0, 0)), 2: full}, "2[2]", ""},
+		{"so does an epoch without records", "3", logs{1: caughtUp(1, old), 2: full}, "1[1]", ""},
+		{"a non-member can beat two members", "2", logs{1: full, 2: old, 3: old}, "1[1]", ""},
+		{"corruption breaks a tie", "3", logs{1: corrupt(5, full), 2: full}, "2[2]", ""},
+		{"a corrupt log keeps its rank", "3", logs{1: old, 2: corrupt(10, full)}, "2[2]", ""},
+		{"unless no other log reaches the damage", "3", logs{1: old, 2: corrupt(11, full)}, "1[1]", ""},
+		{"or the other log diverges before it", "3", logs{1: full, 2: corrupt(11, stale)}, "1[1]", ""},
+		{"it yields only to an intact member", "2", logs{1: old, 2: corrupt(5, old), 3: corrupt(50, full)}, "3[3]", ""},
 		{"deleted records stay deleted", "3", logs{1: full, 2: from(50, full)}, "2[2]", ""},
 		{"an emptied log is not a short one", "3", logs{1: old, 2: from(100, logOf(100))}, "2[2]", ""},
 		{"one of two members returns alone", "2", logs{2: old}, "-1[]", "-1[]"},
@@ -80,21 +93,20 @@ func TestLogComparison(t *testing.T) {
 		{"the only member is restored", "1", logs{1: logOf(50, 0, 0), 2: full, 3: old}, "2[2]", ""},
 		{"it is restored to an earlier epoch", "1", logs{2: logOf(100, 0, 0, 1, 20), 3: old}, "-1[]", "2[2]"},
 		{"it is restored to before the log start", "1", logs{2: from(90, logOf(100, 4, 90)), 3: old}, "-1[]", "2[2]"},
-		{"it is corrupt", "1", logs{1: old, 2: full, 3: corrupt(full)}, "2[2]", ""},
+		{"it is corrupt", "1", logs{1: old, 2: full, 3: corrupt(50, full)}, "2[2]", ""},
 		{"a suffix that it abandoned loses", "1", logs{1: old, 2: full, 3: logOf(20, 0, 0, 2, 20)}, "3[3]", ""},
 		{"a divergent suffix loses", "1", logs{1: old, 2: logOf(30, 0, 0, 1, 10), 3: logOf(20, 0, 0, 2, 20)}, "3[3]", ""},
 		{"a shorter log loses to one without epochs", "1", logs{1: old, 2: full, 3: from(150, logOf(150))}, "3[3]", ""},
-		{"so does one that missed its log start", "1", logs{1: old, 2: full, 3: from(50, logOf(50))}, "3[3]", ""},
+		{"so does one that missed its epoch", "1", logs{1: old, 2: full, 3: caughtUp(1, from(50, logOf(50)))}, "3[3]", ""},
 		{"one that continues it wins", "1", logs{1: old, 2: from(50, logOf(99, 0, 50)), 3: from(50, logOf(50))}, "2[2]", ""},
 		{"an emptied log is extended", "1", logs{1: old, 2: full, 3: from(50, logOf(50, 0, 49))}, "2[2]", ""},
-		{"but not by a divergent one", "2", logs{1: logOf(99, 4, 0), 3: from(50, logOf(50, 0, 49))}, "-1[]", "-1[]"},
-		{"a newer divergent log needs all reports", "1", logs{2: logOf(30, 0, 0, 1, 10), 3: logOf(20, 0, 0)}, "-1[]", "-1[]"},
-		{"it wins then", "1", logs{1: old, 2: logOf(30, 0, 0, 1, 10), 3: logOf(20, 0, 0)}, "2[2]", ""},
-		{
-			"unless a later leader had the member's log", "1",
-			logs{1: logOf(20, 0, 0, 2, 20), 2: logOf(30, 0, 0, 1, 10), 3: logOf(20, 0, 0)},
-			"3[3]", "",
-		},
+		{"a stale log loses to a follower of a later leader", "1", logs{1: old, 2: stale, 3: caughtUp(2, full)}, "3[3]", ""},
+		{"also as a restored member", "2", logs{2: stale, 3: caughtUp(2, full)}, "3[3]", ""},
+		{"it beats a member that missed its epoch", "1", logs{2: stale, 3: full}, "-1[]", "2[2]"},
+		{"older release: a divergent non-member loses", "1", logs{1: caughtUp(1, old), 2: stale, 3: older(full)}, "3[3]", ""},
+		{"older release: an extension wins", "1", logs{1: old, 2: full, 3: older(old)}, "2[2]", ""},
+		{"older release: last records rank members", "2", logs{2: caughtUp(1, old), 3: older(full)}, "3[3]", ""},
+		{"older release: a corrupt member loses", "2", logs{2: old, 3: older(corrupt(0, full))}, "2[2]", ""},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			r := newHarness(t, 3)

@@ -39,6 +39,8 @@ type Options struct {
 	IsController func(node int32) bool
 	// ElectionVariant is nil for the standard protocol.
 	ElectionVariant ElectionVariant
+	// OnComparison may be nil.
+	OnComparison ComparisonObserver
 }
 
 // The record versions that the controller writes.

@@ -17,6 +17,12 @@ type LogSummary struct {
 	// Epochs are the log's newest leader epochs, ascending. The last one may have no records. For a log
 	// whose records were all deleted, the first is the epoch of its last record, if that is known.
 	Epochs []EpochStart
+
+	// HasRank is set if the broker's release reports the fields below.
+	HasRank bool
+	// CaughtUpEpoch is the newest leader epoch whose start offset the log has reached, or -1.
+	CaughtUpEpoch record.LeaderEpoch
+	CorruptEnd    record.Offset // the end of the last corrupt range, or 0
 }
 
 // EpochStart is the offset at which a leader epoch begins.
@@ -101,4 +107,29 @@ func DecodeLogSummaries(p []byte) (summaries []LogSummary, err error) {
 		return nil, r.Err()
 	}
 	return summaries, nil
+}
+
+// EncodeLogRanks returns the value of BrokerHeartbeatRequest.LogRanks: the fields of each summary
+// that older releases do not know.
+func EncodeLogRanks(summaries []LogSummary) []byte {
+	w := protocol.NewWriter(nil)
+	for _, s := range summaries {
+		w.Int32(int32(s.CaughtUpEpoch))
+		w.Int64(int64(s.CorruptEnd))
+	}
+	return w.Buffer()
+}
+
+// DecodeLogRanks adds those fields to the summaries of the same heartbeat, unless p is empty.
+func DecodeLogRanks(p []byte, summaries []LogSummary) error {
+	const field = "BrokerHeartbeatRequest.LogRanks"
+	if len(p) == 0 {
+		return nil
+	}
+	r := protocol.NewReader(p, 0)
+	for i := range summaries {
+		s := &summaries[i]
+		s.HasRank, s.CaughtUpEpoch, s.CorruptEnd = true, record.LeaderEpoch(r.Int32(field)), record.Offset(r.Int64(field))
+	}
+	return r.Err()
 }

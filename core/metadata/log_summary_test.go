@@ -22,3 +22,17 @@ func TestLogSummariesRoundTripAndRejectTruncatedInput(t *testing.T) {
 		}
 	}
 }
+
+func TestLogRanksAreOptional(t *testing.T) {
+	want := []LogSummary{{HasRank: true, CaughtUpEpoch: -1}, {HasRank: true, CaughtUpEpoch: 7, CorruptEnd: 1 << 40}}
+	p, got := EncodeLogRanks(want), make([]LogSummary, 2)
+	if err := DecodeLogRanks(nil, got); err != nil || got[0].HasRank {
+		t.Errorf("without ranks: got %+v, %v", got, err)
+	}
+	if err := DecodeLogRanks(p, got); err != nil || !reflect.DeepEqual(got, want) {
+		t.Errorf("got %+v, %v; want %+v", got, err, want)
+	}
+	if DecodeLogRanks(p[:len(p)-1], got) == nil {
+		t.Error("truncated ranks were accepted")
+	}
+}

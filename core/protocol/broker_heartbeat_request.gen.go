@@ -12,6 +12,7 @@ type BrokerHeartbeatRequest struct {
 	OfflineLogDirs        []UUID // 1+, tag 0
 	CordonedLogDirs       []UUID // 2+, nullable, tag 1
 	CorruptReplicas       []byte // tag 50
+	LogRanks              []byte // tag 62
 	LogSummaries          []byte // tag 63
 }
 
@@ -70,6 +71,9 @@ func (m *BrokerHeartbeatRequest) code(c *coder, version int16) {
 		if len(m.CorruptReplicas) > 0 {
 			sent |= 1 << 50
 		}
+		if len(m.LogRanks) > 0 {
+			sent |= 1 << 62
+		}
 		if len(m.LogSummaries) > 0 {
 			sent |= 1 << 63
 		}
@@ -91,6 +95,8 @@ func (m *BrokerHeartbeatRequest) code(c *coder, version int16) {
 				}
 			case t.tag == 50:
 				c.bytes(&m.CorruptReplicas, false, "BrokerHeartbeatRequest.CorruptReplicas")
+			case t.tag == 62:
+				c.bytes(&m.LogRanks, false, "BrokerHeartbeatRequest.LogRanks")
 			case t.tag == 63:
 				c.bytes(&m.LogSummaries, false, "BrokerHeartbeatRequest.LogSummaries")
 			default:

@@ -265,6 +265,10 @@ var extensions = map[string]bool{
 	"FetchPartitionData.Cleanup":          true,
 	"FetchRequest.WallClockMs":            true,
 	"FetchResponse.WallClockMs":           true,
+
+	"BrokerHeartbeatRequest.LogRanks":     true,
+	"FetchPartition.NeedsEpochStart":      true,
+	"FetchPartitionData.EpochStartOffset": true,
 }
 
 // kafkaFieldCount returns the number of a struct's fields, excluding any extension.

@@ -268,7 +268,7 @@ func (m *FetchTopic) decode(r *Reader, version int16) {
 	if version >= 13 {
 		m.TopicId = r.UUID("FetchTopic.TopicId")
 	}
-	if n := r.ArrayLen(flexible, false, leastFetchPartition(version), 88, "FetchTopic.Partitions"); n > 0 {
+	if n := r.ArrayLen(flexible, false, leastFetchPartition(version), 96, "FetchTopic.Partitions"); n > 0 {
 		m.Partitions = reuseSlice(m.Partitions, n)
 		for i := range m.Partitions {
 			m.Partitions[i].decode(r, version)
@@ -375,6 +375,7 @@ type FetchPartition struct {
 	PartitionMaxBytes  int32
 	ReplicaDirectoryId UUID                 // 17+, tag 0
 	HighWatermark      int64                // 18+, tag 1
+	NeedsEpochStart    bool                 // 18+, tag 63
 	Cleanup            FetchFollowerCleanup // 18+, tag 65
 }
 
@@ -418,6 +419,9 @@ func (m *FetchPartition) encode(w *Writer, version int16) {
 		if version >= 18 && m.HighWatermark != 9223372036854775807 {
 			tags++
 		}
+		if version >= 18 && m.NeedsEpochStart {
+			tags++
+		}
 		if version >= 18 && !m.Cleanup.isDefault() {
 			tags++
 		}
@@ -430,6 +434,11 @@ func (m *FetchPartition) encode(w *Writer, version int16) {
 		if version >= 18 && m.HighWatermark != 9223372036854775807 {
 			start := w.beginTag(1)
 			w.Int64(m.HighWatermark)
+			w.endTag(start)
+		}
+		if version >= 18 && m.NeedsEpochStart {
+			start := w.beginTag(63)
+			w.Bool(m.NeedsEpochStart)
 			w.endTag(start)
 		}
 		if version >= 18 && !m.Cleanup.isDefault() {
@@ -465,6 +474,9 @@ func (m *FetchPartition) decode(r *Reader, version int16) {
 			case tag == 1 && version >= 18:
 				m.HighWatermark = r.Int64("FetchPartition.HighWatermark")
 				r.leaveTag(outer, "FetchPartition.HighWatermark")
+			case tag == 63 && version >= 18:
+				m.NeedsEpochStart = r.Bool("FetchPartition.NeedsEpochStart")
+				r.leaveTag(outer, "FetchPartition.NeedsEpochStart")
 			case tag == 65 && version >= 18:
 				m.Cleanup.decode(r, version)
 				r.leaveTag(outer, "FetchPartition.Cleanup")

@@ -185,7 +185,7 @@ func (m *FetchableTopicResponse) decode(r *Reader, version int16) {
 	if version >= 13 {
 		m.TopicId = r.UUID("FetchableTopicResponse.TopicId")
 	}
-	if n := r.ArrayLen(flexible, false, leastFetchPartitionData(version), 176, "FetchableTopicResponse.Partitions"); n > 0 {
+	if n := r.ArrayLen(flexible, false, leastFetchPartitionData(version), 184, "FetchableTopicResponse.Partitions"); n > 0 {
 		m.Partitions = reuseSlice(m.Partitions, n)
 		for i := range m.Partitions {
 			m.Partitions[i].decode(r, version)
@@ -259,6 +259,7 @@ type FetchPartitionData struct {
 	AbortedTransactions  []FetchAbortedTransaction // nullable
 	PreferredReadReplica int32                     // 11+
 	Records              Records                   // nullable
+	EpochStartOffset     int64                     // 18+, tag 63
 	Cleanup              FetchLeaderCleanup        // 18+, tag 65
 }
 
@@ -275,6 +276,7 @@ func (m *FetchPartitionData) Default() {
 		LogStartOffset:       -1,
 		AbortedTransactions:  []FetchAbortedTransaction{},
 		PreferredReadReplica: -1,
+		EpochStartOffset:     -1,
 	}
 	m.DivergingEpoch.Default()
 	m.CurrentLeader.Default()
@@ -320,6 +322,9 @@ func (m *FetchPartitionData) encode(w *Writer, version int16) {
 		if !m.SnapshotId.isDefault() {
 			tags++
 		}
+		if version >= 18 && m.EpochStartOffset != -1 {
+			tags++
+		}
 		if version >= 18 && !m.Cleanup.isDefault() {
 			tags++
 		}
@@ -337,6 +342,11 @@ func (m *FetchPartitionData) encode(w *Writer, version int16) {
 		if !m.SnapshotId.isDefault() {
 			start := w.beginTag(2)
 			m.SnapshotId.encode(w, version)
+			w.endTag(start)
+		}
+		if version >= 18 && m.EpochStartOffset != -1 {
+			start := w.beginTag(63)
+			w.Int64(m.EpochStartOffset)
 			w.endTag(start)
 		}
 		if version >= 18 && !m.Cleanup.isDefault() {
@@ -384,6 +394,9 @@ func (m *FetchPartitionData) decode(r *Reader, version int16) {
 			case tag == 2:
 				m.SnapshotId.decode(r, version)
 				r.leaveTag(outer, "FetchPartitionData.SnapshotId")
+			case tag == 63 && version >= 18:
+				m.EpochStartOffset = r.Int64("FetchPartitionData.EpochStartOffset")
+				r.leaveTag(outer, "FetchPartitionData.EpochStartOffset")
 			case tag == 65 && version >= 18:
 				m.Cleanup.decode(r, version)
 				r.leaveTag(outer, "FetchPartitionData.Cleanup")

@@ -177,7 +177,10 @@ func (b *broker) publish(batch []byte) {
 
 // crash kills the process. With power set, unsynced data is lost too.
 func (b *broker) crash(power bool) {
-	b.machine.Crash(power)
+	durable := b.machine.Disk.Snapshot()
+	if b.machine.Crash(power); power {
+		b.machine.Disk.Restore(durable) // a power loss alone keeps unsynced data at random
+	}
 	b.ready, b.process = false, nil
 }
 

@@ -49,6 +49,7 @@ func (p *Partition) expectsResponseFrom(f *fetcher) bool {
 // before fetching it again.
 func (p *Partition) handleFetchedPartition(row *protocol.FetchPartitionData) (backOff bool) {
 	probe := p.manager.env.Probe
+	p.fetchState.matchesLeader = false
 	switch {
 	case row.ErrorCode == protocol.ErrOffsetOutOfRange:
 		return p.handleOutOfRange(row)
@@ -67,7 +68,7 @@ func (p *Partition) handleFetchedPartition(row *protocol.FetchPartitionData) (ba
 		if epoch < 0 {
 			end = p.Log.Start()
 		}
-		p.truncate(min(end, record.Offset(row.DivergingEpoch.EndOffset)))
+		p.truncateDivergent(min(end, record.Offset(row.DivergingEpoch.EndOffset)))
 		probe.Sometimes(env.ProbeFollowerTruncated)
 		return false
 	}
@@ -90,11 +91,13 @@ func (p *Partition) handleFetchedPartition(row *protocol.FetchPartitionData) (ba
 			if !lacked && !p.fetchState.journalBusy { // a full disk is logged only once
 				p.manager.env.Talk.Say("replica of " + p.Log.Name + ": " + err.Error())
 			}
+			p.matchLeader(row)
 			return !p.wantsToLeaveISR()
 		}
 		p.markAppended()
 	}
 	p.followLeaderOffsets(row.HighWatermark, row.LogStartOffset)
+	p.matchLeader(row)
 	return false
 }
 
@@ -144,7 +147,8 @@ func (p *Partition) handleOutOfRange(row *protocol.FetchPartitionData) (backOff 
 	// one that set this log's start: a broker follows only metadata as new as its registration.
 	isEmpty := p.Log.Start() == p.Log.End() && p.Log.Epochs().Latest() < 0
 	if isEmpty && 0 <= leaderStart && leaderStart < p.Log.Start() {
-		if row.HighWatermark < int64(p.Log.Start()) { // otherwise the leader may only have deleted less
+		// A leader whose log reaches this offset may only have deleted less.
+		if max(row.HighWatermark, row.EpochStartOffset) < int64(p.Log.Start()) {
 			p.reportDataLoss(leaderStart, p.Log.Start())
 		}
 		p.fetchState.leaderHighWatermark = 0

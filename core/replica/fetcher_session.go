@@ -26,6 +26,9 @@ type fetchState struct {
 	lastSent            protocol.FetchPartition
 	leaderHighWatermark record.Offset // as last received; may exceed this replica's log end
 	bootstrap           *Bootstrap    // set while the log ends below the leader's local start offset
+
+	matchesLeader    bool          // the last response showed that the log is a prefix of the leader's
+	leaderEpochStart record.Offset // from that response, or -1
 }
 
 // delayedPartition is a partition that is not fetched until the given time, because of an error or
@@ -141,8 +144,8 @@ func (f *fetcher) updateSession(response *protocol.FetchResponse) bool {
 	return true
 }
 
-// buildRequest returns the next request, or false while a log's end or start offset is not durable
-// yet. A follower reports only durable offsets (rule S2).
+// buildRequest returns the next request, or false while a log's offsets or caught-up epoch are not
+// durable yet. A follower reports only durable offsets (rule S2).
 func (f *fetcher) buildRequest() (request *protocol.FetchRequest, durable bool) {
 	if f.sessionEpoch == 0 {
 		f.resetSession()
@@ -153,6 +156,9 @@ func (f *fetcher) buildRequest() (request *protocol.FetchRequest, durable bool) 
 		}
 		p.clearForBootstrap()
 		if p.fetchOffset() < p.Log.End() || p.Log.DurableStart() < p.Log.Start() {
+			return nil, false
+		}
+		if p.Log.DurableEnd() == p.Log.End() && p.isStoringEpoch() {
 			return nil, false
 		}
 	}
@@ -236,6 +242,7 @@ func (f *fetcher) addPartition(request *protocol.FetchRequest, p *Partition) (el
 	row.Partition, row.CurrentLeaderEpoch, row.FetchOffset = p.ID, int32(p.epoch), int64(p.fetchOffset())
 	row.LastFetchedEpoch, row.LogStartOffset = int32(p.Log.Epochs().Latest()), int64(p.Log.DurableStart())
 	row.PartitionMaxBytes, row.HighWatermark = p.maxFetchBytes(), int64(p.highWatermark)
+	row.NeedsEpochStart = !p.hasStoredEpoch()
 	if p.fetchState.leavingISR = p.wantsToLeaveISR(); p.fetchState.leavingISR {
 		row.FetchOffset = int64(p.highWatermark - 1)
 		f.requestsISRLeave = true

@@ -85,7 +85,7 @@ func (p *Partition) canJoinISR(id int32, f *follower) bool {
 	}) {
 		return false
 	}
-	reachedEpochStart := f.durableEnd >= p.epochStart
+	reachedEpochStart := f.durableEnd >= p.epochStart && !f.needsEpochStart
 	if mutant.On(mutant.JoinsBehindEpochStart) {
 		reachedEpochStart = true
 	}

@@ -41,6 +41,8 @@ type follower struct {
 	backlog      backlog
 	cleanup      cleanupReport
 	fetchProgress
+
+	needsEpochStart bool // it has not stored this leader epoch yet (rule S27)
 }
 
 // Partition is one replica of a partition on this broker.
@@ -287,7 +289,7 @@ func (p *Partition) committableEnd() record.Offset {
 	if mutant.On(mutant.WatermarkUnderMinISR) {
 		isUnderMinISR = false
 	}
-	if isUnderMinISR {
+	if isUnderMinISR || !p.hasStoredEpoch() {
 		return -1
 	}
 	least, isr := p.Log.DurableEnd(), p.maximalISR()
@@ -302,7 +304,7 @@ func (p *Partition) committableEnd() record.Offset {
 			continue
 		}
 		f := p.followers.At(id)
-		if f == nil {
+		if f == nil || f.needsEpochStart {
 			return -1
 		}
 		least = min(least, f.durableEnd)
@@ -381,6 +383,7 @@ func (p *Partition) applyMetadata(m *metadata.Partition, minISR int) {
 	was := p.role
 	changed := epoch != p.epoch || m.Leader != p.leader
 	if !changed {
+		p.maybeStoreEpoch()
 		p.markFetchDirty()
 		p.addMissingFollowers()
 		p.logISRChange(before)
@@ -442,6 +445,7 @@ func (p *Partition) becomeLeader() {
 	if p.epoch > p.Log.Epochs().Latest() {
 		p.Log.BeginEpoch(p.epoch)
 	}
+	p.maybeStoreEpoch()
 	p.followers = ordered.Map[int32, *follower]{}
 	p.addMissingFollowers()
 	p.advanceHighWatermark()

@@ -69,7 +69,8 @@ func (p *Partition) maybeVerifyISR() {
 	o := &p.manager.options
 	for _, id := range p.verification.unverified {
 		f := p.followers.At(id)
-		if f != nil && f.durableEnd >= 0 && p.IsInSync(id) && o.IsAlive(id) && f.brokerEpoch == o.BrokerEpochOf(id) {
+		if f != nil && f.durableEnd >= 0 && !f.needsEpochStart && p.IsInSync(id) &&
+			o.IsAlive(id) && f.brokerEpoch == o.BrokerEpochOf(id) {
 			p.maybeAlterISR()
 			return
 		}
@@ -131,7 +132,7 @@ func (m *Manager) TakeSummaries() (summaries []metadata.LogSummary) {
 	for len(summaries) < summariesPerHeartbeat && m.HasSummariesDue() {
 		p := m.summariesDue.Pop()
 		p.verification.summaryDue = false
-		if p.Log.DurableEnd() == p.Log.End() { // only durable records are reported (rule S1)
+		if p.Log.DurableEnd() == p.Log.End() && !p.isStoringEpoch() { // only durable state is reported (rule S1)
 			summaries = append(summaries, p.summary())
 		}
 	}
@@ -142,6 +143,10 @@ func (p *Partition) summary() metadata.LogSummary {
 	s := metadata.LogSummary{
 		TopicID: p.Log.TopicID, Partition: p.ID, LeaderEpoch: int32(p.epoch),
 		Start: p.Log.Start(), End: p.Log.End(), Corrupt: len(p.Log.CorruptRanges()) > 0,
+		HasRank: true, CaughtUpEpoch: p.Log.CaughtUpEpoch(),
+	}
+	for _, corrupt := range p.Log.CorruptRanges() {
+		s.CorruptEnd = max(s.CorruptEnd, corrupt[1])
 	}
 	epochs := p.Log.Epochs().All()
 	if before := p.Log.Epochs().Before(); before >= 0 && s.Start == s.End {

@@ -107,3 +107,52 @@ func playWrongDisks(r *scenario.Run) {
 	}
 	expectValues(r, "a", "b")
 }
+
+// playStaleReplica has a leader commit a record of an earlier epoch without writing in its own. A
+// stale replica has another record at that offset, from an epoch in between.
+func playStaleReplica(r *scenario.Run) {
+	a, b, c := createElectionTopic(r, "2")
+	r.Write(electionTopic, 0, r.Values("base"))
+	r.Cut(b, a, c)
+	appendAndCrash(r, a, "committed")
+	appendAndCrash(r, b, "abandoned")
+	backup := r.Disk(b).Snapshot()
+	r.Mend()
+	r.Start(a)
+	r.Settle()
+	r.Sleep(time.Second)
+	scenario.Same(r, "the high watermark", replicaAt(r, c, electionTopic, 0).HighWatermark(), 2)
+	if r.OneIn(2) {
+		r.Step("both ISR members crash, and the leader loses its disk")
+		r.Kill(a)
+		r.Kill(c)
+		r.Wipe(c)
+	} else {
+		r.Step("broker %d rejoins the ISR, all crash, and it is restored from a backup", b)
+		r.Start(b)
+		r.Calm()
+		for _, id := range []int32{c, a, b} {
+			r.Kill(id)
+			r.Settle()
+		}
+		r.Cluster.(scenario.Copies).Restore(b, backup)
+	}
+	r.Settle()
+	r.Start(a, b, c)
+	expectValues(r, "base", "committed")
+}
+
+// appendAndCrash waits until the broker leads, appends a record that cannot commit, and kills it.
+func appendAndCrash(r *scenario.Run, id int32, value string) {
+	r.Step("broker %d appends %q and crashes", id, value)
+	r.Within(scenario.Patience, func() string {
+		if !replicaAt(r, id, electionTopic, 0).IsLeader() {
+			return fmt.Sprintf("broker %d does not lead", id)
+		}
+		return ""
+	})
+	request := r.ProduceRequest(electionTopic, 0, r.Values(value).Bytes())
+	request.TimeoutMs = 1000
+	r.Expect(scenario.Ask[protocol.Message](r.To(id), request, scenario.Latest), protocol.ErrRequestTimedOut)
+	r.Kill(id)
+}

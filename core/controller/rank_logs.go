@@ -1,0 +1,91 @@
+package controller
+
+import (
+	"cmp"
+	"slices"
+
+	"barnabas/core/metadata"
+)
+
+// Candidate is a replica in a log comparison.
+type Candidate struct {
+	metadata.LogSummary
+	// IsMember is set if the replica has received every committed record. It may have lost some since.
+	IsMember bool
+}
+
+// BestLog returns the index of the candidate to elect, or -1 if there is none. It ranks logs by
+// caught-up epoch and then by end offset. A log that ranks at least as high as a member that has
+// lost nothing has every committed record (rule S27). Of equal candidates the first wins.
+func BestLog(candidates []Candidate) int {
+	compare, mayWin := compareLogs, func(*Candidate) bool { return true }
+	if slices.ContainsFunc(candidates, func(c Candidate) bool { return c.IsMember && !c.HasRank }) {
+		// A member runs an older release. The epoch of the last record ranks only members correctly,
+		// so any other log must extend the best of theirs.
+		compare = compareLastRecords
+		member := &candidates[bestOf(candidates, compare, func(c *Candidate) bool { return c.IsMember })]
+		mayWin = func(c *Candidate) bool { return c == member || c.Covers(&member.LogSummary) }
+	}
+	return bestOf(candidates, compare, mayWin)
+}
+
+// bestOf returns the index of the greatest candidate that may win, or -1. A log that cannot be
+// repaired yields to a member without corruption, because no follower could fetch past the damage.
+func bestOf(candidates []Candidate, compare func(a, b *Candidate) int, mayWin func(*Candidate) bool) int {
+	hasIntactMember := slices.ContainsFunc(candidates, func(c Candidate) bool { return c.IsMember && !c.Corrupt })
+	best := -1
+	for i := range candidates {
+		c := &candidates[i]
+		if !mayWin(c) || c.Corrupt && hasIntactMember && !isRepairable(c, candidates) {
+			continue
+		}
+		if best < 0 || compare(c, &candidates[best]) > 0 {
+			best = i
+		}
+	}
+	return best
+}
+
+// isRepairable reports whether another log may share a corrupt log's records up to the last corrupt
+// one. Older releases do not repair ranges.
+func isRepairable(c *Candidate, candidates []Candidate) bool {
+	last := c.CorruptEnd - 1
+	return c.HasRank && slices.ContainsFunc(candidates, func(other Candidate) bool {
+		ours, theirs := c.EpochAt(last), other.EpochAt(last)
+		return other.End > last && other.CorruptEnd != c.CorruptEnd && (ours == theirs || ours < 0 || theirs < 0)
+	})
+}
+
+// compareLogs orders logs from the least to the most complete. Every log, even an empty one, has
+// reached the start of epoch 0.
+func compareLogs(a, b *Candidate) int {
+	byEpoch := cmp.Compare(max(a.CaughtUpEpoch, a.LastEpoch(), 0), max(b.CaughtUpEpoch, b.LastEpoch(), 0))
+	return cmp.Or(byEpoch, compareEnds(a, b))
+}
+
+// compareLastRecords is compareLogs without caught-up epochs. An empty log without epochs is known
+// by its offsets alone.
+func compareLastRecords(a, b *Candidate) int {
+	if a.LastEpoch() < 0 || b.LastEpoch() < 0 {
+		return compareEnds(a, b)
+	}
+	return cmp.Or(cmp.Compare(a.LastEpoch(), b.LastEpoch()), compareEnds(a, b))
+}
+
+// compareEnds orders logs by end offset. Ties go to a log without corruption, then to a member, and
+// then to the log that has applied more deletions.
+func compareEnds(a, b *Candidate) int {
+	return cmp.Or(cmp.Compare(a.End, b.End),
+		compareBools(!a.Corrupt, !b.Corrupt), compareBools(a.IsMember, b.IsMember), cmp.Compare(a.Start, b.Start))
+}
+
+// compareBools orders false before true.
+func compareBools(a, b bool) int {
+	switch {
+	case a == b:
+		return 0
+	case a:
+		return 1
+	}
+	return -1
+}

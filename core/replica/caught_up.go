@@ -1,0 +1,67 @@
+package replica
+
+import (
+	"barnabas/core/protocol"
+	"barnabas/core/record"
+)
+
+// A replica's caught-up epoch is the newest leader epoch whose start offset its log has reached
+// while matching that leader's log. Elections rank logs by it, so a leader commits nothing and adds
+// no replica to the ISR until the replicas concerned have stored its epoch (rule S27).
+//
+// A follower sets NeedsEpochStart in its fetches until it has stored the epoch, and the leader
+// responds with EpochStartOffset. A follower of an older release never sets it, and counts at once.
+
+// hasStoredEpoch reports whether the current leader epoch is the durable caught-up epoch. Epoch 0
+// starts with an empty log, and a partition's only replica is never ranked, so neither needs that.
+func (p *Partition) hasStoredEpoch() bool {
+	return p.epoch == 0 || len(p.replicas) == 1 || p.Log.DurableCaughtUpEpoch() >= p.epoch
+}
+
+// isStoringEpoch reports whether the caught-up epoch awaits its journal commit.
+func (p *Partition) isStoringEpoch() bool {
+	return p.Log.DurableCaughtUpEpoch() < p.Log.CaughtUpEpoch()
+}
+
+// maybeStoreEpoch stores the current leader epoch if the log has caught up with it.
+func (p *Partition) maybeStoreEpoch() {
+	if p.epoch > 0 && len(p.replicas) > 1 && p.isWritable() && p.hasCaughtUp() {
+		p.Log.SetCaughtUpEpoch(p.epoch)
+	}
+}
+
+// matchLeader is called for a response that shows the log to be a prefix of the leader's.
+func (p *Partition) matchLeader(row *protocol.FetchPartitionData) {
+	p.fetchState.matchesLeader, p.fetchState.leaderEpochStart = true, record.Offset(row.EpochStartOffset)
+	p.maybeStoreEpoch()
+}
+
+func (p *Partition) hasCaughtUp() bool {
+	switch s := &p.fetchState; {
+	case !s.matchesLeader:
+		return p.role == roleLeader
+	case s.leaderEpochStart < 0:
+		// A leader of an older release sends no offset. An in-sync replica has all that earlier
+		// leaders committed, which is what the ranking relies on.
+		return p.isVerifiedInSync(p.manager.self)
+	default:
+		return p.Log.End() >= s.leaderEpochStart
+	}
+}
+
+// truncateDivergent truncates the log where it diverges from the leader's. If nothing else is removed,
+// the log keeps its committed records, and so must keep the caught-up epoch that ranks them.
+func (p *Partition) truncateDivergent(end record.Offset) {
+	epoch := p.Log.CaughtUpEpoch()
+	if p.truncate(end); p.Log.End() == end {
+		p.Log.SetCaughtUpEpoch(epoch)
+	}
+}
+
+// SetNeedsEpochStart records whether a follower has yet to store this leader's epoch. Call it before
+// FollowerFetched. A delayed fetch does not undo what an in-sync follower has confirmed.
+func (p *Partition) SetNeedsEpochStart(id int32, needs bool) {
+	if f := p.followers.At(id); f != nil && (!needs || f.durableEnd < 0 || !p.isVerifiedInSync(id)) {
+		f.needsEpochStart = needs
+	}
+}
