@@ -187,7 +187,7 @@ perf-broker DIR='':
 explore STATES='3000000':
     go test ./core/storage ./core/storage/journal -run '^TestEveryCrashOfASmallWorldRecovers' -count=1 -v -timeout 30m -explore.seeds 5
     go test ./core/raft ./core/controller -run '^TestSmall(Worlds|Partitions)$' -count=1 -v -timeout 2h -explore.most {{STATES}}
-    go test ./fuzz/explore -run '^TestReplicationInvariants$' -count=1 -v -timeout 1h -explore.large
+    go test ./fuzz/explore -run '^TestReplication(Invariants|Ranking)$' -count=1 -v -timeout 1h -explore.large
 
 # Inject every kind of failure into every disk operation of a data directory.
 sweep:

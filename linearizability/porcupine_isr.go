@@ -20,12 +20,15 @@ import (
 //     Within a leader epoch a write can only shrink the ISR.
 //   - An advance of the high watermark is a read: every replica in the register's ISR must have
 //     reached the new value. The read of a deposed leader must take effect before the election.
+//   - An election reads the last committed record. Its winner must have that record, unless the
+//     election is unclean or no intact member took part.
 
 // isrRegister is the state of the register.
 type isrRegister struct {
 	epoch, leaderEpoch int32
 	isr                []int32
-	highWatermark      int64 // the highest of this leader epoch
+	highWatermark      int64     // the highest of this leader epoch
+	committed          isrRecord // the last committed record, which outlives elections
 }
 
 // isrOperation is an operation on the register. At most one of record, request and advance is set;
@@ -41,6 +44,10 @@ type isrOperation struct {
 	accepted bool
 	reached  int64   // request: the lowest durable end offset in its ISR, at the next record
 	behind   []int32 // advance: the replicas that had not reached it
+	// committed is the last record of an advance. It is unset for a deposed leader, whose successor
+	// may have fetched the record after its election.
+	committed isrRecord
+	election  *isrElection // set for a record that elects a leader
 }
 
 func isrModel() porcupine.Model {
@@ -49,7 +56,8 @@ func isrModel() porcupine.Model {
 		Step: func(state, input, _ any) (bool, any) { return state.(isrRegister).step(input.(*isrOperation)) },
 		Equal: func(a, b any) bool {
 			x, y := a.(isrRegister), b.(isrRegister)
-			return x.epoch == y.epoch && x.leaderEpoch == y.leaderEpoch && x.highWatermark == y.highWatermark && slices.Equal(x.isr, y.isr)
+			return x.epoch == y.epoch && x.leaderEpoch == y.leaderEpoch && x.highWatermark == y.highWatermark &&
+				x.committed == y.committed && slices.Equal(x.isr, y.isr)
 		},
 	}
 }
@@ -64,12 +72,21 @@ func (r isrRegister) step(o *isrOperation) (bool, any) {
 		return o.reached >= r.highWatermark, r
 	case o.advance != nil:
 		r.highWatermark = max(r.highWatermark, o.advance.HighWatermark)
+		if o.committed.end > r.committed.end {
+			r.committed = o.committed
+		}
 		isBehind := slices.ContainsFunc(o.behind, func(id int32) bool { return slices.Contains(r.isr, id) })
 		return o.advance.LeaderEpoch == r.leaderEpoch && !isBehind, r
 	case o.record == nil:
 		return true, isrRegister{epoch: replication.None}
 	}
-	next := isrRegister{o.record.Epoch, o.record.LeaderEpoch, o.record.ISR, r.highWatermark}
+	next := isrRegister{o.record.Epoch, o.record.LeaderEpoch, o.record.ISR, r.highWatermark, r.committed}
+	if e := o.election; e != nil && !e.logs.has(e.winner, r.committed) {
+		if e.hadIntactMember(r.committed) {
+			return false, r
+		}
+		next.committed = isrRecord{}
+	}
 	if next.leaderEpoch != r.leaderEpoch {
 		next.highWatermark = 0
 	}
@@ -89,6 +106,7 @@ type isrHistory struct {
 	open       []int              // the indexes in operations of the requests that can still take effect
 	leaders    map[int32]int64    // the high watermark of each leader epoch
 	reached    map[isrReplica]int64
+	logs       isrLogs
 	// advance is the last operation, if that is an advance. The next one of its leader is merged
 	// into it, since most events are advances.
 	advance *isrOperation
@@ -114,6 +132,7 @@ func (h *isrHistory) add(at int, step replication.Step) {
 			h.operations[i].Return, h.advance = int64(at), nil
 		}
 	case *replication.ReplicaState:
+		h.logs.add(s)
 		key := isrReplica{s.Broker, s.LeaderEpoch}
 		h.reached[key] = max(h.reached[key], s.DurableEnd)
 		if s.Leader != s.Broker {
@@ -166,6 +185,7 @@ func (h *isrHistory) addRecord(at int, s *replication.PartitionState) {
 			return // only a config has changed
 		}
 		o.mayGrow = s.Epoch != before.Epoch+1 || !h.observed[before.Leader]
+		o.election = h.logs.election(before, s)
 	}
 	h.closeRequests(int64(at))
 	h.records = append(h.records, o)
@@ -188,6 +208,9 @@ func (h *isrHistory) addAdvance(at int, s *replication.ReplicaState) {
 		h.append(o, call, int64(at))
 	}
 	o.advance, h.advance = s, o
+	if n == len(h.records) {
+		o.committed = h.logs.recordBefore(s, s.HighWatermark)
+	}
 	for _, id := range h.records[n-1].record.Replicas {
 		if h.observed[id] && h.reached[isrReplica{id, s.LeaderEpoch}] < s.HighWatermark && !slices.Contains(o.behind, id) {
 			o.behind = append(o.behind, id)
@@ -238,6 +261,7 @@ func (c *isrChecker) check(events []int) (Verdict, int) {
 	h := isrHistory{
 		observed: c.observed, requests: make(map[isrProcess]int),
 		leaders: make(map[int32]int64), reached: make(map[isrReplica]int64),
+		logs: isrLogs{make(map[int32]*replication.ReplicaState), make(map[int32]isrRecord)},
 	}
 	for _, at := range events {
 		h.add(at, c.h.Replication[at].Step)

@@ -13,7 +13,12 @@ import (
 // broker 1, which truncates a record. edits are pairs of a regular expression and its replacement.
 func replicationHistory(t *testing.T, edits ...string) string {
 	t.Helper()
-	file, err := os.ReadFile("testdata/replication.txt")
+	return editedHistory(t, "testdata/replication.txt", edits...)
+}
+
+func editedHistory(t *testing.T, path string, edits ...string) string {
+	t.Helper()
+	file, err := os.ReadFile(path)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -94,6 +99,37 @@ func TestReplicationRules(t *testing.T) {
 		isRule := report.Has(IllegalReplicationStep) && strings.Contains(report.Findings[0].Detail, string(c.want))
 		if isRule != (c.want != replication.Legal) || report.Has(ISRNotLinearizable) != c.porcupine || report.Has(LinearizabilityUnknown) {
 			t.Errorf("%q: got %v, want the rule %q and an illegal register: %t", c.edits, report.Findings, c.want, c.porcupine)
+		}
+	}
+}
+
+// In the history, broker 2 commits a record of epoch 0 in epoch 2, and loses its disk. Broker 3 has
+// another record there, of epoch 1, and wins a log comparison against the intact member, broker 4.
+func TestElectionMustKeepCommittedRecords(t *testing.T) {
+	const election, member = `(t-0 epoch=8 .*)`, `(broker-epoch=33 .*) end=2 durable=2`
+	// Broker 2 stays a member with its empty disk.
+	twoMembers := []string{`elr=4 min`, "elr=4,2 unverified=2 min", `elr=4 unverified=4`, "elr=4,2 unverified=4,2"}
+	for name, c := range map[string]struct {
+		edits   []string
+		isLegal bool
+	}{
+		"as recorded":                       {nil, false},
+		"the winner is shorter":             {[]string{`(broker-epoch=29 .*) end=2 .*`, "$1 end=1 durable=1"}, false},
+		"the member wins":                   {[]string{`leader=3( leader-epoch=5 \S+) .*`, "leader=4$1 isr=4"}, true},
+		"the election is unclean":           {[]string{`isr=3 elr=4 unverified=4`, "isr=3 recovering=true"}, true},
+		"the member lost the record":        {[]string{member, "$1 end=1 durable=1"}, true},
+		"the member is corrupt":             {[]string{member, "$0 corrupt=true"}, true},
+		"either member may have been alone": {twoMembers, true},
+		"the empty member was alone":        {append([]string{election, "$1 compared=2"}, twoMembers...), true},
+		"both members took part":            {append([]string{election, "$1 compared=4,2"}, twoMembers...), false},
+	} {
+		report, err := examineText(editedHistory(t, "testdata/stale_election.txt", c.edits...))
+		if err != nil {
+			t.Fatalf("%s: %v", name, err)
+		}
+		isRejected := report.Has(ISRNotLinearizable) && strings.Contains(report.Findings[0].Detail, string(replication.ElectComplete))
+		if c.isLegal && len(report.Findings) > 0 || !c.isLegal && !isRejected {
+			t.Errorf("%s: got %v, want legal: %t", name, report.Findings, c.isLegal)
 		}
 	}
 }

@@ -138,7 +138,7 @@ func (b *broker) start() {
 		o.OnCommitted = b.witnessTopicRecords
 	}
 	if s.replication != nil {
-		o.ReplicaObserver = replicaObserver{b}
+		o.ReplicaObserver, o.OnLogComparison = replicaObserver{b}, s.replication.recordComparison
 	}
 	b.applyVariant(&o)
 	if b.config.HasAuthorizer() { // TLS listeners let clients present a principal

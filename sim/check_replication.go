@@ -23,6 +23,13 @@ type replicationRecorder struct {
 	partitions map[logKey]*recordedPartition
 	replicas   map[*replica.Partition]*recordedReplica
 	unused     []replication.ReplicaState // allocated in bulk
+	compared   map[comparisonKey][]int32  // the members that took part in each log comparison
+}
+
+// comparisonKey identifies the result of a log comparison.
+type comparisonKey struct {
+	log                    logKey
+	partitionEpoch, leader int32
 }
 
 // recordedPartition is a partition's name in the history, and what was last recorded of it.
@@ -46,6 +53,7 @@ func newReplicationRecorder(s *simulation) *replicationRecorder {
 	}
 	return &replicationRecorder{
 		sim: s, partitions: make(map[logKey]*recordedPartition), replicas: make(map[*replica.Partition]*recordedReplica),
+		compared: make(map[comparisonKey][]int32),
 	}
 }
 
@@ -112,7 +120,18 @@ func (r *replicationRecorder) recordPartition(p *metadata.Partition) {
 	r.add(last.name, &replication.PartitionState{
 		Epoch: p.PartitionEpoch, Leader: p.Leader, LeaderEpoch: p.LeaderEpoch, Replicas: p.Replicas, Adding: p.Adding,
 		ISR: p.ISR, ELR: p.ELR, Unverified: p.Unverified(), MinISR: minISR, Recovering: p.Recovering,
+		Compared: r.compared[comparisonKey{key, p.PartitionEpoch, p.Leader}],
 	})
+}
+
+// recordComparison notes the members of a log comparison, for when its result commits. If several
+// controllers reach the same result, only the members that all of them compared are certain.
+func (r *replicationRecorder) recordComparison(after *metadata.Partition, members []int32) {
+	key := comparisonKey{logKey{after.TopicID, after.ID}, after.PartitionEpoch, after.Leader}
+	if earlier, ok := r.compared[key]; ok {
+		members = slices.DeleteFunc(members, func(id int32) bool { return !slices.Contains(earlier, id) })
+	}
+	r.compared[key] = members
 }
 
 // minISR returns the min.insync.replicas in the metadata, or 1: static configs may differ.

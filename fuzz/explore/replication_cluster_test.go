@@ -5,6 +5,9 @@ import (
 	"slices"
 	"strings"
 
+	"barnabas/core/controller"
+	"barnabas/core/metadata"
+	"barnabas/core/record"
 	"barnabas/fuzz/explore"
 	"barnabas/linearizability/replication"
 )
@@ -255,9 +258,19 @@ func (w *cluster) winsComparison(i, n int) bool {
 	if v.Leader != 0 || v.Unverified == 0 || !(v.Members() &^ w.lossy).Has(member.Broker) {
 		return false
 	}
-	isNewer := v.Members().Has(winner.Broker) && winner.Log.Epoch > member.Log.Epoch
-	shared, _ := w.Shared(winner.Log, member.Log)
-	return isNewer || shared == member.Log.End
+	return controller.BestLog([]controller.Candidate{w.candidate(i), w.candidate(n)}) == 0
+}
+
+// candidate returns a log as an older release reports it. ranking_test.go has the caught-up epochs.
+func (w *cluster) candidate(i int) controller.Candidate {
+	r := &w.Replicas[i]
+	s := metadata.LogSummary{End: record.Offset(r.Log.End)}
+	for offset := range r.Log.End {
+		if epoch := record.LeaderEpoch(w.Prefix(r.Log, offset+1).Epoch); epoch > s.LatestEpoch() {
+			s.Epochs = append(s.Epochs, metadata.EpochStart{Epoch: epoch, Start: record.Offset(offset)})
+		}
+	}
+	return controller.Candidate{LogSummary: s, IsMember: w.Current().Members().Has(r.Broker)}
 }
 
 // After returns the cluster itself if a rule forbids the move.
@@ -274,6 +287,9 @@ func (w *cluster) After(encoded explore.Move) (*cluster, error) {
 		rule = next.restart(m)
 	default:
 		rule = next.replicaStep(m)
+	}
+	if rule == replication.ElectComplete && m.kind == electsByComparison {
+		return w, fmt.Errorf("BestLog breaks the rule that %s", rule)
 	}
 	if rule != replication.Legal {
 		return w, nil
@@ -359,7 +375,7 @@ func (w *cluster) restart(m move) replication.Rule {
 // allow: the largest ELR, and no new leader epoch.
 func (w *cluster) change(m move) (rule replication.Rule) {
 	before, id := *w.Current(), replication.Set(1)<<m.i
-	next, withdrawn := before, replication.Set(0)
+	next, withdrawn, compared := before, replication.Set(0), replication.Set(0)
 	next.Leader, next.Recovering = m.leader, false
 	switch m.kind {
 	case restartsUnverified:
@@ -373,7 +389,9 @@ func (w *cluster) change(m move) (rule replication.Rule) {
 	case accepts:
 		next.ISR = w.Proposals[m.n].ISR
 		next.Unverified &^= next.ISR
-	case electsAlone, electsByComparison:
+	case electsByComparison:
+		next.ISR, next.Unverified, compared = id, next.Unverified&^id, 1<<m.n
+	case electsAlone:
 		next.ISR, next.Unverified = id, next.Unverified&^id
 	case electsUnclean:
 		w.left.unclean--
@@ -393,7 +411,7 @@ func (w *cluster) change(m move) (rule replication.Rule) {
 		for _, elr := range []replication.Set{outside, outside & before.Members(), 0} {
 			next.Epoch, next.LeaderEpoch, next.ELR = before.Epoch+1, before.LeaderEpoch+bump, elr
 			next.Unverified = unverified & next.Members()
-			if rule = w.Commit(next); rule == replication.Legal {
+			if rule = w.CommitComparison(next, compared); rule == replication.Legal {
 				return rule
 			}
 		}

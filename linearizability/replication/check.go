@@ -185,7 +185,7 @@ func (p *partition) replayMetadata(s *PartitionState) Rule {
 			return p.SetMinISR(next.MinISR)
 		}
 	}
-	return p.Commit(next)
+	return p.CommitComparison(next, p.set(s.Compared))
 }
 
 func (p *partition) replayOpen(at int, s *ReplicaState) (rule Rule, evidence []int, err error) {

@@ -1,23 +1,26 @@
 package replication
 
-import (
-	"math"
-	"slices"
-)
+import "slices"
 
 // The steps of the controller. They say which changes are safe, not which one to choose: it may
 // remove any replica from the ISR, mark any as unverified, and elect any complete one at any time.
 
 // Commit is the step in which the controller commits the next version of the metadata. One record
 // may combine a change of the ISR, an election and a step of a reassignment.
-func (m *Model) Commit(next Metadata) Rule {
+func (m *Model) Commit(next Metadata) Rule { return m.CommitComparison(next, 0) }
+
+// CommitComparison is Commit for the result of a log comparison in which the given members took part.
+func (m *Model) CommitComparison(next Metadata, compared Set) Rule {
 	if rule := m.checkVersion(&next); rule != Legal {
 		return rule
 	}
 	if len(m.Versions) > 0 {
 		before := m.Current()
-		if rule := m.checkChange(before, &next); rule != Legal {
+		if rule := m.checkChange(before, &next, compared); rule != Legal {
 			return rule
+		}
+		if next.LeaderEpoch > before.LeaderEpoch && m.withCommitted(next.Leader) != next.Leader {
+			m.lossAcceptedIn = next.LeaderEpoch
 		}
 		for id := range (before.Replicas &^ next.Replicas).All {
 			m.Broker(id).RemovedIn = next.Epoch
@@ -73,7 +76,7 @@ func (m *Model) checkVersion(v *Metadata) Rule {
 }
 
 // checkChange checks the rules that relate a version to the one before it.
-func (m *Model) checkChange(before, next *Metadata) Rule {
+func (m *Model) checkChange(before, next *Metadata, compared Set) Rule {
 	isRemoval := !next.Replicas.Has(before.Replicas)
 	bump := next.LeaderEpoch - before.LeaderEpoch
 	isConsecutive := before.Epoch != None && next.Epoch == before.Epoch+1
@@ -95,8 +98,11 @@ func (m *Model) checkChange(before, next *Metadata) Rule {
 	}
 	// The promoted replicas are those that the controller trusts more than before.
 	promoted := next.ISR&^before.ISR | before.Unverified&next.Complete()
-	if promoted == 0 || bump > 0 && next.Leader != 0 && m.isElection(before, next, promoted) {
+	switch {
+	case promoted == 0:
 		return Legal
+	case bump > 0 && next.Leader != 0:
+		return m.checkElection(before, next, promoted, compared)
 	}
 	return m.checkProposed(before, next, promoted)
 }
@@ -115,39 +121,21 @@ func (m *Model) restoresELR(next Metadata) bool {
 	return next == *undone
 }
 
-// isElection reports whether one of the three elections that change the ISR explains the promoted
-// replicas.
-func (m *Model) isElection(before, next *Metadata, promoted Set) bool {
+// checkElection checks that a proposal, or one of the three elections that change the ISR, explains
+// the promoted replicas.
+func (m *Model) checkElection(before, next *Metadata, promoted, compared Set) Rule {
 	isAlone := next.ISR == next.Leader && promoted == next.Leader
+	isUnclean := isAlone && next.Recovering && next.ELR == 0 && (before.Leader == 0 || before.Members() == before.Leader)
+	isComparison := before.Leader == 0 && before.Unverified != 0 && next.ISR.Has(promoted)
 	switch {
-	case isAlone && before.Complete().Has(next.Leader):
-		return true // from the ELR
-	case isAlone && next.Recovering && next.ELR == 0 && (before.Leader == 0 || before.Members() == before.Leader):
-		return true // unclean
-	case before.Leader != 0 || before.Unverified == 0 || !next.ISR.Has(promoted):
-		return false
+	case isAlone && before.Complete().Has(next.Leader): // from the ELR
+	case isUnclean && compared == 0:
+	case !isUnclean && !isComparison:
+		return m.checkProposed(before, next, promoted)
+	case m.breaks(ElectComplete, m.keepsCommitted(before, promoted, compared)):
+		return ElectComplete
 	}
-	for id := range promoted.All { // by log comparison
-		if !m.winsComparison(id, before.Members()) {
-			return false
-		}
-	}
-	return true
-}
-
-// winsComparison reports whether a replica is a member, or has a longer or newer log than a member.
-func (m *Model) winsComparison(id, members Set) bool {
-	if members.Has(id) || !m.Observed.Has(id|members) {
-		return true
-	}
-	r := m.Replica(id, math.MaxInt64)
-	for member := range members.All {
-		other := m.Replica(member, math.MaxInt64)
-		if r != nil && other != nil && (r.Log.End >= other.Log.End || r.Log.Epoch > other.Log.Epoch) {
-			return true
-		}
-	}
-	return false
+	return Legal
 }
 
 // checkProposed checks that the leader has asked for the next ISR. A reassignment that completes in

@@ -11,7 +11,7 @@
 // A history lists events in the order in which they happened, one per line:
 //
 //	partition-state TIME PARTITION epoch= leader= leader-epoch= replicas= adding= isr= elr=
-//	    unverified= min-isr= recovering=
+//	    unverified= min-isr= recovering= compared=
 //	replica-state TIME PARTITION broker= broker-epoch= epoch= leader= leader-epoch= start= end=
 //	    durable= last-epoch= hw= isr= pending= corrupt=
 //	alter-partition TIME PARTITION broker= broker-epoch= epoch= leader-epoch= isr= broker-epochs=

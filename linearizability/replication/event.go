@@ -34,6 +34,9 @@ type PartitionState struct {
 	// partition epoch.
 	MinISR     int32
 	Recovering bool // set by an unclean election
+	// Compared lists the members that took part, if the record is the result of a log comparison and
+	// the observer knows them.
+	Compared []int32
 }
 
 // ReplicaState is the state of a replica in one broker process. Between two states the replica

@@ -17,6 +17,7 @@ const (
 	ELRFromMembers    Rule = "a replica enters the ELR only from the ISR"
 	ELROnlyBelowMin   Rule = "the ELR is empty while the ISR can commit"
 	KeepComplete      Rule = "replicas are removed only if a verified member of the ISR remains"
+	ElectComplete     Rule = "the winner of a log comparison has every committed record, if an intact member took part"
 	DistrustAfterLoss Rule = "a replica that has lost durable records is unverified, or outside the ISR and the ELR"
 )
 

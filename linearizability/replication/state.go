@@ -40,6 +40,10 @@ type Model struct {
 	Observed Set
 	// Without is a rule that is not enforced, to show that the invariants need it.
 	Without Rule
+
+	// lossAcceptedIn is the leader epoch of the last election that legally lost committed records.
+	// What earlier leaders committed is no longer guaranteed.
+	lossAcceptedIn int32
 }
 
 // Metadata is one version of the partition's metadata. See PartitionState for the fields.

@@ -26,6 +26,7 @@ func (s *PartitionState) fields() (string, []field) {
 		{"unverified", &s.Unverified},
 		{"min-isr", &s.MinISR},
 		{"recovering", &s.Recovering},
+		{"compared", &s.Compared},
 	}
 }
 
