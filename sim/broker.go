@@ -72,6 +72,8 @@ type broker struct {
 	commitTracker         ledger.CommitTracker // journal commits of the current process
 
 	journalWrites []journalWrite // in flight, oldest first
+
+	removedTopics [][16]byte // see trackRemovedTopics
 }
 
 func newBroker(s *simulation, id int32, configs *config.Settings) *broker {
@@ -137,6 +139,7 @@ func (b *broker) start() {
 	} else {
 		o.OnCommitted = b.witnessTopicRecords
 	}
+	o.OnCommitted = b.trackRemovedTopics(o.OnCommitted)
 	if s.replication != nil {
 		o.ReplicaObserver, o.OnLogComparison = replicaObserver{b}, s.replication.recordComparison
 	}
