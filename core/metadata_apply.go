@@ -56,6 +56,9 @@ func (b *Broker) applyCommitted(batch []byte) error {
 		b.heartbeatOnPeerShutdown()
 		b.heartbeatOnAccessChange()
 	}
+	for _, t := range b.image.RemovedTopics() {
+		b.replicas.DeleteTopic(t)
+	}
 	b.applyControllerConfig()
 	b.notifyImageWaiters()
 	b.sessions.notifyWaiters()
@@ -72,6 +75,7 @@ func (b *Broker) restoreSnapshot(s quorum.Snapshot) error {
 	b.updateDefaultReplication()
 	b.sessions.probeBrokers()
 	if b.isRegistered && !b.isReplaced() {
+		b.replicas.DropStrays(&b.image)
 		b.applyImage()
 	}
 	b.applyControllerConfig()

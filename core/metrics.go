@@ -36,7 +36,8 @@ type Metrics struct {
 	UnderMinISR     int // led partitions that reject acks=all
 	Offline         int // corrupt offset ranges
 	LogBytes        int64
-	DataLosses      int64 // truncations below the high watermark
+	Quarantined     map[string]int64 // bytes that are set aside, by kind
+	DataLosses      int64            // truncations below the high watermark
 
 	// ProducerEntries counts the producers that have state on this broker, once per partition.
 	ProducerEntries, ProducerEntriesMax int64
@@ -135,6 +136,10 @@ func (b *Broker) Metrics(t *task.Task) Metrics {
 		return m
 	}
 	m.DataLosses = b.replicas.DataLosses()
+	m.Quarantined = make(map[string]int64)
+	for _, q := range b.directory.Quarantined() {
+		m.Quarantined[q.Kind] += q.Bytes
+	}
 	if b.env.Store != nil {
 		m.Tiered = &TieredMetrics{Stats: b.tier.Stats()}
 	}

@@ -20,6 +20,7 @@ import (
 //   - A replica of a tiered topic also has its tiered storage state, in a tagged field that Kafka
 //     does not have. Its size is the local one. The response never waits for the object store, but
 //     naming a partition makes its leader list the objects if it has not yet.
+//   - For an empty topic list, another such field has the corrupt ranges and what is set aside.
 func (h *Handlers) describeLogDirs(t *task.Task, r *wire.Request, m *protocol.DescribeLogDirsRequest) {
 	response := protocol.NewDescribeLogDirsResponse()
 	directory := h.replicas.Directory()
@@ -28,6 +29,9 @@ func (h *Handlers) describeLogDirs(t *task.Task, r *wire.Request, m *protocol.De
 	if directory.Failure() != nil {
 		row.ErrorCode = protocol.ErrKafkaStorageError
 	} else {
+		if m.Topics != nil && len(m.Topics) == 0 {
+			row.Health = logDirHealth(directory)
+		}
 		requested := make(partitionSet)
 		for i := range m.Topics {
 			for _, index := range m.Topics[i].Partitions {

@@ -173,6 +173,7 @@ func (r *report) checkListed(fset *token.FileSet, imports types.Importer, l list
 	}
 	if ruled {
 		r.checkCode(u)
+		r.checkRemovals(u)
 	}
 	return nil
 }

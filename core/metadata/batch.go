@@ -30,6 +30,7 @@ func (i *Image) ApplyBatch(batch []byte) error {
 	if h.BaseOffset != i.End {
 		return fmt.Errorf("metadata batch at offset %d does not follow %d", h.BaseOffset, i.End)
 	}
+	i.removed = nil
 	if err = i.applyRecords(batch, &h); err == nil {
 		i.End = h.EndOffset()
 	}

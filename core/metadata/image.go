@@ -36,6 +36,7 @@ type Image struct {
 	openTxn *transaction // the open metadata transaction, if any
 	byID    map[protocol.UUID]*Topic
 	changed []changeEntry // since the last TakeChanges
+	removed []*Topic      // by the last batch
 
 	brokersChanged bool // broker configs have changed
 }
@@ -144,6 +145,9 @@ func (i *Image) GroupSetting(group, name string) (string, bool) {
 	}
 	return c.Values.Get(name)
 }
+
+// RemovedTopics returns the topics whose removal records the last ApplyBatch applied.
+func (i *Image) RemovedTopics() []*Topic { return i.removed }
 
 // TakeBrokersChanged reports whether broker configs have changed since the last call.
 func (i *Image) TakeBrokersChanged() bool {
@@ -310,6 +314,7 @@ func (i *Image) removeTopic(m *protocol.RemoveTopicRecord) error {
 		return fmt.Errorf("cannot remove topic ID %s, which does not exist", m.TopicId)
 	}
 	delete(i.byID, m.TopicId)
+	i.removed = append(i.removed, t)
 	i.markChanged(m.TopicId, wholeTopic)
 	i.Topics.Delete(t.Name)
 	if mutant.On(mutant.SettingsOutliveTopic) {

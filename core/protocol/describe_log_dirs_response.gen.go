@@ -47,7 +47,7 @@ func (m *DescribeLogDirsResponse) code(c *coder, version int16) {
 	if version >= 3 {
 		c.error(&m.ErrorCode, "DescribeLogDirsResponse.ErrorCode")
 	}
-	if n := c.array(len(m.Results), leastDescribeLogDirsResult(version), 72, "DescribeLogDirsResponse.Results"); n > 0 {
+	if n := c.array(len(m.Results), leastDescribeLogDirsResult(version), 80, "DescribeLogDirsResponse.Results"); n > 0 {
 		m.Results = make([]DescribeLogDirsResult, n)
 		for i := range m.Results {
 			m.Results[i].Default()
@@ -66,9 +66,10 @@ type DescribeLogDirsResult struct {
 	ErrorCode   Error
 	LogDir      string
 	Topics      []DescribeLogDirsTopic
-	TotalBytes  int64 // 4+
-	UsableBytes int64 // 4+
-	IsCordoned  bool  // 5+
+	TotalBytes  int64                  // 4+
+	UsableBytes int64                  // 4+
+	IsCordoned  bool                   // 5+
+	Health      *DescribeLogDirsHealth // 2+, nullable, tag 63
 }
 
 // NewDescribeLogDirsResult returns a value with Kafka's defaults.
@@ -105,7 +106,25 @@ func (m *DescribeLogDirsResult) code(c *coder, version int16) {
 	if version >= 5 {
 		c.bool(&m.IsCordoned, "DescribeLogDirsResult.IsCordoned")
 	}
-	c.noTags("DescribeLogDirsResult")
+	if c.flexible {
+		sent := uint64(0)
+		if m.Health != nil {
+			sent |= 1 << 63
+		}
+		for t := c.tags(sent, "DescribeLogDirsResult"); t.next(c); {
+			switch {
+			case t.tag == 63:
+				if c.presentTagged(m.Health != nil, 48, "DescribeLogDirsResult.Health") {
+					if m.Health == nil {
+						m.Health = new(DescribeLogDirsHealth)
+					}
+					m.Health.code(c, version)
+				}
+			default:
+				t.skip(c)
+			}
+		}
+	}
 }
 
 // leastDescribeLogDirsResult returns the minimum encoded size.
@@ -152,6 +171,35 @@ func leastDescribeLogDirsTopic(version int16) int {
 	return 6
 }
 
+// DescribeLogDirsHealth is nested in [DescribeLogDirsResponse].
+type DescribeLogDirsHealth struct {
+	Quarantined []DescribeLogDirsQuarantined
+	Corrupt     []DescribeLogDirsCorrupt
+}
+
+// NewDescribeLogDirsHealth returns a value with Kafka's defaults, which are all zero.
+func NewDescribeLogDirsHealth() (m DescribeLogDirsHealth) { return m }
+
+func (m *DescribeLogDirsHealth) code(c *coder, version int16) {
+	if n := c.array(len(m.Quarantined), 15, 48, "DescribeLogDirsHealth.Quarantined"); n > 0 {
+		m.Quarantined = make([]DescribeLogDirsQuarantined, n)
+	}
+	for i := range m.Quarantined {
+		if m.Quarantined[i].code(c, version); c.failed() {
+			return
+		}
+	}
+	if n := c.array(len(m.Corrupt), 22, 40, "DescribeLogDirsHealth.Corrupt"); n > 0 {
+		m.Corrupt = make([]DescribeLogDirsCorrupt, n)
+	}
+	for i := range m.Corrupt {
+		if m.Corrupt[i].code(c, version); c.failed() {
+			return
+		}
+	}
+	c.noTags("DescribeLogDirsHealth")
+}
+
 // DescribeLogDirsPartition is nested in [DescribeLogDirsResponse].
 type DescribeLogDirsPartition struct {
 	PartitionIndex int32
@@ -196,6 +244,44 @@ func leastDescribeLogDirsPartition(version int16) int {
 		return 22
 	}
 	return 21
+}
+
+// DescribeLogDirsQuarantined is nested in [DescribeLogDirsResponse].
+type DescribeLogDirsQuarantined struct {
+	Kind      string
+	Topic     string
+	Partition int32
+	Bytes     int64
+}
+
+// NewDescribeLogDirsQuarantined returns a value with Kafka's defaults, which are all zero.
+func NewDescribeLogDirsQuarantined() (m DescribeLogDirsQuarantined) { return m }
+
+func (m *DescribeLogDirsQuarantined) code(c *coder, _ int16) {
+	c.string(&m.Kind, "DescribeLogDirsQuarantined.Kind")
+	c.string(&m.Topic, "DescribeLogDirsQuarantined.Topic")
+	c.int32(&m.Partition, "DescribeLogDirsQuarantined.Partition")
+	c.int64(&m.Bytes, "DescribeLogDirsQuarantined.Bytes")
+	c.noTags("DescribeLogDirsQuarantined")
+}
+
+// DescribeLogDirsCorrupt is nested in [DescribeLogDirsResponse].
+type DescribeLogDirsCorrupt struct {
+	Topic     string
+	Partition int32
+	Base      int64
+	End       int64
+}
+
+// NewDescribeLogDirsCorrupt returns a value with Kafka's defaults, which are all zero.
+func NewDescribeLogDirsCorrupt() (m DescribeLogDirsCorrupt) { return m }
+
+func (m *DescribeLogDirsCorrupt) code(c *coder, _ int16) {
+	c.string(&m.Topic, "DescribeLogDirsCorrupt.Topic")
+	c.int32(&m.Partition, "DescribeLogDirsCorrupt.Partition")
+	c.int64(&m.Base, "DescribeLogDirsCorrupt.Base")
+	c.int64(&m.End, "DescribeLogDirsCorrupt.End")
+	c.noTags("DescribeLogDirsCorrupt")
 }
 
 // DescribeLogDirsTiered is nested in [DescribeLogDirsResponse].

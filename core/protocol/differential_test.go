@@ -260,6 +260,7 @@ var extensions = map[string]bool{
 
 	"BrokerHeartbeatRequest.LogSummaries": true,
 	"BrokerRegistrationRequest.Shutdown":  true,
+	"DescribeLogDirsResult.Health":        true,
 	"DescribeLogDirsPartition.Tiered":     true,
 	"FetchPartition.Cleanup":              true,
 	"FetchPartitionData.Cleanup":          true,

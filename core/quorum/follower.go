@@ -124,7 +124,9 @@ func (q *Quorum) handleFetchResponse(f raft.Fetch, m *protocol.FetchResponse) (s
 			q.node.UpdateCommitted(a.Epoch, a.HighWatermark)
 		}
 	case raft.Truncate:
-		q.log.Truncate(end)
+		if err := q.truncate(a.Leader, end); err != nil {
+			return snapshot, err
+		}
 		if mutant.On(mutant.TruncatedVotersKept) {
 			break
 		}

@@ -19,7 +19,7 @@ func epochOf(n int32) record.LeaderEpoch { return record.LeaderEpoch(n) }
 // installSnapshot downloads and installs the leader's snapshot, because the leader has trimmed
 // records that this node lacks.
 func (q *Quorum) installSnapshot(t *task.Task, f raft.Fetch, leader int32, name storage.MetadataSnapshot) error {
-	if name.End < q.node.Committed() {
+	if name.End < max(q.node.Committed(), q.log.HighWatermarkFloor()) {
 		return q.failOnLostCommits(leader, name.End)
 	}
 	q.logLine(fmt.Sprintf("fetching a metadata snapshot up to offset %d from node %d", name.End, leader))
@@ -30,6 +30,9 @@ func (q *Quorum) installSnapshot(t *task.Task, f raft.Fetch, leader int32, name 
 	s, err := parseSnapshot(name, p)
 	if err != nil {
 		q.logLine(fmt.Sprintf("rejecting %s from node %d: %v", name, leader, err))
+		return err
+	}
+	if err := q.setAsideFrom(t, name.End); err != nil {
 		return err
 	}
 	q.awaitVotersStored(t)

@@ -103,7 +103,7 @@ func TestBootstrapEndsAFullDisk(t *testing.T) {
 func TestObsoleteBootstrapChangesNothing(t *testing.T) {
 	for name, change := range map[string]func(*Partition){
 		"new leader epoch": func(p *Partition) { f := p.fetchState.fetcher; p.stopFollowing(); p.startFollowing(f) },
-		"dropped":          func(p *Partition) { p.manager.drop(p) },
+		"dropped":          func(p *Partition) { p.manager.drop(p, p.manager.directory.Drop) },
 		"stopped":          func(p *Partition) { p.manager.Stop() },
 		"overtaken":        func(p *Partition) { p.restartAt(40) },
 	} {

@@ -33,6 +33,7 @@ type fetcher struct {
 	dirty              []*Partition // partitions whose fetch parameters may have changed
 	forgotten          []Key        // partitions to remove from the session
 	delayed            []delayedPartition
+	settingAside       int  // partitions that wait for a copy before they truncate
 	awaitsJournalSpace bool // a partition is delayed by a full journal, and onJournalSpace is registered
 	requestsISRLeave   bool // a replica in the last request asks to leave the ISR
 }

@@ -163,7 +163,7 @@ func (f *fetcher) buildRequest() (request *protocol.FetchRequest, durable bool) 
 		}
 	}
 	request, f.requestsISRLeave = f.newRequest(), false
-	if isComplete := f.addSessionChanges(request); !isComplete || f.awaitsJournalSpace {
+	if isComplete := f.addSessionChanges(request); !isComplete || f.awaitsJournalSpace || f.settingAside > 0 {
 		request.MaxWaitMs = min(request.MaxWaitMs, shortFetchWaitMs)
 	}
 	return request, true

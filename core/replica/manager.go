@@ -236,7 +236,7 @@ func (m *Manager) applyPartition(partition *metadata.Partition, minISR int, conf
 	if !slices.Contains(partition.Replicas, m.self) {
 		if p != nil { // reassigned away; the new ISR has all committed records
 			m.changeLog.addRemoved(p, partition.Replicas)
-			m.drop(p)
+			m.drop(p, m.directory.Drop)
 		}
 		return nil
 	}
@@ -263,6 +263,7 @@ func (m *Manager) open(key Key, topic string) *Partition {
 	p := &Partition{
 		Topic: topic, ID: key.Partition, Log: log, manager: m, traffic: m.trafficOf(topic, key.Topic), leader: metadata.NoLeader, epoch: -1, highWatermark: log.LocalStart(),
 	}
+	log.Reclaim()
 	log.OnDurable(p.onDurable)
 	log.RetainTombstonesFrom(p.minReplicaEnd)
 	log.RestrictCleanup(p.peerCleanup)
@@ -279,12 +280,13 @@ func (m *Manager) dropTopic(id protocol.UUID) {
 		}
 	}
 	for _, p := range gone {
-		m.drop(p)
+		m.drop(p, m.directory.Drop)
 		m.dropTraffic(p.Topic, id)
 	}
 }
 
-func (m *Manager) drop(p *Partition) {
+// drop removes the replica, and passes its log to release.
+func (m *Manager) drop(p *Partition, release func(*storage.Log)) {
 	delete(m.partitions, Key{p.Log.TopicID, p.ID})
 	m.byNumber.Delete(p.Log.Number)
 	p.stopFollowing()
@@ -296,34 +298,10 @@ func (m *Manager) drop(p *Partition) {
 	p.commitWaits.failAll(protocol.ErrNotLeaderOrFollower)
 	p.deleteWaits.failAll(protocol.ErrUnknownTopicOrPartition)
 	m.deleting.Delete(p.Log.Number)
-	m.directory.Drop(p.Log)
+	release(p.Log)
 	p.visibilityWatchers.wakeWithProbe(m.env.Probe, env.ProbeFetchWokenByDeletion)
 	p.appendWatchers.wake()
 	m.notifyLeaderChange(p)
-}
-
-// DropStrays deletes the logs of unknown topics and of partitions reassigned to other brokers.
-// Requires: the image includes everything that was committed when this broker started.
-func (m *Manager) DropStrays(image *metadata.Image) {
-	var strays []*storage.Log
-	for _, l := range m.directory.Logs().All {
-		if l.TopicID == protocol.MetadataTopicID() {
-			continue
-		}
-		p := image.Partition(l.TopicID, l.Partition)
-		if p != nil && slices.Contains(p.Replicas, m.self) {
-			continue
-		}
-		if strays = append(strays, l); p != nil {
-			m.changeLog.addRemoved(&Partition{Log: l}, p.Replicas)
-		}
-	}
-	if mutant.On(mutant.StraysStay) {
-		return
-	}
-	for _, l := range strays {
-		m.directory.Drop(l)
-	}
 }
 
 // Fail stops the manager and fails all waits, because the log directory is offline.

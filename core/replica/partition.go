@@ -411,7 +411,7 @@ func (p *Partition) applyMetadata(m *metadata.Partition, minISR int) {
 	default:
 		p.role = roleFollower
 		if mutant.On(mutant.CutToHighWatermark) {
-			p.truncate(p.highWatermark)
+			p.highWatermark = p.Log.Truncate(p.highWatermark)
 		}
 		p.clearForBootstrap()
 		p.startFollowing(p.manager.fetcherOf(m.Leader))
@@ -438,7 +438,7 @@ func (p *Partition) applyMetadata(m *metadata.Partition, minISR int) {
 // written in it (KAFKA-7415).
 func (p *Partition) becomeLeader() {
 	if mutant.On(mutant.LeaderTruncates) && p.highWatermark > p.Log.Start() {
-		p.truncate(p.highWatermark)
+		p.highWatermark = p.Log.Truncate(p.highWatermark)
 	}
 	p.role = roleLeader
 	p.epochStart, p.deletedBelow, p.chargedEnd = p.Log.End(), p.Log.Start(), 0

@@ -4,27 +4,48 @@ import (
 	"fmt"
 
 	"barnabas/core/record"
+	"barnabas/core/task"
 )
 
-// truncate removes the suffix of a follower's log that differs from its leader's.
+// truncate removes the suffix of a follower's log that differs from its leader's, once it is set
+// aside (rule S26).
 func (p *Partition) truncate(end record.Offset) {
 	p.fetchState.leaderHighWatermark = 0 // the old value belonged to the log before it diverged
-	if committed := max(p.highWatermark, p.Log.KnownHighWatermark()); end < committed {
-		p.reportDataLoss(end, committed)
-	}
-	if end < p.Log.Start() {
-		p.highWatermark = min(p.highWatermark, end)
-		p.Log.Reset(end) // the log is empty, and continues at the leader's offset
+	committed := max(p.highWatermark, p.Log.KnownHighWatermark())
+	if copying := p.Log.TryTruncate(end); copying != nil {
+		p.truncateAfter(copying, end)
 		return
 	}
-	p.highWatermark = min(p.highWatermark, p.Log.Truncate(end))
+	if end < committed {
+		p.reportDataLoss(end, committed)
+	}
+	p.highWatermark = min(p.highWatermark, p.Log.End())
+}
+
+// truncateAfter delays this partition, and resumes it when the copy is complete. If the replica
+// changes meanwhile, it keeps its records, as if the leader's response had been lost.
+func (p *Partition) truncateAfter(copying *task.Pending[task.Done], end record.Offset) {
+	f, epoch, logEnd := p.fetchState.fetcher, p.epoch, p.Log.End()
+	f.delay(p, p.manager.after(p.manager.options.FetchBackoff))
+	f.settingAside++
+	copying.Then(func(_ task.Done, err error) {
+		f.settingAside--
+		if err != nil || p.fetchState.fetcher != f || p.epoch != epoch || !p.isWritable() {
+			return
+		}
+		if p.fetchState.isDelayed = false; p.Log.End() == logEnd {
+			p.truncate(end)
+		}
+		p.markFetchDirty()
+		f.wake.Raise()
+	})
 }
 
 // reportDataLoss logs and counts a truncation of committed records (rule S13).
 func (p *Partition) reportDataLoss(end, committed record.Offset) {
 	p.manager.dataLosses++
 	p.manager.env.Talk.Say(fmt.Sprintf(
-		"DATA LOSS: truncating %s to offset %d, below its high watermark %d: the leader, broker %d in epoch %d, lacks these committed records",
+		"DATA LOSS: truncating %s to offset %d, below its high watermark %d: the leader, broker %d in epoch %d, lacks these committed records; see barnabas quarantine list",
 		p.Log.Name, end, committed, p.leader, p.epoch))
 }
 

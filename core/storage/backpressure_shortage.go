@@ -22,6 +22,7 @@ func (d *Directory) handleShortage(err error) bool {
 		return false
 	case errors.Is(err, env.ErrNoSpace):
 		d.env.Probe.Sometimes(env.ProbeDiskFull)
+		d.expireTails()
 		d.beginShortage(env.ErrNoSpace, err)
 		return true
 	case errors.Is(err, env.ErrTooManyFiles):

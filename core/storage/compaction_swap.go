@@ -124,6 +124,7 @@ func (l *Log) replace(r *replacement) error {
 				errInconsistentJournal, l.Name, r.replaced[0].base)
 		}
 		end := at + len(r.replaced)
+		l.guardRemoval(byReplacement, r.replaced[0].base, r.segment.end)
 		l.markSyncedBelow(r.segment.end)
 		for _, s := range l.segments[at:end] {
 			l.discardReplaced(s)

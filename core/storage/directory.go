@@ -3,6 +3,7 @@ package storage
 import (
 	"encoding/binary"
 	"errors"
+	"slices"
 
 	"barnabas/core/assert"
 	"barnabas/core/env"
@@ -59,7 +60,8 @@ type Directory struct {
 	journal *journal.Journal
 
 	logs            ordered.Map[LogNumber, *Log]
-	byPartition     map[partitionKey]*Log // the logs, indexed by partition
+	byPartition     map[partitionKey]*Log  // the logs, indexed by partition
+	byName          map[string][]LogNumber // ascending; only the first has the partition directory
 	lastLogNumber   LogNumber
 	producerEntries int    // the sum of the logs' countedProducers
 	changedFloors   []*Log // if not empty, a timer for journalFloors is set
@@ -80,6 +82,7 @@ type Directory struct {
 	readCache    readCache
 	repairBlocks taskMutex // held while repairBlocksFile is in use
 	trash        trash
+	quarantine   quarantineState
 	tasks        taskGroup
 
 	returnedFromKafka bool // the directory was ours before Apache Kafka last used it
@@ -131,6 +134,7 @@ func Open(t *task.Task, e env.Env, o Options) (*Directory, error) {
 	d.large.wakeSyncer = task.NewSignal(e.Loop)
 	d.tasks.wakeScrubber, d.tasks.wakeDirWatcher = task.NewSignal(e.Loop), task.NewSignal(e.Loop)
 	d.compactor.wake = task.NewSignal(e.Loop)
+	d.quarantine.wake = task.NewSignal(e.Loop)
 	if err := d.restoreSavedBlocks(t); err != nil {
 		return nil, err
 	}
@@ -152,6 +156,7 @@ func Open(t *task.Task, e env.Env, o Options) (*Directory, error) {
 		if errors.Is(err, env.ErrTooManyFiles) {
 			d.freeDescriptors() // idle cached files hold descriptors that the journal needs
 		} else {
+			d.expireTails()
 			d.backpressure.notifyFull()
 		}
 	})
@@ -187,6 +192,9 @@ func Open(t *task.Task, e env.Env, o Options) (*Directory, error) {
 	if err := d.takeOwnership(t, left); err != nil {
 		return nil, err
 	}
+	if err := d.loadQuarantine(t); err != nil {
+		return nil, err
+	}
 	if err := d.resolveFileNames(t); err != nil {
 		return nil, err
 	}
@@ -201,6 +209,7 @@ func Open(t *task.Task, e env.Env, o Options) (*Directory, error) {
 		d.startTask("sync large appends", d.runLargeAppendSyncer)
 	}
 	d.startWritebackWorkers(writebackWorkers)
+	d.startTask("clean the quarantine", d.runQuarantineCleaner)
 	d.startTask("collect trash", d.runTrashCollector)
 	d.startTask("scrub", d.scrub)
 	d.startTask("look whether the folder is there", d.watchDir)
@@ -254,7 +263,10 @@ func (d *Directory) addLog(l *Log) {
 	d.logs.Set(l.Number, l)
 	l.markChanged()
 	if d.byPartition == nil {
-		d.byPartition = make(map[partitionKey]*Log)
+		d.byPartition, d.byName = make(map[partitionKey]*Log), make(map[string][]LogNumber)
+	}
+	if !slices.Contains(d.byName[l.Name], l.Number) {
+		d.byName[l.Name] = append(d.byName[l.Name], l.Number)
 	}
 	d.byPartition[partitionKey{l.TopicID, l.Partition}] = l
 }
@@ -270,6 +282,7 @@ type partitionKey struct {
 func (d *Directory) Create(topicID [16]byte, partition int32, name string) *Log {
 	d.lastLogNumber++
 	l := newLog(d, d.lastLogNumber, topicID, partition, name)
+	l.dir.isNew = true
 	d.addLog(l)
 	body := make([]byte, 0, 20+len(name))
 	body = append(body, topicID[:]...)
@@ -286,10 +299,13 @@ func (l *Log) journalCreate(body []byte) {
 }
 
 // Drop deletes the log. Its number is never reused, and its files are removed in the background.
-func (d *Directory) Drop(l *Log) {
+func (d *Directory) Drop(l *Log) { d.drop(l, byDeletion, false) }
+
+func (d *Directory) drop(l *Log, a authority, keepsDir bool) {
 	assert.That(d.logs.At(l.Number) == l, "a log is dropped only once")
-	l.appendEntry(journal.Entry{Kind: journal.Drop})
-	d.removeLog(l, pendingSequence)
+	l.guardRemoval(a, l.start, l.end)
+	l.appendEntry(journal.Entry{Kind: journal.Drop, Base: int64(flagIf(keepsDir, dropKeepsDir))})
+	d.removeLog(l, pendingSequence, keepsDir)
 	d.assignTrashSequence(l)
 	l.onDurable = nil
 }
@@ -300,18 +316,22 @@ func (d *Directory) unregisterLog(l *Log) {
 	if key := (partitionKey{l.TopicID, l.Partition}); d.byPartition[key] == l {
 		delete(d.byPartition, key)
 	}
+	d.byName[l.Name] = slices.DeleteFunc(d.byName[l.Name], func(n LogNumber) bool { return n == l.Number })
+	if len(d.byName[l.Name]) == 0 {
+		delete(d.byName, l.Name)
+	}
 	d.producerEntries -= l.countedProducers
 	l.setStateSize(stateSize{})
 }
 
 // removeLog unregisters the log and moves its partition directory to the trash.
-func (d *Directory) removeLog(l *Log, sequence uint64) {
+func (d *Directory) removeLog(l *Log, sequence uint64, keepsDir bool) {
 	d.unregisterLog(l)
 	d.checkpointer.snapshot.logDropped(l)
 	d.changes.dropped = append(d.changes.dropped, l.Number)
 	l.invalidate()
 	l.writeback.setBacklog(0)
-	l.discardDir(sequence)
+	l.discardDir(sequence, keepsDir)
 }
 
 // isMetadataTopic reports whether id is the topic ID that Kafka reserves for __cluster_metadata.

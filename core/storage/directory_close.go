@@ -25,6 +25,7 @@ func (d *Directory) Close(t *task.Task) error {
 	d.wakeCapacityWaiters()
 	d.checkpointer.wake.Raise()
 	d.wakeWritebackWorkers()
+	d.quarantine.wake.Raise()
 	d.trash.wake.Raise()
 	d.tasks.wakeScrubber.Raise()
 	d.tasks.wakeDirWatcher.Raise()

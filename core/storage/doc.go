@@ -62,6 +62,8 @@
 //	read*               fetches and timestamp lookups
 //	compaction*         log compaction
 //	transactions_*      durability and format rules for transactions
+//	removal_guard       the authorities under which records may be removed
+//	quarantine*         records that are set aside instead
 //	trash*              deleting files
 //	corruption*         corrupt ranges, scrubbing, missing files
 //	repair*             restoring corrupt ranges from other replicas

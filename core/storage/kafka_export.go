@@ -84,6 +84,8 @@ func (l *Log) checkExportable() error {
 	switch {
 	case err != nil:
 		return fmt.Errorf("%w: %w", errNotExportable, err)
+	case l.hasPredecessor():
+		return fmt.Errorf("%w: a stray log still has the name %s", errNotExportable, l.Name)
 	case len(l.corrupt) > 0:
 		return fmt.Errorf("%w: offsets %d to %d of %s are corrupt", errNotExportable, l.corrupt[0].base,
 			l.corrupt[0].end-1, l.Name)

@@ -73,6 +73,7 @@ type Log struct {
 	locks      logLocks
 	reads      readState
 	compaction compactionState
+	setAside   *setAsideState // nil until the first SetAside
 	txnSync    txnSyncState
 	changes    logChanges
 
@@ -195,7 +196,7 @@ func (l *Log) AppendAsFollower(p []byte) (record.Offset, error) {
 		}
 		// a truncation left an empty segment whose base offset is past the batch's
 		if h.BaseOffset < l.end && len(l.segments) > 0 {
-			l.Clear()
+			l.restart(byLogStart, l.logStart)
 		}
 		if err := l.checkCapacity(h.Length, h.Attributes.IsControl()); err != nil {
 			return l.end, err
@@ -317,22 +318,36 @@ func (l *Log) BeginEpoch(epoch record.LeaderEpoch) {
 }
 
 // Reset empties the log and restarts it at the offset. A follower calls it when the leader's log
-// starts at or beyond the follower's end.
+// starts at or beyond the follower's end, or when a snapshot replaces the metadata log.
 func (l *Log) Reset(start record.Offset) {
+	switch {
+	case isMetadataTopic(l.TopicID):
+		l.restart(bySnapshot, start)
+	case start >= l.end:
+		l.restart(byLogStart, start)
+	default:
+		l.restart(byAcceptedLoss, start)
+	}
+}
+
+func (l *Log) restart(a authority, start record.Offset) {
+	l.guardRemoval(a, l.start, l.end)
 	l.reset(start)
 	l.appendEntry(journal.Entry{Kind: journal.Reset, End: int64(start)})
 	l.directory.commits.capAtEnd(l)
 	l.setWriteBarrier()
 }
 
-// Clear empties the log at its log start offset, so that it is replicated again. Restarting at the
-// local start offset would give up the remote records, and forget their leader epochs and producers.
-func (l *Log) Clear() {
+// Clear empties the log at its log start offset, and keeps no copy.
+func (l *Log) Clear() { l.restart(byAcceptedLoss, l.clearedStart()) }
+
+// clearedStart returns where a log restarts to be replicated again. Restarting at the local start
+// offset would give up the remote records, and forget their leader epochs and producers.
+func (l *Log) clearedStart() record.Offset {
 	if mutant.On(mutant.ResetAtLocalStart) {
-		l.Reset(l.start)
-		return
+		return l.start
 	}
-	l.Reset(l.logStart)
+	return l.logStart
 }
 
 func (l *Log) reset(start record.Offset) {
@@ -364,6 +379,7 @@ func (l *Log) AdvanceStart(start record.Offset) {
 		return
 	}
 	assert.That(start <= l.durableEnd, "the log start offset does not exceed the durable end offset")
+	l.guardRemoval(byLogStart, l.logStart, start)
 	l.advanceStart(start)
 	l.journalStart(start)
 	l.directory.assignTrashSequence(l)

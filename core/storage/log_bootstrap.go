@@ -55,6 +55,7 @@ func (l *Log) journalBootstrap(start record.Offset, s *Snapshot, payload []byte)
 		Base: int64(start), End: int64(s.end), Epoch: int32(s.epochs.Latest()),
 		Body: binary.BigEndian.AppendUint32(nil, record.Checksum(payload)),
 	}
+	l.guardRemoval(byUpload, l.start, l.end)
 	l.bootstrap(start, s)
 	l.durableEnd = durableEnd // a follower must not report the new end before it is durable (rule S2)
 	d.journal.Append(e, payload, true)

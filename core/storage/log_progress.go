@@ -23,6 +23,9 @@ type logProgress struct {
 // floorInterval is how long a changed high watermark may wait for its journal entry.
 const floorInterval = time.Second
 
+// HighWatermarkFloor returns the highest high watermark that the log has stored.
+func (l *Log) HighWatermarkFloor() record.Offset { return l.progress.floor }
+
 // SetCaughtUpEpoch records that the log matches that of the epoch's leader and has reached the
 // epoch's start offset. It takes effect in journal order with the appends, and does nothing if this
 // epoch or a later one is already set.

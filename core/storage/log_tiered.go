@@ -116,6 +116,7 @@ func (l *Log) Evict(to record.Offset) bool {
 	if mutant.On(mutant.EvictionMovesStart) {
 		l.AdvanceStart(to)
 	}
+	l.guardRemoval(byUpload, l.start, to)
 	l.evict(to)
 	l.appendEntry(journal.Entry{Kind: journal.Evicted, End: int64(to)})
 	d.assignTrashSequence(l)

@@ -7,11 +7,19 @@ import (
 	"barnabas/core/mutant"
 	"barnabas/core/record"
 	"barnabas/core/storage/journal"
+	"barnabas/core/task"
 )
 
-// Truncate truncates the log to the greatest batch boundary ≤ end that is known without reading
-// files, and returns the new log end offset. That is the exact boundary within the tail, and the
-// start of a segment below it.
+// truncation is the extent of a truncation.
+type truncation struct {
+	cutoff   record.Offset // the first offset that is removed
+	position uint32        // of the cutoff in its segment file
+	clears   bool          // the log restarts at its log start offset
+}
+
+// TryTruncate truncates the log to the greatest batch boundary ≤ end, or restarts it at end if that
+// is below its start, and returns nil. But if the records are not set aside yet, it changes nothing
+// and returns the result of SetAside (rule S26).
 //
 // Leader epochs that start at or after the new end are removed even if no batch is. A leader that
 // was replaced before it wrote anything has such an epoch, and keeping it would make every fetch
@@ -20,24 +28,75 @@ import (
 // Truncating records that compaction relied on empties the log, which is then replicated from
 // scratch, because the records they superseded are already gone. So does a truncation that would
 // reopen transactions whose first offsets are no longer known, or one into the remote records.
+func (l *Log) TryTruncate(end record.Offset) *task.Pending[task.Done] {
+	if copying := l.SetAside(end); copying != nil {
+		return copying
+	}
+	switch {
+	case end < l.logStart:
+		l.restart(bySetAside, end)
+	case l.hasCurrentCopy() && l.setAside.requested == end:
+		l.applyTruncation(bySetAside, *l.setAside.copied)
+	default: // no record is removed
+		l.applyTruncation(bySetAside, l.planTruncation(end))
+	}
+	return nil
+}
+
+// Truncate is TryTruncate for records whose loss the caller accepts, and returns the new log end
+// offset. It keeps no copy and reads no file, so below the tail it truncates to the start of a segment.
 func (l *Log) Truncate(end record.Offset) record.Offset {
-	if l.truncatesCompacted(end) || l.HasRemote() && end < l.start {
-		l.Clear()
-		return l.end
+	l.applyTruncation(byAcceptedLoss, l.planTruncation(end))
+	return l.end
+}
+
+func (l *Log) applyTruncation(a authority, x truncation) {
+	if x.clears {
+		l.restart(a, l.clearedStart())
+		return
 	}
-	cutoff, position := l.truncationPoint(min(end, l.end))
-	// the first offsets of the transactions open at the cutoff are unknown
-	if cutoff < l.anchor && cutoff < l.producers.AnchorTxns.LastCommitEnd() {
-		l.Clear()
-		return l.end
-	}
-	l.truncate(cutoff, position)
+	l.guardRemoval(a, x.cutoff, l.end)
+	l.truncate(x.cutoff, x.position)
 	// Replay has a shorter tail than the running log, so the entry records the file position of the
 	// new end.
-	l.appendEntry(journal.Entry{Kind: journal.Truncate, Base: int64(position), End: int64(cutoff)})
+	l.appendEntry(journal.Entry{Kind: journal.Truncate, Base: int64(x.position), End: int64(x.cutoff)})
 	l.directory.commits.capAtEnd(l)
 	l.setWriteBarrier()
-	return l.end
+}
+
+// planTruncation returns the truncation to end that needs no read.
+func (l *Log) planTruncation(end record.Offset) truncation {
+	cutoff, position := l.truncationPoint(min(end, l.end))
+	return l.truncationAt(end, cutoff, position)
+}
+
+// truncationAt returns the truncation to end, given the batch boundary at or before it.
+func (l *Log) truncationAt(end, cutoff record.Offset, position uint32) truncation {
+	reopensTransactions := cutoff < l.anchor && cutoff < l.producers.AnchorTxns.LastCommitEnd()
+	if l.truncatesCompacted(end) || l.HasRemote() && end < l.start || reopensTransactions {
+		return truncation{cutoff: l.start, clears: true}
+	}
+	return truncation{cutoff: cutoff, position: position}
+}
+
+// planExactTruncation is planTruncation, but reads the segment if the tail lacks the boundary. In a
+// corrupt range, that is the end of the last intact batch. Errors: errStale, I/O errors.
+func (l *Log) planExactTruncation(t *task.Task, end record.Offset) (truncation, error) {
+	s := l.segments.containing(end)
+	if s == nil || end <= l.start || end >= l.tailStart() {
+		return l.planTruncation(end), nil
+	}
+	cutoff, position := s.base, uint32(0)
+	sc := &scanner{log: l, segment: s, version: l.version, readSize: scanBytes, nextOffset: s.base}
+	err := sc.scan(t, func(h *record.Header, _ []byte) bool {
+		if h.EndOffset() <= end {
+			cutoff, position = h.EndOffset(), sc.position+uint32(h.Length)
+		} else if h.BaseOffset <= end && l.corrupt.at(cutoff) != nil {
+			cutoff, position = h.BaseOffset, sc.position
+		}
+		return h.EndOffset() < end
+	}, nil)
+	return l.truncationAt(end, max(cutoff, l.start), position), err
 }
 
 // truncationPoint returns the greatest known batch boundary ≤ end and its position in its segment

@@ -26,6 +26,9 @@ type partitionDir struct {
 	exported       bool
 	exportedEpochs epochs.Fingerprint // the leader epochs when the directory was exported
 
+	isNew   bool // this process created the log
+	isStray bool // see MarkStray
+
 	lastPath cachedPath
 }
 
@@ -104,6 +107,7 @@ func (l *Log) setDirDurable(durable bool) {
 }
 
 // clearDirName removes an existing directory with this log's name, or renames it if it is stray.
+// Records that the log lacks are set aside.
 func (l *Log) clearDirName(t *task.Task) error {
 	names, err := l.directory.env.Disk.List(l.dirPath()).Wait(t)
 	if errors.Is(err, env.ErrNotExist) {
@@ -114,6 +118,14 @@ func (l *Log) clearDirName(t *task.Task) error {
 	}
 	if err != nil {
 		return err
+	}
+	for _, name := range names {
+		if !HoldsRecords(name) {
+			continue
+		}
+		if err := l.clearLeftover(t, l.dirPath()+"/"+name); err != nil && !errors.Is(err, env.ErrNotExist) {
+			return err
+		}
 	}
 	return l.directory.removeDir(t, l.dirPath(), neverAbort)
 }
@@ -137,6 +149,7 @@ func (l *Log) renameStrayDir(t *task.Task) error {
 		if err == nil {
 			d.env.Talk.Say(fmt.Sprintf("STRAY: %s held records unknown to this broker; they were moved to %s and are not served",
 				l.dirPath(), f))
+			d.loadQuarantined(t, f.String())
 		}
 		if !errors.Is(err, env.ErrExist) {
 			return err
@@ -160,6 +173,12 @@ func (l *Log) isStrayDir(t *task.Task) (bool, error) {
 func isSegmentFile(name string) bool {
 	f, ok := segment.ParseFileName(name)
 	return ok && f.Kind == segment.Log && f.Stage == segment.InUse
+}
+
+// HoldsRecords reports whether name is that of a segment's log file, with or without a generation.
+func HoldsRecords(name string) bool {
+	f, ok := segment.ParseRewritten(name)
+	return isSegmentFile(name) || ok && f.Kind == segment.Log && f.Stage == segment.InUse
 }
 
 func (l *Log) dirPath() string { return l.directory.options.Dir + "/" + l.Name }

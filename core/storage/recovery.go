@@ -154,7 +154,7 @@ func (r replayer) Entry(e journal.Entry, after journal.Moment, at journal.Locati
 		if mutant.On(mutant.DroppedLogRedone) {
 			return nil
 		}
-		d.removeLog(l, 0)
+		d.removeLog(l, 0, e.Base == dropKeepsDir)
 	}
 	return nil
 }
@@ -263,6 +263,7 @@ func (d *Directory) reuseLogByName(l *Log) *Log {
 	for _, old := range d.logs.All {
 		if old.Name == l.Name {
 			d.logs.Delete(old.Number)
+			delete(d.byName, old.Name)
 			old.Number, old.TopicID = l.Number, l.TopicID
 			return old
 		}

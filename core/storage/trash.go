@@ -96,6 +96,9 @@ func (l *Log) discardSegment(s *logSegment) {
 
 // discardFile moves one file of a segment to the trash.
 func (l *Log) discardFile(s *logSegment, kind segment.Kind, replaced bool) {
+	if l.hasPredecessor() {
+		return
+	}
 	d := l.directory
 	sequence := pendingSequence
 	if d.recovery.active {
@@ -113,12 +116,27 @@ func (l *Log) discardFile(s *logSegment, kind segment.Kind, replaced bool) {
 // deletedSuffix marks files that await deletion, as in Kafka.
 const deletedSuffix = ".deleted"
 
+// retiredName returns the name for the partition directory in a state other than live.
+func (l *Log) retiredName(state segment.DirState, id string) string {
+	f, err := segment.ParsePartitionDir(l.Name)
+	if err != nil {
+		f = segment.PartitionDir{Topic: l.Name}
+	}
+	f.State, f.ID = state, id
+	return f.String()
+}
+
+// isStray reports whether the item is a stray directory, which is renamed but not deleted.
+func (w *trashItem) isStray() bool { return w.isDir && strings.HasSuffix(w.to, "-stray") }
+
 // discardDir moves the partition directory of a dropped log to the trash.
-func (l *Log) discardDir(sequence uint64) {
-	to := l.Name + fmt.Sprintf(".%032x-delete", uint64(l.Number))
-	if f, err := segment.ParsePartitionDir(l.Name); err == nil {
-		f.State, f.ID = segment.Deleting, fmt.Sprintf("%032x", uint64(l.Number))
-		to = f.String()
+func (l *Log) discardDir(sequence uint64, isStray bool) {
+	if l.hasPredecessor() {
+		return
+	}
+	to := l.retiredName(segment.Deleting, fmt.Sprintf("%032x", uint64(l.Number)))
+	if isStray {
+		to = l.strayName()
 	}
 	l.directory.trash.add(&trashItem{
 		log: l.Number, from: l.Name, to: to, isDir: true, sequence: sequence, delay: l.config.FileDeleteDelay,
@@ -236,14 +254,16 @@ func (d *Directory) syncParentDirs(t *task.Task, items []*trashItem) error {
 // renameTrash renames the eligible items and syncs the renames, one directory at a time.
 func (d *Directory) renameTrash(t *task.Task) error {
 	var moved []*trashItem
-	var owners logsByName
 	for _, w := range append([]*trashItem(nil), d.trash.items...) {
 		if w.renamed || w.replaced || w.sequence > d.journal.Marks().Durable ||
 			d.trash.inUse.At(w.partitionDir()) > 0 || d.mustYieldToClose() {
 			continue
 		}
-		if err := d.renameTrashItem(t, w, &owners); err != nil {
+		if err := d.renameTrashItem(t, w); err != nil {
 			return err
+		}
+		if w.isStray() {
+			d.loadQuarantined(t, w.to)
 		}
 		moved = append(moved, w)
 	}
@@ -284,9 +304,9 @@ func (tr *trash) remove(items []*trashItem) {
 }
 
 // renameTrashItem renames the item. If it is missing, an earlier process already renamed it.
-func (d *Directory) renameTrashItem(t *task.Task, w *trashItem, owners *logsByName) error {
+func (d *Directory) renameTrashItem(t *task.Task, w *trashItem) error {
 	root := d.options.Dir + "/"
-	if d.isNameReused(w, owners) {
+	if d.isNameReused(w) {
 		return nil
 	}
 	if w.isDir {
@@ -309,31 +329,18 @@ func (d *Directory) renameTrashItem(t *task.Task, w *trashItem, owners *logsByNa
 // under that name, or in that directory, before the item is renamed. So an earlier process renamed
 // the item and may have deleted it. The live file must be kept, because it may hold the only copy
 // of large appends.
-func (d *Directory) isNameReused(w *trashItem, owners *logsByName) bool {
+func (d *Directory) isNameReused(w *trashItem) bool {
 	if w.sequence > 0 { // discarded by this process
 		return false
 	}
-	for _, l := range owners.find(d, w.partitionDir()) {
+	for _, number := range d.byName[w.partitionDir()] {
+		l := d.logs.At(number)
 		usesName := func(s *logSegment) bool { return s.fileExists && (w.isDir || l.isFileOf(s, w)) }
-		if d.logs.At(l.Number) == l && slices.ContainsFunc(l.segments, usesName) {
+		if slices.ContainsFunc(l.segments, usesName) {
 			return true
 		}
 	}
 	return false
-}
-
-// logsByName indexes the logs for one pass over the trash, and is built on first use. A log created
-// after that is missing, but it can have no file in a directory that awaits a rename.
-type logsByName map[string][]*Log
-
-func (index *logsByName) find(d *Directory, name string) []*Log {
-	if *index == nil {
-		*index = make(logsByName, d.logs.Len())
-		for _, l := range d.logs.All {
-			(*index)[l.Name] = append((*index)[l.Name], l)
-		}
-	}
-	return (*index)[name]
 }
 
 // isFileOf reports whether the item has the name of one of the segment's files.
@@ -348,6 +355,9 @@ func (l *Log) isFileOf(s *logSegment, w *trashItem) bool {
 
 // deleteTrashItem deletes the item from disk.
 func (d *Directory) deleteTrashItem(t *task.Task, w *trashItem) error {
+	if w.isStray() {
+		return nil
+	}
 	path := d.options.Dir + "/" + w.to
 	if !w.isDir {
 		d.env.Probe.Sometimes(env.ProbeSegmentDeleted)

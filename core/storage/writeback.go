@@ -116,10 +116,10 @@ func (l *Log) canWriteBack() bool {
 		!l.awaitsTrashRename()
 }
 
-// awaitsTrashRename reports whether trash in the log's partition directory must be renamed first.
-// That is never so while recovery verifies the log's own files.
+// awaitsTrashRename reports whether trash in the log's partition directory must be renamed first,
+// or a stray log of the same name. That is never so while recovery verifies the log's own files.
 func (l *Log) awaitsTrashRename() bool {
-	return l.directory.trash.blocks(l.Name) && !l.large.verifying
+	return (l.directory.trash.blocks(l.Name) || l.hasPredecessor()) && !l.large.verifying
 }
 
 // loadLastBlock fills lastBlock.written with the file's bytes from the start of the block up to the

@@ -17,7 +17,7 @@ const (
 	Reset          Kind = 4  // empties the log and restarts it at End
 	StartMoved     Kind = 5  // advances the log start offset to End
 	EpochStart     Kind = 6  // leader epoch Epoch starts at End
-	Drop           Kind = 7  // deletes the log
+	Drop           Kind = 7  // deletes the log; if Base is 1, its directory is kept as a stray
 	CorruptRange   Kind = 8  // [Base, End) may be corrupt
 	Vote           Kind = 9  // the complete quorum state, opaque in Body
 	BrokerEpoch    Kind = 10 // the broker epoch of a confirmed registration, in Base (rule S10)

@@ -1,0 +1,99 @@
+package architecture
+
+import (
+	"go/ast"
+	"go/types"
+	"path/filepath"
+	"slices"
+	"strings"
+)
+
+// removers lists everything in core that can remove records, and the files that may use it (rule
+// S26). A new user needs a recorded decision that covers the records, or a durable replacement.
+// Files without a directory are in core/storage.
+var removers = map[string]string{
+	// Each exported method claims an authority. TryTruncate and MarkStray need none.
+	"Log.AdvanceStart": "log_retention.go deprecated.go quorum/snapshot_write.go replica/delete_records.go " +
+		"replica/fetcher_response.go replica/tiered.go",
+	"Log.MoveStart":  "",
+	"Log.Reset":      "quorum/format.go quorum/quorum.go quorum/snapshot_fetch.go replica/fetcher_response.go restore/write.go",
+	"Log.Bootstrap":  "replica/bootstrap.go restore/write.go",
+	"Log.Evict":      "replica/tiered.go",
+	"Log.Truncate":   "large_append_recovery.go",
+	"Log.Clear":      "",
+	"Directory.Drop": "replica/manager.go replica/strays.go",
+
+	"Directory.DiscardQuarantined": "replica/strays.go",
+
+	// These call the guard.
+	"Log.applyTruncation": "log_truncate.go",
+	"Log.restart":         "log.go log_truncate.go",
+	"Log.replace":         "compaction_pass.go compaction_swap.go repair_rewrite.go",
+	"Directory.drop":      "directory.go quarantine_stray.go",
+
+	// These change files.
+	"Directory.removeDir":  "trash.go partition_dir.go quarantine.go",
+	"Directory.removeFile": "trash.go writeback.go quarantine.go compaction_write.go compaction_file_names.go",
+	"Directory.unlink":     "quarantine.go quarantine_copy.go quarantine_leftover.go",
+	"Disk.Remove": "trash.go quarantine.go file_io.go compaction_file_names.go directory_identity.go metadata_snapshots.go " +
+		"kafka_export_log.go kafka_import.go kafka_import_scan.go kafka_ownership.go kafka_takeover.go repair_blocks.go " +
+		"journal/open.go journal/recovery_rewrite.go journal/segment_grow.go journal/segment_recycle.go",
+	"File.Truncate": "trash.go quarantine_copy.go file_io.go writeback_sync.go writeback_deferred.go recovery_boot_id.go " +
+		"kafka_import_scan.go repair_blocks.go journal/segment_grow.go",
+}
+
+// unguarded are the methods that take records out of a log's state, and those that replay such a
+// change. Any other function must call guardRemoval before it uses one.
+var unguarded = strings.Fields(`Log.truncate Log.truncateSegments Log.reset Log.bootstrap Log.advanceStart
+	Log.advanceLocalStart Log.evict Log.discardSegment Log.discardReplaced Log.discardFile Log.discardDir
+	Directory.removeLog Log.replayBootstrap replayer.Entry replayer.CorruptEntry`)
+
+// checkRemovals reports the code that removes records past the guard. Mutants may.
+func (r *report) checkRemovals(u *unit) {
+	dir, _ := relativePath(u.path)
+	if dir == "core/env/envtest" {
+		return
+	}
+	for _, file := range u.files {
+		name := dir + "/" + filepath.Base(u.fset.Position(file.Package).Filename)
+		for _, decl := range file.Decls {
+			r.checkRemovalsIn(u, strings.TrimPrefix(strings.TrimPrefix(name, "core/storage/"), "core/"), decl)
+		}
+	}
+}
+
+func (r *report) checkRemovalsIn(u *unit, file string, decl ast.Decl) {
+	f, isFunc := decl.(*ast.FuncDecl)
+	isGuarded := isFunc && slices.Contains(unguarded, storageMethod(u.info.Defs[f.Name]))
+	ast.Inspect(decl, func(n ast.Node) bool {
+		switch n := n.(type) {
+		case *ast.IfStmt:
+			call, ok := firstConjunct(n.Cond).(*ast.CallExpr)
+			return !ok || selectedName(call.Fun, "mutant") != "On"
+		case *ast.SelectorExpr:
+			method := storageMethod(u.info.Uses[n.Sel])
+			isGuarded = isGuarded || method == "Log.guardRemoval"
+			if files, ok := removers[method]; ok && !slices.Contains(strings.Fields(files), file) {
+				r.add(r.position(u.fset.Position(n.Pos())),
+					"%s can remove records: set them aside, or list this file in removers if it has an authority (rule S26)", method)
+			}
+			if !isGuarded && slices.Contains(unguarded, method) {
+				r.add(r.position(u.fset.Position(n.Pos())), "%s removes records: call guardRemoval first (rule S26)", method)
+			}
+		}
+		return true
+	})
+}
+
+// storageMethod returns Type.Method for a method of package storage or env, and otherwise "".
+func storageMethod(o types.Object) string {
+	if f, ok := o.(*types.Func); ok {
+		name := strings.NewReplacer("(", "", ")", "", "*", "").Replace(f.FullName())
+		for _, pkg := range []string{"/core/storage.", "/core/env."} {
+			if method, ok := strings.CutPrefix(name, module+pkg); ok {
+				return method
+			}
+		}
+	}
+	return ""
+}

@@ -1,0 +1,61 @@
+package replica
+
+import (
+	"slices"
+
+	"barnabas/core/metadata"
+	"barnabas/core/mutant"
+	"barnabas/core/protocol"
+	"barnabas/core/storage"
+)
+
+// DeleteTopic deletes what is left of a topic whose removal record has been applied: logs that have
+// no replica, as during startup, and records that were set aside.
+func (m *Manager) DeleteTopic(t *metadata.Topic) {
+	if m.stopped {
+		return
+	}
+	m.directory.DiscardQuarantined(t.ID)
+	if mutant.On(mutant.StraysStay) {
+		return
+	}
+	for _, id := range t.Partitions.Keys() {
+		if l := m.directory.Find(t.ID, id); l != nil && m.Find(t.ID, id) == nil {
+			m.directory.Drop(l)
+		}
+	}
+}
+
+// DropStrays gives up the logs that the image does not assign to this broker, after a start or a
+// snapshot. It deletes those that were reassigned since their last leader epoch. The others are only
+// set aside, because the image may be that of a restored controller (rule S26).
+// Requires: the image includes everything that was committed when this broker started.
+func (m *Manager) DropStrays(image *metadata.Image) {
+	if mutant.On(mutant.StraysStay) {
+		return
+	}
+	for _, number := range slices.Clone(m.directory.Logs().Keys()) {
+		if l := m.directory.Logs().At(number); !m.stopped && l.TopicID != protocol.MetadataTopicID() {
+			m.dropIfStray(l, image.Partition(l.TopicID, l.Partition))
+		}
+	}
+}
+
+func (m *Manager) dropIfStray(l *storage.Log, assigned *metadata.Partition) {
+	if assigned != nil && slices.Contains(assigned.Replicas, m.self) {
+		return
+	}
+	release := m.directory.MarkStray
+	if assigned != nil && assigned.LeaderEpoch >= int32(l.Epochs().Latest()) {
+		m.changeLog.addRemoved(&Partition{Log: l}, assigned.Replicas)
+		release = m.directory.Drop
+	}
+	p := m.byNumber.At(l.Number)
+	if p == nil {
+		release(l)
+		return
+	}
+	if m.drop(p, release); assigned == nil {
+		m.dropTraffic(p.Topic, l.TopicID)
+	}
+}

@@ -1,0 +1,170 @@
+package storage
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"barnabas/core/env"
+	"barnabas/core/protocol"
+	"barnabas/core/record"
+	"barnabas/core/task"
+)
+
+// Records are set aside while they are still part of the log, and the truncation is journaled only
+// once the copy is durable. A crash at any point therefore needs no recovery.
+
+// setAsideState tracks the copy that precedes a truncation.
+type setAsideState struct {
+	running *task.Pending[task.Done]
+	retryAt task.Instant // after the disk was too full
+
+	// The last copy was made for a truncation to requested, of the log with this version and end.
+	copied         *truncation
+	requested, end record.Offset
+	version        uint64
+}
+
+// After a copy has filled the disk, the next attempt waits this many times as long as that took.
+const setAsideBackoffFactor = 20
+
+func (l *Log) hasCurrentCopy() bool {
+	s := l.setAside
+	return s != nil && s.copied != nil && s.version == l.version && s.end == l.end && s.copied.cutoff >= l.start
+}
+
+// SetAside copies the records that a truncation to end would remove to a quarantine file. It returns
+// nil if there are none, or if that is done. Otherwise the caller waits for the result and calls it
+// again. On a full disk it gives up an uncommitted tail, but fails for committed records.
+func (l *Log) SetAside(end record.Offset) *task.Pending[task.Done] {
+	d := l.directory
+	if max(end, l.start) >= l.end || l.hasCurrentCopy() && l.setAside.requested == end {
+		return nil
+	}
+	if l.setAside == nil {
+		l.setAside = &setAsideState{}
+	}
+	s := l.setAside
+	switch {
+	case s.running != nil:
+		return s.running
+	case d.isDone():
+		return task.Completed(d.env.Loop, task.Done{}, ErrStopping)
+	case d.env.Loop.Now() < s.retryAt:
+		return task.Completed(d.env.Loop, task.Done{}, ErrFull)
+	}
+	done := task.NewPending[task.Done](d.env.Loop)
+	*s = setAsideState{running: done, requested: end, end: l.end, version: l.version}
+	d.startTask("set records aside", func(t *task.Task) {
+		err := l.copyAside(t)
+		s.running = nil
+		done.Complete(task.Done{}, ignoreStale(err))
+		d.tasks.done()
+	})
+	return done
+}
+
+// isCopyStale reports whether the copy in progress has become useless.
+func (l *Log) isCopyStale() bool {
+	d := l.directory
+	return l.version != l.setAside.version || l.end != l.setAside.end || d.logs.At(l.Number) != l || d.isDone()
+}
+
+// copyAside makes the copy that SetAside has requested.
+func (l *Log) copyAside(t *task.Task) error {
+	d, s := l.directory, l.setAside
+	// Committed records may take minutes, so they share one slot, which no failover waits for.
+	kind, slot := QuarantineTail, &d.quarantine.slots[1+int(l.Number)%(len(d.quarantine.slots)-1)]
+	if max(s.requested, l.start) < l.KnownHighWatermark() {
+		kind, slot = QuarantineCommitted, &d.quarantine.slots[0]
+	}
+	slot.lock(t)
+	defer slot.unlock()
+	if l.isCopyStale() {
+		return errStale
+	}
+	began := d.env.Loop.Now()
+	plan, err := l.planExactTruncation(t, s.requested)
+	if err != nil {
+		return err
+	}
+	item := l.newQuarantineItem(kind, plan.cutoff, s.end)
+	what := fmt.Sprintf("offsets %d to %d of %s", item.Base, item.End-1, l.Name)
+	err = l.writeQuarantineFile(t, &item)
+	isFull := errors.Is(err, env.ErrNoSpace) && !errors.Is(err, errSync)
+	switch {
+	case err == nil && kind == QuarantineTail: // routine, and one failover may leave thousands
+	case err == nil:
+		d.env.Talk.Say(fmt.Sprintf("%s differ from the leader's log and were set aside in %s", what, item.Name))
+	case isFull && kind == QuarantineTail:
+		d.env.Talk.Say(fmt.Sprintf("uncommitted %s are truncated without a copy: %v", what, err))
+	case isFull:
+		d.env.Talk.Say(fmt.Sprintf("committed %s cannot be set aside, so the replica waits for disk space: %v", what, err))
+		d.expireTails()
+		s.retryAt = d.env.Loop.Now().Add(time.Second + setAsideBackoffFactor*d.env.Loop.Now().Sub(began))
+		return err
+	default:
+		if !errors.Is(err, errStale) && !errors.Is(err, protocol.ErrKafkaStorageError) && !d.handleShortage(err) {
+			d.journal.Fail(err) // rule S5
+		}
+		return err
+	}
+	s.copied = &plan
+	return nil
+}
+
+// writeQuarantineFile writes the item's file durably, and sets its name and size. Errors: errStale,
+// KAFKA_STORAGE_ERROR for a failed read, I/O errors.
+func (l *Log) writeQuarantineFile(t *task.Task, item *QuarantineItem) error {
+	d := l.directory
+	path := fmt.Sprintf("%s/%s%d-%d.tmp", d.options.Dir, QuarantinePartialPrefix, d.OpenCount(), l.Number)
+	file, err := d.files.acquire(t, path, env.OpenCreate)
+	if err != nil {
+		return err
+	}
+	if _, err = file.Truncate(0).Wait(t); err == nil {
+		err = l.copyBatches(t, file, item)
+	}
+	if err == nil {
+		err = d.files.sync(t, file)
+	}
+	d.files.release(file)
+	d.files.invalidate(path)
+	if err == nil {
+		err = l.publishQuarantined(t, path, *item)
+	}
+	if err != nil {
+		_ = d.unlink(t, path) // otherwise the next copy or start does it
+	}
+	return err
+}
+
+// copyBatches writes the intact batches in the item's range to the file.
+func (l *Log) copyBatches(t *task.Task, file env.File, item *QuarantineItem) error {
+	crc := uint32(0)
+	for at := item.Base; !l.isCopyStale(); {
+		if at = l.SkipCorruption(l.gaps.skip(max(at, l.start))); at >= item.End {
+			item.Name = item.fileName(crc)
+			return nil
+		}
+		var s Slice
+		err := l.Read(&s, at, item.End, scanBytes, true)
+		p := slices.Concat(s.Parts...)
+		s.Release()
+		if errors.Is(err, ErrNotInMemory) {
+			_, err = l.Load(at).Wait(t)
+		}
+		if err != nil && l.corrupt.at(at) == nil {
+			return fmt.Errorf("%w: %s", protocol.ErrKafkaStorageError, err.Error())
+		}
+		if len(p) == 0 {
+			continue
+		}
+		if _, err := file.WriteAt(p, item.Bytes).Wait(t); err != nil {
+			return err
+		}
+		at, crc, item.Bytes = s.End, record.UpdateChecksum(crc, p), item.Bytes+int64(len(p))
+	}
+	return errStale
+}

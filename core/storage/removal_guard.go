@@ -1,0 +1,50 @@
+package storage
+
+import (
+	"barnabas/core/assert"
+	"barnabas/core/record"
+)
+
+// authority is the reason why records may leave a log (rule S26). That another node lacks them is
+// not one.
+type authority uint8
+
+const (
+	byLogStart     authority = iota // retention or DeleteRecords, here or at the leader
+	bySnapshot                      // a durable metadata snapshot replaces the log
+	byUpload                        // the object store has the records
+	byReplacement                   // compaction or a repair has written a durable segment for the offsets
+	byDeletion                      // committed metadata deletes the topic or reassigns the partition
+	bySetAside                      // a quarantine file has the records, or a full disk has expired them
+	byStrayRename                   // the partition directory has the records, and is kept
+	byAcceptedLoss                  // the caller gives up the records, such as a torn tail that was never synced
+)
+
+// guardRemoval precedes every removal of records from a log, and panics unless the authority covers
+// the offsets in [from, to). The architecture test lists the functions that remove records, and
+// the callers that may claim each authority.
+func (l *Log) guardRemoval(a authority, from, to record.Offset) {
+	assert.That(max(from, l.start) >= min(to, l.end) || l.isCovered(a, from, to),
+		"records are removed only with an authority that covers them")
+	if a == byLogStart && len(l.directory.quarantine.items) > 0 {
+		l.directory.quarantine.wake.Raise() // the deletion also applies to what was set aside
+	}
+}
+
+func (l *Log) isCovered(a authority, from, to record.Offset) bool {
+	switch a {
+	case byLogStart, byUpload:
+		return from <= l.start && (to <= l.durableEnd || to >= l.end)
+	case bySnapshot:
+		return isMetadataTopic(l.TopicID)
+	case byReplacement:
+		return l.segments.withBase(from) != nil && to <= l.end
+	case byDeletion:
+		return from <= l.start && to >= l.end
+	case bySetAside:
+		return l.hasCurrentCopy() && l.setAside.copied.cutoff <= max(from, l.start)
+	case byStrayRename:
+		return to <= l.writeback.syncedEnd
+	}
+	return a == byAcceptedLoss
+}
