@@ -11,6 +11,7 @@ import (
 	"barnabas/cmd/barnabas/internal/doctor"
 	"barnabas/cmd/barnabas/internal/faults"
 	"barnabas/cmd/barnabas/internal/group"
+	"barnabas/cmd/barnabas/internal/quarantine"
 	"barnabas/cmd/barnabas/internal/records"
 	"barnabas/cmd/barnabas/internal/restore"
 	"barnabas/cmd/barnabas/internal/simulate"
@@ -42,6 +43,7 @@ func commands(rt *start.Runtime, s *simulate.Simulator) *cli.Command {
 			codes.Command(),
 			doctor.DumpLogCommand(),
 			doctor.Command(),
+			quarantine.Command(),
 			restore.Command(),
 			start.HealthCommand(),
 			simulate.CheckCommand(s),

@@ -29,12 +29,15 @@ Leaders and ISRs are as the controller sees them. A broker that is unreachable f
 but stays in sync until the controller removes it. With several brokers, topics that have a single
 replica are listed; they do not affect the exit code.
 
+Each broker's corrupt ranges are listed, and so are the records that it has set aside (see barnabas
+quarantine). Of these, only corrupt ranges affect the exit code.
+
 --output json prints one object per line: the cluster, the brokers, the unhealthy partitions, and
 the voters.
 
 ` + cli.WatchHelp + `
 Exit codes: 0 healthy, 1 failure, 2 usage error, 6 an unreachable broker, an unresponsive voter, no
-active controller, or an unhealthy partition.
+active controller, a corrupt range, or an unhealthy partition.
 `
 
 // clusterStatus is the output of "barnabas cluster status".
@@ -67,6 +70,9 @@ type brokerStatus struct {
 	Error    string `json:"error,omitempty"` // why the broker is unreachable
 
 	FencedSince string `json:"gone_since,omitempty"` // last metadata fetch of a fenced broker
+
+	Corrupt     []corruptRange    `json:"corrupt_ranges,omitempty"`
+	Quarantined []quarantinedItem `json:"quarantined,omitempty"`
 }
 
 type unhealthyPartition struct {
@@ -130,7 +136,13 @@ func fetchStatus(ctx context.Context, s *client.Session, f *client.ClusterFlags)
 		if broker.Error != "" {
 			continue
 		}
-		switch conn, err := f.ConnectTo(broker.Address); {
+		conn, err := f.ConnectTo(broker.Address)
+		if err == nil {
+			if err = broker.describeStorage(conn); err != nil {
+				conn.Close()
+			}
+		}
+		switch {
 		case err != nil:
 			broker.Error = err.Error()
 		case reachable == nil:
@@ -205,7 +217,7 @@ func (v *clusterStatus) checkPartition(x kadm.PartitionDetail) {
 }
 
 func (v *clusterStatus) isHealthy() bool {
-	return len(v.unhealthy) == 0 && v.isQuorumHealthy() && !slices.ContainsFunc(v.brokers, func(m brokerStatus) bool { return m.Error != "" })
+	return len(v.unhealthy) == 0 && v.isQuorumHealthy() && !slices.ContainsFunc(v.brokers, brokerStatus.isUnhealthy)
 }
 
 func (v *clusterStatus) format(asJSON bool) string {
@@ -238,6 +250,9 @@ func (v *clusterStatus) format(asJSON bool) string {
 	v.writeSingleReplicaTopics(&b)
 	fmt.Fprintf(&b, "\nwithout leader %d  under-replicated %d\n", v.Leaderless, v.UnderReplicated)
 	v.writeUnreachable(&b)
+	for _, m := range v.brokers {
+		m.writeStorage(&b)
+	}
 	if len(v.unhealthy) == 0 {
 		return b.String()
 	}

@@ -151,7 +151,13 @@ func (d *doctor) reportUnknownFiles(known expectedPaths) error {
 			return err
 		}
 		name = filepath.ToSlash(name)
+		_, isSetAside := storage.ParseQuarantineName(name)
 		switch {
+		case isSetAside:
+			d.addItem("quarantine", "", field("file", name), field("is", "records that were set aside; see barnabas quarantine list"))
+			if entry.IsDir() {
+				return fs.SkipDir
+			}
 		case strings.HasPrefix(name, "quarantine-commit-"):
 			d.addItem("quarantine", "", field("file", name), field("is", "a copy of a corrupt journal commit; it can be deleted"))
 		case strings.HasPrefix(name, storage.QuarantinedBatchPrefix):

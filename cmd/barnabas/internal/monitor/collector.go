@@ -12,6 +12,7 @@ import (
 	"barnabas/core/metric"
 	"barnabas/core/protocol"
 	"barnabas/core/quota"
+	"barnabas/core/storage"
 )
 
 // scrapeTimeout bounds the wait for the broker's metrics.
@@ -117,6 +118,9 @@ func (c *collector) collectPartitions(s emitter, m *core.Metrics) {
 	s.value(metricUnderMinISR, float64(m.UnderMinISR))
 	s.value(metricOfflineRanges, float64(m.Offline))
 	s.value(metricDataLoss, float64(m.DataLosses))
+	for _, kind := range []string{storage.QuarantineCommitted, storage.QuarantineStray, storage.QuarantineTail} {
+		s.value(metricQuarantined, float64(m.Quarantined[kind]), kind)
+	}
 	s.value(metricLogBytes, float64(m.LogBytes))
 	s.value(metricProducerEntries, float64(m.ProducerEntries))
 	s.value(metricProducerEntriesLimit, float64(m.ProducerEntriesMax))
