@@ -45,6 +45,7 @@ func commands(rt *start.Runtime, s *simulate.Simulator) *cli.Command {
 			doctor.Command(),
 			quarantine.Command(),
 			restore.Command(),
+			doctor.RecoverQuorumCommand(),
 			start.HealthCommand(),
 			simulate.CheckCommand(s),
 			simulate.Command(s),

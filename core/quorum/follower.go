@@ -3,6 +3,7 @@ package quorum
 import (
 	"errors"
 	"fmt"
+	"slices"
 	"time"
 
 	"barnabas/core/env"
@@ -171,10 +172,21 @@ func (q *Quorum) redialReplacedLeader(leader int32) {
 // failOnLostCommits shuts this node down because the leader lacks records that are committed here.
 func (q *Quorum) failOnLostCommits(leader int32, end record.Offset) error {
 	err := fmt.Errorf("the metadata log of node %d diverges from this node's at offset %d, below the committed offset: "+
-		"a majority of the voters have lost their logs", leader, end)
+		"a majority of the voters have lost their logs or were restored from a backup; %s", leader, end, recoveryAdvice)
 	q.Fail(err)
 	q.env.Talk.Fail(err)
 	return err
+}
+
+// checkSoleVoterEpoch shuts this node down if the only voter leads an epoch older than a committed
+// record. Such a leader was restored from a backup, and rejects every fetch without comparing logs.
+func (q *Quorum) checkSoleVoterEpoch(current protocol.FetchLeaderIdAndEpoch) error {
+	committed := q.log.KnownHighWatermark()
+	if record.LeaderEpoch(current.LeaderEpoch) >= q.epochBefore(committed) ||
+		!slices.Equal(q.voterHistory.current().voterIDs(), []int32{current.LeaderId}) {
+		return nil
+	}
+	return q.failOnLostCommits(current.LeaderId, committed-1)
 }
 
 // appendFetched validates and appends fetched batches (rule S8).

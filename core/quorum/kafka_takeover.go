@@ -64,6 +64,7 @@ func (x *takeoverChecker) applyBootstrapRecords(t *task.Task, d *storage.Directo
 
 // takeoverChecker is a throwaway state machine that validates the log.
 type takeoverChecker struct {
+	offlineMachine
 	self       int32
 	directory  [16]byte
 	isEmptyLog bool
@@ -85,12 +86,6 @@ func (x *takeoverChecker) Committed(batch []byte) error {
 	}
 	return x.image.ApplyBatch(batch)
 }
-
-func (x *takeoverChecker) Records() ([]protocol.Record, bool) { return nil, false }
-
-func (x *takeoverChecker) BecameLeader()         {}
-func (x *takeoverChecker) Appended([]byte) error { return nil }
-func (x *takeoverChecker) Resigned()             {}
 
 func (x *takeoverChecker) checkControlBatch(batch []byte) error {
 	h, err := record.ParseHeader(batch)

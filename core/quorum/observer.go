@@ -77,6 +77,11 @@ func (q *Quorum) handleProbeResponse(p *peer, m *protocol.FetchResponse) error {
 			q.setPeerAddress(e.NodeId, address)
 		}
 	}
+	if p.voter.ID == leader { // another node's view of the leader may be outdated
+		if err := q.checkSoleVoterEpoch(row.CurrentLeader); err != nil {
+			return err
+		}
+	}
 	if row.ErrorCode == protocol.ErrNone && leader >= 0 && q.peerOf(leader) == nil {
 		p.voter.ID = leader
 	}

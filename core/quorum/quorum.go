@@ -144,10 +144,7 @@ var ErrNotLeading = fmt.Errorf("%w: this node is not the leader of the metadata 
 // its whole log to the state machine. Errors: an inconsistent log, and disk errors.
 func Open(t *task.Task, e env.Env, d *storage.Directory, o Options, machine StateMachine) (*Quorum, error) {
 	q := &Quorum{env: e, options: o, directory: d, machine: machine, stateChanged: task.NewSignal(e.Loop), joined: task.NewSignal(e.Loop)}
-	q.log = d.Find(protocol.MetadataTopicID(), 0)
-	if q.log == nil {
-		q.log = d.Create(protocol.MetadataTopicID(), 0, LogName)
-	}
+	q.log = findOrCreateLog(d)
 	if o.SegmentBytes > 0 {
 		q.log.LimitSegments(o.SegmentBytes, o.SegmentAge)
 	}
@@ -193,6 +190,13 @@ func Open(t *task.Task, e env.Env, d *storage.Directory, o Options, machine Stat
 	q.startNetworking()
 	q.processNodeOutput()
 	return q, nil
+}
+
+func findOrCreateLog(d *storage.Directory) *storage.Log {
+	if log := d.Find(protocol.MetadataTopicID(), 0); log != nil {
+		return log
+	}
+	return d.Create(protocol.MetadataTopicID(), 0, LogName)
 }
 
 // startNetworking starts ticks and fetching, unless this node is the sole voter.

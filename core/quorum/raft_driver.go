@@ -220,6 +220,8 @@ func (q *Quorum) DescribeNoLeader() string {
 	}
 	if q.node.State().IsNewVoter {
 		text += "; this node's data directory is new: it votes once all nodes of a new cluster are running, or once it has replicated the metadata from a leader"
+	} else if q.log.End() > 0 {
+		text += "; if a majority of the voters is lost for good or was restored from a backup, " + recoveryAdvice
 	}
 	return text
 }

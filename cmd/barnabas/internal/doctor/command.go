@@ -24,3 +24,15 @@ func DumpLogCommand() *cli.Command {
 		Prepare:     prepareDumpLog,
 	}
 }
+
+// RecoverQuorumCommand returns the "recover-quorum" command.
+func RecoverQuorumCommand() *cli.Command {
+	return &cli.Command{
+		Name:        "recover-quorum",
+		Short:       "rebuild a lost or stale metadata quorum from the surviving nodes",
+		Usage:       "[DIRECTORY...] [flags]",
+		Long:        recoverHelp,
+		AcceptsArgs: true,
+		Prepare:     prepareRecover,
+	}
+}

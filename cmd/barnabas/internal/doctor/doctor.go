@@ -221,6 +221,17 @@ var errDone = errors.New("inspection complete")
 // dryRunRecovery runs the broker's recovery on an in-memory overlay of the directory. An error
 // means that a start would fail.
 func (d *doctor) dryRunRecovery() (*recoveryResult, error) {
+	return d.withRecovered(func(t *task.Task, found *recoveryResult) error {
+		if d.deep {
+			found.batches, found.bytes, found.batchesErr = found.VerifyBatches(t)
+		}
+		found.report = found.Report()
+		return nil
+	})
+}
+
+// withRecovered calls inspect while the directory is open on the overlay.
+func (d *doctor) withRecovered(inspect func(*task.Task, *recoveryResult) error) (*recoveryResult, error) {
 	pairs := []config.Pair{start.FlagPair("--data", "log.dirs", d.dir)}
 	if m, err := d.nodeID(); err == nil {
 		pairs = append(pairs, start.FlagPair("--data", "node.id", fmt.Sprint(m)))
@@ -232,24 +243,22 @@ func (d *doctor) dryRunRecovery() (*recoveryResult, error) {
 	found := &recoveryResult{}
 	h := host.New(host.Options{Log: func(line string) { found.logLines = append(found.logLines, line) }})
 	e := h.Env(newOverlayDisk(h), nil)
-	var opened error
-	h.Loop().Go("doctor", func(t *task.Task) {
-		opened = d.openStorage(t, e, core.StorageOptions(core.Options{Settings: settings, Dir: d.dir}), found)
-		h.Fail(errDone)
+	return found, runTask(h, func(t *task.Task) (err error) {
+		if found.Directory, err = storage.Open(t, e, core.StorageOptions(core.Options{Settings: settings, Dir: d.dir})); err != nil {
+			return err
+		}
+		return inspect(t, found)
 	})
-	if err := h.Run(nil); !errors.Is(err, errDone) {
-		return nil, err
-	}
-	return found, opened
 }
 
-func (d *doctor) openStorage(t *task.Task, e env.Env, o storage.Options, found *recoveryResult) (err error) {
-	if found.Directory, err = storage.Open(t, e, o); err != nil {
-		return err
+// runTask runs the host's loop until do returns.
+func runTask(h *host.Host, do func(*task.Task) error) (err error) {
+	h.Loop().Go("doctor", func(t *task.Task) {
+		err = do(t)
+		h.Fail(errDone)
+	})
+	if failed := h.Run(nil); !errors.Is(failed, errDone) {
+		return failed
 	}
-	if d.deep {
-		found.batches, found.bytes, found.batchesErr = found.VerifyBatches(t)
-	}
-	found.report = found.Report()
-	return nil
+	return err
 }
