@@ -62,8 +62,9 @@ type Broker struct {
 	controllerListeners []env.Listener
 	controllerListenErr error // why a controller listener could not be opened
 	// controllerServer was started for cluster discovery
-	servesEarly bool
-	reachedSelf bool // a discovery request arrived back at this node
+	servesEarly     bool
+	repairsMetadata bool // the start has had to wait for a repair of the metadata
+	reachedSelf     bool // a discovery request arrived back at this node
 	// starts its own cluster despite controller.quorum.bootstrap.servers
 	isStandalone  bool
 	earlyRequests []*wire.Request // wait for the quorum to open

@@ -64,6 +64,7 @@ func (b *Broker) checkControllerListener() error {
 // nodes need each other's votes first.
 func (b *Broker) serveNodes() {
 	if !b.servesEarly {
+		b.servesEarly = true
 		b.controllerServer.Serve()
 	}
 	early := b.earlyRequests
@@ -87,6 +88,10 @@ func (b *Broker) handleControllerRequest(r *wire.Request) {
 		return
 	case *protocol.ApiVersionsRequest:
 		b.controllerAPIVersions(r, m)
+		return
+	}
+	if b.quorum == nil && b.repairsMetadata {
+		b.handleDuringRepair(r)
 		return
 	}
 	if b.quorum == nil {

@@ -24,7 +24,7 @@ func (b *Broker) quorumOptions() quorum.Options {
 	if names := s.List("controller.listener.names"); len(names) > 0 {
 		o.Listener = names[0]
 	}
-	o.OnLeaderRefused = b.sessions.suspect
+	o.OnLeaderRefused, o.OnRepair = b.sessions.suspect, b.onMetadataRepair
 	o.OnLeader = func(leader int32) {
 		if mutant.On(mutant.ReplacedWaitedFor) {
 			b.heartbeatNow.Raise()

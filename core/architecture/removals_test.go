@@ -14,9 +14,10 @@ import (
 var removers = map[string]string{
 	// Each exported method claims an authority. TryTruncate and MarkStray need none.
 	"Log.AdvanceStart": "log_retention.go deprecated.go quorum/snapshot_write.go replica/delete_records.go " +
-		"replica/fetcher_response.go replica/tiered.go",
-	"Log.MoveStart":  "",
-	"Log.Reset":      "quorum/format.go quorum/quorum.go quorum/snapshot_fetch.go replica/fetcher_response.go restore/write.go",
+		"replica/fetcher_response.go replica/tiered.go quorum/repair_startup.go",
+	"Log.MoveStart": "",
+	"Log.Reset": "quorum/format.go quorum/quorum.go quorum/recovery.go quorum/snapshot_fetch.go " +
+		"replica/fetcher_response.go restore/write.go",
 	"Log.Bootstrap":  "replica/bootstrap.go restore/write.go",
 	"Log.Evict":      "replica/tiered.go",
 	"Log.Truncate":   "large_append_recovery.go",

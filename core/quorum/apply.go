@@ -60,7 +60,7 @@ func (q *Quorum) applyCommitted() {
 	q.applying = true
 	committed := q.node.Committed()
 	q.log.AdvanceHighWatermark(committed)
-	for q.applied < committed {
+	for q.applied < committed && !q.isApplyBlocked() { // runRepair resumes it
 		err := q.applyNextBatches(committed)
 		if errors.Is(err, storage.ErrNotInMemory) {
 			q.log.Load(q.applied).Then(func(_ task.Done, err error) { q.resumeApply(err) })
@@ -80,7 +80,7 @@ func (q *Quorum) applyCommitted() {
 // resumeApply continues applyCommitted after a disk read.
 func (q *Quorum) resumeApply(err error) {
 	q.applying = false
-	if err != nil {
+	if err != nil && !q.isApplyBlocked() {
 		q.Fail(err)
 		q.env.Talk.Fail(err)
 		return

@@ -69,7 +69,7 @@ func (q *Quorum) runFetchLoop(t *task.Task) {
 // fetchFrom sends a fetch to the leader. A refused connection indicates a crash, unless the leader
 // has never responded to this process: when a whole cluster starts, it may not be listening yet.
 func (q *Quorum) fetchFrom(t *task.Task, leader int32, f raft.Fetch) (*wire.Reply, error) {
-	p, m := q.peerOf(leader), q.fetchRequest(f)
+	p, m := q.peerOf(leader), q.fetchRequest(f, q.node.Committed())
 	if p.isRefusing {
 		m.MaxWaitMs = 0 // a live leader must respond before the shortened fetch timeout
 	}
@@ -87,7 +87,7 @@ func (q *Quorum) fetchFrom(t *task.Task, leader int32, f raft.Fetch) (*wire.Repl
 	return reply, err
 }
 
-func (q *Quorum) fetchRequest(f raft.Fetch) *protocol.FetchRequest {
+func (q *Quorum) fetchRequest(f raft.Fetch, committed record.Offset) *protocol.FetchRequest {
 	m := protocol.NewFetchRequest()
 	m.ClusterId = protocol.String(q.directory.Identity.ClusterID)
 	m.ReplicaState = protocol.FetchReplicaState{ReplicaId: f.Replica, ReplicaEpoch: -1}
@@ -96,7 +96,7 @@ func (q *Quorum) fetchRequest(f raft.Fetch) *protocol.FetchRequest {
 	var row protocol.FetchPartition
 	row.Default()
 	row.CurrentLeaderEpoch, row.FetchOffset, row.LastFetchedEpoch = f.Epoch, int64(f.Offset), int32(f.LastEpoch)
-	row.LogStartOffset, row.PartitionMaxBytes, row.HighWatermark = int64(q.log.Start()), fetchBytes, int64(q.node.Committed())
+	row.LogStartOffset, row.PartitionMaxBytes, row.HighWatermark = int64(q.log.Start()), fetchBytes, int64(committed)
 	row.ReplicaDirectoryId = q.directory.Identity.Directory
 	m.Topics = []protocol.FetchTopic{{TopicId: protocol.MetadataTopicID(), Partitions: []protocol.FetchPartition{row}}}
 	return m

@@ -23,7 +23,9 @@ func (q *Quorum) Handle(r *wire.Request) bool {
 	case *protocol.EndQuorumEpochRequest:
 		q.handleEndEpoch(r, m)
 	case *protocol.FetchRequest:
-		q.handleFetch(r, m)
+		if !ServeRepair(q.env.Loop, q.directory, r) {
+			q.handleFetch(r, m)
+		}
 	case *protocol.FetchSnapshotRequest:
 		q.handleFetchSnapshot(r, m)
 	case *protocol.DescribeQuorumRequest:
@@ -179,7 +181,9 @@ func (q *Quorum) handleFetch(r *wire.Request, m *protocol.FetchRequest) {
 	}
 	q.noteSender(p.fetch.Replica)
 	a := q.node.HandleFetch(p.fetch)
-	if a.Error == protocol.ErrNone {
+	if a.NeedsSnapshot && p.fetch.Offset == snapshotFetchOffset {
+		q.requestSnapshot(q.applied)
+	} else if a.Error == protocol.ErrNone {
 		q.recordFetch(p.fetch, r.Connection())
 		q.upgradeNewCluster()
 	}
@@ -239,7 +243,9 @@ func (q *Quorum) tryCompleteFetch(p *delayedFetch, a raft.FetchResponse) bool {
 			q.loadForFetch(p)
 			return false
 		}
-		if err != nil {
+		if next := q.log.SkipCorruption(p.fetch.Offset); p.fetch.Offset < next && next <= q.newestSnapshotEnd() {
+			a.NeedsSnapshot = true
+		} else if err != nil {
 			a.Error = protocol.ErrKafkaStorageError
 		}
 	}

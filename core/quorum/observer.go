@@ -45,7 +45,7 @@ func (q *Quorum) queryVoters(t *task.Task, leader int32) error {
 func (q *Quorum) probeForLeader(t *task.Task) {
 	p := q.peers[q.probeCount%len(q.peers)]
 	q.probeCount++
-	m := q.fetchRequest(q.node.DiscoveryFetch())
+	m := q.fetchRequest(q.node.DiscoveryFetch(), q.node.Committed())
 	m.MaxWaitMs = 0
 	reply, err := p.fetchClient.Send(m, fetchVersion, q.options.FetchTimeout).Wait(t)
 	if p.lastErr = err; err == nil && !q.isShutDown() {

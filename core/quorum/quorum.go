@@ -9,7 +9,8 @@
 //
 // quorum.go has the life cycle and appends, handlers.go serves requests, and follower.go and
 // raft_driver.go send them. The voter_*.go files track and change the voter set (KIP-853), and
-// snapshot*.go write, serve and install snapshots (KIP-630).
+// snapshot*.go write, serve and install snapshots (KIP-630). repair*.go replace corrupt metadata
+// from other voters, and recovery*.go rebuild a lost quorum offline.
 package quorum
 
 import (
@@ -80,6 +81,9 @@ type Options struct {
 	// OnLeaderRefused, if not nil, is called for each connection that the leader refuses after this
 	// process has fetched from it.
 	OnLeaderRefused func(leader int32)
+	// OnRepair, if not nil, is called when Open waits for the voters to repair the metadata. They may
+	// be waiting for this node too, so the caller must then pass its requests to ServeRepair.
+	OnRepair func()
 	// A snapshot is written after SnapshotBytes of committed records, or SnapshotInterval after the
 	// last one. Zero disables either trigger.
 	SnapshotBytes    int64
@@ -114,6 +118,7 @@ type Quorum struct {
 
 	applied             record.Offset // all records below have been applied to the state machine
 	applying            bool
+	isRepairing         bool // runRepair is running
 	lastKnownLeader     int32
 	leaderEpoch         int32 // the quorum epoch that this node leads, or 0
 	isActiveLeader      bool  // the state machine has been told BecameLeader
@@ -152,22 +157,8 @@ func Open(t *task.Task, e env.Env, d *storage.Directory, o Options, machine Stat
 	if err != nil {
 		return nil, err
 	}
-	if q.storedVoters = remembered; remembered.known {
-		q.voterHistory = voterHistory{{ids: remembered.voters}}
-	}
-	if q.applied, err = q.restoreSnapshot(t); err != nil {
-		return nil, err
-	}
-	q.snapshots.lastWritten = e.Loop.Now()
-	if n := len(q.snapshots.retained); n > 0 && q.isLogBehindSnapshot(q.snapshots.retained[n-1]) {
-		// A crash interrupted the installation of a leader's snapshot, or Kafka lost the log's tail
-		// in a crash.
-		if err := q.log.SyncSnapshots(t); err != nil {
-			return nil, err
-		}
-		q.log.Reset(q.applied)
-	}
-	if err := q.readVoters(t); err != nil {
+	q.storedVoters, q.election.written = remembered, state
+	if err := q.loadAndRepair(t); err != nil {
 		return nil, err
 	}
 	if err := q.initVoters(); err != nil {
@@ -182,14 +173,36 @@ func Open(t *task.Task, e env.Env, d *storage.Directory, o Options, machine Stat
 		}
 	}
 	q.node = raft.New(q.raftOptions(), state, raftLog{q})
-	q.election.written = state
 	q.log.OnDurable(q.onDurable)
 	if q.IsSoleVoter() {
 		q.node.Tick()
 	}
 	q.startNetworking()
+	q.maybeRepair()
 	q.processNodeOutput()
 	return q, nil
+}
+
+// load restores the newest snapshot, and reads the voters from the log. Errors: *unreadableError,
+// and as for Open.
+func (q *Quorum) load(t *task.Task) (err error) {
+	q.voterHistory, q.snapshots.retained = nil, nil
+	if q.storedVoters.known {
+		q.voterHistory = voterHistory{{ids: q.storedVoters.voters}}
+	}
+	if q.applied, err = q.restoreSnapshot(t); err != nil {
+		return err
+	}
+	q.snapshots.lastWritten = q.env.Loop.Now()
+	if n := len(q.snapshots.retained); n > 0 && q.isLogBehindSnapshot(q.snapshots.retained[n-1]) {
+		// A crash interrupted the installation of a leader's snapshot, or Kafka lost the log's tail
+		// in a crash.
+		if err := q.log.SyncSnapshots(t); err != nil {
+			return err
+		}
+		q.log.Reset(q.applied)
+	}
+	return q.readVoters(t)
 }
 
 func findOrCreateLog(d *storage.Directory) *storage.Log {
@@ -421,6 +434,7 @@ func (q *Quorum) votersWithOwnEndpoint(e voterSet) *protocol.VotersRecord {
 }
 
 func (q *Quorum) onDurable() {
+	q.maybeRepair()
 	q.node.OnDurable()
 	q.processNodeOutput()
 }

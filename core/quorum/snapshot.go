@@ -79,7 +79,7 @@ func (q *Quorum) restoreSnapshot(t *task.Task) (record.Offset, error) {
 		corruption = errors.New("no snapshot covers the earlier records")
 	}
 	if q.log.Start() > 0 {
-		return 0, fmt.Errorf("the metadata log starts at offset %d: %w", q.log.Start(), corruption)
+		return 0, &unreadableError{fmt.Errorf("the metadata log starts at offset %d: %w", q.log.Start(), corruption), q.log.Start()}
 	}
 	return 0, nil
 }

@@ -11,6 +11,7 @@ import (
 	"barnabas/core/record"
 	"barnabas/core/storage"
 	"barnabas/core/task"
+	"barnabas/core/wire"
 )
 
 func offsetOf(n int64) record.Offset     { return record.Offset(n) }
@@ -23,7 +24,7 @@ func (q *Quorum) installSnapshot(t *task.Task, f raft.Fetch, leader int32, name 
 		return q.failOnLostCommits(leader, name.End)
 	}
 	q.logLine(fmt.Sprintf("fetching a metadata snapshot up to offset %d from node %d", name.End, leader))
-	p, err := q.downloadSnapshot(t, f, leader, name)
+	p, err := q.downloadSnapshot(t, f, q.peerOf(leader).fetchClient, name)
 	if err != nil {
 		return err
 	}
@@ -63,17 +64,17 @@ func (q *Quorum) installSnapshot(t *task.Task, f raft.Fetch, leader int32, name 
 }
 
 // downloadSnapshot fetches a snapshot in chunks.
-func (q *Quorum) downloadSnapshot(t *task.Task, f raft.Fetch, leader int32, name storage.MetadataSnapshot) (p []byte, err error) {
+func (q *Quorum) downloadSnapshot(t *task.Task, f raft.Fetch, leader *wire.Peer, name storage.MetadataSnapshot) (p []byte, err error) {
 	for size := int64(1); int64(len(p)) < size; {
 		m := protocol.NewFetchSnapshotRequest()
-		m.ClusterId, m.ReplicaId, m.MaxBytes = protocol.String(q.directory.Identity.ClusterID), q.options.Self, int32(q.env.Limits.Of(env.LimitSnapshotPart))
+		m.ClusterId, m.ReplicaId, m.MaxBytes = protocol.String(q.directory.Identity.ClusterID), f.Replica, int32(q.env.Limits.Of(env.LimitSnapshotPart))
 		m.Topics = []protocol.FetchSnapshotRequestTopicSnapshot{{
 			Name: topicName, Partitions: []protocol.FetchSnapshotRequestPartitionSnapshot{{
 				CurrentLeaderEpoch: f.Epoch, Position: int64(len(p)), ReplicaDirectoryId: q.directory.Identity.Directory,
 				SnapshotId: protocol.FetchSnapshotRequestSnapshotId{EndOffset: int64(name.End), Epoch: int32(name.Epoch)},
 			}},
 		}}
-		reply, err := q.peerOf(leader).fetchClient.Send(m, fetchSnapshotVersion, q.options.FetchTimeout).Wait(t)
+		reply, err := leader.Send(m, fetchSnapshotVersion, q.options.FetchTimeout).Wait(t)
 		if err != nil {
 			return nil, err
 		}
@@ -93,7 +94,9 @@ func (q *Quorum) downloadSnapshot(t *task.Task, f raft.Fetch, leader int32, name
 		if mutant.On(mutant.DownloadIsSilence) {
 			continue
 		}
-		q.node.OnSnapshotChunk(f.Epoch)
+		if q.node != nil { // it is nil during a repair at startup
+			q.node.OnSnapshotChunk(f.Epoch)
+		}
 	}
 	return p, nil
 }

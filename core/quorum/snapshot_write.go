@@ -19,6 +19,7 @@ type snapshotState struct {
 	lastWritten    task.Instant
 	maxTimestamp   env.Timestamp // the highest timestamp of the applied records
 	writing        bool
+	isRequested    bool   // the next snapshot is due regardless of the thresholds
 	lastFailure    string // the last logged write error, to avoid repeating it
 	cached         cachedSnapshot
 	stall          metadataStall
@@ -39,10 +40,11 @@ func (q *Quorum) snapshotIfDue() {
 	now := q.env.Loop.Now()
 	large := o.SnapshotBytes > 0 && s.bytesSinceLast >= o.SnapshotBytes
 	old := o.SnapshotInterval > 0 && s.bytesSinceLast > 0 && now.Sub(s.lastWritten) >= o.SnapshotInterval
-	if s.writing || !large && !old || q.isShutDown() || s.lastFailure != "" && now.Sub(s.lastWritten) < q.snapshotRetryInterval() {
+	if s.writing || !large && !old && !s.isRequested || q.isShutDown() ||
+		s.lastFailure != "" && now.Sub(s.lastWritten) < q.snapshotRetryInterval() {
 		return
 	}
-	s.writing = true
+	s.writing, s.isRequested = true, false
 	q.env.Loop.Go("write a metadata snapshot", func(t *task.Task) {
 		err := q.writeSnapshot(t)
 		s.writing = false
@@ -55,6 +57,22 @@ func (q *Quorum) snapshotIfDue() {
 			q.logLine("cannot write a metadata snapshot; keeping the log and retrying later: " + s.lastFailure)
 		}
 	})
+}
+
+// requestSnapshot writes a snapshot unless one covers the applied records below end.
+func (q *Quorum) requestSnapshot(end record.Offset) {
+	if s := &q.snapshots; !s.writing && q.newestSnapshotEnd() < end {
+		s.isRequested = true
+		q.snapshotIfDue()
+	}
+}
+
+// newestSnapshotEnd returns the end offset of the newest snapshot, or 0.
+func (q *Quorum) newestSnapshotEnd() record.Offset {
+	if n := len(q.snapshots.retained); n > 0 {
+		return q.snapshots.retained[n-1].End
+	}
+	return 0
 }
 
 // writeSnapshot writes the committed state to a snapshot and trims the log.

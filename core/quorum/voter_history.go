@@ -135,16 +135,25 @@ func leaderChangeVoterIDs(m *protocol.LeaderChangeMessage) (ids []int32) {
 }
 
 // readVoters builds the voter history from the log. Below the newest snapshot it reads only the
-// start of the last epoch, because before kraft.version=1 a snapshot has no voter set.
-func (q *Quorum) readVoters(t *task.Task) error {
+// start of the last epoch, because before kraft.version=1 a snapshot has no voter set. It reads on
+// after a corrupt range, to find the voters that can repair it, and then returns *unreadableError.
+func (q *Quorum) readVoters(t *task.Task) (unreadable error) {
+	read := func(at record.Offset, bytes int) (record.Offset, error) {
+		end, err := q.readControls(t, at, bytes)
+		if next := q.log.SkipCorruption(at); err != nil && next > at {
+			unreadable = &unreadableError{err, next}
+			return next, nil
+		}
+		return end, err
+	}
 	at := max(q.applied, q.log.Start())
 	if all := q.log.Epochs().All(); len(all) > 0 && all[len(all)-1].Start < at && q.voterHistory.current().record == nil {
-		if _, err := q.readControls(t, all[len(all)-1].Start, 1); err != nil {
+		if _, err := read(all[len(all)-1].Start, 1); err != nil {
 			return err
 		}
 	}
 	for at < q.log.End() {
-		end, err := q.readControls(t, at, q.fetchBytes())
+		end, err := read(at, q.fetchBytes())
 		if err != nil {
 			return err
 		}
@@ -154,7 +163,7 @@ func (q *Quorum) readVoters(t *task.Task) error {
 		at = end
 		t.Yield()
 	}
-	return nil
+	return unreadable
 }
 
 // readControls adds the next batches to the voter history, and returns their end offset.

@@ -59,6 +59,9 @@ func (d *Directory) Close(t *task.Task) error {
 	return nil
 }
 
+// IsStopping reports whether Close has been called.
+func (d *Directory) IsStopping() bool { return d.stopping }
+
 // flushAll writes back, syncs and checkpoints all logs, and empties the trash.
 func (d *Directory) flushAll(t *task.Task) error {
 	if _, err := d.journal.AwaitDurable(d.journal.LastSequence()).Wait(t); err != nil {

@@ -61,6 +61,9 @@ func (l *Log) WriteSnapshot(t *task.Task, s MetadataSnapshot, p []byte) error {
 	defer d.tasks.done()
 	l.lockFiles(t)
 	err := l.createDir(t)
+	if _, listErr := d.env.Disk.List(l.dirPath()).Wait(t); err == nil && errors.Is(listErr, env.ErrNotExist) {
+		_, err = l.handleMissingFiles(t, listErr)
+	}
 	l.unlockAndRequeue()
 	if err != nil {
 		if !d.handleShortage(err) {

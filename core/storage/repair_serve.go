@@ -25,6 +25,12 @@ func (d *Directory) ServeRepair(t *task.Task, request []byte) []byte {
 	return m.encode()
 }
 
+// IsMetadataRepair reports whether the request is a valid one for the metadata log.
+func IsMetadataRepair(request []byte) bool {
+	q, err := decodeRepairRequest(request)
+	return err == nil && isMetadataTopic(q.topic)
+}
+
 func (d *Directory) readForRepair(t *task.Task, q repairRequest) (m repairResponse, err error) {
 	for range maxReadRetries { // a loaded batch is not pinned, so it can be gone when the task resumes
 		l := d.byPartition[q.partitionKey]

@@ -155,6 +155,27 @@ func TestRecoverQuorumAfterRestoringTheController(t *testing.T) {
 	}
 }
 
+func TestRecoverQuorumOfACorruptSoleVoter(t *testing.T) {
+	t.Parallel()
+	c := newRecoveryCluster(t)
+	c.dedicateController()
+	c.start(1, 2, 3)
+	c.createOrders("2")
+	for i := range 30 { // the journal can restore the last block of a log, so there must be several
+		c.run(0, "", "topic", "create", fmt.Sprint("filler", i), "-b", c.nodes[2].address())
+	}
+	c.stop(2, 3, 1)
+	path := filepath.Join(c.data(1), "__cluster_metadata-0", "00000000000000000000.log")
+	content := []byte(readFile(path))
+	content[strings.Index(string(content), "orders")] ^= 1
+	c.must(os.WriteFile(path, content, 0o600))
+	c.run(6, "barnabas recover-quorum", "doctor", "--data", c.data(1))
+	c.run(1, "barnabas recover-quorum", "start", "--config", c.configs[0])
+	c.recoverQuorum(0, "the metadata of node 1 is unreadable", "--yes", c.data(2), c.data(3))
+	c.start(1, 2, 3)
+	c.produceAndVerify()
+}
+
 func TestRecoverQuorumFromBrokersAlone(t *testing.T) {
 	t.Parallel()
 	c := newRecoveryCluster(t)

@@ -13,7 +13,8 @@ import (
 	"barnabas/cmd/barnabas/internal/start"
 	"barnabas/core"
 	"barnabas/core/config"
-	"barnabas/core/env"
+	"barnabas/core/protocol"
+	"barnabas/core/quorum"
 	"barnabas/core/storage"
 	"barnabas/core/task"
 	"barnabas/disk"
@@ -24,8 +25,8 @@ import (
 const doctorHelp = `Inspects the data directory of a stopped broker. It runs the broker's own recovery with all writes
 kept in memory, so nothing in the directory changes.
 
-It verifies every journal commit that a start would replay, and checks that segment files exist and
-have the expected sizes. --deep also reads and verifies every batch.
+It verifies the metadata and every journal commit that a start would replay, and checks that segment
+files exist and have the expected sizes. --deep also reads and verifies every batch.
 
 With --config or --set, it reads the broker's config as barnabas start does. If that enables tiered
 storage, it also tests the object store, even while the broker runs: it puts, lists, reads and
@@ -212,6 +213,7 @@ type recoveryResult struct {
 	logLines        []string // logged during recovery
 	batches, bytes  int64    // valid batches and their size, with --deep
 	batchesErr      error    // why reading the batches stopped early
+	metadataErr     error    // why the metadata is unreadable
 	segmentsMissing int
 }
 
@@ -224,6 +226,13 @@ func (d *doctor) dryRunRecovery() (*recoveryResult, error) {
 	return d.withRecovered(func(t *task.Task, found *recoveryResult) error {
 		if d.deep {
 			found.batches, found.bytes, found.batchesErr = found.VerifyBatches(t)
+		}
+		if found.Find(protocol.MetadataTopicID(), 0) != nil {
+			s, err := quorum.ReadSurvivor(t, found.Directory)
+			if err != nil {
+				return err
+			}
+			found.metadataErr = s.Err
 		}
 		found.report = found.Report()
 		return nil

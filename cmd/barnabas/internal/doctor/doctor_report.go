@@ -119,6 +119,9 @@ func (d *doctor) conclude(found *recoveryResult) {
 		problems = append(problems, fmt.Sprintf("%d segment files missing or of the wrong size, whose offsets go offline when they are read", found.segmentsMissing))
 	}
 	switch {
+	case found.metadataErr != nil:
+		d.addItem("metadata", found.metadataErr.Error())
+		action = "repair the metadata from other voters, or fail if there are none (see barnabas recover-quorum)"
 	case len(problems) > 0:
 		action += ", and serve everything except the corrupt data: " + strings.Join(problems, "; ")
 	case d.problems > 0:

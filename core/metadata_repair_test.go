@@ -1,0 +1,158 @@
+package core_test
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"barnabas/core/config"
+	"barnabas/core/protocol"
+)
+
+const (
+	metadataDir     = "data/__cluster_metadata-0"
+	metadataSegment = metadataDir + "/00000000000000000000.log"
+	repairTopics    = 60
+)
+
+// newRepairCluster returns a cluster with several blocks of metadata, and a record that only
+// broker 1 has. The given nodes trim their metadata logs.
+func newRepairCluster(t *testing.T, count int, trimming ...int) *cluster {
+	c := newNodes(t, 1, count, config.Pair{Name: "scrub.bytes.per.second", Value: "1000000"})
+	for _, n := range c.nodes {
+		if slices.Contains(trimming, int(n.id)) {
+			n.setConfig("metadata.log.max.record.bytes.between.snapshots", "3000")
+		}
+		n.start()
+	}
+	c.awaitAllReady()
+	for i := range repairTopics {
+		c.createAssigned(fmt.Sprint("t", i), 1)
+	}
+	if !c.produce("t0", "only copy") {
+		t.Fatal("produce failed")
+	}
+	return c
+}
+
+func (n *node) flip(path string, position int64) {
+	if !n.machine.Disk.Flip(path, position) {
+		n.cluster.t.Fatalf("broker %d has no byte %d in %s", n.id, position, path)
+	}
+}
+
+func (n *node) flipMetadata() { n.flip(metadataSegment, 2000*int64(n.id)) }
+
+func (n *node) flipSnapshots() {
+	for _, name := range n.machine.Disk.Names(metadataDir) {
+		if strings.HasSuffix(name, ".checkpoint") {
+			n.flip(metadataDir+"/"+name, 200)
+		}
+	}
+}
+
+func (n *node) removeMetadata() {
+	for _, name := range n.machine.Disk.Names(metadataDir) {
+		n.machine.Disk.Remove(metadataDir + "/" + name)
+	}
+	if !n.machine.Disk.Remove(metadataDir) {
+		n.cluster.t.Fatal("the directory was not removed")
+	}
+}
+
+func (c *cluster) checkMetadataRepaired() {
+	c.t.Helper()
+	c.awaitAllReady()
+	c.wait("a repair", func() bool { return c.logged("REPAIRED") })
+	for _, n := range c.nodes {
+		c.wait("an intact log", func() bool { return !n.broker.Directory().Find(protocol.MetadataTopicID(), 0).IsCorrupt() })
+		if got := n.broker.Image().Topics.Len(); got != repairTopics || len(n.failures) > 0 {
+			c.t.Fatalf("broker %d: topics: got %d, want %d; failures: %q", n.id, got, repairTopics, n.failures)
+		}
+	}
+	if got := c.consume("t0"); !slices.Equal(got, []string{"only copy"}) {
+		c.t.Fatalf("records: got %q", got)
+	}
+}
+
+func TestMetadataIsRepairedAtStartup(t *testing.T) {
+	for _, test := range []struct {
+		name     string
+		trimming []int
+		victims  int
+		corrupt  func(*node)
+	}{
+		{"a flipped bit", nil, 1, (*node).flipMetadata},
+		{"another bit on each voter", nil, 3, (*node).flipMetadata},
+		{"a range that the others have trimmed", []int{2, 3}, 1, (*node).flipMetadata},
+		{"the directories of a majority", nil, 2, (*node).removeMetadata},
+		{"a directory with snapshots", []int{1, 2, 3}, 1, (*node).removeMetadata},
+		{"snapshots that the others lack", []int{1}, 1, (*node).flipSnapshots},
+	} {
+		t.Run(test.name, func(t *testing.T) {
+			c := newRepairCluster(t, 3, test.trimming...)
+			victims := c.nodes[:test.victims]
+			c.stop(victims...)
+			for _, n := range victims {
+				test.corrupt(n)
+				n.start()
+			}
+			c.checkMetadataRepaired()
+			for _, n := range c.nodes {
+				n.crash(true)
+				n.start()
+			}
+			c.checkMetadataRepaired()
+		})
+	}
+}
+
+func TestMetadataIsRepairedWhileRunning(t *testing.T) {
+	c := newRepairCluster(t, 3)
+	c.restartWith(c.nodes[0], func(*node) {})
+	c.nodes[0].flipMetadata()
+	c.checkMetadataRepaired()
+}
+
+// Without a leader nothing is applied, so the scrubber finds the corruption ahead of the state machine.
+func TestApplyingWaitsForMetadataRepair(t *testing.T) {
+	c := newRepairCluster(t, 3)
+	c.stop(c.nodes...)
+	c.nodes[0].start()
+	c.advance(time.Second)
+	c.nodes[0].flipMetadata()
+	c.wait("the scrubber finds the corruption", func() bool { return c.logged("DAMAGED") })
+	c.advance(3500 * time.Millisecond) // lets the repair back off for longer than an election takes
+	c.nodes[1].start()
+	c.nodes[2].start()
+	c.checkMetadataRepaired()
+}
+
+func TestMetadataRepairWaitsForTheVoters(t *testing.T) {
+	c := newRepairCluster(t, 3)
+	c.stop(c.nodes...)
+	c.nodes[0].flipMetadata()
+	c.nodes[0].start()
+	c.wait("a warning", func() bool { return c.logged("waiting for the voters to repair") })
+	if took := c.stop(c.nodes[0]); took > 5*time.Second {
+		t.Errorf("the stop took %v", took)
+	}
+	for _, n := range c.nodes {
+		n.start()
+	}
+	c.checkMetadataRepaired()
+}
+
+func TestSoleVoterWithCorruptMetadataNamesTheWayOut(t *testing.T) {
+	c := newRepairCluster(t, 1)
+	n := c.nodes[0]
+	c.stop(n)
+	n.flipMetadata()
+	n.start()
+	c.wait("the start fails", func() bool { return len(n.failures) > 0 })
+	if got := n.failures[0]; !strings.Contains(got, "are corrupt") || !strings.Contains(got, "recover-quorum") {
+		t.Errorf("error: got %q, want the offsets and the command", got)
+	}
+}

@@ -1,0 +1,135 @@
+package quorum
+
+import (
+	"bytes"
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"barnabas/core/protocol"
+	"barnabas/core/storage"
+	"barnabas/core/task"
+	"barnabas/core/wire"
+)
+
+// A node fetches the corrupt ranges of its metadata log from the voters, which needs no leader
+// (rule S12). This file has the requests and the repair while the node runs, and repair_startup.go
+// the repair before it joins the quorum.
+
+// The pause after a failed attempt doubles from fetchBackoff up to maxRepairBackoff.
+const maxRepairBackoff = 3 * time.Second
+
+// ServeRepair handles a Fetch that asks for corrupt ranges of the metadata log, and reports whether
+// r was one. It needs no Quorum, so that voters can repair each other before any has started.
+func ServeRepair(loop *task.Loop, d *storage.Directory, r *wire.Request) bool {
+	m, isFetch := r.Message.(*protocol.FetchRequest)
+	switch {
+	case !isFetch || len(m.Repair) == 0 || !storage.IsMetadataRepair(m.Repair):
+		return false
+	case m.ClusterId.Value != d.Identity.ClusterID:
+		r.Respond(&protocol.FetchResponse{ErrorCode: protocol.ErrInconsistentClusterId}, nil)
+	default:
+		request := bytes.Clone(m.Repair)
+		loop.Go("serve a metadata repair", func(t *task.Task) {
+			r.Respond(&protocol.FetchResponse{Repair: d.ServeRepair(t, request)}, nil)
+		})
+	}
+	return true
+}
+
+// donorAddresses returns the addresses of the other voters, from the config and from the log.
+func (q *Quorum) donorAddresses() []string {
+	all := slices.Clone(q.options.Bootstrap)
+	for _, v := range q.options.Voters {
+		if v.ID != q.options.Self {
+			all = append(all, v.Address)
+		}
+	}
+	if e := q.voterHistory.current(); e.record != nil {
+		for _, v := range e.record.Voters {
+			if v.VoterId != q.options.Self && len(v.Endpoints) > 0 {
+				all = append(all, joinAddress(v.Endpoints[0].Host, v.Endpoints[0].Port))
+			}
+		}
+	}
+	slices.Sort(all)
+	return slices.DeleteFunc(slices.Compact(all), func(address string) bool { return address == q.options.Address })
+}
+
+// dialDonor returns a connection of its own, on which no vote or long poll delays a repair.
+func (q *Quorum) dialDonor(address string) *wire.Peer {
+	return wire.NewPeer(q.env, address, "raft-repair", q.options.FrameBytesMax)
+}
+
+// repairRanges makes one attempt to repair the log. Errors: as for storage.Log.Repair.
+func (q *Quorum) repairRanges(t *task.Task) error {
+	var donors []storage.Donor
+	for _, address := range q.donorAddresses() {
+		client := q.dialDonor(address)
+		defer client.Close()
+		donors = append(donors, func(t *task.Task, request []byte) ([]byte, error) {
+			m := protocol.NewFetchRequest()
+			m.ClusterId, m.Repair = protocol.String(q.directory.Identity.ClusterID), request
+			reply, err := client.Send(m, fetchVersion, q.options.FetchTimeout).Wait(t)
+			if err != nil {
+				return nil, fmt.Errorf("%s: %w", address, err)
+			}
+			defer reply.Release()
+			response := reply.Message.(*protocol.FetchResponse)
+			if response.ErrorCode != protocol.ErrNone {
+				return nil, fmt.Errorf("%s: %w", address, response.ErrorCode)
+			}
+			return bytes.Clone(response.Repair), nil
+		})
+	}
+	if len(donors) == 0 {
+		return storage.ErrNoCopy
+	}
+	err := q.log.Repair(t, donors)
+	if err == nil {
+		q.logLine("REPAIRED: " + LogName + " has no corrupt offsets left")
+	}
+	return err
+}
+
+// isApplyBlocked reports whether the next record to apply is corrupt.
+func (q *Quorum) isApplyBlocked() bool { return q.log.SkipCorruption(q.applied) > q.applied }
+
+// maybeRepair starts to repair the log in the background if it is corrupt.
+func (q *Quorum) maybeRepair() {
+	if q.log.IsCorrupt() && !q.isRepairing && !q.isShutDown() {
+		q.isRepairing = true
+		q.env.Loop.Go("repair the metadata log", q.runRepair)
+	}
+}
+
+func (q *Quorum) runRepair(t *task.Task) {
+	for backoff := fetchBackoff; q.log.IsCorrupt() && !q.isShutDown(); backoff = min(2*backoff, maxRepairBackoff) {
+		err := q.repairRanges(t)
+		if q.isShutDown() {
+			break
+		}
+		if err != nil {
+			q.bypassCorruption(err)
+		}
+		q.processNodeOutput()
+		t.Sleep(q.env.Loop.Now().Add(backoff))
+	}
+	q.isRepairing = false
+}
+
+// bypassCorruption limits the effect of ranges that an attempt could not repair.
+func (q *Quorum) bypassCorruption(reason error) {
+	switch end := q.corruptEnd(); {
+	case end <= q.applied: // with a snapshot, neither the next start nor a follower needs the ranges
+		q.requestSnapshot(end)
+	case q.isApplyBlocked() && q.applied < q.node.Committed() && errors.Is(reason, storage.ErrNoCopy):
+		err := fmt.Errorf("offset %d of %s is corrupt, and %w; restart this node, so that it fetches a snapshot",
+			q.applied, LogName, reason)
+		q.Fail(err)
+		q.env.Talk.Fail(err)
+	case !q.IsSoleVoter(): // a leader could neither apply nor replicate the range
+		q.node.Resign()
+	}
+}

@@ -1,0 +1,163 @@
+package quorum
+
+import (
+	"errors"
+	"fmt"
+
+	"barnabas/core/protocol"
+	"barnabas/core/raft"
+	"barnabas/core/record"
+	"barnabas/core/storage"
+	"barnabas/core/task"
+	"barnabas/core/wire"
+)
+
+// Unreadable metadata may name other voters, so a node neither votes nor fetches until it is
+// repaired. What no voter has in its log any more is replaced by a snapshot of the leader. The
+// records above that snapshot stay, because a majority may depend on them.
+
+// unreadableError reports that the metadata below end is incomplete.
+type unreadableError struct {
+	error
+	end record.Offset
+}
+
+func (e *unreadableError) Unwrap() error { return e.error }
+
+// snapshotFetchOffset precedes every log, so a leader responds to it with a snapshot. It also
+// writes a current one, for the next attempt.
+const snapshotFetchOffset = -1
+
+// loadAndRepair is load, repeated until the metadata is repaired. Errors: as for Open.
+func (q *Quorum) loadAndRepair(t *task.Task) error {
+	for {
+		var unreadable *unreadableError
+		if err := q.load(t); !errors.As(err, &unreadable) {
+			return err
+		}
+		if err := q.awaitRepair(t, unreadable); err != nil {
+			return err
+		}
+	}
+}
+
+// awaitRepair returns when the unreadable metadata has been replaced, or cannot be.
+func (q *Quorum) awaitRepair(t *task.Task, unreadable *unreadableError) error {
+	hopeless := fmt.Errorf("%w; there is no other voter to repair the metadata from: restore the data directory "+
+		"from a backup, or %s", unreadable, recoveryAdvice)
+	if len(q.donorAddresses()) == 0 {
+		return hopeless
+	}
+	if notify := q.options.OnRepair; notify != nil {
+		notify()
+	}
+	logAt := q.env.Loop.Now().Add(noLeaderFirstWarning)
+	for backoff := fetchBackoff; q.directory.Failure() == nil; backoff = min(2*backoff, maxRepairBackoff) {
+		err := q.repairOnce(t, unreadable.end)
+		switch {
+		case q.directory.IsStopping():
+			t.Sleep(task.Never) // a start that is interrupted does not fail
+		case err == nil:
+			return nil
+		case q.IsSoleVoter():
+			return hopeless
+		case q.env.Loop.Now() >= logAt:
+			logAt = q.env.Loop.Now().Add(noLeaderWarningInterval)
+			q.logLine(fmt.Sprintf("waiting for the voters to repair the metadata: %v: %v; if none of them can, %s",
+				unreadable, err, recoveryAdvice))
+		}
+		t.Sleep(q.env.Loop.Now().Add(backoff))
+	}
+	return q.directory.Failure()
+}
+
+// repairOnce tries to repair the ranges, and then to store a snapshot that replaces the log below end.
+func (q *Quorum) repairOnce(t *task.Task, end record.Offset) error {
+	reason := errors.New("no leader has provided a snapshot")
+	if q.log.IsCorrupt() {
+		// Ranges that remain below the restored snapshot do not prevent the start.
+		wasCorrupt := q.corruptEnd() > q.applied
+		if reason = q.repairRanges(t); reason == nil || wasCorrupt && q.corruptEnd() <= q.applied {
+			return nil
+		}
+	}
+	for _, address := range q.donorAddresses() {
+		client := q.dialDonor(address)
+		f, name := q.askForSnapshot(t, client)
+		if q.replacesLogBelow(name, end) {
+			reason = q.storeRepairSnapshot(t, client, f, name)
+		}
+		if client.Close(); reason == nil {
+			break
+		}
+	}
+	return reason
+}
+
+// corruptEnd returns the end of the last corrupt range, or 0.
+func (q *Quorum) corruptEnd() record.Offset {
+	if ranges := q.log.CorruptRanges(); len(ranges) > 0 {
+		return ranges[len(ranges)-1][1]
+	}
+	return 0
+}
+
+// replacesLogBelow reports whether the snapshot makes the records below end unnecessary. It either
+// covers them, or proves that they were never committed. A stale leader's does neither.
+func (q *Quorum) replacesLogBelow(name storage.MetadataSnapshot, end record.Offset) bool {
+	if q.isLogBehindSnapshot(name) {
+		return name.End >= q.log.KnownHighWatermark() && name.End > q.applied
+	}
+	return end <= name.End && name.End <= q.log.End() && (name.End == q.log.Start() || q.epochBefore(name.End) == name.Epoch)
+}
+
+// askForSnapshot returns a node's newest snapshot if it is the leader, and otherwise none. The first
+// request learns the epoch. Neither has a replica ID, so that the leader does not count this voter.
+func (q *Quorum) askForSnapshot(t *task.Task, client *wire.Peer) (f raft.Fetch, name storage.MetadataSnapshot) {
+	f = raft.Fetch{Replica: raft.NoVoter, Offset: snapshotFetchOffset}
+	for range 2 {
+		m := q.fetchRequest(f, 0)
+		reply, err := client.Send(m, fetchVersion, q.options.FetchTimeout).Wait(t)
+		if err != nil {
+			break
+		}
+		if topics := reply.Message.(*protocol.FetchResponse).Responses; len(topics) == 1 && len(topics[0].Partitions) == 1 {
+			row := &topics[0].Partitions[0]
+			f.Epoch = row.CurrentLeader.LeaderEpoch
+			name = storage.MetadataSnapshot{End: offsetOf(row.SnapshotId.EndOffset), Epoch: epochOf(row.SnapshotId.Epoch)}
+		}
+		reply.Release()
+	}
+	return f, name
+}
+
+// storeRepairSnapshot downloads and stores a snapshot, and trims the log to it.
+func (q *Quorum) storeRepairSnapshot(t *task.Task, client *wire.Peer, f raft.Fetch, name storage.MetadataSnapshot) error {
+	p, err := q.downloadSnapshot(t, f, client, name)
+	if err != nil {
+		return err
+	}
+	if _, err := parseSnapshot(name, p); err != nil {
+		return err
+	}
+	if q.directory.IsStopping() {
+		return storage.ErrStopping
+	}
+	if q.isLogBehindSnapshot(name) {
+		if err := q.setAsideFrom(t, name.End); err != nil {
+			return err
+		}
+	}
+	q.awaitVotersStored(t)
+	if err := q.log.WriteSnapshot(t, name, p); err != nil {
+		return err
+	}
+	if err := q.log.AwaitDirCheckpointed(t); err != nil {
+		return err
+	}
+	if !q.isLogBehindSnapshot(name) { // otherwise load resets the log
+		q.log.AdvanceStart(name.End)
+	}
+	q.logLine(fmt.Sprintf("REPAIRED: the leader's snapshot replaces %s below offset %d", LogName, name.End))
+	return nil
+}
