@@ -443,6 +443,9 @@ func fromKmsg(t *testing.T, theirs, ours reflect.Value) {
 		}
 		fromKmsg(t, theirs.Elem(), ours.Elem())
 	case reflect.Struct:
+		if d, ok := ours.Addr().Interface().(interface{ Default() }); ok {
+			d.Default() // for the extensions
+		}
 		for i, j := range kmsgFields(t, ours.Type(), theirs.Type()) {
 			fromKmsg(t, theirs.Field(j), ours.Field(i))
 		}
