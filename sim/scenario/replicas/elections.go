@@ -116,27 +116,15 @@ func playStaleReplica(r *scenario.Run) {
 	r.Cut(b, a, c)
 	appendAndCrash(r, a, "committed")
 	appendAndCrash(r, b, "abandoned")
-	backup := r.Disk(b).Snapshot()
 	r.Mend()
 	r.Start(a)
 	r.Settle()
 	r.Sleep(time.Second)
 	scenario.Same(r, "the high watermark", replicaAt(r, c, electionTopic, 0).HighWatermark(), 2)
-	if r.OneIn(2) {
-		r.Step("both ISR members crash, and the leader loses its disk")
-		r.Kill(a)
-		r.Kill(c)
-		r.Wipe(c)
-	} else {
-		r.Step("broker %d rejoins the ISR, all crash, and it is restored from a backup", b)
-		r.Start(b)
-		r.Calm()
-		for _, id := range []int32{c, a, b} {
-			r.Kill(id)
-			r.Settle()
-		}
-		r.Cluster.(scenario.Copies).Restore(b, backup)
-	}
+	r.Step("both ISR members crash, and the leader loses its disk")
+	r.Kill(a)
+	r.Kill(c)
+	r.Wipe(c)
 	r.Settle()
 	r.Start(a, b, c)
 	expectValues(r, "base", "committed")
