@@ -131,7 +131,7 @@ type followerLag struct {
 // fetcherKey identifies the fetcher with which one broker follows another.
 type fetcherKey struct{ follower, leader int32 }
 
-// pendingWrite is a follower's append or new log start offset that is not durable yet.
+// pendingWrite is a follower's append, log start offset or caught-up epoch that is not durable yet.
 type pendingWrite struct {
 	durableStart, durableEnd record.Offset
 	since                    task.Instant
@@ -143,10 +143,14 @@ func (c *cluster) trackPendingWrite(p *metadata.Partition, id int32, limit time.
 	b, key, now := c.sim.broker(id), followerKey{logKey{p.TopicID, p.ID}, id}, c.sim.kernel.Now()
 	var log *storage.Log
 	if id != p.Leader && b != nil && b.up {
-		log = b.process.Directory().Find(p.TopicID, p.ID)
+		if log = b.process.Directory().Find(p.TopicID, p.ID); log == nil {
+			// A broker creates a replica only once it has synced the metadata record (rule S9).
+			log = b.process.Directory().Find(protocol.MetadataTopicID(), 0)
+		}
 	}
 	switch pending, known := c.pendingWrites[key]; {
-	case log == nil || log.DurableEnd() == log.End() && log.DurableStart() == log.Start():
+	case log == nil || log.DurableEnd() == log.End() && log.DurableStart() == log.Start() &&
+		log.DurableCaughtUpEpoch() == log.CaughtUpEpoch():
 		delete(c.pendingWrites, key)
 	case !known || pending.durableStart != log.DurableStart() || pending.durableEnd != log.DurableEnd():
 		c.pendingWrites[key] = pendingWrite{log.DurableStart(), log.DurableEnd(), now}
