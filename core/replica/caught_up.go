@@ -49,15 +49,6 @@ func (p *Partition) hasCaughtUp() bool {
 	}
 }
 
-// truncateDivergent truncates the log where it diverges from the leader's. If nothing else is removed,
-// the log keeps its committed records, and so must keep the caught-up epoch that ranks them.
-func (p *Partition) truncateDivergent(end record.Offset) {
-	epoch := p.Log.CaughtUpEpoch()
-	if p.truncate(end); p.Log.End() == end {
-		p.Log.SetCaughtUpEpoch(epoch)
-	}
-}
-
 // SetNeedsEpochStart records whether a follower has yet to store this leader's epoch. Call it before
 // FollowerFetched. A delayed fetch does not undo what an in-sync follower has confirmed.
 func (p *Partition) SetNeedsEpochStart(id int32, needs bool) {

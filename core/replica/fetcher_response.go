@@ -68,7 +68,7 @@ func (p *Partition) handleFetchedPartition(row *protocol.FetchPartitionData) (ba
 		if epoch < 0 {
 			end = p.Log.Start()
 		}
-		p.truncateDivergent(min(end, record.Offset(row.DivergingEpoch.EndOffset)))
+		p.truncate(min(end, record.Offset(row.DivergingEpoch.EndOffset)))
 		probe.Sometimes(env.ProbeFollowerTruncated)
 		return false
 	}
