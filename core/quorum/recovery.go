@@ -91,18 +91,18 @@ func (r *Recovery) Write(t *task.Task, e env.Env, d *storage.Directory) error {
 	state, stored := raft.Initial(), task.NewSignal(e.Loop)
 	state.Epoch = int32(name.Epoch)
 	d.OnFailure(func(error) { stored.Raise() })
-	storeState := func() {
+	storeState := func(t *task.Task) {
 		d.Vote(q.encodeElectionState(state), stored.Raise)
 		stored.Wait(t, task.Never)
 	}
-	storeState()
+	storeState(t)
 	if err = q.log.WriteSnapshot(t, name, p); err == nil {
 		err = q.log.AwaitDirCheckpointed(t)
 	}
 	if err == nil {
 		q.log.Reset(name.End)
 		q.storedVoters = storedVoters{known: true, voters: []int32{self.VoterId}}
-		storeState()
+		storeState(t)
 	}
 	return cmp.Or(d.Failure(), err)
 }

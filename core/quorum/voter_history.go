@@ -138,7 +138,7 @@ func leaderChangeVoterIDs(m *protocol.LeaderChangeMessage) (ids []int32) {
 // start of the last epoch, because before kraft.version=1 a snapshot has no voter set. It reads on
 // after a corrupt range, to find the voters that can repair it, and then returns *unreadableError.
 func (q *Quorum) readVoters(t *task.Task) (unreadable error) {
-	read := func(at record.Offset, bytes int) (record.Offset, error) {
+	read := func(t *task.Task, at record.Offset, bytes int) (record.Offset, error) {
 		end, err := q.readControls(t, at, bytes)
 		if next := q.log.SkipCorruption(at); err != nil && next > at {
 			unreadable = &unreadableError{err, next}
@@ -148,12 +148,12 @@ func (q *Quorum) readVoters(t *task.Task) (unreadable error) {
 	}
 	at := max(q.applied, q.log.Start())
 	if all := q.log.Epochs().All(); len(all) > 0 && all[len(all)-1].Start < at && q.voterHistory.current().record == nil {
-		if _, err := read(all[len(all)-1].Start, 1); err != nil {
+		if _, err := read(t, all[len(all)-1].Start, 1); err != nil {
 			return err
 		}
 	}
 	for at < q.log.End() {
-		end, err := read(at, q.fetchBytes())
+		end, err := read(t, at, q.fetchBytes())
 		if err != nil {
 			return err
 		}
