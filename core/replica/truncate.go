@@ -39,7 +39,7 @@ func (p *Partition) truncateAfter(copying *task.Pending[task.Done], end record.O
 			return
 		}
 		if p.fetchState.isDelayed = false; p.Log.End() == logEnd {
-			p.truncateDivergent(end)
+			p.truncate(end)
 		}
 		p.markFetchDirty()
 		f.wake.Raise()
