@@ -74,4 +74,5 @@ func (s *simulation) checkFinalState() {
 		b.diskAtStart = b.readDisk()
 		b.checkDisk()
 	}
+	s.copies.checkAll()
 }

@@ -15,10 +15,17 @@ import (
 // diskImage returns the broker's log directory as a process would read it or, if durable is set, as
 // it is guaranteed to survive a power loss.
 func (b *broker) diskImage(durable bool) ledger.Image {
-	files, read := b.disk.Files, b.disk.BytesIn
 	if durable {
-		files, read = b.disk.DurableFiles, b.disk.DurableBytesIn
+		return b.imageOf(b.disk.DurableFiles, b.disk.DurableBytesIn)
 	}
+	return b.imageOf(b.disk.Files, b.disk.BytesIn)
+}
+
+// peekDisk returns the broker's log directory as a process would read it, without affecting the
+// operations in flight.
+func (b *broker) peekDisk() ledger.Image { return b.imageOf(b.disk.PeekFiles, b.disk.Peek) }
+
+func (b *broker) imageOf(files func() []string, read func(string, func(int) []byte) ([]byte, bool)) ledger.Image {
 	memory := b.sim.imageBuffer
 	memory.used = 0
 	return ledger.Image{
@@ -93,6 +100,7 @@ func (b *broker) checkDisk() {
 // is synced. A power loss would reveal this too, but rarely hits the right moment.
 func (b *broker) onDiskProgress(p simdisk.Progress) {
 	b.trackJournalLatency(p)
+	b.sim.copies.onDiskProgress(b, p)
 	switch isWrite := p.Kind == simdisk.OpWriteAt || p.Kind == simdisk.OpWriteSync; {
 	case isWrite && p.Stage == simdisk.Submitted:
 		if early := b.commitTracker.BeginWrite(p.Number, p.Path, p.Memory); early != "" {

@@ -22,7 +22,7 @@ func invariantPackages() map[string]string {
 	add("sim", `CommittedMetadata CommittedByMajority OneController OneLeader LeaderHasCommitted InSyncHasCommitted GoesOnWithout MetadataAgree KeptForNobody StableEndMonotone LostWithoutReason TookTooLong FollowersAsTold`)
 	add("sim/ledger", `CompactedRecordChanged CompactionLostKey DeletedKeyBack DeletionGoneEarly`)
 	add("sim/client", `CompactionUndone`)
-	add("sim/ledger", `AckedOnDisk LostWrite InconsistentOffset Duplicate Order NeverWritten ProducerIDReused
+	add("sim/ledger", `AckedOnDisk LastCopyRemoved LostWrite InconsistentOffset Duplicate Order NeverWritten ProducerIDReused
 		StartWithoutReason DeletedRecordsBack OffsetOfTimestamp
 		GenerationMonotone OneOwner TwoActive FencedCommit GroupSkipped AssignmentLost`)
 	add("sim/client", `Skipped ReadAboveHighWatermark CorruptBatch UnexpectedError WrongAnswer StartAboveHighWatermark DeletedTopicServes

@@ -48,7 +48,8 @@ func (s *simulation) addViolation(invariant, detail string, build func() Violati
 	if kept == 0 && ClassOf(invariant) == Suspicion {
 		s.trace(func() string { return "latest causes: " + s.causes.String() })
 	}
-	s.checkerFailed = s.checkerFailed || OracleIn(invariant) != "core"
+	// LastCopyRemoved says only that a record is gone. A later check may name the broken rule.
+	s.checkerFailed = s.checkerFailed || OracleIn(invariant) != "core" && invariant != "LastCopyRemoved"
 	if s.options.UntilViolation {
 		s.aborted = true
 		s.kernel.Halt()

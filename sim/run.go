@@ -138,6 +138,7 @@ func (s *simulation) runUntil(end task.Instant) {
 		s.kernel.Run(min(s.kernel.Now().Add(runSlice), end))
 		s.pollCauses()
 		s.checkProgress()
+		s.copies.checkIfDue()
 		s.cluster.sampleFollowers()
 		s.checkEventBudget()
 	}

@@ -61,6 +61,7 @@ type simulation struct {
 	stalledClient      *client.Client // started by the first plan.Disconnect
 	stalledClientNode  *kernel.Node
 	ledger             *ledger.Ledger
+	copies             *copyChecker
 	witness            *witness.Witness
 	replication        *replicationRecorder // may be nil
 	tiering            *tieringChecker      // nil if no broker has an object store
@@ -107,6 +108,7 @@ func newSimulation(p *plan.Plan, o Options) *simulation {
 	s.ledger.ProducerIDExpiration = planinfo.ProducerIDExpiration(p)
 	s.ledger.LogAppendTime, s.ledger.Recompresses = p.Value("log.message.timestamp.type") == "LogAppendTime", !slices.Contains([]string{"", "producer"}, p.Value("compression.type"))
 	s.causes = excuse.New(s.kernel.Now, func(id int32) bool { return s.cluster != nil && s.cluster.isRecentVoter(s.broker(id)) })
+	s.copies = newCopyChecker(s)
 	s.witness = witness.New(s.kernel.Now)
 	if o.Costs {
 		s.commitLatency.last = make(map[logKey]lastAppend)

@@ -36,7 +36,7 @@ func Weaknesses() []Weakness {
 		{Name: "no-power-loss", Doc: "machines never lose power", Canary: "folder-not-synced", LedgerOff: true, noPowerLoss: true},
 		{Name: "no-rot", Doc: "the last commits are never corrupted", Canary: "last-commit-unwitnessed", disabledFaults: []plan.Kind{plan.RotLast}},
 		{Name: "same-topics", Doc: "topics are never deleted and recreated", Canary: "dropped-log-redone", noTopicDeletion: true},
-		{Name: "blind-to-loss", Canary: "ack-before-sync", ignoredInvariants: "AckedOnDisk LostWrite RecoveredCoversPromised InconsistentOffset HighWatermarkBacked lost-write unseen inconsistent-offsets torn-batch"},
+		{Name: "blind-to-loss", Canary: "ack-before-sync", ignoredInvariants: "AckedOnDisk LastCopyRemoved LostWrite RecoveredCoversPromised InconsistentOffset HighWatermarkBacked lost-write unseen inconsistent-offsets torn-batch"},
 		{Name: "blind-to-duplicates", Canary: "produce-reused-early", ignoredInvariants: "Duplicate duplicate"},
 		{Name: "blind-to-order", Canary: "sequence-gap-accepted", ignoredInvariants: "Order nonmonotonic-send int-nonmonotonic-send real-time-order"},
 		{Name: "blind-to-strangers", Canary: "deletion-not-written", ignoredInvariants: "NeverWritten CorruptBatch unwritten"},

@@ -81,19 +81,25 @@ func (l *Ledger) CheckLogStart(name Partition, start int64) {
 	if start <= p.start || p.deleteRequested {
 		return
 	}
-	aged := start // all records in [aged, start) have expired
+	if aged, ok := l.mayStartAt(p, start); !ok {
+		l.Violate("StartWithoutReason", fmt.Sprintf("%s: log start advanced to %d from %d; DeleteRecords covers offsets below %d, age retention (%v) those from %d, and size retention keeps %d bytes",
+			name, start, p.start, p.requestedStart, p.retention.Age, aged, p.retention.Bytes))
+		return
+	}
+	p.start = start
+}
+
+// mayStartAt reports whether deletions and retention justify the log start offset. All records in
+// [aged, start) have expired.
+func (l *Ledger) mayStartAt(p *partitionState, start int64) (aged int64, ok bool) {
+	aged = start
 	if p.retention.Age >= 0 {
 		limit := l.Wall() - p.retention.Age.Milliseconds()
 		for aged > max(p.start, p.deletableEnd()) && l.olderThan(p, aged-1, limit) {
 			aged--
 		}
 	}
-	if aged > max(p.start, p.deletableEnd()) && !l.sizeRetentionAllows(p, aged) {
-		l.Violate("StartWithoutReason", fmt.Sprintf("%s: log start advanced to %d from %d; DeleteRecords covers offsets below %d, age retention (%v) those from %d, and size retention keeps %d bytes",
-			name, start, p.start, p.requestedStart, p.retention.Age, aged, p.retention.Bytes))
-		return
-	}
-	p.start = start
+	return aged, aged <= max(p.start, p.deletableEnd()) || l.sizeRetentionAllows(p, aged)
 }
 
 // olderThan reports whether the record at the offset is unknown or no newer than the limit.

@@ -229,7 +229,7 @@ func (r *journalReader) applyEntry(p, commit []byte) error {
 		log.segmentBases = append(log.segmentBases, base)
 	}
 	if kind == entryTruncate || kind == entryReset || kind == entryBootstrapped {
-		log.truncations = append(log.truncations, truncation{r.sequence + 1, end})
+		log.truncations = append(log.truncations, truncation{r.sequence + 1, end, len(log.Runs)})
 	}
 	switch kind {
 	case entryAppend:

@@ -88,3 +88,22 @@ func (l *Log) appendPartialBlockRuns(runs []Run, image Image, name string) []Run
 	}
 	return runs
 }
+
+// filesWithPartialBlocks returns, by base offset, the segment files of which the journal has a
+// partial block, with those blocks restored.
+func (l *Log) filesWithPartialBlocks(image Image) map[int64][]byte {
+	files := make(map[int64][]byte)
+	for _, u := range l.partialBlocks {
+		p, ok := files[u.segmentBase]
+		if !ok {
+			p, _ = image.Read(fmt.Sprintf("%s/%020d.log", l.Name, u.segmentBase))
+			p = bytes.Clone(p)
+		}
+		if u.position >= 0 && u.position <= len(p) {
+			n := copy(p[u.position:], u.bytes)
+			p = append(p, u.bytes[n:]...)
+		}
+		files[u.segmentBase] = p
+	}
+	return files
+}

@@ -6,6 +6,7 @@ import "fmt"
 type truncation struct {
 	commit uint64
 	end    int64
+	runs   int // how many of the log's Runs precede it
 }
 
 // SyncedEnd returns the offset up to which a log's current records survive any power loss. h must

@@ -6,6 +6,7 @@ func Guarantee(invariant string) string { return guarantees[invariant] }
 
 var guarantees = map[string]string{
 	// Acknowledged records.
+	"LastCopyRemoved":         "No broker removes the last intact copy of an acknowledged record.",
 	"AckedOnDisk":             "Every acknowledged record is on disk, and stays there.",
 	"LostWrite":               "An acknowledged record is never lost.",
 	"RecoveredCoversPromised": "A restarted broker still has every record that it had made durable.",

@@ -60,8 +60,12 @@ func (m *Machine) Names(dir string) (names []string) {
 // still remove one of them in a crash.
 func (m *Machine) DurableFiles() []string { return m.files(true) }
 
-func (m *Machine) files(durable bool) (paths []string) {
+func (m *Machine) files(durable bool) []string {
 	m.applyCompleted()
+	return m.paths(durable)
+}
+
+func (m *Machine) paths(durable bool) (paths []string) {
 	m.walk(durable, func(path string, f *inode) {
 		if !f.isDir {
 			paths = append(paths, path)
@@ -84,13 +88,7 @@ func newBytes(size int) []byte { return make([]byte, size) }
 // file exists. It gets its memory from take, which need not zero it.
 func (m *Machine) BytesIn(path string, take func(size int) []byte) ([]byte, bool) {
 	m.applyCompleted()
-	f := m.find(path)
-	if f == nil || f.isDir {
-		return nil, false
-	}
-	p := take(int(f.size))
-	f.read(p, 0)
-	return p, true
+	return m.Peek(path, take)
 }
 
 // DurableBytesIn returns the contents of the file at path as of the last sync (see DurableBytes).

@@ -1,0 +1,174 @@
+package ledger
+
+import (
+	"encoding/binary"
+	"fmt"
+	"iter"
+	"path"
+	"slices"
+	"strings"
+)
+
+// Copies is the ledger of copies. It checks the invariant LastCopyRemoved: every record that was
+// acknowledged or consumed has an intact copy on some disk or in the object store (rule O9).
+//
+// A copy is a batch with a valid CRC that has the record at its offset. It may be in a journal, in
+// a segment file of any directory, or in a quarantine file, and no broker needs to know of it.
+// What must exist follows only from the Ledger: the clients' acknowledgements, deletions and
+// retention configs, and ForgetFrom. A log start offset that these do not justify releases nothing.
+type Copies struct {
+	ledger  *Ledger
+	disks   iter.Seq[Image]
+	objects iter.Seq[*Object]
+	parsed  map[batchID][]Run // all replicas of a batch are decompressed only once
+}
+
+// batchID identifies the contents of a batch with a valid CRC.
+type batchID struct {
+	base int64
+	size int
+	crc  uint32
+}
+
+// NewCopies returns the ledger of copies for a cluster's disks and stored objects. Each check
+// iterates over them again, and is done with an image before it takes the next.
+func NewCopies(l *Ledger, disks iter.Seq[Image], objects iter.Seq[*Object]) *Copies {
+	return &Copies{ledger: l, disks: disks, objects: objects, parsed: make(map[batchID][]Run)}
+}
+
+// MayHoldCopies reports whether the file is a quarantine file, or a segment file of a client's
+// topic under any of the names that it can have. name is relative to the data directory.
+func MayHoldCopies(name string) bool {
+	return strings.HasPrefix(name, "quarantine-") || strings.Contains(path.Base(name), ".log") && !strings.HasPrefix(name, "__")
+}
+
+// RecordsFrom returns the records of a file's intact batches that end after the position.
+func (c *Copies) RecordsFrom(file []byte, position int) (runs []Run) {
+	for b := range IntactBatches(file) {
+		if b.Position+b.Size <= position {
+			continue
+		}
+		batch := file[b.Position:][:b.Size]
+		id := batchID{b.Base, b.Size, binary.BigEndian.Uint32(batch[17:])}
+		parsed, ok := c.parsed[id]
+		if !ok {
+			parsed, _ = appendRuns(nil, batch) // malformed records are not copies
+			c.parsed[id] = parsed
+		}
+		runs = append(runs, parsed...)
+	}
+	return runs
+}
+
+// CheckAll checks every required record, and reports whether each has a copy. when describes the
+// moment for a violation.
+func (c *Copies) CheckAll(when string) bool {
+	missing := make(recordSet)
+	for name, p := range c.ledger.partitions {
+		missing[name] = slices.Repeat([]bool{true}, len(p.slots))
+	}
+	return c.check(missing, when)
+}
+
+// CheckRemoved checks the required records among those that were just removed from a file, and
+// reports whether each has another copy.
+func (c *Copies) CheckRemoved(removed []Run, when string) bool {
+	missing := make(recordSet)
+	c.mark(missing, removed, true)
+	return c.check(missing, when)
+}
+
+// recordSet is a set of the ledger's records, by partition and offset.
+type recordSet map[Partition][]bool
+
+// check reads the store and then one disk after the other, until it has found all the records.
+func (c *Copies) check(missing recordSet, when string) bool {
+	if c.dropReleased(missing); len(missing) == 0 {
+		return true
+	}
+	for o := range c.objects {
+		c.mark(missing, o.Runs, false)
+	}
+	for image := range c.disks {
+		if c.dropReleased(missing); len(missing) > 0 {
+			c.searchFiles(missing, image)
+		}
+		if c.dropReleased(missing); len(missing) > 0 {
+			c.searchJournal(missing, image)
+		}
+	}
+	c.dropReleased(missing)
+	for _, name := range c.ledger.sortedPartitions {
+		if last := len(missing[name]) - 1; last >= 0 {
+			s := c.ledger.partitions[name].slots[last]
+			c.ledger.Violate("LastCopyRemoved", fmt.Sprintf("%s offset %d was %s, but no disk or object has an intact copy %s",
+				name, last, obligationText(s.acked), when))
+		}
+	}
+	return len(missing) == 0
+}
+
+func (c *Copies) searchFiles(missing recordSet, image Image) {
+	for _, name := range image.Files() {
+		if MayHoldCopies(name) {
+			file, _ := image.Read(name)
+			c.mark(missing, c.RecordsFrom(file, 0), false)
+		}
+	}
+}
+
+// searchJournal finds the records that a replay would restore. Those that a later entry removes
+// are not copies, although their bytes remain until the journal segment is reused.
+func (c *Copies) searchJournal(missing recordSet, image Image) {
+	j := newJournalReader(image)
+	_ = j.read() // LogStructure reports contradictory commits; those before them are still copies
+	for _, log := range j.logs {
+		for _, t := range log.truncations {
+			for i := range log.Runs[:t.runs] {
+				run := &log.Runs[i]
+				run.Count = int32(min(int64(run.Count), max(t.end-run.Base, 0)))
+			}
+		}
+		log.Runs = slices.DeleteFunc(log.Runs, func(r Run) bool { return r.Base+int64(r.Count) <= log.LocalStart })
+		c.mark(missing, log.Runs, false)
+		for _, file := range log.filesWithPartialBlocks(image) {
+			c.mark(missing, c.RecordsFrom(file, 0), false)
+		}
+	}
+}
+
+// mark adds the records to the set or removes them. It ignores a record that the ledger does not
+// have at that offset.
+func (c *Copies) mark(set recordSet, runs []Run, isMember bool) {
+	for _, run := range runs {
+		if int(run.First.Producer) >= len(c.ledger.producers) {
+			continue
+		}
+		name := c.ledger.producers[run.First.Producer].Partition
+		slots, members := c.ledger.stateOf(name).slots, set[name]
+		if members == nil && isMember {
+			members = make([]bool, len(slots))
+			set[name] = members
+		}
+		for offset := max(run.Base, 0); offset < min(run.Base+int64(run.Count), int64(len(members))); offset++ {
+			if slots[offset].value == (Value{run.First.Producer, run.First.Number + uint32(offset-run.Base)}) {
+				members[offset] = isMember
+			}
+		}
+	}
+}
+
+// dropReleased shortens each partition of the set to its last required member, and drops those
+// without one. Deletions and retention release only prefixes, so the last member decides.
+func (c *Copies) dropReleased(set recordSet) {
+	for name, members := range set {
+		p, end := c.ledger.partitions[name], len(members)
+		for end > 0 && !(members[end-1] && (p.slots[end-1].acked || p.slots[end-1].read)) {
+			end--
+		}
+		set[name] = members[:end]
+		if _, isReleased := c.ledger.mayStartAt(p, int64(end)); isReleased || p.deleteRequested {
+			delete(set, name)
+		}
+	}
+}

@@ -1,0 +1,66 @@
+package ledger
+
+import (
+	"slices"
+	"testing"
+	"time"
+)
+
+func TestLastCopy(t *testing.T) {
+	const segment = "t-0/00000000000000000000.log"
+	batch := buildBatch(0, payload(testValue(0)))
+	corrupt := slices.Clone(batch)
+	corrupt[len(corrupt)-2] ^= 1
+	journal := func(isTruncated bool) fakeDir {
+		j := newJournalBuilder()
+		j.create(1, "t-0")
+		if j.append(1, 0, testValue(0)); isTruncated {
+			j.commit(entryTruncate, 1, 0, 0, "", nil)
+		}
+		return j.fakeDir
+	}
+	retain := func(age time.Duration) func(*Ledger) {
+		return func(l *Ledger) { l.SetRetention(testPartition, Retention{Age: age, Bytes: -1}) }
+	}
+	runs := []Run{{First: testValue(0), Count: 1}}
+	for name, c := range map[string]struct {
+		disk    fakeDir
+		objects []*Object
+		release func(*Ledger)
+		isLost  bool
+	}{
+		"nowhere":               {isLost: true},
+		"segment":               {disk: fakeDir{segment: batch}},
+		"corrupt":               {disk: fakeDir{segment: corrupt}, isLost: true},
+		"after a corrupt batch": {disk: fakeDir{segment: slices.Concat(corrupt, batch)}},
+		"other offset":          {disk: fakeDir{segment: buildBatch(1, payload(testValue(0)))}, isLost: true},
+		"other record":          {disk: fakeDir{segment: buildBatch(0, payload(testValue(1)))}, isLost: true},
+		"quarantine":            {disk: fakeDir{"quarantine-1": batch}},
+		"stray":                 {disk: fakeDir{"t-0.1-stray/00000000000000000000.log": batch}},
+		"journal":               {disk: journal(false)},
+		"truncated in journal":  {disk: journal(true), isLost: true},
+		"store":                 {objects: []*Object{{Runs: runs}}},
+		"deleted records":       {release: func(l *Ledger) { l.RequestDeleteRecords(testPartition, 1) }},
+		"deleted topic":         {release: func(l *Ledger) { l.MarkPartitionDeleted(testPartition) }},
+		"blackout":              {release: func(l *Ledger) { l.ForgetFrom(testPartition, 0) }},
+		"expired":               {release: retain(time.Second)},
+		"not expired":           {release: retain(time.Hour), isLost: true},
+	} {
+		got := violationsOf(func(l *Ledger) {
+			producer := l.AddProducer(ProducerClass{Partition: testPartition, DurableAcks: true})
+			if l.Ack([]Value{l.Issue(producer, 0)}, 0); c.release != nil {
+				c.release(l)
+			}
+			copies := NewCopies(l, slices.Values([]Image{fakeDir{}.image(), c.disk.image()}), slices.Values(c.objects))
+			copies.CheckAll("now")
+			copies.CheckRemoved(runs, "now")
+		})
+		var want []string
+		if c.isLost {
+			want = []string{"LastCopyRemoved", "LastCopyRemoved"}
+		}
+		if !slices.Equal(got, want) {
+			t.Errorf("%s: got %v, want %v", name, got, want)
+		}
+	}
+}
