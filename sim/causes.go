@@ -33,11 +33,11 @@ func (b *broker) disruptedUntil() task.Instant {
 }
 
 // recordFaultDisruption records the cause of an imminent fault. Clock jumps and clones must not
-// disrupt a broker, and targeted crashes are detected when they happen.
+// disrupt a broker, and targeted crashes and damaged replicas are recorded when they take effect.
 func (s *simulation) recordFaultDisruption(f *plan.Fault) {
 	cause := excuse.OtherFault
 	switch f.Kind {
-	case plan.Clock, plan.Aim, plan.Clone:
+	case plan.Clock, plan.Aim, plan.Clone, plan.DamageReplica:
 		return
 	case plan.Pause:
 		cause = excuse.Paused

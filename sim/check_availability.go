@@ -59,7 +59,7 @@ func (o *outage) affects(id int32) bool { return id == o.broker.id || o.peer != 
 // brokers recover.
 func (c *cluster) checkAvailabilityDuringOutage() {
 	s := c.sim
-	spare := c.dispensableBrokers()
+	spare := slices.DeleteFunc(slices.Clone(c.dispensableBrokers()), (*broker).isKeeper) // repairs need the keepers
 	if len(spare) == 0 || s.shouldStop() || !s.plan.Has(plan.Pause, 0) && !s.plan.Has(plan.Split, 0) {
 		return
 	}

@@ -184,11 +184,12 @@ func (c *cluster) commitsOnlyDeleted(key logKey, leader *replica.Partition) bool
 }
 
 // checkDisk checks that the broker's disk has all acknowledged records of the partitions whose ISR
-// it is in.
+// it is in, except in replicas with unrepaired damage.
 func (c *cluster) checkDisk(b *broker, held ledger.DiskContents) {
 	c.sim.ledger.CheckDiskPartitions(fmt.Sprintf("broker %d's disk", b.id), held, func(name ledger.Partition) bool {
 		p := c.partitionByName(name)
-		return p != nil && p.IsInISR(b.id) && !c.hasUnreportedPowerLoss(b) && !c.hasUndetectedDiskLoss(b)
+		isDamaged := c.hasDamage(func(d *replicaDamage) bool { return d.broker == b && d.name == name.String() })
+		return p != nil && p.IsInISR(b.id) && !isDamaged && !c.hasUnreportedPowerLoss(b) && !c.hasUndetectedDiskLoss(b)
 	})
 }
 

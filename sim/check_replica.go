@@ -7,6 +7,7 @@ import (
 	"barnabas/core/replica"
 	"barnabas/core/storage"
 	"barnabas/core/task"
+	"barnabas/sim/internal/excuse"
 )
 
 // logKey identifies a partition by topic ID and index.
@@ -101,6 +102,7 @@ func (b *broker) checkAfterStep() {
 			b.checkRecovery()
 		}
 		b.checkQuorum()
+		b.observeDamage()
 	}
 	i := 0
 	for p := range b.process.Replicas().All {
@@ -114,6 +116,9 @@ func (b *broker) checkAfterStep() {
 			b.observed.trackLog(p.Log)
 		}
 		b.checkReplica(&b.observed.replicas[i], p)
+		if p.Log.IsCorrupt() {
+			b.recordCause(excuse.Corruption, b.sim.kernel.Now())
+		}
 		if b.sim.tiering != nil {
 			b.sim.tiering.observeReplica(b, p)
 		}

@@ -41,6 +41,9 @@ type cluster struct {
 	fullDiskBroker      *broker                       // the target of outageDiskFull, or nil
 	rewound             *rewoundBroker                // may be nil
 	clone               *clone                        // may be nil
+	damage              []*replicaDamage              // not repaired yet
+	// mayBeRemovedUntil is until when a requested reassignment may begin to remove each replica.
+	mayBeRemovedUntil map[namedReplica]task.Instant
 	// underMinISRUntil is when each partition was last under min ISR, or Never if it still is.
 	underMinISRUntil map[logKey]task.Instant
 	// needsFencedUntil is when each partition was last offline until the return of a fenced broker,
@@ -84,7 +87,7 @@ func newCluster(s *simulation) *cluster {
 		sim: s, batchHashes: make(map[record.Offset]uint64), controllers: make(map[int32]processID), leaders: make(map[partitionEpoch]leaderTerm),
 		needsFencedUntil: make(map[logKey]task.Instant), followerLags: make(map[followerKey]followerLag),
 		pendingWrites: make(map[followerKey]pendingWrite), fetcherStalledAt: make(map[fetcherKey]task.Instant),
-		lastVoterAt: make(map[int32]task.Instant),
+		lastVoterAt: make(map[int32]task.Instant), mayBeRemovedUntil: make(map[namedReplica]task.Instant),
 
 		underMinISRUntil: make(map[logKey]task.Instant), leaderlessUntil: make(map[logKey]task.Instant), fencedUntil: make(map[int32]task.Instant), assignments: make(map[logKey]assignment),
 	}
@@ -173,7 +176,7 @@ func (c *cluster) pendingWork() string {
 			}
 		}
 	}
-	return ""
+	return c.pendingRepair()
 }
 
 // totalDurableEnd returns the sum of the durable ends of all replicas, as a measure of progress.

@@ -142,6 +142,8 @@ func (c *cluster) injectFault(b *broker, f *plan.Fault) {
 		c.rewind(f)
 	case plan.Clone:
 		c.injectClone(f)
+	case plan.DamageReplica:
+		c.damageReplica(b, f)
 	case plan.Readdress:
 		c.readdress(b, f)
 	default:

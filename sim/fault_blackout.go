@@ -42,7 +42,8 @@ func (s *simulation) mayBlackOut() bool {
 		return false
 	}
 	return s.cluster == nil || s.cluster.mayDisrupt() && !slices.ContainsFunc(s.brokers, func(b *broker) bool {
-		return b.lostAckedData || b.hasFalseSyncs() || b.diskFaults.corrupted && !b.isRepaired()
+		return b.lostAckedData || b.hasFalseSyncs() || b.diskFaults.corrupted && !b.isRepaired() ||
+			b.isKeeper() && !b.survivesPowerLoss()
 	})
 }
 

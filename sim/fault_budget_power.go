@@ -25,7 +25,7 @@ func (s *simulation) mayLosePower(b *broker) bool {
 		return true
 	case c == nil:
 		return s.mayBlackOut()
-	case slices.ContainsFunc(s.brokers, func(other *broker) bool { return other != b && other.lostAckedData }):
+	case b.isKeeper(), slices.ContainsFunc(s.brokers, func(other *broker) bool { return other != b && other.lostAckedData }):
 		return false
 	}
 	return !c.anyPartition(func(p *metadata.Partition) bool { return !c.survivesLossOf(b, p) })

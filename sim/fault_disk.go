@@ -36,7 +36,7 @@ type diskFaultState struct {
 	recoverablyCorrupted bool                 // blocks are corrupt, but only redundant or rebuildable ones
 	falseSyncs           []*simdisk.Injection // rules since the last power loss that may have faked syncs
 	lostSyncedData       bool                 // a power loss dropped more than the unsynced tail
-	wasCorrupted         bool                 // corrupted or lostSyncedData was set before a repair
+	wasCorrupted         bool                 // corrupted or lostSyncedData was set before a repair, or a replica was damaged
 	failedStarts         int                  // consecutive
 	snapshots            []diskSnapshot       // for rollbacks and restores, oldest first
 }
@@ -65,7 +65,7 @@ func (t *diskFaultState) resetForNewProcess() {
 
 // corruptBlock corrupts a stored block in one kind of file, or misdirects a block of an upcoming
 // write. It may also kill the process, so that recovery must detect the corruption. It applies only
-// to single-broker runs.
+// to single-broker runs; clusters have plan.DamageReplica.
 func (s *simulation) corruptBlock(b *broker, f *plan.Fault) {
 	if f.How == plan.Twice {
 		s.corruptRedundantRange(b, f)
@@ -114,7 +114,7 @@ func (s *simulation) applyCorruption(b *broker, f *plan.Fault, target simdisk.Ta
 // mayLoseDurableData enforces the budget of rule O3: only one disk at a time may lose durable data.
 // Another may once that broker has left every ISR and ELR.
 func (c *cluster) mayLoseDurableData(b *broker) bool {
-	return !slices.ContainsFunc(c.sim.brokers, func(other *broker) bool { return other != b && (other.lostAckedData || !other.survivesPowerLoss()) })
+	return !b.isKeeper() && !slices.ContainsFunc(c.sim.brokers, func(other *broker) bool { return other != b && (other.lostAckedData || !other.survivesPowerLoss()) })
 }
 
 // fakeSyncs injects plan.Lie, if the fault budget allows it.
@@ -147,7 +147,7 @@ func (s *simulation) scheduleDiskSnapshots(b *broker) {
 		if s.healed {
 			return
 		}
-		if b.starts > 0 && !b.isOnlyVoter() {
+		if b.starts > 0 && !b.isOnlyVoter() && !b.hasDamagedReplica() { // restored damage would have no keeper
 			b.diskFaults.snapshots = append(b.diskFaults.snapshots, diskSnapshot{b.disk.Snapshot(), b.diskFaults.lostSyncedData || b.hasFalseSyncs(), b.up && !b.diskFaults.corrupted, b.directoryID})
 		}
 		if len(b.diskFaults.snapshots) > planinfo.MaxDiskSnapshots {

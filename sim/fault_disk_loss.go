@@ -31,7 +31,7 @@ func (c *cluster) loseDisk(b *broker, f *plan.Fault) {
 	if !b.up || b.stopping {
 		return
 	}
-	if !c.mayLoseMetadata(b) || !c.sim.mayLosePower(b) || c.mustStayUp(b) {
+	if !c.mayLoseMetadata(b) || !c.sim.mayLosePower(b) || c.mustStayUp(b) || b.isKeeper() {
 		c.sim.veto(f.Kind)
 		return
 	}

@@ -108,7 +108,7 @@ func (c *cluster) isRewound(b *broker) bool { return c.rewound != nil && c.rewou
 // mayRewind reports whether every committed record and vote of the broker is intact elsewhere.
 func (c *cluster) mayRewind(b *broker, f *plan.Fault) bool {
 	s := c.sim
-	if !c.isUndisturbed() || !s.plan.Keeps(int(b.id)) || f.Kind == plan.Restore && b.restorableSnapshot(f) == nil {
+	if !c.isUndisturbed() || b.isKeeper() || !s.plan.Keeps(int(b.id)) || f.Kind == plan.Restore && b.restorableSnapshot(f) == nil {
 		return false
 	}
 	if c.isVoter(b) && f.Kind == plan.Restore && !c.isQuorumReplicated() {

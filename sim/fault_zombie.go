@@ -21,7 +21,7 @@ func (c *cluster) injectZombie(b *broker, f *plan.Fault) {
 	if !b.up || b.stopping {
 		return
 	}
-	if !c.mayLoseMetadata(b) || c.isVoter(b) && !c.votersHaveDirectoryIDs() {
+	if !c.mayLoseMetadata(b) || b.isKeeper() || c.isVoter(b) && !c.votersHaveDirectoryIDs() {
 		s.veto(f.Kind)
 		return
 	}

@@ -164,6 +164,8 @@ func (s *simulation) recordFault(f *plan.Fault) {
 		text = fmt.Sprintf("fakes its syncs for %v", f.For)
 	case plan.Damage, plan.RotLast:
 		text = "corrupts a stored block"
+	case plan.DamageReplica:
+		text = "damages the files of a replica: " + f.How
 	case plan.Rollback:
 		text = "is rolled back to an earlier snapshot"
 	case plan.Restore:

@@ -140,6 +140,7 @@ func (s *simulation) runUntil(end task.Instant) {
 		s.checkProgress()
 		s.copies.checkIfDue()
 		s.cluster.sampleFollowers()
+		s.cluster.dropRepairedDamage()
 		s.checkEventBudget()
 	}
 }

@@ -33,6 +33,7 @@ func (s *simulation) clientOptions(id uint64, fetchVersion int16) client.Options
 
 			ReorderedReplicas:           func(p ledger.Partition) [][]int32 { return s.reorderedReplicas[p] },
 			ExcusedAtGroupReplicas:      s.isExcusedAtGroupReplicas,
+			VetoesReassignment:          s.vetoesReassignment,
 			AllFenced:                   s.wereAllFenced,
 			ShareUnavailableUntil:       s.shareUnavailableUntil,
 			UnjustifiedCoordinatorError: s.unjustifiedCoordinatorError, CoordinatorSince: s.wasCoordinatorSince, ConsumerSessionTimeout: s.consumerSessionTimeout, UnjustifiedErrors: s.unjustifiedErrors,

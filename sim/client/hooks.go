@@ -34,6 +34,9 @@ type Hooks struct {
 	BrokerConfig          func(name string) string // returns a static broker config, or ""
 	TopicConfigs          *TopicConfigs            // topic configs as changed by clients
 	CountRequest          func(key, version int16) // called when a request is sent
+	// VetoesReassignment, if set, is called before a reassignment is requested. It reports whether
+	// that could drop the last intact copy of a batch (rule O3).
+	VetoesReassignment func(p ledger.Partition, replicas []int32) bool
 	// CoordinatorEpoch identifies the term of the broker at address as the coordinator of group. ok
 	// is false unless the broker is the coordinator and knows it.
 	CoordinatorEpoch func(group, address string) (epoch int32, ok bool)

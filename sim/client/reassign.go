@@ -18,7 +18,7 @@ func (c *Client) TransferLeadership(p ledger.Partition, replicas []int32) {
 	last := len(replicas) - 1
 	order := append([]int32{replicas[last]}, replicas[:last]...)
 	c.Go("move a leader", func(t *task.Task) {
-		if !c.sendAdminRequest(t, reassignmentRequest(p, order), 0) {
+		if !c.MayReassign(p, order) || !c.sendAdminRequest(t, reassignmentRequest(p, order), 0) {
 			return
 		}
 		elect := protocol.NewElectLeadersRequest()
@@ -46,12 +46,18 @@ const maxReassignAttempts = 10
 func (c *Client) Reassign(p ledger.Partition, replicas []int32) {
 	c.Go("move a partition", func(t *task.Task) {
 		for range maxReassignAttempts {
-			if c.sendAdminRequest(t, reassignmentRequest(p, replicas), 0) {
+			if !c.MayReassign(p, replicas) || c.sendAdminRequest(t, reassignmentRequest(p, replicas), 0) {
 				return
 			}
 			c.BackOff(t)
 		}
 	})
+}
+
+// MayReassign reports whether the fault budget allows a request to reassign the partition now.
+func (c *Client) MayReassign(p ledger.Partition, replicas []int32) bool {
+	vetoes := c.Hooks().VetoesReassignment
+	return vetoes == nil || !vetoes(p, replicas)
 }
 
 func reassignmentRequest(p ledger.Partition, replicas []int32) *protocol.AlterPartitionReassignmentsRequest {

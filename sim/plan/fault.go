@@ -41,6 +41,7 @@ type Fault struct {
 	// Flag is an option that depends on the kind:
 	//   - Power: other brokers lose power at the same time.
 	//   - Damage: the process is also killed.
+	//   - DamageReplica: the process is killed first. Otherwise it stops cleanly, except for FlipBit.
 	//   - FailLoad: opens fail instead of reads.
 	//   - Replace: the machine may be replaced while the broker is in sync.
 	//   - Readdress: the process shuts down cleanly.
@@ -100,6 +101,7 @@ const (
 	Disconnect                // a client sends fetches, stops reading the responses, and disconnects
 	Store                     // requests to the object store fail; a Broker of 0 means all
 	Tier                      // a client changes a topic's tiered storage configs
+	DamageReplica             // a file of a replica in a cluster is corrupted, truncated or removed (D9, FileRemoved)
 	numKinds
 )
 
@@ -154,6 +156,7 @@ func kindSyntaxes() [numKinds]kindSyntax {
 		Disconnect:    {name: "disconnect", hasBroker: true, hasFor: true, numberName: "requests", minNumber: 1, maxNumber: 100},
 		Store:         {name: "store", hasBroker: true, mayOmitBroker: true, variants: StoreFaults(), hasFor: true, numberName: "one-in", minNumber: 1, maxNumber: 1 << 20, hasDelay: true},
 		Tier:          {name: "tier", variants: TierChanges(), hasTopic: true},
+		DamageReplica: {name: "damage-replica", hasBroker: true, hasDown: true, hasFiles: true, variants: ReplicaDamages(), flagName: "kill", corruptsAtRest: true},
 	}
 }
 
@@ -184,6 +187,17 @@ func rotNames() []string {
 }
 
 func corruptionVariants() []string { return append([]string{Unreadable, Astray, Twice}, rotNames()...) }
+
+// The variants of DamageReplica.
+const (
+	FlipBit         = "bit"
+	TruncateFile    = "truncate"
+	RemoveFile      = "remove"
+	RemoveDirectory = "remove-directory"
+)
+
+// ReplicaDamages returns all variants of DamageReplica.
+func ReplicaDamages() []string { return []string{FlipBit, TruncateFile, RemoveFile, RemoveDirectory} }
 
 // The variants of ChangeVoter.
 const (

@@ -86,6 +86,7 @@ const (
 	StreamReaddressing           = env.StreamSimulator + 571
 	StreamOwnWorkloads           = env.StreamSimulator + 590
 	StreamDisconnects            = env.StreamSimulator + 572
+	StreamReplicaDamage          = env.StreamSimulator + 573
 	StreamTiering                = env.StreamSimulator + 601
 )
 

@@ -143,6 +143,7 @@ func Generate(o Options) *plan.Plan {
 	isSwarm := o.Profile == "" || o.Profile == "swarm"
 	g.genTieredStorage(isSwarm, noFaults)
 	g.fitFaultsToWorkloads()
+	g.genReplicaDamage(noFaults)
 	// scenarios choose their own brokers, clients and configs
 	if g.profile.tiered {
 		o.Scenarios = tieredScenarios(o.Scenarios)

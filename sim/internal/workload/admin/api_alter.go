@@ -78,6 +78,9 @@ func (a *apiChecker) reassignRandomly() {
 		for i := range count {
 			row.Replicas = append(row.Replicas, a.client.Options().ControllerOnlyNodes+int32((first+i*step)%brokers)+1)
 		}
+		if !a.client.MayReassign(a.plan.Partition, row.Replicas) {
+			return
+		}
 	}
 	request := protocol.NewAlterPartitionReassignmentsRequest()
 	request.TimeoutMs = 1000
