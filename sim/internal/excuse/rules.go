@@ -155,6 +155,7 @@ var definitions = [NumChecks]definition{
 	}},
 	// Leadership moves to a replica that is not the preferred one.
 	LeaderChange: {"LostWithoutReason/leader", []rule{
+		{causes: Corruption}, // a corrupt leader hands over (rule S11)
 		{causes: delay, scope: quorum},
 		{causes: Partition},
 	}},
