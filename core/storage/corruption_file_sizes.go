@@ -44,5 +44,13 @@ func (d *Directory) checkFileSize(t *task.Task, l *Log, s *logSegment) error {
 		sc.version = l.version
 	}
 	sc.cause = fmt.Errorf("the file has %d of %d bytes", size, want)
-	return sc.scan(t, func(*record.Header, []byte) bool { return !d.stopping }, nil)
+	if err := sc.scan(t, func(*record.Header, []byte) bool { return !d.stopping }, nil); err != nil {
+		return err
+	}
+	// The scan takes the last block from memory, so no repair would restore the batches in it.
+	if last, _ := l.positionOf(l.writeback.fileEnd); last != s || !l.canWriteBack() {
+		return nil
+	}
+	r := &repair{log: l, version: sc.version}
+	return l.recreateIfMissing(t, r.withFiles(t, l.repairTornBlock))
 }

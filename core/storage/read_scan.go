@@ -268,7 +268,7 @@ func (sc *scanner) validatePlacement(base, end record.Offset, epoch record.Leade
 }
 
 // expectedOffset returns the base offset that the next batch must have: the end of the previous
-// batch, or the end of a range that was lost before writeback.
+// batch. That also holds in a corrupt range, whose batches keep their place in the file.
 func (sc *scanner) expectedOffset(base, end record.Offset) record.Offset {
 	want := sc.nextOffset
 	if want < 0 {
@@ -279,9 +279,6 @@ func (sc *scanner) expectedOffset(base, end record.Offset) record.Offset {
 			return base
 		}
 		return -1 - want
-	}
-	for d := sc.log.corrupt.at(want); d != nil && base >= d.end; d = sc.log.corrupt.at(want) {
-		want = d.end
 	}
 	return want
 }
@@ -364,19 +361,32 @@ func (sc *scanner) resync(t *task.Task) (uint32, record.Offset, error) {
 }
 
 // agreesWithSuccessor reports whether the batch at the current position ends where the next one
-// begins, if that is valid. After a corrupt batch, nothing else confirms a base offset.
+// begins, if that is valid. After a corrupt batch, nothing else confirms a base offset. If the two
+// disagree, either base offset may be corrupt, so the batches after them decide.
 func (sc *scanner) agreesWithSuccessor(t *task.Task, h *record.Header) (bool, error) {
 	if sc.segment.mayHaveGaps || h.BaseOffset >= sc.log.tailStart() {
 		return true, nil
 	}
-	sc.position += uint32(h.Length)
-	defer func() { sc.position -= uint32(h.Length) }()
-	if sc.position == sc.limit() {
-		return h.EndOffset() == sc.log.fileEndOffset(sc.segment), nil
+	defer func(position uint32) { sc.position = position }(sc.position)
+	end, fileEnd, isDisputed := h.EndOffset(), sc.log.fileEndOffset(sc.segment), false
+	for sc.position += uint32(h.Length); sc.position < sc.limit(); {
+		p, err := sc.peekBatch(t, nil)
+		next, invalid := record.Check(p)
+		switch {
+		case err != nil || invalid != nil:
+			return !isDisputed, err
+		case next.BaseOffset == end:
+			return true, nil
+		case next.BaseOffset > sc.nextOffset && next.EndOffset() <= fileEnd:
+			if isDisputed {
+				return false, nil
+			}
+			isDisputed = true
+		}
+		end += next.EndOffset() - next.BaseOffset
+		sc.position += uint32(next.Length)
 	}
-	p, err := sc.peekBatch(t, nil)
-	next, invalid := record.Check(p)
-	return invalid != nil || next.BaseOffset == h.EndOffset(), err
+	return end == fileEnd, nil
 }
 
 // fileEndOffset returns the end offset of the data in the segment file.

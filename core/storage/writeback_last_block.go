@@ -96,7 +96,7 @@ func (l *Log) repairTornBlock(t *task.Task) error {
 	p := d.env.Disk.Buffer(env.BlockBytes)
 	defer d.env.Disk.FreeBuffer(p)
 	clear(p[copy(p, l.lastBlock.written):])
-	file, err := d.files.acquire(t, l.path(s), env.OpenExisting)
+	file, err := l.openForSync(t, s)
 	if err != nil {
 		return err
 	}

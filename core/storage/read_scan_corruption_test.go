@@ -1,0 +1,60 @@
+package storage
+
+import (
+	"bytes"
+	"slices"
+	"testing"
+	"time"
+
+	"barnabas/core/record"
+	"barnabas/core/task"
+	"barnabas/sim/simdisk"
+)
+
+func newReplicaWith(t *testing.T, batches [][]byte) *harness {
+	r := newHarness(1, simdisk.Adversarial)
+	t.Cleanup(r.kernel.End)
+	r.mustOpen()
+	r.addReplica(0, defaultConfig(), batches)
+	return r
+}
+
+// A batch's checksum omits its base offset. A corrupt base offset next to other corruption must
+// neither pass for another batch nor take an intact one offline.
+func TestCorruptBaseOffsetNextToCorruptBatches(t *testing.T) {
+	const baseOffset, payload = 7, 100 // positions in a batch; the flip adds 4 to an offset below 4
+	for name, flips := range map[string]map[int]int{
+		"equal to the end of its range": {0: baseOffset, 1: payload, 2: payload, 3: payload},
+		"after an intact batch":         {0: payload, 2: baseOffset},
+	} {
+		batches := numberedBatches(12, 1500, 0)
+		r := newReplicaWith(t, batches)
+		for i, at := range flips {
+			r.machine.Flip(firstFile, int64(i*len(batches[0])+at))
+		}
+		r.reopen()
+		_ = r.scrubAndRepair(0, nil) // there is no donor
+		for i, want := range batches {
+			if flips[i] > 0 {
+				want = nil
+			}
+			if got := r.batchAt(r.replica(0), record.Offset(i)); !bytes.Equal(got, want) {
+				t.Errorf("%s: offset %d: got other bytes (%d) than the %d wanted", name, i, len(got), len(want))
+			}
+		}
+	}
+}
+
+func TestRemovedSegmentWithinTheLastBlockIsRecreated(t *testing.T) {
+	batches := numberedBatches(2, 100, 0)
+	r := newReplicaWith(t, batches)
+	r.crash(simdisk.PowerLoss)
+	r.machine.Remove(firstFile)
+	r.mustOpen()
+	var err error
+	r.runTask(func(t *task.Task) { err = r.directory.checkFileSizes(t) })
+	r.advance(time.Second)
+	if got, _ := r.machine.Bytes(firstFile); err != nil || !bytes.HasPrefix(got, slices.Concat(batches...)) {
+		t.Errorf("got a file of %d bytes and error %v, want the batches", len(got), err)
+	}
+}
