@@ -10,6 +10,7 @@ const (
 	IndexPrefixKept
 	ReleasedBlockRewritten
 	WorkerSkipsChecksums
+	CorruptLogCleared
 )
 
 func recoveryMutants() []Entry {
@@ -53,6 +54,11 @@ func recoveryMutants() []Entry {
 			ID: WorkerSkipsChecksums, Name: "worker-skips-checksums",
 			Origin: "batches count as verified off the event loop although only their headers were parsed (rule A4)",
 			Claim:  "C5", Invariant: "LogStructure", Package: "core/storage", Test: "core/storage TestRecoveryMutantsAreFound",
+		},
+		{
+			ID: CorruptLogCleared, Name: "corrupt-log-cleared",
+			Origin: "a corrupt replica deletes its committed records instead of repairing them, and its followers do the same",
+			Claim:  "C1", Invariant: "LastCopyRemoved", Package: "core/replica", Profile: "corruption",
 		},
 	}
 }

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"barnabas/core/metadata"
+	"barnabas/core/mutant"
 	"barnabas/core/ordered"
 	"barnabas/core/protocol"
 	"barnabas/core/record"
@@ -92,6 +93,9 @@ func (r *replicaRepair) enqueue() {
 // run makes one attempt, and schedules the next if one is needed.
 func (r *replicaRepair) run(t *task.Task) {
 	p, m := r.partition, r.partition.manager
+	if mutant.On(mutant.CorruptLogCleared) && p.needsRepair() {
+		p.Log.AdvanceStart(p.highWatermark)
+	}
 	if p.needsRepair() {
 		r.report(r.attempt(t))
 	}

@@ -109,6 +109,7 @@ func (c *Copies) check(missing recordSet, when string) bool {
 }
 
 func (c *Copies) searchFiles(missing recordSet, image Image) {
+	c.mark(missing, c.RecordsFrom(fileUnderRepair(image), 0), false)
 	for _, name := range image.Files() {
 		if MayHoldCopies(name) {
 			file, _ := image.Read(name)

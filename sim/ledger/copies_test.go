@@ -1,6 +1,7 @@
 package ledger
 
 import (
+	"encoding/binary"
 	"slices"
 	"testing"
 	"time"
@@ -22,6 +23,8 @@ func TestLastCopy(t *testing.T) {
 	retain := func(age time.Duration) func(*Ledger) {
 		return func(l *Ledger) { l.SetRetention(testPartition, Retention{Age: age, Bytes: -1}) }
 	}
+	saved := slices.Concat([]byte{byte(len(segment))}, []byte(segment), make([]byte, 16), batch, make([]byte, blockBytes-len(batch)))
+	saved = append(binary.BigEndian.AppendUint32(nil, checksum(saved)), saved...)
 	runs := []Run{{First: testValue(0), Count: 1}}
 	for name, c := range map[string]struct {
 		disk    fakeDir
@@ -35,6 +38,7 @@ func TestLastCopy(t *testing.T) {
 		"after a corrupt batch": {disk: fakeDir{segment: slices.Concat(corrupt, batch)}},
 		"other offset":          {disk: fakeDir{segment: buildBatch(1, payload(testValue(0)))}, isLost: true},
 		"other record":          {disk: fakeDir{segment: buildBatch(0, payload(testValue(1)))}, isLost: true},
+		"torn by a repair":      {disk: fakeDir{segment: corrupt, "repair-blocks": saved}},
 		"quarantine":            {disk: fakeDir{"quarantine-1": batch}},
 		"stray":                 {disk: fakeDir{"t-0.1-stray/00000000000000000000.log": batch}},
 		"journal":               {disk: journal(false)},

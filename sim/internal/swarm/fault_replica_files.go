@@ -17,7 +17,10 @@ var replicaFileTargets = [...]string{"*.log*", "*.log*", "*.log*", "*.log*", "*i
 // keep their IDs, and no workload adapts to the damage.
 func (g *generator) genReplicaDamage(noFaults bool) {
 	rnd := g.sequence(rng.StreamReplicaDamage)
-	if noFaults || g.Brokers() == 1 || g.profile.reliableDisks || g.profile.fast || g.profile.reference || !rnd.oneIn(2) {
+	if noFaults || g.Brokers() == 1 || g.profile.reliableDisks || g.profile.fast || g.profile.reference {
+		return
+	}
+	if !rnd.oneIn(2) && !g.profile.damagedReplicas {
 		return
 	}
 	var id uint64
@@ -25,6 +28,9 @@ func (g *generator) genReplicaDamage(noFaults bool) {
 		id = max(id, f.ID)
 	}
 	interval := rnd.between(2*time.Second, 12*time.Second)
+	if g.profile.damagedReplicas {
+		interval /= 4
+	}
 	for i := range g.Brokers() {
 		if !g.Keeps(i + 1) {
 			continue

@@ -16,6 +16,7 @@ type Profile struct {
 	frequentPartitions    bool // network partitions are frequent
 	groups                bool // every seed has a consumer group
 	recoverableCorruption bool // frequent corruption, only of recoverable data
+	damagedReplicas       bool // every seed with faults damages the files of replicas, and often
 	topicModel            bool // every seed has a topic model client, which alters topic configs
 	multiBroker           bool // several brokers; the seed chooses how many
 	strictMinISR          bool // writes require all replicas to be in sync
@@ -74,6 +75,10 @@ func Profiles() []Profile {
 		{
 			Name: "repairable-corruption", FormerName: "mendable", brokers: 1, reliableDisks: true, recoverableCorruption: true,
 			Doc: "one broker with frequent corruption of redundant or rebuildable data",
+		},
+		{
+			Name: "corruption", brokers: 3, damagedReplicas: true,
+			Doc: "swarm with three brokers whose files are often corrupted, truncated or removed",
 		},
 		{Name: "transactions", Doc: "cluster with transactional producers and consume-transform-produce loops", multiBroker: true, transactions: true},
 		{
