@@ -5,11 +5,12 @@ import (
 	"maps"
 	"math"
 	"path"
+	"regexp"
 	"slices"
+	"strconv"
 	"time"
 
 	"barnabas/core/record"
-	"barnabas/core/storage/segment"
 	"barnabas/sim/ledger"
 	"barnabas/sim/plan"
 	"barnabas/sim/simdisk"
@@ -99,13 +100,17 @@ func (b *broker) replicaFiles(pattern string) map[string][]string {
 	return byDir
 }
 
+// segmentFile matches the name of a segment file, which has a generation if it was rewritten.
+var segmentFile = regexp.MustCompile(`^(\d{20})\.log(\.\d+)?$`)
+
 // segmentBase returns the base offset of a segment file. ok is false for other files.
 func segmentBase(file string) (base record.Offset, ok bool) {
-	name, ok := segment.ParseFileName(path.Base(file))
-	if rewritten, isRewritten := segment.ParseRewritten(path.Base(file)); isRewritten {
-		name, ok = rewritten.FileName, true
+	match := segmentFile.FindStringSubmatch(path.Base(file))
+	if match == nil {
+		return 0, false
 	}
-	return name.Offset, ok && name.Kind == segment.Log && name.Stage == segment.InUse
+	offset, err := strconv.ParseInt(match[1], 10, 64)
+	return record.Offset(offset), err == nil
 }
 
 // affectedOffsets returns a range that includes every batch that the damage would destroy.
