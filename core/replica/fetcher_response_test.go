@@ -17,6 +17,11 @@ import (
 // newFollower returns a replica that follows broker 2 in epoch 4, and has one record of epoch 0.
 func newFollower(t *testing.T) (*simworld.Machine, *Partition) {
 	machine := simworld.New(env.NewRandom(3, 4)).Add(simdisk.Plain(simdisk.Ordered))
+	return machine, openFollower(t, machine)
+}
+
+// openFollower starts that replica on a machine, which may already have its log.
+func openFollower(t *testing.T, machine *simworld.Machine) *Partition {
 	e, topic := machine.Start(), protocol.UUID{1}
 	var image metadata.Image
 	partition := protocol.NewPartitionRecord()
@@ -30,7 +35,7 @@ func newFollower(t *testing.T) (*simworld.Machine, *Partition) {
 	var p *Partition
 	e.Loop.Go("open", func(task *task.Task) {
 		directory, err := storage.Open(task, e, storage.Options{
-			Dir: "data", NodeID: 1, ClusterID: "cluster",
+			Dir: "data", NodeID: 1, ClusterID: "cluster", CheckpointBytes: 1 << 20,
 			Journal: storage.JournalOptions{SegmentBytes: 64 << 10, BytesMax: 8 << 20, CommitBytesMax: 16 << 10, ArenaBytesMax: 256 << 10, ChunkBytes: 16 << 10},
 		})
 		if err != nil {
@@ -45,7 +50,9 @@ func newFollower(t *testing.T) (*simworld.Machine, *Partition) {
 			AddressOf:       func(int32) (string, bool) { return "", false },
 		})
 		m.Apply(&image, []protocol.UUID{topic})
-		p = m.Find(topic, 0)
+		if p = m.Find(topic, 0); p.Log.End() > 0 {
+			return
+		}
 		b := record.NewBuilder(nil, 0, 0)
 		b.Append(0, nil, []byte("value"))
 		if _, err := p.Log.AppendAsFollower(b.Finish(0)); err != nil {
@@ -54,7 +61,7 @@ func newFollower(t *testing.T) (*simworld.Machine, *Partition) {
 	})
 	machine.Node.Poke()
 	machine.Kernel.Run(machine.Kernel.Now().Add(time.Second))
-	return machine, p
+	return p
 }
 
 // respond sends a fetch for the partition and applies the response the given number of times.

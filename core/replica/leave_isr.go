@@ -32,7 +32,11 @@ func (p *Partition) clearForBootstrap() {
 	if !p.Log.NeedsBootstrap() || m.options.AlterPartition == nil || p.IsInSync(m.self) || slices.Contains(p.elr, m.self) {
 		return
 	}
+	if copying := p.Log.TryTruncate(p.Log.Start()); copying != nil {
+		p.fetchState.isDirty = false // keeps it out of the request that is being built
+		p.afterCopy(copying, p.clearForBootstrap)
+		return
+	}
 	m.env.Talk.Say("replica of " + p.Log.Name + " is corrupt and will be replicated again from its leader")
-	p.Log.Clear()
 	p.highWatermark = p.Log.Start()
 }

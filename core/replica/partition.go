@@ -413,7 +413,6 @@ func (p *Partition) applyMetadata(m *metadata.Partition, minISR int) {
 		if mutant.On(mutant.CutToHighWatermark) {
 			p.highWatermark = p.Log.Truncate(p.highWatermark)
 		}
-		p.clearForBootstrap()
 		p.startFollowing(p.manager.fetcherOf(m.Leader))
 	}
 	if was == roleLeader && p.role != roleLeader {

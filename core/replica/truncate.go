@@ -14,7 +14,7 @@ func (p *Partition) truncate(end record.Offset) {
 	committed := max(p.highWatermark, p.Log.KnownHighWatermark())
 	caughtUp := p.Log.CaughtUpEpoch()
 	if copying := p.Log.TryTruncate(end); copying != nil {
-		p.truncateAfter(copying, end)
+		p.afterCopy(copying, func() { p.truncate(end) })
 		return
 	}
 	// An exact truncation keeps the committed records, and so the epoch that ranks them (rule S27).
@@ -27,9 +27,9 @@ func (p *Partition) truncate(end record.Offset) {
 	p.highWatermark = min(p.highWatermark, p.Log.End())
 }
 
-// truncateAfter delays this partition, and resumes it when the copy is complete. If the replica
+// afterCopy delays this partition, and calls retry when the copy is complete. If the replica
 // changes meanwhile, it keeps its records, as if the leader's response had been lost.
-func (p *Partition) truncateAfter(copying *task.Pending[task.Done], end record.Offset) {
+func (p *Partition) afterCopy(copying *task.Pending[task.Done], retry func()) {
 	f, epoch, logEnd := p.fetchState.fetcher, p.epoch, p.Log.End()
 	f.delay(p, p.manager.after(p.manager.options.FetchBackoff))
 	f.settingAside++
@@ -39,7 +39,7 @@ func (p *Partition) truncateAfter(copying *task.Pending[task.Done], end record.O
 			return
 		}
 		if p.fetchState.isDelayed = false; p.Log.End() == logEnd {
-			p.truncate(end)
+			retry()
 		}
 		p.markFetchDirty()
 		f.wake.Raise()
