@@ -198,7 +198,15 @@ func TestRepairRejectsAnotherHistoryAndWaitsForAnUnreachableDonor(t *testing.T) 
 
 func TestCrashDuringRepairKeepsTheIntactBatches(t *testing.T) {
 	r, batches := newReplicaPair(t, 0)
+	torn := 0
 	check := func(left *simdisk.Machine, _ simdisk.Crash) error {
+		// Simulated disks leave no garbage in a block that is written through the page cache.
+		cached, _ := left.Bytes(firstFile)
+		if durable, _ := left.DurableBytes(firstFile); !bytes.Equal(cached, durable) {
+			torn++
+			left.PowerLost()
+			left.Flip(firstFile, int64(3*len(batches[0])-1))
+		}
 		next := newModelHarnessOn(left, 1, r.options).harness
 		defer next.kernel.End()
 		if err := next.open(); err != nil {
@@ -216,9 +224,30 @@ func TestCrashDuringRepairKeepsTheIntactBatches(t *testing.T) {
 			t.Error(err)
 		}
 	})
-	if len(result.Wrong) > 0 || result.States < 10 {
-		t.Errorf("%d crash states: %v", result.States, result.Wrong)
+	if len(result.Wrong) > 0 || torn == 0 {
+		t.Errorf("%d crash states, %d torn: %v", result.States, torn, result.Wrong)
 	}
+}
+
+// growAndCompact appends committed batches to replicas 0 and 1, and compacts one of them.
+func (m *compactionModel) growAndCompact(id int32) {
+	for range 8 {
+		m.append(m.t)
+		m.endTransaction(m.t)
+		m.advance(time.Second)
+		for follower := m.replica(1); follower.End() < m.log().End(); {
+			p := m.batchAt(m.log(), follower.End())
+			m.step(func() { mustAppendAsFollower(follower, p) })
+		}
+	}
+	m.advance(time.Second)
+	for id := range int32(2) {
+		m.step(func() { m.replica(id).AdvanceHighWatermark(m.log().End()) })
+	}
+	m.checkpoint()
+	m.directory.compactor.scratch = make([]filterScratch, 1)
+	m.runTask(func(t *task.Task) { m.directory.compactLog(t, m.replica(id)) })
+	m.checkpoint()
 }
 
 // Whichever replica has compacted further, no deleted key or aborted record returns.
@@ -234,26 +263,12 @@ func TestRepairOfDifferentlyCompactedLogs(t *testing.T) {
 		r.addReplica(0, c, nil)
 		r.step(func() { _ = m.log().CheckTransactionFormat() })
 		r.advance(time.Second)
-		for i := range 40 {
-			if m.append(t); i%2 == 1 {
-				m.endTransaction(t)
-			}
-			r.advance(time.Millisecond)
-		}
-		r.advance(time.Second)
-		r.step(func() { m.log().AdvanceHighWatermark(m.log().End()) })
 		c.SegmentBytes = 3000
-		r.addReplica(1, c, slices.Collect((&Slice{Parts: [][]byte{readLogBytes(r, m.log())}}).Batches))
-		compact := func(id int32) {
-			r.directory.compactor.scratch = make([]filterScratch, 1)
-			for range rapid.IntRange(0, 3).Draw(t, "passes") {
-				r.runTask(func(t *task.Task) { r.directory.compactLog(t, r.replica(id)) })
-				r.advance(time.Second)
-			}
+		r.addReplica(1, c, nil)
+		ahead := rapid.Int32Range(0, 1).Draw(t, "replica that compacts")
+		for range 5 {
+			m.growAndCompact(ahead)
 		}
-		compact(0)
-		compact(1)
-		r.checkpoint()
 		r.crash(simdisk.PowerLoss)
 		r.damage(t, m.log())
 		r.mustOpen()
@@ -264,8 +279,12 @@ func TestRepairOfDifferentlyCompactedLogs(t *testing.T) {
 		rewrites += m.log().Rewrites()
 		r.step(func() { m.log().AdvanceHighWatermark(m.log().End()) })
 		m.check("after the repair")
-		r.advance(time.Second)
-		compact(0)
+		if l := m.log(); l.Rewrites() > 0 && l.compaction.cleanEnd > 0 {
+			t.Fatalf("the donor's records count as compacted up to offset %d", l.compaction.cleanEnd)
+		}
+		m.growAndCompact(0)
+		m.growAndCompact(0)
+		m.check("after further passes")
 		m.restart(t)
 	})
 	if rewrites < 10 {
