@@ -39,7 +39,7 @@ func (b *Broker) authorizer(image func() *metadata.Image) api.Authorizer {
 	}
 	authorize := func(r *wire.Request, action api.Action) bool {
 		client, rules := r.Client(), &image().Kept.Rules
-		if b.image.End == 0 { // the ACLs are not loaded yet
+		if b.image.End == 0 || b.repairsMetadata && b.quorum == nil { // the ACLs are not loaded yet
 			return a.IsSuperUser(client.Principal)
 		}
 		if action.Resource == api.ResourceAnyTopic {

@@ -77,6 +77,31 @@ func (c *cluster) checkMetadataRepaired() {
 	}
 }
 
+// The ACLs that would deny the request may be in the part of the log that is not applied yet.
+func TestNodeThatAwaitsRepairServesOnlySuperUsers(t *testing.T) {
+	c := newRepairCluster(t, 3, 1)
+	n := c.nodes[0]
+	n.setConfig("metadata.log.max.record.bytes.between.snapshots", "100000000")
+	c.stop(n)
+	n.start()
+	c.awaitAllReady()
+	for i := range repairTopics {
+		c.createAssigned(fmt.Sprint("after-the-snapshot-", i), 1)
+	}
+	c.stop(c.nodes...)
+	n.flipAt("after-the-snapshot-0")
+	n.setConfig("authorizer.class.name", config.StandardAuthorizer)
+	n.setConfig("allow.everyone.if.no.acl.found", "true")
+	n.start()
+	c.advance(time.Second)
+	m := protocol.NewFetchRequest()
+	m.Repair = []byte{0}
+	response, _ := c.requestAt(n, 9093, m).(*protocol.FetchResponse)
+	if n.broker.Image().End == 0 || response == nil || response.ErrorCode != protocol.ErrClusterAuthorizationFailed {
+		t.Errorf("with the metadata up to offset %d: got %+v, want a denial", n.broker.Image().End, response)
+	}
+}
+
 func TestMetadataIsRepairedAtStartup(t *testing.T) {
 	for _, test := range []struct {
 		name     string
