@@ -20,7 +20,9 @@ func (c *cluster) trackDamage(d *replicaDamage) {
 	if c.hasDamage(func(other *replicaDamage) bool { return other.key == d.key && other.broker != d.broker }) {
 		c.sim.probe("several-replicas-damaged")
 	}
-	if strings.HasPrefix(d.name, "__") {
+	if d.key == metadataKey {
+		c.sim.probe("metadata-log-damaged")
+	} else if strings.HasPrefix(d.name, "__") {
 		c.sim.probe("coordinator-log-damaged")
 	}
 	c.damage, d.broker.diskFaults.wasCorrupted = append(c.damage, d), true

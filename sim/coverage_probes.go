@@ -49,7 +49,7 @@ var simulatorProbes = append(requestProbes(), strings.Fields(`
 	user-served user-refused producer-throttled consumer-throttled topic-came-back-otherwise rival-make-TOPIC_ALREADY_EXISTS rival-grow-INVALID_PARTITIONS rival-count-UNKNOWN_TOPIC_OR_PARTITION
 	fault-StoreSlow fault-StoreDown fault-StoreLate fault-StoreCorrupt fault-StoreListing fault-Tier crashed-within-tiering
 	fault-FileRemoved replica-damage-bit replica-damage-truncate replica-damage-remove replica-damage-remove-directory
-	several-replicas-damaged coordinator-log-damaged replica-repaired
+	several-replicas-damaged coordinator-log-damaged replica-repaired metadata-log-damaged
 `)...)
 
 // MarksMax is the number of coverage probes that Result.Seen has room for.

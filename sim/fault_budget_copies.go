@@ -49,6 +49,9 @@ func (c *cluster) budgetDamage(b *broker, name string, from, to record.Offset) *
 	held := b.readDisk()
 	for number, log := range held.Logs { // at most one matches
 		key := logKey{log.Topic, log.Partition}
+		if key == metadataKey && name == metadataLogName {
+			return c.budgetMetadataDamage(b, number, log, from, to)
+		}
 		p := c.partition(key)
 		// An administrator's model depends on its own reassignments, so they cannot be vetoed.
 		if log.Name != name || p == nil || client.IsAdministered(p.Topic) {
@@ -77,16 +80,22 @@ func (c *cluster) budgetDamage(b *broker, name string, from, to record.Offset) *
 // begun can take them away.
 func (c *cluster) mayKeep(d *replicaDamage, p *metadata.Partition) bool {
 	b, now := d.keeper, c.sim.kernel.Now()
-	faults, r := &b.diskFaults, b.replicaOn(d.key)
+	r := b.replicaOn(d.key)
 	switch {
-	case b == d.broker || !b.up || b.pausedUntil >= now || r == nil:
-	case b.lostAckedData || faults.corrupted || faults.lostSyncedData || len(faults.falseSyncs) > 0:
+	case b == d.broker || !b.isDependable() || r == nil:
 	case slices.Contains(p.Removing, b.id) || slices.Contains(p.Adding, b.id) || c.mayBeRemovedUntil[namedReplica{d.name, b.id}] > now:
 	case c.hasDamage(func(other *replicaDamage) bool { return other.broker == b && other.overlaps(d) }):
 	default:
 		return r.Log.LocalStart() <= d.from && d.to <= r.Log.DurableEnd()
 	}
 	return false
+}
+
+// isDependable reports whether the broker is running, and no fault has begun to take its data.
+func (b *broker) isDependable() bool {
+	faults := &b.diskFaults
+	return b.up && b.pausedUntil < b.sim.kernel.Now() &&
+		!b.lostAckedData && !faults.corrupted && !faults.lostSyncedData && len(faults.falseSyncs) == 0
 }
 
 // hasDamage reports whether any unrepaired damage matches. c may be nil.
@@ -96,7 +105,7 @@ func (c *cluster) hasDamage(matches func(*replicaDamage) bool) bool {
 
 // isKeeper reports whether the broker may have the last intact copy of a batch.
 func (b *broker) isKeeper() bool {
-	return b.sim.cluster.hasDamage(func(d *replicaDamage) bool { return d.keeper == b })
+	return b.sim.cluster.hasDamage(func(d *replicaDamage) bool { return d.keeper == b || b.keepsMetadata(d) })
 }
 
 // hasDamagedReplica reports whether any replica of the broker has unrepaired damage.

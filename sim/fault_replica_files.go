@@ -57,7 +57,7 @@ func (c *cluster) attemptDamage(b *broker, f *plan.Fault, attempt uint64) {
 func (c *cluster) damageRandomFile(b *broker, f *plan.Fault, attempt uint64) bool {
 	s := c.sim
 	choose := func(n int, which uint64) int { return int(s.faultRandom(uint64(n), f, attempt<<8|which)) }
-	byDir := b.replicaFiles(f.Files)
+	byDir := b.replicaFiles(f)
 	if len(byDir) == 0 || b.diskFaults.corrupted || b.diskFaults.lostSyncedData {
 		return false // the ledger cannot parse a corrupt journal, so the affected offsets are unknown
 	}
@@ -87,13 +87,14 @@ func (c *cluster) damageRandomFile(b *broker, f *plan.Fault, attempt uint64) boo
 	return true
 }
 
-// replicaFiles returns the paths of the files that match the pattern, by partition directory. It
-// omits the metadata log.
-func (b *broker) replicaFiles(pattern string) map[string][]string {
+// replicaFiles returns the paths of the files that the fault may hit, by partition directory. It
+// spares metadata snapshots, whose copies the budget does not track.
+func (b *broker) replicaFiles(f *plan.Fault) map[string][]string {
 	byDir := make(map[string][]string)
 	for _, file := range b.disk.Files() {
 		dir := path.Base(path.Dir(file))
-		if dir != dataDir && dir != "__cluster_metadata-0" && simdisk.Match(pattern, file) {
+		hitsSnapshot := dir == metadataLogName && (f.How == plan.RemoveDirectory || isCheckpoint(file))
+		if dir != dataDir && !hitsSnapshot && simdisk.Match(f.Files, file) {
 			byDir[dir] = append(byDir[dir], file)
 		}
 	}
