@@ -69,7 +69,8 @@ func (c *cluster) dropRepairedDamage() {
 	})
 }
 
-// verifyRepair updates awaitingRepair, and reports whether all batches were repaired or deleted.
+// verifyRepair updates awaitingRepair, and reports whether all batches were repaired durably or
+// deleted.
 func (d *replicaDamage) verifyRepair() bool {
 	if d.broker.isZombie || d.broker.hasNewDisk {
 		return true
@@ -86,19 +87,18 @@ func (d *replicaDamage) verifyRepair() bool {
 		return false
 	}
 	d.awaitingRepair = slices.DeleteFunc(d.awaitingRepair, func(r [2]record.Offset) bool {
-		return d.broker.hasIntactBatches(log, max(r[0], log.LocalStart()), min(r[1], d.to))
+		return d.broker.hasIntactBatches(d.broker.diskImage(false), log, max(r[0], log.LocalStart()), min(r[1], d.to))
 	})
 	// A reader has to pass the deleted batches of the first segment.
 	first, _, _, ok := log.FirstSegment()
 	if !ok || d.isDetected {
 		first = log.LocalStart()
 	}
-	return d.broker.hasIntactBatches(log, max(d.from, first), d.to)
+	return d.broker.hasIntactBatches(d.broker.diskImage(true), log, max(d.from, first), d.to)
 }
 
 // hasIntactBatches reports whether the log's segment files have all offsets of the range.
-func (b *broker) hasIntactBatches(log *storage.Log, from, to record.Offset) bool {
-	image := b.peekDisk()
+func (b *broker) hasIntactBatches(image ledger.Image, log *storage.Log, from, to record.Offset) bool {
 	for _, name := range b.disk.Names(path.Join(dataDir, log.Name)) {
 		if base, ok := segmentBase(name); !ok || base > from || from >= to {
 			continue

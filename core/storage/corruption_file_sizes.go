@@ -52,5 +52,11 @@ func (d *Directory) checkFileSize(t *task.Task, l *Log, s *logSegment) error {
 		return nil
 	}
 	r := &repair{log: l, version: sc.version}
-	return l.recreateIfMissing(t, r.withFiles(t, l.repairTornBlock))
+	return l.recreateIfMissing(t, r.withFiles(t, func(t *task.Task) error {
+		l.lastBlock.maybeTorn = l.lastBlock.maybeTorn || l.writeback.fileEnd == l.writeback.syncedEnd
+		if err := l.repairTornBlock(t); err != nil {
+			return err
+		}
+		return l.syncNewFileNames(t)
+	}))
 }

@@ -54,7 +54,7 @@ func TestRemovedSegmentWithinTheLastBlockIsRecreated(t *testing.T) {
 	var err error
 	r.runTask(func(t *task.Task) { err = r.directory.checkFileSizes(t) })
 	r.advance(time.Second)
-	if got, _ := r.machine.Bytes(firstFile); err != nil || !bytes.HasPrefix(got, slices.Concat(batches...)) {
+	if got, _ := r.machine.DurableBytes(firstFile); err != nil || !bytes.HasPrefix(got, slices.Concat(batches...)) {
 		t.Errorf("got a file of %d bytes and error %v, want the batches", len(got), err)
 	}
 }

@@ -207,7 +207,12 @@ func (m *Machine) Rewrite(path string, change func([]byte) []byte) bool {
 		return false
 	}
 	f := m.find(path)
-	p = change(p)
+	for _, block := range f.dirtyBlocks { // a killed process may have left unsynced blocks
+		if !f.isClean(block) {
+			m.putDurable(f, block, f.slots[block].live.share())
+		}
+	}
+	p, f.dirtyBlocks = change(p), nil
 	f.size, f.durableSize, f.unsyncedSizes, f.fakeSyncedClock = int64(len(p)), int64(len(p)), nil, 0
 	for at := 0; at < len(p); at += env.BlockBytes {
 		block, bytes := at/env.BlockBytes, p[at:min(at+env.BlockBytes, len(p))]
