@@ -80,7 +80,8 @@ func (b *broker) findOrphanDir() string {
 	}
 	for _, path := range b.disk.Files() {
 		dir, _, isIn := strings.Cut(strings.TrimPrefix(path, dataDir+"/"), "/")
-		if isIn && dir != "__cluster_metadata-0" && !strings.HasSuffix(dir, "-delete") && !needed[dir] && !b.isLegalStray(dir) {
+		if isIn && dir != "__cluster_metadata-0" && !strings.HasSuffix(dir, "-delete") && !needed[dir] &&
+			!b.isLegalStray(dir) && !b.isStrayByDamage(dir) {
 			return dir
 		}
 	}

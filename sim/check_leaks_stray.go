@@ -41,3 +41,11 @@ func (b *broker) isLegalStray(dir string) bool {
 	return err == nil && len(id) == len(protocol.UUID{}) &&
 		b.process.Image().Topic(protocol.UUID(id)) == nil && !slices.Contains(b.removedTopics, [16]byte(id))
 }
+
+// isStrayByDamage reports whether the directory is stray, and a fault has damaged its topic ID. The
+// broker cannot tell it from another topic's directory, which it must keep (rule S26).
+func (b *broker) isStrayByDamage(dir string) bool {
+	return strings.HasSuffix(dir, "-stray") && slices.ContainsFunc(b.diskFaults.damagedTopicIDs, func(name string) bool {
+		return dir == name || strings.HasPrefix(dir, name+".")
+	})
+}

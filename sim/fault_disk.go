@@ -37,6 +37,7 @@ type diskFaultState struct {
 	falseSyncs           []*simdisk.Injection // rules since the last power loss that may have faked syncs
 	lostSyncedData       bool                 // a power loss dropped more than the unsynced tail
 	wasCorrupted         bool                 // corrupted or lostSyncedData was set before a repair, or a replica was damaged
+	damagedTopicIDs      []string             // the partition directories whose partition.metadata was damaged
 	failedStarts         int                  // consecutive
 	snapshots            []diskSnapshot       // for rollbacks and restores, oldest first
 }

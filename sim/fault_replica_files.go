@@ -77,6 +77,9 @@ func (c *cluster) damageRandomFile(b *broker, f *plan.Fault, attempt uint64) boo
 	if !b.damageFile(f.How, file, position) {
 		return false
 	}
+	if path.Base(file) == "partition.metadata" {
+		b.diskFaults.damagedTopicIDs = append(b.diskFaults.damagedTopicIDs, dir)
+	}
 	s.probe("replica-damage-" + f.How)
 	s.trace(func() string {
 		return fmt.Sprintf("broker %d: damage (%s) to %s at position %d of %d", b.id, f.How, file, position, len(content))
