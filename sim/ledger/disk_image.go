@@ -78,7 +78,8 @@ func (r *Reader) Read(image Image) (DiskContents, error) {
 	}
 	for _, name := range image.Files() {
 		dir, file, found := strings.Cut(name, "/")
-		if !found || !strings.HasSuffix(file, ".log") {
+		// A segment that a repair or compaction has rewritten has a generation after its suffix.
+		if !found || !strings.HasSuffix(strings.TrimRight(file, ".0123456789"), ".log") {
 			continue
 		}
 		if logs := dirs[dir]; len(logs) > 0 {
