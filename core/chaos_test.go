@@ -187,7 +187,7 @@ func TestALeaderCountsReplicasItAskedFor(t *testing.T) {
 	}
 }
 
-// A running broker detects corruption at rest and re-replicates the partition without stalling
+// A running broker detects corruption at rest and repairs the partition without stalling
 // producers.
 func TestDamageIsMendedWhileABrokerRuns(t *testing.T) {
 	c := newCluster(t, 4, 3, config.Pair{Name: "min.insync.replicas", Value: "2"})

@@ -12,14 +12,9 @@ import (
 func (p *Partition) truncate(end record.Offset) {
 	p.fetchState.leaderHighWatermark = 0 // the old value belonged to the log before it diverged
 	committed := max(p.highWatermark, p.Log.KnownHighWatermark())
-	caughtUp := p.Log.CaughtUpEpoch()
 	if copying := p.Log.TryTruncate(end); copying != nil {
 		p.afterCopy(copying, func() { p.truncate(end) })
 		return
-	}
-	// An exact truncation keeps the committed records, and so the epoch that ranks them (rule S27).
-	if p.Log.End() == end {
-		p.Log.SetCaughtUpEpoch(caughtUp)
 	}
 	if end < committed {
 		p.reportDataLoss(end, committed)

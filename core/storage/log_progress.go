@@ -42,6 +42,19 @@ func (l *Log) SetCaughtUpEpoch(epoch record.LeaderEpoch) {
 	l.directory.trackAdvance(l)
 }
 
+// keepCaughtUpEpoch precedes the exact truncation of a divergent suffix, which keeps the committed
+// records and so the epoch that ranks them (rule S27). Its entry comes first, because a crash may
+// keep only one of the two.
+func (l *Log) keepCaughtUpEpoch(end record.Offset) {
+	p, epoch := &l.progress, l.CaughtUpEpoch()
+	if epoch <= l.epochBefore(end) || epoch == p.epoch && p.caughtUpAt <= end {
+		return
+	}
+	l.journalPending()
+	p.epoch, p.caughtUpAt = epoch, end
+	l.journalProgress(l.alwaysSync)
+}
+
 // CaughtUpEpoch returns the newest leader epoch whose start offset the log has reached, or -1. It is
 // at least the last record's epoch, and falls back to that when the log is emptied or truncated
 // below the offset at which it caught up.

@@ -69,3 +69,17 @@ func TestCaughtUpEpochBecomesDurableWithItsCommit(t *testing.T) {
 		t.Error("an idle log wrote to the journal")
 	}
 }
+
+func TestTruncatingADivergentSuffixKeepsTheCaughtUpEpoch(t *testing.T) {
+	r := newHarness(1, simdisk.Adversarial)
+	defer r.kernel.End()
+	r.mustOpen()
+	r.addReplica(0, defaultConfig(), [][]byte{newBatch(0, 1, 1, "kept"), newBatch(1, 1, 3, "divergent")})
+	for range 2 { // the first call only sets the suffix aside
+		r.step(func() { r.replica(0).TryTruncate(1) })
+		r.advance(time.Second)
+	}
+	if r.reopen(); r.replica(0).End() != 1 || r.replica(0).CaughtUpEpoch() != 3 {
+		t.Errorf("got log end %d and caught-up epoch %d, want 1 and 3", r.replica(0).End(), r.replica(0).CaughtUpEpoch())
+	}
+}

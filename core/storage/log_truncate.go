@@ -32,14 +32,18 @@ func (l *Log) TryTruncate(end record.Offset) *task.Pending[task.Done] {
 	if copying := l.SetAside(end); copying != nil {
 		return copying
 	}
-	switch {
-	case end < l.logStart:
+	if end < l.logStart {
 		l.restart(bySetAside, end)
-	case l.hasCurrentCopy() && l.setAside.requested == end:
-		l.applyTruncation(bySetAside, *l.setAside.copied)
-	default: // no record is removed
-		l.applyTruncation(bySetAside, l.planTruncation(end))
+		return nil
 	}
+	plan := l.planTruncation(end) // removes no record, unless there is a copy
+	if l.hasCurrentCopy() && l.setAside.requested == end {
+		plan = *l.setAside.copied
+	}
+	if !plan.clears && plan.cutoff == end {
+		l.keepCaughtUpEpoch(end)
+	}
+	l.applyTruncation(bySetAside, plan)
 	return nil
 }
 
