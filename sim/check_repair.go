@@ -100,8 +100,12 @@ func (d *replicaDamage) verifyRepair() bool {
 // hasIntactBatches reports whether the log's segment files have all offsets of the range.
 func (b *broker) hasIntactBatches(image ledger.Image, log *storage.Log, from, to record.Offset) bool {
 	for _, name := range b.disk.Names(path.Join(dataDir, log.Name)) {
-		if base, ok := segmentBase(name); !ok || base > from || from >= to {
+		base, ok := segmentBase(name)
+		if !ok {
 			continue
+		}
+		if base > from || from >= to { // the names are sorted by base offset
+			break
 		}
 		content, _ := image.Read(path.Join(log.Name, name))
 		for batch := range ledger.IntactBatches(content) {

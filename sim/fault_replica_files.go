@@ -8,6 +8,7 @@ import (
 	"regexp"
 	"slices"
 	"strconv"
+	"strings"
 	"time"
 
 	"barnabas/core/record"
@@ -109,6 +110,9 @@ var segmentFile = regexp.MustCompile(`^(\d{20})\.log(\.\d+)?$`)
 
 // segmentBase returns the base offset of a segment file. ok is false for other files.
 func segmentBase(file string) (base record.Offset, ok bool) {
+	if !strings.Contains(file, ".log") { // much faster than the expression
+		return 0, false
+	}
 	match := segmentFile.FindStringSubmatch(path.Base(file))
 	if match == nil {
 		return 0, false
