@@ -300,6 +300,7 @@ func TestFollowerEvictsOnlyWhatItHasListed(t *testing.T) {
 	b.Store.Remove(last)
 
 	b.restart()
+	b.advance(10 * time.Millisecond) // the high watermark waits for the stored epoch (rule S27)
 	b.elect(2)
 	requests := b.countRequests()
 	b.advance(time.Minute)
