@@ -138,6 +138,9 @@ func Open(t *task.Task, e env.Env, o Options) (*Directory, error) {
 	if err := d.restoreSavedBlocks(t); err != nil {
 		return nil, err
 	}
+	if err := d.loadQuarantine(t); err != nil {
+		return nil, err
+	}
 	d.recovery.active = true
 	if left.leftByKafka() {
 		if err := d.importFromKafka(t, left); err != nil {
@@ -190,9 +193,6 @@ func Open(t *task.Task, e env.Env, o Options) (*Directory, error) {
 		}
 	}
 	if err := d.takeOwnership(t, left); err != nil {
-		return nil, err
-	}
-	if err := d.loadQuarantine(t); err != nil {
 		return nil, err
 	}
 	if err := d.resolveFileNames(t); err != nil {
