@@ -82,6 +82,9 @@ func (d *replicaDamage) verifyRepair() bool {
 	if log == nil {
 		return true
 	}
+	if log.DurableStart() < log.Start() { // a crash would undo the deletion of damaged batches
+		return false
+	}
 	// A file that compaction has replaced, or is still writing, may have the same offsets.
 	if len(log.CorruptRanges()) > 0 || d.mayBeCompacted && !d.isDetected {
 		return false
