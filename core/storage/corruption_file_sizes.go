@@ -2,7 +2,6 @@ package storage
 
 import (
 	"errors"
-	"fmt"
 	"slices"
 
 	"barnabas/core/env"
@@ -43,7 +42,6 @@ func (d *Directory) checkFileSize(t *task.Task, l *Log, s *logSegment) error {
 		}
 		sc.version = l.version
 	}
-	sc.cause = fmt.Errorf("the file has %d of %d bytes", size, want)
 	if err := sc.scan(t, func(*record.Header, []byte) bool { return !d.stopping }, nil); err != nil {
 		return err
 	}

@@ -2,7 +2,6 @@ package storage
 
 import (
 	"bytes"
-	"cmp"
 	"encoding/binary"
 	"errors"
 	"fmt"
@@ -32,7 +31,6 @@ type scanner struct {
 	readSize    int           // bytes per read
 	bypassCache bool          // read from the device, to detect corruption there
 	gate        *readGate     // limits concurrent reads; may be nil
-	cause       error         // why batches are expected to be corrupt; may be nil
 
 	memory      []byte
 	memoryStart uint32        // file position of memory[0]
@@ -296,6 +294,9 @@ func (sc *scanner) skipCorruption(t *task.Task, reason error) error {
 		sc.segment.index = nil
 		return nil
 	}
+	if bytes.HasPrefix(sc.buffered(), make([]byte, record.HeaderBytes)) { // see readFile
+		reason = errors.New("the bytes are missing, unreadable or zeroed")
+	}
 	good, base, err := sc.resync(t)
 	if err != nil {
 		return err
@@ -303,7 +304,7 @@ func (sc *scanner) skipCorruption(t *task.Task, reason error) error {
 	if base <= begin {
 		base = l.fileEndOffset(sc.segment)
 	}
-	l.markCorrupt(begin, base, fmt.Sprintf("%s, position %d: %s", l.path(sc.segment), from, cmp.Or(sc.cause, reason)))
+	l.markCorrupt(begin, base, fmt.Sprintf("%s, position %d: %s", l.path(sc.segment), from, reason))
 	sc.position, sc.nextOffset = good, base
 	return nil
 }
