@@ -231,6 +231,10 @@ perf-event-loop DIR='loop-data' SECONDS='5':
 perf-cluster KILLS='20':
     go test ./cmd/barnabas/e2e -run '^$' -bench '^BenchmarkRealCluster$' -benchtime 1x -timeout 1h -cluster.kills {{KILLS}}
 
+# Measure the traffic and a consumer's wait for the repair of one batch in a partition of 2 GiB.
+perf-repair:
+    go test ./cmd/barnabas/e2e -run '^$' -bench '^BenchmarkRepair$' -benchtime 1x
+
 # Measure real brokers at N and 10 N in DIR. WHAT is partitions, producers, cold-reads or cluster (Linux; ARGS: sizes, or --help).
 perf-scale WHAT='partitions' DIR='scale-data' *ARGS='':
     go build -o barnabas ./cmd/barnabas
