@@ -9,6 +9,7 @@ import (
 
 	"barnabas/core/config"
 	"barnabas/core/protocol"
+	"barnabas/sim/simdisk"
 )
 
 const (
@@ -99,6 +100,19 @@ func TestNodeThatAwaitsRepairServesOnlySuperUsers(t *testing.T) {
 	response, _ := c.requestAt(n, 9093, m).(*protocol.FetchResponse)
 	if n.broker.Image().End == 0 || response == nil || response.ErrorCode != protocol.ErrClusterAuthorizationFailed {
 		t.Errorf("with the metadata up to offset %d: got %+v, want a denial", n.broker.Image().End, response)
+	}
+}
+
+func TestTransientSnapshotErrorNeedsNoLeader(t *testing.T) {
+	c := newRepairCluster(t, 3, 1)
+	c.stop(c.nodes...)
+	n := c.nodes[0]
+	fault := n.machine.Disk.Fail(simdisk.Of(simdisk.OpReadAt), "0*.checkpoint", c.Kernel.Now().Add(5*time.Second), 1)
+	n.start()
+	c.nodes[1].start()
+	c.wait("the start", func() bool { return n.ready })
+	if fault.Fired == 0 {
+		t.Error("no read failed")
 	}
 }
 

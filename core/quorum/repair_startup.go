@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 
+	"barnabas/core/env"
 	"barnabas/core/protocol"
 	"barnabas/core/raft"
 	"barnabas/core/record"
@@ -30,21 +31,18 @@ const snapshotFetchOffset = -1
 
 // loadAndRepair is load, repeated until the metadata is repaired. Errors: as for Open.
 func (q *Quorum) loadAndRepair(t *task.Task) error {
-	for {
-		var unreadable *unreadableError
-		if err := q.load(t); !errors.As(err, &unreadable) {
-			return err
-		}
-		if err := q.awaitRepair(t, unreadable); err != nil {
-			return err
-		}
+	err := q.load(t)
+	for unreadable := (*unreadableError)(nil); errors.As(err, &unreadable); {
+		err = q.awaitRepair(t, unreadable)
 	}
+	return err
 }
 
-// awaitRepair returns when the unreadable metadata has been replaced, or cannot be.
+// awaitRepair returns the result of load once the unreadable metadata has been replaced or has become
+// readable, or why that cannot happen.
 func (q *Quorum) awaitRepair(t *task.Task, unreadable *unreadableError) error {
 	hopeless := fmt.Errorf("%w; there is no other voter to repair the metadata from: restore the data directory "+
-		"from a backup, or %s", unreadable, recoveryAdvice)
+		"from a backup, or %s", unreadable.error, recoveryAdvice)
 	if len(q.donorAddresses()) == 0 {
 		return hopeless
 	}
@@ -58,7 +56,7 @@ func (q *Quorum) awaitRepair(t *task.Task, unreadable *unreadableError) error {
 		case q.directory.IsStopping():
 			t.Sleep(task.Never) // a start that is interrupted does not fail
 		case err == nil:
-			return nil
+			return q.load(t)
 		case q.IsSoleVoter():
 			return hopeless
 		case q.env.Loop.Now() >= logAt:
@@ -67,6 +65,12 @@ func (q *Quorum) awaitRepair(t *task.Task, unreadable *unreadableError) error {
 				unreadable, err, recoveryAdvice))
 		}
 		t.Sleep(q.env.Loop.Now().Add(backoff))
+		// A read error may be transient, and there may be no leader until this node votes.
+		if errors.Is(unreadable, env.ErrIO) && !q.directory.IsStopping() {
+			if err := q.load(t); !errors.As(err, &unreadable) {
+				return err
+			}
+		}
 	}
 	return q.directory.Failure()
 }
