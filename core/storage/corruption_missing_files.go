@@ -6,13 +6,14 @@ import (
 	"slices"
 
 	"barnabas/core/env"
+	"barnabas/core/record"
 	"barnabas/core/storage/segment"
 	"barnabas/core/task"
 )
 
 // handleMissingFiles handles the error of an operation on the log's files. If the files were
 // deleted externally, the log continues with new ones and the directory stays online. Batches that
-// only those files held are lost, which readers detect. Batches that the journal still has must be
+// only those files held become corrupt ranges. Batches that the journal still has must be
 // written back again, which the result again reports. Requires: the caller holds the files lock.
 func (l *Log) handleMissingFiles(t *task.Task, err error) (again bool, _ error) {
 	d := l.directory
@@ -32,7 +33,10 @@ func (l *Log) handleMissingFiles(t *task.Task, err error) (again bool, _ error) 
 	if failed != nil && !errors.Is(failed, env.ErrNotExist) { // if it was removed again, the next write recreates it
 		return false, failed
 	}
-	if l.markMissingFiles(names) {
+	if lost := l.markMissingFiles(names); len(lost) > 0 {
+		if !d.isDone() && !l.large.verifying {
+			d.startTask("find the missing batches", func(t *task.Task) { l.scanMissing(t, lost) })
+		}
 		d.env.Talk.Say(fmt.Sprintf("MISSING: files of %s were removed (%v); the log continues with new files, and records that were only in the removed ones are offline unless another replica has them",
 			l.dirPath(), err))
 	}
@@ -43,16 +47,33 @@ func (l *Log) handleMissingFiles(t *task.Task, err error) (again bool, _ error) 
 
 // markMissingFiles marks the segments whose files are not among names as missing, and restarts
 // writeback at the synced end.
-func (l *Log) markMissingFiles(names []string) (lost bool) {
+func (l *Log) markMissingFiles(names []string) (lost []*logSegment) {
 	for _, s := range l.segments {
 		if s.fileExists && !slices.Contains(names, s.fileName(segment.Log)) {
-			s.fileExists, s.unsynced, s.sealed, s.indexSums, s.index, lost = false, false, false, indexSums{}, nil, true
+			s.fileExists, s.unsynced, s.sealed, s.indexSums, s.index = false, false, false, indexSums{}, nil
+			lost = append(lost, s)
 		}
 	}
 	l.writeback.fileEnd, l.lastBlock.written = l.writeback.syncedEnd, l.lastBlock.synced
 	l.recountBacklog()
 	l.invalidate()
 	return lost
+}
+
+// scanMissing marks the batches of removed files as corrupt, so that their repair waits for no
+// reader. After an error, a reader or the scrub finds the rest.
+func (l *Log) scanMissing(t *task.Task, segments []*logSegment) {
+	d := l.directory
+	defer d.tasks.done()
+	for _, s := range segments {
+		for err := errStale; errors.Is(err, errStale); {
+			sc := &scanner{log: l, segment: s, version: l.version, readSize: scanBytes, nextOffset: s.base}
+			if d.isDone() || sc.checkStale() != nil || l.corrupt.overlaps(s) {
+				break
+			}
+			err = sc.scan(t, func(*record.Header, []byte) bool { return false }, nil)
+		}
+	}
 }
 
 // ensureDir recreates the partition directory if it is missing, and returns its file names.

@@ -268,3 +268,15 @@ func TestADirectoryThatIsAwayIsNotDamaged(t *testing.T) {
 		t.Errorf("readable offsets: %q while the directory is moved, %q afterward", during, after)
 	}
 }
+
+func TestWritebackThatMissesAFileTakesItsBatchesOffline(t *testing.T) {
+	r, _ := newReplicaPair(t, 0)
+	r.crash(simdisk.PowerLoss)
+	r.machine.Remove(firstFile)
+	r.mustOpen()
+	r.step(func() { mustAppendAsLeader(r.replica(0), newBatch(0, 1, 0, "next"), 0) })
+	r.checkpoint()
+	if got := r.replica(0).CorruptRanges(); len(got) != 1 || got[0][0] != 0 {
+		t.Errorf("corrupt ranges without a reader or the scrub: got %d, want one from offset 0", got)
+	}
+}
