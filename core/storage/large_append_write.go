@@ -165,7 +165,7 @@ func (l *Log) preparedEnd() record.Offset {
 // prepareForLargeAppend writes back the log's backlog, and syncs it if the large append's journal
 // entry will declare the file durable. That entry also covers everything before the append.
 func (l *Log) prepareForLargeAppend(t *task.Task) error {
-	if err := l.writeBackAll(t); err != nil || l.directory.acksFromPageCache() {
+	if err := l.writeBackAll(t, l.DurableEnd); err != nil || l.directory.acksFromPageCache() {
 		return err
 	}
 	if mutant.On(mutant.OlderNotSynced) {

@@ -2,6 +2,7 @@ package storage
 
 import (
 	"errors"
+	"sort"
 
 	"barnabas/core/assert"
 	"barnabas/core/env"
@@ -324,20 +325,40 @@ func (l *Log) openOrCreate(t *task.Task, s *logSegment) (*openFile, error) {
 	return d.files.acquire(t, l.path(s), env.OpenNew)
 }
 
-// writeBackAll writes back the log up to its current durable end. Later appends are left to the
-// next checkpoint, or this one might never finish.
-func (l *Log) writeBackAll(t *task.Task) error {
+// writeBackAll writes back the log up to the offset that limit returns once the files are locked.
+// Later appends are left to the next checkpoint, or this one might never finish.
+func (l *Log) writeBackAll(t *task.Task, limit func() record.Offset) error {
 	d := l.directory
 	l.lockFiles(t)
 	defer l.unlockAndRequeue()
-	for end := l.durableEnd; l.writeback.fileEnd < end; {
+	end := limit()
+	isPartial := end < l.durableEnd
+	for l.writeback.fileEnd < end {
 		more, err := l.writeBack(t)
 		if _, err = l.handleMissingFiles(t, err); err != nil || !more || d.journal.Failure() != nil {
 			return err
 		}
 		l.pauseAfterWrite(t)
 	}
+	if isPartial && l.canWriteBack() && d.backpressure.shortage == nil {
+		d.checkpointer.forced = true
+		d.checkpointer.wake.Raise()
+	}
 	return nil
+}
+
+// maxCheckpointSegments limits the segments of one log that a checkpoint of a crowded journal
+// writes. Each takes several syncs, while producers wait and a crash would undo all of the work.
+const maxCheckpointSegments = 64
+
+// checkpointEnd returns the offset up to which a checkpoint writes back the log.
+func (l *Log) checkpointEnd() record.Offset {
+	d := l.directory
+	next := maxCheckpointSegments + sort.Search(len(l.segments), func(i int) bool { return l.segments[i].end > l.writeback.syncedEnd })
+	if next >= len(l.segments) || l.segments[next].base >= l.durableEnd || d.closing || !d.isJournalCrowded() {
+		return l.durableEnd
+	}
+	return l.segments[next].base
 }
 
 // writeBackLogs writes back the logs concurrently, for a checkpoint.
@@ -346,6 +367,6 @@ func (d *Directory) writeBackLogs(t *task.Task, logs []*Log) error {
 	if d.deferSyncsIfMany(len(logs)) || d.closing { // these writes do not compete with commits
 		workers = maxWritebackWorkers
 	}
-	writeBack := func(t *task.Task, l *Log) error { return l.writeBackAll(t) }
+	writeBack := func(t *task.Task, l *Log) error { return l.writeBackAll(t, l.checkpointEnd) }
 	return forEachParallel(t, "fill partition logs for a checkpoint", workers, logs, writeBack)
 }
