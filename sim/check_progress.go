@@ -137,6 +137,7 @@ func (s *simulation) checkProgress() {
 		for _, consumer := range c.Consumers {
 			if end := s.ledger.End(consumer.Partition()); consumer.Stopped() || consumer.Position() >= end || consumer.MayWait(end) ||
 				s.isReceivingSlowly(consumer) || s.awaitsDisruptedFormerReplica(consumer) || s.awaitsUninformedLeader(consumer) ||
+				s.awaitsDisruptedKeeper(consumer) ||
 				!consumer.HasStarted() || s.isRemoteReadExcused(consumer.Partition(), consumer.Position()) {
 				delete(progress.consumers, consumer)
 			} else {
@@ -169,6 +170,17 @@ func (s *simulation) awaitsUninformedLeader(c *client.Consumer) bool {
 	}
 	r := b.replicaOn(logKey{p.TopicID, p.ID})
 	return r != nil && r.IsLeader() && s.isExcused(excuse.DeposedLeaderStall, protocol.ErrNone, s.kernel.Now(), b.id)
+}
+
+// awaitsDisruptedKeeper reports whether the consumer is at offsets that its leader has found
+// corrupt, while a fault disrupts the broker that keeps their intact copy.
+func (s *simulation) awaitsDisruptedKeeper(c *client.Consumer) bool {
+	return s.cluster.hasDamage(func(d *replicaDamage) bool {
+		_, until := s.causes.ExcusedUntil(excuse.ClientStall, d.keeper.id)
+		return d.isDetected && until >= s.kernel.Now() && d.name == c.Partition().String() &&
+			d.broker.id == s.progress.healthOf(c.Partition()).leaderAndISR.leader &&
+			int64(d.from) <= c.Position() && c.Position() < int64(d.to)
+	})
 }
 
 // isReceivingSlowly reports whether a long response of the partition's leader may be on its way to
