@@ -3,6 +3,7 @@ package replica
 import (
 	"slices"
 
+	"barnabas/core/mutant"
 	"barnabas/core/protocol"
 )
 
@@ -11,6 +12,9 @@ import (
 // below its start were deleted in this leader's history: an unclean election may have reused them.
 // An electable replica shares the leader's history, and must not lower its end offset.
 func (p *Partition) MustRestartLog(id int32, fetch *protocol.FetchPartition) bool {
+	if mutant.On(mutant.ResetAtLocalStart) { // the restart would undo that mutant
+		return false
+	}
 	isEmpty := fetch.LastFetchedEpoch < 0 && fetch.LogStartOffset == fetch.FetchOffset
 	return isEmpty && fetch.LogStartOffset > int64(p.Log.Start()) &&
 		!slices.Contains(p.maximalISR(), id) && !slices.Contains(p.elr, id)
