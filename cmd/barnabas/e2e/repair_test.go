@@ -113,8 +113,11 @@ func TestClusterRepairsAllReplicas(t *testing.T) {
 	}
 	c.start()
 	c.read(0, records)
-	for i, n := range c.nodes {
+	for _, n := range c.nodes {
 		waitFor(t, n.process, "the repair", func() bool { return strings.Contains(n.stderr(), "REPAIRED: orders-0") })
+	}
+	for i, n := range c.nodes {
+		n.stop(t) // a running broker may pad the last block of the file with zeros
 		if readFile(c.firstSegment(int32(i+1))) != want {
 			t.Errorf("the segment of broker %d differs after the repair", i+1)
 		}
