@@ -205,7 +205,7 @@ func quotaWindow(s *config.Settings, prefix string) quota.Window {
 func (b *Broker) replicaOptions() replica.Options {
 	s := b.options.Settings
 	return replica.Options{
-		// A fetch response must fit into a frame, with its partition headers.
+		// Fetch responses are usually no larger than requests, which bounds the memory for frames.
 		Self: b.self, FetchBytesMax: min(b.env.Limits.Of(env.LimitReplicaFetch), s.Int("socket.request.max.bytes")/2),
 		PartitionBytesMax: s.Int("replica.fetch.max.bytes"), FetchWaitMax: s.Duration("replica.fetch.wait.max.ms"),
 		FetchBackoff: s.Duration("replica.fetch.backoff.ms"), RequestTimeout: s.Duration("replica.fetch.wait.max.ms") + replicaFetchGrace,

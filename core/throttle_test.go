@@ -1,6 +1,7 @@
 package core_test
 
 import (
+	"fmt"
 	"strings"
 	"testing"
 	"time"
@@ -58,4 +59,61 @@ func TestAMoveIsSlowedDown(t *testing.T) {
 	if took[""] > 2*time.Second {
 		t.Errorf("an unthrottled reassignment took %v", took[""])
 	}
+}
+
+// A throttled copy runs within 20% of the rate, although one fetch uses far less of the quota than
+// replica.fetch.wait.max.ms, and an idle topic keeps the follower's fetches parked.
+func TestThrottledCopyReachesItsRate(t *testing.T) {
+	const records, bytes, rate = 200, 10_000, 1_000_000
+	for _, sides := range [][]string{{"leader"}, {"follower"}, {"leader", "follower"}} {
+		for _, topics := range [][]string{{"a"}, {"a", "b", "c", "d"}} {
+			configs := []config.Pair{{Name: "replica.fetch.max.bytes", Value: "3000"}}
+			var throttled []protocol.CreatableTopicConfig
+			for _, side := range sides {
+				configs = append(configs, config.Pair{Name: side + ".replication.throttled.rate", Value: fmt.Sprint(rate)})
+				throttled = append(throttled, protocol.CreatableTopicConfig{
+					Name: side + ".replication.throttled.replicas", Value: protocol.String("*"),
+				})
+			}
+			c := newCluster(t, 5, 3, configs...)
+			c.awaitAllReady()
+			c.createAssigned("idle", 1, 2, 3)
+			for _, topic := range topics {
+				m := protocol.NewCreateTopicsRequest()
+				m.Topics = []protocol.CreatableTopic{{
+					Name: topic, NumPartitions: -1, ReplicationFactor: -1, Configs: throttled,
+					Assignments: []protocol.CreatableReplicaAssignment{{BrokerIds: []int32{1, 3}}},
+				}}
+				c.request(c.nodes[0], m)
+				for range records / len(topics) {
+					c.wait("a record is acknowledged", func() bool { return c.produce(topic, strings.Repeat("x", bytes)) })
+				}
+			}
+			for _, topic := range topics {
+				c.reassign(c.nodes[0], topic, 1, 3, 2)
+			}
+			c.wait("the copy begins", func() bool { return c.nodes[1].hasReplica("a") && c.nodes[1].log("a").End() > 0 })
+			begun := c.Kernel.Now()
+			for _, topic := range topics {
+				c.wait("the new replica is in sync", func() bool { return len(c.nodes[0].partition(topic).ISR) == 3 })
+			}
+			got := records * bytes * int64(time.Second) / int64(c.Kernel.Now().Sub(begun))
+			if got < rate*8/10 || got > rate*12/10 {
+				t.Errorf("throttle on %v, %d topics: got %d bytes per second, want %d", sides, len(topics), got, rate)
+			}
+		}
+	}
+}
+
+// socket.request.max.bytes limits requests, not the stored batches that a follower fetches.
+func TestFollowerCopiesBatchAboveRequestLimit(t *testing.T) {
+	c := newCluster(t, 5, 3)
+	c.awaitAllReady()
+	c.createAssigned("t", 1, 3)
+	c.wait("the record is acknowledged", func() bool { return c.produce("t", strings.Repeat("x", 15_000)) })
+	for _, n := range c.nodes {
+		c.restartWith(n, func(n *node) { n.setConfig("socket.request.max.bytes", "12000") })
+	}
+	c.wait("the reassignment starts", func() bool { return c.reassign(c.nodes[0], "t", 1, 3, 2) == protocol.ErrNone })
+	c.wait("the new replica is in sync", func() bool { return len(c.nodes[0].partition("t").ISR) == 3 })
 }

@@ -405,6 +405,7 @@ func (f *fetchOp) readRecords(p *replica.Partition, requested *protocol.FetchPar
 	if f.isFollower() {
 		limit := p.ReplicationAllowance(f.replicaID)
 		if limit == 0 {
+			f.expireBy(p.ReplicationResumesAt())
 			return nil
 		}
 		bytesMax = min(bytesMax, limit)
@@ -628,6 +629,14 @@ func (f *fetchOp) retry() {
 func (f *fetchOp) wake() {
 	f.handlers.env.Probe.Sometimes(env.ProbeFetchWoken)
 	f.tryComplete()
+}
+
+// expireBy moves the deadline forward to the given time. The next park sets a new timer.
+func (f *fetchOp) expireBy(deadline task.Instant) {
+	if deadline < f.deadline {
+		f.timer.Stop()
+		f.deadline, f.timer = deadline, nil
+	}
 }
 
 // expireNow responds with what is available instead of waiting for more.

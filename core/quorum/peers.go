@@ -52,7 +52,7 @@ func (q *Quorum) addPeersFromLog() {
 func (q *Quorum) addPeer(v Voter) {
 	p := &peer{
 		voter: v, rpcClient: wire.NewPeer(q.env, v.Address, "raft", q.options.FrameBytesMax),
-		fetchClient: wire.NewPeer(q.env, v.Address, "raft-fetch", q.options.FrameBytesMax),
+		fetchClient: wire.NewPeer(q.env, v.Address, "raft-fetch", wire.FetchResponseBytesMax),
 	}
 	p.rpcClient.RedialAfterTimeout()
 	p.fetchClient.RedialAfterTimeout()

@@ -59,7 +59,7 @@ func (q *Quorum) donorAddresses() []string {
 
 // dialDonor returns a connection of its own, on which no vote or long poll delays a repair.
 func (q *Quorum) dialDonor(address string) *wire.Peer {
-	return wire.NewPeer(q.env, address, "raft-repair", q.options.FrameBytesMax)
+	return wire.NewPeer(q.env, address, "raft-repair", wire.FetchResponseBytesMax)
 }
 
 // repairRanges makes one attempt to repair the log. Errors: as for storage.Log.Repair.

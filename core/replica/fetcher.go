@@ -114,7 +114,7 @@ func (f *fetcher) leaderPeer() *wire.Peer {
 	}
 	if f.peer == nil {
 		f.address = address
-		f.peer = wire.NewPeer(f.manager.env, address, wire.ClientFetcher, f.manager.options.FrameBytesMax)
+		f.peer = wire.NewPeer(f.manager.env, address, wire.ClientFetcher, wire.FetchResponseBytesMax)
 	}
 	return f.peer
 }

@@ -166,6 +166,7 @@ func (f *fetcher) buildRequest() (request *protocol.FetchRequest, durable bool) 
 	if isComplete := f.addSessionChanges(request); !isComplete || f.awaitsJournalSpace || f.settingAside > 0 {
 		request.MaxWaitMs = min(request.MaxWaitMs, shortFetchWaitMs)
 	}
+	request.MaxWaitMs = f.throttledFetchWaitMs(request.MaxWaitMs)
 	return request, true
 }
 

@@ -159,7 +159,7 @@ func (c *donorConnection) send(t *task.Task, request []byte) ([]byte, error) {
 		return nil, fmt.Errorf("broker %d is not available", c.broker)
 	}
 	if c.peer == nil {
-		c.peer = wire.NewPeer(m.env, address, wire.ClientFetcher, max(o.FrameBytesMax, 2*o.FetchBytesMax))
+		c.peer = wire.NewPeer(m.env, address, wire.ClientFetcher, wire.FetchResponseBytesMax)
 	}
 	fetch, deadline := protocol.NewFetchRequest(), m.after(r.timeout)
 	fetch.ReplicaState.ReplicaId, fetch.Repair = m.self, request

@@ -50,8 +50,15 @@ func (q *replicationQuota) record(now task.Instant, bytes int) {
 	if rate <= 1<<33 { // avoids overflow; at higher rates the remainder is negligible
 		takes += time.Duration(rest * int64(time.Second) / rate)
 	}
-	q.availableAt = max(q.availableAt, now).Add(takes)
+	if now.Sub(q.availableAt) > maxThrottleCredit {
+		q.availableAt = now
+	}
+	q.availableAt = q.availableAt.Add(takes)
 }
+
+// maxThrottleCredit is how far a copy may fall behind its rate and still make up for it. Without
+// credit, the latency of every fetch would add to its delay. A longer pause earns no credit.
+const maxThrottleCredit = 500 * time.Millisecond
 
 // maxThrottleDelay caps the delay caused by one response, so that raising a low rate takes effect
 // quickly.
@@ -60,12 +67,13 @@ const maxThrottleDelay = 10 * time.Second
 // isExceeded reports whether replication has to wait.
 func (q *replicationQuota) isExceeded(now task.Instant) bool { return q.availableAt > now }
 
-// maxBytes returns the size limit of one fetch: one second's worth of the quota.
+// maxBytes returns the size limit of one fetch: half a second's worth of the quota, so that a fetch
+// and maxThrottleCredit together are a burst of at most one second.
 func (q *replicationQuota) maxBytes() int {
 	if q.rate == nil {
 		return math.MaxInt32
 	}
-	return int(min(max(q.rate(), 1), math.MaxInt32))
+	return int(min(max(q.rate()/2, 1), math.MaxInt32))
 }
 
 // throttleFetch charges fetched bytes to the follower quota, and returns whether and until when to
@@ -79,6 +87,21 @@ func (p *Partition) throttleFetch(bytes int) (until task.Instant, waits bool) {
 	return q.availableAt, q.isExceeded(now)
 }
 
+// throttledFetchWaitMs shortens the wait of a fetch so that it completes when the first throttled
+// partition may be fetched again.
+func (f *fetcher) throttledFetchWaitMs(waitMs int32) int32 {
+	for _, d := range f.delayed {
+		ms := (d.until.Sub(f.manager.env.Loop.Now()) + time.Millisecond - 1).Milliseconds()
+		if ms >= int64(waitMs) {
+			break
+		}
+		if d.partition.throttle.asFollower {
+			return int32(ms)
+		}
+	}
+	return waitMs
+}
+
 // catchUpFactor is how many times replica.fetch.max.bytes a follower outside the ISR fetches at
 // once, so that it is faster than the in-sync followers, which set the pace of acks=all producers.
 const catchUpFactor = 4
@@ -86,12 +109,12 @@ const catchUpFactor = 4
 // maxFetchBytes returns the follower's fetch size for this partition.
 func (p *Partition) maxFetchBytes() int32 {
 	most := p.manager.options.PartitionBytesMax
-	switch {
-	case p.IsInSync(p.manager.self):
-	case p.throttle.asFollower:
+	if p.IsInSync(p.manager.self) {
+		return int32(most)
+	}
+	most = catchUpFactor * min(most, math.MaxInt32/catchUpFactor)
+	if p.throttle.asFollower {
 		most = min(most, p.manager.followerQuota.maxBytes())
-	default:
-		most = catchUpFactor * min(most, math.MaxInt32/catchUpFactor)
 	}
 	return int32(most)
 }
@@ -108,6 +131,9 @@ func (p *Partition) ReplicationAllowance(follower int32) int {
 	}
 	return q.maxBytes()
 }
+
+// ReplicationResumesAt returns when an exceeded leader quota allows replication again.
+func (p *Partition) ReplicationResumesAt() task.Instant { return p.manager.leaderQuota.availableAt }
 
 // CountReplicated records the bytes sent to a follower, for throttling and backpressure.
 func (p *Partition) CountReplicated(follower int32, bytes int) {

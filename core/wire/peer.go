@@ -3,6 +3,7 @@ package wire
 import (
 	"errors"
 	"fmt"
+	"math"
 	"time"
 
 	"barnabas/core/env"
@@ -71,6 +72,10 @@ type inFlightRequest struct {
 	pending       *task.Pending[*Reply]
 	timer         task.Timer
 }
+
+// FetchResponseBytesMax is the frame limit of a peer that fetches a log. A response holds at least
+// one whole batch, which may have been stored under a higher socket.request.max.bytes.
+const FetchResponseBytesMax = math.MaxInt32
 
 // NewPeer returns a peer that is not connected yet.
 func NewPeer(e env.Env, address, clientID string, frameBytesMax int) *Peer {
