@@ -44,7 +44,11 @@ func ParsePosition(word string) (Position, error) {
 		if err != nil {
 			return Position{}, cli.Usagef("invalid time in --offset %q: use Unix milliseconds, @2006-01-02T15:04:05Z, or -1h for an hour ago", word)
 		}
-		return Position{Kind: AtTime, Value: ms}, nil
+		if _, err := strconv.ParseInt(word[1:], 10, 64); err == nil && !isPlausibleMillis(ms) {
+			return Position{}, cli.Usagef("--offset %s is %s, because the unit is Unix milliseconds; "+
+				"append 000 to seconds, or use the form @2006-01-02T15:04:05Z", word, time.UnixMilli(ms).UTC().Format(time.DateOnly))
+		}
+		return Position{Kind: AtTime, Value: max(ms, 0)}, nil // ListOffsets gives negative times other meanings
 	}
 	n, err := strconv.ParseInt(word, 10, 64)
 	ago, errAgo := cli.ParseDuration(word)
@@ -59,8 +63,12 @@ func ParsePosition(word string) (Position, error) {
 	return Position{Kind: AtOffset, Value: n}, nil
 }
 
+// isPlausibleMillis reports whether a number is unlikely to be a time in seconds, microseconds or
+// nanoseconds, or a date such as 20060102. Tests use small timestamps.
+func isPlausibleMillis(n int64) bool { return n >= 0 && n < 1e7 || n >= 1e11 && n < 1e13 }
+
 // Resolve returns the offset in a partition with the range [start, end). timed is the first offset
-// at or after the position's time.
+// at or after the position's time. For BeforeEnd it counts offsets; Selection counts records.
 func (b Position) Resolve(start, end, timed int64) int64 {
 	switch b.Kind {
 	case AtEnd:

@@ -18,3 +18,14 @@ func TestBeginAtATime(t *testing.T) {
 		t.Errorf("-10: %v, %v", got, err)
 	}
 }
+
+func TestTimeInAnotherUnitIsRejected(t *testing.T) {
+	for word, isValid := range map[string]bool{
+		"@0": true, "@1500": true, "@1700000000000": true, "@1971-01-01": true,
+		"@1700000000": false, "@1700000000000000": false, "@1700000000000000000": false, "@20240131": false, "@-1": false,
+	} {
+		if got, err := ParsePosition(word); (err == nil) != isValid {
+			t.Errorf("%s: got %v and error %v, want valid: %t", word, got, err, isValid)
+		}
+	}
+}

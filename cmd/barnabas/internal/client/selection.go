@@ -159,6 +159,12 @@ func (w *Selection) ListRanges(s *Session, partitions map[string][]int32, logf f
 				return nil, fmt.Errorf("%s[%d]: %w", topic, n, BrokerError(err, ""))
 			}
 			offset := w.From.Resolve(start.Offset, end.Offset, timed.Offset)
+			if w.From.Kind == BeforeEnd && w.From.Value > 0 {
+				scanner := &partitionScanner{Session: s, topic: topic, partition: n, readCommitted: w.ReadCommitted}
+				if offset, err = findLast(w.From.Value, OffsetRange{start.Offset, end.Offset}, scanner.list); err != nil {
+					return nil, fmt.Errorf("%s[%d]: cannot read the last %d records: %w", topic, n, w.From.Value, err)
+				}
+			}
 			if offset > end.Offset {
 				return nil, fmt.Errorf("%s[%d] has no offset %d; its end offset is %d; choose another with -o, or partitions with -p",
 					topic, n, offset, end.Offset)

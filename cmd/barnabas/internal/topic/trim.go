@@ -20,7 +20,7 @@ partition:
 
   end      the latest offset: delete all records
   N        offset N
-  -N       N records before the end: keep N records
+  -N       keep the last N committed records; this needs the Read permission
   @TIME    the first record at or after TIME: -1h (an hour ago; the @ is optional),
            2006-01-02 (UTC), 2006-01-02T15:04:05Z, or Unix milliseconds
 
@@ -97,7 +97,9 @@ func planTrim(s *client.Session, wanted map[string][]int32, to client.Position) 
 	if err != nil {
 		return nil, err
 	}
-	targets, err := (&client.Selection{From: to}).ListRanges(s, partitions, discard)
+	// Counting only committed records keeps enough for consumers of both isolation levels.
+	keepsRecords := to.Kind == client.BeforeEnd && to.Value > 0
+	targets, err := (&client.Selection{From: to, ReadCommitted: keepsRecords}).ListRanges(s, partitions, discard)
 	if err != nil {
 		return nil, errors.New(strings.ReplaceAll(err.Error(), "choose another with -o, or partitions with -p", "choose another with --to"))
 	}

@@ -1,0 +1,121 @@
+package client
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kerr"
+	"github.com/twmb/franz-go/pkg/kgo"
+	"github.com/twmb/franz-go/pkg/kmsg"
+)
+
+const (
+	maxWindowOffsets = 1 << 20 // bounds the memory of findLast
+	scanFetchBytes   = 1 << 20
+	scanBackoff      = 100 * time.Millisecond
+)
+
+// findLast returns the offset of the nth record before the end of a range, or the start of the
+// range if it has fewer records. Transaction markers, aborted records and compaction leave gaps, so
+// it reads growing windows from the end backward. list returns the offsets of a window's records.
+func findLast(n int64, in OffsetRange, list func(OffsetRange) ([]int64, error)) (int64, error) {
+	for width := min(n, maxWindowOffsets); in.End-in.Start > n; width = min(4*width, maxWindowOffsets) {
+		window := OffsetRange{max(in.Start, in.End-width), in.End}
+		offsets, err := list(window)
+		if err != nil {
+			return 0, err
+		}
+		if n -= int64(len(offsets)); n <= 0 {
+			return offsets[-n], nil
+		}
+		in.End = window.Start
+	}
+	return in.Start, nil
+}
+
+// partitionScanner lists the offsets at which a partition has records.
+type partitionScanner struct {
+	*Session
+	topic         string
+	partition     int32
+	readCommitted bool
+
+	topicID [16]byte
+	leader  *kgo.Broker // nil until it is looked up, and after an error
+}
+
+// list returns the offsets of the records in a window, in increasing order.
+func (s *partitionScanner) list(window OffsetRange) (offsets []int64, err error) {
+	for offset := window.Start; offset < window.End; {
+		var records []*kgo.Record
+		if records, offset, err = s.fetchWithRetries(offset); err != nil {
+			return nil, err
+		}
+		for _, r := range records {
+			if r.Offset < window.End {
+				offsets = append(offsets, r.Offset)
+			}
+		}
+	}
+	return offsets, nil
+}
+
+// fetchWithRetries fetches until the offset advances, through leader changes and throttling.
+func (s *partitionScanner) fetchWithRetries(offset int64) (records []*kgo.Record, next int64, err error) {
+	ctx, cancel := context.WithTimeout(s.Ctx, RetryTimeout)
+	defer cancel()
+	for {
+		records, next, err = s.fetch(ctx, offset)
+		var code *kerr.Error
+		switch {
+		case next > offset:
+			return records, next, nil
+		case err == nil:
+			err = fmt.Errorf("the leader returned nothing at offset %d", offset)
+		case errors.As(err, &code) && !code.Retriable:
+			return nil, 0, BrokerError(err, "")
+		}
+		s.leader = nil
+		select {
+		case <-ctx.Done():
+			return nil, 0, err
+		case <-time.After(scanBackoff):
+		}
+	}
+}
+
+func (s *partitionScanner) fetch(ctx context.Context, offset int64) (records []*kgo.Record, next int64, err error) {
+	if s.leader == nil {
+		details, err := s.Admin.ListTopics(ctx, s.topic)
+		if err != nil {
+			return nil, offset, err
+		}
+		partition, found := details[s.topic].Partitions[s.partition]
+		if !found || partition.Leader < 0 {
+			return nil, offset, kerr.LeaderNotAvailable
+		}
+		s.topicID, s.leader = details[s.topic].ID, s.Broker(int(partition.Leader))
+	}
+	row := kmsg.NewFetchRequestTopicPartition()
+	row.Partition, row.FetchOffset, row.PartitionMaxBytes = s.partition, offset, scanFetchBytes
+	request := kmsg.NewPtrFetchRequest()
+	request.MinBytes, request.MaxBytes, request.MaxWaitMillis, request.SessionEpoch = 1, scanFetchBytes, 500, -1
+	request.Topics = []kmsg.FetchRequestTopic{
+		{Topic: s.topic, TopicID: s.topicID, Partitions: []kmsg.FetchRequestTopicPartition{row}},
+	}
+	options := kgo.ProcessFetchPartitionOpts{Topic: s.topic, Partition: s.partition, Offset: offset}
+	if s.readCommitted {
+		request.IsolationLevel, options.IsolationLevel = 1, kgo.ReadCommitted()
+	}
+	response, err := request.RequestWith(ctx, s.leader)
+	if err != nil {
+		return nil, offset, err
+	}
+	if len(response.Topics) != 1 || len(response.Topics[0].Partitions) != 1 {
+		return nil, offset, kerr.ErrorForCode(response.ErrorCode)
+	}
+	decoded, next := kgo.ProcessFetchPartition(options, &response.Topics[0].Partitions[0], kgo.DefaultDecompressor(), nil)
+	return decoded.Records, next, decoded.Err
+}

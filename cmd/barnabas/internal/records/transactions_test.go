@@ -1,0 +1,75 @@
+package records
+
+import (
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/twmb/franz-go/pkg/kgo"
+
+	"barnabas/cmd/barnabas/internal/cli"
+	"barnabas/cmd/barnabas/internal/cli/clitest"
+	"barnabas/cmd/barnabas/internal/topic"
+	"barnabas/net/brokertest"
+)
+
+// runCommand runs a command line against the broker, checks its exit code, and returns its output.
+func runCommand(t *testing.T, b *brokertest.Broker, wantCode int, stdin, line string, more ...string) (stdout, stderr string) {
+	t.Helper()
+	p := clitest.New(ProduceCommand(), ConsumeCommand(), topic.Command())
+	p.Stdin, p.Dial = strings.NewReader(stdin), cli.DialTCP
+	if code := p.Run(append(append(strings.Fields(line), more...), "-b", b.Address())); code != wantCode {
+		t.Fatalf("%s: exit code: got %d, want %d: %s", line, code, wantCode, p.Err.String())
+	}
+	return p.Out.String(), p.Err.String()
+}
+
+// startWithTransactions returns a broker whose topic "orders" has one transaction per record: a, b
+// and c are committed, and x and y are aborted.
+func startWithTransactions(t *testing.T) *brokertest.Broker {
+	b := brokertest.Start(t)
+	runCommand(t, b, 0, "", "topic create orders -p 1")
+	c, err := kgo.NewClient(kgo.SeedBrokers(b.Address()), kgo.TransactionalID("shop"), kgo.DefaultProduceTopic("orders"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer c.Close()
+	// The last transaction cannot begin before the markers of the others are written.
+	for _, value := range []string{"a", "b", "x", "c", "y", "elsewhere"} {
+		record := kgo.StringRecord(value)
+		if value == "elsewhere" {
+			record.Topic = "other"
+			runCommand(t, b, 0, "", "topic create other")
+		}
+		if err := c.BeginTransaction(); err != nil {
+			t.Fatal(err)
+		}
+		if err := c.ProduceSync(t.Context(), record).FirstErr(); err != nil {
+			t.Fatal(err)
+		}
+		if err := c.EndTransaction(t.Context(), value < "x"); err != nil {
+			t.Fatal(err)
+		}
+	}
+	return b
+}
+
+func TestRealPositionCountsRecords(t *testing.T) {
+	b := startWithTransactions(t)
+	for _, step := range []struct{ before, flags, want string }{
+		{"", "-o -2", "c\ny\n"},
+		{"", "-o -2 --read-committed", "b\nc\n"},
+		{"", "-o -4 --read-committed", "a\nb\nc\n"},
+		{"topic trim orders --to -2 --yes", "--read-committed", "b\nc\n"},
+		{"topic trim orders --to -1 --yes", "--read-committed", "c\n"},
+		{"topic trim orders --to -0 --yes", "", ""},
+	} {
+		if step.before != "" {
+			runCommand(t, b, 0, "", step.before)
+		}
+		if got, _ := runCommand(t, b, 0, "", "consume orders -e "+step.flags); got != step.want {
+			t.Errorf("%s; consume %s: got %q, want %q", step.before, step.flags, got, step.want)
+		}
+	}
+}
