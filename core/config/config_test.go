@@ -356,7 +356,7 @@ func TestValidateTopicConfig(t *testing.T) {
 		{"min.cleanable.dirty.ratio", ".25", ""},
 		{"min.cleanable.dirty.ratio", "1.001", "min.cleanable.dirty.ratio=1.001 is out of range: use 0 to 1"},
 		{"min.cleanable.dirty.ratio", "10", "min.cleanable.dirty.ratio=10 is out of range: use 0 to 1"},
-		{"min.cleanable.dirty.ratio", "5e-1", "min.cleanable.dirty.ratio=5e-1 is not a decimal fraction, such as 0.5"},
+		{"min.cleanable.dirty.ratio", "5e-1", ""},
 		{"min.cleanable.dirty.ratio", ".", "min.cleanable.dirty.ratio=. is not a decimal fraction, such as 0.5"},
 		{"leader.replication.throttled.replicas", "*", ""},
 		{"leader.replication.throttled.replicas", "0:1,12:3", ""},

@@ -24,3 +24,22 @@ func TestDecimals(t *testing.T) {
 		}
 	}
 }
+
+// Kafka describes a ratio below 0.001 with an exponent, and MirrorMaker copies that text.
+func TestRatioInJavaSyntax(t *testing.T) {
+	const invalid = -1
+	for text, want := range map[string]int64{
+		"1.0E-4": 100, "5e-1": 500000, "+0.5": 500000, "0.5d": 500000, "0.25F": 250000, "100E-2": 1000000, "0.01e+2": 1000000,
+		"0E2000000000": 0, "1E-2000000000": 0, "1.": 1000000,
+		"1E1": invalid, "1.0000001": invalid, "11E-1": invalid, "1E2000000000": invalid, "-1E-4": invalid, "1E": invalid,
+		"d": invalid, "0.5dd": invalid, "++1": invalid,
+	} {
+		v, err := Rule{Type: Ratio}.parse(text)
+		if err != nil {
+			v.number = invalid
+		}
+		if v.number != want {
+			t.Errorf("%s: got %d millionths and error %v, want %d", text, v.number, err, want)
+		}
+	}
+}

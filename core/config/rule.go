@@ -89,9 +89,7 @@ func (r Rule) parse(text string) (value, error) {
 	case List:
 		v.list, err = r.parseList(text)
 	case Ratio:
-		if err = checkRatio(text); err == nil {
-			v.number = millionths(text)
-		}
+		v.number, err = parseRatio(text)
 	case Amount:
 		v.number, err = parseAmount(text, r.Min)
 	case String, Short, Double, Class, Password, Unknown:
@@ -143,18 +141,4 @@ func (r Rule) parseList(text string) ([]string, error) {
 		}
 	}
 	return words, nil
-}
-
-// checkRatio validates a ratio digit by digit, because core avoids floating point.
-func checkRatio(text string) error {
-	whole, fraction, _ := strings.Cut(text, ".")
-	digits := func(s string) bool { return strings.Trim(s, "0123456789") == "" }
-	zeros := func(s string) bool { return strings.Trim(s, "0") == "" }
-	switch {
-	case whole+fraction == "" || !digits(whole) || !digits(fraction):
-		return errors.New("is not a decimal fraction, such as 0.5")
-	case zeros(whole), strings.TrimLeft(whole, "0") == "1" && zeros(fraction):
-		return nil
-	}
-	return errors.New("is out of range: use 0 to 1")
 }
