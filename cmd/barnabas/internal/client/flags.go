@@ -59,13 +59,18 @@ func (f *ClusterFlags) RegisterConnection(p *cli.Program, flags *pflag.FlagSet) 
 	f.p, f.hasExplicitServers = p, func() bool { return defaultServers != defaultBootstrapServer || flags.Changed("bootstrap-server") }
 }
 
-// Addresses returns the bootstrap servers as HOST:PORT. The default port is 9092.
+// Addresses returns the bootstrap servers as HOST:PORT. The default port is 9092. Like Kafka's
+// clients, it ignores blanks around an entry and a prefix such as PLAINTEXT://.
 func (f *ClusterFlags) Addresses() []string {
 	all := strings.Split(f.bootstrapServers, ",")
 	for i, address := range all {
-		if address != "" && !strings.Contains(address, ":") {
-			all[i] = address + ":9092"
+		if _, rest, hasPrefix := strings.Cut(address, "://"); hasPrefix {
+			address = rest
 		}
+		if address = strings.TrimSpace(address); address != "" && !strings.Contains(address, ":") {
+			address += ":9092"
+		}
+		all[i] = address
 	}
 	return all
 }
@@ -84,7 +89,7 @@ func (f *ClusterFlags) Load() (err error) {
 		return err
 	}
 	if servers := f.Security.Properties["bootstrap.servers"]; servers != "" && !f.hasExplicitServers() {
-		f.bootstrapServers = servers
+		f.bootstrapServers = strings.TrimRight(servers, ", ") // Kafka's clients allow a trailing comma
 	}
 	for _, address := range f.Addresses() {
 		if address == "" {

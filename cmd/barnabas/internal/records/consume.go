@@ -37,6 +37,8 @@ The members of a consumer group (-g) divide the partitions and resume from the c
 --offset applies only to partitions without one. Offsets are committed every 5 seconds and on exit.
 See barnabas group to inspect or reset them.
 
+Besides the connection configs, only isolation.level is read from --command-config.
+
 The members of a share group (--share) read the same partitions, and each record goes to one
 member. A record is acknowledged once it is printed, and is redelivered if its member dies first. A
 new share group starts at the earliest offset, or at the latest with -o end. With -e, a member
@@ -61,6 +63,7 @@ type consumeFlags struct {
 	partitions                             []int32
 	count                                  int
 	exitAtEnd, readCommitted, pattern      bool
+	hasIsolationFlag                       bool
 }
 
 const consumePath = "barnabas consume"
@@ -80,6 +83,10 @@ func prepareConsume(p *cli.Program, flags *pflag.FlagSet) func() int {
 	flags.BoolVar(&f.pattern, "pattern", false, "treat each TOPIC as a regular expression")
 	flags.BoolVar(&f.readCommitted, "read-committed", false, "skip the records of open and aborted transactions")
 	return func() int {
+		f.hasIsolationFlag = flags.Changed("read-committed")
+		if err := checkNullText(flags, f.nullText); err != nil {
+			return p.FailUsage(consumePath, err)
+		}
 		switch {
 		// an empty argument is probably an unset shell variable
 		case flags.NArg() == 0 || slices.Contains(flags.Args(), ""):
@@ -101,6 +108,22 @@ func prepareConsume(p *cli.Program, flags *pflag.FlagSet) func() int {
 		}
 		return consume(p, f, flags.Args())
 	}
+}
+
+// load reads --command-config. Its isolation.level applies unless a flag overrides it, or the
+// command joins a share group, whose isolation level is a group config.
+func (f *consumeFlags) load() error {
+	if err := f.Load(); err != nil || f.hasIsolationFlag || f.shareGroup != "" {
+		return err
+	}
+	switch level := f.Security.Properties["isolation.level"]; strings.ToLower(level) {
+	case "read_committed":
+		f.readCommitted = true
+	case "read_uncommitted", "":
+	default:
+		return cli.Usagef("--command-config: isolation.level=%q is not one of read_committed, read_uncommitted", level)
+	}
+	return nil
 }
 
 // formatter returns the function that appends a record in the selected format.
@@ -143,8 +166,9 @@ func (f *consumeFlags) selection(topics []string) (*client.Selection, error) {
 
 func consume(p *cli.Program, f consumeFlags, topics []string) int {
 	formatRecord, err := f.formatter()
+	errLoad := f.load()
 	w, errSelection := f.selection(topics)
-	if err = errors.Join(f.Load(), err, errSelection); err != nil {
+	if err = errors.Join(errLoad, err, errSelection); err != nil {
 		return p.FailUsage(consumePath, err)
 	}
 	level := kgo.ReadUncommitted()

@@ -66,6 +66,9 @@ func prepareProduce(p *cli.Program, flags *pflag.FlagSet) func() int {
 	flags.BoolVarP(&f.quiet, "quiet", "q", false, "do not print the offsets")
 	return func() int {
 		f.hasNullText = flags.Changed("null")
+		if err := checkNullText(flags, f.nullText); err != nil {
+			return p.FailUsage(producePath, err)
+		}
 		if flags.NArg() != 1 || flags.Arg(0) == "" { // an empty argument is probably an unset shell variable
 			return p.FailUsage(producePath, cli.Usagef("specify exactly one topic"))
 		}

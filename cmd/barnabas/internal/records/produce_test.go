@@ -103,3 +103,16 @@ func TestRealProduceShows(t *testing.T) {
 		}
 	}
 }
+
+func TestRealNullTextIsNotAFlag(t *testing.T) {
+	b := brokertest.Start(t)
+	for _, line := range []string{"produce t -Z -K:", "produce t -Z --key-separator=:", "consume t -e -Z -K:"} {
+		if _, stderr := runCommand(t, b, 2, "teapot:\n", line); !strings.Contains(stderr, "-Z needs the text") {
+			t.Errorf("%s: %s", line, stderr)
+		}
+	}
+	runCommand(t, b, 0, "teapot:-1\n", "produce t -Z -1 -K:")
+	if got, _ := runCommand(t, b, 0, "", "consume t -e -Z - -K:"); got != "teapot:-\n" {
+		t.Errorf("got %q, want a tombstone", got)
+	}
+}

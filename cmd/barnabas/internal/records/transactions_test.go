@@ -73,3 +73,23 @@ func TestRealPositionCountsRecords(t *testing.T) {
 		}
 	}
 }
+
+func TestRealIsolationLevelFromFile(t *testing.T) {
+	b := startWithTransactions(t)
+	file := filepath.Join(t.TempDir(), "client.properties")
+	for _, c := range []struct {
+		level, flag, want string
+		code              int
+	}{
+		{"read_committed", "", "a\nb\nc\n", 0},
+		{"read_committed", "--read-committed=false", "a\nb\nx\nc\ny\n", 0},
+		{"committed", "", "", 2},
+	} {
+		if err := os.WriteFile(file, []byte("isolation.level="+c.level), 0o600); err != nil {
+			t.Fatal(err)
+		}
+		if got, _ := runCommand(t, b, c.code, "", "consume orders -e "+c.flag, "--command-config", file); got != c.want {
+			t.Errorf("%s %s: got %q, want %q", c.level, c.flag, got, c.want)
+		}
+	}
+}
