@@ -1,6 +1,7 @@
 package records
 
 import (
+	"bytes"
 	"errors"
 	"fmt"
 	"io"
@@ -19,10 +20,15 @@ import (
 
 const produceHelp = `  echo 'two teapots' | barnabas produce orders     produce one record
   barnabas produce stock -K : -f stock.txt         produce lines such as teapot:10, with key teapot
+  barnabas produce copy --input json -f dump       reload the output of consume --output json
 
 Each line of stdin or --file becomes the value of a record. With -K, the text before the first
 separator is the key, and a line without the separator has no key. A trailing \r is removed unless
 --raw is given.
+
+With --input json, each line is an object such as {"key":"teapot","value":"10"}. It needs value or
+value_base64, and may have key or key_base64, headers and timestamp. Its partition is used only with
+--keep-partitions, and its topic and offset never. Blank lines are skipped.
 
 For each line, the command prints TOPIC[PARTITION]@OFFSET, or with --output json an object that
 includes the line number. -q suppresses this.
@@ -46,6 +52,8 @@ type ProduceFlags struct {
 	BatchBytes                                int32
 	Linger                                    time.Duration
 	quiet, hasNullText, raw                   bool
+	input                                     string
+	keepPartitions                            bool
 }
 
 const producePath = "barnabas produce"
@@ -55,6 +63,8 @@ func prepareProduce(p *cli.Program, flags *pflag.FlagSet) func() int {
 	f.Register(p, flags)
 	flags.StringVarP(&f.keySeparator, "key-separator", "K", "", "`TEXT` between key and value on a line; \\t is a tab")
 	flags.StringVarP(&f.file, "file", "f", "-", "read lines from this `file`; - for stdin")
+	flags.StringVar(&f.input, "input", "text", "input `format`: text or json")
+	flags.BoolVar(&f.keepPartitions, "keep-partitions", false, "with --input json, produce each record to the partition that it names")
 	flags.StringArrayVarP(&f.headers, "header", "H", nil, "header for every record: `name=value` (repeatable)")
 	flags.Int32VarP(&f.Partition, "partition", "p", -1, "produce to this partition (default: by key; keyless batches rotate)")
 	flags.StringVarP(&f.Codec, "compression", "z", "none", "compression `codec`: none, gzip, snappy, lz4 or zstd")
@@ -66,7 +76,7 @@ func prepareProduce(p *cli.Program, flags *pflag.FlagSet) func() int {
 	flags.BoolVarP(&f.quiet, "quiet", "q", false, "do not print the offsets")
 	return func() int {
 		f.hasNullText = flags.Changed("null")
-		if err := checkNullText(flags, f.nullText); err != nil {
+		if err := errors.Join(checkNullText(flags, f.nullText), f.checkInput()); err != nil {
 			return p.FailUsage(producePath, err)
 		}
 		if flags.NArg() != 1 || flags.Arg(0) == "" { // an empty argument is probably an unset shell variable
@@ -92,7 +102,10 @@ func (f *ProduceFlags) Options(topic string) ([]kgo.Opt, error) {
 		kgo.ProducerBatchMaxBytes(f.BatchBytes), kgo.BrokerMaxWriteBytes(max(100<<20, 2*f.BatchBytes)),
 		kgo.RecordDeliveryTimeout(client.RetryTimeout), kgo.AllowIdempotentProduceCancellation(),
 	}
-	if f.Partition >= 0 {
+	if f.isJSONInput() { // franz-go would measure the timeout from the record's timestamp; see sender.send
+		options = append(options, kgo.RecordDeliveryTimeout(0))
+	}
+	if f.Partition >= 0 || f.keepPartitions {
 		options = append(options, kgo.RecordPartitioner(kgo.ManualPartitioner()))
 	} else {
 		options = append(options, kgo.RecordPartitioner(roundRobinPartitioner{kgo.StickyKeyPartitioner(nil)}))
@@ -123,6 +136,9 @@ var Codecs = map[string]kgo.CompressionCodec{
 func (f *ProduceFlags) newLineReader(input io.Reader) (*text.LineReader, error) {
 	l := text.NewLineReader(input)
 	l.MaxBytes, l.Text = int(f.BatchBytes), !f.raw
+	if f.isJSONInput() {
+		l.MaxBytes = int(min(maxJSONExpansion*int64(f.BatchBytes), 1<<30))
+	}
 	if f.hasNullText {
 		l.Null = &f.nullText
 	}
@@ -180,7 +196,7 @@ func produce(p *cli.Program, f ProduceFlags, topic string) int {
 	var readError error
 	go func() {
 		defer close(inFlight)
-		readError = sendAll(producer, lines, headers, f.Partition, inFlight)
+		readError = f.sendAll(producer, lines, headers, inFlight)
 	}()
 	code := reportAcks(p, &f, topic, inFlight)
 	if readError != nil && (!errors.Is(readError, ErrInterrupted) || isRegularFile(input.source)) {
@@ -190,24 +206,31 @@ func produce(p *cli.Program, f ProduceFlags, topic string) int {
 }
 
 // sendAll produces every input line and queues it on inFlight, in input order.
-func sendAll(producer *sender, lines *text.LineReader, headers []kgo.RecordHeader, partition int32, inFlight chan<- *pendingRecord) error {
+func (f *ProduceFlags) sendAll(producer *sender, lines *text.LineReader, headers []kgo.RecordHeader, inFlight chan<- *pendingRecord) error {
 	for {
 		record, number, err := lines.Next()
-		if errors.Is(err, io.EOF) {
+		switch {
+		case errors.Is(err, io.EOF):
 			return nil
+		case errors.Is(err, text.ErrTooLong):
+			err = fmt.Errorf("%w: raise --batch-bytes, up to the topic's max.message.bytes", err)
+		case err != nil:
+			return err
+		case f.isJSONInput() && len(bytes.TrimSpace(record.Value)) == 0:
+			continue
+		case f.isJSONInput():
+			record, err = f.parseJSON(record.Value)
 		}
-		pending := &pendingRecord{line: number, record: record, done: make(chan struct{})}
-		if errors.Is(err, text.ErrTooLong) {
-			pending.err = fmt.Errorf("%w: raise --batch-bytes, up to the topic's max.message.bytes", err)
+		pending := &pendingRecord{line: number, record: record, err: err, done: make(chan struct{})}
+		inFlight <- pending
+		if err != nil {
 			close(pending.done)
-			inFlight <- pending
 			continue
 		}
-		if err != nil {
-			return err
+		record.Headers = append(record.Headers, headers...)
+		if !f.keepPartitions {
+			record.Partition = max(f.Partition, 0)
 		}
-		record.Headers, record.Partition = headers, max(partition, 0)
-		inFlight <- pending
 		producer.send(record, func(record *kgo.Record, err error) {
 			pending.record, pending.err = record, err
 			close(pending.done)

@@ -2,6 +2,7 @@ package records
 
 import (
 	"context"
+	"errors"
 	"strconv"
 
 	"github.com/twmb/franz-go/pkg/kgo"
@@ -16,10 +17,12 @@ type sender struct {
 	smallBatches    *kgo.Client     // batches up to maxMessageBytes; nil if --batch-bytes is within it
 	maxMessageBytes int             // the topic's max.message.bytes; 0 if unknown
 	ctx             context.Context // survives an interrupt, so that lines already read are sent
+	needsDeadlines  bool            // the clients have no delivery timeout
 }
 
 func newSender(f *ProduceFlags, s *client.Session, topic string, options []kgo.Opt) (*sender, error) {
 	producer := &sender{Session: s, maxMessageBytes: topicMaxMessageBytes(s, topic), ctx: context.WithoutCancel(s.Ctx)}
+	producer.needsDeadlines = f.isJSONInput()
 	if producer.maxMessageBytes == 0 || producer.maxMessageBytes >= int(f.BatchBytes) {
 		return producer, nil
 	}
@@ -37,14 +40,28 @@ func (s *sender) close() {
 // send produces a record. One that may be too large is sent alone, after all earlier ones: it may
 // fit once compressed, which only the broker decides.
 func (s *sender) send(r *kgo.Record, done func(*kgo.Record, error)) {
+	produce := func(c *kgo.Client) {
+		if !s.needsDeadlines {
+			c.Produce(s.ctx, r, done)
+			return
+		}
+		ctx, cancel := context.WithTimeout(s.ctx, client.RetryTimeout)
+		c.Produce(ctx, r, func(r *kgo.Record, err error) {
+			cancel()
+			if errors.Is(err, context.DeadlineExceeded) {
+				err = kgo.ErrRecordTimeout
+			}
+			done(r, err)
+		})
+	}
 	switch {
 	case s.smallBatches == nil:
-		s.Produce(s.ctx, r, done)
+		produce(s.Client)
 	case s.maxMessageBytes >= minBatchBytes && maxBatchBytesFor(r) <= s.maxMessageBytes:
-		s.smallBatches.Produce(s.ctx, r, done)
+		produce(s.smallBatches)
 	default:
 		_ = s.smallBatches.Flush(s.ctx)
-		s.Produce(s.ctx, r, done)
+		produce(s.Client)
 		_ = s.Flush(s.ctx)
 	}
 }

@@ -1,0 +1,48 @@
+package text
+
+import (
+	"reflect"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kgo"
+	"pgregory.net/rapid"
+)
+
+func TestParseJSONInvertsAppendJSON(t *testing.T) {
+	field := rapid.OneOf(rapid.Just([]byte(nil)), rapid.SliceOf(rapid.Byte()),
+		rapid.Map(rapid.String(), func(s string) []byte { return []byte(s) }))
+	rapid.Check(t, func(t *rapid.T) {
+		want := &kgo.Record{
+			Key: field.Draw(t, "key"), Value: field.Draw(t, "value"), Partition: rapid.Int32Min(0).Draw(t, "partition"),
+			Timestamp: time.UnixMilli(rapid.Int64Range(-1, maxTimestamp).Draw(t, "timestamp")),
+		}
+		for _, name := range rapid.SliceOf(rapid.String()).Draw(t, "headers") {
+			want.Headers = append(want.Headers, kgo.RecordHeader{Key: name, Value: field.Draw(t, "header")})
+		}
+		if got, err := ParseJSON(AppendJSON(nil, want)); err != nil || !reflect.DeepEqual(got, want) {
+			t.Fatalf("got %+v and error %v, want %+v", got, err, want)
+		}
+	})
+}
+
+func TestParseJSONRejects(t *testing.T) {
+	for line, want := range map[string]string{
+		`null`:                                      "want a JSON object",
+		`{"key":"a"}`:                               `"value" is missing`,
+		`{"value":{"a":1}}`:                         "must be a string or null",
+		`{"key":1,"value":""}`:                      `"key" cannot be a JSON number`,
+		`{"value":"a","kye":"b"}`:                   `unknown field "kye"`,
+		`{"value":"a"}{"value":"b"}`:                "one object per line",
+		`{"value":"a`:                               "invalid JSON",
+		"{\"value\":\"\xff\"}":                      "invalid UTF-8",
+		`{"value_base64":"!"}`:                      "value_base64: illegal",
+		`{"value":"a","value_base64":"YQ=="}`:       "both value and",
+		`{"value":"","timestamp":1700000000000000}`: "out of range",
+	} {
+		if _, err := ParseJSON([]byte(line)); err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("%s: got error %v, want %q", line, err, want)
+		}
+	}
+}
