@@ -11,7 +11,7 @@
 #   healthy NAME                       runs its health check
 #   stop NAME [SIGNAL]                 signals it; after SIGTERM, the exit code must be 0
 #
-# user=ID:GROUP and read_only=yes change how create sets a container up.
+# user=ID:GROUP, read_only=yes and volumes="PATH…" change how create sets a container up.
 # shellcheck shell=bash disable=SC2154 # work is the caller's
 
 declare -A dockerfiles=() images=() users=() addresses=() pids=()
@@ -80,6 +80,7 @@ create() {
 	touch "$root"/dev/{null,urandom}
 	ln "$work/hosts" "$root/etc/hosts"
 	[[ ! ${read_only-} ]] || touch "$root.read-only"
+	echo "$(directive "$image" VOLUME) ${volumes-}" >"$root.volumes"
 	{
 		directive "$image" ENV | xargs printf '%s\0'
 		(($# == 0)) || printf '%s\0' "$@"
@@ -113,6 +114,7 @@ enter() {
 			for path in data dev/shm; do mount --bind "$root/$path" "$root/$path"; done
 			mount -o remount,bind,ro "$root"
 		fi
+		[[ -e $root.read-only ]] || for path in $(<"$root.volumes"); do mount --bind "$root$path" "$root$path"; done
 		mount -t proc proc "$root/proc"
 		for device in null urandom; do mount --bind "/dev/$device" "$root/dev/$device"; done
 		exec env -i "${@:2}"' - "$root" "${environment[@]}" \

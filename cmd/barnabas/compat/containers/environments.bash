@@ -53,6 +53,49 @@ inside apache-default kafka-broker-api-versions --bootstrap-server localhost:909
 inside apache-default nc -z localhost 9092 2>/dev/null
 stop apache-default
 
+# An init container's script, which begins before the broker listens.
+create init kafka BARNABAS_$no_delay KAFKA_LOG_DIRS=/opt/kafka/data
+resolve init
+# shellcheck disable=SC2016 # the container's shell expands these
+start init bash -c '(sleep 1; exec /entrypoint.sh /run.sh) & b=--bootstrap-server=localhost:9092
+	set -eo pipefail
+	kafka-topics $b --create --topic stock --config retention.ms=-1
+	cub kafka-ready -b localhost:9092 1 60
+	if cub kafka-ready -b localhost:9092 2 0 || kafka-topics $b --list --partitions 2; then exit 1; fi
+	kafka-cluster cluster-id $b | grep -E "^Cluster ID: .{22}$"
+	kafka-topics $b --alter --topic stock --partitions 2
+	kafka-configs $b --alter --entity-type topics --entity-name stock --delete-config retention.ms \
+		--add-config "cleanup.policy=[compact,delete],segment.ms=60000"
+	echo teapot:10 | kafka-console-producer $b --topic stock --property parse.key=true --property key.separator=:
+	{
+		kafka-topics $b --list --topic missing
+		kafka-topics $b --list --topic "sto.*"
+		kafka-console-consumer $b --topic stock --from-beginning --max-messages 1 --property print.key=true
+		kafka-topics $b --describe --topic stock | sed "s/TopicId: [^\t]*/ID/"
+	} >/tmp/output
+	mv /tmp/output /tmp/done
+	wait'
+await init test -e "$work/init/tmp/done"
+tr '\t' '|' <"$work/init/tmp/done" | diff - <(printf '%s\n' stock 'teapot|10' \
+	'Topic: stock|ID|PartitionCount: 2|ReplicationFactor: 1|Configs: cleanup.policy=compact,delete,segment.ms=60000' \
+	'|Topic: stock|Partition: '{0,1}'|Leader: 1|Replicas: 1|Isr: 1') || fail "init: unexpected output of Kafka's tools"
+stop init KILL
+echo "ok: init"
+
+# The data goes to the user's volume, whichever image the variables resemble.
+volumes=/bitnami create mounted kafka KAFKA_BROKER_ID=1
+create unmounted kafka KAFKA_CFG_NODE_ID=1
+for name in mounted:bitnami/kafka/data unmounted:var/lib/kafka/data; do
+	up "${name%:*}" $((++port)) 9092
+	[[ -e $work/${name/://}/meta.properties ]] || fail "$name holds no data: $(<"$work/${name%:*}.log")"
+	stop "${name%:*}"
+done
+cp "$work"/{unmounted,mounted}/var/lib/kafka/data/meta.properties
+code=0
+inside mounted timeout 20 /etc/kafka/docker/run 2>"$work/output" || code=$?
+((code == 2)) && grep -q ambiguous "$work/output" || fail "two data directories: exit code $code: $(<"$work/output")"
+echo "ok: volumes"
+
 # Only advertised listeners; stores by file name; client certificates.
 create apache-tls kafka KAFKA_$no_delay KAFKA_NODE_ID=1 KAFKA_ADVERTISED_LISTENERS=SSL://localhost:$((++port)) \
 	KAFKA_SSL_KEYSTORE_FILENAME=server.p12 KAFKA_SSL_{KEYSTORE,KEY,TRUSTSTORE}_CREDENTIALS=password \
@@ -82,7 +125,7 @@ denied confluent "localhost:$port" "${sasl[@]}" -Xsasl.{mechanism=PLAIN,password
 grep -q 'no effect: KAFKA_CONFLUENT_BALANCER_ENABLE$' "$work/confluent.log" || fail "no warning of an unknown variable: $(<"$work/confluent.log")"
 stop confluent
 
-user=1001:0 create bitnami kafka KAFKA_CFG_$no_delay KAFKA_CFG_NODE_ID=0 KAFKA_CFG_PROCESS_ROLES=controller,broker \
+user=1001:0 volumes=/bitnami create bitnami kafka KAFKA_CFG_$no_delay KAFKA_CFG_NODE_ID=0 KAFKA_CFG_PROCESS_ROLES=controller,broker \
 	KAFKA_CFG_CONTROLLER_QUORUM_VOTERS=0@bitnami:9093 KAFKA_CFG_CONTROLLER_LISTENER_NAMES=CONTROLLER \
 	KAFKA_CFG_LISTENERS=SASL_PLAINTEXT://:9092,CONTROLLER://:9093 KAFKA_CFG_ADVERTISED_LISTENERS=SASL_PLAINTEXT://:9092 \
 	KAFKA_CFG_LISTENER_SECURITY_PROTOCOL_MAP=CONTROLLER:SASL_PLAINTEXT,SASL_PLAINTEXT:SASL_PLAINTEXT \

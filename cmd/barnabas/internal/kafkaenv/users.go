@@ -3,6 +3,7 @@ package kafkaenv
 import (
 	"cmp"
 	"fmt"
+	"os"
 	"slices"
 	"strings"
 
@@ -12,6 +13,7 @@ import (
 const (
 	usersVariable     = "KAFKA_CLIENT_USERS"
 	passwordsVariable = "KAFKA_CLIENT_PASSWORDS"
+	formatUsersFile   = "/etc/kafka/scram-users" // NAME,PASSWORD lines from the image's kafka-storage format
 	plainModule       = "org.apache.kafka.common.security.plain.PlainLoginModule"
 )
 
@@ -32,6 +34,7 @@ func (r *reader) readUsers() {
 	for i, name := range names {
 		clients = append(clients, config.User{Name: name, Password: passwords[i]})
 	}
+	clients = append(clients, r.readFormatUsers()...)
 	if r.isBitnami {
 		r.setDefault("sasl.enabled.mechanisms", "PLAIN,SCRAM-SHA-256,SCRAM-SHA-512", bitnamiPrefix+"SASL_ENABLED_MECHANISMS")
 	}
@@ -46,6 +49,20 @@ func (r *reader) readUsers() {
 			r.addUsers(l, nodeUser{}, clients)
 		}
 	}
+}
+
+// readFormatUsers returns the users that were given to kafka-storage format with --add-scram.
+func (r *reader) readFormatUsers() (users []config.User) {
+	path := r.Root + formatUsersFile
+	if _, err := os.Stat(path); err != nil {
+		return nil
+	}
+	for line := range strings.SplitSeq(r.readFile(path, "kafka-storage format --add-scram"), "\n") {
+		if name, password, found := strings.Cut(line, ","); found {
+			users = append(users, config.User{Name: name, Password: password})
+		}
+	}
+	return users
 }
 
 // nodeUser is the user as which nodes authenticate to each other on a listener.
