@@ -4,6 +4,7 @@ import (
 	"strings"
 
 	"barnabas/core/env"
+	"barnabas/core/metadata"
 	"barnabas/core/protocol"
 	"barnabas/core/security"
 )
@@ -21,6 +22,9 @@ func (c *Controller) CreateACLs(m *protocol.CreateAclsRequest) (records []protoc
 		rule := aclOf(&m.Creations[i])
 		row := protocol.NewAclCreationResult()
 		err := checkACL(&m.Creations[i], rule)
+		if err == nil {
+			err = c.checkACLHost(rule.Host)
+		}
 		if err == nil && len(added) == maxACLsPerRequest {
 			err = apiErrorf(protocol.ErrPolicyViolation, "more than %d ACLs in one request", maxACLsPerRequest)
 		}
@@ -40,6 +44,23 @@ func (c *Controller) CreateACLs(m *protocol.CreateAclsRequest) (records []protoc
 		response.Results = append(response.Results, row)
 	}
 	return append(records, allows...), response
+}
+
+// addressRangeMetadataVersion is the first metadata.version at which every node enforces ACLs whose
+// host is a CIDR range.
+const addressRangeMetadataVersion = 32
+
+// checkACLHost rejects an address range that some node would store without enforcing it.
+func (c *Controller) checkACLHost(host string) *apiError {
+	switch level := c.image.Features.At(metadata.FeatureMetadata); {
+	case !strings.Contains(host, "/"):
+	case !security.IsAddressRange(host):
+		return apiErrorf(protocol.ErrInvalidRequest, "invalid address range %q", host)
+	case level < addressRangeMetadataVersion:
+		return apiErrorf(protocol.ErrUnsupportedVersion, "the address range %q requires metadata.version %d, but the cluster has %d; "+
+			"create one ACL per address", host, addressRangeMetadataVersion, level)
+	}
+	return nil
 }
 
 func aclOf(m *protocol.AclCreation) security.ACL {

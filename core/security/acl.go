@@ -110,18 +110,29 @@ func implies(allowed, o Operation) bool {
 	return false
 }
 
-// hostMatches reports whether an ACL's host matches an address. It compares parsed addresses,
-// because IPv6 has several notations and IPv4 addresses can be IPv4-mapped.
+// hostMatches reports whether an ACL's host, an address or a CIDR range, matches an address. It
+// compares parsed addresses, because IPv6 has several notations and IPv4 addresses can be
+// IPv4-mapped.
 func hostMatches(rule, host string) bool {
 	if rule == Wildcard || rule == host {
 		return true
 	}
-	a, err := netip.ParseAddr(rule)
+	b, err := netip.ParseAddr(host)
 	if err != nil {
 		return false
 	}
-	b, err := netip.ParseAddr(host)
-	return err == nil && a.Unmap().WithZone("") == b.Unmap().WithZone("")
+	b = b.Unmap().WithZone("")
+	if a, err := netip.ParseAddr(rule); err == nil {
+		return a.Unmap().WithZone("") == b
+	}
+	network, err := netip.ParsePrefix(rule)
+	return err == nil && (network.Contains(b) || network.Addr().Is4In6() && network.Contains(netip.AddrFrom16(b.As16())))
+}
+
+// IsAddressRange reports whether an ACL's host is a valid CIDR range.
+func IsAddressRange(host string) bool {
+	_, err := netip.ParsePrefix(host)
+	return err == nil
 }
 
 // String describes the ACL. Names come from clients, so they are quoted.

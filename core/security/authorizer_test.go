@@ -198,3 +198,30 @@ func TestWhoMayWriteToAnyTopic(t *testing.T) {
 		}
 	}
 }
+
+func TestDenyWithAnAddressRange(t *testing.T) {
+	for _, c := range []struct {
+		rule, host string
+		isDenied   bool
+	}{
+		{"127.0.0.0/8", "127.1.2.3", true},
+		{"127.0.0.1/8", "::ffff:127.1.2.3", true},
+		{"127.0.0.0/8", "128.0.0.1", false},
+		{"::ffff:10.0.0.0/104", "10.0.0.1", true},
+		{"fe80::/10", "fe80::1%eth0", true},
+		{"fe80::/10", "10.0.0.1", false},
+	} {
+		var rules security.Rules
+		acl := security.ACL{
+			Resource: security.ResourceTopic, Pattern: security.PatternLiteral, Name: "t", Principal: security.User("a"),
+			Host: "*", Operation: security.OperationRead, Permission: security.Allow,
+		}
+		rules.Add(acl)
+		acl.Host, acl.Permission = c.rule, security.Deny
+		rules.Add(acl)
+		who := security.Client{Principal: acl.Principal, Host: c.host}
+		if got := new(security.Authorizer).Authorize(&rules, &who, acl.Operation, acl.Resource, acl.Name); got.Allowed == c.isDenied {
+			t.Errorf("%+v: allowed is %t", c, got.Allowed)
+		}
+	}
+}

@@ -2,6 +2,7 @@ package access
 
 import (
 	"fmt"
+	"net/netip"
 	"strings"
 
 	"github.com/spf13/pflag"
@@ -44,6 +45,14 @@ func prepareACLDeny(p *cli.Program, flags *pflag.FlagSet) func() int {
 	return prepareACL(p, flags, "barnabas acl deny", security.Deny)
 }
 
+// checkHost rejects a host that no client can match. The brokers accept any name, as Kafka does.
+func checkHost(host string) error {
+	if _, err := netip.ParseAddr(host); err != nil && host != security.Wildcard && !security.IsAddressRange(host) {
+		return cli.Usagef("--host %q would match no client; want an IP address or '*'", host)
+	}
+	return nil
+}
+
 func prepareACL(p *cli.Program, flags *pflag.FlagSet, path string, permission security.Permission) func() int {
 	var f client.ClusterFlags
 	var resources aclFlags
@@ -52,6 +61,9 @@ func prepareACL(p *cli.Program, flags *pflag.FlagSet, path string, permission se
 	yes := flags.BoolP("yes", "y", false, "do not ask for confirmation, even if the ACL locks out other users")
 	return func() int {
 		rules, err := resources.parseRules(flags.Args(), permission)
+		if err == nil {
+			err = checkHost(resources.host)
+		}
 		return f.WithSession(path, err, func(s *client.Session) int {
 			unprotected, err := unprotectedResources(s, rules)
 			if err != nil {
