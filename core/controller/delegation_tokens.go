@@ -71,11 +71,8 @@ func (c *Controller) findToken(secret []byte) (*protocol.DelegationTokenRecord, 
 	if err := c.checkTokensEnabled(); err != nil {
 		return nil, err
 	}
-	key := c.options.Config.DelegationTokenKey()
-	for id, token := range c.image.Kept.Tokens.All {
-		if security.SamePassword(string(security.TokenHMAC(key, id)), string(secret)) {
-			return token, nil
-		}
+	if token := c.image.Kept.TokenByHMAC(c.options.Config.DelegationTokenKey(), secret); token != nil {
+		return token, nil
 	}
 	return nil, protocol.ErrDelegationTokenNotFound
 }

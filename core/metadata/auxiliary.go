@@ -35,6 +35,7 @@ type Kept struct {
 	rulesChanged  bool
 	usersChanged  bool
 	quotasChanged bool
+	tokenIndex    tokenIndex
 
 	// the generation of each user, which a password change keeps; see Life
 	userGenerations    ordered.Map[string, int64]
@@ -86,9 +87,11 @@ func (k *Kept) apply(m protocol.Message) (known bool, err error) {
 		k.setQuota(m)
 	case *protocol.DelegationTokenRecord:
 		k.Tokens.Set(m.TokenId, m)
+		k.tokenIndex.add(m.TokenId)
 		k.usersChanged = true
 	case *protocol.RemoveDelegationTokenRecord:
 		k.Tokens.Delete(m.TokenId)
+		k.tokenIndex.remove(m.TokenId)
 		k.usersChanged = true
 	case *protocol.RegisterControllerRecord:
 		k.Controllers.Set(m.ControllerId, m)
