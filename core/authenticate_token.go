@@ -5,6 +5,7 @@ import (
 	"errors"
 	"time"
 
+	"barnabas/core/api"
 	"barnabas/core/mutant"
 	"barnabas/core/security"
 	"barnabas/core/task"
@@ -49,7 +50,7 @@ func (l *authenticator) tokenIdentity(id string) (*wire.Identity, error) {
 	switch {
 	case leftMs <= 0:
 		return nil, errTokenExpired
-	case owner.Type != security.UserType || b.options.Settings.IsNodeIdentity(owner.Name): // Kafka may have created it
+	case owner.Type != security.UserType || api.IsNodeIdentity(&b.env, b.options.Settings, owner.Name): // Kafka may have created it
 		return nil, errTokenOwner
 	}
 	return &wire.Identity{

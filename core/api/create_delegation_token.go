@@ -25,7 +25,7 @@ func (h *Handlers) createDelegationToken(r *wire.Request, m *protocol.CreateDele
 		h.reject(r, err)
 		return
 	}
-	if err := checkTokenOwner(h.options.Settings(), tokenOwner(m, r.Client().Principal)); err != nil {
+	if err := checkTokenOwner(&h.env, h.options.Settings(), tokenOwner(m, r.Client().Principal)); err != nil {
 		h.logRejection(r, err)
 		h.reject(r, err)
 		return
@@ -57,9 +57,36 @@ func authorizeCreateToken(g *Guard, r *wire.Request, m protocol.Message) error {
 	return nil
 }
 
+// IsNodeIdentity reports whether nodes may have the user's name on each other's listeners, by SASL
+// or by this node's certificates.
+func IsNodeIdentity(e *env.Env, s *config.Settings, name string) bool {
+	listeners := append(s.ControllerListeners(), s.ControllerListener())
+	if s.IsBroker() {
+		listeners = append(listeners, s.Listeners()[s.InterBroker()])
+	}
+	for _, l := range listeners {
+		if l.Protocol != config.TLS || e.Subjects == nil {
+			continue
+		}
+		mapper, err := security.ParsePrincipalMapper(s.ListenerValue(l.Name, "ssl.principal.mapping.rules"))
+		if err != nil {
+			continue // an open listener has valid rules
+		}
+		for _, subject := range e.Subjects(l.Name) {
+			if subject == env.EmptySubject {
+				subject = ""
+			}
+			if own, err := mapper.Name(subject); err == nil && own == name {
+				return true
+			}
+		}
+	}
+	return s.IsNodeIdentity(name)
+}
+
 // checkTokenOwner rejects a token that would have a node's identity.
-func checkTokenOwner(s *config.Settings, owner security.Principal) error {
-	if s.IsNodeIdentity(owner.Name) {
+func checkTokenOwner(e *env.Env, s *config.Settings, owner security.Principal) error {
+	if IsNodeIdentity(e, s, owner.Name) {
 		return fmt.Errorf("%w: %q is reserved for the cluster's nodes and cannot own a token; name another owner",
 			protocol.ErrDelegationTokenAuthorizationFailed, owner.Name)
 	}
@@ -82,7 +109,7 @@ func decideCreateToken(
 	owner, id := tokenOwner(m, requester), newTokenID(s.Env().Secrets)
 	token, err := s.Controller().CreateToken(m, id, owner, requester, s.Env().Clock.Wall())
 	if err == nil {
-		err = checkTokenOwner(s.Settings(), owner)
+		err = checkTokenOwner(s.Env(), s.Settings(), owner)
 	}
 	if err != nil {
 		done(&protocol.CreateDelegationTokenResponse{ErrorCode: CommitErrorCode(err)})

@@ -31,6 +31,9 @@ type Env struct {
 	// Elapsed returns the real time spent in the current step. It is for metrics only and must not
 	// influence any decision. Nil means that steps take no time, as in the simulator.
 	Elapsed func() time.Duration
+	// Subjects returns the subjects of this node's own certificates for a listener, in the format of
+	// Conn.Peer. It is nil if the node has no certificates.
+	Subjects func(listener string) []string
 }
 
 // Timestamp is wall-clock time in milliseconds since the Unix epoch, the unit of Kafka's records.

@@ -214,6 +214,14 @@ func (k *Reloader) Subject(state *tls.ConnectionState) string {
 	return cmp.Or(Subject(state.PeerCertificates[0]), env.EmptySubject)
 }
 
+// OwnSubjects returns the subjects of the key store's certificates.
+func (k *Reloader) OwnSubjects() (subjects []string) {
+	for _, pair := range k.current.Load().keys {
+		subjects = append(subjects, cmp.Or(Subject(pair.Leaf), env.EmptySubject))
+	}
+	return subjects
+}
+
 // Expires returns the earliest expiry of the listener's certificates.
 func (k *Reloader) Expires() time.Time {
 	var soonest time.Time

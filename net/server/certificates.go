@@ -84,6 +84,16 @@ func (c *certificates) byListener() map[string]net.TLS {
 	return all
 }
 
+// subjects implements env.Env.Subjects.
+func (c *certificates) subjects(listener string) []string {
+	for _, k := range c.listeners {
+		if k.listener.Name == listener {
+			return k.OwnSubjects()
+		}
+	}
+	return nil
+}
+
 // reloadInterval is how often certificates are reloaded, so that a renewal needs no signal to the
 // broker.
 const reloadInterval = 10 * time.Second

@@ -153,3 +153,16 @@ func TestMappingRulesOfOneListener(t *testing.T) {
 		t.Errorf("the mapped principal is not a super user: %v", err)
 	}
 }
+
+func TestNodeCertificateCannotOwnAToken(t *testing.T) {
+	ca := newCA(t)
+	b := brokertest.Start(t, "listeners=SSL://127.0.0.1:0", "ssl.client.auth=required", "ssl.keystore.location="+ca.KeyStoreFile,
+		"ssl.truststore.location="+ca.CAFile, "ssl.principal.mapping.rules=RULE:^CN=(.*)$/$1/U", "delegation.token.secret.key=key")
+	admin := newAdmin(t, b.Address(), kgo.DialTLSConfig(clientTLS(t, ca, ca)))
+	if _, err := admin.CreateDelegationToken(t.Context(), kadm.CreateDelegationToken{}); !errors.Is(err, kerr.DelegationTokenAuthorizationFailed) {
+		t.Errorf("a token for the node: got %v", err)
+	}
+	if _, err := admin.CreateDelegationToken(t.Context(), kadm.CreateDelegationToken{Owner: &kadm.Principal{Type: "User", Name: "ann"}}); err != nil {
+		t.Errorf("a token for another user: %v", err)
+	}
+}

@@ -132,6 +132,7 @@ func (s *Server) Run(stop <-chan struct{}) error {
 		faults = s.options.Faults.Of(int32(settings.Int("node.id")))
 	}
 	world, isReady := s.host.Env(files, s.network), func(string) {}
+	world.Subjects = certificates.subjects
 	if s.store != nil {
 		world.Store = s.store.OnLoop(s.host)
 	}
