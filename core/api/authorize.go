@@ -104,6 +104,11 @@ func (g *Guard) AllowsCluster(r *wire.Request, o Operation) bool {
 	return g.authorize(r, o, ResourceCluster, ClusterName)
 }
 
+// MayReplicate reports whether the client would be granted ClusterAction, without logging a denial.
+func (g *Guard) MayReplicate(r *wire.Request) bool {
+	return g.OnDryRun != nil || g.isClusterAuthorized(r, OperationClusterAction)
+}
+
 func (g *Guard) isClusterAuthorized(r *wire.Request, o Operation) bool {
 	return g.isAuthorized(r, o, ResourceCluster, ClusterName)
 }

@@ -22,12 +22,13 @@ import (
 //
 // A follower's Fetch never waits and comes on top, because slow consumers must not shrink the ISR.
 type backlog struct {
-	server      *Server
-	maxBytes    int64 // 0 means unlimited
-	bytes       int64
-	connections []*Connection // the connections with unsent responses
-	waiting     ordered.Queue[func()]
-	timer       *task.Timer
+	server       *Server
+	maxBytes     int64 // 0 means unlimited
+	bytes        int64
+	connections  []*Connection // the connections with unsent responses
+	waiting      ordered.Queue[func()]
+	timer        *task.Timer
+	mayReplicate func(*Request) bool // see Limits.MayReplicate
 }
 
 // slowClientTimeout is how long a client may read nothing while the backlog is full.
@@ -83,17 +84,21 @@ func (b *backlog) remove(c *Connection, bytes int) {
 	}
 }
 
-// isFollowerFetch reports whether a request is a Fetch with a replica ID. The handler returns no
-// records for it unless the client may act as a broker.
-func isFollowerFetch(facts *Facts) bool {
+// isFollowerFetch reports whether a request is a Fetch with a replica ID from a client that may act
+// as a broker.
+func (c *Connection) isFollowerFetch(facts *Facts) bool {
 	m, ok := facts.Message.(*protocol.FetchRequest)
-	return ok && max(m.ReplicaId, m.ReplicaState.ReplicaId) >= 0
+	if !ok || max(m.ReplicaId, m.ReplicaState.ReplicaId) < 0 {
+		return false
+	}
+	mayReplicate := c.server.backlog.mayReplicate
+	return mayReplicate == nil || mayReplicate(&Request{Header: facts.Header, Message: m, Facts: facts, connection: c})
 }
 
 // blocks reports whether a request must wait. If so, the connection is resumed when there is room.
 func (b *backlog) blocks(c *Connection, key int16, facts *Facts) bool {
 	short := c.unsentBytes == 0 && (key == protocol.KeyProduce || key != protocol.KeyFetch && b.bytes < b.maxBytes+b.maxBytes/8)
-	if !b.isFull() || short || isFollowerFetch(facts) {
+	if !b.isFull() || short || c.isFollowerFetch(facts) {
 		return false
 	}
 	if !c.awaitsBacklog {
@@ -140,7 +145,7 @@ func (b *backlog) closeSlowest() {
 // If so, again is called when there may be room.
 func (r *Request) AwaitBacklog(again func()) bool {
 	b := &r.connection.server.backlog
-	if !b.isFull() || isFollowerFetch(r.Facts) {
+	if !b.isFull() || r.connection.isFollowerFetch(r.Facts) {
 		return false
 	}
 	b.waiting.Push(again)

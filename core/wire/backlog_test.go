@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"barnabas/core/protocol"
+	"barnabas/core/wire"
 	"barnabas/sim/simnet"
 )
 
@@ -194,5 +195,19 @@ func TestFollowerFetchesPassAFullBacklog(t *testing.T) {
 	w.dial().sendRequests("F")
 	if w.keys() != "F" || w.started[0].AwaitBacklog(func() {}) {
 		t.Fatalf("%q started; want only the follower's fetch, and that it need not wait", w.keys())
+	}
+}
+
+func TestReplicaIDWithoutClusterActionWaitsForTheBacklog(t *testing.T) {
+	w := newHarness(t)
+	w.maxUnsentBytes = 1 << 20
+	w.mayReplicate = func(r *wire.Request) bool { return r.Client().Principal.Name != "ANONYMOUS" }
+	w.serve(-1, true)
+	w.stalledClient(1 << 20)
+	m := protocol.NewFetchRequest()
+	m.ReplicaState.ReplicaId = 2
+	w.dial().send(request(m, 1))
+	if w.keys() != "" {
+		t.Fatalf("started requests: got %q, want none", w.keys())
 	}
 }

@@ -25,6 +25,7 @@ type harness struct {
 	lastAccepted     env.ConnHandler // the handler of the last accepted connection
 	// maxUnsentBytes limits the unsent response bytes of all connections. 0 means no limit.
 	maxUnsentBytes int64
+	mayReplicate   func(*wire.Request) bool
 	// respondsImmediately makes the handler respond in the step in which a request arrives.
 	respondsImmediately bool
 	// elapsed returns the time spent in the current step. If it is nil, steps take no time.
@@ -72,7 +73,7 @@ func connOptions() env.ConnOptions {
 // serve returns a server that appends requests to w.started. It calls Serve if atOnce is set.
 func (w *harness) serve(idleMax time.Duration, atOnce bool) *wire.Server {
 	e := w.env(w.serverNode)
-	s := wire.NewServer(e, wire.Limits{IdleMax: idleMax, UnsentBytesMax: w.maxUnsentBytes}, func(r *wire.Request) {
+	s := wire.NewServer(e, wire.Limits{IdleMax: idleMax, UnsentBytesMax: w.maxUnsentBytes, MayReplicate: w.mayReplicate}, func(r *wire.Request) {
 		w.started = append(w.started, r)
 		if w.respondsImmediately {
 			w.respond(r)

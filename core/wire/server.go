@@ -56,6 +56,9 @@ type Limits struct {
 	// UnsentBytesMax bounds the unsent responses of all connections together. Zero or less means
 	// unlimited.
 	UnsentBytesMax int64
+	// MayReplicate reports whether the client of a Fetch with a replica ID may act as a broker, which
+	// exempts the request from UnsentBytesMax. Nil means that every client may.
+	MayReplicate func(*Request) bool
 }
 
 // NewServer returns a server that hands requests to handle.
@@ -65,6 +68,7 @@ func NewServer(e env.Env, limits Limits, handle Handler) *Server {
 		elapsed: e.Elapsed, maxWaitingBytes: int64(e.Limits.Of(env.LimitQueuedBehindPoll)), maxUnsentBytes: e.Limits.Of(env.LimitUnsent),
 	}
 	s.backlog.server, s.backlog.maxBytes = s, max(0, limits.UnsentBytesMax)
+	s.backlog.mayReplicate = limits.MayReplicate
 	return s
 }
 
