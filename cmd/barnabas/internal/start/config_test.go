@@ -68,3 +68,11 @@ func TestListenWarnsWhenItReplacesListeners(t *testing.T) {
 		}
 	}
 }
+
+// Without an interval, every member that joins a large group reassigns all of it.
+func TestDevKeepsAssignmentIntervals(t *testing.T) {
+	p := newTestProgram()
+	if code := p.Run(strings.Fields("config show --dev --overrides")); code != 0 || strings.Contains(p.Out.String(), "assignment.interval") {
+		t.Errorf("exit %d\n%s%s", code, p.Out.String(), p.Err.String())
+	}
+}

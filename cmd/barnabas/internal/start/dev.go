@@ -17,9 +17,6 @@ func devDefaults() (pairs []config.Pair) {
 		{"journal.segment.bytes", "2097152"}, // startup preallocates the first segment
 		{"group.initial.rebalance.delay.ms", "0"},
 		{"group.streams.initial.rebalance.delay.ms", "0"},
-		{"group.consumer.assignment.interval.ms", "0"},
-		{"group.share.assignment.interval.ms", "0"},
-		{"group.streams.assignment.interval.ms", "0"},
 		{"offsets.topic.num.partitions", "1"},
 		{"transaction.state.log.num.partitions", "1"},
 		{"share.coordinator.state.topic.num.partitions", "1"},
