@@ -2,6 +2,7 @@ package config
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 )
 
@@ -12,6 +13,14 @@ const (
 	// StandardAuthorizer is the class name of Kafka's KRaft authorizer, whose behavior is built in.
 	StandardAuthorizer = "org.apache.kafka.metadata.authorizer.StandardAuthorizer"
 )
+
+// zooKeeperAuthorizers are the authorizers of Kafka's ZooKeeper mode, whose rules are those of
+// StandardAuthorizer.
+var zooKeeperAuthorizers = []string{"kafka.security.authorizer.AclAuthorizer", "kafka.security.auth.SimpleAclAuthorizer"}
+
+func (s *Settings) hasZooKeeperAuthorizer() bool {
+	return slices.Contains(zooKeeperAuthorizers, s.String(authorizerConfig)) && findPair(s.ignored, "zookeeper.connect") != nil
+}
 
 // HasAuthorizer reports whether ACLs are enforced.
 func (s *Settings) HasAuthorizer() bool { return s.String(authorizerConfig) != "" }
@@ -32,7 +41,7 @@ func (s *Settings) SuperUsers() (all []string) {
 // checkAuthorizer rejects any other authorizer class. Ignoring it would admit the clients that it
 // denies.
 func (s *Settings) checkAuthorizer() error {
-	if class := s.String(authorizerConfig); class != "" && class != StandardAuthorizer {
+	if class := s.String(authorizerConfig); class != "" && class != StandardAuthorizer && !s.hasZooKeeperAuthorizer() {
 		return fmt.Errorf("%s: Java classes cannot be loaded; the only supported authorizer is %s", s.describe(authorizerConfig), StandardAuthorizer)
 	}
 	for _, user := range s.SuperUsers() {
@@ -41,6 +50,14 @@ func (s *Settings) checkAuthorizer() error {
 		}
 	}
 	return nil
+}
+
+func (s *Settings) warnZooKeeperACLs() []Warning {
+	if !s.hasZooKeeperAuthorizer() {
+		return nil
+	}
+	return []Warning{Warning(s.String(authorizerConfig) + " is replaced by the standard authorizer; " +
+		"ACLs in ZooKeeper are not read, so create them again")}
 }
 
 // warnDryRun warns that authorizer.trial disables ACL enforcement.

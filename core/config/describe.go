@@ -10,7 +10,8 @@ type Description struct {
 	Source   DescribedSource
 	Type     Type
 	Meaning  string
-	// IsSensitive hides the value whatever its type: a config provider supplied it.
+	// IsSensitive hides the value whatever its type: a config provider supplied it, or it is a URL
+	// with credentials.
 	IsSensitive bool
 	// Synonyms are the possible sources of the value, highest precedence first. The first one is in
 	// effect.
@@ -44,7 +45,7 @@ func (s *Settings) Describe() []Description {
 		e := &s.values[i]
 		all[i] = Description{
 			Name: row.Name, Value: e.text, HasValue: e.isExplicit || !row.hasNullDefault(), Type: row.Rule.Type, Meaning: row.Meaning,
-			Synonyms: s.synonyms(Synonym{row.Name, 1}), Source: SourceDefault, IsSensitive: e.isProvidedText(row),
+			Synonyms: s.synonyms(Synonym{row.Name, 1}), Source: SourceDefault, IsSensitive: e.mayBeSecret(row),
 		}
 		if e.isExplicit {
 			all[i].Source = all[i].Synonyms[0].Source

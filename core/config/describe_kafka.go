@@ -73,7 +73,8 @@ func (s *Settings) DescribeIgnored() []Description {
 func (s *Settings) describeIgnored(row ignoredRow) Description {
 	d := Description{Name: row.name, Type: row.kind, Meaning: NoEffect, Source: SourceDefault}
 	if p := findPair(s.ignored, row.name); p != nil {
-		d.Synonyms, d.IsSensitive = []DescribedSynonym{{row.name, p.Value, SourceBroker}}, p.Origin.Reference != ""
+		d.Synonyms = []DescribedSynonym{{row.name, p.Value, SourceBroker}}
+		d.IsSensitive = p.Origin.Reference != "" || redactURL(row.name, p.Value) != p.Value
 	}
 	if row.defaultValue != null && row.defaultValue != internal {
 		d.Synonyms = append(d.Synonyms, DescribedSynonym{row.name, row.defaultValue, SourceDefault})

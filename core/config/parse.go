@@ -8,7 +8,7 @@ import (
 
 // Parse validates the pairs and returns the settings. The last pair with a given name wins. The
 // error lists every problem on its own line, with its remedy. An unknown name in a file is only a
-// warning, because files also hold vendor and plugin configs.
+// warning, because files also hold vendor and plugin configs, unless it resembles a restriction.
 func Parse(pairs []Pair) (*Settings, []Warning, error) {
 	given := make(map[string]Pair, len(pairs))
 	var ignored []string    // in input order
@@ -16,6 +16,9 @@ func Parse(pairs []Pair) (*Settings, []Warning, error) {
 	var errs []error
 	s := &Settings{values: make([]entry, len(brokerTable))}
 	for _, p := range pairs {
+		if err := CheckNoPrivateKey(p); err != nil {
+			return nil, nil, err
+		}
 		_, _, isOfListener := splitListenerOverride(p.Name)
 		_, _, isJAAS := splitJAASName(p.Name)
 		switch {
@@ -26,12 +29,12 @@ func Parse(pairs []Pair) (*Settings, []Warning, error) {
 		case isJAAS:
 			s.addJAASConfig(p)
 		case isBuiltInPlugin(p), isProviderConfig(p.Name):
-		case isIgnored(p.Name), isLegacyConfig(p.Name):
+		case isIgnored(p.Name) && !isMisspelledOverride(p), isLegacyConfig(p.Name):
 			s.ignored = slices.Insert(s.ignored, 0, p) // findPair must find the last one
 			if !slices.Contains(ignored, p.Name) {
 				ignored = append(ignored, p.Name)
 			}
-		case p.Origin.Source == FromFile && !isLegacyListenAddress(p.Name, pairs):
+		case p.Origin.Source == FromFile && !isLegacyListenAddress(p.Name, pairs) && !isMisspelledRestriction(p):
 			unknownPairs = append(unknownPairs, p)
 		default:
 			errs = append(errs, unknownConfigError(p))

@@ -20,15 +20,24 @@ const (
 	ProviderAllowlist    = ".param.allowlist.pattern"
 )
 
-// conventionalProviders are recognized even if they are not declared, so that a forgotten
-// declaration does not turn a placeholder into a password.
-var conventionalProviders = []string{"env", "file", "dir", "directory"}
-
 // Placeholder is ${provider:path:key} or ${provider:key} within a value.
 type Placeholder struct{ Provider, Path, Key string }
 
-// Expand replaces each placeholder of a declared or conventional provider with the result of
-// lookup. Replacements are not expanded again.
+// cutProvider splits the text after ${ at the colon that ends a provider's name. Any plausible name
+// is recognized, so that a forgotten declaration does not turn a placeholder into a password.
+func cutProvider(text string, declared []string) (provider, rest string, found bool) {
+	for _, name := range declared {
+		if rest, found := strings.CutPrefix(text, name+":"); found {
+			return name, rest, true
+		}
+	}
+	provider = text[:len(text)-len(strings.TrimLeftFunc(text, isNameRune))]
+	rest, found = strings.CutPrefix(text[len(provider):], ":")
+	return provider, rest, found && provider != ""
+}
+
+// Expand replaces each placeholder with the result of lookup, whether or not its provider is
+// declared. Replacements are not expanded again.
 func Expand(value string, declared []string, lookup func(Placeholder) (string, error)) (string, error) {
 	var b strings.Builder
 	for {
@@ -37,13 +46,15 @@ func Expand(value string, declared []string, lookup func(Placeholder) (string, e
 		if !found {
 			return b.String(), nil
 		}
-		inside, rest, isClosed := strings.Cut(after, "}")
-		provider, variable, hasKey := strings.Cut(inside, ":")
-		isProvider := slices.Contains(declared, provider) || slices.Contains(conventionalProviders, provider)
-		if !isClosed || !hasKey || !isProvider {
+		provider, inside, isProvider := cutProvider(after, declared)
+		if !isProvider {
 			b.WriteString("${")
 			value = after
 			continue
+		}
+		variable, rest, isClosed := strings.Cut(inside, "}")
+		if !isClosed {
+			return b.String() + "${" + after, nil
 		}
 		p := Placeholder{Provider: provider, Key: variable}
 		if path, key, hasPath := strings.Cut(variable, ":"); hasPath {
@@ -104,8 +115,9 @@ func (e *entry) display(row Row) string {
 	return row.redact(e.text)
 }
 
-// isProvidedText reports whether a provider supplied free text, which may be a secret. Numbers and
-// choices from a fixed list are not secrets, and admin tools need them.
-func (e *entry) isProvidedText(row Row) bool {
-	return e.origin.Reference != "" && (row.Rule.Type == String || row.Rule.Type == List && row.Rule.Values == nil)
+// mayBeSecret reports whether the value is a URL with credentials, or free text that a provider
+// supplied. Numbers and choices from a fixed list are not secrets, and admin tools need them.
+func (e *entry) mayBeSecret(row Row) bool {
+	isText := row.Rule.Type == String || row.Rule.Type == List && row.Rule.Values == nil
+	return e.origin.Reference != "" && isText || redactURL(row.Name, e.text) != e.text
 }

@@ -22,15 +22,18 @@ func Properties(file, text string) ([]Pair, error) {
 			continue
 		}
 		at := Origin{Source: FromFile, Name: file, Line: i + 1}
+		var joined strings.Builder
 		for hasContinuation(line) {
-			line = line[:len(line)-1]
-			if i++; i == len(lines) {
-				break
+			joined.WriteString(line[:len(line)-1])
+			if line, i = "", i+1; i < len(lines) {
+				line = trimLeft(lines[i])
 			}
-			line += trimLeft(lines[i])
 		}
-		if line == "" {
+		if line = joined.String() + line; line == "" {
 			continue // only continuations of blank lines
+		}
+		if len(pairs) == maxProperties {
+			return nil, fmt.Errorf("%v: more than %d properties", at, maxProperties)
 		}
 		pair, err := readProperty(line, at)
 		if err != nil {
@@ -40,6 +43,9 @@ func Properties(file, text string) ([]Pair, error) {
 	}
 	return pairs, nil
 }
+
+// maxProperties bounds the entries of a file. Kafka has fewer than 400 broker configs.
+const maxProperties = 10_000
 
 const blanks = " \t\f"
 

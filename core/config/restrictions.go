@@ -181,6 +181,8 @@ func (s *Settings) CheckDynamicRestriction(broker, name, value string) error {
 		problem = "cannot change while a broker runs; change the static config and restart"
 	case HasPlaceholder(value, s.List(ProvidersConfig)):
 		problem = "contains a config provider placeholder, which is resolved only in static configs; set the value itself"
+	case exposesPrivateKey(name, value):
+		problem = privateKeyProblem
 	case name != strings.ToLower(name):
 		problem = "must name the listener in lower case"
 	case slices.ContainsFunc(allMechanisms, func(m string) bool { return strings.HasSuffix(scope, "."+strings.ToLower(m)) }):

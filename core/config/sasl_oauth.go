@@ -91,7 +91,7 @@ func (s *Settings) checkOAuth(listener string) error {
 func oauthLogin(url string) (*Login, error) {
 	if !strings.HasPrefix(url, fileScheme) {
 		return nil, fmt.Errorf("sasl.mechanism=%s requires sasl.oauthbearer.token.endpoint.url=file:/PATH, the file with the token; got %q",
-			oauthMechanism, url)
+			oauthMechanism, redactURL(jwksURLConfig, url))
 	}
 	return &Login{Mechanism: oauthMechanism, Token: url}, nil
 }

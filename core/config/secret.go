@@ -1,6 +1,9 @@
 package config
 
-import "strings"
+import (
+	"fmt"
+	"strings"
+)
 
 // This file redacts sensitive values: passwords, and the values of unknown configs, which may be
 // passwords too. As in Kafka, they are stored but never shown. All code that shows a config value
@@ -26,7 +29,45 @@ func (r Row) redact(text string) string {
 	if text != "" && r.Rule.Type.IsSecret() {
 		return redacted
 	}
-	return text
+	return redactURL(r.Name, text)
+}
+
+// redactURL hides the user, password and query in the value of a config that holds a URL. It does
+// not parse the URL, because a password may contain any delimiter.
+func redactURL(name, value string) string {
+	if !strings.HasSuffix(name, ".url") && !strings.HasSuffix(name, ".endpoint") {
+		return value
+	}
+	scheme, rest := "", value
+	if before, after, found := strings.Cut(value, "://"); found && isName(before) {
+		scheme, rest = before+"://", after
+	}
+	user, query := strings.LastIndexByte(rest, '@'), strings.IndexByte(rest, '?')
+	switch {
+	case query >= 0 && query < user:
+		return scheme + redacted
+	case query >= 0:
+		rest = rest[:query+1] + redacted
+	}
+	if user >= 0 && scheme != "file://" {
+		rest = redacted + rest[user:]
+	}
+	return scheme + rest
+}
+
+const privateKeyProblem = "contains a private key; only ssl.keystore.key takes one inline"
+
+func exposesPrivateKey(name, value string) bool {
+	return strings.Contains(value, "PRIVATE KEY-----") && !brokerConfigType(name).IsSecret()
+}
+
+// CheckNoPrivateKey rejects a PEM private key in a config that is not a password, such as
+// ssl.keystore.location. Messages and listings would show it.
+func CheckNoPrivateKey(p Pair) error {
+	if exposesPrivateKey(p.Name, p.Value) {
+		return fmt.Errorf("%s (%v) %s", printable(p.Name), p.Origin, privateKeyProblem)
+	}
+	return nil
 }
 
 // Redact returns a config value for display. of is the resource type.
@@ -34,7 +75,7 @@ func Redact(of int8, name, value string) string {
 	if TypeOf(of, name).IsSecret() {
 		return redacted
 	}
-	return value
+	return redactURL(name, value)
 }
 
 // TypeOf returns the type of a config, or Unknown.

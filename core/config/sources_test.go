@@ -165,7 +165,7 @@ odd\nname=1
 	}
 	s, warnings, err := Parse(given)
 	want := []Warning{"unknown configs in server.properties that have no effect: confluent.support.metrics.enable, my.reporter.interval, " +
-		`log.segmnet.bytes (line 6: did you mean log.segment.bytes?), "odd\nname"`}
+		`log.segmnet.bytes (line 6: did you mean log.segment.bytes?), line 7`}
 	if err != nil || !slices.Equal(warnings, want) || s.Int("num.partitions") != 3 {
 		t.Errorf("%v\n got %q\nwant %q", err, warnings, want)
 	}

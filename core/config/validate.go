@@ -36,7 +36,7 @@ func (s *Settings) validate(jaasFile Pair) ([]Warning, error) {
 		}
 		warnings = slices.Concat(warnings, more, s.warnPlainJWKS())
 	}
-	return slices.Concat(warnings, s.warnNoSuperUsers(), s.warnDryRun(), s.warnTieredStorage()), errors.Join(append(errs, err)...)
+	return slices.Concat(warnings, s.warnNoSuperUsers(), s.warnZooKeeperACLs(), s.warnDryRun(), s.warnTieredStorage()), errors.Join(append(errs, err)...)
 }
 
 // capDefault lowers the default of small to at most large divided by parts.

@@ -17,7 +17,7 @@ func checkPlaceholders(r *scenario.Run) {
 		forms := [][2]string{
 			{"${env:" + key + "}", "<env  " + key + ">"},
 			{"${vault:/path:" + key + "}", "<vault /path " + key + ">"},
-			{"${undeclared:" + key + "}", "${undeclared:" + key + "}"},
+			{"${undeclared:" + key + "}", "<undeclared  " + key + ">"},
 			{"${" + key + "}", "${" + key + "}"},
 		}
 		form := scenario.Pick(r, forms...)

@@ -66,6 +66,9 @@ func LoadSecurity(file string, environ []string) (s Security, err error) {
 	}
 	s.Properties = map[string]string{"ssl.endpoint.identification.algorithm": "https", "security.protocol": "PLAINTEXT"}
 	for _, p := range pairs {
+		if err := config.CheckNoPrivateKey(p); err != nil {
+			return s, cli.Usagef("--command-config: %v", err)
+		}
 		s.Properties[p.Name] = strings.TrimSpace(p.Value)
 	}
 	protocol := config.Protocol(strings.ToUpper(s.Properties["security.protocol"]))

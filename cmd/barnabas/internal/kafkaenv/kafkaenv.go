@@ -60,6 +60,9 @@ func Read(m Machine, file []config.Pair) (Config, error) {
 	r.completeListeners()
 	r.readStores()
 	r.readUsers()
+	if slices.ContainsFunc(r.Users, func(u config.User) bool { return config.HasPlaceholder(u.Password, nil) }) {
+		r.errs = append(r.errs, errors.New("the password of a SCRAM user contains a config provider placeholder, which is resolved only in configs"))
+	}
 	r.reportUnread()
 	if r.value("zookeeper.connect") != "" && r.value("controller.quorum.voters") == "" {
 		r.Warnings = append(r.Warnings, "ZooKeeper is not used, so this broker is a cluster of its own; "+

@@ -106,7 +106,13 @@ func TestReadRejects(t *testing.T) {
 		"KAFKA_ADVERTISED_HOST_NAME=a":                                     "use KAFKA_ADVERTISED_LISTENERS",
 		"KAFKA_LISTENERS=SSL://:1 KAFKA_SSL_KEY_CREDENTIALS=missing":       "KAFKA_SSL_KEY_CREDENTIALS: ",
 		"KAFKA_CFG_LISTENERS=SASL_PLAINTEXT://:1 KAFKA_CLIENT_PASSWORDS=x": "KAFKA_CLIENT_USERS has 0 entries",
-		"KAFKA_CONTROLLER_PASSWORD=x":                                      "set both KAFKA_CONTROLLER_USER and",
+		"KAFKA_AUTHORISER_CLASS_NAME=x":                                    "(did you mean authorizer.class.name?) is unknown",
+		"KAFKA_CFG_SLL_CLIENT_AUHT=x":                                      "may be meant to restrict access",
+		"KAFKA_SUPPER_USERS=x":                                             "may be meant to restrict access",
+		"KAFKA_CREATE_TOPIC_POLICY_CLASS=x":                                "may be meant to restrict access",
+		"KAFKA_AUTHORISATION_ENABLED=x":                                    "may be meant to restrict access",
+		"KAFKA_CFG_LISTENERS=SASL_PLAINTEXT://:1 KAFKA_CLIENT_USERS=a KAFKA_CLIENT_PASSWORDS=${vault:a}": "placeholder",
+		"KAFKA_CONTROLLER_PASSWORD=x": "set both KAFKA_CONTROLLER_USER and",
 	} {
 		_, err := Read(Machine{Environ: strings.Fields(variables), Root: t.TempDir()}, nil)
 		if err == nil || !strings.Contains(err.Error(), want) {

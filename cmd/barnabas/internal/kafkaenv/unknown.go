@@ -27,9 +27,17 @@ var clientPrefixes = []string{
 // addressConfigs set the address of old brokers, which had no listeners config.
 var addressConfigs = []string{"advertised.host.name", "advertised.port", "host.name", "port"}
 
-func mayRestrictAccess(name string) bool {
-	words := strings.FieldsFunc(name, func(c rune) bool { return strings.ContainsRune("._-", c) })
-	return !hasAnyPrefix(name, clientPrefixes) && slices.ContainsFunc(words, func(w string) bool { return slices.Contains(accessWords, w) })
+// isAccessWord reports whether a word is one of accessWords, or a misspelling of a long one.
+func isAccessWord(word string) bool {
+	_, isNear := config.Near(word, accessWords)
+	return slices.Contains(accessWords, word) || isNear && len(word) >= len("authorize")
+}
+
+// mayRestrictAccess reports whether an unknown name or the nearest config, if any, concerns access.
+func mayRestrictAccess(name, nearest string) bool {
+	words := strings.FieldsFunc(name+"."+nearest, func(c rune) bool { return strings.ContainsRune("._-", c) })
+	_, isNearRestriction := config.NearRestriction(name)
+	return !hasAnyPrefix(name, clientPrefixes) && (isNearRestriction || slices.ContainsFunc(words, isAccessWord))
 }
 
 // reportUnread warns of the remaining variables, and rejects those whose loss would leave the
@@ -41,12 +49,15 @@ func (r *reader) reportUnread() {
 	}
 	for _, variable := range slices.Sorted(maps.Keys(r.unread)) {
 		name, shown := configName(variable), cli.EscapeControls(variable)
-		if nearest, found := config.Near(name, known); found {
+		nearest, found := config.Near(name, known)
+		if found {
 			shown += " (did you mean " + nearest + "?)"
+		} else {
+			nearest = ""
 		}
 		switch {
 		case r.unread[variable] == "":
-		case mayRestrictAccess(name):
+		case mayRestrictAccess(name, nearest):
 			r.errs = append(r.errs, fmt.Errorf("%s is unknown and may be meant to restrict access; correct or remove it", shown))
 		case slices.Contains(addressConfigs, name) && r.value("listeners") == "":
 			r.errs = append(r.errs, fmt.Errorf("%s is no longer a Kafka config; use KAFKA_ADVERTISED_LISTENERS=PLAINTEXT://HOST:PORT", variable))

@@ -21,7 +21,8 @@ func TestResolve(t *testing.T) {
 	for _, c := range []struct{ configs, want, wantErr string }{
 		{configs: "x=a${env:A}b${f:DIR/secrets:ann}c${d:DIR:bob}", want: "ahunter2bhunter2chunter2"},
 		{configs: "x=${f:DIR/secrets:loop}", want: "${env:A}"},
-		{configs: "x=$1${name}${other:key}${env:A", want: "$1${name}${other:key}${env:A"},
+		{configs: "x=$1${name}${env:A", want: "$1${name}${env:A"},
+		{configs: "x=${other:key}", wantErr: "not declared"},
 		{configs: "x=${env:MISSING} x=overridden", want: "overridden"},
 		{configs: "unused=${vault:a:b} x=1", want: "1"},
 		{configs: "config.providers.f.param.allowed.paths=/none,DIR x=${f:DIR/secrets:ann}", want: "hunter2"},
