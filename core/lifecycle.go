@@ -36,6 +36,7 @@ func (b *Broker) joinCluster(t *task.Task) error {
 		Config:            b.options.Settings,
 		ElectionVariant:   b.options.ElectionVariant,
 		OnComparison:      b.options.OnLogComparison,
+		IsCaseInsensitive: b.env.Disk.Describe().IsCaseInsensitive,
 		IsController: func(node int32) bool {
 			return slices.ContainsFunc(b.quorum.Controllers(), func(v quorum.Voter) bool { return v.ID == node })
 		},

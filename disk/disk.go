@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"os"
 	"sync"
+	"sync/atomic"
 
 	"barnabas/core/env"
 	"barnabas/core/task"
@@ -50,6 +51,8 @@ type Disk struct {
 	permissions  permissions
 	fileSystems  fileSystems
 	stopping     chan struct{} // closed by Stop
+
+	isCaseInsensitive atomic.Bool // set by Lock
 
 	mutex sync.Mutex
 	locks []int // descriptors of lock files, open until Stop or process exit
@@ -219,7 +222,11 @@ func (d *Disk) Buffer(size int) []byte { return d.buffers.allocate(size) }
 func (d *Disk) FreeBuffer(p []byte) { d.buffers.release(p) }
 
 // Describe returns the properties of the disk's file system.
-func (d *Disk) Describe() env.DiskDescription { return d.description }
+func (d *Disk) Describe() env.DiskDescription {
+	description := d.description
+	description.IsCaseInsensitive = d.isCaseInsensitive.Load()
+	return description
+}
 
 // orCurrentDir maps the empty path to the current directory.
 func orCurrentDir(dir string) string {

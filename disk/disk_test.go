@@ -278,3 +278,24 @@ func BenchmarkWriteSync(b *testing.B) {
 		})
 	}
 }
+
+func TestLockDetectsCaseInsensitivity(t *testing.T) {
+	for _, hasAlias := range []bool{false, true} {
+		dir := t.TempDir()
+		if err := os.WriteFile(dir+"/probe", nil, 0o600); err != nil {
+			t.Fatal(err)
+		}
+		_, err := os.Stat(dir + "/PROBE")
+		want := err == nil || hasAlias
+		if err != nil && hasAlias { // imitates such a file system
+			if err := os.Symlink(".lock", dir+"/.LOCK"); err != nil {
+				t.Fatal(err)
+			}
+		}
+		h := openTestDisk(t, dir, Options{})
+		h.Run(func(s *task.Task) { must(t, s, h.Disk.Lock(dir+"/.lock")) })
+		if got := h.Disk.Describe().IsCaseInsensitive; got != want {
+			t.Errorf("IsCaseInsensitive: got %t, want %t", got, want)
+		}
+	}
+}

@@ -3,6 +3,7 @@ package disk
 import (
 	"fmt"
 	"os"
+	"path/filepath"
 	"strconv"
 	"strings"
 	"time"
@@ -39,6 +40,17 @@ func lock(path string, mode uint32, stopping <-chan struct{}) (descriptor int, e
 		closeDescriptor(descriptor)
 	}
 	return descriptor, err
+}
+
+// hasUpperCaseAlias reports whether the lock file at path is also found under its name in upper
+// case. It does not compare inodes, which some shared file systems derive from the name.
+func hasUpperCaseAlias(path string) bool {
+	if isDir(path) {
+		path += "/" + lockName
+	}
+	dir, name := filepath.Split(path)
+	_, err := os.Stat(dir + strings.ToUpper(name))
+	return err == nil
 }
 
 // acquireLock locks an open lock file. After kill -9, the kernel keeps the lock until the dead

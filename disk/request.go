@@ -134,6 +134,9 @@ func (o *request) lock() error {
 	if err != nil {
 		return err
 	}
+	if hasUpperCaseAlias(o.path) {
+		d.isCaseInsensitive.Store(true)
+	}
 	d.mutex.Lock()
 	defer d.mutex.Unlock()
 	d.locks = append(d.locks, descriptor)

@@ -37,6 +37,9 @@ type Options struct {
 	// IsController reports whether a node is a controller, which can have dynamic configs too. If
 	// it is nil, only brokers can.
 	IsController func(node int32) bool
+	// IsCaseInsensitive rejects a topic whose name differs from another's only in case, because the
+	// two would share their partition directories.
+	IsCaseInsensitive bool
 	// ElectionVariant is nil for the standard protocol.
 	ElectionVariant ElectionVariant
 	// OnComparison may be nil.

@@ -23,7 +23,7 @@ func (c *Controller) CreateTopics(m *protocol.CreateTopicsRequest) (records []pr
 	for i := range m.Topics {
 		count[m.Topics[i].Name]++
 	}
-	partitions, bytes, ctx := 0, 0, creationContext{c.brokerConfig(""), c.collidingTopics(m.Topics), c.placementBrokers()}
+	partitions, bytes, ctx := 0, 0, creationContext{c.brokerConfig(""), c.collidingTopics(m.Topics), c.topicsByLowerCase(), c.placementBrokers()}
 	for i := range m.Topics {
 		request := &m.Topics[i]
 		row := protocol.CreatableTopicResult{}
@@ -47,6 +47,9 @@ func (c *Controller) CreateTopics(m *protocol.CreateTopicsRequest) (records []pr
 			row.NumPartitions, row.ReplicationFactor = -1, -1
 		} else if row.ErrorMessage = ignoredConfigsMessage(metadata.ResourceTopic, given); !m.ValidateOnly {
 			records = append(records, topicRecords...)
+		}
+		if err == nil && ctx.byLowerCase != nil {
+			ctx.byLowerCase[strings.ToLower(request.Name)] = request.Name
 		}
 		response.Topics = append(response.Topics, row)
 	}
@@ -78,9 +81,10 @@ func checkTopicName(name string) *apiError {
 
 // creationContext is the state shared by the topics of one CreateTopics request.
 type creationContext struct {
-	defaults  *config.Settings
-	colliding map[string]string // existing topics whose names differ from a requested one only in '.' and '_'
-	brokers   []BrokerLoad      // broker loads, updated as replicas are placed
+	defaults    *config.Settings
+	colliding   map[string]string // existing topics whose names differ from a requested one only in '.' and '_'
+	byLowerCase map[string]string // see topicsByLowerCase; updated as topics are created
+	brokers     []BrokerLoad      // broker loads, updated as replicas are placed
 }
 
 func (c *Controller) createTopic(request *protocol.CreatableTopic, isDuplicate bool, row *protocol.CreatableTopicResult, index int,
@@ -97,6 +101,10 @@ func (c *Controller) createTopic(request *protocol.CreatableTopic, isDuplicate b
 	}
 	if other, ok := ctx.colliding[metricName(request.Name)]; ok {
 		return nil, apiErrorf(protocol.ErrInvalidTopicException, "topic name %q collides with %q, because metric names do not distinguish '.' from '_'", request.Name, other)
+	}
+	if other, ok := ctx.byLowerCase[strings.ToLower(request.Name)]; ok {
+		return nil, apiErrorf(protocol.ErrInvalidTopicException,
+			"topic name %q collides with %q, because the data directory's file system is case-insensitive", request.Name, other)
 	}
 	assignments, assignErr := c.assignReplicas(request, ctx.brokers)
 	if assignErr != nil {
@@ -187,6 +195,19 @@ func (c *Controller) collidingTopics(all []protocol.CreatableTopic) map[string]s
 		}
 	}
 	return colliding
+}
+
+// topicsByLowerCase returns the existing topics by their names in lower case, or nil if the file
+// system is case-sensitive.
+func (c *Controller) topicsByLowerCase() map[string]string {
+	if !c.options.IsCaseInsensitive {
+		return nil
+	}
+	topics := make(map[string]string)
+	for name := range c.image.Topics.All {
+		topics[strings.ToLower(name)] = name
+	}
+	return topics
 }
 
 // metricName returns a topic's name as it appears in Kafka's metrics.

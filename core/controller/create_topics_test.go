@@ -6,6 +6,9 @@ import (
 	"strings"
 	"testing"
 
+	"barnabas/core/config"
+	"barnabas/core/controller"
+	"barnabas/core/env"
 	"barnabas/core/protocol"
 )
 
@@ -236,5 +239,23 @@ func TestSettingsGoWithTheirTopic(t *testing.T) {
 	r.create(topic("a", 1, 1))
 	if v, ok := r.c.Image().Setting("a", "retention.ms"); ok {
 		t.Errorf("the recreated topic has the old topic's config %q", v)
+	}
+}
+
+func TestTopicNamesThatDifferInCase(t *testing.T) {
+	for isCaseInsensitive, want := range map[bool]protocol.Error{false: protocol.ErrNone, true: protocol.ErrInvalidTopicException} {
+		r := &harness{t: t, c: controller.New(env.NewRandom(1, 2), controller.Options{Config: config.Defaults(), IsCaseInsensitive: isCaseInsensitive})}
+		r.append(r.c.Bootstrap())
+		r.register(1)
+		r.append(r.c.Unfence(1))
+		r.create(topic("orders", 1, 1))
+		_, response := r.c.CreateTopics(&protocol.CreateTopicsRequest{
+			Topics: []protocol.CreatableTopic{topic("Orders", 1, 1), topic("Stock", 1, 1), topic("stock", 1, 1)},
+		})
+		for i, code := range []protocol.Error{want, protocol.ErrNone, want} {
+			if row := response.Topics[i]; row.ErrorCode != code {
+				t.Errorf("case-insensitive %t, topic %s: got %v, want %v", isCaseInsensitive, row.Name, row.ErrorCode, code)
+			}
+		}
 	}
 }

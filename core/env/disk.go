@@ -111,6 +111,9 @@ type DiskDescription struct {
 	Durable bool
 	// CanSyncAll reports whether the system implements SyncAll, including its error reporting.
 	CanSyncAll bool
+	// IsCaseInsensitive reports whether names that differ only in case denote one file, as they do by
+	// default on macOS. It is known once Lock has completed.
+	IsCaseInsensitive bool
 	// Boot identifies the current boot of the machine, or is "" if unknown. Unsynced writes remain
 	// visible as long as it is unchanged.
 	Boot string

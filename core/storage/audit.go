@@ -89,11 +89,12 @@ func (tr *trash) audit(a *assert.Audit) {
 	names := make(map[string]int)
 	for _, w := range tr.items {
 		if !w.renamed && !w.replaced {
-			names[w.partitionDir()]++
+			names[tr.dirKey(w.partitionDir())]++
 		}
 	}
 	for _, w := range tr.items {
-		if dir, n := w.partitionDir(), tr.pendingRenames[w.partitionDir()]; names[dir] != n {
+		dir := tr.dirKey(w.partitionDir())
+		if n := tr.pendingRenames[dir]; names[dir] != n {
 			a.Failf("%d files of %s await a trash rename, but the counter is %d", names[dir], dir, n)
 		}
 	}

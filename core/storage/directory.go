@@ -61,7 +61,7 @@ type Directory struct {
 
 	logs            ordered.Map[LogNumber, *Log]
 	byPartition     map[partitionKey]*Log  // the logs, indexed by partition
-	byName          map[string][]LogNumber // ascending; only the first has the partition directory
+	byName          map[string][]LogNumber // by dirKey, ascending; only the first has the partition directory
 	lastLogNumber   LogNumber
 	producerEntries int    // the sum of the logs' countedProducers
 	changedFloors   []*Log // if not empty, a timer for journalFloors is set
@@ -117,6 +117,7 @@ func Open(t *task.Task, e env.Env, o Options) (*Directory, error) {
 	if _, err := e.Disk.Lock(o.Dir + "/.lock").Wait(t); err != nil {
 		return nil, err
 	}
+	d.trash.foldsCase = e.Disk.Describe().IsCaseInsensitive
 	id, version, fresh, err := openIdentity(t, e, o)
 	if err != nil {
 		return nil, err
@@ -265,8 +266,8 @@ func (d *Directory) addLog(l *Log) {
 	if d.byPartition == nil {
 		d.byPartition, d.byName = make(map[partitionKey]*Log), make(map[string][]LogNumber)
 	}
-	if !slices.Contains(d.byName[l.Name], l.Number) {
-		d.byName[l.Name] = append(d.byName[l.Name], l.Number)
+	if name := d.trash.dirKey(l.Name); !slices.Contains(d.byName[name], l.Number) {
+		d.byName[name] = append(d.byName[name], l.Number)
 	}
 	d.byPartition[partitionKey{l.TopicID, l.Partition}] = l
 }
@@ -316,9 +317,10 @@ func (d *Directory) unregisterLog(l *Log) {
 	if key := (partitionKey{l.TopicID, l.Partition}); d.byPartition[key] == l {
 		delete(d.byPartition, key)
 	}
-	d.byName[l.Name] = slices.DeleteFunc(d.byName[l.Name], func(n LogNumber) bool { return n == l.Number })
-	if len(d.byName[l.Name]) == 0 {
-		delete(d.byName, l.Name)
+	name := d.trash.dirKey(l.Name)
+	d.byName[name] = slices.DeleteFunc(d.byName[name], func(n LogNumber) bool { return n == l.Number })
+	if len(d.byName[name]) == 0 {
+		delete(d.byName, name)
 	}
 	d.producerEntries -= l.countedProducers
 	l.setStateSize(stateSize{})

@@ -28,6 +28,8 @@ type harness struct {
 	probe   env.Probe
 	limits  env.Limits
 
+	isCaseInsensitive bool
+
 	directory *Directory
 }
 
@@ -53,6 +55,9 @@ func (r *harness) startProcess() env.Env {
 	e := r.host.Start()
 	r.loop, r.clock, e.Limits = e.Loop, e.Clock, r.limits
 	e.Random, e.Probe, e.Work = env.NewRandom(r.seed, r.starts), r.probe, env.InlineWorkers{Loop: e.Loop}
+	if r.isCaseInsensitive {
+		e.Disk = lowerCaseDisk{e.Disk}
+	}
 	return e
 }
 

@@ -86,6 +86,6 @@ func (l *Log) strayName() string {
 
 // hasPredecessor reports whether the directory with this log's name belongs to an older log.
 func (l *Log) hasPredecessor() bool {
-	numbers := l.directory.byName[l.Name]
+	numbers := l.directory.byName[l.directory.trash.dirKey(l.Name)]
 	return len(numbers) > 0 && numbers[0] < l.Number
 }

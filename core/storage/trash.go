@@ -35,17 +35,31 @@ type trash struct {
 	pendingRenames map[string]int           // partition directories with items that are not yet renamed
 	inUse          ordered.Map[string, int] // partition directories being written to, in which nothing may be renamed
 	wake           *task.Signal
+	foldsCase      bool // the file system is case-insensitive; see dirKey
 	isDeleting     bool // a task is in runTrashDeletion
 
 	// The last attempt ran out of disk space or file descriptors.
 	renameHitShortage, deletionHitShortage bool
 }
 
+// dirKey returns the key of a partition directory in maps. Names that denote one directory have one
+// key, so that a log waits for a deleted predecessor whose name differs only in case.
+func (tr *trash) dirKey(dir string) string {
+	if tr.foldsCase {
+		return strings.ToLower(dir)
+	}
+	return dir
+}
+
 // pinDir postpones renames in a partition directory until it is unpinned, because a concurrent
 // writer would recreate the old names.
-func (tr *trash) pinDir(dir string) { tr.inUse.Set(dir, tr.inUse.At(dir)+1) }
+func (tr *trash) pinDir(dir string) {
+	dir = tr.dirKey(dir)
+	tr.inUse.Set(dir, tr.inUse.At(dir)+1)
+}
 
 func (tr *trash) unpinDir(dir string) {
+	dir = tr.dirKey(dir)
 	if n := tr.inUse.At(dir) - 1; n > 0 {
 		tr.inUse.Set(dir, n)
 		return
@@ -60,7 +74,7 @@ func (tr *trash) unpinDir(dir string) {
 const pendingSequence = ^uint64(0)
 
 // blocks reports whether pending renames forbid creating the partition directory or files in it.
-func (tr *trash) blocks(dir string) bool { return tr.pendingRenames[dir] > 0 }
+func (tr *trash) blocks(dir string) bool { return tr.pendingRenames[tr.dirKey(dir)] > 0 }
 
 func (tr *trash) add(w *trashItem) {
 	tr.items = append(tr.items, w)
@@ -73,12 +87,12 @@ func (tr *trash) addPendingRename(w *trashItem) {
 	if tr.pendingRenames == nil {
 		tr.pendingRenames = make(map[string]int)
 	}
-	tr.pendingRenames[w.partitionDir()]++
+	tr.pendingRenames[tr.dirKey(w.partitionDir())]++
 }
 
 func (tr *trash) markRenamed(w *trashItem) {
 	w.renamed = true
-	dir := w.partitionDir()
+	dir := tr.dirKey(w.partitionDir())
 	if tr.pendingRenames[dir]--; tr.pendingRenames[dir] <= 0 {
 		delete(tr.pendingRenames, dir)
 	}
@@ -256,7 +270,7 @@ func (d *Directory) renameTrash(t *task.Task) error {
 	var moved []*trashItem
 	for _, w := range append([]*trashItem(nil), d.trash.items...) {
 		if w.renamed || w.replaced || w.sequence > d.journal.Marks().Durable ||
-			d.trash.inUse.At(w.partitionDir()) > 0 || d.mustYieldToClose() {
+			d.trash.inUse.At(d.trash.dirKey(w.partitionDir())) > 0 || d.mustYieldToClose() {
 			continue
 		}
 		if err := d.renameTrashItem(t, w); err != nil {
@@ -333,7 +347,7 @@ func (d *Directory) isNameReused(w *trashItem) bool {
 	if w.sequence > 0 { // discarded by this process
 		return false
 	}
-	for _, number := range d.byName[w.partitionDir()] {
+	for _, number := range d.byName[d.trash.dirKey(w.partitionDir())] {
 		l := d.logs.At(number)
 		usesName := func(s *logSegment) bool { return s.fileExists && (w.isDir || l.isFileOf(s, w)) }
 		if slices.ContainsFunc(l.segments, usesName) {
@@ -346,7 +360,7 @@ func (d *Directory) isNameReused(w *trashItem) bool {
 // isFileOf reports whether the item has the name of one of the segment's files.
 func (l *Log) isFileOf(s *logSegment, w *trashItem) bool {
 	for _, kind := range segmentKinds {
-		if w.from == l.Name+"/"+s.fileName(kind) {
+		if strings.EqualFold(w.from, l.Name+"/"+s.fileName(kind)) { // the caller has matched the directory
 			return true
 		}
 	}

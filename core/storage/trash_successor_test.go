@@ -21,9 +21,15 @@ func (largeAppendOnlyProbe) Chance(site env.BuggifyPoint) bool { return site == 
 // files. Recovery replays the drop and must not delete the new log's files, which hold the only
 // copy of its large appends.
 func TestTheFilesOfASuccessorStay(t *testing.T) {
+	t.Run("same name", func(t *testing.T) { checkSuccessorFiles(t, "t-0") })
+	t.Run("other case on a case-insensitive disk", func(t *testing.T) { checkSuccessorFiles(t, "T-0") })
+}
+
+func checkSuccessorFiles(t *testing.T, successor string) {
 	for _, files := range []bool{false, true} {
 		r := newHarness(9, simdisk.PosixMin)
 		r.probe, r.options.LargeAppendBytes = largeAppendOnlyProbe{}, 1000
+		r.isCaseInsensitive = successor != "t-0"
 		d := r.mustOpen()
 		var l *Log
 		large := newBatch(0, 1, 0, strings.Repeat("v", 4000))
@@ -40,7 +46,7 @@ func TestTheFilesOfASuccessorStay(t *testing.T) {
 		r.step(func() { d.Drop(l) })
 		r.advance(100 * time.Millisecond) // its directory has been deleted
 		r.step(func() {
-			l = d.Create(topic, 0, "t-0")
+			l = d.Create(topic, 0, successor)
 			mustAppendAsLeader(l, large, 0)
 		})
 		r.advance(time.Second)
