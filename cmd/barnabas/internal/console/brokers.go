@@ -17,11 +17,7 @@ import (
 	"barnabas/net/fault"
 )
 
-const (
-	requestTimeout = 5 * time.Second
-	// maxDecompressedBytes bounds the memory for one batch of records.
-	maxDecompressedBytes = 64 << 20
-)
+const requestTimeout = 5 * time.Second
 
 // brokerClients sends requests to single brokers.
 type brokerClients struct {
@@ -75,7 +71,7 @@ func (b *brokerClients) client(r route) (*kgo.Client, error) {
 	versions.SetMaxKeyVersion(kmsg.Fetch.Int16(), 12)
 	versions.SetMaxKeyVersion(kmsg.OffsetFetch.Int16(), 9)
 	c, err := b.flags.NewClient(kgo.SeedBrokers(r.address), kgo.ClientID(fault.ConsoleClientID), kgo.MaxVersions(versions),
-		kgo.DisableClientMetrics(), kgo.MaxDecompressBatchBytes(maxDecompressedBytes), kgo.ConnIdleTimeout(2*time.Minute))
+		kgo.DisableClientMetrics(), kgo.ConnIdleTimeout(2*time.Minute))
 	if err == nil {
 		b.clients[r] = c
 	}

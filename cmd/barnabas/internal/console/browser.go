@@ -1,7 +1,6 @@
 package console
 
 import (
-	"errors"
 	"slices"
 	"time"
 )
@@ -63,39 +62,66 @@ func (b *browser) read() ([]recordView, error) {
 }
 
 // fill reads up to n records from the edge of a window at which the page begins.
-func (b *browser) fill(p *window, n int, deadline time.Time) error {
+func (b *browser) fill(p *window, n int, deadline time.Time) (err error) {
 	low, high := p.low, p.high
-	if !b.isForward {
-		p.low = max(p.low, p.high-int64(n))
-	}
-	next := p.low
-	for next < p.high && len(p.records) < n {
-		if time.Now().After(deadline) {
-			return errors.New("reading the records takes too long; select a single partition")
-		}
-		f, err := b.console.fetch(b.topology.leader(p.id), p.id, next, browseFetchBytes, b.isReadCommitted)
-		if err != nil {
-			return err
-		}
-		if f.next <= next {
-			break
-		}
-		next = f.next
-		for _, r := range f.records {
-			if r.Offset >= p.high || len(p.records) == n {
-				next = r.Offset
-				break
-			}
-			p.records = append(p.records, newRecordView(r))
-		}
-	}
 	if b.isForward {
-		p.high = min(p.high, next)
+		p.records, p.high, err = b.readRange(p.id, low, high, n, deadline)
 	} else {
-		slices.Reverse(p.records)
+		p.records, p.low, err = b.readBackward(p.id, low, high, n, deadline)
 	}
 	p.hasMore = p.low > low || p.high < high
-	return nil
+	return err
+}
+
+// readRange returns the first n records in [low, high), and the end of the offsets that they cover.
+func (b *browser) readRange(id partitionID, low, high int64, n int, deadline time.Time) (records []recordView, end int64, err error) {
+	for low < high && len(records) < n {
+		if time.Now().After(deadline) {
+			return nil, 0, errReadTimeout
+		}
+		f, err := b.console.fetch(b.topology.leader(id), id, low, browseFetchBytes, b.isReadCommitted)
+		if err != nil {
+			return nil, 0, err
+		}
+		low, err = f.scan(deadline, func(r *recordReader) bool {
+			isWanted := r.offset < high && len(records) < n
+			if isWanted {
+				records = append(records, r.view())
+			}
+			return isWanted
+		})
+		if err != nil {
+			return nil, 0, err
+		}
+		if low == f.offset {
+			break
+		}
+	}
+	return records, min(low, high), nil
+}
+
+// readBackward returns the last n records in [low, high), newest first, and the start of the offsets
+// that they cover. Markers, aborted records and compaction leave gaps, so it reads ranges that grow
+// while they hold too few records, and shrink if they hold too many. After half of the time it
+// settles for fewer records.
+func (b *browser) readBackward(id partitionID, low, high int64, n int, deadline time.Time) (records []recordView, start int64, err error) {
+	for span := int64(n); high > low && len(records) < n; {
+		missing, from := n-len(records), max(low, high-span)
+		found, _, err := b.readRange(id, from, high, missing+1, deadline)
+		if err != nil {
+			return nil, 0, err
+		}
+		if len(found) > missing {
+			span = max(int64(missing), (high-from)/4)
+			continue
+		}
+		slices.Reverse(found)
+		records, span, high = append(records, found...), 2*(high-from), from
+		if time.Until(deadline) < browseTimeout/2 {
+			break
+		}
+	}
+	return records, high, nil
 }
 
 // merge takes records in timestamp order, and those of one partition in offset order. It stops

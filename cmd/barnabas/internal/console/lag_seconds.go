@@ -13,8 +13,10 @@ const (
 	maxTimestampFetches    = 100
 	maxTimestampFetchBytes = 4 << 20
 	maxTimestampFetchTime  = 300 * time.Millisecond
-	timestampFetchBytes    = 1 << 10 // a fetch returns the first batch even if it is larger
-	fetchWeight            = 100     // the cost of a fetch, in offsets
+	timestampFetchBytes    = 1 << 10   // a fetch returns the first batch even if it is larger
+	gapFetchBytes          = 256 << 10 // the size of the fetches after one that returned no record
+	maxGapFetches          = 3
+	fetchWeight            = 100 // the cost of a fetch, in offsets
 	maxCachedTimestamps    = 50_000
 )
 
@@ -54,17 +56,14 @@ func (c *console) measureSeconds(t *topology, s *groupLags) (fetches int) {
 		timestamp, found := c.timestamps.get(id)
 		if !found && fetches < maxTimestampFetches && bytes < maxTimestampFetchBytes && time.Since(began) < maxTimestampFetchTime {
 			fetches++
-			f, err := c.fetch(t.leader(p.id()), p.id(), p.next, timestampFetchBytes, false)
-			if err == nil && len(f.records) == 0 && f.next > p.next && f.next < p.End { // skipped a transaction marker
-				f, err = c.fetch(t.leader(p.id()), p.id(), f.next, timestampFetchBytes, false)
-			}
-			switch bytes += f.bytes; {
+			first, err := c.findUnconsumed(t, p)
+			switch bytes += first.fetchedBytes; {
 			case err != nil:
 				s.warnings.addf("lag in seconds: %v", err)
-			case len(f.records) > 0:
-				timestamp, found = f.records[0].Timestamp.UnixMilli(), true
+			case first.exists:
+				timestamp, found = first.timestamp, true
 				c.timestamps.put(id, timestamp)
-			case f.next >= p.End: // only transaction markers remain
+			case first.offset >= p.End: // only transaction markers and aborted records remain
 				timestamp, found = began.UnixMilli(), true
 			}
 		}
@@ -82,6 +81,38 @@ func (c *console) measureSeconds(t *topology, s *groupLags) (fetches int) {
 		}
 	}
 	return fetches
+}
+
+// unconsumed is the result of a search for a partition's oldest unconsumed record.
+type unconsumed struct {
+	exists            bool
+	offset, timestamp int64 // offset is where the search ended
+	fetchedBytes      int
+}
+
+// findUnconsumed skips aborted records, before which a read_committed consumer's offset can remain
+// although it has caught up. At an open transaction, or after maxGapFetches, any record counts.
+func (c *console) findUnconsumed(t *topology, p *partitionLag) (u unconsumed, err error) {
+	u.offset = p.next
+	size, isReadCommitted := int32(timestampFetchBytes), true
+	for n := 1; !u.exists && u.offset < p.End; n++ {
+		f, err := c.fetch(t.leader(p.id()), p.id(), u.offset, size, isReadCommitted)
+		if err != nil {
+			return u, err
+		}
+		u.fetchedBytes += len(f.batches)
+		u.offset, err = f.scan(time.Now().Add(requestTimeout), func(r *recordReader) bool {
+			u.exists, u.timestamp = true, r.timestamp
+			return false
+		})
+		if err != nil || !isReadCommitted {
+			return u, err
+		}
+		if isReadCommitted = u.offset > f.offset && n < maxGapFetches; isReadCommitted {
+			size = gapFetchBytes
+		}
+	}
+	return u, nil
 }
 
 // laggingPartitions returns each group's partition with the most lag, then each group's second one,

@@ -2,12 +2,13 @@ package console
 
 import (
 	"bytes"
+	"encoding/binary"
 	"encoding/json"
 	"fmt"
 	"unicode"
 	"unicode/utf8"
 
-	"github.com/twmb/franz-go/pkg/kgo"
+	"barnabas/cmd/barnabas/internal/cli"
 )
 
 // The limits on what is shown of a record.
@@ -35,17 +36,10 @@ type payload struct {
 	Text   string `json:"text"`
 	Bytes  int    `json:"bytes"`
 	Shown  int    `json:"shown"` // the number of bytes that Text represents
-}
-
-func newRecordView(r *kgo.Record) recordView {
-	v := recordView{
-		Partition: r.Partition, Offset: r.Offset, Timestamp: r.Timestamp.UnixMilli(), Key: newPayload(r.Key, maxKeyBytes),
-		Value: newPayload(r.Value, maxValueBytes), HeaderCount: len(r.Headers), IsTransactional: r.Attrs.IsTransactional(),
-	}
-	for _, h := range r.Headers[:min(len(r.Headers), maxHeaders)] {
-		v.Headers = append(v.Headers, [2]*payload{newPayload([]byte(h.Key), maxKeyBytes), newPayload(h.Value, maxKeyBytes)})
-	}
-	return v
+	// Escaped is a binary payload that is mostly text, with escapes for the other bytes.
+	Escaped string `json:"escaped,omitempty"`
+	// SchemaID is set if a binary payload starts with the header of a schema registry serializer.
+	SchemaID uint32 `json:"schema_id,omitempty"`
 }
 
 // newPayload returns nil for null.
@@ -59,12 +53,31 @@ func newPayload(data []byte, limit int) *payload {
 	}
 	isControl := func(r rune) bool { return unicode.IsControl(r) && !unicode.IsSpace(r) }
 	if !utf8.Valid(shown) || bytes.ContainsFunc(shown, isControl) {
-		shown = data[:min(len(data), maxBinaryBytes)]
-		return &payload{"binary", fmt.Sprintf("% x", shown), len(data), len(shown)}
+		return newBinaryPayload(data, shown)
 	}
-	p := &payload{"text", string(shown), len(data), len(shown)}
+	p := &payload{Format: "text", Text: string(shown), Bytes: len(data), Shown: len(shown)}
 	if start := bytes.TrimSpace(shown); len(start) > 0 && (start[0] == '{' || start[0] == '[') && json.Valid(data) {
 		p.Format = "json"
+	}
+	return p
+}
+
+// schemaHeaderBytes is the size of a schema registry header: a zero byte and the schema ID.
+const schemaHeaderBytes = 5
+
+// newBinaryPayload returns the payload of data that is not text. start is data up to its limit.
+func newBinaryPayload(data, start []byte) *payload {
+	shown := data[:min(len(data), maxBinaryBytes)]
+	p := &payload{Format: "binary", Text: fmt.Sprintf("% x", shown), Bytes: len(data), Shown: len(shown)}
+	// Registries count IDs from 1, so a large number is more likely other data.
+	if len(start) > schemaHeaderBytes && start[0] == 0 && start[1] == 0 {
+		if p.SchemaID = binary.BigEndian.Uint32(start[1:]); p.SchemaID > 0 {
+			start = start[schemaHeaderBytes:]
+		}
+	}
+	// An escape takes about four bytes, so this admits one unprintable byte in three.
+	if escaped := cli.EscapeControls(string(start)); len(escaped) <= 2*len(start) {
+		p.Escaped = escaped
 	}
 	return p
 }

@@ -91,8 +91,18 @@ func TestPayload(t *testing.T) {
 		"\x00\x00\x00\x00\x01": `{binary 00 00 00 00 01 5 5}`,
 		"a\xc3":                `{binary 61 c3 2 2}`,
 	} {
-		if got := fmt.Sprint(*newPayload([]byte(data), 8)); got != want {
+		p := newPayload([]byte(data), 8)
+		if got := fmt.Sprintf("{%s %s %d %d}", p.Format, p.Text, p.Bytes, p.Shown); got != want {
 			t.Errorf("%q: got %s, want %s", data, got, want)
+		}
+	}
+	for data, want := range map[string]string{
+		"\x00\x00\x00\x00\x07{}":   "7 {}",
+		"caf\xe9 \x1b[0m":          `0 caf\xe9 \x1b[0m`,
+		"\x00\xff\x01\x02\x03\x04": "0 ",
+	} {
+		if p := newPayload([]byte(data), maxValueBytes); fmt.Sprint(p.SchemaID, " ", p.Escaped) != want {
+			t.Errorf("%q: got %+v, want the schema ID and text %s", data, p, want)
 		}
 	}
 	if p := newPayload(make([]byte, 1<<20), maxValueBytes); p.Shown != maxBinaryBytes || p.Bytes != 1<<20 {

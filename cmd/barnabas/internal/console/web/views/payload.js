@@ -5,7 +5,15 @@ import { bytes } from "../format.js";
 import { badge } from "../widgets.js";
 
 /** @import {Child} from "../dom.js" */
-/** @typedef {{format: "text" | "json" | "binary", text: string, bytes: number, shown: number}} Payload */
+/**
+ * @typedef {object} Payload
+ * @property {"text" | "json" | "binary"} format
+ * @property {string} text
+ * @property {number} bytes
+ * @property {number} shown
+ * @property {string} [escaped]
+ * @property {number} [schema_id]
+ */
 
 const maxIndent = 20;
 
@@ -45,11 +53,12 @@ function prettyJSON(text) {
  */
 export function payloadPreview(p, maxLength) {
   if (!p?.bytes) return h("span.muted", {}, p ? "empty" : "null");
-  const isCut = p.text.length > maxLength;
+  const text = p.escaped ?? p.text;
+  const isCut = text.length > maxLength;
   return [
     p.format === "binary" && [badge("neutral", "binary"), " "],
     p.shown < p.bytes && [badge("neutral", "truncated"), " "],
-    h("code", {}, p.text.slice(0, maxLength), isCut && "…"),
+    h("code", {}, text.slice(0, maxLength), isCut && "…"),
   ];
 }
 
@@ -65,5 +74,7 @@ export function payloadDetail(title, p, ifNull) {
     h("h3", {}, title, " ", h("small", {}, `${format}, ${bytes(p.bytes)}`)),
     h("pre", {}, p.format === "json" ? prettyJSON(p.text) : p.text),
     p.shown < p.bytes && h("p.muted", {}, `Truncated to the first ${bytes(p.shown)} of ${bytes(p.bytes)}. barnabas consume prints all of it.`),
+    p.schema_id !== undefined && h("p.muted", {}, `Starts like a schema registry header with schema ID ${p.schema_id}.`),
+    p.escaped !== undefined && [h("p.muted", {}, "As text:"), h("pre", {}, p.escaped)],
   ];
 }
