@@ -19,6 +19,41 @@ type entry struct {
 	value    string
 }
 
+// changeList is an immutable list of changes, newest first, so that states share their older ones.
+// The empty list has no previous one.
+type changeList struct {
+	entry
+	previous *changeList
+	highest  int64 // the highest metadata offset, or -1
+	known    int   // the number of changes with a metadata offset
+}
+
+func noChanges() *changeList { return &changeList{entry: entry{metadata: -1}, highest: -1} }
+
+func (l *changeList) with(e entry) *changeList {
+	next := &changeList{e, l, max(l.highest, e.metadata), l.known}
+	if e.metadata >= 0 {
+		next.known++
+	}
+	return next
+}
+
+func (l *changeList) equal(other *changeList) bool {
+	for l != other && l != nil && other != nil && l.entry == other.entry {
+		l, other = l.previous, other.previous
+	}
+	return l == other
+}
+
+func (l *changeList) String() string {
+	var entries []entry
+	for ; l.previous != nil; l = l.previous {
+		entries = append(entries, l.entry)
+	}
+	slices.Reverse(entries)
+	return fmt.Sprint(entries)
+}
+
 // request is an operation on a register, with the number of known changes below its metadata
 // offset.
 type request struct {
@@ -30,26 +65,23 @@ type request struct {
 // registerModel returns the model of one register. Its state is the list of changes.
 func registerModel() porcupine.Model {
 	model := porcupine.NondeterministicModel{
-		Init: func() []any { return []any{[]entry(nil)} },
+		Init: func() []any { return []any{noChanges()} },
 		Step: func(state, input, _ any) []any {
 			r := input.(*request)
 			if r.Kind == Get {
-				return readRegister(state.([]entry), r)
+				return readRegister(state.(*changeList), r)
 			}
-			return changeRegister(state.([]entry), r)
+			return changeRegister(state.(*changeList), r)
 		},
-		Equal:             func(a, b any) bool { return slices.Equal(a.([]entry), b.([]entry)) },
+		Equal:             func(a, b any) bool { return a.(*changeList).equal(b.(*changeList)) },
 		DescribeOperation: func(input, _ any) string { return input.(*request).String() },
 		DescribeState:     func(state any) string { return fmt.Sprint(state) },
 	}
 	return model.ToModel()
 }
 
-func changeRegister(log []entry, r *request) (next []any) {
-	now, above := "", int64(-1)
-	for _, e := range log {
-		now, above = e.value, max(above, e.metadata)
-	}
+func changeRegister(log *changeList, r *request) (next []any) {
+	now, above := log.value, log.highest
 	own := r.Register.Value
 	e := entry{r.Register.Metadata, own}
 	allowed, conflicts := true, false
@@ -76,39 +108,29 @@ func changeRegister(log []entry, r *request) (next []any) {
 	}
 	if allowed && (e.metadata < 0 || e.metadata > above) {
 		if r.setOnly {
-			log = nil
+			log = noChanges()
 		}
-		next = append(next, append(slices.Clone(log), e))
+		next = append(next, log.with(e))
 	}
 	return next
 }
 
-func readRegister(log []entry, r *request) []any {
-	end, known := r.Register.Metadata, 0
-	values := []string{""} // the possible values at the end of the image
-	for _, e := range log {
-		switch {
-		case end >= 0 && e.metadata >= end:
-			if known != r.known {
-				return nil
-			}
-			return readOf(values, log, r)
-		case end < 0 || e.metadata >= 0:
-			values = []string{e.value}
-			known++
-		default:
-			values = append(values, e.value)
-		}
+func readRegister(log *changeList, r *request) []any {
+	end, image := r.Register.Metadata, log
+	for end >= 0 && image.highest >= end {
+		image = image.previous
 	}
-	if end >= 0 && known != r.known {
+	if end >= 0 && image.known != r.known {
 		return nil
 	}
-	return readOf(values, log, r)
-}
-
-func readOf(values []string, log []entry, r *request) []any {
-	if slices.Contains(values, r.Register.Value) || r.Register.Value != "" && slices.Contains(values, anyValue) {
-		return []any{log}
+	// A change without a metadata offset may lie beyond the image, so the value before it is possible too.
+	for ; image != nil; image = image.previous {
+		if image.value == r.Register.Value || r.Register.Value != "" && image.value == anyValue {
+			return []any{log}
+		}
+		if end < 0 || image.metadata >= 0 {
+			break
+		}
 	}
 	return nil
 }

@@ -15,6 +15,9 @@ import (
 // lineBytesMax limits the length of a line. It leaves room for a poll of a million runs.
 const lineBytesMax = 64 << 20
 
+// quotedBytesMax limits the input that an error message quotes.
+const quotedBytesMax = 80
+
 // Read parses a history. The format is text, with one item per line. The order is free, except that
 // partitions and clients must be declared before use, and each client's operations must be in call
 // order.
@@ -111,9 +114,15 @@ type lineReader struct {
 }
 
 func (p *lineReader) fail(format string, arguments ...any) {
-	if p.err == nil {
-		p.err = &InvalidError{p.line, fmt.Sprintf(format, arguments...)}
+	if p.err != nil {
+		return
 	}
+	for i, argument := range arguments {
+		if text, ok := argument.([]byte); ok && len(text) > quotedBytesMax {
+			arguments[i] = string(text[:quotedBytesMax]) + "..."
+		}
+	}
+	p.err = &InvalidError{p.line, fmt.Sprintf(format, arguments...)}
 }
 
 func (p *lineReader) read() {

@@ -21,6 +21,9 @@ type Windows struct {
 
 const defaultSize = 64
 
+// windowRecordsMax limits the polled records of one window, which the model holds one by one.
+const windowRecordsMax = 1 << 22
+
 func (o Windows) budget() budget { return budget{o.Steps, o.Patience} }
 
 // JudgeWindows checks each partition with Porcupine, one window of batches at a time, together with
@@ -127,11 +130,17 @@ type window struct {
 	operations []porcupine.Operation
 	clients    map[uint32]int
 	begin, end int64 // offsets
+	records    int64 // of its polls; above windowRecordsMax, operations is incomplete
 }
 
 // check checks the batches [from, to), in offset order. Windows must be checked in ascending order.
 func (w *windower) check(from, to int, limit budget) {
 	cut := w.build(from, to)
+	if cut.records > windowRecordsMax {
+		w.addFinding(LinearizabilityUnknown, cut.begin, nil, "the polls of offsets %d to %d exceed Porcupine's limit of %d records",
+			cut.begin, cut.end, windowRecordsMax)
+		return
+	}
 	switch limit.check(logModel(cut.start), cut.operations) {
 	case Illegal:
 		w.addFinding(NotLinearizable, cut.begin, cut.sends(), "no order of operations explains offsets %d to %d", cut.begin, cut.end)
@@ -211,6 +220,9 @@ func (w *windower) addObservations(cut *window, from, to int) {
 		o := &w.h.Operations[s.op]
 		if o.Kind == Latest {
 			w.addLatest(cut, from, to, o)
+		} else if total := cut.records + countBetween(o.Runs, w.ends[from], w.ends[to]); total > windowRecordsMax {
+			cut.records = total
+			return
 		} else if records := between(o.Runs, w.ends[from], w.ends[to]); len(records) > 0 {
 			w.addPoll(cut, seen, records, o)
 		}
@@ -229,6 +241,7 @@ func (w *windower) addPoll(cut *window, seen map[int64][]int, records []Run, o *
 			continue
 		}
 		if len(records) > len(l.records) {
+			cut.records += int64(len(records) - len(l.records))
 			l.records, l.from = records, records[0].Offset
 		}
 		if o.Return < known.Return {
@@ -236,6 +249,7 @@ func (w *windower) addPoll(cut *window, seen map[int64][]int, records []Run, o *
 		}
 		return
 	}
+	cut.records += int64(len(records))
 	seen[end] = append(seen[end], len(cut.operations))
 	l := &observation{kind: Poll, client: -1, from: records[0].Offset, epoch: NoEpoch, records: records}
 	cut.operations = append(cut.operations, porcupine.Operation{ClientId: int(o.Client), Input: l, Call: o.Call, Return: o.Return})
@@ -264,6 +278,14 @@ func (w *windower) addLatest(cut *window, from, to int, o *Operation) {
 		}
 	}
 	cut.operations = append(cut.operations, porcupine.Operation{ClientId: int(o.Client), Input: l, Call: o.Call, Return: o.Return})
+}
+
+// countBetween returns the number of records of the runs that lie in [from, to).
+func countBetween(runs []Run, from, to int64) (count int64) {
+	for _, r := range runs {
+		count += max(0, min(int64(r.Count), to-r.Offset)-max(0, from-r.Offset))
+	}
+	return count
 }
 
 // between returns the single records of the runs that lie in [from, to).
