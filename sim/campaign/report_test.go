@@ -50,3 +50,11 @@ func TestPlotSteps(t *testing.T) {
 		t.Errorf("got %+v, want the path %s", p, want)
 	}
 }
+
+func TestShellQuoteStaysOnOneLine(t *testing.T) {
+	for word, want := range map[string]string{"a=b": "a=b", "a b": "'a b'", "a\n'\\\x1b": `$'a\n\'\\\x1b'`} {
+		if got := shellQuote(word); got != want {
+			t.Errorf("%q: got %s, want %s", word, got, want)
+		}
+	}
+}

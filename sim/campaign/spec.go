@@ -102,9 +102,13 @@ func (s *Spec) runFlags() []string {
 
 var plainWord = regexp.MustCompile(`^[\w.,:=/+-]+$`)
 
+// shellQuote quotes a word on one line, so that the command can stand in a comment.
 func shellQuote(word string) string {
 	if plainWord.MatchString(word) {
 		return word
+	}
+	if printable(word) != word {
+		return "$'" + printable(strings.NewReplacer(`\`, `\\`, "'", `\'`).Replace(word)) + "'"
 	}
 	return "'" + strings.ReplaceAll(word, "'", `'\''`) + "'"
 }

@@ -7,6 +7,7 @@ import (
 	"runtime/debug"
 	"strings"
 
+	"barnabas/cmd/barnabas/internal/cli"
 	"barnabas/core/mutant"
 	"barnabas/sim"
 	"barnabas/sim/page"
@@ -95,7 +96,7 @@ func (p *runner) writeFailurePage(requested, path string, failurePage *page.Page
 		}
 		p.Logf("%v", err)
 	}
-	p.Logf("%s", failurePage.Sentence())
+	p.Logf("%s", cli.EscapeControls(failurePage.Sentence()))
 	p.Logf("failure report: %s", path)
 	return nil
 }

@@ -71,3 +71,16 @@ poll 0 0 30 40 ok from=0 final
 		}
 	}
 }
+
+func TestCheckEscapesTheTextOfAHistory(t *testing.T) {
+	dir := t.TempDir()
+	const text = "barnabas-history 1\npartition 0 t\x1b[31m\nclient 0 idempotent\nsend 0 0 1 2 ok 0.0@0\nsend 0 0 3 4 ok 0.1@0\n"
+	if err := os.WriteFile(dir+"/history", []byte(text), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	p := newTestProgram()
+	code := p.Run([]string{"check", dir + "/history", "--report", dir + "/page.html"})
+	if output := p.Out.String() + p.Err.String(); code != 6 || strings.Contains(output, "\x1b") {
+		t.Errorf("exit %d: %q", code, output)
+	}
+}
