@@ -67,9 +67,37 @@ func decodeBytes(file []byte) string {
 	return b.String()
 }
 
-// Read reads and decodes a file.
+const (
+	// MaxBytes limits a config, a password file or another file that is written by hand.
+	MaxBytes = 16 << 20
+	// maxUTF16Bytes limits a UTF-16 stream, which is decoded in memory.
+	maxUTF16Bytes = 256 << 20
+)
+
+// ReadBytes is os.ReadFile with a size limit, which also applies to pipes and devices.
+func ReadBytes(path string, limit int64) ([]byte, error) {
+	f, err := os.Open(path)
+	if err != nil {
+		return nil, err
+	}
+	defer f.Close()
+	if info, err := f.Stat(); err == nil && info.Size() > limit {
+		return nil, fmt.Errorf("%s has %d bytes; the limit is %d", path, info.Size(), limit)
+	}
+	return readAll(f, path, limit)
+}
+
+func readAll(r io.Reader, name string, limit int64) ([]byte, error) {
+	file, err := io.ReadAll(io.LimitReader(r, limit+1))
+	if int64(len(file)) > limit {
+		return nil, fmt.Errorf("%s exceeds the limit of %d bytes", name, limit)
+	}
+	return file, err
+}
+
+// Read reads and decodes a file of at most MaxBytes.
 func Read(path string) (string, error) {
-	file, err := os.ReadFile(path)
+	file, err := ReadBytes(path, MaxBytes)
 	if err != nil {
 		return "", err
 	}
@@ -95,7 +123,7 @@ func NewReader(r io.Reader) (*bufio.Reader, error) {
 	in := bufio.NewReader(r)
 	start, _ := in.Peek(2) // a read error is returned by the caller's next read
 	if utf16Order(start) != nil {
-		file, err := io.ReadAll(in)
+		file, err := readAll(in, "the UTF-16 text", maxUTF16Bytes)
 		if err != nil {
 			return nil, err
 		}

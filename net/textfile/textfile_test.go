@@ -51,3 +51,19 @@ func TestFirstLineAndReader(t *testing.T) {
 		}
 	}
 }
+
+func TestReadRejectsLargeFiles(t *testing.T) {
+	path := filepath.Join(t.TempDir(), "large")
+	if err := os.WriteFile(path, []byte(strings.Repeat("a", MaxBytes+1)), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	if _, err := Read(path); err == nil || !strings.Contains(err.Error(), "the limit is") {
+		t.Errorf("a file past the limit: got %v", err)
+	}
+	if file, err := ReadBytes(path, MaxBytes+1); err != nil || len(file) != MaxBytes+1 {
+		t.Errorf("a file at the limit: got %d bytes and %v", len(file), err)
+	}
+	if _, err := readAll(strings.NewReader("abc"), "pipe", 2); err == nil {
+		t.Error("a stream past the limit is accepted")
+	}
+}

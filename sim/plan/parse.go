@@ -13,21 +13,24 @@ import (
 	"barnabas/sim/simdisk"
 )
 
+// MaxBytes limits the text of a plan.
+const MaxBytes = 256 << 20
+
 // Bounds on plan values, so that a malformed plan is rejected instead of exhausting memory.
 const (
-	maxPlanBytes    = 256 << 20
 	maxBrokers      = 1000
 	maxPartitions   = 1000
 	maxDuration     = 1 << 60 * time.Nanosecond // 36 years
 	maxBatchRecords = 1 << 16
 	maxValueBytes   = 1 << 24
+	maxBatchBytes   = 1 << 27
 	maxWindowBytes  = 1 << 30
 )
 
 // Parse parses the text form of a plan. Errors include the line number.
 func Parse(input string) (*Plan, error) {
-	if len(input) > maxPlanBytes {
-		return nil, fmt.Errorf("plan has %d bytes; the maximum is %d", len(input), maxPlanBytes)
+	if len(input) > MaxBytes {
+		return nil, fmt.Errorf("plan has %d bytes; the maximum is %d", len(input), MaxBytes)
 	}
 	r := &parser{plan: &Plan{}}
 	number := 0
@@ -180,6 +183,9 @@ func (r *parser) parseSend(l *lineScanner) {
 	s.Records, s.Bytes = l.parseUnsigned(records, maxBatchRecords), l.parseUnsigned(bytes, maxValueBytes)
 	if s.Records == 0 || s.Bytes == 0 {
 		l.failf("a batch needs at least one record and one byte per record")
+	}
+	if s.Records*s.Bytes > maxBatchBytes {
+		l.failf("a batch has %d bytes; the maximum is %d", s.Records*s.Bytes, maxBatchBytes)
 	}
 	if l.accept("again") {
 		s.Again = l.duration()

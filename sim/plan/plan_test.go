@@ -61,9 +61,10 @@ func randomPlan(t *rapid.T) *Plan {
 		made.Partition = rapid.Int32Range(0, 3).Draw(t, "partition")
 		made.Idempotent = made.Acks == -1 && rapid.Bool().Draw(t, "idempotent")
 		for range rapid.IntRange(0, 4).Draw(t, "sends") {
+			records := rapid.Uint64Range(1, maxBatchRecords).Draw(t, "records")
 			made.Sends = append(made.Sends, Send{
-				ID: id.Draw(t, "id"), At: times.Draw(t, "at"), Records: rapid.Uint64Range(1, maxBatchRecords).Draw(t, "records"),
-				Bytes: rapid.Uint64Range(1, maxValueBytes).Draw(t, "bytes"), Again: times.Draw(t, "again"),
+				ID: id.Draw(t, "id"), At: times.Draw(t, "at"), Records: records,
+				Bytes: rapid.Uint64Range(1, min(maxValueBytes, maxBatchBytes/records)).Draw(t, "bytes"), Again: times.Draw(t, "again"),
 			})
 		}
 		return made
@@ -291,4 +292,11 @@ func FuzzParse(f *testing.F) {
 			t.Fatalf("%v\n%s", err, p)
 		}
 	})
+}
+
+func TestBatchSizeIsLimited(t *testing.T) {
+	const text = "barnabas plan 1\ntopic t\nclient 3 fetch-version 4\n producer 0 topic t acks 1 version 9\n  send 1 64ms 65536x16777216\n"
+	if _, err := Parse(text); err == nil || !strings.Contains(err.Error(), "a batch has 1099511627776 bytes") {
+		t.Errorf("got %v, want an error about the size of the batch", err)
+	}
 }

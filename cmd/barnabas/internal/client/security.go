@@ -8,7 +8,6 @@ import (
 	"fmt"
 	"io"
 	"net"
-	"os"
 	"slices"
 	"strings"
 	"syscall"
@@ -46,7 +45,7 @@ func LoadSecurity(file string, environ []string) (s Security, err error) {
 	if file == "" {
 		return s, nil
 	}
-	content, err := os.ReadFile(file)
+	content, err := textfile.ReadBytes(file, textfile.MaxBytes)
 	if err != nil {
 		return s, fmt.Errorf("--command-config: %w", err)
 	}

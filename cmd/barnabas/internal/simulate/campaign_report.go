@@ -4,7 +4,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"os"
 
 	"github.com/spf13/pflag"
 
@@ -36,7 +35,7 @@ func (f *reportFlags) readKnown() (engine.Known, error) {
 	if f.known == "" {
 		return nil, nil
 	}
-	file, err := os.ReadFile(f.known)
+	file, err := textfile.ReadBytes(f.known, textfile.MaxBytes)
 	if err != nil {
 		return nil, fmt.Errorf("could not read --known: %w", err)
 	}

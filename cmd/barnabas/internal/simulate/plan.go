@@ -90,7 +90,7 @@ func writePlan(path string, p *plan.Plan, comments []string) error {
 
 // readPlan parses and validates a plan file.
 func (s *Simulator) readPlan(path string) (*plan.Plan, error) {
-	file, err := os.ReadFile(path)
+	file, err := textfile.ReadBytes(path, plan.MaxBytes)
 	if err != nil {
 		return nil, fmt.Errorf("could not read the plan: %w", err)
 	}

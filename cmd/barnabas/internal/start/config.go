@@ -3,7 +3,6 @@ package start
 import (
 	"errors"
 	"fmt"
-	"os"
 	"slices"
 	"strings"
 
@@ -20,7 +19,7 @@ import (
 func (f startFlags) configPairs(environ []string) ([]config.Pair, error) {
 	var pairs []config.Pair
 	if f.configFile != "" {
-		file, err := os.ReadFile(f.configFile)
+		file, err := textfile.ReadBytes(f.configFile, textfile.MaxBytes)
 		if err != nil {
 			return nil, fmt.Errorf("could not read the config file: %w", err)
 		}
