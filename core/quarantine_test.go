@@ -45,10 +45,13 @@ func (n *node) hasPreciousIn(text string) bool {
 // A broker refuses to follow a restored controller. If a snapshot hides the divergence, it sets the
 // topics aside that the controller lacks.
 func TestARestoredControllerDeletesNoTopic(t *testing.T) {
-	for _, how := range []string{"stop", "kill", "snapshot"} {
+	for _, how := range []string{"stop", "kill", "outgrown", "snapshot"} {
 		c := newSingleVoterCluster(t)
 		controller, n := c.nodes[0], c.nodes[1]
 		backup := controller.machine.Disk.Snapshot()
+		if how == "outgrown" { // the restored controller will use this epoch again
+			c.restartWith(controller, func(*node) {})
+		}
 		c.createReplicatedTopic("t", controller, 3)
 		c.producePrecious()
 		if how == "stop" {
@@ -59,10 +62,12 @@ func TestARestoredControllerDeletesNoTopic(t *testing.T) {
 		c.nodes[2].crash(false)
 		controller.crash(true)
 		controller.machine.Disk.Restore(backup)
-		controller.setConfig("metadata.log.max.record.bytes.between.snapshots", "3000")
+		if how == "snapshot" {
+			controller.setConfig("metadata.log.max.record.bytes.between.snapshots", "3000")
+		}
 		controller.start()
 		c.advance(15 * time.Second)
-		for i := 0; how == "snapshot" && i < 80; i++ {
+		for i := 0; (how == "outgrown" || how == "snapshot") && i < 80; i++ {
 			c.createReplicatedTopic(fmt.Sprint("other", i), controller, 1)
 		}
 		n.start()

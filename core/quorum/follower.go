@@ -39,7 +39,13 @@ func (q *Quorum) runFetchLoop(t *task.Task) {
 			continue
 		}
 		reply, err := q.fetchFrom(t, leader, f)
+		if err == nil {
+			if err = q.verifyHistory(t, leader, f, reply.Message.(*protocol.FetchResponse)); err != nil {
+				reply.Release()
+			}
+		}
 		if err != nil {
+			q.verifiedEpoch = 0
 			t.Sleep(q.env.Loop.Now().Add(fetchBackoff))
 			continue
 		}

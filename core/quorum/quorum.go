@@ -122,6 +122,7 @@ type Quorum struct {
 	lastKnownLeader     int32
 	leaderEpoch         int32 // the quorum epoch that this node leads, or 0
 	isActiveLeader      bool  // the state machine has been told BecameLeader
+	verifiedEpoch       int32 // the epoch in which verifyHistory has passed on the current connection, or 0
 	caughtUp            bool  // has reached a leader's high watermark since startup
 	stateChanged        *task.Signal
 	joined              *task.Signal

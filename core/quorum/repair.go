@@ -62,26 +62,31 @@ func (q *Quorum) dialDonor(address string) *wire.Peer {
 	return wire.NewPeer(q.env, address, "raft-repair", wire.FetchResponseBytesMax)
 }
 
+// donorOn returns a donor that sends its requests on the connection.
+func (q *Quorum) donorOn(client *wire.Peer, address string) storage.Donor {
+	return func(t *task.Task, request []byte) ([]byte, error) {
+		m := protocol.NewFetchRequest()
+		m.ClusterId, m.Repair = protocol.String(q.directory.Identity.ClusterID), request
+		reply, err := client.Send(m, fetchVersion, q.options.FetchTimeout).Wait(t)
+		if err != nil {
+			return nil, fmt.Errorf("%s: %w", address, err)
+		}
+		defer reply.Release()
+		response := reply.Message.(*protocol.FetchResponse)
+		if response.ErrorCode != protocol.ErrNone {
+			return nil, fmt.Errorf("%s: %w", address, response.ErrorCode)
+		}
+		return bytes.Clone(response.Repair), nil
+	}
+}
+
 // repairRanges makes one attempt to repair the log. Errors: as for storage.Log.Repair.
 func (q *Quorum) repairRanges(t *task.Task) error {
 	var donors []storage.Donor
 	for _, address := range q.donorAddresses() {
 		client := q.dialDonor(address)
 		defer client.Close()
-		donors = append(donors, func(t *task.Task, request []byte) ([]byte, error) {
-			m := protocol.NewFetchRequest()
-			m.ClusterId, m.Repair = protocol.String(q.directory.Identity.ClusterID), request
-			reply, err := client.Send(m, fetchVersion, q.options.FetchTimeout).Wait(t)
-			if err != nil {
-				return nil, fmt.Errorf("%s: %w", address, err)
-			}
-			defer reply.Release()
-			response := reply.Message.(*protocol.FetchResponse)
-			if response.ErrorCode != protocol.ErrNone {
-				return nil, fmt.Errorf("%s: %w", address, response.ErrorCode)
-			}
-			return bytes.Clone(response.Repair), nil
-		})
+		donors = append(donors, q.donorOn(client, address))
 	}
 	if len(donors) == 0 {
 		return storage.ErrNoCopy
