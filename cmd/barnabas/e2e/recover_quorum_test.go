@@ -155,6 +155,34 @@ func TestRecoverQuorumAfterRestoringTheController(t *testing.T) {
 	}
 }
 
+// The restored controller runs alone until its log is longer than the brokers'.
+func TestRecoverQuorumAsksWhichHistoryToKeep(t *testing.T) {
+	t.Parallel()
+	c := newRecoveryCluster(t)
+	c.dedicateController()
+	c.start(1, 2, 3)
+	backup := filepath.Join(c.dir, "backup")
+	c.stop(1)
+	c.must(os.CopyFS(backup, os.DirFS(c.data(1))))
+	c.start(1)
+	c.createOrders("2")
+	c.stop(2, 3, 1)
+	c.must(os.RemoveAll(c.data(1)))
+	c.must(os.Rename(backup, c.data(1)))
+	for plan := ""; !strings.Contains(plan, "with the metadata of node 1"); {
+		c.start(1) // appends a record
+		c.stop(1)
+		var code int
+		if plan, _, code = runCLI(t, "recover-quorum", "--config", c.configs[0], "--dry-run", c.data(2), c.data(3)); code != 0 {
+			t.Fatalf("--dry-run: got exit code %d, want 0", code)
+		}
+	}
+	c.recoverQuorum(2, "choose the one to keep with --from", "--yes", c.data(2), c.data(3))
+	c.recoverQuorum(0, "with the metadata of node 2", "--yes", "--from", c.data(2), c.data(3))
+	c.start(1, 2, 3)
+	c.produceAndVerify()
+}
+
 func TestRecoverQuorumOfACorruptSoleVoter(t *testing.T) {
 	t.Parallel()
 	c := newRecoveryCluster(t)

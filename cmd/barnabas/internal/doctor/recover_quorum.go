@@ -25,7 +25,8 @@ List every survivor, including brokers.
 
 The command compares the metadata logs, prints what would be lost, and asks for confirmation. It
 then archives all of them in the controller's directory, gives that node the metadata of the longest
-log, and makes it the only voter. No partition log is changed.
+log, and makes it the only voter. No partition log is changed. If that log lacks topics that another
+node has committed in a different history, --from must choose between them.
 
 Start that controller first, then the other nodes, and add voters with barnabas cluster voter add.
 A voter that was given up as lost must return with an empty directory.
@@ -65,6 +66,9 @@ func prepareRecover(p *cli.Program, flags *pflag.FlagSet) func() int {
 		}
 		if code := p.Print(plan.describe()); code != cli.ExitOK || f.dryRun {
 			return code
+		}
+		if err := plan.checkUnambiguous(); err != nil && f.from == "" {
+			return p.FailUsage(recoverPath, err)
 		}
 		if err := p.Confirm(f.yes, "rebuild the quorum?"); err != nil {
 			return p.FailUsage(recoverPath, err)
@@ -132,6 +136,18 @@ func (plan *recoveryPlan) add(dir string) (*quorum.Survivor, error) {
 		return nil, fmt.Errorf("%s belongs to cluster %q, but %s to cluster %q", dir, s.ClusterID, plan.dirs[0], first.ClusterID)
 	}
 	return s, nil
+}
+
+// checkUnambiguous returns an error if a survivor has committed another history than the source,
+// with topics of its own. The longer log may then be that of a restored controller.
+func (plan *recoveryPlan) checkUnambiguous() error {
+	for i, s := range plan.Survivors {
+		if s.FirstMissingFrom(plan.Source) < s.Committed && len(plan.MissingTopics(s)) > 0 {
+			return cli.Usagef("nodes %d and %d have committed different metadata: choose the one to keep with --from %s or --from %s",
+				s.NodeID, plan.Source.NodeID, plan.dirs[i], plan.dirs[slices.Index(plan.Survivors, plan.Source)])
+		}
+	}
+	return nil
 }
 
 // describe returns the comparison of the logs, and what the recovery would lose.
