@@ -9,6 +9,7 @@ import (
 
 	"barnabas/core/config"
 	"barnabas/core/env"
+	"barnabas/core/protocol"
 	"barnabas/core/storage"
 )
 
@@ -123,4 +124,69 @@ func TestRetentionFreesTheFullDisksOfAllReplicas(t *testing.T) {
 		c.wait("retention frees the disk", func() bool { return hasRemovedRecords(n) && !n.broker.Directory().IsFull() })
 	}
 	c.wait("produce succeeds again", func() bool { return c.produce("t", "last") })
+}
+
+// All replicas measure ages from the leader's timestamps, also after its clock was corrected.
+func TestOneSlowClockExpiresNoNewRecords(t *testing.T) {
+	c := newCluster(t, 1, 3,
+		config.Pair{Name: "log.retention.check.interval.ms", Value: "1000"},
+		config.Pair{Name: "log.message.timestamp.type", Value: "LogAppendTime"},
+		config.Pair{Name: "offsets.topic.num.partitions", Value: "1"},
+		config.Pair{Name: "offsets.retention.check.interval.ms", Value: "1000"})
+	c.awaitAllReady()
+	c.createAssigned("t", 1, 2, 3)
+	c.request(c.nodes[0], &protocol.FindCoordinatorRequest{CoordinatorKeys: []string{"g"}})
+	c.commitOffset("t", 1, "")
+	for _, topic := range []string{"t", "__consumer_offsets"} {
+		slow := c.leader(topic)
+		slow.clockShift = -30 * 24 * time.Hour
+		c.advance(2 * time.Second)
+		if topic != "t" {
+			c.commitOffset("t", 900, "")
+		} else if !c.produce("t", "new") {
+			t.Fatal("the record was rejected")
+		}
+		slow.clockShift = 0
+		for _, n := range c.nodes {
+			c.restartWith(n, func(*node) {})
+		}
+		c.advance(20 * time.Second)
+	}
+	if start := c.leader("t").log("t").Start(); start != 0 {
+		t.Errorf("log start offset: got %d, want 0", start)
+	}
+	if got := c.committedOffset("t"); got != 900 {
+		t.Errorf("committed offset: got %d, want 900", got)
+	}
+}
+
+func TestOneCoordinatorsConfigOrClockExpiresNoOffsets(t *testing.T) {
+	for name, cause := range map[string]func(*node){
+		"config": func(n *node) { n.setConfig("offsets.retention.minutes", "1") },
+		"clock":  func(n *node) { n.clockShift = 30 * 24 * time.Hour },
+	} {
+		t.Run(name, func(t *testing.T) {
+			c := newCluster(t, 1, 3,
+				config.Pair{Name: "offsets.topic.num.partitions", Value: "1"},
+				config.Pair{Name: "offsets.retention.check.interval.ms", Value: "1000"},
+				config.Pair{Name: "leader.imbalance.check.interval.seconds", Value: "5"})
+			c.awaitAllReady()
+			c.createAssigned("t", 1, 2, 3)
+			c.request(c.nodes[0], &protocol.FindCoordinatorRequest{CoordinatorKeys: []string{"g"}})
+			c.commitOffset("t", 900, "")
+			wrong := c.leader("__consumer_offsets")
+			c.restartWith(wrong, cause)
+			c.wait("the broker is the coordinator again", func() bool { return c.leader("__consumer_offsets") == wrong })
+			c.advance(70 * time.Second)
+			if got := c.committedOffset("t"); got != 900 {
+				t.Fatalf("committed offset: got %d, want 900", got)
+			}
+			for _, n := range c.nodes {
+				if n != wrong {
+					c.restartWith(n, cause)
+				}
+			}
+			c.wait("the offset expires once all agree", func() bool { return c.committedOffset("t") == -1 })
+		})
+	}
 }

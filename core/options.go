@@ -134,6 +134,18 @@ func logConfig(topic string, t config.TopicSettings) storage.LogConfig {
 	return c
 }
 
+// replicaLogConfig is logConfig with the retention of the topic's coordinator, if it has one.
+func (b *Broker) replicaLogConfig(topic string) storage.LogConfig {
+	c := logConfig(topic, b.topicConfig(topic))
+	switch topic {
+	case protocol.ConsumerOffsets.String():
+		c.StateRetention = offsetsRetention(b.options.Settings)
+	case protocol.TransactionState.String():
+		c.StateRetention = b.options.Settings.Duration("transactional.id.expiration.ms")
+	}
+	return c
+}
+
 // checkMessageBytes logs a warning if a topic allows larger batches than the journal accepts. Such
 // a topic was created under a different broker config, or by Kafka.
 func (b *Broker) checkMessageBytes(t *metadata.Topic) {
@@ -216,7 +228,7 @@ func (b *Broker) replicaOptions() replica.Options {
 			return ok && !broker.Fenced && !broker.Stopping
 		},
 		MinISROf:            func(topic string) int { return b.topicConfig(topic).Int("min.insync.replicas") },
-		LogConfigOf:         func(topic string) storage.LogConfig { return logConfig(topic, b.topicConfig(topic)) },
+		LogConfigOf:         b.replicaLogConfig,
 		ProduceConfigOf:     func(topic string) replica.ProduceConfig { return batchRules(b.topicConfig(topic)) },
 		ThrottledReplicasOf: func(topic string) replica.ThrottledReplicas { return throttledReplicas(b.topicConfig(topic)) },
 		LeaderRate:          func() int64 { return b.config.Long("leader.replication.throttled.rate") },

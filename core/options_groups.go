@@ -42,7 +42,7 @@ func (b *Broker) groupOptions() api.GroupOptions {
 			MinSessionTimeout: s.Duration("group.min.session.timeout.ms"), MaxSessionTimeout: s.Duration("group.max.session.timeout.ms"),
 			InitialRebalanceDelay: s.Duration("group.initial.rebalance.delay.ms"), MaxSize: s.Int("group.max.size"),
 			MaxMetadataBytes:  s.Int("offset.metadata.max.bytes"),
-			Retention:         time.Duration(s.Int("offsets.retention.minutes")) * time.Minute,
+			Retention:         offsetsRetention(s),
 			RetentionInterval: s.Duration("offsets.retention.check.interval.ms"),
 			MaxGroupBytes:     func() int { return batchMax - batchMax/coordinatorBatchDivisor },
 			MaxMemberBytes: func() int {
@@ -105,4 +105,8 @@ func (b *Broker) groupConfig(id string) config.GroupSettings {
 // groupTimes returns a group's timeouts. kind is consumer, share or streams.
 func (b *Broker) groupTimes(kind, id string) group.Timeouts {
 	return group.Timeouts(b.groupConfig(id).Times(kind))
+}
+
+func offsetsRetention(s *config.Settings) time.Duration {
+	return time.Duration(s.Int("offsets.retention.minutes")) * time.Minute
 }

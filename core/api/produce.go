@@ -241,7 +241,8 @@ func (p *produceOp) append(topic *protocol.TopicProduceData, data *protocol.Part
 	}
 	timestamp := facts.MaxSeen
 	if rules.LogAppendTime {
-		timestamp, row.LogAppendTimeMs = now, now
+		timestamp = int64(part.StampTime())
+		row.LogAppendTimeMs = timestamp
 	}
 	record.Stamp(data.Records.Bytes, &facts.Header, rules.LogAppendTime, timestamp)
 	facts.Changed = true // if the journal is full, the modified batch will be validated again

@@ -264,8 +264,19 @@ func (s *Shard[M]) resign(err error) {
 // Now returns the monotonic time of the current event loop step.
 func (s *Shard[M]) Now() task.Instant { return s.coordinator.env.Loop.Now() }
 
-// Wall returns the wall-clock time.
-func (s *Shard[M]) Wall() env.Timestamp { return s.coordinator.env.Clock.Wall() }
+// Wall returns the wall-clock time, for the timestamps in the state (rule S28).
+func (s *Shard[M]) Wall() env.Timestamp { return s.partition.StampTime() }
+
+// LimitExpiry implements env.ExpiryLimiter. It applies the earliest clock and the longest retention
+// of the replicas, because the tombstones would delete the state on all of them (rule S28).
+func (s *Shard[M]) LimitExpiry(now env.Timestamp) env.Timestamp {
+	log := s.partition.Log
+	agreed, earliest := log.AgreedCleanup(min(now, s.coordinator.env.Clock.Wall()))
+	if agreed.StateRetentionMs == storage.KeepForever {
+		return 0
+	}
+	return env.Timestamp(earliest - (agreed.StateRetentionMs - log.Config().CleanupLimits().StateRetentionMs))
+}
 
 // A timer that is later than stallThreshold indicates a stalled event loop. maxStallExtension
 // limits the extra time that the timer then gets.

@@ -30,7 +30,7 @@ func (s *Groups) checkExpiry() {
 	if mutant.On(mutant.OffsetsExpireEarly) {
 		retention /= 2
 	}
-	s.expireGroups(&s.expiry.checkTimer, "", int64(s.expiry.ages.Now(s.host.Now(), s.host.Wall(), retention)), retention, s.scheduleExpiry)
+	s.expireGroups(&s.expiry.checkTimer, "", int64(s.expiry.ages.ExpiryTime(s.host, retention)), retention, s.scheduleExpiry)
 }
 
 // TopicsDeleted schedules the removal of the offsets of deleted topics.

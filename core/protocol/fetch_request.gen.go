@@ -268,7 +268,7 @@ func (m *FetchTopic) decode(r *Reader, version int16) {
 	if version >= 13 {
 		m.TopicId = r.UUID("FetchTopic.TopicId")
 	}
-	if n := r.ArrayLen(flexible, false, leastFetchPartition(version), 96, "FetchTopic.Partitions"); n > 0 {
+	if n := r.ArrayLen(flexible, false, leastFetchPartition(version), 112, "FetchTopic.Partitions"); n > 0 {
 		m.Partitions = reuseSlice(m.Partitions, n)
 		for i := range m.Partitions {
 			m.Partitions[i].decode(r, version)
@@ -503,9 +503,11 @@ func leastFetchPartition(version int16) int {
 
 // FetchFollowerCleanup is nested in [FetchRequest].
 type FetchFollowerCleanup struct {
-	RetentionMs     int64
-	RetentionBytes  int64
-	CompactionLagMs int64
+	RetentionMs       int64
+	RetentionBytes    int64
+	CompactionLagMs   int64
+	DeleteRetentionMs int64
+	StateRetentionMs  int64
 }
 
 // NewFetchFollowerCleanup returns a value with Kafka's defaults.
@@ -523,6 +525,8 @@ func (m *FetchFollowerCleanup) encode(w *Writer, _ int16) {
 	w.Int64(m.RetentionMs)
 	w.Int64(m.RetentionBytes)
 	w.Int64(m.CompactionLagMs)
+	w.Int64(m.DeleteRetentionMs)
+	w.Int64(m.StateRetentionMs)
 	w.Uvarint(0)
 }
 
@@ -531,9 +535,11 @@ func (m *FetchFollowerCleanup) decode(r *Reader, _ int16) {
 	m.RetentionMs = r.Int64("FetchFollowerCleanup.RetentionMs")
 	m.RetentionBytes = r.Int64("FetchFollowerCleanup.RetentionBytes")
 	m.CompactionLagMs = r.Int64("FetchFollowerCleanup.CompactionLagMs")
+	m.DeleteRetentionMs = r.Int64("FetchFollowerCleanup.DeleteRetentionMs")
+	m.StateRetentionMs = r.Int64("FetchFollowerCleanup.StateRetentionMs")
 	r.skipTags("FetchFollowerCleanup")
 }
 
 func (m *FetchFollowerCleanup) isDefault() bool {
-	return !(m.RetentionMs != 0 || m.RetentionBytes != 0 || m.CompactionLagMs != 0)
+	return !(m.RetentionMs != 0 || m.RetentionBytes != 0 || m.CompactionLagMs != 0 || m.DeleteRetentionMs != 0 || m.StateRetentionMs != 0)
 }

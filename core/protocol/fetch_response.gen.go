@@ -185,7 +185,7 @@ func (m *FetchableTopicResponse) decode(r *Reader, version int16) {
 	if version >= 13 {
 		m.TopicId = r.UUID("FetchableTopicResponse.TopicId")
 	}
-	if n := r.ArrayLen(flexible, false, leastFetchPartitionData(version), 184, "FetchableTopicResponse.Partitions"); n > 0 {
+	if n := r.ArrayLen(flexible, false, leastFetchPartitionData(version), 200, "FetchableTopicResponse.Partitions"); n > 0 {
 		m.Partitions = reuseSlice(m.Partitions, n)
 		for i := range m.Partitions {
 			m.Partitions[i].decode(r, version)
@@ -569,9 +569,11 @@ func leastFetchAbortedTransaction(version int16) int {
 
 // FetchLeaderCleanup is nested in [FetchResponse].
 type FetchLeaderCleanup struct {
-	RetentionMs     int64
-	RetentionBytes  int64
-	CompactionLagMs int64
+	RetentionMs       int64
+	RetentionBytes    int64
+	CompactionLagMs   int64
+	DeleteRetentionMs int64
+	StateRetentionMs  int64
 }
 
 // NewFetchLeaderCleanup returns a value with Kafka's defaults.
@@ -589,6 +591,8 @@ func (m *FetchLeaderCleanup) encode(w *Writer, _ int16) {
 	w.Int64(m.RetentionMs)
 	w.Int64(m.RetentionBytes)
 	w.Int64(m.CompactionLagMs)
+	w.Int64(m.DeleteRetentionMs)
+	w.Int64(m.StateRetentionMs)
 	w.Uvarint(0)
 }
 
@@ -597,9 +601,11 @@ func (m *FetchLeaderCleanup) decode(r *Reader, _ int16) {
 	m.RetentionMs = r.Int64("FetchLeaderCleanup.RetentionMs")
 	m.RetentionBytes = r.Int64("FetchLeaderCleanup.RetentionBytes")
 	m.CompactionLagMs = r.Int64("FetchLeaderCleanup.CompactionLagMs")
+	m.DeleteRetentionMs = r.Int64("FetchLeaderCleanup.DeleteRetentionMs")
+	m.StateRetentionMs = r.Int64("FetchLeaderCleanup.StateRetentionMs")
 	r.skipTags("FetchLeaderCleanup")
 }
 
 func (m *FetchLeaderCleanup) isDefault() bool {
-	return !(m.RetentionMs != 0 || m.RetentionBytes != 0 || m.CompactionLagMs != 0)
+	return !(m.RetentionMs != 0 || m.RetentionBytes != 0 || m.CompactionLagMs != 0 || m.DeleteRetentionMs != 0 || m.StateRetentionMs != 0)
 }

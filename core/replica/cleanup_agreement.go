@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"barnabas/core/env"
+	"barnabas/core/ordered"
 	"barnabas/core/protocol"
 	"barnabas/core/storage"
 	"barnabas/core/task"
@@ -20,6 +21,7 @@ import (
 
 const (
 	clockSkewMax            = time.Minute // a larger difference between clocks is logged
+	clockReportLifetime     = time.Minute // see StampTime
 	disagreementLogDelay    = time.Minute
 	disagreementLogInterval = 30 * time.Minute
 )
@@ -38,19 +40,44 @@ type clockReport struct {
 
 // cleanupAgreement is the manager's state for rule S28.
 type cleanupAgreement struct {
-	clocks    map[int32]clockReport
+	clocks    ordered.Map[int32, clockReport]
 	disagrees bool // the last retention check found a disagreement
 	logAt     task.Instant
 }
 
 // RecordPeerClock records the wall clock that a broker has sent.
 func (m *Manager) RecordPeerClock(broker int32, wallMs int64) {
-	m.cleanup.clocks[broker] = clockReport{env.Timestamp(wallMs), m.env.Loop.Now()}
+	m.cleanup.clocks.Set(broker, clockReport{env.Timestamp(wallMs), m.env.Loop.Now()})
 }
+
+// StampTime returns the time for timestamps that this broker assigns, and from which ages are
+// measured later. It is the broker's own clock, unless at least half of the recently reported clocks
+// and its own are far ahead of it. Then it is the earliest of those. A slow clock would otherwise
+// make all replicas expire new records.
+func (m *Manager) StampTime() env.Timestamp {
+	own, later := m.env.Clock.Wall(), env.Timestamp(math.MaxInt64)
+	clocks, ahead := 1, 0
+	for id, c := range m.cleanup.clocks.All {
+		if m.env.Loop.Now().Sub(c.receivedAt) > clockReportLifetime {
+			continue
+		}
+		clocks++
+		if wall := m.peerClock(id); int64(wall-own) > clockSkewMax.Milliseconds() {
+			ahead, later = ahead+1, min(later, wall)
+		}
+	}
+	if 2*ahead < clocks {
+		return own
+	}
+	return later
+}
+
+// StampTime is Manager.StampTime.
+func (p *Partition) StampTime() env.Timestamp { return p.manager.StampTime() }
 
 // peerClock estimates a broker's wall clock. Without a report, it returns this broker's.
 func (m *Manager) peerClock(broker int32) env.Timestamp {
-	c, isKnown := m.cleanup.clocks[broker]
+	c, isKnown := m.cleanup.clocks.Get(broker)
 	if !isKnown {
 		return m.env.Clock.Wall()
 	}
@@ -148,7 +175,11 @@ func formatLimits(c storage.CleanupLimits) string {
 	}
 	text := "retention.ms=" + format(c.RetentionMs) + " retention.bytes=" + format(c.RetentionBytes)
 	if c.CompactionLagMs != storage.KeepForever {
-		text += " cleanup.policy=compact min.compaction.lag.ms=" + format(c.CompactionLagMs)
+		text += " cleanup.policy=compact min.compaction.lag.ms=" + format(c.CompactionLagMs) +
+			" delete.retention.ms=" + format(c.DeleteRetentionMs)
+	}
+	if c.StateRetentionMs != storage.KeepForever {
+		text += " and expires coordinator state after " + format(c.StateRetentionMs) + " ms"
 	}
 	return text
 }

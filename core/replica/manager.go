@@ -109,7 +109,7 @@ func NewManager(e env.Env, directory *storage.Directory, o Options) *Manager {
 	}
 	m.changeLog.manager, m.isrChanges.manager = m, m
 	m.backpressure = backpressure{manager: m, catchUps: make(map[int32]catchUp)}
-	m.cleanup.clocks = make(map[int32]clockReport)
+	directory.StampWith(m.StampTime)
 	m.leaderQuota.rate, m.followerQuota.rate = o.LeaderRate, o.FollowerRate
 	e.Loop.AtStepEnd(m.wakeAppendWatchers)
 	m.startBackgroundTasks()

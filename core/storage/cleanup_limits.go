@@ -15,16 +15,22 @@ type CleanupLimits struct {
 	RetentionMs     int64
 	RetentionBytes  int64
 	CompactionLagMs int64
+	// DeleteRetentionMs protects tombstones, and StateRetentionMs a coordinator's idle state.
+	DeleteRetentionMs int64
+	StateRetentionMs  int64
 }
 
 // NoCleanup returns the limits that keep every record.
-func NoCleanup() CleanupLimits { return CleanupLimits{KeepForever, KeepForever, KeepForever} }
+func NoCleanup() CleanupLimits {
+	return CleanupLimits{KeepForever, KeepForever, KeepForever, KeepForever, KeepForever}
+}
 
 // Max returns limits that keep every record that c or other keeps.
 func (c CleanupLimits) Max(other CleanupLimits) CleanupLimits {
 	return CleanupLimits{
 		max(c.RetentionMs, other.RetentionMs), max(c.RetentionBytes, other.RetentionBytes),
-		max(c.CompactionLagMs, other.CompactionLagMs),
+		max(c.CompactionLagMs, other.CompactionLagMs), max(c.DeleteRetentionMs, other.DeleteRetentionMs),
+		max(c.StateRetentionMs, other.StateRetentionMs),
 	}
 }
 
@@ -38,7 +44,10 @@ func (c *LogConfig) CleanupLimits() CleanupLimits {
 		limits.RetentionBytes = c.RetentionBytes
 	}
 	if c.Compact {
-		limits.CompactionLagMs = c.CompactionLag.Milliseconds()
+		limits.CompactionLagMs, limits.DeleteRetentionMs = c.CompactionLag.Milliseconds(), c.DeleteRetention.Milliseconds()
+	}
+	if c.StateRetention > 0 {
+		limits.StateRetentionMs = c.StateRetention.Milliseconds()
 	}
 	return limits
 }
@@ -55,4 +64,25 @@ func (l *Log) AgreedCleanup(wall env.Timestamp) (limits CleanupLimits, now int64
 	}
 	peers, peerWall := l.peerCleanup()
 	return l.config.CleanupLimits().Max(peers), int64(min(wall, peerWall))
+}
+
+// StampWith sets the clock for the times that the directory's logs store and later measure ages
+// from. The default is the wall clock.
+func (d *Directory) StampWith(clock func() env.Timestamp) { d.stampClock = clock }
+
+func (d *Directory) stampTime() int64 {
+	if d.stampClock == nil {
+		return int64(d.env.Clock.Wall())
+	}
+	return int64(d.stampClock())
+}
+
+// tombstoneTimes returns the delete horizon for tombstones that have none, and the time up to which
+// horizons have passed.
+func (l *Log) tombstoneTimes() (horizon, now int64) {
+	limits, now := l.AgreedCleanup(l.directory.env.Clock.Wall())
+	if limits.DeleteRetentionMs == KeepForever {
+		return l.directory.stampTime() + l.config.DeleteRetention.Milliseconds(), math.MinInt64
+	}
+	return l.directory.stampTime() + limits.DeleteRetentionMs, now
 }

@@ -176,7 +176,7 @@ func (l *Log) cleanableEnd(wall int64, durable bool) record.Offset {
 	limits, now := l.AgreedCleanup(env.Timestamp(wall))
 	end, stableEnd := l.start, min(l.LastStableOffset(l.highWatermark), l.durableEnd)
 	for i, s := range l.segments {
-		young := limits.CompactionLagMs > 0 && now-l.retentionTimestamp(s, wall) <= limits.CompactionLagMs
+		young := limits.CompactionLagMs > 0 && now-l.retentionTimestamp(s) <= limits.CompactionLagMs
 		unsynced := durable && (!s.sealed || s.end > l.writeback.syncedEnd)
 		if i == len(l.segments)-1 || unsynced || s.end > stableEnd || young {
 			break

@@ -21,8 +21,7 @@ type batchFilter struct {
 	offsets              *offsetMap
 	epochs               Epochs
 	producerLastOffsets  map[int64]record.Offset // by producer ID
-	now                  int64                   // wall clock, in milliseconds
-	deleteRetention      int64                   // delete.retention.ms
+	now, deleteHorizon   int64                   // see Log.tombstoneTimes
 	retainTombstonesFrom record.Offset           // tombstones and markers from this offset on are always kept
 	txns                 *txnOutcomes
 	maxRemovedAborts     int // env.LimitForgottenAborts
@@ -202,13 +201,12 @@ func (s *batchFilter) rewrite(w *filterScratch, h record.Header, left record.Ret
 	}
 	records := left.Records
 	if setHorizon {
-		horizon := s.now + s.deleteRetention
 		var err error
-		if w.rebased, err = record.Rebase(w.rebased[:0], records, left.Count, horizon-h.BaseTimestamp); err != nil {
+		if w.rebased, err = record.Rebase(w.rebased[:0], records, left.Count, s.deleteHorizon-h.BaseTimestamp); err != nil {
 			return errors.Join(errUnreadable, err)
 		}
 		records = w.rebased
-		h.BaseTimestamp, h.Attributes = horizon, h.Attributes|record.DeleteHorizon
+		h.BaseTimestamp, h.Attributes = s.deleteHorizon, h.Attributes|record.DeleteHorizon
 	}
 	if codec := compress.Codec(h.Attributes.Codec()); codec != compress.None {
 		packed, err := w.encoder.Append(nil, codec, defaultCompressionLevels[codec], bytes.NewReader(records),

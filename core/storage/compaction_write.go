@@ -24,7 +24,7 @@ type segmentWriter struct {
 
 // newSegmentWriter returns a writer for the replacement of a group.
 func (p *compactionPass) newSegmentWriter(group []*logSegment) (*segmentWriter, error) {
-	l, d := p.log, p.log.directory
+	l := p.log
 	l.compaction.generation++ // even if the pass is abandoned: a file name is never reused
 	l.markChanged()
 	first, last := group[0], group[len(group)-1]
@@ -33,9 +33,9 @@ func (p *compactionPass) newSegmentWriter(group []*logSegment) (*segmentWriter, 
 		firstTimestamp: first.firstTimestamp, maxTimestamp: -1, syncedMaxTimestamp: -1,
 	}
 	s.index = newIndex(s.base, &l.config)
-	now := int64(d.env.Clock.Wall())
+	horizon, now := l.tombstoneTimes()
 	for _, x := range group {
-		s.replacedTimestamp = max(s.replacedTimestamp, l.retentionTimestamp(x, now))
+		s.replacedTimestamp = max(s.replacedTimestamp, l.retentionTimestamp(x))
 	}
 	retainFrom := min(p.cleanEnd, p.offsets.end)
 	if l.compaction.retainTombstonesFrom != nil {
@@ -46,7 +46,7 @@ func (p *compactionPass) newSegmentWriter(group []*logSegment) (*segmentWriter, 
 	}
 	w := &segmentWriter{pass: p, group: group, segment: s, batchFilter: &batchFilter{
 		offsets: p.offsets, epochs: l.epochs.Clone(), producerLastOffsets: l.producers.LastOffsets(last.end),
-		now: now, deleteRetention: l.config.DeleteRetention.Milliseconds(), retainTombstonesFrom: retainFrom, txns: p.txns,
+		now: now, deleteHorizon: horizon, retainTombstonesFrom: retainFrom, txns: p.txns,
 		nextOffset: first.base, changed: len(group) > 1,
 		maxRemovedAborts: l.directory.env.Limits.Of(env.LimitForgottenAborts),
 	}}

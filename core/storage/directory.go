@@ -59,6 +59,8 @@ type Directory struct {
 	knobs   knobs
 	journal *journal.Journal
 
+	stampClock func() env.Timestamp // see StampWith; may be nil
+
 	logs            ordered.Map[LogNumber, *Log]
 	byPartition     map[partitionKey]*Log  // the logs, indexed by partition
 	byName          map[string][]LogNumber // by dirKey, ascending; only the first has the partition directory

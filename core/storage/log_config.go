@@ -21,6 +21,8 @@ type LogConfig struct {
 	// max.compaction.lag.ms: an older record triggers compaction regardless of the dirty ratio
 	CompactionDue   time.Duration
 	DeleteRetention time.Duration // delete.retention.ms: how long a tombstone is kept after its first compaction
+	// StateRetention is how long the coordinator of an internal topic keeps idle state, or 0.
+	StateRetention time.Duration
 
 	// Tiered is remote.storage.enable, and false for compacted and internal topics.
 	Tiered              bool

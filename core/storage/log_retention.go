@@ -20,7 +20,7 @@ func (l *Log) ApplyRetention(wall env.Timestamp, limit record.Offset) int {
 	c, now := l.AgreedCleanup(wall)
 	start, gone, bytes := l.start, 0, l.bytes
 	for _, s := range l.segments {
-		byTime := c.RetentionMs != KeepForever && now-l.retentionTimestamp(s, int64(wall)) > c.RetentionMs
+		byTime := c.RetentionMs != KeepForever && now-l.retentionTimestamp(s) > c.RetentionMs
 		excess := bytes - c.RetentionBytes
 		bySize := excess >= int64(s.size)
 		if mutant.On(mutant.RetentionTooEager) {

@@ -20,7 +20,7 @@ type writeTimes struct {
 
 // recordWriteTime records the append time of a batch, before it is added to the segment.
 func (l *Log) recordWriteTime(s *logSegment) {
-	now := int64(l.directory.env.Clock.Wall())
+	now := l.directory.stampTime()
 	if s.size == 0 {
 		s.writeTimes.first = now
 	}
@@ -29,7 +29,7 @@ func (l *Log) recordWriteTime(s *logSegment) {
 
 // boundWriteTimes replaces the unknown write times with the current time, which is an upper bound.
 func (l *Log) boundWriteTimes() {
-	now := int64(l.directory.env.Clock.Wall())
+	now := l.directory.stampTime()
 	for _, s := range l.segments {
 		s.writeTimes = writeTimes{cmp.Or(s.writeTimes.first, now), cmp.Or(s.writeTimes.last, now)}
 	}
@@ -39,7 +39,7 @@ func (l *Log) boundWriteTimes() {
 // retentionTimestamp returns the time that retention compares with the clock: the max record
 // timestamp, or the time of the last append if no record has one. If that is unknown too, the
 // current time is recorded and used.
-func (l *Log) retentionTimestamp(s *logSegment, now int64) int64 {
+func (l *Log) retentionTimestamp(s *logSegment) int64 {
 	if s.replacedTimestamp > 0 {
 		return max(s.maxTimestamp, s.replacedTimestamp)
 	}
@@ -47,7 +47,7 @@ func (l *Log) retentionTimestamp(s *logSegment, now int64) int64 {
 		return s.maxTimestamp
 	}
 	if s.writeTimes.last == 0 {
-		s.writeTimes.last = now
+		s.writeTimes.last = l.directory.stampTime()
 		l.markChanged()
 	}
 	return s.writeTimes.last
@@ -59,7 +59,7 @@ func (l *Log) retentionTimestamp(s *logSegment, now int64) int64 {
 func (l *Log) exceedsRollAge(s *logSegment, h *record.Header) bool {
 	from, to := s.firstTimestamp, h.MaxTimestamp
 	if from < 0 {
-		to = int64(l.directory.env.Clock.Wall())
+		to = l.directory.stampTime()
 		if s.writeTimes.first == 0 {
 			s.writeTimes.first = to
 		}

@@ -88,7 +88,9 @@ func TestATimeOfWritingThatIsNotKnownIsNow(t *testing.T) {
 		}
 	}
 	l, s := &Log{directory: &Directory{}}, &logSegment{maxTimestamp: -1}
-	if first, later := l.retentionTimestamp(s, 1000), l.retentionTimestamp(s, 5000); first != 1000 || later != 1000 {
+	now := env.Timestamp(0)
+	l.directory.StampWith(func() env.Timestamp { now += 1000; return now })
+	if first, later := l.retentionTimestamp(s), l.retentionTimestamp(s); first != 1000 || later != 1000 {
 		t.Errorf("the segment's retention timestamp changed from %d to %d", first, later)
 	}
 }

@@ -102,7 +102,7 @@ func (s *Transactions) scheduleExpiry() {
 	interval := s.options.ExpirationInterval
 	delay := interval - time.Duration(int64(s.host.Wall())%interval.Milliseconds())*time.Millisecond
 	s.host.At(s.host.Now().Add(delay), func() {
-		s.expire(int64(s.ages.Now(s.host.Now(), s.host.Wall(), s.options.Expiration)))
+		s.expire(int64(s.ages.ExpiryTime(s.host, s.options.Expiration)))
 		s.scheduleExpiry()
 	})
 }
