@@ -91,7 +91,7 @@ func StorageOptions(o Options) storage.Options {
 			return quorum.CheckTakeover(t, d, int32(s.Int("node.id")), s.Bool("takeover.ignore.acls") || s.HasAuthorizer())
 		},
 		ScrubBytes: int(s.Long("scrub.bytes.per.second")), LargeAppendBytes: s.Int("large.append.bytes"),
-		Compaction: compactionOptions(s),
+		Compaction: compactionOptions(s), QuarantineBytes: s.Long("quarantine.max.bytes"),
 	}
 }
 

@@ -112,6 +112,10 @@ var logRows = []Row{
 		Simulation: []string{"0", "1048576"},
 	},
 	{
+		Name: "quarantine.max.bytes", Rule: atLeast(Long, 0), Default: "10737418240",
+		Meaning: "once this many bytes of committed records are set aside, a replica that must set aside more waits instead; 0: no limit",
+	},
+	{
 		Name: "open.files.max", Rule: atLeast(Int, 16), Default: "1024",
 		Meaning:    "maximum number of open log files; lowered if the process's file descriptor limit requires it",
 		Simulation: []string{"16", "1024"},

@@ -46,6 +46,8 @@ type Options struct {
 	ScrubBytes       int // the scrubber's read rate (scrub.bytes.per.second); 0 disables it
 	Compaction       CompactionOptions
 	LargeAppendBytes int // appends of at least this size may bypass the journal (see large_append.go); 0 disables that
+	// QuarantineBytes limits the committed records that are set aside (quarantine.max.bytes); 0 is no limit.
+	QuarantineBytes int64
 }
 
 // Directory is one open log directory: a journal, the logs that share it, and their background

@@ -41,6 +41,15 @@ func (d *Directory) Quarantined() (items []QuarantineItem) {
 	return items
 }
 
+func (d *Directory) committedBytesSetAside() (bytes int64) {
+	for _, q := range d.quarantine.items {
+		if q.Kind == QuarantineCommitted {
+			bytes += q.Bytes
+		}
+	}
+	return bytes
+}
+
 // DiscardQuarantined deletes what was set aside of a topic whose deletion is committed.
 func (d *Directory) DiscardQuarantined(topicID [16]byte) {
 	d.obsoleteQuarantined(func(q *quarantined) bool { return q.TopicID == topicID })

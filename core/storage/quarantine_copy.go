@@ -36,7 +36,8 @@ func (l *Log) hasCurrentCopy() bool {
 
 // SetAside copies the records that a truncation to end would remove to a quarantine file. It returns
 // nil if there are none, or if that is done. Otherwise the caller waits for the result and calls it
-// again. On a full disk it gives up an uncommitted tail, but fails for committed records.
+// again. On a full disk it gives up an uncommitted tail, but fails for committed records, as it
+// does at Options.QuarantineBytes.
 func (l *Log) SetAside(end record.Offset) *task.Pending[task.Done] {
 	d := l.directory
 	if max(end, l.start) >= l.end || l.hasCurrentCopy() && l.setAside.requested == end {
@@ -83,6 +84,12 @@ func (l *Log) copyAside(t *task.Task) error {
 	defer slot.unlock()
 	if l.isCopyStale() {
 		return errStale
+	}
+	if limit := d.options.QuarantineBytes; kind == QuarantineCommitted && limit > 0 && d.committedBytesSetAside() >= limit {
+		d.env.Talk.Say(fmt.Sprintf("committed records of %s cannot be set aside, so the replica waits: quarantine.max.bytes=%d "+
+			"is reached; free space with barnabas quarantine discard", l.Name, limit))
+		s.retryAt = d.env.Loop.Now().Add(quarantineCheckInterval)
+		return ErrFull
 	}
 	began := d.env.Loop.Now()
 	plan, err := l.planExactTruncation(t, s.requested)

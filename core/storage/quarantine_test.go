@@ -99,6 +99,22 @@ func TestAFullDiskGivesUpOnlyTails(t *testing.T) {
 	}
 }
 
+func TestCommittedRecordsWaitAtTheQuarantineLimit(t *testing.T) {
+	r, l, all := newQuarantineHarness(1, 40)
+	r.directory.options.QuarantineBytes = int64(len(all) / 4)
+	if err := r.truncateGuarded(l, 30); err != nil {
+		t.Fatal(err)
+	}
+	if err := r.truncateGuarded(l, 20); err == nil || l.End() != 30 {
+		t.Fatalf("at the limit: got end %d and error %v, want 30 and an error", l.End(), err)
+	}
+	r.step(func() { r.directory.env.Disk.Remove("data/" + r.directory.Quarantined()[0].Name) })
+	r.advance(3 * quarantineCheckInterval)
+	if err := r.truncateGuarded(l, 20); err != nil || l.End() != 20 {
+		t.Errorf("after a discard: got end %d and error %v, want 20", l.End(), err)
+	}
+}
+
 func TestQuarantinedRecordsAreReleased(t *testing.T) {
 	for name, c := range map[string]struct {
 		event func(*Directory, *Log)
