@@ -133,24 +133,28 @@ func TestOneSlowClockExpiresNoNewRecords(t *testing.T) {
 		config.Pair{Name: "log.message.timestamp.type", Value: "LogAppendTime"},
 		config.Pair{Name: "offsets.topic.num.partitions", Value: "1"},
 		config.Pair{Name: "offsets.retention.check.interval.ms", Value: "1000"})
+	const year = 365 * 24 * time.Hour
+	for _, n := range c.nodes {
+		n.clockShift = year // the simulated clock starts near zero, and timestamps must be positive
+	}
 	c.awaitAllReady()
 	c.createAssigned("t", 1, 2, 3)
 	c.request(c.nodes[0], &protocol.FindCoordinatorRequest{CoordinatorKeys: []string{"g"}})
 	c.commitOffset("t", 1, "")
 	for _, topic := range []string{"t", "__consumer_offsets"} {
 		slow := c.leader(topic)
-		slow.clockShift = -30 * 24 * time.Hour
+		slow.clockShift = year / 2
 		c.advance(2 * time.Second)
 		if topic != "t" {
 			c.commitOffset("t", 900, "")
 		} else if !c.produce("t", "new") {
 			t.Fatal("the record was rejected")
 		}
-		slow.clockShift = 0
+		slow.clockShift = year
 		for _, n := range c.nodes {
 			c.restartWith(n, func(*node) {})
 		}
-		c.advance(20 * time.Second)
+		c.advance(70 * time.Second)
 	}
 	if start := c.leader("t").log("t").Start(); start != 0 {
 		t.Errorf("log start offset: got %d, want 0", start)
