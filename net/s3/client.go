@@ -79,7 +79,8 @@ func New(options Options) (*Client, error) {
 	transport.IdleConnTimeout, transport.MaxIdleConnsPerHost = 15*time.Second, 32
 	c := &Client{options: options, transport: transport, keys: newKeyProvider(options)}
 	c.core, err = minio.NewCore(options.Endpoint.Host, &minio.Options{
-		Creds: credentials.New(c.keys), Secure: isSecure, Transport: transport, Region: options.Region, MaxRetries: 1,
+		Creds: credentials.New(c.keys), Secure: isSecure, Transport: listingChecker{transport},
+		Region: options.Region, MaxRetries: 1,
 	})
 	if err != nil {
 		return nil, fmt.Errorf("invalid endpoint: %w", err)

@@ -96,6 +96,7 @@ func TestResponses(t *testing.T) {
 		{"another range", "Get", respond(206, "abcd", "Content-Range: bytes 0-3/8"), unavailable, "range of a GET"},
 		{"shortened range", "Get", respond(206, "cd", "Content-Range: bytes 2-3/8"), unavailable, "range of a GET"},
 		{"short body", "Get", respond(206, "cd", "Content-Range: bytes 2-5/8"), unavailable, "EOF"},
+		{"error with status 200", "List", s3Error(200, "InternalError"), unavailable, "ListBucketResult"},
 		{"unsorted listing", "List", listing("p/c", "p/b"), unavailable, "not sorted"},
 		{"start ignored", "List", listing("p/a", "p/b"), unavailable, "not sorted"},
 		{"prefix ignored", "List", listing("p/b", "q/b"), unavailable, "not filtered"},

@@ -1,4 +1,4 @@
-# The small image: only the binary.
+# The small image: only the binary and the public CA certificates.
 #
 #   docker build -f cmd/barnabas/package/Dockerfile -t barnabas .
 FROM golang:1.26 AS build
@@ -8,6 +8,7 @@ RUN CGO_ENABLED=0 go build -trimpath -o /image/barnabas ./cmd/barnabas && mkdir 
 
 FROM scratch
 COPY --from=build --chown=65534:65534 /image /
+COPY --from=build /etc/ssl/certs/ca-certificates.crt /etc/ssl/certs/
 USER 65534:65534
 ENV BARNABAS_DEFAULTS="listeners=PLAINTEXT://:9092 log.dir=/data"
 # /dev/shm is writable even if the root file system is read-only.
