@@ -13,6 +13,7 @@ import (
 func setTieredConfig(c *storage.LogConfig, topic string, t config.TopicSettings) {
 	const sameAsTotal = -2
 	c.Tiered = t.IsTiered() && !c.Compact && !protocol.IsInternal(topic)
+	c.TieringSuspended = t.IsTiered() && c.Compact
 	c.CopyDisabled, c.DeleteOnDisable = t.Bool("remote.log.copy.disable"), t.Bool("remote.log.delete.on.disable")
 	c.LocalRetentionAge, c.LocalRetentionBytes = c.RetentionAge, c.RetentionBytes
 	if t.Milliseconds("local.retention.ms") != sameAsTotal {

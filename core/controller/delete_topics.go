@@ -16,6 +16,7 @@ func (c *Controller) DeleteTopics(m *protocol.DeleteTopicsRequest) (records []pr
 			found[c.topicToDelete(&request)]++
 		}
 	}
+	var tiered []protocol.UUID
 	for _, request := range m.Topics {
 		times := named[request]
 		if named[request] = 0; times == 0 {
@@ -29,8 +30,14 @@ func (c *Controller) DeleteTopics(m *protocol.DeleteTopicsRequest) (records []pr
 		} else {
 			row.Name, row.TopicId = protocol.String(t.Name), t.ID
 			records = append(records, versioned(0, &protocol.RemoveTopicRecord{TopicId: t.ID}))
+			if c.mayHaveObjects(t) {
+				tiered = append(tiered, t.ID)
+			}
 		}
 		response.Responses = append(response.Responses, row)
+	}
+	if len(tiered) > 0 {
+		records = append(records, c.image.DeletionRecords(tiered...)...)
 	}
 	if mutant.On(mutant.DeletionWrittenTwice) {
 		records = append(records, records...)
@@ -39,6 +46,14 @@ func (c *Controller) DeleteTopics(m *protocol.DeleteTopicsRequest) (records []pr
 		records = nil
 	}
 	return records, response
+}
+
+// mayHaveObjects reports whether the topic is tiered or may have been. Its configs do not show the
+// latter.
+func (c *Controller) mayHaveObjects(t *metadata.Topic) bool {
+	configs := c.brokerConfig("")
+	return configs.HasTieredStorage() ||
+		configs.OfTopic(func(name string) (string, bool) { return c.image.Setting(t.Name, name) }).IsTiered()
 }
 
 func (c *Controller) topicToDelete(request *protocol.DeleteTopicState) *metadata.Topic {

@@ -325,7 +325,7 @@ func (i *Image) removeTopic(m *protocol.RemoveTopicRecord) error {
 }
 
 func (i *Image) setConfig(m *protocol.ConfigRecord) {
-	if m.ResourceType == ResourceBroker {
+	if m.ResourceType == ResourceBroker && m.ResourceName != historyBroker {
 		i.brokersChanged = true
 	}
 	if t := i.Topics.At(m.ResourceName); t != nil && m.ResourceType == ResourceTopic {

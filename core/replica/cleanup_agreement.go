@@ -104,7 +104,11 @@ func (p *Partition) configure(config storage.LogConfig) {
 	if p.role == roleLeader && config.CleanupLimits() != p.Log.Config().CleanupLimits() {
 		p.markAppended()
 	}
-	p.Log.Configure(config)
+	isDisabling := enablesTiering(p.Log.Config()) && !enablesTiering(&config) && config.DeleteOnDisable
+	if p.Log.Configure(config); isDisabling {
+		// Only the current leader gives up its remote records, and only now (rule R4).
+		p.AdvanceLogStart(p.Log.LocalStart())
+	}
 }
 
 // visitCleanupPeers visits the reports of the replicas that must agree, and returns whether none

@@ -2,7 +2,11 @@ package replica
 
 import (
 	"barnabas/core/record"
+	"barnabas/core/storage"
 )
+
+// enablesTiering reports whether the topic has remote.storage.enable=true.
+func enablesTiering(c *storage.LogConfig) bool { return c.Tiered || c.TieringSuspended }
 
 // AdvanceLogStart advances a leader's log start offset for remote retention (rule R4), at most to
 // the high watermark. It does nothing on other replicas, which learn the offset in their fetches.

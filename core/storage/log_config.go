@@ -26,6 +26,7 @@ type LogConfig struct {
 
 	// Tiered is remote.storage.enable, and false for compacted and internal topics.
 	Tiered              bool
+	TieringSuspended    bool          // remote.storage.enable is true, but the topic is compacted
 	CopyDisabled        bool          // remote.log.copy.disable
 	DeleteOnDisable     bool          // remote.log.delete.on.disable
 	LocalRetentionAge   time.Duration // local.retention.ms, with -2 resolved; negative means unlimited

@@ -244,7 +244,7 @@ func TestReassignmentKeepsObjects(t *testing.T) {
 func TestSweepDeletesTheObjectsOfADeletedTopic(t *testing.T) {
 	b := newEvictedBroker(t)
 	name := b.Store.Names(testPrefix(0))[0]
-	b.apply(&protocol.RemoveTopicRecord{TopicId: testTopicID})
+	b.apply(&protocol.RemoveTopicRecord{TopicId: testTopicID}, b.image.DeletionRecords(testTopicID)[0].Message)
 	b.publish()
 	b.advance(testDeleteDelay)
 	b.wantObjects(0, 8, 8, 16, 16, 24)
@@ -277,4 +277,42 @@ func TestSweepKeepsWhatMayBeInUse(t *testing.T) {
 		t.Errorf("names: got %q, want all 4", names)
 	}
 	b.wantLines("checksum")
+}
+
+func TestSweepKeepsATopicWhoseDeletionWasNotRecorded(t *testing.T) {
+	b := newTestBroker(t, 0)
+	lost := Topic{ID: protocol.UUID{8}, ImageEnd: 1, Name: "lost"}
+	b.Store.Write(TopicsPrefix("cluster")+lost.ID.String(), lost.Encode())
+	b.Store.Write(PartitionPrefix("cluster", lost.ID, 0)+"object", nil)
+	b.advance(5 * time.Minute)
+	if names := b.Store.Names(""); len(names) != 2 {
+		t.Errorf("names: got %q, want both", names)
+	}
+	b.wantLines("barnabas restore")
+}
+
+func TestLaterLeaderDoesNotRepeatTheDisabling(t *testing.T) {
+	b := newEvictedBroker(t)
+	b.elect(2)
+	b.config.Tiered, b.config.DeleteOnDisable = false, true
+	b.publish()
+	b.elect(1)
+	b.advance(time.Minute)
+	b.wantStarts(0, 24)
+	b.restart()
+	b.advance(time.Minute)
+	b.wantStarts(0, 24)
+	b.wantObjects(0, 8, 8, 16, 16, 24)
+}
+
+func TestOnlyDisablingGivesUpRemoteRecords(t *testing.T) {
+	b := newEvictedBroker(t)
+	b.reportFollowerLimits(0)
+	b.config.Tiered, b.config.TieringSuspended, b.config.Compact, b.config.DeleteOnDisable = false, true, true, true
+	b.publish()
+	b.advance(time.Minute)
+	b.wantStarts(0, 24)
+	b.config.TieringSuspended = false
+	b.publish()
+	b.wantStarts(24, 24)
 }

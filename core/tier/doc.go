@@ -70,5 +70,5 @@
 //	  string    value
 //	uint32    checksum of all preceding bytes
 //
-// A topic counts as deleted if an image lacks it and has at least that end offset.
+// A topic counts as deleted only if the metadata has recorded its deletion.
 package tier

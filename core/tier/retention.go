@@ -76,21 +76,10 @@ func (m *Manager) isExpired(l *storage.Log, timestamp, bytesAfter int64) bool {
 	return now-timestamp > c.RetentionMs || bytesAfter+l.Bytes() >= c.RetentionBytes
 }
 
-// abandonsRemote reports whether tiering is off and the remote records are to be deleted. Compaction
-// turns tiering off too, which applies only if the other replicas agree (rule S28).
-func (m *Manager) abandonsRemote(l *storage.Log) bool {
-	c := l.Config()
-	agreed, _ := l.AgreedCleanup(m.env.Clock.Wall())
-	return !c.Tiered && c.DeleteOnDisable && (!c.Compact || agreed.CompactionLagMs != storage.KeepForever)
-}
-
 // advanceStart moves a leader's log start offset over remote records (rule R4), and updates its
 // summary. It reports whether that needs a listing.
 func (m *Manager) advanceStart(s *replicaState) (needsMaintenance bool) {
 	l, c := s.Log, s.catalog
-	if m.abandonsRemote(l) {
-		s.AdvanceLogStart(l.LocalStart())
-	}
 	isCurrent := c.isCurrent(s.Partition)
 	if isCurrent {
 		m.applyMarkers(s, c)

@@ -38,8 +38,8 @@ type absentTopic struct {
 	id          protocol.UUID
 	objectBytes int64
 	object      *Topic // nil until the topic object was read
-	isDeleted   bool   // the image is known to be newer than the topic's creation
-	isReported  bool   // the topic object was logged as unreadable
+	isDeleted   bool   // the image has recorded the topic's deletion
+	isReported  bool   // the log has said why the objects are kept
 	dueAt       task.Instant
 	activeAt    task.Instant // the time between two attempts doubles from here on
 }
@@ -108,14 +108,20 @@ func (w *sweeper) sweepTopic(t *task.Task, name string, a *absentTopic) (isDone 
 		}
 	}
 	image := w.options.Image()
-	isImageStale := image.End < a.object.ImageEnd
+	isDeleted := a.isDeleted || image.IsDeleted(a.id)
 	if mutant.On(mutant.SweptByStaleImage) {
-		isImageStale = false
+		isDeleted = true
 	}
 	switch {
 	case image.Topic(a.id) != nil:
 		return true
-	case isImageStale:
+	case !isDeleted:
+		if !a.isReported && image.End >= a.object.ImageEnd { // otherwise the image may just be stale
+			a.isReported = true
+			w.env.Talk.Say(fmt.Sprintf("tiered storage: this cluster has neither topic %q (ID %s) nor a record of its deletion, "+
+				"so the objects under %s are kept; recover them with barnabas restore, or remove them and %s",
+				a.object.Name, a.id, TopicPrefix(w.options.ClusterID, a.id), name))
+		}
 		return false
 	case !a.isDeleted:
 		a.isDeleted, a.dueAt = true, w.after(w.options.DeleteDelay)

@@ -1,0 +1,75 @@
+package metadata
+
+import (
+	"cmp"
+	"slices"
+	"strconv"
+	"strings"
+
+	"barnabas/core/protocol"
+	"barnabas/core/record"
+)
+
+// Tiered storage needs facts about the cluster's past that survive snapshots. They are stored as
+// dynamic configs of a broker ID that no node has, which Kafka keeps and ignores (rule K2). Each
+// value is the metadata offset at which the fact was recorded.
+const (
+	historyBroker = "2147483647"
+	deletedPrefix = "tiered.deleted." // followed by a topic ID
+)
+
+// MaxHistory is how many facts of each kind the metadata keeps.
+const MaxHistory = 10_000
+
+// IsDeleted reports whether the topic's deletion was recorded for tiered storage (rule R5).
+func (i *Image) IsDeleted(topic protocol.UUID) bool {
+	_, ok := i.BrokerSetting(historyBroker, deletedPrefix+topic.String())
+	return ok
+}
+
+// DeletionRecords returns the records that make IsDeleted true for the topics.
+func (i *Image) DeletionRecords(topics ...protocol.UUID) []protocol.Record {
+	records, _ := i.forgetOldest(deletedPrefix, len(topics))
+	for _, id := range topics {
+		records = append(records, historyRecord(deletedPrefix+id.String(), i.End))
+	}
+	return records
+}
+
+// forgetOldest returns the records that make room for n more facts with the prefix, and the offset
+// of the newest fact that they remove.
+func (i *Image) forgetOldest(prefix string, n int) (records []protocol.Record, newest record.Offset) {
+	c := i.Configs.At(ResourceOf(ResourceBroker, historyBroker))
+	if c == nil || c.Values.Len()+n <= MaxHistory {
+		return nil, 0
+	}
+	type fact struct {
+		name   string
+		offset record.Offset
+	}
+	var facts []fact
+	for name, value := range c.Values.All {
+		if strings.HasPrefix(name, prefix) {
+			facts = append(facts, fact{name, parseOffset(value)})
+		}
+	}
+	slices.SortStableFunc(facts, func(a, b fact) int { return cmp.Compare(a.offset, b.offset) })
+	for _, f := range facts[:min(len(facts), max(len(facts)+n-MaxHistory, 0))] {
+		removal := &protocol.ConfigRecord{ResourceType: ResourceBroker, ResourceName: historyBroker, Name: f.name}
+		records, newest = append(records, protocol.Record{Message: removal}), f.offset
+	}
+	return records, newest
+}
+
+func historyRecord(name string, offset record.Offset) protocol.Record {
+	return protocol.Record{Message: &protocol.ConfigRecord{
+		ResourceType: ResourceBroker, ResourceName: historyBroker, Name: name,
+		Value: protocol.String(strconv.FormatInt(int64(offset), 10)),
+	}}
+}
+
+// parseOffset returns 0 for a value that is not a number.
+func parseOffset(value string) record.Offset {
+	n, _ := strconv.ParseInt(value, 10, 64)
+	return record.Offset(n)
+}
