@@ -203,7 +203,7 @@ func (b *broker) replicaOn(key logKey) *replica.Partition {
 
 // onSend checks the content of a Put when it is sent.
 func (c *tieringChecker) onSend(r *simstore.Request) {
-	if r.Op != simstore.OpPut || ledger.IsTopicObject(r.Name) {
+	if r.Op != simstore.OpPut || ledger.IsTopicObject(r.Name) || ledger.IsWriterObject(r.Name) {
 		return
 	}
 	if _, isKnown := c.sent[r.Name]; isKnown {

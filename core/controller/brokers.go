@@ -60,7 +60,11 @@ func (c *Controller) Register(r Registration, end record.Offset) (records []prot
 			Name: metadata.FeatureMetadata, MinSupportedVersion: metadata.MetadataVersionMax, MaxSupportedVersion: metadata.MetadataVersionMax,
 		}}
 	}
-	return append(records, versioned(registrationRecordVersion, register)), epoch
+	records = append(records, versioned(registrationRecordVersion, register))
+	if c.options.Config != nil && c.options.Config.HasTieredStorage() {
+		records = append(records, c.image.RegistrationRecords(r.Incarnation, record.Offset(epoch))...)
+	}
+	return records, epoch
 }
 
 // BrokerRegistration handles a broker's registration request. isAlive reports whether the

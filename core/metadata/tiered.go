@@ -16,6 +16,8 @@ import (
 const (
 	historyBroker = "2147483647"
 	deletedPrefix = "tiered.deleted." // followed by a topic ID
+	processPrefix = "tiered.process." // followed by a broker's incarnation ID
+	horizonName   = "tiered.horizon"  // registrations below this offset are not remembered
 )
 
 // MaxHistory is how many facts of each kind the metadata keeps.
@@ -35,6 +37,27 @@ func (i *Image) DeletionRecords(topics ...protocol.UUID) []protocol.Record {
 	}
 	return records
 }
+
+// HasRegistered reports whether a broker process with this epoch belongs to the cluster's history,
+// or is too old to tell (rule R9).
+func (i *Image) HasRegistered(incarnation protocol.UUID, epoch record.Offset) bool {
+	_, ok := i.BrokerSetting(historyBroker, processPrefix+incarnation.String())
+	horizon, _ := i.BrokerSetting(historyBroker, horizonName)
+	return ok || epoch < parseOffset(horizon)
+}
+
+// RegistrationRecords returns the records that make HasRegistered true for a process.
+func (i *Image) RegistrationRecords(incarnation protocol.UUID, epoch record.Offset) []protocol.Record {
+	records, newest := i.forgetOldest(processPrefix, 1)
+	if len(records) > 0 {
+		records = append(records, historyRecord(horizonName, newest+1))
+	}
+	return append(records, historyRecord(processPrefix+incarnation.String(), epoch))
+}
+
+// TakeoverRecord returns the record with which a new metadata log adopts all broker processes whose
+// epochs are below the offset.
+func TakeoverRecord(below record.Offset) protocol.Record { return historyRecord(horizonName, below) }
 
 // forgetOldest returns the records that make room for n more facts with the prefix, and the offset
 // of the newest fact that they remove.

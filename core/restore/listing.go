@@ -9,6 +9,7 @@ import (
 	"barnabas/core/env"
 	"barnabas/core/ordered"
 	"barnabas/core/protocol"
+	"barnabas/core/record"
 	"barnabas/core/task"
 	"barnabas/core/tier"
 )
@@ -43,6 +44,8 @@ type clusterListing struct {
 	topics  []*listedTopic
 	byID    map[protocol.UUID]*listedTopic
 	ignored []string
+
+	lastWriter record.Offset // the highest broker epoch of a writer object
 }
 
 // listedTopic is a topic ID that appears in a name.
@@ -75,6 +78,13 @@ func (s storeReader) listCluster(t *task.Task, cluster string) (*clusterListing,
 
 // add files an object under its topic, and reports whether a broker can have written its name.
 func (c *clusterListing) add(o env.ListedObject) bool {
+	if name, isWriter := strings.CutPrefix(o.Name, tier.WritersPrefix(c.cluster)); isWriter {
+		w, ok := tier.ParseWriter(name)
+		if ok {
+			c.lastWriter = max(c.lastWriter, w.Epoch)
+		}
+		return ok
+	}
 	if name, isTopicObject := strings.CutPrefix(o.Name, tier.TopicsPrefix(c.cluster)); isTopicObject {
 		id, ok := tier.ParseTopicID(name)
 		if ok {

@@ -157,8 +157,8 @@ func (p *Partition) epochEnd(epoch record.LeaderEpoch) record.Offset {
 	return tier.StartMarker{Offset: p.End, Epoch: epoch}.StartIn(p.snapshot.Epochs().All())
 }
 
-// OvertakingObjects is how many objects are assumed to overtake an upload in progress.
-const OvertakingObjects = 8
+// OvertakingObjects is how many objects can overtake an upload in progress.
+const OvertakingObjects = tier.MaxOvertaking
 
 // lastBeforeInterruption returns the object before the last gap, if so few objects follow the gap
 // that its upload may have been in progress when the cluster was lost.

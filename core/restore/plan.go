@@ -58,7 +58,7 @@ func Read(t *task.Task, e env.Env, cluster string) (*Plan, error) {
 	if err != nil {
 		return nil, err
 	}
-	p := &Plan{ClusterID: cluster, Ignored: found.ignored}
+	p := &Plan{ClusterID: cluster, Ignored: found.ignored, metadataEnd: found.lastWriter}
 	if err := forEach(t, found.topics, s.readTopicObject); err != nil {
 		return nil, err
 	}

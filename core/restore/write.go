@@ -64,8 +64,12 @@ func (p *Plan) writeLogsAndMetadata(t *task.Task, e env.Env, d *storage.Director
 	records = append(records, protocol.Record{
 		Message: &protocol.ProducerIdsRecord{BrokerId: -1, BrokerEpoch: -1, NextProducerId: highestProducer + producerIDGap},
 	})
-	// The metadata log continues above every offset in a topic object. The sweep of deleted topics
-	// compares them with the image's end, and works as if the cluster had never been lost.
+	for _, deleted := range p.Deleted {
+		records = append(records, new(metadata.Image).DeletionRecords(deleted.ID)...)
+	}
+	// The metadata log continues above every offset in a topic or writer object, and takes the store
+	// over from those writers (rule R9).
+	records = append(records, metadata.TakeoverRecord(p.metadataEnd+1))
 	return quorum.Format(t, e, d, p.metadataEnd+1, records)
 }
 

@@ -87,19 +87,26 @@ func (m *Manager) loadInBackground(t *task.Task, s *replicaState, refresh bool) 
 func (m *Manager) listPartition(t *task.Task, s *replicaState, c *catalog) error {
 	epoch, began := s.epoch, m.env.Loop.Now()
 	var objects []Object
+	var markers []StartMarker
 	err := m.store.listAll(t, c.prefix, "", func(_ *task.Task, page []env.ListedObject) error {
 		for _, listed := range page {
 			name := strings.TrimPrefix(listed.Name, c.prefix)
 			if o, ok := ParseObject(name, listed.Bytes); ok {
 				objects = append(objects, o)
 			} else if k, ok := ParseStartMarker(name); ok && k.appliesTo(epoch, s.Log.Start()) {
-				c.addMarker(k, m.after(m.options.DeleteDelay))
+				markers = append(markers, k)
 			}
 		}
 		return nil
 	})
+	if err == nil { // a marker's writer object is older than the marker, so this listing has it
+		err = m.listWriters(t, slices.ContainsFunc(markers, func(k StartMarker) bool { return k.Offset > s.Log.Start() }))
+	}
 	if err != nil {
 		return err
+	}
+	for _, k := range markers {
+		c.addMarker(k, m.after(m.options.DeleteDelay))
 	}
 	// Objects below the log start offset only await deletion, and a listing may have missed them.
 	c.replace(slices.Concat(c.objects[:c.firstAbove(s.Log.Start())], objects, c.listing.inserted), s.Log.LocalStart())

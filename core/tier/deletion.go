@@ -100,6 +100,9 @@ func (m *Manager) writeMarker(t *task.Task, s *replicaState, c *catalog, epoch r
 	if k.Offset <= c.firstUnmarked(epoch) {
 		return nil
 	}
+	if err := m.claimStore(t); err != nil {
+		return err
+	}
 	m.expectLateWrites(s)
 	if mutant.On(mutant.DisableDeletesAll) && !s.Log.Config().Tiered {
 		c.addMarker(StartMarker{s.Log.End(), epoch}, m.after(m.options.DeleteDelay))
@@ -120,8 +123,11 @@ func (m *Manager) writeMarker(t *task.Task, s *replicaState, c *catalog, epoch r
 func (m *Manager) deleteCovered(t *task.Task, s *replicaState, c *catalog, epoch record.LeaderEpoch) error {
 	for range m.env.Limits.Of(env.LimitBackgroundPartitions) {
 		k := c.nextMarker()
-		if k.dueAt > m.env.Loop.Now() || c.conflict != nil || !m.isLeaderIn(s.Partition, epoch) {
+		if k.dueAt > m.env.Loop.Now() || c.conflict != nil || m.hasUnknownWriter() || !m.isLeaderIn(s.Partition, epoch) {
 			break
+		}
+		if err := m.store.health.pendingFailure(opDelete); err != nil {
+			return err // other partitions need the worker meanwhile
 		}
 		if o, ok := c.firstCovered(k.StartMarker); ok {
 			if err := m.deleteName(t, c.prefix+o.Name()); err != nil {
@@ -140,6 +146,7 @@ func (m *Manager) deleteCovered(t *task.Task, s *replicaState, c *catalog, epoch
 }
 
 func (m *Manager) deleteName(t *task.Task, name string) error {
+	m.store.health.awaitRetry(t, opDelete, maxBackoff) // without a slot, which listings need
 	err := m.store.inBackground(t, opDelete, func(t *task.Task) error { return m.store.delete(t, name) })
 	if err == nil {
 		m.env.Probe.Sometimes(env.ProbeObjectDeleted)

@@ -292,7 +292,7 @@ func (b *testBroker) wantLines(parts ...string) {
 func (b *testBroker) countRequests() *[simstore.NumOps]int {
 	var counts [simstore.NumOps]int
 	b.Store.Intercept = func(r *simstore.Request) {
-		if !strings.HasPrefix(r.Name, TopicsPrefix("cluster")) {
+		if !strings.HasPrefix(r.Name, TopicsPrefix("cluster")) && !strings.HasPrefix(r.Name, WritersPrefix("cluster")) {
 			counts[r.Op]++
 		}
 	}

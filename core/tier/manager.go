@@ -37,6 +37,7 @@ type Manager struct {
 	states   ordered.Map[storage.LogNumber, *replicaState]
 	jobs     [numJobs]jobQueue
 	uploader uploader
+	writers  storeWriters
 }
 
 // NewManager returns a manager for the replicas.

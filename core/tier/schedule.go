@@ -1,6 +1,7 @@
 package tier
 
 import (
+	"cmp"
 	"slices"
 
 	"barnabas/core/env"
@@ -32,6 +33,7 @@ func (kind jobKind) maxWorkers() int { return [...]int{maxPuts, maxBackgroundOth
 // run visits all replicas once per task interval.
 func (m *Manager) run(t *task.Task) {
 	for t.Sleep(m.afterIntervals(1)); !m.stopped; t.Sleep(m.afterIntervals(1)) {
+		m.reportUnknownWriter()
 		m.visitAll(t)
 		m.forgetUnused(t)
 	}
@@ -156,6 +158,9 @@ func (m *Manager) runJob(t *task.Task, s *replicaState, kind jobKind) {
 
 // maintain makes the requests that a visit could not do without.
 func (m *Manager) maintain(t *task.Task, s *replicaState) error {
+	if err := m.checkWriters(t); err != nil {
+		return err
+	}
 	if err := m.recheckConflict(t, s); err != nil {
 		return err
 	}
@@ -168,10 +173,8 @@ func (m *Manager) maintain(t *task.Task, s *replicaState) error {
 		err = m.verifyObjects(t, s, c, 0, m.evictableEnd(s, noOffset))
 	}
 	if err == nil {
-		err = m.writeMarker(t, s, c, epoch)
-	}
-	if err == nil {
-		err = m.deleteCovered(t, s, c, epoch)
+		// A full store rejects even a marker, and only deletions can free it.
+		err = cmp.Or(m.writeMarker(t, s, c, epoch), m.deleteCovered(t, s, c, epoch))
 	}
 	if err == nil {
 		err = m.checkRetentionGap(s, c, epoch)

@@ -44,7 +44,7 @@ func (m *Manager) Status(p *replica.Partition) (Status, bool) {
 			status.Err = cmp.Or(status.Err, m.store.health.backoffs[opPut].err, m.store.health.backoffs[opList].err)
 		}
 	}
-	if status.Err = cmp.Or(status.Err, state.uploadRetry.err, state.maintenanceRetry.err); m.env.Store == nil {
+	if status.Err = cmp.Or(m.writerError(), status.Err, state.uploadRetry.err, state.maintenanceRetry.err); m.env.Store == nil {
 		status.Err = errNoStore
 	}
 	switch {

@@ -43,6 +43,14 @@ func (h *storeHealth) awaitRetry(t *task.Task, op operation, limit time.Duration
 	}
 }
 
+// pendingFailure returns the operation's last failure while its backoff lasts, and otherwise nil.
+func (h *storeHealth) pendingFailure(op operation) error {
+	if b := &h.backoffs[op]; b.failedAt.Add(b.delay) > h.env.Loop.Now() {
+		return b.err
+	}
+	return nil
+}
+
 // failed records the failure of a request that was sent after the given number of failures.
 // Requests that were in flight together lengthen the backoff only once.
 func (h *storeHealth) failed(op operation, failuresBefore int, err error) {

@@ -46,7 +46,11 @@ type absentTopic struct {
 
 func (m *Manager) sweep(t *task.Task) {
 	w := &sweeper{Manager: m, topicsEnd: -1, listAt: task.Never}
+	claimAt := m.afterIntervals(settleIntervals)
 	for t.Sleep(m.afterIntervals(1)); !m.stopped; t.Sleep(m.afterIntervals(1)) {
+		if m.env.Loop.Now() >= claimAt {
+			m.claimEarly(t)
+		}
 		if !w.isResponsible() {
 			w.topicsEnd, w.listAt = -1, task.Never
 			continue
@@ -128,6 +132,9 @@ func (w *sweeper) sweepTopic(t *task.Task, name string, a *absentTopic) (isDone 
 		a.activeAt = a.dueAt
 		w.env.Talk.Say(fmt.Sprintf("tiered storage: topic %q was deleted; its objects under %s will be deleted in %s",
 			a.object.Name, TopicPrefix(w.options.ClusterID, a.id), w.options.DeleteDelay))
+		return false
+	}
+	if w.checkWriters(t) != nil {
 		return false
 	}
 	found, err := w.deleteAll(t, TopicPrefix(w.options.ClusterID, a.id))

@@ -23,6 +23,10 @@ const (
 	trailerDivisor = 256
 )
 
+// MaxOvertaking is how many later objects of a partition are sent while one PUT is in flight. It
+// lets a restore tell an interrupted upload from a lost object.
+const MaxOvertaking = 8
+
 // uploader holds the resources that the uploads of all partitions share.
 type uploader struct {
 	memory semaphore // bytes of batches in objects that are being built or sent
@@ -43,6 +47,8 @@ type uploadPipeline struct {
 	end          record.Offset
 	snapshot     *storage.Snapshot // at end; belongs to the builder while there is one
 	trailerBytes int               // of the previous object
+	built        int               // the number of objects so far
+	inFlight     []int             // the numbers of those whose PUTs have not ended, ascending
 }
 
 func isCopying(l *storage.Log) bool { return l.Config().Tiered && !l.Config().CopyDisabled }
@@ -66,6 +72,8 @@ func (s *replicaState) needsUpload() bool {
 		return uploadLimit(s.Partition) > from && s.Log.ClosedEnd() > s.EpochStart()
 	case s.puts > 0 && s.pipeline == nil: // the failure of one PUT has left a gap before the others
 		return false
+	case s.puts > 0 && len(s.pipeline.inFlight) > 0 && s.pipeline.built-s.pipeline.inFlight[0] > MaxOvertaking:
+		return false
 	case s.puts > 0:
 		from = max(from, s.pipeline.end)
 	}
@@ -79,9 +87,17 @@ func (m *Manager) upload(t *task.Task, s *replicaState) error {
 	if isDeposed() || s.uploadRetry.intervals > 0 {
 		return nil
 	}
+	if err := m.claimStore(t); err != nil || isDeposed() {
+		return err
+	}
 	c, err := m.loadInBackground(t, s, s.mayLack)
 	if err != nil || isDeposed() {
 		return err
+	}
+	if s.Log.HasRemote() && len(c.objects) == 0 {
+		s.mayLack = true
+		return fmt.Errorf("the records below offset %d are remote, but there is no object under %s; correct remote.log.storage.url, "+
+			"or delete the missing records with DeleteRecords", s.Log.LocalStart(), c.prefix)
 	}
 	pipeline, err := m.resumePipeline(t, s, c, isDeposed)
 	if pipeline == nil {
@@ -105,10 +121,13 @@ func (m *Manager) upload(t *task.Task, s *replicaState) error {
 		return err
 	}
 	pipeline.end, pipeline.trailerBytes = b.object.End, int(b.object.Size-b.object.BatchBytes)
+	number := pipeline.built
+	pipeline.built, pipeline.inFlight = number+1, append(pipeline.inFlight, number)
 	s.puts++
 	m.env.Loop.Go("tiered storage upload", func(t *task.Task) {
 		err := m.sendObject(t, c, b.object, b.data, isDeposed)
 		m.uploader.memory.release(weight)
+		pipeline.inFlight = slices.DeleteFunc(pipeline.inFlight, func(n int) bool { return n == number })
 		m.finishUpload(s, err)
 	})
 	return nil

@@ -36,6 +36,12 @@ func IsTopicObject(name string) bool {
 	return strings.HasPrefix(rest, "topics/")
 }
 
+// IsWriterObject reports whether the name is that of a broker process's claim on the store.
+func IsWriterObject(name string) bool {
+	_, rest, _ := strings.Cut(name, "/")
+	return strings.HasPrefix(rest, "writers/")
+}
+
 // ParseObject parses an object or a start marker of a partition. It fails unless the name, the
 // batches and the trailer agree.
 func ParseObject(name string, content []byte) (*Object, error) {

@@ -1,6 +1,10 @@
 package tiered
 
-import "barnabas/sim/scenario"
+import (
+	"strings"
+
+	"barnabas/sim/scenario"
+)
 
 // backupsSetup disables the invariant that no leader epoch is used twice.
 func backupsSetup(d *scenario.Draws) scenario.Setup {
@@ -32,6 +36,16 @@ func playBackups(r *scenario.Run) {
 	h.Step("restore the backup")
 	h.End(broker)
 	h.Cluster.(scenario.Copies).Restore(broker, backup)
+	if h.OneIn(4) {
+		h.checkStoreIsLeftAlone(p, broker)
+		return
+	}
+	h.Step("remove the writer objects, so that only the records show the lost future")
+	for _, name := range h.store.Names("") {
+		if strings.Contains(name, "/writers/") {
+			h.store.Remove(name)
+		}
+	}
 	h.Start(broker)
 	h.Calm()
 	var lost []object
@@ -55,4 +69,24 @@ func playBackups(r *scenario.Run) {
 	}
 	h.awaitEvicted(p)
 	h.checkLog(p)
+}
+
+// checkStoreIsLeftAlone starts a restored broker, which must serve its log without changing the
+// store of its lost future (rule R9).
+func (h *harness) checkStoreIsLeftAlone(p *partition, broker int32) {
+	h.Sleep(settleTime) // for the requests of the previous process
+	before := h.store.Names("")
+	for range 2 {
+		h.Start(broker)
+		h.Calm()
+		h.writeSegments(p, h.Between(1, 4))
+		h.Sleep(settleTime)
+		h.readToEnd(h.newConsumer(p, 0))
+		h.Stop(broker)
+	}
+	scenario.Same(h.Run, "names in the store", h.store.Names(""), before)
+	h.Start(broker)
+	h.Calm()
+	h.setConfig(p, localBytesConfig, "-2")
+	h.setConfig(p, copyDisabledConfig, "true") // tiering is not expected to catch up
 }
