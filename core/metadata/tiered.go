@@ -63,7 +63,7 @@ func TakeoverRecord(below record.Offset) protocol.Record { return historyRecord(
 // of the newest fact that they remove.
 func (i *Image) forgetOldest(prefix string, n int) (records []protocol.Record, newest record.Offset) {
 	c := i.Configs.At(ResourceOf(ResourceBroker, historyBroker))
-	if c == nil || c.Values.Len()+n <= MaxHistory {
+	if c == nil {
 		return nil, 0
 	}
 	type fact struct {
