@@ -18,9 +18,10 @@ func TestOldestHistoryIsForgotten(t *testing.T) {
 		i.End++
 	}
 	id := func(n int) protocol.UUID { return protocol.UUID{byte(n >> 8), byte(n)} }
-	for n := range MaxHistory + 1 {
-		apply(i.RegistrationRecords(id(n), record.Offset(n)))
+	for n := range MaxHistory {
+		apply([]protocol.Record{historyRecord(processPrefix+id(n).String(), record.Offset(n))})
 	}
+	apply(i.RegistrationRecords(id(MaxHistory), MaxHistory))
 	if stranger := id(MaxHistory + 1); !i.HasRegistered(id(0), 0) || !i.HasRegistered(id(1), 1) || i.HasRegistered(stranger, 1) {
 		t.Error("want all registered processes to be known, and no other")
 	}
