@@ -68,3 +68,19 @@ func TestLastCopy(t *testing.T) {
 		}
 	}
 }
+
+func TestATruncationDoesNotHideLaterAppends(t *testing.T) {
+	j := newJournalBuilder()
+	j.create(1, "t-0")
+	j.append(1, 0, testValue(0))
+	j.commit(entryTruncate, 1, 1, 1, "", nil)
+	j.append(1, 1, testValue(1))
+	got := violationsOf(func(l *Ledger) {
+		producer := l.AddProducer(ProducerClass{Partition: testPartition, DurableAcks: true})
+		l.Ack([]Value{l.Issue(producer, 0), l.Issue(producer, 0)}, 0)
+		NewCopies(l, slices.Values([]Image{j.image()}), slices.Values([]*Object{})).CheckAll("now")
+	})
+	if len(got) > 0 {
+		t.Errorf("got %v, want no violation", got)
+	}
+}

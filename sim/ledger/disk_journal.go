@@ -290,11 +290,22 @@ func (l *Log) applyAppend(p []byte, base, end int64) error {
 	l.End = end
 	for len(p) > 0 {
 		length := int(binary.BigEndian.Uint32(p[8:])) + 12
-		var err error
-		if l.Runs, err = appendRuns(l.Runs, p[:length]); err != nil {
+		if err := l.addRuns(p[:length]); err != nil {
 			return err
 		}
 		p = p[length:]
 	}
 	return nil
+}
+
+// addRuns adds a batch's records. It does not extend a run from before a truncation, because that
+// truncation would then seem to remove them.
+func (l *Log) addRuns(batch []byte) error {
+	sealed := 0
+	if n := len(l.truncations); n > 0 {
+		sealed = l.truncations[n-1].runs
+	}
+	runs, err := appendRuns(l.Runs[sealed:], batch)
+	l.Runs = append(l.Runs[:sealed], runs...)
+	return err
 }
