@@ -9,7 +9,6 @@ import (
 	"io/fs"
 	"os"
 	"path"
-	"path/filepath"
 	"slices"
 	"strings"
 	"sync"
@@ -57,12 +56,14 @@ type Store struct {
 	recording   sync.Mutex    // held while StoreRecordFile is written
 	isRecorded  atomic.Bool   // the data directory is known to name the root
 	lastCleanup atomic.Int64  // Unix time of the last search for stale temporary files
+	cursors     listCursors
+	readDir     func(name string) ([]fs.DirEntry, error) // os.ReadDir, except in tests
 }
 
 // NewStore returns a store. It does no I/O.
 func NewStore(options StoreOptions) *Store {
 	return &Store{
-		options: options, calls: make(chan struct{}, maxStoreCalls),
+		options: options, calls: make(chan struct{}, maxStoreCalls), readDir: os.ReadDir,
 		buffers: sync.Pool{New: func() any { return new([]byte) }},
 	}
 }
@@ -286,72 +287,4 @@ func (s *Store) delete(name string) error {
 		name = path.Dir(name)
 	}
 	return s.syncParents(root, name)
-}
-
-// List returns up to limit objects under the prefix whose names sort after the name after. The
-// prefix is "" or ends with a slash.
-func (s *Store) List(ctx context.Context, prefix, after string, limit int) (env.Listing, error) {
-	return callStore(ctx, s, func(context.Context) (env.Listing, error) { return s.list(prefix, after, limit) })
-}
-
-func (s *Store) list(prefix, after string, limit int) (env.Listing, error) {
-	if err := checkObjectName(prefix + "name"); err != nil {
-		return env.Listing{}, fmt.Errorf("invalid prefix %q", prefix)
-	}
-	root, err := s.openRoot(false)
-	if err == errStoreEmpty {
-		return env.Listing{}, nil
-	} else if err != nil {
-		return env.Listing{}, err
-	}
-	defer root.Close()
-	var page env.Listing
-	if err := s.walk(prefix, after, limit, &page); err != nil {
-		return env.Listing{}, err
-	}
-	// A broker evicts local records once it has listed their object. The process that renamed the
-	// object may not have synced its directory yet, or may have been killed before it did.
-	names := make([]string, len(page.Objects))
-	for i, o := range page.Objects {
-		names[i] = o.Name
-	}
-	return page, s.syncParents(root, names...)
-}
-
-// walk appends the objects below a directory to the page, in the byte order of their names.
-func (s *Store) walk(dir, after string, limit int, page *env.Listing) error {
-	entries, err := os.ReadDir(filepath.Join(s.options.Root, dir))
-	if isMissing(err) {
-		return nil
-	} else if err != nil {
-		return err
-	}
-	sortKey := func(e fs.DirEntry) string {
-		if e.IsDir() {
-			return e.Name() + "/"
-		}
-		return e.Name()
-	}
-	slices.SortFunc(entries, func(a, b fs.DirEntry) int { return strings.Compare(sortKey(a), sortKey(b)) })
-	for _, e := range entries {
-		switch name := dir + sortKey(e); {
-		case page.More:
-			return nil
-		case strings.HasPrefix(e.Name(), ".") || name == "lost+found/":
-		case e.IsDir() && (name > after || strings.HasPrefix(after, name)):
-			if err := s.walk(name, after, limit, page); err != nil {
-				return err
-			}
-		case !e.Type().IsRegular() || name <= after:
-		case len(page.Objects) == limit:
-			page.More = true
-		default:
-			if info, err := e.Info(); err == nil {
-				page.Objects = append(page.Objects, env.ListedObject{Name: name, Bytes: info.Size()})
-			} else if !isMissing(err) {
-				return err
-			}
-		}
-	}
-	return nil
 }

@@ -3,6 +3,7 @@ package disk
 import (
 	"context"
 	"errors"
+	"fmt"
 	"os"
 	"path/filepath"
 	"slices"
@@ -64,6 +65,56 @@ func TestStoreListsInByteOrder(t *testing.T) {
 		if got := listNames(t, s, after); !slices.Equal(got, names[i:]) {
 			t.Errorf("after %q: got %v, want %v", after, got, names[i:])
 		}
+	}
+}
+
+// The entries that a paged listing reads grow in proportion to the objects.
+func TestStoreListingReadsEachDirectoryOnce(t *testing.T) {
+	for _, objects := range []int{50, 500} {
+		s := NewStore(storeOptions(t))
+		var want, got []string
+		for i := range objects {
+			want = append(want, fmt.Sprintf("topic/%d/%04d", i*2/objects, i))
+		}
+		putObjects(t, s, want...)
+		read := 0
+		s.readDir = func(name string) ([]os.DirEntry, error) {
+			entries, err := os.ReadDir(name)
+			read += len(entries)
+			return entries, err
+		}
+		for page, after := (env.Listing{More: true}), ""; page.More; after = got[len(got)-1] {
+			var err error
+			if page, err = s.List(t.Context(), "topic/", after, 5); err != nil {
+				t.Fatal(err)
+			}
+			for _, o := range page.Objects {
+				got = append(got, o.Name)
+			}
+		}
+		if !slices.Equal(got, want) || read != objects+2 || len(s.cursors.byKey) > 0 {
+			t.Errorf("%d objects: listed %d from %d entries, and left %d cursors", objects, len(got), read, len(s.cursors.byKey))
+		}
+	}
+}
+
+// A listing has what was put before it began, although an abandoned one has left a cursor.
+func TestStoreListingIsFresh(t *testing.T) {
+	s := NewStore(storeOptions(t))
+	putObjects(t, s, "a", "b", "d")
+	firstPage := func() {
+		if _, err := s.List(t.Context(), "", "", 1); err != nil {
+			t.Fatal(err)
+		}
+	}
+	firstPage()
+	putObjects(t, s, "c")
+	firstPage()
+	if err := s.Delete(t.Context(), "b"); err != nil {
+		t.Fatal(err)
+	}
+	if got := listNames(t, s, "a"); !slices.Equal(got, []string{"c", "d"}) {
+		t.Errorf("second page: got %v, want [c d]", got)
 	}
 }
 
