@@ -94,7 +94,8 @@ func isWithin(name, dir string) bool {
 func newS3(u *url.URL, settings *config.Settings, options Options) (b backend, description string, err error) {
 	o := s3.Options{
 		Bucket: u.Host, Region: settings.String(regionConfig),
-		UseRole: settings.String("remote.log.storage.s3.credentials") == "role",
+		UseRole:   settings.String("remote.log.storage.s3.credentials") == "role",
+		DualStack: settings.String(endpointConfig) == "",
 	}
 	if prefix := strings.Trim(u.Path, "/"); prefix != "" {
 		if !fs.ValidPath(prefix) || prefix == "." {

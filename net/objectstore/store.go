@@ -12,6 +12,7 @@ import (
 	"barnabas/core/env"
 	"barnabas/core/task"
 	"barnabas/net/host"
+	"barnabas/net/s3"
 )
 
 // backend is what S3 and the directory store have in common.
@@ -59,6 +60,12 @@ func Open(settings *config.Settings, options Options) (*Store, error) {
 
 // String returns the store's URL and, for S3, its endpoint.
 func (s *Store) String() string { return s.description }
+
+// IsVersioned reports whether a Put has shown that the store keeps the versions of deleted objects.
+func (s *Store) IsVersioned() bool {
+	client, isS3 := s.backend.(*s3.Client)
+	return isS3 && client.IsVersioned()
+}
 
 // Close cancels the operations in progress. Call it once.
 func (s *Store) Close() {

@@ -16,6 +16,7 @@ import (
 	"net/http"
 	"net/url"
 	"strings"
+	"sync/atomic"
 	"time"
 
 	"github.com/minio/minio-go/v7"
@@ -42,6 +43,8 @@ type Options struct {
 	Region   string
 	Bucket   string
 	Prefix   string // "" or ends with a slash
+	// DualStack selects Amazon's dual-stack host for the region, even if Endpoint is not one.
+	DualStack bool
 	// Keys sign the requests, unless UseRole is set.
 	Keys Keys
 	// UseRole takes temporary keys from the IAM role of the machine or pod.
@@ -53,10 +56,11 @@ type Options struct {
 // Client accesses the objects under one prefix of a bucket. Its methods block, may be called
 // concurrently, and otherwise behave like those of env.Store.
 type Client struct {
-	options   Options
-	core      *minio.Core
-	keys      *keyProvider
-	transport *http.Transport
+	options     Options
+	core        *minio.Core
+	keys        *keyProvider
+	transport   *http.Transport
+	isVersioned atomic.Bool
 }
 
 // New returns a client. It does not use the network.
@@ -85,8 +89,15 @@ func New(options Options) (*Client, error) {
 	if err != nil {
 		return nil, fmt.Errorf("invalid endpoint: %w", err)
 	}
+	// By default, minio-go replaces an Amazon host with the dual-stack one, which the private DNS
+	// names of an IPv4 VPC endpoint do not cover.
+	c.core.SetS3EnableDualstack(options.DualStack || strings.Contains(options.Endpoint.Host, ".dualstack."))
 	return c, nil
 }
+
+// IsVersioned reports whether the response to a Put has shown that the bucket keeps the versions of
+// deleted objects. Unlike asking for the bucket's config, that needs no further permission.
+func (c *Client) IsVersioned() bool { return c.isVersioned.Load() }
 
 // Close closes the idle connections.
 func (c *Client) Close() { c.transport.CloseIdleConnections() }
@@ -128,6 +139,9 @@ func (c *Client) Put(ctx context.Context, name string, p []byte) error {
 			sum, "", minio.PutObjectOptions{DisableContentSha256: true})
 		if err == nil && info.ETag == "" {
 			return errors.New("the response to a PUT has no ETag" + notS3)
+		}
+		if info.VersionID != "" && info.VersionID != "null" { // "null" means that versioning is suspended
+			c.isVersioned.Store(true)
 		}
 		return err
 	})

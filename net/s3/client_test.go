@@ -147,16 +147,17 @@ func TestCanceledListingIsNotEmpty(t *testing.T) {
 	}
 }
 
-// The environment directs the role provider to a mock of a container's credential endpoint.
-func TestRoleIsUsedOnlyOnRequest(t *testing.T) {
-	var status, asked atomic.Int32
+// mockRole directs the role provider to a loopback mock of a container's credential endpoint. Its
+// keys expire an hour after start.
+func mockRole(t *testing.T, start time.Time) (status, asked *atomic.Int32) {
+	status, asked = new(atomic.Int32), new(atomic.Int32)
 	mock := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
 		asked.Add(1)
 		w.WriteHeader(int(status.Load()))
 		fmt.Fprintf(w, `{"AccessKeyId":"secret-role-id","SecretAccessKey":"secret-role-key","Token":"secret-role-token","Expiration":%q}`,
-			time.Now().Add(time.Hour).Format(time.RFC3339))
+			start.Add(time.Hour).Format(time.RFC3339Nano))
 	}))
-	defer mock.Close()
+	t.Cleanup(mock.Close)
 	for _, name := range []string{
 		"AWS_WEB_IDENTITY_TOKEN_FILE", "AWS_CONTAINER_CREDENTIALS_RELATIVE_URI",
 		"AWS_CONTAINER_AUTHORIZATION_TOKEN", "AWS_CONTAINER_AUTHORIZATION_TOKEN_FILE",
@@ -164,6 +165,58 @@ func TestRoleIsUsedOnlyOnRequest(t *testing.T) {
 		t.Setenv(name, "")
 	}
 	t.Setenv("AWS_CONTAINER_CREDENTIALS_FULL_URI", mock.URL)
+	return status, asked
+}
+
+func TestRoleKeysAreUsedUntilTheyExpire(t *testing.T) {
+	start := time.Now()
+	status, asked := mockRole(t, start)
+	c := newClient(t, Options{UseRole: true}, respond(http.StatusNoContent, ""))
+	for _, step := range []struct {
+		at            time.Duration
+		status, asked int32
+		want          error
+	}{
+		{0, 200, 1, nil},
+		{47 * time.Minute, 500, 1, nil},
+		{49 * time.Minute, 500, 2, nil},
+		{49*time.Minute + refreshBackoff/2, 500, 2, nil},
+		{time.Hour - time.Second, 500, 3, nil},
+		{time.Hour, 500, 4, env.ErrStoreDenied},
+		{time.Hour, 200, 5, nil},
+	} {
+		c.keys.now = func() time.Time { return start.Add(step.at) }
+		status.Store(step.status)
+		if err := c.Delete(t.Context(), "a"); !errors.Is(err, step.want) || asked.Load() != step.asked {
+			t.Errorf("at %v: got %v after %d requests for keys, want %v after %d", step.at, err, asked.Load(), step.want, step.asked)
+		}
+	}
+}
+
+// Presigning computes a request's URL without sending anything.
+func TestAmazonHost(t *testing.T) {
+	const plain, dualStack = "s3.eu-central-1.amazonaws.com", "s3.dualstack.eu-central-1.amazonaws.com"
+	for _, c := range []struct {
+		host      string
+		dualStack bool
+		want      string
+	}{{plain, false, plain}, {dualStack, false, dualStack}, {"s3.amazonaws.com", true, dualStack}} {
+		client, err := New(Options{
+			Endpoint: &url.URL{Scheme: "https", Host: c.host}, DualStack: c.dualStack,
+			Region: "eu-central-1", Bucket: "bucket", Keys: testKeys,
+		})
+		if err != nil {
+			t.Fatal(err)
+		}
+		client.transport.Proxy = func(*http.Request) (*url.URL, error) { return nil, errors.New("no request may be sent") }
+		if u, err := client.core.PresignedGetObject(t.Context(), "bucket", "a", time.Hour, nil); err != nil || u.Host != "bucket."+c.want {
+			t.Errorf("%+v: got URL %v and error %v", c, u, err)
+		}
+	}
+}
+
+func TestRoleIsUsedOnlyOnRequest(t *testing.T) {
+	status, asked := mockRole(t, time.Now())
 	tokens := make(chan string, 1)
 	deny := func(w http.ResponseWriter, r *http.Request) {
 		tokens <- r.Header.Get("X-Amz-Security-Token")

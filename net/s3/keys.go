@@ -5,6 +5,7 @@ import (
 	"net/url"
 	"strings"
 	"sync/atomic"
+	"time"
 
 	"github.com/minio/minio-go/v7/pkg/credentials"
 )
@@ -15,10 +16,17 @@ type Keys struct {
 	SessionToken string // set for temporary keys
 }
 
+// refreshBackoff is the delay after a failed refresh of keys that are still valid. Requests wait for
+// a refresh, so an unresponsive service must not be asked for each of them.
+const refreshBackoff = 30 * time.Second
+
 // keyProvider supplies the keys for signing, and remembers them so that errors can be redacted.
+// minio-go serializes the calls of the Provider methods.
 type keyProvider struct {
 	credentials.Provider
-	latest atomic.Pointer[credentials.Value]
+	latest  atomic.Pointer[credentials.Value]
+	now     func() time.Time
+	retryAt time.Time // after a failed refresh
 }
 
 func newKeyProvider(options Options) *keyProvider {
@@ -26,7 +34,7 @@ func newKeyProvider(options Options) *keyProvider {
 		return &keyProvider{Provider: &credentials.Static{Value: credentials.Value{
 			AccessKeyID: options.Keys.ID, SecretAccessKey: options.Keys.Secret, SessionToken: options.Keys.SessionToken,
 			SignerType: credentials.SignatureV4,
-		}}}
+		}}, now: time.Now}
 	}
 	// Metadata services are local and use plain HTTP, so only requests to STS may use a proxy.
 	proxy := func(r *http.Request) (*url.URL, error) {
@@ -37,7 +45,10 @@ func newKeyProvider(options Options) *keyProvider {
 	}
 	// minio-go does not pass a request's deadline on to the provider.
 	client := &http.Client{Timeout: options.StallTimeout / 2, Transport: &http.Transport{Proxy: proxy, DisableKeepAlives: true}}
-	return &keyProvider{Provider: &credentials.IAM{Client: client, Region: options.Region}}
+	role := &credentials.IAM{Client: client, Region: options.Region}
+	p := &keyProvider{Provider: role, now: time.Now}
+	role.CurrentTime = func() time.Time { return p.now() }
+	return p
 }
 
 // roleError means that no keys could be obtained, so the request was not sent.
@@ -45,14 +56,23 @@ type roleError struct{ cause error }
 
 func (e roleError) Error() string { return e.cause.Error() }
 
-// RetrieveWithCredContext is called for the first request, and when the keys are about to expire.
+// IsExpired reports whether the keys are to be refreshed, which begins at 80% of their lifetime.
+func (p *keyProvider) IsExpired() bool { return p.Provider.IsExpired() && !p.now().Before(p.retryAt) }
+
+// RetrieveWithCredContext is called for the first request, and while IsExpired holds. If a refresh
+// fails, the previous keys are used until they expire.
 func (p *keyProvider) RetrieveWithCredContext(c *credentials.CredContext) (credentials.Value, error) {
 	value, err := p.Provider.RetrieveWithCredContext(c)
-	if err != nil {
+	if err == nil {
+		p.latest.Store(&value)
+		return value, nil
+	}
+	previous, now := p.latest.Load(), p.now()
+	if previous == nil || !now.Before(previous.Expiration) {
 		return value, roleError{err}
 	}
-	p.latest.Store(&value)
-	return value, nil
+	p.retryAt = now.Add(min(refreshBackoff, previous.Expiration.Sub(now)))
+	return *previous, nil
 }
 
 // redact removes the keys from a text, because a server may quote the request in an error.

@@ -42,7 +42,14 @@ func TestRealDoctorOfS3(t *testing.T) {
 		code         int
 		want         string
 	}{
-		{name: "healthy", want: `(operation [a-z ]+  ms \d+  is ok\n.*){5}a start would: create the data directory \S+\n$`},
+		{name: "healthy", want: `(operation [a-z ]+  ms \d+  is ok\n[a-z]* *){5}a start would: create the data directory \S+\n$`},
+		{
+			name: "versioned", want: "warning the bucket is versioned.*noncurrent versions",
+			intercept: func(w http.ResponseWriter, _ *http.Request) bool {
+				w.Header().Set("X-Amz-Version-Id", "1")
+				return false
+			},
+		},
 		{name: "off", config: "remote.log.storage.system.enable=false", want: "tiered storage is off"},
 		{name: "malformed", config: "remote.log.storage.url=s3://id:" + s3test.SecretKey + "@bucket", code: 2, want: "must not contain credentials"},
 		{name: "wrong key", config: "remote.log.storage.s3.access.key.id=other", code: 6, want: "FAILED: .*access.key.id.*unable to list"},

@@ -42,6 +42,10 @@ func (d *doctor) checkStore(settings *config.Settings, getenv func(string) strin
 		!p.try("put", "be unable to upload, so tiered topics would fill the local disk", p.put) {
 		return nil
 	}
+	if store.IsVersioned() {
+		d.addItem("store", "", field("warning", "the bucket is versioned, so deleting objects frees no space; "+
+			"add a lifecycle rule that expires noncurrent versions and delete markers"))
+	}
 	p.try("list after put", "not find its objects, so it could not evict or read them", func() error {
 		return p.wantListing(env.ListedObject{Name: p.name, Bytes: int64(len(p.data))})
 	})
