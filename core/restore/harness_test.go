@@ -91,6 +91,7 @@ type history struct {
 	topic     protocol.UUID
 	partition int32
 	start     record.Offset
+	value     string // follows "value" in the next records
 	batches   [][]byte
 	aborted   []storage.AbortedTransaction
 }
@@ -113,7 +114,7 @@ func (h *history) begin(epoch record.LeaderEpoch, producer int64) {
 }
 
 func (h *history) addBatch(b *record.Builder) {
-	b.Append(int64(len(h.batches)), nil, []byte("value"))
+	b.Append(int64(len(h.batches)), nil, []byte("value"+h.value))
 	h.batches = append(h.batches, b.Finish(record.Offset(len(h.batches))))
 }
 

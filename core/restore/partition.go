@@ -22,10 +22,11 @@ type Partition struct {
 
 	topic    *Topic
 	prefix   string
-	objects  []tier.Object // as listed, of all histories
+	objects  []tier.Object // of all histories; readPartition sorts them by base offset
 	markers  []tier.StartMarker
 	history  []tier.Object     // the objects that cover [Start, End), in offset order
 	snapshot *storage.Snapshot // at End; nil if no records are restored
+	corrupt  map[tier.Object]corruption
 	problems []Problem
 }
 
@@ -52,23 +53,42 @@ func (p *Partition) leaderEpoch() (highest record.LeaderEpoch) {
 	return highest + epochGap
 }
 
-// readPartition takes the partition's history from the object with the highest epoch and end. The
-// leader of that epoch had the last word on all lower offsets.
+// readPartition determines the partition's history and its problems.
 func (s storeReader) readPartition(t *task.Task, p *Partition) error {
-	newestFirst := slices.Clone(p.objects)
+	slices.SortStableFunc(p.objects, func(a, b tier.Object) int { return cmp.Compare(a.Base, b.Base) })
+	candidates, err := s.chooseHistory(t, p)
+	if err != nil {
+		return err
+	}
+	p.addOtherEpochs(candidates)
+	err = s.compareOverlaps(t, p)
+	p.addCorruption()
+	return err
+}
+
+// chooseHistory takes the partition's history from the object with the highest epoch and end. The
+// leader of that epoch had the last word on all lower offsets. It returns the objects that no
+// problem has excluded, newest first.
+func (s storeReader) chooseHistory(t *task.Task, p *Partition) (newestFirst []tier.Object, err error) {
+	newestFirst = slices.Clone(p.objects)
 	slices.SortStableFunc(newestFirst, func(a, b tier.Object) int {
 		return cmp.Or(cmp.Compare(b.Epoch, a.Epoch), cmp.Compare(b.End, a.End))
 	})
 	for len(newestFirst) > 0 && !p.isGivenUp(newestFirst[0]) {
 		o := newestFirst[0]
-		listed := env.ListedObject{Name: p.prefix + o.Name(), Bytes: o.Size}
-		problem, err := s.read(t, listed, o.BatchBytes, func(trailer []byte) error { return p.applyTrailer(o, trailer) })
+		trailer, problem, err := s.readTrailer(t, p, o)
 		if err != nil {
-			return err
+			return nil, err
+		}
+		if problem == nil {
+			problem = p.applyTrailer(o, trailer)
 		}
 		if problem != nil {
-			p.addProblem(problem, "ends the partition before it")
-			newestFirst = newestFirst[1:]
+			p.markCorrupt(o, offsetRange{o.Base, o.End}, problem)
+			// An object with the same end takes its place, such as a second upload of its records.
+			if newestFirst = newestFirst[1:]; len(newestFirst) == 0 || newestFirst[0].End != o.End || newestFirst[0].Epoch != o.Epoch {
+				p.addProblem(problem, "ends the partition before it")
+			}
 			continue
 		}
 		gaps := p.findHistory()
@@ -79,14 +99,14 @@ func (s storeReader) readPartition(t *task.Task, p *Partition) error {
 			continue
 		}
 		p.addGaps(gaps)
-		return nil
+		return newestFirst, nil
 	}
 	p.Start, p.Bytes, p.Open, p.history, p.snapshot = 0, 0, nil, nil, nil
 	for _, m := range p.markers {
 		p.Start = max(p.Start, m.Offset)
 	}
 	p.End = p.Start
-	return nil
+	return newestFirst, nil
 }
 
 // isGivenUp reports whether a start marker covers the object, which may then be deleted at any time.
@@ -95,24 +115,18 @@ func (p *Partition) isGivenUp(o tier.Object) bool {
 }
 
 func (p *Partition) addProblem(err error, workaround string) {
-	p.problems = append(p.problems, Problem{fmt.Errorf("partition %s-%d: %w", p.topic.Name, p.Index, err), workaround})
+	err = fmt.Errorf("partition %s-%d: %w", p.topic.Name, p.Index, err)
+	p.problems = append(p.problems, Problem{Err: err, Workaround: workaround})
 }
 
-// applyTrailer makes the object the partition's last one, unless its trailer is corrupt.
-func (p *Partition) applyTrailer(o tier.Object, data []byte) error {
-	trailer, err := tier.DecodeTrailer(o, data)
-	if err != nil {
-		return err
-	}
-	if trailer.TopicID != p.topic.ID || trailer.Partition != p.Index {
-		return fmt.Errorf("it belongs to partition %d of topic ID %s", trailer.Partition, trailer.TopicID)
-	}
+// applyTrailer makes the object the partition's last one, unless its snapshot is malformed.
+func (p *Partition) applyTrailer(o tier.Object, trailer *tier.Trailer) error {
 	snapshot, err := storage.DecodeSnapshot(trailer.Snapshot)
-	if err != nil {
-		return err
+	if err == nil && (snapshot.End() != o.End || snapshot.Epochs().Latest() != o.Epoch) {
+		err = fmt.Errorf("its snapshot ends at offset %d in leader epoch %d", snapshot.End(), snapshot.Epochs().Latest())
 	}
-	if snapshot.End() != o.End || snapshot.Epochs().Latest() != o.Epoch {
-		return fmt.Errorf("its snapshot ends at offset %d in leader epoch %d", snapshot.End(), snapshot.Epochs().Latest())
+	if err != nil {
+		return fmt.Errorf("object %s: %w", p.prefix+o.Name(), err)
 	}
 	p.snapshot, p.End, p.Open = snapshot, o.End, nil
 	for open := range snapshot.OpenTransactions {
@@ -126,8 +140,8 @@ func (p *Partition) applyTrailer(o tier.Object, data []byte) error {
 
 // gap is a range of the history that no object has.
 type gap struct {
-	base, end record.Offset
-	next      int // the index in history of the object after it
+	offsetRange
+	next int // the index in history of the object after it
 }
 
 // findHistory determines the log start offset and the objects from there on, given the snapshot
@@ -137,19 +151,30 @@ func (p *Partition) findHistory() (gaps []gap) {
 	for _, m := range p.markers {
 		p.Start = max(p.Start, min(m.Offset, p.epochEnd(m.Epoch)))
 	}
-	slices.SortStableFunc(p.objects, func(a, b tier.Object) int { return cmp.Compare(a.Base, b.Base) })
 	covered := p.Start
 	for _, o := range p.objects {
-		base, end := max(o.Base, p.Start), min(o.End, p.epochEnd(o.Epoch))
-		if end <= max(base, covered) || p.snapshot.Epochs().At(base) != o.Epoch || o.Size <= o.BatchBytes {
+		r := p.extent(o)
+		if r.end <= covered || o.Size <= o.BatchBytes {
 			continue
 		}
-		if base > covered {
-			gaps = append(gaps, gap{covered, base, len(p.history)})
+		if r.base > covered {
+			gaps = append(gaps, gap{offsetRange{covered, r.base}, len(p.history)})
 		}
-		p.history, p.Bytes, covered = append(p.history, o), p.Bytes+o.Size, end
+		p.history, p.Bytes, covered = append(p.history, o), p.Bytes+o.Size, r.end
 	}
 	return gaps
+}
+
+// extent returns the part of the object that belongs to the history, or the zero range.
+func (p *Partition) extent(o tier.Object) offsetRange {
+	if p.snapshot == nil {
+		return offsetRange{}
+	}
+	r := offsetRange{max(o.Base, p.Start), min(o.End, p.epochEnd(o.Epoch))}
+	if r.isEmpty() || p.snapshot.Epochs().At(r.base) != o.Epoch {
+		return offsetRange{}
+	}
+	return r
 }
 
 // epochEnd returns the first offset of the history that a later epoch has written, or End.
@@ -187,7 +212,7 @@ func (p *Partition) addGaps(gaps []gap) {
 }
 
 func (p *Partition) gapError(g gap) error {
-	return fmt.Errorf("no intact object has offsets %d to %d; the next one is %s", g.base, g.end-1, p.prefix+p.history[g.next].Name())
+	return fmt.Errorf("no intact object has %s; the next one is %s", g.offsetRange, p.prefix+p.history[g.next].Name())
 }
 
 // Expired returns how many offsets the topic's retention deletes as soon as the broker runs.

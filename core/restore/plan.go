@@ -1,7 +1,7 @@
 // Package restore rebuilds the data directory of one broker from the objects of a lost cluster.
 //
-// Read turns the object store's names, topic objects and newest trailers into a Plan, and
-// Plan.Write formats a directory from it. No records are copied: each log begins empty at its
+// Read verifies the objects and turns their names, topic objects and newest trailers into a Plan,
+// and Plan.Write formats a directory from it. No records are copied: each log begins empty at its
 // tiered end, and the broker reads the rest from the store. Nothing here writes to the store.
 package restore
 
@@ -37,10 +37,11 @@ type Topic struct {
 	Partitions []*Partition                // by index
 }
 
-// Problem is a corrupt or missing object.
+// Problem is a corrupt or missing object, or evidence of two histories.
 type Problem struct {
 	Err        error  // names the object
-	Workaround string // what the plan does about it, as the predicate of a sentence
+	Workaround string // what the plan does about it, as the predicate of a sentence; "" forbids writing it
+	IsConflict bool   // objects contradict each other
 }
 
 // Deleted is a topic that still has a topic object, but is not restored.
@@ -50,9 +51,23 @@ type Deleted struct {
 	Reason string
 }
 
+// Options configure how a plan is made.
+type Options struct {
+	// SkipVerification reads only the newest trailers and the ends of overlaps, so that the plan
+	// misses most corruption.
+	SkipVerification bool
+	// OnVerify, if set, is called with the amount of data before it is verified.
+	OnVerify func(objects int, bytes int64)
+}
+
+// Read is Options.Read with the defaults.
+func Read(t *task.Task, e env.Env, cluster string) (*Plan, error) {
+	return Options{}.Read(t, e, cluster)
+}
+
 // Read makes the plan for a cluster. It fails only if the store does; what is wrong with the
 // objects themselves is in Problems.
-func Read(t *task.Task, e env.Env, cluster string) (*Plan, error) {
+func (o Options) Read(t *task.Task, e env.Env, cluster string) (*Plan, error) {
 	s := storeReader{e}
 	found, err := s.listCluster(t, cluster)
 	if err != nil {
@@ -67,6 +82,15 @@ func Read(t *task.Task, e env.Env, cluster string) (*Plan, error) {
 	for _, topic := range p.Topics {
 		partitions = append(partitions, topic.Partitions...)
 	}
+	if !o.SkipVerification {
+		objects, bytes := objectsToVerify(partitions)
+		if o.OnVerify != nil {
+			o.OnVerify(len(objects), bytes)
+		}
+		if err := forEach(t, objects, s.verifyObject); err != nil {
+			return nil, err
+		}
+	}
 	if err := forEach(t, partitions, s.readPartition); err != nil {
 		return nil, err
 	}
@@ -76,13 +100,13 @@ func Read(t *task.Task, e env.Env, cluster string) (*Plan, error) {
 	return p, nil
 }
 
-// chooseTopics decides which of the listed topic IDs are restored. Of several IDs with one name
-// only the last can have existed, and its topic object was written from the newest metadata image.
+// chooseTopics decides which of the listed topic IDs are restored. Within one history, only the last
+// of several IDs with one name can have existed, and its topic object is from the newest image.
 func (p *Plan) chooseTopics(all []*listedTopic) {
 	var readable []*listedTopic
 	for _, l := range all {
 		if l.problem != nil {
-			p.Problems = append(p.Problems, Problem{l.problem, "leaves out the topic with ID " + l.id.String()})
+			p.Problems = append(p.Problems, Problem{Err: l.problem, Workaround: "leaves out the topic with ID " + l.id.String()})
 			continue
 		}
 		readable = append(readable, l)
@@ -95,6 +119,13 @@ func (p *Plan) chooseTopics(all []*listedTopic) {
 		switch name := l.object.Name; {
 		case i > 0 && readable[i-1].object.Name == name:
 			p.Deleted = append(p.Deleted, Deleted{name, l.id, "it was deleted, and a later topic has its name"})
+			if l.partitions.Len() > 0 {
+				err := fmt.Errorf("two topics are named %s, as after it was created again or in two histories: "+
+					"ID %s at metadata offset %d, and ID %s at %d",
+					name, readable[i-1].id, readable[i-1].object.ImageEnd, l.id, l.object.ImageEnd)
+				workaround := "leaves out the second, and the restored broker deletes its objects"
+				p.Problems = append(p.Problems, Problem{Err: err, Workaround: workaround, IsConflict: true})
+			}
 		case l.partitions.Len() == 0:
 			p.Deleted = append(p.Deleted, Deleted{name, l.id, "the object store has none of its records"})
 		default:
@@ -119,7 +150,7 @@ func (p *Plan) addTopic(l *listedTopic) {
 			continue
 		}
 		err := fmt.Errorf("topic %s has %d partitions, but there are objects under %s", topic.Name, l.object.Partitions, partition.prefix)
-		p.Problems = append(p.Problems, Problem{err, "leaves them out"})
+		p.Problems = append(p.Problems, Problem{Err: err, Workaround: "leaves them out"})
 	}
 	for index := range count {
 		partition := cmp.Or(l.partitions.At(index), &Partition{Index: index})

@@ -38,9 +38,36 @@ func TestPartitionHistory(t *testing.T) {
 			h.upload(0, 2, 6, 9)
 			return ""
 		}},
-		"an unclean election": {start: 0, end: 5, fill: func(f *fixture) string {
-			f.history().add(1, 20).upload(0, 10, 20)
-			f.history().add(1, 3).add(2, 2).upload(3, 5)
+		"a corrupt chunk": {start: 0, end: 12, workaround: "offsets 4 to 7 are corrupt", fill: func(f *fixture) string {
+			name := f.history().add(1, 12).upload(0, 4, 8, 12)[1]
+			f.store.Corrupt(name, 70)
+			return name
+		}},
+		"a corrupt chunk in the last object": {start: 0, end: 8, workaround: "keeps the object", fill: func(f *fixture) string {
+			name := f.history().add(1, 8).upload(0, 4, 8)[1]
+			f.store.Corrupt(name, 70)
+			return name
+		}},
+		"a corrupt earlier trailer": {start: 0, end: 8, workaround: "offsets 0 to 3 are corrupt", fill: func(f *fixture) string {
+			return f.corruptEnd(f.history().add(1, 8).upload(0, 4, 8)[0])
+		}},
+		"corrupt objects that were uploaded again": {start: 0, end: 8, fill: func(f *fixture) string {
+			h := f.history().add(1, 8)
+			for _, name := range h.upload(0, 4, 8) {
+				f.corruptEnd(name)
+			}
+			h.upload(0, 2, 6, 8)
+			return ""
+		}},
+		"a corrupt object that was uploaded again in part": {start: 0, end: 8, workaround: "are corrupt", fill: func(f *fixture) string {
+			h := f.history().add(1, 8)
+			h.upload(0, 3)
+			return f.corruptEnd(h.upload(0, 4, 8)[0])
+		}},
+		"a corrupt object below the start": {start: 4, end: 8, fill: func(f *fixture) string {
+			h := f.history().add(1, 8)
+			h.start = 4
+			f.corruptEnd(h.upload(0, 4, 8)[0])
 			return ""
 		}},
 		"another history does not fill a gap": {start: 0, end: 3, workaround: "ends the partition there", fill: func(f *fixture) string {
@@ -113,6 +140,66 @@ func TestPartitionHistory(t *testing.T) {
 	}
 }
 
+func TestTwoHistories(t *testing.T) {
+	const restored = 1001 // the leader epoch after a restore
+	for name, c := range map[string]struct {
+		fill          func(f *fixture) (named string) // returns the object that the only conflict must name
+		end           record.Offset
+		text          string
+		hasWorkaround bool
+	}{
+		"an unclean election": {end: 5, text: "from offset 3 on", hasWorkaround: true, fill: func(f *fixture) string {
+			f.history().add(1, 3).add(2, 2).upload(3, 5)
+			return f.history().add(1, 20).upload(0, 10, 20)[0]
+		}},
+		"a backup with a lower epoch": {end: 6, text: "offsets 3 to 19 in leader epochs 2 to 2", hasWorkaround: true, fill: func(f *fixture) string {
+			f.history().add(1, 3).add(4, 3).upload(0, 3, 6)
+			return f.history().add(1, 3).add(2, 17).upload(3, 10, 20)[0]
+		}},
+		"a history that was trimmed": {end: 6, text: "start marker", hasWorkaround: true, fill: func(f *fixture) string {
+			f.history().add(1, 3).add(4, 3).upload(3, 6)
+			f.putMarker(6, 4)
+			return f.history().add(1, 3).add(2, 17).upload(3, 20)[0]
+		}},
+		"one epoch twice, with a common first batch": {end: 9, text: "different records at offset 5", fill: func(f *fixture) string {
+			f.history().add(1, 6).upload(0, 6)
+			h := f.history().add(1, 4)
+			h.value = "other"
+			return h.add(1, 5).upload(0, 2, 9)[1]
+		}},
+		"a trial restore": {end: 6, text: "from offset 4 on", hasWorkaround: true, fill: func(f *fixture) string {
+			f.history().add(1, 4).add(restored, 2).upload(4, 6)
+			return f.history().add(1, 12).upload(0, 4, 8, 12)[1]
+		}},
+		"what a partial restore has left out": {end: 6, fill: func(f *fixture) string {
+			f.history().add(1, 4).add(restored, 2).upload(4, 6)
+			f.store.Remove(f.history().add(1, 12).upload(0, 4, 8, 12)[1])
+			return ""
+		}},
+		"a fork below the start": {end: 9, fill: func(f *fixture) string {
+			f.history().add(1, 6).upload(0, 6)
+			f.history().add(1, 3).add(2, 6).upload(3, 9)
+			f.putMarker(6, 2)
+			return ""
+		}},
+	} {
+		t.Run(name, func(t *testing.T) {
+			f := newFixture(t)
+			named := c.fill(f)
+			plan := f.read()
+			if end := plan.Topics[0].Partitions[0].End; end != c.end || len(plan.Problems) != min(len(named), 1) {
+				t.Fatalf("got end offset %d and problems %v, want %d and %q", end, plan.Problems, c.end, named)
+			}
+			for _, p := range plan.Problems {
+				if text := p.Err.Error(); !p.IsConflict || (p.Workaround != "") != c.hasWorkaround ||
+					!strings.Contains(text, named) || !strings.Contains(text, c.text) {
+					t.Errorf("got %+v, want a conflict with %q and %q", p, named, c.text)
+				}
+			}
+		})
+	}
+}
+
 func TestTopicsToRestore(t *testing.T) {
 	f := newFixture(t)
 	f.env.Limits = env.Limits{env.LimitListPage: 2}
@@ -131,6 +218,8 @@ func TestTopicsToRestore(t *testing.T) {
 		f.putTopic(tier.Topic{ID: protocol.UUID{6}, Name: "../outside", Partitions: 1}),
 		tier.TopicsPrefix(cluster) + protocol.UUID{7}.String(),
 		tier.PartitionPrefix(cluster, ordersID, 1+restore.MaxAddedPartitions),
+		"two topics are named orders",
+		"two topics are named recreated",
 	}
 	for _, id := range []byte{2, 3, 5, 6, 7} {
 		upload(id, 0)

@@ -68,7 +68,7 @@ func (b *objectBuilder) fill(to record.Offset) {
 func (b *objectBuilder) appendBatch(batch []byte, h *record.Header) {
 	o, chunks := &b.object, b.trailer.Chunks
 	if len(b.data) == 0 { // the log start offset may lie within the first batch
-		o.Base, o.FirstCRC, o.MaxTimestamp = h.BaseOffset, fingerprint(h), record.NoTimestamp
+		o.Base, o.FirstCRC, o.MaxTimestamp = h.BaseOffset, Fingerprint(h), record.NoTimestamp
 	} else if b.isFull = len(b.data)+len(batch) > b.objectBytes; b.isFull {
 		return
 	}

@@ -18,7 +18,7 @@ type Object struct {
 	Epoch        record.LeaderEpoch
 	MaxTimestamp int64  // the time of the upload if no batch has a timestamp
 	BatchBytes   int64  // where the trailer begins
-	FirstCRC     uint32 // the CRC field of the first batch, or 0; see fingerprint
+	FirstCRC     uint32 // the CRC field of the first batch, or 0; see Fingerprint
 	TrailerCRC   uint32
 	Size         int64 // includes the trailer
 }

@@ -21,9 +21,9 @@ import (
 // deleteHorizon is the attribute that compaction sets on a batch with tombstones or markers.
 const deleteHorizon record.Attributes = 1 << 6
 
-// fingerprint returns the batch's CRC field, or 0 if compaction may have rewritten the batch, so
+// Fingerprint returns the batch's CRC field, or 0 if compaction may have rewritten the batch, so
 // that it can differ between replicas.
-func fingerprint(h *record.Header) uint32 {
+func Fingerprint(h *record.Header) uint32 {
 	if h.Count-1 != h.LastOffsetDelta || h.Attributes&deleteHorizon != 0 {
 		return 0
 	}
@@ -96,7 +96,7 @@ func (m *Manager) matchesLocal(t *task.Task, p *replica.Partition, o Object) (bo
 	if err != nil {
 		return false, err
 	}
-	return fingerprint(&h) == 0 || h.BaseOffset > o.Base || h.BaseOffset == o.Base && h.CRC == o.FirstCRC, nil
+	return Fingerprint(&h) == 0 || h.BaseOffset > o.Base || h.BaseOffset == o.Base && h.CRC == o.FirstCRC, nil
 }
 
 func (c *catalog) conflictError() error {

@@ -5,6 +5,7 @@ package restore
 import (
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/spf13/pflag"
@@ -32,8 +33,11 @@ group offsets, users, ACLs, quotas and broker configs. Each partition ends at it
 Broker configs come from the same sources as for barnabas start. Pass S3 keys in the --config file,
 or as AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY.
 
-A gap between objects, or a corrupt object that restore reads, is an error that says what --partial
-would do about it. Restore reads only the topics' configs and the last object of each partition.
+Restore downloads and verifies every object. A gap or a corrupt object is an error that says what
+--partial would do about it. If a partition's last objects were lost, no gap shows that.
+
+Objects of two histories are an error too. If an unclean election or a topic that was created again
+explains them, add --one-history. Otherwise move one history's objects out of the store.
 
 --output json prints one object per line: the topics, then a summary.
 
@@ -41,6 +45,9 @@ Exit codes: 0 success, 1 failure, 2 usage error.
 `
 
 const path = "barnabas restore"
+
+// slowVerificationBytes is the size from which the wait for the verification is announced.
+const slowVerificationBytes = 100 << 20
 
 // Command returns the "restore" command.
 func Command() *cli.Command {
@@ -59,6 +66,7 @@ type options struct {
 	set                          []string
 	from, clusterID, output      string
 	dryRun, partial, noRetention bool
+	oneHistory, noVerify         bool
 }
 
 func prepare(p *cli.Program, flags *pflag.FlagSet) func() int {
@@ -71,6 +79,8 @@ func prepare(p *cli.Program, flags *pflag.FlagSet) func() int {
 	flags.BoolVar(&o.dryRun, "dry-run", false, "print what would be restored, and write nothing")
 	flags.BoolVar(&o.noRetention, "no-retention", false, "set retention.ms and retention.bytes to -1, so that no restored record expires")
 	flags.BoolVar(&o.partial, "partial", false, "restore what is intact, even if objects are missing or corrupt")
+	flags.BoolVar(&o.oneHistory, "one-history", false, "of conflicting objects, keep the highest leader epoch and the last topic of a name")
+	flags.BoolVar(&o.noVerify, "no-verify", false, "do not download the objects, and so miss corrupt ones")
 	flags.StringVar(&o.output, "output", "table", "output `format`: table or json")
 	return func() int {
 		settings, code := o.loadConfig(p)
@@ -116,17 +126,17 @@ func (o *options) run(p *cli.Program, settings *config.Settings, store *objectst
 	if err := checkEmpty(settings.DataDir()); err != nil && !o.dryRun {
 		return nil, err
 	}
-	plan, err := o.readPlan(store)
+	plan, err := o.readPlan(p, store)
 	if err != nil {
 		return nil, err
 	}
 	for _, problem := range plan.Problems {
 		p.Logf("%s: %s", path, cli.EscapeControls(describeProblem(problem)))
 	}
-	switch {
-	case len(plan.Problems) > 0 && !o.partial:
-		return nil, errors.New("objects are missing or corrupt, so nothing was written; add --partial to restore the rest")
-	case len(plan.Topics) == 0:
+	if err := o.checkAccepted(plan.Problems); err != nil {
+		return nil, err
+	}
+	if len(plan.Topics) == 0 {
 		return nil, fmt.Errorf("%s holds no records of cluster %s", store, plan.ClusterID)
 	}
 	if o.noRetention {
@@ -136,10 +146,26 @@ func (o *options) run(p *cli.Program, settings *config.Settings, store *objectst
 		}
 	}
 	r := newReport(plan, settings, o.dryRun, o.startCommand(p))
+	r.summary.IsVerified = !o.noVerify
 	if o.dryRun {
 		return r, nil
 	}
 	return r, writeDataDir(plan, settings)
+}
+
+// checkAccepted returns an error unless the flags accept the workarounds of all problems.
+func (o *options) checkAccepted(problems []restore.Problem) error {
+	const conflict = "the store holds two histories, so nothing was written; " +
+		"move the objects and start markers of one out of the store"
+	switch {
+	case slices.ContainsFunc(problems, func(p restore.Problem) bool { return p.Workaround == "" }):
+		return errors.New(conflict)
+	case slices.ContainsFunc(problems, func(p restore.Problem) bool { return p.IsConflict }) && !o.oneHistory:
+		return errors.New(conflict + ", or add --one-history")
+	case slices.ContainsFunc(problems, func(p restore.Problem) bool { return !p.IsConflict }) && !o.partial:
+		return errors.New("objects are missing or corrupt, so nothing was written; add --partial to restore the rest")
+	}
+	return nil
 }
 
 // startCommand returns the command line that starts the restored broker, with a placeholder for
@@ -163,9 +189,14 @@ func (o *options) startCommand(p *cli.Program) string {
 }
 
 // readPlan selects the cluster, and reads what the store has of it.
-func (o *options) readPlan(store *objectstore.Store) (plan *restore.Plan, err error) {
+func (o *options) readPlan(p *cli.Program, store *objectstore.Store) (plan *restore.Plan, err error) {
 	h := host.New(host.Options{Log: func(string) {}})
 	e := env.Env{Loop: h.Loop(), Store: store.OnLoop(h)}
+	reading := restore.Options{SkipVerification: o.noVerify, OnVerify: func(objects int, bytes int64) {
+		if bytes >= slowVerificationBytes {
+			p.Logf("%s: verifying %d MiB in %s; --no-verify skips this", path, bytes>>20, cli.Pluralize(objects, "object"))
+		}
+	}}
 	err = runTask(h, func(t *task.Task) error {
 		clusters, err := restore.Clusters(t, e)
 		if err != nil {
@@ -175,7 +206,7 @@ func (o *options) readPlan(store *objectstore.Store) (plan *restore.Plan, err er
 		if err != nil {
 			return err
 		}
-		plan, err = restore.Read(t, e, cluster)
+		plan, err = reading.Read(t, e, cluster)
 		return err
 	})
 	return plan, err

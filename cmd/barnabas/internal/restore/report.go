@@ -44,6 +44,7 @@ type summaryView struct {
 	Problems     []string      `json:"problems"`
 	Ignored      []string      `json:"ignored_objects"`
 	StartCommand string        `json:"start_command"`
+	IsVerified   bool          `json:"verified"`
 }
 
 type leftOutView struct {
@@ -70,6 +71,12 @@ func newReport(plan *restore.Plan, settings *config.Settings, isDryRun bool, sta
 }
 
 func describeProblem(p restore.Problem) string {
+	switch {
+	case p.Workaround == "":
+		return p.Err.Error()
+	case p.IsConflict:
+		return fmt.Sprintf("%v; --one-history %s", p.Err, p.Workaround)
+	}
 	return fmt.Sprintf("%v; --partial %s", p.Err, p.Workaround)
 }
 
@@ -151,6 +158,9 @@ func (r *report) writeWarnings(b *strings.Builder) {
 	}
 	if n := len(r.summary.Problems); n > 0 {
 		lines = append(lines, fmt.Sprintf("WARNING: the restore is partial because of %s, listed on stderr", cli.Pluralize(n, "problem")))
+	}
+	if !r.summary.IsVerified {
+		lines = append(lines, "WARNING: the objects were not verified, so some may be corrupt")
 	}
 	if names := r.summary.Ignored; len(names) > 0 {
 		lines = append(lines, fmt.Sprintf("ignored %s that no broker has written, such as %s", cli.Pluralize(len(names), "object"), cli.SafeName(names[0])))
