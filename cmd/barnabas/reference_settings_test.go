@@ -29,6 +29,9 @@ The broker warns once about a Kafka config that has no effect here. It rejects a
 In a file, an unknown config is only a warning, because such files may contain the configs of vendors and plug-ins.
 The exception is a name that resembles a security config. A file may have 16 MiB and 10,000 entries.
 
+Values are parsed as Kafka parses them, with two exceptions. Unicode spaces around a value are removed too, and a number needs
+ASCII decimal digits, which excludes hexadecimal fractions and NaN.
+
 A config that restricts access in Kafka takes effect or is rejected; see [SECURITY](SECURITY.md#kafkas-security-configs).
 
 Passwords and the values of unknown configs never appear in DescribeConfigs responses, logs or command output.

@@ -17,9 +17,16 @@ type decimal struct {
 }
 
 // parseDecimal parses a non-negative number in the decimal syntax of Java's Double.parseDouble, as
-// Kafka does: with an optional plus sign, fraction, exponent and type suffix.
+// Kafka does: with an optional sign, fraction, exponent and type suffix, or as Infinity.
 func parseDecimal(text string) (d decimal, ok bool) {
-	text = strings.TrimPrefix(strings.ToUpper(text), "+")
+	text, isNegative := strings.CutPrefix(text, "-")
+	if !isNegative {
+		text = strings.TrimPrefix(text, "+")
+	}
+	if text == "Infinity" {
+		return decimal{"1", intMax}, !isNegative
+	}
+	text = strings.ToUpper(text)
 	if strings.HasSuffix(text, "D") || strings.HasSuffix(text, "F") {
 		text = text[:len(text)-1]
 	}
@@ -27,17 +34,17 @@ func parseDecimal(text string) (d decimal, ok bool) {
 	whole, fraction, _ := strings.Cut(mantissa, ".")
 	var err error
 	if hasExponent {
-		d.point, err = strconv.ParseInt(exponent, 10, 32)
+		d.point, err = strconv.ParseInt(exponent, 10, 32) // saturates
 	}
 	all := whole + fraction
-	if err != nil || all == "" || strings.Trim(all, "0123456789") != "" {
+	if errors.Is(err, strconv.ErrSyntax) || all == "" || strings.Trim(all+strings.TrimLeft(exponent, "+-"), "0123456789") != "" {
 		return decimal{}, false
 	}
 	significant := strings.TrimLeft(all, "0")
 	if significant == "" {
 		return decimal{}, true
 	}
-	return decimal{strings.TrimRight(significant, "0"), d.point + int64(len(significant)-len(fraction))}, true
+	return decimal{strings.TrimRight(significant, "0"), d.point + int64(len(significant)-len(fraction))}, !isNegative
 }
 
 // scaled returns the integer part of d times 10 to the given power, saturating at the largest int64.

@@ -65,7 +65,8 @@ var groupRows = []Row{
 		Meaning: "upper bound for group.consumer.assignment.interval.ms",
 	},
 	{
-		Name: "group.consumer.migration.policy", Rule: oneOf("bidirectional", "upgrade", "downgrade", "disabled"), Default: "bidirectional",
+		Name: "group.consumer.migration.policy", Default: "bidirectional",
+		Rule:    Rule{Type: Enum, Values: []string{"bidirectional", "upgrade", "downgrade", "disabled"}, ignoresCase: true},
 		Meaning: "whether non-empty groups may convert to the consumer protocol (upgrade), back to classic (downgrade), both or neither; empty groups always may",
 	},
 	{

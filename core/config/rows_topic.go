@@ -40,7 +40,7 @@ var topicTable = []TopicRow{
 		About: "time between syncs; the durability config controls syncing instead",
 	},
 	{
-		Name: "follower.replication.throttled.replicas", Rule: listOf(), Default: "",
+		Name: "follower.replication.throttled.replicas", Rule: Rule{Type: List, skipsEmpty: true}, Default: "",
 		Effect: true,
 		About:  "followers that are limited to follower.replication.throttled.rate until they are in sync: PARTITION:BROKER, or * for all",
 	},
@@ -54,7 +54,7 @@ var topicTable = []TopicRow{
 		About:  "for tests: overrides segment.bytes, and may be below its minimum",
 	},
 	{
-		Name: "leader.replication.throttled.replicas", Rule: listOf(), Default: "",
+		Name: "leader.replication.throttled.replicas", Rule: Rule{Type: List, skipsEmpty: true}, Default: "",
 		Effect: true,
 		About:  "leaders that serve out-of-sync replicas at no more than leader.replication.throttled.rate: PARTITION:BROKER, or * for all",
 	},

@@ -38,6 +38,9 @@ type Rule struct {
 	Min, Max int64    // inclusive range of a number
 	Multiple int64    // a number must be a multiple of this, unless it is 0
 	Values   []string // values of an Enum; for a List, the allowed elements, or nil for any
+
+	ignoresCase bool // an Enum matches in any case
+	skipsEmpty  bool // a List may have empty elements, which are dropped
 }
 
 const (
@@ -74,7 +77,7 @@ type value struct {
 
 // parse parses and validates a value. The error continues a sentence that starts with name=value.
 func (r Rule) parse(text string) (value, error) {
-	text = strings.TrimSpace(text)
+	text = trim(text)
 	v := value{text: text}
 	var err error
 	switch r.Type {
@@ -83,7 +86,10 @@ func (r Rule) parse(text string) (value, error) {
 	case Bool:
 		v.number, err = parseBool(text)
 	case Enum:
-		if !slices.Contains(r.Values, text) {
+		if r.ignoresCase {
+			v.text = strings.ToLower(text)
+		}
+		if !slices.Contains(r.Values, v.text) {
 			err = fmt.Errorf("is not one of %s", strings.Join(r.Values, ", "))
 		}
 	case List:
@@ -95,6 +101,11 @@ func (r Rule) parse(text string) (value, error) {
 	case String, Short, Double, Class, Password, Unknown:
 	}
 	return v, err
+}
+
+// trim removes what Java's String.trim does, which includes control characters, and Unicode spaces.
+func trim(text string) string {
+	return strings.TrimFunc(text, func(c rune) bool { return c <= ' ' || strings.TrimSpace(string(c)) == "" })
 }
 
 func (r Rule) parseNumber(text string) (int64, error) {
@@ -117,10 +128,10 @@ func (r Rule) parseNumber(text string) (int64, error) {
 }
 
 func parseBool(text string) (int64, error) {
-	switch strings.ToLower(text) {
-	case "true":
+	switch {
+	case strings.EqualFold(text, "true"):
 		return 1, nil
-	case "false":
+	case strings.EqualFold(text, "false"):
 		return 0, nil
 	}
 	return 0, errors.New("is neither true nor false")
@@ -130,14 +141,16 @@ func (r Rule) parseList(text string) ([]string, error) {
 	if text == "" {
 		return nil, nil
 	}
-	words := strings.Split(text, ",")
-	for i, word := range words {
-		words[i] = strings.TrimSpace(word)
-		switch {
-		case words[i] == "":
+	var words []string
+	for word := range strings.SplitSeq(text, ",") {
+		switch word = strings.TrimSpace(word); {
+		case word == "" && r.skipsEmpty:
+		case word == "":
 			return nil, errors.New("has an empty list element")
-		case r.Values != nil && !slices.Contains(r.Values, words[i]):
-			return nil, fmt.Errorf("contains %q, which is not one of %s", words[i], strings.Join(r.Values, ", "))
+		case r.Values != nil && !slices.Contains(r.Values, word):
+			return nil, fmt.Errorf("contains %q, which is not one of %s", word, strings.Join(r.Values, ", "))
+		default:
+			words = append(words, word)
 		}
 	}
 	return words, nil
