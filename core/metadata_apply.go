@@ -122,7 +122,7 @@ func (b *Broker) applyImage() {
 		}
 	}
 	for _, id := range configured {
-		b.checkMessageBytes(b.image.Topic(id))
+		b.checkTopicConfigs(b.image.Topic(id))
 	}
 	if b.replicas.HasSummariesDue() {
 		b.heartbeatNow.Raise()

@@ -146,15 +146,20 @@ func (b *Broker) replicaLogConfig(topic string) storage.LogConfig {
 	return c
 }
 
-// checkMessageBytes logs a warning if a topic allows larger batches than the journal accepts. Such
-// a topic was created under a different broker config, or by Kafka.
-func (b *Broker) checkMessageBytes(t *metadata.Topic) {
-	const name = "max.message.bytes"
+// checkTopicConfigs logs each config of a topic that this broker would reject. Such a config was
+// stored by Kafka, by another release, or under a different broker config.
+func (b *Broker) checkTopicConfigs(t *metadata.Topic) {
 	if t == nil {
 		return
 	}
-	if text, own := b.image.Setting(t.Name, name); own {
-		if err := b.options.Settings.ValidateTopicConfig(name, text); err != nil {
+	configs, ok := b.image.Configs.Get(metadata.ResourceOf(metadata.ResourceTopic, t.Name))
+	if !ok {
+		return
+	}
+	for name, text := range configs.Values.All {
+		if err := config.ValidateTopicConfig(name, text); err != nil {
+			b.env.Talk.Say(fmt.Sprintf("warning: topic %s: %v; the config is ignored", t.Name, err))
+		} else if err := b.options.Settings.ValidateTopicConfig(name, text); err != nil {
 			b.env.Talk.Say(fmt.Sprintf("topic %s: %v; larger batches are rejected", t.Name, err))
 		}
 	}

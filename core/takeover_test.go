@@ -125,6 +125,38 @@ func TestTieredTopicPreventsTakeover(t *testing.T) {
 	}
 }
 
+func TestTakeoverReportsInvalidTopicConfigs(t *testing.T) {
+	m := newMachine(t)
+	m.copyDir(securedDataDir)
+	options := core.Options{Dir: "data", Settings: m.config(config.Pair{Name: "takeover.ignore.acls", Value: "true"})}
+	b, _, err := m.open(options)
+	if err != nil {
+		t.Fatal(err)
+	}
+	var records []protocol.Record
+	for _, c := range [][2]string{{"min.cleanable.dirty.ratio", "NaN"}, {"message.format.version", "3.0"}, {"segment.ms", "60000"}} {
+		records = append(records, protocol.Record{Message: &protocol.ConfigRecord{
+			ResourceType: config.ResourceTopic, ResourceName: "orders", Name: c[0], Value: protocol.String(c[1]),
+		}})
+	}
+	done := false
+	m.process.Loop.Later(func() { b.Quorum().Append(records, func(err error) { done = err == nil }) })
+	m.wait(func() bool { return done })
+	m.wait(b.Stop().IsDone)
+	m.restart(true)
+	m.markAsKafkaDir()
+	m.logs = nil
+	if _, _, err = m.open(options); err != nil {
+		t.Fatal(err)
+	}
+	logs := strings.Join(m.logs, "\n")
+	for _, want := range []string{"topic orders: min.cleanable.dirty.ratio=NaN is not", "topic orders: message.format.version: unknown"} {
+		if strings.Count(logs, want) != 1 || strings.Contains(logs, "topic orders: segment.ms") {
+			t.Errorf("got the log %q, want one line with %q, and none for the valid config", m.logs, want)
+		}
+	}
+}
+
 // readFiles returns the contents of all files below a directory, by path.
 func (m *machine) readFiles(dir string) map[string]string {
 	disk, files, done := m.process.Disk, make(map[string]string), false

@@ -161,6 +161,6 @@ func (d *Directory) importQuorumState(t *task.Task) error {
 		d.node.quorumState = d.options.QuorumStateCodec.FromFile(state)
 		return nil
 	}
-	return fmt.Errorf("%s has no metadata log: it belongs to a broker with separate controllers and cannot be imported alone",
-		d.options.Dir)
+	return fmt.Errorf("%s has no metadata log: a node with metadata.log.dir or with separate controllers cannot be "+
+		"imported; copy its topics with MirrorMaker instead", d.options.Dir)
 }
