@@ -149,10 +149,14 @@ func (m *controllerModel) candidate(p *partition, kind int8, all bool) (int32, p
 		return noBrokerID, protocol.ErrPreferredLeaderNotAvailable
 	}
 	d, active := m.newChange(p), candidates
-	wasMember := func(id int32) bool {
-		return len(p.isr)+len(p.elr) == 0 && slices.Contains(p.lastKnown, id) && d.hasSameDisk(id)
+	// Even an unclean election must choose a replica with every committed record if there is one.
+	hasCommitted := func(id int32) bool {
+		if members := slices.Concat(p.isr, p.elr); len(members) > 0 {
+			return slices.Contains(members, id)
+		}
+		return slices.Contains(p.lastKnown, id) && d.hasSameDisk(id)
 	}
-	candidates = append(filter(active, wasMember), filter(active, d.mayHaveRecords)...)
+	candidates = append(filter(active, hasCommitted), filter(active, d.mayHaveRecords)...)
 	if !all || d.allDisksLost() {
 		candidates = append(candidates, active...)
 	}
