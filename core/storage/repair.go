@@ -16,7 +16,7 @@ import (
 //	locate    find the holes, which are the bytes of the corrupt ranges (repair_holes.go)
 //	fetch     ask the donors for the batches (repair_fetch.go, repair_serve.go)
 //	patch     write them into the holes, if they fit (repair_patch.go, repair_write.go)
-//	rewrite   otherwise swap in new segments (repair_rewrite.go)
+//	rewrite   otherwise swap in new segments (repair_rewrite.go, repair_sources.go)
 
 // Donor sends a request to another node's Directory.ServeRepair, and returns the response.
 type Donor func(t *task.Task, request []byte) (response []byte, err error)
@@ -28,6 +28,10 @@ var ErrNoCopy = errors.New("no replica has an intact copy")
 type repairState struct {
 	located  []locatedHoles
 	rewrites int
+	// blocked is why the last rewrite could not complete, and blockedBy the state of its sources. It
+	// would fail again until one of them changes.
+	blocked   error
+	blockedBy []donorState
 }
 
 // Rewrites returns how often a repair has replaced whole segments in this process. State that was

@@ -13,8 +13,8 @@ import (
 type repairRequest struct {
 	partitionKey
 	from, end record.Offset
-	// isWhole means that the requester copies the whole log. The donor must have no corrupt range,
-	// and pauses compaction.
+	// isWhole means that the requester rewrites its whole log. The donor must have reached end, and
+	// pauses compaction.
 	isWhole bool
 }
 
@@ -38,14 +38,21 @@ func decodeRepairRequest(p []byte) (q repairRequest, err error) {
 
 // repairResponse has some of the requested batches, or says that the donor lacks the first.
 type repairResponse struct {
-	failure string   // why the donor cannot tell now, or ""
-	stamp   [3]int64 // changes whenever the donor removes or replaces batches
+	failure string // why the donor cannot tell now, or ""
+	donorState
 	// Without batches, next is the next offset that the donor may have, and holeBytes is the size of
 	// the batches before it, or 0 if that is unknown.
 	next      record.Offset
 	holeBytes uint32
 	aborted   []segment.Aborted // the aborted transactions that have records in the batches
 	batches   []byte
+}
+
+// donorState describes the donor's log.
+type donorState struct {
+	stamp     [3]int64      // changes whenever the donor removes or replaces batches
+	cleanEnd  record.Offset // below it, the log has no overwritten or aborted record
+	isCorrupt bool
 }
 
 func (m *repairResponse) encode() []byte {
@@ -65,6 +72,8 @@ func (m *repairResponse) encode() []byte {
 	}
 	w.Uvarint(uint32(len(m.batches)))
 	w.Raw(m.batches)
+	w.Int64(int64(m.cleanEnd))
+	w.Bool(m.isCorrupt)
 	return w.Buffer()
 }
 
@@ -82,5 +91,6 @@ func decodeRepairResponse(p []byte) (m repairResponse, err error) {
 		})
 	}
 	m.batches = r.Raw(int(r.Uvarint(field)), field)
+	m.cleanEnd, m.isCorrupt = record.Offset(r.Int64(field)), r.Bool(field)
 	return m, r.Err()
 }

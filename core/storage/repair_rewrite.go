@@ -18,41 +18,49 @@ import (
 //
 //   - The hole begins below the log start offset. Its segment is rewritten, from local batches
 //     where they are intact.
-//   - The logs are compacted differently. They must not be spliced, because one may have dropped a
-//     tombstone or an abort marker whose records the other still has. All segments are copied from
-//     one donor.
+//   - The logs are compacted differently. All segments are rewritten, from one replica as far as
+//     possible (repair_sources.go).
 
 // segmentRewrite replaces consecutive segments, each by one with the same offsets.
 type segmentRewrite struct {
 	*repair
 	segments []*logSegment
-	sources  []*donor
-	isWhole  bool     // all segments come from one donor
-	stamp    [3]int64 // of that donor's first response
+	sources  []*rewriteSource // in order of preference
+	isWhole  bool             // it replaces all segments, and accepts compacted batches
+	// openTxns has, by producer ID, the source of copied records whose marker is still to come.
+	openTxns map[int64]*rewriteSource
 }
+
+// errNoSource means that every source of a rewrite has responded, and none can supply an offset.
+var errNoSource = errors.New("the segments must be rewritten, but no replica has a usable copy")
 
 // rewrite repairs a segment whose holes cannot be patched.
 func (r *repair) rewrite(t *task.Task, s *logSegment) error {
-	l, err := r.log, errOtherLayout
+	l := r.log
 	defer l.PauseCompaction()()
+	local := &donor{send: func(t *task.Task, q []byte) ([]byte, error) { return l.directory.ServeRepair(t, q), nil }}
 	if !r.mayBeCompacted(s) {
-		local := &donor{send: func(t *task.Task, q []byte) ([]byte, error) { return l.directory.ServeRepair(t, q), nil }}
-		w := &segmentRewrite{repair: r, segments: []*logSegment{s}, sources: append([]*donor{local}, r.donors...)}
-		if err = w.run(t); !errors.Is(err, errOtherLayout) {
+		w := &segmentRewrite{repair: r, segments: []*logSegment{s}}
+		for _, d := range append([]*donor{local}, r.donors...) {
+			w.sources = append(w.sources, &rewriteSource{donor: d})
+		}
+		if err := w.run(t); !errors.Is(err, errOtherLayout) {
 			return err
 		}
 	}
-	for _, d := range r.donors {
-		w := &segmentRewrite{repair: r, sources: []*donor{d}, isWhole: true}
-		// Close the active segment only for a donor that has a chance.
-		if _, err = w.fetchFrom(t, l.start, l.start+1); err == nil {
-			w.segments = slices.DeleteFunc(slices.Clone(l.segments), func(s *logSegment) bool { return s.base == s.end })
-			w.stamp = [3]int64{}
-			err = w.run(t)
-		}
-		if err == nil || errors.Is(err, errStale) || errors.Is(err, errSync) {
-			break
-		}
+	sources, states, unknown := r.rankSources(t, append(slices.Clone(r.donors), local))
+	switch {
+	case errors.Is(unknown, errStale) || unknown != nil && len(sources) <= 1:
+		return unknown
+	case l.repair.blocked != nil && slices.Equal(states, l.repair.blockedBy):
+		return cmp.Or(unknown, l.repair.blocked)
+	}
+	w := &segmentRewrite{repair: r, sources: sources, isWhole: true, openTxns: map[int64]*rewriteSource{}}
+	w.segments = slices.DeleteFunc(slices.Clone(l.segments), func(s *logSegment) bool { return s.base == s.end })
+	err := w.run(t)
+	if l.repair.blocked = nil; errors.Is(err, errNoSource) {
+		l.repair.blocked, l.repair.blockedBy = err, states
+		return cmp.Or(unknown, err)
 	}
 	return err
 }
@@ -105,19 +113,30 @@ func (w *segmentRewrite) closeSegments(t *task.Task) error {
 	return cmp.Or(l.removeOrphanedFiles(t), w.checkStale())
 }
 
-// fetchFrom returns at least one batch.
-func (w *segmentRewrite) fetchFrom(t *task.Task, from, end record.Offset) (donation, error) {
-	m, err := w.fetch(t, w.sources, repairRequest{from: from, end: end, isWhole: w.isWhole})
-	switch {
-	case err != nil:
-		return m, err
-	case len(m.headers) == 0:
-		return m, cmp.Or(m.unknown, fmt.Errorf("the segments must be rewritten, but another replica lacks offset %d", from))
-	case w.isWhole && w.stamp != [3]int64{} && w.stamp != m.stamp:
-		return m, errors.New("another replica's log changed while it was copied")
+// copyNext appends batches from the first source that can supply the next offset.
+func (w *segmentRewrite) copyNext(t *task.Task, out *segmentWriter, markers map[record.Offset]bool) (unknown error) {
+	q := repairRequest{from: max(out.nextOffset, w.log.start), end: out.segment.end, isWhole: w.isWhole}
+	if w.isWhole {
+		q.end = w.end() // the source must know the outcomes of the transactions up to there
+	} else if c := w.log.corrupt.at(q.from); c != nil {
+		q.end = min(q.end, c.end)
 	}
-	w.stamp = m.stamp
-	return m, nil
+	for _, source := range w.sources {
+		m, err := w.fetch(t, []*donor{source.donor}, q)
+		if err == nil && len(m.headers) > 0 {
+			if !source.isRead {
+				source.state, source.isRead = m.donorState, true
+			} else if w.isWhole && m.stamp != source.state.stamp {
+				return errors.New("a replica's log changed while it was copied")
+			}
+			err = w.copyBatches(out, source, &m, markers)
+		}
+		if err != nil || out.nextOffset > q.from {
+			return err
+		}
+		unknown = cmp.Or(unknown, m.unknown)
+	}
+	return cmp.Or(unknown, fmt.Errorf("%w of offset %d", errNoSource, q.from))
 }
 
 // copySegment writes and syncs the files of one new segment.
@@ -131,17 +150,7 @@ func (w *segmentRewrite) copySegment(t *task.Task, out *segmentWriter) error {
 	defer d.files.release(file)
 	markers := map[record.Offset]bool{}
 	for max(out.nextOffset, l.start) < s.end {
-		from := max(out.nextOffset, l.start)
-		end := s.end
-		if w.isWhole {
-			end = w.end() // the donor must know the outcomes of the transactions up to there
-		} else if c := l.corrupt.at(from); c != nil {
-			end = min(end, c.end)
-		}
-		m, err := w.fetchFrom(t, from, end)
-		if err == nil {
-			err = w.copyBatches(out, &m, markers)
-		}
+		err := w.copyNext(t, out, markers)
 		if err == nil {
 			err = out.writeOutput(t, file)
 		}
@@ -165,14 +174,23 @@ func (w *segmentRewrite) copySegment(t *task.Task, out *segmentWriter) error {
 	return cmp.Or(out.finish(t), w.checkStale())
 }
 
-// copyBatches appends the batches that belong to the new segment, and records its markers.
-func (w *segmentRewrite) copyBatches(out *segmentWriter, m *donation, markers map[record.Offset]bool) error {
+// copyBatches appends the batches that belong to the new segment, as far as they may follow those of
+// other sources, and records its markers.
+func (w *segmentRewrite) copyBatches(
+	out *segmentWriter, source *rewriteSource, m *donation, markers map[record.Offset]bool,
+) error {
 	end := out.segment.end
 	for h, p := range m.each {
 		if !w.isWhole && (!hasAllRecords(h) || h.BaseOffset > max(out.nextOffset, w.log.start)) {
 			return errOtherLayout
 		}
-		if out.fillGap(min(h.BaseOffset, end), h.LeaderEpoch); out.nextOffset == end {
+		recordsLimit, batchesLimit := w.removalLimits(source)
+		gapEnd := h.BaseOffset
+		if h.Count == 0 && h.EndOffset() > batchesLimit {
+			gapEnd = h.EndOffset()
+		}
+		out.fillGap(min(gapEnd, end, max(batchesLimit, w.log.start)), h.LeaderEpoch)
+		if out.nextOffset == end || out.nextOffset < gapEnd || !hasAllRecords(h) && h.EndOffset() > recordsLimit {
 			break
 		}
 		straddles := h.BaseOffset < out.nextOffset || h.EndOffset() > end
@@ -183,6 +201,7 @@ func (w *segmentRewrite) copyBatches(out *segmentWriter, m *donation, markers ma
 			out.fillGap(min(h.EndOffset(), end), h.LeaderEpoch)
 		default:
 			out.batchFilter.write(h, p)
+			w.noteCopied(source, h)
 			if out.nextOffset = h.EndOffset(); h.Attributes.IsControl() {
 				markers[h.BaseOffset] = true
 			}

@@ -21,6 +21,10 @@ func (d *Directory) ServeRepair(t *task.Task, request []byte) []byte {
 	}
 	if err != nil {
 		m = repairResponse{failure: err.Error()}
+	} else if l := d.byPartition[q.partitionKey]; l != nil {
+		// Batches were read in this step, so the state is theirs.
+		stamp := [...]int64{int64(d.OpenCount()), int64(l.Number), int64(l.version)}
+		m.donorState = donorState{stamp, l.compaction.cleanEnd, len(l.corrupt) > 0}
 	}
 	return m.encode()
 }
@@ -39,8 +43,8 @@ func (d *Directory) readForRepair(t *task.Task, q repairRequest) (m repairRespon
 			return m, ErrStopping
 		case l == nil || q.from >= min(l.end, q.end):
 			return repairResponse{next: q.end}, nil
-		case q.isWhole && (len(l.corrupt) > 0 || l.durableEnd < q.end):
-			return m, errors.New("its log is corrupt or incomplete too")
+		case q.isWhole && l.durableEnd < q.end:
+			return m, errors.New("its log is incomplete")
 		case q.from < l.logStart:
 			return repairResponse{next: l.logStart}, nil
 		case q.from < l.start:
@@ -81,7 +85,6 @@ func (l *Log) readDonated(q repairRequest) (m repairResponse, err error) {
 	if len(m.batches) == 0 {
 		return m, errors.New("its copy is not durable yet")
 	}
-	m.stamp = [...]int64{int64(l.directory.OpenCount()), int64(l.Number), int64(l.version)}
 	if q.isWhole {
 		m.aborted = l.AbortedIn(q.from, end)
 	}

@@ -2,6 +2,7 @@ package storage
 
 import (
 	"bytes"
+	"encoding/binary"
 	"errors"
 	"fmt"
 	"slices"
@@ -250,22 +251,28 @@ func (m *compactionModel) growAndCompact(id int32) {
 	m.checkpoint()
 }
 
+// newCompactedPair returns the model of replica 0. Replica 1 has other segment boundaries.
+func newCompactedPair(t *rapid.T) *compactionModel {
+	r, c := newHarness(rapid.Uint64().Draw(t, "seed"), simdisk.PosixMin), compactedConfig()
+	t.Cleanup(r.kernel.End)
+	r.options.Compaction.KeyBytes, r.options.Compaction.Backoff = 1<<20, time.Second
+	c.SegmentBytes, c.DeleteRetention = 2000, 0
+	m := &compactionModel{harness: r, t: t, config: c, ids: map[int64]int32{}, epochs: map[int64]int16{}}
+	r.mustOpen()
+	r.addReplica(0, c, nil)
+	r.step(func() { _ = m.log().CheckTransactionFormat() })
+	r.advance(time.Second)
+	c.SegmentBytes = 3000
+	r.addReplica(1, c, nil)
+	return m
+}
+
 // Whichever replica has compacted further, no deleted key or aborted record returns.
 func TestRepairOfDifferentlyCompactedLogs(t *testing.T) {
 	rewrites := 0
 	rapid.Check(t, func(t *rapid.T) {
-		r, c := newHarness(rapid.Uint64().Draw(t, "seed"), simdisk.PosixMin), compactedConfig()
-		defer r.kernel.End()
-		r.options.Compaction.KeyBytes, r.options.Compaction.Backoff = 1<<20, time.Second
-		c.SegmentBytes, c.DeleteRetention = 2000, 0
-		m := &compactionModel{harness: r, t: t, config: c, ids: map[int64]int32{}, epochs: map[int64]int16{}}
-		r.mustOpen()
-		r.addReplica(0, c, nil)
-		r.step(func() { _ = m.log().CheckTransactionFormat() })
-		r.advance(time.Second)
-		c.SegmentBytes = 3000
-		r.addReplica(1, c, nil)
-		ahead := rapid.Int32Range(0, 1).Draw(t, "replica that compacts")
+		m := newCompactedPair(t)
+		r, ahead := m.harness, rapid.Int32Range(0, 1).Draw(t, "replica that compacts")
 		for range 5 {
 			m.growAndCompact(ahead)
 		}
@@ -292,20 +299,85 @@ func TestRepairOfDifferentlyCompactedLogs(t *testing.T) {
 	}
 }
 
+// With both replicas corrupt, the log is spliced from them, or stays offline if a tombstone or marker
+// may have no copy. No deleted key or aborted record returns.
+func TestRepairSplicesCompactedLogs(t *testing.T) {
+	spliced := 0
+	rapid.Check(t, func(t *rapid.T) {
+		m := newCompactedPair(t)
+		for range 6 {
+			m.growAndCompact(rapid.Int32Range(0, 1).Draw(t, "replica that compacts"))
+		}
+		m.crash(simdisk.PowerLoss)
+		m.damage(t, m.log())
+		m.damage(t, m.replica(1))
+		m.mustOpen()
+		m.step(func() { m.log().Configure(m.config) })
+		_ = m.scrubAndRepair(1, nil)
+		traffic, donor := 0, m.replica(1)
+		if err := m.scrubAndRepair(0, m.donors(&traffic, 1)); err != nil {
+			before := traffic
+			if m.scrubAndRepair(0, m.donors(&traffic, 1)); errors.Is(err, errNoSource) && traffic-before >= before {
+				t.Fatalf("a rewrite that cannot succeed was repeated: %d bytes after %d", traffic-before, before)
+			}
+			return
+		}
+		if len(donor.corrupt) > 0 {
+			spliced += m.log().Rewrites()
+		}
+		m.step(func() { m.log().AdvanceHighWatermark(m.log().End()) })
+		m.check("after the repair")
+		m.restart(t)
+	})
+	if spliced < 10 {
+		t.Errorf("spliced logs: got %d, want at least 10", spliced)
+	}
+}
+
+// Replica 1 has dropped a committed record and its marker. Replica 0 has the record, and a corrupt
+// marker. If the record were spliced with the gap, its transaction would never end.
+func TestRepairLeavesNoTransactionWithoutItsMarker(t *testing.T) {
+	r, c := newHarness(1, simdisk.PosixMin), defaultConfig()
+	defer r.kernel.End()
+	r.mustOpen()
+	r.step(func() { _ = r.directory.Create(topic, 2, "orders-2").CheckTransactionFormat() })
+	r.advance(time.Second)
+	data, other, marker := newTransactionalBatch(7, 0), newBatch(1, 1, 0, "other"), newMarker(7, true)
+	binary.BigEndian.PutUint64(marker, 2)
+	for _, p := range [][]byte{data, marker} {
+		binary.BigEndian.PutUint32(p[12:], 0) // the leader epoch
+	}
+	last := newBatch(3, 1, 0, strings.Repeat("v", 9000)) // checkpoints have a copy of the last block
+	r.addReplica(0, c, [][]byte{data, other, marker, last})
+	r.addReplica(1, c, [][]byte{record.AppendEmpty(nil, 0, 1, 0), other, record.AppendEmpty(nil, 2, 3, 0), last})
+	r.machine.Flip(firstFile, int64(len(data)+len(other)+len(marker)-1))
+	r.machine.Flip("data/orders-1/00000000000000000000.log", record.HeaderBytes-1)
+	r.reopen()
+	r.step(func() { r.replica(0).compaction.cleanEnd, r.replica(1).compaction.cleanEnd = 3, 4 })
+	_ = r.scrubAndRepair(1, nil)
+	if err := r.scrubAndRepair(0, r.donors(new(int), 1)); !errors.Is(err, errNoSource) {
+		t.Errorf("got %v, want %v", err, errNoSource)
+	}
+}
+
 func TestLargeHoleOfCompactedLogIsRewritten(t *testing.T) {
 	r, c := newHarness(1, simdisk.PosixMin), defaultConfig()
 	defer r.kernel.End()
 	r.useDefaultSizes()
 	r.mustOpen()
 	c.Compact = true
-	batches := numberedBatches(17, maxCompactedPatchBytes/16, 0)
+	batches := numberedBatches(18, maxCompactedPatchBytes/16, 0)
 	r.addReplica(0, c, batches)
 	r.addReplica(1, c, batches)
 	r.crash(simdisk.PowerLoss)
-	r.machine.Remove(firstFile)
+	r.machine.Rewrite(firstFile, func(p []byte) []byte { return p[:len(batches[0])] })
+	r.machine.Flip("data/orders-1/00000000000000000000.log", 100) // so that neither log is intact
 	r.reopen()
 	l := r.replica(0)
 	r.step(func() { l.Configure(c) })
+	if err := r.scrubAndRepair(1, nil); !errors.Is(err, ErrNoCopy) {
+		t.Fatalf("the donor alone: got %v, want %v", err, ErrNoCopy)
+	}
 	if err := r.scrubAndRepair(0, r.donors(new(int), 1)); err != nil || l.Rewrites() != 1 {
 		t.Fatalf("got %v after %d rewrites, want 1", err, l.Rewrites())
 	}
