@@ -15,7 +15,7 @@ import (
 // of most of the batch's records, so those bytes are first copied to a quarantine file (rule J10).
 
 // QuarantinedBatchPrefix is the name prefix of quarantined batches, which are stored in the root of
-// the log directory.
+// the log directory. Earlier releases wrote such files with names that ParseQuarantineName rejects.
 const QuarantinedBatchPrefix = "quarantine-batch-"
 
 // quarantineLost quarantines every lost batch that has not been written back yet. Requires: the
@@ -60,10 +60,16 @@ func (l *Log) quarantine(t *task.Task, b *batchInfo) error {
 	}
 	// With the checksum in the name, a recovery that finds the batch partly zeroed after another
 	// crash does not replace the first copy.
-	path := fmt.Sprintf("%s/%s%d-%020d-%08x", d.options.Dir, QuarantinedBatchPrefix, l.Number,
-		b.base, record.Checksum(p))
+	item := l.newQuarantineItem(QuarantineBatch, b.base, b.end)
+	item.Name, item.Bytes = item.fileName(record.Checksum(p)), int64(len(p))
+	path := d.options.Dir + "/" + item.Name
+	d.quarantine.names.lock(t)
 	err := d.writeWholeFile(t, path, p)
 	d.files.invalidate(path)
+	if err == nil {
+		d.addQuarantined(item, d.logs.At(l.Number) != l)
+	}
+	d.quarantine.names.unlock()
 	if err == nil {
 		err = d.syncDir(t, d.options.Dir)
 	}

@@ -13,11 +13,12 @@ import (
 const (
 	QuarantineTail      = "tail"      // records that were not known to be committed; they expire
 	QuarantineCommitted = "committed" // includes records below the high watermark
+	QuarantineBatch     = "batch"     // the bytes of a corrupt batch that recovery has zeroed
 	QuarantineStray     = "stray"     // the directory of a partition that the metadata lacks
 )
 
 // QuarantineItem is a file or directory in the root of the log directory with records that were set
-// aside. A file holds plain record batches, and is named
+// aside. A file holds plain record batches, intact or not, and is named
 //
 //	quarantine-KIND-TOPICID-PARTITION-BASE-END-CRC-TOPIC.batches
 //
@@ -47,7 +48,8 @@ func ParseQuarantineName(name string) (QuarantineItem, bool) {
 	_, err := fmt.Sscanf(strings.Replace(strings.TrimSuffix(name, quarantineSuffix), "-", " ", 7),
 		"quarantine %s %x %d %d %d %x %s", &q.Kind, &id, &q.Partition, &q.Base, &q.End, &crc, &q.Topic)
 	copy(q.TopicID[:], id)
-	return q, err == nil && (q.Kind == QuarantineTail || q.Kind == QuarantineCommitted) && q.fileName(crc) == name
+	isFile := q.Kind == QuarantineTail || q.Kind == QuarantineCommitted || q.Kind == QuarantineBatch
+	return q, err == nil && isFile && q.fileName(crc) == name
 }
 
 // Identify takes the topic ID of a stray from its partition.metadata file, if that is intact.

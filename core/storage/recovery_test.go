@@ -169,11 +169,19 @@ func TestRecoveryQuarantinesACorruptBatch(t *testing.T) {
 		t.Errorf("corrupt ranges %s, end %d; want [[2 3]], 4", got, l.End())
 	}
 	r.crash(simdisk.PowerLoss)
-	if !slices.ContainsFunc(r.machine.Files(), func(name string) bool {
+	isCopy := func(name string) bool {
 		p, _ := r.machine.Bytes(name)
 		return strings.HasPrefix(name, "data/"+QuarantinedBatchPrefix) && bytes.Equal(p, batches[2])
-	}) {
+	}
+	if !slices.ContainsFunc(r.machine.Files(), isCopy) {
 		t.Errorf("no copy of the corrupt batch in %v", r.machine.Files())
+	}
+	if items := r.mustOpen().Quarantined(); len(items) == 0 || items[0].Kind != QuarantineBatch || items[0].Base != 2 {
+		t.Errorf("set aside: got %+v, want the batch at offset 2", items)
+	}
+	r.step(func() { r.directory.DiscardQuarantined(topic) })
+	if r.advance(time.Second); slices.ContainsFunc(r.machine.Files(), isCopy) {
+		t.Error("the copy outlives its topic")
 	}
 }
 

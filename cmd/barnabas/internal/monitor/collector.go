@@ -118,7 +118,7 @@ func (c *collector) collectPartitions(s emitter, m *core.Metrics) {
 	s.value(metricUnderMinISR, float64(m.UnderMinISR))
 	s.value(metricOfflineRanges, float64(m.Offline))
 	s.value(metricDataLoss, float64(m.DataLosses))
-	for _, kind := range []string{storage.QuarantineCommitted, storage.QuarantineStray, storage.QuarantineTail} {
+	for _, kind := range []string{storage.QuarantineBatch, storage.QuarantineCommitted, storage.QuarantineStray, storage.QuarantineTail} {
 		s.value(metricQuarantined, float64(m.Quarantined[kind]), kind)
 	}
 	s.value(metricLogBytes, float64(m.LogBytes))
