@@ -152,8 +152,8 @@ func (b *Broker) start(t *task.Task) (Started, error) {
 	b.server = wire.NewServer(b.env, wire.Limits{
 		IdleMax:        b.options.Settings.Duration("connections.max.idle.ms"),
 		UnsentBytesMax: b.options.Settings.Long("queued.max.response.bytes"),
-		MayReplicate:   b.guard.MayReplicate,
 	}, func(r *wire.Request) { b.handlers.Handle(r) })
+	b.server.SetReplicaCheck(b.guard.MayReplicate)
 	if err := b.listen(t); err != nil {
 		return Started{}, err
 	}

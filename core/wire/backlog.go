@@ -28,7 +28,7 @@ type backlog struct {
 	connections  []*Connection // the connections with unsent responses
 	waiting      ordered.Queue[func()]
 	timer        *task.Timer
-	mayReplicate func(*Request) bool // see Limits.MayReplicate
+	mayReplicate func(*Request) bool // see SetReplicaCheck
 }
 
 // slowClientTimeout is how long a client may read nothing while the backlog is full.

@@ -73,7 +73,7 @@ func connOptions() env.ConnOptions {
 // serve returns a server that appends requests to w.started. It calls Serve if atOnce is set.
 func (w *harness) serve(idleMax time.Duration, atOnce bool) *wire.Server {
 	e := w.env(w.serverNode)
-	s := wire.NewServer(e, wire.Limits{IdleMax: idleMax, UnsentBytesMax: w.maxUnsentBytes, MayReplicate: w.mayReplicate}, func(r *wire.Request) {
+	s := wire.NewServer(e, wire.Limits{IdleMax: idleMax, UnsentBytesMax: w.maxUnsentBytes}, func(r *wire.Request) {
 		w.started = append(w.started, r)
 		if w.respondsImmediately {
 			w.respond(r)
@@ -82,6 +82,7 @@ func (w *harness) serve(idleMax time.Duration, atOnce bool) *wire.Server {
 			r.PauseConnection()
 		}
 	})
+	s.SetReplicaCheck(w.mayReplicate)
 	w.on(w.serverNode, func() {
 		e.Network.Listen(address, connOptions(), func(c env.Conn) env.ConnHandler {
 			w.lastAccepted = s.Accept(c)

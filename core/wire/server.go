@@ -56,9 +56,6 @@ type Limits struct {
 	// UnsentBytesMax bounds the unsent responses of all connections together. Zero or less means
 	// unlimited.
 	UnsentBytesMax int64
-	// MayReplicate reports whether the client of a Fetch with a replica ID may act as a broker, which
-	// exempts the request from UnsentBytesMax. Nil means that every client may.
-	MayReplicate func(*Request) bool
 }
 
 // NewServer returns a server that hands requests to handle.
@@ -68,8 +65,13 @@ func NewServer(e env.Env, limits Limits, handle Handler) *Server {
 		elapsed: e.Elapsed, maxWaitingBytes: int64(e.Limits.Of(env.LimitQueuedBehindPoll)), maxUnsentBytes: e.Limits.Of(env.LimitUnsent),
 	}
 	s.backlog.server, s.backlog.maxBytes = s, max(0, limits.UnsentBytesMax)
-	s.backlog.mayReplicate = limits.MayReplicate
 	return s
+}
+
+// SetReplicaCheck sets the function that reports whether the client of a Fetch with a replica ID may
+// act as a broker, which exempts the request from UnsentBytesMax. By default every client may.
+func (s *Server) SetReplicaCheck(mayReplicate func(*Request) bool) {
+	s.backlog.mayReplicate = mayReplicate
 }
 
 // Accept handles a new connection of listener 0. Pass it to env.Network.Listen.
