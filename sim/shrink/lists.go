@@ -51,7 +51,19 @@ var (
 	faults        = singleList(func(p *plan.Plan) *[]plan.Fault { return &p.Faults })
 	buggifyPoints = singleList(func(p *plan.Plan) *[]string { return &p.Chances })
 	limits        = singleList(func(p *plan.Plan) *[]plan.Limit { return &p.Limits })
-	configs       = singleList(func(p *plan.Plan) *[]plan.Setting { return &p.Settings })
+
+	// A short session timeout goes with its heartbeat interval. With the default interval, it would
+	// fence healthy brokers.
+	configs = elementList{
+		count: func(p *plan.Plan) int { return len(p.Settings) },
+		remove: func(p *plan.Plan, out func(int) bool) {
+			const interval, timeout = "broker.heartbeat.interval.ms", "broker.session.timeout.ms"
+			hadInterval := p.Value(interval) != ""
+			if p.Settings = removeIndexed(p.Settings, new(int), out); hadInterval && p.Value(interval) == "" {
+				p.Settings = slices.DeleteFunc(p.Settings, func(s plan.Setting) bool { return s.Name == timeout })
+			}
+		},
+	}
 
 	scenarios = singleList(func(p *plan.Plan) *[]plan.Scenario { return &p.Scenarios })
 

@@ -15,7 +15,6 @@
 package shrink
 
 import (
-	"slices"
 	"sync"
 	"time"
 
@@ -26,6 +25,9 @@ import (
 type Options struct {
 	// Fails runs a plan and reports whether it fails in the same way as the original.
 	Fails func(p *plan.Plan) bool
+	// Confirm, if set, must also accept a failing plan. No other call runs at the same time, so it may
+	// change global state, such as the active mutant.
+	Confirm func(p *plan.Plan) bool
 	// Jobs is the number of candidates that run concurrently.
 	Jobs int
 	// Expired reports whether time has run out.
@@ -125,9 +127,11 @@ func (s *shrinker) firstFailing(count int, candidate func(i int) *plan.Plan) int
 		for i, text := range texts {
 			s.passingPlans[text] = s.passingPlans[text] || !fails[i]
 		}
-		if i := slices.Index(fails, true); i >= 0 {
-			s.best = tried[i]
-			return begin + i
+		for i, p := range tried {
+			if fails[i] && (s.Confirm == nil || s.Confirm(p)) {
+				s.best = p
+				return begin + i
+			}
 		}
 	}
 	return -1

@@ -68,6 +68,26 @@ func TestWhatTheFailureDoesNotNeedGoes(t *testing.T) {
 	}
 }
 
+func TestConfirmRejectsCandidates(t *testing.T) {
+	hasClients := func(p *plan.Plan) bool { return len(p.Clients) >= 2 }
+	small, _ := Minimize(largeFailingPlan(t), time.Minute, Options{
+		Jobs: 2, Expired: func() bool { return false }, Fails: func(*plan.Plan) bool { return true }, Confirm: hasClients,
+	})
+	if len(small.Clients) != 2 {
+		t.Errorf("clients: got %d, want 2", len(small.Clients))
+	}
+}
+
+func TestSessionTimeoutKeepsItsHeartbeatInterval(t *testing.T) {
+	small, _ := Minimize(largeFailingPlan(t), time.Minute, Options{
+		Jobs: 1, Expired: func() bool { return false },
+		Fails: func(p *plan.Plan) bool { return p.Value("broker.session.timeout.ms") != "" },
+	})
+	if len(small.Settings) != 2 || small.Value("broker.heartbeat.interval.ms") == "" {
+		t.Errorf("configs: got %v, want the timeout and the interval", small.Settings)
+	}
+}
+
 // The result still fails, however early time runs out.
 func TestTheTimeMayBeUp(t *testing.T) {
 	for maxRuns := range 12 {

@@ -16,8 +16,8 @@ import (
 
 const shrinkHelp = `Minimizes a failing plan by delta debugging. It removes clients, faults, batches, brokers, configs
 and time for as long as the run's first violation keeps its signature: the invariant, and the
-message without names and numbers. The result is written to --out, with comments on its size and
-violation.
+message without names and numbers. A plan that needs its mutant to fail keeps needing it. The result
+is written to --out, with comments on its size and violation.
 
 Exit codes: 0 a plan was written, 1 the plan does not fail or another failure, 2 usage error.
 `
@@ -56,20 +56,33 @@ func (p *runner) shrink(loaded *plan.Plan, from, to string, budget time.Duration
 	}
 	invariant, at := first.result.Violations[0].Invariant, time.Duration(first.result.Violations[0].At)
 	p.Logf("%s violates %s at %v", from, invariant, at)
+	fails := func(candidate *plan.Plan) bool {
+		if p.extensions.Check(candidate) != nil {
+			return false
+		}
+		o := p.runPlanGuarded(candidate, options)
+		if o.crash != "" || len(o.result.Violations) == 0 {
+			return false
+		}
+		v := o.result.Violations[0]
+		return v.Invariant == invariant && v.Signature == first.result.Violations[0].Signature
+	}
+	m, _ := mutant.Find(loaded.Mutant)
+	needsMutant := func(candidate *plan.Plan) bool {
+		p.EnableMutant(mutant.None)
+		defer p.EnableMutant(m.ID)
+		o := p.runPlanGuarded(candidate, options)
+		return o.crash == "" && len(o.result.Violations) == 0
+	}
+	if m.ID == mutant.None {
+		needsMutant = nil
+	} else if !needsMutant(loaded) {
+		p.Logf("%s also fails without the mutant %s", from, m.Name)
+		needsMutant = nil
+	}
 	small, runs := shrink.Minimize(loaded, at, shrink.Options{
-		Jobs:    jobs,
+		Jobs: jobs, Fails: fails, Confirm: needsMutant,
 		Expired: func() bool { return time.Since(startTime) > budget },
-		Fails: func(candidate *plan.Plan) bool {
-			if p.extensions.Check(candidate) != nil {
-				return false
-			}
-			o := p.runPlanGuarded(candidate, options)
-			if o.crash != "" || len(o.result.Violations) == 0 {
-				return false
-			}
-			v := o.result.Violations[0]
-			return v.Invariant == invariant && v.Signature == first.result.Violations[0].Signature
-		},
 		Progress: func(what string, best *plan.Plan, runs int) {
 			p.Logf("%6d runs, %8s: %-10s %s", runs, time.Since(startTime).Round(time.Second), what, formatPlanSize(best))
 		},
@@ -85,7 +98,7 @@ func (p *runner) shrink(loaded *plan.Plan, from, to string, budget time.Duration
 		return p.Fail(p.path("shrink"), fmt.Errorf("could not write the plan: %w", err))
 	}
 	command := p.simInvocation() + " replay " + cli.ShellQuoteIfNeeded(to)
-	if m, _ := mutant.Find(small.Mutant); m.ID != mutant.None {
+	if m.ID != mutant.None {
 		p.Logf("the plan enables the mutant %s", m.Name)
 	}
 	if code := p.Print(fmt.Sprintf("%s: %s, %d runs in %s\n", to, formatPlanSize(small), runs, time.Since(startTime).Round(time.Second))); code != cli.ExitOK {
