@@ -92,6 +92,9 @@ func (l localController) BrokerHeartbeat(m *protocol.BrokerHeartbeatRequest, don
 		if l.b.controller.OnHeartbeat(m.BrokerId) || mayUnblock {
 			l.b.appendRecords(l.b.controller.CompleteReassignments(), func(error) {})
 		}
+		if facts := l.b.controller.ReportTiering(m); len(facts) > 0 {
+			l.b.appendRecords(facts, func(error) {})
+		}
 		elections, lines := l.b.controller.ReportLogs(m.BrokerId, summaries, l.b.env.Loop.Now(), l.b.sessions.timeout())
 		if l.b.logChanges(lines); len(elections) > 0 {
 			l.b.appendRecords(elections, func(error) {})

@@ -171,6 +171,7 @@ func (b *Broker) heartbeatRequest() *protocol.BrokerHeartbeatRequest {
 	m.WantFence = b.quorum.StalledFor() > b.sessions.timeout()
 	summaries := b.replicas.TakeSummaries()
 	m.LogSummaries, m.LogRanks = metadata.EncodeLogSummaries(summaries), metadata.EncodeLogRanks(summaries)
+	b.tier.Report(m)
 	if b.replicas.HasSummariesDue() {
 		b.heartbeatNow.Raise()
 	}

@@ -29,6 +29,11 @@ func (b *Broker) tierOptions() tier.Options {
 	return tier.Options{
 		Self: b.self, ClusterID: b.directory.Identity.ClusterID, Image: b.Image,
 		Interval: s.Duration("remote.log.manager.task.interval.ms"), DeleteDelay: s.Duration("remote.log.delete.delay.ms"),
+		Incarnation: func() protocol.UUID { return b.incarnation },
+		Heartbeat: func(isRecorded func() bool, done func()) {
+			b.heartbeatNow.Raise()
+			b.whenImage(isRecorded, done)
+		},
 		CopyRate:           func() int64 { return b.config.Long("remote.log.manager.copy.max.bytes.per.second") },
 		FetchRate:          func() int64 { return b.config.Long("remote.log.manager.fetch.max.bytes.per.second") },
 		ProducerExpiration: func() time.Duration { return b.config.Duration("producer.id.expiration.ms") },

@@ -12,12 +12,14 @@ import (
 
 // Tiered storage needs facts about the cluster's past that survive snapshots. They are stored as
 // dynamic configs of a broker ID that no node has, which Kafka keeps and ignores (rule K2). Each
-// value is the metadata offset at which the fact was recorded.
+// value but that of lastWriterName is the metadata offset at which the fact was established.
 const (
 	historyBroker = "2147483647"
 	deletedPrefix = "tiered.deleted." // followed by a topic ID
 	processPrefix = "tiered.process." // followed by a broker's incarnation ID
-	horizonName   = "tiered.horizon"  // registrations below this offset are not remembered
+	horizonName   = "tiered.horizon"  // claims below this offset are not remembered
+
+	lastWriterName = "tiered.writer"
 )
 
 // MaxHistory is how many facts of each kind the metadata keeps.
@@ -38,12 +40,37 @@ func (i *Image) DeletionRecords(topics ...protocol.UUID) []protocol.Record {
 	return records
 }
 
-// HasRegistered reports whether a broker process with this epoch belongs to the cluster's history,
-// or is too old to tell (rule R9).
-func (i *Image) HasRegistered(incarnation protocol.UUID, epoch record.Offset) bool {
-	_, ok := i.BrokerSetting(historyBroker, processPrefix+incarnation.String())
+// HasRegistered reports whether a broker process's claim with this offset belongs to the cluster's
+// history, or is too old to tell (rule R9). A registration is a claim with the broker epoch.
+func (i *Image) HasRegistered(incarnation protocol.UUID, claim record.Offset) bool {
+	last, ok := i.BrokerSetting(historyBroker, processPrefix+incarnation.String())
 	horizon, _ := i.BrokerSetting(historyBroker, horizonName)
-	return ok || epoch < parseOffset(horizon)
+	return ok && claim <= parseOffset(last) || claim < parseOffset(horizon)
+}
+
+// ClaimRecords returns the records that make HasRegistered true for a later claim of a process, or
+// none if it is recorded already.
+func (i *Image) ClaimRecords(incarnation protocol.UUID, claim record.Offset) []protocol.Record {
+	name := processPrefix + incarnation.String()
+	switch last, ok := i.BrokerSetting(historyBroker, name); {
+	case !ok:
+		return i.RegistrationRecords(incarnation, claim)
+	case claim > parseOffset(last):
+		return []protocol.Record{historyRecord(name, claim)}
+	}
+	return nil
+}
+
+// LastWriter returns the name of a recent writer object in the cluster's object store, or "" if no
+// store was chosen yet (rule R10).
+func (i *Image) LastWriter() string {
+	name, _ := i.BrokerSetting(historyBroker, lastWriterName)
+	return name
+}
+
+// LastWriterRecord returns the record that sets LastWriter.
+func LastWriterRecord(name string) protocol.Record {
+	return factRecord(lastWriterName, protocol.String(name))
 }
 
 // RegistrationRecords returns the records that make HasRegistered true for a process.
@@ -78,16 +105,18 @@ func (i *Image) forgetOldest(prefix string, n int) (records []protocol.Record, n
 	}
 	slices.SortStableFunc(facts, func(a, b fact) int { return cmp.Compare(a.offset, b.offset) })
 	for _, f := range facts[:min(len(facts), max(len(facts)+n-MaxHistory, 0))] {
-		removal := &protocol.ConfigRecord{ResourceType: ResourceBroker, ResourceName: historyBroker, Name: f.name}
-		records, newest = append(records, protocol.Record{Message: removal}), f.offset
+		records, newest = append(records, factRecord(f.name, protocol.NullString{})), f.offset
 	}
 	return records, newest
 }
 
 func historyRecord(name string, offset record.Offset) protocol.Record {
+	return factRecord(name, protocol.String(strconv.FormatInt(int64(offset), 10)))
+}
+
+func factRecord(name string, value protocol.NullString) protocol.Record {
 	return protocol.Record{Message: &protocol.ConfigRecord{
-		ResourceType: ResourceBroker, ResourceName: historyBroker, Name: name,
-		Value: protocol.String(strconv.FormatInt(int64(offset), 10)),
+		ResourceType: ResourceBroker, ResourceName: historyBroker, Name: name, Value: value,
 	}}
 }
 

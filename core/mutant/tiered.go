@@ -36,6 +36,8 @@ const (
 	FirstBatchNotCompared
 	GapEndsUpload
 	ListsAtElection
+	AnyClaimIsKnown
+	AnyStoreWillDo
 )
 
 func tieredMutants() []Entry {
@@ -210,6 +212,16 @@ func tieredMutants() []Entry {
 			ID: ListsAtElection, Name: "lists-at-election", Claim: "C23", Invariant: "CostsTooMuch",
 			Package: "core/tier", Profile: "tiered", Test: test,
 			Origin: "each new leader lists its partition's objects at once",
+		},
+		{
+			ID: AnyClaimIsKnown, Name: "any-claim-is-known", Claim: "C23", Invariant: "UnlikeModel",
+			Package: "core/tier", Profile: "tiered", Test: test, Loss: true,
+			Origin: "a backup of a running cluster takes what its processes stored later for its own",
+		},
+		{
+			ID: AnyStoreWillDo, Name: "any-store-will-do", Claim: "C23", Invariant: "UnlikeModel",
+			Package: "core/tier", Profile: "tiered", Test: test, Loss: true,
+			Origin: "a broker with a mistyped URL uploads to another store than its peers",
 		},
 	}
 }

@@ -12,6 +12,9 @@ type BrokerHeartbeatRequest struct {
 	OfflineLogDirs        []UUID // 1+, tag 0
 	CordonedLogDirs       []UUID // 2+, nullable, tag 1
 	CorruptReplicas       []byte // tag 50
+	StoreClaim            int64  // tag 55
+	StoredWriter          string // tag 56
+	ReplacedWriter        string // tag 57
 	LogRanks              []byte // tag 62
 	LogSummaries          []byte // tag 63
 }
@@ -71,6 +74,15 @@ func (m *BrokerHeartbeatRequest) code(c *coder, version int16) {
 		if len(m.CorruptReplicas) > 0 {
 			sent |= 1 << 50
 		}
+		if m.StoreClaim != 0 {
+			sent |= 1 << 55
+		}
+		if m.StoredWriter != "" {
+			sent |= 1 << 56
+		}
+		if m.ReplacedWriter != "" {
+			sent |= 1 << 57
+		}
 		if len(m.LogRanks) > 0 {
 			sent |= 1 << 62
 		}
@@ -95,6 +107,12 @@ func (m *BrokerHeartbeatRequest) code(c *coder, version int16) {
 				}
 			case t.tag == 50:
 				c.bytes(&m.CorruptReplicas, false, "BrokerHeartbeatRequest.CorruptReplicas")
+			case t.tag == 55:
+				c.int64(&m.StoreClaim, "BrokerHeartbeatRequest.StoreClaim")
+			case t.tag == 56:
+				c.string(&m.StoredWriter, "BrokerHeartbeatRequest.StoredWriter")
+			case t.tag == 57:
+				c.string(&m.ReplacedWriter, "BrokerHeartbeatRequest.ReplacedWriter")
 			case t.tag == 62:
 				c.bytes(&m.LogRanks, false, "BrokerHeartbeatRequest.LogRanks")
 			case t.tag == 63:

@@ -267,9 +267,13 @@ var extensions = map[string]bool{
 	"FetchRequest.WallClockMs":            true,
 	"FetchResponse.WallClockMs":           true,
 
-	"BrokerHeartbeatRequest.LogRanks":     true,
-	"FetchPartition.NeedsEpochStart":      true,
-	"FetchPartitionData.EpochStartOffset": true,
+	"BrokerHeartbeatRequest.LogRanks": true,
+
+	"BrokerHeartbeatRequest.StoreClaim":     true,
+	"BrokerHeartbeatRequest.StoredWriter":   true,
+	"BrokerHeartbeatRequest.ReplacedWriter": true,
+	"FetchPartition.NeedsEpochStart":        true,
+	"FetchPartitionData.EpochStartOffset":   true,
 }
 
 // kafkaFieldCount returns the number of a struct's fields, excluding any extension.

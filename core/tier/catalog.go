@@ -29,6 +29,8 @@ type catalog struct {
 	listedEpoch record.LeaderEpoch // the partition's leader epoch when that listing began
 	listing     *sharedListing     // the complete listing in progress, or nil
 	usedAt      task.Instant
+
+	plan storePlan
 }
 
 // replicaHistory identifies the records that a replica has or had, from its log start offset on.

@@ -96,11 +96,12 @@ func (m *Manager) writeMarker(t *task.Task, s *replicaState, c *catalog, epoch r
 	if !m.isLeaderIn(s.Partition, epoch) {
 		return errObsolete
 	}
-	k := StartMarker{s.LowWatermark(), epoch}
+	plan := m.planOf(s)
+	k := StartMarker{plan.start, epoch}
 	if k.Offset <= c.firstUnmarked(epoch) {
 		return nil
 	}
-	if err := m.claimStore(t); err != nil {
+	if err := m.claimStore(t, plan.claim); err != nil {
 		return err
 	}
 	m.expectLateWrites(s)
@@ -123,7 +124,7 @@ func (m *Manager) writeMarker(t *task.Task, s *replicaState, c *catalog, epoch r
 func (m *Manager) deleteCovered(t *task.Task, s *replicaState, c *catalog, epoch record.LeaderEpoch) error {
 	for range m.env.Limits.Of(env.LimitBackgroundPartitions) {
 		k := c.nextMarker()
-		if k.dueAt > m.env.Loop.Now() || c.conflict != nil || m.hasUnknownWriter() || !m.isLeaderIn(s.Partition, epoch) {
+		if k.dueAt > m.env.Loop.Now() || c.conflict != nil || m.isForeignStore() || !m.isLeaderIn(s.Partition, epoch) {
 			break
 		}
 		if err := m.store.health.pendingFailure(opDelete); err != nil {

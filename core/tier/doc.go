@@ -10,7 +10,7 @@
 //	CLUSTER/TOPIC/PARTITION/END-BASE-EPOCH-TIMESTAMP-BYTES-FIRST-SUM   an object with batches
 //	CLUSTER/TOPIC/PARTITION/start/OFFSET-EPOCH                         a start marker
 //	CLUSTER/topics/TOPIC                                               a topic object
-//	CLUSTER/writers/BROKER_EPOCH-BROKER-INCARNATION                    a writer object, empty (rule R9)
+//	CLUSTER/writers/CLAIM-BROKER-INCARNATION                           a writer object, empty (rules R9, R10)
 //
 // CLUSTER is the cluster ID, and TOPIC the topic ID in Kafka's 22 characters. END and OFFSET are
 // padded with zeros to 20 decimal digits, so that names sort by them. FIRST and SUM have 8

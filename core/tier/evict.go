@@ -24,7 +24,7 @@ func (m *Manager) evict(s *replicaState) (needsMaintenance bool) {
 		return false
 	}
 	evictable := l.LocalStart()
-	if c != nil && c.conflict == nil && !m.hasUnknownWriter() {
+	if c != nil && c.conflict == nil && !m.isForeignStore() {
 		evictable = m.evictableEnd(s, min(c.tieredEnd(s.Partition), c.verifiedEnd(s.Partition)))
 	}
 	switch {

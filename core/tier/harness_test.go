@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"barnabas/core/assert"
+	"barnabas/core/controller"
 	"barnabas/core/env"
 	"barnabas/core/metadata"
 	"barnabas/core/protocol"
@@ -40,6 +41,9 @@ type testBroker struct {
 	epoch    int32
 	lines    []string
 
+	controller       *controller.Controller
+	isControllerDown bool
+
 	env      env.Env
 	replicas *replica.Manager
 	tier     *Manager
@@ -58,6 +62,7 @@ func newTestBrokerIn(t *testing.T, w *simworld.World, partitions int, adjust ...
 		},
 	}
 	b.limits[env.LimitObjectBytes], b.limits[env.LimitChunkBytes] = 8*testBatchBytes, 3*testBatchBytes
+	b.controller = controller.New(env.NewRandom(1, 2), controller.Options{})
 	for _, f := range adjust {
 		f(b)
 	}
@@ -103,9 +108,25 @@ func (b *testBroker) start() {
 		b.tier = NewManager(b.env, b.replicas, Options{
 			Self: 1, ClusterID: "cluster", Image: func() *metadata.Image { return &b.image }, Interval: testInterval,
 			DeleteDelay: testDeleteDelay, CopyRate: func() int64 { return b.copyRate }, ProducerExpiration: expiration,
+			Incarnation: func() protocol.UUID { return b.image.Brokers.At(1).Incarnation }, Heartbeat: b.heartbeat,
 		})
 	})
 	b.elect(1)
+}
+
+// heartbeat lets a controller with the same metadata handle the manager's report.
+func (b *testBroker) heartbeat(_ func() bool, done func()) {
+	b.env.Loop.At(b.env.Loop.Now().Add(time.Millisecond), func() {
+		if !b.isControllerDown {
+			m := &protocol.BrokerHeartbeatRequest{BrokerId: 1}
+			b.tier.Report(m)
+			b.controller.ResetTo(&b.image)
+			for _, r := range b.controller.ReportTiering(m) {
+				b.apply(r.Message)
+			}
+		}
+		done()
+	})
 }
 
 func (b *testBroker) restart() {

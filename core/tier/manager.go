@@ -6,6 +6,7 @@ import (
 	"barnabas/core/env"
 	"barnabas/core/metadata"
 	"barnabas/core/ordered"
+	"barnabas/core/protocol"
 	"barnabas/core/replica"
 	"barnabas/core/storage"
 	"barnabas/core/task"
@@ -21,6 +22,11 @@ type Options struct {
 	CopyRate           func() int64         // remote.log.manager.copy.max.bytes.per.second
 	FetchRate          func() int64         // remote.log.manager.fetch.max.bytes.per.second
 	ProducerExpiration func() time.Duration // producer.id.expiration.ms
+
+	Incarnation func() protocol.UUID // of this process
+	// Heartbeat sends a heartbeat with the fields of Manager.Report now. It calls done once the image
+	// meets the condition, or after a timeout.
+	Heartbeat func(isRecorded func() bool, done func())
 }
 
 // Manager runs tiered storage for the replicas of one broker. Without an object store it starts no
@@ -38,6 +44,7 @@ type Manager struct {
 	jobs     [numJobs]jobQueue
 	uploader uploader
 	writers  storeWriters
+	claims   storeClaims
 }
 
 // NewManager returns a manager for the replicas.
@@ -45,10 +52,12 @@ func NewManager(e env.Env, replicas *replica.Manager, o Options) *Manager {
 	m := &Manager{env: e, options: o, replicas: replicas, reads: newReadCache(e.Limits)}
 	m.store = newStoreClient(e, &m.stats)
 	m.uploader.memory.free, m.uploader.quota.turn.free = bufferedObjects*e.Limits.Of(env.LimitObjectBytes), 1
+	m.claims.turn.free = 1
 	m.registerBootstrap()
 	if e.Store != nil {
 		e.Loop.Go("tiered storage", m.run)
 		e.Loop.Go("tiered storage sweep", m.sweep)
+		e.Loop.Go("tiered storage writers", m.watchWriters)
 	}
 	return m
 }
@@ -56,6 +65,11 @@ func NewManager(e env.Env, replicas *replica.Manager, o Options) *Manager {
 // Stop ends the background tasks, because a closing log directory accepts no more writes. It does
 // not wait for requests to the object store.
 func (m *Manager) Stop() { m.stopped, m.store.stopped = true, true }
+
+// Report sets the tiered storage fields of a heartbeat.
+func (m *Manager) Report(heartbeat *protocol.BrokerHeartbeatRequest) {
+	m.reportClaims(heartbeat)
+}
 
 // after returns the instant d from now.
 func (m *Manager) after(d time.Duration) task.Instant { return addClamped(m.env.Loop.Now(), d) }

@@ -110,7 +110,7 @@ func (m *Manager) advanceStart(s *replicaState) (needsMaintenance bool) {
 // have written them while this replica was offline, and deleted the objects since.
 func (m *Manager) applyMarkers(s *replicaState, c *catalog) {
 	for _, k := range c.markers {
-		if k.Offset > s.Log.Start() && c.conflict == nil && !m.hasUnknownWriter() {
+		if k.Offset > s.Log.Start() && c.conflict == nil && !m.isForeignStore() {
 			s.AdvanceLogStart(k.StartIn(s.Log.Epochs().All()))
 		}
 	}

@@ -33,7 +33,7 @@ func (kind jobKind) maxWorkers() int { return [...]int{maxPuts, maxBackgroundOth
 // run visits all replicas once per task interval.
 func (m *Manager) run(t *task.Task) {
 	for t.Sleep(m.afterIntervals(1)); !m.stopped; t.Sleep(m.afterIntervals(1)) {
-		m.reportUnknownWriter()
+		m.reportForeignStore()
 		m.visitAll(t)
 		m.forgetUnused(t)
 	}
@@ -124,6 +124,9 @@ func (m *Manager) visit(s *replicaState) {
 func (m *Manager) queueJob(s *replicaState, kind jobKind) {
 	if s.queued[kind] {
 		return
+	}
+	if kind != jobListing {
+		m.planOf(s)
 	}
 	q := &m.jobs[kind]
 	s.queued[kind] = true

@@ -46,11 +46,7 @@ type absentTopic struct {
 
 func (m *Manager) sweep(t *task.Task) {
 	w := &sweeper{Manager: m, topicsEnd: -1, listAt: task.Never}
-	claimAt := m.afterIntervals(settleIntervals)
 	for t.Sleep(m.afterIntervals(1)); !m.stopped; t.Sleep(m.afterIntervals(1)) {
-		if m.env.Loop.Now() >= claimAt {
-			m.claimEarly(t)
-		}
 		if !w.isResponsible() {
 			w.topicsEnd, w.listAt = -1, task.Never
 			continue
@@ -128,6 +124,9 @@ func (w *sweeper) sweepTopic(t *task.Task, name string, a *absentTopic) (isDone 
 		}
 		return false
 	case !a.isDeleted:
+		if !w.announceDeletion(t) {
+			return false
+		}
 		a.isDeleted, a.dueAt = true, w.after(w.options.DeleteDelay)
 		a.activeAt = a.dueAt
 		w.env.Talk.Say(fmt.Sprintf("tiered storage: topic %q was deleted; its objects under %s will be deleted in %s",
@@ -149,6 +148,13 @@ func (w *sweeper) sweepTopic(t *task.Task, name string, a *absentTopic) (isDone 
 		quiet = topicObjectAge
 	}
 	return quiet >= topicObjectAge && w.deleteName(t, name) == nil
+}
+
+// announceDeletion makes a claim, so that another history can contest it before objects are deleted.
+// It reports whether the delay may begin. A full store rejects the claim, and needs the deletion.
+func (w *sweeper) announceDeletion(t *task.Task) bool {
+	err := w.claimStore(t, w.claims.requested+1)
+	return err == nil || isStoreFailure(err)
 }
 
 // postpone schedules the topic's next attempt, and returns the time since activeAt.

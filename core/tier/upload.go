@@ -87,7 +87,8 @@ func (m *Manager) upload(t *task.Task, s *replicaState) error {
 	if isDeposed() || s.uploadRetry.intervals > 0 {
 		return nil
 	}
-	if err := m.claimStore(t); err != nil || isDeposed() {
+	plan := m.planOf(s)
+	if err := m.claimStore(t, plan.claim); err != nil || isDeposed() {
 		return err
 	}
 	c, err := m.loadInBackground(t, s, s.mayLack)
@@ -100,7 +101,7 @@ func (m *Manager) upload(t *task.Task, s *replicaState) error {
 			"or delete the missing records with DeleteRecords", s.Log.LocalStart(), c.prefix)
 	}
 	pipeline, err := m.resumePipeline(t, s, c, isDeposed)
-	if pipeline == nil {
+	if pipeline == nil || pipeline.end >= plan.end {
 		return err
 	}
 	if mutant.On(mutant.UploadOutlivesEpoch) { // also before the PUT, which would otherwise discard the object
@@ -114,7 +115,7 @@ func (m *Manager) upload(t *task.Task, s *replicaState) error {
 	size := int(min(int64(objectBytes), closedBytesFrom(s.Log, pipeline.end)))
 	weight := max(size, objectBytes/maxPuts)
 	m.uploader.memory.acquire(t, weight)
-	b, err := m.buildObject(t, s, pipeline, size, isDeposed)
+	b, err := m.buildObject(t, s, pipeline, plan.end, size, isDeposed)
 	if err != nil {
 		m.uploader.memory.release(weight)
 		s.pipeline = nil // its snapshot may have advanced
@@ -180,7 +181,7 @@ func (m *Manager) resumePipeline(t *task.Task, s *replicaState, c *catalog, isDe
 // buildObject copies batches of one leader epoch from the pipeline's end on. The object ends before
 // a batch that cannot be read, so the next one fails there.
 func (m *Manager) buildObject(
-	t *task.Task, s *replicaState, pipeline *uploadPipeline, size int, isDeposed func() bool,
+	t *task.Task, s *replicaState, pipeline *uploadPipeline, limit record.Offset, size int, isDeposed func() bool,
 ) (*objectBuilder, error) {
 	l, from := s.Log, pipeline.end
 	// The log forgets the aborted transactions below its local start offset.
@@ -188,7 +189,7 @@ func (m *Manager) buildObject(
 	if isObsolete() {
 		return nil, errObsolete
 	}
-	b, err := m.newBuilder(s, pipeline)
+	b, err := m.newBuilder(s, pipeline, limit)
 	if err != nil {
 		return nil, err
 	}
@@ -220,7 +221,7 @@ func (m *Manager) buildObject(
 	return b, nil
 }
 
-func (m *Manager) newBuilder(s *replicaState, pipeline *uploadPipeline) (*objectBuilder, error) {
+func (m *Manager) newBuilder(s *replicaState, pipeline *uploadPipeline, limit record.Offset) (*objectBuilder, error) {
 	from := pipeline.end
 	epoch, epochEnd := historyOf(s.Partition).epochAt(from)
 	if mutant.On(mutant.ObjectOfTwoEpochs) {
@@ -228,7 +229,7 @@ func (m *Manager) newBuilder(s *replicaState, pipeline *uploadPipeline) (*object
 	}
 	b := &objectBuilder{
 		object: Object{Base: from, End: from, Epoch: epoch}, trailer: Trailer{TopicID: s.Log.TopicID, Partition: s.ID},
-		snapshot: pipeline.snapshot, limit: min(epochEnd, uploadLimit(s.Partition)),
+		snapshot: pipeline.snapshot, limit: min(epochEnd, limit, uploadLimit(s.Partition)),
 		objectBytes: m.env.Limits.Of(env.LimitObjectBytes), chunkBytes: m.env.Limits.Of(env.LimitChunkBytes),
 	}
 	if mutant.On(mutant.UploadBufferReused) {

@@ -9,21 +9,23 @@ import (
 	"time"
 
 	"barnabas/core/env"
+	"barnabas/core/mutant"
 	"barnabas/core/protocol"
 	"barnabas/core/record"
 	"barnabas/core/task"
 )
 
-// An object store belongs to one history of one cluster (rule R9). Each broker process stores a
-// writer object, which names its registration, before it stores anything else. A writer that the
-// metadata does not know ran in another history, and stops tiering on this broker.
+// An object store belongs to one history of one cluster, and a cluster has one store. The writer
+// objects show both. One that the metadata does not know is from another history (rule R9), and a
+// store that lacks the one that the metadata names is not the cluster's (rule R10). Either stops
+// tiering on this broker.
 
 // writersMaxAge is how old the last listing of the writers may be when a job begins.
 const writersMaxAge = time.Minute
 
-// Writer is the registration of a broker process that has used the object store.
+// Writer is a claim of a broker process on the object store.
 type Writer struct {
-	Epoch       record.Offset // the broker epoch
+	Epoch       record.Offset // the end of the process's metadata image when it made the claim
 	Broker      int32
 	Incarnation protocol.UUID
 }
@@ -45,15 +47,20 @@ func ParseWriter(name string) (Writer, bool) {
 	return w, w.Name() == name && epoch < math.MaxInt64/2 // a restored metadata log continues above it
 }
 
+// implies reports whether a store with this writer object had the other one. A broker deletes its
+// writer objects only after it has stored a later one.
+func (w Writer) implies(other Writer) bool { return w.Broker == other.Broker && w.Epoch >= other.Epoch }
+
 // storeWriters is what a broker knows of the writer objects.
 type storeWriters struct {
 	// unknown are the listed writers that the image lacked. Removing the object does not clear one,
 	// because catalogs may still hold its start markers.
-	unknown    []Writer
-	earlier    []Writer // this broker's previous processes, as of the last listing
-	freshUntil task.Instant
-	claimed    Writer // the writer that this process has stored
-	stalledFor int    // task intervals
+	unknown     []Writer
+	own         []Writer // of this broker's processes, as of the last listing
+	missing     string   // the image's last writer, if the last listing lacked it
+	isConfirmed bool     // a listing had the image's last writer; a process cannot change its store
+	freshUntil  task.Instant
+	stalledFor  int // task intervals
 }
 
 // hasUnknownWriter reports whether the store may belong to another history. If the image was only
@@ -65,107 +72,123 @@ func (m *Manager) hasUnknownWriter() bool {
 }
 
 func (m *Manager) isKnownWriter(w Writer) bool {
+	if mutant.On(mutant.AnyClaimIsKnown) {
+		w.Epoch = 0
+	}
 	return m.options.Image().HasRegistered(w.Incarnation, w.Epoch)
 }
 
-// writerError returns the error to report while hasUnknownWriter holds, and otherwise nil.
+// isForeignStore reports whether nothing may be uploaded, evicted or deleted, and no marker obeyed.
+func (m *Manager) isForeignStore() bool { return m.writers.missing != "" || m.hasUnknownWriter() }
+
+// writerError returns the error to report while isForeignStore holds, and otherwise nil.
 func (m *Manager) writerError() error {
-	if !m.hasUnknownWriter() {
-		return nil
+	switch prefix := WritersPrefix(m.options.ClusterID); {
+	case m.hasUnknownWriter():
+		return fmt.Errorf("object %s%s is from a broker process or a moment that this cluster's metadata does not know, "+
+			"as happens when a cluster is copied, or restarted from a backup or an empty disk; nothing is uploaded, evicted or deleted; "+
+			"correct remote.log.storage.url, run barnabas restore, or see \"Backups and copies\" in TIERED.md",
+			prefix, m.writers.unknown[0].Name())
+	case m.writers.missing != "":
+		return fmt.Errorf("the object store lacks %s%s, so it is not the one that this cluster uses; nothing is uploaded, "+
+			"evicted or deleted; correct remote.log.storage.url or, if the store was lost, create that object empty",
+			prefix, m.writers.missing)
 	}
-	return fmt.Errorf("object %s%s is from a broker process that this cluster's metadata does not know, "+
-		"as happens when a cluster is copied, or restarted from a backup or an empty disk; nothing is uploaded, evicted or deleted; "+
-		"correct remote.log.storage.url, run barnabas restore, or see \"Backups and copies\" in TIERED.md",
-		WritersPrefix(m.options.ClusterID), m.writers.unknown[0].Name())
+	return nil
 }
 
-// reportUnknownWriter is called once per task interval. It gives a stale image time to catch up.
-func (m *Manager) reportUnknownWriter() {
+// reportForeignStore is called once per task interval. It gives a stale image time to catch up.
+func (m *Manager) reportForeignStore() {
 	w := &m.writers
-	if !m.hasUnknownWriter() {
+	if !m.isForeignStore() {
 		w.stalledFor = 0
 	} else if w.stalledFor++; w.stalledFor == 2 {
 		m.env.Talk.Say("tiered storage is stalled: " + m.writerError().Error())
 	}
 }
 
-// listWriters looks for unknown writers, unless that was done recently and refresh is not set.
-func (m *Manager) listWriters(t *task.Task, refresh bool) error {
+// needsWriters reports whether the last listing of the writers is too old to rely on.
+func (m *Manager) needsWriters() bool {
+	w := &m.writers
+	return m.env.Loop.Now() >= w.freshUntil || !w.isConfirmed && m.options.Image().LastWriter() != ""
+}
+
+// listWriters compares the writer objects with the image.
+func (m *Manager) listWriters(t *task.Task) error {
 	w, prefix, began := &m.writers, WritersPrefix(m.options.ClusterID), m.env.Loop.Now()
-	if !refresh && began < w.freshUntil {
-		return nil
-	}
-	var earlier []Writer
+	last, hasLast := ParseWriter(m.options.Image().LastWriter())
+	var own []Writer
 	err := m.store.listAll(t, prefix, "", func(_ *task.Task, page []env.ListedObject) error {
 		for _, listed := range page {
 			switch writer, ok := ParseWriter(strings.TrimPrefix(listed.Name, prefix)); {
 			case !ok || slices.Contains(w.unknown, writer):
 			case !m.isKnownWriter(writer):
 				w.unknown = append(w.unknown, writer)
-			case writer.Broker == m.options.Self:
-				earlier = append(earlier, writer)
+			default:
+				w.isConfirmed = w.isConfirmed || hasLast && writer.implies(last)
+				if writer.Broker == m.options.Self {
+					own = append(own, writer)
+				}
 			}
 		}
 		return nil
 	})
-	if err == nil {
-		w.earlier, w.freshUntil = earlier, began.Add(writersMaxAge)
+	if err != nil {
+		return err
 	}
-	return err
+	if mutant.On(mutant.AnyStoreWillDo) {
+		w.isConfirmed = hasLast
+	}
+	if w.own, w.freshUntil = own, began.Add(writersMaxAge); w.isConfirmed {
+		w.missing = ""
+	} else if hasLast {
+		w.missing = last.Name()
+	}
+	return nil
 }
 
-// checkWriters returns nil if background work may rely on the store. An unknown writer is reported
+// checkWriters returns nil if background work may rely on the store. A foreign store is reported
 // for the whole broker, so it ends a job with errObsolete.
 func (m *Manager) checkWriters(t *task.Task) (err error) {
-	if !m.hasUnknownWriter() && m.env.Loop.Now() >= m.writers.freshUntil {
-		err = m.store.inBackground(t, opList, func(t *task.Task) error { return m.listWriters(t, false) })
+	if !m.isForeignStore() && m.needsWriters() {
+		err = m.store.inBackground(t, opList, m.listWriters)
 	}
-	if m.hasUnknownWriter() {
+	if m.isForeignStore() {
 		return errObsolete
 	}
 	return err
 }
 
-// ownWriter returns this process's writer, or false if an older controller has registered it.
-func (m *Manager) ownWriter() (Writer, bool) {
-	b := m.options.Image().Brokers.At(m.options.Self)
-	if b == nil {
-		return Writer{}, false
+// watchWriters does the work on writer objects that no job causes.
+func (m *Manager) watchWriters(t *task.Task) {
+	w, c := &m.writers, &m.claims
+	for t.Sleep(m.afterIntervals(settleIntervals)); !m.stopped; t.Sleep(m.afterIntervals(1)) {
+		switch hasClaimed := c.granted > 0; {
+		case w.missing != "":
+			_ = m.store.inBackground(t, opList, m.listWriters) // all of this is repeated after the interval
+		case !hasClaimed && m.states.Len() > 0: // even if the replicas are idle, so that a later copy cannot
+			_ = m.claimStore(t, 1)
+		case !hasClaimed:
+		case m.checkWriters(t) == nil:
+			c.hasContested = false
+			m.deleteOldWriters(t)
+		case m.hasUnknownWriter() && !c.hasContested:
+			// A copy of the running cluster knows all earlier claims. A new one stops that copy too,
+			// before its deletions are due.
+			c.turn.acquire(t, 1)
+			c.hasContested = m.storeClaim(t) == nil
+			c.turn.release(1)
+		}
 	}
-	w := Writer{record.Offset(b.Epoch), b.ID, b.Incarnation}
-	return w, m.isKnownWriter(w)
 }
 
-// claimStore is checkWriters for work that stores objects. It lists again after it has stored the
-// writer object, so that of two histories that begin together at least one sees the other.
-func (m *Manager) claimStore(t *task.Task) error {
-	own, ok := m.ownWriter()
-	if err := m.checkWriters(t); err != nil || !ok || own == m.writers.claimed {
-		return err
-	}
-	err := m.store.put(t, WritersPrefix(m.options.ClusterID)+own.Name(), nil)
-	if err == nil {
-		err = m.store.inBackground(t, opList, func(t *task.Task) error { return m.listWriters(t, true) })
-	}
-	if err != nil {
-		return err
-	}
-	m.writers.claimed = own
-	return m.checkWriters(t)
-}
-
-// claimEarly claims the store for a broker with tiered replicas even if they are idle, so that a
-// later copy of the cluster cannot. It then deletes the writers of the broker's earlier processes.
-func (m *Manager) claimEarly(t *task.Task) {
-	w := &m.writers
-	if own, ok := m.ownWriter(); !ok || m.states.Len() == 0 || own != w.claimed && m.claimStore(t) != nil {
-		return
-	}
-	earlier := w.earlier
-	w.earlier = nil
-	for _, old := range earlier {
-		if old.Epoch < w.claimed.Epoch && !m.hasUnknownWriter() {
-			_ = m.deleteName(t, WritersPrefix(m.options.ClusterID)+old.Name()) // repeated after the next listing
+// deleteOldWriters deletes the writer objects that this process's last one implies.
+func (m *Manager) deleteOldWriters(t *task.Task) {
+	own, stored := m.writers.own, m.claims.stored
+	m.writers.own = nil
+	for _, old := range own {
+		if old.Epoch < stored.Epoch && (m.isForeignStore() || m.deleteName(t, WritersPrefix(m.options.ClusterID)+old.Name()) != nil) {
+			return // repeated after the next listing
 		}
 	}
 }

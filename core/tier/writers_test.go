@@ -1,6 +1,7 @@
 package tier
 
 import (
+	"path"
 	"slices"
 	"strings"
 	"testing"
@@ -12,12 +13,172 @@ import (
 	"barnabas/sim/simstore"
 )
 
-// register records a registration as the controller does, and returns the name of its writer object.
-func (b *testBroker) register(broker int32, incarnation byte) string {
-	w := Writer{b.image.End, broker, protocol.UUID{incarnation}}
-	b.apply(&protocol.RegisterBrokerRecord{BrokerId: broker, BrokerEpoch: int64(w.Epoch), IncarnationId: w.Incarnation})
-	b.apply(b.image.RegistrationRecords(w.Incarnation, w.Epoch)[0].Message)
-	return WritersPrefix("cluster") + w.Name()
+// register records a registration as the controller does.
+func (b *testBroker) register(broker int32, incarnation byte) {
+	id, epoch := protocol.UUID{incarnation}, b.image.End
+	b.apply(&protocol.RegisterBrokerRecord{BrokerId: broker, BrokerEpoch: int64(epoch), IncarnationId: id})
+	b.apply(b.image.RegistrationRecords(id, epoch)[0].Message)
+}
+
+// newClaimingBroker returns a leader that has claimed the store, and evicted the offsets 0 to 7.
+func newClaimingBroker(t *testing.T) *testBroker {
+	b := newTestBroker(t, 1)
+	b.register(1, 1)
+	b.produce(9)
+	b.advance(10 * testInterval)
+	b.wantStarts(0, 8)
+	return b
+}
+
+// backUp returns a function that restarts the broker from its current disk and metadata.
+func (b *testBroker) backUp() (restore func()) {
+	disk, records, end, epoch := b.Disk.Snapshot(), b.image.Records(), b.image.End, b.epoch
+	return func() {
+		b.Crash(false)
+		b.Disk.Restore(disk)
+		b.image, b.epoch = metadata.Image{}, epoch
+		for _, r := range records {
+			b.apply(r.Message)
+		}
+		b.image.End = end
+		b.register(1, 2)
+		b.start()
+	}
+}
+
+func (b *testBroker) wantNames(want []string) {
+	b.t.Helper()
+	if got := b.Store.Names(""); !slices.Equal(got, want) {
+		b.t.Errorf("names: got %q, want %q", got, want)
+	}
+}
+
+func TestBackupOfARunningBrokerLeavesTheStoreAlone(t *testing.T) {
+	for name, future := range map[string]func(*testBroker){
+		"upload": func(b *testBroker) { b.produce(8) },
+		"marker": func(b *testBroker) { b.deleteRecords(9) },
+	} {
+		t.Run(name, func(t *testing.T) {
+			b := newClaimingBroker(t)
+			restore := b.backUp()
+			future(b)
+			b.advance(3 * testInterval)
+			restore()
+			before := b.Store.Names("")
+			b.produce(12)
+			b.advance(5 * time.Minute)
+			b.wantStarts(0, 8)
+			b.wantNames(before)
+			b.wantLines("from a backup")
+		})
+	}
+}
+
+func TestBackupWithoutALaterWriteContinues(t *testing.T) {
+	b := newClaimingBroker(t)
+	restore := b.backUp()
+	b.advance(5 * time.Minute)
+	restore()
+	b.produce(8)
+	b.advance(10 * testInterval)
+	b.wantStarts(0, 16)
+	b.wantLines()
+}
+
+func TestIdleBrokerContestsTheClaimOfItsCopy(t *testing.T) {
+	b := newClaimingBroker(t)
+	copied := b.image.End
+	b.storeWriter(copied+1, 9)
+	b.advance(writersMaxAge + 3*testInterval)
+	names := b.Store.Names(WritersPrefix("cluster"))
+	if !slices.ContainsFunc(names, func(name string) bool {
+		w, _ := ParseWriter(path.Base(name))
+		return w.Broker == 1 && w.Epoch >= copied
+	}) {
+		t.Errorf("writers: got %q, want one of broker 1 that a copy at offset %d does not know", names, copied)
+	}
+	before := b.Store.Names("")
+	b.advance(10 * time.Minute)
+	b.wantNames(before)
+}
+
+func TestNewPartitionIsNotUploadedToAnotherStore(t *testing.T) {
+	b := newTestBroker(t, 1)
+	b.register(1, 1)
+	b.register(2, 2)
+	peers := Writer{b.image.End - 2, 2, protocol.UUID{2}}.Name()
+	b.Store.Intercept = func(r *simstore.Request) { // the peer's first claim is recorded just before this one
+		if r.Op == simstore.OpPut && b.image.LastWriter() == "" {
+			b.apply(metadata.LastWriterRecord(peers).Message)
+		}
+	}
+	b.produce(9)
+	b.advance(time.Minute)
+	b.wantObjects()
+	b.wantStarts(0, 0)
+	b.wantLines(peers)
+
+	b.Store.Write(WritersPrefix("cluster")+peers, nil)
+	b.advance(3 * testInterval)
+	b.wantStarts(0, 8)
+}
+
+func TestOldCopyOfTheStoreIsNotUsed(t *testing.T) {
+	b := newClaimingBroker(t)
+	old := b.Store.Names("")
+	b.produce(8)
+	b.advance(3 * testInterval)
+	b.Do(func() { b.heartbeat(nil, func() {}) })
+	b.advance(testInterval)
+	for _, name := range b.Store.Names(WritersPrefix("cluster")) {
+		b.Store.Remove(name)
+	}
+	b.Store.Write(old[len(old)-1], nil)
+	b.register(1, 2)
+	b.restart()
+	b.produce(8)
+	b.advance(time.Minute)
+	b.wantStarts(0, 16)
+	b.wantLines(b.image.LastWriter())
+}
+
+func TestUpgradedClusterDoesNotChooseAnEmptyStore(t *testing.T) {
+	b := newEvictedBroker(t)
+	for _, name := range b.Store.Names("") {
+		b.Store.Remove(name)
+	}
+	b.register(1, 1)
+	b.restart()
+	b.advance(time.Minute)
+	b.wantNames(nil)
+}
+
+func TestUploadsWaitForTheController(t *testing.T) {
+	b := newClaimingBroker(t)
+	b.isControllerDown = true
+	b.produce(8)
+	b.advance(time.Minute)
+	b.wantObjects(0, 8)
+	b.wantLines("controller")
+	b.isControllerDown = false
+	b.advance(10 * testInterval)
+	b.wantStarts(0, 16)
+}
+
+func TestPartitionsShareAClaim(t *testing.T) {
+	const partitions = 20
+	b := newTestBroker(t, partitions, func(b *testBroker) { b.config.CopyDisabled = true })
+	for id := range int32(partitions) {
+		b.append(id, slices.Repeat([][]byte{newBatch(testBatchBytes, b.wall(), 'a', 0)}, 33)...)
+	}
+	b.register(1, 1)
+	b.restart()
+	b.config.CopyDisabled = false
+	b.publish()
+	b.advance(10 * testInterval)
+	if b.wantStarts(0, 32); b.tier.claims.attempts > 2 {
+		t.Errorf("claims: got %d, want at most 2", b.tier.claims.attempts)
+	}
 }
 
 func (b *testBroker) storeWriter(epoch record.Offset, incarnation byte) string {
@@ -29,7 +190,8 @@ func (b *testBroker) storeWriter(epoch record.Offset, incarnation byte) string {
 func TestEachProcessReplacesItsWriter(t *testing.T) {
 	b := newTestBroker(t, 1)
 	for incarnation := range byte(3) {
-		want := b.register(1, incarnation+1)
+		b.register(1, incarnation+1)
+		want := WritersPrefix("cluster") + Writer{b.image.End, 1, protocol.UUID{incarnation + 1}}.Name()
 		b.restart()
 		b.advance(10 * testInterval)
 		if got := b.Store.Names(""); !slices.Equal(got, []string{want}) {
@@ -54,9 +216,7 @@ func TestUnknownWriterStopsTiering(t *testing.T) {
 	b.advance(5 * time.Minute)
 	b.wantStarts(0, 0)
 	b.wantLines(writer)
-	if got := b.Store.Names(""); !slices.Equal(got, before) {
-		t.Errorf("names: got %q, want %q", got, before)
-	}
+	b.wantNames(before)
 	if status, _ := b.tier.Status(b.partition(0)); status.Err == nil || !strings.Contains(status.Err.Error(), writer) {
 		t.Errorf("status: got error %v, want one with %s", status.Err, writer)
 	}
