@@ -177,14 +177,14 @@ func (m *Metrics) addReplica(b *Broker, number storage.LogNumber, p *replica.Par
 	m.Replicas++
 	m.LogBytes += p.Log.Bytes()
 	m.Offline += len(p.Log.CorruptRanges())
+	var tiered *tier.Status
+	if m.Tiered != nil {
+		tiered = m.Tiered.addReplica(b.tier, p)
+	}
 	if !p.IsLeader() {
 		return
 	}
 	m.Leads++
-	var tiered *tier.Status
-	if m.Tiered != nil {
-		tiered = m.Tiered.addLeader(b.tier, p)
-	}
 	if len(m.ByPartition) < SeriesMax {
 		row := PartitionMetrics{Topic: p.Topic, Partition: p.ID, Start: int64(p.Log.Start()), End: int64(p.VisibleEnd())}
 		row.LocalBytes, row.Tiered = p.Log.Bytes(), tiered

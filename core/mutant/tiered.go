@@ -38,6 +38,7 @@ const (
 	ListsAtElection
 	AnyClaimIsKnown
 	AnyStoreWillDo
+	EvictedUnread
 )
 
 func tieredMutants() []Entry {
@@ -222,6 +223,11 @@ func tieredMutants() []Entry {
 			ID: AnyStoreWillDo, Name: "any-store-will-do", Claim: "C23", Invariant: "UnlikeModel",
 			Package: "core/tier", Profile: "tiered", Test: test, Loss: true,
 			Origin: "a broker with a mistyped URL uploads to another store than its peers",
+		},
+		{
+			ID: EvictedUnread, Name: "evicted-unread", Claim: "C23", Invariant: "TieredLost",
+			Package: "core/tier", Profile: "tiered", Test: test, Loss: true,
+			Origin: "segments are evicted although their object was lost or corrupted after its upload",
 		},
 	}
 }

@@ -30,7 +30,11 @@ type catalog struct {
 	listing     *sharedListing     // the complete listing in progress, or nil
 	usedAt      task.Instant
 
-	plan storePlan
+	plan      storePlan
+	intactEnd record.Offset // see readBackEnd
+	damaged   []Object      // those that could not be read back; readers may still try them
+	repairEnd record.Offset // a follower uploads below this offset
+	deleteAt  task.Instant  // when the next deletion was due while the replica last led, or Never
 }
 
 // replicaHistory identifies the records that a replica has or had, from its log start offset on.
@@ -110,10 +114,15 @@ func (c *catalog) covering(p *replica.Partition, offset record.Offset) (extents 
 // walk calls visit for a sequence of extents that covers the history from the offset on, until
 // there is a gap or visit returns false. It returns the end of the last extent that visit accepted.
 func (c *catalog) walk(h replicaHistory, offset record.Offset, visit func(extent) bool) record.Offset {
+	return c.walkExcept(nil, h, offset, visit)
+}
+
+// walkExcept is walk without some objects.
+func (c *catalog) walkExcept(skipped []Object, h replicaHistory, offset record.Offset, visit func(extent) bool) record.Offset {
 	for first := c.firstAbove(offset); ; {
 		farthest := extent{validEnd: offset}
 		c.eachExtent(h, offset, first, func(e extent) {
-			if e.validEnd > farthest.validEnd {
+			if e.validEnd > farthest.validEnd && !slices.Contains(skipped, e.Object) {
 				farthest = e
 			}
 		})
@@ -132,7 +141,7 @@ func (c *catalog) tieredEnd(p *replica.Partition) record.Offset {
 	if mutant.On(mutant.GreatestEndCounts) && len(c.objects) > 0 {
 		return max(p.Log.LocalStart(), min(c.objects[len(c.objects)-1].End, p.Log.End()))
 	}
-	return c.walk(historyOf(p), p.Log.LocalStart(), func(extent) bool { return true })
+	return c.walkExcept(c.damaged, historyOf(p), p.Log.LocalStart(), func(extent) bool { return true })
 }
 
 func (c *catalog) contains(o Object) bool {

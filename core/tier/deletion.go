@@ -87,8 +87,11 @@ func (c *catalog) nextMarker() seenMarker {
 
 // needsDeletion reports whether a leader has a marker to write or something to delete.
 func (m *Manager) needsDeletion(s *replicaState) bool {
-	return s.summary.isKnown && s.LowWatermark() > s.summary.unmarked ||
-		s.catalog.isCurrent(s.Partition) && s.catalog.nextMarker().dueAt <= m.env.Loop.Now()
+	c := s.catalog
+	if c.isCurrent(s.Partition) {
+		c.deleteAt = c.nextMarker().dueAt
+	}
+	return s.summary.isKnown && s.LowWatermark() > s.summary.unmarked || c != nil && c.deleteAt <= m.env.Loop.Now()
 }
 
 // writeMarker stores the low watermark as a start marker, if that gives up any stored records.

@@ -316,3 +316,21 @@ func TestOnlyDisablingGivesUpRemoteRecords(t *testing.T) {
 	b.publish()
 	b.wantStarts(24, 24)
 }
+
+func TestObjectsAreDeletedDespiteLeaderChanges(t *testing.T) {
+	for name, leads := range map[string]time.Duration{"shorter than the delay": testDeleteDelay * 4 / 5, "too short to list": 2 * testInterval} {
+		t.Run(name, func(t *testing.T) {
+			b := newEvictedBroker(t)
+			b.deleteRecords(16)
+			b.advance(2 * testInterval)
+			b.restart()
+			for range 8 {
+				b.advance(leads)
+				b.elect(2)
+				b.advance(2 * minCatalogAge)
+				b.elect(1)
+			}
+			b.wantObjects(16, 24)
+		})
+	}
+}

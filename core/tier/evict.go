@@ -15,17 +15,20 @@ func (m *Manager) evictableEnd(s *replicaState, limit record.Offset) record.Offs
 	return l.EvictableEnd(m.env.Clock.Wall(), min(limit, s.LastStableOffset()))
 }
 
-// evict deletes the local segments that are due and that this broker has seen in the object store
-// (rule R3). It reports whether a listing or a verification could free more.
+// evict deletes the local segments that are due and that this broker has read back from the object
+// store (rule R3). It reports whether a listing or a verification could free more.
 func (m *Manager) evict(s *replicaState) (needsMaintenance bool) {
 	l, c := s.Log, s.catalog
 	due := m.evictableEnd(s, noOffset)
 	if due <= l.LocalStart() {
+		if c != nil {
+			c.intactEnd = 0 // it would be out of date when more is due
+		}
 		return false
 	}
 	evictable := l.LocalStart()
 	if c != nil && c.conflict == nil && !m.isForeignStore() {
-		evictable = m.evictableEnd(s, min(c.tieredEnd(s.Partition), c.verifiedEnd(s.Partition)))
+		evictable = m.evictableEnd(s, min(c.tieredEnd(s.Partition), c.verifiedEnd(s.Partition), c.readBackEnd()))
 	}
 	switch {
 	case s.IsLeader() && c.isCurrent(s.Partition): // the catalog has all of the leader's uploads
@@ -40,7 +43,9 @@ func (m *Manager) evict(s *replicaState) (needsMaintenance bool) {
 	return due > evictable
 }
 
-// prepareFollowerEviction lists and verifies the objects that hold a follower's due segments.
+// prepareFollowerEviction lists and verifies the objects that hold a follower's due segments. A gap
+// that outlasts the retries is left to the follower's uploads, because the leader may have evicted
+// those records.
 func (m *Manager) prepareFollowerEviction(t *task.Task, s *replicaState) error {
 	c := m.useCatalog(s)
 	if known := c.tieredEnd(s.Partition); known < m.evictableEnd(s, noOffset) {
@@ -54,8 +59,15 @@ func (m *Manager) prepareFollowerEviction(t *task.Task, s *replicaState) error {
 	if err := m.verifyObjects(t, s, c, 0, m.evictableEnd(s, c.tieredEnd(s.Partition))); err != nil {
 		return err
 	}
-	if end := c.tieredEnd(s.Partition); end < m.evictableEnd(s, noOffset) && m.evictableEnd(s, end) <= c.verifiedEnd(s.Partition) {
-		return errNotUploaded
+	if err := m.readBack(t, s, c); err != nil {
+		return err
 	}
-	return nil
+	end := c.tieredEnd(s.Partition)
+	if end >= m.evictableEnd(s, noOffset) || m.evictableEnd(s, end) > min(c.verifiedEnd(s.Partition), max(c.readBackEnd(), s.Log.LocalStart())) {
+		return nil
+	}
+	if s.maintenanceRetry.doublings == maxRetryDoublings {
+		c.repairEnd = c.gapEnd(historyOf(s.Partition), end)
+	}
+	return errNotUploaded
 }

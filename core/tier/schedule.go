@@ -28,7 +28,7 @@ type jobQueue struct {
 	workers int
 }
 
-func (kind jobKind) maxWorkers() int { return [...]int{maxPuts, maxBackgroundOther, 1}[kind] }
+func (kind jobKind) maxWorkers() int { return [...]int{maxPuts, maxPuts, 1}[kind] }
 
 // run visits all replicas once per task interval.
 func (m *Manager) run(t *task.Task) {
@@ -56,6 +56,9 @@ func (m *Manager) visitAll(t *task.Task) {
 			s := m.stateOf(p)
 			s.uploadRetry.tick()
 			s.maintenanceRetry.tick()
+			if s.IsLeader() && !s.summary.isKnown {
+				s.unlistedFor = min(s.unlistedFor+1, maxUnlistedIntervals)
+			}
 			if m.visit(s); s.catalog != nil {
 				work += len(s.catalog.objects) / perStep
 			}
@@ -104,10 +107,10 @@ func (m *Manager) visit(s *replicaState) {
 	}
 	needsMaintenance := m.evict(s)
 	if s.IsLeader() {
-		needsMaintenance = m.advanceStart(s) || needsMaintenance || m.needsDeletion(s)
+		needsMaintenance = cmp.Or(m.advanceStart(s), m.needsDeletion(s), needsMaintenance)
 	}
 	hasConflict := s.catalog != nil && s.catalog.conflict != nil
-	if s.IsLeader() && s.uploadRetry.intervals == 0 && !hasConflict && s.needsUpload() {
+	if s.uploadRetry.intervals == 0 && !hasConflict && (s.IsLeader() && s.needsUpload() || m.needsRepair(s)) {
 		m.queueJob(s, jobUpload)
 	}
 	switch {
@@ -177,7 +180,7 @@ func (m *Manager) maintain(t *task.Task, s *replicaState) error {
 	}
 	if err == nil {
 		// A full store rejects even a marker, and only deletions can free it.
-		err = cmp.Or(m.writeMarker(t, s, c, epoch), m.deleteCovered(t, s, c, epoch))
+		err = cmp.Or(m.readBack(t, s, c), m.writeMarker(t, s, c, epoch), m.deleteCovered(t, s, c, epoch))
 	}
 	if err == nil {
 		err = m.checkRetentionGap(s, c, epoch)

@@ -2,7 +2,6 @@ package tier
 
 import (
 	"cmp"
-	"errors"
 	"fmt"
 
 	"barnabas/core/env"
@@ -129,22 +128,7 @@ func applyBatchesBelow(s *storage.Snapshot, p []byte, end record.Offset) error {
 	return nil
 }
 
-// read downloads a range of the object and calls use for it, off the event loop. If the bytes are
-// short or use rejects them, they are requested once more, past any cache (rule R8).
-func (b *snapshotBuilder) read(t *task.Task, o Object, position, size int64, use func([]byte) error) (err error) {
-	m, name := b.manager, b.catalog.prefix+o.Name()
-	for _, mode := range []env.GetMode{env.GetCached, env.GetFresh} {
-		p := make([]byte, size)
-		if err = m.store.get(t, name, position, p, mode); isStoreFailure(err) || errors.Is(err, env.ErrNotExist) {
-			return err
-		} else if err != nil {
-			continue
-		}
-		if _, _ = m.env.Work.Do(func(int) { err = use(p) }).Wait(t); err == nil {
-			return nil
-		}
-		m.stats.CorruptReads++
-		err = fmt.Errorf("object %s: %w", name, err)
-	}
-	return err
+// read is readVerified for one of the partition's objects. Only the second request bypasses a cache.
+func (b *snapshotBuilder) read(t *task.Task, o Object, position, size int64, use func([]byte) error) error {
+	return b.manager.readVerified(t, b.catalog.prefix+o.Name(), position, size, []env.GetMode{env.GetCached, env.GetFresh}, use)
 }

@@ -18,6 +18,8 @@ const (
 	// settleIntervals is how many task intervals a new leader waits before it lists a partition for
 	// which nothing is due, so that elections and restarts cause no burst of requests.
 	settleIntervals = 4
+	// maxUnlistedIntervals bounds that wait for a replica whose leaderships are all shorter.
+	maxUnlistedIntervals = 2 * settleIntervals
 	// lateWriteWindow is how long a PUT that failed, or that a former leader sent, is expected to
 	// take effect at most. An object that appears even later is found by the next listing.
 	lateWriteWindow = 2 * time.Minute
@@ -34,7 +36,9 @@ type replicaState struct {
 	catalog *catalog // nil while unused
 
 	queued [numJobs]bool // the job is queued or running
-	puts   int32         // uploads that are built and not complete
+	// unlistedFor counts the task intervals in which the replica has led since its last listing.
+	unlistedFor uint8
+	puts        int32 // uploads that are built and not complete
 	epochState
 }
 
@@ -65,6 +69,9 @@ func (m *Manager) stateOf(p *replica.Partition) *replicaState {
 	} else if s.epoch == leaderEpochOf(p) {
 		return s
 	}
+	if c := s.catalog; c != nil { // the log may be truncated
+		c.intactEnd, c.repairEnd = 0, 0
+	}
 	s.epochState = epochState{
 		epoch: leaderEpochOf(p), listAt: m.afterIntervals(settleIntervals), lateUntil: m.after(lateWriteWindow),
 	}
@@ -90,7 +97,7 @@ func (s *replicaState) needsListing(now task.Instant) bool {
 	switch {
 	case s.isStatusWanted && !s.summary.isKnown:
 		return true
-	case now < s.listAt:
+	case now < s.listAt && s.unlistedFor < maxUnlistedIntervals:
 		return false
 	case l.Start() > 0: // objects may be left below it
 		return true
@@ -100,7 +107,7 @@ func (s *replicaState) needsListing(now task.Instant) bool {
 
 // recordListing schedules the next listing after a leader's complete one.
 func (s *replicaState) recordListing(began task.Instant, deleteDelay time.Duration) {
-	if s.mayLack, s.listAt = false, task.Never; began < s.lateUntil {
+	if s.mayLack, s.listAt, s.unlistedFor = false, task.Never, 0; began < s.lateUntil {
 		s.listAt = max(s.lateUntil, addClamped(began, deleteDelay))
 	}
 }
@@ -126,8 +133,10 @@ func (m *Manager) releaseMemory(s *replicaState) {
 	idle := m.env.Loop.Now().Sub(c.usedAt)
 	isIdle := idle >= minCatalogAge && idle/idleIntervals >= m.options.Interval
 	switch {
-	case isIdle && c.conflict == nil && !(s.IsLeader() && c.nextMarker().dueAt != task.Never):
+	case isIdle && c.conflict == nil && c.deleteAt == task.Never:
 		s.catalog, s.pipeline = nil, nil
+	case isIdle && c.conflict == nil && !s.IsLeader(): // the delay continues for its next leadership
+		s.catalog, s.pipeline = &catalog{prefix: c.prefix, markers: c.markers, deleteAt: c.deleteAt, usedAt: m.env.Loop.Now()}, nil
 	case !c.isListed:
 		c.forgetBelow(s.Log.LocalStart())
 	case !s.IsLeader():

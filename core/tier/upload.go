@@ -80,14 +80,30 @@ func (s *replicaState) needsUpload() bool {
 	return uploadLimit(s.Partition) > max(from, s.summary.tieredEnd)
 }
 
-// upload builds the leader's next object, and starts a task that sends it.
+// needsRepair reports whether a follower has records to upload that the store has lost. It must be
+// in the ISR, because it could otherwise still have to truncate its log.
+func (m *Manager) needsRepair(s *replicaState) bool {
+	c := s.catalog
+	if s.IsLeader() || c == nil || c.repairEnd <= s.Log.LocalStart() || s.puts > 0 || !isCopying(s.Log) {
+		return false
+	}
+	p := m.options.Image().Partition(s.Log.TopicID, s.ID)
+	return p != nil && p.IsInISR(m.options.Self) && c.tieredEnd(s.Partition) < min(c.repairEnd, uploadLimit(s.Partition))
+}
+
+// upload builds the replica's next object, and starts a task that sends it.
 func (m *Manager) upload(t *task.Task, s *replicaState) error {
-	epoch := s.epoch
-	isDeposed := func() bool { return !m.isLeaderIn(s.Partition, epoch) || !isCopying(s.Log) }
-	if isDeposed() || s.uploadRetry.intervals > 0 {
+	epoch, isLeader := s.epoch, s.IsLeader()
+	isDeposed := func() bool {
+		return !m.isLive(s.Partition) || leaderEpochOf(s.Partition) != epoch || s.IsLeader() != isLeader || !isCopying(s.Log)
+	}
+	if isDeposed() || s.uploadRetry.intervals > 0 || !isLeader && !m.needsRepair(s) {
 		return nil
 	}
 	plan := m.planOf(s)
+	if !isLeader {
+		plan.end = min(plan.end, s.catalog.repairEnd)
+	}
 	if err := m.claimStore(t, plan.claim); err != nil || isDeposed() {
 		return err
 	}
@@ -265,6 +281,7 @@ func (m *Manager) sendObject(t *task.Task, c *catalog, o Object, data []byte, is
 		err := m.store.put(t, c.prefix+name, data)
 		if err == nil {
 			c.insert(o)
+			c.damaged = slices.DeleteFunc(c.damaged, func(other Object) bool { return compareObjects(o, other) == 0 })
 			m.env.Probe.Sometimes(env.ProbeObjectUploaded)
 		}
 		if err == nil || attempt == putAttempts {

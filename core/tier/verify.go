@@ -47,9 +47,10 @@ func (c *catalog) verifiedEnd(p *replica.Partition) record.Offset {
 	return end
 }
 
-// pruneUnverified forgets the comparisons and the conflict that no longer matter.
+// pruneUnverified forgets the comparisons, the damage and the conflict that no longer matter.
 func (c *catalog) pruneUnverified(l *storage.Log) {
 	c.unverified = slices.DeleteFunc(c.unverified, func(o Object) bool { return o.Base < l.LocalStart() })
+	c.damaged = slices.DeleteFunc(c.damaged, func(o Object) bool { return o.End <= l.LocalStart() })
 	if c.conflict != nil && (c.conflict.End <= l.Start() || !c.contains(*c.conflict)) {
 		c.conflict = nil
 	}

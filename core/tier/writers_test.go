@@ -10,6 +10,7 @@ import (
 	"barnabas/core/metadata"
 	"barnabas/core/protocol"
 	"barnabas/core/record"
+	"barnabas/core/task"
 	"barnabas/sim/simstore"
 )
 
@@ -270,26 +271,40 @@ func TestFullStoreStillDeletesWhatIsMarked(t *testing.T) {
 	b.wantObjects(8, 16, 16, 24)
 }
 
+// Deletions that wait for the backoff must hold neither the workers nor the slots of listings. More
+// partitions than workers, and more tasks than slots, have something to delete.
 func TestFailingDeletesDoNotDelayOtherPartitions(t *testing.T) {
-	const partitions = 6
-	b := newTestBroker(t, partitions)
+	partitions := int32(2*jobMaintenance.maxWorkers() + 1)
+	b := newTestBroker(t, int(partitions))
 	fill := func(id int32) {
-		b.append(id, slices.Repeat([][]byte{newBatch(testBatchBytes, b.wall(), 'a', 0)}, 9)...)
+		b.append(id, slices.Repeat([][]byte{newBatch(testBatchBytes, b.wall(), 'a', 0)}, 8)...)
 	}
 	b.Store.Intercept = func(r *simstore.Request) {
 		if r.Op == simstore.OpDelete {
-			r.Effect = simstore.Down
+			r.Effect = simstore.Deny
 		}
 	}
+	b.produce(1)
 	for id := int32(1); id < partitions; id++ {
 		fill(id)
 		b.advance(3 * testInterval)
-		b.Do(func() { b.partition(id).AdvanceLogStart(8) })
+		b.Do(func() { b.partition(id).AdvanceLogStart(4) })
+	}
+	for range maxBackgroundOther { // as the sweep and the deletion of old writers do
+		b.Do(func() {
+			b.env.Loop.Go("delete", func(t *task.Task) {
+				for b.tier.deleteName(t, "name") != nil {
+				}
+			})
+		})
 	}
 	b.advance(5 * time.Minute)
-	fill(0)
-	b.advance(3 * testInterval)
-	b.wantStarts(0, 8)
+	for round := range record.Offset(10) {
+		b.elect(1) // so that a listing is needed
+		fill(0)
+		b.advance(3 * testInterval)
+		b.wantStarts(0, 8*(round+1))
+	}
 }
 
 func TestFewObjectsOvertakeAHungUpload(t *testing.T) {

@@ -95,7 +95,7 @@ var (
 	metricRemoteUnlisted = newFamily("remote_unlisted_partitions", gauge,
 		"tiered partitions that remote_size_bytes omits, because this broker has not listed their objects since it became leader")
 	metricUploadLag       = newFamily("remote_upload_lag_bytes", gauge, "bytes of closed segments that await their upload, in partitions that this broker leads")
-	metricUploadsStalled  = newFamily("remote_stalled_partitions", gauge, "partitions led by this broker whose uploads fail; barnabas topic describe says why")
+	metricUploadsStalled  = newFamily("remote_stalled_partitions", gauge, "replicas on this broker whose uploads or evictions fail; the log says why, and for leaders barnabas topic describe")
 	metricRemoteRequests  = newFamily("remote_requests_total", counter, "object store requests, including failed ones: put, get, list or delete", "operation")
 	metricRemoteErrors    = newFamily("remote_errors_total", counter, "failed object store requests")
 	metricUploadedBytes   = newFamily("remote_uploaded_bytes_total", counter, "bytes written to the object store")
