@@ -215,7 +215,7 @@ func (c *Controller) alterResource(res configResource, alterations []configOp, i
 		records = append(records, c.clearELRRecords(topic)...)
 	}
 	if res.kind == metadata.ResourceTopic {
-		return records, c.checkTopicConfig(res.name, alterations, newValues)
+		return append(records, c.disablingRecords(res.name, newValues)...), c.checkTopicConfig(res.name, alterations, newValues)
 	}
 	if res.kind == metadata.ResourceGroup && len(records) > 0 {
 		return records, c.checkGroupConfig(res.name, newValues)

@@ -71,7 +71,8 @@ type Controller struct {
 	corruptReplicas ordered.Map[int32, map[partitionKey]replicaHealth]
 	awaitedBrokers  ordered.Map[int32, bool] // brokers that have sent no heartbeat since a reassignment was requested
 
-	reporters ordered.Map[int32, *brokerLogReports] // the logs that brokers have reported
+	reporters ordered.Map[int32, *brokerLogReports]              // the logs that brokers have reported
+	releases  ordered.Map[int32, map[metadata.TopicRelease]bool] // of each broker's last heartbeat
 
 	index  partitionIndex
 	visits uint64 // see Visits

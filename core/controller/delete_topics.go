@@ -51,9 +51,8 @@ func (c *Controller) DeleteTopics(m *protocol.DeleteTopicsRequest) (records []pr
 // mayHaveObjects reports whether the topic is tiered or may have been. Its configs do not show the
 // latter.
 func (c *Controller) mayHaveObjects(t *metadata.Topic) bool {
-	configs := c.brokerConfig("")
-	return configs.HasTieredStorage() ||
-		configs.OfTopic(func(name string) (string, bool) { return c.image.Setting(t.Name, name) }).IsTiered()
+	return c.brokerConfig("").HasTieredStorage() || c.isTiered(t.Name) || c.image.WasDisabled(t.ID) ||
+		c.image.ObjectGeneration(t.ID) > 0
 }
 
 func (c *Controller) topicToDelete(request *protocol.DeleteTopicState) *metadata.Topic {

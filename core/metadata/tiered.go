@@ -35,7 +35,7 @@ func (i *Image) IsDeleted(topic protocol.UUID) bool {
 func (i *Image) DeletionRecords(topics ...protocol.UUID) []protocol.Record {
 	records, _ := i.forgetOldest(deletedPrefix, len(topics))
 	for _, id := range topics {
-		records = append(records, historyRecord(deletedPrefix+id.String(), i.End))
+		records = append(append(records, historyRecord(deletedPrefix+id.String(), i.End)), i.forgetGeneration(id)...)
 	}
 	return records
 }

@@ -39,6 +39,9 @@ const (
 	AnyClaimIsKnown
 	AnyStoreWillDo
 	EvictedUnread
+	ReleasedByLeaderAlone
+	GenerationIgnored
+	DisablingRepeated
 )
 
 func tieredMutants() []Entry {
@@ -216,18 +219,33 @@ func tieredMutants() []Entry {
 		},
 		{
 			ID: AnyClaimIsKnown, Name: "any-claim-is-known", Claim: "C23", Invariant: "UnlikeModel",
-			Package: "core/tier", Profile: "tiered", Test: test, Loss: true,
+			Package: "core/tier", Loss: true,
 			Origin: "a backup of a running cluster takes what its processes stored later for its own",
 		},
 		{
-			ID: AnyStoreWillDo, Name: "any-store-will-do", Claim: "C23", Invariant: "UnlikeModel",
+			ID: AnyStoreWillDo, Name: "any-store-will-do", Claim: "C23", Invariant: "TieredLost",
 			Package: "core/tier", Profile: "tiered", Test: test, Loss: true,
 			Origin: "a broker with a mistyped URL uploads to another store than its peers",
 		},
 		{
-			ID: EvictedUnread, Name: "evicted-unread", Claim: "C23", Invariant: "TieredLost",
+			ID: EvictedUnread, Name: "evicted-unread", Claim: "C23", Invariant: "UnlikeModel",
 			Package: "core/tier", Profile: "tiered", Test: test, Loss: true,
 			Origin: "segments are evicted although their object was lost or corrupted after its upload",
+		},
+		{
+			ID: ReleasedByLeaderAlone, Name: "released-by-leader-alone", Claim: "C23", Invariant: "TieredLost",
+			Package: "core/tier", Loss: true,
+			Origin: "turning tiering off deletes the objects whose records only the leader has on disk",
+		},
+		{
+			ID: GenerationIgnored, Name: "generation-ignored", Claim: "C23", Invariant: "TieredLost",
+			Package: "core/tier", Profile: "tiered", Test: test, Loss: true,
+			Origin: "after tiering was off, segments are evicted to objects that are about to be deleted",
+		},
+		{
+			ID: DisablingRepeated, Name: "disabling-repeated", Claim: "C23", Invariant: "UnlikeModel",
+			Package: "core/tier", Profile: "tiered", Test: test, Loss: true,
+			Origin: "each later leader of a topic whose tiering is off gives up its own remote records",
 		},
 	}
 }

@@ -15,6 +15,7 @@ type BrokerHeartbeatRequest struct {
 	StoreClaim            int64  // tag 55
 	StoredWriter          string // tag 56
 	ReplacedWriter        string // tag 57
+	ReleasedTopics        []byte // tag 58
 	LogRanks              []byte // tag 62
 	LogSummaries          []byte // tag 63
 }
@@ -83,6 +84,9 @@ func (m *BrokerHeartbeatRequest) code(c *coder, version int16) {
 		if m.ReplacedWriter != "" {
 			sent |= 1 << 57
 		}
+		if len(m.ReleasedTopics) > 0 {
+			sent |= 1 << 58
+		}
 		if len(m.LogRanks) > 0 {
 			sent |= 1 << 62
 		}
@@ -113,6 +117,8 @@ func (m *BrokerHeartbeatRequest) code(c *coder, version int16) {
 				c.string(&m.StoredWriter, "BrokerHeartbeatRequest.StoredWriter")
 			case t.tag == 57:
 				c.string(&m.ReplacedWriter, "BrokerHeartbeatRequest.ReplacedWriter")
+			case t.tag == 58:
+				c.bytes(&m.ReleasedTopics, false, "BrokerHeartbeatRequest.ReleasedTopics")
 			case t.tag == 62:
 				c.bytes(&m.LogRanks, false, "BrokerHeartbeatRequest.LogRanks")
 			case t.tag == 63:

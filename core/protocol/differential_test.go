@@ -272,6 +272,7 @@ var extensions = map[string]bool{
 	"BrokerHeartbeatRequest.StoreClaim":     true,
 	"BrokerHeartbeatRequest.StoredWriter":   true,
 	"BrokerHeartbeatRequest.ReplacedWriter": true,
+	"BrokerHeartbeatRequest.ReleasedTopics": true,
 	"FetchPartition.NeedsEpochStart":        true,
 	"FetchPartitionData.EpochStartOffset":   true,
 }

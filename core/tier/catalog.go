@@ -15,8 +15,9 @@ import (
 // catalog is what this broker has seen of one partition's objects, in listings or as its own
 // uploads. It changes while a task waits.
 type catalog struct {
-	prefix  string
-	objects []Object // sorted by End; includes those of other histories
+	prefix     string
+	generation record.Offset // objects of earlier generations are ignored
+	objects    []Object      // sorted by End; includes those of other histories
 	// minBases[i] is the lowest Base in objects[i:], which ends a search. It is empty after a change.
 	minBases []record.Offset
 	markers  []seenMarker
@@ -151,6 +152,9 @@ func (c *catalog) contains(o Object) bool {
 
 // insert adds an object that is known to exist, and reports whether it is new.
 func (c *catalog) insert(o Object) bool {
+	if o.Generation < c.generation {
+		return false
+	}
 	if c.listing != nil {
 		c.listing.inserted = append(c.listing.inserted, o)
 	}
@@ -178,6 +182,7 @@ func (c *catalog) forgetBelow(offset record.Offset) {
 // replace makes the result of a complete listing the catalog's content, so that missing objects are
 // forgotten, and uploaded again if their records are still local.
 func (c *catalog) replace(objects []Object, localStart record.Offset) {
+	objects = slices.DeleteFunc(slices.Clone(objects), func(o Object) bool { return o.Generation < c.generation })
 	slices.SortFunc(objects, compareObjects)
 	objects = slices.CompactFunc(objects, func(a, b Object) bool { return compareObjects(a, b) == 0 })
 	for _, o := range objects {

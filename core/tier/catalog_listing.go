@@ -33,7 +33,9 @@ func (m *Manager) cachedCatalog(p *replica.Partition) *catalog {
 // useCatalog returns the replica's catalog, which may be new and empty.
 func (m *Manager) useCatalog(s *replicaState) *catalog {
 	if s.catalog == nil {
-		s.catalog = &catalog{prefix: PartitionPrefix(m.options.ClusterID, s.Log.TopicID, s.ID), deleteAt: task.Never}
+		s.catalog = &catalog{
+			prefix: PartitionPrefix(m.options.ClusterID, s.Log.TopicID, s.ID), generation: s.generation, deleteAt: task.Never,
+		}
 	}
 	s.catalog.usedAt = m.env.Loop.Now()
 	return s.catalog

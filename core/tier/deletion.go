@@ -91,7 +91,8 @@ func (m *Manager) needsDeletion(s *replicaState) bool {
 	if c.isCurrent(s.Partition) {
 		c.deleteAt = c.nextMarker().dueAt
 	}
-	return s.summary.isKnown && s.LowWatermark() > s.summary.unmarked || c != nil && c.deleteAt <= m.env.Loop.Now()
+	low := s.LowWatermark()
+	return s.summary.isKnown && low > s.summary.unmarked || m.needsFinalMarker(s, low) || c != nil && c.deleteAt <= m.env.Loop.Now()
 }
 
 // writeMarker stores the low watermark as a start marker, if that gives up any stored records.
@@ -101,7 +102,7 @@ func (m *Manager) writeMarker(t *task.Task, s *replicaState, c *catalog, epoch r
 	}
 	plan := m.planOf(s)
 	k := StartMarker{plan.start, epoch}
-	if k.Offset <= c.firstUnmarked(epoch) {
+	if k.Offset <= c.firstUnmarked(epoch) && !m.needsFinalMarker(s, k.Offset) {
 		return nil
 	}
 	if err := m.claimStore(t, plan.claim); err != nil {

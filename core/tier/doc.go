@@ -14,8 +14,9 @@
 //
 // CLUSTER is the cluster ID, and TOPIC the topic ID in Kafka's 22 characters. END and OFFSET are
 // padded with zeros to 20 decimal digits, so that names sort by them. FIRST and SUM have 8
-// lowercase hexadecimal digits. All other numbers are decimal, without sign or padding. Other names
-// are ignored, until their topic is deleted.
+// lowercase hexadecimal digits. All other numbers are decimal, without sign or padding. An object's
+// name ends with -GENERATION if that is above 0 (rule R11). Other names are ignored, until their
+// topic is deleted.
 //
 // All integers in the contents are big-endian, and all checksums are CRC-32C.
 //

@@ -68,7 +68,10 @@ func (m *Manager) Stop() { m.stopped, m.store.stopped = true, true }
 
 // Report sets the tiered storage fields of a heartbeat.
 func (m *Manager) Report(heartbeat *protocol.BrokerHeartbeatRequest) {
-	m.reportClaims(heartbeat)
+	if m.env.Store != nil {
+		m.reportClaims(heartbeat)
+		m.reportReleases(heartbeat)
+	}
 }
 
 // after returns the instant d from now.

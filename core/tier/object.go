@@ -20,7 +20,8 @@ type Object struct {
 	BatchBytes   int64  // where the trailer begins
 	FirstCRC     uint32 // the CRC field of the first batch, or 0; see Fingerprint
 	TrailerCRC   uint32
-	Size         int64 // includes the trailer
+	Size         int64         // includes the trailer
+	Generation   record.Offset // the topic's at the upload; 0 until tiering was turned off (rule R11)
 }
 
 // TopicPrefix returns the prefix of the names of all partitions of a topic, which ends with a slash.
@@ -35,8 +36,12 @@ func PartitionPrefix(cluster string, topic protocol.UUID, partition int32) strin
 
 // Name returns the object's name without the partition's prefix.
 func (o Object) Name() string {
-	return fmt.Sprintf("%020d-%d-%d-%d-%d-%08x-%08x",
+	name := fmt.Sprintf("%020d-%d-%d-%d-%d-%08x-%08x",
 		o.End, o.Base, o.Epoch, o.MaxTimestamp, o.BatchBytes, o.FirstCRC, o.TrailerCRC)
+	if o.Generation > 0 {
+		name += "-" + strconv.FormatInt(int64(o.Generation), 10)
+	}
+	return name
 }
 
 // namesAbove returns the name after which a listing has the objects that end above the offset.
@@ -51,6 +56,10 @@ func ParseObject(name string, size int64) (Object, bool) {
 		Epoch: record.LeaderEpoch(f.decimal(math.MaxInt32)), MaxTimestamp: f.decimal(math.MaxInt64),
 		BatchBytes: f.decimal(math.MaxInt32), FirstCRC: f.checksum(), TrailerCRC: f.checksum(), Size: size,
 	}
+	if !f.ended {
+		o.Generation = record.Offset(f.decimal(math.MaxInt64))
+		f.hasError = f.hasError || o.Generation == 0
+	}
 	if !f.isValid() || o.Base >= o.End || o.BatchBytes < record.HeaderBytes || size <= o.BatchBytes || size > math.MaxInt32 {
 		return Object{}, false
 	}
@@ -63,7 +72,8 @@ func compareObjects(a, b Object) int {
 		return cmp.Compare(a.End, b.End)
 	}
 	return cmp.Or(cmp.Compare(a.Base, b.Base), cmp.Compare(a.Epoch, b.Epoch), cmp.Compare(a.TrailerCRC, b.TrailerCRC),
-		cmp.Compare(a.MaxTimestamp, b.MaxTimestamp), cmp.Compare(a.BatchBytes, b.BatchBytes), cmp.Compare(a.FirstCRC, b.FirstCRC))
+		cmp.Compare(a.MaxTimestamp, b.MaxTimestamp), cmp.Compare(a.BatchBytes, b.BatchBytes), cmp.Compare(a.FirstCRC, b.FirstCRC),
+		cmp.Compare(a.Generation, b.Generation))
 }
 
 // nameFields parses the numbers of a name, which dashes separate. It accepts only one spelling of

@@ -80,7 +80,7 @@ func (m *Manager) startLoad(e *cacheEntry) {
 		}
 		e.partition.WakeWatchers()
 		m.admitSoon()
-		if errors.Is(err, env.ErrNotExist) && m.hasReplica(e.partition) {
+		if isLoss(err) && m.hasReplica(e.partition) {
 			// Another object may hold the records, or a start marker may cover them.
 			_, _ = m.loadCatalog(t, e.partition, true)
 			e.partition.WakeWatchers()
@@ -109,14 +109,16 @@ func (m *Manager) download(t *task.Task, e *cacheEntry) error {
 		var result verified
 		o, first, chunks := e.object.Object, e.first, e.object.chunks[e.first:e.end]
 		_, _ = m.env.Work.Do(func(int) { result = verifyDownload(o, first, chunks, p) }).Wait(t)
+		var err error
 		if result.err != nil || len(result.corrupt) > 0 {
 			if m.stats.CorruptReads++; mode == env.GetCached {
 				mode = env.GetFresh
 				continue
 			}
+			err = errWrongBytes
 		}
 		m.install(e, p, &result)
-		return nil
+		return err
 	}
 }
 

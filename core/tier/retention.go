@@ -17,6 +17,7 @@ type catalogSummary struct {
 
 	tieredEnd   record.Offset
 	unmarked    record.Offset // a low watermark above this needs a start marker
+	marked      record.Offset // the highest start marker of this leader epoch
 	remoteBytes int64         // the size of the objects that end above the log start offset
 
 	hasOldest        bool  // an object has the log start offset, which is not local
@@ -27,6 +28,7 @@ type catalogSummary struct {
 func summarize(p *replica.Partition, c *catalog) catalogSummary {
 	l := p.Log
 	s := catalogSummary{isKnown: true, tieredEnd: c.tieredEnd(p), unmarked: c.firstUnmarked(leaderEpochOf(p))}
+	s.marked = c.markedEnd(leaderEpochOf(p))
 	for _, o := range c.objects[c.firstAbove(l.Start()):] {
 		s.remoteBytes += o.Size
 	}
@@ -80,6 +82,9 @@ func (m *Manager) isExpired(l *storage.Log, timestamp, bytesAfter int64) bool {
 // summary. It reports whether that needs a listing.
 func (m *Manager) advanceStart(s *replicaState) (needsMaintenance bool) {
 	l, c := s.Log, s.catalog
+	if mutant.On(mutant.DisablingRepeated) && !l.Config().Tiered && l.Config().DeleteOnDisable {
+		s.AdvanceLogStart(l.LocalStart())
+	}
 	isCurrent := c.isCurrent(s.Partition)
 	if isCurrent {
 		m.applyMarkers(s, c)

@@ -40,8 +40,8 @@ func (m *Manager) run(t *task.Task) {
 }
 
 // usesStore reports whether the log may have objects to upload, expire or delete.
-func usesStore(l *storage.Log) bool {
-	return l.Config().Tiered || l.Config().DeleteOnDisable || l.HasRemote()
+func (m *Manager) usesStore(l *storage.Log) bool {
+	return l.Config().Tiered || l.Config().DeleteOnDisable || l.HasRemote() || m.options.Image().WasDisabled(l.TopicID)
 }
 
 // visitAll visits a few replicas per step, and fewer if their catalogs are large (rule T2).
@@ -52,7 +52,7 @@ func (m *Manager) visitAll(t *task.Task) {
 		if p == nil {
 			return
 		}
-		if number, work = p.Log.Number, work+1; usesStore(p.Log) {
+		if number, work = p.Log.Number, work+1; m.usesStore(p.Log) {
 			s := m.stateOf(p)
 			s.uploadRetry.tick()
 			s.maintenanceRetry.tick()
@@ -82,9 +82,9 @@ func (m *Manager) forgetUnused(t *task.Task) {
 			continue
 		}
 		if mutant.On(mutant.DropDeletesObjects) && !m.isLive(s.Partition) {
-			_, _ = m.deleteAll(t, PartitionPrefix(m.options.ClusterID, s.Log.TopicID, s.ID))
+			_, _ = m.deleteAll(t, PartitionPrefix(m.options.ClusterID, s.Log.TopicID, s.ID), nil)
 		}
-		if m.releaseMemory(s); !m.isLive(s.Partition) || !usesStore(s.Log) && s.catalog == nil {
+		if m.releaseMemory(s); !m.isLive(s.Partition) || !m.usesStore(s.Log) && s.catalog == nil {
 			m.states.Delete(number)
 		}
 	}
@@ -98,7 +98,7 @@ func (m *Manager) visit(s *replicaState) {
 	if !m.isLive(s.Partition) {
 		return
 	}
-	m.stateOf(s.Partition)
+	m.followGeneration(m.stateOf(s.Partition))
 	if s.IsLeader() && isCopying(s.Log) {
 		s.Log.RollIfDue(m.env.Clock.Wall())
 	}

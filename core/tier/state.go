@@ -33,7 +33,8 @@ const (
 // replicaState is the tiered storage state of one replica. It is all that a quiet replica costs.
 type replicaState struct {
 	*replica.Partition
-	catalog *catalog // nil while unused
+	catalog    *catalog      // nil while unused
+	generation record.Offset // the topic's, as of the last visit
 
 	queued [numJobs]bool // the job is queued or running
 	// unlistedFor counts the task intervals in which the replica has led since its last listing.
@@ -136,7 +137,9 @@ func (m *Manager) releaseMemory(s *replicaState) {
 	case isIdle && c.conflict == nil && c.deleteAt == task.Never:
 		s.catalog, s.pipeline = nil, nil
 	case isIdle && c.conflict == nil && !s.IsLeader(): // the delay continues for its next leadership
-		s.catalog, s.pipeline = &catalog{prefix: c.prefix, markers: c.markers, deleteAt: c.deleteAt, usedAt: m.env.Loop.Now()}, nil
+		s.catalog, s.pipeline = nil, nil
+		kept := m.useCatalog(s)
+		kept.markers, kept.deleteAt = c.markers, c.deleteAt
 	case !c.isListed:
 		c.forgetBelow(s.Log.LocalStart())
 	case !s.IsLeader():

@@ -31,6 +31,8 @@ type sweeper struct {
 	listAt    task.Instant
 	lateUntil task.Instant                      // a listing that begins before then may miss a late write
 	absent    ordered.Map[string, *absentTopic] // by the name of the topic object
+
+	generations map[protocol.UUID]oldGenerations
 }
 
 // absentTopic is a topic that has a topic object, and that this broker's image lacks.
@@ -40,8 +42,13 @@ type absentTopic struct {
 	object      *Topic // nil until the topic object was read
 	isDeleted   bool   // the image has recorded the topic's deletion
 	isReported  bool   // the log has said why the objects are kept
-	dueAt       task.Instant
-	activeAt    task.Instant // the time between two attempts doubles from here on
+	attempts
+}
+
+// attempts schedules the deletion of objects, which is repeated for late writes.
+type attempts struct {
+	dueAt    task.Instant
+	activeAt task.Instant // the time between two attempts doubles from here on
 }
 
 func (m *Manager) sweep(t *task.Task) {
@@ -63,6 +70,7 @@ func (m *Manager) sweep(t *task.Task) {
 				w.absent.Delete(name)
 			}
 		}
+		w.sweepGenerations(t)
 	}
 }
 
@@ -85,7 +93,7 @@ func (w *sweeper) listTopics(t *task.Task) error {
 				continue
 			}
 			if w.absent.At(listed.Name) == nil {
-				w.absent.Set(listed.Name, &absentTopic{id: id, dueAt: began, activeAt: began})
+				w.absent.Set(listed.Name, &absentTopic{id: id, attempts: attempts{began, began}})
 			}
 			w.absent.At(listed.Name).objectBytes = listed.Bytes
 		}
@@ -136,14 +144,14 @@ func (w *sweeper) sweepTopic(t *task.Task, name string, a *absentTopic) (isDone 
 	if w.checkWriters(t) != nil {
 		return false
 	}
-	found, err := w.deleteAll(t, TopicPrefix(w.options.ClusterID, a.id))
+	found, err := w.deleteAll(t, TopicPrefix(w.options.ClusterID, a.id), nil)
 	if found {
 		a.activeAt = w.env.Loop.Now()
 	}
 	if err != nil {
 		return false
 	}
-	quiet := w.postpone(a)
+	quiet := w.postpone(&a.attempts)
 	if mutant.On(mutant.SweptOnce) {
 		quiet = topicObjectAge
 	}
@@ -157,8 +165,8 @@ func (w *sweeper) announceDeletion(t *task.Task) bool {
 	return err == nil || isStoreFailure(err)
 }
 
-// postpone schedules the topic's next attempt, and returns the time since activeAt.
-func (w *sweeper) postpone(a *absentTopic) time.Duration {
+// postpone schedules the next attempt, and returns the time since activeAt.
+func (w *sweeper) postpone(a *attempts) time.Duration {
 	quiet := w.env.Loop.Now().Sub(a.activeAt)
 	a.dueAt = w.after(quiet)
 	return quiet
@@ -182,7 +190,7 @@ func (w *sweeper) readTopic(t *task.Task, name string, a *absentTopic) error {
 		a.object = &topic
 		return nil
 	}
-	if w.postpone(a); !a.isReported {
+	if w.postpone(&a.attempts); !a.isReported {
 		a.isReported = true
 		w.env.Talk.Say(fmt.Sprintf("tiered storage: cannot read %s, so the objects under %s are kept: %s",
 			name, TopicPrefix(w.options.ClusterID, a.id), err))
@@ -190,8 +198,9 @@ func (w *sweeper) readTopic(t *task.Task, name string, a *absentTopic) error {
 	return err
 }
 
-// deleteAll deletes all names with the prefix, and reports whether there were any.
-func (m *Manager) deleteAll(t *task.Task, prefix string) (found bool, err error) {
+// deleteAll deletes the names with the prefix that match, and reports whether there were any. nil
+// matches all.
+func (m *Manager) deleteAll(t *task.Task, prefix string, matches func(name string, size int64) bool) (found bool, err error) {
 	var page env.Listing
 	after := ""
 	list := func(t *task.Task) (err error) {
@@ -203,9 +212,13 @@ func (m *Manager) deleteAll(t *task.Task, prefix string) (found bool, err error)
 			return found, err
 		}
 		for _, listed := range page.Objects {
-			if found, after = true, listed.Name; !strings.HasPrefix(after, prefix) {
+			if after = listed.Name; !strings.HasPrefix(after, prefix) {
 				return found, fmt.Errorf("list %s: got the name %q", prefix, after)
 			}
+			if matches != nil && !matches(listed.Name, listed.Bytes) {
+				continue
+			}
+			found = true
 			if err := m.deleteName(t, listed.Name); err != nil {
 				return found, err
 			}

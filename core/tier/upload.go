@@ -244,7 +244,8 @@ func (m *Manager) newBuilder(s *replicaState, pipeline *uploadPipeline, limit re
 		epochEnd = noOffset
 	}
 	b := &objectBuilder{
-		object: Object{Base: from, End: from, Epoch: epoch}, trailer: Trailer{TopicID: s.Log.TopicID, Partition: s.ID},
+		object:   Object{Base: from, End: from, Epoch: epoch, Generation: s.generation},
+		trailer:  Trailer{TopicID: s.Log.TopicID, Partition: s.ID},
 		snapshot: pipeline.snapshot, limit: min(epochEnd, limit, uploadLimit(s.Partition)),
 		objectBytes: m.env.Limits.Of(env.LimitObjectBytes), chunkBytes: m.env.Limits.Of(env.LimitChunkBytes),
 	}

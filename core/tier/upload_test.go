@@ -248,8 +248,8 @@ func TestQuietPartitionCostsNothing(t *testing.T) {
 	b.advance(lateWriteWindow)
 	requests := b.countRequests()
 	b.advance(10 * time.Minute)
-	if s := b.tier.states.At(b.log().Number); s.catalog != nil || s.pipeline != nil || unsafe.Sizeof(*s) > 160 {
-		t.Errorf("state of %d bytes: got %+v, want at most 160 bytes without a catalog", unsafe.Sizeof(*s), s)
+	if s := b.tier.states.At(b.log().Number); s.catalog != nil || s.pipeline != nil || unsafe.Sizeof(*s) > 176 {
+		t.Errorf("state of %d bytes: got %+v, want at most 176 bytes without a catalog", unsafe.Sizeof(*s), s)
 	}
 	b.elect(1)
 	b.advance(10 * time.Minute)

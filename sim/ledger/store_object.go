@@ -13,7 +13,7 @@ import (
 // The format of objects, deliberately duplicated here. See the documentation of package tier.
 var (
 	partitionName = regexp.MustCompile(`^[^/]+/([\w-]{22})/(\d+)/(.+)$`)
-	objectName    = regexp.MustCompile(`^(\d{20})-(\d+)-(\d+)-(\d+)-(\d+)-([0-9a-f]{8})-([0-9a-f]{8})$`)
+	objectName    = regexp.MustCompile(`^(\d{20})-(\d+)-(\d+)-(\d+)-(\d+)-([0-9a-f]{8})-([0-9a-f]{8})(?:-[1-9]\d*)?$`)
 	markerName    = regexp.MustCompile(`^start/(\d{20})-(\d+)$`)
 )
 
