@@ -74,6 +74,9 @@ func (l localController) BrokerHeartbeat(m *protocol.BrokerHeartbeatRequest, don
 	// A waiter's response starts the next request of its connection. That request may change the
 	// metadata, so the records must be appended first.
 	if isAccepted {
+		if facts := l.b.controller.ReportTiering(m); len(facts) > 0 { // the response releases m's bytes
+			l.b.appendRecords(facts, func(error) {})
+		}
 		l.b.sessions.touch(m.BrokerId)
 		l.b.sessions.suspicions.Delete(m.BrokerId)
 		l.b.sessions.metadataOffsets.Set(m.BrokerId, m.CurrentMetadataOffset)
@@ -91,9 +94,6 @@ func (l localController) BrokerHeartbeat(m *protocol.BrokerHeartbeatRequest, don
 		}
 		if l.b.controller.OnHeartbeat(m.BrokerId) || mayUnblock {
 			l.b.appendRecords(l.b.controller.CompleteReassignments(), func(error) {})
-		}
-		if facts := l.b.controller.ReportTiering(m); len(facts) > 0 {
-			l.b.appendRecords(facts, func(error) {})
 		}
 		elections, lines := l.b.controller.ReportLogs(m.BrokerId, summaries, l.b.env.Loop.Now(), l.b.sessions.timeout())
 		if l.b.logChanges(lines); len(elections) > 0 {

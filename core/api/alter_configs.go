@@ -56,7 +56,7 @@ func rejectAlterConfigs(m *protocol.AlterConfigsRequest, err error) *protocol.Al
 func configLogLines(records []protocol.Record, err error) (lines []string) {
 	for _, r := range records {
 		m, ok := r.Message.(*protocol.ConfigRecord)
-		if !ok || err != nil {
+		if !ok || err != nil || metadata.IsHistory(m) {
 			continue
 		}
 		of := "topic " + m.ResourceName

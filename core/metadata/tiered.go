@@ -25,6 +25,11 @@ const (
 // MaxHistory is how many facts of each kind the metadata keeps.
 const MaxHistory = 10_000
 
+// IsHistory reports whether the record holds such a fact instead of a config.
+func IsHistory(m *protocol.ConfigRecord) bool {
+	return m.ResourceType == ResourceBroker && m.ResourceName == historyBroker
+}
+
 // IsDeleted reports whether the topic's deletion was recorded for tiered storage (rule R5).
 func (i *Image) IsDeleted(topic protocol.UUID) bool {
 	_, ok := i.BrokerSetting(historyBroker, deletedPrefix+topic.String())
