@@ -117,8 +117,8 @@ func (w *sweeper) sweepTopic(t *task.Task, name string, a *absentTopic) (isDone 
 	}
 	image := w.options.Image()
 	isDeleted := a.isDeleted || image.IsDeleted(a.id)
-	if mutant.On(mutant.SweptByStaleImage) {
-		isDeleted = true
+	if mutant.On(mutant.SweptByStaleImage) && image.Topic(a.id) == nil {
+		_, _ = w.deleteAll(t, TopicPrefix(w.options.ClusterID, a.id), nil)
 	}
 	switch {
 	case image.Topic(a.id) != nil:
