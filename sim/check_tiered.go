@@ -31,6 +31,9 @@ type tieringChecker struct {
 	topicIDs   map[string]protocol.UUID // of the latest tiered topic with each name
 	changedAt  task.Instant             // when an object was last stored or deleted, or a segment evicted
 
+	// otherStores are those of nodes with a URL of their own. Their objects count as no copy.
+	otherStores map[string]*simstore.Store
+
 	neededStoreAt        map[followerKey]task.Instant // when each replica was last seen to need a bootstrap
 	lastExcusedBootstrap task.Instant
 
@@ -64,6 +67,7 @@ func newTieringChecker(s *simulation) *tieringChecker {
 	c := &tieringChecker{
 		sim: s, partitions: make(map[logKey]*tieredPartition), replicas: make(map[followerKey]*tieredReplica), sent: make(map[string]sentObject),
 		topicIDs: make(map[string]protocol.UUID), neededStoreAt: make(map[followerKey]task.Instant),
+		otherStores: make(map[string]*simstore.Store),
 	}
 	store := s.world.Store
 	store.OnSend, store.OnPut, store.OnDelete, store.OnFault = c.onSend, c.onPut, c.onDelete, s.onStoreFault
@@ -80,7 +84,15 @@ func (s *simulation) storeClient(node *kernel.Node, id int32) env.Store {
 	if s.tiering == nil {
 		s.tiering = newTieringChecker(s)
 	}
-	return s.world.Store.Client(node, id)
+	const urlConfig = "remote.log.storage.url"
+	url := s.broker(id).config.String(urlConfig)
+	if usual := s.plan.Value(urlConfig); usual == "" || url == usual {
+		return s.world.Store.Client(node, id)
+	}
+	if s.tiering.otherStores[url] == nil {
+		s.tiering.otherStores[url] = simstore.New(s.kernel)
+	}
+	return s.tiering.otherStores[url].Client(node, id)
 }
 
 func (c *tieringChecker) partition(key logKey) *tieredPartition {
@@ -272,6 +284,9 @@ func (c *tieringChecker) onDelete(r *simstore.Request) {
 		if p := b.replicaOn(key); p != nil {
 			c.checkRemoteRecords(b, p, " after a DELETE")
 		}
+	}
+	if copies := c.sim.copies; copies.isEnforced() && len(o.Runs) > 0 {
+		copies.violated = !copies.copies.CheckRemoved(o.Runs, fmt.Sprintf("after broker %d's DELETE of %s", r.Broker, r.Name))
 	}
 }
 

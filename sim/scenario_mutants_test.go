@@ -34,6 +34,9 @@ func tieredScenarioOf(id mutant.ID) string {
 		"tiered-deletion":  {mutant.SweptOnce, mutant.SweptByStaleImage, mutant.DropDeletesObjects},
 		"tiered-configs":   {mutant.DisableDeletesAll},
 		"tiered-backups":   {mutant.FirstBatchNotCompared},
+		"tiered-wrong-url": {mutant.AnyStoreWillDo},
+		"tiered-disabling": {mutant.GenerationIgnored, mutant.DisablingRepeated},
+		"tiered-repairs":   {mutant.EvictedUnread},
 	} {
 		if slices.Contains(detected, id) {
 			return name

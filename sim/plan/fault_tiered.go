@@ -43,6 +43,8 @@ var storeFaults = []storeFault{
 	{"stale", simstore.Stale},
 	{"incomplete", simstore.Incomplete},
 	{"short-page", simstore.ShortPage},
+	{"deny-delete", simstore.DenyDelete},
+	{"full", simstore.Full},
 }
 
 // StoreFaults returns all variants of Store. Package simstore describes their effects.

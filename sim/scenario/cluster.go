@@ -7,6 +7,7 @@ import (
 	"barnabas/core/env"
 	"barnabas/core/metadata"
 	"barnabas/core/protocol"
+	"barnabas/core/task"
 	"barnabas/sim/plan"
 	"barnabas/sim/simdisk"
 	"barnabas/sim/simstore"
@@ -94,6 +95,13 @@ type Copies interface {
 // storage. The Cluster of a simulation run implements it.
 type Stores interface {
 	Store() *simstore.Store
+}
+
+// Tools runs offline tools. The Cluster of a simulation run implements it.
+type Tools interface {
+	// Reformat gives the only broker, which must not be running, an empty disk. It runs the tool on
+	// that machine, with the broker's options and object store, and calls done when it has ended.
+	Reformat(tool func(*task.Task, env.Env, core.Options), done func())
 }
 
 // Start runs the scenario in a task of the process with the given env, and calls done when it

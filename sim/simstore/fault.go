@@ -32,6 +32,9 @@ const (
 	Stale      // a List shows the objects of Delay ago
 	Incomplete // a List omits some names
 	ShortPage  // a List returns fewer names than its limit allows
+
+	DenyDelete // a Delete is denied
+	Full       // a Put fails, as in a bucket that is over its quota
 )
 
 // MaxDelay bounds the Delay of Stale.
@@ -46,6 +49,10 @@ func (e Effect) appliesTo(op Op) bool {
 		return op == OpGet
 	case Stale, Incomplete, ShortPage:
 		return op == OpList
+	case DenyDelete:
+		return op == OpDelete
+	case Full:
+		return op == OpPut
 	}
 	return e != None
 }

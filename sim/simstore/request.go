@@ -127,7 +127,7 @@ func (r *Request) transmit() task.Instant {
 	respondAt := k.Now().Add(out + back)
 	k.At(k.Now().Add(out), func() {
 		switch r.Effect {
-		case Down, Deny, Late:
+		case Down, Deny, Late, DenyDelete, Full:
 		default:
 			if r.client.isAlive() || r.random(2, choiceSurvivesSender, 0) == 0 {
 				r.execute()
@@ -210,9 +210,9 @@ func (r *Request) list() {
 // respond delivers the response, if the process that sent the request is still running.
 func (r *Request) respond(when task.Instant) {
 	switch r.Effect {
-	case Down, FailAfter, Late:
+	case Down, FailAfter, Late, Full:
 		r.err = env.ErrStoreUnavailable
-	case Deny:
+	case Deny, DenyDelete:
 		r.err = env.ErrStoreDenied
 	}
 	if r.client.isAlive() {

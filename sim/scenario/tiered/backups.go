@@ -1,6 +1,7 @@
 package tiered
 
 import (
+	"slices"
 	"strings"
 
 	"barnabas/sim/scenario"
@@ -24,6 +25,16 @@ func playBackups(r *scenario.Run) {
 		h.Stop(broker)
 	}
 	backup, future, lastEpoch := h.Disk(broker).Snapshot(), p.clone(), p.epochAt(p.end-1)
+	writers := h.writerObjects()
+	if !isCold && h.OneIn(2) {
+		h.Step("the same process uploads more records, and then the backup is restored")
+		h.writeSegments(future, 3)
+		h.awaitEvicted(future)
+		h.End(broker)
+		h.Cluster.(scenario.Copies).Restore(broker, backup)
+		h.checkStoreIsLeftAlone(p, broker)
+		return
+	}
 	if !isCold {
 		h.write(future, h.Below(6))
 		h.End(broker)
@@ -40,11 +51,13 @@ func playBackups(r *scenario.Run) {
 		h.checkStoreIsLeftAlone(p, broker)
 		return
 	}
-	h.Step("remove the writer objects, so that only the records show the lost future")
-	for _, name := range h.store.Names("") {
-		if strings.Contains(name, "/writers/") {
-			h.store.Remove(name)
-		}
+	h.Step("put back the writer objects of the backup, so that only the records show the lost future")
+	h.Sleep(settleTime) // for the requests of the previous process
+	for _, name := range h.writerObjects() {
+		h.store.Remove(name)
+	}
+	for _, name := range writers {
+		h.store.Write(name, nil)
 	}
 	h.Start(broker)
 	h.Calm()
@@ -69,6 +82,10 @@ func playBackups(r *scenario.Run) {
 	}
 	h.awaitEvicted(p)
 	h.checkLog(p)
+}
+
+func (h *harness) writerObjects() []string {
+	return slices.DeleteFunc(h.store.Names(""), func(name string) bool { return !strings.Contains(name, "/writers/") })
 }
 
 // checkStoreIsLeftAlone starts a restored broker, which must serve its log without changing the

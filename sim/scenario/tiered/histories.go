@@ -101,8 +101,8 @@ func (h *histories) writeAndTier() {
 	}
 }
 
-// continueAsZombie lets a deposed leader upload, write start markers and delete objects beside its
-// successor, and then kills it.
+// continueAsZombie gives a deposed leader records to upload and to delete beside its successor, and
+// then kills it.
 func (h *histories) continueAsZombie(p *partition, broker, epoch int32) {
 	h.Step("deposed leader %d accepts more records", broker)
 	for range h.Between(4, 16) {

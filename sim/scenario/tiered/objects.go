@@ -59,6 +59,14 @@ func (h *harness) storedEnd(p *partition, offset int64) int64 {
 	}
 }
 
+// awaitStored waits until at most one segment of the history is missing from the store.
+func (h *harness) awaitStored(p *partition) {
+	h.Within(h.patience(), func() string {
+		end := h.storedEnd(p, p.start)
+		return unless(p.bytesIn(end, p.end) <= segmentBytes, "no object has offset %d of %v", end, p)
+	})
+}
+
 // awaitDeleted waits until no object of the partition ends at or below the offset.
 func (h *harness) awaitDeleted(p *partition, offset int64) {
 	h.Within(recoveryTime, func() string {

@@ -54,6 +54,22 @@ func All() []scenario.Scenario {
 			Doc: "a broker that is restored from a backup does not trust the objects of its lost future",
 		},
 		{
+			Name: "tiered-restore", Setup: backupsSetup, Play: playRestore,
+			Doc: "an empty cluster with a lost one's ID leaves the store alone, and a restored one continues it",
+		},
+		{
+			Name: "tiered-wrong-url", Setup: separateControllerSetup, Play: playWrongURL,
+			Doc: "a broker with another store than its peers uploads and evicts nothing",
+		},
+		{
+			Name: "tiered-disabling", Setup: separateControllerSetup, Play: playDisabling,
+			Doc: "turning tiering off deletes all objects once no replica needs them, and no local record",
+		},
+		{
+			Name: "tiered-repairs", Setup: separateControllerSetup, Play: playRepairs,
+			Doc: "a lost or corrupt object is uploaded again by a replica that still has its records",
+		},
+		{
 			Name: "tiered-outages", Setup: oneOrThreeSetup, Play: playOutages,
 			Doc: "a store that is down, slow or unreliable affects only remote reads and eviction",
 		},
