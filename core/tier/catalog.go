@@ -25,6 +25,8 @@ type catalog struct {
 	// unverified are the listed objects whose first batch is still to be compared with the local one.
 	unverified []Object
 	conflict   *Object // an object that failed that comparison, or nil
+	// needsWriters is set if objects were listed since the writers were, which may show their history.
+	needsWriters bool
 
 	isListed    bool               // all objects were listed, and not just the newest
 	listedEpoch record.LeaderEpoch // the partition's leader epoch when that listing began
@@ -186,7 +188,10 @@ func (c *catalog) replace(objects []Object, localStart record.Offset) {
 	slices.SortFunc(objects, compareObjects)
 	objects = slices.CompactFunc(objects, func(a, b Object) bool { return compareObjects(a, b) == 0 })
 	for _, o := range objects {
-		if o.Base >= localStart && !c.contains(o) {
+		if o.End <= localStart || c.contains(o) {
+			continue
+		}
+		if c.needsWriters = true; o.Base >= localStart {
 			c.unverified = append(c.unverified, o)
 		}
 	}

@@ -102,9 +102,8 @@ func (m *Manager) listPartition(t *task.Task, s *replicaState, c *catalog) error
 		return nil
 	})
 	// A writer object is older than what its claim covers, so a later listing has it.
-	mayRemoveRecords := slices.ContainsFunc(markers, func(k StartMarker) bool { return k.Offset > s.Log.Start() }) ||
-		slices.ContainsFunc(objects, func(o Object) bool { return o.End > s.Log.LocalStart() && !c.contains(o) })
-	if err == nil && (mayRemoveRecords || m.needsWriters()) {
+	hasNewMarker := slices.ContainsFunc(markers, func(k StartMarker) bool { return k.Offset > s.Log.Start() })
+	if err == nil && (hasNewMarker || m.needsWriters()) {
 		err = m.listWriters(t)
 	}
 	if err != nil {
@@ -128,26 +127,13 @@ func (m *Manager) listPartition(t *task.Task, s *replicaState, c *catalog) error
 // needs in order to evict.
 func (m *Manager) listAbove(t *task.Task, c *catalog, offset record.Offset) error {
 	return m.store.inBackground(t, opList, func(t *task.Task) error {
-		var found []Object
-		err := m.store.listAll(t, c.prefix, c.prefix+namesAbove(offset), func(_ *task.Task, page []env.ListedObject) error {
+		return m.store.listAll(t, c.prefix, c.prefix+namesAbove(offset), func(_ *task.Task, page []env.ListedObject) error {
 			for _, listed := range page {
-				if o, ok := ParseObject(strings.TrimPrefix(listed.Name, c.prefix), listed.Bytes); ok && !c.contains(o) {
-					found = append(found, o)
+				if o, ok := ParseObject(strings.TrimPrefix(listed.Name, c.prefix), listed.Bytes); ok && c.insert(o) {
+					c.unverified, c.needsWriters = append(c.unverified, o), true
 				}
 			}
 			return nil
 		})
-		if err == nil && len(found) > 0 {
-			err = m.listWriters(t)
-		}
-		if err != nil {
-			return err
-		}
-		for _, o := range found {
-			if c.insert(o) {
-				c.unverified = append(c.unverified, o)
-			}
-		}
-		return nil
 	})
 }

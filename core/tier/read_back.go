@@ -35,6 +35,13 @@ func (m *Manager) readBack(t *task.Task, s *replicaState, c *catalog) error {
 		if from >= due || len(extents) == 0 {
 			break
 		}
+		if c.needsWriters {
+			c.needsWriters = false
+			if err := m.store.inBackground(t, opList, m.listWriters); err != nil {
+				c.needsWriters = true
+				return err
+			}
+		}
 		e := extents[0]
 		end := min(e.validEnd, due)
 		switch err := m.readObject(t, c, e.Object, from, end); {
