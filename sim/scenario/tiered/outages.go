@@ -106,7 +106,7 @@ func (h *harness) surviveSlowStore(p *partition) {
 	h.writeSegments(p, 2)
 	h.checkSearch(p)
 	c := h.newConsumer(p, p.start)
-	for range 3 {
+	for i := 0; i < 3 && !c.isDone(); i++ {
 		h.advance(c)
 	}
 	h.checkEvictedIsStored(p)
