@@ -63,7 +63,9 @@ func (m *Manager) AwaitTieredEnd(t *task.Task, p *replica.Partition, limit WaitL
 		if c == nil {
 			return m.requestListing(p, -1)
 		}
-		end = max(end, c.tieredEnd(p))
+		if !m.isForeignStore() { // a follower would bootstrap from another history's objects
+			end = max(end, c.tieredEnd(p))
+		}
 		return nil
 	})
 	return end, err

@@ -58,7 +58,7 @@ func (m *Manager) needsFinalMarker(s *replicaState, start record.Offset) bool {
 func (m *Manager) followGeneration(s *replicaState) {
 	generation := m.options.Image().ObjectGeneration(s.Log.TopicID)
 	if mutant.On(mutant.GenerationIgnored) {
-		return
+		generation = 0
 	}
 	if generation == s.generation {
 		return

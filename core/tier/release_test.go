@@ -7,6 +7,7 @@ import (
 
 	"barnabas/core/metadata"
 	"barnabas/core/protocol"
+	"barnabas/core/task"
 	"barnabas/sim/simstore"
 )
 
@@ -76,5 +77,25 @@ func TestLateDeletionSparesTheNextGeneration(t *testing.T) {
 	b.wantObjects(0, 8, 8, 16, 16, 24)
 	if objects, _ := b.stored(0); slices.Contains(objects, old[1]) {
 		t.Errorf("an object of the first generation remains: %+v", objects)
+	}
+}
+
+// A follower bootstraps at the tiered end, and then depends on the objects below it.
+func TestTieredEndOmitsObjectsThatMustNotBeUsed(t *testing.T) {
+	for name, change := range map[string]func(*testBroker){
+		"earlier generation": (*testBroker).startGeneration,
+		"unknown writer":     func(b *testBroker) { b.storeWriter(1, 9) },
+	} {
+		t.Run(name, func(t *testing.T) {
+			b, _ := newUploadedBroker(t)
+			change(b)
+			b.restart()
+			b.run(func(task *task.Task) {
+				limit := WaitLimit{Deadline: b.tier.after(time.Minute), IsCanceled: func() bool { return false }}
+				if end, err := b.tier.AwaitTieredEnd(task, b.partition(0), limit); end != 0 || err != nil {
+					t.Errorf("tiered end: got %d, %v, want 0", end, err)
+				}
+			})
+		})
 	}
 }

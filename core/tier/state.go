@@ -65,7 +65,7 @@ func leaderEpochOf(p *replica.Partition) record.LeaderEpoch {
 func (m *Manager) stateOf(p *replica.Partition) *replicaState {
 	s := m.states.At(p.Log.Number)
 	if s == nil {
-		s = &replicaState{Partition: p}
+		s = &replicaState{Partition: p, generation: m.options.Image().ObjectGeneration(p.Log.TopicID)}
 		m.states.Set(p.Log.Number, s)
 	} else if s.epoch == leaderEpochOf(p) {
 		return s
