@@ -324,7 +324,7 @@ func TestObjectsAreDeletedDespiteLeaderChanges(t *testing.T) {
 			b.deleteRecords(16)
 			b.advance(2 * testInterval)
 			b.restart()
-			for range 8 {
+			for range maxUnlistedIntervals {
 				b.advance(leads)
 				b.elect(2)
 				b.advance(2 * minCatalogAge)

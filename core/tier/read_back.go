@@ -19,7 +19,13 @@ const readBackParts = 4
 
 // readBackEnd returns the offset below which the local records were found intact in the store.
 func (c *catalog) readBackEnd() record.Offset {
-	if mutant.On(mutant.EvictedWhenSent) || mutant.On(mutant.GreatestEndCounts) || mutant.On(mutant.EvictedUnread) {
+	if mutant.On(mutant.EvictedUnread) {
+		return noOffset
+	}
+	if mutant.On(mutant.EvictedWhenSent) { // reading back would hide this mutant and the next
+		return noOffset
+	}
+	if mutant.On(mutant.GreatestEndCounts) {
 		return noOffset
 	}
 	return c.intactEnd
