@@ -35,10 +35,12 @@ client 0 fetch-version 13
 
 // A store that misbehaves without a recorded cause looks like a broker bug to the checkers.
 func TestTieringChecksFailWithoutACause(t *testing.T) {
+	var s *simulation
 	failAll := func(op simstore.Op) func(*simstore.Store) {
 		return func(store *simstore.Store) {
 			store.OnFault, store.OnFaultReceived, store.Intercept = nil, nil, func(r *simstore.Request) {
-				if r.Op == op {
+				// Records must be read back before they can become remote.
+				if r.Op == op && (op != simstore.OpGet || s.elapsed() >= 8*time.Second) {
 					r.Effect = simstore.Down
 				}
 			}
@@ -64,7 +66,7 @@ func TestTieringChecksFailWithoutACause(t *testing.T) {
 			}
 		}},
 	} {
-		s := newSimulation(parseTieredPlan(t, ""), Options{OnlyInvariant: c.want})
+		s = newSimulation(parseTieredPlan(t, ""), Options{OnlyInvariant: c.want})
 		s.build()
 		c.tamper(s.world.Store)
 		got := s.runPhases().Violations
