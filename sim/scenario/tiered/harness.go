@@ -184,7 +184,12 @@ func (h *harness) patience() time.Duration {
 	return scenario.Patience
 }
 
+// deleteRecords first waits for a new leader's high watermark, above which the request must fail.
 func (h *harness) deleteRecords(p *partition, below int64) {
+	h.Within(scenario.Patience, func() string {
+		committed := h.Process(h.leader(p)).Replicas().Find(p.topicID, p.index).HighWatermark()
+		return unless(int64(committed) >= below, "the high watermark of %v is %d", p, committed)
+	})
 	h.Expect(h.deleteRecordsAt(p, h.leader(p), below, scenario.Patience))
 }
 
