@@ -47,9 +47,9 @@ func ParseWriter(name string) (Writer, bool) {
 	return w, w.Name() == name && epoch < math.MaxInt64/2 // a restored metadata log continues above it
 }
 
-// implies reports whether a store with this writer object had the other one. A broker deletes its
+// Implies reports whether a store with this writer object had the other one. A broker deletes its
 // writer objects only after it has stored a later one.
-func (w Writer) implies(other Writer) bool { return w.Broker == other.Broker && w.Epoch >= other.Epoch }
+func (w Writer) Implies(other Writer) bool { return w.Broker == other.Broker && w.Epoch >= other.Epoch }
 
 // storeWriters is what a broker knows of the writer objects.
 type storeWriters struct {
@@ -125,7 +125,7 @@ func (m *Manager) listWriters(t *task.Task) error {
 			case !m.isKnownWriter(writer):
 				w.unknown = append(w.unknown, writer)
 			default:
-				w.isConfirmed = w.isConfirmed || hasLast && writer.implies(last)
+				w.isConfirmed = w.isConfirmed || hasLast && writer.Implies(last)
 				if writer.Broker == m.options.Self {
 					own = append(own, writer)
 				}

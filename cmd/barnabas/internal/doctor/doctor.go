@@ -19,6 +19,7 @@ import (
 	"barnabas/core/task"
 	"barnabas/disk"
 	"barnabas/net/host"
+	"barnabas/net/objectstore"
 	"barnabas/net/server"
 )
 
@@ -30,7 +31,8 @@ files exist and have the expected sizes. --deep also reads and verifies every ba
 
 With --config or --set, it reads the broker's config as barnabas start does. If that enables tiered
 storage, it also tests the object store, even while the broker runs: it puts, lists, reads and
-deletes one small object.
+deletes one small object. For a stopped broker, it checks that the store is this cluster's, and that
+no copy of the cluster has written to it.
 
 The last line is the verdict: what a start would do. --output json prints one object per line.
 
@@ -83,10 +85,15 @@ func runDoctor(p *cli.Program, f doctorFlags, settings *config.Settings) int {
 			f.dataDir, c.Brokers, c.BrokerDir(1)))
 	}
 	d := &doctor{dir: f.dataDir, deep: f.deep}
-	if settings != nil {
-		if err := d.checkStore(settings, p.Getenv); err != nil {
+	if settings != nil && settings.HasTieredStorage() {
+		store, err := objectstore.Open(settings, objectstore.Options{Getenv: p.Getenv})
+		if err != nil {
 			return p.Fail(doctorPath, err)
 		}
+		defer store.Close()
+		d.checkStore(store)
+	} else if settings != nil {
+		d.addItem("store", "", field("is", "none: tiered storage is off"))
 	}
 	if _, err := os.Stat(d.dir); settings != nil && errors.Is(err, fs.ErrNotExist) {
 		d.addVerdict("create the data directory " + d.dir) // a config can be tested before the first start
@@ -119,7 +126,8 @@ type doctor struct {
 	inUse       bool // locked by a running broker, so nothing was inspected
 	unsupported bool // a start rejects the directory for a reason other than corruption
 
-	storeFailure string // the consequence of the first store operation that failed, or ""
+	store        *objectstore.Store // nil unless it can be listed
+	storeFailure string             // the consequence of the first store operation that failed, or ""
 }
 
 // addItem appends a finding. problem describes corruption, or is "".
@@ -149,6 +157,9 @@ func (d *doctor) examine() error {
 	d.checkPermissions()
 	if seen.Locked != nil {
 		d.inUse = true
+		if d.store != nil {
+			d.addItem("store", "", field("history", "not checked while the broker runs; barnabas topic describe reports stalls"))
+		}
 		d.addItem("lock", "", field("is", "in use: "+seen.Locked.Error()))
 		d.addVerdict("fail: " + seen.Locked.Error() + "; stop the broker first, because the directory changes while it runs")
 		return nil
@@ -179,6 +190,7 @@ func (d *doctor) examine() error {
 		d.addVerdict("fail: " + err.Error())
 		return nil
 	}
+	d.checkHistory(found)
 	return d.reportRecovery(found)
 }
 
@@ -210,10 +222,10 @@ func (d *doctor) addVerdict(action string) {
 type recoveryResult struct {
 	*storage.Directory
 	report          storage.Report
-	logLines        []string // logged during recovery
-	batches, bytes  int64    // valid batches and their size, with --deep
-	batchesErr      error    // why reading the batches stopped early
-	metadataErr     error    // why the metadata is unreadable
+	logLines        []string         // logged during recovery
+	batches, bytes  int64            // valid batches and their size, with --deep
+	batchesErr      error            // why reading the batches stopped early
+	metadata        *quorum.Survivor // nil without a metadata log
 	segmentsMissing int
 }
 
@@ -232,7 +244,7 @@ func (d *doctor) dryRunRecovery() (*recoveryResult, error) {
 			if err != nil {
 				return err
 			}
-			found.metadataErr = s.Err
+			found.metadata = s
 		}
 		found.report = found.Report()
 		return nil

@@ -119,8 +119,8 @@ func (d *doctor) conclude(found *recoveryResult) {
 		problems = append(problems, fmt.Sprintf("%d segment files missing or of the wrong size, whose offsets go offline when they are read", found.segmentsMissing))
 	}
 	switch {
-	case found.metadataErr != nil:
-		d.addItem("metadata", found.metadataErr.Error())
+	case found.metadata != nil && found.metadata.Err != nil:
+		d.addItem("metadata", found.metadata.Err.Error())
 		action = "repair the metadata from other voters, or fail if there are none (see barnabas recover-quorum)"
 	case len(problems) > 0:
 		action += ", and serve everything except the corrupt data: " + strings.Join(problems, "; ")

@@ -2,13 +2,13 @@ package doctor
 
 import (
 	"bytes"
+	"cmp"
 	"crypto/rand"
 	"errors"
 	"fmt"
 	"slices"
 	"time"
 
-	"barnabas/core/config"
 	"barnabas/core/env"
 	"barnabas/disk"
 	"barnabas/net/objectstore"
@@ -22,25 +22,19 @@ type storeProbe struct {
 	data         []byte
 }
 
-// checkStore tests the object store if the config enables tiered storage.
-func (d *doctor) checkStore(settings *config.Settings, getenv func(string) string) error {
-	if !settings.HasTieredStorage() {
-		d.addItem("store", "", field("is", "none: tiered storage is off"))
-		return nil
-	}
-	store, err := objectstore.Open(settings, objectstore.Options{Getenv: getenv})
-	if err != nil {
-		return err
-	}
-	defer store.Close()
+// checkStore tests the object store.
+func (d *doctor) checkStore(store *objectstore.Store) {
 	d.addItem("store", "", field("url", store.String()))
 	p := storeProbe{doctor: d, store: store, prefix: "doctor-" + rand.Text() + "/", data: make([]byte, 4096)}
 	p.name = p.prefix + "probe"
 	_, _ = rand.Read(p.data) // never fails
 	// The listing comes first, because some servers create a misspelled bucket on a put.
-	if !p.try("list", "be unable to list objects, so it could not upload, evict or read them", p.wantEmpty) ||
-		!p.try("put", "be unable to upload, so tiered topics would fill the local disk", p.put) {
-		return nil
+	isListed := p.try("list", "be unable to list objects, so it could not upload, evict or read them", p.wantEmpty)
+	if d.storeFailure == "" {
+		d.store = store
+	}
+	if !isListed || !p.try("put", "be unable to upload, so tiered topics would fill the local disk", p.put) {
+		return
 	}
 	if store.IsVersioned() {
 		d.addItem("store", "", field("warning", "the bucket is versioned, so deleting objects frees no space; "+
@@ -49,13 +43,14 @@ func (d *doctor) checkStore(settings *config.Settings, getenv func(string) strin
 	p.try("list after put", "not find its objects, so it could not evict or read them", func() error {
 		return p.wantListing(env.ListedObject{Name: p.name, Bytes: int64(len(p.data))})
 	})
-	p.try("get a range", "evict records that it cannot read back", p.getRange)
+	p.try("get a range", "evict nothing, because it cannot read back what it uploads", p.getRange)
 	p.try("delete", "never delete expired objects; remove "+p.name+" from the store yourself", p.delete)
-	return nil
 }
 
-// try reports one operation, and returns whether the test can continue. The consequence of the first
-// failure goes into the verdict.
+// failStore puts the consequence of the first failure into the verdict.
+func (d *doctor) failStore(consequence string) { d.storeFailure = cmp.Or(d.storeFailure, consequence) }
+
+// try reports one operation, and returns whether the test can continue.
 func (p storeProbe) try(operation, consequence string, run func() error) bool {
 	began := time.Now()
 	err := run()
@@ -65,9 +60,7 @@ func (p storeProbe) try(operation, consequence string, run func() error) bool {
 		is = "not possible yet: the first upload creates the directory"
 	case err != nil:
 		is = "FAILED: " + err.Error()
-		if p.storeFailure == "" {
-			p.storeFailure = consequence
-		}
+		p.failStore(consequence)
 	}
 	p.addItem("store", "", field("operation", operation), field("ms", time.Since(began).Milliseconds()), field("is", is))
 	return err == nil
