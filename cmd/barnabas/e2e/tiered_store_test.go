@@ -33,6 +33,8 @@ type storeProxy struct {
 	intercept atomic.Pointer[func(http.ResponseWriter, *http.Request) bool]
 	// largestPut is the size of the largest object that was forwarded.
 	largestPut atomic.Int64
+	// objectPuts counts the forwarded PUTs that have content, which writer objects and markers lack.
+	objectPuts atomic.Int64
 }
 
 func newStoreProxy(t *testing.T) *storeProxy {
@@ -54,6 +56,9 @@ func newStoreProxy(t *testing.T) *storeProxy {
 		}
 		for largest := p.largestPut.Load(); r.ContentLength > largest; largest = p.largestPut.Load() {
 			p.largestPut.CompareAndSwap(largest, r.ContentLength)
+		}
+		if r.ContentLength > 0 {
+			p.objectPuts.Add(1)
 		}
 		store.ServeHTTP(w, r)
 	}))

@@ -254,6 +254,11 @@ func TestTieredManyPartitions(t *testing.T) {
 	b := startBroker(t, dir, setFlags(store.configs()...)...)
 	topic := createTieredTopic(t, b, "orders", 1000, 500, "local.retention.ms=2000")
 	topic.produce(b, 3)
+	// An eviction's read-back queues behind the first listings of all partitions, so until those
+	// are done only the uploads show progress.
+	for stored := int64(0); stored < 1000; stored = store.objectPuts.Load() {
+		waitFor(t, b.process, "an upload", func() bool { return store.objectPuts.Load() > stored })
+	}
 	topic.awaitEvicted(b, 0)
 	b.kill()
 	b = startBroker(t, dir, setFlags(store.configs()...)...)
