@@ -1,6 +1,7 @@
 package client
 
 import (
+	"slices"
 	"strconv"
 	"time"
 
@@ -44,11 +45,13 @@ func ParsePosition(word string) (Position, error) {
 		if err != nil {
 			return Position{}, cli.Usagef("invalid time in --offset %q: use Unix milliseconds, @2006-01-02T15:04:05Z, or -1h for an hour ago", word)
 		}
-		if _, err := strconv.ParseInt(word[1:], 10, 64); err == nil && !isPlausibleMillis(ms) {
+		if _, err := strconv.ParseInt(word[1:], 10, 64); err != nil {
+			ms = max(ms, 0) // ListOffsets gives negative times other meanings
+		} else if isTimeInAnotherUnit(ms) {
 			return Position{}, cli.Usagef("--offset %s is %s, because the unit is Unix milliseconds; "+
 				"append 000 to seconds, or use the form @2006-01-02T15:04:05Z", word, time.UnixMilli(ms).UTC().Format(time.DateOnly))
 		}
-		return Position{Kind: AtTime, Value: max(ms, 0)}, nil // ListOffsets gives negative times other meanings
+		return Position{Kind: AtTime, Value: ms}, nil
 	}
 	n, err := strconv.ParseInt(word, 10, 64)
 	ago, errAgo := cli.ParseDuration(word)
@@ -63,9 +66,14 @@ func ParsePosition(word string) (Position, error) {
 	return Position{Kind: AtOffset, Value: n}, nil
 }
 
-// isPlausibleMillis reports whether a number is unlikely to be a time in seconds, microseconds or
-// nanoseconds, or a date such as 20060102. Tests use small timestamps.
-func isPlausibleMillis(n int64) bool { return n >= 0 && n < 1e7 || n >= 1e11 && n < 1e13 }
+// isTimeInAnotherUnit reports whether n is a time from 2010 to 2099 in Unix seconds, microseconds or
+// nanoseconds, or a date such as 20240131. Other numbers may be deliberate: tests use small ones.
+func isTimeInAnotherUnit(n int64) bool {
+	date, _ := time.Parse("20060102", strconv.FormatInt(n, 10))
+	return slices.ContainsFunc([]time.Time{date, time.Unix(n, 0), time.UnixMicro(n), time.Unix(0, n)}, func(t time.Time) bool {
+		return t.UTC().Year() >= 2010 && t.UTC().Year() < 2100
+	})
+}
 
 // Resolve returns the offset in a partition with the range [start, end). timed is the first offset
 // at or after the position's time. For BeforeEnd it counts offsets; Selection counts records.

@@ -22,7 +22,8 @@ func TestBeginAtATime(t *testing.T) {
 func TestTimeInAnotherUnitIsRejected(t *testing.T) {
 	for word, isValid := range map[string]bool{
 		"@0": true, "@1500": true, "@1700000000000": true, "@1971-01-01": true,
-		"@1700000000": false, "@1700000000000000": false, "@1700000000000000000": false, "@20240131": false, "@-1": false,
+		"@1700000000": false, "@1700000000000000": false, "@1700000000000000000": false, "@20240131": false,
+		"@-1": true, "@20000000": true, "@86400000": true, "@1000000000": true, "@99999999999999": true, "@9223372036854775807": true,
 	} {
 		if got, err := ParsePosition(word); (err == nil) != isValid {
 			t.Errorf("%s: got %v and error %v, want valid: %t", word, got, err, isValid)
