@@ -9,18 +9,24 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"barnabas/cmd/barnabas/internal/batches"
 )
 
 const (
-	maxWindowOffsets = 1 << 20 // bounds the memory of findLast
+	maxWindowOffsets = 1 << 20 // bounds the memory of FindLast
 	scanFetchBytes   = 1 << 20
 	scanBackoff      = 100 * time.Millisecond
 )
 
-// findLast returns the offset of the nth record before the end of a range, or the start of the
+// ErrCannotCount means that a position of -N was denied. Offsets alone do not tell records from
+// transaction markers and gaps.
+var ErrCannotCount = errors.New("TOPIC_AUTHORIZATION_FAILED: counting records needs the Read permission on the topic")
+
+// FindLast returns the offset of the nth record before the end of a range, or the start of the
 // range if it has fewer records. Transaction markers, aborted records and compaction leave gaps, so
 // it reads growing windows from the end backward. list returns the offsets of a window's records.
-func findLast(n int64, in OffsetRange, list func(OffsetRange) ([]int64, error)) (int64, error) {
+func FindLast(n int64, in OffsetRange, list func(OffsetRange) ([]int64, error)) (int64, error) {
 	for width := min(n, maxWindowOffsets); in.End-in.Start > n; width = min(4*width, maxWindowOffsets) {
 		window := OffsetRange{max(in.Start, in.End-width), in.End}
 		offsets, err := list(window)
@@ -49,52 +55,61 @@ type partitionScanner struct {
 // list returns the offsets of the records in a window, in increasing order.
 func (s *partitionScanner) list(window OffsetRange) (offsets []int64, err error) {
 	for offset := window.Start; offset < window.End; {
-		var records []*kgo.Record
-		if records, offset, err = s.fetchWithRetries(offset); err != nil {
+		f, err := s.fetchWithRetries(offset)
+		if err != nil {
 			return nil, err
 		}
-		for _, r := range records {
+		offset, err = f.Scan(time.Now().Add(RetryTimeout), func(r *batches.Record) bool {
 			if r.Offset < window.End {
 				offsets = append(offsets, r.Offset)
 			}
+			return r.Offset < window.End
+		})
+		if err != nil {
+			return nil, err
+		}
+		if offset == f.Offset {
+			return nil, fmt.Errorf("the leader returned no complete batch at offset %d", offset)
 		}
 	}
 	return offsets, nil
 }
 
-// fetchWithRetries fetches until the offset advances, through leader changes and throttling.
-func (s *partitionScanner) fetchWithRetries(offset int64) (records []*kgo.Record, next int64, err error) {
+// fetchWithRetries fetches until it gets batches, through leader changes and throttling.
+func (s *partitionScanner) fetchWithRetries(offset int64) (batches.Fetched, error) {
 	ctx, cancel := context.WithTimeout(s.Ctx, RetryTimeout)
 	defer cancel()
 	for {
-		records, next, err = s.fetch(ctx, offset)
+		f, err := s.fetch(ctx, offset)
 		var code *kerr.Error
 		switch {
-		case next > offset:
-			return records, next, nil
+		case err == nil && len(f.Batches) > 0:
+			return f, nil
 		case err == nil:
 			err = fmt.Errorf("the leader returned nothing at offset %d", offset)
+		case errors.Is(err, kerr.TopicAuthorizationFailed):
+			return f, ErrCannotCount
 		case errors.As(err, &code) && !code.Retriable:
-			return nil, 0, BrokerError(err, "")
+			return f, BrokerError(err, "")
 		}
 		s.leader = nil
 		select {
 		case <-ctx.Done():
-			return nil, 0, err
+			return f, err
 		case <-time.After(scanBackoff):
 		}
 	}
 }
 
-func (s *partitionScanner) fetch(ctx context.Context, offset int64) (records []*kgo.Record, next int64, err error) {
+func (s *partitionScanner) fetch(ctx context.Context, offset int64) (f batches.Fetched, err error) {
 	if s.leader == nil {
 		details, err := s.Admin.ListTopics(ctx, s.topic)
 		if err != nil {
-			return nil, offset, err
+			return f, err
 		}
 		partition, found := details[s.topic].Partitions[s.partition]
 		if !found || partition.Leader < 0 {
-			return nil, offset, kerr.LeaderNotAvailable
+			return f, kerr.LeaderNotAvailable
 		}
 		s.topicID, s.leader = details[s.topic].ID, s.Broker(int(partition.Leader))
 	}
@@ -105,17 +120,16 @@ func (s *partitionScanner) fetch(ctx context.Context, offset int64) (records []*
 	request.Topics = []kmsg.FetchRequestTopic{
 		{Topic: s.topic, TopicID: s.topicID, Partitions: []kmsg.FetchRequestTopicPartition{row}},
 	}
-	options := kgo.ProcessFetchPartitionOpts{Topic: s.topic, Partition: s.partition, Offset: offset}
 	if s.readCommitted {
-		request.IsolationLevel, options.IsolationLevel = 1, kgo.ReadCommitted()
+		request.IsolationLevel = 1
 	}
 	response, err := request.RequestWith(ctx, s.leader)
 	if err != nil {
-		return nil, offset, err
+		return f, err
 	}
 	if len(response.Topics) != 1 || len(response.Topics[0].Partitions) != 1 {
-		return nil, offset, kerr.ErrorForCode(response.ErrorCode)
+		return f, kerr.ErrorForCode(response.ErrorCode)
 	}
-	decoded, next := kgo.ProcessFetchPartition(options, &response.Topics[0].Partitions[0], kgo.DefaultDecompressor(), nil)
-	return decoded.Records, next, decoded.Err
+	raw := &response.Topics[0].Partitions[0]
+	return batches.Fetched{Offset: offset, Batches: raw.RecordBatches, Aborted: raw.AbortedTransactions}, kerr.ErrorForCode(raw.ErrorCode)
 }

@@ -21,7 +21,7 @@ func TestFindLastCountsRecords(t *testing.T) {
 		if n <= len(offsets) {
 			want = offsets[len(offsets)-n]
 		}
-		got, err := findLast(int64(n), in, func(w OffsetRange) ([]int64, error) {
+		got, err := FindLast(int64(n), in, func(w OffsetRange) ([]int64, error) {
 			return slices.DeleteFunc(slices.Clone(offsets), func(o int64) bool { return o < w.Start || o >= w.End }), nil
 		})
 		if got != want || err != nil {

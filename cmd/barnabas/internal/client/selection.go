@@ -21,6 +21,7 @@ type Selection struct {
 	Partitions    []int32          // nil for all
 	From          Position
 	ReadCommitted bool // end at the last stable offset
+	CountsOffsets bool // a position of -N counts offsets instead of records
 }
 
 // OffsetRange is the part of a partition to read. End is exclusive.
@@ -159,9 +160,9 @@ func (w *Selection) ListRanges(s *Session, partitions map[string][]int32, logf f
 				return nil, fmt.Errorf("%s[%d]: %w", topic, n, BrokerError(err, ""))
 			}
 			offset := w.From.Resolve(start.Offset, end.Offset, timed.Offset)
-			if w.From.Kind == BeforeEnd && w.From.Value > 0 {
+			if w.From.Kind == BeforeEnd && w.From.Value > 0 && !w.CountsOffsets {
 				scanner := &partitionScanner{Session: s, topic: topic, partition: n, readCommitted: w.ReadCommitted}
-				if offset, err = findLast(w.From.Value, OffsetRange{start.Offset, end.Offset}, scanner.list); err != nil {
+				if offset, err = FindLast(w.From.Value, OffsetRange{start.Offset, end.Offset}, scanner.list); err != nil {
 					return nil, fmt.Errorf("%s[%d]: cannot read the last %d records: %w", topic, n, w.From.Value, err)
 				}
 			}

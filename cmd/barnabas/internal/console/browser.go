@@ -1,8 +1,13 @@
 package console
 
 import (
+	"errors"
+	"math"
 	"slices"
 	"time"
+
+	"barnabas/cmd/barnabas/internal/batches"
+	"barnabas/cmd/barnabas/internal/client"
 )
 
 const (
@@ -10,6 +15,7 @@ const (
 	// maxCandidates bounds the records that are read from all partitions to fill one page.
 	maxCandidates    = 400
 	browseFetchBytes = 128 << 10
+	countFetchBytes  = 1 << 20
 	browseTimeout    = 10 * time.Second
 )
 
@@ -20,6 +26,7 @@ type browser struct {
 	windows         []*window
 	isForward       bool // the page has the oldest records of the windows, not the newest
 	isReadCommitted bool
+	lastRecords     int64 // if positive, each window starts this many records before its end
 	warnings        warnings
 }
 
@@ -38,6 +45,14 @@ type window struct {
 func (b *browser) read() ([]recordView, error) {
 	b.console.browsing.Lock()
 	defer b.console.browsing.Unlock()
+	countDeadline := time.Now().Add(browseTimeout / 2)
+	for _, p := range b.windows {
+		if b.lastRecords > 0 {
+			if err := b.seekLast(p, b.lastRecords, countDeadline); err != nil {
+				return nil, err
+			}
+		}
+	}
 	active := slices.DeleteFunc(slices.Clone(b.windows), func(p *window) bool { return p.low == p.high })
 	deadline := time.Now().Add(browseTimeout)
 	for _, p := range active {
@@ -73,31 +88,60 @@ func (b *browser) fill(p *window, n int, deadline time.Time) (err error) {
 	return err
 }
 
-// readRange returns the first n records in [low, high), and the end of the offsets that they cover.
-func (b *browser) readRange(id partitionID, low, high int64, n int, deadline time.Time) (records []recordView, end int64, err error) {
-	for low < high && len(records) < n {
+// seekLast moves the start of a window to its nth record before the end. If counting takes too
+// long, the start is n offsets before the end.
+func (b *browser) seekLast(p *window, n int64, deadline time.Time) error {
+	low, err := client.FindLast(n, client.OffsetRange{Start: p.start, End: p.end}, func(in client.OffsetRange) (offsets []int64, err error) {
+		_, err = b.scanRange(p.id, in.Start, in.End, math.MaxInt, countFetchBytes, deadline, func(r *batches.Record) {
+			offsets = append(offsets, r.Offset)
+		})
+		return offsets, err
+	})
+	if errors.Is(err, batches.ErrTimeout) {
+		b.warnings.addf("counting the last %d records takes too long, so some partitions start %[1]d offsets before their end", n)
+		low, err = max(p.start, p.end-n), nil
+	}
+	p.low = low
+	return err
+}
+
+// scanRange visits the first n records in [low, high), and returns the end of the offsets that they
+// cover.
+func (b *browser) scanRange(
+	id partitionID, low, high int64, n int, fetchBytes int32, deadline time.Time, visit func(*batches.Record),
+) (end int64, err error) {
+	for low < high && n > 0 {
 		if time.Now().After(deadline) {
-			return nil, 0, errReadTimeout
+			return 0, errReadTimeout
 		}
-		f, err := b.console.fetch(b.topology.leader(id), id, low, browseFetchBytes, b.isReadCommitted)
+		f, err := b.console.fetch(b.topology.leader(id), id, low, fetchBytes, b.isReadCommitted)
 		if err != nil {
-			return nil, 0, err
+			return 0, err
 		}
-		low, err = f.scan(deadline, func(r *recordReader) bool {
-			isWanted := r.offset < high && len(records) < n
+		low, err = f.scan(deadline, func(r *batches.Record) bool {
+			isWanted := r.Offset < high && n > 0
 			if isWanted {
-				records = append(records, r.view())
+				visit(r)
+				n--
 			}
 			return isWanted
 		})
 		if err != nil {
-			return nil, 0, err
+			return 0, err
 		}
-		if low == f.offset {
+		if low == f.Offset {
 			break
 		}
 	}
-	return records, min(low, high), nil
+	return min(low, high), nil
+}
+
+// readRange is scanRange for the records of a page.
+func (b *browser) readRange(id partitionID, low, high int64, n int, deadline time.Time) (records []recordView, end int64, err error) {
+	end, err = b.scanRange(id, low, high, n, browseFetchBytes, deadline, func(r *batches.Record) {
+		records = append(records, newRecordView(id.index, r))
+	})
+	return records, end, err
 }
 
 // readBackward returns the last n records in [low, high), newest first, and the start of the offsets

@@ -4,12 +4,30 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"time"
 
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"barnabas/cmd/barnabas/internal/batches"
 	"barnabas/cmd/barnabas/internal/client"
 )
+
+var errReadTimeout = fmt.Errorf("%w; select a single partition", batches.ErrTimeout)
+
+// fetched is the result of one fetch from one replica.
+type fetched struct {
+	id partitionID
+	batches.Fetched
+}
+
+// scan is Scan with the partition in its errors.
+func (f fetched) scan(deadline time.Time, visit func(*batches.Record) bool) (next int64, err error) {
+	if next, err = f.Scan(deadline, visit); err != nil {
+		err = fmt.Errorf("%v %w", f.id, err)
+	}
+	return next, err
+}
 
 // fetch reads from a replica without waiting for records. A nil broker is that of an offline
 // partition.
@@ -37,5 +55,5 @@ func (c *console) fetch(b *broker, id partitionID, offset int64, maxBytes int32,
 	if err := kerr.ErrorForCode(raw.ErrorCode); err != nil {
 		return fetched{}, fmt.Errorf("topic %s: %w", id.topic, client.BrokerError(err, ""))
 	}
-	return fetched{id, offset, raw.RecordBatches, raw.AbortedTransactions}, nil
+	return fetched{id, batches.Fetched{Offset: offset, Batches: raw.RecordBatches, Aborted: raw.AbortedTransactions}}, nil
 }

@@ -13,13 +13,14 @@ import (
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"barnabas/cmd/barnabas/internal/batches"
 	"barnabas/core/compress"
 	"barnabas/core/record"
 )
 
-func scanViews(batches []byte, offset int64) (views []recordView, next int64, err error) {
-	next, err = fetched{offset: offset, batches: batches}.scan(time.Now().Add(time.Hour), func(r *recordReader) bool {
-		views = append(views, r.view())
+func scanViews(p []byte, offset int64) (views []recordView, next int64, err error) {
+	next, err = batches.Fetched{Offset: offset, Batches: p}.Scan(time.Now().Add(time.Hour), func(r *batches.Record) bool {
+		views = append(views, newRecordView(0, r))
 		return true
 	})
 	return views, next, err
@@ -49,6 +50,22 @@ func TestScanMemoryDoesNotDependOnTheRecords(t *testing.T) {
 		}
 		if allocated := after.TotalAlloc - before.TotalAlloc; allocated > valueBytes {
 			t.Errorf("%d headers: allocated %d bytes, want at most %d", headers, allocated, valueBytes)
+		}
+	}
+}
+
+func TestLargeJSONKeepsItsFormat(t *testing.T) {
+	long := strings.Repeat("1,", maxFieldBytes)
+	for value, want := range map[string]string{"[" + long + "1]": "json", "[INFO] " + long: "text", "[1] " + long: "text"} {
+		body := binary.AppendVarint([]byte{0, 0, 0, 1}, int64(len(value))) // a null key
+		body = append(append(body, value...), 0)
+		h := record.Header{Count: 1}
+		views, _, err := scanViews(h.Append(nil, append(binary.AppendVarint(nil, int64(len(body))), body...)), 0)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if v := views[0].Value; v.Format != want || v.Bytes != len(value) || v.Shown != maxValueBytes {
+			t.Errorf("%.10s: got %s with %d of %d bytes, want %s", value, v.Format, v.Shown, v.Bytes, want)
 		}
 	}
 }
@@ -89,6 +106,9 @@ func TestViewSkipsAbortedRecords(t *testing.T) {
 	}
 	if page = await[recordsView](f, path+"&before="+page.Older, nil); len(page.Records) != 20 || page.HasOlder {
 		t.Errorf("older page: got %+v, want the first 20 records", page)
+	}
+	if page = await[recordsView](f, path+"&from=-3", nil); len(page.Records) != 3 || page.Records[0].Value.Text != "67" {
+		t.Errorf("from=-3: got %+v, want the values 67 to 69", page)
 	}
 	var offsets kadm.Offsets
 	offsets.AddOffset(topic, 0, 70, -1)

@@ -5,6 +5,8 @@ import (
 	"slices"
 	"sync"
 	"time"
+
+	"barnabas/cmd/barnabas/internal/batches"
 )
 
 // The lag in seconds is the age of the oldest unconsumed record, which takes a fetch to find. One
@@ -100,15 +102,15 @@ func (c *console) findUnconsumed(t *topology, p *partitionLag) (u unconsumed, er
 		if err != nil {
 			return u, err
 		}
-		u.fetchedBytes += len(f.batches)
-		u.offset, err = f.scan(time.Now().Add(requestTimeout), func(r *recordReader) bool {
-			u.exists, u.timestamp = true, r.timestamp
+		u.fetchedBytes += len(f.Batches)
+		u.offset, err = f.scan(time.Now().Add(requestTimeout), func(r *batches.Record) bool {
+			u.exists, u.timestamp = true, r.Timestamp
 			return false
 		})
 		if err != nil || !isReadCommitted {
 			return u, err
 		}
-		if isReadCommitted = u.offset > f.offset && n < maxGapFetches; isReadCommitted {
+		if isReadCommitted = u.offset > f.Offset && n < maxGapFetches; isReadCommitted {
 			size = gapFetchBytes
 		}
 	}

@@ -89,8 +89,11 @@ func (b *browser) seek(ids []partitionID, query url.Values) error {
 		if from, err = client.ParsePosition(word); err != nil {
 			return badRequestf("%s", strings.ReplaceAll(err.Error(), "--offset", "position"))
 		}
-		if from.Kind == client.AtTime {
+		switch from.Kind {
+		case client.AtTime:
 			timed = list(offsetQuery{max(from.Value, 0), limit.isolation})
+		case client.BeforeEnd:
+			b.lastRecords = from.Value
 		}
 	}
 	b.isForward = query.Has("from") || query.Has("after")

@@ -12,8 +12,9 @@ import (
 )
 
 const describeHelp = `Without GROUP, describes all groups. COMMITTED is the offset from which the group resumes, LAG is
-the number of records after it, and MEMBER is the partition's current owner. A lag that is denied or
-unavailable is shown as unknown, or null in JSON.
+the number of offsets after it, and MEMBER is the partition's current owner. A lag that is denied or
+unavailable is shown as unknown, or null in JSON. As in Kafka, it includes transaction markers and
+records that were aborted or compacted away.
 
 In a share group, several members can read one partition. COMMITTED is then the first unfinished
 record, and LAG is the number of records that remain.

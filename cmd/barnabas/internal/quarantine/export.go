@@ -12,6 +12,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"barnabas/cmd/barnabas/internal/batches"
 	"barnabas/cmd/barnabas/internal/cli"
 	"barnabas/core/record"
 	"barnabas/core/storage"
@@ -94,7 +95,7 @@ func (e *exporter) exportFile(path string, from record.Offset) (skipped int64, e
 		_, err := file.ReadAt(p, at)
 		return err
 	}
-	skipped, decompressor := info.Size(), kgo.DefaultDecompressor()
+	skipped, decompressor := info.Size(), new(batches.Decompressor)
 	err = storage.EachIntactBatch(info.Size(), read, func(_ *record.Header, batch []byte) error {
 		decoded, _ := kgo.ProcessFetchPartition(kgo.ProcessFetchPartitionOpts{Offset: int64(from)},
 			&kmsg.FetchResponseTopicPartition{RecordBatches: batch}, decompressor, nil)

@@ -1,6 +1,7 @@
 package records
 
 import (
+	"cmp"
 	"errors"
 	"regexp"
 	"slices"
@@ -9,6 +10,7 @@ import (
 	"github.com/spf13/pflag"
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"barnabas/cmd/barnabas/internal/batches"
 	"barnabas/cmd/barnabas/internal/cli"
 	"barnabas/cmd/barnabas/internal/client"
 	"barnabas/cmd/barnabas/internal/text"
@@ -37,7 +39,8 @@ The members of a consumer group (-g) divide the partitions and resume from the c
 --offset applies only to partitions without one. Offsets are committed every 5 seconds and on exit.
 See barnabas group to inspect or reset them.
 
-Besides the connection configs, only isolation.level is read from --command-config.
+Besides the connection configs, only isolation.level is read from --command-config. A warning names
+the others.
 
 The members of a share group (--share) read the same partitions, and each record goes to one
 member. A record is acknowledged once it is printed, and is redelivered if its member dies first. A
@@ -164,6 +167,12 @@ func (f *consumeFlags) selection(topics []string) (*client.Selection, error) {
 	return w, nil
 }
 
+// offsetResets are the values of auto.offset.reset that equal a position.
+var offsetResets = map[client.PositionKind]string{client.AtStart: "earliest", client.AtEnd: "latest"}
+
+// pollBudgetBytes is the memory after which a poll decodes no further compressed batch.
+const pollBudgetBytes = 128 << 20
+
 func consume(p *cli.Program, f consumeFlags, topics []string) int {
 	formatRecord, err := f.formatter()
 	errLoad := f.load()
@@ -171,12 +180,23 @@ func consume(p *cli.Program, f consumeFlags, topics []string) int {
 	if err = errors.Join(errLoad, err, errSelection); err != nil {
 		return p.FailUsage(consumePath, err)
 	}
-	level := kgo.ReadUncommitted()
+	level, levelName := kgo.ReadUncommitted(), "read_uncommitted"
 	if f.readCommitted {
-		level = kgo.ReadCommitted()
+		level, levelName = kgo.ReadCommitted(), "read_committed"
+	}
+	f.WarnIgnoredConfigs(
+		client.FlagConfig{Name: "group.id", Flag: "--group", Value: cmp.Or(f.group, f.shareGroup)},
+		client.FlagConfig{Name: "auto.offset.reset", Flag: "--offset", Value: offsetResets[w.From.Kind]},
+		client.FlagConfig{Name: "isolation.level", Flag: "--read-committed", Value: levelName})
+	decompressor := &batches.Decompressor{}
+	if f.shareGroup == "" { // a share group's records are acquired, so they cannot be fetched again
+		decompressor.Budget = pollBudgetBytes
 	}
 	tracker := &brokerTracker{}
-	options := []kgo.Opt{kgo.KeepControlRecords(), kgo.FetchIsolationLevel(level), kgo.FetchMaxWait(pollTimeout), kgo.WithHooks(tracker)}
+	options := []kgo.Opt{
+		kgo.KeepControlRecords(), kgo.FetchIsolationLevel(level), kgo.FetchMaxWait(pollTimeout), kgo.WithHooks(tracker),
+		kgo.WithDecompressor(decompressor),
+	}
 	m := newAssignment()
 	if f.shareGroup != "" {
 		more, err := shareOptions(&f, w)
@@ -202,7 +222,7 @@ func consume(p *cli.Program, f consumeFlags, topics []string) int {
 	}
 	c := &consumer{
 		Session: s, flags: &f, formatRecord: formatRecord, out: p.NewOutput(), progress: p.NewProgress("records"),
-		connectivity: connectivity{p: p, tracker: tracker, leaderOf: s.Leader, assignment: m},
+		connectivity: connectivity{p: p, tracker: tracker, leaderOf: s.Leader, assignment: m}, decompressor: decompressor,
 	}
 	switch {
 	case f.shareGroup != "":

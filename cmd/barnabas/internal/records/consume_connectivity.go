@@ -39,6 +39,7 @@ func (c *consumer) poll() kgo.Fetches {
 	defer cancel()
 	startTime := time.Now()
 	fetches := c.PollFetches(ctx)
+	c.decompressor.Refill(fetches)
 	c.idle += time.Since(startTime)
 	return fetches
 }

@@ -9,6 +9,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"barnabas/cmd/barnabas/internal/batches"
 	"barnabas/cmd/barnabas/internal/cli"
 	"barnabas/cmd/barnabas/internal/client"
 )
@@ -20,6 +21,7 @@ type consumer struct {
 	formatRecord func(b []byte, r *kgo.Record) []byte
 	out          *cli.Output
 	progress     *cli.Progress
+	decompressor *batches.Decompressor
 	printed      int
 	endOffsets   map[string]map[int32]int64 // with --exit: startup end offsets that are not reached yet
 	buf          []byte
@@ -69,7 +71,8 @@ func (c *consumer) runStandalone() error {
 
 func (c *consumer) fetchError(fetches kgo.Fetches) error {
 	for _, e := range fetches.Errors() {
-		if errors.Is(e.Err, context.Canceled) || errors.Is(e.Err, context.DeadlineExceeded) || c.discovery.handleDeletedTopic(e.Topic, e.Err) {
+		if errors.Is(e.Err, context.Canceled) || errors.Is(e.Err, context.DeadlineExceeded) || errors.Is(e.Err, batches.ErrBudget) ||
+			c.discovery.handleDeletedTopic(e.Topic, e.Err) {
 			continue
 		}
 		if group := cmp.Or(c.flags.group, c.flags.shareGroup); group != "" && e.Topic == "" {

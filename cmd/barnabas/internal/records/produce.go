@@ -30,6 +30,8 @@ With --input json, each line is an object such as {"key":"teapot","value":"10"}.
 value_base64, and may have key or key_base64, headers and timestamp. Its partition is used only with
 --keep-partitions, and its topic and offset never. Blank lines are skipped.
 
+Only the connection configs are read from --command-config. A warning names the others.
+
 For each line, the command prints TOPIC[PARTITION]@OFFSET, or with --output json an object that
 includes the line number. -q suppresses this.
 
@@ -162,6 +164,11 @@ func produce(p *cli.Program, f ProduceFlags, topic string) int {
 	if err != nil {
 		return p.FailUsage(producePath, err)
 	}
+	f.WarnIgnoredConfigs(
+		client.FlagConfig{Name: "acks", Flag: "--acks", Value: f.Acks},
+		client.FlagConfig{Name: "compression.type", Flag: "--compression", Value: f.Codec},
+		client.FlagConfig{Name: "linger.ms", Flag: "--linger", Value: fmt.Sprint(f.Linger.Milliseconds())},
+		client.FlagConfig{Name: "batch.size", Flag: "--batch-bytes", Value: fmt.Sprint(f.BatchBytes)})
 	headers, err := text.ParseHeaders(f.headers)
 	if err != nil {
 		return p.FailUsage(producePath, cli.Usagef("--header: %v", err))

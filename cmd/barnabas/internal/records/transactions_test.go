@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"barnabas/cmd/barnabas/internal/cli"
@@ -91,5 +92,47 @@ func TestRealIsolationLevelFromFile(t *testing.T) {
 		if got, _ := runCommand(t, b, c.code, "", "consume orders -e "+c.flag, "--command-config", file); got != c.want {
 			t.Errorf("%s %s: got %q, want %q", c.level, c.flag, got, c.want)
 		}
+	}
+}
+
+func TestRealIgnoredConfigsAreNamed(t *testing.T) {
+	b := brokertest.Start(t)
+	file := filepath.Join(t.TempDir(), "client.properties")
+	text := "acks=1\ngroup.id=billing\nauto.offset.reset=earliest\nsecurity.protocol=PLAINTEXT\nc2VjcmV0\n"
+	if err := os.WriteFile(file, []byte(text), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	for _, c := range [][2]string{
+		{"produce orders", "acks (use --acks), auto.offset.reset, group.id"},
+		{"produce orders --acks 1", "auto.offset.reset, group.id"},
+		{"consume orders -e", "acks, group.id (use --group)"},
+	} {
+		if _, got := runCommand(t, b, 0, "a", c[0], "--command-config", file); !strings.Contains(got, "no effect: "+c[1]+"\n") {
+			t.Errorf("%s: got %q, want a warning about %s", c[0], got, c[1])
+		}
+	}
+}
+
+// Offsets do not show how many records remain, so a trim that may not read must not guess.
+func TestRealTrimWithoutReadPermission(t *testing.T) {
+	b := brokertest.Start(t, "authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer",
+		"allow.everyone.if.no.acl.found=true")
+	runCommand(t, b, 0, "", "topic create orders -p 1")
+	runCommand(t, b, 0, "a\nb\nc\n", "produce orders")
+	c, err := kgo.NewClient(kgo.SeedBrokers(b.Address()))
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer c.Close()
+	acl := kadm.NewACLs().Topics("orders").ResourcePatternType(kadm.ACLPatternLiteral).Allow("User:*").AllowHosts("*").Operations(kadm.OpDelete)
+	if results, err := kadm.NewClient(c).CreateACLs(t.Context(), acl); err != nil || results[0].Err != nil {
+		t.Fatal(results, err)
+	}
+	if _, got := runCommand(t, b, 1, "", "topic trim orders --to -1 --yes"); !strings.Contains(got, "--count-offsets") {
+		t.Errorf("got %q, want the remedy", got)
+	}
+	got, _ := runCommand(t, b, 0, "", "topic trim orders --to -1 --yes --count-offsets --output json")
+	if !strings.Contains(got, `"start":0,"new_start":2`) {
+		t.Errorf("got %q, want a trim from 0 to 2", got)
 	}
 }

@@ -20,9 +20,12 @@ partition:
 
   end      the latest offset: delete all records
   N        offset N
-  -N       keep the last N committed records; this needs the Read permission
+  -N       keep the last N committed records
   @TIME    the first record at or after TIME: -1h (an hour ago; the @ is optional),
            2006-01-02 (UTC), 2006-01-02T15:04:05Z, or Unix milliseconds
+
+Counting records needs the Read permission. --count-offsets keeps N offsets instead, and needs none.
+Transaction markers, aborted records and compacted ones have offsets too, so it may keep no record.
 
 The command prints the changes and asks for confirmation; without a terminal it needs --yes.
 --dry-run only prints them. Disk space is freed in whole segments, after file.delete.delay.ms.
@@ -40,6 +43,7 @@ func prepareTrim(p *cli.Program, flags *pflag.FlagSet) func() int {
 	var f client.ClusterFlags
 	f.Register(p, flags)
 	to := flags.String("to", "", "new start `position`: end, N, -N or @TIME")
+	countsOffsets := flags.Bool("count-offsets", false, "with --to -N, keep N offsets instead of N records")
 	dryRun := flags.Bool("dry-run", false, "print the changes without applying them")
 	yes := flags.BoolP("yes", "y", false, "do not ask for confirmation")
 	return func() int {
@@ -56,7 +60,7 @@ func prepareTrim(p *cli.Program, flags *pflag.FlagSet) func() int {
 			return p.Fail(trimPath, err)
 		}
 		defer s.Close()
-		trims, err := planTrim(s, wanted, position)
+		trims, err := planTrim(s, wanted, position, *countsOffsets)
 		if err != nil {
 			return p.Fail(trimPath, err)
 		}
@@ -83,7 +87,7 @@ type partitionTrim struct {
 }
 
 // planTrim returns the partitions whose start offset would advance, sorted.
-func planTrim(s *client.Session, wanted map[string][]int32, to client.Position) ([]partitionTrim, error) {
+func planTrim(s *client.Session, wanted map[string][]int32, to client.Position, countsOffsets bool) ([]partitionTrim, error) {
 	partitions := make(map[string][]int32)
 	for topic, numbers := range wanted {
 		found, err := (&client.Selection{Topics: []string{topic}, Partitions: numbers}).ListPartitions(s)
@@ -98,9 +102,11 @@ func planTrim(s *client.Session, wanted map[string][]int32, to client.Position) 
 		return nil, err
 	}
 	// Counting only committed records keeps enough for consumers of both isolation levels.
-	keepsRecords := to.Kind == client.BeforeEnd && to.Value > 0
-	targets, err := (&client.Selection{From: to, ReadCommitted: keepsRecords}).ListRanges(s, partitions, discard)
-	if err != nil {
+	keepsRecords := to.Kind == client.BeforeEnd && to.Value > 0 && !countsOffsets
+	targets, err := (&client.Selection{From: to, ReadCommitted: keepsRecords, CountsOffsets: countsOffsets}).ListRanges(s, partitions, discard)
+	if errors.Is(err, client.ErrCannotCount) {
+		return nil, fmt.Errorf("%w; if the topic has neither transactions nor compaction, --count-offsets has the same result", err)
+	} else if err != nil {
 		return nil, errors.New(strings.ReplaceAll(err.Error(), "choose another with -o, or partitions with -p", "choose another with --to"))
 	}
 	var trims []partitionTrim

@@ -98,7 +98,7 @@ export function groupView(key) {
       return [
         stats(["State", stateBadge(g.state)], ["Protocol", g.protocol], ["Coordinator", `broker ${g.coordinator}`],
           ["Members", count(g.member_count)], ["Lag", records(g)], ["Time lag", seconds(g)]),
-        h("div.columns", {}, chart("Lag in records", g.lags, compact), chart("Age of the oldest unconsumed record", g.delays, duration)),
+        h("div.columns", {}, chart("Lag in offsets", g.lags, compact), chart("Age of the oldest unconsumed record", g.delays, duration)),
         card("Members", null, memberList.table(g.members ?? [], (m) => m.id, g.member_count ? "The members are unknown." : "The group has no members.", [
           { title: "Client", cell: (m) => name(m.client), order: (m) => m.client },
           { title: "Member ID", cell: (m) => name(m.id) },

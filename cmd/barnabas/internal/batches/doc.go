@@ -1,0 +1,3 @@
+// Package batches decodes fetched record batches in bounded memory, because a small batch can expand
+// to gigabytes. Fetched.Scan streams the records, and Decompressor limits a franz-go consumer.
+package batches
