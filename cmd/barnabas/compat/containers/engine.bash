@@ -11,7 +11,8 @@
 #   healthy NAME                       runs its health check
 #   stop NAME [SIGNAL]                 signals it; after SIGTERM, the exit code must be 0
 #
-# user=ID:GROUP, read_only=yes and volumes="PATH…" change how create sets a container up.
+# user=ID:GROUP, read_only=yes and volumes="[SOURCE:]PATH…" change how create sets a container up. A
+# source is a directory of the container too.
 # shellcheck shell=bash disable=SC2154 # work is the caller's
 
 declare -A dockerfiles=() images=() users=() addresses=() pids=()
@@ -114,7 +115,7 @@ enter() {
 			for path in data dev/shm; do mount --bind "$root/$path" "$root/$path"; done
 			mount -o remount,bind,ro "$root"
 		fi
-		[[ -e $root.read-only ]] || for path in $(<"$root.volumes"); do mount --bind "$root$path" "$root$path"; done
+		[[ -e $root.read-only ]] || for path in $(<"$root.volumes"); do mount --bind "$root${path%:*}" "$root${path#*:}"; done
 		mount -t proc proc "$root/proc"
 		for device in null urandom; do mount --bind "/dev/$device" "$root/dev/$device"; done
 		exec env -i "${@:2}"' - "$root" "${environment[@]}" \

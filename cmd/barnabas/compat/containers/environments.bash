@@ -15,6 +15,13 @@ denied() {
 	! kcat -L -m 0.5 -b "${@:2}" >/dev/null 2>&1 || fail "$1 serves a client with: ${*:3}"
 }
 
+# refused NAME MESSAGE [VARIABLE=…] checks that the drop-in image does not start.
+refused() {
+	local code=0
+	inside "$1" env "${@:3}" timeout 20 /etc/kafka/docker/run 2>"$work/output" || code=$?
+	[[ $code == 2 && $(<"$work/output") == *"$2"* ]] || fail "$1: exit code $code, want '$2': $(<"$work/output")"
+}
+
 no_delay=GROUP_INITIAL_REBALANCE_DELAY_MS=0
 
 read_only=yes create small small BARNABAS_$no_delay
@@ -57,12 +64,15 @@ stop apache-default
 create init kafka BARNABAS_$no_delay KAFKA_LOG_DIRS=/opt/kafka/data
 resolve init
 # shellcheck disable=SC2016 # the container's shell expands these
-start init bash -c '(sleep 1; exec /entrypoint.sh /run.sh) & b=--bootstrap-server=localhost:9092
+start init bash -c 'kafka-storage format -t MkU3OEVBNTcwNTJENDM2Qk -c /etc/kafka/kafka.properties 2>/tmp/notes
+	(sleep 1; exec /entrypoint.sh /run.sh) & b=--bootstrap-server=localhost:9092
 	set -eo pipefail
-	kafka-topics $b --create --topic stock --config retention.ms=-1
+	grep -q "c has no effect" /tmp/notes
+	if kafka-storage format --quiet || kafka-storage random-uuid -n; then exit 1; fi
+	kafka-topics $b --create -topic stock --partition 1 --config retention.ms=-1
 	cub kafka-ready -b localhost:9092 1 60
 	if cub kafka-ready -b localhost:9092 2 0 || kafka-topics $b --list --partitions 2; then exit 1; fi
-	kafka-cluster cluster-id $b | grep -E "^Cluster ID: .{22}$"
+	kafka-cluster cluster-id $b | grep -x "Cluster ID: MkU3OEVBNTcwNTJENDM2Qk"
 	kafka-topics $b --alter --topic stock --partitions 2
 	kafka-configs $b --alter --entity-type topics --entity-name stock --delete-config retention.ms \
 		--add-config "cleanup.policy=[compact,delete],segment.ms=60000"
@@ -85,15 +95,21 @@ echo "ok: init"
 # The data goes to the user's volume, whichever image the variables resemble.
 volumes=/bitnami create mounted kafka KAFKA_BROKER_ID=1
 create unmounted kafka KAFKA_CFG_NODE_ID=1
-for name in mounted:bitnami/kafka/data unmounted:var/lib/kafka/data; do
+anonymous=/tmp/$(printf %064d 0)/_data
+for name in parent named; do
+	volumes="/var/lib/kafka $anonymous:/var/lib/kafka/data" create "$name" kafka KAFKA_BROKER_ID=1
+	install -d -o 1000 "$work/$name$anonymous"
+done
+volumes=/var/lib/kafka create both kafka KAFKA_BROKER_ID=1
+for name in mounted:bitnami/kafka/data unmounted:var/lib/kafka/data parent:var/lib/kafka/records; do
 	up "${name%:*}" $((++port)) 9092
 	[[ -e $work/${name/://}/meta.properties ]] || fail "$name holds no data: $(<"$work/${name%:*}.log")"
 	stop "${name%:*}"
 done
 cp "$work"/{unmounted,mounted}/var/lib/kafka/data/meta.properties
-code=0
-inside mounted timeout 20 /etc/kafka/docker/run 2>"$work/output" || code=$?
-((code == 2)) && grep -q ambiguous "$work/output" || fail "two data directories: exit code $code: $(<"$work/output")"
+refused mounted ambiguous
+refused both ambiguous
+refused named 'anonymous volume' KAFKA_LOG_DIRS=/var/lib/kafka/data
 echo "ok: volumes"
 
 # Only advertised listeners; stores by file name; client certificates.
@@ -139,8 +155,15 @@ denied bitnami bitnami:9092 "${sasl[@]}" -Xsasl.{mechanism=SCRAM-SHA-512,passwor
 grep -qx cluster.id=abcdefghijklmnopqrstuv "$work/bitnami/bitnami/kafka/data/meta.properties" || fail "bitnami: wrong directory or cluster ID"
 stop bitnami
 
+# A custom entry point creates a user in ZooKeeper before it starts the broker.
+create early-user kafka KAFKA_CFG_$no_delay KAFKA_CFG_ZOOKEEPER_CONNECT=localhost:2181 \
+	KAFKA_CFG_ADVERTISED_LISTENERS=SASL_PLAINTEXT://localhost:$((++port))
+up early-user "$port" "$port" bash -ec 'kafka-configs.sh --zookeeper localhost:2181 --alter --entity-type users --entity-name shop \
+	--add-config "SCRAM-SHA-256=[password=kettle],SCRAM-SHA-512=[password=teapot]"; exec /entrypoint.sh /run.sh'
+round_trip early-user "localhost:$port" "${sasl[@]}" -Xsasl.{mechanism=SCRAM-SHA-512,password=teapot}
+denied early-user "localhost:$port" "${sasl[@]}" -Xsasl.{mechanism=SCRAM-SHA-256,password=teapot}
+stop early-user
+
 create restricted kafka KAFKA_CONFLUENT_AUTHORIZER_ACCESS_RULE_PROVIDERS=CONFLUENT
-code=0
-inside restricted timeout 20 /etc/kafka/docker/run 2>"$work/output" || code=$?
-((code == 2)) && grep -q 'restrict access' "$work/output" || fail "an unknown restriction: exit code $code: $(<"$work/output")"
+refused restricted 'restrict access'
 echo "ok: an unknown restriction stops the start"

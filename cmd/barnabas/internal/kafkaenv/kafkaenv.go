@@ -4,6 +4,8 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"os"
+	"path/filepath"
 	"slices"
 	"strings"
 
@@ -18,10 +20,19 @@ const (
 
 // Config is what the variables configure.
 type Config struct {
-	Pairs     []config.Pair // in increasing order of precedence
-	ClusterID string        // "" if none is given
-	Users     []config.User // SCRAM users to create
-	Warnings  []config.Warning
+	Pairs        []config.Pair // in increasing order of precedence
+	ClusterID    string        // "" if none is given
+	NewClusterID string        // applies only without ClusterID, and only to a new data directory
+	Users        []config.User // SCRAM users to create
+	Warnings     []config.Warning
+}
+
+// ClusterIDOf returns the cluster ID that a data directory must have, or "" for any.
+func (c Config) ClusterIDOf(dataDir string) string {
+	if _, err := os.Stat(filepath.Join(dataDir, "meta.properties")); c.ClusterID == "" && errors.Is(err, os.ErrNotExist) {
+		return c.NewClusterID
+	}
+	return c.ClusterID
 }
 
 // Machine describes where the broker runs.
@@ -59,6 +70,7 @@ func Read(m Machine, file []config.Pair) (Config, error) {
 	r.readConfigs()
 	r.completeListeners()
 	r.readStores()
+	r.readFormatOptions()
 	r.readUsers()
 	if slices.ContainsFunc(r.Users, func(u config.User) bool { return config.HasPlaceholder(u.Password, nil) }) {
 		r.errs = append(r.errs, errors.New("the password of a SCRAM user contains a config provider placeholder, which is resolved only in configs"))

@@ -3,7 +3,6 @@ package kafkaenv
 import (
 	"cmp"
 	"fmt"
-	"os"
 	"slices"
 	"strings"
 
@@ -13,8 +12,10 @@ import (
 const (
 	usersVariable     = "KAFKA_CLIENT_USERS"
 	passwordsVariable = "KAFKA_CLIENT_PASSWORDS"
-	formatUsersFile   = "/etc/kafka/scram-users" // NAME,PASSWORD lines from the image's kafka-storage format
-	plainModule       = "org.apache.kafka.common.security.plain.PlainLoginModule"
+	// The image's stand-in for kafka-storage format passes on its options in these variables.
+	formatUsersVariable = "KAFKA_FORMAT_USERS" // MECHANISM,NAME,PASSWORD lines
+	formatIDVariable    = "KAFKA_FORMAT_CLUSTER_ID"
+	plainModule         = "org.apache.kafka.common.security.plain.PlainLoginModule"
 )
 
 // readUsers consumes Bitnami's variables for SASL users. That image has well-known default
@@ -34,7 +35,6 @@ func (r *reader) readUsers() {
 	for i, name := range names {
 		clients = append(clients, config.User{Name: name, Password: passwords[i]})
 	}
-	clients = append(clients, r.readFormatUsers()...)
 	if r.isBitnami {
 		r.setDefault("sasl.enabled.mechanisms", "PLAIN,SCRAM-SHA-256,SCRAM-SHA-512", bitnamiPrefix+"SASL_ENABLED_MECHANISMS")
 	}
@@ -51,18 +51,18 @@ func (r *reader) readUsers() {
 	}
 }
 
-// readFormatUsers returns the users that were given to kafka-storage format with --add-scram.
-func (r *reader) readFormatUsers() (users []config.User) {
-	path := r.Root + formatUsersFile
-	if _, err := os.Stat(path); err != nil {
-		return nil
-	}
-	for line := range strings.SplitSeq(r.readFile(path, "kafka-storage format --add-scram"), "\n") {
-		if name, password, found := strings.Cut(line, ","); found {
-			users = append(users, config.User{Name: name, Password: password})
+// readFormatOptions consumes the SCRAM users and the cluster ID that were given to kafka-storage.
+func (r *reader) readFormatOptions() {
+	for line := range strings.SplitSeq(r.takeSecret(formatUsersVariable), "\n") {
+		if fields := strings.SplitN(line, ",", 3); len(fields) == 3 {
+			r.Users = append(r.Users, config.User{Mechanism: fields[0], Name: fields[1], Password: fields[2]})
 		}
 	}
-	return users
+	r.NewClusterID = r.takeSecret(formatIDVariable)
+	if r.ClusterID != "" && r.NewClusterID != "" && r.ClusterID != r.NewClusterID {
+		r.Warnings = append(r.Warnings, config.Warning(fmt.Sprintf(
+			"the cluster ID %q of kafka-storage format has no effect, because a variable sets %q", r.NewClusterID, r.ClusterID)))
+	}
 }
 
 // nodeUser is the user as which nodes authenticate to each other on a listener.

@@ -180,7 +180,8 @@ func (p *launcher) runProcess(
 	defer health.close()
 	base := BrokerSpec{
 		version: cli.Version(info, p.HasMutants), Faults: set, health: health, noSync: f.dev,
-		clusterID: f.fromKafkaEnv.ClusterID, declared: server.Declared{Topics: f.topics, Users: f.fromKafkaEnv.Users},
+		clusterID: f.fromKafkaEnv.ClusterIDOf(settings.DataDir()),
+		declared:  server.Declared{Topics: f.topics, Users: f.fromKafkaEnv.Users},
 	}
 	if err := serve(log, base, stopped); err != nil {
 		return log.fail(startPath, err)
