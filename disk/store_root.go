@@ -3,6 +3,7 @@ package disk
 import (
 	"errors"
 	"fmt"
+	"io"
 	"io/fs"
 	"os"
 	"path/filepath"
@@ -72,7 +73,12 @@ func (s *Store) wasUsed() (bool, error) {
 	if s.sawMarker.Load() || s.options.DataDir == "" {
 		return s.sawMarker.Load(), nil
 	}
-	text, err := os.ReadFile(filepath.Join(s.options.DataDir, StoreRecordFile))
+	var text []byte
+	file, err := os.Open(filepath.Join(s.options.DataDir, StoreRecordFile))
+	if err == nil {
+		defer file.Close()
+		text, err = io.ReadAll(io.LimitReader(file, int64(len(s.options.Root))+2)) // enough to tell a longer path
+	}
 	if err != nil && !isMissing(err) {
 		return false, err
 	}

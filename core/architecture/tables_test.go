@@ -83,6 +83,9 @@ var top = map[string][]string{
 	"net/objectstore": {"core/config", "core/env", "core/task", "disk"},
 	"net/s3/s3test":   {"core/env", "disk"},
 
+	// Campaigns read their files through the size limits of textfile.
+	"sim/campaign": {"core/...", "linearizability/...", "fuzz/...", "net/fault", "net/textfile"},
+
 	// A simulated cluster for users' Go tests. One of its tests also runs against a real broker.
 	"sim/clustertest": {"core/...", "net/fault", "net/brokertest"},
 }

@@ -18,6 +18,8 @@ import (
 	"path/filepath"
 	"slices"
 	"time"
+
+	"barnabas/net/textfile"
 )
 
 // SelfSigned is a generated CA and a broker certificate signed by it, for evaluation and
@@ -58,7 +60,8 @@ func (t SelfSigned) Ensure(hosts []string, now time.Time) (made time.Duration, e
 	if err != nil {
 		return 0, err
 	}
-	if old, err := tls.LoadX509KeyPair(t.KeyStoreFile, t.KeyStoreFile); err == nil && isReusable(old.Leaf, authority, hosts, now) {
+	store, _ := textfile.ReadBytes(t.KeyStoreFile, textfile.MaxBytes) // an unreadable store is replaced
+	if old, err := tls.X509KeyPair(store, store); err == nil && isReusable(old.Leaf, authority, hosts, now) {
 		return 0, nil
 	}
 	own, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
@@ -117,11 +120,11 @@ func (t SelfSigned) ensureCA(now time.Time) (*x509.Certificate, crypto.Signer, e
 }
 
 func (t SelfSigned) readCA() (*x509.Certificate, crypto.Signer, error) {
-	certificate, err := os.ReadFile(t.CAFile)
+	certificate, err := textfile.ReadBytes(t.CAFile, textfile.MaxBytes)
 	if err != nil {
 		return nil, nil, err
 	}
-	key, err := os.ReadFile(t.caKeyFile)
+	key, err := textfile.ReadBytes(t.caKeyFile, textfile.MaxBytes)
 	if err != nil {
 		return nil, nil, err
 	}

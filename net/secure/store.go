@@ -222,7 +222,7 @@ func readFile(path string) ([]byte, error) {
 	case info.Size() > storeBytesMax:
 		return nil, fmt.Errorf("it has %d bytes; the limit for a store is %d", info.Size(), storeBytesMax)
 	}
-	content, err := os.ReadFile(path)
+	content, err := textfile.ReadBytes(path, storeBytesMax)
 	if err == nil && len(bytes.TrimSpace(content)) == 0 {
 		err = errors.New("the file is empty")
 	}

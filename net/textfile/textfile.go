@@ -1,6 +1,6 @@
 // Package textfile decodes the text files that users save: configs, passwords, tokens, PEM, JWKS,
 // plans and histories. It accepts UTF-8 and UTF-16, with or without a byte-order mark, and ISO
-// 8859-1.
+// 8859-1. Its readers also enforce the size limits of input files.
 package textfile
 
 import (
@@ -9,7 +9,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"os"
 	"strings"
 	"unicode/utf16"
 	"unicode/utf8"
@@ -67,33 +66,8 @@ func decodeBytes(file []byte) string {
 	return b.String()
 }
 
-const (
-	// MaxBytes limits a config, a password file or another file that is written by hand.
-	MaxBytes = 16 << 20
-	// maxUTF16Bytes limits a UTF-16 stream, which is decoded in memory.
-	maxUTF16Bytes = 256 << 20
-)
-
-// ReadBytes is os.ReadFile with a size limit, which also applies to pipes and devices.
-func ReadBytes(path string, limit int64) ([]byte, error) {
-	f, err := os.Open(path)
-	if err != nil {
-		return nil, err
-	}
-	defer f.Close()
-	if info, err := f.Stat(); err == nil && info.Size() > limit {
-		return nil, fmt.Errorf("%s has %d bytes; the limit is %d", path, info.Size(), limit)
-	}
-	return readAll(f, path, limit)
-}
-
-func readAll(r io.Reader, name string, limit int64) ([]byte, error) {
-	file, err := io.ReadAll(io.LimitReader(r, limit+1))
-	if int64(len(file)) > limit {
-		return nil, fmt.Errorf("%s exceeds the limit of %d bytes", name, limit)
-	}
-	return file, err
-}
+// maxUTF16Bytes limits a UTF-16 stream, which is decoded in memory.
+const maxUTF16Bytes = 256 << 20
 
 // Read reads and decodes a file of at most MaxBytes.
 func Read(path string) (string, error) {
@@ -123,7 +97,7 @@ func NewReader(r io.Reader) (*bufio.Reader, error) {
 	in := bufio.NewReader(r)
 	start, _ := in.Peek(2) // a read error is returned by the caller's next read
 	if utf16Order(start) != nil {
-		file, err := readAll(in, "the UTF-16 text", maxUTF16Bytes)
+		file, err := io.ReadAll(Limit(in, "the UTF-16 text", maxUTF16Bytes))
 		if err != nil {
 			return nil, err
 		}

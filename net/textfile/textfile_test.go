@@ -63,7 +63,7 @@ func TestReadRejectsLargeFiles(t *testing.T) {
 	if file, err := ReadBytes(path, MaxBytes+1); err != nil || len(file) != MaxBytes+1 {
 		t.Errorf("a file at the limit: got %d bytes and %v", len(file), err)
 	}
-	if _, err := readAll(strings.NewReader("abc"), "pipe", 2); err == nil {
+	if _, err := io.ReadAll(Limit(strings.NewReader("abc"), "pipe", 2)); err == nil {
 		t.Error("a stream past the limit is accepted")
 	}
 }

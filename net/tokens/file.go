@@ -48,12 +48,9 @@ func ReadFile(address string) (string, error) {
 }
 
 func readLimited(r io.Reader) (string, error) {
-	content, err := io.ReadAll(io.LimitReader(r, bytesMax+1))
+	content, err := io.ReadAll(textfile.Limit(r, "it", bytesMax))
 	if err != nil {
 		return "", err
-	}
-	if len(content) > bytesMax {
-		return "", fmt.Errorf("it exceeds the limit of %d bytes", bytesMax)
 	}
 	return textfile.Decode(content)
 }

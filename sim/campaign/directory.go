@@ -10,6 +10,7 @@ import (
 	"strings"
 	"time"
 
+	"barnabas/net/textfile"
 	"barnabas/sim"
 )
 
@@ -138,7 +139,7 @@ func (d *directory) lockShard(shard Shard) (*os.File, error) {
 		}
 		lock, err := lockFile(filepath.Join(dir, entry.Name()), false)
 		if errors.Is(err, errLocked) {
-			pid, _ := os.ReadFile(filepath.Join(dir, entry.Name()))
+			pid, _ := textfile.ReadBytes(filepath.Join(dir, entry.Name()), textfile.MaxBytes)
 			return nil, fmt.Errorf("%s is in use: process %s is running shard %v, which shares seeds with shard %v",
 				d.path, printable(strings.TrimSpace(string(pid))), other, shard)
 		} else if err != nil {
@@ -200,8 +201,11 @@ func (d *directory) readShards() (states []shardState, err error) {
 	return states, err
 }
 
+// maxFileBytes limits a file of a campaign directory.
+const maxFileBytes = 256 << 20
+
 func readJSON(path string, value any, remedy string) error {
-	content, err := os.ReadFile(path)
+	content, err := textfile.ReadBytes(path, maxFileBytes)
 	if err != nil {
 		return err
 	}

@@ -5,11 +5,11 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
-	"os"
 	"path/filepath"
 	"regexp"
 	"time"
 
+	"barnabas/net/textfile"
 	"barnabas/sim/plan"
 	"barnabas/sim/shrink"
 )
@@ -117,7 +117,7 @@ func (b *exampleBuilder) build(shouldShrink bool) error {
 // ending, or if generating it is what fails.
 func (b *exampleBuilder) loadPlan() error {
 	path := filepath.Join(b.Dir, planFile)
-	if saved, err := os.ReadFile(path); err == nil && b.Size.Bytes > 0 {
+	if saved, err := textfile.ReadBytes(path, plan.MaxBytes); err == nil && b.Size.Bytes > 0 {
 		if b.plan, err = plan.Parse(string(saved)); err != nil {
 			return fmt.Errorf("%s: %w; delete its directory, and the campaign writes it again", path, err)
 		}

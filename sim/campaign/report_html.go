@@ -7,11 +7,12 @@ import (
 	"html/template"
 	"io"
 	"maps"
-	"os"
 	"path/filepath"
 	"slices"
 	"strings"
 	"time"
+
+	"barnabas/net/textfile"
 )
 
 //go:embed report.html
@@ -40,8 +41,8 @@ type htmlFinding struct {
 // htmlFindings returns the findings with as many of their files as fit into room bytes.
 func (r *Report) htmlFindings(room int) (findings []htmlFinding) {
 	embed := func(e *Example, name string) string {
-		content, err := os.ReadFile(filepath.Join(e.Dir, name))
-		if err != nil || len(content) > min(room, maxEmbeddedFileBytes) {
+		content, err := textfile.ReadBytes(filepath.Join(e.Dir, name), int64(min(room, maxEmbeddedFileBytes)))
+		if err != nil {
 			return "" // the report still names the file
 		}
 		room -= len(content)

@@ -45,11 +45,19 @@ func (r *Report) checkComplete(m *merger) {
 	}
 }
 
+// maxLostBlocks bounds the blocks that findLostBlocks lists. A corrupt shard file may claim any number.
+const maxLostBlocks = 100_000
+
 // findLostBlocks adds the blocks that a shard completed, but that no directory contains.
 func (r *Report) findLostBlocks(m *merger) {
 	lost := map[uint64]bool{}
-	for shard, state := range m.shards {
-		for number := shard.Index; number < state.NextBlock; number += shard.Count {
+	byName := func(a, b Shard) int { return strings.Compare(a.String(), b.String()) }
+	for _, shard := range slices.SortedFunc(maps.Keys(m.shards), byName) {
+		for number := shard.Index; number < m.shards[shard].NextBlock; number += shard.Count {
+			if len(lost) == maxLostBlocks {
+				r.addIncomplete("at least %d blocks are missing; the list ends at block %d of shard %v", maxLostBlocks, number, shard)
+				break
+			}
 			if !m.complete[number] {
 				lost[number] = true
 			}

@@ -107,6 +107,11 @@ func TestTimeLimitCountsAllInvocations(t *testing.T) {
 		t.Fatal(err)
 	}
 	wantText(t, mustLoad(t, nil, c.Dir).Incomplete, "missing blocks: 0-1 (seeds 1-200)")
+	state.NextBlock = 1 << 60
+	if err := writeJSON(path, state); err != nil {
+		t.Fatal(err)
+	}
+	wantText(t, mustLoad(t, nil, c.Dir).Incomplete, "at least 100000 blocks are missing", "missing blocks: 0-99999 ")
 }
 
 func TestWorkerFailuresAreFindings(t *testing.T) {

@@ -142,7 +142,7 @@ func (f *passwordFlags) readPassword(p *cli.Program) (string, error) {
 		text, err = promptPassword(p)
 	case f.file == "-":
 		var in *bufio.Reader
-		if in, err = textfile.NewReader(p.Stdin); err == nil {
+		if in, err = textfile.NewReader(textfile.Limit(p.Stdin, "stdin", textfile.MaxBytes)); err == nil {
 			text, err = in.ReadString('\n')
 		}
 		if errors.Is(err, io.EOF) {
@@ -221,7 +221,7 @@ func createSecretFile(path string, text []byte) error {
 // clientProperties returns this command's connection settings with the user's credentials.
 func (f *passwordFlags) clientProperties(name, password string) ([]byte, error) {
 	if _, err := os.Lstat(f.out); err == nil {
-		old, err := os.ReadFile(f.out)
+		old, err := textfile.ReadBytes(f.out, textfile.MaxBytes)
 		if err != nil || !bytes.HasPrefix(old, []byte(userFileHeader)) {
 			return nil, fmt.Errorf("%s exists and was not written by this command; move it, or choose another file with --out", f.out)
 		}

@@ -15,6 +15,8 @@ import (
 	"time"
 
 	"golang.org/x/term"
+
+	"barnabas/net/textfile"
 )
 
 // Exit codes.
@@ -105,7 +107,7 @@ func (p *Program) Confirm(yes bool, question string) error {
 		return Usagef("cannot ask for confirmation without a terminal; add --yes to %s", strings.TrimSuffix(question, "?"))
 	}
 	fmt.Fprintf(p.Stderr, "%s type yes: ", question)
-	line, err := bufio.NewReader(p.Stdin).ReadString('\n')
+	line, err := bufio.NewReader(textfile.Limit(p.Stdin, "stdin", textfile.MaxBytes)).ReadString('\n')
 	if err != nil && !errors.Is(err, io.EOF) {
 		return err
 	}

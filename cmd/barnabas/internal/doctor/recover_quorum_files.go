@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"math"
 	"os"
 	"path/filepath"
 
@@ -15,6 +16,7 @@ import (
 	"barnabas/core/task"
 	"barnabas/disk"
 	"barnabas/net/host"
+	"barnabas/net/textfile"
 )
 
 // readSurvivor reads the metadata of a stopped node without changing its directory.
@@ -104,8 +106,9 @@ func archiveSurvivor(w *tar.Writer, prefix, dir string, s *quorum.Survivor) erro
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return err
 	}
+	const maxSegmentBytes = math.MaxInt32
 	for _, entry := range entries {
-		content, err := os.ReadFile(filepath.Join(dir, quorum.LogName, entry.Name()))
+		content, err := textfile.ReadBytes(filepath.Join(dir, quorum.LogName, entry.Name()), maxSegmentBytes)
 		if err != nil && s.Err == nil { // otherwise the plan has reported the log as unreadable
 			return err
 		}

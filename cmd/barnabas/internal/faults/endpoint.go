@@ -12,6 +12,8 @@ import (
 	"slices"
 	"strings"
 	"syscall"
+
+	"barnabas/net/textfile"
 )
 
 // EndpointDir returns the directory in which the user's brokers publish their endpoint files.
@@ -34,7 +36,7 @@ func FindEndpoints(dir string) ([]Endpoint, error) {
 	}
 	var all []Endpoint
 	for _, file := range files {
-		text, err := os.ReadFile(file)
+		text, err := textfile.ReadBytes(file, textfile.MaxBytes)
 		if errors.Is(err, os.ErrNotExist) {
 			continue // the broker has just exited
 		}
@@ -81,7 +83,7 @@ func (p Endpoint) Request(method string, body, into any) error {
 		return err
 	}
 	defer response.Body.Close()
-	text, err := io.ReadAll(response.Body)
+	text, err := io.ReadAll(textfile.Limit(response.Body, "the response", textfile.MaxBytes))
 	if err != nil {
 		return err
 	}

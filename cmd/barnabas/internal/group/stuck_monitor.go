@@ -19,6 +19,9 @@ import (
 // monitorTimeout bounds a request to a broker's metrics endpoint.
 const monitorTimeout = 10 * time.Second
 
+// maxMonitorBytes limits its response.
+const maxMonitorBytes = 256 << 20
+
 // monitorClient queries brokers at their metrics.listen addresses.
 type monitorClient struct {
 	security client.Security // provides the trusted CAs; without TLS, the system's are used
@@ -84,7 +87,7 @@ func (a *monitorClient) sharePartitions(address, group string) (all []monitor.Sh
 	case response.StatusCode != http.StatusOK:
 		return nil, fmt.Errorf("%s responded with %s", address, response.Status)
 	}
-	for lines := json.NewDecoder(response.Body); ; {
+	for lines := json.NewDecoder(textfile.Limit(response.Body, "the response", maxMonitorBytes)); ; {
 		var q monitor.SharePartition
 		if err := lines.Decode(&q); errors.Is(err, io.EOF) {
 			return all, nil

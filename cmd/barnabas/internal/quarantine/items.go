@@ -10,6 +10,7 @@ import (
 	"barnabas/cmd/barnabas/internal/cli"
 	"barnabas/core/config"
 	"barnabas/core/storage"
+	"barnabas/net/textfile"
 )
 
 // item is something that was set aside, with the paths of the files that hold its records.
@@ -38,7 +39,7 @@ func readItem(dir, name string) (item, error) {
 		q.Bytes, q.files = info.Size(), []string{path}
 		return q, nil
 	}
-	metadata, _ := os.ReadFile(filepath.Join(path, "partition.metadata")) // the records are readable without it
+	metadata, _ := textfile.ReadBytes(filepath.Join(path, "partition.metadata"), textfile.MaxBytes) // the records are readable without it
 	q.Identify(metadata)
 	entries, err := os.ReadDir(path)
 	for _, entry := range entries {

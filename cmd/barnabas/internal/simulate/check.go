@@ -120,8 +120,11 @@ func (p *runner) readHistory(path string) (*linearizability.History, error) {
 	return decodeHistory(file)
 }
 
+// maxHistoryBytes limits a history, which is checked in memory.
+const maxHistoryBytes = 4 << 30
+
 func decodeHistory(r io.Reader) (*linearizability.History, error) {
-	text, err := textfile.NewReader(r)
+	text, err := textfile.NewReader(textfile.Limit(r, "the history", maxHistoryBytes))
 	if err != nil {
 		return nil, err
 	}

@@ -6,11 +6,13 @@ import (
 	"os"
 	"runtime/debug"
 	"strings"
+
+	"barnabas/net/textfile"
 )
 
 // rewriteFile replaces the content of the --write file with the result of change.
 func rewriteFile(path string, change func(string) (string, error)) error {
-	text, err := os.ReadFile(path)
+	text, err := textfile.ReadBytes(path, textfile.MaxBytes)
 	if err != nil {
 		return fmt.Errorf("could not read the --write file: %w", err)
 	}

@@ -11,6 +11,7 @@ import (
 
 	"barnabas/core/config"
 	"barnabas/disk"
+	"barnabas/net/textfile"
 )
 
 // clusterFileName is the file that marks the data directory of an in-process cluster. It is written
@@ -57,7 +58,7 @@ func openClusterDir(dir string, brokers int) (ClusterDir, error) {
 func ReadClusterDir(dir string) (ClusterDir, error) {
 	c := ClusterDir{path: dir}
 	name := filepath.Join(dir, clusterFileName)
-	text, err := os.ReadFile(name)
+	text, err := textfile.ReadBytes(name, textfile.MaxBytes)
 	if err != nil {
 		return c, err
 	}

@@ -16,6 +16,7 @@ import (
 
 	"barnabas/cmd/barnabas/internal/cli"
 	"barnabas/cmd/barnabas/internal/monitor"
+	"barnabas/net/textfile"
 )
 
 // A container's health check cannot use the Kafka listeners or /readyz, whose addresses and
@@ -59,7 +60,7 @@ func queryHealth(socket string) error {
 	}
 	defer conn.Close()
 	_ = conn.SetDeadline(time.Now().Add(healthTimeout))
-	response, err := io.ReadAll(conn)
+	response, err := io.ReadAll(textfile.Limit(conn, "the response", textfile.MaxBytes))
 	switch line := strings.TrimSpace(string(response)); {
 	case err != nil || line == "":
 		return fmt.Errorf("the broker did not respond within %v", healthTimeout)

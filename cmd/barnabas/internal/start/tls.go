@@ -194,7 +194,7 @@ func (t *devTLS) writeClientFile(log *logger, addresses []string) {
 	var caPEM []byte
 	var err error
 	if len(t.hosts) > 0 {
-		caPEM, err = os.ReadFile(t.CAFile)
+		caPEM, err = textfile.ReadBytes(t.CAFile, textfile.MaxBytes)
 	}
 	if err == nil {
 		err = replaceClientFile(clientFileName, t.clientProperties(addresses, string(caPEM)))
@@ -208,7 +208,7 @@ func (t *devTLS) writeClientFile(log *logger, addresses []string) {
 
 // replaceClientFile writes the file, unless one exists that an earlier start did not write.
 func replaceClientFile(path, text string) error {
-	old, err := os.ReadFile(path)
+	old, err := textfile.ReadBytes(path, textfile.MaxBytes)
 	switch {
 	case err == nil && !bytes.HasPrefix(old, []byte(clientFileHeader)):
 		return fmt.Errorf("%s exists and was not written by barnabas start; move it", path)
