@@ -68,6 +68,7 @@ func Read(m Machine, file []config.Pair) (Config, error) {
 		}
 	}
 	r.readConfigs()
+	r.readAddressConfigs()
 	r.completeListeners()
 	r.readStores()
 	r.readFormatOptions()

@@ -57,6 +57,11 @@ func TestRead(t *testing.T) {
 			"advertised only", "KAFKA_ADVERTISED_LISTENERS=A://[::1]:1,B://:2",
 			"advertised.listeners=A://[::1]:1,B://:2\nlisteners=A://:1,B://:2\nadvertised.listeners=A://[::1]:1,B://box:2",
 		},
+		{"old host name", "KAFKA_CFG_ADVERTISED_HOST_NAME=a", "listeners=PLAINTEXT://:9092\nadvertised.listeners=PLAINTEXT://a:9092"},
+		{
+			"old ports", "KAFKA_PORT=1 KAFKA_ADVERTISED_PORT=2",
+			"listeners=PLAINTEXT://:1\nadvertised.listeners=PLAINTEXT://:2\nadvertised.listeners=PLAINTEXT://box:2",
+		},
 		{
 			"unknown", "KAFKA_NUM_PARTITION=1 KAFKA_CONFLUENT_METRICS_REPORTER_SSL_KEY=a KAFKA_SECURITY_PROTOCOL=SSL",
 			"unknown environment variables that have no effect: KAFKA_CONFLUENT_METRICS_REPORTER_SSL_KEY, " +
@@ -100,19 +105,18 @@ func TestRead(t *testing.T) {
 
 func TestReadRejects(t *testing.T) {
 	for variables, want := range map[string]string{
-		"KAFKA_CONFLUENT_AUTHORIZER_ACCESS_RULE_PROVIDERS=x":               "may be meant to restrict access",
-		"KAFKA_CFG_SSL_CLIENT_AUHT=x":                                      "(did you mean ssl.client.auth?) is unknown",
-		"KAFKA_LISTENERS=SSL://:1 KAFKA_TLS_CLIENT_AUTH=x":                 "KAFKA_TLS_CLIENT_AUTH",
-		"KAFKA_ADVERTISED_HOST_NAME=a":                                     "use KAFKA_ADVERTISED_LISTENERS",
-		"KAFKA_LISTENERS=SSL://:1 KAFKA_SSL_KEY_CREDENTIALS=missing":       "KAFKA_SSL_KEY_CREDENTIALS: ",
-		"KAFKA_CFG_LISTENERS=SASL_PLAINTEXT://:1 KAFKA_CLIENT_PASSWORDS=x": "KAFKA_CLIENT_USERS has 0 entries",
-		"KAFKA_AUTHORISER_CLASS_NAME=x":                                    "(did you mean authorizer.class.name?) is unknown",
-		"KAFKA_CFG_SLL_CLIENT_AUHT=x":                                      "may be meant to restrict access",
-		"KAFKA_SUPPER_USERS=x":                                             "may be meant to restrict access",
-		"KAFKA_CREATE_TOPIC_POLICY_CLASS=x":                                "may be meant to restrict access",
-		"KAFKA_AUTHORISATION_ENABLED=x":                                    "may be meant to restrict access",
+		"KAFKA_CONFLUENT_AUTHORIZER_ACCESS_RULE_PROVIDERS=x":                                             "may be meant to restrict access",
+		"KAFKA_CFG_SSL_CLIENT_AUHT=x":                                                                    "(did you mean ssl.client.auth?) is unknown",
+		"KAFKA_LISTENERS=SSL://:1 KAFKA_TLS_CLIENT_AUTH=x":                                               "KAFKA_TLS_CLIENT_AUTH",
+		"KAFKA_LISTENERS=SSL://:1 KAFKA_SSL_KEY_CREDENTIALS=missing":                                     "KAFKA_SSL_KEY_CREDENTIALS: ",
+		"KAFKA_CFG_LISTENERS=SASL_PLAINTEXT://:1 KAFKA_CLIENT_PASSWORDS=x":                               "KAFKA_CLIENT_USERS has 0 entries",
+		"KAFKA_AUTHORISER_CLASS_NAME=x":                                                                  "(did you mean authorizer.class.name?) is unknown",
+		"KAFKA_CFG_SLL_CLIENT_AUHT=x":                                                                    "may be meant to restrict access",
+		"KAFKA_SUPPER_USERS=x":                                                                           "may be meant to restrict access",
+		"KAFKA_CREATE_TOPIC_POLICY_CLASS=x":                                                              "may be meant to restrict access",
+		"KAFKA_AUTHORISATION_ENABLED=x":                                                                  "may be meant to restrict access",
 		"KAFKA_CFG_LISTENERS=SASL_PLAINTEXT://:1 KAFKA_CLIENT_USERS=a KAFKA_CLIENT_PASSWORDS=${vault:a}": "placeholder",
-		"KAFKA_CONTROLLER_PASSWORD=x": "set both KAFKA_CONTROLLER_USER and",
+		"KAFKA_CONTROLLER_PASSWORD=x":                                                                    "set both KAFKA_CONTROLLER_USER and",
 	} {
 		_, err := Read(Machine{Environ: strings.Fields(variables), Root: t.TempDir()}, nil)
 		if err == nil || !strings.Contains(err.Error(), want) {

@@ -1,11 +1,37 @@
 package kafkaenv
 
 import (
+	"cmp"
+	"maps"
+	"net"
 	"slices"
 	"strings"
 
 	"barnabas/core/config"
 )
+
+// addressConfigs set the address of old brokers, which had no listeners config.
+var addressConfigs = []string{"advertised.host.name", "advertised.port", "host.name", "port"}
+
+// readAddressConfigs converts addressConfigs to a plaintext listener, unless listeners are given.
+func (r *reader) readAddressConfigs() {
+	if r.value("listeners") != "" || r.value("advertised.listeners") != "" {
+		return
+	}
+	old, origin := make(map[string]string), ""
+	for _, variable := range slices.Sorted(maps.Keys(r.unread)) {
+		if name := configName(variable); slices.Contains(addressConfigs, name) && r.unread[variable] != "" {
+			old[name], origin = strings.TrimSpace(r.take(variable)), variable
+		}
+	}
+	if origin == "" {
+		return
+	}
+	host, port := old["host.name"], cmp.Or(old["port"], "9092")
+	r.set("listeners", "PLAINTEXT://"+net.JoinHostPort(host, port), origin)
+	host, port = cmp.Or(old["advertised.host.name"], host), cmp.Or(old["advertised.port"], port)
+	r.set("advertised.listeners", "PLAINTEXT://"+net.JoinHostPort(host, port), origin)
+}
 
 // completeListeners applies two rules of the images and of Kafka: without listeners, the broker
 // binds the advertised ports on all interfaces, and an empty advertised host is the machine's name.

@@ -24,9 +24,6 @@ var clientPrefixes = []string{
 	"rest.", "schema.registry.", "security.protocol", "sasl.mechanism", "sasl.username", "sasl.password",
 }
 
-// addressConfigs set the address of old brokers, which had no listeners config.
-var addressConfigs = []string{"advertised.host.name", "advertised.port", "host.name", "port"}
-
 // isAccessWord reports whether a word is one of accessWords, or a misspelling of a long one.
 func isAccessWord(word string) bool {
 	_, isNear := config.Near(word, accessWords)
@@ -41,7 +38,7 @@ func mayRestrictAccess(name, nearest string) bool {
 }
 
 // reportUnread warns of the remaining variables, and rejects those whose loss would leave the
-// broker open or unreachable.
+// broker open.
 func (r *reader) reportUnread() {
 	var known, ignored []string
 	for _, row := range config.Rows() {
@@ -59,8 +56,6 @@ func (r *reader) reportUnread() {
 		case r.unread[variable] == "":
 		case mayRestrictAccess(name, nearest):
 			r.errs = append(r.errs, fmt.Errorf("%s is unknown and may be meant to restrict access; correct or remove it", shown))
-		case slices.Contains(addressConfigs, name) && r.value("listeners") == "":
-			r.errs = append(r.errs, fmt.Errorf("%s is no longer a Kafka config; use KAFKA_ADVERTISED_LISTENERS=PLAINTEXT://HOST:PORT", variable))
 		default:
 			ignored = append(ignored, shown)
 		}
