@@ -204,6 +204,7 @@ const (
 // DescribeNoLeader explains why this node has not found a leader.
 func (q *Quorum) DescribeNoLeader() string {
 	text := "no leader of the metadata quorum found yet"
+	isRejected, isReached := false, false
 	for _, p := range q.peers {
 		if p.voter.ID == raft.NoVoter && q.node.IsVoter() {
 			continue
@@ -217,6 +218,11 @@ func (q *Quorum) DescribeNoLeader() string {
 		} else {
 			text += "reached"
 		}
+		isRejected, isReached = isRejected || errors.Is(p.lastErr, errOtherCluster), isReached || p.lastErr == nil
+	}
+	if isRejected && !isReached {
+		text += "; if all other nodes are healthy and have the cluster's records, cluster.id in this node's meta.properties " +
+			"may be corrupt: correct it, or give this node an empty directory"
 	}
 	if q.node.State().IsNewVoter {
 		text += "; this node's data directory is new: it votes once all nodes of a new cluster are running, or once it has replicated the metadata from a leader"

@@ -149,7 +149,7 @@ func Open(t *task.Task, e env.Env, o Options) (*Directory, error) {
 	d.recovery.active = true
 	if left.leftByKafka() {
 		if err := d.importFromKafka(t, left); err != nil {
-			return nil, err
+			return nil, d.explainImportError(err)
 		}
 	}
 	o.Journal.Existing = !fresh && !left.leftByKafka()

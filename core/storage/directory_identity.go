@@ -55,6 +55,9 @@ func openIdentity(t *task.Task, e env.Env, o Options) (id Identity, version int,
 	case o.ClusterID != "" && id.ClusterID != o.ClusterID:
 		err = fmt.Errorf("%s: the directory belongs to cluster %s, not %s", name, id.ClusterID, o.ClusterID)
 	}
+	if err != nil { // the file has no checksum, so each of these errors can be corruption
+		err = fmt.Errorf("%w. If the file is corrupt, %s", err, journal.RestoreAdvice)
+	}
 	return id, version, false, err
 }
 

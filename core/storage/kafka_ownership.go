@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"barnabas/core/env"
+	"barnabas/core/storage/journal"
 	"barnabas/core/storage/segment"
 	"barnabas/core/task"
 )
@@ -50,6 +51,16 @@ func (d *Directory) readOwnership(t *task.Task, version int) (ownership, error) 
 	return n, err
 }
 
+// explainImportError adds advice if this broker has owned the directory before. After a clean
+// shutdown, only the signature in .kafka_cleanshutdown shows that Kafka has not used it since.
+func (d *Directory) explainImportError(err error) error {
+	if !d.returnedFromKafka {
+		return err
+	}
+	return fmt.Errorf("%w. If Apache Kafka has not used the directory, %s is missing or corrupt: %s",
+		err, segment.CleanShutdownFile, journal.RestoreAdvice)
+}
+
 // journalFiles returns the names of the journal's files.
 func (d *Directory) journalFiles(t *task.Task) (journals []string, err error) {
 	names, err := d.env.Disk.List(d.options.Dir).Wait(t)
@@ -69,8 +80,8 @@ func (d *Directory) takeOwnership(t *task.Task, n ownership) error {
 		return nil
 	}
 	if !n.leftByKafka() && n.signature != d.signature() {
-		return fmt.Errorf("%s was written by a journal that ended with %s, but this journal ends with %s: the directory's files were mixed up",
-			d.options.Dir, n.signature, d.signature())
+		return fmt.Errorf("%s/%s was written by a journal that ended with %s, but this journal ends with %s: the directory's files are corrupt or were mixed up; %s",
+			d.options.Dir, segment.CleanShutdownFile, n.signature, d.signature(), journal.RestoreAdvice)
 	}
 	if !n.leftByKafka() {
 		for _, l := range d.logs.All {
@@ -81,7 +92,7 @@ func (d *Directory) takeOwnership(t *task.Task, n ownership) error {
 	}
 	if n.leftByKafka() {
 		if err := d.options.ValidateImport(t, d); err != nil {
-			return fmt.Errorf("cannot import %s from Apache Kafka: %w", d.options.Dir, err)
+			return d.explainImportError(fmt.Errorf("cannot import %s from Apache Kafka: %w", d.options.Dir, err))
 		}
 		// if the start is interrupted after this, the next one need not repeat the first-import
 		// checks

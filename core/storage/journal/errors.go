@@ -21,6 +21,10 @@ var ErrOffline = errors.New("the log directory is offline")
 // succeed without making the data durable.
 var ErrSync = errors.New("a sync failed")
 
+// RestoreAdvice tells an operator what to do with a directory that cannot be opened because of corrupt
+// or missing files.
+const RestoreAdvice = "restore the directory from a backup, or give this broker an empty directory and let it replicate from other brokers"
+
 // retryable reports whether the error is a temporary resource shortage. The operation then had no
 // effect and may be retried (rule S5).
 func retryable(err error) bool {

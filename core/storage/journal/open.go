@@ -76,7 +76,8 @@ func Open(t *task.Task, e env.Env, o Options, directory [16]byte, redo Replayer)
 		return j, Recovered{Fresh: true}, err
 	}
 	if last.id.directory != directory {
-		return nil, Recovered{}, errors.New("the journal belongs to another log directory (directory.id differs): the directory was copied or its files were mixed up")
+		return nil, Recovered{}, errors.New("the journal belongs to another log directory (directory.id differs): " +
+			"meta.properties is corrupt, or the directory's files were mixed up; " + RestoreAdvice)
 	}
 	if found.fallbackMessage() != "" {
 		e.Probe.Sometimes(env.ProbeCheckpointFallback)
@@ -361,13 +362,13 @@ func (j *Journal) openSegment(t *task.Task, file env.File, number uint32, found 
 		return j.checkUnfinished(t, file, number)
 	}
 	if want := j.files.first + uint32(len(j.files.segments)); fileID != id || number != want {
-		return fmt.Errorf("%s does not continue this journal: the directory's files were mixed up, or segment %d is missing",
+		return fmt.Errorf("%s does not continue this journal: the directory's files were mixed up, or segment %d is missing; "+RestoreAdvice,
 			segmentName(number), want)
 	}
 	// The header is written last when a segment is created, so the file once had its full size.
 	if size, err := file.Size().Wait(t); err != nil || size < int64(bytes) {
 		if err == nil {
-			err = fmt.Errorf("%s has %d of %d bytes: it was truncated and commits were lost: restore the directory from a replica or a backup",
+			err = fmt.Errorf("%s has %d of %d bytes: it was truncated and commits were lost: "+RestoreAdvice,
 				segmentName(number), size, bytes)
 		}
 		return err
@@ -386,7 +387,7 @@ func (j *Journal) checkUnfinished(t *task.Task, file env.File, number uint32) er
 		return err
 	}
 	if _, _, ok := parseHeader(p, [16]byte(p[8:24])); ok {
-		return fmt.Errorf("%s holds commits, but its header or every checkpoint is corrupt: restore the directory from a replica or a backup",
+		return fmt.Errorf("%s holds commits, but its header or every checkpoint is corrupt: "+RestoreAdvice,
 			segmentName(number))
 	}
 	j.files.unfinished = append(j.files.unfinished, segmentName(number))

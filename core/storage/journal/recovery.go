@@ -214,7 +214,7 @@ func (c *recovery) finish() error {
 		// The commit was durable before the checkpoint was written, and everything after it is lost
 		// too.
 		return fmt.Errorf(
-			"%s: the last checkpoint records that commit %d ends at position %d, but the commit is missing: the file is an older copy or corrupt. Nothing was changed; restore the correct file, or restore the directory from a backup or a replica",
+			"%s: the last checkpoint records that commit %d ends at position %d, but the commit is missing: the file is an older copy or corrupt. Nothing was changed; restore the correct file, or "+RestoreAdvice,
 			segmentName(c.checkpoint.next.Segment), c.checkpoint.sequence, c.checkpoint.next.Position)
 	}
 	c.dropDurable()

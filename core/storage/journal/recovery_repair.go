@@ -52,7 +52,7 @@ func (c *recovery) repairCommit(t *task.Task) error {
 		return nil
 	}
 	return fmt.Errorf(
-		"%s, position %d: commit %d is corrupt, commits up to %d were durable, and the affected logs cannot be determined. Nothing was changed; restore the directory from a backup, or give this broker an empty directory and let it replicate from other brokers",
+		"%s, position %d: commit %d is corrupt, commits up to %d were durable, and the affected logs cannot be determined. Nothing was changed; "+RestoreAdvice,
 		segmentName(j.position.Segment), j.position.Position, bad, c.durable)
 }
 
