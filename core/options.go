@@ -56,6 +56,8 @@ type Options struct {
 	OnCommitted func(batch []byte)
 	// ReplicaObserver, if not nil, is the same for the steps of the replicas.
 	ReplicaObserver replica.Observer
+	// OnAppend, if not nil, is the same for the batches that leaders append.
+	OnAppend replica.AppendObserver
 	// OnLogComparison, if not nil, is the same for the log comparisons of the controller.
 	OnLogComparison controller.ComparisonObserver
 	// LeaderVariant and ElectionVariant change the replication protocol. Only the simulator sets
@@ -244,6 +246,7 @@ func (b *Broker) replicaOptions() replica.Options {
 		ProducerInterval:   s.Duration("producer.id.expiration.check.interval.ms"),
 		BrokerEpochOf:      b.brokerEpoch, LagMax: s.Duration("replica.lag.time.max.ms"),
 		Observer:       b.options.ReplicaObserver,
+		OnAppend:       b.options.OnAppend,
 		Variant:        b.options.LeaderVariant,
 		AlterPartition: controllerSender[*protocol.AlterPartitionRequest, *protocol.AlterPartitionResponse](b),
 	}

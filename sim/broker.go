@@ -139,7 +139,7 @@ func (b *broker) start() {
 	} else {
 		o.OnCommitted = b.witnessTopicRecords
 	}
-	o.OnCommitted = b.trackRemovedTopics(o.OnCommitted)
+	o.OnCommitted, o.OnAppend = b.trackRemovedTopics(o.OnCommitted), s.copies.onAppend
 	if s.replication != nil {
 		o.ReplicaObserver, o.OnLogComparison = replicaObserver{b}, s.replication.recordComparison
 	}

@@ -170,6 +170,7 @@ func (c *cluster) checkLeader(b *broker, p *replica.Partition, began bool) {
 		committed = commitPointAt(p.Log, high)
 		committed.committedInEpoch = epoch
 		c.sim.committed[key] = committed
+		c.sim.copies.onCommit(p.Log, high)
 		c.checkISRHasCommitted(key)
 	}
 }

@@ -5,7 +5,12 @@ import (
 	"strings"
 	"time"
 
+	"barnabas/core/protocol"
+	"barnabas/core/record"
+	"barnabas/core/replica"
+	"barnabas/core/storage"
 	"barnabas/core/task"
+	"barnabas/sim/client"
 	"barnabas/sim/ledger"
 	"barnabas/sim/simdisk"
 )
@@ -20,6 +25,7 @@ type copyChecker struct {
 	sim      *simulation
 	copies   *ledger.Copies
 	removals map[diskOperation][]ledger.Run // the records that each operation in flight removes
+	logs     map[logKey]*ledger.CommittedLog
 	nextAt   task.Instant
 	violated bool
 }
@@ -31,7 +37,9 @@ type diskOperation struct {
 }
 
 func newCopyChecker(s *simulation) *copyChecker {
-	c := &copyChecker{sim: s, removals: make(map[diskOperation][]ledger.Run), nextAt: instant(copyCheckInterval)}
+	c := &copyChecker{
+		sim: s, removals: make(map[diskOperation][]ledger.Run), logs: make(map[logKey]*ledger.CommittedLog), nextAt: instant(copyCheckInterval),
+	}
 	c.copies = ledger.NewCopies(s.ledger, c.disks, c.objects)
 	return c
 }
@@ -55,6 +63,47 @@ func (c *copyChecker) objects(yield func(*ledger.Object) bool) {
 				return
 			}
 		}
+	}
+}
+
+// releasePolicy returns the policy of a topic whose records the ledger learns from its leaders. ok is
+// false for the topics of plain producers, and for those whose workloads change their retention.
+func (c *copyChecker) releasePolicy(topic string) (_ ledger.ReleasePolicy, ok bool) {
+	switch topic {
+	case offsetsTopic, protocol.TransactionState.String(), compactedTopicName:
+		return ledger.ReleaseByKey, true
+	case protocol.ShareGroupState.String():
+		return ledger.ReleaseBySnapshot, true
+	case client.PaymentsTopic, client.TotalsTopic:
+		return ledger.ReleaseNever, !strings.Contains(c.sim.plan.Value("log.cleanup.policy"), "compact")
+	}
+	return 0, false
+}
+
+// onAppend implements core.Options.OnAppend.
+func (c *copyChecker) onAppend(p *replica.Partition, base record.Offset, batch []byte) {
+	key := logKey{p.Log.TopicID, p.ID}
+	if policy, ok := c.releasePolicy(p.Topic); ok && c.sim.scenario == nil {
+		if c.logs[key] == nil {
+			c.logs[key] = c.copies.Track(p.Log.Name, policy)
+		}
+		_, epoch := p.Leader()
+		c.logs[key].Append(int64(base), int32(epoch), batch)
+	}
+}
+
+// onCommit requires the records of a leader's log up to its new high watermark.
+func (c *copyChecker) onCommit(log *storage.Log, end record.Offset) {
+	tracked := c.logs[logKey{log.TopicID, log.Partition}]
+	if tracked != nil && c.isEnforced() {
+		c.violated = !tracked.Commit(int64(end), func(offset int64) int32 { return int32(log.Epochs().At(record.Offset(offset))) })
+	}
+}
+
+// forgetFrom releases the partition's records from the offset on.
+func (c *copyChecker) forgetFrom(key logKey, offset record.Offset) {
+	if tracked := c.logs[key]; tracked != nil {
+		tracked.ForgetFrom(int64(offset))
 	}
 }
 

@@ -165,6 +165,7 @@ func (b *broker) checkReplica(prev *replicaState, p *replica.Partition) {
 	default:
 		if at := (logKey{log.TopicID, log.Partition}); high > s.committed[at].end {
 			s.committed[at] = commitPointAt(log, high)
+			s.copies.onCommit(log, high)
 		}
 	}
 	key := logKey{log.TopicID, log.Partition}

@@ -85,6 +85,7 @@ func (s *simulation) forgetUnsynced() {
 	for key, committed := range s.committed {
 		if end := s.syncedEnd(key, synced); end < committed.end && !alwaysSynced[key] {
 			s.committed[key] = commitPoint{end: end, writtenInEpoch: -1, committedInEpoch: committed.committedInEpoch}
+			s.copies.forgetFrom(key, end)
 		}
 	}
 	for i, b := range s.brokers {

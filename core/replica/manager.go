@@ -47,6 +47,7 @@ type Options struct {
 	ProducerInterval    time.Duration        // producer.id.expiration.check.interval.ms
 	ProducerEntriesMax  func() int64         // producer.state.max.entries; nil means no limit
 	Observer            Observer             // may be nil
+	OnAppend            AppendObserver       // may be nil
 	Variant             Variant
 }
 

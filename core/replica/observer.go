@@ -1,6 +1,9 @@
 package replica
 
-import "barnabas/core/protocol"
+import (
+	"barnabas/core/protocol"
+	"barnabas/core/record"
+)
 
 // Observer is a hook for checkers that follow the replicas step by step. It must not change them.
 type Observer interface {
@@ -13,6 +16,10 @@ type Observer interface {
 	// Responded is called for each partition of an AlterPartition response.
 	Responded(p *Partition, code protocol.Error)
 }
+
+// AppendObserver is a hook for checkers that is called with each batch that a leader has appended.
+// The batch is valid only during the call, and lacks its base offset and leader epoch.
+type AppendObserver func(p *Partition, base record.Offset, batch []byte)
 
 func (p *Partition) observe() {
 	if o := p.manager.options.Observer; o != nil {

@@ -167,6 +167,9 @@ func (p *Partition) Append(batch []byte, h record.Header, acks Acks) (Appended, 
 	if err != nil {
 		return Appended{}, appendError(err)
 	}
+	if observe := p.manager.options.OnAppend; observe != nil {
+		observe(p, base, batch)
+	}
 	p.traffic.recordProduce(&h, len(batch))
 	p.markAppended()
 	return Appended{Base: base, End: p.Log.End()}, nil

@@ -71,6 +71,11 @@ func ReadBatches(p []byte, visit func(offset int64, value []byte)) error {
 
 // readBatch calls visit for each record of a validated batch.
 func readBatch(p []byte, visit func(offset int64, value []byte)) error {
+	return readKeyedBatch(p, func(offset int64, _, value []byte) { visit(offset, value) })
+}
+
+// readKeyedBatch is readBatch with keys. The value of a tombstone is nil.
+func readKeyedBatch(p []byte, visit func(offset int64, key, value []byte)) error {
 	base := int64(binary.BigEndian.Uint64(p))
 	records, err := decompressBatch(p)
 	if err == nil {
@@ -105,7 +110,7 @@ func decompressBatch(p []byte) ([]byte, error) {
 // maxDecompressedBytes exceeds the decompressed size of any batch in a run.
 const maxDecompressedBytes = 64 << 20
 
-func readRecords(p []byte, base int64, visit func(offset int64, value []byte)) error {
+func readRecords(p []byte, base int64, visit func(offset int64, key, value []byte)) error {
 	for len(p) > 0 {
 		length, n := binary.Varint(p)
 		if n <= 0 || length <= 0 || int(length) > len(p)-n {
@@ -117,11 +122,18 @@ func readRecords(p []byte, base int64, visit func(offset int64, value []byte)) e
 		body = body[n:]
 		delta, n := binary.Varint(body)
 		body = body[n:]
-		key, n := binary.Varint(body)
-		body = body[n+int(max(key, 0)):]
-		value, n := binary.Varint(body)
-		body = body[n:]
-		visit(base+delta, body[:max(value, 0)])
+		key, body := cutNullable(body)
+		value, _ := cutNullable(body)
+		visit(base+delta, key, value)
 	}
 	return nil
+}
+
+// cutNullable splits a record's key or value off the beginning of p.
+func cutNullable(p []byte) (field, rest []byte) {
+	length, n := binary.Varint(p)
+	if length < 0 {
+		return nil, p[n:]
+	}
+	return p[n:][:length], p[n:][length:]
 }

@@ -16,8 +16,10 @@ import (
 // a segment file of any directory, or in a quarantine file, and no broker needs to know of it.
 // What must exist follows only from the Ledger: the clients' acknowledgements, deletions and
 // retention configs, and ForgetFrom. A log start offset that these do not justify releases nothing.
+// The records of each CommittedLog are required too.
 type Copies struct {
 	ledger  *Ledger
+	logs    []*CommittedLog
 	disks   iter.Seq[Image]
 	objects iter.Seq[*Object]
 	parsed  map[batchID][]Run // all replicas of a batch are decompressed only once
@@ -36,10 +38,10 @@ func NewCopies(l *Ledger, disks iter.Seq[Image], objects iter.Seq[*Object]) *Cop
 	return &Copies{ledger: l, disks: disks, objects: objects, parsed: make(map[batchID][]Run)}
 }
 
-// MayHoldCopies reports whether the file is a quarantine file, or a segment file of a client's
-// topic under any of the names that it can have. name is relative to the data directory.
+// MayHoldCopies reports whether the file is a quarantine file, or a segment file of a topic
+// under any of the names that it can have. name is relative to the data directory.
 func MayHoldCopies(name string) bool {
-	return strings.HasPrefix(name, "quarantine-") || strings.Contains(path.Base(name), ".log") && !strings.HasPrefix(name, "__")
+	return strings.HasPrefix(name, "quarantine-") || strings.Contains(path.Base(name), ".log") && !strings.HasPrefix(name, "__cluster_metadata")
 }
 
 // RecordsFrom returns the records of a file's intact batches that end after the position.
@@ -63,9 +65,14 @@ func (c *Copies) RecordsFrom(file []byte, position int) (runs []Run) {
 // CheckAll checks every required record, and reports whether each has a copy. when describes the
 // moment for a violation.
 func (c *Copies) CheckAll(when string) bool {
-	missing := make(recordSet)
+	missing := newRecordSet()
 	for name, p := range c.ledger.partitions {
-		missing[name] = slices.Repeat([]bool{true}, len(p.slots))
+		missing.values[name] = slices.Repeat([]bool{true}, len(p.slots))
+	}
+	for _, l := range c.logs {
+		for run := range l.required {
+			missing.others[run] = true
+		}
 	}
 	return c.check(missing, when)
 }
@@ -73,39 +80,70 @@ func (c *Copies) CheckAll(when string) bool {
 // CheckRemoved checks the required records among those that were just removed from a file, and
 // reports whether each has another copy.
 func (c *Copies) CheckRemoved(removed []Run, when string) bool {
-	missing := make(recordSet)
+	missing := newRecordSet()
 	c.mark(missing, removed, true)
+	isRemoved := missing.others
+	missing.others = make(map[Run]bool)
+	for _, l := range c.logs {
+		if !slices.ContainsFunc(removed, l.has) {
+			continue
+		}
+		for run := range l.required {
+			if isRemoved[run] {
+				missing.others[run] = true
+			}
+		}
+	}
 	return c.check(missing, when)
 }
 
-// recordSet is a set of the ledger's records, by partition and offset.
-type recordSet map[Partition][]bool
+// recordSet is a set of records.
+type recordSet struct {
+	values map[Partition][]bool // the ledger's records, by offset
+	others map[Run]bool         // by fingerprint
+}
+
+func newRecordSet() recordSet { return recordSet{make(map[Partition][]bool), make(map[Run]bool)} }
+
+func (s recordSet) isEmpty() bool { return len(s.values)+len(s.others) == 0 }
 
 // check reads the store and then one disk after the other, until it has found all the records.
 func (c *Copies) check(missing recordSet, when string) bool {
-	if c.dropReleased(missing); len(missing) == 0 {
+	if c.dropReleased(missing); missing.isEmpty() {
 		return true
 	}
 	for o := range c.objects {
 		c.mark(missing, o.Runs, false)
 	}
 	for image := range c.disks {
-		if c.dropReleased(missing); len(missing) > 0 {
+		if c.dropReleased(missing); !missing.isEmpty() {
 			c.searchFiles(missing, image)
 		}
-		if c.dropReleased(missing); len(missing) > 0 {
+		if c.dropReleased(missing); !missing.isEmpty() {
 			c.searchJournal(missing, image)
 		}
 	}
 	c.dropReleased(missing)
 	for _, name := range c.ledger.sortedPartitions {
-		if last := len(missing[name]) - 1; last >= 0 {
+		if last := len(missing.values[name]) - 1; last >= 0 {
 			s := c.ledger.partitions[name].slots[last]
 			c.ledger.Violate("LastCopyRemoved", fmt.Sprintf("%s offset %d was %s, but no disk or object has an intact copy %s",
 				name, last, obligationText(s.acked), when))
 		}
 	}
-	return len(missing) == 0
+	for _, l := range c.logs {
+		if missing.isEmpty() {
+			break
+		}
+		for run := range l.required {
+			if missing.others[run] {
+				c.ledger.Violate("LastCopyRemoved", fmt.Sprintf("%s offset %d was committed, but no disk or object has an intact copy %s",
+					l.name, run.Base, when))
+				break
+			}
+		}
+	}
+	return missing.isEmpty()
 }
 
 func (c *Copies) searchFiles(missing recordSet, image Image) {
@@ -138,18 +176,23 @@ func (c *Copies) searchJournal(missing recordSet, image Image) {
 	}
 }
 
-// mark adds the records to the set or removes them. It ignores a record that the ledger does not
+// mark adds the records to the set or removes them. It ignores a Value that the ledger does not
 // have at that offset.
 func (c *Copies) mark(set recordSet, runs []Run, isMember bool) {
 	for _, run := range runs {
 		if int(run.First.Producer) >= len(c.ledger.producers) {
+			if isMember {
+				set.others[run] = true
+			} else {
+				delete(set.others, run)
+			}
 			continue
 		}
 		name := c.ledger.producers[run.First.Producer].Partition
-		slots, members := c.ledger.stateOf(name).slots, set[name]
+		slots, members := c.ledger.stateOf(name).slots, set.values[name]
 		if members == nil && isMember {
 			members = make([]bool, len(slots))
-			set[name] = members
+			set.values[name] = members
 		}
 		for offset := max(run.Base, 0); offset < min(run.Base+int64(run.Count), int64(len(members))); offset++ {
 			if slots[offset].value == (Value{run.First.Producer, run.First.Number + uint32(offset-run.Base)}) {
@@ -162,14 +205,14 @@ func (c *Copies) mark(set recordSet, runs []Run, isMember bool) {
 // dropReleased shortens each partition of the set to its last required member, and drops those
 // without one. Deletions and retention release only prefixes, so the last member decides.
 func (c *Copies) dropReleased(set recordSet) {
-	for name, members := range set {
+	for name, members := range set.values {
 		p, end := c.ledger.partitions[name], len(members)
 		for end > 0 && !(members[end-1] && (p.slots[end-1].acked || p.slots[end-1].read)) {
 			end--
 		}
-		set[name] = members[:end]
+		set.values[name] = members[:end]
 		if _, isReleased := c.ledger.mayStartAt(p, int64(end)); isReleased || p.deleteRequested {
-			delete(set, name)
+			delete(set.values, name)
 		}
 	}
 }

@@ -136,12 +136,12 @@ func scanAfterGap(runs []Run, p []byte, at int) []Run {
 	return append(runs, rest...)
 }
 
-// appendRuns appends the records of a validated batch that are ledger values.
+// appendRuns appends the records of a validated batch. One without a Value gets its fingerprint.
 func appendRuns(runs []Run, batch []byte) ([]Run, error) {
-	err := readBatch(batch, func(offset int64, payload []byte) {
+	err := readKeyedBatch(batch, func(offset int64, key, payload []byte) {
 		v, ok := Decode(payload)
 		if !ok {
-			return
+			v = fingerprint(batch, key, payload)
 		}
 		if n := len(runs); n > 0 {
 			last := &runs[n-1]
