@@ -186,7 +186,7 @@ func (b *broker) crash(power bool) {
 	if b.sim.tracesFaults() && b.process != nil {
 		b.recordCrash(power)
 	}
-	if (b.diskFaults.corrupted || b.diskFaults.lostSyncedData) && b.sim.cluster != nil && b.isRepaired() {
+	if (b.diskFaults.corrupted || b.diskFaults.lostSyncedData) && b.sim.cluster != nil && b.isRepaired() && !b.hasDamagedDirectory() {
 		b.diskFaults.clearCorruption()
 	}
 	switch {
@@ -209,6 +209,9 @@ func (b *broker) crash(power bool) {
 	}
 	if b.stopping {
 		b.stopping, b.stoppedAt = false, b.sim.kernel.Now()
+	}
+	if b.hasDamagedDirectory() {
+		b.forgetDurableEnds()
 	}
 	b.up = false
 	b.process = nil

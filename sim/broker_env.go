@@ -25,6 +25,7 @@ type brokerLogger struct{ b *broker }
 func (t brokerLogger) Say(line string) {
 	t.b.sim.trace(func() string { return fmt.Sprintf("broker %d log: %s", t.b.id, line) })
 	t.b.checkCorruptionReport(line)
+	t.b.followLoggedAdvice(line)
 }
 
 // Fail handles a fatal broker error. It is a violation unless a disk fault justifies it or the

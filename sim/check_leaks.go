@@ -57,8 +57,10 @@ func (s *simulation) findLeak() string {
 		if _, frames := s.network.HeldResources(b.node); frames > 0 {
 			return fmt.Sprintf("broker %d has not released the memory of %d frames of closed connections", b.id, frames)
 		}
-		if removed := b.disk.HeldResources().Removed; len(removed) > 0 {
-			return fmt.Sprintf("broker %d keeps the deleted file %s open, so its disk space is not freed", b.id, removed[0])
+		for _, file := range b.disk.HeldResources().Removed {
+			if !slices.Contains(b.diskFaults.removedFiles, file) { // the broker cannot know of those
+				return fmt.Sprintf("broker %d keeps the deleted file %s open, so its disk space is not freed", b.id, file)
+			}
 		}
 		if name := b.findOrphanDir(); name != "" {
 			return fmt.Sprintf("broker %d has files of %s, but is not a replica of it", b.id, name)

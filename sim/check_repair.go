@@ -20,9 +20,9 @@ func (c *cluster) trackDamage(d *replicaDamage) {
 	if c.hasDamage(func(other *replicaDamage) bool { return other.key == d.key && other.broker != d.broker }) {
 		c.sim.probe("several-replicas-damaged")
 	}
-	if d.key == metadataKey {
+	if d.key == metadataKey && d.from < d.to {
 		c.sim.probe("metadata-log-damaged")
-	} else if strings.HasPrefix(d.name, "__") {
+	} else if d.key != metadataKey && strings.HasPrefix(d.name, "__") {
 		c.sim.probe("coordinator-log-damaged")
 	}
 	c.damage, d.broker.diskFaults.wasCorrupted = append(c.damage, d), true
@@ -35,6 +35,11 @@ func (d *replicaDamage) String() string {
 
 // currentLog returns the damaged log, or nil if it is gone. Its broker's directory must be open.
 func (d *replicaDamage) currentLog() *storage.Log {
+	if d.broker.hasDamagedDirectory() { // an import from Kafka's files renumbers the logs
+		if log := d.broker.process.Directory().Find(d.key.topic, d.key.partition); log != nil {
+			d.log = log.Number
+		}
+	}
 	return d.broker.process.Directory().Logs().At(d.log)
 }
 
@@ -43,6 +48,9 @@ func (b *broker) observeDamage() {
 	for _, d := range b.sim.cluster.damage {
 		if d.broker != b || d.currentLog() == nil {
 			continue
+		}
+		if d.growsInStart == b.starts {
+			d.to = max(d.to, d.currentLog().End())
 		}
 		for _, r := range d.currentLog().CorruptRanges() {
 			if r[0] < d.to && d.from < r[1] && !slices.Contains(d.awaitingRepair, r) {
@@ -57,6 +65,7 @@ func (c *cluster) dropRepairedDamage() {
 	if c == nil {
 		return
 	}
+	c.clearRewoundIfVerified()
 	c.damage = slices.DeleteFunc(c.damage, func(d *replicaDamage) bool {
 		if !d.verifyRepair() {
 			return false
@@ -75,7 +84,7 @@ func (d *replicaDamage) verifyRepair() bool {
 	if d.broker.isZombie || d.broker.hasNewDisk {
 		return true
 	}
-	if !d.broker.up {
+	if !d.broker.up || d.broker.hasDamagedDirectory() {
 		return false
 	}
 	log := d.currentLog()
@@ -97,7 +106,8 @@ func (d *replicaDamage) verifyRepair() bool {
 	if !ok || d.isDetected {
 		first = log.LocalStart()
 	}
-	return d.broker.hasIntactBatches(d.broker.diskImage(true), log, max(d.from, first), d.to)
+	return d.broker.hasIntactBatches(d.broker.diskImage(true), log, max(d.from, first), d.to) &&
+		(d.snapshot == nil || d.broker.hasSnapshot(d.snapshot))
 }
 
 // hasIntactBatches reports whether the log's segment files have all offsets of the range.

@@ -50,6 +50,10 @@ var simulatorProbes = append(requestProbes(), strings.Fields(`
 	fault-StoreSlow fault-StoreDown fault-StoreLate fault-StoreCorrupt fault-StoreListing fault-Tier crashed-within-tiering
 	fault-FileRemoved replica-damage-bit replica-damage-truncate replica-damage-remove replica-damage-remove-directory
 	several-replicas-damaged coordinator-log-damaged replica-repaired metadata-log-damaged
+	damaged-segment damaged-index damaged-snapshot damaged-other-partition-file
+	damaged-journal damaged-checkpoint damaged-identity damaged-quarantine damaged-other-shared-file
+	running-damage-bit running-damage-truncate running-damage-remove running-damage-remove-directory
+	damaged-directory-recovered damaged-directory-replaced
 `)...)
 
 // MarksMax is the number of coverage probes that Result.Seen has room for.

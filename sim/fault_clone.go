@@ -30,7 +30,7 @@ func (c *cluster) injectClone(f *plan.Fault) {
 	s.whenAllowed(f, func() bool {
 		registered, ok := c.image.Brokers.Get(f.Broker)
 		return ok && !registered.Fenced && !c.isVoter(s.broker(f.Broker)) && planinfo.IsReliable(&s.plan.Network) &&
-			c.isUndisturbed() && s.activeController() != nil
+			c.isUndisturbedExcept(nil) && s.activeController() != nil
 	}, func() { c.startClone(s.broker(f.Broker), f.For) })
 }
 

@@ -38,6 +38,7 @@ type diskFaultState struct {
 	lostSyncedData       bool                 // a power loss dropped more than the unsynced tail
 	wasCorrupted         bool                 // corrupted or lostSyncedData was set before a repair, or a replica was damaged
 	damagedTopicIDs      []string             // the partition directories whose partition.metadata was damaged
+	removedFiles         []string             // the paths that a fault removed under the current process
 	failedStarts         int                  // consecutive
 	snapshots            []diskSnapshot       // for rollbacks and restores, oldest first
 }
@@ -59,6 +60,7 @@ type diskError struct {
 
 // resetForNewProcess must be called when a process starts.
 func (t *diskFaultState) resetForNewProcess() {
+	t.removedFiles = nil
 	for i := range t.errors {
 		t.errors[i].firedAtStart = t.errors[i].Fired
 	}
@@ -217,8 +219,11 @@ func (b *broker) handleFatalError(reason error) bool {
 		if cause != excuse.DiskError || b.diskFaults.corrupted || b.diskFaults.lostSyncedData {
 			b.diskFaults.failedStarts++ // a transient error says nothing about recoverable corruption
 		}
+		isRefusal := !b.up && cause == excuse.Corruption
 		b.crash(false)
 		switch {
+		case isRefusal && b.hasDamagedDirectory():
+			s.cluster.followAdvice(b, reason)
 		case b.diskFaults.failedStarts < maxFailedStarts && !(s.healed && (b.diskFaults.corrupted || b.diskFaults.recoverablyCorrupted) && b.diskFaults.failedStarts >= maxFailedStartsAfterHeal):
 		case b.diskFaults.corrupted && len(s.brokers) == 1:
 			s.probe("broker-refused-for-good")

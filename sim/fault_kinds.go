@@ -26,7 +26,7 @@ func FaultKinds() []FaultKind {
 		{"D10", "a disk read or write was misdirected to another block"},
 		{"D11", "disk operations completed out of order (normal for disks)"},
 		{"D13", "a disk was rolled back to an older state, or replaced by an empty one"},
-		{"FileRemoved", "a file or the directory of a replica was removed"},
+		{"FileRemoved", "a file of a node or the directory of a replica was removed"},
 		{"P1", "a broker was killed"},
 		{"P2", "a broker's machine lost power"},
 		{"P3", "a broker's process was paused"},

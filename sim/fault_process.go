@@ -114,6 +114,11 @@ func (s *simulation) stop(b *broker, f *plan.Fault) {
 		s.veto(plan.Stop)
 		return
 	}
+	s.shutDown(b, f)
+}
+
+// shutDown is stop without the fault budget. The broker must be up.
+func (s *simulation) shutDown(b *broker, f *plan.Fault) {
 	s.cluster.killClone()
 	incarnation, process := b.node.Incarnation(), b.process
 	gone := func(cleanly bool) {

@@ -1,6 +1,7 @@
 package sim
 
 import (
+	"bytes"
 	"fmt"
 	"maps"
 	"math"
@@ -11,16 +12,18 @@ import (
 	"strings"
 	"time"
 
+	"barnabas/core/env"
 	"barnabas/core/record"
 	"barnabas/sim/ledger"
 	"barnabas/sim/plan"
 	"barnabas/sim/simdisk"
 )
 
-// plan.DamageReplica flips a bit in a file of any replica, truncates or removes the file, or removes
-// the partition's directory. The replica may be a leader or in sync, and other replicas may be
-// damaged at other offsets. fault_budget_copies.go keeps one intact copy of each batch, and
-// check_repair.go requires the repair.
+// plan.DamageReplica flips a bit in any file of a node's data directory, truncates or removes the
+// file, or removes its partition directory. The node may be a leader or in sync, and other replicas
+// may be damaged at other offsets. fault_budget_copies.go keeps one intact copy of each batch,
+// fault_budget_directory.go covers the files that all logs depend on, and check_repair.go requires
+// the repair.
 
 // A fault that the budget does not allow is retried with another target.
 const (
@@ -28,22 +31,26 @@ const (
 	damageRetryInterval = 100 * time.Millisecond
 )
 
-// damageReplica injects plan.DamageReplica. Bits flip under a running process. Files are truncated
-// or removed between two processes.
+// damageReplica injects plan.DamageReplica, under a running process or between two.
 func (c *cluster) damageReplica(b *broker, f *plan.Fault) {
-	s := c.sim
-	switch {
-	case f.Flag && b.node.Alive():
-		s.crash(b, false, f.Down)
-	case f.How != plan.FlipBit && !b.stopping:
-		s.stop(b, &plan.Fault{ID: f.ID, Down: f.Down})
-	}
-	c.attemptDamage(b, f, 0)
+	s, byDir := c.sim, b.matchingFiles(f)
+	needsDirectoryBudget := len(byDir) == 1 && slices.ContainsFunc(byDir[dataDir], isSharedFile)
+	s.whenAllowed(f, func() bool { return !needsDirectoryBudget || c.mayLoseDirectory(b) }, func() {
+		switch {
+		case f.Flag && b.node.Alive():
+			s.crash(b, false, f.Down)
+		case !hitsRunningProcess(f) && !b.stopping:
+			s.stop(b, &plan.Fault{ID: f.ID, Down: f.Down})
+		}
+		c.attemptDamage(b, f, 0)
+	})
 }
+
+func hitsRunningProcess(f *plan.Fault) bool { return f.Down == 0 && !f.Flag }
 
 func (c *cluster) attemptDamage(b *broker, f *plan.Fault, attempt uint64) {
 	s := c.sim
-	s.whenAllowed(f, func() bool { return f.How == plan.FlipBit || !b.node.Alive() }, func() {
+	s.whenAllowed(f, func() bool { return hitsRunningProcess(f) || !b.node.Alive() }, func() {
 		switch {
 		case b.isZombie || c.damageRandomFile(b, f, attempt):
 		case attempt+1 < damageAttempts:
@@ -54,55 +61,114 @@ func (c *cluster) attemptDamage(b *broker, f *plan.Fault, attempt uint64) {
 	})
 }
 
-// damageRandomFile chooses a replica, a file and a position, and reports whether it damaged them.
+// fileDamage is the target of a plan.DamageReplica.
+type fileDamage struct {
+	how, file string
+	content   []byte
+	position  int
+}
+
+// damageRandomFile chooses a directory, a file and a position, and reports whether it damaged them.
 func (c *cluster) damageRandomFile(b *broker, f *plan.Fault, attempt uint64) bool {
 	s := c.sim
 	choose := func(n int, which uint64) int { return int(s.faultRandom(uint64(n), f, attempt<<8|which)) }
-	byDir := b.replicaFiles(f)
-	if len(byDir) == 0 || b.diskFaults.corrupted || b.diskFaults.lostSyncedData {
+	byDir := b.matchingFiles(f)
+	if len(byDir) == 0 || c.rewound != nil || b.diskFaults.corrupted || b.diskFaults.lostSyncedData {
 		return false // the ledger cannot parse a corrupt journal, so the affected offsets are unknown
 	}
 	dir := slices.Sorted(maps.Keys(byDir))[choose(len(byDir), 0)]
-	file := byDir[dir][choose(len(byDir[dir]), 1)]
-	content, _ := b.disk.Bytes(file)
-	if len(content) == 0 {
+	target := fileDamage{how: f.How, file: byDir[dir][choose(len(byDir[dir]), 1)]}
+	target.content, _ = b.disk.Bytes(target.file)
+	if used := len(bytes.TrimRight(target.content, "\x00")); used > 0 { // the journal is preallocated
+		target.position = choose(used, 2)
+	} else if f.How == plan.FlipBit || f.How == plan.TruncateFile {
 		return false
 	}
-	position := choose(len(content), 2)
-	var damage *replicaDamage
-	if from, to, hasBatches := b.affectedOffsets(f.How, file, content, position); hasBatches {
-		if damage = c.budgetDamage(b, dir, from, to); damage == nil {
-			return false
-		}
+	kind := kindOfFile(target.file)
+	if kind == "journal" { // most of a small commit's block is padding
+		target.position = skipPadding(target.content, target.position, choose)
 	}
-	if !b.damageFile(f.How, file, position) {
+	damage, isAllowed := c.budgetFileDamage(b, dir, target)
+	risksDirectory := isSharedFile(target.file) || damage != nil && damage.growsInStart > 0
+	if !isAllowed || risksDirectory && !c.mayLoseDirectory(b) || !b.damageFile(target) {
 		return false
 	}
-	if path.Base(file) == "partition.metadata" {
+	if path.Base(target.file) == "partition.metadata" {
 		b.diskFaults.damagedTopicIDs = append(b.diskFaults.damagedTopicIDs, dir)
 	}
 	s.probe("replica-damage-" + f.How)
+	if s.probe("damaged-" + kind); b.up {
+		s.probe("running-damage-" + f.How)
+	}
 	s.trace(func() string {
-		return fmt.Sprintf("broker %d: damage (%s) to %s at position %d of %d", b.id, f.How, file, position, len(content))
+		return fmt.Sprintf("broker %d: damage (%s) to %s at position %d of %d",
+			b.id, f.How, target.file, target.position, len(target.content))
 	})
 	if damage != nil {
 		c.trackDamage(damage)
 	}
+	if risksDirectory {
+		c.recordDirectoryDamage(b, kind == "journal" || kind == "checkpoint" || kind == "identity")
+		c.restartSoon(b, f)
+	}
 	return true
 }
 
-// replicaFiles returns the paths of the files that the fault may hit, by partition directory. It
-// spares metadata snapshots, whose copies the budget does not track.
-func (b *broker) replicaFiles(f *plan.Fault) map[string][]string {
+// skipPadding returns the position of a random byte that is not zero, in the block of the position
+// or the first later one that has any.
+func skipPadding(content []byte, position int, choose func(n int, which uint64) int) int {
+	var candidates []int
+	for at := position / env.BlockBytes * env.BlockBytes; at < len(content) && (len(candidates) == 0 || at%env.BlockBytes > 0); at++ {
+		if content[at] != 0 {
+			candidates = append(candidates, at)
+		}
+	}
+	if len(candidates) == 0 {
+		return position
+	}
+	return candidates[choose(len(candidates), 3)]
+}
+
+// matchingFiles returns the paths of the files that the fault may hit, by the name of their
+// directory. The loss of the data directory itself is plan.Replace.
+func (b *broker) matchingFiles(f *plan.Fault) map[string][]string {
 	byDir := make(map[string][]string)
 	for _, file := range b.disk.Files() {
 		dir := path.Base(path.Dir(file))
-		hitsSnapshot := dir == metadataLogName && (f.How == plan.RemoveDirectory || isCheckpoint(file))
-		if dir != dataDir && !hitsSnapshot && simdisk.Match(f.Files, file) {
+		if (dir != dataDir || f.How != plan.RemoveDirectory) && simdisk.Match(f.Files, file) {
 			byDir[dir] = append(byDir[dir], file)
 		}
 	}
 	return byDir
+}
+
+// isSharedFile reports whether all logs of the node may depend on the file.
+func isSharedFile(file string) bool {
+	return path.Dir(file) == dataDir && kindOfFile(file) != "quarantine"
+}
+
+// kindOfFile classifies a file of a data directory. Each kind has a coverage probe.
+func kindOfFile(file string) string {
+	name := path.Base(file)
+	switch _, isSegment := segmentBase(file); {
+	case strings.HasPrefix(name, "quarantine-"):
+		return "quarantine"
+	case isSegment:
+		return "segment"
+	case strings.Contains(name, "index"):
+		return "index"
+	case strings.HasPrefix(name, "journal-") && isCheckpoint(name):
+		return "checkpoint"
+	case strings.HasPrefix(name, "journal-"):
+		return "journal"
+	case isCheckpoint(name):
+		return "snapshot"
+	case name == "meta.properties" || name == ".kafka_cleanshutdown":
+		return "identity"
+	case path.Dir(file) == dataDir:
+		return "other-shared-file"
+	}
+	return "other-partition-file"
 }
 
 // segmentFile matches the name of a segment file, which has a generation if it was rewritten.
@@ -122,7 +188,8 @@ func segmentBase(file string) (base record.Offset, ok bool) {
 }
 
 // affectedOffsets returns a range that includes every batch that the damage would destroy.
-func (b *broker) affectedOffsets(how, file string, content []byte, position int) (from, to record.Offset, hasBatches bool) {
+func (b *broker) affectedOffsets(d fileDamage) (from, to record.Offset, hasBatches bool) {
+	how, file, content, position := d.how, d.file, d.content, d.position
 	if to = math.MaxInt64; how == plan.RemoveDirectory {
 		return 0, to, true
 	}
@@ -150,8 +217,9 @@ func (b *broker) affectedOffsets(how, file string, content []byte, position int)
 }
 
 // damageFile applies the damage, and reports whether it could. Only synced bits flip.
-func (b *broker) damageFile(how, file string, position int) bool {
-	switch how {
+func (b *broker) damageFile(d fileDamage) bool {
+	file, position := d.file, d.position
+	switch d.how {
 	case plan.FlipBit:
 		return b.disk.Flip(file, int64(position))
 	case plan.TruncateFile:
@@ -159,9 +227,14 @@ func (b *broker) damageFile(how, file string, position int) bool {
 	case plan.RemoveDirectory:
 		file = path.Dir(file)
 		for _, name := range b.disk.Names(file) {
-			b.disk.Remove(path.Join(file, name))
+			b.removeFile(path.Join(file, name))
 		}
 	}
 	b.sim.countFault("FileRemoved")
+	return b.removeFile(file)
+}
+
+func (b *broker) removeFile(file string) bool {
+	b.diskFaults.removedFiles = append(b.diskFaults.removedFiles, file)
 	return b.disk.Remove(file)
 }

@@ -22,7 +22,8 @@ const faultPreconditionTimeout = 10 * time.Second
 // rewoundBroker is a broker whose directory has lost records, and that is not verified yet.
 type rewoundBroker struct {
 	broker *broker
-	epoch  int64 // the broker epoch at the time of the fault
+	epoch  int64            // the broker epoch at the time of the fault
+	damage *directoryDamage // nil for a restore or a remount
 }
 
 // whenAllowed calls inject as soon as allowed returns true, unless faultPreconditionTimeout passes
@@ -98,7 +99,7 @@ func (c *cluster) clearRewoundIfVerified() {
 	if registered, ok := c.image.Brokers.Get(b.id); ok && registered.Epoch == c.rewound.epoch {
 		return
 	}
-	if !c.anyPartition(func(p *metadata.Partition) bool { return p.IsUnverified(b.id) }) {
+	if !c.anyPartition(func(p *metadata.Partition) bool { return p.IsUnverified(b.id) }) && c.clearDirectoryDamage() {
 		b.lostAckedData, c.rewound = false, nil
 	}
 }
@@ -108,39 +109,49 @@ func (c *cluster) isRewound(b *broker) bool { return c.rewound != nil && c.rewou
 // mayRewind reports whether every committed record and vote of the broker is intact elsewhere.
 func (c *cluster) mayRewind(b *broker, f *plan.Fault) bool {
 	s := c.sim
-	if !c.isUndisturbed() || b.isKeeper() || !s.plan.Keeps(int(b.id)) || f.Kind == plan.Restore && b.restorableSnapshot(f) == nil {
+	if !c.isUndisturbedExcept(nil) || b.isKeeper() || !s.plan.Keeps(int(b.id)) || f.Kind == plan.Restore && b.restorableSnapshot(f) == nil {
 		return false
 	}
-	if c.isVoter(b) && f.Kind == plan.Restore && !c.isQuorumReplicated() {
+	if c.isVoter(b) && f.Kind == plan.Restore && !c.isQuorumReplicated(b) {
 		return false
 	}
+	return c.hasOtherISRMembers(b)
+}
+
+// hasOtherISRMembers reports whether all replicas are verified, and each partition that may elect the
+// broker has another ISR member.
+func (c *cluster) hasOtherISRMembers(b *broker) bool {
 	return !c.anyPartition(func(p *metadata.Partition) bool {
 		return len(p.Unverified()) > 0 ||
 			p.IsInISROrELR(b.id) && !slices.ContainsFunc(p.ISR, func(id int32) bool { return id != b.id })
 	})
 }
 
-// isUndisturbed reports whether all nodes are running on intact disks, with no fault in effect.
-func (c *cluster) isUndisturbed() bool {
+// isUndisturbedExcept reports whether all other nodes are running on intact disks, with no fault in
+// effect. except may be nil.
+func (c *cluster) isUndisturbedExcept(except *broker) bool {
 	s := c.sim
 	if c.rewound != nil || c.clone != nil || c.inOutage || c.isVoterChangePending() {
 		return false
 	}
 	return !s.hasPartition() &&
 		!slices.ContainsFunc(s.brokers, func(b *broker) bool {
-			return !b.up || b.stopping || b.lostAckedData || b.hasFalseSyncs() || b.diskFaults.corrupted || b.diskFaults.lostSyncedData ||
-				s.zombieOf(b.id) != nil || max(b.pausedUntil, b.disruptedUntil()) > s.kernel.Now()
+			return s.zombieOf(b.id) != nil || b != except && (!b.up || b.stopping || b.lostAckedData || b.hasFalseSyncs() ||
+				b.diskFaults.corrupted || b.diskFaults.lostSyncedData || max(b.pausedUntil, b.disruptedUntil()) > s.kernel.Now())
 		})
 }
 
-// isQuorumReplicated reports whether the quorum can do without the log and the votes of any one
+// isQuorumReplicated reports whether the quorum can do without the log and the votes of the
 // voter. Raft does not tolerate a voter that forgets them (docs/CLAIMS.md).
-func (c *cluster) isQuorumReplicated() bool {
+func (c *cluster) isQuorumReplicated(voter *broker) bool {
 	s, voters := c.sim, c.voters()
 	if len(voters) < 3 || !c.allVotersCurrent() || s.plan.Has(plan.Grow, 0) || s.plan.Has(plan.ChangeVoter, 0) {
 		return false
 	}
-	return !slices.ContainsFunc(voters, func(b *broker) bool {
+	if !voter.up { // the others must have all that it may have acknowledged
+		voters = slices.DeleteFunc(slices.Clone(voters), func(b *broker) bool { return b == voter })
+	}
+	return voter.durableMetadataEnd() <= c.image.End && !slices.ContainsFunc(voters, func(b *broker) bool {
 		log, q := b.process.Directory().Find(protocol.MetadataTopicID(), 0), b.process.Quorum()
 		return log.End() != c.image.End || log.DurableEnd() != c.image.End || q.Leader() < 0 ||
 			q.Epoch() != voters[0].process.Quorum().Epoch()

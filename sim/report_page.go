@@ -165,7 +165,7 @@ func (s *simulation) recordFault(f *plan.Fault) {
 	case plan.Damage, plan.RotLast:
 		text = "corrupts a stored block"
 	case plan.DamageReplica:
-		text = "damages the files of a replica: " + f.How
+		text = "damages a file: " + f.How
 	case plan.Rollback:
 		text = "is rolled back to an earlier snapshot"
 	case plan.Restore:

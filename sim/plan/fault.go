@@ -41,7 +41,7 @@ type Fault struct {
 	// Flag is an option that depends on the kind:
 	//   - Power: other brokers lose power at the same time.
 	//   - Damage: the process is also killed.
-	//   - DamageReplica: the process is killed first. Otherwise it stops cleanly, except for FlipBit.
+	//   - DamageReplica: the process is killed first. Otherwise it stops cleanly, unless Down is 0.
 	//   - FailLoad: opens fail instead of reads.
 	//   - Replace: the machine may be replaced while the broker is in sync.
 	//   - Readdress: the process shuts down cleanly.
@@ -101,7 +101,7 @@ const (
 	Disconnect                // a client sends fetches, stops reading the responses, and disconnects
 	Store                     // requests to the object store fail; a Broker of 0 means all
 	Tier                      // a client changes a topic's tiered storage configs
-	DamageReplica             // a file of a replica in a cluster is corrupted, truncated or removed (D9, FileRemoved)
+	DamageReplica             // any file of a node in a cluster is corrupted, truncated or removed (D9, FileRemoved)
 	numKinds
 )
 

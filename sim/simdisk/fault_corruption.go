@@ -1,9 +1,6 @@
 package simdisk
 
-import (
-	"barnabas/core/assert"
-	"barnabas/core/env"
-)
+import "barnabas/core/env"
 
 // Target identifies one block of a file.
 type Target struct {
@@ -188,20 +185,18 @@ func (m *Machine) corruptBlock(f *inode, block int, p *page, fault string) {
 	}
 }
 
-// Remove durably deletes a file, as an external program would, and reports whether it existed. No
-// process may be using the machine.
+// Remove durably deletes a file, as an external program would, and reports whether it existed. A
+// process that has it open can still use it.
 func (m *Machine) Remove(path string) bool {
-	assert.That(len(m.disks) == 0, "no process uses the machine during Remove")
+	m.applyCompleted()
 	err := m.remove(path)
 	m.syncDirChanges(nil, m.clock)
-	m.recomputeUsage()
 	return err == nil
 }
 
 // Rewrite replaces the contents of a file with the result of change, which may have any length. It
-// reports whether the file exists. No process may be using the machine.
+// reports whether the file exists.
 func (m *Machine) Rewrite(path string, change func([]byte) []byte) bool {
-	assert.That(len(m.disks) == 0, "no process uses the machine during Rewrite")
 	p, ok := m.Bytes(path)
 	if !ok {
 		return false
@@ -213,6 +208,7 @@ func (m *Machine) Rewrite(path string, change func([]byte) []byte) bool {
 		}
 	}
 	p, f.dirtyBlocks = change(p), nil
+	m.usedBytes += roundUpToBlock(int64(len(p))) - roundUpToBlock(f.size)
 	f.size, f.durableSize, f.unsyncedSizes, f.fakeSyncedClock = int64(len(p)), int64(len(p)), nil, 0
 	for at := 0; at < len(p); at += env.BlockBytes {
 		block, bytes := at/env.BlockBytes, p[at:min(at+env.BlockBytes, len(p))]
@@ -226,7 +222,6 @@ func (m *Machine) Rewrite(path string, change func([]byte) []byte) bool {
 		m.recordCorruption(f, block, blockCorruption{"D9", old, false})
 	}
 	m.dropBeyondEOF(f)
-	m.recomputeUsage()
 	m.countFault("D9")
 	return true
 }

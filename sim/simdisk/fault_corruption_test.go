@@ -210,10 +210,21 @@ func TestAFileIsRewrittenAtRest(t *testing.T) {
 			t.Errorf("used bytes: got %d, want %d", m.Used(), used)
 		}
 	}
-	mustPanic(t, "no process uses the machine", func() {
-		r, _ := newMachineWithFile(t, 1, PosixMin, 1)
-		r.machine.Rewrite("f", bytes.Clone)
+}
+
+func TestAnOpenFileIsTruncatedAndRemoved(t *testing.T) {
+	r, f := newMachineWithFile(t, 1, PosixMin, 2)
+	r.machine.Rewrite("f", func(p []byte) []byte { return p[:3] })
+	r.machine.Remove("f")
+	r.run(func(s *task.Task) {
+		if size := mustWait(t, s, f.Size()); size != 3 || r.machine.Used() != env.BlockBytes {
+			t.Errorf("size and used bytes: got %d and %d, want 3 and one block", size, r.machine.Used())
+		}
+		f.Close()
 	})
+	if files := r.machine.DurableFiles(); len(files) > 0 || r.machine.Used() != 0 {
+		t.Errorf("after Close: got files %v and %d used bytes, want none", files, r.machine.Used())
+	}
 }
 
 // TestMisdirectedWrites checks that one block of a write lands on another block, while the intended

@@ -87,6 +87,7 @@ const (
 	StreamOwnWorkloads           = env.StreamSimulator + 590
 	StreamDisconnects            = env.StreamSimulator + 572
 	StreamReplicaDamage          = env.StreamSimulator + 573
+	StreamFileDamage             = env.StreamSimulator + 574
 	StreamTiering                = env.StreamSimulator + 601
 )
 

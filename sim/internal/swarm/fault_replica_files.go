@@ -13,20 +13,42 @@ import (
 // replicaFileTargets are the patterns of the files to damage, weighted toward segments.
 var replicaFileTargets = [...]string{"*.log*", "*.log*", "*.log*", "*.log*", "*index*", ""}
 
-// genReplicaDamage damages the files of replicas in half of the multi-broker runs. The other faults
+// anyFileTargets are patterns that give the rarer kinds of files their share. "" matches all files.
+var anyFileTargets = [...]string{
+	"", "", "*.log*", "data/*", "journal-*.segment", "journal-*.segment", "journal-*.checkpoint", "meta.properties",
+	"quarantine-*", "data/__cluster_metadata-0/*", "0*.checkpoint",
+}
+
+// genReplicaDamage damages the files of nodes in two thirds of the multi-broker runs. The other faults
 // keep their IDs, and no workload adapts to the damage.
 func (g *generator) genReplicaDamage(noFaults bool) {
-	rnd := g.sequence(rng.StreamReplicaDamage)
 	if noFaults || g.Brokers() == 1 || g.profile.reliableDisks || g.profile.fast || g.profile.reference {
-		return
-	}
-	if !rnd.oneIn(2) && !g.profile.damagedReplicas {
 		return
 	}
 	var id uint64
 	for _, f := range g.Faults {
 		id = max(id, f.ID)
 	}
+	add := func(f plan.Fault) {
+		id++
+		f.ID = id
+		g.addFault(f)
+	}
+	// Some runs have no frequent damage, whose keepers often make the budget veto the other kind.
+	rnd, anyRnd := g.sequence(rng.StreamReplicaDamage), g.sequence(rng.StreamFileDamage)
+	isFrequent := rnd.oneIn(2) || g.profile.damagedReplicas
+	if isFrequent {
+		g.genSegmentDamage(rnd, add)
+	}
+	if anyRnd.oneIn(3) || isFrequent {
+		g.genAnyFileDamage(anyRnd, add)
+		slices.SortStableFunc(g.Faults, func(a, b plan.Fault) int { return cmp.Compare(a.At, b.At) })
+	}
+}
+
+// genSegmentDamage mostly flips bits in the segments of brokers, often enough that several replicas
+// are damaged at once.
+func (g *generator) genSegmentDamage(rnd *sequence, add func(plan.Fault)) {
 	interval := rnd.between(2*time.Second, 12*time.Second)
 	if g.profile.damagedReplicas {
 		interval /= 4
@@ -36,14 +58,28 @@ func (g *generator) genReplicaDamage(noFaults bool) {
 			continue
 		}
 		g.repeatFault(interval, plan.DamageReplica, int32(i+1), func(rnd *sequence, f plan.Fault) {
-			id++
-			f.ID, f.How, f.Files = id, plan.FlipBit, replicaFileTargets[rnd.below(uint64(len(replicaFileTargets)))]
+			f.How, f.Files = plan.FlipBit, replicaFileTargets[rnd.below(uint64(len(replicaFileTargets)))]
 			if all := plan.ReplicaDamages(); rnd.oneIn(3) {
 				f.How, f.Flag = all[rnd.below(uint64(len(all)))], rnd.oneIn(2)
 				f.Down = rnd.between(100*time.Millisecond, planinfo.MaxDowntime)
 			}
-			g.addFault(f)
+			add(f)
 		})
 	}
-	slices.SortStableFunc(g.Faults, func(a, b plan.Fault) int { return cmp.Compare(a.At, b.At) })
+}
+
+// genAnyFileDamage damages any file of any node in any way, half of the time under a running process.
+func (g *generator) genAnyFileDamage(rnd *sequence, add func(plan.Fault)) {
+	interval, all := rnd.between(time.Second, 5*time.Second), plan.ReplicaDamages()
+	for at := rnd.upTo(2 * interval); at < g.Virtual; at += time.Microsecond + rnd.upTo(2*interval) {
+		f := plan.Fault{At: at, Kind: plan.DamageReplica, Broker: int32(1 + rnd.below(uint64(g.Brokers())))}
+		f.How, f.Files = all[rnd.below(uint64(len(all)))], anyFileTargets[rnd.below(uint64(len(anyFileTargets)))]
+		if f.How == plan.RemoveDirectory {
+			f.Files = ""
+		}
+		if rnd.oneIn(2) {
+			f.Flag, f.Down = rnd.oneIn(2), rnd.between(100*time.Millisecond, planinfo.MaxDowntime)
+		}
+		add(f)
+	}
 }
