@@ -85,7 +85,7 @@ func newBroker(s *simulation, id int32, configs *config.Settings) *broker {
 	b.observed.durableEnds, b.observed.ledEpochs = make(map[logKey]record.Offset), make(map[logKey]ledEpoch)
 	b.observed.logNumbers = make(map[logKey]storage.LogNumber)
 	b.disk.Counted, b.disk.OnCrash = b.onDiskFault, b.onTargetedCrash
-	b.disk.Told = b.onDiskProgress
+	b.disk.Told, b.disk.DropsFakeSynced = b.onDiskProgress, b.dropsFakeSynced
 	b.node.Crashed = func(cause any, stack string) { s.reportPanic(fmt.Sprintf("broker %d", b.id), cause, stack) }
 	transmit := b.node.EndOfStep
 	b.node.EndOfStep = func() {

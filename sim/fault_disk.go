@@ -140,6 +140,23 @@ func (b *broker) hasFalseSyncs() bool {
 	return false
 }
 
+// dropsFakeSynced implements simdisk.Machine.DropsFakeSynced. The block may be any part of the
+// journal, and the broker was told that it is durable, so its loss is damage to the directory.
+func (b *broker) dropsFakeSynced() bool {
+	switch c := b.sim.cluster; {
+	case c == nil || b.isZombie:
+		return true
+	case b.hasDamagedDirectory():
+		return c.rewound.damage.starts == b.starts && c.rewound.damage.mayRefuse
+	case c.mayLoseDirectory(b):
+		c.recordDirectoryDamage(b, true)
+		b.sim.trace(func() string { return fmt.Sprintf("broker %d: a failed sync drops writes whose syncs were faked", b.id) })
+	default:
+		return false
+	}
+	return true
+}
+
 // diskSnapshotInterval is the interval between two snapshots of a disk.
 const diskSnapshotInterval = 3 * time.Second
 

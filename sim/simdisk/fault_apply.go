@@ -153,6 +153,9 @@ func (m *Machine) failBlock(f *inode, block int, submitClock, outcome uint64) bo
 		d.versions[last].markedClean = true
 		return true
 	}
+	if d.fakeSyncedClock != 0 && m.DropsFakeSynced != nil && !m.DropsFakeSynced() {
+		return true
+	}
 	for _, v := range d.versions {
 		m.freePage(v.page)
 	}

@@ -15,6 +15,9 @@ type Machine struct {
 	// Counted, if set, is called when a fault takes effect, with the fault's ID, such as "D1" for a
 	// slow disk.
 	Counted func(kind string)
+	// DropsFakeSynced, if set, is called when a failed sync is about to drop a block that a fake sync
+	// has reported as durable. If it returns false, the block stays dirty.
+	DropsFakeSynced func() bool
 	// OnCrash, if set, is called when a rule crashes the process or the machine. It must call
 	// ProcessDied or PowerLost and kill the node, which is also the default behavior.
 	OnCrash func(Crash)
