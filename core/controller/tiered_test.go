@@ -24,8 +24,10 @@ func TestDeletionOfATieredTopicIsRecorded(t *testing.T) {
 func TestOnlyTheFirstStoreIsRecorded(t *testing.T) {
 	r := newHarness(t, 2)
 	for _, m := range []protocol.BrokerHeartbeatRequest{
-		{BrokerId: 1, StoredWriter: "first"}, {BrokerId: 2, StoredWriter: "other"},
-		{BrokerId: 1, StoredWriter: "second", ReplacedWriter: "first"}, {BrokerId: 2, StoredWriter: "late", ReplacedWriter: "first"},
+		{BrokerId: 1, StoredWriter: "first"},
+		{BrokerId: 2, StoredWriter: "other"},
+		{BrokerId: 1, StoredWriter: "second", ReplacedWriter: "first"},
+		{BrokerId: 2, StoredWriter: "late", ReplacedWriter: "first"},
 	} {
 		r.append(r.c.ReportTiering(&m))
 	}
