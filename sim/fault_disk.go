@@ -150,7 +150,9 @@ func (b *broker) dropsFakeSynced() bool {
 		return c.rewound.damage.starts == b.starts && c.rewound.damage.mayRefuse
 	case c.mayLoseDirectory(b):
 		c.recordDirectoryDamage(b, true)
-		b.sim.trace(func() string { return fmt.Sprintf("broker %d: a failed sync drops writes whose syncs were faked", b.id) })
+		b.sim.trace(func() string {
+			return fmt.Sprintf("broker %d: a failed sync drops writes whose syncs were faked", b.id)
+		})
 	default:
 		return false
 	}
