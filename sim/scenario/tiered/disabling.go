@@ -17,6 +17,7 @@ func playDisabling(r *scenario.Run) {
 	h.setConfig(p, localBytesConfig, "-2")
 	h.writeSegments(p, 4)
 	h.awaitStored(p)
+	h.Sleep(taskInterval) // until the leader has the responses
 	h.Step("add a replica on broker %d, which starts at the tiered end", newcomer)
 	h.BeginMove(p.topic, p.index, ids)
 	h.Calm()
