@@ -2,6 +2,7 @@ package sim
 
 import (
 	"fmt"
+	"strconv"
 	"time"
 
 	"barnabas/core/config"
@@ -54,6 +55,7 @@ type tieredReplica struct {
 	client.TieringState
 	log              *storage.Log
 	lastStableOffset record.Offset
+	imageEnd         record.Offset
 }
 
 // sentObject is the content of the first Put of a name.
@@ -130,14 +132,24 @@ func (c *tieringChecker) observeReplica(b *broker, p *replica.Partition) {
 		r.log, r.IsTiered, r.lastStableOffset = log, log.Config().Tiered, 0
 	}
 	c.trackStableEnds(r, p)
-	if !r.IsTiered && start > r.Start && !b.topicConfig(b.process.Image(), p.Topic).IsTiered() {
+	image := b.process.Image()
+	if start > r.Start && (!r.IsTiered && !b.topicConfig(image, p.Topic).IsTiered() || isDisabledSince(image, log.TopicID, r.imageEnd)) {
 		c.allowDeletion(p, min(start, r.RemoteEnd))
 	}
+	r.imageEnd = image.End
 	hasEvicted := log.HasRemote() && (isNewLog || localStart > r.LocalStart)
 	if r.Start, r.LocalStart = start, localStart; hasEvicted {
 		r.RemoteEnd, c.changedAt = max(r.RemoteEnd, localStart), c.sim.kernel.Now()
 		c.checkRemoteRecords(b, p, "")
 	}
+}
+
+// isDisabledSince reports whether the topic's tiering was turned off at or after the metadata offset.
+// A broker that catches up can turn it off and on again within one step.
+func isDisabledSince(image *metadata.Image, topic protocol.UUID, offset record.Offset) bool {
+	value, _ := image.BrokerSetting("2147483647", "tiered.disabled."+topic.String())
+	at, err := strconv.ParseInt(value, 10, 64)
+	return err == nil && at >= int64(offset)
 }
 
 // allowDeletion tells the ledger that a topic's tiering was disabled, which deletes the records
