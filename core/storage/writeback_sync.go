@@ -209,6 +209,7 @@ func (l *Log) openForSync(t *task.Task, s *logSegment) (*openFile, error) {
 	file, err := l.openOrCreate(t, s)
 	if err == nil && !created {
 		s.fileExists, l.dir.hasNewFiles = true, true
+		l.markChanged()
 	}
 	return file, err
 }
