@@ -25,8 +25,22 @@ func (c *cluster) trackDamage(d *replicaDamage) {
 	} else if d.key != metadataKey && strings.HasPrefix(d.name, "__") {
 		c.sim.probe("coordinator-log-damaged")
 	}
+	for _, earlier := range c.damage {
+		if earlier.broker == d.broker && earlier.key == d.key {
+			earlier.forgetOffsets(d.from, d.to)
+		}
+	}
 	c.damage, d.broker.diskFaults.wasCorrupted = append(c.damage, d), true
 	c.sim.trace(func() string { return fmt.Sprintf("%v; broker %d keeps a copy", d, d.keeper.id) })
+}
+
+// forgetOffsets leaves offsets to a later damage, which may have hit them just after their repair.
+func (d *replicaDamage) forgetOffsets(from, to record.Offset) {
+	var rest [][2]record.Offset
+	for _, r := range d.awaitingRepair {
+		rest = append(rest, [2]record.Offset{r[0], min(r[1], from)}, [2]record.Offset{max(r[0], to), r[1]})
+	}
+	d.awaitingRepair = slices.DeleteFunc(rest, func(r [2]record.Offset) bool { return r[0] >= r[1] })
 }
 
 func (d *replicaDamage) String() string {
