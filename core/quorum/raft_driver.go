@@ -204,7 +204,7 @@ const (
 // DescribeNoLeader explains why this node has not found a leader.
 func (q *Quorum) DescribeNoLeader() string {
 	text := "no leader of the metadata quorum found yet"
-	isRejected, isReached := false, false
+	isRejected := false
 	for _, p := range q.peers {
 		if p.voter.ID == raft.NoVoter && q.node.IsVoter() {
 			continue
@@ -218,9 +218,9 @@ func (q *Quorum) DescribeNoLeader() string {
 		} else {
 			text += "reached"
 		}
-		isRejected, isReached = isRejected || errors.Is(p.lastErr, errOtherCluster), isReached || p.lastErr == nil
+		isRejected = isRejected || errors.Is(p.lastErr, errOtherCluster)
 	}
-	if isRejected && !isReached {
+	if isRejected {
 		text += "; if all other nodes are healthy and have the cluster's records, cluster.id in this node's meta.properties " +
 			"may be corrupt: correct it, or give this node an empty directory"
 	}
