@@ -19,8 +19,8 @@ type rewriteSource struct {
 	*donor
 	state      donorState // as of its first batches, once isRead
 	isRead     bool
-	hasRecords bool       // some of its records were copied
-	openTxns   int        // its entries in segmentRewrite.openTxns
+	hasRecords bool // some of its records were copied
+	openTxns   int  // its entries in segmentRewrite.openTxns
 }
 
 // rankSources returns the replicas that respond, in order of preference, and their states: intact
