@@ -1,7 +1,9 @@
 package core
 
 import (
+	"bytes"
 	"fmt"
+	"strings"
 
 	"barnabas/core/api"
 	"barnabas/core/config"
@@ -55,6 +57,7 @@ func (l localController) BrokerRegistration(m *protocol.BrokerRegistrationReques
 
 // BrokerHeartbeat renews a broker's session, and responds once any resulting changes are committed.
 func (l localController) BrokerHeartbeat(m *protocol.BrokerHeartbeatRequest, done func(*protocol.BrokerHeartbeatResponse)) {
+	m = cloneHeartbeat(m)
 	summaries, err := metadata.DecodeLogSummaries(m.LogSummaries)
 	if err != nil || metadata.DecodeLogRanks(m.LogRanks, summaries) != nil {
 		done(errorResponse[*protocol.BrokerHeartbeatResponse](l.b, m, protocol.ErrInvalidRequest))
@@ -74,7 +77,7 @@ func (l localController) BrokerHeartbeat(m *protocol.BrokerHeartbeatRequest, don
 	// A waiter's response starts the next request of its connection. That request may change the
 	// metadata, so the records must be appended first.
 	if isAccepted {
-		if facts := l.b.controller.ReportTiering(m); len(facts) > 0 { // the response releases m's bytes
+		if facts := l.b.controller.ReportTiering(m); len(facts) > 0 {
 			l.b.appendRecords(facts, func(error) {})
 		}
 		l.b.sessions.touch(m.BrokerId)
@@ -100,6 +103,16 @@ func (l localController) BrokerHeartbeat(m *protocol.BrokerHeartbeatRequest, don
 			l.b.appendRecords(elections, func(error) {})
 		}
 	}
+}
+
+// cloneHeartbeat returns a copy that stays valid after the response, which releases the request's
+// memory.
+func cloneHeartbeat(m *protocol.BrokerHeartbeatRequest) *protocol.BrokerHeartbeatRequest {
+	c := *m
+	c.CorruptReplicas, c.ReleasedTopics = bytes.Clone(m.CorruptReplicas), bytes.Clone(m.ReleasedTopics)
+	c.LogSummaries, c.LogRanks = bytes.Clone(m.LogSummaries), bytes.Clone(m.LogRanks)
+	c.StoredWriter, c.ReplacedWriter = strings.Clone(m.StoredWriter), strings.Clone(m.ReplacedWriter)
+	return &c
 }
 
 // errorResponse returns the typed error response for a request that was not executed.
