@@ -2,6 +2,7 @@ package sim
 
 import (
 	"fmt"
+	"path"
 	"strings"
 	"time"
 
@@ -140,6 +141,7 @@ func (c *copyChecker) onDiskProgress(b *broker, p simdisk.Progress) {
 		file, _ := b.peekDisk().Read(name)
 		c.removals[op] = c.copies.RecordsFrom(file, int(p.Offset))
 	case p.Stage == simdisk.Done && len(removed) > 0:
-		c.violated = !c.copies.CheckRemoved(removed, fmt.Sprintf("after broker %d's operation: %s %s", b.id, p.Kind, name))
+		when := fmt.Sprintf("after broker %d's operation: %s %s", b.id, p.Kind, name)
+		c.violated = !c.copies.CheckRemoved(removed, path.Dir(name), when)
 	}
 }

@@ -298,7 +298,7 @@ func (c *tieringChecker) onDelete(r *simstore.Request) {
 		}
 	}
 	if copies := c.sim.copies; copies.isEnforced() && len(o.Runs) > 0 {
-		copies.violated = !copies.copies.CheckRemoved(o.Runs, fmt.Sprintf("after broker %d's DELETE of %s", r.Broker, r.Name))
+		copies.violated = !copies.copies.CheckRemoved(o.Runs, "", fmt.Sprintf("after broker %d's DELETE of %s", r.Broker, r.Name))
 	}
 }
 

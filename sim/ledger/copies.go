@@ -74,12 +74,12 @@ func (c *Copies) CheckAll(when string) bool {
 			missing.others[run] = true
 		}
 	}
-	return c.check(missing, when)
+	return c.check(missing, "", when)
 }
 
 // CheckRemoved checks the required records among those that were just removed from a file, and
-// reports whether each has another copy.
-func (c *Copies) CheckRemoved(removed []Run, when string) bool {
+// reports whether each has another copy. It searches the file's directory dir first.
+func (c *Copies) CheckRemoved(removed []Run, dir, when string) bool {
 	missing := newRecordSet()
 	c.mark(missing, removed, true)
 	isRemoved := missing.others
@@ -94,7 +94,7 @@ func (c *Copies) CheckRemoved(removed []Run, when string) bool {
 			}
 		}
 	}
-	return c.check(missing, when)
+	return c.check(missing, dir, when)
 }
 
 // recordSet is a set of records.
@@ -108,7 +108,7 @@ func newRecordSet() recordSet { return recordSet{make(map[Partition][]bool), mak
 func (s recordSet) isEmpty() bool { return len(s.values)+len(s.others) == 0 }
 
 // check reads the store and then one disk after the other, until it has found all the records.
-func (c *Copies) check(missing recordSet, when string) bool {
+func (c *Copies) check(missing recordSet, firstDir, when string) bool {
 	if c.dropReleased(missing); missing.isEmpty() {
 		return true
 	}
@@ -117,7 +117,7 @@ func (c *Copies) check(missing recordSet, when string) bool {
 	}
 	for image := range c.disks {
 		if c.dropReleased(missing); !missing.isEmpty() {
-			c.searchFiles(missing, image)
+			c.searchFiles(missing, image, firstDir)
 		}
 		if c.dropReleased(missing); !missing.isEmpty() {
 			c.searchJournal(missing, image)
@@ -146,14 +146,21 @@ func (c *Copies) check(missing recordSet, when string) bool {
 	return missing.isEmpty()
 }
 
-func (c *Copies) searchFiles(missing recordSet, image Image) {
-	c.mark(missing, c.RecordsFrom(fileUnderRepair(image), 0), false)
-	for _, name := range image.Files() {
-		if MayHoldCopies(name) {
+func (c *Copies) searchFiles(missing recordSet, image Image, firstDir string) {
+	names, prefix := image.Files(), firstDir+"/"
+	for _, isFirst := range []bool{true, false} {
+		for _, name := range names {
+			if strings.HasPrefix(name, prefix) != isFirst || !MayHoldCopies(name) {
+				continue
+			}
 			file, _ := image.Read(name)
 			c.mark(missing, c.RecordsFrom(file, 0), false)
+			if c.dropReleased(missing); missing.isEmpty() {
+				return
+			}
 		}
 	}
+	c.mark(missing, c.RecordsFrom(fileUnderRepair(image), 0), false)
 }
 
 // searchJournal finds the records that a replay would restore. Those that a later entry removes

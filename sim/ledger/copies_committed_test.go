@@ -68,7 +68,7 @@ func TestCommittedRecordsNeedACopy(t *testing.T) {
 				}
 				log.ForgetFrom(end - int64(c.forgotten))
 				copies.CheckAll("now")
-				copies.CheckRemoved(copies.RecordsFrom(batches[lost], 0), "now")
+				copies.CheckRemoved(copies.RecordsFrom(batches[lost], 0), "", "now")
 			})
 			var want []string
 			if slices.Contains(c.required, lost) {

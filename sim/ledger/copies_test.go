@@ -57,7 +57,7 @@ func TestLastCopy(t *testing.T) {
 			}
 			copies := NewCopies(l, slices.Values([]Image{fakeDir{}.image(), c.disk.image()}), slices.Values(c.objects))
 			copies.CheckAll("now")
-			copies.CheckRemoved(runs, "now")
+			copies.CheckRemoved(runs, "", "now")
 		})
 		var want []string
 		if c.isLost {
