@@ -148,6 +148,9 @@ func (b *broker) hasIntactBatches(image ledger.Image, log *storage.Log, from, to
 // brokers must be up.
 func (c *cluster) pendingRepair() string {
 	for _, b := range c.sim.brokers {
+		if b.hasDamagedDirectory() && b.starts == c.rewound.damage.starts { // see restartSoon
+			return fmt.Sprintf("broker %d has not restarted since its directory was damaged", b.id)
+		}
 		for _, log := range b.process.Directory().Logs().All {
 			if ranges := log.CorruptRanges(); len(ranges) > 0 {
 				return fmt.Sprintf("broker %d has not repaired the corrupt ranges %d of %s", b.id, ranges, log.Name)
