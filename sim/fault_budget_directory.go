@@ -15,7 +15,7 @@ import (
 // restore (fault_restore.go): the other nodes have everything, and no further fault is injected until
 // the node has restarted and is whole. If it refuses to start, the operator follows its advice.
 
-// maxUptimeAfterDamage is how long a process may go on running in a damaged directory. It exceeds
+// maxUptimeAfterDamage is how long a process may keep running in a damaged directory. It exceeds
 // the time in which a broker notices that meta.properties is gone.
 const maxUptimeAfterDamage = 12 * time.Second
 
