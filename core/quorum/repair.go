@@ -127,6 +127,8 @@ func (q *Quorum) runRepair(t *task.Task) {
 // bypassCorruption limits the effect of ranges that an attempt could not repair.
 func (q *Quorum) bypassCorruption(reason error) {
 	switch end := q.corruptEnd(); {
+	case end <= q.applied && errors.Is(reason, storage.ErrNoCopy):
+		q.requestSnapshot(q.applied) // the second snapshot above the ranges trims them (rule S17)
 	case end <= q.applied: // with a snapshot, neither the next start nor a follower needs the ranges
 		q.requestSnapshot(end)
 	case q.isApplyBlocked() && q.applied < q.node.Committed() && errors.Is(reason, storage.ErrNoCopy):
