@@ -105,18 +105,20 @@ func TestRead(t *testing.T) {
 
 func TestReadRejects(t *testing.T) {
 	for variables, want := range map[string]string{
-		"KAFKA_CONFLUENT_AUTHORIZER_ACCESS_RULE_PROVIDERS=x":                                             "may be meant to restrict access",
-		"KAFKA_CFG_SSL_CLIENT_AUHT=x":                                                                    "(did you mean ssl.client.auth?) is unknown",
-		"KAFKA_LISTENERS=SSL://:1 KAFKA_TLS_CLIENT_AUTH=x":                                               "KAFKA_TLS_CLIENT_AUTH",
-		"KAFKA_LISTENERS=SSL://:1 KAFKA_SSL_KEY_CREDENTIALS=missing":                                     "KAFKA_SSL_KEY_CREDENTIALS: ",
-		"KAFKA_CFG_LISTENERS=SASL_PLAINTEXT://:1 KAFKA_CLIENT_PASSWORDS=x":                               "KAFKA_CLIENT_USERS has 0 entries",
-		"KAFKA_AUTHORISER_CLASS_NAME=x":                                                                  "(did you mean authorizer.class.name?) is unknown",
-		"KAFKA_CFG_SLL_CLIENT_AUHT=x":                                                                    "may be meant to restrict access",
-		"KAFKA_SUPPER_USERS=x":                                                                           "may be meant to restrict access",
-		"KAFKA_CREATE_TOPIC_POLICY_CLASS=x":                                                              "may be meant to restrict access",
-		"KAFKA_AUTHORISATION_ENABLED=x":                                                                  "may be meant to restrict access",
+		"KAFKA_CONFLUENT_AUTHORIZER_ACCESS_RULE_PROVIDERS=x":               "may be meant to restrict access",
+		"KAFKA_CFG_SSL_CLIENT_AUHT=x":                                      "(did you mean ssl.client.auth?) is unknown",
+		"KAFKA_LISTENERS=SSL://:1 KAFKA_TLS_CLIENT_AUTH=x":                 "KAFKA_TLS_CLIENT_AUTH",
+		"KAFKA_LISTENERS=SSL://:1 KAFKA_SSL_KEY_CREDENTIALS=missing":       "KAFKA_SSL_KEY_CREDENTIALS: ",
+		"KAFKA_CFG_LISTENERS=SASL_PLAINTEXT://:1 KAFKA_CLIENT_PASSWORDS=x": "KAFKA_CLIENT_USERS has 0 entries",
+		"KAFKA_AUTHORISER_CLASS_NAME=x":                                    "(did you mean authorizer.class.name?) is unknown",
+		"KAFKA_CFG_SLL_CLIENT_AUHT=x":                                      "may be meant to restrict access",
+		"KAFKA_SUPPER_USERS=x":                                             "may be meant to restrict access",
+		"KAFKA_CREATE_TOPIC_POLICY_CLASS=x":                                "may be meant to restrict access",
+		"KAFKA_AUTHORISATION_ENABLED=x":                                    "may be meant to restrict access",
+
 		"KAFKA_CFG_LISTENERS=SASL_PLAINTEXT://:1 KAFKA_CLIENT_USERS=a KAFKA_CLIENT_PASSWORDS=${vault:a}": "placeholder",
-		"KAFKA_CONTROLLER_PASSWORD=x":                                                                    "set both KAFKA_CONTROLLER_USER and",
+
+		"KAFKA_CONTROLLER_PASSWORD=x": "set both KAFKA_CONTROLLER_USER and",
 	} {
 		_, err := Read(Machine{Environ: strings.Fields(variables), Root: t.TempDir()}, nil)
 		if err == nil || !strings.Contains(err.Error(), want) {
