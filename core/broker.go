@@ -71,6 +71,7 @@ type Broker struct {
 	// connections to other nodes' controllers, by address
 	controllerPeers [channelCount]ordered.Map[string, *wire.Peer]
 	heartbeatNow    *task.Signal
+	sessionEnd      task.Instant  // the earliest time at which the session can expire
 	startupBlocker  func() string // describes what startup is waiting for; nil if nothing
 	fullUntil       task.Instant  // the disk is reported as full until then
 	startedAt       task.Instant

@@ -160,7 +160,18 @@ func callController[Q, R protocol.Message](t *task.Task, send func(Q, func(R)), 
 }
 
 func (b *Broker) sendHeartbeat(m *protocol.BrokerHeartbeatRequest, done func(*protocol.BrokerHeartbeatResponse)) {
-	controllerSender[*protocol.BrokerHeartbeatRequest, *protocol.BrokerHeartbeatResponse](b)(m, done)
+	sentAt := b.env.Loop.Now()
+	send := controllerSender[*protocol.BrokerHeartbeatRequest, *protocol.BrokerHeartbeatResponse](b)
+	send(m, func(response *protocol.BrokerHeartbeatResponse) {
+		if response.ErrorCode == protocol.ErrNone && !response.IsFenced {
+			b.sessionEnd = max(b.sessionEnd, sentAt.Add(b.sessions.timeout()))
+		}
+		done(response)
+	})
+}
+
+func (b *Broker) mayBeFenced() bool {
+	return b.env.Loop.Now() >= b.sessionEnd && b.image.Brokers.Len() > 1
 }
 
 func (b *Broker) heartbeatRequest() *protocol.BrokerHeartbeatRequest {

@@ -18,6 +18,9 @@ import (
 
 // Options configures the Handlers.
 type Options struct {
+	// MayBeFenced reports whether other brokers may have taken over this broker's partitions, because
+	// its session was not renewed. It may be nil.
+	MayBeFenced      func() bool
 	KRaftVersion     func() int16 // the current level of kraft.version
 	Self             int32
 	Epoch            func() int64 // this process's broker epoch

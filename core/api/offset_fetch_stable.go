@@ -12,7 +12,8 @@ import (
 // would process records twice. So the response waits for a record to commit, which fails on such a
 // coordinator. The record is a tombstone for an offset that cannot exist.
 //
-// Clusters without transactions skip the record, and so does a coordinator that cannot append.
+// Clusters without transactions skip the record, and so does a coordinator that cannot append while
+// its broker has a session.
 func (g *groupCoordinator) readFenced(r *wire.Request, o Operation, id string, decide func(*group.Groups), reject func(error)) {
 	shard, err := g.shardOf(r, o, id)
 	if err != nil || g.handlers.image().Topics.At(transactionsTopic) == nil {
@@ -24,5 +25,11 @@ func (g *groupCoordinator) readFenced(r *wire.Request, o Operation, id string, d
 		assert.That(err == nil, "the key must be encodable")
 		shard.Append(key, nil)
 		decide(shard.Machine())
-	}, func(error) { g.read(r, o, id, decide, reject) })
+	}, func(error) {
+		if mayBeFenced := g.handlers.options.MayBeFenced; mayBeFenced != nil && mayBeFenced() {
+			reject(protocol.ErrCoordinatorNotAvailable)
+			return
+		}
+		g.read(r, o, id, decide, reject)
+	})
 }
