@@ -3,9 +3,11 @@ package sim
 import (
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
+	"barnabas/core/metadata"
 	"barnabas/core/record"
 	"barnabas/sim/plan"
 )
@@ -30,7 +32,15 @@ type directoryDamage struct {
 // mayLoseDirectory reports whether the cluster can do without the node's records and votes.
 func (c *cluster) mayLoseDirectory(b *broker) bool {
 	return b.formatted && c.isUndisturbedExcept(b) && c.mayDisrupt() && c.hasOtherISRMembers(b) &&
-		(!c.isRecentVoter(b) || c.isQuorumReplicated(b)) && c.replaceKeeper(b)
+		!c.mayBeLeftAlone(b) && (!c.isRecentVoter(b) || c.isQuorumReplicated(b)) && c.replaceKeeper(b)
+}
+
+// mayBeLeftAlone reports whether canceling a reassignment would make the broker a partition's only
+// ISR member.
+func (c *cluster) mayBeLeftAlone(b *broker) bool {
+	return c.anyPartition(func(p *metadata.Partition) bool {
+		return slices.Equal(metadata.Except(p.ISR, p.Adding), []int32{b.id})
+	})
 }
 
 // recordDirectoryDamage records damage that mayLoseDirectory has allowed.
