@@ -207,7 +207,7 @@ func TestRealDoctor(t *testing.T) {
 				})
 			},
 			want: []string{`is an unknown version\n`},
-			last: `fail: .*meta\.properties: unsupported version 9: use a newer version with this directory`,
+			last: `fail: .*meta\.properties: unsupported version 9: use a newer version with this directory\. If the file is corrupt, .*`,
 		},
 		{
 			name: "journal lost", code: 6,

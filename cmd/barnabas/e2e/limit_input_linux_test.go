@@ -12,6 +12,7 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -103,6 +104,8 @@ func TestRealConsumeDecodesAFetchInParts(t *testing.T) {
 	}
 	packed, codec := compressor.Compress(new(bytes.Buffer), plain)
 	h := record.Header{Attributes: record.Attributes(codec), Count: 1, ProducerID: -1, ProducerEpoch: -1, BaseSequence: -1}
+	h.BaseTimestamp = time.Now().UnixMilli() // so that retention keeps the batches
+	h.MaxTimestamp = h.BaseTimestamp
 	for range count {
 		r.roundTrip(9, produceRequest("orders", id, h.Append(nil, packed)))
 	}
