@@ -167,7 +167,7 @@ var importViolations = []violation{
 	_ "barnabas/net"
 )`,
 		want: []string{
-			"x.go:4: net/host imports core/storage: within the module, net imports only core/env, core/task, core/assert, core/mutant, core/metric",
+			"x.go:4: net/host imports core/storage: within the module, net imports only core/env, core/task, core/assert, core/mutant, core/metric, core/event",
 		},
 	},
 	{
@@ -185,7 +185,7 @@ var importViolations = []violation{
 		path: "barnabas/disk",
 		text: `import _ "barnabas/net"`,
 		want: []string{
-			"x.go:2: disk imports net: within the module, disk imports only core/env, core/task, core/assert, core/mutant, core/metric",
+			"x.go:2: disk imports net: within the module, disk imports only core/env, core/task, core/assert, core/mutant, core/metric, core/event",
 		},
 	},
 	{

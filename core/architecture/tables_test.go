@@ -25,6 +25,7 @@ var layers = map[string]int{
 	"env": 1, "config": 1, "security": 1, "quota": 1,
 
 	"assert": 0, "ordered": 0, "task": 0, "record": 0, "protocol": 0, "compress": 0, "metric": 0, "mutant": 0,
+	"event": 0,
 }
 
 // inner lists the packages nested in a package of core. They may import only layers below their
@@ -44,6 +45,7 @@ var sameLayer = map[[2]string]string{
 	{"task", "assert"}:     "every package may assert",
 	{"protocol", "assert"}: "every package may assert",
 	{"compress", "assert"}: "every package may assert",
+	{"assert", "mutant"}:   "assertions with values are off while a mutant is enabled",
 
 	{"storage/internal/producers", "storage/segment"}: "producer state uses the entries of Kafka's snapshots and transaction indexes",
 }
@@ -92,7 +94,7 @@ var top = map[string][]string{
 
 // adapterImports is what the OS adapters may import from the broker: the interfaces that they
 // implement and the event loop that they feed.
-var adapterImports = []string{"core/env", "core/task", "core/assert", "core/mutant", "core/metric"}
+var adapterImports = []string{"core/env", "core/task", "core/assert", "core/mutant", "core/metric", "core/event"}
 
 // restrictedTests lists the directories whose tests obey the same import rules (plus suite, for
 // suiteUsers). Other tests may import anything but cmd.

@@ -1,7 +1,7 @@
 // Package assert checks the broker's internal invariants.
 //
 // Assertions are for bugs in this code only. Invalid bytes from a disk or a peer are errors, never
-// assertion failures. The message is a constant, so a passing check costs one branch.
+// assertion failures. A passing check costs one branch and allocates nothing.
 package assert
 
 // That panics with text unless condition holds. The text states what must be true.

@@ -4,7 +4,7 @@ import "fmt"
 
 // Audit collects the results of a self-check of a broker's derived state: counters, indexes,
 // caches, timers and references. Each component recomputes such state from its source and reports
-// mismatches, without changing anything. Only the simulator runs audits.
+// mismatches, without changing anything. An audit visits all state, so only tests run it.
 type Audit struct {
 	// Quiet means that all clients are gone, so no request may be waiting and nothing may be held
 	// for one.

@@ -63,7 +63,8 @@ type Probe interface {
 	Sometimes(mark CoverageProbe)
 }
 
-// Logger is the broker's log for operators, with one line per state change.
+// Logger is the broker's log for operators, with one line per state change. The broker logs only
+// through core/event. A Logger that is also an event.Logger receives levels and attributes.
 type Logger interface {
 	// Say logs one line, given without a newline.
 	Say(line string)

@@ -1,0 +1,3 @@
+package event
+
+// The events of core/storage.
