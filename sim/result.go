@@ -41,6 +41,8 @@ type Options struct {
 	// OnlyInvariant, if set, is the only invariant that is reported. Violations of others do not
 	// stop the run, so they cannot preempt it. Scenarios and panics still end at the first one.
 	OnlyInvariant string
+	// StopAt, if set, abandons the run at about this virtual time. Later violations mean nothing.
+	StopAt time.Duration
 	// KeepHistory includes the client history in the result even if it has no anomalies.
 	KeepHistory bool
 	// Page includes a failure page for the first violation in the result. The run is the same, but

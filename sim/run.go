@@ -142,6 +142,7 @@ func (s *simulation) runUntil(end task.Instant) {
 		s.cluster.sampleFollowers()
 		s.cluster.dropRepairedDamage()
 		s.checkEventBudget()
+		s.aborted = s.aborted || s.options.StopAt > 0 && time.Duration(s.kernel.Now()) >= s.options.StopAt
 	}
 }
 
