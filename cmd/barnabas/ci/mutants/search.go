@@ -1,0 +1,112 @@
+package main
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"barnabas/core/mutant"
+	"barnabas/sim"
+	"barnabas/sim/plan"
+	"barnabas/sim/shrink"
+)
+
+const (
+	// searchSeeds bounds a search: ten times what most mutants need that depend on several
+	// conditions.
+	searchSeeds = 200
+	// searchRanges is how many ranges of seeds a search tries while the detecting seed also fails
+	// without the mutant. Reporting such seeds is the job of a campaign.
+	searchRanges = 3
+
+	maxPlanBytes   = 16 << 10
+	runSetupEvents = 1500 // the cost of a run besides its events
+)
+
+// search runs generated seeds until one detects the target and passes without the mutant. It records
+// a failure if none does. If shrinks is set and the plan gets small enough, it returns that plan.
+func (s *suite) search(t *target, shrinks bool) (small *plan.Plan, err error) {
+	for i := range uint64(searchRanges) {
+		first := t.seed + i*1000
+		p, v := s.firstDetectingSeed(t, first)
+		if p == nil {
+			s.failf("%v: not detected in %d seeds from %d", t, searchSeeds, first)
+			return nil, nil
+		}
+		if shrinks {
+			small = s.shrink(t, p, v)
+		}
+		if small == nil {
+			if r := s.runPlan(p, sim.Options{OnlyInvariant: t.invariant}); !isClean(&r) {
+				fmt.Fprintf(s.out, "%v: seed %d also fails without the mutant: %s\n", t, p.Seed, describe(&r))
+				continue
+			}
+		}
+		fmt.Fprintf(s.out, "%v: %s in seed %d, after %d seeds\n", t, v.Invariant, p.Seed, p.Seed-first+1)
+		if s.record && p.Seed != t.seed {
+			t.seed = p.Seed
+			err = t.saveSeed(s.dir)
+		}
+		return small, err
+	}
+	s.failf("%v: each detecting seed also fails without the mutant", t)
+	return nil, nil
+}
+
+// firstDetectingSeed returns the plan of the first seed that detects the target, or nil.
+func (s *suite) firstDetectingSeed(t *target, first uint64) (*plan.Plan, sim.Violation) {
+	s.enable(t.mutant.ID)
+	defer s.enable(mutant.None)
+	// The first seed runs alone, because it is often the only one needed.
+	for done, count := 0, 1; done < searchSeeds; done, count = done+count, s.jobs {
+		plans := make([]*plan.Plan, count)
+		results := s.runAll(count, func(i int) sim.Result {
+			plans[i] = s.draw(sim.Options{Seed: first + uint64(done+i), Virtual: t.virtual, Profile: t.profile})
+			return s.runPlan(plans[i], sim.Options{OnlyInvariant: t.invariant})
+		})
+		for i := range results {
+			if v, ok := t.detection(&results[i]); ok {
+				return plans[i], v
+			}
+		}
+	}
+	return nil, sim.Violation{}
+}
+
+// shrink returns a small plan that detects the target and passes without the mutant, or nil. v is
+// how p detects the target.
+func (s *suite) shrink(t *target, p *plan.Plan, v sim.Violation) *plan.Plan {
+	var events uint64
+	detects := func(p *plan.Plan, stopAt time.Duration) (time.Duration, bool) {
+		s.enable(t.mutant.ID)
+		defer s.enable(mutant.None)
+		r := s.runPlan(p, sim.Options{OnlyInvariant: t.invariant, StopAt: stopAt})
+		events += r.Events + runSetupEvents
+		found, ok := t.detection(&r)
+		if ok = ok && (stopAt == 0 || time.Duration(found.At) < stopAt); ok {
+			v = found
+		}
+		return time.Duration(found.At), ok
+	}
+	// A run has its own cluster first, and then one for each scenario.
+	small := p.Clone()
+	small.Scenarios = slices.DeleteFunc(small.Scenarios, func(one plan.Scenario) bool {
+		return !strings.HasPrefix(v.Detail, "scenario "+one.Name+":")
+	})
+	if len(small.Scenarios) > 0 {
+		small.Clients, small.Faults, small.Settings, small.Chances, small.Limits = nil, nil, nil, nil, nil
+	} else {
+		small = shrink.Coarse(small, time.Duration(v.At), detects, func() bool { return events >= s.shrinkEvents })
+	}
+	small.Mutant, small.Expect = t.mutant.Name, v.Invariant
+	if size := len(small.String()); size > maxPlanBytes {
+		fmt.Fprintf(s.out, "%v: the plan has %d bytes, want at most %d; raise -shrink-events\n", t, size, maxPlanBytes)
+		return nil
+	}
+	if r := s.runPlan(small, sim.Options{}); !isClean(&r) {
+		fmt.Fprintf(s.out, "%v: the shrunk plan also fails without the mutant: %s\n", t, describe(&r))
+		return nil
+	}
+	return small
+}

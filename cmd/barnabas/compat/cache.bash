@@ -1,0 +1,61 @@
+# Sourced by scripts that share builds and downloads. Builds start in the repository's root.
+#
+#   build_barnabas FILE [TAG]   builds the binary, with a build tag if given
+#   build_e2e DIR               builds the binary and the end-to-end tests in DIR; sets the array
+#                               e2e to the command that runs them, which takes -test.run and so on
+#   cached NAME COMMAND…        runs COMMAND DIR to fill a directory, unless an earlier call has;
+#                               sets cached_dir. The shell's set -e does not apply to COMMAND.
+#   python_env                  installs confluent-kafka; sets python to an interpreter that has it
+#
+# .ci/run sets CI_BUILDS to a directory, so that each program is linked once per run. The cached
+# directories are in ${XDG_CACHE_HOME:-$HOME/.cache}/barnabas, which may be removed between runs.
+
+# shellcheck shell=bash disable=SC2034 # the sourcing script reads the variables
+
+# link_once NAME FILE VERB ARGUMENT… runs go VERB -o FILE ARGUMENT…, or copies its earlier result.
+link_once() {
+	local shared=${CI_BUILDS-}/$1 file=$2 verb=$3
+	shift 3
+	if [[ ! ${CI_BUILDS-} ]]; then
+		go "$verb" -o "$file" "$@"
+		return
+	fi
+	{
+		flock 9
+		[[ -e $shared ]] || go "$verb" -o "$shared" "$@"
+	} 9>"$shared.lock" && cp --remove-destination "$shared" "$file"
+}
+
+build_barnabas() {
+	link_once "barnabas${2:+-$2}" "$1" build ${2:+-tags "$2"} ./cmd/barnabas
+}
+
+build_e2e() {
+	build_barnabas "$1/barnabas"
+	link_once e2e.test "$1/e2e.test" test -c -vet=off -ldflags=-w ./cmd/barnabas/e2e
+	e2e=(env -C cmd/barnabas/e2e "E2E_BINARY=$1/barnabas" "$1/e2e.test" -test.v)
+}
+
+cached() {
+	cached_dir=${XDG_CACHE_HOME:-$HOME/.cache}/barnabas/$1
+	mkdir -p "${cached_dir%/*}"
+	{
+		flock 9 # concurrent callers share the directory
+		if [[ ! -e $cached_dir/complete ]]; then
+			rm -rf "$cached_dir"
+			mkdir "$cached_dir"
+			"${@:2}" "$cached_dir" 9>&- && touch "$cached_dir/complete"
+		fi
+	} 9>"$cached_dir.lock"
+}
+
+python_env() {
+	local package=confluent-kafka==2.16.1
+	python3 -c 'import ensurepip' 2>/dev/null || need pip3 python3-venv
+	cached "${package/==/-}-$(python3 --version | tr ' ' -)" install_python_package "$package"
+	python=$cached_dir/bin/python
+}
+
+install_python_package() { # PACKAGE DIR
+	python3 -m venv "$2" && "$2/bin/pip" install -q --disable-pip-version-check "$1"
+}
