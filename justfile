@@ -34,9 +34,13 @@ fmt:
 generate:
     go generate ./...
 
-# Run all of CI.
+# Run CI. Slow checks rotate by the number of commits.
 ready:
     .ci/run
+
+# Run CI with every check that otherwise rotates or has a time budget.
+ready-all:
+    CI_ALL=1 .ci/run
 
 # Build the release artifacts: static Linux binaries, Debian packages and checksums.
 package DIR='dist':
@@ -142,13 +146,17 @@ perf-shrink BUDGET='5m':
     go build -tags mutants -o barnabas ./cmd/barnabas
     cmd/barnabas/perf/shrink {{BUDGET}}
 
-# Detect all mutants and record the seeds. CI then rotates through them until their package changes.
+# Detect all mutants, by their recorded plans and in generated seeds.
 mutants:
-    CI_MUTANTS=all .ci/run mutants
+    CI_ALL=1 .ci/run mutants
+
+# Record a shrunk plan for each mutant that no plan detects (ARGS: -help, or names of mutants).
+mutant-plans *ARGS='':
+    go run -tags mutants ./cmd/barnabas/ci/mutants -record {{ARGS}}
 
 # Fuzz every target. CI fuzzes a third of them in each run.
 fuzz:
-    BARNABAS_FUZZ=all .ci/run fuzz
+    CI_ALL=1 .ci/run fuzz
 
 # Regenerate the regression plan of a mutant.
 regression MUTANT FIRST='50001':

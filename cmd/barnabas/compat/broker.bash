@@ -9,12 +9,14 @@
 
 # shellcheck shell=bash disable=SC2034 # the sourcing script reads the variables
 
+# shellcheck source=cmd/barnabas/compat/cache.bash
+source "$(dirname "${BASH_SOURCE[0]}")/cache.bash"
 work=$(mktemp -d)
 broker_pid=
 trap 'kill_broker KILL; rm -rf "$work"' EXIT
 
 build_broker() {
-	go build -o "$work/barnabas" ./cmd/barnabas
+	build_barnabas "$work/barnabas"
 }
 
 start_broker() {

@@ -26,8 +26,12 @@ fi
 
 kafka_jars() {
 	need java default-jre-headless
+	mkdir -p "${kafka_jar_dir%/*}"
 	if [[ ! -e $kafka_jar_dir ]]; then
-		kafka_fetch
+		{
+			flock 9 # concurrent callers share Maven's repository, and may want the same jars
+			[[ -e $kafka_jar_dir ]] || kafka_fetch
+		} 9>"${kafka_jar_dir%/*}/lock"
 	fi
 	(cd "$kafka_jar_dir" && sha256sum --check --quiet --strict "$kafka_sums") >&2
 }
@@ -36,7 +40,6 @@ kafka_jars() {
 kafka_fetch() {
 	local part
 	need mvn maven
-	mkdir -p "${kafka_jar_dir%/*}"
 	part=$(mktemp -d "$kafka_jar_dir.XXXXXX")
 	if ! mvn --batch-mode --quiet --strict-checksums --file "$kafka_here/pom.xml" \
 		org.apache.maven.plugins:maven-dependency-plugin:3.6.1:copy-dependencies \
