@@ -20,7 +20,7 @@
 //   - the history of client operations, which package linearizability checks. It is sufficient on
 //     its own when the ledger is off (rule O5).
 //
-// invariants.go maps each invariant to the package that checks it.
+// Package internal/invariant declares each invariant, and the package that checks it.
 //
 // The other files are grouped by prefix:
 //

@@ -87,6 +87,11 @@ func (e *Extensions) invariantNames() []string {
 	return namesOf(e.Invariants, func(v Invariant) string { return v.Name })
 }
 
+// defines reports whether an invariant or a workload has the name.
+func (e *Extensions) defines(name string) bool {
+	return slices.Contains(append(e.invariantNames(), e.workloadNames()...), name)
+}
+
 func (e *Extensions) variantNames() []string {
 	return namesOf(e.AllVariants(), func(v Variant) string { return v.Name })
 }

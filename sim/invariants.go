@@ -4,69 +4,34 @@ import (
 	"strings"
 
 	"barnabas/linearizability"
+	"barnabas/sim/internal/invariant"
 )
 
-// invariantPackages maps every invariant to the package that checks it, as a directory relative to
-// the module root.
-func invariantPackages() map[string]string {
-	all := make(map[string]string)
-	add := func(dir, invariants string) {
-		for _, name := range strings.Fields(invariants) {
-			all[name] = dir
-		}
-	}
-	add("sim", `EpochMonotone EndsInOrder HighWatermarkStable HighWatermarkMonotone LeaderAppendOnly
-		LedInOldEpoch HighWatermarkBacked RecoveredCoversPromised LogStructure CleanStop DigestMismatch Liveness TaskIdle OverBudget Standstill ClosedWithoutReason`)
-	add("sim", `CloneRegistered`)
-	add("sim", `DurableWhenSaid FalseCorruption RefusalNamesPlace RefusedRecoverable DeletedRecordsStay`)
-	add("sim", `CommittedMetadata CommittedByMajority OneController OneLeader LeaderHasCommitted InSyncHasCommitted GoesOnWithout MetadataAgree KeptForNobody StableEndMonotone LostWithoutReason TookTooLong FollowersAsTold`)
-	add("sim/ledger", `CompactedRecordChanged CompactionLostKey DeletedKeyBack DeletionGoneEarly`)
-	add("sim/client", `CompactionUndone`)
-	add("sim/ledger", `AckedOnDisk LastCopyRemoved LostWrite InconsistentOffset Duplicate Order NeverWritten ProducerIDReused
-		StartWithoutReason DeletedRecordsBack OffsetOfTimestamp
-		GenerationMonotone OneOwner TwoActive FencedCommit GroupSkipped AssignmentLost`)
-	add("sim/client", `Skipped ReadAboveHighWatermark CorruptBatch UnexpectedError WrongAnswer StartAboveHighWatermark DeletedTopicServes
-		ReadAboveStableEnd RefusedWithoutReason ForbiddenServed RightRefused StrangerServed UserRefused RecordsWithheld
-		QuotaExceeded ThrottledWithoutQuota`)
-	add("sim/client", `QueueStands`)
-	add("sim", `TieredLost TieredUncommitted ObjectChanged TieringStalled OrphanedObject`)
-	add("sim/scenario", `UnlikeModel NotInTime CostsTooMuch ForwardedUnauthorized IdentityConfused`)
-	for _, a := range linearizability.AllAnomalies() {
-		add("linearizability", a.String())
-	}
-	// Failures that the broker detects itself, in any package of core.
-	add("core", `Panic BrokerStarts BrokerFailed MetadataApplies StateFits`)
-	return all
-}
+// InvariantInfo describes a built-in invariant, with the string fields Name, PreferredName, Class,
+// Package and Guarantee.
+type InvariantInfo = invariant.Entry
 
-// weakerClasses maps the invariants that are not safety invariants to their class. Safety is the
-// default, so that an invariant can take excuses only after it was listed here.
-func weakerClasses() map[string]Class {
-	all := map[string]Class{BadOptions: Harness}
-	add := func(class Class, invariants string) {
-		for _, name := range strings.Fields(invariants) {
-			all[name] = class
-		}
-	}
-	add(Progress, `Liveness GoesOnWithout QueueStands CompactionUndone NotInTime BrokerStarts RefusedRecoverable
-		TieringStalled OrphanedObject`)
-	add(Suspicion, `RefusedWithoutReason LostWithoutReason ClosedWithoutReason UnexpectedError BrokerFailed RecordsWithheld
-		Standstill TookTooLong OverBudget CostsTooMuch TaskIdle KeptForNobody QuotaExceeded ThrottledWithoutQuota`)
-	add(Suspicion, linearizability.LinearizabilityUnknown.String())
-	return all
-}
+// Invariants returns the built-in invariants, which docs/INVARIANTS.md lists.
+func Invariants() []InvariantInfo { return invariant.All() }
+
+// PreferredName returns the name to show to people for a Violation.Invariant or a CheckCount.Check,
+// such as "ResourceLeak" for "KeptForNobody". Results, signatures and plans have the released name.
+func PreferredName(released string) string { return invariant.Preferred(released) }
+
+// ReleasedName returns the name that results have for an invariant, given either of its names.
+func ReleasedName(name string) string { return invariant.Released(name) }
 
 // ClassOf returns the class of the invariant, or "" if there is no such invariant.
-func ClassOf(invariant string) Class {
-	if class, ok := weakerClasses()[invariant]; ok || OracleIn(invariant) == "" {
-		return class
+func ClassOf(name string) Class {
+	if name == BadOptions {
+		return Harness
 	}
-	return Safety
+	return Class(invariant.Find(name).Class)
 }
 
 // OracleIn returns the directory of the package that checks the invariant, or "" if there is no
 // such invariant.
-func OracleIn(invariant string) string { return invariantPackages()[invariant] }
+func OracleIn(name string) string { return invariant.Find(name).Package }
 
 // SeenByClients reports whether the invariant is checked from client observations alone: a single
 // response, or the history of all operations.

@@ -39,9 +39,9 @@ func TestEverySafetyInvariantHasAMutant(t *testing.T) {
 		}
 		listed[row[0]] = true
 	}
-	for name := range invariantPackages() {
-		if ClassOf(name) == Safety && !listed[name] {
-			t.Errorf("safety invariant %s has no mutant in sim/%s", name, invariantMutantsFile)
+	for _, v := range Invariants() {
+		if ClassOf(v.Name) == Safety && !listed[v.Name] {
+			t.Errorf("safety invariant %s has no mutant in sim/%s", v.Name, invariantMutantsFile)
 		}
 	}
 }

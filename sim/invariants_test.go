@@ -8,9 +8,10 @@ import (
 	"testing"
 
 	"barnabas/core/mutant"
+	"barnabas/linearizability"
 )
 
-// Every reported invariant is listed in invariantPackages, with the package that reports it.
+// Every reported invariant is in the table of package invariant, with the package that reports it.
 func TestEveryInvariantHasItsHome(t *testing.T) {
 	report := regexp.MustCompile(`(?:violate|Violate|wrong|say|reportViolation|reportInternalViolation|newViolation)\((?:\w+, )?"(\w+)"`)
 	named := map[string]bool{ // reported through a variable or a struct literal
@@ -41,9 +42,14 @@ func TestEveryInvariantHasItsHome(t *testing.T) {
 			}
 		}
 	}
-	for name, in := range invariantPackages() {
-		if !named[name] && in != "linearizability" {
-			t.Errorf("%s is listed, but never reported", name)
+	for _, a := range linearizability.AllAnomalies() {
+		if named[a.String()] = true; OracleIn(a.String()) != "linearizability" {
+			t.Errorf("anomaly %v is listed under %q", a, OracleIn(a.String()))
+		}
+	}
+	for _, v := range Invariants() {
+		if !named[v.Name] {
+			t.Errorf("%s is listed, but never reported", v.Name)
 		}
 	}
 }
@@ -76,15 +82,20 @@ func TestMutantsAreExpectedByOraclesOutsideThem(t *testing.T) {
 	}
 }
 
-func TestEveryInvariantHasAClass(t *testing.T) {
-	for name := range invariantPackages() {
-		if class := ClassOf(name); class != Safety && class != Progress && class != Suspicion {
-			t.Errorf("%s has class %q", name, class)
+func TestInvariantsHaveUniqueNamesAClassAndAGuarantee(t *testing.T) {
+	taken := make(map[string]bool)
+	for _, v := range Invariants() {
+		if class := ClassOf(v.Name); class != Safety && class != Progress && class != Suspicion || v.Guarantee == "" {
+			t.Errorf("%s has class %q and guarantee %q", v.Name, class, v.Guarantee)
 		}
-	}
-	for name := range weakerClasses() {
-		if OracleIn(name) == "" && name != BadOptions {
-			t.Errorf("%s has a class, but is not an invariant", name)
+		if taken[v.Name] || taken[v.PreferredName] {
+			t.Errorf("%s (%s) shares a name with another invariant", v.PreferredName, v.Name)
+		}
+		taken[v.Name], taken[v.PreferredName] = true, true
+		for _, name := range []string{v.Name, v.PreferredName} {
+			if o := (Options{OnlyInvariant: name}); o.onlyInvariant() != v.Name || len(validateRunOptions(o)) > 0 {
+				t.Errorf("OnlyInvariant %s: got %s, want %s", name, o.onlyInvariant(), v.Name)
+			}
 		}
 	}
 	for name, want := range map[string]Class{

@@ -5,7 +5,6 @@ import (
 	"testing"
 	"time"
 
-	"barnabas/sim/page"
 	"barnabas/sim/plan"
 )
 
@@ -69,14 +68,5 @@ func TestThePageTellsWhatHappened(t *testing.T) {
 			t.Fatalf("missing or out of order: %s\n%s", want, text.String())
 		}
 		at += found
-	}
-}
-
-// The failure page has a headline for every invariant.
-func TestEveryInvariantHasAPromise(t *testing.T) {
-	for name := range invariantPackages() {
-		if page.Guarantee(name) == "" {
-			t.Errorf("invariant %s has no guarantee text", name)
-		}
 	}
 }

@@ -30,7 +30,7 @@ func (s *simulation) addViolation(invariant, detail string, build func() Violati
 		return
 	}
 	s.aborted = s.aborted || invariant == "Panic"
-	if only := s.options.OnlyInvariant; only != "" && invariant != only {
+	if only := s.options.onlyInvariant(); only != "" && invariant != only {
 		s.result.addIgnored(invariant)
 		return
 	}
@@ -44,7 +44,7 @@ func (s *simulation) addViolation(invariant, detail string, build func() Violati
 		s.result.Violations = append(s.result.Violations, build())
 	}
 	s.recordViolation(invariant, detail)
-	s.trace(func() string { return "VIOLATED " + invariant + ": " + detail })
+	s.trace(func() string { return "VIOLATED " + PreferredName(invariant) + ": " + detail })
 	if kept == 0 && ClassOf(invariant) == Suspicion {
 		s.trace(func() string { return "latest causes: " + s.causes.String() })
 	}

@@ -38,8 +38,9 @@ type Options struct {
 	// LedgerOff restricts checking to what clients observed (black-box mode, rule O5). The run is
 	// the same, except that it continues after a violation.
 	LedgerOff bool
-	// OnlyInvariant, if set, is the only invariant that is reported. Violations of others do not
-	// stop the run, so they cannot preempt it. Scenarios and panics still end at the first one.
+	// OnlyInvariant, if set, is either name of the only invariant that is reported. Violations of
+	// others do not stop the run, so they cannot preempt it. Scenarios and panics still end at the
+	// first one.
 	OnlyInvariant string
 	// StopAt, if set, abandons the run at about this virtual time. Later violations mean nothing.
 	StopAt time.Duration
@@ -67,9 +68,17 @@ type Options struct {
 	skipsReplicationModel bool
 }
 
+// onlyInvariant returns OnlyInvariant as violations name it.
+func (o *Options) onlyInvariant() string {
+	if o.Extensions.defines(o.OnlyInvariant) {
+		return o.OnlyInvariant
+	}
+	return ReleasedName(o.OnlyInvariant)
+}
+
 // Violation is a violated invariant or, with the invariant BadOptions, the reason why nothing ran.
 type Violation struct {
-	Invariant string
+	Invariant string // the released name; see PreferredName
 	Detail    string
 	At        task.Instant
 	// Class is ClassOf(Invariant), except that a panic in the simulator or a client is Harness.

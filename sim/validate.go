@@ -69,7 +69,7 @@ func validateRunOptions(o Options) (bad badOptions) {
 			bad.addf("Options.%s", strings.TrimSpace(line))
 		}
 	}
-	if only := o.OnlyInvariant; only != "" && OracleIn(only) == "" && !slices.Contains(append(e.invariantNames(), e.workloadNames()...), only) {
+	if only := o.onlyInvariant(); only != "" && OracleIn(only) == "" && !e.defines(only) {
 		bad.addf("unknown invariant %q (Options.OnlyInvariant)", only)
 	}
 	bad.requireOneOf("Plant", o.Plant, Plants())
@@ -87,7 +87,7 @@ func validatePlanOptions(p *plan.Plan, o Options) []Violation {
 	if o.Variant != "" && o.Variant != p.Variant {
 		bad.addf("Options.Variant is %q, but the plan has %q; set Plan.Variant to run a plan with another variant", o.Variant, p.Variant)
 	}
-	if p.Variant != "" && slices.Contains(StandardProtocolInvariants(), o.OnlyInvariant) {
+	if p.Variant != "" && slices.Contains(StandardProtocolInvariants(), o.onlyInvariant()) {
 		bad.addf("Options.OnlyInvariant is %s, which a run with a variant does not check", o.OnlyInvariant)
 	}
 	return bad

@@ -245,14 +245,17 @@ func TestDocsNameDefaults(t *testing.T) {
 	}
 }
 
-// TestClaimsNameJudges checks that docs/CLAIMS.md lists each invariant under the package that
-// checks it.
-func TestClaimsNameJudges(t *testing.T) {
-	claims := readDocs(t)["docs/CLAIMS.md"]
-	for _, m := range regexp.MustCompile("(?m)^\\| `(sim/\\w+)` \\|.*\\| (.*) \\|$").FindAllStringSubmatch(claims, -1) {
-		for _, name := range strings.Split(m[2], ", ") {
-			if in := sim.OracleIn(name); in != m[1] {
-				t.Errorf("docs/CLAIMS.md has %s in the row of %s, and it is judged in %q", name, m[1], in)
+// TestClaimsNameInvariants checks that the guarantees of docs/CLAIMS.md list invariants by the names
+// that reports show.
+func TestClaimsNameInvariants(t *testing.T) {
+	rows := regexp.MustCompile(`(?m)^\| C\d+ \|.*\| (.*) \|$`).FindAllStringSubmatch(readDocs(t)["docs/CLAIMS.md"], -1)
+	if len(rows) == 0 {
+		t.Fatal("docs/CLAIMS.md has no table of guarantees")
+	}
+	for _, row := range rows {
+		for _, name := range regexp.MustCompile(`\b([A-Z][a-z]+){2,}\b`).FindAllString(row[1], -1) {
+			if released := sim.ReleasedName(name); sim.OracleIn(released) == "" || sim.PreferredName(released) != name {
+				t.Errorf("docs/CLAIMS.md lists %s, which is not the preferred name of an invariant", name)
 			}
 		}
 	}

@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"barnabas/net/textfile"
+	"barnabas/sim"
 )
 
 //go:embed report.html
@@ -22,7 +23,7 @@ var reportSource string
 var comparisonSource string
 
 var reportTemplate = template.Must(template.New("report").Funcs(template.FuncMap{
-	"percent": percent, "byCount": byCount,
+	"percent": percent, "byCount": byCount, "preferred": sim.PreferredName,
 }).Parse(reportSource + comparisonSource))
 
 // Limits on the examples' files that the HTML report embeds, so that a browser opens it quickly.
@@ -98,13 +99,13 @@ func newPlot(title string, steps []time.Duration, top int, total time.Duration) 
 	return p
 }
 
-// byCount lists names with their counts, the most frequent first.
+// byCount lists names with their counts, the most frequent first. Invariants get their preferred names.
 func byCount(counts map[string]uint64) string {
 	names := slices.SortedFunc(maps.Keys(counts), func(a, b string) int {
 		return cmp.Or(cmp.Compare(counts[b], counts[a]), cmp.Compare(a, b))
 	})
 	for i, name := range names {
-		names[i] = fmt.Sprintf("%s (%d)", name, counts[name])
+		names[i] = fmt.Sprintf("%s (%d)", sim.PreferredName(name), counts[name])
 	}
 	return strings.Join(names, ", ")
 }

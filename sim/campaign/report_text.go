@@ -11,6 +11,7 @@ import (
 	"unicode"
 
 	"barnabas/sim"
+	"barnabas/sim/page"
 )
 
 // maxTextDetailBytes bounds a violation's detail in a terminal. The other formats have all of it.
@@ -79,6 +80,7 @@ func (r *Report) facts() []fact {
 
 func (r *Report) findingFacts(f *Finding) []fact {
 	facts := []fact{
+		{"invariant", strings.TrimSuffix(sim.PreferredName(f.Invariant)+": "+page.Guarantee(f.Invariant), ": ")},
 		{"seeds", fmt.Sprintf("%d of %d (%s)", f.Count, r.Seeds, percent(f.Count, r.Seeds))},
 		{"first seed", f.Command},
 	}

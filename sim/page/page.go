@@ -17,6 +17,8 @@ import (
 	"cmp"
 	"slices"
 	"time"
+
+	"barnabas/sim/internal/invariant"
 )
 
 // Page describes a failure.
@@ -137,6 +139,10 @@ func (p *Page) Sentence() string {
 }
 
 func (p *Page) guarantee() string { return cmp.Or(p.Promised, Guarantee(p.Invariant)) }
+
+// Guarantee returns a one-sentence statement of a simulator invariant or a linearizability anomaly,
+// or "" for an unknown name.
+func Guarantee(name string) string { return invariant.Find(name).Guarantee }
 
 // The evidence includes at most this many of the last faults and leader changes before the
 // violation.

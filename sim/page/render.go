@@ -11,6 +11,8 @@ import (
 	"strconv"
 	"strings"
 	"time"
+
+	"barnabas/sim/internal/invariant"
 )
 
 // Size limits of a page, so that a browser opens it within a second.
@@ -32,7 +34,7 @@ func (p *Page) Write(w io.Writer) error {
 	p.sortEvents()
 	lanes := p.visibleLanes()
 	v := templateData{
-		Title: cmp.Or(p.Heading, "Invariant violated: "+p.Invariant), Listings: p.Listings,
+		Title: cmp.Or(p.Heading, "Invariant violated: "+invariant.Preferred(p.Invariant)), Listings: p.Listings,
 		Promised: truncateText(p.guarantee()), Happened: truncateText(p.Happened), Command: p.Command, Facts: p.Facts,
 		Lanes: lanes, Width: len(lanes) + 1, Configs: p.Configs, Comparison: compare(p.Happened), Subject: truncateText(p.subject.String()),
 		Script: template.JS(filterScript), ScriptHash: filterScriptHash(),

@@ -68,8 +68,8 @@ func (t *checkTotals) table() string {
 	w := tabwriter.NewWriter(&b, 0, 0, 2, ' ', 0)
 	_, _ = fmt.Fprintln(w, "CHECK\tCLASS\tSEEDS\tACTIVE\tEVALUATED\tENFORCED\tEXCUSED")
 	for _, c := range t.Checks {
-		_, _ = fmt.Fprintf(w, "%s\t%s\t%d\t%d%%\t%d\t%d%%\t%s\n", c.Check, c.Class, c.Applicable, 100*c.Active/max(c.Applicable, 1),
-			c.Evaluated, 100*c.Enforced/max(c.Evaluated, 1), formatCounts(c.Excused))
+		_, _ = fmt.Fprintf(w, "%s\t%s\t%d\t%d%%\t%d\t%d%%\t%s\n", sim.PreferredName(c.Check), c.Class, c.Applicable,
+			100*c.Active/max(c.Applicable, 1), c.Evaluated, 100*c.Enforced/max(c.Evaluated, 1), formatCounts(c.Excused))
 	}
 	_ = w.Flush() // a strings.Builder does not fail
 	return b.String() + checksLegend + "\nvetoed faults: " + formatCounts(t.Vetoes) + "\n"

@@ -10,7 +10,7 @@ import (
 func TestChecksAreSummed(t *testing.T) {
 	for words, wants := range map[string][]string{
 		"--checks": {
-			"LostWithoutReason/isr  suspicion  2      50%     20         25%       down×4 paused×2\n", "vetoed faults: P2×2\n",
+			"UnjustifiedISROrLeaderChange/isr  suspicion  2      50%     20         25%       down×4 paused×2\n", "vetoed faults: P2×2\n",
 		},
 		"--output json": {
 			`"checks":[{"check":"LostWithoutReason/isr","class":"suspicion","applicable":2,"active":1,"evaluated":20,"enforced":5,` +

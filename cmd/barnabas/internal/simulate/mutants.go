@@ -10,6 +10,7 @@ import (
 
 	"barnabas/cmd/barnabas/internal/cli"
 	"barnabas/core/mutant"
+	"barnabas/sim"
 )
 
 const mutantsHelp = `A mutant is a bug that a real broker had, or nearly had, kept in the code behind a switch. Only a
@@ -46,7 +47,7 @@ func (p *runner) formatMutants(asJSON bool) string {
 			_ = encoder.Encode(jsonMutant{m.Name, m.Origin, m.Claim, m.Invariant, p.HasMutants, m.Package, m.Test})
 			continue
 		}
-		fmt.Fprintf(&b, "%s\n  breaks %s, found by %s\n  %s\n", m.Name, m.Claim, cmp.Or(m.Test, m.Invariant), m.Origin)
+		fmt.Fprintf(&b, "%s\n  breaks %s, found by %s\n  %s\n", m.Name, m.Claim, cmp.Or(m.Test, sim.PreferredName(m.Invariant)), m.Origin)
 	}
 	if !asJSON && !p.HasMutants {
 		b.WriteString("\nThis binary has no mutants; build it with: go build -tags mutants ./cmd/barnabas\n")

@@ -90,14 +90,14 @@ func prepareMutation(p *runner, flags *pflag.FlagSet) func() int {
 
 func (m *mutationCampaign) validate(p *runner, f *runFlags) error {
 	err := errors.Join(f.parseMinutes(&m.campaign), f.validateCounts(), p.validateProfile(m.profile), p.resolveMutant(m.onlyMutant, &m.campaign))
-	m.jobs = f.jobs
+	m.jobs, m.onlyInvariant = f.jobs, sim.ReleasedName(m.onlyInvariant)
 	switch {
 	case err != nil:
 		return err
 	case !p.HasMutants:
 		return cli.Usagef("this binary has no mutants; build it with: go build -tags mutants ./cmd/barnabas")
 	case m.onlyInvariant != "" && sim.OracleIn(m.onlyInvariant) == "":
-		return cli.Usagef("unknown invariant %q; docs/CLAIMS.md lists them", m.onlyInvariant)
+		return cli.Usagef("unknown invariant %q; docs/INVARIANTS.md lists them", m.onlyInvariant)
 	case m.onlyInvariant != "" && (m.onlyMutant == "" || m.testCheckers || m.tablePath != ""):
 		return cli.Usagef("--invariant needs --mutant, and cannot be combined with --checkers or --write")
 	case m.trials < 1 || m.trials > maxNodes || m.ledgerOffTrials < 0 || m.ledgerOffTrials > maxNodes:

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"barnabas/core/mutant"
+	"barnabas/sim"
 )
 
 // mutantResult holds the trials of one mutant.
@@ -65,7 +66,7 @@ func (x *mutantResult) formatCheckers(ledgerOff bool) string {
 	names := slices.Sorted(maps.Keys(count))
 	slices.SortStableFunc(names, func(a, b string) int { return count[b] - count[a] })
 	for i, name := range names {
-		names[i] = fmt.Sprintf("%s %d", name, count[name])
+		names[i] = fmt.Sprintf("%s %d", sim.PreferredName(name), count[name])
 	}
 	if len(names) == 0 {
 		return "–"

@@ -67,7 +67,7 @@ func TestMutationWithOneInvariant(t *testing.T) {
 		}
 		return ""
 	}
-	if p, code := runMutation(words+"StateFits", find); code != 0 || !strings.Contains(p.Out.String(), "3, 3–3 (1)") {
+	if p, code := runMutation(words+"DerivedStateConsistent", find); code != 0 || !strings.Contains(p.Out.String(), "3, 3–3 (1)") {
 		t.Errorf("exit %d, want 0 and a detection by the third seed: %s%s", code, p.Err.String(), p.Out.String())
 	}
 	if p, code := runMutation(words+"Order", find); code != 6 {

@@ -104,7 +104,7 @@ func (p *runner) replay(loaded *plan.Plan, f replayFlags) int {
 	}
 	if out.clean() {
 		if loaded.Expect != "" {
-			p.Logf("%s: no violation, although the plan expects %s", p.path("replay"), loaded.Expect)
+			p.Logf("%s: no violation, although the plan expects %s", p.path("replay"), sim.PreferredName(loaded.Expect))
 		}
 		return cli.ExitOK
 	}

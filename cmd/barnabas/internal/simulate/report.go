@@ -146,7 +146,7 @@ func (t *tableReporter) seed(r *sim.Result) error {
 		r.Seed, r.Digest, formatDuration(r.Virtual), formatDuration(r.Wall), r.Events, r.Operations, r.Acked, status, strings.Join(faults, " "))
 	b.WriteString(strings.TrimRight(line, " ") + "\n")
 	for _, v := range r.Violations {
-		fmt.Fprintf(&b, "  %s at %v ms: %s\n", v.Invariant, instantMs(v.At), v.Detail)
+		fmt.Fprintf(&b, "  %s at %v ms: %s\n", sim.PreferredName(v.Invariant), instantMs(v.At), v.Detail)
 	}
 	if len(r.Violations) > 0 {
 		v := r.Violations[0]
