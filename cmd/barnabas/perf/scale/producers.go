@@ -21,7 +21,8 @@ func measureProducers(r *run, producers int) {
 	r.createBrokers(1)
 	t := r.newTopics("events", producerPartitions, producers, producerBatchBytes)
 	steady := r.newTopics("steady", 1, r.steadyBytes/steadyBatchBytes, steadyBatchBytes)
-	r.step("create", t.create, steady.create)
+	// A new broker preallocates journal segments in the background, which is not a cost of the load.
+	r.step("create", t.create, steady.create, r.awaitIdle)
 	if r.err != nil {
 		return
 	}
