@@ -147,10 +147,11 @@ type txnInstance struct {
 	historyID       uint32 // index of the producer in the transaction history
 	producerID      int64
 	epoch           int16
-	sequences       map[ledger.Partition]int32 // next sequence for each partition
-	addedPartitions map[ledger.Partition]bool  // partitions added to the transaction with AddPartitionsToTxn
-	inTxn           bool                       // a transaction is open
-	sentInTxn       bool                       // a request was sent for the open transaction
+	sequences       map[ledger.Partition]int32        // next sequence for each partition
+	lastBatchAt     map[ledger.Partition]task.Instant // when each partition's last acknowledged batch was built
+	addedPartitions map[ledger.Partition]bool         // partitions added to the transaction with AddPartitionsToTxn
+	inTxn           bool                              // a transaction is open
+	sentInTxn       bool                              // a request was sent for the open transaction
 	txnStartedAt    task.Instant
 	txnID           uint32 // index of the transaction in the transaction history
 	inputOffset     int64  // next input offset to transform; -1 if it must be fetched
@@ -207,6 +208,7 @@ func (p *txnInstance) initProducerID(t *task.Task) bool {
 		}
 		return false
 	}
+	p.lastBatchAt = make(map[ledger.Partition]task.Instant)
 	p.sequences, p.addedPartitions, p.inTxn, p.indeterminate, p.inputOffset = make(map[ledger.Partition]int32), make(map[ledger.Partition]bool), false, false, -1
 	return true
 }

@@ -7,6 +7,7 @@ import (
 	"barnabas/core/record"
 	"barnabas/core/task"
 	"barnabas/linearizability"
+	"barnabas/sim/internal/planinfo"
 	"barnabas/sim/ledger"
 )
 
@@ -51,7 +52,7 @@ func (p *txnInstance) produce(t *task.Task, part ledger.Partition, writes []line
 	c, all := p.client, &p.state.History.Transactions[p.txnID].Writes
 	b := record.NewBuilder(nil, record.TransactionalBatch, -1)
 	b.SetProducer(p.producerID, p.epoch, p.sequences[part])
-	first := len(*all)
+	first, builtAt := len(*all), p.now()
 	for i := range writes {
 		writes[i].Partition, writes[i].Offset = part.String(), -1
 		b.Append(c.Hooks().WallClock(), nil, encodeTxnValue(linearizability.TransactionalValue{Transaction: p.txnID, Write: uint32(first + i)}))
@@ -91,6 +92,7 @@ func (p *txnInstance) produce(t *task.Task, part ledger.Partition, writes []line
 				p.state.observeOffset(part, row.BaseOffset+int64(i))
 			}
 			p.sequences[part] += int32(len(writes))
+			p.lastBatchAt[part] = builtAt
 			c.Hooks().Acked()
 			return true
 		case protocol.ErrNotLeaderOrFollower, protocol.ErrRequestTimedOut, protocol.ErrUnknownTopicOrPartition, protocol.ErrUnknownTopicId,
@@ -100,11 +102,27 @@ func (p *txnInstance) produce(t *task.Task, part ledger.Partition, writes []line
 			p.indeterminate = p.indeterminate || indeterminate
 			c.ForgetLeader(part, address)
 		default:
-			p.checkFatalError("Produce", code)
+			if code == protocol.ErrOutOfOrderSequenceNumber && p.sequenceMayHaveExpired(part) {
+				p.indeterminate = true // bump the epoch, as Kafka's clients do
+			} else {
+				p.checkFatalError("Produce", code)
+			}
 			p.indeterminate = p.indeterminate || indeterminate
 			return false
 		}
 	}
+}
+
+// sequenceMayHaveExpired reports whether the partition may have expired the state that the next
+// batch continues. A marker that a new coordinator repeats then makes the producer known again, but
+// without its sequence, so that only 0 is accepted, as in Kafka (C18).
+func (p *txnInstance) sequenceMayHaveExpired(part ledger.Partition) bool {
+	hooks := p.client.Hooks()
+	if !hooks.ProducerIDsExpire || p.sequences[part] == 0 {
+		return false
+	}
+	expiration := planinfo.ParseMillis(hooks.BrokerConfig("producer.id.expiration.ms"))
+	return p.now().Sub(p.lastBatchAt[part])+hooks.ClockSkew() >= expiration
 }
 
 // addPartition adds a partition to the transaction explicitly, as clients before KIP-890 do.
