@@ -10,6 +10,8 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
+
+	"barnabas/fuzz/harness"
 )
 
 var (
@@ -66,7 +68,7 @@ func (c *consumer) run(ctx context.Context, finished <-chan struct{}, afterPoll 
 		}
 		afterPoll()
 		for p, last := range c.lastProgress {
-			if !isClosed(finished) {
+			if !harness.IsClosed(finished) {
 				c.lastProgress[p] = time.Now()
 			} else if time.Since(last) > stallLimit {
 				return fmt.Errorf("stall: a consumer (read_committed=%t) got nothing from %s-%d for %v after %d records",

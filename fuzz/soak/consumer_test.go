@@ -14,6 +14,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"barnabas/fuzz/harness"
 	"barnabas/net/brokertest"
 )
 
@@ -51,7 +52,8 @@ func TestFilteredRecordsOfANewEpochAreNoDataLoss(t *testing.T) {
 				}
 			}
 			b := brokertest.Start(t)
-			c := &cluster{brokers: []*broker{{address: b.Address()}}}
+			node := &harness.Broker{Address: b.Address()}
+			c := &cluster{Cluster: harness.Cluster{node}, brokers: []*broker{{Broker: node}}}
 			newClient := func(options ...kgo.Opt) *kgo.Client {
 				client, err := c.client(append(options, kgo.RecordPartitioner(kgo.ManualPartitioner()))...)
 				must(err)

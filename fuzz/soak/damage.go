@@ -9,6 +9,8 @@ import (
 	"regexp"
 	"strings"
 	"syscall"
+
+	"barnabas/fuzz/harness"
 )
 
 // Disk faults hit the topic of the current round. Each partition has one broker that they spare,
@@ -17,10 +19,10 @@ import (
 // damageable returns the partition directories that a fault may hit on this broker.
 func (r *runner) damageable(b *broker) (dirs []string) {
 	for p := range partitions {
-		if p%len(r.cluster.brokers) != b.id-1 {
+		if p%len(r.cluster.brokers) != int(b.ID-1) {
 			name := fmt.Sprintf("%s-%d", r.topic(), p)
 			b.damaged.Store(name, true)
-			dirs = append(dirs, filepath.Join(b.dataDir, name))
+			dirs = append(dirs, filepath.Join(b.DataDir, name))
 		}
 	}
 	return dirs
@@ -95,5 +97,5 @@ func (b *broker) isAlarming(line string) bool {
 	if isDamaged || strings.Contains(line, "has corrupt replicas: moving the leadership") {
 		line = damageWords.Replace(line)
 	}
-	return alarmingLine.MatchString(line)
+	return harness.IsAlarming(line)
 }

@@ -32,7 +32,7 @@
 //   - a record is lost, duplicated, reordered, moved or corrupt, or a transaction is not atomic or
 //     not isolated (verify.go);
 //   - a broker logs data loss, a panic or corruption that no fault explains, or exits unexpectedly
-//     (broker.go);
+//     (package harness);
 //   - a partition stalls for more than 15 seconds (stall.go has the definition);
 //   - 30 seconds after a fault, still under load, an ISR is incomplete or a producer has not
 //     resumed (round.go);

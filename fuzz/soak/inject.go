@@ -6,6 +6,8 @@ import (
 	"slices"
 	"syscall"
 	"time"
+
+	"barnabas/fuzz/harness"
 )
 
 // inject applies a fault and ends it: all brokers are ready when it returns nil.
@@ -42,12 +44,8 @@ func (r *runner) inject(ctx context.Context, f fault) error {
 			}
 		}
 	case killAllTwoReturn, killOneFailover:
-		for _, b := range c.brokers {
-			if b != one && b.process == nil {
-				if err := c.start(b); err != nil {
-					return err
-				}
-			}
+		if err := c.start(slices.DeleteFunc(slices.Clone(c.brokers), func(b *broker) bool { return b == one })...); err != nil {
+			return err
 		}
 		if err := r.awaitFailover(ctx); err != nil {
 			return err
@@ -60,7 +58,7 @@ func (r *runner) inject(ctx context.Context, f fault) error {
 // complete, so that the broker's return cannot hide a failover that never happens.
 func (r *runner) pause(ctx context.Context, b *broker, f fault) error {
 	r.cluster.setPaused(b, true)
-	err := sleep(ctx, f.pause)
+	err := harness.Sleep(ctx, f.pause)
 	if err == nil && f.kind == pauseLong && len(r.cluster.brokers) > 1 {
 		err = r.awaitFailover(ctx)
 	}
@@ -79,26 +77,32 @@ func (r *runner) awaitFailover(ctx context.Context) error {
 // killInRecovery starts a broker and kills it at the given fraction of its expected recovery time.
 // If recovery finishes first, it tries again with an earlier kill.
 func (r *runner) killInRecovery(ctx context.Context, b *broker, point float64) error {
-	delay := time.Duration(point * float64(b.recoveryTime))
+	delay := time.Duration(point * float64(b.recoveryTime.Load()))
 	for range 10 {
 		if err := r.cluster.start(b); err != nil {
 			return err
 		}
-		p := b.process
-		if err := await(ctx, p.running, recoveryLimit, fmt.Sprintf("broker %d has logged nothing", b.id)); err != nil {
+		p := b.Process
+		err := harness.Poll(ctx, 200*time.Microsecond, recoveryLimit, func() error {
+			if p.Log() == "" {
+				return fmt.Errorf("%s has logged nothing", b.Name)
+			}
+			return nil
+		})
+		if err != nil {
 			return err
 		}
-		if err := sleep(ctx, delay); err != nil {
+		if err := harness.Sleep(ctx, delay); err != nil {
 			return err
 		}
 		if err := r.cluster.stop(ctx, syscall.SIGKILL, b); err != nil {
 			return err
 		}
-		if !isClosed(p.recovered) {
-			r.log.Printf("  killed broker %d after %v of recovery", b.id, delay.Round(time.Millisecond))
+		if !recoveredLine.MatchString(p.Log()) {
+			r.log.Printf("  killed broker %d after %v of recovery", b.ID, delay.Round(time.Millisecond))
 			return nil
 		}
-		delay = min(delay, b.recoveryTime) / 2
+		delay = min(delay, time.Duration(b.recoveryTime.Load())) / 2
 	}
-	return fmt.Errorf("broker %d finished recovery before every attempt to kill it during recovery", b.id)
+	return fmt.Errorf("broker %d finished recovery before every attempt to kill it during recovery", b.ID)
 }

@@ -8,6 +8,8 @@ import (
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kgo"
+
+	"barnabas/fuzz/harness"
 )
 
 // workload describes a producer. All producers are idempotent and use acks=all.
@@ -95,5 +97,5 @@ func (l *load) finish(ctx context.Context) error {
 		}
 		close(l.finished)
 	}()
-	return await(ctx, l.finished, stallLimit, "stall: the producers have not flushed their last records")
+	return harness.Await(ctx, l.finished, stallLimit, "stall: the producers have not flushed their last records")
 }

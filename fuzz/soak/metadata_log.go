@@ -18,7 +18,7 @@ import (
 func (c *cluster) committedMetadata() ([]byte, error) {
 	logs := make([][]byte, len(c.brokers))
 	for i, b := range c.brokers {
-		dir := filepath.Join(b.dataDir, "__cluster_metadata-0")
+		dir := filepath.Join(b.DataDir, "__cluster_metadata-0")
 		entries, err := os.ReadDir(dir)
 		if err != nil {
 			return nil, err

@@ -9,6 +9,8 @@ import (
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kgo"
+
+	"barnabas/fuzz/harness"
 )
 
 // producer runs a workload and records its writes and their outcomes for verification.
@@ -45,7 +47,7 @@ func (p *producer) run(ctx context.Context) error {
 			for partition := range partitions {
 				p.produce(ctx, client, partition, noTransaction, done)
 			}
-			sleep(ctx, 50*time.Millisecond)
+			harness.Sleep(ctx, 50*time.Millisecond)
 		}
 		if p.load.stopping.Load() {
 			break
@@ -74,7 +76,7 @@ func (p *producer) runTransactions(ctx context.Context) error {
 		if initialized && ctx.Err() == nil {
 			p.load.log.Printf("  producer %d (%s) restarts: %v", p.id, p.name, err)
 		}
-		sleep(ctx, 100*time.Millisecond)
+		harness.Sleep(ctx, 100*time.Millisecond)
 	}
 	return context.Cause(ctx)
 }
@@ -153,7 +155,7 @@ func (p *producer) throttle(ctx context.Context, size int) {
 		return
 	}
 	if ahead := time.Until(p.due); ahead > 5*time.Millisecond {
-		sleep(ctx, ahead)
+		harness.Sleep(ctx, ahead)
 	} else if ahead < -100*time.Millisecond {
 		p.due = time.Now()
 	}

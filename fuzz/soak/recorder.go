@@ -10,6 +10,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"barnabas/fuzz/harness"
 	"barnabas/linearizability"
 )
 
@@ -100,7 +101,7 @@ func (r *recorder) finish(ctx context.Context) error {
 		}
 		close(r.finished)
 	}()
-	if err := await(ctx, r.finished, recoveryLimit, "stall: the recorded producers have not finished"); err != nil {
+	if err := harness.Await(ctx, r.finished, recoveryLimit, "stall: the recorded producers have not finished"); err != nil {
 		return err
 	}
 	r.spawn(&r.readers, func() error { return r.read(ctx, readUncommitted, true) })
@@ -130,7 +131,7 @@ func recordedRecord(partition int32, id recordID) *kgo.Record {
 
 // mayWrite paces a producer that has written n times, and reports whether it should continue.
 func (r *recorder) mayWrite(ctx context.Context, n int) bool {
-	return n < recordedWrites && sleep(ctx, recordedInterval) == nil && !r.stopping.Load()
+	return n < recordedWrites && harness.Sleep(ctx, recordedInterval) == nil && !r.stopping.Load()
 }
 
 // send produces one record at a time, so that each is a batch of its own.

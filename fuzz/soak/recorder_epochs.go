@@ -9,6 +9,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"barnabas/fuzz/harness"
 	"barnabas/linearizability"
 )
 
@@ -28,7 +29,7 @@ func (r *recorder) sampleEpochs(ctx context.Context) error {
 		return err
 	}
 	defer client.Close()
-	for sleep(ctx, 250*time.Millisecond) == nil {
+	for harness.Sleep(ctx, 250*time.Millisecond) == nil {
 		began := r.now()
 		if epochs := agreedEpochs(ctx, client); epochs != nil {
 			if n := len(r.epochs); n > 0 && maps.Equal(epochs, r.epochs[n-1].epochs) {

@@ -11,6 +11,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"barnabas/fuzz/harness"
 	"barnabas/linearizability"
 )
 
@@ -81,7 +82,7 @@ func (r *recorder) runShareMember(ctx context.Context) error {
 	}
 	defer client.Close()
 	// With one fetch at a time, the next is sent no earlier than the poll that drains the last.
-	for call := r.now(); sleep(ctx, 10*time.Millisecond) == nil; {
+	for call := r.now(); harness.Sleep(ctx, 10*time.Millisecond) == nil; {
 		began := r.now()
 		records := client.PollFetches(ctx).Records() // the client recovers from errors
 		if len(records) == 0 {
@@ -92,7 +93,7 @@ func (r *recorder) runShareMember(ctx context.Context) error {
 			return err
 		}
 		call = began
-		sleep(ctx, rand.N(50*time.Millisecond)) // hold the locks while the other member fetches
+		harness.Sleep(ctx, rand.N(50*time.Millisecond)) // hold the locks while the other member fetches
 		errorsBefore, sent := ackErrors.Load(), r.now()
 		r.acknowledge(records, events)
 		if client.FlushAcks(ctx) == nil && ackErrors.Load() == errorsBefore {

@@ -6,6 +6,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"barnabas/fuzz/harness"
 	"barnabas/linearizability"
 )
 
@@ -16,7 +17,7 @@ const firstTransaction = firstBulkProducer
 // runTransactions replaces the client after an error. Initializing the new client's producer ID
 // ends the transaction that the old client left open.
 func (r *recorder) runTransactions(ctx context.Context) error {
-	for n := 0; sleep(ctx, recordedInterval) == nil; {
+	for n := 0; harness.Sleep(ctx, recordedInterval) == nil; {
 		client, err := r.newProducer(kgo.TransactionalID(recordedTopic))
 		if err != nil {
 			return err

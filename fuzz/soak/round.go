@@ -6,6 +6,8 @@ import (
 	"fmt"
 	"sync"
 	"time"
+
+	"barnabas/fuzz/harness"
 )
 
 const (
@@ -100,7 +102,7 @@ func (r *runner) injectFaults(ctx context.Context, l *load) error {
 	}
 	for {
 		f := r.schedule.next()
-		if err := sleep(ctx, f.delay); err != nil {
+		if err := harness.Sleep(ctx, f.delay); err != nil {
 			return err
 		}
 		// Any two brokers are enough to serve a partition only if its ISR is complete at the fault.

@@ -13,6 +13,7 @@ import (
 	"syscall"
 	"time"
 
+	"barnabas/fuzz/harness"
 	"barnabas/linearizability"
 )
 
@@ -62,7 +63,7 @@ func soak(ctx context.Context, o options, c configuration, dir string, out io.Wr
 			return "", err
 		}
 	}
-	r.log.Printf("seed %d, brokers %v", o.seed, r.cluster.addresses())
+	r.log.Printf("seed %d, brokers %v", o.seed, r.cluster.Addresses())
 
 	var monitor sync.WaitGroup
 	monitor.Go(func() { r.monitor(ctx) })
@@ -143,34 +144,18 @@ func (r *runner) awaitDiskSpace(ctx context.Context) error {
 
 // monitor runs the checks that apply at all times.
 func (r *runner) monitor(ctx context.Context) {
-	for sleep(ctx, 250*time.Millisecond) == nil {
+	for harness.Sleep(ctx, 250*time.Millisecond) == nil {
 		if err := errors.Join(r.stalls.check(time.Now()), r.resources.check()); err != nil {
 			r.fail(err)
 		}
 	}
 }
 
-// sleep returns the cause if ctx ends first.
-func sleep(ctx context.Context, d time.Duration) error {
-	select {
-	case <-ctx.Done():
-	case <-time.After(d):
-	}
-	return context.Cause(ctx)
-}
-
 // poll calls check until it returns nil, and returns its last error once the limit has passed.
 func poll(ctx context.Context, limit time.Duration, since string, check func() error) error {
-	for deadline := time.Now().Add(limit); ; {
-		err := check()
-		if err == nil {
-			return nil
-		}
-		if time.Now().After(deadline) {
-			return fmt.Errorf("%v %s: %w", limit, since, err)
-		}
-		if err := sleep(ctx, 50*time.Millisecond); err != nil {
-			return err
-		}
+	err := harness.Poll(ctx, 50*time.Millisecond, limit, check)
+	if err != nil && ctx.Err() == nil {
+		return fmt.Errorf("%v %s: %w", limit, since, errors.Unwrap(err))
 	}
+	return err
 }

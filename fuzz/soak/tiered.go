@@ -20,11 +20,8 @@ func (c *cluster) enableTiering(dir string) error {
 		return err
 	}
 	for _, b := range c.brokers {
-		b.args = append(b.args,
-			"--set", "remote.log.storage.system.enable=true",
-			"--set", "remote.log.storage.url="+(&url.URL{Scheme: "file", Path: dir}).String(),
-			"--set", "remote.log.manager.task.interval.ms=500",
-			"--set", "remote.log.delete.delay.ms=1000")
+		b.Set("remote.log.storage.system.enable=true", "remote.log.storage.url="+(&url.URL{Scheme: "file", Path: dir}).String(),
+			"remote.log.manager.task.interval.ms=500", "remote.log.delete.delay.ms=1000")
 	}
 	// The age limit also rolls and evicts the segments of the slow recorded topic.
 	c.topicConfigs = map[string]*string{

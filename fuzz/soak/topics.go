@@ -41,7 +41,7 @@ func (c *cluster) checkISR(ctx context.Context, topic string) error {
 			err = checkFullISR(metadata, topic, len(c.brokers))
 		}
 		if err != nil {
-			return fmt.Errorf("metadata of broker %d: %w", b.id, err)
+			return fmt.Errorf("metadata of broker %d: %w", b.ID, err)
 		}
 	}
 	return nil
@@ -78,7 +78,7 @@ func (c *cluster) describe(topic string) string {
 		ctx, cancel := context.WithTimeout(context.Background(), 500*time.Millisecond)
 		metadata, err := c.metadata(ctx, i)
 		cancel()
-		fmt.Fprintf(&s, "\n  broker %d:", b.id)
+		fmt.Fprintf(&s, "\n  broker %d:", b.ID)
 		if err != nil {
 			fmt.Fprint(&s, " ", err)
 			continue

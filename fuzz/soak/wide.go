@@ -11,6 +11,8 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
+
+	"barnabas/fuzz/harness"
 )
 
 const (
@@ -48,7 +50,7 @@ func (r *runner) startWideTopic(ctx context.Context) (finish func() error, err e
 	}()
 	return func() error {
 		w.stopping.Store(true)
-		if err := await(ctx, flushed, stallLimit, "stall: the wide topic's producer has not flushed"); err != nil {
+		if err := harness.Await(ctx, flushed, stallLimit, "stall: the wide topic's producer has not flushed"); err != nil {
 			return err
 		}
 		// The scheduled kills may all have preceded the checkpoint that made the state large.
@@ -85,7 +87,7 @@ func (w *wideLoad) produce(ctx context.Context) error {
 	for partition := range w.sent {
 		send(partition, wideFirstBytes)
 	}
-	for !w.stopping.Load() && sleep(ctx, wideInterval) == nil {
+	for !w.stopping.Load() && harness.Sleep(ctx, wideInterval) == nil {
 		send(rand.N(len(w.sent)), wideLaterBytes)
 	}
 	return client.Flush(ctx)

@@ -22,12 +22,13 @@ import (
 	"strings"
 	"sync"
 	"sync/atomic"
-	"syscall"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"barnabas/fuzz/harness"
 )
 
 // javaOptions are those of Kafka's kafka-run-class.sh.
@@ -68,10 +69,9 @@ type cluster struct {
 	*options
 	system, root             string
 	brokers                  int
-	ctx                      context.Context // ends when a broker exits
+	ctx                      context.Context // ends when a broker exits or logs an alarming line
 	cancel                   context.CancelCauseFunc
-	pids                     []int
-	exited                   sync.WaitGroup
+	processes                []*harness.Process
 	plainAddress, tlsAddress string
 	tls                      *tls.Config
 	admin                    *kadm.Client
@@ -85,7 +85,7 @@ func startCluster(ctx context.Context, o *options, system string, brokers int) (
 	log.Printf("starting %s, %s", system, countBrokers(brokers))
 	c := &cluster{options: o, system: system, brokers: brokers, root: filepath.Join(o.dir, "cluster"), freeAtStart: freeGB(o.dir)}
 	c.ctx, c.cancel = context.WithCancelCause(ctx)
-	addresses, err := freeAddresses(3 * brokers)
+	addresses, err := harness.Addresses(3 * brokers)
 	if err = errors.Join(err, os.Mkdir(c.root, 0o755), c.writeKeystore()); err != nil {
 		return c, err
 	}
@@ -139,29 +139,22 @@ func (c *cluster) startBroker(id int, config string) error {
 			return err
 		}
 	}
-	logFile, err := os.Create(file + ".log")
-	if err != nil {
-		return err
+	options := harness.Options{Name: fmt.Sprint("broker ", id), LogFile: file + ".log"}
+	options.Fail = func(err error) { c.cancel(fmt.Errorf("%w: %s", err, tail([]byte(options.LogTail())))) }
+	options.Expects = func(string) bool { return c.system == kafka } // the alarms are for Barnabas's log
+	process, err := harness.Start(exec.Command(args[0], args[1:]...), options)
+	if err == nil {
+		c.processes = append(c.processes, process)
 	}
-	defer logFile.Close()
-	process := command(c.ctx, args...)
-	process.Stdout, process.Stderr = logFile, logFile
-	if err := process.Start(); err != nil {
-		return err
-	}
-	c.pids = append(c.pids, process.Process.Pid)
-	c.exited.Go(func() {
-		err := process.Wait()
-		text, _ := os.ReadFile(logFile.Name()) // only adds detail to the error
-		c.cancel(fmt.Errorf("broker %d exited: %v: %s", id, err, tail(text)))
-	})
-	return nil
+	return err
 }
 
 // kill ends the brokers with SIGKILL: a clean shutdown would only flush data that is then deleted.
 func (c *cluster) kill() {
 	c.cancel(nil)
-	c.exited.Wait()
+	for _, p := range c.processes {
+		p.Kill()
+	}
 	if c.admin != nil {
 		c.admin.Close()
 	}
@@ -201,31 +194,11 @@ func (c *cluster) writeKeystore() error {
 	return errors.Join(errCertificate, errKey, os.WriteFile(filepath.Join(c.root, "keystore.pem"), text, 0o600))
 }
 
-// freeAddresses returns unused loopback addresses below the kernel's range of ephemeral ports.
-func freeAddresses(count int) ([]string, error) {
-	var all []string
-	for port := 20000 + os.Getpid()%500*20; port < 32000; port++ {
-		if l, err := net.Listen("tcp", fmt.Sprintf("127.0.0.1:%d", port)); err == nil {
-			l.Close()
-			if all = append(all, l.Addr().String()); len(all) == count {
-				return all, nil
-			}
-		}
-	}
-	return nil, errors.New("no free ports")
-}
-
-// command returns a process that is killed when ctx or this program ends.
-func command(ctx context.Context, args ...string) *exec.Cmd {
-	process := exec.CommandContext(ctx, args[0], args[1:]...)
-	process.SysProcAttr = &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL, Setpgid: true}
-	process.WaitDelay = time.Second
-	return process
-}
-
-// output runs a command and returns its standard output.
+// output runs a command and returns its standard output. It is killed when ctx or this program ends.
 func output(ctx context.Context, args ...string) (string, error) {
-	out, err := command(ctx, args...).Output()
+	command := exec.CommandContext(ctx, args[0], args[1:]...)
+	command.SysProcAttr, command.WaitDelay = harness.ChildAttributes(), time.Second
+	out, err := command.Output()
 	if exit, ok := errors.AsType[*exec.ExitError](err); ok {
 		err = fmt.Errorf("%s: %w: %s", args[0], err, tail(append(out, exit.Stderr...)))
 	}
@@ -237,10 +210,8 @@ func tail(text []byte) []byte { return text[max(0, len(text)-600):] }
 // poll waits until done returns true or ctx ends.
 func poll(ctx context.Context, interval time.Duration, done func() bool) error {
 	for !done() {
-		select {
-		case <-ctx.Done():
-			return context.Cause(ctx)
-		case <-time.After(interval):
+		if err := harness.Sleep(ctx, interval); err != nil {
+			return err
 		}
 	}
 	return nil

@@ -181,9 +181,8 @@ func (t *trial) runPlan(ctx context.Context, p bench.Plan) (values, error) {
 
 // usage sums the resource usage of the brokers.
 func (c *cluster) usage() (sum bench.ProcessUsage) {
-	for _, pid := range c.pids {
-		u, _ := bench.ReadProcessUsage(pid) // a broker's exit fails the load
-		sum.CPU, sum.MaxRSS = sum.CPU+u.CPU, sum.MaxRSS+u.MaxRSS
+	for _, p := range c.processes {
+		sum.CPU, sum.MaxRSS = sum.CPU+p.Usage().CPU, sum.MaxRSS+p.Memory("VmHWM")
 	}
 	return sum
 }

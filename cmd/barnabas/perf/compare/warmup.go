@@ -132,8 +132,8 @@ func isSteady(totals []float64) bool {
 
 // compilerThreads returns the IDs of HotSpot's compiler threads in all brokers.
 func (c *cluster) compilerThreads() (ids []int) {
-	for _, pid := range c.pids {
-		threads, _ := filepath.Glob(fmt.Sprintf("/proc/%d/task/*", pid))
+	for _, p := range c.processes {
+		threads, _ := filepath.Glob(fmt.Sprintf("/proc/%d/task/*", p.Cmd.Process.Pid))
 		for _, thread := range threads {
 			name, _ := os.ReadFile(thread + "/comm") // empty if the thread has just exited
 			if id, err := strconv.Atoi(filepath.Base(thread)); err == nil && strings.Contains(string(name), "CompilerThre") {

@@ -7,16 +7,19 @@
 package main
 
 import (
-	"bytes"
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"net"
 	"os"
 	"os/exec"
+	"path/filepath"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kgo"
+
+	"barnabas/fuzz/harness"
 )
 
 const timeout = 2 * time.Minute
@@ -32,45 +35,40 @@ func main() {
 	}
 }
 
-func run(address string, broker *exec.Cmd) error {
-	var output bytes.Buffer
-	broker.Stdout, broker.Stderr = &output, &output
-	ctx, cancel := context.WithTimeout(context.Background(), timeout)
-	defer cancel()
-	start := time.Now()
-	if err := broker.Start(); err != nil {
+func run(address string, command *exec.Cmd) error {
+	dir, err := os.MkdirTemp("", "firstrecord-")
+	if err != nil {
 		return err
 	}
-	exited := make(chan struct{})
-	go func() {
-		_ = broker.Wait()
-		cancel()
-		close(exited)
-	}()
-	produced, consumed, err := roundTrip(ctx, address)
-	_ = broker.Process.Kill()
-	<-exited
+	defer os.RemoveAll(dir)
+	ctx, fail := context.WithCancelCause(context.Background())
+	defer time.AfterFunc(timeout, func() { fail(context.DeadlineExceeded) }).Stop()
+	start := time.Now()
+	broker, err := harness.Start(command, harness.Options{Name: "the broker", LogFile: filepath.Join(dir, "log"), Fail: fail})
 	if err != nil {
-		return fmt.Errorf("%w; the broker's output:\n%s", err, output.Bytes())
+		return err
 	}
-	cpu := broker.ProcessState.UserTime() + broker.ProcessState.SystemTime()
-	fmt.Println(produced.Sub(start).Milliseconds(), consumed.Sub(start).Milliseconds(), cpu.Milliseconds())
+	produced, consumed, err := roundTrip(ctx, address)
+	broker.Kill()
+	if err = cmp.Or(context.Cause(ctx), err); err != nil {
+		return fmt.Errorf("%w; the broker's output:\n%s", err, broker.Log())
+	}
+	fmt.Println(produced.Sub(start).Milliseconds(), consumed.Sub(start).Milliseconds(), broker.Usage().CPU.Milliseconds())
 	return nil
 }
 
 // roundTrip returns when a record was acknowledged and when it was consumed. The client retries
 // quickly, so that its backoff does not count against a broker.
 func roundTrip(ctx context.Context, address string) (produced, consumed time.Time, err error) {
-	for {
+	err = harness.Poll(ctx, 2*time.Millisecond, timeout, func() error {
 		conn, err := net.Dial("tcp", address)
-		if err == nil {
-			_ = conn.Close()
-			break
+		if err != nil {
+			return err
 		}
-		if ctx.Err() != nil {
-			return produced, consumed, err
-		}
-		time.Sleep(2 * time.Millisecond)
+		return conn.Close()
+	})
+	if err != nil {
+		return produced, consumed, err
 	}
 	client, err := kgo.NewClient(
 		kgo.SeedBrokers(address), kgo.AllowAutoTopicCreation(), kgo.ConsumerGroup("first"), kgo.ProducerLinger(0),

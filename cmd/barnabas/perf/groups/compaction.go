@@ -28,14 +28,11 @@ func latency(c *kgo.Client, end func() bool) (median, high time.Duration) {
 // producers.
 func measureCompaction(b *broker) error {
 	const records, size, keys = 512 << 10, 1 << 10, 10_000
-	b.stop(syscall.SIGTERM)
-	if err := b.start("log.cleaner.backoff.ms=100"); err != nil {
+	b.Set("log.cleaner.backoff.ms=100")
+	if err := b.restart(syscall.SIGTERM); err != nil {
 		return err
 	}
-	configs := make(map[string]*string)
-	for name, value := range map[string]string{"segment.bytes": "67108864", "min.cleanable.dirty.ratio": "0.01"} {
-		configs[name] = kadm.StringPtr(value)
-	}
+	configs := map[string]*string{"segment.bytes": new("67108864"), "min.cleanable.dirty.ratio": new("0.01")}
 	if err := b.createTopic("topic", 1, configs); err != nil {
 		return err
 	}

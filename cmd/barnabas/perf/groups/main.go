@@ -9,18 +9,17 @@ package main
 import (
 	"bufio"
 	"context"
-	"errors"
 	"fmt"
 	"os"
 	"os/exec"
-	"path/filepath"
-	"strconv"
 	"strings"
 	"syscall"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
+
+	"barnabas/fuzz/harness"
 )
 
 var measurements = []struct {
@@ -44,63 +43,58 @@ func main() {
 		if wanted != "" && !strings.Contains(wanted, f.name) {
 			continue
 		}
-		b := &broker{binary: os.Args[1], dir: os.Args[2]}
-		err := b.start()
-		if err == nil {
-			err = f.measure(b)
-		}
-		b.stop(syscall.SIGTERM)
-		if err = errors.Join(err, os.RemoveAll(b.dir)); err != nil {
+		if err := run(os.Args[1], os.Args[2], f.measure); err != nil {
 			fmt.Fprintf(os.Stderr, "%s: %v\n", f.name, err)
 			os.Exit(1)
 		}
 	}
 }
 
-// broker is the process being measured.
+// timeout bounds a start or stop of the broker.
+const timeout = time.Minute
+
+// broker is the node being measured.
 type broker struct {
-	binary, dir, address string
-	process              *exec.Cmd
+	*harness.Broker
+	ctx context.Context // ends when the broker logs an alarming line or exits unexpectedly
 }
 
-func (b *broker) start(settings ...string) error {
-	ready := b.dir + ".ready"
-	_ = os.Remove(ready)
-	args := []string{"start", "--listen", "localhost:0", "--data", b.dir, "--ready-file", ready, "--set", "group.initial.rebalance.delay.ms=0"}
-	for _, s := range settings {
-		args = append(args, "--set", s)
-	}
-	b.process = exec.Command(b.binary, args...)
-	if err := b.process.Start(); err != nil {
+// run measures a new broker, and returns as soon as that fails.
+func run(binary, dir string, measure func(*broker) error) error {
+	if err := os.MkdirAll(dir, 0o755); err != nil {
 		return err
 	}
-	for {
-		if text, err := os.ReadFile(ready); err == nil && len(text) > 0 {
-			b.address, _, _ = strings.Cut(string(text), "\n")
-			return os.Remove(ready)
-		}
-		time.Sleep(time.Millisecond)
+	defer os.RemoveAll(dir)
+	ctx, fail := context.WithCancelCause(context.Background())
+	defer fail(nil)
+	cluster, err := harness.NewCluster(binary, dir, 1, fail, "group.initial.rebalance.delay.ms=0")
+	if err != nil {
+		return err
+	}
+	defer cluster.Kill()
+	if err := cluster.Start(ctx, timeout); err != nil {
+		return err
+	}
+	done := make(chan error, 1)
+	go func() { done <- measure(&broker{cluster[0], ctx}) }()
+	select {
+	case err := <-done:
+		return err
+	case <-ctx.Done():
+		return context.Cause(ctx)
 	}
 }
 
-func (b *broker) stop(signal os.Signal) {
-	_ = b.process.Process.Signal(signal)
-	_ = b.process.Wait()
-}
-
-// usage returns the broker's CPU time so far, and its resident memory in MiB.
-func (b *broker) usage() (time.Duration, int) {
-	dir := filepath.Join("/proc", strconv.Itoa(b.process.Process.Pid))
-	stat, _ := os.ReadFile(filepath.Join(dir, "stat"))
-	fields := strings.Fields(string(stat[strings.LastIndexByte(string(stat), ')')+1:]))
-	user, _ := strconv.Atoi(fields[11])
-	system, _ := strconv.Atoi(fields[12])
-	pages, _ := strconv.Atoi(fields[21])
-	return time.Duration(user+system) * 10 * time.Millisecond, pages * os.Getpagesize() >> 20
+// restart stops the broker with the signal, and waits until it is ready again.
+func (b *broker) restart(signal syscall.Signal) error {
+	if err := b.Stop(b.ctx, signal, timeout); err != nil {
+		return err
+	}
+	return harness.Cluster{b.Broker}.Start(b.ctx, timeout)
 }
 
 func (b *broker) client(options ...kgo.Opt) *kgo.Client {
-	c, err := kgo.NewClient(append(options, kgo.SeedBrokers(b.address), kgo.RetryTimeout(time.Minute))...)
+	c, err := kgo.NewClient(append(options, kgo.SeedBrokers(b.Address), kgo.RetryTimeout(time.Minute))...)
 	if err != nil {
 		panic(err)
 	}
@@ -145,7 +139,8 @@ func measureMemberFailure(b *broker) error {
 	}
 	ctx := context.Background()
 	for range 3 {
-		child := exec.Command(os.Args[0], "member", b.address, "group")
+		child := exec.Command(os.Args[0], "member", b.Address, "group")
+		child.SysProcAttr = harness.ChildAttributes()
 		out, _ := child.StdoutPipe()
 		if err := child.Start(); err != nil {
 			return err
@@ -200,8 +195,7 @@ func measureLoad(b *broker) error {
 	}
 	took := time.Since(began)
 	c.Close()
-	b.stop(syscall.SIGKILL)
-	if err := b.start(); err != nil {
+	if err := b.restart(syscall.SIGKILL); err != nil {
 		return err
 	}
 	began = time.Now()
@@ -216,9 +210,8 @@ func measureLoad(b *broker) error {
 			return fmt.Errorf("group %d has %d offsets", n, len(all["topic"]))
 		}
 	}
-	_, memory := b.usage()
 	fmt.Printf("load: %d offsets, committed in %v, are there %v after a start, in %d MiB\n", partitions*groups, took.Round(time.Millisecond),
-		time.Since(began).Round(time.Millisecond), memory)
+		time.Since(began).Round(time.Millisecond), b.Memory("VmRSS")>>20)
 	return nil
 }
 
@@ -227,7 +220,7 @@ func measureLargeGroup(b *broker) error {
 	if err := b.createTopic("topic", 10, nil); err != nil {
 		return err
 	}
-	_, before := b.usage()
+	before := b.Memory("VmRSS")
 	for g := range 100 {
 		for range 10 {
 			c := b.client(append(groupOptions(fmt.Sprint("group-", g)), kgo.HeartbeatInterval(3*time.Second), kgo.SessionTimeout(45*time.Second), kgo.FetchMaxWait(5*time.Second))...)
@@ -235,10 +228,9 @@ func measureLargeGroup(b *broker) error {
 		}
 	}
 	time.Sleep(30 * time.Second)
-	start, _ := b.usage()
+	start := b.Usage().CPU
 	time.Sleep(30 * time.Second)
-	used, after := b.usage()
 	fmt.Printf("crowd: 100 groups of 10 members, each with a heartbeat every 3 s and a fetch every 5 s, take %.1f %% of a core and %d MiB\n",
-		100*(used-start).Seconds()/30, after-before)
+		100*(b.Usage().CPU-start).Seconds()/30, (b.Memory("VmRSS")-before)>>20)
 	return nil
 }

@@ -46,5 +46,5 @@ func (r *run) killOne() error {
 	if !r.killsController {
 		victim = (victim + 1) % len(r.brokers)
 	}
-	return r.brokers[victim].stop(syscall.SIGKILL, r.timeout)
+	return r.brokers[victim].Stop(r.ctx, syscall.SIGKILL, r.timeout)
 }

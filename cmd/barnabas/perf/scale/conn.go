@@ -29,7 +29,7 @@ type client []*conn
 
 func (r *run) newClient() (c client) {
 	for _, b := range r.brokers {
-		c = append(c, &conn{address: b.address, timeout: r.timeout})
+		c = append(c, &conn{address: b.Address, timeout: r.timeout})
 	}
 	return c
 }

@@ -11,6 +11,7 @@
 package main
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"os"
@@ -138,6 +139,7 @@ func measure(o *options, m measurement) error {
 	for _, size := range m.sizes {
 		t.sizes = append(t.sizes, size)
 		r := &run{options: o, table: t}
+		r.ctx, r.fail = context.WithCancelCause(context.Background())
 		m.run(r, size)
 		if r.removeBrokers(); r.err != nil {
 			return fmt.Errorf("%d %s: %w", size, m.unit, r.err)

@@ -27,10 +27,10 @@ func measureProducers(r *run, producers int) {
 		return
 	}
 	b, pairs := r.brokers[0], float64(producers)*producerPartitions
-	empty := b.memory("RssAnon")
+	empty := b.Memory("RssAnon")
 	reportPairs := func(name string) {
 		r.reportMemory(name)
-		r.report(name+": anonymous bytes per producer and partition", float64(b.memory("RssAnon")-empty)/pairs)
+		r.report(name+": anonymous bytes per producer and partition", float64(b.Memory("RssAnon")-empty)/pairs)
 	}
 
 	batches := make([][]byte, producers)

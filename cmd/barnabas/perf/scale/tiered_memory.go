@@ -52,10 +52,10 @@ func (r *run) measureMixedLoad(mebibytes int, store *objectStore) (peak, anonymo
 			close(done)
 		}()
 		for b := r.brokers[0]; ; {
-			anonymous = max(anonymous, float64(b.memory("RssAnon"))/mebibyte)
+			anonymous = max(anonymous, float64(b.Memory("RssAnon"))/mebibyte)
 			select {
 			case <-done:
-				peak = float64(b.memory("VmHWM")) / mebibyte
+				peak = float64(b.Memory("VmHWM")) / mebibyte
 				return errors.Join(readErr, writeErr)
 			case <-time.After(10 * time.Millisecond):
 			}

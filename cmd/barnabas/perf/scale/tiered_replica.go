@@ -40,14 +40,14 @@ func measureTieredReplica(r *run, mebibytes int) {
 		return
 	}
 	target := r.brokers[int(t.leaders[0])%len(r.brokers)]
-	received := func() float64 { return float64(target.procValue("io", "rchar")) } // from sockets and files
-	before, written := received(), target.usage().written
+	received := func() float64 { return float64(target.ProcValue("io", "rchar")) } // from sockets and files
+	before, written := received(), target.Usage().Written
 	store.takeCounts()
 	moved := r.step("reassign", func() error { return t.moveTo(target) })
 	counts := store.takeCounts()
 	r.report("new replica: s", moved.elapsed.Seconds())
 	r.report("new replica: MiB read from the leader, the store and files", (received()-before)/mebibyte)
-	r.report("new replica: MiB written", float64(target.usage().written-written)/mebibyte)
+	r.report("new replica: MiB written", float64(target.Usage().Written-written)/mebibyte)
 	r.report("new replica: store requests", counts.gets+counts.others)
 	r.step("read", t.verify)
 }
@@ -58,7 +58,7 @@ func (t *topics) moveTo(b *broker) error {
 	defer c.close()
 	response, err := call[*kmsg.AlterPartitionAssignmentsResponse](c[0], &kmsg.AlterPartitionAssignmentsRequest{
 		TimeoutMillis: 60_000, Topics: []kmsg.AlterPartitionAssignmentsRequestTopic{{
-			Topic: t.names[0], Partitions: []kmsg.AlterPartitionAssignmentsRequestTopicPartition{{Replicas: []int32{b.id}}},
+			Topic: t.names[0], Partitions: []kmsg.AlterPartitionAssignmentsRequestTopicPartition{{Replicas: []int32{b.ID}}},
 		}},
 	}, 0)
 	if err != nil {
@@ -71,7 +71,7 @@ func (t *topics) moveTo(b *broker) error {
 		return err
 	}
 	return t.retry(t.pollInterval(), func() error {
-		if err := t.refresh(); err != nil || t.leaders[0] == b.id {
+		if err := t.refresh(); err != nil || t.leaders[0] == b.ID {
 			return err
 		}
 		return errors.New("the reassignment has not finished")

@@ -105,7 +105,7 @@ func (t *topics) refresh() error {
 	for _, name := range t.names {
 		request.Topics = append(request.Topics, kmsg.MetadataRequestTopic{Topic: &name})
 	}
-	running := slices.IndexFunc(t.brokers, func(b *broker) bool { return b.cmd != nil })
+	running := slices.IndexFunc(t.brokers, func(b *broker) bool { return b.Process != nil })
 	response, err := call[*kmsg.MetadataResponse](c[running], request, 12)
 	if err != nil {
 		return err
