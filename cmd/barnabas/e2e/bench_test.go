@@ -6,7 +6,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"barnabas/cmd/barnabas/internal/bench"
@@ -26,9 +25,9 @@ func TestRealBenchShowsAStall(t *testing.T) {
 		OnWindowStart: func() {
 			time.AfterFunc(500*time.Millisecond, func() {
 				start := time.Now()
-				_ = b.cmd.Process.Signal(syscall.SIGSTOP)
+				b.Signal(syscall.SIGSTOP)
 				time.Sleep(stall)
-				_ = b.cmd.Process.Signal(syscall.SIGCONT)
+				b.Signal(syscall.SIGCONT)
 				stalled <- time.Since(start)
 			})
 		},
@@ -81,9 +80,7 @@ func TestRealBenchTimesOneRecordAtATime(t *testing.T) {
 func startBenchBroker(t *testing.T) (*broker, func(...kgo.Opt) (*kgo.Client, error)) {
 	t.Helper()
 	b := startBroker(t, t.TempDir())
-	if _, err := kadm.NewClient(newClient(t, b)).CreateTopic(testContext(t), 1, 1, nil, "load"); err != nil {
-		t.Fatal(err)
-	}
+	createTopic(t, b, "load", 1, 1)
 	return b, func(more ...kgo.Opt) (*kgo.Client, error) {
 		return kgo.NewClient(append(more, kgo.SeedBrokers(b.address()), kgo.ProducerLinger(0), kgo.RecordPartitioner(kgo.ManualPartitioner()))...)
 	}

@@ -91,10 +91,7 @@ func TestRealBrokerSettings(t *testing.T) {
 	if !rejects() {
 		t.Error("max.connections.per.ip is not enforced after a restart")
 	}
-	alterCommand := startCLI(t, "config", "alter", "-b", b.address(), "--broker", "1", "--unset", name)
-	if code := alterCommand.waitExit(t); code != 0 {
-		t.Fatalf("exit %d: %s", code, alterCommand.stderr())
-	}
+	requireCLI(t, exitOK, "", "config", "alter", "-b", b.address(), "--broker", "1", "--unset", name)
 	shown("30 DYNAMIC_DEFAULT_BROKER_CONFIG 30 50 2147483647")
 
 	for setting, value := range map[string]string{"node.id": "7", "durability": "fsync"} {

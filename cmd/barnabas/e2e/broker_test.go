@@ -1,24 +1,33 @@
 package e2e
 
 import (
+	"context"
+	"errors"
 	"fmt"
-	"math/rand/v2"
-	"net"
 	"os"
+	"os/exec"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
-	"sync/atomic"
+	"sync"
 	"syscall"
 	"testing"
 	"time"
+
+	"barnabas/fuzz/harness"
 )
+
+// smallJournal is for tests that start many brokers or read all their files: a broker fills three
+// journal segments with zeros.
+const smallJournal = "journal.segment.bytes=2097152"
 
 // broker is a process that runs barnabas start.
 type broker struct {
 	*process
 	addresses   []string // the lines of its ready file
 	readyFile   string
+	launched    time.Time
 	startupTime time.Duration
 }
 
@@ -35,30 +44,13 @@ func (b *broker) port() string {
 // listens on a free port of localhost unless args has --listen.
 func startBroker(t testing.TB, dir string, args ...string) *broker {
 	t.Helper()
-	_, _ = buildBinary() // keeps the build out of startupTime
-	start := time.Now()
-	b := launchBroker(t, dir, args...)
-	b.waitReady(t, start)
-	return b
-}
-
-// waitReady waits until the broker is ready, and measures startupTime from start.
-func (b *broker) waitReady(t testing.TB, start time.Time) {
-	t.Helper()
-	for !b.isReady(t) {
-		if time.Since(start) > waitTimeout {
-			t.Fatalf("not ready after %v:\n%s", waitTimeout, b.stderr())
-		}
-		pollSleep()
-	}
-	b.startupTime = time.Since(start)
+	return launchBroker(t, dir, args...).waitReady(t)
 }
 
 // launchBroker runs barnabas start on the data directory, without waiting until it is ready.
 func launchBroker(t testing.TB, dir string, args ...string) *broker {
 	t.Helper()
-	b := &broker{readyFile: filepath.Join(t.TempDir(), "ready")}
-	all := append([]string{"start", "--data", dir, "--ready-file", b.readyFile}, args...)
+	all := append([]string{"start", "--data", dir}, args...)
 	if !strings.Contains(strings.Join(args, " "), "--listen") {
 		port := 0 // several brokers would also take the ports that follow a fixed one
 		if !slices.Contains(args, "--brokers") {
@@ -66,64 +58,84 @@ func launchBroker(t testing.TB, dir string, args ...string) *broker {
 		}
 		all = append(all, "--listen", fmt.Sprint("localhost:", port))
 	}
-	b.process = startCLI(t, all...)
+	return launch(t, exec.Command(binaryPath(t), all...))
+}
+
+// launchNode runs barnabas start with the text as its config file.
+func launchNode(t testing.TB, format string, values ...any) *broker {
+	t.Helper()
+	return launch(t, exec.Command(binaryPath(t), "start", "--config", writeConfig(t, format, values...)))
+}
+
+func writeConfig(t testing.TB, format string, values ...any) (file string) {
+	t.Helper()
+	file = filepath.Join(t.TempDir(), "server.properties")
+	must(t, os.WriteFile(file, fmt.Appendf(nil, format, values...), 0o600))
+	return file
+}
+
+// expectedAlarms has a *regexp.Regexp by the name of a top-level test.
+var expectedAlarms sync.Map
+
+// expectAlarms lets the brokers that a top-level test starts afterwards log alarming lines that
+// match the pattern.
+func expectAlarms(t testing.TB, pattern string) {
+	expectedAlarms.Store(t.Name(), regexp.MustCompile(pattern))
+}
+
+// launch starts a broker. The test fails if the broker logs an alarming line that is not expected,
+// or if it exits and the test does not ask for its exit code.
+func launch(t testing.TB, command *exec.Cmd) *broker {
+	t.Helper()
+	b := &broker{readyFile: filepath.Join(t.TempDir(), "ready"), launched: time.Now()}
+	test, _, _ := strings.Cut(t.Name(), "/")
+	expected, isExpecting := expectedAlarms.Load(test)
+	var exit error
+	t.Cleanup(func() { // after the cleanup that kills the process
+		if exit != nil && !b.isAwaited {
+			t.Error(exit)
+		}
+	})
+	b.process = startProcess(t, command, harness.Options{
+		Name: "the broker", ReadyFile: b.readyFile,
+		Expects: func(line string) bool {
+			line = strings.ReplaceAll(line, test, "") // temporary paths contain the test's name
+			return !harness.IsAlarming(line) || isExpecting && expected.(*regexp.Regexp).MatchString(line)
+		},
+		Fail: func(err error) {
+			if errors.Is(err, harness.ErrUnexpectedExit) {
+				exit = err
+			} else {
+				t.Error(err)
+			}
+		},
+	})
 	return b
 }
 
-// isReady reports whether the ready file exists. It fails the test if the broker exited before
-// writing it.
-func (b *broker) isReady(t testing.TB) bool {
+// waitReady waits until the broker is ready, and returns it.
+func (b *broker) waitReady(t testing.TB) *broker {
 	t.Helper()
-	text, err := os.ReadFile(b.readyFile)
-	if err == nil {
-		// The file must appear atomically.
-		if !strings.HasSuffix(string(text), "\n") {
-			t.Fatalf("the ready file is incomplete: %q", text)
-		}
-		b.addresses = strings.Fields(string(text))
-		return true
+	var err error
+	if b.addresses, err = b.AwaitReady(context.Background(), waitTimeout); err != nil {
+		t.Fatalf("%v:\n%s", err, b.stderr())
 	}
-	select {
-	case <-b.exited:
-		t.Fatalf("the broker exited with code %d before it was ready:\n%s", b.cmd.ProcessState.ExitCode(), b.stderr())
-	default:
-	}
-	return false
+	b.startupTime = time.Since(b.launched)
+	return b
 }
 
 // stop sends SIGTERM and requires exit code 0.
 func (b *broker) stop(t testing.TB) {
 	t.Helper()
-	if err := b.cmd.Process.Signal(syscall.SIGTERM); err != nil {
-		t.Fatal(err)
-	}
+	b.signal(t, syscall.SIGTERM)
 	if code := b.waitExit(t); code != 0 {
 		t.Fatalf("exit %d after SIGTERM:\n%s", code, b.stderr())
 	}
 }
 
-// Tests take their ports from below the kernel's ephemeral range. A port from that range could be
-// given to another test's socket before the broker binds it, or while the broker is down.
-const firstPort, portCount = 10_000, 10_000
-
-var (
-	portOffset = rand.IntN(portCount) // keeps concurrent test processes apart
-	portsTaken atomic.Int64
-)
-
-// freePorts returns unused ports that no other test of this process gets.
-func freePorts(t testing.TB, count int) (ports []int) {
+func freePorts(t testing.TB, count int) []int {
 	t.Helper()
-	for len(ports) < count {
-		n := int(portsTaken.Add(1))
-		if n > portCount {
-			t.Fatalf("no free port in %d to %d", firstPort, firstPort+portCount-1)
-		}
-		port := firstPort + (portOffset+n)%portCount
-		if l, err := net.Listen("tcp", fmt.Sprint("localhost:", port)); err == nil {
-			_ = l.Close()
-			ports = append(ports, port)
-		}
-	}
+	ports, err := harness.Ports(count)
+	must(t, err)
 	return ports
 }

@@ -21,10 +21,8 @@ func TestRealConsumeInterrupted(t *testing.T) {
 	b := startBroker(t, t.TempDir())
 	produceRecords(t, b, "topic", 1)
 	p := startCLI(t, "consume", "topic", "-b", b.address())
-	waitFor(t, p, "a record", func() bool { return readFile(p.stdoutPath) != "" })
-	if err := p.cmd.Process.Signal(os.Interrupt); err != nil {
-		t.Fatal(err)
-	}
+	waitFor(t, p, "a record", func() bool { return p.stdout() != "" })
+	p.signal(t, os.Interrupt)
 	if code := p.waitExit(t); code != 0 || p.stderr() != "" {
 		t.Errorf("exit %d, %s", code, p.stderr())
 	}
@@ -45,10 +43,8 @@ func TestRealConsumeWithoutCoordinator(t *testing.T) {
 	}
 	b.Fail("OffsetCommit delay=20s")
 	p := startCLI(t, "consume", "topic", "--group", "billing", "-b", b.Address())
-	waitFor(t, p, "a record", func() bool { return readFile(p.stdoutPath) != "" })
-	if err := p.cmd.Process.Signal(os.Interrupt); err != nil {
-		t.Fatal(err)
-	}
+	waitFor(t, p, "a record", func() bool { return p.stdout() != "" })
+	p.signal(t, os.Interrupt)
 	want := regexp.MustCompile(`\Abarnabas consume: joining group billing; .*\nbarnabas consume: could not commit the offsets of group billing, .*\n\z`)
 	if code := p.waitExit(t); code != 0 || !want.MatchString(p.stderr()) {
 		t.Errorf("exit %d, %s", code, p.stderr())
@@ -63,12 +59,12 @@ func TestRealConsumeLosesBroker(t *testing.T) {
 	b := startBroker(t, dir)
 	produceRecords(t, b, "topic", 1)
 	p := startCLI(t, "consume", "topic", "-b", b.address())
-	waitFor(t, p, "the first record", func() bool { return strings.Count(readFile(p.stdoutPath), "\n") == 1 })
-	b.kill()
+	waitFor(t, p, "the first record", func() bool { return strings.Count(p.stdout(), "\n") == 1 })
+	b.Kill()
 	waitFor(t, p, "the message about the lost broker", func() bool { return p.stderr() != "" })
 	b = startBroker(t, dir, "--listen", b.address())
 	produceRecords(t, b, "topic", 1)
-	waitFor(t, p, "the second record", func() bool { return strings.Count(readFile(p.stdoutPath), "\n") == 2 })
+	waitFor(t, p, "the second record", func() bool { return strings.Count(p.stdout(), "\n") == 2 })
 	want := regexp.MustCompile(`\Abarnabas consume: cannot reach \S+:` + b.port() + `: connection refused; retrying
 barnabas consume: \S+:` + b.port() + ` is reachable again\n\z`)
 	waitFor(t, p, "the message about its return", func() bool { return want.MatchString(p.stderr()) })
@@ -98,7 +94,7 @@ func TestRealConsumeToEndWithoutBroker(t *testing.T) {
 	if _, err := out.Read(make([]byte, 1)); err != nil {
 		t.Fatal(err)
 	}
-	b.kill() // the command is blocked on the full pipe, with records left to fetch
+	b.Kill() // the command is blocked on the full pipe, with records left to fetch
 	deadline := time.AfterFunc(time.Minute, func() { _ = command.Process.Kill() })
 	defer deadline.Stop()
 	exited := make(chan struct{})

@@ -32,7 +32,7 @@ func TestRealConsumeSeveralTopics(t *testing.T) {
 	} {
 		p := startCLI(t, append([]string{"consume", "-e", "-f", `%t %o\n`, "-b", b.address()}, strings.Fields(c.args)...)...)
 		p.waitExit(t)
-		if got := sortLines(readFile(p.stdoutPath)) + p.stderr(); got != c.want {
+		if got := sortLines(p.stdout()) + p.stderr(); got != c.want {
 			t.Errorf("%s:\n got %s\nwant %s", c.args, got, c.want)
 		}
 	}
@@ -49,7 +49,7 @@ func TestRealConsumeFollowsAPattern(t *testing.T) {
 	p := startCLI(t, "consume", "orders-.*", "--pattern", "-f", `%t %o\n`, "-b", b.address())
 	reads := func(want string) {
 		t.Helper()
-		waitFor(t, p, want, func() bool { return sortLines(readFile(p.stdoutPath)) == want })
+		waitFor(t, p, want, func() bool { return sortLines(p.stdout()) == want })
 	}
 	reads("orders-a 0\n")
 	produceRecords(t, b, "orders-b", 1)
@@ -59,9 +59,7 @@ func TestRealConsumeFollowsAPattern(t *testing.T) {
 	}
 	produceRecords(t, b, "orders-b", 2)
 	reads("orders-a 0\norders-b 0\norders-b 0\norders-b 1\n")
-	if err := p.cmd.Process.Signal(os.Interrupt); err != nil {
-		t.Fatal(err)
-	}
+	p.signal(t, os.Interrupt)
 	if code := p.waitExit(t); code != 0 || p.stderr() != "" {
 		t.Errorf("exit %d, %s", code, p.stderr())
 	}

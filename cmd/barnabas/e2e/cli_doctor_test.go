@@ -12,7 +12,6 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
 )
 
@@ -26,18 +25,14 @@ const ordersLog = "orders-0/00000000000000000000.log"
 func populatedDataDir(t *testing.T, kill bool) string {
 	t.Helper()
 	dir := filepath.Join(t.TempDir(), "data")
-	b := startBroker(t, dir)
-	small := "500"
-	admin := kadm.NewClient(newClient(t, b))
-	if _, err := admin.CreateTopic(testContext(t), 1, 1, map[string]*string{"internal.segment.bytes": &small}, "orders"); err != nil {
-		t.Fatal(err)
-	}
+	b := startBroker(t, dir, "--set", smallJournal)
+	createTopic(t, b, "orders", 1, 1, "internal.segment.bytes=500")
 	produceRecords(t, b, "orders", 30)
 	b.stop(t)
-	b = startBroker(t, dir)
+	b = startBroker(t, dir, "--set", smallJournal)
 	produceRecords(t, b, "orders", 5, kgo.ProducerBatchCompression(kgo.NoCompression()))
 	if kill {
-		b.kill()
+		b.Kill()
 	} else {
 		b.stop(t)
 	}
@@ -90,12 +85,11 @@ func snapshotDir(t *testing.T, dir string) string {
 func runReadOnly(t *testing.T, dir string, args ...string) (stdout, stderr string, code int) {
 	t.Helper()
 	before := snapshotDir(t, dir)
-	p := startCLI(t, args...)
-	code = p.waitExit(t)
+	stdout, stderr, code = runCLI(t, args...)
 	if after := snapshotDir(t, dir); after != before {
 		t.Errorf("%v modified the directory:\n%s\nnow\n%s", args, before, after)
 	}
-	return readFile(p.stdoutPath), p.stderr(), code
+	return stdout, stderr, code
 }
 
 // TestRealDoctor checks the doctor's report on healthy and corrupt data directories, and that it
@@ -242,7 +236,7 @@ func TestRealDoctorBesideBroker(t *testing.T) {
 	startBroker(t, dir)
 	for _, output := range []string{"table", "json"} {
 		p := startCLI(t, "doctor", "--data", dir, "--output", output)
-		code, out := p.waitExit(t), readFile(p.stdoutPath)
+		code, out := p.waitExit(t), p.stdout()
 		if code != 6 || !strings.Contains(out, "in use: process ") || strings.Contains(strings.ToLower(out), "damaged") ||
 			strings.Contains(strings.ToLower(out), "corrupt") {
 			t.Errorf("exit %d:\n%s", code, out)
@@ -267,9 +261,9 @@ func TestRealDoctorOfOtherFolders(t *testing.T) {
 	}
 	b := startBroker(t, used)
 	p := startCLI(t, "doctor", "--data", used, "--output", "json")
-	want := fmt.Sprintf("process %d: locked by another process", b.cmd.Process.Pid)
-	if code := p.waitExit(t); code != 6 || strings.Count(readFile(p.stdoutPath), want) < 2 || !strings.Contains(readFile(p.stdoutPath), `{"item":"verdict","a_start_would":"fail: `) {
-		t.Errorf("exit %d, no %q:\n%s", code, want, readFile(p.stdoutPath))
+	want := fmt.Sprintf("process %d: locked by another process", b.Cmd.Process.Pid)
+	if code := p.waitExit(t); code != 6 || strings.Count(p.stdout(), want) < 2 || !strings.Contains(p.stdout(), `{"item":"verdict","a_start_would":"fail: `) {
+		t.Errorf("exit %d, no %q:\n%s", code, want, p.stdout())
 	}
 	checkProduceOffset(t, b, createDefaultTopic(t, b), 0)
 	p = startCLI(t, "doctor", "--data", filepath.Join(empty, "absent"))

@@ -18,7 +18,7 @@ func TestRealDumpLog(t *testing.T) {
 	for _, kill := range []bool{false, true} {
 		dir := populatedDataDir(t, kill)
 		before := snapshotDir(t, dir)
-		all := make(map[string]string)
+		all, asJSON := make(map[string]string), []string{"dump-log", "--entries", "--records", "--output", "json"}
 		err := filepath.WalkDir(dir, func(path string, entry fs.DirEntry, err error) error {
 			if err != nil || entry.IsDir() || entry.Name() == ".lock" {
 				return err
@@ -28,21 +28,18 @@ func TestRealDumpLog(t *testing.T) {
 				t.Errorf("%s: exit %d, stderr %q\n%s", path, code, stderr, out)
 			}
 			name, _ := filepath.Rel(dir, path)
-			all[name] = out
-			out, _, _ = runCLI(t, "dump-log", path, "--entries", "--records", "--output", "json")
-			for line := range strings.Lines(out) {
-				if !json.Valid([]byte(line)) {
-					t.Errorf("%s: no JSON: %s", path, line)
-				}
-			}
+			all[name], asJSON = out, append(asJSON, path)
 			return nil
 		})
-		if err != nil {
-			t.Fatal(err)
+		must(t, err)
+		for line := range strings.Lines(requireCLI(t, exitOK, "", asJSON...)) {
+			if !json.Valid([]byte(line)) {
+				t.Errorf("no JSON: %s", line)
+			}
 		}
 		for name, wants := range map[string][]string{
 			firstJournalSegment: {
-				`header      format 1  features 0  number 1  bytes 16777216  journal \S{22}  directory \S{22}\n`,
+				`header      format 1  features 0  number 1  bytes 2097152  journal \S{22}  directory \S{22}\n`,
 				`commit      position 4096  sequence 1  generation 1  bytes 4096  payload 0  table \d+  copied 0  durable 0  hash [0-9a-f]{16}  previous 0{16}  flags none  checksums good\n`,
 				`  entry     kind setting  durability fsync\n`,
 				`  entry     kind create  log 2  name orders-0  topic \S{22}\n`,

@@ -24,7 +24,7 @@ func joinStreamsGroup(t *testing.T, c *kgo.Client, group, source string) {
 	m.Topology = &kmsg.StreamsGroupHeartbeatRequestTopology{Subtopologies: []kmsg.StreamsGroupHeartbeatRequestTopologySubtopology{{
 		SubtopologyID: "0", SourceTopics: []string{source}, StateChangelogTopics: []kmsg.TopicInfo{counts},
 	}}}
-	for start := time.Now(); ; pollSleep() {
+	for start := time.Now(); ; pollSleep(start) {
 		at := kadm.NewClient(c).FindGroupCoordinators(testContext(t), group)[group]
 		if at.Err == nil {
 			reply, err := c.Broker(int(at.NodeID)).Request(testContext(t), m)

@@ -13,12 +13,8 @@ func TestRealTopicCommands(t *testing.T) {
 	t.Parallel()
 	b := startBroker(t, t.TempDir())
 	admin := kadm.NewClient(newClient(t, b))
-	ms := "86400000"
-	for topic, settings := range map[string]map[string]*string{"orders": {"retention.ms": &ms}, "other": nil} {
-		if _, err := admin.CreateTopic(testContext(t), 2, 1, settings, topic); err != nil {
-			t.Fatal(err)
-		}
-	}
+	createTopic(t, b, "orders", 2, 1, "retention.ms=86400000")
+	createTopic(t, b, "other", 2, 1)
 	for i := range 3 {
 		checkProduceOffset(t, b, "orders", int64(i))
 	}
@@ -28,9 +24,8 @@ func TestRealTopicCommands(t *testing.T) {
 		t.Fatal(err, response.Error())
 	}
 	run := func(args ...string) (string, int) {
-		p := startCLI(t, append(args, "--bootstrap-server", b.address())...)
-		code := p.waitExit(t)
-		return readFile(p.stdoutPath) + p.stderr(), code
+		stdout, stderr, code := runCLI(t, append(args, "--bootstrap-server", b.address())...)
+		return stdout + stderr, code
 	}
 	const id = `[A-Za-z0-9_-]{22}`
 	promise := `broker 1 at (127\.0\.0\.1|\[::1\]):` + b.port() + `: durability fsync: acknowledged records are synced to disk \([a-z0-9]+, posix, .*\)\n`

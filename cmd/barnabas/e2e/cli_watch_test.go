@@ -6,9 +6,6 @@ import (
 	"os"
 	"strings"
 	"testing"
-	"time"
-
-	"github.com/twmb/franz-go/pkg/kadm"
 )
 
 func startWatch(t *testing.T, command, address string) *process {
@@ -19,7 +16,7 @@ func startWatch(t *testing.T, command, address string) *process {
 func waitForRefresh(t *testing.T, p *process, texts ...string) {
 	t.Helper()
 	waitFor(t, p, fmt.Sprintf("a refresh with %q", texts), func() bool {
-		lines := strings.Split("\n"+readFile(p.stdoutPath), "\n")
+		lines := strings.Split("\n"+p.stdout(), "\n")
 		for _, text := range texts {
 			if !strings.Contains(lines[len(lines)-2], text) {
 				return false
@@ -43,15 +40,13 @@ func TestWatchSurvivesARestart(t *testing.T) {
 	waitForRefresh(t, status, `"healthy":true`)
 	waitForRefresh(t, group, `"lag":7`)
 	for _, p := range []*process{status, group} {
-		if err := p.cmd.Process.Signal(os.Interrupt); err != nil {
-			t.Fatal(err)
-		}
+		p.signal(t, os.Interrupt)
 		if code := p.waitExit(t); code != exitOK {
-			t.Errorf("%v: exit %d, %s", p.cmd.Args, code, p.stderr())
+			t.Errorf("%v: exit %d, %s", p.Cmd.Args, code, p.stderr())
 		}
-		for line := range strings.Lines(readFile(p.stdoutPath)) {
+		for line := range strings.Lines(p.stdout()) {
 			if !json.Valid([]byte(line)) || !strings.Contains(line, `"time":`) {
-				t.Errorf("%v: %q is not one refresh", p.cmd.Args, line)
+				t.Errorf("%v: %q is not one refresh", p.Cmd.Args, line)
 			}
 		}
 	}
@@ -60,24 +55,14 @@ func TestWatchSurvivesARestart(t *testing.T) {
 // The broker that stops is both the bootstrap server and the group's coordinator.
 func TestWatchFollowsAFailover(t *testing.T) {
 	t.Parallel()
-	var nodes []*broker
-	for _, file := range writeClusterConfigs(t, t.TempDir()) {
-		nodes = append(nodes, launchNode(t, file))
-	}
-	for _, n := range nodes {
-		n.waitReady(t, time.Now())
-	}
-	c := newClient(t, nodes[0])
-	admin := kadm.NewClient(c)
-	if _, err := admin.CreateTopic(testContext(t), 1, 3, nil, "jobs"); err != nil {
-		t.Fatal(err)
-	}
-	commitOffset(t, c, "billing", 0)
-	coordinator := admin.FindGroupCoordinators(testContext(t), "billing")["billing"]
+	c := newCluster(t, shortSessions).start(1, 2, 3)
+	createTopic(t, c.node(1), "jobs", 1, 3)
+	commitOffset(t, c.client(), "billing", 0)
+	coordinator := c.admin.FindGroupCoordinators(testContext(t), "billing")["billing"]
 	if coordinator.Err != nil {
 		t.Fatal(coordinator.Err)
 	}
-	victim := nodes[coordinator.NodeID-1]
+	victim := c.node(coordinator.NodeID)
 	status, group := startWatch(t, "cluster status", victim.address()), startWatch(t, "group describe billing", victim.address())
 	waitForRefresh(t, status, `"healthy":true`)
 	waitForRefresh(t, group, `"lag":0`)
@@ -85,7 +70,7 @@ func TestWatchFollowsAFailover(t *testing.T) {
 	waitForRefresh(t, status, `"healthy":false`, `"error":"gone"`, `"state":"leads"`)
 	waitFor(t, group, "a new coordinator", func() bool {
 		for id := range int32(3) {
-			if id+1 != coordinator.NodeID && strings.Contains(readFile(group.stdoutPath), fmt.Sprintf(`"coordinator":%d,`, id+1)) {
+			if id+1 != coordinator.NodeID && strings.Contains(group.stdout(), fmt.Sprintf(`"coordinator":%d,`, id+1)) {
 				return true
 			}
 		}

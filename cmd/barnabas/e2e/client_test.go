@@ -2,10 +2,12 @@ package e2e
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -35,6 +37,71 @@ func newClient(t testing.TB, b *broker, options ...kgo.Opt) *kgo.Client {
 	}
 	t.Cleanup(c.Close)
 	return c
+}
+
+// createTopic creates a topic. The configs are KEY=VALUE; a later one overrides an earlier one.
+func createTopic(t testing.TB, b *broker, name string, partitions, replicas int, configs ...string) {
+	t.Helper()
+	all := make(map[string]*string)
+	for _, config := range configs {
+		key, value, _ := strings.Cut(config, "=")
+		all[key] = &value
+	}
+	c := newClient(t, b)
+	defer c.Close()
+	_, err := kadm.NewClient(c).CreateTopic(testContext(t), int32(partitions), int16(replicas), all, name)
+	must(t, err)
+}
+
+// orderLoad produces the numbers from 0 on to the topic "orders".
+type orderLoad struct {
+	t      *testing.T
+	client *kgo.Client
+	sent   int
+	acked  atomic.Int64
+	failed atomic.Pointer[error]
+}
+
+// send does not wait for the acknowledgements.
+func (l *orderLoad) send(count int) {
+	for range count {
+		record := &kgo.Record{Topic: "orders", Value: fmt.Append(nil, l.sent)}
+		l.sent++
+		l.client.Produce(context.Background(), record, func(_ *kgo.Record, err error) {
+			if err != nil {
+				l.failed.Store(&err)
+			} else {
+				l.acked.Add(1)
+			}
+		})
+	}
+}
+
+// sendSync sends, and requires all records so far to be acknowledged.
+func (l *orderLoad) sendSync(count int) {
+	l.t.Helper()
+	l.send(count)
+	err := l.client.Flush(testContext(l.t))
+	if err = cmp.Or(err, *cmp.Or(l.failed.Load(), new(error))); err != nil || l.acked.Load() != int64(l.sent) {
+		l.t.Fatalf("%d of %d records were acknowledged: %v", l.acked.Load(), l.sent, err)
+	}
+}
+
+// verify checks that every record is stored exactly once.
+func (l *orderLoad) verify(b *broker) {
+	l.t.Helper()
+	c, stored := newClient(l.t, b, kgo.ConsumeTopics("orders")), make(map[string]int)
+	defer c.Close()
+	for ctx := testContext(l.t); len(stored) < l.sent; {
+		for _, r := range pollRecords(l.t, ctx, c) {
+			stored[string(r.Value)]++
+		}
+	}
+	for value := range l.sent {
+		if times := stored[fmt.Sprint(value)]; times != 1 {
+			l.t.Errorf("record %d was acknowledged, but is stored %d times", value, times)
+		}
+	}
 }
 
 // makeRecords returns distinct, compressible records.

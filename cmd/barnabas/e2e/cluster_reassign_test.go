@@ -1,12 +1,9 @@
 package e2e
 
 import (
-	"fmt"
-	"os"
 	"path/filepath"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/twmb/franz-go/pkg/kgo"
 )
@@ -16,45 +13,24 @@ import (
 // of the topic and of the consumer offsets.
 func TestRealReassign(t *testing.T) {
 	t.Parallel()
-	dir := t.TempDir()
-	var nodes []*broker
-	for i, file := range writeClusterConfigs(t, dir) {
-		text := readFile(file) + fmt.Sprintf("broker.rack=%s\nnum.partitions=6\ndefault.replication.factor=1\n", [...]string{"left", "left", "right"}[i])
-		if err := os.WriteFile(file, []byte(text), 0o600); err != nil {
-			t.Fatal(err)
-		}
-		nodes = append(nodes, launchNode(t, file))
+	c := newCluster(t, shortSessions, "num.partitions=6", "default.replication.factor=1")
+	for i, rack := range []string{"left", "left", "right"} {
+		editFile(t, c.configFile(int32(i+1)), func(p []byte) []byte { return append(p, "broker.rack="+rack...) })
 	}
-	var addresses []string
-	for _, n := range nodes {
-		n.waitReady(t, time.Now())
-		addresses = append(addresses, n.address())
-	}
+	first := c.start(1, 2, 3).node(1)
 	f := func(code int, wantOut, wantStderr string, words ...string) string {
 		t.Helper()
-		p := startCLI(t, append(words, "-b", nodes[0].address())...)
-		if got := p.waitExit(t); got != code || !strings.Contains(readFile(p.stdoutPath), wantOut) || !strings.Contains(p.stderr(), wantStderr) {
-			t.Fatalf("%v: exit %d\n%s%s\nwant exit %d, %q, %q", words, got, readFile(p.stdoutPath), p.stderr(), code, wantOut, wantStderr)
+		stdout, stderr, got := runCLI(t, append(words, "-b", first.address())...)
+		if got != code || !strings.Contains(stdout, wantOut) || !strings.Contains(stderr, wantStderr) {
+			t.Fatalf("%v: exit %d\n%s%s\nwant exit %d, %q, %q", words, got, stdout, stderr, code, wantOut, wantStderr)
 		}
-		return readFile(p.stdoutPath)
+		return stdout
 	}
 	f(exitOK, "orders", "", "topic", "create", "orders")
-	c := newClient(t, nodes[0], kgo.SeedBrokers(addresses...), kgo.ConsumerGroup("shop"), kgo.ConsumeTopics("orders"))
-	acked := make(map[string]bool)
-	write := func(count int) {
-		t.Helper()
-		var batch []*kgo.Record
-		for range count {
-			value := fmt.Sprint("v", len(acked))
-			batch, acked[value] = append(batch, &kgo.Record{Topic: "orders", Value: []byte(value)}), true
-		}
-		if err := c.ProduceSync(testContext(t), batch...).FirstErr(); err != nil {
-			t.Fatal(err)
-		}
-	}
-	write(300)
-	c.PollFetches(testContext(t)) // gives the group offsets to commit
-	if err := c.CommitUncommittedOffsets(testContext(t)); err != nil {
+	load := &orderLoad{t: t, client: c.client(kgo.ConsumerGroup("shop"), kgo.ConsumeTopics("orders"))}
+	load.sendSync(300)
+	load.client.PollFetches(testContext(t)) // gives the group offsets to commit
+	if err := load.client.CommitUncommittedOffsets(testContext(t)); err != nil {
 		t.Fatal(err)
 	}
 
@@ -66,38 +42,19 @@ func TestRealReassign(t *testing.T) {
 	}
 	f(exitUsage, "", "add --yes", "cluster", "reassign", "orders", "-r", "2")
 	f(exitOK, "", "6 partitions reassigned", "cluster", "reassign", "orders", "-r", "2", "--yes")
-	write(100)
+	load.sendSync(100)
 	f(exitFailed, "", "__consumer_offsets[0] cannot have 3 replicas on 2 brokers", "cluster", "reassign", "--drain", "2")
-	moved := startCLI(t, "cluster", "reassign", "--drain", "2", "-r", "2", "--yes", "-b", nodes[0].address())
-	write(300)
-	if code := moved.waitExit(t); code != exitOK || !strings.Contains(readFile(moved.stdoutPath), "__consumer_offsets[") {
-		t.Fatalf("exit %d\n%s%s", code, readFile(moved.stdoutPath), moved.stderr())
+	moved := startCLI(t, "cluster", "reassign", "--drain", "2", "-r", "2", "--yes", "-b", first.address())
+	load.sendSync(300)
+	if code := moved.waitExit(t); code != exitOK || !strings.Contains(moved.stdout(), "__consumer_offsets[") {
+		t.Fatalf("exit %d\n%s%s", code, moved.stdout(), moved.stderr())
 	}
 	f(exitOK, "", "no reassignment is in progress", "cluster", "reassign", "--status")
-	for start := time.Now(); ; pollSleep() { // replicas are deleted asynchronously
-		left, err := filepath.Glob(filepath.Join(dir, "data2", "*-[0-9]*[0-9]"))
-		if err != nil {
-			t.Fatal(err)
-		}
-		if len(left) <= 1 { // only the metadata log
-			break
-		}
-		if time.Since(start) > waitTimeout {
-			t.Fatalf("broker 2 still has %q", left)
-		}
-	}
-	nodes[1].stop(t)
-	seen := make(map[string]int)
-	all := newClient(t, nodes[0], kgo.ConsumeTopics("orders"), kgo.ConsumeResetOffset(kgo.NewOffset().AtStart()))
-	for ctx := testContext(t); len(seen) < len(acked); {
-		for _, r := range pollRecords(t, ctx, all) {
-			seen[string(r.Value)]++
-		}
-	}
-	for value := range acked {
-		if seen[value] != 1 {
-			t.Errorf("%s was acknowledged, but is stored %d times", value, seen[value])
-		}
-	}
+	waitFor(t, c.node(2), "the deletion of broker 2's replicas", func() bool {
+		left, err := filepath.Glob(filepath.Join(c.dataDir(2), "*-[0-9]*[0-9]"))
+		return err == nil && len(left) <= 1 // only the metadata log
+	})
+	c.stop(2)
+	load.verify(first)
 	f(exitOK, "shop", "", "group", "describe", "shop")
 }

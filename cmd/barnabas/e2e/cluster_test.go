@@ -1,164 +1,154 @@
 package e2e
 
 import (
+	"context"
 	"fmt"
 	"os"
+	"os/exec"
 	"path/filepath"
+	"slices"
 	"strings"
-	"sync"
 	"testing"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"barnabas/fuzz/harness"
 )
 
-// writeClusterConfigs writes a server.properties for each of three nodes, and returns the files.
-func writeClusterConfigs(t testing.TB, dir string) (files []string) {
-	t.Helper()
-	ports := freePorts(t, 6)
-	for i := range 3 {
-		text := fmt.Sprintf(`process.roles=broker,controller
-node.id=%d
-controller.quorum.voters=1@localhost:%d,2@localhost:%d,3@localhost:%d
-controller.listener.names=CONTROLLER
-listeners=PLAINTEXT://localhost:%d,CONTROLLER://localhost:%d
-listener.security.protocol.map=CONTROLLER:PLAINTEXT,PLAINTEXT:PLAINTEXT
-log.dirs=%s
-# so that the test need not wait for long
-broker.session.timeout.ms=1500
-broker.heartbeat.interval.ms=300
-`, i+1, ports[0], ports[1], ports[2], ports[3+i], ports[i], filepath.ToSlash(filepath.Join(dir, fmt.Sprint("data", i+1))))
-		file := filepath.Join(dir, fmt.Sprintf("server%d.properties", i+1))
-		if err := os.WriteFile(file, []byte(text), 0o600); err != nil {
-			t.Fatal(err)
-		}
-		files = append(files, file)
-	}
-	return files
+// shortSessions makes the controller fence a broker sooner.
+const shortSessions = "broker.session.timeout.ms=1500\nbroker.heartbeat.interval.ms=300\n"
+
+// cluster is three processes with the IDs 1 to 3, each a broker and a controller.
+type cluster struct {
+	t        testing.TB
+	dir      string
+	seeds    []string
+	nodes    []*broker
+	commands [3][]string // what precedes "start"
+	admin    *kadm.Client
+	timeout  time.Duration // of await
 }
 
-// launchNode starts a cluster node without waiting for it to be ready.
-func launchNode(t testing.TB, file string) *broker {
+// newCluster returns a stopped cluster on loopback. The configs are lines of a config file.
+func newCluster(t testing.TB, configs ...string) *cluster {
 	t.Helper()
-	b := &broker{readyFile: filepath.Join(t.TempDir(), "ready")}
-	b.process = startCLI(t, "start", "--config", file, "--ready-file", b.readyFile)
-	return b
+	addresses, err := harness.Addresses(6)
+	must(t, err)
+	return newClusterAt(t, t.TempDir(), addresses[:3], addresses[3:], configs...)
 }
 
-// TestRealCluster runs a three-process cluster and repeatedly kills a topic's leader while records
-// are produced with acks=all. Every acknowledged record must be stored exactly once.
-func TestRealCluster(t *testing.T) {
-	t.Parallel()
-	files := writeClusterConfigs(t, t.TempDir())
-	var nodes []*broker
-	for _, file := range files {
-		nodes = append(nodes, launchNode(t, file))
+func newClusterAt(t testing.TB, dir string, seeds, controllers []string, configs ...string) *cluster {
+	t.Helper()
+	c := &cluster{t: t, dir: dir, seeds: seeds, nodes: make([]*broker, 3), timeout: waitTimeout}
+	for i, address := range seeds {
+		id := int32(i + 1)
+		lines := slices.Concat(harness.QuorumConfigs(id, address, controllers), configs, []string{
+			"process.roles=broker,controller", "log.dirs=" + c.dataDir(id),
+			"listener.security.protocol.map=CONTROLLER:PLAINTEXT,PLAINTEXT:PLAINTEXT\n",
+		})
+		must(t, os.WriteFile(c.configFile(id), []byte(strings.Join(lines, "\n")), 0o600))
+		c.commands[i] = []string{binaryPath(t)}
 	}
-	var addresses []string
-	for _, n := range nodes {
-		n.waitReady(t, time.Now())
-		addresses = append(addresses, n.address())
+	return c
+}
+
+func (c *cluster) node(id int32) *broker   { return c.nodes[id-1] }
+func (c *cluster) dataDir(id int32) string { return filepath.Join(c.dir, fmt.Sprint("data", id)) }
+
+func (c *cluster) configFile(id int32) string { return c.dataDir(id) + ".properties" }
+
+// start starts the nodes, and waits until they are ready.
+func (c *cluster) start(ids ...int32) *cluster {
+	c.t.Helper()
+	for _, id := range ids {
+		args := slices.Concat(c.commands[id-1], []string{"start", "--config", c.configFile(id)})
+		c.nodes[id-1] = launch(c.t, exec.Command(args[0], args[1:]...))
 	}
-	c := newClient(t, nodes[0], kgo.SeedBrokers(addresses...), kgo.RecordPartitioner(kgo.ManualPartitioner()))
-	admin := kadm.NewClient(c)
-	if _, err := admin.CreateTopic(testContext(t), 1, -1, nil, "orders"); err != nil {
-		t.Fatal(err)
+	for _, id := range ids {
+		c.node(id).waitReady(c.t)
 	}
-	leader := func() int {
-		for start := time.Now(); time.Since(start) < waitTimeout; pollSleep() {
-			topics, err := admin.ListTopics(testContext(t), "orders")
-			if err != nil || topics["orders"].Err != nil {
-				continue
-			}
-			p := topics["orders"].Partitions[0]
-			if p.Leader > 0 && len(p.ISR) == 3 {
-				return int(p.Leader) - 1
-			}
+	return c
+}
+
+// stop stops the nodes cleanly, one after the other.
+func (c *cluster) stop(ids ...int32) {
+	c.t.Helper()
+	for _, id := range ids {
+		c.node(id).stop(c.t)
+	}
+}
+
+func (c *cluster) kill(ids ...int32) {
+	for _, id := range ids {
+		c.node(id).Kill()
+	}
+}
+
+func (c *cluster) stderr() (text string) {
+	for i, n := range c.nodes {
+		text += fmt.Sprintf("== log of broker %d\n%s\n", i+1, n.stderr())
+	}
+	return text
+}
+
+// client returns a client that is seeded with all brokers. The first one is also the admin client.
+func (c *cluster) client(options ...kgo.Opt) *kgo.Client {
+	c.t.Helper()
+	client := newClient(c.t, c.nodes[0], append(options, kgo.SeedBrokers(c.seeds...))...)
+	if c.admin == nil {
+		c.admin = kadm.NewClient(client)
+	}
+	return client
+}
+
+func isInSync(p kadm.PartitionDetail) bool { return len(p.ISR) == 3 }
+
+// await waits until all partitions of the topics have a leader and satisfy the condition, and returns
+// the leader of partition 0 of the first topic. No topics means all, including the internal ones.
+func (c *cluster) await(what string, condition func(kadm.PartitionDetail) bool, names ...string) (leader int32) {
+	c.t.Helper()
+	err := harness.Poll(context.Background(), 20*time.Millisecond, c.timeout, func() error {
+		topics, err := c.admin.ListTopicsWithInternal(testContext(c.t), names...)
+		if err != nil || len(topics) < max(len(names), 1) {
+			return fmt.Errorf("listed %d topics (error: %v)", len(topics), err)
 		}
-		t.Fatal("the replicas are not all in sync")
-		return 0
-	}
-	var acked []string
-	var lock sync.Mutex
-	next := 0
-	write := func(count int) *sync.WaitGroup {
-		var all sync.WaitGroup
-		for range count {
-			value := fmt.Sprint("v", next)
-			next++
-			all.Add(1)
-			c.Produce(testContext(t), &kgo.Record{Topic: "orders", Value: []byte(value)}, func(_ *kgo.Record, err error) {
-				defer all.Done()
-				if err != nil {
-					t.Errorf("%s: %v", value, err)
-					return
+		for _, topic := range topics {
+			if len(topic.Partitions) == 0 {
+				return fmt.Errorf("topic %s has no partitions (error: %v)", topic.Topic, topic.Err)
+			}
+			for _, p := range topic.Partitions {
+				if p.Leader < 1 || !condition(p) {
+					return fmt.Errorf("%+v", p)
 				}
-				lock.Lock()
-				acked = append(acked, value)
-				lock.Unlock()
-			})
-		}
-		return &all
-	}
-	for range 3 {
-		write(100).Wait()
-		at := leader()
-		under := write(500) // in flight when the leader dies
-		nodes[at].kill()
-		write(100).Wait()
-		under.Wait()
-		nodes[at] = launchNode(t, files[at])
-		nodes[at].waitReady(t, time.Now())
-	}
-	leader()
-	seen := make(map[string]int)
-	for _, r := range consumeRecords(t, nodes[0], "orders", kgo.NewOffset().AtStart(), len(acked)) {
-		seen[string(r.Value)]++
-	}
-	for _, value := range acked {
-		if seen[value] != 1 {
-			t.Errorf("%s was acknowledged, but is stored %d times", value, seen[value])
-		}
-	}
-	if len(acked) != next {
-		t.Errorf("%d of %d records were acknowledged", len(acked), next)
-	}
-	// A group resumes from its committed offsets after its coordinator is killed.
-	member := func(want int) (values []string) {
-		c := newClient(t, nodes[0], kgo.SeedBrokers(addresses...), kgo.ConsumerGroup("readers"), kgo.ConsumeTopics("orders"),
-			kgo.ConsumeResetOffset(kgo.NewOffset().AtStart()), kgo.DisableAutoCommit())
-		defer c.Close()
-		for ctx := testContext(t); len(values) < want; {
-			fetches := c.PollFetches(ctx)
-			if ctx.Err() != nil {
-				t.Fatalf("the group has read %d records of %d: %v", len(values), want, fetches.Errors())
 			}
-			fetches.EachRecord(func(r *kgo.Record) { values = append(values, string(r.Value)) })
 		}
-		if err := c.CommitUncommittedOffsets(testContext(t)); err != nil {
-			t.Fatal(err)
+		if len(names) > 0 {
+			leader = topics[names[0]].Partitions[0].Leader
 		}
-		return values
+		return nil
+	})
+	if err != nil {
+		c.t.Fatalf("waiting for %s: %v\n%s", what, err, c.stderr())
 	}
-	member(len(acked))
-	coordinator := admin.FindGroupCoordinators(testContext(t), "readers")["readers"]
-	if coordinator.Err != nil {
-		t.Fatal(coordinator.Err)
+	return leader
+}
+
+// controller returns the ID of the active controller.
+func (c *cluster) controller(client *kgo.Client) int32 {
+	c.t.Helper()
+	request := &kmsg.DescribeQuorumRequest{Topics: []kmsg.DescribeQuorumRequestTopic{{
+		Topic: "__cluster_metadata", Partitions: []kmsg.DescribeQuorumRequestTopicPartition{{}},
+	}}}
+	response, err := request.RequestWith(testContext(c.t), client)
+	if err != nil || len(response.Topics) != 1 {
+		c.t.Fatalf("DescribeQuorum: %+v, %v", response, err)
 	}
-	at := int(coordinator.NodeID) - 1
-	nodes[at].kill()
-	before := next
-	write(10).Wait()
-	if got := member(10); got[0] != fmt.Sprint("v", before) {
-		t.Errorf("the group resumed at %s", got[0])
+	p := response.Topics[0].Partitions[0]
+	if p.ErrorCode != 0 || p.LeaderID < 1 {
+		c.t.Fatalf("DescribeQuorum: %+v", p)
 	}
-	nodes[at] = launchNode(t, files[at])
-	nodes[at].waitReady(t, time.Now())
-	for i, n := range nodes {
-		n.stop(t)
-		if output := n.stderr(); strings.Contains(output, "failed") || strings.Contains(output, "refusing") || strings.Contains(output, "rejecting") {
-			t.Errorf("node %d said:\n%s", i+1, output)
-		}
-	}
+	return p.LeaderID
 }

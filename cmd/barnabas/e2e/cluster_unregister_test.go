@@ -2,49 +2,25 @@ package e2e
 
 import (
 	"fmt"
-	"os"
-	"path/filepath"
-	"strings"
 	"testing"
-	"time"
-
-	"github.com/twmb/franz-go/pkg/kadm"
 )
 
 // Broker 2 advertises an address that nothing listens on, like a broker behind a firewall. The
 // status still has the controller's ISR. Once the broker has stopped, it can be unregistered.
 func TestRealUnreachableBrokerIsUnregistered(t *testing.T) {
 	t.Parallel()
-	dir, ports := t.TempDir(), freePorts(t, 6)
-	launch := func(id int, format string, values ...any) *broker {
-		name := filepath.Join(dir, fmt.Sprint(id))
-		text := fmt.Sprintf("node.id=%d\nlog.dirs=%s\n", id, filepath.ToSlash(name)) + fmt.Sprintf(format, values...) +
-			"controller.listener.names=CONTROLLER\ninter.broker.listener.name=INSIDE\n" +
-			"listener.security.protocol.map=OUTSIDE:PLAINTEXT,INSIDE:PLAINTEXT,CONTROLLER:PLAINTEXT\n"
-		if err := os.WriteFile(name+".properties", []byte(text), 0o600); err != nil {
-			t.Fatal(err)
-		}
-		b := launchNode(t, name+".properties")
-		b.waitReady(t, time.Now())
-		return b
-	}
-	first := launch(1, "listeners=OUTSIDE://localhost:%d,INSIDE://localhost:%d,CONTROLLER://localhost:%d\n",
-		ports[0], ports[1], ports[2])
-	second := launch(2, "process.roles=broker\ncontroller.quorum.bootstrap.servers=localhost:%d\n"+
-		"listeners=OUTSIDE://localhost:%d,INSIDE://localhost:%[3]d\n"+
-		"advertised.listeners=OUTSIDE://localhost:%d,INSIDE://localhost:%[3]d\n", ports[2], ports[3], ports[4], ports[5])
+	ports := freePorts(t, 6)
+	const common = "controller.listener.names=CONTROLLER\ninter.broker.listener.name=INSIDE\n" +
+		"listener.security.protocol.map=OUTSIDE:PLAINTEXT,INSIDE:PLAINTEXT,CONTROLLER:PLAINTEXT\n" +
+		"log.dirs=%s\nlisteners=OUTSIDE://localhost:%d,INSIDE://localhost:%d"
+	first := launchNode(t, common+",CONTROLLER://localhost:%d\nnode.id=1", t.TempDir(), ports[0], ports[1], ports[2]).waitReady(t)
+	second := launchNode(t, common+"\nnode.id=2\nprocess.roles=broker\ncontroller.quorum.bootstrap.servers=localhost:%d\n"+
+		"advertised.listeners=OUTSIDE://localhost:%d,INSIDE://localhost:%[3]d", t.TempDir(), ports[3], ports[4], ports[2], ports[5]).waitReady(t)
 	run := func(code int, want string, args ...string) {
 		t.Helper()
-		p := startCLI(t, append(args, "-b", first.address())...)
-		got := p.waitExit(t)
-		if output := readFile(p.stdoutPath) + p.stderr(); got != code || !strings.Contains(output, want) {
-			t.Errorf("%s: got exit code %d, want %d and %q:\n%s", args, got, code, want, output)
-		}
+		requireCLI(t, code, want, append(args, "-b", first.address())...)
 	}
-	inside := &broker{addresses: []string{fmt.Sprint("localhost:", ports[1])}}
-	if _, err := kadm.NewClient(newClient(t, inside)).CreateTopic(testContext(t), 1, 2, nil, "orders"); err != nil {
-		t.Fatal(err)
-	}
+	createTopic(t, &broker{addresses: []string{fmt.Sprint("localhost:", ports[1])}}, "orders", 1, 2)
 	run(exitViolation, "under-replicated 0\nbroker 2 is unreachable from here", "cluster", "status")
 	run(exitFailed, "broker 2 is still running", "cluster", "unregister", "2")
 	run(exitFailed, "broker 7 is not registered", "cluster", "unregister", "7")

@@ -151,6 +151,16 @@ func (h *history) checkLinearizability(t *testing.T) *linearizability.Report {
 	return report
 }
 
+// requireLinearizable fails the test for each finding of the history checker.
+func (h *history) requireLinearizable() {
+	h.t.Helper()
+	report := h.checkLinearizability(h.t)
+	h.save(h.t, !report.Clean())
+	for i := range report.Findings {
+		h.t.Error(h.ops.Describe(&report.Findings[i]))
+	}
+}
+
 // save writes the history to the -kill.history file, or else to a temporary file if the check
 // failed.
 func (h *history) save(t *testing.T, failed bool) {

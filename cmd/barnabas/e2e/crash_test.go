@@ -10,7 +10,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"barnabas/core/config"
@@ -55,15 +54,10 @@ func TestRealKill(t *testing.T) {
 		_ = os.RemoveAll(dir)
 	})
 	k := newCrashLoop(t, seed, filepath.Join(dir, "data"), "fsync", "replicated")
-	k.crash = func(b *broker) { b.kill() }
+	k.crash = func(b *broker) { b.Kill() }
 	k.setUp()
 	for round := range *killRounds {
-		fresh := k.applyLoad()
-		k.crash(k.broker)
-		fresh.abandon()
-		k.crashDuringRecovery()
-		k.startBroker()
-		k.startupTimes = append(k.startupTimes, k.broker.startupTime)
+		k.crashAndRestart()
 		k.verify(round%fullVerifyInterval == 0)
 	}
 	k.finish()
@@ -106,15 +100,12 @@ func newCrashLoop(t *testing.T, seed uint64, dir string, durabilities ...string)
 func (k *crashLoop) setUp() {
 	k.t.Helper()
 	k.startBroker()
-	admin := kadm.NewClient(newClient(k.t, k.broker))
 	for _, topic := range killTopics {
-		configs := map[string]*string{}
+		var configs []string
 		if topic == retentionTopic {
-			configs["retention.bytes"] = kadm.StringPtr(fmt.Sprint(retentionBytes))
+			configs = []string{fmt.Sprint("retention.bytes=", retentionBytes)}
 		}
-		if _, err := admin.CreateTopic(testContext(k.t), killPartitions, 1, configs, topic); err != nil {
-			k.t.Fatal(err)
-		}
+		createTopic(k.t, k.broker, topic, killPartitions, 1, configs...)
 	}
 	for range longLivedWriters {
 		k.startWriter(longLivedTopic, kgo.RequiredAcks(kgo.AllISRAcks()))
@@ -132,17 +123,18 @@ func (k *crashLoop) finish() {
 	}
 	k.verify(true)
 	k.history.checkComplete(slices.DeleteFunc(k.writers, func(w *writer) bool { return w.topic == nonIdempotentTopic }))
-	k.checkLinearizability()
+	k.history.requireLinearizable()
 }
 
-// checkLinearizability fails the test for each finding of the history checker.
-func (k *crashLoop) checkLinearizability() {
+// crashAndRestart crashes the broker under load, perhaps again during recovery, and restarts it.
+func (k *crashLoop) crashAndRestart() {
 	k.t.Helper()
-	report := k.history.checkLinearizability(k.t)
-	k.history.save(k.t, !report.Clean())
-	for i := range report.Findings {
-		k.t.Error(k.history.ops.Describe(&report.Findings[i]))
-	}
+	fresh := k.applyLoad()
+	k.crash(k.broker)
+	fresh.abandon()
+	k.crashDuringRecovery()
+	k.startBroker()
+	k.startupTimes = append(k.startupTimes, k.broker.startupTime)
 }
 
 func (k *crashLoop) verify(whole bool) {
@@ -151,7 +143,7 @@ func (k *crashLoop) verify(whole bool) {
 		k.t.Error(problem)
 	}
 	if k.t.Failed() {
-		k.checkLinearizability()
+		k.history.requireLinearizable()
 		k.t.FailNow()
 	}
 }
@@ -221,11 +213,7 @@ func (k *crashLoop) applyLoad() (fresh *writer) {
 	k.t.Helper()
 	fresh = k.startWriter(shortLivedTopic)
 	before := k.history.ackedCount()
-	for start := time.Now(); k.history.ackedCount() < before+200 || fresh.acked.Load() == 0; pollSleep() {
-		if time.Since(start) > waitTimeout {
-			k.t.Fatalf("no progress: %d records acknowledged, %d of them before\n%s", k.history.ackedCount(), before, k.broker.stderr())
-		}
-	}
+	waitFor(k.t, k.broker, "progress", func() bool { return k.history.ackedCount() >= before+200 && fresh.acked.Load() > 0 })
 	time.Sleep(time.Duration(k.random.Int64N(int64(200 * time.Millisecond))))
 	if k.random.IntN(2) == 0 {
 		fresh.abandon() // its last batches are in flight when the broker dies
@@ -240,10 +228,8 @@ func (k *crashLoop) crashDuringRecovery() {
 	for k.random.IntN(2) == 0 {
 		b := launchBroker(k.t, k.dataDir, k.startArgs()...)
 		time.Sleep(time.Duration(k.random.Int64N(int64(100 * time.Millisecond))))
-		select {
-		case <-b.exited:
-			k.t.Fatalf("the broker exited with code %d:\n%s", b.cmd.ProcessState.ExitCode(), b.stderr())
-		default:
+		if b.HasExited() {
+			k.t.Fatalf("the broker exited with code %d:\n%s", b.waitExit(k.t), b.stderr())
 		}
 		k.crash(b)
 		k.recoveryCrashes++

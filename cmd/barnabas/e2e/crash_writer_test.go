@@ -8,6 +8,8 @@ import (
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kgo"
+
+	"barnabas/fuzz/harness"
 )
 
 // writer is a producer that sends records continuously and records them in a history.
@@ -44,12 +46,7 @@ func newWriter(t *testing.T, h *history, b *broker, number int, topic string, op
 
 func (w *writer) run() {
 	defer close(w.done)
-	for i := 0; ; i++ {
-		select {
-		case <-w.stop:
-			return
-		default:
-		}
+	for i := 0; !harness.IsClosed(w.stop); i++ {
 		if w.history.throttled.Load() {
 			time.Sleep(20 * time.Millisecond)
 		}

@@ -14,9 +14,7 @@ func TestRealDeleteRecords(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
 	b := startBroker(t, dir)
-	if _, err := kadm.NewClient(newClient(t, b)).CreateTopic(testContext(t), 1, 1, nil, "topic"); err != nil {
-		t.Fatal(err)
-	}
+	createTopic(t, b, "topic", 1, 1)
 	for i := range 5 {
 		checkProduceOffset(t, b, "topic", int64(i))
 	}
@@ -34,7 +32,7 @@ func TestRealDeleteRecords(t *testing.T) {
 		}
 	}
 	deleteBelow(3, 3, nil)
-	b.kill()
+	b.Kill()
 	b = startBroker(t, dir)
 	deleteBelow(6, -1, kerr.OffsetOutOfRange)
 	starts, err := kadm.NewClient(newClient(t, b)).ListStartOffsets(testContext(t), "topic")

@@ -5,4 +5,5 @@
 // decodes. They import nothing from package main. With -short, no process is started.
 //
 // A test calls t.Parallel unless it measures something. It must take any fixed port from freePorts.
+// It fails if a broker logs an alarming line (package harness), unless it calls expectAlarms first.
 package e2e

@@ -9,7 +9,6 @@ import (
 	"net"
 	"os"
 	"runtime"
-	"strconv"
 	"strings"
 	"sync"
 	"testing"
@@ -67,7 +66,7 @@ func TestRealCorpus(t *testing.T) {
 	if line := b.stderr(); strings.Contains(line, "panic") || strings.Contains(line, "goroutine ") {
 		t.Errorf("the broker panicked:\n%s", line)
 	}
-	if peak := procStatusMiB(b, "VmHWM"); peak > 400 {
+	if peak := b.Memory("VmHWM") >> 20; peak > 400 {
 		t.Errorf("the broker took %d MiB", peak)
 	}
 	b.stop(t)
@@ -108,21 +107,6 @@ func sendHostileCase(b *broker, c hostile.Case) error {
 	return nil
 }
 
-// procStatusMiB returns a field of /proc/PID/status in MiB, or 0 if it is unavailable.
-func procStatusMiB(b *broker, name string) int {
-	text, err := os.ReadFile(fmt.Sprintf("/proc/%d/status", b.cmd.Process.Pid))
-	if err != nil {
-		return 0
-	}
-	for line := range strings.Lines(string(text)) {
-		if fields := strings.Fields(line); fields[0] == name+":" {
-			kib, _ := strconv.Atoi(fields[1])
-			return kib >> 10
-		}
-	}
-	return 0
-}
-
 // BenchmarkRealHostile measures the cost of the heaviest requests: the broker's memory growth, and
 // the produce latency of another client. Run it on an idle machine (just hostile).
 func BenchmarkRealHostile(t *testing.B) {
@@ -144,8 +128,8 @@ func BenchmarkRealHostile(t *testing.B) {
 		produce()
 	}
 	for _, c := range hostile.Heavy("topic") {
-		before := procStatusMiB(b, "VmRSS")
-		if err := os.WriteFile(fmt.Sprintf("/proc/%d/clear_refs", b.cmd.Process.Pid), []byte("5"), 0); err != nil {
+		before := b.Memory("VmRSS") >> 20
+		if err := os.WriteFile(fmt.Sprintf("/proc/%d/clear_refs", b.Cmd.Process.Pid), []byte("5"), 0); err != nil {
 			t.Fatal(err)
 		}
 		done := make(chan error, 1)
@@ -167,7 +151,7 @@ func BenchmarkRealHostile(t *testing.B) {
 			default:
 			}
 		}
-		growth := procStatusMiB(b, "VmHWM") - before
+		growth := b.Memory("VmHWM")>>20 - before
 		fmt.Printf("%-50s %9d bytes: %3d MiB more than %3d MiB, longest wait %v\n", c.Name, len(c.Stream), growth, before, longest.Round(100*time.Microsecond))
 		if growth >= growthMax {
 			t.Errorf("%s: the broker grows by %d MiB, less than %d are allowed", c.Name, growth, growthMax)

@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"io"
 	"net"
-	"path/filepath"
 	"runtime"
 	"sync"
 	"testing"
@@ -17,8 +16,6 @@ import (
 	"github.com/twmb/franz-go/pkg/sasl"
 	saslplain "github.com/twmb/franz-go/pkg/sasl/plain"
 	"github.com/twmb/franz-go/pkg/sasl/scram"
-
-	"barnabas/cmd/barnabas/internal/bench"
 )
 
 // BenchmarkRealStrangers measures the cost of clients that never complete authentication: memory,
@@ -28,10 +25,8 @@ func BenchmarkRealStrangers(t *testing.B) {
 		t.Skip("needs Linux's /proc")
 	}
 	fmt.Println()
-	b := &broker{readyFile: filepath.Join(t.TempDir(), "ready")}
-	b.process = startCLI(t, "start", "--data", t.TempDir(), "--ready-file", b.readyFile, "--set", "listeners=SASL_PLAINTEXT://localhost:0",
-		"--set", "sasl.enabled.mechanisms=SCRAM-SHA-256,SCRAM-SHA-512,PLAIN", "--set", "admin.password=secret")
-	b.waitReady(t, time.Now())
+	b := launchNode(t, "log.dirs=%s\nlisteners=SASL_PLAINTEXT://localhost:0\n"+
+		"sasl.enabled.mechanisms=SCRAM-SHA-256,SCRAM-SHA-512,PLAIN\nadmin.password=secret", t.TempDir()).waitReady(t)
 	good := newClient(t, b, kgo.AllowAutoTopicCreation(), kgo.DefaultProduceTopic("topic"), kgo.ProducerLinger(0),
 		kgo.SASL(scram.Auth{User: "admin", Pass: "secret"}.AsSha256Mechanism()))
 	produce := func() time.Duration {
@@ -44,17 +39,10 @@ func BenchmarkRealStrangers(t *testing.B) {
 	for range 200 { // warm up to the baseline memory use
 		produce()
 	}
-	sample := func() bench.ProcessUsage {
-		p, err := bench.ReadProcessUsage(b.cmd.Process.Pid)
-		if err != nil {
-			t.Fatal(err)
-		}
-		return p
-	}
 	// measure runs count clients at once, and checks the cost of each.
 	measure := func(what string, count int, kibMax float64, cpuMax time.Duration, client func(c net.Conn) error) {
-		before, longest := sample(), time.Duration(0)
-		peak := before.RSS
+		cpuBefore, before, longest := b.Usage().CPU, b.Memory("VmRSS"), time.Duration(0)
+		peak := before
 		var all sync.WaitGroup
 		failures := make(chan error, count)
 		for range count {
@@ -70,7 +58,7 @@ func BenchmarkRealStrangers(t *testing.B) {
 		over := make(chan struct{})
 		go func() { all.Wait(); close(over) }()
 		for running := true; running; {
-			longest, peak = max(longest, produce()), max(peak, sample().RSS)
+			longest, peak = max(longest, produce()), max(peak, b.Memory("VmRSS"))
 			select {
 			case <-over:
 				running = false
@@ -83,7 +71,7 @@ func BenchmarkRealStrangers(t *testing.B) {
 				t.Fatalf("%s: %v", what, err)
 			}
 		}
-		kib, cpu := float64(peak-before.RSS)/1024/float64(count), (sample().CPU-before.CPU)/time.Duration(count)
+		kib, cpu := float64(peak-before)/1024/float64(count), (b.Usage().CPU-cpuBefore)/time.Duration(count)
 		fmt.Printf("%-46s %4d at once: each %6.1f KiB, %v of a core; longest wait of another client %v\n", what, count, kib, cpu.Round(time.Microsecond), longest.Round(100*time.Microsecond))
 		if kib > kibMax || cpu > cpuMax {
 			t.Errorf("%s: an unauthenticated client costs more than %v KiB or %v", what, kibMax, cpuMax)

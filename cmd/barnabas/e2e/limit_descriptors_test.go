@@ -3,10 +3,8 @@ package e2e
 import (
 	"fmt"
 	"os/exec"
-	"path/filepath"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
@@ -15,14 +13,9 @@ import (
 // is ready.
 func startWithFDLimit(t *testing.T, limit int, args ...string) *broker {
 	t.Helper()
-	path := binaryPath(t)
-	b := &broker{readyFile: filepath.Join(t.TempDir(), "ready")}
-	under := []string{"-c", fmt.Sprintf(`ulimit -n %d && exec "$0" "$@"`, limit), path, "start"}
-	args = append(args, "--data", t.TempDir(), "--ready-file", b.readyFile, "--listen", "localhost:0")
-	start := time.Now()
-	b.process = startProcess(t, exec.Command("sh", append(under, args...)...))
-	b.waitReady(t, start)
-	return b
+	under := []string{"-c", fmt.Sprintf(`ulimit -n %d && exec "$0" "$@"`, limit), binaryPath(t), "start"}
+	args = append(args, "--data", t.TempDir(), "--listen", "localhost:0")
+	return launch(t, exec.Command("sh", append(under, args...)...)).waitReady(t)
 }
 
 // TestRealIdleConnectionsLeaveRoomForFiles opens more connections than the descriptor limit allows.

@@ -21,6 +21,7 @@ import (
 	"barnabas/core/compress"
 	"barnabas/core/config"
 	"barnabas/core/record"
+	"barnabas/fuzz/harness"
 	"barnabas/linearizability"
 	"barnabas/sim/plan"
 )
@@ -30,9 +31,7 @@ func runCapped(t *testing.T, line, argument string) (stdout, stderr string, code
 	t.Helper()
 	command := exec.Command("sh", "-c", `ulimit -d 1048576 && exec "$0" `+line, binaryPath(t), argument)
 	command.Env = append(os.Environ(), "GOMAXPROCS=2", "GOGC=25") // thread stacks and garbage count too
-	p := startProcess(t, command)
-	code = p.waitExit(t)
-	return readFile(p.stdoutPath), p.stderr(), code
+	return startProcess(t, command, harness.Options{}).result(t)
 }
 
 func TestRealOversizedFilesAreRejected(t *testing.T) {

@@ -45,12 +45,10 @@ func TestRealUnreadAnswers(t *testing.T) {
 		request.MaxBytes = 8_000_000 // two exceed the limit, and one exceeds the socket buffers
 		r.send(request)
 	}
-	for start := time.Now(); !strings.Contains(b.stderr(), "queued.max.response.bytes="+limit); pollSleep() {
-		if time.Since(start) > waitTimeout {
-			t.Fatalf("no connection was closed:\n%s", b.stderr())
-		}
+	waitFor(t, b, "a closed connection", func() bool {
 		produce(1)
-	}
+		return strings.Contains(b.stderr(), "queued.max.response.bytes="+limit)
+	})
 	for got := 0; got < sent; {
 		got += good.PollFetches(ctx).NumRecords()
 		if ctx.Err() != nil {

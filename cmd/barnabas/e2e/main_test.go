@@ -17,6 +17,10 @@ import (
 
 const mainPackage = "barnabas/cmd/barnabas"
 
+// binaryEnv names a binary to test instead of a new build, except with -tags mutants. Use it with
+// -count=1, because the test cache does not notice when that binary changes.
+const binaryEnv = "E2E_BINARY"
+
 // The exit codes and names that the binary documents.
 const (
 	exitOK        = 0
@@ -56,6 +60,9 @@ func TestMain(m *testing.M) {
 // buildBinary builds the binary on first use and returns its path. The binary includes the mutants
 // if the tests are built with them.
 var buildBinary = sync.OnceValues(func() (string, error) {
+	if path := os.Getenv(binaryEnv); path != "" && !mutant.Available {
+		return filepath.Abs(path)
+	}
 	if err := trackSources(); err != nil {
 		return "", err
 	}

@@ -7,10 +7,10 @@ import (
 	"testing"
 	"time"
 
-	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"barnabas/cmd/barnabas/internal/bench"
+	"barnabas/fuzz/harness"
 )
 
 var (
@@ -26,9 +26,7 @@ func BenchmarkRealBackends(b *testing.B) {
 	brokers := make(map[string]*broker)
 	for _, backend := range []string{"posix", "io_uring"} {
 		brokers[backend] = startBroker(b, benchDir(b), "--set", "disk.backend="+backend)
-		if _, err := kadm.NewClient(newClient(b, brokers[backend])).CreateTopic(testContext(b), 4, 1, nil, "load"); err != nil {
-			b.Fatal(err)
-		}
+		createTopic(b, brokers[backend], "load", 4, 1)
 	}
 	fmt.Printf("\n%-24s %-16s %10s %10s %8s\n", "load", "median of", "posix", "io_uring", "ratio")
 	for _, load := range []struct {
@@ -39,12 +37,12 @@ func BenchmarkRealBackends(b *testing.B) {
 		for range *backendsRounds {
 			for backend, server := range brokers {
 				used := [3]float64{}
-				var before, after bench.ProcessUsage
+				var before, after harness.Usage
 				result, err := bench.Run(testContext(b), bench.Plan{
 					Mode: bench.Produce, Topic: "load", Partitions: 4, RecordBytes: 100, Producers: load.producers, Outstanding: load.outstanding,
 					Warmup: time.Second, Duration: *backendsTime, Progress: func(int64, string) {},
-					OnWindowStart: func() { before, _ = bench.ReadProcessUsage(server.cmd.Process.Pid) },
-					OnWindowEnd:   func() { after, _ = bench.ReadProcessUsage(server.cmd.Process.Pid) },
+					OnWindowStart: func() { before = server.Usage() },
+					OnWindowEnd:   func() { after = server.Usage() },
 					NewProducer: func(more ...kgo.Opt) (*kgo.Client, error) {
 						return kgo.NewClient(append(more, kgo.SeedBrokers(server.address()), kgo.ProducerLinger(0), kgo.RecordPartitioner(kgo.ManualPartitioner()))...)
 					},

@@ -8,9 +8,7 @@ import (
 	"math/rand/v2"
 	"os"
 	"path/filepath"
-	"regexp"
 	"slices"
-	"strconv"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -68,15 +66,15 @@ func benchmarkStartup(t *testing.B) {
 			start := time.Now()
 			acked := produceBytes(t, b, "load", c.partitions, int64(c.megabytes)<<20)
 			rate = float64(acked) / 1e6 / time.Since(start).Seconds()
-			written = float64(procValue(t, b, "io", ioWritten)) / float64(acked)
-			rss = float64(procValue(t, b, "status", peakRSS)) / 1024
-			b.kill()
+			written = float64(b.Usage().Written) / float64(acked)
+			rss = float64(b.Memory("VmHWM")) / (1 << 20)
+			b.Kill()
 			b = startBroker(t, dir)
 			first = append(first, b.startupTime)
-			b.kill()
+			b.Kill()
 			b = startBroker(t, dir)
 			again = append(again, b.startupTime)
-			b.kill()
+			b.Kill()
 			os.RemoveAll(dir)
 		}
 		fmt.Printf("%8d %10d %10.0f %7.0f MB %12v %12v %18.2f %6s\n", c.megabytes, c.partitions, rate, rss,
@@ -95,15 +93,7 @@ func loadAverage() string {
 // seconds.
 func createRetentionTopic(t testing.TB, b *broker, topic string, partitions int) {
 	t.Helper()
-	settings := map[string]*string{}
-	for name, value := range map[string]string{
-		"segment.bytes": "8388608", "segment.ms": "5000", "retention.ms": "10000", "file.delete.delay.ms": "1000",
-	} {
-		settings[name] = &value
-	}
-	if _, err := kadm.NewClient(newClient(t, b)).CreateTopic(testContext(t), int32(partitions), 1, settings, topic); err != nil {
-		t.Fatal(err)
-	}
+	createTopic(t, b, topic, partitions, 1, "segment.bytes=8388608", "segment.ms=5000", "retention.ms=10000", "file.delete.delay.ms=1000")
 }
 
 // produceBytes produces across the partitions until the given number of bytes is acknowledged, and
@@ -128,23 +118,6 @@ func produceBytes(t testing.TB, b *broker, topic string, partitions int, bytes i
 	return acked.Load()
 }
 
-// Fields in /proc/PID: bytes written to storage, and peak resident memory in KiB.
-var (
-	ioWritten = regexp.MustCompile(`(?m)^write_bytes: (\d+)$`)
-	peakRSS   = regexp.MustCompile(`(?m)^VmHWM:\s+(\d+) kB$`)
-)
-
-func procValue(t testing.TB, b *broker, file string, line *regexp.Regexp) int64 {
-	t.Helper()
-	text := readFile(fmt.Sprintf("/proc/%d/%s", b.cmd.Process.Pid, file))
-	m := line.FindStringSubmatch(text)
-	if m == nil {
-		t.Fatal(text)
-	}
-	n, _ := strconv.ParseInt(m[1], 10, 64)
-	return n
-}
-
 // benchmarkLatency measures single-record produce latency while write-back, checkpoints and
 // retention are in a steady state. For comparison it measures synced 4 KiB writes to the device at
 // the same time.
@@ -167,7 +140,7 @@ func benchmarkLatency(t *testing.B) {
 		checkRetention(t, b, partitions)
 		close(stop)
 		background.Wait()
-		b.kill()
+		b.Kill()
 		for _, row := range []struct {
 			name string
 			took []time.Duration

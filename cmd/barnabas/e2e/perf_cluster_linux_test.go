@@ -3,16 +3,15 @@ package e2e
 import (
 	"flag"
 	"fmt"
-	"os"
 	"slices"
-	"strings"
 	"sync"
 	"testing"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
-	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"barnabas/fuzz/harness"
 )
 
 var (
@@ -23,39 +22,22 @@ var (
 // benchCluster is three broker processes on one machine, with default timeouts. Each is the
 // preferred leader of one partition of the topic "orders".
 type benchCluster struct {
-	configFiles []string
-	nodes       []*broker
-	eager       *kgo.Client // retries every 20 ms, and so measures the cluster's share of a failover
-	standard    *kgo.Client // has franz-go's default backoff and metadata age
-	admin       *kadm.Client
+	*cluster
+	eager    *kgo.Client // retries every 20 ms, and so measures the cluster's share of a failover
+	standard *kgo.Client // has franz-go's default backoff and metadata age
 }
 
 func startBenchCluster(b *testing.B) *benchCluster {
-	c := &benchCluster{configFiles: writeClusterConfigs(b, benchDir(b))}
-	var addresses []string
-	for _, file := range c.configFiles {
-		text, _, _ := strings.Cut(readFile(file), "# so that")
-		if err := os.WriteFile(file, []byte(text), 0o600); err != nil {
-			b.Fatal(err)
-		}
-		c.nodes = append(c.nodes, launchNode(b, file))
-	}
-	for _, n := range c.nodes {
-		n.waitReady(b, time.Now())
-		addresses = append(addresses, n.address())
-	}
-	seeds, manual := kgo.SeedBrokers(addresses...), kgo.RecordPartitioner(kgo.ManualPartitioner())
-	c.eager = newClient(b, c.nodes[0], seeds, manual, kgo.ProducerLinger(0),
-		kgo.RetryBackoffFn(func(int) time.Duration { return 20 * time.Millisecond }))
-	var err error
-	if c.standard, err = kgo.NewClient(seeds, manual, kgo.AllowIdempotentProduceCancellation()); err != nil {
-		b.Fatal(err)
-	}
+	addresses, err := harness.Addresses(6)
+	must(b, err)
+	c := &benchCluster{cluster: newClusterAt(b, benchDir(b), addresses[:3], addresses[3:]).start(1, 2, 3)}
+	c.timeout = 4 * waitTimeout
+	manual := kgo.RecordPartitioner(kgo.ManualPartitioner())
+	c.eager = c.client(manual, kgo.ProducerLinger(0), kgo.RetryBackoffFn(backoff))
+	c.standard, err = kgo.NewClient(kgo.SeedBrokers(c.seeds...), manual, kgo.AllowIdempotentProduceCancellation())
+	must(b, err)
 	b.Cleanup(c.standard.Close)
-	c.admin = kadm.NewClient(c.eager)
-	if _, err := c.admin.CreateTopic(testContext(b), 3, 3, nil, "orders"); err != nil {
-		b.Fatal(err)
-	}
+	createTopic(b, c.node(1), "orders", 3, 3)
 	return c
 }
 
@@ -63,22 +45,22 @@ func startBenchCluster(b *testing.B) *benchCluster {
 type failoverTimes struct{ eager, standard []time.Duration }
 
 // killLeader kills the active controller or another broker, measures the failover of the partition
-// that it leads, and returns the broker's index.
-func (c *benchCluster) killLeader(b *testing.B, isController bool, times *failoverTimes) int {
-	c.waitFor(b, "all replicas are in sync", 3, func(p kadm.PartitionDetail) bool { return len(p.ISR) == 3 })
+// that it leads, and returns the broker's ID.
+func (c *benchCluster) killLeader(b *testing.B, isController bool, times *failoverTimes) int32 {
+	c.await("full ISRs", isInSync, "orders")
 	if _, err := c.admin.ElectLeaders(testContext(b), kadm.ElectPreferredReplica, nil); err != nil {
 		b.Fatal(err)
 	}
-	victim, partition := c.controller(b), int32(0)
+	victim, partition := c.controller(c.eager), int32(0)
 	if !isController {
 		victim = victim%3 + 1
 	}
-	c.waitFor(b, "the preferred replicas lead", 3, func(p kadm.PartitionDetail) bool {
+	c.await("the preferred leaders", func(p kadm.PartitionDetail) bool {
 		if p.Leader == victim {
 			partition = p.Partition
 		}
 		return p.Leader == p.Replicas[0]
-	})
+	}, "orders")
 	produce := func(start time.Time) (took [2]time.Duration) {
 		var all sync.WaitGroup
 		for i, client := range []*kgo.Client{c.eager, c.standard} {
@@ -95,23 +77,10 @@ func (c *benchCluster) killLeader(b *testing.B, isController bool, times *failov
 	}
 	produce(time.Now())
 	start := time.Now()
-	c.nodes[victim-1].kill()
+	c.kill(victim)
 	took := produce(start)
 	times.eager, times.standard = append(times.eager, took[0]), append(times.standard, took[1])
-	return int(victim - 1)
-}
-
-// controller returns the ID of the active controller.
-func (c *benchCluster) controller(b *testing.B) int32 {
-	m := kmsg.NewPtrDescribeQuorumRequest()
-	m.Topics = []kmsg.DescribeQuorumRequestTopic{{
-		Topic: "__cluster_metadata", Partitions: []kmsg.DescribeQuorumRequestTopicPartition{{}},
-	}}
-	response, err := m.RequestWith(testContext(b), c.eager)
-	if err != nil || len(response.Topics) != 1 || response.Topics[0].Partitions[0].LeaderID < 1 {
-		b.Fatalf("DescribeQuorum: %+v, %v", response, err)
-	}
-	return response.Topics[0].Partitions[0].LeaderID
+	return victim
 }
 
 // formatPercentiles returns p50, p90 and the maximum in seconds, by the nearest-rank method.
@@ -130,15 +99,13 @@ func measureFailover(b *testing.B, c *benchCluster) {
 	for i := range *clusterKills {
 		kind := i % len(times)
 		if isController := kind%2 == 1; kind < 2 {
-			c.restart(b, c.killLeader(b, isController, &times[kind]))
+			c.start(c.killLeader(b, isController, &times[kind]))
 		} else {
 			fresh := startBenchCluster(b)
 			fresh.killLeader(b, isController, &times[kind])
 			fresh.eager.Close()
 			fresh.standard.Close()
-			for _, n := range fresh.nodes {
-				n.kill()
-			}
+			fresh.kill(1, 2, 3)
 		}
 	}
 	const row = "%-28s %5v %20s %20s\n"
@@ -161,54 +128,24 @@ func BenchmarkRealCluster(b *testing.B) {
 
 	start := time.Now()
 	const topics = 10
-	count := int32(*clusterPartitions / topics)
+	names := []string{"orders"}
 	for i := range topics {
-		if _, err := c.admin.CreateTopic(testContext(b), count, 3, nil, fmt.Sprint("many-", i)); err != nil {
-			b.Fatal(err)
-		}
+		names = append(names, fmt.Sprint("many-", i))
+		_, err := c.admin.CreateTopic(testContext(b), int32(*clusterPartitions/topics), 3, nil, names[i+1])
+		must(b, err)
 	}
 	created := time.Since(start)
-	c.waitFor(b, "all partitions are led", *clusterPartitions, func(p kadm.PartitionDetail) bool { return p.Leader > 0 && len(p.ISR) == 3 })
+	c.await("full ISRs", isInSync, names...)
 	fmt.Printf("%d partitions with three replicas: created after %v, led and in sync after %v\n", *clusterPartitions, created.Round(time.Millisecond), time.Since(start).Round(time.Millisecond))
 	for i, n := range c.nodes {
-		fmt.Printf("broker %d: %d MiB at most\n", i+1, procValue(b, n, "status", peakRSS)>>10)
+		fmt.Printf("broker %d: %d MiB at most\n", i+1, n.Memory("VmHWM")>>20)
 	}
 	start = time.Now()
-	c.nodes[2].kill()
-	c.waitFor(b, "others lead", *clusterPartitions, func(p kadm.PartitionDetail) bool { return p.Leader > 0 && p.Leader != 3 })
+	c.kill(3)
+	c.await("other leaders", func(p kadm.PartitionDetail) bool { return p.Leader != 3 }, names...)
 	fmt.Printf("after kill -9 of one broker others lead all of them after %v\n", time.Since(start).Round(time.Millisecond))
 	start = time.Now()
-	c.restart(b, 2)
-	c.waitFor(b, "all replicas are in sync", *clusterPartitions, func(p kadm.PartitionDetail) bool { return len(p.ISR) == 3 })
+	c.start(3)
+	c.await("full ISRs", isInSync, names...)
 	fmt.Printf("started again, it is in sync with all after %v\n", time.Since(start).Round(time.Millisecond))
-}
-
-func (c *benchCluster) restart(b *testing.B, at int) {
-	b.Helper()
-	c.nodes[at] = launchNode(b, c.configFiles[at])
-	c.nodes[at].waitReady(b, time.Now())
-}
-
-// waitFor waits until there are at least count partitions and all of them match.
-func (c *benchCluster) waitFor(b *testing.B, what string, count int, matches func(kadm.PartitionDetail) bool) {
-	b.Helper()
-	for start := time.Now(); time.Since(start) < 4*waitTimeout; time.Sleep(20 * time.Millisecond) {
-		topics, err := c.admin.ListTopics(testContext(b))
-		if err != nil {
-			continue
-		}
-		matching, all := 0, 0
-		for _, t := range topics {
-			for _, p := range t.Partitions {
-				all++
-				if matches(p) {
-					matching++
-				}
-			}
-		}
-		if matching == all && all >= count {
-			return
-		}
-	}
-	b.Fatal("timed out waiting until " + what)
 }

@@ -4,12 +4,9 @@ import (
 	"crypto/rand"
 	"flag"
 	"fmt"
-	"os"
-	"regexp"
 	"strconv"
 	"testing"
 
-	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
 )
 
@@ -29,10 +26,7 @@ func BenchmarkRealReadCache(b *testing.B) {
 			"--set", "arena.chunk.bytes=1048576")
 		produce := newClient(b, server, kgo.ProducerBatchMaxBytes(1_000_000))
 		for topic, records := range map[string]int{"often": bytes / recordBytes, "once": passes * bytes / recordBytes} {
-			configs := map[string]*string{"segment.bytes": kadm.StringPtr("16777216")}
-			if _, err := kadm.NewClient(produce).CreateTopic(testContext(b), 1, 1, configs, topic); err != nil {
-				b.Fatal(err)
-			}
+			createTopic(b, server, topic, 1, 1, "segment.bytes=16777216")
 			for range records {
 				value := make([]byte, recordBytes)
 				_, _ = rand.Read(value)
@@ -46,7 +40,7 @@ func BenchmarkRealReadCache(b *testing.B) {
 				b.Fatal(err)
 			}
 		}
-		before, served := deviceReadBytes(b, server), 0
+		before, served := server.Usage().Read, 0
 		once := newClient(b, server, kgo.ConsumeTopics("once"))
 		for range passes {
 			often := newClient(b, server, kgo.ConsumeTopics("often"))
@@ -62,20 +56,8 @@ func BenchmarkRealReadCache(b *testing.B) {
 			}
 			often.Close()
 		}
-		device := deviceReadBytes(b, server) - before
+		device := server.Usage().Read - before
 		fmt.Printf("%16d %12d %12d %8.2f\n", cache, served>>20, device>>20, float64(device)/float64(served))
 		server.stop(b)
 	}
-}
-
-// deviceReadBytes returns the bytes that the broker has read from the device.
-func deviceReadBytes(b *testing.B, server *broker) int {
-	b.Helper()
-	text, err := os.ReadFile(fmt.Sprintf("/proc/%d/io", server.cmd.Process.Pid))
-	found := regexp.MustCompile(`(?m)^read_bytes: (\d+)$`).FindSubmatch(text)
-	if err != nil || found == nil {
-		b.Fatal(err, string(text))
-	}
-	n, _ := strconv.Atoi(string(found[1]))
-	return n
 }

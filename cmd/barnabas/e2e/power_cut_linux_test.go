@@ -54,12 +54,7 @@ func TestPowerCut(t *testing.T) {
 	}
 	p.loop.setUp()
 	for range *powerCuts {
-		fresh := p.loop.applyLoad()
-		p.loop.crash(p.loop.broker)
-		fresh.abandon()
-		p.loop.crashDuringRecovery()
-		p.loop.startBroker()
-		p.loop.startupTimes = append(p.loop.startupTimes, p.loop.broker.startupTime)
+		p.loop.crashAndRestart()
 		p.loop.verify(true)
 		t.Logf("cut %d: %s; ready after %v; %d acknowledged so far, %d read", len(p.loop.startupTimes), p.lastCut,
 			p.loop.broker.startupTime.Round(time.Millisecond), p.loop.history.ackedCount(), p.loop.history.readCount)
@@ -152,7 +147,7 @@ func (p *powerHarness) crash(b *broker) {
 	left, summary := p.device.powerOff(p.loop.random)
 	closeAll()
 	p.lastCut = summary
-	b.kill()
+	b.Kill()
 	p.flushes += p.device.flushes
 	if err := p.mounted.unmount(); err != nil {
 		p.t.Fatal(err)
@@ -165,7 +160,7 @@ func (p *powerHarness) crash(b *broker) {
 // cleanup unmounts the device. If the test failed, it saves the disk image of the last power cut.
 func (p *powerHarness) cleanup(seed uint64) {
 	if p.loop.broker != nil {
-		p.loop.broker.kill()
+		p.loop.broker.Kill()
 	}
 	err := p.mounted.unmount()
 	if p.t.Failed() && p.afterCut != nil {
@@ -185,6 +180,7 @@ func (p *powerHarness) expectLoss() {
 		p.t.Fatalf("no mutant %q in this build: build with -tags mutants", *powerMutant)
 	}
 	p.t.Setenv(mutantEnv, entry.Name)
+	expectAlarms(p.t, ".") // the broker may notice the loss in any way
 	p.loop.setUp()
 	for _, w := range p.loop.writers {
 		w.abandoned.Store(true) // produce errors are expected once data is lost
@@ -204,9 +200,11 @@ func (p *powerHarness) expectLoss() {
 // findLoss starts the broker and describes the first loss, or returns "".
 func (p *powerHarness) findLoss() string {
 	p.loop.broker = launchBroker(p.t, p.loop.dataDir, p.loop.startArgs()...)
-	if !p.becomesReady(p.loop.broker) {
-		return "the broker did not start: " + p.loop.broker.stderr()
+	b := p.loop.broker
+	if _, err := b.AwaitReady(p.t.Context(), waitTimeout); err != nil && b.HasExited() {
+		return fmt.Sprintf("the broker did not start (exit code %d): %s", b.waitExit(p.t), b.stderr())
 	}
+	b.waitReady(p.t)
 	if problems := p.loop.history.verify(p.loop.broker, true); problems != nil {
 		if report := p.loop.history.checkLinearizability(p.t); report.Clean() {
 			p.t.Error("the history checker missed the loss")
@@ -216,20 +214,4 @@ func (p *powerHarness) findLoss() string {
 		return problems[0]
 	}
 	return ""
-}
-
-// becomesReady waits until the broker is ready or has exited, and reports whether it is ready.
-func (p *powerHarness) becomesReady(b *broker) bool {
-	for start := time.Now(); time.Since(start) < waitTimeout; pollSleep() {
-		select {
-		case <-b.exited:
-			return false
-		default:
-		}
-		if _, err := os.Stat(b.readyFile); err == nil {
-			return b.isReady(p.t)
-		}
-	}
-	p.t.Fatalf("neither ready nor exited after %v:\n%s", waitTimeout, b.stderr())
-	return false
 }

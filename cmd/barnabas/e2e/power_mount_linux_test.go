@@ -62,7 +62,7 @@ func mountDevice(d *device, below, options string) (*mountedDevice, error) {
 // process may still have io_uring writes in flight, which keep the file system busy.
 func (m *mountedDevice) unmount() error {
 	err := runTool("umount", m.root)
-	for start := time.Now(); err != nil && time.Since(start) < waitTimeout; pollSleep() {
+	for start := time.Now(); err != nil && time.Since(start) < waitTimeout; pollSleep(start) {
 		err = runTool("umount", m.root)
 	}
 	return errors.Join(err, m.server.stop())

@@ -185,7 +185,7 @@ func (r *rawConn) ensureTopic(topic string) kmsg.MetadataResponseTopic {
 	request := kmsg.NewPtrMetadataRequest()
 	request.AllowAutoTopicCreation = true
 	request.Topics = []kmsg.MetadataRequestTopic{{Topic: &topic}}
-	for start := time.Now(); ; pollSleep() {
+	for start := time.Now(); ; pollSleep(start) {
 		found := r.roundTrip(13, request).(*kmsg.MetadataResponse).Topics[0]
 		if found.ErrorCode == 0 && len(found.Partitions) > 0 && found.Partitions[0].ErrorCode == 0 {
 			return found

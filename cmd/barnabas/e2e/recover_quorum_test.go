@@ -7,87 +7,50 @@ import (
 	"regexp"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/twmb/franz-go/pkg/kgo"
 )
 
-// recoveryCluster is three processes, numbered from 1, whose quorum a test breaks.
+// recoveryCluster is a cluster whose quorum a test breaks.
 type recoveryCluster struct {
+	*cluster
 	t       *testing.T
-	dir     string
-	configs []string
-	nodes   [4]*broker
 	records []*kgo.Record // of the topic orders
 }
 
 func newRecoveryCluster(t *testing.T) *recoveryCluster {
-	dir := t.TempDir()
-	return &recoveryCluster{t: t, dir: dir, configs: writeClusterConfigs(t, dir)}
+	return &recoveryCluster{cluster: newCluster(t, shortSessions, smallJournal), t: t}
 }
 
 // dedicateController makes node 1 the only controller, and the others brokers.
 func (c *recoveryCluster) dedicateController() {
-	for i, file := range c.configs {
+	for id := int32(1); id <= 3; id++ {
 		unwanted := `,2@.*|,controller|,CONTROLLER://.*`
-		if i == 0 {
+		if id == 1 {
 			unwanted = `,2@.*|broker,|PLAINTEXT://[^,]*,`
 		}
-		c.must(os.WriteFile(file, regexp.MustCompile(unwanted).ReplaceAll([]byte(readFile(file)), nil), 0o600))
-	}
-}
-
-func (c *recoveryCluster) must(err error) {
-	c.t.Helper()
-	if err != nil {
-		c.t.Fatal(err)
-	}
-}
-
-func (c *recoveryCluster) data(id int) string { return filepath.Join(c.dir, fmt.Sprint("data", id)) }
-
-func (c *recoveryCluster) start(ids ...int) {
-	c.t.Helper()
-	for _, id := range ids {
-		c.nodes[id] = launchNode(c.t, c.configs[id-1])
-	}
-	for _, id := range ids {
-		c.nodes[id].waitReady(c.t, time.Now())
-	}
-}
-
-func (c *recoveryCluster) stop(ids ...int) {
-	for _, id := range ids {
-		c.nodes[id].stop(c.t)
-	}
-}
-
-// run runs a command, and checks its exit code and a part of its output.
-func (c *recoveryCluster) run(wantCode int, want string, args ...string) {
-	c.t.Helper()
-	if stdout, stderr, code := runCLI(c.t, args...); code != wantCode || !strings.Contains(stdout+stderr, want) {
-		c.t.Fatalf("%q: got exit code %d, want %d and %q:\n%s%s", args, code, wantCode, want, stdout, stderr)
+		editFile(c.t, c.configFile(id), func(p []byte) []byte { return regexp.MustCompile(unwanted).ReplaceAll(p, nil) })
 	}
 }
 
 func (c *recoveryCluster) recoverQuorum(wantCode int, want string, args ...string) {
 	c.t.Helper()
-	c.run(wantCode, want, append([]string{"recover-quorum", "--config", c.configs[0]}, args...)...)
+	requireCLI(c.t, wantCode, want, append([]string{"recover-quorum", "--config", c.configFile(1)}, args...)...)
 }
 
 // produceAndVerify appends 2,000 records, and reads back all that were ever appended.
 func (c *recoveryCluster) produceAndVerify() {
 	c.t.Helper()
-	client := newClient(c.t, c.nodes[2], kgo.DefaultProduceTopic("orders"))
+	client := newClient(c.t, c.node(2), kgo.DefaultProduceTopic("orders"))
 	defer client.Close()
 	records := makeRecords(fmt.Sprint(len(c.records)), 2000)
-	c.must(client.ProduceSync(testContext(c.t), records...).FirstErr())
+	must(c.t, client.ProduceSync(testContext(c.t), records...).FirstErr())
 	c.records = append(c.records, records...)
-	requireSameRecords(c.t, c.records, consumeRecords(c.t, c.nodes[2], "orders", kgo.NewOffset().AtStart(), len(c.records)))
+	requireSameRecords(c.t, c.records, consumeRecords(c.t, c.node(2), "orders", kgo.NewOffset().AtStart(), len(c.records)))
 }
 
 func (c *recoveryCluster) createOrders(replicas string) {
-	c.run(0, "", "topic", "create", "orders", "-r", replicas, "-b", c.nodes[2].address())
+	requireCLI(c.t, 0, "", "topic", "create", "orders", "-r", replicas, "-b", c.node(2).address())
 	c.produceAndVerify()
 }
 
@@ -97,21 +60,19 @@ func TestRecoverQuorumAfterLosingTheMajority(t *testing.T) {
 	c.start(1, 2, 3)
 	c.createOrders("3")
 	c.recoverQuorum(1, "stop all nodes first", "--yes")
-	for _, n := range c.nodes[1:] {
-		n.kill()
-	}
-	c.must(os.RemoveAll(c.data(2)))
-	c.must(os.RemoveAll(c.data(3)))
-	c.recoverQuorum(1, "not a data directory", "--yes", c.data(2))
+	c.kill(1, 2, 3)
+	must(t, os.RemoveAll(c.dataDir(2)))
+	must(t, os.RemoveAll(c.dataDir(3)))
+	c.recoverQuorum(1, "not a data directory", "--yes", c.dataDir(2))
 	c.recoverQuorum(0, "broker 2 was not compared", "--yes")
 	c.start(1)
 	c.start(2, 3)
 	for _, id := range []string{"2", "3"} {
-		c.run(0, "", "cluster", "voter", "add", id, "-b", c.nodes[1].address())
+		requireCLI(t, 0, "", "cluster", "voter", "add", id, "-b", c.node(1).address())
 	}
 	c.produceAndVerify()
-	waitFor(t, c.nodes[1].process, "a healthy cluster", func() bool {
-		_, _, code := runCLI(t, "cluster", "status", "-b", c.nodes[1].address())
+	waitFor(t, c.node(1), "a healthy cluster", func() bool {
+		_, _, code := runCLI(t, "cluster", "status", "-b", c.node(1).address())
 		return code == 0
 	})
 	c.stop(1)
@@ -129,25 +90,25 @@ func TestRecoverQuorumAfterRestoringTheController(t *testing.T) {
 		backup := filepath.Join(c.dir, "backup")
 		for i := range restarts {
 			if c.stop(1); i == 0 {
-				c.must(os.CopyFS(backup, os.DirFS(c.data(1))))
+				must(t, os.CopyFS(backup, os.DirFS(c.dataDir(1))))
 			}
 			c.start(1)
 		}
 		c.createOrders("2")
 		c.stop(2, 3, 1)
-		c.must(os.RemoveAll(c.data(1)))
-		c.must(os.Rename(backup, c.data(1)))
+		must(t, os.RemoveAll(c.dataDir(1)))
+		must(t, os.Rename(backup, c.dataDir(1)))
 		c.start(1)
-		for _, file := range c.configs[1:] {
-			c.run(1, "barnabas recover-quorum", "start", "--config", file)
+		for _, file := range []string{c.configFile(2), c.configFile(3)} {
+			requireCLI(t, 1, "barnabas recover-quorum", "start", "--config", file)
 		}
 		c.stop(1)
 
-		c.recoverQuorum(0, "orders-0 on node 2, with 2000 offsets", "--dry-run", "--from", c.data(1), c.data(2))
-		c.recoverQuorum(2, "lost: metadata offsets", c.data(2), c.data(3)) // not confirmed
-		c.recoverQuorum(0, "with the metadata of node", "--yes", c.data(2), c.data(3))
-		archives, err := filepath.Glob(filepath.Join(c.data(1), "metadata-before-*.tar"))
-		if c.must(err); len(archives) != 1 || !strings.Contains(readFile(archives[0]), "node-1/00000000000000000000.log") {
+		c.recoverQuorum(0, "orders-0 on node 2, with 2000 offsets", "--dry-run", "--from", c.dataDir(1), c.dataDir(2))
+		c.recoverQuorum(2, "lost: metadata offsets", c.dataDir(2), c.dataDir(3)) // not confirmed
+		c.recoverQuorum(0, "with the metadata of node", "--yes", c.dataDir(2), c.dataDir(3))
+		archives, err := filepath.Glob(filepath.Join(c.dataDir(1), "metadata-before-*.tar"))
+		if must(t, err); len(archives) != 1 || !strings.Contains(readFile(archives[0]), "node-1/00000000000000000000.log") {
 			t.Fatalf("archives: got %q, want one with the controller's log", archives)
 		}
 		c.start(1, 2, 3)
@@ -163,22 +124,22 @@ func TestRecoverQuorumAsksWhichHistoryToKeep(t *testing.T) {
 	c.start(1, 2, 3)
 	backup := filepath.Join(c.dir, "backup")
 	c.stop(1)
-	c.must(os.CopyFS(backup, os.DirFS(c.data(1))))
+	must(t, os.CopyFS(backup, os.DirFS(c.dataDir(1))))
 	c.start(1)
 	c.createOrders("2")
 	c.stop(2, 3, 1)
-	c.must(os.RemoveAll(c.data(1)))
-	c.must(os.Rename(backup, c.data(1)))
+	must(t, os.RemoveAll(c.dataDir(1)))
+	must(t, os.Rename(backup, c.dataDir(1)))
 	for plan := ""; !strings.Contains(plan, "with the metadata of node 1"); {
 		c.start(1) // appends a record
 		c.stop(1)
 		var code int
-		if plan, _, code = runCLI(t, "recover-quorum", "--config", c.configs[0], "--dry-run", c.data(2), c.data(3)); code != 0 {
+		if plan, _, code = runCLI(t, "recover-quorum", "--config", c.configFile(1), "--dry-run", c.dataDir(2), c.dataDir(3)); code != 0 {
 			t.Fatalf("--dry-run: got exit code %d, want 0", code)
 		}
 	}
-	c.recoverQuorum(2, "choose the one to keep with --from", "--yes", c.data(2), c.data(3))
-	c.recoverQuorum(0, "with the metadata of node 2", "--yes", "--from", c.data(2), c.data(3))
+	c.recoverQuorum(2, "choose the one to keep with --from", "--yes", c.dataDir(2), c.dataDir(3))
+	c.recoverQuorum(0, "with the metadata of node 2", "--yes", "--from", c.dataDir(2), c.dataDir(3))
 	c.start(1, 2, 3)
 	c.produceAndVerify()
 }
@@ -190,16 +151,16 @@ func TestRecoverQuorumOfACorruptSoleVoter(t *testing.T) {
 	c.start(1, 2, 3)
 	c.createOrders("2")
 	for i := range 30 { // the journal can restore the last block of a log, so there must be several
-		c.run(0, "", "topic", "create", fmt.Sprint("filler", i), "-b", c.nodes[2].address())
+		requireCLI(t, 0, "", "topic", "create", fmt.Sprint("filler", i), "-b", c.node(2).address())
 	}
 	c.stop(2, 3, 1)
-	path := filepath.Join(c.data(1), "__cluster_metadata-0", "00000000000000000000.log")
+	path := filepath.Join(c.dataDir(1), "__cluster_metadata-0", "00000000000000000000.log")
 	content := []byte(readFile(path))
 	content[strings.Index(string(content), "orders")] ^= 1
-	c.must(os.WriteFile(path, content, 0o600))
-	c.run(6, "barnabas recover-quorum", "doctor", "--data", c.data(1))
-	c.run(1, "barnabas recover-quorum", "start", "--config", c.configs[0])
-	c.recoverQuorum(0, "the metadata of node 1 is unreadable", "--yes", c.data(2), c.data(3))
+	must(t, os.WriteFile(path, content, 0o600))
+	requireCLI(t, 6, "barnabas recover-quorum", "doctor", "--data", c.dataDir(1))
+	requireCLI(t, 1, "barnabas recover-quorum", "start", "--config", c.configFile(1))
+	c.recoverQuorum(0, "the metadata of node 1 is unreadable", "--yes", c.dataDir(2), c.dataDir(3))
 	c.start(1, 2, 3)
 	c.produceAndVerify()
 }
@@ -211,10 +172,10 @@ func TestRecoverQuorumFromBrokersAlone(t *testing.T) {
 	c.start(1, 2, 3)
 	c.createOrders("2")
 	c.stop(2, 3, 1)
-	c.must(os.RemoveAll(c.data(1)))
+	must(t, os.RemoveAll(c.dataDir(1)))
 	c.recoverQuorum(1, "no readable metadata", "--yes")
-	c.run(2, "does not include controller", "recover-quorum", "--config", c.configs[1])
-	c.recoverQuorum(0, "nothing in these directories is lost", "--yes", c.data(2), c.data(3))
+	requireCLI(t, 2, "does not include controller", "recover-quorum", "--config", c.configFile(2))
+	c.recoverQuorum(0, "nothing in these directories is lost", "--yes", c.dataDir(2), c.dataDir(3))
 	c.start(1, 2, 3)
 	c.produceAndVerify()
 }

@@ -27,9 +27,7 @@ func TestWhatWasReleasedIsThere(t *testing.T) {
 		if of == "SETTINGS" || of == "METRICS" {
 			text = readFile("../../../docs/" + of + ".md")
 		} else {
-			help := startCLI(t, append(strings.Fields(of), "--help")...)
-			help.waitExit(t)
-			text = readFile(help.stdoutPath)
+			text, _, _ = runCLI(t, append(strings.Fields(of), "--help")...)
 		}
 		there := strings.FieldsFunc(text, func(r rune) bool { return strings.ContainsRune(" \t\n|`,", r) })
 		for _, name := range wanted {

@@ -14,27 +14,17 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 )
 
-// repairCluster is three processes with one partition of 1 KiB records in its segment files.
-type repairCluster struct {
-	t     testing.TB
-	dir   string
-	files []string
-	nodes []*broker
-}
+// repairCluster has one partition of 1 KiB records in its segment files.
+type repairCluster struct{ *cluster }
 
 func repairValue(offset int64) []byte { return bytes.Repeat(fmt.Appendf(nil, "%016d", offset), 64) }
 
 // newRepairCluster returns a stopped cluster.
 func newRepairCluster(t testing.TB, records int64) *repairCluster {
-	c := &repairCluster{t: t, dir: t.TempDir()}
-	c.files = writeClusterConfigs(t, c.dir)
-	c.start()
-	client := newClient(t, c.nodes[0], kgo.ProducerBatchCompression(kgo.NoCompression()))
+	c := &repairCluster{newCluster(t, shortSessions).start(1, 2, 3)}
+	createTopic(t, c.node(1), "orders", 1, 3, "min.insync.replicas=3")
+	client := newClient(t, c.node(1), kgo.ProducerBatchCompression(kgo.NoCompression()))
 	defer client.Close()
-	configs := map[string]*string{"min.insync.replicas": new("3")}
-	if _, err := kadm.NewClient(client).CreateTopic(testContext(t), 1, 3, configs, "orders"); err != nil {
-		t.Fatal(err)
-	}
 	ctx, cancel := context.WithTimeout(t.Context(), 5*time.Minute)
 	defer cancel()
 	produced := kgo.AbortingFirstErrPromise(client)
@@ -44,24 +34,12 @@ func newRepairCluster(t testing.TB, records int64) *repairCluster {
 	if err := produced.Err(); err != nil {
 		t.Fatal(err)
 	}
-	for _, n := range c.nodes {
-		n.stop(t)
-	}
+	c.stop(1, 2, 3)
 	return c
 }
 
-func (c *repairCluster) start() {
-	c.nodes = nil
-	for _, file := range c.files {
-		c.nodes = append(c.nodes, launchNode(c.t, file))
-	}
-	for _, n := range c.nodes {
-		n.waitReady(c.t, time.Now())
-	}
-}
-
 func (c *repairCluster) firstSegment(node int32) string {
-	return filepath.Join(c.dir, fmt.Sprint("data", node), "orders-0", "00000000000000000000.log")
+	return filepath.Join(c.dataDir(node), "orders-0", "00000000000000000000.log")
 }
 
 func (c *repairCluster) flipBit(node int32, at int64) {
@@ -101,6 +79,7 @@ func (c *repairCluster) read(from, end int64) (longest time.Duration) {
 // No replica is intact, but each batch has a copy.
 func TestClusterRepairsAllReplicas(t *testing.T) {
 	t.Parallel()
+	expectAlarms(t, `(DAMAGED|MISSING): .*orders-0|has corrupt replicas`)
 	const records = 8000
 	c := newRepairCluster(t, records)
 	want := readFile(c.firstSegment(1))
@@ -111,10 +90,10 @@ func TestClusterRepairsAllReplicas(t *testing.T) {
 	if err := os.RemoveAll(filepath.Dir(c.firstSegment(3))); err != nil {
 		t.Fatal(err)
 	}
-	c.start()
+	c.start(1, 2, 3)
 	c.read(0, records)
 	for _, n := range c.nodes {
-		waitFor(t, n.process, "the repair", func() bool { return strings.Contains(n.stderr(), "REPAIRED: orders-0") })
+		waitFor(t, n, "the repair", func() bool { return strings.Contains(n.stderr(), "REPAIRED: orders-0") })
 	}
 	for i, n := range c.nodes {
 		n.stop(t) // a running broker may pad the last block of the file with zeros
@@ -128,9 +107,10 @@ func TestClusterRepairsAllReplicas(t *testing.T) {
 // It reports the longest wait of a consumer that reads across it, with and without the flip.
 func BenchmarkRepair(b *testing.B) {
 	const records, damaged = 2 << 20, 900 << 10
+	expectAlarms(b, `DAMAGED: .*orders-0|has corrupt replicas`)
 	c := newRepairCluster(b, records)
 	for b.Loop() {
-		c.start()
+		c.start(1, 2, 3)
 		intact := c.read(records-50000, records)
 		topics, err := kadm.NewClient(newClient(b, c.nodes[0])).ListTopics(testContext(b), "orders")
 		if err != nil {
@@ -141,15 +121,12 @@ func BenchmarkRepair(b *testing.B) {
 		b.ReportMetric(intact.Seconds(), "intact-wait-s")
 		b.ReportMetric(c.read(damaged-30000, damaged+20000).Seconds(), "damaged-wait-s")
 		var fetched float64
-		for began := time.Now(); fetched == 0; pollSleep() {
-			_, line, _ := strings.Cut(c.nodes[leader-1].stderr(), "REPAIRED: orders-0 is whole again, after fetching ")
-			if _, err := fmt.Sscan(line, &fetched); err != nil && time.Since(began) > waitTimeout {
-				b.Fatal("the leader was not repaired")
-			}
-		}
+		waitFor(b, c.node(leader), "the leader's repair", func() bool {
+			_, line, _ := strings.Cut(c.node(leader).stderr(), "REPAIRED: orders-0 is whole again, after fetching ")
+			_, err := fmt.Sscan(line, &fetched)
+			return err == nil && fetched > 0
+		})
 		b.ReportMetric(fetched/(1<<20), "fetched-MiB")
-		for _, n := range c.nodes {
-			n.stop(b)
-		}
+		c.stop(1, 2, 3)
 	}
 }

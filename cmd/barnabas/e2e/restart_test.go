@@ -40,7 +40,7 @@ func TestRealRestart(t *testing.T) {
 
 	for round, end := range []func(testing.TB){b.stop, nil, nil} {
 		if end == nil {
-			b.kill()
+			b.Kill()
 		} else {
 			end(t)
 		}

@@ -30,7 +30,7 @@ type describedPartition struct {
 // awaitOrders describes the topic "orders" until its first partition satisfies the condition.
 func awaitOrders(t *testing.T, b *broker, what string, condition func(describedPartition) bool) (p describedPartition) {
 	t.Helper()
-	waitFor(t, b.process, what, func() bool {
+	waitFor(t, b, what, func() bool {
 		var topic struct{ Partitions []describedPartition }
 		stdout, _, _ := runCLI(t, "topic", "describe", "orders", "--output", "json", "-b", b.address())
 		if json.NewDecoder(strings.NewReader(stdout)).Decode(&topic) != nil || len(topic.Partitions) == 0 {
@@ -47,60 +47,42 @@ func awaitOrders(t *testing.T, b *broker, what string, condition func(describedP
 // real S3 server is given.
 func TestTieredRestore(t *testing.T) {
 	t.Parallel()
-	must := func(err error) {
-		t.Helper()
-		if err != nil {
-			t.Fatal(err)
-		}
-	}
 	const fast = "remote.log.manager.task.interval.ms=20"
-	disks, url, credentials := t.TempDir(), "file://"+filepath.ToSlash(t.TempDir()), ""
+	url, credentials := "file://"+filepath.ToSlash(t.TempDir()), ""
 	if os.Getenv(s3test.EndpointVariable) != "" {
 		proxy := newStoreProxy(t)
 		url = proxy.url
 		credentials = strings.Join(slices.DeleteFunc(proxy.configs(), func(c string) bool { return !strings.Contains(c, ".s3.") }), "\n")
 	}
 	tiered := fmt.Sprintf("remote.log.storage.system.enable=true\nremote.log.storage.url=%s\n%s\n", url, credentials)
-	properties := func(text string, values ...any) string {
-		file := filepath.Join(t.TempDir(), "server.properties")
-		must(os.WriteFile(file, fmt.Appendf(nil, text, values...), 0o600))
-		return file
-	}
-	var nodes []*broker
-	for _, file := range writeClusterConfigs(t, disks) {
-		nodes = append(nodes, launchNode(t, properties("%s%s%s\ntransaction.state.log.num.partitions=1", readFile(file), tiered, fast)))
-	}
-	for _, n := range nodes {
-		n.waitReady(t, time.Now())
-	}
+	lost := newCluster(t, shortSessions, tiered, fast, "transaction.state.log.num.partitions=1").start(1, 2, 3)
+	nodes := lost.nodes
 	client := func(b *broker, options ...kgo.Opt) *kgo.Client {
 		c, err := kgo.NewClient(append(options, kgo.SeedBrokers(b.address()), kgo.DefaultProduceTopic("orders"), kgo.ProducerLinger(0),
 			kgo.MetadataMinAge(10*time.Millisecond), kgo.RecordDeliveryTimeout(waitTimeout),
 			kgo.RetryBackoffFn(func(int) time.Duration { return 20 * time.Millisecond }))...)
-		must(err)
+		must(t, err)
 		t.Cleanup(c.Close)
 		return c
 	}
 	var want []string
 	produce := func(c *kgo.Client, value string) {
 		t.Helper()
-		must(c.ProduceSync(testContext(t), kgo.StringRecord(value)).FirstErr())
+		must(t, c.ProduceSync(testContext(t), kgo.StringRecord(value)).FirstErr())
 		if !strings.HasPrefix(value, "aborted") {
 			want = append(want, value)
 		}
 	}
 	begin := func(b *broker, value string) *kgo.Client {
 		c := client(b, kgo.TransactionalID(value))
-		must(c.BeginTransaction())
+		must(t, c.BeginTransaction())
 		produce(c, value)
 		return c
 	}
-	end := func(c *kgo.Client, outcome kgo.TransactionEndTry) { must(c.EndTransaction(testContext(t), outcome)) }
+	end := func(c *kgo.Client, outcome kgo.TransactionEndTry) { must(t, c.EndTransaction(testContext(t), outcome)) }
 	isTiered := func(p describedPartition) bool { return p.End > 0 && p.Tiered.TieredEnd == p.End }
 
-	_, err := kadm.NewClient(client(nodes[0])).CreateTopic(testContext(t), 1, 3,
-		map[string]*string{"remote.storage.enable": new("true"), "local.retention.ms": new("1")}, "orders")
-	must(err)
+	createTopic(t, nodes[0], "orders", 1, 3, "remote.storage.enable=true", "local.retention.ms=1")
 	end(begin(nodes[0], "committed"), kgo.TryCommit)
 	end(begin(nodes[0], "aborted"), kgo.TryAbort)
 	leader := awaitOrders(t, nodes[0], "the first upload", isTiered).Leader
@@ -113,12 +95,10 @@ func TestTieredRestore(t *testing.T) {
 	end(committed, kgo.TryCommit)
 	end(aborted, kgo.TryAbort)
 	awaitOrders(t, survivor, "the second upload", func(p describedPartition) bool { return p.Tiered.TieredEnd == 7 })
-	for _, n := range nodes {
-		n.kill()
-	}
-	must(os.RemoveAll(disks))
+	lost.kill(1, 2, 3)
+	must(t, os.RemoveAll(lost.dir))
 
-	dir, config := filepath.Join(t.TempDir(), "restored"), properties("transaction.state.log.num.partitions=1\n%s", credentials)
+	dir, config := filepath.Join(t.TempDir(), "restored"), writeConfig(t, "transaction.state.log.num.partitions=1\n%s", credentials)
 	stdout, stderr, code := runCLI(t, "restore", "--from", url, "--data", dir, "--config", config, "--set", fast)
 	_, command, _ := strings.Cut(stdout, " start --data "+dir)
 	if code != 0 || command == "" || !strings.Contains(stdout, "orders: 1 committed transaction ended after the last upload") {
@@ -143,7 +123,7 @@ func TestTieredRestore(t *testing.T) {
 	}
 	check(b)
 	awaitOrders(t, b, "the eviction of the new records", func(p describedPartition) bool { return p.End == 14 && p.Tiered.LocalStart == p.End })
-	b.kill()
+	b.Kill()
 
 	// The restored cluster can be restored again, and a new broker can take over its partition.
 	dir = filepath.Join(t.TempDir(), "again")
@@ -153,17 +133,17 @@ func TestTieredRestore(t *testing.T) {
 	ports := freePorts(t, 3)
 	tiered += "controller.listener.names=CONTROLLER\nremote.log.manager.task.interval.ms=3600000\n"
 	nodes = []*broker{
-		launchNode(t, properties("%slog.dirs=%s\nlisteners=PLAINTEXT://localhost:%d,CONTROLLER://localhost:%d", tiered, dir, ports[0], ports[1])),
-		launchNode(t, properties("%slog.dirs=%s\nlisteners=PLAINTEXT://localhost:%d\ncontroller.quorum.bootstrap.servers=localhost:%d\n"+
-			"node.id=2\nprocess.roles=broker", tiered, t.TempDir(), ports[2], ports[1])),
+		launchNode(t, "%slog.dirs=%s\nlisteners=PLAINTEXT://localhost:%d,CONTROLLER://localhost:%d", tiered, dir, ports[0], ports[1]),
+		launchNode(t, "%slog.dirs=%s\nlisteners=PLAINTEXT://localhost:%d\ncontroller.quorum.bootstrap.servers=localhost:%d\n"+
+			"node.id=2\nprocess.roles=broker", tiered, t.TempDir(), ports[2], ports[1]),
 	}
 	for _, n := range nodes {
-		n.waitReady(t, time.Now())
+		n.waitReady(t)
 	}
 	// With that task interval, only the description makes the leader list the partition.
 	awaitOrders(t, nodes[0], "the remote size", func(p describedPartition) bool { return p.Tiered.Bytes > 0 })
-	_, err = kadm.NewClient(client(nodes[0])).AlterPartitionAssignments(testContext(t), kadm.AlterPartitionAssignmentsReq{"orders": {0: {2}}})
-	must(err)
+	_, err := kadm.NewClient(client(nodes[0])).AlterPartitionAssignments(testContext(t), kadm.AlterPartitionAssignmentsReq{"orders": {0: {2}}})
+	must(t, err)
 	awaitOrders(t, nodes[0], "the reassignment", func(p describedPartition) bool { return p.Leader == 2 })
 	check(nodes[1])
 }

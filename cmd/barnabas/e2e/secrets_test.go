@@ -14,14 +14,10 @@ import (
 func TestRealSecretsStayHidden(t *testing.T) {
 	t.Parallel()
 	const secret = "hunter2"
-	dir, file := filepath.Join(t.TempDir(), "data"), filepath.Join(t.TempDir(), "server.properties")
-	text := "ssl.key.password=" + secret + "\nmy.plugin.password=" + secret + "\n"
-	if err := os.WriteFile(file, []byte(text), 0o600); err != nil {
-		t.Fatal(err)
-	}
+	dir, file := filepath.Join(t.TempDir(), "data"), writeConfig(t, "ssl.key.password=%s\nmy.plugin.password=%[1]s\n", secret)
 	b := startBroker(t, dir, "--config", file, "--set", "ssl.keystore.type=${file:"+file+":my.plugin.password}",
 		"--set", "config.providers=file", "--set", "config.providers.file.class=org.apache.kafka.common.config.provider.FileConfigProvider",
-		"--set", "sasl.jaas.config="+secret)
+		"--set", "sasl.jaas.config="+secret, "--set", smallJournal)
 	var output strings.Builder
 	run := func(code int, args ...string) {
 		t.Helper()
@@ -43,20 +39,21 @@ func TestRealSecretsStayHidden(t *testing.T) {
 	run(0, "config", "show", "--config", file, "--origin")
 	run(2, "start", "--set", "ssl.key.password "+secret)
 	b.stop(t)
-	stored := false
+	stored, dump := false, []string{"dump-log", "--entries", "--records"}
 	err := filepath.WalkDir(dir, func(path string, entry fs.DirEntry, err error) error {
 		if err != nil || entry.IsDir() || entry.Name() == ".lock" {
 			return err
 		}
 		raw, err := os.ReadFile(path)
 		stored = stored || bytes.Contains(raw, []byte(secret))
-		run(0, "dump-log", "--entries", "--records", path)
-		run(0, "dump-log", "--entries", "--records", "--output", "json", path)
+		dump = append(dump, path)
 		return err
 	})
 	if err != nil {
 		t.Fatal(err)
 	}
+	run(0, dump...)
+	run(0, append(dump, "--output", "json")...)
 	run(0, "doctor", "--data", dir)
 	output.WriteString(b.stderr())
 	if !stored || !strings.Contains(output.String(), "ssl.key.password=[hidden]") {

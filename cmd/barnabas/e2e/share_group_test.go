@@ -157,15 +157,13 @@ func TestRealConsumeShared(t *testing.T) {
 	_ = killed.Wait()
 	done := func() (all []string) {
 		for _, p := range others {
-			all = append(all, strings.Fields(readFile(p.stdoutPath))...)
+			all = append(all, strings.Fields(p.stdout())...)
 		}
 		return all
 	}
 	waitFor(t, others[0], "all records", func() bool { return len(done()) >= records })
 	for _, p := range others {
-		if err := p.cmd.Process.Signal(os.Interrupt); err != nil {
-			t.Fatal(err)
-		}
+		p.signal(t, os.Interrupt)
 		if code := p.waitExit(t); code != 0 || p.stderr() != "" {
 			t.Errorf("exit %d, %s", code, p.stderr())
 		}
@@ -189,7 +187,7 @@ func TestRealConsumeSharedToEnd(t *testing.T) {
 		t.Fatal(err)
 	}
 	p := startCLI(t, "consume", "jobs", "--share", "workers", "-e", "-b", b.Address())
-	if code := p.waitExit(t); code != exitOK || strings.Join(strings.Fields(readFile(p.stdoutPath)), " ") != "one two" {
-		t.Errorf("exit %d with %q: %s", code, readFile(p.stdoutPath), p.stderr())
+	if code := p.waitExit(t); code != exitOK || strings.Join(strings.Fields(p.stdout()), " ") != "one two" {
+		t.Errorf("exit %d with %q: %s", code, p.stdout(), p.stderr())
 	}
 }

@@ -46,9 +46,7 @@ func TestRealStartOfThreeBrokers(t *testing.T) {
 	if err := newClient(t, b).ProduceSync(testContext(t), &kgo.Record{Topic: "orders", Value: []byte("cup")}).FirstErr(); err != nil {
 		t.Error(err)
 	}
-	if err := b.cmd.Process.Signal(syscall.SIGTERM); err != nil {
-		t.Fatal(err)
-	}
+	b.signal(t, syscall.SIGTERM)
 	if code := b.waitExit(t); code != exitFailed || !strings.Contains(b.stderr(), "barnabas start: broker 2 has failed") {
 		t.Errorf("exit %d:\n%s", code, b.stderr())
 	}
@@ -58,13 +56,10 @@ func TestRealStartOfThreeBrokers(t *testing.T) {
 // contains the parts.
 func checkClusterStatus(t *testing.T, b *broker, code int, parts ...string) {
 	t.Helper()
-	p := startCLI(t, "cluster", "status", "-b", b.address(), "--output", "json")
-	if got := p.waitExit(t); got != code {
-		t.Errorf("exit %d, want %d\n%s%s", got, code, readFile(p.stdoutPath), p.stderr())
-	}
+	status := requireCLI(t, code, "", "cluster", "status", "-b", b.address(), "--output", "json")
 	for _, part := range parts {
-		if !strings.Contains(readFile(p.stdoutPath), part) {
-			t.Errorf("the status does not have %s:\n%s", part, readFile(p.stdoutPath))
+		if !strings.Contains(status, part) {
+			t.Errorf("the status does not have %s:\n%s", part, status)
 		}
 	}
 }

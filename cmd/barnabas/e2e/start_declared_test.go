@@ -7,7 +7,6 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/twmb/franz-go/pkg/kadm"
 )
@@ -50,11 +49,9 @@ func TestRealDeclaredTopics(t *testing.T) {
 func TestRealDevMode(t *testing.T) {
 	t.Parallel()
 	temporary, files := t.TempDir(), t.TempDir()
-	b := &broker{readyFile: filepath.Join(files, "ready")}
-	command := exec.Command(binaryPath(t), "start", "--dev", "--brokers", "3", "--listen", "localhost:0", "--ready-file", b.readyFile)
+	command := exec.Command(binaryPath(t), "start", "--dev", "--brokers", "3", "--listen", "localhost:0")
 	command.Env = append(os.Environ(), "TMPDIR="+temporary, "BARNABAS_TOPICS=orders:2", "BARNABAS_HEALTH_SOCKET="+filepath.Join(files, "health"))
-	b.process = startProcess(t, command)
-	b.waitReady(t, time.Now())
+	b := launch(t, command).waitReady(t)
 	checkTopicCounts(t, b, "orders", "2:3")
 	produceRecords(t, b, "orders", 1)
 	health := exec.Command(binaryPath(t), "health")

@@ -17,10 +17,7 @@ func TestRealStartThatFails(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
 	b := startBroker(t, dir)
-	file := filepath.Join(t.TempDir(), "file")
-	if err := os.WriteFile(file, []byte("num.partitions=x\n"), 0o600); err != nil {
-		t.Fatal(err)
-	}
+	file := writeConfig(t, "num.partitions=x\n")
 	for _, c := range []struct {
 		name string
 		args []string
@@ -52,7 +49,7 @@ func TestRealStartThatFails(t *testing.T) {
 					t.Fatalf("exit %d, want %d, with %q in the line\n%s", code, c.code, want, last)
 				}
 			}
-			if data := readFile(p.stdoutPath); data != "" {
+			if data := p.stdout(); data != "" {
 				t.Errorf("stdout has %q", data)
 			}
 		})
@@ -77,13 +74,11 @@ func TestRealStop(t *testing.T) {
 			waiting := fetchRequest("", id, 0, 10*time.Minute)
 			waiting.SetVersion(18)
 			r.send(waiting)
-			if err := b.cmd.Process.Signal(signal); err != nil {
-				t.Fatal(err)
-			}
+			b.signal(t, signal)
 			if code := b.waitExit(t); code != 0 || !strings.HasSuffix(b.stderr(), "stopped\n") {
 				t.Errorf("exit %d:\n%s", code, b.stderr())
 			}
-			if data := readFile(b.stdoutPath); data != "" {
+			if data := b.stdout(); data != "" {
 				t.Errorf("stdout has %q", data)
 			}
 		})
@@ -109,7 +104,7 @@ func TestRealStartWhenNobodyReadsTheLog(t *testing.T) {
 	go func() {
 		start := time.Now()
 		for _, err := os.Stat(ready); err != nil && time.Since(start) < waitTimeout; _, err = os.Stat(ready) {
-			pollSleep()
+			pollSleep(start)
 		}
 		_ = command.Process.Signal(syscall.SIGTERM)
 	}()
@@ -145,10 +140,7 @@ func TestRealReadyFile(t *testing.T) {
 		}
 	}
 	// A failed start must not leave a ready file.
-	late := startCLI(t, "start", "--data", dir, "--listen", "localhost:0", "--ready-file", b.readyFile)
-	if code := late.waitExit(t); code != 1 {
-		t.Errorf("exit %d:\n%s", code, late.stderr())
-	}
+	requireCLI(t, exitFailed, "", "start", "--data", dir, "--listen", "localhost:0", "--ready-file", b.readyFile)
 	if _, err := os.Stat(b.readyFile); !os.IsNotExist(err) {
 		t.Errorf("the old ready file is still there: %v", err)
 	}
@@ -158,11 +150,7 @@ func TestRealReadyFile(t *testing.T) {
 // other warnings.
 func TestRealWarnings(t *testing.T) {
 	t.Parallel()
-	file := filepath.Join(t.TempDir(), "server.properties")
-	text := "num.io.threads=8\nlog.flush.interval.ms=1000\nbackground.threads=3\nnum.partitions=2\nnum.io.threads=4\n"
-	if err := os.WriteFile(file, []byte(text), 0o600); err != nil {
-		t.Fatal(err)
-	}
+	file := writeConfig(t, "num.io.threads=8\nlog.flush.interval.ms=1000\nbackground.threads=3\nnum.partitions=2\nnum.io.threads=4\n")
 	b := startBroker(t, t.TempDir(), "--config", file)
 	warnings := slices.DeleteFunc(strings.Split(b.stderr(), "\n"), func(line string) bool { return !strings.Contains(line, "warning") })
 	want := "warning: Kafka configs that have no effect here: "

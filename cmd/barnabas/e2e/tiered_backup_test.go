@@ -41,14 +41,14 @@ func (s *tieredSite) produceEvicted(b *broker, before []string, prefix string) [
 func (s *tieredSite) copyOf(dir string) string {
 	s.Helper()
 	to := s.TempDir()
-	s.must(os.CopyFS(to, os.DirFS(dir)))
+	must(s, os.CopyFS(to, os.DirFS(dir)))
 	return to
 }
 
 // objects returns the names of the files in the store.
 func (s *tieredSite) objects() (names []string) {
 	s.Helper()
-	s.must(filepath.WalkDir(s.store, func(path string, entry os.DirEntry, err error) error {
+	must(s, filepath.WalkDir(s.store, func(path string, entry os.DirEntry, err error) error {
 		if err == nil && !entry.IsDir() {
 			names = append(names, strings.TrimPrefix(path, s.store))
 		}
@@ -60,7 +60,7 @@ func (s *tieredSite) objects() (names []string) {
 // wantStalled requires that the log, topic describe and the gauge report a stall.
 func (s *tieredSite) wantStalled(b *broker, remedy string) {
 	s.Helper()
-	waitFor(s.T, b.process, "the report of the stall", func() bool {
+	waitFor(s.T, b, "the report of the stall", func() bool {
 		return strings.Contains(b.stderr(), remedy) &&
 			strings.Contains(s.run(exitOK, "", "topic", "describe", "orders", "-b", b.address()), remedy) &&
 			strings.Contains(scrapeMetrics(s.T, b), "\nbarnabas_remote_stalled_partitions 1\n")
@@ -73,7 +73,7 @@ func TestTieredRestartFromBackup(t *testing.T) {
 	s.run(exitOK, "history ok", "doctor", "--data", s.backup)
 	b := s.start(s.data)
 	uploaded := s.produceEvicted(b, s.records, "later")
-	b.kill()
+	b.Kill()
 	objects := s.objects()
 
 	s.run(exitViolation, "history FAILED.*"+wayOut+".*would upload, evict and delete nothing", "doctor", "--data", s.backup)
@@ -82,7 +82,7 @@ func TestTieredRestartFromBackup(t *testing.T) {
 	s.wantStalled(stalled, wayOut)
 	s.wantRecords(stalled, slices.Concat(s.records, local))
 	dump := filepath.Join(t.TempDir(), "orders.json")
-	s.must(os.WriteFile(dump, []byte(s.run(exitOK, "", "consume", "orders", "--offset", "20", "-e", "--output", "json", "-b", stalled.address())), 0o600))
+	must(s, os.WriteFile(dump, []byte(s.run(exitOK, "", "consume", "orders", "--offset", "20", "-e", "--output", "json", "-b", stalled.address())), 0o600))
 	stalled.stop(t)
 	if got := s.objects(); !slices.Equal(got, objects) {
 		t.Fatalf("objects after the stalled run: got %q, want %q", got, objects)
@@ -108,7 +108,7 @@ func TestTieredCopyWithItsOwnStore(t *testing.T) {
 	copied.stop(t)
 
 	// A store with the objects of both is not restored.
-	s.must(filepath.WalkDir(other.store, func(path string, entry os.DirEntry, err error) error {
+	must(s, filepath.WalkDir(other.store, func(path string, entry os.DirEntry, err error) error {
 		if err != nil || entry.IsDir() {
 			return err
 		}
@@ -131,11 +131,11 @@ func TestTieredCopyUsedTheStoreFirst(t *testing.T) {
 	b.stop(t)
 	for _, name := range s.objects() {
 		if !slices.Contains(before, name) || strings.Contains(name, "/writers/") {
-			s.must(os.Remove(s.store + name))
+			must(s, os.Remove(s.store+name))
 		}
 	}
 	report := s.run(exitViolation, "create that object empty", "doctor", "--data", s.data)
-	s.must(os.WriteFile(filepath.Join(s.store, regexp.MustCompile(`lacks (\S+),`).FindStringSubmatch(report)[1]), nil, 0o600))
+	must(s, os.WriteFile(filepath.Join(s.store, regexp.MustCompile(`lacks (\S+),`).FindStringSubmatch(report)[1]), nil, 0o600))
 	b = s.start(s.data)
 	s.awaitEvicted(b, 40)
 	s.wantRecords(b, want)
@@ -162,11 +162,11 @@ func TestTieredRestoreNeedsConsent(t *testing.T) {
 	s := newTieredSite(t, store)
 	objects, _ := filepath.Glob(store + "/*/*/0/0*")
 	intact := readFile(objects[2])
-	s.must(os.WriteFile(objects[2], []byte(strings.Replace(intact, "record-250", "record-999", 1)), 0o600))
+	must(s, os.WriteFile(objects[2], []byte(strings.Replace(intact, "record-250", "record-999", 1)), 0o600))
 	s.run(exitFailed, "offsets 200 to 299 are corrupt.*add --partial", "restore", "--dry-run", "--one-history")
 	s.run(exitOK, "the restore is partial", "restore", "--dry-run", "--partial")
 	s.run(exitOK, "not verified", "restore", "--dry-run", "--no-verify")
-	s.must(os.WriteFile(objects[2], []byte(intact), 0o600))
+	must(s, os.WriteFile(objects[2], []byte(intact), 0o600))
 
 	// The original uploads offsets 400 to 409, which a restored copy has used for other records.
 	other := newTieredSite(t, s.copyOf(store))
@@ -183,7 +183,7 @@ func TestTieredRestoreNeedsConsent(t *testing.T) {
 	}
 	copied, _ := filepath.Glob(other.store + "/*/*/0/0*")
 	for _, path := range copied {
-		s.must(os.WriteFile(store+strings.TrimPrefix(path, other.store), []byte(readFile(path)), 0o600))
+		must(s, os.WriteFile(store+strings.TrimPrefix(path, other.store), []byte(readFile(path)), 0o600))
 	}
 	s.run(exitFailed, "two histories from offset 400 on.*or add --one-history", "restore", "--dry-run", "--partial")
 	s.wantRecords(s.restore("--one-history"), slices.Concat(numbered("record", 150, 400), numbered("copy", 0, 10)))

@@ -7,7 +7,6 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
-	"strings"
 	"sync/atomic"
 	"testing"
 	"time"
@@ -109,81 +108,34 @@ func (l *transactionLoad) verify(t *testing.T, b *broker, topic string) {
 	}
 }
 
-// tieredCluster is three broker processes with one object store.
-type tieredCluster struct {
-	t     *testing.T
-	dir   string
-	files []string
-	nodes []*broker
-	admin *kadm.Client
-}
-
-func startTieredCluster(t *testing.T) (c *tieredCluster, seeds []string) {
-	c = &tieredCluster{t: t, dir: t.TempDir()}
-	c.files = writeClusterConfigs(t, c.dir)
-	configs := strings.Join(append(newStoreProxy(t).configs(), "transaction.state.log.num.partitions=1"), "\n")
-	for _, file := range c.files {
-		editFile(t, file, func(p []byte) []byte { return append(p, configs...) })
-		c.nodes = append(c.nodes, launchNode(t, file))
-	}
-	for _, n := range c.nodes {
-		n.waitReady(t, time.Now())
-		seeds = append(seeds, n.address())
-	}
-	c.admin = kadm.NewClient(newClient(t, c.nodes[0], kgo.SeedBrokers(seeds...)))
-	return c, seeds
-}
-
-func (c *tieredCluster) dataDir(node int) string {
-	return filepath.Join(c.dir, fmt.Sprint("data", node+1))
-}
-
-func (c *tieredCluster) restart(node int) {
-	c.nodes[node] = launchNode(c.t, c.files[node])
-	c.nodes[node].waitReady(c.t, time.Now())
-}
-
-// awaitPartition waits until partition 0 satisfies the condition, and returns its leader's index.
-func (c *tieredCluster) awaitPartition(topic, what string, condition func(kadm.PartitionDetail) bool) (leader int) {
-	c.t.Helper()
-	waitFor(c.t, c.nodes[0].process, what, func() bool {
-		time.Sleep(20 * time.Millisecond)
-		topics, err := c.admin.ListTopics(testContext(c.t), topic)
-		p := topics[topic].Partitions[0]
-		leader = int(p.Leader) - 1
-		return err == nil && leader >= 0 && condition(p)
-	})
-	return leader
-}
-
 // TestTieredCluster kills leaders under a transactional load, and replaces one broker's disk. That
 // broker must copy only the tail, and must then serve all committed transactions alone.
 func TestTieredCluster(t *testing.T) {
 	skipUnlessTieredAll(t)
 	t.Parallel()
-	c, seeds := startTieredCluster(t)
+	c := newCluster(t, append(newStoreProxy(t).configs(), shortSessions, "transaction.state.log.num.partitions=1")...)
+	c.start(1, 2, 3).client()
 	topic := createTieredTopic(t, c.nodes[0], "orders", 1, 0).name
-	load, stop, done := &transactionLoad{seeds: seeds, inDoubt: map[string]bool{}}, make(chan struct{}), make(chan error, 1)
+	load, stop, done := &transactionLoad{seeds: c.seeds, inDoubt: map[string]bool{}}, make(chan struct{}), make(chan error, 1)
 	go func() { done <- load.run(t.Context(), topic, stop) }()
 	progress := func() {
 		t.Helper()
 		_, before := localStarts(t, c.admin, topic)
 		target := load.bytes.Load() + 3*mebibyte
-		c.awaitPartition(topic, "transactions and eviction", func(kadm.PartitionDetail) bool {
+		c.await("transactions and eviction", func(kadm.PartitionDetail) bool {
 			_, start := localStarts(t, c.admin, topic)
 			return start > max(before, 0) && load.bytes.Load() > target
-		})
+		}, topic)
 	}
-	inSync := func(p kadm.PartitionDetail) bool { return len(p.ISR) == 3 }
 	for range 3 {
 		progress()
-		leader := c.awaitPartition(topic, "a full ISR", inSync)
-		c.nodes[leader].kill()
+		leader := c.await("a full ISR", isInSync, topic)
+		c.kill(leader)
 		progress() // the killed broker falls behind the new leader's local start offset
-		c.restart(leader)
+		c.start(leader)
 	}
-	replaced := c.awaitPartition(topic, "a full ISR", inSync)
-	c.nodes[replaced].kill()
+	replaced := c.await("a full ISR", isInSync, topic)
+	c.kill(replaced)
 	if err := os.RemoveAll(c.dataDir(replaced)); err != nil {
 		t.Fatal(err)
 	}
@@ -202,16 +154,16 @@ func TestTieredCluster(t *testing.T) {
 	if altered, err := c.admin.AlterTopicConfigs(testContext(t), keep, topic); err != nil || altered[0].Err != nil {
 		t.Fatalf("altering the topic: %+v, %v", altered, err)
 	}
-	c.restart(replaced)
-	c.awaitPartition(topic, "a full ISR", inSync)
+	c.start(replaced)
+	c.await("a full ISR", isInSync, topic)
 	var move kadm.AlterPartitionAssignmentsReq
-	move.Assign(topic, 0, []int32{int32(replaced + 1)})
+	move.Assign(topic, 0, []int32{replaced})
 	if moved, err := c.admin.AlterPartitionAssignments(testContext(t), move); err != nil || moved.Error() != nil {
 		t.Fatalf("reassigning the partition: %+v, %v", moved, err)
 	}
-	c.awaitPartition(topic, "the reassignment", func(p kadm.PartitionDetail) bool { return len(p.Replicas) == 1 })
-	load.verify(t, c.nodes[replaced], topic)
-	c.nodes[replaced].stop(t) // writes the segment files
+	c.await("the reassignment", func(p kadm.PartitionDetail) bool { return len(p.Replicas) == 1 }, topic)
+	load.verify(t, c.node(replaced), topic)
+	c.stop(replaced) // writes the segment files
 	copied, total := segmentBytes(filepath.Join(c.dataDir(replaced), topic+"-0")), load.bytes.Load()
 	t.Logf("%d commits, %d in doubt; the new replica copied %d of %d bytes", len(load.committed), len(load.inDoubt), copied, total)
 	if copied == 0 || copied > total/3 {

@@ -68,11 +68,11 @@ func TestTieredReleasedSampleOpens(t *testing.T) {
 	s.run(exitOK, "", "topic", "alter", "orders", "--set", "local.retention.ms=1", "--yes", "-b", b.address())
 	want = append(want, s.produce(b, "new", 10)...)
 	s.awaitEvicted(b, 420)
-	waitFor(t, b.process, "the deletion of the trimmed object", func() bool {
+	waitFor(t, b, "the deletion of the trimmed object", func() bool {
 		names, _ := filepath.Glob(fmt.Sprintf("%s/*/*/0/%020d-*", store, 100))
 		return len(names) == 0
 	})
-	b.kill()
+	b.Kill()
 	s.wantRecords(s.start(data), want)
 }
 

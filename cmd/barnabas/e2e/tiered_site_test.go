@@ -20,15 +20,8 @@ type tieredSite struct {
 func newTieredSite(t *testing.T, store string, configs ...string) *tieredSite {
 	s := &tieredSite{t, store, filepath.Join(t.TempDir(), "broker.properties")}
 	configs = slices.Concat(tieredConfigs("file://"+store), configs, []string{"journal.segment.bytes=4194304"})
-	s.must(os.WriteFile(s.config, []byte(strings.Join(configs, "\n")), 0o600))
+	must(s, os.WriteFile(s.config, []byte(strings.Join(configs, "\n")), 0o600))
 	return s
-}
-
-func (s *tieredSite) must(err error) {
-	s.Helper()
-	if err != nil {
-		s.Fatal(err)
-	}
 }
 
 // run requires an exit code, and output that matches a regular expression. It returns stdout.
@@ -68,7 +61,7 @@ func numbered(prefix string, from, to int) (values []string) {
 func (s *tieredSite) produce(b *broker, prefix string, count int) []string {
 	s.Helper()
 	values, file := numbered(prefix, 0, count), filepath.Join(s.TempDir(), "lines")
-	s.must(os.WriteFile(file, []byte(strings.Join(values, "\n")), 0o600))
+	must(s, os.WriteFile(file, []byte(strings.Join(values, "\n")), 0o600))
 	s.run(exitOK, "", "produce", "orders", "-f", file, "-b", b.address())
 	return values
 }

@@ -35,14 +35,7 @@ type tieredTopic struct {
 // The configs, as key=value, override that.
 func createTieredTopic(t *testing.T, b *broker, name string, partitions, valueBytes int, configs ...string) *tieredTopic {
 	t.Helper()
-	all := map[string]*string{"remote.storage.enable": new("true"), "segment.bytes": new("1048576"), "local.retention.bytes": new("1")}
-	for _, c := range configs {
-		key, value, _ := strings.Cut(c, "=")
-		all[key] = &value
-	}
-	if _, err := kadm.NewClient(newClient(t, b)).CreateTopic(testContext(t), int32(partitions), -1, all, name); err != nil {
-		t.Fatal(err)
-	}
+	createTopic(t, b, name, partitions, -1, append([]string{"remote.storage.enable=true", "segment.bytes=1048576", "local.retention.bytes=1"}, configs...)...)
 	return &tieredTopic{t, name, valueBytes, make([]int64, partitions)}
 }
 
@@ -111,7 +104,7 @@ func (topic *tieredTopic) awaitEvicted(b *broker, localBytes int) {
 	lowest, sum := int64(-1), int64(-1)
 	for lowest < topic.ends[0]-int64(localBytes/topic.valueBytes) {
 		before := sum
-		waitFor(topic.t, b.process, "eviction of "+topic.name, func() bool {
+		waitFor(topic.t, b, "eviction of "+topic.name, func() bool {
 			time.Sleep(time.Duration(20+len(topic.ends)/4) * time.Millisecond) // polling is expensive
 			lowest, sum = localStarts(topic.t, kadm.NewClient(c), topic.name)
 			return sum > before
@@ -147,10 +140,10 @@ func TestRealTieredStorage(t *testing.T) {
 			topic := createTieredTopic(t, b, "orders", 1, 10_000)
 			topic.produce(b, 500)
 			topic.awaitEvicted(b, 2*mebibyte)
-			b.kill()
+			b.Kill()
 			b = startBroker(t, dir, args...)
 			topic.verify(b, 0)
-			waitFor(t, b.process, "removal of the evicted files", func() bool { return segmentBytes(partitionDir) <= 2*mebibyte })
+			waitFor(t, b, "removal of the evicted files", func() bool { return segmentBytes(partitionDir) <= 2*mebibyte })
 			described, _, code := runCLI(t, "config", "describe", "-b", b.address())
 			b.stop(t)
 			if out := described + b.stderr(); code != exitOK || strings.Contains(out, s3test.SecretKey) || strings.Contains(out, s3test.AccessKey) {
@@ -198,10 +191,10 @@ func TestTieredOutage(t *testing.T) {
 		return true
 	}))
 	const limit = 8 * time.Second // less than the shortest timeout of a request to the store
-	for _, stop := range []func(){func() { b.stop(t) }, func() { b.kill() }} {
+	for _, stop := range []func(){func() { b.stop(t) }, func() { b.Kill() }} {
 		from := topic.ends[0]
 		topic.produce(b, 500)
-		waitFor(t, b.process, "a request to the store", func() bool { return hanging.Load() > 0 })
+		waitFor(t, b, "a request to the store", func() bool { return hanging.Load() > 0 })
 		began := time.Now()
 		stop()
 		hanging.Store(0)
@@ -236,7 +229,7 @@ func TestTieredLargeObjects(t *testing.T) {
 	for _, topic := range topics {
 		topic.awaitEvicted(b, segment/2)
 	}
-	b.kill()
+	b.Kill()
 	b = startBroker(t, dir, setFlags(store.configs()...)...)
 	for _, topic := range topics {
 		topic.verify(b, 0)
@@ -257,10 +250,10 @@ func TestTieredManyPartitions(t *testing.T) {
 	// An eviction's read-back queues behind the first listings of all partitions, so until those
 	// are done only the uploads show progress.
 	for stored := int64(0); stored < 1000; stored = store.objectPuts.Load() {
-		waitFor(t, b.process, "an upload", func() bool { return store.objectPuts.Load() > stored })
+		waitFor(t, b, "an upload", func() bool { return store.objectPuts.Load() > stored })
 	}
 	topic.awaitEvicted(b, 0)
-	b.kill()
+	b.Kill()
 	b = startBroker(t, dir, setFlags(store.configs()...)...)
 	topic.verify(b, 0)
 }

@@ -14,7 +14,7 @@ func TestRealTLS(t *testing.T) {
 	for _, brokers := range []string{"1", "3"} {
 		t.Run(brokers+" brokers", func(t *testing.T) {
 			b := startBroker(t, filepath.Join(t.TempDir(), "data"), "--tls", "--brokers", brokers)
-			file := filepath.Join(b.cmd.Dir, clientConfigFile)
+			file := filepath.Join(b.Cmd.Dir, clientConfigFile)
 			run := func(code int, args ...string) string {
 				t.Helper()
 				stdout, stderr, got := runCLI(t, args...)
@@ -42,7 +42,7 @@ func TestRealTLS(t *testing.T) {
 func TestRealTLSWithACLs(t *testing.T) {
 	t.Parallel()
 	b := startBroker(t, filepath.Join(t.TempDir(), "data"), "--tls", "--acls", "--brokers", "3")
-	admin, user := filepath.Join(b.cmd.Dir, clientConfigFile), filepath.Join(t.TempDir(), "shop.properties")
+	admin, user := filepath.Join(b.Cmd.Dir, clientConfigFile), filepath.Join(t.TempDir(), "shop.properties")
 	run := func(code int, config string, args ...string) string {
 		t.Helper()
 		stdout, stderr, got := runCLI(t, append(args, "--command-config", config)...)
