@@ -9,6 +9,10 @@ import (
 	"github.com/spf13/pflag"
 )
 
+// release is the version of a build whose commit has no version tag. The package's build script
+// reads it.
+const release = "v0.5.0"
+
 func prepareVersion(p *Program, _ *pflag.FlagSet) func() int {
 	return func() int {
 		info, _ := debug.ReadBuildInfo()
@@ -18,13 +22,15 @@ func prepareVersion(p *Program, _ *pflag.FlagSet) func() int {
 
 // Version returns the version line. info is nil if the build has no build information.
 func Version(info *debug.BuildInfo, mutants bool) string {
-	number, commit, changed := "devel", "", false
+	number, commit, changed := release, "", false
 	if info != nil {
 		module := &info.Main
 		if module.Replace != nil { // installed from a git URL through a replace directive
 			module = module.Replace
 		}
-		if v := module.Version; v != "" && v != "(devel)" {
+		if v := module.Version; strings.HasPrefix(v, "v0.0.0-") { // a pseudo-version ends with its commit
+			commit = v[strings.LastIndex(v, "-")+1:]
+		} else if v != "" && v != "(devel)" {
 			number = v
 		}
 		for _, s := range info.Settings {
