@@ -47,7 +47,7 @@ controller's listener serves Envelope, to principals with ClusterAction. The con
 request sent to it directly, as a broker would. See [SECURITY](SECURITY.md#requests-that-the-controller-decides).
 
 `)
-	fmt.Fprintf(&b, "## APIs\n\n%d of %d are served.\n\n", len(served), countAPIs(protocol.APIs))
+	fmt.Fprintf(&b, "## APIs\n\n%d of %d are served on broker listeners. Those of the quorum and the controller, such as Vote and Envelope, are served on controller listeners.\n\n", len(served), countAPIs(protocol.APIs))
 	b.WriteString("| Key | API | Kafka 4.3 | Flexible from | Served | Notes |\n|---|---|---|---|---|---|\n")
 	for row := range protocol.APIs {
 		versions, flexible, answered := formatVersionRange(row.Min, row.Max), "never", ""

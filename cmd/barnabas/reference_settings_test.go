@@ -86,6 +86,7 @@ does. The group does not have to exist yet. The change applies from each member'
 		markdownRow(&b, inlineCode(r.Name), r.Rule.Type.Name(), r.Rule.ValidValues(), inlineCode(otherwise), r.Meaning())
 	}
 	b.WriteString("\n## Kafka broker configs that have no effect\n\n")
+	b.WriteString("A [Java plugin that would restrict access](SECURITY.md#kafkas-security-configs) is not ignored: it prevents startup.\n\n")
 	for _, name := range config.IgnoredConfigs() {
 		b.WriteString("- " + inlineCode(name) + "\n")
 	}

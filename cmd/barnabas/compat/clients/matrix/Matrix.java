@@ -102,7 +102,7 @@ public class Matrix {
             receiveInGroup("java-all", 0, 40, Map.of());
             return receiveInGroup("java-all", 40, 60, Map.of());
         });
-        attempt("consume in a new group", () -> {
+        attempt("consume in a KIP-848 group", () -> {
             receiveInGroup("java-idempotent", 0, 40, Map.of("group.protocol", "consumer"));
             return receiveInGroup("java-idempotent", 40, 60, Map.of("group.protocol", "consumer"));
         });

@@ -119,7 +119,7 @@ for codec in ["gzip", "snappy", "lz4", "zstd"]:
 attempt("consume from an offset", lambda: receive("confluent-all", 60, 40))
 attempt("consume in a group", lambda: receive_in_group("confluent-all", 0, 40) or receive_in_group("confluent-all", 40, 60))
 new = {"group.protocol": "consumer"}
-attempt("consume in a new group", lambda: receive_in_group("confluent-idempotent", 0, 40, **new) or receive_in_group("confluent-idempotent", 40, 60, **new))
+attempt("consume in a KIP-848 group", lambda: receive_in_group("confluent-idempotent", 0, 40, **new) or receive_in_group("confluent-idempotent", 40, 60, **new))
 attempt("offsets by time", by_time)
 attempt("describe configs", lambda: want("retention.ms", "retention.ms" in describe(), True))
 attempt("alter configs", alter)

@@ -121,7 +121,7 @@ func main() {
 		}
 		return receiveInGroup("franzgo-all", 40, 60)
 	})
-	feature.Try("consume in a new group", func() error {
+	feature.Try("consume in a KIP-848 group", func() error {
 		if err := receiveInGroup("franzgo-idempotent", 0, 40, kgo.ServerSideBalancer(), kgo.Balancers(kgo.RangeBalancer())); err != nil {
 			return err
 		}
