@@ -8,85 +8,60 @@ import (
 	"barnabas/core"
 	"barnabas/core/config"
 	"barnabas/core/env"
-	"barnabas/core/protocol"
 	"barnabas/core/record"
-	"barnabas/core/storage"
+	"barnabas/core/replica"
 	"barnabas/core/task"
 	"barnabas/net/fault"
+	"barnabas/sim/internal/check"
+	"barnabas/sim/internal/view"
 	"barnabas/sim/kernel"
-	"barnabas/sim/ledger"
 	"barnabas/sim/plan"
 	"barnabas/sim/simdisk"
 	"barnabas/sim/simworld"
 )
 
-const dataDir = "data"
-
 // broker is the simulator's state for one broker. Its machine and disk outlive its processes.
 type broker struct {
+	*view.Broker          // what the checkers see of it
 	sim                   *simulation
-	id                    int32
 	host                  *simworld.Machine
-	node                  *kernel.Node     // the host's node
-	disk                  *simdisk.Machine // the host's disk
-	config                *config.Settings
-	runningConfig         *config.Settings  // the config of the current process
+	node                  *kernel.Node      // the host's node
+	disk                  *simdisk.Machine  // the host's disk
 	listeners             []config.Listener // the listeners of the current process
-	process               *core.Broker
-	up                    bool          // the current process is ready
-	formatted             bool          // the broker has been ready before, so its log directory exists
-	lostDirectory         protocol.UUID // the directory ID of its last replaced disk
-	lostMetadataEnd       record.Offset // the durable end of the metadata log on that disk
-	hasNewDisk            bool          // the broker's disk was replaced, and it has not been ready since
-	directoryID           protocol.UUID // last observed directory ID; only set in multi-broker runs
-	diskLostInEpoch       int64         // broker epoch in which it lost its disk, or 0
+	process               *core.Broker      // as in Broker.Process
+	formatted             bool              // the broker has been ready before, so its log directory exists
 	failure               error
-	starts                uint64
-	upSince               task.Instant // when the latest process became ready
 	buggifyCounts         [env.NumBuggifyPoints]uint64
-	observed              observedState
-	diskAtStart           ledger.DiskContents // disk contents when the current process started
-	lostPower             bool                // the previous process ended in a power loss
-	lostAckedData         bool                // a fault dropped acknowledged data, as durability=replicated allows
-	lostAckedDataInEpoch  int64               // the registered broker epoch when a power loss last did so, or 0
-	clockShift            int64               // wall clock error, in milliseconds
+	lostPower             bool  // the previous process ended in a power loss
+	clockShift            int64 // wall clock error, in milliseconds
 	diskFaults            diskFaultState
 	pausedUntil           task.Instant // when the latest pause ends
 	addressChanges        int          // how often plan.Readdress has moved it
 	probeHitAt            [env.NumCoverageProbes]task.Instant
-	isZombie              bool           // another machine has replaced it
-	stopping              bool           // the current process is shutting down cleanly
-	stoppedAt             task.Instant   // when the latest clean shutdown ended
-	targetedCrash         *plan.Fault    // the latest crash that was armed on a disk operation
-	crashAfterTruncation  *plan.Fault    // fires at the next truncation of data that is already in files
-	crashAfterCreateTopic *plan.Fault    // fires when the next topic is created
-	failGroupLoad         *plan.Fault    // fires when it next loads consumer groups from disk
-	liveReader            *ledger.Reader // reads the disk as a process sees it
-	durableReader         *ledger.Reader // reads only what is guaranteed to survive a power loss
+	targetedCrash         *plan.Fault // the latest crash that was armed on a disk operation
+	crashAfterTruncation  *plan.Fault // fires at the next truncation of data that is already in files
+	crashAfterCreateTopic *plan.Fault // fires when the next topic is created
+	failGroupLoad         *plan.Fault // fires when it next loads consumer groups from disk
 	requestFaults         fault.Set
-	polledStarts          uint64         // starts, when causes were last polled
+	polledStarts          uint64         // Starts, when causes were last polled
 	activity              brokerActivity // for feature-fault pair coverage
-	injectedDisconnects   int            // connections closed by request faults that clients have yet to notice
 	disconnectedAt        task.Instant   // when a request fault last closed a connection
-	auditSchedule         auditSchedule
-	commitTracker         ledger.CommitTracker // journal commits of the current process
-
-	journalWrites []journalWrite // in flight, oldest first
-
-	removedTopics [][16]byte // see trackRemovedTopics
+	journalWrites         []journalWrite // in flight, oldest first
 }
 
 func newBroker(s *simulation, id int32, configs *config.Settings) *broker {
-	host := s.world.Add(s.plan.Disks[id-1])
-	b := &broker{
-		sim: s, id: id, host: host, node: host.Node, disk: host.Disk, config: configs,
-		liveReader: ledger.NewReader(), durableReader: ledger.NewReader(),
-	}
-	b.observed.durableEnds, b.observed.ledEpochs = make(map[logKey]record.Offset), make(map[logKey]ledEpoch)
-	b.observed.logNumbers = make(map[logKey]storage.LogNumber)
+	host := s.world.Add(s.Plan.Disks[id-1])
+	b := &broker{sim: s, host: host, node: host.Node, disk: host.Disk, Broker: &view.Broker{
+		ID: id, Address: fmt.Sprintf("%s:%d", s.network.HostOf(host.Node), simworld.BrokerPort), Config: configs,
+		Disk: host.Disk, Buffer: s.imageBuffer, Alive: host.Node.Alive,
+		HeldFrames: func() int {
+			_, frames := s.network.HeldResources(host.Node)
+			return frames
+		},
+	}}
 	b.disk.Counted, b.disk.OnCrash = b.onDiskFault, b.onTargetedCrash
 	b.disk.Told, b.disk.DropsFakeSynced = b.onDiskProgress, b.dropsFakeSynced
-	b.node.Crashed = func(cause any, stack string) { s.reportPanic(fmt.Sprintf("broker %d", b.id), cause, stack) }
+	b.node.Crashed = func(cause any, stack string) { s.reportPanic(fmt.Sprintf("broker %d", b.ID), cause, stack) }
 	transmit := b.node.EndOfStep
 	b.node.EndOfStep = func() {
 		b.fireWaitingFault()
@@ -99,52 +74,47 @@ func newBroker(s *simulation, id int32, configs *config.Settings) *broker {
 // start starts a process on the machine's current disk.
 func (b *broker) start() {
 	s := b.sim
-	if b.isZombie {
+	if b.IsZombie {
 		return
 	}
 	switch {
-	case b.starts == 0:
+	case b.Starts == 0:
 	case b.lostPower:
 		s.probe("start-after-power-loss")
 	default:
 		s.probe("start-after-kill")
 	}
-	b.starts++
-	s.causes.Count("BrokerFailed", !b.diskFaults.corrupted && !b.diskFaults.recoverablyCorrupted && !b.diskFaults.lostSyncedData)
-	b.up, b.failure, b.runningConfig = false, nil, b.config
+	b.Starts++
+	s.causes.Count("BrokerFailed", b.HasIntactDisk() && !b.RecoverablyCorrupted)
+	b.Up, b.failure, b.RunningConfig = false, nil, b.Config
 	b.acceptUndeclaredCorruption()
-	b.diskAtStart = b.readDisk()
-	b.checkDisk()
+	s.checks.Recovery.CheckDisk(b.Broker, b.survivesPowerLoss())
 	e := b.host.Start()
 	e.Loop.KeepTasks(4) // as in production; ending the run kills the pooled tasks
-	e.Clock, e.Probe, e.Talk, e.Limits = brokerClock{b, e.Loop}, brokerProbe{b}, brokerLogger{b}, s.plan.EnvLimits()
-	if b.config.HasTieredStorage() {
-		e.Store = s.storeClient(b.node, b.id)
+	e.Clock, e.Probe, e.Talk, e.Limits = brokerClock{b, e.Loop}, brokerProbe{b}, brokerLogger{b}, s.Plan.EnvLimits()
+	if b.Config.HasTieredStorage() {
+		e.Store = s.storeClient(b.node, b.ID)
 	}
-	b.observed.resetForNewProcess()
-	b.commitTracker, b.journalWrites = ledger.CommitTracker{}, nil // a crash may have left writes unreported
+	s.checks.OnStart(b.Broker)
+	b.RemovedFiles, b.journalWrites = nil, nil // a crash may have left writes unreported
 	b.diskFaults.resetForNewProcess()
 	o := core.Options{
-		Settings: b.config, Dir: dataDir,
+		Settings: b.Config, Dir: view.DataDir, OnCommitted: b.onMetadataCommitted, OnAppend: s.checks.Copies.OnAppend,
 		Listeners: b.standaloneListeners(),
 		// A simulated token is the name of its user, and is always valid.
 		CheckToken: func(_, token string) (string, time.Duration, error) { return token, time.Hour, nil },
 	}
-	if s.plan.Has(plan.Command, b.id) {
-		o.Faults = requestFaultInjector{b.requestFaults.Of(b.id), b}
+	if s.Plan.Has(plan.Command, b.ID) {
+		o.Faults = requestFaultInjector{b.requestFaults.Of(b.ID), b}
 	}
 	if s.cluster != nil {
 		o.Listeners = b.clusterListeners()
-		o.OnCommitted = func(batch []byte) { s.cluster.onMetadataCommitted(b, batch) }
-	} else {
-		o.OnCommitted = b.witnessTopicRecords
 	}
-	o.OnCommitted, o.OnAppend = b.trackRemovedTopics(o.OnCommitted), s.copies.onAppend
-	if s.replication != nil {
-		o.ReplicaObserver, o.OnLogComparison = replicaObserver{b}, s.replication.recordComparison
+	if r := s.checks.Replication; r != nil {
+		o.ReplicaObserver, o.OnLogComparison = r.ObserverOf(b.Broker), r.RecordComparison
 	}
 	b.applyVariant(&o)
-	if b.config.HasAuthorizer() { // TLS listeners let clients present a principal
+	if b.Config.HasAuthorizer() { // TLS listeners let clients present a principal
 		o.Listeners = slices.Clone(o.Listeners)
 		for i := range o.Listeners {
 			if o.Listeners[i].Protocol != config.SASLPlaintext {
@@ -153,22 +123,65 @@ func (b *broker) start() {
 		}
 	}
 	b.listeners, b.process = o.Listeners, core.Open(e, o)
+	b.Process = b.process
 	b.process.Ready().Then(func(_ core.Started, err error) { b.onReady(err) })
 }
 
 func (b *broker) onReady(err error) {
 	if err != nil {
 		if !b.handleFatalError(err) {
-			b.sim.reportViolation("BrokerStarts", fmt.Sprintf("broker %d: %v", b.id, err))
+			b.sim.reportViolation("BrokerStarts", fmt.Sprintf("broker %d: %v", b.ID, err))
 			b.restartAfterFailure()
 		}
 		return
 	}
-	b.up, b.formatted, b.hasNewDisk, b.diskFaults.failedStarts = true, true, false, 0
-	b.upSince = b.sim.kernel.Now()
+	b.Up, b.formatted, b.HasNewDisk, b.diskFaults.failedStarts = true, true, false, 0
+	b.UpSince = b.sim.kernel.Now()
 	if b.sim.cluster == nil { // in a cluster, recovery was checked before replication could change the logs
-		b.checkRecovery()
+		b.sim.checks.Recovery.Check(b.Broker)
 	}
+}
+
+// checkAfterStep runs the checks that follow each step of the broker.
+func (b *broker) checkAfterStep() {
+	if !b.HasReplicas() {
+		return
+	}
+	if b.sim.cluster != nil {
+		b.DirectoryID = b.process.Directory().Identity.Directory
+	}
+	b.sim.checks.AfterStep(b.Broker, b.onReplicaChange)
+}
+
+func (b *broker) onReplicaChange(p *replica.Partition, was *check.Replica) {
+	s := b.sim
+	if _, epoch := p.Leader(); s.cluster != nil && p.IsLeader() && epoch != was.Epoch {
+		s.cluster.onBecameLeader(b)
+	}
+	b.checkOwnInvariantsOfReplica(view.KeyOfLog(p.Log))
+	if s.commitLatency.last != nil {
+		s.recordCommitLatency(view.KeyOfLog(p.Log), p, was)
+	}
+}
+
+func (b *broker) onMetadataCommitted(batch []byte) {
+	if s := b.sim; s.cluster != nil {
+		s.cluster.onMetadataCommitted(b, batch)
+	} else {
+		s.checks.History.OnCommitted(b.Broker, batch)
+	}
+	b.sim.checks.Leaks.OnCommitted(b.Broker, batch)
+}
+
+func (b *broker) onDiskProgress(p simdisk.Progress) {
+	b.trackJournalLatency(p)
+	b.sim.checks.Copies.OnDiskProgress(b.Broker, p)
+	b.sim.checks.Recovery.OnDiskProgress(b.Broker, p)
+}
+
+// durableMetadataEnd returns the durable end of the broker's metadata log, or its last known value.
+func (b *broker) durableMetadataEnd() record.Offset {
+	return b.sim.checks.Replicas.DurableEnd(b.Broker, view.MetadataKey)
 }
 
 // onDiskFault counts a disk fault that took effect.
@@ -186,36 +199,34 @@ func (b *broker) crash(power bool) {
 	if b.sim.tracesFaults() && b.process != nil {
 		b.recordCrash(power)
 	}
-	if (b.diskFaults.corrupted || b.diskFaults.lostSyncedData) && b.sim.cluster != nil && b.isRepaired() && !b.hasDamagedDirectory() {
-		b.diskFaults.clearCorruption()
+	if !b.HasIntactDisk() && b.sim.cluster != nil && isRepaired(b.Broker) && !b.sim.HasDamagedDirectory(b.Broker) {
+		clearCorruption(b.Broker)
 	}
 	switch {
 	case power:
 		b.markFaultActive(pairPowerLoss, b.sim.kernel.Now())
-	case !b.stopping:
+	case !b.Stopping:
 		b.markFaultActive(pairKill, b.sim.kernel.Now())
 	}
 	b.host.Crash(power)
 	if power {
-		b.lostAckedData = b.lostAckedData || b.config.String("durability") == "replicated" || b.hasFalseSyncs()
+		b.LostAckedData = b.LostAckedData || b.Config.String("durability") == "replicated" || b.hasFalseSyncs()
 		if c := b.sim.cluster; c != nil && !b.survivesPowerLoss() {
-			b.lostAckedDataInEpoch = c.registeredEpoch(b)
+			b.LostAckedDataInEpoch = c.RegisteredEpoch(b.ID)
 		}
-		b.diskFaults.lostSyncedData = b.diskFaults.lostSyncedData || b.hasFalseSyncs()
+		b.LostSyncedData = b.LostSyncedData || b.hasFalseSyncs()
 		for _, i := range b.diskFaults.falseSyncs {
 			i.End()
 		}
 		b.diskFaults.falseSyncs = nil
 	}
-	if b.stopping {
-		b.stopping, b.stoppedAt = false, b.sim.kernel.Now()
+	if b.Stopping {
+		b.Stopping, b.StoppedAt = false, b.sim.kernel.Now()
 	}
-	if b.hasDamagedDirectory() {
-		b.forgetDurableEnds()
+	if b.sim.HasDamagedDirectory(b.Broker) {
+		b.sim.checks.Replicas.ForgetDurableEnds(b.Broker)
 	}
-	b.up = false
-	b.process = nil
-	b.lostPower = power
+	b.Up, b.process, b.Process, b.lostPower = false, nil, nil, power
 	if b.sim.brokersDown() == len(b.sim.brokers) {
 		b.sim.probe("all-brokers-down")
 	}

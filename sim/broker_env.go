@@ -23,22 +23,23 @@ func (c brokerClock) Wall() env.Timestamp {
 type brokerLogger struct{ b *broker }
 
 func (t brokerLogger) Say(line string) {
-	t.b.sim.trace(func() string { return fmt.Sprintf("broker %d log: %s", t.b.id, line) })
-	t.b.checkCorruptionReport(line)
+	t.b.sim.trace(func() string { return fmt.Sprintf("broker %d log: %s", t.b.ID, line) })
+	t.b.sim.checks.Corruption.CheckLogLine(t.b.Broker, line)
+	t.b.acceptLoggedCorruption(line)
 	t.b.followLoggedAdvice(line)
 }
 
 // Fail handles a fatal broker error. It is a violation unless a disk fault justifies it or the
 // process is a zombie.
 func (t brokerLogger) Fail(reason error) {
-	if t.b.failure = reason; t.b.isZombie {
+	if t.b.failure = reason; t.b.IsZombie {
 		t.b.terminateZombie(reason)
 		return
 	}
 	if t.b.handleFatalError(reason) {
 		return
 	}
-	t.b.sim.reportViolation("BrokerFailed", fmt.Sprintf("broker %d: %v", t.b.id, reason))
+	t.b.sim.reportViolation("BrokerFailed", fmt.Sprintf("broker %d: %v", t.b.ID, reason))
 	t.b.restartAfterFailure()
 }
 
@@ -48,11 +49,11 @@ type brokerProbe struct{ b *broker }
 
 func (p brokerProbe) Chance(site env.BuggifyPoint) bool {
 	s := p.b.sim
-	if !s.buggifyEnabled[site] || s.healed {
+	if !s.buggifyEnabled[site] || s.Healed {
 		return false
 	}
 	p.b.buggifyCounts[site]++
-	return s.kernel.Random.OneIn(8, rng.StreamBuggify, uint64(p.b.id), uint64(site), p.b.buggifyCounts[site])
+	return s.kernel.Random.OneIn(8, rng.StreamBuggify, uint64(p.b.ID), uint64(site), p.b.buggifyCounts[site])
 }
 
 func (p brokerProbe) Sometimes(probe env.CoverageProbe) {

@@ -3,7 +3,6 @@ package sim
 import (
 	"time"
 
-	"barnabas/core/protocol"
 	"barnabas/core/task"
 	"barnabas/sim/internal/excuse"
 	"barnabas/sim/kernel"
@@ -20,16 +19,14 @@ const dialTimeout = 10 * time.Second
 // maxRetransmitDelay bounds the time until lost bytes arrive, or the connection is replaced.
 const maxRetransmitDelay = 4 * time.Second
 
-func (b *broker) place() excuse.Place { return excuse.Place{Broker: b.id} }
-
 // recordCause records that a cause affects the broker until the given time.
 func (b *broker) recordCause(cause excuse.Cause, until task.Instant) {
-	b.sim.causes.Record(cause, b.place(), until)
+	b.sim.causes.Record(cause, b.Place(), until)
 }
 
 // disruptedUntil returns until when a fault disrupts the broker, as far as is known.
 func (b *broker) disruptedUntil() task.Instant {
-	return b.sim.causes.Until(excuse.Disruption, b.place())
+	return b.sim.causes.Until(excuse.Disruption, b.Place())
 }
 
 // recordFaultDisruption records the cause of an imminent fault. Clock jumps and clones must not
@@ -67,7 +64,7 @@ func (b *broker) recordDiskFault(kind string) {
 func (s *simulation) linkBetween(from, to *kernel.Node) excuse.Place {
 	id := func(n *kernel.Node) int32 {
 		if b := s.brokerOfNode(n.ID); b != nil {
-			return b.id
+			return b.ID
 		}
 		return excuse.Clients
 	}
@@ -113,28 +110,28 @@ func (s *simulation) pollCauses() {
 		return otherwise
 	}
 	for _, b := range s.brokers {
-		hasZombie, faults := s.zombieOf(b.id) != nil, &b.diskFaults
-		b.recordCause(excuse.Down, nowIf(!b.up, b.upSince))
-		b.recordCause(excuse.Stopping, nowIf(b.stopping, b.stoppedAt))
+		hasZombie := s.ZombieOf(b.ID) != nil
+		b.recordCause(excuse.Down, nowIf(!b.Up, b.UpSince))
+		b.recordCause(excuse.Stopping, nowIf(b.Stopping, b.StoppedAt))
 		b.recordCause(excuse.Zombie, nowIf(hasZombie, 0))
 		b.recordCause(excuse.Paused, b.pausedUntil)
-		b.recordCause(excuse.Corruption, nowIf(faults.corrupted || faults.recoverablyCorrupted || faults.lostSyncedData, 0))
-		b.recordCause(excuse.RequestFault, nowIf(b.requestFaults.Of(b.id).Any(), 0))
-		b.recordCause(excuse.Backpressure, nowIf(b.up && b.process.Replicas().HasPausedProducers(), 0))
-		b.recordCause(excuse.FormatChange, nowIf(b.up && b.process.Directory().AwaitsTransactionFormat(), 0))
-		b.recordCause(excuse.JournalFull, nowIf(b.up && b.process.Directory().BytesUsed() > b.process.Directory().BytesMax()/8*7, 0))
-		b.recordCause(excuse.RemoteReadQueue, nowIf(b.up && s.tiering != nil && b.process.Tier() != nil && b.process.Tier().HasQueuedReads(), 0))
+		b.recordCause(excuse.Corruption, nowIf(!b.HasIntactDisk() || b.RecoverablyCorrupted, 0))
+		b.recordCause(excuse.RequestFault, nowIf(b.requestFaults.Of(b.ID).Any(), 0))
+		b.recordCause(excuse.Backpressure, nowIf(b.Up && b.process.Replicas().HasPausedProducers(), 0))
+		b.recordCause(excuse.FormatChange, nowIf(b.Up && b.process.Directory().AwaitsTransactionFormat(), 0))
+		b.recordCause(excuse.JournalFull, nowIf(b.Up && b.process.Directory().BytesUsed() > b.process.Directory().BytesMax()/8*7, 0))
+		b.recordCause(excuse.RemoteReadQueue, nowIf(b.Up && s.HasStore && b.process.Tier() != nil && b.process.Tier().HasQueuedReads(), 0))
 		b.markIfDiskHung()
-		if !b.up || b.stopping || b.starts != b.polledStarts || hasZombie {
-			b.polledStarts = b.starts
+		if !b.Up || b.Stopping || b.Starts != b.polledStarts || hasZombie {
+			b.polledStarts = b.Starts
 			b.recordCause(excuse.HalfOpen, now.Add(s.maxHalfOpenTime(isPartitioned)))
 		}
 	}
 	s.recordPartitions()
 	if c := s.cluster; c != nil {
-		s.causes.Record(excuse.Outage, excuse.Place{}, nowIf(c.inOutage, 0))
+		s.causes.Record(excuse.Outage, excuse.Place{}, nowIf(c.InOutage, 0))
 		s.causes.Record(excuse.VoterChange, excuse.Place{}, nowIf(c.isVoterChangePending(), 0))
-		if c.inOutage && c.fullDiskBroker != nil {
+		if c.InOutage && c.fullDiskBroker != nil {
 			c.fullDiskBroker.recordCause(excuse.DiskFull, now)
 		}
 	}
@@ -151,37 +148,4 @@ func (s *simulation) maxHalfOpenTime(isPartitioned bool) time.Duration {
 		return time.Minute
 	}
 	return n.HalfOpenMax
-}
-
-// isExcused reports whether a cause explains what a check found at the brokers since the given
-// time.
-func (s *simulation) isExcused(check excuse.Check, code protocol.Error, since task.Instant, brokers ...int32) bool {
-	s.pollCauses()
-	return s.causes.Excuses(check, code, since, brokers...)
-}
-
-// isExcusedAt implements client.Hooks.Excused.
-func (s *simulation) isExcusedAt(check excuse.Check, address string, code protocol.Error, since task.Instant) bool {
-	if address == "" {
-		return s.isExcused(check, code, since)
-	}
-	return s.isExcused(check, code, since, s.brokerAt(address).id)
-}
-
-// isExcusedAtGroupReplicas implements client.Hooks.ExcusedAtGroupReplicas.
-func (s *simulation) isExcusedAtGroupReplicas(check excuse.Check, group string, code protocol.Error, since task.Instant) bool {
-	if s.cluster == nil {
-		return false
-	}
-	t := s.cluster.image.Topics.At(offsetsTopic)
-	return s.isExcused(check, code, since, t.Partitions.At(coordinatorPartition(group, t.Partitions.Len())).Replicas...)
-}
-
-// examineAt implements client.Hooks.Examined.
-func (s *simulation) examineAt(check excuse.Check, address string, since task.Instant) {
-	if address == "" {
-		s.causes.Examine(check, true, since)
-		return
-	}
-	s.causes.Examine(check, true, since, s.brokerAt(address).id)
 }

@@ -5,7 +5,7 @@ import (
 	"testing"
 	"time"
 
-	"barnabas/core/metadata"
+	"barnabas/core/env"
 	"barnabas/core/protocol"
 	"barnabas/sim/internal/excuse"
 	"barnabas/sim/plan"
@@ -39,7 +39,7 @@ func TestPlannedFaultIsNoExcuseBeforeOrLongAfter(t *testing.T) {
 		excused bool
 	}{{4 * time.Second, false}, {5500 * time.Millisecond, true}, {20 * time.Second, false}} {
 		s.runUntil(instant(c.at))
-		reason := s.unjustifiedControllerError(s.addressOf(s.brokers[0]), protocol.ErrNotController, s.kernel.Now())
+		reason := s.checks.Errors.UnjustifiedControllerError(s.Brokers[0], protocol.ErrNotController, s.kernel.Now())
 		if (reason == "") != c.excused {
 			t.Errorf("at %v: got reason %q, want excused: %t", c.at, reason, c.excused)
 		}
@@ -53,33 +53,20 @@ func TestCloseNeedsACauseDuringTheConnection(t *testing.T) {
 	s := newSimulation(p, Options{})
 	s.build()
 	defer s.kernel.End()
+	var conns []env.ConnHandler
+	for _, dialedAt := range []time.Duration{time.Second, 4 * time.Second} {
+		s.runUntil(instant(dialedAt))
+		c, _ := s.checks.Connections.Watch(s.Brokers[0].Address, ignoredConn{})
+		conns = append(conns, c)
+	}
 	s.runUntil(instant(5 * time.Second))
-	for want, dialedAt := range []time.Duration{time.Second, 4 * time.Second} {
-		c := checkedConn{sim: s, broker: s.brokers[0], dialedAt: instant(dialedAt), incarnation: 1, lastResponseAt: s.kernel.Now()}
-		if c.checkClose(io.EOF); len(s.result.Violations) != want {
-			t.Errorf("dialed at %v: got violations %v, want %d", dialedAt, s.result.Violations, want)
+	for want, c := range conns {
+		if c.OnClose(io.EOF); len(s.result.Violations) != want {
+			t.Errorf("connection %d: got violations %v, want %d", want, s.result.Violations, want)
 		}
 	}
 }
 
-// Only a network partition between a share partition's leader and its share coordinator excuses a
-// stall of the group.
-func TestShareStallNeedsAPartitionFromTheCoordinator(t *testing.T) {
-	s := newSimulation(&plan.Plan{}, Options{})
-	s.cluster = &cluster{sim: s}
-	state := protocol.NewPartitionRecord()
-	state.TopicId, state.PartitionId, state.Leader = protocol.UUID{1}, 0, 2
-	state.Replicas, state.Isr = []int32{2}, []int32{2}
-	topic := &protocol.TopicRecord{Name: coordinatorTopic(shareCoordinator), TopicId: state.TopicId}
-	for _, m := range []protocol.Message{topic, state} {
-		if err := s.cluster.image.Apply(protocol.Record{Message: m}, 0); err != nil {
-			t.Fatal(err)
-		}
-	}
-	s.causes.Record(excuse.Partition, excuse.Place{Broker: 2, Peer: 1}, instant(time.Second))
-	for leader, want := range []time.Duration{1: time.Second, 2: 0, 3: 0} {
-		if got := s.shareStatePartitionedUntil(&metadata.Partition{Leader: int32(leader)}, "key"); got != instant(want) {
-			t.Errorf("leader %d: excused until %v, want %v", leader, time.Duration(got), want)
-		}
-	}
-}
+type ignoredConn struct{ env.ConnHandler }
+
+func (ignoredConn) OnClose(error) {}

@@ -36,20 +36,20 @@ const defaultReplicationFactorConfig = "default.replication.factor"
 
 // staticConfig returns the value of a config that every broker was started with, or "".
 func (s *simulation) staticConfig(name string) string {
-	if name == defaultReplicationFactorConfig && s.plan.Has(plan.Grow, 0) {
+	if name == defaultReplicationFactorConfig && s.Plan.Has(plan.Grow, 0) {
 		return ""
 	}
-	return s.plan.Value(name)
+	return s.Plan.Value(name)
 }
 
 // startStandalone configures the first broker to start without the others.
 func (c *cluster) startStandalone() {
 	first := c.sim.brokers[0]
-	configs, err := standaloneConfig(c.sim.plan)
+	configs, err := standaloneConfig(c.Plan)
 	if err != nil {
 		panic(err) // these are a subset of the cluster's valid configs
 	}
-	c.growth.clusterConfig, first.config = first.config, configs
+	c.growth.clusterConfig, first.Config = first.Config, configs
 }
 
 // standaloneConfig returns the config of a broker that is not part of a cluster.
@@ -68,7 +68,7 @@ func standaloneConfig(p *plan.Plan) (*config.Settings, error) {
 }
 
 // startsAtBoot reports whether the broker starts at the beginning of the run.
-func (c *cluster) startsAtBoot(b *broker) bool { return c.growth.clusterConfig == nil || b.id == 1 }
+func (c *cluster) startsAtBoot(b *broker) bool { return c.growth.clusterConfig == nil || b.ID == 1 }
 
 // beginGrowth starts the other brokers and begins to grow the cluster.
 func (c *cluster) beginGrowth(f *plan.Fault) {
@@ -76,7 +76,7 @@ func (c *cluster) beginGrowth(f *plan.Fault) {
 	if c.growth.clusterConfig == nil {
 		return
 	}
-	s.brokers[0].config = c.growth.clusterConfig
+	s.brokers[0].Config = c.growth.clusterConfig
 	c.growth = growth{fault: f, pending: "no step has run yet"}
 	for i, b := range s.brokers[1:] {
 		s.restartAfter(b, time.Duration(s.faultRandom(uint64(f.Down)+1, f, uint64(i))))
@@ -86,8 +86,8 @@ func (c *cluster) beginGrowth(f *plan.Fault) {
 
 // forceGrowth begins the growth if it did not begin before the faults ended.
 func (c *cluster) forceGrowth() {
-	for i := range c.sim.plan.Faults {
-		if f := &c.sim.plan.Faults[i]; f.Kind == plan.Grow {
+	for i := range c.Plan.Faults {
+		if f := &c.Plan.Faults[i]; f.Kind == plan.Grow {
 			c.beginGrowth(f)
 		}
 	}
@@ -105,8 +105,8 @@ func (c *cluster) pollGrowth() {
 // growthStep performs the next step. It describes the remaining work, or returns "".
 func (c *cluster) growthStep() string {
 	s, f := c.sim, c.growth.fault
-	if first := s.brokers[0]; first.runningConfig != first.config {
-		if first.up && !first.stopping {
+	if first := s.brokers[0]; first.RunningConfig != first.Config {
+		if first.Up && !first.Stopping {
 			s.stop(first, f)
 		}
 		return "broker 1 has not restarted with its cluster config yet"
@@ -124,9 +124,9 @@ func (c *cluster) growthStep() string {
 // addNextVoter adds the next broker that the plan designates as a voter.
 func (c *cluster) addNextVoter() string {
 	for _, b := range c.sim.brokers {
-		if c.sim.plan.Votes(int(b.id)) && !c.isVoter(b) {
+		if c.Plan.Votes(int(b.ID)) && !c.IsVoter(b.ID) {
 			c.changeVoter(b, true)
-			return fmt.Sprintf("broker %d is not a voter yet", b.id)
+			return fmt.Sprintf("broker %d is not a voter yet", b.ID)
 		}
 	}
 	return ""
@@ -134,21 +134,14 @@ func (c *cluster) addNextVoter() string {
 
 // raiseReplicationFactor reassigns the partitions that have too few replicas.
 func (c *cluster) raiseReplicationFactor() (pending string) {
-	var dataBrokers []int32
-	for _, b := range c.sim.brokers {
-		if c.sim.plan.Keeps(int(b.id)) {
-			dataBrokers = append(dataBrokers, b.id)
+	dataBrokers := c.DataBrokerIDs()
+	for p := range c.Partitions {
+		if len(p.Replicas) >= min(grownReplicationFactor, len(dataBrokers)) || client.IsAdministered(p.Topic) {
+			continue
 		}
-	}
-	for _, t := range c.image.Topics.All {
-		for _, p := range t.Partitions.All {
-			if len(p.Replicas) >= min(grownReplicationFactor, len(dataBrokers)) || client.IsAdministered(p.Topic) {
-				continue
-			}
-			pending = fmt.Sprintf("%s-%d has only the replicas %d", p.Topic, p.ID, p.Replicas)
-			if !p.IsMoving() {
-				c.admin().Reassign(ledger.Partition{Topic: p.Topic, Index: p.ID}, extendReplicas(p, dataBrokers))
-			}
+		pending = fmt.Sprintf("%s-%d has only the replicas %d", p.Topic, p.ID, p.Replicas)
+		if !p.IsMoving() {
+			c.admin().Reassign(ledger.Partition{Topic: p.Topic, Index: p.ID}, extendReplicas(p, dataBrokers))
 		}
 	}
 	return pending

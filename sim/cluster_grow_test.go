@@ -6,6 +6,7 @@ import (
 
 	"barnabas/core/config"
 	"barnabas/sim/internal/planinfo"
+	"barnabas/sim/internal/view"
 	"barnabas/sim/plan"
 )
 
@@ -33,7 +34,7 @@ func TestABrokerThatBeginsAloneHasAListenerForUsers(t *testing.T) {
 // with.
 func TestNobodyExpectsSettingsThatABrokerBeginsWithout(t *testing.T) {
 	p := &plan.Plan{Settings: []plan.Setting{{Name: defaultReplicationFactorConfig, Value: "3"}, {Name: "num.partitions", Value: "2"}}}
-	s := &simulation{plan: p}
+	s := &simulation{State: &view.State{Plan: p}}
 	if got := s.staticConfig(defaultReplicationFactorConfig); got != "3" {
 		t.Errorf("cluster from the start: got %q, want 3", got)
 	}

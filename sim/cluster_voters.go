@@ -1,12 +1,13 @@
 package sim
 
 import (
-	"fmt"
 	"slices"
 
 	"barnabas/core/protocol"
 	"barnabas/core/raft"
 	"barnabas/core/record"
+	"barnabas/sim/internal/check"
+	"barnabas/sim/internal/view"
 )
 
 // The voter set is stored in the metadata log and can change. A voter is identified by its node ID
@@ -17,40 +18,27 @@ import (
 // committed.
 func (c *cluster) voters() (all []*broker) {
 	for _, b := range c.sim.brokers {
-		if c.isVoter(b) {
+		if c.IsVoter(b.ID) {
 			all = append(all, b)
 		}
 	}
 	return all
 }
 
-// isVoter reports whether the broker's node ID is in the voter set, regardless of its directory ID.
-func (c *cluster) isVoter(b *broker) bool {
-	if len(c.voterSet) == 0 {
-		return c.sim.plan.Votes(int(b.id))
-	}
-	return slices.ContainsFunc(c.voterSet, func(v raft.Voter) bool { return v.ID == b.id })
-}
-
 // isRecentVoter also holds for a node that has just left the voter set. Its faults may have delayed
 // the metadata that commits together with its removal.
 func (c *cluster) isRecentVoter(b *broker) bool {
-	at, wasVoter := c.lastVoterAt[b.id]
-	return c.isVoter(b) || wasVoter && c.sim.kernel.Now().Sub(at) <= failureDetectionSlack
-}
-
-// votersHaveDirectoryIDs reports whether the committed voter set includes directory IDs.
-func (c *cluster) votersHaveDirectoryIDs() bool {
-	return len(c.voterSet) > 0 && !c.voterSet[0].Directory.IsZero()
+	at, wasVoter := c.lastVoterAt[b.ID]
+	return c.IsVoter(b.ID) || wasVoter && c.sim.kernel.Now().Sub(at) <= check.FailureDetectionSlack
 }
 
 // allVotersCurrent reports whether every voter can vote with its current disk.
 func (c *cluster) allVotersCurrent() bool {
-	return !slices.ContainsFunc(c.voters(), func(b *broker) bool { return !c.isCurrentVoter(b) })
+	return !slices.ContainsFunc(c.voters(), func(b *broker) bool { return !c.isCurrentVoter(b.Broker) })
 }
 
-func (c *cluster) isCurrentVoter(b *broker) bool {
-	return !b.hasNewDisk && (!c.votersHaveDirectoryIDs() || slices.Contains(c.voterSet, raft.Voter{ID: b.id, Directory: b.directoryID}))
+func (c *cluster) isCurrentVoter(b *view.Broker) bool {
+	return !b.HasNewDisk && (!c.VotersHaveDirectoryIDs() || slices.Contains(c.VoterSet, raft.Voter{ID: b.ID, Directory: b.DirectoryID}))
 }
 
 // applyVoterRecords updates the voter set from a committed batch. Before kraft.version=1, each
@@ -61,25 +49,25 @@ func (c *cluster) applyVoterRecords(batch []byte, h *record.Header) error {
 	}
 	return record.Walk(batch[record.HeaderBytes:h.Length], h.Count, func(r *record.Record) error {
 		kind, err := protocol.ControlType(r.Key)
-		if err != nil || kind != protocol.ControlVotersRecord && (kind != protocol.ControlLeaderChangeMessage || c.votersHaveDirectoryIDs()) {
+		if err != nil || kind != protocol.ControlVotersRecord && (kind != protocol.ControlLeaderChangeMessage || c.VotersHaveDirectoryIDs()) {
 			return err
 		}
 		m, err := protocol.DecodeControl(kind, r.Value, 0)
 		if err != nil {
 			return err
 		}
-		for _, v := range c.voterSet {
+		for _, v := range c.VoterSet {
 			c.lastVoterAt[v.ID] = c.sim.kernel.Now()
 		}
-		c.voterSet = nil
+		c.VoterSet = nil
 		switch m := m.(type) {
 		case *protocol.VotersRecord:
 			for _, v := range m.Voters {
-				c.voterSet = append(c.voterSet, raft.Voter{ID: v.VoterId, Directory: v.VoterDirectoryId})
+				c.VoterSet = append(c.VoterSet, raft.Voter{ID: v.VoterId, Directory: v.VoterDirectoryId})
 			}
 		case *protocol.LeaderChangeMessage:
 			for _, v := range m.Voters {
-				c.voterSet = append(c.voterSet, raft.Voter{ID: v.VoterId})
+				c.VoterSet = append(c.VoterSet, raft.Voter{ID: v.VoterId})
 			}
 		}
 		return nil
@@ -99,30 +87,6 @@ func (c *cluster) hasUncommittedVoterChange() bool {
 			return false
 		}
 		q := b.process.Quorum()
-		return q.End() > c.image.End && q.VoterCount() != len(c.voterSet)
+		return q.End() > c.Image.End && q.VoterCount() != len(c.VoterSet)
 	})
-}
-
-// auditVoters checks that a node whose metadata log is exactly the committed one has the committed
-// voter set. Voters change one at a time, so a change that outlives its record alters their number.
-func (c *cluster) auditVoters(b *broker) {
-	if !b.up || b.process.Quorum().End() != c.image.End || b.process.Image().End != c.image.End {
-		return
-	}
-	q := b.process.Quorum()
-	if q.VoterCount() != len(c.voterSet) || q.KRaftVersion() > 0 != c.votersHaveDirectoryIDs() {
-		c.sim.reportInternalViolation("MetadataAgree", fmt.Sprintf(
-			"metadata at offset %d: broker %d has %d voters and kraft.version=%d, but the committed voters are %v",
-			c.image.End, b.id, q.VoterCount(), q.KRaftVersion(), c.voterSet))
-	}
-}
-
-// trackVoterTruncation hits a probe if the step has truncated a voter change. end is the new end of
-// the metadata log.
-func (b *broker) trackVoterTruncation(end record.Offset) {
-	had, q := b.observed.hasUncommittedVoters, b.process.Quorum()
-	b.observed.hasUncommittedVoters = q != nil && q.HasUncommittedVoters()
-	if had && !b.observed.hasUncommittedVoters && end < b.observed.metadataEnd {
-		b.sim.probe("voter-change-truncated")
-	}
 }

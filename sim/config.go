@@ -32,15 +32,6 @@ func parseBrokerConfigs(p *plan.Plan, own map[int32][]plan.Setting) (all []*conf
 	return all, nil
 }
 
-// partitionsPerTopic returns the partition count of the plan's topics.
-func partitionsPerTopic(p *plan.Plan) int32 {
-	n, err := strconv.ParseInt(p.Value("num.partitions"), 10, 32)
-	if err != nil {
-		return 1
-	}
-	return int32(n)
-}
-
 // defaultRetention returns the retention that the broker configs imply. Kafka's default of a week
 // is longer than any run.
 func defaultRetention(p *plan.Plan) ledger.Retention {
@@ -117,7 +108,7 @@ func withSASLListener(p *plan.Plan, id int, place []config.Pair) []config.Pair {
 func (b *broker) standaloneListeners() []config.Listener {
 	host := b.sim.network.HostOf(b.node)
 	all := config.PlainListener(fmt.Sprintf("%s:%d", host, simworld.BrokerPort))
-	if hasSASLListener(b.sim.plan) {
+	if hasSASLListener(b.sim.Plan) {
 		all = append(all, config.Listener{Name: planinfo.SASLListener, Address: fmt.Sprintf("%s:%d", host, saslPort), Protocol: config.SASLPlaintext})
 	}
 	return all

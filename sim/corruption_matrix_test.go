@@ -10,6 +10,7 @@ import (
 	"barnabas/core/env"
 	"barnabas/core/protocol"
 	"barnabas/sim/internal/rng"
+	"barnabas/sim/internal/view"
 	"barnabas/sim/ledger"
 	"barnabas/sim/scenario"
 )
@@ -70,7 +71,7 @@ func (p *matrixPartition) String() string {
 }
 
 func (p *matrixPartition) file() string {
-	return fmt.Sprintf("%s/%s-%d/%020d.log", dataDir, matrixTopic, p.index, 0)
+	return fmt.Sprintf("%s/%s-%d/%020d.log", view.DataDir, matrixTopic, p.index, 0)
 }
 
 func (p *matrixPartition) isCorrupt(broker int32, offset int) bool {
@@ -108,7 +109,7 @@ func (m *corruptionMatrix) play(r *scenario.Run) {
 	m.produce(r)
 	for _, id := range scenario.Shuffled(r, r.Nodes()) {
 		r.Stop(id)
-		m.sim.broker(id).diskFaults.wasCorrupted = true
+		m.sim.broker(id).WasCorrupted = true
 	}
 	for _, p := range m.partitions {
 		p.corrupt(r)
@@ -130,7 +131,7 @@ func (m *corruptionMatrix) play(r *scenario.Run) {
 		}
 	}
 	scenario.Same(r, "pending repair after reading", m.pendingRepair(r), "")
-	m.sim.copies.checkAll()
+	m.sim.checks.Copies.CheckAll()
 }
 
 // produce writes the four batches of each partition, and a fifth that keeps them out of the log's
@@ -181,14 +182,14 @@ func (p *matrixPartition) corrupt(r *scenario.Run) {
 func (m *corruptionMatrix) pendingRepair(r *scenario.Run) (pending string) {
 	for _, p := range m.partitions {
 		for _, b := range m.sim.brokers {
-			content, _ := b.peekDisk().Read(p.file()[len(dataDir)+1:])
+			content, _ := b.PeekDisk().Read(p.file()[len(view.DataDir)+1:])
 			for offset, batch := range p.batches {
 				switch {
 				case bytes.HasPrefix(content, batch):
-				case !p.isCorrupt(b.id, offset):
-					r.Wrong("%v: broker %d has destroyed its intact copy of offset %d", p, b.id, offset)
+				case !p.isCorrupt(b.ID, offset):
+					r.Wrong("%v: broker %d has destroyed its intact copy of offset %d", p, b.ID, offset)
 				case p.hasCopy(offset) && pending == "":
-					pending = fmt.Sprintf("%v: broker %d has not repaired offset %d", p, b.id, offset)
+					pending = fmt.Sprintf("%v: broker %d has not repaired offset %d", p, b.ID, offset)
 				}
 				content = content[min(len(batch), len(content)):]
 			}

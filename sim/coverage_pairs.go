@@ -5,7 +5,9 @@ import (
 	"time"
 
 	"barnabas/core/env"
+	"barnabas/core/metadata"
 	"barnabas/core/task"
+	"barnabas/sim/internal/check"
 )
 
 // A feature and a fault that never overlap are not tested together, however often each occurs. A
@@ -161,27 +163,31 @@ func (m *pairCoverage) coveredPairs() (all []Meeting) {
 // failoverDuration is how long brokers count as failing over after a leader change.
 const failoverDuration = 100 * time.Millisecond
 
-// trackPartitionCoverage records the features and faults that a partition change implies.
-func (c *cluster) trackPartitionCoverage(now, was assignment) {
+// trackPartitionCoverage records the features and faults that a partition change implies. was
+// is nil for a new partition.
+func (c *cluster) trackPartitionCoverage(now *metadata.Partition, was *check.Assignment) {
+	if was == nil {
+		return
+	}
 	s := c.sim
 	tell := func(id int32, feature int) {
 		if b := s.broker(id); b != nil {
 			b.markFeatureActive(feature)
 		}
 	}
-	if now.target != nil {
-		for _, id := range now.replicas {
+	if now.IsMoving() {
+		for _, id := range now.Replicas {
 			tell(id, featureReassignment)
 		}
-		if was.target != nil && !slices.Equal(now.target, was.target) {
+		if was.Target != nil && !slices.Equal(now.Target(), was.Target) {
 			s.probe("moved-while-moving")
 		}
 	}
-	if len(now.isr) == 1 && len(now.replicas) > 1 {
-		tell(now.leader, featureSoleISR)
+	if len(now.ISR) == 1 && len(now.Replicas) > 1 {
+		tell(now.Leader, featureSoleISR)
 	}
-	if now.leader != was.leader {
-		for _, id := range []int32{now.leader, was.leader} {
+	if now.Leader != was.Leader {
+		for _, id := range []int32{now.Leader, was.Leader} {
 			if b := s.broker(id); b != nil {
 				b.markFaultActive(pairFailover, s.kernel.Now().Add(failoverDuration))
 			}

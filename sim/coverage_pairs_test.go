@@ -13,7 +13,7 @@ import (
 func TestAFeatureMeetsAFaultAtTheSameTimeOnTheSameBroker(t *testing.T) {
 	simulated := simworld.New(rng.ForSeed(1))
 	s := &simulation{world: simulated, kernel: simulated.Kernel, pairCoverage: newPairCoverage()}
-	one, other := &broker{sim: s, id: 1}, &broker{sim: s, id: 2}
+	one, other := &broker{sim: s}, &broker{sim: s}
 	held, read := int(s.pairCoverage.featureOfProbe[env.ProbeProduceHeld]), int(s.pairCoverage.featureOfProbe[env.ProbeGroupsLoaded])
 	wait := func(d time.Duration) {
 		until := s.kernel.Now().Add(d)

@@ -14,7 +14,8 @@
 // quorum, or several brokers that elect a controller.
 //
 // Violations come from three sources:
-//   - the internal state of the brokers;
+//   - the internal state of the brokers, which package internal/check reads through
+//     package internal/view;
 //   - the ledger, which records everything that was sent, acknowledged and read, and reads the
 //     disks with its own parser;
 //   - the history of client operations, which package linearizability checks. It is sufficient on
@@ -28,7 +29,7 @@
 //	cluster*    committed metadata and voters of a cluster with several brokers
 //	workload*   starting the clients of a plan
 //	fault*      fault injection, and the budget that keeps faults within what brokers must tolerate
-//	check_*     invariant checks
+//	phase_*     the checks that drive the run once the plan's faults have ended
 //	scenario*   running scenarios (package scenario)
 //	extension*  a program's own scenarios, workloads, invariants and variants
 //	coverage_*  which states, requests and feature-fault pairs a run reached

@@ -45,7 +45,7 @@ func (c *Client) Now() time.Duration { return c.sim.elapsed() }
 func (c *Client) Sleep(d time.Duration) { c.task.Sleep(c.process.Now().Add(d)) }
 
 // Running reports whether the plan's virtual time, during which faults occur, has not yet ended.
-func (c *Client) Running() bool { return c.Now() < c.sim.plan.Virtual }
+func (c *Client) Running() bool { return c.Now() < c.sim.Plan.Virtual }
 
 // AwaitRecovery waits until all faults have ended and all replicas are in sync. A request can still
 // fail after that, for example on a connection that a fault has broken.
@@ -57,7 +57,7 @@ func (c *Client) AwaitRecovery() {
 
 // MayHaveLostData reports whether a fault has occurred that acknowledged records need not survive:
 // damage to a single broker's disk, or a power loss of all brokers under durability=replicated.
-func (c *Client) MayHaveLostData() bool { return c.sim.hasCorruption() || c.sim.lastBlackout != 0 }
+func (c *Client) MayHaveLostData() bool { return c.sim.HasCorruption() || c.sim.LastBlackout != 0 }
 
 // Logf adds a line to the event log and the failure page.
 func (c *Client) Logf(format string, arguments ...any) {
@@ -65,14 +65,7 @@ func (c *Client) Logf(format string, arguments ...any) {
 }
 
 // Brokers returns the IDs of the nodes that serve clients.
-func (c *Client) Brokers() (ids []int32) {
-	for _, b := range c.sim.brokers {
-		if c.sim.plan.Keeps(int(b.id)) {
-			ids = append(ids, b.id)
-		}
-	}
-	return ids
-}
+func (c *Client) Brokers() []int32 { return c.sim.DataBrokerIDs() }
 
 // Send sends any request to one of Brokers, and returns the response without examining it.
 func (c *Client) Send(broker int32, request protocol.Message, version int16) (protocol.Message, error) {
@@ -82,7 +75,7 @@ func (c *Client) Send(broker int32, request protocol.Message, version int16) (pr
 	if c.peers[broker] == nil {
 		e := c.process.Env()
 		e.Network = copyingNetwork{e.Network}
-		c.peers[broker] = wire.NewPeer(e, c.sim.addressOf(c.sim.broker(broker)), c.name, client.MaxFrameBytes)
+		c.peers[broker] = wire.NewPeer(e, c.sim.Broker(broker).Address, c.name, client.MaxFrameBytes)
 	}
 	reply, err := c.peers[broker].Send(request, version, client.RequestTimeout).Wait(c.task)
 	if c.sim.result.Operations++; err != nil {
@@ -95,7 +88,7 @@ func (c *Client) Send(broker int32, request protocol.Message, version int16) (pr
 // CreateTopic creates a topic that keeps all its records, and retries until it exists. It has the
 // run's default replication factor.
 func (c *Client) CreateTopic(name string, partitions int32) {
-	if slices.Contains(c.sim.plan.Topics, name) {
+	if slices.Contains(c.sim.Plan.Topics, name) {
 		panic(fmt.Sprintf("CreateTopic: %q is a topic of the built-in clients", name))
 	}
 	topic := protocol.NewCreatableTopic()
@@ -176,7 +169,7 @@ func (c *Client) sendToLeader(topic string, index int32, request protocol.Messag
 	}
 	p := ledger.Partition{Topic: topic, Index: index}
 	address, _ := c.process.Leader(c.task, p)
-	response, err := c.Send(c.sim.brokerAt(address).id, request, version)
+	response, err := c.Send(c.sim.BrokerAt(address).ID, request, version)
 	if err == nil && scenario.Code(response) != protocol.ErrNone {
 		err = scenario.Code(response)
 		c.process.BackOff(c.task)

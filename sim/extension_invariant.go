@@ -1,12 +1,13 @@
 package sim
 
 import (
+	"cmp"
 	"slices"
 	"time"
 
 	"barnabas/core/metadata"
-	"barnabas/core/protocol"
 	"barnabas/linearizability"
+	"barnabas/sim/internal/view"
 )
 
 // Invariant is a safety property of a program's own. An error from one of its functions is a
@@ -50,16 +51,13 @@ type ReplicaState struct {
 	HighWatermark int64
 }
 
-func (s *simulation) replicaStateOf(id int32, key logKey) ReplicaState {
+func (s *simulation) replicaStateOf(id int32, key view.LogKey) ReplicaState {
 	state := ReplicaState{Broker: id, LeaderEpoch: -1, LastEpoch: -1, LogStart: -1, LogEnd: -1, DurableEnd: -1, HighWatermark: -1}
 	b := s.broker(id)
-	if b == nil || b.process == nil || b.process.Replicas() == nil {
+	if b == nil || b.Replica(key) == nil {
 		return state
 	}
-	p := b.process.Replicas().Find(key.topic, key.partition)
-	if p == nil {
-		return state
-	}
+	p := b.Replica(key)
 	_, epoch := p.Leader()
 	state.Open, state.IsLeader, state.LeaderEpoch, state.HighWatermark = true, p.IsLeader(), int32(epoch), int64(p.HighWatermark())
 	state.LogStart, state.LogEnd, state.DurableEnd = int64(p.Log.Start()), int64(p.Log.End()), int64(p.Log.DurableEnd())
@@ -75,36 +73,25 @@ func (o *Options) hasStepInvariants() bool {
 }
 
 // checkOwnInvariantsOfReplica calls the Step functions after a replica on the broker has changed.
-func (b *broker) checkOwnInvariantsOfReplica(key logKey) {
+func (b *broker) checkOwnInvariantsOfReplica(key view.LogKey) {
 	s := b.sim
 	if s.partitionStates == nil {
 		return
 	}
-	image := s.committedImage()
-	if image == nil {
-		image = b.process.Image()
-	}
-	if p := image.Partition(key.topic, key.partition); p != nil {
+	if p := cmp.Or(s.Image, b.process.Image()).Partition(key.Topic, key.Partition); p != nil {
 		s.checkOwnInvariants(p)
 	}
 }
 
-// checkOwnInvariantsOfTopics calls the Step functions after the topics' metadata has changed.
-func (c *cluster) checkOwnInvariantsOfTopics(topics []protocol.UUID) {
-	for _, id := range topics {
-		if t := c.image.Topic(id); t != nil && c.sim.partitionStates != nil {
-			for _, p := range t.Partitions.All {
-				c.sim.checkOwnInvariants(p)
-			}
-		}
-	}
-}
-
+// checkOwnInvariants calls the Step functions, if there are any, after the partition has changed.
 func (s *simulation) checkOwnInvariants(p *metadata.Partition) {
-	key := logKey{p.TopicID, p.ID}
+	if s.partitionStates == nil {
+		return
+	}
+	key := view.KeyOf(p)
 	after := PartitionState{
 		Time: s.elapsed(), Topic: p.Topic, Partition: p.ID, Leader: p.Leader, LeaderEpoch: p.LeaderEpoch,
-		ISR: slices.Clone(p.ISR), ELR: slices.Clone(p.ELR), Committed: int64(s.committed[key].end),
+		ISR: slices.Clone(p.ISR), ELR: slices.Clone(p.ELR), Committed: int64(s.checks.Replicas.Committed(key)),
 	}
 	for _, id := range p.Replicas {
 		after.Replicas = append(after.Replicas, s.replicaStateOf(id, key))

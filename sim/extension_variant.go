@@ -10,6 +10,7 @@ import (
 	"barnabas/core/metadata"
 	"barnabas/core/record"
 	"barnabas/core/replica"
+	"barnabas/sim/internal/view"
 )
 
 // Variant changes the replication protocol (docs/REPLICATION.md) for one run. Each function must be
@@ -114,13 +115,13 @@ func (e *Extensions) AllVariants() []Variant {
 // isExemptByVariant reports whether the run has a variant, and the invariant assumes that it has
 // none.
 func (s *simulation) isExemptByVariant(invariant string) bool {
-	return s.plan.Variant != "" && slices.Contains(StandardProtocolInvariants(), invariant)
+	return s.Plan.Variant != "" && slices.Contains(StandardProtocolInvariants(), invariant)
 }
 
 // applyVariant sets the plan's variant in the options of a broker process.
 func (b *broker) applyVariant(o *core.Options) {
 	e := &b.sim.options.Extensions
-	at := slices.IndexFunc(e.Variants, func(v Variant) bool { return v.Name == b.sim.plan.Variant })
+	at := slices.IndexFunc(e.Variants, func(v Variant) bool { return v.Name == b.sim.Plan.Variant })
 	if at < 0 {
 		return
 	}
@@ -151,7 +152,7 @@ func (v variantAdapter) elect(e controller.Election) int32 {
 	s, id, p := v.b.sim, extensionFunc{"variant", v.Name, "Elect"}, e.Partition
 	election := Election{Topic: p.Topic, Partition: p.ID, Previous: p.Leader, Standard: e.Standard}
 	for _, broker := range e.Active {
-		state := s.replicaStateOf(broker, logKey{p.TopicID, p.ID})
+		state := s.replicaStateOf(broker, view.KeyOf(p))
 		election.Candidates = append(election.Candidates, Candidate{state, slices.Contains(e.Eligible, broker)})
 	}
 	leader := callExtension(s, id, v.Elect, election, e.Standard)
@@ -173,7 +174,7 @@ func (v variantAdapter) inSync(p *replica.Partition, follower int32, standard bo
 	_, _, minISR := p.ReplicaCounts()
 	return callExtension(v.b.sim, extensionFunc{"variant", v.Name, "InSync"}, v.InSync, Follower{
 		Topic: p.Topic, Partition: p.ID, Broker: follower, ISR: slices.Clone(p.ISR()), MinISR: minISR,
-		Lag: p.FollowerLag(follower), MaxLag: v.b.runningConfig.Duration("replica.lag.time.max.ms"),
+		Lag: p.FollowerLag(follower), MaxLag: v.b.RunningConfig.Duration("replica.lag.time.max.ms"),
 		DurableEnd: int64(end), LeaderEnd: int64(p.Log.End()), HighWatermark: int64(p.HighWatermark()), Standard: standard,
 	}, standard)
 }
@@ -181,14 +182,14 @@ func (v variantAdapter) inSync(p *replica.Partition, follower int32, standard bo
 func (v variantAdapter) commit(p *replica.Partition, standard record.Offset) record.Offset {
 	s, id := v.b.sim, extensionFunc{"variant", v.Name, "Commit"}
 	c := Commit{
-		Topic: p.Topic, Partition: p.ID, Leader: v.b.id, ISR: slices.Concat(p.ISR(), p.PendingISR()),
+		Topic: p.Topic, Partition: p.ID, Leader: v.b.ID, ISR: slices.Concat(p.ISR(), p.PendingISR()),
 		HighWatermark: int64(p.HighWatermark()), Standard: int64(standard),
 	}
 	_, _, c.MinISR = p.ReplicaCounts()
 	var ends []int64
 	for _, member := range c.ISR {
 		end := p.Log.DurableEnd()
-		if _, fetched := p.FollowerOffsets(member); member != v.b.id {
+		if _, fetched := p.FollowerOffsets(member); member != v.b.ID {
 			end = min(end, fetched)
 		}
 		ends = append(ends, int64(end))

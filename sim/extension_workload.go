@@ -25,7 +25,7 @@ type Workload struct {
 // startOwnWorkloads starts a client for each workload line of the plan.
 func (s *simulation) startOwnWorkloads() {
 	e := &s.options.Extensions
-	for _, planned := range s.plan.Workloads {
+	for _, planned := range s.Plan.Workloads {
 		at := slices.Index(e.workloadNames(), planned.Name)
 		w, process := e.Workloads[at], s.startClient(s.clientOptions(firstWorkloadID+planned.Seed, 18))
 		node := s.clientNodes[len(s.clientNodes)-1]

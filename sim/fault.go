@@ -16,11 +16,11 @@ const (
 
 // scheduleFaults schedules the plan's faults. Those that are due after healing are skipped.
 func (s *simulation) scheduleFaults() {
-	for i := range s.plan.Faults {
-		f := &s.plan.Faults[i]
+	for i := range s.Plan.Faults {
+		f := &s.Plan.Faults[i]
 		s.kernel.At(instant(f.At), func() {
 			switch {
-			case s.healed:
+			case s.Healed:
 			case f.When != "":
 				s.awaitState(f)
 			default:
@@ -29,7 +29,7 @@ func (s *simulation) scheduleFaults() {
 		})
 	}
 	for _, b := range s.brokers {
-		if s.plan.Has(plan.Rollback, b.id) || s.plan.Has(plan.Restore, b.id) {
+		if s.Plan.Has(plan.Rollback, b.ID) || s.Plan.Has(plan.Restore, b.ID) {
 			s.scheduleDiskSnapshots(b)
 		}
 	}
@@ -48,7 +48,7 @@ func (s *simulation) injectFault(f *plan.Fault) {
 	}
 	b := s.broker(f.Broker)
 	until := s.kernel.Now().Add(f.For)
-	if s.cluster != nil && (mayGetBrokerFenced(f.Kind) && !s.cluster.mayDisrupt() || s.cluster.rewound != nil) { // see fault_restore.go
+	if s.cluster != nil && (mayGetBrokerFenced(f.Kind) && !s.cluster.mayDisrupt() || s.Rewound != nil) { // see fault_restore.go
 		s.veto(f.Kind)
 		return
 	}
@@ -161,14 +161,14 @@ func (s *simulation) veto(kind plan.Kind) {
 // heal ends all faults: it restarts brokers that are down and makes the network reliable.
 func (s *simulation) heal() {
 	if s.cluster != nil {
-		s.cluster.keptDown, s.cluster.inOutage = nil, false
+		s.cluster.keptDown, s.InOutage = nil, false
 	}
 	s.healExcept(nil)
 }
 
 // healExcept is heal, except that it leaves the process and disk of out alone. out may be nil.
 func (s *simulation) healExcept(out *broker) {
-	s.healed, s.healedAt = true, s.kernel.Now()
+	s.Healed, s.HealedAt = true, s.kernel.Now()
 	if s.shouldStop() {
 		return
 	}
@@ -179,7 +179,7 @@ func (s *simulation) healExcept(out *broker) {
 	for _, partition := range s.partitions {
 		partition.heal()
 	}
-	s.network.SetFaults(simnet.Faults{HalfOpenMax: s.plan.Network.HalfOpenMax})
+	s.network.SetFaults(simnet.Faults{HalfOpenMax: s.Plan.Network.HalfOpenMax})
 	s.world.Store.EndFaults()
 	s.healZombies()
 	for _, b := range s.brokers {
@@ -187,7 +187,7 @@ func (s *simulation) healExcept(out *broker) {
 		if b == out {
 			continue
 		}
-		s.causes.End(excuse.Disruption, b.place())
+		s.causes.End(excuse.Disruption, b.Place())
 		b.healDisk()
 		b.clockShift = 0
 		if !b.node.Alive() {
@@ -198,8 +198,5 @@ func (s *simulation) healExcept(out *broker) {
 		}
 	}
 }
-
-// faultsEnded reports whether the plan's faults and the outage are over.
-func (s *simulation) faultsEnded() bool { return s.healed && (s.cluster == nil || !s.cluster.inOutage) }
 
 func (s *simulation) countFault(kind string) { s.faultCounts[kind]++ }

@@ -52,7 +52,7 @@ func (c *cluster) readdress(b *broker, f *plan.Fault) {
 
 // clusterListeners returns the listeners of the next process of a broker in a cluster.
 func (b *broker) clusterListeners() []config.Listener {
-	all := b.config.Listeners()
+	all := b.Config.Listeners()
 	port := strings.NewReplacer(fmt.Sprint(":", internalPort), fmt.Sprint(":", internalPort+b.addressChanges))
 	for i := range all {
 		all[i].Address, all[i].Advertised = port.Replace(all[i].Address), port.Replace(all[i].Advertised)

@@ -7,10 +7,7 @@ import (
 	"time"
 
 	"barnabas/core/env"
-	"barnabas/core/protocol"
-	"barnabas/core/record"
 	"barnabas/core/task"
-	"barnabas/sim/client"
 	"barnabas/sim/internal/planinfo"
 	"barnabas/sim/ledger"
 	"barnabas/sim/plan"
@@ -28,7 +25,7 @@ func (s *simulation) injectBlackout(f *plan.Fault) {
 		for _, b := range s.brokers {
 			if b.node.Alive() { // the others have a restart scheduled
 				s.countFault("P2")
-				s.restartAfter(b, time.Duration(s.faultRandom(uint64(f.Down)+1, f, uint64(b.id))))
+				s.restartAfter(b, time.Duration(s.faultRandom(uint64(f.Down)+1, f, uint64(b.ID))))
 			}
 		}
 		s.blackOut()
@@ -38,11 +35,11 @@ func (s *simulation) injectBlackout(f *plan.Fault) {
 // mayBlackOut reports whether the synced records would survive a blackout, and the workloads can
 // tolerate the loss of the others.
 func (s *simulation) mayBlackOut() bool {
-	if s.plan.Value("durability") == "replicated" && !planinfo.ToleratesLostRecords(s.plan) {
+	if s.Plan.Value("durability") == "replicated" && !planinfo.ToleratesLostRecords(s.Plan) {
 		return false
 	}
 	return s.cluster == nil || s.cluster.mayDisrupt() && !slices.ContainsFunc(s.brokers, func(b *broker) bool {
-		return b.lostAckedData || b.hasFalseSyncs() || b.diskFaults.corrupted && !b.isRepaired() ||
+		return b.LostAckedData || b.hasFalseSyncs() || b.Corrupted && !isRepaired(b.Broker) ||
 			b.isKeeper() && !b.survivesPowerLoss()
 	})
 }
@@ -50,62 +47,17 @@ func (s *simulation) mayBlackOut() bool {
 // blackOut cuts the power of all machines.
 func (s *simulation) blackOut() {
 	s.trace(func() string { return "all machines lose power" })
-	if s.plan.Value("durability") == "replicated" {
-		s.forgetUnsynced()
+	if s.Plan.Value("durability") == "replicated" {
+		s.LastBlackout = s.kernel.Now()
+		s.checks.ForgetUnsynced(s.forgetFrom)
 	}
 	for _, b := range slices.Concat(s.brokers, s.zombies) {
 		if b.node.Alive() {
 			b.crash(true)
-			b.lostAckedData, b.lostAckedDataInEpoch = false, 0
+			b.LostAckedData, b.LostAckedDataInEpoch = false, 0
 		} else {
 			b.disk.PowerLost()
 		}
-	}
-}
-
-// forgetUnsynced lowers what the checkers require of each partition to its synced records.
-func (s *simulation) forgetUnsynced() {
-	s.lastBlackout = s.kernel.Now()
-	synced := make([]map[logKey]record.Offset, len(s.brokers))
-	keys, alwaysSynced := make(map[string]logKey), map[logKey]bool{metadataKey: true}
-	for i, b := range s.brokers {
-		held, err := b.durableReader.Read(b.diskImage(true))
-		b.checkLogStructure(err)
-		written := b.readDisk()
-		synced[i] = make(map[logKey]record.Offset)
-		for number, log := range held.Logs {
-			key := logKey{log.Topic, log.Partition}
-			synced[i][key], keys[log.Name] = record.Offset(held.SyncedEnd(number, written)), key
-			alwaysSynced[key] = alwaysSynced[key] || isTransactionalLog(log.Name)
-		}
-		if s.cluster == nil { // a follower may learn of a deletion later
-			s.ledger.CheckDeletionsSynced(held)
-		}
-	}
-	for key, committed := range s.committed {
-		if end := s.syncedEnd(key, synced); end < committed.end && !alwaysSynced[key] {
-			s.committed[key] = commitPoint{end: end, writtenInEpoch: -1, committedInEpoch: committed.committedInEpoch}
-			s.copies.forgetFrom(key, end)
-		}
-	}
-	for i, b := range s.brokers {
-		for key, end := range b.observed.durableEnds {
-			if !alwaysSynced[key] {
-				b.observed.durableEnds[key] = min(end, synced[i][key])
-			}
-		}
-	}
-	for _, p := range s.ledger.Partitions() {
-		key := keys[p.String()]
-		if id, ok := s.ledger.TopicID(p); ok { // several incarnations may have that name
-			key = logKey{id, p.Index}
-		}
-		end := int64(s.committed[key].end)
-		if known := s.ledger.End(p); end < known {
-			s.probe("unsynced-records-at-blackout")
-			s.trace(func() string { return fmt.Sprintf("%s may lose its unsynced offsets %d to %d", p, end, known-1) })
-		}
-		s.forgetFrom(p, end)
 	}
 }
 
@@ -113,65 +65,47 @@ func (s *simulation) forgetUnsynced() {
 func (s *simulation) forgetFrom(p ledger.Partition, offset int64) {
 	s.ledger.ForgetFrom(p, offset)
 	s.witness.ForgetFrom(p, offset)
-	for _, c := range s.clients {
+	for _, c := range s.Clients {
 		c.RewindConsumers(p, offset)
 	}
 }
 
-// isTransactionalLog reports whether the log has only batches that are synced before they are
-// acknowledged (rule S24).
-func isTransactionalLog(name string) bool {
-	topic := name[:strings.LastIndexByte(name, '-')]
-	return topic == protocol.TransactionState.String() || topic == client.PaymentsTopic || topic == client.TotalsTopic
-}
-
-// syncedEnd returns the offset up to which every replica that may be elected has synced the
-// partition. That includes replicas that have caught up, because a pending change may add them to
-// the ISR. synced has the synced end offsets of each broker.
-func (s *simulation) syncedEnd(key logKey, synced []map[logKey]record.Offset) record.Offset {
-	if s.cluster == nil {
-		return synced[0][key]
-	}
-	committed, p := s.committed[key].end, s.cluster.partition(key)
-	if p == nil {
-		return 0 // the topic was deleted
-	}
-	end := committed
-	for _, id := range p.Replicas {
-		if b := s.broker(id); !b.hasNewDisk && (p.IsInISROrELR(id) || b.observed.durableEnds[key] >= committed) {
-			end = min(end, synced[id-1][key])
-		}
-	}
-	return end
-}
-
-// blackoutNetwork wraps a client's network. A blackout drops the responses in flight and fails the
-// dials in progress, so that no request or response from before it refers to forgotten records.
-type blackoutNetwork struct {
+// clientNetwork wraps a client's network, to check how its connections end. A blackout drops the
+// responses in flight and fails the dials in progress, so that no request or response from before it
+// refers to forgotten records.
+type clientNetwork struct {
 	env.Network
 	sim *simulation
 }
 
-// Dial implements env.Network.
-func (n blackoutNetwork) Dial(address string, options env.ConnOptions, handler env.ConnHandler) *task.Pending[env.Conn] {
-	c := &blackoutConn{ConnHandler: handler, sim: n.sim, lastBlackout: n.sim.lastBlackout}
+// Dial implements env.Network. The SASL listener is not checked: its users are legitimately rejected
+// and deleted, and their workload checks that.
+func (n clientNetwork) Dial(address string, options env.ConnOptions, handler env.ConnHandler) *task.Pending[env.Conn] {
+	var checkDial func(error)
+	if !strings.HasSuffix(address, fmt.Sprint(":", saslPort)) {
+		handler, checkDial = n.sim.checks.Connections.Watch(address, handler)
+	}
+	c := &blackoutConn{ConnHandler: handler, sim: n.sim, lastBlackout: n.sim.LastBlackout}
 	pending := n.Network.Dial(address, options, c)
 	pending.Then(func(conn env.Conn, err error) {
 		if err == nil && c.precedesBlackout() {
 			conn.Close()
 		}
+		if checkDial != nil {
+			checkDial(err)
+		}
 	})
 	return pending
 }
 
-// blackoutConn is one connection of a blackoutNetwork.
+// blackoutConn is one connection of a clientNetwork.
 type blackoutConn struct {
 	env.ConnHandler
 	sim          *simulation
 	lastBlackout task.Instant // as of the dial
 }
 
-func (c *blackoutConn) precedesBlackout() bool { return c.lastBlackout != c.sim.lastBlackout }
+func (c *blackoutConn) precedesBlackout() bool { return c.lastBlackout != c.sim.LastBlackout }
 
 // OnFrame implements env.ConnHandler.
 func (c *blackoutConn) OnFrame(f *env.Frame) {

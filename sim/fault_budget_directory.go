@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"barnabas/core/metadata"
-	"barnabas/core/record"
+	"barnabas/sim/internal/view"
 	"barnabas/sim/plan"
 )
 
@@ -21,14 +21,6 @@ import (
 // the time in which a broker notices that meta.properties is gone.
 const maxUptimeAfterDamage = 12 * time.Second
 
-// directoryDamage is damage that may affect any log of a rewound broker.
-type directoryDamage struct {
-	starts      uint64 // broker.starts at the time
-	metadataEnd record.Offset
-	mayRefuse   bool // the node cannot start without the file
-	isReplaced  bool // the operator has given it an empty directory
-}
-
 // mayLoseDirectory reports whether the cluster can do without the node's records and votes.
 func (c *cluster) mayLoseDirectory(b *broker) bool {
 	return b.formatted && c.isUndisturbedExcept(b) && c.mayDisrupt() && c.hasOtherISRMembers(b) &&
@@ -38,33 +30,29 @@ func (c *cluster) mayLoseDirectory(b *broker) bool {
 // mayBeLeftAlone reports whether canceling a reassignment would make the broker a partition's only
 // ISR member.
 func (c *cluster) mayBeLeftAlone(b *broker) bool {
-	return c.anyPartition(func(p *metadata.Partition) bool {
-		return slices.Equal(metadata.Except(p.ISR, p.Adding), []int32{b.id})
+	return c.AnyPartition(func(p *metadata.Partition) bool {
+		return slices.Equal(metadata.Except(p.ISR, p.Adding), []int32{b.ID})
 	})
 }
 
 // recordDirectoryDamage records damage that mayLoseDirectory has allowed.
 func (c *cluster) recordDirectoryDamage(b *broker, mayRefuse bool) {
-	c.rewound = &rewoundBroker{b, c.registeredEpoch(b), &directoryDamage{starts: b.starts, metadataEnd: c.image.End, mayRefuse: mayRefuse}}
-	b.lostAckedData, b.diskFaults.corrupted = true, true
-	b.forgetDurableEnds()
-}
-
-// hasDamagedDirectory reports whether the node has not recovered from a directoryDamage yet.
-func (b *broker) hasDamagedDirectory() bool {
-	c := b.sim.cluster
-	return c != nil && c.isRewound(b) && c.rewound.damage != nil
+	c.Rewound = &view.Rewound{
+		Broker: b.Broker, Epoch: c.RegisteredEpoch(b.ID), Damage: &view.DirectoryDamage{Starts: b.Starts, MetadataEnd: c.Image.End, MayRefuse: mayRefuse},
+	}
+	b.LostAckedData, b.Corrupted = true, true
+	b.sim.checks.Replicas.ForgetDurableEnds(b.Broker)
 }
 
 // restartSoon stops or kills a process whose directory was damaged, because only a start reads most
 // of the files.
 func (c *cluster) restartSoon(b *broker, f *plan.Fault) {
-	s, starts := c.sim, b.starts
+	s, starts := c.sim, b.Starts
 	uptime := maxUptimeAfterDamage >> s.faultRandom(12, f, damageAttempts<<8)
 	s.kernel.At(s.kernel.Now().Add(uptime), func() {
 		switch {
-		case b.starts != starts || !b.node.Alive() || b.stopping:
-		case b.up && !s.healed && s.faultRandom(2, f, damageAttempts<<8|1) == 0:
+		case b.Starts != starts || !b.node.Alive() || b.Stopping:
+		case b.Up && !s.Healed && s.faultRandom(2, f, damageAttempts<<8|1) == 0:
 			s.shutDown(b, &plan.Fault{ID: f.ID})
 		default:
 			s.countFault("P1")
@@ -76,15 +64,8 @@ func (c *cluster) restartSoon(b *broker, f *plan.Fault) {
 
 // followAdvice acts as the operator of a node that refuses to start in a damaged directory.
 func (c *cluster) followAdvice(b *broker, refusal error) {
-	switch d := c.rewound.damage; {
-	case !d.mayRefuse || d.isReplaced:
-		c.sim.reportViolation("RefusedRecoverable", fmt.Sprintf("broker %d does not start, although it can do without the damaged file: %v", b.id, refusal))
-	case !strings.Contains(refusal.Error(), "empty directory"):
-		c.sim.reportViolation("RefusalNamesPlace", fmt.Sprintf("broker %d does not start, and does not say what to do: %v", b.id, refusal))
-	default:
-		b.checkErrorNamesLocation(refusal)
-	}
-	c.rewound.damage.isReplaced = true
+	c.sim.checks.Corruption.CheckRefusal(b.Broker, refusal)
+	c.Rewound.Damage.IsReplaced = true
 	c.recordInSyncDiskLoss(b)
 	c.replaceFailedDisk(b)
 }
@@ -92,12 +73,12 @@ func (c *cluster) followAdvice(b *broker, refusal error) {
 // followLoggedAdvice acts as the operator of a node that keeps waiting, because the others reject the
 // cluster ID in its damaged meta.properties.
 func (b *broker) followLoggedAdvice(line string) {
-	if !b.hasDamagedDirectory() || b.up || !strings.Contains(line, "belongs to another cluster") {
+	if !b.sim.HasDamagedDirectory(b.Broker) || b.Up || !strings.Contains(line, "belongs to another cluster") {
 		return
 	}
-	s, starts := b.sim, b.starts
+	s, starts := b.sim, b.Starts
 	s.kernel.At(s.kernel.Now(), func() {
-		if b.starts == starts && b.node.Alive() {
+		if b.Starts == starts && b.node.Alive() {
 			b.crash(false)
 			s.cluster.followAdvice(b, errors.New(line))
 			s.restartAfter(b, 0)
@@ -106,20 +87,21 @@ func (b *broker) followLoggedAdvice(line string) {
 }
 
 // clearDirectoryDamage subjects the rewound broker to all checks again if it has restarted and is
-// whole, and reports whether it has no directoryDamage now.
+// whole, and reports whether it has no damaged directory now.
 func (c *cluster) clearDirectoryDamage() bool {
-	b, d := c.rewound.broker, c.rewound.damage
+	b, d := c.Rewound.Broker, c.Rewound.Damage
 	if d == nil {
 		return true
 	}
-	if b.starts == d.starts || !b.isRepaired() || b.durableMetadataEnd() < d.metadataEnd || c.isVoter(b) && !c.isCurrentVoter(b) {
+	if b.Starts == d.Starts || !isRepaired(b) || c.sim.checks.Replicas.DurableEnd(b, view.MetadataKey) < d.MetadataEnd ||
+		c.IsVoter(b.ID) && !c.isCurrentVoter(b) {
 		return false
 	}
-	if b.diskFaults.clearCorruption(); d.isReplaced {
+	if clearCorruption(b); d.IsReplaced {
 		c.sim.probe("damaged-directory-replaced")
 	} else {
 		c.sim.probe("damaged-directory-recovered")
 	}
-	c.sim.trace(func() string { return fmt.Sprintf("broker %d is whole again", b.id) })
+	c.sim.trace(func() string { return fmt.Sprintf("broker %d is whole again", b.ID) })
 	return true
 }

@@ -15,7 +15,7 @@ import (
 // mayDisrupt reports whether faults may disrupt brokers now. They may not while an ISR includes a
 // replica that has lost its disk or records, and the controller could shrink the ISR to it.
 func (c *cluster) mayDisrupt() bool {
-	return !slices.ContainsFunc(c.sim.brokers, c.hasUndetectedDiskLoss) &&
+	return !slices.ContainsFunc(c.Brokers, c.HasUndetectedDiskLoss) &&
 		!slices.ContainsFunc(c.sim.brokers, c.sharesISRWithDataLoss)
 }
 
@@ -31,23 +31,21 @@ func mayGetBrokerFenced(kind plan.Kind) bool {
 
 // isFullyReplicated reports whether other healthy brokers have all of the broker's committed data.
 func (c *cluster) isFullyReplicated(b *broker) bool {
-	if registered, ok := c.image.Brokers.Get(b.id); !ok || registered.Epoch == 0 || c.hasUndetectedDiskLoss(b) {
+	if c.RegisteredEpoch(b.ID) == 0 || c.HasUndetectedDiskLoss(b.Broker) {
 		return false
 	}
 	if c.sim.hasPartition() {
 		return false
 	}
-	if c.isVoter(b) && (!c.votersHaveDirectoryIDs() || !c.allVotersCurrent()) {
+	if c.IsVoter(b.ID) && (!c.VotersHaveDirectoryIDs() || !c.allVotersCurrent()) {
 		return false
 	}
-	for _, t := range c.image.Topics.All {
-		for _, p := range t.Partitions.All {
-			if slices.Contains(p.ELR, b.id) && !c.hasIntactPeer(b, p) || p.IsInISR(b.id) && !slices.ContainsFunc(p.ISR, func(id int32) bool {
-				other := c.sim.broker(id)
-				return other != b && other.up && !other.disk.HasArmedFault() && !other.stopping && other.pausedUntil <= c.sim.kernel.Now() && !other.lostAckedData && !other.diskFaults.corrupted && !other.diskFaults.lostSyncedData && !c.hasUndetectedDiskLoss(other)
-			}) {
-				return false
-			}
+	for p := range c.Partitions {
+		if slices.Contains(p.ELR, b.ID) && !c.hasIntactPeer(b, p) || p.IsInISR(b.ID) && !slices.ContainsFunc(p.ISR, func(id int32) bool {
+			other := c.sim.broker(id)
+			return other != b && other.Up && !other.disk.HasArmedFault() && !other.Stopping && other.pausedUntil <= c.sim.kernel.Now() && other.HasAllData() && !c.HasUndetectedDiskLoss(other.Broker)
+		}) {
+			return false
 		}
 	}
 	return true
@@ -57,31 +55,23 @@ func (c *cluster) isFullyReplicated(b *broker) bool {
 // again, an ISR may name its old process. That holds even if it is fenced now, because a delayed
 // heartbeat and a delayed fetch can still bring that process back.
 func (c *cluster) recordInSyncDiskLoss(b *broker) {
-	registered, ok := c.image.Brokers.Get(b.id)
+	registered, ok := c.Image.Brokers.Get(b.ID)
 	if !ok {
 		return
 	}
-	if b.diskLostInEpoch = registered.Epoch; !c.isFencedAndUnneeded(b, true) {
+	if b.DiskLostInEpoch = registered.Epoch; !c.isFencedAndUnneeded(b, true) {
 		c.sim.probe("disk-replaced-in-sync")
 	}
-}
-
-// hasUndetectedDiskLoss reports whether the broker has lost its disk and not registered since.
-func (c *cluster) hasUndetectedDiskLoss(b *broker) bool {
-	registered, ok := c.image.Brokers.Get(b.id)
-	return ok && b.diskLostInEpoch > 0 && registered.Epoch == b.diskLostInEpoch
 }
 
 // isLastIntactReplica reports whether the broker is the last live, intact member of an ISR that
 // also includes a lost disk. If it failed, the controller could shrink the ISR to the lost disk.
 func (c *cluster) isLastIntactReplica(b *broker) bool {
-	for _, t := range c.image.Topics.All {
-		for _, p := range t.Partitions.All {
-			isSwapped := func(id int32) bool { return c.hasUndetectedDiskLoss(c.sim.broker(id)) }
-			if p.IsInISR(b.id) && slices.ContainsFunc(p.ISR, isSwapped) &&
-				!slices.ContainsFunc(p.ISR, func(id int32) bool { return id != b.id && c.sim.broker(id).up && !isSwapped(id) }) {
-				return true
-			}
+	for p := range c.Partitions {
+		isSwapped := func(id int32) bool { return c.HasUndetectedDiskLoss(c.Broker(id)) }
+		if p.IsInISR(b.ID) && slices.ContainsFunc(p.ISR, isSwapped) &&
+			!slices.ContainsFunc(p.ISR, func(id int32) bool { return id != b.ID && c.sim.broker(id).Up && !isSwapped(id) }) {
+			return true
 		}
 	}
 	return false

@@ -2,9 +2,9 @@ package sim
 
 import (
 	"slices"
-	"strconv"
 
 	"barnabas/core/metadata"
+	"barnabas/sim/internal/view"
 )
 
 // With durability=replicated, or on a disk with false syncs, a power loss drops acknowledged
@@ -14,7 +14,7 @@ import (
 
 // survivesPowerLoss reports whether the broker's acknowledged records survive a power loss.
 func (b *broker) survivesPowerLoss() bool {
-	return b.config.String("durability") == "fsync" && !b.hasFalseSyncs()
+	return b.Config.String("durability") == "fsync" && !b.hasFalseSyncs()
 }
 
 // mayLosePower reports whether the guarantees cover a power loss of the broker now.
@@ -25,10 +25,10 @@ func (s *simulation) mayLosePower(b *broker) bool {
 		return true
 	case c == nil:
 		return s.mayBlackOut()
-	case b.isKeeper(), slices.ContainsFunc(s.brokers, func(other *broker) bool { return other != b && other.lostAckedData }):
+	case b.isKeeper(), slices.ContainsFunc(s.brokers, func(other *broker) bool { return other != b && other.LostAckedData }):
 		return false
 	}
-	return !c.anyPartition(func(p *metadata.Partition) bool { return !c.survivesLossOf(b, p) })
+	return !c.AnyPartition(func(p *metadata.Partition) bool { return !c.survivesLossOf(b, p) })
 }
 
 // survivesLossOf reports whether the partition keeps its committed records if the broker loses its
@@ -40,24 +40,24 @@ func (s *simulation) mayLosePower(b *broker) bool {
 // applies after false syncs, which the broker cannot report.
 func (c *cluster) survivesLossOf(b *broker, p *metadata.Partition) bool {
 	switch {
-	case p.IsMoving() && slices.Equal(p.Target(), []int32{b.id}):
+	case p.IsMoving() && slices.Equal(p.Target(), []int32{b.ID}):
 		return false // a request in flight may complete the reassignment, and leave it the only replica
-	case !p.IsInISROrELR(b.id):
+	case !p.IsInISROrELR(b.ID):
 		return true
-	case min(c.minISR(p.Topic), len(p.Before())) > 1 && !b.hasFalseSyncs():
+	case min(c.MinISR(p.Topic), len(p.Before())) > 1 && !b.hasFalseSyncs():
 		return c.hasIntactPeer(b, p)
-	case c.sim.hasPartition(), p.Leader == b.id && b.up && b.process.Replicas().HasPendingISRChanges():
+	case c.sim.hasPartition(), p.Leader == b.ID && b.Up && b.process.Replicas().HasPendingISRChanges():
 		return false
 	}
 	return slices.ContainsFunc(p.ISR, func(id int32) bool {
 		other := c.sim.broker(id)
-		return other != b && other.up && !other.stopping && other.pausedUntil <= c.sim.kernel.Now()
+		return other != b && other.Up && !other.Stopping && other.pausedUntil <= c.sim.kernel.Now()
 	})
 }
 
 // mustStayUp reports whether the broker's failure could lose committed records.
 func (c *cluster) mustStayUp(b *broker) bool {
-	return c.isLastIntactReplica(b) || c.rewound != nil || c.sharesISRWithDataLoss(b)
+	return c.isLastIntactReplica(b) || c.Rewound != nil || c.sharesISRWithDataLoss(b)
 }
 
 // sharesISRWithDataLoss reports whether the broker shares an ISR with one that has lost acknowledged
@@ -65,70 +65,28 @@ func (c *cluster) mustStayUp(b *broker) bool {
 // and its shortened log would win. With a higher minimum, this broker stays in the ELR and leads
 // when it returns.
 func (c *cluster) sharesISRWithDataLoss(b *broker) bool {
-	if !slices.ContainsFunc(c.sim.brokers, func(other *broker) bool { return other != b && other.lostAckedData }) {
+	if !slices.ContainsFunc(c.sim.brokers, func(other *broker) bool { return other != b && other.LostAckedData }) {
 		return false
 	}
-	for name, t := range c.image.Topics.All {
-		for _, p := range t.Partitions.All {
-			if !p.IsInISR(b.id) || min(c.minISR(name), len(p.Before())) > 1 {
-				continue
-			}
-			if slices.ContainsFunc(p.ISR, func(id int32) bool { return id != b.id && c.sim.broker(id).lostAckedData }) {
-				return true
-			}
+	for p := range c.Partitions {
+		if !p.IsInISR(b.ID) || min(c.MinISR(p.Topic), len(p.Before())) > 1 {
+			continue
+		}
+		if slices.ContainsFunc(p.ISR, func(id int32) bool { return id != b.ID && c.sim.broker(id).LostAckedData }) {
+			return true
 		}
 	}
 	return false
-}
-
-// minISR returns a topic's min.insync.replicas.
-func (c *cluster) minISR(topic string) int {
-	text, given := c.image.Setting(topic, "min.insync.replicas")
-	if !given {
-		text, given = c.image.BrokerSetting("", "min.insync.replicas")
-	}
-	if n, err := strconv.Atoi(text); given && err == nil {
-		return n
-	}
-	return c.sim.brokers[0].config.Int("min.insync.replicas")
 }
 
 // clearDataLossExemptions runs after each metadata commit. A broker that lost acknowledged records
 // is subject to all checks again once it has left every ISR and ELR.
 func (c *cluster) clearDataLossExemptions() {
 	for _, b := range c.sim.brokers {
-		if b.lostAckedData && !c.isRewound(b) && !c.isInAnyISROrELR(b) {
-			b.lostAckedData = false
-			metadata := b.observed.durableEnds[metadataKey] // the metadata log is always synced
-			b.forgetDurableEnds()
-			b.observed.durableEnds[metadataKey] = metadata
+		if b.LostAckedData && !c.IsRewound(b.Broker) && !c.AnyPartition(func(p *metadata.Partition) bool { return p.IsInISROrELR(b.ID) }) {
+			b.LostAckedData = false
+			c.sim.checks.Replicas.ForgetDurableEnds(b.Broker, view.MetadataKey) // the metadata log is always synced
 			c.sim.probe("broker-out-of-sync-after-power-loss")
 		}
 	}
-}
-
-// hasUnreportedPowerLoss reports whether the broker lost unsynced records and has not registered
-// since. Until then, a fetch of its previous process can still get it added to an ISR.
-func (c *cluster) hasUnreportedPowerLoss(b *broker) bool {
-	return b.lostAckedDataInEpoch > 0 && b.lostAckedDataInEpoch == c.registeredEpoch(b)
-}
-
-// registeredEpoch returns the broker epoch in the committed metadata, or 0.
-func (c *cluster) registeredEpoch(b *broker) int64 {
-	if registered, ok := c.image.Brokers.Get(b.id); ok {
-		return registered.Epoch
-	}
-	return 0
-}
-
-// isInAnyISROrELR reports whether the broker is in the ISR or ELR of any partition.
-func (c *cluster) isInAnyISROrELR(b *broker) bool {
-	for _, t := range c.image.Topics.All {
-		for _, p := range t.Partitions.All {
-			if p.IsInISR(b.id) || slices.Contains(p.ELR, b.id) {
-				return true
-			}
-		}
-	}
-	return false
 }

@@ -8,6 +8,7 @@ import (
 
 	"barnabas/core"
 	"barnabas/sim/internal/planinfo"
+	"barnabas/sim/internal/view"
 	"barnabas/sim/plan"
 	"barnabas/sim/simworld"
 )
@@ -28,8 +29,7 @@ type clone struct {
 func (c *cluster) injectClone(f *plan.Fault) {
 	s := c.sim
 	s.whenAllowed(f, func() bool {
-		registered, ok := c.image.Brokers.Get(f.Broker)
-		return ok && !registered.Fenced && !c.isVoter(s.broker(f.Broker)) && planinfo.IsReliable(&s.plan.Network) &&
+		return !c.IsFenced(f.Broker) && !c.IsVoter(f.Broker) && planinfo.IsReliable(&s.Plan.Network) &&
 			c.isUndisturbedExcept(nil) && s.activeController() != nil
 	}, func() { c.startClone(s.broker(f.Broker), f.For) })
 }
@@ -40,7 +40,7 @@ func (c *cluster) startClone(b *broker, duration time.Duration) {
 	s.cloneCount++
 	machine.Node.Key = uint64(firstCloneKey + s.cloneCount)
 	machine.Node.Crashed = func(cause any, stack string) {
-		s.reportPanic(fmt.Sprintf("the clone of broker %d", b.id), cause, stack)
+		s.reportPanic(fmt.Sprintf("the clone of broker %d", b.ID), cause, stack)
 	}
 	machine.Disk.Restore(b.disk.Snapshot())
 	host := fmt.Sprintf("clone-%d", s.cloneCount)
@@ -48,20 +48,20 @@ func (c *cluster) startClone(b *broker, duration time.Duration) {
 	listeners := slices.Clone(b.listeners)
 	for i := range listeners {
 		l := &listeners[i]
-		l.Address = strings.Replace(l.Address, simworld.HostName(int(b.id)), host, 1)
-		l.Advertised = strings.Replace(l.Advertised, simworld.HostName(int(b.id)), host, 1)
+		l.Address = strings.Replace(l.Address, simworld.HostName(int(b.ID)), host, 1)
+		l.Advertised = strings.Replace(l.Advertised, simworld.HostName(int(b.ID)), host, 1)
 	}
 	e := machine.Start()
-	e.Clock, e.Limits = brokerClock{b, e.Loop}, s.plan.EnvLimits()
-	if b.runningConfig.HasTieredStorage() {
-		e.Store = s.storeClient(machine.Node, b.id)
+	e.Clock, e.Limits = brokerClock{b, e.Loop}, s.Plan.EnvLimits()
+	if b.RunningConfig.HasTieredStorage() {
+		e.Store = s.storeClient(machine.Node, b.ID)
 	}
-	core.Open(e, core.Options{Settings: b.runningConfig, Dir: dataDir, Listeners: listeners})
+	core.Open(e, core.Options{Settings: b.RunningConfig, Dir: view.DataDir, Listeners: listeners})
 
-	started := &clone{original: b, epoch: c.image.Brokers.At(b.id).Epoch, machine: machine}
+	started := &clone{original: b, epoch: c.Image.Brokers.At(b.ID).Epoch, machine: machine}
 	c.clone = started
 	s.probe("clone-started")
-	s.trace(func() string { return fmt.Sprintf("a clone of broker %d starts while the original is running", b.id) })
+	s.trace(func() string { return fmt.Sprintf("a clone of broker %d starts while the original is running", b.ID) })
 	s.kernel.At(s.kernel.Now().Add(duration), func() {
 		if c.clone == started {
 			c.killClone()
@@ -73,17 +73,5 @@ func (c *cluster) killClone() {
 	if c != nil && c.clone != nil {
 		c.clone.machine.Crash(false)
 		c.clone = nil
-	}
-}
-
-// checkClone checks that the original broker keeps its registration.
-func (c *cluster) checkClone() {
-	if c.clone == nil {
-		return
-	}
-	if registered, ok := c.image.Brokers.Get(c.clone.original.id); ok && registered.Epoch != c.clone.epoch {
-		c.sim.reportInternalViolation("CloneRegistered", fmt.Sprintf(
-			"a copy of broker %d was registered with broker epoch %d while the original, with epoch %d, was running",
-			registered.ID, registered.Epoch, c.clone.epoch))
 	}
 }

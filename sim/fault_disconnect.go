@@ -1,6 +1,7 @@
 package sim
 
 import (
+	"barnabas/sim/internal/planinfo"
 	"barnabas/sim/ledger"
 	"barnabas/sim/plan"
 )
@@ -8,20 +9,15 @@ import (
 // injectDisconnect injects plan.Disconnect. checkLeaks finds the memory that the broker fails to
 // release afterwards.
 func (s *simulation) injectDisconnect(b *broker, f *plan.Fault) {
-	if !b.up || !s.plan.Keeps(int(b.id)) {
+	if !b.Up || !s.Plan.Keeps(int(b.ID)) {
 		return
 	}
-	if s.stalledClient == nil {
-		s.stalledClient = s.startClient(s.clientOptions(stalledClientID, 0))
-		s.stalledClientNode = s.clientNodes[len(s.clientNodes)-1]
-	}
 	var partitions []ledger.Partition
-	for _, topic := range s.plan.Topics {
-		for index := range partitionsPerTopic(s.plan) {
+	for _, topic := range s.Plan.Topics {
+		for index := range planinfo.PartitionsPerTopic(s.Plan) {
 			partitions = append(partitions, ledger.Partition{Topic: topic, Index: index})
 		}
 	}
 	s.countFault("Disconnect")
-	s.stalledClientNode.Poke()
-	s.stalledClient.FetchAndDisconnect(s.addressOf(b), partitions, int(f.Number), f.For)
+	s.helperClient(stalledClientID, 0).FetchAndDisconnect(b.Address, partitions, int(f.Number), f.For)
 }

@@ -3,7 +3,6 @@ package sim
 import (
 	"errors"
 	"fmt"
-	"regexp"
 	"slices"
 	"time"
 
@@ -12,6 +11,7 @@ import (
 	"barnabas/sim/internal/excuse"
 	"barnabas/sim/internal/planinfo"
 	"barnabas/sim/internal/rng"
+	"barnabas/sim/internal/view"
 	"barnabas/sim/plan"
 	"barnabas/sim/simdisk"
 )
@@ -29,18 +29,12 @@ import (
 //     with a message that names the location. Nothing more is guaranteed, but incorrect data must
 //     never be served.
 
-// diskFaultState records the faults that have affected a broker's disk.
+// diskFaultState records the faults of a broker's disk. view.Broker has their lasting effects.
 type diskFaultState struct {
-	errors               []diskError          // active and past
-	corrupted            bool                 // stored blocks are permanently corrupt
-	recoverablyCorrupted bool                 // blocks are corrupt, but only redundant or rebuildable ones
-	falseSyncs           []*simdisk.Injection // rules since the last power loss that may have faked syncs
-	lostSyncedData       bool                 // a power loss dropped more than the unsynced tail
-	wasCorrupted         bool                 // corrupted or lostSyncedData was set before a repair, or a replica was damaged
-	damagedTopicIDs      []string             // the partition directories whose partition.metadata was damaged
-	removedFiles         []string             // the paths that a fault removed under the current process
-	failedStarts         int                  // consecutive
-	snapshots            []diskSnapshot       // for rollbacks and restores, oldest first
+	errors       []diskError          // active and past
+	falseSyncs   []*simdisk.Injection // rules since the last power loss that may have faked syncs
+	failedStarts int                  // consecutive
+	snapshots    []diskSnapshot       // for rollbacks and restores, oldest first
 }
 
 // diskSnapshot is an earlier state of a disk.
@@ -60,10 +54,17 @@ type diskError struct {
 
 // resetForNewProcess must be called when a process starts.
 func (t *diskFaultState) resetForNewProcess() {
-	t.removedFiles = nil
 	for i := range t.errors {
 		t.errors[i].firedAtStart = t.errors[i].Fired
 	}
+}
+
+// isRepaired reports whether a broker with a corrupt disk has re-replicated all corrupt ranges.
+func isRepaired(b *view.Broker) bool { return b.Up && b.CorruptLog() == nil }
+
+// clearCorruption records that the broker's disk was repaired or replaced.
+func clearCorruption(b *view.Broker) {
+	b.WasCorrupted, b.Corrupted, b.LostSyncedData = b.MayHaveLostBytes(), false, false
 }
 
 // corruptBlock corrupts a stored block in one kind of file, or misdirects a block of an upcoming
@@ -89,7 +90,7 @@ func (s *simulation) corruptBlock(b *broker, f *plan.Fault) {
 		s.corruptRecoverable(b, f, func() { s.applyCorruption(b, f, target) })
 		return
 	}
-	b.diskFaults.corrupted = true
+	b.Corrupted = true
 	s.applyCorruption(b, f, target)
 	s.trace(func() string { return fmt.Sprintf("corruption of %s, block %d", target.Path, target.Block) })
 	if f.Flag {
@@ -117,7 +118,7 @@ func (s *simulation) applyCorruption(b *broker, f *plan.Fault, target simdisk.Ta
 // mayLoseDurableData enforces the budget of rule O3: only one disk at a time may lose durable data.
 // Another may once that broker has left every ISR and ELR.
 func (c *cluster) mayLoseDurableData(b *broker) bool {
-	return !b.isKeeper() && !slices.ContainsFunc(c.sim.brokers, func(other *broker) bool { return other != b && (other.lostAckedData || !other.survivesPowerLoss()) })
+	return !b.isKeeper() && !slices.ContainsFunc(c.sim.brokers, func(other *broker) bool { return other != b && (other.LostAckedData || !other.survivesPowerLoss()) })
 }
 
 // fakeSyncs injects plan.Lie, if the fault budget allows it.
@@ -144,14 +145,14 @@ func (b *broker) hasFalseSyncs() bool {
 // journal, and the broker was told that it is durable, so its loss is damage to the directory.
 func (b *broker) dropsFakeSynced() bool {
 	switch c := b.sim.cluster; {
-	case c == nil || b.isZombie:
+	case c == nil || b.IsZombie:
 		return true
-	case b.hasDamagedDirectory():
-		return c.rewound.damage.starts == b.starts && c.rewound.damage.mayRefuse
+	case b.sim.HasDamagedDirectory(b.Broker):
+		return c.Rewound.Damage.Starts == b.Starts && c.Rewound.Damage.MayRefuse
 	case c.mayLoseDirectory(b):
 		c.recordDirectoryDamage(b, true)
 		b.sim.trace(func() string {
-			return fmt.Sprintf("broker %d: a failed sync drops writes whose syncs were faked", b.id)
+			return fmt.Sprintf("broker %d: a failed sync drops writes whose syncs were faked", b.ID)
 		})
 	default:
 		return false
@@ -166,11 +167,11 @@ const diskSnapshotInterval = 3 * time.Second
 // machine.
 func (s *simulation) scheduleDiskSnapshots(b *broker) {
 	s.kernel.At(s.kernel.Now().Add(diskSnapshotInterval), func() {
-		if s.healed {
+		if s.Healed {
 			return
 		}
-		if b.starts > 0 && !b.isOnlyVoter() && !b.hasDamagedReplica() { // restored damage would have no keeper
-			b.diskFaults.snapshots = append(b.diskFaults.snapshots, diskSnapshot{b.disk.Snapshot(), b.diskFaults.lostSyncedData || b.hasFalseSyncs(), b.up && !b.diskFaults.corrupted, b.directoryID})
+		if b.Starts > 0 && !b.isOnlyVoter() && !b.hasDamagedReplica() { // restored damage would have no keeper
+			b.diskFaults.snapshots = append(b.diskFaults.snapshots, diskSnapshot{b.disk.Snapshot(), b.LostSyncedData || b.hasFalseSyncs(), b.Up && !b.Corrupted, b.DirectoryID})
 		}
 		if len(b.diskFaults.snapshots) > planinfo.MaxDiskSnapshots {
 			b.diskFaults.snapshots = b.diskFaults.snapshots[1:]
@@ -183,7 +184,7 @@ func (s *simulation) scheduleDiskSnapshots(b *broker) {
 // after other voters were added, it would lead a second cluster (CLAIMS, Restores).
 func (b *broker) isOnlyVoter() bool {
 	c := b.sim.cluster
-	return c != nil && c.isVoter(b) && (len(c.voters()) == 1 || b.up && b.process.Quorum().VoterCount() == 1)
+	return c != nil && c.IsVoter(b.ID) && (len(c.voters()) == 1 || b.Up && b.process.Quorum().VoterCount() == 1)
 }
 
 // rollBack reverts the broker's disk to an earlier snapshot, if the fault budget allows it.
@@ -201,20 +202,15 @@ func (c *cluster) rollBack(b *broker, f *plan.Fault) {
 func (b *broker) restoreOldSnapshot(f *plan.Fault) {
 	then := b.diskFaults.snapshots[len(b.diskFaults.snapshots)-min(len(b.diskFaults.snapshots), int(f.Number))]
 	b.disk.Restore(then.Snapshot)
-	b.lostAckedData, b.diskFaults.lostSyncedData = true, then.lostSyncedData
+	b.LostAckedData, b.LostSyncedData = true, then.lostSyncedData
 }
-
-// corruptionLocation matches what an error about corruption must name: the file, or the offset
-// range of a log that is known to be corrupt. The last of several starts may instead have hit an
-// error on the directory itself.
-var corruptionLocation = regexp.MustCompile(`offsets \d+ to \d+ of|journal-[^ ]*(segment|checkpoint)|checkpoint|\.log\b|\.index\b|\.timeindex\b|meta\.properties|\.kafka_cleanshutdown|\.lock\b|(list|sync folder) \S+:`)
 
 // handleFatalError handles a failed start or an offline log directory. It reports whether a fault
 // justifies the error. If so, it also restarts the broker where possible.
 func (b *broker) handleFatalError(reason error) bool {
 	s := b.sim
 	// Only the first start needs disk space, to create the log directory (rules J15, A5).
-	justified := b.diskFaults.corrupted || b.diskFaults.recoverablyCorrupted || b.diskFaults.lostSyncedData || !b.formatted && errors.Is(reason, env.ErrNoSpace)
+	justified := !b.HasIntactDisk() || b.RecoverablyCorrupted || !b.formatted && errors.Is(reason, env.ErrNoSpace)
 	cause := excuse.Corruption
 	if errors.Is(reason, env.ErrNoSpace) {
 		cause = excuse.DiskFull
@@ -229,37 +225,38 @@ func (b *broker) handleFatalError(reason error) bool {
 	}
 	s.causes.CountExcuse("BrokerFailed", cause)
 	s.probe("broker-gave-up")
-	s.trace(func() string { return fmt.Sprintf("broker %d failed: %v", b.id, reason) })
+	s.trace(func() string { return fmt.Sprintf("broker %d failed: %v", b.ID, reason) })
 	incarnation := b.node.Incarnation()
 	s.kernel.At(s.kernel.Now(), func() {
 		if b.node.Incarnation() != incarnation {
 			return
 		}
-		if cause != excuse.DiskError || b.diskFaults.corrupted || b.diskFaults.lostSyncedData {
+		if cause != excuse.DiskError || !b.HasIntactDisk() {
 			b.diskFaults.failedStarts++ // a transient error says nothing about recoverable corruption
 		}
-		isRefusal := !b.up && cause == excuse.Corruption
+		isRefusal := !b.Up && cause == excuse.Corruption
 		b.crash(false)
 		switch {
-		case isRefusal && b.hasDamagedDirectory():
+		case isRefusal && b.sim.HasDamagedDirectory(b.Broker):
 			s.cluster.followAdvice(b, reason)
-		case b.diskFaults.failedStarts < maxFailedStarts && !(s.healed && (b.diskFaults.corrupted || b.diskFaults.recoverablyCorrupted) && b.diskFaults.failedStarts >= maxFailedStartsAfterHeal):
-		case b.diskFaults.corrupted && len(s.brokers) == 1:
+		case b.diskFaults.failedStarts < maxFailedStarts && !(s.Healed && (b.Corrupted || b.RecoverablyCorrupted) && b.diskFaults.failedStarts >= maxFailedStartsAfterHeal):
+		case b.Corrupted && len(s.brokers) == 1:
 			s.probe("broker-refused-for-good")
-			b.checkErrorNamesLocation(reason)
+			s.checks.Corruption.CheckFailedStarts(b.Broker, reason)
 			s.startRejected = true
 			return
-		case b.diskFaults.corrupted:
-			b.checkErrorNamesLocation(reason)
+		case b.Corrupted:
+			s.checks.Corruption.CheckFailedStarts(b.Broker, reason)
 			s.cluster.replaceFailedDisk(b)
-		case b.diskFaults.recoverablyCorrupted:
-			b.reportRecoverableStartFailure(reason)
+		case b.RecoverablyCorrupted:
+			s.checks.Corruption.CheckFailedStarts(b.Broker, reason)
+			s.startRejected = true
 			return
-		case b.diskFaults.lostSyncedData:
+		case b.LostSyncedData:
 			s.probe("broker-got-new-disk")
 			s.cluster.replaceFailedDisk(b)
 		}
-		s.restartAfter(b, time.Duration(s.kernel.Random.Below(uint64(planinfo.MaxDowntime), rng.StreamFaultDetails, uint64(b.id), b.starts, 1)))
+		s.restartAfter(b, time.Duration(s.kernel.Random.Below(uint64(planinfo.MaxDowntime), rng.StreamFaultDetails, uint64(b.ID), b.Starts, 1)))
 	})
 	return true
 }
@@ -283,21 +280,8 @@ const maxFailedStarts = 8
 // is lower because a start that cannot read a checkpoint retries for seconds.
 const maxFailedStartsAfterHeal = 3
 
-// checkErrorNamesLocation checks that the error tells the operator where the corruption is, unless
-// the last start failed on a full or read-only disk.
-func (b *broker) checkErrorNamesLocation(reason error) {
-	if !errors.Is(reason, env.ErrReadOnly) && !errors.Is(reason, env.ErrNoSpace) && !corruptionLocation.MatchString(reason.Error()) {
-		b.sim.reportViolation("RefusalNamesPlace", fmt.Sprintf("broker %d failed without naming the corrupt location: %v", b.id, reason))
-	}
-}
-
 // healDisk ends the disk's active faults. Corruption remains.
 func (b *broker) healDisk() {
 	b.disk.EndFaults()
 	b.disk.SlowDown(0, 1)
-}
-
-// hasCorruption reports whether stored records may be permanently unreadable.
-func (s *simulation) hasCorruption() bool {
-	return len(s.brokers) == 1 && s.brokers[0].diskFaults.corrupted
 }

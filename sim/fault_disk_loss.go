@@ -6,9 +6,9 @@ import (
 	"time"
 
 	"barnabas/core/metadata"
-	"barnabas/core/protocol"
 	"barnabas/core/record"
 	"barnabas/core/task"
+	"barnabas/sim/internal/view"
 	"barnabas/sim/ledger"
 	"barnabas/sim/plan"
 	"barnabas/sim/simdisk"
@@ -28,7 +28,7 @@ const (
 // loseDisk cuts the power of the broker's machine, and applies the disk fault once the cluster has
 // moved on without it. If that does not happen in time, the broker restarts with its disk intact.
 func (c *cluster) loseDisk(b *broker, f *plan.Fault) {
-	if !b.up || b.stopping {
+	if !b.Up || b.Stopping {
 		return
 	}
 	if !c.mayLoseMetadata(b) || !c.sim.mayLosePower(b) || c.mustStayUp(b) || b.isKeeper() {
@@ -36,8 +36,8 @@ func (c *cluster) loseDisk(b *broker, f *plan.Fault) {
 		return
 	}
 	l := &diskLoss{
-		fault: f, metadataEnd: b.process.Directory().Find(protocol.MetadataTopicID(), 0).End(), writes: b.disk.LastWrites("journal-*.segment"),
-		deadline: c.sim.kernel.Now().Add(fencingTimeout), lastBlackout: c.sim.lastBlackout,
+		fault: f, metadataEnd: b.Log(view.MetadataKey).End(), writes: b.disk.LastWrites("journal-*.segment"),
+		deadline: c.sim.kernel.Now().Add(fencingTimeout), lastBlackout: c.LastBlackout,
 	}
 	c.sim.countFault("P2")
 	b.crash(true)
@@ -57,11 +57,11 @@ type diskLoss struct {
 // votes. If it is a voter, the other voters must form a majority and have lost nothing.
 func (c *cluster) mayLoseMetadata(b *broker) bool {
 	voters := c.voters()
-	if !c.isVoter(b) {
+	if !c.IsVoter(b.ID) {
 		return true
 	}
 	for _, other := range voters {
-		if !other.up || c.sim.zombieOf(other.id) != nil {
+		if !other.Up || c.ZombieOf(other.ID) != nil {
 			return false // the other voter may be a replacement that has not replicated the metadata yet
 		}
 	}
@@ -72,28 +72,28 @@ func (c *cluster) mayLoseMetadata(b *broker) bool {
 // now. Another disk may have been lost since mayLoseMetadata allowed the fault (rule O3).
 func (c *cluster) keepsQuorumWithout(b *broker) bool {
 	voters := c.voters()
-	others := slices.DeleteFunc(slices.Clone(voters), func(v *broker) bool { return v == b || !c.isCurrentVoter(v) })
-	return !c.isVoter(b) || len(others) > len(voters)/2
+	others := slices.DeleteFunc(slices.Clone(voters), func(v *broker) bool { return v == b || !c.isCurrentVoter(v.Broker) })
+	return !c.IsVoter(b.ID) || len(others) > len(voters)/2
 }
 
 func (c *cluster) loseDiskWhenFenced(b *broker, l *diskLoss) {
 	s := c.sim
 	s.kernel.At(s.kernel.Now().Add(faultPollInterval), func() {
 		switch {
-		case b.node.Alive() || s.healed:
+		case b.node.Alive() || s.Healed:
 			return // the broker was restarted with its disk intact
-		case s.lastBlackout != l.lastBlackout: // the other replicas have lost records too
+		case s.LastBlackout != l.lastBlackout: // the other replicas have lost records too
 			s.veto(l.fault.Kind)
-		case !c.isVoterChangePending() && c.keepsQuorumWithout(b) && (c.image.End > l.metadataEnd && c.isFencedAndUnneeded(b, l.fault.Kind == plan.Replace) || l.fault.Kind == plan.Replace && l.fault.Flag && c.isFullyReplicated(b)):
+		case !c.isVoterChangePending() && c.keepsQuorumWithout(b) && (c.Image.End > l.metadataEnd && c.isFencedAndUnneeded(b, l.fault.Kind == plan.Replace) || l.fault.Kind == plan.Replace && l.fault.Flag && c.isFullyReplicated(b)):
 			switch l.fault.Kind {
 			case plan.Replace:
 				c.recordInSyncDiskLoss(b)
 				b.replaceDisk()
 			case plan.Rollback:
 				b.restoreOldSnapshot(l.fault)
-				b.forgetDurableEnds()
+				b.sim.checks.Replicas.ForgetDurableEnds(b.Broker)
 			case plan.Lie: // the power loss has already dropped the data
-				b.forgetDurableEnds()
+				b.sim.checks.Replicas.ForgetDurableEnds(b.Broker)
 			default:
 				b.corruptRecentCommit(l)
 			}
@@ -109,13 +109,13 @@ func (c *cluster) loseDiskWhenFenced(b *broker, l *diskLoss) {
 
 // replaceDisk gives a broker that is not running an empty disk.
 func (b *broker) replaceDisk() {
-	b.lostDirectory, b.lostMetadataEnd = b.directoryID, b.durableMetadataEnd()
+	b.LostDirectory, b.LostMetadataEnd = b.DirectoryID, b.durableMetadataEnd()
 	b.disk.Restore(simdisk.Snapshot{})
-	b.formatted, b.hasNewDisk, b.diskFaults.failedStarts = false, true, 0
-	b.diskFaults.clearCorruption()
-	b.forgetDurableEnds()
+	b.formatted, b.HasNewDisk, b.diskFaults.failedStarts = false, true, 0
+	clearCorruption(b.Broker)
+	b.sim.checks.Replicas.ForgetDurableEnds(b.Broker)
 	b.sim.probe("disk-replaced")
-	b.sim.trace(func() string { return fmt.Sprintf("broker %d has an empty disk", b.id) })
+	b.sim.trace(func() string { return fmt.Sprintf("broker %d has an empty disk", b.ID) })
 }
 
 // replaceFailedDisk acts as the operator of a broker that no longer starts. A partition whose only
@@ -123,11 +123,9 @@ func (b *broker) replaceDisk() {
 // checkers still require all its committed records.
 func (c *cluster) replaceFailedDisk(b *broker) {
 	b.replaceDisk()
-	for _, t := range c.image.Topics.All {
-		for _, p := range t.Partitions.All {
-			if slices.Equal(slices.Concat(p.ISR, p.ELR), []int32{b.id}) {
-				c.electUncleanWhenOffline(logKey{p.TopicID, p.ID})
-			}
+	for p := range c.Partitions {
+		if slices.Equal(slices.Concat(p.ISR, p.ELR), []int32{b.ID}) {
+			c.electUncleanWhenOffline(view.KeyOf(p))
 		}
 	}
 }
@@ -136,17 +134,17 @@ func (c *cluster) replaceFailedDisk(b *broker) {
 // but is not fenced yet. The fault budget cannot prevent that for a partition that is created while
 // its replicas are down, and the controller cannot know that the old disk has no records of it.
 func (c *cluster) electIfOnlyOnLostDisk(p *metadata.Partition) {
-	if b := c.sim.broker(p.Leader); b != nil && b.hasNewDisk && len(p.ISR) == 1 {
-		c.electUncleanWhenOffline(logKey{p.TopicID, p.ID})
+	if b := c.sim.broker(p.Leader); b != nil && b.HasNewDisk && len(p.ISR) == 1 {
+		c.electUncleanWhenOffline(view.KeyOf(p))
 	}
 }
 
 // electUncleanWhenOffline requests unclean elections once the partition has no ISR or ELR member,
 // until it has a leader.
-func (c *cluster) electUncleanWhenOffline(key logKey) {
+func (c *cluster) electUncleanWhenOffline(key view.LogKey) {
 	c.sim.kernel.At(c.sim.kernel.Now().Add(time.Second), func() {
-		p := c.partition(key)
-		if p == nil || p.Leader != metadata.NoLeader && c.sim.leaderReplica(p) != nil {
+		p := c.Partition(key)
+		if p == nil || p.Leader != metadata.NoLeader && c.LeaderReplica(p) != nil {
 			return
 		}
 		if len(p.ISR)+len(p.ELR) == 0 {
@@ -154,14 +152,6 @@ func (c *cluster) electUncleanWhenOffline(key logKey) {
 		}
 		c.electUncleanWhenOffline(key)
 	})
-}
-
-// forgetDurableEnds discards the observed durable ends when the cluster no longer relies on them.
-func (b *broker) forgetDurableEnds() {
-	clear(b.observed.durableEnds)
-	if !b.node.Alive() { // a running process keeps its logs, and their durable ends are observed again
-		clear(b.observed.logNumbers)
-	}
 }
 
 // corruptRecentCommit corrupts a block of one of the last journal commits. The next process must
@@ -174,41 +164,20 @@ func (b *broker) corruptRecentCommit(l *diskLoss) {
 	last := writes[len(writes)-int(f.Number)]
 	target := simdisk.Target{Path: last.Path, Block: last.Block + int(s.faultRandom(uint64(last.Blocks), f, 0))}
 	if b.disk.Rot(target, simdisk.Rot(slices.Index(rots[:], f.How))) {
-		b.diskFaults.corrupted = true
-		b.forgetDurableEnds()
+		b.Corrupted = true
+		b.sim.checks.Replicas.ForgetDurableEnds(b.Broker)
 		s.probe("last-commit-rotted")
 		s.trace(func() string {
-			return fmt.Sprintf("broker %d: bit rot in %s, block %d", b.id, target.Path, target.Block)
+			return fmt.Sprintf("broker %d: bit rot in %s, block %d", b.ID, target.Path, target.Block)
 		})
 	}
 }
 
-// isRepaired reports whether a broker with a corrupt disk has re-replicated all corrupt ranges.
-func (b *broker) isRepaired() bool {
-	if !b.up {
-		return false
-	}
-	for _, log := range b.process.Directory().Logs().All {
-		if len(log.CorruptRanges()) > 0 {
-			return false
-		}
-	}
-	return true
-}
-
 // isFencedAndUnneeded reports whether the broker is fenced and no partition depends on it.
 func (c *cluster) isFencedAndUnneeded(b *broker, getsNewDisk bool) bool {
-	if registered, ok := c.image.Brokers.Get(b.id); ok && !registered.Fenced {
-		return false
-	}
-	for _, t := range c.image.Topics.All {
-		for _, p := range t.Partitions.All {
-			if p.IsInISR(b.id) || slices.Contains(p.ELR, b.id) && !(getsNewDisk && c.hasIntactPeer(b, p)) {
-				return false
-			}
-		}
-	}
-	return true
+	return c.IsFenced(b.ID) && !c.AnyPartition(func(p *metadata.Partition) bool {
+		return p.IsInISR(b.ID) || slices.Contains(p.ELR, b.ID) && !(getsNewDisk && c.hasIntactPeer(b, p))
+	})
 }
 
 // hasIntactPeer reports whether another ISR or ELR member has all committed records of the
@@ -217,6 +186,6 @@ func (c *cluster) isFencedAndUnneeded(b *broker, getsNewDisk bool) bool {
 func (c *cluster) hasIntactPeer(b *broker, p *metadata.Partition) bool {
 	return slices.ContainsFunc(slices.Concat(p.ISR, p.ELR), func(id int32) bool {
 		other := c.sim.broker(id)
-		return other != b && !other.hasNewDisk && !other.lostAckedData && !other.diskFaults.corrupted && !other.diskFaults.lostSyncedData
+		return other != b && !other.HasNewDisk && other.HasAllData()
 	})
 }

@@ -3,6 +3,7 @@ package sim
 import (
 	"barnabas/core/env"
 	"barnabas/sim/internal/excuse"
+	"barnabas/sim/internal/view"
 	"barnabas/sim/plan"
 	"barnabas/sim/simdisk"
 )
@@ -20,13 +21,13 @@ func (b *broker) failLoad(f *plan.Fault) {
 	case plan.LoadIndexes:
 		b.failReads(f, "*index")
 	case plan.LoadSnapshots:
-		b.failReads(f, dataDir+"/__cluster_metadata-0/*.checkpoint")
+		b.failReads(f, view.DataDir+"/__cluster_metadata-0/*.checkpoint")
 	}
 }
 
 // failReads makes the next reads of the matching files fail or, if f.Flag is set, the next opens.
 func (b *broker) failReads(f *plan.Fault, files string) {
-	if b.sim.healed {
+	if b.sim.Healed {
 		return
 	}
 	until := b.sim.kernel.Now().Add(f.For)

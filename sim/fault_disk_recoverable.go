@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"barnabas/sim/internal/view"
 	"barnabas/sim/ledger"
 	"barnabas/sim/plan"
 	"barnabas/sim/simdisk"
@@ -21,10 +22,8 @@ import (
 // recoverable.
 func isRecoverableCorruption(target simdisk.Target, how string) bool {
 	name := path.Base(target.Path)
-	return how != plan.Astray && (strings.HasSuffix(name, "index") || isCheckpoint(name))
+	return how != plan.Astray && (strings.HasSuffix(name, "index") || view.IsCheckpoint(name))
 }
-
-func isCheckpoint(name string) bool { return strings.HasSuffix(name, ".checkpoint") }
 
 // corruptRecoverable corrupts redundant or rebuildable data, and kills the process if the fault
 // says so. A checkpoint is corrupted only while no process runs and both checkpoints are intact and
@@ -32,48 +31,40 @@ func isCheckpoint(name string) bool { return strings.HasSuffix(name, ".checkpoin
 func (s *simulation) corruptRecoverable(b *broker, f *plan.Fault, harm func()) {
 	if f.Files != "journal-*.checkpoint" {
 		harm()
-		b.diskFaults.recoverablyCorrupted = true
+		b.RecoverablyCorrupted = true
 		if f.Flag {
 			s.crashDuringIO(b, false, crashAfterCorruptionAttempts, f.Down)
 		}
 		return
 	}
-	if !b.up || !b.node.Alive() || s.healed {
+	if !b.Up || !b.node.Alive() || s.Healed {
 		return
 	}
 	s.crash(b, false, f.Down)
-	if written := ledger.IntactCheckpoints(b.diskImage(false)); len(written) == 2 && slices.EqualFunc(written, ledger.IntactCheckpoints(b.diskImage(true)), bytes.Equal) {
+	if written := ledger.IntactCheckpoints(b.DiskImage(false)); len(written) == 2 && slices.EqualFunc(written, ledger.IntactCheckpoints(b.DiskImage(true)), bytes.Equal) {
 		harm()
-		b.diskFaults.recoverablyCorrupted = true
+		b.RecoverablyCorrupted = true
 	}
 }
 
 // corruptRedundantRange kills the process and corrupts one of the two copies of a commit's
 // description in the journal. The next process must recover everything from the other copy.
 func (s *simulation) corruptRedundantRange(b *broker, f *plan.Fault) {
-	if !b.up || !b.node.Alive() || s.healed || len(s.brokers) > 1 {
+	if !b.Up || !b.node.Alive() || s.Healed || len(s.brokers) > 1 {
 		return
 	}
 	s.crash(b, f.Flag, f.Down)
-	all := ledger.RedundantRanges(b.diskImage(true))
+	all := ledger.RedundantRanges(b.DiskImage(true))
 	if len(all) == 0 {
 		return
 	}
 	target := all[s.faultRandom(uint64(len(all)), f, 0)]
 	at := target.From + int(s.faultRandom(uint64(target.To-target.From), f, 1))
-	if b.disk.Flip(dataDir+"/"+target.File, int64(at)) {
-		b.diskFaults.recoverablyCorrupted = true
+	if b.disk.Flip(view.DataDir+"/"+target.File, int64(at)) {
+		b.RecoverablyCorrupted = true
 		s.probe("damaged-one-of-two")
 		s.trace(func() string {
 			return fmt.Sprintf("corruption of redundant data in %s at position %d", target.File, at)
 		})
 	}
-}
-
-// reportRecoverableStartFailure reports a broker that no longer starts although all its data is
-// recoverable.
-func (b *broker) reportRecoverableStartFailure(reason error) {
-	b.sim.reportViolation("RefusedRecoverable", fmt.Sprintf("broker %d no longer starts, although only redundant or rebuildable data is corrupt: %v",
-		b.id, reason))
-	b.sim.startRejected = true
 }

@@ -12,11 +12,9 @@ import (
 // another replica. Usually no failure calls for it.
 func (c *cluster) transferLeadership(f *plan.Fault) {
 	var all []*metadata.Partition
-	for _, t := range c.image.Topics.All {
-		for _, p := range t.Partitions.All {
-			if len(p.Replicas) > 1 && !p.IsMoving() {
-				all = append(all, p)
-			}
+	for p := range c.Partitions {
+		if len(p.Replicas) > 1 && !p.IsMoving() {
+			all = append(all, p)
 		}
 	}
 	if len(all) == 0 {
@@ -37,13 +35,13 @@ func (c *cluster) transferLeadership(f *plan.Fault) {
 // must handle (rule J10).
 func (c *cluster) deposeLeader(f *plan.Fault) {
 	s := c.sim
-	p := c.partitionByName(ledger.Partition{Topic: s.plan.Topics[0]})
+	p := c.PartitionByName(ledger.Partition{Topic: s.Plan.Topics[0]})
 	if p == nil || p.Leader == metadata.NoLeader {
 		return
 	}
 	b := s.broker(p.Leader)
 	s.probe("leader-deposed")
-	s.partition(b, &plan.Fault{ID: f.ID, At: f.At, Kind: plan.Split, Broker: b.id, How: plan.FromBrokers, For: f.For})
+	s.partition(b, &plan.Fault{ID: f.ID, At: f.At, Kind: plan.Split, Broker: b.ID, How: plan.FromBrokers, For: f.For})
 	switch {
 	case f.Number == 0:
 	case f.Number%2 == 0:
@@ -61,7 +59,7 @@ func (c *cluster) onBecameLeader(b *broker) {
 	}
 	c.crashNextLeader = nil
 	s.kernel.At(s.kernel.Now().Add(time.Duration(f.Number)*time.Microsecond), func() {
-		if b.node.Incarnation() == incarnation && b.node.Alive() && !s.healed {
+		if b.node.Incarnation() == incarnation && b.node.Alive() && !s.Healed {
 			s.crash(b, f.Flag, f.Down)
 		}
 	})

@@ -76,7 +76,7 @@ func (s *simulation) partitionFrom(b, one *broker, f *plan.Fault) {
 	if f.Number != plan.BothWays {
 		s.countFault("N6")
 	}
-	s.trace(func() string { return fmt.Sprintf("broker %d is partitioned (peers: %s) for %v", b.id, f.How, f.For) })
+	s.trace(func() string { return fmt.Sprintf("broker %d is partitioned (peers: %s) for %v", b.ID, f.How, f.For) })
 	partition.links = slices.Compact(partition.links) // all clients share one
 	s.partitions = append(s.partitions, partition)
 	s.recordPartitions()

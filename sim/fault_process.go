@@ -12,7 +12,7 @@ import (
 // crashDuringIO crashes the broker while disk I/O is in flight, because that finds the most bugs.
 // After the given number of polls it crashes the broker anyway.
 func (s *simulation) crashDuringIO(b *broker, power bool, tries int, down time.Duration) {
-	if !b.node.Alive() || s.healed {
+	if !b.node.Alive() || s.Healed {
 		return
 	}
 	if tries > 0 && b.disk.InFlight() == 0 && !s.weakness.crashIdle {
@@ -26,7 +26,7 @@ func (s *simulation) crashDuringIO(b *broker, power bool, tries int, down time.D
 func (s *simulation) crash(b *broker, power bool, down time.Duration) {
 	if s.weakness.crashIdle && b.disk.InFlight() > 0 {
 		s.kernel.At(s.kernel.Now().Add(50*time.Microsecond), func() {
-			if b.node.Alive() && !s.healed {
+			if b.node.Alive() && !s.Healed {
 				s.crash(b, power, down)
 			}
 		})
@@ -49,7 +49,7 @@ func (s *simulation) crash(b *broker, power bool, down time.Duration) {
 	} else {
 		s.countFault("P1")
 	}
-	s.trace(func() string { return fmt.Sprintf("broker %d crashes (power loss: %t)", b.id, power) })
+	s.trace(func() string { return fmt.Sprintf("broker %d crashes (power loss: %t)", b.ID, power) })
 	s.endProcess(b, power)
 	s.restartAfter(b, down)
 }
@@ -94,7 +94,7 @@ func (s *simulation) pause(b *broker, duration time.Duration) {
 	s.kernel.At(s.kernel.Now().Add(duration), func() {
 		// A zombie stays paused until its replacement has registered. Otherwise it would keep the
 		// broker ID, and could have the only copy of a partition when it is killed (rule O3).
-		if b.node.Incarnation() == incarnation && !b.isZombie {
+		if b.node.Incarnation() == incarnation && !b.IsZombie {
 			b.node.Resume()
 		}
 	})
@@ -107,7 +107,7 @@ const shutdownTimeout = 10 * time.Second
 // stop shuts the broker down cleanly and restarts it. If f.Flag is set, the machine loses power
 // after the process exits. That must lose nothing in any durability mode.
 func (s *simulation) stop(b *broker, f *plan.Fault) {
-	if !b.up || !b.node.Alive() {
+	if !b.Up || !b.node.Alive() {
 		return
 	}
 	if s.cluster != nil && s.cluster.mustStayUp(b) {
@@ -122,7 +122,7 @@ func (s *simulation) shutDown(b *broker, f *plan.Fault) {
 	s.cluster.killClone()
 	incarnation, process := b.node.Incarnation(), b.process
 	gone := func(cleanly bool) {
-		if b.node.Incarnation() != incarnation || s.healed && !cleanly {
+		if b.node.Incarnation() != incarnation || s.Healed && !cleanly {
 			return
 		}
 		s.countFault("P5")
@@ -138,7 +138,7 @@ func (s *simulation) shutDown(b *broker, f *plan.Fault) {
 		s.restartAfter(b, f.Down)
 	}
 	b.node.Deliver(s.kernel.Now(), kernel.KindControl, false, f.ID, kernel.Call(func() {
-		b.stopping = true
+		b.Stopping = true
 		b.markFaultActive(pairStop, s.kernel.Now())
 		process.Stop().Then(func(_ task.Done, err error) {
 			s.kernel.At(s.kernel.Now(), func() { gone(err == nil) })
@@ -147,23 +147,12 @@ func (s *simulation) shutDown(b *broker, f *plan.Fault) {
 	s.kernel.At(s.kernel.Now().Add(shutdownTimeout), func() { gone(false) })
 }
 
-// wasStoppingSince reports whether the broker at the address was shutting down at any time since
-// the given one, or has a zombie.
-func (s *simulation) wasStoppingSince(address string, since task.Instant) bool {
-	for _, b := range s.brokers {
-		if s.addressOf(b) == address {
-			return b.stopping || b.stoppedAt > since || s.zombieOf(b.id) != nil
-		}
-	}
-	return false
-}
-
 // shiftClock sets the error of the broker's wall clock, which may be 0. The monotonic clock is
 // unaffected.
 func (s *simulation) shiftClock(b *broker, by time.Duration) {
 	s.countFault("T1")
 	b.clockShift = by.Milliseconds()
-	s.minClockShift, s.maxClockShift = min(s.minClockShift, b.clockShift), max(s.maxClockShift, b.clockShift)
+	s.minClockShift, s.MaxClockShift = min(s.minClockShift, b.clockShift), max(s.MaxClockShift, b.clockShift)
 	if s.ledger.LogAppendTime {
 		s.ledger.MaxClockLag = max(s.ledger.MaxClockLag, -b.clockShift)
 	}

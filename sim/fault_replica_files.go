@@ -6,14 +6,12 @@ import (
 	"maps"
 	"math"
 	"path"
-	"regexp"
 	"slices"
-	"strconv"
-	"strings"
 	"time"
 
 	"barnabas/core/env"
 	"barnabas/core/record"
+	"barnabas/sim/internal/view"
 	"barnabas/sim/ledger"
 	"barnabas/sim/plan"
 	"barnabas/sim/simdisk"
@@ -22,7 +20,7 @@ import (
 // plan.DamageReplica flips a bit in any file of a node's data directory, truncates or removes the
 // file, or removes its partition directory. The node may be a leader or in sync, and other replicas
 // may be damaged at other offsets. fault_budget_copies.go keeps one intact copy of each batch,
-// fault_budget_directory.go covers the files that all logs depend on, and check_repair.go requires
+// fault_budget_directory.go covers the files that all logs depend on, and check.Repair requires
 // the repair.
 
 // A fault that the budget does not allow is retried with another target.
@@ -34,12 +32,12 @@ const (
 // damageReplica injects plan.DamageReplica, under a running process or between two.
 func (c *cluster) damageReplica(b *broker, f *plan.Fault) {
 	s, byDir := c.sim, b.matchingFiles(f)
-	needsDirectoryBudget := len(byDir) == 1 && slices.ContainsFunc(byDir[dataDir], isSharedFile)
+	needsDirectoryBudget := len(byDir) == 1 && slices.ContainsFunc(byDir[view.DataDir], isSharedFile)
 	s.whenAllowed(f, func() bool { return !needsDirectoryBudget || c.mayLoseDirectory(b) }, func() {
 		switch {
 		case f.Flag && b.node.Alive():
 			s.crash(b, false, f.Down)
-		case !hitsRunningProcess(f) && !b.stopping:
+		case !hitsRunningProcess(f) && !b.Stopping:
 			s.stop(b, &plan.Fault{ID: f.ID, Down: f.Down})
 		}
 		c.attemptDamage(b, f, 0)
@@ -52,7 +50,7 @@ func (c *cluster) attemptDamage(b *broker, f *plan.Fault, attempt uint64) {
 	s := c.sim
 	s.whenAllowed(f, func() bool { return hitsRunningProcess(f) || !b.node.Alive() }, func() {
 		switch {
-		case b.isZombie || c.damageRandomFile(b, f, attempt):
+		case b.IsZombie || c.damageRandomFile(b, f, attempt):
 		case attempt+1 < damageAttempts:
 			s.kernel.At(s.kernel.Now().Add(damageRetryInterval), func() { c.attemptDamage(b, f, attempt+1) })
 		default:
@@ -73,7 +71,7 @@ func (c *cluster) damageRandomFile(b *broker, f *plan.Fault, attempt uint64) boo
 	s := c.sim
 	choose := func(n int, which uint64) int { return int(s.faultRandom(uint64(n), f, attempt<<8|which)) }
 	byDir := b.matchingFiles(f)
-	if len(byDir) == 0 || c.rewound != nil || b.diskFaults.corrupted || b.diskFaults.lostSyncedData {
+	if len(byDir) == 0 || c.Rewound != nil || !b.HasIntactDisk() {
 		return false // the ledger cannot parse a corrupt journal, so the affected offsets are unknown
 	}
 	dir := slices.Sorted(maps.Keys(byDir))[choose(len(byDir), 0)]
@@ -84,28 +82,29 @@ func (c *cluster) damageRandomFile(b *broker, f *plan.Fault, attempt uint64) boo
 	} else if f.How == plan.FlipBit || f.How == plan.TruncateFile {
 		return false
 	}
-	kind := kindOfFile(target.file)
+	kind := view.KindOfFile(target.file)
 	if kind == "journal" { // most of a small commit's block is padding
 		target.position = skipPadding(target.content, target.position, choose)
 	}
 	damage, isAllowed := c.budgetFileDamage(b, dir, target)
-	risksDirectory := isSharedFile(target.file) || damage != nil && damage.growsInStart > 0
+	risksDirectory := isSharedFile(target.file) || damage != nil && damage.GrowsInStart > 0
 	if !isAllowed || risksDirectory && !c.mayLoseDirectory(b) || !b.damageFile(target) {
 		return false
 	}
 	if path.Base(target.file) == "partition.metadata" {
-		b.diskFaults.damagedTopicIDs = append(b.diskFaults.damagedTopicIDs, dir)
+		b.DamagedTopicIDs = append(b.DamagedTopicIDs, dir)
 	}
 	s.probe("replica-damage-" + f.How)
-	if s.probe("damaged-" + kind); b.up {
+	if s.probe("damaged-" + kind); b.Up {
 		s.probe("running-damage-" + f.How)
 	}
 	s.trace(func() string {
 		return fmt.Sprintf("broker %d: damage (%s) to %s at position %d of %d",
-			b.id, f.How, target.file, target.position, len(target.content))
+			b.ID, f.How, target.file, target.position, len(target.content))
 	})
 	if damage != nil {
-		c.trackDamage(damage)
+		b.WasCorrupted = true
+		s.checks.Repair.Track(damage)
 	}
 	if risksDirectory {
 		c.recordDirectoryDamage(b, kind == "journal" || kind == "checkpoint" || kind == "identity")
@@ -135,7 +134,7 @@ func (b *broker) matchingFiles(f *plan.Fault) map[string][]string {
 	byDir := make(map[string][]string)
 	for _, file := range b.disk.Files() {
 		dir := path.Base(path.Dir(file))
-		if (dir != dataDir || f.How != plan.RemoveDirectory) && simdisk.Match(f.Files, file) {
+		if (dir != view.DataDir || f.How != plan.RemoveDirectory) && simdisk.Match(f.Files, file) {
 			byDir[dir] = append(byDir[dir], file)
 		}
 	}
@@ -144,47 +143,7 @@ func (b *broker) matchingFiles(f *plan.Fault) map[string][]string {
 
 // isSharedFile reports whether all logs of the node may depend on the file.
 func isSharedFile(file string) bool {
-	return path.Dir(file) == dataDir && kindOfFile(file) != "quarantine"
-}
-
-// kindOfFile classifies a file of a data directory. Each kind has a coverage probe.
-func kindOfFile(file string) string {
-	name := path.Base(file)
-	switch _, isSegment := segmentBase(file); {
-	case strings.HasPrefix(name, "quarantine-"):
-		return "quarantine"
-	case isSegment:
-		return "segment"
-	case strings.Contains(name, "index"):
-		return "index"
-	case strings.HasPrefix(name, "journal-") && isCheckpoint(name):
-		return "checkpoint"
-	case strings.HasPrefix(name, "journal-"):
-		return "journal"
-	case isCheckpoint(name):
-		return "snapshot"
-	case name == "meta.properties" || name == ".kafka_cleanshutdown":
-		return "identity"
-	case path.Dir(file) == dataDir:
-		return "other-shared-file"
-	}
-	return "other-partition-file"
-}
-
-// segmentFile matches the name of a segment file, which has a generation if it was rewritten.
-var segmentFile = regexp.MustCompile(`^(\d{20})\.log(\.\d+)?$`)
-
-// segmentBase returns the base offset of a segment file. ok is false for other files.
-func segmentBase(file string) (base record.Offset, ok bool) {
-	if !strings.Contains(file, ".log") { // much faster than the expression
-		return 0, false
-	}
-	match := segmentFile.FindStringSubmatch(path.Base(file))
-	if match == nil {
-		return 0, false
-	}
-	offset, err := strconv.ParseInt(match[1], 10, 64)
-	return record.Offset(offset), err == nil
+	return path.Dir(file) == view.DataDir && view.KindOfFile(file) != "quarantine"
 }
 
 // affectedOffsets returns a range that includes every batch that the damage would destroy.
@@ -193,11 +152,11 @@ func (b *broker) affectedOffsets(d fileDamage) (from, to record.Offset, hasBatch
 	if to = math.MaxInt64; how == plan.RemoveDirectory {
 		return 0, to, true
 	}
-	if from, hasBatches = segmentBase(file); !hasBatches {
+	if from, hasBatches = view.SegmentBase(file); !hasBatches {
 		return 0, 0, false
 	}
 	for _, other := range b.disk.Names(path.Dir(file)) {
-		if base, ok := segmentBase(other); ok && base > from {
+		if base, ok := view.SegmentBase(other); ok && base > from {
 			to = min(to, base)
 		}
 	}
@@ -235,6 +194,6 @@ func (b *broker) damageFile(d fileDamage) bool {
 }
 
 func (b *broker) removeFile(file string) bool {
-	b.diskFaults.removedFiles = append(b.diskFaults.removedFiles, file)
+	b.RemovedFiles = append(b.RemovedFiles, file)
 	return b.disk.Remove(file)
 }

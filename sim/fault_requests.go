@@ -3,7 +3,6 @@ package sim
 import (
 	"barnabas/core/api"
 	"barnabas/core/protocol"
-	"barnabas/core/task"
 	"barnabas/core/wire"
 	"barnabas/net/fault"
 	"barnabas/sim/internal/excuse"
@@ -43,7 +42,7 @@ func (c requestFaultInjector) Draw(r *wire.Request, things func(func(api.NamedRe
 	}
 	now := b.sim.kernel.Now()
 	if chosen.Lost || chosen.AnswerLost {
-		b.injectedDisconnects, b.disconnectedAt = b.injectedDisconnects+1, now
+		b.InjectedDisconnects, b.disconnectedAt = b.InjectedDisconnects+1, now
 	}
 	until := now.Add(chosen.Delay + chosen.Throttle)
 	b.recordCause(excuse.RequestFault, until)
@@ -54,11 +53,4 @@ func (c requestFaultInjector) Draw(r *wire.Request, things func(func(api.NamedRe
 		b.recordCause(excuse.InjectedDelay, until)
 	}
 	return chosen
-}
-
-// injectedErrorSince reports whether the broker at the address has returned an injected error since
-// the given time.
-func (s *simulation) injectedErrorSince(address string, since task.Instant) bool {
-	last := s.causes.Until(excuse.InjectedError, s.brokerAt(address).place())
-	return last > 0 && last >= since
 }

@@ -13,10 +13,10 @@ const rollingRestartPollInterval = 100 * time.Millisecond
 // rollingRestart restarts the brokers one at a time, as for an upgrade. Each restart waits until
 // all brokers are up. done is the number already restarted.
 func (s *simulation) rollingRestart(f *plan.Fault, done int) {
-	if s.healed {
+	if s.Healed {
 		return
 	}
-	if !slices.ContainsFunc(s.brokers, func(b *broker) bool { return !b.up || b.stopping }) {
+	if !slices.ContainsFunc(s.brokers, func(b *broker) bool { return !b.Up || b.Stopping }) {
 		if done == len(s.brokers) {
 			s.probe("brokers-rolled")
 			return

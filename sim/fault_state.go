@@ -25,28 +25,28 @@ func (s *simulation) awaitState(f *plan.Fault) {
 // them back. Other faults follow at the same instant, because a process cannot die within its step.
 func (b *broker) fireWaitingFault() {
 	s := b.sim
-	if len(s.waitingFaults) == 0 || s.healed || !b.up || b.isZombie {
+	if len(s.waitingFaults) == 0 || s.Healed || !b.Up || b.IsZombie {
 		return
 	}
 	at := slices.IndexFunc(s.waitingFaults, func(f *plan.Fault) bool {
-		return (f.Broker == 0 || f.Broker == b.id) && b.isInState(f.When)
+		return (f.Broker == 0 || f.Broker == b.ID) && b.isInState(f.When)
 	})
 	if at < 0 {
 		return
 	}
 	f := *s.waitingFaults[at]
-	f.At, f.Broker = s.elapsed(), b.id
+	f.At, f.Broker = s.elapsed(), b.ID
 	s.waitingFaults = slices.Delete(s.waitingFaults, at, at+1)
 	s.probe("when-" + f.When)
 	s.trace(func() string {
-		return fmt.Sprintf("broker %d is in state %s, which fault %d waits for", b.id, f.When, f.ID)
+		return fmt.Sprintf("broker %d is in state %s, which fault %d waits for", b.ID, f.When, f.ID)
 	})
 	if f.Kind == plan.Split {
 		s.injectFault(&f)
 		return
 	}
 	s.kernel.At(s.kernel.Now(), func() {
-		if !s.healed {
+		if !s.Healed {
 			s.injectFault(&f)
 		}
 	})
@@ -58,9 +58,9 @@ func (b *broker) isInState(state string) bool {
 	case plan.ISRChangePending:
 		return b.process.Replicas().HasPendingISRChanges()
 	case plan.HighWatermarkBehind:
-		return b.leadsAny(func(p *replica.Partition) bool { return p.HighWatermark() < p.EpochStart() })
+		return b.LeadsAny(func(p *replica.Partition) bool { return p.HighWatermark() < p.EpochStart() })
 	case plan.Reassigning:
-		return b.leadsAny(func(p *replica.Partition) bool {
+		return b.LeadsAny(func(p *replica.Partition) bool {
 			known := b.process.Image().Partition(p.Log.TopicID, p.Log.Partition)
 			return known != nil && known.IsMoving()
 		})
@@ -72,13 +72,4 @@ func (b *broker) isInState(state string) bool {
 		return b.process.Quorum().IsLeader() && b.process.Quorum().HasUncommittedVoters()
 	}
 	panic("unknown state " + state) // the plan was parsed or generated
-}
-
-func (b *broker) leadsAny(matches func(*replica.Partition) bool) bool {
-	for p := range b.process.Replicas().All {
-		if p.IsLeader() && matches(p) {
-			return true
-		}
-	}
-	return false
 }

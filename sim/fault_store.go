@@ -3,10 +3,13 @@ package sim
 import (
 	"fmt"
 	"slices"
+	"time"
 
+	"barnabas/core/env"
 	"barnabas/core/task"
-	"barnabas/sim/client"
 	"barnabas/sim/internal/excuse"
+	"barnabas/sim/internal/rng"
+	"barnabas/sim/kernel"
 	"barnabas/sim/ledger"
 	"barnabas/sim/plan"
 	"barnabas/sim/simstore"
@@ -16,13 +19,44 @@ import (
 // an object at rest (rule O3). They need no budget: a replica that waits for the store is outside
 // the ISR, on which the budgets of disk faults depend.
 
+// storeClient returns the object store of a broker's process on the node.
+func (s *simulation) storeClient(node *kernel.Node, id int32) env.Store {
+	if !s.HasStore {
+		s.observeStore()
+	}
+	const urlConfig = "remote.log.storage.url"
+	url := s.broker(id).Config.String(urlConfig)
+	if usual := s.Plan.Value(urlConfig); usual == "" || url == usual {
+		return s.world.Store.Client(node, id)
+	}
+	if s.otherStores[url] == nil {
+		s.otherStores[url] = simstore.New(s.kernel)
+	}
+	return s.otherStores[url].Client(node, id)
+}
+
+// observeStore connects the run's object store to the checkers and to the table of causes.
+func (s *simulation) observeStore() {
+	store, c := s.world.Store, s.checks
+	s.HasStore = true
+	store.OnSend, store.OnPut, store.OnFault, store.OnFaultReceived = c.Tiering.OnSend, c.Tiering.OnPut, s.onStoreFault, s.onStoreFaultReceived
+	store.OnDelete = func(r *simstore.Request) {
+		c.Tiering.OnDelete(r)
+		c.Copies.OnDelete(r)
+	}
+	// With short pages, a slow store would not list a partition within any deadline.
+	if !s.IsScenario && s.Plan.EnvLimits().Of(env.LimitListPage) == env.LimitListPage.Default() {
+		store.Latency = time.Millisecond << s.kernel.Random.Below(6, rng.StreamStoreLatency)
+	}
+}
+
 // injectTieringFault injects plan.Store or plan.Tier, if the brokers have an object store.
 func (s *simulation) injectTieringFault(f *plan.Fault) {
 	switch {
-	case s.tiering == nil:
+	case !s.HasStore:
 	case f.Kind == plan.Tier:
 		s.traceFault("", fmt.Sprintf("tiering change of topic %s: %s", f.Topic, f.How))
-		s.tiering.admin().ChangeTiering(f.Topic, f.How, instant(s.plan.Virtual))
+		s.helperClient(tieringAdminID, 13).ChangeTiering(f.Topic, f.How, instant(s.Plan.Virtual))
 	default:
 		who := "all brokers"
 		if f.Broker != 0 {
@@ -52,7 +86,7 @@ func (s *simulation) onStoreFault(r *simstore.Request, until task.Instant) {
 		return
 	}
 	s.countFault(kind)
-	if s.scenario != nil { // its model has its own deadlines
+	if s.IsScenario { // its model has its own deadlines
 		return
 	}
 	s.broker(r.Broker).recordCause(cause, until)
@@ -63,7 +97,7 @@ func (s *simulation) onStoreFault(r *simstore.Request, until task.Instant) {
 
 // onStoreFaultReceived extends the cause to when the broker sees the failure, and begins to back off.
 func (s *simulation) onStoreFaultReceived(r *simstore.Request) {
-	if s.scenario == nil && r.Effect != simstore.Slow && r.Effect != simstore.Hold && r.Effect != simstore.ShortPage {
+	if !s.IsScenario && r.Effect != simstore.Slow && r.Effect != simstore.Hold && r.Effect != simstore.ShortPage {
 		s.broker(r.Broker).recordCause(excuse.StoreError, s.kernel.Now())
 	}
 }
@@ -78,23 +112,13 @@ func disablesTiering(p *plan.Plan, topic string) bool {
 // mayExpire reports whether retention or disabled tiering may delete records of one of the plan's
 // topics.
 func (s *simulation) mayExpire(topic string) bool {
-	return s.retention != ledger.Forever || disablesTiering(s.plan, topic)
+	return s.retention != ledger.Forever || disablesTiering(s.Plan, topic)
 }
 
 // lastLateWrite returns when the last PUT or DELETE that a fault has delayed takes effect.
 func (s *simulation) lastLateWrite() (last task.Instant) {
 	for _, b := range s.brokers {
-		last = max(last, s.causes.Until(excuse.LateWrite|excuse.SlowStore, b.place()))
+		last = max(last, s.causes.Until(excuse.LateWrite|excuse.SlowStore, b.Place()))
 	}
 	return last
-}
-
-// admin returns the client that changes the tiered storage configs of topics.
-func (c *tieringChecker) admin() *client.Client {
-	if s := c.sim; c.adminClient == nil {
-		c.adminClient = s.startClient(s.clientOptions(tieringAdminID, 13))
-		c.adminNode = s.clientNodes[len(s.clientNodes)-1]
-	}
-	c.adminNode.Poke()
-	return c.adminClient
 }

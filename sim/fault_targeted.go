@@ -44,7 +44,7 @@ func (b *broker) onTargetedCrash(how simdisk.Crash) {
 	}
 	b.sim.endProcess(b, power)
 	b.sim.restartAfter(b, b.targetedCrash.Down)
-	if _, _, twice := b.targetedCrash.Instant(); twice && !b.sim.healed && !b.sim.weakness.noPowerLoss {
+	if _, _, twice := b.targetedCrash.Instant(); twice && !b.sim.Healed && !b.sim.weakness.noPowerLoss {
 		b.sim.probe("crashed-twice")
 		b.sim.armTargetedCrash(b, b.targetedCrash.Second())
 	}
@@ -70,7 +70,7 @@ func (b *broker) onProbe(probe env.CoverageProbe) {
 	b.crashAfterTruncation = nil
 	s, incarnation := b.sim, b.node.Incarnation()
 	s.kernel.At(s.kernel.Now().Add(time.Duration(f.Number)*time.Microsecond), func() {
-		if b.node.Incarnation() == incarnation && b.node.Alive() && !s.healed {
+		if b.node.Incarnation() == incarnation && b.node.Alive() && !s.Healed {
 			s.probe("crashed-after-cut")
 			s.crash(b, f.Flag, f.Down)
 		}
@@ -90,7 +90,7 @@ const (
 // and kills the process before it writes more. It applies only to single-broker runs. Only one
 // block is corrupt at a time, so recovery must always detect it.
 func (s *simulation) corruptLastCommit(b *broker, f *plan.Fault, tries int) {
-	if s.healed || !b.up || !b.node.Alive() || tries == 0 || len(s.brokers) > 1 {
+	if s.Healed || !b.Up || !b.node.Alive() || tries == 0 || len(s.brokers) > 1 {
 		return
 	}
 	writes := b.disk.LastWrites("journal-*.segment")
@@ -107,7 +107,7 @@ func (s *simulation) corruptLastCommit(b *broker, f *plan.Fault, tries int) {
 	s.trace(func() string {
 		return fmt.Sprintf("bit rot in a recent commit: %s, block %d", target.Path, target.Block)
 	})
-	b.diskFaults.corrupted = true
+	b.Corrupted = true
 	s.probe("last-commit-rotted")
 	s.crash(b, f.Flag, f.Down)
 }
@@ -122,7 +122,7 @@ func (s *simulation) onTopicCreated() {
 	}
 	b.crashAfterCreateTopic = nil
 	s.kernel.At(s.kernel.Now().Add(f.For), func() {
-		if !s.healed && b.node.Alive() {
+		if !s.Healed && b.node.Alive() {
 			s.probe("crashed-after-topic")
 			s.crash(b, f.Flag, f.Down)
 		}
@@ -132,12 +132,12 @@ func (s *simulation) onTopicCreated() {
 // maybeCrashAtProbe crashes the broker if a pending fault waits for this probe.
 func (b *broker) maybeCrashAtProbe(probe env.CoverageProbe) {
 	s, f, incarnation := b.sim, b.sim.crashAtProbe, b.node.Incarnation()
-	if f == nil || probe.String() != f.How || s.healed {
+	if f == nil || probe.String() != f.How || s.Healed {
 		return
 	}
 	s.crashAtProbe = nil
 	s.kernel.At(s.kernel.Now().Add(f.For), func() {
-		if b.node.Incarnation() == incarnation && b.node.Alive() && !s.healed {
+		if b.node.Incarnation() == incarnation && b.node.Alive() && !s.Healed {
 			switch {
 			case slices.Contains(plan.QueueMoments(), f.How):
 				s.probe("crashed-within-queue")

@@ -24,10 +24,10 @@ const (
 // applicable but had to be withheld.
 func (c *cluster) changeVoter(b *broker, add bool) (vetoed bool) {
 	s := c.sim
-	if !b.up || !s.plan.Votes(int(b.id)) || c.isVoter(b) == add || len(c.voterSet) == 0 || b.directoryID.IsZero() || !add && len(c.voterSet) == 1 {
+	if !b.Up || !s.Plan.Votes(int(b.ID)) || c.IsVoter(b.ID) == add || len(c.VoterSet) == 0 || b.DirectoryID.IsZero() || !add && len(c.VoterSet) == 1 {
 		return false
 	}
-	if c.inOutage || c.isVoterChangePending() || !add && (!c.allVotersCurrent() || slices.ContainsFunc(c.voters(), func(v *broker) bool { return !v.up })) {
+	if c.InOutage || c.isVoterChangePending() || !add && (!c.allVotersCurrent() || slices.ContainsFunc(c.voters(), func(v *broker) bool { return !v.Up })) {
 		return true
 	}
 	var request protocol.Message
@@ -35,16 +35,16 @@ func (c *cluster) changeVoter(b *broker, add bool) (vetoed bool) {
 	if add {
 		probe, timeout = "voter-added", 2*addVoterTimeout
 		m := protocol.NewAddRaftVoterRequest()
-		m.VoterId, m.VoterDirectoryId, m.TimeoutMs = b.id, b.directoryID, int32(addVoterTimeout.Milliseconds())
-		m.Listeners = []protocol.AddRaftVoterListener{{Name: "CONTROLLER", Host: simworld.HostName(int(b.id)), Port: simworld.ControllerPort}}
+		m.VoterId, m.VoterDirectoryId, m.TimeoutMs = b.ID, b.DirectoryID, int32(addVoterTimeout.Milliseconds())
+		m.Listeners = []protocol.AddRaftVoterListener{{Name: "CONTROLLER", Host: simworld.HostName(int(b.ID)), Port: simworld.ControllerPort}}
 		request = m
 	} else {
 		m := protocol.NewRemoveRaftVoterRequest()
-		m.VoterId, m.VoterDirectoryId = b.id, c.voterSet[slices.IndexFunc(c.voterSet, func(v raft.Voter) bool { return v.ID == b.id })].Directory
+		m.VoterId, m.VoterDirectoryId = b.ID, c.VoterSet[slices.IndexFunc(c.VoterSet, func(v raft.Voter) bool { return v.ID == b.ID })].Directory
 		request = m
 	}
-	s.trace(func() string { return fmt.Sprintf("voter change requested for broker %d (add: %t)", b.id, add) })
-	needsUpgrade := !c.votersHaveDirectoryIDs()
+	s.trace(func() string { return fmt.Sprintf("voter change requested for broker %d (add: %t)", b.ID, add) })
+	needsUpgrade := !c.VotersHaveDirectoryIDs()
 	c.voterChangeDeadline = s.kernel.Now().Add(2 * timeout) // the cluster may have to upgrade kraft.version first
 	if !add && !needsUpgrade {
 		// Twice a removal's timeout would keep a growing cluster from settling in time.
@@ -52,7 +52,7 @@ func (c *cluster) changeVoter(b *broker, add bool) (vetoed bool) {
 	}
 	c.admin().ChangeVoters(request, needsUpgrade, timeout, func(code protocol.Error, answered bool) {
 		s.trace(func() string {
-			return fmt.Sprintf("voter change for broker %d: responded: %t, %v", b.id, answered, code)
+			return fmt.Sprintf("voter change for broker %d: responded: %t, %v", b.ID, answered, code)
 		})
 		if answered && code == protocol.ErrNone {
 			s.probe(probe)

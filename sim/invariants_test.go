@@ -4,6 +4,7 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 
@@ -13,11 +14,11 @@ import (
 
 // Every reported invariant is in the table of package invariant, with the package that reports it.
 func TestEveryInvariantHasItsHome(t *testing.T) {
-	report := regexp.MustCompile(`(?:violate|Violate|wrong|say|reportViolation|reportInternalViolation|newViolation)\((?:\w+, )?"(\w+)"`)
+	report := regexp.MustCompile(`(?:violate|Violate|wrong|say|reportViolation|reportInternalViolation|newViolation|reportf|reportInternalf)\((?:\w+, )?"(\w+)"`)
 	named := map[string]bool{ // reported through a variable or a struct literal
 		"LostWrite": true, "InconsistentOffset": true, "DigestMismatch": true, "TaskIdle": true, "TwoActive": true,
 	}
-	for _, dir := range []string{".", "ledger", "client", "internal/workload/admin", "internal/workload/access", "scenario"} {
+	for _, dir := range []string{".", "internal/check", "ledger", "client", "internal/workload/admin", "internal/workload/access", "scenario"} {
 		files, err := filepath.Glob(filepath.Join(dir, "*.go"))
 		if err != nil || len(files) == 0 {
 			t.Fatal(files, err)
@@ -103,6 +104,25 @@ func TestInvariantsHaveUniqueNamesAClassAndAGuarantee(t *testing.T) {
 	} {
 		if got := ClassOf(name); got != want {
 			t.Errorf("class of %s: got %q, want %q", name, got, want)
+		}
+	}
+}
+
+// Package sim injects faults, so the only checks in it are those that must drive the run.
+func TestOnlyPhasesReportViolations(t *testing.T) {
+	exempt := map[string]string{
+		"checkEventBudget": "ends the run", "Violate": "reports for a scenario", "reportInternalViolation": "reports for a check",
+	}
+	function := regexp.MustCompile(`(?ms)^func (?:\([^)]*\) )?(\w+)(?:[^\n]*\}$|.*?^\}$)`)
+	report := regexp.MustCompile(`\.report(?:Internal)?Violation\("?(\w+)`)
+	files, _ := filepath.Glob("*.go")
+	for _, file := range slices.DeleteFunc(files, func(name string) bool { return strings.HasSuffix(name, "_test.go") }) {
+		for _, f := range function.FindAllStringSubmatch(readFiles(t, file), -1) {
+			for _, m := range report.FindAllStringSubmatch(f[0], -1) {
+				if OracleIn(m[1]) != "core" && exempt[f[1]] == "" && !strings.Contains(f[0], ".runUntil(") {
+					t.Errorf("%s: %s reports %s, but does not drive the run; move the check to internal/check", file, f[1], m[1])
+				}
+			}
 		}
 	}
 }

@@ -7,6 +7,7 @@ import (
 
 	"barnabas/core/metadata"
 	"barnabas/core/protocol"
+	"barnabas/sim/internal/view"
 	"barnabas/sim/scenario"
 )
 
@@ -147,11 +148,11 @@ func (l *largeRun) restoreRack(rack []int32) (replicas int) {
 }
 
 // hostedBy returns the partition of each replica on the nodes.
-func (l *largeRun) hostedBy(nodes ...int32) (hosted []logKey) {
+func (l *largeRun) hostedBy(nodes ...int32) (hosted []view.LogKey) {
 	for _, id := range nodes {
 		if replicas := l.Process(id).Replicas(); replicas != nil {
 			for p := range replicas.All {
-				hosted = append(hosted, logKey{p.Log.TopicID, p.ID})
+				hosted = append(hosted, view.KeyOfLog(p.Log))
 			}
 		}
 	}
@@ -160,15 +161,15 @@ func (l *largeRun) hostedBy(nodes ...int32) (hosted []logKey) {
 
 // awaitFailover returns the time until each partition has a leader that has applied an ISR without
 // the lost replica, and so can acknowledge records.
-func (l *largeRun) awaitFailover(partitions []logKey) time.Duration {
+func (l *largeRun) awaitFailover(partitions []view.LogKey) time.Duration {
 	return l.await("failed over", partitions, func(p *metadata.Partition) bool {
-		led := l.sim.leaderReplica(p)
+		led := l.sim.LeaderReplica(p)
 		return led != nil && l.IsServing(p.Leader) && len(led.ISR()) < len(p.Replicas)
 	})
 }
 
 // awaitInSync returns the time until the nodes serve, and each partition has a complete ISR.
-func (l *largeRun) awaitInSync(partitions []logKey, nodes ...int32) time.Duration {
+func (l *largeRun) awaitInSync(partitions []view.LogKey, nodes ...int32) time.Duration {
 	began := l.Now()
 	l.await("in sync", partitions, func(p *metadata.Partition) bool { return len(p.ISR) == len(p.Replicas) })
 	l.Within(scenario.Patience, func() string {
@@ -181,11 +182,11 @@ func (l *largeRun) awaitInSync(partitions []logKey, nodes ...int32) time.Duratio
 }
 
 // await returns the time until each partition has met the condition once.
-func (l *largeRun) await(state string, partitions []logKey, condition func(*metadata.Partition) bool) time.Duration {
+func (l *largeRun) await(state string, partitions []view.LogKey, condition func(*metadata.Partition) bool) time.Duration {
 	const timeout = 2 * time.Minute
 	began := l.Now()
 	for _, key := range partitions {
-		for p := l.sim.cluster.partition(key); !condition(p); p = l.sim.cluster.partition(key) {
+		for p := l.sim.Partition(key); !condition(p); p = l.sim.Partition(key) {
 			if l.Sleep(time.Millisecond); l.Now().Sub(began) > timeout {
 				l.Missing("%s-%d is not %s after %v: leader %d, ISR %d", p.Topic, p.ID, state, timeout, p.Leader, p.ISR)
 			}

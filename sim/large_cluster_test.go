@@ -110,21 +110,23 @@ const largeCheckInterval = 250 * time.Millisecond
 func (l *largeRun) watchSteps() {
 	s, checkAll := l.sim, l.sim.kernel.AfterStep
 	counted, checkedAt := make([]uint64, len(s.brokers)+1), make([]time.Duration, len(s.brokers)+1)
+	checkedStart := make([]uint64, len(s.brokers)+1) // the process whose recovery was checked
 	s.kernel.AfterStep = func(n *kernel.Node) {
 		b := s.brokerOfNode(n.ID)
 		if b == nil || b.process == nil {
 			return
 		}
 		visits := b.process.ControllerVisits() // 0 in a new process
-		l.visits, counted[b.id] = l.visits+visits-min(visits, counted[b.id]), visits
+		l.visits, counted[b.ID] = l.visits+visits-min(visits, counted[b.ID]), visits
 		switch {
 		case !*largeSampled:
 			checkAll(n)
-		case !b.observed.recoveryChecked || s.elapsed() >= checkedAt[b.id]+largeCheckInterval:
-			checkedAt[b.id] = s.elapsed()
+		case !b.HasReplicas():
+		case checkedStart[b.ID] != b.Starts || s.elapsed() >= checkedAt[b.ID]+largeCheckInterval:
+			checkedAt[b.ID], checkedStart[b.ID] = s.elapsed(), b.Starts
 			b.checkAfterStep()
 		default:
-			b.checkQuorum()
+			s.checks.Quorum.Check(b.Broker)
 		}
 	}
 }
@@ -149,7 +151,7 @@ type largeCosts struct {
 func (l *largeRun) costs() largeCosts {
 	s := l.sim
 	c := largeCosts{
-		seconds: s.elapsed().Seconds(), records: float64(l.Image().End), batches: float64(len(s.cluster.batchHashes)),
+		seconds: s.elapsed().Seconds(), records: float64(l.Image().End), batches: float64(s.checks.Quorum.Batches()),
 		bytes:  float64(l.Process(l.Controller()).Directory().Find(protocol.MetadataTopicID(), 0).Bytes()),
 		visits: float64(l.visits), sent: float64(s.network.Sent),
 	}

@@ -6,6 +6,8 @@ import (
 	"barnabas/core/record"
 	"barnabas/core/replica"
 	"barnabas/core/task"
+	"barnabas/sim/internal/check"
+	"barnabas/sim/internal/view"
 )
 
 // A broker can keep every guarantee and still be slow or wasteful. No checker of a single run can
@@ -26,7 +28,7 @@ type Cost struct {
 
 // commitLatency accumulates Cost.Spread. It tracks the latest append of each partition.
 type commitLatency struct {
-	last  map[logKey]lastAppend
+	last  map[view.LogKey]lastAppend
 	total time.Duration
 	count int64
 }
@@ -39,12 +41,12 @@ type lastAppend struct {
 
 // recordCommitLatency updates the commit latency from a replica's state before and after a step. It
 // is called only if Options.Costs is set.
-func (s *simulation) recordCommitLatency(key logKey, p *replica.Partition, was *replicaState) {
+func (s *simulation) recordCommitLatency(key view.LogKey, p *replica.Partition, was *check.Replica) {
 	now, tracker := s.kernel.Now(), &s.commitLatency
-	if p.IsLeader() && p.Log.End() > was.end {
+	if p.IsLeader() && p.Log.End() > was.End {
 		tracker.last[key] = lastAppend{p.Log.End(), now}
 	}
-	if last := tracker.last[key]; was.highWatermark < last.end && p.HighWatermark() >= last.end {
+	if last := tracker.last[key]; was.HighWatermark < last.end && p.HighWatermark() >= last.end {
 		tracker.total += now.Sub(last.at)
 		tracker.count++
 	}

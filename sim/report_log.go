@@ -54,7 +54,7 @@ func (s *simulation) attachEventLog() {
 
 // topicName returns the name of a topic in the committed metadata, or "".
 func (s *simulation) topicName(id protocol.UUID) string {
-	if image := s.committedImage(); image != nil && image.Topic(id) != nil {
+	if image := s.Image; image != nil && image.Topic(id) != nil {
 		return image.Topic(id).Name
 	}
 	return ""
@@ -72,10 +72,10 @@ func describeEvent(e kernel.Event, in task.Input) string {
 func (l *eventLog) nodeName(id int) string {
 	b := l.sim.brokerOfNode(id)
 	switch {
-	case b != nil && b.isZombie:
-		return fmt.Sprintf("former-broker-%d", b.id)
+	case b != nil && b.IsZombie:
+		return fmt.Sprintf("former-broker-%d", b.ID)
 	case b != nil:
-		return fmt.Sprintf("broker-%d", b.id)
+		return fmt.Sprintf("broker-%d", b.ID)
 	}
 	for _, n := range l.sim.clientNodes {
 		if n.ID == id {
@@ -119,8 +119,8 @@ func (l *eventLog) logStep(n *kernel.Node) {
 	given := strings.Join(l.inputs, "; ")
 	l.inputs = l.inputs[:0]
 	nodes, last, changed := []string{l.nodeName(n.ID)}, "", false
-	if b := l.sim.brokerOfNode(n.ID); b != nil && b.process != nil && b.process.Replicas() != nil {
-		for p := range b.process.Replicas().All {
+	if b := l.sim.brokerOfNode(n.ID); b != nil {
+		for p := range b.Replicas {
 			name := p.Log.Name
 			if strings.HasPrefix(name, "__") && l.filter.Topic != page.TopicOf(name) && l.filter.Partition != name {
 				continue

@@ -72,9 +72,9 @@ func unavailableTime(sends, acks []time.Duration, end time.Duration) (total time
 // early, so that all variants are measured over the same time.
 func (s *simulation) runFaultPhase() {
 	s.measuring = s.options.Measure
-	s.runUntil(instant(s.plan.Virtual))
-	if s.measuring && s.elapsed() >= s.plan.Virtual {
-		s.result.Measurements = measure(s.witness.History(), s.plan.Virtual, s.network.Sent)
+	s.runUntil(instant(s.Plan.Virtual))
+	if s.measuring && s.elapsed() >= s.Plan.Virtual {
+		s.result.Measurements = measure(s.witness.History(), s.Plan.Virtual, s.network.Sent)
 	}
 	s.measuring = false
 }

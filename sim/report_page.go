@@ -23,7 +23,7 @@ func (s *simulation) startRecorder() {
 	s.recorder = story.New(s.kernel)
 	s.recorder.ResolveTopics(s.topicName)
 	for _, b := range s.brokers {
-		s.recorder.AddBroker(b.id, b.host, func() *replica.Manager {
+		s.recorder.AddBroker(b.ID, b.host, func() *replica.Manager {
 			if b.process == nil {
 				return nil
 			}
@@ -43,11 +43,11 @@ func (s *simulation) buildPage() {
 		return
 	}
 	p.Facts = append(p.Facts, page.Fact{Name: "Brokers", Value: fmt.Sprint(len(s.brokers))})
-	if s.plan.Variant != "" {
-		p.Facts = append(p.Facts, page.Fact{Name: "Variant", Value: s.plan.Variant})
+	if s.Plan.Variant != "" {
+		p.Facts = append(p.Facts, page.Fact{Name: "Variant", Value: s.Plan.Variant})
 	}
 	p.Promised = cmp.Or(p.Promised, s.options.Extensions.guarantee(p.Invariant))
-	for _, one := range s.plan.Settings {
+	for _, one := range s.Plan.Settings {
 		p.Configs = append(p.Configs, page.Fact(one))
 	}
 	if s.scenario != nil {
@@ -105,7 +105,7 @@ func (s *simulation) recordViolation(invariant, detail string) {
 		}
 	}
 	for _, b := range s.brokers { // the page's lanes have IDs, not addresses
-		sentence = strings.Replace(sentence, s.addressOf(b), fmt.Sprintf("%s (broker %d)", s.addressOf(b), b.id), 1)
+		sentence = strings.Replace(sentence, b.Address, fmt.Sprintf("%s (broker %d)", b.Address, b.ID), 1)
 	}
 	s.recorder.RecordViolation(invariant, sentence)
 }
@@ -116,12 +116,12 @@ func (b *broker) recordCrash(power bool) {
 	switch {
 	case power:
 		text = "loses power"
-	case b.stopping:
+	case b.Stopping:
 		text = "shuts down cleanly"
 	case b.failure != nil:
 		text = "exits after a fatal error"
 	}
-	b.sim.traceFault(fmt.Sprintf("broker %d", b.id), text)
+	b.sim.traceFault(fmt.Sprintf("broker %d", b.ID), text)
 }
 
 // recordRequestFault records a request fault that takes effect.
@@ -139,7 +139,7 @@ func (b *broker) recordRequestFault(h *protocol.RequestHeader, f *api.Fault) {
 	add(f.AnswerLost, "response dropped")
 	add(f.Throttle > 0, "throttled for %v", f.Throttle)
 	request, _ := protocol.APIByKey(h.RequestApiKey)
-	b.sim.traceFault(fmt.Sprintf("broker %d", b.id), fmt.Sprintf("injects a fault into %s v%d #%d (client ID %s): %s",
+	b.sim.traceFault(fmt.Sprintf("broker %d", b.ID), fmt.Sprintf("injects a fault into %s v%d #%d (client ID %s): %s",
 		request.Name, h.RequestApiVersion, h.CorrelationId, traffic.Quote(h.ClientId.Value), strings.Join(effects, ", ")))
 }
 
@@ -196,18 +196,4 @@ func (s *simulation) recordFault(f *plan.Fault) {
 		return
 	}
 	s.traceFault(who, text)
-}
-
-// recordLeaders records the leaders of the changed topics' partitions.
-func (c *cluster) recordLeaders(topics []protocol.UUID) {
-	if c.sim.recorder == nil {
-		return
-	}
-	for _, id := range topics {
-		if t := c.image.Topic(id); t != nil {
-			for _, p := range t.Partitions.All {
-				c.sim.recorder.RecordLeader(p)
-			}
-		}
-	}
 }

@@ -27,7 +27,7 @@ var (
 	// hexWord matches bytes in hexadecimal that happen to have no digit.
 	hexWord = regexp.MustCompile(`^([a-f]{2}){3,}$`)
 	// reporterFunc matches the functions that only pass a violation on.
-	reporterFunc = regexp.MustCompile(`\.((report|new|add)\w*Violation|Violate|reportUnjustifiedError|failf|wrong)$|^sim/scenario\.Run\.`)
+	reporterFunc = regexp.MustCompile(`\.((report|new|add)\w*Violation|report\w*f|Violate|reportUnjustifiedError|failf|wrong)$|^sim/scenario\.Run\.`)
 	// funcDecoration matches the parts of a function's symbol that are not its name.
 	funcDecoration = regexp.MustCompile(`\(\*|\)|\[\.\.\.\]|(\.func\d+|\.\d+|-range\d+|-fm|\.(defer|go)wrap\d+)`)
 )
@@ -108,9 +108,9 @@ func panickingFunc(stack string) string {
 
 // planNames returns the topic and group names of the plan.
 func (s *simulation) planNames() []string {
-	names := slices.Clone(s.plan.Topics)
-	for i := range s.plan.Clients {
-		for _, m := range s.plan.Clients[i].Members {
+	names := slices.Clone(s.Plan.Topics)
+	for i := range s.Plan.Clients {
+		for _, m := range s.Plan.Clients[i].Members {
 			names = append(names, m.Group)
 		}
 	}

@@ -83,26 +83,3 @@ func (s *simulation) reportPanic(who string, cause any, stack string) {
 	s.addViolation(v.Invariant, v.Detail, func() Violation { return v })
 	s.trace(func() string { return "panic: " + text + "\n" + stack })
 }
-
-// describeReplicas describes the state of every replica, for the detail of a violation.
-func (s *simulation) describeReplicas() string {
-	var text strings.Builder
-	for _, b := range s.brokers {
-		if b.process == nil || b.process.Replicas() == nil {
-			continue
-		}
-		if q := b.process.Quorum(); s.cluster != nil && q != nil {
-			fmt.Fprintf(&text, "; broker %d: metadata end %d, quorum leader %d in epoch %d, %d voters", b.id, b.process.Image().End, q.Leader(), q.Epoch(), q.VoterCount())
-		}
-		for p := range b.process.Replicas().All {
-			leader, epoch := p.Leader()
-			fmt.Fprintf(&text, "; broker %d %s: leader %d in epoch %d, durable end %d, log end %d, high watermark %d, ISR end offsets",
-				b.id, p.Log.Name, leader, epoch, p.Log.DurableEnd(), p.Log.End(), p.HighWatermark())
-			for _, id := range p.ISR() {
-				_, end := p.FollowerOffsets(id)
-				fmt.Fprintf(&text, " %d:%d", id, end)
-			}
-		}
-	}
-	return text.String()
-}

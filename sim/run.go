@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"barnabas/core/task"
+	"barnabas/sim/internal/check"
 	"barnabas/sim/plan"
 )
 
@@ -62,7 +63,7 @@ func runCluster(p *plan.Plan, o Options) Result {
 
 // runPhases runs a simulation that was just built to its end.
 func (s *simulation) runPhases() Result {
-	end := task.Instant(0).Add(s.plan.Virtual)
+	end := instant(s.Plan.Virtual)
 	s.runFaultPhase()
 	if s.cluster != nil {
 		s.cluster.checkAvailabilityDuringOutage()
@@ -73,7 +74,7 @@ func (s *simulation) runPhases() Result {
 	s.finishOwnWorkloads()
 	s.startFinalRead()
 	s.awaitSettled(s.kernel.Now().Add(finalReadTimeout), s.pendingFinalRead)
-	s.progress.ended = true
+	s.checks.Progress.HasEnded = true
 	s.runMembersWithoutExcuse()
 	s.checkLeaks()
 	s.checkTieringSettles()
@@ -112,7 +113,7 @@ func (s *simulation) finalizeResult() {
 	}
 	slices.SortFunc(r.Faults, func(a, b FaultCount) int { return strings.Compare(a.Kind, b.Kind) })
 	r.Met, r.Cost = s.pairCoverage.coveredPairs(), s.cost()
-	s.checkHistory()
+	s.addHistory(s.checks.History.Check())
 	s.checkOwnHistoryInvariants()
 	r.Checks = s.checkCounts()
 	if s.recorder != nil {
@@ -128,19 +129,16 @@ func (s *simulation) shouldStop() bool {
 	return s.aborted || s.startRejected || !s.options.LedgerOff && !s.measuring && s.checkerFailed
 }
 
-// runSlice is how often the progress checks run.
-const runSlice = 100 * time.Millisecond
-
 // runUntil runs events until the given time, or until shouldStop.
 func (s *simulation) runUntil(end task.Instant) {
 	for s.kernel.Now() < end && !s.shouldStop() {
 		s.budget.renew(s.kernel)
-		s.kernel.Run(min(s.kernel.Now().Add(runSlice), end))
+		s.kernel.Run(min(s.kernel.Now().Add(check.Interval), end))
 		s.pollCauses()
-		s.checkProgress()
-		s.copies.checkIfDue()
-		s.cluster.sampleFollowers()
-		s.cluster.dropRepairedDamage()
+		if s.checks.Periodic(s.shouldStop()); s.cluster != nil {
+			s.cluster.clearRewoundIfVerified()
+			s.checks.Repair.DropRepaired()
+		}
 		s.checkEventBudget()
 		s.aborted = s.aborted || s.options.StopAt > 0 && time.Duration(s.kernel.Now()) >= s.options.StopAt
 	}

@@ -18,35 +18,25 @@ import (
 
 // scenarioCluster implements scenario.Cluster, which documents the methods, on top of a simulation.
 type scenarioCluster struct {
-	sim           *simulation
-	host          *simworld.Machine        // runs the scenario's client
-	nodeConfigs   map[int32][]plan.Setting // per-node overrides of the plan's configs
-	frozen        map[int32]bool
-	isolated      map[int32]bool // partitioned from all other nodes
-	deletesTopics bool           // the scenario has sent DeleteTopics
+	sim         *simulation
+	host        *simworld.Machine        // runs the scenario's client
+	nodeConfigs map[int32][]plan.Setting // per-node overrides of the plan's configs
+	frozen      map[int32]bool
+	isolated    map[int32]bool // partitioned from all other nodes
 }
 
 // indefinitely is longer than any scenario, so a fault with this duration lasts until the scenario
 // ends it.
 const indefinitely = 2 * scenarioTimeout
 
-func (c *scenarioCluster) Nodes() (ids []int32) {
-	for _, b := range c.sim.brokers {
-		ids = append(ids, b.id)
-	}
-	return ids
-}
-
-func (c *scenarioCluster) Brokers() []int32 {
-	return slices.DeleteFunc(c.Nodes(), func(id int32) bool { return !c.sim.plan.Keeps(int(id)) })
-}
-
-func (c *scenarioCluster) Address(id int32) string { return c.sim.addressOf(c.sim.broker(id)) }
+func (c *scenarioCluster) Nodes() []int32          { return c.sim.BrokerIDs() }
+func (c *scenarioCluster) Brokers() []int32        { return c.sim.DataBrokerIDs() }
+func (c *scenarioCluster) Address(id int32) string { return c.sim.Broker(id).Address }
 
 func (c *scenarioCluster) UsersAddress(id int32) string { return c.sim.saslAddressOf(c.sim.broker(id)) }
 
 func (c *scenarioCluster) ClientHost() string               { return c.sim.network.HostOf(c.host.Node) }
-func (c *scenarioCluster) Setting(name string) string       { return c.sim.plan.Value(name) }
+func (c *scenarioCluster) Setting(name string) string       { return c.sim.Plan.Value(name) }
 func (c *scenarioCluster) Wall() int64                      { return c.sim.maxWallMillis() }
 func (c *scenarioCluster) Process(id int32) *core.Broker    { return c.sim.broker(id).process }
 func (c *scenarioCluster) Disk(id int32) *simdisk.Machine   { return c.sim.broker(id).disk }
@@ -56,7 +46,7 @@ func (c *scenarioCluster) Trace(line func() string)         { c.sim.trace(line) 
 func (c *scenarioCluster) Asked(request protocol.Message, version int16) {
 	c.sim.result.Operations++
 	c.sim.countRequest(request.APIKey(), version)
-	c.deletesTopics = c.deletesTopics || request.APIKey() == protocol.KeyDeleteTopics
+	c.sim.ScenarioDeletesTopics = c.sim.ScenarioDeletesTopics || request.APIKey() == protocol.KeyDeleteTopics
 }
 
 func (c *scenarioCluster) Count(id int32, done func(core.Metrics)) {
@@ -65,7 +55,7 @@ func (c *scenarioCluster) Count(id int32, done func(core.Metrics)) {
 
 func (c *scenarioCluster) Image() *metadata.Image {
 	if c.sim.cluster != nil {
-		return &c.sim.cluster.image
+		return c.sim.Image
 	}
 	if process := c.Process(1); process != nil {
 		return process.Image()
@@ -75,8 +65,8 @@ func (c *scenarioCluster) Image() *metadata.Image {
 
 func (c *scenarioCluster) Controller() int32 {
 	for _, b := range c.sim.brokers {
-		if c.IsServing(b.id) && b.process.Quorum() != nil && b.process.Quorum().IsLeader() {
-			return b.id
+		if c.IsServing(b.ID) && b.process.Quorum() != nil && b.process.Quorum().IsLeader() {
+			return b.ID
 		}
 	}
 	return -1
@@ -92,7 +82,7 @@ func (c *scenarioCluster) Traffic(id int32) (events, bytes uint64, connections i
 
 func (c *scenarioCluster) IsServing(id int32) bool {
 	b := c.sim.broker(id)
-	return b != nil && b.up && !b.stopping && !c.frozen[id] && !c.isolated[id]
+	return b != nil && b.Up && !b.Stopping && !c.frozen[id] && !c.isolated[id]
 }
 
 func (c *scenarioCluster) Unrest(whole bool) string {
@@ -122,7 +112,7 @@ func (c *scenarioCluster) pendingOnNode(id int32, whole bool) string {
 		return "is not serving"
 	case !serves && inService:
 		return "is not serving, but is not fenced"
-	case serves && !inService && c.sim.plan.Keeps(int(id)):
+	case serves && !inService && c.sim.Plan.Keeps(int(id)):
 		return "is fenced"
 	case serves && c.Process(id).Image().End != c.Image().End:
 		return "has stale metadata"
@@ -141,7 +131,7 @@ func (c *scenarioCluster) pendingOnPartition(p *metadata.Partition, whole bool) 
 		}
 		return ""
 	}
-	led := c.sim.leaderReplica(p)
+	led := c.sim.LeaderReplica(p)
 	switch {
 	case led == nil || !c.IsServing(p.Leader):
 		return "has a leader that is unavailable or unaware of its leadership"
@@ -180,7 +170,7 @@ func (c *scenarioCluster) BeginStart(id int32) {
 
 func (c *scenarioCluster) Configure(id int32, configs ...plan.Setting) {
 	c.nodeConfigs[id] = slices.Concat(c.nodeConfigs[id], configs)
-	c.sim.broker(id).config = c.sim.brokerConfigs()[id-1]
+	c.sim.broker(id).Config = c.sim.brokerConfigs()[id-1]
 }
 
 func (c *scenarioCluster) Wipe(id int32) {
@@ -194,8 +184,8 @@ func (c *scenarioCluster) Restore(id int32, backup simdisk.Snapshot) {
 	b := c.sim.broker(id)
 	b.disk.Restore(backup)
 	if c.sim.cluster == nil { // no other replica has the later records
-		b.lostAckedData = true
-		b.forgetDurableEnds()
+		b.LostAckedData = true
+		b.sim.checks.Replicas.ForgetDurableEnds(b.Broker)
 		return
 	}
 	c.sim.cluster.recordRewound(b, plan.Restore)
@@ -224,7 +214,7 @@ func (c *scenarioCluster) Thaw(id int32) {
 	delete(c.frozen, id)
 	s.pollCauses()
 	b.pausedUntil = s.kernel.Now()
-	s.causes.End(excuse.Disruption, b.place())
+	s.causes.End(excuse.Disruption, b.Place())
 	b.node.Resume()
 }
 
@@ -260,7 +250,7 @@ func (c *scenarioCluster) Fill(id int32, duration time.Duration) {
 }
 
 func (c *scenarioCluster) SetClocksAhead(by time.Duration) {
-	by += time.Duration(c.sim.maxClockShift) * time.Millisecond
+	by += time.Duration(c.sim.MaxClockShift) * time.Millisecond
 	for _, b := range c.sim.brokers {
 		c.sim.shiftClock(b, by)
 	}

@@ -36,7 +36,7 @@ func (s *simulation) playScenario(chosen scenario.Scenario, setup scenario.Setup
 	for id, own := range setup.Own {
 		c.nodeConfigs[id] = own
 	}
-	s.scenario, s.weakness.ignoredInvariants = c, strings.Join(setup.Unjudged, " ")
+	s.scenario, s.IsScenario, s.weakness.ignoredInvariants = c, true, strings.Join(setup.Unjudged, " ")
 	s.build()
 	s.trace(func() string {
 		return fmt.Sprintf("scenario %s starts with its own cluster: %s", chosen.Name, chosen.Doc)
@@ -98,12 +98,9 @@ func (c *scenarioCluster) checkFinalState() {
 	if slices.ContainsFunc(c.Nodes(), func(id int32) bool { return !c.IsServing(id) }) {
 		return
 	}
-	for _, b := range s.brokers {
-		b.auditSchedule.next = 0
-		b.auditIfDue()
+	for _, b := range s.Brokers {
+		s.checks.Audits.Check(b)
 	}
-	if s.cluster != nil {
-		s.cluster.checkMetadataConverged()
-	}
+	s.checks.Quorum.CheckConverged()
 	s.checkLeaks()
 }

@@ -4,6 +4,7 @@ import (
 	"barnabas/core"
 	"barnabas/core/env"
 	"barnabas/core/task"
+	"barnabas/sim/internal/view"
 )
 
 // Reformat implements scenario.Tools.
@@ -11,11 +12,11 @@ func (c *scenarioCluster) Reformat(tool func(*task.Task, env.Env, core.Options),
 	s, b := c.sim, c.sim.brokers[0]
 	s.kernel.At(s.kernel.Now(), func() { // outside the client's step
 		b.replaceDisk()
-		b.lostAckedData = true
+		b.LostAckedData = true
 		e := b.host.Start()
-		e.Clock, e.Limits, e.Store = brokerClock{b, e.Loop}, s.plan.EnvLimits(), s.storeClient(b.node, b.id)
+		e.Clock, e.Limits, e.Store = brokerClock{b, e.Loop}, s.Plan.EnvLimits(), s.storeClient(b.node, b.ID)
 		e.Loop.Go("tool", func(t *task.Task) {
-			tool(t, e, core.Options{Settings: b.config, Dir: dataDir})
+			tool(t, e, core.Options{Settings: b.Config, Dir: view.DataDir})
 			s.kernel.At(s.kernel.Now(), func() {
 				b.host.Crash(false)
 				done()

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"barnabas/core/config"
+	"barnabas/sim/internal/planinfo"
 	"barnabas/sim/plan"
 )
 
@@ -106,7 +107,7 @@ func (e *Extensions) Check(p *plan.Plan) error {
 	if err = cmp.Or(err, e.checkNames(p)); err != nil {
 		return err
 	}
-	all := partitionsPerTopic(p)
+	all := planinfo.PartitionsPerTopic(p)
 	for i := range p.Clients {
 		for _, producer := range p.Clients[i].Producers {
 			if producer.Partition >= all {

@@ -2,16 +2,17 @@ package sim
 
 import (
 	"fmt"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
 
-	"barnabas/core/task"
-	"barnabas/linearizability"
 	"barnabas/sim/client"
 	"barnabas/sim/internal/planinfo"
+	"barnabas/sim/internal/view"
 	"barnabas/sim/internal/workload/access"
 	"barnabas/sim/internal/workload/admin"
+	"barnabas/sim/kernel"
 	"barnabas/sim/ledger"
 	"barnabas/sim/plan"
 	"barnabas/sim/simdisk"
@@ -19,40 +20,22 @@ import (
 
 // clientOptions returns the options that all clients of the run share.
 func (s *simulation) clientOptions(id uint64, fetchVersion int16) client.Options {
-	forgetful, troubled, resets := planinfo.ProducerIDExpiration(s.plan) < planinfo.Week, s.plan.MayEndDirectory(), s.mayResetProducerState()
-	o := client.Options{
-		ID: id, Random: s.kernel.Random, FetchVersion: fetchVersion,
-		Hooks: client.Hooks{
-			Ledger: s.ledger, Witness: s.witness, Violate: s.reportViolation, WallClock: s.wallMillis, ProducerIDsExpire: forgetful,
-			MayLoseProducerState: forgetful || s.plan.Value("durability") == "replicated" || troubled || resets, MayResetProducerState: resets, Corrupted: s.hasCorruption,
-			CountOperation: func() { s.result.Operations++ }, Acked: func() { s.result.Acked++ }, CountChange: s.countFault,
-			SegmentBaseOffsets: s.segmentBaseOffsets, BrokerConfig: s.staticConfig, TopicConfigs: &s.topicConfigs, CountRequest: s.countRequest,
-			TopicCreated: s.onTopicCreated, RecordsDeleted: s.checkRecordsDeleted, NeverRetry: s.weakness.neverRetry, Probe: s.probe, CountResponse: s.countResponse,
-			CoordinatorEpoch: s.coordinatorEpochAt, Stopping: s.wasStoppingSince, FaultInjected: s.injectedErrorSince, MetadataCurrentAt: s.metadataCurrentAt, IsLeader: s.isLeaderAt, RequestTimedOut: s.checkRequestTimeout,
-			LeaderEpoch: s.leaderEpochAt, UnderMinISR: s.wasUnderMinISR, Excused: s.isExcusedAt, Examined: s.examineAt, CountCheck: s.causes.Count,
-
-			ReorderedReplicas:           func(p ledger.Partition) [][]int32 { return s.reorderedReplicas[p] },
-			ExcusedAtGroupReplicas:      s.isExcusedAtGroupReplicas,
-			VetoesReassignment:          s.vetoesReassignment,
-			AllFenced:                   s.wereAllFenced,
-			ShareUnavailableUntil:       s.shareUnavailableUntil,
-			UnjustifiedCoordinatorError: s.unjustifiedCoordinatorError, CoordinatorSince: s.wasCoordinatorSince, ConsumerSessionTimeout: s.consumerSessionTimeout, UnjustifiedErrors: s.unjustifiedErrors,
-			Incarnation:     func(address string) uint64 { return s.brokerAt(address).starts },
-			MaxWriteLatency: func() time.Duration { return s.maxLatency("write") },
-			ClockSkew:       func() time.Duration { return time.Duration(s.maxClockShift-s.minClockShift) * time.Millisecond },
-			OffsetRetention: s.offsetRetention,
-			HasTransactions: usesTransactions(s.plan), FaultsEnded: s.faultsEnded, ImageEnd: s.imageEndAt,
-			Tiering: s.tieringStateAt, HasObjectStore: s.tiering != nil,
-		},
+	h := s.checks.Hooks()
+	h.ProducerIDsExpire, h.MayResetProducerState = planinfo.ProducerIDExpiration(s.Plan) < planinfo.Week, s.mayResetProducerState()
+	h.MayLoseProducerState = h.ProducerIDsExpire || h.MayResetProducerState || s.Plan.Value("durability") == "replicated" || s.Plan.MayEndDirectory()
+	h.NeverRetry, h.HasTransactions, h.BrokerConfig, h.TopicConfigs = s.weakness.neverRetry, usesTransactions(s.Plan), s.staticConfig, &s.topicConfigs
+	h.CountOperation, h.Acked = func() { s.result.Operations++ }, func() { s.result.Acked++ }
+	h.CountChange, h.CountRequest, h.CountResponse = s.countFault, s.countRequest, s.countResponse
+	h.TopicCreated, h.VetoesReassignment = s.onTopicCreated, s.vetoesReassignment
+	h.WallClock, h.OffsetRetention, h.SegmentBaseOffsets = s.wallMillis, s.offsetRetention, s.segmentBaseOffsets
+	h.ReorderedReplicas = func(p ledger.Partition) [][]int32 { return s.reorderedReplicas[p] }
+	h.MaxWriteLatency = func() time.Duration { return s.maxLatency("write") }
+	h.ClockSkew = func() time.Duration { return time.Duration(s.MaxClockShift-s.minClockShift) * time.Millisecond }
+	o := client.Options{ID: id, Random: s.kernel.Random, FetchVersion: fetchVersion, Hooks: h, CanReassign: s.IsCluster()}
+	for _, id := range s.DataBrokerIDs() {
+		o.Brokers = append(o.Brokers, s.Broker(id).Address)
 	}
-	for _, b := range s.brokers {
-		if s.plan.Keeps(int(b.id)) {
-			o.Brokers = append(o.Brokers, s.addressOf(b))
-		} else {
-			o.ControllerOnlyNodes++
-		}
-	}
-	o.CanReassign = s.cluster != nil
+	o.ControllerOnlyNodes = int32(len(s.brokers) - len(o.Brokers))
 	return o
 }
 
@@ -61,18 +44,18 @@ func (s *simulation) clientOptions(id uint64, fetchVersion int16) client.Options
 // Kafka. A replica can fall that far behind after it leaves the ISR or its disk is rolled back.
 func (s *simulation) mayResetProducerState() bool {
 	goes := s.retention.Age >= 0 && s.retention.Age < planinfo.Week || s.retention.Bytes != ledger.Forever.Bytes
-	for i := range s.plan.Clients {
-		goes = goes || len(s.plan.Clients[i].Deletions) > 0
+	for i := range s.Plan.Clients {
+		goes = goes || len(s.Plan.Clients[i].Deletions) > 0
 	}
-	goes = goes || disablesTiering(s.plan, s.plan.Topics[0])
-	return goes && s.plan.Brokers() > 1
+	goes = goes || disablesTiering(s.Plan, s.Plan.Topics[0])
+	return goes && s.Plan.Brokers() > 1
 }
 
 // plannedClientOptions returns the options and scripts of a client of the plan.
 func (s *simulation) plannedClientOptions(p *plan.Client) client.Options {
 	o := s.clientOptions(p.ID, p.FetchVersion)
 	o.Linger = p.Linger
-	stopAt := task.Instant(0).Add(s.plan.Virtual)
+	stopAt := instant(s.Plan.Virtual)
 	for _, producer := range p.Producers {
 		o.Producers = append(o.Producers, client.ProducerPlan{
 			Producer: producer, Partition: ledger.Partition{Topic: producer.Topic, Index: producer.Partition}, DurableAcks: s.isDurableAck(producer.Acks), StopAt: stopAt,
@@ -85,7 +68,7 @@ func (s *simulation) plannedClientOptions(p *plan.Client) client.Options {
 	}
 	for _, churn := range p.Churns {
 		o.Churns = append(o.Churns, client.ChurnPlan{
-			Churn: churn, Retention: func(own []plan.Setting) ledger.Retention { return topicRetention(s.plan, own) }, DurableAcks: s.isDurableAck(churn.Producer.Acks), StopAt: stopAt,
+			Churn: churn, Retention: func(own []plan.Setting) ledger.Retention { return topicRetention(s.Plan, own) }, DurableAcks: s.isDurableAck(churn.Producer.Acks), StopAt: stopAt,
 		})
 	}
 	for _, deletion := range p.Deletions {
@@ -94,7 +77,7 @@ func (s *simulation) plannedClientOptions(p *plan.Client) client.Options {
 		})
 	}
 	for _, member := range p.Members {
-		o.Members = append(o.Members, client.MemberPlan{Member: member, Partitions: partitionsPerTopic(s.plan), StopAt: stopAt})
+		o.Members = append(o.Members, client.MemberPlan{Member: member, Partitions: planinfo.PartitionsPerTopic(s.Plan), StopAt: stopAt})
 	}
 	return o
 }
@@ -102,7 +85,7 @@ func (s *simulation) plannedClientOptions(p *plan.Client) client.Options {
 // startWorkloads starts the workloads of a client that begin right after its producers, consumers
 // and group members.
 func (s *simulation) startWorkloads(c *client.Client, p *plan.Client) {
-	stopAt := instant(s.plan.Virtual)
+	stopAt := instant(s.Plan.Virtual)
 	for _, inquiry := range p.Inquiries {
 		admin.StartAPIChecker(c, admin.APICheckerPlan{
 			Inquiry: inquiry, Partition: ledger.Partition{Topic: inquiry.Topic, Index: inquiry.Partition}, StopAt: stopAt,
@@ -110,7 +93,7 @@ func (s *simulation) startWorkloads(c *client.Client, p *plan.Client) {
 	}
 	for _, rival := range p.Rivals {
 		admin.StartRacingAdmin(c, admin.RacingAdminPlan{
-			Rival: rival, StopAt: stopAt, Record: func(r linearizability.TopicRequest) { s.racingAdminHistory = append(s.racingAdminHistory, r) },
+			Rival: rival, StopAt: stopAt, Record: s.checks.History.AddRacingAdminRequest,
 		})
 	}
 	for _, guest := range p.Guests {
@@ -121,22 +104,7 @@ func (s *simulation) startWorkloads(c *client.Client, p *plan.Client) {
 // isDurableAck reports whether an acknowledged record must never be lost. With acks=1 that holds
 // only if no other broker can become leader.
 func (s *simulation) isDurableAck(acks int16) bool {
-	return acks == -1 || acks == 1 && s.plan.Brokers() == 1
-}
-
-// isLeaderAt reports whether the broker at the address is the partition's elected leader and knows
-// it.
-func (s *simulation) isLeaderAt(p ledger.Partition, address string) bool {
-	image := s.committedImage()
-	if image == nil {
-		return true // single-broker run
-	}
-	t := image.Topics.At(p.Topic)
-	if t == nil {
-		return false
-	}
-	elected := t.Partitions.At(p.Index)
-	return s.leaderReplica(elected) != nil && s.zombieOf(elected.Leader) == nil && s.addressOf(s.broker(elected.Leader)) == address
+	return acks == -1 || acks == 1 && s.Plan.Brokers() == 1
 }
 
 func (s *simulation) startClient(o client.Options) *client.Client {
@@ -146,13 +114,38 @@ func (s *simulation) startClient(o client.Options) *client.Client {
 	s.clientNodes, s.clientHosts = append(s.clientNodes, host.Node), append(s.clientHosts, host)
 	s.recorder.NameNode(host.Node, fmt.Sprintf("client %d", o.ID))
 	e := host.Start()
-	e.Network = checkedNetwork{blackoutNetwork{e.Network, s}, s}
+	e.Network = clientNetwork{e.Network, s}
 	return client.Start(e, o)
+}
+
+// helperClient is a client without a script, through which faults and phases send requests.
+type helperClient struct {
+	*client.Client
+	node *kernel.Node
+}
+
+// helperClient returns the client with the ID, and starts it on first use.
+func (s *simulation) helperClient(id uint64, fetchVersion int16) *client.Client {
+	if s.helperClients[id].Client == nil {
+		c := s.startClient(s.clientOptions(id, fetchVersion))
+		s.helperClients[id] = helperClient{c, s.clientNodes[len(s.clientNodes)-1]}
+	}
+	s.helperClients[id].node.Poke() // otherwise a new task would wait for the client's next step
+	return s.helperClients[id].Client
+}
+
+// killClients kills all clients, except those on the nodes with the given keys.
+func (s *simulation) killClients(except ...uint64) {
+	for _, host := range s.clientHosts {
+		if host.Node.Alive() && !slices.Contains(except, host.Node.Key) {
+			host.Crash(false)
+		}
+	}
 }
 
 // segmentBaseOffsets returns the base offsets of the partition's segment files on the first broker.
 func (s *simulation) segmentBaseOffsets(p ledger.Partition) (bases []int64) {
-	for _, name := range s.brokers[0].disk.Names(dataDir + "/" + p.String()) {
+	for _, name := range s.brokers[0].disk.Names(view.DataDir + "/" + p.String()) {
 		if digits, isLog := strings.CutSuffix(name, ".log"); isLog {
 			if base, err := strconv.ParseInt(digits, 10, 64); err == nil {
 				bases = append(bases, base)

@@ -1,30 +1,27 @@
 package sim
 
 import (
-	"barnabas/core/task"
+	"barnabas/sim/internal/check"
 	"barnabas/sim/internal/planinfo"
 	"barnabas/sim/internal/workload/admin"
 	"barnabas/sim/plan"
 )
 
-// The compacted topic. Its segments are small enough to give compaction work every second.
-const (
-	compactedTopicName    = "values"
-	compactedSegmentBytes = "4096"
-)
+// compactedSegmentBytes is small enough to give the compacted topic work every second.
+const compactedSegmentBytes = "4096"
 
 // hasCompactedTopic reports whether the run has a compacted topic. That requires a short cleaner
 // backoff, and that no acknowledged record or producer state can be lost. With several replicas the
 // leader has all records, whatever happens to the other disks.
 func (s *simulation) hasCompactedTopic() bool {
-	backoff := s.plan.Value("log.cleaner.backoff.ms")
-	if backoff != "50" && backoff != "500" || s.plan.Value("durability") == "replicated" || planinfo.ProducerIDExpiration(s.plan) != planinfo.Week {
+	backoff := s.Plan.Value("log.cleaner.backoff.ms")
+	if backoff != "50" && backoff != "500" || s.Plan.Value("durability") == "replicated" || planinfo.ProducerIDExpiration(s.Plan) != planinfo.Week {
 		return false
 	}
-	if s.plan.Brokers() > 1 { // constant compaction on several brokers is too slow to simulate
+	if s.Plan.Brokers() > 1 { // constant compaction on several brokers is too slow to simulate
 		return backoff == "500"
 	}
-	return !s.plan.MayEndDirectory()
+	return !s.Plan.MayEndDirectory()
 }
 
 // startCompactedTopic starts the only client of the compacted topic.
@@ -32,13 +29,13 @@ func (s *simulation) startCompactedTopic() {
 	if !s.hasCompactedTopic() {
 		return
 	}
-	retention := planinfo.ParseMillis(s.plan.Value("log.cleaner.delete.retention.ms"))
-	if s.plan.Has(plan.Clock, 0) { // a clock jump can expire tombstones at any time
+	retention := planinfo.ParseMillis(s.Plan.Value("log.cleaner.delete.retention.ms"))
+	if s.Plan.Has(plan.Clock, 0) { // a clock jump can expire tombstones at any time
 		retention = 0
 	}
 	s.compactedTopic = admin.StartCompactedTopic(s.startClient(s.clientOptions(compactedTopicClientID, 11)), admin.CompactedTopicPlan{
-		Topic: compactedTopicName, SegmentBytes: compactedSegmentBytes, TombstoneRetention: retention,
-		CompactionEnabled: s.plan.Value("log.cleaner.enable") != "false", StopAt: task.Instant(0).Add(s.plan.Virtual),
+		Topic: check.CompactedTopic, SegmentBytes: compactedSegmentBytes, TombstoneRetention: retention,
+		CompactionEnabled: s.Plan.Value("log.cleaner.enable") != "false", StopAt: instant(s.Plan.Virtual),
 	})
 }
 

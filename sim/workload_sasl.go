@@ -18,18 +18,18 @@ import (
 func (s *simulation) startSASLUsers() {
 	var addresses []string
 	for _, b := range s.brokers {
-		if s.plan.Keeps(int(b.id)) {
+		if s.Plan.Keeps(int(b.ID)) {
 			addresses = append(addresses, s.saslAddressOf(b))
 		}
 	}
-	for i := range s.plan.Clients {
-		for _, g := range s.plan.Clients[i].Visitors {
-			if !hasSASLListener(s.plan) {
+	for i := range s.Plan.Clients {
+		for _, g := range s.Plan.Clients[i].Visitors {
+			if !hasSASLListener(s.Plan) {
 				continue // shrinking removed the listener
 			}
-			access.StartSASLUser(s.clients[i], access.SASLUserPlan{
-				Visitor: g, Listeners: addresses, StopAt: task.Instant(0).Add(s.plan.Virtual), MayBeStale: s.wasFencedSince, KeepsConnections: s.keptConnectionsSince, SessionLifetime: planinfo.ParseMillis(s.plan.Value("connections.max.reauth.ms")),
-				Admin: security.Login{Mechanism: "SCRAM-SHA-256", User: config.Administrator, Password: s.plan.Value(planinfo.AdminPasswordConfig)},
+			access.StartSASLUser(s.Clients[i], access.SASLUserPlan{
+				Visitor: g, Listeners: addresses, StopAt: instant(s.Plan.Virtual), MayBeStale: s.wasFencedSince, KeepsConnections: s.keptConnectionsSince, SessionLifetime: planinfo.ParseMillis(s.Plan.Value("connections.max.reauth.ms")),
+				Admin: security.Login{Mechanism: "SCRAM-SHA-256", User: config.Administrator, Password: s.Plan.Value(planinfo.AdminPasswordConfig)},
 			})
 		}
 	}
@@ -48,7 +48,7 @@ func (s *simulation) wasFencedSince(address string, since task.Instant) bool {
 	for _, b := range s.brokers {
 		if s.saslAddressOf(b) == address {
 			// older connections to that address lead to the zombie
-			return b.isZombie || s.zombieOf(b.id) != nil || s.cluster.fencedUntil[b.id] >= since
+			return b.IsZombie || s.ZombieOf(b.ID) != nil || s.checks.Availability.WasFenced(b.ID, since)
 		}
 	}
 	return true // another machine has replaced it
@@ -59,9 +59,8 @@ func (s *simulation) wasFencedSince(address string, since task.Instant) bool {
 func (s *simulation) keptConnectionsSince(address string, since task.Instant) bool {
 	for _, b := range s.brokers {
 		if s.saslAddressOf(b) == address {
-			idle := b.config.Duration("connections.max.idle.ms")
-			address := s.addressOf(b)
-			return b.up && b.upSince <= since && !s.wasStoppingSince(address, since) && !s.injectedErrorSince(address, since) &&
+			idle := b.Config.Duration("connections.max.idle.ms")
+			return b.Up && b.UpSince <= since && !s.WasStoppingSince(b.Address, since) && !s.checks.InjectedErrorSince(b.Address, since) &&
 				b.disconnectedAt < since && (idle < 0 || idle > time.Minute)
 		}
 	}

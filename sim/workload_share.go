@@ -1,7 +1,6 @@
 package sim
 
 import (
-	"barnabas/core/task"
 	"barnabas/sim/client"
 	"barnabas/sim/internal/planinfo"
 	"barnabas/sim/internal/rng"
@@ -19,13 +18,13 @@ type shareWorkload struct {
 
 // startShareGroup starts the plan's share consumers and their admin client.
 func (s *simulation) startShareGroup() {
-	stopAt := task.Instant(0).Add(s.plan.Virtual)
-	for i := range s.plan.Clients {
-		for _, p := range s.plan.Clients[i].Workers {
+	stopAt := instant(s.Plan.Virtual)
+	for i := range s.Plan.Clients {
+		for _, p := range s.Plan.Clients[i].Workers {
 			if s.shareGroup == nil {
 				s.shareGroup = &shareWorkload{model: client.NewShareGroupModel(s.shareGroupPlan())}
 			}
-			s.shareGroup.consumers = append(s.shareGroup.consumers, s.clients[i].StartShareConsumer(s.shareGroup.model, p, stopAt))
+			s.shareGroup.consumers = append(s.shareGroup.consumers, s.Clients[i].StartShareConsumer(s.shareGroup.model, p, stopAt))
 		}
 	}
 	if s.shareGroup != nil {
@@ -37,7 +36,7 @@ func (s *simulation) startShareGroup() {
 func (s *simulation) shareGroupPlan() client.ShareGroupPlan {
 	choose := func(n, key uint64) uint64 { return s.kernel.Random.Below(n, rng.StreamShareGroups, 1<<32+key) }
 	return client.ShareGroupPlan{
-		LockDuration: planinfo.ShareLockDuration, SessionTimeout: planinfo.ShareSessionTimeout, MaxDeliveries: int16(s.brokers[0].config.Int("group.share.delivery.count.limit")), LeaderEpoch: s.localLeaderEpochAt,
+		LockDuration: planinfo.ShareLockDuration, SessionTimeout: planinfo.ShareSessionTimeout, MaxDeliveries: int16(s.Config().Int("group.share.delivery.count.limit")), LeaderEpoch: s.localLeaderEpochAt,
 		Partitions: 1 + int32(choose(3, 1)), AddsPartition: choose(2, 2) == 0, StartsAtLatest: choose(2, 3) == 0,
 		ReadCommitted: choose(2, 4) == 0, ResetsOffsets: choose(2, 5) == 0,
 	}
@@ -47,7 +46,7 @@ func (s *simulation) shareGroupPlan() client.ShareGroupPlan {
 // the partition.
 func (s *simulation) localLeaderEpochAt(p ledger.Partition, address string) (epoch int32, ok bool) {
 	for _, b := range s.brokers {
-		if s.addressOf(b) != address || !b.up || b.process == nil || b.process.Replicas() == nil {
+		if b.Address != address || !b.Up {
 			continue
 		}
 		topic := b.process.Image().Topics.At(p.Topic)

@@ -3,7 +3,6 @@ package sim
 import (
 	"time"
 
-	"barnabas/core/task"
 	"barnabas/sim/internal/planinfo"
 	"barnabas/sim/internal/workload/admin"
 	"barnabas/sim/plan"
@@ -11,19 +10,19 @@ import (
 
 // startTopicModels starts the clients that each check a topic of their own against an exact model.
 func (s *simulation) startTopicModels() {
-	for i := range s.plan.Clients {
-		for _, solo := range s.plan.Clients[i].Solos {
-			checks := planinfo.ParseMillis(s.plan.Value("log.retention.check.interval.ms"))
+	for i := range s.Plan.Clients {
+		for _, solo := range s.Plan.Clients[i].Solos {
+			checks := planinfo.ParseMillis(s.Plan.Value("log.retention.check.interval.ms"))
 			if checks == 0 {
 				checks = 5 * time.Minute
 			}
 			p := admin.TopicModelPlan{
-				Solo: solo, StopAt: task.Instant(0).Add(s.plan.Virtual), ClocksAccurate: !s.plan.Has(plan.Clock, 0), ProducerIDsExpire: planinfo.ProducerIDExpiration(s.plan) < planinfo.Week, RetentionCheckInterval: checks,
+				Solo: solo, StopAt: instant(s.Plan.Virtual), ClocksAccurate: !s.Plan.Has(plan.Clock, 0), ProducerIDsExpire: planinfo.ProducerIDExpiration(s.Plan) < planinfo.Week, RetentionCheckInterval: checks,
 			}
-			if s.plan.Value("auto.create.topics.enable") == "false" {
-				p.OtherTopics = s.plan.Topics
+			if s.Plan.Value("auto.create.topics.enable") == "false" {
+				p.OtherTopics = s.Plan.Topics
 			}
-			s.topicModels = append(s.topicModels, admin.StartTopicModel(s.clients[i], p))
+			s.topicModels = append(s.topicModels, admin.StartTopicModel(s.Clients[i], p))
 		}
 	}
 }

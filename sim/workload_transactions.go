@@ -1,10 +1,8 @@
 package sim
 
 import (
-	"fmt"
 	"slices"
 
-	"barnabas/core/task"
 	"barnabas/sim/client"
 	"barnabas/sim/internal/planinfo"
 	"barnabas/sim/internal/rng"
@@ -24,8 +22,8 @@ type transactionWorkload struct {
 
 // startTxnProducers starts the transactional producers and the consumers of their topics.
 func (s *simulation) startTxnProducers() {
-	for i := range s.plan.Clients {
-		for _, a := range s.plan.Clients[i].Transactors {
+	for i := range s.Plan.Clients {
+		for _, a := range s.Plan.Clients[i].Transactors {
 			if s.transactions == nil {
 				s.transactions = &transactionWorkload{state: client.NewTxnState(planinfo.TransactionPartitions)}
 			}
@@ -33,25 +31,26 @@ func (s *simulation) startTxnProducers() {
 			if len(s.transactions.producers) == 0 {
 				segments = []string{"4096", "1048576"}[s.kernel.Random.Below(2, rng.StreamTransactions, 0)]
 			}
-			p := client.TxnProducerPlan{Transactor: a, StopAt: task.Instant(0).Add(s.plan.Virtual)}
-			s.transactions.producers = append(s.transactions.producers, s.clients[i].StartTxnProducer(s.transactions.state, p, segments))
+			p := client.TxnProducerPlan{Transactor: a, StopAt: instant(s.Plan.Virtual)}
+			s.transactions.producers = append(s.transactions.producers, s.Clients[i].StartTxnProducer(s.transactions.state, p, segments))
 		}
 	}
 	if s.transactions == nil {
 		return
 	}
+	s.checks.Replicas.HasTransactions, s.checks.History.Transactions = true, &s.transactions.state.History
 	watcher := s.startClient(s.clientOptions(transactionReaderID, 12))
 	for i, part := range s.transactions.state.AllPartitions() {
-		stopAt := task.Instant(0).Add(s.plan.Virtual)
+		stopAt := instant(s.Plan.Virtual)
 		if watcher.WatchTransactions(s.transactions.state, part, false, stopAt); i == 0 {
 			watcher.WatchTransactions(s.transactions.state, part, true, stopAt)
 		}
 	}
-	if s.tiering != nil { // the first reader never falls behind the local start offset
-		s.kernel.At(instant(s.plan.Virtual*2/3), func() {
+	if s.HasStore { // the first reader never falls behind the local start offset
+		s.kernel.At(instant(s.Plan.Virtual*2/3), func() {
 			late := s.startClient(s.clientOptions(lateTransactionReaderID, 12))
 			for _, part := range s.transactions.state.AllPartitions() {
-				late.WatchTransactions(s.transactions.state, part, false, instant(s.plan.Virtual))
+				late.WatchTransactions(s.transactions.state, part, false, instant(s.Plan.Virtual))
 			}
 		})
 	}
@@ -67,14 +66,7 @@ func (s *simulation) pendingTransactions() string {
 			return a.Pending()
 		}
 	}
-	for _, b := range s.brokers {
-		for p := range b.process.Replicas().All {
-			if stable := p.Log.LastStableOffset(p.HighWatermark()); p.IsLeader() && stable < p.HighWatermark() {
-				return fmt.Sprintf("%s has a transaction open since %d, below its high watermark %d", p.Log.Name, stable, p.HighWatermark())
-			}
-		}
-	}
-	return ""
+	return s.checks.Liveness.PendingTransaction()
 }
 
 // pendingTransactionRead starts the final read of the transactional topics. It returns "" once that

@@ -25,7 +25,8 @@ const (
 
 // The packages that check invariants.
 const (
-	inPhase    = "sim"
+	inCheck    = "sim/internal/check"
+	inPhase    = "sim" // in a phase, which drives the run
 	inLedger   = "sim/ledger"
 	inClient   = "sim/client" // or a workload, which reports through its client
 	inScenario = "sim/scenario"

@@ -92,3 +92,12 @@ func ToleratesLostRecords(p *plan.Plan) bool {
 		return len(c.Members)+len(c.Workers)+len(c.Solos)+len(c.Administrators) > 0
 	})
 }
+
+// PartitionsPerTopic returns the partition count of the plan's topics.
+func PartitionsPerTopic(p *plan.Plan) int32 {
+	n, err := strconv.ParseInt(p.Value("num.partitions"), 10, 32)
+	if err != nil {
+		return 1
+	}
+	return int32(n)
+}

@@ -1,0 +1,102 @@
+package check
+
+import (
+	"time"
+
+	"barnabas/core/assert"
+	"barnabas/core/task"
+	"barnabas/sim/internal/rng"
+	"barnabas/sim/internal/view"
+)
+
+// Audits has brokers recompute their derived state (core.Broker.Audit): counters, indexes, caches,
+// timers and references. If that becomes inconsistent, the harm may appear much later or look like
+// bad luck. Audits are periodic, and more frequent after a leader change, when most of it changes.
+type Audits struct {
+	*Env
+	replicas  *Replicas
+	schedules perBroker[auditSchedule]
+}
+
+// The interval between two audits is uniformly random up to maxAuditInterval. After a leader
+// change, the next extraAuditsAfterElection intervals are at most auditIntervalAfterElection.
+const (
+	maxAuditInterval           = 3 * time.Second
+	auditIntervalAfterElection = 20 * time.Millisecond
+	extraAuditsAfterElection   = 1
+)
+
+// auditSchedule tracks when a broker is audited next.
+type auditSchedule struct {
+	next      task.Instant
+	count     uint64
+	extraLeft int // remaining audits with the short interval
+}
+
+// onLeaderChange schedules an immediate audit, and another one soon after.
+func (c *Audits) onLeaderChange(b *view.Broker) {
+	schedule := c.schedules.of(b)
+	schedule.next, schedule.extraLeft = c.Now(), extraAuditsAfterElection
+}
+
+// CheckIfDue audits the broker after a step if an audit is due.
+func (c *Audits) CheckIfDue(b *view.Broker) {
+	if b.Process != nil && c.Now() >= c.schedules.of(b).next {
+		c.Check(b)
+	}
+}
+
+// Check audits a running broker.
+func (c *Audits) Check(b *view.Broker) {
+	schedule, apart := c.schedules.of(b), maxAuditInterval
+	if schedule.extraLeft > 0 {
+		schedule.extraLeft--
+		apart = auditIntervalAfterElection
+	}
+	schedule.count++
+	schedule.next = c.Now().Add(1 + time.Duration(c.Random.Below(uint64(apart), rng.StreamAudits, uint64(b.ID), schedule.count)))
+	a := assert.Audit{}
+	b.Process.Audit(&a)
+	for _, violations := range a.Found {
+		c.reportInternalf("StateFits", "broker %d, %s", b.ID, violations)
+	}
+	if c.IsCluster() {
+		c.checkFollowers(b)
+		c.checkVoters(b)
+	}
+}
+
+// checkFollowers checks that a leader resets its follower state in each leader epoch: it must not
+// know the log end of a follower that has not yet learned of the epoch.
+func (c *Audits) checkFollowers(b *view.Broker) {
+	for p := range b.Replicas {
+		key := view.KeyOfLog(p.Log)
+		_, epoch := p.Leader()
+		if !p.IsLeader() || c.replicas.leaders[partitionEpoch{key, epoch}].since != c.Now() {
+			continue
+		}
+		for _, f := range c.Brokers {
+			_, end := p.FollowerOffsets(f.ID)
+			if f == b || end < 0 || f.Replica(key) == nil {
+				continue
+			}
+			if _, known := f.Replica(key).Leader(); known < epoch {
+				c.reportInternalf("FollowersAsTold", "broker %d became leader of %s in epoch %d and assumes that broker %d has replicated up to %d, but that broker does not know the epoch yet",
+					b.ID, p.Log.Name, epoch, f.ID, end)
+			}
+		}
+	}
+}
+
+// checkVoters checks that a node whose metadata log is exactly the committed one has the committed
+// voter set. Voters change one at a time, so a change that outlives its record alters their number.
+func (c *Audits) checkVoters(b *view.Broker) {
+	q := b.Process.Quorum()
+	if !b.Up || q.End() != c.Image.End || b.Process.Image().End != c.Image.End {
+		return
+	}
+	if q.VoterCount() != len(c.VoterSet) || q.KRaftVersion() > 0 != c.VotersHaveDirectoryIDs() {
+		c.reportInternalf("MetadataAgree", "metadata at offset %d: broker %d has %d voters and kraft.version=%d, but the committed voters are %v",
+			c.Image.End, b.ID, q.VoterCount(), q.KRaftVersion(), c.VoterSet)
+	}
+}

@@ -1,0 +1,194 @@
+// Package check has the checkers that inspect the brokers of a simulation. Each is a type with its
+// own state. It reads the cluster through package view, asks package excuse whether a fault explains
+// what it found, and can neither inject a fault nor let time pass. Checks that drive the run are
+// phases in package sim, and get their conditions from Liveness, Leaks and Tiering.
+package check
+
+import (
+	"fmt"
+	"io"
+	"iter"
+	"reflect"
+	"slices"
+	"time"
+
+	"barnabas/core/api"
+	"barnabas/core/env"
+	"barnabas/core/protocol"
+	"barnabas/core/record"
+	"barnabas/core/replica"
+	"barnabas/core/task"
+	"barnabas/sim/internal/excuse"
+	"barnabas/sim/internal/view"
+	"barnabas/sim/ledger"
+	"barnabas/sim/witness"
+)
+
+// Env is what all checkers of a run share.
+type Env struct {
+	*view.State
+	Causes     *excuse.Table
+	Ledger     *ledger.Ledger
+	Witness    *witness.Witness
+	Random     env.Random
+	IsBlackBox bool // only what clients can observe is reported
+
+	Report func(invariant, detail string)
+	Trace  func(line func() string)
+	Probe  func(name string)
+	// PollCauses records the causes that are in effect now, and PollPartitions only the network's.
+	PollCauses, PollPartitions func()
+}
+
+// reportf reports a violation that is observable from outside the cluster.
+func (e *Env) reportf(invariant, format string, arguments ...any) {
+	e.Report(invariant, fmt.Sprintf(format, arguments...))
+}
+
+// reportInternalf reports a violation that only a white-box check can see.
+func (e *Env) reportInternalf(invariant, format string, arguments ...any) {
+	if !e.IsBlackBox {
+		e.reportf(invariant, format, arguments...)
+	}
+}
+
+// enforces counts a case of a check that takes no excuses, and returns isEnforced.
+func (e *Env) enforces(name string, isEnforced bool) bool {
+	e.Causes.Count(name, isEnforced)
+	return isEnforced
+}
+
+// IsExcused reports whether a cause explains what a check found at the brokers since the given time.
+func (e *Env) IsExcused(check excuse.Check, code protocol.Error, since task.Instant, brokers ...int32) bool {
+	e.PollCauses()
+	return e.Causes.Excuses(check, code, since, brokers...)
+}
+
+// Checkers are the checkers of one run.
+type Checkers struct {
+	*Env
+	Audits       *Audits
+	Availability *Availability
+	Connections  *Connections
+	Copies       *Copies
+	Corruption   *Corruption
+	Errors       *Errors
+	History      *History
+	ISRChanges   *ISRChanges
+	Leaks        *Leaks
+	Liveness     *Liveness
+	Progress     *Progress
+	Quorum       *Quorum
+	Recovery     *Recovery
+	Repair       *Repair
+	Replicas     *Replicas
+	Replication  *Replication // nil unless the run is checked against the replication model
+	Tiering      *Tiering
+}
+
+// New returns the checkers of a run, and connects each to those whose observations it needs.
+func New(e *Env, modelsReplication bool) *Checkers {
+	c := &Checkers{
+		Env: e, Availability: newAvailability(e), Connections: &Connections{Env: e}, Corruption: &Corruption{e},
+		Leaks: &Leaks{Env: e}, Repair: &Repair{Env: e},
+	}
+	if modelsReplication {
+		c.Replication = newReplication(e)
+	}
+	c.Tiering = newTiering(e)
+	c.Copies = newCopies(e, c.Tiering)
+	c.Replicas = newReplicas(e, c.Copies)
+	c.Quorum = newQuorum(e, c.Replicas)
+	c.ISRChanges = newISRChanges(e, c.Replicas)
+	c.Audits = &Audits{Env: e, replicas: c.Replicas}
+	c.History = &History{Env: e, replication: c.Replication}
+	c.Recovery = &Recovery{Env: e, replicas: c.Replicas, repair: c.Repair, tiering: c.Tiering}
+	c.Liveness = &Liveness{Env: e, repair: c.Repair, tiering: c.Tiering}
+	c.Progress = &Progress{Env: e, availability: c.Availability, isr: c.ISRChanges, repair: c.Repair, tiering: c.Tiering}
+	c.Errors = &Errors{
+		Env: e, availability: c.Availability, progress: c.Progress, replicas: c.Replicas, tiering: c.Tiering,
+		apis: api.NewSpecs(), walkers: make(map[reflect.Type]errorWalker),
+	}
+	return c
+}
+
+// OnStart must be called when a process of the broker starts.
+func (c *Checkers) OnStart(b *view.Broker) {
+	c.Replicas.onStart(b)
+	c.Quorum.onStart(b)
+	c.Recovery.onStart(b)
+	c.Leaks.onStart(b)
+}
+
+// AfterStep checks a broker that has replicas after each of its steps, so it must be cheap. It tells
+// changed of each replica whose offsets, epoch or ISR differ from what they were.
+func (c *Checkers) AfterStep(b *view.Broker, changed func(p *replica.Partition, was *Replica)) {
+	if c.IsCluster() {
+		c.Recovery.Check(b) // before replication changes the logs
+		c.Quorum.Check(b)
+		c.Repair.observe(b)
+	}
+	c.Replicas.forEach(b, func(p *replica.Partition, was *Replica) {
+		if !was.isCurrent(p) {
+			if c.Replication != nil {
+				c.Replication.ObserverOf(b).Observe(p)
+			}
+			if _, epoch := p.Leader(); epoch != was.Epoch {
+				c.Audits.onLeaderChange(b)
+			}
+			c.Replicas.checkOffsets(b, p, was)
+			changed(p, was)
+			c.Replicas.advance(b, p, was)
+		}
+		if p.Log.IsCorrupt() {
+			c.Causes.Record(excuse.Corruption, b.Place(), c.Now())
+		}
+		if c.HasStore {
+			c.Tiering.observe(b, p)
+		}
+	})
+}
+
+// Interval is how often Periodic must be called.
+const Interval = 100 * time.Millisecond
+
+// Periodic runs the checks that sample the cluster. isStopping means that the run is ending early.
+func (c *Checkers) Periodic(isStopping bool) {
+	c.Progress.Check(isStopping)
+	c.Copies.checkIfDue()
+	if c.IsCluster() && !c.IsScenario { // scenarios have an exact model of the ISR instead
+		c.ISRChanges.sampleFollowers()
+	}
+}
+
+// perBroker holds a checker's state of each broker. A machine that replaces a zombie has its own.
+type perBroker[T any] struct{ states map[*view.Broker]*T }
+
+func (p *perBroker[T]) of(b *view.Broker) *T {
+	state := p.states[b]
+	if state == nil {
+		if state = new(T); p.states == nil {
+			p.states = make(map[*view.Broker]*T)
+		}
+		p.states[b] = state
+	}
+	return state
+}
+
+// metadataRecords yields the records of a metadata batch with their offsets, up to the first invalid
+// one. Other checks report that.
+func metadataRecords(batch []byte) iter.Seq2[int64, protocol.Record] {
+	return func(yield func(int64, protocol.Record) bool) {
+		h, err := record.ParseHeader(batch)
+		if err != nil || h.Attributes.IsControl() {
+			return
+		}
+		_ = record.Walk(slices.Clone(batch[record.HeaderBytes:h.Length]), h.Count, func(encoded *record.Record) error {
+			decoded, err := protocol.DecodeRecord(encoded.Value)
+			if err == nil && !yield(int64(h.BaseOffset)+int64(encoded.OffsetDelta), decoded) {
+				return io.EOF
+			}
+			return err
+		})
+	}
+}

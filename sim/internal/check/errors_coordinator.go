@@ -1,0 +1,155 @@
+package check
+
+import (
+	"fmt"
+
+	"barnabas/core/metadata"
+	"barnabas/core/protocol"
+	"barnabas/core/record"
+	"barnabas/core/task"
+	"barnabas/sim/internal/excuse"
+	"barnabas/sim/internal/view"
+	"barnabas/sim/ledger"
+)
+
+// The coordinator types, as FindCoordinator numbers them.
+const (
+	groupCoordinator       = 0
+	transactionCoordinator = 1
+	shareCoordinator       = 2
+)
+
+// coordinatorTopic returns the internal topic of a coordinator type.
+func coordinatorTopic(kind int8) protocol.InternalTopic {
+	switch kind {
+	case transactionCoordinator:
+		return protocol.TransactionState
+	case shareCoordinator:
+		return protocol.ShareGroupState
+	}
+	return protocol.ConsumerOffsets
+}
+
+// unjustifiedFindCoordinatorError explains why the broker should have found a coordinator for the
+// key, or returns "".
+func (c *Errors) unjustifiedFindCoordinatorError(b *view.Broker, kind int8, key string, sentAt, current task.Instant) string {
+	const code = protocol.ErrCoordinatorNotAvailable
+	if c.IsExcused(excuse.BrokerError, code, sentAt, b.ID) {
+		return ""
+	}
+	if !c.IsCluster() {
+		return "the only broker coordinates everything"
+	}
+	p := view.CoordinatorPartition(c.Image, coordinatorTopic(kind), key)
+	if p == nil {
+		return c.UnjustifiedControllerError(b, code, sentAt) // the first request creates the topic
+	}
+	if c.availability.leaderlessUntil[view.KeyOf(p)] >= current || c.availability.WasFenced(p.Leader, current) {
+		return ""
+	}
+	return fmt.Sprintf("%s-%d had a leader throughout, currently broker %d", p.Topic, p.ID, p.Leader)
+}
+
+// unjustifiedCoordinatorError implements client.Hooks.UnjustifiedCoordinatorError.
+func (c *Errors) unjustifiedCoordinatorError(kind int8, key, address string, code protocol.Error, sentAt, current task.Instant) string {
+	b, now := c.BrokerAt(address), c.Now()
+	since, shard, isCoordinator := c.coordinatorSince(b, coordinatorTopic(kind), key)
+	if !isCoordinator || since > sentAt || c.IsExcused(excuse.CoordinatorError, code, sentAt, b.ID) {
+		return ""
+	}
+	switch code {
+	case protocol.ErrCoordinatorLoadInProgress:
+		if now.Sub(since) < excuse.CoordinatorLoadTimeout {
+			return ""
+		}
+		return fmt.Sprintf("the broker became the coordinator %v ago and no fault is in effect; loading must finish within %v",
+			now.Sub(since), excuse.CoordinatorLoadTimeout)
+	case protocol.ErrNotCoordinator:
+		return "the broker was the coordinator throughout the request, so it must not return this error"
+	}
+	if now.Sub(sentAt) >= b.Config.Duration("offsets.commit.timeout.ms") || c.IsCluster() && c.availability.underMinISRUntil[shard] >= current {
+		return ""
+	}
+	return "the coordinator's partition was never under min ISR"
+}
+
+// coordinatorSince returns since when the broker has known that it is the coordinator for the key
+// and, in a cluster, the partition that stores the key.
+func (c *Errors) coordinatorSince(b *view.Broker, topic protocol.InternalTopic, key string) (since task.Instant, shard view.LogKey, ok bool) {
+	if c.IsCluster() {
+		if p := view.CoordinatorPartition(c.Image, topic, key); c.IsLedAt(p, b.Address) {
+			led, ok := c.replicas.leaders[partitionEpoch{view.KeyOf(p), record.LeaderEpoch(p.LeaderEpoch)}]
+			return led.since, view.KeyOf(p), ok
+		}
+	} else if b.Up {
+		p := view.CoordinatorPartition(b.Process.Image(), topic, key)
+		for _, r := range c.replicas.of(b).replicas {
+			if p != nil && view.KeyOfLog(r.log) == view.KeyOf(p) {
+				return max(b.UpSince, r.openedAt), shard, true
+			}
+		}
+	}
+	return 0, shard, false
+}
+
+// shareUnavailableUntil implements client.Hooks.ShareUnavailableUntil.
+func (c *Errors) shareUnavailableUntil(name ledger.Partition, group, stateKey string) task.Instant {
+	if c.tiering.isRemoteReadExcused(name, 0) {
+		return c.Now()
+	}
+	if !c.IsCluster() {
+		return 0
+	}
+	data, state := c.PartitionByName(name), view.CoordinatorPartition(c.Image, protocol.ShareGroupState, stateKey)
+	until := c.partitionedUntil(data, state)
+	for i, p := range []*metadata.Partition{data, state, view.CoordinatorPartition(c.Image, protocol.ConsumerOffsets, group)} {
+		if p == nil {
+			continue
+		}
+		until = max(until, c.availability.needsFencedUntil[view.KeyOf(p)])
+		if isCoordinator := i > 0; isCoordinator { // it cannot commit under min ISR
+			until = max(until, c.availability.underMinISRUntil[view.KeyOf(p)])
+		}
+	}
+	return min(until, c.Now())
+}
+
+// partitionedUntil returns until when a network partition separates the leaders of two partitions,
+// or 0 if none ever did. Either may be nil.
+func (c *Errors) partitionedUntil(p, q *metadata.Partition) task.Instant {
+	if p == nil || q == nil || p.Leader == metadata.NoLeader || q.Leader == metadata.NoLeader {
+		return 0
+	}
+	c.PollPartitions()
+	return c.Causes.Until(excuse.Partition, excuse.Place{Broker: max(p.Leader, q.Leader), Peer: min(p.Leader, q.Leader)})
+}
+
+// shareStateReplicas returns the brokers that store the share state which an AlterShareGroupOffsets
+// or DeleteShareGroupOffsets request may change. It returns all brokers if a topic does not exist.
+func (c *Errors) shareStateReplicas(request protocol.Message) (replicas []int32) {
+	var topics []string
+	switch m := request.(type) {
+	case *protocol.AlterShareGroupOffsetsRequest:
+		for _, t := range m.Topics {
+			topics = append(topics, t.TopicName)
+		}
+	case *protocol.DeleteShareGroupOffsetsRequest:
+		for _, t := range m.Topics {
+			topics = append(topics, t.TopicName)
+		}
+	}
+	if !c.IsCluster() {
+		return c.BrokerIDs()
+	}
+	for _, name := range topics {
+		t := c.Image.Topics.At(name)
+		if t == nil || c.Image.Topics.At(protocol.ShareGroupState.String()) == nil {
+			return c.BrokerIDs()
+		}
+		for index := range t.Partitions.All {
+			key := fmt.Sprintf("%s:%s:%d", groupIDOf(request), t.ID, index)
+			replicas = append(replicas, view.CoordinatorPartition(c.Image, protocol.ShareGroupState, key).Replicas...)
+		}
+	}
+	return replicas
+}

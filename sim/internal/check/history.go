@@ -1,0 +1,110 @@
+package check
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+
+	"barnabas/core/protocol"
+	"barnabas/linearizability"
+	"barnabas/sim/internal/view"
+	"barnabas/sim/witness"
+)
+
+// History checks the history of client operations at the end of a run, with package
+// linearizability. Porcupine checks all of it, on a budget of steps and not of time.
+type History struct {
+	*Env
+	replication  *Replication // may be nil
+	racingAdmins []linearizability.TopicRequest
+
+	Transactions *linearizability.TransactionHistory // of the transactional workload, or nil
+}
+
+// AddRacingAdminRequest records a request of one of two admin clients that create, alter and delete
+// the same topic concurrently. Only their combined history determines which responses are valid.
+func (c *History) AddRacingAdminRequest(r linearizability.TopicRequest) {
+	c.racingAdmins = append(c.racingAdmins, r)
+}
+
+// Check checks all histories. It returns the witness's with its report, and the number of
+// inconclusive checks.
+func (c *History) Check() (h *linearizability.History, report *linearizability.Report, unknown uint64) {
+	if len(c.racingAdmins) > 0 && c.enforces(linearizability.NotLinearizable.String()+"/topic", !c.HasCorruption()) {
+		slices.SortStableFunc(c.racingAdmins, func(a, b linearizability.TopicRequest) int { return cmp.Compare(a.Return, b.Return) })
+		switch linearizability.JudgeTopic(c.racingAdmins, linearizability.StepBudget) {
+		case linearizability.Linearizable:
+		case linearizability.Illegal:
+			c.Report(linearizability.NotLinearizable.String(), "concurrent admin requests on one topic are not linearizable; no order explains the last of these responses:"+
+				linearizability.DescribeTopicHistory(c.racingAdmins, linearizability.StepBudget))
+		case linearizability.Undecided:
+			unknown++
+		}
+	}
+	if c.Transactions != nil && c.enforces(linearizability.TornTransaction.String(), !c.HasCorruption()) {
+		for _, f := range linearizability.JudgeTransactions(c.Transactions) {
+			c.Report(f.Anomaly.String(), f.Detail)
+		}
+	}
+	if h = c.Witness.History(); c.replication != nil {
+		h.Replication = c.replication.events
+	}
+	report, err := linearizability.Examine(h, linearizability.Windows{})
+	if err != nil {
+		panic(err) // the witness recorded an invalid history
+	}
+	for i := range report.Findings {
+		if f := &report.Findings[i]; f.Anomaly != linearizability.LinearizabilityUnknown {
+			c.Report(f.Anomaly.String(), strings.TrimPrefix(h.Describe(f), f.Anomaly.String()+": "))
+		}
+	}
+	c.countRegisterChecks(h.Operations)
+	return h, report, unknown + uint64(report.Counts[linearizability.LinearizabilityUnknown])
+}
+
+// countRegisterChecks counts the checks that need metadata offsets, which only topics have.
+func (c *History) countRegisterChecks(operations []linearizability.Operation) {
+	var changes, unplacedChanges, reads int
+	for i := range operations {
+		switch o := &operations[i]; {
+		case o.Register == nil || !strings.HasPrefix(o.Register.Key, witness.TopicKeyPrefix):
+		case o.Kind == linearizability.Get:
+			reads++
+		case o.Register.Metadata >= 0:
+			changes++
+		default:
+			unplacedChanges++
+		}
+	}
+	if changes+unplacedChanges > 0 {
+		c.Causes.Count(linearizability.RegisterOrder.String(), changes > 1)
+		c.Causes.Count(linearizability.RegisterState.String(), unplacedChanges == 0)
+		c.Causes.Count(linearizability.RegisterRead.String(), reads > 0)
+		c.Causes.Count(linearizability.RegisterStale.String(), reads > 1)
+	}
+}
+
+// OnCommitted tells the witness the metadata offsets of the topic changes in a batch of the only
+// broker, for the register checks. A disk that is not intact may have lost metadata, whose offsets
+// the broker would use again.
+func (c *History) OnCommitted(b *view.Broker, batch []byte) {
+	if !b.HasIntactDisk() {
+		return
+	}
+	for offset, r := range metadataRecords(batch) {
+		switch m := r.Message.(type) {
+		case *protocol.TopicRecord:
+			c.Witness.TopicRecordCommitted(linearizability.Create, m.TopicId, offset)
+		case *protocol.RemoveTopicRecord:
+			c.Witness.TopicRecordCommitted(linearizability.Delete, m.TopicId, offset)
+		}
+	}
+}
+
+// imageEndAt implements client.Hooks.ImageEnd.
+func (c *History) imageEndAt(address string) int64 {
+	if b := c.BrokerAt(address); b.Up && b.HasIntactDisk() {
+		return int64(b.Process.Image().End)
+	}
+	return -1
+}

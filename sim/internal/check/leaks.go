@@ -1,0 +1,93 @@
+package check
+
+import (
+	"encoding/base64"
+	"fmt"
+	"slices"
+	"strings"
+
+	"barnabas/core/assert"
+	"barnabas/core/protocol"
+	"barnabas/sim/internal/view"
+)
+
+// Leaks finds what brokers retain after all clients have disconnected, unless the metadata or a
+// configured retention time justifies it. A leak does no immediate harm, so no other checker would
+// find it.
+type Leaks struct {
+	*Env
+	removedTopics perBroker[[]protocol.UUID] // the deletions that the current process has applied
+}
+
+func (c *Leaks) onStart(b *view.Broker) { *c.removedTopics.of(b) = nil }
+
+// OnCommitted receives each metadata batch that the broker applies.
+func (c *Leaks) OnCommitted(b *view.Broker, batch []byte) {
+	removed := c.removedTopics.of(b)
+	for _, r := range metadataRecords(batch) {
+		if m, ok := r.Message.(*protocol.RemoveTopicRecord); ok {
+			*removed = append(*removed, m.TopicId)
+		}
+	}
+}
+
+// Find describes a resource that a broker retains needlessly, or returns "".
+func (c *Leaks) Find() string {
+	for _, b := range c.Brokers {
+		if b.Process == nil || b.Process.Directory() == nil {
+			continue
+		}
+		if n := b.Process.Abandoned(); n > 0 {
+			return fmt.Sprintf("broker %d still has %d requests in progress for closed connections", b.ID, n)
+		}
+		if n := b.Process.UnsentBytes(); n != 0 {
+			return fmt.Sprintf("broker %d still counts %d bytes toward queued.max.response.bytes", b.ID, n)
+		}
+		a := assert.Audit{Quiet: true} // finds state that is retained for disconnected clients
+		if b.Process.Audit(&a); len(a.Found) > 0 {
+			return fmt.Sprintf("broker %d, %s", b.ID, a.Found[0])
+		}
+		if frames := b.HeldFrames(); frames > 0 {
+			return fmt.Sprintf("broker %d has not released the memory of %d frames of closed connections", b.ID, frames)
+		}
+		for _, file := range b.Disk.HeldResources().Removed {
+			if !slices.Contains(b.RemovedFiles, file) { // the broker cannot know of those
+				return fmt.Sprintf("broker %d keeps the deleted file %s open, so its disk space is not freed", b.ID, file)
+			}
+		}
+		if name := c.findOrphanDir(b); name != "" {
+			return fmt.Sprintf("broker %d has files of %s, but is not a replica of it", b.ID, name)
+		}
+	}
+	return ""
+}
+
+// findOrphanDir returns a partition directory that the metadata does not assign to this broker, or
+// "". Directories that await deletion have the suffix -delete and are exempt.
+func (c *Leaks) findOrphanDir(b *view.Broker) string {
+	needed := map[string]bool{view.MetadataLogName: true}
+	for _, t := range b.Process.Image().Topics.All {
+		for id, p := range t.Partitions.All {
+			needed[fmt.Sprintf("%s-%d", p.Topic, id)] = slices.Contains(p.Replicas, b.ID)
+		}
+	}
+	for _, path := range b.Disk.Files() {
+		dir, _, isIn := strings.Cut(strings.TrimPrefix(path, view.DataDir+"/"), "/")
+		if isIn && !needed[dir] && !strings.HasSuffix(dir, "-delete") && !(strings.HasSuffix(dir, "-stray") && c.isLegalStray(b, dir)) {
+			return dir
+		}
+	}
+	return ""
+}
+
+// isLegalStray reports whether the broker must keep a directory that it has set aside (rule S26).
+// Either the metadata lacks its topic, and the process has not seen the deletion because a snapshot
+// covers it. Or a fault has damaged its topic ID, so that it looks like another topic's directory.
+func (c *Leaks) isLegalStray(b *view.Broker, dir string) bool {
+	p, _ := b.Disk.Bytes(view.DataDir + "/" + dir + "/partition.metadata")
+	_, text, _ := strings.Cut(string(p), "topic_id: ")
+	id, err := base64.RawURLEncoding.DecodeString(text)
+	return err == nil && len(id) == len(protocol.UUID{}) &&
+		b.Process.Image().Topic(protocol.UUID(id)) == nil && !slices.Contains(*c.removedTopics.of(b), protocol.UUID(id)) ||
+		slices.ContainsFunc(b.DamagedTopicIDs, func(name string) bool { return dir == name || strings.HasPrefix(dir, name+".") })
+}

@@ -1,0 +1,166 @@
+package check
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	"barnabas/core/metadata"
+	"barnabas/core/task"
+	"barnabas/sim/internal/excuse"
+	"barnabas/sim/internal/view"
+)
+
+// Liveness describes the work that the cluster and its clients have not finished, for the phases
+// that wait for it. Each of its Pending methods returns "" if there is none.
+type Liveness struct {
+	*Env
+	repair               *Repair
+	tiering              *Tiering
+	readProgress         int64        // the sum of all reader positions at the last check
+	readProgressAt       task.Instant // when readProgress last changed
+	lastExcusedBootstrap task.Instant
+}
+
+// readStallTimeout is how long readers may make no progress before they count as stuck.
+const readStallTimeout = 5 * time.Second
+
+// remoteCacheHold is how long a broker keeps cached remote records for a reader that does not
+// return, while the loads of other readers wait for that memory.
+const remoteCacheHold = 5 * time.Second
+
+// AreReadersAdvancing reports whether consumers or followers have advanced in the last few seconds.
+func (c *Liveness) AreReadersAdvancing() bool {
+	total := int64(0)
+	for _, one := range append(slices.Clip(c.Clients), c.FinalReader) {
+		if one != nil {
+			for _, consumer := range one.Consumers {
+				total += consumer.Position()
+			}
+			for _, m := range one.Members {
+				total += m.RecordsRead()
+			}
+		}
+	}
+	if c.IsCluster() {
+		for _, b := range c.Brokers {
+			for p := range b.Replicas {
+				total += int64(p.Log.DurableEnd())
+			}
+		}
+	}
+	if total != c.readProgress || slices.ContainsFunc(c.Brokers, c.isSendingLongResponse) {
+		c.readProgress, c.readProgressAt = total, c.Now()
+	}
+	timeout := readStallTimeout
+	if _, queued := c.Causes.ExcusedUntil(excuse.RemoteReadQueued, c.BrokerIDs()...); queued > c.readProgressAt {
+		timeout += remoteCacheHold
+	}
+	return c.Now().Sub(c.readProgressAt) < timeout
+}
+
+// isSendingLongResponse reports whether a slow link was carrying a long response of the broker
+// during the last Interval.
+func (e *Env) isSendingLongResponse(b *view.Broker) bool {
+	_, until := e.Causes.ExcusedUntil(excuse.SlowRead, b.ID)
+	return until > 0 && until.Add(Interval) >= e.Now()
+}
+
+// AwaitsOnlyStore reports whether a fault of the object store during the last period explains why
+// the cluster has not settled. Brokers must be up, and partitions must have leaders. Unless a replica
+// waits for the store, they must also be fully replicated, and producers and readers of local records
+// finished.
+func (c *Liveness) AwaitsOnlyStore(period time.Duration) bool {
+	if !c.HasStore || c.PendingBrokers() != "" {
+		return false
+	}
+	if c.IsCluster() && c.AnyPartition(c.tiering.hasExcusedBootstrap) {
+		c.lastExcusedBootstrap = c.Now()
+	}
+	if last := c.lastExcusedBootstrap; last > 0 && c.Now().Sub(last) < period {
+		return !c.AnyPartition(func(p *metadata.Partition) bool { return p.Leader == metadata.NoLeader })
+	}
+	return c.PendingProducers() == "" && c.tiering.hasExcusedRemoteReads(period)
+}
+
+// PendingBrokers describes a broker that is not running as it should.
+func (c *Liveness) PendingBrokers() string {
+	for _, b := range c.Brokers {
+		if !b.Up {
+			return fmt.Sprintf("broker %d is not up", b.ID)
+		}
+		// a controller-only zombie may continue with its own directory
+		if c.ZombieOf(b.ID) != nil && c.Plan.Keeps(int(b.ID)) {
+			return fmt.Sprintf("a zombie process of broker %d has not exited", b.ID)
+		}
+	}
+	return ""
+}
+
+// PendingReplication describes how a cluster whose brokers are up differs from a fully healthy one.
+func (c *Liveness) PendingReplication() string {
+	for _, b := range c.Brokers {
+		if end := b.Process.Image().End; end != c.Image.End {
+			return fmt.Sprintf("broker %d has metadata up to %d of %d", b.ID, end, c.Image.End)
+		}
+	}
+	for p := range c.Partitions {
+		if p.Leader == metadata.NoLeader || len(p.ISR) < len(p.Replicas) || p.IsMoving() {
+			return fmt.Sprintf("%s-%d has leader %d, ISR %d, replicas %d, removing replicas %d", p.Topic, p.ID, p.Leader, p.ISR, p.Replicas, p.Removing)
+		}
+		if unverified := p.Unverified(); len(unverified) > 0 {
+			return fmt.Sprintf("%s-%d has unverified replicas %d", p.Topic, p.ID, unverified)
+		}
+	}
+	return c.repair.pending()
+}
+
+// PendingCommits describes a replica whose high watermark is below its log end offset.
+func (c *Liveness) PendingCommits() string {
+	for _, b := range c.Brokers {
+		for p := range b.Replicas {
+			if p.HighWatermark() < p.Log.End() {
+				return fmt.Sprintf("broker %d has committed %s up to %d, but its log end offset is %d", b.ID, p.Log.Name, p.HighWatermark(), p.Log.End())
+			}
+		}
+	}
+	return ""
+}
+
+// PendingPartitionsDuringOutage describes a partition that has not recovered from an outage, which
+// exempts the affected brokers. out is the one that can neither lead nor stay in sync, or 0.
+func (c *Liveness) PendingPartitionsDuringOutage(affects func(id int32) bool, out int32) string {
+	for p := range c.Partitions {
+		switch {
+		// no other replica has all records
+		case !slices.ContainsFunc(p.ISR, func(id int32) bool { return !affects(id) }):
+		case p.AwaitsLogComparison() && len(slices.DeleteFunc(slices.Clone(p.Replicas), affects)) < 2 &&
+			// no second log can confirm the unverified one (rule S10)
+			slices.ContainsFunc(slices.Concat(p.ISR, p.ELR), affects):
+		case p.Leader == metadata.NoLeader || p.Leader == out:
+			return fmt.Sprintf("%s-%d has leader %d and ISR %d", p.Topic, p.ID, p.Leader, p.ISR)
+		case c.LeaderReplica(p) == nil:
+			return fmt.Sprintf("broker %d does not know that it leads %s-%d", p.Leader, p.Topic, p.ID)
+		case p.IsInISR(out):
+			return fmt.Sprintf("the unavailable broker is still in the ISR of %s-%d: %d", p.Topic, p.ID, p.ISR)
+		case slices.ContainsFunc(p.Replicas, func(id int32) bool { return !affects(id) && !p.IsInISR(id) && !c.tiering.isBootstrapExcused(p, id) }):
+			return fmt.Sprintf("%s-%d has ISR %d, but replicas %d", p.Topic, p.ID, p.ISR, p.Replicas)
+		case p.IsMoving() && !slices.ContainsFunc(p.Target(), affects) && !c.tiering.hasExcusedBootstrap(p):
+			return fmt.Sprintf("the reassignment of %s-%d to %d has not completed", p.Topic, p.ID, p.Target())
+		}
+	}
+	return ""
+}
+
+// PendingGroupsDuringOutage is PendingGroups, except that groups are exempt if any partition is
+// leaderless or under min ISR, or remote records were unreadable during the last period.
+func (c *Liveness) PendingGroupsDuringOutage(period time.Duration) string {
+	minISR := c.Config().Int("min.insync.replicas")
+	isUnavailable := func(p *metadata.Partition) bool {
+		return p.Leader == metadata.NoLeader || len(p.ISR) < min(minISR, len(p.Replicas))
+	}
+	if c.AnyPartition(isUnavailable) || c.tiering.hasExcusedRemoteReads(period) {
+		return ""
+	}
+	return c.PendingGroups()
+}

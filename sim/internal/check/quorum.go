@@ -1,0 +1,255 @@
+package check
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+
+	"barnabas/core/metadata"
+	"barnabas/core/protocol"
+	"barnabas/core/quorum"
+	"barnabas/core/raft"
+	"barnabas/core/record"
+	"barnabas/core/task"
+	"barnabas/sim/internal/view"
+	"barnabas/sim/kernel"
+)
+
+// Quorum checks the metadata quorum: its leaders, and what they commit.
+type Quorum struct {
+	*Env
+	replicas       *Replicas
+	batchHashes    map[record.Offset]uint64 // of each committed metadata batch, by base offset
+	controllers    map[int32]processID      // the quorum leader of each epoch
+	appendedVoters []appendedVoterSet       // voter sets that leaders have used and that are not committed
+	nodes          perBroker[quorumNode]
+
+	LastControllerChange task.Instant // when a node last became the active controller
+}
+
+// quorumNode is what has been observed of a node's current process.
+type quorumNode struct {
+	metadataEnd          record.Offset
+	hasUncommittedVoters bool          // as of metadataEnd
+	controllerEpoch      int32         // the latest epoch in which it led the metadata quorum
+	committedAtElection  record.Offset // the metadata log's commit offset at the start of controllerEpoch
+	metadataCurrentAt    task.Instant  // when it last had all committed metadata
+}
+
+// appendedVoterSet is a voter set that a leader of the metadata quorum has appended. It takes effect
+// before it is committed, also for earlier records (rule S22).
+type appendedVoterSet struct {
+	voters []raft.Voter
+	end    record.Offset // the highest log end offset of a leader with this voter set
+}
+
+func newQuorum(e *Env, replicas *Replicas) *Quorum {
+	return &Quorum{Env: e, replicas: replicas, batchHashes: make(map[record.Offset]uint64), controllers: make(map[int32]processID)}
+}
+
+func (c *Quorum) onStart(b *view.Broker) { *c.nodes.of(b) = quorumNode{} }
+
+// Batches returns the number of committed metadata batches.
+func (c *Quorum) Batches() int { return len(c.batchHashes) }
+
+// CheckCommit checks a metadata batch that the broker considers committed. It must either match the
+// batch that was committed at its offset, or be the next one. isNext reports the latter.
+func (c *Quorum) CheckCommit(b *view.Broker, batch []byte) (h record.Header, isNext bool) {
+	h, err := record.ParseHeader(batch)
+	if err != nil {
+		c.reportInternalf("CommittedMetadata", "broker %d committed an invalid metadata batch: %v", b.ID, err)
+		return h, false
+	}
+	hash := kernel.HashBytes(batch)
+	known, ok := c.batchHashes[h.BaseOffset]
+	if isNext = !ok && h.BaseOffset == c.Image.End; isNext {
+		c.batchHashes[h.BaseOffset] = hash
+	} else if !ok || known != hash {
+		c.reportInternalf("CommittedMetadata", "broker %d committed metadata at offset %d in epoch %d that conflicts with the metadata already committed up to %d",
+			b.ID, h.BaseOffset, h.LeaderEpoch, c.Image.End)
+	}
+	return h, isNext
+}
+
+// CheckClone checks that a broker keeps the registration with the epoch while its clone is running.
+func (c *Quorum) CheckClone(id int32, epoch int64) {
+	if registered, ok := c.Image.Brokers.Get(id); ok && registered.Epoch != epoch {
+		c.reportInternalf("CloneRegistered", "a copy of broker %d was registered with broker epoch %d while the original, with epoch %d, was running",
+			id, registered.Epoch, epoch)
+	}
+}
+
+// Check checks the broker's role in the metadata quorum after a step.
+func (c *Quorum) Check(b *view.Broker) {
+	n, q, log := c.nodes.of(b), b.Process.Quorum(), b.Log(view.MetadataKey)
+	if b.Process.Image().End == c.Image.End {
+		n.metadataCurrentAt = c.Now()
+	}
+	if log == nil {
+		return
+	}
+	ends, hadUncommittedVoters := c.replicas.of(b).durableEnds, n.hasUncommittedVoters
+	n.hasUncommittedVoters = q != nil && q.HasUncommittedVoters()
+	if log.End() < n.metadataEnd { // a follower may truncate uncommitted records
+		ends[view.MetadataKey] = min(ends[view.MetadataKey], log.End())
+		if hadUncommittedVoters && !n.hasUncommittedVoters {
+			c.Probe("voter-change-truncated")
+		}
+	}
+	n.metadataEnd, ends[view.MetadataKey] = log.End(), max(ends[view.MetadataKey], log.DurableEnd())
+	if q != nil && q.Leader() == b.ID {
+		c.checkLeader(b, q, n)
+	}
+}
+
+// checkLeader checks that an epoch has one leader, and that it does not advance the commit offset
+// until a record of its own epoch is committed. The next leader may lack older records even if a
+// majority has them.
+func (c *Quorum) checkLeader(b *view.Broker, q *quorum.Quorum, n *quorumNode) {
+	epoch, now := q.Epoch(), processID{b.ID, b.Starts}
+	if before, ok := c.controllers[epoch]; !ok {
+		c.LastControllerChange = c.Now()
+	} else if before != now {
+		c.reportInternalf("OneController", "broker %d leads the metadata quorum in epoch %d, which another process of broker %d already led",
+			b.ID, epoch, before.broker)
+	}
+	c.controllers[epoch] = now
+	c.trackAppendedVoters(q)
+	if committed, isEstablished := q.Committed(); n.controllerEpoch != epoch {
+		n.controllerEpoch, n.committedAtElection = epoch, committed
+	} else if committed > n.committedAtElection && !isEstablished {
+		c.reportInternalf("CommittedByMajority", "broker %d leads the metadata quorum in epoch %d and advanced the commit offset to %d (from %d) before committing a record of that epoch",
+			b.ID, epoch, committed, n.committedAtElection)
+	}
+}
+
+// metadataCurrentAt implements client.Hooks.MetadataCurrentAt.
+func (c *Quorum) metadataCurrentAt(address string) task.Instant {
+	b := c.BrokerAt(address)
+	b = cmp.Or(c.ZombieOf(b.ID), b) // the zombie may be the process that responds
+	if b.Process != nil && b.Process.Image().End == c.Image.End {
+		return c.Now()
+	}
+	return c.nodes.of(b).metadataCurrentAt
+}
+
+// trackAppendedVoters records the voter set of a quorum leader if it is not the committed one.
+func (c *Quorum) trackAppendedVoters(q *quorum.Quorum) {
+	c.appendedVoters = slices.DeleteFunc(c.appendedVoters, func(s appendedVoterSet) bool { return s.end < c.Image.End })
+	voters := q.VoterSet()
+	if slices.Equal(voters, c.VoterSet) {
+		return
+	}
+	if i := slices.IndexFunc(c.appendedVoters, func(s appendedVoterSet) bool { return slices.Equal(s.voters, voters) }); i >= 0 {
+		c.appendedVoters[i].end = max(c.appendedVoters[i].end, q.End())
+	} else {
+		c.appendedVoters = append(c.appendedVoters, appendedVoterSet{slices.Clone(voters), q.End()})
+	}
+}
+
+// CheckMajority checks that the metadata that a broker has committed up to end is durable on a
+// majority of the voters.
+func (c *Quorum) CheckMajority(by *view.Broker, end record.Offset) {
+	// A leader can append a voter set and commit with it in one step.
+	if q := by.Process.Quorum(); q != nil && q.Leader() == by.ID {
+		c.trackAppendedVoters(q)
+	}
+	if c.isOnMajority(end) {
+		return
+	}
+	ends := ""
+	for _, v := range c.committedVoters() {
+		ends += fmt.Sprintf(" %d:%d", v.ID, c.voterDurableEnd(v))
+	}
+	c.reportInternalf("CommittedByMajority", "broker %d committed metadata up to %d without a durable majority; durable end offsets by voter:%s", by.ID, end, ends)
+}
+
+// isOnMajority reports whether the metadata up to end is durable on a majority of the committed
+// voter set, or of an appended one that differs from it by at most one node.
+func (c *Quorum) isOnMajority(end record.Offset) bool {
+	hasMajority := func(voters []raft.Voter) bool {
+		have := 0
+		for _, v := range voters {
+			if c.voterDurableEnd(v) >= end {
+				have++
+			}
+		}
+		return have > len(voters)/2
+	}
+	committed := c.committedVoters()
+	return hasMajority(committed) || slices.ContainsFunc(c.appendedVoters, func(s appendedVoterSet) bool {
+		return s.end >= end && countMissing(s.voters, committed)+countMissing(committed, s.voters) <= 1 && hasMajority(s.voters)
+	})
+}
+
+// countMissing returns the number of voters whose node ID is not in other.
+func countMissing(voters, other []raft.Voter) (n int) {
+	for _, v := range voters {
+		if !slices.ContainsFunc(other, func(o raft.Voter) bool { return o.ID == v.ID }) {
+			n++
+		}
+	}
+	return n
+}
+
+// committedVoters returns the committed voter set, or the plan's voters before one is committed.
+func (c *Quorum) committedVoters() (all []raft.Voter) {
+	if len(c.VoterSet) > 0 {
+		return c.VoterSet
+	}
+	for _, b := range c.Brokers {
+		if c.IsVoter(b.ID) {
+			all = append(all, raft.Voter{ID: b.ID})
+		}
+	}
+	return all
+}
+
+// voterDurableEnd returns the durable end of a voter's metadata log. While a replacement is only an
+// observer, the voter is the zombie or the lost disk. What it has acknowledged still counts, because
+// it never votes again (rule S22).
+func (c *Quorum) voterDurableEnd(v raft.Voter) record.Offset {
+	b := c.Broker(v.ID)
+	switch i := slices.IndexFunc(c.Zombies, func(z *view.Broker) bool { return z.ID == v.ID && z.DirectoryID == v.Directory }); {
+	case v.Directory.IsZero():
+	case i >= 0:
+		b = c.Zombies[i]
+	case v.Directory == b.LostDirectory:
+		return b.LostMetadataEnd
+	}
+	return c.replicas.DurableEnd(b, view.MetadataKey)
+}
+
+// CheckConverged checks that all brokers of a cluster end up with the same metadata, whether they
+// replayed records or loaded a snapshot.
+func (c *Quorum) CheckConverged() {
+	if !c.IsCluster() {
+		return
+	}
+	want := encodeImage(c.Image)
+	for _, b := range c.Brokers {
+		if b.Process == nil || b.Process.Image().End != c.Image.End {
+			continue // lag is checked elsewhere
+		}
+		if got := encodeImage(b.Process.Image()); !slices.Equal(got, want) {
+			at := 0
+			for at < min(len(got), len(want)) && got[at] == want[at] {
+				at++
+			}
+			c.reportInternalf("MetadataAgree", "metadata image at offset %d: broker %d has %d records, want %d; record %d differs",
+				c.Image.End, b.ID, len(got), len(want), at)
+		}
+	}
+}
+
+// encodeImage returns the encoded records of the image.
+func encodeImage(image *metadata.Image) (all []string) {
+	for _, r := range image.Records() {
+		p, err := protocol.AppendRecord(nil, r)
+		if err != nil {
+			panic(err) // the records were decoded from this format
+		}
+		all = append(all, string(p))
+	}
+	return all
+}

@@ -1,0 +1,43 @@
+package check
+
+import (
+	"testing"
+
+	"barnabas/core/raft"
+	"barnabas/sim/internal/view"
+)
+
+func TestMajorityDuringVoterChange(t *testing.T) {
+	const end = 10
+	voters := func(ids ...int32) (all []raft.Voter) {
+		for _, id := range ids {
+			all = append(all, raft.Voter{ID: id})
+		}
+		return all
+	}
+	for _, test := range []struct {
+		name      string
+		committed []raft.Voter
+		appended  appendedVoterSet
+		durable   []int32
+		want      bool
+	}{
+		{"half of the voters", voters(1, 2), appendedVoterSet{}, []int32{1}, false},
+		{"committed majority", voters(1, 2, 3), appendedVoterSet{voters(1, 2, 3, 4), end}, []int32{1, 2}, true},
+		{"with the joining voter", voters(1, 2), appendedVoterSet{voters(1, 2, 3), end}, []int32{1, 3}, true},
+		{"without the joining voter", voters(1, 2), appendedVoterSet{voters(1, 2, 3), end}, []int32{1}, false},
+		{"remaining voter", voters(1, 2), appendedVoterSet{voters(1), end}, []int32{1}, true},
+		{"leaving voter", voters(1, 2), appendedVoterSet{voters(1), end}, []int32{2}, false},
+		{"change of an earlier leader", voters(1, 2), appendedVoterSet{voters(1), end - 1}, []int32{1}, false},
+		{"two changes at once", voters(1, 2, 3), appendedVoterSet{voters(1), end}, []int32{1}, false},
+	} {
+		c := newCheckers(4).Quorum
+		c.VoterSet, c.appendedVoters = test.committed, []appendedVoterSet{test.appended}
+		for _, id := range test.durable {
+			c.replicas.of(c.Broker(id)).durableEnds[view.MetadataKey] = end
+		}
+		if got := c.isOnMajority(end); got != test.want {
+			t.Errorf("%s: got %t, want %t", test.name, got, test.want)
+		}
+	}
+}

@@ -1,0 +1,202 @@
+package check
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"barnabas/core/record"
+	"barnabas/core/storage"
+	"barnabas/sim/internal/view"
+	"barnabas/sim/ledger"
+	"barnabas/sim/simdisk"
+)
+
+// Recovery checks what is on the brokers' disks, according to the ledger's independent parser, and
+// that a new process recovers exactly that.
+type Recovery struct {
+	*Env
+	replicas *Replicas
+	repair   *Repair
+	tiering  *Tiering
+	disks    perBroker[diskState]
+}
+
+// diskState is what has been observed of a broker's disk.
+type diskState struct {
+	live, durable *ledger.Reader       // the latter reads only what is guaranteed to survive a power loss
+	atStart       ledger.DiskContents  // when the current process started
+	commits       ledger.CommitTracker // of the current process
+	isChecked     bool                 // the recovery of the current process was checked
+}
+
+func (c *Recovery) onStart(b *view.Broker) {
+	d := c.disks.of(b)
+	d.commits, d.isChecked = ledger.CommitTracker{}, false // a crash may have left writes unreported
+}
+
+// ReadDisk parses what a new process would find on the disk or, if durable is set, what is
+// guaranteed to survive a power loss.
+func (c *Recovery) ReadDisk(b *view.Broker, durable bool) ledger.DiskContents {
+	d := c.disks.of(b)
+	if d.live == nil {
+		d.live, d.durable = ledger.NewReader(), ledger.NewReader()
+	}
+	reader := d.live
+	if durable {
+		reader = d.durable
+	}
+	held, err := reader.Read(b.DiskImage(durable))
+	if err != nil && b.HasAllData() {
+		c.reportInternalf("LogStructure", "broker %d's journal: %v", b.ID, err)
+	}
+	return held
+}
+
+// CheckDisk checks that the disk has all acknowledged records of the partitions whose ISR the broker
+// is in, except in replicas with unrepaired damage. No process may be running, or the broker must be
+// idle. If durable is set, only data that would survive a power loss counts.
+func (c *Recovery) CheckDisk(b *view.Broker, durable bool) {
+	held, name := c.ReadDisk(b, false), fmt.Sprintf("broker %d's disk", b.ID)
+	if c.disks.of(b).atStart = held; !c.enforces("AckedOnDisk", b.HasAllData()) {
+		return
+	}
+	if durable {
+		held = c.ReadDisk(b, true)
+	}
+	if c.tiering.useRemoteRecords(held); !c.IsCluster() {
+		c.Ledger.CheckDisk(name, held)
+		return
+	}
+	c.Ledger.CheckDiskPartitions(name, held, func(name ledger.Partition) bool {
+		p := c.PartitionByName(name)
+		isDamaged := c.repair.HasDamage(func(d *Damage) bool { return d.Broker == b && d.Name == name.String() })
+		return p != nil && p.IsInISR(b.ID) && !isDamaged && !c.HasUnreportedPowerLoss(b) && !c.HasUndetectedDiskLoss(b)
+	})
+}
+
+// OnDiskProgress checks that no journal commit declares an earlier commit durable before that one
+// is synced. A power loss would reveal this too, but rarely hits the right moment.
+func (c *Recovery) OnDiskProgress(b *view.Broker, p simdisk.Progress) {
+	commits := &c.disks.of(b).commits
+	switch isWrite := p.Kind == simdisk.OpWriteAt || p.Kind == simdisk.OpWriteSync; {
+	case isWrite && p.Stage == simdisk.Submitted:
+		if early := commits.BeginWrite(p.Number, p.Path, p.Memory); early != "" {
+			c.reportInternalf("DurableWhenSaid", "broker %d: %s", b.ID, early)
+		}
+	case isWrite && p.Err == nil:
+		commits.EndWrite(p.Number, p.Kind == simdisk.OpWriteSync)
+	case p.Kind == simdisk.OpSync && p.Stage == simdisk.Submitted:
+		commits.BeginSync(p.Number, p.Path)
+	case p.Kind == simdisk.OpSync && p.Err == nil:
+		commits.EndSync(p.Number)
+	}
+}
+
+// Check compares the recovered logs with their earlier durable ends and with the disk contents,
+// once per process.
+func (c *Recovery) Check(b *view.Broker) {
+	d := c.disks.of(b)
+	if d.isChecked {
+		return
+	}
+	d.isChecked = true
+	c.checkOfflineRanges(b)
+	if c.Causes.Count("RecoveredCoversPromised", !b.Corrupted && !b.LostAckedData); b.Corrupted {
+		return // the records that it serves are still checked individually
+	}
+	if d.atStart.CleanShutdown && !b.Process.Directory().Recovered.Clean {
+		c.reportInternalf("CleanStop", "broker %d's journal ends with a clean shutdown, but recovery did not detect it", b.ID)
+	}
+	found := make(map[view.LogKey]bool)
+	for number, log := range b.Process.Directory().Logs().All {
+		found[view.KeyOfLog(log)] = true
+		c.checkLog(b, log, d.atStart.Logs[uint64(number)])
+	}
+	if !b.LostAckedData && !c.ScenarioDeletesTopics { // the ledger does not learn of a scenario's deletions
+		c.checkMissingLogs(b, found)
+	}
+}
+
+// checkLog checks one recovered log. onDisk may be nil.
+func (c *Recovery) checkLog(b *view.Broker, log *storage.Log, onDisk *ledger.Log) {
+	// The durable end is what was recovered. The log end may include appends from this very step.
+	observed, key, recovered := c.replicas.of(b), view.KeyOfLog(log), log.DurableEnd()
+	observed.trackLog(log)
+	// LostAckedData ends when the broker leaves every ISR, which may be before it restarts.
+	if b.LostAckedData || key == view.MetadataKey && b.LostSyncedData {
+		observed.durableEnds[key] = min(observed.durableEnds[key], recovered)
+	}
+	if promised := observed.durableEnds[key]; recovered < promised && !(key == view.MetadataKey && hasMetadataSnapshot(b, promised)) {
+		c.reportInternalf("RecoveredCoversPromised", "broker %d had %s durable through offset %d, but restarted without offset %d", b.ID, log.Name, promised-1, recovered)
+	}
+	// The files of a segment that is entirely below the start offset may already be deleted.
+	if base, end, bytes, ok := log.FirstSegment(); ok && (end < log.LocalStart() || end == log.LocalStart() && bytes > 0) {
+		c.reportInternalf("LogStructure", "broker %d recovered %s with segment [%d, %d), which is below the local start offset %d", b.ID, log.Name, base, end, log.LocalStart())
+	}
+	if onDisk == nil {
+		return
+	}
+	if onDisk.Start > int64(log.Start()) {
+		c.reportInternalf("LogStructure", "broker %d recovered %s with log start offset %d, but its disk has log start offset %d", b.ID, log.Name, log.Start(), onDisk.Start)
+	}
+	if onDisk.LocalStart > int64(log.LocalStart()) {
+		c.reportInternalf("LogStructure", "broker %d recovered %s with local start offset %d, but its disk has local start offset %d", b.ID, log.Name, log.LocalStart(), onDisk.LocalStart)
+	}
+	// Recovery repairs data lost to a false sync from the next commit, which the ledger's parser does
+	// not do.
+	if log.Name != view.MetadataLogName && !b.LostSyncedData && onDisk.End != int64(recovered) {
+		c.reportInternalf("LogStructure", "broker %d recovered %s up to %d, but its disk has valid commits up to %d", b.ID, log.Name, recovered, onDisk.End)
+	}
+}
+
+// hasMetadataSnapshot reports whether the disk has a metadata snapshot that ends at the offset. A
+// process may die before it journals that the log continues there. The next process then resets the
+// log after loading the snapshot.
+func hasMetadataSnapshot(b *view.Broker, end record.Offset) bool {
+	prefix := fmt.Sprintf("%s/%s/%020d-", view.DataDir, view.MetadataLogName, end)
+	return slices.ContainsFunc(b.Disk.Files(), func(path string) bool { return strings.HasPrefix(path, prefix) && view.IsCheckpoint(path) })
+}
+
+// checkOfflineRanges checks that no offsets are offline without a fault. Recovery takes offsets
+// offline without naming them in the log.
+func (c *Recovery) checkOfflineRanges(b *view.Broker) {
+	if !c.enforces("FalseCorruption", !b.MayHaveLostBytes()) {
+		return
+	}
+	for _, log := range b.Process.Directory().Logs().All {
+		for _, r := range log.CorruptRanges() {
+			c.reportInternalf("FalseCorruption", "broker %d has offsets %d to %d of %s offline, which no fault explains", b.ID, r[0], r[1]-1, log.Name)
+		}
+	}
+}
+
+// checkMissingLogs reports logs that had durable records and are missing entirely after recovery.
+func (c *Recovery) checkMissingLogs(b *view.Broker, found map[view.LogKey]bool) {
+	var missing []string
+	for key, promised := range c.replicas.of(b).durableEnds {
+		isNeeded := key == view.MetadataKey || c.IsInSync(b.ID, key) // otherwise it may have been reassigned
+		if isNeeded && promised > 0 && !found[key] && !c.Ledger.IsTopicDeleted(key.Topic) {
+			missing = append(missing, fmt.Sprintf("topic %x partition %d up to %d", key.Topic, key.Partition, promised))
+		}
+	}
+	slices.Sort(missing)
+	for _, m := range missing {
+		c.reportInternalf("RecoveredCoversPromised", "broker %d lost a log that had durable records: %s", b.ID, m)
+	}
+}
+
+// checkRecordsDeleted checks a successful DeleteRecords response: the new log start must be durable
+// on every in-sync replica, so that the records cannot reappear after a crash or failover.
+func (c *Recovery) checkRecordsDeleted(p ledger.Partition, before int64) {
+	for _, b := range c.Brokers {
+		if !c.enforces("DeletedRecordsStay", b.Up && b.HasAllData()) {
+			continue
+		}
+		for r := range b.Replicas {
+			if r.Log.Name == p.String() && int64(r.Log.DurableStart()) < before && c.IsInSync(b.ID, view.KeyOfLog(r.Log)) {
+				c.reportInternalf("DeletedRecordsStay", "%s: DeleteRecords confirmed log start offset %d, but on broker %d the durable log start is %d", p, before, b.ID, r.Log.DurableStart())
+			}
+		}
+	}
+}

@@ -1,0 +1,319 @@
+package check
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+
+	"barnabas/core/metadata"
+	"barnabas/core/record"
+	"barnabas/core/replica"
+	"barnabas/core/storage"
+	"barnabas/core/task"
+	"barnabas/sim/internal/view"
+)
+
+// Replicas checks each replica after every step of its broker: offsets and epochs are monotonic, an
+// epoch has one leader, and every replica that may be elected has the committed records durably.
+type Replicas struct {
+	*Env
+	copies    *Copies
+	committed map[view.LogKey]commitPoint
+	leaders   map[partitionEpoch]leaderTerm // the leader of each partition in each leader epoch
+	brokers   perBroker[brokerLogs]
+
+	HasTransactions bool // the run has a transactional workload, so last stable offsets are checked
+}
+
+// processID identifies one process of a broker.
+type processID struct {
+	broker      int32
+	incarnation uint64
+}
+
+// leaderTerm is the leader of an epoch, and when it learned of its leadership.
+type leaderTerm struct {
+	processID
+	since task.Instant
+}
+
+// partitionEpoch is a partition and one of its leader epochs.
+type partitionEpoch struct {
+	view.LogKey
+	epoch record.LeaderEpoch
+}
+
+// commitPoint is the highest offset ever committed in a partition, with the leader epoch of its
+// last record.
+type commitPoint struct {
+	end              record.Offset
+	writtenInEpoch   record.LeaderEpoch // -1 if the log no longer had that leader epoch
+	committedInEpoch record.LeaderEpoch // may be later than writtenInEpoch
+}
+
+// matches reports whether the log has the committed history. The log must reach c.end. A disk that
+// was rolled back may have a tail that has since been truncated elsewhere. Equal epochs at the same
+// offset imply equal history before it.
+func (c commitPoint) matches(log *storage.Log) bool {
+	return c.writtenInEpoch < 0 || log.Start() >= c.end || log.Epochs().At(c.end-1) == c.writtenInEpoch
+}
+
+// brokerLogs is what has been observed of a broker, to check that it never regresses.
+type brokerLogs struct {
+	ledEpochs   map[view.LogKey]ledEpoch      // the latest epoch in which it led each partition
+	durableEnds map[view.LogKey]record.Offset // kept across restarts
+	// the logs of durableEnds; a partition reassigned away and back has a new log
+	logNumbers map[view.LogKey]storage.LogNumber
+	replicas   []Replica // of the broker's current process
+}
+
+// ledEpoch is a leader epoch and the broker process that led in it.
+type ledEpoch struct {
+	epoch       record.LeaderEpoch
+	incarnation uint64
+}
+
+// Replica is the last observed state of one replica.
+type Replica struct {
+	log              *storage.Log
+	openedAt         task.Instant // when the current process created or recovered the replica
+	Epoch            record.LeaderEpoch
+	HighWatermark    record.Offset
+	End              record.Offset
+	durableEnd       record.Offset
+	isr              []int32
+	resetPending     bool          // the log was reset, and the reset is not durable yet
+	lastStableOffset record.Offset // of a leader, or -1
+}
+
+func newReplicas(e *Env, copies *Copies) *Replicas {
+	return &Replicas{Env: e, copies: copies, committed: make(map[view.LogKey]commitPoint), leaders: make(map[partitionEpoch]leaderTerm)}
+}
+
+func (c *Replicas) of(b *view.Broker) *brokerLogs {
+	l := c.brokers.of(b)
+	if l.durableEnds == nil {
+		l.ledEpochs, l.durableEnds = make(map[view.LogKey]ledEpoch), make(map[view.LogKey]record.Offset)
+		l.logNumbers = make(map[view.LogKey]storage.LogNumber)
+	}
+	return l
+}
+
+func (c *Replicas) onStart(b *view.Broker) { c.of(b).replicas = nil }
+
+// trackLog resets the recorded durable end if the partition now has a different log.
+func (l *brokerLogs) trackLog(log *storage.Log) {
+	key := view.KeyOfLog(log)
+	if number, known := l.logNumbers[key]; known && number != log.Number {
+		l.durableEnds[key] = 0
+	}
+	l.logNumbers[key] = log.Number
+}
+
+// Committed returns the highest high watermark that any leader of the partition has had.
+func (c *Replicas) Committed(key view.LogKey) record.Offset { return c.committed[key].end }
+
+// DurableEnd returns the durable end of a log on the broker, or its last known value if no process
+// has the log.
+func (c *Replicas) DurableEnd(b *view.Broker, key view.LogKey) record.Offset {
+	if log := b.Log(key); log != nil {
+		return log.DurableEnd()
+	}
+	return c.of(b).durableEnds[key]
+}
+
+// ForgetDurableEnds discards the observed durable ends when the cluster no longer relies on them,
+// except for those of the kept logs.
+func (c *Replicas) ForgetDurableEnds(b *view.Broker, kept ...view.LogKey) {
+	l := c.of(b)
+	maps.DeleteFunc(l.durableEnds, func(key view.LogKey, _ record.Offset) bool { return !slices.Contains(kept, key) })
+	if !b.Alive() { // a running process keeps its logs, and their durable ends are observed again
+		clear(l.logNumbers)
+	}
+}
+
+// forEach calls visit with each replica of the broker and its last observed state.
+func (c *Replicas) forEach(b *view.Broker, visit func(*replica.Partition, *Replica)) {
+	l, i := c.of(b), 0
+	for p := range b.Process.Replicas().All {
+		for i < len(l.replicas) && l.replicas[i].log != p.Log && l.replicas[i].log.Number < p.Log.Number {
+			i++
+		}
+		if i == len(l.replicas) || l.replicas[i].log != p.Log {
+			l.replicas = slices.Insert(l.replicas, i, Replica{log: p.Log, Epoch: -1, openedAt: c.Now()})
+			l.trackLog(p.Log)
+		}
+		visit(p, &l.replicas[i])
+		i++
+	}
+}
+
+// isCurrent reports whether the replica has not changed.
+func (r *Replica) isCurrent(p *replica.Partition) bool {
+	_, epoch := p.Leader()
+	return r.HighWatermark == p.HighWatermark() && r.End == p.Log.End() && r.durableEnd == p.Log.DurableEnd() && r.Epoch == epoch &&
+		isSameSlice(r.isr, p.ISR()) && r.resetPending == isResetPending(p.Log)
+}
+
+// isResetPending reports whether the log was reset to its leader's log start and the reset is not
+// durable yet. Until it is, the follower does not report the new offset (rule S2), and its next
+// process may recover the old log.
+func isResetPending(log *storage.Log) bool {
+	return log.DurableStart() < log.Start() && log.DurableEnd() == log.Start()
+}
+
+// isSameSlice reports whether two ISRs are the same slice, not merely equal.
+func isSameSlice(a, b []int32) bool { return len(a) == len(b) && (len(a) == 0 || &a[0] == &b[0]) }
+
+// checkOffsets checks a replica that has changed, and records what its leader has committed.
+func (c *Replicas) checkOffsets(b *view.Broker, p *replica.Partition, was *Replica) {
+	log, high := p.Log, p.HighWatermark()
+	_, epoch := p.Leader()
+	switch {
+	case epoch < was.Epoch:
+		c.reportInternalf("EpochMonotone", "broker %d: leader epoch %d of %s went back to %d", b.ID, was.Epoch, log.Name, epoch)
+	case log.Start() > log.DurableEnd() || log.DurableEnd() > log.End():
+		c.reportInternalf("EndsInOrder", "broker %d, %s: offsets out of order: log start %d, durable end %d, log end %d", b.ID, log.Name, log.Start(), log.DurableEnd(), log.End())
+	case high > log.DurableEnd():
+		c.reportInternalf("HighWatermarkStable", "broker %d considers %s committed through offset %d, but offset %d is not durable on its disk", b.ID, log.Name, high-1, log.DurableEnd())
+	// except when a corrupt replica is re-replicated
+	case high < was.HighWatermark && epoch == was.Epoch && !(c.IsCluster() && !p.IsLeader() && log.End() == log.Start()):
+		c.reportInternalf("HighWatermarkMonotone", "broker %d considered %s committed through offset %d, but in the same epoch (%d) no longer considers offset %d committed", b.ID, log.Name, was.HighWatermark-1, epoch, high)
+	case log.End() < was.End && p.IsLeader():
+		c.reportInternalf("LeaderAppendOnly", "broker %d leads %s and had offset %d, but truncated its log at offset %d", b.ID, log.Name, was.End-1, log.End())
+	}
+	switch {
+	case !p.IsLeader():
+	case c.IsCluster():
+		c.checkLeader(b, p, epoch != was.Epoch)
+		// otherwise the ISR may have been different when it advanced
+		if high > was.HighWatermark && isSameSlice(was.isr, p.ISR()) {
+			c.checkMinISR(b, p)
+		}
+	case high > c.Committed(view.KeyOfLog(log)):
+		c.commit(log, high, epoch)
+	}
+}
+
+// commit records a new commit point in a leader's log. The records before it may already be deleted.
+func (c *Replicas) commit(log *storage.Log, end record.Offset, epoch record.LeaderEpoch) {
+	written := log.Epochs().Before()
+	if log.Start() < end {
+		written = log.Epochs().At(end - 1)
+	}
+	c.committed[view.KeyOfLog(log)] = commitPoint{end, written, epoch}
+	c.copies.onCommit(log, end)
+}
+
+// advance checks the epoch and the last stable offset of a leader that has changed, and then updates
+// the observed state of any replica.
+func (c *Replicas) advance(b *view.Broker, p *replica.Partition, was *Replica) {
+	l, log, key, high, stable := c.of(b), p.Log, view.KeyOfLog(p.Log), p.HighWatermark(), record.Offset(-1)
+	_, epoch := p.Leader()
+	if p.IsLeader() {
+		// A process leads only in epochs that began after its registration, so never in an epoch in
+		// which an earlier process led (rule S6). A disk that lost synced data may have lost the
+		// registration.
+		if led, ok := l.ledEpochs[key]; ok && led.incarnation != b.Starts && led.epoch >= epoch && b.HasIntactDisk() {
+			c.reportInternalf("LedInOldEpoch", "broker %d leads %s in epoch %d, in which it already led before its restart", b.ID, log.Name, epoch)
+		}
+		l.ledEpochs[key] = ledEpoch{epoch, b.Starts}
+	}
+	if p.IsLeader() && c.HasTransactions {
+		if stable = log.LastStableOffset(high); stable < was.lastStableOffset && epoch == was.Epoch {
+			c.reportInternalf("StableEndMonotone", "broker %d, %s: last stable offset fell to %d from %d in epoch %d", b.ID, log.Name, stable, was.lastStableOffset, epoch)
+		}
+	}
+	if log.End() < was.End {
+		// A follower may truncate uncommitted records, but never committed ones.
+		l.durableEnds[key] = min(l.durableEnds[key], log.End())
+		if c.IsInSync(b.ID, key) {
+			l.durableEnds[key] = max(l.durableEnds[key], c.Committed(key))
+		}
+	}
+	if !isResetPending(log) {
+		l.durableEnds[key] = max(l.durableEnds[key], high, log.DurableEnd())
+	}
+	*was = Replica{log, was.openedAt, epoch, high, log.End(), log.DurableEnd(), p.ISR(), isResetPending(log), stable}
+}
+
+// checkLeader checks the leader replica of a partition in a cluster. began is set in the first step
+// of a leader epoch.
+func (c *Replicas) checkLeader(b *view.Broker, p *replica.Partition, began bool) {
+	key := view.KeyOfLog(p.Log)
+	_, epoch := p.Leader()
+	at, now, committed := partitionEpoch{key, epoch}, processID{b.ID, b.Starts}, c.committed[key]
+	if before, ok := c.leaders[at]; !ok || before.processID != now {
+		if c.leaders[at] = (leaderTerm{now, c.Now()}); ok {
+			c.reportInternalf("OneLeader", "%s: broker %d leads in epoch %d, which another process of broker %d already led",
+				p.Log.Name, b.ID, epoch, before.broker)
+		}
+	}
+	// A broker that learns late of its leadership need not have what later leaders committed.
+	if began && c.enforces("LeaderHasCommitted", !b.LostAckedData || c.IsRewound(b)) && committed.committedInEpoch < epoch &&
+		(p.Log.End() < committed.end || committed.end > 0 && !committed.matches(p.Log)) {
+		c.reportInternalf("LeaderHasCommitted", "%s: records through offset %d were committed in epoch %d, but broker %d leads in epoch %d with a log that is divergent or missing at offset %d",
+			p.Log.Name, committed.end-1, committed.committedInEpoch, b.ID, epoch, min(p.Log.End(), committed.end-1))
+	}
+	if high := p.HighWatermark(); high > committed.end && !c.commitsOnlyDeleted(key, p) {
+		c.commit(p.Log, high, epoch)
+		if known := c.Partition(key); known != nil {
+			c.CheckISR(known)
+		}
+	}
+}
+
+// commitsOnlyDeleted reports whether a leader's high watermark is merely its log start offset,
+// while a blackout has left the partition with an unverified member. Retention may have deleted
+// records on the leader that the member had not synced. The member need not have those offsets
+// until it is verified (guarantee C4).
+func (c *Replicas) commitsOnlyDeleted(key view.LogKey, leader *replica.Partition) bool {
+	p := c.Partition(key)
+	return c.LastBlackout != 0 && leader.HighWatermark() == leader.Log.Start() && p != nil && len(p.Unverified()) > 0
+}
+
+// CheckISR checks that every ISR and ELR member of the partition has all records that were ever
+// committed, because the controller may elect any of them.
+func (c *Replicas) CheckISR(p *metadata.Partition) {
+	key := view.KeyOf(p)
+	committed := c.committed[key]
+	for _, id := range slices.Concat(p.ISR, p.ELR) {
+		b := c.Broker(id)
+		if !c.enforces("InSyncHasCommitted", !b.LostAckedData && !c.HasUnreportedPowerLoss(b) && !c.HasUndetectedDiskLoss(b)) {
+			continue // the broker reported its log end correctly before it lost data, as durability=replicated allows
+		}
+		missing := ""
+		switch end, log := c.DurableEnd(b, key), b.Log(key); {
+		case b.HasNewDisk && !p.IsInISR(id): // it leaves the ELR when it registers
+		case end < committed.end:
+			missing = fmt.Sprintf("does not have offset %d on disk", end)
+		case log != nil && committed.end > 0 && !committed.matches(log):
+			missing = fmt.Sprintf("has a divergent log before offset %d", committed.end)
+		}
+		if missing != "" {
+			c.reportInternalf("InSyncHasCommitted", "%s-%d: records are committed through offset %d, but ISR or ELR member broker %d %s%s",
+				p.Topic, p.ID, committed.end-1, id, missing, c.DescribeReplicas())
+		}
+	}
+}
+
+// checkMinISR checks that the high watermark does not advance while the ISR is smaller than
+// min.insync.replicas. The minimum is capped at the replica count, excluding replicas that a
+// reassignment adds (rule S3).
+func (c *Replicas) checkMinISR(b *view.Broker, p *replica.Partition) {
+	image := b.Process.Image()
+	known := image.Partition(p.Log.TopicID, p.Log.Partition)
+	if known == nil {
+		return
+	}
+	configs := b.Config.OfTopic(func(name string) (string, bool) {
+		if value, ok := image.Setting(p.Topic, name); ok { // internal topics override it
+			return value, true
+		}
+		return image.BrokerSetting("", name) // the dynamic cluster default overrides the static config
+	})
+	if n, minISR := len(p.ISR()), min(configs.Int("min.insync.replicas"), len(known.Before())); n < minISR {
+		c.reportInternalf("HighWatermarkBacked", "%s: broker %d advanced the high watermark to %d with %d replicas in sync; the minimum is %d",
+			p.Log.Name, b.ID, p.HighWatermark(), n, minISR)
+	}
+}

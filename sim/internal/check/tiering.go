@@ -1,0 +1,277 @@
+package check
+
+import (
+	"fmt"
+	"strconv"
+
+	"barnabas/core/metadata"
+	"barnabas/core/protocol"
+	"barnabas/core/record"
+	"barnabas/core/replica"
+	"barnabas/core/storage"
+	"barnabas/core/task"
+	"barnabas/sim/client"
+	"barnabas/sim/internal/view"
+	"barnabas/sim/kernel"
+	"barnabas/sim/ledger"
+	"barnabas/sim/simstore"
+)
+
+// Tiering checks the safety invariants of tiered storage (guarantee C23) against the requests that
+// reach the object store, so a scenario may remove or corrupt an object at rest.
+type Tiering struct {
+	*Env
+	partitions    map[view.LogKey]*tieredPartition
+	replicas      map[followerKey]*tieredReplica
+	sent          map[string]sentObject        // by name
+	topicIDs      map[string]protocol.UUID     // of the latest tiered topic with each name
+	neededStoreAt map[followerKey]task.Instant // when each replica was last seen to need a bootstrap
+
+	ChangedAt task.Instant // when an object was last stored or deleted, or a segment evicted
+}
+
+func newTiering(e *Env) *Tiering {
+	return &Tiering{
+		Env: e, partitions: make(map[view.LogKey]*tieredPartition), replicas: make(map[followerKey]*tieredReplica),
+		sent: make(map[string]sentObject), topicIDs: make(map[string]protocol.UUID), neededStoreAt: make(map[followerKey]task.Instant),
+	}
+}
+
+// tieredPartition is the state of a partition whose topic is or was tiered.
+type tieredPartition struct {
+	ledger.StoredPartition
+	// stableEnds has, for each leader epoch, the offset up to which its records have been below a
+	// replica's last stable offset.
+	stableEnds map[record.LeaderEpoch]record.Offset
+}
+
+// tieredReplica is the last observed state of a partition on one broker.
+type tieredReplica struct {
+	client.TieringState
+	log              *storage.Log
+	lastStableOffset record.Offset
+	imageEnd         record.Offset
+}
+
+// sentObject is the content of the first Put of a name.
+type sentObject struct {
+	hash   uint64
+	object *ledger.Object // nil if it is malformed
+}
+
+func (c *Tiering) partition(key view.LogKey) *tieredPartition {
+	if c.partitions[key] == nil {
+		c.partitions[key] = &tieredPartition{stableEnds: make(map[record.LeaderEpoch]record.Offset)}
+	}
+	return c.partitions[key]
+}
+
+// observe runs after every step of a broker that has an object store, so it must be cheap.
+func (c *Tiering) observe(b *view.Broker, p *replica.Partition) {
+	log := p.Log
+	key := followerKey{view.KeyOfLog(log), b.ID}
+	if b.IsZombie {
+		key.broker = -b.ID
+	}
+	r := c.replicas[key]
+	if r == nil {
+		if !log.Config().Tiered && !log.HasRemote() {
+			return
+		}
+		r = &tieredReplica{}
+		c.replicas[key], c.topicIDs[p.Topic] = r, log.TopicID
+		c.partition(key.LogKey)
+	}
+	start, localStart := int64(log.Start()), int64(log.LocalStart())
+	isNewLog := r.log != log || localStart < r.LocalStart
+	if isNewLog || r.IsTiered != log.Config().Tiered {
+		r.Changes++
+		r.log, r.IsTiered, r.lastStableOffset = log, log.Config().Tiered, 0
+	}
+	c.trackStableEnds(r, p)
+	image := b.Process.Image()
+	if start > r.Start && (!r.IsTiered && !b.TopicConfig(image, p.Topic).IsTiered() || isDisabledSince(image, log.TopicID, r.imageEnd)) {
+		c.allowDeletion(p, min(start, r.RemoteEnd))
+	}
+	r.imageEnd = image.End
+	hasEvicted := log.HasRemote() && (isNewLog || localStart > r.LocalStart)
+	if r.Start, r.LocalStart = start, localStart; hasEvicted {
+		r.RemoteEnd, c.ChangedAt = max(r.RemoteEnd, localStart), c.Now()
+		c.checkRemoteRecords(b, p, "")
+	}
+}
+
+// isDisabledSince reports whether the topic's tiering was turned off at or after the metadata offset.
+// A broker that catches up can turn it off and on again within one step.
+func isDisabledSince(image *metadata.Image, topic protocol.UUID, offset record.Offset) bool {
+	value, _ := image.BrokerSetting("2147483647", "tiered.disabled."+topic.String())
+	at, err := strconv.ParseInt(value, 10, 64)
+	return err == nil && at >= int64(offset)
+}
+
+// allowDeletion tells the ledger that a topic's tiering was disabled, which deletes the records
+// below a local start offset as DeleteRecords would.
+func (c *Tiering) allowDeletion(p *replica.Partition, before int64) {
+	if name, ok := c.Ledger.PartitionOf(p.Topic, p.Log.TopicID, p.ID); ok {
+		c.Ledger.RequestDeleteRecords(name, before)
+	}
+}
+
+// forEachEpoch calls f with each leader epoch of the log and its part of [from, to), newest first.
+func forEachEpoch(log *storage.Log, from, to record.Offset, f func(epoch record.LeaderEpoch, from, to record.Offset)) {
+	all := log.Epochs().All()
+	for i := len(all) - 1; i >= 0 && from < to; i-- {
+		if start := max(all[i].Start, from); start < to {
+			f(all[i].Epoch, start, to)
+			to = start
+		}
+	}
+	if from < to {
+		f(-1, from, to)
+	}
+}
+
+// trackStableEnds records which records are below the replica's last stable offset.
+func (c *Tiering) trackStableEnds(r *tieredReplica, p *replica.Partition) {
+	stable := p.Log.LastStableOffset(p.HighWatermark())
+	if stable > r.lastStableOffset {
+		ends := c.partition(view.KeyOfLog(p.Log)).stableEnds
+		forEachEpoch(p.Log, max(r.lastStableOffset, p.Log.Start()), stable, func(epoch record.LeaderEpoch, _, to record.Offset) {
+			ends[epoch] = max(ends[epoch], to)
+		})
+	}
+	r.lastStableOffset = stable
+}
+
+// checkRemoteRecords checks that the store accounts for every offset between the replica's two
+// start offsets. event continues the message.
+func (c *Tiering) checkRemoteRecords(b *view.Broker, p *replica.Partition, event string) {
+	// A single broker drops its logs with the topic, so only the requests of clients are known.
+	log := p.Log
+	if !log.HasRemote() || c.IsCluster() && c.Image.Topic(log.TopicID) == nil || !c.IsCluster() && c.Ledger.IsTopicDeleted(log.TopicID) {
+		return
+	}
+	// A corrupt journal may have lost the leader epochs of the remote records.
+	isIntact := !b.MayHaveLostBytes() || len(log.CorruptRanges()) == 0 && !c.HasCorruption()
+	if !c.enforces("TieredLost", isIntact) {
+		return
+	}
+	stored := c.partition(view.KeyOfLog(log))
+	forEachEpoch(log, log.Start(), log.LocalStart(), func(epoch record.LeaderEpoch, from, to record.Offset) {
+		if end := stored.CoveredEnd(int64(from), int32(epoch)); end < int64(to) {
+			c.reportInternalf("TieredLost", "a remote offset is in no object of its leader epoch and below no start marker%s: offset %d of %s in epoch %d; broker %d has log start offset %d and local start offset %d",
+				event, end, log.Name, epoch, b.ID, log.Start(), log.LocalStart())
+		}
+	})
+}
+
+// OnSend checks the content of a Put when it is sent.
+func (c *Tiering) OnSend(r *simstore.Request) {
+	if r.Op != simstore.OpPut || ledger.IsTopicObject(r.Name) || ledger.IsWriterObject(r.Name) {
+		return
+	}
+	if _, isKnown := c.sent[r.Name]; isKnown {
+		c.checkUnchanged(r, r.Bytes)
+		return
+	}
+	o, err := ledger.ParseObject(r.Name, r.Bytes)
+	c.sent[r.Name] = sentObject{kernel.HashBytes(r.Bytes), o}
+	if err != nil {
+		c.reportInternalf("TieredUncommitted", "broker %d uploads a malformed object: %v (%s)", r.Broker, err, r.Name)
+		return
+	}
+	b, key := c.Broker(r.Broker), view.LogKey{Topic: o.Topic, Partition: o.Partition}
+	p := b.Replica(key)
+	if p != nil {
+		c.observe(b, p) // its step has not ended yet
+	}
+	problem := ""
+	if end := c.partition(key).stableEnds[record.LeaderEpoch(o.Epoch)]; !o.IsMarker && o.End > int64(end) {
+		problem = fmt.Sprintf("records that were never below the last stable offset: offsets %d to %d in epoch %d", max(o.Base, int64(end)), o.End-1, o.Epoch)
+	}
+	if p != nil && !c.HasCorruption() {
+		switch name, isTracked := c.Ledger.PartitionOf(p.Topic, o.Topic, o.Partition); {
+		case isTracked && o.IsMarker:
+			c.Ledger.CheckLogStart(name, o.End)
+		case isTracked && problem == "":
+			problem = c.Ledger.FindConflict(name, o.Runs)
+		}
+	}
+	if c.Causes.Count("TieredUncommitted", true); problem != "" {
+		c.reportInternalf("TieredUncommitted", "broker %d uploads %s (%s)", r.Broker, problem, r.Name)
+	}
+}
+
+// checkUnchanged checks that a name has the content of its first Put.
+func (c *Tiering) checkUnchanged(r *simstore.Request, content []byte) {
+	if c.Causes.Count("ObjectChanged", true); c.sent[r.Name].hash != kernel.HashBytes(content) {
+		c.reportInternalf("ObjectChanged", "broker %d stores other bytes than were first sent for the name %s", r.Broker, r.Name)
+	}
+}
+
+// OnPut records an object that the store has accepted.
+func (c *Tiering) OnPut(r *simstore.Request, content []byte) {
+	c.Trace(func() string { return fmt.Sprintf("broker %d has stored %s", r.Broker, r.Name) })
+	sent, isOfPartition := c.sent[r.Name]
+	if !isOfPartition {
+		return
+	}
+	if c.checkUnchanged(r, content); sent.object != nil && c.partition(view.LogKey{Topic: sent.object.Topic, Partition: sent.object.Partition}).Add(sent.object) {
+		c.ChangedAt = c.Now()
+	}
+}
+
+// OnDelete checks the running replicas of the object's partition. The others are checked when they
+// are opened.
+func (c *Tiering) OnDelete(r *simstore.Request) {
+	c.Trace(func() string { return fmt.Sprintf("broker %d has deleted %s", r.Broker, r.Name) })
+	o := c.sent[r.Name].object
+	if o == nil {
+		return
+	}
+	key := view.LogKey{Topic: o.Topic, Partition: o.Partition}
+	c.partition(key).Remove(r.Name)
+	c.ChangedAt = c.Now()
+	for _, b := range c.Brokers {
+		if p := b.Replica(key); p != nil {
+			c.checkRemoteRecords(b, p, " after a DELETE")
+		}
+	}
+}
+
+// useRemoteRecords takes the evicted records of a disk's logs from the object store.
+func (c *Tiering) useRemoteRecords(held ledger.DiskContents) {
+	if !c.HasStore {
+		return
+	}
+	for _, log := range held.Logs {
+		if log.Start < log.LocalStart {
+			log.UseRemoteRuns(&c.partition(view.LogKey{Topic: log.Topic, Partition: log.Partition}).StoredPartition)
+		}
+	}
+}
+
+// stateAt implements client.Hooks.Tiering.
+func (c *Tiering) stateAt(p ledger.Partition, address string) (state client.TieringState) {
+	if !c.HasStore {
+		return state
+	}
+	b := c.BrokerAt(address)
+	id := c.topicIDs[p.Topic]
+	if p.Incarnation > 0 {
+		id, _ = c.Ledger.TopicID(p)
+	}
+	key := view.LogKey{Topic: id, Partition: p.Index}
+	if r := c.replicas[followerKey{key, b.ID}]; r != nil {
+		state = r.TieringState
+	} else if local := b.Replica(key); local != nil { // this broker has yet to learn that the topic is tiered
+		state.Start, state.LocalStart = int64(local.Log.Start()), int64(local.Log.LocalStart())
+	}
+	if r := c.replicas[followerKey{key, -b.ID}]; r != nil && c.ZombieOf(b.ID) != nil { // either may respond
+		state.RemoteEnd, state.Changes = max(state.RemoteEnd, r.RemoteEnd), -int(c.Now())
+	}
+	if stored := c.partitions[key]; stored != nil {
+		state.WasTiered, state.UploadedEnd = true, stored.UploadedEnd
+	}
+	return state
+}

@@ -1,0 +1,159 @@
+package check
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	"barnabas/core/config"
+	"barnabas/core/metadata"
+	"barnabas/core/protocol"
+	"barnabas/core/record"
+	"barnabas/core/replica"
+	"barnabas/sim/internal/excuse"
+	"barnabas/sim/internal/view"
+	"barnabas/sim/ledger"
+)
+
+// TieringTimeout is how long pending work may take without any request that changes the store, in addition
+// to the configured intervals.
+const TieringTimeout = 30 * time.Second
+
+// HasTieredPartitions reports whether any topic is or was tiered.
+func (c *Tiering) HasTieredPartitions() bool { return len(c.partitions) > 0 }
+
+// PendingReplica describes a replica that has records to upload or to evict, or returns "".
+func (c *Tiering) PendingReplica() string {
+	for _, b := range c.Brokers {
+		if !b.Up {
+			continue
+		}
+		for p := range b.Replicas {
+			configs := b.TopicConfig(b.Process.Image(), p.Topic)
+			if !configs.IsTiered() || configs.Bool("remote.log.copy.disable") {
+				continue
+			}
+			if reason := c.pendingTiering(p, configs); reason != "" {
+				return fmt.Sprintf("%s: %s on broker %d", reason, p.Log.Name, b.ID)
+			}
+		}
+	}
+	return ""
+}
+
+func (c *Tiering) pendingTiering(p *replica.Partition, configs config.TopicSettings) (reason string) {
+	log := p.Log
+	stored, stable := c.partition(view.KeyOfLog(log)), log.LastStableOffset(p.HighWatermark())
+	if p.IsLeader() {
+		forEachEpoch(log, log.LocalStart(), min(log.ClosedEnd(), stable), func(epoch record.LeaderEpoch, from, to record.Offset) {
+			if end := stored.CoveredEnd(int64(from), int32(epoch)); end < int64(to) {
+				reason = fmt.Sprintf("a closed segment is not uploaded from offset %d on", end)
+			}
+		})
+	}
+	base, end, size, ok := log.FirstSegment()
+	if reason != "" || !ok || size == 0 || end > stable {
+		return reason
+	}
+	// Timestamps that a broker has assigned may be in the future.
+	hasPastTimestamps := c.MaxClockShift == 0 || !c.Ledger.LogAppendTime && slices.Contains(c.Plan.Topics, p.Topic)
+	switch age, bytes := configs.Milliseconds("local.retention.ms"), configs.Long("local.retention.bytes"); {
+	case age >= 0 && age < TieringTimeout.Milliseconds()/2 && hasPastTimestamps:
+		return fmt.Sprintf("a segment is older than local.retention.ms and not evicted, from offset %d on", base)
+	case bytes >= 0 && log.Segments() > 1 && log.Bytes()-int64(size) >= bytes && end <= c.leaderClosedEnd(p):
+		return fmt.Sprintf("a segment is beyond local.retention.bytes and not evicted, from offset %d on", base)
+	}
+	return ""
+}
+
+// leaderClosedEnd returns up to where the partition's leader may upload. Its segments can end at
+// other offsets than a follower's.
+func (c *Tiering) leaderClosedEnd(p *replica.Partition) record.Offset {
+	id, _ := p.Leader()
+	if b := c.Broker(id); b != nil {
+		if leader := b.Replica(view.KeyOfLog(p.Log)); leader != nil {
+			return leader.Log.ClosedEnd()
+		}
+	}
+	return 0
+}
+
+// FindOrphan describes an object of a deleted topic, or one below its partition's log start offset,
+// or returns "". The descriptions of topics stay for a day.
+func (c *Tiering) FindOrphan() string {
+	image := c.Image
+	if image == nil {
+		if !c.Brokers[0].Up {
+			return ""
+		}
+		image = c.Brokers[0].Process.Image()
+	}
+	for _, name := range c.StoredNames("") {
+		o := c.sent[name].object
+		if o == nil {
+			continue
+		}
+		p := image.Partition(o.Topic, o.Partition)
+		if p == nil {
+			return "an object of a deleted topic remains: " + name
+		}
+		leader := c.LeaderReplica(p)
+		if o.IsMarker || leader == nil || o.End > int64(leader.Log.Start()) {
+			continue
+		}
+		if configs := c.Broker(p.Leader).TopicConfig(image, p.Topic); configs.IsTiered() || configs.Bool("remote.log.delete.on.disable") {
+			return fmt.Sprintf("an object below the log start offset remains: %s starts at %d and has %s", leader.Log.Name, leader.Log.Start(), name)
+		}
+	}
+	return ""
+}
+
+// isRemoteReadExcused reports whether the partition's leader has the offset only in the object
+// store, and a fault or other readers keep it from reading there.
+func (c *Tiering) isRemoteReadExcused(p ledger.Partition, offset int64) bool {
+	if !c.HasStore || c.IsCluster() && c.PartitionByName(p) == nil {
+		return false
+	}
+	b, now := c.Brokers[0], c.Now()
+	if c.IsCluster() {
+		b = c.Broker(c.PartitionByName(p).Leader)
+	}
+	return b != nil && offset < c.stateAt(p, b.Address).LocalStart &&
+		(c.IsExcused(excuse.RemoteReadStall, protocol.ErrNone, now, b.ID) || c.IsExcused(excuse.RemoteReadQueued, protocol.ErrNone, now, b.ID))
+}
+
+// isBootstrapExcused reports whether the broker's replica is outside the ISR and needs the object
+// store to catch up, and a fault of the store delays that.
+func (c *Tiering) isBootstrapExcused(p *metadata.Partition, id int32) bool {
+	if !c.HasStore || p.IsInISR(id) {
+		return false
+	}
+	leader, follower := c.LeaderReplica(p), c.Broker(id).Replica(view.KeyOf(p))
+	if leader == nil || follower == nil {
+		return false
+	}
+	needsStore := leader.Log.HasRemote() && follower.Log.End() < leader.Log.LocalStart()
+	if needsStore {
+		c.neededStoreAt[followerKey{view.KeyOf(p), id}] = c.Now()
+	}
+	neededAt := c.neededStoreAt[followerKey{view.KeyOf(p), id}]
+	return neededAt > 0 && c.Now().Sub(neededAt) < catchUpTimeout &&
+		c.IsExcused(excuse.BootstrapStall, protocol.ErrNone, neededAt, id, p.Leader)
+}
+
+// catchUpTimeout is how long a replica may take from its bootstrap to the ISR.
+const catchUpTimeout = 5 * time.Second
+
+// hasExcusedBootstrap reports whether isBootstrapExcused holds for a replica of the partition.
+func (c *Tiering) hasExcusedBootstrap(p *metadata.Partition) bool {
+	return slices.ContainsFunc(p.Replicas, func(id int32) bool { return c.isBootstrapExcused(p, id) })
+}
+
+// hasExcusedRemoteReads reports whether a fault of the object store has kept a leader from reading
+// remote records during the last period.
+func (c *Tiering) hasExcusedRemoteReads(period time.Duration) bool {
+	return c.HasStore && slices.ContainsFunc(c.Brokers, func(b *view.Broker) bool {
+		return b.Up && b.LeadsAny(func(p *replica.Partition) bool { return p.Log.HasRemote() }) &&
+			c.IsExcused(excuse.RemoteReadStall, protocol.ErrNone, c.Now().Add(-period), b.ID)
+	})
+}

@@ -1,0 +1,154 @@
+// Package view is the true state of a simulated cluster, as checkers see it. Only package sim writes
+// it, and it gives no access to the kernel, the network, or the fault methods of disks and processes.
+package view
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"barnabas/core/config"
+	"barnabas/core/metadata"
+	"barnabas/core/raft"
+	"barnabas/core/record"
+	"barnabas/core/task"
+	"barnabas/sim/client"
+	"barnabas/sim/plan"
+)
+
+// State is the state of one run.
+type State struct {
+	Plan        *plan.Plan
+	Now         func() task.Instant
+	Brokers     []*Broker // by ID, from 1
+	Zombies     []*Broker // brokers that another machine has replaced
+	Clients     []*client.Client
+	FinalReader *client.Client // nil until the final read
+
+	Image    *metadata.Image // the committed metadata; nil in a single-broker run
+	VoterSet []raft.Voter    // the committed voters; with directory IDs from kraft.version=1
+
+	HasStore    bool                         // a broker has an object store
+	StoredNames func(prefix string) []string // lists that store
+
+	IsScenario            bool
+	ScenarioDeletesTopics bool // the scenario has sent DeleteTopics
+
+	Healed        bool
+	HealedAt      task.Instant // when faults were last healed
+	InOutage      bool         // one fault remains after healing, so voters must not change
+	Rewound       *Rewound     // may be nil
+	LastBlackout  task.Instant // when a blackout last may have lost records, or 0
+	MaxClockShift int64        // the largest wall clock error so far, in milliseconds
+}
+
+// Rewound is a broker whose directory has lost records, and that is not verified yet.
+type Rewound struct {
+	Broker *Broker
+	Epoch  int64            // the broker epoch at the time of the fault
+	Damage *DirectoryDamage // nil for a restore or a remount
+}
+
+// DirectoryDamage is damage that may affect any log of a rewound broker.
+type DirectoryDamage struct {
+	Starts      uint64 // Broker.Starts at the time
+	MetadataEnd record.Offset
+	MayRefuse   bool // the node cannot start without the file
+	IsReplaced  bool // the operator has given it an empty directory
+}
+
+// IsCluster reports whether the run has several brokers.
+func (s *State) IsCluster() bool { return s.Image != nil }
+
+// Config returns the config of the first broker, for the values that all brokers share.
+func (s *State) Config() *config.Settings { return s.Brokers[0].Config }
+
+// Broker returns the broker with the ID, or nil.
+func (s *State) Broker(id int32) *Broker {
+	if id < 1 || int(id) > len(s.Brokers) {
+		return nil
+	}
+	return s.Brokers[id-1]
+}
+
+// BrokerIDs returns the IDs of all brokers.
+func (s *State) BrokerIDs() (all []int32) {
+	for _, b := range s.Brokers {
+		all = append(all, b.ID)
+	}
+	return all
+}
+
+// DataBrokerIDs returns the IDs of the brokers that are not only controllers.
+func (s *State) DataBrokerIDs() []int32 {
+	return slices.DeleteFunc(s.BrokerIDs(), func(id int32) bool { return !s.Plan.Keeps(int(id)) })
+}
+
+// BrokerAt returns the broker with the given client address.
+func (s *State) BrokerAt(address string) *Broker {
+	for _, b := range s.Brokers {
+		if b.Address == address {
+			return b
+		}
+	}
+	panic("a client used an address that is not a broker's: " + address)
+}
+
+// ZombieOf returns a live zombie of the broker, or nil.
+func (s *State) ZombieOf(id int32) *Broker {
+	if i := slices.IndexFunc(s.Zombies, func(b *Broker) bool { return b.ID == id && b.Alive() }); i >= 0 {
+		return s.Zombies[i]
+	}
+	return nil
+}
+
+// WasStoppingSince reports whether the broker at the address was shutting down at any time since
+// the given one, or has a zombie.
+func (s *State) WasStoppingSince(address string, since task.Instant) bool {
+	return slices.ContainsFunc(s.Brokers, func(b *Broker) bool {
+		return b.Address == address && (b.Stopping || b.StoppedAt > since || s.ZombieOf(b.ID) != nil)
+	})
+}
+
+// FaultsEnded reports whether the plan's faults and the outage are over.
+func (s *State) FaultsEnded() bool { return s.Healed && !s.InOutage }
+
+// HasCorruption reports whether stored records may be permanently unreadable.
+func (s *State) HasCorruption() bool { return len(s.Brokers) == 1 && s.Brokers[0].Corrupted }
+
+// IsRewound reports whether the broker is the rewound one.
+func (s *State) IsRewound(b *Broker) bool { return s.Rewound != nil && s.Rewound.Broker == b }
+
+// HasDamagedDirectory reports whether the node has not recovered from a DirectoryDamage yet.
+func (s *State) HasDamagedDirectory(b *Broker) bool { return s.IsRewound(b) && s.Rewound.Damage != nil }
+
+// DescribeReplicas describes the state of every replica, for the detail of a violation.
+func (s *State) DescribeReplicas() string {
+	var text strings.Builder
+	for _, b := range s.Brokers {
+		if !b.HasReplicas() {
+			continue
+		}
+		if q := b.Process.Quorum(); s.IsCluster() && q != nil {
+			fmt.Fprintf(&text, "; broker %d: metadata end %d, quorum leader %d in epoch %d, %d voters", b.ID, b.Process.Image().End, q.Leader(), q.Epoch(), q.VoterCount())
+		}
+		for p := range b.Replicas {
+			leader, epoch := p.Leader()
+			fmt.Fprintf(&text, "; broker %d %s: leader %d in epoch %d, durable end %d, log end %d, high watermark %d, ISR end offsets",
+				b.ID, p.Log.Name, leader, epoch, p.Log.DurableEnd(), p.Log.End(), p.HighWatermark())
+			for _, id := range p.ISR() {
+				_, end := p.FollowerOffsets(id)
+				fmt.Fprintf(&text, " %d:%d", id, end)
+			}
+		}
+	}
+	return text.String()
+}
+
+// MembersOf returns the members of a consumer group.
+func (s *State) MembersOf(group string) (all []*client.Member) {
+	for _, c := range s.Clients {
+		all = append(all, c.Members...)
+	}
+	return slices.DeleteFunc(all, func(m *client.Member) bool { return m.Group() != group })
+}

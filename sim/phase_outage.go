@@ -1,0 +1,177 @@
+package sim
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	"barnabas/core/metadata"
+	"barnabas/sim/client"
+	"barnabas/sim/internal/planinfo"
+	"barnabas/sim/internal/rng"
+	"barnabas/sim/ledger"
+	"barnabas/sim/plan"
+)
+
+// A cluster must stay available during one permanent fault. All other faults are healed and
+// producers have stopped, so no traffic helps the cluster along. The remaining brokers must
+// complete all work that does not need the affected one.
+
+// outageRecoveryTimeout is how long the cluster may take to recover. Consumer groups get
+// outageGroupsTimeout in addition, because their members may contact unresponsive brokers.
+const (
+	outageRecoveryTimeout = 25 * time.Second
+	outageGroupsTimeout   = 60 * time.Second
+)
+
+// outageStablePeriod is how long the cluster must stay healthy to pass. It exceeds every broker
+// session timeout, because a controller that wrongly considers all brokers dead fences them one at
+// a time.
+const outageStablePeriod = 5 * time.Second
+
+// outage is the one fault that is not healed.
+type outage struct {
+	kind   outageKind
+	broker *broker // the affected broker
+	peer   *broker // the other end of the link for outageLinkDown, otherwise nil
+}
+
+type outageKind uint8
+
+// The kinds of outage.
+const (
+	outagePaused outageKind = iota
+	outageIsolated
+	outageLinkDown
+	outageDown // killed and not restarted
+	outageDiskFull
+	numOutageKinds
+)
+
+func (o *outage) String() string {
+	return [...]string{"is paused", "is partitioned from all nodes", "is partitioned from one other broker", "is down", "has a full disk"}[o.kind]
+}
+
+// affects reports whether the outage exempts the broker from making progress.
+func (o *outage) affects(id int32) bool { return id == o.broker.ID || o.peer != nil && id == o.peer.ID }
+
+// checkAvailabilityDuringOutage heals all faults, injects one outage, and checks that the other
+// brokers recover.
+func (c *cluster) checkAvailabilityDuringOutage() {
+	s := c.sim
+	spare := slices.DeleteFunc(slices.Clone(c.dispensableBrokers()), (*broker).isKeeper) // repairs need the keepers
+	if len(spare) == 0 || s.shouldStop() || !s.Plan.Has(plan.Pause, 0) && !s.Plan.Has(plan.Split, 0) {
+		return
+	}
+	choose := func(n int, which uint64) int {
+		return int(s.kernel.Random.Below(uint64(n), rng.StreamOutage, s.Plan.Seed, which))
+	}
+	c.killClone()
+	if c.isVoterChangePending() || c.Image.End == 0 || c.Rewound != nil {
+		s.causes.Count("GoesOnWithout", false)
+		return // the voter set is not settled, and bootstrapping needs all nodes
+	}
+	s.causes.Count("GoesOnWithout", true)
+	c.InOutage = true
+	o := &outage{broker: spare[choose(len(spare), 0)], kind: outageKind(choose(int(numOutageKinds), 1))}
+	s.healExcept(o.broker)
+	c.beginOutage(o, choose)
+	out := o.broker.ID
+	if o.kind == outageLinkDown || o.kind == outageDiskFull { // it may still lead idle partitions
+		out = 0
+	}
+	isSoleISRLeader := func(p *metadata.Partition) bool { return p.Leader == o.broker.ID && len(p.ISR) == 1 }
+	since, begin, renewed := s.kernel.Now(), s.kernel.Now(), false
+	for !s.shouldStop() {
+		if o.kind == outagePaused && o.broker.node.Alive() {
+			o.broker.node.Pause() // repeated, because the end of an earlier pause resumes the node
+		}
+		s.runUntil(s.kernel.Now().Add(100 * time.Millisecond))
+		if !slices.Contains(c.dispensableBrokers(), o.broker) || c.hasUncommittedVoterChange() {
+			return // the voter set has changed: a voter has a new disk, or restarted with a pending change
+		}
+		reason, timeout := s.checks.Liveness.PendingPartitionsDuringOutage(o.affects, out), outageRecoveryTimeout
+		// groups need not progress if only one link is down
+		if reason == "" && o.kind != outageLinkDown && !(o.kind == outageDiskFull && c.AnyPartition(isSoleISRLeader)) {
+			reason, timeout = s.checks.Liveness.PendingGroupsDuringOutage(outageRecoveryTimeout), outageRecoveryTimeout+outageGroupsTimeout
+		}
+		switch now := s.kernel.Now(); {
+		case reason != "":
+			since = now
+			if now.Sub(begin) >= timeout && !s.isMakingProgress() {
+				s.reportInternalViolation("GoesOnWithout", fmt.Sprintf("no recovery %v after all other faults ended, while broker %d %s: %s%s", now.Sub(begin), o.broker.ID, o, reason, s.DescribeReplicas()))
+				return
+			}
+		case now.Sub(since) >= outageStablePeriod && !renewed:
+			since, begin, renewed = now, now, true
+			c.reassignAndRestart(o, choose)
+		case now.Sub(since) >= outageStablePeriod:
+			s.probe("went-on-without-one")
+			return
+		}
+	}
+}
+
+// reassignAndRestart acts like an operator during an outage: it reassigns some replicas of the
+// affected broker and restarts one of the other brokers.
+func (c *cluster) reassignAndRestart(o *outage, choose func(n int, which uint64) int) {
+	s := c.sim
+	var others []*broker
+	for _, b := range s.brokers {
+		if !o.affects(b.ID) && b.Up && s.Plan.Keeps(int(b.ID)) {
+			others = append(others, b)
+		}
+	}
+	if len(others) == 0 {
+		return
+	}
+	for p := range c.Partitions {
+		at := slices.Index(p.Replicas, o.broker.ID)
+		free := slices.IndexFunc(others, func(b *broker) bool { return !slices.Contains(p.Replicas, b.ID) })
+		if at < 0 || free < 0 || p.IsMoving() || client.IsAdministered(p.Topic) || choose(2, uint64(10+p.ID)) == 0 {
+			continue
+		}
+		replicas := slices.Clone(p.Replicas)
+		replicas[at] = others[free].ID
+		c.admin().Reassign(ledger.Partition{Topic: p.Topic, Index: p.ID}, replicas)
+	}
+	s.crash(others[choose(len(others), 3)], false, planinfo.MaxDowntime/4)
+}
+
+// beginOutage injects the outage. It lasts until all faults are healed.
+func (c *cluster) beginOutage(o *outage, choose func(n int, which uint64) int) {
+	s, how := c.sim, plan.FromAll
+	switch o.kind {
+	case outagePaused:
+		return
+	case outageDown:
+		c.keptDown = o.broker
+		if o.broker.node.Alive() {
+			s.countFault("P1")
+			o.broker.crash(false)
+		}
+		return
+	case outageLinkDown:
+		others := slices.DeleteFunc(slices.Clone(s.brokers), func(b *broker) bool { return b == o.broker })
+		o.peer = others[choose(len(others), 2)]
+		how = plan.FromOne
+	}
+	if !o.broker.node.Alive() {
+		o.broker.start()
+	}
+	o.broker.node.Resume()
+	if o.kind == outageDiskFull {
+		c.fullDiskBroker = o.broker
+		o.broker.disk.Fill(s.kernel.Now().Add(time.Hour), 0)
+		return
+	}
+	s.partitionFrom(o.broker, o.peer, &plan.Fault{Kind: plan.Split, Broker: o.broker.ID, How: how, For: time.Hour})
+}
+
+// dispensableBrokers returns the brokers whose individual loss still allows a controller election.
+func (c *cluster) dispensableBrokers() []*broker {
+	if len(c.voters()) >= 3 && c.allVotersCurrent() {
+		return c.sim.brokers
+	}
+	return slices.DeleteFunc(slices.Clone(c.sim.brokers), func(b *broker) bool { return c.IsVoter(b.ID) })
+}

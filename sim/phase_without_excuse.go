@@ -1,0 +1,74 @@
+package sim
+
+import (
+	"time"
+
+	"barnabas/sim/client"
+	"barnabas/sim/internal/excuse"
+	"barnabas/sim/internal/planinfo"
+	"barnabas/sim/plan"
+)
+
+// A fault excuses the removal of a group member and a busy transaction coordinator for several
+// seconds, and dense faults leave no gap that long. So both workloads also run briefly after the
+// last excuse has expired.
+
+// maxExcuseWait bounds the wait for an excuse to expire. Slow disks lengthen the excuses.
+const maxExcuseWait = 90 * time.Second
+
+// mayRunWithoutExcuse reports whether the run continues after its final read. Measured costs cover
+// only the plan.
+func (s *simulation) mayRunWithoutExcuse() bool {
+	return !s.shouldStop() && !s.HasCorruption() && !s.options.Costs
+}
+
+// runPastLastExcuse runs until the last cause that excuses the check is older than age.
+func (s *simulation) runPastLastExcuse(check excuse.Check, age time.Duration) {
+	_, last := s.causes.ExcusedUntil(check, s.BrokerIDs()...)
+	s.runUntil(min(last.Add(age), s.kernel.Now().Add(maxExcuseWait)))
+}
+
+// runMembersWithoutExcuse kills all clients without group members, and keeps the members running
+// until they have sent heartbeats whose rejection nothing would excuse.
+func (s *simulation) runMembersWithoutExcuse() {
+	var timeout time.Duration
+	var keys []uint64
+	for _, c := range s.Clients {
+		for _, m := range c.Members {
+			timeout, keys = max(timeout, m.RemovalTimeout()), append(keys, firstClientKey+c.Options().ID)
+		}
+	}
+	if len(keys) == 0 || !s.mayRunWithoutExcuse() {
+		return
+	}
+	s.killClients(keys...)
+	const twoHeartbeats = 2 * time.Second
+	s.runPastLastExcuse(excuse.MemberRemoved, timeout+twoHeartbeats)
+}
+
+// runTransactionsWithoutExcuse runs a few transactions back to back, once nothing would excuse a
+// coordinator that stays busy. They follow the final read, so they are not part of the history.
+func (s *simulation) runTransactionsWithoutExcuse() {
+	if !usesTransactions(s.Plan) || !s.mayRunWithoutExcuse() {
+		return
+	}
+	hooks := s.clientOptions(lastTransactionsID, 12).Hooks
+	limit := hooks.TxnCompletionLimit()
+	s.runPastLastExcuse(excuse.TransactionBusy, limit)
+	state := client.NewTxnState(planinfo.TransactionPartitions)
+	run := func(id uint64, steps ...plan.Ask) {
+		c := s.startClient(s.clientOptions(id, 12))
+		defer s.clientHosts[len(s.clientHosts)-1].Crash(false)
+		deadline := s.kernel.Now().Add(limit + settleTimeout)
+		p := plan.Transactor{Newer: s.Plan.Seed%2 == 0, Timeout: 8 * time.Second, Deals: steps}
+		producer := c.StartTxnProducer(state, client.TxnProducerPlan{Transactor: p, StopAt: deadline}, "1048576")
+		s.awaitSettled(deadline, func() string {
+			if !producer.Done() {
+				return producer.Pending()
+			}
+			return s.cluster.pendingWork()
+		})
+	}
+	run(lastTopicsID) // the coordinator must know a new topic before the first write to it
+	run(lastTransactionsID, plan.Ask{ID: 0, What: "commit"}, plan.Ask{ID: 1, What: "abort"}, plan.Ask{ID: 2, What: "commit"})
+}
