@@ -129,6 +129,10 @@ sim-reference MINUTES='10':
 sim-scale BROKERS='10,100' RESTARTS='100':
     GOGC=400 GOMEMLIMIT=13GiB go test ./sim -run '^TestLargeCluster$' -count=1 -v -timeout 2h -large.brokers {{BROKERS}} -large.restarts {{RESTARTS}} -large.replicas 2000 -large.sampled
 
+# Run all cases of the tests of package sim, of which go test runs a sample.
+sim-tests:
+    go test ./sim -count=1 -timeout 1h -full -matrix.all
+
 # Run all 4,096 patterns of corruption of four batches on three replicas. SEED varies the flipped bits.
 sim-matrix SEED='0':
     GOGC=400 go test ./sim -run '^TestCorruptionMatrix$' -count=1 -v -matrix.all -matrix.seed {{SEED}}

@@ -9,8 +9,8 @@ import (
 
 // A broker recovers everything when one of the two copies of a commit's description is corrupt.
 func TestDamageToWhatStandsTwiceTakesNothing(t *testing.T) {
-	met := uint64(0)
-	for seed := range uint64(5) {
+	met, seeds := uint64(0), sampleSize(1, 5)
+	for seed := range seeds {
 		o := Options{Seed: 40 + seed, Virtual: 12 * time.Second, Profile: "calm", Brokers: 1}
 		p := Draw(o)
 		p.Set("durability", "fsync")
@@ -28,7 +28,7 @@ func TestDamageToWhatStandsTwiceTakesNothing(t *testing.T) {
 			}
 		}
 	}
-	if met < 40 {
-		t.Errorf("only %d commits were corrupted, want at least 40", met)
+	if met < 8*seeds {
+		t.Errorf("only %d commits were corrupted, want at least %d", met, 8*seeds)
 	}
 }

@@ -60,7 +60,9 @@ func TestClustersSurviveDamageToSharedFiles(t *testing.T) {
 	} {
 		for _, how := range []string{plan.FlipBit, plan.TruncateFile, plan.RemoveFile} {
 			for _, process := range c.processes {
-				seed++
+				if seed++; !isSampled(seed, 4) {
+					continue
+				}
 				arguments := fmt.Sprintf("%s files %s %s", how, c.files, process)
 				r := RunPlan(fileDamagePlan(t, seed, arguments), Options{})
 				for _, v := range r.Violations {

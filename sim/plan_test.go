@@ -13,10 +13,7 @@ import (
 // A run depends only on its plan: the plan, parsed back from text, yields the same digest as the
 // seed.
 func TestARunByItsPlanIsTheRunByItsSeed(t *testing.T) {
-	if testing.Short() {
-		t.Skip("-short: runs of every profile, twice")
-	}
-	for _, profile := range Profiles() {
+	for i, profile := range Profiles() {
 		for seed := range uint64(20) {
 			o := Options{Seed: 60 + seed, Virtual: 5 * time.Second, Profile: profile.Name}
 			chosen := Draw(o)
@@ -27,7 +24,7 @@ func TestARunByItsPlanIsTheRunByItsSeed(t *testing.T) {
 			if !reflect.DeepEqual(chosen, read) {
 				t.Fatalf("%s, seed %d: the plan does not round-trip", profile.Name, o.Seed)
 			}
-			if seed > 0 && (seed > 3 || profile.Name != "swarm") {
+			if seed > 0 && (seed > 3 || profile.Name != "swarm") || !isSampled(i+int(seed), 10) {
 				continue
 			}
 			if want, got := Run(o).Digest, RunPlan(read, Options{}).Digest; got != want {
@@ -44,7 +41,7 @@ func TestARunWithoutItsLastFaultIsTheSameUntilThen(t *testing.T) {
 	for seed := range uint64(6) {
 		o := Options{Seed: seed, Virtual: 10 * time.Second, Profile: "swarm"}
 		p := Draw(o)
-		if len(p.Faults) == 0 {
+		if len(p.Faults) == 0 || tried == 3 && !*full {
 			continue
 		}
 		last := p.Faults[len(p.Faults)-1]

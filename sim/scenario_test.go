@@ -10,14 +10,16 @@ import (
 	"barnabas/sim/plan"
 )
 
-// This runs each scenario with one seed. CI runs more.
+// This runs scenarios with one seed. CI runs all of them with more.
 func TestEveryScenarioIsCleanAndHasOneDigest(t *testing.T) {
 	name, seen := regexp.MustCompile(`^[a-z]+(-[a-z]+)+$`), make(map[string]bool)
-	for _, s := range Scenarios() {
+	for i, s := range Scenarios() {
 		if !name.MatchString(s.Name) || seen[s.Name] || s.Doc == "" {
 			t.Errorf("scenario %q needs a unique name that starts with its package name, and a description", s.Name)
 		}
-		seen[s.Name] = true
+		if seen[s.Name] = true; !isSampled(i, 8) {
+			continue
+		}
 		r := Run(Options{Seed: 1, Virtual: time.Minute, Scenario: s.Name, Twice: true})
 		for _, v := range r.Violations {
 			t.Errorf("%s: %s\ngo run ./cmd/barnabas sim run --scenario %s --seed 1", v.Invariant, v.Detail, s.Name)

@@ -1,12 +1,26 @@
 package sim
 
 import (
+	"flag"
 	"fmt"
 	"runtime"
 	"strconv"
 	"testing"
 	"time"
 )
+
+var full = flag.Bool("full", false, "run all cases of the tests that otherwise run a sample (just sim-tests)")
+
+// isSampled reports whether to run case i of a test: every nth one, or all with -full.
+func isSampled[I int | uint64](i, n I) bool { return *full || i%n == 0 }
+
+// sampleSize returns how many seeds a test runs.
+func sampleSize(sample, all uint64) uint64 {
+	if *full {
+		return all
+	}
+	return sample
+}
 
 // replayCommand returns the command that reruns a seed. It is the last line of every failure.
 func replayCommand(o Options) string {
@@ -37,10 +51,7 @@ func TestSwarmIsClean(t *testing.T) {
 	for _, profile := range []string{"swarm", "single", "replicas", "full", "tiered"} {
 		t.Run(profile, func(t *testing.T) {
 			var acked uint64
-			seeds := uint64(6)
-			if testing.Short() {
-				seeds = 2
-			}
+			seeds := sampleSize(2, 6)
 			for seed := range seeds {
 				acked += mustBeClean(t, Options{Seed: 9000 + seed, Virtual: 20 * time.Second, Profile: profile}).Acked
 			}
@@ -64,26 +75,19 @@ func TestSpeedProfileReachesItsLoad(t *testing.T) {
 	}
 }
 
+// A seed has one digest of its own. Turning the ledger off changes what is checked, but not the run.
 func TestOneSeedHasOneDigest(t *testing.T) {
 	for _, profile := range []string{"single", "replicas"} {
-		for seed := range uint64(3) {
+		for seed := range sampleSize(1, 4) {
 			o := Options{Seed: 70 + seed, Virtual: 10 * time.Second, Profile: profile, Twice: true}
 			r := mustBeClean(t, o)
 			if other := Run(Options{Seed: 700 + seed, Virtual: o.Virtual, Profile: profile}); other.Digest == r.Digest {
 				t.Errorf("seeds %d and %d have the same digest", o.Seed, 700+seed)
 			}
-		}
-	}
-}
-
-// Turning the ledger off changes what is checked, but not the run itself.
-func TestTheLedgerOnlyLooks(t *testing.T) {
-	for _, profile := range []string{"single", "replicas"} {
-		o := Options{Seed: 77, Virtual: 10 * time.Second, Profile: profile}
-		with := mustBeClean(t, o)
-		o.LedgerOff = true
-		if without := mustBeClean(t, o); without.Digest != with.Digest {
-			t.Errorf("%s: digest %016x with the ledger, %016x without", profile, with.Digest, without.Digest)
+			o.Twice, o.LedgerOff = false, true
+			if without := mustBeClean(t, o); without.Digest != r.Digest {
+				t.Errorf("%s: digest %016x with the ledger, %016x without", profile, r.Digest, without.Digest)
+			}
 		}
 	}
 }
@@ -106,7 +110,7 @@ func TestPlantedNondeterminismIsNoticed(t *testing.T) {
 // memory.
 func TestWorldsLeaveNothingBehind(t *testing.T) {
 	before := runtime.NumGoroutine()
-	for seed := range uint64(8) {
+	for seed := range sampleSize(2, 8) {
 		Run(Options{Seed: 40 + seed, Virtual: 5 * time.Second, Profile: "swarm"})
 	}
 	// Porcupine's goroutines may still be exiting after they have delivered its result.
