@@ -131,7 +131,7 @@ func (c *Checkers) AfterStep(b *view.Broker, changed func(p *replica.Partition, 
 	c.Replicas.forEach(b, func(p *replica.Partition, was *Replica) {
 		if !was.isCurrent(p) {
 			if c.Replication != nil {
-				c.Replication.ObserverOf(b).Observe(p)
+				replicaObserver{c.Replication, b}.Observe(p)
 			}
 			if _, epoch := p.Leader(); epoch != was.Epoch {
 				c.Audits.onLeaderChange(b)
