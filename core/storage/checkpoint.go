@@ -240,7 +240,7 @@ func (d *Directory) writeCheckpoint(t *task.Task) error {
 	d.onTransactionFormatDurable()
 	d.onTieredFormatDurable()
 	for _, r := range s.savedBlocks {
-		if r.log.version == r.version {
+		if !r.isChanged() {
 			if r.log.lastBlock.blocksWriteback { // a full journal would not trigger the next checkpoint
 				d.checkpointer.unblocked = true
 				d.checkpointer.wake.Raise()

@@ -39,17 +39,11 @@ type stateSnapshot struct {
 	chunks           [][]byte // the last one is being appended to
 	scratch          []byte
 	logCount         uint32
-	logCountPosition int          // in the first chunk
-	oldestSegment    uint32       // the oldest journal segment with an unsynced batch
-	savedBlocks      []logVersion // logs whose last block this checkpoint stores
-	metadataLog      *Log         // set if this checkpoint records that its directory exists
-	droppedLogs      []LogNumber  // deleted before they were encoded, or since the state that is extended
-}
-
-// logVersion identifies a log and its version at the time it was encoded.
-type logVersion struct {
-	log     *Log
-	version uint64
+	logCountPosition int         // in the first chunk
+	oldestSegment    uint32      // the oldest journal segment with an unsynced batch
+	savedBlocks      []guard     // logs whose last block this checkpoint stores
+	metadataLog      *Log        // set if this checkpoint records that its directory exists
+	droppedLogs      []LogNumber // deleted before they were encoded, or since the state that is extended
 }
 
 // beginSnapshot starts a snapshot for the journal location at which replay will begin.
@@ -138,7 +132,7 @@ func (s *stateSnapshot) encodeAll(t *task.Task) {
 func (s *stateSnapshot) addLog(l *Log) {
 	for !l.advanceAnchor(min(l.writeback.syncedEnd, l.highWatermark), s.d.knobs.batchesPerStep) {
 		s.yield()
-		if s.d.logs.At(l.Number) != l {
+		if l.isDropped() {
 			s.droppedLogs = append(s.droppedLogs, l.Number)
 			return
 		}
@@ -166,7 +160,7 @@ func (s *stateSnapshot) encodeLog(l *Log) {
 		s.metadataLog = l
 	}
 	if l.lastBlock.blocksWriteback && l.lastBlock.synced != nil || l.lastBlock.blocksLargeAppends && l.hasSyncedBlock() {
-		s.savedBlocks = append(s.savedBlocks, logVersion{l, l.version})
+		s.savedBlocks = append(s.savedBlocks, l.guard())
 	}
 	for len(batches) > 0 {
 		n := min(len(batches), max(s.d.knobs.batchesPerStep/4, 1))

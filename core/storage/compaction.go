@@ -193,7 +193,7 @@ func (d *Directory) compactLog(t *task.Task, l *Log) bool {
 		return false
 	}
 	p := &compactionPass{
-		log: l, version: l.version, end: l.cleanableEnd(int64(d.env.Clock.Wall()), true),
+		guard: l.guard(), end: l.cleanableEnd(int64(d.env.Clock.Wall()), true),
 		started: d.env.Loop.Now(), rate: d.options.Compaction.BytesPerSecond,
 	}
 	if p.end <= max(l.compaction.cleanEnd, l.start) { // the agreement ended after the log was chosen

@@ -14,8 +14,7 @@ import (
 
 // compactionPass is one round of compaction of a log.
 type compactionPass struct {
-	log      *Log
-	version  uint64        // the log's version, including the pass's own changes
+	guard                  // renewed after the pass's own changes
 	end      record.Offset // end offset of the cleanable range
 	offsets  *offsetMap
 	txns     *txnOutcomes
@@ -65,12 +64,10 @@ func (p *compactionPass) run(t *task.Task) error {
 
 // checkStale returns errStale if the pass must stop.
 func (p *compactionPass) checkStale() error {
-	l, d := p.log, p.log.directory
-	if d.journal.Failure() != nil || d.stopping || d.logs.At(l.Number) != l || l.version != p.version ||
-		l.compaction.pauses > 0 && !p.isRepair {
+	if p.log.directory.isDone() || p.log.compaction.pauses > 0 && !p.isRepair {
 		return errStale
 	}
-	return nil
+	return p.guard.checkStale()
 }
 
 // buildOffsetMap fills the offset map from the records that were written since the last pass.
@@ -124,7 +121,7 @@ func (p *compactionPass) readSegment(t *task.Task, s *logSegment, take func(w *f
 	l, d := p.log, p.log.directory
 	at, next := uint32(0), s.base
 	for more := true; more && at < s.size; {
-		sc := &scanner{log: l, segment: s, version: p.version, readSize: scanBytes, position: at, nextOffset: next}
+		sc := &scanner{guard: p.guard, segment: s, readSize: scanBytes, position: at, nextOffset: next}
 		var x scannedBatches
 		err := sc.scan(t, func(h *record.Header, _ []byte) bool {
 			x.headers, x.positions = append(x.headers, *h), append(x.positions, sc.position-sc.memoryStart)
@@ -272,7 +269,7 @@ func (p *compactionPass) replace(w *segmentWriter) error {
 	l.appendEntry(r.entry())
 	err := l.replace(r)
 	l.directory.assignTrashSequence(l)
-	p.version = l.version
+	p.guard = l.guard()
 	p.replaced++
 	return err
 }

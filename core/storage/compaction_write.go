@@ -194,7 +194,7 @@ func (w *segmentWriter) trySyncNames(t *task.Task) error {
 // removed before the next pass.
 func (w *segmentWriter) removeFiles(t *task.Task) {
 	l, d := w.pass.log, w.pass.log.directory
-	if !w.fileCreated || d.logs.At(l.Number) != l {
+	if !w.fileCreated || l.isDropped() {
 		return
 	}
 	for _, kind := range segmentKinds {

@@ -25,8 +25,8 @@ func (d *Directory) checkFileSizes(t *task.Task) error {
 
 // checkFileSize marks the synced batches as corrupt that a segment's file is too short for.
 func (d *Directory) checkFileSize(t *task.Task, l *Log, s *logSegment) error {
-	sc := &scanner{log: l, segment: s, version: l.version, readSize: scanBytes, nextOffset: s.base}
-	if d.isDone() || d.logs.At(l.Number) != l || l.segments.containing(s.base) != s ||
+	sc := &scanner{guard: l.guard(), segment: s, readSize: scanBytes, nextOffset: s.base}
+	if d.isDone() || l.isDropped() || l.segments.containing(s.base) != s ||
 		s.base >= l.writeback.syncedEnd || l.corrupt.overlaps(s) {
 		return nil
 	}
@@ -40,7 +40,7 @@ func (d *Directory) checkFileSize(t *task.Task, l *Log, s *logSegment) error {
 		if err := l.recreateIfMissing(t, err); err != nil {
 			return err
 		}
-		sc.version = l.version
+		sc.guard = l.guard()
 	}
 	if err := sc.scan(t, func(*record.Header, []byte) bool { return !d.stopping }, nil); err != nil {
 		return err
@@ -49,7 +49,7 @@ func (d *Directory) checkFileSize(t *task.Task, l *Log, s *logSegment) error {
 	if last, _ := l.positionOf(l.writeback.fileEnd); last != s || !l.canWriteBack() {
 		return nil
 	}
-	r := &repair{log: l, version: sc.version}
+	r := &repair{guard: sc.guard}
 	return l.recreateIfMissing(t, r.withFiles(t, func(t *task.Task) error {
 		l.lastBlock.maybeTorn = l.lastBlock.maybeTorn || l.writeback.fileEnd == l.writeback.syncedEnd
 		if err := l.repairTornBlock(t); err != nil {

@@ -20,7 +20,7 @@ func (l *Log) handleMissingFiles(t *task.Task, err error) (again bool, _ error) 
 	if !errors.Is(err, env.ErrNotExist) {
 		return false, err
 	}
-	if d.logs.At(l.Number) != l || l.awaitsTrashRename() {
+	if l.isDropped() || l.awaitsTrashRename() {
 		return false, nil // the files were due for deletion anyway
 	}
 	d.trash.pinDir(l.Name)
@@ -67,7 +67,7 @@ func (l *Log) scanMissing(t *task.Task, segments []*logSegment) {
 	defer d.tasks.done()
 	for _, s := range segments {
 		for err := errStale; errors.Is(err, errStale); {
-			sc := &scanner{log: l, segment: s, version: l.version, readSize: scanBytes, nextOffset: s.base}
+			sc := &scanner{guard: l.guard(), segment: s, readSize: scanBytes, nextOffset: s.base}
 			if d.isDone() || sc.checkStale() != nil || l.corrupt.overlaps(s) {
 				break
 			}

@@ -20,7 +20,7 @@ const QuarantinedBatchPrefix = "quarantine-batch-"
 
 // quarantineLost quarantines every lost batch that has not been written back yet. Requires: the
 // caller holds the files lock. Errors: errStale, I/O errors.
-func (l *Log) quarantineLost(t *task.Task, version uint64) error {
+func (l *Log) quarantineLost(t *task.Task, g guard) error {
 	if len(l.corrupt) == 0 {
 		return nil
 	}
@@ -29,11 +29,7 @@ func (l *Log) quarantineLost(t *task.Task, version uint64) error {
 		if !b.lost || b.quarantined {
 			continue
 		}
-		err := l.quarantine(t, &b)
-		if l.version != version || l.directory.logs.At(l.Number) != l {
-			return errStale
-		}
-		if err != nil {
+		if err := g.wait(t, func(t *task.Task) error { return l.quarantine(t, &b) }); err != nil {
 			return err
 		}
 		i = l.tail.search(b.base) // the tail may have been trimmed meanwhile
@@ -50,7 +46,7 @@ func (l *Log) quarantine(t *task.Task, b *batchInfo) error {
 	blocks := d.env.Disk.Buffer(blockOffset + int(b.bytes))
 	defer d.env.Disk.FreeBuffer(blocks)
 	clear(blocks)
-	sc := &scanner{log: l, segment: s}
+	sc := &scanner{guard: l.guard(), segment: s}
 	if _, err := sc.readFile(t, b.position-uint32(blockOffset), blocks[:roundUp(blockOffset+int(b.bytes))]); err != nil {
 		return err
 	}
@@ -67,7 +63,7 @@ func (l *Log) quarantine(t *task.Task, b *batchInfo) error {
 	err := d.writeWholeFile(t, path, p)
 	d.files.invalidate(path)
 	if err == nil {
-		d.addQuarantined(item, d.logs.At(l.Number) != l)
+		d.addQuarantined(item, l.isDropped())
 	}
 	d.quarantine.names.unlock()
 	if err == nil {

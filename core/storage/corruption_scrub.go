@@ -63,7 +63,7 @@ func (d *Directory) nextSegmentToScrub(t *task.Task, at LogNumber, base record.O
 // scrubSegment verifies the batches in a segment's file.
 func (d *Directory) scrubSegment(t *task.Task, l *Log, s *logSegment) error {
 	d.env.Probe.Sometimes(env.ProbeScrubbed)
-	sc := &scanner{log: l, segment: s, version: l.version, readSize: scanBytes, bypassCache: true, nextOffset: s.base}
+	sc := &scanner{guard: l.guard(), segment: s, readSize: scanBytes, bypassCache: true, nextOffset: s.base}
 	read, since := 0, d.env.Loop.Now()
 	var err error
 	for err == nil && sc.position < sc.limit() && !sc.gaveUp && !d.stopping {
@@ -77,7 +77,7 @@ func (d *Directory) scrubSegment(t *task.Task, l *Log, s *logSegment) error {
 			d.tasks.wakeScrubber.Wait(t, since)
 			read, since = 0, d.env.Loop.Now()
 		}
-		if l.version != sc.version || d.logs.At(l.Number) != l {
+		if sc.guard.isStale() {
 			return errStale
 		}
 	}

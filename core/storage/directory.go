@@ -307,7 +307,7 @@ func (l *Log) journalCreate(body []byte) {
 func (d *Directory) Drop(l *Log) { d.drop(l, byDeletion, false) }
 
 func (d *Directory) drop(l *Log, a authority, keepsDir bool) {
-	assert.That(d.logs.At(l.Number) == l, "a log is dropped only once")
+	assert.That(!l.isDropped(), "a log is dropped only once")
 	l.guardRemoval(a, l.start, l.end)
 	l.appendEntry(journal.Entry{Kind: journal.Drop, Base: int64(flagIf(keepsDir, dropKeepsDir))})
 	d.removeLog(l, pendingSequence, keepsDir)

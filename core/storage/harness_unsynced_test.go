@@ -11,8 +11,7 @@ import (
 // unsyncedState describes what a power loss may take from a log although the journal is durable:
 // the large appends that are only in the page cache.
 type unsyncedState struct {
-	log        *Log
-	version    uint64
+	guard
 	end        record.Offset
 	from       record.Offset // first offset that was not durable
 	epochAtEnd bool          // a leader epoch began at the log end, and is lost with the next batch
@@ -38,14 +37,14 @@ func unsyncedStates(d *Directory) (all []unsyncedState) {
 	for _, l := range d.Logs().All {
 		starts := l.epochs.All()
 		opens := len(starts) > 0 && starts[len(starts)-1].Start == l.end
-		all = append(all, unsyncedState{log: l, version: l.version, end: l.end, from: firstUnsyncedLargeAppend(l), epochAtEnd: opens})
+		all = append(all, unsyncedState{guard: l.guard(), end: l.end, from: firstUnsyncedLargeAppend(l), epochAtEnd: opens})
 	}
 	return all
 }
 
 // isSafe reports whether the log's state, as of when x was recorded, survives a power loss.
 func (x *unsyncedState) isSafe() bool {
-	if x.log.version != x.version || x.log.directory.logs.At(x.log.Number) != x.log {
+	if x.isStale() {
 		return x.from >= x.end && !x.epochAtEnd
 	}
 	from := firstUnsyncedLargeAppend(x.log)
@@ -59,7 +58,7 @@ func areSafe(all []unsyncedState) bool {
 // possibleOutcomes returns the states in which a power loss may leave a single log.
 func (x *unsyncedState) possibleOutcomes() (all []string) {
 	from := x.from
-	if x.log.version == x.version {
+	if !x.isChanged() {
 		from = firstUnsyncedLargeAppend(x.log)
 	}
 	for _, b := range x.contents.batches {

@@ -119,17 +119,17 @@ func (l *Log) truncateLost(b *batchInfo, reason error) {
 
 // readLargeAppend reads and verifies a batch that is only in its segment file, with the same block
 // alignment as in the file. Errors: errStale, also if the batch is corrupt; I/O errors.
-func (l *Log) readLargeAppend(t *task.Task, b *batchInfo, version uint64) ([]byte, pin, error) {
+func (l *Log) readLargeAppend(t *task.Task, b *batchInfo, g guard) ([]byte, pin, error) {
 	d, s := l.directory, l.segments.containing(b.base)
 	blockOffset := int(b.position % env.BlockBytes)
 	pinned := &diskBuffer{disk: d.env.Disk, bytes: d.env.Disk.Buffer(blockOffset + int(b.bytes))}
-	n, err := l.readAvailable(t, s, pinned.bytes[:roundUp(blockOffset+int(b.bytes))], int64(b.position)-int64(blockOffset))
-	isUnwritten := true
+	n, isUnwritten := 0, true
+	err := g.wait(t, func(t *task.Task) (err error) {
+		n, err = l.readAvailable(t, s, pinned.bytes[:roundUp(blockOffset+int(b.bytes))], int64(b.position)-int64(blockOffset))
+		return err
+	})
 	if errors.Is(err, errBadBlock) {
 		isUnwritten, err = false, nil
-	}
-	if l.version != version || d.logs.At(l.Number) != l {
-		err = errStale
 	}
 	if err == nil && n >= blockOffset+int(b.bytes) {
 		p := pinned.bytes[blockOffset:][:b.bytes]

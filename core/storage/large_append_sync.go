@@ -64,11 +64,11 @@ func (d *Directory) runLargeAppendSyncer(t *task.Task) {
 // syncLargeAppends syncs the log's files and journals a Synced entry.
 func (l *Log) syncLargeAppends(t *task.Task) error {
 	d, syncedEnd := l.directory, l.writeback.syncedEnd
-	if mutant.On(mutant.SyncedBeforeSync) && d.logs.At(l.Number) == l {
+	if mutant.On(mutant.SyncedBeforeSync) && !l.isDropped() {
 		l.advanceSyncedEnd(l.writeback.fileEnd, append([]byte(nil), l.lastBlock.written...))
 		l.journalSynced()
 	}
-	if err := l.syncOrRecreate(t); err != nil || d.logs.At(l.Number) != l || d.journal.Failure() != nil {
+	if err := l.syncOrRecreate(t); err != nil || l.isDropped() || d.journal.Failure() != nil {
 		return err
 	}
 	if l.writeback.syncedEnd > syncedEnd {

@@ -177,7 +177,7 @@ func (l *Log) prepareForLargeAppend(t *task.Task) error {
 // writeFirstGroup writes the first pending group to its segment file and records that in the
 // journal. The caller must hold the log's files lock, and no other task may be syncing the log.
 func (l *Log) writeFirstGroup(t *task.Task) error {
-	d, g, version := l.directory, l.large.pending[0], l.version
+	d, g, guard := l.directory, l.large.pending[0], l.guard()
 	d.trash.pinDir(l.Name)
 	defer d.trash.unpinDir(l.Name)
 	s := l.segments.containing(g.base)
@@ -191,7 +191,7 @@ func (l *Log) writeFirstGroup(t *task.Task) error {
 	defer g.memory.Release()
 	blocks, position, partialBlock := g.memory.Blocks(l.lastBlock.written)
 	err := l.writeBlocks(t, s, blocks, position)
-	if err != nil || l.version != version || d.logs.At(l.Number) != l {
+	if err != nil || guard.isStale() {
 		l.journalPending() // unless it was journaled already; whatever the write left in the file is past the file end
 		return err
 	}

@@ -26,8 +26,7 @@ type EpochStart = epochs.Entry
 // Log is one replica of a partition.
 //
 // Invariants: logStart ≤ start ≤ end and durableEnd ≤ end, as Audit checks. All methods run on the event
-// loop. A task that waits must afterwards check that version is unchanged and that the log is still
-// in its directory, because anything may have happened meanwhile.
+// loop. A task that waits must afterward check a guard, because anything may have happened meanwhile.
 type Log struct {
 	Number    LogNumber
 	TopicID   [16]byte
@@ -47,9 +46,7 @@ type Log struct {
 	progress      logProgress
 	onDurable     func()
 
-	// version is incremented whenever batches are removed or moved: by truncation, retention,
-	// compaction or deletion. Work that began under an older version is obsolete.
-	version uint64
+	version uint64 // see guard
 
 	segments segmentList
 	tail     logTail
@@ -450,14 +447,6 @@ func (l *Log) dropTailBelow(start record.Offset) {
 	l.invalidate()
 }
 
-// invalidate makes all operations in progress on the log stale.
-func (l *Log) invalidate() {
-	l.markChanged()
-	l.dir.exported, l.gaps, l.reads.loaded = false, nil, nil
-	l.version++
-	l.directory.readCache.invalidate(l.Number)
-}
-
 // appendEntry appends an entry without a payload to the journal's open commit, after all earlier
 // entries of this log. The commit makes the current log end offset durable. A caller that moves the
 // end afterward must register the log with the commit again.
@@ -473,15 +462,4 @@ func (l *Log) appendEntry(e journal.Entry) {
 	movesStart := e.Kind == journal.StartMoved || e.Kind == journal.Reset || e.Kind == journal.Evicted
 	l.directory.journal.Append(e, nil, l.alwaysSync || movesStart)
 	l.directory.trackAdvance(l)
-}
-
-// errStale aborts an operation that began before the log was truncated, reset or dropped.
-var errStale = errors.New("the log was truncated, reset or dropped during the operation")
-
-// ignoreStale drops errStale: the log changed during the operation, so the result is obsolete.
-func ignoreStale(err error) error {
-	if errors.Is(err, errStale) || errors.Is(err, journal.ErrRecycled) {
-		return nil
-	}
-	return err
 }

@@ -103,9 +103,9 @@ func (l *Log) bootstrapInTwoEntries(start record.Offset, s *Snapshot) {
 	offsets := &Snapshot{start: s.start, end: s.end}
 	offsets.epochs.History = s.epochs.Clone()
 	l.journalBootstrap(start, offsets, offsets.AppendTo(nil))
-	version, commit := l.version, l.directory.currentCommit()
+	g, commit := l.guard(), l.directory.currentCommit()
 	commit.callbacks = append(commit.callbacks, func() {
-		if l.version == version && l.end == s.end && !l.directory.isDone() {
+		if !g.isChanged() && l.end == s.end && !l.directory.isDone() {
 			l.journalBootstrap(l.logStart, s, s.AppendTo(nil))
 		}
 	})

@@ -117,7 +117,7 @@ func (d *Directory) journalFloorsOf(logs []*Log) {
 			d.env.Loop.At(d.env.Loop.Now().Add(delay), func() { d.journalFloorsOf(logs[i:]) })
 			return
 		}
-		if l.progress.isQueued = false; d.logs.At(l.Number) == l {
+		if l.progress.isQueued = false; !l.isDropped() {
 			l.journalProgress(false)
 		}
 	}

@@ -91,7 +91,7 @@ func (l *Log) planExactTruncation(t *task.Task, end record.Offset) (truncation, 
 		return l.planTruncation(end), nil
 	}
 	cutoff, position := s.base, uint32(0)
-	sc := &scanner{log: l, segment: s, version: l.version, readSize: scanBytes, nextOffset: s.base}
+	sc := &scanner{guard: l.guard(), segment: s, readSize: scanBytes, nextOffset: s.base}
 	err := sc.scan(t, func(h *record.Header, _ []byte) bool {
 		if h.EndOffset() <= end {
 			cutoff, position = h.EndOffset(), sc.position+uint32(h.Length)

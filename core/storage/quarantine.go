@@ -82,7 +82,7 @@ func (l *Log) publishQuarantined(t *task.Task, path string, item QuarantineItem)
 	d.quarantine.names.lock(t)
 	_, err := d.env.Disk.Rename(path, d.options.Dir+"/"+item.Name).Wait(t)
 	if err == nil {
-		d.addQuarantined(item, d.logs.At(l.Number) != l)
+		d.addQuarantined(item, l.isDropped())
 	}
 	d.quarantine.names.unlock()
 	if err != nil {

@@ -20,10 +20,10 @@ type setAsideState struct {
 	running *task.Pending[task.Done]
 	retryAt task.Instant // after the disk was too full
 
-	// The last copy was made for a truncation to requested, of the log with this version and end.
+	// The last copy was made for a truncation to requested, of the log with this guard and end.
 	copied         *truncation
 	requested, end record.Offset
-	version        uint64
+	guard          guard
 }
 
 // After a copy has filled the disk, the next attempt waits this many times as long as that took.
@@ -31,7 +31,7 @@ const setAsideBackoffFactor = 20
 
 func (l *Log) hasCurrentCopy() bool {
 	s := l.setAside
-	return s != nil && s.copied != nil && s.version == l.version && s.end == l.end && s.copied.cutoff >= l.start
+	return s != nil && s.copied != nil && !s.guard.isStale() && s.end == l.end && s.copied.cutoff >= l.start
 }
 
 // SetAside copies the records that a truncation to end would remove to a quarantine file. It returns
@@ -56,7 +56,7 @@ func (l *Log) SetAside(end record.Offset) *task.Pending[task.Done] {
 		return task.Completed(d.env.Loop, task.Done{}, ErrFull)
 	}
 	done := task.NewPending[task.Done](d.env.Loop)
-	*s = setAsideState{running: done, requested: end, end: l.end, version: l.version}
+	*s = setAsideState{running: done, requested: end, end: l.end, guard: l.guard()}
 	d.startTask("set records aside", func(t *task.Task) {
 		err := l.copyAside(t)
 		s.running = nil
@@ -68,8 +68,7 @@ func (l *Log) SetAside(end record.Offset) *task.Pending[task.Done] {
 
 // isCopyStale reports whether the copy in progress has become useless.
 func (l *Log) isCopyStale() bool {
-	d := l.directory
-	return l.version != l.setAside.version || l.end != l.setAside.end || d.logs.At(l.Number) != l || d.isDone()
+	return l.setAside.guard.isStale() || l.end != l.setAside.end || l.directory.isDone()
 }
 
 // copyAside makes the copy that SetAside has requested.

@@ -41,7 +41,7 @@ func (l *Log) Reclaim() { l.dir.isStray = false }
 
 func (l *Log) dropWhenWritten(t *task.Task) {
 	d := l.directory
-	isPending := func() bool { return l.dir.isStray && d.logs.At(l.Number) == l && !d.isDone() }
+	isPending := func() bool { return l.dir.isStray && !l.isDropped() && !d.isDone() }
 	for ; isPending(); t.Sleep(d.env.Loop.Now().Add(retryDelay)) {
 		// Without the checkpoints, replay could apply older trash entries to the directory.
 		if l.writeback.syncedEnd < l.end || l.changes.staleFiles > 0 || !l.canWriteBack() {

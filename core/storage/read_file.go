@@ -25,8 +25,7 @@ type readState struct {
 // inflightLoad is a range that is being read, or that is queued for it.
 type inflightLoad struct {
 	rangeLoad
-	log                *Log
-	version            uint64 // the log's version when the load was admitted
+	guard              // taken when the load was admitted
 	readSize, reserved int
 	isQueued           bool
 	done               *task.Pending[task.Done]
@@ -114,7 +113,7 @@ func (l *Log) loadRange(q rangeLoad) *task.Pending[task.Done] {
 	}
 	c.reservedBytes += reserved
 	u := &inflightLoad{
-		rangeLoad: q, log: l, version: l.version, readSize: readSize, reserved: reserved,
+		rangeLoad: q, guard: l.guard(), readSize: readSize, reserved: reserved,
 		done: task.NewPending[task.Done](d.env.Loop),
 	}
 	l.reads.inflight = append(l.reads.inflight, u)
@@ -157,8 +156,7 @@ func (u *inflightLoad) unregister() {
 
 // isObsolete reports whether the offset may have left the log's files since the load was admitted.
 func (u *inflightLoad) isObsolete() bool {
-	l, d := u.log, u.log.directory
-	return l.version != u.version || u.offset < l.start || d.logs.At(l.Number) != l || d.isDone()
+	return u.isStale() || u.offset < u.log.start || u.log.directory.isDone()
 }
 
 // minReadDivisor is the ratio of the first read size to the smallest, which a full cache allows.
@@ -222,7 +220,7 @@ func (l *Log) loadFile(t *task.Task, offset record.Offset, readSize int, toSend 
 	if offset == s.base {
 		previous = loadedRange{} // its positions are in another file
 	}
-	sc := &scanner{log: l, segment: s, version: l.version, readSize: readSize, position: previous.to, nextOffset: offset}
+	sc := &scanner{guard: l.guard(), segment: s, readSize: readSize, position: previous.to, nextOffset: offset}
 	isPositioned := isSequential || offset == s.base
 	r := &cachedRange{log: l.Number, reader: &l.reads, sequential: isSequential || offset == l.start, toSend: toSend}
 	if toSend {
@@ -293,11 +291,11 @@ func (l *Log) loadFromJournal(t *task.Task, s *logSegment, offset record.Offset)
 	if offset < l.writeback.syncedEnd || i == len(l.tail) || l.tail[i].lost || l.tail[i].bypassesJournal() {
 		return fmt.Errorf("%s has no batch for offset %d", l.path(s), offset)
 	}
-	b, j, version := l.tail[i], l.directory.journal, l.version
+	b, j, g := l.tail[i], l.directory.journal, l.guard()
 	if _, err := j.Load(b.location, b.bytes).Wait(t); err != nil {
 		return err
 	}
-	if l.version != version || l.directory.logs.At(l.Number) != l {
+	if g.isStale() {
 		return errStale
 	}
 	p, _, pinned, err := j.Bytes(b.location, b.bytes)

@@ -25,7 +25,7 @@ func (u journalLoad) covers(at journal.Location, bytes uint32) bool {
 // admitted. After an I/O error it checks in the background whether the batch is lost. Writeback
 // would do that too, but an idle log may never be written back, and its readers would retry forever.
 func (l *Log) loadJournaled(b batchInfo, priority LoadPriority) *task.Pending[task.Done] {
-	d, version := l.directory, l.version
+	d, g := l.directory, l.guard()
 	load := d.loadJournalRange(b.location, b.bytes, priority)
 	if load == nil {
 		return nil
@@ -34,7 +34,7 @@ func (l *Log) loadJournaled(b batchInfo, priority LoadPriority) *task.Pending[ta
 	load.Then(func(_ task.Done, err error) {
 		if errors.Is(err, env.ErrIO) && !l.reads.isRechecking {
 			l.reads.isRechecking = true
-			d.env.Loop.Go("recheck an unreadable batch", func(t *task.Task) { l.recheckJournaled(t, &b, version) })
+			d.env.Loop.Go("recheck an unreadable batch", func(t *task.Task) { l.recheckJournaled(t, &b, g) })
 		}
 		done.Complete(task.Done{}, err)
 	})
@@ -42,14 +42,14 @@ func (l *Log) loadJournaled(b batchInfo, priority LoadPriority) *task.Pending[ta
 }
 
 // recheckJournaled marks the batch as lost if reads of it keep failing.
-func (l *Log) recheckJournaled(t *task.Task, b *batchInfo, version uint64) {
+func (l *Log) recheckJournaled(t *task.Task, b *batchInfo, g guard) {
 	defer func() { l.reads.isRechecking = false }()
 	l.lockFiles(t)
 	defer l.unlockAndRequeue()
-	if l.version != version || b.end <= l.writeback.fileEnd || l.directory.isDone() {
+	if g.isChanged() || b.end <= l.writeback.fileEnd || l.directory.isDone() {
 		return
 	}
-	if pinned, _ := l.readFromJournal(t, b, version); pinned != nil {
+	if pinned, _ := l.readFromJournal(t, b, g); pinned != nil {
 		pinned.Release()
 	}
 }

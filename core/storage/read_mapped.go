@@ -49,7 +49,7 @@ func (sc *scanner) mapRange(
 	if err != nil {
 		return false, nil //nolint:nilerr // the scanner reads the file next and reports the error
 	}
-	if l.version != sc.version || d.logs.At(l.Number) != l {
+	if sc.guard.isStale() {
 		v.Release()
 		return false, errStale
 	}

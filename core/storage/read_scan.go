@@ -23,9 +23,8 @@ const scanBytes = 1 << 20
 // is not a loss: a failing sync can drop it from the file before the error is reported, and the
 // journal still has it.
 type scanner struct {
-	log         *Log
+	guard       // taken when the scan began
 	segment     *logSegment
-	version     uint64        // the log's version when the scan began
 	position    uint32        // file position of the next batch
 	nextOffset  record.Offset // expected base offset of the next batch
 	readSize    int           // bytes per read
@@ -174,11 +173,10 @@ func (sc *scanner) refill(t *task.Task, need int) error {
 
 // checkStale returns errStale if the log has changed since the scan began.
 func (sc *scanner) checkStale() error {
-	l := sc.log
-	if l.version != sc.version || l.directory.logs.At(l.Number) != l || l.segments.withBase(sc.segment.base) != sc.segment {
+	if sc.log.segments.withBase(sc.segment.base) != sc.segment {
 		return errStale
 	}
-	return nil
+	return sc.guard.checkStale()
 }
 
 // readFile reads the file into p and returns the number of bytes available. A missing file and

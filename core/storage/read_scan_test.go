@@ -42,7 +42,7 @@ func TestASegmentRemovedUnderItsReaderIsNotDamaged(t *testing.T) {
 		if _, err := r.directory.env.Disk.Open("data/orders-0/00000000000000000000.log", env.OpenExisting).Wait(s); err == nil {
 			t.Fatal("the file still exists, so the test is ineffective")
 		}
-		reader := &scanner{log: l, segment: first, version: l.version, readSize: l.directory.knobs.readBytes}
+		reader := &scanner{guard: l.guard(), segment: first, readSize: l.directory.knobs.readBytes}
 		err := reader.scan(s, func(*record.Header, []byte) bool { return true }, nil)
 		if !errors.Is(err, errStale) || len(l.CorruptRanges()) > 0 {
 			t.Errorf("the lookup returned %v, with %d corrupt ranges", err, l.CorruptRanges())

@@ -12,7 +12,7 @@ import (
 
 // loadedRange records where a range was in its segment file. A reader that continues after the
 // range needs no index, which would point to the previous batch, and after a crash would first have
-// to be rebuilt. The record is valid until the log's version changes.
+// to be rebuilt. The record is valid until the log is invalidated.
 type loadedRange struct {
 	base, end record.Offset
 	from, to  uint32   // file positions of base and end
@@ -83,7 +83,7 @@ func (sc *scanner) skipToEntry(t *task.Task, e segment.Entry, offset record.Offs
 	if e.Position <= sc.position+uint32(sc.readSize/wastedReadDivisor) || e.Position >= sc.limit() {
 		return nil
 	}
-	probe := scanner{log: sc.log, segment: sc.segment, version: sc.version, position: e.Position}
+	probe := scanner{guard: sc.guard, segment: sc.segment, position: e.Position}
 	defer probe.free()
 	if err := probe.refill(t, record.HeaderBytes); err != nil {
 		return err

@@ -96,11 +96,11 @@ func (l *Log) findInFiles(t *task.Task, timestamp int64, from, limit record.Offs
 // it reached the limit.
 func (l *Log) findInFile(t *task.Task, s *logSegment, timestamp int64, from, limit record.Offset, found *TimestampMatch,
 ) (over bool, err error) {
-	version := l.version
+	g := l.guard()
 	if err := l.ensureIndex(t, s); err != nil {
 		return false, err
 	}
-	sc := &scanner{log: l, segment: s, version: version, readSize: l.directory.knobs.readBytes, nextOffset: s.base}
+	sc := &scanner{guard: g, segment: s, readSize: l.directory.knobs.readBytes, nextOffset: s.base}
 	before := timestamp - 1
 	if mutant.On(mutant.TimestampOffByOne) {
 		before, timestamp = timestamp+1, timestamp+1
@@ -167,7 +167,7 @@ func (l *Log) scanMaxTimestamp(t *task.Task, from, limit record.Offset) (found T
 			found = at
 		}
 	}
-	version := l.version
+	g := l.guard()
 	for i := 0; i < len(l.segments) && l.segments[i].base < limit; i++ {
 		s := l.segments[i]
 		switch {
@@ -175,7 +175,7 @@ func (l *Log) scanMaxTimestamp(t *task.Task, from, limit record.Offset) (found T
 		case s.knowsMaxTimestamp(from, limit):
 			note(l.segmentMaxTimestamp(s, from, limit))
 		default:
-			if err = l.visitBatches(t, s, from, limit, note); err == nil && l.version != version {
+			if err = l.visitBatches(t, s, from, limit, note); err == nil && g.isChanged() {
 				err = errStale
 			}
 			if err != nil {
@@ -189,7 +189,7 @@ func (l *Log) scanMaxTimestamp(t *task.Task, from, limit record.Offset) (found T
 // visitBatches visits a segment's batches that end after from, up to and including the first that
 // reaches the limit.
 func (l *Log) visitBatches(t *task.Task, s *logSegment, from, limit record.Offset, visit func(TimestampMatch)) error {
-	sc := &scanner{log: l, segment: s, version: l.version, readSize: l.directory.knobs.readBytes, nextOffset: s.base}
+	sc := &scanner{guard: l.guard(), segment: s, readSize: l.directory.knobs.readBytes, nextOffset: s.base}
 	if err := l.ensureIndex(t, s); err != nil {
 		return err
 	}
@@ -262,10 +262,9 @@ func (l *Log) findInFilesWithRetry(t *task.Task, timestamp int64, from, limit re
 // replaced.
 func retryIfStale(t *task.Task, l *Log, find func(t *task.Task) (TimestampMatch, error)) (TimestampMatch, error) {
 	for {
-		swaps, version := l.compaction.swaps, l.version
+		swaps, g := l.compaction.swaps, l.guard()
 		found, err := find(t)
-		if !errors.Is(err, errStale) || l.compaction.swaps == swaps && l.version == version ||
-			l.directory.logs.At(l.Number) != l {
+		if !errors.Is(err, errStale) || l.compaction.swaps == swaps && !g.isChanged() || l.isDropped() {
 			return found, err
 		}
 	}

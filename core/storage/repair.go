@@ -40,16 +40,15 @@ func (l *Log) Rewrites() int { return l.repair.rewrites }
 
 // repair is one attempt to repair a log.
 type repair struct {
-	log     *Log
-	version uint64 // the log's version, including the attempt's own changes
-	donors  []*donor
+	guard  // renewed after the attempt's own changes
+	donors []*donor
 }
 
 // Repair makes one attempt to repair the log's corrupt ranges, and returns nil if none is left.
 // Any other result, even ErrNoCopy, may change when the attempt is repeated. Requires: no other
 // attempt for this log is in progress.
 func (l *Log) Repair(t *task.Task, donors []Donor) error {
-	d, r := l.directory, &repair{log: l, version: l.version}
+	d, r := l.directory, &repair{guard: l.guard()}
 	if err := r.checkStale(); err != nil {
 		return err
 	}
@@ -61,7 +60,7 @@ func (l *Log) Repair(t *task.Task, donors []Donor) error {
 	before := slices.Clone(l.corrupt)
 	err := r.run(t)
 	isChanged := !slices.Equal(before, l.corrupt)
-	if isChanged && d.logs.At(l.Number) == l {
+	if isChanged && !l.isDropped() {
 		l.writeback.needsSeal = true
 		l.markChanged()
 		d.requestCheckpointForLogs()
@@ -170,10 +169,10 @@ func (r *repair) await(t *task.Task, what string, condition func() bool) error {
 
 // checkStale returns errStale if the attempt must stop.
 func (r *repair) checkStale() error {
-	if l, d := r.log, r.log.directory; d.isDone() || d.logs.At(l.Number) != l || l.version != r.version {
+	if r.log.directory.isDone() {
 		return errStale
 	}
-	return nil
+	return r.guard.checkStale()
 }
 
 // mayBeCompacted reports whether replicas may differ in which records of the segment they have.

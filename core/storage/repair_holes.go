@@ -34,7 +34,7 @@ func (n *newestRecord) add(h *record.Header) {
 // locatedHoles caches the holes of a segment, so that retries do not scan it again.
 type locatedHoles struct {
 	segment *logSegment
-	version uint64
+	guard   guard
 	corrupt corruptRanges
 	expires task.Instant
 	holes   []hole
@@ -46,7 +46,7 @@ const holeRescanInterval = 20 * time.Second
 // cachedHoles returns the segment's holes, if they were located recently and nothing has changed.
 func (l *Log) cachedHoles(s *logSegment) (holes []hole, ok bool) {
 	l.repair.located = slices.DeleteFunc(l.repair.located, func(c locatedHoles) bool {
-		return c.version != l.version || c.expires <= l.directory.env.Loop.Now() || !slices.Equal(c.corrupt, l.corrupt)
+		return c.guard.isStale() || c.expires <= l.directory.env.Loop.Now() || !slices.Equal(c.corrupt, l.corrupt)
 	})
 	for _, c := range l.repair.located {
 		if c.segment == s {
@@ -63,7 +63,7 @@ func (l *Log) locateHoles(t *task.Task, s *logSegment) ([]hole, error) {
 	if ok {
 		return holes, nil
 	}
-	sc := &scanner{log: l, segment: s, version: l.version, readSize: scanBytes, bypassCache: true}
+	sc := &scanner{guard: l.guard(), segment: s, readSize: scanBytes, bypassCache: true}
 	if err := l.ensureIndex(t, s); err != nil {
 		return nil, err
 	}
@@ -95,7 +95,7 @@ func (l *Log) locateHoles(t *task.Task, s *logSegment) ([]hole, error) {
 		endAt(sc.nextOffset, sc.position)
 	}
 	expires := t.Loop().Now().Add(holeRescanInterval)
-	l.repair.located = append(l.repair.located, locatedHoles{s, l.version, corrupt, expires, holes})
+	l.repair.located = append(l.repair.located, locatedHoles{s, sc.guard, corrupt, expires, holes})
 	return holes, nil
 }
 

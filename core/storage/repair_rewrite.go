@@ -74,7 +74,7 @@ func (w *segmentRewrite) run(t *task.Task) (err error) {
 	}
 	l := w.log
 	pass := &compactionPass{
-		log: l, version: w.version, isRepair: true, offsets: &offsetMap{}, txns: l.txnOutcomesBelow(w.end()),
+		guard: w.guard, isRepair: true, offsets: &offsetMap{}, txns: l.txnOutcomesBelow(w.end()),
 	}
 	var writers []*segmentWriter
 	for i := 0; i < len(w.segments) && err == nil; i++ {
@@ -250,7 +250,7 @@ func (w *segmentRewrite) swap(writers []*segmentWriter) error {
 		}
 		d.assignTrashSequence(l)
 	}
-	w.version, l.repair.located = l.version, nil
+	w.guard, l.repair.located = l.guard(), nil
 	l.repair.rewrites++
 	return nil
 }

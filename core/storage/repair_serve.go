@@ -23,7 +23,7 @@ func (d *Directory) ServeRepair(t *task.Task, request []byte) []byte {
 		m = repairResponse{failure: err.Error()}
 	} else if l := d.byPartition[q.partitionKey]; l != nil {
 		// Batches were read in this step, so the state is theirs.
-		stamp := [...]int64{int64(d.OpenCount()), int64(l.Number), int64(l.version)}
+		stamp := [...]int64{int64(d.OpenCount()), int64(l.Number), l.guard().stamp()}
 		m.donorState = donorState{stamp, l.compaction.cleanEnd, len(l.corrupt) > 0}
 	}
 	return m.encode()

@@ -41,7 +41,7 @@ func (r *harness) scrubAndRepair(id int32, donors []Donor) (err error) {
 		l := r.replica(id)
 		for range 4 {
 			for _, s := range l.segments {
-				sc := &scanner{log: l, segment: s, version: l.version, readSize: scanBytes, nextOffset: s.base}
+				sc := &scanner{guard: l.guard(), segment: s, readSize: scanBytes, nextOffset: s.base}
 				_ = sc.scan(t, func(*record.Header, []byte) bool { return true }, nil)
 			}
 			err = l.Repair(t, donors)

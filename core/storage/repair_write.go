@@ -39,7 +39,7 @@ func (r *repair) ensureFile(t *task.Task, s *logSegment) (isCreated bool, err er
 		if _, err = l.handleMissingFiles(t, err); err != nil {
 			return err
 		}
-		if r.version = l.version; r.checkStale() != nil || l.segments.withBase(s.base) != s {
+		if r.guard = l.guard(); r.checkStale() != nil || l.segments.withBase(s.base) != s {
 			return errStale
 		}
 		if s.fileExists {

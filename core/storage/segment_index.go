@@ -12,11 +12,11 @@ import (
 // ensureIndex loads the segment's index from its files if they match their checksums, and builds
 // whatever they lack from the batches, verifying each. It returns an I/O error or errStale.
 func (l *Log) ensureIndex(t *task.Task, s *logSegment) error {
-	version := l.version
+	g := l.guard()
 	for s.index == nil && s.loadingIndex { // a rebuild reads the whole segment, so concurrent readers share one
 		done := task.NewPending[task.Done](t.Loop())
 		s.indexWaiters = append(s.indexWaiters, done)
-		if _, _ = done.Wait(t); l.version != version || l.segments.withBase(s.base) != s {
+		if _, _ = done.Wait(t); g.isChanged() || l.segments.withBase(s.base) != s {
 			return errStale
 		}
 	}
@@ -24,7 +24,7 @@ func (l *Log) ensureIndex(t *task.Task, s *logSegment) error {
 		return nil
 	}
 	s.loadingIndex = true
-	err := l.loadIndex(t, s, version)
+	err := l.loadIndex(t, s, g)
 	waiters := s.indexWaiters
 	s.loadingIndex, s.indexWaiters = false, nil
 	for _, done := range waiters {
@@ -34,12 +34,12 @@ func (l *Log) ensureIndex(t *task.Task, s *logSegment) error {
 }
 
 // loadIndex reads or rebuilds the index. It returns the same errors as ensureIndex.
-func (l *Log) loadIndex(t *task.Task, s *logSegment, version uint64) error {
+func (l *Log) loadIndex(t *task.Task, s *logSegment, g guard) error {
 	x, ok, err := l.readIndex(t, s)
 	if err != nil {
 		return err
 	}
-	if l.version != version {
+	if g.isChanged() {
 		return errStale
 	}
 	if ok {
@@ -52,11 +52,11 @@ func (l *Log) loadIndex(t *task.Task, s *logSegment, version uint64) error {
 		l.directory.env.Probe.Sometimes(env.ProbeIndexPrefixLoaded)
 	}
 	if !ok || !s.sealed {
-		if err := l.completeIndex(t, s, x, version); err != nil {
+		if err := l.completeIndex(t, s, x, g); err != nil {
 			return err
 		}
 	}
-	if l.version != version || l.segments.withBase(s.base) != s {
+	if g.isChanged() || l.segments.withBase(s.base) != s {
 		return errStale
 	}
 	if s.index == nil {
@@ -114,9 +114,9 @@ func indexSumsOf(x *segment.Index) indexSums {
 
 // completeIndex adds the batches from the index's last entry on, first those in the segment file
 // and then those of the tail.
-func (l *Log) completeIndex(t *task.Task, s *logSegment, x *segment.Index, version uint64) error {
+func (l *Log) completeIndex(t *task.Task, s *logSegment, x *segment.Index, g guard) error {
 	l.directory.env.Probe.Sometimes(env.ProbeIndexRebuilt)
-	sc := &scanner{log: l, segment: s, version: version, readSize: scanBytes}
+	sc := &scanner{guard: g, segment: s, readSize: scanBytes}
 	sc.nextOffset = s.base
 	if position, last, ok := x.Lookup(s.end); ok {
 		sc.position, sc.nextOffset = position, -1-last // see seek
@@ -131,7 +131,7 @@ func (l *Log) completeIndex(t *task.Task, s *logSegment, x *segment.Index, versi
 	if err != nil {
 		return err
 	}
-	if l.version != version {
+	if g.isChanged() {
 		return errStale
 	}
 	for i := range l.tail {

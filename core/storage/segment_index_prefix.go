@@ -40,7 +40,7 @@ func (d *Directory) extendIndexPrefixes(t *task.Task) {
 	d.writeback.indexQueue = nil
 	_ = forEachParallel(t, "write index prefixes", writebackWorkers, logs, func(t *task.Task, l *Log) error {
 		l.writeback.inIndexQueue = false
-		if n := len(l.segments); n > 0 && l.segments[n-1].fileExists && d.logs.At(l.Number) == l {
+		if n := len(l.segments); n > 0 && l.segments[n-1].fileExists && !l.isDropped() {
 			_ = l.extendIndexPrefix(t, l.segments[n-1])
 		}
 		return nil
@@ -50,13 +50,13 @@ func (d *Directory) extendIndexPrefixes(t *task.Task) {
 // extendIndexPrefix appends the new entries below the high watermark and the synced end to the
 // index files. It returns an I/O error or errStale.
 func (l *Log) extendIndexPrefix(t *task.Task, s *logSegment) error {
-	d, version := l.directory, l.version
+	d, g := l.directory, l.guard()
 	if err := l.ensureIndex(t, s); err != nil {
 		return err
 	}
 	l.locks.sync.lock(t) // sealing rewrites the files
 	defer l.locks.sync.unlock()
-	if l.version != version || s.sealed || s.index == nil || l.awaitsTrashRename() {
+	if g.isStale() || s.sealed || s.index == nil || l.awaitsTrashRename() {
 		return errStale
 	}
 	d.trash.pinDir(l.Name)
@@ -72,7 +72,7 @@ func (l *Log) extendIndexPrefix(t *task.Task, s *logSegment) error {
 	if err == nil {
 		err = d.writeIndexEntries(t, l.filePath(s, segment.TimeIndex), times, old.timeEntries*segment.TimeEntryBytes)
 	}
-	if err == nil && l.version == version {
+	if err == nil && !g.isStale() {
 		s.indexSums = sums.asPrefix()
 		l.markChanged()
 	}

@@ -59,7 +59,7 @@ func (l *Log) admitsBatch(a record.Attributes) bool {
 func (l *Log) flushCache(t *task.Task) {
 	d := l.directory
 	defer d.tasks.done()
-	if !d.stopping && d.logs.At(l.Number) == l {
+	if !d.stopping && !l.isDropped() {
 		if err := l.syncLargeAppends(t); err != nil && !d.handleShortage(err) {
 			d.journal.Fail(err)
 		} else if l.lastUnsyncedLargeAppend() != nil {

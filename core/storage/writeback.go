@@ -65,7 +65,7 @@ func (l *Log) writeBack(t *task.Task) (more bool, err error) {
 	first, last := &w.batches[0], &w.batches[len(w.batches)-1]
 	s := l.segments.containing(first.base)
 	assert.That(s != nil, "a tail batch belongs to a segment")
-	version := l.version
+	g := l.guard()
 	if err := l.loadLastBlock(t, s, first.position); err != nil {
 		return errors.Is(err, errStale), ignoreStale(err)
 	}
@@ -77,23 +77,24 @@ func (l *Log) writeBack(t *task.Task) (more bool, err error) {
 	}
 	bytes := int(last.position + last.bytes - first.position)
 	w.begin(d.env.Disk.Buffer(env.BlockBytes+bytes), l.lastBlock.written)
-	err = l.gatherBatches(t, w, version)
+	err = l.gatherBatches(t, w, g)
 	if err == nil {
-		err = l.padLastBlock(t, w, s, version)
+		err = l.padLastBlock(t, w, s, g)
 	}
 	if err == nil {
-		err = l.quarantineLost(t, version)
+		err = l.quarantineLost(t, g)
 	}
 	if err != nil {
 		return errors.Is(err, errStale), ignoreStale(err)
 	}
 	position, deferred := int64(first.position)-int64(len(l.lastBlock.written)), l.canDeferSync(s, bytes)
-	if deferred {
-		err = l.writeDeferred(t, s, w, position, version)
-	} else {
-		err = l.writeParts(t, s, w.parts, position)
-	}
-	if l.version != version || d.logs.At(l.Number) != l {
+	err = g.wait(t, func(t *task.Task) error {
+		if deferred {
+			return l.writeDeferred(t, s, w, position, g)
+		}
+		return l.writeParts(t, s, w.parts, position)
+	})
+	if errors.Is(err, errStale) {
 		return true, nil // whatever the write left in the file is past the new file end
 	}
 	if err != nil {
@@ -113,7 +114,7 @@ func (l *Log) writeBack(t *task.Task) (more bool, err error) {
 // canWriteBack reports whether the log's files may be written now.
 func (l *Log) canWriteBack() bool {
 	d := l.directory
-	return d.logs.At(l.Number) == l && (l.writeback.barrier <= d.journal.Marks().Durable || l.large.verifying) &&
+	return !l.isDropped() && (l.writeback.barrier <= d.journal.Marks().Durable || l.large.verifying) &&
 		!l.awaitsTrashRename()
 }
 
@@ -136,7 +137,7 @@ func (l *Log) loadLastBlock(t *task.Task, s *logSegment, position uint32) error 
 	if len(l.lastBlock.written) == need {
 		return nil
 	}
-	d, version := l.directory, l.version
+	d, g := l.directory, l.guard()
 	p := d.env.Disk.Buffer(env.BlockBytes)
 	defer d.env.Disk.FreeBuffer(p)
 	clear(p) // missing or unreadable bytes stay zero, and a reader will detect the corruption
@@ -151,7 +152,7 @@ func (l *Log) loadLastBlock(t *task.Task, s *logSegment, position uint32) error 
 	case !errors.Is(err, env.ErrNotExist):
 		return err // this error does not mean that the block is lost, so do not overwrite it with zeros
 	}
-	if l.version != version {
+	if g.isStale() {
 		return errStale
 	}
 	l.setWrittenBlock(p[:need])
@@ -168,14 +169,14 @@ const minUncachedReadBytes = 64 << 10
 
 // gatherBatches copies the batches from the journal into the write buffer. It returns an I/O error
 // or errStale, the latter also if a batch is corrupt.
-func (l *Log) gatherBatches(t *task.Task, w *writeBuffer, version uint64) error {
+func (l *Log) gatherBatches(t *task.Task, w *writeBuffer, g guard) error {
 	for i := range w.batches {
 		b := &w.batches[i]
 		if b.lost {
 			w.addZeros(int(b.bytes))
 			continue
 		}
-		p, pinned, err := l.batchBytes(t, b, version)
+		p, pinned, err := l.batchBytes(t, b, g)
 		if err != nil {
 			return err
 		}
@@ -193,7 +194,7 @@ func (l *Log) gatherBatches(t *task.Task, w *writeBuffer, version uint64) error 
 // padLastBlock completes the last block of the write buffer. The block may hold the start of later
 // batches whose only copy is in the file. Those are read, verified and preserved (rule J10). The
 // rest is zeros. It returns the same errors as gatherBatches.
-func (l *Log) padLastBlock(t *task.Task, w *writeBuffer, s *logSegment, version uint64) error {
+func (l *Log) padLastBlock(t *task.Task, w *writeBuffer, s *logSegment, g guard) error {
 	last, padding := w.batches[len(w.batches)-1], w.pad()
 	if mutant.On(mutant.PaddingOverwritesBatch) {
 		return nil
@@ -201,7 +202,7 @@ func (l *Log) padLastBlock(t *task.Task, w *writeBuffer, s *logSegment, version 
 	for next := last.end; len(padding) > 0 && next < min(s.end, l.journaledEnd()); {
 		b := l.tail[l.tail.search(next)]
 		if b.isOnlyInFile() {
-			p, pinned, err := l.batchBytes(t, &b, version)
+			p, pinned, err := l.batchBytes(t, &b, g)
 			if err != nil {
 				return err
 			}
@@ -215,14 +216,14 @@ func (l *Log) padLastBlock(t *task.Task, w *writeBuffer, s *logSegment, version 
 
 // batchBytes returns a tail batch's bytes and their pin, reading them back from the journal if
 // needed. It returns an I/O error or errStale, the latter also if the batch is corrupt.
-func (l *Log) batchBytes(t *task.Task, b *batchInfo, version uint64) ([]byte, pin, error) {
+func (l *Log) batchBytes(t *task.Task, b *batchInfo, g guard) ([]byte, pin, error) {
 	for {
 		p, _, pinned, err := l.directory.journal.Bytes(b.location, b.bytes)
 		if pinned == nil && err == nil && b.bypassesJournal() {
-			return l.readLargeAppend(t, b, version)
+			return l.readLargeAppend(t, b, g)
 		}
 		if pinned == nil && err == nil {
-			if pinned, err = l.readFromJournal(t, b, version); err != nil {
+			if pinned, err = l.readFromJournal(t, b, g); err != nil {
 				return nil, nil, err
 			}
 			if pinned == nil {
@@ -247,19 +248,20 @@ func (l *Log) batchBytes(t *task.Task, b *batchInfo, version uint64) ([]byte, pi
 // readFromJournal reads a batch back from the journal. A large batch is read on its own and
 // returned pinned. A small one is loaded into the arena with its neighbors, and the pin is nil. It
 // returns the same errors as batchBytes.
-func (l *Log) readFromJournal(t *task.Task, b *batchInfo, version uint64) (pinned journal.Pin, err error) {
+func (l *Log) readFromJournal(t *task.Task, b *batchInfo, g guard) (pinned journal.Pin, err error) {
 	d := l.directory
 	for try := 0; ; try++ {
-		if b.bytes >= minUncachedReadBytes {
-			pinned, err = d.journal.LoadDetached(b.location, b.bytes).Wait(t)
-		} else {
-			_, err = d.journal.Load(b.location, b.bytes).Wait(t)
-		}
-		if l.version != version || d.logs.At(l.Number) != l {
-			if pinned != nil {
-				pinned.Release()
+		err = g.wait(t, func(t *task.Task) (err error) {
+			if b.bytes >= minUncachedReadBytes {
+				pinned, err = d.journal.LoadDetached(b.location, b.bytes).Wait(t)
+			} else {
+				_, err = d.journal.Load(b.location, b.bytes).Wait(t)
 			}
-			return nil, errStale
+			return err
+		})
+		if errors.Is(err, errStale) && pinned != nil {
+			pinned.Release()
+			return nil, err
 		}
 		if !errors.Is(err, env.ErrIO) {
 			return pinned, err

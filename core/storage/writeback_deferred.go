@@ -78,7 +78,7 @@ func (d *Directory) requestCheckpointForLogs() {
 
 // writeDeferred is writeParts without any sync. It leaves a tiny new file at its exact size, so
 // that the export need not trim it, and also the file of a log that may release its last block.
-func (l *Log) writeDeferred(t *task.Task, s *logSegment, w *writeBuffer, position int64, version uint64) error {
+func (l *Log) writeDeferred(t *task.Task, s *logSegment, w *writeBuffer, position int64, g guard) error {
 	if err := l.createDirOnce(t, true); err != nil {
 		return err
 	}
@@ -91,7 +91,7 @@ func (l *Log) writeDeferred(t *task.Task, s *logSegment, w *writeBuffer, positio
 	l.directory.env.Probe.Sometimes(env.ProbeWriteDeferred)
 	last := &w.batches[len(w.batches)-1]
 	size := last.position + last.bytes
-	mayRelease := func() bool { return l.version == version && last.end == l.end && l.directory.releasesIdleBlocks() }
+	mayRelease := func() bool { return !g.isStale() && last.end == l.end && l.directory.releasesIdleBlocks() }
 	if size-w.batches[0].position >= minDeferredDirectBytes && !mayRelease() {
 		return l.writeUnsynced(t, s, file, w.parts, position)
 	}
@@ -104,8 +104,8 @@ func (l *Log) writeDeferred(t *task.Task, s *logSegment, w *writeBuffer, positio
 		_, err = file.Truncate(int64(size)).Take(t)
 		isExact = true
 	}
-	if err == nil && isExact {
-		l.lastBlock.trimmed = trimmedFile{version, last.end}
+	if err == nil && isExact && !g.isStale() {
+		l.lastBlock.trimmedEnd = last.end
 	}
 	return err
 }

@@ -3,7 +3,6 @@ package storage
 import (
 	"barnabas/core/env"
 	"barnabas/core/mutant"
-	"barnabas/core/record"
 )
 
 // The copy of a log's last block takes up to 4 KiB of memory and of each checkpoint file, which
@@ -11,12 +10,6 @@ import (
 // once the state is large, an idle log releases it if its file is synced and has its exact size:
 // neither sealing nor an export then touches the block. The next writeback reads the block from the
 // file, and waits until a checkpoint has it again (rule J10).
-
-// trimmedFile records a write that left the active segment's file at its exact size.
-type trimmedFile struct {
-	version uint64
-	end     record.Offset
-}
 
 // releasesIdleBlocks reports whether the state has outgrown a checkpoint interval.
 func (d *Directory) releasesIdleBlocks() bool {
@@ -28,7 +21,7 @@ func (d *Directory) releasesIdleBlocks() bool {
 func (l *Log) releaseIdleBlock() {
 	b := &l.lastBlock
 	if !l.directory.releasesIdleBlocks() || len(b.synced) == 0 || l.writeback.syncedEnd != l.end ||
-		b.trimmed != (trimmedFile{l.version, l.end}) {
+		b.trimmedEnd != l.end {
 		return
 	}
 	*b = lastBlock{isReleased: true, blocksLargeAppends: true}

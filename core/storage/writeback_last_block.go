@@ -23,11 +23,12 @@ type lastBlock struct {
 	written []byte // as of fileEnd; the next write begins with it
 	synced  []byte // as of syncedEnd; checkpoints store it
 
+	trimmedEnd record.Offset // the end of a write that left the file at its exact size; 0 after any invalidation
+
 	blocksWriteback    bool // no durable checkpoint has the block yet, so it must not be rewritten
 	blocksLargeAppends bool // no large append may rewrite the block, because recovery would read it from the file
 	isShared           bool // a syncPoint refers to the memory of written
 	isReleased         bool // the log has no copy of the block, see releaseIdleBlock
-	trimmed            trimmedFile
 	maybeTorn          bool // the last crash may have torn the block, see repairTornBlock
 }
 
@@ -92,7 +93,7 @@ func (l *Log) repairTornBlock(t *task.Task) error {
 		l.lastBlock.maybeTorn = false
 		return nil
 	}
-	d, version := l.directory, l.version
+	d, g := l.directory, l.guard()
 	p := d.env.Disk.Buffer(env.BlockBytes)
 	defer d.env.Disk.FreeBuffer(p)
 	clear(p[copy(p, l.lastBlock.written):])
@@ -101,7 +102,7 @@ func (l *Log) repairTornBlock(t *task.Task) error {
 		return err
 	}
 	defer d.files.release(file)
-	if l.version != version { // a truncation has changed the block and its position
+	if g.isChanged() { // a truncation has changed the block and its position
 		return errStale
 	}
 	write := file.WriteSync
@@ -111,7 +112,7 @@ func (l *Log) repairTornBlock(t *task.Task) error {
 	if _, err := write(p, int64(at)-int64(len(l.lastBlock.written))).Take(t); err != nil {
 		return err
 	}
-	if l.version != version {
+	if g.isChanged() {
 		return errStale
 	}
 	l.lastBlock.maybeTorn = false

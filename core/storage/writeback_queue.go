@@ -36,12 +36,12 @@ func (d *Directory) peekOldest() (*Log, int) {
 		}
 		head := d.writeback.ageQueue.First()
 		l := head.log
-		if b := l.firstUnwritten(); d.logs.At(l.Number) == l && b != nil && b.location == head.at && !l.locks.files.locked {
+		if b := l.firstUnwritten(); !l.isDropped() && b != nil && b.location == head.at && !l.locks.files.locked {
 			return l, d.journalDistance(head.at, d.journal.Position())
 		}
 		d.writeback.ageQueue.Pop()
 		l.writeback.inAgeQueue = false
-		if d.logs.At(l.Number) == l && !l.locks.files.locked { // a log that is being written back is requeued afterward
+		if !l.isDropped() && !l.locks.files.locked { // a log that is being written back is requeued afterward
 			d.enqueueByAge(l)
 		}
 	}

@@ -11,7 +11,7 @@ import (
 
 // syncPoint is a state of a log's files that a sync makes durable. Writeback continues meanwhile.
 type syncPoint struct {
-	version uint64
+	guard   guard
 	fileEnd record.Offset
 	block   []byte // the partial block before fileEnd
 	syncAll uint64 // see writebackState.syncAll
@@ -19,7 +19,7 @@ type syncPoint struct {
 
 func (l *Log) syncPoint() *syncPoint {
 	l.lastBlock.isShared = true
-	return &syncPoint{l.version, l.writeback.fileEnd, l.lastBlock.written, l.writeback.syncAll}
+	return &syncPoint{l.guard(), l.writeback.fileEnd, l.lastBlock.written, l.writeback.syncAll}
 }
 
 // syncLogs syncs the logs concurrently, for a checkpoint. Logs with deferred writes are synced as
@@ -75,26 +75,20 @@ func (l *Log) sync(t *task.Task, p *syncPoint) error {
 	if p == nil {
 		p = l.syncPoint()
 	}
-	d, version, fileEnd := l.directory, p.version, p.fileEnd
-	if err := l.syncDeferred(t, p.syncAll); err != nil || l.version != version {
+	d, g, fileEnd := l.directory, p.guard, p.fileEnd
+	if err := l.syncDeferred(t, p.syncAll); err != nil || g.isStale() || l.awaitsTrashRename() {
 		return err
-	}
-	if l.awaitsTrashRename() || d.logs.At(l.Number) != l {
-		return nil
 	}
 	d.trash.pinDir(l.Name)
 	defer d.trash.unpinDir(l.Name)
 	segments := l.segments // retention may meanwhile replace the list with a shorter one
-	if err := l.syncSegments(t, segments, fileEnd, version); err != nil {
+	if err := l.syncSegments(t, segments, fileEnd, g); err != nil || g.isStale() {
 		return ignoreStale(err)
-	}
-	if l.version != version || d.logs.At(l.Number) != l {
-		return nil
 	}
 	if err := l.syncNewFileNames(t); err != nil {
 		return err
 	}
-	if l.version == version {
+	if !g.isStale() {
 		l.advanceSyncedEnd(fileEnd, p.block)
 		l.writeback.needsSeal = false
 	}
@@ -124,7 +118,7 @@ const maxConcurrentSegmentSyncs = 4
 
 // syncSegments syncs the log's segment files and seals the closed segments, which can be many if
 // segments are small and writeback lags. It returns an I/O error or errStale.
-func (l *Log) syncSegments(t *task.Task, segments []*logSegment, fileEnd record.Offset, version uint64) error {
+func (l *Log) syncSegments(t *task.Task, segments []*logSegment, fileEnd record.Offset, g guard) error {
 	due, one := 0, 0
 	for i, s := range segments {
 		if s.needsSync(fileEnd, i == len(segments)-1) {
@@ -144,7 +138,7 @@ func (l *Log) syncSegments(t *task.Task, segments []*logSegment, fileEnd record.
 			if !s.needsSync(fileEnd, s == last) {
 				return nil
 			}
-			if l.version != version || l.directory.logs.At(l.Number) != l {
+			if g.isStale() {
 				return errStale
 			}
 			return l.syncSegment(t, s, s.isClosed(fileEnd, s == last))
@@ -164,7 +158,7 @@ func (s *logSegment) needsSync(fileEnd record.Offset, last bool) bool {
 // syncSegment syncs a segment file. If the segment is closed, it also trims the file to its exact
 // size and writes the indexes.
 func (l *Log) syncSegment(t *task.Task, s *logSegment, closed bool) error {
-	d, version := l.directory, l.version
+	d, g := l.directory, l.guard()
 	take := l.openForSync
 	if closed {
 		take = l.openAndTrim
@@ -176,25 +170,25 @@ func (l *Log) syncSegment(t *task.Task, s *logSegment, closed bool) error {
 	defer d.files.release(file)
 	s.unsynced, s.dirtyInPageCache = false, false
 	if mutant.On(mutant.UnsyncedTrusted) {
-		return l.sealIfClosed(t, s, closed, version)
+		return l.sealIfClosed(t, s, closed, g)
 	}
 	if err := d.files.sync(t, file); err != nil {
 		return err
 	}
-	return l.sealIfClosed(t, s, closed, version)
+	return l.sealIfClosed(t, s, closed, g)
 }
 
 // sealIfClosed writes the index files of a closed segment whose log file was just synced, and marks
 // the segment as sealed. It does nothing if the log has changed since the sync began.
-func (l *Log) sealIfClosed(t *task.Task, s *logSegment, closed bool, version uint64) error {
-	if !closed || l.version != version {
+func (l *Log) sealIfClosed(t *task.Task, s *logSegment, closed bool, g guard) error {
+	if !closed || g.isStale() {
 		return nil
 	}
 	sums, err := l.writeIndex(t, s, true)
 	if err != nil {
 		return err
 	}
-	if l.version == version {
+	if !g.isStale() {
 		s.indexSums, s.sealed, s.index = sums, true, nil
 		l.markChanged()
 		l.directory.env.Probe.Sometimes(env.ProbeSegmentSealed)
@@ -218,10 +212,10 @@ func (l *Log) openForSync(t *task.Task, s *logSegment) (*openFile, error) {
 // the files lock, because a truncation could reopen the segment for writes. The lock is not held
 // for the sync itself, which would block large appends. It returns an I/O error or errStale.
 func (l *Log) openAndTrim(t *task.Task, s *logSegment) (*openFile, error) {
-	d, version := l.directory, l.version
+	d, g := l.directory, l.guard()
 	l.lockFiles(t)
 	defer l.unlockAndRequeue()
-	if l.version != version || d.logs.At(l.Number) != l {
+	if g.isStale() {
 		return nil, errStale
 	}
 	file, err := l.openForSync(t, s)
@@ -274,7 +268,7 @@ func (l *Log) trimFile(t *task.Task, file env.File, s *logSegment) error {
 // the same errors as batchBytes.
 func (l *Log) rebuildFromJournal(t *task.Task, s *logSegment, p []byte, from uint32) error {
 	clear(p)
-	version := l.version
+	g := l.guard()
 	var batches []batchInfo
 	for _, b := range l.tail {
 		if b.base >= s.base && b.end <= s.end && b.position+b.bytes > from &&
@@ -284,7 +278,7 @@ func (l *Log) rebuildFromJournal(t *task.Task, s *logSegment, p []byte, from uin
 	}
 	for i := range batches {
 		b := &batches[i]
-		bytes, pinned, err := l.batchBytes(t, b, version)
+		bytes, pinned, err := l.batchBytes(t, b, g)
 		if err != nil {
 			return err
 		}

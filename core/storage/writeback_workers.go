@@ -181,7 +181,7 @@ func (d *Directory) popFull() (oldest *Log) {
 	left := d.writeback.fullQueue[:0]
 	for _, l := range d.writeback.fullQueue {
 		b := l.firstUnwritten()
-		if d.logs.At(l.Number) != l || l.writeback.backlogBytes < d.writeback.writeBytes ||
+		if l.isDropped() || l.writeback.backlogBytes < d.writeback.writeBytes ||
 			l.locks.files.locked || b == nil {
 			l.writeback.inFullQueue = false
 			continue
