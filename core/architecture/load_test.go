@@ -174,6 +174,7 @@ func (r *report) checkListed(fset *token.FileSet, imports types.Importer, l list
 	if ruled {
 		r.checkCode(u)
 		r.checkRemovals(u)
+		r.checkStorage(u)
 	}
 	return nil
 }

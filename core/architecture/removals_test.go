@@ -27,10 +27,10 @@ var removers = map[string]string{
 	"Directory.DiscardQuarantined": "replica/strays.go",
 
 	// These call the guard.
-	"Log.applyTruncation": "log_truncate.go",
-	"Log.restart":         "log.go log_truncate.go",
-	"Log.replace":         "compaction_pass.go compaction_swap.go repair_rewrite.go",
-	"Directory.drop":      "directory.go quarantine_stray.go",
+	"Log.applyTruncation":   "log_truncate.go",
+	"Log.restart":           "log.go log_truncate.go",
+	"logCompaction.replace": "compaction_pass.go compaction_swap.go repair_rewrite.go",
+	"Directory.drop":        "directory.go quarantine_stray.go",
 
 	// These change files.
 	"Directory.removeDir":  "trash.go partition_dir.go quarantine.go",
@@ -46,8 +46,8 @@ var removers = map[string]string{
 // unguarded are the methods that take records out of a log's state, and those that replay such a
 // change. Any other function must call guardRemoval before it uses one.
 var unguarded = strings.Fields(`Log.truncate Log.truncateSegments Log.reset Log.bootstrap Log.advanceStart
-	Log.advanceLocalStart Log.evict Log.discardSegment Log.discardReplaced Log.discardFile Log.discardDir
-	Directory.removeLog Log.replayBootstrap replayer.Entry replayer.CorruptEntry`)
+	Log.advanceLocalStart Log.evict Log.discardSegment Log.discardReplaced partitionDir.discardFile
+	partitionDir.discard Directory.removeLog logReplayer.replayBootstrap replayer.Entry replayer.CorruptEntry`)
 
 // checkRemovals reports the code that removes records past the guard. Mutants may.
 func (r *report) checkRemovals(u *unit) {

@@ -82,7 +82,7 @@ func (l *Log) audit(a *assert.Audit) {
 	}
 	l.epochs.Audit(a, l.Name, l.end)
 	l.producers.Audit(a, l.Name)
-	l.auditChanges(a)
+	l.changes.audit(a)
 }
 
 func (tr *trash) audit(a *assert.Audit) {

@@ -118,14 +118,15 @@ func TestAFailureIsToldWhoeverAsksLater(t *testing.T) {
 // Recovery rewrites batches that are not known durable and leaves corrupt ones in place. Tail
 // batches may then be out of offset order in the journal, and all their segments must be retained.
 func TestTheJournalIsKeptForTheOldestBatchThatNoFileHas(t *testing.T) {
-	l := &Log{writeback: writebackState{syncedEnd: 1}}
+	l := newLog(nil, 1, topic, 0, "orders-0")
+	l.writeback.syncedEnd = 1
 	for i, segment := range []uint32{2, 9, 7, 5, 8} {
 		l.tail = append(l.tail, batchInfo{
 			base: record.Offset(i), end: record.Offset(i) + 1, location: journal.Location{Segment: segment}, lost: segment == 5,
 		})
 	}
 	for oldest, want := range map[uint32]uint32{10: 7, 7: 7, 3: 3} {
-		if got := l.oldestNeededSegment(oldest); got != want {
+		if got := l.syncer.oldestNeededSegment(oldest); got != want {
 			t.Errorf("needed from %d on, with segment %d: want %d", got, oldest, want)
 		}
 	}

@@ -149,13 +149,13 @@ func (d *Directory) checkpoint(t *task.Task, everything bool) error {
 	}
 	chosen := make([]*Log, 0, min(len(d.changes.logs), d.knobs.logsPerStep))
 	d.forEachChangedLog(t, func(l *Log) {
-		i := l.firstUnsynced()
-		missing := i < len(l.tail) && l.tail[i].base < l.journaledEnd()
+		i := l.syncer.firstUnsynced()
+		missing := i < len(l.tail) && l.tail[i].base < l.large.journaledEnd()
 		// With half the interval as the threshold, the backlog that is left for the next checkpoint
 		// is still in the arena by then.
 		old := missing && 2*d.journalDistance(l.tail[i].location, d.journal.Position()) >= d.options.CheckpointBytes
 		if missing && (everything || old) || l.lastBlock.blocksWriteback ||
-			l.writeback.syncedEnd < l.writeback.fileEnd || l.writeback.needsSeal {
+			l.writeback.syncedEnd < l.writeback.fileEnd || l.syncer.needsSeal {
 			chosen = append(chosen, l)
 		}
 	})
@@ -200,16 +200,16 @@ func (d *Directory) anyBlockedWriteback(t *task.Task) (any bool) {
 // to its segment file.
 func (d *Directory) oldestNeededSegment(t *task.Task, position journal.Location) uint32 {
 	oldest := position.Segment
-	d.forEachChangedLog(t, func(l *Log) { oldest = l.oldestNeededSegment(oldest) })
+	d.forEachChangedLog(t, func(l *Log) { oldest = l.syncer.oldestNeededSegment(oldest) })
 	return oldest
 }
 
 // oldestNeededSegment returns the oldest journal segment that holds an unsynced batch of the log,
 // or oldest if that is older. Journal order can differ from offset order, because recovery rewrites
 // intact batches and leaves the corrupt ones between them in place.
-func (l *Log) oldestNeededSegment(oldest uint32) uint32 {
-	for i := l.firstUnsynced(); i < len(l.tail); i++ {
-		if b := &l.tail[i]; b.location.Segment < oldest && !b.lost && !b.bypassesJournal() {
+func (sy *logSyncer) oldestNeededSegment(oldest uint32) uint32 {
+	for i := sy.firstUnsynced(); i < len(sy.log.tail); i++ {
+		if b := &sy.log.tail[i]; b.location.Segment < oldest && !b.lost && !b.bypassesJournal() {
 			oldest = b.location.Segment
 		}
 	}

@@ -120,6 +120,7 @@ func (d *Directory) decodeLog(r *stateReader, hasMoments, packed bool) (*Log, er
 	l.checkpointedAt = asOf
 	if previous := d.logs.At(number); previous != nil { // from an earlier section
 		l.producers, l.changes = previous.producers, previous.changes
+		l.changes.log = l
 	}
 	f := byte(r.Int8())
 	if l.dir.durable, l.compaction.mayHaveKafkaNames = f&logDirDurable != 0, f&logEitherName != 0; l.dir.durable {

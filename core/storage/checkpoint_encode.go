@@ -26,7 +26,7 @@ import (
 //	  with flag 8: log start int64
 //	  local start int64, end int64
 //	  synced end int64: the files are durable below it, up to the position of the first tail batch
-//	  since version 3: clean end int64, offset map end int64, generation uint32 (see compactionState)
+//	  since version 3: clean end int64, offset map end int64, generation uint32 (see logCompaction)
 //	  last block: length uint16, the bytes before the synced end in its block of 4096
 //	  leader epochs: count uint32, each epoch int32, start int64;
 //	    an entry below the log start gives the epoch of the record before the start,
@@ -138,9 +138,14 @@ func appendString(p []byte, s string) []byte {
 	return append(binary.BigEndian.AppendUint16(p, uint16(len(s))), s...)
 }
 
+// logEncoder encodes a log's state for a checkpoint. It changes nothing.
+type logEncoder struct{ log *Log }
+
+func (l *Log) encoder() logEncoder { return logEncoder{l} }
+
 // encodeOffsets appends the state of the log as of now, up to the length of its last block.
-func (l *Log) encodeOffsets(p []byte, now journal.Moment) []byte {
-	be := binary.BigEndian
+func (en logEncoder) encodeOffsets(p []byte, now journal.Moment) []byte {
+	l, be := en.log, binary.BigEndian
 	p = appendMoment(be.AppendUint64(p, uint64(l.Number)), now)
 	p = append(p, l.TopicID[:]...)
 	p = be.AppendUint32(p, uint32(l.Partition))
@@ -177,8 +182,8 @@ func appendEpochs(p []byte, history *Epochs, logStart record.Offset, progress ..
 }
 
 // encodeRanges appends the log's leader epochs and corrupt ranges.
-func (l *Log) encodeRanges(p []byte) []byte {
-	be := binary.BigEndian
+func (en logEncoder) encodeRanges(p []byte) []byte {
+	l, be := en.log, binary.BigEndian
 	p = be.AppendUint32(appendEpochs(p, l.Epochs(), l.logStart, l.progress.entries()...), uint32(len(l.corrupt)))
 	for _, x := range l.corrupt {
 		p = be.AppendUint64(p, uint64(x.base))
@@ -188,8 +193,8 @@ func (l *Log) encodeRanges(p []byte) []byte {
 }
 
 // encodeSegments appends the log's segments and the count of its tail.
-func (l *Log) encodeSegments(p []byte, batches int) []byte {
-	be := binary.BigEndian
+func (en logEncoder) encodeSegments(p []byte, batches int) []byte {
+	l, be := en.log, binary.BigEndian
 	p = be.AppendUint32(p, uint32(len(l.segments)))
 	for _, s := range l.segments {
 		p = s.encode(p, s.fileExists && s.base < l.writeback.syncedEnd)

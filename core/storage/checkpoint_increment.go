@@ -36,6 +36,8 @@ type changeTracker struct {
 //
 // Invariant: a log with staleFiles > 0 is listed.
 type logChanges struct {
+	log *Log
+
 	listed      bool   // in changeTracker.logs
 	staleFiles  uint8  // how many of the next checkpoints must encode the log
 	fingerprint uint32 // as of the last packed checkpoint, if the log has not changed since
@@ -58,27 +60,29 @@ func (l *Log) markChanged() {
 }
 
 // isSettled reports whether writeback has nothing left to do for the log.
-func (l *Log) isSettled() bool {
-	return l.firstUnsynced() == len(l.tail) && l.writeback.syncedEnd >= l.writeback.fileEnd &&
-		!l.writeback.needsSeal && !l.lastBlock.blocksWriteback
+func (wb *logWriteback) isSettled() bool {
+	l := wb.log
+	return l.syncer.firstUnsynced() == len(l.tail) && wb.syncedEnd >= wb.fileEnd &&
+		!l.syncer.needsSeal && !l.lastBlock.blocksWriteback
 }
 
 // onEncoded records that a snapshot has the current state of the log.
-func (l *Log) onEncoded(s *stateSnapshot) {
+func (ch *logChanges) onEncoded(s *stateSnapshot) {
+	l := ch.log
 	l.producers.Checkpointed()
-	l.setStateSize(l.estimateStateSize())
-	if !l.isSettled() {
+	ch.setStateSize(l.encoder().estimateStateSize())
+	if !l.writeback.isSettled() {
 		l.markChanged()
 		return
 	}
-	if l.changes.staleFiles > 0 {
-		l.changes.staleFiles--
+	if ch.staleFiles > 0 {
+		ch.staleFiles--
 	}
 	if mutant.On(mutant.IncrementInOneFile) {
-		l.changes.staleFiles = 0
+		ch.staleFiles = 0
 	}
 	if s.packed {
-		l.changes.fingerprint, s.scratch = l.fingerprint(s.scratch)
+		ch.fingerprint, s.scratch = l.encoder().fingerprint(s.scratch)
 	}
 }
 
@@ -90,7 +94,8 @@ const (
 	producerStateBytes = 183
 )
 
-func (l *Log) estimateStateSize() stateSize {
+func (en logEncoder) estimateStateSize() stateSize {
+	l := en.log
 	common := logStateBytes + len(l.Name) + len(l.lastBlock.synced) + segmentStateBytes*len(l.segments) +
 		rangeStateBytes*(len(l.epochs.All())+len(l.corrupt)+len(l.producers.AnchorTxns.Aborted()))
 	return stateSize{
@@ -99,10 +104,10 @@ func (l *Log) estimateStateSize() stateSize {
 	}
 }
 
-func (l *Log) setStateSize(size stateSize) {
-	total, old := &l.directory.changes.size, l.changes.size
+func (ch *logChanges) setStateSize(size stateSize) {
+	total, old := &ch.log.directory.changes.size, ch.size
 	total.plain, total.packed = total.plain+size.plain-old.plain, total.packed+size.packed-old.packed
-	l.changes.size = size
+	ch.size = size
 }
 
 const (
@@ -176,24 +181,25 @@ func (d *Directory) trimChangedLogs(t *task.Task) {
 
 // fingerprint returns a checksum of the log's checkpointed fields, apart from its producers. It
 // encodes them into the scratch buffer, and returns that for reuse.
-func (l *Log) fingerprint(scratch []byte) (uint32, []byte) {
-	p := l.encodeOffsets(scratch[:0], journal.Moment{})
-	p = l.encodeSegments(l.encodeRanges(p), len(l.tailFromAnchor()))
+func (en logEncoder) fingerprint(scratch []byte) (uint32, []byte) {
+	p := en.encodeOffsets(scratch[:0], journal.Moment{})
+	p = en.encodeSegments(en.encodeRanges(p), len(en.log.tailFromAnchor()))
 	return record.Checksum(p), p
 }
 
-// auditChanges checks that a log that is not marked as changed is as the last checkpoint has it.
-func (l *Log) auditChanges(a *assert.Audit) {
-	if l.changes.staleFiles == checkpointFiles {
+// audit checks that a log that is not marked as changed is as the last checkpoint has it.
+func (ch *logChanges) audit(a *assert.Audit) {
+	l := ch.log
+	if ch.staleFiles == checkpointFiles {
 		return
 	}
-	if !l.isSettled() || l.producers.ChangedSinceCheckpoint() {
+	if !l.writeback.isSettled() || l.producers.ChangedSinceCheckpoint() {
 		a.Failf("%s has unsynced batches or changed producers, but is not marked as changed", l.Name)
 	}
 	if l.directory.changes.extensibleFiles == 0 || l.directory.checkpointer.current != nil {
 		return
 	}
-	if now, _ := l.fingerprint(nil); now != l.changes.fingerprint {
+	if now, _ := l.encoder().fingerprint(nil); now != ch.fingerprint {
 		a.Failf("%s differs from its checkpoint, but is not marked as changed", l.Name)
 	}
 }

@@ -141,7 +141,7 @@ func (s *stateSnapshot) addLog(l *Log) {
 		s.encodeLog(l)
 		return
 	}
-	l.journalPending()
+	l.large.journalPending()
 	s.encodeLog(l)
 }
 
@@ -149,17 +149,18 @@ func (s *stateSnapshot) addLog(l *Log) {
 // pending large appends.
 func (s *stateSnapshot) encodeLog(l *Log) {
 	batches := l.tailFromAnchor()
-	p := s.share(l.encodeOffsets(*s.currentChunk(), s.now()), l.lastBlock.synced)
-	p = l.encodeSegments(s.encodeProducers(l.encodeRanges(p), l), len(batches))
+	p := s.share(l.encoder().encodeOffsets(*s.currentChunk(), s.now()), l.lastBlock.synced)
+	p = l.encoder().encodeSegments(s.encodeProducers(l.encoder().encodeRanges(p), l), len(batches))
 	s.chunks[len(s.chunks)-1] = p
-	l.onEncoded(s)
+	l.changes.onEncoded(s)
 	s.logCount++
 	s.batches += len(l.segments) + len(l.epochs.All()) + len(l.corrupt)
-	s.oldestSegment = l.oldestNeededSegment(s.oldestSegment)
+	s.oldestSegment = l.syncer.oldestNeededSegment(s.oldestSegment)
 	if l.alwaysSync && l.dir.durable {
 		s.metadataLog = l
 	}
-	if l.lastBlock.blocksWriteback && l.lastBlock.synced != nil || l.lastBlock.blocksLargeAppends && l.hasSyncedBlock() {
+	if l.lastBlock.blocksWriteback && l.lastBlock.synced != nil ||
+		l.lastBlock.blocksLargeAppends && l.writeback.hasSyncedBlock() {
 		s.savedBlocks = append(s.savedBlocks, l.guard())
 	}
 	for len(batches) > 0 {

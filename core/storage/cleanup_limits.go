@@ -79,7 +79,8 @@ func (d *Directory) stampTime() int64 {
 
 // tombstoneTimes returns the delete horizon for tombstones that have none, and the time up to which
 // horizons have passed.
-func (l *Log) tombstoneTimes() (horizon, now int64) {
+func (lc *logCompaction) tombstoneTimes() (horizon, now int64) {
+	l := lc.log
 	limits, now := l.AgreedCleanup(l.directory.env.Clock.Wall())
 	if limits.DeleteRetentionMs == KeepForever {
 		return l.directory.stampTime() + l.config.DeleteRetention.Milliseconds(), math.MinInt64

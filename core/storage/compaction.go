@@ -30,20 +30,23 @@ type CompactionOptions struct {
 	BytesPerSecond int64         // limits reads plus writes; 0 means unlimited
 }
 
-// compactionState tracks the compaction of one log.
+// logCompaction decides when one log is compacted, and swaps in and names the new segments.
 //
 // Invariant: a record has been removed only because of a newer record below offsetMapEnd, so a
-// truncation below that offset must empty the log. The first four fields are checkpointed.
-type compactionState struct {
+// truncation below that offset must empty the log.
+type logCompaction struct {
+	log *Log
+
+	// These four fields are checkpointed.
 	cleanEnd          record.Offset // below it, no key has an older record left
 	offsetMapEnd      record.Offset // the highest end of an offset map that compaction has used
 	generation        uint32        // generation of the segment that compaction wrote last
 	mayHaveKafkaNames bool          // a clean shutdown may have renamed the files, see compaction_file_names.go
 
-	lastPassEnd          record.Offset // where the last pass of this process ended, including what it skipped
-	pauses               int           // callers that have paused compaction
 	inPass               bool          // compactionPass.run is in progress
 	orphansRemoved       bool          // files of passes that an earlier process abandoned are gone
+	lastPassEnd          record.Offset // where the last pass of this process ended, including what it skipped
+	pauses               int           // callers that have paused compaction
 	swaps                int           // segment replacements in this process
 	lastError            string        // the error of the last pass that failed, so that it is logged once
 	retainTombstonesFrom func() record.Offset
@@ -127,10 +130,10 @@ func (d *Directory) dirtiestLog(t *task.Task) (dirtiest *Log, unsynced bool) {
 		if l.config.Compact && l.config.Delete {
 			l.ApplyRetention(d.env.Clock.Wall(), l.highWatermark) // do not compact segments that retention would delete
 		}
-		if share, due := l.dirtyRatio(wall, true); due && share > limit {
+		if share, due := l.compaction.dirtyRatio(wall, true); due && share > limit {
 			dirtiest, limit = l, share
 		} else if !due && !unsynced {
-			_, due = l.dirtyRatio(wall, false)
+			_, due = l.compaction.dirtyRatio(wall, false)
 			unsynced = unsynced || due
 		}
 	})
@@ -140,12 +143,12 @@ func (d *Directory) dirtiestLog(t *task.Task) (dirtiest *Log, unsynced bool) {
 // dirtyRatio returns the part of the cleanable range that was written since the last pass, in
 // millionths, and whether the log is due for compaction (Kafka: LogToClean, LogCleanerManager). If
 // durable is false, unsynced segments are treated as synced.
-func (l *Log) dirtyRatio(wall int64, durable bool) (share int64, due bool) {
-	c := &l.config
-	if !c.Compact || l.alwaysSync || l.compaction.pauses > 0 {
+func (lc *logCompaction) dirtyRatio(wall int64, durable bool) (share int64, due bool) {
+	l, c := lc.log, &lc.log.config
+	if !c.Compact || l.alwaysSync || lc.pauses > 0 {
 		return 0, false
 	}
-	end, from := l.cleanableEnd(wall, durable), max(l.compaction.cleanEnd, l.compaction.lastPassEnd)
+	end, from := lc.cleanableEnd(wall, durable), max(lc.cleanEnd, lc.lastPassEnd)
 	all, dirty := int64(0), int64(0)
 	for _, s := range l.segments {
 		if s.end > end {
@@ -172,7 +175,8 @@ func (l *Log) dirtyRatio(wall int64, durable bool) (share int64, due bool) {
 // cleanableEnd returns the offset below which the log may be compacted now. The segments below it
 // are closed and synced, cannot be truncated any more, hold no open transaction, and are older than
 // the agreed min.compaction.lag.ms.
-func (l *Log) cleanableEnd(wall int64, durable bool) record.Offset {
+func (lc *logCompaction) cleanableEnd(wall int64, durable bool) record.Offset {
+	l := lc.log
 	limits, now := l.AgreedCleanup(env.Timestamp(wall))
 	end, stableEnd := l.start, min(l.LastStableOffset(l.highWatermark), l.durableEnd)
 	for i, s := range l.segments {
@@ -193,7 +197,7 @@ func (d *Directory) compactLog(t *task.Task, l *Log) bool {
 		return false
 	}
 	p := &compactionPass{
-		guard: l.guard(), end: l.cleanableEnd(int64(d.env.Clock.Wall()), true),
+		guard: l.guard(), end: l.compaction.cleanableEnd(int64(d.env.Clock.Wall()), true),
 		started: d.env.Loop.Now(), rate: d.options.Compaction.BytesPerSecond,
 	}
 	if p.end <= max(l.compaction.cleanEnd, l.start) { // the agreement ended after the log was chosen

@@ -25,9 +25,9 @@ func (s *logSegment) fileName(kind segment.Kind) string {
 }
 
 // fileNames returns the names that one of the segment's files may have on disk.
-func (l *Log) fileNames(s *logSegment, kind segment.Kind) []string {
+func (lc *logCompaction) fileNames(s *logSegment, kind segment.Kind) []string {
 	names := []string{s.fileName(kind)}
-	if l.compaction.mayHaveKafkaNames && s.hasGenerationName {
+	if lc.mayHaveKafkaNames && s.hasGenerationName {
 		names = append(names, segment.FileName{Offset: s.base, Kind: kind}.String())
 	}
 	return names
@@ -46,21 +46,21 @@ func (d *Directory) resolveFileNames(t *task.Task) error {
 		if !l.compaction.mayHaveKafkaNames {
 			continue
 		}
-		names, err := d.env.Disk.List(l.dirPath()).Wait(t)
+		names, err := d.env.Disk.List(l.dir.path()).Wait(t)
 		if err != nil && !errors.Is(err, env.ErrNotExist) {
 			return err
 		}
 		needsSync := false
 		for _, s := range l.segments {
 			needsSync = needsSync || s.hasGenerationName && len(names) > 0
-			if err := l.resolveFileName(t, s, names); err != nil {
+			if err := l.compaction.resolveFileName(t, s, names); err != nil {
 				return err
 			}
 		}
 		// A process that was killed may have left its renames unsynced. A power loss must not undo
 		// them once a checkpoint has recorded the new names.
 		if needsSync {
-			if err := d.syncDir(t, l.dirPath()); err != nil {
+			if err := d.syncDir(t, l.dir.path()); err != nil {
 				return err
 			}
 		}
@@ -71,7 +71,7 @@ func (d *Directory) resolveFileNames(t *task.Task) error {
 
 // resolveFileName resolves the names of one segment. If a power loss left both names, they refer to
 // the same file, and Kafka's name is removed.
-func (l *Log) resolveFileName(t *task.Task, s *logSegment, names []string) error {
+func (lc *logCompaction) resolveFileName(t *task.Task, s *logSegment, names []string) error {
 	if !s.hasGenerationName {
 		return nil
 	}
@@ -84,7 +84,7 @@ func (l *Log) resolveFileName(t *task.Task, s *logSegment, names []string) error
 		if !slices.Contains(names, plain) {
 			continue
 		}
-		if _, err := l.directory.env.Disk.Remove(l.dirPath() + "/" + plain).Wait(t); err != nil &&
+		if _, err := lc.log.directory.env.Disk.Remove(lc.log.dir.path() + "/" + plain).Wait(t); err != nil &&
 			!errors.Is(err, env.ErrNotExist) {
 			return err
 		}
@@ -93,32 +93,33 @@ func (l *Log) resolveFileName(t *task.Task, s *logSegment, names []string) error
 }
 
 // useKafkaNames records that a clean shutdown has renamed all files to Kafka's names.
-func (l *Log) useKafkaNames() {
-	for _, s := range l.segments {
+func (lc *logCompaction) useKafkaNames() {
+	for _, s := range lc.log.segments {
 		s.hasGenerationName = false
 	}
-	l.compaction.mayHaveKafkaNames, l.dir.lastPath = false, cachedPath{}
+	lc.mayHaveKafkaNames, lc.log.dir.lastPath = false, cachedPath{}
 }
 
 // renameForKafka gives the log's files Kafka's names. A power loss may keep only half of a rename,
 // so a .log file keeps its old name until the new one is durable. Requires: a durable checkpoint
 // records that either name is valid.
-func (l *Log) renameForKafka(t *task.Task) error {
+func (lc *logCompaction) renameForKafka(t *task.Task) error {
+	l := lc.log
 	renamed := slices.DeleteFunc(slices.Clone(l.segments), func(s *logSegment) bool { return !s.hasGenerationName })
 	if len(renamed) == 0 {
 		return nil
 	}
 	for _, s := range renamed {
-		if err := l.addKafkaNames(t, s); err != nil {
+		if err := lc.addKafkaNames(t, s); err != nil {
 			return err
 		}
 	}
-	if err := l.directory.syncDir(t, l.dirPath()); err != nil {
+	if err := l.directory.syncDir(t, l.dir.path()); err != nil {
 		return err
 	}
 	for _, s := range renamed {
 		// removeFile would truncate the file that both names refer to
-		_, err := l.directory.env.Disk.Remove(l.filePath(s, segment.Log)).Wait(t)
+		_, err := l.directory.env.Disk.Remove(l.dir.filePath(s, segment.Log)).Wait(t)
 		if err != nil && !errors.Is(err, env.ErrNotExist) {
 			return err
 		}
@@ -129,11 +130,11 @@ func (l *Log) renameForKafka(t *task.Task) error {
 
 // addKafkaNames links the segment's .log file to Kafka's name, and renames its indexes, which can
 // be rebuilt.
-func (l *Log) addKafkaNames(t *task.Task, s *logSegment) error {
-	d := l.directory
+func (lc *logCompaction) addKafkaNames(t *task.Task, s *logSegment) error {
+	l, d := lc.log, lc.log.directory
 	for _, kind := range segmentKinds {
-		from := l.filePath(s, kind)
-		to := l.dirPath() + "/" + segment.FileName{Offset: s.base, Kind: kind}.String()
+		from := l.dir.filePath(s, kind)
+		to := l.dir.path() + "/" + segment.FileName{Offset: s.base, Kind: kind}.String()
 		d.files.invalidate(from)
 		d.files.invalidate(to)
 		if kind != segment.Log {
@@ -157,19 +158,19 @@ func (l *Log) addKafkaNames(t *task.Task, s *logSegment) error {
 
 // removeOrphanedFiles removes the files that compaction wrote in an earlier process and never
 // swapped into the log.
-func (l *Log) removeOrphanedFiles(t *task.Task) error {
-	d := l.directory
-	names, err := d.env.Disk.List(l.dirPath()).Wait(t)
+func (lc *logCompaction) removeOrphanedFiles(t *task.Task) error {
+	l, d := lc.log, lc.log.directory
+	names, err := d.env.Disk.List(l.dir.path()).Wait(t)
 	if err != nil {
 		return err
 	}
 	for _, name := range names {
 		f, ok := segment.ParseRewritten(name)
-		if !ok || l.ownsRewrittenFile(f) || d.trash.contains(l.Name+"/"+name) {
+		if !ok || lc.ownsRewrittenFile(f) || d.trash.contains(l.Name+"/"+name) {
 			continue
 		}
-		d.files.invalidate(l.dirPath() + "/" + name)
-		if err := d.removeFile(t, l.dirPath()+"/"+name, d.mustYieldToClose); err != nil {
+		d.files.invalidate(l.dir.path() + "/" + name)
+		if err := d.removeFile(t, l.dir.path()+"/"+name, d.mustYieldToClose); err != nil {
 			return err
 		}
 	}
@@ -177,7 +178,7 @@ func (l *Log) removeOrphanedFiles(t *task.Task) error {
 }
 
 // ownsRewrittenFile reports whether the file belongs to one of the log's segments.
-func (l *Log) ownsRewrittenFile(f segment.Rewritten) bool {
-	s := l.segments.withBase(f.Offset)
+func (lc *logCompaction) ownsRewrittenFile(f segment.Rewritten) bool {
+	s := lc.log.segments.withBase(f.Offset)
 	return s != nil && s.hasGenerationName && s.generation == f.Generation
 }

@@ -21,7 +21,7 @@ type batchFilter struct {
 	offsets              *offsetMap
 	epochs               Epochs
 	producerLastOffsets  map[int64]record.Offset // by producer ID
-	now, deleteHorizon   int64                   // see Log.tombstoneTimes
+	now, deleteHorizon   int64                   // see logCompaction.tombstoneTimes
 	retainTombstonesFrom record.Offset           // tombstones and markers from this offset on are always kept
 	txns                 *txnOutcomes
 	maxRemovedAborts     int // env.LimitForgottenAborts

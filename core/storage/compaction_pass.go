@@ -36,7 +36,7 @@ func (p *compactionPass) run(t *task.Task) error {
 	l.compaction.inPass = true
 	defer func() { l.compaction.inPass = false }()
 	if !l.compaction.orphansRemoved {
-		if err := l.removeOrphanedFiles(t); err != nil {
+		if err := l.compaction.removeOrphanedFiles(t); err != nil {
 			return err
 		}
 		l.compaction.orphansRemoved = true
@@ -57,7 +57,7 @@ func (p *compactionPass) run(t *task.Task) error {
 	if p.cleanEnd > l.compaction.cleanEnd {
 		r := &replacement{cleanEnd: p.cleanEnd, offsetMapEnd: p.offsets.end}
 		l.appendEntry(r.entry())
-		return l.replace(r)
+		return l.compaction.replace(r)
 	}
 	return nil
 }
@@ -77,7 +77,7 @@ func (p *compactionPass) buildOffsetMap(t *task.Task) error {
 	id := l.directory.env.Random.UUID(env.StreamKeySecret, uint64(l.Number), uint64(p.started))
 	p.offsets = newOffsetMap(sipKeyOf(id), int(min(p.end-from, math.MaxInt32)),
 		min(o.KeyBytes, l.directory.env.Limits.Of(env.LimitKeyTable)))
-	p.offsets.end, p.txns = from, l.txnOutcomesBelow(p.end)
+	p.offsets.end, p.txns = from, l.compaction.txnOutcomesBelow(p.end)
 	for _, s := range l.segments {
 		if s.end <= from || s.end > p.end || l.corrupt.overlaps(s) {
 			continue
@@ -267,7 +267,7 @@ func (p *compactionPass) replace(w *segmentWriter) error {
 		return errStale
 	}
 	l.appendEntry(r.entry())
-	err := l.replace(r)
+	err := l.compaction.replace(r)
 	l.directory.assignTrashSequence(l)
 	p.guard = l.guard()
 	p.replaced++

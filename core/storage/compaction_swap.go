@@ -116,7 +116,8 @@ func (s *logSegment) markCompacted() {
 // replace swaps a compacted segment into the log. The old files are deleted once a durable
 // checkpoint refers to the new segment. It fails if the log does not have the replaced segments.
 // Requires: they are synced.
-func (l *Log) replace(r *replacement) error {
+func (lc *logCompaction) replace(r *replacement) error {
+	l := lc.log
 	if len(r.replaced) > 0 {
 		at, ok := l.segments.find(r.replaced)
 		if !ok || r.segment.end != l.segments[at+len(r.replaced)-1].end {
@@ -125,14 +126,14 @@ func (l *Log) replace(r *replacement) error {
 		}
 		end := at + len(r.replaced)
 		l.guardRemoval(byReplacement, r.replaced[0].base, r.segment.end)
-		l.markSyncedBelow(r.segment.end)
+		l.syncer.markSyncedBelow(r.segment.end)
 		for _, s := range l.segments[at:end] {
 			l.discardReplaced(s)
 		}
 		l.segments = slices.Concat(l.segments[:at], []*logSegment{r.segment}, l.segments[end:])
 		l.bytes += int64(r.segment.size)
-		l.compaction.generation = max(l.compaction.generation, r.segment.generation)
-		l.compaction.swaps++
+		lc.generation = max(lc.generation, r.segment.generation)
+		lc.swaps++
 		l.corrupt = l.corrupt.without(r.segment.base, r.segment.end)
 		if s := r.segment; at == len(l.segments)-1 { // a repair has replaced the active segment
 			s.sealed, s.indexSums, s.mustRoll = false, indexSums{}, true
@@ -142,16 +143,17 @@ func (l *Log) replace(r *replacement) error {
 	}
 	l.producers.AnchorTxns.RemoveAborted(r.removedAborts)
 	l.producers.Txns.RemoveAborted(r.removedAborts)
-	l.compaction.cleanEnd = r.cleanEnd // only a repair lowers it
-	l.compaction.offsetMapEnd = max(l.compaction.offsetMapEnd, r.offsetMapEnd)
+	lc.cleanEnd = r.cleanEnd // only a repair lowers it
+	lc.offsetMapEnd = max(lc.offsetMapEnd, r.offsetMapEnd)
 	return nil
 }
 
 // markSyncedBelow treats the files as complete and synced below end, which is a segment boundary. A
 // replacement proves that they are, although an older checkpoint may not record it.
-func (l *Log) markSyncedBelow(end record.Offset) {
+func (sy *logSyncer) markSyncedBelow(end record.Offset) {
+	l := sy.log
 	if l.writeback.syncedEnd <= end { // the stored last block belongs to a replaced file
-		l.advanceSyncedEnd(end, nil)
+		sy.advanceSyncedEnd(end, nil)
 		l.lastBlock.synced, l.lastBlock.blocksWriteback = nil, false
 		for _, s := range l.segments {
 			s.fileExists = s.fileExists || s.end <= end
@@ -166,26 +168,26 @@ func (l *Log) markSyncedBelow(end record.Offset) {
 		n++
 	}
 	l.tail = l.tail[n:]
-	l.recountBacklog()
+	l.writeback.recountBacklog()
 }
 
 // replayReplaced replays a Replaced entry.
-func (l *Log) replayReplaced(e *journal.Entry) error {
-	l.directory.compactor.formatInUse = true
+func (rp logReplayer) replayReplaced(e *journal.Entry) error {
+	rp.log.directory.compactor.formatInUse = true
 	r, err := decodeReplacement(e)
 	if err != nil {
 		return err
 	}
-	return l.replace(r)
+	return rp.log.compaction.replace(r)
 }
 
 // truncatesCompacted reports whether truncating at end would remove records that have superseded
 // older ones. The log would then have neither.
-func (l *Log) truncatesCompacted(end record.Offset) bool {
+func (lc *logCompaction) truncatesCompacted(end record.Offset) bool {
 	if mutant.On(mutant.CleanAboveCut) {
 		return false
 	}
-	return end < l.compaction.offsetMapEnd
+	return end < lc.offsetMapEnd
 }
 
 // fields describes the replacement for Inspect.

@@ -245,13 +245,13 @@ func TestCompactedSegmentSurvivesCrashBeforeFirstCheckpoint(t *testing.T) {
 	r.crash(simdisk.ProcessDeath)
 	r.options.Compaction.Enabled = false
 	l = r.mustOpen().Find(topic, 0)
-	compacted := l.path(l.segments[0])
+	compacted := l.dir.segmentPath(l.segments[0])
 	if l.segments[0].generation == 0 {
 		t.Fatal("the swap was not recovered")
 	}
 	l.dir.durable = false // as after a recovery from a checkpoint that precedes the directory
 	r.runTask(func(s *task.Task) {
-		if err := l.createDir(s); err != nil { // as the next writeback does
+		if err := l.dir.create(s); err != nil { // as the next writeback does
 			t.Error(err)
 		}
 	})

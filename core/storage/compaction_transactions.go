@@ -30,7 +30,8 @@ type markerStamp struct {
 
 // txnOutcomesBelow returns the outcomes of the transactions that have batches below end. Requires:
 // all of them have ended.
-func (l *Log) txnOutcomesBelow(end record.Offset) *txnOutcomes {
+func (lc *logCompaction) txnOutcomesBelow(end record.Offset) *txnOutcomes {
+	l := lc.log
 	o := &txnOutcomes{
 		aborted: map[int64][]segment.Aborted{}, lastMarkers: map[int64]markerStamp{},
 		ongoing: map[int64]bool{},

@@ -33,7 +33,7 @@ func (p *compactionPass) newSegmentWriter(group []*logSegment) (*segmentWriter, 
 		firstTimestamp: first.firstTimestamp, maxTimestamp: -1, syncedMaxTimestamp: -1,
 	}
 	s.index = newIndex(s.base, &l.config)
-	horizon, now := l.tombstoneTimes()
+	horizon, now := l.compaction.tombstoneTimes()
 	for _, x := range group {
 		s.replacedTimestamp = max(s.replacedTimestamp, l.retentionTimestamp(x))
 	}
@@ -57,7 +57,7 @@ func (p *compactionPass) newSegmentWriter(group []*logSegment) (*segmentWriter, 
 // compaction was paused meanwhile; errCorruptSegment; errUnreadable; I/O errors.
 func (w *segmentWriter) write(t *task.Task) error {
 	l, d := w.pass.log, w.pass.log.directory
-	path := l.path(w.segment)
+	path := l.dir.segmentPath(w.segment)
 	for _, s := range w.group {
 		if l.corrupt.overlaps(s) {
 			return errCorruptSegment
@@ -137,7 +137,7 @@ func (w *segmentWriter) finish(t *task.Task) error {
 		if kind == segment.TimeIndex {
 			p = s.index.TimeBytes(0)
 		}
-		if err := d.writeWholeFile(t, l.filePath(s, kind), p); err != nil {
+		if err := d.writeWholeFile(t, l.dir.filePath(s, kind), p); err != nil {
 			return err
 		}
 	}
@@ -174,15 +174,15 @@ func (w *segmentWriter) trySyncNames(t *task.Task) error {
 	l, d := w.pass.log, w.pass.log.directory
 	l.locks.sync.lock(t) // sealing a segment creates index files, which must not happen meanwhile
 	defer l.locks.sync.unlock()
-	l.lockFiles(t)
-	defer l.unlockAndRequeue()
+	l.writeback.lockFiles(t)
+	defer l.writeback.unlockAndRequeue()
 	if d.trash.blocks(l.Name) || l.dir.syncsInFlight > 0 {
 		return errDirBusy
 	}
 	d.trash.pinDir(l.Name)
 	defer d.trash.unpinDir(l.Name)
 	noOtherNewFiles := !l.dir.hasNewFiles
-	_, err := d.env.Disk.SyncDir(l.dirPath()).Take(t)
+	_, err := d.env.Disk.SyncDir(l.dir.path()).Take(t)
 	if err == nil || errors.Is(err, env.ErrTooManyFiles) || errors.Is(err, env.ErrNotExist) ||
 		noOtherNewFiles && !l.dir.hasNewFiles && l.dir.syncsInFlight == 0 {
 		return err
@@ -198,7 +198,7 @@ func (w *segmentWriter) removeFiles(t *task.Task) {
 		return
 	}
 	for _, kind := range segmentKinds {
-		path := l.filePath(w.segment, kind)
+		path := l.dir.filePath(w.segment, kind)
 		d.files.invalidate(path)
 		if err := d.removeFile(t, path, d.mustYieldToClose); err != nil {
 			l.compaction.orphansRemoved = false

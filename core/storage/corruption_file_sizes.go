@@ -31,13 +31,13 @@ func (d *Directory) checkFileSize(t *task.Task, l *Log, s *logSegment) error {
 		return nil
 	}
 	_, want := l.positionOf(min(s.end, l.writeback.syncedEnd))
-	size, err := fileSize(t, d.env.Disk, l.path(s))
+	size, err := fileSize(t, d.env.Disk, l.dir.segmentPath(s))
 	isMissing := errors.Is(err, env.ErrNotExist) && d.checkDirExists(t, err) == nil
 	if !isMissing && (err != nil || size >= int64(want)) || sc.checkStale() != nil {
 		return nil // a reader reports other errors
 	}
 	if isMissing && s.fileExists {
-		if err := l.recreateIfMissing(t, err); err != nil {
+		if err := l.dir.recreateIfMissing(t, err); err != nil {
 			return err
 		}
 		sc.guard = l.guard()
@@ -46,15 +46,15 @@ func (d *Directory) checkFileSize(t *task.Task, l *Log, s *logSegment) error {
 		return err
 	}
 	// The scan takes the last block from memory, so no repair would restore the batches in it.
-	if last, _ := l.positionOf(l.writeback.fileEnd); last != s || !l.canWriteBack() {
+	if last, _ := l.positionOf(l.writeback.fileEnd); last != s || !l.writeback.canWrite() {
 		return nil
 	}
 	r := &repair{guard: sc.guard}
-	return l.recreateIfMissing(t, r.withFiles(t, func(t *task.Task) error {
+	return l.dir.recreateIfMissing(t, r.withFiles(t, func(t *task.Task) error {
 		l.lastBlock.maybeTorn = l.lastBlock.maybeTorn || l.writeback.fileEnd == l.writeback.syncedEnd
-		if err := l.repairTornBlock(t); err != nil {
+		if err := l.writeback.repairTornBlock(t); err != nil {
 			return err
 		}
-		return l.syncNewFileNames(t)
+		return l.dir.syncNewFileNames(t)
 	}))
 }

@@ -15,12 +15,12 @@ import (
 // deleted externally, the log continues with new ones and the directory stays online. Batches that
 // only those files held become corrupt ranges. Batches that the journal still has must be
 // written back again, which the result again reports. Requires: the caller holds the files lock.
-func (l *Log) handleMissingFiles(t *task.Task, err error) (again bool, _ error) {
-	d := l.directory
+func (pd *partitionDir) handleMissingFiles(t *task.Task, err error) (again bool, _ error) {
+	l, d := pd.log, pd.log.directory
 	if !errors.Is(err, env.ErrNotExist) {
 		return false, err
 	}
-	if l.isDropped() || l.awaitsTrashRename() {
+	if l.isDropped() || pd.awaitsTrashRename() {
 		return false, nil // the files were due for deletion anyway
 	}
 	d.trash.pinDir(l.Name)
@@ -28,17 +28,17 @@ func (l *Log) handleMissingFiles(t *task.Task, err error) (again bool, _ error) 
 	if err := d.checkDirExists(t, err); err != nil {
 		return false, err
 	}
-	d.files.invalidateDir(l.dirPath()) // otherwise later writes would go to unlinked files
-	names, failed := l.ensureDir(t)
+	d.files.invalidateDir(pd.path()) // otherwise later writes would go to unlinked files
+	names, failed := pd.ensure(t)
 	if failed != nil && !errors.Is(failed, env.ErrNotExist) { // if it was removed again, the next write recreates it
 		return false, failed
 	}
-	if lost := l.markMissingFiles(names); len(lost) > 0 {
+	if lost := pd.markMissingFiles(names); len(lost) > 0 {
 		if !d.isDone() && !l.large.verifying {
-			d.startTask("find the missing batches", func(t *task.Task) { l.scanMissing(t, lost) })
+			d.startTask("find the missing batches", func(t *task.Task) { pd.scanMissing(t, lost) })
 		}
 		d.env.Talk.Say(fmt.Sprintf("MISSING: files of %s were removed (%v); the log continues with new files, and records that were only in the removed ones are offline unless another replica has them",
-			l.dirPath(), err))
+			pd.path(), err))
 	}
 	d.checkpointer.unblocked = true
 	d.checkpointer.wake.Raise() // appends that wait for capacity depend on this log too
@@ -47,7 +47,8 @@ func (l *Log) handleMissingFiles(t *task.Task, err error) (again bool, _ error) 
 
 // markMissingFiles marks the segments whose files are not among names as missing, and restarts
 // writeback at the synced end.
-func (l *Log) markMissingFiles(names []string) (lost []*logSegment) {
+func (pd *partitionDir) markMissingFiles(names []string) (lost []*logSegment) {
+	l := pd.log
 	for _, s := range l.segments {
 		if s.fileExists && !slices.Contains(names, s.fileName(segment.Log)) {
 			s.fileExists, s.unsynced, s.sealed, s.indexSums, s.index = false, false, false, indexSums{}, nil
@@ -55,15 +56,15 @@ func (l *Log) markMissingFiles(names []string) (lost []*logSegment) {
 		}
 	}
 	l.writeback.fileEnd, l.lastBlock.written = l.writeback.syncedEnd, l.lastBlock.synced
-	l.recountBacklog()
+	l.writeback.recountBacklog()
 	l.invalidate()
 	return lost
 }
 
 // scanMissing marks the batches of removed files as corrupt, so that their repair waits for no
 // reader. After an error, a reader or the scrub finds the rest.
-func (l *Log) scanMissing(t *task.Task, segments []*logSegment) {
-	d := l.directory
+func (pd *partitionDir) scanMissing(t *task.Task, segments []*logSegment) {
+	l, d := pd.log, pd.log.directory
 	defer d.tasks.done()
 	for _, s := range segments {
 		for err := errStale; errors.Is(err, errStale); {
@@ -76,13 +77,13 @@ func (l *Log) scanMissing(t *task.Task, segments []*logSegment) {
 	}
 }
 
-// ensureDir recreates the partition directory if it is missing, and returns its file names.
-func (l *Log) ensureDir(t *task.Task) ([]string, error) {
-	d := l.directory
-	names, err := d.env.Disk.List(l.dirPath()).Wait(t)
+// ensure recreates the partition directory if it is missing, and returns its file names.
+func (pd *partitionDir) ensure(t *task.Task) ([]string, error) {
+	d := pd.log.directory
+	names, err := d.env.Disk.List(pd.path()).Wait(t)
 	if !errors.Is(err, env.ErrNotExist) {
 		return names, err
 	}
-	l.setDirDurable(false)
-	return nil, l.recreateDir(t, false)
+	pd.setDurable(false)
+	return nil, pd.recreate(t, false)
 }

@@ -20,16 +20,17 @@ const QuarantinedBatchPrefix = "quarantine-batch-"
 
 // quarantineLost quarantines every lost batch that has not been written back yet. Requires: the
 // caller holds the files lock. Errors: errStale, I/O errors.
-func (l *Log) quarantineLost(t *task.Task, g guard) error {
+func (wb *logWriteback) quarantineLost(t *task.Task, g guard) error {
+	l := wb.log
 	if len(l.corrupt) == 0 {
 		return nil
 	}
-	for i := l.tail.search(l.writeback.fileEnd); i < len(l.tail); i++ {
+	for i := l.tail.search(wb.fileEnd); i < len(l.tail); i++ {
 		b := l.tail[i]
 		if !b.lost || b.quarantined {
 			continue
 		}
-		if err := g.wait(t, func(t *task.Task) error { return l.quarantine(t, &b) }); err != nil {
+		if err := g.wait(t, func(t *task.Task) error { return wb.quarantine(t, &b) }); err != nil {
 			return err
 		}
 		i = l.tail.search(b.base) // the tail may have been trimmed meanwhile
@@ -40,7 +41,8 @@ func (l *Log) quarantineLost(t *task.Task, g guard) error {
 
 // quarantine makes a durable copy of the bytes that the segment file holds at a batch's position,
 // unless they are all zeros or the disk is full.
-func (l *Log) quarantine(t *task.Task, b *batchInfo) error {
+func (wb *logWriteback) quarantine(t *task.Task, b *batchInfo) error {
+	l := wb.log
 	d, s := l.directory, l.segments.containing(b.base)
 	blockOffset := int(b.position % env.BlockBytes)
 	blocks := d.env.Disk.Buffer(blockOffset + int(b.bytes))
@@ -69,7 +71,7 @@ func (l *Log) quarantine(t *task.Task, b *batchInfo) error {
 	if err == nil {
 		err = d.syncDir(t, d.options.Dir)
 	}
-	what := fmt.Sprintf("the %d corrupt bytes at position %d of %s", b.bytes, b.position, l.path(s))
+	what := fmt.Sprintf("the %d corrupt bytes at position %d of %s", b.bytes, b.position, l.dir.segmentPath(s))
 	switch {
 	case err == nil:
 		d.env.Talk.Say(fmt.Sprintf("%s were copied to %s", what, path))

@@ -22,7 +22,7 @@ func newScrubHarness(t *testing.T) *harness {
 
 func TestScrubResumesAfterARestart(t *testing.T) {
 	r := newScrubHarness(t)
-	r.machine.Flip(r.replica(0).path(r.replica(0).segments[55]), 100)
+	r.machine.Flip(r.replica(0).dir.segmentPath(r.replica(0).segments[55]), 100)
 	r.reopen()
 	r.advance(40 * time.Second)
 	r.crash(simdisk.ProcessDeath)
@@ -37,8 +37,8 @@ func TestMissingAndTruncatedFilesAreFoundAtTheStart(t *testing.T) {
 	r := newScrubHarness(t)
 	l := r.replica(0)
 	r.crash(simdisk.PowerLoss)
-	r.machine.Remove(l.path(l.segments[50]))
-	r.machine.Rewrite(l.path(l.segments[55]), func(p []byte) []byte { return p[:80] })
+	r.machine.Remove(l.dir.segmentPath(l.segments[50]))
+	r.machine.Rewrite(l.dir.segmentPath(l.segments[55]), func(p []byte) []byte { return p[:80] })
 	r.reopen()
 	r.advance(time.Second)
 	if got := fmt.Sprint(r.replica(0).CorruptRanges()); got != "[[50 51] [55 56]]" {

@@ -181,8 +181,8 @@ func Open(t *task.Task, e env.Env, o Options) (*Directory, error) {
 	for _, l := range d.logs.All {
 		l.markChanged()
 		l.durableEnd, l.durableStart, l.progress.durableEpoch = l.end, l.logStart, l.progress.epoch
-		l.lastBlock.blocksLargeAppends, l.lastBlock.maybeTorn = !l.hasSyncedBlock(), len(l.lastBlock.synced) > 0
-		l.lastBlock.isReleased = !l.hasSyncedBlock()
+		l.lastBlock.blocksLargeAppends, l.lastBlock.maybeTorn = !l.writeback.hasSyncedBlock(), len(l.lastBlock.synced) > 0
+		l.lastBlock.isReleased = !l.writeback.hasSyncedBlock()
 	}
 	if d.Recovered.Fallback != "" {
 		e.Talk.Say(o.Dir + ": " + d.Recovered.Fallback)
@@ -327,7 +327,7 @@ func (d *Directory) unregisterLog(l *Log) {
 		delete(d.byName, name)
 	}
 	d.producerEntries -= l.countedProducers
-	l.setStateSize(stateSize{})
+	l.changes.setStateSize(stateSize{})
 }
 
 // removeLog unregisters the log and moves its partition directory to the trash.
@@ -337,7 +337,7 @@ func (d *Directory) removeLog(l *Log, sequence uint64, keepsDir bool) {
 	d.changes.dropped = append(d.changes.dropped, l.Number)
 	l.invalidate()
 	l.writeback.setBacklog(0)
-	l.discardDir(sequence, keepsDir)
+	l.dir.discard(sequence, keepsDir)
 }
 
 // isMetadataTopic reports whether id is the topic ID that Kafka reserves for __cluster_metadata.

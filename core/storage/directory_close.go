@@ -18,7 +18,7 @@ func (d *Directory) Close(t *task.Task) error {
 		d.appendControl(journal.Entry{Kind: journal.BrokerEpoch, Flags: journal.FlagRequired, Base: -1}, nil)
 	}
 	for _, l := range d.large.queue {
-		l.journalPending()
+		l.large.journalPending()
 	}
 	d.wakeLargeAppendWriters()
 	d.large.wakeSyncer.Raise()

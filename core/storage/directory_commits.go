@@ -58,7 +58,7 @@ func (d *Directory) trackAdvance(l *Log) {
 		d.trackAdvanceTo(l, l.end)
 		return
 	}
-	d.trackAdvanceTo(l, l.journaledEnd())
+	d.trackAdvanceTo(l, l.large.journaledEnd())
 }
 
 // trackAdvanceTo records that the current commit makes the log durable up to end.

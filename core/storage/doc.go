@@ -49,9 +49,29 @@
 // Snapshot of the leader epochs and producers. A log that must be emptied restarts at its log start
 // offset, so that it gives up no remote record.
 //
+// # The parts of a Log
+//
+// Log has the API, and the offsets, segments, tail, epochs and producers that all concerns share.
+// Each concern is a type of its own, which has its state and reaches the log through its log field:
+//
+//	logWriteback, logSyncer     writing segment files, and making them durable
+//	largeAppender, txnSyncer    appends that bypass the journal, and their limits in transactions
+//	logReader                   the read path
+//	logCompaction, logRepairer  compaction and repair
+//	partitionDir                the partition directory and the names of its files
+//	logChanges, logProgress     what the next checkpoint must store; replication progress
+//	setAsideCopy                the copy that precedes a truncation
+//
+// Concerns without state are views that cost no memory: logIndexer, timestampSearch,
+// truncationPlanner, logEncoder, logReplayer, logImporter and logExporter.
+//
+// A task that waits holds a guard, which reports errStale if the log was truncated, compacted or
+// dropped meanwhile.
+//
 // # Files
 //
 //	log*, segment*      a log: append, truncation, retention, tiering, segments and indexes
+//	guard               detecting that a log changed during a wait
 //	directory*          opening, closing, identity, and the tracking of commits
 //	backpressure*       when appends are rejected
 //	writeback*          copying batches from the journal to segment files

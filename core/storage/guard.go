@@ -26,7 +26,7 @@ func (l *Log) guard() guard { return guard{l, l.version} }
 func (l *Log) invalidate() {
 	l.version++
 	l.markChanged()
-	l.dir.exported, l.gaps, l.reads.loaded, l.lastBlock.trimmedEnd = false, nil, nil, 0
+	l.dir.exported, l.reads.gaps, l.reads.loaded, l.lastBlock.trimmedEnd = false, nil, nil, 0
 	l.directory.readCache.invalidate(l.Number)
 }
 

@@ -21,7 +21,7 @@ type unsyncedState struct {
 // firstUnsyncedLargeAppend returns the base offset of the first batch that is only in a segment
 // file and may not be durable.
 func firstUnsyncedLargeAppend(l *Log) record.Offset {
-	for i := l.firstUnsynced(); i < len(l.tail); i++ {
+	for i := l.syncer.firstUnsynced(); i < len(l.tail); i++ {
 		if b := &l.tail[i]; b.bypassesJournal() && !b.lost {
 			return b.base
 		}

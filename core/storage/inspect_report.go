@@ -74,7 +74,7 @@ func (l *Log) report() LogReport {
 		r.Doubts = append(r.Doubts, CorruptRangeReport{x.base, x.end - 1, x.reason})
 	}
 	for _, s := range l.segments {
-		fileEnd := l.fileBytes(s)
+		fileEnd := l.writeback.fileBytes(s)
 		r.Unfilled += int64(s.size - fileEnd)
 		of := SegmentReport{
 			Name: s.fileName(segment.Log), Base: s.base, End: s.end, Bytes: s.size,

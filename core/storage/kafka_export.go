@@ -45,7 +45,7 @@ func (d *Directory) export(t *task.Task) error {
 	}
 	var logs []*Log
 	for _, l := range d.logs.All {
-		if err := l.checkExportable(); err != nil {
+		if err := l.exporter().checkExportable(); err != nil {
 			return err
 		}
 		logs = append(logs, l)
@@ -54,7 +54,7 @@ func (d *Directory) export(t *task.Task) error {
 		return err
 	}
 	for _, l := range logs {
-		if err := l.checkExportable(); err != nil { // the export reads files and may have found corruption
+		if err := l.exporter().checkExportable(); err != nil { // the export reads files and may have found corruption
 			return err
 		}
 	}
@@ -67,10 +67,10 @@ func (d *Directory) export(t *task.Task) error {
 // exportLogs completes the partition directories and makes them durable: each on its own or, if
 // many have changed, with one sync of the file system.
 func (d *Directory) exportLogs(t *task.Task, logs []*Log) error {
-	changed := slices.DeleteFunc(slices.Clone(logs), (*Log).isExported)
+	changed := slices.DeleteFunc(slices.Clone(logs), func(l *Log) bool { return l.exporter().isExported() })
 	d.deferred.exporting = d.deferSyncsIfMany(len(changed))
 	defer func() { d.deferred.exporting = false }()
-	export := func(t *task.Task, l *Log) error { return d.files.retryWithEviction(t, l.export) }
+	export := func(t *task.Task, l *Log) error { return d.files.retryWithEviction(t, l.exporter().export) }
 	err := forEachParallel(t, "export partition logs", maxConcurrentSyncs, changed, export)
 	if err != nil || !d.deferred.exporting {
 		return err
@@ -79,12 +79,13 @@ func (d *Directory) exportLogs(t *task.Task, logs []*Log) error {
 }
 
 // checkExportable returns an error if the log cannot be exported.
-func (l *Log) checkExportable() error {
+func (ex logExporter) checkExportable() error {
+	l := ex.log
 	_, err := segment.ParsePartitionDir(l.Name)
 	switch {
 	case err != nil:
 		return fmt.Errorf("%w: %w", errNotExportable, err)
-	case l.hasPredecessor():
+	case l.dir.hasPredecessor():
 		return fmt.Errorf("%w: a stray log still has the name %s", errNotExportable, l.Name)
 	case len(l.corrupt) > 0:
 		return fmt.Errorf("%w: offsets %d to %d of %s are corrupt", errNotExportable, l.corrupt[0].base,

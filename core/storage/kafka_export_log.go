@@ -10,67 +10,74 @@ import (
 	"barnabas/core/task"
 )
 
+// logExporter completes a log's partition directory for Apache Kafka.
+type logExporter struct{ log *Log }
+
+func (l *Log) exporter() logExporter { return logExporter{l} }
+
 // export makes the partition directory hold what Kafka would have left, and no other segment or
 // snapshot files. Errors: errNotExportable, I/O errors.
-func (l *Log) export(t *task.Task) error {
-	d := l.directory
+func (ex logExporter) export(t *task.Task) error {
+	l, d := ex.log, ex.log.directory
 	if l.dir.exported && !l.alwaysSync { // only the leader epochs have changed
 		write := d.writeWholeFile // the file's name is already durable, so overwrite it in place
 		if d.deferred.exporting {
 			write = d.createUnsynced
 		}
-		return write(t, l.dirPath()+"/"+segment.LeaderEpochFile, l.encodeEpochFile())
+		return write(t, l.dir.path()+"/"+segment.LeaderEpochFile, ex.encodeEpochFile())
 	}
-	err := l.createDirOnce(t, d.deferred.exporting)
+	err := l.dir.createOnce(t, d.deferred.exporting)
 	if err == nil && !d.deferred.exporting {
-		err = l.syncDeferred(t, l.writeback.syncAll)
+		err = l.syncer.syncDeferred(t, l.syncer.syncAll)
 	}
 	if err != nil {
 		return err
 	}
-	if err := l.renameForKafka(t); err != nil {
+	if err := l.compaction.renameForKafka(t); err != nil {
 		return err
 	}
-	names, err := d.env.Disk.List(l.dirPath()).Wait(t)
+	names, err := d.env.Disk.List(l.dir.path()).Wait(t)
 	if err != nil {
 		return err
 	}
-	wanted, err := l.exportSegments(t, names)
+	wanted, err := ex.exportSegments(t, names)
 	if err != nil {
 		return err
 	}
 	if l.end > 0 {
 		name := segment.FileName{Offset: l.end, Kind: segment.ProducerSnapshot}.String()
-		if err := d.recreateFile(t, l.dirPath()+"/"+name, segment.EncodeProducers(l.producers.Snapshot())); err != nil {
+		if err := d.recreateFile(t, l.dir.path()+"/"+name, segment.EncodeProducers(l.producers.Snapshot())); err != nil {
 			return err
 		}
 		wanted = append(wanted, name)
 	}
-	if err := d.recreateFile(t, l.dirPath()+"/"+segment.LeaderEpochFile, l.encodeEpochFile()); err != nil {
+	if err := d.recreateFile(t, l.dir.path()+"/"+segment.LeaderEpochFile, ex.encodeEpochFile()); err != nil {
 		return err
 	}
-	if err := l.exportQuorumState(t); err != nil {
+	if err := ex.exportQuorumState(t); err != nil {
 		return err
 	}
-	if err := l.removeStaleFiles(t, names, wanted); err != nil || d.deferred.exporting {
+	if err := ex.removeStaleFiles(t, names, wanted); err != nil || d.deferred.exporting {
 		return err
 	}
-	return d.syncDir(t, l.dirPath())
+	return d.syncDir(t, l.dir.path())
 }
 
 // isExported reports whether the partition directory needs no change.
-func (l *Log) isExported() bool {
+func (ex logExporter) isExported() bool {
+	l := ex.log
 	return l.dir.exported && !l.alwaysSync && l.epochs.Fingerprint() == l.dir.exportedEpochs
 }
 
 // markExported records that the partition directory holds what a clean shutdown must leave.
-func (l *Log) markExported() {
+func (ex logExporter) markExported() {
+	l := ex.log
 	l.dir.exported, l.dir.exportedEpochs = true, l.epochs.Fingerprint()
 }
 
 // exportQuorumState writes quorum-state, if this is the metadata log.
-func (l *Log) exportQuorumState(t *task.Task) error {
-	d := l.directory
+func (ex logExporter) exportQuorumState(t *task.Task) error {
+	l, d := ex.log, ex.log.directory
 	if !l.alwaysSync || d.node.quorumState == nil {
 		return nil
 	}
@@ -78,13 +85,13 @@ func (l *Log) exportQuorumState(t *task.Task) error {
 	if err != nil {
 		return err
 	}
-	return d.recreateFile(t, l.dirPath()+"/"+segment.QuorumStateFile, segment.EncodeQuorumState(state))
+	return d.recreateFile(t, l.dir.path()+"/"+segment.QuorumStateFile, segment.EncodeQuorumState(state))
 }
 
 // exportSegments completes the files of each segment and returns their names. A log without
 // segments gets an empty one, as in Kafka.
-func (l *Log) exportSegments(t *task.Task, names []string) (wanted []string, err error) {
-	segments := l.segments
+func (ex logExporter) exportSegments(t *task.Task, names []string) (wanted []string, err error) {
+	l, segments := ex.log, ex.log.segments
 	if len(segments) == 0 {
 		segments = []*logSegment{newSegment(l.end, &l.config)}
 	}
@@ -94,19 +101,19 @@ func (l *Log) exportSegments(t *task.Task, names []string) (wanted []string, err
 			files = append(files, segment.FileName{Offset: s.base, Kind: kind}.String())
 		}
 		wanted = append(wanted, files...)
-		if aborts, err := l.exportTxnIndex(t, s); err != nil {
+		if aborts, err := ex.exportTxnIndex(t, s); err != nil {
 			return nil, err
 		} else if aborts != "" {
 			wanted = append(wanted, aborts)
 		}
 		whole := s.sealed && slices.Contains(names, files[1]) && slices.Contains(names, files[2])
-		if err := l.exportLogFile(t, s, !s.sealed); err != nil {
+		if err := ex.exportLogFile(t, s, !s.sealed); err != nil {
 			return nil, err
 		}
 		if whole {
 			continue
 		}
-		if err := l.exportIndex(t, s); err != nil {
+		if err := ex.exportIndex(t, s); err != nil {
 			return nil, err
 		}
 	}
@@ -115,13 +122,13 @@ func (l *Log) exportSegments(t *task.Task, names []string) (wanted []string, err
 
 // exportLogFile truncates the segment file to its exact size. Kafka would treat the zero padding as
 // corruption.
-func (l *Log) exportLogFile(t *task.Task, s *logSegment, cut bool) error {
-	d := l.directory
+func (ex logExporter) exportLogFile(t *task.Task, s *logSegment, cut bool) error {
+	l, d := ex.log, ex.log.directory
 	mode := env.OpenExisting
 	if s.size == 0 {
 		mode = env.OpenCreate
 	}
-	file, err := d.files.acquire(t, l.path(s), mode)
+	file, err := d.files.acquire(t, l.dir.segmentPath(s), mode)
 	if err != nil {
 		return err
 	}
@@ -131,22 +138,22 @@ func (l *Log) exportLogFile(t *task.Task, s *logSegment, cut bool) error {
 		return err
 	}
 	if size < int64(s.size) {
-		return fmt.Errorf("%w: %s has %d of %d bytes", errNotExportable, l.path(s), size, s.size)
+		return fmt.Errorf("%w: %s has %d of %d bytes", errNotExportable, l.dir.segmentPath(s), size, s.size)
 	}
 	if size == int64(s.size) && s.sealed {
 		return nil
 	}
 	if !cut {
 		return fmt.Errorf("%w: segment file %s has %d extra bytes after its last batch",
-			errNotExportable, l.path(s), size-int64(s.size))
+			errNotExportable, l.dir.segmentPath(s), size-int64(s.size))
 	}
 	if d.deferred.exporting && size == int64(s.size) && !l.lastBlock.maybeTorn {
 		return nil
 	}
-	if err := l.repairTornBlock(t); err != nil {
+	if err := l.writeback.repairTornBlock(t); err != nil {
 		return err
 	}
-	if err := l.trimFile(t, file, s); err != nil || d.deferred.exporting {
+	if err := l.syncer.trimFile(t, file, s); err != nil || d.deferred.exporting {
 		return err
 	}
 	_, err = file.Sync().Wait(t)
@@ -155,7 +162,8 @@ func (l *Log) exportLogFile(t *task.Task, s *logSegment, cut bool) error {
 
 // exportIndex writes the index files of a segment that has none yet. It does not record them in the
 // log's state: the next process starts from the checkpoint, and does not depend on these files.
-func (l *Log) exportIndex(t *task.Task, s *logSegment) error {
+func (ex logExporter) exportIndex(t *task.Task, s *logSegment) error {
+	l := ex.log
 	// The index of a segment within one index interval holds only the max timestamp. If the offset
 	// of that is known, the file need not be read.
 	isKnown := s.maxTimestamp < 0 || s.maxTimestampOffset >= s.base
@@ -163,23 +171,23 @@ func (l *Log) exportIndex(t *task.Task, s *logSegment) error {
 		s.index = newIndex(s.base, &l.config)
 		s.index.Append(max(s.maxTimestampOffset, s.base), 0, s.maxTimestamp)
 	}
-	_, err := l.writeIndex(t, s, true)
+	_, err := l.indexer().write(t, s, true)
 	if errors.Is(err, errStale) {
-		return fmt.Errorf("%w: %s is corrupt", errNotExportable, l.path(s))
+		return fmt.Errorf("%w: %s is corrupt", errNotExportable, l.dir.segmentPath(s))
 	}
 	return err
 }
 
 // removeStaleFiles removes segment and snapshot files that are not part of the log, which a crash
 // may have left.
-func (l *Log) removeStaleFiles(t *task.Task, names, wanted []string) error {
-	d := l.directory
+func (ex logExporter) removeStaleFiles(t *task.Task, names, wanted []string) error {
+	d := ex.log.directory
 	for _, name := range names {
 		_, ours := segment.ParseRewritten(name)
 		if _, ok := segment.ParseFileName(name); !ok && !ours || slices.Contains(wanted, name) {
 			continue
 		}
-		path := l.dirPath() + "/" + name
+		path := ex.log.dir.path() + "/" + name
 		d.files.invalidate(path)
 		if _, err := d.env.Disk.Remove(path).Wait(t); err != nil && !errors.Is(err, env.ErrNotExist) {
 			return err
@@ -189,9 +197,9 @@ func (l *Log) removeStaleFiles(t *task.Task, names, wanted []string) error {
 }
 
 // encodeEpochFile returns the contents of the log's leader-epoch-checkpoint file.
-func (l *Log) encodeEpochFile() []byte {
-	lines := make([]segment.EpochStart, 0, len(l.epochs.All()))
-	for _, e := range l.epochs.All() {
+func (ex logExporter) encodeEpochFile() []byte {
+	lines := make([]segment.EpochStart, 0, len(ex.log.epochs.All()))
+	for _, e := range ex.log.epochs.All() {
 		lines = append(lines, segment.EpochStart(e))
 	}
 	return segment.EncodeEpochs(lines)

@@ -146,9 +146,9 @@ func (d *Directory) importQuorumState(t *task.Task) error {
 		if !l.alwaysSync {
 			continue
 		}
-		p, err := readFile(t, d.env.Disk, l.dirPath()+"/"+segment.QuorumStateFile, maxSmallFileBytes)
+		p, err := readFile(t, d.env.Disk, l.dir.path()+"/"+segment.QuorumStateFile, maxSmallFileBytes)
 		if errors.Is(err, env.ErrNotExist) {
-			return fmt.Errorf("%s has no %s", l.dirPath(), segment.QuorumStateFile)
+			return fmt.Errorf("%s has no %s", l.dir.path(), segment.QuorumStateFile)
 		}
 		if err != nil {
 			return err

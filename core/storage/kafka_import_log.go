@@ -39,7 +39,7 @@ func (im *importer) importLog(t *task.Task, name string, f segment.PartitionDir)
 	if err != nil {
 		return err
 	}
-	if err := l.importEpochs(t); err != nil {
+	if err := l.importer().importEpochs(t); err != nil {
 		return err
 	}
 	if err := im.importSegments(t, l, bases); err != nil {
@@ -75,7 +75,7 @@ func (im *importer) importLog(t *task.Task, name string, f segment.PartitionDir)
 		d.useTransactionFormat()
 	}
 	if im.cleanShutdown {
-		l.markExported()
+		l.exporter().markExported()
 	}
 	im.records += int64(l.end - l.start)
 	d.addLog(l)
@@ -112,9 +112,15 @@ func (im *importer) classifyFiles(l *Log, names []string) (bases, snapshots []re
 	return bases, snapshots, nil
 }
 
+// logImporter reads a log's state from the files that Apache Kafka left.
+type logImporter struct{ log *Log }
+
+func (l *Log) importer() logImporter { return logImporter{l} }
+
 // importEpochs reads the log's leader-epoch-checkpoint.
-func (l *Log) importEpochs(t *task.Task) error {
-	p, err := readFile(t, l.directory.env.Disk, l.dirPath()+"/"+segment.LeaderEpochFile, maxWholeFileBytes)
+func (li logImporter) importEpochs(t *task.Task) error {
+	l := li.log
+	p, err := readFile(t, l.directory.env.Disk, l.dir.path()+"/"+segment.LeaderEpochFile, maxWholeFileBytes)
 	if err != nil && !errors.Is(err, env.ErrNotExist) {
 		return err
 	}
@@ -131,19 +137,19 @@ func (im *importer) importSegments(t *task.Task, l *Log, bases []record.Offset) 
 	for i, base := range bases {
 		s := newSegment(base, &l.config)
 		s.fileExists = true
-		size, err := fileSize(t, im.d.env.Disk, l.path(s))
+		size, err := fileSize(t, im.d.env.Disk, l.dir.segmentPath(s))
 		if err != nil {
 			return err
 		}
 		if size > 1<<31-1 {
-			return fmt.Errorf("%s has %d bytes, too many for a segment", l.path(s), size)
+			return fmt.Errorf("%s has %d bytes, too many for a segment", l.dir.segmentPath(s), size)
 		}
 		s.size = uint32(size)
 		if i+1 < len(bases) {
 			s.end, s.sealed = bases[i+1], true
 		}
 		if s.size > 0 {
-			if err := l.importIndex(t, s); err != nil {
+			if err := l.importer().importIndex(t, s); err != nil {
 				return err
 			}
 		}
@@ -158,10 +164,11 @@ func (im *importer) importSegments(t *task.Task, l *Log, bases []record.Offset) 
 
 // importIndex reads the index files of a segment. A missing or malformed index is rebuilt on
 // demand. Index entries are checked against the batches whenever they are used.
-func (l *Log) importIndex(t *task.Task, s *logSegment) error {
+func (li logImporter) importIndex(t *task.Task, s *logSegment) error {
+	l := li.log
 	var parts [2][]byte
 	for i, kind := range []segment.Kind{segment.OffsetIndex, segment.TimeIndex} {
-		p, err := readFile(t, l.directory.env.Disk, l.filePath(s, kind), maxWholeFileBytes)
+		p, err := readFile(t, l.directory.env.Disk, l.dir.filePath(s, kind), maxWholeFileBytes)
 		if err != nil && !errors.Is(err, env.ErrNotExist) && !errors.Is(err, env.ErrIO) && !errors.Is(err, errTooLarge) {
 			return err
 		}

@@ -38,7 +38,7 @@ func (im *importer) recoverLog(t *task.Task, l *Log, snapshots []record.Offset, 
 		if i >= len(l.segments) {
 			break // the log was truncated
 		}
-		if err := l.importFirstBatch(t, s); err != nil {
+		if err := l.importer().importFirstBatch(t, s); err != nil {
 			return err
 		}
 		if i < first {
@@ -54,7 +54,7 @@ func (im *importer) recoverLog(t *task.Task, l *Log, snapshots []record.Offset, 
 	}
 	if n := len(l.segments); n > 0 {
 		l.end = l.segments[n-1].end
-		return l.importLastBlock(t, l.segments[n-1])
+		return l.importer().importLastBlock(t, l.segments[n-1])
 	}
 	return nil
 }
@@ -68,7 +68,7 @@ func (im *importer) importProducers(t *task.Task, l *Log, snapshots []record.Off
 			continue
 		}
 		name := segment.FileName{Offset: snapshots[i], Kind: segment.ProducerSnapshot}.String()
-		p, err := readFile(t, im.d.env.Disk, l.dirPath()+"/"+name, maxWholeFileBytes)
+		p, err := readFile(t, im.d.env.Disk, l.dir.path()+"/"+name, maxWholeFileBytes)
 		if err != nil && !errors.Is(err, env.ErrIO) {
 			return 0, err
 		}
@@ -104,12 +104,13 @@ func (s *logSegment) indexHasTimes() bool {
 
 // importFirstBatch reads the header of the segment's first batch, to check the record format and to
 // learn the segment's age.
-func (l *Log) importFirstBatch(t *task.Task, s *logSegment) error {
+func (li logImporter) importFirstBatch(t *task.Task, s *logSegment) error {
+	l := li.log
 	if s.size < record.HeaderBytes {
 		return nil
 	}
 	p := make([]byte, record.HeaderBytes)
-	file, err := l.directory.env.Disk.Open(l.path(s), env.OpenExisting).Wait(t)
+	file, err := l.directory.env.Disk.Open(l.dir.segmentPath(s), env.OpenExisting).Wait(t)
 	if err != nil {
 		return err
 	}
@@ -119,7 +120,7 @@ func (l *Log) importFirstBatch(t *task.Task, s *logSegment) error {
 	}
 	if p[16] < 2 {
 		return fmt.Errorf("%s holds records in message format %d, from before Kafka 0.11, which is not supported",
-			l.path(s), p[16])
+			l.dir.segmentPath(s), p[16])
 	}
 	s.firstTimestamp = max(int64(binary.BigEndian.Uint64(p[35:])), record.NoTimestamp)
 	modified, err := file.Modified().Wait(t)
@@ -157,7 +158,7 @@ func (im *importer) scanSegment(t *task.Task, l *Log, i int, covered record.Offs
 		return im.syncSegment(t, l, s)
 	}
 	if im.cleanShutdown {
-		return fmt.Errorf("%s, position %d: %w", l.path(s), end, reason)
+		return fmt.Errorf("%s, position %d: %w", l.dir.segmentPath(s), end, reason)
 	}
 	return im.truncateLog(t, l, i, end, reason)
 }
@@ -168,7 +169,7 @@ func (im *importer) scanBatches(
 	t *task.Task, l *Log, s *logSegment, at uint32, next, covered record.Offset,
 ) (uint32, error, error) {
 	disk := im.d.env.Disk
-	file, err := disk.Open(l.path(s), env.OpenExisting).Wait(t)
+	file, err := disk.Open(l.dir.segmentPath(s), env.OpenExisting).Wait(t)
 	if err != nil {
 		return at, nil, err
 	}
@@ -202,7 +203,7 @@ func (im *importer) scanBatches(
 			return at, reason, nil
 		}
 		s.mayHaveGaps = s.mayHaveGaps || next >= 0 && h.BaseOffset > next
-		l.importBatch(s, rest, &h, covered)
+		l.importer().importBatch(s, rest, &h, covered)
 		at, next = at+uint32(h.Length), h.EndOffset()
 	}
 	return at, nil, nil
@@ -217,7 +218,8 @@ func bytesToCheck(p []byte) int {
 }
 
 // importBatch applies a batch from the segment file to the log's state.
-func (l *Log) importBatch(s *logSegment, p []byte, h *record.Header, covered record.Offset) {
+func (li logImporter) importBatch(s *logSegment, p []byte, h *record.Header, covered record.Offset) {
+	l := li.log
 	s.end = h.EndOffset()
 	if h.MaxTimestamp > s.maxTimestamp {
 		s.maxTimestamp, s.maxTimestampOffset = h.MaxTimestamp, h.LastOffset()
@@ -240,10 +242,10 @@ func (im *importer) truncateLog(t *task.Task, l *Log, i int, position uint32, re
 		bytes += int64(later.size)
 	}
 	im.d.env.Talk.Say(fmt.Sprintf("CUT: %s ends at offset %d: Apache Kafka crashed, and %s is invalid at position %d (%v); %d bytes were truncated",
-		l.Name, s.end, l.path(s), position, reason, bytes))
+		l.Name, s.end, l.dir.segmentPath(s), position, reason, bytes))
 	for _, later := range l.segments[i+1:] {
 		for _, kind := range []segment.Kind{segment.Log, segment.OffsetIndex, segment.TimeIndex} {
-			if _, err := im.d.env.Disk.Remove(l.filePath(later, kind)).Wait(t); err != nil &&
+			if _, err := im.d.env.Disk.Remove(l.dir.filePath(later, kind)).Wait(t); err != nil &&
 				!errors.Is(err, env.ErrNotExist) {
 				return err
 			}
@@ -251,11 +253,11 @@ func (im *importer) truncateLog(t *task.Task, l *Log, i int, position uint32, re
 	}
 	// The removals are durable first. Otherwise a power loss could bring the later segments back
 	// behind a truncated one, and the next import would accept the log with a hole in it.
-	if _, err := im.d.env.Disk.SyncDir(l.dirPath()).Wait(t); err != nil {
+	if _, err := im.d.env.Disk.SyncDir(l.dir.path()).Wait(t); err != nil {
 		return err
 	}
 	l.segments = l.segments[:i+1]
-	file, err := im.d.env.Disk.Open(l.path(s), env.OpenExisting).Wait(t)
+	file, err := im.d.env.Disk.Open(l.dir.segmentPath(s), env.OpenExisting).Wait(t)
 	if err != nil {
 		return err
 	}
@@ -274,7 +276,7 @@ func (im *importer) syncSegment(t *task.Task, l *Log, s *logSegment) error {
 	if im.cleanShutdown {
 		return nil
 	}
-	file, err := im.d.env.Disk.Open(l.path(s), env.OpenExisting).Wait(t)
+	file, err := im.d.env.Disk.Open(l.dir.segmentPath(s), env.OpenExisting).Wait(t)
 	if err != nil {
 		return err
 	}
@@ -285,8 +287,9 @@ func (im *importer) syncSegment(t *task.Task, l *Log, s *logSegment) error {
 
 // importLastBlock reads the partly filled last block of the active segment, with which the next
 // write begins.
-func (l *Log) importLastBlock(t *task.Task, s *logSegment) error {
-	file, err := l.directory.env.Disk.Open(l.path(s), env.OpenExisting).Wait(t)
+func (li logImporter) importLastBlock(t *task.Task, s *logSegment) error {
+	l := li.log
+	file, err := l.directory.env.Disk.Open(l.dir.segmentPath(s), env.OpenExisting).Wait(t)
 	if err != nil {
 		return err
 	}

@@ -85,9 +85,9 @@ func (d *Directory) takeOwnership(t *task.Task, n ownership) error {
 	}
 	if !n.leftByKafka() {
 		for _, l := range d.logs.All {
-			l.markExported() // our own clean shutdown left the log exported and its directory durable
+			l.exporter().markExported() // our own clean shutdown left the log exported and its directory durable
 			l.dir.durable, l.lastBlock.maybeTorn = true, false
-			l.useKafkaNames()
+			l.compaction.useKafkaNames()
 		}
 	}
 	if n.leftByKafka() {

@@ -18,7 +18,7 @@ func (im *importer) importTxnIndexes(t *task.Task, l *Log, covered record.Offset
 		if s.base >= covered {
 			return nil
 		}
-		path := l.filePath(s, segment.TxnIndex)
+		path := l.dir.filePath(s, segment.TxnIndex)
 		p, err := readFile(t, im.d.env.Disk, path, maxWholeFileBytes)
 		if errors.Is(err, env.ErrNotExist) {
 			continue
@@ -41,7 +41,8 @@ func (im *importer) importTxnIndexes(t *task.Task, l *Log, covered record.Offset
 
 // exportTxnIndex writes the segment's .txnindex file and returns its name, or "" if no transaction
 // was aborted in the segment.
-func (l *Log) exportTxnIndex(t *task.Task, s *logSegment) (string, error) {
+func (ex logExporter) exportTxnIndex(t *task.Task, s *logSegment) (string, error) {
+	l := ex.log
 	var all []segment.Aborted
 	for _, a := range l.producers.Txns.Aborted() {
 		if a.Marker >= s.base && a.Marker < s.end {
@@ -52,5 +53,5 @@ func (l *Log) exportTxnIndex(t *task.Task, s *logSegment) (string, error) {
 		return "", nil
 	}
 	name := segment.FileName{Offset: s.base, Kind: segment.TxnIndex}.String()
-	return name, l.directory.recreateFile(t, l.dirPath()+"/"+name, segment.EncodeAborted(all))
+	return name, l.directory.recreateFile(t, l.dir.path()+"/"+name, segment.EncodeAborted(all))
 }

@@ -43,11 +43,13 @@ const (
 // queue up. Below that lag, writeback is throttled (see throttleWriteback).
 const busyLagDivisor = 4
 
-// largeAppendState tracks the appends of a log that bypass the journal.
+// largeAppender writes and verifies the appends of a log that bypass the journal.
 //
 // Invariant: the pending groups are contiguous, end at the log end offset, and are in no journal
 // entry yet. They are journaled before any other entry of the log (see journalPending).
-type largeAppendState struct {
+type largeAppender struct {
+	log *Log
+
 	pending    []*appendGroup // oldest first
 	queued     bool           // the log is in largeAppendWriter.queue
 	writing    bool           // a writer task is working on the pending groups
@@ -71,8 +73,8 @@ type appendGroup struct {
 // step. arrivingBytes is the size of this batch plus those that arrive with it.
 func (l *Log) appendBatch(p []byte, h *record.Header, arrivingBytes int) []byte {
 	l.directory.recordLoad(len(p), 0)
-	if l.shouldBypassJournal(h, arrivingBytes) {
-		return l.bufferLargeAppend(p, h, arrivingBytes)
+	if l.large.shouldBypassJournal(h, arrivingBytes) {
+		return l.large.buffer(p, h, arrivingBytes)
 	}
 	at, memory := l.rollAndJournal(p, h)
 	l.addJournaled(newBatchInfo(p, h, at))
@@ -82,12 +84,12 @@ func (l *Log) appendBatch(p []byte, h *record.Header, arrivingBytes int) []byte 
 
 // shouldBypassJournal reports whether a batch is written to the segment file instead of the
 // journal.
-func (l *Log) shouldBypassJournal(h *record.Header, arrivingBytes int) bool {
-	d := l.directory
+func (la *largeAppender) shouldBypassJournal(h *record.Header, arrivingBytes int) bool {
+	l, d := la.log, la.log.directory
 	switch {
 	case d.backpressure.shortage != nil || h.BaseOffset != l.end:
 		return false
-	case len(l.large.pending) > 0: // the batch must not overtake the pending batches
+	case len(la.pending) > 0: // the batch must not overtake the pending batches
 		return true
 	case d.options.LargeAppendBytes == 0 || arrivingBytes < d.options.LargeAppendBytes || l.alwaysSync || l.txnSync.bypassesCache ||
 		isCoordinatorLog(l.Name):
@@ -96,14 +98,15 @@ func (l *Log) shouldBypassJournal(h *record.Header, arrivingBytes int) bool {
 	// If acknowledgements wait only for the page cache, bypassing always pays, because the write to
 	// the file returns immediately.
 	return (d.acksFromPageCache() || d.isDiskBusy() || d.env.Probe.Chance(env.BuggifyDirectWrite)) &&
-		l.canBypassJournal() && d.enableLargeAppendFormat()
+		la.canBypassJournal() && d.enableLargeAppendFormat()
 }
 
 // canBypassJournal reports whether the segment file may be written before the journal records the
 // write.
-func (l *Log) canBypassJournal() bool {
-	return l.canWriteBack() && !l.lastBlock.blocksWriteback && !l.lastBlock.blocksLargeAppends &&
-		l.directory.backpressure.shortage == nil && !l.hasDeferredWrites()
+func (la *largeAppender) canBypassJournal() bool {
+	l := la.log
+	return l.writeback.canWrite() && !l.lastBlock.blocksWriteback && !l.lastBlock.blocksLargeAppends &&
+		l.directory.backpressure.shortage == nil && !l.syncer.hasDeferredWrites()
 }
 
 // isDiskBusy reports whether writes arrive faster than the disk completes them.
@@ -136,15 +139,15 @@ func (d *Directory) enableLargeAppendFormat() bool {
 	return false
 }
 
-// bufferLargeAppend appends a batch that bypasses the journal, and returns the stored copy. See
+// buffer appends a batch that bypasses the journal, and returns the stored copy. See
 // appendBatch for the arguments.
-func (l *Log) bufferLargeAppend(p []byte, h *record.Header, arrivingBytes int) []byte {
-	d := l.directory
+func (la *largeAppender) buffer(p []byte, h *record.Header, arrivingBytes int) []byte {
+	l, d := la.log, la.log.directory
 	startsSegment := l.shouldRoll(h)
 	if startsSegment {
 		l.roll(h.BaseOffset)
 	}
-	g := l.groupFor(h.BaseOffset, startsSegment, len(p), arrivingBytes)
+	g := la.groupFor(h.BaseOffset, startsSegment, len(p), arrivingBytes)
 	at, memory := g.memory.Put(p)
 	b := newBatchInfo(p, h, at)
 	if d.acksFromPageCache() {
@@ -154,21 +157,22 @@ func (l *Log) bufferLargeAppend(p []byte, h *record.Header, arrivingBytes int) [
 	g.end, g.batches, g.bytes = l.end, g.batches+1, g.bytes+len(p)
 	d.large.pendingBytes += len(p)
 	d.journal.Reserve(len(p))
-	if !l.large.queued {
-		l.large.queued = true
+	if !la.queued {
+		la.queued = true
 		d.large.queue = append(d.large.queue, l)
 	}
-	if l.large.pending[0] == g && g.batches == 1 { // no writer is working on this log yet
+	if la.pending[0] == g && g.batches == 1 { // no writer is working on this log yet
 		d.wakeLargeAppendWriters()
 	}
 	return memory
 }
 
 // groupFor returns the group for a batch of the given size, starting a new one if needed.
-func (l *Log) groupFor(base record.Offset, startsSegment bool, bytes, arrivingBytes int) *appendGroup {
+func (la *largeAppender) groupFor(base record.Offset, startsSegment bool, bytes, arrivingBytes int) *appendGroup {
+	l := la.log
 	size := max(bytes, min(arrivingBytes, l.directory.knobs.largeWriteBytes))
-	if n := len(l.large.pending); n > 0 {
-		last := l.large.pending[n-1]
+	if n := len(la.pending); n > 0 {
+		last := la.pending[n-1]
 		if !startsSegment && !last.writing && last.batches < l.directory.knobs.largeWriteBatches &&
 			last.memory.Available() >= bytes {
 			return last
@@ -180,38 +184,39 @@ func (l *Log) groupFor(base record.Offset, startsSegment bool, bytes, arrivingBy
 		base: base, startsSegment: startsSegment,
 		memory: l.directory.journal.AllocateExternal(l.segments[len(l.segments)-1].size, size),
 	}
-	l.large.pending = append(l.large.pending, g)
+	la.pending = append(la.pending, g)
 	return g
 }
 
 // journaledEnd returns the end offset of the batches that journal entries cover.
-func (l *Log) journaledEnd() record.Offset {
-	if len(l.large.pending) > 0 {
-		return l.large.pending[0].base
+func (la *largeAppender) journaledEnd() record.Offset {
+	if len(la.pending) > 0 {
+		return la.pending[0].base
 	}
-	return l.end
+	return la.log.end
 }
 
 // journalPending journals all pending batches as normal appends. If a group is being written, that
 // write then serves as its writeback.
-func (l *Log) journalPending() {
-	groups := l.large.pending
+func (la *largeAppender) journalPending() {
+	l, groups := la.log, la.pending
 	if len(groups) == 0 {
 		return
 	}
-	l.large.pending = nil
+	la.pending = nil
 	i := l.tail.search(groups[0].base)
 	for _, g := range groups {
 		for startsSegment := g.startsSegment; i < len(l.tail) && l.tail[i].base < g.end; i++ {
-			l.journalPendingBatch(&l.tail[i], g, startsSegment)
+			la.journalPendingBatch(&l.tail[i], g, startsSegment)
 			startsSegment = false
 		}
-		l.releaseGroup(g)
+		la.releaseGroup(g)
 	}
 	l.directory.env.Probe.Sometimes(env.ProbeLargeAppendsJournaled)
 }
 
-func (l *Log) journalPendingBatch(b *batchInfo, g *appendGroup, startsSegment bool) {
+func (la *largeAppender) journalPendingBatch(b *batchInfo, g *appendGroup, startsSegment bool) {
+	l := la.log
 	p, err := g.memory.Batch(b.location, b.bytes)
 	if err != nil {
 		panic(err) // the memory was never read from disk, so it is not verified
@@ -226,8 +231,8 @@ func (l *Log) journalPendingBatch(b *batchInfo, g *appendGroup, startsSegment bo
 }
 
 // releaseGroup releases the accounting and memory of a group that is no longer pending.
-func (l *Log) releaseGroup(g *appendGroup) {
-	d := l.directory
+func (la *largeAppender) releaseGroup(g *appendGroup) {
+	d := la.log.directory
 	d.large.pendingBytes -= g.bytes
 	d.journal.Reserve(-g.bytes)
 	if !g.writing { // otherwise the writer releases it
@@ -236,10 +241,10 @@ func (l *Log) releaseGroup(g *appendGroup) {
 }
 
 // truncatePending discards the pending groups that begin at or after cutoff.
-func (l *Log) truncatePending(cutoff record.Offset) {
-	n := len(l.large.pending)
-	for ; n > 0 && l.large.pending[n-1].base >= cutoff; n-- {
-		l.releaseGroup(l.large.pending[n-1])
+func (la *largeAppender) truncatePending(cutoff record.Offset) {
+	n := len(la.pending)
+	for ; n > 0 && la.pending[n-1].base >= cutoff; n-- {
+		la.releaseGroup(la.pending[n-1])
 	}
-	l.large.pending = l.large.pending[:n]
+	la.pending = la.pending[:n]
 }

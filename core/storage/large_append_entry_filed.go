@@ -56,21 +56,22 @@ func decodeLargeAppendEntry(e *journal.Entry) (*largeAppendEntry, error) {
 
 // replayFiled replays a Filed entry. A corrupt payload is ignored, because the file has the same
 // bytes.
-func (l *Log) replayFiled(e *journal.Entry, payload []byte) error {
-	f, err := l.replayBatches(e)
+func (rp logReplayer) replayFiled(e *journal.Entry, payload []byte) error {
+	f, err := rp.replayBatches(e)
 	if err != nil {
 		return err
 	}
 	if record.Checksum(payload) != f.payloadCRC {
 		payload = nil
 	}
-	l.trustFilesUpTo(l.end, payload)
+	rp.log.syncer.trustFilesUpTo(rp.log.end, payload)
 	return nil
 }
 
 // replayBatches adds the batches of a Filed or Written entry to the log. Either entry implies that
 // the names of the files are durable.
-func (l *Log) replayBatches(e *journal.Entry) (*largeAppendEntry, error) {
+func (rp logReplayer) replayBatches(e *journal.Entry) (*largeAppendEntry, error) {
+	l := rp.log
 	f, err := decodeLargeAppendEntry(e)
 	if err != nil {
 		return nil, err
@@ -90,7 +91,7 @@ func (l *Log) replayBatches(e *journal.Entry) (*largeAppendEntry, error) {
 		return nil, fmt.Errorf("%w: log %d (%s) ends at %d after an entry up to %d", errInconsistentJournal,
 			l.Number, l.Name, l.end, e.End)
 	}
-	l.dir.durable, l.writeback.needsSeal = true, l.writeback.needsSeal || e.Flags&journal.FlagStartsSegment != 0
+	l.dir.durable, l.syncer.needsSeal = true, l.syncer.needsSeal || e.Flags&journal.FlagStartsSegment != 0
 	for _, s := range l.segments {
 		s.fileExists = true
 	}
@@ -99,10 +100,11 @@ func (l *Log) replayBatches(e *journal.Entry) (*largeAppendEntry, error) {
 
 // trustFilesUpTo treats the segment files as synced up to end. block is their partly filled last
 // block, or nil if it is unknown.
-func (l *Log) trustFilesUpTo(end record.Offset, block []byte) {
-	l.advanceSyncedEnd(end, bytes.Clone(block))
+func (sy *logSyncer) trustFilesUpTo(end record.Offset, block []byte) {
+	l := sy.log
+	sy.advanceSyncedEnd(end, bytes.Clone(block))
 	l.writeback.fileEnd, l.lastBlock.written = l.writeback.syncedEnd, l.lastBlock.synced
-	l.recountBacklog()
+	l.writeback.recountBacklog()
 	_, at := l.positionOf(end)
 	l.lastBlock.blocksWriteback = int(at%env.BlockBytes) != len(block)
 }

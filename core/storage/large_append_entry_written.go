@@ -41,10 +41,10 @@ func (b *batchInfo) bypassesJournal() bool { return b.location.Segment == 0 || b
 func (b *batchInfo) isOnlyInFile() bool { return b.bypassesJournal() && !b.lost }
 
 // replayWritten replays a Written entry. Recovery verifies the batches after the replay.
-func (l *Log) replayWritten(e *journal.Entry) error {
-	_, err := l.replayBatches(e)
+func (rp logReplayer) replayWritten(e *journal.Entry) error {
+	_, err := rp.replayBatches(e)
 	if mutant.On(mutant.WrittenTrusted) && err == nil {
-		l.trustFilesUpTo(l.end, nil)
+		rp.log.syncer.trustFilesUpTo(rp.log.end, nil)
 	}
 	return err
 }
@@ -55,8 +55,8 @@ func (l *Log) replayWritten(e *journal.Entry) error {
 const syncedEntryBytes = 8
 
 // journalSynced appends a Synced entry with the log's synced end.
-func (l *Log) journalSynced() {
-	d := l.directory
+func (la *largeAppender) journalSynced() {
+	l, d := la.log, la.log.directory
 	s, at := l.positionOf(l.writeback.syncedEnd)
 	// recovery had no space for its checkpoint; the next checkpoint records the synced position
 	if s == nil || !d.journal.Allows(journal.Synced) {
@@ -72,7 +72,8 @@ func (l *Log) journalSynced() {
 }
 
 // replaySynced replays a Synced entry.
-func (l *Log) replaySynced(e *journal.Entry, payload []byte) error {
+func (rp logReplayer) replaySynced(e *journal.Entry, payload []byte) error {
+	l := rp.log
 	if len(e.Body) != syncedEntryBytes || record.Offset(e.End) > l.end {
 		return fmt.Errorf("%w: log %d (%s) ends at %d, but its files are durable up to %d", errInconsistentJournal,
 			l.Number, l.Name, l.end, e.End)
@@ -89,6 +90,6 @@ func (l *Log) replaySynced(e *journal.Entry, payload []byte) error {
 		s.fileExists = s.fileExists || s.base < record.Offset(e.End)
 	}
 	l.dir.durable = true
-	l.trustFilesUpTo(record.Offset(e.End), payload)
+	l.syncer.trustFilesUpTo(record.Offset(e.End), payload)
 	return nil
 }

@@ -24,18 +24,19 @@ import (
 func (d *Directory) verifyLargeAppends(t *task.Task) error {
 	var logs []*Log
 	for _, l := range d.logs.All {
-		if l.lastUnsyncedLargeAppend() != nil {
+		if l.large.lastUnsynced() != nil {
 			logs = append(logs, l)
 		}
 	}
 	return forEachParallel(t, "look at large appends", writebackWorkers, logs, func(t *task.Task, l *Log) error {
-		return l.verifyLargeAppends(t)
+		return l.large.verify(t)
 	})
 }
 
-// lastUnsyncedLargeAppend returns the last batch that is only in its segment file and not known to
+// lastUnsynced returns the last batch that is only in its segment file and not known to
 // be synced, or nil.
-func (l *Log) lastUnsyncedLargeAppend() *batchInfo {
+func (la *largeAppender) lastUnsynced() *batchInfo {
+	l := la.log
 	for i := len(l.tail) - 1; i >= 0 && l.tail[i].end > l.writeback.syncedEnd; i-- {
 		if b := &l.tail[i]; b.isOnlyInFile() {
 			return b
@@ -44,27 +45,29 @@ func (l *Log) lastUnsyncedLargeAppend() *batchInfo {
 	return nil
 }
 
-// verifyLargeAppends rereads the batches that were acknowledged from the page cache, rewrites them,
+// verify rereads the batches that were acknowledged from the page cache, rewrites them,
 // and truncates the log at the first torn one.
-func (l *Log) verifyLargeAppends(t *task.Task) error {
-	l.large.verifying = true
-	defer func() { l.large.verifying = false }()
-	if err := l.rewriteUpTo(t, l.lastUnsyncedLargeAppend().end); err != nil {
+func (la *largeAppender) verify(t *task.Task) error {
+	l := la.log
+	la.verifying = true
+	defer func() { la.verifying = false }()
+	if err := la.rewriteUpTo(t, la.lastUnsynced().end); err != nil {
 		return err
 	}
 	if l.directory.acksFromPageCache() {
 		l.directory.large.scheduleSync(l)
 		return nil
 	}
-	return l.syncLargeAppends(t) // under durability=fsync, everything below the durable end must be synced
+	return la.sync(t) // under durability=fsync, everything below the durable end must be synced
 }
 
 // rewriteUpTo writes the log back again up to end. It need not wait for the trash or the write
 // barrier: when these files were first written, older files of the same names were gone and all
 // earlier truncations were durable.
-func (l *Log) rewriteUpTo(t *task.Task, end record.Offset) error {
-	l.lockFiles(t)
-	defer l.unlockAndRequeue()
+func (la *largeAppender) rewriteUpTo(t *task.Task, end record.Offset) error {
+	l := la.log
+	l.writeback.lockFiles(t)
+	defer l.writeback.unlockAndRequeue()
 	for _, s := range l.segments {
 		if s.end > l.writeback.syncedEnd && s.base < end {
 			s.fileExists, s.dirtyInPageCache = true, true // an entry is journaled only after the file's name is durable
@@ -72,23 +75,23 @@ func (l *Log) rewriteUpTo(t *task.Task, end record.Offset) error {
 	}
 	l.dir.durable, l.lastBlock.blocksWriteback = true, false
 	if mutant.On(mutant.WrittenNotJudged) {
-		l.trustFilesUpTo(end, nil)
+		l.syncer.trustFilesUpTo(end, nil)
 		return nil
 	}
 	for l.writeback.fileEnd < min(end, l.end) {
-		more, err := l.writeBack(t)
+		more, err := l.writeback.writeOnce(t)
 		if errors.Is(err, env.ErrNoSpace) {
-			next := l.nextUnverifiedLargeAppend()
+			next := la.nextUnverified()
 			if next == nil {
 				return nil // the journal has the rest, and writeback resumes when there is space
 			}
 			// the power loss took earlier batches from the file
 			if !l.directory.node.sameBoot && next.base > l.writeback.fileEnd {
-				l.truncateLost(next, err)
+				la.truncateLost(next, err)
 				continue
 			}
 		}
-		again, err := l.handleMissingFiles(t, err)
+		again, err := l.dir.handleMissingFiles(t, err)
 		if err != nil || !more && !again {
 			return err
 		}
@@ -96,9 +99,10 @@ func (l *Log) rewriteUpTo(t *task.Task, end record.Offset) error {
 	return nil
 }
 
-// nextUnverifiedLargeAppend returns the first batch that is only in the file and has not been
+// nextUnverified returns the first batch that is only in the file and has not been
 // rewritten yet, or nil.
-func (l *Log) nextUnverifiedLargeAppend() *batchInfo {
+func (la *largeAppender) nextUnverified() *batchInfo {
+	l := la.log
 	for i := l.tail.search(l.writeback.fileEnd); i < len(l.tail); i++ {
 		if b := &l.tail[i]; b.isOnlyInFile() {
 			return b
@@ -108,7 +112,8 @@ func (l *Log) nextUnverifiedLargeAppend() *batchInfo {
 }
 
 // truncateLost truncates the log at a batch that was lost with the page cache.
-func (l *Log) truncateLost(b *batchInfo, reason error) {
+func (la *largeAppender) truncateLost(b *batchInfo, reason error) {
+	l := la.log
 	d, end := l.directory, l.end
 	left := l.Truncate(b.base)
 	d.node.sameBoot = false // the page cache did not survive, whatever the boot ID says
@@ -117,15 +122,16 @@ func (l *Log) truncateLost(b *batchInfo, reason error) {
 		l.Name, left, end, reason))
 }
 
-// readLargeAppend reads and verifies a batch that is only in its segment file, with the same block
+// readBatch reads and verifies a batch that is only in its segment file, with the same block
 // alignment as in the file. Errors: errStale, also if the batch is corrupt; I/O errors.
-func (l *Log) readLargeAppend(t *task.Task, b *batchInfo, g guard) ([]byte, pin, error) {
+func (la *largeAppender) readBatch(t *task.Task, b *batchInfo, g guard) ([]byte, pin, error) {
+	l := la.log
 	d, s := l.directory, l.segments.containing(b.base)
 	blockOffset := int(b.position % env.BlockBytes)
 	pinned := &diskBuffer{disk: d.env.Disk, bytes: d.env.Disk.Buffer(blockOffset + int(b.bytes))}
 	n, isUnwritten := 0, true
 	err := g.wait(t, func(t *task.Task) (err error) {
-		n, err = l.readAvailable(t, s, pinned.bytes[:roundUp(blockOffset+int(b.bytes))], int64(b.position)-int64(blockOffset))
+		n, err = la.readAvailable(t, s, pinned.bytes[:roundUp(blockOffset+int(b.bytes))], int64(b.position)-int64(blockOffset))
 		return err
 	})
 	if errors.Is(err, errBadBlock) {
@@ -134,7 +140,7 @@ func (l *Log) readLargeAppend(t *task.Task, b *batchInfo, g guard) ([]byte, pin,
 	if err == nil && n >= blockOffset+int(b.bytes) {
 		p := pinned.bytes[blockOffset:][:b.bytes]
 		if h, problem := record.Check(p); problem == nil && h.Length == int(b.bytes) &&
-			h.CRC == b.crc && l.matchesHeader(p, b) {
+			h.CRC == b.crc && b.matchesHeader(p) {
 			return p, pinned, nil
 		}
 		isUnwritten = hasZeroSector(p, blockOffset)
@@ -143,13 +149,13 @@ func (l *Log) readLargeAppend(t *task.Task, b *batchInfo, g guard) ([]byte, pin,
 	if err != nil {
 		return nil, nil, err
 	}
-	reason := fmt.Errorf("%s does not contain the batch that was written at position %d", l.path(s), b.position)
+	reason := fmt.Errorf("%s does not contain the batch that was written at position %d", l.dir.segmentPath(s), b.position)
 	// Anything that compaction has read was durable, and writeback zeroes batches in corrupt ranges.
 	mayBeTorn := b.base >= l.compaction.offsetMapEnd && !l.corrupt.covers(b.base, b.end)
-	if l.large.verifying && (!d.node.sameBoot || isUnwritten) && mayBeTorn {
-		l.truncateLost(b, reason)
+	if la.verifying && (!d.node.sameBoot || isUnwritten) && mayBeTorn {
+		la.truncateLost(b, reason)
 	} else {
-		l.markBatchLost(b, reason)
+		l.writeback.markBatchLost(b, reason)
 	}
 	return nil, nil, errStale
 }
@@ -173,9 +179,9 @@ var errBadBlock = errors.New("a block is unreadable")
 
 // readAvailable reads part of the segment file. It returns 0 bytes if the file is missing. Errors:
 // errBadBlock; I/O errors.
-func (l *Log) readAvailable(t *task.Task, s *logSegment, p []byte, at int64) (int, error) {
-	d := l.directory
-	file, err := d.files.acquire(t, l.path(s), env.OpenExisting)
+func (la *largeAppender) readAvailable(t *task.Task, s *logSegment, p []byte, at int64) (int, error) {
+	d := la.log.directory
+	file, err := d.files.acquire(t, la.log.dir.segmentPath(s), env.OpenExisting)
 	if errors.Is(err, env.ErrNotExist) {
 		return 0, d.checkDirExists(t, err)
 	}

@@ -44,7 +44,7 @@ func TestLargeAppendsInTheSystemsMemorySurviveTheProcessAlone(t *testing.T) {
 			batches = append(batches, p)
 			if i == 1 {
 				r.runTask(func(t *task.Task) {
-					if err := l.syncLargeAppends(t); err != nil {
+					if err := l.large.sync(t); err != nil {
 						panic(err)
 					}
 				})
@@ -125,7 +125,7 @@ func TestAFailedSyncAndAKillHideNothing(t *testing.T) {
 		failed := r.machine.Inject(simdisk.Rule{
 			Kinds: simdisk.Of(simdisk.OpSync), Files: "*.log", Effect: simdisk.FailPartly, Times: 1, Variant: seed,
 		})
-		r.step(func() { r.loop.Go("sync", func(t *task.Task) { _ = l.syncLargeAppends(t) }) })
+		r.step(func() { r.loop.Go("sync", func(t *task.Task) { _ = l.large.sync(t) }) })
 		for failed.Fired == 0 {
 			r.advance(10 * time.Microsecond)
 		}
@@ -289,7 +289,7 @@ func TestCorruptLargeAppendStaysOfflineAfterRepeatedRecovery(t *testing.T) {
 		r.step(func() { mustAppendAsLeader(l, newBatch(0, 1, 0, strings.Repeat("v", 5000)), 0) })
 		r.advance(10 * time.Millisecond)
 	}
-	path := l.path(l.segments[0])
+	path := l.dir.segmentPath(l.segments[0])
 	r.crash(simdisk.ProcessDeath)
 	r.machine.Rewrite(path, func(p []byte) []byte { p[5000] ^= 1; return p })
 	for start := range 2 {

@@ -97,7 +97,7 @@ var largeAppendScenarios = []crashScenario{
 			case 0:
 				err = p.awaitDurable(t) // the journal is durable, but the file is not
 			case 1:
-				err = l.syncLargeAppends(t)
+				err = l.large.sync(t)
 			}
 			if err != nil {
 				return err
@@ -127,7 +127,7 @@ var largeAppendScenarios = []crashScenario{
 				return err
 			}
 		}
-		return l.syncLargeAppends(t)
+		return l.large.sync(t)
 	}},
 	{"large appends behind journalled ones", Fsync, withJournaledBatches(withLargeAppends(setUpTwoLogs)), func(p *modelHarness, t *task.Task) error {
 		for _, size := range []int{1200, 1200, 5000} { // the last starts a new segment
@@ -227,7 +227,7 @@ type pendingAppend struct {
 }
 
 // isPending reports whether the append still has no journal entry.
-func (a *pendingAppend) isPending() bool { return a.log.journaledEnd() < min(a.end, a.log.End()) }
+func (a *pendingAppend) isPending() bool { return a.log.large.journaledEnd() < min(a.end, a.log.End()) }
 
 // pendingAppendOf returns the pending append that the current state depends on, or nil.
 func pendingAppendOf(d *Directory) *pendingAppend {
@@ -235,7 +235,7 @@ func pendingAppendOf(d *Directory) *pendingAppend {
 		return nil
 	}
 	for _, l := range d.Logs().All {
-		if l.journaledEnd() < l.End() {
+		if l.large.journaledEnd() < l.End() {
 			return &pendingAppend{l, l.End()}
 		}
 	}

@@ -44,7 +44,7 @@ func (d *Directory) runLargeAppendSyncer(t *task.Task) {
 		}
 		err := d.measureSync(t, func(t *task.Task) error {
 			return forEachParallel(t, "sync large appends", maxConcurrentSyncs, logs, func(t *task.Task, l *Log) error {
-				return l.syncLargeAppends(t)
+				return l.large.sync(t)
 			})
 		})
 		switch {
@@ -61,18 +61,19 @@ func (d *Directory) runLargeAppendSyncer(t *task.Task) {
 	d.tasks.done()
 }
 
-// syncLargeAppends syncs the log's files and journals a Synced entry.
-func (l *Log) syncLargeAppends(t *task.Task) error {
+// sync syncs the log's files and journals a Synced entry.
+func (la *largeAppender) sync(t *task.Task) error {
+	l := la.log
 	d, syncedEnd := l.directory, l.writeback.syncedEnd
 	if mutant.On(mutant.SyncedBeforeSync) && !l.isDropped() {
-		l.advanceSyncedEnd(l.writeback.fileEnd, append([]byte(nil), l.lastBlock.written...))
-		l.journalSynced()
+		l.syncer.advanceSyncedEnd(l.writeback.fileEnd, append([]byte(nil), l.lastBlock.written...))
+		la.journalSynced()
 	}
-	if err := l.syncOrRecreate(t); err != nil || l.isDropped() || d.journal.Failure() != nil {
+	if err := l.syncer.syncOrRecreate(t); err != nil || l.isDropped() || d.journal.Failure() != nil {
 		return err
 	}
 	if l.writeback.syncedEnd > syncedEnd {
-		l.journalSynced()
+		la.journalSynced()
 		d.env.Probe.Sometimes(env.ProbeLargeAppendsSynced)
 	}
 	return nil
@@ -84,7 +85,7 @@ func (l *Log) syncLargeAppends(t *task.Task) error {
 func (d *Directory) syncLargeAppendsAtClose(t *task.Task) error {
 	var logs []*Log
 	d.forEachLog(t, func(l *Log) {
-		if l.lastUnsyncedLargeAppend() != nil {
+		if l.large.lastUnsynced() != nil {
 			logs = append(logs, l)
 		}
 	})
@@ -97,11 +98,11 @@ func (d *Directory) syncLargeAppendsAtClose(t *task.Task) error {
 				if !s.unsynced {
 					continue
 				}
-				if err := l.syncSegment(t, s, false); err != nil {
+				if err := l.syncer.syncSegment(t, s, false); err != nil {
 					return err
 				}
 			}
-			return l.syncNewFileNames(t)
+			return l.dir.syncNewFileNames(t)
 		})
 	})
 }

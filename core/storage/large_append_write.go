@@ -50,12 +50,12 @@ func (d *Directory) runLargeAppendWriter(t *task.Task, f *worker) {
 			continue
 		}
 		l.large.writing = true
-		err := l.writePending(t)
+		err := l.large.writePending(t)
 		l.large.writing = false
 		switch {
 		case err == nil:
 		case d.handleShortage(err):
-			l.journalPending()
+			l.large.journalPending()
 		default:
 			d.journal.Fail(err)
 		}
@@ -72,7 +72,7 @@ func (w *largeAppendWriter) nextLog() (next *Log) {
 		case len(l.large.pending) == 0:
 			l.large.queued = false
 			continue
-		case next == nil && l.canWritePending():
+		case next == nil && l.large.canWritePending():
 			next = l
 			continue
 		}
@@ -88,15 +88,15 @@ func (w *largeAppendWriter) nextLog() (next *Log) {
 
 // canWritePending reports whether the pending batches can be written. The log's journaled batches
 // must be durable first, because they are written back before the group.
-func (l *Log) canWritePending() bool {
-	return len(l.large.pending) > 0 && !l.large.writing && l.durableEnd >= l.journaledEnd()
+func (la *largeAppender) canWritePending() bool {
+	return len(la.pending) > 0 && !la.writing && la.log.durableEnd >= la.journaledEnd()
 }
 
 // wakeLargeAppendWriters wakes one writer per log that has work, or all writers on shutdown.
 func (d *Directory) wakeLargeAppendWriters() {
 	n := 0
 	for _, l := range d.large.queue {
-		if l.canWritePending() {
+		if l.large.canWritePending() {
 			n++
 		}
 	}
@@ -118,17 +118,17 @@ func (d *Directory) wakeLargeAppendWriters() {
 
 // writePending writes the first pending group to its segment file. If that is not possible, it
 // journals the pending batches instead.
-func (l *Log) writePending(t *task.Task) error {
-	bytes := 0
-	for _, g := range l.large.pending {
+func (la *largeAppender) writePending(t *task.Task) error {
+	l, bytes := la.log, 0
+	for _, g := range la.pending {
 		bytes += g.bytes
 	}
 	if bytes < l.directory.options.LargeAppendBytes { // only small batches remain: the journal is faster
-		l.journalPending()
+		la.journalPending()
 		return nil
 	}
-	if l.preparedEnd() < l.journaledEnd() {
-		if err := l.prepareForLargeAppend(t); err != nil {
+	if la.preparedEnd() < la.journaledEnd() {
+		if err := la.prepare(t); err != nil {
 			return err
 		}
 	}
@@ -136,84 +136,87 @@ func (l *Log) writePending(t *task.Task) error {
 		l.locks.sync.lock(t)
 		defer l.locks.sync.unlock()
 	}
-	l.lockFiles(t)
-	defer l.unlockAndRequeue()
-	if len(l.large.pending) == 0 {
+	l.writeback.lockFiles(t)
+	defer l.writeback.unlockAndRequeue()
+	if len(la.pending) == 0 {
 		return nil
 	}
-	prepared := l.preparedEnd() >= l.journaledEnd()
+	prepared := la.preparedEnd() >= la.journaledEnd()
 	if mutant.On(mutant.OlderNotSynced) {
 		prepared = true
 	}
-	if !prepared || l.writeback.fileEnd < l.journaledEnd() || !l.canBypassJournal() {
-		l.journalPending()
+	if !prepared || l.writeback.fileEnd < la.journaledEnd() || !la.canBypassJournal() {
+		la.journalPending()
 		return nil
 	}
-	_, err := l.handleMissingFiles(t, l.writeFirstGroup(t))
+	_, err := l.dir.handleMissingFiles(t, la.writeFirstGroup(t))
 	return err
 }
 
 // preparedEnd returns the offset up to which the log's files meet the guarantee that a large
 // append's journal entry makes.
-func (l *Log) preparedEnd() record.Offset {
+func (la *largeAppender) preparedEnd() record.Offset {
+	l := la.log
 	if l.directory.acksFromPageCache() {
 		return l.writeback.fileEnd
 	}
 	return l.writeback.syncedEnd
 }
 
-// prepareForLargeAppend writes back the log's backlog, and syncs it if the large append's journal
+// prepare writes back the log's backlog, and syncs it if the large append's journal
 // entry will declare the file durable. That entry also covers everything before the append.
-func (l *Log) prepareForLargeAppend(t *task.Task) error {
-	if err := l.writeBackAll(t, l.DurableEnd); err != nil || l.directory.acksFromPageCache() {
+func (la *largeAppender) prepare(t *task.Task) error {
+	l := la.log
+	if err := l.writeback.writeAll(t, l.DurableEnd); err != nil || l.directory.acksFromPageCache() {
 		return err
 	}
 	if mutant.On(mutant.OlderNotSynced) {
 		return nil
 	}
-	return l.syncOrRecreate(t)
+	return l.syncer.syncOrRecreate(t)
 }
 
 // writeFirstGroup writes the first pending group to its segment file and records that in the
 // journal. The caller must hold the log's files lock, and no other task may be syncing the log.
-func (l *Log) writeFirstGroup(t *task.Task) error {
-	d, g, guard := l.directory, l.large.pending[0], l.guard()
+func (la *largeAppender) writeFirstGroup(t *task.Task) error {
+	l := la.log
+	d, g, guard := l.directory, la.pending[0], l.guard()
 	d.trash.pinDir(l.Name)
 	defer d.trash.unpinDir(l.Name)
 	s := l.segments.containing(g.base)
-	if err := l.loadLastBlock(t, s, l.tail[l.tail.search(g.base)].position); err != nil {
+	if err := l.writeback.loadLastBlock(t, s, l.tail[l.tail.search(g.base)].position); err != nil {
 		return ignoreStale(err)
 	}
-	if len(l.large.pending) == 0 || l.large.pending[0] != g {
+	if len(la.pending) == 0 || la.pending[0] != g {
 		return nil
 	}
 	g.writing = true
 	defer g.memory.Release()
 	blocks, position, partialBlock := g.memory.Blocks(l.lastBlock.written)
-	err := l.writeBlocks(t, s, blocks, position)
+	err := la.writeBlocks(t, s, blocks, position)
 	if err != nil || guard.isStale() {
-		l.journalPending() // unless it was journaled already; whatever the write left in the file is past the file end
+		la.journalPending() // unless it was journaled already; whatever the write left in the file is past the file end
 		return err
 	}
 	l.writeback.fileEnd, l.lastBlock.maybeTorn = g.end, false
-	l.setWrittenBlock(partialBlock)
-	if len(l.large.pending) == 0 || l.large.pending[0] != g { // the group was journaled during the write
+	l.writeback.setWrittenBlock(partialBlock)
+	if len(la.pending) == 0 || la.pending[0] != g { // the group was journaled during the write
 		l.writeback.setBacklog(l.writeback.backlogBytes - g.bytes)
 		return nil
 	}
-	l.journalGroup(s, g)
+	la.journalGroup(s, g)
 	return nil
 }
 
 // writeBlocks writes whole blocks to the segment file, creating the file and its directory if
 // needed. It syncs the data and the names, or only the names if the data may stay in the page
 // cache.
-func (l *Log) writeBlocks(t *task.Task, s *logSegment, blocks []byte, position int64) error {
-	d := l.directory
-	if err := l.createDir(t); err != nil {
+func (la *largeAppender) writeBlocks(t *task.Task, s *logSegment, blocks []byte, position int64) error {
+	l, d := la.log, la.log.directory
+	if err := l.dir.create(t); err != nil {
 		return err
 	}
-	file, err := l.openOrCreate(t, s)
+	file, err := l.dir.openOrCreate(t, s)
 	if err != nil {
 		return err
 	}
@@ -223,7 +226,7 @@ func (l *Log) writeBlocks(t *task.Task, s *logSegment, blocks []byte, position i
 		writeSync = file.WriteAt
 	}
 	if d.acksFromPageCache() {
-		err = l.writeUnsynced(t, s, file, [][]byte{blocks}, position)
+		err = l.writeback.writeUnsynced(t, s, file, [][]byte{blocks}, position)
 		s.unsynced, file.unsynced = true, true
 	} else {
 		_, err = writeSync(blocks, position).Take(t)
@@ -233,22 +236,22 @@ func (l *Log) writeBlocks(t *task.Task, s *logSegment, blocks []byte, position i
 	}
 	l.dir.hasNewFiles = l.dir.hasNewFiles || !s.fileExists
 	s.fileExists = true
-	return l.syncNewFileNames(t)
+	return l.dir.syncNewFileNames(t)
 }
 
 // journalGroup appends the journal entry that records that the first group is in the segment file.
-func (l *Log) journalGroup(s *logSegment, g *appendGroup) {
-	d := l.directory
-	if l.large.pending = l.large.pending[1:]; len(l.large.pending) == 0 {
-		l.large.pending = nil
+func (la *largeAppender) journalGroup(s *logSegment, g *appendGroup) {
+	l, d := la.log, la.log.directory
+	if la.pending = la.pending[1:]; len(la.pending) == 0 {
+		la.pending = nil
 	}
-	l.releaseGroup(g)
-	l.writeback.needsSeal = l.writeback.needsSeal || g.startsSegment
+	la.releaseGroup(g)
+	l.syncer.needsSeal = l.syncer.needsSeal || g.startsSegment
 	var partialBlock []byte
 	if d.acksFromPageCache() {
 		d.large.scheduleSync(l)
 	} else {
-		l.advanceSyncedEnd(g.end, l.lastBlock.written)
+		l.syncer.advanceSyncedEnd(g.end, l.lastBlock.written)
 		partialBlock = l.lastBlock.written
 		if mutant.On(mutant.BlockNotCarried) {
 			partialBlock = nil

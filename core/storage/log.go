@@ -48,12 +48,12 @@ type Log struct {
 
 	version uint64 // see guard
 
-	segments segmentList
-	tail     logTail
-	bytes    int64 // total size of all segments
-	gaps     offsetGaps
-	corrupt  corruptRanges
-	repair   repairState
+	segments  segmentList
+	tail      logTail
+	bytes     int64 // total size of all segments
+	corrupt   corruptRanges
+	lastBlock lastBlock
+	locks     logLocks
 
 	epochs epochs.Cache
 	// anchor is the oldest offset to which the log can be truncated exactly. Every batch from it on
@@ -63,16 +63,17 @@ type Log struct {
 	producers        producers.State
 	countedProducers int // the log's part of Directory.producerEntries
 
-	writeback  writebackState
-	lastBlock  lastBlock
-	large      largeAppendState
+	// Each of these parts has the methods and the state of one concern.
+	writeback  logWriteback
+	syncer     logSyncer
+	large      largeAppender
 	dir        partitionDir
-	locks      logLocks
-	reads      readState
-	compaction compactionState
-	setAside   *setAsideState // nil until the first SetAside
-	txnSync    txnSyncState
+	reads      logReader
+	compaction logCompaction
+	txnSync    txnSyncer
 	changes    logChanges
+	setAside   *setAsideCopy // nil until the first SetAside
+	repair     *logRepairer  // nil until the first call of repairer
 
 	commitIndex int // the log's index in the advances of the newest commit, if it is among them
 	// when the state that recovery loaded was encoded; entries up to then are not replayed
@@ -83,18 +84,21 @@ type Log struct {
 
 // logLocks serialize the tasks that work on a log's files.
 //
-// Lock order: sync, then files, then dirSync.
+// Lock order: sync, then files, then partitionDir.syncMutex.
 type logLocks struct {
-	sync    taskMutex // held to sync the files: a successful sync proves nothing if a concurrent one fails
-	files   taskMutex // held to write to the files, see lockFiles
-	dirSync taskMutex // held to sync the partition directory
+	sync  taskMutex // held to sync the files: a successful sync proves nothing if a concurrent one fails
+	files taskMutex // held to write to the files, see lockFiles
 }
 
 func newLog(d *Directory, number LogNumber, topicID [16]byte, partition int32, name string) *Log {
-	return &Log{
+	l := &Log{
 		Number: number, TopicID: topicID, Partition: partition, Name: name, directory: d, config: defaultConfig(),
-		alwaysSync: isMetadataTopic(topicID), progress: logProgress{epoch: -1, durableEpoch: -1},
+		alwaysSync: isMetadataTopic(topicID),
 	}
+	l.progress = logProgress{log: l, epoch: -1, durableEpoch: -1}
+	l.writeback.log, l.syncer.log, l.large.log, l.dir.log = l, l, l, l
+	l.reads.log, l.compaction.log, l.txnSync.log, l.changes.log = l, l, l, l
+	return l
 }
 
 // Start returns the log start offset.
@@ -127,7 +131,7 @@ func (l *Log) AdvanceHighWatermark(offset record.Offset) {
 		l.markChanged() // the next checkpoint may advance the anchor
 	}
 	l.highWatermark = max(l.highWatermark, offset)
-	l.advanceFloor()
+	l.progress.advanceFloor()
 	l.producers.Txns.AdvanceHighWatermark(l.highWatermark)
 	l.producers.AnchorTxns.AdvanceHighWatermark(l.highWatermark)
 }
@@ -145,7 +149,7 @@ func (l *Log) AppendAsLeader(p []byte, h record.Header, epoch record.LeaderEpoch
 	if err := l.checkLeaderCapacity(len(p), h.Attributes.IsControl()); err != nil {
 		return -1, err
 	}
-	if !l.admitsBatch(h.Attributes) {
+	if !l.txnSync.admitsBatch(h.Attributes) {
 		return -1, ErrBusy
 	}
 	assert.That(h.Length == len(p), "a leader appends one batch at a time")
@@ -198,7 +202,7 @@ func (l *Log) AppendAsFollower(p []byte) (record.Offset, error) {
 		if err := l.checkCapacity(h.Length, h.Attributes.IsControl()); err != nil {
 			return l.end, err
 		}
-		if !l.admitsBatch(h.Attributes) {
+		if !l.txnSync.admitsBatch(h.Attributes) {
 			return l.end, ErrBusy
 		}
 		l.appendBatch(p[:h.Length], &h, len(p))
@@ -226,7 +230,7 @@ func (l *Log) fillGap(to record.Offset, epoch record.LeaderEpoch) error {
 
 // rollAndJournal journals a batch, rolling a new segment first if needed.
 func (l *Log) rollAndJournal(p []byte, h *record.Header) (journal.Location, []byte) {
-	l.journalPending()
+	l.large.journalPending()
 	startsSegment := l.shouldRoll(h)
 	if startsSegment {
 		l.roll(h.BaseOffset)
@@ -251,7 +255,7 @@ func (l *Log) journalBatch(
 	if startsSegment {
 		e.Flags |= journal.FlagStartsSegment
 	}
-	needsSync := l.needsSync(h)
+	needsSync := l.txnSync.needsSync(h)
 	if len(p) < minAlignedBatchBytes && (len(p) < minZeroCopyBytes || !d.env.Probe.Chance(env.BuggifyAlignBatch)) {
 		at, memory = d.journal.Append(e, p, needsSync)
 	} else {
@@ -301,7 +305,7 @@ func (l *Log) addToSegment(b *batchInfo) {
 		l.recordWriteTime(s)
 	}
 	s.add(b)
-	l.queueIndexPrefix(s, b)
+	l.indexer().queuePrefix(s, b)
 	l.tail = append(l.tail, *b)
 	l.bytes += int64(b.bytes)
 	l.end = b.end
@@ -332,7 +336,7 @@ func (l *Log) restart(a authority, start record.Offset) {
 	l.reset(start)
 	l.appendEntry(journal.Entry{Kind: journal.Reset, End: int64(start)})
 	l.directory.commits.capAtEnd(l)
-	l.setWriteBarrier()
+	l.writeback.setBarrier()
 }
 
 // Clear empties the log at its log start offset, and keeps no copy.
@@ -348,7 +352,7 @@ func (l *Log) clearedStart() record.Offset {
 }
 
 func (l *Log) reset(start record.Offset) {
-	l.truncatePending(l.start)
+	l.large.truncatePending(l.start)
 	l.writeback.setBacklog(0)
 	for _, s := range l.segments {
 		l.discardSegment(s)
@@ -439,7 +443,7 @@ func (l *Log) dropTailBelow(start record.Offset) {
 	l.tail = l.tail[n:]
 	if l.writeback.fileEnd < from {
 		l.writeback.fileEnd, l.lastBlock.written = from, nil
-		l.recountBacklog()
+		l.writeback.recountBacklog()
 	}
 	if l.writeback.syncedEnd < from {
 		l.writeback.syncedEnd, l.lastBlock.synced, l.lastBlock.blocksWriteback = from, nil, false
@@ -457,7 +461,7 @@ func (l *Log) appendEntry(e journal.Entry) {
 		l.directory.trackAdvance(l)
 		return
 	}
-	l.journalPending()
+	l.large.journalPending()
 	// followers, DeleteRecords and the deletion of files wait for the sync
 	movesStart := e.Kind == journal.StartMoved || e.Kind == journal.Reset || e.Kind == journal.Evicted
 	l.directory.journal.Append(e, nil, l.alwaysSync || movesStart)

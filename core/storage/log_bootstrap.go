@@ -61,7 +61,7 @@ func (l *Log) journalBootstrap(start record.Offset, s *Snapshot, payload []byte)
 	d.journal.Append(e, payload, true)
 	d.trackAdvance(l)
 	d.commits.capAtEnd(l)
-	l.setWriteBarrier()
+	l.writeback.setBarrier()
 }
 
 func (l *Log) bootstrap(start record.Offset, s *Snapshot) {
@@ -76,8 +76,8 @@ func (l *Log) bootstrap(start record.Offset, s *Snapshot) {
 // replayBootstrap replays a Bootstrapped entry. If its payload is corrupt, the log lacks the leader
 // epochs and producers of its remote records. Those offsets are then a corrupt range, which makes a
 // follower bootstrap again.
-func (l *Log) replayBootstrap(e *journal.Entry, payload []byte) error {
-	start, end := record.Offset(e.Base), record.Offset(e.End)
+func (rp logReplayer) replayBootstrap(e *journal.Entry, payload []byte) error {
+	l, start, end := rp.log, record.Offset(e.Base), record.Offset(e.End)
 	if len(e.Body) != bootstrapBodyBytes || start > end {
 		return fmt.Errorf("%w: log %d (%s) has a malformed bootstrap entry", errInconsistentJournal, l.Number, l.Name)
 	}

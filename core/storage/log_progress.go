@@ -12,6 +12,8 @@ import (
 //
 // Invariant: floor and caughtUpAt do not exceed the log end offset, and durableEpoch ≤ epoch.
 type logProgress struct {
+	log *Log
+
 	floor    record.Offset // a lower bound of the high watermark
 	isQueued bool          // the log is in Directory.changedFloors
 
@@ -33,26 +35,26 @@ func (l *Log) SetCaughtUpEpoch(epoch record.LeaderEpoch) {
 	if epoch <= l.progress.epoch {
 		return
 	}
-	l.journalPending()
+	l.large.journalPending()
 	l.progress.epoch, l.progress.caughtUpAt = epoch, l.end
 	if all := l.epochs.All(); l.epochs.Latest() == epoch { // the epoch's own records are not required
 		l.progress.caughtUpAt = all[len(all)-1].Start
 	}
-	l.journalProgress(l.alwaysSync)
+	l.progress.appendEntry(l.alwaysSync)
 	l.directory.trackAdvance(l)
 }
 
 // keepCaughtUpEpoch precedes the exact truncation of a divergent suffix, which keeps the committed
 // records and so the epoch that ranks them (rule S27). Its entry comes first, because a crash may
 // keep only one of the two.
-func (l *Log) keepCaughtUpEpoch(end record.Offset) {
-	p, epoch := &l.progress, l.CaughtUpEpoch()
+func (p *logProgress) keepCaughtUpEpoch(end record.Offset) {
+	l, epoch := p.log, p.log.CaughtUpEpoch()
 	if epoch <= l.epochBefore(end) || epoch == p.epoch && p.caughtUpAt <= end {
 		return
 	}
-	l.journalPending()
+	l.large.journalPending()
 	p.epoch, p.caughtUpAt = epoch, end
-	l.journalProgress(l.alwaysSync)
+	p.appendEntry(l.alwaysSync)
 }
 
 // CaughtUpEpoch returns the newest leader epoch whose start offset the log has reached, or -1. It is
@@ -80,17 +82,18 @@ func (p *logProgress) truncate(end record.Offset) {
 func (p *logProgress) revokeEpoch() { p.epoch, p.durableEpoch, p.caughtUpAt = -1, -1, 0 }
 
 // advanceFloor raises the floor to the high watermark, and schedules its journal entry.
-func (l *Log) advanceFloor() {
-	d, floor := l.directory, min(l.highWatermark, l.journaledEnd())
-	if floor <= l.progress.floor {
+func (p *logProgress) advanceFloor() {
+	l := p.log
+	d, floor := l.directory, min(l.highWatermark, l.large.journaledEnd())
+	if floor <= p.floor {
 		return
 	}
-	l.progress.floor = floor
+	p.floor = floor
 	l.markChanged()
-	if l.progress.isQueued {
+	if p.isQueued {
 		return
 	}
-	l.progress.isQueued = true
+	p.isQueued = true
 	if d.changedFloors = append(d.changedFloors, l); len(d.changedFloors) == 1 {
 		d.env.Loop.At(d.env.Loop.Now().Add(floorInterval), d.journalFloors)
 	}
@@ -118,15 +121,15 @@ func (d *Directory) journalFloorsOf(logs []*Log) {
 			return
 		}
 		if l.progress.isQueued = false; !l.isDropped() {
-			l.journalProgress(false)
+			l.progress.appendEntry(false)
 		}
 	}
 }
 
-func (l *Log) journalProgress(mustSync bool) {
-	p := &l.progress
-	l.directory.journal.Append(journal.Entry{
-		Kind: journal.Progress, Log: uint64(l.Number), Base: int64(p.caughtUpAt), End: int64(p.floor), Epoch: int32(p.epoch),
+func (p *logProgress) appendEntry(mustSync bool) {
+	p.log.directory.journal.Append(journal.Entry{
+		Kind: journal.Progress, Log: uint64(p.log.Number),
+		Base: int64(p.caughtUpAt), End: int64(p.floor), Epoch: int32(p.epoch),
 	}, nil, mustSync)
 }
 

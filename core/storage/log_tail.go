@@ -55,7 +55,8 @@ func (l *Log) advanceAnchor(to record.Offset, limit int) (done bool) {
 }
 
 // firstUnsynced returns the index of the first tail batch at or above the synced end.
-func (l *Log) firstUnsynced() int {
+func (sy *logSyncer) firstUnsynced() int {
+	l := sy.log
 	i := l.tail.search(l.writeback.syncedEnd)
 	if i < len(l.tail) && l.tail[i].base < l.writeback.syncedEnd {
 		i++

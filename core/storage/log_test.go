@@ -3,6 +3,7 @@ package storage
 import (
 	"bytes"
 	"errors"
+	"reflect"
 	"slices"
 	"testing"
 	"time"
@@ -414,5 +415,13 @@ func TestAFailureBeforeItIsAskedForIsTold(t *testing.T) {
 	d.journal.Fail(env.ErrReadOnly)
 	if len(told) != 1 || !errors.Is(told[0], env.ErrIO) {
 		t.Errorf("told %v, want the first failure once", told)
+	}
+}
+
+// A broker holds tens of thousands of logs. With the allocator's 8-byte header, a larger Log would
+// take the next size class, which is 256 bytes more.
+func TestLogFitsItsSizeClass(t *testing.T) {
+	if got, want := reflect.TypeFor[Log]().Size(), uintptr(1536-8); got > want {
+		t.Errorf("size of Log: got %d, want at most %d", got, want)
 	}
 }

@@ -36,12 +36,12 @@ func (l *Log) TryTruncate(end record.Offset) *task.Pending[task.Done] {
 		l.restart(bySetAside, end)
 		return nil
 	}
-	plan := l.planTruncation(end) // removes no record, unless there is a copy
+	plan := l.planner().planTruncation(end) // removes no record, unless there is a copy
 	if l.hasCurrentCopy() && l.setAside.requested == end {
 		plan = *l.setAside.copied
 	}
 	if !plan.clears && plan.cutoff == end {
-		l.keepCaughtUpEpoch(end)
+		l.progress.keepCaughtUpEpoch(end)
 	}
 	l.applyTruncation(bySetAside, plan)
 	return nil
@@ -50,7 +50,7 @@ func (l *Log) TryTruncate(end record.Offset) *task.Pending[task.Done] {
 // Truncate is TryTruncate for records whose loss the caller accepts, and returns the new log end
 // offset. It keeps no copy and reads no file, so below the tail it truncates to the start of a segment.
 func (l *Log) Truncate(end record.Offset) record.Offset {
-	l.applyTruncation(byAcceptedLoss, l.planTruncation(end))
+	l.applyTruncation(byAcceptedLoss, l.planner().planTruncation(end))
 	return l.end
 }
 
@@ -65,19 +65,25 @@ func (l *Log) applyTruncation(a authority, x truncation) {
 	// new end.
 	l.appendEntry(journal.Entry{Kind: journal.Truncate, Base: int64(x.position), End: int64(x.cutoff)})
 	l.directory.commits.capAtEnd(l)
-	l.setWriteBarrier()
+	l.writeback.setBarrier()
 }
 
+// truncationPlanner finds the extent of a truncation, without applying it.
+type truncationPlanner struct{ log *Log }
+
+func (l *Log) planner() truncationPlanner { return truncationPlanner{l} }
+
 // planTruncation returns the truncation to end that needs no read.
-func (l *Log) planTruncation(end record.Offset) truncation {
-	cutoff, position := l.truncationPoint(min(end, l.end))
-	return l.truncationAt(end, cutoff, position)
+func (tp truncationPlanner) planTruncation(end record.Offset) truncation {
+	cutoff, position := tp.truncationPoint(min(end, tp.log.end))
+	return tp.truncationAt(end, cutoff, position)
 }
 
 // truncationAt returns the truncation to end, given the batch boundary at or before it.
-func (l *Log) truncationAt(end, cutoff record.Offset, position uint32) truncation {
+func (tp truncationPlanner) truncationAt(end, cutoff record.Offset, position uint32) truncation {
+	l := tp.log
 	reopensTransactions := cutoff < l.anchor && cutoff < l.producers.AnchorTxns.LastCommitEnd()
-	if l.truncatesCompacted(end) || l.HasRemote() && end < l.start || reopensTransactions {
+	if l.compaction.truncatesCompacted(end) || l.HasRemote() && end < l.start || reopensTransactions {
 		return truncation{cutoff: l.start, clears: true}
 	}
 	return truncation{cutoff: cutoff, position: position}
@@ -85,10 +91,10 @@ func (l *Log) truncationAt(end, cutoff record.Offset, position uint32) truncatio
 
 // planExactTruncation is planTruncation, but reads the segment if the tail lacks the boundary. In a
 // corrupt range, that is the end of the last intact batch. Errors: errStale, I/O errors.
-func (l *Log) planExactTruncation(t *task.Task, end record.Offset) (truncation, error) {
-	s := l.segments.containing(end)
+func (tp truncationPlanner) planExactTruncation(t *task.Task, end record.Offset) (truncation, error) {
+	l, s := tp.log, tp.log.segments.containing(end)
 	if s == nil || end <= l.start || end >= l.tailStart() {
-		return l.planTruncation(end), nil
+		return tp.planTruncation(end), nil
 	}
 	cutoff, position := s.base, uint32(0)
 	sc := &scanner{guard: l.guard(), segment: s, readSize: scanBytes, nextOffset: s.base}
@@ -100,12 +106,13 @@ func (l *Log) planExactTruncation(t *task.Task, end record.Offset) (truncation, 
 		}
 		return h.EndOffset() < end
 	}, nil)
-	return l.truncationAt(end, max(cutoff, l.start), position), err
+	return tp.truncationAt(end, max(cutoff, l.start), position), err
 }
 
 // truncationPoint returns the greatest known batch boundary ≤ end and its position in its segment
 // file.
-func (l *Log) truncationPoint(end record.Offset) (record.Offset, uint32) {
+func (tp truncationPlanner) truncationPoint(end record.Offset) (record.Offset, uint32) {
+	l := tp.log
 	if end >= l.end {
 		if n := len(l.segments); n > 0 {
 			return l.end, l.segments[n-1].size
@@ -127,10 +134,10 @@ func (l *Log) truncate(cutoff record.Offset, position uint32) {
 		l.reset(cutoff) // the batch that contains the log start offset is removed, so the log is empty
 		return
 	}
-	block := l.truncatedBlock(l.lastBlock.written, l.writeback.fileEnd, cutoff, position)
-	syncedBlock := l.truncatedBlock(l.lastBlock.synced, l.writeback.syncedEnd, cutoff, position)
+	block := l.writeback.truncatedBlock(l.lastBlock.written, l.writeback.fileEnd, cutoff, position)
+	syncedBlock := l.writeback.truncatedBlock(l.lastBlock.synced, l.writeback.syncedEnd, cutoff, position)
 	n := sort.Search(len(l.tail), func(i int) bool { return l.tail[i].end > cutoff })
-	l.truncatePending(cutoff)
+	l.large.truncatePending(cutoff)
 	l.tail = l.tail[:n:n] // force a copy on append: a checkpoint in progress may still use the removed batches
 	l.truncateSegments(cutoff, position)
 	l.end = cutoff
@@ -159,7 +166,7 @@ func (l *Log) truncate(cutoff record.Offset, position uint32) {
 		l.producers.TruncateAnchor(cutoff)
 	}
 	l.rebuildProducers()
-	l.recountBacklog()
+	l.writeback.recountBacklog()
 	l.invalidate()
 }
 
@@ -196,7 +203,7 @@ func (l *Log) truncateSegments(cutoff record.Offset, position uint32) {
 		if s.truncate(cutoff, position); keepsPrefix {
 			s.indexSums = prefix
 		}
-		l.truncateIndex(s)
+		l.indexer().truncate(s)
 	}
 	for i := range l.tail {
 		if b := &l.tail[i]; b.base >= s.base && b.maxTimestamp > s.maxTimestamp && !b.lost {
@@ -220,9 +227,10 @@ func (s *logSegment) truncate(cutoff record.Offset, position uint32) {
 	s.sealed, s.mustRoll, s.indexSums = false, false, indexSums{}
 }
 
-// truncateIndex shortens the segment's index, or drops it if the batches needed to restore its
+// truncate shortens the segment's index, or drops it if the batches needed to restore its
 // state are not in the tail.
-func (l *Log) truncateIndex(s *logSegment) {
+func (ix logIndexer) truncate(s *logSegment) {
+	l := ix.log
 	if s.size == 0 {
 		s.index = newIndex(s.base, &l.config)
 	}
@@ -242,9 +250,10 @@ func (l *Log) truncateIndex(s *logSegment) {
 	}
 }
 
-// setWriteBarrier blocks writes to the log's files until the latest journal entry is durable (rule
+// setBarrier blocks writes to the log's files until the latest journal entry is durable (rule
 // J10).
-func (l *Log) setWriteBarrier() {
-	l.writeback.barrier = l.directory.journal.LastSequence()
+func (wb *logWriteback) setBarrier() {
+	l := wb.log
+	wb.barrier = l.directory.journal.LastSequence()
 	l.directory.assignTrashSequence(l)
 }

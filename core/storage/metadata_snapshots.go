@@ -25,8 +25,8 @@ const partialSuffix = ".part"
 // writeback is about to remove with a directory that no checkpoint has recorded, except for a
 // bootstrap snapshot. A log that was reset to one of them could never be opened again (rule S17).
 func (l *Log) Snapshots(t *task.Task) (snapshots []MetadataSnapshot, err error) {
-	isKept := l.keepsDir()
-	names, err := l.directory.env.Disk.List(l.dirPath()).Wait(t)
+	isKept := l.dir.isKept()
+	names, err := l.directory.env.Disk.List(l.dir.path()).Wait(t)
 	if errors.Is(err, env.ErrNotExist) {
 		return nil, nil
 	}
@@ -41,12 +41,12 @@ func (l *Log) Snapshots(t *task.Task) (snapshots []MetadataSnapshot, err error) 
 
 // SyncSnapshots makes the names of the snapshots durable. The previous process may have died
 // between renaming one and syncing its directory. It returns an I/O error.
-func (l *Log) SyncSnapshots(t *task.Task) error { return l.directory.syncDir(t, l.dirPath()) }
+func (l *Log) SyncSnapshots(t *task.Task) error { return l.directory.syncDir(t, l.dir.path()) }
 
 // ReadSnapshot returns the contents of a snapshot file, which are record batches. As in
 // WriteSnapshot, there is no size limit.
 func (l *Log) ReadSnapshot(t *task.Task, s MetadataSnapshot) ([]byte, error) {
-	return readFile(t, l.directory.env.Disk, l.dirPath()+"/"+s.String(), math.MaxInt64)
+	return readFile(t, l.directory.env.Disk, l.dir.path()+"/"+s.String(), math.MaxInt64)
 }
 
 // WriteSnapshot writes a snapshot file and gives it its final name once it is complete and durable.
@@ -59,22 +59,22 @@ func (l *Log) WriteSnapshot(t *task.Task, s MetadataSnapshot, p []byte) error {
 	}
 	d.tasks.running++
 	defer d.tasks.done()
-	l.lockFiles(t)
-	err := l.createDir(t)
-	if _, listErr := d.env.Disk.List(l.dirPath()).Wait(t); err == nil && errors.Is(listErr, env.ErrNotExist) {
-		_, err = l.handleMissingFiles(t, listErr)
+	l.writeback.lockFiles(t)
+	err := l.dir.create(t)
+	if _, listErr := d.env.Disk.List(l.dir.path()).Wait(t); err == nil && errors.Is(listErr, env.ErrNotExist) {
+		_, err = l.dir.handleMissingFiles(t, listErr)
 	}
-	l.unlockAndRequeue()
+	l.writeback.unlockAndRequeue()
 	if err != nil {
 		if !d.handleShortage(err) {
-			d.journal.Fail(err) // same as when createDir fails for the log itself
+			d.journal.Fail(err) // same as when partitionDir.create fails for the log itself
 		}
 		return err
 	}
-	path := l.dirPath() + "/" + s.String()
+	path := l.dir.path() + "/" + s.String()
 	if err = d.writeThrottled(t, path+partialSuffix, p); err == nil {
 		if _, err = d.env.Disk.Rename(path+partialSuffix, path).Wait(t); err == nil {
-			err = d.syncDir(t, l.dirPath())
+			err = d.syncDir(t, l.dir.path())
 		}
 	}
 	switch {
@@ -124,8 +124,8 @@ const checkpointFiles = 2
 
 // AwaitDirCheckpointed blocks until both checkpoints record that the log's partition directory
 // exists. Recovery from a checkpoint without that record recreates the directory and so loses the
-// snapshots in it (see createDir). Until then the log start offset must not advance. Errors:
-// ErrStopping.
+// snapshots in it (see partitionDir.create). Until then the log start offset must not advance.
+// Errors: ErrStopping.
 func (l *Log) AwaitDirCheckpointed(t *task.Task) error {
 	d := l.directory
 	assert.That(l.dir.durable, "a checkpointed partition directory is durable")
@@ -157,7 +157,7 @@ func (l *Log) DeleteSnapshots(t *task.Task, before record.Offset) error {
 	}
 	d.tasks.running++
 	defer d.tasks.done()
-	names, err := d.env.Disk.List(l.dirPath()).Wait(t)
+	names, err := d.env.Disk.List(l.dir.path()).Wait(t)
 	if err != nil {
 		return err
 	}
@@ -166,7 +166,7 @@ func (l *Log) DeleteSnapshots(t *task.Task, before record.Offset) error {
 		if s, ok := segment.ParseMetadataSnapshot(whole); !ok || whole == name && s.End >= before {
 			continue
 		}
-		if _, err := d.env.Disk.Remove(l.dirPath() + "/" + name).Wait(t); err != nil && !errors.Is(err, env.ErrNotExist) {
+		if _, err := d.env.Disk.Remove(l.dir.path() + "/" + name).Wait(t); err != nil && !errors.Is(err, env.ErrNotExist) {
 			return err
 		}
 	}

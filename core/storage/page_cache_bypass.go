@@ -109,8 +109,8 @@ func (d *Directory) measureSync(t *task.Task, sync func(*task.Task) error) error
 
 // writeUnsynced writes whole blocks to a segment file, through the page cache or directly. They
 // survive a process crash, and are durable after the file's next sync.
-func (l *Log) writeUnsynced(t *task.Task, s *logSegment, file *openFile, parts [][]byte, position int64) error {
-	d := l.directory
+func (wb *logWriteback) writeUnsynced(t *task.Task, s *logSegment, file *openFile, parts [][]byte, position int64) error {
+	l, d := wb.log, wb.log.directory
 	d.recordLoad(0, 1)
 	defer d.recordLoad(0, -1)
 	usesCache := s.dirtyInPageCache // a direct write would block until the dirty pages are flushed

@@ -11,37 +11,39 @@ import (
 	"barnabas/core/task"
 )
 
-// partitionDir tracks the directory that holds a log's files.
+// partitionDir creates, names and discards the directory that holds a log's files.
 //
 // Invariant: syncedEnd passes into a new file only after the directory has been synced, so that
 // the file's name is as durable as its contents.
 type partitionDir struct {
-	durable       bool   // the directory exists and its name is durable
-	syncAll       uint64 // if not 0, the directory exists, and this sync of the file system makes it durable
-	checkpoints   int    // how many checkpoints record that; counted for the metadata log only
-	hasNewFiles   bool   // a file was created whose name may not be durable
-	syncsInFlight int    // directory syncs for such files
+	log *Log
+
+	syncAll       uint64    // if not 0, the directory exists, and this sync of the file system makes it durable
+	checkpoints   int       // how many checkpoints record that it is durable; counted for the metadata log only
+	syncMutex     taskMutex // held to sync the directory
+	syncsInFlight int       // directory syncs for new files
+	lastPath      cachedPath
+
+	durable     bool // the directory exists and its name is durable
+	hasNewFiles bool // a file was created whose name may not be durable
+	isNew       bool // this process created the log
+	isStray     bool // see MarkStray
 
 	// the directory holds what a clean shutdown must leave, and the log is unchanged since
 	exported       bool
 	exportedEpochs epochs.Fingerprint // the leader epochs when the directory was exported
-
-	isNew   bool // this process created the log
-	isStray bool // see MarkStray
-
-	lastPath cachedPath
 }
 
-// createDir makes sure that the partition directory exists, and that it is durable together with
+// create makes sure that the partition directory exists, and that it is durable together with
 // the log's deferred writes.
-func (l *Log) createDir(t *task.Task) error {
-	if err := l.createDirOnce(t, false); err != nil {
+func (pd *partitionDir) create(t *task.Task) error {
+	if err := pd.createOnce(t, false); err != nil {
 		return err
 	}
-	return l.syncDeferred(t, l.writeback.syncAll)
+	return pd.log.syncer.syncDeferred(t, pd.log.syncer.syncAll)
 }
 
-// createDirOnce creates the partition directory and its partition.metadata file, durably unless
+// createOnce creates the partition directory and its partition.metadata file, durably unless
 // that is deferred to a sync of the file system. It runs at the first writeback rather than at log
 // creation, so that creating a topic with 1,000 partitions takes one journal commit instead of
 // 2,000 directory syncs. The checkpoint records which directories are durable, so a missing one is
@@ -49,40 +51,41 @@ func (l *Log) createDir(t *task.Task) error {
 //
 // A leftover directory of the same name is recreated for the same reason as a leftover file (see
 // openOrCreate), unless it belongs to another log.
-func (l *Log) createDirOnce(t *task.Task, deferred bool) error {
-	if l.dir.syncAll != 0 {
+func (pd *partitionDir) createOnce(t *task.Task, deferred bool) error {
+	if pd.syncAll != 0 {
 		return nil
 	}
-	if l.keepsDir() {
-		l.setDirDurable(true)
+	if pd.isKept() {
+		pd.setDurable(true)
 		return nil
 	}
-	return l.recreateDir(t, deferred)
+	return pd.recreate(t, deferred)
 }
 
-// keepsDir reports whether the partition directory is known to be durable. Otherwise the first
+// isKept reports whether the partition directory is known to be durable. Otherwise the first
 // writeback recreates it. A compacted segment implies a durable directory, although no checkpoint
 // may record it yet. So does a metadata log that starts above 0, because it depends on a snapshot.
-func (l *Log) keepsDir() bool {
+func (pd *partitionDir) isKept() bool {
+	l := pd.log
 	isCompacted := func(s *logSegment) bool { return s.generation > 0 && s.fileExists }
-	return l.dir.durable || l.alwaysSync && l.start > 0 || slices.ContainsFunc(l.segments, isCompacted)
+	return pd.durable || l.alwaysSync && l.start > 0 || slices.ContainsFunc(l.segments, isCompacted)
 }
 
-// recreateDir replaces whatever has the partition directory's name with an empty directory.
-func (l *Log) recreateDir(t *task.Task, deferred bool) error {
-	d := l.directory
-	l.dir.syncAll = 0
-	if err := l.clearDirName(t); err != nil {
+// recreate replaces whatever has the partition directory's name with an empty directory.
+func (pd *partitionDir) recreate(t *task.Task, deferred bool) error {
+	l, d := pd.log, pd.log.directory
+	pd.syncAll = 0
+	if err := pd.clearName(t); err != nil {
 		return err
 	}
-	if _, err := d.env.Disk.MakeFolder(l.dirPath()).Wait(t); err != nil {
+	if _, err := d.env.Disk.MakeFolder(pd.path()).Wait(t); err != nil {
 		return err
 	}
-	path, metadata := l.dirPath()+"/"+segment.PartitionMetadataFile, segment.EncodePartitionMetadata(l.TopicID)
+	path, metadata := pd.path()+"/"+segment.PartitionMetadataFile, segment.EncodePartitionMetadata(l.TopicID)
 	if deferred {
 		err := d.createUnsynced(t, path, metadata)
 		if err == nil {
-			l.dir.syncAll = l.deferSync()
+			pd.syncAll = l.syncer.deferSync()
 			d.countAwaitingLog()
 		}
 		return err
@@ -90,31 +93,31 @@ func (l *Log) recreateDir(t *task.Task, deferred bool) error {
 	if err := d.writeWholeFile(t, path, metadata); err != nil {
 		return err
 	}
-	for _, dir := range []string{l.dirPath(), d.options.Dir} {
+	for _, dir := range []string{pd.path(), d.options.Dir} {
 		if _, err := d.env.Disk.SyncDir(dir).Wait(t); err != nil {
 			return err
 		}
 	}
-	l.setDirDurable(true)
+	pd.setDurable(true)
 	return nil
 }
 
-func (l *Log) setDirDurable(durable bool) {
-	if l.dir.durable != durable {
-		l.dir.durable = durable
-		l.markChanged()
+func (pd *partitionDir) setDurable(durable bool) {
+	if pd.durable != durable {
+		pd.durable = durable
+		pd.log.markChanged()
 	}
 }
 
-// clearDirName removes an existing directory with this log's name, or renames it if it is stray.
+// clearName removes an existing directory with this log's name, or renames it if it is stray.
 // Records that the log lacks are set aside.
-func (l *Log) clearDirName(t *task.Task) error {
-	names, err := l.directory.env.Disk.List(l.dirPath()).Wait(t)
+func (pd *partitionDir) clearName(t *task.Task) error {
+	names, err := pd.log.directory.env.Disk.List(pd.path()).Wait(t)
 	if errors.Is(err, env.ErrNotExist) {
 		return nil
 	}
 	if err == nil && slices.ContainsFunc(names, isSegmentFile) {
-		err = l.renameStrayDir(t)
+		err = pd.renameStray(t)
 	}
 	if err != nil {
 		return err
@@ -123,18 +126,18 @@ func (l *Log) clearDirName(t *task.Task) error {
 		if !HoldsRecords(name) {
 			continue
 		}
-		if err := l.clearLeftover(t, l.dirPath()+"/"+name); err != nil && !errors.Is(err, env.ErrNotExist) {
+		if err := pd.clearLeftover(t, pd.path()+"/"+name); err != nil && !errors.Is(err, env.ErrNotExist) {
 			return err
 		}
 	}
-	return l.directory.removeDir(t, l.dirPath(), neverAbort)
+	return pd.log.directory.removeDir(t, pd.path(), neverAbort)
 }
 
-// renameStrayDir renames a directory that has this log's name but holds other records, for example
+// renameStray renames a directory that has this log's name but holds other records, for example
 // after an operator copied it there. Kafka also calls such directories stray.
-func (l *Log) renameStrayDir(t *task.Task) error {
-	d := l.directory
-	stray, err := l.isStrayDir(t)
+func (pd *partitionDir) renameStray(t *task.Task) error {
+	l, d := pd.log, pd.log.directory
+	stray, err := pd.belongsToOtherLog(t)
 	if !stray || err != nil {
 		return err
 	}
@@ -145,10 +148,10 @@ func (l *Log) renameStrayDir(t *task.Task) error {
 	f.State = segment.StrayPartition
 	for n := 0; ; n++ {
 		f.ID = fmt.Sprintf("%016x%016x", uint64(l.Number), n)
-		_, err := d.env.Disk.Rename(l.dirPath(), d.options.Dir+"/"+f.String()).Wait(t)
+		_, err := d.env.Disk.Rename(pd.path(), d.options.Dir+"/"+f.String()).Wait(t)
 		if err == nil {
 			d.env.Talk.Say(fmt.Sprintf("STRAY: %s held records unknown to this broker; they were moved to %s and are not served",
-				l.dirPath(), f))
+				pd.path(), f))
 			d.loadQuarantined(t, f.String())
 		}
 		if !errors.Is(err, env.ErrExist) {
@@ -157,16 +160,16 @@ func (l *Log) renameStrayDir(t *task.Task) error {
 	}
 }
 
-// isStrayDir reports whether the directory with this log's name identifies itself as another log's.
-// A directory that an earlier process left for this log at a power loss may lack any
+// belongsToOtherLog reports whether the directory with this log's name identifies itself as
+// another log's. A directory that an earlier process left for this log at a power loss may lack any
 // identification.
-func (l *Log) isStrayDir(t *task.Task) (bool, error) {
-	p, err := readFile(t, l.directory.env.Disk, l.dirPath()+"/"+segment.PartitionMetadataFile, maxSmallFileBytes)
+func (pd *partitionDir) belongsToOtherLog(t *task.Task) (bool, error) {
+	p, err := readFile(t, pd.log.directory.env.Disk, pd.path()+"/"+segment.PartitionMetadataFile, maxSmallFileBytes)
 	if errors.Is(err, env.ErrTooManyFiles) {
 		return false, err
 	}
 	id, err := segment.DecodePartitionMetadata(p)
-	return err == nil && id != l.TopicID, nil
+	return err == nil && id != pd.log.TopicID, nil
 }
 
 // isSegmentFile reports whether name is that of a segment's log file.
@@ -181,19 +184,19 @@ func HoldsRecords(name string) bool {
 	return isSegmentFile(name) || ok && f.Kind == segment.Log && f.Stage == segment.InUse
 }
 
-func (l *Log) dirPath() string { return l.directory.options.Dir + "/" + l.Name }
+func (pd *partitionDir) path() string { return pd.log.directory.options.Dir + "/" + pd.log.Name }
 
 // filePath returns the path of one of the segment's files.
-func (l *Log) filePath(s *logSegment, kind segment.Kind) string {
-	return l.dirPath() + "/" + s.fileName(kind)
+func (pd *partitionDir) filePath(s *logSegment, kind segment.Kind) string {
+	return pd.path() + "/" + s.fileName(kind)
 }
 
-// path returns the path of the segment's log file.
-func (l *Log) path(s *logSegment) string {
-	if l.dir.lastPath.segment != s {
-		l.dir.lastPath = cachedPath{s, l.filePath(s, segment.Log)}
+// segmentPath returns the path of the segment's log file.
+func (pd *partitionDir) segmentPath(s *logSegment) string {
+	if pd.lastPath.segment != s {
+		pd.lastPath = cachedPath{s, pd.filePath(s, segment.Log)}
 	}
-	return l.dir.lastPath.path
+	return pd.lastPath.path
 }
 
 // cachedPath caches the most recently requested file path, usually that of the segment being

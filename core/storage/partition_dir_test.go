@@ -68,10 +68,10 @@ func TestRecreatedDirectoryHasItsMetadataFile(t *testing.T) {
 	r.step(func() { _ = appendBytes(d.Create(topic, 0, "orders-0"), 1000) })
 	r.runTask(func(task *task.Task) {
 		l := d.Find(topic, 0)
-		if err := l.createDir(task); !errors.Is(err, env.ErrNoSpace) {
+		if err := l.dir.create(task); !errors.Is(err, env.ErrNoSpace) {
 			t.Errorf("first attempt: got %v, want a full disk", err)
 		}
-		if err := l.createDir(task); err != nil {
+		if err := l.dir.create(task); err != nil {
 			t.Error(err)
 		}
 	})

@@ -15,15 +15,15 @@ import (
 // Records are set aside while they are still part of the log, and the truncation is journaled only
 // once the copy is durable. A crash at any point therefore needs no recovery.
 
-// setAsideState tracks the copy that precedes a truncation.
-type setAsideState struct {
+// setAsideCopy makes the copy that precedes a truncation.
+type setAsideCopy struct {
+	guard   // taken when the last copy began
 	running *task.Pending[task.Done]
 	retryAt task.Instant // after the disk was too full
 
-	// The last copy was made for a truncation to requested, of the log with this guard and end.
+	// The last copy was made for a truncation to requested, when the log had this end.
 	copied         *truncation
 	requested, end record.Offset
-	guard          guard
 }
 
 // After a copy has filled the disk, the next attempt waits this many times as long as that took.
@@ -44,7 +44,7 @@ func (l *Log) SetAside(end record.Offset) *task.Pending[task.Done] {
 		return nil
 	}
 	if l.setAside == nil {
-		l.setAside = &setAsideState{}
+		l.setAside = &setAsideCopy{}
 	}
 	s := l.setAside
 	switch {
@@ -56,9 +56,9 @@ func (l *Log) SetAside(end record.Offset) *task.Pending[task.Done] {
 		return task.Completed(d.env.Loop, task.Done{}, ErrFull)
 	}
 	done := task.NewPending[task.Done](d.env.Loop)
-	*s = setAsideState{running: done, requested: end, end: l.end, guard: l.guard()}
+	*s = setAsideCopy{running: done, requested: end, end: l.end, guard: l.guard()}
 	d.startTask("set records aside", func(t *task.Task) {
-		err := l.copyAside(t)
+		err := s.run(t)
 		s.running = nil
 		done.Complete(task.Done{}, ignoreStale(err))
 		d.tasks.done()
@@ -66,38 +66,38 @@ func (l *Log) SetAside(end record.Offset) *task.Pending[task.Done] {
 	return done
 }
 
-// isCopyStale reports whether the copy in progress has become useless.
-func (l *Log) isCopyStale() bool {
-	return l.setAside.guard.isStale() || l.end != l.setAside.end || l.directory.isDone()
+// isObsolete reports whether the copy in progress has become useless.
+func (sa *setAsideCopy) isObsolete() bool {
+	return sa.guard.isStale() || sa.log.end != sa.end || sa.log.directory.isDone()
 }
 
-// copyAside makes the copy that SetAside has requested.
-func (l *Log) copyAside(t *task.Task) error {
-	d, s := l.directory, l.setAside
+// run makes the copy that SetAside has requested.
+func (sa *setAsideCopy) run(t *task.Task) error {
+	l, d := sa.log, sa.log.directory
 	// Committed records may take minutes, so they share one slot, which no failover waits for.
 	kind, slot := QuarantineTail, &d.quarantine.slots[1+int(l.Number)%(len(d.quarantine.slots)-1)]
-	if max(s.requested, l.start) < l.KnownHighWatermark() {
+	if max(sa.requested, l.start) < l.KnownHighWatermark() {
 		kind, slot = QuarantineCommitted, &d.quarantine.slots[0]
 	}
 	slot.lock(t)
 	defer slot.unlock()
-	if l.isCopyStale() {
+	if sa.isObsolete() {
 		return errStale
 	}
 	if limit := d.options.QuarantineBytes; kind == QuarantineCommitted && limit > 0 && d.committedBytesSetAside() >= limit {
 		d.env.Talk.Say(fmt.Sprintf("committed records of %s cannot be set aside, so the replica waits: quarantine.max.bytes=%d "+
 			"is reached; free space with barnabas quarantine discard", l.Name, limit))
-		s.retryAt = d.env.Loop.Now().Add(quarantineCheckInterval)
+		sa.retryAt = d.env.Loop.Now().Add(quarantineCheckInterval)
 		return ErrFull
 	}
 	began := d.env.Loop.Now()
-	plan, err := l.planExactTruncation(t, s.requested)
+	plan, err := l.planner().planExactTruncation(t, sa.requested)
 	if err != nil {
 		return err
 	}
-	item := l.newQuarantineItem(kind, plan.cutoff, s.end)
+	item := l.newQuarantineItem(kind, plan.cutoff, sa.end)
 	what := fmt.Sprintf("offsets %d to %d of %s", item.Base, item.End-1, l.Name)
-	err = l.writeQuarantineFile(t, &item)
+	err = sa.writeFile(t, &item)
 	isFull := errors.Is(err, env.ErrNoSpace) && !errors.Is(err, errSync)
 	switch {
 	case err == nil && kind == QuarantineTail: // routine, and one failover may leave thousands
@@ -108,7 +108,7 @@ func (l *Log) copyAside(t *task.Task) error {
 	case isFull:
 		d.env.Talk.Say(fmt.Sprintf("committed %s cannot be set aside, so the replica waits for disk space: %v", what, err))
 		d.expireTails()
-		s.retryAt = d.env.Loop.Now().Add(time.Second + setAsideBackoffFactor*d.env.Loop.Now().Sub(began))
+		sa.retryAt = d.env.Loop.Now().Add(time.Second + setAsideBackoffFactor*d.env.Loop.Now().Sub(began))
 		return err
 	default:
 		if !errors.Is(err, errStale) && !errors.Is(err, protocol.ErrKafkaStorageError) && !d.handleShortage(err) {
@@ -116,21 +116,21 @@ func (l *Log) copyAside(t *task.Task) error {
 		}
 		return err
 	}
-	s.copied = &plan
+	sa.copied = &plan
 	return nil
 }
 
-// writeQuarantineFile writes the item's file durably, and sets its name and size. Errors: errStale,
+// writeFile writes the item's file durably, and sets its name and size. Errors: errStale,
 // KAFKA_STORAGE_ERROR for a failed read, I/O errors.
-func (l *Log) writeQuarantineFile(t *task.Task, item *QuarantineItem) error {
-	d := l.directory
+func (sa *setAsideCopy) writeFile(t *task.Task, item *QuarantineItem) error {
+	l, d := sa.log, sa.log.directory
 	path := fmt.Sprintf("%s/%s%d-%d.tmp", d.options.Dir, QuarantinePartialPrefix, d.OpenCount(), l.Number)
 	file, err := d.files.acquire(t, path, env.OpenCreate)
 	if err != nil {
 		return err
 	}
 	if _, err = file.Truncate(0).Wait(t); err == nil {
-		err = l.copyBatches(t, file, item)
+		err = sa.copyBatches(t, file, item)
 	}
 	if err == nil {
 		err = d.files.sync(t, file)
@@ -147,10 +147,10 @@ func (l *Log) writeQuarantineFile(t *task.Task, item *QuarantineItem) error {
 }
 
 // copyBatches writes the intact batches in the item's range to the file.
-func (l *Log) copyBatches(t *task.Task, file env.File, item *QuarantineItem) error {
-	crc := uint32(0)
-	for at := item.Base; !l.isCopyStale(); {
-		if at = l.SkipCorruption(l.gaps.skip(max(at, l.start))); at >= item.End {
+func (sa *setAsideCopy) copyBatches(t *task.Task, file env.File, item *QuarantineItem) error {
+	l, crc := sa.log, uint32(0)
+	for at := item.Base; !sa.isObsolete(); {
+		if at = l.SkipCorruption(l.reads.gaps.skip(max(at, l.start))); at >= item.End {
 			item.Name = item.fileName(crc)
 			return nil
 		}

@@ -13,17 +13,17 @@ import (
 // clearLeftover removes a segment file from a directory that has this log's name, but that no
 // checkpoint records. Usually a crash left it, and the journal has all its batches. If the log lacks
 // any, the file moves to the quarantine.
-func (l *Log) clearLeftover(t *task.Task, path string) error {
-	d := l.directory
+func (pd *partitionDir) clearLeftover(t *task.Task, path string) error {
+	l, d := pd.log, pd.log.directory
 	item := l.newQuarantineItem(QuarantineTail, -1, -1)
-	if l.dir.isNew { // not left by this log, so nothing is known about the records
+	if pd.isNew { // not left by this log, so nothing is known about the records
 		item.Kind = QuarantineCommitted
 	}
 	file, err := d.files.acquire(t, path, env.OpenExisting)
 	if err != nil {
 		return err
 	}
-	if err = l.findUnknownBatches(t, file, &item); err == nil && item.Name != "" {
+	if err = pd.findUnknownBatches(t, file, &item); err == nil && item.Name != "" {
 		err = d.files.sync(t, file)
 	}
 	d.files.release(file)
@@ -39,7 +39,7 @@ func (l *Log) clearLeftover(t *task.Task, path string) error {
 
 // findUnknownBatches sets the item's size, and its name and range if the file has intact batches
 // that the log neither has nor has deleted.
-func (l *Log) findUnknownBatches(t *task.Task, file env.File, item *QuarantineItem) (err error) {
+func (pd *partitionDir) findUnknownBatches(t *task.Task, file env.File, item *QuarantineItem) (err error) {
 	if item.Bytes, err = file.Size().Wait(t); err != nil {
 		return err
 	}
@@ -47,7 +47,7 @@ func (l *Log) findUnknownBatches(t *task.Task, file env.File, item *QuarantineIt
 	//core:task EachIntactBatch calls it before it returns
 	read := func(p []byte, at int64) error { return readOrZero(t, file, p, at) }
 	return EachIntactBatch(item.Bytes, read, func(h *record.Header, p []byte) error {
-		if h.BaseOffset >= 0 && h.EndOffset() > l.start && !l.hasInTail(h) {
+		if h.BaseOffset >= 0 && h.EndOffset() > pd.log.start && !pd.hasInTail(h) {
 			if item.Base < 0 {
 				item.Base = h.BaseOffset
 			}
@@ -73,8 +73,8 @@ func readOrZero(t *task.Task, file env.File, p []byte, at int64) error {
 	return nil
 }
 
-func (l *Log) hasInTail(h *record.Header) bool {
-	i := l.tail.search(h.BaseOffset)
+func (pd *partitionDir) hasInTail(h *record.Header) bool {
+	l, i := pd.log, pd.log.tail.search(h.BaseOffset)
 	if i == len(l.tail) {
 		return false
 	}

@@ -28,9 +28,9 @@ func (d *Directory) MarkStray(l *Log) {
 		l.dir.isStray, l.onDurable = true, nil
 		l.config.Compact, l.config.Delete = false, false
 		d.env.Talk.Say(fmt.Sprintf("STRAY: the metadata does not assign %s to this broker, which has seen no deletion; "+
-			"offsets %d to %d are set aside in %s and are not served", l.Name, l.start, l.end-1, l.strayName()))
+			"offsets %d to %d are set aside in %s and are not served", l.Name, l.start, l.end-1, l.dir.strayName()))
 		d.startTask("set a stray log aside", func(t *task.Task) {
-			l.dropWhenWritten(t)
+			l.dir.dropWhenWritten(t)
 			d.tasks.done()
 		})
 	}
@@ -39,19 +39,19 @@ func (d *Directory) MarkStray(l *Log) {
 // Reclaim cancels MarkStray, because the partition was assigned to this broker again.
 func (l *Log) Reclaim() { l.dir.isStray = false }
 
-func (l *Log) dropWhenWritten(t *task.Task) {
-	d := l.directory
-	isPending := func() bool { return l.dir.isStray && !l.isDropped() && !d.isDone() }
+func (pd *partitionDir) dropWhenWritten(t *task.Task) {
+	l, d := pd.log, pd.log.directory
+	isPending := func() bool { return pd.isStray && !l.isDropped() && !d.isDone() }
 	for ; isPending(); t.Sleep(d.env.Loop.Now().Add(retryDelay)) {
 		// Without the checkpoints, replay could apply older trash entries to the directory.
-		if l.writeback.syncedEnd < l.end || l.changes.staleFiles > 0 || !l.canWriteBack() {
+		if l.writeback.syncedEnd < l.end || l.changes.staleFiles > 0 || !l.writeback.canWrite() {
 			if d.backpressure.shortage == nil { // otherwise the checkpointer retries on its own
 				d.checkpointer.forced = true
 				d.checkpointer.wake.Raise()
 			}
 			continue
 		}
-		switch err := l.completeLastFile(t); {
+		switch err := l.syncer.completeLastFile(t); {
 		case !isPending() || errors.Is(err, errStale):
 		case err == nil || errors.Is(err, env.ErrNotExist):
 			d.drop(l, byStrayRename, true)
@@ -63,8 +63,8 @@ func (l *Log) dropWhenWritten(t *task.Task) {
 
 // completeLastFile makes the last segment file independent of the checkpoint, which has its size
 // and its last block.
-func (l *Log) completeLastFile(t *task.Task) error {
-	d := l.directory
+func (sy *logSyncer) completeLastFile(t *task.Task) error {
+	l, d := sy.log, sy.log.directory
 	l.locks.sync.lock(t)
 	defer l.locks.sync.unlock()
 	if len(l.segments) == 0 {
@@ -72,7 +72,7 @@ func (l *Log) completeLastFile(t *task.Task) error {
 	}
 	d.trash.pinDir(l.Name)
 	defer d.trash.unpinDir(l.Name)
-	file, err := l.openAndTrim(t, l.segments[len(l.segments)-1])
+	file, err := sy.openAndTrim(t, l.segments[len(l.segments)-1])
 	if err != nil {
 		return err
 	}
@@ -80,12 +80,14 @@ func (l *Log) completeLastFile(t *task.Task) error {
 	return d.files.sync(t, file)
 }
 
-func (l *Log) strayName() string {
-	return l.retiredName(segment.StrayPartition, fmt.Sprintf("%016x%016x", binary.BigEndian.Uint64(l.TopicID[:]), uint64(l.Number)))
+func (pd *partitionDir) strayName() string {
+	id := fmt.Sprintf("%016x%016x", binary.BigEndian.Uint64(pd.log.TopicID[:]), uint64(pd.log.Number))
+	return pd.retiredName(segment.StrayPartition, id)
 }
 
 // hasPredecessor reports whether the directory with this log's name belongs to an older log.
-func (l *Log) hasPredecessor() bool {
+func (pd *partitionDir) hasPredecessor() bool {
+	l := pd.log
 	numbers := l.directory.byName[l.directory.trash.dirKey(l.Name)]
 	return len(numbers) > 0 && numbers[0] < l.Number
 }

@@ -196,5 +196,5 @@ func TestTheGuardRejectsRecordsWithoutACopy(t *testing.T) {
 			t.Error("the records were truncated")
 		}
 	}()
-	l.applyTruncation(bySetAside, l.planTruncation(10))
+	l.applyTruncation(bySetAside, l.planner().planTruncation(10))
 }

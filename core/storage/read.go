@@ -111,7 +111,7 @@ func (s *Slice) add(v batchView) {
 // Errors: OFFSET_OUT_OF_RANGE if the offset is outside the log; ErrNotInMemory if the first batch
 // must be loaded; KAFKA_STORAGE_ERROR for a corrupt batch.
 func (l *Log) Read(s *Slice, from, limit record.Offset, bytesMax int, whole bool) error {
-	err := l.read(s, from, limit, bytesMax, whole)
+	err := l.reads.read(s, from, limit, bytesMax, whole)
 	if len(l.reads.loaded) > 0 {
 		l.directory.readCache.touch(l.Number, from, max(from, s.End))
 	}
@@ -120,13 +120,14 @@ func (l *Log) Read(s *Slice, from, limit record.Offset, bytesMax int, whole bool
 	return err
 }
 
-func (l *Log) read(s *Slice, from, limit record.Offset, bytesMax int, whole bool) error {
+func (rd *logReader) read(s *Slice, from, limit record.Offset, bytesMax int, whole bool) error {
+	l := rd.log
 	if from < l.start || from > l.end {
 		return fmt.Errorf("%w: %d is outside [%d, %d]", protocol.ErrOffsetOutOfRange, from, l.start, l.end)
 	}
 	s.End = from
 	for at := from; ; {
-		if at = l.gaps.skip(at); at >= min(limit, l.end) {
+		if at = rd.gaps.skip(at); at >= min(limit, l.end) {
 			return nil
 		}
 		s.End = at
@@ -137,7 +138,7 @@ func (l *Log) read(s *Slice, from, limit record.Offset, bytesMax int, whole bool
 			s.More = true
 			return nil
 		}
-		v, ok, err := l.viewBatch(at, s.ToSend)
+		v, ok, err := rd.viewBatch(at, s.ToSend)
 		if err != nil && !s.isEmpty() {
 			s.More = true // serve the batches before the corruption
 			return nil
@@ -201,7 +202,8 @@ func (s *Slice) isEmpty() bool { return len(s.pins) == 0 && s.pendingEmpty.pin =
 
 // viewBatch returns the batch that contains the offset, or the next batch if the offset is in a
 // gap. ok is false if the batch is not in memory.
-func (l *Log) viewBatch(at record.Offset, toSend bool) (batchView, bool, error) {
+func (rd *logReader) viewBatch(at record.Offset, toSend bool) (batchView, bool, error) {
+	l := rd.log
 	if l.tailStart() > at {
 		v, ok := l.directory.readCache.find(l, at, toSend)
 		return v, ok, nil
@@ -217,7 +219,7 @@ func (l *Log) viewBatch(at record.Offset, toSend bool) (batchView, bool, error) 
 	}
 	p, from, pinned, err := l.directory.journal.Bytes(b.location, b.bytes)
 	ok := pinned != nil
-	if err == nil && ok && !l.matchesHeader(p, b) {
+	if err == nil && ok && !b.matchesHeader(p) {
 		pinned.Release() // the two fields that the batch CRC does not cover
 		err = b.mismatchError()
 	}
@@ -233,7 +235,7 @@ func (l *Log) viewBatch(at record.Offset, toSend bool) (batchView, bool, error) 
 }
 
 // matchesHeader reports whether the bytes have the header that the batchInfo describes.
-func (l *Log) matchesHeader(p []byte, b *batchInfo) bool {
+func (b *batchInfo) matchesHeader(p []byte) bool {
 	return record.Offset(binary.BigEndian.Uint64(p)) == b.base &&
 		record.LeaderEpoch(binary.BigEndian.Uint32(p[12:])) == b.epoch
 }

@@ -21,7 +21,7 @@ type cachedRange struct {
 	consumed   bool         // a reader has reached its last batch
 	reread     bool         // another reader started on it after it was consumed
 	usedAt     task.Instant // when it was loaded, or a reader was last in it or just before it
-	reader     *readState
+	reader     *logReader
 	toSend     bool // loaded for a Slice with ToSend
 	evicted    bool // removed from the cache; freed when the last pin is released
 	cache      *readCache
@@ -128,7 +128,7 @@ func (c *readCache) find(l *Log, at record.Offset, toSend bool) (batchView, bool
 	}
 	if !r.accessed {
 		r.accessed = true
-		l.readAhead(r)
+		l.reads.readAhead(r)
 	}
 	b := &r.batches[i]
 	r.pins++

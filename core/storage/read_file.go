@@ -13,10 +13,13 @@ import (
 	"barnabas/core/task"
 )
 
-// readState tracks the reads of a log's segment files.
-type readState struct {
+// logReader finds a log's batches in memory, and loads those that are not.
+type logReader struct {
+	log *Log
+
 	loaded   []loadedRange   // the most recent loads, oldest first
 	inflight []*inflightLoad // loads that are running or queued
+	gaps     offsetGaps
 
 	multipleReaders bool // several readers are following each other through the log
 	isRechecking    bool // recheckJournaled is running
@@ -34,14 +37,14 @@ type inflightLoad struct {
 // Load reads the batch that contains the offset, and some that follow, into memory. It returns
 // KAFKA_STORAGE_ERROR on an I/O error or a corrupt batch.
 func (l *Log) Load(offset record.Offset) *task.Pending[task.Done] {
-	return l.load(rangeLoad{offset: offset, priority: LoadRequired})
+	return l.reads.load(rangeLoad{offset: offset, priority: LoadRequired})
 }
 
 // LoadToSend loads the batch that contains the offset, and some that follow, for a Slice with
 // ToSend and the given size limit. It returns nil if a load of that priority is not admitted
 // now. See Load for the errors.
 func (l *Log) LoadToSend(offset record.Offset, bytesMax int, priority LoadPriority) *task.Pending[task.Done] {
-	return l.load(rangeLoad{offset: offset, toSend: true, bytesMax: bytesMax, priority: priority})
+	return l.reads.load(rangeLoad{offset: offset, toSend: true, bytesMax: bytesMax, priority: priority})
 }
 
 // rangeLoad is a request to load a range.
@@ -52,9 +55,9 @@ type rangeLoad struct {
 	priority LoadPriority
 }
 
-func (l *Log) load(q rangeLoad) *task.Pending[task.Done] {
-	loop := l.directory.env.Loop
-	q.offset = l.gaps.skip(q.offset)
+func (rd *logReader) load(q rangeLoad) *task.Pending[task.Done] {
+	l, loop := rd.log, rd.log.directory.env.Loop
+	q.offset = rd.gaps.skip(q.offset)
 	offset := q.offset
 	if i := l.tail.search(offset); i < len(l.tail) && l.tail[i].base <= offset && l.tail[i].end > l.writeback.fileEnd {
 		if l.tail[i].bypassesJournal() { // writeback will hit the same corruption and mark the range corrupt
@@ -63,13 +66,13 @@ func (l *Log) load(q rangeLoad) *task.Pending[task.Done] {
 		}
 		assert.That(l.tail[i].lost || l.tail[i].location.Segment >= l.directory.journal.FirstSegment(),
 			"a batch that is in no segment file is in the journal")
-		return l.loadJournaled(l.tail[i], q.priority)
+		return rd.loadJournaled(l.tail[i], q.priority)
 	}
 	// A time-sliced fetch may request a range that has arrived since it read the partition.
 	if offset >= l.end || q.priority != LoadRequired && l.directory.readCache.contains(l.Number, offset) {
 		return task.Completed(loop, task.Done{}, nil)
 	}
-	return l.loadRange(q)
+	return rd.loadRange(q)
 }
 
 // loadError converts a load's error for the caller. It returns nil if the batch has moved and the
@@ -86,9 +89,9 @@ func loadError(err error) error {
 
 // loadRange reads a range that starts with the batch containing the offset, unless such a read is
 // already in progress. It returns nil if the load is not admitted.
-func (l *Log) loadRange(q rangeLoad) *task.Pending[task.Done] {
-	d, c := l.directory, &l.directory.readCache
-	for _, u := range l.reads.inflight {
+func (rd *logReader) loadRange(q rangeLoad) *task.Pending[task.Done] {
+	d, c := rd.log.directory, &rd.log.directory.readCache
+	for _, u := range rd.inflight {
 		if u.offset != q.offset || !q.toSend && u.toSend {
 			continue
 		}
@@ -103,7 +106,7 @@ func (l *Log) loadRange(q rangeLoad) *task.Pending[task.Done] {
 	if !c.hasSlot(q.priority) && q.priority != LoadPrefetch {
 		return nil
 	}
-	readSize, reserved := l.sizeLoad(q.offset)
+	readSize, reserved := rd.sizeLoad(q.offset)
 	if !c.hasRoom(reserved, q.priority) {
 		if q.priority != LoadRequired {
 			return nil
@@ -113,10 +116,10 @@ func (l *Log) loadRange(q rangeLoad) *task.Pending[task.Done] {
 	}
 	c.reservedBytes += reserved
 	u := &inflightLoad{
-		rangeLoad: q, guard: l.guard(), readSize: readSize, reserved: reserved,
+		rangeLoad: q, guard: rd.log.guard(), readSize: readSize, reserved: reserved,
 		done: task.NewPending[task.Done](d.env.Loop),
 	}
-	l.reads.inflight = append(l.reads.inflight, u)
+	rd.inflight = append(rd.inflight, u)
 	if u.isQueued = !c.hasSlot(q.priority); u.isQueued {
 		c.queued.Push(u)
 	} else {
@@ -131,13 +134,13 @@ func (u *inflightLoad) start() {
 	u.isQueued = false
 	c.running++
 	c.loop.Go("read a partition log", func(t *task.Task) {
-		r, err := l.loadFile(t, u.offset, u.readSize, u.toSend)
+		r, err := l.reads.loadFile(t, u.offset, u.readSize, u.toSend)
 		c.running--
 		u.unregister()
 		if r != nil {
 			c.add(r)
 			if !l.segments.containing(r.base()).mayHaveGaps { // with gaps, the next range may already be cached
-				l.readAhead(r)
+				l.reads.readAhead(r)
 			}
 		}
 		c.startQueued()
@@ -164,16 +167,16 @@ const minReadDivisor = 4
 
 // sizeLoad returns the read size for a load, which doubles for a sequential reader, and an estimate
 // of the range's size. A range is larger than the read size if its batches are.
-func (l *Log) sizeLoad(offset record.Offset) (readSize, estimate int) {
-	k := &l.directory.knobs
+func (rd *logReader) sizeLoad(offset record.Offset) (readSize, estimate int) {
+	l, k := rd.log, &rd.log.directory.knobs
 	readSize, estimate = k.readBytes, max(k.readBytes, k.sequentialReadBytes)
-	previous, isSequential := l.reads.rangeBefore(offset)
+	previous, isSequential := rd.rangeBefore(offset)
 	if isSequential {
 		readSize = min(2*previous.readSize, k.sequentialReadBytes)
 		estimate = max(estimate, int(previous.to-previous.from))
 	}
 	if s := l.segments.containing(offset); s != nil {
-		left := int(l.fileBytes(s))
+		left := int(l.writeback.fileBytes(s))
 		if offset > s.base {
 			left -= int(previous.to)
 		}
@@ -188,26 +191,27 @@ const readAheadRanges = 2
 
 // readAhead starts loading the ranges after the given one if its reader is likely to need them
 // soon.
-func (l *Log) readAhead(r *cachedRange) {
+func (rd *logReader) readAhead(r *cachedRange) {
+	l := rd.log
 	last, unread := l.directory.readCache.unread(r)
 	next := last.end()
-	if r.sequential && unread < readAheadRanges && next < l.writeback.fileEnd && !l.isInArena(next) &&
-		l.loadRange(rangeLoad{offset: next, toSend: r.toSend, priority: loadReadAhead}) != nil {
+	if r.sequential && unread < readAheadRanges && next < l.writeback.fileEnd && !rd.isInArena(next) &&
+		rd.loadRange(rangeLoad{offset: next, toSend: r.toSend, priority: loadReadAhead}) != nil {
 		l.directory.env.Probe.Sometimes(env.ProbeReadAhead)
 	}
 }
 
 // isInArena reports whether the batch that contains the offset is in the journal's arena.
-func (l *Log) isInArena(offset record.Offset) bool {
-	i := l.tail.search(offset)
+func (rd *logReader) isInArena(offset record.Offset) bool {
+	l, i := rd.log, rd.log.tail.search(offset)
 	return i < len(l.tail) && l.tail[i].base <= offset && l.directory.journal.IsInMemory(l.tail[i].location, l.tail[i].bytes)
 }
 
 // loadFile reads the batch that contains the offset, and some that follow, from the segment file
 // and verifies them (rule A4). The range is nil if the reader should retry instead. It returns an
 // I/O error, KAFKA_STORAGE_ERROR for corruption, or errStale.
-func (l *Log) loadFile(t *task.Task, offset record.Offset, readSize int, toSend bool) (*cachedRange, error) {
-	d := l.directory
+func (rd *logReader) loadFile(t *task.Task, offset record.Offset, readSize int, toSend bool) (*cachedRange, error) {
+	l, d := rd.log, rd.log.directory
 	d.env.Probe.Sometimes(env.ProbeFileRead)
 	s := l.segments.containing(offset)
 	if s == nil && (offset < l.start || offset >= l.end) { // deleted or truncated since the load was requested
@@ -216,13 +220,13 @@ func (l *Log) loadFile(t *task.Task, offset record.Offset, readSize int, toSend 
 	if s == nil {
 		return nil, fmt.Errorf("no segment of %s has offset %d", l.Name, offset)
 	}
-	previous, isSequential := l.reads.rangeBefore(offset)
+	previous, isSequential := rd.rangeBefore(offset)
 	if offset == s.base {
 		previous = loadedRange{} // its positions are in another file
 	}
 	sc := &scanner{guard: l.guard(), segment: s, readSize: readSize, position: previous.to, nextOffset: offset}
 	isPositioned := isSequential || offset == s.base
-	r := &cachedRange{log: l.Number, reader: &l.reads, sequential: isSequential || offset == l.start, toSend: toSend}
+	r := &cachedRange{log: l.Number, reader: rd, sequential: isSequential || offset == l.start, toSend: toSend}
 	if toSend {
 		sc.gate = &d.readCache.gate
 		if ok, err := sc.mapRange(t, r, offset, isPositioned, previous); err != nil {
@@ -241,7 +245,7 @@ func (l *Log) loadFile(t *task.Task, offset record.Offset, readSize int, toSend 
 	}
 	from := sc.memoryStart + r.batches[0].from
 	to := sc.memoryStart + r.batches[len(r.batches)-1].to
-	l.reads.remember(loadedRange{base: r.base(), end: r.end(), from: from, to: to, readSize: readSize})
+	rd.remember(loadedRange{base: r.base(), end: r.end(), from: from, to: to, readSize: readSize})
 	return r, nil
 }
 
@@ -263,11 +267,11 @@ func (sc *scanner) readRange(t *task.Task, r *cachedRange, offset record.Offset)
 		return true
 	}, func() bool { return r.memory != nil })
 	switch {
-	case r.memory == nil && err == nil && l.corrupt.at(offset) == nil && s.mayHaveGaps && l.fileEndOffset(s) > offset:
-		l.addGap(offset, l.fileEndOffset(s))
+	case r.memory == nil && err == nil && l.corrupt.at(offset) == nil && s.mayHaveGaps && l.writeback.fileEndOffset(s) > offset:
+		l.reads.addGap(offset, l.writeback.fileEndOffset(s))
 		return false, nil
 	case r.memory == nil && err == nil && l.corrupt.at(offset) == nil:
-		return false, l.loadFromJournal(t, s, offset)
+		return false, l.reads.loadFromJournal(t, s, offset)
 	case r.memory == nil:
 		return false, err
 	case err != nil:
@@ -277,19 +281,19 @@ func (sc *scanner) readRange(t *task.Task, r *cachedRange, offset record.Offset)
 	if first := r.batches[0].base; first > offset && l.corrupt.at(offset) == nil {
 		if !s.mayHaveGaps { // otherwise the caller would miss the cache and reload forever
 			d.env.Disk.FreeBuffer(r.memory)
-			return false, l.loadFromJournal(t, s, offset)
+			return false, l.reads.loadFromJournal(t, s, offset)
 		}
-		l.addGap(offset, first)
+		l.reads.addGap(offset, first)
 	}
 	return true, nil
 }
 
 // loadFromJournal reads a batch from the journal because the segment file should have it but does
 // not. It returns the same errors as loadFile.
-func (l *Log) loadFromJournal(t *task.Task, s *logSegment, offset record.Offset) error {
-	i := l.tail.search(offset)
+func (rd *logReader) loadFromJournal(t *task.Task, s *logSegment, offset record.Offset) error {
+	l, i := rd.log, rd.log.tail.search(offset)
 	if offset < l.writeback.syncedEnd || i == len(l.tail) || l.tail[i].lost || l.tail[i].bypassesJournal() {
-		return fmt.Errorf("%s has no batch for offset %d", l.path(s), offset)
+		return fmt.Errorf("%s has no batch for offset %d", l.dir.segmentPath(s), offset)
 	}
 	b, j, g := l.tail[i], l.directory.journal, l.guard()
 	if _, err := j.Load(b.location, b.bytes).Wait(t); err != nil {
@@ -301,12 +305,12 @@ func (l *Log) loadFromJournal(t *task.Task, s *logSegment, offset record.Offset)
 	p, _, pinned, err := j.Bytes(b.location, b.bytes)
 	if pinned != nil {
 		defer pinned.Release()
-		if !l.matchesHeader(p, &b) {
+		if !b.matchesHeader(p) {
 			err = b.mismatchError()
 		}
 	}
 	if err != nil {
-		l.markBatchLost(&b, err)
+		l.writeback.markBatchLost(&b, err)
 	}
 	return nil
 }

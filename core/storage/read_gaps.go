@@ -29,17 +29,17 @@ func (gaps offsetGaps) skip(at record.Offset) record.Offset {
 
 // GapEnd returns the end of the known offset gap that contains the offset, or the offset itself if
 // no read has found a gap there.
-func (l *Log) GapEnd(from record.Offset) record.Offset { return min(l.gaps.skip(from), l.end) }
+func (l *Log) GapEnd(from record.Offset) record.Offset { return min(l.reads.gaps.skip(from), l.end) }
 
 // addGap records an offset gap. Adjacent gaps are merged, so that a reader needs only one entry
 // however many empty segments it crosses.
-func (l *Log) addGap(from, end record.Offset) {
-	if i := slices.IndexFunc(l.gaps, func(h offsetGap) bool { return h.end == from }); i >= 0 {
-		from = l.gaps[i].from
-		l.gaps = slices.Delete(l.gaps, i, i+1)
+func (rd *logReader) addGap(from, end record.Offset) {
+	if i := slices.IndexFunc(rd.gaps, func(h offsetGap) bool { return h.end == from }); i >= 0 {
+		from = rd.gaps[i].from
+		rd.gaps = slices.Delete(rd.gaps, i, i+1)
 	}
-	if len(l.gaps) == l.directory.env.Limits.Of(env.LimitHoles) {
-		l.gaps = append(l.gaps[:0], l.gaps[1:]...)
+	if len(rd.gaps) == rd.log.directory.env.Limits.Of(env.LimitHoles) {
+		rd.gaps = append(rd.gaps[:0], rd.gaps[1:]...)
 	}
-	l.gaps = append(l.gaps, offsetGap{from, end})
+	rd.gaps = append(rd.gaps, offsetGap{from, end})
 }

@@ -138,13 +138,13 @@ func checkReadsAcrossGaps(t *testing.T, r *harness, when string, left [][]byte) 
 // Each load finds the gap of one segment. If a run of empty segments evicted its own first gap, the
 // reader would start over forever.
 func TestAdjacentGapsDoNotEvictEachOther(t *testing.T) {
-	l := &Log{directory: &Directory{}}
+	l := newLog(&Directory{}, 1, topic, 0, "orders-0")
 	gaps := 2 * record.Offset(env.LimitHoles.Default())
 	for range gaps {
-		at := l.gaps.skip(0)
-		l.addGap(at, at+10)
+		at := l.reads.gaps.skip(0)
+		l.reads.addGap(at, at+10)
 	}
-	if got := l.gaps.skip(0); got != 10*gaps {
+	if got := l.reads.gaps.skip(0); got != 10*gaps {
 		t.Errorf("offset after the gaps: got %d, want %d", got, 10*gaps)
 	}
 }

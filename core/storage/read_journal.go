@@ -24,17 +24,17 @@ func (u journalLoad) covers(at journal.Location, bytes uint32) bool {
 // loadJournaled loads a batch that is only in the journal file, or returns nil if the load is not
 // admitted. After an I/O error it checks in the background whether the batch is lost. Writeback
 // would do that too, but an idle log may never be written back, and its readers would retry forever.
-func (l *Log) loadJournaled(b batchInfo, priority LoadPriority) *task.Pending[task.Done] {
-	d, g := l.directory, l.guard()
+func (rd *logReader) loadJournaled(b batchInfo, priority LoadPriority) *task.Pending[task.Done] {
+	d, g := rd.log.directory, rd.log.guard()
 	load := d.loadJournalRange(b.location, b.bytes, priority)
 	if load == nil {
 		return nil
 	}
 	done := task.NewPending[task.Done](d.env.Loop)
 	load.Then(func(_ task.Done, err error) {
-		if errors.Is(err, env.ErrIO) && !l.reads.isRechecking {
-			l.reads.isRechecking = true
-			d.env.Loop.Go("recheck an unreadable batch", func(t *task.Task) { l.recheckJournaled(t, &b, g) })
+		if errors.Is(err, env.ErrIO) && !rd.isRechecking {
+			rd.isRechecking = true
+			d.env.Loop.Go("recheck an unreadable batch", func(t *task.Task) { rd.recheckJournaled(t, &b, g) })
 		}
 		done.Complete(task.Done{}, err)
 	})
@@ -42,14 +42,15 @@ func (l *Log) loadJournaled(b batchInfo, priority LoadPriority) *task.Pending[ta
 }
 
 // recheckJournaled marks the batch as lost if reads of it keep failing.
-func (l *Log) recheckJournaled(t *task.Task, b *batchInfo, g guard) {
-	defer func() { l.reads.isRechecking = false }()
-	l.lockFiles(t)
-	defer l.unlockAndRequeue()
+func (rd *logReader) recheckJournaled(t *task.Task, b *batchInfo, g guard) {
+	l := rd.log
+	defer func() { rd.isRechecking = false }()
+	l.writeback.lockFiles(t)
+	defer l.writeback.unlockAndRequeue()
 	if g.isChanged() || b.end <= l.writeback.fileEnd || l.directory.isDone() {
 		return
 	}
-	if pinned, _ := l.readFromJournal(t, b, g); pinned != nil {
+	if pinned, _ := l.writeback.readFromJournal(t, b, g); pinned != nil {
 		pinned.Release()
 	}
 }

@@ -32,7 +32,7 @@ func (sc *scanner) mapRange(
 		}
 	}
 	size := int(ends[0] - sc.position)
-	file, err := d.files.acquire(t, l.path(s), env.OpenExisting)
+	file, err := d.files.acquire(t, l.dir.segmentPath(s), env.OpenExisting)
 	if err != nil {
 		return false, nil //nolint:nilerr // the scanner reads the file next and reports the error
 	}
@@ -102,7 +102,7 @@ func (sc *scanner) seekRange(t *task.Task, offset record.Offset, isPositioned bo
 	}
 	if s.index != nil {
 		inspect(s.index)
-	} else if !l.withMappedIndex(t, s, inspect) {
+	} else if !l.indexer().withMapped(t, s, inspect) {
 		return nil
 	}
 	sc.position, sc.nextOffset = position, nextOffset
@@ -139,16 +139,16 @@ func endsAfter(ends []uint32, position uint32) []uint32 {
 	return ends
 }
 
-// withMappedIndex memory-maps the offset index of a closed segment and passes it to the callback,
+// withMapped memory-maps the offset index of a closed segment and passes it to the callback,
 // off the event loop. It reports whether the index matches its checksum.
-func (l *Log) withMappedIndex(t *task.Task, s *logSegment, inspect func(x *segment.Index)) bool {
+func (ix logIndexer) withMapped(t *task.Task, s *logSegment, inspect func(x *segment.Index)) bool {
 	if s.indexSums.offsetEntries == 0 {
 		x := segment.WrapOffsetIndex(s.base, nil)
 		inspect(&x)
 		return s.indexSums.offsetSum == 0
 	}
-	d, want, base := l.directory, s.indexSums.offsetSum, s.base
-	file, err := d.files.acquire(t, l.filePath(s, segment.OffsetIndex), env.OpenExisting)
+	d, want, base := ix.log.directory, s.indexSums.offsetSum, s.base
+	file, err := d.files.acquire(t, ix.log.dir.filePath(s, segment.OffsetIndex), env.OpenExisting)
 	if err != nil {
 		return false
 	}

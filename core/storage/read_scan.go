@@ -47,7 +47,7 @@ func (sc *scanner) seek(offset record.Offset) {
 	if sc.segment.index == nil {
 		return
 	}
-	if position, last, ok := sc.segment.index.Lookup(offset); ok && position < sc.log.fileBytes(sc.segment) {
+	if position, last, ok := sc.segment.index.Lookup(offset); ok && position < sc.log.writeback.fileBytes(sc.segment) {
 		// The entry holds the batch's last offset. Its base offset is known only once it is read.
 		sc.position, sc.nextOffset = position, -1-last
 	}
@@ -103,7 +103,7 @@ func (sc *scanner) free() {
 }
 
 // limit returns the end of the valid data in the file.
-func (sc *scanner) limit() uint32 { return sc.log.fileBytes(sc.segment) }
+func (sc *scanner) limit() uint32 { return sc.log.writeback.fileBytes(sc.segment) }
 
 // peekBatch returns memory that starts with the batch at the current position and holds all of it,
 // provided its length field is plausible. It returns nil if enough ends the scan.
@@ -185,7 +185,7 @@ func (sc *scanner) checkStale() error {
 func (sc *scanner) readFile(t *task.Task, base uint32, p []byte) (int, error) {
 	d := sc.log.directory
 	files := &d.files
-	file, err := files.acquire(t, sc.log.path(sc.segment), env.OpenExisting)
+	file, err := files.acquire(t, sc.log.dir.segmentPath(sc.segment), env.OpenExisting)
 	if errors.Is(err, env.ErrNotExist) {
 		return 0, d.checkDirExists(t, err)
 	}
@@ -300,9 +300,9 @@ func (sc *scanner) skipCorruption(t *task.Task, reason error) error {
 		return err
 	}
 	if base <= begin {
-		base = l.fileEndOffset(sc.segment)
+		base = l.writeback.fileEndOffset(sc.segment)
 	}
-	l.markCorrupt(begin, base, fmt.Sprintf("%s, position %d: %s", l.path(sc.segment), from, reason))
+	l.markCorrupt(begin, base, fmt.Sprintf("%s, position %d: %s", l.dir.segmentPath(sc.segment), from, reason))
 	sc.position, sc.nextOffset = good, base
 	return nil
 }
@@ -325,7 +325,7 @@ func (sc *scanner) agreesWithTail(base record.Offset) bool {
 // resync searches byte by byte for the next valid batch and returns its position and base offset,
 // or the end of the file.
 func (sc *scanner) resync(t *task.Task) (uint32, record.Offset, error) {
-	end := sc.log.fileEndOffset(sc.segment)
+	end := sc.log.writeback.fileEndOffset(sc.segment)
 	for from := sc.nextOffset; sc.position+1 < sc.limit(); {
 		sc.position++
 		if len(sc.buffered()) < record.HeaderBytes {
@@ -367,7 +367,7 @@ func (sc *scanner) agreesWithSuccessor(t *task.Task, h *record.Header) (bool, er
 		return true, nil
 	}
 	defer func(position uint32) { sc.position = position }(sc.position)
-	end, fileEnd, isDisputed := h.EndOffset(), sc.log.fileEndOffset(sc.segment), false
+	end, fileEnd, isDisputed := h.EndOffset(), sc.log.writeback.fileEndOffset(sc.segment), false
 	for sc.position += uint32(h.Length); sc.position < sc.limit(); {
 		p, err := sc.peekBatch(t, nil)
 		next, invalid := record.Check(p)
@@ -389,4 +389,4 @@ func (sc *scanner) agreesWithSuccessor(t *task.Task, h *record.Header) (bool, er
 }
 
 // fileEndOffset returns the end offset of the data in the segment file.
-func (l *Log) fileEndOffset(s *logSegment) record.Offset { return min(s.end, l.writeback.fileEnd) }
+func (wb *logWriteback) fileEndOffset(s *logSegment) record.Offset { return min(s.end, wb.fileEnd) }

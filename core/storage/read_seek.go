@@ -24,16 +24,16 @@ type loadedRange struct {
 const maxLoadedRanges = 32
 
 // remember records a range that was loaded, and forgets the oldest one if there are too many.
-func (reads *readState) remember(r loadedRange) {
-	if len(reads.loaded) == maxLoadedRanges {
-		reads.loaded = slices.Delete(reads.loaded, 0, 1)
+func (rd *logReader) remember(r loadedRange) {
+	if len(rd.loaded) == maxLoadedRanges {
+		rd.loaded = slices.Delete(rd.loaded, 0, 1)
 	}
-	reads.loaded = append(reads.loaded, r)
+	rd.loaded = append(rd.loaded, r)
 }
 
 // rangeBefore returns the newest loadedRange that ends at the offset.
-func (reads *readState) rangeBefore(offset record.Offset) (loadedRange, bool) {
-	for _, r := range slices.Backward(reads.loaded) {
+func (rd *logReader) rangeBefore(offset record.Offset) (loadedRange, bool) {
+	for _, r := range slices.Backward(rd.loaded) {
 		if r.end == offset {
 			return r, true
 		}
@@ -48,7 +48,7 @@ func (sc *scanner) seekBatch(t *task.Task, offset record.Offset) error {
 	// After a crash the active segment has no index, and a rebuild reads up to 1 GiB. Followers
 	// fetch near the log end, where the tail has the positions.
 	if s.index == nil {
-		if b := l.activeTailBatch(s, offset); b != nil {
+		if b := l.indexer().activeTailBatch(s, offset); b != nil {
 			sc.position, sc.nextOffset = b.position, b.base
 			return nil
 		}
@@ -58,7 +58,7 @@ func (sc *scanner) seekBatch(t *task.Task, offset record.Offset) error {
 				return nil
 			}
 		}
-		if err := l.ensureIndex(t, s); err != nil {
+		if err := l.indexer().ensure(t, s); err != nil {
 			return err
 		}
 	}

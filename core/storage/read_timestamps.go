@@ -21,6 +21,11 @@ func timestampMatch(b *batchInfo) TimestampMatch {
 	return TimestampMatch{b.base, b.end, b.maxTimestamp, b.epoch, true}
 }
 
+// timestampSearch searches a log's tail and segment files by timestamp.
+type timestampSearch struct{ log *Log }
+
+func (l *Log) timestamps() timestampSearch { return timestampSearch{l} }
+
 // FindTimestamp finds the first batch that overlaps [from, limit), ends at or before limit, and has
 // a record at or after the timestamp. That record may be below from. It fails on an I/O error, if
 // the log is dropped meanwhile, or if the match may be in a corrupt range.
@@ -34,32 +39,32 @@ func (l *Log) FindTimestamp(timestamp int64, from, limit record.Offset) *task.Pe
 		if s.base < l.tailStart() {
 			done := task.NewPending[TimestampMatch](loop)
 			loop.Go("find a timestamp", func(t *task.Task) {
-				done.Complete(l.findInFilesWithRetry(t, timestamp, from, limit))
+				done.Complete(l.timestamps().findInFilesWithRetry(t, timestamp, from, limit))
 			})
 			return done
 		}
 		break
 	}
-	found := l.findInTail(timestamp, from, limit)
-	return task.Completed(loop, found, l.checkCorruptionBefore(found, from, limit))
+	found := l.timestamps().findInTail(timestamp, from, limit)
+	return task.Completed(loop, found, l.timestamps().checkCorruptionBefore(found, from, limit))
 }
 
 // checkCorruptionBefore returns an error if a corrupt range directly precedes the match, or the
 // limit if there is no match. Its timestamps are unknown, so a consumer that started at the result
 // could skip its records unawares.
-func (l *Log) checkCorruptionBefore(found TimestampMatch, from, limit record.Offset) error {
+func (ts timestampSearch) checkCorruptionBefore(found TimestampMatch, from, limit record.Offset) error {
 	if found.Found {
 		limit = found.Base
 	}
-	if d := l.corrupt.at(limit - 1); d != nil && limit > from {
-		return l.corruptionError(d)
+	if d := ts.log.corrupt.at(limit - 1); d != nil && limit > from {
+		return ts.log.corruptionError(d)
 	}
 	return nil
 }
 
-func (l *Log) findInTail(timestamp int64, from, limit record.Offset) TimestampMatch {
-	for i := range l.tail {
-		b := &l.tail[i]
+func (ts timestampSearch) findInTail(timestamp int64, from, limit record.Offset) TimestampMatch {
+	for i := range ts.log.tail {
+		b := &ts.log.tail[i]
 		if b.end > limit {
 			break
 		}
@@ -71,7 +76,8 @@ func (l *Log) findInTail(timestamp int64, from, limit record.Offset) TimestampMa
 }
 
 // findInFiles searches the files of the segments that may contain the timestamp, and then the tail.
-func (l *Log) findInFiles(t *task.Task, timestamp int64, from, limit record.Offset) (TimestampMatch, error) {
+func (ts timestampSearch) findInFiles(t *task.Task, timestamp int64, from, limit record.Offset) (TimestampMatch, error) {
+	l := ts.log
 	var found TimestampMatch
 	for i := 0; i < len(l.segments); i++ {
 		s := l.segments[i]
@@ -82,22 +88,23 @@ func (l *Log) findInFiles(t *task.Task, timestamp int64, from, limit record.Offs
 			break
 		}
 		if s.base >= l.tailStart() {
-			return l.findInTail(timestamp, from, limit), nil
+			return ts.findInTail(timestamp, from, limit), nil
 		}
-		over, err := l.findInFile(t, s, timestamp, from, limit, &found)
+		over, err := ts.findInFile(t, s, timestamp, from, limit, &found)
 		if err != nil || found.Found || over {
 			return found, err
 		}
 	}
-	return l.findInTail(timestamp, from, limit), nil
+	return ts.findInTail(timestamp, from, limit), nil
 }
 
 // findInFile searches one segment file, starting where its time index points, and reports whether
 // it reached the limit.
-func (l *Log) findInFile(t *task.Task, s *logSegment, timestamp int64, from, limit record.Offset, found *TimestampMatch,
+func (ts timestampSearch) findInFile(
+	t *task.Task, s *logSegment, timestamp int64, from, limit record.Offset, found *TimestampMatch,
 ) (over bool, err error) {
-	g := l.guard()
-	if err := l.ensureIndex(t, s); err != nil {
+	l, g := ts.log, ts.log.guard()
+	if err := l.indexer().ensure(t, s); err != nil {
 		return false, err
 	}
 	sc := &scanner{guard: g, segment: s, readSize: l.directory.knobs.readBytes, nextOffset: s.base}
@@ -128,22 +135,22 @@ func (l *Log) findInFile(t *task.Task, s *logSegment, timestamp int64, from, lim
 func (l *Log) FindMaxTimestamp(from, limit record.Offset) *task.Pending[TimestampMatch] {
 	loop := l.directory.env.Loop
 	from = max(from, l.start)
-	if l.knowsMaxTimestamp(from, limit) {
-		return task.Completed(loop, l.cachedMaxTimestamp(from, limit), nil)
+	if l.timestamps().knowsMax(from, limit) {
+		return task.Completed(loop, l.timestamps().cachedMax(from, limit), nil)
 	}
 	done := task.NewPending[TimestampMatch](loop)
 	loop.Go("find the greatest timestamp", func(t *task.Task) {
 		done.Complete(retryIfStale(t, l, func(t *task.Task) (TimestampMatch, error) {
-			return l.scanMaxTimestamp(t, max(from, l.start), limit)
+			return l.timestamps().scanMax(t, max(from, l.start), limit)
 		}))
 	})
 	return done
 }
 
-// knowsMaxTimestamp reports whether every segment knows its max timestamp among the batches that
+// knowsMax reports whether every segment knows its max timestamp among the batches that
 // end in (from, limit].
-func (l *Log) knowsMaxTimestamp(from, limit record.Offset) bool {
-	return !slices.ContainsFunc(l.segments, func(s *logSegment) bool {
+func (ts timestampSearch) knowsMax(from, limit record.Offset) bool {
+	return !slices.ContainsFunc(ts.log.segments, func(s *logSegment) bool {
 		return s.end > from && s.base < limit && !s.knowsMaxTimestamp(from, limit)
 	})
 }
@@ -158,9 +165,10 @@ func (s *logSegment) knowsMaxTimestamp(from, limit record.Offset) bool {
 	return s.syncedMaxTimestamp < 0 || s.syncedMaxTimestampOffset >= from && s.syncedMaxTimestampOffset < limit
 }
 
-// scanMaxTimestamp finds the highest timestamp in [from, limit). It scans the files of segments
+// scanMax finds the highest timestamp in [from, limit). It scans the files of segments
 // whose max timestamp is unknown.
-func (l *Log) scanMaxTimestamp(t *task.Task, from, limit record.Offset) (found TimestampMatch, err error) {
+func (ts timestampSearch) scanMax(t *task.Task, from, limit record.Offset) (found TimestampMatch, err error) {
+	l := ts.log
 	note := func(at TimestampMatch) {
 		if at.End > from && at.End <= limit && at.MaxTimestamp >= 0 &&
 			(!found.Found || at.MaxTimestamp > found.MaxTimestamp) {
@@ -173,9 +181,9 @@ func (l *Log) scanMaxTimestamp(t *task.Task, from, limit record.Offset) (found T
 		switch {
 		case s.end <= from:
 		case s.knowsMaxTimestamp(from, limit):
-			note(l.segmentMaxTimestamp(s, from, limit))
+			note(ts.segmentMax(s, from, limit))
 		default:
-			if err = l.visitBatches(t, s, from, limit, note); err == nil && g.isChanged() {
+			if err = ts.visitBatches(t, s, from, limit, note); err == nil && g.isChanged() {
 				err = errStale
 			}
 			if err != nil {
@@ -188,9 +196,12 @@ func (l *Log) scanMaxTimestamp(t *task.Task, from, limit record.Offset) (found T
 
 // visitBatches visits a segment's batches that end after from, up to and including the first that
 // reaches the limit.
-func (l *Log) visitBatches(t *task.Task, s *logSegment, from, limit record.Offset, visit func(TimestampMatch)) error {
+func (ts timestampSearch) visitBatches(
+	t *task.Task, s *logSegment, from, limit record.Offset, visit func(TimestampMatch),
+) error {
+	l := ts.log
 	sc := &scanner{guard: l.guard(), segment: s, readSize: l.directory.knobs.readBytes, nextOffset: s.base}
-	if err := l.ensureIndex(t, s); err != nil {
+	if err := l.indexer().ensure(t, s); err != nil {
 		return err
 	}
 	sc.seek(from)
@@ -206,13 +217,13 @@ func (l *Log) visitBatches(t *task.Task, s *logSegment, from, limit record.Offse
 	return err
 }
 
-// cachedMaxTimestamp implements FindMaxTimestamp when every segment knows its max timestamp.
-func (l *Log) cachedMaxTimestamp(from, limit record.Offset) (found TimestampMatch) {
-	for _, s := range l.segments {
+// cachedMax implements FindMaxTimestamp when every segment knows its max timestamp.
+func (ts timestampSearch) cachedMax(from, limit record.Offset) (found TimestampMatch) {
+	for _, s := range ts.log.segments {
 		if s.end <= from {
 			continue
 		}
-		at := l.segmentMaxTimestamp(s, from, limit)
+		at := ts.segmentMax(s, from, limit)
 		if mutant.On(mutant.GreatestIsLast) && at.Found {
 			found = at
 		}
@@ -226,8 +237,9 @@ func (l *Log) cachedMaxTimestamp(from, limit record.Offset) (found TimestampMatc
 	return found
 }
 
-// segmentMaxTimestamp finds the highest timestamp in [from, limit) within one segment, without I/O.
-func (l *Log) segmentMaxTimestamp(s *logSegment, from, limit record.Offset) (found TimestampMatch) {
+// segmentMax finds the highest timestamp in [from, limit) within one segment, without I/O.
+func (ts timestampSearch) segmentMax(s *logSegment, from, limit record.Offset) (found TimestampMatch) {
+	l := ts.log
 	note := func(timestamp int64, last record.Offset) {
 		if timestamp >= 0 && last >= from && last < limit && (!found.Found || timestamp > found.MaxTimestamp) {
 			found = TimestampMatch{last, last + 1, timestamp, l.epochs.At(last), true}
@@ -248,11 +260,14 @@ func (l *Log) segmentMaxTimestamp(s *logSegment, from, limit record.Offset) (fou
 
 // findInFilesWithRetry calls findInFiles, and restarts if a segment is replaced or the log start
 // offset moves meanwhile. It returns the same errors as FindTimestamp.
-func (l *Log) findInFilesWithRetry(t *task.Task, timestamp int64, from, limit record.Offset) (TimestampMatch, error) {
+func (ts timestampSearch) findInFilesWithRetry(
+	t *task.Task, timestamp int64, from, limit record.Offset,
+) (TimestampMatch, error) {
+	l := ts.log
 	return retryIfStale(t, l, func(t *task.Task) (TimestampMatch, error) {
-		found, err := l.findInFiles(t, timestamp, max(from, l.start), limit)
+		found, err := ts.findInFiles(t, timestamp, max(from, l.start), limit)
 		if err == nil {
-			err = l.checkCorruptionBefore(found, max(from, l.start), limit)
+			err = ts.checkCorruptionBefore(found, max(from, l.start), limit)
 		}
 		return found, err
 	})

@@ -43,7 +43,7 @@ func (r replayer) State(p []byte) error {
 // Snapshot encodes the current state.
 func (r replayer) Snapshot(now journal.Moment, position journal.Location) ([][]byte, uint32) {
 	for _, l := range r.d.logs.All {
-		l.setStateSize(l.estimateStateSize())
+		l.changes.setStateSize(l.encoder().estimateStateSize())
 	}
 	s := r.d.beginSnapshot(func() journal.Moment { return now }, position, r.d.nextEncoding())
 	s.encodeAll(nil)
@@ -54,7 +54,7 @@ func (r replayer) Snapshot(now journal.Moment, position journal.Location) ([][]b
 // file.
 func (r replayer) Unsynced(from journal.Location) (pieces []journal.BatchRef) {
 	for _, l := range r.d.logs.All {
-		for i := l.firstUnsynced(); i < len(l.tail); i++ {
+		for i := l.syncer.firstUnsynced(); i < len(l.tail); i++ {
 			b := &l.tail[i]
 			if b.lost || b.location.Before(from) {
 				continue
@@ -127,13 +127,13 @@ func (r replayer) Entry(e journal.Entry, after journal.Moment, at journal.Locati
 	}
 	switch e.Kind {
 	case journal.Append:
-		return l.replayAppend(e, at, payload)
+		return l.replayer().replayAppend(e, at, payload)
 	case journal.Filed:
-		return l.replayFiled(&e, payload)
+		return l.replayer().replayFiled(&e, payload)
 	case journal.Written:
-		return l.replayWritten(&e)
+		return l.replayer().replayWritten(&e)
 	case journal.Synced:
-		return l.replaySynced(&e, payload)
+		return l.replayer().replaySynced(&e, payload)
 	case journal.Truncate:
 		l.truncate(record.Offset(e.End), uint32(e.Base))
 	case journal.Reset:
@@ -143,13 +143,13 @@ func (r replayer) Entry(e journal.Entry, after journal.Moment, at journal.Locati
 	case journal.Evicted:
 		l.evict(record.Offset(e.End))
 	case journal.Bootstrapped:
-		return l.replayBootstrap(&e, payload)
+		return l.replayer().replayBootstrap(&e, payload)
 	case journal.EpochStart:
 		l.epochs.Begin(record.LeaderEpoch(e.Epoch), record.Offset(e.End))
 	case journal.CorruptRange:
 		l.addCorruptRange(corruptRange{base: record.Offset(e.Base), end: record.Offset(e.End)})
 	case journal.Replaced:
-		return l.replayReplaced(&e)
+		return l.replayer().replayReplaced(&e)
 	case journal.Drop:
 		if mutant.On(mutant.DroppedLogRedone) {
 			return nil
@@ -178,7 +178,7 @@ func (r replayer) CorruptEntry(e journal.Entry, after journal.Moment, at journal
 	}
 	l, ok := r.d.logs.Get(LogNumber(e.Log))
 	if ok && !l.checkpointedAt.Before(after) {
-		l.markCorruptInTail(e, at, reason)
+		l.replayer().markCorruptInTail(e, at, reason)
 		return nil
 	}
 	if !ok && r.d.recovery.droppedLogs.At(LogNumber(e.Log)) && !r.d.recovery.droppedUntil.Before(after) {
@@ -201,10 +201,15 @@ func (r replayer) CorruptEntry(e journal.Entry, after journal.Moment, at journal
 	return nil
 }
 
+// logReplayer applies journal entries to one log during recovery.
+type logReplayer struct{ log *Log }
+
+func (l *Log) replayer() logReplayer { return logReplayer{l} }
+
 // markCorruptInTail marks a checkpointed tail batch as lost if its journal copy is corrupt and no
 // segment file has it durably.
-func (l *Log) markCorruptInTail(e journal.Entry, at journal.Location, reason string) {
-	i := l.tail.search(record.Offset(e.Base))
+func (rp logReplayer) markCorruptInTail(e journal.Entry, at journal.Location, reason string) {
+	l, i := rp.log, rp.log.tail.search(record.Offset(e.Base))
 	if i == len(l.tail) || l.tail[i].base != record.Offset(e.Base) || l.tail[i].location != at ||
 		l.tail[i].end <= l.writeback.syncedEnd {
 		return
@@ -229,7 +234,8 @@ func (r replayer) create(e journal.Entry) error {
 
 // replayAppend adds the batch of an append entry to its log. Replay compares offsets, never bytes
 // (rule J11).
-func (l *Log) replayAppend(e journal.Entry, at journal.Location, payload []byte) error {
+func (rp logReplayer) replayAppend(e journal.Entry, at journal.Location, payload []byte) error {
+	l := rp.log
 	if !l.canFollow(record.Offset(e.Base), record.Offset(e.End)) {
 		return fmt.Errorf("%w: log %d (%s) ends at %d, but an append starts at %d", errInconsistentJournal,
 			l.Number, l.Name, l.end, e.Base)

@@ -31,7 +31,7 @@ func (r *harness) appendUnsynced(t *testing.T, sizes ...int) (batches [][]byte) 
 		r.advance(20 * time.Millisecond)
 		batches = append(batches, p)
 	}
-	if l.DurableEnd() != l.End() || l.writeback.syncedEnd != 0 || l.lastUnsyncedLargeAppend() == nil {
+	if l.DurableEnd() != l.End() || l.writeback.syncedEnd != 0 || l.large.lastUnsynced() == nil {
 		t.Fatalf("durable end offset %d, synced up to %d, end %d", l.DurableEnd(), l.writeback.syncedEnd, l.End())
 	}
 	return batches
@@ -214,7 +214,7 @@ func TestPowerLossDuringImportLeavesNoHole(t *testing.T) {
 		first := l.segments[0]
 		r.replaceFile("data/"+segment.RecoveryPointFile, nil)
 		r.replaceFile("data/"+segment.LogStartFile, nil)
-		if len(l.segments) < 2 || !r.machine.Flip(l.path(first), int64(first.size)-1) {
+		if len(l.segments) < 2 || !r.machine.Flip(l.dir.segmentPath(first), int64(first.size)-1) {
 			t.Fatalf("the log has %d segments, or its first one is not synced", len(l.segments))
 		}
 		finished = r.crashDuringOpen(delay, simdisk.PowerLoss)

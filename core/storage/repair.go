@@ -24,8 +24,10 @@ type Donor func(t *task.Task, request []byte) (response []byte, err error)
 // ErrNoCopy is returned by Repair if every donor lacks every batch that is still corrupt.
 var ErrNoCopy = errors.New("no replica has an intact copy")
 
-// repairState is what a log keeps between repairs.
-type repairState struct {
+// logRepairer locates a log's holes, serves other replicas, and keeps state between repairs.
+type logRepairer struct {
+	log *Log
+
 	located  []locatedHoles
 	rewrites int
 	// blocked is why the last rewrite could not complete, and blockedBy the state of its sources. It
@@ -34,9 +36,21 @@ type repairState struct {
 	blockedBy []donorState
 }
 
+func (l *Log) repairer() *logRepairer {
+	if l.repair == nil {
+		l.repair = &logRepairer{log: l}
+	}
+	return l.repair
+}
+
 // Rewrites returns how often a repair has replaced whole segments in this process. State that was
 // built from the log's earlier batches may not match the later ones.
-func (l *Log) Rewrites() int { return l.repair.rewrites }
+func (l *Log) Rewrites() int {
+	if l.repair == nil {
+		return 0
+	}
+	return l.repair.rewrites
+}
 
 // repair is one attempt to repair a log.
 type repair struct {
@@ -61,7 +75,7 @@ func (l *Log) Repair(t *task.Task, donors []Donor) error {
 	err := r.run(t)
 	isChanged := !slices.Equal(before, l.corrupt)
 	if isChanged && !l.isDropped() {
-		l.writeback.needsSeal = true
+		l.syncer.needsSeal = true
 		l.markChanged()
 		d.requestCheckpointForLogs()
 	}
@@ -101,7 +115,7 @@ func (r *repair) repairSegment(t *task.Task, s *logSegment) (failed error) {
 	if err := r.prepare(t, s); err != nil {
 		return err
 	}
-	holes, err := r.log.locateHoles(t, s)
+	holes, err := r.log.repairer().locateHoles(t, s)
 	if err != nil {
 		return err
 	}
@@ -132,7 +146,7 @@ func (r *repair) prepare(t *task.Task, s *logSegment) error {
 	}
 	_, end := l.corrupt.within(s)
 	hasLost := slices.ContainsFunc(l.tail, func(b batchInfo) bool { return b.lost && b.base >= s.base && b.base < s.end })
-	if _, isLocated := l.cachedHoles(s); isCreated || end > l.writeback.syncedEnd || hasLost && !isLocated {
+	if _, isLocated := l.repairer().cachedHoles(s); isCreated || end > l.writeback.syncedEnd || hasLost && !isLocated {
 		if err := r.checkpoint(t); err != nil {
 			return err
 		}

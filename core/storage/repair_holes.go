@@ -44,11 +44,11 @@ type locatedHoles struct {
 const holeRescanInterval = 20 * time.Second
 
 // cachedHoles returns the segment's holes, if they were located recently and nothing has changed.
-func (l *Log) cachedHoles(s *logSegment) (holes []hole, ok bool) {
-	l.repair.located = slices.DeleteFunc(l.repair.located, func(c locatedHoles) bool {
-		return c.guard.isStale() || c.expires <= l.directory.env.Loop.Now() || !slices.Equal(c.corrupt, l.corrupt)
+func (lr *logRepairer) cachedHoles(s *logSegment) (holes []hole, ok bool) {
+	lr.located = slices.DeleteFunc(lr.located, func(c locatedHoles) bool {
+		return c.guard.isStale() || c.expires <= lr.log.directory.env.Loop.Now() || !slices.Equal(c.corrupt, lr.log.corrupt)
 	})
-	for _, c := range l.repair.located {
+	for _, c := range lr.located {
 		if c.segment == s {
 			return c.holes, true
 		}
@@ -58,13 +58,14 @@ func (l *Log) cachedHoles(s *logSegment) (holes []hole, ok bool) {
 
 // locateHoles returns the holes of a segment in ascending order. Requires: its corrupt ranges are
 // below the synced end. Errors: errStale, I/O errors.
-func (l *Log) locateHoles(t *task.Task, s *logSegment) ([]hole, error) {
-	holes, ok := l.cachedHoles(s)
+func (lr *logRepairer) locateHoles(t *task.Task, s *logSegment) ([]hole, error) {
+	l := lr.log
+	holes, ok := lr.cachedHoles(s)
 	if ok {
 		return holes, nil
 	}
 	sc := &scanner{guard: l.guard(), segment: s, readSize: scanBytes, bypassCache: true}
-	if err := l.ensureIndex(t, s); err != nil {
+	if err := l.indexer().ensure(t, s); err != nil {
 		return nil, err
 	}
 	corrupt := slices.Clone(l.corrupt)
@@ -95,7 +96,7 @@ func (l *Log) locateHoles(t *task.Task, s *logSegment) ([]hole, error) {
 		endAt(sc.nextOffset, sc.position)
 	}
 	expires := t.Loop().Now().Add(holeRescanInterval)
-	l.repair.located = append(l.repair.located, locatedHoles{s, sc.guard, corrupt, expires, holes})
+	lr.located = append(lr.located, locatedHoles{s, sc.guard, corrupt, expires, holes})
 	return holes, nil
 }
 

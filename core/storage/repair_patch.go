@@ -161,5 +161,5 @@ func (r *repair) markRepaired(s *logSegment, base, end record.Offset, newest new
 	}
 	s.index, s.indexSums, s.sealed = nil, indexSums{}, false
 	l.invalidate()
-	r.guard, l.repair.located = l.guard(), nil
+	r.guard, l.repairer().located = l.guard(), nil
 }

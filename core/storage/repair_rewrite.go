@@ -52,14 +52,14 @@ func (r *repair) rewrite(t *task.Task, s *logSegment) error {
 	switch {
 	case errors.Is(unknown, errStale) || unknown != nil && len(sources) <= 1:
 		return unknown
-	case l.repair.blocked != nil && slices.Equal(states, l.repair.blockedBy):
-		return cmp.Or(unknown, l.repair.blocked)
+	case l.repairer().blocked != nil && slices.Equal(states, l.repairer().blockedBy):
+		return cmp.Or(unknown, l.repairer().blocked)
 	}
 	w := &segmentRewrite{repair: r, sources: sources, isWhole: true, openTxns: map[int64]*rewriteSource{}}
 	w.segments = slices.DeleteFunc(slices.Clone(l.segments), func(s *logSegment) bool { return s.base == s.end })
 	err := w.run(t)
-	if l.repair.blocked = nil; errors.Is(err, errNoSource) {
-		l.repair.blocked, l.repair.blockedBy = err, states
+	if l.repairer().blocked = nil; errors.Is(err, errNoSource) {
+		l.repairer().blocked, l.repairer().blockedBy = err, states
 		return cmp.Or(unknown, err)
 	}
 	return err
@@ -74,7 +74,7 @@ func (w *segmentRewrite) run(t *task.Task) (err error) {
 	}
 	l := w.log
 	pass := &compactionPass{
-		guard: w.guard, isRepair: true, offsets: &offsetMap{}, txns: l.txnOutcomesBelow(w.end()),
+		guard: w.guard, isRepair: true, offsets: &offsetMap{}, txns: l.compaction.txnOutcomesBelow(w.end()),
 	}
 	var writers []*segmentWriter
 	for i := 0; i < len(w.segments) && err == nil; i++ {
@@ -110,7 +110,7 @@ func (w *segmentRewrite) closeSegments(t *task.Task) error {
 			return err
 		}
 	}
-	return cmp.Or(l.removeOrphanedFiles(t), w.checkStale())
+	return cmp.Or(l.compaction.removeOrphanedFiles(t), w.checkStale())
 }
 
 // copyNext appends batches from the first source that can supply the next offset.
@@ -143,7 +143,7 @@ func (w *segmentRewrite) copyNext(t *task.Task, out *segmentWriter, markers map[
 func (w *segmentRewrite) copySegment(t *task.Task, out *segmentWriter) error {
 	l, d, s := w.log, w.log.directory, out.segment
 	out.fileCreated = true
-	file, err := d.files.acquire(t, l.path(s), env.OpenNew)
+	file, err := d.files.acquire(t, l.dir.segmentPath(s), env.OpenNew)
 	if err != nil {
 		return err
 	}
@@ -245,12 +245,12 @@ func (w *segmentRewrite) swap(writers []*segmentWriter) error {
 	}
 	for _, r := range slices.Concat(intact, corrupt) {
 		l.appendEntry(r.entry())
-		if err := l.replace(&r); err != nil {
+		if err := l.compaction.replace(&r); err != nil {
 			return err
 		}
 		d.assignTrashSequence(l)
 	}
-	w.guard, l.repair.located = l.guard(), nil
-	l.repair.rewrites++
+	w.guard, l.repairer().located = l.guard(), nil
+	l.repairer().rewrites++
 	return nil
 }

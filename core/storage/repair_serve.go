@@ -50,12 +50,12 @@ func (d *Directory) readForRepair(t *task.Task, q repairRequest) (m repairRespon
 		case q.from < l.start:
 			return m, errors.New("its copy is in the object store")
 		case l.corrupt.at(q.from) != nil:
-			return l.describeHole(t, q.from)
+			return l.repairer().describeHole(t, q.from)
 		}
 		if q.isWhole {
 			d.env.Loop.At(d.env.Loop.Now().Add(donorPause), l.PauseCompaction())
 		}
-		if m, err = l.readDonated(q); !errors.Is(err, ErrNotInMemory) {
+		if m, err = l.repairer().readDonated(q); !errors.Is(err, ErrNotInMemory) {
 			return m, err
 		}
 		loaded := task.NewPending[task.Done](d.env.Loop) // other readers may wait for the same load
@@ -69,8 +69,8 @@ func (d *Directory) readForRepair(t *task.Task, q repairRequest) (m repairRespon
 
 // readDonated returns the requested batches that are in memory, and at least one. Errors: as for
 // Read.
-func (l *Log) readDonated(q repairRequest) (m repairResponse, err error) {
-	s, end := &Slice{}, q.from
+func (lr *logRepairer) readDonated(q repairRequest) (m repairResponse, err error) {
+	l, s, end := lr.log, &Slice{}, q.from
 	defer s.Release()
 	if err := l.Read(s, q.from, l.durableEnd, l.directory.knobs.sequentialReadBytes, true); err != nil {
 		return m, err
@@ -93,7 +93,8 @@ func (l *Log) readDonated(q repairRequest) (m repairResponse, err error) {
 
 // describeHole returns the response for an offset that is corrupt here too. With the size of the
 // hole, the requester can place the batches that follow it.
-func (l *Log) describeHole(t *task.Task, from record.Offset) (repairResponse, error) {
+func (lr *logRepairer) describeHole(t *task.Task, from record.Offset) (repairResponse, error) {
+	l := lr.log
 	m, s := repairResponse{next: l.SkipCorruption(from)}, l.segments.containing(from)
 	if s == nil {
 		return m, nil
@@ -101,7 +102,7 @@ func (l *Log) describeHole(t *task.Task, from record.Offset) (repairResponse, er
 	if _, end := l.corrupt.within(s); end > l.writeback.syncedEnd {
 		return m, nil
 	}
-	holes, err := l.locateHoles(t, s)
+	holes, err := lr.locateHoles(t, s)
 	for _, h := range holes {
 		switch {
 		case h.isIntact:

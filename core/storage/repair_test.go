@@ -100,11 +100,11 @@ func (r *harness) damage(t *rapid.T, l *Log) {
 	at := rapid.IntRange(0, max(int(s.size)-1, 0)).Draw(t, "position")
 	switch rapid.IntRange(0, 3).Draw(t, "damage") {
 	case 0:
-		r.machine.Remove(l.path(s))
+		r.machine.Remove(l.dir.segmentPath(s))
 	case 1:
-		r.machine.Rewrite(l.path(s), func(p []byte) []byte { return p[:min(at, len(p))] })
+		r.machine.Rewrite(l.dir.segmentPath(s), func(p []byte) []byte { return p[:min(at, len(p))] })
 	default:
-		r.machine.Flip(l.path(s), int64(at))
+		r.machine.Flip(l.dir.segmentPath(s), int64(at))
 	}
 }
 

@@ -13,14 +13,14 @@ import (
 // withFiles calls do while no other task writes, syncs or renames the log's files.
 func (r *repair) withFiles(t *task.Task, do func(*task.Task) error) error {
 	l, d := r.log, r.log.directory
-	if err := r.await(t, "the log's files", l.canWriteBack); err != nil {
+	if err := r.await(t, "the log's files", l.writeback.canWrite); err != nil {
 		return err
 	}
 	l.locks.sync.lock(t)
 	defer l.locks.sync.unlock()
-	l.lockFiles(t)
-	defer l.unlockAndRequeue()
-	if r.checkStale() != nil || !l.canWriteBack() {
+	l.writeback.lockFiles(t)
+	defer l.writeback.unlockAndRequeue()
+	if r.checkStale() != nil || !l.writeback.canWrite() {
 		return errStale
 	}
 	d.trash.pinDir(l.Name)
@@ -35,8 +35,8 @@ func (r *repair) ensureFile(t *task.Task, s *logSegment) (isCreated bool, err er
 		if s.base >= l.writeback.syncedEnd {
 			return nil // writeback creates it
 		}
-		_, err := fileSize(t, d.env.Disk, l.path(s))
-		if _, err = l.handleMissingFiles(t, err); err != nil {
+		_, err := fileSize(t, d.env.Disk, l.dir.segmentPath(s))
+		if _, err = l.dir.handleMissingFiles(t, err); err != nil {
 			return err
 		}
 		if r.guard = l.guard(); r.checkStale() != nil || l.segments.withBase(s.base) != s {
@@ -45,14 +45,14 @@ func (r *repair) ensureFile(t *task.Task, s *logSegment) (isCreated bool, err er
 		if s.fileExists {
 			return nil
 		}
-		file, err := l.openForSync(t, s)
+		file, err := l.syncer.openForSync(t, s)
 		if err != nil {
 			return err
 		}
 		d.files.release(file)
 		isCreated = true
 		l.markChanged()
-		return l.syncNewFileNames(t)
+		return l.dir.syncNewFileNames(t)
 	})
 	if err == nil {
 		err = r.checkStale()
@@ -63,7 +63,7 @@ func (r *repair) ensureFile(t *task.Task, s *logSegment) (isCreated bool, err er
 // write puts a patch into the segment file durably, in whole blocks. Requires: withFiles.
 func (r *repair) write(t *task.Task, s *logSegment, h hole, p *patch) error {
 	l, d := r.log, r.log.directory
-	file, err := d.files.acquire(t, l.path(s), env.OpenExisting)
+	file, err := d.files.acquire(t, l.dir.segmentPath(s), env.OpenExisting)
 	if err != nil {
 		return err
 	}
@@ -79,8 +79,8 @@ func (r *repair) write(t *task.Task, s *logSegment, h hole, p *patch) error {
 		return err
 	}
 	overlay(w.blocks, start, p.bytes, int64(p.position))
-	name := l.path(s)[len(d.options.Dir)+1:]
-	if err := d.writeWithSavedEdges(t, file, name, int64(l.fileBytes(s)), w); err != nil {
+	name := l.dir.segmentPath(s)[len(d.options.Dir)+1:]
+	if err := d.writeWithSavedEdges(t, file, name, int64(l.writeback.fileBytes(s)), w); err != nil {
 		return err
 	}
 	if err := r.checkStale(); err != nil {
@@ -108,10 +108,10 @@ func (r *repair) readEdge(t *task.Task, file env.File, s *logSegment, h hole, ed
 	}
 	last, at := l.positionOf(l.writeback.fileEnd)
 	hasCopy := last == s && len(l.lastBlock.written) > 0 && int64(at)-int64(len(l.lastBlock.written)) == edge.position
-	isInHole := edge.position >= int64(h.from) && min(edge.end(), int64(l.fileBytes(s))) <= int64(h.to)
+	isInHole := edge.position >= int64(h.from) && min(edge.end(), int64(l.writeback.fileBytes(s))) <= int64(h.to)
 	if err != nil {
 		if !errors.Is(err, env.ErrIO) || !hasCopy && !isInHole {
-			return fmt.Errorf("%s, position %d: %w", l.path(s), edge.position, err)
+			return fmt.Errorf("%s, position %d: %w", l.dir.segmentPath(s), edge.position, err)
 		}
 		clear(edge.blocks)
 	}

@@ -86,7 +86,7 @@ type logSegment struct {
 
 	viewsInFlight int // ranges of the file that are being mapped, and must not be written meanwhile
 
-	loadingIndex bool                       // a task is in loadIndex
+	loadingIndex bool                       // a task is in logIndexer.load
 	indexWaiters []*task.Pending[task.Done] // tasks waiting for that load
 }
 
@@ -194,14 +194,15 @@ func (l *Log) FirstSegment() (base, end record.Offset, bytes int, ok bool) {
 }
 
 // fileBytes returns how many of the segment's bytes have been written to its file.
-func (l *Log) fileBytes(s *logSegment) uint32 {
-	if s.end <= l.writeback.fileEnd {
+func (wb *logWriteback) fileBytes(s *logSegment) uint32 {
+	l := wb.log
+	if s.end <= wb.fileEnd {
 		return s.size
 	}
-	if s.base >= l.writeback.fileEnd {
+	if s.base >= wb.fileEnd {
 		return 0
 	}
-	if i := l.tail.search(l.writeback.fileEnd); i < len(l.tail) {
+	if i := l.tail.search(wb.fileEnd); i < len(l.tail) {
 		return l.tail[i].position
 	}
 	return s.size

@@ -9,14 +9,19 @@ import (
 	"barnabas/core/task"
 )
 
-// ensureIndex loads the segment's index from its files if they match their checksums, and builds
+// logIndexer loads, rebuilds and writes the indexes of a log's segments.
+type logIndexer struct{ log *Log }
+
+func (l *Log) indexer() logIndexer { return logIndexer{l} }
+
+// ensure loads the segment's index from its files if they match their checksums, and builds
 // whatever they lack from the batches, verifying each. It returns an I/O error or errStale.
-func (l *Log) ensureIndex(t *task.Task, s *logSegment) error {
-	g := l.guard()
+func (ix logIndexer) ensure(t *task.Task, s *logSegment) error {
+	g := ix.log.guard()
 	for s.index == nil && s.loadingIndex { // a rebuild reads the whole segment, so concurrent readers share one
 		done := task.NewPending[task.Done](t.Loop())
 		s.indexWaiters = append(s.indexWaiters, done)
-		if _, _ = done.Wait(t); g.isChanged() || l.segments.withBase(s.base) != s {
+		if _, _ = done.Wait(t); g.isChanged() || ix.log.segments.withBase(s.base) != s {
 			return errStale
 		}
 	}
@@ -24,7 +29,7 @@ func (l *Log) ensureIndex(t *task.Task, s *logSegment) error {
 		return nil
 	}
 	s.loadingIndex = true
-	err := l.loadIndex(t, s, g)
+	err := ix.load(t, s, g)
 	waiters := s.indexWaiters
 	s.loadingIndex, s.indexWaiters = false, nil
 	for _, done := range waiters {
@@ -33,9 +38,10 @@ func (l *Log) ensureIndex(t *task.Task, s *logSegment) error {
 	return err
 }
 
-// loadIndex reads or rebuilds the index. It returns the same errors as ensureIndex.
-func (l *Log) loadIndex(t *task.Task, s *logSegment, g guard) error {
-	x, ok, err := l.readIndex(t, s)
+// load reads or rebuilds the index. It returns the same errors as logIndexer.ensure.
+func (ix logIndexer) load(t *task.Task, s *logSegment, g guard) error {
+	l := ix.log
+	x, ok, err := ix.read(t, s)
 	if err != nil {
 		return err
 	}
@@ -52,7 +58,7 @@ func (l *Log) loadIndex(t *task.Task, s *logSegment, g guard) error {
 		l.directory.env.Probe.Sometimes(env.ProbeIndexPrefixLoaded)
 	}
 	if !ok || !s.sealed {
-		if err := l.completeIndex(t, s, x, g); err != nil {
+		if err := ix.complete(t, s, x, g); err != nil {
 			return err
 		}
 	}
@@ -67,8 +73,8 @@ func (l *Log) loadIndex(t *task.Task, s *logSegment, g guard) error {
 
 // activeTailBatch returns the tail batch that contains the offset, if s is the active segment and
 // the batch is still in the tail.
-func (l *Log) activeTailBatch(s *logSegment, offset record.Offset) *batchInfo {
-	i := l.tail.search(offset)
+func (ix logIndexer) activeTailBatch(s *logSegment, offset record.Offset) *batchInfo {
+	l, i := ix.log, ix.log.tail.search(offset)
 	if n := len(l.segments); n == 0 || s != l.segments[n-1] || i == len(l.tail) ||
 		l.tail[i].base > offset || l.tail[i].lost {
 		return nil
@@ -76,16 +82,16 @@ func (l *Log) activeTailBatch(s *logSegment, offset record.Offset) *batchInfo {
 	return &l.tail[i]
 }
 
-// readIndex reads a segment's index files, or their prefix if it is not sealed. ok is false if they
+// read reads a segment's index files, or their prefix if it is not sealed. ok is false if they
 // are missing or fail their checksums, which loses nothing because indexes are derived data.
-func (l *Log) readIndex(t *task.Task, s *logSegment) (x *segment.Index, ok bool, err error) {
-	want := s.indexSums
-	if want == (indexSums{}) || s.sealed && l.fileBytes(s) < s.size {
+func (ix logIndexer) read(t *task.Task, s *logSegment) (x *segment.Index, ok bool, err error) {
+	l, want := ix.log, s.indexSums
+	if want == (indexSums{}) || s.sealed && l.writeback.fileBytes(s) < s.size {
 		return nil, false, nil
 	}
 	var parts [2][]byte
 	for i, kind := range []segment.Kind{segment.OffsetIndex, segment.TimeIndex} {
-		p, err := l.directory.readWholeFile(t, l.filePath(s, kind), l.config.IndexBytesMax+1<<20)
+		p, err := l.directory.readWholeFile(t, l.dir.filePath(s, kind), l.config.IndexBytesMax+1<<20)
 		if errors.Is(err, env.ErrNotExist) || errors.Is(err, env.ErrIO) || errors.Is(err, errTooLarge) {
 			return nil, false, nil
 		}
@@ -112,9 +118,10 @@ func indexSumsOf(x *segment.Index) indexSums {
 	return indexSums{uint32(offsets), uint32(times), offsetSum, timeSum}
 }
 
-// completeIndex adds the batches from the index's last entry on, first those in the segment file
+// complete adds the batches from the index's last entry on, first those in the segment file
 // and then those of the tail.
-func (l *Log) completeIndex(t *task.Task, s *logSegment, x *segment.Index, g guard) error {
+func (ix logIndexer) complete(t *task.Task, s *logSegment, x *segment.Index, g guard) error {
+	l := ix.log
 	l.directory.env.Probe.Sometimes(env.ProbeIndexRebuilt)
 	sc := &scanner{guard: g, segment: s, readSize: scanBytes}
 	sc.nextOffset = s.base
@@ -122,7 +129,7 @@ func (l *Log) completeIndex(t *task.Task, s *logSegment, x *segment.Index, g gua
 		sc.position, sc.nextOffset = position, -1-last // see seek
 	}
 	err := sc.scan(t, func(h *record.Header, _ []byte) bool {
-		if l.activeTailBatch(s, h.BaseOffset) != nil {
+		if ix.activeTailBatch(s, h.BaseOffset) != nil {
 			return false // the tail describes the rest, and the file may grow faster than it is read
 		}
 		x.Append(h.LastOffset(), sc.position, h.MaxTimestamp)
@@ -142,10 +149,11 @@ func (l *Log) completeIndex(t *task.Task, s *logSegment, x *segment.Index, g gua
 	return nil
 }
 
-// writeIndex writes the segment's index files, and syncs them unless an export defers that. It
+// write writes the segment's index files, and syncs them unless an export defers that. It
 // returns an I/O error or errStale.
-func (l *Log) writeIndex(t *task.Task, s *logSegment, sealed bool) (indexSums, error) {
-	if err := l.ensureIndex(t, s); err != nil {
+func (ix logIndexer) write(t *task.Task, s *logSegment, sealed bool) (indexSums, error) {
+	l := ix.log
+	if err := ix.ensure(t, s); err != nil {
 		return indexSums{}, err
 	}
 	if sealed {
@@ -157,8 +165,8 @@ func (l *Log) writeIndex(t *task.Task, s *logSegment, sealed bool) (indexSums, e
 	if l.directory.deferred.exporting && !s.sealed { // the next export would trust the files of a sealed segment
 		write = l.directory.createUnsynced
 	}
-	if err := write(t, l.filePath(s, segment.OffsetIndex), offsets); err != nil {
+	if err := write(t, l.dir.filePath(s, segment.OffsetIndex), offsets); err != nil {
 		return sums, err
 	}
-	return sums, write(t, l.filePath(s, segment.TimeIndex), times)
+	return sums, write(t, l.dir.filePath(s, segment.TimeIndex), times)
 }

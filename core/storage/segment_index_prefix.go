@@ -18,10 +18,10 @@ func (x indexSums) asPrefix() indexSums {
 	return x
 }
 
-// queueIndexPrefix makes the next checkpoint extend the index prefix, if the appended batch
+// queuePrefix makes the next checkpoint extend the index prefix, if the appended batch
 // completes a step of the segment's growth.
-func (l *Log) queueIndexPrefix(s *logSegment, b *batchInfo) {
-	w := &l.directory.writeback
+func (ix logIndexer) queuePrefix(s *logSegment, b *batchInfo) {
+	l, w := ix.log, &ix.log.directory.writeback
 	step := uint32(l.directory.knobs.indexPrefixBytes)
 	if b.position/step == s.size/step || l.writeback.inIndexQueue {
 		return
@@ -41,22 +41,23 @@ func (d *Directory) extendIndexPrefixes(t *task.Task) {
 	_ = forEachParallel(t, "write index prefixes", writebackWorkers, logs, func(t *task.Task, l *Log) error {
 		l.writeback.inIndexQueue = false
 		if n := len(l.segments); n > 0 && l.segments[n-1].fileExists && !l.isDropped() {
-			_ = l.extendIndexPrefix(t, l.segments[n-1])
+			_ = l.indexer().extendPrefix(t, l.segments[n-1])
 		}
 		return nil
 	})
 }
 
-// extendIndexPrefix appends the new entries below the high watermark and the synced end to the
+// extendPrefix appends the new entries below the high watermark and the synced end to the
 // index files. It returns an I/O error or errStale.
-func (l *Log) extendIndexPrefix(t *task.Task, s *logSegment) error {
+func (ix logIndexer) extendPrefix(t *task.Task, s *logSegment) error {
+	l := ix.log
 	d, g := l.directory, l.guard()
-	if err := l.ensureIndex(t, s); err != nil {
+	if err := ix.ensure(t, s); err != nil {
 		return err
 	}
 	l.locks.sync.lock(t) // sealing rewrites the files
 	defer l.locks.sync.unlock()
-	if g.isStale() || s.sealed || s.index == nil || l.awaitsTrashRename() {
+	if g.isStale() || s.sealed || s.index == nil || l.dir.awaitsTrashRename() {
 		return errStale
 	}
 	d.trash.pinDir(l.Name)
@@ -68,9 +69,9 @@ func (l *Log) extendIndexPrefix(t *task.Task, s *logSegment) error {
 		return nil
 	}
 	offsets, times := prefix.OffsetBytes(int(old.offsetEntries)), prefix.TimeBytes(int(old.timeEntries))
-	err := d.writeIndexEntries(t, l.filePath(s, segment.OffsetIndex), offsets, old.offsetEntries*segment.EntryBytes)
+	err := d.writeIndexEntries(t, l.dir.filePath(s, segment.OffsetIndex), offsets, old.offsetEntries*segment.EntryBytes)
 	if err == nil {
-		err = d.writeIndexEntries(t, l.filePath(s, segment.TimeIndex), times, old.timeEntries*segment.TimeEntryBytes)
+		err = d.writeIndexEntries(t, l.dir.filePath(s, segment.TimeIndex), times, old.timeEntries*segment.TimeEntryBytes)
 	}
 	if err == nil && !g.isStale() {
 		s.indexSums = sums.asPrefix()

@@ -116,9 +116,9 @@ func checkIndex(t testing.TB, r *harness, l *Log, bytesRead *int) (n int) {
 	t.Helper()
 	r.runTask(func(task *task.Task) {
 		s, want := l.segments[0], newIndex(0, &l.config)
-		err := l.ensureIndex(task, s)
+		err := l.indexer().ensure(task, s)
 		n = *bytesRead
-		if err = errors.Join(err, l.completeIndex(task, s, want, l.guard())); err != nil {
+		if err = errors.Join(err, l.indexer().complete(task, s, want, l.guard())); err != nil {
 			t.Error(err)
 		} else if indexSumsOf(s.index) != indexSumsOf(want) || s.index.MaxTimestamp() != want.MaxTimestamp() {
 			t.Errorf("index: got %+v, want %+v", indexSumsOf(s.index), indexSumsOf(want))

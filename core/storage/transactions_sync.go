@@ -19,8 +19,10 @@ import (
 // durable only if no unsynced large append precedes it. Before its first transactional batch, a log
 // stops using the page cache for large appends and syncs those that it has made.
 
-// txnSyncState is the state that a log keeps for rule S24. It is not persisted.
-type txnSyncState struct {
+// txnSyncer applies rule S24 to a log. Its state is not persisted.
+type txnSyncer struct {
+	log *Log
+
 	bypassesCache bool   // large appends go through the journal
 	cacheFlushing bool   // a task is syncing the earlier large appends
 	cacheFlushed  bool   // the earlier large appends are durable, and the journal records that
@@ -32,47 +34,48 @@ const flushRetryDelay = 50 * time.Millisecond
 
 // admitsBatch reports whether a batch with these attributes may be appended now. If not,
 // AwaitCapacity signals when to retry.
-func (l *Log) admitsBatch(a record.Attributes) bool {
-	d := l.directory
+func (tx *txnSyncer) admitsBatch(a record.Attributes) bool {
+	l, d := tx.log, tx.log.directory
 	allowed := d.admitsTransactions(a)
 	if mutant.On(mutant.TransactionInPageCache) {
 		return allowed
 	}
-	if !a.IsTransactional() || !d.acksFromPageCache() || l.txnSync.cacheFlushed {
+	if !a.IsTransactional() || !d.acksFromPageCache() || tx.cacheFlushed {
 		return allowed
 	}
-	l.txnSync.bypassesCache = true
-	l.journalPending()
-	if l.lastUnsyncedLargeAppend() != nil {
-		if !l.txnSync.cacheFlushing {
-			l.txnSync.cacheFlushing = true
-			d.startTask("sync large appends before a transaction", l.flushCache)
+	tx.bypassesCache = true
+	l.large.journalPending()
+	if l.large.lastUnsynced() != nil {
+		if !tx.cacheFlushing {
+			tx.cacheFlushing = true
+			d.startTask("sync large appends before a transaction", tx.flushCache)
 		}
 		return false
 	}
-	l.journalSynced() // a checkpoint may have synced the files without being durable itself yet
-	l.txnSync.cacheFlushed = true
+	l.large.journalSynced() // a checkpoint may have synced the files without being durable itself yet
+	tx.cacheFlushed = true
 	return allowed
 }
 
 // flushCache syncs the log's large appends and wakes the appends that wait for it.
-func (l *Log) flushCache(t *task.Task) {
-	d := l.directory
+func (tx *txnSyncer) flushCache(t *task.Task) {
+	l, d := tx.log, tx.log.directory
 	defer d.tasks.done()
 	if !d.stopping && !l.isDropped() {
-		if err := l.syncLargeAppends(t); err != nil && !d.handleShortage(err) {
+		if err := l.large.sync(t); err != nil && !d.handleShortage(err) {
 			d.journal.Fail(err)
-		} else if l.lastUnsyncedLargeAppend() != nil {
+		} else if l.large.lastUnsynced() != nil {
 			t.Sleep(d.env.Loop.Now().Add(flushRetryDelay))
 		}
 	}
-	l.txnSync.cacheFlushing = false
+	tx.cacheFlushing = false
 	d.wakeCapacityWaiters()
 }
 
 // needsSync reports whether a batch must be synced before the durable end passes it, regardless of
 // the durability setting.
-func (l *Log) needsSync(h *record.Header) bool {
+func (tx *txnSyncer) needsSync(h *record.Header) bool {
+	l := tx.log
 	if mutant.On(mutant.TransactionNotSynced) {
 		return l.alwaysSync
 	}

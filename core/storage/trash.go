@@ -104,13 +104,14 @@ func (tr *trash) markRenamed(w *trashItem) {
 func (l *Log) discardSegment(s *logSegment) {
 	l.bytes -= int64(s.size)
 	for _, kind := range segmentKinds {
-		l.discardFile(s, kind, false)
+		l.dir.discardFile(s, kind, false)
 	}
 }
 
 // discardFile moves one file of a segment to the trash.
-func (l *Log) discardFile(s *logSegment, kind segment.Kind, replaced bool) {
-	if l.hasPredecessor() {
+func (pd *partitionDir) discardFile(s *logSegment, kind segment.Kind, replaced bool) {
+	l := pd.log
+	if pd.hasPredecessor() {
 		return
 	}
 	d := l.directory
@@ -118,7 +119,7 @@ func (l *Log) discardFile(s *logSegment, kind segment.Kind, replaced bool) {
 	if d.recovery.active {
 		sequence = 0
 	}
-	for _, name := range l.fileNames(s, kind) {
+	for _, name := range l.compaction.fileNames(s, kind) {
 		from := l.Name + "/" + name
 		d.trash.add(&trashItem{
 			log: l.Number, from: from, to: from + deletedSuffix, sequence: sequence, replaced: replaced,
@@ -131,10 +132,10 @@ func (l *Log) discardFile(s *logSegment, kind segment.Kind, replaced bool) {
 const deletedSuffix = ".deleted"
 
 // retiredName returns the name for the partition directory in a state other than live.
-func (l *Log) retiredName(state segment.DirState, id string) string {
-	f, err := segment.ParsePartitionDir(l.Name)
+func (pd *partitionDir) retiredName(state segment.DirState, id string) string {
+	f, err := segment.ParsePartitionDir(pd.log.Name)
 	if err != nil {
-		f = segment.PartitionDir{Topic: l.Name}
+		f = segment.PartitionDir{Topic: pd.log.Name}
 	}
 	f.State, f.ID = state, id
 	return f.String()
@@ -143,14 +144,15 @@ func (l *Log) retiredName(state segment.DirState, id string) string {
 // isStray reports whether the item is a stray directory, which is renamed but not deleted.
 func (w *trashItem) isStray() bool { return w.isDir && strings.HasSuffix(w.to, "-stray") }
 
-// discardDir moves the partition directory of a dropped log to the trash.
-func (l *Log) discardDir(sequence uint64, isStray bool) {
-	if l.hasPredecessor() {
+// discard moves the partition directory of a dropped log to the trash.
+func (pd *partitionDir) discard(sequence uint64, isStray bool) {
+	l := pd.log
+	if pd.hasPredecessor() {
 		return
 	}
-	to := l.retiredName(segment.Deleting, fmt.Sprintf("%032x", uint64(l.Number)))
+	to := pd.retiredName(segment.Deleting, fmt.Sprintf("%032x", uint64(l.Number)))
 	if isStray {
-		to = l.strayName()
+		to = pd.strayName()
 	}
 	l.directory.trash.add(&trashItem{
 		log: l.Number, from: l.Name, to: to, isDir: true, sequence: sequence, delay: l.config.FileDeleteDelay,
@@ -349,7 +351,7 @@ func (d *Directory) isNameReused(w *trashItem) bool {
 	}
 	for _, number := range d.byName[d.trash.dirKey(w.partitionDir())] {
 		l := d.logs.At(number)
-		usesName := func(s *logSegment) bool { return s.fileExists && (w.isDir || l.isFileOf(s, w)) }
+		usesName := func(s *logSegment) bool { return s.fileExists && (w.isDir || l.dir.isFileOf(s, w)) }
 		if slices.ContainsFunc(l.segments, usesName) {
 			return true
 		}
@@ -358,9 +360,9 @@ func (d *Directory) isNameReused(w *trashItem) bool {
 }
 
 // isFileOf reports whether the item has the name of one of the segment's files.
-func (l *Log) isFileOf(s *logSegment, w *trashItem) bool {
+func (pd *partitionDir) isFileOf(s *logSegment, w *trashItem) bool {
 	for _, kind := range segmentKinds {
-		if strings.EqualFold(w.from, l.Name+"/"+s.fileName(kind)) { // the caller has matched the directory
+		if strings.EqualFold(w.from, pd.log.Name+"/"+s.fileName(kind)) { // the caller has matched the directory
 			return true
 		}
 	}

@@ -16,10 +16,10 @@ func (l *Log) discardReplaced(s *logSegment) {
 	l.bytes -= int64(s.size)
 	for _, kind := range segmentKinds {
 		if mutant.On(mutant.ReplacedGoesEarly) {
-			l.discardFile(s, kind, false)
+			l.dir.discardFile(s, kind, false)
 			continue
 		}
-		l.discardFile(s, kind, true)
+		l.dir.discardFile(s, kind, true)
 	}
 }
 
@@ -30,7 +30,7 @@ func (d *Directory) releaseReplaced(covered uint64) {
 	kept := d.trash.items[:0:0]
 	for _, w := range d.trash.items {
 		if w.replaced && w.sequence <= covered {
-			if l := d.logs.At(w.log); l == nil || l.ownsFile(w) {
+			if l := d.logs.At(w.log); l == nil || l.dir.ownsFile(w) {
 				continue
 			}
 			w.replaced = false
@@ -43,7 +43,7 @@ func (d *Directory) releaseReplaced(covered uint64) {
 }
 
 // ownsFile reports whether the file belongs to one of the log's segments.
-func (l *Log) ownsFile(w *trashItem) bool {
+func (pd *partitionDir) ownsFile(w *trashItem) bool {
 	name := w.from[strings.LastIndexByte(w.from, '/')+1:]
 	f, ok := segment.ParseFileName(name)
 	if rewritten, is := segment.ParseRewritten(name); is {
@@ -52,7 +52,7 @@ func (l *Log) ownsFile(w *trashItem) bool {
 	if !ok {
 		return false
 	}
-	s := l.segments.withBase(f.Offset)
+	s := pd.log.segments.withBase(f.Offset)
 	return s != nil && s.fileName(f.Kind) == name
 }
 

@@ -12,11 +12,13 @@ import (
 	"barnabas/core/task"
 )
 
-// writebackState tracks how much of a log has been written from the journal to its segment files.
+// logWriteback copies a log's batches from the journal to its segment files.
 //
 // Invariant: syncedEnd ≤ fileEnd ≤ the log end offset. A checkpoint relies on the files only below
 // syncedEnd. Later batches stay in the journal, unless they are large appends.
-type writebackState struct {
+type logWriteback struct {
+	log *Log
+
 	fileEnd      record.Offset // the files hold every batch below it
 	syncedEnd    record.Offset // the files hold every batch below it durably
 	backlogBytes int           // journaled and not yet written back
@@ -24,41 +26,37 @@ type writebackState struct {
 	// barrier is the commit of the last truncation. The files are not written before it is durable,
 	// because until then recovery needs what they hold (rule J10).
 	barrier uint64
-	// syncAll is the number of the sync of the file system that covers the log's deferred writes,
-	// see deferredSync.
-	syncAll uint64
 
-	needsSeal    bool // a large append rolled a segment: no backlog leads to the sync that seals the old one
 	inFullQueue  bool // the log is in writebackScheduler.fullQueue
 	inIndexQueue bool // the log is in writebackScheduler.indexQueue
 	inAgeQueue   bool // the log is in writebackScheduler.ageQueue
 }
 
 // setBacklog sets the number of the log's bytes that await writeback.
-func (w *writebackState) setBacklog(bytes int) { w.backlogBytes = max(0, bytes) }
+func (wb *logWriteback) setBacklog(bytes int) { wb.backlogBytes = max(0, bytes) }
 
 // recountBacklog recomputes the log's backlog.
-func (l *Log) recountBacklog() {
-	bytes := 0
-	for i := l.tail.search(l.writeback.fileEnd); i < len(l.tail) && l.tail[i].base < l.journaledEnd(); i++ {
+func (wb *logWriteback) recountBacklog() {
+	l, bytes := wb.log, 0
+	for i := l.tail.search(wb.fileEnd); i < len(l.tail) && l.tail[i].base < l.large.journaledEnd(); i++ {
 		bytes += int(l.tail[i].bytes)
 	}
-	l.writeback.setBacklog(bytes)
+	wb.setBacklog(bytes)
 }
 
-// writeBack performs one write of the log's backlog to a segment file and reports whether more may
+// writeOnce performs one write of the log's backlog to a segment file and reports whether more may
 // remain. It writes whole blocks: the last is padded (see padLastBlock) and rewritten by the next
 // write. Only batches below the durable end are written.
-func (l *Log) writeBack(t *task.Task) (more bool, err error) {
-	d := l.directory
-	if !l.canWriteBack() {
+func (wb *logWriteback) writeOnce(t *task.Task) (more bool, err error) {
+	l, d := wb.log, wb.log.directory
+	if !wb.canWrite() {
 		return false, nil
 	}
 	d.trash.pinDir(l.Name)
 	defer d.trash.unpinDir(l.Name)
 	w := d.writeback.acquireBuffer()
 	defer d.releaseWriteBuffer(w)
-	w.batches = l.nextWritebackBatches(w.batches)
+	w.batches = wb.nextBatches(w.batches)
 	if len(w.batches) == 0 {
 		return false, nil
 	}
@@ -66,33 +64,33 @@ func (l *Log) writeBack(t *task.Task) (more bool, err error) {
 	s := l.segments.containing(first.base)
 	assert.That(s != nil, "a tail batch belongs to a segment")
 	g := l.guard()
-	if err := l.loadLastBlock(t, s, first.position); err != nil {
+	if err := wb.loadLastBlock(t, s, first.position); err != nil {
 		return errors.Is(err, errStale), ignoreStale(err)
 	}
 	if l.lastBlock.blocksWriteback {
-		if l.writeback.backlogBytes >= d.writeback.writeBytes && d.releasesIdleBlocks() {
+		if wb.backlogBytes >= d.writeback.writeBytes && d.releasesIdleBlocks() {
 			d.requestCheckpointForLogs() // the log has become busy
 		}
 		return false, nil
 	}
 	bytes := int(last.position + last.bytes - first.position)
 	w.begin(d.env.Disk.Buffer(env.BlockBytes+bytes), l.lastBlock.written)
-	err = l.gatherBatches(t, w, g)
+	err = wb.gatherBatches(t, w, g)
 	if err == nil {
-		err = l.padLastBlock(t, w, s, g)
+		err = wb.padLastBlock(t, w, s, g)
 	}
 	if err == nil {
-		err = l.quarantineLost(t, g)
+		err = wb.quarantineLost(t, g)
 	}
 	if err != nil {
 		return errors.Is(err, errStale), ignoreStale(err)
 	}
-	position, deferred := int64(first.position)-int64(len(l.lastBlock.written)), l.canDeferSync(s, bytes)
+	position, deferred := int64(first.position)-int64(len(l.lastBlock.written)), l.syncer.canDefer(s, bytes)
 	err = g.wait(t, func(t *task.Task) error {
 		if deferred {
-			return l.writeDeferred(t, s, w, position, g)
+			return wb.writeDeferred(t, s, w, position, g)
 		}
-		return l.writeParts(t, s, w.parts, position)
+		return wb.writeParts(t, s, w.parts, position)
 	})
 	if errors.Is(err, errStale) {
 		return true, nil // whatever the write left in the file is past the new file end
@@ -104,32 +102,33 @@ func (l *Log) writeBack(t *task.Task) (more bool, err error) {
 		l.dir.hasNewFiles, s.unsynced = l.dir.hasNewFiles || !s.fileExists, true
 	}
 	s.fileExists, l.lastBlock.maybeTorn = true, false
-	l.writeback.fileEnd = last.end
-	l.writeback.setBacklog(l.writeback.backlogBytes - bytes)
-	l.setWrittenBlock(w.lastBlock())
+	wb.fileEnd = last.end
+	wb.setBacklog(wb.backlogBytes - bytes)
+	wb.setWrittenBlock(w.lastBlock())
 	d.env.Probe.Sometimes(env.ProbeLogWrittenBack)
 	return true, nil
 }
 
-// canWriteBack reports whether the log's files may be written now.
-func (l *Log) canWriteBack() bool {
-	d := l.directory
-	return !l.isDropped() && (l.writeback.barrier <= d.journal.Marks().Durable || l.large.verifying) &&
-		!l.awaitsTrashRename()
+// canWrite reports whether the log's files may be written now.
+func (wb *logWriteback) canWrite() bool {
+	l := wb.log
+	return !l.isDropped() && (wb.barrier <= l.directory.journal.Marks().Durable || l.large.verifying) &&
+		!l.dir.awaitsTrashRename()
 }
 
 // awaitsTrashRename reports whether trash in the log's partition directory must be renamed first,
 // or a stray log of the same name. That is never so while recovery verifies the log's own files.
-func (l *Log) awaitsTrashRename() bool {
-	return (l.directory.trash.blocks(l.Name) || l.hasPredecessor()) && !l.large.verifying
+func (pd *partitionDir) awaitsTrashRename() bool {
+	l := pd.log
+	return (l.directory.trash.blocks(l.Name) || pd.hasPredecessor()) && !l.large.verifying
 }
 
 // loadLastBlock fills lastBlock.written with the file's bytes from the start of the block up to the
 // position.
-func (l *Log) loadLastBlock(t *task.Task, s *logSegment, position uint32) error {
-	need := int(position % env.BlockBytes)
+func (wb *logWriteback) loadLastBlock(t *task.Task, s *logSegment, position uint32) error {
+	l, need := wb.log, int(position%env.BlockBytes)
 	if need == 0 {
-		if err := l.repairTornBlock(t); err != nil {
+		if err := wb.repairTornBlock(t); err != nil {
 			return err
 		}
 		l.lastBlock.written, l.lastBlock.blocksWriteback = nil, false // no synced data is rewritten
@@ -141,7 +140,7 @@ func (l *Log) loadLastBlock(t *task.Task, s *logSegment, position uint32) error 
 	p := d.env.Disk.Buffer(env.BlockBytes)
 	defer d.env.Disk.FreeBuffer(p)
 	clear(p) // missing or unreadable bytes stay zero, and a reader will detect the corruption
-	file, err := d.files.acquire(t, l.path(s), env.OpenExisting)
+	file, err := d.files.acquire(t, l.dir.segmentPath(s), env.OpenExisting)
 	switch {
 	case err == nil:
 		_, err = d.readWithRetry(t, file, p, int64(position)-int64(need))
@@ -155,10 +154,10 @@ func (l *Log) loadLastBlock(t *task.Task, s *logSegment, position uint32) error 
 	if g.isStale() {
 		return errStale
 	}
-	l.setWrittenBlock(p[:need])
-	if l.writeback.syncedEnd == l.writeback.fileEnd {
+	wb.setWrittenBlock(p[:need])
+	if wb.syncedEnd == wb.fileEnd {
 		l.lastBlock.synced = l.lastBlock.written
-		l.restoreIdleBlock()
+		wb.restoreIdleBlock()
 	}
 	return nil
 }
@@ -169,20 +168,20 @@ const minUncachedReadBytes = 64 << 10
 
 // gatherBatches copies the batches from the journal into the write buffer. It returns an I/O error
 // or errStale, the latter also if a batch is corrupt.
-func (l *Log) gatherBatches(t *task.Task, w *writeBuffer, g guard) error {
+func (wb *logWriteback) gatherBatches(t *task.Task, w *writeBuffer, g guard) error {
 	for i := range w.batches {
 		b := &w.batches[i]
 		if b.lost {
 			w.addZeros(int(b.bytes))
 			continue
 		}
-		p, pinned, err := l.batchBytes(t, b, g)
+		p, pinned, err := wb.batchBytes(t, b, g)
 		if err != nil {
 			return err
 		}
 		if b.bytes >= minZeroCopyBytes && b.location.Position%env.BlockBytes == b.position%env.BlockBytes {
 			w.addInPlace(p, pinned)
-			l.directory.env.Probe.Sometimes(env.ProbeWrittenBackInPlace)
+			wb.log.directory.env.Probe.Sometimes(env.ProbeWrittenBackInPlace)
 			continue
 		}
 		w.add(p)
@@ -194,15 +193,15 @@ func (l *Log) gatherBatches(t *task.Task, w *writeBuffer, g guard) error {
 // padLastBlock completes the last block of the write buffer. The block may hold the start of later
 // batches whose only copy is in the file. Those are read, verified and preserved (rule J10). The
 // rest is zeros. It returns the same errors as gatherBatches.
-func (l *Log) padLastBlock(t *task.Task, w *writeBuffer, s *logSegment, g guard) error {
-	last, padding := w.batches[len(w.batches)-1], w.pad()
+func (wb *logWriteback) padLastBlock(t *task.Task, w *writeBuffer, s *logSegment, g guard) error {
+	l, last, padding := wb.log, w.batches[len(w.batches)-1], w.pad()
 	if mutant.On(mutant.PaddingOverwritesBatch) {
 		return nil
 	}
-	for next := last.end; len(padding) > 0 && next < min(s.end, l.journaledEnd()); {
+	for next := last.end; len(padding) > 0 && next < min(s.end, l.large.journaledEnd()); {
 		b := l.tail[l.tail.search(next)]
 		if b.isOnlyInFile() {
-			p, pinned, err := l.batchBytes(t, &b, g)
+			p, pinned, err := wb.batchBytes(t, &b, g)
 			if err != nil {
 				return err
 			}
@@ -216,14 +215,14 @@ func (l *Log) padLastBlock(t *task.Task, w *writeBuffer, s *logSegment, g guard)
 
 // batchBytes returns a tail batch's bytes and their pin, reading them back from the journal if
 // needed. It returns an I/O error or errStale, the latter also if the batch is corrupt.
-func (l *Log) batchBytes(t *task.Task, b *batchInfo, g guard) ([]byte, pin, error) {
+func (wb *logWriteback) batchBytes(t *task.Task, b *batchInfo, g guard) ([]byte, pin, error) {
 	for {
-		p, _, pinned, err := l.directory.journal.Bytes(b.location, b.bytes)
+		p, _, pinned, err := wb.log.directory.journal.Bytes(b.location, b.bytes)
 		if pinned == nil && err == nil && b.bypassesJournal() {
-			return l.readLargeAppend(t, b, g)
+			return wb.log.large.readBatch(t, b, g)
 		}
 		if pinned == nil && err == nil {
-			if pinned, err = l.readFromJournal(t, b, g); err != nil {
+			if pinned, err = wb.readFromJournal(t, b, g); err != nil {
 				return nil, nil, err
 			}
 			if pinned == nil {
@@ -231,7 +230,7 @@ func (l *Log) batchBytes(t *task.Task, b *batchInfo, g guard) ([]byte, pin, erro
 			}
 			p, err = pinned.Batch(b.location, b.bytes)
 		}
-		if err == nil && !l.matchesHeader(p, b) {
+		if err == nil && !b.matchesHeader(p) {
 			err = b.mismatchError()
 		}
 		if err == nil {
@@ -240,7 +239,7 @@ func (l *Log) batchBytes(t *task.Task, b *batchInfo, g guard) ([]byte, pin, erro
 		if pinned != nil {
 			pinned.Release()
 		}
-		l.markBatchLost(b, err)
+		wb.markBatchLost(b, err)
 		return nil, nil, errStale
 	}
 }
@@ -248,8 +247,8 @@ func (l *Log) batchBytes(t *task.Task, b *batchInfo, g guard) ([]byte, pin, erro
 // readFromJournal reads a batch back from the journal. A large batch is read on its own and
 // returned pinned. A small one is loaded into the arena with its neighbors, and the pin is nil. It
 // returns the same errors as batchBytes.
-func (l *Log) readFromJournal(t *task.Task, b *batchInfo, g guard) (pinned journal.Pin, err error) {
-	d := l.directory
+func (wb *logWriteback) readFromJournal(t *task.Task, b *batchInfo, g guard) (pinned journal.Pin, err error) {
+	d := wb.log.directory
 	for try := 0; ; try++ {
 		err = g.wait(t, func(t *task.Task) (err error) {
 			if b.bytes >= minUncachedReadBytes {
@@ -267,7 +266,7 @@ func (l *Log) readFromJournal(t *task.Task, b *batchInfo, g guard) (pinned journ
 			return pinned, err
 		}
 		if try == maxReadRetries {
-			l.markBatchLost(b, err)
+			wb.markBatchLost(b, err)
 			return nil, errStale
 		}
 		t.Sleep(d.env.Loop.Now().Add(retryDelay << try)) // an I/O error may be transient
@@ -275,7 +274,8 @@ func (l *Log) readFromJournal(t *task.Task, b *batchInfo, g guard) (pinned journ
 }
 
 // markBatchLost marks a tail batch as lost because it was corrupted before writeback.
-func (l *Log) markBatchLost(b *batchInfo, reason error) {
+func (wb *logWriteback) markBatchLost(b *batchInfo, reason error) {
+	l := wb.log
 	if i := l.tail.search(b.base); i < len(l.tail) && l.tail[i].base == b.base {
 		l.tail[i].lost = true
 		l.markCorrupt(b.base, b.end, reason.Error())
@@ -284,18 +284,18 @@ func (l *Log) markBatchLost(b *batchInfo, reason error) {
 
 // writeParts writes whole blocks to the segment file, creating the file and its directory if
 // needed.
-func (l *Log) writeParts(t *task.Task, s *logSegment, parts [][]byte, position int64) error {
-	d := l.directory
-	if err := l.createDirOnce(t, false); err != nil {
+func (wb *logWriteback) writeParts(t *task.Task, s *logSegment, parts [][]byte, position int64) error {
+	l, d := wb.log, wb.log.directory
+	if err := l.dir.createOnce(t, false); err != nil {
 		return err
 	}
-	file, err := l.openOrCreate(t, s)
+	file, err := l.dir.openOrCreate(t, s)
 	if err != nil {
 		return err
 	}
 	defer d.files.release(file)
 	defer func() { file.unsynced = true }() // a direct write may fall back to the page cache
-	return l.writeUnsynced(t, s, file, parts, position)
+	return wb.writeUnsynced(t, s, file, parts, position)
 }
 
 // writeCached writes consecutive parts through the page cache.
@@ -312,37 +312,37 @@ func writeCached(t *task.Task, file env.File, parts [][]byte, position int64) er
 // openOrCreate opens or creates the segment file. A file left by an earlier process and unknown to
 // the checkpoint is recreated: a directory sync may have failed after its creation, and then a
 // power loss drops its name whatever is synced later.
-func (l *Log) openOrCreate(t *task.Task, s *logSegment) (*openFile, error) {
-	d := l.directory
+func (pd *partitionDir) openOrCreate(t *task.Task, s *logSegment) (*openFile, error) {
+	d := pd.log.directory
 	if s.fileExists { // if the file is missing, handleMissingFiles must find out, so that the new file's name is synced
-		return d.files.acquire(t, l.path(s), env.OpenExisting)
+		return d.files.acquire(t, pd.segmentPath(s), env.OpenExisting)
 	}
-	file, err := d.files.acquire(t, l.path(s), env.OpenNew)
+	file, err := d.files.acquire(t, pd.segmentPath(s), env.OpenNew)
 	if !errors.Is(err, env.ErrExist) {
 		return file, err
 	}
-	if err := d.removeFile(t, l.path(s), neverAbort); err != nil {
+	if err := d.removeFile(t, pd.segmentPath(s), neverAbort); err != nil {
 		return nil, err
 	}
-	return d.files.acquire(t, l.path(s), env.OpenNew)
+	return d.files.acquire(t, pd.segmentPath(s), env.OpenNew)
 }
 
-// writeBackAll writes back the log up to the offset that limit returns once the files are locked.
+// writeAll writes back the log up to the offset that limit returns once the files are locked.
 // Later appends are left to the next checkpoint, or this one might never finish.
-func (l *Log) writeBackAll(t *task.Task, limit func() record.Offset) error {
-	d := l.directory
-	l.lockFiles(t)
-	defer l.unlockAndRequeue()
+func (wb *logWriteback) writeAll(t *task.Task, limit func() record.Offset) error {
+	l, d := wb.log, wb.log.directory
+	wb.lockFiles(t)
+	defer wb.unlockAndRequeue()
 	end := limit()
 	isPartial := end < l.durableEnd
-	for l.writeback.fileEnd < end {
-		more, err := l.writeBack(t)
-		if _, err = l.handleMissingFiles(t, err); err != nil || !more || d.journal.Failure() != nil {
+	for wb.fileEnd < end {
+		more, err := wb.writeOnce(t)
+		if _, err = l.dir.handleMissingFiles(t, err); err != nil || !more || d.journal.Failure() != nil {
 			return err
 		}
-		l.pauseAfterWrite(t)
+		wb.pauseAfterWrite(t)
 	}
-	if isPartial && l.canWriteBack() && d.backpressure.shortage == nil {
+	if isPartial && wb.canWrite() && d.backpressure.shortage == nil {
 		d.checkpointer.forced = true
 		d.checkpointer.wake.Raise()
 	}
@@ -354,9 +354,9 @@ func (l *Log) writeBackAll(t *task.Task, limit func() record.Offset) error {
 const maxCheckpointSegments = 64
 
 // checkpointEnd returns the offset up to which a checkpoint writes back the log.
-func (l *Log) checkpointEnd() record.Offset {
-	d := l.directory
-	next := maxCheckpointSegments + sort.Search(len(l.segments), func(i int) bool { return l.segments[i].end > l.writeback.syncedEnd })
+func (wb *logWriteback) checkpointEnd() record.Offset {
+	l, d := wb.log, wb.log.directory
+	next := maxCheckpointSegments + sort.Search(len(l.segments), func(i int) bool { return l.segments[i].end > wb.syncedEnd })
 	if next >= len(l.segments) || l.segments[next].base >= l.durableEnd || d.closing || !d.isJournalCrowded() {
 		return l.durableEnd
 	}
@@ -369,6 +369,6 @@ func (d *Directory) writeBackLogs(t *task.Task, logs []*Log) error {
 	if d.deferSyncsIfMany(len(logs)) || d.closing { // these writes do not compete with commits
 		workers = maxWritebackWorkers
 	}
-	writeBack := func(t *task.Task, l *Log) error { return l.writeBackAll(t, l.checkpointEnd) }
+	writeBack := func(t *task.Task, l *Log) error { return l.writeback.writeAll(t, l.writeback.checkpointEnd) }
 	return forEachParallel(t, "fill partition logs for a checkpoint", workers, logs, writeBack)
 }

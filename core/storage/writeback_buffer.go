@@ -73,13 +73,13 @@ func (w *writeBuffer) dropPadding() {
 // lastBlock returns the used bytes of the last block, if it is partial.
 func (w *writeBuffer) lastBlock() []byte { return w.buffer[w.used&^(env.BlockBytes-1) : w.used] }
 
-// nextWritebackBatches collects the batches for the next write. They are durable, belong to one
+// nextBatches collects the batches for the next write. They are durable, belong to one
 // segment, and total at most writeback.writeBytes unless a single batch is larger. Batches that
 // exist only in the file never share a write with others, so that rewriting them needs no free
 // space. The result is a copy, because the tail may change during the write.
-func (l *Log) nextWritebackBatches(batches []batchInfo) []batchInfo {
-	bytes := 0
-	for i := l.tail.search(l.writeback.fileEnd); i < len(l.tail) && l.tail[i].end <= l.durableEnd; i++ {
+func (wb *logWriteback) nextBatches(batches []batchInfo) []batchInfo {
+	l, bytes := wb.log, 0
+	for i := l.tail.search(wb.fileEnd); i < len(l.tail) && l.tail[i].end <= l.durableEnd; i++ {
 		b := &l.tail[i]
 		full := bytes+int(b.bytes) > l.directory.writeback.writeBytes
 		if len(batches) > 0 && (full || b.position == 0 || b.isOnlyInFile() != batches[0].isOnlyInFile()) {

@@ -66,12 +66,12 @@ func TestLargeBatchesAreFilledInPlace(t *testing.T) {
 
 // fileBytes returns the log's data in its only segment file.
 func fileBytes(t *task.Task, d *Directory, l *Log) []byte {
-	file, err := d.env.Disk.Open(l.path(l.segments[0]), env.OpenExisting).Wait(t)
+	file, err := d.env.Disk.Open(l.dir.segmentPath(l.segments[0]), env.OpenExisting).Wait(t)
 	if err != nil {
 		return nil
 	}
 	defer file.Close()
-	p := make([]byte, l.fileBytes(l.segments[0]))
+	p := make([]byte, l.writeback.fileBytes(l.segments[0]))
 	n, err := file.ReadAt(p, 0).Wait(t)
 	if err != nil {
 		return nil

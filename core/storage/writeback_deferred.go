@@ -42,21 +42,23 @@ func (d *Directory) deferSyncsIfMany(logs int) bool {
 	return d.deferred.isActive
 }
 
-// canDeferSync reports whether a write to the segment is deferred. A sync of the file system can
+// canDefer reports whether a write to the segment is deferred. A sync of the file system can
 // take seconds, so that excludes the logs whose acknowledgements may have to wait for a sync.
-func (l *Log) canDeferSync(s *logSegment, bytes int) bool {
-	d := l.directory
+func (sy *logSyncer) canDefer(s *logSegment, bytes int) bool {
+	l, d := sy.log, sy.log.directory
 	return bytes <= maxDeferredWriteBytes && !s.unsynced && !l.alwaysSync && len(l.large.pending) == 0 &&
 		!l.large.verifying && d.deferSyncsIfMany(d.writeback.ageQueue.Len())
 }
 
 // hasDeferredWrites reports whether some write of the log awaits a sync of the file system.
-func (l *Log) hasDeferredWrites() bool { return l.writeback.syncAll > l.directory.deferred.completed }
+func (sy *logSyncer) hasDeferredWrites() bool {
+	return sy.syncAll > sy.log.directory.deferred.completed
+}
 
 // deferSync records a completed deferred write, and returns the number of the sync that covers it.
-func (l *Log) deferSync() uint64 {
-	l.writeback.syncAll = l.directory.deferred.begun + 1
-	return l.writeback.syncAll
+func (sy *logSyncer) deferSync() uint64 {
+	sy.syncAll = sy.log.directory.deferred.begun + 1
+	return sy.syncAll
 }
 
 // awaitingLogsFactor is how many logs that await a checkpoint request one, as a multiple of the
@@ -78,22 +80,23 @@ func (d *Directory) requestCheckpointForLogs() {
 
 // writeDeferred is writeParts without any sync. It leaves a tiny new file at its exact size, so
 // that the export need not trim it, and also the file of a log that may release its last block.
-func (l *Log) writeDeferred(t *task.Task, s *logSegment, w *writeBuffer, position int64, g guard) error {
-	if err := l.createDirOnce(t, true); err != nil {
+func (wb *logWriteback) writeDeferred(t *task.Task, s *logSegment, w *writeBuffer, position int64, g guard) error {
+	l := wb.log
+	if err := l.dir.createOnce(t, true); err != nil {
 		return err
 	}
-	file, err := l.openOrCreate(t, s)
+	file, err := l.dir.openOrCreate(t, s)
 	if err != nil {
 		return err
 	}
 	defer l.directory.files.release(file)
-	defer l.deferSync()
+	defer l.syncer.deferSync()
 	l.directory.env.Probe.Sometimes(env.ProbeWriteDeferred)
 	last := &w.batches[len(w.batches)-1]
 	size := last.position + last.bytes
 	mayRelease := func() bool { return !g.isStale() && last.end == l.end && l.directory.releasesIdleBlocks() }
 	if size-w.batches[0].position >= minDeferredDirectBytes && !mayRelease() {
-		return l.writeUnsynced(t, s, file, w.parts, position)
+		return wb.writeUnsynced(t, s, file, w.parts, position)
 	}
 	isExact := !s.fileExists
 	if isExact {
@@ -111,7 +114,8 @@ func (l *Log) writeDeferred(t *task.Task, s *logSegment, w *writeBuffer, positio
 }
 
 // syncDeferred makes the log's deferred writes with numbers up to n durable. Errors: errSync.
-func (l *Log) syncDeferred(t *task.Task, n uint64) error {
+func (sy *logSyncer) syncDeferred(t *task.Task, n uint64) error {
+	l := sy.log
 	if mutant.On(mutant.DeferredWritesTrusted) {
 		l.directory.deferred.completed = max(l.directory.deferred.completed, n)
 	}
@@ -120,7 +124,7 @@ func (l *Log) syncDeferred(t *task.Task, n uint64) error {
 	}
 	if l.dir.syncAll != 0 && l.dir.syncAll <= l.directory.deferred.completed {
 		l.dir.syncAll = 0
-		l.setDirDurable(true)
+		l.dir.setDurable(true)
 	}
 	return nil
 }

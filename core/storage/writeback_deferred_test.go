@@ -63,7 +63,7 @@ func costOfManyLogs(t *testing.T, n int) (syncs, operations int) {
 		t.Fatalf("%d logs were not exported", n)
 	}
 	for _, l := range d.logs.All {
-		if names := r.machine.Names(l.dirPath()); len(names) != 6 {
+		if names := r.machine.Names(l.dir.path()); len(names) != 6 {
 			t.Fatalf("files of %s: got %q, want 6", l.Name, names)
 		}
 	}
@@ -123,7 +123,7 @@ func TestACrashLeavesFewDirectoriesToRecreate(t *testing.T) {
 		r.crash(simdisk.ProcessDeath)
 		created, unrecorded := 0, 0
 		for _, l := range r.mustOpen().logs.All {
-			if len(r.machine.Names(l.dirPath())) > 0 {
+			if len(r.machine.Names(l.dir.path())) > 0 {
 				if created++; !l.dir.durable {
 					unrecorded++
 				}
@@ -315,7 +315,7 @@ func TestDeferredWritesOfSeveralBlocksAreDirect(t *testing.T) {
 		})
 		counts := r.countOperations()
 		r.checkpoint()
-		file, _ := r.machine.DurableBytes(l.path(l.segments[0]))
+		file, _ := r.machine.DurableBytes(l.dir.segmentPath(l.segments[0]))
 		if isPadded := len(file)%env.BlockBytes == 0; len(file) < bytes || isPadded != (bytes == minDeferredDirectBytes) {
 			t.Errorf("a batch of %d bytes: the file has %d durable bytes", bytes, len(file))
 		}

@@ -18,9 +18,9 @@ func (d *Directory) releasesIdleBlocks() bool {
 
 // releaseIdleBlock drops the copies of the last block, if the log is idle and nothing needs them.
 // Requires: no checkpoint is being encoded or written.
-func (l *Log) releaseIdleBlock() {
-	b := &l.lastBlock
-	if !l.directory.releasesIdleBlocks() || len(b.synced) == 0 || l.writeback.syncedEnd != l.end ||
+func (wb *logWriteback) releaseIdleBlock() {
+	l, b := wb.log, &wb.log.lastBlock
+	if !l.directory.releasesIdleBlocks() || len(b.synced) == 0 || wb.syncedEnd != l.end ||
 		b.trimmedEnd != l.end {
 		return
 	}
@@ -34,7 +34,8 @@ func (l *Log) releaseIdleBlock() {
 
 // restoreIdleBlock makes writeback wait for a checkpoint of the block that was just read from the
 // file.
-func (l *Log) restoreIdleBlock() {
+func (wb *logWriteback) restoreIdleBlock() {
+	l := wb.log
 	if l.lastBlock.isReleased && !l.large.verifying {
 		l.lastBlock.isReleased, l.lastBlock.blocksWriteback = false, true
 		l.markChanged()

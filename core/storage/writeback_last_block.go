@@ -34,8 +34,8 @@ type lastBlock struct {
 
 // setWrittenBlock stores a copy of p as the block that the next write starts with. It reuses the
 // old memory unless that is shared, or the checkpoint in progress may refer to it.
-func (l *Log) setWrittenBlock(p []byte) {
-	b, s := &l.lastBlock, l.directory.checkpointer.current
+func (wb *logWriteback) setWrittenBlock(p []byte) {
+	b, s := &wb.log.lastBlock, wb.log.directory.checkpointer.current
 	if s != nil && s.packed || b.isShared ||
 		len(b.written) > 0 && len(b.synced) > 0 && &b.written[0] == &b.synced[0] {
 		b.written, b.isShared = nil, false
@@ -58,18 +58,18 @@ func (l *Log) positionOf(end record.Offset) (*logSegment, uint32) {
 }
 
 // hasSyncedBlock reports whether the log has a copy of the partial block at the synced end.
-func (l *Log) hasSyncedBlock() bool {
-	_, at := l.positionOf(l.writeback.syncedEnd)
-	return int(at%env.BlockBytes) == len(l.lastBlock.synced)
+func (wb *logWriteback) hasSyncedBlock() bool {
+	_, at := wb.log.positionOf(wb.syncedEnd)
+	return int(at%env.BlockBytes) == len(wb.log.lastBlock.synced)
 }
 
 // truncatedBlock returns what a truncation leaves of the partial block that ends at an offset. That
 // is nothing, unless the cutoff falls inside the block.
-func (l *Log) truncatedBlock(block []byte, end, cutoff record.Offset, position uint32) []byte {
+func (wb *logWriteback) truncatedBlock(block []byte, end, cutoff record.Offset, position uint32) []byte {
 	if mutant.On(mutant.BlockForgottenAtCut) {
 		return nil
 	}
-	s, at := l.positionOf(end)
+	s, at := wb.log.positionOf(end)
 	if s == nil || s.base >= cutoff || cutoff > end || position > at {
 		return nil
 	}
@@ -81,14 +81,15 @@ func (l *Log) truncatedBlock(block []byte, end, cutoff record.Offset, position u
 
 // repairTornBlock rewrites the block that a crash may have torn. The caller must hold the log's
 // files lock.
-func (l *Log) repairTornBlock(t *task.Task) error {
+func (wb *logWriteback) repairTornBlock(t *task.Task) error {
+	l := wb.log
 	if mutant.On(mutant.TornBlockLeft) {
 		return nil
 	}
 	if !l.lastBlock.maybeTorn {
 		return nil
 	}
-	s, at := l.positionOf(l.writeback.fileEnd)
+	s, at := l.positionOf(wb.fileEnd)
 	if s == nil || s.sealed || len(l.lastBlock.written) == 0 { // sealing has taken care of it
 		l.lastBlock.maybeTorn = false
 		return nil
@@ -97,7 +98,7 @@ func (l *Log) repairTornBlock(t *task.Task) error {
 	p := d.env.Disk.Buffer(env.BlockBytes)
 	defer d.env.Disk.FreeBuffer(p)
 	clear(p[copy(p, l.lastBlock.written):])
-	file, err := l.openForSync(t, s)
+	file, err := l.syncer.openForSync(t, s)
 	if err != nil {
 		return err
 	}

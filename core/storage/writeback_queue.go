@@ -21,7 +21,7 @@ func (d *Directory) enqueueByAge(l *Log) {
 	if l.writeback.inAgeQueue || d.recovery.active {
 		return
 	}
-	if b := l.firstUnwritten(); b != nil {
+	if b := l.writeback.firstUnwritten(); b != nil {
 		l.writeback.inAgeQueue = true
 		d.writeback.ageQueue.Push(ageEntry{l, b.location})
 	}
@@ -36,7 +36,7 @@ func (d *Directory) peekOldest() (*Log, int) {
 		}
 		head := d.writeback.ageQueue.First()
 		l := head.log
-		if b := l.firstUnwritten(); !l.isDropped() && b != nil && b.location == head.at && !l.locks.files.locked {
+		if b := l.writeback.firstUnwritten(); !l.isDropped() && b != nil && b.location == head.at && !l.locks.files.locked {
 			return l, d.journalDistance(head.at, d.journal.Position())
 		}
 		d.writeback.ageQueue.Pop()

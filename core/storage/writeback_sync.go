@@ -9,17 +9,28 @@ import (
 	"barnabas/core/task"
 )
 
+// logSyncer makes what writeback has written durable, and seals the closed segments.
+type logSyncer struct {
+	log *Log
+
+	// syncAll is the number of the sync of the file system that covers the log's deferred writes,
+	// see deferredSync.
+	syncAll   uint64
+	needsSeal bool // a large append rolled a segment: no backlog leads to the sync that seals the old one
+}
+
 // syncPoint is a state of a log's files that a sync makes durable. Writeback continues meanwhile.
 type syncPoint struct {
 	guard   guard
 	fileEnd record.Offset
 	block   []byte // the partial block before fileEnd
-	syncAll uint64 // see writebackState.syncAll
+	syncAll uint64 // see logSyncer.syncAll
 }
 
-func (l *Log) syncPoint() *syncPoint {
+func (sy *logSyncer) point() *syncPoint {
+	l := sy.log
 	l.lastBlock.isShared = true
-	return &syncPoint{l.guard(), l.writeback.fileEnd, l.lastBlock.written, l.writeback.syncAll}
+	return &syncPoint{l.guard(), l.writeback.fileEnd, l.lastBlock.written, sy.syncAll}
 }
 
 // syncLogs syncs the logs concurrently, for a checkpoint. Logs with deferred writes are synced as
@@ -32,8 +43,8 @@ func (d *Directory) syncLogs(t *task.Task, logs []*Log) error {
 	}
 	jobs := make([]job, len(logs))
 	for i, l := range logs {
-		if jobs[i].log = l; l.hasDeferredWrites() {
-			jobs[i].point = l.syncPoint()
+		if jobs[i].log = l; l.syncer.hasDeferredWrites() {
+			jobs[i].point = l.syncer.point()
 		}
 		if (i+1)%d.knobs.logsPerStep == 0 {
 			t.Yield()
@@ -44,8 +55,8 @@ func (d *Directory) syncLogs(t *task.Task, logs []*Log) error {
 		if started++; started%max(d.knobs.logsPerStep/maxConcurrentSyncs, 1) == 0 {
 			t.Yield() // most logs with deferred writes need no I/O of their own (rule T2)
 		}
-		defer j.log.releaseIdleBlock()
-		return j.log.recreateIfMissing(t, j.log.sync(t, j.point))
+		defer j.log.writeback.releaseIdleBlock()
+		return j.log.dir.recreateIfMissing(t, j.log.syncer.sync(t, j.point))
 	})
 	if err == nil {
 		d.extendIndexPrefixes(t)
@@ -54,62 +65,65 @@ func (d *Directory) syncLogs(t *task.Task, logs []*Log) error {
 }
 
 // syncOrRecreate is sync, except that it recreates missing files so that the log can continue.
-func (l *Log) syncOrRecreate(t *task.Task) error { return l.recreateIfMissing(t, l.sync(t, nil)) }
+func (sy *logSyncer) syncOrRecreate(t *task.Task) error {
+	return sy.log.dir.recreateIfMissing(t, sy.sync(t, nil))
+}
 
 // recreateIfMissing handles the error of a sync that found files missing, and returns any other.
-func (l *Log) recreateIfMissing(t *task.Task, err error) error {
+func (pd *partitionDir) recreateIfMissing(t *task.Task, err error) error {
 	if !errors.Is(err, env.ErrNotExist) {
 		return err
 	}
-	l.lockFiles(t)
-	defer l.unlockAndRequeue()
-	_, err = l.handleMissingFiles(t, err)
+	pd.log.writeback.lockFiles(t)
+	defer pd.log.writeback.unlockAndRequeue()
+	_, err = pd.handleMissingFiles(t, err)
 	return err
 }
 
 // sync makes the written data durable, seals closed segments, and advances the synced end. It
 // covers the writes up to p, or all completed ones if p is nil.
-func (l *Log) sync(t *task.Task, p *syncPoint) error {
+func (sy *logSyncer) sync(t *task.Task, p *syncPoint) error {
+	l := sy.log
 	l.locks.sync.lock(t)
 	defer l.locks.sync.unlock()
 	if p == nil {
-		p = l.syncPoint()
+		p = sy.point()
 	}
 	d, g, fileEnd := l.directory, p.guard, p.fileEnd
-	if err := l.syncDeferred(t, p.syncAll); err != nil || g.isStale() || l.awaitsTrashRename() {
+	if err := sy.syncDeferred(t, p.syncAll); err != nil || g.isStale() || l.dir.awaitsTrashRename() {
 		return err
 	}
 	d.trash.pinDir(l.Name)
 	defer d.trash.unpinDir(l.Name)
 	segments := l.segments // retention may meanwhile replace the list with a shorter one
-	if err := l.syncSegments(t, segments, fileEnd, g); err != nil || g.isStale() {
+	if err := sy.syncSegments(t, segments, fileEnd, g); err != nil || g.isStale() {
 		return ignoreStale(err)
 	}
-	if err := l.syncNewFileNames(t); err != nil {
+	if err := l.dir.syncNewFileNames(t); err != nil {
 		return err
 	}
 	if !g.isStale() {
-		l.advanceSyncedEnd(fileEnd, p.block)
-		l.writeback.needsSeal = false
+		sy.advanceSyncedEnd(fileEnd, p.block)
+		sy.needsSeal = false
 	}
 	return nil
 }
 
 // syncNewFileNames makes the names of new files durable. It returns the same errors as syncDir.
-func (l *Log) syncNewFileNames(t *task.Task) error {
-	l.locks.dirSync.lock(t) // a caller that finds nothing to do must still wait for a sync in progress
-	defer l.locks.dirSync.unlock()
-	if !l.dir.hasNewFiles {
+func (pd *partitionDir) syncNewFileNames(t *task.Task) error {
+	pd.syncMutex.lock(t) // a caller that finds nothing to do must still wait for a sync in progress
+	defer pd.syncMutex.unlock()
+	if !pd.hasNewFiles {
 		return nil
 	}
-	l.dir.hasNewFiles = false // clear first: another file may be created during the sync
+	pd.hasNewFiles = false // clear first: another file may be created during the sync
 	if mutant.On(mutant.FolderNotSynced) {
 		return nil
 	}
-	l.dir.syncsInFlight++
-	err := l.directory.syncDir(t, l.dirPath())
-	l.dir.syncsInFlight--
-	l.dir.hasNewFiles = l.dir.hasNewFiles || err != nil
+	pd.syncsInFlight++
+	err := pd.log.directory.syncDir(t, pd.path())
+	pd.syncsInFlight--
+	pd.hasNewFiles = pd.hasNewFiles || err != nil
 	return err
 }
 
@@ -118,7 +132,7 @@ const maxConcurrentSegmentSyncs = 4
 
 // syncSegments syncs the log's segment files and seals the closed segments, which can be many if
 // segments are small and writeback lags. It returns an I/O error or errStale.
-func (l *Log) syncSegments(t *task.Task, segments []*logSegment, fileEnd record.Offset, g guard) error {
+func (sy *logSyncer) syncSegments(t *task.Task, segments []*logSegment, fileEnd record.Offset, g guard) error {
 	due, one := 0, 0
 	for i, s := range segments {
 		if s.needsSync(fileEnd, i == len(segments)-1) {
@@ -131,7 +145,7 @@ func (l *Log) syncSegments(t *task.Task, segments []*logSegment, fileEnd record.
 	last := segments[len(segments)-1]
 	if due == 1 {
 		s := segments[one]
-		return l.syncSegment(t, s, s.isClosed(fileEnd, s == last))
+		return sy.syncSegment(t, s, s.isClosed(fileEnd, s == last))
 	}
 	return forEachParallel(t, "sync segments", min(due, maxConcurrentSegmentSyncs), segments,
 		func(t *task.Task, s *logSegment) error {
@@ -141,7 +155,7 @@ func (l *Log) syncSegments(t *task.Task, segments []*logSegment, fileEnd record.
 			if g.isStale() {
 				return errStale
 			}
-			return l.syncSegment(t, s, s.isClosed(fileEnd, s == last))
+			return sy.syncSegment(t, s, s.isClosed(fileEnd, s == last))
 		})
 }
 
@@ -157,11 +171,11 @@ func (s *logSegment) needsSync(fileEnd record.Offset, last bool) bool {
 
 // syncSegment syncs a segment file. If the segment is closed, it also trims the file to its exact
 // size and writes the indexes.
-func (l *Log) syncSegment(t *task.Task, s *logSegment, closed bool) error {
-	d, g := l.directory, l.guard()
-	take := l.openForSync
+func (sy *logSyncer) syncSegment(t *task.Task, s *logSegment, closed bool) error {
+	d, g := sy.log.directory, sy.log.guard()
+	take := sy.openForSync
 	if closed {
-		take = l.openAndTrim
+		take = sy.openAndTrim
 	}
 	file, err := take(t, s)
 	if err != nil {
@@ -170,21 +184,22 @@ func (l *Log) syncSegment(t *task.Task, s *logSegment, closed bool) error {
 	defer d.files.release(file)
 	s.unsynced, s.dirtyInPageCache = false, false
 	if mutant.On(mutant.UnsyncedTrusted) {
-		return l.sealIfClosed(t, s, closed, g)
+		return sy.sealIfClosed(t, s, closed, g)
 	}
 	if err := d.files.sync(t, file); err != nil {
 		return err
 	}
-	return l.sealIfClosed(t, s, closed, g)
+	return sy.sealIfClosed(t, s, closed, g)
 }
 
 // sealIfClosed writes the index files of a closed segment whose log file was just synced, and marks
 // the segment as sealed. It does nothing if the log has changed since the sync began.
-func (l *Log) sealIfClosed(t *task.Task, s *logSegment, closed bool, g guard) error {
+func (sy *logSyncer) sealIfClosed(t *task.Task, s *logSegment, closed bool, g guard) error {
+	l := sy.log
 	if !closed || g.isStale() {
 		return nil
 	}
-	sums, err := l.writeIndex(t, s, true)
+	sums, err := l.indexer().write(t, s, true)
 	if err != nil {
 		return err
 	}
@@ -198,9 +213,9 @@ func (l *Log) sealIfClosed(t *task.Task, s *logSegment, closed bool, g guard) er
 
 // openForSync opens the segment file. It creates the file only if handleMissingFiles found it
 // missing.
-func (l *Log) openForSync(t *task.Task, s *logSegment) (*openFile, error) {
-	created := s.fileExists
-	file, err := l.openOrCreate(t, s)
+func (sy *logSyncer) openForSync(t *task.Task, s *logSegment) (*openFile, error) {
+	l, created := sy.log, s.fileExists
+	file, err := l.dir.openOrCreate(t, s)
 	if err == nil && !created {
 		s.fileExists, l.dir.hasNewFiles = true, true
 		l.markChanged()
@@ -211,19 +226,20 @@ func (l *Log) openForSync(t *task.Task, s *logSegment) (*openFile, error) {
 // openAndTrim is openForSync for a closed segment, and trims the file to its exact size. It holds
 // the files lock, because a truncation could reopen the segment for writes. The lock is not held
 // for the sync itself, which would block large appends. It returns an I/O error or errStale.
-func (l *Log) openAndTrim(t *task.Task, s *logSegment) (*openFile, error) {
+func (sy *logSyncer) openAndTrim(t *task.Task, s *logSegment) (*openFile, error) {
+	l := sy.log
 	d, g := l.directory, l.guard()
-	l.lockFiles(t)
-	defer l.unlockAndRequeue()
+	l.writeback.lockFiles(t)
+	defer l.writeback.unlockAndRequeue()
 	if g.isStale() {
 		return nil, errStale
 	}
-	file, err := l.openForSync(t, s)
+	file, err := sy.openForSync(t, s)
 	if err != nil {
 		return nil, err
 	}
-	if err = l.repairTornBlock(t); err == nil {
-		err = l.trimFile(t, file, s)
+	if err = l.writeback.repairTornBlock(t); err == nil {
+		err = sy.trimFile(t, file, s)
 	}
 	if err != nil {
 		d.files.release(file)
@@ -236,7 +252,7 @@ func (l *Log) openAndTrim(t *task.Task, s *logSegment) (*openFile, error) {
 // partial. An unreadable block must not prevent the directory from ever starting again. If the
 // block has unsynced data, the error is returned, and recovery writes that data back again.
 // Otherwise the block is rebuilt here from whatever the journal still has.
-func (l *Log) trimFile(t *task.Task, file env.File, s *logSegment) error {
+func (sy *logSyncer) trimFile(t *task.Task, file env.File, s *logSegment) error {
 	size := int64(s.size)
 	now, err := file.Size().Wait(t)
 	if err != nil || now == size { // even a truncation to the same size rewrites the last block
@@ -247,12 +263,12 @@ func (l *Log) trimFile(t *task.Task, file env.File, s *logSegment) error {
 	if blockOffset == 0 || !errors.Is(err, env.ErrIO) {
 		return err
 	}
-	d := l.directory
+	d := sy.log.directory
 	block := d.env.Disk.Buffer(env.BlockBytes)
 	defer d.env.Disk.FreeBuffer(block)
 	_, err = d.readWithRetry(t, file, block, size-blockOffset)
-	if errors.Is(err, env.ErrIO) && l.writeback.syncedEnd >= s.end {
-		if err = l.rebuildFromJournal(t, s, block, uint32(size-blockOffset)); err == nil {
+	if errors.Is(err, env.ErrIO) && sy.log.writeback.syncedEnd >= s.end {
+		if err = sy.rebuildFromJournal(t, s, block, uint32(size-blockOffset)); err == nil {
 			_, err = file.WriteAt(block, size-blockOffset).Take(t)
 		}
 	}
@@ -266,7 +282,8 @@ func (l *Log) trimFile(t *task.Task, file env.File, s *logSegment) error {
 // rebuildFromJournal fills p with the segment's bytes from a position on, using the journal. Bytes
 // that the journal no longer has become zeros, which a reader will detect as corruption. It returns
 // the same errors as batchBytes.
-func (l *Log) rebuildFromJournal(t *task.Task, s *logSegment, p []byte, from uint32) error {
+func (sy *logSyncer) rebuildFromJournal(t *task.Task, s *logSegment, p []byte, from uint32) error {
+	l := sy.log
 	clear(p)
 	g := l.guard()
 	var batches []batchInfo
@@ -278,7 +295,7 @@ func (l *Log) rebuildFromJournal(t *task.Task, s *logSegment, p []byte, from uin
 	}
 	for i := range batches {
 		b := &batches[i]
-		bytes, pinned, err := l.batchBytes(t, b, g)
+		bytes, pinned, err := l.writeback.batchBytes(t, b, g)
 		if err != nil {
 			return err
 		}
@@ -291,8 +308,9 @@ func (l *Log) rebuildFromJournal(t *task.Task, s *logSegment, p []byte, from uin
 
 // advanceSyncedEnd advances the synced end, unless another task has moved it further. block holds
 // the bytes of the partial block before the new synced end.
-func (l *Log) advanceSyncedEnd(end record.Offset, block []byte) {
-	if end < l.writeback.syncedEnd || end == l.writeback.syncedEnd && len(block) == 0 && l.hasSyncedBlock() {
+func (sy *logSyncer) advanceSyncedEnd(end record.Offset, block []byte) {
+	l := sy.log
+	if end < l.writeback.syncedEnd || end == l.writeback.syncedEnd && len(block) == 0 && l.writeback.hasSyncedBlock() {
 		return
 	}
 	for i := l.tail.search(l.writeback.syncedEnd); i < len(l.tail) && l.tail[i].end <= end; i++ {

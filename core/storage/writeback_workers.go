@@ -22,7 +22,7 @@ const writebackPause = 500 * time.Microsecond
 
 // writebackScheduler decides which log of a directory is written back next.
 //
-// Invariant: a log is in each queue at most once, as its writebackState records.
+// Invariant: a log is in each queue at most once, as its logWriteback records.
 type writebackScheduler struct {
 	writeBytes  int                    // the size of a full write, env.LimitWritebackBytes
 	fullQueue   []*Log                 // logs with a backlog of at least writeBytes that no task is writing
@@ -69,7 +69,7 @@ func (d *Directory) runWritebackWorker(t *task.Task, f *worker) {
 		err := d.writeBackOnce(t, l)
 		switch {
 		case err == nil:
-			l.pauseAfterWrite(t)
+			l.writeback.pauseAfterWrite(t)
 		case d.handleShortage(err):
 			t.Sleep(d.env.Loop.Now().Add(retryDelay))
 		default:
@@ -99,7 +99,7 @@ func (d *Directory) updateLag() {
 		for _, l := range logs {
 			if l.writeback.backlogBytes >= d.writeback.writeBytes {
 				d.writeback.lagBytes += l.writeback.backlogBytes
-				d.writeback.late = d.writeback.late || l.isLate()
+				d.writeback.late = d.writeback.late || l.writeback.isLate()
 			}
 		}
 	}
@@ -116,18 +116,19 @@ func (d *Directory) isLagging() bool {
 }
 
 // isLate reports whether the log has a large backlog that is about to leave the arena.
-func (l *Log) isLate() bool {
-	limit := l.directory.options.Journal.ArenaBytesMax
-	if 16*l.writeback.backlogBytes < limit {
+func (wb *logWriteback) isLate() bool {
+	l, limit := wb.log, wb.log.directory.options.Journal.ArenaBytesMax
+	if 16*wb.backlogBytes < limit {
 		return false
 	}
-	b := l.firstUnwritten()
+	b := wb.firstUnwritten()
 	return b != nil && 4*l.directory.journalDistance(b.location, l.directory.journal.Position()) >= 3*limit
 }
 
 // firstUnwritten returns the first journaled batch that awaits writeback, or nil.
-func (l *Log) firstUnwritten() *batchInfo {
-	if i := l.tail.search(l.writeback.fileEnd); i < len(l.tail) && l.tail[i].base < l.journaledEnd() {
+func (wb *logWriteback) firstUnwritten() *batchInfo {
+	l := wb.log
+	if i := l.tail.search(wb.fileEnd); i < len(l.tail) && l.tail[i].base < l.large.journaledEnd() {
 		return &l.tail[i]
 	}
 	return nil
@@ -180,7 +181,7 @@ func (d *Directory) popFull() (oldest *Log) {
 	var since journal.Location
 	left := d.writeback.fullQueue[:0]
 	for _, l := range d.writeback.fullQueue {
-		b := l.firstUnwritten()
+		b := l.writeback.firstUnwritten()
 		if l.isDropped() || l.writeback.backlogBytes < d.writeback.writeBytes ||
 			l.locks.files.locked || b == nil {
 			l.writeback.inFullQueue = false
@@ -202,10 +203,10 @@ func (d *Directory) popFull() (oldest *Log) {
 
 // writeBackOnce performs one write for a log and requeues the log if more remains.
 func (d *Directory) writeBackOnce(t *task.Task, l *Log) error {
-	l.lockFiles(t)
-	more, err := l.writeBack(t)
-	again, err := l.handleMissingFiles(t, err)
-	l.unlockFiles()
+	l.writeback.lockFiles(t)
+	more, err := l.writeback.writeOnce(t)
+	again, err := l.dir.handleMissingFiles(t, err)
+	l.writeback.unlockFiles()
 	if more || again || err != nil {
 		d.enqueueIfFull(l)
 		d.enqueueByAge(l)
@@ -215,22 +216,24 @@ func (d *Directory) writeBackOnce(t *task.Task, l *Log) error {
 }
 
 // lockFiles blocks until the caller has exclusive write access to the log's files.
-func (l *Log) lockFiles(t *task.Task) {
+func (wb *logWriteback) lockFiles(t *task.Task) {
+	l := wb.log
 	l.locks.files.lock(t)
 	l.directory.writeback.locked = append(l.directory.writeback.locked, l)
 }
 
 // unlockFiles releases the files lock.
-func (l *Log) unlockFiles() {
-	d := l.directory
+func (wb *logWriteback) unlockFiles() {
+	l, d := wb.log, wb.log.directory
 	d.writeback.locked = slices.DeleteFunc(d.writeback.locked, func(c *Log) bool { return c == l })
 	l.locks.files.unlock()
 }
 
 // unlockAndRequeue releases the files lock and requeues the log, which workers may have skipped
 // meanwhile.
-func (l *Log) unlockAndRequeue() {
-	l.unlockFiles()
+func (wb *logWriteback) unlockAndRequeue() {
+	l := wb.log
+	wb.unlockFiles()
 	l.directory.enqueueIfFull(l)
 	l.directory.enqueueByAge(l)
 	l.directory.updateLag()
@@ -238,9 +241,9 @@ func (l *Log) unlockAndRequeue() {
 }
 
 // pauseAfterWrite throttles writeback, unless the log's writes are deferred, and therefore small.
-func (l *Log) pauseAfterWrite(t *task.Task) {
-	if !l.hasDeferredWrites() {
-		l.directory.throttleWriteback(t)
+func (wb *logWriteback) pauseAfterWrite(t *task.Task) {
+	if !wb.log.syncer.hasDeferredWrites() {
+		wb.log.directory.throttleWriteback(t)
 	}
 }
 
