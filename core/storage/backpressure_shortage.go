@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"barnabas/core/env"
+	"barnabas/core/event"
 	"barnabas/core/storage/journal"
 	"barnabas/core/task"
 )
@@ -75,7 +76,8 @@ func (d *Directory) beginShortage(want, err error) {
 	if d.IsFull() {
 		d.backpressure.notifyFull()
 	}
-	d.env.Talk.Say(journal.Advice(want) + "; records are accepted until the journal is full: " + err.Error())
+	event.StorageShortage.With(d.options.Dir).Logf(d.env.Talk,
+		"%s; records are accepted until the journal is full: %v", journal.Advice(want), err)
 }
 
 // endShortage records that writeback has succeeded. The shortage continues for as long as it
@@ -85,9 +87,9 @@ func (d *Directory) endShortage() {
 	case d.backpressure.shortage == nil || d.trash.renameHitShortage || d.trash.deletionHitShortage:
 		return
 	case errors.Is(d.backpressure.shortage, env.ErrTooManyFiles):
-		d.env.Talk.Say("file descriptors are available again")
+		event.StorageDescriptorsAvailable.With(d.options.Dir).Logf(d.env.Talk, "file descriptors are available again")
 	default:
-		d.env.Talk.Say("disk space is available again")
+		event.StorageSpaceAvailable.With(d.options.Dir).Logf(d.env.Talk, "disk space is available again")
 	}
 	d.backpressure.shortage = nil
 }

@@ -2,11 +2,11 @@ package storage
 
 import (
 	"errors"
-	"fmt"
 	"math/bits"
 	"time"
 
 	"barnabas/core/env"
+	"barnabas/core/event"
 	"barnabas/core/record"
 	"barnabas/core/storage/journal"
 	"barnabas/core/task"
@@ -216,7 +216,8 @@ func (d *Directory) compactLog(t *task.Task, l *Log) bool {
 		d.journal.Fail(err) // the failed directory sync also covered other files
 	case !errors.Is(err, errStale) && l.compaction.lastError != err.Error():
 		l.compaction.lastError = err.Error()
-		d.env.Talk.Say(fmt.Sprintf("compaction of %s was abandoned and will be retried: %v", l.Name, err))
+		event.StorageCompactionFailed.Logf(d.env.Talk,
+			"compaction of %s was abandoned and will be retried: %v", l.Name, err)
 	}
 	d.env.Probe.Sometimes(env.ProbeCompactionAborted)
 	return false

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"barnabas/core/env"
+	"barnabas/core/event"
 	"barnabas/core/protocol"
 	"barnabas/core/record"
 	"barnabas/core/storage/journal"
@@ -103,9 +104,9 @@ func (l *Log) markCorrupt(base, end record.Offset, reason string) {
 		}
 	})
 	l.directory.env.Probe.Sometimes(env.ProbeCorruptRangeFound)
-	l.directory.env.Talk.Say(fmt.Sprintf(
+	event.StorageDamaged.Logf(l.directory.env.Talk,
 		"DAMAGED: offsets %d to %d of %s are offline: %s. Nothing was truncated; they are repaired automatically if another replica has them",
-		base, end-1, l.Name, reason))
+		base, end-1, l.Name, reason)
 }
 
 func (c corruptRanges) covers(base, end record.Offset) bool {

@@ -2,10 +2,10 @@ package storage
 
 import (
 	"errors"
-	"fmt"
 	"slices"
 
 	"barnabas/core/env"
+	"barnabas/core/event"
 	"barnabas/core/record"
 	"barnabas/core/storage/segment"
 	"barnabas/core/task"
@@ -37,8 +37,9 @@ func (pd *partitionDir) handleMissingFiles(t *task.Task, err error) (again bool,
 		if !d.isDone() && !l.large.verifying {
 			d.startTask("find the missing batches", func(t *task.Task) { pd.scanMissing(t, lost) })
 		}
-		d.env.Talk.Say(fmt.Sprintf("MISSING: files of %s were removed (%v); the log continues with new files, and records that were only in the removed ones are offline unless another replica has them",
-			pd.path(), err))
+		event.StorageFilesMissing.With(l.Name).Logf(d.env.Talk,
+			"MISSING: files of %s were removed (%v); the log continues with new files, and records that were only in the removed ones are offline unless another replica has them",
+			pd.path(), err)
 	}
 	d.checkpointer.unblocked = true
 	d.checkpointer.wake.Raise() // appends that wait for capacity depend on this log too

@@ -2,10 +2,10 @@ package storage
 
 import (
 	"errors"
-	"fmt"
 	"slices"
 
 	"barnabas/core/env"
+	"barnabas/core/event"
 	"barnabas/core/record"
 	"barnabas/core/task"
 )
@@ -71,12 +71,13 @@ func (wb *logWriteback) quarantine(t *task.Task, b *batchInfo) error {
 	if err == nil {
 		err = d.syncDir(t, d.options.Dir)
 	}
-	what := fmt.Sprintf("the %d corrupt bytes at position %d of %s", b.bytes, b.position, l.dir.segmentPath(s))
 	switch {
 	case err == nil:
-		d.env.Talk.Say(fmt.Sprintf("%s were copied to %s", what, path))
+		event.StorageBatchQuarantined.With(l.Name).Logf(d.env.Talk, "the %d corrupt bytes at position %d of %s were copied to %s",
+			b.bytes, b.position, l.dir.segmentPath(s), path)
 	case errors.Is(err, env.ErrNoSpace) && !errors.Is(err, errSync):
-		d.env.Talk.Say(fmt.Sprintf("%s could not be copied: %v", what, err))
+		event.StorageBatchNotQuarantined.With(l.Name).Logf(d.env.Talk, "the %d corrupt bytes at position %d of %s could not be copied: %v",
+			b.bytes, b.position, l.dir.segmentPath(s), err)
 		return nil
 	}
 	return err

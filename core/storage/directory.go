@@ -7,6 +7,7 @@ import (
 
 	"barnabas/core/assert"
 	"barnabas/core/env"
+	"barnabas/core/event"
 	"barnabas/core/ordered"
 	"barnabas/core/storage/journal"
 	"barnabas/core/task"
@@ -185,10 +186,10 @@ func Open(t *task.Task, e env.Env, o Options) (*Directory, error) {
 		l.lastBlock.isReleased = !l.writeback.hasSyncedBlock()
 	}
 	if d.Recovered.Fallback != "" {
-		e.Talk.Say(o.Dir + ": " + d.Recovered.Fallback)
+		event.StorageCheckpointFallback.Logf(e.Talk, "%s: %s", o.Dir, d.Recovered.Fallback)
 	}
 	for _, damage := range d.Recovered.Damaged {
-		e.Talk.Say("DAMAGED: " + damage)
+		event.StorageJournalDamaged.With(o.Dir).Logf(e.Talk, "DAMAGED: %s", damage)
 	}
 	if version == exclusiveVersion {
 		// A new directory gets its identity last. An existing one has it rewritten, because the

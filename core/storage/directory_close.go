@@ -3,6 +3,7 @@ package storage
 import (
 	"fmt"
 
+	"barnabas/core/event"
 	"barnabas/core/storage/journal"
 	"barnabas/core/task"
 )
@@ -53,7 +54,7 @@ func (d *Directory) Close(t *task.Task) error {
 		err = d.releaseOwnership(t)
 	}
 	if err != nil {
-		d.env.Talk.Say(err.Error())
+		event.StorageExportFailed.With(d.options.Dir).Logf(d.env.Talk, "%v", err)
 	}
 	d.files.closeIdle(true)
 	return nil

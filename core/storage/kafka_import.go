@@ -5,6 +5,7 @@ import (
 	"fmt"
 
 	"barnabas/core/env"
+	"barnabas/core/event"
 	"barnabas/core/record"
 	"barnabas/core/storage/segment"
 	"barnabas/core/task"
@@ -61,8 +62,9 @@ func (d *Directory) importFromKafka(t *task.Task, left ownership) error {
 		return err
 	}
 	if !left.cleanShutdown {
-		d.env.Talk.Say(fmt.Sprintf("Apache Kafka did not shut down cleanly on %s: recovering its logs",
-			d.options.Dir))
+		event.StorageImportUnclean.Logf(d.env.Talk,
+			"Apache Kafka did not shut down cleanly on %s: recovering its logs",
+			d.options.Dir)
 	}
 	for _, name := range names {
 		dir, err := segment.ParsePartitionDir(name)
@@ -76,8 +78,9 @@ func (d *Directory) importFromKafka(t *task.Task, left ownership) error {
 	if err := d.importQuorumState(t); err != nil {
 		return err
 	}
-	d.env.Talk.Say(fmt.Sprintf("importing %s from Apache Kafka: %d logs with %d records", d.options.Dir,
-		d.logs.Len(), im.records))
+	event.StorageImport.Logf(d.env.Talk,
+		"importing %s from Apache Kafka: %d logs with %d records", d.options.Dir,
+		d.logs.Len(), im.records)
 	return nil
 }
 
@@ -135,7 +138,8 @@ func (im *importer) importDir(t *task.Task, name string, f segment.PartitionDir)
 	case segment.FutureReplica:
 		return errors.New("it is being moved between log directories: let Kafka finish the move first")
 	case segment.StrayPartition:
-		d.env.Talk.Say(fmt.Sprintf("%s is not a partition of this broker and is left unchanged", name))
+		event.StorageImportSkipped.Logf(d.env.Talk,
+			"%s is not a partition of this broker and is left unchanged", name)
 	}
 	return nil
 }

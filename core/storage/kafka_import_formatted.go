@@ -5,6 +5,7 @@ import (
 	"fmt"
 
 	"barnabas/core/env"
+	"barnabas/core/event"
 	"barnabas/core/storage/segment"
 	"barnabas/core/task"
 )
@@ -65,8 +66,9 @@ func (im *importer) importFormatted(t *task.Task, names []string) error {
 		l.dir.durable = true
 		d.addLog(l)
 	}
-	d.env.Talk.Say(fmt.Sprintf("%s was formatted for Apache Kafka but never used: starting a new cluster",
-		d.options.Dir))
+	event.StorageImportUnused.Logf(d.env.Talk,
+		"%s was formatted for Apache Kafka but never used: starting a new cluster",
+		d.options.Dir)
 	return nil
 }
 

@@ -6,6 +6,7 @@ import (
 	"fmt"
 
 	"barnabas/core/env"
+	"barnabas/core/event"
 	"barnabas/core/record"
 	"barnabas/core/storage/internal/producers"
 	"barnabas/core/storage/journal"
@@ -74,7 +75,8 @@ func (im *importer) importProducers(t *task.Task, l *Log, snapshots []record.Off
 		}
 		states, err := segment.DecodeProducers(p)
 		if err != nil {
-			im.d.env.Talk.Say(fmt.Sprintf("%s/%s: %v: falling back to an older snapshot", l.Name, name, err))
+			event.StorageImportSnapshotInvalid.Logf(im.d.env.Talk,
+				"%s/%s: %v: falling back to an older snapshot", l.Name, name, err)
 			continue
 		}
 		l.producers = producers.FromSnapshot(states)
@@ -241,8 +243,9 @@ func (im *importer) truncateLog(t *task.Task, l *Log, i int, position uint32, re
 	for _, later := range l.segments[i+1:] {
 		bytes += int64(later.size)
 	}
-	im.d.env.Talk.Say(fmt.Sprintf("CUT: %s ends at offset %d: Apache Kafka crashed, and %s is invalid at position %d (%v); %d bytes were truncated",
-		l.Name, s.end, l.dir.segmentPath(s), position, reason, bytes))
+	event.StorageImportTruncated.Logf(im.d.env.Talk,
+		"CUT: %s ends at offset %d: Apache Kafka crashed, and %s is invalid at position %d (%v); %d bytes were truncated",
+		l.Name, s.end, l.dir.segmentPath(s), position, reason, bytes)
 	for _, later := range l.segments[i+1:] {
 		for _, kind := range []segment.Kind{segment.Log, segment.OffsetIndex, segment.TimeIndex} {
 			if _, err := im.d.env.Disk.Remove(l.dir.filePath(later, kind)).Wait(t); err != nil &&

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"barnabas/core/env"
+	"barnabas/core/event"
 	"barnabas/core/mutant"
 	"barnabas/core/record"
 	"barnabas/core/task"
@@ -118,8 +119,9 @@ func (la *largeAppender) truncateLost(b *batchInfo, reason error) {
 	left := l.Truncate(b.base)
 	d.node.sameBoot = false // the page cache did not survive, whatever the boot ID says
 	d.env.Probe.Sometimes(env.ProbeLargeAppendsTruncated)
-	d.env.Talk.Say(fmt.Sprintf("LOST: %s ends at offset %d, but ended at %d before a power loss or a file system failure; under durability=replicated the latest records may not have reached the device (%v)",
-		l.Name, left, end, reason))
+	event.StorageUnsyncedLost.Logf(d.env.Talk,
+		"LOST: %s ends at offset %d, but ended at %d before a power loss or a file system failure; under durability=replicated the latest records may not have reached the device (%v)",
+		l.Name, left, end, reason)
 }
 
 // readBatch reads and verifies a batch that is only in its segment file, with the same block

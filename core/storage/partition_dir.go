@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"barnabas/core/env"
+	"barnabas/core/event"
 	"barnabas/core/storage/internal/epochs"
 	"barnabas/core/storage/segment"
 	"barnabas/core/task"
@@ -150,8 +151,9 @@ func (pd *partitionDir) renameStray(t *task.Task) error {
 		f.ID = fmt.Sprintf("%016x%016x", uint64(l.Number), n)
 		_, err := d.env.Disk.Rename(pd.path(), d.options.Dir+"/"+f.String()).Wait(t)
 		if err == nil {
-			d.env.Talk.Say(fmt.Sprintf("STRAY: %s held records unknown to this broker; they were moved to %s and are not served",
-				pd.path(), f))
+			event.StorageStrayDirectory.With(pd.log.Name).Logf(d.env.Talk,
+				"STRAY: %s held records unknown to this broker; they were moved to %s and are not served",
+				pd.path(), f)
 			d.loadQuarantined(t, f.String())
 		}
 		if !errors.Is(err, env.ErrExist) {

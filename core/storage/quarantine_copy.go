@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"barnabas/core/env"
+	"barnabas/core/event"
 	"barnabas/core/protocol"
 	"barnabas/core/record"
 	"barnabas/core/task"
@@ -85,8 +86,9 @@ func (sa *setAsideCopy) run(t *task.Task) error {
 		return errStale
 	}
 	if limit := d.options.QuarantineBytes; kind == QuarantineCommitted && limit > 0 && d.committedBytesSetAside() >= limit {
-		d.env.Talk.Say(fmt.Sprintf("committed records of %s cannot be set aside, so the replica waits: quarantine.max.bytes=%d "+
-			"is reached; free space with barnabas quarantine discard", l.Name, limit))
+		event.StorageQuarantineFull.Logf(d.env.Talk,
+			"committed records of %s cannot be set aside, so the replica waits: quarantine.max.bytes=%d "+
+				"is reached; free space with barnabas quarantine discard", l.Name, limit)
 		sa.retryAt = d.env.Loop.Now().Add(quarantineCheckInterval)
 		return ErrFull
 	}
@@ -96,17 +98,21 @@ func (sa *setAsideCopy) run(t *task.Task) error {
 		return err
 	}
 	item := l.newQuarantineItem(kind, plan.cutoff, sa.end)
-	what := fmt.Sprintf("offsets %d to %d of %s", item.Base, item.End-1, l.Name)
 	err = sa.writeFile(t, &item)
 	isFull := errors.Is(err, env.ErrNoSpace) && !errors.Is(err, errSync)
 	switch {
 	case err == nil && kind == QuarantineTail: // routine, and one failover may leave thousands
 	case err == nil:
-		d.env.Talk.Say(fmt.Sprintf("%s differ from the leader's log and were set aside in %s", what, item.Name))
+		event.StorageCommittedSetAside.Logf(d.env.Talk,
+			"offsets %d to %d of %s differ from the leader's log and were set aside in %s",
+			item.Base, item.End-1, l.Name, item.Name)
 	case isFull && kind == QuarantineTail:
-		d.env.Talk.Say(fmt.Sprintf("uncommitted %s are truncated without a copy: %v", what, err))
+		event.StorageTailNotSetAside.Logf(d.env.Talk, "uncommitted offsets %d to %d of %s are truncated without a copy: %v",
+			item.Base, item.End-1, l.Name, err)
 	case isFull:
-		d.env.Talk.Say(fmt.Sprintf("committed %s cannot be set aside, so the replica waits for disk space: %v", what, err))
+		event.StorageSetAsideBlocked.Logf(d.env.Talk,
+			"committed offsets %d to %d of %s cannot be set aside, so the replica waits for disk space: %v",
+			item.Base, item.End-1, l.Name, err)
 		d.expireTails()
 		sa.retryAt = d.env.Loop.Now().Add(time.Second + setAsideBackoffFactor*d.env.Loop.Now().Sub(began))
 		return err

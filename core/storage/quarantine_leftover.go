@@ -3,9 +3,9 @@ package storage
 import (
 	"encoding/binary"
 	"errors"
-	"fmt"
 
 	"barnabas/core/env"
+	"barnabas/core/event"
 	"barnabas/core/record"
 	"barnabas/core/task"
 )
@@ -28,7 +28,8 @@ func (pd *partitionDir) clearLeftover(t *task.Task, path string) error {
 	}
 	d.files.release(file)
 	if err == nil && item.Name != "" {
-		d.env.Talk.Say(fmt.Sprintf("%s has records that the log lacks, and is set aside as %s", path, item.Name))
+		event.StorageLeftoverSetAside.With(l.Name).Logf(d.env.Talk,
+			"%s has records that the log lacks, and is set aside as %s", path, item.Name)
 		err = l.publishQuarantined(t, path, item)
 	}
 	if err != nil {

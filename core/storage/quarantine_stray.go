@@ -6,6 +6,7 @@ import (
 	"fmt"
 
 	"barnabas/core/env"
+	"barnabas/core/event"
 	"barnabas/core/storage/segment"
 	"barnabas/core/task"
 )
@@ -27,8 +28,9 @@ func (d *Directory) MarkStray(l *Log) {
 	default:
 		l.dir.isStray, l.onDurable = true, nil
 		l.config.Compact, l.config.Delete = false, false
-		d.env.Talk.Say(fmt.Sprintf("STRAY: the metadata does not assign %s to this broker, which has seen no deletion; "+
-			"offsets %d to %d are set aside in %s and are not served", l.Name, l.start, l.end-1, l.dir.strayName()))
+		event.StorageStrayLog.Logf(d.env.Talk,
+			"STRAY: the metadata does not assign %s to this broker, which has seen no deletion; "+
+				"offsets %d to %d are set aside in %s and are not served", l.Name, l.start, l.end-1, l.dir.strayName())
 		d.startTask("set a stray log aside", func(t *task.Task) {
 			l.dir.dropWhenWritten(t)
 			d.tasks.done()

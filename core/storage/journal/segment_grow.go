@@ -7,6 +7,7 @@ import (
 
 	"barnabas/core/assert"
 	"barnabas/core/env"
+	"barnabas/core/event"
 	"barnabas/core/task"
 )
 
@@ -54,8 +55,9 @@ func (j *Journal) CheckMetadataCapacity(size int) error {
 		segment *= 2
 	}
 	if minimum := 8 * segment; minimum > j.options.BytesMax {
-		j.env.Talk.Say(fmt.Sprintf("journal.max.bytes=%d is too small for this cluster's metadata: the journal will use up to %d bytes",
-			j.options.BytesMax, minimum))
+		event.StorageJournalEnlarged.Logf(j.env.Talk,
+			"journal.max.bytes=%d is too small for this cluster's metadata: the journal will use up to %d bytes",
+			j.options.BytesMax, minimum)
 		j.options.BytesMax = minimum
 	}
 	return j.checkCapacity(size, 0)
