@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"math"
+	"slices"
 	"time"
 
 	"barnabas/core/env"
@@ -211,9 +212,7 @@ func (p *compactionPass) groupSegments() (groups [][]*logSegment) {
 		groups = append(groups, group)
 	}
 	if mutant.On(mutant.ReplacedOutOfOrder) {
-		for i, k := 0, len(groups)-1; i < k; i, k = i+1, k-1 {
-			groups[i], groups[k] = groups[k], groups[i]
-		}
+		slices.Reverse(groups)
 	}
 	return groups
 }

@@ -54,11 +54,11 @@ func (d *Directory) currentCommit() *inflightCommit {
 // trackAdvance records that the current commit makes everything durable that the log has journaled
 // so far.
 func (d *Directory) trackAdvance(l *Log) {
+	end := l.large.journaledEnd()
 	if mutant.On(mutant.StableBeforeEntered) {
-		d.trackAdvanceTo(l, l.end)
-		return
+		end = l.end
 	}
-	d.trackAdvanceTo(l, l.large.journaledEnd())
+	d.trackAdvanceTo(l, end)
 }
 
 // trackAdvanceTo records that the current commit makes the log durable up to end.

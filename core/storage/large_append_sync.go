@@ -66,8 +66,7 @@ func (la *largeAppender) sync(t *task.Task) error {
 	l := la.log
 	d, syncedEnd := l.directory, l.writeback.syncedEnd
 	if mutant.On(mutant.SyncedBeforeSync) && !l.isDropped() {
-		l.syncer.advanceSyncedEnd(l.writeback.fileEnd, append([]byte(nil), l.lastBlock.written...))
-		la.journalSynced()
+		claimSynced(l)
 	}
 	if err := l.syncer.syncOrRecreate(t); err != nil || l.isDropped() || d.journal.Failure() != nil {
 		return err

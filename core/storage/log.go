@@ -457,8 +457,7 @@ func (l *Log) dropTailBelow(start record.Offset) {
 func (l *Log) appendEntry(e journal.Entry) {
 	e.Log, e.Flags = uint64(l.Number), e.Flags|journal.FlagRequired
 	if mutant.On(mutant.CutWithoutEntering) && e.Kind == journal.Truncate {
-		l.directory.journal.Append(e, nil, l.alwaysSync)
-		l.directory.trackAdvance(l)
+		appendBeforePending(l, e)
 		return
 	}
 	l.large.journalPending()

@@ -41,7 +41,7 @@ func (l *Log) Bootstrap(start record.Offset, s *Snapshot) error {
 		return fmt.Errorf("cannot journal the state of %d producers: %w", s.producerCount(), err)
 	}
 	if mutant.On(mutant.BootstrapInTwoEntries) {
-		l.bootstrapInTwoEntries(start, s)
+		bootstrapInTwoEntries(l, start, s)
 		return nil
 	}
 	l.journalBootstrap(start, s, payload)
@@ -96,17 +96,4 @@ func (rp logReplayer) replayBootstrap(e *journal.Entry, payload []byte) error {
 	}
 	l.bootstrap(start, s)
 	return nil
-}
-
-// bootstrapInTwoEntries implements a mutant: the producers follow once the offsets are durable.
-func (l *Log) bootstrapInTwoEntries(start record.Offset, s *Snapshot) {
-	offsets := &Snapshot{start: s.start, end: s.end}
-	offsets.epochs.History = s.epochs.Clone()
-	l.journalBootstrap(start, offsets, offsets.AppendTo(nil))
-	g, commit := l.guard(), l.directory.currentCommit()
-	commit.callbacks = append(commit.callbacks, func() {
-		if !g.isChanged() && l.end == s.end && !l.directory.isDone() {
-			l.journalBootstrap(l.logStart, s, s.AppendTo(nil))
-		}
-	})
 }

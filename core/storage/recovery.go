@@ -262,17 +262,3 @@ func (rp logReplayer) replayAppend(e journal.Entry, at journal.Location, payload
 	}
 	return nil
 }
-
-// reuseLogByName implements a mutant: a new log inherits the contents of a dropped log with the
-// same name.
-func (d *Directory) reuseLogByName(l *Log) *Log {
-	for _, old := range d.logs.All {
-		if old.Name == l.Name {
-			d.logs.Delete(old.Number)
-			delete(d.byName, old.Name)
-			old.Number, old.TopicID = l.Number, l.TopicID
-			return old
-		}
-	}
-	return l
-}

@@ -14,12 +14,12 @@ import (
 // discardReplaced moves the files of a replaced segment to the trash.
 func (l *Log) discardReplaced(s *logSegment) {
 	l.bytes -= int64(s.size)
+	awaitsCheckpoint := true
+	if mutant.On(mutant.ReplacedGoesEarly) {
+		awaitsCheckpoint = false
+	}
 	for _, kind := range segmentKinds {
-		if mutant.On(mutant.ReplacedGoesEarly) {
-			l.dir.discardFile(s, kind, false)
-			continue
-		}
-		l.dir.discardFile(s, kind, true)
+		l.dir.discardFile(s, kind, awaitsCheckpoint)
 	}
 }
 

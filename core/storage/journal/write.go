@@ -52,8 +52,7 @@ func (j *Journal) write(c *commit) {
 		c.result = c.segment.file.WriteCached(p, int64(c.at.Position))
 	}
 	if mutant.On(mutant.AckBeforeSync) {
-		sequence := c.header.sequence
-		j.env.Loop.Later(func() { j.advanceMarks(Marks{sequence, sequence}) })
+		j.ackEarly(c.header.sequence)
 	}
 	c.result.Then(c.onWritten)
 }
