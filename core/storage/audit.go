@@ -85,6 +85,15 @@ func (l *Log) audit(a *assert.Audit) {
 	l.changes.audit(a)
 }
 
+// assertOffsets checks the order of the log's offsets after records were removed. Replay does not
+// call it, because the contents of a journal must not fail an assertion.
+func (l *Log) assertOffsets() {
+	assert.AtMost(l.logStart, l.start, l.Name, "the log start offset does not exceed the local start offset")
+	assert.AtMost(l.start, l.end, l.Name, "the local start offset does not exceed the log end offset")
+	assert.AtMost(l.durableEnd, l.end, l.Name, "the durable end offset does not exceed the log end offset")
+	assert.AtMost(l.writeback.fileEnd, l.end, l.Name, "the file end does not exceed the log end offset")
+}
+
 func (tr *trash) audit(a *assert.Audit) {
 	names := make(map[string]int)
 	for _, w := range tr.items {

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"time"
 
+	"barnabas/core/assert"
 	"barnabas/core/env"
 	"barnabas/core/mutant"
 	"barnabas/core/record"
@@ -265,6 +266,7 @@ func (p *compactionPass) replace(w *segmentWriter) error {
 	if _, ok := l.segments.find(r.replaced); !ok {
 		return errStale
 	}
+	assert.AtMost(r.segment.end, min(l.writeback.syncedEnd, l.durableEnd), l.Name, "compaction replaces synced segments")
 	l.appendEntry(r.entry())
 	err := l.compaction.replace(r)
 	l.directory.assignTrashSequence(l)

@@ -139,6 +139,8 @@ func (d *Directory) onJournalProgress(m journal.Marks) {
 	d.commits.inFlight = kept
 	d.wakeWorkers()
 	for _, l := range advanced {
+		assert.AtMost(l.durableEnd, l.end, l.Name, "only appended records become durable")
+		assert.AtMost(l.progress.durableEpoch, l.progress.epoch, l.Name, "only a caught-up epoch becomes durable")
 		assert.That(l.durableEnd <= l.end, "the durable end offset does not exceed the log end offset")
 		if l.onDurable != nil {
 			l.onDurable()

@@ -3,6 +3,7 @@ package storage
 import (
 	"time"
 
+	"barnabas/core/assert"
 	"barnabas/core/env"
 	"barnabas/core/record"
 	"barnabas/core/storage/journal"
@@ -72,6 +73,10 @@ type appendGroup struct {
 // appendBatch appends a batch and returns the stored copy, which the caller may patch during this
 // step. arrivingBytes is the size of this batch plus those that arrive with it.
 func (l *Log) appendBatch(p []byte, h *record.Header, arrivingBytes int) []byte {
+	if !l.canFollow(h.BaseOffset, h.EndOffset()) {
+		assert.Failf("%s: a batch continues the log: got [%d, %d), want base offset %d",
+			l.Name, h.BaseOffset, h.EndOffset(), l.end)
+	}
 	l.directory.recordLoad(len(p), 0)
 	if l.large.shouldBypassJournal(h, arrivingBytes) {
 		return l.large.buffer(p, h, arrivingBytes)

@@ -1,6 +1,7 @@
 package storage
 
 import (
+	"barnabas/core/assert"
 	"barnabas/core/env"
 	"barnabas/core/mutant"
 	"barnabas/core/record"
@@ -198,6 +199,7 @@ func (la *largeAppender) writeFirstGroup(t *task.Task) error {
 		la.journalPending() // unless it was journaled already; whatever the write left in the file is past the file end
 		return err
 	}
+	assert.AtMost(g.end, l.end, l.Name, "a large append stays within the log")
 	l.writeback.fileEnd, l.lastBlock.maybeTorn = g.end, false
 	l.writeback.setWrittenBlock(partialBlock)
 	if len(la.pending) == 0 || la.pending[0] != g { // the group was journaled during the write

@@ -315,6 +315,7 @@ func (l *Log) addToSegment(b *batchInfo) {
 // written in it (KAFKA-7415).
 func (l *Log) BeginEpoch(epoch record.LeaderEpoch) {
 	l.epochs.Begin(epoch, l.end)
+	assert.Equal(l.epochs.Latest(), epoch, l.Name, "a leader epoch that begins is the latest")
 	l.appendEntry(journal.Entry{Kind: journal.EpochStart, End: int64(l.end), Epoch: int32(epoch)})
 }
 
@@ -379,9 +380,11 @@ func (l *Log) AdvanceStart(start record.Offset) {
 	if start <= l.logStart {
 		return
 	}
+	assert.AtMost(start, l.durableEnd, l.Name, "only durable records are deleted")
 	assert.That(start <= l.durableEnd, "the log start offset does not exceed the durable end offset")
 	l.guardRemoval(byLogStart, l.logStart, start)
 	l.advanceStart(start)
+	l.assertOffsets()
 	l.journalStart(start)
 	l.directory.assignTrashSequence(l)
 	l.directory.env.Probe.Sometimes(env.ProbeLogStartMoved)

@@ -118,6 +118,7 @@ func (l *Log) Evict(to record.Offset) bool {
 	}
 	l.guardRemoval(byUpload, l.start, to)
 	l.evict(to)
+	l.assertOffsets()
 	l.appendEntry(journal.Entry{Kind: journal.Evicted, End: int64(to)})
 	d.assignTrashSequence(l)
 	d.env.Probe.Sometimes(env.ProbeSegmentEvicted)

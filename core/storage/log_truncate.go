@@ -3,6 +3,7 @@ package storage
 import (
 	"sort"
 
+	"barnabas/core/assert"
 	"barnabas/core/env"
 	"barnabas/core/mutant"
 	"barnabas/core/record"
@@ -59,8 +60,10 @@ func (l *Log) applyTruncation(a authority, x truncation) {
 		l.restart(a, l.clearedStart())
 		return
 	}
+	assert.AtMost(x.cutoff, l.end, l.Name, "a truncation does not extend the log")
 	l.guardRemoval(a, x.cutoff, l.end)
 	l.truncate(x.cutoff, x.position)
+	l.assertOffsets()
 	// Replay has a shorter tail than the running log, so the entry records the file position of the
 	// new end.
 	l.appendEntry(journal.Entry{Kind: journal.Truncate, Base: int64(x.position), End: int64(x.cutoff)})

@@ -24,8 +24,12 @@ const (
 // the offsets in [from, to). The architecture test lists the functions that remove records, and
 // the callers that may claim each authority.
 func (l *Log) guardRemoval(a authority, from, to record.Offset) {
-	assert.That(max(from, l.start) >= min(to, l.end) || l.isCovered(a, from, to),
-		"records are removed only with an authority that covers them")
+	const text = "records are removed only with an authority that covers them"
+	if max(from, l.start) < min(to, l.end) && !l.isCovered(a, from, to) {
+		assert.Failf("%s: %s: got authority %d for [%d, %d) of [%d, %d), durable end %d, synced end %d",
+			l.Name, text, a, from, to, l.start, l.end, l.durableEnd, l.writeback.syncedEnd)
+		assert.That(false, text) // Failf returns while a mutant is enabled
+	}
 	if a == byLogStart && len(l.directory.quarantine.items) > 0 {
 		l.directory.quarantine.wake.Raise() // the deletion also applies to what was set aside
 	}

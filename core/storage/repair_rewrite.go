@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"slices"
 
+	"barnabas/core/assert"
 	"barnabas/core/env"
 	"barnabas/core/record"
 	"barnabas/core/storage/journal"
@@ -225,6 +226,7 @@ func (w *segmentRewrite) isForgottenAbort(local *txnOutcomes, aborted []segment.
 // the entries, the log is still corrupt, and is rewritten again.
 func (w *segmentRewrite) swap(writers []*segmentWriter) error {
 	l, d := w.log, w.log.directory
+	assert.AtMost(w.end(), min(l.writeback.syncedEnd, l.durableEnd), l.Name, "a repair replaces synced segments")
 	progress := replacement{cleanEnd: l.compaction.cleanEnd, offsetMapEnd: l.compaction.offsetMapEnd}
 	if w.isWhole { // the donor may have compacted less, or more
 		progress.cleanEnd, progress.offsetMapEnd, l.compaction.lastPassEnd = l.start, w.end(), l.start

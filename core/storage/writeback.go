@@ -102,6 +102,8 @@ func (wb *logWriteback) writeOnce(t *task.Task) (more bool, err error) {
 		l.dir.hasNewFiles, s.unsynced = l.dir.hasNewFiles || !s.fileExists, true
 	}
 	s.fileExists, l.lastBlock.maybeTorn = true, false
+	assert.AtLeast(last.end, wb.fileEnd, l.Name, "writeback advances the file end")
+	assert.AtMost(last.end, l.end, l.Name, "writeback stays within the log")
 	wb.fileEnd = last.end
 	wb.setBacklog(wb.backlogBytes - bytes)
 	wb.setWrittenBlock(w.lastBlock())

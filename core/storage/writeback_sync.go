@@ -3,6 +3,7 @@ package storage
 import (
 	"errors"
 
+	"barnabas/core/assert"
 	"barnabas/core/env"
 	"barnabas/core/mutant"
 	"barnabas/core/record"
@@ -103,6 +104,7 @@ func (sy *logSyncer) sync(t *task.Task, p *syncPoint) error {
 		return err
 	}
 	if !g.isStale() {
+		assert.AtMost(fileEnd, l.end, l.Name, "a sync stays within the log")
 		sy.advanceSyncedEnd(fileEnd, p.block)
 		sy.needsSeal = false
 	}
