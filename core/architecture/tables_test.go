@@ -53,9 +53,10 @@ var sameLayer = map[[2]string]string{
 // outside lists the packages under core that are not part of the broker, and so are exempt from
 // core's rules.
 var outside = map[string]string{
-	"architecture":      "holds only this test",
-	"env/envtest":       "the conformance suite for implementations of core/env; only tests import it",
-	"protocol/generate": "a program that writes source code",
+	"architecture":          "holds only this test",
+	"env/envtest":           "the conformance suite for implementations of core/env; only tests import it",
+	"protocol/generate":     "a program that writes source code",
+	"protocol/protocoltest": "request builders for tests and simulated clients",
 }
 
 // suite is the conformance suite, which only the tests of suiteUsers may import.
