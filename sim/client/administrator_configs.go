@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"barnabas/core/protocol"
+	"barnabas/core/protocol/protocoltest"
 )
 
 // The operations of IncrementalAlterConfigs.
@@ -44,8 +45,7 @@ func (a *Administrator) alterConfig(name string, how int8, value string) {
 // topicOverrides returns the topic's config overrides as the broker at address describes them.
 func (a *Administrator) topicOverrides(address string) map[string]string {
 	own := make(map[string]string)
-	m := protocol.NewDescribeConfigsRequest()
-	m.Resources = []protocol.DescribeConfigsResource{{ResourceType: ResourceTopic, ResourceName: a.name()}}
+	m := protocoltest.DescribeConfigs(ResourceTopic, a.name())
 	a.expect(m, a.send(retriedRequest{message: m, minVersion: 1, target: func() string { return address }}, func(response protocol.Message) protocol.Error {
 		row := &response.(*protocol.DescribeConfigsResponse).Results[0]
 		clear(own)

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"barnabas/core/protocol"
+	"barnabas/core/protocol/protocoltest"
 	"barnabas/core/task"
 	"barnabas/sim/internal/excuse"
 )
@@ -75,10 +76,7 @@ func (m *jobMember) joinClassic(count int) {
 		panic(err)
 	}
 	m.await(fmt.Sprintf("the only member of group %s to assign %d partitions to itself", m.name(), count), func() bool {
-		join := protocol.NewJoinGroupRequest()
-		join.GroupId, join.MemberId, join.ProtocolType = m.name(), m.id, "consumer"
-		join.SessionTimeoutMs, join.RebalanceTimeoutMs = int32(jobMemberSessionTimeout.Milliseconds()), int32(m.rebalanceTimeout.Milliseconds())
-		join.Protocols = []protocol.JoinGroupRequestProtocol{{Name: assignorName, Metadata: metadata}}
+		join := protocoltest.JoinGroup(m.name(), m.id, jobMemberSessionTimeout, m.rebalanceTimeout, assignorName, metadata)
 		leads := false
 		code := m.sendToCoordinator(join, 4, func(response protocol.Message) protocol.Error {
 			resp := response.(*protocol.JoinGroupResponse)
@@ -93,8 +91,7 @@ func (m *jobMember) joinClassic(count int) {
 		if !m.expect(join, code, protocol.ErrMemberIdRequired, protocol.ErrUnknownMemberId, protocol.ErrRebalanceInProgress) || !leads {
 			return false
 		}
-		sync := protocol.NewSyncGroupRequest()
-		sync.GroupId, sync.GenerationId, sync.MemberId = m.name(), m.epoch, m.id
+		sync := &protocol.SyncGroupRequest{GroupId: m.name(), GenerationId: m.epoch, MemberId: m.id}
 		sync.ProtocolType, sync.ProtocolName = protocol.String("consumer"), protocol.String(assignorName)
 		sync.Assignments = []protocol.SyncGroupRequestAssignment{{MemberId: m.id, Assignment: given}}
 		code = m.sendToCoordinator(sync, 5, func(response protocol.Message) protocol.Error {
@@ -120,8 +117,7 @@ func (m *jobMember) sendToCoordinator(r protocol.Message, minVersion int16, hand
 }
 
 func (m *jobMember) leaveClassic() {
-	r := protocol.NewLeaveGroupRequest()
-	r.GroupId, r.Members = m.name(), []protocol.MemberIdentity{{MemberId: m.id}}
+	r := &protocol.LeaveGroupRequest{GroupId: m.name(), Members: []protocol.MemberIdentity{{MemberId: m.id}}}
 	m.expect(r, m.sendToCoordinator(r, 3, func(response protocol.Message) protocol.Error {
 		return response.(*protocol.LeaveGroupResponse).ErrorCode
 	}), protocol.ErrUnknownMemberId)
@@ -131,9 +127,8 @@ func (m *jobMember) leaveClassic() {
 // in the group.
 func (m *jobMember) heartbeat() bool {
 	_, id := m.client.Leader(m.task, m.partition(0))
-	r := protocol.NewConsumerGroupHeartbeatRequest()
-	r.GroupId, r.MemberId, r.MemberEpoch, r.RebalanceTimeoutMs = m.name(), m.id, m.epoch, int32(m.rebalanceTimeout.Milliseconds())
-	r.SubscribedTopicNames, r.TopicPartitions = []string{m.name()}, []protocol.ConsumerGroupHeartbeatRequestTopicPartitions{}
+	r := protocoltest.JoinConsumerGroup(m.name(), m.id, m.rebalanceTimeout, m.name())
+	r.MemberEpoch = m.epoch
 	if m.epoch > 0 && len(m.owned) > 0 {
 		r.TopicPartitions = []protocol.ConsumerGroupHeartbeatRequestTopicPartitions{{TopicId: id, Partitions: m.owned}}
 	}
@@ -179,8 +174,7 @@ func (m *jobMember) joinConsumer(count int) {
 }
 
 func (m *jobMember) leaveConsumer() {
-	r := protocol.NewConsumerGroupHeartbeatRequest()
-	r.GroupId, r.MemberId, r.MemberEpoch = m.name(), m.id, leaveEpoch
+	r := protocoltest.ConsumerGroupHeartbeat(m.name(), m.id, leaveEpoch)
 	code := m.sendToCoordinator(r, 1, func(response protocol.Message) protocol.Error {
 		return response.(*protocol.ConsumerGroupHeartbeatResponse).ErrorCode
 	})
@@ -228,9 +222,7 @@ func (a *Administrator) runCommitJob() {
 			a.commitOffset(group, to, int32(index), offset)
 		} else {
 			committed[index] = -1
-			m := &protocol.OffsetDeleteRequest{GroupId: group, Topics: []protocol.OffsetDeleteRequestTopic{{
-				Name: a.name(), Partitions: []protocol.OffsetDeleteRequestPartition{{PartitionIndex: int32(index)}},
-			}}}
+			m := protocoltest.OffsetDelete(group, a.name(), int32(index))
 			a.expect(m, a.send(retriedRequest{message: m, target: to}, func(response protocol.Message) protocol.Error {
 				got := response.(*protocol.OffsetDeleteResponse)
 				if got.ErrorCode == protocol.ErrNone {
@@ -251,11 +243,8 @@ func (a *Administrator) runCommitJob() {
 }
 
 func (a *Administrator) commitOffset(group string, to func() string, index int32, offset int64) {
-	m := protocol.NewOffsetCommitRequest()
-	m.GroupId, m.GenerationIdOrMemberEpoch, m.RetentionTimeMs = group, -1, -1
-	m.Topics = []protocol.OffsetCommitRequestTopic{{Name: a.name(), Partitions: []protocol.OffsetCommitRequestPartition{{
-		PartitionIndex: index, CommittedOffset: offset, CommittedLeaderEpoch: -1,
-	}}}}
+	row := protocol.OffsetCommitRequestPartition{PartitionIndex: index, CommittedOffset: offset, CommittedLeaderEpoch: -1}
+	m := protocoltest.OffsetCommit(group, a.name(), row)
 	a.expect(m, a.send(retriedRequest{message: m, maxVersion: 9, target: to}, func(response protocol.Message) protocol.Error {
 		return response.(*protocol.OffsetCommitResponse).Topics[0].Partitions[0].ErrorCode
 	}))

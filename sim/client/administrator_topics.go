@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"barnabas/core/protocol"
+	"barnabas/core/protocol/protocoltest"
 	"barnabas/core/record"
 	"barnabas/sim/ledger"
 )
@@ -13,16 +14,11 @@ import (
 // createTopic creates the topic of the current job. If replicas is nil, the cluster places the
 // replicas. configs holds alternating names and values.
 func (a *Administrator) createTopic(partitions int, replicas []int32, configs ...string) {
-	topic := protocol.NewCreatableTopic()
-	topic.Name, topic.NumPartitions, topic.ReplicationFactor = a.name(), int32(partitions), -1
+	topic := protocoltest.Topic(a.name(), int32(partitions), -1, configs...)
 	if replicas != nil {
-		topic.NumPartitions, topic.Assignments = -1, []protocol.CreatableReplicaAssignment{{BrokerIds: replicas}}
+		topic = protocoltest.AssignedTopic(a.name(), [][]int32{replicas}, configs...)
 	}
-	for i := 0; i < len(configs); i += 2 {
-		topic.Configs = append(topic.Configs, protocol.CreatableTopicConfig{Name: configs[i], Value: protocol.String(configs[i+1])})
-	}
-	m := protocol.NewCreateTopicsRequest()
-	m.Topics, m.TimeoutMs = []protocol.CreatableTopic{topic}, 1000
+	m := protocoltest.CreateTopics(time.Second, topic)
 	for {
 		code := a.send(retriedRequest{message: m, minVersion: 4, target: a.randomBroker}, func(response protocol.Message) protocol.Error {
 			return response.(*protocol.CreateTopicsResponse).Topics[0].ErrorCode
@@ -40,8 +36,7 @@ func (a *Administrator) createTopic(partitions int, replicas []int32, configs ..
 func (a *Administrator) deleteTopic() {
 	_, id := a.client.Leader(a.task, a.partition(0))
 	a.client.Hooks().Ledger.MarkTopicDeleted(id)
-	m := protocol.NewDeleteTopicsRequest()
-	m.TopicNames, m.TimeoutMs = []string{a.name()}, 1000
+	m := &protocol.DeleteTopicsRequest{TopicNames: []string{a.name()}, TimeoutMs: 1000}
 	code := a.send(retriedRequest{message: m, maxVersion: 5, target: a.randomBroker}, func(response protocol.Message) protocol.Error {
 		code := response.(*protocol.DeleteTopicsResponse).Responses[0].ErrorCode
 		if code == protocol.ErrUnknownTopicOrPartition && a.attempts > 1 {
@@ -54,8 +49,7 @@ func (a *Administrator) deleteTopic() {
 
 // addPartitions raises the partition count of the job's topic to count.
 func (a *Administrator) addPartitions(count int) {
-	m := protocol.NewCreatePartitionsRequest()
-	m.Topics, m.TimeoutMs = []protocol.CreatePartitionsTopic{{Name: a.name(), Count: int32(count)}}, 1000
+	m := protocoltest.CreatePartitions(a.name(), int32(count), time.Second)
 	code := a.send(retriedRequest{message: m, target: a.randomBroker}, func(response protocol.Message) protocol.Error {
 		code := response.(*protocol.CreatePartitionsResponse).Results[0].ErrorCode
 		if code == protocol.ErrInvalidPartitions && a.attempts > 1 {
@@ -70,11 +64,7 @@ func (a *Administrator) addPartitions(count int) {
 func (a *Administrator) produce(index, bytes int) protocol.Error {
 	b := record.NewBuilder(nil, 0, 0)
 	b.Append(a.client.Hooks().WallClock(), []byte("key"), make([]byte, bytes))
-	m := protocol.NewProduceRequest()
-	m.Acks, m.TimeoutMs = -1, 1000
-	m.TopicData = []protocol.TopicProduceData{{
-		Name: a.name(), PartitionData: []protocol.PartitionProduceData{{Index: int32(index), Records: protocol.Records{Bytes: b.Finish(0)}}},
-	}}
+	m := protocoltest.Produce(a.name(), int32(index), b.Finish(0), time.Second)
 	part, was := a.partition(index), Leadership{}
 	to := func() string {
 		address := a.leader(index)()
@@ -96,11 +86,10 @@ func (a *Administrator) produce(index, bytes int) protocol.Error {
 // endOffset returns the last stable offset of a partition if committed is set, and otherwise its
 // high watermark.
 func (a *Administrator) endOffset(part ledger.Partition, committed bool) (offset int64) {
-	m := protocol.NewListOffsetsRequest()
-	if m.ReplicaId = -1; committed {
+	m := protocoltest.ListOffsets(part.Topic, part.Index, LatestTimestamp)
+	if committed {
 		m.IsolationLevel = 1
 	}
-	m.Topics = []protocol.ListOffsetsTopic{{Name: part.Topic, Partitions: []protocol.ListOffsetsPartition{{PartitionIndex: part.Index, CurrentLeaderEpoch: -1, Timestamp: LatestTimestamp}}}}
 	a.expect(m, a.send(retriedRequest{message: m, minVersion: 2, target: a.leader(int(part.Index))}, func(response protocol.Message) protocol.Error {
 		row := &response.(*protocol.ListOffsetsResponse).Topics[0].Partitions[0]
 		offset = row.Offset
@@ -168,9 +157,7 @@ func (a *Administrator) runReassignJob() {
 // reassign reassigns the partition, or cancels its reassignment if to is nil. It reports whether
 // the request succeeded.
 func (a *Administrator) reassign(to []int32) bool {
-	m := protocol.NewAlterPartitionReassignmentsRequest()
-	m.TimeoutMs = 1000
-	m.Topics = []protocol.ReassignableTopic{{Name: a.name(), Partitions: []protocol.ReassignablePartition{{Replicas: to}}}}
+	m := protocoltest.Reassign(a.name(), 0, to, time.Second)
 	for {
 		code := a.send(retriedRequest{message: m, target: a.randomBroker}, func(response protocol.Message) protocol.Error {
 			got := response.(*protocol.AlterPartitionReassignmentsResponse)
@@ -193,16 +180,14 @@ func (a *Administrator) reassign(to []int32) bool {
 // replicas queries a random broker for the partition's replicas, in ascending order, and for
 // whether a reassignment is in progress.
 func (a *Administrator) replicas() (ids []int32, moves bool) {
-	ask := protocol.NewListPartitionReassignmentsRequest()
-	ask.TimeoutMs = 1000
+	ask := &protocol.ListPartitionReassignmentsRequest{TimeoutMs: 1000}
 	ask.Topics = []protocol.ListPartitionReassignmentsTopics{{Name: a.name(), PartitionIndexes: []int32{0}}}
 	a.expect(ask, a.send(retriedRequest{message: ask, target: a.randomBroker}, func(response protocol.Message) protocol.Error {
 		got := response.(*protocol.ListPartitionReassignmentsResponse)
 		moves = len(got.Topics) > 0
 		return got.ErrorCode
 	}))
-	m := protocol.NewMetadataRequest()
-	m.Topics, m.AllowAutoTopicCreation = []protocol.MetadataRequestTopic{{Name: protocol.String(a.name())}}, false
+	m := protocoltest.MetadataWithoutAutoCreate(a.name())
 	a.expect(m, a.send(retriedRequest{message: m, minVersion: 4, target: a.randomBroker}, func(response protocol.Message) protocol.Error {
 		row := &response.(*protocol.MetadataResponse).Topics[0]
 		if row.ErrorCode == protocol.ErrNone {

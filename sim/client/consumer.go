@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"barnabas/core/protocol"
+	"barnabas/core/protocol/protocoltest"
 	"barnabas/core/task"
 	"barnabas/sim/ledger"
 	"barnabas/sim/plan"
@@ -207,11 +208,7 @@ func (c *Consumer) resetToLogStart(t *task.Task, address string, leads bool) boo
 
 // listOffset looks up the offset for a timestamp. ok is false if the request failed.
 func (c *Consumer) listOffset(t *task.Task, address string, time int64) (found protocol.ListOffsetsPartitionResponse, ok bool) {
-	request := protocol.NewListOffsetsRequest()
-	request.ReplicaId = -1
-	row := protocol.NewListOffsetsPartition()
-	row.PartitionIndex, row.CurrentLeaderEpoch, row.Timestamp = c.plan.Partition.Index, -1, time
-	request.Topics = []protocol.ListOffsetsTopic{{Name: c.plan.Partition.Topic, Partitions: []protocol.ListOffsetsPartition{row}}}
+	request := protocoltest.ListOffsets(c.plan.Partition.Topic, c.plan.Partition.Index, time)
 	was, sentAt := c.client.Leadership(c.plan.Partition, address), c.client.Now()
 	reply, err := c.conn(address).Send(request, 7, RequestTimeout).Wait(t)
 	c.client.Hooks().CountOperation()
@@ -258,12 +255,8 @@ func (c *Consumer) servingEpoch(address string) int32 {
 func (c *Consumer) fetchRequest(topicID protocol.UUID, version int16) *protocol.FetchRequest {
 	request := protocol.NewFetchRequest()
 	request.MaxWaitMs, request.MinBytes, request.MaxBytes = int32(c.plan.WaitMax.Milliseconds()), c.plan.BytesMin, c.plan.BytesMax
-	if version < 15 {
-		request.ReplicaId = -1
-	}
-	row := protocol.NewFetchPartition()
-	row.Partition, row.FetchOffset, row.PartitionMaxBytes = c.plan.Partition.Index, c.position, c.plan.BytesMax
-	row.CurrentLeaderEpoch, row.LastFetchedEpoch, row.LogStartOffset = c.leaderEpoch, -1, -1
+	row := protocoltest.FetchPartition(c.plan.Partition.Index, c.position, c.plan.BytesMax)
+	row.CurrentLeaderEpoch = c.leaderEpoch
 	topic := protocol.FetchTopic{Partitions: []protocol.FetchPartition{row}}
 	if version >= 13 {
 		topic.TopicId = topicID

@@ -2,8 +2,10 @@ package client
 
 import (
 	"fmt"
+	"time"
 
 	"barnabas/core/protocol"
+	"barnabas/core/protocol/protocoltest"
 	"barnabas/core/task"
 	"barnabas/sim/ledger"
 	"barnabas/sim/plan"
@@ -47,11 +49,7 @@ func (c *Client) deleteRecords(t *task.Task, plan DeletionPlan, turn uint64) {
 	if before > ledger.AckedEnd(plan.Partition) {
 		return // a blackout may have lost those records meanwhile
 	}
-	row := protocol.NewDeleteRecordsPartition()
-	row.PartitionIndex, row.Offset = plan.Partition.Index, before
-	request := protocol.NewDeleteRecordsRequest()
-	request.TimeoutMs = 1000
-	request.Topics = []protocol.DeleteRecordsTopic{{Name: plan.Partition.Topic, Partitions: []protocol.DeleteRecordsPartition{row}}}
+	request := protocoltest.DeleteRecords(plan.Partition.Topic, plan.Partition.Index, before, time.Second)
 	ended := func(int64) {}
 	if all {
 		ended = ledger.RequestDeleteAllRecords(plan.Partition)

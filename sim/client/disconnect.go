@@ -5,6 +5,7 @@ import (
 
 	"barnabas/core/env"
 	"barnabas/core/protocol"
+	"barnabas/core/protocol/protocoltest"
 	"barnabas/core/task"
 	"barnabas/sim/ledger"
 )
@@ -17,11 +18,9 @@ const unreadFetchBytes = 128 << 10
 // reads only the first response, and closes the connection after the delay.
 func (c *Client) FetchAndDisconnect(address string, partitions []ledger.Partition, requests int, delay time.Duration) {
 	request := protocol.NewFetchRequest()
-	request.ReplicaId, request.MaxWaitMs, request.MinBytes, request.MaxBytes = -1, 0, 0, unreadFetchBytes
+	request.MaxBytes = unreadFetchBytes
 	for _, p := range partitions {
-		row := protocol.NewFetchPartition()
-		row.Partition, row.FetchOffset, row.PartitionMaxBytes = p.Index, c.Hooks().Ledger.Start(p), unreadFetchBytes
-		row.CurrentLeaderEpoch, row.LastFetchedEpoch, row.LogStartOffset = -1, -1, -1
+		row := protocoltest.FetchPartition(p.Index, c.Hooks().Ledger.Start(p), unreadFetchBytes)
 		if last := len(request.Topics) - 1; last < 0 || request.Topics[last].Topic != p.Topic {
 			request.Topics = append(request.Topics, protocol.FetchTopic{Topic: p.Topic})
 		}

@@ -8,6 +8,7 @@ import (
 
 	"barnabas/core/env"
 	"barnabas/core/protocol"
+	"barnabas/core/protocol/protocoltest"
 	"barnabas/core/task"
 	"barnabas/linearizability"
 	"barnabas/sim/ledger"
@@ -153,8 +154,7 @@ func groupType(v expectedGroup) string {
 }
 
 func (o *groupAdmin) checkDescribeGroups(v expectedGroup) (ok bool) {
-	request := protocol.NewDescribeGroupsRequest()
-	request.Groups = []string{o.group}
+	request := &protocol.DescribeGroupsRequest{Groups: []string{o.group}}
 	version := int16(o.random(7))
 	queryCoordinator(o, request, version, func(m *protocol.DescribeGroupsResponse) {
 		row, want, state := &m.Groups[0], protocol.ErrNone, v.state
@@ -182,8 +182,7 @@ func (o *groupAdmin) checkDescribeGroups(v expectedGroup) (ok bool) {
 }
 
 func (o *groupAdmin) checkConsumerGroupDescribe(v expectedGroup) (ok bool) {
-	request := protocol.NewConsumerGroupDescribeRequest()
-	request.GroupIds = []string{o.group}
+	request := &protocol.ConsumerGroupDescribeRequest{GroupIds: []string{o.group}}
 	queryCoordinator(o, request, int16(o.random(2)), func(m *protocol.ConsumerGroupDescribeResponse) {
 		row, want := &m.Groups[0], protocol.ErrNone
 		if !v.consumerProtocol {
@@ -204,18 +203,14 @@ func (o *groupAdmin) checkConsumerGroupDescribe(v expectedGroup) (ok bool) {
 
 // deleteGroup sends DeleteGroups and expects the code want.
 func (o *groupAdmin) deleteGroup(want protocol.Error) (ok bool) {
-	request := protocol.NewDeleteGroupsRequest()
-	request.GroupsNames = []string{o.group}
+	request := &protocol.DeleteGroupsRequest{GroupsNames: []string{o.group}}
 	queryCoordinator(o, request, int16(o.random(3)), func(m *protocol.DeleteGroupsResponse) { ok = o.expect("delete", m.Results[0].ErrorCode, want) })
 	return ok
 }
 
 // deleteOffset sends OffsetDelete and expects the given codes for the group and for the partition.
 func (o *groupAdmin) deleteOffset(group, partition protocol.Error) (ok bool) {
-	request := protocol.NewOffsetDeleteRequest()
-	request.GroupId = o.group
-	request.Topics = []protocol.OffsetDeleteRequestTopic{{Name: o.plan.Topic, Partitions: []protocol.OffsetDeleteRequestPartition{{}}}}
-	queryCoordinator(o, request, 0, func(m *protocol.OffsetDeleteResponse) {
+	queryCoordinator(o, protocoltest.OffsetDelete(o.group, o.plan.Topic, 0), 0, func(m *protocol.OffsetDeleteResponse) {
 		if ok = o.expect("delete offset", m.ErrorCode, group); ok && group == protocol.ErrNone {
 			ok = o.expect("delete offset", m.Topics[0].Partitions[0].ErrorCode, partition)
 		}
@@ -225,12 +220,9 @@ func (o *groupAdmin) deleteOffset(group, partition protocol.Error) (ok bool) {
 
 // commit commits an offset for a group without members.
 func (o *groupAdmin) commit(offset int64) (ok bool) {
-	request := protocol.NewOffsetCommitRequest()
-	request.GroupId = o.group
 	row := protocol.NewOffsetCommitRequestPartition()
-	row.CommittedOffset, row.CommittedMetadata = offset, protocol.String("")
-	request.Topics = []protocol.OffsetCommitRequestTopic{{Name: o.plan.Topic, Partitions: []protocol.OffsetCommitRequestPartition{row}}}
-	queryCoordinator(o, request, 7, func(m *protocol.OffsetCommitResponse) {
+	row.CommittedOffset = offset
+	queryCoordinator(o, protocoltest.OffsetCommit(o.group, o.plan.Topic, row), 7, func(m *protocol.OffsetCommitResponse) {
 		ok = o.expect("commit", m.Topics[0].Partitions[0].ErrorCode, protocol.ErrNone)
 	})
 	return ok
@@ -247,13 +239,11 @@ func (o *groupAdmin) checkOffset(group string, offset int64) (ok bool) {
 
 // fetchOffsets fetches a group's committed offsets as a non-member.
 func (o *groupAdmin) fetchOffsets(group string, parts []ledger.Partition) (got []committedOffset) {
-	request := protocol.NewOffsetFetchRequest()
-	topic := protocol.OffsetFetchRequestTopic{Name: parts[0].Topic}
+	var indexes []int32
 	for _, p := range parts {
-		topic.PartitionIndexes = append(topic.PartitionIndexes, p.Index)
+		indexes = append(indexes, p.Index)
 	}
-	request.GroupId, request.Topics = group, []protocol.OffsetFetchRequestTopic{topic}
-	queryCoordinator(o, request, 7, func(m *protocol.OffsetFetchResponse) {
+	queryCoordinator(o, protocoltest.OffsetFetch(group, parts[0].Topic, indexes...), 7, func(m *protocol.OffsetFetchResponse) {
 		if !o.expect("fetch offsets", m.ErrorCode, protocol.ErrNone) {
 			return
 		}
@@ -286,9 +276,7 @@ func (o *groupAdmin) joinClassic() (*soleMember, bool) {
 		panic(err)
 	}
 	const timeout = 5 * time.Minute
-	request := protocol.NewJoinGroupRequest()
-	request.GroupId, request.SessionTimeoutMs, request.RebalanceTimeoutMs = o.group, int32(timeout.Milliseconds()), int32(timeout.Milliseconds())
-	request.ProtocolType, request.Protocols = "consumer", []protocol.JoinGroupRequestProtocol{{Name: assignorName, Metadata: metadata}}
+	request := protocoltest.JoinGroup(o.group, "", timeout, timeout, assignorName, metadata)
 	m, generation, ok := &soleMember{assignment: []byte(fmt.Sprint("part ", o.groupCount))}, int32(0), false
 	queryCoordinator(o, request, 2, func(response *protocol.JoinGroupResponse) {
 		ok = o.expect("join", response.ErrorCode, protocol.ErrNone)
@@ -297,8 +285,7 @@ func (o *groupAdmin) joinClassic() (*soleMember, bool) {
 	if !ok {
 		return nil, false
 	}
-	sync := protocol.NewSyncGroupRequest()
-	sync.GroupId, sync.GenerationId, sync.MemberId = o.group, generation, m.id
+	sync := &protocol.SyncGroupRequest{GroupId: o.group, GenerationId: generation, MemberId: m.id}
 	sync.Assignments = []protocol.SyncGroupRequestAssignment{{MemberId: m.id, Assignment: m.assignment}}
 	ok = false
 	queryCoordinator(o, sync, 0, func(response *protocol.SyncGroupResponse) {
@@ -316,10 +303,8 @@ const minSessionTimeout = 2 * time.Second
 // joinConsumer joins the group as its only member with the consumer protocol, in which the broker
 // sets the session timeout.
 func (o *groupAdmin) joinConsumer() (*soleMember, bool) {
-	request := protocol.NewConsumerGroupHeartbeatRequest()
 	m, ok := &soleMember{id: "operator of " + o.group}, false
-	request.GroupId, request.MemberId, request.RebalanceTimeoutMs = o.group, m.id, 60_000
-	request.SubscribedTopicNames, request.TopicPartitions = []string{o.plan.Topic}, []protocol.ConsumerGroupHeartbeatRequestTopicPartitions{}
+	request := protocoltest.JoinConsumerGroup(o.group, m.id, time.Minute, o.plan.Topic)
 	o.findCoordinator()
 	o.sessionDeadline = o.client.Now().Add(minSessionTimeout)
 	queryCoordinator(o, request, 1, func(response *protocol.ConsumerGroupHeartbeatResponse) {
@@ -331,16 +316,14 @@ func (o *groupAdmin) joinConsumer() (*soleMember, bool) {
 
 func (o *groupAdmin) leave(m *soleMember) (ok bool) {
 	if m.epoch > 0 {
-		request := protocol.NewConsumerGroupHeartbeatRequest()
-		request.GroupId, request.MemberId, request.MemberEpoch = o.group, m.id, leaveEpoch
+		request := protocoltest.ConsumerGroupHeartbeat(o.group, m.id, leaveEpoch)
 		queryCoordinator(o, request, 1, func(response *protocol.ConsumerGroupHeartbeatResponse) {
 			ok = o.expect("leave", response.ErrorCode, protocol.ErrNone)
 		})
 		o.sessionDeadline = task.Never
 		return ok
 	}
-	request := protocol.NewLeaveGroupRequest()
-	request.GroupId, request.MemberId = o.group, m.id
+	request := &protocol.LeaveGroupRequest{GroupId: o.group, MemberId: m.id}
 	queryCoordinator(o, request, 2, func(response *protocol.LeaveGroupResponse) {
 		ok = o.expect("leave", response.ErrorCode, protocol.ErrNone)
 	})
@@ -352,8 +335,7 @@ func (o *groupAdmin) leave(m *soleMember) (ok bool) {
 func (o *groupAdmin) findCoordinator() string {
 	for o.coordinator == "" {
 		brokers := o.client.Brokers()
-		request := protocol.NewFindCoordinatorRequest()
-		request.Key = o.group
+		request := &protocol.FindCoordinatorRequest{Key: o.group}
 		reply, err := o.client.SharedConn(brokers[o.random(uint64(len(brokers)))], true).Send(request, 2, RequestTimeout).Wait(o.task)
 		o.client.Hooks().CountOperation()
 		if err == nil {

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"barnabas/core/protocol"
+	"barnabas/core/protocol/protocoltest"
 	"barnabas/core/task"
 	"barnabas/sim/ledger"
 )
@@ -34,10 +35,8 @@ func (m *Member) joinClassic(t *task.Task) bool {
 	if err != nil {
 		panic(err)
 	}
-	request := protocol.NewJoinGroupRequest()
-	request.GroupId, request.MemberId, request.GroupInstanceId = m.plan.Group, m.id, m.instanceID(m.versions.join, minStaticJoinVersion)
-	request.SessionTimeoutMs, request.RebalanceTimeoutMs = int32(m.plan.Session.Milliseconds()), int32(m.plan.Rebalance.Milliseconds())
-	request.ProtocolType, request.Protocols = "consumer", []protocol.JoinGroupRequestProtocol{{Name: assignorName, Metadata: metadata}}
+	request := protocoltest.JoinGroup(m.plan.Group, m.id, m.plan.Session, m.plan.Rebalance, assignorName, metadata)
+	request.GroupInstanceId = m.instanceID(m.versions.join, minStaticJoinVersion)
 	m.findCoordinator(t)
 	m.joining, m.rejoin = true, false
 	tick, calledAt, term := m.group.Snapshot(), m.client.Now(), m.coordinatorTerm()
@@ -99,8 +98,7 @@ func (m *Member) computeAssignment(response *protocol.JoinGroupResponse) (all []
 // syncGroup sends SyncGroup and reports whether the member received its assignment and started
 // consuming.
 func (m *Member) syncGroup(t *task.Task, parts []protocol.SyncGroupRequestAssignment) bool {
-	request := protocol.NewSyncGroupRequest()
-	request.GroupId, request.GenerationId, request.MemberId = m.plan.Group, m.generation, m.id
+	request := &protocol.SyncGroupRequest{GroupId: m.plan.Group, GenerationId: m.generation, MemberId: m.id}
 	request.GroupInstanceId, request.Assignments = m.instanceID(m.versions.sync, minStaticSyncVersion), parts
 	if m.versions.sync >= 5 {
 		request.ProtocolType, request.ProtocolName = protocol.String("consumer"), protocol.String(assignorName)
@@ -170,8 +168,7 @@ func (m *Member) heartbeatLoop(t *task.Task) {
 
 // classicHeartbeat sends one heartbeat and reports whether the generation is still current.
 func (m *Member) classicHeartbeat(t *task.Task) bool {
-	request := protocol.NewHeartbeatRequest()
-	request.GroupId, request.GenerationId, request.MemberId = m.plan.Group, m.generation, m.id
+	request := &protocol.HeartbeatRequest{GroupId: m.plan.Group, GenerationId: m.generation, MemberId: m.id}
 	request.GroupInstanceId = m.instanceID(m.versions.heartbeat, minStaticSyncVersion)
 	calledAt, term := m.client.Now(), m.coordinatorTerm()
 	reply := m.sendToCoordinator(t, request, m.versions.heartbeat, RequestTimeout)
@@ -203,8 +200,7 @@ func (m *Member) leave(t *task.Task) {
 		m.leaveConsumer(t)
 		return
 	}
-	request := protocol.NewLeaveGroupRequest()
-	request.GroupId = m.plan.Group
+	request := &protocol.LeaveGroupRequest{GroupId: m.plan.Group}
 	if m.versions.leave < minStaticSyncVersion {
 		request.MemberId = m.id
 	} else {

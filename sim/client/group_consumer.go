@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"barnabas/core/protocol"
+	"barnabas/core/protocol/protocoltest"
 	"barnabas/core/task"
 	"barnabas/sim/ledger"
 )
@@ -32,8 +33,7 @@ func (m *Member) joinConsumer(t *task.Task) bool {
 // consumerHeartbeat sends a heartbeat and applies the response. It reports whether the member is in
 // the group.
 func (m *Member) consumerHeartbeat(t *task.Task) bool {
-	request := protocol.NewConsumerGroupHeartbeatRequest()
-	request.GroupId, request.MemberId, request.MemberEpoch = m.plan.Group, m.id, m.generation
+	request := protocoltest.ConsumerGroupHeartbeat(m.plan.Group, m.id, m.generation)
 	request.InstanceId = m.instanceID(0, 0)
 	held := m.OwnedPartitions()
 	if full := m.heartbeatStreak == 0; full || m.needsAssignmentAck && m.isReconciled(held) || !slices.Equal(held, m.reported) {
@@ -152,8 +152,8 @@ func (m *Member) reconcile(t *task.Task) bool {
 
 // leaveConsumer leaves the group. A static member may leave temporarily and keep its assignment.
 func (m *Member) leaveConsumer(t *task.Task) {
-	request := protocol.NewConsumerGroupHeartbeatRequest()
-	request.GroupId, request.MemberId, request.MemberEpoch, request.InstanceId = m.plan.Group, m.id, leaveEpoch, m.instanceID(0, 0)
+	request := protocoltest.ConsumerGroupHeartbeat(m.plan.Group, m.id, leaveEpoch)
+	request.InstanceId = m.instanceID(0, 0)
 	if m.plan.Instance != "" && m.client.randomByTime(2, streamStaleCommit) == 0 {
 		request.MemberEpoch = staticLeaveEpoch
 	}

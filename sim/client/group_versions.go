@@ -39,11 +39,8 @@ func groupVersionsFor(protocol string) groupVersions {
 }
 
 func (d groupVersions) findCoordinatorRequest(group string) *protocol.FindCoordinatorRequest {
-	request := protocol.NewFindCoordinatorRequest()
 	if d.find >= minBatchedFindVersion {
-		request.CoordinatorKeys = []string{group}
-	} else {
-		request.Key = group
+		return &protocol.FindCoordinatorRequest{CoordinatorKeys: []string{group}}
 	}
-	return request
+	return &protocol.FindCoordinatorRequest{Key: group}
 }

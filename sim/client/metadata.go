@@ -4,6 +4,7 @@ import (
 	"errors"
 
 	"barnabas/core/protocol"
+	"barnabas/core/protocol/protocoltest"
 	"barnabas/core/task"
 	"barnabas/core/wire"
 	"barnabas/sim/ledger"
@@ -89,9 +90,7 @@ func (c *Client) requestMetadata(address string, request *protocol.MetadataReque
 // allowed. If that broker may be unresponsive, it waits for the last responsive one instead.
 func (c *Client) refreshMetadata(t *task.Task, name string) {
 	address := c.RandomBroker()
-	request := protocol.NewMetadataRequest()
-	request.Topics = []protocol.MetadataRequestTopic{{Name: protocol.String(name)}}
-	request.AllowAutoTopicCreation = true
+	request := protocoltest.Metadata(name)
 	if s := &c.metadataSources; s.suspects[address] && s.lastResponder != "" {
 		c.requestMetadata(address, request).Then(func(reply *wire.Reply, err error) {
 			if err == nil {

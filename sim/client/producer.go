@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"barnabas/core/protocol"
+	"barnabas/core/protocol/protocoltest"
 	"barnabas/core/record"
 	"barnabas/core/task"
 	"barnabas/linearizability"
@@ -190,9 +191,7 @@ func (p *Producer) initProducerID(t *task.Task) {
 	c := p.client
 	for !p.abandoned {
 		address := c.RandomBroker()
-		request := protocol.NewInitProducerIdRequest()
-		request.TransactionalId = protocol.NullString{}
-		request.TransactionTimeoutMs, request.ProducerId, request.ProducerEpoch = 60000, -1, -1
+		request := protocoltest.InitProducerID("", time.Minute)
 		reply, err := c.SharedConn(address, true).Send(request, 4, RequestTimeout).Wait(t)
 		c.Hooks().CountOperation()
 		if err == nil {
@@ -239,17 +238,11 @@ func (p *Producer) newBatch(send *plan.Send) *producerBatch {
 
 // produceRequest returns the request that carries the batch.
 func (p *Producer) produceRequest(b *producerBatch, topicID protocol.UUID) *protocol.ProduceRequest {
-	request := protocol.NewProduceRequest()
-	request.Acks, request.TimeoutMs = p.plan.Acks, int32(p.timeout.Milliseconds())
-	data := protocol.TopicProduceData{PartitionData: []protocol.PartitionProduceData{{
-		Index: p.plan.Partition.Index, Records: protocol.Records{Bytes: b.bytes},
-	}}}
+	request := protocoltest.Produce(p.plan.Partition.Topic, p.plan.Partition.Index, b.bytes, p.timeout)
 	if p.plan.Version >= 13 {
-		data.TopicId = topicID
-	} else {
-		data.Name = p.plan.Partition.Topic
+		request = protocoltest.Produce(topicID, p.plan.Partition.Index, b.bytes, p.timeout)
 	}
-	request.TopicData = []protocol.TopicProduceData{data}
+	request.Acks = p.plan.Acks
 	return request
 }
 

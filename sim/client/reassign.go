@@ -2,9 +2,11 @@ package client
 
 import (
 	"slices"
+	"time"
 
 	"barnabas/core/env"
 	"barnabas/core/protocol"
+	"barnabas/core/protocol/protocoltest"
 	"barnabas/core/task"
 	"barnabas/sim/ledger"
 )
@@ -21,10 +23,7 @@ func (c *Client) TransferLeadership(p ledger.Partition, replicas []int32) {
 		if !c.MayReassign(p, order) || !c.sendAdminRequest(t, reassignmentRequest(p, order), 0) {
 			return
 		}
-		elect := protocol.NewElectLeadersRequest()
-		elect.TimeoutMs = 1000
-		elect.TopicPartitions = []protocol.ElectLeadersTopicPartitions{{Topic: p.Topic, Partitions: []int32{p.Index}}}
-		if c.sendAdminRequest(t, elect, 1) {
+		if c.sendAdminRequest(t, protocoltest.ElectLeader(protocoltest.Preferred, p.Topic, p.Index, time.Second), 1) {
 			c.Hooks().Probe("leader-moved-without-need")
 		}
 	})
@@ -32,10 +31,7 @@ func (c *Client) TransferLeadership(p ledger.Partition, replicas []int32) {
 
 // ElectUnclean starts a task that requests one unclean election.
 func (c *Client) ElectUnclean(p ledger.Partition) {
-	const unclean = 1
-	elect := protocol.NewElectLeadersRequest()
-	elect.ElectionType, elect.TimeoutMs = unclean, 1000
-	elect.TopicPartitions = []protocol.ElectLeadersTopicPartitions{{Topic: p.Topic, Partitions: []int32{p.Index}}}
+	elect := protocoltest.ElectLeader(protocoltest.Unclean, p.Topic, p.Index, time.Second)
 	c.Go("elect unclean", func(t *task.Task) { c.sendAdminRequest(t, elect, 1) })
 }
 
@@ -61,10 +57,7 @@ func (c *Client) MayReassign(p ledger.Partition, replicas []int32) bool {
 }
 
 func reassignmentRequest(p ledger.Partition, replicas []int32) *protocol.AlterPartitionReassignmentsRequest {
-	move := protocol.NewAlterPartitionReassignmentsRequest()
-	move.TimeoutMs = 1000
-	move.Topics = []protocol.ReassignableTopic{{Name: p.Topic, Partitions: []protocol.ReassignablePartition{{PartitionIndex: p.Index, Replicas: slices.Clone(replicas)}}}}
-	return move
+	return protocoltest.Reassign(p.Topic, p.Index, slices.Clone(replicas), time.Second)
 }
 
 // sendAdminRequest sends a request to a random broker, which forwards it to the controller, and

@@ -33,8 +33,7 @@ func (c *Client) sendOnce(t *task.Task, address string, request protocol.Message
 // findCoordinator sends one FindCoordinator request to a random broker. It returns the
 // coordinator's address, or "" on failure.
 func (c *Client) findCoordinator(t *task.Task, kind int8, key string) (address string) {
-	request := protocol.NewFindCoordinatorRequest()
-	request.KeyType, request.CoordinatorKeys = kind, []string{key}
+	request := &protocol.FindCoordinatorRequest{KeyType: kind, CoordinatorKeys: []string{key}}
 	at := c.RandomBroker()
 	c.sendOnce(t, at, request, 6, func(m protocol.Message) protocol.Error {
 		found := m.(*protocol.FindCoordinatorResponse).Coordinators[0]

@@ -3,19 +3,17 @@ package client
 import (
 	"fmt"
 	"slices"
+	"time"
 
 	"barnabas/core/protocol"
+	"barnabas/core/protocol/protocoltest"
 	"barnabas/core/task"
 )
 
 // createShareTopic creates the share group's topic, with unlimited retention.
 func (c *Client) createShareTopic(t *task.Task, q *ShareGroupModel) {
-	request := protocol.NewCreateTopicsRequest()
-	topic := protocol.NewCreatableTopic()
-	topic.Name, topic.NumPartitions, topic.ReplicationFactor = ShareTopic, q.Partitions, -1
-	topic.Configs = []protocol.CreatableTopicConfig{{Name: "retention.ms", Value: protocol.String("-1")}, {Name: "retention.bytes", Value: protocol.String("-1")}}
-	request.TimeoutMs, request.Topics = 1000, []protocol.CreatableTopic{topic}
-	c.retryOnAnyBroker(t, request, 7, func(m protocol.Message) protocol.Error {
+	topic := protocoltest.Topic(ShareTopic, q.Partitions, -1, "retention.ms", "-1", "retention.bytes", "-1")
+	c.retryOnAnyBroker(t, protocoltest.CreateTopics(time.Second, topic), 7, func(m protocol.Message) protocol.Error {
 		return m.(*protocol.CreateTopicsResponse).Topics[0].ErrorCode
 	}, protocol.ErrTopicAlreadyExists)
 }
@@ -23,8 +21,7 @@ func (c *Client) createShareTopic(t *task.Task, q *ShareGroupModel) {
 // addSharePartition adds a partition to the topic. The group must process it from its first record.
 func (c *Client) addSharePartition(t *task.Task, q *ShareGroupModel) {
 	q.addingPartition = true
-	request := protocol.NewCreatePartitionsRequest()
-	request.TimeoutMs, request.Topics = 1000, []protocol.CreatePartitionsTopic{{Name: ShareTopic, Count: int32(len(q.partitions)) + 1}}
+	request := protocoltest.CreatePartitions(ShareTopic, int32(len(q.partitions))+1, time.Second)
 	c.retryOnAnyBroker(t, request, 3, func(m protocol.Message) protocol.Error {
 		return m.(*protocol.CreatePartitionsResponse).Results[0].ErrorCode
 	}, protocol.ErrInvalidPartitions) // an earlier attempt succeeded
@@ -51,8 +48,7 @@ func (c *Client) configureShareGroup(t *task.Task, q *ShareGroupModel) {
 	c.retryOnAnyBroker(t, request, 1, func(m protocol.Message) protocol.Error {
 		return m.(*protocol.IncrementalAlterConfigsResponse).Responses[0].ErrorCode
 	})
-	look := protocol.NewDescribeConfigsRequest()
-	look.Resources = []protocol.DescribeConfigsResource{{ResourceType: ResourceGroup, ResourceName: shareGroupID, ConfigurationKeys: SortedKeys(configs)}}
+	look := protocoltest.DescribeConfigs(ResourceGroup, shareGroupID, SortedKeys(configs)...)
 	for _, address := range c.Brokers() {
 		for known := false; !known; {
 			c.sendOnce(t, address, look, 4, func(m protocol.Message) protocol.Error {

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"barnabas/core/protocol"
+	"barnabas/core/protocol/protocoltest"
 	"barnabas/core/task"
 )
 
@@ -69,8 +70,7 @@ func (w *ShareConsumer) heartbeat(t *task.Task) {
 			w.membership.coordinator = at
 		}
 	}
-	request := protocol.NewShareGroupHeartbeatRequest()
-	request.GroupId, request.MemberId, request.MemberEpoch = shareGroupID, id, w.membership.epoch
+	request := protocoltest.ShareGroupHeartbeat(shareGroupID, id, w.membership.epoch)
 	if w.membership.epoch == 0 || w.membership.needsFullAssignment {
 		request.SubscribedTopicNames = []string{ShareTopic}
 	}
@@ -125,8 +125,7 @@ func (w *ShareConsumer) leaveGroup(t *task.Task) {
 	if w.membership.epoch == 0 && w.membership.coordinator == "" {
 		return // the consumer never joined, or was already removed
 	}
-	request := protocol.NewShareGroupHeartbeatRequest()
-	request.GroupId, request.MemberId, request.MemberEpoch = shareGroupID, w.membership.id, leaveEpoch
+	request := protocoltest.ShareGroupHeartbeat(shareGroupID, w.membership.id, leaveEpoch)
 	w.client.retryOnShareGroupCoordinator(t, request, 1, func(m protocol.Message) protocol.Error {
 		return m.(*protocol.ShareGroupHeartbeatResponse).ErrorCode
 	}, protocol.ErrUnknownMemberId)

@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"barnabas/core/protocol"
+	"barnabas/core/protocol/protocoltest"
 	"barnabas/core/record"
 	"barnabas/core/task"
 	"barnabas/linearizability"
@@ -28,9 +29,7 @@ func (w *ShareConsumer) produce(t *task.Task) {
 	for i := range 1 + w.random(30) {
 		b.Append(c.Hooks().WallClock(), nil, encodeTxnValue(linearizability.TransactionalValue{Transaction: number, Write: uint32(i)}))
 	}
-	request := protocol.NewProduceRequest()
-	request.Acks, request.TimeoutMs = -1, 1000
-	request.TopicData = []protocol.TopicProduceData{{Name: ShareTopic, PartitionData: []protocol.PartitionProduceData{{Index: part.Index, Records: protocol.Records{Bytes: b.Finish(0)}}}}}
+	request := protocoltest.Produce(ShareTopic, part.Index, b.Finish(0), time.Second)
 	code, ok := c.sendOnce(t, address, request, 9, func(m protocol.Message) protocol.Error {
 		return m.(*protocol.ProduceResponse).Responses[0].PartitionResponses[0].ErrorCode
 	})

@@ -4,6 +4,7 @@ import (
 	"fmt"
 
 	"barnabas/core/protocol"
+	"barnabas/core/protocol/protocoltest"
 	"barnabas/core/task"
 	"barnabas/sim/internal/excuse"
 	"barnabas/sim/ledger"
@@ -45,16 +46,11 @@ func TieringConfigs(change string) []plan.Setting {
 // ChangeTiering starts a task that applies a variant of plan.Tier to the topic. It retries until
 // the topic exists, or until stopAt.
 func (c *Client) ChangeTiering(topic, change string, stopAt task.Instant) {
-	resource := protocol.IncrementalAlterConfigsResource{ResourceType: ResourceTopic, ResourceName: topic}
+	var configs []string
 	for _, s := range TieringConfigs(change) {
-		one := protocol.IncrementalAlterableConfig{Name: s.Name, ConfigOperation: opDelete}
-		if s.Value != "" {
-			one.ConfigOperation, one.Value = opSet, protocol.String(s.Value)
-		}
-		resource.Configs = append(resource.Configs, one)
+		configs = append(configs, s.Name, s.Value)
 	}
-	request := protocol.NewIncrementalAlterConfigsRequest()
-	request.Resources = []protocol.IncrementalAlterConfigsResource{resource}
+	request := protocoltest.IncrementalAlterConfigs(ResourceTopic, topic, configs...)
 	c.Go("change tiering", func(t *task.Task) {
 		for ; c.Now() < stopAt; c.BackOff(t) {
 			code, ok := c.sendOnce(t, c.RandomBroker(), request, 1, func(m protocol.Message) protocol.Error {

@@ -3,8 +3,10 @@ package client
 import (
 	"fmt"
 	"strconv"
+	"time"
 
 	"barnabas/core/protocol"
+	"barnabas/core/protocol/protocoltest"
 	"barnabas/core/task"
 	"barnabas/core/wire"
 	"barnabas/linearizability"
@@ -155,14 +157,12 @@ func (c *Churn) recordChange(kind linearizability.Kind, calledAt task.Instant, i
 // createTopic creates the topic and returns its ID. No other client creates a topic of that name,
 // so if it already exists, an attempt whose response was lost created it.
 func (c *Churn) createTopic(t *task.Task) protocol.UUID {
-	topic := protocol.NewCreatableTopic()
 	spec := c.topicSpec()
-	topic.Name, topic.NumPartitions, topic.ReplicationFactor = c.plan.Topic, spec.Partitions, 1
+	topic := protocoltest.Topic(c.plan.Topic, spec.Partitions, 1)
 	for _, s := range spec.Settings {
 		topic.Configs = append(topic.Configs, protocol.CreatableTopicConfig{Name: s.Name, Value: protocol.String(s.Value)})
 	}
-	request := protocol.NewCreateTopicsRequest()
-	request.Topics, request.TimeoutMs = []protocol.CreatableTopic{topic}, 1000
+	request := protocoltest.CreateTopics(time.Second, topic)
 	calledAt := c.beginChange()
 	for {
 		reply := c.send(t, request, 7)
@@ -193,9 +193,7 @@ func (c *Churn) createTopic(t *task.Task) protocol.UUID {
 // lookUpTopicID returns the ID of the topic that currently has the name. It records the read in the
 // witness if the broker had the same metadata image throughout.
 func (c *Churn) lookUpTopicID(t *task.Task) (id protocol.UUID, exists bool) {
-	request := protocol.NewMetadataRequest()
-	request.AllowAutoTopicCreation = false
-	request.Topics = []protocol.MetadataRequestTopic{{Name: protocol.String(c.plan.Topic)}}
+	request := protocoltest.MetadataWithoutAutoCreate(c.plan.Topic)
 	hooks, address, calledAt := c.client.Hooks(), c.client.Brokers()[0], c.client.Now()
 	process, end := hooks.Incarnation(address), hooks.ImageEnd(address)
 	reply := c.send(t, request, 12)
@@ -217,10 +215,7 @@ func (c *Churn) lookUpTopicID(t *task.Task) (id protocol.UUID, exists bool) {
 
 // deleteTopic deletes the topic by ID and checks that it is no longer served.
 func (c *Churn) deleteTopic(t *task.Task, id protocol.UUID) {
-	request := protocol.NewDeleteTopicsRequest()
-	row := protocol.NewDeleteTopicState()
-	row.TopicId = id
-	request.Topics, request.TimeoutMs = []protocol.DeleteTopicState{row}, 1000
+	request := protocoltest.DeleteTopic(id, time.Second)
 	calledAt := c.beginChange()
 	for {
 		reply := c.send(t, request, 6)

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"barnabas/core/protocol"
+	"barnabas/core/protocol/protocoltest"
 	"barnabas/core/task"
 	"barnabas/sim/ledger"
 	"barnabas/sim/plan"
@@ -34,9 +35,7 @@ func (c *Churn) checkConfigs(t *task.Task, spec plan.Life) {
 		return
 	}
 	hooks := c.client.Hooks()
-	request := protocol.NewDescribeConfigsRequest()
-	request.Resources = []protocol.DescribeConfigsResource{{ResourceType: ResourceTopic, ResourceName: c.plan.Topic}}
-	reply := c.send(t, request, 4)
+	reply := c.send(t, protocoltest.DescribeConfigs(ResourceTopic, c.plan.Topic), 4)
 	defer reply.Release()
 	row := &reply.Message.(*protocol.DescribeConfigsResponse).Results[0]
 	if row.ErrorCode != protocol.ErrNone {

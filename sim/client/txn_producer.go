@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"barnabas/core/protocol"
+	"barnabas/core/protocol/protocoltest"
 	"barnabas/core/task"
 	"barnabas/linearizability"
 	"barnabas/sim/ledger"
@@ -184,8 +185,7 @@ func (p *txnInstance) bumpEpoch(t *task.Task) bool {
 // initProducerID sends InitProducerId until it gets a final response, and reports whether the
 // instance now owns the transactional ID.
 func (p *txnInstance) initProducerID(t *task.Task) bool {
-	request := protocol.NewInitProducerIdRequest()
-	request.TransactionalId, request.TransactionTimeoutMs = protocol.String(p.id), int32(p.plan.Timeout.Milliseconds())
+	request := protocoltest.InitProducerID(p.id, p.plan.Timeout)
 	request.ProducerId, request.ProducerEpoch = p.producerID, p.epoch
 	version := int16(p.random(6))
 	if p.producerID >= 0 {

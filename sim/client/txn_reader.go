@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"barnabas/core/protocol"
+	"barnabas/core/protocol/protocoltest"
 	"barnabas/core/record"
 	"barnabas/core/task"
 	"barnabas/linearizability"
@@ -48,21 +49,15 @@ func (r *txnReader) poll(t *task.Task, bytesMax int32, wait time.Duration) (all 
 	if c.randomByTime(2, streamTxn) == 0 {
 		version = 13
 	}
-	request := protocol.NewFetchRequest()
-	request.ReplicaId, request.MaxWaitMs, request.MinBytes, request.MaxBytes, request.IsolationLevel = -1, int32(wait.Milliseconds()), 1, 1<<20, 1
-	row := protocol.NewFetchPartition()
-	row.Partition, row.FetchOffset, row.PartitionMaxBytes = r.partition.Index, r.position, bytesMax
-	row.CurrentLeaderEpoch, row.LastFetchedEpoch, row.LogStartOffset = -1, -1, -1
-	topic := protocol.FetchTopic{Partitions: []protocol.FetchPartition{row}}
+	request := protocoltest.Fetch(r.partition.Topic, r.partition.Index, r.position)
 	if version >= 13 {
-		topic.TopicId = id
-	} else {
-		topic.Topic = r.partition.Topic
+		request = protocoltest.Fetch(id, r.partition.Index, r.position)
 	}
-	if r.readUncommitted {
-		request.IsolationLevel = 0
+	request.MaxWaitMs, request.MinBytes = int32(wait.Milliseconds()), 1
+	request.Topics[0].Partitions[0].PartitionMaxBytes = bytesMax
+	if !r.readUncommitted {
+		request.IsolationLevel = 1
 	}
-	request.Topics = []protocol.FetchTopic{topic}
 	was, sentAt := c.Leadership(r.partition, address), c.Now()
 	reply, err := c.SharedConn(address, false).Send(request, version, RequestTimeout).Wait(t)
 	c.Hooks().CountOperation()
@@ -214,10 +209,7 @@ func (r *txnReader) confirmEnd(t *task.Task) bool {
 // reached the start of its epoch (KIP-207).
 func (c *Client) latestOffset(t *task.Task, p ledger.Partition) (end int64, ok bool) {
 	address, _ := c.Leader(t, p)
-	request := protocol.NewListOffsetsRequest()
-	row := protocol.NewListOffsetsPartition()
-	row.PartitionIndex, row.CurrentLeaderEpoch, row.Timestamp = p.Index, -1, LatestTimestamp
-	request.ReplicaId, request.Topics = -1, []protocol.ListOffsetsTopic{{Name: p.Topic, Partitions: []protocol.ListOffsetsPartition{row}}}
+	request := protocoltest.ListOffsets(p.Topic, p.Index, LatestTimestamp)
 	code, ok := c.sendOnce(t, address, request, 7, func(m protocol.Message) protocol.Error {
 		found := m.(*protocol.ListOffsetsResponse).Topics[0].Partitions[0]
 		end = found.Offset

@@ -7,6 +7,7 @@ import (
 
 	"barnabas/core/env"
 	"barnabas/core/protocol"
+	"barnabas/core/protocol/protocoltest"
 	"barnabas/core/task"
 	"barnabas/linearizability"
 	"barnabas/sim/internal/planinfo"
@@ -93,18 +94,10 @@ func decodeTxnValue(p []byte) linearizability.TransactionalValue {
 
 // createTxnTopics creates both topics, with unlimited retention, unless they already exist.
 func (c *Client) createTxnTopics(t *task.Task, s *TxnState, segmentBytes string) {
-	request := protocol.NewCreateTopicsRequest()
-	request.TimeoutMs = 1000
-	for _, name := range []string{PaymentsTopic, TotalsTopic} {
-		topic := protocol.NewCreatableTopic()
-		topic.Name, topic.NumPartitions, topic.ReplicationFactor = name, s.Partitions, -1
-		topic.Configs = []protocol.CreatableTopicConfig{
-			{Name: "retention.ms", Value: protocol.String("-1")},
-			{Name: "retention.bytes", Value: protocol.String("-1")},
-			{Name: "internal.segment.bytes", Value: protocol.String(segmentBytes)},
-		}
-		request.Topics = append(request.Topics, topic)
-	}
+	configs := []string{"retention.ms", "-1", "retention.bytes", "-1", "internal.segment.bytes", segmentBytes}
+	request := protocoltest.CreateTopics(time.Second,
+		protocoltest.Topic(PaymentsTopic, s.Partitions, -1, configs...),
+		protocoltest.Topic(TotalsTopic, s.Partitions, -1, configs...))
 	for !s.topicsCreated {
 		address := c.RandomBroker()
 		reply, err := c.SharedConn(address, true).Send(request, 7, RequestTimeout).Wait(t)

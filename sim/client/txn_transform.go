@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"barnabas/core/protocol"
+	"barnabas/core/protocol/protocoltest"
 	"barnabas/core/task"
 	"barnabas/linearizability"
 	"barnabas/sim/ledger"
@@ -50,9 +51,8 @@ func (p *txnInstance) transform(t *task.Task) bool {
 // fetchInputOffset fetches the chain's committed input offset. The request is retried while a
 // transaction has offsets pending.
 func (p *txnInstance) fetchInputOffset(t *task.Task, from ledger.Partition) bool {
-	request := protocol.NewOffsetFetchRequest()
-	request.GroupId, request.RequireStable = p.id, true
-	request.Topics = []protocol.OffsetFetchRequestTopic{{Name: from.Topic, PartitionIndexes: []int32{from.Index}}}
+	request := protocoltest.OffsetFetch(p.id, from.Topic, from.Index)
+	request.RequireStable = true
 	code, _ := p.sendToCoordinator(t, GroupCoordinator, p.id, request, 7, func(m protocol.Message) protocol.Error {
 		response := m.(*protocol.OffsetFetchResponse)
 		if response.ErrorCode != protocol.ErrNone {

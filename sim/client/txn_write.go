@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"barnabas/core/protocol"
+	"barnabas/core/protocol/protocoltest"
 	"barnabas/core/record"
 	"barnabas/core/task"
 	"barnabas/linearizability"
@@ -58,21 +59,17 @@ func (p *txnInstance) produce(t *task.Task, part ledger.Partition, writes []line
 		b.Append(c.Hooks().WallClock(), nil, encodeTxnValue(linearizability.TransactionalValue{Transaction: p.txnID, Write: uint32(first + i)}))
 	}
 	*all = append(*all, writes...)
-	request := protocol.NewProduceRequest()
-	request.TransactionalId, request.Acks, request.TimeoutMs = protocol.String(p.id), -1, 1000
-	data := protocol.TopicProduceData{PartitionData: []protocol.PartitionProduceData{{Index: part.Index, Records: protocol.Records{Bytes: b.Finish(0)}}}}
+	request := protocoltest.Produce(part.Topic, part.Index, b.Finish(0), time.Second)
+	request.TransactionalId = protocol.String(p.id)
 	version := 3 + int16(p.random(9))
 	if p.plan.Newer {
 		version = 12 + int16(p.random(2))
 	}
 	for indeterminate := false; ; c.BackOff(t) {
 		address, id := c.Leader(t, part)
-		if data.Name, data.TopicId = part.Topic, id; version < 13 {
-			data.TopicId = protocol.UUID{}
-		} else {
-			data.Name = ""
+		if version >= 13 {
+			request.TopicData[0].Name, request.TopicData[0].TopicId = "", id
 		}
-		request.TopicData = []protocol.TopicProduceData{data}
 		was, sentAt := c.Leadership(part, address), p.now()
 		reply, err := c.SharedConn(address, p.oneIn(2)).Send(request, version, RequestTimeout).Wait(t)
 		c.Hooks().CountOperation()
@@ -130,10 +127,7 @@ func (p *txnInstance) addPartition(t *task.Task, part ledger.Partition) bool {
 	if p.addedPartitions[part] {
 		return true
 	}
-	request := &protocol.AddPartitionsToTxnRequest{
-		V3AndBelowTransactionalId: p.id, V3AndBelowProducerId: p.producerID, V3AndBelowProducerEpoch: p.epoch,
-		V3AndBelowTopics: []protocol.AddPartitionsToTxnTopic{{Name: part.Topic, Partitions: []int32{part.Index}}},
-	}
+	request := protocoltest.AddPartitionToTxn(p.id, p.producerID, p.epoch, part.Topic, part.Index)
 	code, indeterminate := p.sendToCoordinator(t, TransactionCoordinator, p.id, request, int16(p.random(4)), func(m protocol.Message) protocol.Error {
 		return m.(*protocol.AddPartitionsToTxnResponse).ResultsByTopicV3AndBelow[0].ResultsByPartition[0].PartitionErrorCode
 	})

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"barnabas/core/protocol"
+	"barnabas/core/protocol/protocoltest"
 )
 
 // Values returns a batch of keyless records with these values and the current time.
@@ -19,11 +20,8 @@ func (r *Run) Values(values ...string) *Batch {
 // ProduceRequest returns an acks=all request for one partition of an existing topic. It is valid in
 // every version.
 func (r *Run) ProduceRequest(topic string, index int32, records []byte) *protocol.ProduceRequest {
-	request := protocol.NewProduceRequest()
-	request.Acks, request.TimeoutMs = -1, changeTimeoutMs
-	request.TopicData = []protocol.TopicProduceData{{
-		Name: topic, TopicId: r.TopicID(topic), PartitionData: []protocol.PartitionProduceData{{Index: index, Records: protocol.Records{Bytes: records}}},
-	}}
+	request := protocoltest.Produce(topic, index, records, changeTimeout)
+	request.TopicData[0].TopicId = r.TopicID(topic)
 	return request
 }
 
@@ -41,10 +39,8 @@ func (r *Run) Write(topic string, index int32, b *Batch) int64 {
 // FetchRequest returns a non-waiting request for one partition of an existing topic. It is valid in
 // every version.
 func (r *Run) FetchRequest(topic string, index int32, from int64) *protocol.FetchRequest {
-	row := protocol.NewFetchPartition()
-	row.Partition, row.FetchOffset, row.PartitionMaxBytes = index, from, 1<<20
-	request := protocol.NewFetchRequest()
-	request.MaxBytes, request.Topics = 1<<20, []protocol.FetchTopic{{Topic: topic, TopicId: r.TopicID(topic), Partitions: []protocol.FetchPartition{row}}}
+	request := protocoltest.Fetch(topic, index, from)
+	request.Topics[0].TopicId = r.TopicID(topic)
 	return request
 }
 
@@ -130,10 +126,8 @@ const (
 
 // Offset returns the leader's offset for a timestamp, or for Earliest or End.
 func (r *Run) Offset(topic string, index int32, at int64, committed bool) int64 {
-	row := protocol.NewListOffsetsPartition()
-	row.PartitionIndex, row.Timestamp = index, at
-	request := protocol.NewListOffsetsRequest()
-	if request.ReplicaId, request.Topics = -1, []protocol.ListOffsetsTopic{{Name: topic, Partitions: []protocol.ListOffsetsPartition{row}}}; committed {
+	request := protocoltest.ListOffsets(topic, index, at)
+	if committed {
 		request.IsolationLevel = 1
 	}
 	response := AskAgain[*protocol.ListOffsetsResponse](func() *Conn { return r.To(r.Leader(topic, index)) }, request,

@@ -28,8 +28,7 @@ const (
 
 // Coordinator sends FindCoordinator to random brokers until the response names a serving broker.
 func (r *Run) Coordinator(kind Kind, key string) (broker int32) {
-	request := protocol.NewFindCoordinatorRequest()
-	request.KeyType, request.CoordinatorKeys = int8(kind), []string{key}
+	request := &protocol.FindCoordinatorRequest{KeyType: int8(kind), CoordinatorKeys: []string{key}}
 	r.Within(Patience, func() string {
 		row := Ask[*protocol.FindCoordinatorResponse](r.Any(), request, Latest).Coordinators[0]
 		if broker = row.NodeId; row.ErrorCode != protocol.ErrNone || !r.IsServing(broker) {

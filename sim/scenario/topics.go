@@ -1,36 +1,29 @@
 package scenario
 
-import "barnabas/core/protocol"
+import (
+	"time"
 
-// changeTimeoutMs is the timeout of requests to the controller.
-const changeTimeoutMs = 10_000
+	"barnabas/core/protocol"
+	"barnabas/core/protocol/protocoltest"
+)
+
+// changeTimeout is the timeout of requests to the controller.
+const changeTimeout = 10 * time.Second
 
 // MakeTopic creates a topic with the default replication factor, and waits until its leaders are
 // ready. settings are alternating config names and values.
 func (r *Run) MakeTopic(name string, partitions int32, settings ...string) protocol.UUID {
-	topic := protocol.NewCreatableTopic()
-	topic.Name, topic.NumPartitions, topic.ReplicationFactor = name, partitions, -1
-	return r.createTopic(topic, settings)
+	return r.createTopic(protocoltest.Topic(name, partitions, -1, settings...))
 }
 
 // MakeTopicOn creates a topic with an explicit replica assignment, and waits until its leaders are
 // ready. Each partition's first replica is its leader.
 func (r *Run) MakeTopicOn(name string, replicas [][]int32, settings ...string) protocol.UUID {
-	topic := protocol.NewCreatableTopic()
-	topic.Name, topic.NumPartitions, topic.ReplicationFactor = name, -1, -1
-	for i, ids := range replicas {
-		topic.Assignments = append(topic.Assignments, protocol.CreatableReplicaAssignment{PartitionIndex: int32(i), BrokerIds: ids})
-	}
-	return r.createTopic(topic, settings)
+	return r.createTopic(protocoltest.AssignedTopic(name, replicas, settings...))
 }
 
-func (r *Run) createTopic(topic protocol.CreatableTopic, settings []string) protocol.UUID {
-	for i := 0; i < len(settings); i += 2 {
-		topic.Configs = append(topic.Configs, protocol.CreatableTopicConfig{Name: settings[i], Value: protocol.String(settings[i+1])})
-	}
-	request := protocol.NewCreateTopicsRequest()
-	request.Topics, request.TimeoutMs = []protocol.CreatableTopic{topic}, changeTimeoutMs
-	response := Change[*protocol.CreateTopicsResponse](r, request, Latest)
+func (r *Run) createTopic(topic protocol.CreatableTopic) protocol.UUID {
+	response := Change[*protocol.CreateTopicsResponse](r, protocoltest.CreateTopics(changeTimeout, topic), Latest)
 	r.Expect(response)
 	r.Settle()
 	return response.Topics[0].TopicId
@@ -41,16 +34,14 @@ func (r *Run) TopicID(name string) protocol.UUID { return r.Image().Topics.At(na
 
 // GrowTopic raises a topic's partition count to the given total.
 func (r *Run) GrowTopic(name string, partitions int32) {
-	request := protocol.NewCreatePartitionsRequest()
-	request.Topics, request.TimeoutMs = []protocol.CreatePartitionsTopic{{Name: name, Count: partitions}}, changeTimeoutMs
+	request := protocoltest.CreatePartitions(name, partitions, changeTimeout)
 	r.Expect(Change[*protocol.CreatePartitionsResponse](r, request, r.Version(request, 0, Latest)))
 	r.Settle()
 }
 
 // DeleteTopic deletes a topic.
 func (r *Run) DeleteTopic(name string) {
-	request := protocol.NewDeleteTopicsRequest()
-	request.TopicNames, request.TimeoutMs = []string{name}, changeTimeoutMs
+	request := &protocol.DeleteTopicsRequest{TopicNames: []string{name}, TimeoutMs: int32(changeTimeout.Milliseconds())}
 	r.Expect(Change[*protocol.DeleteTopicsResponse](r, request, r.Version(request, 0, 5)))
 }
 
@@ -63,21 +54,13 @@ const (
 
 // Set changes one config of a topic, broker or group. The value "" deletes it.
 func (r *Run) Set(kind int8, name, setting, value string) {
-	one := protocol.IncrementalAlterableConfig{Name: setting, Value: protocol.String(value)}
-	if value == "" {
-		const deletes = 1
-		one.ConfigOperation, one.Value = deletes, protocol.NullString{}
-	}
-	request := protocol.NewIncrementalAlterConfigsRequest()
-	request.Resources = []protocol.IncrementalAlterConfigsResource{{ResourceType: kind, ResourceName: name, Configs: []protocol.IncrementalAlterableConfig{one}}}
+	request := protocoltest.IncrementalAlterConfigs(kind, name, setting, value)
 	r.Expect(Change[*protocol.IncrementalAlterConfigsResponse](r, request, r.Version(request, 0, Latest)))
 }
 
 // BeginMove starts to reassign a partition to the replicas.
 func (r *Run) BeginMove(topic string, index int32, replicas []int32) {
-	request := protocol.NewAlterPartitionReassignmentsRequest()
-	request.TimeoutMs = changeTimeoutMs
-	request.Topics = []protocol.ReassignableTopic{{Name: topic, Partitions: []protocol.ReassignablePartition{{PartitionIndex: index, Replicas: replicas}}}}
+	request := protocoltest.Reassign(topic, index, replicas, changeTimeout)
 	r.Expect(Change[*protocol.AlterPartitionReassignmentsResponse](r, request, r.Version(request, 0, Latest)))
 }
 
@@ -90,8 +73,7 @@ func (r *Run) Lead(topic string, index, broker int32) {
 		}
 	}
 	r.BeginMove(topic, index, order)
-	request := protocol.NewElectLeadersRequest()
-	request.TimeoutMs, request.TopicPartitions = changeTimeoutMs, []protocol.ElectLeadersTopicPartitions{{Topic: topic, Partitions: []int32{index}}}
+	request := protocoltest.ElectLeader(protocoltest.Preferred, topic, index, changeTimeout)
 	r.Expect(Change[*protocol.ElectLeadersResponse](r, request, Latest), protocol.ErrNone, protocol.ErrElectionNotNeeded)
 	r.Settle()
 	Same(r, "leader after a preferred election", r.Leader(topic, index), broker)

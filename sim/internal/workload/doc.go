@@ -27,7 +27,7 @@
 //				}
 //				address, _ := c.Leader(t, p.Partition)
 //				version := 1 + int16(c.Random(7, workload.StreamLogStart, p.ID, step.ID))
-//				request := listOffsetsRequest(p.Partition, client.EarliestTimestamp)
+//				request := protocoltest.ListOffsets(p.Partition.Topic, p.Partition.Index, client.EarliestTimestamp)
 //				reply, err := c.SharedConn(address, true).Send(request, version, client.RequestTimeout).Wait(t)
 //				c.Hooks().Operation()
 //				if err != nil { // a fault can explain a missing response

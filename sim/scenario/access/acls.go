@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"barnabas/core/protocol"
+	"barnabas/core/protocol/protocoltest"
 	"barnabas/sim/scenario"
 )
 
@@ -152,8 +153,8 @@ func (w *aclWalk) checkUserAccess(broker int32) {
 // initProducer returns the case for an idempotent producer's InitProducerId, which requires Write
 // on some topic or IdempotentWrite on the cluster.
 func (m *aclModel) initProducer(user string) authCase {
-	q := authCase{request: protocol.NewInitProducerIdRequest()}
-	if q.request.(*protocol.InitProducerIdRequest).TransactionalId = (protocol.NullString{}); !m.canWriteAnyTopic(user) {
+	q := authCase{request: protocoltest.InitProducerID("", 0)}
+	if !m.canWriteAnyTopic(user) {
 		q.required = []action{onCluster(opIdempotentWrite)}
 	}
 	return q

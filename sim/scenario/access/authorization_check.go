@@ -4,13 +4,17 @@ import (
 	"fmt"
 	"reflect"
 	"slices"
+	"time"
 
 	"barnabas/core/protocol"
 	"barnabas/sim/scenario"
 )
 
 // timeoutMs is the timeout for requests that carry one.
-const timeoutMs = 10_000
+const (
+	timeoutMs      = 10_000
+	requestTimeout = timeoutMs * time.Millisecond
+)
 
 // userConns holds the users' connections, which stay open across ACL changes.
 type userConns struct {

@@ -4,6 +4,7 @@ import (
 	"fmt"
 
 	"barnabas/core/protocol"
+	"barnabas/core/protocol/protocoltest"
 	"barnabas/sim/scenario"
 )
 
@@ -27,7 +28,7 @@ func playForwarded(r *scenario.Run) {
 	m.create(granted...)
 
 	r.Step("%s is authorized, and broker %d forwards its request", user, stale)
-	grow := &protocol.CreatePartitionsRequest{TimeoutMs: timeoutMs, Topics: []protocol.CreatePartitionsTopic{{Name: old, Count: 2}}}
+	grow := protocoltest.CreatePartitions(old, 2, requestTimeout)
 	r.Expect(scenario.Ask[protocol.Message](r.Connect(stale, scenario.Who{User: user}), grow, r.Version(grow, 0, scenario.Latest)))
 	r.Calm()
 
@@ -68,18 +69,13 @@ func playForwarded(r *scenario.Run) {
 func revokedRequests(r *scenario.Run, user, topic string) []protocol.Message {
 	return []protocol.Message{
 		&protocol.CreateAclsRequest{Creations: []acl{aclFor(user, allow, on(opAll, resourceGroup, "*"))}},
-		&protocol.CreateTopicsRequest{TimeoutMs: timeoutMs, Topics: []protocol.CreatableTopic{
-			{Name: "created", NumPartitions: 1, ReplicationFactor: 1},
-		}},
-		&protocol.CreatePartitionsRequest{TimeoutMs: timeoutMs, Topics: []protocol.CreatePartitionsTopic{{Name: topic, Count: 3}}},
-		&protocol.IncrementalAlterConfigsRequest{Resources: []protocol.IncrementalAlterConfigsResource{{
-			ResourceType: scenario.TopicSettings, ResourceName: topic,
-			Configs: []protocol.IncrementalAlterableConfig{{Name: "retention.ms", Value: protocol.String("1")}},
-		}}},
+		protocoltest.CreateTopics(requestTimeout, protocoltest.Topic("created", 1, 1)),
+		protocoltest.CreatePartitions(topic, 3, requestTimeout),
+		protocoltest.IncrementalAlterConfigs(scenario.TopicSettings, topic, "retention.ms", "1"),
 		&protocol.AlterUserScramCredentialsRequest{Upsertions: []protocol.ScramCredentialUpsertion{
 			randomCredential(r, user, scramSHA256).upsertion(),
 		}},
-		&protocol.MetadataRequest{AllowAutoTopicCreation: true, Topics: []protocol.MetadataRequestTopic{{Name: protocol.String(topic + "-auto")}}},
+		protocoltest.Metadata(topic + "-auto"),
 	}
 }
 

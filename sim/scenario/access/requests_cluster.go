@@ -2,8 +2,10 @@ package access
 
 import (
 	"fmt"
+	"time"
 
 	"barnabas/core/protocol"
+	"barnabas/core/protocol/protocoltest"
 	"barnabas/sim/scenario"
 )
 
@@ -35,25 +37,20 @@ func describeRequests() []protocol.Message {
 	return []protocol.Message{
 		&protocol.DescribeAclsRequest{ResourceTypeFilter: resourceCluster, PatternTypeFilter: filterAny, Operation: filterAny, PermissionType: filterAny},
 		protocol.NewListPartitionReassignmentsRequest(), &protocol.DescribeUserScramCredentialsRequest{},
-		&protocol.DescribeQuorumRequest{Topics: []protocol.DescribeQuorumRequestTopicData{
-			{TopicName: "__cluster_metadata", Partitions: []protocol.DescribeQuorumRequestPartitionData{{}}},
-		}},
+		protocoltest.DescribeQuorum(),
 	}
 }
 
 func (w *requestsRun) alterRequests() []protocol.Message {
 	topic, noVoter := permanentTopics()[0], int32(-1)
 	other := aclFor(nobody, allow, on(opRead, resourceTopic, fmt.Sprint("other-", w.count)))
-	move, features := protocol.NewAlterPartitionReassignmentsRequest(), protocol.NewUpdateFeaturesRequest()
-	move.Topics = []protocol.ReassignableTopic{{Name: topic, Partitions: []protocol.ReassignablePartition{{Replicas: []int32{1}}}}}
-	feature := protocol.NewFeatureUpdateKey()
-	feature.Feature, feature.MaxVersionLevel = "no.such.feature", 1
-	features.FeatureUpdates = []protocol.FeatureUpdateKey{feature}
+	move, features := protocoltest.Reassign(topic, 0, []int32{1}, time.Minute), protocol.NewUpdateFeaturesRequest()
+	features.FeatureUpdates = []protocol.FeatureUpdateKey{{Feature: "no.such.feature", MaxVersionLevel: 1, UpgradeType: 1}}
 	voter := protocol.NewAddRaftVoterRequest()
 	voter.VoterId = noVoter
 	return []protocol.Message{
 		&protocol.CreateAclsRequest{Creations: []acl{other}}, &protocol.DeleteAclsRequest{Filters: []aclFilter{filterFor(other)}},
-		&protocol.ElectLeadersRequest{TimeoutMs: timeoutMs, TopicPartitions: []protocol.ElectLeadersTopicPartitions{{Topic: topic, Partitions: []int32{0}}}},
+		protocoltest.ElectLeader(protocoltest.Preferred, topic, 0, requestTimeout),
 		&protocol.AlterUserScramCredentialsRequest{Upsertions: []protocol.ScramCredentialUpsertion{randomCredential(w.r, nobody, scramSHA256).upsertion()}},
 		move, features, voter, &protocol.RemoveRaftVoterRequest{VoterId: noVoter},
 		&protocol.UnregisterBrokerRequest{BrokerId: noVoter},
@@ -70,12 +67,8 @@ func (w *requestsRun) configRequests() []protocol.Message {
 		&protocol.AlterClientQuotasRequest{Entries: []quotaChange{
 			{Entity: entity{user: nobody}.parts(), Ops: []protocol.OpData{{Key: produceRate, Value: float64(w.count)}}},
 		}},
-		&protocol.AlterConfigsRequest{Resources: []protocol.AlterConfigsResource{
-			{ResourceType: scenario.BrokerSettings, ResourceName: broker, Configs: []protocol.AlterableConfig{{Name: setting, Value: w.newValue()}}},
-		}},
-		&protocol.IncrementalAlterConfigsRequest{Resources: []protocol.IncrementalAlterConfigsResource{
-			{ResourceType: scenario.BrokerSettings, ResourceName: broker, Configs: []protocol.IncrementalAlterableConfig{{Name: setting, Value: w.newValue()}}},
-		}},
+		protocoltest.AlterConfigs(scenario.BrokerSettings, broker, setting, w.newValue().Value),
+		protocoltest.IncrementalAlterConfigs(scenario.BrokerSettings, broker, setting, w.newValue().Value),
 	}
 }
 

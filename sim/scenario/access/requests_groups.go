@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"barnabas/core/protocol"
+	"barnabas/core/protocol/protocoltest"
 	"barnabas/sim/scenario"
 )
 
@@ -25,10 +26,7 @@ func (w *requestsRun) groupCases() []func() authCase {
 	return []func() authCase{
 		w.commit, w.fetchOffsets, w.fetchOffsetsOfGroups, w.deleteOffsets, w.deleteGroups, w.findCoordinator, w.findCoordinator,
 		func() authCase {
-			return asMember(&protocol.JoinGroupRequest{
-				GroupId: w.group, MemberId: nobody, SessionTimeoutMs: timeoutMs, RebalanceTimeoutMs: timeoutMs, ProtocolType: "consumer",
-				Protocols: []protocol.JoinGroupRequestProtocol{{Name: "range", Metadata: []byte{}}},
-			})
+			return asMember(protocoltest.JoinGroup(w.group, nobody, requestTimeout, requestTimeout, "range", []byte{}))
 		},
 		func() authCase { return asMember(&protocol.SyncGroupRequest{GroupId: w.group, MemberId: nobody}) },
 		func() authCase { return asMember(&protocol.HeartbeatRequest{GroupId: w.group, MemberId: nobody}) },
@@ -42,12 +40,12 @@ func (w *requestsRun) groupCases() []func() authCase {
 			return q
 		},
 		func() authCase {
-			request := protocol.NewConsumerGroupHeartbeatRequest()
-			request.GroupId, request.MemberId, request.MemberEpoch, request.SubscribedTopicNames = w.group, nobody, 1, w.chooseTopics(false)
+			request := protocoltest.ConsumerGroupHeartbeat(w.group, nobody, 1)
+			request.SubscribedTopicNames = w.chooseTopics(false)
 			return asMember(request, request.SubscribedTopicNames...)
 		},
 		func() authCase {
-			request := &protocol.ShareGroupHeartbeatRequest{GroupId: w.group, MemberId: nobody, MemberEpoch: 1, SubscribedTopicNames: w.chooseTopics(false)}
+			request := protocoltest.ShareGroupHeartbeat(w.group, nobody, 1, w.chooseTopics(false)...)
 			return asMember(request, request.SubscribedTopicNames...)
 		},
 		func() authCase {

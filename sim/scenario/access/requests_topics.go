@@ -4,6 +4,7 @@ import (
 	"fmt"
 
 	"barnabas/core/protocol"
+	"barnabas/core/protocol/protocoltest"
 	"barnabas/sim/scenario"
 )
 
@@ -135,10 +136,8 @@ func (w *requestsRun) metadata() authCase {
 }
 
 func (w *requestsRun) describePartitions() authCase {
-	names, request := w.chooseTopics(false), protocol.NewDescribeTopicPartitionsRequest()
-	request.Topics = mapSlice(names, func(name string) protocol.DescribeTopicPartitionsTopicRequest {
-		return protocol.DescribeTopicPartitionsTopicRequest{Name: name}
-	})
+	names := w.chooseTopics(false)
+	request := protocoltest.DescribeTopicPartitions(names...)
 	return authCase{request: request, perResource: onEach(opDescribe, resourceTopic, names)}
 }
 

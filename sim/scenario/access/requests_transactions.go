@@ -2,9 +2,12 @@ package access
 
 import (
 	"fmt"
+	"time"
 
 	"barnabas/core/protocol"
+	"barnabas/core/protocol/protocoltest"
 	"barnabas/sim/scenario"
+	"barnabas/sim/scenario/internal/ops"
 )
 
 // transactionCases returns the cases that may begin or end a transaction.
@@ -12,17 +15,9 @@ func (w *requestsRun) transactionCases() []func() authCase {
 	return []func() authCase{w.initTransactional, w.transactionalProduce, w.addPartitions, w.addOffsets, w.txnOffsetCommit, w.endTransaction}
 }
 
-func (w *requestsRun) initRequest() protocol.Message {
-	request := protocol.NewInitProducerIdRequest()
-	request.TransactionalId, request.TransactionTimeoutMs = protocol.String(w.txnID), 60_000
-	return request
-}
-
 // newProducer bumps the transactional ID's epoch, which aborts any open transaction.
 func (w *requestsRun) newProducer() {
-	response := scenario.AskCoordinator[*protocol.InitProducerIdResponse](w.r, scenario.OfTransaction, w.txnID, w.initRequest(), scenario.Latest)
-	w.r.Expect(response)
-	w.producers[w.txnID] = scenario.Producer{ID: response.ProducerId, Epoch: response.ProducerEpoch}
+	w.producers[w.txnID] = ops.InitTransactions(w.r, w.txnID, time.Minute)
 }
 
 func (w *requestsRun) txnWriteAction() action { return on(opWrite, resourceTxnID, w.txnID) }
@@ -38,7 +33,7 @@ func (w *requestsRun) isInTransaction(name string) string {
 }
 
 func (w *requestsRun) initTransactional() authCase {
-	return requiring(w.initRequest(), w.txnWriteAction())
+	return requiring(protocoltest.InitProducerID(w.txnID, time.Minute), w.txnWriteAction())
 }
 
 func (w *requestsRun) transactionalProduce() authCase {

@@ -10,6 +10,7 @@ import (
 
 	"barnabas/core/compress"
 	"barnabas/core/protocol"
+	"barnabas/core/protocol/protocoltest"
 	"barnabas/core/replica"
 	"barnabas/core/storage"
 	"barnabas/sim/scenario"
@@ -163,9 +164,7 @@ func (w *configsWalk) probeGroup(group string) {
 // joinConsumerGroup sends a member's first heartbeat and returns the response's error code and
 // heartbeat interval.
 func joinConsumerGroup(r *scenario.Run, group string) (protocol.Error, int32) {
-	request := protocol.NewConsumerGroupHeartbeatRequest()
-	request.GroupId, request.MemberId, request.RebalanceTimeoutMs, request.SubscribedTopicNames = group, "member", 60_000, []string{"unknown"}
-	request.TopicPartitions = []protocol.ConsumerGroupHeartbeatRequestTopicPartitions{}
+	request := protocoltest.JoinConsumerGroup(group, "member", time.Minute, "unknown")
 	response := scenario.AskCoordinator[*protocol.ConsumerGroupHeartbeatResponse](r, scenario.OfGroup, group, request, scenario.Latest)
 	return response.ErrorCode, response.HeartbeatIntervalMs
 }
@@ -173,8 +172,7 @@ func joinConsumerGroup(r *scenario.Run, group string) (protocol.Error, int32) {
 // joinShareGroup sends a share group member's first heartbeat, and returns the response's error
 // code and heartbeat interval.
 func joinShareGroup(r *scenario.Run, group string) (protocol.Error, int32) {
-	request := protocol.NewShareGroupHeartbeatRequest()
-	request.GroupId, request.MemberId, request.SubscribedTopicNames = group, "member", []string{"unknown"}
+	request := protocoltest.ShareGroupHeartbeat(group, "member", 0, "unknown")
 	response := scenario.AskCoordinator[*protocol.ShareGroupHeartbeatResponse](r, scenario.OfGroup, group, request, scenario.Latest)
 	return response.ErrorCode, response.HeartbeatIntervalMs
 }

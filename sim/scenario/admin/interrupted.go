@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"barnabas/core/protocol"
+	"barnabas/core/protocol/protocoltest"
 	"barnabas/sim/scenario"
 )
 
@@ -38,16 +39,14 @@ func playInterrupted(r *scenario.Run) {
 // randomTopicChange returns a random request that would be rejected if repeated, and a function
 // that reports whether it has taken effect.
 func randomTopicChange(r *scenario.Run, name string) (request protocol.Message, isApplied func() bool) {
-	const timeoutMs = 10_000
+	const timeout = 10 * time.Second
 	if r.OneIn(3) {
-		topic := protocol.CreatableTopic{Name: name, NumPartitions: 1, ReplicationFactor: 2}
-		return &protocol.CreateTopicsRequest{Topics: []protocol.CreatableTopic{topic}, TimeoutMs: timeoutMs},
+		return protocoltest.CreateTopics(timeout, protocoltest.Topic(name, 1, 2)),
 			func() bool { return r.Partition(name, 0) != nil }
 	}
 	r.MakeTopicOn(name, [][]int32{r.Brokers()[:2]})
 	if r.OneIn(2) {
 		return &protocol.DeleteTopicsRequest{TopicNames: []string{name}, TimeoutMs: timeoutMs}, func() bool { return r.Partition(name, 0) == nil }
 	}
-	return &protocol.CreatePartitionsRequest{Topics: []protocol.CreatePartitionsTopic{{Name: name, Count: 2}}, TimeoutMs: timeoutMs},
-		func() bool { return r.Partition(name, 1) != nil }
+	return protocoltest.CreatePartitions(name, 2, timeout), func() bool { return r.Partition(name, 1) != nil }
 }

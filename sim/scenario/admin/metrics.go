@@ -9,8 +9,10 @@ import (
 
 	"barnabas/core"
 	"barnabas/core/protocol"
+	"barnabas/core/protocol/protocoltest"
 	"barnabas/core/replica"
 	"barnabas/sim/scenario"
+	"barnabas/sim/scenario/internal/ops"
 )
 
 // The model tracks each partition's start and end offsets, each group's committed offsets, and what
@@ -65,7 +67,7 @@ func playMetrics(r *scenario.Run) {
 	for _, topic := range []string{"a", "a-0", "b"} {
 		w.createTopic(topic)
 	}
-	request := &protocol.InitProducerIdRequest{ProducerId: -1, ProducerEpoch: -1}
+	request := protocoltest.InitProducerID("", 0)
 	response := scenario.AskAgain[*protocol.InitProducerIdResponse](r.Any, request, scenario.Latest, protocol.ErrCoordinatorLoadInProgress)
 	r.Expect(response)
 	w.producer = response.ProducerId
@@ -199,11 +201,10 @@ func (w *metricsWalk) read(at topicPartition) {
 // commit commits an offset, which may be before the partition's start or beyond its end.
 func (w *metricsWalk) commit(at topicPartition) {
 	r, group := w.r, scenario.Pick(w.r, sortedKeys(w.committed)...)
-	offset, request := int64(r.Below(int(w.logs[at].end)+2)), protocol.NewOffsetCommitRequest()
-	request.GroupId, request.Topics = group, []protocol.OffsetCommitRequestTopic{{
-		Name: at.topic, TopicId: r.TopicID(at.topic),
-		Partitions: []protocol.OffsetCommitRequestPartition{{PartitionIndex: at.index, CommittedOffset: offset, CommittedLeaderEpoch: -1}},
-	}}
+	offset := int64(r.Below(int(w.logs[at].end) + 2))
+	row := protocol.OffsetCommitRequestPartition{PartitionIndex: at.index, CommittedOffset: offset, CommittedLeaderEpoch: -1}
+	request := protocoltest.OffsetCommit(group, at.topic, row)
+	request.Topics[0].TopicId = r.TopicID(at.topic)
 	r.Step("group %s commits %d in %v", group, offset, at)
 	r.Expect(scenario.AskCoordinator[*protocol.OffsetCommitResponse](r, scenario.OfGroup, group, request, scenario.Latest))
 	w.committed[group][at] = offset
@@ -218,8 +219,5 @@ func (w *metricsWalk) deleteRecords(at topicPartition) {
 	}
 	log.start = int64(r.Between(int(log.start)+1, int(log.highWatermark)-1))
 	r.Step("delete the records of %v below %d", at, log.start)
-	request := &protocol.DeleteRecordsRequest{TimeoutMs: timeoutMs, Topics: []protocol.DeleteRecordsTopic{
-		{Name: at.topic, Partitions: []protocol.DeleteRecordsPartition{{PartitionIndex: at.index, Offset: log.start}}},
-	}}
-	r.Expect(scenario.Ask[*protocol.DeleteRecordsResponse](r.To(r.Leader(at.topic, at.index)), request, scenario.Latest))
+	ops.DeleteRecords(r, at.topic, at.index, log.start)
 }

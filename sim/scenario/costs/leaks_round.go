@@ -5,7 +5,9 @@ import (
 	"time"
 
 	"barnabas/core/protocol"
+	"barnabas/core/protocol/protocoltest"
 	"barnabas/sim/scenario"
+	"barnabas/sim/scenario/internal/ops"
 )
 
 // sharedTopic is the topic that all rounds use.
@@ -66,22 +68,15 @@ func (w *round) disconnectMidRequest() {
 // transact commits one transaction and aborts another. All rounds share a transactional ID, because
 // brokers expire IDs only once an hour.
 func (w *round) transact() {
-	begin := protocol.NewInitProducerIdRequest()
-	begin.TransactionalId, begin.TransactionTimeoutMs = protocol.String(sharedTopic), 60_000
-	producer := scenario.AskCoordinator[*protocol.InitProducerIdResponse](w.Run, scenario.OfTransaction, sharedTopic, begin, scenario.Latest)
-	w.Expect(producer)
-	epoch := producer.ProducerEpoch
+	producer := ops.InitTransactions(w.Run, sharedTopic, time.Minute)
 	for _, commits := range []bool{true, false} {
 		b := batchOfSize(w.Run, 100)
-		b.Transactional, b.Producer = true, &scenario.Producer{ID: producer.ProducerId, Epoch: epoch}
+		b.Transactional, b.Producer = true, &producer
 		write := w.ProduceRequest(w.name, 1, b.Bytes())
 		write.TransactionalId = protocol.String(sharedTopic)
 		w.Expect(scenario.AskAgain[*protocol.ProduceResponse](func() *scenario.Conn { return w.To(w.Leader(w.name, 1)) }, write, scenario.Latest,
 			protocol.ErrConcurrentTransactions))
-		end := &protocol.EndTxnRequest{TransactionalId: sharedTopic, ProducerId: producer.ProducerId, ProducerEpoch: epoch, Committed: commits}
-		ended := scenario.AskCoordinator[*protocol.EndTxnResponse](w.Run, scenario.OfTransaction, sharedTopic, end, scenario.Latest)
-		w.Expect(ended)
-		epoch = ended.ProducerEpoch
+		producer.Epoch = ops.EndTransaction(w.Run, sharedTopic, producer, commits, scenario.Latest).ProducerEpoch
 	}
 }
 
@@ -95,16 +90,13 @@ func sendToGroupCoordinator[T protocol.Message](w *round, group string, request 
 // useClassicGroup joins a classic group, commits an offset and leaves.
 func (w *round) useClassicGroup() {
 	group := w.name + "classic"
-	join := protocol.NewJoinGroupRequest()
-	join.GroupId, join.SessionTimeoutMs, join.RebalanceTimeoutMs, join.ProtocolType = group, 300_000, 300_000, "any"
-	join.GroupInstanceId, join.Protocols = protocol.String(w.name), []protocol.JoinGroupRequestProtocol{{Name: "any"}}
+	join := protocoltest.JoinGroup(group, "", 5*time.Minute, 5*time.Minute, "any", nil)
+	join.GroupInstanceId, join.ProtocolType = protocol.String(w.name), "any"
 	member := sendToGroupCoordinator[*protocol.JoinGroupResponse](w, group, join, scenario.Latest)
-	sync := protocol.NewSyncGroupRequest()
-	sync.GroupId, sync.GenerationId, sync.MemberId = group, member.GenerationId, member.MemberId
+	sync := &protocol.SyncGroupRequest{GroupId: group, GenerationId: member.GenerationId, MemberId: member.MemberId}
 	sendToGroupCoordinator[*protocol.SyncGroupResponse](w, group, sync, 2)
-	commit := protocol.NewOffsetCommitRequest()
-	commit.GroupId, commit.GenerationIdOrMemberEpoch, commit.MemberId = group, member.GenerationId, member.MemberId
-	commit.Topics = []protocol.OffsetCommitRequestTopic{{Name: sharedTopic, Partitions: []protocol.OffsetCommitRequestPartition{{}}}}
+	commit := protocoltest.OffsetCommit(group, sharedTopic, protocol.OffsetCommitRequestPartition{})
+	commit.GenerationIdOrMemberEpoch, commit.MemberId = member.GenerationId, member.MemberId
 	sendToGroupCoordinator[*protocol.OffsetCommitResponse](w, group, commit, 8)
 	sendToGroupCoordinator[*protocol.LeaveGroupResponse](w, group, &protocol.LeaveGroupRequest{GroupId: group, MemberId: member.MemberId}, 2)
 }
@@ -113,9 +105,7 @@ func (w *round) useClassicGroup() {
 const leaveEpoch = -1
 
 func (w *round) useConsumerGroup() {
-	beat := protocol.NewConsumerGroupHeartbeatRequest()
-	beat.GroupId, beat.MemberId, beat.RebalanceTimeoutMs = w.name+"consumer", "member", 300_000
-	beat.SubscribedTopicNames, beat.TopicPartitions = []string{w.name, sharedTopic}, []protocol.ConsumerGroupHeartbeatRequestTopicPartitions{}
+	beat := protocoltest.JoinConsumerGroup(w.name+"consumer", "member", 5*time.Minute, w.name, sharedTopic)
 	sendToGroupCoordinator[*protocol.ConsumerGroupHeartbeatResponse](w, beat.GroupId, beat, scenario.Latest)
 	beat.MemberEpoch = leaveEpoch
 	sendToGroupCoordinator[*protocol.ConsumerGroupHeartbeatResponse](w, beat.GroupId, beat, scenario.Latest)
@@ -123,13 +113,10 @@ func (w *round) useConsumerGroup() {
 
 // useShareGroup joins a share group, fetches in a session and leaves.
 func (w *round) useShareGroup() {
-	beat := protocol.NewShareGroupHeartbeatRequest()
-	beat.GroupId, beat.MemberId, beat.SubscribedTopicNames = w.name+"share", "member", []string{w.name}
+	beat := protocoltest.ShareGroupHeartbeat(w.name+"share", "member", 0, w.name)
 	sendToGroupCoordinator[*protocol.ShareGroupHeartbeatResponse](w, beat.GroupId, beat, scenario.Latest)
-	fetch := protocol.NewShareFetchRequest()
-	fetch.GroupId, fetch.MemberId = protocol.String(beat.GroupId), protocol.String(beat.MemberId)
-	fetch.MaxWaitMs, fetch.MinBytes, fetch.MaxBytes, fetch.MaxRecords, fetch.BatchSize = 200, 1, 1<<20, 10, 10
-	fetch.Topics = []protocol.ShareFetchFetchTopic{{TopicId: w.topicID, Partitions: []protocol.ShareFetchFetchPartition{{}}}}
+	fetch := protocoltest.ShareFetch(beat.GroupId, beat.MemberId, w.topicID, 0, 10, 200*time.Millisecond)
+	fetch.BatchSize = 10
 	c := w.Connect(w.Leader(w.name, 0), scenario.Who{})
 	// may fail while the group's state is initializing
 	scenario.Ask[*protocol.ShareFetchResponse](c, fetch, scenario.Latest)

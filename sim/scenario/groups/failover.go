@@ -2,6 +2,7 @@ package groups
 
 import (
 	"barnabas/core/protocol"
+	"barnabas/core/protocol/protocoltest"
 	"barnabas/sim/scenario"
 )
 
@@ -60,8 +61,8 @@ func (g *group) stallFollower() {
 // may take effect, even if it becomes the coordinator again.
 func (g *group) isolateCoordinator() {
 	old, t := g.coordinator(), g.topics[1]
-	change := scenario.Pick[protocol.Message](g, g.adminCommit(t, 1), g.joinHeartbeat(memberIdentity{id: "unheard"}, t.name), &protocol.DeleteGroupsRequest{GroupsNames: []string{g.id}},
-		&protocol.OffsetDeleteRequest{GroupId: g.id, Topics: []protocol.OffsetDeleteRequestTopic{{Name: t.name, Partitions: []protocol.OffsetDeleteRequestPartition{{}}}}})
+	change := scenario.Pick[protocol.Message](g, g.adminCommit(t, 1), g.joinHeartbeat(memberIdentity{id: "unheard"}, t.name),
+		&protocol.DeleteGroupsRequest{GroupsNames: []string{g.id}}, protocoltest.OffsetDelete(g.id, t.name, 0))
 	g.Step("isolate the coordinator, and send it %T", change)
 	g.withFailover(func() {
 		g.Cut(old)

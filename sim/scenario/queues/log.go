@@ -12,6 +12,7 @@ import (
 
 	"barnabas/core/protocol"
 	"barnabas/sim/scenario"
+	"barnabas/sim/scenario/internal/ops"
 )
 
 type partition struct {
@@ -93,28 +94,18 @@ func (p *partition) write(r *scenario.Run, count int, age time.Duration) {
 	scenario.Same(r, "base offset of a batch", r.Write(p.topic, p.index, p.newBatch(r, count, age, dataEntry)), first)
 }
 
-// The last versions in which a producer adds partitions explicitly and keeps its producer epoch.
-const (
-	addVersion     = 3
-	endVersion     = 3
-	produceVersion = 11
-)
+// produceVersion is the last version in which a producer adds partitions explicitly.
+const produceVersion = 11
 
 // writeTransactional appends a transactional batch, starting a transaction if none is open.
 func (p *partition) writeTransactional(r *scenario.Run, count int) {
 	id := p.String()
 	r.Step("write %d records to %v at %d in a transaction", count, p, p.end())
 	if p.producer == nil {
-		request := protocol.NewInitProducerIdRequest()
-		request.TransactionalId, request.TransactionTimeoutMs = protocol.String(id), 800_000
-		response := scenario.AskCoordinator[*protocol.InitProducerIdResponse](r, scenario.OfTransaction, id, request, scenario.Latest)
-		r.Expect(response)
-		p.producer = &scenario.Producer{ID: response.ProducerId, Epoch: response.ProducerEpoch}
+		producer := ops.InitTransactions(r, id, 800*time.Second)
+		p.producer = &producer
 	}
-	add := protocol.NewAddPartitionsToTxnRequest()
-	add.V3AndBelowTransactionalId, add.V3AndBelowProducerId, add.V3AndBelowProducerEpoch = id, p.producer.ID, p.producer.Epoch
-	add.V3AndBelowTopics = []protocol.AddPartitionsToTxnTopic{{Name: p.topic, Partitions: []int32{p.index}}}
-	r.Expect(scenario.AskCoordinator[*protocol.AddPartitionsToTxnResponse](r, scenario.OfTransaction, id, add, addVersion))
+	ops.AddPartition(r, id, *p.producer, p.topic, p.index)
 	b := p.newBatch(r, count, 0, openTxnEntry)
 	b.Producer, b.Transactional = p.producer, true
 	request := r.ProduceRequest(p.topic, p.index, b.Bytes())
@@ -130,8 +121,7 @@ func (p *partition) endTransaction(r *scenario.Run, commits bool) {
 		return
 	}
 	r.Step("end the transaction in %v at %d, commit: %t", p, p.end(), commits)
-	request := &protocol.EndTxnRequest{TransactionalId: p.String(), ProducerId: p.producer.ID, ProducerEpoch: p.producer.Epoch, Committed: commits}
-	r.Expect(scenario.AskCoordinator[*protocol.EndTxnResponse](r, scenario.OfTransaction, p.String(), request, endVersion))
+	ops.EndTransaction(r, p.String(), *p.producer, commits, ops.ExplicitTxnVersion)
 	for i := range p.entries {
 		if e := &p.entries[i]; e.kind == openTxnEntry && commits {
 			e.kind = dataEntry
@@ -148,10 +138,7 @@ func (p *partition) endTransaction(r *scenario.Run, commits bool) {
 // deleteBefore advances the log start offset.
 func (p *partition) deleteBefore(r *scenario.Run, at int64) {
 	r.Step("delete the records of %v before %d", p, at)
-	request := &protocol.DeleteRecordsRequest{TimeoutMs: 10_000, Topics: []protocol.DeleteRecordsTopic{{
-		Name: p.topic, Partitions: []protocol.DeleteRecordsPartition{{PartitionIndex: p.index, Offset: at}},
-	}}}
-	r.Expect(scenario.Ask[*protocol.DeleteRecordsResponse](r.To(p.leader(r)), request, scenario.Latest))
+	ops.DeleteRecords(r, p.topic, p.index, at)
 	p.start = at
 }
 

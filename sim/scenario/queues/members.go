@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"barnabas/core/protocol"
+	"barnabas/core/protocol/protocoltest"
 	"barnabas/sim/scenario"
 )
 
@@ -160,7 +161,7 @@ func (c *membershipModel) fillGroup() {
 
 func (c *membershipModel) leave(m *member) {
 	c.Step("%s leaves", m.id)
-	response := c.roundTrip(&protocol.ShareGroupHeartbeatRequest{GroupId: groupName, MemberId: m.id, MemberEpoch: leaveEpoch})
+	response := c.roundTrip(protocoltest.ShareGroupHeartbeat(groupName, m.id, leaveEpoch))
 	c.Expect(response)
 	scenario.Same(c.Run, "member epoch after leaving", response.MemberEpoch, leaveEpoch)
 	c.remove(m)
@@ -168,7 +169,7 @@ func (c *membershipModel) leave(m *member) {
 
 func (c *membershipModel) remove(m *member) {
 	c.members, c.epoch = slices.DeleteFunc(c.members, func(other *member) bool { return other == m }), c.epoch+1
-	c.Expect(c.roundTrip(&protocol.ShareGroupHeartbeatRequest{GroupId: groupName, MemberId: m.id, MemberEpoch: m.epoch}), protocol.ErrUnknownMemberId)
+	c.Expect(c.roundTrip(protocoltest.ShareGroupHeartbeat(groupName, m.id, m.epoch)), protocol.ErrUnknownMemberId)
 }
 
 // changeMember changes a member's subscription or rack. It may rejoin to do so, or use its previous
@@ -190,7 +191,7 @@ func (c *membershipModel) changeMember(m *member) {
 
 // sendInvalidRequest sends a request that must be rejected and change nothing.
 func (c *membershipModel) sendInvalidRequest(m *member) {
-	request, code := &protocol.ShareGroupHeartbeatRequest{GroupId: groupName, MemberId: m.id, MemberEpoch: m.epoch}, protocol.ErrInvalidRequest
+	request, code := protocoltest.ShareGroupHeartbeat(groupName, m.id, m.epoch), protocol.ErrInvalidRequest
 	var sent protocol.Message = request
 	switch c.Below(7) {
 	case 0, 1:
@@ -204,10 +205,7 @@ func (c *membershipModel) sendInvalidRequest(m *member) {
 	case 4:
 		request.MemberId = ""
 	case 5:
-		join := protocol.NewConsumerGroupHeartbeatRequest()
-		join.GroupId, join.MemberId, join.RebalanceTimeoutMs, join.SubscribedTopicNames = groupName, "stranger", 1000, m.topics
-		join.TopicPartitions = []protocol.ConsumerGroupHeartbeatRequestTopicPartitions{}
-		sent, code = join, protocol.ErrGroupIdNotFound
+		sent, code = protocoltest.JoinConsumerGroup(groupName, "stranger", time.Second, m.topics...), protocol.ErrGroupIdNotFound
 	case 6:
 		sent, code = &protocol.OffsetCommitRequest{GroupId: groupName, GenerationIdOrMemberEpoch: -1, Topics: []protocol.OffsetCommitRequestTopic{{
 			TopicId: c.TopicID("a"), Partitions: []protocol.OffsetCommitRequestPartition{{}},

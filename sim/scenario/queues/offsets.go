@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"barnabas/core/protocol"
+	"barnabas/core/protocol/protocoltest"
 	"barnabas/sim/scenario"
 )
 
@@ -51,7 +52,7 @@ func (w *harness) changeAutoOffsetReset(g *group) {
 // joinGroup joins a member and waits until it is assigned the given number of partitions. It
 // returns a function that makes the member leave.
 func joinGroup(r *scenario.Run, group string, topics []string, partitions int) (leave func()) {
-	request := &protocol.ShareGroupHeartbeatRequest{GroupId: group, MemberId: "visitor", SubscribedTopicNames: topics}
+	request := protocoltest.ShareGroupHeartbeat(group, "visitor", 0, topics...)
 	r.Within(scenario.Patience, func() string {
 		response := sendToGroupCoordinator[*protocol.ShareGroupHeartbeatResponse](r, group, request)
 		r.Expect(response)
@@ -235,9 +236,7 @@ func (w *harness) alterNonEmptyGroup(g *group) {
 	leave := joinGroup(w.Run, g.name, []string{"unknown"}, 0)
 	request := scenario.Pick[protocol.Message](w, &protocol.DeleteGroupsRequest{GroupsNames: []string{g.name}},
 		&protocol.DeleteShareGroupOffsetsRequest{GroupId: g.name, Topics: []protocol.DeleteShareGroupOffsetsRequestTopic{{TopicName: q.topic}}},
-		&protocol.AlterShareGroupOffsetsRequest{GroupId: g.name, Topics: []protocol.AlterShareGroupOffsetsRequestTopic{{
-			TopicName: q.topic, Partitions: []protocol.AlterShareGroupOffsetsRequestPartition{{PartitionIndex: q.index}},
-		}}})
+		protocoltest.AlterShareGroupOffset(g.name, q.topic, q.index, 0))
 	w.Step("send %T while %s has a member", request, g.name)
 	w.Expect(sendToGroupCoordinator[protocol.Message](w.Run, g.name, request), protocol.ErrNonEmptyGroup)
 	leave()

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"barnabas/core/protocol"
+	"barnabas/core/protocol/protocoltest"
 	"barnabas/sim/scenario"
 )
 
@@ -149,9 +150,7 @@ func delayedInitialization(o *outage) {
 	o.Step("stop the share coordinator")
 	o.End(o.coordinator)
 	o.Settle()
-	alter := &protocol.AlterShareGroupOffsetsRequest{GroupId: o.group.name, Topics: []protocol.AlterShareGroupOffsetsRequestTopic{{
-		TopicName: o.topic, Partitions: []protocol.AlterShareGroupOffsetsRequestPartition{{StartOffset: 3}},
-	}}}
+	alter := protocoltest.AlterShareGroupOffset(o.group.name, o.topic, 0, 3)
 	change := scenario.Pick[protocol.Message](o, alter, &protocol.DeleteGroupsRequest{GroupsNames: []string{o.group.name}},
 		&protocol.DeleteShareGroupOffsetsRequest{GroupId: o.group.name, Topics: []protocol.DeleteShareGroupOffsetsRequestTopic{{TopicName: o.topic}}})
 	joinGroup(o.Run, "late"+o.topic, []string{o.topic}, 0)

@@ -12,6 +12,7 @@ import (
 
 	"barnabas/core/protocol"
 	"barnabas/sim/scenario"
+	"barnabas/sim/scenario/internal/ops"
 )
 
 const cleanShutdownFile = "data/.kafka_cleanshutdown"
@@ -58,7 +59,7 @@ type partitionSnapshot struct {
 func (w *harness) handOver() {
 	var all []partitionSnapshot
 	for _, p := range w.partitions() {
-		all = append(all, partitionSnapshot{p, w.epochStarts(p), w.describeProducers(p)})
+		all = append(all, partitionSnapshot{p, w.epochStarts(p), ops.ActiveProducers(w.Run, p.name, p.index)})
 	}
 	w.Step("stop the broker and check its files")
 	w.checkMetaVersion("version=2")
@@ -97,7 +98,7 @@ func (w *harness) checkProducers(l partitionSnapshot, crashed bool) {
 		}
 		return
 	}
-	got := w.describeProducers(l.partition)
+	got := ops.ActiveProducers(w.Run, l.partition.name, l.partition.index)
 	for i := 0; crashed && i < min(len(got), len(l.producers)); i++ {
 		// a snapshot has a single timestamp for the last batch and the last marker
 		got[i].LastTimestamp = l.producers[i].LastTimestamp

@@ -47,8 +47,7 @@ func produceRequest(produceRows []produceRow, acks int16) *protocol.ProduceReque
 	for _, o := range produceRows {
 		partitions, rows = append(partitions, o.partition), append(rows, protocol.PartitionProduceData{Index: o.partition.index, Records: protocol.Records{Bytes: o.bytes}})
 	}
-	request := protocol.NewProduceRequest()
-	request.Acks, request.TimeoutMs = acks, 10_000
+	request := &protocol.ProduceRequest{Acks: acks, TimeoutMs: 10_000}
 	request.TopicData = groupByTopic(partitions, rows, func(t *topic, rows []protocol.PartitionProduceData) protocol.TopicProduceData {
 		return protocol.TopicProduceData{Name: t.name, TopicId: t.id, PartitionData: rows}
 	})

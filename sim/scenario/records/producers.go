@@ -9,6 +9,7 @@ import (
 
 	"barnabas/core/protocol"
 	"barnabas/sim/scenario"
+	"barnabas/sim/scenario/internal/ops"
 )
 
 const producersPerPartition = 3 // the first one is not transactional
@@ -21,29 +22,20 @@ type producerModel struct {
 	lastStored      scenario.Batch // the last batch as stored
 }
 
-// The last versions in which a producer adds partitions to its transaction explicitly.
-const (
-	maxExplicitTxnProduceVersion = 11
-	maxExplicitTxnVersion        = 3
-)
+// maxExplicitTxnProduceVersion is the last Produce version in which a producer adds partitions to
+// its transaction explicitly.
+const maxExplicitTxnProduceVersion = 11
 
 func (w *harness) producerFor(p *partition, slot int) *producerModel {
 	x := &p.producerSlots[slot]
 	if x.next != nil {
 		return x
 	}
-	request := protocol.NewInitProducerIdRequest()
-	request.TransactionalId = protocol.NullString{}
-	to := w.Any
 	if slot > 0 {
 		x.transactionalID = fmt.Sprintf("%v-%x-%d", p, p.id[:2], slot)
-		request.TransactionalId, request.TransactionTimeoutMs = protocol.String(x.transactionalID), 900_000
-		to = func() *scenario.Conn { return w.To(w.Coordinator(scenario.OfTransaction, x.transactionalID)) }
 	}
-	response := scenario.AskAgain[*protocol.InitProducerIdResponse](to, request, maxExplicitTxnVersion,
-		protocol.ErrCoordinatorLoadInProgress, protocol.ErrCoordinatorNotAvailable, protocol.ErrNotCoordinator)
-	w.Expect(response)
-	x.next = &scenario.Producer{ID: response.ProducerId, Epoch: response.ProducerEpoch}
+	producer := ops.NewProducer(w.Run, x.transactionalID)
+	x.next = &producer
 	return x
 }
 
@@ -91,10 +83,7 @@ func (w *harness) stepTransaction(p *partition) {
 		w.endTransaction(p, x)
 		return
 	}
-	add := protocol.NewAddPartitionsToTxnRequest()
-	add.V3AndBelowTransactionalId, add.V3AndBelowProducerId, add.V3AndBelowProducerEpoch = x.transactionalID, x.next.ID, x.next.Epoch
-	add.V3AndBelowTopics = []protocol.AddPartitionsToTxnTopic{{Name: p.name, Partitions: []int32{p.index}}}
-	w.Expect(scenario.AskCoordinator[*protocol.AddPartitionsToTxnResponse](w.Run, scenario.OfTransaction, x.transactionalID, add, maxExplicitTxnVersion))
+	ops.AddPartition(w.Run, x.transactionalID, *x.next, p.name, p.index)
 	if x.openTxn == nil {
 		x.openTxn = &transaction{producer: x.next.ID, first: p.end, marker: noMarker}
 		p.transactions = append(p.transactions, x.openTxn)
@@ -113,9 +102,7 @@ func (w *harness) endTransaction(p *partition, x *producerModel) {
 	t := x.openTxn
 	x.openTxn, t.marker, t.aborted = nil, p.end, !w.OneIn(3)
 	w.Step("end the transaction that starts at offset %d of %v (abort: %t)", t.first, p, t.aborted)
-	request := protocol.NewEndTxnRequest()
-	request.TransactionalId, request.ProducerId, request.ProducerEpoch, request.Committed = x.transactionalID, x.next.ID, x.next.Epoch, !t.aborted
-	w.Expect(scenario.AskCoordinator[*protocol.EndTxnResponse](w.Run, scenario.OfTransaction, x.transactionalID, request, maxExplicitTxnVersion))
+	ops.EndTransaction(w.Run, x.transactionalID, *x.next, !t.aborted, ops.ExplicitTxnVersion)
 	w.awaitEnd(p, p.end+1)
 	w.AwaitMarkersRecorded(x.transactionalID)
 	got := w.ReadBatches(p.name, p.index, p.end, false)
@@ -124,13 +111,4 @@ func (w *harness) endTransaction(p *partition, x *producerModel) {
 	}
 	p.appendBatch(got[0])
 	t.stable = p.readLimit(true)
-}
-
-// describeProducers returns the partition's active producers as reported by the leader.
-func (w *harness) describeProducers(p *partition) []protocol.ProducerState {
-	request := protocol.NewDescribeProducersRequest()
-	request.Topics = []protocol.DescribeProducersTopicRequest{{Name: p.name, PartitionIndexes: []int32{p.index}}}
-	response := scenario.Ask[*protocol.DescribeProducersResponse](w.To(w.leader(p)), request, 0)
-	w.Expect(response)
-	return response.Topics[0].Partitions[0].ActiveProducers
 }

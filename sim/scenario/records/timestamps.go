@@ -66,8 +66,7 @@ func (w *harness) deleteUpTo(partitions []*partition, start func(*partition) int
 	for _, p := range partitions {
 		rows = append(rows, protocol.DeleteRecordsPartition{PartitionIndex: p.index, Offset: start(p)})
 	}
-	request := protocol.NewDeleteRecordsRequest()
-	request.TimeoutMs = 10_000
+	request := &protocol.DeleteRecordsRequest{TimeoutMs: 10_000}
 	request.Topics = groupByTopic(partitions, rows, func(t *topic, rows []protocol.DeleteRecordsPartition) protocol.DeleteRecordsTopic {
 		return protocol.DeleteRecordsTopic{Name: t.name, Partitions: rows}
 	})

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"barnabas/core/protocol"
+	"barnabas/core/protocol/protocoltest"
 	"barnabas/sim/scenario"
 )
 
@@ -68,8 +69,7 @@ func (m *controllerModel) compareRow(p *partition, row protocol.MetadataResponse
 
 func (m *controllerModel) compareDescription() {
 	p := scenario.Pick(m.r, m.partitions...)
-	request := protocol.NewDescribeTopicPartitionsRequest()
-	request.Topics = []protocol.DescribeTopicPartitionsTopicRequest{{Name: p.topic}}
+	request := protocoltest.DescribeTopicPartitions(p.topic)
 	row := scenario.Ask[*protocol.DescribeTopicPartitionsResponse](m.r.Any(), request, 0).Topics[0].Partitions[p.index]
 	m.compareRow(p, protocol.MetadataResponsePartition{
 		ErrorCode: row.ErrorCode, LeaderId: row.LeaderId, LeaderEpoch: row.LeaderEpoch, ReplicaNodes: row.ReplicaNodes, IsrNodes: row.IsrNodes,
@@ -83,8 +83,7 @@ func (m *controllerModel) compareDescription() {
 func (m *controllerModel) compareMetadata() {
 	const withEpochs = 7
 	p := scenario.Pick(m.r, m.partitions...)
-	request := protocol.NewMetadataRequest()
-	request.Topics = []protocol.MetadataRequestTopic{{Name: protocol.String(p.topic)}}
+	request := protocoltest.Metadata(p.topic)
 	response := scenario.Ask[*protocol.MetadataResponse](m.r.Any(), request, m.r.Version(request, withEpochs, scenario.Latest))
 	m.compareRow(p, response.Topics[0].Partitions[p.index])
 	for _, id := range m.ids {

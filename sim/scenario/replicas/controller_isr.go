@@ -25,8 +25,7 @@ func (m *controllerModel) randomISR(p *partition) []int32 {
 
 // alterPartitionRequest returns a request with a separate topic entry for each partition.
 func (m *controllerModel) alterPartitionRequest(b *brokerModel, partitions []*partition, isrOf func(*partition) []int32) *protocol.AlterPartitionRequest {
-	request := protocol.NewAlterPartitionRequest()
-	request.BrokerId, request.BrokerEpoch = b.id, b.epoch
+	request := &protocol.AlterPartitionRequest{BrokerId: b.id, BrokerEpoch: b.epoch}
 	for _, p := range partitions {
 		row := isrRow{PartitionIndex: p.index, LeaderEpoch: p.epoch, PartitionEpoch: p.version}
 		for _, id := range isrOf(p) {

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"barnabas/core/protocol"
+	"barnabas/core/protocol/protocoltest"
 	"barnabas/sim/scenario"
 )
 
@@ -47,7 +48,8 @@ func playDivergence(r *scenario.Run) {
 			below := int64(len(h.committed) - r.Below(min(3, len(h.committed)+1)))
 			h.deletedBelow = max(h.deletedBelow, below)
 			r.Step("delete the records below %d", below)
-			r.Expect(scenario.Ask[protocol.Message](r.To(h.leader()), deleteRequest(divergenceTopic, below), scenario.Latest))
+			request := protocoltest.DeleteRecords(divergenceTopic, 0, below, time.Hour)
+			r.Expect(scenario.Ask[protocol.Message](r.To(h.leader()), request, scenario.Latest))
 		}
 	}
 	h.runRound(r.Brokers())

@@ -9,6 +9,7 @@ import (
 
 	"barnabas/core/metadata"
 	"barnabas/core/protocol"
+	"barnabas/core/protocol/protocoltest"
 	"barnabas/sim/scenario"
 	"barnabas/sim/simdisk"
 )
@@ -52,11 +53,7 @@ func playEmptyFollower(r *scenario.Run) {
 	r.Settle()
 	r.Step("broker %d writes and deletes records, and broker %d restarts its log after them", a, b)
 	r.Write(electionTopic, 0, r.Values("a", "b", "c"))
-	trim := protocol.NewDeleteRecordsRequest()
-	trim.TimeoutMs = 60_000
-	trim.Topics = []protocol.DeleteRecordsTopic{
-		{Name: electionTopic, Partitions: []protocol.DeleteRecordsPartition{{Offset: 3}}},
-	}
+	trim := protocoltest.DeleteRecords(electionTopic, 0, 3, time.Minute)
 	r.Expect(scenario.Ask[protocol.Message](r.To(a), trim, scenario.Latest))
 	r.Start(b)
 	r.Settle()

@@ -2,9 +2,11 @@ package replicas
 
 import (
 	"fmt"
+	"time"
 
 	"barnabas/core/controller"
 	"barnabas/core/protocol"
+	"barnabas/core/protocol/protocoltest"
 	"barnabas/sim/scenario"
 	"barnabas/sim/simworld"
 )
@@ -110,22 +112,10 @@ func (s *fakeBroker) setFenced(fenced bool) {
 	s.r.Agree()
 }
 
-// createTopicRequest returns a request to create a topic with the given replica assignment.
-func createTopicRequest(name string, replicas [][]int32) *protocol.CreateTopicsRequest {
-	topic := protocol.NewCreatableTopic()
-	topic.Name, topic.NumPartitions, topic.ReplicationFactor = name, -1, -1
-	for i, ids := range replicas {
-		topic.Assignments = append(topic.Assignments, protocol.CreatableReplicaAssignment{PartitionIndex: int32(i), BrokerIds: ids})
-	}
-	m := protocol.NewCreateTopicsRequest()
-	m.Topics, m.TimeoutMs = []protocol.CreatableTopic{topic}, 60_000
-	return m
-}
-
 // createTopic creates a topic on fake brokers. Run.MakeTopicOn would wait for their processes to
 // serve it.
 func createTopic(r *scenario.Run, name string, replicas [][]int32) {
-	r.Expect(scenario.Change[protocol.Message](r, createTopicRequest(name, replicas), scenario.Latest))
+	r.Expect(scenario.Change[protocol.Message](r, protocoltest.CreateAssignedTopic(name, replicas), scenario.Latest))
 }
 
 // The election types of ElectLeaders.
@@ -136,7 +126,5 @@ const (
 
 // elect requests an election for partition 0 of a topic and expects success.
 func elect(r *scenario.Run, topic string, kind int8) {
-	m := protocol.NewElectLeadersRequest()
-	m.ElectionType, m.TopicPartitions = kind, []protocol.ElectLeadersTopicPartitions{{Topic: topic, Partitions: []int32{0}}}
-	r.Expect(scenario.Change[protocol.Message](r, m, scenario.Latest))
+	r.Expect(scenario.Change[protocol.Message](r, protocoltest.ElectLeader(kind, topic, 0, time.Minute), scenario.Latest))
 }

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"barnabas/core/protocol"
+	"barnabas/core/protocol/protocoltest"
 	"barnabas/sim/scenario"
 )
 
@@ -46,17 +47,10 @@ func (l *leaderModel) produce() {
 	}
 }
 
-func deleteRequest(topic string, below int64) *protocol.DeleteRecordsRequest {
-	request := protocol.NewDeleteRecordsRequest()
-	request.TimeoutMs = int32(time.Hour.Milliseconds())
-	request.Topics = []protocol.DeleteRecordsTopic{{Name: topic, Partitions: []protocol.DeleteRecordsPartition{{Offset: below}}}}
-	return request
-}
-
 func (l *leaderModel) deleteRecords() {
 	to := min(l.logStart+int64(l.r.Between(1, 3)), l.highWatermark+1)
 	l.r.Step("delete the records below %d", to)
-	if sent := l.sendOnNewConn(deleteRequest(leaderTopic, to)); to > l.highWatermark {
+	if sent := l.sendOnNewConn(protocoltest.DeleteRecords(leaderTopic, 0, to, time.Hour)); to > l.highWatermark {
 		l.r.Expect(scenario.Answer[protocol.Message](sent), protocol.ErrOffsetOutOfRange)
 	} else {
 		l.logStart, l.waiting = to, append(l.waiting, delayedRequest{sent, to, true})
@@ -160,8 +154,7 @@ func (l *leaderModel) consume() {
 func (l *leaderModel) checkEpochEnd() {
 	requested := int32(l.r.Below(int(l.epoch) + 2))
 	epoch, code := l.randomClientEpoch()
-	request := protocol.NewOffsetForLeaderEpochRequest()
-	request.Topics = []protocol.OffsetForLeaderTopic{{Topic: leaderTopic, Partitions: []protocol.OffsetForLeaderPartition{{CurrentLeaderEpoch: epoch, LeaderEpoch: requested}}}}
+	request := protocoltest.OffsetForLeaderEpoch(leaderTopic, 0, epoch, requested)
 	response := scenario.Ask[*protocol.OffsetForLeaderEpochResponse](l.r.To(realLeader), request, l.r.Version(request, 0, scenario.Latest))
 	l.r.Expect(response, code)
 	if row := response.Topics[0].Partitions[0]; code == protocol.ErrNone && requested <= l.epoch {
@@ -179,9 +172,8 @@ func (l *leaderModel) checkLatestOffset() {
 	if code == protocol.ErrNone && l.highWatermark < l.epochStart {
 		code = protocol.ErrOffsetNotAvailable
 	}
-	request := protocol.NewListOffsetsRequest()
-	request.ReplicaId = noBrokerID
-	request.Topics = []protocol.ListOffsetsTopic{{Name: leaderTopic, Partitions: []protocol.ListOffsetsPartition{{CurrentLeaderEpoch: epoch, Timestamp: scenario.End}}}}
+	request := protocoltest.ListOffsets(leaderTopic, 0, scenario.End)
+	request.Topics[0].Partitions[0].CurrentLeaderEpoch = epoch
 	response := scenario.Ask[*protocol.ListOffsetsResponse](l.r.To(realLeader), request, scenario.Latest)
 	if l.r.Expect(response, code); code == protocol.ErrNone {
 		scenario.Same(l.r, "the latest offset", response.Topics[0].Partitions[0].Offset, l.highWatermark)

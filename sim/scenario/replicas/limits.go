@@ -6,11 +6,14 @@ package replicas
 import (
 	"fmt"
 	"slices"
+	"time"
 
 	"barnabas/core/env"
 	"barnabas/core/protocol"
+	"barnabas/core/protocol/protocoltest"
 	"barnabas/sim/plan"
 	"barnabas/sim/scenario"
+	"barnabas/sim/scenario/internal/ops"
 )
 
 const wideTopic = "wide"
@@ -40,14 +43,11 @@ func playLimits(r *scenario.Run) {
 // read_committed consumers see all of them.
 func commitEverywhere(r *scenario.Run, partitions int32) {
 	const id = "wide"
-	init := protocol.NewInitProducerIdRequest()
-	init.TransactionalId, init.TransactionTimeoutMs = protocol.String(id), 60_000
-	producer := scenario.AskCoordinator[*protocol.InitProducerIdResponse](r, scenario.OfTransaction, id, init, scenario.Latest)
-	r.Expect(producer)
+	producer := ops.InitTransactions(r, id, time.Minute)
 	r.Calm()
 
 	batch := r.Values("value")
-	batch.Producer, batch.Transactional = &scenario.Producer{ID: producer.ProducerId, Epoch: producer.ProducerEpoch}, true
+	batch.Producer, batch.Transactional = &producer, true
 	for _, broker := range r.Brokers() {
 		request := r.ProduceRequest(wideTopic, 0, nil)
 		request.TransactionalId = protocol.String(id)
@@ -62,9 +62,7 @@ func commitEverywhere(r *scenario.Run, partitions int32) {
 		r.Expect(scenario.Ask[*protocol.ProduceResponse](r.To(broker), request, scenario.Latest))
 	}
 
-	end := protocol.NewEndTxnRequest()
-	end.TransactionalId, end.ProducerId, end.ProducerEpoch, end.Committed = id, producer.ProducerId, producer.ProducerEpoch, true
-	r.Expect(scenario.AskCoordinator[*protocol.EndTxnResponse](r, scenario.OfTransaction, id, end, scenario.Latest))
+	ops.EndTransaction(r, id, producer, true, scenario.Latest)
 	for index := range partitions {
 		r.Within(scenario.Patience, func() string {
 			const want = 2 // the record and its marker
@@ -84,16 +82,12 @@ func acknowledgeAlternately(r *scenario.Run) {
 	records := 2 * env.LimitNodeElements.Min()
 	topic := r.MakeTopic(name, 3)
 	r.Set(scenario.GroupSettings, name, "share.auto.offset.reset", "earliest")
-	join := protocol.NewShareGroupHeartbeatRequest()
-	join.GroupId, join.MemberId, join.SubscribedTopicNames = name, name, []string{name}
+	join := protocoltest.ShareGroupHeartbeat(name, name, 0, name)
 	r.Expect(scenario.AskCoordinator[*protocol.ShareGroupHeartbeatResponse](r, scenario.OfGroup, name, join, scenario.Latest))
 	for index := range int32(3) {
 		r.Write(name, index, r.Values(make([]string, records)...))
-		conn, member := r.Connect(r.Leader(name, index), scenario.Who{}), protocol.String(fmt.Sprint("member-", index))
-		fetch := protocol.NewShareFetchRequest()
-		fetch.GroupId, fetch.MemberId = protocol.String(name), member
-		fetch.MaxWaitMs, fetch.MinBytes, fetch.MaxBytes, fetch.MaxRecords = 500, 1, 1<<20, int32(records)
-		fetch.Topics = []protocol.ShareFetchFetchTopic{{TopicId: topic, Partitions: []protocol.ShareFetchFetchPartition{{PartitionIndex: index}}}}
+		conn := r.Connect(r.Leader(name, index), scenario.Who{})
+		fetch := protocoltest.ShareFetch(name, fmt.Sprint("member-", index), topic, index, int32(records), 500*time.Millisecond)
 		r.Within(scenario.Patience, func() string {
 			response := scenario.Ask[*protocol.ShareFetchResponse](conn, fetch, scenario.Latest)
 			if len(response.Responses) == 0 || len(response.Responses[0].Partitions[0].AcquiredRecords) == 0 {
@@ -106,8 +100,7 @@ func acknowledgeAlternately(r *scenario.Run) {
 		}
 		row := protocol.AcknowledgePartition{PartitionIndex: index}
 		row.AcknowledgementBatches = append(row.AcknowledgementBatches, batch)
-		ack := protocol.NewShareAcknowledgeRequest()
-		ack.GroupId, ack.MemberId, ack.ShareSessionEpoch = fetch.GroupId, member, 1
+		ack := &protocol.ShareAcknowledgeRequest{GroupId: fetch.GroupId, MemberId: fetch.MemberId, ShareSessionEpoch: 1}
 		ack.Topics = []protocol.AcknowledgeTopic{{TopicId: topic, Partitions: []protocol.AcknowledgePartition{row}}}
 		r.Expect(scenario.Ask[*protocol.ShareAcknowledgeResponse](conn, ack, scenario.Latest))
 	}

@@ -6,10 +6,12 @@ package replicas
 import (
 	"fmt"
 	"strconv"
+	"time"
 
 	"barnabas/core/protocol"
 	"barnabas/sim/plan"
 	"barnabas/sim/scenario"
+	"barnabas/sim/scenario/internal/ops"
 )
 
 const (
@@ -119,13 +121,10 @@ func (m *producerLimitModel) retry(e *producerEntry) {
 // offset in the transaction, which adds an entry to an internal topic, and commits the transaction.
 func (m *producerLimitModel) beginTransaction(topic string) (commit func()) {
 	const id = "limited"
-	init := protocol.NewInitProducerIdRequest()
-	init.TransactionalId, init.TransactionTimeoutMs = protocol.String(id), 900_000
-	producer := scenario.AskCoordinator[*protocol.InitProducerIdResponse](m.Run, scenario.OfTransaction, id, init, scenario.Latest)
-	m.Expect(producer)
+	producer := ops.InitTransactions(m.Run, id, 15*time.Minute)
 	m.Calm()
 	batch := m.Values("value")
-	batch.Producer, batch.Transactional = &scenario.Producer{ID: producer.ProducerId, Epoch: producer.ProducerEpoch}, true
+	batch.Producer, batch.Transactional = &producer, true
 	request := m.ProduceRequest(topic, 0, batch.Bytes())
 	request.TransactionalId = protocol.String(id)
 	m.Expect(scenario.Ask[*protocol.ProduceResponse](m.To(m.Leader(topic, 0)), request, scenario.Latest))
@@ -138,14 +137,12 @@ func (m *producerLimitModel) beginTransaction(topic string) (commit func()) {
 		m.Calm()
 		offsets := protocol.NewTxnOffsetCommitRequest()
 		offsets.TransactionalId, offsets.GroupId = id, id
-		offsets.ProducerId, offsets.ProducerEpoch = producer.ProducerId, producer.ProducerEpoch
+		offsets.ProducerId, offsets.ProducerEpoch = producer.ID, producer.Epoch
 		offsets.Topics = []protocol.TxnOffsetCommitRequestTopic{{Name: topic, Partitions: []protocol.TxnOffsetCommitRequestPartition{{}}}}
 		const addsPartitionVersion = 5
 		m.Expect(scenario.AskCoordinator[*protocol.TxnOffsetCommitResponse](m.Run, scenario.OfGroup, id, offsets, addsPartitionVersion))
 		m.others++
-		end := protocol.NewEndTxnRequest()
-		end.TransactionalId, end.ProducerId, end.ProducerEpoch, end.Committed = id, producer.ProducerId, producer.ProducerEpoch, true
-		m.Expect(scenario.AskCoordinator[*protocol.EndTxnResponse](m.Run, scenario.OfTransaction, id, end, scenario.Latest))
+		ops.EndTransaction(m.Run, id, producer, true, scenario.Latest)
 		m.AwaitMarkersRecorded(id)
 	}
 }

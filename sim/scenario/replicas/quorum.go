@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"barnabas/core/protocol"
+	"barnabas/core/protocol/protocoltest"
 	"barnabas/sim/scenario"
 )
 
@@ -61,15 +62,9 @@ func directoryID(r *scenario.Run, id int32) protocol.UUID {
 
 const metadataTopic = "__cluster_metadata"
 
-func describeQuorumRequest() *protocol.DescribeQuorumRequest {
-	request := protocol.NewDescribeQuorumRequest()
-	request.Topics = []protocol.DescribeQuorumRequestTopicData{{TopicName: metadataTopic, Partitions: []protocol.DescribeQuorumRequestPartitionData{{}}}}
-	return request
-}
-
 // diff describes how DescribeQuorum differs from a fully caught-up quorum, or returns "".
 func (q *quorumModel) diff() string {
-	response := scenario.Ask[*protocol.DescribeQuorumResponse](q.r.Any(), describeQuorumRequest(), scenario.Latest)
+	response := scenario.Ask[*protocol.DescribeQuorumResponse](q.r.Any(), protocoltest.DescribeQuorum(), scenario.Latest)
 	if code := scenario.Code(response); code != protocol.ErrNone {
 		return fmt.Sprintf("DescribeQuorum returned %v", code)
 	}
@@ -126,7 +121,7 @@ func (q *quorumModel) isolateLeader() {
 	r.Step("isolate controller %d with many uncommitted records", old)
 	q.mayHaveHungDials = true
 	r.Cut(old)
-	sent := r.To(old).Send(createTopicRequest(topic, slices.Repeat([][]int32{{old}}, 30)), scenario.Latest)
+	sent := r.To(old).Send(protocoltest.CreateAssignedTopic(topic, slices.Repeat([][]int32{{old}}, 30)), scenario.Latest)
 	if r.OneIn(2) { // truncating this record must restore the voter
 		r.Sleep(slack / 2)
 		dialControllerListener(r, old).Send(q.removeVoterRequest(q.randomVoterExcept(old)), scenario.Latest)

@@ -9,6 +9,7 @@ import (
 	"slices"
 
 	"barnabas/core/protocol"
+	"barnabas/core/protocol/protocoltest"
 	"barnabas/sim/scenario"
 )
 
@@ -77,7 +78,7 @@ func (v *voterModel) committed() int {
 
 func (v *voterModel) changeMetadata() {
 	v.r.Step("change the metadata")
-	request := createTopicRequest(fmt.Sprint("topic", len(v.changes)), [][]int32{v.r.Brokers()})
+	request := protocoltest.CreateAssignedTopic(fmt.Sprint("topic", len(v.changes)), [][]int32{v.r.Brokers()})
 	v.changes = append(v.changes, dialControllerListener(v.r, v.self).Send(request, scenario.Latest))
 	v.r.Sleep(slack)
 	v.logEnds = append(v.logEnds, int64(v.r.Process(v.self).Quorum().End()))
@@ -142,7 +143,7 @@ func (v *voterModel) crash() {
 	v.r.Kill(v.self)
 	v.r.BeginStart(v.self)
 	v.r.Within(scenario.Patience, func() string {
-		if _, err := v.conn.Send(describeQuorumRequest(), scenario.Latest).Wait(); err != nil {
+		if _, err := v.conn.Send(protocoltest.DescribeQuorum(), scenario.Latest).Wait(); err != nil {
 			return "the voter does not respond: " + err.Error()
 		}
 		return ""
@@ -186,8 +187,7 @@ func (v *voterModel) vote() {
 	}
 	v.r.Step("voter %d requests a vote in epoch %d with last epoch %d and log end offset %d (pre-vote: %t)",
 		id, row.ReplicaEpoch, row.LastOffsetEpoch, row.LastOffset, row.PreVote)
-	request := protocol.NewVoteRequest()
-	request.ClusterId, request.VoterId = v.clusterID, v.self
+	request := &protocol.VoteRequest{ClusterId: v.clusterID, VoterId: v.self}
 	request.Topics = []protocol.VoteRequestTopicData{{TopicName: metadataTopic, Partitions: []protocol.VoteRequestPartitionData{row}}}
 	response, granted := scenario.Ask[*protocol.VoteResponse](v.conn, request, scenario.Latest), v.grants(&row)
 	got := response.Topics[0].Partitions[0]
@@ -227,8 +227,7 @@ func (v *voterModel) randomEpochAndLeader() (epoch, leader int32) {
 func (v *voterModel) beginEpoch() {
 	epoch, leader := v.randomEpochAndLeader()
 	v.r.Step("voter %d begins epoch %d", leader, epoch)
-	request := protocol.NewBeginQuorumEpochRequest()
-	request.ClusterId, request.VoterId = v.clusterID, v.self
+	request := &protocol.BeginQuorumEpochRequest{ClusterId: v.clusterID, VoterId: v.self}
 	request.Topics = []protocol.BeginQuorumEpochRequestTopicData{{
 		TopicName: metadataTopic, Partitions: []protocol.BeginQuorumEpochRequestPartitionData{{LeaderId: leader, LeaderEpoch: epoch}},
 	}}
@@ -240,8 +239,7 @@ func (v *voterModel) beginEpoch() {
 func (v *voterModel) endEpoch() {
 	epoch, leader := v.randomEpochAndLeader()
 	v.r.Step("voter %d ends epoch %d", leader, epoch)
-	request := protocol.NewEndQuorumEpochRequest()
-	request.ClusterId = v.clusterID
+	request := &protocol.EndQuorumEpochRequest{ClusterId: v.clusterID}
 	request.Topics = []protocol.EndQuorumEpochRequestTopicData{{
 		TopicName: metadataTopic, Partitions: []protocol.EndQuorumEpochRequestPartitionData{{LeaderId: leader, LeaderEpoch: epoch}},
 	}}

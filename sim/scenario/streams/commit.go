@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"barnabas/core/protocol"
+	"barnabas/core/protocol/protocoltest"
 	"barnabas/sim/scenario"
 )
 
@@ -65,7 +66,6 @@ func (g *group) deleteOffset(topic string) {
 	if slices.ContainsFunc(g.topology.Subtopologies, func(s subtopology) bool { return slices.Contains(s.SourceTopics, topic) }) {
 		code = protocol.ErrGroupSubscribedToTopic
 	}
-	g.Expect(sendToCoordinator[*protocol.OffsetDeleteResponse](g.Run, applicationID, &protocol.OffsetDeleteRequest{
-		GroupId: applicationID, Topics: []protocol.OffsetDeleteRequestTopic{{Name: topic, Partitions: []protocol.OffsetDeleteRequestPartition{{}}}},
-	}), code)
+	request := protocoltest.OffsetDelete(applicationID, topic, 0)
+	g.Expect(sendToCoordinator[*protocol.OffsetDeleteResponse](g.Run, applicationID, request), code)
 }

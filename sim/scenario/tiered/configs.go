@@ -6,6 +6,7 @@ import (
 	"strconv"
 
 	"barnabas/core/protocol"
+	"barnabas/core/protocol/protocoltest"
 	"barnabas/sim/scenario"
 	"barnabas/sim/simstore"
 )
@@ -78,11 +79,7 @@ func (h *harness) changeRandomConfigs() {
 		name, next := scenario.Pick(h, slices.Sorted(maps.Keys(choices))...), maps.Clone(configs)
 		next[name] = scenario.Pick(h, choices[name]...)
 		h.Step("set %s=%s for a topic with configs %v", name, next[name], configs)
-		request := protocol.NewIncrementalAlterConfigsRequest()
-		request.Resources = []protocol.IncrementalAlterConfigsResource{{
-			ResourceType: scenario.TopicSettings, ResourceName: p.topic,
-			Configs: []protocol.IncrementalAlterableConfig{{Name: name, Value: protocol.String(next[name])}},
-		}}
+		request := protocoltest.IncrementalAlterConfigs(scenario.TopicSettings, p.topic, name, next[name])
 		response := scenario.Change[*protocol.IncrementalAlterConfigsResponse](h.Run, request, scenario.Latest)
 		if !isValidChange(configs, next) {
 			h.Expect(response, protocol.ErrInvalidConfig)

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"barnabas/core/protocol"
+	"barnabas/core/protocol/protocoltest"
 	"barnabas/core/storage"
 	"barnabas/sim/scenario"
 	"barnabas/sim/simstore"
@@ -196,11 +197,7 @@ func (h *harness) deleteRecords(p *partition, below int64) {
 // deleteRecordsAt sends DeleteRecords to a broker that considers itself the leader.
 func (h *harness) deleteRecordsAt(p *partition, broker int32, below int64, timeout time.Duration) protocol.Message {
 	h.Step("broker %d deletes the records of %v below offset %d", broker, p, below)
-	request := protocol.NewDeleteRecordsRequest()
-	request.TimeoutMs = int32(timeout.Milliseconds())
-	request.Topics = []protocol.DeleteRecordsTopic{
-		{Name: p.topic, Partitions: []protocol.DeleteRecordsPartition{{PartitionIndex: p.index, Offset: below}}},
-	}
+	request := protocoltest.DeleteRecords(p.topic, p.index, below, timeout)
 	p.start = max(p.start, below)
 	return scenario.Ask[*protocol.DeleteRecordsResponse](h.To(broker), request, scenario.Latest)
 }
@@ -230,11 +227,8 @@ func (h *harness) electUnclean(p *partition) {
 	if h.Settle(); h.leader(p) >= 0 {
 		return
 	}
-	const unclean = 1
 	h.Step("an unclean election for %v among brokers %d", p, h.Serving())
-	request := protocol.NewElectLeadersRequest()
-	request.ElectionType = unclean
-	request.TopicPartitions = []protocol.ElectLeadersTopicPartitions{{Topic: p.topic, Partitions: []int32{p.index}}}
+	request := protocoltest.ElectLeader(protocoltest.Unclean, p.topic, p.index, time.Minute)
 	h.Expect(scenario.Change[*protocol.ElectLeadersResponse](h.Run, request, scenario.Latest))
 	h.Settle()
 }

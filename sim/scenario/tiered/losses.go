@@ -2,6 +2,7 @@ package tiered
 
 import (
 	"barnabas/core/protocol"
+	"barnabas/core/protocol/protocoltest"
 	"barnabas/sim/scenario"
 )
 
@@ -23,7 +24,7 @@ func playLosses(r *scenario.Run) {
 
 	h.awaitStorageError(h.newConsumer(p, unreadable))
 	if timestamp := p.batchesFrom(unreadable)[0].MaxTime; p.search(timestamp).Offset >= p.batchesFrom(unreadable)[0].First {
-		search := listOffsetsRequest(p, timestamp)
+		search := protocoltest.ListOffsets(p.topic, p.index, timestamp)
 		h.Expect(scenario.Ask[protocol.Message](h.To(h.leader(p)), search, scenario.Latest), protocol.ErrKafkaStorageError)
 	}
 	for c := h.newConsumer(p, 0); c.offset < lost.base; {

@@ -4,6 +4,7 @@ import (
 	"fmt"
 
 	"barnabas/core/protocol"
+	"barnabas/core/protocol/protocoltest"
 	"barnabas/sim/scenario"
 )
 
@@ -23,18 +24,9 @@ type position struct {
 
 var notFound = position{-1, -1, -1}
 
-func listOffsetsRequest(p *partition, timestamp int64) *protocol.ListOffsetsRequest {
-	row := protocol.NewListOffsetsPartition()
-	row.PartitionIndex, row.Timestamp = p.index, timestamp
-	request := protocol.NewListOffsetsRequest()
-	request.ReplicaId = -1
-	request.Topics = []protocol.ListOffsetsTopic{{Name: p.topic, Partitions: []protocol.ListOffsetsPartition{row}}}
-	return request
-}
-
 func (h *harness) listOffset(p *partition, timestamp int64) position {
 	response := scenario.AskAgain[*protocol.ListOffsetsResponse](func() *scenario.Conn { return h.To(h.leader(p)) },
-		listOffsetsRequest(p, timestamp), scenario.Latest, protocol.ErrOffsetNotAvailable)
+		protocoltest.ListOffsets(p.topic, p.index, timestamp), scenario.Latest, protocol.ErrOffsetNotAvailable)
 	h.Expect(response)
 	row := response.Topics[0].Partitions[0]
 	return position{row.Offset, row.Timestamp, row.LeaderEpoch}
@@ -102,16 +94,12 @@ func (h *harness) checkTierBoundaries(p *partition) {
 // checkEpochs checks that the leader knows where each earlier leader epoch of its records ends.
 func (h *harness) checkEpochs(p *partition) {
 	for offset := p.start; offset < p.end; offset = p.epochEnd(p.epochAt(offset)) {
-		row := protocol.NewOffsetForLeaderPartition()
-		row.Partition, row.LeaderEpoch = p.index, p.epochAt(offset)
-		request := protocol.NewOffsetForLeaderEpochRequest()
-		request.Topics = []protocol.OffsetForLeaderTopic{
-			{Topic: p.topic, Partitions: []protocol.OffsetForLeaderPartition{row}},
-		}
+		epoch := p.epochAt(offset)
+		request := protocoltest.OffsetForLeaderEpoch(p.topic, p.index, -1, epoch)
 		response := scenario.Ask[*protocol.OffsetForLeaderEpochResponse](h.To(h.leader(p)), request, scenario.Latest)
 		h.Expect(response)
 		got := response.Topics[0].Partitions[0]
 		scenario.Same(h.Run, "a leader epoch of "+p.String()+" and its end offset",
-			[]any{got.LeaderEpoch, got.EndOffset}, []any{row.LeaderEpoch, p.epochEnd(row.LeaderEpoch)})
+			[]any{got.LeaderEpoch, got.EndOffset}, []any{epoch, p.epochEnd(epoch)})
 	}
 }

@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"barnabas/core/protocol"
+	"barnabas/core/protocol/protocoltest"
 	"barnabas/sim/scenario"
 	"barnabas/sim/simstore"
 )
@@ -48,7 +49,7 @@ func (h *harness) surviveOutage(p *partition) {
 	h.checkMixedFetch(p, local)
 	h.readToEnd(&consumer{partition: p, broker: h.leader(p), offset: h.localStart(p), maxBytes: 1 << 20})
 
-	search := listOffsetsRequest(p, 0)
+	search := protocoltest.ListOffsets(p.topic, p.index, 0)
 	search.TimeoutMs = int32(fetchWait.Milliseconds())
 	h.Expect(scenario.Ask[protocol.Message](h.To(h.leader(p)), search, scenario.Latest), protocol.ErrRequestTimedOut)
 

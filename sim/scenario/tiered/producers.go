@@ -6,6 +6,7 @@ import (
 
 	"barnabas/core/protocol"
 	"barnabas/sim/scenario"
+	"barnabas/sim/scenario/internal/ops"
 )
 
 // producer is an idempotent or transactional producer of one partition.
@@ -16,21 +17,13 @@ type producer struct {
 	last            *batch       // nil until it has written
 }
 
-// explicitTransactionVersion is the last version of the coordinator's requests in which producers
-// add partitions themselves and keep their epoch.
-const explicitTransactionVersion = 3
-
 func (h *harness) newProducer(p *partition, isTransactional bool) *producer {
-	x, request, to := &producer{}, protocol.NewInitProducerIdRequest(), h.Any
-	if request.TransactionalId = (protocol.NullString{}); isTransactional {
+	x := &producer{}
+	if isTransactional {
 		x.transactionalID = fmt.Sprintf("%v-%d", p, len(p.producers))
-		request.TransactionalId, request.TransactionTimeoutMs = protocol.String(x.transactionalID), 900_000
-		to = func() *scenario.Conn { return h.To(h.Coordinator(scenario.OfTransaction, x.transactionalID)) }
 	}
-	response := scenario.AskAgain[*protocol.InitProducerIdResponse](to, request, explicitTransactionVersion,
-		protocol.ErrCoordinatorLoadInProgress, protocol.ErrCoordinatorNotAvailable, protocol.ErrNotCoordinator)
-	h.Expect(response)
-	x.next, p.producers = scenario.Producer{ID: response.ProducerId, Epoch: response.ProducerEpoch}, append(p.producers, x)
+	x.next = ops.NewProducer(h.Run, x.transactionalID)
+	p.producers = append(p.producers, x)
 	return x
 }
 
@@ -39,11 +32,7 @@ func (x *producer) isInTransaction() bool { return x.transaction != nil && x.tra
 // writeAs appends a batch of the producer, and begins a transaction if it needs one.
 func (h *harness) writeAs(p *partition, x *producer) {
 	if x.transactionalID != "" && !x.isInTransaction() {
-		add := protocol.NewAddPartitionsToTxnRequest()
-		add.V3AndBelowTransactionalId = x.transactionalID
-		add.V3AndBelowProducerId, add.V3AndBelowProducerEpoch = x.next.ID, x.next.Epoch
-		add.V3AndBelowTopics = []protocol.AddPartitionsToTxnTopic{{Name: p.topic, Partitions: []int32{p.index}}}
-		h.askCoordinator(x, add)
+		ops.AddPartition(h.Run, x.transactionalID, x.next, p.topic, p.index)
 		x.transaction = &transaction{first: p.end, isOpen: true}
 	}
 	b, identity := h.randomBatch(), x.next
@@ -53,20 +42,13 @@ func (h *harness) writeAs(p *partition, x *producer) {
 	x.next.Sequence += int32(len(b.Records))
 }
 
-func (h *harness) askCoordinator(x *producer, request protocol.Message) {
-	h.Expect(scenario.AskCoordinator[protocol.Message](h.Run, scenario.OfTransaction, x.transactionalID, request,
-		explicitTransactionVersion))
-}
-
 // endTransaction commits or aborts the producer's open transaction. The model copies the marker
 // from the log, because the coordinator chooses its timestamp.
 func (h *harness) endTransaction(p *partition, x *producer) {
 	t := x.transaction
 	t.isOpen, t.isAborted = false, !h.OneIn(3)
 	h.Step("end the transaction from offset %d of %v (abort: %t)", t.first, p, t.isAborted)
-	h.askCoordinator(x, &protocol.EndTxnRequest{
-		TransactionalId: x.transactionalID, ProducerId: x.next.ID, ProducerEpoch: x.next.Epoch, Committed: !t.isAborted,
-	})
+	ops.EndTransaction(h.Run, x.transactionalID, x.next, !t.isAborted, ops.ExplicitTxnVersion)
 	h.AwaitMarkersRecorded(x.transactionalID)
 	got := h.ReadBatches(p.topic, p.index, p.end, false)
 	if len(got) != 1 || !got[0].Control || got[0].Commits() == t.isAborted || got[0].Producer.ID != x.next.ID {
@@ -101,11 +83,7 @@ func (h *harness) writeMixed(p *partition, steps int) {
 // checkProducers checks that the leader knows each producer whose last batch is not deleted, and
 // recognizes a duplicate of that batch.
 func (h *harness) checkProducers(p *partition) {
-	request := protocol.NewDescribeProducersRequest()
-	request.Topics = []protocol.DescribeProducersTopicRequest{{Name: p.topic, PartitionIndexes: []int32{p.index}}}
-	response := scenario.Ask[*protocol.DescribeProducersResponse](h.To(h.leader(p)), request, 0)
-	h.Expect(response)
-	active := response.Topics[0].Partitions[0].ActiveProducers
+	active := ops.ActiveProducers(h.Run, p.topic, p.index)
 	for _, x := range p.producers {
 		if x.last == nil || x.last.First < p.start {
 			continue

@@ -5,6 +5,7 @@ import (
 
 	"barnabas/core/env"
 	"barnabas/core/protocol"
+	"barnabas/core/protocol/protocoltest"
 	"barnabas/sim/scenario"
 )
 
@@ -75,12 +76,7 @@ func (h *harness) checkShareGroup(p *partition) {
 		}
 	}
 	conn := h.Connect(h.leader(p), scenario.Who{})
-	request := protocol.NewShareFetchRequest()
-	request.GroupId, request.MemberId = protocol.String(shareGroup), protocol.String(shareMember)
-	request.MinBytes, request.MaxBytes, request.MaxRecords, request.MaxWaitMs = 1, 1<<20, 500, int32(fetchWait.Milliseconds())
-	request.Topics = []protocol.ShareFetchFetchTopic{
-		{TopicId: p.topicID, Partitions: []protocol.ShareFetchFetchPartition{{PartitionIndex: p.index}}},
-	}
+	request := protocoltest.ShareFetch(shareGroup, shareMember, p.topicID, p.index, 500, fetchWait)
 	h.Within(scenario.Patience, func() string {
 		next := *request
 		request.ShareSessionEpoch++
@@ -96,9 +92,7 @@ func (h *harness) checkShareGroup(p *partition) {
 }
 
 func (h *harness) joinShareGroup(p *partition) (leave func()) {
-	request := &protocol.ShareGroupHeartbeatRequest{
-		GroupId: shareGroup, MemberId: shareMember, SubscribedTopicNames: []string{p.topic},
-	}
+	request := protocoltest.ShareGroupHeartbeat(shareGroup, shareMember, 0, p.topic)
 	heartbeat := func() *protocol.ShareGroupHeartbeatResponse {
 		response := scenario.AskCoordinator[*protocol.ShareGroupHeartbeatResponse](h.Run, scenario.OfGroup, shareGroup,
 			request, scenario.Latest)

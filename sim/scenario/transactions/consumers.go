@@ -6,8 +6,10 @@ package transactions
 import (
 	"fmt"
 	"slices"
+	"time"
 
 	"barnabas/core/protocol"
+	"barnabas/core/protocol/protocoltest"
 	"barnabas/sim/scenario"
 )
 
@@ -47,10 +49,8 @@ func (w *harness) join(g *group) {
 	case classic:
 		w.joinClassic(g, subscription)
 	case consumer:
-		request := protocol.NewConsumerGroupHeartbeatRequest()
-		request.GroupId, request.MemberId, request.MemberEpoch = g.name, "reader", max(g.member.generation, 0)
-		request.RebalanceTimeoutMs, request.SubscribedTopicNames = 60_000, []string{subscription}
-		request.TopicPartitions = []protocol.ConsumerGroupHeartbeatRequestTopicPartitions{}
+		request := protocoltest.JoinConsumerGroup(g.name, "reader", time.Minute, subscription)
+		request.MemberEpoch = max(g.member.generation, 0)
 		response := sendToCoordinator[*protocol.ConsumerGroupHeartbeatResponse](w, g.coordinatorPartition(), request, scenario.Latest)
 		w.Expect(response)
 		g.member = member{id: request.MemberId, generation: response.MemberEpoch}
@@ -60,10 +60,9 @@ func (w *harness) join(g *group) {
 
 func (w *harness) joinClassic(g *group, subscription string) {
 	instanceID := protocol.String("first")
-	joined := sendToCoordinator[*protocol.JoinGroupResponse](w, g.coordinatorPartition(), &protocol.JoinGroupRequest{
-		GroupId: g.name, SessionTimeoutMs: 600_000, RebalanceTimeoutMs: 60_000, MemberId: g.member.id, GroupInstanceId: instanceID, ProtocolType: "workers",
-		Protocols: []protocol.JoinGroupRequestProtocol{{Name: "any", Metadata: []byte(subscription)}},
-	}, scenario.Latest)
+	join := protocoltest.JoinGroup(g.name, g.member.id, 10*time.Minute, time.Minute, "any", []byte(subscription))
+	join.GroupInstanceId, join.ProtocolType = instanceID, "workers"
+	joined := sendToCoordinator[*protocol.JoinGroupResponse](w, g.coordinatorPartition(), join, scenario.Latest)
 	w.Expect(joined)
 	g.member = member{joined.MemberId, instanceID, joined.GenerationId}
 	w.Expect(sendToCoordinator[*protocol.SyncGroupResponse](w, g.coordinatorPartition(), &protocol.SyncGroupRequest{
@@ -123,11 +122,10 @@ const lastTopicNameVersion = 9
 func (w *harness) commitOffset(g *group) {
 	p, at := scenario.Pick(w, w.partitions...).topicPartition, w.randomPosition()
 	w.Step("%s commits %+v for %v", g.name, at, p)
-	request := protocol.NewOffsetCommitRequest()
-	request.GroupId, request.GenerationIdOrMemberEpoch, request.MemberId = g.name, g.member.generation, g.member.id
-	request.Topics = []protocol.OffsetCommitRequestTopic{{Name: p.topic, Partitions: []protocol.OffsetCommitRequestPartition{
-		{PartitionIndex: p.index, CommittedOffset: at.offset, CommittedLeaderEpoch: at.epoch, CommittedMetadata: protocol.String(at.metadata)},
-	}}}
+	request := protocoltest.OffsetCommit(g.name, p.topic, protocol.OffsetCommitRequestPartition{
+		PartitionIndex: p.index, CommittedOffset: at.offset, CommittedLeaderEpoch: at.epoch, CommittedMetadata: protocol.String(at.metadata),
+	})
+	request.GenerationIdOrMemberEpoch, request.MemberId = g.member.generation, g.member.id
 	w.Expect(sendToCoordinator[*protocol.OffsetCommitResponse](w, g.coordinatorPartition(), request, lastTopicNameVersion))
 	g.committed[p] = at
 }
@@ -139,9 +137,7 @@ func (w *harness) deleteOffset(g *group) {
 	}
 	p := scenario.Pick(w, w.partitions...).topicPartition
 	w.Step("delete the offset of %s for %v", g.name, p)
-	request := &protocol.OffsetDeleteRequest{GroupId: g.name, Topics: []protocol.OffsetDeleteRequestTopic{
-		{Name: p.topic, Partitions: []protocol.OffsetDeleteRequestPartition{{PartitionIndex: p.index}}},
-	}}
+	request := protocoltest.OffsetDelete(g.name, p.topic, p.index)
 	w.Expect(sendToCoordinator[*protocol.OffsetDeleteResponse](w, g.coordinatorPartition(), request, 0))
 	delete(g.committed, p)
 	g.pending = slices.DeleteFunc(g.pending, func(s pendingOffset) bool { return s.place == p })

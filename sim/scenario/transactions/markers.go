@@ -9,6 +9,7 @@ import (
 
 	"barnabas/core/protocol"
 	"barnabas/sim/scenario"
+	"barnabas/sim/scenario/internal/ops"
 )
 
 // withoutVerification lets old-protocol producers start transactions that no coordinator knows.
@@ -161,10 +162,7 @@ func (w *harness) deleteRecords(p *partition) {
 		to = max(p.start, min(to, p.end-1))
 	}
 	w.Step("delete the records of %v before %d", p, to)
-	request := &protocol.DeleteRecordsRequest{TimeoutMs: 10_000, Topics: []protocol.DeleteRecordsTopic{
-		{Name: p.topic, Partitions: []protocol.DeleteRecordsPartition{{PartitionIndex: p.index, Offset: to}}},
-	}}
-	w.Expect(scenario.Ask[*protocol.DeleteRecordsResponse](w.To(w.leader(p.topicPartition)), request, scenario.Latest))
+	ops.DeleteRecords(w.Run, p.topic, p.index, to)
 	p.start = to
 }
 

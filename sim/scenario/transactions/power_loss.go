@@ -7,6 +7,7 @@ import (
 
 	"barnabas/core/protocol"
 	"barnabas/sim/scenario"
+	"barnabas/sim/scenario/internal/ops"
 )
 
 func powerLossSetup(d *scenario.Draws) scenario.Setup { return baseSetup(d).WithPageCache() }
@@ -31,10 +32,7 @@ const (
 func powerLoss(r *scenario.Run) {
 	r.MakeTopic(pipelineName, pipelinePartitions)
 	r.Coordinator(scenario.OfGroup, pipelineName)
-	p := &pipeline{Run: r}
-	response := sendToPipelineCoordinator[*protocol.InitProducerIdResponse](p, scenario.OfTransaction,
-		initRequest(&txnModel{name: pipelineName}, noProducer, defaultMaxTimeout))
-	p.producer = scenario.Producer{ID: response.ProducerId, Epoch: response.ProducerEpoch}
+	p := &pipeline{Run: r, producer: ops.InitTransactions(r, pipelineName, defaultMaxTimeout*time.Millisecond)}
 	for round, syncs := range scenario.Shuffled(r, []bool{true, true, false, false}) {
 		p.writePlain() // the first large append of a process only enables the next ones
 		r.Sleep(300 * time.Millisecond)
@@ -54,12 +52,6 @@ func powerLoss(r *scenario.Run) {
 		r.LosePower()
 		p.check()
 	}
-}
-
-func sendToPipelineCoordinator[T protocol.Message](p *pipeline, kind scenario.Kind, request protocol.Message) T {
-	response := scenario.AskCoordinator[T](p.Run, kind, pipelineName, request, scenario.Latest)
-	p.Expect(response)
-	return response
 }
 
 func (p *pipeline) writePlain() {
@@ -86,15 +78,13 @@ func (p *pipeline) writeTransaction(round int) {
 	p.offset++
 	input := txnOffsetCommit{who: identity{p.producer.ID, p.producer.Epoch}, as: noMember}
 	input.rows = []pendingOffset{{p.producer.ID, topicPartition{pipelineName, 0}, position{offset: p.offset}}}
-	sendToPipelineCoordinator[*protocol.TxnOffsetCommitResponse](p, scenario.OfGroup,
-		input.request(&txnModel{name: pipelineName}, &group{name: pipelineName}))
+	request := input.request(&txnModel{name: pipelineName}, &group{name: pipelineName})
+	p.Expect(scenario.AskCoordinator[protocol.Message](p.Run, scenario.OfGroup, pipelineName, request, scenario.Latest))
 }
 
 func (p *pipeline) commit() {
 	p.Step("commit the transaction")
-	response := sendToPipelineCoordinator[*protocol.EndTxnResponse](p, scenario.OfTransaction, &protocol.EndTxnRequest{
-		TransactionalId: pipelineName, ProducerId: p.producer.ID, ProducerEpoch: p.producer.Epoch, Committed: true,
-	})
+	response := ops.EndTransaction(p.Run, pipelineName, p.producer, true, scenario.Latest)
 	p.producer.ID, p.producer.Epoch = response.ProducerId, response.ProducerEpoch
 }
 

@@ -9,6 +9,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"barnabas/core/protocol"
+	"barnabas/core/protocol/protocoltest"
 	"barnabas/sim/scenario"
 )
 
@@ -20,8 +21,7 @@ func (w *harness) newProducers(count int) (all []identity) {
 	w.Step("%d producers request IDs", count)
 	broker := scenario.Pick(w, w.Serving()...)
 	conns := []*scenario.Conn{w.To(broker), w.Connect(broker, scenario.Who{})}
-	request := protocol.NewInitProducerIdRequest()
-	request.TransactionalId = protocol.NullString{}
+	request := protocoltest.InitProducerID("", 0)
 	var sent []*scenario.Sent
 	for i := range count {
 		sent = append(sent, conns[i%len(conns)].Send(request, w.Version(request, 0, scenario.Latest)))

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"barnabas/core/protocol"
+	"barnabas/core/protocol/protocoltest"
 	"barnabas/core/record"
 	"barnabas/core/security"
 	"barnabas/core/task"
@@ -16,10 +17,7 @@ import (
 func (g *aclUser) createTopic() {
 	for {
 		address := g.client.Brokers()[0]
-		topic := protocol.NewCreatableTopic()
-		topic.Name, topic.NumPartitions, topic.ReplicationFactor = g.plan.Topic, 1, -1
-		request := protocol.NewCreateTopicsRequest()
-		request.Topics, request.TimeoutMs = []protocol.CreatableTopic{topic}, 1000
+		request := protocoltest.CreateTopics(time.Second, protocoltest.Topic(g.plan.Topic, 1, -1))
 		reply, err := g.client.SharedConn(address, true).Send(request, 7, client.RequestTimeout).Wait(g.task)
 		g.client.Hooks().CountOperation()
 		if err == nil {
@@ -37,11 +35,7 @@ func (g *aclUser) createTopic() {
 func (g *aclUser) produceTo(l *client.Conn) (offset int64, code protocol.Error, ok bool) {
 	b := record.NewBuilder(nil, 0, 0)
 	b.Append(g.client.Hooks().WallClock(), []byte("key"), []byte("of a guest"))
-	m := protocol.NewProduceRequest()
-	m.Acks, m.TimeoutMs = -1, 1000
-	m.TopicData = []protocol.TopicProduceData{{
-		Name: g.plan.Topic, PartitionData: []protocol.PartitionProduceData{{Records: protocol.Records{Bytes: b.Finish(0)}}},
-	}}
+	m := protocoltest.Produce(g.plan.Topic, 0, b.Finish(0), time.Second)
 	reply, err := l.Send(m, 9, client.RequestTimeout).Wait(g.task)
 	g.client.Hooks().CountOperation()
 	if err != nil {
@@ -69,11 +63,8 @@ func (g *aclUser) write() {
 
 // startFetch sends a fetch for the partition and returns its pending response.
 func (g *aclUser) startFetch(l *client.Conn, from int64, wait time.Duration, session, epoch int32) *task.Pending[*wire.Reply] {
-	row := protocol.NewFetchPartition()
-	row.CurrentLeaderEpoch, row.LastFetchedEpoch, row.LogStartOffset, row.FetchOffset, row.PartitionMaxBytes = -1, -1, -1, from, 1<<20
-	m := protocol.NewFetchRequest()
-	m.MaxWaitMs, m.MinBytes, m.MaxBytes, m.SessionId, m.SessionEpoch = int32(wait.Milliseconds()), 1, 1<<20, session, epoch
-	m.Topics = []protocol.FetchTopic{{Topic: g.plan.Topic, Partitions: []protocol.FetchPartition{row}}}
+	m := protocoltest.Fetch(g.plan.Topic, 0, from)
+	m.MaxWaitMs, m.MinBytes, m.SessionId, m.SessionEpoch = int32(wait.Milliseconds()), 1, session, epoch
 	if epoch > 0 {
 		m.Topics = nil
 	}
@@ -185,8 +176,7 @@ func (g *aclUser) resumeForeignSession() {
 // describe requests the topic's metadata as the user.
 func (g *aclUser) describe() {
 	address, _ := g.client.Leader(g.task, g.partition)
-	m := protocol.NewMetadataRequest()
-	m.Topics, m.AllowAutoTopicCreation = []protocol.MetadataRequestTopic{{Name: protocol.String(g.plan.Topic)}}, false
+	m := protocoltest.MetadataWithoutAutoCreate(g.plan.Topic)
 	reply, err := g.userConn(address).Send(m, 12, client.RequestTimeout).Wait(g.task)
 	g.client.Hooks().CountOperation()
 	if err != nil {

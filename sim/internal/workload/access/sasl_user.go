@@ -3,10 +3,10 @@ package access
 import (
 	"errors"
 	"fmt"
-	"slices"
 	"time"
 
 	"barnabas/core/protocol"
+	"barnabas/core/protocol/protocoltest"
 	"barnabas/core/security"
 	"barnabas/core/task"
 	"barnabas/core/wire"
@@ -211,9 +211,7 @@ func (g *saslUser) requestAnyBroker() {
 // checkAccess sends a request as the user and checks that it is served if and only if the user
 // exists.
 func (g *saslUser) checkAccess(listener int) {
-	request := protocol.NewMetadataRequest()
-	request.Topics, request.AllowAutoTopicCreation = []protocol.MetadataRequestTopic{}, false
-	_, err := g.send(listener, &g.userConns[listener], g.credentials, request)
+	_, err := g.send(listener, &g.userConns[listener], g.credentials, protocoltest.MetadataWithoutAutoCreate())
 	isBehind := g.plan.MayBeStale(g.plan.Listeners[listener], g.changedAt)
 	switch {
 	case err == nil && !g.exists && !isBehind:
@@ -241,8 +239,7 @@ func (g *saslUser) tryWrongPassword() {
 		as.User = g.plan.Admin.User
 	}
 	var conn *wire.Peer
-	request := protocol.NewMetadataRequest()
-	request.Topics = slices.Clip(request.Topics)
+	request := protocoltest.Metadata()
 	// the broker accepted an invalid proof
 	if _, err := g.send(listener, &conn, as, request); err == nil || errors.Is(err, wire.ErrServerNotVerified) {
 		g.reportViolation("StrangerServed", listener, "a client authenticated without the password of user %s", as.User)

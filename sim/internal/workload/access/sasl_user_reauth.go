@@ -41,21 +41,17 @@ func (g *saslUser) reauthenticate() {
 	known := now()
 	g.task.Sleep(known.Add(max(session/2, 1100*time.Millisecond)))
 	again := now()
-	m := protocol.NewSaslHandshakeRequest()
-	m.Mechanism = security.Plain
+	m := &protocol.SaslHandshakeRequest{Mechanism: security.Plain}
 	if _, err := g.send(listener, conn, g.credentials, m); err != nil || *conn == nil {
 		return
 	}
-	proof := protocol.NewSaslAuthenticateRequest()
-	proof.AuthBytes = security.WritePlain(g.credentials.User, g.credentials.Password)
+	proof := &protocol.SaslAuthenticateRequest{AuthBytes: security.WritePlain(g.credentials.User, g.credentials.Password)}
 	response, err := g.send(listener, conn, g.credentials, proof)
 	if err != nil || response.(*protocol.SaslAuthenticateResponse).ErrorCode != protocol.ErrNone || now().Sub(began) >= session {
 		return
 	}
 	g.task.Sleep(known.Add(session + again.Sub(known)/4))
-	request := protocol.NewMetadataRequest()
-	request.Topics = []protocol.MetadataRequestTopic{}
-	_, err = g.send(listener, conn, g.credentials, request)
+	_, err = g.send(listener, conn, g.credentials, protocol.NewMetadataRequest())
 	if errors.Is(err, env.ErrClosed) && !errors.Is(err, simnet.ErrReset) && now().Sub(again) < session && g.plan.KeepsConnections(g.plan.Listeners[listener], began) {
 		g.reportViolation("UserRefused", listener, "user %s reauthenticated, but was disconnected when its first session of %v expired",
 			g.credentials.User, session)

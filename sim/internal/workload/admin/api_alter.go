@@ -1,18 +1,20 @@
 package admin
 
-import "barnabas/core/protocol"
+import (
+	"time"
+
+	"barnabas/core/protocol"
+	"barnabas/core/protocol/protocoltest"
+)
 
 // createPartitions either requests a single partition, which is not an increase and must be
 // rejected, or validates an increase without applying it.
 func (a *apiChecker) createPartitions() {
 	part := a.plan.Partition
-	count, want := int32(1), protocol.ErrInvalidPartitions
-	request := protocol.NewCreatePartitionsRequest()
+	request, want := protocoltest.CreatePartitions(part.Topic, 1, time.Second), protocol.ErrInvalidPartitions
 	if request.ValidateOnly = a.random(2, 3) == 0; request.ValidateOnly {
-		count, want = 100, protocol.ErrNone
+		request.Topics[0].Count, want = 100, protocol.ErrNone
 	}
-	request.TimeoutMs = 1000
-	request.Topics = []protocol.CreatePartitionsTopic{{Name: part.Topic, Count: count}}
 	a.send(request, 0, func(response protocol.Message, _ int16) {
 		if rows := response.(*protocol.CreatePartitionsResponse).Results; len(rows) == 1 {
 			// As in Kafka, new partitions need an unfenced broker.
@@ -27,9 +29,7 @@ func (a *apiChecker) createPartitions() {
 
 // electLeaders requests a preferred election, which is never needed on a single broker.
 func (a *apiChecker) electLeaders() {
-	request := protocol.NewElectLeadersRequest()
-	request.TimeoutMs = 1000
-	request.TopicPartitions = []protocol.ElectLeadersTopicPartitions{{Topic: a.plan.Partition.Topic, Partitions: []int32{a.plan.Partition.Index}}}
+	request := protocoltest.ElectLeader(protocoltest.Preferred, a.plan.Partition.Topic, a.plan.Partition.Index, time.Second)
 	a.send(request, 0, func(response protocol.Message, _ int16) {
 		got := response.(*protocol.ElectLeadersResponse)
 		if !a.standalone || !a.expectChange(got.ErrorCode, protocol.ErrNone) {
@@ -50,14 +50,11 @@ func (a *apiChecker) alterReassignments() {
 		a.reassignRandomly()
 		return
 	}
-	row := protocol.ReassignablePartition{PartitionIndex: a.plan.Partition.Index, Replicas: []int32{1}}
-	want := protocol.ErrNone
+	replicas, want := []int32{1}, protocol.ErrNone
 	if a.random(2, 3) == 0 {
-		row.Replicas, want = nil, protocol.ErrNoReassignmentInProgress
+		replicas, want = nil, protocol.ErrNoReassignmentInProgress
 	}
-	request := protocol.NewAlterPartitionReassignmentsRequest()
-	request.TimeoutMs = 1000
-	request.Topics = []protocol.ReassignableTopic{{Name: a.plan.Partition.Topic, Partitions: []protocol.ReassignablePartition{row}}}
+	request := protocoltest.Reassign(a.plan.Partition.Topic, a.plan.Partition.Index, replicas, time.Second)
 	a.send(request, 0, func(response protocol.Message, _ int16) {
 		got := response.(*protocol.AlterPartitionReassignmentsResponse)
 		if a.standalone && a.expect(got.ErrorCode, protocol.ErrNone) {
@@ -68,7 +65,7 @@ func (a *apiChecker) alterReassignments() {
 
 // reassignRandomly reassigns the partition to random brokers, or cancels its reassignment.
 func (a *apiChecker) reassignRandomly() {
-	row := protocol.ReassignablePartition{PartitionIndex: a.plan.Partition.Index}
+	var replicas []int32
 	if brokers := uint64(len(a.client.Brokers())); a.random(6, 3) > 0 {
 		first, count := a.random(brokers, 4), 1+a.random(min(3, brokers), 5)
 		step := uint64(1)
@@ -76,21 +73,19 @@ func (a *apiChecker) reassignRandomly() {
 			step += a.random(2, 6)
 		}
 		for i := range count {
-			row.Replicas = append(row.Replicas, a.client.Options().ControllerOnlyNodes+int32((first+i*step)%brokers)+1)
+			replicas = append(replicas, a.client.Options().ControllerOnlyNodes+int32((first+i*step)%brokers)+1)
 		}
-		if !a.client.MayReassign(a.plan.Partition, row.Replicas) {
+		if !a.client.MayReassign(a.plan.Partition, replicas) {
 			return
 		}
 	}
-	request := protocol.NewAlterPartitionReassignmentsRequest()
-	request.TimeoutMs = 1000
-	request.Topics = []protocol.ReassignableTopic{{Name: a.plan.Partition.Topic, Partitions: []protocol.ReassignablePartition{row}}}
+	request := protocoltest.Reassign(a.plan.Partition.Topic, a.plan.Partition.Index, replicas, time.Second)
 	a.send(request, 0, func(response protocol.Message, _ int16) {
 		got := response.(*protocol.AlterPartitionReassignmentsResponse)
 		if !a.expectChange(got.ErrorCode, protocol.ErrNone) {
 			return
 		}
-		if row.Replicas == nil {
+		if replicas == nil {
 			a.expectChange(got.Responses[0].Partitions[0].ErrorCode, protocol.ErrNone, protocol.ErrNoReassignmentInProgress, protocol.ErrInvalidReplicaAssignment)
 			return
 		}
@@ -101,8 +96,7 @@ func (a *apiChecker) reassignRandomly() {
 
 // listReassignments lists the reassignments in progress. There must be none on a single broker.
 func (a *apiChecker) listReassignments() {
-	request := protocol.NewListPartitionReassignmentsRequest()
-	request.TimeoutMs = 1000
+	request := &protocol.ListPartitionReassignmentsRequest{TimeoutMs: 1000}
 	a.send(request, 0, func(response protocol.Message, _ int16) {
 		got := response.(*protocol.ListPartitionReassignmentsResponse)
 		if a.expect(got.ErrorCode, protocol.ErrNone) && len(got.Topics) > 0 && !a.client.Options().CanReassign {
@@ -176,8 +170,7 @@ func (a *apiChecker) updateFeatures() {
 	if a.random(2, 3) == 0 {
 		level, want = 99, protocol.ErrInvalidUpdateVersion
 	}
-	request := protocol.NewUpdateFeaturesRequest()
-	request.TimeoutMs = 1000
+	request := &protocol.UpdateFeaturesRequest{TimeoutMs: 1000}
 	request.FeatureUpdates = []protocol.FeatureUpdateKey{{Feature: "metadata.version", MaxVersionLevel: level, UpgradeType: 1}}
 	a.send(request, 0, func(response protocol.Message, _ int16) {
 		a.expectChange(response.(*protocol.UpdateFeaturesResponse).ErrorCode, want)

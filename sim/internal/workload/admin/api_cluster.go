@@ -11,8 +11,7 @@ import (
 // apiVersions checks that the broker advertises every API that the checker uses, and each API once
 // and with the version range in package protocol.
 func (a *apiChecker) apiVersions() {
-	request := protocol.NewApiVersionsRequest()
-	request.ClientSoftwareName, request.ClientSoftwareVersion = "sim", "1"
+	request := &protocol.ApiVersionsRequest{ClientSoftwareName: "sim", ClientSoftwareVersion: "1"}
 	a.send(request, 0, func(response protocol.Message, _ int16) {
 		got := response.(*protocol.ApiVersionsResponse)
 		if !a.expect(got.ErrorCode, protocol.ErrNone) {

@@ -6,6 +6,7 @@ import (
 
 	"barnabas/core/config"
 	"barnabas/core/protocol"
+	"barnabas/core/protocol/protocoltest"
 	"barnabas/sim/client"
 )
 
@@ -25,11 +26,7 @@ var harmlessConfigs = []struct {
 func (a *apiChecker) incrementalAlterConfigs() {
 	one := harmlessConfigs[a.random(uint64(len(harmlessConfigs)), 3)]
 	value, topic := one.values[a.random(uint64(len(one.values)), 4)], a.plan.Partition.Topic
-	request := protocol.NewIncrementalAlterConfigsRequest()
-	request.Resources = []protocol.IncrementalAlterConfigsResource{{
-		ResourceType: client.ResourceTopic, ResourceName: topic,
-		Configs: []protocol.IncrementalAlterableConfig{{Name: one.name, Value: protocol.String(value)}},
-	}}
+	request := protocoltest.IncrementalAlterConfigs(client.ResourceTopic, topic, one.name, value)
 	if !a.standalone { // changes are tracked only on a single broker
 		a.send(request, 0, func(protocol.Message, int16) {})
 		return
@@ -48,11 +45,7 @@ func (a *apiChecker) alterConfigs() {
 	topic := a.plan.Partition.Topic
 	one := harmlessConfigs[a.random(uint64(len(harmlessConfigs)), 3)]
 	value := one.values[a.random(uint64(len(one.values)), 4)]
-	request := protocol.NewAlterConfigsRequest()
-	request.Resources = []protocol.AlterConfigsResource{{
-		ResourceType: client.ResourceTopic, ResourceName: topic,
-		Configs: []protocol.AlterableConfig{{Name: one.name, Value: protocol.String(value)}},
-	}}
+	request := protocoltest.AlterConfigs(client.ResourceTopic, topic, one.name, value)
 	if !a.standalone {
 		a.send(request, 0, func(protocol.Message, int16) {})
 		return
@@ -82,8 +75,7 @@ func (a *apiChecker) alterConfigs() {
 // configs.
 func (a *apiChecker) describeConfigs() {
 	topic := a.plan.Partition.Topic
-	request := protocol.NewDescribeConfigsRequest()
-	request.IncludeSynonyms = a.random(2, 3) == 0
+	request := &protocol.DescribeConfigsRequest{IncludeSynonyms: a.random(2, 3) == 0}
 	resource := protocol.DescribeConfigsResource{ResourceType: client.ResourceTopic, ResourceName: topic}
 	ofBroker := a.random(3, 4) == 0
 	if ofBroker {

@@ -1,6 +1,9 @@
 package admin
 
-import "barnabas/core/protocol"
+import (
+	"barnabas/core/protocol"
+	"barnabas/core/protocol/protocoltest"
+)
 
 // The requests in this file name a group that does not exist. The broker must respond that it is
 // not the coordinator, or that it does not know the group or the member.
@@ -27,9 +30,7 @@ func (a *apiChecker) describeStreamsGroup() {
 }
 
 func (a *apiChecker) shareGroupHeartbeat() {
-	request := protocol.NewShareGroupHeartbeatRequest()
-	request.GroupId, request.MemberId, request.MemberEpoch = unknownID, unknownID, 7
-	a.send(request, 0, func(response protocol.Message, _ int16) {
+	a.send(protocoltest.ShareGroupHeartbeat(unknownID, unknownID, 7), 0, func(response protocol.Message, _ int16) {
 		a.expectUnknownGroup(response.(*protocol.ShareGroupHeartbeatResponse).ErrorCode)
 	})
 }
@@ -52,9 +53,7 @@ func (a *apiChecker) describeShareOffsets() {
 
 // alterShareOffsets sends an empty group ID, because a valid one would create the group.
 func (a *apiChecker) alterShareOffsets() {
-	request := &protocol.AlterShareGroupOffsetsRequest{Topics: []protocol.AlterShareGroupOffsetsRequestTopic{{
-		TopicName: a.plan.Partition.Topic, Partitions: []protocol.AlterShareGroupOffsetsRequestPartition{{PartitionIndex: a.plan.Partition.Index}},
-	}}}
+	request := protocoltest.AlterShareGroupOffset("", a.plan.Partition.Topic, a.plan.Partition.Index, 0)
 	a.send(request, 0, func(response protocol.Message, _ int16) {
 		a.expect(response.(*protocol.AlterShareGroupOffsetsResponse).ErrorCode, protocol.ErrInvalidGroupId)
 	})

@@ -2,9 +2,9 @@ package admin
 
 import (
 	"barnabas/core/protocol"
+	"barnabas/core/protocol/protocoltest"
 	"barnabas/sim/client"
 	"barnabas/sim/internal/workload"
-	"barnabas/sim/ledger"
 )
 
 func minListOffsetsVersion(time int64) int16 {
@@ -24,7 +24,7 @@ func (a *apiChecker) listOffsets() {
 		}
 		time = timestamp - 1 + int64(a.random(3, 5))
 	}
-	request := listOffsetsRequest(part, time)
+	request := protocoltest.ListOffsets(part.Topic, part.Index, time)
 	found, ok := protocol.ListOffsetsPartitionResponse{}, false
 	before, sentAt, was := hooks.Ledger.Bounds(part), a.client.Now(), a.client.Leadership(part, a.address)
 	tiering := hooks.Tiering(part, a.address)
@@ -71,7 +71,8 @@ func (a *apiChecker) listOffsets() {
 		start = before.Start
 	}
 	if a.standalone && !hooks.Corrupted() { // in a cluster, a deposed leader may return stale offsets
-		a.send(listOffsetsRequest(part, client.EarliestTimestamp), 0, func(response protocol.Message, _ int16) {
+		request := protocoltest.ListOffsets(part.Topic, part.Index, client.EarliestTimestamp)
+		a.send(request, 0, func(response protocol.Message, _ int16) {
 			if row := &response.(*protocol.ListOffsetsResponse).Topics[0].Partitions[0]; row.ErrorCode == protocol.ErrNone {
 				start = row.Offset
 			}
@@ -80,27 +81,16 @@ func (a *apiChecker) listOffsets() {
 	hooks.Ledger.CheckTimestampQuery(part, time, found.Offset, found.Timestamp, before, start)
 }
 
-func listOffsetsRequest(part ledger.Partition, time int64) *protocol.ListOffsetsRequest {
-	row := protocol.NewListOffsetsPartition()
-	row.PartitionIndex, row.CurrentLeaderEpoch, row.Timestamp = part.Index, -1, time
-	request := protocol.NewListOffsetsRequest()
-	request.ReplicaId = -1
-	request.Topics = []protocol.ListOffsetsTopic{{Name: part.Topic, Partitions: []protocol.ListOffsetsPartition{row}}}
-	return request
-}
-
 // offsetForLeaderEpoch checks the end offset of the current or an earlier leader epoch.
 func (a *apiChecker) offsetForLeaderEpoch() {
 	hooks, part := a.client.Hooks(), a.plan.Partition
 	known := a.client.LeaderEpoch(part)
-	row := protocol.NewOffsetForLeaderPartition()
-	row.Partition, row.CurrentLeaderEpoch, row.LeaderEpoch = part.Index, known, known
+	request := protocoltest.OffsetForLeaderEpoch(part.Topic, part.Index, known, known)
+	request.ReplicaId = -1
+	row := &request.Topics[0].Partitions[0]
 	if known > 0 && a.random(2, 3) == 0 {
 		row.LeaderEpoch = int32(a.random(uint64(known), 4))
 	}
-	request := protocol.NewOffsetForLeaderEpochRequest()
-	request.ReplicaId = -1
-	request.Topics = []protocol.OffsetForLeaderTopic{{Topic: part.Topic, Partitions: []protocol.OffsetForLeaderPartition{row}}}
 	before := hooks.Ledger.Bounds(part)
 	a.send(request, 0, func(response protocol.Message, _ int16) {
 		got := &response.(*protocol.OffsetForLeaderEpochResponse).Topics[0].Partitions[0]

@@ -5,16 +5,13 @@ import "barnabas/core/protocol"
 // saslHandshake and saslAuthenticate try to authenticate on a listener without SASL, which must
 // fail.
 func (a *apiChecker) saslHandshake() {
-	request := protocol.NewSaslHandshakeRequest()
-	request.Mechanism = "PLAIN"
-	a.send(request, 0, func(response protocol.Message, _ int16) {
+	a.send(&protocol.SaslHandshakeRequest{Mechanism: "PLAIN"}, 0, func(response protocol.Message, _ int16) {
 		a.expect(response.(*protocol.SaslHandshakeResponse).ErrorCode, protocol.ErrIllegalSaslState)
 	})
 }
 
 func (a *apiChecker) saslAuthenticate() {
-	request := protocol.NewSaslAuthenticateRequest()
-	request.AuthBytes = []byte("\x00nobody\x00secret")
+	request := &protocol.SaslAuthenticateRequest{AuthBytes: []byte("\x00nobody\x00secret")}
 	a.send(request, 0, func(response protocol.Message, _ int16) {
 		a.expect(response.(*protocol.SaslAuthenticateResponse).ErrorCode, protocol.ErrIllegalSaslState)
 	})

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"barnabas/core/protocol"
+	"barnabas/core/protocol/protocoltest"
 	"barnabas/core/record"
 	"barnabas/core/task"
 	"barnabas/sim/client"
@@ -116,23 +117,15 @@ func retryOn[T protocol.Message](k *CompactedTopic, t *task.Task, target func() 
 func (k *CompactedTopic) singleBroker() bool { return len(k.client.Brokers()) == 1 }
 
 func (k *CompactedTopic) createTopic(t *task.Task) {
-	topic := protocol.NewCreatableTopic()
-	topic.Name, topic.NumPartitions, topic.ReplicationFactor = k.plan.Topic, 1, -1
-	topic.Configs = []protocol.CreatableTopicConfig{
-		{Name: "cleanup.policy", Value: protocol.String("compact")}, {Name: "internal.segment.bytes", Value: protocol.String(k.plan.SegmentBytes)},
-	}
-	request := protocol.NewCreateTopicsRequest()
-	request.Topics, request.TimeoutMs = []protocol.CreatableTopic{topic}, 1000
+	topic := protocoltest.Topic(k.plan.Topic, 1, -1, "cleanup.policy", "compact", "internal.segment.bytes", k.plan.SegmentBytes)
+	request := protocoltest.CreateTopics(time.Second, topic)
 	retryOn(k, t, k.client.RandomBroker, request, 7, func(m *protocol.CreateTopicsResponse) bool {
 		return m.Topics[0].ErrorCode == protocol.ErrNone || m.Topics[0].ErrorCode == protocol.ErrTopicAlreadyExists
 	})
 }
 
 func (k *CompactedTopic) initProducerID(t *task.Task, h *idempotentProducer) {
-	request := protocol.NewInitProducerIdRequest()
-	request.TransactionalId = protocol.NullString{}
-	request.TransactionTimeoutMs, request.ProducerId, request.ProducerEpoch = 60000, -1, -1
-	retryOnLeader(k, t, request, 4, func(m *protocol.InitProducerIdResponse) bool {
+	retryOnLeader(k, t, protocoltest.InitProducerID("", time.Minute), 4, func(m *protocol.InitProducerIdResponse) bool {
 		if h.id, h.epoch = m.ProducerId, m.ProducerEpoch; m.ErrorCode != protocol.ErrNone {
 			return false
 		}
@@ -183,11 +176,7 @@ func (k *CompactedTopic) produceAndRecord(t *task.Task, h *idempotentProducer, b
 // sendLastBatch sends the producer's last batch until it is acknowledged, and returns its base
 // offset.
 func (k *CompactedTopic) sendLastBatch(t *task.Task, h *idempotentProducer) (base int64) {
-	request := protocol.NewProduceRequest()
-	request.Acks, request.TimeoutMs = -1, 1000
-	request.TopicData = []protocol.TopicProduceData{{Name: k.plan.Topic, PartitionData: []protocol.PartitionProduceData{{
-		Records: protocol.Records{Bytes: h.lastBatch},
-	}}}}
+	request := protocoltest.Produce(k.plan.Topic, 0, h.lastBatch, time.Second)
 	retryOnLeader(k, t, request, 9, func(m *protocol.ProduceResponse) bool {
 		row := &m.Responses[0].PartitionResponses[0]
 		base = row.BaseOffset
@@ -227,11 +216,8 @@ func (k *CompactedTopic) check(t *task.Task) {
 // readAll reads the topic from its start to its end.
 func (k *CompactedTopic) readAll(t *task.Task) (all []ledger.KeyedRecord) {
 	for position, end := int64(0), k.model.End(); position < end; {
-		request := protocol.NewFetchRequest()
-		request.ReplicaId, request.MaxWaitMs, request.MinBytes, request.MaxBytes = -1, 100, 0, 1<<20
-		row := protocol.NewFetchPartition()
-		row.FetchOffset, row.PartitionMaxBytes, row.CurrentLeaderEpoch, row.LastFetchedEpoch, row.LogStartOffset = position, 1<<20, -1, -1, -1
-		request.Topics = []protocol.FetchTopic{{Topic: k.plan.Topic, Partitions: []protocol.FetchPartition{row}}}
+		request := protocoltest.Fetch(k.plan.Topic, 0, position)
+		request.MaxWaitMs = 100
 		retryOnLeader(k, t, request, 11, func(m *protocol.FetchResponse) bool {
 			if len(m.Responses) != 1 || m.Responses[0].Partitions[0].ErrorCode != protocol.ErrNone {
 				return false

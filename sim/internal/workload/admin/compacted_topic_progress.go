@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"barnabas/core/protocol"
+	"barnabas/core/protocol/protocoltest"
 	"barnabas/core/record"
 	"barnabas/core/task"
 	"barnabas/sim/client"
@@ -49,12 +50,8 @@ func (k *CompactedTopic) checkCompactionCompletes(t *task.Task) {
 // compactEagerly configures the topic to be compacted without delay, and its tombstones to be
 // removed by the next pass.
 func (k *CompactedTopic) compactEagerly(t *task.Task) {
-	resource := protocol.IncrementalAlterConfigsResource{ResourceType: client.ResourceTopic, ResourceName: k.plan.Topic}
-	for _, name := range []string{"min.cleanable.dirty.ratio", "min.compaction.lag.ms", "delete.retention.ms"} {
-		resource.Configs = append(resource.Configs, protocol.IncrementalAlterableConfig{Name: name, Value: protocol.String("0")})
-	}
-	request := protocol.NewIncrementalAlterConfigsRequest()
-	request.Resources = []protocol.IncrementalAlterConfigsResource{resource}
+	request := protocoltest.IncrementalAlterConfigs(client.ResourceTopic, k.plan.Topic,
+		"min.cleanable.dirty.ratio", "0", "min.compaction.lag.ms", "0", "delete.retention.ms", "0")
 	retryOnLeader(k, t, request, 1, func(m *protocol.IncrementalAlterConfigsResponse) bool {
 		return m.Responses[0].ErrorCode == protocol.ErrNone
 	})

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"barnabas/core/protocol"
+	"barnabas/core/protocol/protocoltest"
 	"barnabas/core/task"
 	"barnabas/sim/client"
 	"barnabas/sim/internal/workload"
@@ -135,12 +136,8 @@ func (u *HealthCheck) runRound() {
 }
 
 func (u *HealthCheck) createTopic() protocol.Error {
-	topic := protocol.NewCreatableTopic()
-	topic.Name, topic.NumPartitions, topic.ReplicationFactor = u.topic, healthCheckPartitions, -1
-	topic.Configs = []protocol.CreatableTopicConfig{{Name: "retention.ms", Value: protocol.String("-1")}, {Name: "retention.bytes", Value: protocol.String("-1")}}
-	request := protocol.NewCreateTopicsRequest()
-	request.Topics, request.TimeoutMs = []protocol.CreatableTopic{topic}, 1000
-	return u.send(u.randomBroker(), request, 7, func(m protocol.Message) protocol.Error {
+	topic := protocoltest.Topic(u.topic, healthCheckPartitions, -1, "retention.ms", "-1", "retention.bytes", "-1")
+	return u.send(u.randomBroker(), protocoltest.CreateTopics(time.Second, topic), 7, func(m protocol.Message) protocol.Error {
 		row := &m.(*protocol.CreateTopicsResponse).Topics[0]
 		u.topicID = row.TopicId
 		return row.ErrorCode
@@ -149,8 +146,7 @@ func (u *HealthCheck) createTopic() protocol.Error {
 
 func (u *HealthCheck) findLeaders() protocol.Error {
 	u.leaders = make([]string, healthCheckPartitions)
-	request := protocol.NewMetadataRequest()
-	request.Topics, request.AllowAutoTopicCreation = []protocol.MetadataRequestTopic{{Name: protocol.String(u.topic)}}, false
+	request := protocoltest.MetadataWithoutAutoCreate(u.topic)
 	return u.send(u.randomBroker(), request, 12, func(m protocol.Message) protocol.Error {
 		response := m.(*protocol.MetadataResponse)
 		if code := response.Topics[0].ErrorCode; code != protocol.ErrNone {
@@ -173,10 +169,7 @@ func (u *HealthCheck) findLeaders() protocol.Error {
 // checkEndOffsets checks the end offsets of all partitions.
 func (u *HealthCheck) checkEndOffsets() protocol.Error {
 	for p := range int32(healthCheckPartitions) {
-		row := protocol.NewListOffsetsPartition()
-		row.PartitionIndex, row.CurrentLeaderEpoch, row.Timestamp = p, -1, client.LatestTimestamp
-		request := protocol.NewListOffsetsRequest()
-		request.ReplicaId, request.Topics = -1, []protocol.ListOffsetsTopic{{Name: u.topic, Partitions: []protocol.ListOffsetsPartition{row}}}
+		request := protocoltest.ListOffsets(u.topic, p, client.LatestTimestamp)
 		code := u.send(u.leaders[p], request, 7, func(m protocol.Message) protocol.Error {
 			found := &m.(*protocol.ListOffsetsResponse).Topics[0].Partitions[0]
 			if found.ErrorCode == protocol.ErrNone && found.Offset != u.endOffsets[p] {
@@ -192,11 +185,7 @@ func (u *HealthCheck) checkEndOffsets() protocol.Error {
 }
 
 func (u *HealthCheck) alterConfig() protocol.Error {
-	request := protocol.NewIncrementalAlterConfigsRequest()
-	request.Resources = []protocol.IncrementalAlterConfigsResource{{
-		ResourceType: client.ResourceTopic, ResourceName: u.topic,
-		Configs: []protocol.IncrementalAlterableConfig{{Name: "retention.ms", Value: protocol.String("86400000")}},
-	}}
+	request := protocoltest.IncrementalAlterConfigs(client.ResourceTopic, u.topic, "retention.ms", "86400000")
 	return u.send(u.randomBroker(), request, 1, func(m protocol.Message) protocol.Error {
 		return m.(*protocol.IncrementalAlterConfigsResponse).Responses[0].ErrorCode
 	})
@@ -204,10 +193,7 @@ func (u *HealthCheck) alterConfig() protocol.Error {
 
 // deleteRecords deletes the first record of a partition.
 func (u *HealthCheck) deleteRecords() protocol.Error {
-	row := protocol.NewDeleteRecordsPartition()
-	row.Offset = 1
-	request := protocol.NewDeleteRecordsRequest()
-	request.TimeoutMs, request.Topics = 1000, []protocol.DeleteRecordsTopic{{Name: u.topic, Partitions: []protocol.DeleteRecordsPartition{row}}}
+	request := protocoltest.DeleteRecords(u.topic, 0, 1, time.Second)
 	return u.send(u.leaders[0], request, 2, func(m protocol.Message) protocol.Error {
 		got := &m.(*protocol.DeleteRecordsResponse).Topics[0].Partitions[0]
 		if got.ErrorCode == protocol.ErrNone && got.LowWatermark != 1 {
@@ -219,11 +205,7 @@ func (u *HealthCheck) deleteRecords() protocol.Error {
 
 func (u *HealthCheck) deleteTopic() protocol.Error {
 	u.client.Hooks().Ledger.MarkTopicDeleted(u.topicID)
-	row := protocol.NewDeleteTopicState()
-	row.TopicId = u.topicID
-	row.Name = protocol.NullString{}
-	request := protocol.NewDeleteTopicsRequest()
-	request.Topics, request.TimeoutMs = []protocol.DeleteTopicState{row}, 1000
+	request := protocoltest.DeleteTopic(u.topicID, time.Second)
 	return u.send(u.randomBroker(), request, 6, func(m protocol.Message) protocol.Error {
 		return m.(*protocol.DeleteTopicsResponse).Responses[0].ErrorCode
 	})

@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"barnabas/core/protocol"
+	"barnabas/core/protocol/protocoltest"
 	"barnabas/core/record"
 	"barnabas/sim/client"
 	"barnabas/sim/ledger"
@@ -14,8 +15,7 @@ const healthCheckID = "checkup"
 // findCoordinator returns the address of the group or transaction coordinator.
 func (u *HealthCheck) findCoordinator(kind int8) (address string) {
 	u.measure("find a coordinator", func() protocol.Error {
-		request := protocol.NewFindCoordinatorRequest()
-		request.KeyType, request.CoordinatorKeys = kind, []string{healthCheckID}
+		request := &protocol.FindCoordinatorRequest{KeyType: kind, CoordinatorKeys: []string{healthCheckID}}
 		return u.send(u.randomBroker(), request, 6, func(m protocol.Message) protocol.Error {
 			row := &m.(*protocol.FindCoordinatorResponse).Coordinators[0]
 			address = client.JoinAddress(string(append([]byte(nil), row.Host...)), row.Port)
@@ -30,12 +30,9 @@ func (u *HealthCheck) findCoordinator(kind int8) (address string) {
 func (u *HealthCheck) commitOffset() {
 	at, offset := u.findCoordinator(client.GroupCoordinator), int64(u.round+1)
 	u.measure("commit an offset", func() protocol.Error {
-		request := protocol.NewOffsetCommitRequest()
-		request.GroupId, request.GenerationIdOrMemberEpoch = healthCheckID, client.NoGeneration
 		row := protocol.NewOffsetCommitRequestPartition()
 		row.CommittedOffset = offset
-		request.Topics = []protocol.OffsetCommitRequestTopic{{Name: u.topic, Partitions: []protocol.OffsetCommitRequestPartition{row}}}
-		return u.send(at, request, 8, func(m protocol.Message) protocol.Error {
+		return u.send(at, protocoltest.OffsetCommit(healthCheckID, u.topic, row), 8, func(m protocol.Message) protocol.Error {
 			return m.(*protocol.OffsetCommitResponse).Topics[0].Partitions[0].ErrorCode
 		})
 	})
@@ -58,9 +55,7 @@ const expirySlack = 2 * time.Second
 // checkCommittedOffset checks that the group's committed offset equals offset.
 func (u *HealthCheck) checkCommittedOffset(at string, offset int64) {
 	u.measure("fetch a committed offset", func() protocol.Error {
-		request := protocol.NewOffsetFetchRequest()
-		request.GroupId, request.Topics = healthCheckID, []protocol.OffsetFetchRequestTopic{{Name: u.topic, PartitionIndexes: []int32{0}}}
-		return u.send(at, request, 7, func(m protocol.Message) protocol.Error {
+		return u.send(at, protocoltest.OffsetFetch(healthCheckID, u.topic, 0), 7, func(m protocol.Message) protocol.Error {
 			response := m.(*protocol.OffsetFetchResponse)
 			if response.ErrorCode != protocol.ErrNone {
 				return response.ErrorCode
@@ -83,8 +78,7 @@ func (u *HealthCheck) runTransactions() {
 	at := u.findCoordinator(client.TransactionCoordinator)
 	producer, epoch, sequence := int64(-1), int16(-1), int32(0)
 	u.measure("initialize a transactional producer", func() protocol.Error {
-		request := protocol.NewInitProducerIdRequest()
-		request.TransactionalId, request.TransactionTimeoutMs, request.ProducerId, request.ProducerEpoch = protocol.String(healthCheckID), 10_000, -1, -1
+		request := protocoltest.InitProducerID(healthCheckID, 10*time.Second)
 		return u.send(at, request, 4, func(m protocol.Message) protocol.Error {
 			response := m.(*protocol.InitProducerIdResponse)
 			producer, epoch = response.ProducerId, response.ProducerEpoch
@@ -93,10 +87,7 @@ func (u *HealthCheck) runTransactions() {
 	})
 	for range 2 {
 		u.measure("begin a transaction", func() protocol.Error {
-			request := &protocol.AddPartitionsToTxnRequest{
-				V3AndBelowTransactionalId: healthCheckID, V3AndBelowProducerId: producer, V3AndBelowProducerEpoch: epoch,
-				V3AndBelowTopics: []protocol.AddPartitionsToTxnTopic{{Name: u.topic, Partitions: []int32{0}}},
-			}
+			request := protocoltest.AddPartitionToTxn(healthCheckID, producer, epoch, u.topic, 0)
 			return u.send(at, request, 3, func(m protocol.Message) protocol.Error {
 				return m.(*protocol.AddPartitionsToTxnResponse).ResultsByTopicV3AndBelow[0].ResultsByPartition[0].PartitionErrorCode
 			})
@@ -106,9 +97,8 @@ func (u *HealthCheck) runTransactions() {
 			b.SetProducer(producer, epoch, sequence)
 			b.Append(u.client.Hooks().WallClock(), nil, []byte("in a transaction"))
 			batch := b.Finish(0)
-			request := protocol.NewProduceRequest()
-			request.TransactionalId, request.Acks, request.TimeoutMs = protocol.String(healthCheckID), -1, int32(client.RequestTimeout.Milliseconds())
-			request.TopicData = []protocol.TopicProduceData{{Name: u.topic, PartitionData: []protocol.PartitionProduceData{{Records: protocol.Records{Bytes: batch}}}}}
+			request := protocoltest.Produce(u.topic, 0, batch, client.RequestTimeout)
+			request.TransactionalId = protocol.String(healthCheckID)
 			return u.send(u.leaders[0], request, 9, func(m protocol.Message) protocol.Error { return u.handleProduceResponse(m, 0, 1, int64(len(batch))) })
 		})
 		sequence++
@@ -126,11 +116,8 @@ func (u *HealthCheck) awaitLastStableOffset() protocol.Error {
 	u.endOffsets[0]++ // the marker, which is counted in the metrics as in Kafka
 	u.expected.Records, u.expected.Batches, u.expected.Bytes = u.expected.Records+1, u.expected.Batches+1, u.expected.Bytes+int64(len(record.AppendMarker(nil, record.Marker{Committed: true}, 0, 0, 0)))
 	for {
-		row := protocol.NewListOffsetsPartition()
-		row.CurrentLeaderEpoch, row.Timestamp = -1, client.LatestTimestamp
-		request := protocol.NewListOffsetsRequest()
-		request.ReplicaId, request.IsolationLevel = -1, 1
-		request.Topics = []protocol.ListOffsetsTopic{{Name: u.topic, Partitions: []protocol.ListOffsetsPartition{row}}}
+		request := protocoltest.ListOffsets(u.topic, 0, client.LatestTimestamp)
+		request.IsolationLevel = 1
 		end := int64(-1)
 		u.send(u.leaders[0], request, 7, func(m protocol.Message) protocol.Error {
 			found := &m.(*protocol.ListOffsetsResponse).Topics[0].Partitions[0]

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"barnabas/core/protocol"
+	"barnabas/core/protocol/protocoltest"
 	"barnabas/core/record"
 	"barnabas/core/task"
 	"barnabas/core/wire"
@@ -21,10 +22,7 @@ func (u *HealthCheck) produceRequest(p int32, count int) (*protocol.ProduceReque
 		b.Append(u.client.Hooks().WallClock(), nil, fmt.Appendf(nil, "%d.%d", p, u.endOffsets[p]+int64(i)))
 	}
 	batch := b.Finish(0)
-	request := protocol.NewProduceRequest()
-	request.Acks, request.TimeoutMs = -1, int32(client.RequestTimeout.Milliseconds())
-	request.TopicData = []protocol.TopicProduceData{{Name: u.topic, PartitionData: []protocol.PartitionProduceData{{Index: p, Records: protocol.Records{Bytes: batch}}}}}
-	return request, int64(len(batch))
+	return protocoltest.Produce(u.topic, p, batch, client.RequestTimeout), int64(len(batch))
 }
 
 // produce writes count records to partition p.
@@ -79,15 +77,11 @@ func (u *HealthCheck) fetchInSessions() {
 // forgotten.
 func (r *sessionReader) fetch(wait time.Duration, named, forgotten []int32) *task.Pending[*wire.Reply] {
 	request := protocol.NewFetchRequest()
-	request.ReplicaId = -1
 	request.MaxWaitMs, request.MinBytes, request.MaxBytes = int32(wait.Milliseconds()), 1, 1<<20
 	request.SessionId, request.SessionEpoch = r.sessionID, r.epoch
 	topic := protocol.FetchTopic{TopicId: r.HealthCheck.topicID}
 	for _, p := range named {
-		row := protocol.NewFetchPartition()
-		row.Partition, row.FetchOffset, row.PartitionMaxBytes = p, r.positions[p], 1<<20
-		row.CurrentLeaderEpoch, row.LastFetchedEpoch, row.LogStartOffset = -1, -1, -1
-		topic.Partitions = append(topic.Partitions, row)
+		topic.Partitions = append(topic.Partitions, protocoltest.FetchPartition(p, r.positions[p], 1<<20))
 	}
 	if len(named) > 0 {
 		request.Topics = []protocol.FetchTopic{topic}

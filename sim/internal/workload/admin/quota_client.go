@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"barnabas/core/protocol"
+	"barnabas/core/protocol/protocoltest"
 	"barnabas/core/task"
 	"barnabas/core/wire"
 	"barnabas/sim/client"
@@ -112,11 +113,8 @@ func (m *quotaClient) setQuotas(remove bool) (known bool) {
 }
 
 func (m *quotaClient) produceRequest(bytes int) *protocol.ProduceRequest {
-	request := protocol.NewProduceRequest()
-	request.Acks, request.TimeoutMs = 1, 1000
-	request.TopicData = []protocol.TopicProduceData{{
-		Name: "nowhere", PartitionData: []protocol.PartitionProduceData{{Records: protocol.Records{Bytes: make([]byte, bytes)}}},
-	}}
+	request := protocoltest.Produce("nowhere", 0, make([]byte, bytes), time.Second)
+	request.Acks = 1
 	return request
 }
 
@@ -164,11 +162,7 @@ func (m *quotaClient) checkRate(what string, bytes, rate int, start task.Instant
 func (m *quotaClient) exceedFetchQuota() bool {
 	start, got, largest := m.now(), 0, 0
 	for range 8 {
-		request := protocol.NewFetchRequest()
-		request.MaxBytes, request.MinBytes, request.MaxWaitMs = 1<<20, 0, 0
-		row := protocol.NewFetchPartition()
-		row.Partition, row.PartitionMaxBytes = m.checker.plan.Partition.Index, 1<<20
-		request.Topics = []protocol.FetchTopic{{Topic: m.checker.plan.Partition.Topic, Partitions: []protocol.FetchPartition{row}}}
+		request := protocoltest.Fetch(m.checker.plan.Partition.Topic, m.checker.plan.Partition.Index, 0)
 		if !m.send(request, func(response protocol.Message) {
 			fetched, bytes := response.(*protocol.FetchResponse), 0
 			for i := range fetched.Responses {

@@ -2,8 +2,10 @@ package admin
 
 import (
 	"fmt"
+	"time"
 
 	"barnabas/core/protocol"
+	"barnabas/core/protocol/protocoltest"
 	"barnabas/core/task"
 	"barnabas/linearizability"
 	"barnabas/sim/client"
@@ -164,13 +166,11 @@ func (r *racingAdmin) outcome(request *linearizability.TopicRequest, code protoc
 
 func (r *racingAdmin) createTopic() {
 	value, count := r.randomValue(), int32(1+r.random(3, 2))
-	topic := protocol.NewCreatableTopic()
-	topic.Name, topic.NumPartitions, topic.ReplicationFactor = r.plan.Topic, count, int16(1+r.random(uint64(len(r.client.Brokers())), 4))
+	topic := protocoltest.Topic(r.plan.Topic, count, int16(1+r.random(uint64(len(r.client.Brokers())), 4)))
 	if value != "" {
 		topic.Configs = []protocol.CreatableTopicConfig{{Name: contestedConfig, Value: protocol.String(value)}}
 	}
-	request := protocol.NewCreateTopicsRequest()
-	request.Topics, request.TimeoutMs = []protocol.CreatableTopic{topic}, 1000
+	request := protocoltest.CreateTopics(time.Second, topic)
 	r.send(linearizability.MakeTopic, request, 7, linearizability.TopicState{Partitions: count, Setting: value},
 		func(response protocol.Message, state *linearizability.TopicState) protocol.Error {
 			row := &response.(*protocol.CreateTopicsResponse).Topics[0]
@@ -183,15 +183,10 @@ func (r *racingAdmin) createTopic() {
 
 // deleteTopic deletes the topic by ID, or by name if id is zero.
 func (r *racingAdmin) deleteTopic(id protocol.UUID) {
-	row, state := protocol.NewDeleteTopicState(), linearizability.TopicState{}
-	if id.IsZero() {
-		row.Name = protocol.String(r.plan.Topic)
-	} else {
-		row.TopicId, state.ID = id, id.String()
-		row.Name = protocol.NullString{}
+	request, state := protocoltest.DeleteTopic(r.plan.Topic, time.Second), linearizability.TopicState{}
+	if !id.IsZero() {
+		request, state.ID = protocoltest.DeleteTopic(id, time.Second), id.String()
 	}
-	request := protocol.NewDeleteTopicsRequest()
-	request.Topics, request.TimeoutMs = []protocol.DeleteTopicState{row}, 1000
 	r.send(linearizability.DeleteTopic, request, 6, state, func(response protocol.Message, _ *linearizability.TopicState) protocol.Error {
 		return response.(*protocol.DeleteTopicsResponse).Responses[0].ErrorCode
 	})
@@ -199,9 +194,7 @@ func (r *racingAdmin) deleteTopic(id protocol.UUID) {
 
 func (r *racingAdmin) createPartitions() {
 	count := int32(1 + r.random(6, 2))
-	request := protocol.NewCreatePartitionsRequest()
-	request.TimeoutMs = 1000
-	request.Topics = []protocol.CreatePartitionsTopic{{Name: r.plan.Topic, Count: count}}
+	request := protocoltest.CreatePartitions(r.plan.Topic, count, time.Second)
 	r.send(linearizability.GrowTopic, request, 3, linearizability.TopicState{Partitions: count},
 		func(response protocol.Message, _ *linearizability.TopicState) protocol.Error {
 			return response.(*protocol.CreatePartitionsResponse).Results[0].ErrorCode
@@ -210,15 +203,7 @@ func (r *racingAdmin) createPartitions() {
 
 func (r *racingAdmin) alterConfig() {
 	value := r.randomValue()
-	change := protocol.IncrementalAlterableConfig{Name: contestedConfig, Value: protocol.String(value)}
-	if value == "" {
-		const deletes = 1
-		change.ConfigOperation, change.Value = deletes, protocol.NullString{}
-	}
-	request := protocol.NewIncrementalAlterConfigsRequest()
-	request.Resources = []protocol.IncrementalAlterConfigsResource{{
-		ResourceType: client.ResourceTopic, ResourceName: r.plan.Topic, Configs: []protocol.IncrementalAlterableConfig{change},
-	}}
+	request := protocoltest.IncrementalAlterConfigs(client.ResourceTopic, r.plan.Topic, contestedConfig, value)
 	r.send(linearizability.AlterTopic, request, 1, linearizability.TopicState{Setting: value},
 		func(response protocol.Message, _ *linearizability.TopicState) protocol.Error {
 			return response.(*protocol.IncrementalAlterConfigsResponse).Responses[0].ErrorCode
@@ -227,9 +212,7 @@ func (r *racingAdmin) alterConfig() {
 
 // fetchMetadata reads the topic's ID and partition count.
 func (r *racingAdmin) fetchMetadata() {
-	request := protocol.NewMetadataRequest()
-	request.AllowAutoTopicCreation = false
-	request.Topics = []protocol.MetadataRequestTopic{{Name: protocol.String(r.plan.Topic)}}
+	request := protocoltest.MetadataWithoutAutoCreate(r.plan.Topic)
 	r.send(linearizability.CountTopic, request, 12, linearizability.TopicState{}, func(response protocol.Message, state *linearizability.TopicState) protocol.Error {
 		row := &response.(*protocol.MetadataResponse).Topics[0]
 		if row.ErrorCode == protocol.ErrNone {
@@ -242,8 +225,7 @@ func (r *racingAdmin) fetchMetadata() {
 
 // describeConfig reads the topic's value of contestedConfig.
 func (r *racingAdmin) describeConfig() {
-	request := protocol.NewDescribeConfigsRequest()
-	request.Resources = []protocol.DescribeConfigsResource{{ResourceType: client.ResourceTopic, ResourceName: r.plan.Topic}}
+	request := protocoltest.DescribeConfigs(client.ResourceTopic, r.plan.Topic)
 	r.send(linearizability.DescribeTopic, request, 4, linearizability.TopicState{}, func(response protocol.Message, state *linearizability.TopicState) protocol.Error {
 		row := &response.(*protocol.DescribeConfigsResponse).Results[0]
 		for _, c := range row.Configs {

@@ -6,6 +6,7 @@ import (
 
 	"barnabas/core/compress"
 	"barnabas/core/protocol"
+	"barnabas/core/protocol/protocoltest"
 	"barnabas/core/task"
 	"barnabas/sim/client"
 	"barnabas/sim/internal/workload"
@@ -219,13 +220,12 @@ func (s *TopicModel) createTopic(t *task.Task) {
 		one := topicConfigs[s.random(uint64(len(topicConfigs)))]
 		s.overrides[one.name] = one.values[s.random(uint64(len(one.values)))]
 	}
-	topic := protocol.NewCreatableTopic()
-	topic.Name, topic.NumPartitions, topic.ReplicationFactor = s.plan.Topic, 1, 1
+	topic := protocoltest.Topic(s.plan.Topic, 1, 1)
 	for _, name := range client.SortedKeys(s.overrides) {
 		topic.Configs = append(topic.Configs, protocol.CreatableTopicConfig{Name: name, Value: protocol.String(s.overrides[name])})
 	}
-	request := protocol.NewCreateTopicsRequest()
-	request.Topics, request.TimeoutMs, request.ValidateOnly = []protocol.CreatableTopic{topic}, int32(brokerTimeout.Milliseconds()), true
+	request := protocoltest.CreateTopics(brokerTimeout, topic)
+	request.ValidateOnly = true
 	sendAndCheck(s, t, request, 0, latestVersion, func(m *protocol.CreateTopicsResponse, a *attempt) protocol.Error {
 		return s.checkCreated(m, a, false)
 	})
@@ -270,10 +270,7 @@ func (s *TopicModel) checkCreated(m *protocol.CreateTopicsResponse, a *attempt, 
 
 // createDefaultTopic creates a topic with the broker's defaults.
 func (s *TopicModel) createDefaultTopic(t *task.Task, name string) {
-	topic := protocol.NewCreatableTopic()
-	topic.Name, topic.NumPartitions, topic.ReplicationFactor = name, -1, -1
-	request := protocol.NewCreateTopicsRequest()
-	request.Topics, request.TimeoutMs = []protocol.CreatableTopic{topic}, int32(brokerTimeout.Milliseconds())
+	request := protocoltest.CreateTopics(brokerTimeout, protocoltest.Topic(name, -1, -1))
 	sendAndCheck(s, t, request, 4, latestVersion, func(m *protocol.CreateTopicsResponse, a *attempt) protocol.Error {
 		row := &m.Topics[0]
 		if row.ErrorCode == protocol.ErrTopicAlreadyExists && a.count > 1 {
@@ -288,19 +285,17 @@ func (s *TopicModel) createDefaultTopic(t *task.Task, name string) {
 
 // deleteTopic deletes the topic, or checks that deletion is rejected if it is disabled.
 func (s *TopicModel) deleteTopic(t *task.Task) {
-	request, want := protocol.NewDeleteTopicsRequest(), protocol.ErrNone
+	want := protocol.ErrNone
 	if s.client.Hooks().BrokerConfig("delete.topic.enable") == "false" {
 		want = protocol.ErrTopicDeletionDisabled
 	} else {
 		s.client.Hooks().Ledger.MarkTopicDeleted(s.topicID)
 	}
+	request := &protocol.DeleteTopicsRequest{TopicNames: []string{s.plan.Topic}, TimeoutMs: int32(brokerTimeout.Milliseconds())}
 	minVersion, maxVersion := int16(0), int16(5)
-	if request.TopicNames = []string{s.plan.Topic}; s.oneIn(2) {
-		row := protocol.NewDeleteTopicState()
-		row.TopicId = s.topicID
-		request.TopicNames, request.Topics, minVersion, maxVersion = nil, []protocol.DeleteTopicState{row}, 6, latestVersion
+	if s.oneIn(2) {
+		request, minVersion, maxVersion = protocoltest.DeleteTopic(s.topicID, brokerTimeout), 6, latestVersion
 	}
-	request.TimeoutMs = int32(brokerTimeout.Milliseconds())
 	sendAndCheck(s, t, request, minVersion, maxVersion, func(m *protocol.DeleteTopicsResponse, a *attempt) protocol.Error {
 		if len(m.Responses) != 1 {
 			s.failf("version %d: topics in the response: got %d, want 1", a.version, len(m.Responses))
@@ -323,8 +318,7 @@ func (s *TopicModel) deleteTopic(t *task.Task) {
 
 // checkTopicUnknown checks that a metadata request neither finds the topic nor creates it.
 func (s *TopicModel) checkTopicUnknown(t *task.Task) {
-	request := protocol.NewMetadataRequest()
-	request.Topics = []protocol.MetadataRequestTopic{{Name: protocol.String(s.plan.Topic)}}
+	request := protocoltest.Metadata(s.plan.Topic)
 	request.AllowAutoTopicCreation = s.client.Hooks().BrokerConfig("auto.create.topics.enable") == "false"
 	sendAndCheck(s, t, request, 4, latestVersion, func(m *protocol.MetadataResponse, _ *attempt) protocol.Error {
 		if len(m.Topics) != 1 || m.Topics[0].ErrorCode == protocol.ErrNone {
@@ -341,9 +335,7 @@ func (s *TopicModel) initProducer(t *task.Task) {
 
 // allocateProducerID returns a new producer ID.
 func (s *TopicModel) allocateProducerID(t *task.Task) (id int64) {
-	request := protocol.NewInitProducerIdRequest()
-	request.TransactionalId = protocol.NullString{}
-	request.TransactionTimeoutMs, request.ProducerId, request.ProducerEpoch = 60000, -1, -1
+	request := protocoltest.InitProducerID("", time.Minute)
 	sendAndCheck(s, t, request, 0, latestVersion, func(m *protocol.InitProducerIdResponse, _ *attempt) protocol.Error {
 		if m.ErrorCode == protocol.ErrNone {
 			if id = m.ProducerId; m.ProducerEpoch != 0 {

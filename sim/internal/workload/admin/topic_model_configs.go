@@ -149,8 +149,7 @@ func (s *TopicModel) replaceConfigs(t *task.Task, to map[string]string) {
 	for _, name := range client.SortedKeys(to) {
 		resource.Configs = append(resource.Configs, protocol.AlterableConfig{Name: name, Value: protocol.String(to[name])})
 	}
-	request := protocol.NewAlterConfigsRequest()
-	request.Resources = []protocol.AlterConfigsResource{resource}
+	request := &protocol.AlterConfigsRequest{Resources: []protocol.AlterConfigsResource{resource}}
 	sendAndCheck(s, t, request, 0, latestVersion, func(m *protocol.AlterConfigsResponse, _ *attempt) protocol.Error {
 		if len(m.Responses) != 1 || m.Responses[0].ResourceName != s.plan.Topic {
 			s.failf("unexpected results for altered configs: %+v", m.Responses)
@@ -166,8 +165,7 @@ func (s *TopicModel) replaceConfigs(t *task.Task, to map[string]string) {
 // nonexistent topic.
 func (s *TopicModel) describeConfigs(t *task.Task) {
 	const nobody = "no-such-topic"
-	request := protocol.NewDescribeConfigsRequest()
-	request.IncludeSynonyms = s.oneIn(2)
+	request := &protocol.DescribeConfigsRequest{IncludeSynonyms: s.oneIn(2)}
 	mine := protocol.DescribeConfigsResource{ResourceType: client.ResourceTopic, ResourceName: s.plan.Topic}
 	if s.oneIn(3) {
 		for range 1 + s.random(3) {

@@ -6,6 +6,7 @@ import (
 
 	"barnabas/core/compress"
 	"barnabas/core/protocol"
+	"barnabas/core/protocol/protocoltest"
 	"barnabas/core/record"
 	"barnabas/core/task"
 )
@@ -15,19 +16,15 @@ import (
 func (s *TopicModel) fetchFromRandomOffset(t *task.Task) { s.fetchToEnd(t, s.randomOffset()) }
 
 func (s *TopicModel) fetchToEnd(t *task.Task, position int64) {
-	minVersion, maxVersion := int16(0), int16(12)
-	topic := protocol.FetchTopic{Topic: s.plan.Topic}
+	request, minVersion, maxVersion := protocoltest.Fetch(s.plan.Topic, 0, position), int16(0), int16(12)
 	if s.oneIn(3) {
-		topic, minVersion, maxVersion = protocol.FetchTopic{TopicId: s.topicID}, 13, latestVersion
+		request, minVersion, maxVersion = protocoltest.Fetch(s.topicID, 0, position), 13, latestVersion
 	}
-	request := protocol.NewFetchRequest()
-	request.MaxWaitMs, request.MinBytes, request.MaxBytes, request.IsolationLevel = 100, int32(s.random(2)), 1<<20, int8(s.random(2))
-	row := protocol.NewFetchPartition()
-	row.CurrentLeaderEpoch, row.LastFetchedEpoch, row.LogStartOffset, row.PartitionMaxBytes = -1, -1, -1, 1+int32(s.random(1<<(4+s.random(16))))
+	request.MaxWaitMs, request.MinBytes, request.IsolationLevel = 100, int32(s.random(2)), int8(s.random(2))
+	row := &request.Topics[0].Partitions[0]
+	row.PartitionMaxBytes = 1 + int32(s.random(1<<(4+s.random(16))))
 	for position < s.end {
 		row.FetchOffset = position
-		topic.Partitions = []protocol.FetchPartition{row}
-		request.Topics = []protocol.FetchTopic{topic}
 		was := position
 		sendAndCheck(s, t, request, minVersion, maxVersion, func(m *protocol.FetchResponse, a *attempt) protocol.Error {
 			minVersion, maxVersion = a.version, a.version

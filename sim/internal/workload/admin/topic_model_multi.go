@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"barnabas/core/protocol"
+	"barnabas/core/protocol/protocoltest"
 	"barnabas/core/record"
 	"barnabas/core/task"
 	"barnabas/sim/client"
@@ -61,17 +62,12 @@ func (s *TopicModel) checkMultiTopicRequest(t *task.Task) {
 // createListedTopics creates the extra topics with one request and produces to all their partitions
 // with another.
 func (s *TopicModel) createListedTopics(t *task.Task) {
-	request := protocol.NewCreateTopicsRequest()
-	request.TimeoutMs = int32(brokerTimeout.Milliseconds())
+	request := protocoltest.CreateTopics(brokerTimeout)
 	for i, name := range []string{"a", "b", "c"} {
 		one := &listedTopic{name: listedPrefix + name, deleteDelay: []string{"1000", "2000", "3000"}[i], partitions: make([]offsetRange, 1+s.random(4))}
 		s.listed = append(s.listed, one)
-		topic := protocol.NewCreatableTopic()
-		topic.Name, topic.NumPartitions, topic.ReplicationFactor = one.name, int32(len(one.partitions)), 1
-		for _, entry := range [][2]string{{"file.delete.delay.ms", one.deleteDelay}, {"retention.ms", "-1"}, {"retention.bytes", "-1"}, {"cleanup.policy", "delete"}} {
-			topic.Configs = append(topic.Configs, protocol.CreatableTopicConfig{Name: entry[0], Value: protocol.String(entry[1])})
-		}
-		request.Topics = append(request.Topics, topic)
+		request.Topics = append(request.Topics, protocoltest.Topic(one.name, int32(len(one.partitions)), 1,
+			"file.delete.delay.ms", one.deleteDelay, "retention.ms", "-1", "retention.bytes", "-1", "cleanup.policy", "delete"))
 	}
 	sendAndCheck(s, t, request, 0, latestVersion, func(m *protocol.CreateTopicsResponse, a *attempt) protocol.Error {
 		if len(m.Topics) != len(s.listed) {
@@ -94,8 +90,7 @@ func (s *TopicModel) createListedTopics(t *task.Task) {
 // partitions are detected.
 func (s *TopicModel) fillListedTopics(t *task.Task) {
 	producer := s.allocateProducerID(t)
-	request := protocol.NewProduceRequest()
-	request.Acks, request.TimeoutMs = -1, int32(brokerTimeout.Milliseconds())
+	request := &protocol.ProduceRequest{Acks: -1, TimeoutMs: int32(brokerTimeout.Milliseconds())}
 	for i, one := range s.listed {
 		data := protocol.TopicProduceData{Name: one.name}
 		for index := range one.partitions {
@@ -180,8 +175,7 @@ func (s *TopicModel) listedPartitions(names []string) (partitions []topicPartiti
 // checkPagination pages through the partitions of several or all topics, from the beginning or from
 // a random cursor.
 func (s *TopicModel) checkPagination(t *task.Task) {
-	request := protocol.NewDescribeTopicPartitionsRequest()
-	request.ResponsePartitionLimit = 1 + int32(s.random(6))
+	request := &protocol.DescribeTopicPartitionsRequest{ResponsePartitionLimit: 1 + int32(s.random(6))}
 	var names []string
 	if !s.oneIn(3) {
 		for _, one := range s.randomSelection() {
@@ -237,8 +231,7 @@ func (s *TopicModel) checkPagination(t *task.Task) {
 
 // checkMultiMetadata requests the metadata of several or all topics.
 func (s *TopicModel) checkMultiMetadata(t *task.Task) {
-	request := protocol.NewMetadataRequest()
-	request.AllowAutoTopicCreation, request.Topics = false, nil
+	request := &protocol.MetadataRequest{} // all topics, without auto-creation
 	var names []string
 	if !s.oneIn(3) {
 		for _, one := range s.randomSelection() {
@@ -292,8 +285,7 @@ func (s *TopicModel) checkMultiOffsets(t *task.Task) {
 	for _, one := range some {
 		topic := protocol.ListOffsetsTopic{Name: one.name}
 		for _, index := range one.indexes {
-			row := protocol.NewListOffsetsPartition()
-			row.PartitionIndex, row.CurrentLeaderEpoch, row.Timestamp = index, -1, client.LatestTimestamp
+			row := protocol.ListOffsetsPartition{PartitionIndex: index, CurrentLeaderEpoch: -1, Timestamp: client.LatestTimestamp}
 			if want[topicPartition{one.name, index}] = one.partitions[index].end; s.oneIn(2) {
 				row.Timestamp, want[topicPartition{one.name, index}] = client.EarliestTimestamp, one.partitions[index].start
 			}
@@ -328,9 +320,7 @@ func (s *TopicModel) checkMultiDeleteRecords(t *task.Task) {
 		for _, index := range one.indexes {
 			part := &one.partitions[index]
 			part.start += int64(s.random(uint64(part.end - part.start + 1)))
-			row := protocol.NewDeleteRecordsPartition()
-			row.PartitionIndex, row.Offset = index, part.start
-			topic.Partitions = append(topic.Partitions, row)
+			topic.Partitions = append(topic.Partitions, protocol.DeleteRecordsPartition{PartitionIndex: index, Offset: part.start})
 		}
 		request.Topics = append(request.Topics, topic)
 	}

@@ -9,10 +9,10 @@ import (
 
 	"barnabas/core/compress"
 	"barnabas/core/protocol"
+	"barnabas/core/protocol/protocoltest"
 	"barnabas/core/record"
 	"barnabas/core/task"
 	"barnabas/sim/client"
-	"barnabas/sim/ledger"
 )
 
 // modelBatch is an acknowledged batch.
@@ -66,14 +66,10 @@ var timestampOffsets = []time.Duration{0, 0, 0, 0, -10 * time.Minute, 5 * time.M
 // result against the effective configs.
 func (s *TopicModel) produce(t *task.Task) {
 	w := s.randomBatch()
-	request := protocol.NewProduceRequest()
-	request.Acks, request.TimeoutMs = -1, int32(brokerTimeout.Milliseconds())
-	data := protocol.TopicProduceData{PartitionData: []protocol.PartitionProduceData{{Records: protocol.Records{Bytes: w.encoded}}}}
-	minVersion, maxVersion := int16(0), int16(12) // later versions use topic IDs
-	if data.Name = s.plan.Topic; s.oneIn(4) {
-		data.Name, data.TopicId, minVersion, maxVersion = "", s.topicID, 13, latestVersion
+	request, minVersion, maxVersion := protocoltest.Produce(s.plan.Topic, 0, w.encoded, brokerTimeout), int16(0), int16(12)
+	if s.oneIn(4) {
+		request, minVersion, maxVersion = protocoltest.Produce(s.topicID, 0, w.encoded, brokerTimeout), 13, latestVersion
 	}
-	request.TopicData = []protocol.TopicProduceData{data}
 	var accepted protocol.PartitionProduceResponse
 	var acceptedAt *attempt
 	mayBeStored := false // a retry was rejected, but the clock may have jumped since the first attempt
@@ -266,7 +262,7 @@ func (s *TopicModel) checkAccepted(t *task.Task, w *outgoingBatch, row *protocol
 
 // logEndOffset requests the log end offset, without comparing it with the model.
 func (s *TopicModel) logEndOffset(t *task.Task) (end int64) {
-	request := listOffsetsRequest(ledger.Partition{Topic: s.plan.Topic}, client.LatestTimestamp)
+	request := protocoltest.ListOffsets(s.plan.Topic, 0, client.LatestTimestamp)
 	sendAndCheck(s, t, request, 0, latestVersion, func(m *protocol.ListOffsetsResponse, _ *attempt) protocol.Error {
 		end = m.Topics[0].Partitions[0].Offset
 		return m.Topics[0].Partitions[0].ErrorCode

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"barnabas/core/protocol"
+	"barnabas/core/protocol/protocoltest"
 	"barnabas/core/task"
 	"barnabas/sim/client"
 )
@@ -71,13 +72,9 @@ func (s *TopicModel) checkTimestampLookups(t *task.Task) {
 // listOffset looks up one timestamp and checks the result. The request also has a nonexistent
 // partition and a duplicate entry, which must both fail.
 func (s *TopicModel) listOffset(t *task.Task, time int64) (found int64) {
-	row := protocol.NewListOffsetsPartition()
-	row.CurrentLeaderEpoch, row.Timestamp = -1, time
-	other := row
-	other.PartitionIndex = missingPartition
-	request := protocol.NewListOffsetsRequest()
-	request.ReplicaId = -1
-	request.Topics = []protocol.ListOffsetsTopic{{Name: s.plan.Topic, Partitions: []protocol.ListOffsetsPartition{other, row, row}}}
+	request := protocoltest.ListOffsets(s.plan.Topic, missingPartition, time)
+	row := protocol.ListOffsetsPartition{CurrentLeaderEpoch: -1, Timestamp: time}
+	request.Topics[0].Partitions = append(request.Topics[0].Partitions, row, row)
 	sendAndCheck(s, t, request, minListOffsetsVersion(time), latestVersion, func(m *protocol.ListOffsetsResponse, a *attempt) protocol.Error {
 		if len(m.Topics) != 1 || len(m.Topics[0].Partitions) != 3 {
 			s.failf("got %+v, want three partition results", m.Topics)
@@ -193,13 +190,10 @@ func (s *TopicModel) checkEpochEnd(t *task.Task, known []epochStart, leader, epo
 	} else if epoch == leader {
 		want, end = leader, s.end
 	}
-	row := protocol.NewOffsetForLeaderPartition()
-	row.CurrentLeaderEpoch, row.LeaderEpoch = leader, epoch
-	other := row
-	other.Partition = missingPartition
-	request := protocol.NewOffsetForLeaderEpochRequest()
+	request := protocoltest.OffsetForLeaderEpoch(s.plan.Topic, missingPartition, leader, epoch)
 	request.ReplicaId = -1
-	request.Topics = []protocol.OffsetForLeaderTopic{{Topic: s.plan.Topic, Partitions: []protocol.OffsetForLeaderPartition{other, row}}}
+	row := protocol.OffsetForLeaderPartition{CurrentLeaderEpoch: leader, LeaderEpoch: epoch}
+	request.Topics[0].Partitions = append(request.Topics[0].Partitions, row)
 	sendAndCheck(s, t, request, 0, latestVersion, func(m *protocol.OffsetForLeaderEpochResponse, a *attempt) protocol.Error {
 		if len(m.Topics) != 1 || len(m.Topics[0].Partitions) != 2 || m.Topics[0].Partitions[0].ErrorCode != protocol.ErrUnknownTopicOrPartition {
 			s.failf("got %+v, want results for one nonexistent and one existing partition", m.Topics)
@@ -293,14 +287,11 @@ func (s *TopicModel) deleteRecords(t *task.Task) {
 	if _, only := s.isCompacted(); only {
 		want = protocol.ErrPolicyViolation
 	}
-	row := protocol.NewDeleteRecordsPartition()
-	row.Offset = to
-	other := row
-	other.PartitionIndex = missingPartition
-	request := protocol.NewDeleteRecordsRequest()
-	request.TimeoutMs = int32(brokerTimeout.Milliseconds())
-	request.Topics = []protocol.DeleteRecordsTopic{{Name: s.plan.Topic, Partitions: []protocol.DeleteRecordsPartition{row, other}}}
-	if to < 0 {
+	request := protocoltest.DeleteRecords(s.plan.Topic, 0, to, brokerTimeout)
+	missing := protocol.DeleteRecordsPartition{PartitionIndex: missingPartition, Offset: to}
+	request.Topics[0].Partitions = append(request.Topics[0].Partitions, missing)
+	toHighWatermark := to < 0
+	if toHighWatermark {
 		to = s.end
 	}
 	sendAndCheck(s, t, request, 0, latestVersion, func(m *protocol.DeleteRecordsResponse, a *attempt) protocol.Error {
@@ -316,7 +307,7 @@ func (s *TopicModel) deleteRecords(t *task.Task) {
 			}
 			s.advanceLogStart(max(to, s.start))
 			// Such an attempt would delete up to the high watermark at the time of its arrival.
-			s.indeterminate = s.indeterminate || row.Offset < 0 && a.mayArriveLate
+			s.indeterminate = s.indeterminate || toHighWatermark && a.mayArriveLate
 			return protocol.ErrNone
 		}
 		return ignoreExpected(got.ErrorCode, want)
@@ -374,10 +365,7 @@ func (s *TopicModel) checkRetention(t *task.Task) {
 
 // setRetention sets a retention config.
 func (s *TopicModel) setRetention(t *task.Task, name, value string) {
-	request := protocol.NewIncrementalAlterConfigsRequest()
-	request.Resources = []protocol.IncrementalAlterConfigsResource{{
-		ResourceType: client.ResourceTopic, ResourceName: s.plan.Topic, Configs: []protocol.IncrementalAlterableConfig{{Name: name, Value: protocol.String(value)}},
-	}}
+	request := protocoltest.IncrementalAlterConfigs(client.ResourceTopic, s.plan.Topic, name, value)
 	sendAndCheck(s, t, request, 0, latestVersion, func(m *protocol.IncrementalAlterConfigsResponse, _ *attempt) protocol.Error {
 		return m.Responses[0].ErrorCode
 	})
