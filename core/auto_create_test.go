@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"barnabas/core/protocol"
+	"barnabas/core/protocol/protocoltest"
 )
 
 // If broker configs differ, an auto-created topic gets the defaults of the broker that received the
@@ -18,9 +19,7 @@ func TestATopicThatIsAskedForIsAsTheAskedBrokerWantsIt(t *testing.T) {
 	}
 	c.awaitAllReady()
 	for _, n := range c.nodes {
-		m := protocol.NewMetadataRequest()
-		m.Topics = []protocol.MetadataRequestTopic{{Name: protocol.String(fmt.Sprint("from-", n.id))}}
-		topic := c.request(n, m).(*protocol.MetadataResponse).Topics[0]
+		topic := c.request(n, protocoltest.Metadata(fmt.Sprint("from-", n.id))).(*protocol.MetadataResponse).Topics[0]
 		if len(topic.Partitions) != int(n.id)+1 || len(topic.Partitions[0].ReplicaNodes) != int(n.id) {
 			t.Errorf("broker %d: %+v", n.id, topic)
 		}

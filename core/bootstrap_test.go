@@ -11,6 +11,7 @@ import (
 	"barnabas/core/config"
 	"barnabas/core/env"
 	"barnabas/core/protocol"
+	"barnabas/core/protocol/protocoltest"
 	"barnabas/core/task"
 )
 
@@ -22,8 +23,7 @@ func (n *node) setConfig(name, value string) {
 // createReplicatedTopic creates a topic with one partition and the given replication factor.
 func (c *cluster) createReplicatedTopic(topic string, at *node, replicas int16) {
 	c.t.Helper()
-	m := protocol.NewCreateTopicsRequest()
-	m.Topics = []protocol.CreatableTopic{{Name: topic, NumPartitions: 1, ReplicationFactor: replicas}}
+	m := protocoltest.CreateTopic(topic, 1, replicas)
 	for range 10 { // the controller may have just crashed
 		response, _ := c.request(at, m).(*protocol.CreateTopicsResponse)
 		if response != nil && (response.Topics[0].ErrorCode == protocol.ErrNone || response.Topics[0].ErrorCode == protocol.ErrTopicAlreadyExists) {
@@ -39,11 +39,7 @@ func (c *cluster) createReplicatedTopic(topic string, at *node, replicas int16) 
 
 // describeQuorum returns the size of the metadata quorum as a node reports it.
 func (c *cluster) describeQuorum(n *node) (voters, observers int) {
-	m := protocol.NewDescribeQuorumRequest()
-	m.Topics = []protocol.DescribeQuorumRequestTopicData{{
-		TopicName: "__cluster_metadata", Partitions: []protocol.DescribeQuorumRequestPartitionData{{PartitionIndex: 0}},
-	}}
-	row := c.request(n, m).(*protocol.DescribeQuorumResponse).Topics[0].Partitions[0]
+	row := c.request(n, protocoltest.DescribeQuorum()).(*protocol.DescribeQuorumResponse).Topics[0].Partitions[0]
 	return len(row.CurrentVoters), len(row.Observers)
 }
 

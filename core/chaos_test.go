@@ -11,6 +11,7 @@ import (
 
 	"barnabas/core/config"
 	"barnabas/core/protocol"
+	"barnabas/core/protocol/protocoltest"
 	"barnabas/core/record"
 	"barnabas/core/storage"
 	"barnabas/core/wire"
@@ -21,12 +22,7 @@ import (
 func (c *cluster) tryProduce(to *node, topic protocol.UUID, value string, acked *[]string) {
 	b := record.NewBuilder(nil, 0, -1)
 	b.Append(0, nil, []byte(value))
-	m := protocol.NewProduceRequest()
-	m.Acks, m.TimeoutMs = -1, 2000
-	m.TopicData = []protocol.TopicProduceData{{
-		TopicId: topic, PartitionData: []protocol.PartitionProduceData{{Records: protocol.Records{Bytes: b.Finish(0)}}},
-	}}
-	c.send(to, m, func(response protocol.Message) {
+	c.send(to, protocoltest.Produce(topic, 0, b.Finish(0), 2*time.Second), func(response protocol.Message) {
 		if response.(*protocol.ProduceResponse).Responses[0].PartitionResponses[0].ErrorCode == protocol.ErrNone {
 			*acked = append(*acked, value)
 		}
@@ -153,10 +149,7 @@ func TestALeaderCountsReplicasItAskedFor(t *testing.T) {
 	c.awaitAllReady()
 	controller := c.controller()
 	leader, replica := c.nodes[controller.id%3], c.nodes[(controller.id+1)%3]
-	m := protocol.NewCreateTopicsRequest()
-	m.Topics = []protocol.CreatableTopic{{Name: "t", NumPartitions: -1, ReplicationFactor: -1, Assignments: []protocol.CreatableReplicaAssignment{
-		{BrokerIds: []int32{leader.id, replica.id}},
-	}}}
+	m := protocoltest.CreateAssignedTopic("t", [][]int32{{leader.id, replica.id}})
 	if created := c.request(leader, m).(*protocol.CreateTopicsResponse); created.Topics[0].ErrorCode != protocol.ErrNone {
 		t.Fatalf("%+v", created)
 	}
@@ -247,11 +240,7 @@ func TestCorruptJournalCommitIsRepaired(t *testing.T) {
 	c := newCluster(t, 3, 3)
 	c.awaitAllReady()
 	leader, replica := c.nodes[0], c.nodes[1]
-	m := protocol.NewCreateTopicsRequest()
-	m.Topics = []protocol.CreatableTopic{{Name: "t", NumPartitions: -1, ReplicationFactor: -1, Assignments: []protocol.CreatableReplicaAssignment{
-		{BrokerIds: []int32{leader.id, replica.id}},
-	}}}
-	c.request(leader, m)
+	c.request(leader, protocoltest.CreateAssignedTopic("t", [][]int32{{leader.id, replica.id}}))
 	var acked []string
 	for i := range 20 {
 		value := fmt.Sprintf("value %d of the topic", i)

@@ -13,6 +13,7 @@ import (
 	"barnabas/core/env"
 	"barnabas/core/metadata"
 	"barnabas/core/protocol"
+	"barnabas/core/protocol/protocoltest"
 	"barnabas/core/record"
 	"barnabas/core/replica"
 	"barnabas/core/task"
@@ -199,11 +200,7 @@ func (c *cluster) leader(topic string) *node {
 // controller returns the active controller.
 func (c *cluster) controller() *node {
 	c.t.Helper()
-	m := protocol.NewDescribeQuorumRequest()
-	m.Topics = []protocol.DescribeQuorumRequestTopicData{{
-		TopicName: "__cluster_metadata", Partitions: []protocol.DescribeQuorumRequestPartitionData{{}},
-	}}
-	response := c.request(c.nodes[0], m).(*protocol.DescribeQuorumResponse)
+	response := c.request(c.nodes[0], protocoltest.DescribeQuorum()).(*protocol.DescribeQuorumResponse)
 	return c.nodes[response.Topics[0].Partitions[0].LeaderId-1]
 }
 
@@ -213,12 +210,7 @@ func (c *cluster) produce(topic, value string) bool {
 	leader := c.leader(topic)
 	b := record.NewBuilder(nil, 0, -1)
 	b.Append(0, nil, []byte(value))
-	m := protocol.NewProduceRequest()
-	m.Acks, m.TimeoutMs = -1, 5000
-	m.TopicData = []protocol.TopicProduceData{{
-		TopicId:       leader.partition(topic).TopicID,
-		PartitionData: []protocol.PartitionProduceData{{Records: protocol.Records{Bytes: b.Finish(0)}}},
-	}}
+	m := protocoltest.Produce(leader.partition(topic).TopicID, 0, b.Finish(0), 5*time.Second)
 	response, _ := c.request(leader, m).(*protocol.ProduceResponse)
 	return response != nil && response.Responses[0].PartitionResponses[0].ErrorCode == protocol.ErrNone
 }
@@ -228,12 +220,7 @@ func (c *cluster) consume(topic string) (all []string) {
 	c.t.Helper()
 	leader := c.leader(topic)
 	for at := int64(0); ; {
-		m := protocol.NewFetchRequest()
-		m.MaxBytes, m.SessionEpoch = 1<<20, -1
-		var row protocol.FetchPartition
-		row.Default()
-		row.FetchOffset, row.PartitionMaxBytes = at, 1<<20
-		m.Topics = []protocol.FetchTopic{{TopicId: leader.partition(topic).TopicID, Partitions: []protocol.FetchPartition{row}}}
+		m := protocoltest.Fetch(leader.partition(topic).TopicID, 0, at)
 		response, _ := c.request(leader, m).(*protocol.FetchResponse)
 		if response == nil || response.Responses[0].Partitions[0].ErrorCode != protocol.ErrNone {
 			c.t.Fatalf("fetching from %d: %+v, %v", at, response, c.lastError)
@@ -258,9 +245,7 @@ func (c *cluster) consume(topic string) (all []string) {
 
 func (c *cluster) createTopic(topic string, at *node) {
 	c.t.Helper()
-	m := protocol.NewCreateTopicsRequest()
-	m.Topics = []protocol.CreatableTopic{{Name: topic, NumPartitions: 1, ReplicationFactor: -1}}
-	response, _ := c.request(at, m).(*protocol.CreateTopicsResponse)
+	response, _ := c.request(at, protocoltest.CreateTopic(topic, 1, -1)).(*protocol.CreateTopicsResponse)
 	if response == nil || response.Topics[0].ErrorCode != protocol.ErrNone || response.Topics[0].ReplicationFactor != 3 {
 		c.t.Fatalf("creating %s at broker %d: %+v", topic, at.id, response)
 	}

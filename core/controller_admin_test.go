@@ -7,14 +7,14 @@ import (
 	"barnabas/core/api"
 	"barnabas/core/metadata"
 	"barnabas/core/protocol"
+	"barnabas/core/protocol/protocoltest"
 	"barnabas/core/wire"
 )
 
 // describeControllers sends DescribeCluster for the controller endpoints to a controller.
 func (c *cluster) describeControllers(to *node) *protocol.DescribeClusterResponse {
 	c.t.Helper()
-	m := protocol.NewDescribeClusterRequest()
-	m.EndpointType = 2
+	m := &protocol.DescribeClusterRequest{EndpointType: 2}
 	return c.requestAt(to, 9093, m).(*protocol.DescribeClusterResponse)
 }
 
@@ -88,18 +88,11 @@ func TestControllersHaveSettings(t *testing.T) {
 	c := withDedicatedControllers(t)
 	leader := c.nodes[c.nodes[3].broker.Quorum().Leader()-1]
 	other := c.nodes[leader.id%3]
-	alter := protocol.NewIncrementalAlterConfigsRequest()
-	alter.Resources = []protocol.IncrementalAlterConfigsResource{{
-		ResourceType: metadata.ResourceBroker, ResourceName: fmt.Sprint(other.id),
-		Configs: []protocol.IncrementalAlterableConfig{{Name: "message.max.bytes", Value: protocol.String("5000")}},
-	}}
+	alter := protocoltest.IncrementalAlterConfigs(metadata.ResourceBroker, fmt.Sprint(other.id), "message.max.bytes", "5000")
 	if response := c.requestAt(leader, 9093, alter).(*protocol.IncrementalAlterConfigsResponse); response.Responses[0].ErrorCode != protocol.ErrNone {
 		t.Fatalf("%+v", response)
 	}
-	describe := protocol.NewDescribeConfigsRequest()
-	describe.Resources = []protocol.DescribeConfigsResource{{
-		ResourceType: metadata.ResourceBroker, ResourceName: fmt.Sprint(other.id), ConfigurationKeys: []string{"message.max.bytes", "node.id"},
-	}}
+	describe := protocoltest.DescribeConfigs(metadata.ResourceBroker, fmt.Sprint(other.id), "message.max.bytes", "node.id")
 	c.wait("the node has its new config", func() bool {
 		row := c.requestAt(other, 9093, describe).(*protocol.DescribeConfigsResponse).Results[0]
 		return row.ErrorCode == protocol.ErrNone && len(row.Configs) == 2 && row.Configs[0].Value.Value == fmt.Sprint(other.id) && row.Configs[1].Value.Value == "5000"

@@ -11,6 +11,7 @@ import (
 	"barnabas/core/config"
 	"barnabas/core/env"
 	"barnabas/core/protocol"
+	"barnabas/core/protocol/protocoltest"
 	"barnabas/core/security"
 	"barnabas/core/task"
 	"barnabas/core/wire"
@@ -61,10 +62,7 @@ func allowCluster(user string, o security.Operation) *protocol.CreateAclsRequest
 }
 
 func createTopic(name string, broker int32) *protocol.CreateTopicsRequest {
-	return &protocol.CreateTopicsRequest{Topics: []protocol.CreatableTopic{{
-		Name: name, NumPartitions: -1, ReplicationFactor: -1,
-		Assignments: []protocol.CreatableReplicaAssignment{{BrokerIds: []int32{broker}}},
-	}}}
+	return protocoltest.CreateTopics(0, protocoltest.AssignedTopic(name, [][]int32{{broker}}))
 }
 
 // withoutEnvelope makes every controller appear to run a release that does not advertise Envelope.
@@ -119,7 +117,7 @@ func TestStaleBrokerDoesNotGrantRevokedAccess(t *testing.T) {
 			var codes []protocol.Error
 			for _, m := range []protocol.Message{
 				allowCluster("ANONYMOUS", security.OperationAll),
-				&protocol.DeleteTopicsRequest{Topics: []protocol.DeleteTopicState{{TopicId: id}}},
+				protocoltest.DeleteTopic(id, 0),
 			} {
 				p := wire.NewPeer(c.env, c.Network.HostOf(stale.machine.Node)+":9092", "client", 1<<20)
 				api, _ := protocol.APIByKey(m.APIKey())

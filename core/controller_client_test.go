@@ -6,6 +6,7 @@ import (
 
 	"barnabas/core/config"
 	"barnabas/core/protocol"
+	"barnabas/core/protocol/protocoltest"
 )
 
 // A topic that is requested just after the controller crashed is created by the next controller.
@@ -17,8 +18,7 @@ func TestATopicIsMadeByTheNextController(t *testing.T) {
 		dead.crash(seed%2 == 0)
 		c.advance(10 * time.Millisecond)
 		via := c.nodes[dead.id%3]
-		m := protocol.NewCreateTopicsRequest()
-		m.Topics = []protocol.CreatableTopic{{Name: "t", NumPartitions: 1, ReplicationFactor: 2}}
+		m := protocoltest.CreateTopic("t", 1, 2)
 		begun := c.Kernel.Now()
 		response, _ := c.request(via, m).(*protocol.CreateTopicsResponse)
 		if response == nil || response.Topics[0].ErrorCode != protocol.ErrNone {
@@ -100,9 +100,7 @@ func TestAutoCreatedTopicDefaults(t *testing.T) {
 		broker               *node
 		partitions, replicas int
 	}{{"unset", unset, 5, 2}, {"set", set, 1, 1}} {
-		c.request(want.broker, &protocol.MetadataRequest{
-			AllowAutoTopicCreation: true, Topics: []protocol.MetadataRequestTopic{{Name: protocol.String(want.topic)}},
-		})
+		c.request(want.broker, protocoltest.Metadata(want.topic))
 		got := controller.broker.Image().Topics.At(want.topic).Partitions
 		if replicas := len(got.At(0).Replicas); got.Len() != want.partitions || replicas != want.replicas {
 			t.Errorf("%s: got %d partitions and %d replicas, want %d and %d", want.topic, got.Len(), replicas, want.partitions, want.replicas)

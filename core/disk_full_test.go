@@ -8,6 +8,7 @@ import (
 
 	"barnabas/core/config"
 	"barnabas/core/protocol"
+	"barnabas/core/protocol/protocoltest"
 )
 
 // fillDisk leaves no free space on the nodes' disks and produces until each node logs that its disk
@@ -129,8 +130,7 @@ func TestATinyJournalFollowsTheMetadata(t *testing.T) {
 		}
 		for _, partitions := range []int32{600, 4000} {
 			name := fmt.Sprint("of", partitions)
-			m := protocol.NewCreateTopicsRequest()
-			m.Topics = []protocol.CreatableTopic{{Name: name, NumPartitions: partitions, ReplicationFactor: 1}}
+			m := protocoltest.CreateTopic(name, partitions, 1)
 			code := protocol.ErrKafkaStorageError
 			for range 5 { // the controller's own journal may have to free space first
 				if code != protocol.ErrNone {

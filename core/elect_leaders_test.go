@@ -2,10 +2,12 @@ package core_test
 
 import (
 	"fmt"
+	"slices"
 	"testing"
 
 	"barnabas/core/config"
 	"barnabas/core/protocol"
+	"barnabas/core/protocol/protocoltest"
 )
 
 // One request elects more leaders than a single metadata batch in a journal segment could record.
@@ -20,12 +22,8 @@ func TestElectionsThatExceedAJournalSegment(t *testing.T) {
 	}
 	c.awaitAllReady()
 	for i := range topics {
-		topic := protocol.CreatableTopic{Name: fmt.Sprint("t", i), NumPartitions: -1, ReplicationFactor: -1}
-		for p := range int32(partitions) {
-			assignment := protocol.CreatableReplicaAssignment{PartitionIndex: p, BrokerIds: []int32{2, 3}}
-			topic.Assignments = append(topic.Assignments, assignment)
-		}
-		c.request(c.nodes[0], &protocol.CreateTopicsRequest{Topics: []protocol.CreatableTopic{topic}})
+		topic := protocoltest.AssignedTopic(fmt.Sprint("t", i), slices.Repeat([][]int32{{2, 3}}, partitions))
+		c.request(c.nodes[0], protocoltest.CreateTopics(0, topic))
 	}
 	allPartitionsHave := func(leader int32, isrSize int) func() bool {
 		return func() bool {
@@ -45,8 +43,7 @@ func TestElectionsThatExceedAJournalSegment(t *testing.T) {
 	c.nodes[1].start()
 	c.wait("broker 2 is in sync", allPartitionsHave(3, 2))
 
-	m := protocol.NewElectLeadersRequest()
-	m.TopicPartitions = nil
+	m := protocoltest.ElectAllLeaders(protocoltest.Preferred)
 	for _, topic := range c.request(c.nodes[0], m).(*protocol.ElectLeadersResponse).ReplicaElectionResults {
 		for _, p := range topic.PartitionResult {
 			if p.ErrorCode != protocol.ErrNone {

@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"barnabas/core/protocol"
+	"barnabas/core/protocol/protocoltest"
 )
 
 // withListeners starts three brokers with two listeners each. Each element of names holds the names
@@ -38,9 +39,7 @@ func withListeners(t *testing.T, names ...string) *cluster {
 func (c *cluster) advertised(to *node, port int, topic string) string {
 	c.t.Helper()
 	var all []string
-	m := protocol.NewMetadataRequest()
-	m.Topics = []protocol.MetadataRequestTopic{{Name: protocol.String(topic)}}
-	metadata := c.requestAt(to, port, m).(*protocol.MetadataResponse)
+	metadata := c.requestAt(to, port, protocoltest.Metadata(topic)).(*protocol.MetadataResponse)
 	cluster := c.requestAt(to, port, protocol.NewDescribeClusterRequest()).(*protocol.DescribeClusterResponse)
 	for i, b := range metadata.Brokers {
 		if d := cluster.Brokers[i]; b.Host != d.Host || b.Port != d.Port || len(cluster.Brokers) != len(metadata.Brokers) {
@@ -60,14 +59,7 @@ func (c *cluster) advertised(to *node, port int, topic string) string {
 // createTopicPerBroker creates a topic with one partition led by each broker.
 func (c *cluster) createTopicPerBroker(topic string) {
 	c.t.Helper()
-	row := protocol.CreatableTopic{Name: topic, NumPartitions: -1, ReplicationFactor: -1}
-	for i := range int32(3) {
-		row.Assignments = append(row.Assignments, protocol.CreatableReplicaAssignment{
-			PartitionIndex: i, BrokerIds: []int32{i + 1, (i+1)%3 + 1, (i+2)%3 + 1},
-		})
-	}
-	m := protocol.NewCreateTopicsRequest()
-	m.Topics = []protocol.CreatableTopic{row}
+	m := protocoltest.CreateAssignedTopic(topic, [][]int32{{1, 2, 3}, {2, 3, 1}, {3, 1, 2}})
 	if response := c.request(c.nodes[0], m).(*protocol.CreateTopicsResponse); response.Topics[0].ErrorCode != protocol.ErrNone {
 		c.t.Fatalf("%+v", response)
 	}

@@ -9,13 +9,13 @@ import (
 
 	"barnabas/core/config"
 	"barnabas/core/protocol"
+	"barnabas/core/protocol/protocoltest"
 )
 
 // electUnclean requests an unclean leader election for the partition and returns the result.
 func (c *cluster) electUnclean(topic string) protocol.Error {
 	c.t.Helper()
-	m := protocol.NewElectLeadersRequest()
-	m.ElectionType, m.TopicPartitions = 1, []protocol.ElectLeadersTopicPartitions{{Topic: topic, Partitions: []int32{0}}}
+	m := protocoltest.ElectLeader(protocoltest.Unclean, topic, 0, time.Minute)
 	response := c.request(c.nodes[0], m).(*protocol.ElectLeadersResponse)
 	return response.ReplicaElectionResults[0].PartitionResult[0].ErrorCode
 }

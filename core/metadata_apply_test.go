@@ -4,7 +4,7 @@ import (
 	"testing"
 	"time"
 
-	"barnabas/core/protocol"
+	"barnabas/core/protocol/protocoltest"
 	"barnabas/core/replica"
 )
 
@@ -25,14 +25,10 @@ func TestMetadataBatchAppliesOnlyChangedPartitions(t *testing.T) {
 		n.observer = updates
 		n.start()
 		c.awaitAllReady()
-		create := protocol.NewCreateTopicsRequest()
-		create.Topics = []protocol.CreatableTopic{{Name: "t", NumPartitions: partitions, ReplicationFactor: 1}}
-		c.request(n, create)
+		c.request(n, protocoltest.CreateTopic("t", partitions, 1))
 		c.advance(time.Second)
 		updates.count = 0
-		grow := protocol.NewCreatePartitionsRequest()
-		grow.Topics = []protocol.CreatePartitionsTopic{{Name: "t", Count: partitions + 1}}
-		c.request(n, grow)
+		c.request(n, protocoltest.CreatePartitions("t", partitions+1, 0))
 		if c.advance(time.Second); updates.count != 1 {
 			t.Errorf("replica updates for one more partition than %d: got %d, want 1", partitions, updates.count)
 		}

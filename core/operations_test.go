@@ -11,6 +11,7 @@ import (
 	"barnabas/core/env"
 	"barnabas/core/metadata"
 	"barnabas/core/protocol"
+	"barnabas/core/protocol/protocoltest"
 )
 
 // newDedicatedCluster starts three dedicated controllers and two brokers. The first listener of
@@ -139,9 +140,7 @@ func TestDefaultReplicationFactorFollowsVoters(t *testing.T) {
 		for _, n := range c.nodes {
 			created, automatic := fmt.Sprint("created-", round, "-", n.id), fmt.Sprint("automatic-", round, "-", n.id)
 			c.createReplicatedTopic(created, n, -1)
-			c.request(n, &protocol.MetadataRequest{
-				AllowAutoTopicCreation: true, Topics: []protocol.MetadataRequestTopic{{Name: protocol.String(automatic)}},
-			})
+			c.request(n, protocoltest.Metadata(automatic))
 			for _, topic := range []string{created, automatic} {
 				if got := len(n.partition(topic).Replicas); got != want {
 					t.Errorf("replicas of %s: got %d, want %d", topic, got, want)
@@ -178,14 +177,10 @@ func TestUnregisterBroker(t *testing.T) {
 		c.awaitAllReady()
 		via, removed := c.nodes[1], c.nodes[2]
 		create := func(topic protocol.CreatableTopic) protocol.Error {
-			m := &protocol.CreateTopicsRequest{Topics: []protocol.CreatableTopic{topic}}
-			return c.request(via, m).(*protocol.CreateTopicsResponse).Topics[0].ErrorCode
+			return c.request(via, protocoltest.CreateTopics(0, topic)).(*protocol.CreateTopicsResponse).Topics[0].ErrorCode
 		}
 		for name, replicas := range [][]int32{{3, 1, 2}, {3}} {
-			create(protocol.CreatableTopic{
-				Name: fmt.Sprint(name), NumPartitions: -1, ReplicationFactor: -1,
-				Assignments: []protocol.CreatableReplicaAssignment{{BrokerIds: replicas}},
-			})
+			create(protocoltest.AssignedTopic(fmt.Sprint(name), [][]int32{replicas}))
 			if !c.produce(fmt.Sprint(name), "kept") {
 				t.Fatal("produce failed")
 			}
@@ -202,7 +197,7 @@ func TestUnregisterBroker(t *testing.T) {
 		if p := via.partition("0"); p.Leader == 3 || p.IsInISR(3) || via.partition("1").Leader != -1 {
 			t.Errorf("running %t: broker 3 still leads or is in the ISR: %+v", isRunning, *p)
 		}
-		code := create(protocol.CreatableTopic{Name: "new", NumPartitions: 1, ReplicationFactor: 3})
+		code := create(protocoltest.Topic("new", 1, 3))
 		if code != protocol.ErrInvalidReplicationFactor {
 			t.Errorf("running %t: three replicas on two brokers: %v", isRunning, code)
 		}
@@ -224,8 +219,12 @@ func TestUnregisterBroker(t *testing.T) {
 	}
 }
 
-// Unclean elections that exceed one step follow each other without waiting for the periodic check.
-func TestManyUncleanElectionsFinishAtOnce(t *testing.T) {
+// widePartitions is more partitions than two steps of leader changes cover.
+var widePartitions = 2*env.LimitLeaderChanges.Default() + 1
+
+// newClusterWithWideTopic starts a dedicated controller and two brokers, with a topic "t" of
+// widePartitions partitions on both.
+func newClusterWithWideTopic(t *testing.T, configs ...string) *cluster {
 	c := newNodes(t, 1, 3, config.Pair{Name: "controller.quorum.voters", Value: "1@n0:9093"},
 		config.Pair{Name: "journal.segment.bytes", Value: "1048576"})
 	for _, n := range c.nodes {
@@ -235,12 +234,14 @@ func TestManyUncleanElectionsFinishAtOnce(t *testing.T) {
 		n.start()
 	}
 	c.awaitAllReady()
-	topic := protocol.CreatableTopic{Name: "t", NumPartitions: -1, ReplicationFactor: -1}
-	for i := range int32(2*env.LimitLeaderChanges.Default() + 1) {
-		assignment := protocol.CreatableReplicaAssignment{PartitionIndex: i, BrokerIds: []int32{2, 3}}
-		topic.Assignments = append(topic.Assignments, assignment)
-	}
-	c.request(c.nodes[0], &protocol.CreateTopicsRequest{Topics: []protocol.CreatableTopic{topic}})
+	replicas := slices.Repeat([][]int32{{2, 3}}, widePartitions)
+	c.request(c.nodes[0], protocoltest.CreateTopics(0, protocoltest.AssignedTopic("t", replicas, configs...)))
+	return c
+}
+
+// Unclean elections that exceed one step follow each other without waiting for the periodic check.
+func TestManyUncleanElectionsFinishAtOnce(t *testing.T) {
+	c := newClusterWithWideTopic(t)
 	c.stop(c.nodes[2])
 	c.stop(c.nodes[1])
 	c.nodes[2].start()
@@ -253,13 +254,10 @@ func TestManyUncleanElectionsFinishAtOnce(t *testing.T) {
 		}
 		return count
 	}
-	if got := leaderless(); got != len(topic.Assignments) {
-		t.Fatalf("leaderless partitions before: got %d, want %d", got, len(topic.Assignments))
+	if got := leaderless(); got != widePartitions {
+		t.Fatalf("leaderless partitions before: got %d, want %d", got, widePartitions)
 	}
-	c.request(c.nodes[0], &protocol.AlterConfigsRequest{Resources: []protocol.AlterConfigsResource{{
-		ResourceType: metadata.ResourceTopic, ResourceName: "t",
-		Configs: []protocol.AlterableConfig{{Name: "unclean.leader.election.enable", Value: protocol.String("true")}},
-	}}})
+	c.request(c.nodes[0], protocoltest.AlterConfigs(metadata.ResourceTopic, "t", "unclean.leader.election.enable", "true"))
 	if c.advance(time.Second); leaderless() != 0 {
 		t.Errorf("leaderless partitions after a second: got %d, want 0", leaderless())
 	}
@@ -299,22 +297,7 @@ func TestLogComparisonOfManyLeaderEpochs(t *testing.T) {
 // Brokers whose sessions expire together are fenced one after the other. If their chunks alternated,
 // each would hand its leaderships to the other, which is not fenced until its last chunk.
 func TestBrokersThatExpireTogetherAreFencedInTurn(t *testing.T) {
-	c := newNodes(t, 1, 3, config.Pair{Name: "controller.quorum.voters", Value: "1@n0:9093"},
-		config.Pair{Name: "journal.segment.bytes", Value: "1048576"})
-	for _, n := range c.nodes {
-		if n.id > 1 {
-			n.setConfig("process.roles", "broker")
-		}
-		n.start()
-	}
-	c.awaitAllReady()
-	topic := protocol.CreatableTopic{Name: "t", NumPartitions: -1, ReplicationFactor: -1}
-	topic.Configs = []protocol.CreatableTopicConfig{{Name: "min.insync.replicas", Value: protocol.String("2")}}
-	for i := range int32(2*env.LimitLeaderChanges.Default() + 1) {
-		assignment := protocol.CreatableReplicaAssignment{PartitionIndex: i, BrokerIds: []int32{2, 3}}
-		topic.Assignments = append(topic.Assignments, assignment)
-	}
-	c.request(c.nodes[0], &protocol.CreateTopicsRequest{Topics: []protocol.CreatableTopic{topic}})
+	c := newClusterWithWideTopic(t, "min.insync.replicas", "2")
 	for _, n := range c.nodes {
 		n.crash(true)
 	}

@@ -10,6 +10,7 @@ import (
 
 	"barnabas/core/config"
 	"barnabas/core/protocol"
+	"barnabas/core/protocol/protocoltest"
 )
 
 // newSingleVoterCluster returns three nodes, of which only the first is a voter.
@@ -84,12 +85,7 @@ func TestARestoredControllerDeletesNoTopic(t *testing.T) {
 func TestCommittedRecordsAreSetAsideAfterACrash(t *testing.T) {
 	c := newSingleVoterCluster(t)
 	stale, n := c.nodes[1], c.nodes[2]
-	create := protocol.NewCreateTopicsRequest()
-	create.Topics = []protocol.CreatableTopic{{
-		Name: "t", NumPartitions: -1, ReplicationFactor: -1,
-		Assignments: []protocol.CreatableReplicaAssignment{{BrokerIds: []int32{n.id, stale.id}}},
-	}}
-	c.request(n, create)
+	c.request(n, protocoltest.CreateAssignedTopic("t", [][]int32{{n.id, stale.id}}))
 	c.advance(time.Second)
 	c.stop(stale)
 	c.producePrecious()
@@ -110,9 +106,7 @@ func TestCommittedRecordsAreSetAsideAfterACrash(t *testing.T) {
 
 	c.producePrecious()
 	n.crash(false)
-	remove := protocol.NewDeleteTopicsRequest()
-	remove.Topics = []protocol.DeleteTopicState{{Name: protocol.String("t")}}
-	c.request(c.nodes[0], remove)
+	c.request(c.nodes[0], protocoltest.DeleteTopic("t", 0))
 	n.start()
 	if c.advance(15 * time.Second); n.hasPreciousIn("quarantine-") || c.logged("STRAY") {
 		t.Errorf("the deleted topic has left files: %q", n.machine.Disk.Files())

@@ -7,18 +7,16 @@ import (
 
 	"barnabas/core/config"
 	"barnabas/core/protocol"
+	"barnabas/core/protocol/protocoltest"
 	"barnabas/core/task"
 	"barnabas/core/wire"
 )
 
 // fetchFor returns a long-polling fetch of one partition from a consumer in the given rack.
 func fetchFor(at *node, topic, rack string, offset int64) *protocol.FetchRequest {
-	m := protocol.NewFetchRequest()
-	m.MaxBytes, m.SessionEpoch, m.RackId, m.MinBytes, m.MaxWaitMs = 1<<20, -1, rack, 1, 5000
-	var row protocol.FetchPartition
-	row.Default()
-	row.FetchOffset, row.PartitionMaxBytes, row.CurrentLeaderEpoch = offset, 1<<20, at.partition(topic).LeaderEpoch
-	m.Topics = []protocol.FetchTopic{{TopicId: at.partition(topic).TopicID, Partitions: []protocol.FetchPartition{row}}}
+	m := protocoltest.Fetch(at.partition(topic).TopicID, 0, offset)
+	m.RackId, m.MinBytes, m.MaxWaitMs = rack, 1, 5000
+	m.Topics[0].Partitions[0].CurrentLeaderEpoch = at.partition(topic).LeaderEpoch
 	return m
 }
 

@@ -9,15 +9,13 @@ import (
 	"time"
 
 	"barnabas/core/protocol"
+	"barnabas/core/protocol/protocoltest"
 )
 
 // createAssigned creates a topic with one partition on the given brokers.
 func (c *cluster) createAssigned(topic string, replicas ...int32) {
 	c.t.Helper()
-	m := protocol.NewCreateTopicsRequest()
-	m.Topics = []protocol.CreatableTopic{{
-		Name: topic, NumPartitions: -1, ReplicationFactor: -1, Assignments: []protocol.CreatableReplicaAssignment{{BrokerIds: replicas}},
-	}}
+	m := protocoltest.CreateAssignedTopic(topic, [][]int32{replicas})
 	if response, ok := c.request(c.nodes[0], m).(*protocol.CreateTopicsResponse); !ok || response.Topics[0].ErrorCode != protocol.ErrNone {
 		c.t.Fatalf("%s on %v: %+v", topic, replicas, response)
 	}
@@ -27,8 +25,7 @@ func (c *cluster) createAssigned(topic string, replicas ...int32) {
 // empty, and returns the error code.
 func (c *cluster) reassign(at *node, topic string, replicas ...int32) protocol.Error {
 	c.t.Helper()
-	m := protocol.NewAlterPartitionReassignmentsRequest()
-	m.Topics = []protocol.ReassignableTopic{{Name: topic, Partitions: []protocol.ReassignablePartition{{Replicas: replicas}}}}
+	m := protocoltest.Reassign(topic, 0, replicas, time.Minute)
 	response, ok := c.request(at, m).(*protocol.AlterPartitionReassignmentsResponse)
 	if !ok {
 		return protocol.ErrNetworkException
@@ -131,15 +128,13 @@ func TestWhatWasMovedAwayGoesAtTheNextStart(t *testing.T) {
 
 // reassignRandomly reassigns the partition to random replicas or cancels its reassignment.
 func (c *cluster) reassignRandomly(rng *rand.Rand, at *node, topic string) {
-	m := protocol.NewAlterPartitionReassignmentsRequest()
-	row := protocol.ReassignablePartition{}
+	var replicas []int32
 	if rng.IntN(5) > 0 {
 		for _, i := range rng.Perm(len(c.nodes))[:1+rng.IntN(3)] {
-			row.Replicas = append(row.Replicas, int32(i+1))
+			replicas = append(replicas, int32(i+1))
 		}
 	}
-	m.Topics = []protocol.ReassignableTopic{{Name: topic, Partitions: []protocol.ReassignablePartition{row}}}
-	c.send(at, m, func(protocol.Message) {})
+	c.send(at, protocoltest.Reassign(topic, 0, replicas, time.Minute), func(protocol.Message) {})
 }
 
 // A partition is reassigned repeatedly while brokers crash, pause and are partitioned. All

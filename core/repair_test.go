@@ -9,6 +9,7 @@ import (
 
 	"barnabas/core/config"
 	"barnabas/core/protocol"
+	"barnabas/core/protocol/protocoltest"
 )
 
 // flipAt flips a bit where a segment file of the stopped node has the text.
@@ -40,10 +41,8 @@ func atCoordinator[R protocol.Message](c *cluster, m protocol.Message, code func
 }
 
 func (c *cluster) commitOffset(topic string, offset int64, metadata string) {
-	m := protocol.NewOffsetCommitRequest()
-	m.GroupId, m.Topics = "g", []protocol.OffsetCommitRequestTopic{{Name: topic, Partitions: []protocol.OffsetCommitRequestPartition{
-		{CommittedOffset: offset, CommittedMetadata: protocol.String(metadata)},
-	}}}
+	row := protocol.OffsetCommitRequestPartition{CommittedOffset: offset, CommittedMetadata: protocol.String(metadata)}
+	m := protocoltest.OffsetCommit("g", topic, row)
 	if _, ok := atCoordinator(c, m, func(r *protocol.OffsetCommitResponse) protocol.Error { return r.Topics[0].Partitions[0].ErrorCode }); !ok {
 		c.t.Fatal("the commit failed")
 	}
@@ -51,8 +50,7 @@ func (c *cluster) commitOffset(topic string, offset int64, metadata string) {
 
 // committedOffset returns the group's offset, or -1 if no coordinator serves it.
 func (c *cluster) committedOffset(topic string) int64 {
-	m := protocol.NewOffsetFetchRequest()
-	m.GroupId, m.Topics = "g", []protocol.OffsetFetchRequestTopic{{Name: topic, PartitionIndexes: []int32{0}}}
+	m := protocoltest.OffsetFetch("g", topic, 0)
 	if r, ok := atCoordinator(c, m, func(r *protocol.OffsetFetchResponse) protocol.Error { return r.ErrorCode }); ok {
 		return r.Topics[0].Partitions[0].CommittedOffset
 	}

@@ -10,7 +10,7 @@ import (
 	"barnabas/core"
 	"barnabas/core/config"
 	"barnabas/core/metadata"
-	"barnabas/core/protocol"
+	"barnabas/core/protocol/protocoltest"
 	"barnabas/core/task"
 )
 
@@ -84,9 +84,7 @@ func TestRestoredSnapshotLosesNoRecord(t *testing.T) {
 func TestLogComparisonOfManyPartitions(t *testing.T) {
 	c := newCluster(t, 1, 3, config.Pair{Name: "journal.segment.bytes", Value: "1048576"})
 	c.awaitAllReady()
-	m := protocol.NewCreateTopicsRequest()
-	m.Topics = []protocol.CreatableTopic{{Name: "t", NumPartitions: 2*500 + 100, ReplicationFactor: 3}}
-	c.request(c.nodes[0], m)
+	c.request(c.nodes[0], protocoltest.CreateTopic("t", 2*500+100, 3))
 	c.awaitVerifiedISR("t")
 	for _, n := range c.nodes {
 		n.crash(false)
@@ -116,9 +114,7 @@ func TestTruncationBelowTheHighWatermarkIsReported(t *testing.T) {
 	behind.start()
 	c.stop(leader)
 	c.wait("the other replica is back", func() bool { return behind.ready })
-	m := protocol.NewElectLeadersRequest()
-	m.ElectionType, m.TopicPartitions = 1, nil
-	c.request(behind, m)
+	c.request(behind, protocoltest.ElectAllLeaders(protocoltest.Unclean))
 	leader.start()
 	c.awaitAllReady()
 	c.awaitVerifiedISR("t")

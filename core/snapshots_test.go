@@ -9,6 +9,7 @@ import (
 
 	"barnabas/core/config"
 	"barnabas/core/protocol"
+	"barnabas/core/protocol/protocoltest"
 )
 
 // A broker that was down while topics were created and deleted, and whose controllers have since
@@ -30,14 +31,12 @@ func TestABrokerThatWasAwayForLongTakesASnapshot(t *testing.T) {
 			t.Fatal("produce failed with one broker down")
 		}
 		for i := range 30 {
-			m := protocol.NewCreateTopicsRequest()
-			m.Topics = []protocol.CreatableTopic{{Name: fmt.Sprint("new", i), NumPartitions: 3, ReplicationFactor: 2}}
+			m := protocoltest.CreateTopic(fmt.Sprint("new", i), 3, 2)
 			if response, _ := c.request(at, m).(*protocol.CreateTopicsResponse); response == nil || response.Topics[0].ErrorCode != protocol.ErrNone {
 				t.Fatalf("%+v", response)
 			}
 		}
-		m := protocol.NewDeleteTopicsRequest()
-		m.Topics = []protocol.DeleteTopicState{{Name: protocol.String("goes")}}
+		m := protocoltest.DeleteTopic("goes", 0)
 		if response, _ := c.request(at, m).(*protocol.DeleteTopicsResponse); response == nil || response.Responses[0].ErrorCode != protocol.ErrNone {
 			t.Fatalf("%+v", response)
 		}

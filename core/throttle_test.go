@@ -8,6 +8,7 @@ import (
 
 	"barnabas/core/config"
 	"barnabas/core/protocol"
+	"barnabas/core/protocol/protocoltest"
 )
 
 // An added replica catches up no faster than the leader or follower throttle allows, and in-sync
@@ -22,14 +23,11 @@ func TestAMoveIsSlowedDown(t *testing.T) {
 		}
 		c := newCluster(t, 5, 3, configs...)
 		c.awaitAllReady()
-		m := protocol.NewCreateTopicsRequest()
-		topic := protocol.CreatableTopic{
-			Name: "t", NumPartitions: -1, ReplicationFactor: -1, Assignments: []protocol.CreatableReplicaAssignment{{BrokerIds: []int32{1, 2}}},
-		}
+		var throttled []string
 		if side != "" {
-			topic.Configs = []protocol.CreatableTopicConfig{{Name: side + ".replication.throttled.replicas", Value: protocol.String("*")}}
+			throttled = []string{side + ".replication.throttled.replicas", "*"}
 		}
-		m.Topics = []protocol.CreatableTopic{topic}
+		m := protocoltest.CreateAssignedTopic("t", [][]int32{{1, 2}}, throttled...)
 		if response, ok := c.request(c.nodes[0], m).(*protocol.CreateTopicsResponse); !ok || response.Topics[0].ErrorCode != protocol.ErrNone {
 			t.Fatalf("%s: %+v", side, response)
 		}
@@ -68,23 +66,16 @@ func TestThrottledCopyReachesItsRate(t *testing.T) {
 	for _, sides := range [][]string{{"leader"}, {"follower"}, {"leader", "follower"}} {
 		for _, topics := range [][]string{{"a"}, {"a", "b", "c", "d"}} {
 			configs := []config.Pair{{Name: "replica.fetch.max.bytes", Value: "3000"}}
-			var throttled []protocol.CreatableTopicConfig
+			var throttled []string
 			for _, side := range sides {
 				configs = append(configs, config.Pair{Name: side + ".replication.throttled.rate", Value: fmt.Sprint(rate)})
-				throttled = append(throttled, protocol.CreatableTopicConfig{
-					Name: side + ".replication.throttled.replicas", Value: protocol.String("*"),
-				})
+				throttled = append(throttled, side+".replication.throttled.replicas", "*")
 			}
 			c := newCluster(t, 5, 3, configs...)
 			c.awaitAllReady()
 			c.createAssigned("idle", 1, 2, 3)
 			for _, topic := range topics {
-				m := protocol.NewCreateTopicsRequest()
-				m.Topics = []protocol.CreatableTopic{{
-					Name: topic, NumPartitions: -1, ReplicationFactor: -1, Configs: throttled,
-					Assignments: []protocol.CreatableReplicaAssignment{{BrokerIds: []int32{1, 3}}},
-				}}
-				c.request(c.nodes[0], m)
+				c.request(c.nodes[0], protocoltest.CreateAssignedTopic(topic, [][]int32{{1, 3}}, throttled...))
 				for range records / len(topics) {
 					c.wait("a record is acknowledged", func() bool { return c.produce(topic, strings.Repeat("x", bytes)) })
 				}

@@ -7,6 +7,7 @@ import (
 
 	"barnabas/core/config"
 	"barnabas/core/protocol"
+	"barnabas/core/protocol/protocoltest"
 )
 
 // DescribeQuorum reports when each voter last fetched, so that operators can tell a failed voter
@@ -16,11 +17,7 @@ func TestSilentVotersAreSeen(t *testing.T) {
 	c.awaitAllReady()
 	gone := c.nodes[2]
 	describe := func() (leader int32, silences map[int32]time.Duration) {
-		m := protocol.NewDescribeQuorumRequest()
-		m.Topics = []protocol.DescribeQuorumRequestTopicData{{
-			TopicName: "__cluster_metadata", Partitions: []protocol.DescribeQuorumRequestPartitionData{{PartitionIndex: 0}},
-		}}
-		row := c.request(c.nodes[0], m).(*protocol.DescribeQuorumResponse).Topics[0].Partitions[0]
+		row := c.request(c.nodes[0], protocoltest.DescribeQuorum()).(*protocol.DescribeQuorumResponse).Topics[0].Partitions[0]
 		silences = make(map[int32]time.Duration)
 		var now int64
 		for _, v := range row.CurrentVoters {

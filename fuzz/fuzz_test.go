@@ -8,6 +8,7 @@ import (
 	"barnabas/core/config"
 	"barnabas/core/env"
 	"barnabas/core/protocol"
+	"barnabas/core/protocol/protocoltest"
 	"barnabas/core/record"
 	"barnabas/core/wire"
 	"barnabas/sim/simdisk"
@@ -19,10 +20,8 @@ import (
 func FuzzInspect(f *testing.F) {
 	batch := record.NewBuilder(nil, 0, -1)
 	batch.Append(1, []byte("key"), []byte("value"))
-	request := protocol.NewProduceRequest()
-	request.TopicData = []protocol.TopicProduceData{{Name: "t", PartitionData: []protocol.PartitionProduceData{
-		{Records: protocol.Records{Bytes: batch.Finish(0)}},
-	}}}
+	request := protocoltest.Produce("t", 0, batch.Finish(0), 0)
+	request.Acks = 0
 	w := protocol.NewWriter(nil)
 	if err := protocol.EncodeRequest(w, protocol.RequestHeader{RequestApiVersion: 9}, request); err != nil {
 		f.Fatal(err)

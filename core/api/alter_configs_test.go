@@ -8,6 +8,7 @@ import (
 
 	"barnabas/core/metadata"
 	"barnabas/core/protocol"
+	"barnabas/core/protocol/protocoltest"
 )
 
 // The operations of IncrementalAlterConfigs.
@@ -50,7 +51,7 @@ func (r *harness) mustAlter(kind int8, name string, changes ...protocol.Incremen
 // describeConfig formats the value, source and synonyms of one config.
 func (r *harness) describeConfig(kind int8, resource, name string) string {
 	r.t.Helper()
-	m := describeConfigs(kind, resource)
+	m := protocoltest.DescribeConfigs(kind, resource)
 	m.IncludeSynonyms = true
 	m.Resources[0].ConfigurationKeys = []string{name}
 	configs := r.request(m, 4).(*protocol.DescribeConfigsResponse).Results[0].Configs
@@ -244,9 +245,7 @@ func TestLongListsAreBounded(t *testing.T) {
 	create.ValidateOnly = true
 	for i := range 40 {
 		m.Resources = append(m.Resources, alterConfigsRequest(topics, fmt.Sprint(i), configOp(opSet, name, long)).Resources...)
-		create.Topics = append(create.Topics, protocol.CreatableTopic{
-			Name: fmt.Sprint(i), NumPartitions: 1, ReplicationFactor: 1, Configs: []protocol.CreatableTopicConfig{{Name: name, Value: protocol.String(long)}},
-		})
+		create.Topics = append(create.Topics, protocoltest.Topic(fmt.Sprint(i), 1, 1, name, long))
 	}
 	altered, created := r.request(m, 1).(*protocol.IncrementalAlterConfigsResponse).Responses, r.request(create, 7).(*protocol.CreateTopicsResponse).Topics
 	if altered[1].ErrorCode != protocol.ErrUnknownTopicOrPartition || altered[40].ErrorCode != protocol.ErrPolicyViolation {
@@ -268,10 +267,7 @@ func TestATopicsSettingsAreCheckedTogether(t *testing.T) {
 		}
 	}
 	r.mustAlter(topics, "t", minimum, configOp(opDelete, "max.compaction.lag.ms", ""))
-	m := protocol.NewCreateTopicsRequest()
-	m.Topics = []protocol.CreatableTopic{{Name: "u", NumPartitions: 1, ReplicationFactor: 1, Configs: []protocol.CreatableTopicConfig{
-		{Name: minimum.Name, Value: minimum.Value}, {Name: limit.Name, Value: limit.Value},
-	}}}
+	m := protocoltest.CreateTopic("u", 1, 1, minimum.Name, minimum.Value.Value, limit.Name, limit.Value.Value)
 	if row := r.request(m, 7).(*protocol.CreateTopicsResponse).Topics[0]; row.ErrorCode != protocol.ErrInvalidConfig {
 		t.Errorf("creating a topic: %q", row.ErrorCode)
 	}
@@ -320,18 +316,14 @@ func TestAlterConfigsReplacesAll(t *testing.T) {
 	r.createTopic("t", 1)
 	r.mustAlter(topics, "t", configOp(opSet, "max.message.bytes", "100"), configOp(opSet, "retention.ms", "5000"))
 	for version := int16(0); version <= 2; version++ {
-		m := protocol.NewAlterConfigsRequest()
-		m.Resources = []protocol.AlterConfigsResource{{ResourceType: topics, ResourceName: "t", Configs: []protocol.AlterableConfig{
-			{Name: "retention.ms", Value: protocol.String(fmt.Sprint(version))},
-		}}}
+		m := protocoltest.AlterConfigs(topics, "t", "retention.ms", fmt.Sprint(version))
 		if row := r.request(m, version).(*protocol.AlterConfigsResponse).Responses[0]; row.ErrorCode != protocol.ErrNone || row.ResourceName != "t" {
 			t.Fatalf("version %d: %+v", version, row)
 		}
 		r.wantConfig(topics, "t", "retention.ms", fmt.Sprintf("%d from 1: retention.ms=%[1]d(1) log.retention.hours=168(5)", version))
 		r.expectBatchResult("t", 200, protocol.ErrNone)
 	}
-	bad := protocol.NewAlterConfigsRequest()
-	bad.Resources = []protocol.AlterConfigsResource{{ResourceType: topics, ResourceName: "t", Configs: []protocol.AlterableConfig{{Name: "retention.ms"}}}}
+	bad := protocoltest.AlterConfigs(topics, "t", "retention.ms", "")
 	if row := r.request(bad, 2).(*protocol.AlterConfigsResponse).Responses[0]; row.ErrorCode != protocol.ErrInvalidRequest || !row.ErrorMessage.Valid {
 		t.Errorf("no value: %+v", row)
 	}
@@ -342,8 +334,7 @@ func TestPartitionsAreAdded(t *testing.T) {
 	r.createTopic("t", 2)
 	r.createTopic("u", 1)
 	send := func(validate bool, topics ...protocol.CreatePartitionsTopic) (all []string) {
-		m := protocol.NewCreatePartitionsRequest()
-		m.Topics, m.TimeoutMs, m.ValidateOnly = topics, 1000, validate
+		m := &protocol.CreatePartitionsRequest{Topics: topics, TimeoutMs: 1000, ValidateOnly: validate}
 		for _, row := range r.request(m, 3).(*protocol.CreatePartitionsResponse).Results {
 			if row.ErrorMessage.Valid == (row.ErrorCode == protocol.ErrNone) {
 				t.Errorf("%+v", row)
@@ -353,8 +344,7 @@ func TestPartitionsAreAdded(t *testing.T) {
 		return all
 	}
 	to := func(name string, count int32, replicas ...[]int32) protocol.CreatePartitionsTopic {
-		topic := protocol.NewCreatePartitionsTopic()
-		topic.Name, topic.Count, topic.Assignments = name, count, nil
+		topic := protocol.CreatePartitionsTopic{Name: name, Count: count}
 		for _, ids := range replicas {
 			topic.Assignments = append(topic.Assignments, protocol.CreatePartitionsAssignment{BrokerIds: ids})
 		}
@@ -403,10 +393,7 @@ func TestPartitionsAreAdded(t *testing.T) {
 func TestATopicIsMadeThoughTheBrokersLagsContradict(t *testing.T) {
 	r := newHarness(t)
 	r.mustAlter(brokers, "", configOp(opSet, "log.cleaner.min.compaction.lag.ms", "2"), configOp(opSet, "log.cleaner.max.compaction.lag.ms", "1"))
-	m := protocol.NewCreateTopicsRequest()
-	m.Topics = []protocol.CreatableTopic{{Name: "t", NumPartitions: 1, ReplicationFactor: 1, Configs: []protocol.CreatableTopicConfig{
-		{Name: "cleanup.policy", Value: protocol.String("compact")},
-	}}}
+	m := protocoltest.CreateTopic("t", 1, 1, "cleanup.policy", "compact")
 	if row := r.request(m, 7).(*protocol.CreateTopicsResponse).Topics[0]; row.ErrorCode != protocol.ErrNone {
 		t.Errorf("%v: %s", row.ErrorCode, row.ErrorMessage.Value)
 	}

@@ -6,6 +6,7 @@ import (
 
 	"barnabas/core/api"
 	"barnabas/core/protocol"
+	"barnabas/core/protocol/protocoltest"
 	"barnabas/core/wire"
 )
 
@@ -41,8 +42,7 @@ func TestEveryTopicOfATopologyNeedsDescribe(t *testing.T) {
 }
 
 func autoCreate(r *harness, name string) protocol.Error {
-	m := &protocol.MetadataRequest{AllowAutoTopicCreation: true, Topics: []protocol.MetadataRequestTopic{{Name: protocol.String(name)}}}
-	return r.request(m, 12).(*protocol.MetadataResponse).Topics[0].ErrorCode
+	return r.request(protocoltest.Metadata(name), 12).(*protocol.MetadataResponse).Topics[0].ErrorCode
 }
 
 func TestAutoCreationCountsTowardTheMutationQuota(t *testing.T) {

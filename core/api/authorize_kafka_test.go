@@ -17,6 +17,7 @@ import (
 
 	"barnabas/core/api"
 	"barnabas/core/protocol"
+	"barnabas/core/protocol/protocoltest"
 )
 
 // TestKafkaRefusesTheSame sends each API of the table, in its first and last version, to this
@@ -124,19 +125,14 @@ func connectLiveBroker(t *testing.T, variable string, cases []aclCase) *liveBrok
 		rules = append(rules, c.acls...)
 	}
 	for part := range slices.Chunk(rules, 200) {
-		create := protocol.NewCreateAclsRequest()
-		create.Creations = part
+		create := &protocol.CreateAclsRequest{Creations: part}
 		for _, row := range d.mustRequest(create, 3).(*protocol.CreateAclsResponse).Results {
 			if row.ErrorCode != protocol.ErrNone {
 				t.Fatalf("%s: an ACL: %s", d.address, row.ErrorCode)
 			}
 		}
 	}
-	create := protocol.NewCreateTopicsRequest()
-	create.TimeoutMs = 10_000
-	for _, name := range []string{"led", "other"} {
-		create.Topics = append(create.Topics, protocol.CreatableTopic{Name: name, NumPartitions: 1, ReplicationFactor: 1})
-	}
+	create := protocoltest.CreateTopics(10*time.Second, protocoltest.Topic("led", 1, 1), protocoltest.Topic("other", 1, 1))
 	created := d.mustRequest(create, 7).(*protocol.CreateTopicsResponse).Topics
 	d.led, d.other = created[0].TopicId, created[1].TopicId
 	find := minimalRequest(protocol.KeyFindCoordinator, 6).(*protocol.FindCoordinatorRequest)

@@ -4,9 +4,11 @@ import (
 	"fmt"
 	"slices"
 	"testing"
+	"time"
 
 	"barnabas/core/api"
 	"barnabas/core/protocol"
+	"barnabas/core/protocol/protocoltest"
 	"barnabas/core/wire"
 )
 
@@ -224,10 +226,7 @@ func denyTopic(name string) api.Authorizer {
 func TestTheRestIsServed(t *testing.T) {
 	r := newHarness(t)
 	r.authorizer = denyTopic("secret")
-	two := protocol.NewCreateTopicsRequest()
-	for _, name := range []string{"secret", "open"} {
-		two.Topics = append(two.Topics, protocol.CreatableTopic{Name: name, NumPartitions: 1, ReplicationFactor: 1})
-	}
+	two := protocoltest.CreateTopics(time.Minute, protocoltest.Topic("secret", 1, 1), protocoltest.Topic("open", 1, 1))
 	created := map[string]protocol.Error{}
 	for _, row := range r.request(two, 7).(*protocol.CreateTopicsResponse).Topics {
 		created[row.Name] = row.ErrorCode

@@ -7,12 +7,13 @@ import (
 	"time"
 
 	"barnabas/core/protocol"
+	"barnabas/core/protocol/protocoltest"
 )
 
 // newGroupHarness returns a broker with one topic and a short initial rebalance delay.
 func newGroupHarness(t *testing.T, configs ...string) *harness {
 	r := newHarness(t, append([]string{"group.initial.rebalance.delay.ms", "100", "offsets.topic.num.partitions", "3"}, configs...)...)
-	r.request(&protocol.CreateTopicsRequest{Topics: []protocol.CreatableTopic{{Name: "orders", NumPartitions: 2, ReplicationFactor: 1}}, TimeoutMs: 1000}, 7)
+	r.request(protocoltest.CreateTopics(time.Second, protocoltest.Topic("orders", 2, 1)), 7)
 	found := r.request(&protocol.FindCoordinatorRequest{CoordinatorKeys: []string{"billing"}}, 4).(*protocol.FindCoordinatorResponse)
 	if row := found.Coordinators[0]; row.ErrorCode != protocol.ErrNone || row.NodeId != 1 {
 		t.Fatalf("the coordinator is %+v", row)
@@ -24,10 +25,7 @@ func newGroupHarness(t *testing.T, configs ...string) *harness {
 func joinRequest(id string) *protocol.JoinGroupRequest {
 	subscription := &protocol.ConsumerProtocolSubscription{Topics: []string{"orders"}}
 	metadata, _ := protocol.AppendVersioned(nil, subscription, 0)
-	return &protocol.JoinGroupRequest{
-		GroupId: "billing", MemberId: id, SessionTimeoutMs: 10_000, RebalanceTimeoutMs: 20_000, ProtocolType: "consumer",
-		Protocols: []protocol.JoinGroupRequestProtocol{{Name: "range", Metadata: metadata}},
-	}
+	return protocoltest.JoinGroup("billing", id, 10*time.Second, 20*time.Second, "range", metadata)
 }
 
 // newMember returns a member ID assigned by the coordinator.
@@ -40,13 +38,10 @@ func (r *harness) newMember() string {
 }
 
 func (r *harness) commit(offset int64, generation int32, member string) protocol.Error {
-	response := r.request(&protocol.OffsetCommitRequest{
-		GroupId: "billing", GenerationIdOrMemberEpoch: generation, MemberId: member, RetentionTimeMs: -1,
-		Topics: []protocol.OffsetCommitRequestTopic{{
-			Name: "orders", Partitions: []protocol.OffsetCommitRequestPartition{{PartitionIndex: 1, CommittedOffset: offset, CommittedLeaderEpoch: -1}},
-		}},
-	}, 9).(*protocol.OffsetCommitResponse)
-	return response.Topics[0].Partitions[0].ErrorCode
+	row := protocol.OffsetCommitRequestPartition{PartitionIndex: 1, CommittedOffset: offset, CommittedLeaderEpoch: -1}
+	m := protocoltest.OffsetCommit("billing", "orders", row)
+	m.GenerationIdOrMemberEpoch, m.MemberId = generation, member
+	return r.request(m, 9).(*protocol.OffsetCommitResponse).Topics[0].Partitions[0].ErrorCode
 }
 
 func (r *harness) committed() int64 {
@@ -128,7 +123,7 @@ func TestOffsetsGoWithTheirTopic(t *testing.T) {
 	if code := r.commit(7, -1, ""); code != protocol.ErrNone {
 		t.Fatal(code)
 	}
-	r.request(&protocol.DeleteTopicsRequest{Topics: []protocol.DeleteTopicState{{Name: protocol.String("orders")}}, TimeoutMs: 1000}, 6)
+	r.request(protocoltest.DeleteTopic("orders", time.Second), 6)
 	r.advance(time.Second)
 	all := r.request(&protocol.OffsetFetchRequest{Groups: []protocol.OffsetFetchRequestGroup{{GroupId: "billing", MemberEpoch: -1}}}, 8)
 	if topics := all.(*protocol.OffsetFetchResponse).Groups[0].Topics; len(topics) > 0 {
@@ -149,12 +144,8 @@ func TestGroupsRefuseWhatIsTooLarge(t *testing.T) {
 		t.Errorf("a member with 1 MiB of metadata got %s", code)
 	}
 	commit := func(name, text string, rows int) protocol.Error {
-		response := r.request(&protocol.OffsetCommitRequest{
-			GroupId: name, GenerationIdOrMemberEpoch: -1, RetentionTimeMs: -1,
-			Topics: []protocol.OffsetCommitRequestTopic{{Name: "orders", Partitions: slices.Repeat([]protocol.OffsetCommitRequestPartition{
-				{CommittedMetadata: protocol.String(text)},
-			}, rows)}},
-		}, 9).(*protocol.OffsetCommitResponse)
+		offsets := slices.Repeat([]protocol.OffsetCommitRequestPartition{{CommittedMetadata: protocol.String(text)}}, rows)
+		response := r.request(protocoltest.OffsetCommit(name, "orders", offsets...), 9).(*protocol.OffsetCommitResponse)
 		return response.Topics[0].Partitions[0].ErrorCode
 	}
 	if code := commit("billing", strings.Repeat("x", 5000), 1); code != protocol.ErrOffsetMetadataTooLarge {

@@ -7,6 +7,7 @@ import (
 
 	"barnabas/core/api"
 	"barnabas/core/protocol"
+	"barnabas/core/protocol/protocoltest"
 	"barnabas/core/wire"
 )
 
@@ -28,8 +29,7 @@ func (r *harness) newConsumer(id string) *consumer {
 // join joins or rejoins the group.
 func (m *consumer) join(change ...func(*protocol.ConsumerGroupHeartbeatRequest)) {
 	m.epoch, m.assigned = 0, nil
-	r := protocol.NewConsumerGroupHeartbeatRequest()
-	r.RebalanceTimeoutMs, r.SubscribedTopicNames, r.TopicPartitions = 20_000, []string{"orders"}, []protocol.ConsumerGroupHeartbeatRequestTopicPartitions{}
+	r := protocoltest.JoinConsumerGroup(m.group, m.id, 20*time.Second, "orders")
 	for _, f := range change {
 		f(r)
 	}
@@ -191,9 +191,7 @@ func TestAGroupChangesItsProtocolWhileItRuns(t *testing.T) {
 // with the member's permissions.
 func TestAnExpressionStandsForWhatEachMemberMayKnow(t *testing.T) {
 	r := newGroupHarness(t)
-	create := protocol.NewCreateTopicsRequest()
-	create.Topics = []protocol.CreatableTopic{{Name: "orders-secret", NumPartitions: 1, ReplicationFactor: 1}}
-	secret := r.request(create, 7).(*protocol.CreateTopicsResponse).Topics[0].TopicId
+	secret := r.createTopic("orders-secret", 1).TopicId
 	hidden := map[string]bool{"orders-secret": true}
 	r.authorizer = func(request *wire.Request, action api.Action) bool {
 		m, isHeartbeat := request.Message.(*protocol.ConsumerGroupHeartbeatRequest)
@@ -201,9 +199,8 @@ func TestAnExpressionStandsForWhatEachMemberMayKnow(t *testing.T) {
 	}
 	of := func(m *consumer) (topics []protocol.UUID) {
 		r.t.Helper()
-		full := protocol.NewConsumerGroupHeartbeatRequest()
-		full.GroupId, full.MemberId, full.MemberEpoch, full.RebalanceTimeoutMs = m.group, m.id, m.epoch, 20_000
-		full.SubscribedTopicRegex, full.TopicPartitions = protocol.String("orders.*"), []protocol.ConsumerGroupHeartbeatRequestTopicPartitions{}
+		full := protocoltest.JoinConsumerGroup(m.group, m.id, 20*time.Second)
+		full.MemberEpoch, full.SubscribedTopicRegex = m.epoch, protocol.String("orders.*")
 		response := r.request(full, 1).(*protocol.ConsumerGroupHeartbeatResponse)
 		if response.ErrorCode != protocol.ErrNone {
 			t.Fatalf("%s: %s", m.id, response.ErrorCode)

@@ -4,8 +4,10 @@ import (
 	"fmt"
 	"strings"
 	"testing"
+	"time"
 
 	"barnabas/core/protocol"
+	"barnabas/core/protocol/protocoltest"
 )
 
 // A request may need more metadata than one journal commit can hold. It is rejected, and the broker
@@ -14,27 +16,21 @@ func TestCreatingMoreThanACommitHoldsIsRefused(t *testing.T) {
 	f := func(what string, topics ...protocol.CreatableTopic) {
 		t.Helper()
 		r := newHarness(t)
-		m := protocol.NewCreateTopicsRequest()
-		m.Topics = topics
-		if code := codeIn(r.request(m, 7)); code == protocol.ErrNone {
+		if code := codeIn(r.request(protocoltest.CreateTopics(time.Minute, topics...), 7)); code == protocol.ErrNone {
 			t.Errorf("%s: the request succeeded", what)
 		}
 		if row := r.createTopic("after", 1); row.ErrorCode != protocol.ErrNone {
 			t.Errorf("%s: a later request failed: %s", what, row.ErrorMessage.Value)
 		}
 	}
-	f("many partitions", protocol.CreatableTopic{Name: "many", NumPartitions: 2000, ReplicationFactor: 1})
+	f("many partitions", protocoltest.Topic("many", 2000, 1))
 	var many []protocol.CreatableTopic
 	for i := range 700 {
-		many = append(many, protocol.CreatableTopic{Name: fmt.Sprintf("topic-%d", i), NumPartitions: 1, ReplicationFactor: 1})
+		many = append(many, protocoltest.Topic(fmt.Sprintf("topic-%d", i), 1, 1))
 	}
 	f("many topics", many...)
-	long := protocol.CreatableTopicConfig{
-		Name: "follower.replication.throttled.replicas", Value: protocol.String(strings.Repeat("1:1,", 8_000) + "1:1"),
-	}
-	f("a long setting", protocol.CreatableTopic{
-		Name: "long", NumPartitions: 1, ReplicationFactor: 1, Configs: []protocol.CreatableTopicConfig{long, long, long},
-	})
+	name, long := "follower.replication.throttled.replicas", strings.Repeat("1:1,", 8_000)+"1:1"
+	f("a long setting", protocoltest.Topic("long", 1, 1, name, long, name, long, name, long))
 }
 
 // A restart writes a record for each of the broker's partitions, which is more than one batch can

@@ -5,13 +5,11 @@ import (
 	"time"
 
 	"barnabas/core/protocol"
+	"barnabas/core/protocol/protocoltest"
 )
 
 func deleteRecords(name string, offset int64) *protocol.DeleteRecordsRequest {
-	m := protocol.NewDeleteRecordsRequest()
-	m.TimeoutMs = 1000
-	m.Topics = []protocol.DeleteRecordsTopic{{Name: name, Partitions: []protocol.DeleteRecordsPartition{{Offset: offset}}}}
-	return m
+	return protocoltest.DeleteRecords(name, 0, offset, time.Second)
 }
 
 // firstDeleteResult returns the first partition result of a DeleteRecords response.
@@ -70,9 +68,7 @@ func TestDeleteRecordsVerdictsInEveryVersion(t *testing.T) {
 // Deleted records are gone for Fetch and ListOffsets, including after a power loss.
 func TestDeletedRecordsAreGone(t *testing.T) {
 	r := newHarness(t)
-	create := protocol.NewCreateTopicsRequest()
-	create.Topics = []protocol.CreatableTopic{{Name: "led", NumPartitions: 1, ReplicationFactor: 1}}
-	r.request(create, 7)
+	r.createTopic("led", 1)
 	for _, v := range []string{"a", "b", "c"} {
 		r.mustProduce("led", batch(v))
 	}

@@ -8,6 +8,7 @@ import (
 	"barnabas/core/api"
 	"barnabas/core/metadata"
 	"barnabas/core/protocol"
+	"barnabas/core/protocol/protocoltest"
 	"barnabas/core/share"
 	"barnabas/core/wire"
 )
@@ -15,7 +16,7 @@ import (
 // sharePartitionsOf requests SharePartitionsKey in the oldest version, which limits string lengths.
 func (r *harness) sharePartitionsOf(group string) (all []api.SharePartitionStats, code protocol.Error) {
 	r.t.Helper()
-	m := describeConfigs(metadata.ResourceGroup, group, api.SharePartitionsKey)
+	m := protocoltest.DescribeConfigs(metadata.ResourceGroup, group, api.SharePartitionsKey)
 	result := r.request(m, 1).(*protocol.DescribeConfigsResponse).Results[0]
 	if result.ErrorCode != protocol.ErrNone && len(result.Configs) == 0 {
 		return nil, result.ErrorCode
@@ -57,7 +58,7 @@ func TestDescribeConfigsReportsSharePartitions(t *testing.T) {
 	if all, code := r.sharePartitionsOf("workers"); len(all) != 1 {
 		t.Errorf("with only Describe: %+v, %v", all, code)
 	}
-	m := describeConfigs(metadata.ResourceGroup, "workers", api.SharePartitionsKey, "share.auto.offset.reset")
+	m := protocoltest.DescribeConfigs(metadata.ResourceGroup, "workers", api.SharePartitionsKey, "share.auto.offset.reset")
 	if code := codeIn(r.request(m, 4)); code != protocol.ErrGroupAuthorizationFailed {
 		t.Errorf("a config along with the key, with only Describe: %v", code)
 	}

@@ -8,13 +8,8 @@ import (
 
 	"barnabas/core/metadata"
 	"barnabas/core/protocol"
+	"barnabas/core/protocol/protocoltest"
 )
-
-func describeConfigs(kind int8, name string, keys ...string) *protocol.DescribeConfigsRequest {
-	m := protocol.NewDescribeConfigsRequest()
-	m.Resources = []protocol.DescribeConfigsResource{{ResourceType: kind, ResourceName: name, ConfigurationKeys: keys}}
-	return m
-}
 
 func TestDescribeConfigsVerdictsInEveryVersion(t *testing.T) {
 	r := newScriptedHarness(t)
@@ -40,7 +35,7 @@ func TestDescribeConfigsVerdictsInEveryVersion(t *testing.T) {
 		{99, "1", protocol.ErrInvalidRequest},
 	} {
 		r.checkEveryVersion(fmt.Sprint(c.kind, c.name), protocol.KeyDescribeConfigs, 1, c.want, func(int16) protocol.Message {
-			return describeConfigs(c.kind, c.name)
+			return protocoltest.DescribeConfigs(c.kind, c.name)
 		})
 	}
 }
@@ -50,7 +45,7 @@ func TestDescribeConfigs(t *testing.T) {
 	r := newScriptedHarness(t, "log.retention.hours", "1", "num.partitions", "5")
 	r.publish(topic("own", 1, []int32{1}, []int32{1}, "retention.ms", "77")...)
 	row := func(kind int8, name, key string, version int16, synonyms, documented bool) string {
-		m := describeConfigs(kind, name, key)
+		m := protocoltest.DescribeConfigs(kind, name, key)
 		m.IncludeSynonyms, m.IncludeDocumentation = synonyms, documented
 		all := r.request(m, version).(*protocol.DescribeConfigsResponse).Results[0].Configs
 		if len(all) != 1 || all[0].Name != key {
@@ -90,7 +85,7 @@ func TestDescribeConfigs(t *testing.T) {
 			t.Errorf("\n got %s\nwant %s", c.got, c.want)
 		}
 	}
-	all := r.request(describeConfigs(aTopic, "led"), 4).(*protocol.DescribeConfigsResponse).Results[0].Configs
+	all := r.request(protocoltest.DescribeConfigs(aTopic, "led"), 4).(*protocol.DescribeConfigsResponse).Results[0].Configs
 	if !slices.IsSortedFunc(all, func(a, b protocol.DescribeConfigsResourceResult) int { return strings.Compare(a.Name, b.Name) }) || len(all) < 30 {
 		t.Errorf("%d configs", len(all))
 	}
@@ -110,7 +105,7 @@ func TestDescribeConfigsOfWhatIsNotHere(t *testing.T) {
 		{metadata.ResourceClientMetrics, "other", ""},
 		{metadata.ResourceGroup, "g", "share.isolation.level=x from 8: whether a share group receives transactional records only after they are committed"},
 	} {
-		m, got := describeConfigs(c.kind, c.name), ""
+		m, got := protocoltest.DescribeConfigs(c.kind, c.name), ""
 		if c.kind == metadata.ResourceGroup {
 			m.Resources[0].ConfigurationKeys = []string{"share.isolation.level"}
 		}
@@ -126,7 +121,7 @@ func TestDescribeConfigsOfWhatIsNotHere(t *testing.T) {
 
 func TestDescribeConfigsDescribesAResourceOnce(t *testing.T) {
 	r := newScriptedHarness(t)
-	m := describeConfigs(metadata.ResourceTopic, "led")
+	m := protocoltest.DescribeConfigs(metadata.ResourceTopic, "led")
 	for range 3 {
 		m.Resources = append(m.Resources, m.Resources[0])
 	}
@@ -158,7 +153,7 @@ func TestDescribeConfigsTellsNoSecret(t *testing.T) {
 		{metadata.ResourceGroup, "g", "no.such.setting", "null type 0 sensitive true: null"},
 		{metadata.ResourceTopic, "led", "no.such.setting", ""},
 	} {
-		m, got := describeConfigs(c.kind, c.name, c.settings), ""
+		m, got := protocoltest.DescribeConfigs(c.kind, c.name, c.settings), ""
 		m.IncludeSynonyms = true
 		text := func(v protocol.NullString) string {
 			if !v.Valid {

@@ -5,17 +5,8 @@ import (
 	"testing"
 
 	"barnabas/core/protocol"
+	"barnabas/core/protocol/protocoltest"
 )
-
-func describeQuorum(topic string, partitions ...int32) *protocol.DescribeQuorumRequest {
-	m := protocol.NewDescribeQuorumRequest()
-	row := protocol.DescribeQuorumRequestTopicData{TopicName: topic}
-	for _, p := range partitions {
-		row.Partitions = append(row.Partitions, protocol.DescribeQuorumRequestPartitionData{PartitionIndex: p})
-	}
-	m.Topics = []protocol.DescribeQuorumRequestTopicData{row}
-	return m
-}
 
 func TestDescribeQuorum(t *testing.T) {
 	r := newHarness(t)
@@ -23,7 +14,7 @@ func TestDescribeQuorum(t *testing.T) {
 	r.start()
 	r.createTopic("topic", 1)
 	for version := int16(0); version <= 2; version++ {
-		response := r.request(describeQuorum("__cluster_metadata", 0), version).(*protocol.DescribeQuorumResponse)
+		response := r.request(protocoltest.DescribeQuorum(), version).(*protocol.DescribeQuorumResponse)
 		end := int64(r.broker.Image().End)
 		now, listeners := int64(-1), "[]"
 		if version >= 1 {
@@ -50,7 +41,9 @@ func TestDescribeQuorum(t *testing.T) {
 func TestOnlyTheMetadataHaveAQuorum(t *testing.T) {
 	r := newHarness(t)
 	r.createTopic("topic", 1)
-	for _, m := range []*protocol.DescribeQuorumRequest{describeQuorum("topic", 0), describeQuorum("__cluster_metadata", 1)} {
+	otherTopic, otherPartition := protocoltest.DescribeQuorum(), protocoltest.DescribeQuorum()
+	otherTopic.Topics[0].TopicName, otherPartition.Topics[0].Partitions[0].PartitionIndex = "topic", 1
+	for _, m := range []*protocol.DescribeQuorumRequest{otherTopic, otherPartition} {
 		response := r.request(m, 2).(*protocol.DescribeQuorumResponse)
 		if row := response.Topics[0].Partitions[0]; row.ErrorCode != protocol.ErrUnknownTopicOrPartition || len(response.Nodes) > 0 {
 			t.Errorf("%+v: %+v", m.Topics, response)

@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"barnabas/core/protocol"
+	"barnabas/core/protocol/protocoltest"
 	"barnabas/core/record"
 )
 
@@ -36,8 +37,7 @@ func TestDescribeCluster(t *testing.T) {
 	for endpoint, want := range map[int8]protocol.Error{
 		2: protocol.ErrMismatchedEndpointType, 3: protocol.ErrUnsupportedEndpointType,
 	} {
-		m := protocol.NewDescribeClusterRequest()
-		m.EndpointType = endpoint
+		m := &protocol.DescribeClusterRequest{EndpointType: endpoint}
 		response := r.request(m, 1).(*protocol.DescribeClusterResponse)
 		if response.ErrorCode != want || !response.ErrorMessage.Valid || len(response.Brokers) > 0 {
 			t.Errorf("endpoint type %d: %+v", endpoint, response)
@@ -68,11 +68,8 @@ func TestFencedBrokersAreDescribedWhenAskedFor(t *testing.T) {
 // describePages pages through DescribeTopicPartitions and formats each page.
 func (r *harness) describePages(limit int32, cursor *protocol.DescribeTopicPartitionsRequestCursor, topics ...string) (pages []string) {
 	for len(pages) < 20 {
-		m := protocol.NewDescribeTopicPartitionsRequest()
+		m := protocoltest.DescribeTopicPartitions(topics...)
 		m.ResponsePartitionLimit, m.Cursor = limit, cursor
-		for _, name := range topics {
-			m.Topics = append(m.Topics, protocol.DescribeTopicPartitionsTopicRequest{Name: name})
-		}
 		response := r.request(m, 0).(*protocol.DescribeTopicPartitionsResponse)
 		page := ""
 		for _, row := range response.Topics {
@@ -130,8 +127,7 @@ func TestTopicPartitionsAreDescribedInPages(t *testing.T) {
 
 func TestTopicPartitionsSayWhereTheyAre(t *testing.T) {
 	r := newScriptedHarness(t)
-	m := protocol.NewDescribeTopicPartitionsRequest()
-	m.Topics = []protocol.DescribeTopicPartitionsTopicRequest{{Name: "followed"}, {Name: "leaderless"}}
+	m := protocoltest.DescribeTopicPartitions("followed", "leaderless")
 	response := r.request(m, 0).(*protocol.DescribeTopicPartitionsResponse)
 	row, p := response.Topics[0], response.Topics[0].Partitions[0]
 	if row.TopicId != idOf("followed") || row.IsInternal || row.TopicAuthorizedOperations != 0b110111111000 {
@@ -154,11 +150,8 @@ func TestTheEndOfALeaderEpoch(t *testing.T) {
 	r.publish(protocol.Record{Message: change, Version: 1})
 	r.mustProduce("led", batch("c")) // in epoch 4
 	send := func(topic string, current, epoch int32) (protocol.OffsetForLeaderEpochEpochEndOffset, string) {
-		m := protocol.NewOffsetForLeaderEpochRequest()
+		m := protocoltest.OffsetForLeaderEpoch(topic, 0, current, epoch)
 		m.ReplicaId = -1
-		m.Topics = []protocol.OffsetForLeaderTopic{{Topic: topic, Partitions: []protocol.OffsetForLeaderPartition{
-			{CurrentLeaderEpoch: current, LeaderEpoch: epoch},
-		}}}
 		var row protocol.OffsetForLeaderEpochEpochEndOffset
 		for version := int16(2); version <= 4; version++ {
 			row = r.request(m, version).(*protocol.OffsetForLeaderEpochResponse).Topics[0].Partitions[0]
@@ -221,8 +214,7 @@ func TestDescribeLogDirs(t *testing.T) {
 	b := batch("a", "b")
 	r.mustProduce("led", b)
 	send := func(version int16, topics []protocol.DescribableLogDirTopic) protocol.DescribeLogDirsResult {
-		m := protocol.NewDescribeLogDirsRequest()
-		m.Topics = topics
+		m := &protocol.DescribeLogDirsRequest{Topics: topics}
 		response := r.request(m, version).(*protocol.DescribeLogDirsResponse)
 		if len(response.Results) != 1 || response.ErrorCode != protocol.ErrNone || response.Results[0].LogDir != "data" {
 			t.Fatalf("version %d: %+v", version, response)

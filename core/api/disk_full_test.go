@@ -7,6 +7,7 @@ import (
 
 	"barnabas/core"
 	"barnabas/core/protocol"
+	"barnabas/core/protocol/protocoltest"
 	"barnabas/core/task"
 )
 
@@ -66,7 +67,7 @@ func TestAFullDiskRefusesProduceOnly(t *testing.T) {
 	if code := r.tryCreateTopic("more"); code != protocol.ErrNone {
 		t.Errorf("creating a topic: %s", code)
 	}
-	if code := codeIn(r.request(deleteTopics("other"), 6)); code != protocol.ErrNone {
+	if code := codeIn(r.request(protocoltest.DeleteTopic("other", 0), 6)); code != protocol.ErrNone {
 		t.Errorf("deleting a topic: %s", code)
 	}
 	r.crash(true)
@@ -103,7 +104,5 @@ func TestAFullDiskRefusesProduceOnly(t *testing.T) {
 // tryCreateTopic creates a topic with one partition and returns the error code.
 func (r *harness) tryCreateTopic(name string) protocol.Error {
 	r.t.Helper()
-	m := protocol.NewCreateTopicsRequest()
-	m.Topics = []protocol.CreatableTopic{{Name: name, NumPartitions: 1, ReplicationFactor: 1}}
-	return codeIn(r.request(m, 7))
+	return codeIn(r.request(protocoltest.CreateTopic(name, 1, 1), 7))
 }

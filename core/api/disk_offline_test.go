@@ -7,6 +7,7 @@ import (
 
 	"barnabas/core/env"
 	"barnabas/core/protocol"
+	"barnabas/core/protocol/protocoltest"
 	"barnabas/core/task"
 )
 
@@ -73,9 +74,7 @@ func TestAnOfflineDirectoryIsReadOnly(t *testing.T) {
 		return disk
 	}, offline: true}
 	r.open(t, nil)
-	create := protocol.NewCreateTopicsRequest()
-	create.Topics = []protocol.CreatableTopic{{Name: "led", NumPartitions: 1, ReplicationFactor: 1}}
-	r.request(create, 7)
+	r.createTopic("led", 1)
 	r.mustProduce("led", batch("a"))
 	r.mustProduce("led", batch("b"))
 	disk.broken = true
@@ -109,16 +108,10 @@ func TestAnOfflineDirectoryIsReadOnly(t *testing.T) {
 	if row := r.request(minimalRequest(protocol.KeyCreateTopics, 7), 7).(*protocol.CreateTopicsResponse).Topics[0]; !strings.Contains(row.ErrorMessage.Value, env.ErrIO.Error()) {
 		t.Errorf("the CreateTopics error message %q lacks the reason", row.ErrorMessage.Value)
 	}
-	if code := codeIn(r.request(deleteTopics("led"), 6)); code != protocol.ErrKafkaStorageError {
+	if code := codeIn(r.request(protocoltest.DeleteTopic("led", 0), 6)); code != protocol.ErrKafkaStorageError {
 		t.Errorf("DeleteTopics: %q", code)
 	}
 	if got := r.values("led", 1); len(got) != 1 || got[0] != "b" {
 		t.Errorf("%q is served", got)
 	}
-}
-
-func deleteTopics(name string) *protocol.DeleteTopicsRequest {
-	m := protocol.NewDeleteTopicsRequest()
-	m.Topics = []protocol.DeleteTopicState{{Name: protocol.String(name)}}
-	return m
 }

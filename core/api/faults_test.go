@@ -8,6 +8,7 @@ import (
 	"barnabas/core/api"
 	"barnabas/core/env"
 	"barnabas/core/protocol"
+	"barnabas/core/protocol/protocoltest"
 	"barnabas/core/wire"
 )
 
@@ -105,9 +106,7 @@ func TestAFaultIsDrawnOnceARequest(t *testing.T) {
 	faults := &delayFirst{}
 	r, _, _ := newResourceHarness(t, faults)
 	faults.keys = nil
-	created := protocol.NewMetadataRequest()
-	created.Topics = []protocol.MetadataRequestTopic{{Name: protocol.String("unheard-of")}}
-	r.request(created, 12) // auto-creates the topic
+	r.request(protocoltest.Metadata("unheard-of"), 12) // auto-creates the topic
 	waits := fetch("led", 0, 12)
 	waits.MaxWaitMs, waits.MinBytes = 3000, 1
 	r.request(waits, 12)

@@ -9,6 +9,7 @@ import (
 
 	"barnabas/core/env"
 	"barnabas/core/protocol"
+	"barnabas/core/protocol/protocoltest"
 	"barnabas/core/record"
 	"barnabas/sim/simdisk"
 )
@@ -106,8 +107,7 @@ func (r *harness) consumeCold(c coldTopic, load coldLoad) (served, responses int
 	for i := range load.groups * load.members {
 		one := &coldConsumer{}
 		for partition := i % load.members; partition < c.partitions; partition += load.members {
-			p := protocol.NewFetchPartition()
-			p.Partition, p.FetchOffset, p.PartitionMaxBytes = int32(partition), int64(load.from), coldFetchBytes
+			p := protocoltest.FetchPartition(int32(partition), int64(load.from), coldFetchBytes)
 			one.partitions = append(one.partitions, p)
 		}
 		consumers = append(consumers, one)

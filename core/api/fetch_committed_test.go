@@ -54,13 +54,10 @@ func (r *harness) fetchSummary(name string, offset int64, committed bool) string
 
 // latest returns the ListOffsets result for a timestamp under the given isolation level.
 func (r *harness) latest(name string, committed bool, timestamp int64) int64 {
-	m := protocol.NewListOffsetsRequest()
+	m := listOffsets(name, timestamp)
 	if committed {
 		m.IsolationLevel = 1
 	}
-	row := protocol.NewListOffsetsPartition()
-	row.Timestamp = timestamp
-	m.Topics = []protocol.ListOffsetsTopic{{Name: name, Partitions: []protocol.ListOffsetsPartition{row}}}
 	return r.request(m, 7).(*protocol.ListOffsetsResponse).Topics[0].Partitions[0].Offset
 }
 

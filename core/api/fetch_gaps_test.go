@@ -7,6 +7,7 @@ import (
 
 	"barnabas/core/env"
 	"barnabas/core/protocol"
+	"barnabas/core/protocol/protocoltest"
 	"barnabas/core/record"
 	"barnabas/core/storage/segment"
 	"barnabas/core/task"
@@ -52,11 +53,8 @@ func TestAConsumerLeavesAGapAtTheEnd(t *testing.T) {
 	r.waitUntil("Kafka's stop", func() bool { return left })
 	r.crash(true)
 	r.start()
-	fetch := protocol.NewFetchRequest()
-	fetch.MaxWaitMs, fetch.MinBytes, fetch.MaxBytes = 30_000, 1, 1<<20
-	p := protocol.NewFetchPartition()
-	p.FetchOffset, p.PartitionMaxBytes = 3, 1<<20
-	fetch.Topics = []protocol.FetchTopic{{Topic: "t", Partitions: []protocol.FetchPartition{p}}}
+	fetch := protocoltest.Fetch("t", 0, 3)
+	fetch.MaxWaitMs, fetch.MinBytes = 30_000, 1
 	begun := r.machine.Kernel.Now()
 	row := r.request(fetch, 11).(*protocol.FetchResponse).Responses[0].Partitions[0]
 	h, err := record.ParseHeader(row.Records.Bytes)

@@ -7,22 +7,17 @@ import (
 	"time"
 
 	"barnabas/core/protocol"
+	"barnabas/core/protocol/protocoltest"
 	"barnabas/core/record"
 )
 
 // fetch returns a non-blocking consumer fetch for one partition.
 func fetch(name string, offset int64, version int16) *protocol.FetchRequest {
-	m := protocol.NewFetchRequest()
-	m.MaxBytes, m.MinBytes, m.MaxWaitMs = 1<<20, 1, 0
-	row := protocol.NewFetchPartition()
-	row.FetchOffset, row.PartitionMaxBytes = offset, 1<<20
-	topic := protocol.FetchTopic{Partitions: []protocol.FetchPartition{row}}
+	m := protocoltest.Fetch(name, 0, offset)
 	if version >= 13 {
-		topic.TopicId = idOf(name)
-	} else {
-		topic.Topic = name
+		m = protocoltest.Fetch(idOf(name), 0, offset)
 	}
-	m.Topics = []protocol.FetchTopic{topic}
+	m.MinBytes = 1
 	return m
 }
 

@@ -3,9 +3,11 @@ package api_test
 import (
 	"strings"
 	"testing"
+	"time"
 
 	"barnabas/core/metadata"
 	"barnabas/core/protocol"
+	"barnabas/core/protocol/protocoltest"
 )
 
 // A group's configs apply to its members from their next heartbeat on, and to no other group.
@@ -14,9 +16,7 @@ func TestAGroupsSettingsHoldForItsMembers(t *testing.T) {
 	r := newGroupHarness(t)
 	interval := func(group string) int32 {
 		t.Helper()
-		m := protocol.NewConsumerGroupHeartbeatRequest()
-		m.GroupId, m.MemberId, m.RebalanceTimeoutMs, m.SubscribedTopicNames = group, "one", 20_000, []string{"orders"}
-		m.TopicPartitions = []protocol.ConsumerGroupHeartbeatRequestTopicPartitions{}
+		m := protocoltest.JoinConsumerGroup(group, "one", 20*time.Second, "orders")
 		response := r.request(m, 1).(*protocol.ConsumerGroupHeartbeatResponse)
 		if response.ErrorCode != protocol.ErrNone {
 			t.Fatalf("%s: %s", group, response.ErrorMessage.Value)
@@ -54,10 +54,7 @@ func TestAGroupsSettingsHoldForItsMembers(t *testing.T) {
 // The response that sets a config says if the config has no effect.
 func TestSettingsWithoutEffectAreNamed(t *testing.T) {
 	r := newHarness(t)
-	m := protocol.NewCreateTopicsRequest()
-	m.Topics = []protocol.CreatableTopic{{Name: "t", NumPartitions: 1, ReplicationFactor: 1, Configs: []protocol.CreatableTopicConfig{
-		{Name: "flush.ms", Value: protocol.String("5")}, {Name: "retention.ms", Value: protocol.String("5")},
-	}}}
+	m := protocoltest.CreateTopic("t", 1, 1, "flush.ms", "5", "retention.ms", "5")
 	const want = "stored, but without effect in Barnabas: flush.ms"
 	if row := r.request(m, 7).(*protocol.CreateTopicsResponse).Topics[0]; row.ErrorCode != protocol.ErrNone || row.ErrorMessage.Value != want {
 		t.Errorf("created: %q, %s", row.ErrorCode, row.ErrorMessage.Value)

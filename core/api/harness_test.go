@@ -13,6 +13,7 @@ import (
 	"barnabas/core/env"
 	"barnabas/core/metadata"
 	"barnabas/core/protocol"
+	"barnabas/core/protocol/protocoltest"
 	"barnabas/core/record"
 	"barnabas/core/task"
 	"barnabas/core/wire"
@@ -270,15 +271,11 @@ func keyedBatch(values ...string) []byte {
 
 // produce returns a Produce request for one partition.
 func produce(name string, acks int16, records []byte, version int16) *protocol.ProduceRequest {
-	m := protocol.NewProduceRequest()
-	m.Acks, m.TimeoutMs = acks, 1000
-	row := protocol.TopicProduceData{PartitionData: []protocol.PartitionProduceData{{Records: protocol.Records{Bytes: records}}}}
+	m := protocoltest.Produce(name, 0, records, time.Second)
 	if version >= 13 {
-		row.TopicId = idOf(name)
-	} else {
-		row.Name = name
+		m = protocoltest.Produce(idOf(name), 0, records, time.Second)
 	}
-	m.TopicData = []protocol.TopicProduceData{row}
+	m.Acks = acks
 	return m
 }
 

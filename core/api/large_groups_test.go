@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"barnabas/core/protocol"
+	"barnabas/core/protocol/protocoltest"
 	"barnabas/core/wire"
 )
 
@@ -26,7 +27,7 @@ func newLargeHarness(t *testing.T, topics, nameBytes int, configs ...string) (*h
 	var names []string
 	for i := range topics {
 		names = append(names, fmt.Sprintf("%0*d", nameBytes, i))
-		request.Topics = append(request.Topics, protocol.CreatableTopic{Name: names[i], NumPartitions: 1, ReplicationFactor: 1})
+		request.Topics = append(request.Topics, protocoltest.Topic(names[i], 1, 1))
 	}
 	if code := codeIn(r.request(request, 7)); code != protocol.ErrNone {
 		t.Fatalf("create topics: %s", code)
@@ -101,8 +102,7 @@ func TestLargeConsumerGroup(t *testing.T) {
 	}
 	r, names := newLargeHarness(t, largeGroup, 23)
 	runLargeGroup(r, func(id string, m *largeMember) protocol.Message {
-		request := protocol.NewConsumerGroupHeartbeatRequest()
-		request.GroupId, request.MemberId, request.MemberEpoch = "billing", id, m.epoch
+		request := protocoltest.ConsumerGroupHeartbeat("billing", id, m.epoch)
 		request.TopicPartitions = []protocol.ConsumerGroupHeartbeatRequestTopicPartitions{}
 		for _, topic := range m.topics {
 			request.TopicPartitions = append(request.TopicPartitions,
@@ -126,8 +126,8 @@ func TestLargeConsumerGroup(t *testing.T) {
 func TestLargeShareGroup(t *testing.T) {
 	r, names := newLargeHarness(t, largeGroup, 23)
 	runLargeGroup(r, func(id string, m *largeMember) protocol.Message {
-		request := protocol.NewShareGroupHeartbeatRequest()
-		if request.GroupId, request.MemberId, request.MemberEpoch = "workers", id, m.epoch; m.epoch == 0 {
+		request := protocoltest.ShareGroupHeartbeat("workers", id, m.epoch)
+		if m.epoch == 0 {
 			request.SubscribedTopicNames = names
 		}
 		return request
@@ -193,8 +193,7 @@ func TestMemberSizeLimit(t *testing.T) {
 		if m.join(func(h *protocol.ConsumerGroupHeartbeatRequest) { h.SubscribedTopicNames = names }); m.code != c.want {
 			t.Errorf("consumer subscription of %d bytes: got %s, want %s", c.bytes, m.code, c.want)
 		}
-		share := protocol.NewShareGroupHeartbeatRequest()
-		share.GroupId, share.MemberId, share.SubscribedTopicNames = "workers", "one", names
+		share := protocoltest.ShareGroupHeartbeat("workers", "one", 0, names...)
 		if code := codeIn(r.request(share, 1)); code != c.want {
 			t.Errorf("share subscription of %d bytes: got %s, want %s", c.bytes, code, c.want)
 		}
@@ -211,10 +210,8 @@ func TestOffsetCommitSizeLimit(t *testing.T) {
 	row := protocol.OffsetCommitRequestPartition{CommittedMetadata: protocol.String(strings.Repeat("x", 4000))}
 	const metadataFits = 4 << 20 / 4000 // offsets that fit, ignoring record overhead
 	for rows, want := range map[int]protocol.Error{metadataFits - 48: protocol.ErrNone, metadataFits + 2: protocol.ErrInvalidCommitOffsetSize} {
-		code := codeIn(r.request(&protocol.OffsetCommitRequest{
-			GroupId: "billing", GenerationIdOrMemberEpoch: -1, RetentionTimeMs: -1,
-			Topics: []protocol.OffsetCommitRequestTopic{{Name: "orders", Partitions: slices.Repeat([]protocol.OffsetCommitRequestPartition{row}, rows)}},
-		}, 9))
+		offsets := slices.Repeat([]protocol.OffsetCommitRequestPartition{row}, rows)
+		code := codeIn(r.request(protocoltest.OffsetCommit("billing", "orders", offsets...), 9))
 		if code != want {
 			t.Errorf("%d offsets with 4,000 bytes of metadata: got %s, want %s", rows, code, want)
 		}
@@ -224,8 +221,7 @@ func TestOffsetCommitSizeLimit(t *testing.T) {
 // initProducer returns the producer ID of the new transactional ID "shop", whose epoch is 0.
 func (r *harness) initProducer() int64 {
 	r.request(&protocol.FindCoordinatorRequest{KeyType: 1, CoordinatorKeys: []string{"shop"}}, 4)
-	request := protocol.NewInitProducerIdRequest()
-	request.TransactionalId, request.TransactionTimeoutMs = protocol.String("shop"), 60_000
+	request := protocoltest.InitProducerID("shop", time.Minute)
 	var response *protocol.InitProducerIdResponse
 	r.waitUntil("a producer ID", func() bool {
 		response = r.request(request, 4).(*protocol.InitProducerIdResponse)
@@ -265,8 +261,7 @@ func TestOversizedGroupDoesNotBlockItsCoordinator(t *testing.T) {
 	large := r.newConsumer("one")
 	large.group = "large"
 	large.join(func(h *protocol.ConsumerGroupHeartbeatRequest) { h.SubscribedTopicNames = []string{"wide"} })
-	share := protocol.NewShareGroupHeartbeatRequest()
-	share.GroupId, share.MemberId, share.SubscribedTopicNames = "workers", "one", []string{"wide"}
+	share := protocoltest.ShareGroupHeartbeat("workers", "one", 0, "wide")
 	share.MemberEpoch = r.request(share, 1).(*protocol.ShareGroupHeartbeatResponse).MemberEpoch
 	if created := r.createTopic("wide", 4000); created.ErrorCode != protocol.ErrNone {
 		t.Fatal(created.ErrorCode)

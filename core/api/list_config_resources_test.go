@@ -35,8 +35,7 @@ func TestListConfigResources(t *testing.T) {
 		{1, []int8{2, 3}, "UNSUPPORTED_VERSION"},
 		{1, []int8{0}, "UNSUPPORTED_VERSION"},
 	} {
-		m := protocol.NewListConfigResourcesRequest()
-		m.ResourceTypes = c.kinds
+		m := &protocol.ListConfigResourcesRequest{ResourceTypes: c.kinds}
 		response := r.request(m, c.version).(*protocol.ListConfigResourcesResponse)
 		got := fmt.Sprint(response.ConfigResources)
 		if response.ErrorCode != protocol.ErrNone {

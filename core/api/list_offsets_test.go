@@ -6,14 +6,15 @@ import (
 	"testing"
 
 	"barnabas/core/protocol"
+	"barnabas/core/protocol/protocoltest"
 	"barnabas/core/record"
 )
 
+// listOffsets returns a request for partition 0 with replica ID 0, which the broker takes for a
+// follower's.
 func listOffsets(name string, timestamp int64) *protocol.ListOffsetsRequest {
-	m := protocol.NewListOffsetsRequest()
-	row := protocol.NewListOffsetsPartition()
-	row.Timestamp = timestamp
-	m.Topics = []protocol.ListOffsetsTopic{{Name: name, Partitions: []protocol.ListOffsetsPartition{row}}}
+	m := protocoltest.ListOffsets(name, 0, timestamp)
+	m.ReplicaId = 0
 	return m
 }
 

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"barnabas/core/protocol"
+	"barnabas/core/protocol/protocoltest"
 )
 
 // Each state change is logged in one line, and thousands of changes in a few lines.
@@ -22,8 +23,7 @@ func TestOneLineAStateChange(t *testing.T) {
 		r.logs = nil
 	}
 	wantLog("at the start")
-	m := protocol.NewCreateTopicsRequest()
-	m.Topics = []protocol.CreatableTopic{{Name: "t", NumPartitions: 7, ReplicationFactor: 1}}
+	m := protocoltest.CreateTopic("t", 7, 1)
 	r.request(m, 7)
 	wantLog("for a topic", "topic t created: partitions 7, replicas 1",
 		"partitions now led by this broker: t-0 (epoch 0), t-1 (epoch 0), t-2 (epoch 0), t-3 (epoch 0), t-4 (epoch 0) and 2 more")
@@ -31,7 +31,7 @@ func TestOneLineAStateChange(t *testing.T) {
 	want := []string{}
 	for i := range 100 {
 		name := fmt.Sprintf("many%02d", i)
-		m.Topics = append(m.Topics, protocol.CreatableTopic{Name: name, NumPartitions: 1, ReplicationFactor: 1})
+		m.Topics = append(m.Topics, protocoltest.Topic(name, 1, 1))
 		if i < 20 {
 			want = append(want, "topic "+name+" created: partitions 1, replicas 1")
 		}
@@ -39,7 +39,7 @@ func TestOneLineAStateChange(t *testing.T) {
 	r.request(m, 7)
 	wantLog("for many topics", append(want, "… and 80 more changes in the same batch",
 		"partitions now led by this broker: many00-0 (epoch 0), many01-0 (epoch 0), many02-0 (epoch 0), many03-0 (epoch 0), many04-0 (epoch 0) and 95 more")...)
-	r.request(deleteTopics("many00"), 6)
+	r.request(protocoltest.DeleteTopic("many00", 0), 6)
 	wantLog("for a deletion", "topic many00 deleted")
 	r.crash(true)
 	r.start()
@@ -49,8 +49,7 @@ func TestOneLineAStateChange(t *testing.T) {
 // InitProducerId has no error message, so the log names the config, at most every ten seconds.
 func TestRejectedTransactionTimeoutIsLogged(t *testing.T) {
 	r, _, _ := newResourceHarness(t, nil)
-	m := protocol.NewInitProducerIdRequest()
-	m.TransactionalId, m.TransactionTimeoutMs = protocol.String("tx"), 3_600_000
+	m := protocoltest.InitProducerID("tx", time.Hour)
 	const want = "transaction.timeout.ms is 3600000, but must be from 1 to the broker's transaction.max.timeout.ms, which is 900000"
 	for round := 1; round <= 2; round++ {
 		r.checkEveryVersion("a timeout of one hour", m.APIKey(), 0, protocol.ErrInvalidTransactionTimeout,

@@ -2,8 +2,10 @@ package api_test
 
 import (
 	"testing"
+	"time"
 
 	"barnabas/core/protocol"
+	"barnabas/core/protocol/protocoltest"
 )
 
 func TestNoPartitionsAreBeingMoved(t *testing.T) {
@@ -19,15 +21,6 @@ func TestNoPartitionsAreBeingMoved(t *testing.T) {
 			t.Errorf("%+v", response)
 		}
 	}
-}
-
-// reassignRequest returns a request that reassigns one partition.
-func reassignRequest(topic string, partition int32, replicas []int32) *protocol.AlterPartitionReassignmentsRequest {
-	p := protocol.NewReassignablePartition()
-	p.PartitionIndex, p.Replicas = partition, replicas
-	m := protocol.NewAlterPartitionReassignmentsRequest()
-	m.Topics = []protocol.ReassignableTopic{{Name: topic, Partitions: []protocol.ReassignablePartition{p}}}
-	return m
 }
 
 func TestPartitionsStayWhereTheyAre(t *testing.T) {
@@ -49,7 +42,7 @@ func TestPartitionsStayWhereTheyAre(t *testing.T) {
 		{"one of no topic", "absent", 0, nil, protocol.ErrUnknownTopicOrPartition},
 	} {
 		r.checkEveryVersion(c.what, protocol.KeyAlterPartitionReassignments, 0, c.want, func(int16) protocol.Message {
-			return reassignRequest(c.topic, c.partition, c.replicas)
+			return protocoltest.Reassign(c.topic, c.partition, c.replicas, time.Minute)
 		})
 	}
 }

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"barnabas/core/protocol"
+	"barnabas/core/protocol/protocoltest"
 	"barnabas/core/record"
 )
 
@@ -13,10 +14,8 @@ import (
 func TestManyPartitionsEnterATransactionWhileOthersWait(t *testing.T) {
 	const partitions = 600
 	r := newManyPartitionHarness(t, partitions, "journal.max.bytes", "1048576", "journal.checkpoint.bytes", "65536")
-	find := protocol.NewFindCoordinatorRequest()
-	find.KeyType, find.CoordinatorKeys = 1, []string{"checkout"}
-	init := protocol.NewInitProducerIdRequest()
-	init.TransactionalId, init.TransactionTimeoutMs = protocol.String("checkout"), 60_000
+	find := &protocol.FindCoordinatorRequest{KeyType: 1, CoordinatorKeys: []string{"checkout"}}
+	init := protocoltest.InitProducerID("checkout", time.Minute)
 	var producer *protocol.InitProducerIdResponse
 	r.waitUntil("a producer ID", func() bool {
 		r.request(find, 4)

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"barnabas/core/protocol"
+	"barnabas/core/protocol/protocoltest"
 )
 
 type entity = protocol.AlterClientQuotasRequestEntityData
@@ -20,9 +21,9 @@ func clientID(name string) entity {
 
 // alterQuotasRequest returns a request that sets or removes quotas for one entity.
 func alterQuotasRequest(of []entity, operations ...protocol.OpData) *protocol.AlterClientQuotasRequest {
-	m := protocol.NewAlterClientQuotasRequest()
-	m.Entries = []protocol.AlterClientQuotasRequestEntryData{{Entity: of, Ops: operations}}
-	return m
+	return &protocol.AlterClientQuotasRequest{
+		Entries: []protocol.AlterClientQuotasRequestEntryData{{Entity: of, Ops: operations}},
+	}
 }
 
 func rate(key string, value float64) protocol.OpData { return protocol.OpData{Key: key, Value: value} }
@@ -111,9 +112,7 @@ func TestChangesOfTopicsAreThrottled(t *testing.T) {
 	r := newHarness(t, "controller.quota.window.num", "1")
 	r.setQuotas([]entity{clientID("test")}, rate("controller_mutation_rate", 0.5))
 	create := func(name string, partitions int32, version int16) *protocol.CreateTopicsResponse {
-		m := protocol.NewCreateTopicsRequest()
-		m.Topics = []protocol.CreatableTopic{{Name: name, NumPartitions: partitions, ReplicationFactor: 1}}
-		return r.request(m, version).(*protocol.CreateTopicsResponse)
+		return r.request(protocoltest.CreateTopic(name, partitions, 1), version).(*protocol.CreateTopicsResponse)
 	}
 	want := func(what string, got, wanted protocol.Error, ms, minimum, limit int32) {
 		t.Helper()
@@ -129,14 +128,9 @@ func TestChangesOfTopicsAreThrottled(t *testing.T) {
 	want("one that is there", a.Topics[0].ErrorCode, protocol.ErrTopicAlreadyExists, a.ThrottleTimeMs, 0, 0)
 	a = create("c", 1, 5)
 	want("an older client's", a.Topics[0].ErrorCode, protocol.ErrNone, a.ThrottleTimeMs, 8500, 9000)
-	more := protocol.NewCreatePartitionsRequest()
-	row := protocol.NewCreatePartitionsTopic()
-	row.Name, row.Count, row.Assignments = "c", 2, nil
-	more.Topics, more.TimeoutMs = []protocol.CreatePartitionsTopic{row}, 1000
-	b := r.request(more, 3).(*protocol.CreatePartitionsResponse)
+	b := r.request(protocoltest.CreatePartitions("c", 2, time.Second), 3).(*protocol.CreatePartitionsResponse)
 	want("another partition", b.Results[0].ErrorCode, protocol.ErrThrottlingQuotaExceeded, b.ThrottleTimeMs, 8000, 9000)
-	remove := protocol.NewDeleteTopicsRequest()
-	remove.Topics = []protocol.DeleteTopicState{{Name: protocol.String("c")}}
+	remove := protocoltest.DeleteTopic("c", 0)
 	c := r.request(remove, 6).(*protocol.DeleteTopicsResponse)
 	want("a deletion", c.Responses[0].ErrorCode, protocol.ErrThrottlingQuotaExceeded, c.ThrottleTimeMs, 8000, 9000)
 	r.advance(9 * time.Second)
@@ -188,8 +182,7 @@ func TestQuotasAreToldAsTheyWereSet(t *testing.T) {
 		{false, []protocol.ComponentData{{EntityType: "client-id", MatchType: theDefault}}, ""},
 	} {
 		for version := range int16(2) {
-			m := protocol.NewDescribeClientQuotasRequest()
-			m.Components, m.Strict = test.filter, test.strict
+			m := &protocol.DescribeClientQuotasRequest{Components: test.filter, Strict: test.strict}
 			response := r.request(m, version).(*protocol.DescribeClientQuotasResponse)
 			if response.Entries == nil || response.ErrorCode != protocol.ErrNone {
 				t.Errorf("%+v: %+v; the Java client cannot parse a null list", test.filter, response)
@@ -208,8 +201,7 @@ func TestQuotasAreToldAsTheyWereSet(t *testing.T) {
 		{{EntityType: "user", MatchType: any, Match: protocol.String("a")}},
 		{{EntityType: "user", MatchType: any}, {EntityType: "ip", MatchType: any}},
 	} {
-		m := protocol.NewDescribeClientQuotasRequest()
-		m.Components = invalid
+		m := &protocol.DescribeClientQuotasRequest{Components: invalid}
 		if response := r.request(m, 1).(*protocol.DescribeClientQuotasResponse); response.ErrorCode == protocol.ErrNone {
 			t.Errorf("%+v was accepted", invalid)
 		}

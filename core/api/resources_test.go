@@ -4,10 +4,12 @@ import (
 	"reflect"
 	"strings"
 	"testing"
+	"time"
 
 	"barnabas/core/api"
 	"barnabas/core/metadata"
 	"barnabas/core/protocol"
+	"barnabas/core/protocol/protocoltest"
 	"barnabas/core/wire"
 )
 
@@ -62,13 +64,13 @@ func requestWithOneResource(key, version int16, id protocol.UUID) protocol.Messa
 	case *protocol.InitProducerIdRequest:
 		m.TransactionalId, m.TransactionTimeoutMs = protocol.String("tx"), 1000
 	case *protocol.DescribeConfigsRequest:
-		return describeConfigs(metadata.ResourceTopic, "led")
+		return protocoltest.DescribeConfigs(metadata.ResourceTopic, "led")
 	case *protocol.DescribeLogDirsRequest:
 		m.Topics = []protocol.DescribableLogDirTopic{{Topic: "led", Partitions: partitions}}
 	case *protocol.ElectLeadersRequest:
-		m.TopicPartitions = []protocol.ElectLeadersTopicPartitions{{Topic: "led", Partitions: partitions}}
+		return protocoltest.ElectLeader(protocoltest.Preferred, "led", 0, time.Minute)
 	case *protocol.AlterPartitionReassignmentsRequest:
-		return reassignRequest("led", 0, []int32{1})
+		return protocoltest.Reassign("led", 0, []int32{1}, time.Minute)
 	case *protocol.ShareFetchRequest:
 		m.Topics = []protocol.ShareFetchFetchTopic{{TopicId: id, Partitions: []protocol.ShareFetchFetchPartition{{}}}}
 	case *protocol.InitializeShareGroupStateRequest:
@@ -137,10 +139,7 @@ func (r *harness) prepare(key int16, led, other protocol.UUID) {
 func newResourceHarness(t *testing.T, faults api.Faults) (r *harness, led, other protocol.UUID) {
 	r = &harness{faults: faults, wrap: plainDisk}
 	r.open(t, nil)
-	create := protocol.NewCreateTopicsRequest()
-	for _, name := range []string{"led", "other"} {
-		create.Topics = append(create.Topics, protocol.CreatableTopic{Name: name, NumPartitions: 1, ReplicationFactor: 1})
-	}
+	create := protocoltest.CreateTopics(time.Minute, protocoltest.Topic("led", 1, 1), protocoltest.Topic("other", 1, 1))
 	created := r.request(create, 7).(*protocol.CreateTopicsResponse).Topics
 	find := minimalRequest(protocol.KeyFindCoordinator, 4).(*protocol.FindCoordinatorRequest)
 	r.request(find, 4)

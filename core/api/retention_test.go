@@ -33,8 +33,7 @@ func TestRetentionLeavesNoPartitionOut(t *testing.T) {
 	}
 	r.publish(records...)
 	m := produce("wide", -1, batch("a"), 12)
-	send := protocol.NewListOffsetsRequest()
-	send.Topics = []protocol.ListOffsetsTopic{{Name: "wide"}}
+	send := &protocol.ListOffsetsRequest{Topics: []protocol.ListOffsetsTopic{{Name: "wide"}}}
 	for i := range int32(partitions) {
 		row := m.TopicData[0].PartitionData[0]
 		row.Index = i

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"barnabas/core/protocol"
+	"barnabas/core/protocol/protocoltest"
 )
 
 // An admin client never sees the NOT_COORDINATOR of a share coordinator.
@@ -16,9 +17,7 @@ func TestAlterShareOffsetsWaitsForTheShareCoordinator(t *testing.T) {
 	r.publish(topic(state, 1, []int32{2}, []int32{2})...)
 	r.request(&protocol.FindCoordinatorRequest{Key: "crew"}, 0)
 	r.advance(time.Second)
-	alter := &protocol.AlterShareGroupOffsetsRequest{GroupId: "crew", Topics: []protocol.AlterShareGroupOffsetsRequestTopic{{
-		TopicName: "jobs", Partitions: []protocol.AlterShareGroupOffsetsRequestPartition{{}},
-	}}}
+	alter := protocoltest.AlterShareGroupOffset("crew", "jobs", 0, 0)
 	const retries, backoff = 10, 100 * time.Millisecond
 	sentAt := r.machine.Kernel.Now()
 	code := r.request(alter, 0).(*protocol.AlterShareGroupOffsetsResponse).Responses[0].Partitions[0].ErrorCode

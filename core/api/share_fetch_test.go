@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"barnabas/core/protocol"
+	"barnabas/core/protocol/protocoltest"
 )
 
 func forgetLed(m *protocol.ShareFetchRequest) {
@@ -132,9 +133,7 @@ func TestAlterShareGroupOffsetsCreatesTheGroup(t *testing.T) {
 	if got := offsets(); got.ErrorCode != protocol.ErrNone || len(got.Topics) > 0 {
 		t.Errorf("offsets of an unknown group: got %+v, want none and no error", got)
 	}
-	alter := &protocol.AlterShareGroupOffsetsRequest{GroupId: "new", Topics: []protocol.AlterShareGroupOffsetsRequestTopic{
-		{TopicName: "orders", Partitions: []protocol.AlterShareGroupOffsetsRequestPartition{{StartOffset: 2}}},
-	}}
+	alter := protocoltest.AlterShareGroupOffset("new", "orders", 0, 2)
 	got := r.request(alter, 0).(*protocol.AlterShareGroupOffsetsResponse)
 	if got.ErrorCode != protocol.ErrNone || got.Responses[0].Partitions[0].ErrorCode != protocol.ErrNone {
 		t.Fatalf("AlterShareGroupOffsets: %+v", got)

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"barnabas/core/protocol"
+	"barnabas/core/protocol/protocoltest"
 )
 
 // A share consumer is assigned the partitions of its topics. Admin tools can describe the group's
@@ -16,8 +17,7 @@ func TestAShareGroupIsJoinedReadAndReset(t *testing.T) {
 		r.request(produce("orders", -1, batch(fmt.Sprint(i)), 9), 9)
 	}
 	r.mustAlter(32, "workers", configOp(opSet, "share.auto.offset.reset", "earliest"))
-	beat := protocol.NewShareGroupHeartbeatRequest()
-	beat.GroupId, beat.MemberId, beat.SubscribedTopicNames = "workers", "one", []string{"orders"}
+	beat := protocoltest.ShareGroupHeartbeat("workers", "one", 0, "orders")
 	partitions := 0
 	heartbeat := func() bool {
 		response := r.request(beat, 1).(*protocol.ShareGroupHeartbeatResponse)
@@ -38,9 +38,7 @@ func TestAShareGroupIsJoinedReadAndReset(t *testing.T) {
 	if described.GroupState != "Stable" || len(described.Members) != 1 || len(described.Members[0].Assignment.TopicPartitions) != 1 {
 		t.Errorf("the group is described as %+v", described)
 	}
-	reset := &protocol.AlterShareGroupOffsetsRequest{GroupId: "workers", Topics: []protocol.AlterShareGroupOffsetsRequestTopic{
-		{TopicName: "orders", Partitions: []protocol.AlterShareGroupOffsetsRequestPartition{{StartOffset: 1}}},
-	}}
+	reset := protocoltest.AlterShareGroupOffset("workers", "orders", 0, 1)
 	if got := r.request(reset, 0).(*protocol.AlterShareGroupOffsetsResponse).ErrorCode; got != protocol.ErrNonEmptyGroup {
 		t.Errorf("a reset while there are members: %s", got)
 	}

@@ -5,18 +5,14 @@ import (
 
 	"barnabas/core/metadata"
 	"barnabas/core/protocol"
+	"barnabas/core/protocol/protocoltest"
 )
 
 // The share group state topic retains all records until its coordinators delete them.
 func TestWhatShareGroupsHaveDoneIsNotForgotten(t *testing.T) {
 	r := newShareHarness(t, 0)
 	alter := func(topic, name, value string) protocol.Error {
-		m := protocol.NewIncrementalAlterConfigsRequest()
-		row := protocol.IncrementalAlterableConfig{Name: name, Value: protocol.String(value)}
-		if value == "" {
-			row.ConfigOperation, row.Value = 1, protocol.NullString{}
-		}
-		m.Resources = []protocol.IncrementalAlterConfigsResource{{ResourceType: metadata.ResourceTopic, ResourceName: topic, Configs: []protocol.IncrementalAlterableConfig{row}}}
+		m := protocoltest.IncrementalAlterConfigs(metadata.ResourceTopic, topic, name, value)
 		return r.request(m, 1).(*protocol.IncrementalAlterConfigsResponse).Responses[0].ErrorCode
 	}
 	const states = "__share_group_state"

@@ -4,6 +4,7 @@ import (
 	"testing"
 
 	"barnabas/core/protocol"
+	"barnabas/core/protocol/protocoltest"
 )
 
 // A stopping broker accepts no metadata changes. Clients get a retriable error rather than one that
@@ -11,13 +12,8 @@ import (
 func TestAStoppingBrokerIsNoController(t *testing.T) {
 	r := newHarness(t)
 	r.createTopic("led", 1)
-	alter := protocol.NewIncrementalAlterConfigsRequest()
-	alter.Resources = []protocol.IncrementalAlterConfigsResource{{
-		ResourceType: 2, ResourceName: "led",
-		Configs: []protocol.IncrementalAlterableConfig{{Name: "segment.ms", Value: protocol.String("10000")}},
-	}}
-	describe := protocol.NewMetadataRequest()
-	describe.Topics = []protocol.MetadataRequestTopic{{Name: protocol.String("made-by-asking")}}
+	alter := protocoltest.IncrementalAlterConfigs(2, "led", "segment.ms", "10000")
+	describe := protocoltest.Metadata("made-by-asking")
 	cases := []struct {
 		request protocol.Message
 		version int16
@@ -25,7 +21,7 @@ func TestAStoppingBrokerIsNoController(t *testing.T) {
 	}{
 		{alter, 1, protocol.ErrNotController},
 		{minimalRequest(protocol.KeyCreateTopics, 7), 7, protocol.ErrNotController},
-		{deleteTopics("led"), 6, protocol.ErrNotController},
+		{protocoltest.DeleteTopic("led", 0), 6, protocol.ErrNotController},
 		{describe, 12, protocol.ErrLeaderNotAvailable},
 		{minimalRequest(protocol.KeyInitProducerId, 4), 4, protocol.ErrCoordinatorLoadInProgress},
 	}

@@ -47,8 +47,7 @@ func topicOfPartition(partition int) string {
 
 // produceToAll returns a Produce request for the given number of partitions.
 func produceToAll(partitions int) *protocol.ProduceRequest {
-	m := protocol.NewProduceRequest()
-	m.Acks, m.TimeoutMs = -1, 60_000
+	m := &protocol.ProduceRequest{Acks: -1, TimeoutMs: 60_000}
 	for i := range partitions {
 		if i%partitionsPerTopic == 0 {
 			m.TopicData = append(m.TopicData, protocol.TopicProduceData{Name: topicOfPartition(i)})

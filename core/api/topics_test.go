@@ -9,14 +9,13 @@ import (
 
 	"barnabas/core/metadata"
 	"barnabas/core/protocol"
+	"barnabas/core/protocol/protocoltest"
 )
 
 // createTopic creates a topic and returns its result.
 func (r *harness) createTopic(name string, partitions int32) protocol.CreatableTopicResult {
 	r.t.Helper()
-	m := protocol.NewCreateTopicsRequest()
-	m.Topics = []protocol.CreatableTopic{{Name: name, NumPartitions: partitions, ReplicationFactor: 1}}
-	return r.request(m, 7).(*protocol.CreateTopicsResponse).Topics[0]
+	return r.request(protocoltest.CreateTopic(name, partitions, 1), 7).(*protocol.CreateTopicsResponse).Topics[0]
 }
 
 func names(m *protocol.MetadataResponse) (all []string) {
@@ -63,30 +62,21 @@ func TestMetadataOfAllTopicsOrOfThoseAskedFor(t *testing.T) {
 	f("by an id that is not there, with an empty name", 10, []protocol.MetadataRequestTopic{unknown}, ":UNKNOWN_TOPIC_ID")
 	f("by id with an empty name", 10, []protocol.MetadataRequestTopic{byID}, "a:"+none)
 	f("by an id that is not there", 12, []protocol.MetadataRequestTopic{id(protocol.UUID{9})}, ":UNKNOWN_TOPIC_ID")
-	m := protocol.NewMetadataRequest()
-	m.Topics = []protocol.MetadataRequestTopic{} // in version 0, an empty list means all topics
+	m := protocoltest.Metadata() // in version 0, an empty list means all topics
 	if got := names(r.request(m, 0).(*protocol.MetadataResponse)); len(got) != 2 {
 		t.Errorf("version 0 of no topics: %v", got)
 	}
-	partitions := r.request(minimalMetadata("a"), 12).(*protocol.MetadataResponse).Topics[0].Partitions
+	partitions := r.request(protocoltest.Metadata("a"), 12).(*protocol.MetadataResponse).Topics[0].Partitions
 	if len(partitions) != 2 || partitions[1].LeaderId != 1 || partitions[1].LeaderEpoch != 0 || len(partitions[1].IsrNodes) != 1 {
 		t.Errorf("partitions of a: %+v", partitions)
 	}
-}
-
-func minimalMetadata(names ...string) *protocol.MetadataRequest {
-	m := protocol.NewMetadataRequest()
-	for _, n := range names {
-		m.Topics = append(m.Topics, protocol.MetadataRequestTopic{Name: protocol.String(n)})
-	}
-	return m
 }
 
 func TestMetadataMakesTopicsWhenClientAndBrokerAllowIt(t *testing.T) {
 	f := func(enabled string, allow bool, version int16, want protocol.Error) {
 		t.Helper()
 		r := newHarness(t, "auto.create.topics.enable", enabled, "num.partitions", "3")
-		m := minimalMetadata("new", "new")
+		m := protocoltest.Metadata("new", "new")
 		m.AllowAutoTopicCreation = allow
 		response := r.request(m, version).(*protocol.MetadataResponse)
 		row := response.Topics[0]
@@ -111,12 +101,12 @@ func TestMetadataMakesTopicsWhenClientAndBrokerAllowIt(t *testing.T) {
 func TestMetadataDoesNotMakeTopicsWithNamesThatCantBe(t *testing.T) {
 	r := newHarness(t)
 	for i, name := range []string{".", "..", "a b", "a/b", "ä", strings.Repeat("a", 250), "__cluster_metadata"} {
-		row := r.request(minimalMetadata(name, fmt.Sprintf("good-%d", i)), 12).(*protocol.MetadataResponse).Topics
+		row := r.request(protocoltest.Metadata(name, fmt.Sprintf("good-%d", i)), 12).(*protocol.MetadataResponse).Topics
 		if row[0].ErrorCode != protocol.ErrInvalidTopicException || row[1].ErrorCode != protocol.ErrNone {
 			t.Errorf("topic %.20q: %q, and the good one beside it %q", name, row[0].ErrorCode, row[1].ErrorCode)
 		}
 	}
-	if code := codeIn(r.request(minimalMetadata(""), 12)); code == protocol.ErrNone {
+	if code := codeIn(r.request(protocoltest.Metadata(""), 12)); code == protocol.ErrNone {
 		t.Errorf("a topic without a name: %q", code)
 	}
 	if n := r.broker.Image().Topics.Len(); n != 7 {
@@ -131,12 +121,10 @@ func TestNamesThatCantBeAreToldFromThoseNobodyHas(t *testing.T) {
 	for name, want := range map[string]protocol.Error{
 		"a b": protocol.ErrInvalidTopicException, "": protocol.ErrInvalidTopicException, "a": protocol.ErrUnknownTopicOrPartition,
 	} {
-		settings := protocol.NewDescribeConfigsRequest()
-		settings.Resources = []protocol.DescribeConfigsResource{{ResourceType: metadata.ResourceTopic, ResourceName: name}}
-		partitions := protocol.NewDescribeTopicPartitionsRequest()
-		partitions.Topics = []protocol.DescribeTopicPartitionsTopicRequest{{Name: name}}
+		settings := protocoltest.DescribeConfigs(metadata.ResourceTopic, name)
+		partitions := protocoltest.DescribeTopicPartitions(name)
 		for _, got := range []protocol.Error{
-			r.request(minimalMetadata(name), 12).(*protocol.MetadataResponse).Topics[0].ErrorCode,
+			r.request(protocoltest.Metadata(name), 12).(*protocol.MetadataResponse).Topics[0].ErrorCode,
 			r.request(settings, 4).(*protocol.DescribeConfigsResponse).Results[0].ErrorCode,
 			r.request(partitions, 0).(*protocol.DescribeTopicPartitionsResponse).Topics[0].ErrorCode,
 		} {
@@ -152,7 +140,7 @@ func TestNamesThatCantBeAreToldFromThoseNobodyHas(t *testing.T) {
 func TestInternalTopicsAreNotMadeByWhoAsksForThem(t *testing.T) {
 	r := newHarness(t)
 	for _, name := range []string{"__consumer_offsets", "__transaction_state", "__share_group_state"} {
-		if code := r.request(minimalMetadata(name), 12).(*protocol.MetadataResponse).Topics[0].ErrorCode; code != protocol.ErrUnknownTopicOrPartition {
+		if code := r.request(protocoltest.Metadata(name), 12).(*protocol.MetadataResponse).Topics[0].ErrorCode; code != protocol.ErrUnknownTopicOrPartition {
 			t.Errorf("%s: %q", name, code)
 		}
 	}
@@ -161,10 +149,7 @@ func TestInternalTopicsAreNotMadeByWhoAsksForThem(t *testing.T) {
 // The CreateTopics response includes the new topic's configs (KIP-525).
 func TestAnAnswerTellsTheSettingsOfANewTopic(t *testing.T) {
 	r := newHarness(t)
-	m := protocol.NewCreateTopicsRequest()
-	m.Topics = []protocol.CreatableTopic{{Name: "t", NumPartitions: 1, ReplicationFactor: 1, Configs: []protocol.CreatableTopicConfig{
-		{Name: "retention.ms", Value: protocol.String("5")},
-	}}}
+	m := protocoltest.CreateTopic("t", 1, 1, "retention.ms", "5")
 	reported := make(map[string]string)
 	for _, c := range r.request(m, 7).(*protocol.CreateTopicsResponse).Topics[0].Configs {
 		reported[c.Name] = fmt.Sprintf("%s from %d", c.Value.Value, c.ConfigSource)
@@ -180,10 +165,7 @@ func TestManyUnknownSettingsHoldNobodyUp(t *testing.T) {
 	r := newHarness(t)
 	m := protocol.NewCreateTopicsRequest()
 	for i := range 3000 {
-		m.Topics = append(m.Topics, protocol.CreatableTopic{
-			Name: fmt.Sprint(i), NumPartitions: 1, ReplicationFactor: 1,
-			Configs: []protocol.CreatableTopicConfig{{Name: "retention.msx" + strings.Repeat("x", 1000), Value: protocol.String("1")}},
-		})
+		m.Topics = append(m.Topics, protocoltest.Topic(fmt.Sprint(i), 1, 1, "retention.msx"+strings.Repeat("x", 1000), "1"))
 	}
 	begun := time.Now()
 	rows := r.request(m, 7).(*protocol.CreateTopicsResponse).Topics
@@ -215,9 +197,7 @@ func TestTopicsThatWereMadeAreThereAndThoseDeletedAreGone(t *testing.T) {
 	if got := r.values("a", 0); !slices.Equal(got, []string{"x"}) {
 		t.Errorf("after a power loss a holds %v", got)
 	}
-	m := protocol.NewDeleteTopicsRequest()
-	m.Topics = []protocol.DeleteTopicState{{TopicId: a.TopicId}}
-	if code := codeIn(r.request(m, 6)); code != protocol.ErrNone {
+	if code := codeIn(r.request(protocoltest.DeleteTopic(a.TopicId, 0), 6)); code != protocol.ErrNone {
 		t.Error(code)
 	}
 	again := r.createTopic("a", 1)
@@ -238,13 +218,10 @@ func TestTopicsAreNotDeletedWhereThatIsOff(t *testing.T) {
 	r := newHarness(t, "delete.topic.enable", "false")
 	r.createTopic("a", 1)
 	r.checkEveryVersion("by name", protocol.KeyDeleteTopics, 1, protocol.ErrTopicDeletionDisabled, func(version int16) protocol.Message {
-		m := protocol.NewDeleteTopicsRequest()
 		if version >= 6 {
-			m.Topics = []protocol.DeleteTopicState{{Name: protocol.String("a")}}
-		} else {
-			m.TopicNames = []string{"a"}
+			return protocoltest.DeleteTopic("a", 0)
 		}
-		return m
+		return &protocol.DeleteTopicsRequest{TopicNames: []string{"a"}}
 	})
 }
 
@@ -253,9 +230,7 @@ func TestNoProducerIDIsGivenTwice(t *testing.T) {
 	seen := make(map[int64]bool)
 	take := func(count int) {
 		for i := range count {
-			m := protocol.NewInitProducerIdRequest()
-			m.TransactionalId = protocol.NullString{}
-			response := r.request(m, int16(i%6)).(*protocol.InitProducerIdResponse)
+			response := r.request(protocoltest.InitProducerID("", 0), int16(i%6)).(*protocol.InitProducerIdResponse)
 			if response.ErrorCode != protocol.ErrNone || response.ProducerEpoch != 0 || seen[response.ProducerId] {
 				t.Fatalf("%+v, issued before: %t", response, seen[response.ProducerId])
 			}

@@ -6,16 +6,14 @@ import (
 	"time"
 
 	"barnabas/core/protocol"
+	"barnabas/core/protocol/protocoltest"
 	"barnabas/core/record"
 )
 
 // lastStableOffset returns the last stable offset of the topic's first partition.
 func lastStableOffset(r *harness, topic string) int64 {
-	m := protocol.NewListOffsetsRequest()
-	m.ReplicaId, m.IsolationLevel = -1, 1
-	row := protocol.NewListOffsetsPartition()
-	row.Timestamp = -1
-	m.Topics = []protocol.ListOffsetsTopic{{Name: topic, Partitions: []protocol.ListOffsetsPartition{row}}}
+	m := protocoltest.ListOffsets(topic, 0, -1)
+	m.IsolationLevel = 1
 	return r.request(m, 5).(*protocol.ListOffsetsResponse).Topics[0].Partitions[0].Offset
 }
 
@@ -24,9 +22,7 @@ func lastStableOffset(r *harness, topic string) int64 {
 func TestWhatNobodyCoordinatesIsAborted(t *testing.T) {
 	r := newHarness(t, "transaction.max.timeout.ms", "600000", "transaction.partition.verification.enable", "false",
 		"transaction.state.log.num.partitions", "2")
-	named := protocol.NewMetadataRequest()
-	named.Topics = []protocol.MetadataRequestTopic{{Name: protocol.String("orders")}}
-	r.request(named, 12)
+	r.request(protocoltest.Metadata("orders"), 12)
 	r.advance(time.Second)
 	send := func(producer int64) {
 		b := record.NewBuilder(nil, record.TransactionalBatch, 0)

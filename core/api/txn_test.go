@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"barnabas/core/protocol"
+	"barnabas/core/protocol/protocoltest"
 	"barnabas/core/record"
 )
 
@@ -38,10 +39,7 @@ func (r txnHarness) produceRequest(sequence int32) *protocol.ProduceRequest {
 }
 
 func (r txnHarness) addRequest() *protocol.AddPartitionsToTxnRequest {
-	return &protocol.AddPartitionsToTxnRequest{
-		V3AndBelowTransactionalId: "shop", V3AndBelowProducerId: r.producer,
-		V3AndBelowTopics: []protocol.AddPartitionsToTxnTopic{{Name: "orders", Partitions: []int32{0}}},
-	}
+	return protocoltest.AddPartitionToTxn("shop", r.producer, 0, "orders", 0)
 }
 
 func (r txnHarness) offsetCommitRequest(epoch int16) *protocol.TxnOffsetCommitRequest {
@@ -132,7 +130,7 @@ func TestTxnOffsetCommitErrors(t *testing.T) {
 
 func TestInitProducerIDNeedsBothIDAndEpoch(t *testing.T) {
 	r := newTxnHarness(t)
-	m := &protocol.InitProducerIdRequest{TransactionalId: protocol.String("shop"), TransactionTimeoutMs: 1000}
+	m := protocoltest.InitProducerID("shop", time.Second)
 	m.ProducerId, m.ProducerEpoch = r.producer, -1
 	r.expect("id without epoch", m, 4, protocol.ErrInvalidRequest)
 	m.ProducerId, m.ProducerEpoch = -1, 0

@@ -19,8 +19,7 @@ func TestWhatThereIsNotIsToldInEveryVersion(t *testing.T) {
 			t.Errorf("ACLs, version %d: %+v", version, a)
 		}
 	}
-	users := protocol.NewDescribeUserScramCredentialsRequest()
-	users.Users = []protocol.UserName{{Name: "alice"}}
+	users := &protocol.DescribeUserScramCredentialsRequest{Users: []protocol.UserName{{Name: "alice"}}}
 	a := r.request(users, 0).(*protocol.DescribeUserScramCredentialsResponse)
 	if a.ErrorCode != protocol.ErrNone || len(a.Results) != 1 || a.Results[0].ErrorCode != protocol.ErrResourceNotFound {
 		t.Errorf("users: %+v", a)

@@ -8,6 +8,7 @@ import (
 
 	"barnabas/core/metadata"
 	"barnabas/core/protocol"
+	"barnabas/core/protocol/protocoltest"
 )
 
 // minimalRequest returns the simplest request of a supported API: Kafka's defaults and one topic.
@@ -21,7 +22,7 @@ func minimalRequest(key, version int16) protocol.Message {
 	case *protocol.ListOffsetsRequest:
 		return listOffsets("led", -1)
 	case *protocol.MetadataRequest:
-		m.Topics = []protocol.MetadataRequestTopic{{Name: protocol.String("led")}}
+		return protocoltest.Metadata("led")
 	case *protocol.FindCoordinatorRequest:
 		if version >= 4 {
 			m.CoordinatorKeys = []string{"group"}
@@ -29,9 +30,8 @@ func minimalRequest(key, version int16) protocol.Message {
 			m.Key = "group"
 		}
 	case *protocol.OffsetCommitRequest:
-		m.GroupId, m.Topics = "group", []protocol.OffsetCommitRequestTopic{{
-			Name: "led", Partitions: []protocol.OffsetCommitRequestPartition{{CommittedOffset: 1, CommittedLeaderEpoch: -1}},
-		}}
+		row := protocol.OffsetCommitRequestPartition{CommittedOffset: 1, CommittedLeaderEpoch: -1}
+		return protocoltest.OffsetCommit("group", "led", row)
 	case *protocol.OffsetFetchRequest:
 		if version < 8 {
 			m.GroupId = "group"
@@ -71,9 +71,7 @@ func minimalRequest(key, version int16) protocol.Message {
 			GroupId: "made-share", Topics: []protocol.DescribeShareGroupOffsetsRequestTopic{{TopicName: "led", Partitions: []int32{0}}},
 		}}
 	case *protocol.AlterShareGroupOffsetsRequest:
-		m.GroupId, m.Topics = "made-share", []protocol.AlterShareGroupOffsetsRequestTopic{
-			{TopicName: "led", Partitions: []protocol.AlterShareGroupOffsetsRequestPartition{{}}},
-		}
+		return protocoltest.AlterShareGroupOffset("made-share", "led", 0, 0)
 	case *protocol.DeleteShareGroupOffsetsRequest:
 		m.GroupId, m.Topics = "made-share", []protocol.DeleteShareGroupOffsetsRequestTopic{{TopicName: "led"}}
 	case *protocol.StreamsGroupDescribeRequest:
@@ -104,7 +102,7 @@ func minimalRequest(key, version int16) protocol.Message {
 	case *protocol.DescribeTransactionsRequest:
 		m.TransactionalIds = []string{"tx"}
 	case *protocol.CreateTopicsRequest:
-		m.Topics = []protocol.CreatableTopic{{Name: fmt.Sprintf("made-%d", version), NumPartitions: 1, ReplicationFactor: 1}}
+		return protocoltest.CreateTopic(fmt.Sprintf("made-%d", version), 1, 1)
 	case *protocol.CreateAclsRequest:
 		m.Creations = []protocol.AclCreation{{
 			ResourceType: 2, ResourceName: "led", ResourcePatternType: 3, Principal: "User:alice", Host: "*", Operation: 3, PermissionType: 3,
@@ -125,25 +123,21 @@ func minimalRequest(key, version int16) protocol.Message {
 	case *protocol.DeleteRecordsRequest:
 		return deleteRecords("led", 0)
 	case *protocol.DescribeConfigsRequest:
-		return describeConfigs(metadata.ResourceBroker, "1")
+		return protocoltest.DescribeConfigs(metadata.ResourceBroker, "1")
 	case *protocol.CreatePartitionsRequest:
-		more := protocol.NewCreatePartitionsTopic()
-		more.Name, more.Count, more.Assignments = "led", int32(version)+2, nil
-		m.Topics = []protocol.CreatePartitionsTopic{more}
+		return protocoltest.CreatePartitions("led", int32(version)+2, 0)
 	case *protocol.IncrementalAlterConfigsRequest:
 		return alterConfigsRequest(metadata.ResourceTopic, "led", configOp(opSet, "retention.ms", "1000000"))
 	case *protocol.AlterConfigsRequest:
-		m.Resources = []protocol.AlterConfigsResource{{ResourceType: metadata.ResourceTopic, ResourceName: "led"}}
+		return protocoltest.AlterConfigs(metadata.ResourceTopic, "led")
 	case *protocol.OffsetForLeaderEpochRequest:
-		m.Topics = []protocol.OffsetForLeaderTopic{{Topic: "led", Partitions: []protocol.OffsetForLeaderPartition{
-			{CurrentLeaderEpoch: -1, LeaderEpoch: 0},
-		}}}
+		return protocoltest.OffsetForLeaderEpoch("led", 0, -1, 0)
 	case *protocol.DescribeProducersRequest:
 		m.Topics = []protocol.DescribeProducersTopicRequest{{Name: "led", PartitionIndexes: []int32{0}}}
 	case *protocol.DescribeQuorumRequest:
-		return describeQuorum("__cluster_metadata", 0)
+		return protocoltest.DescribeQuorum()
 	case *protocol.DescribeTopicPartitionsRequest:
-		m.Topics = []protocol.DescribeTopicPartitionsTopicRequest{{Name: "led"}}
+		return protocoltest.DescribeTopicPartitions("led")
 	case *protocol.ShareFetchRequest:
 		m.GroupId, m.MemberId = protocol.String("group"), protocol.String("member")
 	case *protocol.ShareAcknowledgeRequest: // in the session that the last ShareFetch opened
@@ -151,10 +145,9 @@ func minimalRequest(key, version int16) protocol.Message {
 	case *protocol.DeleteTopicsRequest:
 		name := fmt.Sprintf("made-%d", min(version+1, 7))
 		if version >= 6 {
-			m.Topics = []protocol.DeleteTopicState{{Name: protocol.String(name)}}
-		} else {
-			m.TopicNames = []string{name}
+			return protocoltest.DeleteTopic(name, 0)
 		}
+		m.TopicNames = []string{name}
 	}
 	return m
 }
@@ -163,9 +156,7 @@ func minimalRequest(key, version int16) protocol.Message {
 // version.
 func TestEveryAPIAnswersInEveryVersion(t *testing.T) {
 	r := newHarness(t)
-	create := protocol.NewCreateTopicsRequest()
-	create.Topics = []protocol.CreatableTopic{{Name: "led", NumPartitions: 1, ReplicationFactor: 1}}
-	id := r.request(create, 7).(*protocol.CreateTopicsResponse).Topics[0].TopicId
+	id := r.createTopic("led", 1).TopicId
 	advertised := r.request(protocol.NewApiVersionsRequest(), 4).(*protocol.ApiVersionsResponse)
 	if len(advertised.ApiKeys) != 75 {
 		t.Errorf("%d APIs are advertised, this test knows 75", len(advertised.ApiKeys))

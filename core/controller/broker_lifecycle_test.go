@@ -147,8 +147,7 @@ func TestAlterPartition(t *testing.T) {
 		{"expand again", func(*protocol.AlterPartitionRequest, *row) {}, protocol.ErrNone, []int32{1, 2}},
 	} {
 		p := r.partition("t", 0)
-		m := protocol.NewAlterPartitionRequest()
-		m.BrokerId, m.BrokerEpoch = 1, epoch(1)
+		m := &protocol.AlterPartitionRequest{BrokerId: 1, BrokerEpoch: epoch(1)}
 		request := row{LeaderEpoch: p.LeaderEpoch, PartitionEpoch: p.PartitionEpoch}
 		for id := range int32(2) {
 			request.NewIsrWithEpochs = append(request.NewIsrWithEpochs, protocol.BrokerState{BrokerId: id + 1, BrokerEpoch: epoch(id + 1)})

@@ -9,6 +9,7 @@ import (
 	"barnabas/core/controller"
 	"barnabas/core/metadata"
 	"barnabas/core/protocol"
+	"barnabas/core/protocol/protocoltest"
 	"barnabas/core/record"
 	"barnabas/core/task"
 )
@@ -148,9 +149,7 @@ func TestUnverifiedReplicaIsElectedOnlyAfterConfirmation(t *testing.T) {
 	r.create(assigned("t", []int32{1, 2}))
 	r.crashAndRestart(1)
 	preferred := func() {
-		m := protocol.NewElectLeadersRequest()
-		m.TopicPartitions = nil
-		records, _ := r.c.ElectLeaders(m)
+		records, _ := r.c.ElectLeaders(protocoltest.ElectAllLeaders(protocoltest.Preferred))
 		r.append(records)
 	}
 	if preferred(); r.leaderAndISR() != "2[1 2]" {

@@ -4,6 +4,7 @@ import (
 	"testing"
 
 	"barnabas/core/protocol"
+	"barnabas/core/protocol/protocoltest"
 )
 
 // The limit of 10,000 partitions applies per request, so a topic can exceed it with further
@@ -14,9 +15,7 @@ func TestATopicGrowsBeyondWhatOneRequestAdds(t *testing.T) {
 		t.Fatal(row.ErrorMessage.Value)
 	}
 	grow := func(count int32) protocol.Error {
-		more := protocol.NewCreatePartitionsTopic()
-		more.Name, more.Count, more.Assignments = "many", count, nil
-		records, response := r.c.CreatePartitions(&protocol.CreatePartitionsRequest{Topics: []protocol.CreatePartitionsTopic{more}})
+		records, response := r.c.CreatePartitions(protocoltest.CreatePartitions("many", count, 0))
 		r.append(records)
 		return response.Results[0].ErrorCode
 	}

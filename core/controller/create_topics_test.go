@@ -10,6 +10,7 @@ import (
 	"barnabas/core/controller"
 	"barnabas/core/env"
 	"barnabas/core/protocol"
+	"barnabas/core/protocol/protocoltest"
 )
 
 func TestATopicIsMadeOrRefusedWithTheReason(t *testing.T) {
@@ -229,12 +230,8 @@ func TestTopicsAreDeletedByNameOrID(t *testing.T) {
 
 func TestSettingsGoWithTheirTopic(t *testing.T) {
 	r := newHarness(t, 1)
-	with := topic("a", 1, 1)
-	with.Configs = []protocol.CreatableTopicConfig{{Name: "retention.ms", Value: protocol.String("5")}}
-	r.create(with)
-	m := protocol.NewDeleteTopicsRequest()
-	m.Topics = []protocol.DeleteTopicState{{Name: protocol.String("a")}}
-	records, _ := r.c.DeleteTopics(m)
+	r.create(protocoltest.Topic("a", 1, 1, "retention.ms", "5"))
+	records, _ := r.c.DeleteTopics(protocoltest.DeleteTopic("a", 0))
 	r.append(records)
 	r.create(topic("a", 1, 1))
 	if v, ok := r.c.Image().Setting("a", "retention.ms"); ok {
@@ -249,9 +246,8 @@ func TestTopicNamesThatDifferInCase(t *testing.T) {
 		r.register(1)
 		r.append(r.c.Unfence(1))
 		r.create(topic("orders", 1, 1))
-		_, response := r.c.CreateTopics(&protocol.CreateTopicsRequest{
-			Topics: []protocol.CreatableTopic{topic("Orders", 1, 1), topic("Stock", 1, 1), topic("stock", 1, 1)},
-		})
+		request := protocoltest.CreateTopics(0, topic("Orders", 1, 1), topic("Stock", 1, 1), topic("stock", 1, 1))
+		_, response := r.c.CreateTopics(request)
 		for i, code := range []protocol.Error{want, protocol.ErrNone, want} {
 			if row := response.Topics[i]; row.ErrorCode != code {
 				t.Errorf("case-insensitive %t, topic %s: got %v, want %v", isCaseInsensitive, row.Name, row.ErrorCode, code)

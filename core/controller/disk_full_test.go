@@ -3,7 +3,7 @@ package controller_test
 import (
 	"testing"
 
-	"barnabas/core/protocol"
+	"barnabas/core/protocol/protocoltest"
 )
 
 // A broker with a full disk leads only if no other ISR member can, and gets a replica only if no
@@ -34,8 +34,7 @@ func TestWhoHasNoRoomLeadsWhatNobodyElseCan(t *testing.T) {
 	r.append(r.c.Unfence(3))
 	full(2, false)
 	leaders("2 has space", 2, 1)
-	m := protocol.NewElectLeadersRequest()
-	m.TopicPartitions = nil
+	m := protocoltest.ElectAllLeaders(protocoltest.Preferred)
 	records, _ := r.c.ElectLeaders(m)
 	r.append(records)
 	leaders("preferred election", 2, 1)

@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"barnabas/core/protocol"
+	"barnabas/core/protocol/protocoltest"
 )
 
 // describeLists describes the leader, ISR, ELR and last known ELR of t-0.
@@ -15,10 +16,7 @@ func (r *harness) describeLists() string {
 
 // alterMinISR sets min.insync.replicas for topic t or for all brokers.
 func (r *harness) alterMinISR(kind int8, name, value string) protocol.Error {
-	m := protocol.NewIncrementalAlterConfigsRequest()
-	m.Resources = []protocol.IncrementalAlterConfigsResource{{ResourceType: kind, ResourceName: name, Configs: []protocol.IncrementalAlterableConfig{{
-		Name: "min.insync.replicas", Value: protocol.String(value),
-	}}}}
+	m := protocoltest.IncrementalAlterConfigs(kind, name, "min.insync.replicas", value)
 	records, response := r.c.IncrementalAlterConfigs(m)
 	r.append(records)
 	return response.Responses[0].ErrorCode

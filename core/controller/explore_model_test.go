@@ -4,12 +4,14 @@ import (
 	"fmt"
 	"slices"
 	"testing"
+	"time"
 
 	"barnabas/core/config"
 	"barnabas/core/controller"
 	"barnabas/core/env"
 	"barnabas/core/metadata"
 	"barnabas/core/protocol"
+	"barnabas/core/protocol/protocoltest"
 	"barnabas/core/record"
 	"barnabas/fuzz/explore"
 	"barnabas/fuzz/replicas"
@@ -79,9 +81,7 @@ func newModel(t *testing.T, r *modelRules, l eventBudget, on ...int32) *model {
 		w.register(i, true)
 		w.write(w.c.Unfence(explore.A + int32(i)))
 	}
-	m := protocol.NewCreateTopicsRequest()
-	m.Topics = []protocol.CreatableTopic{assigned(modelTopic, on)}
-	records, response := w.c.CreateTopics(m)
+	records, response := w.c.CreateTopics(protocoltest.CreateAssignedTopic(modelTopic, [][]int32{on}))
 	if code := response.Topics[0].ErrorCode; code != protocol.ErrNone {
 		t.Fatal(code)
 	}
@@ -287,8 +287,7 @@ func (w *model) epochOf(id int32) int64 { return w.c.Image().Brokers.At(id).Epoc
 // handleAlterPartition delivers a request to the controller. The leader learns of an accepted
 // change from the metadata. No response proves that nothing will change.
 func (w *model) handleAlterPartition(q alterPartitionRequest) {
-	m := protocol.NewAlterPartitionRequest()
-	m.BrokerId, m.BrokerEpoch = q.From, q.BrokerEpoch
+	m := &protocol.AlterPartitionRequest{BrokerId: q.From, BrokerEpoch: q.BrokerEpoch}
 	m.Topics = []protocol.AlterPartitionRequestTopicData{{
 		TopicId: w.partition().TopicID,
 		Partitions: []protocol.AlterPartitionRequestPartitionData{{
@@ -325,10 +324,7 @@ func (w *model) reassign(i int) {
 	if len(wanted) == len(target) {
 		wanted = append(slices.Clone(wanted), id)
 	}
-	m := protocol.NewAlterPartitionReassignmentsRequest()
-	m.AllowReplicationFactorChange = true
-	m.Topics = []protocol.ReassignableTopic{{Name: modelTopic, Partitions: []protocol.ReassignablePartition{{Replicas: wanted}}}}
-	records, _ := w.c.AlterPartitionReassignments(m)
+	records, _ := w.c.AlterPartitionReassignments(protocoltest.Reassign(modelTopic, 0, wanted, time.Minute))
 	w.write(records)
 }
 

@@ -10,6 +10,7 @@ import (
 	"barnabas/core/env"
 	"barnabas/core/metadata"
 	"barnabas/core/protocol"
+	"barnabas/core/protocol/protocoltest"
 	"barnabas/core/record"
 )
 
@@ -92,16 +93,12 @@ func (r *harness) createAll(validateOnly bool, topics ...protocol.CreatableTopic
 
 // topic returns a request for a topic.
 func topic(name string, partitions int32, factor int16) protocol.CreatableTopic {
-	return protocol.CreatableTopic{Name: name, NumPartitions: partitions, ReplicationFactor: factor}
+	return protocoltest.Topic(name, partitions, factor)
 }
 
 // assigned returns a request for a topic with a manual replica assignment.
 func assigned(name string, partitions ...[]int32) protocol.CreatableTopic {
-	t := topic(name, -1, -1)
-	for i, replicas := range partitions {
-		t.Assignments = append(t.Assignments, protocol.CreatableReplicaAssignment{PartitionIndex: int32(i), BrokerIds: replicas})
-	}
-	return t
+	return protocoltest.AssignedTopic(name, partitions)
 }
 
 func (r *harness) partition(topic string, partition int32) *metadata.Partition {

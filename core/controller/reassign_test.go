@@ -4,16 +4,16 @@ import (
 	"fmt"
 	"strings"
 	"testing"
+	"time"
 
 	"barnabas/core/metadata"
 	"barnabas/core/protocol"
+	"barnabas/core/protocol/protocoltest"
 )
 
 // reassign reassigns t-0 to the replicas, or cancels if there are none, and returns the result.
 func (r *harness) reassign(replicas ...int32) string {
-	p := protocol.NewReassignablePartition()
-	p.Replicas = replicas
-	return r.reassignAll(p)
+	return r.reassignAll(protocol.ReassignablePartition{Replicas: replicas})
 }
 
 func (r *harness) reassignAll(partitions ...protocol.ReassignablePartition) string {
@@ -36,8 +36,7 @@ func (r *harness) alterISRAt(p *metadata.Partition, isr []int32) string {
 	for _, id := range isr {
 		row.NewIsrWithEpochs = append(row.NewIsrWithEpochs, protocol.BrokerState{BrokerId: id, BrokerEpoch: r.c.Image().Brokers.At(id).Epoch})
 	}
-	m := protocol.NewAlterPartitionRequest()
-	m.BrokerId, m.BrokerEpoch = p.Leader, r.c.Image().Brokers.At(p.Leader).Epoch
+	m := &protocol.AlterPartitionRequest{BrokerId: p.Leader, BrokerEpoch: r.c.Image().Brokers.At(p.Leader).Epoch}
 	m.Topics = []protocol.AlterPartitionRequestTopicData{{TopicId: p.TopicID, Partitions: []protocol.AlterPartitionRequestPartitionData{row}}}
 	records, response := r.c.AlterPartition(m)
 	r.append(records)
@@ -209,9 +208,8 @@ func TestMovingAPartition(t *testing.T) {
 				return r.reassignAll(protocol.ReassignablePartition{Replicas: []int32{3, 2}}, protocol.ReassignablePartition{Replicas: []int32{4, 2}})
 			}},
 			{"disallowed change of the replication factor", "INVALID_REPLICATION_FACTOR", "[3 2 1] in sync [1 2] led by 1(0) adding [3] removing [1]", func(r *harness) string {
-				m := protocol.NewAlterPartitionReassignmentsRequest()
+				m := protocoltest.Reassign("t", 0, []int32{1, 2, 3}, time.Minute)
 				m.AllowReplicationFactorChange = false
-				m.Topics = []protocol.ReassignableTopic{{Name: "t", Partitions: []protocol.ReassignablePartition{{Replicas: []int32{1, 2, 3}}}}}
 				records, response := r.c.AlterPartitionReassignments(m)
 				r.append(records)
 				return strings.Split(response.Responses[0].Partitions[0].ErrorCode.Error(), ":")[0]

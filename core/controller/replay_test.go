@@ -4,10 +4,12 @@ import (
 	"fmt"
 	"slices"
 	"testing"
+	"time"
 
 	"barnabas/core/assert"
 	"barnabas/core/controller"
 	"barnabas/core/protocol"
+	"barnabas/core/protocol/protocoltest"
 
 	_ "barnabas/fuzz/seeded"
 	"pgregory.net/rapid"
@@ -50,10 +52,8 @@ func TestReplayingTheLogGivesTheSameImage(t *testing.T) {
 			"unfence":  func(rt *rapid.T) { r.append(r.c.Unfence(broker.Draw(rt, "broker"))) },
 			"fence":    func(rt *rapid.T) { r.append(r.c.Fence(broker.Draw(rt, "broker"))) },
 			"move": func(rt *rapid.T) {
-				p := protocol.NewReassignablePartition()
-				p.Replicas = rapid.SampledFrom([][]int32{nil, {1}, {2, 1}, {3, 1}, {2, 3, 4}, {4, 3}}).Draw(rt, "replicas")
-				m := protocol.NewAlterPartitionReassignmentsRequest()
-				m.Topics = []protocol.ReassignableTopic{{Name: name.Draw(rt, "name"), Partitions: []protocol.ReassignablePartition{p}}}
+				replicas := rapid.SampledFrom([][]int32{nil, {1}, {2, 1}, {3, 1}, {2, 3, 4}, {4, 3}}).Draw(rt, "replicas")
+				m := protocoltest.Reassign(name.Draw(rt, "name"), 0, replicas, time.Minute)
 				records, _ := r.c.AlterPartitionReassignments(m)
 				r.append(records)
 			},

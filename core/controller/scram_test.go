@@ -29,8 +29,7 @@ func TestPasswordsAreChecked(t *testing.T) {
 		"upsert and delete":              {ups: []protocol.ScramCredentialUpsertion{good}, dels: []protocol.ScramCredentialDeletion{{Name: "a", Mechanism: 1}}, want: protocol.ErrDuplicateResource},
 		"delete of a missing credential": {dels: []protocol.ScramCredentialDeletion{{Name: "a", Mechanism: 1}}, want: protocol.ErrResourceNotFound},
 	} {
-		m := protocol.NewAlterUserScramCredentialsRequest()
-		m.Upsertions, m.Deletions = c.ups, c.dels
+		m := &protocol.AlterUserScramCredentialsRequest{Upsertions: c.ups, Deletions: c.dels}
 		records, response := newController().AlterUserScramCredentials(m)
 		if len(response.Results) != 1 || response.Results[0].ErrorCode != c.want {
 			t.Errorf("%s: got %+v, want %v", name, response.Results, c.want)

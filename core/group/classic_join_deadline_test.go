@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"barnabas/core/protocol"
+	"barnabas/core/protocol/protocoltest"
 )
 
 // heartbeatingConsumer models a typical client: it learns of a rebalance only from a heartbeat, and
@@ -19,10 +20,7 @@ type heartbeatingConsumer struct {
 
 // join joins the group, syncs when the generation starts, and then sends heartbeats.
 func (b *heartbeatingConsumer) join() {
-	m := &protocol.JoinGroupRequest{
-		GroupId: "billing", MemberId: b.id, SessionTimeoutMs: 45_000, RebalanceTimeoutMs: 1000, ProtocolType: "consumer",
-		Protocols: []protocol.JoinGroupRequestProtocol{{Name: "range"}},
-	}
+	m := protocoltest.JoinGroup("billing", b.id, 45*time.Second, time.Second, "range", nil)
 	b.d.groups.JoinGroup(Client{ID: "test"}, 9, m, func(a *protocol.JoinGroupResponse, _ error) {
 		switch b.id = a.MemberId; a.ErrorCode {
 		case protocol.ErrMemberIdRequired:

@@ -9,6 +9,7 @@ import (
 
 	"barnabas/core/env"
 	"barnabas/core/protocol"
+	"barnabas/core/protocol/protocoltest"
 	"barnabas/core/record"
 	"barnabas/core/task"
 )
@@ -120,10 +121,7 @@ type joinResult struct {
 func (d *fakeHost) join(id, instanceID string) *joinResult {
 	j := &joinResult{}
 	subscription, _ := protocol.AppendVersioned(nil, &protocol.ConsumerProtocolSubscription{Topics: []string{"orders"}}, 0)
-	m := &protocol.JoinGroupRequest{
-		GroupId: "billing", MemberId: id, SessionTimeoutMs: 10_000, RebalanceTimeoutMs: 30_000, ProtocolType: "consumer",
-		Protocols: []protocol.JoinGroupRequestProtocol{{Name: "range", Metadata: subscription}},
-	}
+	m := protocoltest.JoinGroup("billing", id, 10*time.Second, 30*time.Second, "range", subscription)
 	if instanceID != "" {
 		m.GroupInstanceId = protocol.String(instanceID)
 	}
@@ -157,13 +155,10 @@ func (d *fakeHost) heartbeat(id string, generation int32) (code protocol.Error) 
 }
 
 func (d *fakeHost) commitOffset(id string, generation int32, offset int64) (code protocol.Error) {
+	m := protocoltest.OffsetCommit("billing", "orders", protocol.OffsetCommitRequestPartition{CommittedOffset: offset})
+	m.MemberId, m.GenerationIdOrMemberEpoch, m.Topics[0].TopicId = id, generation, protocol.UUID{1}
 	d.decide(func() {
-		d.groups.CommitOffsets(9, &protocol.OffsetCommitRequest{
-			GroupId: "billing", MemberId: id, GenerationIdOrMemberEpoch: generation, RetentionTimeMs: -1,
-			Topics: []protocol.OffsetCommitRequestTopic{{
-				Name: "orders", TopicId: protocol.UUID{1}, Partitions: []protocol.OffsetCommitRequestPartition{{CommittedOffset: offset}},
-			}},
-		}, func(a *protocol.OffsetCommitResponse, _ error) { code = a.Topics[0].Partitions[0].ErrorCode })
+		d.groups.CommitOffsets(9, m, func(a *protocol.OffsetCommitResponse, _ error) { code = a.Topics[0].Partitions[0].ErrorCode })
 	})
 	return code
 }

@@ -3,8 +3,10 @@ package group
 import (
 	"maps"
 	"slices"
+	"time"
 
 	"barnabas/core/protocol"
+	"barnabas/core/protocol/protocoltest"
 )
 
 // testClient models a consumer in a group.
@@ -189,10 +191,8 @@ func (m *classicClient) subscription() *protocol.ConsumerProtocolSubscription {
 
 func (m *classicClient) join() {
 	metadata := encodeVersioned(m.subscription(), 1)
-	r := &protocol.JoinGroupRequest{
-		GroupId: groupID, MemberId: m.id, GroupInstanceId: m.instance(), SessionTimeoutMs: 10_000, RebalanceTimeoutMs: 5000, ProtocolType: consumerProtocolType,
-		Protocols: []protocol.JoinGroupRequestProtocol{{Name: "range", Metadata: metadata}},
-	}
+	r := protocoltest.JoinGroup(groupID, m.id, 10*time.Second, 5*time.Second, "range", metadata)
+	r.GroupInstanceId = m.instance()
 	m.awaitsResponse = true
 	m.h.runStep(func() {
 		m.h.decide(len(metadata)+m.h.groups.JoinBytes(r), func() {

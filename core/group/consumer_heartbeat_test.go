@@ -5,13 +5,12 @@ import (
 	"time"
 
 	"barnabas/core/protocol"
+	"barnabas/core/protocol/protocoltest"
 	"barnabas/core/record"
 )
 
 func heartbeat(change func(*protocol.ConsumerGroupHeartbeatRequest)) *protocol.ConsumerGroupHeartbeatRequest {
-	r := protocol.NewConsumerGroupHeartbeatRequest()
-	r.GroupId, r.MemberId, r.RebalanceTimeoutMs = groupID, "x", 1000
-	r.SubscribedTopicNames, r.TopicPartitions = []string{"a"}, []protocol.ConsumerGroupHeartbeatRequestTopicPartitions{}
+	r := protocoltest.JoinConsumerGroup(groupID, "x", time.Second, "a")
 	change(r)
 	return r
 }
@@ -111,9 +110,9 @@ func TestOffsetsOfAConsumerGroup(t *testing.T) {
 	w.setPartitions("b", 1)
 	one, two := &consumerClient{h: w, id: "one", topics: []string{"a"}}, &consumerClient{h: w, id: "two", topics: []string{"a"}}
 	commit := func(m *consumerClient, epoch int32, topic string, partition int32) (code protocol.Error) {
-		r := &protocol.OffsetCommitRequest{GroupId: groupID, MemberId: m.id, GenerationIdOrMemberEpoch: epoch, RetentionTimeMs: -1, Topics: []protocol.OffsetCommitRequestTopic{
-			{Name: topic, TopicId: w.ID(topic), Partitions: []protocol.OffsetCommitRequestPartition{{PartitionIndex: partition, CommittedOffset: 5}}},
-		}}
+		row := protocol.OffsetCommitRequestPartition{PartitionIndex: partition, CommittedOffset: 5}
+		r := protocoltest.OffsetCommit(groupID, topic, row)
+		r.MemberId, r.GenerationIdOrMemberEpoch, r.Topics[0].TopicId = m.id, epoch, w.ID(topic)
 		w.runStep(func() {
 			w.decide(1000, func() {
 				w.groups.CommitOffsets(9, r, func(response *protocol.OffsetCommitResponse, _ error) {

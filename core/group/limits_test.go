@@ -8,15 +8,13 @@ import (
 
 	"barnabas/core/env"
 	"barnabas/core/protocol"
+	"barnabas/core/protocol/protocoltest"
 )
 
 // joinWithMetadata joins with metadata of the given size.
 func (d *fakeHost) joinWithMetadata(id string, bytes int) *joinResult {
 	j := &joinResult{}
-	m := &protocol.JoinGroupRequest{
-		GroupId: "billing", MemberId: id, SessionTimeoutMs: 10_000, RebalanceTimeoutMs: 30_000, ProtocolType: "consumer",
-		Protocols: []protocol.JoinGroupRequestProtocol{{Name: "range", Metadata: make([]byte, bytes)}},
-	}
+	m := protocoltest.JoinGroup("billing", id, 10*time.Second, 30*time.Second, "range", make([]byte, bytes))
 	d.decide(func() {
 		d.groups.JoinGroup(Client{ID: "test"}, 9, m, func(a *protocol.JoinGroupResponse, _ error) { j.response = a })
 	})
@@ -59,12 +57,10 @@ func TestMetadataOfOffsetsIsCountedInCharacters(t *testing.T) {
 	} {
 		var code protocol.Error
 		d.decide(func() {
-			d.groups.CommitOffsets(9, &protocol.OffsetCommitRequest{
-				GroupId: "billing", GenerationIdOrMemberEpoch: -1, RetentionTimeMs: -1,
-				Topics: []protocol.OffsetCommitRequestTopic{{Name: "orders", TopicId: protocol.UUID{1}, Partitions: []protocol.OffsetCommitRequestPartition{
-					{CommittedMetadata: protocol.String(c.text)},
-				}}},
-			}, func(a *protocol.OffsetCommitResponse, _ error) { code = a.Topics[0].Partitions[0].ErrorCode })
+			row := protocol.OffsetCommitRequestPartition{CommittedMetadata: protocol.String(c.text)}
+			m := protocoltest.OffsetCommit("billing", "orders", row)
+			m.Topics[0].TopicId = protocol.UUID{1}
+			d.groups.CommitOffsets(9, m, func(a *protocol.OffsetCommitResponse, _ error) { code = a.Topics[0].Partitions[0].ErrorCode })
 		})
 		if code != c.want {
 			t.Errorf("%d bytes of metadata: got %s, want %s", len(c.text), code, c.want)

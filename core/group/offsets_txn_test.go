@@ -4,6 +4,7 @@ import (
 	"testing"
 
 	"barnabas/core/protocol"
+	"barnabas/core/protocol/protocoltest"
 )
 
 // commitTxnOffset commits an offset in a transaction of producer 5.
@@ -34,9 +35,7 @@ func TestAnOffsetThatIsDeletedInItsTransactionStaysDeleted(t *testing.T) {
 	d.topics["returns"] = protocol.UUID{2}
 	d.commitOffset("", -1, 7)
 	d.commitTxnOffset("returns")
-	m := &protocol.OffsetDeleteRequest{GroupId: "billing", Topics: []protocol.OffsetDeleteRequestTopic{
-		{Name: "returns", Partitions: []protocol.OffsetDeleteRequestPartition{{}}},
-	}}
+	m := protocoltest.OffsetDelete("billing", "returns", 0)
 	d.decide(func() { d.groups.DeleteOffsets(m, func(*protocol.OffsetDeleteResponse, error) {}) })
 	if got := committedOffsetIn(d.reload()); got != 7 {
 		t.Errorf("offset after a replay: got %d, want 7", got)

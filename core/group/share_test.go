@@ -9,6 +9,7 @@ import (
 	"pgregory.net/rapid"
 
 	"barnabas/core/protocol"
+	"barnabas/core/protocol/protocoltest"
 )
 
 // fakeShareCoordinator stands in for the share coordinator of core/share.
@@ -241,9 +242,7 @@ func TestWhereAShareGroupBegins(t *testing.T) {
 		t.Fatalf("after the topic grew: got assignment %v and start offsets %v", one.assigned, k.starts)
 	}
 	reset := func() (code protocol.Error) {
-		m := &protocol.AlterShareGroupOffsetsRequest{GroupId: groupID, Topics: []protocol.AlterShareGroupOffsetsRequestTopic{
-			{TopicName: "a", Partitions: []protocol.AlterShareGroupOffsetsRequestPartition{{PartitionIndex: 1, StartOffset: 42}}},
-		}}
+		m := protocoltest.AlterShareGroupOffset(groupID, "a", 1, 42)
 		code = -1
 		w.runStep(func() {
 			w.decide(1000, func() {

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"barnabas/core/protocol"
+	"barnabas/core/protocol/protocoltest"
 	"barnabas/core/storage"
 )
 
@@ -13,10 +14,7 @@ import (
 func TestDescribe(t *testing.T) {
 	r := newSingleVoter(t, 1, storage.Fsync)
 	r.start()
-	m := protocol.NewDescribeQuorumRequest()
-	m.Topics = []protocol.DescribeQuorumRequestTopicData{{
-		TopicName: "__cluster_metadata", Partitions: []protocol.DescribeQuorumRequestPartitionData{{PartitionIndex: 0}},
-	}}
+	m := protocoltest.DescribeQuorum()
 	want := func(when string, code protocol.Error, watermark, end int64) {
 		t.Helper()
 		row := r.quorum.Describe(m).Topics[0].Partitions[0]

@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"barnabas/core/protocol"
+	"barnabas/core/protocol/protocoltest"
 	"barnabas/core/record"
 	"barnabas/core/storage"
 	"barnabas/core/task"
@@ -235,15 +236,8 @@ func (s *script) produce() {
 	for _, value := range s.words[1:] {
 		b.Append(s.option("time", 1000), []byte("key"), []byte(value))
 	}
-	m := protocol.NewProduceRequest()
-	m.Acks, m.TimeoutMs = int16(s.option("acks", -1)), 30_000
-	if d, err := time.ParseDuration(s.options["timeout"]); err == nil {
-		m.TimeoutMs = int32(d.Milliseconds())
-	}
-	m.TopicData = []protocol.TopicProduceData{{
-		TopicId:       s.topic,
-		PartitionData: []protocol.PartitionProduceData{{Records: protocol.Records{Bytes: b.Finish(0)}}},
-	}}
+	m := protocoltest.Produce(s.topic, 0, b.Finish(0), s.timeout())
+	m.Acks = int16(s.option("acks", -1))
 	said := false
 	s.send(int32(s.option("at", int64(s.partition().Leader))), m, 13, func(answer protocol.Message, err error) {
 		said = true
@@ -265,12 +259,8 @@ func (s *script) produce() {
 }
 
 func (s *script) fetch() {
-	m := protocol.NewFetchRequest()
-	m.MaxWaitMs, m.MaxBytes, m.SessionEpoch = 0, 1<<20, -1
-	row := protocol.NewFetchPartition()
-	row.FetchOffset, row.PartitionMaxBytes = s.option("offset", 0), 1<<20
-	row.CurrentLeaderEpoch = int32(s.option("epoch", -1))
-	m.Topics = []protocol.FetchTopic{{TopicId: s.topic, Partitions: []protocol.FetchPartition{row}}}
+	m := protocoltest.Fetch(s.topic, 0, s.option("offset", 0))
+	m.Topics[0].Partitions[0].CurrentLeaderEpoch = int32(s.option("epoch", -1))
 	s.send(int32(s.option("at", 0)), m, 17, func(answer protocol.Message, err error) {
 		if err != nil {
 			s.logEvent("no answer")
@@ -287,11 +277,9 @@ func (s *script) fetch() {
 
 // listOffsets requests the latest (-1) or the earliest (-2) offset.
 func (s *script) listOffsets(timestamp int64) {
-	m := protocol.NewListOffsetsRequest()
-	row := protocol.NewListOffsetsPartition()
-	row.Timestamp = timestamp
+	m := protocoltest.ListOffsets(topicName, 0, timestamp)
+	m.ReplicaId = 0
 	word := s.words[0]
-	m.Topics = []protocol.ListOffsetsTopic{{Name: topicName, Partitions: []protocol.ListOffsetsPartition{row}}}
 	s.send(int32(s.option("at", 0)), m, 7, func(answer protocol.Message, err error) {
 		if err != nil {
 			s.logEvent("no answer")
@@ -306,15 +294,16 @@ func (s *script) listOffsets(timestamp int64) {
 	})
 }
 
-func (s *script) delete() {
-	m := protocol.NewDeleteRecordsRequest()
-	m.TimeoutMs = 30_000
+// timeout returns the request timeout that the command specifies, or 30 s.
+func (s *script) timeout() time.Duration {
 	if d, err := time.ParseDuration(s.options["timeout"]); err == nil {
-		m.TimeoutMs = int32(d.Milliseconds())
+		return d
 	}
-	m.Topics = []protocol.DeleteRecordsTopic{{
-		Name: topicName, Partitions: []protocol.DeleteRecordsPartition{{Offset: s.option("offset", -1)}},
-	}}
+	return 30 * time.Second
+}
+
+func (s *script) delete() {
+	m := protocoltest.DeleteRecords(topicName, 0, s.option("offset", -1), s.timeout())
 	said := false
 	s.send(int32(s.option("at", int64(s.partition().Leader))), m, 2, func(answer protocol.Message, err error) {
 		said = true

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"barnabas/core/protocol"
+	"barnabas/core/protocol/protocoltest"
 	"barnabas/core/record"
 )
 
@@ -19,9 +20,8 @@ func TestAStoppingBrokerChangesNoLog(t *testing.T) {
 	second.machine.Do(func() { second.process.replicas.Stop() })
 	batch := record.NewBuilder(nil, 0, 0)
 	batch.Append(0, nil, []byte("value"))
-	m := protocol.NewProduceRequest()
-	m.Acks, m.TimeoutMs = 1, 1000
-	m.TopicData = []protocol.TopicProduceData{{Name: topicName, PartitionData: []protocol.PartitionProduceData{{Records: protocol.Records{Bytes: batch.Finish(0)}}}}}
+	m := protocoltest.Produce(topicName, 0, batch.Finish(0), time.Second)
+	m.Acks = 1
 	c.send(1, m, 9, func(protocol.Message, error) {})
 	c.advance(2 * time.Second)
 	if first := c.brokers[0].partition().Log.End(); first != 1 || second.partition().Log.End() != 0 {

@@ -6,7 +6,7 @@ import (
 	"testing"
 	"time"
 
-	"barnabas/core/protocol"
+	"barnabas/core/protocol/protocoltest"
 	"barnabas/core/record"
 )
 
@@ -20,8 +20,7 @@ func TestIDsExpireInSeveralBatches(t *testing.T) {
 		if i < 20 {
 			id = "long-" + id + strings.Repeat("x", 2000)
 		}
-		m := protocol.NewInitProducerIdRequest()
-		m.TransactionalId, m.TransactionTimeoutMs = protocol.String(id), 30_000
+		m := protocoltest.InitProducerID(id, 30*time.Second)
 		d.decide(func() { d.machine.InitProducerID(m, i, func(int64, int16, error) {}) })
 	}
 	d.advance(24 * time.Hour)

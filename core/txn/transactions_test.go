@@ -9,6 +9,7 @@ import (
 
 	"barnabas/core/env"
 	"barnabas/core/protocol"
+	"barnabas/core/protocol/protocoltest"
 	"barnabas/core/record"
 	"barnabas/core/task"
 )
@@ -122,8 +123,8 @@ func formatResult(producer int64, epoch int16, err error) string {
 
 // init calls InitProducerID for the transactional ID "shop", with or without an existing epoch.
 func (d *fakeHost) init(producer int64, epoch int16) (text string) {
-	m := protocol.NewInitProducerIdRequest()
-	m.TransactionalId, m.TransactionTimeoutMs, m.ProducerId, m.ProducerEpoch = protocol.String("shop"), 30_000, producer, epoch
+	m := protocoltest.InitProducerID("shop", 30*time.Second)
+	m.ProducerId, m.ProducerEpoch = producer, epoch
 	reply := func(producer int64, epoch int16, err error) { text = formatResult(producer, epoch, err) }
 	if d.decide(func() { d.machine.InitProducerID(m, -1, reply) }); text == ErrNeedsID.Error() {
 		d.nextProducerID++

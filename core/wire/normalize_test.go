@@ -7,6 +7,7 @@ import (
 
 	"barnabas/core/env"
 	"barnabas/core/protocol"
+	"barnabas/core/protocol/protocoltest"
 	"barnabas/core/wire"
 )
 
@@ -36,9 +37,7 @@ func TestWhatARequestNamesTwiceItNamesOnce(t *testing.T) {
 				d := protocol.DeleteRecordsTopic{Name: name}
 				for k, partition := range []int32{1, 0, 2, 0, 1} {
 					offset := int64(10 * k)
-					row := protocol.NewFetchPartition()
-					row.Partition, row.FetchOffset = partition, offset
-					f.Partitions = append(f.Partitions, row)
+					f.Partitions = append(f.Partitions, protocoltest.FetchPartition(partition, offset, 0))
 					d.Partitions = append(d.Partitions, protocol.DeleteRecordsPartition{PartitionIndex: partition, Offset: offset})
 				}
 				fetch.Topics = append(fetch.Topics, f)
@@ -84,8 +83,7 @@ func TestNoAnswerHasMillionsOfRows(t *testing.T) {
 	fetch := protocol.NewFetchRequest()
 	fetch.Topics = []protocol.FetchTopic{{Topic: "t", Partitions: make([]protocol.FetchPartition, many)}}
 	for i := range fetch.Topics[0].Partitions {
-		fetch.Topics[0].Partitions[i] = protocol.NewFetchPartition()
-		fetch.Topics[0].Partitions[i].Partition = int32(i)
+		fetch.Topics[0].Partitions[i] = protocoltest.FetchPartition(int32(i), 0, 0)
 	}
 	if f := inspected(t, fetch, 4); f.Err == nil {
 		t.Error("a fetch of 100,001 partitions was accepted")

@@ -68,8 +68,7 @@ func (w *harness) sendFromPeer(p *wire.Peer, all *outcomes, count int, timeout t
 		for range count {
 			at := len(*all)
 			*all = append(*all, "")
-			m := protocol.NewMetadataRequest()
-			m.Topics = []protocol.MetadataRequestTopic{} // all topics, in version 0
+			m := protocol.NewMetadataRequest() // all topics, in version 0
 			p.Send(m, 0, timeout).Then(func(r *wire.Reply, err error) {
 				switch {
 				case errors.Is(err, wire.ErrPeerTimeout):
@@ -141,7 +140,6 @@ func TestTheEndOfAnOldConnectionDoesNotTouchTheNextOne(t *testing.T) {
 	p := w.peer()
 	outcome := ""
 	m := protocol.NewMetadataRequest()
-	m.Topics = []protocol.MetadataRequestTopic{}
 	w.on(w.clientNode, func() {
 		p.Send(m, 0, time.Second).Then(func(*wire.Reply, error) {
 			p.Send(m, 0, time.Minute).Then(func(_ *wire.Reply, err error) { outcome = fmt.Sprint(err) })

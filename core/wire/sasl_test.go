@@ -67,14 +67,12 @@ func (g *saslHarness) Next(message []byte, done func([]byte, *wire.Identity, err
 }
 
 func handshake(version int16, correlation int32, mechanism string) []byte {
-	m := protocol.NewSaslHandshakeRequest()
-	m.Mechanism = mechanism
+	m := &protocol.SaslHandshakeRequest{Mechanism: mechanism}
 	return requestAt(m, version, correlation)
 }
 
 func authenticate(correlation int32, user, password string) []byte {
-	m := protocol.NewSaslAuthenticateRequest()
-	m.AuthBytes = security.WritePlain(user, password)
+	m := &protocol.SaslAuthenticateRequest{AuthBytes: security.WritePlain(user, password)}
 	return requestAt(m, 2, correlation)
 }
 
@@ -208,8 +206,7 @@ func TestOldClientsLogInWithoutHeaders(t *testing.T) {
 
 func TestStrangersHaveOneSmallFrameAndTenSeconds(t *testing.T) {
 	g := newSASLHarness(t, 0, true)
-	large := protocol.NewSaslAuthenticateRequest()
-	large.AuthBytes = make([]byte, maxUnauthenticatedBytes)
+	large := &protocol.SaslAuthenticateRequest{AuthBytes: make([]byte, maxUnauthenticatedBytes)}
 	c := g.dial()
 	c.send(requestAt(large, 2, 1))
 	if !c.closed {
