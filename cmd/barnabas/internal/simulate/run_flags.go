@@ -158,7 +158,7 @@ func (f *runFlags) campaign(p *runner) (campaign, error) {
 		keepGoing: f.keepGoing, save: f.save, history: f.history, page: f.page, json: f.output == "json", showMissed: f.missed, showPairs: f.pairs, showChecks: f.checks,
 		twice: f.twice, nondeterminism: f.nondeterminism, ledgerOff: f.blackBox.enabled(), variant: f.variant, extensions: p.extensions,
 	}
-	err := errors.Join(f.parseSeeds(&c), f.parseMinutes(&c), f.validateCounts(), p.validateProfile(f.profile), f.validateScenario(p),
+	err := errors.Join(f.parseSeeds(&c), f.parseMinutes(&c), f.validateCounts(), p.validateProfile(f.profile), f.resolveScenario(p, &c),
 		p.validateVariant(f.variant), p.resolveMutant(f.mutant, &c), cli.OneOf("output", f.output, "table", "json"),
 		cli.OneOf("nondeterminism", f.nondeterminism, append([]string{""}, sim.Plants()...)...))
 	if err == nil {

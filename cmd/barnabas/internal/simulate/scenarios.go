@@ -9,8 +9,9 @@ import (
 	"barnabas/core/config"
 )
 
-// validateScenario rejects an unknown --scenario and the flags that conflict with it.
-func (f *runFlags) validateScenario(p *runner) error {
+// resolveScenario rejects an unknown --scenario and the flags that conflict with it. It accepts
+// share-groups as an alias of the name prefix queues.
+func (f *runFlags) resolveScenario(p *runner, c *campaign) error {
 	if f.scenario == "" {
 		return nil
 	}
@@ -23,8 +24,11 @@ func (f *runFlags) validateScenario(p *runner) error {
 	for _, s := range p.extensions.AllScenarios() {
 		names = append(names, s.Name)
 	}
-	if slices.ContainsFunc(names, func(name string) bool { return strings.HasPrefix(name+"-", f.scenario+"-") }) {
-		return nil
+	for _, prefix := range []string{f.scenario, strings.Replace(f.scenario, "share-groups", "queues", 1)} {
+		if slices.ContainsFunc(names, func(name string) bool { return strings.HasPrefix(name+"-", prefix+"-") }) {
+			c.scenario = prefix
+			return nil
+		}
 	}
 	return cli.Usagef("unknown scenario %q; did you mean %s? (--scenario help lists them)", f.scenario, config.Nearest(f.scenario, names))
 }

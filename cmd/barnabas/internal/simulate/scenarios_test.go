@@ -4,6 +4,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/spf13/pflag"
+
 	"barnabas/sim"
 )
 
@@ -20,6 +22,15 @@ func TestScenariosAreListedAndWrongOnesRefused(t *testing.T) {
 	} {
 		if p, code := runSim(words); code != 2 || !strings.Contains(p.Err.String(), want) {
 			t.Errorf("%s: exit %d: %s", words, code, p.Err.String())
+		}
+	}
+}
+
+func TestShareGroupsIsAnAliasOfQueues(t *testing.T) {
+	for alias, want := range map[string]string{"share-groups": "queues", "share-groups-members": "queues-members"} {
+		f, c := runFlags{scenario: alias, set: pflag.NewFlagSet("run", pflag.ContinueOnError)}, campaign{}
+		if err := f.resolveScenario(&runner{}, &c); err != nil || c.scenario != want {
+			t.Errorf("--scenario %s: got %q and error %v, want %q", alias, c.scenario, err, want)
 		}
 	}
 }
