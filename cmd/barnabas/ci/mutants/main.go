@@ -2,9 +2,9 @@
 // detects the mutant it is paired with. Build it with -tags mutants, and run it in the repository's
 // root.
 //
-// It replays small recorded plans, which must fail with their mutant and pass without it. Only if
-// no plan detects a mutant does it search generated seeds, which is much slower. Since plans bypass
-// the generator, -search also searches for mutants that a plan has detected.
+// It replays small recorded plans, which must fail with their mutant and pass without it. If no plan
+// detects a mutant, it searches generated seeds, which is much slower. Since plans bypass the
+// generator, -search also searches for mutants that a plan has detected.
 package main
 
 import (

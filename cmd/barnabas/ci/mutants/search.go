@@ -20,7 +20,7 @@ const (
 	// without the mutant. Reporting such seeds is the job of a campaign.
 	searchRanges = 3
 
-	maxPlanBytes   = 16 << 10
+	maxPlanBytes   = 32 << 10
 	runSetupEvents = 1500 // the cost of a run besides its events
 )
 
