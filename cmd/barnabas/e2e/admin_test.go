@@ -65,9 +65,7 @@ func TestRealAdmin(t *testing.T) {
 		t.Errorf("altering a read-only config: %+v, %v", altered, err)
 	}
 	settings, err := admin.DescribeTopicConfigs(ctx, "topic")
-	if err != nil {
-		t.Fatal(err)
-	}
+	must(t, err)
 	for name, want := range map[string]string{"max.message.bytes": "1000 DYNAMIC_TOPIC_CONFIG", "retention.ms": "60000 DYNAMIC_DEFAULT_BROKER_CONFIG"} {
 		got := "none"
 		for _, c := range settings[0].Configs {
@@ -136,9 +134,7 @@ func TestRealFetchSessions(t *testing.T) {
 	producer := newClient(t, b, kgo.DefaultProduceTopic("topic"), kgo.RecordPartitioner(kgo.ManualPartitioner()))
 	for round := range 6 {
 		record := &kgo.Record{Value: fmt.Append(nil, round), Partition: int32(round % 3)}
-		if err := producer.ProduceSync(testContext(t), record).FirstErr(); err != nil {
-			t.Fatal(err)
-		}
+		must(t, producer.ProduceSync(testContext(t), record).FirstErr())
 		for i, consumer := range consumers {
 			fetches := consumer.PollFetches(testContext(t))
 			records := fetches.Records()

@@ -59,9 +59,7 @@ func TestRealBrokerSettings(t *testing.T) {
 		var open []net.Conn
 		for range 20 {
 			conn, err := net.Dial("tcp", b.address())
-			if err != nil {
-				t.Fatal(err)
-			}
+			must(t, err)
 			defer conn.Close()
 			open = append(open, conn)
 		}
@@ -75,13 +73,9 @@ func TestRealBrokerSettings(t *testing.T) {
 	}
 
 	shown("50 STATIC_BROKER_CONFIG 50 2147483647")
-	if err := alter(kadm.SetConfig, name, "30"); err != nil {
-		t.Fatal(err)
-	}
+	must(t, alter(kadm.SetConfig, name, "30"))
 	shown("30 DYNAMIC_DEFAULT_BROKER_CONFIG 30 50 2147483647")
-	if err := alter(kadm.SetConfig, name, "9", 1); err != nil {
-		t.Fatal(err)
-	}
+	must(t, alter(kadm.SetConfig, name, "9", 1))
 	shown("9 DYNAMIC_BROKER_CONFIG 9 30 50 2147483647")
 	if !rejects() {
 		t.Error("the new max.connections.per.ip is not enforced")

@@ -34,13 +34,9 @@ func TestRealConsumeWithoutCoordinator(t *testing.T) {
 	t.Parallel()
 	b := brokertest.Start(t, "group.initial.rebalance.delay.ms=3000")
 	c, err := kgo.NewClient(kgo.SeedBrokers(b.Address()), kgo.AllowAutoTopicCreation(), kgo.DefaultProduceTopic("topic"))
-	if err != nil {
-		t.Fatal(err)
-	}
+	must(t, err)
 	defer c.Close()
-	if err := c.ProduceSync(testContext(t), kgo.StringRecord("one")).FirstErr(); err != nil {
-		t.Fatal(err)
-	}
+	must(t, c.ProduceSync(testContext(t), kgo.StringRecord("one")).FirstErr())
 	b.Fail("OffsetCommit delay=20s")
 	p := startCLI(t, "consume", "topic", "--group", "billing", "-b", b.Address())
 	waitFor(t, p, "a record", func() bool { return p.stdout() != "" })
@@ -79,18 +75,14 @@ func TestRealConsumeToEndWithoutBroker(t *testing.T) {
 	b := startBroker(t, t.TempDir())
 	c := newClient(t, b, kgo.AllowAutoTopicCreation(), kgo.DefaultProduceTopic("topic"), kgo.ProducerBatchCompression(kgo.NoCompression()))
 	for range 10 {
-		if err := c.ProduceSync(testContext(t), kgo.StringRecord(strings.Repeat("x", 900_000))).FirstErr(); err != nil {
-			t.Fatal(err)
-		}
+		must(t, c.ProduceSync(testContext(t), kgo.StringRecord(strings.Repeat("x", 900_000))).FirstErr())
 	}
 	path := binaryPath(t)
 	var stderr strings.Builder
 	command := exec.Command(path, "consume", "topic", "-e", "-b", b.address())
 	command.Stderr = &stderr
 	out, err := command.StdoutPipe()
-	if err = errors.Join(err, command.Start()); err != nil {
-		t.Fatal(err)
-	}
+	must(t, errors.Join(err, command.Start()))
 	if _, err := out.Read(make([]byte, 1)); err != nil {
 		t.Fatal(err)
 	}

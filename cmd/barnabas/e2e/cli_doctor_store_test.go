@@ -15,9 +15,7 @@ import (
 func checkDoctor(t *testing.T, configs []string, wantCode int, want string) {
 	t.Helper()
 	file := filepath.Join(t.TempDir(), "server.properties")
-	if err := os.WriteFile(file, []byte(strings.Join(configs, "\r\n")), 0o600); err != nil {
-		t.Fatal(err)
-	}
+	must(t, os.WriteFile(file, []byte(strings.Join(configs, "\r\n")), 0o600))
 	stdout, stderr, code := runCLI(t, "doctor", "--config", file)
 	out := stdout + stderr
 	if code != wantCode || !regexp.MustCompile("(?s)"+want).MatchString(out) || strings.Contains(out, s3test.SecretKey) {

@@ -46,9 +46,7 @@ func editFile(t *testing.T, path string, change func([]byte) []byte) {
 	if err == nil {
 		err = os.WriteFile(path, change(p), 0o600)
 	}
-	if err != nil {
-		t.Fatal(err)
-	}
+	must(t, err)
 }
 
 // snapshotDir returns the names, modes, sizes, modification times and checksums of everything below
@@ -75,9 +73,7 @@ func snapshotDir(t *testing.T, dir string) string {
 		text.WriteByte('\n')
 		return nil
 	})
-	if err != nil {
-		t.Fatal(err)
-	}
+	must(t, err)
 	return text.String()
 }
 
@@ -142,7 +138,7 @@ func TestRealDoctor(t *testing.T) {
 		},
 		{
 			name: "missing segment", code: 6,
-			corrupt: func(t *testing.T, dir string) { removeFile(t, filepath.Join(dir, ordersLog)) },
+			corrupt: func(t *testing.T, dir string) { must(t, os.Remove(filepath.Join(dir, ordersLog))) },
 			want:    []string{`segment     file ` + ordersLog + `  base 0  last \d+  DAMAGED: the file is missing`},
 			last:    `.* everything except the corrupt data: 1 segment files missing or of the wrong size.*`,
 		},
@@ -172,13 +168,9 @@ func TestRealDoctor(t *testing.T) {
 		{
 			name: "strangers", code: 0,
 			corrupt: func(t *testing.T, dir string) {
-				if err := os.MkdirAll(filepath.Join(dir, "lost-7", "below"), 0o700); err != nil {
-					t.Fatal(err)
-				}
+				must(t, os.MkdirAll(filepath.Join(dir, "lost-7", "below"), 0o700))
 				for _, name := range []string{"note", "orders-0/note", "quarantine-commit-00000000000000000007"} {
-					if err := os.WriteFile(filepath.Join(dir, name), []byte("x"), 0o600); err != nil {
-						t.Fatal(err)
-					}
+					must(t, os.WriteFile(filepath.Join(dir, name), []byte("x"), 0o600))
 				}
 			},
 			want: []string{`stranger    folder lost-7\nstranger    file note\n`, `stranger    file orders-0/note\n`, `quarantine  file quarantine-commit-00000000000000000007`},
@@ -205,7 +197,7 @@ func TestRealDoctor(t *testing.T) {
 		},
 		{
 			name: "journal lost", code: 6,
-			corrupt: func(t *testing.T, dir string) { removeFile(t, filepath.Join(dir, firstJournalSegment)) },
+			corrupt: func(t *testing.T, dir string) { must(t, os.Remove(filepath.Join(dir, firstJournalSegment))) },
 			last:    `fail: .*files were removed from the directory.*|fail: .*does not continue this journal.*`,
 		},
 	} {
@@ -241,13 +233,6 @@ func TestRealDoctorBesideBroker(t *testing.T) {
 			strings.Contains(strings.ToLower(out), "corrupt") {
 			t.Errorf("exit %d:\n%s", code, out)
 		}
-	}
-}
-
-func removeFile(t *testing.T, path string) {
-	t.Helper()
-	if err := os.Remove(path); err != nil {
-		t.Fatal(err)
 	}
 }
 

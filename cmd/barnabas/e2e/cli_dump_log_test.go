@@ -95,9 +95,7 @@ func TestRealDumpLogOfDamage(t *testing.T) {
 	} {
 		path := filepath.Join(dir, c.name)
 		before, err := os.ReadFile(path)
-		if err != nil {
-			t.Fatal(err)
-		}
+		must(t, err)
 		editFile(t, path, func(p []byte) []byte {
 			p = bytes.Clone(p)
 			p[c.at(p)] ^= 0x10

@@ -17,9 +17,7 @@ import (
 func connectTo(t *testing.T, b *brokertest.Broker, options ...kgo.Opt) *kgo.Client {
 	t.Helper()
 	c, err := kgo.NewClient(append(options, kgo.SeedBrokers(b.Address()))...)
-	if err != nil {
-		t.Fatal(err)
-	}
+	must(t, err)
 	t.Cleanup(c.Close)
 	return c
 }
@@ -64,9 +62,7 @@ func TestGroupsOfEveryProtocol(t *testing.T) {
 		}
 	}
 	pollRecords(t, testContext(t), worker) // accepts the others, and holds the released record
-	if err := worker.FlushAcks(testContext(t)); err != nil {
-		t.Fatal(err)
-	}
+	must(t, worker.FlushAcks(testContext(t)))
 
 	list := func(classic, consumer, streams, share string) {
 		t.Helper()

@@ -17,13 +17,9 @@ func TestRealProduceIntoClosedPipe(t *testing.T) {
 	command := exec.Command(path, "produce", "topic", "-b", b.address())
 	command.Stdin, command.Stderr = strings.NewReader(strings.Repeat("line\n", count)), &stderr
 	out, err := command.StdoutPipe()
-	if err = errors.Join(err, command.Start()); err != nil {
-		t.Fatal(err)
-	}
+	must(t, errors.Join(err, command.Start()))
 	_, err = out.Read(make([]byte, 1))
-	if err = errors.Join(err, out.Close()); err != nil {
-		t.Fatal(err)
-	}
+	must(t, errors.Join(err, out.Close()))
 	_ = command.Wait()
 	if code := command.ProcessState.ExitCode(); code != 1 || !strings.Contains(stderr.String(), "though 50000 records were acknowledged: ") {
 		t.Errorf("exit %d: %s", code, stderr.String())

@@ -28,9 +28,7 @@ func joinStreamsGroup(t *testing.T, c *kgo.Client, group, source string) {
 		at := kadm.NewClient(c).FindGroupCoordinators(testContext(t), group)[group]
 		if at.Err == nil {
 			reply, err := c.Broker(int(at.NodeID)).Request(testContext(t), m)
-			if err != nil {
-				t.Fatal(err)
-			}
+			must(t, err)
 			if reply.(*kmsg.StreamsGroupHeartbeatResponse).ErrorCode == 0 {
 				return
 			}
@@ -47,9 +45,7 @@ func TestRealPartitionsThatEndApplications(t *testing.T) {
 	t.Parallel()
 	b := brokertest.Start(t, "offsets.topic.num.partitions=1")
 	c, err := kgo.NewClient(kgo.SeedBrokers(b.Address()))
-	if err != nil {
-		t.Fatal(err)
-	}
+	must(t, err)
 	defer c.Close()
 	if response, err := kadm.NewClient(c).CreateTopics(testContext(t), 1, 1, nil, "lines", "others"); err != nil || response.Error() != nil {
 		t.Fatal(err, response.Error())

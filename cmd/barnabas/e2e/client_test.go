@@ -32,9 +32,7 @@ func newClient(t testing.TB, b *broker, options ...kgo.Opt) *kgo.Client {
 	c, err := kgo.NewClient(append([]kgo.Opt{
 		kgo.SeedBrokers(b.address()), kgo.MetadataMinAge(10 * time.Millisecond), kgo.AllowIdempotentProduceCancellation(),
 	}, options...)...)
-	if err != nil {
-		t.Fatal(err)
-	}
+	must(t, err)
 	t.Cleanup(c.Close)
 	return c
 }
@@ -154,9 +152,7 @@ func produceRecords(t *testing.T, b *broker, topic string, count int, options ..
 	records := makeRecords(topic, count)
 	for i, r := range records {
 		r.Timestamp = time.Unix(1_700_000_000+int64(i), 0)
-		if err := c.ProduceSync(testContext(t), r).FirstErr(); err != nil {
-			t.Fatal(err)
-		}
+		must(t, c.ProduceSync(testContext(t), r).FirstErr())
 	}
 	return records
 }
@@ -186,9 +182,7 @@ func checkMessageTooLarge(t *testing.T, b *broker, topic string) {
 func endOffset(t *testing.T, b *broker, topic string) int64 {
 	t.Helper()
 	ends, err := kadm.NewClient(newClient(t, b)).ListEndOffsets(testContext(t), topic)
-	if err != nil {
-		t.Fatal(err)
-	}
+	must(t, err)
 	end, _ := ends.Lookup(topic, 0)
 	return end.Offset
 }

@@ -37,9 +37,7 @@ func TestRealCluster(t *testing.T) {
 			}
 			fetches.EachRecord(func(r *kgo.Record) { values = append(values, string(r.Value)) })
 		}
-		if err := c.CommitUncommittedOffsets(testContext(t)); err != nil {
-			t.Fatal(err)
-		}
+		must(t, c.CommitUncommittedOffsets(testContext(t)))
 		return values
 	}
 	member(load.sent)

@@ -25,9 +25,7 @@ func TestRealBrokerGrows(t *testing.T) {
 		filepath.Join(dir, "two"), ports[2], ports[1])
 	first.waitReady(t)
 	createTopic(t, second.waitReady(t), "new", 1, 2)
-	if err := newClient(t, second).ProduceSync(testContext(t), &kgo.Record{Topic: "new", Value: []byte("cup")}).FirstErr(); err != nil {
-		t.Fatal(err)
-	}
+	must(t, newClient(t, second).ProduceSync(testContext(t), &kgo.Record{Topic: "new", Value: []byte("cup")}).FirstErr())
 	if got := consumeRecords(t, second, "old", kgo.NewOffset().AtStart(), 1); string(got[0].Value) != "teapot" {
 		t.Errorf("the record is %q", got[0].Value)
 	}

@@ -30,9 +30,7 @@ func TestRealReassign(t *testing.T) {
 	load := &orderLoad{t: t, client: c.client(kgo.ConsumerGroup("shop"), kgo.ConsumeTopics("orders"))}
 	load.sendSync(300)
 	load.client.PollFetches(testContext(t)) // gives the group offsets to commit
-	if err := load.client.CommitUncommittedOffsets(testContext(t)); err != nil {
-		t.Fatal(err)
-	}
+	must(t, load.client.CommitUncommittedOffsets(testContext(t)))
 
 	plan := f(exitOK, "6 partitions, 6 replicas to copy", "", "cluster", "reassign", "orders", "-r", "2", "--dry-run")
 	for line := range strings.Lines(plan) {

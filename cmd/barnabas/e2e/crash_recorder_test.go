@@ -144,9 +144,7 @@ func (h *history) checkLinearizability(t *testing.T) *linearizability.Report {
 	defer h.mutex.Unlock()
 	start := time.Now()
 	report, err := linearizability.Examine(h.recorder.ops, linearizability.Windows{Most: checkedWindows})
-	if err != nil {
-		t.Fatal(err)
-	}
+	must(t, err)
 	t.Logf("%d client operations checked in %v: %d findings", len(h.recorder.ops.Operations), time.Since(start).Round(time.Millisecond), len(report.Findings))
 	return report
 }
@@ -168,9 +166,7 @@ func (h *history) save(t *testing.T, failed bool) {
 	path := *killHistory
 	if path == "" && failed {
 		dir, err := os.MkdirTemp("", "barnabas-history-")
-		if err != nil {
-			t.Fatal(err)
-		}
+		must(t, err)
 		path = filepath.Join(dir, "history")
 	}
 	if path == "" {
@@ -179,12 +175,8 @@ func (h *history) save(t *testing.T, failed bool) {
 	h.mutex.Lock()
 	defer h.mutex.Unlock()
 	file, err := os.Create(path)
-	if err != nil {
-		t.Fatal(err)
-	}
+	must(t, err)
 	_, err = h.recorder.ops.WriteTo(file)
-	if err = errors.Join(err, file.Close()); err != nil {
-		t.Fatal(err)
-	}
+	must(t, errors.Join(err, file.Close()))
 	t.Logf("the history was saved: barnabas check %s", path)
 }

@@ -43,9 +43,7 @@ func TestRealKill(t *testing.T) {
 	}
 	// The directory is kept for debugging if the test fails.
 	dir, err := os.MkdirTemp("", "barnabas-kill-")
-	if err != nil {
-		t.Fatal(err)
-	}
+	must(t, err)
 	t.Cleanup(func() {
 		if t.Failed() {
 			t.Logf("-kill.seed %d; the data is left in %s", seed, dir)

@@ -72,9 +72,7 @@ func TestRealHostileBytes(t *testing.T) {
 	// A client that disconnects in the middle of a frame does not affect others.
 	gone := dialRaw(t, b)
 	fmt.Fprint(gone, whole[:half])
-	if err := gone.Conn.(*net.TCPConn).CloseWrite(); err != nil {
-		t.Fatal(err)
-	}
+	must(t, gone.Conn.(*net.TCPConn).CloseWrite())
 	gone.expectClosed()
 	produce()
 

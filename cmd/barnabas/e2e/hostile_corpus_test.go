@@ -28,9 +28,7 @@ func TestRealCorpus(t *testing.T) {
 	b := startBroker(t, t.TempDir())
 	good := newClient(t, b, kgo.AllowAutoTopicCreation(), kgo.DefaultProduceTopic("topic"))
 	produce := func() error { return good.ProduceSync(testContext(t), kgo.StringRecord("value")).FirstErr() }
-	if err := produce(); err != nil {
-		t.Fatal(err)
-	}
+	must(t, produce())
 	cases := hostile.Corpus("topic")
 	if !*hostileAll {
 		some := cases[:0:0]
@@ -107,6 +105,21 @@ func sendHostileCase(b *broker, c hostile.Case) error {
 	return nil
 }
 
+// warmProducer brings the broker to its baseline memory use, and returns a function that measures
+// the latency of one record.
+func warmProducer(t testing.TB, b *broker, options ...kgo.Opt) (produce func() time.Duration) {
+	c := newClient(t, b, append(options, kgo.AllowAutoTopicCreation(), kgo.DefaultProduceTopic("topic"), kgo.ProducerLinger(0))...)
+	produce = func() time.Duration {
+		start := time.Now()
+		must(t, c.ProduceSync(testContext(t), kgo.StringRecord("value")).FirstErr())
+		return time.Since(start)
+	}
+	for range 200 {
+		produce()
+	}
+	return produce
+}
+
 // BenchmarkRealHostile measures the cost of the heaviest requests: the broker's memory growth, and
 // the produce latency of another client. Run it on an idle machine (just hostile).
 func BenchmarkRealHostile(t *testing.B) {
@@ -116,22 +129,10 @@ func BenchmarkRealHostile(t *testing.B) {
 	fmt.Println()
 	const growthMax, waitMax = 16, 100 * time.Millisecond
 	b := startBroker(t, t.TempDir())
-	good := newClient(t, b, kgo.AllowAutoTopicCreation(), kgo.DefaultProduceTopic("topic"), kgo.ProducerLinger(0))
-	produce := func() time.Duration {
-		start := time.Now()
-		if err := good.ProduceSync(testContext(t), kgo.StringRecord("value")).FirstErr(); err != nil {
-			t.Fatal(err)
-		}
-		return time.Since(start)
-	}
-	for range 200 { // warm up to the baseline memory use
-		produce()
-	}
+	produce := warmProducer(t, b)
 	for _, c := range hostile.Heavy("topic") {
 		before := b.Memory("VmRSS") >> 20
-		if err := os.WriteFile(fmt.Sprintf("/proc/%d/clear_refs", b.Cmd.Process.Pid), []byte("5"), 0); err != nil {
-			t.Fatal(err)
-		}
+		must(t, os.WriteFile(fmt.Sprintf("/proc/%d/clear_refs", b.Cmd.Process.Pid), []byte("5"), 0))
 		done := make(chan error, 1)
 		go func() {
 			var err error

@@ -27,18 +27,7 @@ func BenchmarkRealStrangers(t *testing.B) {
 	fmt.Println()
 	b := launchNode(t, "log.dirs=%s\nlisteners=SASL_PLAINTEXT://localhost:0\n"+
 		"sasl.enabled.mechanisms=SCRAM-SHA-256,SCRAM-SHA-512,PLAIN\nadmin.password=secret", t.TempDir()).waitReady(t)
-	good := newClient(t, b, kgo.AllowAutoTopicCreation(), kgo.DefaultProduceTopic("topic"), kgo.ProducerLinger(0),
-		kgo.SASL(scram.Auth{User: "admin", Pass: "secret"}.AsSha256Mechanism()))
-	produce := func() time.Duration {
-		start := time.Now()
-		if err := good.ProduceSync(testContext(t), kgo.StringRecord("value")).FirstErr(); err != nil {
-			t.Fatal(err)
-		}
-		return time.Since(start)
-	}
-	for range 200 { // warm up to the baseline memory use
-		produce()
-	}
+	produce := warmProducer(t, b, kgo.SASL(scram.Auth{User: "admin", Pass: "secret"}.AsSha256Mechanism()))
 	// measure runs count clients at once, and checks the cost of each.
 	measure := func(what string, count int, kibMax float64, cpuMax time.Duration, client func(c net.Conn) error) {
 		cpuBefore, before, longest := b.Usage().CPU, b.Memory("VmRSS"), time.Duration(0)

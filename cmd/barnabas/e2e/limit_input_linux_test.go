@@ -38,9 +38,7 @@ func TestRealOversizedFilesAreRejected(t *testing.T) {
 	t.Parallel()
 	b, dir := startBroker(t, t.TempDir()), t.TempDir()
 	sparse := filepath.Join(dir, "campaign.json")
-	if err := errors.Join(os.WriteFile(sparse, nil, 0o600), os.Truncate(sparse, 8<<30)); err != nil {
-		t.Fatal(err)
-	}
+	must(t, errors.Join(os.WriteFile(sparse, nil, 0o600), os.Truncate(sparse, 8<<30)))
 	createUser := "user create shop -b " + b.address()
 	for line, want := range map[string]string{
 		`config show --config "$1"`:             "the limit is 16777216",
@@ -98,9 +96,7 @@ func TestRealConsumeDecodesAFetchInParts(t *testing.T) {
 	id := r.ensureTopic("orders").TopicID
 	plain := encodeBatch(noProducer, string(make([]byte, 8<<20)))[record.HeaderBytes:]
 	compressor, err := kgo.DefaultCompressor(kgo.ZstdCompression())
-	if err != nil {
-		t.Fatal(err)
-	}
+	must(t, err)
 	packed, codec := compressor.Compress(new(bytes.Buffer), plain)
 	h := record.Header{Attributes: record.Attributes(codec), Count: 1, ProducerID: -1, ProducerEpoch: -1, BaseSequence: -1}
 	h.BaseTimestamp = time.Now().UnixMilli() // so that retention keeps the batches
@@ -165,9 +161,7 @@ func BenchmarkReadInput(b *testing.B) {
 			}
 			b.Run(fmt.Sprint(c.name, "/", n), func(b *testing.B) {
 				for b.Loop() {
-					if err := c.read(string(input)); err != nil {
-						b.Fatal(err)
-					}
+					must(b, c.read(string(input)))
 				}
 			})
 		}

@@ -30,8 +30,6 @@ func TestRealWaitingRequestsGiveWay(t *testing.T) {
 	}
 	ctx := testContext(t)
 	for range 20 {
-		if err := good.ProduceSync(ctx, kgo.StringRecord(strings.Repeat("x", 500_000))).FirstErr(); err != nil {
-			t.Fatal(err)
-		}
+		must(t, good.ProduceSync(ctx, kgo.StringRecord(strings.Repeat("x", 500_000))).FirstErr())
 	}
 }

@@ -25,9 +25,7 @@ func TestRealUnreadAnswers(t *testing.T) {
 	produce := func(bytes int) {
 		t.Helper()
 		start := time.Now()
-		if err := good.ProduceSync(ctx, kgo.StringRecord(strings.Repeat("x", bytes))).FirstErr(); err != nil {
-			t.Fatal(err)
-		}
+		must(t, good.ProduceSync(ctx, kgo.StringRecord(strings.Repeat("x", bytes))).FirstErr())
 		if took := time.Since(start); took > 3*time.Second {
 			t.Errorf("a producer waited %v behind clients that do not read", took)
 		}

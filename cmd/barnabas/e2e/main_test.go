@@ -104,8 +104,6 @@ func binaryPath(t testing.TB) string {
 		t.Skip("-short: real processes")
 	}
 	path, err := buildBinary()
-	if err != nil {
-		t.Fatal(err)
-	}
+	must(t, err)
 	return path
 }

@@ -47,9 +47,7 @@ func heapAllocations(t *testing.T, b *broker) float64 {
 		t.Fatalf("no allocation count in %s", text)
 	}
 	n, err := strconv.ParseFloat(found[1], 64)
-	if err != nil {
-		t.Fatal(err)
-	}
+	must(t, err)
 	return n
 }
 
@@ -57,14 +55,10 @@ func heapAllocations(t *testing.T, b *broker) float64 {
 func scrapeMetrics(t *testing.T, b *broker) string {
 	t.Helper()
 	response, err := http.Get(regexp.MustCompile(`http://\S+/metrics`).FindString(b.stderr()))
-	if err != nil {
-		t.Fatal(err)
-	}
+	must(t, err)
 	defer response.Body.Close()
 	text, err := io.ReadAll(response.Body)
-	if err != nil {
-		t.Fatal(err)
-	}
+	must(t, err)
 	return string(text)
 }
 

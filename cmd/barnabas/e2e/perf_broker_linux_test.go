@@ -41,9 +41,7 @@ func benchDir(t testing.TB) string {
 		return t.TempDir()
 	}
 	dir, err := os.MkdirTemp(*figuresDir, "figures-")
-	if err != nil {
-		t.Fatal(err)
-	}
+	must(t, err)
 	t.Cleanup(func() { os.RemoveAll(dir) })
 	return dir
 }
@@ -157,9 +155,7 @@ func benchmarkLatency(t *testing.B) {
 func checkRetention(t testing.TB, b *broker, partitions int) {
 	t.Helper()
 	starts, err := kadm.NewClient(newClient(t, b)).ListStartOffsets(testContext(t), "steady")
-	if err != nil {
-		t.Fatal(err)
-	}
+	must(t, err)
 	moved := 0
 	starts.Each(func(o kadm.ListedOffset) {
 		if o.Offset > 0 {
@@ -199,15 +195,11 @@ func measureLatencies(t testing.TB, b *broker, dir string) (acks, device []time.
 	c := newClient(t, b)
 	name := filepath.Join(filepath.Dir(dir), "device-"+filepath.Base(dir))
 	descriptor, err := unix.Open(name, unix.O_RDWR|unix.O_CREAT|unix.O_DIRECT|unix.O_DSYNC, 0o600)
-	if err != nil {
-		t.Fatal(err)
-	}
+	must(t, err)
 	defer os.Remove(name)
 	defer unix.Close(descriptor)
 	memory, err := unix.Mmap(-1, 0, 4096, unix.PROT_READ|unix.PROT_WRITE, unix.MAP_ANON|unix.MAP_PRIVATE)
-	if err != nil {
-		t.Fatal(err)
-	}
+	must(t, err)
 	for i := range 4096 { // preallocate by writing, as the journal does
 		_, errWrite := unix.Pwrite(descriptor, memory, int64(i)*4096)
 		err = errors.Join(err, errWrite)
@@ -223,9 +215,7 @@ func measureLatencies(t testing.TB, b *broker, dir string) (acks, device []time.
 		device = append(device, time.Since(start))
 		err = errors.Join(err, errWrite)
 	}
-	if err != nil {
-		t.Fatal(err)
-	}
+	must(t, err)
 	return acks, device
 }
 

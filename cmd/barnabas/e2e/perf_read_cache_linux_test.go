@@ -36,9 +36,7 @@ func BenchmarkRealReadCache(b *testing.B) {
 					}
 				})
 			}
-			if err := produce.Flush(b.Context()); err != nil {
-				b.Fatal(err)
-			}
+			must(b, produce.Flush(b.Context()))
 		}
 		before, served := server.Usage().Read, 0
 		once := newClient(b, server, kgo.ConsumeTopics("once"))
@@ -47,9 +45,7 @@ func BenchmarkRealReadCache(b *testing.B) {
 			for _, consumer := range []*kgo.Client{often, once} {
 				for left := bytes / recordBytes; left > 0; {
 					fetches := consumer.PollRecords(b.Context(), left)
-					if err := fetches.Err(); err != nil {
-						b.Fatal(err)
-					}
+					must(b, fetches.Err())
 					left -= fetches.NumRecords()
 					served += fetches.NumRecords() * recordBytes
 				}

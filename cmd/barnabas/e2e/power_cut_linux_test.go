@@ -69,9 +69,7 @@ func rerunInNamespace(t *testing.T) {
 		t.Fatal("the test mounts file systems: it must be run by root")
 	}
 	dataDir, err := os.MkdirTemp("", "barnabas-power-")
-	if err != nil {
-		t.Fatal(err)
-	}
+	must(t, err)
 	defer os.Remove(dataDir) // fails, as intended, if the child left a disk image for debugging
 	args := []string{"-test.run=^TestPowerCut$", "-test.count=1", fmt.Sprint("-test.v=", testing.Verbose())}
 	flag.Visit(func(f *flag.Flag) {
@@ -88,9 +86,7 @@ func rerunInNamespace(t *testing.T) {
 	}
 	runtime.LockOSThread() // Pdeathsig fires when the starting thread exits
 	defer runtime.UnlockOSThread()
-	if err := child.Run(); err != nil {
-		t.Fatal(err)
-	}
+	must(t, child.Run())
 }
 
 // powerHarness runs a crashLoop in which a crash is a power loss.
@@ -149,9 +145,7 @@ func (p *powerHarness) crash(b *broker) {
 	p.lastCut = summary
 	b.Kill()
 	p.flushes += p.device.flushes
-	if err := p.mounted.unmount(); err != nil {
-		p.t.Fatal(err)
-	}
+	must(p.t, p.mounted.unmount())
 	p.device, p.afterCut = left, left.clone()
 	p.mount()
 	p.network.reconnect()

@@ -103,9 +103,7 @@ func TestRealConsumeFrom(t *testing.T) {
 		}()
 		producer := newClient(t, b, kgo.DefaultProduceTopic("topic"))
 		for {
-			if err := producer.ProduceSync(ctx, kgo.StringRecord("later")).FirstErr(); err != nil {
-				t.Fatal(err)
-			}
+			must(t, producer.ProduceSync(ctx, kgo.StringRecord("later")).FirstErr())
 			select {
 			case r := <-found:
 				if r.Offset < 20 || string(r.Value) != "later" {
@@ -131,9 +129,7 @@ func TestRealListOffsets(t *testing.T) {
 	}
 	c := newClient(t, b, kgo.AllowAutoTopicCreation(), kgo.DefaultProduceTopic("batch"), kgo.ProducerBatchCompression(kgo.NoCompression()),
 		kgo.ProducerLinger(20*time.Millisecond))
-	if err := c.ProduceSync(testContext(t), batch...).FirstErr(); err != nil {
-		t.Fatal(err)
-	}
+	must(t, c.ProduceSync(testContext(t), batch...).FirstErr())
 	admin := kadm.NewClient(c)
 	after := func(ms int64) func(context.Context, ...string) (kadm.ListedOffsets, error) {
 		return func(ctx context.Context, topics ...string) (kadm.ListedOffsets, error) {
@@ -156,9 +152,7 @@ func TestRealListOffsets(t *testing.T) {
 			{"after all", after(1_700_000_009_001), 10, -1}, // kadm maps the protocol's -1 to the end offset
 		} {
 			all, err := query.list(testContext(t), topic)
-			if err != nil {
-				t.Fatal(err)
-			}
+			must(t, err)
 			got, found := all.Lookup(topic, 0)
 			if !found || got.Err != nil || got.Offset != query.want || got.Timestamp != query.timestamp {
 				t.Errorf("%s of %s: %+v, want offset %d of %d", query.name, topic, got, query.want, query.timestamp)
@@ -182,9 +176,7 @@ func TestRealBothIPVersions(t *testing.T) {
 				address = "[::1]:" + b.port()
 			}
 			c := newClient(t, b, kgo.SeedBrokers(address), kgo.AllowAutoTopicCreation(), kgo.DefaultProduceTopic("topic"))
-			if err := c.ProduceSync(testContext(t), kgo.StringRecord(host)).FirstErr(); err != nil {
-				t.Fatal(err)
-			}
+			must(t, c.ProduceSync(testContext(t), kgo.StringRecord(host)).FirstErr())
 			brokers, err := kadm.NewClient(c).ListBrokers(testContext(t))
 			if err != nil || len(brokers) != 1 || brokers[0].Host != host || fmt.Sprint(brokers[0].Port) != b.port() {
 				t.Errorf("brokers %+v, %v; want %s", brokers, err, address)

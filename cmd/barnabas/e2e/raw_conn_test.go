@@ -25,9 +25,7 @@ type rawConn struct {
 func dialRaw(t *testing.T, b *broker) *rawConn {
 	t.Helper()
 	conn, err := net.Dial("tcp", b.address())
-	if err != nil {
-		t.Fatal(err)
-	}
+	must(t, err)
 	t.Cleanup(func() { _ = conn.Close() })
 	return &rawConn{t: t, Conn: conn}
 }
@@ -80,9 +78,7 @@ func (r *rawConn) receive(request kmsg.Request) kmsg.Response {
 // readFrame reads one length-prefixed frame.
 func (r *rawConn) readFrame() []byte {
 	r.t.Helper()
-	if err := r.SetReadDeadline(time.Now().Add(waitTimeout)); err != nil {
-		r.t.Fatal(err)
-	}
+	must(r.t, r.SetReadDeadline(time.Now().Add(waitTimeout)))
 	var size [4]byte
 	if _, err := io.ReadFull(r, size[:]); err != nil {
 		r.t.Fatalf("no response: %v", err)
@@ -105,9 +101,7 @@ func (r *rawConn) roundTrip(version int16, request kmsg.Request) kmsg.Response {
 // staysSilent reports whether nothing arrives within d.
 func (r *rawConn) staysSilent(d time.Duration) bool {
 	r.t.Helper()
-	if err := r.SetReadDeadline(time.Now().Add(d)); err != nil {
-		r.t.Fatal(err)
-	}
+	must(r.t, r.SetReadDeadline(time.Now().Add(d)))
 	_, err := r.Read(make([]byte, 1))
 	return errors.Is(err, os.ErrDeadlineExceeded)
 }
@@ -115,9 +109,7 @@ func (r *rawConn) staysSilent(d time.Duration) bool {
 // expectClosed checks that the broker closes the connection without sending anything.
 func (r *rawConn) expectClosed() {
 	r.t.Helper()
-	if err := r.SetReadDeadline(time.Now().Add(waitTimeout)); err != nil {
-		r.t.Fatal(err)
-	}
+	must(r.t, r.SetReadDeadline(time.Now().Add(waitTimeout)))
 	n, err := r.Read(make([]byte, 1))
 	if n != 0 || err == nil || errors.Is(err, os.ErrDeadlineExceeded) {
 		r.t.Errorf("the broker responded (%d bytes) or kept the connection open: %v", n, err)
@@ -207,9 +199,7 @@ func storedHeaders(t *testing.T, b *broker, topic string) (headers []kmsg.Record
 	rest := response.Topics[0].Partitions[0].RecordBatches
 	for len(rest) > 0 {
 		var header kmsg.RecordBatch
-		if err := header.ReadFrom(rest); err != nil {
-			t.Fatal(err)
-		}
+		must(t, header.ReadFrom(rest))
 		headers = append(headers, header)
 		rest = rest[12+header.Length:]
 	}

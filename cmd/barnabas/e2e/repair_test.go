@@ -31,9 +31,7 @@ func newRepairCluster(t testing.TB, records int64) *repairCluster {
 	for i := range records {
 		client.Produce(ctx, &kgo.Record{Topic: "orders", Value: repairValue(i)}, produced.Promise())
 	}
-	if err := produced.Err(); err != nil {
-		t.Fatal(err)
-	}
+	must(t, produced.Err())
 	c.stop(1, 2, 3)
 	return c
 }
@@ -44,17 +42,13 @@ func (c *repairCluster) firstSegment(node int32) string {
 
 func (c *repairCluster) flipBit(node int32, at int64) {
 	f, err := os.OpenFile(c.firstSegment(node), os.O_RDWR, 0)
-	if err != nil {
-		c.t.Fatal(err)
-	}
+	must(c.t, err)
 	defer f.Close()
 	p := []byte{0}
 	if _, err = f.ReadAt(p, at); err == nil {
 		_, err = f.WriteAt([]byte{p[0] ^ 1}, at)
 	}
-	if err != nil {
-		c.t.Fatal(err)
-	}
+	must(c.t, err)
 }
 
 // read verifies the records in [from, end), and returns the longest wait for one.
@@ -84,12 +78,8 @@ func TestClusterRepairsAllReplicas(t *testing.T) {
 	c := newRepairCluster(t, records)
 	want := readFile(c.firstSegment(1))
 	c.flipBit(1, 2<<20)
-	if err := os.Truncate(c.firstSegment(2), 5<<20); err != nil {
-		t.Fatal(err)
-	}
-	if err := os.RemoveAll(filepath.Dir(c.firstSegment(3))); err != nil {
-		t.Fatal(err)
-	}
+	must(t, os.Truncate(c.firstSegment(2), 5<<20))
+	must(t, os.RemoveAll(filepath.Dir(c.firstSegment(3))))
 	c.start(1, 2, 3)
 	c.read(0, records)
 	for _, n := range c.nodes {
@@ -113,9 +103,7 @@ func BenchmarkRepair(b *testing.B) {
 		c.start(1, 2, 3)
 		intact := c.read(records-50000, records)
 		topics, err := kadm.NewClient(newClient(b, c.nodes[0])).ListTopics(testContext(b), "orders")
-		if err != nil {
-			b.Fatal(err)
-		}
+		must(b, err)
 		leader := topics["orders"].Partitions[0].Leader
 		c.flipBit(leader, damaged<<10)
 		b.ReportMetric(intact.Seconds(), "intact-wait-s")

@@ -20,9 +20,7 @@ func TestRealRestart(t *testing.T) {
 	limit := "1000"
 	admin := kadm.NewClient(newClient(t, b))
 	small, err := admin.CreateTopic(testContext(t), 2, 1, map[string]*string{"max.message.bytes": &limit}, "small")
-	if err != nil {
-		t.Fatal(err)
-	}
+	must(t, err)
 	if _, err := admin.CreateTopic(testContext(t), 1, 1, nil, "gone"); err != nil {
 		t.Fatal(err)
 	}

@@ -49,9 +49,7 @@ func TestRealSecretsStayHidden(t *testing.T) {
 		dump = append(dump, path)
 		return err
 	})
-	if err != nil {
-		t.Fatal(err)
-	}
+	must(t, err)
 	run(0, dump...)
 	run(0, append(dump, "--output", "json")...)
 	run(0, "doctor", "--data", dir)

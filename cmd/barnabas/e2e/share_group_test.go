@@ -26,17 +26,13 @@ func startShareBroker(t *testing.T, records, bytes int) *brokertest.Broker {
 	b := brokertest.Start(t, "offsets.topic.num.partitions=1", "share.coordinator.state.topic.num.partitions=1",
 		"group.share.min.heartbeat.interval.ms=200", "group.share.heartbeat.interval.ms=200")
 	c, err := kgo.NewClient(kgo.SeedBrokers(b.Address()), kgo.AllowAutoTopicCreation(), kgo.DefaultProduceTopic("jobs"))
-	if err != nil {
-		t.Fatal(err)
-	}
+	must(t, err)
 	defer c.Close()
 	var all []*kgo.Record
 	for i := range records {
 		all = append(all, kgo.StringRecord(fmt.Sprintf("%sjob-%d", strings.Repeat("x", bytes), i)))
 	}
-	if err := c.ProduceSync(testContext(t), all...).FirstErr(); err != nil {
-		t.Fatal(err)
-	}
+	must(t, c.ProduceSync(testContext(t), all...).FirstErr())
 	m := kmsg.NewPtrIncrementalAlterConfigsRequest()
 	earliest := "earliest"
 	of := kmsg.NewIncrementalAlterConfigsRequestResource()
@@ -108,9 +104,7 @@ func TestRealShareGroup(t *testing.T) {
 	var all sync.WaitGroup
 	for id := range 4 {
 		c, err := kgo.NewClient(kgo.SeedBrokers(b.Address()), kgo.ShareGroup("workers"), kgo.ConsumeTopics("jobs"), kgo.ShareMaxRecords(20))
-		if err != nil {
-			t.Fatal(err)
-		}
+		must(t, err)
 		all.Go(func() { work(id, c) })
 	}
 	all.Wait()
@@ -130,9 +124,7 @@ func TestRealConsumeShared(t *testing.T) {
 	args := []string{"consume", "jobs", "--share", "workers", "-b", b.Address()}
 	killed := exec.Command(binaryPath(t), args...)
 	pipe, err := killed.StdoutPipe() // too small for the records, so the process blocks before acknowledging them
-	if err = errors.Join(err, killed.Start()); err != nil {
-		t.Fatal(err)
-	}
+	must(t, errors.Join(err, killed.Start()))
 	t.Cleanup(func() { _ = killed.Process.Kill() })
 	if _, err := pipe.Read(make([]byte, 1)); err != nil {
 		t.Fatal(err)
@@ -143,9 +135,7 @@ func TestRealConsumeShared(t *testing.T) {
 	}
 	// A process that has not joined yet may not handle SIGINT, which is sent below.
 	admin, err := kgo.NewClient(kgo.SeedBrokers(b.Address()))
-	if err != nil {
-		t.Fatal(err)
-	}
+	must(t, err)
 	defer admin.Close()
 	describe := kmsg.NewPtrShareGroupDescribeRequest()
 	describe.GroupIDs = []string{"workers"}
@@ -179,13 +169,9 @@ func TestRealConsumeSharedToEnd(t *testing.T) {
 	t.Parallel()
 	b := brokertest.Start(t, "offsets.topic.num.partitions=1", "share.coordinator.state.topic.num.partitions=1")
 	c, err := kgo.NewClient(kgo.SeedBrokers(b.Address()), kgo.AllowAutoTopicCreation(), kgo.DefaultProduceTopic("jobs"))
-	if err != nil {
-		t.Fatal(err)
-	}
+	must(t, err)
 	defer c.Close()
-	if err := c.ProduceSync(testContext(t), kgo.StringRecord("one"), kgo.StringRecord("two")).FirstErr(); err != nil {
-		t.Fatal(err)
-	}
+	must(t, c.ProduceSync(testContext(t), kgo.StringRecord("one"), kgo.StringRecord("two")).FirstErr())
 	p := startCLI(t, "consume", "jobs", "--share", "workers", "-e", "-b", b.Address())
 	if code := p.waitExit(t); code != exitOK || strings.Join(strings.Fields(p.stdout()), " ") != "one two" {
 		t.Errorf("exit %d with %q: %s", code, p.stdout(), p.stderr())

@@ -26,15 +26,11 @@ func TestRealStartOfThreeBrokers(t *testing.T) {
 	if err != nil || topics.ReplicationFactor != 3 {
 		t.Fatalf("a new topic has %d replicas: %v", topics.ReplicationFactor, err)
 	}
-	if err := c.ProduceSync(testContext(t), &kgo.Record{Topic: "orders", Value: []byte("teapot")}).FirstErr(); err != nil {
-		t.Fatal(err)
-	}
+	must(t, c.ProduceSync(testContext(t), &kgo.Record{Topic: "orders", Value: []byte("teapot")}).FirstErr())
 	checkClusterStatus(t, b, exitOK, `"in_sync":1}`, `{"voter":1,`, `{"voter":2,`, `{"voter":3,`, `"state":"leads"}`)
 	b.stop(t)
 
-	if err := os.Remove(filepath.Join(dir, "broker-2", "meta.properties")); err != nil {
-		t.Fatal(err)
-	}
+	must(t, os.Remove(filepath.Join(dir, "broker-2", "meta.properties")))
 	b = startBroker(t, dir, "--brokers", "3", "--set", "broker.session.timeout.ms=1000", "--set", "broker.heartbeat.interval.ms=200")
 	if len(b.addresses) != 2 || !strings.Contains(b.stderr(), "broker 2 has failed; the others continue") {
 		t.Errorf("ready at %q:\n%s", b.addresses, b.stderr())

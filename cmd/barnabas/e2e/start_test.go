@@ -90,17 +90,13 @@ func TestRealStartWhenNobodyReadsTheLog(t *testing.T) {
 	t.Parallel()
 	path := binaryPath(t)
 	reader, writer, err := os.Pipe()
-	if err != nil {
-		t.Fatal(err)
-	}
+	must(t, err)
 	_ = reader.Close()
 	defer writer.Close()
 	ready := filepath.Join(t.TempDir(), "ready")
 	command := exec.Command(path, "start", "--data", t.TempDir(), "--listen", "localhost:0", "--ready-file", ready)
 	command.Stderr = writer
-	if err := command.Start(); err != nil {
-		t.Fatal(err)
-	}
+	must(t, command.Start())
 	go func() {
 		start := time.Now()
 		for _, err := os.Stat(ready); err != nil && time.Since(start) < waitTimeout; _, err = os.Stat(ready) {

@@ -136,16 +136,12 @@ func TestTieredCluster(t *testing.T) {
 	}
 	replaced := c.await("a full ISR", isInSync, topic)
 	c.kill(replaced)
-	if err := os.RemoveAll(c.dataDir(replaced)); err != nil {
-		t.Fatal(err)
-	}
+	must(t, os.RemoveAll(c.dataDir(replaced)))
 	progress()
 	close(stop)
 	select {
 	case err := <-done:
-		if err != nil {
-			t.Fatal(err)
-		}
+		must(t, err)
 	case <-time.After(waitTimeout):
 		t.Fatal("the last transaction did not commit")
 	}

@@ -42,9 +42,7 @@ func newStoreProxy(t *testing.T) *storeProxy {
 	store := s3test.Handler(t.TempDir())
 	if endpoint := os.Getenv(s3test.EndpointVariable); endpoint != "" {
 		target, err := url.Parse(endpoint)
-		if err != nil {
-			t.Fatal(err)
-		}
+		must(t, err)
 		proxy := httputil.NewSingleHostReverseProxy(target) // keeps the Host header, which is signed
 		proxy.ErrorHandler = func(w http.ResponseWriter, _ *http.Request, _ error) { w.WriteHeader(http.StatusBadGateway) }
 		store = proxy
