@@ -1,10 +1,9 @@
 package simulate
 
 import (
+	"regexp"
 	"strings"
 	"testing"
-
-	"github.com/spf13/pflag"
 
 	"barnabas/sim"
 )
@@ -27,10 +26,11 @@ func TestScenariosAreListedAndWrongOnesRefused(t *testing.T) {
 }
 
 func TestShareGroupsIsAnAliasOfQueues(t *testing.T) {
-	for alias, want := range map[string]string{"share-groups": "queues", "share-groups-members": "queues-members"} {
-		f, c := runFlags{scenario: alias, set: pflag.NewFlagSet("run", pflag.ContinueOnError)}, campaign{}
-		if err := f.resolveScenario(&runner{}, &c); err != nil || c.scenario != want {
-			t.Errorf("--scenario %s: got %q and error %v, want %q", alias, c.scenario, err, want)
-		}
+	digest := func(name string) string {
+		p, _ := runSim("--seed 1 --output json --scenario " + name)
+		return regexp.MustCompile(`"digest":"\w+"`).FindString(p.Out.String())
+	}
+	if got, want := digest("share-groups-members"), digest("queues-members"); got != want || got == "" {
+		t.Errorf("digest of share-groups-members: got %q, want %q", got, want)
 	}
 }
