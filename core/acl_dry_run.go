@@ -1,11 +1,11 @@
 package core
 
 import (
-	"fmt"
 	"strings"
 	"time"
 
 	"barnabas/core/api"
+	"barnabas/core/event"
 	"barnabas/core/security"
 	"barnabas/core/task"
 	"barnabas/core/wire"
@@ -55,10 +55,12 @@ func (t *aclDryRun) log(r *wire.Request, action api.Action) {
 	d.name = strings.Clone(action.Name) // the name points into the request's frame
 	t.logged[d] = true
 	if len(t.logged) > maxDryRunLogLines {
-		t.broker.env.Talk.Say(fmt.Sprintf("ACLs would deny more than %d distinct actions; further denials are not "+
-			"logged for an hour", maxDryRunLogLines))
+		event.SecurityDryRunLimit.Logf(t.broker.env.Talk,
+			"ACLs would deny more than %d distinct actions; further denials are not "+
+				"logged for an hour", maxDryRunLogLines)
 		return
 	}
 	of := security.ACL{Resource: action.Resource, Name: action.Name}.DescribeResource()
-	t.broker.env.Talk.Say(fmt.Sprintf("ACLs would deny: %q from %s: %s %s", client.Principal, client.Host, action.Operation, of))
+	event.SecurityDryRunDenial.Logf(t.broker.env.Talk,
+		"ACLs would deny: %q from %s: %s %s", client.Principal, client.Host, action.Operation, of)
 }

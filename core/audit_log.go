@@ -6,6 +6,7 @@ import (
 
 	"barnabas/core/api"
 	"barnabas/core/env"
+	"barnabas/core/event"
 	"barnabas/core/protocol"
 	"barnabas/core/task"
 	"barnabas/core/wire"
@@ -36,9 +37,10 @@ type auditWindow struct {
 // denied logs a denied request. Its source is the principal.
 func (a *auditLog) denied(r *wire.Request, action api.Action) {
 	client := r.Client()
-	a.log(&a.denials, client.Principal.Name, func() string {
+	a.log(&a.denials, client.Principal.Name, func(log event.Sink) {
 		request, _ := protocol.APIByKey(r.Header.RequestApiKey)
-		return fmt.Sprintf("audit: request denied: principal=%.256q address=%.64q operation=%q resource=%q name=%.256q request=%q",
+		event.SecurityRequestDenied.Logf(log,
+			"audit: request denied: principal=%.256q address=%.64q operation=%q resource=%q name=%.256q request=%q",
 			client.Principal.String(), client.Host, action.Operation.String(), action.Resource.String(), action.Name, request.Name)
 	})
 }
@@ -46,13 +48,13 @@ func (a *auditLog) denied(r *wire.Request, action api.Action) {
 // loginFailed logs a failed authentication. Its source is the address, since the name is unproven.
 func (a *auditLog) loginFailed(c *wire.Connection, mechanism, user string, err error) {
 	host := c.Client().Host
-	a.log(&a.logins, host, func() string {
-		return fmt.Sprintf("audit: login failed: user=%.256q address=%.64q mechanism=%.64q reason=%.256q",
+	a.log(&a.logins, host, func(log event.Sink) {
+		event.SecurityLoginFailed.Logf(log, "audit: login failed: user=%.256q address=%.64q mechanism=%.64q reason=%.256q",
 			user, host, mechanism, err.Error())
 	})
 }
 
-func (a *auditLog) log(w *auditWindow, source string, format func() string) {
+func (a *auditLog) log(w *auditWindow, source string, write func(event.Sink)) {
 	if now := a.env.Loop.Now(); w.logged == nil || now >= w.until {
 		w.until, w.logged, w.perSource = now.Add(auditInterval), make(map[string]bool), make(map[string]int)
 	}
@@ -60,19 +62,20 @@ func (a *auditLog) log(w *auditWindow, source string, format func() string) {
 		w.suppressed++
 		return
 	}
-	line := format()
-	if w.logged[line] {
-		w.suppressed++
-		return
-	}
-	w.logged[line] = true
-	w.perSource[source]++
-	if w.suppressed > 0 {
-		line += fmt.Sprintf(" suppressed=%d", w.suppressed)
-		w.suppressed = 0
-	}
-	if len(w.logged) == maxAuditLines || w.perSource[source] == maxAuditLinesPerSource {
-		line += " limit=reached"
-	}
-	a.env.Talk.Say(line)
+	write(event.Handler(func(entry event.Entry) {
+		if w.logged[entry.Text] {
+			w.suppressed++
+			return
+		}
+		w.logged[entry.Text] = true
+		w.perSource[source]++
+		if w.suppressed > 0 {
+			entry.Text += fmt.Sprintf(" suppressed=%d", w.suppressed)
+			entry, w.suppressed = entry.Add("suppressed", w.suppressed), 0
+		}
+		if len(w.logged) == maxAuditLines || w.perSource[source] == maxAuditLinesPerSource {
+			entry.Text += " limit=reached"
+		}
+		entry.Forward(a.env.Talk)
+	}))
 }

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"barnabas/core/event"
 	"barnabas/core/protocol"
 	"barnabas/core/task"
 	"barnabas/core/wire"
@@ -161,7 +162,7 @@ func (b *Broker) pollClusterID(t *task.Task, others []*discoveryPeer, isFounder 
 		}
 		if b.env.Loop.Now() >= nextLog {
 			nextLog = b.env.Loop.Now().Add(discoveryLogInterval)
-			b.env.Talk.Say(b.startupBlocker())
+			event.BrokerDiscovering.Logf(b.env.Talk, "%s", b.startupBlocker())
 		}
 		if err := b.backOffFor(t, discoveryBackoff); err != nil {
 			return "", err

@@ -18,6 +18,7 @@ import (
 	"barnabas/core/config"
 	"barnabas/core/controller"
 	"barnabas/core/env"
+	"barnabas/core/event"
 	"barnabas/core/metadata"
 	"barnabas/core/mutant"
 	"barnabas/core/ordered"
@@ -95,6 +96,10 @@ type Started struct {
 
 // Open starts a broker on the event loop and returns immediately. Ready reports the outcome.
 func Open(e env.Env, o Options) *Broker {
+	if o.Log == nil {
+		o.Log = event.NewFilter(e.Talk, nil)
+	}
+	e.Talk = filteredLogger{o.Log, e.Talk}
 	var interBroker config.Listener
 	if len(o.Listeners) > 0 {
 		interBroker = o.Listeners[o.Settings.InterBroker()]
@@ -118,6 +123,14 @@ func Open(e env.Env, o Options) *Broker {
 	})
 	return b
 }
+
+// filteredLogger sends events through a filter, and fatal errors to the host.
+type filteredLogger struct {
+	*event.Filter
+	host env.Logger
+}
+
+func (l filteredLogger) Fail(reason error) { l.host.Fail(reason) }
 
 // Ready completes when the broker accepts produce requests, or with the error that prevented its
 // start.

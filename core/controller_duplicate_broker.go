@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"barnabas/core/event"
 	"barnabas/core/metadata"
 	"barnabas/core/mutant"
 	"barnabas/core/protocol"
@@ -71,7 +72,8 @@ func (b *Broker) awaitDuplicate(waited time.Duration, announced *bool) error {
 	}
 	if !*announced && waited > controllerDiscoveryGrace { // a normal restart can wait about that long
 		*announced = true
-		b.env.Talk.Say(fmt.Sprintf("another broker with node.id=%d is registered: waiting for its session to expire", b.self))
+		event.BrokerDuplicateID.Logf(b.env.Talk,
+			"another broker with node.id=%d is registered: waiting for its session to expire", b.self)
 	}
 	return nil
 }

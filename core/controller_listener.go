@@ -7,6 +7,7 @@ import (
 	"barnabas/core/api"
 	"barnabas/core/config"
 	"barnabas/core/env"
+	"barnabas/core/event"
 	"barnabas/core/protocol"
 	"barnabas/core/task"
 	"barnabas/core/wire"
@@ -50,7 +51,8 @@ var errNoControllerListener = errors.New("no controller listener is configured: 
 func (b *Broker) checkControllerListener() error {
 	switch {
 	case b.quorum.IsSoleVoter() && b.controllerListenErr != nil:
-		b.env.Talk.Say(b.controllerListenErr.Error() + "; continuing as a single-node cluster that other nodes cannot join")
+		event.BrokerControllerListenerUnavailable.Logf(b.env.Talk,
+			"%v; continuing as a single-node cluster that other nodes cannot join", b.controllerListenErr)
 	case b.quorum.IsSoleVoter() || b.quorum.IsObserver() || len(b.controllerListeners) > 0:
 	case b.controllerListenErr != nil:
 		return b.controllerListenErr
@@ -96,6 +98,9 @@ func (b *Broker) handleControllerRequest(r *wire.Request) {
 	}
 	if b.quorum == nil {
 		b.earlyRequests = append(b.earlyRequests, r)
+		return
+	}
+	if api.ServeControllerLoggers(b.options.Log, b.self, b.guard, r) {
 		return
 	}
 	if _, ok := r.Message.(*protocol.EnvelopeRequest); ok && !b.unwrapEnvelope(r) {

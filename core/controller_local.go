@@ -2,13 +2,13 @@ package core
 
 import (
 	"bytes"
-	"fmt"
 	"strings"
 
 	"barnabas/core/api"
 	"barnabas/core/config"
 	"barnabas/core/controller"
 	"barnabas/core/env"
+	"barnabas/core/event"
 	"barnabas/core/metadata"
 	"barnabas/core/protocol"
 	"barnabas/core/quorum"
@@ -21,7 +21,6 @@ func (l localController) Controller() *controller.Controller { return l.b.contro
 func (l localController) Quorum() *quorum.Quorum             { return l.b.quorum }
 func (l localController) Settings() *config.Settings         { return l.b.options.Settings }
 func (l localController) Env() *env.Env                      { return &l.b.env }
-func (l localController) LogChanges(lines []string)          { l.b.logChanges(lines) }
 func (l localController) ElectUnclean()                      { l.b.sessions.electUnclean() }
 
 func (l localController) Commit(records []protocol.Record, done func(error)) {
@@ -46,7 +45,7 @@ func (l localController) BrokerRegistration(m *protocol.BrokerRegistrationReques
 	if response.ErrorCode == protocol.ErrNone {
 		l.b.sessions.onRegistered(m.BrokerId)
 	}
-	l.b.logChanges(l.b.controller.DescribeDataLoss(records))
+	l.b.controller.LogDataLoss(l.b.env.Talk, records)
 	l.b.appendRecords(records, func(err error) {
 		if err != nil {
 			response = errorResponse[*protocol.BrokerRegistrationResponse](l.b, m, api.CommitErrorCode(err))
@@ -66,7 +65,7 @@ func (l localController) BrokerHeartbeat(m *protocol.BrokerHeartbeatRequest, don
 	records, response := l.b.controller.BrokerHeartbeat(m, func() bool { return l.b.sessions.isHandoverComplete(m.BrokerId) })
 	isAccepted := response.ErrorCode == protocol.ErrNone
 	if len(records) > 0 {
-		l.b.logChanges(l.b.controller.DescribeDataLoss(records))
+		l.b.controller.LogDataLoss(l.b.env.Talk, records)
 		l.b.appendRecords(records, func(err error) {
 			if err != nil {
 				response = errorResponse[*protocol.BrokerHeartbeatResponse](l.b, m, api.CommitErrorCode(err))
@@ -92,14 +91,15 @@ func (l localController) BrokerHeartbeat(m *protocol.BrokerHeartbeatRequest, don
 		l.b.sessions.onDiskStatus(m.BrokerId, len(m.OfflineLogDirs) > 0)
 		moves, mayUnblock := l.b.controller.ReportCorruption(m.BrokerId, metadata.DecodeCorruptReplicas(m.CorruptReplicas))
 		if len(moves) > 0 {
-			l.b.env.Talk.Say(fmt.Sprintf("broker %d has corrupt replicas: moving the leadership of %d partitions", m.BrokerId, len(moves)))
+			event.ControllerCorruptReplicas.Logf(l.b.env.Talk,
+				"broker %d has corrupt replicas: moving the leadership of %d partitions", m.BrokerId, len(moves))
 			l.b.appendRecords(moves, func(error) {})
 		}
 		if l.b.controller.OnHeartbeat(m.BrokerId) || mayUnblock {
 			l.b.appendRecords(l.b.controller.CompleteReassignments(), func(error) {})
 		}
-		elections, lines := l.b.controller.ReportLogs(m.BrokerId, summaries, l.b.env.Loop.Now(), l.b.sessions.timeout())
-		if l.b.logChanges(lines); len(elections) > 0 {
+		elections := l.b.controller.CompareLogs(l.b.env.Talk, m.BrokerId, summaries, l.b.env.Loop.Now(), l.b.sessions.timeout())
+		if len(elections) > 0 {
 			l.b.appendRecords(elections, func(error) {})
 		}
 	}
@@ -147,16 +147,10 @@ func appendInBatches(appendBatch func([]protocol.Record, func(error)), records [
 	appendBatch(records, done)
 }
 
-// maxChangeLogLines bounds the log lines for one request. Further changes are only counted.
-const maxChangeLogLines = 20
-
-// logChanges logs what one request changed.
-func (b *Broker) logChanges(lines []string) {
-	for i, line := range lines {
-		if i == maxChangeLogLines {
-			b.env.Talk.Say(fmt.Sprintf("… and %d more changes in the same batch", len(lines)-i))
-			return
-		}
-		b.env.Talk.Say(line)
+func (l localController) LogChanges(lines []string) {
+	log := event.NewBatch(l.b.env.Talk)
+	for _, line := range lines {
+		event.BrokerMessage.Logf(log, "%s", line)
 	}
+	log.End()
 }

@@ -1,10 +1,10 @@
 package core
 
 import (
-	"fmt"
 	"time"
 
 	"barnabas/core/env"
+	"barnabas/core/event"
 	"barnabas/core/mutant"
 	"barnabas/core/ordered"
 	"barnabas/core/protocol"
@@ -146,7 +146,7 @@ func (s *brokerSessions) electUnclean() {
 	b := s.broker
 	limit := b.env.Limits.Of(env.LimitLeaderChanges)
 	records := b.controller.ElectUnclean(limit)
-	b.logChanges(b.controller.DescribeDataLoss(records))
+	b.controller.LogDataLoss(b.env.Talk, records)
 	b.appendRecords(records, func(err error) {
 		if err == nil && len(records) >= limit {
 			b.env.Loop.Later(func() {
@@ -196,7 +196,8 @@ func (s *brokerSessions) fenceExpired() {
 	b := s.broker
 	for id, broker := range b.controller.Image().Brokers.All {
 		if !broker.Fenced && s.isMonitored(id) && !s.isAlive(id) && !s.fencing.At(id) {
-			b.env.Talk.Say(fmt.Sprintf("broker %d sent no heartbeat for %v: fencing it and moving its leaderships", id, s.timeout()))
+			event.ControllerSessionExpired.Logf(b.env.Talk,
+				"broker %d sent no heartbeat for %v: fencing it and moving its leaderships", id, s.timeout())
 			s.fence(id)
 		}
 	}
@@ -223,7 +224,7 @@ func (s *brokerSessions) drainFenceQueue(t *task.Task, term int) {
 	for s.term == term && b.quorum.IsLeader() && !b.isStopped() {
 		id := s.fenceQueue[0]
 		records, all := b.controller.FenceChunk(id, b.env.Limits.Of(env.LimitLeaderChanges))
-		b.logChanges(b.controller.DescribeDataLoss(records))
+		b.controller.LogDataLoss(b.env.Talk, records)
 		b.appendRecords(records, func(error) {})
 		if all {
 			s.fencing.Delete(id)

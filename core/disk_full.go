@@ -1,8 +1,7 @@
 package core
 
 import (
-	"fmt"
-
+	"barnabas/core/event"
 	"barnabas/core/protocol"
 )
 
@@ -46,13 +45,16 @@ func (s *brokerSessions) onDiskStatus(id int32, full bool) {
 	led, records := b.controller.LeaderCount(id), b.controller.MoveLeadersOffFullDisks()
 	switch left := led - len(records); {
 	case !full:
-		b.env.Talk.Say(fmt.Sprintf("broker %d has free disk space again and is eligible for leadership", id))
+		event.ControllerDiskAvailable.Logf(b.env.Talk,
+			"broker %d has free disk space again and is eligible for leadership", id)
 	case left == 0:
-		b.env.Talk.Say(fmt.Sprintf("the disk of broker %d is full: moving the leadership of its %d partitions", id, led))
+		event.ControllerDiskFull.Logf(b.env.Talk,
+			"the disk of broker %d is full: moving the leadership of its %d partitions", id, led)
 	default:
-		b.env.Talk.Say(fmt.Sprintf("the disk of broker %d is full: moving the leadership of %d partitions; it keeps "+
-			"%d for which no in-sync replica has free space",
-			id, len(records), left))
+		event.ControllerDiskFullEverywhere.Logf(b.env.Talk,
+			"the disk of broker %d is full: moving the leadership of %d partitions; it keeps "+
+				"%d for which no in-sync replica has free space",
+			id, len(records), left)
 	}
 	b.appendRecords(records, func(error) {})
 }

@@ -1,10 +1,10 @@
 package core
 
 import (
-	"fmt"
 	"strconv"
 
 	"barnabas/core/config"
+	"barnabas/core/event"
 	"barnabas/core/metadata"
 )
 
@@ -19,8 +19,9 @@ func (b *Broker) warnIgnoredRestrictions() {
 		}
 		for name, value := range stored.Values.All {
 			if config.IsIgnoredRestriction(name, value) {
-				b.env.Talk.Say(fmt.Sprintf("the dynamic config %q is not enforced: move it to the static configs, "+
-					"and remove it with barnabas config alter --unset", name))
+				event.BrokerRestrictionIgnored.Logf(b.env.Talk,
+					"the dynamic config %q is not enforced: move it to the static configs, "+
+						"and remove it with barnabas config alter --unset", name)
 			}
 		}
 	}

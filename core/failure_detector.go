@@ -2,10 +2,10 @@ package core
 
 import (
 	"errors"
-	"fmt"
 	"time"
 
 	"barnabas/core/env"
+	"barnabas/core/event"
 	"barnabas/core/raft"
 	"barnabas/core/task"
 	"barnabas/core/wire"
@@ -92,8 +92,9 @@ func (s *brokerSessions) suspect(id int32) {
 	b.env.Loop.Go("probe a suspected broker", func(t *task.Task) {
 		if s.isDead(t, id, c) {
 			s.verdicts.Set(id, verdict{b.latestImage().Brokers.At(id).Epoch, b.env.Loop.Now()})
-			b.env.Talk.Say(fmt.Sprintf("broker %d refuses connections and sends no heartbeats: fencing it and moving "+
-				"its leaderships", id))
+			event.ControllerBrokerUnreachable.Logf(b.env.Talk,
+				"broker %d refuses connections and sends no heartbeats: fencing it and moving "+
+					"its leaderships", id)
 			s.fence(id)
 		}
 		if s.suspicions.At(id) == c {

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"barnabas/core/controller"
+	"barnabas/core/event"
 	"barnabas/core/metadata"
 	"barnabas/core/protocol"
 	"barnabas/core/quorum"
@@ -47,9 +48,9 @@ func (b *Broker) joinCluster(t *task.Task) error {
 	b.serveNodes()
 	switch {
 	case b.quorum.IsObserver():
-		b.env.Talk.Say("looking for the active controller")
+		event.BrokerAwaitingController.Logf(b.env.Talk, "looking for the active controller")
 	case !b.quorum.IsSoleVoter():
-		b.env.Talk.Say("looking for a majority of the voters")
+		event.BrokerAwaitingVoters.Logf(b.env.Talk, "looking for a majority of the voters")
 	}
 	b.startupBlocker = b.quorum.DescribeNoLeader
 	if err := b.quorum.Join(t); err != nil {
@@ -63,11 +64,12 @@ func (b *Broker) joinCluster(t *task.Task) error {
 		return err
 	}
 	if kept := b.image.Kept.Idle(b.config.HasAuthorizer(), b.config.DelegationTokenKey() != ""); kept != "" {
-		b.env.Talk.Say("the metadata contains state that this release preserves but does not apply: " + kept)
+		event.BrokerMetadataNotApplied.Logf(b.env.Talk,
+			"the metadata contains state that this release preserves but does not apply: %s", kept)
 	}
 	b.warnTieredTopics()
 	if n := b.image.Kept.ClientQuotas(); n > 0 {
-		b.env.Talk.Say(fmt.Sprintf("client quotas configured: %d; see barnabas quota list", n))
+		event.BrokerQuotasConfigured.Logf(b.env.Talk, "client quotas configured: %d; see barnabas quota list", n)
 	}
 	// The registration is committed and replayed, so leadership may now be applied (rule S6).
 	b.directory.SetBrokerEpoch(b.epoch)

@@ -11,6 +11,7 @@ import (
 	"barnabas/core/config"
 	"barnabas/core/controller"
 	"barnabas/core/env"
+	"barnabas/core/event"
 	"barnabas/core/metadata"
 	"barnabas/core/protocol"
 	"barnabas/core/quorum"
@@ -41,6 +42,9 @@ type Options struct {
 	CheckToken func(listener, token string) (user string, lasts time.Duration, err error)
 	// Faults, if not nil, injects faults into client requests.
 	Faults api.Faults
+	// Log, if not nil, receives the broker's events in place of Env.Talk. Clients can change its
+	// levels.
+	Log *event.Filter
 	// OnSettings, if not nil, is called on the event loop with the effective config whenever
 	// dynamic configs change. It serves configs that apply outside core, such as those of
 	// listeners.
@@ -160,9 +164,9 @@ func (b *Broker) checkTopicConfigs(t *metadata.Topic) {
 	}
 	for name, text := range configs.Values.All {
 		if err := config.ValidateTopicConfig(name, text); err != nil {
-			b.env.Talk.Say(fmt.Sprintf("warning: topic %s: %v; the config is ignored", t.Name, err))
+			event.BrokerTopicConfigIgnored.Logf(b.env.Talk, "warning: topic %s: %v; the config is ignored", t.Name, err)
 		} else if err := b.options.Settings.ValidateTopicConfig(name, text); err != nil {
-			b.env.Talk.Say(fmt.Sprintf("topic %s: %v; larger batches are rejected", t.Name, err))
+			event.BrokerTopicConfigLimited.Logf(b.env.Talk, "topic %s: %v; larger batches are rejected", t.Name, err)
 		}
 	}
 }
@@ -172,15 +176,15 @@ func (b *Broker) warnTieredTopics() {
 	if b.env.Store != nil {
 		return
 	}
-	var lines []string
+	log := event.NewBatch(b.env.Talk)
 	for name := range b.image.Topics.All {
 		if text, _ := b.image.Setting(name, "remote.storage.enable"); strings.EqualFold(text, "true") {
-			lines = append(lines, fmt.Sprintf("warning: topic %s has remote.storage.enable=true, but this broker "+
+			event.BrokerObjectStoreMissing.Logf(log, "warning: topic %s has remote.storage.enable=true, but this broker "+
 				"has no object store, so it neither uploads nor serves remote records: "+
-				"set remote.log.storage.system.enable=true and remote.log.storage.url", name))
+				"set remote.log.storage.system.enable=true and remote.log.storage.url", name)
 		}
 	}
-	b.logChanges(lines)
+	log.End()
 }
 
 // throttledReplicas returns the topic's replicas that are subject to replication throttling.
@@ -255,7 +259,7 @@ func (b *Broker) replicaOptions() replica.Options {
 func (b *Broker) apiOptions() api.Options {
 	s := b.options.Settings
 	return api.Options{
-		KRaftVersion: b.kraftVersion, MayBeFenced: b.mayBeFenced,
+		Log: b.options.Log, KRaftVersion: b.kraftVersion, MayBeFenced: b.mayBeFenced,
 		Self: b.self, Guard: b.guard, HasACLs: b.options.Settings.HasAuthorizer(), Faults: b.options.Faults, Epoch: func() int64 { return b.epoch }, ClusterID: b.directory.Identity.ClusterID, AutoCreateTopics: s.Bool("auto.create.topics.enable"),
 		NumPartitions:    int32(s.Int("num.partitions")),
 		FetchSessionsMax: s.Int("max.incremental.fetch.session.cache.slots"),

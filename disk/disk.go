@@ -7,6 +7,7 @@ import (
 	"sync/atomic"
 
 	"barnabas/core/env"
+	"barnabas/core/event"
 	"barnabas/core/task"
 )
 
@@ -26,9 +27,11 @@ type Options struct {
 	// CacheBytes limits the cache of file ranges returned by View; 0 disables it.
 	CacheBytes int64
 	// Ring makes WriteSync use io_uring. If the system lacks io_uring or the directory does not
-	// support direct I/O, the disk logs that through Say and uses its worker pool.
+	// support direct I/O, the disk logs that and uses its worker pool.
 	Ring bool
-	Say  func(line string)
+	// Events receives the log lines. If it is nil, Say receives their texts.
+	Events event.Sink
+	Say    func(line string)
 }
 
 // Disk implements env.Disk with system calls.
@@ -79,8 +82,8 @@ func New(loop *task.Loop, post func(task.Input), options Options) *Disk {
 		d.description.Write = "pwrite"
 	}
 	if options.Ring {
-		if err := d.openRing(); err != nil && options.Say != nil {
-			options.Say(fmt.Sprintf("not using io_uring: %v", err))
+		if err := d.openRing(); err != nil {
+			event.BrokerIOUringUnavailable.Logf(event.Either(options.Events, options.Say), "not using io_uring: %v", err)
 		}
 	}
 	return d

@@ -3,11 +3,11 @@ package net
 import (
 	"cmp"
 	"errors"
-	"fmt"
 	"slices"
 	"time"
 
 	"barnabas/core/env"
+	"barnabas/core/event"
 )
 
 // errStalled closes a connection whose stalled partial frame held memory that others needed.
@@ -52,7 +52,8 @@ func (n *Network) relievePressure() {
 		}
 		wanted -= held
 		c.fail(errStalled)
-		n.stallLog.log(n, fmt.Sprintf("closing a connection from %s: %v (%d bytes)", c.remote, errStalled, held))
+		event.NetworkConnectionStalled.Logf(n.stallLog.sink(n),
+			"closing a connection from %s: %v (%d bytes)", c.remote, errStalled, held)
 	}
 }
 

@@ -6,6 +6,7 @@ import (
 	stdnet "net"
 	"time"
 
+	"barnabas/core/event"
 	"barnabas/net/host"
 )
 
@@ -112,17 +113,18 @@ func (n *Network) admit(listener string, socket *stdnet.TCPConn) *slot {
 	s := &slot{ip: ipOf(socket.RemoteAddr()), pool: &n.poolUsage[options.Pool], listener: n.usageOf(listener), socket: socket}
 	if limit := n.limitForIP(s.ip); atLimit(s.pool.perIP[s.ip], limit) {
 		n.counts.Rejected++
-		n.rejectionLog.log(n, fmt.Sprintf("rejecting a connection: max.connections.per.ip=%d reached for %s", max(0, limit), s.ip))
+		event.NetworkAddressLimitReached.Logf(n.rejectionLog.sink(n),
+			"rejecting a connection: max.connections.per.ip=%d reached for %s", max(0, limit), s.ip)
 		return nil
 	}
 	if reason := n.exceededLimit(listener, options.Pool); reason != "" {
 		n.counts.Rejected++
 		oldest := s.listener.unauthenticated.Front()
 		if oldest == nil {
-			n.rejectionLog.log(n, "rejecting a connection: "+reason)
+			event.NetworkConnectionRejected.Logf(n.rejectionLog.sink(n), "rejecting a connection: %s", reason)
 			return nil
 		}
-		n.rejectionLog.log(n, "closing the oldest unauthenticated connection: "+reason)
+		event.NetworkConnectionEvicted.Logf(n.rejectionLog.sink(n), "closing the oldest unauthenticated connection: %s", reason)
 		evicted := oldest.Value.(*slot)
 		evicted.release()
 		n.group.Go(func() { _ = evicted.socket.Close() }) // Close waits for the socket's reader
@@ -199,14 +201,15 @@ func (n *Network) limitForIP(ip string) int {
 func (n *Network) logAcceptError(address string, err error) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	n.acceptErrorLog.log(n, fmt.Sprintf("cannot accept connections on %s, retrying: %v", address, err))
+	event.NetworkAcceptError.Logf(n.acceptErrorLog.sink(n), "cannot accept connections on %s, retrying: %v", address, err)
 }
 
-// logProtocolError logs a client that uses the wrong protocol for its listener.
-func (n *Network) logProtocolError(line string) {
+// logHandshakeError logs a client whose TLS handshake has failed.
+func (n *Network) logHandshakeError(remote, listener, reason string) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	n.protocolErrorLog.log(n, line)
+	event.NetworkHandshakeError.Logf(n.protocolErrorLog.sink(n),
+		"closing a connection from %s to the TLS listener %s: %s", remote, listener, reason)
 }
 
 // acceptDelay returns how long the rate limits delay an accepted connection.
@@ -222,7 +225,8 @@ func (n *Network) acceptDelay(listener string, now time.Time) time.Duration {
 	}
 	if wait > 0 {
 		n.counts.Delayed++
-		n.delayLog.log(n, fmt.Sprintf("delaying connections: max.connection.creation.rate=%d per second reached", rate))
+		event.NetworkConnectionsDelayed.Logf(n.delayLog.sink(n),
+			"delaying connections: max.connection.creation.rate=%d per second reached", rate)
 	}
 	return wait
 }
@@ -271,18 +275,22 @@ type rateLimitedLog struct {
 
 const logInterval = 10 * time.Second
 
-// log logs the line unless it is suppressed. Requires: n.mu is held.
-func (r *rateLimitedLog) log(n *Network, line string) {
-	now := time.Now()
-	if n.options.Log == nil || now.Before(r.quietUntil) {
+// sink returns the sink for one line, or nil if the line is suppressed. Requires: n.mu is held.
+func (r *rateLimitedLog) sink(n *Network) event.Sink {
+	now, to := time.Now(), event.Either(n.options.Events, n.options.Log)
+	if to == nil || now.Before(r.quietUntil) {
 		r.suppressed++
-		return
+		return nil
 	}
-	if r.suppressed > 0 {
-		line += fmt.Sprintf(" (and %d more since the last such line)", r.suppressed)
-	}
+	suppressed := r.suppressed
 	r.suppressed, r.quietUntil = 0, now.Add(logInterval)
-	n.host.Post(host.Call(func() { n.options.Log(line) }), false)
+	return event.Handler(func(entry event.Entry) {
+		if suppressed > 0 {
+			entry.Text += fmt.Sprintf(" (and %d more since the last such line)", suppressed)
+			entry = entry.Add("suppressed", suppressed)
+		}
+		n.host.Post(host.Call(func() { entry.Forward(to) }), false)
+	})
 }
 
 // ipOf returns the address without its port.

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"barnabas/core/env"
+	"barnabas/core/event"
 )
 
 // listener accepts connections at one address, with one socket, or two for "localhost".
@@ -66,7 +67,7 @@ func (l *listener) open(address string) error {
 		if !n.options.AwaitHostNames || !errors.As(err, new(*stdnet.DNSError)) {
 			return err
 		}
-		unresolvedLog.log(n, fmt.Sprintf("waiting for a host name to resolve: %v", err))
+		event.NetworkHostUnresolved.Logf(unresolvedLog.sink(n), "waiting for a host name to resolve: %v", err)
 		select {
 		case <-n.context.Done():
 			return err

@@ -28,6 +28,7 @@ import (
 
 	"barnabas/core/assert"
 	"barnabas/core/env"
+	"barnabas/core/event"
 	"barnabas/core/task"
 	"barnabas/net/host"
 )
@@ -63,8 +64,10 @@ type Options struct {
 	TLS map[string]TLS
 	// Reserved are addresses that are already bound. Listen adopts their sockets.
 	Reserved []*Reserved
-	// Log receives messages for the operator, at most one of each kind per ten seconds. It is
+	// Events receives messages for the operator, at most one of each kind per ten seconds. It is
 	// called on the loop.
+	Events event.Sink
+	// Log receives their texts if Events is nil.
 	Log func(line string)
 	// DialTimeout bounds a dial. The default is ten seconds.
 	DialTimeout time.Duration

@@ -95,7 +95,7 @@ func (l *listener) handshake(c *conn) {
 	if err := c.handshake(handshakeTimeout); err != nil {
 		c.reject()
 		if !errors.Is(err, io.EOF) && !errors.Is(err, stdnet.ErrClosed) { // a port probe, or closed at a limit
-			l.network.logProtocolError(fmt.Sprintf("closing a connection from %s to the TLS listener %s: %s", c.remote, l.address, explainHandshake(err)))
+			l.network.logHandshakeError(c.remote, l.address, explainHandshake(err))
 		}
 		return
 	}

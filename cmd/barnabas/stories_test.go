@@ -65,7 +65,7 @@ func startStoryBroker(e *testscript.Env) error {
 	if err != nil {
 		return err
 	}
-	spec := start.BrokerSpec{Settings: settings, Log: func(string) {}}
+	spec := start.BrokerSpec{Settings: settings}
 	e.Setenv("HOME", e.WorkDir)
 	if _, err := os.Stat(filepath.Join(e.WorkDir, "faults")); err == nil {
 		spec.Faults = &fault.Set{World: &fault.Machines{}}

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"strings"
 
+	"barnabas/core/event"
 	"barnabas/core/metadata"
 	"barnabas/core/protocol"
 )
@@ -25,7 +26,7 @@ func decideAlterClientQuotas(s ActiveController, m *protocol.AlterClientQuotasRe
 			done(rejectAlterClientQuotas(m, CommitErrorCode(err)))
 			return
 		}
-		s.LogChanges(quotaLogLines(records))
+		logQuotaChanges(s.Env().Talk, records)
 		s.AwaitBrokers(respondOnCommit(m, response, rejectAlterClientQuotas, done))
 	})
 }
@@ -43,8 +44,9 @@ func rejectAlterClientQuotas(m *protocol.AlterClientQuotasRequest, err error) *p
 	return response
 }
 
-// quotaLogLines returns a log line for each changed quota.
-func quotaLogLines(records []protocol.Record) (lines []string) {
+// logQuotaChanges logs each changed quota.
+func logQuotaChanges(to event.Sink, records []protocol.Record) {
+	log := event.NewBatch(to)
 	for _, r := range records {
 		m, ok := r.Message.(*protocol.ClientQuotaRecord)
 		if !ok {
@@ -54,7 +56,8 @@ func quotaLogLines(records []protocol.Record) (lines []string) {
 		if m.Remove {
 			value = "none"
 		}
-		lines = append(lines, fmt.Sprintf("quota of %s: %s set to %s", strings.TrimSuffix(metadata.QuotaName(m.Entity), ", "), m.Key, value))
+		event.ControllerQuotaChanged.Logf(log,
+			"quota of %s: %s set to %s", strings.TrimSuffix(metadata.QuotaName(m.Entity), ", "), m.Key, value)
 	}
-	return lines
+	log.End()
 }

@@ -4,6 +4,7 @@ import (
 	"fmt"
 
 	"barnabas/core/config"
+	"barnabas/core/event"
 	"barnabas/core/metadata"
 	"barnabas/core/protocol"
 	"barnabas/core/wire"
@@ -35,7 +36,7 @@ func decideAlterConfigs(s ActiveController, m *protocol.AlterConfigsRequest, don
 	commitResults(s, records, response.Responses, func(row *protocol.AlterConfigsResourceResponse) (*protocol.Error, *protocol.NullString) {
 		return &row.ErrorCode, &row.ErrorMessage
 	}, func(err error) {
-		s.LogChanges(configLogLines(records, err))
+		logConfigChanges(s.Env().Talk, records, err)
 		done(response)
 	})
 	s.ElectUnclean()
@@ -52,8 +53,9 @@ func rejectAlterConfigs(m *protocol.AlterConfigsRequest, err error) *protocol.Al
 	return response
 }
 
-// configLogLines returns a log line for each changed config, or none if the commit failed.
-func configLogLines(records []protocol.Record, err error) (lines []string) {
+// logConfigChanges logs each changed config, or none if the commit failed.
+func logConfigChanges(to event.Sink, records []protocol.Record, err error) {
+	log := event.NewBatch(to)
 	for _, r := range records {
 		m, ok := r.Message.(*protocol.ConfigRecord)
 		if !ok || err != nil || metadata.IsHistory(m) {
@@ -71,16 +73,17 @@ func configLogLines(records []protocol.Record, err error) (lines []string) {
 			of = fmt.Sprintf("client metrics subscription %q", m.ResourceName)
 		}
 		if m.Value.Valid {
-			line := fmt.Sprintf("%s: %s=%s", of, m.Name, config.Redact(m.ResourceType, m.Name, m.Value.Value))
+			note := ""
 			if !config.HasEffect(m.ResourceType, m.Name) {
-				line += " (has no effect on this broker)"
+				note = " (has no effect on this broker)"
 			}
-			lines = append(lines, line)
+			event.ControllerConfigSet.Logf(log,
+				"%s: %s=%s%s", of, m.Name, config.Redact(m.ResourceType, m.Name, m.Value.Value), note)
 		} else {
-			lines = append(lines, fmt.Sprintf("%s: %s unset", of, m.Name))
+			event.ControllerConfigUnset.Logf(log, "%s: %s unset", of, m.Name)
 		}
 	}
-	return lines
+	log.End()
 }
 
 func alterConfigsResources(m *protocol.AlterConfigsRequest, name resourceVisitor) {

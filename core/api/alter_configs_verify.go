@@ -24,8 +24,9 @@ type brokerChange struct {
 	configs  []protocol.IncrementalAlterableConfig
 }
 
-// Operations of IncrementalAlterConfigs other than set (0).
+// Operations of IncrementalAlterConfigs.
 const (
+	configSet      = 0
 	configDelete   = 1
 	configAppend   = 2
 	configSubtract = 3

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"slices"
 
+	"barnabas/core/event"
 	"barnabas/core/metadata"
 	"barnabas/core/protocol"
 )
@@ -23,16 +24,17 @@ func decideAlterPartitionReassignments(
 	s.Controller().AwaitAllHeartbeats()
 	records, response := s.Controller().AlterPartitionReassignments(m)
 	s.CommitInBatches(records, respondOnCommit(m, response, rejectAlterPartitionReassignments, func(response *protocol.AlterPartitionReassignmentsResponse) {
-		var lines []string
+		log := event.NewBatch(s.Env().Talk)
 		forEachReassignment(m, response, func(topic string, requested *protocol.ReassignablePartition) bool {
-			line := fmt.Sprintf("%s-%d: reassigning to brokers %d", topic, requested.PartitionIndex, requested.Replicas)
+			name := fmt.Sprintf("%s-%d", topic, requested.PartitionIndex)
 			if requested.Replicas == nil {
-				line = fmt.Sprintf("%s-%d: reassignment canceled", topic, requested.PartitionIndex)
+				event.ControllerReassignmentCanceled.Logf(log, "%s: reassignment canceled", name)
+			} else {
+				event.ControllerReassignmentStarted.Logf(log, "%s: reassigning to brokers %d", name, requested.Replicas)
 			}
-			lines = append(lines, line)
 			return true
 		})
-		s.LogChanges(lines)
+		log.End()
 		done(response)
 	}))
 }

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"barnabas/core/config"
+	"barnabas/core/event"
 	"barnabas/core/mutant"
 	"barnabas/core/protocol"
 	"barnabas/core/security"
@@ -18,9 +19,10 @@ import (
 func (h *Handlers) alterUserScramCredentials(t *task.Task, r *wire.Request) {
 	m := r.Message.(*protocol.AlterUserScramCredentialsRequest)
 	if len(m.Upsertions) > 0 && h.options.IsRemotePlaintext != nil && h.options.IsRemotePlaintext(r.Connection()) {
-		h.env.Talk.Say(fmt.Sprintf("warning: %s sent a password-equivalent credential for user %q over an "+
-			"unencrypted connection; alter users over TLS or from this machine",
-			r.RemoteAddress(), m.Upsertions[0].Name))
+		event.SecurityPlaintextCredential.Logf(h.env.Talk,
+			"warning: %s sent a password-equivalent credential for user %q over an "+
+				"unencrypted connection; alter users over TLS or from this machine",
+			r.RemoteAddress(), m.Upsertions[0].Name)
 	}
 	if err := checkNodeUsers(h.options.Settings(), m); err != nil {
 		h.reject(r, err)
@@ -79,7 +81,7 @@ func decideAlterUserScramCredentials(
 			done(rejectAlterUserScramCredentials(m, CommitErrorCode(err)))
 			return
 		}
-		s.LogChanges(append(credentialLogLines(records), TokenLogLines(records)...))
+		LogCredentialChanges(s.Env().Talk, records)
 		s.AwaitBrokers(respondOnCommit(m, response, rejectAlterUserScramCredentials, done))
 	})
 }
@@ -106,15 +108,17 @@ func rejectAlterUserScramCredentials(m *protocol.AlterUserScramCredentialsReques
 	return response
 }
 
-// credentialLogLines returns a log line for each changed credential.
-func credentialLogLines(records []protocol.Record) (lines []string) {
+// LogCredentialChanges logs each changed SCRAM credential and delegation token.
+func LogCredentialChanges(to event.Sink, records []protocol.Record) {
+	log := event.NewBatch(to)
 	for _, r := range records {
 		switch m := r.Message.(type) {
 		case *protocol.UserScramCredentialRecord:
-			lines = append(lines, fmt.Sprintf("user %q: %v credential set", m.Name, security.Scram(m.Mechanism)))
+			event.ControllerCredentialSet.Logf(log, "user %q: %v credential set", m.Name, security.Scram(m.Mechanism))
 		case *protocol.RemoveUserScramCredentialRecord:
-			lines = append(lines, fmt.Sprintf("user %q: %v credential deleted", m.Name, security.Scram(m.Mechanism)))
+			event.ControllerCredentialDeleted.Logf(log, "user %q: %v credential deleted", m.Name, security.Scram(m.Mechanism))
 		}
 	}
-	return lines
+	logTokenChanges(log, records)
+	log.End()
 }

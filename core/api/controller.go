@@ -41,7 +41,7 @@ type ActiveController interface {
 	AwaitBrokers(done func(error))
 	// ElectUnclean runs the unclean leader elections that the current configs allow.
 	ElectUnclean()
-	// LogChanges logs what a request has changed.
+	// LogChanges logs lines without an event of their own. The decide functions use event.Batch.
 	LogChanges(lines []string)
 
 	// BrokerRegistration and BrokerHeartbeat are methods because they also depend on the brokers'

@@ -1,8 +1,7 @@
 package api
 
 import (
-	"fmt"
-
+	"barnabas/core/event"
 	"barnabas/core/protocol"
 	"barnabas/core/security"
 	"barnabas/core/task"
@@ -32,7 +31,7 @@ func decideCreateACLs(s ActiveController, m *protocol.CreateAclsRequest, done fu
 			done(rejectCreateACLs(m, CommitErrorCode(err)))
 			return
 		}
-		s.LogChanges(aclLogLines("ACL added: ", records))
+		logCreatedACLs(s.Env().Talk, records)
 		s.AwaitBrokers(respondOnCommit(m, response, rejectCreateACLs, done))
 	})
 }
@@ -47,23 +46,13 @@ func rejectCreateACLs(m *protocol.CreateAclsRequest, err error) *protocol.Create
 	return response
 }
 
-// maxACLLogLines is how many ACLs of one request are logged individually.
-const maxACLLogLines = 20
-
-// aclLogLines returns a log line for each created ACL.
-func aclLogLines(begin string, records []protocol.Record) (lines []string) {
+// logCreatedACLs logs each created ACL.
+func logCreatedACLs(to event.Sink, records []protocol.Record) {
+	log := event.NewBatch(to)
 	for _, r := range records {
 		if m, ok := r.Message.(*protocol.AccessControlEntryRecord); ok {
-			lines = append(lines, begin+security.ACLOf(m).String())
+			event.ControllerACLAdded.Logf(log, "ACL added: %s", security.ACLOf(m).String())
 		}
 	}
-	return truncateLogLines(lines)
-}
-
-// truncateLogLines replaces the lines beyond maxACLLogLines with their count.
-func truncateLogLines(lines []string) []string {
-	if len(lines) <= maxACLLogLines {
-		return lines
-	}
-	return append(lines[:maxACLLogLines:maxACLLogLines], fmt.Sprintf("… and %d more in the same request", len(lines)-maxACLLogLines))
+	log.End()
 }

@@ -1,8 +1,7 @@
 package api
 
 import (
-	"fmt"
-
+	"barnabas/core/event"
 	"barnabas/core/protocol"
 	"barnabas/core/wire"
 )
@@ -40,13 +39,13 @@ func decideCreatePartitions(s ActiveController, m *protocol.CreatePartitionsRequ
 	commitResults(s, records, response.Results, func(row *protocol.CreatePartitionsTopicResult) (*protocol.Error, *protocol.NullString) {
 		return &row.ErrorCode, &row.ErrorMessage
 	}, func(error) {
-		var lines []string
+		log := event.NewBatch(s.Env().Talk)
 		for i := range response.Results {
 			if row := &response.Results[i]; row.ErrorCode == protocol.ErrNone && !m.ValidateOnly {
-				lines = append(lines, fmt.Sprintf("topic %s now has %d partitions", row.Name, m.Topics[i].Count))
+				event.ControllerPartitionsAdded.Logf(log, "topic %s now has %d partitions", row.Name, m.Topics[i].Count)
 			}
 		}
-		s.LogChanges(lines)
+		log.End()
 		done(response)
 	})
 }

@@ -1,8 +1,7 @@
 package api
 
 import (
-	"fmt"
-
+	"barnabas/core/event"
 	"barnabas/core/metadata"
 	"barnabas/core/mutant"
 	"barnabas/core/protocol"
@@ -64,19 +63,21 @@ func decideCreateTopics(s ActiveController, m *protocol.CreateTopicsRequest, don
 	commitResults(s, records, response.Topics, func(row *protocol.CreatableTopicResult) (*protocol.Error, *protocol.NullString) {
 		return &row.ErrorCode, &row.ErrorMessage
 	}, func(error) {
-		s.LogChanges(createdTopicLogLines(m, response))
+		logCreatedTopics(s.Env().Talk, m, response)
 		done(response)
 	})
 }
 
-// createdTopicLogLines returns a log line for each created topic.
-func createdTopicLogLines(m *protocol.CreateTopicsRequest, response *protocol.CreateTopicsResponse) (lines []string) {
+// logCreatedTopics logs each topic that the request has created.
+func logCreatedTopics(to event.Sink, m *protocol.CreateTopicsRequest, response *protocol.CreateTopicsResponse) {
+	log := event.NewBatch(to)
 	for i := range response.Topics {
 		if row := &response.Topics[i]; row.ErrorCode == protocol.ErrNone && !m.ValidateOnly {
-			lines = append(lines, fmt.Sprintf("topic %s created: partitions %d, replicas %d", row.Name, row.NumPartitions, row.ReplicationFactor))
+			event.ControllerTopicCreated.Logf(log,
+				"topic %s created: partitions %d, replicas %d", row.Name, row.NumPartitions, row.ReplicationFactor)
 		}
 	}
-	return lines
+	log.End()
 }
 
 func rejectCreateTopics(m *protocol.CreateTopicsRequest, err error) *protocol.CreateTopicsResponse {

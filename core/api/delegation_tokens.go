@@ -1,8 +1,7 @@
 package api
 
 import (
-	"fmt"
-
+	"barnabas/core/event"
 	"barnabas/core/protocol"
 	"barnabas/core/security"
 	"barnabas/core/task"
@@ -40,7 +39,7 @@ func commitTokenChange(s ActiveController, records []protocol.Record, rejection 
 		case rejection != nil:
 			done(CommitErrorCode(rejection))
 		default:
-			s.LogChanges(TokenLogLines(records))
+			LogCredentialChanges(s.Env().Talk, records)
 			s.AwaitBrokers(func(err error) {
 				if err != nil { // not NOT_CONTROLLER, because a retry would repeat the change
 					done(protocol.ErrRequestTimedOut)
@@ -52,16 +51,20 @@ func commitTokenChange(s ActiveController, records []protocol.Record, rejection 
 	})
 }
 
-// TokenLogLines returns a log line for each changed token. IDs are not secret.
+// TokenLogLines returns the text of the log line for each changed token.
 func TokenLogLines(records []protocol.Record) (lines []string) {
+	return event.Texts(func(log event.Sink) { logTokenChanges(log, records) })
+}
+
+// logTokenChanges logs each changed token. IDs are not secret.
+func logTokenChanges(log event.Sink, records []protocol.Record) {
 	for _, r := range records {
 		switch m := r.Message.(type) {
 		case *protocol.DelegationTokenRecord:
-			lines = append(lines, fmt.Sprintf("delegation token %s of %q: expiry timestamp %d",
-				m.TokenId, m.Owner, m.ExpirationTimestamp))
+			event.ControllerTokenChanged.Logf(log, "delegation token %s of %q: expiry timestamp %d",
+				m.TokenId, m.Owner, m.ExpirationTimestamp)
 		case *protocol.RemoveDelegationTokenRecord:
-			lines = append(lines, fmt.Sprintf("delegation token %s removed", m.TokenId))
+			event.ControllerTokenRemoved.Logf(log, "delegation token %s removed", m.TokenId)
 		}
 	}
-	return lines
 }

@@ -1,6 +1,7 @@
 package api
 
 import (
+	"barnabas/core/event"
 	"barnabas/core/protocol"
 	"barnabas/core/security"
 )
@@ -15,7 +16,7 @@ func decideDeleteACLs(s ActiveController, m *protocol.DeleteAclsRequest, done fu
 			done(rejectDeleteACLs(m, CommitErrorCode(err)))
 			return
 		}
-		s.LogChanges(deletedACLLogLines(response))
+		logDeletedACLs(s.Env().Talk, response)
 		s.AwaitBrokers(func(err error) {
 			if err != nil { // not NOT_CONTROLLER: a retry would match nothing, hiding which ACLs were deleted
 				response = rejectDeleteACLs(m, protocol.ErrRequestTimedOut)
@@ -35,17 +36,18 @@ func rejectDeleteACLs(m *protocol.DeleteAclsRequest, err error) *protocol.Delete
 	return response
 }
 
-// deletedACLLogLines returns a log line for each deleted ACL.
-func deletedACLLogLines(response *protocol.DeleteAclsResponse) (lines []string) {
+// logDeletedACLs logs each deleted ACL.
+func logDeletedACLs(to event.Sink, response *protocol.DeleteAclsResponse) {
+	log := event.NewBatch(to)
 	for _, found := range response.FilterResults {
 		for i := range found.MatchingAcls {
 			a := &found.MatchingAcls[i]
-			lines = append(lines, "ACL removed: "+security.ACL{
+			event.ControllerACLRemoved.Logf(log, "ACL removed: %s", security.ACL{
 				Resource: security.Resource(a.ResourceType), Pattern: security.Pattern(a.PatternType), Name: a.ResourceName,
 				Principal: security.PrincipalOf(a.Principal), Host: a.Host, Operation: security.Operation(a.Operation),
 				Permission: security.Permission(a.PermissionType),
 			}.String())
 		}
 	}
-	return truncateLogLines(lines)
+	log.End()
 }

@@ -3,6 +3,7 @@ package api
 import (
 	"fmt"
 
+	"barnabas/core/event"
 	"barnabas/core/metadata"
 	"barnabas/core/mutant"
 	"barnabas/core/protocol"
@@ -70,18 +71,18 @@ func decideDeleteTopics(s ActiveController, m *protocol.DeleteTopicsRequest, don
 	commitResults(s, records, response.Responses, func(row *protocol.DeletableTopicResult) (*protocol.Error, *protocol.NullString) {
 		return &row.ErrorCode, &row.ErrorMessage
 	}, func(error) {
-		var lines []string
+		log := event.NewBatch(s.Env().Talk)
 		for i := range response.Responses {
 			if row := &response.Responses[i]; row.ErrorCode == protocol.ErrNone {
-				line := fmt.Sprintf("topic %s deleted", row.Name.Value)
+				note := ""
 				if orphanedACLs := s.Controller().Image().Kept.Rules.CountLiteral(ResourceTopic, row.Name.Value); orphanedACLs > 0 {
-					line += fmt.Sprintf("; its ACLs (%d) remain and will apply to a new topic with the same name: "+
+					note = fmt.Sprintf("; its ACLs (%d) remain and will apply to a new topic with the same name: "+
 						"see barnabas acl list", orphanedACLs)
 				}
-				lines = append(lines, line)
+				event.ControllerTopicDeleted.Logf(log, "topic %s deleted%s", row.Name.Value, note)
 			}
 		}
-		s.LogChanges(lines)
+		log.End()
 		done(response)
 	})
 }

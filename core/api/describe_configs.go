@@ -31,7 +31,8 @@ const configResourceCost = 16
 //   - Passwords are null and marked sensitive. So are unknown configs, which might be passwords.
 //   - Configs that have no effect here are still returned, as Kafka would: always for topics
 //     and this broker, otherwise only if set.
-//   - There are no loggers, and no defaults for client metrics, which are not implemented.
+//   - The configs of the BROKER_LOGGER resource are the log levels.
+//   - There are no defaults for client metrics, which are not implemented.
 //   - SharePartitionsKey returns the state of a share group instead of its configs.
 func (h *Handlers) describeConfigs(t *task.Task, r *wire.Request, m *protocol.DescribeConfigsRequest) {
 	response := &protocol.DescribeConfigsResponse{Results: make([]protocol.DescribeConfigsResult, len(m.Resources))}
@@ -43,6 +44,11 @@ func (h *Handlers) describeConfigs(t *task.Task, r *wire.Request, m *protocol.De
 		if isSharePartitionsQuery(requested) && !named[key] {
 			named[key] = true
 			h.describeSharePartitions(t, r, row)
+			continue
+		}
+		if requested.ResourceType == metadata.ResourceBrokerLogger && !named[key] {
+			named[key] = true
+			*row = h.loggers().describe(h.Guard, r, requested)
 			continue
 		}
 		all, err := h.resourceConfigs(r, requested)
@@ -81,10 +87,6 @@ func (h *Handlers) resourceConfigs(r *wire.Request, requested *protocol.Describe
 			return h.brokerConfigs(self), nil
 		case "":
 			return append(h.options.Settings().DescribeDefaults(), h.extraBrokerConfigs("")...), nil
-		}
-	case metadata.ResourceBrokerLogger:
-		if requested.ResourceName == self {
-			return nil, nil
 		}
 	case metadata.ResourceGroup:
 		return h.groupConfigs(requested.ResourceName)

@@ -91,8 +91,8 @@ func TestDescribeConfigs(t *testing.T) {
 	}
 }
 
-// There are no broker loggers. Client metrics resources show only the configs in the metadata and
-// no defaults, because none take effect.
+// Client metrics resources show only the configs in the metadata and no defaults, because none take
+// effect.
 func TestDescribeConfigsOfWhatIsNotHere(t *testing.T) {
 	r := newScriptedHarness(t)
 	r.publish(configRecord(metadata.ResourceClientMetrics, "m", "interval.ms", "1000"), configRecord(metadata.ResourceGroup, "g", "share.isolation.level", "x"))
@@ -100,7 +100,6 @@ func TestDescribeConfigsOfWhatIsNotHere(t *testing.T) {
 		kind       int8
 		name, want string
 	}{
-		{metadata.ResourceBrokerLogger, "1", ""},
 		{metadata.ResourceClientMetrics, "m", "interval.ms=1000 from 7: has no effect here"},
 		{metadata.ResourceClientMetrics, "other", ""},
 		{metadata.ResourceGroup, "g", "share.isolation.level=x from 8: whether a share group receives transactional records only after they are committed"},

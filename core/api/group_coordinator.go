@@ -45,13 +45,10 @@ func newGroupCoordinator(h *Handlers) *groupCoordinator {
 	o.Topic = offsetsTopic
 	o.New = func(s *coordinator.Shard[*group.Groups]) *group.Groups {
 		return group.New(s, group.Options{
-			Config: settings, Topics: g, Work: h.env.Work, NewID: g.newID,
-			Log: func(text string) { o.Log(s.Partition(), text) },
+			Config: settings, Topics: g, Work: h.env.Work, NewID: g.newID, Events: s.Events(),
 		})
 	}
-	o.Log = func(partition int32, text string) {
-		h.env.Talk.Say(fmt.Sprintf("groups in %s-%d: %s", offsetsTopic, partition, text))
-	}
+	o.Name = "groups"
 	g.Coordinator = coordinator.New(h.env, o)
 	return g
 }

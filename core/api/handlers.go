@@ -6,6 +6,7 @@ import (
 
 	"barnabas/core/config"
 	"barnabas/core/env"
+	"barnabas/core/event"
 	"barnabas/core/metadata"
 	"barnabas/core/ordered"
 	"barnabas/core/protocol"
@@ -18,6 +19,8 @@ import (
 
 // Options configures the Handlers.
 type Options struct {
+	// Log holds the levels of the broker's loggers. If it is nil, changing them has no effect.
+	Log *event.Filter
 	// MayBeFenced reports whether other brokers may have taken over this broker's partitions, because
 	// its session was not renewed. It may be nil.
 	MayBeFenced      func() bool
@@ -98,6 +101,9 @@ type Handlers struct {
 // NewHandlers creates the handlers, and starts coordinators for the internal partitions that the
 // broker already leads.
 func NewHandlers(e env.Env, o Options, image func() *metadata.Image, replicas *replica.Manager, c Controller) *Handlers {
+	if o.Log == nil {
+		o.Log = event.NewFilter(e.Talk, nil)
+	}
 	h := &Handlers{
 		Guard: o.Guard, env: e, options: o, image: image, replicas: replicas, controller: c,
 		slicer: timeSlicer{env: e, budget: e.Limits.Of(env.LimitPartitionsPerStep)}, maxColdReads: e.Limits.Of(env.LimitColdReads),
@@ -136,6 +142,11 @@ func (h *Handlers) ProduceErrors() *ordered.Map[protocol.Error, int64] { return 
 
 // Handle serves one request. The response may be sent later.
 func (h *Handlers) Handle(r *wire.Request) {
+	if event.APIRequest.Enabled(h.env.Talk) {
+		api, _ := protocol.APIByKey(r.Header.RequestApiKey)
+		event.APIRequest.Logf(h.env.Talk, "%s v%d from %s, principal %.256q, client ID %.256q",
+			api.Name, r.Header.RequestApiVersion, r.RemoteAddress(), r.Client().Principal.String(), r.Header.ClientId.Value)
+	}
 	if h.options.Faults == nil || !h.injectFault(r) {
 		h.dispatch(r)
 	}

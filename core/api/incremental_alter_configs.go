@@ -1,13 +1,22 @@
 package api
 
 import (
+	"errors"
+
+	"barnabas/core/metadata"
 	"barnabas/core/protocol"
 	"barnabas/core/wire"
 )
 
 func (h *Handlers) incrementalAlterConfigs(r *wire.Request, m *protocol.IncrementalAlterConfigsRequest) {
 	h.verifyBrokerChanges(r, incrementalBrokerChanges(m), func(rejected rejectedChanges) {
-		h.forwardAndRespond(r, func(i int) error { return rejected.errorFor(m.Resources[i].ResourceType, m.Resources[i].ResourceName) })
+		alterLoggers := h.loggers().alterer(r, m)
+		h.forwardAndRespond(r, func(i int) error {
+			if m.Resources[i].ResourceType == metadata.ResourceBrokerLogger {
+				return alterLoggers(i)
+			}
+			return rejected.errorFor(m.Resources[i].ResourceType, m.Resources[i].ResourceName)
+		})
 	})
 }
 
@@ -31,6 +40,7 @@ func incrementalAlterConfigsItems() *itemAccessor {
 // Key 44, versions 0–1 (flexible from 1).
 //
 //   - The changes to one resource are atomic.
+//   - Log levels are changed by the node that receives the request, and never get here.
 //   - Broker configs that are dynamic in Kafka can be changed for one broker or for all (an empty
 //     name). Other configs are INVALID_REQUEST, and bad values are INVALID_CONFIG. Kafka configs
 //     that have no effect here are only stored and described.
@@ -51,7 +61,7 @@ func decideIncrementalAlterConfigs(
 		func(row *protocol.IncrementalAlterConfigsResourceResponse) (*protocol.Error, *protocol.NullString) {
 			return &row.ErrorCode, &row.ErrorMessage
 		}, func(err error) {
-			s.LogChanges(configLogLines(records, err))
+			logConfigChanges(s.Env().Talk, records, err)
 			done(response)
 		})
 	s.ElectUnclean()
@@ -59,6 +69,9 @@ func decideIncrementalAlterConfigs(
 
 func rejectIncrementalAlterConfigs(m *protocol.IncrementalAlterConfigsRequest, err error) *protocol.IncrementalAlterConfigsResponse {
 	response := protocol.NewIncrementalAlterConfigsResponse()
+	if errors.Is(err, errAltered) {
+		err = nil
+	}
 	code, text := errorCode(err)
 	for i := range m.Resources {
 		response.Responses = append(response.Responses, protocol.IncrementalAlterConfigsResourceResponse{

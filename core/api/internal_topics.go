@@ -1,9 +1,9 @@
 package api
 
 import (
-	"fmt"
 	"strconv"
 
+	"barnabas/core/event"
 	"barnabas/core/protocol"
 )
 
@@ -62,7 +62,8 @@ func (t *internalTopic) ensure(done func()) {
 	request := &protocol.CreateTopicsRequest{Topics: []protocol.CreatableTopic{topic}, TimeoutMs: 30_000}
 	h.controller.Send(request, func(response protocol.Message) {
 		if row := &response.(*protocol.CreateTopicsResponse).Topics[0]; row.ErrorCode != protocol.ErrNone && row.ErrorCode != protocol.ErrTopicAlreadyExists {
-			h.env.Talk.Say(fmt.Sprintf("%s are unavailable because %s cannot be created: %s: %s", t.usedBy, t.name, row.ErrorCode, row.ErrorMessage.Value))
+			event.APIInternalTopicUnavailable.Logf(h.env.Talk,
+				"%s are unavailable because %s cannot be created: %s: %s", t.usedBy, t.name, row.ErrorCode, row.ErrorMessage.Value)
 		}
 		creating := t.waiters
 		t.waiters = nil

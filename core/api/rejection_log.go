@@ -1,9 +1,9 @@
 package api
 
 import (
-	"fmt"
 	"time"
 
+	"barnabas/core/event"
 	"barnabas/core/protocol"
 	"barnabas/core/wire"
 )
@@ -20,5 +20,5 @@ func (h *Handlers) logRejection(r *wire.Request, err error) {
 	}
 	h.nextRejectionLog.Set(key, now.Add(rejectionLogInterval))
 	api, _ := protocol.APIByKey(key)
-	h.env.Talk.Say(fmt.Sprintf("%s from %s rejected: %v", api.Name, r.RemoteAddress(), err))
+	event.APIRequestRejected.Logf(h.env.Talk, "%s from %s rejected: %v", api.Name, r.RemoteAddress(), err)
 }

@@ -57,9 +57,7 @@ func newShareCoordinator(h *Handlers) *shareCoordinator {
 		}
 		return share.NewCoordinator(shard, options)
 	}
-	o.Log = func(partition int32, text string) {
-		h.env.Talk.Say(fmt.Sprintf("share groups in %s-%d: %s", shareStateTopic, partition, text))
-	}
+	o.Name = "share groups"
 	s.Coordinator = coordinator.New(h.env, o)
 	return s
 }

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"barnabas/core/event"
 	"barnabas/core/protocol"
 	"barnabas/core/record"
 	"barnabas/core/replica"
@@ -154,9 +155,9 @@ func (l *deadLetterBatch) skipDeleted(end record.Offset) {
 }
 
 func (q *sharePartition) logDeleted(first, last record.Offset) {
-	q.handlers.env.Talk.Say(fmt.Sprintf(
+	event.ShareDeadLettersExpired.Logf(q.handlers.env.Talk,
 		"share group %.100q: offsets %d to %d of %s were deleted before their dead letters were written",
-		q.key.Group, first, last, q.partition.Log.Name))
+		q.key.Group, first, last, q.partition.Log.Name)
 }
 
 // followLogStart drops the records that the log no longer has.
@@ -180,9 +181,9 @@ func (l *deadLetterBatch) shrink(err error) {
 	case l.form < deadLetterReference:
 		l.form++
 	default:
-		q.handlers.env.Talk.Say(fmt.Sprintf(
+		event.ShareDeadLetterRejected.Logf(q.handlers.env.Talk,
 			"share group %.100q: offset %d of %s has no dead letter, because %s rejects even its headers: %v",
-			q.key.Group, l.last, q.partition.Log.Name, l.topic, err))
+			q.key.Group, l.last, q.partition.Log.Name, l.topic, err)
 		l.batch = nil
 		l.complete(nil)
 		return
@@ -279,9 +280,10 @@ func (l *deadLetterBatch) complete(err error) {
 	if err != nil {
 		if q.lastDeadLetterError != err.Error() {
 			q.lastDeadLetterError = err.Error()
-			q.handlers.env.Talk.Say(fmt.Sprintf("share group %.100q: the dead letter for offset %d of %s cannot be "+
-				"written to %s yet: %v",
-				q.key.Group, l.first, q.partition.Log.Name, l.topic, err))
+			event.ShareDeadLetterDelayed.Logf(q.handlers.env.Talk,
+				"share group %.100q: the dead letter for offset %d of %s cannot be "+
+					"written to %s yet: %v",
+				q.key.Group, l.first, q.partition.Log.Name, l.topic, err)
 		}
 		q.handlers.env.Loop.At(q.now().Add(deadLetterBackoff), func() {
 			q.isSendingDeadLetters = false
@@ -290,9 +292,9 @@ func (l *deadLetterBatch) complete(err error) {
 		return
 	}
 	if l.form == deadLetterReference && l.batch != nil {
-		q.handlers.env.Talk.Say(fmt.Sprintf(
+		event.ShareDeadLetterTruncated.Logf(q.handlers.env.Talk,
 			"share group %.100q: offset %d of %s is too large for %s, so its dead letter only refers to it",
-			q.key.Group, l.last, q.partition.Log.Name, l.topic))
+			q.key.Group, l.last, q.partition.Log.Name, l.topic)
 	}
 	q.isSendingDeadLetters, q.lastDeadLetterError = false, ""
 	q.state.DeadLettersWritten(l.first, l.last)

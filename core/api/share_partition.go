@@ -2,11 +2,11 @@ package api
 
 import (
 	"errors"
-	"fmt"
 	"slices"
 	"time"
 
 	"barnabas/core/env"
+	"barnabas/core/event"
 	"barnabas/core/mutant"
 	"barnabas/core/ordered"
 	"barnabas/core/protocol"
@@ -233,9 +233,10 @@ func (q *sharePartition) findStartOffset(found func(record.Offset)) {
 			case errors.Is(err, protocol.ErrRequestTimedOut), errors.Is(err, protocol.ErrNotLeaderOrFollower):
 				q.handlers.sharePartitions.drop(q) // the next fetch searches again
 			case err != nil:
-				q.handlers.env.Talk.Say(fmt.Sprintf("share group %.100q starts at the beginning of %s because its "+
-					"configured start offset cannot be resolved: %v",
-					q.key.Group, log.Name, err))
+				event.ShareStartOffsetUnresolved.Logf(q.handlers.env.Talk,
+					"share group %.100q starts at the beginning of %s because its "+
+						"configured start offset cannot be resolved: %v",
+					q.key.Group, log.Name, err)
 				found(log.Start())
 			case at.Found:
 				found(max(at.Base, log.Start()))
@@ -277,9 +278,10 @@ func (q *sharePartition) logGaveUp() {
 	if q.state.Exhausted == q.loggedGaveUp || q.now() < q.logQuietUntil {
 		return
 	}
-	q.handlers.env.Talk.Say(fmt.Sprintf("share group %.100q archived %d records of %s after %d delivery attempts "+
-		"each (share.delivery.count.limit)",
-		q.key.Group, q.state.Exhausted-q.loggedGaveUp, q.partition.Log.Name, q.config().DeliveryLimit))
+	event.ShareRecordsArchived.Logf(q.handlers.env.Talk,
+		"share group %.100q archived %d records of %s after %d delivery attempts "+
+			"each (share.delivery.count.limit)",
+		q.key.Group, q.state.Exhausted-q.loggedGaveUp, q.partition.Log.Name, q.config().DeliveryLimit)
 	q.loggedGaveUp, q.logQuietUntil = q.state.Exhausted, q.now().Add(gaveUpLogInterval)
 }
 

@@ -1,8 +1,7 @@
 package api
 
 import (
-	"fmt"
-
+	"barnabas/core/event"
 	"barnabas/core/mutant"
 	"barnabas/core/record"
 )
@@ -39,10 +38,10 @@ func (q *sharePartition) truncateState(done func()) {
 			call.LeaderEpoch = q.leaderEpoch
 			write, _ := writeStateAPI{}.newRequest(&call)
 			q.callCoordinator(write, func(stateReply) {
-				q.handlers.env.Talk.Say(fmt.Sprintf(
+				event.ShareStateTruncated.Logf(q.handlers.env.Talk,
 					"share group %.100q had reached offset %d of %s, but leader epoch %d ends at offset %d: delivery "+
 						"resumes from there",
-					q.key.Group, stored.End(), log.Name, summary.LeaderEpoch, end))
+					q.key.Group, stored.End(), log.Name, summary.LeaderEpoch, end)
 				done()
 			})
 		})

@@ -168,7 +168,7 @@ func (h *Handlers) table() []Spec {
 		{
 			Key: protocol.KeyDescribeConfigs, DecidedBy: ByBroker, serve: servesSliced(h.describeConfigs),
 			resources: listsResources(describeConfigsResources), reject: rejects(rejectDescribeConfigs),
-			Notes: "broker configs without effect are listed too; no broker loggers; client metrics configs are stored, but have no defaults and no effect; " +
+			Notes: "broker configs without effect are listed too; the broker loggers are Barnabas's components; client metrics configs are stored, but have no defaults and no effect; " +
 				"the group key `barnabas.share.partitions` returns locks and delivery counts, and needs only Describe",
 		},
 		{
@@ -255,7 +255,7 @@ func (h *Handlers) table() []Spec {
 				func(row *protocol.IncrementalAlterConfigsResourceResponse) protocol.Error { return row.ErrorCode },
 			),
 			decide: decides(decideIncrementalAlterConfigs), reject: rejects(rejectIncrementalAlterConfigs),
-			Notes: "for brokers, dynamic configs only; Kafka configs without effect are stored and shown; at most " +
+			Notes: "for brokers, dynamic configs only; log levels last until a restart; Kafka configs without effect are stored and shown; at most " +
 				"512 KiB of list-valued configs per request",
 		},
 		{

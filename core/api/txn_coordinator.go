@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"barnabas/core/coordinator"
+	"barnabas/core/event"
 	"barnabas/core/metadata"
 	"barnabas/core/protocol"
 	"barnabas/core/txn"
@@ -45,9 +46,7 @@ func newTxnCoordinator(h *Handlers) *txnCoordinator {
 		options.WriteMarkers = func(end txn.Marker, done func()) { t.markers.write(s, end, done) }
 		return txn.New(s, options)
 	}
-	o.Log = func(partition int32, text string) {
-		h.env.Talk.Say(fmt.Sprintf("transactions in %s-%d: %s", transactionsTopic, partition, text))
-	}
+	o.Name = "transactions"
 	t.Coordinator = coordinator.New(h.env, o)
 	t.hanging.handlers = h
 	h.env.Loop.Go("late transactions", t.hanging.run)
@@ -71,7 +70,7 @@ func (t *txnCoordinator) checkSupported() error {
 func (t *txnCoordinator) logUnsupported(err error) {
 	if !t.loggedUnsupported {
 		t.loggedUnsupported = true
-		t.handlers.env.Talk.Say("transactions are unavailable: " + err.Error())
+		event.TransactionUnavailable.Logf(t.handlers.env.Talk, "transactions are unavailable: %v", err)
 	}
 }
 

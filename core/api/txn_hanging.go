@@ -6,6 +6,7 @@ import (
 	"strings"
 	"time"
 
+	"barnabas/core/event"
 	"barnabas/core/metadata"
 	"barnabas/core/ordered"
 	"barnabas/core/protocol"
@@ -103,13 +104,15 @@ func (l *hangingTxnDetector) abortHanging(t *task.Task) {
 			}) {
 				if !x.logged {
 					l.open.At(number)[i].logged = true
-					l.handlers.env.Talk.Say(fmt.Sprintf("%s; its state at the coordinator is %s: see barnabas "+
-						"transaction describe %s:%d",
-						what, known.TransactionState, p.Topic, p.ID))
+					event.TransactionHanging.With(p.Log.Name, x.producer, x.firstOffset).Logf(l.handlers.env.Talk,
+						"%s; its state at the coordinator is %s: see barnabas "+
+							"transaction describe %s:%d",
+						what, known.TransactionState, p.Topic, p.ID)
 				}
 				continue
 			}
-			l.handlers.env.Talk.Say(what + "; aborting it because no coordinator tracks it")
+			event.TransactionHangingAborted.With(p.Log.Name, x.producer, x.firstOffset).Logf(l.handlers.env.Talk,
+				"%s; aborting it because no coordinator tracks it", what)
 			l.abort(p, x.producer)
 		}
 	}

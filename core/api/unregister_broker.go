@@ -1,8 +1,7 @@
 package api
 
 import (
-	"fmt"
-
+	"barnabas/core/event"
 	"barnabas/core/metadata"
 	"barnabas/core/protocol"
 )
@@ -20,7 +19,7 @@ func decideUnregisterBroker(
 	respond := respondOnCommit(m, response, rejectUnregisterBroker, done)
 	s.CommitInBatches(records, func(err error) {
 		if err == nil && response.ErrorCode == protocol.ErrNone {
-			s.LogChanges([]string{fmt.Sprintf("broker %d was unregistered", m.BrokerId)})
+			event.ControllerBrokerUnregistered.Logf(s.Env().Talk, "broker %d was unregistered", m.BrokerId)
 		}
 		respond(err)
 	})

@@ -1,9 +1,8 @@
 package api
 
 import (
-	"fmt"
-
 	"barnabas/core/controller"
+	"barnabas/core/event"
 	"barnabas/core/metadata"
 	"barnabas/core/protocol"
 	"barnabas/core/wire"
@@ -42,11 +41,11 @@ func decideUpdateFeatures(s ActiveController, m *protocol.UpdateFeaturesRequest,
 	finish := respondOnCommit(m, response, rejectUpdateFeatures, done)
 	logAndFinish := func(err error) {
 		if err == nil && response.ErrorCode == protocol.ErrNone && !m.ValidateOnly {
-			var lines []string
+			log := event.NewBatch(s.Env().Talk)
 			for _, u := range m.FeatureUpdates {
-				lines = append(lines, fmt.Sprintf("feature %s set to %d", u.Feature, u.MaxVersionLevel))
+				event.ControllerFeatureSet.Logf(log, "feature %s set to %d", u.Feature, u.MaxVersionLevel)
 			}
-			s.LogChanges(lines)
+			log.End()
 		}
 		finish(err)
 	}

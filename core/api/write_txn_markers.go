@@ -2,9 +2,9 @@ package api
 
 import (
 	"errors"
-	"fmt"
 
 	"barnabas/core/env"
+	"barnabas/core/event"
 	"barnabas/core/mutant"
 	"barnabas/core/protocol"
 	"barnabas/core/record"
@@ -124,7 +124,7 @@ func (h *Handlers) completeGroupTxn(m *protocol.WritableTxnMarker, partition int
 			return
 		}
 		if err := shard.Machine().EndTransaction(m.ProducerId, marker.Committed); err != nil {
-			h.env.Talk.Say(fmt.Sprintf("skipping a record with a transactional offset: %v", err))
+			event.GroupOffsetSkipped.Logf(h.env.Talk, "skipping a record with a transactional offset: %v", err)
 		}
 		shard.AppendMarker(m.ProducerId, m.ProducerEpoch, marker)
 		h.env.Probe.Sometimes(env.ProbeMarkerAppended)

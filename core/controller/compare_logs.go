@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"barnabas/core/event"
 	"barnabas/core/metadata"
 	"barnabas/core/protocol"
 	"barnabas/core/task"
@@ -36,12 +37,19 @@ type logReport struct {
 	announced  bool         // the wait has been logged
 }
 
-// ReportLogs takes the log summaries of an accepted heartbeat, and elects leaders for those of its
-// partitions that can be decided now. An election waits at most timeout for more reports. It also
-// returns lines for the controller's log.
+// ReportLogs is CompareLogs, and returns the texts of the log lines.
 func (c *Controller) ReportLogs(
 	broker int32, summaries []metadata.LogSummary, now task.Instant, timeout time.Duration,
 ) (records []protocol.Record, lines []string) {
+	lines = event.Texts(func(log event.Sink) { records = c.CompareLogs(log, broker, summaries, now, timeout) })
+	return records, lines
+}
+
+// CompareLogs takes the log summaries of an accepted heartbeat, and elects leaders for those of its
+// partitions that can be decided now. An election waits at most timeout for more reports.
+func (c *Controller) CompareLogs(
+	log event.Sink, broker int32, summaries []metadata.LogSummary, now task.Instant, timeout time.Duration,
+) (records []protocol.Record) {
 	from := c.reporters.At(broker)
 	if from == nil || from.brokerEpoch != c.brokerEpoch(broker) {
 		from = &brokerLogReports{brokerEpoch: c.brokerEpoch(broker), firstHeartbeat: now}
@@ -49,7 +57,7 @@ func (c *Controller) ReportLogs(
 	}
 	if len(summaries) == 0 {
 		from.logs = nil
-		return nil, nil
+		return nil
 	}
 	var elected, waiting []string
 	decided := make(map[partitionKey]bool)
@@ -66,17 +74,18 @@ func (c *Controller) ReportLogs(
 			elected = append(elected, fmt.Sprintf("%s-%d continues at offset %d", p.Topic, p.ID, best.End))
 		} else if now.Sub(r.receivedAt) > timeout && c.isComparisonMember(p, broker) && !r.announced {
 			r.announced = true
-			waiting = append(waiting, fmt.Sprintf("%s-%d", p.Topic, p.ID))
+			waiting = append(waiting, partitionName(p))
 		}
 	}
 	if len(elected) > 0 {
-		lines = append(lines, "compared replica logs after an unclean shutdown and elected leaders: "+summarizeList(elected))
+		event.ControllerLogsCompared.Logf(log,
+			"compared replica logs after an unclean shutdown and elected leaders: %s", summarizeList(elected))
 	}
 	if len(waiting) > 0 {
-		lines = append(lines, fmt.Sprintf("no leader for %s: broker %d did not shut down cleanly and may lack committed records. "+
-			"Start the other replicas, or accept the risk with barnabas cluster elect --unclean", summarizeList(waiting), broker))
+		event.ControllerAwaitingLogs.Logf(log, "no leader for %s: broker %d did not shut down cleanly and may lack committed records. "+
+			"Start the other replicas, or accept the risk with barnabas cluster elect --unclean", summarizeList(waiting), broker)
 	}
-	return records, lines
+	return records
 }
 
 // summarizeList returns the first item, and how many more there are.

@@ -3,14 +3,25 @@ package controller
 import (
 	"fmt"
 
+	"barnabas/core/event"
 	"barnabas/core/metadata"
 	"barnabas/core/protocol"
 )
 
-// DescribeDataLoss returns log lines for the data loss implied by records that are about to be
-// appended: partitions that wait for a lost disk, and partitions that continue with records
-// missing.
+// DescribeDataLoss returns the texts that LogDataLoss logs.
 func (c *Controller) DescribeDataLoss(records []protocol.Record) (lines []string) {
+	return event.Texts(func(log event.Sink) { c.logDataLoss(log, records) })
+}
+
+// LogDataLoss logs the data loss implied by records that are about to be appended: partitions that
+// wait for a lost disk, and partitions that continue with records missing.
+func (c *Controller) LogDataLoss(to event.Sink, records []protocol.Record) {
+	log := event.NewBatch(to)
+	c.logDataLoss(log, records)
+	log.End()
+}
+
+func (c *Controller) logDataLoss(log event.Sink, records []protocol.Record) {
 	for _, r := range records {
 		m, ok := r.Message.(*protocol.PartitionChangeRecord)
 		if !ok {
@@ -21,17 +32,19 @@ func (c *Controller) DescribeDataLoss(records []protocol.Record) (lines []string
 		case p == nil:
 		case len(p.ISR)+len(p.ELR) > 0 && len(orCurrent(m.Isr, p.ISR))+len(orCurrent(m.EligibleLeaderReplicas, p.ELR)) == 0:
 			last := orCurrent(m.LastKnownElr, p.LastKnownELR)
-			lines = append(lines, fmt.Sprintf(
-				"%s-%d has no leader: broker %d had the last complete replica, and returned with a new disk. The partition waits for the old disk, "+
-					"or for an unclean election (barnabas cluster elect --unclean)", p.Topic, p.ID, last[len(last)-1]))
+			event.ControllerAwaitingDisk.Logf(log,
+				"%s has no leader: broker %d had the last complete replica, and returned with a new disk. The partition waits for the old disk, "+
+					"or for an unclean election (barnabas cluster elect --unclean)", partitionName(p), last[len(last)-1])
 		case m.Leader > metadata.NoLeader && m.LeaderRecoveryState == leaderRecovering && c.newPartitionChange(p).allReplicasEmpty():
-			lines = append(lines, fmt.Sprintf("%s-%d restarts empty: all of its replicas have new disks", p.Topic, p.ID))
+			event.ControllerPartitionEmptied.Logf(log, "%s restarts empty: all of its replicas have new disks", partitionName(p))
 		case m.Leader > metadata.NoLeader && m.LeaderRecoveryState == leaderRecovering:
-			lines = append(lines, fmt.Sprintf("%s-%d continues with the log of broker %d after an unclean election: records that it lacks are lost", p.Topic, p.ID, m.Leader))
+			event.ControllerUncleanElection.Logf(log,
+				"%s continues with the log of broker %d after an unclean election: records that it lacks are lost", partitionName(p), m.Leader)
 		}
 	}
-	return lines
 }
+
+func partitionName(p *metadata.Partition) string { return fmt.Sprintf("%s-%d", p.Topic, p.ID) }
 
 // orCurrent returns a list from a change record, or the current list if the record leaves it
 // unchanged.

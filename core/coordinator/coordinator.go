@@ -52,7 +52,8 @@ type Options[M Machine] struct {
 	CommitTimeout time.Duration                      // how long a response waits for its records to be committed
 	MaxBatchBytes int                                // the largest batch that the log and its followers accept
 	New           func(host *Shard[M]) M             // creates the state machine for a new leader epoch
-	Log           func(partition int32, text string) // logs a problem with a partition
+	Name          string                             // what is coordinated, in the plural, for log lines
+	Log           func(partition int32, text string) // if not nil, receives the log lines in place of Env.Talk
 }
 
 // Coordinator holds one broker's shards of an internal topic.

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"barnabas/core/env"
+	"barnabas/core/event"
 	"barnabas/core/mutant"
 	"barnabas/core/ordered"
 	"barnabas/core/protocol"
@@ -167,7 +168,8 @@ func (s *Shard[M]) flush() {
 	if batch != nil {
 		if err := s.append(batch); err != nil {
 			// The machine's state is now ahead of the log, so it must be rebuilt.
-			s.coordinator.options.Log(s.partition.ID, fmt.Sprintf("reloading the coordinator state, because an append failed: %v", err))
+			event.CoordinatorReloading.With(s.partition.Log.Name).Logf(s.Events(),
+				"reloading the coordinator state, because an append failed: %v", err)
 			for _, f := range responses {
 				f(err)
 			}
@@ -313,5 +315,17 @@ func (s *Shard[M]) arm(timer *task.Timer, when task.Instant, decide func()) {
 				s.arm(timer, s.Now().Add(rejectedTimerBackoff), decide)
 			}
 		})
+	})
+}
+
+// Events returns a sink that logs lines as being about this shard.
+func (s *Shard[M]) Events() event.Sink {
+	c, id := s.coordinator, s.partition.ID
+	if c.options.Log != nil {
+		return event.Func(func(text string) { c.options.Log(id, text) })
+	}
+	return event.Handler(func(entry event.Entry) {
+		entry.Text = fmt.Sprintf("%s in %s-%d: %s", c.options.Name, c.options.Topic, id, entry.Text)
+		entry.Forward(c.env.Talk)
 	})
 }

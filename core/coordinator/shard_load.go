@@ -2,10 +2,10 @@ package coordinator
 
 import (
 	"errors"
-	"fmt"
 	"time"
 
 	"barnabas/core/env"
+	"barnabas/core/event"
 	"barnabas/core/mutant"
 	"barnabas/core/protocol"
 	"barnabas/core/record"
@@ -41,7 +41,8 @@ func (s *Shard[M]) load(t *task.Task) {
 		}
 		if err != nil {
 			if !logged {
-				s.coordinator.options.Log(s.partition.ID, fmt.Sprintf("cannot replay offset %d: %v", at, err))
+				event.CoordinatorReplayError.With(s.partition.Log.Name).Logf(s.Events(),
+					"cannot replay offset %d: %v", at, err)
 			}
 			// A corrupt range is skipped once no replica has it. Any other error may be transient, and
 			// skipping the records would lose acknowledged state.
@@ -50,7 +51,8 @@ func (s *Shard[M]) load(t *task.Task) {
 				t.Sleep(s.Now().Add(loadRetryBackoff))
 				continue
 			}
-			s.coordinator.options.Log(s.partition.ID, fmt.Sprintf("skipping offsets %d to %d, which no replica has", at, next-1))
+			event.CoordinatorOffsetsSkipped.With(s.partition.Log.Name).Logf(s.Events(),
+				"skipping offsets %d to %d, which no replica has", at, next-1)
 			if m, ok := any(s.machine).(GapObserver); ok {
 				m.RecordsSkipped()
 			}
@@ -100,7 +102,7 @@ func (s *Shard[M]) replayChunk(t *task.Task, at, end record.Offset) (record.Offs
 	defer slice.Release()
 	for batch := range slice.Batches {
 		if err := s.machine.Replay(batch); err != nil {
-			s.coordinator.options.Log(s.partition.ID, fmt.Sprintf("skipping a record: %v", err))
+			event.CoordinatorRecordSkipped.With(s.partition.Log.Name).Logf(s.Events(), "skipping a record: %v", err)
 		}
 	}
 	return slice.End, nil

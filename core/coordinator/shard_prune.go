@@ -1,8 +1,7 @@
 package coordinator
 
 import (
-	"fmt"
-
+	"barnabas/core/event"
 	"barnabas/core/record"
 )
 
@@ -13,6 +12,6 @@ func (s *Shard[M]) Prune(before record.Offset) {
 		return
 	}
 	if _, err := s.partition.DeleteRecords(min(before, s.partition.HighWatermark())); err != nil {
-		s.coordinator.options.Log(s.partition.ID, fmt.Sprintf("cannot prune old records: %v", err))
+		event.CoordinatorPruneError.With(s.partition.Log.Name).Logf(s.Events(), "cannot prune old records: %v", err)
 	}
 }

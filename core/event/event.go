@@ -3,9 +3,9 @@
 //
 // A call site supplies the text, and the arguments of the text become the attributes:
 //
-//	var Repaired = declare(Info, "replica.repaired", "partition bytes", "A corrupt range was repaired.")
+//	var ReplicaRepaired = declare(Info, "replica.repaired", "partition bytes", "A replica was repaired.")
 //
-//	event.Repaired.Logf(e.Talk, "%s is whole again, after fetching %d bytes", name, n)
+//	event.ReplicaRepaired.Logf(e.Talk, "%s is whole again, after fetching %d bytes", name, n)
 //
 // The package does not format or write lines; the host does.
 package event
@@ -80,6 +80,13 @@ type Entry struct {
 	Event  *Event
 	Text   string
 	Values []any // one for each of Event.Keys
+
+	context []attribute
+}
+
+type attribute struct {
+	key   string
+	value any
 }
 
 // Logf logs the entry with the given text. A nil sink discards it.
@@ -88,18 +95,38 @@ func (e Entry) Logf(to Sink, format string, args ...any) {
 		return
 	}
 	e.Text, e.Values = fmt.Sprintf(format, args...), slices.Concat(e.Values, args)
-	if logger, ok := to.(Logger); ok {
-		logger.Log(e)
-		return
-	}
-	to.Say(e.Text)
+	e.deliver(to)
 }
 
-// Attributes calls f with each attribute, in the order of the declaration.
+// Forward passes a complete entry to a sink, if that logs its event.
+func (e Entry) Forward(to Sink) {
+	if e.Event.Enabled(to) {
+		e.deliver(to)
+	}
+}
+
+func (e Entry) deliver(to Sink) {
+	if logger, ok := to.(Logger); ok {
+		logger.Log(e)
+	} else if to != nil {
+		to.Say(e.Text)
+	}
+}
+
+// Add returns the entry with an attribute that the call site does not know, such as the node.
+func (e Entry) Add(key string, value any) Entry {
+	e.context = append(slices.Clip(e.context), attribute{key, value})
+	return e
+}
+
+// Attributes calls f with each attribute, the declared ones first.
 func (e Entry) Attributes(f func(key string, value any)) {
 	for i, key := range e.Event.Keys {
 		if key != "_" && i < len(e.Values) {
 			f(key, e.Values[i])
 		}
+	}
+	for _, a := range e.context {
+		f(a.key, a.value)
 	}
 }

@@ -2,9 +2,9 @@ package group
 
 import (
 	"encoding/binary"
-	"fmt"
 	"slices"
 
+	"barnabas/core/event"
 	"barnabas/core/protocol"
 )
 
@@ -152,8 +152,9 @@ func (c *consumerGroup) refreshRegexes() (changed, complete bool) {
 		} else if !known || !slices.Equal(before, now) {
 			bytes := c.regexBytes(regex, now)
 			if bytes > limit {
-				s.options.Log(fmt.Sprintf("group %.100q: not updating the topics of regex %.100q: its matches take %d bytes, and the limit is %d",
-					c.group.id, regex, bytes, limit))
+				event.GroupRegexTooLarge.Logf(event.Either(s.options.Events, s.options.Log),
+					"group %.100q: not updating the topics of regex %.100q: its matches take %d bytes, and the limit is %d",
+					c.group.id, regex, bytes, limit)
 				continue
 			}
 			if left -= bytes; left < 0 {

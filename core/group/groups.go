@@ -5,6 +5,7 @@ import (
 
 	"barnabas/core/assert"
 	"barnabas/core/env"
+	"barnabas/core/event"
 	"barnabas/core/ordered"
 	"barnabas/core/protocol"
 	"barnabas/core/record"
@@ -70,7 +71,8 @@ type Options struct {
 	Topics Topics
 	Work   env.Workers     // runs slow computations off the event loop
 	NewID  func() [16]byte // returns a unique ID for a member
-	Log    func(string)    // writes to the broker's log
+	Events event.Sink      // the broker's log
+	Log    func(string)    // receives the texts of the log lines if Events is nil
 }
 
 // Groups holds the groups of one partition of __consumer_offsets.

@@ -3,6 +3,7 @@ package group
 import (
 	"fmt"
 
+	"barnabas/core/event"
 	"barnabas/core/protocol"
 )
 
@@ -36,8 +37,9 @@ func (s *Groups) reserveBytes(bytes int) {
 // Joins are checked, but topics can gain partitions at any time.
 func (s *Groups) assignmentFits(id string, bytes int) bool {
 	if bytes > s.maxGroupBytes() {
-		s.options.Log(fmt.Sprintf("group %.100q: not updating the assignment: it would take up to %d bytes, and the limit is %d",
-			id, bytes, s.maxGroupBytes()))
+		event.GroupAssignmentTooLarge.Logf(event.Either(s.options.Events, s.options.Log),
+			"group %.100q: not updating the assignment: it would take up to %d bytes, and the limit is %d",
+			id, bytes, s.maxGroupBytes())
 	}
 	return bytes <= s.maxGroupBytes()
 }

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"barnabas/core/env"
+	"barnabas/core/event"
 	"barnabas/core/mutant"
 	"barnabas/core/protocol"
 	"barnabas/core/raft"
@@ -208,7 +209,7 @@ func (q *Quorum) appendFetched(batches []byte) error {
 		facts.Err = q.applyVoterRecords(batches)
 	}
 	if facts.Err != nil {
-		q.env.Talk.Say("rejecting fetched batches of " + LogName + ": " + facts.Err.Error())
+		event.QuorumBatchesRejected.Logf(q.env.Talk, "rejecting fetched batches of %s: %v", LogName, facts.Err)
 	}
 	return facts.Err
 }

@@ -21,6 +21,7 @@ import (
 
 	"barnabas/core/assert"
 	"barnabas/core/env"
+	"barnabas/core/event"
 	"barnabas/core/mutant"
 	"barnabas/core/ordered"
 	"barnabas/core/protocol"
@@ -234,7 +235,7 @@ func (q *Quorum) isLogBehindSnapshot(s storage.MetadataSnapshot) bool {
 func (q *Quorum) Join(t *task.Task) error {
 	for pause := noLeaderFirstWarning; q.failed == nil && !q.isActiveLeader && !q.caughtUp; {
 		if !q.joined.Wait(t, q.env.Loop.Now().Add(pause)) && !q.stopped {
-			q.env.Talk.Say(q.DescribeNoLeader())
+			event.QuorumNoLeader.Logf(q.env.Talk, "%s", q.DescribeNoLeader())
 			pause = noLeaderWarningInterval
 		}
 	}

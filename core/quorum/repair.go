@@ -7,6 +7,7 @@ import (
 	"slices"
 	"time"
 
+	"barnabas/core/event"
 	"barnabas/core/protocol"
 	"barnabas/core/storage"
 	"barnabas/core/task"
@@ -93,7 +94,7 @@ func (q *Quorum) repairRanges(t *task.Task) error {
 	}
 	err := q.log.Repair(t, donors)
 	if err == nil {
-		q.logLine("REPAIRED: " + LogName + " has no corrupt offsets left")
+		event.QuorumRepaired.Logf(q.env.Talk, "REPAIRED: %s has no corrupt offsets left", LogName)
 	}
 	return err
 }

@@ -5,6 +5,7 @@ import (
 	"fmt"
 
 	"barnabas/core/env"
+	"barnabas/core/event"
 	"barnabas/core/protocol"
 	"barnabas/core/raft"
 	"barnabas/core/record"
@@ -61,8 +62,9 @@ func (q *Quorum) awaitRepair(t *task.Task, unreadable *unreadableError) error {
 			return hopeless
 		case q.env.Loop.Now() >= logAt:
 			logAt = q.env.Loop.Now().Add(noLeaderWarningInterval)
-			q.logLine(fmt.Sprintf("waiting for the voters to repair the metadata: %v: %v; if none of them can, %s",
-				unreadable, err, recoveryAdvice))
+			event.QuorumAwaitingRepair.Logf(q.env.Talk,
+				"waiting for the voters to repair the metadata: %v: %v; if none of them can, %s",
+				unreadable, err, recoveryAdvice)
 		}
 		t.Sleep(q.env.Loop.Now().Add(backoff))
 		// A read error may be transient, and there may be no leader until this node votes.
@@ -162,6 +164,7 @@ func (q *Quorum) storeRepairSnapshot(t *task.Task, client *wire.Peer, f raft.Fet
 	if !q.isLogBehindSnapshot(name) { // otherwise load resets the log
 		q.log.AdvanceStart(name.End)
 	}
-	q.logLine(fmt.Sprintf("REPAIRED: the leader's snapshot replaces %s below offset %d", LogName, name.End))
+	event.QuorumRepairedBySnapshot.Logf(q.env.Talk,
+		"REPAIRED: the leader's snapshot replaces %s below offset %d", LogName, name.End)
 	return nil
 }

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"barnabas/core/env"
+	"barnabas/core/event"
 	"barnabas/core/protocol"
 	"barnabas/core/record"
 	"barnabas/core/storage"
@@ -65,7 +66,7 @@ func (q *Quorum) restoreSnapshot(t *task.Task) (record.Offset, error) {
 		}
 		if err != nil {
 			corruption = fmt.Errorf("%s/%s: %w", LogName, name, err)
-			q.logLine(corruption.Error() + "; recovering from older files")
+			event.QuorumSnapshotCorrupt.Logf(q.env.Talk, "%v; recovering from older files", corruption)
 			continue
 		}
 		if err := q.loadSnapshot(s); err != nil {
@@ -104,13 +105,6 @@ func (q *Quorum) loadSnapshot(s Snapshot) error {
 	e.end = s.End
 	q.voterHistory = voterHistory{e}
 	return q.machine.Restored(s)
-}
-
-// logLine writes to the broker log. There is none during CheckTakeover.
-func (q *Quorum) logLine(line string) {
-	if q.env.Talk != nil {
-		q.env.Talk.Say(line)
-	}
 }
 
 // parseSnapshot splits a snapshot file into batches and validates it: correct checksums, contiguous

@@ -5,6 +5,7 @@ import (
 	"fmt"
 
 	"barnabas/core/env"
+	"barnabas/core/event"
 	"barnabas/core/mutant"
 	"barnabas/core/protocol"
 	"barnabas/core/raft"
@@ -23,14 +24,15 @@ func (q *Quorum) installSnapshot(t *task.Task, f raft.Fetch, leader int32, name 
 	if name.End < max(q.node.Committed(), q.log.HighWatermarkFloor()) {
 		return q.failOnLostCommits(leader, name.End)
 	}
-	q.logLine(fmt.Sprintf("fetching a metadata snapshot up to offset %d from node %d", name.End, leader))
+	event.QuorumSnapshotFetching.Logf(q.env.Talk,
+		"fetching a metadata snapshot up to offset %d from node %d", name.End, leader)
 	p, err := q.downloadSnapshot(t, f, q.peerOf(leader).fetchClient, name)
 	if err != nil {
 		return err
 	}
 	s, err := parseSnapshot(name, p)
 	if err != nil {
-		q.logLine(fmt.Sprintf("rejecting %s from node %d: %v", name, leader, err))
+		event.QuorumSnapshotRejected.Logf(q.env.Talk, "rejecting %s from node %d: %v", name, leader, err)
 		return err
 	}
 	if err := q.setAsideFrom(t, name.End); err != nil {

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"barnabas/core/env"
+	"barnabas/core/event"
 	"barnabas/core/mutant"
 	"barnabas/core/protocol"
 	"barnabas/core/storage"
@@ -97,7 +98,8 @@ func (q *Quorum) snapshotToSend(t *task.Task, name storage.MetadataSnapshot) ([]
 		if i := slices.Index(s.retained, name); i >= 0 {
 			s.retained = slices.Delete(slices.Clone(s.retained), i, i+1)
 			s.bytesSinceLast = max(s.bytesSinceLast, q.options.SnapshotBytes) // makes a new snapshot due
-			q.logLine(LogName + "/" + name.String() + " cannot be served to other nodes and will be rewritten: " + err.Error())
+			event.QuorumSnapshotUnreadable.Logf(q.env.Talk,
+				"%s/%s cannot be served to other nodes and will be rewritten: %v", LogName, name, err)
 			q.snapshotIfDue()
 		}
 		return nil, protocol.ErrSnapshotNotFound

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"barnabas/core/env"
+	"barnabas/core/event"
 	"barnabas/core/protocol"
 	"barnabas/core/record"
 	"barnabas/core/storage"
@@ -54,7 +55,8 @@ func (q *Quorum) snapshotIfDue() {
 		}
 		if s.lastFailure != err.Error() {
 			s.lastFailure = err.Error()
-			q.logLine("cannot write a metadata snapshot; keeping the log and retrying later: " + s.lastFailure)
+			event.QuorumSnapshotNotWritten.Logf(q.env.Talk,
+				"cannot write a metadata snapshot; keeping the log and retrying later: %s", s.lastFailure)
 		}
 	})
 }

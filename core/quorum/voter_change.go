@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"barnabas/core/event"
 	"barnabas/core/protocol"
 	"barnabas/core/raft"
 	"barnabas/core/record"
@@ -189,7 +190,8 @@ func (q *Quorum) appendVoters(voters []protocol.VotersRecordVoter, awaitCommit b
 		done(changeResult{errorCode(err), err.Error()})
 		return
 	}
-	q.logLine(fmt.Sprintf("metadata quorum voters change from %d to %d", before, q.voterHistory.current().voterIDs()))
+	event.QuorumVotersChanged.Logf(q.env.Talk,
+		"metadata quorum voters change from %d to %d", before, q.voterHistory.current().voterIDs())
 	if !awaitCommit {
 		done(changeResult{})
 		return

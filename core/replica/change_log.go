@@ -6,6 +6,7 @@ import (
 	"strings"
 	"time"
 
+	"barnabas/core/event"
 	"barnabas/core/task"
 )
 
@@ -73,7 +74,13 @@ func (n *changeLog) addBootstrapped(p *Partition) {
 }
 
 // logRoleChange queues a log entry for the partition's new role.
-func (p *Partition) logRoleChange() { p.manager.changeLog.add(p).roleChanged = true }
+func (p *Partition) logRoleChange() {
+	p.manager.changeLog.add(p).roleChanged = true
+	if talk := p.manager.env.Talk; event.ReplicaRoleChanged.Enabled(talk) {
+		event.ReplicaRoleChanged.Logf(talk, "%s has leader %d in epoch %d; the log ends at offset %d, and the high watermark is %d",
+			p.Log.Name, p.leader, p.epoch, p.Log.End(), p.highWatermark)
+	}
+}
 
 // logISRChange queues a log entry if the ISR has changed.
 func (p *Partition) logISRChange(before []int32) {
@@ -109,18 +116,20 @@ func (n *changeLog) flush() {
 		}
 	}
 	n.changed = n.changed[:0]
-	n.writeLine("now led by this broker", &leads)
-	n.writeLine("now followed by this broker", &follows)
-	n.writeLine("without a leader", &leaderless)
-	n.writeLine("with a changed ISR", &inSync)
-	n.writeLine("reassigned and deleted from this broker", &n.removed)
-	n.writeLine("bootstrapped from the object store", &n.restarted)
+	talk := n.manager.env.Talk
+	event.ReplicaLeading.Logf(leads.sink(talk), "partitions now led by this broker")
+	event.ReplicaFollowing.Logf(follows.sink(talk), "partitions now followed by this broker")
+	event.ReplicaLeaderless.Logf(leaderless.sink(talk), "partitions without a leader")
+	event.ReplicaISRChanged.Logf(inSync.sink(talk), "partitions with a changed ISR")
+	event.ReplicaRemoved.Logf(n.removed.sink(talk), "partitions reassigned and deleted from this broker")
+	event.ReplicaBootstrapped.Logf(n.restarted.sink(talk), "partitions bootstrapped from the object store")
 	n.removed, n.restarted = changeLine{}, changeLine{}
 }
 
 // changeLine lists the partitions with one kind of change.
 type changeLine struct {
-	partitions []string
+	names      []string
+	partitions []string // the names with details
 	omitted    int
 }
 
@@ -129,16 +138,20 @@ func (l *changeLine) add(p *Partition, format string, values ...any) {
 		l.omitted++
 		return
 	}
+	l.names = append(l.names, p.Log.Name)
 	l.partitions = append(l.partitions, p.Log.Name+" ("+fmt.Sprintf(format, values...)+")")
 }
 
-func (n *changeLog) writeLine(what string, l *changeLine) {
+// sink returns a sink that appends the partitions to a line, or nil if there are none.
+func (l *changeLine) sink(to event.Sink) event.Sink {
 	if len(l.partitions) == 0 {
-		return
+		return nil
 	}
-	line := "partitions " + what + ": " + strings.Join(l.partitions, ", ")
-	if l.omitted > 0 {
-		line += fmt.Sprintf(" and %d more", l.omitted)
-	}
-	n.manager.env.Talk.Say(line)
+	return event.Handler(func(entry event.Entry) {
+		entry.Text += ": " + strings.Join(l.partitions, ", ")
+		if l.omitted > 0 {
+			entry.Text += fmt.Sprintf(" and %d more", l.omitted)
+		}
+		entry.Add("count", len(l.names)+l.omitted).Add("partitions", strings.Join(l.names, ",")).Forward(to)
+	})
 }

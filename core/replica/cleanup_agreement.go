@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"barnabas/core/env"
+	"barnabas/core/event"
 	"barnabas/core/ordered"
 	"barnabas/core/protocol"
 	"barnabas/core/storage"
@@ -203,7 +204,8 @@ func (m *Manager) checkRetention(t *task.Task) {
 	}
 	if c.disagrees = count > 0; c.disagrees && m.env.Loop.Now() >= c.logAt {
 		c.logAt = m.after(disagreementLogInterval)
-		m.env.Talk.Say(fmt.Sprintf("warning: replicas do not agree on retention or compaction, and keep what any "+
-			"of them would keep (partitions: %d); %s", count, example))
+		event.ReplicaCleanupDisagreement.Logf(m.env.Talk,
+			"warning: replicas do not agree on retention or compaction, and keep what any "+
+				"of them would keep (partitions: %d); %s", count, example)
 	}
 }

@@ -4,6 +4,7 @@ import (
 	"errors"
 
 	"barnabas/core/env"
+	"barnabas/core/event"
 	"barnabas/core/mutant"
 	"barnabas/core/protocol"
 	"barnabas/core/record"
@@ -74,7 +75,8 @@ func (p *Partition) handleFetchedPartition(row *protocol.FetchPartitionData) (ba
 	}
 	if len(row.Records.Bytes) > 0 {
 		if facts := record.Inspect(row.Records.Bytes); facts.Err != nil {
-			p.manager.env.Talk.Say("rejecting fetched batches of " + p.Log.Name + ": " + facts.Err.Error())
+			event.ReplicaBatchesRejected.Logf(p.manager.env.Talk,
+				"rejecting fetched batches of %s: %v", p.Log.Name, facts.Err)
 			return true // rule S8
 		}
 		_, err := p.Log.AppendAsFollower(p.dropFutureEpochs(row.Records.Bytes))
@@ -89,7 +91,7 @@ func (p *Partition) handleFetchedPartition(row *protocol.FetchPartitionData) (ba
 		p.fetchState.journalBusy = errors.Is(err, storage.ErrBusy)
 		if err != nil {
 			if !lacked && !p.fetchState.journalBusy { // a full disk is logged only once
-				p.manager.env.Talk.Say("replica of " + p.Log.Name + ": " + err.Error())
+				event.ReplicaAppendError.Logf(p.manager.env.Talk, "replica of %s: %v", p.Log.Name, err)
 			}
 			p.matchLeader(row)
 			return !p.wantsToLeaveISR()

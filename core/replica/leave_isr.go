@@ -4,6 +4,7 @@ import (
 	"slices"
 	"time"
 
+	"barnabas/core/event"
 	"barnabas/core/record"
 )
 
@@ -37,6 +38,7 @@ func (p *Partition) clearForBootstrap() {
 		p.afterCopy(copying, p.clearForBootstrap)
 		return
 	}
-	m.env.Talk.Say("replica of " + p.Log.Name + " is corrupt and will be replicated again from its leader")
+	event.ReplicaCorrupt.Logf(m.env.Talk,
+		"replica of %s is corrupt and will be replicated again from its leader", p.Log.Name)
 	p.highWatermark = p.Log.Start()
 }

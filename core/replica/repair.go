@@ -7,6 +7,7 @@ import (
 	"slices"
 	"time"
 
+	"barnabas/core/event"
 	"barnabas/core/metadata"
 	"barnabas/core/mutant"
 	"barnabas/core/ordered"
@@ -126,18 +127,20 @@ func (r *replicaRepair) report(err error) {
 	switch {
 	case !p.isWritable():
 	case err == nil:
-		talk.Say(fmt.Sprintf("REPAIRED: %s is whole again, after fetching %d bytes", p.Log.Name, r.fetchedBytes))
+		event.ReplicaRepaired.Logf(talk,
+			"REPAIRED: %s is whole again, after fetching %d bytes", p.Log.Name, r.fetchedBytes)
 	case errors.Is(err, storage.ErrNoCopy):
 		ranges := p.Log.CorruptRanges()
 		for _, c := range ranges {
 			if !slices.Contains(r.noCopy, c) {
-				talk.Say(fmt.Sprintf("NO COPY: offsets %d to %d of %s stay offline, because %v", c[0], c[1]-1, p.Log.Name, err))
+				event.ReplicaNoCopy.Logf(talk,
+					"NO COPY: offsets %d to %d of %s stay offline, because %v", c[0], c[1]-1, p.Log.Name, err)
 			}
 		}
 		r.noCopy = ranges
 	case r.backoff == maxRepairBackoff && !r.isDelayLogged:
 		r.isDelayLogged = true
-		talk.Say(fmt.Sprintf("the repair of %s is delayed and will be retried: %v", p.Log.Name, err))
+		event.ReplicaRepairDelayed.Logf(talk, "the repair of %s is delayed and will be retried: %v", p.Log.Name, err)
 	}
 }
 

@@ -1,8 +1,7 @@
 package replica
 
 import (
-	"fmt"
-
+	"barnabas/core/event"
 	"barnabas/core/record"
 	"barnabas/core/task"
 )
@@ -44,9 +43,9 @@ func (p *Partition) afterCopy(copying *task.Pending[task.Done], retry func()) {
 // reportDataLoss logs and counts a truncation of committed records (rule S13).
 func (p *Partition) reportDataLoss(end, committed record.Offset) {
 	p.manager.dataLosses++
-	p.manager.env.Talk.Say(fmt.Sprintf(
+	event.ReplicaDataLoss.Logf(p.manager.env.Talk,
 		"DATA LOSS: truncating %s to offset %d, below its high watermark %d: the leader, broker %d in epoch %d, lacks these committed records; see barnabas quarantine list",
-		p.Log.Name, end, committed, p.leader, p.epoch))
+		p.Log.Name, end, committed, p.leader, p.epoch)
 }
 
 // DataLosses returns how often a replica here has truncated its log below its high watermark.

@@ -2,10 +2,10 @@ package tier
 
 import (
 	"errors"
-	"fmt"
 	"time"
 
 	"barnabas/core/env"
+	"barnabas/core/event"
 	"barnabas/core/mutant"
 	"barnabas/core/ordered"
 	"barnabas/core/replica"
@@ -61,8 +61,9 @@ func (q *bootstrapper) finish(b *replica.Bootstrap, err error) {
 	b.Finish(err)
 	if now := q.env.Loop.Now(); err != nil && !b.IsObsolete() && b.Failures >= quietBootstrapFailures && now >= q.nextLog {
 		q.nextLog = now.Add(bootstrapLogInterval)
-		q.env.Talk.Say(fmt.Sprintf("replica of %s cannot bootstrap from the object store and will retry: %v",
-			b.Partition.Log.Name, err))
+		event.TierBootstrapDelayed.Logf(q.env.Talk,
+			"replica of %s cannot bootstrap from the object store and will retry: %v",
+			b.Partition.Log.Name, err)
 	}
 }
 

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"barnabas/core/env"
+	"barnabas/core/event"
 	"barnabas/core/mutant"
 	"barnabas/core/protocol"
 	"barnabas/core/record"
@@ -214,7 +215,7 @@ func (m *Manager) logReadFailure(p *replica.Partition, err error) bool {
 	}
 	if now := m.env.Loop.Now(); now >= *next {
 		*next = now.Add(interval)
-		m.env.Talk.Say(fmt.Sprintf("cannot read remote records of %s: %v", p.Log.Name, err))
+		event.TierReadError.Logf(m.env.Talk, "cannot read remote records of %s: %v", p.Log.Name, err)
 		return true
 	}
 	return false

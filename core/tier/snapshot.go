@@ -5,6 +5,7 @@ import (
 	"fmt"
 
 	"barnabas/core/env"
+	"barnabas/core/event"
 	"barnabas/core/record"
 	"barnabas/core/replica"
 	"barnabas/core/storage"
@@ -31,8 +32,9 @@ func (m *Manager) snapshotAt(t *task.Task, p *replica.Partition, c *catalog, off
 	if err == nil || isStoreFailure(err) || !m.isLive(p) || offset != p.Log.LocalStart() {
 		return s, err
 	}
-	m.env.Talk.Say(fmt.Sprintf("uploads of %s resume at offset %d with the producer state of the local log: %v",
-		p.Log.Name, offset, err))
+	event.TierProducerStateApproximate.Logf(m.env.Talk,
+		"uploads of %s resume at offset %d with the producer state of the local log: %v",
+		p.Log.Name, offset, err)
 	return p.Log.ApproximateSnapshot(), nil
 }
 

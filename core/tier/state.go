@@ -5,6 +5,7 @@ import (
 	"math"
 	"time"
 
+	"barnabas/core/event"
 	"barnabas/core/mutant"
 	"barnabas/core/record"
 	"barnabas/core/replica"
@@ -177,7 +178,7 @@ func (m *Manager) finishJob(s *replicaState, r *jobRetry, err error) {
 	case errors.Is(err, errNotUploaded):
 		err = nil
 	case !s.uploadRetry.isReported() && !s.maintenanceRetry.isReported():
-		m.env.Talk.Say("tiered storage of " + s.Log.Name + " is stalled: " + err.Error())
+		event.TierPartitionStalled.Logf(m.env.Talk, "tiered storage of %s is stalled: %v", s.Log.Name, err)
 	}
 	*r = jobRetry{err: err, intervals: 1 << r.doublings, doublings: min(r.doublings+1, maxRetryDoublings)}
 }

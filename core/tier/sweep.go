@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"barnabas/core/env"
+	"barnabas/core/event"
 	"barnabas/core/mutant"
 	"barnabas/core/ordered"
 	"barnabas/core/protocol"
@@ -126,9 +127,10 @@ func (w *sweeper) sweepTopic(t *task.Task, name string, a *absentTopic) (isDone 
 	case !isDeleted:
 		if !a.isReported && image.End >= a.object.ImageEnd { // otherwise the image may just be stale
 			a.isReported = true
-			w.env.Talk.Say(fmt.Sprintf("tiered storage: this cluster has neither topic %q (ID %s) nor a record of its deletion, "+
-				"so the objects under %s are kept; recover them with barnabas restore, or remove them and %s",
-				a.object.Name, a.id, TopicPrefix(w.options.ClusterID, a.id), name))
+			event.TierUnknownTopic.Logf(w.env.Talk,
+				"tiered storage: this cluster has neither topic %q (ID %s) nor a record of its deletion, "+
+					"so the objects under %s are kept; recover them with barnabas restore, or remove them and %s",
+				a.object.Name, a.id, TopicPrefix(w.options.ClusterID, a.id), name)
 		}
 		return false
 	case !a.isDeleted:
@@ -137,8 +139,9 @@ func (w *sweeper) sweepTopic(t *task.Task, name string, a *absentTopic) (isDone 
 		}
 		a.isDeleted, a.dueAt = true, w.after(w.options.DeleteDelay)
 		a.activeAt = a.dueAt
-		w.env.Talk.Say(fmt.Sprintf("tiered storage: topic %q was deleted; its objects under %s will be deleted in %s",
-			a.object.Name, TopicPrefix(w.options.ClusterID, a.id), w.options.DeleteDelay))
+		event.TierTopicDeleted.Logf(w.env.Talk,
+			"tiered storage: topic %q was deleted; its objects under %s will be deleted in %s",
+			a.object.Name, TopicPrefix(w.options.ClusterID, a.id), w.options.DeleteDelay)
 		return false
 	}
 	if w.checkWriters(t) != nil {
@@ -192,8 +195,9 @@ func (w *sweeper) readTopic(t *task.Task, name string, a *absentTopic) error {
 	}
 	if w.postpone(&a.attempts); !a.isReported {
 		a.isReported = true
-		w.env.Talk.Say(fmt.Sprintf("tiered storage: cannot read %s, so the objects under %s are kept: %s",
-			name, TopicPrefix(w.options.ClusterID, a.id), err))
+		event.TierObjectUnreadable.Logf(w.env.Talk,
+			"tiered storage: cannot read %s, so the objects under %s are kept: %s",
+			name, TopicPrefix(w.options.ClusterID, a.id), err)
 	}
 	return err
 }

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"barnabas/core/env"
+	"barnabas/core/event"
 	"barnabas/core/mutant"
 	"barnabas/core/protocol"
 	"barnabas/core/record"
@@ -182,7 +183,8 @@ func (m *Manager) resumePipeline(t *task.Task, s *replicaState, c *catalog, isDe
 		return nil, errObsolete
 	case err != nil && !isStoreFailure(err) && from > s.Log.LocalStart() && len(unusable) > 0:
 		// The tiered end falls back, so that the records are uploaded again before they are evicted.
-		m.env.Talk.Say(fmt.Sprintf("tiered storage of %s: uploading the records below offset %d again: %v", s.Log.Name, from, err))
+		event.TierUploadingAgain.Logf(m.env.Talk,
+			"tiered storage of %s: uploading the records below offset %d again: %v", s.Log.Name, from, err)
 		for _, e := range unusable {
 			c.remove(e.Object)
 		}

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"barnabas/core/env"
+	"barnabas/core/event"
 	"barnabas/core/mutant"
 	"barnabas/core/protocol"
 	"barnabas/core/record"
@@ -103,7 +104,7 @@ func (m *Manager) reportForeignStore() {
 	if !m.isForeignStore() {
 		w.stalledFor = 0
 	} else if w.stalledFor++; w.stalledFor == 2 {
-		m.env.Talk.Say("tiered storage is stalled: " + m.writerError().Error())
+		event.TierWriterConflict.Logf(m.env.Talk, "tiered storage is stalled: %v", m.writerError())
 	}
 }
 

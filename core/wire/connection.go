@@ -2,11 +2,11 @@ package wire
 
 import (
 	"errors"
-	"fmt"
 	"time"
 
 	"barnabas/core/assert"
 	"barnabas/core/env"
+	"barnabas/core/event"
 	"barnabas/core/mutant"
 	"barnabas/core/ordered"
 	"barnabas/core/protocol"
@@ -260,7 +260,8 @@ func (c *Connection) close(counted *int64, reason string) {
 		return
 	}
 	*counted++
-	c.server.logRateLimited("closing a connection: " + reason)
+	event.NetworkConnectionClosed.With(c.conn.RemoteAddress()).Logf(c.server.rateLimitedLog(),
+		"closing a connection: %s", reason)
 	c.send()
 	c.conn.Close()
 	c.cleanUp()
@@ -269,7 +270,8 @@ func (c *Connection) close(counted *int64, reason string) {
 // OnClose is called by the network when the connection has closed.
 func (c *Connection) OnClose(err error) {
 	if errors.Is(err, env.ErrFrameLength) {
-		c.server.logRateLimited(fmt.Sprintf("closing a connection from %s: %v", c.conn.RemoteAddress(), err))
+		event.NetworkConnectionRefused.Logf(c.server.rateLimitedLog(),
+			"closing a connection from %s: %v", c.conn.RemoteAddress(), err)
 	}
 	delete(c.server.open, c.conn.ID())
 	c.cleanUp()

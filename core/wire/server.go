@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"barnabas/core/env"
+	"barnabas/core/event"
 	"barnabas/core/mutant"
 	"barnabas/core/protocol"
 	"barnabas/core/security"
@@ -25,9 +26,9 @@ type Server struct {
 	handle         Handler
 	open           map[uint64]*Connection
 	pending        []*Connection // connections with responses to send at the end of the step
-	log            func(string)
+	log            event.Sink
 	serving        bool
-	suppressedLogs int          // log lines that logRateLimited has dropped
+	suppressedLogs int          // log lines that rateLimitedLog has dropped
 	quietUntil     task.Instant // log lines are suppressed until then
 	probe          env.Probe
 	maxIdle        time.Duration
@@ -61,7 +62,7 @@ type Limits struct {
 // NewServer returns a server that hands requests to handle.
 func NewServer(e env.Env, limits Limits, handle Handler) *Server {
 	s := &Server{
-		loop: e.Loop, work: e.Work, handle: handle, open: make(map[uint64]*Connection), log: e.Talk.Say, probe: e.Probe, maxIdle: limits.IdleMax,
+		loop: e.Loop, work: e.Work, handle: handle, open: make(map[uint64]*Connection), log: e.Talk, probe: e.Probe, maxIdle: limits.IdleMax,
 		elapsed: e.Elapsed, maxWaitingBytes: int64(e.Limits.Of(env.LimitQueuedBehindPoll)), maxUnsentBytes: e.Limits.Of(env.LimitUnsent),
 	}
 	s.backlog.server, s.backlog.maxBytes = s, max(0, limits.UnsentBytesMax)
@@ -85,7 +86,8 @@ func (s *Server) AcceptAt(listener int) func(env.Conn) env.ConnHandler {
 func (s *Server) accept(c env.Conn, listener int) env.ConnHandler {
 	principal, err := s.tlsPrincipal(c, listener)
 	if err != nil {
-		s.logRateLimited(fmt.Sprintf("closing a connection from %s: %v", c.RemoteAddress(), err))
+		event.NetworkConnectionRefused.Logf(s.rateLimitedLog(),
+			"closing a connection from %s: %v", c.RemoteAddress(), err)
 		return nil
 	}
 	connection := &Connection{server: s, conn: c, listener: listener, principal: principal}
@@ -125,18 +127,23 @@ func (s *Server) Abandoned() int { return s.abandoned }
 // UnsentBytes returns the bytes that count toward Limits.UnsentBytesMax.
 func (s *Server) UnsentBytes() int64 { return s.backlog.bytes }
 
-// logRateLimited logs a line about a misbehaving client, at most once per logInterval.
-func (s *Server) logRateLimited(line string) {
+// rateLimitedLog returns the sink for a line about a misbehaving client. It is nil if such a line
+// was logged within logInterval.
+func (s *Server) rateLimitedLog() event.Sink {
 	now := s.loop.Now()
 	if now < s.quietUntil {
 		s.suppressedLogs++
-		return
+		return nil
 	}
-	if s.suppressedLogs > 0 {
-		line += fmt.Sprintf(" (and %d more connections since the last such line)", s.suppressedLogs)
-	}
+	suppressed := s.suppressedLogs
 	s.quietUntil, s.suppressedLogs = now.Add(logInterval), 0
-	s.log(line)
+	return event.Handler(func(entry event.Entry) {
+		if suppressed > 0 {
+			entry.Text += fmt.Sprintf(" (and %d more connections since the last such line)", suppressed)
+			entry = entry.Add("suppressed", suppressed)
+		}
+		entry.Forward(s.log)
+	})
 }
 
 // flush sends the responses of this step, with one send per connection.

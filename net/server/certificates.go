@@ -9,8 +9,8 @@ import (
 	"time"
 
 	"barnabas/core/config"
+	"barnabas/core/event"
 	"barnabas/net"
-	"barnabas/net/host"
 	"barnabas/net/secure"
 )
 
@@ -25,7 +25,7 @@ type listenerCertificates struct {
 	listener config.Listener
 
 	mu                sync.Mutex // the watcher and the event loop both reload
-	lastError         string     // the last logged error
+	lastError         string     // the outcome of the last reload
 	lastExpiryWarning time.Time
 }
 
@@ -43,7 +43,7 @@ func (s *Server) readCertificates() (*certificates, error) {
 			return nil, fmt.Errorf("listener %s uses TLS: %w", l.Name, err)
 		}
 		for _, warning := range k.Warnings() {
-			s.options.Log(fmt.Sprintf("listener %s: %s", l.Name, warning))
+			event.SecurityListenerWarning.Logf(s.log, "listener %s: %s", l.Name, warning)
 		}
 		c.listeners = append(c.listeners, &listenerCertificates{Reloader: k, listener: l})
 	}
@@ -107,7 +107,7 @@ func (c *certificates) watch(ended <-chan struct{}) {
 	defer ticker.Stop()
 	for {
 		for _, k := range c.listeners {
-			k.reloadAndCheckExpiry(time.Now(), c.log)
+			k.reloadAndCheckExpiry(time.Now(), c.server.postedLog())
 		}
 		select {
 		case <-ticker.C:
@@ -115,10 +115,6 @@ func (c *certificates) watch(ended <-chan struct{}) {
 			return
 		}
 	}
-}
-
-func (c *certificates) log(line string) {
-	c.server.host.Post(host.Call(func() { c.server.options.Log(line) }), false)
 }
 
 const (
@@ -130,37 +126,37 @@ const (
 )
 
 // reload reloads the stores and logs the outcome if it changed.
-func (k *listenerCertificates) reload(say func(string)) {
-	var lines []string
+func (k *listenerCertificates) reload(to event.Sink) {
+	var entries []event.Entry
+	log, name := event.Handler(func(entry event.Entry) { entries = append(entries, entry) }), k.listener.Name
 	k.mu.Lock()
 	changed, err := k.Reload()
-	trouble := ""
+	isSuspended, previous := k.IsSuspended(), k.lastError
+	k.lastError = fmt.Sprint(isSuspended, err)
 	switch {
-	case k.IsSuspended():
-		trouble = fmt.Sprintf("listener %s rejects new connections until its changed TLS configs can be loaded: %v", k.listener.Name, err)
+	case (isSuspended || err != nil) && k.lastError == previous:
+	case isSuspended:
+		event.SecurityListenerSuspended.Logf(log,
+			"listener %s rejects new connections until its changed TLS configs can be loaded: %v", name, err)
 	case err != nil:
-		trouble = fmt.Sprintf("listener %s keeps its previous certificate: %v", k.listener.Name, err)
+		event.SecurityCertificateNotReloaded.Logf(log, "listener %s keeps its previous certificate: %v", name, err)
 	case changed:
-		lines = append(lines, fmt.Sprintf("listener %s reloaded its TLS configuration; its certificate is valid until %s",
-			k.listener.Name, k.Expires().UTC().Format(time.DateOnly)))
+		event.SecurityCertificateReloaded.Logf(log, "listener %s reloaded its TLS configuration; its certificate is valid until %s",
+			name, k.Expires().UTC().Format(time.DateOnly))
 		for _, warning := range k.Warnings() {
-			lines = append(lines, fmt.Sprintf("listener %s: %s", k.listener.Name, warning))
+			event.SecurityListenerWarning.Logf(log, "listener %s: %s", name, warning)
 		}
 		k.lastExpiryWarning = time.Time{}
 	}
-	if trouble != k.lastError && trouble != "" {
-		lines = append(lines, trouble)
-	}
-	k.lastError = trouble
 	k.mu.Unlock()
-	for _, line := range lines { // outside the lock: say may wait for the event loop
-		say(line)
+	for _, entry := range entries { // outside the lock: the sink may wait for the event loop
+		entry.Forward(to)
 	}
 }
 
 // reloadAndCheckExpiry reloads the certificate and warns if it expires soon.
-func (k *listenerCertificates) reloadAndCheckExpiry(now time.Time, say func(string)) {
-	k.reload(say)
+func (k *listenerCertificates) reloadAndCheckExpiry(now time.Time, log event.Sink) {
+	k.reload(log)
 	expires := k.Expires()
 	left := expires.Sub(now)
 	k.mu.Lock()
@@ -173,10 +169,12 @@ func (k *listenerCertificates) reloadAndCheckExpiry(now time.Time, say func(stri
 		return
 	}
 	if left <= 0 {
-		say(fmt.Sprintf("the certificate of listener %s expired on %s: clients will reject it; replace it", k.listener.Name, expires.UTC().Format(time.DateTime)))
+		event.SecurityCertificateExpired.Logf(log,
+			"the certificate of listener %s expired on %s: clients will reject it; replace it", k.listener.Name, expires.UTC().Format(time.DateTime))
 		return
 	}
-	say(fmt.Sprintf("the certificate of listener %s expires in %d days: replace the file, and the broker reloads it automatically", k.listener.Name, left/day))
+	event.SecurityCertificateExpiring.Logf(log,
+		"the certificate of listener %s expires in %d days: replace the file, and the broker reloads it automatically", k.listener.Name, int(left/day))
 }
 
 // checkAdvertisedHosts warns of advertised hosts that the certificate does not cover, to which
@@ -193,8 +191,9 @@ func (c *certificates) checkAdvertisedHosts(addresses []string) {
 			host = hostName()
 		}
 		if err := c.listeners[at].Covers(host); err != nil {
-			c.server.options.Log(fmt.Sprintf("listener %s advertises %s, which its certificate does not cover: %s; most clients will reject it",
-				l.Name, told, strings.TrimPrefix(err.Error(), "x509: ")))
+			event.SecurityAdvertisedHostNotCovered.Logf(c.server.log,
+				"listener %s advertises %s, which its certificate does not cover: %s; most clients will reject it",
+				l.Name, told, strings.TrimPrefix(err.Error(), "x509: "))
 		}
 	}
 	c.checkControllerHost()
@@ -211,8 +210,9 @@ func (c *certificates) checkControllerHost() {
 			continue
 		}
 		if err := c.listeners[at].CoversForNodes(host); err != nil {
-			c.server.options.Log(fmt.Sprintf("other nodes connect to this controller at %s, which its certificate does not cover: %s; they will reject it",
-				v.Address, strings.TrimPrefix(err.Error(), "x509: ")))
+			event.SecurityControllerHostNotCovered.Logf(c.server.log,
+				"other nodes connect to this controller at %s, which its certificate does not cover: %s; they will reject it",
+				v.Address, strings.TrimPrefix(err.Error(), "x509: "))
 		}
 	}
 }

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"barnabas/core/config"
+	"barnabas/core/event"
 	"barnabas/core/protocol"
 	"barnabas/core/security"
 	"barnabas/core/task"
@@ -57,7 +58,7 @@ func (s *Server) createDeclared(t *task.Task, admitClients func()) error {
 			s.startupBlocker = "not ready yet: " + err.Error()
 			if waited >= maxClientHold && !isLogged {
 				isLogged = true
-				s.options.Log(s.startupBlocker)
+				event.BrokerDeclaredPending.Logf(s.log, "%s", s.startupBlocker)
 				admitClients()
 			}
 			t.Sleep(loop.Now().Add(declareBackoff))
@@ -116,11 +117,13 @@ func (s *Server) logMismatch(declared Topic) {
 		return
 	}
 	if n := topic.Partitions.Len(); declared.Partitions > 0 && n != int(declared.Partitions) {
-		s.options.Log(fmt.Sprintf("topic %s keeps its partition count of %d, although %d is declared", declared.Name, n, declared.Partitions))
+		event.BrokerDeclaredPartitionsDiffer.Logf(s.log,
+			"topic %s keeps its partition count of %d, although %d is declared", declared.Name, n, declared.Partitions)
 	}
 	if first, ok := topic.Partitions.Get(0); ok && declared.Replicas > 0 && len(first.Target()) != int(declared.Replicas) {
-		s.options.Log(fmt.Sprintf("topic %s keeps its replication factor of %d, although %d is declared",
-			declared.Name, len(first.Target()), declared.Replicas))
+		event.BrokerDeclaredReplicasDiffer.Logf(s.log,
+			"topic %s keeps its replication factor of %d, although %d is declared",
+			declared.Name, len(first.Target()), declared.Replicas)
 	}
 }
 

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"barnabas/core/config"
+	"barnabas/core/event"
 	"barnabas/net/host"
 	"barnabas/net/secure"
 )
@@ -38,7 +39,7 @@ func (s *Server) applySettings(ctx context.Context, now *config.Settings) {
 	before := s.settings.Swap(now)
 	for _, k := range s.certificates.listeners {
 		if !TLSOf(func() *config.Settings { return before }, k.listener).Equal(TLSOf(s.settings.Load, k.listener)) {
-			k.reload(s.options.Log)
+			k.reload(s.log)
 		}
 	}
 	if !s.applyLimits() && !slices.Equal(before.List(overridesConfig), now.List(overridesConfig)) {
@@ -59,7 +60,7 @@ func (s *Server) resolveHosts(ctx context.Context, then func()) {
 		err := s.hosts.resolve(ctx, s.settings.Load())
 		s.host.Post(host.Call(func() {
 			if err != nil {
-				s.options.Log(err.Error())
+				event.NetworkOverrideUnresolved.Logf(s.log, "%v", err)
 			}
 			s.applyLimits()
 			then()

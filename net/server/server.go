@@ -7,16 +7,20 @@ package server
 
 import (
 	"context"
+	"fmt"
 	"os"
 	"path/filepath"
 	"strings"
 	"sync"
 	"sync/atomic"
+	"time"
 
 	"barnabas/core"
 	"barnabas/core/api"
+	"barnabas/core/assert"
 	"barnabas/core/config"
 	"barnabas/core/env"
+	"barnabas/core/event"
 	"barnabas/core/task"
 	"barnabas/disk"
 	"barnabas/net"
@@ -28,8 +32,12 @@ import (
 // Options configure a Server.
 type Options struct {
 	Settings *config.Settings
-	// Log receives the broker's log lines.
+	// Events receives the broker's log lines, on the goroutine of Run.
+	Events event.Sink
+	// Log receives their texts if Events is nil.
 	Log func(line string)
+	// LogLevels are the initial levels, by logger. The default is event.Info.
+	LogLevels map[string]event.Level
 	// Ready is called once, on the broker's loop, when it can accept produce requests. If it
 	// returns an error, the broker exits.
 	Ready func(Started) error
@@ -47,6 +55,9 @@ type Options struct {
 	Declared Declared
 	// NoSync disables all syncs, for a data directory that is discarded.
 	NoSync bool
+	// AuditInterval, if not 0, is the time between two runs of core.Broker.Audit, whose first finding
+	// ends the broker. It is for tests, because an audit blocks the loop while it visits all state.
+	AuditInterval time.Duration
 
 	// For several brokers in one process:
 
@@ -66,6 +77,7 @@ type Started struct {
 // Server is one broker in this process. Create one with New.
 type Server struct {
 	options Options
+	log     *event.Filter
 	host    *host.Host
 	network *net.Network
 	files   *disk.Disk
@@ -84,7 +96,8 @@ type Server struct {
 
 // New returns a server. It touches neither disk nor network until Run.
 func New(options Options) *Server {
-	s := &Server{options: options, host: host.New(host.Options{Log: options.Log})}
+	s := &Server{options: options, host: host.New(host.Options{})}
+	s.log = event.NewFilter(event.Either(options.Events, options.Log), options.LogLevels)
 	s.settings.Store(options.Settings)
 	return s
 }
@@ -114,11 +127,11 @@ func (s *Server) Run(stop <-chan struct{}) error {
 	}
 	share := divideDescriptors(disk.DescriptorsMax()/max(s.options.Brokers, 1), settings)
 	if line := share.warning(settings, s.options.Brokers); line != "" {
-		s.options.Log(line)
+		event.BrokerDescriptorsLow.Logf(s.log, "%s", line)
 	}
 	files := disk.New(s.host.Loop(), func(in task.Input) { s.host.Post(in, true) }, disk.Options{
 		Dir: settings.DataDir(), CacheBytes: settings.Long("read.cache.bytes"),
-		Ring: settings.String("disk.backend") == "io_uring", Say: s.options.Log, NoSync: s.options.NoSync,
+		Ring: settings.String("disk.backend") == "io_uring", Events: s.log, NoSync: s.options.NoSync,
 	})
 	s.host.AtEnd(files.Stop)
 	s.files = files
@@ -126,7 +139,7 @@ func (s *Server) Run(stop <-chan struct{}) error {
 	options.TLS, options.HoldClients = certificates.byListener(), true
 	s.network = net.New(s.host, options)
 	go certificates.watch(ctx.Done())
-	s.tokens.watch(ctx, certificates.log)
+	s.tokens.watch(ctx, s.postedLog())
 	var faults api.Faults
 	if s.options.Faults != nil {
 		faults = s.options.Faults.Of(int32(settings.Int("node.id")))
@@ -142,13 +155,16 @@ func (s *Server) Run(stop <-chan struct{}) error {
 		isReady = process.Ready
 	}
 	s.broker = core.Open(world, core.Options{
-		Faults: faults, CheckToken: s.tokens.check,
+		Log: s.log, Faults: faults, CheckToken: s.tokens.check,
 		Settings: settings, Listeners: s.listeners(), Host: hostName(),
 		Dir: absolutePath(settings.DataDir()), OpenFilesMax: share.files, ClusterID: s.options.ClusterID, SkipControlledShutdown: s.options.Brokers > 1,
 		DiskSpace:      func() (total, usable int64) { return disk.Space(settings.DataDir()) },
 		OnSettings:     func(now *config.Settings) { s.applySettings(ctx, now) },
 		VerifySettings: func(candidate *config.Settings) error { return s.verifySettings(ctx, candidate) },
 	})
+	if s.options.AuditInterval > 0 {
+		s.auditPeriodically()
+	}
 	s.host.Loop().Go("ready", func(t *task.Task) {
 		admitClients := sync.OnceFunc(func() { s.admitClients(ctx) })
 		started, err := s.broker.Ready().Wait(t)
@@ -171,7 +187,7 @@ func (s *Server) Run(stop <-chan struct{}) error {
 	})
 	s.host.AtStop(func(done func()) {
 		s.isStopping = true
-		s.options.Log("stopping: flushing accepted records")
+		event.BrokerStopping.Logf(s.log, "stopping: flushing accepted records")
 		s.broker.Stop().Then(func(_ task.Done, err error) {
 			if err != nil {
 				s.host.Fail(err)
@@ -180,6 +196,27 @@ func (s *Server) Run(stop <-chan struct{}) error {
 		})
 	})
 	return s.host.Run(stop)
+}
+
+// postedLog returns the sink for goroutines other than the loop's.
+func (s *Server) postedLog() event.Sink {
+	return event.Handler(func(entry event.Entry) { s.host.Post(host.Call(func() { entry.Forward(s.log) }), false) })
+}
+
+// auditPeriodically audits the broker between two steps, once per AuditInterval.
+func (s *Server) auditPeriodically() {
+	next := s.host.Loop().Now()
+	s.host.AfterStep(func() {
+		now := s.host.Loop().Now()
+		if now < next {
+			return
+		}
+		next = now.Add(s.options.AuditInterval)
+		var a assert.Audit
+		if s.broker.Audit(&a); len(a.Found) > 0 {
+			s.host.Fail(fmt.Errorf("audit failed with %d findings, the first in %s", len(a.Found), a.Found[0]))
+		}
+	})
 }
 
 // openStore sets up the object store of tiered storage, without contacting it.
@@ -193,7 +230,7 @@ func (s *Server) openStore() (err error) {
 		return err
 	}
 	s.host.AtEnd(s.store.Close)
-	s.options.Log("tiered storage uses " + s.store.String())
+	event.TierStoreOpened.Logf(s.log, "tiered storage uses %s", s.store.String())
 	return nil
 }
 

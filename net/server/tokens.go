@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"barnabas/core/config"
+	"barnabas/core/event"
 	"barnabas/net/secure"
 	"barnabas/net/tokens"
 )
@@ -27,7 +28,7 @@ func (s *Server) newTokenValidators(ctx context.Context) (tokenValidators, error
 			return nil, fmt.Errorf("listener %s: cannot load sasl.oauthbearer.jwks.endpoint.url: %w", l.Name, err)
 		}
 		for _, warning := range k.Warnings() {
-			s.options.Log(fmt.Sprintf("listener %s: %s", l.Name, warning))
+			event.SecurityListenerWarning.Logf(s.log, "listener %s: %s", l.Name, warning)
 		}
 		all[l.Name] = k
 	}
@@ -60,8 +61,11 @@ func (k tokenValidators) check(listener, token string) (user string, lasts time.
 }
 
 // watch refreshes the keys in the background until ctx ends.
-func (k tokenValidators) watch(ctx context.Context, say func(string)) {
+func (k tokenValidators) watch(ctx context.Context, log event.Sink) {
 	for listener, keeper := range k {
-		go keeper.Watch(ctx, func(line string) { say(fmt.Sprintf("listener %s: %s", listener, line)) })
+		go keeper.WatchEvents(ctx, event.Handler(func(entry event.Entry) {
+			entry.Text = fmt.Sprintf("listener %s: %s", listener, entry.Text)
+			entry.Add("listener", listener).Forward(log)
+		}))
 	}
 }

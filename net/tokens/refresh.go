@@ -5,6 +5,8 @@ import (
 	"errors"
 	"fmt"
 	"time"
+
+	"barnabas/core/event"
 )
 
 const (
@@ -46,7 +48,10 @@ func (k *Validator) Reload(ctx context.Context) (changed bool, err error) {
 func (k *Validator) Warnings() []string { return k.keys.Load().skipped }
 
 // Watch reloads the keys periodically and on demand until ctx ends, and logs each change of state.
-func (k *Validator) Watch(ctx context.Context, log func(string)) {
+func (k *Validator) Watch(ctx context.Context, log func(string)) { k.WatchEvents(ctx, event.Func(log)) }
+
+// WatchEvents is Watch for a sink of events.
+func (k *Validator) WatchEvents(ctx context.Context, log event.Sink) {
 	failure := ""
 	for {
 		interval := pollInterval
@@ -70,14 +75,13 @@ func (k *Validator) Watch(ctx context.Context, log func(string)) {
 		switch {
 		case errors.Is(err, context.Canceled):
 		case err != nil:
-			failure = fmt.Sprintf("JWKS refresh failed, %d keys stay in use: %v", len(k.keys.Load().keys), err)
-			if failure != previous {
-				log(failure)
+			if failure = err.Error(); failure != previous {
+				event.SecurityJWKSNotLoaded.Logf(log, "JWKS refresh failed, %d keys stay in use: %v", len(k.keys.Load().keys), err)
 			}
 		case changed || previous != "":
-			log(fmt.Sprintf("loaded %d keys from %s", len(k.keys.Load().keys), k.source.name))
+			event.SecurityJWKSLoaded.Logf(log, "loaded %d keys from %s", len(k.keys.Load().keys), k.source.name)
 			for _, warning := range k.Warnings() {
-				log(warning)
+				event.SecurityJWKSWarning.Logf(log, "%s", warning)
 			}
 		}
 	}

@@ -7,6 +7,7 @@ import (
 
 	"github.com/spf13/pflag"
 	"github.com/twmb/franz-go/pkg/kadm"
+	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"barnabas/cmd/barnabas/internal/cli"
 	"barnabas/cmd/barnabas/internal/client"
@@ -68,6 +69,7 @@ const (
 	TopicResource ResourceType = iota
 	GroupResource
 	BrokerResource
+	loggerResource
 )
 
 // Alter changes the configs of the named resources and returns the exit code. For brokers, no names
@@ -77,7 +79,7 @@ func Alter(p *cli.Program, path string, s *client.Session, resourceType Resource
 	if err != nil {
 		return p.Fail(path, client.ExplainUnsupported(err, "IncrementalAlterConfigs"))
 	}
-	kind := [...]string{"topic ", "group ", "broker "}[resourceType]
+	kind := [...]string{"topic ", "group ", "broker ", "broker "}[resourceType]
 	code := cli.ExitOK
 	for _, row := range response {
 		name := kind + row.Name
@@ -101,7 +103,13 @@ func sendAlterRequest(s *client.Session, resourceType ResourceType, configs []ka
 	case resourceType == TopicResource:
 		return s.Admin.AlterTopicConfigs(s.Ctx, configs, names...)
 	case resourceType == GroupResource:
-		return alterGroups(s, configs, dryRun, names)
+		return alterResources(s, kmsg.ConfigResourceTypeGroupConfig, configs, dryRun, names)
+	case resourceType == loggerResource:
+		names, err := brokersOrAll(s, names)
+		if err != nil {
+			return nil, err
+		}
+		return alterResources(s, kmsg.ConfigResourceTypeBrokerLogger, configs, dryRun, names)
 	}
 	ids, err := parseBrokerIDs(names)
 	if err != nil {
@@ -115,6 +123,9 @@ func sendAlterRequest(s *client.Session, resourceType ResourceType, configs []ka
 
 const alterHelp = `Changes the configs of topics (--topic), groups (--group), brokers (--broker) or all brokers
 (--all-brokers) without a restart. A group does not have to exist yet.
+
+With --loggers, the configs are log levels, such as --set root=DEBUG or --set replica=WARN. They
+last until the broker restarts, and --all-brokers changes each running broker.
 
 Exit codes: 0 success, 1 at least one change failed (see stderr), 2 usage error.
 `
@@ -158,6 +169,8 @@ func prepareAlter(p *cli.Program, flags *pflag.FlagSet) func() int {
 			return Alter(p, path, s, TopicResource, configs, change.DryRun, resources.topics)
 		case len(resources.groups) > 0:
 			return Alter(p, path, s, GroupResource, configs, change.DryRun, resources.groups)
+		case resources.loggers:
+			return Alter(p, path, s, loggerResource, configs, change.DryRun, resources.brokers)
 		}
 		return Alter(p, path, s, BrokerResource, configs, change.DryRun, resources.brokers)
 	}

@@ -19,7 +19,7 @@ import (
 )
 
 const describeHelp = `Shows the effective configs of topics (--topic), groups (--group) or brokers (--broker; by default
-all brokers). CONFIG arguments select individual configs.
+all brokers). CONFIG arguments select individual configs. --loggers shows the brokers' log levels.
 
 SOURCE is Kafka's name for the origin of a value: DYNAMIC_TOPIC_CONFIG for a topic override,
 STATIC_BROKER_CONFIG for the broker's startup config, and DEFAULT_CONFIG for the default.
@@ -31,12 +31,16 @@ Exit codes: 0 success, 1 failure, 2 usage error.
 `
 
 // resourceFlags select the topics, groups or brokers whose configs are read or changed.
-type resourceFlags struct{ topics, groups, brokers []string }
+type resourceFlags struct {
+	topics, groups, brokers []string
+	loggers                 bool // the brokers' log levels instead of their configs
+}
 
 func (r *resourceFlags) register(flags *pflag.FlagSet) {
 	flags.StringSliceVarP(&r.topics, "topic", "t", nil, "topic `name` (repeatable)")
 	flags.StringSliceVarP(&r.groups, "group", "g", nil, "group `name` (repeatable)")
 	flags.StringSliceVar(&r.brokers, "broker", nil, "broker `id` (repeatable)")
+	flags.BoolVar(&r.loggers, "loggers", false, "the log levels of brokers instead of their configs")
 }
 
 func (r *resourceFlags) validate() error {
@@ -46,6 +50,9 @@ func (r *resourceFlags) validate() error {
 	}
 	if kinds > 1 {
 		return cli.Usagef("--topic, --group and --broker cannot be used together")
+	}
+	if r.loggers && len(r.topics)+len(r.groups) > 0 {
+		return cli.Usagef("--loggers cannot be used with --topic or --group")
 	}
 	_, err := parseBrokerIDs(r.brokers)
 	return err
@@ -119,15 +126,7 @@ func describeConfigs(s *client.Session, resources *resourceFlags) ([]configEntry
 	case len(resources.groups) > 0:
 		response, err = DescribeGroups(s, resources.groups)
 	default:
-		ids, _ := parseBrokerIDs(resources.brokers)
-		if len(ids) == 0 {
-			brokers, err := s.Admin.ListBrokers(s.Ctx)
-			if err != nil {
-				return nil, err
-			}
-			ids = brokers.NodeIDs()
-		}
-		response, err = s.Admin.DescribeBrokerConfigs(s.Ctx, ids...)
+		response, err = describeBrokers(s, resources)
 	}
 	if err != nil {
 		return nil, client.ExplainUnknownBroker(err)
@@ -141,6 +140,30 @@ func describeConfigs(s *client.Session, resources *resourceFlags) ([]configEntry
 		rows = append(rows, configEntries(&response[i], resources)...)
 	}
 	return rows, nil
+}
+
+func describeBrokers(s *client.Session, resources *resourceFlags) (kadm.ResourceConfigs, error) {
+	names, err := brokersOrAll(s, resources.brokers)
+	if err != nil {
+		return nil, err
+	}
+	if resources.loggers {
+		return describeResources(s, kmsg.ConfigResourceTypeBrokerLogger, names)
+	}
+	ids, _ := parseBrokerIDs(names)
+	return s.Admin.DescribeBrokerConfigs(s.Ctx, ids...)
+}
+
+// brokersOrAll returns the given broker IDs, or those of all running brokers if there are none.
+func brokersOrAll(s *client.Session, names []string) ([]string, error) {
+	if len(names) > 0 {
+		return names, nil
+	}
+	brokers, err := s.Admin.ListBrokers(s.Ctx)
+	for _, id := range brokers.NodeIDs() {
+		names = append(names, strconv.Itoa(int(id)))
+	}
+	return names, err
 }
 
 func configEntries(described *kadm.ResourceConfig, resources *resourceFlags) []configEntry {

@@ -13,16 +13,22 @@ import (
 	"barnabas/core/config"
 )
 
-// kadm supports only topic and broker configs. These functions add group configs, with kadm's
-// result types.
+// kadm supports only topic and broker configs. These functions add groups and broker loggers, with
+// kadm's result types.
 
 // DescribeGroups returns the configs of groups.
 func DescribeGroups(s *client.Session, groups []string) (kadm.ResourceConfigs, error) {
+	return describeResources(s, kmsg.ConfigResourceTypeGroupConfig, groups)
+}
+
+// describeResources returns the configs of resources of one type. The client sends a broker's
+// resources to that broker.
+func describeResources(s *client.Session, kind kmsg.ConfigResourceType, names []string) (kadm.ResourceConfigs, error) {
 	m := kmsg.NewPtrDescribeConfigsRequest()
 	m.IncludeSynonyms = true
-	for _, group := range groups {
+	for _, name := range names {
 		resource := kmsg.NewDescribeConfigsRequestResource()
-		resource.ResourceType, resource.ResourceName = kmsg.ConfigResourceTypeGroupConfig, group
+		resource.ResourceType, resource.ResourceName = kind, name
 		m.Resources = append(m.Resources, resource)
 	}
 	response, err := m.RequestWith(s.Ctx, s.Client)
@@ -44,13 +50,15 @@ func DescribeGroups(s *client.Session, groups []string) (kadm.ResourceConfigs, e
 	return all, nil
 }
 
-// alterGroups changes the configs of groups.
-func alterGroups(s *client.Session, configs []kadm.AlterConfig, dryRun bool, groups []string) (kadm.AlterConfigsResponses, error) {
+// alterResources changes the configs of resources of one type.
+func alterResources(
+	s *client.Session, kind kmsg.ConfigResourceType, configs []kadm.AlterConfig, dryRun bool, names []string,
+) (kadm.AlterConfigsResponses, error) {
 	m := kmsg.NewPtrIncrementalAlterConfigsRequest()
 	m.ValidateOnly = dryRun
-	for _, group := range groups {
+	for _, name := range names {
 		resource := kmsg.NewIncrementalAlterConfigsRequestResource()
-		resource.ResourceType, resource.ResourceName = kmsg.ConfigResourceTypeGroupConfig, group
+		resource.ResourceType, resource.ResourceName = kind, name
 		for _, c := range configs {
 			row := kmsg.NewIncrementalAlterConfigsRequestResourceConfig()
 			row.Name, row.Value, row.Op = c.Name, c.Value, kmsg.IncrementalAlterConfigOp(c.Op) // both use the same numbering
@@ -95,7 +103,7 @@ func SetShareAutoOffsetReset(s *client.Session, group, start string) error {
 	if start == "" {
 		change = kadm.AlterConfig{Op: kadm.DeleteConfig, Name: ShareAutoOffsetReset}
 	}
-	responses, err := alterGroups(s, []kadm.AlterConfig{change}, false, []string{group})
+	responses, err := alterResources(s, kmsg.ConfigResourceTypeGroupConfig, []kadm.AlterConfig{change}, false, []string{group})
 	if err != nil {
 		return err
 	}

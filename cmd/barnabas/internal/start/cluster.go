@@ -10,6 +10,7 @@ import (
 
 	"barnabas/cmd/barnabas/internal/cli"
 	"barnabas/core/config"
+	"barnabas/core/event"
 	"barnabas/net"
 )
 
@@ -43,8 +44,9 @@ func (p *launcher) startCluster(f startFlags) int {
 			return explainStartError(err, shared)
 		}
 		c := &supervisor{log: log, serve: p.Serve, ready: func(all []BrokerInfo) error {
-			log.warn(fmt.Sprintf("these %d brokers share one process and one disk: they tolerate a broker failure, but not a failure of the process or the disk",
-				f.brokers))
+			event.ProcessSharedByBrokers.Logf(log.summary,
+				"these %d brokers share one process and one disk: they tolerate a broker failure, but not a failure of the process or the disk",
+				f.brokers)
 			var addresses []string
 			for _, s := range all {
 				addresses = append(addresses, s.Addresses...)
@@ -60,7 +62,7 @@ func (p *launcher) startCluster(f startFlags) int {
 			}
 			if i == 0 { // all brokers have the same warnings
 				for _, w := range append(warnings, f.migrationWarnings(p.Program, settings)...) {
-					log.warn(string(w))
+					event.ProcessConfigWarning.Logf(log.summary, "%s", w)
 				}
 			}
 			s := base

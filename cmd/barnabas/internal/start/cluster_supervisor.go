@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"runtime/debug"
 	"sync"
+
+	"barnabas/core/event"
 )
 
 // supervisor runs the brokers of an in-process cluster, each on its own goroutine. It stops them
@@ -63,7 +65,10 @@ func (c *supervisor) run(stopped <-chan struct{}) error {
 // runBroker runs broker i and reports its exit.
 func (c *supervisor) runBroker(i int, stop <-chan struct{}) {
 	s := c.specs[i]
-	s.Log = func(line string) { c.log.event(fmt.Sprintf("broker %d: %s", i+1, line)) }
+	s.Log = event.Handler(func(entry event.Entry) {
+		entry.Text = fmt.Sprintf("broker %d: %s", i+1, entry.Text)
+		c.log.events(entry.Add("node", i+1))
+	})
 	s.OnReady = func(now BrokerInfo) error {
 		c.events <- brokerEvent{broker: i, info: &now}
 		return nil
@@ -105,7 +110,8 @@ func (c *supervisor) handleFailure(broker int, err error) {
 	switch {
 	case c.stopping:
 	case 2*c.failures < len(c.specs):
-		c.log.warn(fmt.Sprintf("broker %d has failed; the others continue, and it returns when this process is restarted: %v", broker+1, err))
+		event.ProcessBrokerFailed.Logf(c.log.events,
+			"broker %d has failed; the others continue, and it returns when this process is restarted: %v", broker+1, err)
 	default:
 		c.stopping = true
 	}

@@ -12,6 +12,7 @@ import (
 	"barnabas/cmd/barnabas/internal/client"
 	"barnabas/cmd/barnabas/internal/console"
 	"barnabas/core/config"
+	"barnabas/core/event"
 	"barnabas/net/fault"
 )
 
@@ -95,12 +96,12 @@ func (c *embeddedConsole) start(p *cli.Program, log *logger, isDev bool, brokers
 	}
 	switch c.server, err = console.Start(options); {
 	case err != nil && isImplied:
-		log.warn("the console is off: " + err.Error())
+		event.ProcessConsoleUnavailable.Logf(log.summary, "the console is off: %v", err)
 		return "", nil
 	case err != nil:
 		return "", fmt.Errorf("--console: %w", err)
 	case c.server.Warning != "":
-		log.warn(c.server.Warning)
+		event.ProcessConsoleWarning.Logf(log.summary, "%s", c.server.Warning)
 	}
 	return c.server.URL, nil
 }

@@ -6,6 +6,7 @@ import (
 	"path/filepath"
 
 	"barnabas/core/config"
+	"barnabas/core/event"
 )
 
 const devFlag = "--dev"
@@ -34,10 +35,12 @@ func (f startFlags) beginDev(log *logger) (end func()) {
 	if !f.dev {
 		return func() {}
 	}
-	log.info("development mode: no fsync, no rebalance delay, and the data directory is removed at exit")
+	event.ProcessDevelopmentMode.Logf(log.summary,
+		"development mode: no fsync, no rebalance delay, and the data directory is removed at exit")
 	return func() {
 		if err := os.RemoveAll(f.devDir); err != nil {
-			log.warn("could not remove the temporary data directory: " + err.Error())
+			event.ProcessTemporaryDirectoryKept.Logf(log.summary,
+				"could not remove the temporary data directory: %v", err)
 		}
 	}
 }

@@ -6,6 +6,7 @@ import (
 	"barnabas/cmd/barnabas/internal/cli"
 	"barnabas/cmd/barnabas/internal/faults"
 	"barnabas/core/config"
+	"barnabas/core/event"
 	"barnabas/net/fault"
 )
 
@@ -43,7 +44,8 @@ func (p *launcher) startFaultServer(f startFlags, log *logger) (*fault.Set, *fau
 	if err != nil {
 		return nil, nil, fmt.Errorf("--faults: %w", err)
 	}
-	log.warn(fmt.Sprintf("fault injection is enabled at http://%s/faults for clients with the token in %s", control.Address, control.File))
+	event.ProcessFaultInjectionEnabled.Logf(log.summary,
+		"fault injection is enabled at http://%s/faults for clients with the token in %s", control.Address, control.File)
 	return set, control, nil
 }
 

@@ -16,6 +16,7 @@ import (
 
 	"barnabas/cmd/barnabas/internal/cli"
 	"barnabas/cmd/barnabas/internal/monitor"
+	"barnabas/core/event"
 	"barnabas/net/textfile"
 )
 
@@ -92,7 +93,8 @@ func startHealthServer(socket string, brokers int, log *logger) *healthServer {
 	}
 	listener, err := net.Listen("unix", socket)
 	if err != nil {
-		log.warn(fmt.Sprintf("barnabas health cannot check this broker: %s: %v", healthSocketEnv, err))
+		event.ProcessHealthUnavailable.Logf(log.summary,
+			"barnabas health cannot check this broker: %s: %v", healthSocketEnv, err)
 		return nil
 	}
 	h := &healthServer{listener: listener, expected: brokers, brokers: make(map[int]monitor.Broker)}

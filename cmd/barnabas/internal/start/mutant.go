@@ -4,6 +4,7 @@ import (
 	"strings"
 
 	"barnabas/cmd/barnabas/internal/cli"
+	"barnabas/core/event"
 	"barnabas/core/mutant"
 )
 
@@ -12,7 +13,7 @@ import (
 const mutantEnv = "MUSEUM_MUTANT"
 
 // enableMutantFromEnv enables the mutant that mutantEnv names.
-func (p *launcher) enableMutantFromEnv() error {
+func (p *launcher) enableMutantFromEnv(log *logger) error {
 	if !p.HasMutants {
 		return nil
 	}
@@ -26,7 +27,7 @@ func (p *launcher) enableMutantFromEnv() error {
 			return cli.Usagef("%s: unknown mutant %q; barnabas sim mutants lists them", mutantEnv, name)
 		}
 		p.EnableMutant(entry.ID)
-		p.Logf("warning: mutant %s is enabled in this broker", entry.Name)
+		event.ProcessMutantEnabled.Logf(log.summary, "mutant %s is enabled in this broker", entry.Name)
 	}
 	return nil
 }

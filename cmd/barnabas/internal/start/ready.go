@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"barnabas/core/config"
+	"barnabas/core/event"
 )
 
 // announceReady logs the startup summary, writes the ready file and notifies systemd.
@@ -54,11 +55,11 @@ func (p *launcher) announceReady(log *logger, all []BrokerInfo, settings *config
 	if consoleURL != "" {
 		fields = append(fields, [2]string{"console", consoleURL})
 	}
-	log.infoWithFields(fmt.Sprintf("ready in %v", elapsed.Round(100*time.Microsecond)), fields)
+	event.ProcessReady.Logf(log.summaryWith(fields), "ready in %v", elapsed.Round(100*time.Microsecond))
 	log.ready = true
 	if f.kafkaEnv { // Testcontainers and scripts search the log for one of these phrases
-		log.info(fmt.Sprintf("Kafka's ready messages: Transitioning from RECOVERY to RUNNING; "+
-			"Kafka Server started; [KafkaServer id=%d] started (kafka.server.KafkaServer)", settings.Int("node.id")))
+		event.ProcessKafkaReady.Logf(log.summary, "Kafka's ready messages: Transitioning from RECOVERY to RUNNING; "+
+			"Kafka Server started; [KafkaServer id=%d] started (kafka.server.KafkaServer)", settings.Int("node.id"))
 	}
 	if f.readyFile != "" {
 		if err := writeReadyFile(f.readyFile, addresses); err != nil {

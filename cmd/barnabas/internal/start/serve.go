@@ -2,10 +2,12 @@ package start
 
 import (
 	"fmt"
+	"time"
 
 	"barnabas/cmd/barnabas/internal/monitor"
 	"barnabas/core/config"
 	"barnabas/core/env"
+	"barnabas/core/event"
 	"barnabas/net"
 	"barnabas/net/fault"
 	"barnabas/net/server"
@@ -13,13 +15,15 @@ import (
 
 // BrokerSpec describes a broker to run, and its callbacks.
 type BrokerSpec struct {
-	Settings  *config.Settings
-	version   string
-	clusterID string // "" accepts the data directory's, or generates one
-	declared  server.Declared
-	noSync    bool
-	health    *healthServer
-	Log       func(line string)
+	Settings      *config.Settings
+	version       string
+	clusterID     string // "" accepts the data directory's, or generates one
+	declared      server.Declared
+	noSync        bool
+	health        *healthServer
+	logLevels     map[string]event.Level
+	auditInterval time.Duration
+	Log           event.Sink // may be nil
 	// OnReady is called once, when the broker accepts produce requests. An error stops the broker.
 	OnReady func(BrokerInfo) error
 
@@ -63,12 +67,13 @@ func Serve(s BrokerSpec, stop <-chan struct{}) error {
 		if !s.Machine.EndedOnCommand(err) {
 			return err
 		}
-		s.Log(fmt.Sprintf("%v; barnabas fault add 'broker=%d restart' restarts this broker", err, s.Settings.Int("node.id")))
+		event.ProcessBrokerKilled.Logf(s.Log,
+			"%v; barnabas fault add 'broker=%d restart' restarts this broker", err, s.Settings.Int("node.id"))
 		if !s.Machine.AwaitBack(stop) {
 			return nil
 		}
 		s.OnReady = func(BrokerInfo) error {
-			s.Log("restarted and accepting records")
+			event.ProcessBrokerRestarted.Logf(s.Log, "restarted and accepting records")
 			return nil
 		}
 		if s.cluster != nil { // the reserved sockets are closed; rebind their ports from the config
@@ -82,13 +87,14 @@ func Serve(s BrokerSpec, stop <-chan struct{}) error {
 // serveOnce runs the broker until it stops or is killed.
 func (s *BrokerSpec) serveOnce(stop <-chan struct{}) error {
 	var metrics *monitor.Server
-	options := server.Options{Settings: s.Settings, Log: s.Log, Faults: s.Faults, Machine: s.Machine, Addresses: s.previousAddresses, Ready: func(b server.Started) error {
+	options := server.Options{Settings: s.Settings, Events: s.Log, Faults: s.Faults, Machine: s.Machine, Addresses: s.previousAddresses, Ready: func(b server.Started) error {
 		return s.OnReady(BrokerInfo{
 			authenticated: append(s.authenticatedAddresses(s.Settings.Listeners(), b.Addresses), s.authenticatedAddresses(s.Settings.ControllerListeners(), b.Controllers)...),
 			Addresses:     b.Addresses, controllerAddresses: b.Controllers, MetricsAddress: metrics.Address(), metricsURL: metrics.URL(), recovery: b.Recovery, durability: b.Durability, disk: b.Disk,
 		})
 	}}
 	options.ClusterID, options.Declared, options.NoSync = s.clusterID, s.declared, s.noSync
+	options.LogLevels, options.AuditInterval = s.logLevels, s.auditInterval
 	if s.cluster != nil {
 		options.Brokers, options.Reserved = s.cluster.brokers, s.cluster.reserved
 	}

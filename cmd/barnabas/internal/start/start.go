@@ -11,6 +11,7 @@ import (
 	"barnabas/cmd/barnabas/internal/cli"
 	"barnabas/cmd/barnabas/internal/kafkaenv"
 	"barnabas/core/config"
+	"barnabas/core/event"
 	"barnabas/net/server"
 )
 
@@ -37,7 +38,9 @@ which BARNABAS_* overrides, and logs the lines by which tools recognize that Kaf
 --data per broker. New topics get three replicas, and the cluster survives a broker failure. The
 brokers share the process and the disk, so outside development, run each on its own machine.
 
-The broker logs to stderr: a startup summary, and then each state change with a timestamp.
+The broker logs to stderr: a startup summary, and then each event with its time, level, name and
+attributes. --log-level WARN,replica=DEBUG sets the level of all loggers and of one. barnabas config
+alter --loggers changes the levels of a running broker.
 
 Exit codes: 0 after SIGINT or SIGTERM, 1 could not start or failed, 2 usage error or unknown config
 (in a file, that is only a warning).
@@ -53,6 +56,9 @@ type startFlags struct {
 
 	brokers       int
 	faultsAddress string // listen address of the fault API; "" if disabled
+
+	logLevels     map[string]event.Level
+	auditInterval time.Duration
 
 	metricsAddress, logFormat string
 	console                   *embeddedConsole // shared by copies of the flags
@@ -81,6 +87,9 @@ func prepareStart(p *launcher, flags *pflag.FlagSet) func() int {
 		"enable fault injection (see barnabas fault) on loopback, or on this `address`: HOST:PORT, or open for all interfaces (port "+
 			faultsOpenPort+")")
 	flags.Lookup("faults").NoOptDefVal = "loopback"
+	levels := flags.StringSlice("log-level", nil, "log `LEVEL` (DEBUG, INFO, WARN or ERROR), or LOGGER=LEVEL (repeatable) (default: INFO)")
+	flags.DurationVar(&f.auditInterval, "audit-interval", 0,
+		"for tests: verify the broker's internal state at this `interval`, and exit if it is inconsistent")
 	f.console = new(embeddedConsole)
 	f.console.register(flags)
 	return func() int {
@@ -89,6 +98,9 @@ func prepareStart(p *launcher, flags *pflag.FlagSet) func() int {
 		}
 		var err error
 		if f.topics, err = declaredTopics(*topics, p.Getenv(topicsEnv)); err != nil {
+			return p.FailUsage(startPath, err)
+		}
+		if f.logLevels, err = parseLogLevels(*levels); err != nil {
 			return p.FailUsage(startPath, err)
 		}
 		if f.brokers != 1 {
@@ -132,7 +144,7 @@ func (p *launcher) startBroker(f startFlags) int {
 			return err
 		}
 		defer certificate.startRenewal(log)()
-		s.Settings, s.Log, s.Machine = settings, log.event, FaultMachine(s.Faults, settings)
+		s.Settings, s.Log, s.Machine = settings, log.events, FaultMachine(s.Faults, settings)
 		s.OnReady = func(now BrokerInfo) error {
 			certificate.writeClientFile(log, now.Addresses)
 			return p.announceReady(log, []BrokerInfo{now}, settings, f, time.Since(startTime))
@@ -156,14 +168,14 @@ func (p *launcher) runProcess(
 	signal.Ignore(syscall.SIGPIPE) // survive the exit of the log's reader, such as a journald restart
 	log := newLogger(p.Program, settings)
 	for _, w := range warnings {
-		log.warn(string(w))
+		event.ProcessConfigWarning.Logf(log.summary, "%s", w)
 	}
 	if err := removeReadyFile(f.readyFile); err != nil {
 		return log.fail(startPath, err)
 	}
 	info, _ := debug.ReadBuildInfo()
-	log.info(cli.Version(info, p.HasMutants))
-	if err := p.enableMutantFromEnv(); err != nil {
+	event.ProcessVersion.Logf(log.summary, "%s", cli.Version(info, p.HasMutants))
+	if err := p.enableMutantFromEnv(log); err != nil {
 		return p.FailUsage(startPath, err)
 	}
 	set, control, err := p.startFaultServer(f, log)
@@ -180,12 +192,13 @@ func (p *launcher) runProcess(
 	defer health.close()
 	base := BrokerSpec{
 		version: cli.Version(info, p.HasMutants), Faults: set, health: health, noSync: f.dev,
+		logLevels: f.logLevels, auditInterval: f.auditInterval,
 		clusterID: f.fromKafkaEnv.ClusterIDOf(settings.DataDir()),
 		declared:  server.Declared{Topics: f.topics, Users: f.fromKafkaEnv.Users},
 	}
 	if err := serve(log, base, stopped); err != nil {
 		return log.fail(startPath, err)
 	}
-	log.info("stopped")
+	event.ProcessStopped.Logf(log.summary, "stopped")
 	return cli.ExitOK
 }

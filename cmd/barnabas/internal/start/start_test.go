@@ -16,6 +16,7 @@ import (
 	"barnabas/cmd/barnabas/internal/cli"
 	"barnabas/cmd/barnabas/internal/faults"
 	"barnabas/core/env"
+	"barnabas/core/event"
 )
 
 // fakeServe returns a broker that becomes ready at once and then exits with err.
@@ -98,16 +99,16 @@ func TestLogHasTimes(t *testing.T) {
 	p.Now = func() time.Time { return time.Date(2026, 1, 2, 3, 4, 5, 6e6, time.UTC) }
 	serve := fakeServe(&s, true, errors.New("the disk is gone"))
 	p.Serve = func(s BrokerSpec, stop <-chan struct{}) error {
-		s.Log("recovering")
+		event.ReplicaRepaired.Logf(s.Log, "%s: %d bytes", "a\nb c", 7)
 		return serve(s, stop)
 	}
 	code := p.Run(strings.Fields("start --data /data/b"))
 	lines := strings.Split(p.Err.String(), "\n")
 	want := []string{
-		lines[0], "2026-01-02T03:04:05.006Z recovering",
+		lines[0], `2026-01-02T03:04:05.006Z INFO a\nb c: 7 bytes [replica.repaired partition="a\nb c" bytes=7]`,
 		"  listeners    localhost:1234, [::1]:5678", "  data         /data/b", "  file system  ext4", "  disk         posix, O_DIRECT|O_DSYNC",
 		"  durability   fsync", "  recovery     nothing to recover", "  time         2026-01-02T03:04:05.006Z", lines[9],
-		"2026-01-02T03:04:05.006Z barnabas start: the disk is gone", "",
+		"2026-01-02T03:04:05.006Z ERROR barnabas start: the disk is gone [process.failed]", "",
 	}
 	if code != cli.ExitFailure || !slices.Equal(lines, want) || !strings.HasPrefix(lines[9], "ready in ") {
 		t.Errorf("exit %d\n%s", code, p.Err.String())
@@ -124,7 +125,7 @@ func TestStartInJSON(t *testing.T) {
 	p, s := newTestProgram(), BrokerSpec{}
 	serve := fakeServe(&s, true, errors.New("the disk is gone"))
 	p.Serve = func(s BrokerSpec, stop <-chan struct{}) error {
-		s.Log("topic orders created")
+		s.Log.Say("topic orders created")
 		return serve(s, stop)
 	}
 	p.Run(strings.Fields("start --log-format json --set background.threads=3"))

@@ -14,6 +14,7 @@ import (
 
 	"barnabas/cmd/barnabas/internal/cli"
 	"barnabas/core/config"
+	"barnabas/core/event"
 	"barnabas/net/secure"
 	"barnabas/net/textfile"
 )
@@ -123,7 +124,8 @@ func (f *startFlags) setUpTLS(settings *config.Settings, log *logger) (*devTLS, 
 func (t *devTLS) ensureCertificate(log *logger) error {
 	validity, err := t.Ensure(t.hosts, time.Now())
 	if validity > 0 {
-		log.event(fmt.Sprintf("generated a development certificate for %s, valid for %d days", t.hosts[0], validity/(24*time.Hour)))
+		event.ProcessCertificateGenerated.Logf(log.events,
+			"generated a development certificate for %s, valid for %d days", t.hosts[0], int(validity/(24*time.Hour)))
 	}
 	return err
 }
@@ -144,7 +146,7 @@ func (t *devTLS) startRenewal(log *logger) (end func()) {
 			select {
 			case <-ticker.C:
 				if err := t.ensureCertificate(log); err != nil {
-					log.event(err.Error())
+					event.ProcessCertificateNotRenewed.Logf(log.events, "%v", err)
 				}
 			case <-ended:
 				return
@@ -200,10 +202,11 @@ func (t *devTLS) writeClientFile(log *logger, addresses []string) {
 		err = replaceClientFile(clientFileName, t.clientProperties(addresses, string(caPEM)))
 	}
 	if err != nil {
-		log.warn(fmt.Sprintf("could not write the client properties: %v", err))
+		event.ProcessClientPropertiesNotWritten.Logf(log.summary, "could not write the client properties: %v", err)
 		return
 	}
-	log.info(fmt.Sprintf("user %s: client properties are in %s; add --command-config %s", config.Administrator, clientFileName, clientFileName))
+	event.ProcessClientPropertiesWritten.Logf(log.summary,
+		"user %s: client properties are in %s; add --command-config %s", config.Administrator, clientFileName, clientFileName)
 }
 
 // replaceClientFile writes the file, unless one exists that an earlier start did not write.
