@@ -3,6 +3,7 @@ package controller
 import (
 	"slices"
 
+	"barnabas/core/assert"
 	"barnabas/core/metadata"
 	"barnabas/core/mutant"
 	"barnabas/core/protocol"
@@ -22,6 +23,11 @@ func (c *Controller) AlterPartition(m *protocol.AlterPartitionRequest) (records 
 			row := protocol.AlterPartitionResponsePartitionData{PartitionIndex: request.PartitionIndex}
 			t, code := c.validateISRChange(m.BrokerId, topic.TopicId, request)
 			if row.ErrorCode = code; code == protocol.ErrNone {
+				assert.Equal(m.BrokerId, t.current.Leader, t.current.Topic, "only the leader changes the ISR")
+				assert.Equal(request.LeaderEpoch, t.current.LeaderEpoch, t.current.Topic,
+					"an ISR change must be of the current leader epoch")
+				assert.Equal(request.PartitionEpoch, t.current.PartitionEpoch, t.current.Topic,
+					"an ISR change must be of the current partition epoch")
 				change, after := t.build()
 				records = append(records, change...)
 				if after.Leader == m.BrokerId {

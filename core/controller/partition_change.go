@@ -3,6 +3,7 @@ package controller
 import (
 	"slices"
 
+	"barnabas/core/assert"
 	"barnabas/core/metadata"
 	"barnabas/core/protocol"
 )
@@ -55,6 +56,9 @@ func (t *partitionChange) build() ([]protocol.Record, metadata.Partition) {
 	t.populateELR()
 	leader := t.electLeader()
 	t.pruneELR(leader)
+	if leader != metadata.NoLeader && !slices.Contains(t.isr, leader) {
+		assert.Failf("%s: leader %d must be in the ISR %d", partitionName(t.current), leader, t.isr)
+	}
 	change, after := protocol.NewPartitionChangeRecord(), *t.current
 	change.PartitionId, change.TopicId = t.current.ID, t.current.TopicID
 	changed, version := !slices.Equal(t.directories, t.current.Directories), int16(partitionChangeVersion)

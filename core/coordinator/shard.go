@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"time"
 
+	"barnabas/core/assert"
 	"barnabas/core/env"
 	"barnabas/core/event"
 	"barnabas/core/mutant"
@@ -209,7 +210,12 @@ func (s *Shard[M]) append(batch []byte) error {
 	if err != nil {
 		return err
 	}
-	_, err = s.partition.Append(batch, h, replica.AcksAll)
+	log := s.partition.Log
+	end := log.End()
+	appended, err := s.partition.Append(batch, h, replica.AcksAll)
+	if err == nil && !appended.Duplicate {
+		assert.Equal(appended.Base, end, log.Name, "a decision's records must get the offsets that NextOffset returned")
+	}
 	return err
 }
 

@@ -67,6 +67,7 @@ func (s *Shard[M]) load(t *task.Task) {
 	}
 	if !s.resigned {
 		s.loaded = true
+		event.CoordinatorLoaded.With(log.Name).Logf(s.Events(), "loaded in leader epoch %d", s.Epoch())
 		s.machine.Loaded()
 		s.flush()
 	}

@@ -12,6 +12,7 @@ import (
 	"slices"
 	"strings"
 
+	"barnabas/core/assert"
 	"barnabas/core/config"
 	"barnabas/core/mutant"
 	"barnabas/core/ordered"
@@ -283,6 +284,9 @@ func (i *Image) changePartition(m *protocol.PartitionChangeRecord) error {
 			p.LeaderEpoch = old.LeaderEpoch
 		}
 	}
+	if p.Leader != old.Leader {
+		assert.Equal(p.LeaderEpoch, old.LeaderEpoch+1, p.Topic, "a new leader must have the next leader epoch")
+	}
 	i.byID[m.TopicId].Partitions.Set(p.ID, &p)
 	i.markChanged(m.TopicId, m.PartitionId)
 	return nil
@@ -312,6 +316,9 @@ func (i *Image) removeTopic(m *protocol.RemoveTopicRecord) error {
 	t := i.byID[m.TopicId]
 	if t == nil {
 		return fmt.Errorf("cannot remove topic ID %s, which does not exist", m.TopicId)
+	}
+	if i.Topics.At(t.Name) != t {
+		assert.Failf("%s: the topic with ID %s must own its name when it is deleted", t.Name, t.ID)
 	}
 	delete(i.byID, m.TopicId)
 	i.removed = append(i.removed, t)

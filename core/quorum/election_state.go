@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 
+	"barnabas/core/assert"
 	"barnabas/core/mutant"
 	"barnabas/core/raft"
 	"barnabas/core/record"
@@ -32,6 +33,11 @@ func (q *Quorum) persistElectionState() {
 	state := q.node.State()
 	if state == q.election.written || q.isShutDown() {
 		return
+	}
+	if written := q.election.written; state.Epoch == written.Epoch && written.VotedID != raft.NoVoter {
+		assert.Equal(state.VotedID, written.VotedID, LogName, "a vote must not change within its epoch")
+	} else if state.Epoch >= 0 { // a peer can make the epoch overflow
+		assert.AtLeast(state.Epoch, written.Epoch, LogName, "the quorum epoch must not decrease")
 	}
 	q.election.written = state
 	if mutant.On(mutant.VotesInMemory) {

@@ -121,6 +121,7 @@ type Quorum struct {
 	applying            bool
 	isRepairing         bool // runRepair is running
 	lastKnownLeader     int32
+	loggedRole          raft.Role
 	leaderEpoch         int32 // the quorum epoch that this node leads, or 0
 	isActiveLeader      bool  // the state machine has been told BecameLeader
 	verifiedEpoch       int32 // the epoch in which verifyHistory has passed on the current connection, or 0
@@ -309,6 +310,11 @@ func (q *Quorum) processNodeOutput() {
 		if told := q.options.OnLeader; told != nil {
 			told(leader)
 		}
+	}
+	if role := q.node.Role(); role != q.loggedRole {
+		q.loggedRole = role
+		event.QuorumRoleChanged.Logf(q.env.Talk, "this node is now %v in epoch %d of the metadata quorum, whose leader is %d",
+			role, epoch, leader)
 	}
 	isLeader := q.node.Role() == raft.Leader
 	if q.leaderEpoch != 0 && (!isLeader || epoch != q.leaderEpoch) {

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"time"
 
+	"barnabas/core/assert"
 	"barnabas/core/env"
 	"barnabas/core/event"
 	"barnabas/core/protocol"
@@ -116,6 +117,7 @@ func (q *Quorum) trimLog(t *task.Task) error {
 		return nil // changed during the wait
 	}
 	kept = kept[len(kept)-2:]
+	assert.AtMost(kept[0].End, q.applied, LogName, "only applied records may be deleted")
 	q.snapshots.retained = kept
 	if kept[0].End > q.log.Start() {
 		q.persistVoters()

@@ -3,6 +3,8 @@ package quorum
 import (
 	"errors"
 
+	"barnabas/core/assert"
+	"barnabas/core/raft"
 	"barnabas/core/record"
 	"barnabas/core/task"
 )
@@ -13,6 +15,8 @@ var errSettingAside = errors.New("the divergent records are being set aside")
 // truncate removes the suffix that diverges from the leader's log. The Raft node forgets its
 // committed offset at a restart, so the log's floor is checked too (rule S26).
 func (q *Quorum) truncate(leader int32, end record.Offset) error {
+	assert.Equal(q.node.Role(), raft.Follower, LogName, "only a follower truncates")
+	assert.AtLeast(end, q.node.Committed(), LogName, "committed records must not be truncated")
 	if end < q.log.HighWatermarkFloor() {
 		return q.failOnLostCommits(leader, end)
 	}

@@ -3,6 +3,7 @@ package raft
 import (
 	"slices"
 
+	"barnabas/core/assert"
 	"barnabas/core/mutant"
 	"barnabas/core/protocol"
 )
@@ -20,6 +21,7 @@ func (n *Node) startPreVote() {
 
 // startElection starts a new epoch and requests votes in it.
 func (n *Node) startElection() {
+	assert.Equal(n.role, Prospective, "raft", "a new epoch must follow a pre-vote")
 	n.state.Epoch++
 	n.state.LeaderID, n.state.VotedID, n.state.VotedDirectory = NoVoter, n.options.ID, n.options.Directory
 	n.transitionTo(Candidate)

@@ -3,6 +3,7 @@ package raft
 import (
 	"slices"
 
+	"barnabas/core/assert"
 	"barnabas/core/protocol"
 	"barnabas/core/record"
 )
@@ -111,7 +112,13 @@ func (n *Node) OnLeaderRefused(epoch int32) {
 
 // OnSnapshotInstalled tells the node that a snapshot, which holds only committed records, has
 // replaced its log. Requires: this node is not the leader.
-func (n *Node) OnSnapshotInstalled(end record.Offset) { n.committed = max(n.committed, end) }
+func (n *Node) OnSnapshotInstalled(end record.Offset) {
+	if n.role == Leader {
+		assert.Failf("raft: the leader of epoch %d must not replace its log by a snapshot up to offset %d",
+			n.state.Epoch, end)
+	}
+	n.committed = max(n.committed, end)
+}
 
 // highWatermarkForReplicas returns the high watermark for fetch responses, or -1 if it is not known
 // yet.

@@ -3,6 +3,7 @@ package raft
 import (
 	"slices"
 
+	"barnabas/core/assert"
 	"barnabas/core/env"
 	"barnabas/core/mutant"
 	"barnabas/core/protocol"
@@ -174,6 +175,10 @@ func (n *Node) TakeRequests() []Request {
 func (n *Node) majority() int { return len(n.voters)/2 + 1 }
 
 func (n *Node) transitionTo(r Role) {
+	if leader := n.state.LeaderID; r == Follower && (leader == NoVoter || leader == n.options.ID) {
+		assert.Failf("raft: node %d must follow another node in epoch %d, but its leader is %d",
+			n.options.ID, n.state.Epoch, leader)
+	}
 	n.role, n.ticks, n.votes, n.hasFetchedFromLeader = r, 0, nil, false
 	switch r {
 	case Unattached, Prospective, Candidate:
@@ -287,6 +292,7 @@ func (n *Node) isDiskStalled() bool {
 // stepDown gives up leadership. No other node can lead this epoch, and this node keeps its vote for
 // itself.
 func (n *Node) stepDown() {
+	assert.Equal(n.role, Leader, "raft", "only the leader steps down")
 	n.state.LeaderID = NoVoter
 	n.replicas = nil
 	n.transitionTo(Unattached)
@@ -314,6 +320,8 @@ func (n *Node) Resign() {
 // becomeLeader starts leading the current epoch. The caller must append a record of the epoch
 // immediately: earlier records are committed only together with it (KAFKA-12619).
 func (n *Node) becomeLeader() {
+	assert.Equal(n.role, Candidate, "raft", "only a candidate becomes the leader")
+	assert.Equal(n.state.VotedID, n.options.ID, "raft", "a leader must have voted for itself")
 	n.state.LeaderID, n.state.IsNewVoter = n.options.ID, false
 	n.grantingVoters = nil
 	for _, v := range n.votes {
@@ -351,6 +359,7 @@ func (n *Node) OnDurable() {
 // advanceCommitted commits the records that are durable on a majority, once they include one of
 // this epoch.
 func (n *Node) advanceCommitted() {
+	assert.Equal(n.role, Leader, "raft", "only the leader counts replicas to commit")
 	var ends []record.Offset
 	if n.IsVoter() {
 		ends = append(ends, n.log.DurableEnd())

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"slices"
 
+	"barnabas/core/assert"
 	"barnabas/core/mutant"
 	"barnabas/core/protocol"
 	"barnabas/core/record"
@@ -39,10 +40,16 @@ func (p *Partition) DeleteRecords(to record.Offset) (record.Offset, error) {
 	}
 	p.deletedBelow = max(p.deletedBelow, to)
 	if to > p.Log.Start() {
-		p.Log.AdvanceStart(to)
+		p.deleteBelow(to)
 		p.onLogStartAdvanced()
 	}
 	return to, nil
+}
+
+// deleteBelow advances the log start offset.
+func (p *Partition) deleteBelow(to record.Offset) {
+	assert.AtMost(to, p.highWatermark, p.Log.Name, "only committed records may be deleted")
+	p.Log.AdvanceStart(to)
 }
 
 // LowWatermark returns the minimum durable log start offset of the live replicas, or -1 while one

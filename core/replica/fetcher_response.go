@@ -3,6 +3,7 @@ package replica
 import (
 	"errors"
 
+	"barnabas/core/assert"
 	"barnabas/core/env"
 	"barnabas/core/event"
 	"barnabas/core/mutant"
@@ -110,7 +111,7 @@ func (p *Partition) followLeaderOffsets(highWatermark, logStart int64) {
 		p.updateFollowerHighWatermark()
 	}
 	if start := min(record.Offset(logStart), p.highWatermark); start > p.Log.Start() {
-		p.Log.AdvanceStart(start)
+		p.deleteBelow(start)
 	}
 }
 
@@ -167,6 +168,7 @@ func (p *Partition) endsAt(offset record.Offset) bool {
 
 // restartAt empties the log and continues at the leader's log start offset.
 func (p *Partition) restartAt(leaderStart record.Offset) {
+	assert.Equal(p.role, roleFollower, p.Log.Name, "only a follower empties its log")
 	p.Log.Reset(leaderStart)
 	p.highWatermark = leaderStart
 }

@@ -34,6 +34,8 @@ const (
 	roleFollower
 )
 
+func (r role) String() string { return [...]string{"none", "leader", "follower"}[r] }
+
 // follower is the leader's state for one follower.
 type follower struct {
 	durableEnd   record.Offset // the follower's last fetch offset, or -1 before its first fetch in this leader epoch
@@ -316,7 +318,8 @@ func (p *Partition) committableEnd() record.Offset {
 }
 
 func (p *Partition) setHighWatermark(to record.Offset) {
-	assert.That(to <= p.Log.DurableEnd(), "the high watermark must not exceed the durable end offset")
+	assert.AtMost(to, p.Log.DurableEnd(), p.Log.Name, "the high watermark must not exceed the durable end offset")
+	assert.AtLeast(to, p.highWatermark, p.Log.Name, "only a truncation lowers the high watermark")
 	p.highWatermark = to
 	p.Log.AdvanceHighWatermark(to)
 	p.observe()
@@ -399,7 +402,8 @@ func (p *Partition) applyMetadata(m *metadata.Partition, minISR int) {
 		p.advanceHighWatermark()
 		return
 	}
-	assert.That(epoch >= p.epoch, "leader epochs must not decrease")
+	assert.AtLeast(epoch, p.epoch, p.Log.Name, "leader epochs must not decrease")
+	assert.That(epoch >= p.epoch, "leader epochs must not decrease") // also while a mutant is enabled
 	p.stopFollowing()
 	p.epoch, p.leader, p.diskFull = epoch, m.Leader, false
 	p.manager.env.Probe.Sometimes(env.ProbeLeaderChanged)

@@ -12,7 +12,7 @@ func enablesTiering(c *storage.LogConfig) bool { return c.Tiered || c.TieringSus
 // the high watermark. It does nothing on other replicas, which learn the offset in their fetches.
 func (p *Partition) AdvanceLogStart(to record.Offset) {
 	if to = min(to, p.highWatermark); p.role == roleLeader && p.isWritable() && to > p.Log.Start() {
-		p.Log.AdvanceStart(to)
+		p.deleteBelow(to)
 		p.onLogStartAdvanced()
 	}
 }

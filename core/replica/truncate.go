@@ -1,6 +1,7 @@
 package replica
 
 import (
+	"barnabas/core/assert"
 	"barnabas/core/event"
 	"barnabas/core/record"
 	"barnabas/core/task"
@@ -9,7 +10,9 @@ import (
 // truncate removes the suffix of a follower's log that differs from its leader's, once it is set
 // aside (rule S26).
 func (p *Partition) truncate(end record.Offset) {
+	assert.Equal(p.role, roleFollower, p.Log.Name, "only a follower truncates")
 	p.fetchState.leaderHighWatermark = 0 // the old value belonged to the log before it diverged
+	event.ReplicaTruncating.Logf(p.manager.env.Talk, "truncating %s from offset %d to %d", p.Log.Name, p.Log.End(), end)
 	committed := max(p.highWatermark, p.Log.KnownHighWatermark())
 	if copying := p.Log.TryTruncate(end); copying != nil {
 		p.afterCopy(copying, func() { p.truncate(end) })

@@ -1,6 +1,7 @@
 package share
 
 import (
+	"barnabas/core/assert"
 	"barnabas/core/mutant"
 	"barnabas/core/record"
 	"barnabas/core/task"
@@ -166,6 +167,7 @@ func (t *acquisition) acquireRange(first, last record.Offset) bool {
 }
 
 func (t *acquisition) lock(s *span) {
+	assert.Equal(s.State, Available, "share partition", "only available records are acquired")
 	s.State, s.DeliveryCount, s.holder = Acquired, s.DeliveryCount+1, t.holder
 	if mutant.On(mutant.RedeliveryCountJumps) && s.DeliveryCount > 1 {
 		s.DeliveryCount += t.config.DeliveryLimit

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"slices"
 
+	"barnabas/core/assert"
 	"barnabas/core/mutant"
 	"barnabas/core/protocol"
 	"barnabas/core/record"
@@ -34,6 +35,7 @@ func (s *Coordinator) Initialize(key Key, epoch int32, start record.Offset, repl
 		k = &stateEntry{key: key, snapshotEpoch: -1, createTimestamp: int64(s.host.Wall()), snapshotOffset: -1}
 		s.byKey.Set(key.String(), k)
 	}
+	assert.AtLeast(epoch, k.Epoch, key.Group, "the state epoch must not decrease")
 	k.Epoch, k.Start, k.CompleteCount, k.Batches = epoch, start, 0, nil
 	if start < 0 {
 		k.CompleteCount = -1

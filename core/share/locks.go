@@ -4,12 +4,14 @@ import (
 	"slices"
 	"time"
 
+	"barnabas/core/assert"
 	"barnabas/core/mutant"
 	"barnabas/core/task"
 )
 
 // release makes records available again, or archives them if they have reached the delivery limit.
 func (p *Partition) release(s *span, reason ReleaseReason, now task.Instant, o *Config) {
+	assert.Equal(s.State, Acquired, "share partition", "only acquired records are released")
 	s.releaseReason, s.lastHolder = reason, s.holder
 	if s.DeliveryCount >= o.DeliveryLimit {
 		p.Exhausted += int64(s.Last-s.First) + 1

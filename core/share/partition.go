@@ -139,6 +139,10 @@ func (p *Partition) spansBetween(first, last record.Offset) []span {
 
 // setState changes a span's state and marks it dirty.
 func (p *Partition) setState(s *span, state DeliveryState) {
+	if s.State.isTerminal() {
+		assert.Failf("share partition: offsets %d to %d are complete in state %d, and must not get state %d",
+			s.First, s.Last, s.State, state)
+	}
 	p.countInFlight(s, -1)
 	s.State, s.isDirty = state, true
 	s.holder, s.acquiredAt, s.deadline, s.renewals = nil, 0, 0, 0
@@ -165,6 +169,9 @@ func (p *Partition) compact() {
 	}
 	clear(p.spans[len(kept):])
 	p.spans = kept
+	assert.AtLeast(p.inFlight, 0, "share partition", "the in-flight count must not be negative")
+	assert.AtMost(p.inFlight, int64(p.end-p.start), "share partition",
+		"in-flight records must lie between the start and end offsets")
 }
 
 // tryMerge absorbs the next span if it has the same state. Acknowledged and archived records are

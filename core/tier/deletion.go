@@ -3,6 +3,7 @@ package tier
 import (
 	"slices"
 
+	"barnabas/core/assert"
 	"barnabas/core/env"
 	"barnabas/core/mutant"
 	"barnabas/core/record"
@@ -135,6 +136,8 @@ func (m *Manager) deleteCovered(t *task.Task, s *replicaState, c *catalog, epoch
 			return err // other partitions need the worker meanwhile
 		}
 		if o, ok := c.firstCovered(k.StartMarker); ok {
+			assert.AtMost(o.End, k.Offset, c.prefix, "a deleted object must end at or below its start marker")
+			assert.AtMost(o.Epoch, k.Epoch, c.prefix, "a start marker must not delete an object of a later leader epoch")
 			if err := m.deleteName(t, c.prefix+o.Name()); err != nil {
 				return err
 			}

@@ -1,6 +1,7 @@
 package tier
 
 import (
+	"barnabas/core/assert"
 	"barnabas/core/record"
 	"barnabas/core/task"
 )
@@ -26,9 +27,10 @@ func (m *Manager) evict(s *replicaState) (needsMaintenance bool) {
 		}
 		return false
 	}
-	evictable := l.LocalStart()
+	evictable, stored := l.LocalStart(), record.Offset(0)
 	if c != nil && c.conflict == nil && !m.isForeignStore() {
-		evictable = m.evictableEnd(s, min(c.tieredEnd(s.Partition), c.verifiedEnd(s.Partition), c.readBackEnd()))
+		stored = min(c.tieredEnd(s.Partition), c.verifiedEnd(s.Partition), c.readBackEnd())
+		evictable = m.evictableEnd(s, stored)
 	}
 	switch {
 	case s.IsLeader() && c.isCurrent(s.Partition): // the catalog has all of the leader's uploads
@@ -37,6 +39,7 @@ func (m *Manager) evict(s *replicaState) (needsMaintenance bool) {
 		due = m.evictableEnd(s, s.summary.tieredEnd)
 	}
 	if evictable > l.LocalStart() {
+		assert.AtMost(evictable, stored, l.Name, "only records that were read back from the object store may be evicted")
 		m.useCatalog(s)
 		s.Evict(evictable) // if it declines, the next visit tries again
 	}

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 
+	"barnabas/core/assert"
 	"barnabas/core/env"
 	"barnabas/core/event"
 	"barnabas/core/mutant"
@@ -230,6 +231,7 @@ func (m *Manager) buildObject(
 	case len(b.data) == 0:
 		return nil, b.err
 	}
+	assert.AtMost(b.object.End, b.limit, l.Name, "an object must end within its leader epoch and the committed records")
 	b.trailer.Aborted = l.AbortedIn(b.object.Base, b.object.End)
 	start, wall, expiration := l.Start(), m.env.Clock.Wall(), m.options.ProducerExpiration()
 	_, _ = m.env.Work.Do(func(int) {

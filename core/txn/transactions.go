@@ -73,6 +73,23 @@ func (s state) String() string {
 // isPrepared reports whether the outcome is decided, but some markers may not be written yet.
 func (s state) isPrepared() bool { return s == prepareCommit || s == prepareAbort }
 
+// canBecome reports whether a transition is legal. Above all, a decided outcome never changes.
+func (s state) canBecome(to state) bool {
+	switch to {
+	case empty:
+		return s != ongoing && !s.isPrepared()
+	case ongoing, prepareAbort:
+		return !s.isPrepared()
+	case prepareCommit:
+		return s == ongoing
+	case completeCommit:
+		return s == prepareCommit || s == to
+	case completeAbort:
+		return s == prepareAbort || s == to
+	}
+	return s == to
+}
+
 const (
 	noProducer = int64(-1)
 	noEpoch    = int16(-1)
@@ -144,6 +161,9 @@ func (s *Transactions) Loaded() {
 // transitionTo changes the transaction's state and writes its record. The timeout starts when the
 // transaction becomes ongoing.
 func (s *Transactions) transitionTo(t *transaction, to state) {
+	if !t.state.canBecome(to) {
+		assert.Failf("transactional ID %.100q: state %v must not become %v", t.id, t.state, to)
+	}
 	staysOngoing := t.state == ongoing && to == ongoing
 	t.state, t.updateTimestamp = to, int64(s.host.Wall())
 	s.appendRecord(t)
@@ -183,6 +203,7 @@ func (s *Transactions) startTimeout(t *transaction, delay time.Duration) {
 // EndTxn that aborts or an InitProducerId with the previous epoch is a retry, and returns the new
 // epoch.
 func (s *Transactions) fenceAndAbort(t *transaction) {
+	assert.Equal(t.state, ongoing, t.id, "only an ongoing transaction is aborted by its coordinator")
 	t.lastEpoch, t.clientVersion = noEpoch, 0
 	canBump := t.epoch <= maxProducerEpoch
 	if mutant.On(mutant.EpochKeptAtTimeout) {
@@ -201,6 +222,9 @@ func (s *Transactions) fenceAndAbort(t *transaction) {
 // sendMarkers sends the markers once the current decision is committed, and completes the
 // transaction when all are written.
 func (s *Transactions) sendMarkers(t *transaction) {
+	if !t.state.isPrepared() {
+		assert.Failf("transactional ID %.100q: markers require a decided outcome, but the state is %v", t.id, t.state)
+	}
 	end := Marker{
 		Producer: t.producerID, Epoch: t.epoch, Committed: t.state == prepareCommit, Version: t.clientVersion, Topics: t.partitions(),
 	}
