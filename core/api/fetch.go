@@ -1,7 +1,6 @@
 package api
 
 import (
-	"bytes"
 	"errors"
 	"math"
 	"time"
@@ -168,9 +167,7 @@ func (f *fetchOp) tryCompleteIn(t *task.Task) {
 		late = false
 	}
 	if mutant.On(mutant.FetchWaitsForStore) && f.awaitsStore {
-		f.context.finishUnsent(&f.response)
-		f.releaseReads()
-		f.park()
+		f.parkForStore()
 		return
 	}
 	switch {
@@ -445,32 +442,8 @@ func (f *fetchOp) readRecords(p *replica.Partition, requested *protocol.FetchPar
 	f.mustRespond = f.mustRespond || (slice.More || read.isRemote) && slice.Bytes > 0
 	if slice.Bytes > 0 {
 		row.Records = protocol.Records{Parts: slice.Parts}
-		if mutant.On(mutant.BatchesRepeated) && !f.isFollower() {
-			row.Records = protocol.Records{Bytes: bytes.Repeat(bytes.Join(slice.Parts, nil), 2)}
-		}
-		if mutant.On(mutant.BatchOmitted) && !f.isFollower() && len(slice.Parts) > 1 {
-			at := len(slice.Parts) - 2
-			row.Records.Parts = append(slice.Parts[:at:at], slice.Parts[at+1])
-		}
-		if mutant.On(mutant.FetchedByteFlipped) && !f.isFollower() {
-			row.Records = protocol.Records{Bytes: bytes.Join(slice.Parts, nil)}
-			row.Records.Bytes[len(row.Records.Bytes)-1] ^= 1
-		}
-		if mutant.On(mutant.ValuesShuffled) && !f.isFollower() {
-			row.Records = protocol.Records{Bytes: bytes.Join(slice.Parts, nil)}
-			h, _ := record.ParseHeader(row.Records.Bytes)
-			batch, values := row.Records.Bytes[:h.Length], [2][][]byte{} // at even and at odd offset deltas
-			_ = record.Walk(bytes.Clone(batch[record.HeaderBytes:]), h.Count, func(r *record.Record) error {
-				values[r.OffsetDelta&1] = append(values[r.OffsetDelta&1], r.Value)
-				return nil
-			})
-			shuffled := append(values[0], values[1]...)
-			_ = record.Walk(batch[record.HeaderBytes:], int32(len(shuffled)), func(r *record.Record) error {
-				copy(r.Value, shuffled[0])
-				shuffled = shuffled[1:]
-				return nil
-			})
-			record.Repack(batch, &h, h.Attributes.Codec())
+		if mutant.AnyOn() && !f.isFollower() {
+			corruptFetched(&row.Records)
 		}
 		f.bytes += slice.Bytes
 		if f.isReadCommitted() {

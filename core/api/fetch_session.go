@@ -2,7 +2,6 @@ package api
 
 import (
 	"slices"
-	"time"
 
 	"barnabas/core/mutant"
 	"barnabas/core/protocol"
@@ -137,16 +136,6 @@ func (s *fetchSession) wake(replicas *replica.Manager) {
 				s.wakeLate()
 				return
 			}
-			s.inFlight.wake()
-		}
-	})
-}
-
-// wakeLate implements the mutant FollowersWokenLate.
-func (s *fetchSession) wakeLate() {
-	loop := s.inFlight.handlers.env.Loop
-	loop.At(loop.Now().Add(20*time.Millisecond), func() {
-		if s.inFlight != nil {
 			s.inFlight.wake()
 		}
 	})

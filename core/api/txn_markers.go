@@ -167,8 +167,7 @@ func (e *pendingMarkers) onResponse(response *protocol.WriteTxnMarkersResponse) 
 func (e *pendingMarkers) finish() {
 	e.sender.handlers.env.Probe.Sometimes(env.ProbeMarkersWritten)
 	if mutant.On(mutant.EndedNotedLate) {
-		loop := e.sender.handlers.env.Loop
-		loop.At(loop.Now().Add(2*time.Second), e.done)
+		e.finishLate()
 		return
 	}
 	e.done()

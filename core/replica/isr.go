@@ -79,10 +79,7 @@ func (p *Partition) CheckFollower(id int32, brokerEpoch int64) error {
 // immediately.
 func (p *Partition) canJoinISR(id int32, f *follower) bool {
 	o := &p.manager.options
-	if mutant.On(mutant.JoinTogether) && slices.ContainsFunc(p.replicas, func(other int32) bool {
-		f := p.followers.At(other)
-		return f != nil && p.isLagging(f)
-	}) {
+	if mutant.On(mutant.JoinTogether) && p.hasLaggingFollower() {
 		return false
 	}
 	reachedEpochStart := f.durableEnd >= p.epochStart && !f.needsEpochStart

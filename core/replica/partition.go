@@ -226,18 +226,6 @@ func (p *Partition) Await(a Appended, acks Acks, w *Wait) {
 	queue.add(w, a.End)
 }
 
-// fetchingISRCount returns the number of ISR members that have fetched in this leader epoch,
-// including the leader.
-func (p *Partition) fetchingISRCount() int {
-	n := 1
-	for _, id := range p.isr {
-		if f := p.followers.At(id); f != nil && f.durableEnd >= 0 {
-			n++
-		}
-	}
-	return n
-}
-
 // effectiveMinISR returns min.insync.replicas, capped at the replication factor. Replicas added by
 // a reassignment count only once it completes, so that the partition stays writable.
 func (p *Partition) effectiveMinISR() int { return min(p.minISR, p.replicationFactor) }

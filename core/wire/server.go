@@ -179,9 +179,7 @@ func (s *Server) startRequest(r *Request) {
 	err := r.Facts.Err
 	if err == nil {
 		if mutant.On(mutant.FrameUsedAfterRelease) && r.Header.RequestApiKey == protocol.KeyProduce {
-			r.frame.Facts = nil // release only the frame's bytes
-			r.frame.Release()
-			r.frame = &env.Frame{}
+			r.releaseFrameEarly()
 		}
 		if login := r.connection.sasl; login == nil || !login.intercept(r) {
 			s.handleTimed(r)

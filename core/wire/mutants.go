@@ -1,0 +1,10 @@
+package wire
+
+import "barnabas/core/env"
+
+// releaseFrameEarly implements the mutant FrameUsedAfterRelease.
+func (r *Request) releaseFrameEarly() {
+	r.frame.Facts = nil // release only the frame's bytes
+	r.frame.Release()
+	r.frame = &env.Frame{}
+}
