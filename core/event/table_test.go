@@ -25,7 +25,6 @@ var writers = []string{
 	"core/env/envtest/", "net/brokertest/", // write to a test's log
 	"cmd/barnabas/internal/start/log.go",
 	"cmd/barnabas/internal/start/config.go", "cmd/barnabas/internal/start/config_show.go", // for other commands
-	"core/storage/",
 }
 
 func TestDeclarationsAreWellFormed(t *testing.T) {

@@ -89,7 +89,7 @@ func prepareStart(p *launcher, flags *pflag.FlagSet) func() int {
 	flags.Lookup("faults").NoOptDefVal = "loopback"
 	levels := flags.StringSlice("log-level", nil, "log `LEVEL` (DEBUG, INFO, WARN or ERROR), or LOGGER=LEVEL (repeatable) (default: INFO)")
 	flags.DurationVar(&f.auditInterval, "audit-interval", 0,
-		"for tests: verify the broker's internal state at this `interval`, and exit if it is inconsistent")
+		"for tests: verify the broker's internal state once per `duration`, and exit if it is inconsistent")
 	f.console = new(embeddedConsole)
 	f.console.register(flags)
 	return func() int {
