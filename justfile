@@ -205,6 +205,10 @@ explore STATES='3000000':
     go test ./core/raft ./core/controller -run '^TestSmall(Worlds|Partitions)$' -count=1 -v -timeout 2h -explore.most {{STATES}}
     go test ./fuzz/explore -run '^TestReplication(Invariants|Ranking)$' -count=1 -v -timeout 1h -explore.large
 
+# Run all cases of the tests of package storage, of which go test runs a sample.
+storage-tests:
+    go test ./core/storage -count=1 -timeout 1h -full
+
 # Inject every kind of failure into every disk operation of a data directory.
 sweep:
     go test ./core/storage -run '^TestEveryOperationFails$' -count=1 -v -timeout 1h -sweep.sites 0

@@ -171,6 +171,9 @@ func exploreCompaction(s simdisk.Strictness, durability Durability, largeBytes, 
 func TestEveryCrashOfACompactionRecovers(t *testing.T) {
 	for _, strictness := range []simdisk.Strictness{simdisk.Ordered, simdisk.PosixMin, simdisk.Adversarial} {
 		for i, durability := range []Durability{Fsync, Replicated, Replicated} {
+			if (i+int(strictness))%samplingInterval(3) != 0 {
+				continue
+			}
 			largeBytes := i / 2
 			t.Run(fmt.Sprint(strictness, " ", durability, " ", largeBytes), func(t *testing.T) {
 				t.Parallel()

@@ -4,7 +4,6 @@ import (
 	"errors"
 	"flag"
 	"fmt"
-	"runtime/debug"
 	"slices"
 	"strings"
 	"sync/atomic"
@@ -32,6 +31,7 @@ type exploration struct {
 	scenario           crashScenario
 	violations         []error
 	after              func(p *modelHarness, t *task.Task) error // if not nil, runs on each recovered directory
+	interval, offered  int                                       // one of every interval states that are offered is checked
 	states             int
 	repeatedRecoveries int
 	done               simdisk.ExplorationResult
@@ -45,7 +45,22 @@ func explore(w crashScenario, s simdisk.Strictness, seed uint64, limit int) *exp
 
 // exploreThen runs a scenario, crashes it at every point, and calls after following each recovery.
 func exploreThen(w crashScenario, s simdisk.Strictness, seed uint64, limit int, after func(*modelHarness, *task.Task) error) *exploration {
-	x := &exploration{modelHarness: newModelHarness(seed, s), scenario: w, after: after}
+	return (&exploration{modelHarness: newModelHarness(seed, s), scenario: w, after: after, interval: 1}).crashEverywhere(limit)
+}
+
+// stateInterval is the sampling interval of crash states.
+const stateInterval = 5
+
+// exploreSample is exploreThen, but by default checks only a sample of the crash states.
+func exploreSample(
+	w crashScenario, s simdisk.Strictness, seed uint64, limit int, after func(*modelHarness, *task.Task) error,
+) *exploration {
+	x := &exploration{modelHarness: newModelHarness(seed, s), scenario: w, after: after, interval: samplingInterval(stateInterval)}
+	return x.crashEverywhere(limit)
+}
+
+func (x *exploration) crashEverywhere(limit int) *exploration {
+	w := x.scenario
 	x.options.Durability = w.durability
 	defer x.kernel.End()
 	if w.before != nil {
@@ -77,6 +92,9 @@ func (x *exploration) promised() uint64 {
 // checkCrashState recovers from a crash and returns any violation. It sometimes crashes the
 // recovery too.
 func (x *exploration) checkCrashState(left *simdisk.Machine, kind simdisk.Crash) error {
+	if x.offered++; x.offered%x.interval != 0 {
+		return nil
+	}
 	x.states++
 	n := uint64(x.states)
 	moments := x.history[x.firstSurvivingState(kind):]
@@ -194,7 +212,6 @@ func TestEveryCrashOfASmallWorldRecovers(t *testing.T) {
 	if testing.Short() {
 		t.Skip("-short: every crash of the small scenarios")
 	}
-	defer debug.SetGCPercent(debug.SetGCPercent(400)) // the test clones thousands of machines
 	began := time.Now()
 	var states, deeper atomic.Int64
 	t.Run("worlds", func(t *testing.T) {
@@ -202,8 +219,11 @@ func TestEveryCrashOfASmallWorldRecovers(t *testing.T) {
 			t.Run(strictness.String(), func(t *testing.T) {
 				t.Parallel()
 				for seed := range uint64(*exploreSeeds) {
-					for _, w := range crashScenarios {
-						x := explore(w, strictness, seed, maxCombinations())
+					for i, w := range crashScenarios {
+						if (i+int(strictness))%samplingInterval(3) != 0 {
+							continue
+						}
+						x := exploreSample(w, strictness, seed, maxCombinations(), nil)
 						if len(x.violations) > 0 {
 							t.Errorf("%s, seed %d: %v", w.name, seed, errors.Join(x.violations...))
 						}
@@ -216,7 +236,7 @@ func TestEveryCrashOfASmallWorldRecovers(t *testing.T) {
 		}
 	})
 	t.Logf("%d crash states recovered, %d of them twice, in %v", states.Load(), deeper.Load(), time.Since(began).Round(time.Millisecond))
-	if want := int64(minCrashStates * *exploreSeeds); states.Load() < want && !t.Failed() {
+	if want := int64(minCrashStates * *exploreSeeds / samplingInterval(3*stateInterval)); states.Load() < want && !t.Failed() {
 		t.Errorf("%d crash states, want %d", states.Load(), want)
 	}
 }

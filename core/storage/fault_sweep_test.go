@@ -324,11 +324,17 @@ func TestEveryOperationFails(t *testing.T) {
 		for kind, made := range map[string]func(uint64, simdisk.Strictness, expectation) sweep.Run{
 			"birth": firstStartProgram, "life": mixedProgram, largeLife: largeProgram,
 		} {
-			keep := s.keep
-			if kind == largeLife && *sweepPerClass > 0 { // the other operations are the same in every program
-				keep = func(site simdisk.Site) bool {
-					return s.keep(site) && (site.Class == "#.log" || site.Class == "journal-#.segment")
+			sites := 0
+			keep := func(site simdisk.Site) bool {
+				// the other operations are the same in every program
+				if kind == largeLife && *sweepPerClass > 0 && site.Class != "#.log" && site.Class != "journal-#.segment" {
+					return false
 				}
+				if !s.keep(site) || len(s.outcomes(site.Kind)) == 0 {
+					return false
+				}
+				sites++
+				return (sites-1)%samplingInterval(9) == 0
 			}
 			t.Run(s.name+" in a "+kind, func(t *testing.T) {
 				t.Parallel()

@@ -10,13 +10,17 @@ import (
 
 // exploreLarge explores the crashes of a large append scenario. It explores the first scenario
 // twice more, to check that nothing after recovery depends on a block that the crash tore.
-func exploreLarge(w crashScenario, s simdisk.Strictness, seed uint64, limit int) error {
+func exploreLarge(w crashScenario, s simdisk.Strictness, seed uint64, limit int, isSampled bool) error {
+	explore := exploreThen
+	if isSampled {
+		explore = exploreSample
+	}
 	then := []func(*modelHarness, *task.Task) error{nil}
 	if w.name == largeAppendScenarios[0].name && s == simdisk.Adversarial {
 		then = append(then, appendToNewSegment, truncateIntoBlock)
 	}
 	for _, after := range then {
-		if x := exploreThen(w, s, seed, limit, after); len(x.violations) > 0 {
+		if x := explore(w, s, seed, limit, after); len(x.violations) > 0 {
 			return errors.Join(x.violations...)
 		}
 	}
@@ -37,7 +41,7 @@ func TestEveryCrashOfASmallWorldRecoversLargeAppends(t *testing.T) {
 					if *exploreSeeds == 1 && int(s) != (i+2)%3 {
 						continue
 					}
-					if err := exploreLarge(w, s, seed, maxCombinations()); err != nil {
+					if err := exploreLarge(w, s, seed, maxCombinations(), true); err != nil {
 						t.Errorf("%v, seed %d: %v", s, seed, err)
 					}
 				}

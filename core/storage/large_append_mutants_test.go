@@ -41,7 +41,7 @@ func largeAppendViolation() (wrong error) {
 	}()
 	for _, s := range []simdisk.Strictness{simdisk.Adversarial, simdisk.PosixMin} {
 		for _, w := range largeAppendScenarios {
-			if err := exploreLarge(w, s, 0, 48); err != nil {
+			if err := exploreLarge(w, s, 0, 48, false); err != nil {
 				return err
 			}
 		}

@@ -389,8 +389,9 @@ func TestEveryCrashOfATieredLogRecovers(t *testing.T) {
 	}
 	for seed := range uint64(*exploreSeeds) {
 		for _, w := range tieredCrashScenarios {
-			x := explore(w, []simdisk.Strictness{simdisk.Adversarial, simdisk.PosixMin, simdisk.Ordered}[seed%3], seed, maxCombinations())
-			if len(x.violations) > 0 || x.states < 100 {
+			strictness := []simdisk.Strictness{simdisk.Adversarial, simdisk.PosixMin, simdisk.Ordered}[seed%3]
+			x := exploreSample(w, strictness, seed, maxCombinations(), nil)
+			if len(x.violations) > 0 || x.states < 100/x.interval {
 				t.Errorf("%s, seed %d, %d states: %v", w.name, seed, x.states, errors.Join(x.violations...))
 			}
 		}

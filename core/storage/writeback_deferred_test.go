@@ -274,7 +274,7 @@ func TestEveryCrashWithDeferredSyncsRecovers(t *testing.T) {
 	}
 	for i, w := range crashScenarios {
 		w.before = withDeferredSyncs(w.before)
-		x := explore(w, simdisk.Strictness(1+i%2), 0, 2)
+		x := exploreSample(w, simdisk.Strictness(1+i%2), 0, 2, nil)
 		if err := errors.Join(x.violations...); err != nil {
 			t.Errorf("%s: %v", w.name, err)
 		}
