@@ -25,7 +25,7 @@ const (
 	matrixBatches  = 4
 	matrixPatterns = 1 << (matrixReplicas * matrixBatches)
 	matrixClusters = 127 // odd, so that each cluster gets all kinds of patterns
-	matrixSample   = 4   // the clusters that run without -matrix.all
+	matrixSample   = 2   // the clusters that run without -matrix.all
 	matrixTopic    = "matrix"
 )
 

@@ -1,9 +1,11 @@
 package sim
 
 import (
+	"maps"
 	"os"
 	"path/filepath"
 	"reflect"
+	"slices"
 	"testing"
 	"time"
 
@@ -24,7 +26,7 @@ func TestARunByItsPlanIsTheRunByItsSeed(t *testing.T) {
 			if !reflect.DeepEqual(chosen, read) {
 				t.Fatalf("%s, seed %d: the plan does not round-trip", profile.Name, o.Seed)
 			}
-			if seed > 0 && (seed > 3 || profile.Name != "swarm") || !isSampled(i+int(seed), 10) {
+			if seed > 0 && (seed > 3 || profile.Name != "swarm") || !isSampled(i+int(seed), 25) {
 				continue
 			}
 			if want, got := Run(o).Digest, RunPlan(read, Options{}).Digest; got != want {
@@ -86,10 +88,14 @@ func regressionPlans(t *testing.T) map[string]*plan.Plan {
 }
 
 // Each regression plan found a bug that is now fixed, or a mutant. Without mutants, all of them
-// pass.
+// pass. CI runs this test with -full.
 func TestRegressionsStayFixed(t *testing.T) {
-	for file, p := range regressionPlans(t) {
-		for _, v := range RunPlan(p, Options{}).Violations {
+	plans := regressionPlans(t)
+	for i, file := range slices.Sorted(maps.Keys(plans)) {
+		if !isSampled(i, 24) {
+			continue
+		}
+		for _, v := range RunPlan(plans[file], Options{}).Violations {
 			t.Errorf("%s at %v: %s: %s\ngo run ./cmd/barnabas sim replay --without-mutant sim/%s", file, time.Duration(v.At), v.Invariant, v.Detail, file)
 		}
 	}

@@ -17,7 +17,7 @@ func TestEveryScenarioIsCleanAndHasOneDigest(t *testing.T) {
 		if !name.MatchString(s.Name) || seen[s.Name] || s.Doc == "" {
 			t.Errorf("scenario %q needs a unique name that starts with its package name, and a description", s.Name)
 		}
-		if seen[s.Name] = true; !isSampled(i, 8) {
+		if seen[s.Name] = true; !isSampled(i, 12) {
 			continue
 		}
 		r := Run(Options{Seed: 1, Virtual: time.Minute, Scenario: s.Name, Twice: true})

@@ -9,10 +9,13 @@ import (
 	"time"
 )
 
-var full = flag.Bool("full", false, "run all cases of the tests that otherwise run a sample (just sim-tests)")
+var (
+	full         = flag.Bool("full", false, "run all cases of the tests that otherwise run a sample (just sim-tests)")
+	sampleOffset = flag.Uint("sample", 0, "selects the sample of plans and scenarios; consecutive values cover all")
+)
 
 // isSampled reports whether to run case i of a test: every nth one, or all with -full.
-func isSampled[I int | uint64](i, n I) bool { return *full || i%n == 0 }
+func isSampled(i, n int) bool { return *full || (i+int(*sampleOffset))%n == 0 }
 
 // sampleSize returns how many seeds a test runs.
 func sampleSize(sample, all uint64) uint64 {
@@ -48,10 +51,13 @@ func mustBeClean(t *testing.T, o Options) Result {
 
 // This is a small campaign. CI and `just swarm` run larger ones.
 func TestSwarmIsClean(t *testing.T) {
-	for _, profile := range []string{"swarm", "single", "replicas", "full", "tiered"} {
+	for i, profile := range []string{"swarm", "single", "replicas", "full", "tiered"} {
+		if !isSampled(i, 4) {
+			continue
+		}
 		t.Run(profile, func(t *testing.T) {
 			var acked uint64
-			seeds := sampleSize(2, 6)
+			seeds := sampleSize(1, 6)
 			for seed := range seeds {
 				acked += mustBeClean(t, Options{Seed: 9000 + seed, Virtual: 20 * time.Second, Profile: profile}).Acked
 			}
