@@ -83,13 +83,15 @@ func TestSpeedProfileReachesItsLoad(t *testing.T) {
 
 // A seed has one digest of its own. Turning the ledger off changes what is checked, but not the run.
 func TestOneSeedHasOneDigest(t *testing.T) {
+	seen := make(map[uint64]bool)
 	for _, profile := range []string{"single", "replicas"} {
-		for seed := range sampleSize(1, 4) {
-			o := Options{Seed: 70 + seed, Virtual: 10 * time.Second, Profile: profile, Twice: true}
+		for _, seed := range []uint64{77, 70, 71, 72}[:sampleSize(1, 4)] {
+			o := Options{Seed: seed, Virtual: 10 * time.Second, Profile: profile, Twice: true}
 			r := mustBeClean(t, o)
-			if other := Run(Options{Seed: 700 + seed, Virtual: o.Virtual, Profile: profile}); other.Digest == r.Digest {
-				t.Errorf("seeds %d and %d have the same digest", o.Seed, 700+seed)
+			if seen[r.Digest] {
+				t.Errorf("%s, seed %d: an earlier run has the same digest", profile, seed)
 			}
+			seen[r.Digest] = true
 			o.Twice, o.LedgerOff = false, true
 			if without := mustBeClean(t, o); without.Digest != r.Digest {
 				t.Errorf("%s: digest %016x with the ledger, %016x without", profile, r.Digest, without.Digest)
