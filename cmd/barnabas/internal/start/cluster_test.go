@@ -64,8 +64,8 @@ func TestStartClusterGoesOnWithoutOne(t *testing.T) {
 		failing, ready int // failing brokers, and expected addresses in the ready file
 		want           []string
 	}{
-		{1, 2, []string{"warning: broker 1 has failed; the others continue", "ready in ", "barnabas start: broker 1 has failed: odd"}},
-		{2, 0, []string{"warning: broker ", "barnabas start: broker ", " has failed: odd"}},
+		{1, 2, []string{"ERROR broker 1 has failed; the others continue", "ready in ", "barnabas start: broker 1 has failed: odd"}},
+		{2, 0, []string{"ERROR broker ", "barnabas start: broker ", " has failed: odd"}},
 	} {
 		t.Run(fmt.Sprint(c.failing), func(t *testing.T) {
 			stop := make(chan struct{})

@@ -224,7 +224,7 @@ func TestStartThatFails(t *testing.T) {
 		p, s := newTestProgram(), BrokerSpec{}
 		p.Serve = fakeServe(&s, true, c.err)
 		code := p.Run([]string{"start", "--data", "/d"})
-		if want := "barnabas start: " + c.want; code != 1 || p.Err.LastLine() != want {
+		if want := "ERROR barnabas start: " + c.want + " [process.failed]"; code != 1 || p.Err.LastLine() != want {
 			t.Errorf("exit %d\n got %s\nwant %s", code, p.Err.LastLine(), want)
 		}
 	}
@@ -239,7 +239,7 @@ func TestDataFolderBelowAFile(t *testing.T) {
 		p, s := newTestProgram(), BrokerSpec{}
 		p.Serve = fakeServe(&s, true, fmt.Errorf("make: %w", env.ErrExist))
 		p.Run([]string{"start", "--data", dir})
-		if want := "barnabas start: make: file exists: " + file + " is not a directory; choose another with --data"; p.Err.LastLine() != want {
+		if want := "ERROR barnabas start: make: file exists: " + file + " is not a directory; choose another with --data [process.failed]"; p.Err.LastLine() != want {
 			t.Errorf("got %s\nwant %s", p.Err.LastLine(), want)
 		}
 	}
@@ -249,7 +249,7 @@ func TestReadyFileThatCanNotBeWritten(t *testing.T) {
 	p, s := newTestProgram(), BrokerSpec{}
 	p.Serve = fakeServe(&s, true, nil)
 	code := p.Run([]string{"start", "--ready-file", filepath.Join(t.TempDir(), "no", "ready")})
-	if code != 1 || !strings.HasPrefix(p.Err.LastLine(), "barnabas start: could not write the ready file: ") {
+	if code != 1 || !strings.HasPrefix(p.Err.LastLine(), "ERROR barnabas start: could not write the ready file: ") {
 		t.Errorf("exit %d: %s", code, p.Err.LastLine())
 	}
 }
@@ -262,7 +262,7 @@ func TestReadyFileLeavesNothingHalf(t *testing.T) {
 	p.Serve = func(s BrokerSpec, stop <-chan struct{}) error {
 		return errors.Join(os.Mkdir(ready, 0o700), serve(s, stop))
 	}
-	for _, want := range []string{"barnabas start: could not write the ready file: rename ", "barnabas start: the ready file " + ready + " is a directory; specify a file"} {
+	for _, want := range []string{"ERROR barnabas start: could not write the ready file: rename ", "barnabas start: the ready file " + ready + " is a directory; specify a file"} {
 		code := p.Run([]string{"start", "--ready-file", ready})
 		if code != 1 || !strings.HasPrefix(p.Err.LastLine(), want) {
 			t.Errorf("exit %d: %s", code, p.Err.LastLine())
