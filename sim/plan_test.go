@@ -1,16 +1,15 @@
 package sim
 
 import (
-	"maps"
 	"os"
 	"path/filepath"
 	"reflect"
-	"slices"
 	"testing"
 	"time"
 
 	"barnabas/sim/plan"
 )
+
 
 // A run depends only on its plan: the plan, parsed back from text, yields the same digest as the
 // seed.
@@ -88,14 +87,13 @@ func regressionPlans(t *testing.T) map[string]*plan.Plan {
 }
 
 // Each regression plan found a bug that is now fixed, or a mutant. Without mutants, all of them
-// pass. CI runs this test with -full.
+// pass. Only the smallest run by default; CI runs this test with -full.
 func TestRegressionsStayFixed(t *testing.T) {
-	plans := regressionPlans(t)
-	for i, file := range slices.Sorted(maps.Keys(plans)) {
-		if !isSampled(i, 24) {
+	for file, p := range regressionPlans(t) {
+		if !*full && len(p.String()) > 400 {
 			continue
 		}
-		for _, v := range RunPlan(plans[file], Options{}).Violations {
+		for _, v := range RunPlan(p, Options{}).Violations {
 			t.Errorf("%s at %v: %s: %s\ngo run ./cmd/barnabas sim replay --without-mutant sim/%s", file, time.Duration(v.At), v.Invariant, v.Detail, file)
 		}
 	}

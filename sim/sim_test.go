@@ -11,7 +11,7 @@ import (
 
 var (
 	full         = flag.Bool("full", false, "run all cases of the tests that otherwise run a sample (just sim-tests)")
-	sampleOffset = flag.Uint("sample", 0, "selects the sample of plans and scenarios; consecutive values cover all")
+	sampleOffset = flag.Uint("sample", 0, "selects the sample of profiles, faults and scenarios; consecutive values cover all")
 )
 
 // isSampled reports whether to run case i of a test: every nth one, or all with -full.
