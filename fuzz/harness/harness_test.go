@@ -30,6 +30,21 @@ func TestPortsStayReserved(t *testing.T) {
 	}
 }
 
+func TestIsAlarming(t *testing.T) {
+	for line, want := range map[string]bool{
+		"12:00 ERROR t-0 restarts empty [controller.partition_emptied partition=t-0]": true,
+		`{"level":"ERROR","msg":"t-0 restarts empty"}`:                                true,
+		"12:00 ERROR no leader for t-0 [controller.awaiting_logs broker=1]":           false,
+		"12:00 ERROR t-0 is corrupt [tier.read_error partition=t-0]":                  true,
+		"12:00 INFO verified t-0 [storage.scrub corrupt=0]":                           false,
+		"replica of t-0 is told to cut below its high watermark":                      true,
+	} {
+		if got := IsAlarming(line); got != want {
+			t.Errorf("%q: got %t, want %t", line, got, want)
+		}
+	}
+}
+
 // TestClusterReportsFailures starts and stops a fake broker, whose ready file is in $ready.
 func TestClusterReportsFailures(t *testing.T) {
 	const serve = `trap 'exit $code' TERM; echo x >"$ready.new"; mv "$ready.new" "$ready"; while :; do sleep 0.01; done`
@@ -39,9 +54,8 @@ func TestClusterReportsFailures(t *testing.T) {
 		"echo 'port in use'; exit 1":            `(exit status 1); last line: "port in use"`,
 		`printf x >"$ready"; exec sleep 600`:    "incomplete ready file",
 
-		"echo 'INFO scrubbed [storage.scrub corrupt=0]'; " + serve: "<nil>",
-		"echo 'MISSING: expected'; " + serve:                       "<nil>",
-		"printf 'DATA '; sleep 0.2; echo LOSS; exec sleep 600":     `broker 1 logged: "DATA LOSS"`,
+		"echo 'MISSING: expected'; " + serve:                   "<nil>",
+		"printf 'DATA '; sleep 0.2; echo LOSS; exec sleep 600": `broker 1 logged: "DATA LOSS"`,
 	} {
 		dir := t.TempDir()
 		ctx, fail := context.WithCancelCause(t.Context())

@@ -11,18 +11,25 @@ import (
 	"time"
 )
 
-// alarmingLine matches on the text, because the releases that upgrade tests run log no levels.
-var alarmingLine = regexp.MustCompile(`\b(DAMAGED|LOST|MISSING|STRAY|CUT|NO COPY|SIGSEGV|SIGBUS)\b|` +
-	`(?i:panic|fatal error|data loss|corrupt|is damaged|below its high watermark|` +
-	`rejecting fetched batches|can't be replayed|is passed over|cannot replay offset|skipping a record)`)
+var (
+	errorLevel = regexp.MustCompile(`^\S+ ERROR |"level":"ERROR"`)
+	// toleratedErrors follow from brokers that are killed together, an object store that is down,
+	// metadata that lags the store for two task intervals, and an exit, which is checked separately.
+	toleratedErrors = regexp.MustCompile(`\b(controller\.awaiting_logs|tier\.(read_error|writer_conflict)|process\.failed)\b`)
 
-// eventSuffix matches the event name and the attributes that follow the text of a line.
-var eventSuffix = regexp.MustCompile(` \[[a-z]+\.[a-z_]+( .*)?\]$`)
+	// alarmingText also covers lines without a level: the runtime's, and those of older releases.
+	alarmingText = regexp.MustCompile(`\b(DAMAGED|LOST|MISSING|STRAY|CUT|NO COPY|SIGSEGV|SIGBUS)\b|` +
+		`(?i:panic|fatal error|data loss|corrupt|is damaged|below its high watermark|` +
+		`rejecting fetched batches|can't be replayed|is passed over|cannot replay offset|skipping a record)`)
+	// eventSuffix matches the event name and the attributes that follow the text of a line.
+	eventSuffix = regexp.MustCompile(` \[[a-z]+\.[a-z_]+( .*)?\]$`)
+)
 
-// IsAlarming reports whether a line of a broker's log tells of data loss, corruption or a bug. No
-// kill, pause or network partition justifies such a line.
+// IsAlarming reports whether a line of a broker's log has the level ERROR, or tells of data loss,
+// corruption or a bug. No kill, pause or network partition justifies such a line.
 func IsAlarming(line string) bool {
-	return alarmingLine.MatchString(eventSuffix.ReplaceAllString(line, ""))
+	return errorLevel.MatchString(line) && !toleratedErrors.MatchString(line) ||
+		alarmingText.MatchString(eventSuffix.ReplaceAllString(line, ""))
 }
 
 // Log returns what the process has logged so far.

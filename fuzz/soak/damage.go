@@ -86,7 +86,7 @@ func (r *runner) removeFiles(ctx context.Context, b *broker, point float64) erro
 
 var (
 	partitionName = regexp.MustCompile(`\bsoak-\d+-\d+\b`)
-	damageWords   = strings.NewReplacer("DAMAGED", "", "MISSING", "", "corrupt", "")
+	damageWords   = strings.NewReplacer(" ERROR ", " ", "DAMAGED", "", "MISSING", "", "corrupt", "")
 )
 
 // isAlarming reports whether no fault justifies a line of the broker's log. A disk fault justifies

@@ -31,8 +31,8 @@
 //   - the history file has an anomaly (history_file.go);
 //   - a record is lost, duplicated, reordered, moved or corrupt, or a transaction is not atomic or
 //     not isolated (verify.go);
-//   - a broker logs data loss, a panic or corruption that no fault explains, or exits unexpectedly
-//     (package harness);
+//   - a broker logs an error, a panic or corruption that no fault explains, or exits unexpectedly
+//     (package harness), as it does when an audit of its own state fails (--audit-interval);
 //   - a partition stalls for more than 15 seconds (stall.go has the definition);
 //   - 30 seconds after a fault, still under load, an ISR is incomplete or a producer has not
 //     resumed (round.go);

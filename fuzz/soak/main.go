@@ -40,6 +40,7 @@ type options struct {
 	dir            string
 	historyDir     string // "" if the history files of a run that passes are not kept
 	duration       time.Duration
+	auditInterval  time.Duration // 0 means no audits
 	seed           uint64
 	configurations []configuration
 	tiered         []string // names of the configurations that use tiered storage
@@ -75,6 +76,7 @@ func parseOptions(args []string, help io.Writer) (options, error) {
 	flags.StringVar(&o.dir, "dir", os.TempDir(), "where to create the directory for data and logs")
 	flags.StringVar(&o.historyDir, "histories", "", "keep the history file of each configuration in this directory")
 	flags.DurationVar(&o.duration, "duration", 3*time.Minute, "how long to inject faults, in all configurations together")
+	flags.DurationVar(&o.auditInterval, "audit-interval", 2*time.Second, "how often each broker audits its state; 0 for a binary without audits")
 	flags.Uint64Var(&o.seed, "seed", 0, "seed of the fault schedule (default: random)")
 	names := flags.StringSlice("configurations", all, "the configurations to run, as BROKERS-DURABILITY")
 	flags.StringSliceVar(&o.tiered, "tiered", nil, "use tiered storage, in all configurations or in the listed ones")

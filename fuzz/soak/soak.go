@@ -58,6 +58,11 @@ func soak(ctx context.Context, o options, c configuration, dir string, out io.Wr
 	if r.cluster, err = newCluster(o.binary, dir, c, r.stalls, fail); err != nil {
 		return "", err
 	}
+	if o.auditInterval > 0 {
+		for _, b := range r.cluster.brokers {
+			b.Command = append(b.Command, "--audit-interval", o.auditInterval.String())
+		}
+	}
 	if o.isTiered(c) {
 		if err := r.cluster.enableTiering(filepath.Join(dir, "store")); err != nil {
 			return "", err

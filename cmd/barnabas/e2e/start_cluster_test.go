@@ -31,6 +31,7 @@ func TestRealStartOfThreeBrokers(t *testing.T) {
 	b.stop(t)
 
 	must(t, os.Remove(filepath.Join(dir, "broker-2", "meta.properties")))
+	expectAlarms(t, "broker 2 has failed")
 	b = startBroker(t, dir, "--brokers", "3", "--set", "broker.session.timeout.ms=1000", "--set", "broker.heartbeat.interval.ms=200")
 	if len(b.addresses) != 2 || !strings.Contains(b.stderr(), "broker 2 has failed; the others continue") {
 		t.Errorf("ready at %q:\n%s", b.addresses, b.stderr())

@@ -100,7 +100,7 @@ var servedVersions = []kmsg.ApiVersionsResponseApiKey{
 // well-formed.
 func TestRealVersions(t *testing.T) {
 	t.Parallel()
-	b := startBroker(t, t.TempDir())
+	b := startBroker(t, t.TempDir(), "--set", "log.initial.task.delay.ms=3600000") // retention would delete the records
 	r := dialRaw(t, b)
 	greeting := r.roundTrip(4, kmsg.NewPtrApiVersionsRequest()).(*kmsg.ApiVersionsResponse)
 	if !slices.EqualFunc(greeting.ApiKeys, servedVersions, func(a, b kmsg.ApiVersionsResponseApiKey) bool {
