@@ -10,7 +10,6 @@ import (
 	"barnabas/sim/plan"
 )
 
-
 // A run depends only on its plan: the plan, parsed back from text, yields the same digest as the
 // seed.
 func TestARunByItsPlanIsTheRunByItsSeed(t *testing.T) {
