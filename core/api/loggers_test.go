@@ -8,6 +8,7 @@ import (
 	"barnabas/core/api"
 	"barnabas/core/metadata"
 	"barnabas/core/protocol"
+	"barnabas/core/protocol/protocoltest"
 	"barnabas/core/wire"
 )
 
@@ -89,7 +90,7 @@ func TestInvalidLogLevelChangesHaveNoEffect(t *testing.T) {
 	r.authorizer = func(_ *wire.Request, a api.Action) bool { return a.Operation != api.OperationAlterConfigs }
 	check(m, "CLUSTER_AUTHORIZATION_FAILED")
 	r.authorizer = func(_ *wire.Request, a api.Action) bool { return a.Operation != api.OperationDescribeConfigs }
-	row := r.request(describeConfigs(metadata.ResourceBrokerLogger, "1"), 4).(*protocol.DescribeConfigsResponse).Results[0]
+	row := r.request(protocoltest.DescribeConfigs(metadata.ResourceBrokerLogger, "1"), 4).(*protocol.DescribeConfigsResponse).Results[0]
 	if row.ErrorCode != protocol.ErrClusterAuthorizationFailed || len(row.Configs) > 0 {
 		t.Errorf("unauthorized describe: got %v with %d loggers", row.ErrorCode, len(row.Configs))
 	}
