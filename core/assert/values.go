@@ -23,14 +23,14 @@ func Equal[T comparable](got, want T, subject, text string) {
 
 // AtLeast panics unless got >= limit.
 func AtLeast[T cmp.Ordered](got, limit T, subject, text string) {
-	if got < limit {
+	if got < limit { //core:float every caller passes integers
 		fail(subject, text, got, "at least ", limit)
 	}
 }
 
 // AtMost panics unless got <= limit.
 func AtMost[T cmp.Ordered](got, limit T, subject, text string) {
-	if got > limit {
+	if got > limit { //core:float every caller passes integers
 		fail(subject, text, got, "at most ", limit)
 	}
 }

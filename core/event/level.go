@@ -19,7 +19,7 @@ const (
 	Fatal
 )
 
-var levelNames = [...]string{"TRACE", "DEBUG", "INFO", "WARN", "ERROR", "FATAL"}
+var levelNames = [...]string{"TRACE", "DEBUG", "INFO", "WARN", "ERROR", "FATAL"} //core:variable never written
 
 func (l Level) String() string { return levelNames[l-Trace] }
 

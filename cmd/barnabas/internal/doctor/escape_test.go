@@ -20,7 +20,7 @@ func TestClientTextIsEscaped(t *testing.T) {
 	p := clitest.New(start.Command(&rt))
 	rt.Serve = func(s start.BrokerSpec, _ <-chan struct{}) error {
 		p.Stderr = &log
-		s.Log(hostileText)
+		s.Log.Say(hostileText)
 		p.Stderr = &p.Err
 		return nil
 	}
