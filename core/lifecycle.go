@@ -250,6 +250,10 @@ func (b *Broker) hasOtherLiveBrokers() bool {
 // controlledShutdownBackoff is the delay between heartbeats during a controlled shutdown.
 const controlledShutdownBackoff = 10 * time.Millisecond
 
+// EnableControlledShutdown overrides Options.SkipControlledShutdown, for a broker that stops while
+// the others keep running. Call it before Stop.
+func (b *Broker) EnableControlledShutdown() { b.options.SkipControlledShutdown = false }
+
 // controlledShutdown asks the controller to move this broker's leaderships, and returns when the
 // other brokers have applied the change or the timeout has passed.
 func (b *Broker) controlledShutdown(t *task.Task) {

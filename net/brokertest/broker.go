@@ -114,7 +114,7 @@ func (b *Broker) Fail(words string) (happened func() int) {
 // faultTarget implements fault.World for a Broker.
 type faultTarget struct{ b *Broker }
 
-// Do kills and starts the broker through its methods, and passes other faults to its machine.
+// Do kills, stops and starts the broker through its methods, and passes other faults to its machine.
 func (c faultTarget) Do(d *fault.BrokerFault) error {
 	b := c.b
 	if _, err := b.machines.Named(d); err != nil {
@@ -123,11 +123,15 @@ func (c faultTarget) Do(d *fault.BrokerFault) error {
 	if b.process != nil && b.process.alive.Err() != nil && b.machine.EndedOnCommand(b.process.err) {
 		b.process = nil // the process exited because of an injected disk failure
 	}
-	switch {
-	case d.Verb == fault.Kill && d.For > 0:
-		return errors.New("kill does not accept for=… here; call Restart instead")
-	case d.Verb == fault.Kill && b.process == nil:
+	switch ends := d.Verb == fault.Kill || d.Verb == fault.Stop; {
+	case ends && d.For > 0:
+		return errors.New("stop and kill do not accept for=… here; call Restart instead")
+	case ends && b.process == nil:
 		return fault.ErrNotRunning
+	case d.Verb == fault.Stop:
+		b.Stop()
+		d.Took()
+		return nil
 	case d.Verb == fault.Kill:
 		b.Kill()
 		d.Took()

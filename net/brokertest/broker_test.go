@@ -205,7 +205,7 @@ func TestTheBrokerFailsOnCommand(t *testing.T) {
 	broker := brokertest.Start(t)
 	c := client(t, broker)
 	send(t, c, "0")
-	for i, words := range []string{"kill", "broker=1 pause", "cut", "disk=fails"} {
+	for i, words := range []string{"kill", "broker=1 pause", "cut", "disk=fails", "stop"} {
 		broker.Fail(words)
 		acknowledged := make(chan error, 1)
 		c.Produce(t.Context(), record(fmt.Sprint(i+1)), func(_ *kgo.Record, err error) { acknowledged <- err })
@@ -217,7 +217,7 @@ func TestTheBrokerFailsOnCommand(t *testing.T) {
 			t.Errorf("%s: %v", words, err)
 		}
 	}
-	if got := strings.Join(read(t, broker, 5), " "); got != "0 1 2 3 4" {
+	if got := strings.Join(read(t, broker, 6), " "); got != "0 1 2 3 4 5" {
 		t.Errorf("read %s", got)
 	}
 }

@@ -47,11 +47,13 @@ const (
 	Back                    // heal all of the above, starting the broker if it is down
 	Move                    // move the leadership of a partition, or the coordinator of a group or transaction
 	Rebalance               // remove a group member to force a rebalance
+	Stop                    // shut the broker down gracefully, like SIGTERM
 )
 
 var (
 	verbs = map[string]Verb{
-		"kill": Kill, "pause": Pause, "isolate": Cut, "heal": Back, "restart": Back, "move": Move, "rebalance": Rebalance,
+		"kill": Kill, "stop": Stop, "pause": Pause, "isolate": Cut, "heal": Back, "restart": Back,
+		"move": Move, "rebalance": Rebalance,
 		"cut": Cut, "back": Back, "resume": Back, // aliases
 	}
 	disks = map[string]Verb{
@@ -59,7 +61,7 @@ var (
 		"fails": FailingDisk, // alias
 	}
 	// These lists are in the order in which errors show them, and omit aliases.
-	actionNames  = []string{"kill", "pause", "isolate", "heal", "restart", "move", "rebalance", "disk=slow", "disk=full", "disk=failing"}
+	actionNames  = []string{"kill", "stop", "pause", "isolate", "heal", "restart", "move", "rebalance", "disk=slow", "disk=full", "disk=failing"}
 	diskNames    = []string{"slow", "full", "failing"}
 	brokerFields = []string{"broker", "disk", "delay", "for", "topic", "partition", "group", "transaction", "to"}
 )

@@ -10,7 +10,7 @@ import (
 
 // An invalid broker fault yields an error with a suggestion.
 func TestDeedsAreRefused(t *testing.T) {
-	const actions = "kill, pause, isolate, heal, restart, move, rebalance, disk=slow, disk=full, disk=failing"
+	const actions = "kill, stop, pause, isolate, heal, restart, move, rebalance, disk=slow, disk=full, disk=failing"
 	for text, want := range map[string]string{
 		"broker=2":                       "the fault has no action: add one of " + actions,
 		"broker=2 kil":                   `unknown action "kil"; the nearest is kill; valid actions: ` + actions,
@@ -95,7 +95,7 @@ func TestActionListIsComplete(t *testing.T) {
 		}
 		listed[verb] = true
 	}
-	for verb := Kill; verb <= Rebalance; verb++ {
+	for verb := Kill; verb <= Stop; verb++ {
 		if !listed[verb] {
 			t.Errorf("action %d is not listed", verb)
 		}

@@ -41,6 +41,8 @@ func (a *Machines) changeLeadership(d *BrokerFault) (err error) {
 	return moveLeader(at, transactionsTopic, func(partitions int) int32 { return api.PartitionOf(d.Transaction, partitions) }, d.To)
 }
 
+var errNoBroker = errors.New("no broker is available: heal one first")
+
 // anyAddress returns the address of a responsive broker.
 func (a *Machines) anyAddress() (string, error) {
 	for _, id := range a.ids() {
@@ -48,7 +50,7 @@ func (a *Machines) anyAddress() (string, error) {
 			return at, nil
 		}
 	}
-	return "", errors.New("no broker is available: heal one first")
+	return "", errNoBroker
 }
 
 // reachableAddress returns the broker's address, or "" if it cannot respond.
@@ -118,7 +120,7 @@ func moveLeader(at, topic string, which func(partitions int) int32, to int32) er
 	}
 	elect := protocol.NewElectLeadersRequest()
 	elect.TopicPartitions = []protocol.ElectLeadersTopicPartitions{{Topic: topic, Partitions: []int32{p.PartitionIndex}}}
-	for deadline := time.Now().Add(waitTimeout); ; time.Sleep(10 * time.Millisecond) {
+	for deadline := time.Now().Add(waitTimeout); ; time.Sleep(pollInterval) {
 		if _, err := roundTrip[*protocol.ElectLeadersResponse](at, elect); err != nil {
 			return err
 		}

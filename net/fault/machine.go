@@ -11,6 +11,9 @@ import (
 // ErrKilled is the exit reason of a broker that an injected fault has killed.
 var ErrKilled = errors.New("killed by an injected fault")
 
+// ErrStopped is the exit reason of a broker that an injected fault has shut down gracefully.
+var ErrStopped = errors.New("stopped by an injected fault")
+
 // ErrNotRunning is returned for a fault that requires a running broker.
 var ErrNotRunning = errors.New("the broker is not running")
 
@@ -39,6 +42,8 @@ type Process struct {
 	network       *network           // nil until Network is called
 	pauseRequests chan *pauseRequest // passes a pause to the loop
 	paused        *pauseRequest      // nil unless paused
+	stopRequested chan struct{}      // closed to request a graceful shutdown
+	requestStop   func()             // closes stopRequested once
 	ready         chan struct{}      // closed when the broker is ready
 	ended         chan struct{}      // closed when it has exited
 }
@@ -54,7 +59,9 @@ type pauseRequest struct {
 func (m *Machine) Begin(kill func(reason error), post func(f func())) *Process {
 	m.mu.Lock()
 	defer m.mu.Unlock()
+	stop := make(chan struct{})
 	m.process = &Process{
+		stopRequested: stop, requestStop: sync.OnceFunc(func() { close(stop) }),
 		machine: m, kill: kill, post: post, pauseRequests: make(chan *pauseRequest, 1), ready: make(chan struct{}), ended: make(chan struct{}),
 	}
 	return m.process
@@ -67,6 +74,10 @@ func (p *Process) Ready(address string) {
 	p.machine.address = address
 	close(p.ready)
 }
+
+// StopRequested returns a channel that is closed when a fault asks for a graceful shutdown. The
+// process must then exit with ErrStopped.
+func (p *Process) StopRequested() <-chan struct{} { return p.stopRequested }
 
 // End records that the process has exited.
 func (p *Process) End() {
@@ -114,14 +125,21 @@ func (m *Machine) Resume() {
 
 // Kill ends the process like kill -9, and returns once it has exited.
 func (m *Machine) Kill() error {
+	return m.end(func(p *Process) {
+		p.kill(ErrKilled)
+		m.Resume() // the loop takes no more input, so requests sent during the pause are lost
+	})
+}
+
+// end calls begin to make the process exit, and waits until it has.
+func (m *Machine) end(begin func(*Process)) error {
 	m.mu.Lock()
 	p := m.process
 	m.mu.Unlock()
 	if p == nil {
 		return ErrNotRunning
 	}
-	p.kill(ErrKilled)
-	m.Resume() // the loop takes no more input, so requests sent during the pause are lost
+	begin(p)
 	select {
 	case <-p.ended:
 		return nil
@@ -153,7 +171,7 @@ func (p *Process) await(done <-chan struct{}, what string) error {
 // the broker may be restarted and the others keep running.
 func (m *Machine) EndedOnCommand(err error) bool {
 	t := m.disk.Load()
-	return errors.Is(err, ErrKilled) || err != nil && t != nil && t.fails
+	return errors.Is(err, ErrKilled) || errors.Is(err, ErrStopped) || err != nil && t != nil && t.fails
 }
 
 // AwaitBack blocks until a restart is requested (true) or stop is closed (false).
@@ -237,6 +255,10 @@ func (m *Machine) inject(d *BrokerFault) (err error) {
 	switch d.Verb {
 	case Kill:
 		if err = m.Kill(); err == nil {
+			d.Took()
+		}
+	case Stop:
+		if err = m.end(func(p *Process) { p.requestStop() }); err == nil {
 			d.Took()
 		}
 	case Pause:

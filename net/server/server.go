@@ -84,10 +84,11 @@ type Server struct {
 	store   *objectstore.Store // nil without tiered storage
 	broker  *core.Broker
 
-	settings     atomic.Pointer[config.Settings] // including dynamic configs
-	certificates *certificates
-	tokens       tokenValidators
-	hosts        hostCache
+	settings       atomic.Pointer[config.Settings] // including dynamic configs
+	certificates   *certificates
+	tokens         tokenValidators
+	hosts          hostCache
+	isStopInjected atomic.Bool // a fault stops this broker, and the others keep running
 
 	// Owned by the loop:
 	startupBlocker string // what is awaited after the broker itself is ready; "" if nothing
@@ -150,7 +151,8 @@ func (s *Server) Run(stop <-chan struct{}) error {
 		world.Store = s.store.OnLoop(s.host)
 	}
 	if s.options.Machine != nil {
-		process := s.enableFaultInjection(&world, stop)
+		var process *fault.Process
+		process, stop = s.enableFaultInjection(&world, stop)
 		defer process.End()
 		isReady = process.Ready
 	}
@@ -177,17 +179,19 @@ func (s *Server) Run(stop <-chan struct{}) error {
 		if err == nil {
 			admitClients()
 			certificates.checkAdvertisedHosts(started.Addresses)
+			isReady(append(started.Addresses, "")[0]) // first, because a fault may follow Ready at once
 			err = s.options.Ready(Started{Started: started, Disk: files.Describe()})
 		}
 		if err != nil {
 			s.host.Fail(err)
-			return
 		}
-		isReady(append(started.Addresses, "")[0])
 	})
 	s.host.AtStop(func(done func()) {
 		s.isStopping = true
 		event.BrokerStopping.Logf(s.log, "stopping: flushing accepted records")
+		if s.isStopInjected.Load() {
+			s.broker.EnableControlledShutdown()
+		}
 		s.broker.Stop().Then(func(_ task.Done, err error) {
 			if err != nil {
 				s.host.Fail(err)
@@ -195,7 +199,10 @@ func (s *Server) Run(stop <-chan struct{}) error {
 			done()
 		})
 	})
-	return s.host.Run(stop)
+	if err = s.host.Run(stop); err == nil && s.isStopInjected.Load() {
+		return fault.ErrStopped
+	}
+	return err
 }
 
 // postedLog returns the sink for goroutines other than the loop's.
@@ -234,23 +241,27 @@ func (s *Server) openStore() (err error) {
 	return nil
 }
 
-// enableFaultInjection wraps the broker's disk and network. All faults are healed when stop is
-// closed.
-func (s *Server) enableFaultInjection(world *env.Env, stop <-chan struct{}) *fault.Process {
+// enableFaultInjection wraps the broker's disk and network. The returned channel is closed, and all
+// faults are healed, when stop is closed or a fault stops the broker.
+func (s *Server) enableFaultInjection(world *env.Env, stop <-chan struct{}) (*fault.Process, <-chan struct{}) {
 	m, loop := s.options.Machine, s.host.Loop()
 	process := m.Begin(s.host.Fail, func(f func()) { s.host.Post(host.Call(f), false) })
 	world.Disk, world.Network = process.Disk(world.Disk, loop), process.Network(world.Network, loop)
 	s.host.AfterStep(process.Halt) // after the network's flush, so that responses are sent before a pause
-	ended := make(chan struct{})
+	stopping, ended := make(chan struct{}), make(chan struct{})
 	s.host.AtEnd(func() { close(ended) })
 	go func() {
 		select {
 		case <-stop:
-			m.Heal()
+		case <-process.StopRequested():
+			s.isStopInjected.Store(true)
 		case <-ended:
+			return
 		}
+		m.Heal()
+		close(stopping)
 	}()
-	return process
+	return process, stopping
 }
 
 // listeners returns the configured listeners, with the ports of the previous run.

@@ -69,6 +69,8 @@ func (b *Broker) inject(d *fault.BrokerFault) error {
 	switch d.Verb {
 	case fault.Kill:
 		b.crash(false)
+	case fault.Stop:
+		b.stop()
 	case fault.Pause:
 		b.pause()
 	case fault.Cut:

@@ -30,6 +30,7 @@ A request fault starts with a Kafka API name, followed by filters, an effect and
 A broker fault affects a process, its network or its disk. With for=TIME it heals after that time:
 
   broker=N kill                  kill the broker, like kill -9
+  broker=N stop                  shut it down gracefully, like SIGTERM
   broker=N pause                 suspend it, like SIGSTOP
   broker=N isolate               partition it from all clients and brokers
   broker=N disk=full             fail disk operations that need more space
