@@ -8,9 +8,13 @@
 //	GET /faults                       lists the faults
 //	POST /faults    {"fault": "…"}    adds one
 //	DELETE /faults                    clears all
+//	GET /faults/NUMBER                returns one
+//	POST /topics    {"topic": "…"}    creates a topic
+//	GET /leader?topic=…&partition=…   returns the leader of a partition
 package faults
 
 import (
+	"cmp"
 	"crypto/rand"
 	"crypto/subtle"
 	"encoding/json"
@@ -35,7 +39,7 @@ type Endpoint struct {
 // Server serves the fault API until it is closed.
 type Server struct {
 	Endpoint
-	File   string // path of the endpoint file
+	File   string // path of the endpoint file; "" until Publish
 	server http.Server
 	done   chan struct{}
 }
@@ -49,8 +53,22 @@ const maxBodyBytes = 64 << 10
 // Loopback is the default listen address: a free port on the loopback interface.
 const Loopback = "127.0.0.1:0"
 
-// Start serves the fault API for set on listen, and writes the endpoint file to dir.
+// Start serves the fault API for set on listen, with a random token, and writes the endpoint file
+// to dir.
 func Start(dir, listen string, set *fault.Set) (*Server, error) {
+	c, err := Listen(listen, "", set)
+	if err != nil {
+		return nil, err
+	}
+	if err := c.Publish(dir); err != nil {
+		c.Close()
+		return nil, err
+	}
+	return c, nil
+}
+
+// Listen serves the fault API for set, without an endpoint file. An empty token means a random one.
+func Listen(listen, token string, set *fault.Set) (*Server, error) {
 	l, err := net.Listen("tcp", listen)
 	if err != nil {
 		return nil, err
@@ -60,12 +78,7 @@ func Start(dir, listen string, set *fault.Set) (*Server, error) {
 		at.IP = net.IPv4(127, 0, 0, 1)
 	}
 	c := &Server{
-		Endpoint: Endpoint{Address: at.String(), Token: rand.Text(), PID: os.Getpid()}, done: make(chan struct{}),
-		File: filepath.Join(dir, strconv.Itoa(os.Getpid())+".json"),
-	}
-	if err := c.writeEndpointFile(dir); err != nil {
-		_ = l.Close()
-		return nil, err
+		Endpoint: Endpoint{Address: at.String(), Token: cmp.Or(token, rand.Text()), PID: os.Getpid()}, done: make(chan struct{}),
 	}
 	c.server = http.Server{
 		Handler: c.requireToken(handler(set)), ReadHeaderTimeout: 5 * time.Second, ReadTimeout: 5 * time.Second, WriteTimeout: requestTimeout,
@@ -78,8 +91,8 @@ func Start(dir, listen string, set *fault.Set) (*Server, error) {
 	return c, nil
 }
 
-// writeEndpointFile writes the file atomically. It is never readable by other users.
-func (c *Server) writeEndpointFile(dir string) error {
+// Publish writes the endpoint file to dir, atomically. It is never readable by other users.
+func (c *Server) Publish(dir string) error {
 	if err := os.MkdirAll(dir, 0o700); err != nil {
 		return err
 	}
@@ -95,13 +108,16 @@ func (c *Server) writeEndpointFile(dir string) error {
 	if closed := f.Close(); err == nil {
 		err = closed
 	}
+	file := filepath.Join(dir, strconv.Itoa(c.PID)+".json")
 	if err == nil {
-		err = os.Rename(f.Name(), c.File)
+		err = os.Rename(f.Name(), file)
 	}
 	if err != nil {
 		_ = os.Remove(f.Name())
+		return err
 	}
-	return err
+	c.File = file
+	return nil
 }
 
 // Close stops the server and removes the endpoint file.
@@ -109,7 +125,9 @@ func (c *Server) Close() {
 	if c == nil {
 		return
 	}
-	_ = os.Remove(c.File)
+	if c.File != "" {
+		_ = os.Remove(c.File)
+	}
 	_ = c.server.Close()
 	<-c.done
 }
@@ -123,7 +141,8 @@ func (c *Server) requireToken(next http.Handler) http.Handler {
 		case r.Header.Get("Origin") != "" || r.Header.Get("Sec-Fetch-Site") != "":
 			respondError(w, http.StatusForbidden, "requests from web pages are not allowed")
 		case subtle.ConstantTimeCompare([]byte(r.Header.Get("Authorization")), wanted) != 1:
-			respondError(w, http.StatusUnauthorized, "send the header Authorization: Bearer TOKEN, with the token from "+c.File)
+			respondError(w, http.StatusUnauthorized,
+				"send the header Authorization: Bearer TOKEN, with the token from "+TokenEnv+" or barnabas fault where")
 		default:
 			r.Body = http.MaxBytesReader(w, r.Body, maxBodyBytes)
 			next.ServeHTTP(w, r)
@@ -182,5 +201,18 @@ func handler(set *fault.Set) http.Handler {
 		}
 		respond(w, http.StatusOK, done)
 	})
+	mux.HandleFunc("GET /faults/{number}", func(w http.ResponseWriter, r *http.Request) {
+		number := r.PathValue("number")
+		for _, status := range set.List() {
+			if strconv.Itoa(status.Number) == number {
+				respond(w, http.StatusOK, status)
+				return
+			}
+		}
+		respondError(w, http.StatusNotFound, fmt.Sprintf("fault %s does not exist or was cleared", number))
+	})
+	if machines, ok := set.World.(*fault.Machines); ok {
+		handleTopics(mux, machines)
+	}
 	return mux
 }

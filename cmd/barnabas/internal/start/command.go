@@ -4,6 +4,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"barnabas/cmd/barnabas/internal/cli"
+	"barnabas/cmd/barnabas/internal/faults"
 	"barnabas/core/mutant"
 )
 
@@ -44,8 +45,11 @@ func NewRuntime() *Runtime {
 type launcher struct {
 	*cli.Program
 	*Runtime
+	faultServer *faults.Server // nil until the process runs, and without --faults
 }
 
 func (rt *Runtime) bind(prepare func(*launcher, *pflag.FlagSet) func() int) cli.PrepareFunc {
-	return func(p *cli.Program, flags *pflag.FlagSet) func() int { return prepare(&launcher{p, rt}, flags) }
+	return func(p *cli.Program, flags *pflag.FlagSet) func() int {
+		return prepare(&launcher{Program: p, Runtime: rt}, flags)
+	}
 }

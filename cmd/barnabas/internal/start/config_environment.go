@@ -7,6 +7,7 @@ import (
 
 	"barnabas/cmd/barnabas/internal/cli"
 	"barnabas/cmd/barnabas/internal/console"
+	"barnabas/cmd/barnabas/internal/faults"
 	"barnabas/cmd/barnabas/internal/kafkaenv"
 	"barnabas/core/config"
 )
@@ -18,6 +19,7 @@ const (
 	defaultsEnv     = "BARNABAS_DEFAULTS"
 	topicsEnv       = "BARNABAS_TOPICS"
 	healthSocketEnv = "BARNABAS_HEALTH_SOCKET"
+	binaryEnv       = "BARNABAS_BINARY" // read only by the pytest and JUnit fixtures
 )
 
 // withEnvironment returns the pairs of the config file between the defaults and the configs from
@@ -41,8 +43,9 @@ func (f startFlags) withEnvironment(file []config.Pair, environ []string) ([]con
 		*f.fromKafkaEnv = read
 		pairs = append(pairs, read.Pairs...)
 	}
+	notConfigs := []string{defaultsEnv, topicsEnv, healthSocketEnv, binaryEnv, console.TokenEnv, faults.TokenEnv}
 	for _, p := range config.Environment(environ) {
-		if !slices.Contains([]string{defaultsEnv, topicsEnv, healthSocketEnv, console.TokenEnv}, p.Origin.Name) {
+		if !slices.Contains(notConfigs, p.Origin.Name) {
 			p.Name = kafkaenv.RestoreSeparators(p.Name)
 			pairs = append(pairs, p)
 		}

@@ -66,6 +66,11 @@ func (p *launcher) announceReady(log *logger, all []BrokerInfo, settings *config
 			return err
 		}
 	}
+	if f.attached {
+		if err := p.printAddresses(addresses); err != nil {
+			return err
+		}
+	}
 	return notifySystemd(p.Environ)
 }
 

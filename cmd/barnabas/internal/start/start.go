@@ -38,6 +38,11 @@ which BARNABAS_* overrides, and logs the lines by which tools recognize that Kaf
 --data per broker. New topics get three replicas, and the cluster survives a broker failure. The
 brokers share the process and the disk, so outside development, run each on its own machine.
 
+--faults requires a token for its HTTP API. It is random, unless BARNABAS_FAULTS_TOKEN presets it.
+
+--attached is for test fixtures. The broker prints its addresses and the fault API's token as one
+line of JSON when it is ready, and stops when stdin is closed, so it never outlives its parent.
+
 The broker logs to stderr: a startup summary, and then each event with its time, level, name and
 attributes. --log-level WARN,replica=DEBUG sets the level of all loggers and of one. barnabas config
 alter --loggers changes the levels of a running broker.
@@ -53,9 +58,11 @@ type startFlags struct {
 	readyFile  string
 	configFile string
 	set        []string
+	attached   bool
 
 	brokers       int
 	faultsAddress string // listen address of the fault API; "" if disabled
+	faultsToken   string // "" unless it is preset
 
 	logLevels     map[string]event.Level
 	auditInterval time.Duration
@@ -82,6 +89,7 @@ func prepareStart(p *launcher, flags *pflag.FlagSet) func() int {
 	topics := flags.StringArray("topic", nil, "`TOPIC` to create if it is missing: NAME[:PARTITIONS[:REPLICAS]] (repeatable)")
 	flags.StringVar(&f.readyFile, "ready-file", "",
 		"`file` to create when the broker is ready, with one HOST:PORT per line; an existing one is removed at startup")
+	flags.BoolVar(&f.attached, "attached", false, "print the addresses as JSON when ready, and stop when stdin is closed")
 	flags.IntVar(&f.brokers, "brokers", 1, "number of brokers to run as one cluster in this process")
 	flags.StringVar(&f.faultsAddress, "faults", "",
 		"enable fault injection (see barnabas fault) on loopback, or on this `address`: HOST:PORT, or open for all interfaces (port "+
@@ -93,7 +101,7 @@ func prepareStart(p *launcher, flags *pflag.FlagSet) func() int {
 	f.console = new(embeddedConsole)
 	f.console.register(flags)
 	return func() int {
-		if err := f.resolveFaultsAddress(); err != nil {
+		if err := f.resolveFaults(p.Environ); err != nil {
 			return p.FailUsage(startPath, err)
 		}
 		var err error
@@ -183,11 +191,18 @@ func (p *launcher) runProcess(
 		return log.fail(startPath, err)
 	}
 	defer control.Close()
+	p.faultServer = control
 	f.console.faults = set
 	defer f.console.close()
 	stopped, release := p.NotifyStop()
 	defer release()
-	defer f.beginDev(log)()
+	endDev := f.beginDev(log)
+	defer endDev()
+	if f.attached {
+		var detach func()
+		stopped, detach = p.stopWithStdin(stopped, log, endDev)
+		defer detach()
+	}
 	health := startHealthServer(p.Getenv(healthSocketEnv), f.brokers, log)
 	defer health.close()
 	base := BrokerSpec{
