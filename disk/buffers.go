@@ -5,8 +5,6 @@ import (
 	"sync"
 	"unsafe"
 
-	"golang.org/x/sys/unix"
-
 	"barnabas/core/assert"
 	"barnabas/core/env"
 )
@@ -101,13 +99,6 @@ func mmapHugePages(size int) (p, whole []byte) {
 	return p, whole
 }
 
-// mmapAnonymous returns a new anonymous mapping.
-func mmapAnonymous(size int) []byte {
-	p, err := unix.Mmap(-1, 0, size, unix.PROT_READ|unix.PROT_WRITE, unix.MAP_ANON|unix.MAP_PRIVATE)
-	assert.That(err == nil, "anonymous memory can be mapped")
-	return p
-}
-
 // release frees a buffer. Large buffers beyond maxFreeLargeBytes are unmapped.
 func (m *bufferAllocator) release(p []byte) {
 	m.mutex.Lock()
@@ -119,7 +110,7 @@ func (m *bufferAllocator) release(p []byte) {
 	p = unsafe.Slice(start, env.BlockBytes<<c)
 	if len(p) > slabBytes {
 		if m.freeLargeBytes+len(p) > maxFreeLargeBytes {
-			_ = unix.Munmap(m.large[start])
+			munmap(m.large[start])
 			delete(m.large, start)
 			return
 		}
@@ -135,13 +126,13 @@ func (m *bufferAllocator) unmap() {
 	for c := range m.free {
 		for _, p := range m.free[c] {
 			if len(p) > slabBytes {
-				_ = unix.Munmap(m.large[&p[0]])
+				munmap(m.large[&p[0]])
 			}
 		}
 		m.free[c] = nil
 	}
 	for _, slab := range m.slabs {
-		_ = unix.Munmap(slab)
+		munmap(slab)
 	}
 	m.slabs, m.used, m.large, m.freeLargeBytes = nil, nil, nil, 0
 }

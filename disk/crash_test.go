@@ -3,11 +3,10 @@ package disk
 import (
 	"os"
 	"os/exec"
+	"runtime"
 	"slices"
 	"testing"
 	"time"
-
-	"golang.org/x/sys/unix"
 
 	"barnabas/core/env/envtest"
 	"barnabas/core/task"
@@ -34,7 +33,10 @@ func TestCrashStories(t *testing.T) {
 				if way.ring != "" {
 					requireRing(t)
 				}
-				dir := t.TempDir()
+				if c.Name == "sync_all" && runtime.GOOS != "linux" {
+					t.Skip("only Linux has SyncAll")
+				}
+				dir := tempDir(t)
 				runKilledProcess(t, "^TestCrashStories$", crashScenario+"="+c.Name, crashDir+"="+dir, crashDelay+"="+way.delay, crashRing+"="+way.ring)
 				w := openTestDisk(t, dir, Options{})
 				w.Run(func(s *task.Task) {
@@ -58,7 +60,9 @@ func runKilledProcess(t *testing.T, test string, environment ...string) {
 	child := exec.Command(os.Args[0], "-test.run="+test)
 	child.Env = append(os.Environ(), environment...)
 	output, err := child.CombinedOutput()
-	if child.ProcessState == nil || child.ProcessState.ExitCode() != -1 {
+	// On Windows, a killed process has the exit code of a failed test, but has printed nothing.
+	if code := child.ProcessState.ExitCode(); child.ProcessState == nil ||
+		code != -1 && (runtime.GOOS != "windows" || code != 1 || len(output) > 0) {
 		t.Fatalf("the process was not killed: %v\n%s", err, output)
 	}
 }
@@ -87,6 +91,7 @@ func runUntilKilled(t *testing.T, name string) {
 
 // killSelf kills the process with SIGKILL.
 func killSelf() {
-	_ = unix.Kill(unix.Getpid(), unix.SIGKILL)
+	self, _ := os.FindProcess(os.Getpid())
+	_ = self.Kill()
 	select {}
 }

@@ -1,9 +1,8 @@
 package disk
 
 import (
+	"os"
 	"path/filepath"
-
-	"golang.org/x/sys/unix"
 
 	"barnabas/core/env"
 )
@@ -15,7 +14,7 @@ func describe(dir string, buffered bool) (env.DiskDescription, bool) {
 	if err != nil {
 		dir = "/"
 	}
-	for dir != "/" && !isDir(dir) {
+	for dir != filepath.Dir(dir) && !isDir(dir) {
 		dir = filepath.Dir(dir)
 	}
 	direct := !buffered && supportsDirectIO(dir)
@@ -29,9 +28,8 @@ func describe(dir string, buffered bool) (env.DiskDescription, bool) {
 }
 
 func isDir(path string) bool {
-	var status unix.Stat_t
-	err := retryOnEINTR(func() error { return unix.Stat(path, &status) })
-	return err == nil && status.Mode&unix.S_IFMT == unix.S_IFDIR
+	info, err := os.Stat(nativePath(path))
+	return err == nil && info.IsDir()
 }
 
 // isInMemoryFS reports whether a file system is backed only by memory.

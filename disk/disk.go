@@ -2,7 +2,6 @@ package disk
 
 import (
 	"fmt"
-	"os"
 	"sync"
 	"sync/atomic"
 
@@ -24,7 +23,8 @@ type Options struct {
 	Buffered bool
 	// NoSync skips all syncs, and implies Buffered. A power loss may then corrupt the directory.
 	NoSync bool
-	// CacheBytes limits the cache of file ranges returned by View; 0 disables it.
+	// CacheBytes limits the cache of file ranges returned by View; 0 disables it. It has no effect
+	// on Windows.
 	CacheBytes int64
 	// Ring makes WriteSync use io_uring. If the system lacks io_uring or the directory does not
 	// support direct I/O, the disk logs that and uses its worker pool.
@@ -76,7 +76,9 @@ func New(loop *task.Loop, post func(task.Input), options Options) *Disk {
 	}
 	d.permissions = permissionsFor(options.Dir)
 	d.mappings.init()
-	d.viewCache = newViewCache(options.CacheBytes)
+	if hasCurrentFileTimes { // the cache recognizes a modified file by its times
+		d.viewCache = newViewCache(options.CacheBytes)
+	}
 	d.description, d.direct = describe(options.Dir, options.Buffered || options.NoSync)
 	if options.NoSync {
 		d.description.Write = "pwrite"
@@ -164,7 +166,7 @@ func (d *Disk) Open(path string, mode env.OpenMode) *task.Pending[env.File] {
 // List returns the names in a directory.
 func (d *Disk) List(dir string) *task.Pending[[]string] {
 	return start(d, &d.work, func() ([]string, error) {
-		entries, err := os.ReadDir(orCurrentDir(dir))
+		entries, err := readDir(orCurrentDir(dir))
 		if err != nil {
 			return nil, wrapError("list", dir, err)
 		}
@@ -210,6 +212,10 @@ func (d *Disk) SyncDir(dir string) *task.Pending[task.Done] {
 	o.path = orCurrentDir(dir)
 	return o.start(&d.syncs)
 }
+
+// SyncDir makes creations, renames and removals in a directory durable, for programs without a Disk.
+// os.File.Sync cannot do that on Windows.
+func SyncDir(dir string) error { return wrapError("sync directory", dir, syncDir(dir)) }
 
 // Lock locks the file at path, or .lock if path is a directory, until Stop or process exit.
 func (d *Disk) Lock(path string) *task.Pending[task.Done] {

@@ -2,14 +2,16 @@ package disk
 
 import (
 	"errors"
+	"fmt"
 	"os"
 	"path/filepath"
+	"runtime"
+	"slices"
 	"strings"
 	"sync"
+	"syscall"
 	"testing"
 	"time"
-
-	"golang.org/x/sys/unix"
 
 	"barnabas/core/env"
 	"barnabas/core/env/envtest"
@@ -57,6 +59,20 @@ func openTestDisk(t *testing.T, dir string, options Options) *envtest.DiskHarnes
 	return &envtest.DiskHarness{Disk: make(), Dir: dir, Run: p.run, Other: make}
 }
 
+// tempDir is t.TempDir, except that on Windows the directory may remain: tests leave files open, and
+// os.RemoveAll fails under Wine 8.
+func tempDir(t testing.TB) string {
+	if runtime.GOOS != "windows" {
+		return t.TempDir()
+	}
+	dir, err := os.MkdirTemp("", "disk-*")
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { os.RemoveAll(dir) })
+	return dir
+}
+
 func must[T any](t *testing.T, s *task.Task, p *task.Pending[T]) T {
 	t.Helper()
 	value, err := p.Wait(s)
@@ -70,10 +86,20 @@ func must[T any](t *testing.T, s *task.Task, p *task.Pending[T]) T {
 func requireRing(t testing.TB) {
 	t.Helper()
 	var said string
-	d := New(nil, nil, Options{Dir: t.TempDir(), Ring: true, Say: func(line string) { said = line }})
+	d := New(nil, nil, Options{Dir: tempDir(t), Ring: true, Say: func(line string) { said = line }})
 	defer d.Stop()
 	if d.Describe().Backend != "io_uring" {
 		t.Skip("io_uring is required but unavailable: " + said)
+	}
+}
+
+// skipIfImpossible skips the conformance stories that this platform cannot support.
+func skipIfImpossible(t *testing.T) {
+	switch story := filepath.Base(t.Name()); {
+	case story == "case_sensitive" && (runtime.GOOS == "windows" || runtime.GOOS == "darwin"):
+		t.Skip("the default file system is case-insensitive")
+	case story == "rename_directory_in_use" && runtime.GOOS == "windows":
+		t.Skip("Windows cannot rename a directory with an open file in it")
 	}
 }
 
@@ -85,7 +111,10 @@ func TestConformance(t *testing.T) {
 			if options.Ring {
 				requireRing(t)
 			}
-			envtest.Disk(t, func(t *testing.T) *envtest.DiskHarness { return openTestDisk(t, t.TempDir(), options) })
+			envtest.Disk(t, func(t *testing.T) *envtest.DiskHarness {
+				skipIfImpossible(t)
+				return openTestDisk(t, tempDir(t), options)
+			})
 		})
 	}
 	t.Run("tmpfs", func(t *testing.T) {
@@ -104,7 +133,7 @@ func TestConformance(t *testing.T) {
 }
 
 func TestLockSaysWhoHasIt(t *testing.T) {
-	w := openTestDisk(t, t.TempDir(), Options{})
+	w := openTestDisk(t, tempDir(t), Options{})
 	w.Run(func(s *task.Task) {
 		if _, err := w.Disk.Lock(w.Dir).Wait(s); err != nil {
 			t.Fatal(err)
@@ -116,12 +145,49 @@ func TestLockSaysWhoHasIt(t *testing.T) {
 	})
 }
 
+func TestInspectReportsLockAndSpace(t *testing.T) {
+	w := openTestDisk(t, tempDir(t), Options{})
+	if info, err := Inspect(w.Dir); err != nil || info.Locked != nil || info.FreeBytes <= 0 {
+		t.Errorf("before Lock: got %+v, %v", info, err)
+	}
+	w.Run(func(s *task.Task) { must(t, s, w.Disk.Lock(w.Dir)) })
+	want := fmt.Sprintf("process %d: %v", os.Getpid(), env.ErrLocked)
+	if info, err := Inspect(w.Dir); err != nil || fmt.Sprint(info.Locked) != want {
+		t.Errorf("after Lock: got %+v, %v; want %q", info, err, want)
+	}
+}
+
+// Windows gives these names a special meaning, or rejects them, in ordinary paths.
+func TestNamesAreTakenLiterally(t *testing.T) {
+	w := openTestDisk(t, tempDir(t), Options{})
+	names := []string{"aux.events-0", "com1.a-0", "dot", "dot.", strings.Repeat("long", 63), "nul"}
+	w.Run(func(s *task.Task) {
+		for _, name := range names {
+			dir := w.Dir + "/" + name
+			must(t, s, w.Disk.MakeFolder(dir))
+			must(t, s, w.Disk.Open(dir+"/new", env.OpenNew)).Close()
+			must(t, s, w.Disk.Rename(dir+"/new", dir+"/"+name))
+			must(t, s, w.Disk.SyncDir(dir))
+			if got := must(t, s, w.Disk.List(dir)); !slices.Equal(got, []string{name}) {
+				t.Errorf("files in %s: got %q", name, got)
+			}
+		}
+		if got := must(t, s, w.Disk.List(w.Dir)); !slices.Equal(got, names) {
+			t.Errorf("directories: got %q, want %q", got, names)
+		}
+		for _, name := range names {
+			must(t, s, w.Disk.Remove(w.Dir+"/"+name+"/"+name))
+			must(t, s, w.Disk.Remove(w.Dir+"/"+name))
+		}
+	})
+}
+
 func TestErrorsAreTheOnesOfEnv(t *testing.T) {
-	for number, want := range map[unix.Errno]error{
-		unix.ENOSPC: env.ErrNoSpace, unix.EDQUOT: env.ErrNoSpace, unix.EIO: env.ErrIO, unix.ENOENT: env.ErrNotExist,
-		unix.EROFS: env.ErrReadOnly, unix.EMFILE: env.ErrTooManyFiles, unix.ENFILE: env.ErrTooManyFiles,
-		unix.EACCES: env.ErrPermission, unix.EPERM: env.ErrPermission,
-		unix.EEXIST: env.ErrExist, unix.EISDIR: env.ErrExist, unix.ENOTEMPTY: env.ErrExist,
+	for number, want := range map[syscall.Errno]error{
+		syscall.ENOSPC: env.ErrNoSpace, syscall.EDQUOT: env.ErrNoSpace, syscall.EIO: env.ErrIO, syscall.ENOENT: env.ErrNotExist,
+		syscall.EROFS: env.ErrReadOnly, syscall.EMFILE: env.ErrTooManyFiles, syscall.ENFILE: env.ErrTooManyFiles,
+		syscall.EACCES: env.ErrPermission, syscall.EPERM: env.ErrPermission,
+		syscall.EEXIST: env.ErrExist, syscall.EISDIR: env.ErrExist, syscall.ENOTEMPTY: env.ErrExist,
 	} {
 		err := wrapError("write", "a/b", &os.PathError{Op: "pwrite", Path: "a/b", Err: number})
 		if !errors.Is(err, want) || !errors.Is(err, number) {
@@ -138,7 +204,7 @@ func TestErrorsAreTheOnesOfEnv(t *testing.T) {
 
 // TestNoSpace triggers a real ENOSPC.
 func TestNoSpace(t *testing.T) {
-	descriptor, err := openDescriptor("/dev/full", unix.O_RDWR|unix.O_CLOEXEC)
+	descriptor, err := openDescriptor("/dev/full", syscall.O_RDWR|syscall.O_CLOEXEC)
 	if err != nil {
 		t.Skip("no /dev/full here")
 	}
@@ -149,12 +215,12 @@ func TestNoSpace(t *testing.T) {
 }
 
 func TestDescribe(t *testing.T) {
-	d, _ := describe(filepath.Join(t.TempDir(), "not", "there", "yet"), false)
+	d, _ := describe(filepath.Join(tempDir(t), "not", "there", "yet"), false)
 	if d.FileSystem == "" || d.FileSystem == "unknown" || d.Backend != "posix" {
 		t.Errorf("%+v", d)
 	}
-	if d, direct := describe(t.TempDir(), true); direct || d.Write != bufferedWrite {
-		t.Errorf("%+v", d)
+	if again, direct := describe(tempDir(t), true); direct || again.Write != bufferedWrite || again.Boot == "" || again.Boot != d.Boot {
+		t.Errorf("%+v after %+v", again, d)
 	}
 	if d, _ := describe("/dev/shm", false); d.FileSystem == "tmpfs" && d.Durable {
 		t.Errorf("%+v", d)
@@ -221,7 +287,7 @@ func TestPoolKeepsItsLimit(t *testing.T) {
 // TestPoolsDoNotWaitForEachOther blocks each worker pool in turn and checks that the others keep
 // working.
 func TestPoolsDoNotWaitForEachOther(t *testing.T) {
-	w := openTestDisk(t, t.TempDir(), Options{Workers: 1})
+	w := openTestDisk(t, tempDir(t), Options{Workers: 1})
 	d := w.Disk.(*Disk)
 	w.Run(func(s *task.Task) {
 		f, err := d.Open(w.Dir+"/f", env.OpenNew).Wait(s)
@@ -281,7 +347,7 @@ func BenchmarkWriteSync(b *testing.B) {
 
 func TestLockDetectsCaseInsensitivity(t *testing.T) {
 	for _, hasAlias := range []bool{false, true} {
-		dir := t.TempDir()
+		dir := tempDir(t)
 		if err := os.WriteFile(dir+"/probe", nil, 0o600); err != nil {
 			t.Fatal(err)
 		}

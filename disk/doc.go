@@ -1,4 +1,4 @@
-// Package disk implements env.Disk on the files of a POSIX system.
+// Package disk implements env.Disk on the files of a POSIX system or Windows.
 //
 // Operations are system calls that run on bounded pools of goroutines. Each completion is posted as
 // an input to the event loop that started the operation; pool goroutines never touch the loop.
@@ -41,6 +41,9 @@
 //
 // The package retries only interrupted and short system calls, and guarantees no ordering beyond
 // what env.Disk requires.
+//
+// syscalls_unix.go and the *_windows.go files provide the same primitives. Only Linux has direct I/O
+// and memory-mapped views. names_windows.go says where Windows falls short of POSIX.
 //
 // Store is independent of the above. It is the object store for file:// URLs.
 package disk

@@ -4,8 +4,7 @@ import (
 	"errors"
 	"io/fs"
 	"os"
-
-	"golang.org/x/sys/unix"
+	"syscall"
 
 	"barnabas/core/env"
 )
@@ -43,28 +42,30 @@ func wrapError(op, name string, err error) error {
 	return &opError{op, name, classify(err), err}
 }
 
+// errnoOf returns the POSIX error number that corresponds to err, or 0.
+func errnoOf(err error) (number syscall.Errno) {
+	errors.As(err, &number)
+	return posixErrno(number)
+}
+
 func classify(err error) error {
-	var number unix.Errno
-	if !errors.As(err, &number) {
-		return nil
-	}
-	switch number {
-	case unix.ENOENT, unix.ENOTDIR:
+	switch errnoOf(err) {
+	case syscall.ENOENT, syscall.ENOTDIR:
 		return env.ErrNotExist
-	case unix.EEXIST, unix.ENOTEMPTY, unix.EISDIR:
+	case syscall.EEXIST, syscall.ENOTEMPTY, syscall.EISDIR:
 		return env.ErrExist
-	case unix.ENOSPC, unix.EDQUOT:
+	case syscall.ENOSPC, syscall.EDQUOT:
 		if errors.As(err, new(syncError)) {
 			return env.ErrIO // data may already be lost, and freeing space will not restore it
 		}
 		return env.ErrNoSpace
-	case unix.EROFS:
+	case syscall.EROFS:
 		return env.ErrReadOnly
-	case unix.EACCES, unix.EPERM:
+	case syscall.EACCES, syscall.EPERM:
 		return env.ErrPermission
-	case unix.EMFILE, unix.ENFILE:
+	case syscall.EMFILE, syscall.ENFILE:
 		return env.ErrTooManyFiles
-	case unix.EIO:
+	case syscall.EIO:
 		return env.ErrIO
 	}
 	return nil

@@ -1,11 +1,9 @@
 package disk
 
 import (
-	"errors"
 	"strings"
 	"sync/atomic"
-
-	"golang.org/x/sys/unix"
+	"syscall"
 
 	"barnabas/core/assert"
 	"barnabas/core/env"
@@ -25,17 +23,17 @@ type file struct {
 }
 
 func (d *Disk) open(path string, mode env.OpenMode) (*file, error) {
-	flags := unix.O_RDWR | unix.O_CLOEXEC
+	flags := syscall.O_RDWR | syscall.O_CLOEXEC
 	switch mode {
 	case env.OpenCreate:
-		flags |= unix.O_CREAT
+		flags |= syscall.O_CREAT
 	case env.OpenNew:
-		flags |= unix.O_CREAT | unix.O_EXCL
+		flags |= syscall.O_CREAT | syscall.O_EXCL
 	}
 	descriptor, err := openOrCreate(path, flags, d.permissions.fileMode())
-	if errors.Is(err, unix.EACCES) && mode == env.OpenExisting && strings.HasSuffix(path, ".checkpoint") {
+	if errnoOf(err) == syscall.EACCES && mode == env.OpenExisting && strings.HasSuffix(path, ".checkpoint") {
 		// Apache Kafka makes its metadata snapshots read-only, and they are only read here.
-		descriptor, err = openDescriptor(path, unix.O_RDONLY|unix.O_CLOEXEC)
+		descriptor, err = openDescriptor(path, syscall.O_RDONLY|syscall.O_CLOEXEC)
 	}
 	if err != nil {
 		return nil, err
@@ -44,13 +42,13 @@ func (d *Disk) open(path string, mode env.OpenMode) (*file, error) {
 	f.refs.Store(1)
 	status, err := f.stat()
 	if err == nil {
-		err = d.fileSystems.addOpened(uint64(status.Dev), descriptor)
+		err = d.fileSystems.addOpened(status.device, descriptor)
 	}
 	if err != nil {
 		f.release()
 		return nil, err
 	}
-	f.inode = inode{uint64(status.Dev), status.Ino}
+	f.inode = status.inode
 	return f, nil
 }
 
@@ -67,7 +65,7 @@ func (f *file) Size() *task.Pending[int64] {
 
 func (f *file) size() (size int64, err error) {
 	status, err := f.stat()
-	return status.Size, err
+	return status.size, err
 }
 
 // Modified returns the file's modification time.
@@ -77,13 +75,20 @@ func (f *file) Modified() *task.Pending[env.Timestamp] {
 	return start(f.disk, &f.disk.work, func() (env.Timestamp, error) {
 		defer f.release()
 		status, err := f.stat()
-		return env.Timestamp(status.Mtim.Nano() / 1e6), wrapError("stat", f.path, err)
+		return env.Timestamp(status.mtime / 1e6), wrapError("stat", f.path, err)
 	})
 }
 
-func (f *file) stat() (status unix.Stat_t, err error) {
+// fileStatus is the identity, size and times of an open file. Times are Unix nanoseconds.
+type fileStatus struct {
+	inode
+	size, mtime, ctime int64
+}
+
+func (f *file) stat() (status fileStatus, err error) {
 	err = f.withAnyDescriptor(func(descriptor int) error {
-		return retryOnEINTR(func() error { return unix.Fstat(descriptor, &status) })
+		status, err = fstat(descriptor)
+		return err
 	})
 	return status, err
 }
@@ -122,9 +127,7 @@ func (f *file) truncate(size int64) error {
 }
 
 func (f *file) setLength(size int64) error {
-	return f.withAnyDescriptor(func(descriptor int) error {
-		return retryOnEINTR(func() error { return unix.Ftruncate(descriptor, size) })
-	})
+	return f.withAnyDescriptor(func(descriptor int) error { return ftruncate(descriptor, size) })
 }
 
 // Sync makes completed writes and the size durable.

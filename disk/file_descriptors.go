@@ -3,8 +3,7 @@ package disk
 import (
 	"errors"
 	"sync"
-
-	"golang.org/x/sys/unix"
+	"syscall"
 )
 
 // noDescriptor marks an I/O mode that has no open descriptor.
@@ -40,7 +39,7 @@ func (d *descriptors) acquire(a ioMode, keepCached bool) (int, error) {
 	if d.fds[a] == noDescriptor {
 		number, err := reopen(d.fds[a.other()], a)
 		if err != nil {
-			if a == direct && err != unix.EMFILE && err != unix.ENFILE {
+			if a == direct && err != syscall.EMFILE && err != syscall.ENFILE {
 				d.directUnsupported = true
 				err = errNotDirect
 			}

@@ -4,9 +4,8 @@ import (
 	"errors"
 	"sync"
 	"sync/atomic"
+	"syscall"
 	"testing"
-
-	"golang.org/x/sys/unix"
 
 	"barnabas/core/env"
 )
@@ -84,7 +83,7 @@ func TestWhatASyncCleans(t *testing.T) {
 		{"nothing written", func(*writeGate) {}, false},
 		{"written", func(g *writeGate) { write(g, nothing) }, true},
 		{"synced", func(g *writeGate) { write(g, nothing); _ = g.sync(well) }, false},
-		{"sync failed", func(g *writeGate) { write(g, nothing); _ = g.sync(func() error { return unix.EIO }) }, true},
+		{"sync failed", func(g *writeGate) { write(g, nothing); _ = g.sync(func() error { return syscall.EIO }) }, true},
 		{"in progress", func(g *writeGate) { write(g, func() { _ = g.sync(well) }) }, true},
 		{"written meanwhile", func(g *writeGate) {
 			_ = g.sync(func() error { write(g, nothing); return nil })
@@ -111,8 +110,8 @@ func TestWhatASyncCleans(t *testing.T) {
 // TestWantOfSpaceAtASync checks that ENOSPC from a sync is reported as data loss, not as a
 // temporary shortage.
 func TestWantOfSpaceAtASync(t *testing.T) {
-	err := wrapError("sync", "f", newWriteGate().sync(func() error { return unix.ENOSPC }))
-	if !errors.Is(err, env.ErrIO) || errors.Is(err, env.ErrNoSpace) || !errors.Is(err, unix.ENOSPC) {
+	err := wrapError("sync", "f", newWriteGate().sync(func() error { return syscall.ENOSPC }))
+	if !errors.Is(err, env.ErrIO) || errors.Is(err, env.ErrNoSpace) || !errors.Is(err, syscall.ENOSPC) {
 		t.Errorf("got %v", err)
 	}
 }

@@ -1,7 +1,7 @@
 package disk
 
 import (
-	"golang.org/x/sys/unix"
+	"syscall"
 
 	"barnabas/core/assert"
 	"barnabas/core/env"
@@ -43,7 +43,7 @@ func (f *file) inPageCache(p []byte, offset int64) (all bool) {
 func (f *file) readDirect(p []byte, offset int64) (read int) {
 	_ = f.withDescriptor(direct, func(descriptor int) error {
 		return retryOnEINTR(func() error {
-			n, err := unix.Pread(descriptor, p, offset)
+			n, err := pread(descriptor, p, offset)
 			read = max(n, 0)
 			return err
 		})
@@ -148,10 +148,10 @@ func (f *file) writeDirect(parts [][]byte, offset int64, durable bool) error {
 		return writeBlocks(descriptor, parts, offset, durable)
 	})
 	switch {
-	case err == unix.EINVAL: // the file system accepted O_DIRECT at open but rejects the write
+	case err == syscall.EINVAL: // the file system accepted O_DIRECT at open but rejects the write
 		f.descriptors.disableDirect()
 		return errNotDirect
-	case err == unix.EMFILE || err == unix.ENFILE:
+	case err == syscall.EMFILE || err == syscall.ENFILE:
 		return errNotDirect // fall back for this write only
 	}
 	return err

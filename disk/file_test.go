@@ -12,7 +12,7 @@ import (
 
 // Modified returns the system's modification time in either I/O mode.
 func TestAFileTellsWhenItWasWritten(t *testing.T) {
-	dir := t.TempDir()
+	dir := tempDir(t)
 	path := filepath.Join(dir, "file")
 	want := time.UnixMilli(1_600_000_000_123)
 	if err := os.WriteFile(path, []byte("text"), 0o600); err != nil {

@@ -2,8 +2,8 @@ package disk
 
 import (
 	"errors"
-
-	"golang.org/x/sys/unix"
+	"io/fs"
+	"syscall"
 )
 
 // DirInfo is the result of Inspect.
@@ -28,8 +28,8 @@ func Inspect(dir string) (DirInfo, error) {
 	s := DirInfo{FileSystem: fileSystem(dir), FreeBytes: FreeBytes(dir)}
 	s.Durable = !isInMemoryFS(s.FileSystem)
 	name := dir + "/" + lockName
-	descriptor, err := openDescriptor(name, unix.O_RDONLY|unix.O_CLOEXEC)
-	if errors.Is(err, unix.ENOENT) {
+	descriptor, err := openDescriptor(name, syscall.O_RDONLY|syscall.O_CLOEXEC)
+	if errors.Is(err, fs.ErrNotExist) {
 		return s, nil // no broker has ever used the directory
 	}
 	if err != nil {
@@ -38,8 +38,8 @@ func Inspect(dir string) (DirInfo, error) {
 	defer closeDescriptor(descriptor)
 	// A shared lock fails while a broker holds its exclusive lock, and is released when the file is
 	// closed.
-	err = retryOnEINTR(func() error { return unix.Flock(descriptor, unix.LOCK_SH|unix.LOCK_NB) })
-	if err == unix.EWOULDBLOCK {
+	err = tryLock(descriptor, sharedLock)
+	if err == syscall.EWOULDBLOCK {
 		s.Locked = lockedError(descriptor)
 		return s, nil
 	}

@@ -6,9 +6,8 @@ import (
 	"path/filepath"
 	"strconv"
 	"strings"
+	"syscall"
 	"time"
-
-	"golang.org/x/sys/unix"
 
 	"barnabas/core/env"
 )
@@ -29,7 +28,7 @@ func lock(path string, mode uint32, stopping <-chan struct{}) (descriptor int, e
 	if info, err := os.Stat(path); err == nil && info.IsDir() {
 		path += "/" + lockName
 	}
-	descriptor, err = openOrCreate(path, unix.O_RDWR|unix.O_CREAT|unix.O_CLOEXEC, mode)
+	descriptor, err = openOrCreate(path, syscall.O_RDWR|syscall.O_CREAT|syscall.O_CLOEXEC, mode)
 	if err != nil {
 		return 0, err
 	}
@@ -61,8 +60,8 @@ func acquireLock(descriptor int, stopping <-chan struct{}) error {
 	defer pause.Stop()
 	defer timeout.Stop()
 	for {
-		err := retryOnEINTR(func() error { return unix.Flock(descriptor, unix.LOCK_EX|unix.LOCK_NB) })
-		if err != unix.EWOULDBLOCK {
+		err := tryLock(descriptor, exclusiveLock)
+		if err != syscall.EWOULDBLOCK {
 			return err
 		}
 		if !ownerIsDead(descriptor) {
@@ -81,7 +80,7 @@ func acquireLock(descriptor int, stopping <-chan struct{}) error {
 
 // unlock releases a lock explicitly, because the ring may keep the file open a little longer.
 func unlock(descriptor int) {
-	_ = retryOnEINTR(func() error { return unix.Flock(descriptor, unix.LOCK_UN) })
+	releaseLock(descriptor)
 	closeDescriptor(descriptor)
 }
 
@@ -102,7 +101,7 @@ func readOwnerPID(descriptor int) string {
 }
 
 func writeOwnerPID(descriptor int) error {
-	if err := retryOnEINTR(func() error { return unix.Ftruncate(descriptor, 0) }); err != nil {
+	if err := ftruncate(descriptor, 0); err != nil {
 		return err
 	}
 	return writeFull(descriptor, []byte(strconv.Itoa(os.Getpid())+"\n"), 0)

@@ -3,8 +3,7 @@ package disk
 import (
 	"errors"
 	"os"
-
-	"golang.org/x/sys/unix"
+	"syscall"
 
 	"barnabas/core/assert"
 	"barnabas/core/task"
@@ -97,9 +96,9 @@ func (o *request) TakeBack() {
 }
 
 func (o *request) mkdir() error {
-	err := os.MkdirAll(o.path, o.disk.permissions.dirMode(o.path))
-	if errors.Is(err, unix.ENOTDIR) {
-		err = unix.EEXIST // a file exists in place of the directory or one of its ancestors
+	err := os.MkdirAll(nativePath(o.path), o.disk.permissions.dirMode(o.path))
+	if errors.Is(err, syscall.ENOTDIR) {
+		err = syscall.EEXIST // a file exists in place of the directory or one of its ancestors
 	}
 	return err
 }
@@ -108,11 +107,11 @@ func (o *request) rename() error { return rename(o.path, o.newPath) }
 
 func (o *request) link() error { return link(o.path, o.newPath) }
 
-func (o *request) remove() error { return os.Remove(o.path) }
+func (o *request) remove() error { return remove(o.path) }
 
 func (o *request) syncDir() error {
 	if o.disk.noSync {
-		_, err := os.Stat(o.path)
+		_, err := os.Stat(nativePath(o.path))
 		return err
 	}
 	return syncDir(o.path)

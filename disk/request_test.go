@@ -10,7 +10,7 @@ import (
 // TestReleasedDeedsTakeNoMemory writes, syncs and reads, mostly sequentially and sometimes
 // concurrently.
 func TestReleasedDeedsTakeNoMemory(t *testing.T) {
-	w := openTestDisk(t, t.TempDir(), Options{})
+	w := openTestDisk(t, tempDir(t), Options{})
 	d := w.Disk.(*Disk)
 	w.Run(func(s *task.Task) {
 		f, err := d.Open(w.Dir+"/f", env.OpenNew).Wait(s)

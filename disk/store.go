@@ -13,9 +13,8 @@ import (
 	"strings"
 	"sync"
 	"sync/atomic"
+	"syscall"
 	"time"
-
-	"golang.org/x/sys/unix"
 
 	"barnabas/core/env"
 )
@@ -114,7 +113,7 @@ func (s *Store) classify(err error) error {
 		return err
 	case errors.Is(err, ErrStoreNotCreated):
 		return fmt.Errorf("%w: %s: %w", env.ErrStoreDenied, s.options.Root, err)
-	case (errors.Is(err, fs.ErrPermission) || errors.Is(err, unix.EROFS)) && !errors.As(err, new(syncError)):
+	case (errors.Is(err, fs.ErrPermission) || errors.Is(err, syscall.EROFS)) && !errors.As(err, new(syncError)):
 		return fmt.Errorf("%w: %s: %v; give this user access to the directory in remote.log.storage.url",
 			env.ErrStoreDenied, s.options.Root, err)
 	}
@@ -130,7 +129,7 @@ func checkObjectName(name string) error {
 }
 
 func isMissing(err error) bool {
-	return errors.Is(err, fs.ErrNotExist) || errors.Is(err, unix.ENOTDIR)
+	return errors.Is(err, fs.ErrNotExist) || errors.Is(err, syscall.ENOTDIR)
 }
 
 // Put writes a temporary file, syncs it, renames it and syncs the directories above it.
@@ -195,13 +194,10 @@ func (s *Store) syncParents(root *os.Root, names ...string) error {
 	for _, name := range names {
 		for dir := path.Dir(name); !synced[dir] && !s.options.NoSync; dir = path.Dir(dir) {
 			synced[dir] = true
-			f, err := root.Open(dir)
-			if err == nil {
-				err = errors.Join(f.Sync(), f.Close())
-			}
+			err := syncDirIn(root, dir)
 			// A directory is missing if its objects were deleted since. EINVAL and EROFS mean that
 			// the file system has nothing to sync.
-			if err != nil && !isMissing(err) && !errors.Is(err, unix.EINVAL) && !errors.Is(err, unix.EROFS) {
+			if err != nil && !isMissing(err) && !errors.Is(err, syscall.EINVAL) && !errors.Is(err, syscall.EROFS) {
 				return syncError{err}
 			}
 		}

@@ -7,8 +7,6 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
-
-	"golang.org/x/sys/unix"
 )
 
 // An unmounted file system looks like a missing or empty directory. Uploading there would hide the
@@ -62,7 +60,7 @@ func (s *Store) openRoot(create bool) (*os.Root, error) {
 		return nil, errStoreEmpty
 	}
 	parent := existingAncestor(s.options.Root)
-	if err := unix.Access(parent, unix.W_OK|unix.X_OK); err != nil {
+	if err := checkWritable(parent); err != nil {
 		return nil, fmt.Errorf("the directory does not exist and cannot be created in %s: %w", parent, err)
 	}
 	return nil, ErrStoreNotCreated

@@ -5,8 +5,6 @@ import (
 	"slices"
 	"sync"
 
-	"golang.org/x/sys/unix"
-
 	"barnabas/core/task"
 )
 
@@ -47,8 +45,8 @@ func (o *request) syncAll() error {
 
 // addLocked adds the file system of a lock file.
 func (s *fileSystems) addLocked(descriptor int) error {
-	var status unix.Stat_t
-	if err := retryOnEINTR(func() error { return unix.Fstat(descriptor, &status) }); err != nil {
+	status, err := fstat(descriptor)
+	if err != nil {
 		return err
 	}
 	s.mutex.Lock()
@@ -56,7 +54,7 @@ func (s *fileSystems) addLocked(descriptor int) error {
 		s.descriptors = make(map[uint64]int)
 	}
 	s.mutex.Unlock()
-	return s.addOpened(uint64(status.Dev), descriptor)
+	return s.addOpened(status.device, descriptor)
 }
 
 // addOpened adds the file system of an open file, unless no directory is locked yet.
@@ -66,7 +64,7 @@ func (s *fileSystems) addOpened(device uint64, descriptor int) error {
 	if _, ok := s.descriptors[device]; ok || s.descriptors == nil {
 		return nil
 	}
-	duplicate, err := unix.FcntlInt(uintptr(descriptor), unix.F_DUPFD_CLOEXEC, 0)
+	duplicate, err := dup(descriptor)
 	if err == nil {
 		s.descriptors[device] = duplicate
 	}

@@ -1,9 +1,7 @@
 package disk
 
 import (
-	"os"
-
-	"golang.org/x/sys/unix"
+	"syscall"
 
 	"barnabas/core/env"
 )
@@ -11,7 +9,7 @@ import (
 // retryOnEINTR repeats a call while it is interrupted by a signal.
 func retryOnEINTR(call func() error) error {
 	for {
-		if err := call(); err != unix.EINTR {
+		if err := call(); err != syscall.EINTR {
 			return err
 		}
 	}
@@ -22,24 +20,11 @@ func openDescriptor(path string, flags int) (descriptor int, err error) {
 	return openOrCreate(path, flags, 0o600)
 }
 
-// openOrCreate opens the file at path. If the flags create it, it gets the given mode.
-func openOrCreate(path string, flags int, mode uint32) (descriptor int, err error) {
-	err = retryOnEINTR(func() error {
-		descriptor, err = unix.Open(path, flags, mode)
-		return err
-	})
-	return descriptor, err
-}
-
-// closeDescriptor closes a descriptor without retrying, because an interrupted close also releases
-// it. The error is ignored, since all data that had to be durable was synced before.
-func closeDescriptor(descriptor int) { _ = unix.Close(descriptor) }
-
 // readFull reads until p is full or the file ends.
 func readFull(descriptor int, p []byte, offset int64) (read int, err error) {
 	for read < len(p) {
-		n, err := unix.Pread(descriptor, p[read:], offset+int64(read))
-		if err == unix.EINTR {
+		n, err := pread(descriptor, p[read:], offset+int64(read))
+		if err == syscall.EINTR {
 			continue
 		}
 		if err != nil {
@@ -56,15 +41,15 @@ func readFull(descriptor int, p []byte, offset int64) (read int, err error) {
 // writeFull writes all of p, in as many calls as it takes.
 func writeFull(descriptor int, p []byte, offset int64) error {
 	for len(p) > 0 {
-		n, err := unix.Pwrite(descriptor, p, offset)
-		if err == unix.EINTR {
+		n, err := pwrite(descriptor, p, offset)
+		if err == syscall.EINTR {
 			continue
 		}
 		if err != nil {
 			return err
 		}
 		if n == 0 {
-			return unix.EIO
+			return syscall.EIO
 		}
 		p, offset = p[n:], offset+int64(n)
 	}
@@ -76,7 +61,7 @@ func writeFull(descriptor int, p []byte, offset int64) error {
 func writeBlocks(descriptor int, parts [][]byte, offset int64, durable bool) error {
 	for stuck := false; len(parts) > 0; {
 		n, err := writeDirectly(descriptor, parts[:min(len(parts), maxIovecs)], offset, durable)
-		if err == unix.EINTR {
+		if err == syscall.EINTR {
 			continue
 		}
 		if err != nil {
@@ -84,7 +69,7 @@ func writeBlocks(descriptor int, parts [][]byte, offset int64, durable bool) err
 		}
 		n &^= env.BlockBytes - 1
 		if n == 0 && stuck {
-			return unix.EIO
+			return syscall.EIO
 		}
 		stuck = n == 0
 		parts, offset = skipBytes(parts, n), offset+int64(n)
@@ -106,42 +91,4 @@ func skipBytes(parts [][]byte, n int) [][]byte {
 		return append([][]byte{parts[0][n:]}, parts[1:]...)
 	}
 	return parts
-}
-
-// rename renames a file or directory. Unlike rename(2), it never replaces an existing empty
-// directory.
-func rename(from, to string) error {
-	switch err := retryOnEINTR(func() error { return renameNoReplace(from, to) }); err {
-	// the call had no effect; a sandbox may forbid only the newer system call
-	case unix.EEXIST, unix.EINVAL, unix.ENOSYS, unix.EPERM:
-	default:
-		return err
-	}
-	var status unix.Stat_t
-	if unix.Lstat(to, &status) == nil && status.Mode&unix.S_IFMT == unix.S_IFDIR && from != to {
-		return os.Rename(from, to)
-	}
-	return retryOnEINTR(func() error { return unix.Rename(from, to) })
-}
-
-// link creates a hard link, or renames the file if the file system or a sandbox allows none.
-func link(from, to string) error {
-	err := retryOnEINTR(func() error { return unix.Link(from, to) })
-	if err == unix.EPERM || err == unix.EOPNOTSUPP || err == unix.ENOSYS || err == unix.EMLINK || err == unix.EACCES {
-		return rename(from, to)
-	}
-	return err
-}
-
-// syncDir syncs a directory.
-func syncDir(dir string) error {
-	descriptor, err := openDescriptor(dir, unix.O_RDONLY|unix.O_DIRECTORY|unix.O_CLOEXEC)
-	if err != nil {
-		return err
-	}
-	defer closeDescriptor(descriptor)
-	if err := retryOnEINTR(func() error { return unix.Fsync(descriptor) }); err != nil {
-		return syncError{err}
-	}
-	return nil
 }

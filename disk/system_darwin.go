@@ -1,35 +1,34 @@
 package disk
 
-import (
-	"errors"
-
-	"golang.org/x/sys/unix"
-)
+import "golang.org/x/sys/unix"
 
 const (
 	directWrite   = "pwrite+F_FULLFSYNC"
 	bufferedWrite = directWrite
 )
 
-// syncData makes a file's data and size durable. On macOS, fsync alone leaves them in the drive's
-// cache.
-func syncData(descriptor int) error {
+// syncData makes a file's data and size durable.
+func syncData(descriptor int) error { return fullSync(descriptor) }
+
+// fullSync makes all of a file's or directory's state durable. On macOS, fsync alone leaves it in
+// the drive's cache.
+func fullSync(descriptor int) error {
 	return retryOnEINTR(func() error {
 		_, err := unix.FcntlInt(uintptr(descriptor), unix.F_FULLFSYNC, 0)
-		if err == unix.ENOTSUP || err == unix.EINVAL {
+		if err == unix.ENOTSUP || err == unix.EINVAL || err == unix.ENOTTY {
 			return unix.Fsync(descriptor) // the file system does not support F_FULLFSYNC
 		}
 		return err
 	})
 }
 
-func reopen(int, ioMode) (int, error) { return noDescriptor, errors.ErrUnsupported }
-
-func writeDirectly(int, [][]byte, int64, bool) (int, error) { return 0, errors.ErrUnsupported }
-
 func renameNoReplace(string, string) error { return unix.ENOSYS }
 
-func supportsDirectIO(string) bool { return false }
+// bootID returns an ID that changes with each boot of the machine, or "".
+func bootID() string {
+	id, _ := unix.Sysctl("kern.bootsessionuuid")
+	return id
+}
 
 // fileSystem returns the type of the directory's file system.
 func fileSystem(dir string) string {
@@ -39,8 +38,3 @@ func fileSystem(dir string) string {
 	}
 	return unix.ByteSliceToString(status.Fstypename[:])
 }
-
-func preferHugePages([]byte) {}
-
-// isCached returns false: this platform cannot query the page cache.
-func isCached(int, int64, int) bool { return false }

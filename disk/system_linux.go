@@ -3,6 +3,7 @@ package disk
 import (
 	"os"
 	"strconv"
+	"strings"
 
 	"golang.org/x/sys/unix"
 
@@ -17,6 +18,17 @@ const (
 // syncData makes a file's data and size durable.
 func syncData(descriptor int) error {
 	return retryOnEINTR(func() error { return unix.Fdatasync(descriptor) })
+}
+
+// fullSync makes all of a file's or directory's state durable.
+func fullSync(descriptor int) error {
+	return retryOnEINTR(func() error { return unix.Fsync(descriptor) })
+}
+
+// bootID returns an ID that changes with each boot of the machine, or "".
+func bootID() string {
+	p, _ := os.ReadFile("/proc/sys/kernel/random/boot_id")
+	return strings.TrimSpace(string(p))
 }
 
 // isCached reports whether the page cache has a whole file range. It needs Linux 6.5. Probing with

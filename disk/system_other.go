@@ -2,11 +2,7 @@
 
 package disk
 
-import (
-	"errors"
-
-	"golang.org/x/sys/unix"
-)
+import "golang.org/x/sys/unix"
 
 const (
 	directWrite   = "pwrite+fsync"
@@ -14,21 +10,15 @@ const (
 )
 
 // syncData makes a file's data and size durable.
-func syncData(descriptor int) error {
-	return uninterrupted(func() error { return unix.Fsync(descriptor) })
+func syncData(descriptor int) error { return fullSync(descriptor) }
+
+// fullSync makes all of a file's or directory's state durable.
+func fullSync(descriptor int) error {
+	return retryOnEINTR(func() error { return unix.Fsync(descriptor) })
 }
 
-func reopen(int, access) (int, error) { return notOpened, errors.ErrUnsupported }
-
-func writeDirectly(int, [][]byte, int64, bool) (int, error) { return 0, errors.ErrUnsupported }
-
-func renameToNew(string, string) error { return unix.ENOSYS }
-
-func takesDirect(string) bool { return false }
+func renameNoReplace(string, string) error { return unix.ENOSYS }
 
 func fileSystem(string) string { return "unknown" }
 
-func preferHugePages([]byte) {}
-
-// isCached returns false: this platform cannot query the page cache.
-func isCached(int, int64, int) bool { return false }
+func bootID() string { return "" }

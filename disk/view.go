@@ -23,7 +23,7 @@ type fileRange struct {
 // identifyRange returns the fileRange of a range of the file.
 func (f *file) identifyRange(offset int64, size int) (fileRange, error) {
 	status, err := f.stat()
-	return fileRange{f.inode, status.Mtim.Nano(), status.Ctim.Nano(), status.Size, offset, size}, err
+	return fileRange{f.inode, status.mtime, status.ctime, status.size, offset, size}, err
 }
 
 // region is a reference-counted file range in memory.

@@ -10,8 +10,11 @@ import (
 // TestTheCacheKeepsWhatIsAskedForAgain views ranges of a file, some repeatedly, with a cache that
 // fits a quarter of them.
 func TestTheCacheKeepsWhatIsAskedForAgain(t *testing.T) {
+	if !hasCurrentFileTimes {
+		t.Skip("this platform has no view cache")
+	}
 	const size, parts, hot = 64 << 10, 64, 8
-	w := openTestDisk(t, t.TempDir(), Options{CacheBytes: parts / 4 * size})
+	w := openTestDisk(t, tempDir(t), Options{CacheBytes: parts / 4 * size})
 	d := w.Disk.(*Disk)
 	w.Run(func(s *task.Task) {
 		f := must(t, s, d.Open(w.Dir+"/f", env.OpenNew))
