@@ -129,7 +129,7 @@ func (l *listener) openLocalhost(port string) error {
 		switch {
 		case err6 == nil || isUnavailable(err6) && len(l.sockets) > 0:
 			return nil
-		case port == "0" && errors.Is(err6, syscall.EADDRINUSE) && try < maxPortAttempts:
+		case port == "0" && HasErrno(err6, syscall.EADDRINUSE) && try < maxPortAttempts:
 			_ = l.sockets[0].Close()
 			l.sockets = nil
 		default:
@@ -262,12 +262,12 @@ func (c *conn) reject() {
 // isUnavailable reports whether the error means that the machine lacks the IP version or loopback
 // address.
 func isUnavailable(err error) bool {
-	return errors.Is(err, syscall.EADDRNOTAVAIL) || errors.Is(err, syscall.EAFNOSUPPORT) ||
-		errors.Is(err, syscall.EPROTONOSUPPORT)
+	return HasErrno(err, syscall.EADDRNOTAVAIL) || HasErrno(err, syscall.EAFNOSUPPORT) ||
+		HasErrno(err, syscall.EPROTONOSUPPORT)
 }
 
 func listenError(address string, err error) error {
-	if errors.Is(err, syscall.EADDRINUSE) {
+	if HasErrno(err, syscall.EADDRINUSE) {
 		return fmt.Errorf("%w: %s", env.ErrAddressInUse, address)
 	}
 	return fmt.Errorf("listen on %s: %w", address, err)
@@ -276,7 +276,7 @@ func listenError(address string, err error) error {
 func dialError(address string, err error) error {
 	var timeout stdnet.Error
 	switch {
-	case errors.Is(err, syscall.ECONNREFUSED):
+	case HasErrno(err, syscall.ECONNREFUSED):
 		return fmt.Errorf("%w: %s", env.ErrRefused, address)
 	case errors.As(err, &timeout) && timeout.Timeout():
 		return fmt.Errorf("%w: %s", env.ErrNoResponse, address)

@@ -1,6 +1,7 @@
 package harness
 
 import (
+	"os"
 	"syscall"
 	"time"
 
@@ -11,6 +12,11 @@ import (
 // and has the kernel kill the child if this program dies without cleaning up.
 func ChildAttributes() *syscall.SysProcAttr {
 	return &syscall.SysProcAttr{Setpgid: true, Pdeathsig: syscall.SIGKILL}
+}
+
+func deviceBytes(state *os.ProcessState) (read, written int64) {
+	blocks := state.SysUsage().(*syscall.Rusage)
+	return 512 * int64(blocks.Inblock), 512 * int64(blocks.Oublock)
 }
 
 func cpuTime(pid int) time.Duration {

@@ -5,7 +5,6 @@ import (
 	"os"
 	"strconv"
 	"strings"
-	"syscall"
 	"time"
 )
 
@@ -20,14 +19,15 @@ func (u Usage) Plus(v Usage) Usage {
 	return Usage{u.CPU + v.CPU, u.Read + v.Read, u.Written + v.Written}
 }
 
-// Usage returns what the process has consumed so far. Before the exit, that needs Linux.
+// Usage returns what the process has consumed so far. The bytes need Linux, and before the exit so
+// does the CPU time.
 func (p *Process) Usage() Usage {
 	if !p.HasExited() {
 		return Usage{cpuTime(p.Cmd.Process.Pid), p.ProcValue("io", "read_bytes"), p.ProcValue("io", "write_bytes")}
 	}
 	state := p.Cmd.ProcessState
-	blocks := state.SysUsage().(*syscall.Rusage)
-	return Usage{state.UserTime() + state.SystemTime(), 512 * int64(blocks.Inblock), 512 * int64(blocks.Oublock)}
+	read, written := deviceBytes(state)
+	return Usage{state.UserTime() + state.SystemTime(), read, written}
 }
 
 // Memory returns a field of /proc/PID/status in bytes, such as VmRSS, or VmHWM for its peak.

@@ -1,3 +1,5 @@
+//go:build unix
+
 // Soak runs real broker processes with default configs under full load, injects process faults, and
 // verifies every acknowledged record. The simulator shrinks sizes and timeouts; this program covers
 // the code that only runs at production sizes.

@@ -60,6 +60,9 @@ func newBackend(settings *config.Settings, options Options) (b backend, descript
 		return newS3(u, settings, options)
 	case err == nil && u.Scheme == "file" && u.Host == "" && len(filepath.Clean(u.Path)) > 1:
 		root := filepath.Clean(u.Path)
+		if filepath.VolumeName(root[1:]) != "" { // file:///C:/store
+			root = root[1:]
+		}
 		if isWithin(root, settings.DataDir()) {
 			return nil, "", fmt.Errorf("%s=%s is inside the data directory %s; choose a directory outside it",
 				urlConfig, text, settings.DataDir())

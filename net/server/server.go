@@ -107,6 +107,9 @@ func New(options Options) *Server {
 // writes are flushed, or else the broker's fatal error. Call it once.
 func (s *Server) Run(stop <-chan struct{}) error {
 	settings := s.options.Settings
+	if len(filepath.VolumeName(absolutePath(settings.DataDir()))) > len("C:") {
+		return fmt.Errorf("the data directory %s is a UNC path; choose one with a drive letter", absolutePath(settings.DataDir()))
+	}
 	if err := CheckRestoreComplete(settings.DataDir()); err != nil {
 		return err
 	}
@@ -284,7 +287,7 @@ func hostName() string {
 // absolutePath returns the directory's absolute path, which is meaningful outside this process.
 func absolutePath(folder string) string {
 	if path, err := filepath.Abs(folder); err == nil {
-		return path
+		folder = path
 	}
-	return folder
+	return filepath.ToSlash(folder) // as env.Disk requires
 }

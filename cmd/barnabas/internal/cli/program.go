@@ -58,7 +58,7 @@ func NewProgram(root *Command, hasMutants bool) *Program {
 		Interactive: isTerminal(os.Stdin) && isTerminal(os.Stderr), showProgress: isTerminal(os.Stderr),
 		Now: time.Now, Dial: DialTCP, NotifyStop: notifyOnSignal,
 	}
-	if isTerminal(os.Stdout) {
+	if isTerminal(os.Stdout) && enableEscapes(os.Stdout) {
 		p.ScreenSize = func() (columns, rows int) {
 			columns, rows, _ = term.GetSize(int(os.Stdout.Fd()))
 			return columns, rows

@@ -13,6 +13,7 @@ import (
 
 	"barnabas/core/metadata"
 	"barnabas/core/protocol"
+	realnet "barnabas/net"
 )
 
 // Conn is a connection to one broker. It sends one request at a time, in the highest version that
@@ -154,7 +155,7 @@ func (a *Conn) readFrame() ([]byte, error) {
 
 // isConnectionClosed reports whether the peer closed the connection.
 func isConnectionClosed(err error) bool {
-	return errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF) || errors.Is(err, syscall.ECONNRESET) || errors.Is(err, syscall.EPIPE)
+	return errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF) || realnet.HasErrno(err, syscall.ECONNRESET) || errors.Is(err, syscall.EPIPE)
 }
 
 // Durability returns a broker's durability config and its description. Both are empty for Apache

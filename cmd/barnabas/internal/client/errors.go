@@ -13,6 +13,7 @@ import (
 	"barnabas/cmd/barnabas/internal/cli"
 	"barnabas/core/config"
 	"barnabas/core/protocol"
+	realnet "barnabas/net"
 )
 
 // BrokerError formats a Kafka error code and the broker's message as one line. It returns other
@@ -112,7 +113,7 @@ func DescribeNetError(err error) string {
 	switch {
 	case errors.As(err, &lookup):
 		return "unknown host " + lookup.Name
-	case errors.Is(err, syscall.ECONNREFUSED):
+	case realnet.HasErrno(err, syscall.ECONNREFUSED):
 		return "connection refused"
 	case errors.Is(err, os.ErrDeadlineExceeded), isTimeout(err):
 		return "timed out"

@@ -17,6 +17,7 @@ import (
 	"barnabas/cmd/barnabas/internal/jaas"
 	"barnabas/cmd/barnabas/internal/providers"
 	"barnabas/core/config"
+	realnet "barnabas/net"
 	"barnabas/net/secure"
 	"barnabas/net/textfile"
 )
@@ -152,7 +153,7 @@ func (e tlsError) Error() string { return e.message }
 func (s *Security) explainTLSError(err error) error {
 	var header tls.RecordHeaderError
 	switch {
-	case errors.As(err, &header), errors.Is(err, io.EOF), errors.Is(err, syscall.ECONNRESET):
+	case errors.As(err, &header), errors.Is(err, io.EOF), realnet.HasErrno(err, syscall.ECONNRESET):
 		return tlsError{"the listener does not use TLS, but " + s.file + " sets security.protocol=" + s.Properties["security.protocol"]}
 	case strings.Contains(err.Error(), "insecure algorithm"): // x509 reports this cause only in the message
 		return tlsError{"its certificate is signed with SHA-1 or MD5, which is not accepted; reissue it with SHA-256"}

@@ -3,16 +3,17 @@ package doctor
 import (
 	"os"
 	"path/filepath"
+	"runtime"
 
 	"barnabas/cmd/barnabas/internal/cli"
 	"barnabas/cmd/barnabas/internal/start"
 )
 
 // checkPermissions warns if the directory is world-readable. Group access is assumed to be
-// deliberate.
+// deliberate. Windows has ACLs instead of modes, and they are not checked.
 func (d *doctor) checkPermissions() {
 	path, err := filepath.EvalSymlinks(start.AbsPath(d.dir))
-	if err == nil && isWorldReadable(path, "/") {
+	if err == nil && runtime.GOOS != "windows" && isWorldReadable(path, "/") {
 		d.addItem("rights", "", field("is", "every user of this machine can read the records"), field("to close it", "chmod 700 "+cli.ShellQuote(path)))
 	}
 }

@@ -50,7 +50,7 @@ func (plan *recoveryPlan) write() error {
 	e := h.Env(files, nil)
 	return runTask(h, func(t *task.Task) error {
 		d, err := storage.Open(t, e, core.StorageOptions(core.Options{
-			Settings: plan.settings, Dir: dir, ClusterID: plan.Source.ClusterID, OpenFilesMax: disk.DescriptorsMax() / 2,
+			Settings: plan.settings, Dir: filepath.ToSlash(dir), ClusterID: plan.Source.ClusterID, OpenFilesMax: disk.DescriptorsMax() / 2,
 		}))
 		if err != nil {
 			return err
@@ -85,11 +85,7 @@ func (plan *recoveryPlan) archive() error {
 	if err := errors.Join(err, w.Close(), file.Sync(), file.Close()); err != nil {
 		return err
 	}
-	dir, err := os.Open(plan.settings.DataDir())
-	if err != nil {
-		return err
-	}
-	return errors.Join(dir.Sync(), dir.Close())
+	return disk.SyncDir(plan.settings.DataDir())
 }
 
 // archiveSurvivor adds the files of a metadata log, and its replayed batches, which after a crash

@@ -13,12 +13,15 @@ import (
 	"strings"
 	"syscall"
 
+	realnet "barnabas/net"
 	"barnabas/net/textfile"
 )
 
 // EndpointDir returns the directory in which the user's brokers publish their endpoint files.
 func EndpointDir(environ []string) (string, error) {
-	for _, from := range [][2]string{{"XDG_CACHE_HOME", "barnabas-faults"}, {"HOME", ".cache/barnabas-faults"}} {
+	for _, from := range [][2]string{
+		{"XDG_CACHE_HOME", "barnabas-faults"}, {"LOCALAPPDATA", "barnabas-faults"}, {"HOME", ".cache/barnabas-faults"},
+	} {
 		for _, pair := range slices.Backward(environ) { // the last definition wins
 			if value, found := strings.CutPrefix(pair, from[0]+"="); found && filepath.IsAbs(value) {
 				return filepath.Join(value, from[1]), nil
@@ -59,7 +62,7 @@ func FindEndpoints(dir string) ([]Endpoint, error) {
 // isListening reports whether the endpoint accepts connections.
 func (p Endpoint) isListening() bool {
 	err := p.Request(http.MethodGet, nil, new([]any))
-	return !errors.Is(err, syscall.ECONNREFUSED)
+	return !realnet.HasErrno(err, syscall.ECONNREFUSED)
 }
 
 // httpClient connects directly, ignoring proxy settings.

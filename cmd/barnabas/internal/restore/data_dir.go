@@ -49,14 +49,14 @@ func writeDataDir(plan *restore.Plan, settings *config.Settings) error {
 	files := disk.New(h.Loop(), func(in task.Input) { h.Post(in, true) }, disk.Options{Dir: dir, Say: func(string) {}})
 	h.AtEnd(files.Stop)
 	e := h.Env(files, nil)
-	o := core.StorageOptions(core.Options{Settings: settings, Dir: dir, OpenFilesMax: disk.DescriptorsMax() / 2})
+	o := core.StorageOptions(core.Options{Settings: settings, Dir: filepath.ToSlash(dir), OpenFilesMax: disk.DescriptorsMax() / 2})
 	if err := runTask(h, func(t *task.Task) error { return plan.Write(t, e, o, settings) }); err != nil {
 		return fmt.Errorf("%w; delete everything in %s before you try again", err, dir)
 	}
 	if err := os.Remove(filepath.Join(dir, server.RestoreMarker)); err != nil {
 		return err
 	}
-	return syncDir(dir)
+	return disk.SyncDir(dir)
 }
 
 // createMarker creates the directory with the marker in it. It fails if another restore has begun.
@@ -72,13 +72,5 @@ func createMarker(dir string) error {
 	if err != nil {
 		return err
 	}
-	return errors.Join(marker.Sync(), marker.Close(), syncDir(dir))
-}
-
-func syncDir(dir string) error {
-	file, err := os.Open(dir)
-	if err != nil {
-		return err
-	}
-	return errors.Join(file.Sync(), file.Close())
+	return errors.Join(marker.Sync(), marker.Close(), disk.SyncDir(dir))
 }

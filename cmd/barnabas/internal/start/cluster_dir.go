@@ -102,11 +102,7 @@ func (c ClusterDir) persist() error {
 	if err := os.Rename(name+".tmp", name); err != nil {
 		return err
 	}
-	dir, err := os.Open(c.path)
-	if err != nil {
-		return err
-	}
-	return errors.Join(dir.Sync(), dir.Close())
+	return disk.SyncDir(c.path)
 }
 
 // rejectClusterDir prevents a single broker from starting in a cluster's directory.

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"runtime"
 	"slices"
 	"strings"
 	"time"
@@ -44,6 +45,9 @@ func (p *launcher) announceReady(log *logger, all []BrokerInfo, settings *config
 		{"disk", s.disk.Backend + ", " + s.disk.Write},
 		{"durability", durability},
 		{"recovery", strings.Join(recoveries, "; ")},
+	}
+	if runtime.GOOS != "linux" && !f.dev {
+		fields = append(fields, [2]string{"platform", runtime.GOOS + ": for development only; use Linux in production"})
 	}
 	if len(metrics) > 0 {
 		fields = append(fields, [2]string{"metrics", strings.Join(metrics, ", ")})
