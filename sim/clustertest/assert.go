@@ -1,15 +1,17 @@
 package clustertest
 
 import (
+	"cmp"
 	"fmt"
-	"strings"
 	"time"
+
+	"barnabas/sim/delivery"
 )
 
-// ByKey identifies a record by its key, for AssertExactlyOnce.
+// ByKey identifies a record by its key, for AssertExactlyOnce and AssertAtLeastOnce.
 func ByKey(r Record) string { return string(r.Key) }
 
-// ByValue identifies a record by its value, for AssertExactlyOnce.
+// ByValue identifies a record by its value, for AssertExactlyOnce and AssertAtLeastOnce.
 func ByValue(r Record) string { return string(r.Value) }
 
 // AssertExactlyOnce checks that every committed record of the input topic has exactly one committed
@@ -21,46 +23,39 @@ func ByValue(r Record) string { return string(r.Value) }
 //	c.AssertExactlyOnce("orders", "invoices", clustertest.ByKey, clustertest.ByKey)
 func (c *Cluster) AssertExactlyOnce(input, output string, inputID, outputID func(Record) string) {
 	c.t.Helper()
+	c.assertDelivery("AssertExactlyOnce", delivery.ExactlyOnce, input, output, inputID, outputID)
+}
+
+// AssertAtLeastOnce is AssertExactlyOnce, except that it allows further outputs.
+func (c *Cluster) AssertAtLeastOnce(input, output string, inputID, outputID func(Record) string) {
+	c.t.Helper()
+	c.assertDelivery("AssertAtLeastOnce", delivery.AtLeastOnce, input, output, inputID, outputID)
+}
+
+func (c *Cluster) assertDelivery(
+	method string, expected delivery.Expectation, input, output string, inputID, outputID func(Record) string,
+) {
+	c.t.Helper()
 	switch {
 	case inputID == nil || outputID == nil:
-		c.t.Fatal("clustertest: AssertExactlyOnce: inputID or outputID is nil; pass ByKey, ByValue or your own function")
+		c.t.Fatalf("clustertest: %s: inputID or outputID is nil; pass ByKey, ByValue or your own function", method)
 	case input == output:
-		c.t.Fatalf("clustertest: AssertExactlyOnce: input and output are both %q", input)
+		c.t.Fatalf("clustertest: %s: input and output are both %q", method, input)
 	}
-	inputs := c.Records(input)
-	if len(inputs) == 0 {
-		c.t.Errorf("input topic %q has no committed records", input)
+	checker := delivery.NewChecker(input, output)
+	for _, r := range c.Records(input) {
+		checker.AddInput(inputID(r), r.Key, delivery.Position{Partition: r.Partition, Offset: r.Offset})
+	}
+	if checker.Counts().Inputs == 0 {
+		c.violate("input topic %q has no committed records", input)
 		return
 	}
-	var ids []string // in the order of their first record
-	positions := make(map[string]*struct{ in, out []string })
-	for at, r := range append(inputs, c.Records(output)...) {
-		isInput, idOf := at < len(inputs), outputID
-		if isInput {
-			idOf = inputID
-		}
-		id := idOf(r)
-		if positions[id] == nil {
-			ids, positions[id] = append(ids, id), &struct{ in, out []string }{}
-		}
-		if p := positions[id]; isInput {
-			p.in = append(p.in, r.position())
-		} else {
-			p.out = append(p.out, r.position())
-		}
+	for _, r := range c.Records(output) {
+		checker.AddOutput(outputID(r), delivery.Position{Partition: r.Partition, Offset: r.Offset})
 	}
 	var problems []string
-	for _, id := range ids {
-		switch p := positions[id]; {
-		case len(p.in) == len(p.out):
-		case len(p.in) == 0:
-			problems = append(problems, fmt.Sprintf("output %.100q at %s has no input", id, p.out[0]))
-		case len(p.out) == 0:
-			problems = append(problems, fmt.Sprintf("input %.100q at %s has no output in topic %s", id, p.in[0], output))
-		default:
-			problems = append(problems, fmt.Sprintf("input %.100q has %d outputs instead of %d, at %s",
-				id, len(p.out), len(p.in), listFirst(p.out, " and ")))
-		}
+	for _, v := range checker.Violations(expected) {
+		problems = append(problems, v.Message)
 	}
 	c.reportProblems(problems)
 }
@@ -72,7 +67,7 @@ func (c *Cluster) AssertExactlyOnce(input, output string, inputID, outputID func
 func (c *Cluster) AssertKeyOrder(topic string, sequence func(Record) int) {
 	c.t.Helper()
 	if sequence == nil {
-		c.t.Fatal("clustertest: AssertKeyOrder: sequence is nil")
+		c.t.Fatalf("clustertest: AssertKeyOrder: sequence is nil")
 	}
 	var problems []string
 	last := make(map[string]Record)
@@ -92,14 +87,14 @@ func (c *Cluster) AssertKeyOrder(topic string, sequence func(Record) int) {
 		last[string(r.Key)] = r
 	}
 	if len(last) == 0 {
-		c.t.Errorf("topic %q has no committed record with a key", topic)
+		c.violate("topic %q has no committed record with a key", topic)
 	}
 	c.reportProblems(problems)
 }
 
 // AssertNoLag waits until a consumer group has committed its offsets past every committed record of
-// a topic. The test fails if that takes longer than the timeout, in virtual time. Transaction
-// markers and aborted records do not count as lag.
+// a topic. The test fails if that takes longer than the timeout, in the cluster's time.
+// Transaction markers and aborted records do not count as lag.
 func (c *Cluster) AssertNoLag(group, topic string, timeout time.Duration) {
 	c.t.Helper()
 	if timeout < 0 {
@@ -119,28 +114,26 @@ func (c *Cluster) AssertNoLag(group, topic string, timeout time.Duration) {
 			return
 		}
 		if !time.Now().Before(end) {
-			c.t.Errorf("group %q still has a lag of %d after %v, starting at %s", group, len(unread), timeout, unread[0].position())
+			c.violate("group %q still has a lag of %d after %v, starting at %s", group, len(unread), timeout, unread[0].position())
 			return
 		}
 	}
-}
-
-// maxListed limits the items of a list in a message.
-const maxListed = 3
-
-func listFirst(items []string, separator string) string {
-	if len(items) > maxListed {
-		items = append(items[:maxListed:maxListed], fmt.Sprintf("%d more", len(items)-maxListed))
-	}
-	return strings.Join(items, separator)
 }
 
 // reportProblems fails the test with the first problem, if there is one.
 func (c *Cluster) reportProblems(problems []string) {
 	c.t.Helper()
 	if len(problems) > 1 {
-		c.t.Errorf("%s (the first of %d violations)", problems[0], len(problems))
+		c.violate("%s (the first of %d violations)", problems[0], len(problems))
 	} else if len(problems) == 1 {
-		c.t.Error(problems[0])
+		c.violate("%s", problems[0])
 	}
+}
+
+// violate fails the test, and keeps the message for the failure page.
+func (c *Cluster) violate(format string, arguments ...any) {
+	c.t.Helper()
+	message := fmt.Sprintf(format, arguments...)
+	c.violation = cmp.Or(c.violation, message)
+	c.t.Errorf("%s", message)
 }

@@ -44,6 +44,7 @@ func TestOnPurposeViolatesAssertions(t *testing.T) {
 		for _, output := range []string{"twice", "missing", "extra"} {
 			c.AssertExactlyOnce("in", output, clustertest.ByKey, clustertest.ByKey)
 		}
+		c.AssertAtLeastOnce("extra", "twice", clustertest.ByKey, clustertest.ByKey)
 		c.AssertKeyOrder("swapped", numericValue)
 		c.AssertKeyOrder("twice", numericValue)
 		c.AssertNoLag("idle", "in", 3*time.Second)
@@ -58,6 +59,7 @@ func TestEachAssertionFails(t *testing.T) {
 		`input "a" has 2 outputs instead of 1, at offset 0 of twice-0 and offset 0 of twice-1`,
 		`input "b" at offset 1 of in-0 has no output in topic missing`,
 		`output "c" at offset 2 of extra-0 has no input (the first of 2 violations)`,
+		`input "c" at offset 2 of extra-0 has no output in topic twice (the first of 2 violations)`,
 		`key "a" is out of order: sequence 2 at offset 0 of swapped-0 is followed by 1 at offset 2 of swapped-0`,
 		`key "a" is in two partitions`,
 		`group "idle" still has a lag of 2 after 3s, starting at offset 0 of in-0`,

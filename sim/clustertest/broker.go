@@ -2,7 +2,7 @@ package clustertest
 
 import (
 	"fmt"
-	"testing"
+	"slices"
 
 	"barnabas/core"
 	"barnabas/core/config"
@@ -43,6 +43,7 @@ func newBroker(c *Cluster, id int) *Broker {
 	b := &Broker{cluster: c, id: id, host: c.world.Add(simdisk.Plain(simdisk.Ordered))}
 	b.faults.World = faultTarget{c, b}
 	c.world.Network.Name(b.host.Node, simworld.HostName(id))
+	c.world.Network.Name(b.host.Node, b.advertisedHost())
 	b.host.Disk.Counted = b.onDiskFault
 	b.host.Node.Crashed = func(cause any, stack string) {
 		b.onProcessExit()
@@ -59,7 +60,7 @@ func (b *Broker) buildConfig() (*config.Settings, error) {
 	}
 	place := append(simworld.ClusterConfigs(b.id, voters, true),
 		config.Pair{Name: "node.id", Value: fmt.Sprint(b.id)},
-		config.Pair{Name: "advertised.listeners", Value: "PLAINTEXT://" + b.Address()},
+		config.Pair{Name: "advertised.listeners", Value: "PLAINTEXT://" + b.advertisedAddress()},
 	)
 	for _, given := range b.cluster.configs {
 		for _, pair := range place {
@@ -68,11 +69,11 @@ func (b *Broker) buildConfig() (*config.Settings, error) {
 			}
 		}
 	}
-	pairs := append([]config.Pair{
+	pairs := slices.Concat([]config.Pair{
 		{Name: "journal.segment.bytes", Value: "4194304"},
 		{Name: "offsets.topic.num.partitions", Value: "3"},
 		{Name: "transaction.state.log.num.partitions", Value: "3"},
-	}, b.cluster.configs...)
+	}, b.cluster.pace.configs, b.cluster.configs)
 	settings, warnings, err := config.Parse(append(pairs, place...))
 	if b.id == 1 {
 		for _, w := range warnings {
@@ -86,8 +87,18 @@ func (b *Broker) buildConfig() (*config.Settings, error) {
 func (b *Broker) ID() int { return b.id }
 
 // Address returns the broker's HOST:PORT.
-func (b *Broker) Address() string {
-	return fmt.Sprintf("%s:%d", simworld.HostName(b.id), simworld.BrokerPort)
+func (b *Broker) Address() string { return b.cluster.testHost.addresses[b.id-1] }
+
+// advertisedHost returns the broker's name on the simulated network.
+func (b *Broker) advertisedHost() string {
+	if b.cluster.isRealTime() {
+		return placeholderHost(b.id)
+	}
+	return simworld.HostName(b.id)
+}
+
+func (b *Broker) advertisedAddress() string {
+	return fmt.Sprintf("%s:%d", b.advertisedHost(), simworld.BrokerPort)
 }
 
 // start starts a process. It must be called by the driver, or before the driver runs.
@@ -179,7 +190,7 @@ type brokerLogger struct{ b *Broker }
 
 // Say writes a line to the test log if the test is verbose.
 func (t brokerLogger) Say(line string) {
-	if testing.Verbose() {
+	if t.b.cluster.logsBrokers {
 		t.b.logf("log: %s", line)
 	}
 }

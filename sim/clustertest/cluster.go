@@ -2,10 +2,11 @@ package clustertest
 
 import (
 	"fmt"
+	"io"
 	"slices"
 	"strings"
+	"sync"
 	"sync/atomic"
-	"testing"
 	"time"
 
 	"barnabas/core/config"
@@ -18,14 +19,19 @@ import (
 // Cluster is a cluster of simulated brokers. Its methods fail the test on error, so they must be
 // called from the test's goroutine. Dial, Addresses and Logf may be called from any goroutine.
 type Cluster struct {
-	t        testing.TB
+	t        reporter
+	pace     *pace
 	world    *simworld.World
 	driver   *driver
-	watchdog *watchdog
+	watchdog *watchdog // nil in real time
 	dials    atomic.Uint64
 	brokers  []*Broker
 	configs  []config.Pair // the configs common to all brokers
 	hasEnded bool          // the test function has returned
+	closing  sync.Once
+
+	logsBrokers bool   // the brokers' log lines go to the test's log
+	violation   string // the message of the first assertion that failed
 
 	instances   []*Instance
 	testHost    *clientHost                // of the clients that use Dial
@@ -42,25 +48,38 @@ type Cluster struct {
 	nemesis            nemesis
 
 	timeline timeline
-	recorder *story.Recorder // nil except in a rerun for a failure page
+	recorder *story.Recorder // nil except in real time, and in a rerun for a failure page
 }
 
-// newCluster creates a cluster whose brokers are not running yet.
-func newCluster(t testing.TB, l *watchdog, seed uint64, brokers int, settings []string) *Cluster {
+// reporter is the part of testing.T that a cluster uses.
+type reporter interface {
+	Helper()
+	Errorf(format string, arguments ...any)
+	Fatalf(format string, arguments ...any)
+	Logf(format string, arguments ...any)
+	Failed() bool
+	Output() io.Writer
+}
+
+// newCluster creates a cluster whose brokers are not running yet. Without a watchdog, it runs in
+// real time.
+func newCluster(t reporter, l *watchdog, seed uint64, brokers int, settings []string) *Cluster {
 	w := simworld.New(env.NewRandom(seed, 0))
 	c := &Cluster{
-		t: t, watchdog: l, world: w, faultCounts: make(map[string]int),
+		t: t, pace: &virtualPace, watchdog: l, world: w, faultCounts: make(map[string]int),
 		hostsByNode: make(map[int]*clientHost), hostsByName: make(map[string]*clientHost),
+	}
+	if c.isRealTime() {
+		c.pace = &realPace
 	}
 	c.faults.World = faultTarget{cluster: c}
 	c.nemesis.sent, c.timeline.repeated = requestTimes{}, make(map[string]map[string]int)
+	c.nemesis.triggered = make(map[string]int)
 	for id := 1; id <= brokers; id++ {
 		c.brokers = append(c.brokers, newBroker(c, id))
 	}
 	c.testHost = c.newClientHost(testLane, 0)
-	c.attachHost(c.testHost)
 	c.driver = newDriver(w.Kernel, c.noticeFailure)
-	l.attach(c.driver)
 	w.Network.OnBlocked = c.onMessageBlocked
 	c.observeClients()
 	for _, text := range settings {
@@ -70,6 +89,9 @@ func newCluster(t testing.TB, l *watchdog, seed uint64, brokers int, settings []
 		}
 		c.configs = append(c.configs, config.Pair{Name: strings.TrimSpace(name), Value: value})
 	}
+	if c.isRealTime() && brokers > maxRealTimeBrokers {
+		t.Fatalf("clustertest: too many brokers for real time: got %d, want at most %d", brokers, maxRealTimeBrokers)
+	}
 	for _, b := range c.brokers {
 		settings, err := b.buildConfig()
 		if err != nil {
@@ -77,8 +99,15 @@ func newCluster(t testing.TB, l *watchdog, seed uint64, brokers int, settings []
 		}
 		b.config = settings
 	}
+	if c.attachHost(c.testHost); c.isRealTime() {
+		c.startRecorder()
+	} else {
+		l.attach(c.driver)
+	}
 	return c
 }
+
+func (c *Cluster) isRealTime() bool { return c.watchdog == nil }
 
 // start starts all brokers and waits until they accept records.
 func (c *Cluster) start() {
@@ -92,21 +121,21 @@ func (c *Cluster) start() {
 // close ends the simulation. It first lets a virtual minute pass, because many clients keep working
 // briefly after Close, and virtual time stops when the test ends.
 func (c *Cluster) close() {
-	c.driver.do(c.endTimeline)
-	c.endInstances()
-	time.Sleep(time.Minute)
-	c.driver.stop()
-	c.world.Kernel.End()
+	c.closing.Do(func() {
+		c.driver.do(c.endTimeline)
+		c.endInstances()
+		if !c.isRealTime() {
+			time.Sleep(time.Minute)
+		}
+		c.driver.stop()
+		c.testHost.closeListeners()
+		c.world.Kernel.End()
+	})
 }
 
-// Addresses returns the HOST:PORT of each broker, for use as bootstrap servers. They are reachable
-// only through Dial.
-func (c *Cluster) Addresses() (all []string) {
-	for _, b := range c.brokers {
-		all = append(all, b.Address())
-	}
-	return all
-}
+// Addresses returns the HOST:PORT of each broker, for use as bootstrap servers. In virtual time
+// they are reachable only through Dial.
+func (c *Cluster) Addresses() []string { return slices.Clone(c.testHost.addresses) }
 
 // Brokers returns all brokers.
 func (c *Cluster) Brokers() []*Broker { return slices.Clone(c.brokers) }

@@ -98,6 +98,7 @@ func (c *conn) OnFrame(f *env.Frame) {
 	c.mu.Lock()
 	c.unread = binary.BigEndian.AppendUint32(c.unread, uint32(len(f.Bytes)))
 	c.unread = append(c.unread, f.Bytes...)
+	replaceEndpoints(c.unread[len(c.unread)-len(f.Bytes):], c.host.endpoints)
 	if len(c.unread) > maxUnreadBytes && !c.closed {
 		c.heldFrame = f
 	} else {

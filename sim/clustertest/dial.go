@@ -70,7 +70,8 @@ func (p Proxy) Dial(_, address string) (net.Conn, error) {
 
 // connect starts to dial a broker.
 func (c *Cluster) connect(from *clientHost, to string) (*conn, error) {
-	if !slices.Contains(c.Addresses(), to) {
+	at := max(slices.Index(from.addresses, to), slices.Index(c.testHost.addresses, to))
+	if at < 0 {
 		return nil, &net.OpError{Op: "dial", Net: "tcp", Addr: address(to), Err: fmt.Errorf(
 			"no such broker; the simulated cluster has %s", strings.Join(c.Addresses(), ", "))}
 	}
@@ -80,9 +81,9 @@ func (c *Cluster) connect(from *clientHost, to string) (*conn, error) {
 	conn := newConn(c.driver, from, c.dials.Add(1), to)
 	c.driver.post(from.machine.Node, conn.id, func() {
 		options := env.ConnOptions{FrameBytesMax: math.MaxInt32, FramesHeldMax: 1}
-		from.network.Dial(to, options, conn).Then(func(end env.Conn, err error) {
+		from.network.Dial(c.brokers[at].advertisedAddress(), options, conn).Then(func(end env.Conn, err error) {
 			if err != nil {
-				c.recordDialError(from, to, err)
+				c.recordDialError(from, c.brokers[at], err)
 			}
 			conn.onDialed(end, err)
 		})

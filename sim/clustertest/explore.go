@@ -32,13 +32,21 @@ import (
 // sets GOMAXPROCS to 1 while it runs, and disables finalizers for the rest of the process.
 func Explore(t *testing.T, seeds, brokers int, test func(t *testing.T, c *Cluster), settings ...string) {
 	t.Helper()
-	switch {
-	case !hasSynctestsTag:
+	if !hasSynctestsTag {
 		t.Fatal("clustertest: run this test with the build tag synctests: go test -tags synctests")
-	case seeds < 1 || brokers < 1:
-		t.Fatalf("clustertest: seeds and brokers must be at least 1, got %d and %d", seeds, brokers)
 	}
-	e := &exploration{name: t.Name(), brokers: brokers, test: test, settings: settings, calls: callsOf(t)}
+	blockFinalizers()
+	defer useSingleProc()()
+	(&exploration{brokers: brokers, test: test, settings: settings}).run(t, seeds)
+}
+
+// run runs the seeds that the test, the environment or a replay selects.
+func (e *exploration) run(t *testing.T, seeds int) {
+	t.Helper()
+	if seeds < 1 || e.brokers < 1 {
+		t.Fatalf("clustertest: seeds and brokers must be at least 1, got %d and %d", seeds, e.brokers)
+	}
+	e.name, e.calls = t.Name(), callsOf(t)
 	e.call = e.calls.count
 	e.calls.count++
 	e.deadline, _ = t.Deadline()
@@ -49,8 +57,6 @@ func Explore(t *testing.T, seeds, brokers int, test func(t *testing.T, c *Cluste
 	if err != nil {
 		t.Fatalf("clustertest: %v", err)
 	}
-	blockFinalizers()
-	defer useSingleProc()()
 	requested, _ := requestedSeeds(runPattern(), e.name)
 	switch r := e.replay; {
 	case r != nil:
@@ -76,6 +82,8 @@ type exploration struct {
 	settings []string
 	replay   *replay // nil unless the faults are fixed
 	calls    *exploreCalls
+
+	isRealTime bool
 }
 
 // exploreCalls counts the calls of Explore in one test, and the seeds that they have run.
@@ -158,6 +166,10 @@ func (e *exploration) runSeed(t *testing.T, seed uint64) bool {
 	return t.Run(fmt.Sprint("seed=", seed), func(t *testing.T) {
 		e.calls.seeds++
 		run, began := &seedRun{schedule: Schedule{Seed: seed, Call: e.call}}, time.Now()
+		if e.isRealTime {
+			e.runInRealTime(t, run)
+			return
+		}
 		defer func() { // a failure ends the goroutine
 			if run.took = time.Since(began); t.Failed() {
 				e.reportFailure(t, run)
@@ -190,6 +202,7 @@ func (e *exploration) runInBubble(t *testing.T, run *seedRun) {
 	}()
 	synctest.Test(t, func(t *testing.T) {
 		c = newCluster(t, l, run.schedule.Seed, e.brokers, e.settings)
+		c.logsBrokers = testing.Verbose()
 		if r := e.replay; r != nil {
 			c.nemesis.replay, c.timeline.marksFailure = &r.Schedule, r.isRerun
 			if r.PageFile != "" {

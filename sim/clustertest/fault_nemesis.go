@@ -17,7 +17,9 @@ const (
 	// power, or has a slow, full or failing disk. Sometimes all clients are partitioned instead.
 	BrokerFaults FaultKind = iota + 1
 	// InstanceFaults hit each instance independently. It is killed, stopped, paused or partitioned,
-	// and sometimes replaced meanwhile. Such a zombie is killed 15 seconds after its fault ends.
+	// and sometimes replaced meanwhile. Such a zombie is killed 15 seconds after its fault ends. In
+	// real time, these faults strike right after a write or commit of the instance, and it is also
+	// evicted from its groups.
 	InstanceFaults
 	// RequestFaults are retriable errors and lost responses, for request types that the target has
 	// sent. The targets are the instances or, if there are none, the clients that use Dial.
@@ -32,6 +34,8 @@ type nemesis struct {
 	rules    []*activeRule
 	zombies  []*Process   // of the current round
 	sent     requestTimes // by the clients that use Dial
+
+	triggered map[string]int // how often each action has followed each request type
 }
 
 // RandomFaults injects random, overlapping faults of the given kinds for the given duration. The
@@ -48,7 +52,7 @@ func (c *Cluster) RandomFaults(lasts time.Duration, kinds ...FaultKind) {
 		case kind < BrokerFaults || kind > RequestFaults:
 			c.t.Fatalf("clustertest: RandomFaults: unknown FaultKind %d", kind)
 		case kind == InstanceFaults && len(c.instances) == 0:
-			c.t.Fatal("clustertest: RandomFaults: InstanceFaults needs an instance; call Start first")
+			c.t.Fatalf("clustertest: RandomFaults: InstanceFaults needs an instance; call Start first")
 		}
 	}
 	c.runNemesis(lasts, func() []plannedFault { return c.planRandomFaults(lasts, kinds) })
@@ -81,19 +85,25 @@ func (c *Cluster) runNemesis(lasts time.Duration, plan func() []plannedFault) {
 		}
 		for _, f := range planned {
 			f.Round = n.rounds
-			c.after(f.At, func() { c.beginFault(f) })
+			c.after(f.At, func() { c.armFault(f) })
 		}
 		n.rounds++
 	})
 	if err != nil {
 		c.t.Fatalf("clustertest: %v", err)
 	}
-	time.Sleep(lasts)
+	select {
+	case <-time.After(lasts):
+	case <-c.driver.done:
+	}
 	c.await("the brokers did not recover", func() string {
 		for _, b := range c.brokers {
 			if b.hitByNemesis && b.process == nil {
 				b.start()
 			}
+		}
+		if c.disarmFaults() {
+			return "a fault of an instance has not ended"
 		}
 		if slices.ContainsFunc(n.zombies, func(p *Process) bool { return !p.host.isKilled() }) {
 			return "a zombie is still running"
@@ -187,10 +197,8 @@ var instanceActions = map[string]struct {
 	"CutOff":           {"CutOff", (*Instance).cutOff, (*Instance).reconnect, false},
 	"PauseAndReplace":  {"Pause", (*Instance).pause, (*Instance).resume, true},
 	"CutOffAndReplace": {"CutOff", (*Instance).cutOff, (*Instance).reconnect, true},
+	"Evict":            {"Evict", (*Instance).evict, func(*Instance) {}, false},
 }
-
-// zombieLifetime is how long a zombie runs beside its successor after its fault has ended.
-const zombieLifetime = 15 * time.Second
 
 func (c *Cluster) beginInstanceFault(f Fault, i *Instance) {
 	action, p := instanceActions[f.Action], i.current
@@ -200,8 +208,9 @@ func (c *Cluster) beginInstanceFault(f Fault, i *Instance) {
 	if action.replaces {
 		i.countFault("Replace")
 		i.replace()
+		c.expireSessions(p.host)
 		c.nemesis.zombies = append(c.nemesis.zombies, p)
-		c.after(f.For+zombieLifetime, func() { p.killBecause("it was replaced") })
+		c.after(f.For+c.pace.zombie, func() { p.killBecause("it was replaced") })
 	}
 }
 

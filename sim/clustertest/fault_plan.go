@@ -16,27 +16,19 @@ const (
 	streamRequestFaults
 )
 
-// recoveryTime is slightly longer than replicas need to rejoin the ISR.
-const recoveryTime = 6 * time.Second
-
-// maxFaultDuration exceeds the default consumer session timeout of 45 seconds.
-const maxFaultDuration = time.Minute
-
 // plannedFault is a fault that has not begun yet. If its Action is "", a request fault is chosen
 // when it begins.
 type plannedFault struct {
 	Fault
 	guard *Broker // if set, the fault is skipped unless this broker and the cluster are healthy
-	key   uint64  // the random key for choosing the request fault
+	key   uint64  // the random key for choosing the request fault or the trigger
+	waits bool    // for a trigger, even if After is ""
 }
 
 // The actions to choose from. Repeated entries are more likely.
 var (
 	brokerChoices = []string{
 		"Kill", "Kill", "PowerCut", "Stop", "CutOff", cutOffClients, "Pause", "SlowDisk", "FillDisk", "FailDisk",
-	}
-	instanceChoices = []string{
-		"Kill", "Kill", "Stop", "Pause", "CutOff", "PauseAndReplace", "PauseAndReplace", "CutOffAndReplace",
 	}
 	troubleRules = []string{
 		"Produce lose=answer times=2", "OffsetCommit lose=answer times=1", "SyncGroup lose=answer times=1", "EndTxn lose=answer times=1",
@@ -75,8 +67,8 @@ func (c *Cluster) planBrokerFaults(lasts time.Duration, rules []string) (all []p
 		choose := func(bound time.Duration, what uint64) time.Duration {
 			return time.Duration(c.world.Kernel.Random.Below(uint64(bound), streamBrokerFaults, uint64(c.nemesis.rounds+1), n, what))
 		}
-		at += choose(min(10*time.Second, lasts/4+1), 0)
-		duration := min(time.Second+choose(maxFaultDuration, 3), lasts-at)
+		at += choose(min(c.pace.brokerGap, lasts/4+1), 0)
+		duration := min(c.pace.minFault+choose(c.pace.brokerFault, 3), lasts-at)
 		f := plannedFault{
 			Fault: Fault{At: at, For: duration, Action: actions[choose(time.Duration(len(actions)), 1)]},
 			guard: c.brokers[choose(time.Duration(len(c.brokers)), 2)],
@@ -89,18 +81,10 @@ func (c *Cluster) planBrokerFaults(lasts time.Duration, rules []string) (all []p
 		if duration > 0 {
 			all = append(all, f)
 		}
-		at += duration + recoveryTime
+		at += duration + c.pace.recovery
 	}
 	return all
 }
-
-// Limits of the faults of one instance. Half of its faults are short, and do not expire a session.
-const (
-	maxHealthyDuration    = 40 * time.Second
-	maxShortFaultDuration = 10 * time.Second
-	maxLongFaultDuration  = 75 * time.Second
-	maxRuleDuration       = 20 * time.Second
-)
 
 // planSequence plans the instance faults or the request faults of one target.
 func (c *Cluster) planSequence(lasts time.Duration, stream env.Stream, instance string, index int) (all []plannedFault) {
@@ -108,16 +92,19 @@ func (c *Cluster) planSequence(lasts time.Duration, stream env.Stream, instance 
 		random := func(what uint64) uint64 {
 			return c.world.Kernel.Random.Uint64(stream, uint64(c.nemesis.rounds), uint64(index), n, what)
 		}
-		if at += time.Duration(random(0) % uint64(min(maxHealthyDuration, lasts/2+1))); at >= lasts {
+		if at += time.Duration(random(0) % uint64(min(c.pace.healthy, lasts/2+1))); at >= lasts {
 			return all
 		}
-		f, longest := plannedFault{Fault: Fault{At: at, Instance: instance}, key: random(1)}, maxRuleDuration
+		f, longest := plannedFault{Fault: Fault{At: at, Instance: instance}, key: random(1)}, c.pace.rule
 		if stream == streamInstanceFaults {
-			f.Action = pick(instanceChoices, f.key)
-			longest = pick([]time.Duration{maxShortFaultDuration, maxLongFaultDuration}, random(2))
+			f.Action, f.waits = pick(c.pace.instanceChoices, f.key), c.isRealTime()
+			longest = pick([]time.Duration{c.pace.shortFault, c.pace.longFault}, random(2))
 		}
-		f.For = min(time.Second+time.Duration(random(3)%uint64(longest)), lasts-at)
-		all, at = append(all, f), at+f.For
+		f.For = min(c.pace.minFault+time.Duration(random(3)%uint64(longest)), lasts-at)
+		if at += f.For; stream == streamRequestFaults {
+			f.For = min(f.For+c.pace.ruleOverlap, lasts-f.At)
+		}
+		all = append(all, f)
 	}
 }
 
@@ -165,19 +152,26 @@ const recentRequestAge = 12 * time.Second
 // chooseRule returns a request fault for a request type that the instance has sent, or "" if there
 // is none. A nil instance means the clients that use Dial. Three in four rules need a recent
 // request type. The type with the highest random rank wins, so the choice rarely changes if the
-// client has sent one type more or less.
+// client has sent one type more or less. In real time, half of the rules go to a trigger request.
 func (c *Cluster) chooseRule(i *Instance, key uint64) (rule string) {
 	sent := c.nemesis.sent
 	if i != nil {
 		sent = i.sent
 	}
 	random := func(what int) uint64 { return c.world.Kernel.Random.Uint64(streamRequestFaults, key, uint64(what)) }
-	best := uint64(0)
+	best, prefersTriggers := uint64(0), c.isRealTime() && random(-5)%2 == 0
 	for at, row := range retriableErrors {
 		times, wasSent := sent[row.request]
 		isRecent := times.earlier > 0 && c.world.Kernel.Now().Sub(times.earlier) < recentRequestAge
-		if rank := random(at); wasSent && (isRecent || random(-1)%4 == 0) && rank >= best {
+		rank := random(at)
+		if prefersTriggers && !slices.Contains(triggerRequests, row.request) {
+			rank >>= 32
+		}
+		if wasSent && (isRecent || random(-1)%4 == 0) && rank >= best {
 			effect := pick([]string{"lose=response", "error=" + pick(row.errors, random(-2))}, random(-3))
+			if c.isRealTime() && row.request == "JoinGroup" { // a member that never learns its ID stalls the group for its session timeout
+				effect = "error=" + pick(row.errors, random(-2))
+			}
 			best, rule = rank, fmt.Sprintf("%s %s times=%d", row.request, effect, pick([]int{1, 1, 2, 5}, random(-4)))
 		}
 	}

@@ -2,6 +2,7 @@ package clustertest
 
 import (
 	"errors"
+	"net"
 	"sync"
 	"time"
 
@@ -25,13 +26,19 @@ type clientHost struct {
 	instance *Instance     // nil unless the host runs a process
 	killed   chan struct{} // closed when the process has ended
 
+	addresses []string       // of the brokers, as this host knows them
+	listeners []net.Listener // for those addresses; nil in virtual time
+	endpoints []endpoint     // to replace in responses; nil in virtual time
+
 	// Accessed only by the driver.
 	partitioned      bool
-	partitionCounted bool // the current partition has blocked a message
+	partitionCounted bool          // the current partition has blocked a message
+	members          []groupMember // that its requests have named since the last eviction
 
 	mu      sync.Mutex
 	lane    string        // the host's name in the log and on the failure page
 	resumed chan struct{} // nil unless the process is paused; closed when the pause ends
+	onPause func(bool)    // nil unless the host runs a program
 }
 
 // newClientHost adds a machine. A nonzero key replaces its node ID as the key of its latencies, so
@@ -43,11 +50,22 @@ func (c *Cluster) newClientHost(lane string, key uint64) *clientHost {
 	}
 	h.network = h.machine.Start().Network
 	c.nameHost(h, lane)
+	if c.testHost != nil {
+		h.addresses, h.endpoints = c.testHost.addresses, c.testHost.endpoints
+	}
 	return h
 }
 
 // attachHost subjects a host to the cluster's network partitions, and shows it on the failure page.
+// In real time, the host also gets sockets of its own.
 func (c *Cluster) attachHost(h *clientHost) {
+	h.addresses, h.endpoints = nil, nil
+	for _, b := range c.brokers {
+		h.addresses = append(h.addresses, b.advertisedAddress())
+	}
+	if c.isRealTime() {
+		c.listen(h)
+	}
 	c.hosts = append(c.hosts, h)
 	c.hostsByNode[h.machine.Node.ID] = h
 	c.hostsByName[c.world.Network.HostOf(h.machine.Node)] = h
@@ -103,6 +121,9 @@ func (h *clientHost) setPaused(paused bool) (isChanged bool) {
 		close(h.resumed)
 		h.resumed = nil
 		h.machine.Node.Resume()
+	}
+	if h.onPause != nil && !h.isKilled() {
+		h.onPause(paused)
 	}
 	return true
 }

@@ -25,10 +25,8 @@ type Instance struct {
 	willStart bool       // the current process has exited, and a restart is scheduled
 	backoff   time.Duration
 	sent      requestTimes
+	triggers  triggerQueue
 }
-
-// stopTimeout is how long a process may take to shut down before it is killed, as in Kubernetes.
-const stopTimeout = 30 * time.Second
 
 // Start starts an instance of the service under test. run is the service's main function, and is
 // called in a new goroutine for each process of the instance:
@@ -69,6 +67,14 @@ func (c *Cluster) findInstance(name string) *Instance {
 
 // Name returns the name that was passed to Start.
 func (i *Instance) Name() string { return i.name }
+
+// HasSent reports whether a process of the instance has sent a request of this type, such as
+// "Fetch". A test of a service that never connects would otherwise look like a test that lost
+// records.
+func (i *Instance) HasSent(request string) (hasSent bool) {
+	i.cluster.driver.do(func() { _, hasSent = i.sent[request] })
+	return hasSent
+}
 
 // Kill kills the instance and its zombies like kill -9, until Restart. Their connections break
 // before their contexts are canceled, so they cannot commit offsets or leave a group.
@@ -171,7 +177,7 @@ func (i *Instance) stop() {
 		p.host.setPaused(false)
 		p.isStopping = true
 		p.cancel()
-		i.cluster.after(stopTimeout, func() { p.killBecause("it did not shut down in time") })
+		i.cluster.after(i.cluster.pace.stopTimeout, func() { p.killBecause("it did not shut down in time") })
 	}
 }
 
@@ -212,19 +218,16 @@ func (i *Instance) replace() {
 	i.start()
 }
 
-// The restart backoff doubles with each exit, and is reset by a process that ran for stableUptime.
-const (
-	minRestartBackoff = time.Second
-	maxRestartBackoff = 16 * time.Second
-	stableUptime      = 30 * time.Second
-)
+// stableUptime is how long a process must run to reset the restart backoff, which otherwise doubles
+// with each exit.
+const stableUptime = 30 * time.Second
 
 // scheduleRestart restarts the instance after its process has exited.
 func (i *Instance) scheduleRestart(uptime time.Duration) {
 	if uptime >= stableUptime {
 		i.backoff = 0
 	}
-	i.willStart, i.backoff = true, min(max(2*i.backoff, minRestartBackoff), maxRestartBackoff)
+	i.willStart, i.backoff = true, min(max(2*i.backoff, i.cluster.pace.minBackoff), i.cluster.pace.maxBackoff)
 	started := len(i.processes)
 	i.cluster.after(i.backoff, func() {
 		if i.willStart && len(i.processes) == started {

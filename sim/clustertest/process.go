@@ -6,6 +6,7 @@ import (
 	"io"
 	"net"
 	"runtime/debug"
+	"slices"
 	"strings"
 	"time"
 
@@ -17,6 +18,7 @@ import (
 type Process struct {
 	instance *Instance
 	host     *clientHost
+	canceled <-chan struct{}
 	cancel   context.CancelFunc
 	returned chan struct{} // closed when the run function has returned
 
@@ -37,7 +39,7 @@ const (
 func startProcess(i *Instance) *Process {
 	c, number := i.cluster, len(i.processes)+1
 	ctx, cancel := context.WithCancel(context.Background())
-	p := &Process{instance: i, cancel: cancel, returned: make(chan struct{})}
+	p := &Process{instance: i, canceled: ctx.Done(), cancel: cancel, returned: make(chan struct{})}
 	p.host = c.newClientHost(i.name, uint64((i.index+1)*maxProcesses+number))
 	p.host.instance = i
 	c.attachHost(p.host)
@@ -52,6 +54,7 @@ func startProcess(i *Instance) *Process {
 			p.host.awaitResume()
 			time.Sleep(exitDelay)
 			c.driver.do(func() { p.onExit(err, time.Since(startedAt)) })
+			p.host.closeListeners()
 			close(p.returned)
 		}()
 		err = i.run(ctx, p)
@@ -62,6 +65,10 @@ func startProcess(i *Instance) *Process {
 // Name returns the name of the instance. A successor has the same name as its zombie, so the name
 // can serve as a transactional ID.
 func (p *Process) Name() string { return p.instance.name }
+
+// Addresses is Cluster.Addresses for this process. In real time, the faults of the instance affect
+// every client that connects to them, even without Dial.
+func (p *Process) Addresses() []string { return slices.Clone(p.host.addresses) }
 
 // Dial is Cluster.Dial for the clients of this process.
 func (p *Process) Dial(ctx context.Context, _, address string) (net.Conn, error) {
@@ -135,6 +142,7 @@ func (p *Process) kill() {
 	if !p.host.isKilled() {
 		p.host.kill()
 		p.cancel()
+		p.instance.cluster.expireSessions(p.host)
 	}
 }
 

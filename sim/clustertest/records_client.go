@@ -138,21 +138,30 @@ func (c *Cluster) fetch(topic string, partition int32, offset int64) (*protocol.
 	return data, data.ErrorCode.Err()
 }
 
-// committedOffset returns a group's committed offset, or -1.
-func (c *Cluster) committedOffset(group, topic string, partition int32) (int64, error) {
+// askCoordinator sends a request to a group's coordinator.
+func askCoordinator[R protocol.Message](c *Cluster, group string, request protocol.Message, version int16) (response R, err error) {
 	find := protocol.NewFindCoordinatorRequest()
 	find.Key = group
 	found, err := roundTrip[*protocol.FindCoordinatorResponse](c, c.anyBroker, find, 3)
 	if err != nil {
-		return 0, err
+		return response, err
 	}
 	if err := found.ErrorCode.Err(); err != nil {
-		return 0, err
+		return response, err
 	}
+	return roundTrip[R](c, func() (*Broker, string) {
+		if b := c.brokers[found.NodeId-1]; b.isReachable() {
+			return b, ""
+		}
+		return nil, "the coordinator is not reachable"
+	}, request, version)
+}
+
+// committedOffset returns a group's committed offset, or -1.
+func (c *Cluster) committedOffset(group, topic string, partition int32) (int64, error) {
 	request := protocol.NewOffsetFetchRequest()
 	request.GroupId, request.Topics = group, []protocol.OffsetFetchRequestTopic{{Name: topic, PartitionIndexes: []int32{partition}}}
-	coordinator := func() (*Broker, string) { return c.brokers[found.NodeId-1], "" }
-	response, err := roundTrip[*protocol.OffsetFetchResponse](c, coordinator, request, 7)
+	response, err := askCoordinator[*protocol.OffsetFetchResponse](c, group, request, 7)
 	if err != nil {
 		return 0, err
 	}

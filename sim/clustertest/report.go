@@ -32,12 +32,7 @@ func (e *exploration) reportFailure(t *testing.T, run *seedRun) {
 		}
 		return
 	}
-	pattern := fmt.Sprintf("%s/^seed=%d$", exactPattern(e.name), run.schedule.Seed)
-	if e.call > 0 { // go test numbers subtests of the same name
-		pattern = strings.TrimSuffix(pattern, "$") + "(#|$)"
-	}
-	r := &failureReport{e, t, run, rerunCommand(pattern)}
-	r.printf("To reproduce these faults, run:\n%s\n", r.command)
+	r := e.beginReport(t, run)
 	if run.page == nil {
 		return
 	}
@@ -55,6 +50,17 @@ func (e *exploration) reportFailure(t *testing.T, run *seedRun) {
 	if e.replay == nil && e.shrinkBudget > 0 && len(run.schedule.Faults) > 0 {
 		r.reportShrunk(first.failure)
 	}
+}
+
+// beginReport prints the command that runs the seed again.
+func (e *exploration) beginReport(t *testing.T, run *seedRun) *failureReport {
+	pattern := fmt.Sprintf("%s/^seed=%d$", exactPattern(e.name), run.schedule.Seed)
+	if e.call > 0 { // go test numbers subtests of the same name
+		pattern = strings.TrimSuffix(pattern, "$") + "(#|$)"
+	}
+	r := &failureReport{e, t, run, rerunCommand(pattern)}
+	r.printf("To reproduce these faults, run:\n%s\n", r.command)
+	return r
 }
 
 func (r *failureReport) printf(format string, arguments ...any) {

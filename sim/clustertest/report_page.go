@@ -14,8 +14,8 @@ import (
 	"barnabas/sim/story"
 )
 
-// startRecorder starts recording requests and the brokers' writes. That slows a run down, so it is
-// done only in reruns.
+// startRecorder starts recording requests and the brokers' writes. That slows a run down, so in
+// virtual time it is done only in reruns.
 func (c *Cluster) startRecorder() {
 	c.recorder = story.New(c.world.Kernel)
 	c.recorder.ResolveTopics(c.topicName)
@@ -77,6 +77,8 @@ func (r *failureReport) writePage(p *page.Page, f *failure, source string) strin
 	p.Happened = "The failure did not recur in a rerun; see the test's log for its message."
 	if f != nil {
 		p.Happened = f.message
+	}
+	if f != nil && f.location != "" {
 		p.Facts = append(p.Facts, page.Fact{Name: "Failed at", Value: f.location})
 		p.Listings = []page.Fact{{Name: "The test's log", Value: strings.ToValidUTF8(f.log[:min(len(f.log), maxLogBytes)], "")}}
 	}
@@ -84,16 +86,7 @@ func (r *failureReport) writePage(p *page.Page, f *failure, source string) strin
 	if source != "" {
 		p.Heading, p.Command, name = p.Heading+", with only the faults that matter", source, name+"-shrunk"
 	}
-	if at := slices.IndexFunc(p.Events, func(e page.Event) bool { return e.Mark == page.Broken }); at >= 0 {
-		p.Events[at].Text = p.Happened
-	}
-	p.MarkMentionedEvidence()
-	markMentionedLogLines(p)
-	for at := range p.Events {
-		if e := &p.Events[at]; slices.Contains(alwaysShown, e.Mark) {
-			e.Proof = true
-		}
-	}
+	markEvidence(p)
 
 	dir := "" // the temporary directory
 	if keep := flag.Lookup("test.artifacts"); keep != nil && keep.Value.String() == "true" {
@@ -107,6 +100,20 @@ func (r *failureReport) writePage(p *page.Page, f *failure, source string) strin
 		return fmt.Sprintf("cannot be written: %v", err)
 	}
 	return file.Name()
+}
+
+// markEvidence selects the events that a page shows, by the message in Happened.
+func markEvidence(p *page.Page) {
+	if at := slices.IndexFunc(p.Events, func(e page.Event) bool { return e.Mark == page.Broken }); at >= 0 {
+		p.Events[at].Text = p.Happened
+	}
+	p.MarkMentionedEvidence()
+	markMentionedLogLines(p)
+	for at := range p.Events {
+		if e := &p.Events[at]; slices.Contains(alwaysShown, e.Mark) {
+			e.Proof = true
+		}
+	}
 }
 
 var (

@@ -127,7 +127,10 @@ func loadGob(path string, value any) error {
 
 // rerunCommand returns the command that reruns the tests that match a pattern.
 func rerunCommand(pattern string) string {
-	command := "go test -tags synctests"
+	command := "go test"
+	if hasSynctestsTag {
+		command += " -tags synctests"
+	}
 	if info, ok := debug.ReadBuildInfo(); ok {
 		for _, s := range info.Settings {
 			if s.Key == "-race" && s.Value == "true" {

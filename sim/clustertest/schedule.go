@@ -35,10 +35,14 @@ type Fault struct {
 
 	// Action is one of these:
 	//   - for a broker: Kill, PowerCut, Stop, Pause, CutOff, SlowDisk, FillDisk or FailDisk
-	//   - for an instance: Kill, Stop, Pause, CutOff, PauseAndReplace or CutOffAndReplace
+	//   - for an instance: Kill, Stop, Pause, CutOff, PauseAndReplace, CutOffAndReplace or Evict
 	//   - for all clients: CutOffClients
 	//   - for an instance or all clients: a request fault, such as "EndTxn lose=response times=1"
 	Action string
+
+	// After, if set, delays an instance's fault from At until the instance gets a response to this
+	// request: Produce, OffsetCommit, TxnOffsetCommit, EndTxn or ShareAcknowledge.
+	After string
 }
 
 // Replay calls a test that uses Explore, and makes it run only the given schedule:
@@ -83,6 +87,9 @@ func (f *Fault) validate() error {
 		return fmt.Errorf("negative Round, At, For or Broker: got %d, %v, %v and %d", f.Round, f.At, f.For, f.Broker)
 	case f.Broker > 0 && f.Instance != "":
 		return errors.New("both Broker and Instance are set")
+	case f.After != "" && (f.Instance == "" || !isInstanceAction || !slices.Contains(triggerRequests, f.After)):
+		return fmt.Errorf("invalid After %q; it needs an Action for an Instance, and one of %s",
+			f.After, strings.Join(triggerRequests, ", "))
 	case f.Broker > 0 && !isBrokerAction:
 		return fmt.Errorf("unknown Action %q for a broker; want one of %s", f.Action, listKeys(brokerActions))
 	case f.Broker > 0, f.Instance != "" && isInstanceAction, f.Instance == "" && f.Action == cutOffClients:
@@ -153,6 +160,9 @@ func (f *Fault) describe() string {
 	if action == cutOffClients {
 		action = clientsPartitionedText
 	}
+	if f.After != "" {
+		return fmt.Sprintf("%s for %v, right after its %s", action, f.For.Round(time.Millisecond), f.After)
+	}
 	if f.For == 0 {
 		return action + " (all brokers)"
 	}
@@ -166,9 +176,9 @@ func (s *Schedule) testSource(test string) string {
 	fmt.Fprintf(&b, "%s%sSeed: %d, Faults: []clustertest.Fault{\n",
 		fieldSource("Subtest", s.Subtest), fieldSource("Call", s.Call), s.Seed)
 	for _, f := range s.Faults {
-		fmt.Fprintf(&b, "\t\t{%sAt: %s, For: %s, %s%sAction: %q},\n", fieldSource("Round", f.Round),
+		fmt.Fprintf(&b, "\t\t{%sAt: %s, For: %s, %s%s%sAction: %q},\n", fieldSource("Round", f.Round),
 			durationSource(f.At), durationSource(f.For),
-			fieldSource("Broker", f.Broker), fieldSource("Instance", f.Instance), f.Action)
+			fieldSource("Broker", f.Broker), fieldSource("Instance", f.Instance), fieldSource("After", f.After), f.Action)
 	}
 	b.WriteString("\t}})\n}\n")
 	return b.String()

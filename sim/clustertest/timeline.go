@@ -71,7 +71,9 @@ func (c *Cluster) log(lane string, mark page.Mark, text string) {
 	}
 	now := c.elapsed()
 	line := fmt.Sprintf("%10v %s", now.Round(time.Millisecond), strings.TrimSpace(lane+" "+text))
-	c.watchdog.recordLine(line)
+	if !c.isRealTime() {
+		c.watchdog.recordLine(line)
+	}
 	_, _ = fmt.Fprintln(c.t.Output(), line)
 	c.timeline.add(page.Event{At: now, Who: lane, Mark: mark, Text: text})
 }

@@ -58,6 +58,7 @@ func laneOf(h *clientHost, clientID string) string {
 func (o *clientObserver) onCall(call *traffic.Call) {
 	c := o.cluster
 	h, broker := c.hostsByNode[call.Client], c.brokers[call.Server].lane() // the brokers are the first nodes
+	h.noteMember(call)
 	if call.State == traffic.Waiting || call.State == traffic.OneWay {
 		sent := c.nemesis.sent
 		if h.instance != nil {
@@ -82,6 +83,7 @@ func (o *clientObserver) onCall(call *traffic.Call) {
 	if call.State == traffic.Responded {
 		delete(o.aborts, call)
 		delete(o.offsets, call)
+		c.triggerFault(h, call)
 	}
 }
 
@@ -182,9 +184,8 @@ func appendPartitions(names []string, topic string, partitions []int32) []string
 func listPartitions(names []string) string { return cmp.Or(strings.Join(names, ", "), "no partitions") }
 
 // recordDialError adds a failed dial to the client's lane.
-func (c *Cluster) recordDialError(from *clientHost, to string, err error) {
+func (c *Cluster) recordDialError(from *clientHost, broker *Broker, err error) {
 	if from != c.checkHost {
-		broker := c.brokers[slices.Index(c.Addresses(), to)]
 		text := fmt.Sprintf("cannot reach %s: %v", broker.lane(), systemError("connect", err))
 		c.timeline.add(page.Event{At: c.elapsed(), Who: from.name(), Mark: page.Failed, Text: text})
 	}

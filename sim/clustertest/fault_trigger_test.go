@@ -1,0 +1,49 @@
+//go:build synctests
+
+package clustertest_test
+
+import (
+	"context"
+	"fmt"
+	"testing"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kgo"
+
+	"barnabas/sim/clustertest"
+)
+
+// The window between the service's commit and its produce is a millisecond of each second, and the
+// fault is armed half a second away from it.
+func TestAFaultStrikesRightAfterItsRequest(t *testing.T) {
+	for after, wantOutputs := range map[string]int{"OffsetCommit": 9, "Produce": 10} {
+		test := func(t *testing.T) {
+			clustertest.Explore(t, 1, 1, func(t *testing.T, c *clustertest.Cluster) {
+				c.CreateTopic("in", 1)
+				c.CreateTopic("out", 1)
+				c.Start("copier", func(ctx context.Context, p *clustertest.Process) error {
+					return commitThenCopy(ctx, kgo.SeedBrokers(c.Addresses()...), kgo.Dialer(p.Dial))
+				})
+				producer := newClient(t, c)
+				defer producer.Close()
+				go func() {
+					for n := range 10 {
+						producer.Produce(t.Context(), &kgo.Record{Topic: "in", Key: fmt.Append(nil, n)}, nil)
+						time.Sleep(time.Second)
+					}
+				}()
+				c.RandomFaults(10 * time.Second)
+				c.AssertNoLag("copiers", "in", 5*time.Minute)
+				c.Settle()
+				time.Sleep(time.Second) // virtual time, for the last output
+				if got, kills := len(c.Records("out")), c.Faults()["Instance.Kill"]; got != wantOutputs || kills != 1 {
+					t.Errorf("kill after %s: got %d outputs and %d kills, want %d and 1", after, got, kills, wantOutputs)
+				}
+			})
+		}
+		kill := clustertest.Fault{At: 6500 * time.Millisecond, For: time.Second, Instance: "copier", Action: "Kill", After: after}
+		t.Run(after, func(t *testing.T) {
+			clustertest.Replay(t, test, clustertest.Schedule{Seed: 1, Faults: []clustertest.Fault{kill}})
+		})
+	}
+}
