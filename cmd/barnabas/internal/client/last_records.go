@@ -1,23 +1,9 @@
 package client
 
-import (
-	"context"
-	"errors"
-	"fmt"
-	"time"
+import "errors"
 
-	"github.com/twmb/franz-go/pkg/kerr"
-	"github.com/twmb/franz-go/pkg/kgo"
-	"github.com/twmb/franz-go/pkg/kmsg"
-
-	"barnabas/cmd/barnabas/internal/batches"
-)
-
-const (
-	maxWindowOffsets = 1 << 20 // bounds the memory of FindLast
-	scanFetchBytes   = 1 << 20
-	scanBackoff      = 100 * time.Millisecond
-)
+// maxWindowOffsets bounds the memory of FindLast.
+const maxWindowOffsets = 1 << 20
 
 // ErrCannotCount means that a position of -N was denied. Offsets alone do not tell records from
 // transaction markers and gaps.
@@ -39,97 +25,4 @@ func FindLast(n int64, in OffsetRange, list func(OffsetRange) ([]int64, error)) 
 		in.End = window.Start
 	}
 	return in.Start, nil
-}
-
-// partitionScanner lists the offsets at which a partition has records.
-type partitionScanner struct {
-	*Session
-	topic         string
-	partition     int32
-	readCommitted bool
-
-	topicID [16]byte
-	leader  *kgo.Broker // nil until it is looked up, and after an error
-}
-
-// list returns the offsets of the records in a window, in increasing order.
-func (s *partitionScanner) list(window OffsetRange) (offsets []int64, err error) {
-	for offset := window.Start; offset < window.End; {
-		f, err := s.fetchWithRetries(offset)
-		if err != nil {
-			return nil, err
-		}
-		offset, err = f.Scan(time.Now().Add(RetryTimeout), func(r *batches.Record) bool {
-			if r.Offset < window.End {
-				offsets = append(offsets, r.Offset)
-			}
-			return r.Offset < window.End
-		})
-		if err != nil {
-			return nil, err
-		}
-		if offset == f.Offset {
-			return nil, fmt.Errorf("the leader returned no complete batch at offset %d", offset)
-		}
-	}
-	return offsets, nil
-}
-
-// fetchWithRetries fetches until it gets batches, through leader changes and throttling.
-func (s *partitionScanner) fetchWithRetries(offset int64) (batches.Fetched, error) {
-	ctx, cancel := context.WithTimeout(s.Ctx, RetryTimeout)
-	defer cancel()
-	for {
-		f, err := s.fetch(ctx, offset)
-		var code *kerr.Error
-		switch {
-		case err == nil && len(f.Batches) > 0:
-			return f, nil
-		case err == nil:
-			err = fmt.Errorf("the leader returned nothing at offset %d", offset)
-		case errors.Is(err, kerr.TopicAuthorizationFailed):
-			return f, ErrCannotCount
-		case errors.As(err, &code) && !code.Retriable:
-			return f, BrokerError(err, "")
-		}
-		s.leader = nil
-		select {
-		case <-ctx.Done():
-			return f, err
-		case <-time.After(scanBackoff):
-		}
-	}
-}
-
-func (s *partitionScanner) fetch(ctx context.Context, offset int64) (f batches.Fetched, err error) {
-	if s.leader == nil {
-		details, err := s.Admin.ListTopics(ctx, s.topic)
-		if err != nil {
-			return f, err
-		}
-		partition, found := details[s.topic].Partitions[s.partition]
-		if !found || partition.Leader < 0 {
-			return f, kerr.LeaderNotAvailable
-		}
-		s.topicID, s.leader = details[s.topic].ID, s.Broker(int(partition.Leader))
-	}
-	row := kmsg.NewFetchRequestTopicPartition()
-	row.Partition, row.FetchOffset, row.PartitionMaxBytes = s.partition, offset, scanFetchBytes
-	request := kmsg.NewPtrFetchRequest()
-	request.MinBytes, request.MaxBytes, request.MaxWaitMillis, request.SessionEpoch = 1, scanFetchBytes, 500, -1
-	request.Topics = []kmsg.FetchRequestTopic{
-		{Topic: s.topic, TopicID: s.topicID, Partitions: []kmsg.FetchRequestTopicPartition{row}},
-	}
-	if s.readCommitted {
-		request.IsolationLevel = 1
-	}
-	response, err := request.RequestWith(ctx, s.leader)
-	if err != nil {
-		return f, err
-	}
-	if len(response.Topics) != 1 || len(response.Topics[0].Partitions) != 1 {
-		return f, kerr.ErrorForCode(response.ErrorCode)
-	}
-	raw := &response.Topics[0].Partitions[0]
-	return batches.Fetched{Offset: offset, Batches: raw.RecordBatches, Aborted: raw.AbortedTransactions}, kerr.ErrorForCode(raw.ErrorCode)
 }
