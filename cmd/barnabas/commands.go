@@ -3,6 +3,7 @@ package main
 import (
 	"barnabas/cmd/barnabas/internal/access"
 	"barnabas/cmd/barnabas/internal/bench"
+	"barnabas/cmd/barnabas/internal/chaos"
 	"barnabas/cmd/barnabas/internal/cli"
 	"barnabas/cmd/barnabas/internal/cluster"
 	"barnabas/cmd/barnabas/internal/codes"
@@ -38,6 +39,8 @@ func commands(rt *start.Runtime, s *simulate.Simulator) *cli.Command {
 			console.Command(),
 			access.UserCommand(),
 			faults.Command(),
+			chaos.Command(),
+			chaos.VerifyCommand(),
 			configs.Command(start.ShowConfigCommand()),
 			bench.Command(),
 			codes.Command(),

@@ -1,0 +1,209 @@
+package chaos
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"math"
+	"os/exec"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/spf13/pflag"
+
+	"barnabas/cmd/barnabas/internal/cli"
+)
+
+const chaosHelp = `  barnabas chaos --input orders --output invoices --expect exactly-once -- python service.py
+  barnabas chaos --input orders --output invoices --file orders.txt -K : -- java -jar service.jar
+
+For each seed, the command starts a temporary cluster and instances of the program, feeds the input
+topic, and injects faults. Then it heals them, waits for the service to finish, and checks the
+topics. It stops at the first seed that fails. A seed repeats the schedule of faults, but not the
+timing, so a failure may need several runs to recur.
+
+The program gets the brokers' addresses in BARNABAS_BOOTSTRAP_SERVER and KAFKA_BOOTSTRAP_SERVERS.
+BARNABAS_INSTANCE has its instance's name, which suits transactional.id. If the program exits once
+the faults have begun, it is restarted. Other topics are created on first use, or with --topic.
+
+--faults selects among these:
+  brokers     kill, stop, pause or partition a broker, cut its power, or slow, fill or fail its disk
+  instances   kill, stop, pause, partition, evict or replace an instance, right after one of its
+              writes or commits; its group rebalances without waiting for the session timeout
+  requests    lost responses and retriable errors
+  aborts      aborted transactions in the input topic; only with --expect exactly-once
+
+A generated input has the key record-N, a header id, and the value {"id":"record-N","number":N}.
+Unless --match is key, the keys repeat, and the header or field that --match names has the ID.
+
+` + checkHelp + `
+Exit codes: 0 all seeds passed, 6 a guarantee is violated, 1 the service could not be tested,
+2 usage error.
+`
+
+const chaosPath = "barnabas chaos"
+
+// Command returns the "chaos" command.
+func Command() *cli.Command {
+	return &cli.Command{
+		Name:        "chaos",
+		Short:       "run a service in any language under faults, and check its output",
+		Usage:       "--input TOPIC --output TOPIC [flags] -- PROGRAM [ARGUMENT...]",
+		Long:        chaosHelp,
+		AcceptsArgs: true,
+		Prepare:     prepareChaos,
+	}
+}
+
+// experiment is one invocation of barnabas chaos.
+type experiment struct {
+	check
+	source  inputSource
+	p       *cli.Program
+	flags   *pflag.FlagSet
+	program []string
+
+	seeds, firstSeed               uint64
+	instances, brokers, partitions int
+	duration, timeout              time.Duration
+	faults, configs, topics        []string
+	pageFile, junitFile            string
+	isVerbose                      bool
+}
+
+// The limits of the flags. Each instance is a process, and the brokers keep all records in memory.
+const (
+	maxInstances  = 16
+	maxBrokers    = 9
+	maxPartitions = 1000
+	maxDuration   = time.Hour
+)
+
+var faultNames = []string{"brokers", "instances", "requests", "aborts"}
+
+func prepareChaos(p *cli.Program, flags *pflag.FlagSet) func() int {
+	e := &experiment{p: p, flags: flags}
+	flags.SetInterspersed(false) // the program's flags are its own
+	validateCheck := e.check.register(flags)
+	flags.Uint64Var(&e.seeds, "seeds", 3, "the `number` of seeds")
+	flags.Uint64Var(&e.firstSeed, "first-seed", 1, "the first `seed`")
+	seed := flags.Uint64("seed", 0, "run only this `seed`")
+	cli.DurationVar(flags, &e.duration, "duration", 15*time.Second, "how long each seed injects faults")
+	cli.DurationVar(flags, &e.timeout, "timeout", 90*time.Second, "how long the service may go without progress")
+	flags.StringSliceVar(&e.faults, "faults", faultNames, "the `kinds` of faults")
+	flags.IntVar(&e.instances, "instances", 2, "the `number` of instances of the program")
+	flags.IntVar(&e.brokers, "brokers", 3, "the `number` of brokers")
+	flags.IntVar(&e.partitions, "partitions", 4, "the `number` of partitions of each topic")
+	flags.StringArrayVar(&e.topics, "topic", nil, "also create this `topic` (repeatable)")
+	flags.StringArrayVar(&e.configs, "set", nil, "a broker config: `key=value` (repeatable)")
+	e.source.register(flags)
+	flags.StringVar(&e.pageFile, "report", "barnabas-chaos.html", "the `file` for a failure's timeline, or none")
+	flags.StringVar(&e.junitFile, "junit", "barnabas-chaos.xml", "the `file` for JUnit XML, or none; if not given, only a failure writes it")
+	flags.BoolVarP(&e.isVerbose, "verbose", "v", false, "print the faults and the program's output")
+	return func() int {
+		if e.program = flags.Args(); flags.Changed("seed") {
+			e.firstSeed, e.seeds = *seed, 1
+		}
+		err := validateCheck()
+		if err == nil {
+			err = e.validate()
+		}
+		if err != nil {
+			return p.FailUsage(chaosPath, err)
+		}
+		if _, err := exec.LookPath(e.program[0]); err != nil {
+			return p.Fail(chaosPath, fmt.Errorf("cannot run the program %q: %w", e.program[0], errors.Unwrap(err)))
+		}
+		if err := e.source.load(p, &e.check); err != nil {
+			return p.Fail(chaosPath, err)
+		}
+		return e.run()
+	}
+}
+
+func (e *experiment) validate() error {
+	for _, limit := range []struct {
+		flag       string
+		value, max int
+	}{{"instances", e.instances, maxInstances}, {"brokers", e.brokers, maxBrokers}, {"partitions", e.partitions, maxPartitions}} {
+		if limit.value < 1 || limit.value > limit.max {
+			return cli.Usagef("--%s: got %d, want 1 to %d", limit.flag, limit.value, limit.max)
+		}
+	}
+	for _, kind := range e.faults {
+		if err := cli.OneOf("faults", kind, faultNames...); err != nil {
+			return err
+		}
+	}
+	switch {
+	case len(e.program) == 0:
+		return cli.Usagef("no program; put it after --, as in -- python service.py")
+	case e.flags.Changed("seed") && (e.flags.Changed("seeds") || e.flags.Changed("first-seed")):
+		return cli.Usagef("--seed cannot be combined with --seeds or --first-seed")
+	case e.seeds < 1 || e.seeds-1 > math.MaxUint64-e.firstSeed:
+		return cli.Usagef("--seeds: got %d, want at least 1, and a last seed below 2^64", e.seeds)
+	case e.duration < time.Second || e.duration > maxDuration:
+		return cli.Usagef("--duration: got %v, want 1s to 1h", e.duration)
+	case e.timeout < time.Second:
+		return cli.Usagef("--timeout: got %v, want at least 1s", e.timeout)
+	case len(e.clusterFaults()) == 0 && !e.abortsInput():
+		return cli.Usagef("--faults selects nothing; aborts needs --expect exactly-once")
+	}
+	return e.source.validate(e.flags, e.duration)
+}
+
+// run runs the seeds until one fails.
+func (e *experiment) run() int {
+	stopped, release := e.p.NotifyStop()
+	defer release()
+	ctx, cancel := context.WithCancel(context.Background())
+	defer cancel()
+	go func() {
+		select {
+		case <-stopped:
+			cancel()
+		case <-ctx.Done():
+		}
+	}()
+	var runs []*seedRun
+	code := cli.ExitOK
+	for n := uint64(0); n < e.seeds && code == cli.ExitOK; n++ {
+		r := e.runSeed(ctx, e.firstSeed+n)
+		if ctx.Err() != nil {
+			return e.p.Fail(chaosPath, errInterrupted)
+		}
+		runs, code = append(runs, r), e.report(r)
+	}
+	if e.junitFile != "none" && (code != cli.ExitOK && runs[len(runs)-1].hasStarted || e.flags.Changed("junit")) {
+		if err := e.writeJUnit(runs); err != nil {
+			return max(code, e.p.Fail(chaosPath, err))
+		}
+	}
+	return code
+}
+
+// repeatCommand returns the command line that runs one seed again.
+func (e *experiment) repeatCommand(seed uint64) string {
+	words := []string{e.p.Invocation, "chaos"}
+	e.flags.Visit(func(f *pflag.Flag) {
+		values := []string{f.Value.String()}
+		if list, isList := f.Value.(pflag.SliceValue); isList {
+			values = list.GetSlice()
+		}
+		for _, value := range values {
+			switch {
+			case slices.Contains([]string{"seed", "seeds", "first-seed"}, f.Name):
+			case f.NoOptDefVal == "":
+				words = append(words, "--"+f.Name, cli.ShellQuoteIfNeeded(value))
+			case value == "true":
+				words = append(words, "--"+f.Name)
+			}
+		}
+	})
+	words = append(words, "--seed", fmt.Sprint(seed), "--")
+	for _, word := range e.program {
+		words = append(words, cli.ShellQuoteIfNeeded(word))
+	}
+	return strings.Join(words, " ")
+}

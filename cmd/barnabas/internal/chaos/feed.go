@@ -1,0 +1,114 @@
+package chaos
+
+import (
+	"context"
+	"fmt"
+	"sync/atomic"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kgo"
+
+	"barnabas/cmd/barnabas/internal/client"
+)
+
+const (
+	feedInterval  = 20 * time.Millisecond
+	abortInterval = time.Second
+	clientBackoff = 100 * time.Millisecond
+)
+
+// feeder writes the input topic. Only what that topic holds is checked, so the result does not
+// depend on how the feeder's requests end.
+type feeder struct {
+	*experiment
+	cluster  *client.ClusterFlags
+	producer *kgo.Client
+	sent     atomic.Int64
+	failure  atomic.Pointer[error]
+	aborted  map[string]bool // the IDs that also have an aborted copy
+}
+
+func newFeeder(e *experiment, cluster *client.ClusterFlags) (f *feeder, err error) {
+	f = &feeder{experiment: e, cluster: cluster, aborted: make(map[string]bool)}
+	f.producer, err = f.newProducer(kgo.MaxBufferedRecords(maxInputRecords))
+	return f, err
+}
+
+func (f *feeder) newProducer(options ...kgo.Opt) (*kgo.Client, error) {
+	return f.cluster.NewClient(append(options,
+		kgo.ClientID("input"), kgo.DefaultProduceTopic(f.input), kgo.ProducerBatchCompression(kgo.NoCompression()),
+		kgo.UnknownTopicRetries(-1), kgo.RetryBackoffFn(func(int) time.Duration { return clientBackoff }))...)
+}
+
+// sendUpTo produces the next records, until that many have been sent or none is left.
+func (f *feeder) sendUpTo(ctx context.Context, count int) {
+	for int(f.sent.Load()) < min(count, f.source.total(f.duration)) {
+		f.producer.Produce(ctx, f.source.record(int(f.sent.Add(1)-1)), func(_ *kgo.Record, err error) {
+			if err != nil {
+				f.failure.CompareAndSwap(nil, &err)
+			}
+		})
+	}
+}
+
+// run spreads the remaining records over the experiment's duration, and waits for their
+// acknowledgements.
+func (f *feeder) run(ctx context.Context) error {
+	first, total, start := int(f.sent.Load()), f.source.total(f.duration), time.Now()
+	for int(f.sent.Load()) < total && sleep(ctx, feedInterval) {
+		f.sendUpTo(ctx, first+int(float64(total-first)*time.Since(start).Seconds()/f.duration.Seconds()))
+	}
+	err := f.producer.Flush(ctx)
+	if failure := f.failure.Load(); failure != nil {
+		err = *failure
+	}
+	if err != nil {
+		return fmt.Errorf("cannot write topic %q: %w", f.input, err)
+	}
+	return nil
+}
+
+// runAborts writes copies of recent records in transactions that it aborts, for the experiment's
+// duration. It leaves no transaction open.
+func (f *feeder) runAborts(ctx context.Context) error {
+	for end := time.Now().Add(f.duration); ctx.Err() == nil; {
+		producer, err := f.newProducer(kgo.TransactionalID("barnabas-chaos-input"))
+		if err != nil {
+			return err
+		}
+		_, _, err = producer.ProducerID(ctx) // aborts the transaction of a failed predecessor
+		for err == nil && time.Now().Before(end) {
+			if err = f.abortCopy(ctx, producer); err == nil {
+				sleep(ctx, min(abortInterval, time.Until(end)))
+			}
+		}
+		if producer.Close(); err == nil {
+			return nil
+		}
+		sleep(ctx, clientBackoff)
+	}
+	return fmt.Errorf("cannot abort a transaction in topic %q: %w", f.input, ctx.Err())
+}
+
+func (f *feeder) abortCopy(ctx context.Context, producer *kgo.Client) error {
+	r := f.source.record(int(f.sent.Load()) - 1)
+	id, _ := f.inputID.id(r)
+	f.aborted[id] = true
+	if err := producer.BeginTransaction(); err != nil {
+		return err
+	}
+	if err := producer.ProduceSync(ctx, r).FirstErr(); err != nil {
+		return err
+	}
+	return producer.EndTransaction(ctx, kgo.TryAbort)
+}
+
+// sleep reports whether the duration has passed before ctx was canceled.
+func sleep(ctx context.Context, d time.Duration) bool {
+	select {
+	case <-time.After(d):
+		return true
+	case <-ctx.Done():
+		return false
+	}
+}

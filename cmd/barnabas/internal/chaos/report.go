@@ -1,0 +1,126 @@
+package chaos
+
+import (
+	"bytes"
+	"encoding/xml"
+	"errors"
+	"fmt"
+	"os"
+	"slices"
+	"strings"
+
+	"barnabas/cmd/barnabas/internal/cli"
+	"barnabas/sim/page"
+)
+
+// report prints the outcome of a seed, writes the timeline of a failure, and returns the exit code.
+func (e *experiment) report(r *seedRun) (code int) {
+	if r.isChecked() {
+		row := struct {
+			Seed uint64 `json:"seed"`
+			*result
+			Faults  map[string]int `json:"faults"`
+			Seconds float64        `json:"seconds"`
+		}{r.seed, r.result, r.injected, r.took.Seconds()}
+		details := fmt.Sprintf("; %s in %.0fs", cli.Pluralize(sum(r.injected), "fault"), r.took.Seconds())
+		code = e.print(e.p, row, fmt.Sprintf("seed %d: %s", r.seed, r.result.format(&e.check, details)), r.err != nil)
+	} else {
+		code = e.p.Fail(chaosPath, r.err)
+	}
+	if r.err == nil {
+		r.warnOfMissingFaults()
+	}
+	if r.err == nil || !r.hasStarted {
+		return code
+	}
+	if e.pageFile != "none" {
+		if err := r.writeTimeline(); err != nil {
+			e.p.Fail(chaosPath, err)
+		} else {
+			e.p.Logf("Timeline: %s", e.pageFile)
+		}
+	}
+	e.p.Logf("This command repeats the schedule of faults, but not the timing:\n%s", e.repeatCommand(r.seed))
+	return code
+}
+
+// isChecked reports whether the seed has passed or has violations, and nothing else went wrong.
+func (r *seedRun) isChecked() bool {
+	_, isViolated := errors.AsType[*result](r.err)
+	return r.err == nil || isViolated
+}
+
+// warnOfMissingFaults says so if a seed has passed without a fault that should have tested it.
+func (r *seedRun) warnOfMissingFaults() {
+	hitsInstance := false
+	for name := range r.injected {
+		hitsInstance = hitsInstance || strings.HasPrefix(name, "Instance.")
+	}
+	if sum(r.injected) == 0 {
+		r.p.Logf("warning: no fault took effect; raise --duration")
+	} else if !hitsInstance && slices.Contains(r.faults, "instances") {
+		r.p.Logf("warning: no fault hit an instance, because none had a write or commit acknowledged in time; raise --duration")
+	}
+}
+
+func (r *seedRun) writeTimeline() error {
+	p := r.timeline
+	p.Heading, p.Command = fmt.Sprintf("barnabas chaos failed at seed %d", r.seed), r.repeatCommand(r.seed)
+	p.Facts = append(p.Facts, page.Fact{Name: "Expected", Value: r.guarantees()})
+	if r.result != nil {
+		p.Facts = append(p.Facts, page.Fact{Name: "Records", Value: r.result.summary()})
+	}
+	p.Listings = []page.Fact{{Name: "Details", Value: r.err.Error()}}
+	var html bytes.Buffer
+	if err := p.Write(&html); err != nil {
+		return err
+	}
+	return os.WriteFile(r.pageFile, html.Bytes(), 0o666)
+}
+
+type junitSuite struct {
+	Name     string      `xml:"name,attr"`
+	Tests    int         `xml:"tests,attr"`
+	Failures int         `xml:"failures,attr"`
+	Errors   int         `xml:"errors,attr"`
+	Cases    []junitCase `xml:"testcase"`
+}
+
+type junitCase struct {
+	Class   string        `xml:"classname,attr"`
+	Name    string        `xml:"name,attr"`
+	Seconds string        `xml:"time,attr"`
+	Failure *junitMessage `xml:"failure"`
+	Error   *junitMessage `xml:"error"`
+}
+
+type junitMessage struct {
+	Message string `xml:"message,attr"`
+	Text    string `xml:",chardata"`
+}
+
+// writeJUnit writes one test for each seed that has run.
+func (e *experiment) writeJUnit(runs []*seedRun) error {
+	suite := junitSuite{Name: chaosPath, Tests: len(runs)}
+	for _, r := range runs {
+		test := junitCase{Class: "chaos." + e.guarantees(), Name: fmt.Sprint("seed ", r.seed), Seconds: fmt.Sprintf("%.3f", r.took.Seconds())}
+		if r.err != nil {
+			first, _, _ := strings.Cut(r.err.Error(), "\n")
+			message := &junitMessage{first, fmt.Sprintf("%v\n%s", r.err, e.repeatCommand(r.seed))}
+			if r.isChecked() {
+				test.Failure, suite.Failures = message, suite.Failures+1
+			} else {
+				test.Error, suite.Errors = message, suite.Errors+1
+			}
+		}
+		suite.Cases = append(suite.Cases, test)
+	}
+	encoded, err := xml.MarshalIndent(struct {
+		XMLName xml.Name   `xml:"testsuites"`
+		Suite   junitSuite `xml:"testsuite"`
+	}{Suite: suite}, "", "  ")
+	if err != nil {
+		return err
+	}
+	return os.WriteFile(e.junitFile, fmt.Appendf(nil, "%s%s\n", xml.Header, encoded), 0o666)
+}
