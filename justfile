@@ -282,3 +282,8 @@ alias shrink-figures := perf-shrink
 alias figures := perf-broker
 alias requests := perf-allocations
 alias unreached := sim-coverage
+
+# Find each classic bug of the Python and Java services with barnabas chaos, and pass their corrections.
+chaos-evidence RUNS='10' SEEDS='20':
+    cmd/barnabas/compat/chaos/run find {{RUNS}} 60 $(cmd/barnabas/compat/chaos/run list)
+    cmd/barnabas/compat/chaos/run pass {{SEEDS}} $(cmd/barnabas/compat/chaos/run list)

@@ -6,6 +6,8 @@
 #   cached NAME COMMAND…        runs COMMAND DIR to fill a directory, unless an earlier call has;
 #                               sets cached_dir. The shell's set -e does not apply to COMMAND.
 #   python_env                  installs confluent-kafka; sets python to an interpreter that has it
+#   python_linters              installs ruff, mypy and what mypy must import; sets linters to their
+#                               directory
 #
 # .ci/run sets CI_BUILDS to a directory, so that each program is linked once per run. The cached
 # directories are in ${XDG_CACHE_HOME:-$HOME/.cache}/barnabas, which may be removed between runs.
@@ -56,6 +58,13 @@ python_env() {
 	python=$cached_dir/bin/python
 }
 
-install_python_package() { # PACKAGE DIR
-	python3 -m venv "$2" && "$2/bin/pip" install -q --disable-pip-version-check "$1"
+python_linters() {
+	local packages=(ruff==0.17.8 mypy==2.5.0 pytest==9.2.0 hatchling==1.33.0)
+	python3 -c 'import ensurepip' 2>/dev/null || need pip3 python3-venv
+	cached "linters-$({ python3 --version; echo "${packages[@]}"; } | sha256sum | cut -c 1-16)" install_python_package "${packages[@]}"
+	linters=$cached_dir/bin
+}
+
+install_python_package() { # PACKAGE… DIR
+	python3 -m venv "${!#}" && "${!#}/bin/pip" install -q --disable-pip-version-check "${@:1:$#-1}"
 }
