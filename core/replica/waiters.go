@@ -78,12 +78,13 @@ func (w *Wait) finish(err error) {
 	}
 }
 
-// Watcher is a delayed fetch, registered with each of its partitions. It is level-triggered: when
-// notified, the fetch reevaluates all partitions and registers again if necessary.
+// Watcher is a delayed fetch, registered with one or all of its partitions. It is level-triggered:
+// when notified, the fetch reevaluates those partitions and registers again if necessary.
 type Watcher struct {
 	Notify   func()
 	Of       *WatcherGroup // nil if it belongs to no group
 	canceled bool
+	notified bool // since it was last registered
 }
 
 // WatcherGroup cancels several watchers at once.
@@ -102,21 +103,26 @@ func (w *Watcher) Cancel() {
 
 func (w *Watcher) isCanceled() bool { return w.canceled || w.Of != nil && w.Of.canceled }
 
+// isObsolete reports whether the watcher needs no notification. One that an append has notified is
+// still on the partition's other list, where it would stay for as long as the high watermark stalls.
+func (w *Watcher) isObsolete() bool { return w.notified || w.isCanceled() }
+
 type watcherList struct {
 	list    []*Watcher
-	pruneAt int // length at which canceled watchers are removed
+	pruneAt int // length at which obsolete watchers are removed
 }
 
 // watchersMin is the length below which a list is not pruned.
 const watchersMin = 16
 
-// add registers a watcher. Canceled watchers stay on the lists of idle partitions until the list
+// add registers a watcher. Obsolete watchers stay on the lists of idle partitions until the list
 // has doubled, which bounds its length at amortized constant cost.
 func (w *watcherList) add(x *Watcher) {
 	if len(w.list) >= max(w.pruneAt, watchersMin) {
-		w.list = slices.DeleteFunc(w.list, (*Watcher).isCanceled)
+		w.list = slices.DeleteFunc(w.list, (*Watcher).isObsolete)
 		w.pruneAt = 2 * len(w.list)
 	}
+	x.notified = false
 	w.list = append(w.list, x)
 }
 
@@ -138,6 +144,7 @@ func (w *watcherList) wake() {
 	w.list = nil
 	for _, x := range list {
 		if !x.isCanceled() {
+			x.notified = true
 			x.Notify()
 		}
 	}

@@ -30,3 +30,16 @@ func TestCanceledWatchersRetainNoRequests(t *testing.T) {
 	}
 	runtime.KeepAlive(&list)
 }
+
+// A follower's session watches a partition again after each append, also while the high watermark
+// stalls.
+func TestNotifiedWatchersDoNotAccumulate(t *testing.T) {
+	var p Partition
+	for range 1000 {
+		p.WatchAppends(&Watcher{Notify: func() {}})
+		p.appendWatchers.wake()
+	}
+	if got := len(p.visibilityWatchers.list); got > watchersMin {
+		t.Errorf("watchers on the list: got %d, want at most %d", got, watchersMin)
+	}
+}
