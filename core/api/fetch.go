@@ -93,8 +93,10 @@ type fetchOp struct {
 	quotaBytes       int              // record bytes that the client's quota still allows
 	awaitsBacklog    bool             // waiting for the response backlog to drain
 	isSliced         bool             // has too many partitions for one step
-	isReading        bool             // a time-sliced read is in progress
+	isReading        bool             // a read that a wakeup may interrupt is in progress
 	missedWakeup     bool             // a partition changed during that read
+	parkCount        int
+	tally            *fetchTally // nil until the fetch has parked readsBeforeTally times
 
 	response     protocol.FetchResponse
 	slices       []*storage.Slice
@@ -126,6 +128,8 @@ func (f *fetchOp) tryComplete() {
 	case f.pendingLoads > 0 || f.request.Responded():
 	case f.isReading:
 		f.missedWakeup = true
+	case f.staysParked():
+		f.awaitWakeup()
 	case f.isSliced || f.context.incremental && f.context.session.dirtyCount() > f.handlers.slicer.budget:
 		f.isReading = true
 		f.handlers.slicer.start(f.tryCompleteIn)
@@ -147,21 +151,21 @@ func (f *fetchOp) tryCompleteIn(t *task.Task) {
 		f.awaitsBacklog, f.isReading = true, false
 		return
 	}
-	if !f.isFollower() {
-		var wait time.Duration
-		if f.quotaBytes, wait = f.handlers.quotas.fetchAllowance(f.request); wait > 0 {
-			f.throttle(wait)
-			return
-		}
+	if wait := f.updateQuota(); wait > 0 {
+		f.throttle(wait)
+		return
 	}
+	f.resetTally()
 	switch {
 	case f.context.incremental:
 		f.message.Topics = f.context.dirtyTopics()
+	case f.tally != nil:
+		f.isReading = true // a follower's read may advance the high watermark, and so wake it
 	case t != nil:
 		f.watcher = f.newWatcher()
 	}
 	f.read(t)
-	minBytes := min(int(f.message.MinBytes), f.quotaBytes)
+	minBytes := f.minBytes()
 	late := f.handlers.env.Loop.Now() >= f.deadline
 	if mutant.On(mutant.ExpiredFetchSpins) {
 		late = false
@@ -190,12 +194,28 @@ func (f *fetchOp) tryCompleteIn(t *task.Task) {
 	}
 }
 
+// updateQuota sets quotaBytes, and returns the throttle time of a consumer that is over its quota.
+func (f *fetchOp) updateQuota() (wait time.Duration) {
+	if !f.isFollower() {
+		f.quotaBytes, wait = f.handlers.quotas.fetchAllowance(f.request)
+	}
+	return wait
+}
+
+// minBytes returns how many record bytes complete the fetch.
+func (f *fetchOp) minBytes() int { return min(int(f.message.MinBytes), f.quotaBytes) }
+
+// maxBytes returns the size limit of the records in the response.
+func (f *fetchOp) maxBytes() int {
+	return min(int(f.message.MaxBytes), f.handlers.options.FetchBytesMax, f.quotaBytes)
+}
+
 // read builds the response from what is in memory.
 func (f *fetchOp) read(t *task.Task) {
 	f.response.Responses, f.response.NodeEndpoints = make([]protocol.FetchableTopicResponse, len(f.message.Topics)), nil
 	f.bytes, f.mustRespond, f.fromFile, f.awaitsStore, f.cold = 0, false, false, false, f.cold[:0]
 	f.maxColdReads = f.coldReadLimit()
-	left, n := min(int(f.message.MaxBytes), f.handlers.options.FetchBytesMax, f.quotaBytes), 0
+	left, n := f.maxBytes(), 0
 	for i := range f.message.Topics {
 		topic := &f.message.Topics[i]
 		response := &f.response.Responses[i]
@@ -209,6 +229,9 @@ func (f *fetchOp) read(t *task.Task) {
 			if f.context.incremental {
 				f.sessionPartition = f.context.reading[n]
 				n++
+			}
+			if f.tally != nil {
+				f.tally.current = f.tally.add(topic, requested, f.sessionPartition)
 			}
 			if err := f.readPartition(topic, requested, row, left-f.bytes); err != nil {
 				f.handlers.env.Probe.Sometimes(env.ProbeFetchFailed)
@@ -242,8 +265,10 @@ func (f *fetchOp) readPartition(topic *protocol.FetchTopic, requested *protocol.
 	switch {
 	case f.sessionPartition != nil:
 		f.sessionPartition.watch(p)
+	case f.tally != nil:
+		f.tally.watch(p)
 	case f.isSliced:
-		f.watch(p)
+		f.watch(p, f.watcher)
 	}
 	if err := f.checkReplica(p, requested.CurrentLeaderEpoch); err != nil {
 		f.setLeaderHint(topic, row)
@@ -322,6 +347,10 @@ func (f *fetchOp) readPartition(topic *protocol.FetchTopic, requested *protocol.
 		// more than this log.
 		f.sessionPartition.isCaughtUp = offset >= limit && (!f.isFollower() || p.IsInSync(f.replicaID))
 	}
+	if f.tally != nil && f.tally.isCounting {
+		f.countRecords(p, limit)
+		return nil
+	}
 	return f.readRecords(p, requested, row, offset, limit, min(bytesMax, int(requested.PartitionMaxBytes)))
 }
 
@@ -396,17 +425,18 @@ func (f *fetchOp) checkDivergence(p *replica.Partition, requested *protocol.Fetc
 func (f *fetchOp) readRecords(p *replica.Partition, requested *protocol.FetchPartition, row *protocol.FetchPartitionData,
 	offset, limit record.Offset, bytesMax int,
 ) error {
-	if offset >= limit || bytesMax <= 0 && f.bytes > 0 {
+	if offset >= limit {
 		return nil
 	}
-	if f.isFollower() {
-		limit := p.ReplicationAllowance(f.replicaID)
-		if limit == 0 {
-			f.expireBy(p.ReplicationResumesAt())
-			return nil
-		}
-		bytesMax = min(bytesMax, limit)
+	if bytesMax <= 0 && f.bytes > 0 {
+		f.tally.recordRead(&storage.Slice{More: true}, bytesMax)
+		return nil
 	}
+	allowance := f.replicationAllowance(p)
+	if allowance == 0 {
+		return nil
+	}
+	bytesMax = min(bytesMax, allowance)
 	if mutant.On(mutant.BatchSentAgain) && !f.isFollower() && offset > p.Log.Start() {
 		offset--
 	}
@@ -437,6 +467,7 @@ func (f *fetchOp) readRecords(p *replica.Partition, requested *protocol.FetchPar
 	if err != nil {
 		return err
 	}
+	f.tally.recordRead(slice, bytesMax)
 	// If a size limit cut the read short, waiting for MinBytes could not enlarge the response. Remote
 	// records do not wait either, as in Kafka, because they might leave the cache meanwhile.
 	f.mustRespond = f.mustRespond || (slice.More || read.isRemote) && slice.Bytes > 0
@@ -466,6 +497,19 @@ func (f *fetchOp) readRecords(p *replica.Partition, requested *protocol.FetchPar
 		f.mustRespond = true
 	}
 	return nil
+}
+
+// replicationAllowance returns how many bytes of the partition the replication quota allows now. If
+// it allows none, the fetch expires when replication may resume.
+func (f *fetchOp) replicationAllowance(p *replica.Partition) int {
+	if !f.isFollower() {
+		return math.MaxInt
+	}
+	allowance := p.ReplicationAllowance(f.replicaID)
+	if allowance == 0 {
+		f.expireBy(p.ReplicationResumesAt())
+	}
+	return allowance
 }
 
 // respond sends the response. Its memory stays pinned until it has been written. Cold batches are
@@ -533,6 +577,7 @@ func (f *fetchOp) recordMetrics(t *task.Task) {
 func (f *fetchOp) complete(release func()) {
 	f.timer.Stop()
 	f.watcher.Cancel()
+	f.dropTally()
 	if s := f.context.session; s != nil && s.inFlight == f {
 		s.inFlight = nil
 	}
@@ -548,23 +593,32 @@ func (f *fetchOp) releaseReads() {
 // park waits for a change in one of the partitions, or for the deadline.
 func (f *fetchOp) park() {
 	f.isReading = false
+	f.parkCount++
+	if f.tally != nil {
+		f.tally.isUsable = !f.awaitsStore
+	}
 	if f.missedWakeup {
 		f.retry()
 		return
 	}
-	probe := f.handlers.env.Probe
-	probe.Sometimes(env.ProbeFetchParked)
-	if !f.isSliced && !f.context.incremental { // otherwise the partitions were watched as they were read
+	if !f.isSliced && !f.context.incremental && f.tally == nil { // otherwise the partitions were watched as they were read
 		f.watcher = f.newWatcher()
 		for i := range f.message.Topics {
 			topic := &f.message.Topics[i]
 			for k := range topic.Partitions {
 				if p, err := f.handlers.findReplica(f.request, f.operation(), topic.Topic, topic.TopicId, topic.Partitions[k].Partition); err == nil {
-					f.watch(p)
+					f.watch(p, f.watcher)
 				}
 			}
 		}
 	}
+	f.awaitWakeup()
+}
+
+// awaitWakeup sets the timer of a fetch whose partitions are watched.
+func (f *fetchOp) awaitWakeup() {
+	probe := f.handlers.env.Probe
+	probe.Sometimes(env.ProbeFetchParked)
 	if mutant.On(mutant.ExpiredFetchSpins) {
 		f.timer = nil
 	}
@@ -584,12 +638,12 @@ func (f *fetchOp) newWatcher() *replica.Watcher {
 	}}
 }
 
-// watch retries the fetch when the partition changes.
-func (f *fetchOp) watch(p *replica.Partition) {
+// watch notifies the watcher when the part of the partition that the fetch may read changes.
+func (f *fetchOp) watch(p *replica.Partition, w *replica.Watcher) {
 	if f.isFollower() {
-		p.WatchAppends(f.watcher)
+		p.WatchAppends(w)
 	} else {
-		p.Watch(f.watcher)
+		p.Watch(w)
 	}
 }
 
@@ -598,7 +652,7 @@ func (f *fetchOp) retry() {
 	f.tryComplete()
 }
 
-// wake retries an incremental fetch after partitions of its session became dirty.
+// wake retries the fetch after a change that its session or its tally has recorded.
 func (f *fetchOp) wake() {
 	f.handlers.env.Probe.Sometimes(env.ProbeFetchWoken)
 	f.tryComplete()

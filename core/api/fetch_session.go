@@ -94,6 +94,9 @@ func (all *fetchSessionCache) upsertPartition(s *fetchSession, topic *protocol.F
 		p.onChange = func() {
 			p.watcher = nil
 			p.markDirty()
+			if s.inFlight != nil {
+				s.inFlight.tally.markSessionChanged(p)
+			}
 			s.wake(all.replicas)
 		}
 		s.partitions[key] = p

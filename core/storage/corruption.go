@@ -62,6 +62,16 @@ func (c corruptRanges) at(offset record.Offset) *corruptRange {
 	return nil
 }
 
+// firstIn returns the first corrupt offset in [from, end), or end if there is none.
+func (c corruptRanges) firstIn(from, end record.Offset) record.Offset {
+	for _, d := range c {
+		if d.base < end && from < d.end {
+			return max(d.base, from)
+		}
+	}
+	return end
+}
+
 // overlaps reports whether any part of the segment is corrupt.
 func (c corruptRanges) overlaps(s *logSegment) bool {
 	for _, d := range c {
