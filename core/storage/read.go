@@ -90,18 +90,24 @@ type batchView struct {
 func (s *Slice) add(v batchView) {
 	if last := len(s.pins) - 1; last >= 0 && s.pins[last] == v.pin {
 		v.pin.Release()
-		if s.lastPartEnd == v.from {
-			part := &s.Parts[len(s.Parts)-1]
-			*part = (*part)[:len(*part)+len(v.bytes)]
-		} else {
-			s.Parts = append(s.Parts, v.bytes)
-		}
-	} else {
-		s.Parts = append(s.Parts, v.bytes)
-		s.pins = append(s.pins, v.pin)
+		s.addPinned(v.bytes, v.from, v.end)
+		return
 	}
+	s.Parts, s.pins = append(s.Parts, v.bytes), append(s.pins, v.pin)
 	s.Bytes += len(v.bytes)
 	s.End, s.lastPartEnd = v.end, v.from+uint32(len(v.bytes))
+}
+
+// addPinned appends a batch at the given position of the memory that the last pin holds.
+func (s *Slice) addPinned(batch []byte, from uint32, end record.Offset) {
+	if s.lastPartEnd == from {
+		part := &s.Parts[len(s.Parts)-1]
+		*part = (*part)[:len(*part)+len(batch)]
+	} else {
+		s.Parts = append(s.Parts, batch)
+	}
+	s.Bytes += len(batch)
+	s.End, s.lastPartEnd = end, from+uint32(len(batch))
 }
 
 // Read adds batches to s, starting with the one that contains the offset, while they end at or
@@ -126,6 +132,7 @@ func (rd *logReader) read(s *Slice, from, limit record.Offset, bytesMax int, who
 		return fmt.Errorf("%w: %d is outside [%d, %d]", protocol.ErrOffsetOutOfRange, from, l.start, l.end)
 	}
 	s.End = from
+	var cursor batchCursor
 	for at := from; ; {
 		if at = rd.gaps.skip(at); at >= min(limit, l.end) {
 			return nil
@@ -138,7 +145,11 @@ func (rd *logReader) read(s *Slice, from, limit record.Offset, bytesMax int, who
 			s.More = true
 			return nil
 		}
-		v, ok, err := rd.viewBatch(at, s.ToSend)
+		if end := cursor.extend(s, at, l.corrupt.firstIn(at, limit), bytesMax); end > at {
+			at = end
+			continue
+		}
+		v, ok, err := rd.viewBatch(at, s.ToSend, &cursor)
 		if err != nil && !s.isEmpty() {
 			s.More = true // serve the batches before the corruption
 			return nil
@@ -201,11 +212,13 @@ func (*noopPin) Release() {}
 func (s *Slice) isEmpty() bool { return len(s.pins) == 0 && s.pendingEmpty.pin == nil }
 
 // viewBatch returns the batch that contains the offset, or the next batch if the offset is in a
-// gap. ok is false if the batch is not in memory.
-func (rd *logReader) viewBatch(at record.Offset, toSend bool) (batchView, bool, error) {
+// gap, and moves the cursor past it. ok is false if the batch is not in memory.
+func (rd *logReader) viewBatch(at record.Offset, toSend bool, cursor *batchCursor) (batchView, bool, error) {
 	l := rd.log
+	l.directory.readCache.searches++
+	*cursor = batchCursor{}
 	if l.tailStart() > at {
-		v, ok := l.directory.readCache.find(l, at, toSend)
+		v, ok := l.directory.readCache.find(l, at, toSend, cursor)
 		return v, ok, nil
 	}
 	i := l.tail.search(at)
@@ -214,7 +227,7 @@ func (rd *logReader) viewBatch(at record.Offset, toSend bool) (batchView, bool, 
 	}
 	b := &l.tail[i]
 	if b.location.Segment < l.directory.journal.FirstSegment() {
-		v, ok := l.directory.readCache.find(l, at, toSend)
+		v, ok := l.directory.readCache.find(l, at, toSend, cursor)
 		return v, ok, nil
 	}
 	p, from, pinned, err := l.directory.journal.Bytes(b.location, b.bytes)
@@ -228,9 +241,10 @@ func (rd *logReader) viewBatch(at record.Offset, toSend bool) (batchView, bool, 
 		return batchView{}, false, l.corruptionError(l.corrupt.at(at))
 	}
 	if err != nil || !ok {
-		v, ok := l.directory.readCache.find(l, at, toSend)
+		v, ok := l.directory.readCache.find(l, at, toSend, cursor)
 		return v, ok, nil
 	}
+	cursor.chunk, cursor.tail = pinned, l.tail[i+1:]
 	return batchView{b.base, b.end, p, from, pinned}, true, nil
 }
 

@@ -82,6 +82,7 @@ type readCache struct {
 	reservedBytes int // estimated size of the loads in progress
 	slots         int // limit of the running loads from segment files
 	running       int
+	searches      int // how often a read had to search for a batch, in the arena too
 	queued        ordered.Queue[*inflightLoad]
 	journalLoads  []journalLoad
 	bytes         int
@@ -119,9 +120,9 @@ func (c *readCache) lookup(log LogNumber, at record.Offset) (*cachedRange, int) 
 	return nil, 0
 }
 
-// find returns the batch that contains the offset, pinned. Memory-mapped ranges are returned only
-// to callers that just send the bytes.
-func (c *readCache) find(l *Log, at record.Offset, toSend bool) (batchView, bool) {
+// find returns the batch that contains the offset, pinned, and moves the cursor past it.
+// Memory-mapped ranges are returned only to callers that just send the bytes.
+func (c *readCache) find(l *Log, at record.Offset, toSend bool, cursor *batchCursor) (batchView, bool) {
 	r, i := c.lookup(l.Number, at)
 	if r == nil || r.mapping != nil && !toSend {
 		return batchView{}, false
@@ -129,6 +130,15 @@ func (c *readCache) find(l *Log, at record.Offset, toSend bool) (batchView, bool
 	if !r.accessed {
 		r.accessed = true
 		l.reads.readAhead(r)
+	}
+	// Where the arena or the next range has the same batches, they are served from there.
+	if last := r.end() - 1; !l.reads.isInArena(last) {
+		if next, _ := c.lookup(l.Number, last); next == r {
+			cursor.cached, cursor.batches = r, r.batches[i+1:]
+		} else if next != nil {
+			shared, _ := r.search(next.base())
+			cursor.cached, cursor.batches = r, r.batches[i+1:max(shared, i+1)]
+		}
 	}
 	b := &r.batches[i]
 	r.pins++

@@ -54,6 +54,16 @@ func (c *chunk) Batch(at Location, length uint32) ([]byte, error) {
 	return p, nil
 }
 
+// Appended is Bytes for a caller that has pinned the chunk. ok is false unless the batch was
+// appended to this chunk: bytes that were read from the file must be verified first (rule A4).
+func (c *chunk) Appended(at Location, length uint32) (p []byte, from uint32, ok bool) {
+	if c.cold || !c.covers(at, length) {
+		return nil, 0, false
+	}
+	from = at.Position - c.base
+	return c.memory[from:][:length], from, true
+}
+
 // ErrRecycled is returned by Load if the segment has been recycled. The data is then in a
 // partition's segment file.
 var ErrRecycled = errors.New("the journal segment was recycled")
