@@ -1,6 +1,7 @@
 package api
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"slices"
@@ -128,8 +129,11 @@ type shareFetchOp struct {
 	pendingLoads  int
 	failedLoads   []failedLoad
 	scan          shareScan
+	scanCount     int         // completed scans
+	tally         *shareTally // nil until readsBeforeTally scans have completed
 
 	hasMoreToSkip bool // a partition reached maxSkippedReads in this step
+	isCutShort    bool // a size limit cut a read short in this step, so waiting could not enlarge it
 	nodes         []protocol.ShareFetchNodeEndpoint
 }
 
@@ -140,6 +144,7 @@ type shareRead struct {
 	slice     *storage.Slice
 	source    logRead
 	batches   []shareBatch
+	available int // how many of the records the member could acquire, up to the number wanted
 	err       error
 }
 
@@ -183,6 +188,7 @@ func (f *shareFetchOp) tryComplete() {
 	}
 	if f.scan.window == 0 {
 		f.scan = shareScan{rotation: f.session.rotation, isFinal: h.env.Loop.Now() >= f.deadline}
+		f.resetTally()
 	}
 	reads, cold := f.read(quotaBytes)
 	bytes, urgent := 0, false
@@ -194,7 +200,7 @@ func (f *shareFetchOp) tryComplete() {
 	}
 	late := f.scan.isFinal && (bytes > 0 || f.isLastWindow())
 	switch {
-	case urgent || late && len(cold) == 0 || bytes > 0 && bytes >= min(int(f.message.MinBytes), quotaBytes):
+	case urgent || late && len(cold) == 0 || bytes > 0 && f.isCutShort || f.hasMinBytes(bytes, quotaBytes):
 		f.respond(reads)
 	case len(cold) > 0:
 		releaseReads(reads)
@@ -209,6 +215,10 @@ func (f *shareFetchOp) tryComplete() {
 	}
 }
 
+func (f *shareFetchOp) hasMinBytes(bytes, quotaBytes int) bool {
+	return bytes > 0 && bytes >= min(int(f.message.MinBytes), quotaBytes)
+}
+
 func releaseReads(reads []shareRead) {
 	for i := range reads {
 		if reads[i].slice != nil {
@@ -217,24 +227,35 @@ func releaseReads(reads []shareRead) {
 	}
 }
 
+// firstShareReadBytes is how much a share fetch reads before it checks whether it has MaxRecords.
+// The size limits alone would allow thousands of small batches for each one that it acquires.
+const firstShareReadBytes = 64 << 10
+
+func (f *shareFetchOp) firstReadBytes() int { return max(firstShareReadBytes, int(f.message.MinBytes)) }
+
 // read reads one window of the session's partitions, within the response size limit and the
-// client's quota.
+// client's quota, until it has MaxRecords.
 func (f *shareFetchOp) read(bytesMax int) (reads []shareRead, cold []coldRead) {
 	if f.message.IsRenewAck {
 		return nil, nil // a renewal acquires no records
 	}
-	f.hasMoreToSkip = false
+	f.hasMoreToSkip, f.isCutShort = false, false
 	partitions, rotation := f.window()
 	count := len(partitions)
 	left := min(int(f.message.MaxBytes), f.handlers.options.FetchBytesMax, bytesMax)
-	first, partitionBytes := true, f.handlers.env.Limits.Of(env.LimitSharePartition)
+	partitionBytes, bytes, wanted := f.handlers.env.Limits.Of(env.LimitSharePartition), new(int), int(f.message.MaxRecords)
 	for i := range count {
 		entry := partitions[(rotation+i)%count]
 		one := shareRead{partition: entry}
-		one.err = f.readPartition(&one, min(left/(count-i), partitionBytes), first, &cold)
-		if one.slice != nil {
-			left, first = left-one.slice.Bytes, false
+		size := min((left-*bytes)/(count-i), partitionBytes)
+		if wanted <= 0 && *bytes >= f.firstReadBytes() {
+			size = 0
 		}
+		one.err = f.readPartition(&one, size, wanted, *bytes == 0, &cold)
+		if one.slice != nil {
+			*bytes, wanted = *bytes+one.slice.Bytes, wanted-one.available
+		}
+		f.tally.recordRead(&one, size, bytes)
 		if one.slice != nil || one.err != nil {
 			reads = append(reads, one)
 		}
@@ -243,7 +264,7 @@ func (f *shareFetchOp) read(bytesMax int) (reads []shareRead, cold []coldRead) {
 }
 
 // readPartition reads the batches from which the member could acquire records.
-func (f *shareFetchOp) readPartition(one *shareRead, bytesMax int, whole bool, cold *[]coldRead) error {
+func (f *shareFetchOp) readPartition(one *shareRead, bytesMax, wanted int, whole bool, cold *[]coldRead) error {
 	h, entry := f.handlers, one.partition
 	p, err := h.findReplica(f.request, OperationRead, "", entry.topic, entry.partition)
 	if err == nil {
@@ -275,19 +296,15 @@ func (f *shareFetchOp) readPartition(one *shareRead, bytesMax int, whole bool, c
 			f.hasMoreToSkip = true
 			break
 		}
-		at, has := q.state.NextFetchOffset(h.env.Loop.Now(), &f.config.Config)
-		limit := p.VisibleEnd()
-		if f.config.ReadCommitted {
-			limit = p.LastStableOffset()
-		}
-		if mutant.On(mutant.QueueReadsOpen) {
-			limit = p.VisibleEnd()
-		}
-		if !has || at >= limit || bytesMax <= 0 && !whole {
+		at, limit := f.nextRange(q)
+		if at >= limit {
 			break
 		}
-		slice := &storage.Slice{}
-		one.source, err = logReader{h, p}.read(slice, at, limit, bytesMax, whole)
+		if bytesMax <= 0 && !whole {
+			f.isCutShort = true
+			break
+		}
+		slice, parts, err := f.readBatches(one, at, limit, bytesMax, wanted, whole)
 		if errors.Is(err, tier.ErrPending) && !one.source.isStoreFailure(err) {
 			break
 		}
@@ -306,13 +323,14 @@ func (f *shareFetchOp) readPartition(one *shareRead, bytesMax int, whole bool, c
 			slice.Release()
 			return err
 		}
-		parts := f.listBatches(&one.source, slice, at, limit)
 		if len(parts) == 0 {
+			f.isCutShort = f.isCutShort || slice.More
 			slice.Release()
 			break
 		}
 		if slices.ContainsFunc(parts, func(part shareBatch) bool { return !part.Skip }) {
 			one.from, one.slice, one.batches = at, slice, parts
+			f.isCutShort = f.isCutShort || slice.More
 			break
 		}
 		// Nothing here is deliverable, so let the share partition advance past it.
@@ -324,6 +342,49 @@ func (f *shareFetchOp) readPartition(one *shareRead, bytesMax int, whole bool, c
 	return nil
 }
 
+// nextRange returns the offsets of a ready share partition that the member may read next.
+func (f *shareFetchOp) nextRange(q *sharePartition) (at, limit record.Offset) {
+	at, has := q.state.NextFetchOffset(q.now(), &f.config.Config)
+	if !has {
+		return 0, 0
+	}
+	limit = q.partition.VisibleEnd()
+	if f.config.ReadCommitted {
+		limit = q.partition.LastStableOffset()
+	}
+	if mutant.On(mutant.QueueReadsOpen) {
+		limit = q.partition.VisibleEnd()
+	}
+	return at, limit
+}
+
+// readBatches reads and lists the batches from an offset. It doubles the size of the read, up to
+// bytesMax, until the member could acquire the wanted records or all that the lock limit allows.
+// The errors are those of logReader.read.
+func (f *shareFetchOp) readBatches(one *shareRead, at, limit record.Offset, bytesMax, wanted int, whole bool) (
+	slice *storage.Slice, parts []shareBatch, err error,
+) {
+	q := one.partition.shared
+	reader, size := logReader{f.handlers, q.partition}, min(f.firstReadBytes(), bytesMax)
+	if reader.isRemote(at) { // a remote read also starts loads, according to its size
+		size = bytesMax
+	}
+	lockableEnd := q.state.End() + record.Offset(int64(f.config.MaxRecordLocks)-q.state.InFlight())
+	for ; ; size = min(2*size, bytesMax) {
+		slice = &storage.Slice{}
+		if one.source, err = reader.read(slice, at, limit, size, whole); err != nil {
+			return slice, nil, err
+		}
+		parts = f.listBatches(&one.source, slice, at, limit)
+		one.available = q.state.Acquirable(q.now(), &f.config.Config, at, piecesOf(parts), wanted, len(q.waiting))
+		isEnough := len(parts) > 0 && (one.available >= wanted || slice.End >= lockableEnd)
+		if isEnough || !slice.More || size == bytesMax {
+			return slice, parts, nil
+		}
+		slice.Release()
+	}
+}
+
 // listBatches lists the batches of a slice. A gap without batches, up to limit, is returned as one
 // batch to skip.
 func (f *shareFetchOp) listBatches(read *logRead, slice *storage.Slice, at, limit record.Offset) (all []shareBatch) {
@@ -333,14 +394,13 @@ func (f *shareFetchOp) listBatches(read *logRead, slice *storage.Slice, at, limi
 		}
 		return all
 	}
-	aborted := read.abortedBelow(slice.End)
+	var aborted []storage.AbortedTransaction
+	if f.config.ReadCommitted {
+		aborted = slices.SortedFunc(slices.Values(read.abortedBelow(slice.End)), compareAborted)
+	}
 	isAborted := func(h *record.Header) bool {
-		for _, a := range aborted {
-			if h.Attributes.IsTransactional() && h.ProducerID == a.Producer && a.First <= h.BaseOffset && h.BaseOffset < a.Marker {
-				return f.config.ReadCommitted
-			}
-		}
-		return false
+		i, _ := slices.BinarySearchFunc(aborted, storage.AbortedTransaction{Producer: h.ProducerID, Marker: h.BaseOffset + 1}, compareAborted)
+		return i < len(aborted) && h.Attributes.IsTransactional() && aborted[i].Producer == h.ProducerID && aborted[i].First <= h.BaseOffset
 	}
 	for i, part := range slice.Parts {
 		for from := 0; from < len(part); {
@@ -362,6 +422,11 @@ func (f *shareFetchOp) listBatches(read *logRead, slice *storage.Slice, at, limi
 		}
 	}
 	return all
+}
+
+// compareAborted orders aborted transactions by producer, and then by marker offset.
+func compareAborted(a, b storage.AbortedTransaction) int {
+	return cmp.Or(cmp.Compare(a.Producer, b.Producer), cmp.Compare(a.Marker, b.Marker))
 }
 
 func piecesOf(parts []shareBatch) []share.LogBatch {
@@ -509,7 +574,11 @@ func (f *shareFetchOp) watch(partitions []*shareSessionPartition) {
 	}
 	for _, entry := range partitions {
 		if q := entry.shared; q != nil {
-			q.partition.Watch(f.watcher)
+			if one := f.tally.at(q); one != nil {
+				one.watch(f, q)
+			} else {
+				q.partition.Watch(f.watcher)
+			}
 			q.waiting, f.parkedOn = append(q.waiting, f), append(f.parkedOn, q)
 		}
 	}
@@ -527,8 +596,9 @@ func (f *shareFetchOp) unpark() {
 	f.watcher.Cancel()
 	for _, q := range f.parkedOn {
 		q.waiting = slices.DeleteFunc(q.waiting, func(one *shareFetchOp) bool { return one == f })
+		f.tally.at(q).stopWatching()
 	}
-	f.watcher, f.parkedOn = nil, nil
+	f.watcher, f.parkedOn, f.tally = nil, nil, nil
 }
 
 func (f *shareFetchOp) retry() {

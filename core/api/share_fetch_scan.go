@@ -30,18 +30,19 @@ func (f *shareFetchOp) window() (partitions []*shareSessionPartition, rotation i
 func (f *shareFetchOp) finishWindow() {
 	partitions, _ := f.window()
 	f.watch(partitions)
-	switch {
-	case !f.isLastWindow():
+	if !f.isLastWindow() {
 		f.scan.window++
 		f.yield()
-	case f.scan.isStale || f.handlers.env.Loop.Now() >= f.deadline:
-		f.scan.window = 0
+		return
+	}
+	f.scan.window = 0
+	f.scanCount++
+	if f.scan.isStale || f.handlers.env.Loop.Now() >= f.deadline {
 		f.unpark()
 		f.yield()
-	default:
-		f.scan.window = 0
-		f.park()
+		return
 	}
+	f.park()
 }
 
 // yield continues the fetch in a later step.

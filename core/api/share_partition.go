@@ -385,7 +385,7 @@ func (q *sharePartition) wakeFetches() {
 		return
 	}
 	for _, f := range slices.Clone(q.waiting) {
-		if slices.Contains(q.waiting, f) { // otherwise an earlier retry has already woken it
+		if !f.staysParked(q) && slices.Contains(q.waiting, f) { // an earlier retry may have woken it
 			f.retry()
 		}
 	}

@@ -73,8 +73,7 @@ func (p *Partition) archiveExhausted(o *Config) {
 func (p *Partition) Acquire(h *Holder, now task.Instant, o *Config, from record.Offset, batches []LogBatch, maxRecords, waiting int) []AcquiredRange {
 	t := acquisition{Partition: p, holder: h, now: now, config: o, maxRecords: maxRecords}
 	if waiting > 0 {
-		n := p.countAvailable(now, o, from, batches)
-		t.maxRecords = min(maxRecords, (n+waiting)/(waiting+1))
+		t.maxRecords = p.Acquirable(now, o, from, batches, maxRecords, waiting)
 	}
 	t.limit = t.maxRecords
 	at := from
@@ -93,6 +92,11 @@ func (p *Partition) Acquire(h *Holder, now task.Instant, o *Config, from record.
 	return t.acquired
 }
 
+// Acquirable returns the most records that Acquire would lock, given the same arguments.
+func (p *Partition) Acquirable(now task.Instant, o *Config, from record.Offset, batches []LogBatch, maxRecords, waiting int) int {
+	return min(maxRecords, (p.countAvailable(now, o, from, batches)+waiting)/(waiting+1))
+}
+
 // countAvailable counts the records of the batches that could be acquired.
 func (p *Partition) countAvailable(now task.Instant, o *Config, from record.Offset, batches []LogBatch) (n int) {
 	fresh := record.Offset(0)
@@ -101,7 +105,7 @@ func (p *Partition) countAvailable(now task.Instant, o *Config, from record.Offs
 			continue
 		}
 		first := max(r.First, from)
-		for i := range p.spans {
+		for i := p.findSpan(first); i < len(p.spans) && p.spans[i].First <= r.Last; i++ {
 			if s := &p.spans[i]; s.State == Available && s.deadline <= now {
 				n += int(max(0, min(s.Last, r.Last)-max(s.First, first)+1))
 			}
