@@ -264,7 +264,7 @@ perf-tiered DIR='tiered-data' MIB='10240':
     go run ./cmd/barnabas/perf/scale ./barnabas {{quote(DIR)}} tiered-memory
     go run ./cmd/barnabas/perf/scale ./barnabas {{quote(DIR)}} tiered-replica {{quote(MIB)}}
 
-# Measure the cost of consumer groups and compaction on an idle disk (DIR).
+# Measure the cost of consumer groups, parked fetches and compaction on an idle disk (DIR).
 perf-groups DIR='group-data' *FIGURES='':
     go build -o barnabas ./cmd/barnabas
     go run ./cmd/barnabas/perf/groups ./barnabas {{DIR}} {{FIGURES}}

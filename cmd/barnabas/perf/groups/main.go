@@ -1,5 +1,5 @@
-// Command groups measures the cost of consumer groups and compaction. It starts a new broker for
-// each measurement:
+// Command groups measures the cost of consumer groups, parked fetches and compaction. It starts a
+// new broker for each measurement:
 //
 //	groups BARNABAS DIR [MEASUREMENT...]
 //
@@ -26,7 +26,11 @@ var measurements = []struct {
 	name    string
 	measure func(*broker) error
 }{
-	{"death", measureMemberFailure}, {"load", measureLoad}, {"crowd", measureLargeGroup}, {"compaction", measureCompaction},
+	{"death", measureMemberFailure},
+	{"load", measureLoad},
+	{"crowd", measureLargeGroup},
+	{"compaction", measureCompaction},
+	{"parked", measureParkedFetches},
 }
 
 func main() {
