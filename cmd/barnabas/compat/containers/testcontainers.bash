@@ -74,6 +74,23 @@ java_modules() {
 	finish java-kraft
 }
 
+# A preset token enables the fault API, which the test reaches through a second mapped port.
+java_module_with_faults() {
+	local token api
+	token=$(</proc/sys/kernel/random/uuid) api=$((++port))
+	module java-faults 9093 "${kraft[@]}" "BARNABAS_FAULTS_TOKEN=$token"
+	publish java-faults "$api" 9099
+	launch java-faults '' /tmp/testcontainers_start.sh "$running" "$(advertise java-faults:9092)" /etc/kafka/docker/run
+	call() { curl -fsS --noproxy '*' -H "Authorization: Bearer $token" "localhost:$api$1" "${@:2}"; }
+	! token=other call /faults 2>/dev/null || fail "java-faults: another token is accepted"
+	call /topics -d '{"topic": "greetings"}' >/dev/null
+	call /faults -d '{"fault": "Produce lose=request times=1"}' >/dev/null
+	call /faults -d '{"fault": "restart"}' >/dev/null
+	round_trip java-faults "localhost:$port" -E # kcat must survive the lost connection
+	[[ $(call /faults/1) == *'"happened":1'* ]] || fail "java-faults: the fault had no effect: $(call /faults)"
+	stop java-faults KILL
+}
+
 go_module() {
 	module go 9093 KAFKA_BROKER_ID=1 "${kraft[@]}" CLUSTER_ID= KAFKA_REST_BOOTSTRAP_SERVERS=PLAINTEXT://0.0.0.0:9093
 	launch go bash /usr/sbin/testcontainers_start.sh "$running" "source $scripts/bash-config" "$(advertise go:9092)" \
@@ -117,6 +134,7 @@ node_module() {
 }
 
 java_modules
+java_module_with_faults
 go_module
 python_module
 node_module
