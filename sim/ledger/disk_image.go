@@ -95,7 +95,8 @@ func (r *Reader) Read(image Image) (DiskContents, error) {
 
 // scanSegment returns the records of all valid batches in a segment file. It first parses
 // consecutive batches from the start, reusing the cached prefix. Zeros and torn or truncated data
-// may follow, and are skipped block by block because a valid batch may come after them.
+// may follow, and a valid batch may come after them at any position: a repair does not restore
+// batches below the log start offset.
 func (r *Reader) scanSegment(image Image, name string) []Run {
 	p, ok := image.Read(name)
 	if !ok {
@@ -120,18 +121,11 @@ func (r *Reader) scanSegment(image Image, name string) []Run {
 	return scanAfterGap(slices.Clip(s.runs), p, s.end)
 }
 
-// scanAfterGap appends the records of valid batches from at on, skipping to the next block boundary
-// wherever no batch begins.
+// scanAfterGap appends the records of the valid batches from at on.
 func scanAfterGap(runs []Run, p []byte, at int) []Run {
 	var rest []Run
-	for at+batchHeaderBytes <= len(p) {
-		length, err := checkBatch(p[at:])
-		if err != nil {
-			at = (at/blockBytes + 1) * blockBytes
-			continue
-		}
-		rest, _ = appendRuns(rest, p[at:at+length])
-		at += length
+	for b := range IntactBatches(p[at:]) {
+		rest, _ = appendRuns(rest, p[at+b.Position:][:b.Size])
 	}
 	return append(runs, rest...)
 }

@@ -357,6 +357,15 @@ func TestAReaderNoticesThatAFileChanged(t *testing.T) {
 }
 
 // Valid commits that contradict each other are an error, not a torn write.
+func TestBatchesBehindAHoleAreFound(t *testing.T) {
+	m := newJournalBuilder()
+	m.create(5, "t-0")
+	m.fakeDir["t-0/00000000000000000000.log"] = append(make([]byte, 100), buildBatch(3, payload(testValue(3)))...)
+	if held, err := NewReader().Read(m.image()); err != nil || describeLog(held) != "[0, 0) 3=3" {
+		t.Fatalf("got %q and error %v, want the record at offset 3", describeLog(held), err)
+	}
+}
+
 func TestContradictionsAreErrors(t *testing.T) {
 	for name, contradict := range map[string]func(m *journalBuilder){
 		"an append after a gap":                func(m *journalBuilder) { m.append(5, 2, testValue(1)) },
