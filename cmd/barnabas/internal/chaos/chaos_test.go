@@ -97,7 +97,7 @@ func TestALostRecordIsNamedInEveryReport(t *testing.T) {
 	t.Parallel()
 	h, dir := newHarness(), t.TempDir()
 	pageFile, junitFile := filepath.Join(dir, "page.html"), filepath.Join(dir, "junit.xml")
-	code := runChaos(h, "--first-seed 7 --report "+pageFile+" --junit "+junitFile, "record-20")
+	code := runChaos(h, "--first-seed 7 --faults instances --report "+pageFile+" --junit "+junitFile, "record-20")
 	assertResult(t, h, code, cli.ExitViolation, "seed 7: at-least-once is violated: 50 inputs, ", "1 lost", `input "record-20" at offset`,
 		"not the timing", "barnabas chaos --input orders --output invoices --duration 1s", "--seed 7 -- ", " service record-20\n")
 	if page, err := os.ReadFile(pageFile); err != nil || !strings.Contains(string(page), "record-20") {

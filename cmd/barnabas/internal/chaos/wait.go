@@ -60,10 +60,13 @@ func (r *seedRun) awaitFirstOutput() error {
 const maxUnmatchedInputs = 5
 
 // How long nothing may change before the service counts as finished. A doubtful state gets longer
-// than the default interval of automatic commits, and than a client's usual backoff.
+// than the default interval of automatic commits. Inputs that are committed and have no output by
+// then are lost when the instances are killed. If kills are not among the faults, their outputs also
+// get the longest default backoff of a client.
 const (
 	quietPeriod         = time.Second
 	doubtfulQuietPeriod = 6 * time.Second
+	maxClientBackoff    = 10 * time.Second
 )
 
 // activity is what changes while a service works.
@@ -96,6 +99,9 @@ func (r *seedRun) awaitFinish() (found *snapshot, hasFinished bool, err error) {
 			last, changedAt = now, time.Now()
 		}
 		counts, quiet := found.Counts(), time.Since(changedAt)
+		if counts.Matched < counts.Inputs && !slices.Contains(r.faults, "instances") {
+			quiet -= maxClientBackoff
+		}
 		r.setStatus(fmt.Sprintf("waiting for the service, %d of %d inputs have an output", counts.Matched, counts.Inputs))
 		switch isComplete := counts.Matched == counts.Inputs; {
 		case found.input.hasOpenTransaction && time.Since(progressAt) <= r.timeout:
