@@ -36,6 +36,8 @@ type broker struct {
 	clockShift            int64 // wall clock error, in milliseconds
 	diskFaults            diskFaultState
 	pausedUntil           task.Instant // when the latest pause ends
+	isDowngraded          bool         // its next process is of the previous release
+	runsPreviousRelease   bool         // the current one is
 	addressChanges        int          // how often plan.Readdress has moved it
 	probeHitAt            [env.NumCoverageProbes]task.Instant
 	targetedCrash         *plan.Fault // the latest crash that was armed on a disk operation
@@ -61,6 +63,9 @@ func newBroker(s *simulation, id int32, configs *config.Settings) *broker {
 	}}
 	b.disk.Counted, b.disk.OnCrash = b.onDiskFault, b.onTargetedCrash
 	b.disk.Told, b.disk.DropsFakeSynced = b.onDiskProgress, b.dropsFakeSynced
+	if s.Plan.Compound && s.isReplicated() {
+		b.disk.AllowsFailure = b.allowsDiskFailure
+	}
 	b.node.Crashed = func(cause any, stack string) { s.reportPanic(fmt.Sprintf("broker %d", b.ID), cause, stack) }
 	transmit := b.node.EndOfStep
 	b.node.EndOfStep = func() {
@@ -94,6 +99,9 @@ func (b *broker) start() {
 	e.Clock, e.Probe, e.Talk, e.Limits = brokerClock{b, e.Loop}, brokerProbe{b}, brokerLogger{b}, s.Plan.EnvLimits()
 	if b.Config.HasTieredStorage() {
 		e.Store = s.storeClient(b.node, b.ID)
+	}
+	if b.runsPreviousRelease = b.isDowngraded; s.Plan.Has(plan.Downgrade, 0) {
+		e.Network = mixedNetwork{e.Network, e.Loop, b}
 	}
 	s.checks.OnStart(b.Broker)
 	b.RemovedFiles, b.journalWrites = nil, nil // a crash may have left writes unreported
@@ -189,6 +197,9 @@ func (b *broker) onDiskFault(kind string) {
 	if kind == "D5" || kind == "D6" {
 		b.markFaultActive(pairDiskError, b.sim.kernel.Now())
 	}
+	if kind == "D7" && b.sim.cluster != nil && !b.sim.Healed {
+		b.sim.probeIfReplicated("disk-full")
+	}
 	b.recordDiskFault(kind)
 	b.sim.countFault(kind)
 }
@@ -208,6 +219,7 @@ func (b *broker) crash(power bool) {
 	case !b.Stopping:
 		b.markFaultActive(pairKill, b.sim.kernel.Now())
 	}
+	b.accountForFailedSync()
 	b.host.Crash(power)
 	if power {
 		b.LostAckedData = b.LostAckedData || b.Config.String("durability") == "replicated" || b.hasFalseSyncs()

@@ -24,6 +24,7 @@ type cluster struct {
 	keptDown            *broker                // not restarted until all faults are healed; may be nil
 	fullDiskBroker      *broker                // the target of outageDiskFull, or nil
 	clone               *clone                 // may be nil
+	uncleanElection     *uncleanElection       // the latest plan.Unclean, until its election commits; may be nil
 	// mayBeRemovedUntil is until when a requested reassignment may begin to remove each replica.
 	mayBeRemovedUntil map[namedReplica]task.Instant
 }
@@ -59,6 +60,8 @@ func (c *cluster) onMetadataCommitted(b *broker, batch []byte) {
 		}
 	}
 	for _, p := range changed {
+		c.accountForUncleanElection(p)
+		checks.Copies.CheckSetAside(p)
 		checks.Replicas.CheckISR(p)
 	}
 	checks.Availability.Track(changed)

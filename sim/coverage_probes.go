@@ -54,6 +54,10 @@ var simulatorProbes = append(requestProbes(), strings.Fields(`
 	damaged-journal damaged-checkpoint damaged-identity damaged-quarantine damaged-other-shared-file
 	running-damage-bit running-damage-truncate running-damage-remove running-damage-remove-directory
 	damaged-directory-recovered damaged-directory-replaced
+	last-intact-member-disrupted isr-only-on-lost-disk
+	replicated-sync-failed replicated-disk-full replicated-share-group replicated-compacted-topic
+	unsynced-group-state-lost unsynced-share-state-lost
+	unclean-election-lost-records unclean-election-tiered set-aside-records-found previous-release-fields-dropped corruption-confined
 `)...)
 
 // MarksMax is the number of coverage probes that Result.Seen has room for.

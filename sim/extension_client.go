@@ -57,7 +57,9 @@ func (c *Client) AwaitRecovery() {
 
 // MayHaveLostData reports whether a fault has occurred that acknowledged records need not survive:
 // damage to a single broker's disk, or a power loss of all brokers under durability=replicated.
-func (c *Client) MayHaveLostData() bool { return c.sim.HasCorruption() || c.sim.LastBlackout != 0 }
+func (c *Client) MayHaveLostData() bool {
+	return c.sim.HasCorruption() || c.sim.LastBlackout != 0 || len(c.sim.replacedUncleanlyAt) > 0
+}
 
 // Logf adds a line to the event log and the failure page.
 func (c *Client) Logf(format string, arguments ...any) {

@@ -146,6 +146,10 @@ func (c *cluster) injectFault(b *broker, f *plan.Fault) {
 		c.damageReplica(b, f)
 	case plan.Readdress:
 		c.readdress(b, f)
+	case plan.Unclean:
+		c.injectUncleanElection(f)
+	case plan.Downgrade:
+		c.downgrade(f)
 	default:
 		panic("unhandled fault kind " + f.Kind.String())
 	}

@@ -7,7 +7,9 @@ import (
 	"time"
 
 	"barnabas/core/env"
+	"barnabas/core/protocol"
 	"barnabas/core/task"
+	"barnabas/sim/client"
 	"barnabas/sim/internal/planinfo"
 	"barnabas/sim/ledger"
 	"barnabas/sim/plan"
@@ -35,10 +37,10 @@ func (s *simulation) injectBlackout(f *plan.Fault) {
 // mayBlackOut reports whether the synced records would survive a blackout, and the workloads can
 // tolerate the loss of the others.
 func (s *simulation) mayBlackOut() bool {
-	if s.Plan.Value("durability") == "replicated" && !planinfo.ToleratesLostRecords(s.Plan) {
+	if s.isReplicated() && !planinfo.ToleratesLostRecords(s.Plan) {
 		return false
 	}
-	return s.cluster == nil || s.cluster.mayDisrupt() && !slices.ContainsFunc(s.brokers, func(b *broker) bool {
+	return s.cluster == nil || !s.cluster.mayShrinkToDataLoss() && !slices.ContainsFunc(s.brokers, func(b *broker) bool {
 		return b.LostAckedData || b.hasFalseSyncs() || b.Corrupted && !isRepaired(b.Broker) ||
 			b.isKeeper() && !b.survivesPowerLoss()
 	})
@@ -47,9 +49,8 @@ func (s *simulation) mayBlackOut() bool {
 // blackOut cuts the power of all machines.
 func (s *simulation) blackOut() {
 	s.trace(func() string { return "all machines lose power" })
-	if s.Plan.Value("durability") == "replicated" {
-		s.LastBlackout = s.kernel.Now()
-		s.checks.ForgetUnsynced(s.forgetFrom)
+	if s.isReplicated() {
+		s.forgetUnsynced()
 	}
 	for _, b := range slices.Concat(s.brokers, s.zombies) {
 		if b.node.Alive() {
@@ -61,18 +62,46 @@ func (s *simulation) blackOut() {
 	}
 }
 
+func (s *simulation) isReplicated() bool { return s.Plan.Value("durability") == "replicated" }
+
+// probeIfReplicated hits the probe for an event under durability=replicated.
+func (s *simulation) probeIfReplicated(event string) {
+	if s.isReplicated() {
+		s.probe("replicated-" + event)
+	}
+}
+
+// forgetUnsynced lowers the guarantee to the synced records. Clients learn of a coordinator's records
+// only after their commit, so what they observed before the first lost one was committed still holds.
+func (s *simulation) forgetUnsynced() {
+	s.LastBlackout = s.kernel.Now()
+	lostSince := s.checks.ForgetUnsynced(s.forgetFrom)
+	if since := lostSince(protocol.ConsumerOffsets.String()); since != task.Never {
+		s.ledger.RewindGroups()
+		if s.witness.ForgetRegistersSince(client.OffsetKeyPrefix, since) {
+			s.probe("unsynced-group-state-lost")
+		}
+	}
+	if since := min(lostSince(protocol.ShareGroupState.String()), lostSince(client.ShareTopic)); since != task.Never && s.shareGroup != nil {
+		s.shareGroup.model.RecordLoss(since, s.kernel.Now())
+		s.probe("unsynced-share-state-lost")
+	}
+}
+
 // forgetFrom makes the checkers treat the partition's records from the offset on as unacknowledged.
 func (s *simulation) forgetFrom(p ledger.Partition, offset int64) {
 	s.ledger.ForgetFrom(p, offset)
 	s.witness.ForgetFrom(p, offset)
 	for _, c := range s.Clients {
-		c.RewindConsumers(p, offset)
+		if c.RewindConsumers(p, offset); s.Plan.Compound {
+			c.RewindMembers(p, offset)
+		}
 	}
 }
 
 // clientNetwork wraps a client's network, to check how its connections end. A blackout drops the
 // responses in flight and fails the dials in progress, so that no request or response from before it
-// refers to forgotten records.
+// refers to forgotten records. An unclean election does so for the brokers that it replaces.
 type clientNetwork struct {
 	env.Network
 	sim *simulation
@@ -85,10 +114,10 @@ func (n clientNetwork) Dial(address string, options env.ConnOptions, handler env
 	if !strings.HasSuffix(address, fmt.Sprint(":", saslPort)) {
 		handler, checkDial = n.sim.checks.Connections.Watch(address, handler)
 	}
-	c := &blackoutConn{ConnHandler: handler, sim: n.sim, lastBlackout: n.sim.LastBlackout}
+	c := &blackoutConn{ConnHandler: handler, sim: n.sim, address: address, lastLoss: n.sim.lastLossAt(address)}
 	pending := n.Network.Dial(address, options, c)
 	pending.Then(func(conn env.Conn, err error) {
-		if err == nil && c.precedesBlackout() {
+		if err == nil && c.precedesLoss() {
 			conn.Close()
 		}
 		if checkDial != nil {
@@ -101,15 +130,21 @@ func (n clientNetwork) Dial(address string, options env.ConnOptions, handler env
 // blackoutConn is one connection of a clientNetwork.
 type blackoutConn struct {
 	env.ConnHandler
-	sim          *simulation
-	lastBlackout task.Instant // as of the dial
+	sim      *simulation
+	address  string
+	lastLoss task.Instant // as of the dial
 }
 
-func (c *blackoutConn) precedesBlackout() bool { return c.lastBlackout != c.sim.LastBlackout }
+func (c *blackoutConn) precedesLoss() bool { return c.lastLoss != c.sim.lastLossAt(c.address) }
+
+// lastLossAt returns when records that the broker at the address had served were last forgotten.
+func (s *simulation) lastLossAt(address string) task.Instant {
+	return max(s.LastBlackout, s.replacedUncleanlyAt[address])
+}
 
 // OnFrame implements env.ConnHandler.
 func (c *blackoutConn) OnFrame(f *env.Frame) {
-	if c.precedesBlackout() {
+	if c.precedesLoss() {
 		f.Release()
 		return
 	}

@@ -23,7 +23,7 @@ const maxUptimeAfterDamage = 12 * time.Second
 
 // mayLoseDirectory reports whether the cluster can do without the node's records and votes.
 func (c *cluster) mayLoseDirectory(b *broker) bool {
-	return b.formatted && c.isUndisturbedExcept(b) && c.mayDisrupt() && c.hasOtherISRMembers(b) &&
+	return b.formatted && c.isUndisturbedExcept(b) && !c.mayShrinkToDataLoss() && c.hasOtherISRMembers(b) &&
 		!c.mayBeLeftAlone(b) && (!c.isRecentVoter(b) || c.isQuorumReplicated(b)) && c.replaceKeeper(b)
 }
 

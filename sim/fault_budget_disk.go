@@ -3,6 +3,7 @@ package sim
 import (
 	"slices"
 
+	"barnabas/core/metadata"
 	"barnabas/sim/plan"
 )
 
@@ -11,12 +12,38 @@ import (
 // that no longer exist. The fault is therefore injected only while each affected partition has
 // another live in-sync replica. For a voter, the voter set must have directory IDs and all other
 // voters must be able to vote.
+//
+// In a compound plan, any broker may fail meanwhile, so the ISR can shrink to the lost disk. Every
+// committed record is still required, because the former members have them.
 
-// mayDisrupt reports whether faults may disrupt brokers now. They may not while an ISR includes a
-// replica that has lost its disk or records, and the controller could shrink the ISR to it.
+// mayDisrupt reports whether faults that destroy no data may disrupt brokers now.
 func (c *cluster) mayDisrupt() bool {
-	return !slices.ContainsFunc(c.Brokers, c.HasUndetectedDiskLoss) &&
+	return (c.Plan.Compound || !slices.ContainsFunc(c.Brokers, c.HasUndetectedDiskLoss)) &&
 		!slices.ContainsFunc(c.sim.brokers, c.sharesISRWithDataLoss)
+}
+
+// mayShrinkToDataLoss reports whether an ISR includes a replica that has lost its disk or records, and
+// the controller could shrink the ISR to it, or has done so.
+func (c *cluster) mayShrinkToDataLoss() bool {
+	return slices.ContainsFunc(c.Brokers, c.HasUndetectedDiskLoss) ||
+		slices.ContainsFunc(c.sim.brokers, c.sharesISRWithDataLoss) || c.dependsOnFormerMembers()
+}
+
+// dependsOnFormerMembers reports whether all ISR and ELR members of a partition have lost their disks.
+// Any other replica may then have the last copy of a record.
+func (c *cluster) dependsOnFormerMembers() bool {
+	return c.Plan.Compound && c.AnyPartition(c.hasOnlyLostMembers)
+}
+
+func (c *cluster) hasOnlyLostMembers(p *metadata.Partition) bool {
+	return !slices.ContainsFunc(slices.Concat(p.ISR, p.ELR), func(id int32) bool { return !c.HasUndetectedDiskLoss(c.Broker(id)) })
+}
+
+// probeLastIntactMember must be called before a fault kills, stops, pauses or isolates the broker.
+func (b *broker) probeLastIntactMember() {
+	if c := b.sim.cluster; c != nil && c.Plan.Compound && c.isLastIntactReplica(b) {
+		c.sim.probe("last-intact-member-disrupted")
+	}
 }
 
 // mayGetBrokerFenced reports whether a fault can make a broker unresponsive or end its process at a
@@ -34,7 +61,7 @@ func (c *cluster) isFullyReplicated(b *broker) bool {
 	if c.RegisteredEpoch(b.ID) == 0 || c.HasUndetectedDiskLoss(b.Broker) {
 		return false
 	}
-	if c.sim.hasPartition() {
+	if c.sim.hasPartition() || c.dependsOnFormerMembers() {
 		return false
 	}
 	if c.IsVoter(b.ID) && (!c.VotersHaveDirectoryIDs() || !c.allVotersCurrent()) {

@@ -25,7 +25,7 @@ func (s *simulation) mayLosePower(b *broker) bool {
 		return true
 	case c == nil:
 		return s.mayBlackOut()
-	case b.isKeeper(), slices.ContainsFunc(s.brokers, func(other *broker) bool { return other != b && other.LostAckedData }):
+	case b.isKeeper(), c.dependsOnFormerMembers(), slices.ContainsFunc(s.brokers, func(other *broker) bool { return other != b && other.LostAckedData }):
 		return false
 	}
 	return !c.AnyPartition(func(p *metadata.Partition) bool { return !c.survivesLossOf(b, p) })
@@ -57,7 +57,7 @@ func (c *cluster) survivesLossOf(b *broker, p *metadata.Partition) bool {
 
 // mustStayUp reports whether the broker's failure could lose committed records.
 func (c *cluster) mustStayUp(b *broker) bool {
-	return c.isLastIntactReplica(b) || c.Rewound != nil || c.sharesISRWithDataLoss(b)
+	return !c.Plan.Compound && c.isLastIntactReplica(b) || c.Rewound != nil || c.sharesISRWithDataLoss(b)
 }
 
 // sharesISRWithDataLoss reports whether the broker shares an ISR with one that has lost acknowledged

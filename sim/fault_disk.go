@@ -3,7 +3,9 @@ package sim
 import (
 	"errors"
 	"fmt"
+	"path"
 	"slices"
+	"strings"
 	"time"
 
 	"barnabas/core/env"
@@ -12,6 +14,7 @@ import (
 	"barnabas/sim/internal/planinfo"
 	"barnabas/sim/internal/rng"
 	"barnabas/sim/internal/view"
+	"barnabas/sim/ledger"
 	"barnabas/sim/plan"
 	"barnabas/sim/simdisk"
 )
@@ -31,10 +34,11 @@ import (
 
 // diskFaultState records the faults of a broker's disk. view.Broker has their lasting effects.
 type diskFaultState struct {
-	errors       []diskError          // active and past
-	falseSyncs   []*simdisk.Injection // rules since the last power loss that may have faked syncs
-	failedStarts int                  // consecutive
-	snapshots    []diskSnapshot       // for rollbacks and restores, oldest first
+	errors        []diskError          // active and past
+	falseSyncs    []*simdisk.Injection // rules since the last power loss that may have faked syncs
+	hasFailedSync bool                 // of the current process, under durability=replicated
+	failedStarts  int                  // consecutive
+	snapshots     []diskSnapshot       // for rollbacks and restores, oldest first
 }
 
 // diskSnapshot is an earlier state of a disk.
@@ -76,7 +80,7 @@ func (s *simulation) corruptBlock(b *broker, f *plan.Fault) {
 		return
 	}
 	blocks := b.disk.Blocks(f.Files)
-	if len(blocks) == 0 {
+	if len(blocks) == 0 && !strings.Contains(f.Files, "/") { // otherwise it is meant for one log
 		blocks = b.disk.Blocks("")
 	}
 	if len(blocks) == 0 || len(s.brokers) > 1 {
@@ -90,12 +94,31 @@ func (s *simulation) corruptBlock(b *broker, f *plan.Fault) {
 		s.corruptRecoverable(b, f, func() { s.applyCorruption(b, f, target) })
 		return
 	}
-	b.Corrupted = true
+	before, _ := b.disk.Bytes(target.Path)
 	s.applyCorruption(b, f, target)
+	b.recordCorruption(f, target.Path, before)
 	s.trace(func() string { return fmt.Sprintf("corruption of %s, block %d", target.Path, target.Block) })
 	if f.Flag {
 		s.crashDuringIO(b, false, crashAfterCorruptionAttempts, f.Down)
 	}
+}
+
+// recordCorruption records that the fault has corrupted a file of the only broker. In a compound plan,
+// bit rot in a segment of a shared topic excuses only the records that it hit, and their consumers.
+func (b *broker) recordCorruption(f *plan.Fault, file string, before []byte) {
+	s, log, rots := b.sim, path.Base(path.Dir(file)), plan.Rots()
+	isShared := slices.ContainsFunc(s.ledger.Partitions(), func(p ledger.Partition) bool {
+		return p.String() == log && slices.Contains(s.Plan.Topics, p.Topic)
+	})
+	_, isSegment := view.SegmentBase(file)
+	if !s.Plan.Compound || !isShared || !isSegment || !slices.Contains(rots[:], f.How) || s.HasUnconfinedCorruption() {
+		b.Corrupted, b.CorruptLogs = true, nil
+		return
+	}
+	b.Corrupted, b.CorruptLogs = true, append(b.CorruptLogs, log)
+	after, _ := b.disk.Bytes(file)
+	s.checks.Copies.ReleaseCorrupted(before, after)
+	s.probe("corruption-confined")
 }
 
 // applyCorruption corrupts the target block in the way that the fault specifies.

@@ -31,7 +31,7 @@ func (c *cluster) loseDisk(b *broker, f *plan.Fault) {
 	if !b.Up || b.Stopping {
 		return
 	}
-	if !c.mayLoseMetadata(b) || !c.sim.mayLosePower(b) || c.mustStayUp(b) || b.isKeeper() {
+	if !c.mayLoseMetadata(b) || !c.sim.mayLosePower(b) || c.mustStayUp(b) || c.isLastIntactReplica(b) || b.isKeeper() {
 		c.sim.veto(f.Kind)
 		return
 	}
@@ -134,23 +134,35 @@ func (c *cluster) replaceFailedDisk(b *broker) {
 // but is not fenced yet. The fault budget cannot prevent that for a partition that is created while
 // its replicas are down, and the controller cannot know that the old disk has no records of it.
 func (c *cluster) electIfOnlyOnLostDisk(p *metadata.Partition) {
-	if b := c.sim.broker(p.Leader); b != nil && b.HasNewDisk && len(p.ISR) == 1 {
+	b := c.sim.broker(p.Leader)
+	if len(p.ISR) == 1 && len(p.Replicas) > 1 && c.HasUndetectedDiskLoss(c.Broker(p.ISR[0])) {
+		c.sim.probe("isr-only-on-lost-disk")
+	}
+	if b != nil && b.HasNewDisk && len(p.ISR) == 1 || c.Plan.Compound && c.hasOnlyLostMembers(p) {
 		c.electUncleanWhenOffline(view.KeyOf(p))
 	}
 }
 
 // electUncleanWhenOffline requests unclean elections once the partition has no ISR or ELR member,
-// until it has a leader.
+// until it has a leader. In a compound plan, it waits until all replicas have reported their logs.
 func (c *cluster) electUncleanWhenOffline(key view.LogKey) {
 	c.sim.kernel.At(c.sim.kernel.Now().Add(time.Second), func() {
 		p := c.Partition(key)
 		if p == nil || p.Leader != metadata.NoLeader && c.LeaderReplica(p) != nil {
 			return
 		}
-		if len(p.ISR)+len(p.ELR) == 0 {
+		if len(p.ISR)+len(p.ELR) == 0 && (!c.Plan.Compound || c.haveAllReported(p)) {
 			c.admin().ElectUnclean(ledger.Partition{Topic: p.Topic, Index: p.ID})
 		}
 		c.electUncleanWhenOffline(key)
+	})
+}
+
+// haveAllReported reports whether the controller has had time to learn the logs of all replicas.
+func (c *cluster) haveAllReported(p *metadata.Partition) bool {
+	since := c.Now().Add(-2 * time.Second)
+	return !slices.ContainsFunc(c.sim.brokers, func(b *broker) bool {
+		return b.disruptedUntil() > since || slices.Contains(p.Replicas, b.ID) && c.sim.checks.Availability.WasFenced(b.ID, since)
 	})
 }
 
@@ -175,7 +187,7 @@ func (b *broker) corruptRecentCommit(l *diskLoss) {
 
 // isFencedAndUnneeded reports whether the broker is fenced and no partition depends on it.
 func (c *cluster) isFencedAndUnneeded(b *broker, getsNewDisk bool) bool {
-	return c.IsFenced(b.ID) && !c.AnyPartition(func(p *metadata.Partition) bool {
+	return c.IsFenced(b.ID) && !c.dependsOnFormerMembers() && !c.AnyPartition(func(p *metadata.Partition) bool {
 		return p.IsInISR(b.ID) || slices.Contains(p.ELR, b.ID) && !(getsNewDisk && c.hasIntactPeer(b, p))
 	})
 }

@@ -71,6 +71,7 @@ func (s *simulation) partitionFrom(b, one *broker, f *plan.Fault) {
 	if len(partition.undo) == 0 {
 		return
 	}
+	b.probeLastIntactMember()
 	s.countFault("N5")
 	b.markFaultActive(pairPartition, s.kernel.Now().Add(f.For))
 	if f.Number != plan.BothWays {

@@ -44,7 +44,7 @@ func (s *simulation) crash(b *broker, power bool, down time.Duration) {
 		s.veto(plan.Power)
 		power = false
 	}
-	if power {
+	if b.probeLastIntactMember(); power {
 		s.countFault("P2")
 	} else {
 		s.countFault("P1")
@@ -87,6 +87,7 @@ func (s *simulation) pause(b *broker, duration time.Duration) {
 		return
 	}
 	incarnation := b.node.Incarnation()
+	b.probeLastIntactMember()
 	s.countFault("P3")
 	b.node.Pause()
 	b.markFaultActive(pairPause, s.kernel.Now())
@@ -114,6 +115,7 @@ func (s *simulation) stop(b *broker, f *plan.Fault) {
 		s.veto(plan.Stop)
 		return
 	}
+	b.probeLastIntactMember()
 	s.shutDown(b, f)
 }
 

@@ -94,6 +94,7 @@ func (c *cluster) damageRandomFile(b *broker, f *plan.Fault, attempt uint64) boo
 	if path.Base(target.file) == "partition.metadata" {
 		b.DamagedTopicIDs = append(b.DamagedTopicIDs, dir)
 	}
+	s.checks.Copies.ReleaseSetAside(b.Broker)
 	s.probe("replica-damage-" + f.How)
 	if s.probe("damaged-" + kind); b.Up {
 		s.probe("running-damage-" + f.How)

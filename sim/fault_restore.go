@@ -112,7 +112,7 @@ func (c *cluster) mayRewind(b *broker, f *plan.Fault) bool {
 // hasOtherISRMembers reports whether all replicas are verified, and each partition that may elect the
 // broker has another ISR member.
 func (c *cluster) hasOtherISRMembers(b *broker) bool {
-	return !c.AnyPartition(func(p *metadata.Partition) bool {
+	return !c.dependsOnFormerMembers() && !c.AnyPartition(func(p *metadata.Partition) bool {
 		return len(p.Unverified()) > 0 ||
 			p.IsInISROrELR(b.ID) && !slices.ContainsFunc(p.ISR, func(id int32) bool { return id != b.ID })
 	})

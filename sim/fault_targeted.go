@@ -107,7 +107,7 @@ func (s *simulation) corruptLastCommit(b *broker, f *plan.Fault, tries int) {
 	s.trace(func() string {
 		return fmt.Sprintf("bit rot in a recent commit: %s, block %d", target.Path, target.Block)
 	})
-	b.Corrupted = true
+	b.Corrupted, b.CorruptLogs = true, nil
 	s.probe("last-commit-rotted")
 	s.crash(b, f.Flag, f.Down)
 }

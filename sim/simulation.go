@@ -29,55 +29,56 @@ import (
 // simulation drives one run: it starts the brokers and clients, injects the faults, and tells the
 // checkers what happens.
 type simulation struct {
-	*view.State       // what the checkers see of it
-	checks            *check.Checkers
-	causes            *excuse.Table
-	ledger            *ledger.Ledger
-	witness           *witness.Witness
-	options           Options
-	weakness          Weakness // zero if there is none
-	buggifyEnabled    [env.NumBuggifyPoints]bool
-	retention         ledger.Retention // the retention of the plan's topics
-	world             *simworld.World
-	kernel            *kernel.Kernel             // world.Kernel
-	network           *simnet.Network            // world.Network
-	otherStores       map[string]*simstore.Store // of nodes with a URL of their own; their objects count as no copy
-	cluster           *cluster                   // nil in a single-broker run
-	brokers           []*broker                  // as in State.Brokers
-	zombies           []*broker                  // as in State.Zombies
-	cloneCount        int                        // clones started so far
-	brokersByNode     []*broker                  // indexed by node ID; includes zombies
-	clientNodes       []*kernel.Node
-	clientHosts       []*simworld.Machine     // the machines of all clients
-	helperClients     map[uint64]helperClient // by client ID
-	topicConfigs      client.TopicConfigs     // as altered by clients
-	compactedTopic    *admin.CompactedTopic   // may be nil
-	topicModels       []*admin.TopicModel
-	transactions      *transactionWorkload // may be nil
-	shareGroup        *shareWorkload       // may be nil
-	admins            []*client.Administrator
-	ownClients        []*Client                      // the clients of Extensions.Workloads
-	partitionStates   map[view.LogKey]PartitionState // as last passed to Invariant.Step; nil if there is none
-	scenario          *scenarioCluster               // nil unless this simulation runs a scenario
-	crashAtProbe      *plan.Fault                    // a crash that waits for a coverage probe, or nil
-	waitingFaults     []*plan.Fault                  // faults that wait for a state, oldest first
-	lastTargetedCrash task.Instant
-	reorderedReplicas map[ledger.Partition][][]int32 // as requested by leadership transfers
-	faultCounts       map[string]uint64
-	partitions        []*networkPartition
-	result            Result
-	eventLog          *eventLog       // may be nil
-	recorder          *story.Recorder // may be nil
-	recovered         bool            // the cluster has settled after the last fault
-	measuring         bool            // the run continues after a violation, for Options.Measure
-	aborted           bool            // the run cannot continue
-	checkerFailed     bool            // a checker outside the brokers reported a violation
-	startRejected     bool            // the only broker no longer starts on its corrupt disk, which ends the run
-	minClockShift     int64           // the smallest wall clock error so far; zero or negative
-	imageBuffer       *view.ImageBuffer
-	budget            eventBudget
-	pairCoverage      pairCoverage
-	commitLatency     commitLatency
+	*view.State         // what the checkers see of it
+	checks              *check.Checkers
+	causes              *excuse.Table
+	ledger              *ledger.Ledger
+	witness             *witness.Witness
+	options             Options
+	weakness            Weakness // zero if there is none
+	buggifyEnabled      [env.NumBuggifyPoints]bool
+	retention           ledger.Retention // the retention of the plan's topics
+	world               *simworld.World
+	kernel              *kernel.Kernel             // world.Kernel
+	network             *simnet.Network            // world.Network
+	otherStores         map[string]*simstore.Store // of nodes with a URL of their own; their objects count as no copy
+	cluster             *cluster                   // nil in a single-broker run
+	brokers             []*broker                  // as in State.Brokers
+	zombies             []*broker                  // as in State.Zombies
+	cloneCount          int                        // clones started so far
+	brokersByNode       []*broker                  // indexed by node ID; includes zombies
+	clientNodes         []*kernel.Node
+	clientHosts         []*simworld.Machine     // the machines of all clients
+	helperClients       map[uint64]helperClient // by client ID
+	topicConfigs        client.TopicConfigs     // as altered by clients
+	compactedTopic      *admin.CompactedTopic   // may be nil
+	topicModels         []*admin.TopicModel
+	transactions        *transactionWorkload // may be nil
+	shareGroup          *shareWorkload       // may be nil
+	admins              []*client.Administrator
+	ownClients          []*Client                      // the clients of Extensions.Workloads
+	partitionStates     map[view.LogKey]PartitionState // as last passed to Invariant.Step; nil if there is none
+	scenario            *scenarioCluster               // nil unless this simulation runs a scenario
+	crashAtProbe        *plan.Fault                    // a crash that waits for a coverage probe, or nil
+	waitingFaults       []*plan.Fault                  // faults that wait for a state, oldest first
+	lastTargetedCrash   task.Instant
+	reorderedReplicas   map[ledger.Partition][][]int32 // as requested by leadership transfers
+	replacedUncleanlyAt map[string]task.Instant        // by client address; see lastLossAt
+	faultCounts         map[string]uint64
+	partitions          []*networkPartition
+	result              Result
+	eventLog            *eventLog       // may be nil
+	recorder            *story.Recorder // may be nil
+	recovered           bool            // the cluster has settled after the last fault
+	measuring           bool            // the run continues after a violation, for Options.Measure
+	aborted             bool            // the run cannot continue
+	checkerFailed       bool            // a checker outside the brokers reported a violation
+	startRejected       bool            // the only broker no longer starts on its corrupt disk, which ends the run
+	minClockShift       int64           // the smallest wall clock error so far; zero or negative
+	imageBuffer         *view.ImageBuffer
+	budget              eventBudget
+	pairCoverage        pairCoverage
+	commitLatency       commitLatency
 }
 
 // imageBuffers keeps the buffers, which grow to many megabytes, for later runs.
@@ -93,7 +94,7 @@ func newSimulation(p *plan.Plan, o Options) *simulation {
 		options: o, weakness: weak, world: simulated, kernel: simulated.Kernel, network: simulated.Network, retention: defaultRetention(p),
 		faultCounts: make(map[string]uint64), result: Result{Seed: p.Seed}, pairCoverage: newPairCoverage(),
 		otherStores: make(map[string]*simstore.Store), helperClients: make(map[uint64]helperClient),
-		imageBuffer: imageBuffers.Get().(*view.ImageBuffer),
+		replacedUncleanlyAt: make(map[string]task.Instant), imageBuffer: imageBuffers.Get().(*view.ImageBuffer),
 	}
 	s.ledger = ledger.New(s.reportInternalViolation, s.maxWallMillis)
 	s.ledger.ProducerIDExpiration = planinfo.ProducerIDExpiration(p)

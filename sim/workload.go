@@ -22,7 +22,8 @@ import (
 func (s *simulation) clientOptions(id uint64, fetchVersion int16) client.Options {
 	h := s.checks.Hooks()
 	h.ProducerIDsExpire, h.MayResetProducerState = planinfo.ProducerIDExpiration(s.Plan) < planinfo.Week, s.mayResetProducerState()
-	h.MayLoseProducerState = h.ProducerIDsExpire || h.MayResetProducerState || s.Plan.Value("durability") == "replicated" || s.Plan.MayEndDirectory()
+	h.MayLoseProducerState = h.ProducerIDsExpire || h.MayResetProducerState || s.isReplicated() || s.Plan.MayEndDirectory() ||
+		s.Plan.Has(plan.Unclean, 0)
 	h.NeverRetry, h.HasTransactions, h.BrokerConfig, h.TopicConfigs = s.weakness.neverRetry, usesTransactions(s.Plan), s.staticConfig, &s.topicConfigs
 	h.CountOperation, h.Acked = func() { s.result.Operations++ }, func() { s.result.Acked++ }
 	h.CountChange, h.CountRequest, h.CountResponse = s.countFault, s.countRequest, s.countResponse

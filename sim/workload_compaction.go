@@ -10,25 +10,12 @@ import (
 // compactedSegmentBytes is small enough to give the compacted topic work every second.
 const compactedSegmentBytes = "4096"
 
-// hasCompactedTopic reports whether the run has a compacted topic. That requires a short cleaner
-// backoff, and that no acknowledged record or producer state can be lost. With several replicas the
-// leader has all records, whatever happens to the other disks.
-func (s *simulation) hasCompactedTopic() bool {
-	backoff := s.Plan.Value("log.cleaner.backoff.ms")
-	if backoff != "50" && backoff != "500" || s.Plan.Value("durability") == "replicated" || planinfo.ProducerIDExpiration(s.Plan) != planinfo.Week {
-		return false
-	}
-	if s.Plan.Brokers() > 1 { // constant compaction on several brokers is too slow to simulate
-		return backoff == "500"
-	}
-	return !s.Plan.MayEndDirectory()
-}
-
 // startCompactedTopic starts the only client of the compacted topic.
 func (s *simulation) startCompactedTopic() {
-	if !s.hasCompactedTopic() {
+	if !planinfo.HasCompactedTopic(s.Plan) {
 		return
 	}
+	s.probeIfReplicated("compacted-topic")
 	retention := planinfo.ParseMillis(s.Plan.Value("log.cleaner.delete.retention.ms"))
 	if s.Plan.Has(plan.Clock, 0) { // a clock jump can expire tombstones at any time
 		retention = 0

@@ -21,7 +21,7 @@ func (s *simulation) addWorkloadHistories(h *linearizability.History) {
 		return
 	}
 	h.Transactions = &s.transactions.state.History
-	if s.HasCorruption() { // of the only copy, in any log
+	if s.HasUnconfinedCorruption() { // of the only copy, in any log
 		for _, p := range s.transactions.state.AllPartitions() {
 			loss := linearizability.TransactionLoss{Partition: p.String(), To: int64(s.kernel.Now())}
 			h.Transactions.Losses = append(h.Transactions.Losses, loss)

@@ -28,6 +28,7 @@ func (s *simulation) startShareGroup() {
 		}
 	}
 	if s.shareGroup != nil {
+		s.probeIfReplicated("share-group")
 		s.shareGroup.admin = s.startClient(s.clientOptions(shareAdminID, 12)).StartShareAdmin(s.shareGroup.model, stopAt)
 	}
 }

@@ -41,6 +41,7 @@ type Client struct {
 	Threads   []*StreamsThread
 
 	env           env.Env
+	truncated     map[ledger.Partition]bool // see RewindMembers
 	options       Options
 	conns         map[string]*[2]*Conn
 	topics        map[string]*topicMetadata

@@ -124,6 +124,7 @@ func (c *Consumer) poll(t *task.Task) {
 	}
 	leads, was, sentAt := c.client.Hooks().IsLeader(c.plan.Partition, address), c.client.Leadership(c.plan.Partition, address), c.client.Now()
 	c.fetchingFrom = address
+	offset := c.position
 	reply, err := c.conn(address).Send(request, version, c.plan.WaitMax+RequestTimeout).Wait(t)
 	c.fetchingFrom = ""
 	c.client.Hooks().CountOperation()
@@ -134,8 +135,13 @@ func (c *Consumer) poll(t *task.Task) {
 		c.client.BackOff(t)
 		return
 	}
+	if c.position != offset { // it was rewound meanwhile
+		reply.Release()
+		c.session.reset()
+		return
+	}
 	c.address = address
-	began, offset := c.session.origin, c.position
+	began := c.session.origin
 	code := c.handleFetchResponse(reply.Message.(*protocol.FetchResponse))
 	c.checkSessionError(code, began)
 	c.checkFetchError(address, offset, code, sentAt)

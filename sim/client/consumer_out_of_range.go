@@ -33,13 +33,30 @@ func (c *Consumer) checkPositionBeyondEnd(start int64, leads bool) {
 		c.plan.Partition, c.position, protocol.ErrOffsetOutOfRange, start))
 }
 
-// RewindConsumers moves the partition's consumers back to the offset from which a blackout may have
+// RewindConsumers moves the partition's consumers back to the offset from which a fault may have
 // lost records. Real consumers detect that by leader epoch (KIP-320).
 func (c *Client) RewindConsumers(p ledger.Partition, offset int64) {
 	for _, consumer := range c.Consumers {
-		if consumer.plan.Partition == p && consumer.position > offset {
-			consumer.position, consumer.firstOffset = offset, min(consumer.firstOffset, offset)
-			c.Hooks().Witness.Seek(consumer.reader, offset)
+		consumer.rewind(p, offset)
+	}
+}
+
+// RewindMembers is RewindConsumers for group members, including the partition's later owners.
+func (c *Client) RewindMembers(p ledger.Partition, offset int64) {
+	if c.truncated == nil {
+		c.truncated = make(map[ledger.Partition]bool)
+	}
+	c.truncated[p] = true
+	for _, m := range c.Members {
+		for _, owned := range m.owned {
+			owned.rewind(p, offset)
 		}
+	}
+}
+
+func (c *Consumer) rewind(p ledger.Partition, offset int64) {
+	if c.plan.Partition == p && c.position > offset {
+		c.position, c.firstOffset = offset, min(c.firstOffset, offset)
+		c.client.Hooks().Witness.Seek(c.reader, offset)
 	}
 }

@@ -15,8 +15,11 @@ import (
 // history.
 func (m *Member) registerKey(p ledger.Partition) string { return offsetRegisterKey(m.plan.Group, p) }
 
+// OffsetKeyPrefix begins the names of the registers that model committed offsets.
+const OffsetKeyPrefix = "offset/"
+
 func offsetRegisterKey(group string, p ledger.Partition) string {
-	name := "offset/" + group + "/" + p.String()
+	name := OffsetKeyPrefix + group + "/" + p.String()
 	if p.Incarnation > 0 {
 		name += fmt.Sprintf("#%d", p.Incarnation)
 	}
@@ -212,7 +215,11 @@ func (m *Member) startConsuming(t *task.Task, own []ledger.Partition) bool {
 		if !hooks.Corrupted() {
 			m.group.CheckStartOffset(m.name(), p, from[i].offset)
 		}
-		m.owned = append(m.owned, &ownedPartition{Consumer: m.newConsumer(p, max(from[i].offset, 0)), committed: from[i].offset})
+		start := max(from[i].offset, 0)
+		if m.client.truncated[p] { // an offset that was committed before the loss may be beyond the log end
+			start = min(start, hooks.Ledger.End(p))
+		}
+		m.owned = append(m.owned, &ownedPartition{Consumer: m.newConsumer(p, start), committed: from[i].offset})
 	}
 	m.assigned = true
 	return true

@@ -103,6 +103,14 @@ func (q *ShareGroupModel) observe(c *Client, e shareEvent) {
 	}
 }
 
+// RecordLoss records that the topic or its share state may have lost what was written since the given
+// time.
+func (q *ShareGroupModel) RecordLoss(since, now task.Instant) {
+	for _, l := range q.partitions {
+		q.History.Events = append(q.History.Events, shareEvent{Kind: linearizability.ShareLoss, Time: int64(now), Partition: l.name, Call: int64(since)})
+	}
+}
+
 // observeDrained records that the group has passed all records of the log.
 func (q *ShareGroupModel) observeDrained(c *Client, l *sharePartition, log []linearizability.CommittedRead) {
 	if len(log) > 0 {

@@ -21,6 +21,7 @@ type Group struct {
 	readEnd          map[Partition]int64            // all earlier records were consumed by some member, or deleted
 	ownerships       map[Partition][]ownership
 	commits          map[Partition][]offsetCommit
+	rewinds          int    // calls of RewindGroups
 	ownerInvariant   string // the invariant to report if a partition has two owners
 }
 
@@ -48,20 +49,36 @@ func (g *Group) SetOwnerInvariant(name string) { g.ownerInvariant = name }
 type GroupSnapshot struct {
 	persistent       bool
 	syncedGeneration int32
+	rewinds          int
 }
 
 // Snapshot returns what the members know now. The coordinator that handles a request sent now knows
 // at least as much.
-func (g *Group) Snapshot() GroupSnapshot { return GroupSnapshot{g.persistent, g.syncedGeneration} }
+func (g *Group) Snapshot() GroupSnapshot {
+	return GroupSnapshot{g.persistent, g.syncedGeneration, g.rewinds}
+}
 
 // ForgetGroupGenerations records that a coordinator has skipped corrupt records in the only copy of
 // its log. Its groups may then repeat generations.
 func (l *Ledger) ForgetGroupGenerations() { l.groupStateLost = true }
 
+// RewindGroups records that coordinators may have lost their latest records. Their groups may repeat
+// the generations and assignments seen so far, but not later ones.
+func (l *Ledger) RewindGroups() {
+	for _, g := range l.groups {
+		g.rewinds++
+		g.persistent, g.syncedGeneration = false, 0
+		clear(g.owners)
+		clear(g.assignments)
+		clear(g.ownerships)
+		clear(g.commits)
+	}
+}
+
 // hasUniqueGenerations reports whether the coordinator that handles the request must remember the
 // group's generations.
 func (g *Group) hasUniqueGenerations(atSend GroupSnapshot) bool {
-	return atSend.persistent && !g.ledger.groupStateLost
+	return atSend.persistent && atSend.rewinds == g.rewinds && !g.ledger.groupStateLost
 }
 
 // CheckJoin checks the generation in a JoinGroup response.
@@ -114,7 +131,7 @@ func (g *Group) checkAssignmentDelivered(member string, generation int32, own []
 // generations must not commit. In the consumer protocol they may, as long as they own the
 // partition.
 func (g *Group) CheckCommit(atSend GroupSnapshot, member string, generation int32, stays, fenced bool) {
-	if fenced && atSend.persistent && generation < atSend.syncedGeneration {
+	if fenced && atSend.persistent && atSend.rewinds == g.rewinds && generation < atSend.syncedGeneration {
 		g.ledger.Violate("FencedCommit", fmt.Sprintf("group %s: member %s committed in generation %d after members had received assignments of generation %d",
 			g.name, member, generation, atSend.syncedGeneration))
 	}

@@ -18,11 +18,12 @@ import (
 // retention configs, and ForgetFrom. A log start offset that these do not justify releases nothing.
 // The records of each CommittedLog are required too.
 type Copies struct {
-	ledger  *Ledger
-	logs    []*CommittedLog
-	disks   iter.Seq[Image]
-	objects iter.Seq[*Object]
-	parsed  map[batchID][]Run // all replicas of a batch are decompressed only once
+	ledger    *Ledger
+	logs      []*CommittedLog
+	disks     iter.Seq[Image]
+	objects   iter.Seq[*Object]
+	corrupted []Run             // see ReleaseCorrupted
+	parsed    map[batchID][]Run // all replicas of a batch are decompressed only once
 }
 
 // batchID identifies the contents of a batch with a valid CRC.
@@ -60,6 +61,16 @@ func (c *Copies) RecordsFrom(file []byte, position int) (runs []Run) {
 		runs = append(runs, parsed...)
 	}
 	return runs
+}
+
+// ReleaseCorrupted releases the records that a file had before a fault corrupted it, and no longer has.
+func (c *Copies) ReleaseCorrupted(before, after []byte) {
+	intact := c.RecordsFrom(after, 0)
+	for _, run := range c.RecordsFrom(before, 0) {
+		if !slices.Contains(intact, run) {
+			c.corrupted = append(c.corrupted, run)
+		}
+	}
 }
 
 // CheckAll checks every required record, and reports whether each has a copy. when describes the
@@ -109,6 +120,7 @@ func (s recordSet) isEmpty() bool { return len(s.values)+len(s.others) == 0 }
 
 // check reads the store and then one disk after the other, until it has found all the records.
 func (c *Copies) check(missing recordSet, firstDir, when string) bool {
+	c.mark(missing, c.corrupted, false)
 	if c.dropReleased(missing); missing.isEmpty() {
 		return true
 	}

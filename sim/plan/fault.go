@@ -21,6 +21,7 @@ type Fault struct {
 	//   - CrashTopic, CrashWithin: the delay between the trigger and the crash.
 	//   - Succeed: the delay until the zombie wakes, once its replacement is up.
 	//   - Restore, Remount: how much later than the others the broker starts.
+	//   - Unclean: how long the others continue without the replica.
 	For time.Duration
 	// Number is a parameter that depends on the kind:
 	//   - Limp: the slowdown factor.
@@ -102,6 +103,8 @@ const (
 	Store                     // requests to the object store fail; a Broker of 0 means all
 	Tier                      // a client changes a topic's tiered storage configs
 	DamageReplica             // any file of a node in a cluster is corrupted, truncated or removed (D9, FileRemoved)
+	Unclean                   // a replica falls behind, the ISR is killed, and an unclean election follows (P1)
+	Downgrade                 // the broker restarts without the inter-broker fields of this release (P5)
 	numKinds
 )
 
@@ -157,6 +160,8 @@ func kindSyntaxes() [numKinds]kindSyntax {
 		Store:         {name: "store", hasBroker: true, mayOmitBroker: true, variants: StoreFaults(), hasFor: true, numberName: "one-in", minNumber: 1, maxNumber: 1 << 20, hasDelay: true},
 		Tier:          {name: "tier", variants: TierChanges(), hasTopic: true},
 		DamageReplica: {name: "damage-replica", hasBroker: true, hasDown: true, hasFiles: true, variants: ReplicaDamages(), flagName: "kill", corruptsAtRest: true},
+		Unclean:       {name: "unclean", hasDown: true, hasFor: true, losesData: true},
+		Downgrade:     {name: "downgrade", hasBroker: true, hasDown: true, hasFor: true},
 	}
 }
 

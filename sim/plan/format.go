@@ -42,6 +42,9 @@ func (p *Plan) String() string {
 	if p.Voters > 0 {
 		w.line("voters", p.Voters, flagWord("apart", p.Apart))
 	}
+	if p.Compound {
+		w.line("compound")
+	}
 	for _, topic := range p.Topics {
 		w.line("topic", topic)
 	}

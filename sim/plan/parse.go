@@ -103,6 +103,8 @@ func (r *parser) parseLine(l *lineScanner) {
 		p.Limits = append(p.Limits, l.limit(p.Limits))
 	case "voters":
 		l.voters(p)
+	case "compound":
+		p.Compound = true
 	case "replicas":
 		l.legacyReplicas(p)
 	case "topic":

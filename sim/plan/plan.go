@@ -38,6 +38,9 @@ type Plan struct {
 	Topics   []string // auto-created, with num.partitions partitions each
 	Faults   []Fault  // in the order they were generated
 	Clients  []Client
+	// Compound allows the combinations of faults and workloads whose outcome the simulator accounts
+	// for. Without it, the fault budget vetoes them.
+	Compound bool
 	// Scenarios run after the plan's own cluster.
 	Scenarios []Scenario
 

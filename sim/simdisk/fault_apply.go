@@ -8,7 +8,12 @@ import (
 
 // applyFault applies an operation that a rule has selected.
 func (m *Machine) applyFault(o *operation) {
-	switch i := o.fault; i.Effect {
+	i := o.fault
+	if i.Effect.fails() && m.AllowsFailure != nil && !m.AllowsFailure(i.Effect == FailPartly && Kinds(Syncs).Has(o.kind)) {
+		m.perform(o)
+		return
+	}
+	switch i.Effect {
 	case FailBefore:
 		o.err = i.Error
 		m.markFired(i)

@@ -18,6 +18,9 @@ type Machine struct {
 	// DropsFakeSynced, if set, is called when a failed sync is about to drop a block that a fake sync
 	// has reported as durable. If it returns false, the block stays dirty.
 	DropsFakeSynced func() bool
+	// AllowsFailure, if set, is called when a rule is about to fail an operation. If it returns false,
+	// the operation succeeds. mayDropWrites means that the failure may lose earlier, unsynced writes.
+	AllowsFailure func(mayDropWrites bool) bool
 	// OnCrash, if set, is called when a rule crashes the process or the machine. It must call
 	// ProcessDied or PowerLost and kill the node, which is also the default behavior.
 	OnCrash func(Crash)

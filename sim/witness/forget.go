@@ -1,6 +1,9 @@
 package witness
 
 import (
+	"strings"
+
+	"barnabas/core/task"
 	"barnabas/linearizability"
 	"barnabas/sim/ledger"
 )
@@ -31,6 +34,19 @@ func (w *Witness) ForgetFrom(p ledger.Partition, offset int64) {
 		default:
 		}
 	}
+}
+
+// ForgetRegistersSince records that the registers with the key prefix may have lost what was written
+// since the given time. The operations that have returned since then get an unknown outcome. It reports
+// whether there were any.
+func (w *Witness) ForgetRegistersSince(prefix string, since task.Instant) (found bool) {
+	for i := range w.history.Operations {
+		o := &w.history.Operations[i]
+		if o.Register != nil && o.Outcome == linearizability.OK && o.Return >= int64(since) && strings.HasPrefix(o.Register.Key, prefix) {
+			o.Outcome, o.Return, found = linearizability.Unknown, linearizability.Never, true
+		}
+	}
+	return found
 }
 
 // batchBase returns the base offset of the batch that was read at the offset, or else the offset. A

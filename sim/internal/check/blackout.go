@@ -2,10 +2,12 @@ package check
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 
 	"barnabas/core/protocol"
 	"barnabas/core/record"
+	"barnabas/core/task"
 	"barnabas/sim/client"
 	"barnabas/sim/internal/view"
 	"barnabas/sim/ledger"
@@ -13,7 +15,8 @@ import (
 
 // ForgetUnsynced lowers what the checkers require of each partition to its synced records, before a
 // blackout under durability=replicated. It calls forget with the first offset that may be lost.
-func (c *Checkers) ForgetUnsynced(forget func(p ledger.Partition, offset int64)) {
+// lostSince returns when the first such record of a topic was committed, or Never.
+func (c *Checkers) ForgetUnsynced(forget func(p ledger.Partition, offset int64)) (lostSince func(topic string) task.Instant) {
 	synced := make([]map[view.LogKey]record.Offset, len(c.Brokers))
 	keys, alwaysSynced := make(map[string]view.LogKey), map[view.LogKey]bool{view.MetadataKey: true}
 	for i, b := range c.Brokers {
@@ -28,7 +31,7 @@ func (c *Checkers) ForgetUnsynced(forget func(p ledger.Partition, offset int64))
 			c.Ledger.CheckDeletionsSynced(held)
 		}
 	}
-	c.Replicas.forgetUnsynced(synced, alwaysSynced)
+	committedAt := c.Replicas.forgetUnsynced(synced, alwaysSynced)
 	for _, p := range c.Ledger.Partitions() {
 		key := keys[p.String()]
 		if id, ok := c.Ledger.TopicID(p); ok { // several incarnations may have that name
@@ -41,22 +44,33 @@ func (c *Checkers) ForgetUnsynced(forget func(p ledger.Partition, offset int64))
 		}
 		forget(p, end)
 	}
+	return func(topic string) task.Instant {
+		since := task.Never
+		for name, key := range keys {
+			if at, ok := committedAt[key]; ok && topicOfLog(name) == topic {
+				since = min(since, at)
+			}
+		}
+		return since
+	}
 }
+
+func topicOfLog(name string) string { return name[:strings.LastIndexByte(name, '-')] }
 
 // isTransactionalLog reports whether the log has only batches that are synced before they are
 // acknowledged (rule S24).
 func isTransactionalLog(name string) bool {
-	topic := name[:strings.LastIndexByte(name, '-')]
+	topic := topicOfLog(name)
 	return topic == protocol.TransactionState.String() || topic == client.PaymentsTopic || topic == client.TotalsTopic
 }
 
 // forgetUnsynced lowers the commit points and durable ends. synced has the synced end offsets of
-// each broker.
-func (c *Replicas) forgetUnsynced(synced []map[view.LogKey]record.Offset, alwaysSynced map[view.LogKey]bool) {
+// each broker. It returns the results of lowerCommitPoint.
+func (c *Replicas) forgetUnsynced(synced []map[view.LogKey]record.Offset, alwaysSynced map[view.LogKey]bool) map[view.LogKey]task.Instant {
+	committedAt := make(map[view.LogKey]task.Instant)
 	for key, committed := range c.committed {
 		if end := c.syncedEnd(key, synced); end < committed.end && !alwaysSynced[key] {
-			c.committed[key] = commitPoint{end, -1, committed.committedInEpoch}
-			c.copies.forgetFrom(key, end)
+			committedAt[key] = c.lowerCommitPoint(key, end)
 		}
 	}
 	for i, b := range c.Brokers {
@@ -66,6 +80,21 @@ func (c *Replicas) forgetUnsynced(synced []map[view.LogKey]record.Offset, always
 			}
 		}
 	}
+	return committedAt
+}
+
+// lowerCommitPoint releases the partition's records from the offset on. It returns when the first of
+// them was committed, which only compound plans record, or Never.
+func (c *Replicas) lowerCommitPoint(key view.LogKey, end record.Offset) task.Instant {
+	c.committed[key] = commitPoint{end, -1, c.committed[key].committedInEpoch}
+	c.copies.forgetFrom(key, end)
+	times := c.commitTimes[key]
+	first := slices.IndexFunc(times, func(t commitTime) bool { return t.end > end })
+	if first < 0 {
+		return task.Never
+	}
+	c.commitTimes[key] = times[:first]
+	return times[first].at
 }
 
 // syncedEnd returns the offset up to which every replica that may be elected has synced the

@@ -33,6 +33,7 @@ type Copies struct {
 	copies   *ledger.Copies
 	removals map[diskOperation][]ledger.Run // the records that each operation in flight removes
 	logs     map[view.LogKey]*ledger.CommittedLog
+	lost     []*lostRecords
 	nextAt   task.Instant
 	violated bool
 }
@@ -112,10 +113,15 @@ func (c *Copies) forgetFrom(key view.LogKey, offset record.Offset) {
 	}
 }
 
+// ReleaseCorrupted releases the records of a segment file that corruption of the only broker has hit.
+// It takes the file's contents before and after the fault.
+func (c *Copies) ReleaseCorrupted(before, after []byte) { c.copies.ReleaseCorrupted(before, after) }
+
 // isEnforced reports whether a missing copy is a new finding. The fault budget leaves a copy of
-// each record, except when a fault corrupts the disk of the only broker (rule O3).
+// each record, except when a fault corrupts the only broker, and the affected records are
+// unknown (rule O3).
 func (c *Copies) isEnforced() bool {
-	return !c.violated && !c.IsBlackBox && !c.HasCorruption()
+	return !c.violated && !c.IsBlackBox && !c.HasUnconfinedCorruption()
 }
 
 func (c *Copies) checkIfDue() {

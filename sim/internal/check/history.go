@@ -30,7 +30,7 @@ func (c *History) AddRacingAdminRequest(r linearizability.TopicRequest) {
 // Check checks all histories. It returns the witness's with its report, and the number of
 // inconclusive checks.
 func (c *History) Check() (h *linearizability.History, report *linearizability.Report, unknown uint64) {
-	if len(c.racingAdmins) > 0 && c.enforces(linearizability.NotLinearizable.String()+"/topic", !c.HasCorruption()) {
+	if len(c.racingAdmins) > 0 && c.enforces(linearizability.NotLinearizable.String()+"/topic", !c.HasUnconfinedCorruption()) {
 		slices.SortStableFunc(c.racingAdmins, func(a, b linearizability.TopicRequest) int { return cmp.Compare(a.Return, b.Return) })
 		switch linearizability.JudgeTopic(c.racingAdmins, linearizability.StepBudget) {
 		case linearizability.Linearizable:
@@ -41,7 +41,7 @@ func (c *History) Check() (h *linearizability.History, report *linearizability.R
 			unknown++
 		}
 	}
-	if c.Transactions != nil && c.enforces(linearizability.TornTransaction.String(), !c.HasCorruption()) {
+	if c.Transactions != nil && c.enforces(linearizability.TornTransaction.String(), !c.HasUnconfinedCorruption()) {
 		for _, f := range linearizability.JudgeTransactions(c.Transactions) {
 			c.Report(f.Anomaly.String(), f.Detail)
 		}

@@ -109,7 +109,7 @@ func (c *Progress) partitionHealthySince(index int) (since task.Instant, cause e
 func (c *Progress) Check(isStopping bool) {
 	now := c.Now()
 	c.trackPartitions()
-	if c.HasEnded || isStopping || c.HasCorruption() { // consumers retry corrupt records indefinitely
+	if c.HasEnded || isStopping || c.HasUnconfinedCorruption() {
 		return
 	}
 	if c.producers == nil || c.Healed && c.checkedAt <= c.HealedAt { // recovery gets the full timeout
@@ -141,6 +141,7 @@ func (c *Progress) Check(isStopping bool) {
 			if end := c.Ledger.End(consumer.Partition()); consumer.Stopped() || consumer.Position() >= end || consumer.MayWait(end) ||
 				c.isReceivingSlowly(consumer) || c.awaitsDisruptedFormerReplica(consumer) || c.awaitsUninformedLeader(consumer) ||
 				c.awaitsDisruptedKeeper(consumer) ||
+				c.MayBeCorrupt(consumer.Partition()) || // it retries corrupt records indefinitely
 				!consumer.HasStarted() || c.tiering.isRemoteReadExcused(consumer.Partition(), consumer.Position()) {
 				delete(c.consumers, consumer)
 			} else {

@@ -22,6 +22,8 @@ type Replicas struct {
 	leaders   map[partitionEpoch]leaderTerm // the leader of each partition in each leader epoch
 	brokers   perBroker[brokerLogs]
 
+	commitTimes map[view.LogKey][]commitTime // oldest first; only in compound plans
+
 	HasTransactions bool // the run has a transactional workload, so last stable offsets are checked
 }
 
@@ -49,6 +51,12 @@ type commitPoint struct {
 	end              record.Offset
 	writtenInEpoch   record.LeaderEpoch // -1 if the log no longer had that leader epoch
 	committedInEpoch record.LeaderEpoch // may be later than writtenInEpoch
+}
+
+// commitTime is when a partition's commit point reached an offset.
+type commitTime struct {
+	end record.Offset
+	at  task.Instant
 }
 
 // matches reports whether the log has the committed history. The log must reach c.end. A disk that
@@ -87,7 +95,10 @@ type Replica struct {
 }
 
 func newReplicas(e *Env, copies *Copies) *Replicas {
-	return &Replicas{Env: e, copies: copies, committed: make(map[view.LogKey]commitPoint), leaders: make(map[partitionEpoch]leaderTerm)}
+	return &Replicas{
+		Env: e, copies: copies, committed: make(map[view.LogKey]commitPoint), leaders: make(map[partitionEpoch]leaderTerm),
+		commitTimes: make(map[view.LogKey][]commitTime),
+	}
 }
 
 func (c *Replicas) of(b *view.Broker) *brokerLogs {
@@ -126,6 +137,7 @@ func (c *Replicas) DurableEnd(b *view.Broker, key view.LogKey) record.Offset {
 // except for those of the kept logs.
 func (c *Replicas) ForgetDurableEnds(b *view.Broker, kept ...view.LogKey) {
 	l := c.of(b)
+	c.copies.ReleaseSetAside(b)
 	maps.DeleteFunc(l.durableEnds, func(key view.LogKey, _ record.Offset) bool { return !slices.Contains(kept, key) })
 	if !b.Alive() { // a running process keeps its logs, and their durable ends are observed again
 		clear(l.logNumbers)
@@ -201,7 +213,10 @@ func (c *Replicas) commit(log *storage.Log, end record.Offset, epoch record.Lead
 	if log.Start() < end {
 		written = log.Epochs().At(end - 1)
 	}
-	c.committed[view.KeyOfLog(log)] = commitPoint{end, written, epoch}
+	key := view.KeyOfLog(log)
+	if c.committed[key] = (commitPoint{end, written, epoch}); c.Plan.Compound {
+		c.commitTimes[key] = append(c.commitTimes[key], commitTime{end, c.Now()})
+	}
 	c.copies.onCommit(log, end)
 }
 

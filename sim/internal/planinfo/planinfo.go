@@ -82,15 +82,29 @@ func IsReliable(n *simnet.Faults) bool {
 }
 
 // ToleratesLostRecords reports whether the checkers of the plan's workloads can allow for the loss
-// of unsynced records. The models of groups, topics and administrators cannot. Nor is it known
-// what a corrupt disk has synced.
+// of unsynced records. The models of topics and administrators cannot, and those of groups do so only
+// in compound plans. Nor is it known what a corrupt disk has synced.
 func ToleratesLostRecords(p *plan.Plan) bool {
-	if p.Brokers() == 1 && (p.Has(plan.Damage, 0) || p.Has(plan.RotLast, 0)) {
+	if p.Brokers() == 1 && (p.Has(plan.Damage, 0) || p.Has(plan.RotLast, 0)) || HasCompactedTopic(p) {
 		return false
 	}
 	return !slices.ContainsFunc(p.Clients, func(c plan.Client) bool {
-		return len(c.Members)+len(c.Workers)+len(c.Solos)+len(c.Administrators) > 0
+		return len(c.Solos)+len(c.Administrators) > 0 || len(c.Members)+len(c.Workers) > 0 && !p.Compound
 	})
+}
+
+// HasCompactedTopic reports whether the run has a compacted topic. That requires a short cleaner
+// backoff, and that no acknowledged record or producer state can be lost. With several replicas the
+// leader has all records, whatever happens to the other disks.
+func HasCompactedTopic(p *plan.Plan) bool {
+	backoff := p.Value("log.cleaner.backoff.ms")
+	if backoff != "50" && backoff != "500" || p.Value("durability") == "replicated" && !p.Compound || ProducerIDExpiration(p) != Week {
+		return false
+	}
+	if p.Brokers() > 1 { // constant compaction on several brokers is too slow to simulate
+		return backoff == "500"
+	}
+	return !p.MayEndDirectory()
 }
 
 // PartitionsPerTopic returns the partition count of the plan's topics.

@@ -88,6 +88,7 @@ const (
 	StreamDisconnects            = env.StreamSimulator + 572
 	StreamReplicaDamage          = env.StreamSimulator + 573
 	StreamFileDamage             = env.StreamSimulator + 574
+	StreamCompound               = env.StreamSimulator + 577
 	StreamTiering                = env.StreamSimulator + 601
 )
 

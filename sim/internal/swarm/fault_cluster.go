@@ -69,7 +69,10 @@ func (g *generator) genClusterFaults() {
 // operations. It omits the corruption that single-broker runs must detect.
 func (g *generator) genClusterDiskFaults(disk diskFaultIntervals) {
 	replicated := g.Value("durability") == "replicated" // no process may crash while another broker has lost power
-	if g.profile.reliableDisks || replicated {
+	switch {
+	case replicated && g.Compound:
+		disk.falseSync, disk.rollback = 0, 0 // the fault budget would veto them
+	case replicated || g.profile.reliableDisks:
 		disk = diskFaultIntervals{}
 	}
 	aimed := g.genTargetedFaultIntervals(&disk)

@@ -37,8 +37,12 @@ func (g *generator) genDiskFaultIntervals() diskFaultIntervals {
 		rollback:   pick(6, 5*time.Second, 30*time.Second),
 		corruption: pick(6, time.Second, 16*time.Second),
 	}
-	if g.Value("durability") == "replicated" {
-		r.errors = 0 // with durability=replicated, a failed sync may lose acknowledged records
+	switch {
+	case g.Value("durability") != "replicated":
+	case g.Compound:
+		r.errors, r.full = pick(2, 2*time.Second, 16*time.Second), pick(2, 2*time.Second, 16*time.Second)
+	default:
+		r.errors = 0 // a failed sync may lose acknowledged records
 	}
 	return r
 }

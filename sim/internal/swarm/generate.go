@@ -18,6 +18,7 @@ type generator struct {
 	random    env.Random
 	focus     focus
 	scale     scale
+	compound  compound
 	overrides []plan.Setting
 }
 
@@ -74,9 +75,15 @@ func Generate(o Options) *plan.Plan {
 	buggify := topology.oneIn(2)
 	noFaults := topology.oneIn(10) && !g.profile.reference || g.profile.noFaults
 	several, brokers := topology.oneIn(2) || g.profile.multiBroker, 1
+	isSwarm := o.Profile == "" || o.Profile == "swarm"
+	if g.chooseCompound(isSwarm && !noFaults); g.profile.compound {
+		noFaults, several = false, several || topology.below(4) > 0
+	}
 	switch {
 	case o.Brokers > 0:
 		brokers = o.Brokers
+	case g.compound.hasSoleController && several:
+		g.Voters, g.Apart, brokers = 1, true, 4
 	case g.profile.brokers > 0:
 		brokers = g.profile.brokers
 	case several:
@@ -92,6 +99,7 @@ func Generate(o Options) *plan.Plan {
 	}
 	g.focusBuggifyPoints()
 	g.genClusterConfigs()
+	g.genCompoundConfigs()
 	topics := 1
 	if brokers == 1 {
 		topics = 1 + int(topology.below(3))
@@ -140,10 +148,11 @@ func Generate(o Options) *plan.Plan {
 	g.genSASLUsers()
 	g.genOffsetRetention()
 	g.genAdmins()
-	isSwarm := o.Profile == "" || o.Profile == "swarm"
 	g.genTieredStorage(isSwarm, noFaults)
+	g.genCompoundFaults()
 	g.fitFaultsToWorkloads()
 	g.genReplicaDamage(noFaults)
+	g.genMixedReleases()
 	// scenarios choose their own brokers, clients and configs
 	if g.profile.tiered {
 		o.Scenarios = tieredScenarios(o.Scenarios)

@@ -28,6 +28,7 @@ type Profile struct {
 	shareGroups           bool // every seed has a share group
 	saslUsers             bool // every seed creates and deletes SASL users
 	tiered                bool // every seed has tiered topics
+	compound              bool // every seed has a compound plan
 	scenariosOnly         bool // a seed runs only scenarios
 }
 
@@ -98,6 +99,10 @@ func Profiles() []Profile {
 			Doc: "swarm with SASL authentication, and users that are created and deleted",
 		},
 		{Name: "tiered", Doc: "swarm with tiered topics in every seed, and an object store that fails", tiered: true},
+		{
+			Name: "compound-faults", compound: true,
+			Doc: "swarm with overlapping failures, lossy unclean elections and mixed releases",
+		},
 		{Name: "scenarios", Doc: "only the scenarios: small clusters whose responses are checked by models", scenariosOnly: true},
 		{Name: "speed", Doc: "simulator benchmark: a small fixed workload without faults", brokers: 1, noFaults: true, fast: true},
 		{

@@ -9,11 +9,11 @@ import (
 	"barnabas/sim/plan"
 )
 
-// genShareGroup adds share consumers to some runs in which no acknowledged record can be lost.
+// genShareGroup adds share consumers to some runs. Only a compound plan may lose their records.
 func (g *generator) genShareGroup(noFaults bool) {
 	rnd := g.sequence(rng.StreamShareGroups)
-	mayLose := g.Brokers() == 1 && g.MayEndDirectory() || g.Value("durability") == "replicated" && !g.profile.shareGroups
-	if g.profile.fast || mayLose || !g.profile.shareGroups && !rnd.oneIn(6) {
+	mayLose := g.Brokers() == 1 && g.MayEndDirectory() || g.Value("durability") == "replicated" && !g.profile.shareGroups && !g.Compound
+	if g.profile.fast || mayLose || !g.profile.shareGroups && !rnd.oneIn(6) && !g.compound.hasShareGroup {
 		return
 	}
 	if g.profile.shareGroups && !g.require(plan.Setting{Name: "durability", Value: "fsync"}) {

@@ -41,6 +41,7 @@ type Broker struct {
 	LostAckedData        bool     // a fault dropped acknowledged data, as durability=replicated allows
 	LostAckedDataInEpoch int64    // the registered broker epoch when a power loss last did so, or 0
 	Corrupted            bool     // stored blocks are permanently corrupt
+	CorruptLogs          []string // the only logs that Corrupted affects, or nil if it may affect any
 	RecoverablyCorrupted bool     // blocks are corrupt, but only redundant or rebuildable ones
 	LostSyncedData       bool     // a power loss dropped more than the unsynced tail
 	WasCorrupted         bool     // Corrupted or LostSyncedData was set before a repair, or a replica was damaged

@@ -13,6 +13,7 @@ import (
 	"barnabas/core/record"
 	"barnabas/core/task"
 	"barnabas/sim/client"
+	"barnabas/sim/ledger"
 	"barnabas/sim/plan"
 )
 
@@ -115,6 +116,16 @@ func (s *State) FaultsEnded() bool { return s.Healed && !s.InOutage }
 
 // HasCorruption reports whether stored records may be permanently unreadable.
 func (s *State) HasCorruption() bool { return len(s.Brokers) == 1 && s.Brokers[0].Corrupted }
+
+// MayBeCorrupt reports whether HasCorruption may affect the partition.
+func (s *State) MayBeCorrupt(p ledger.Partition) bool {
+	return s.HasUnconfinedCorruption() || s.HasCorruption() && slices.Contains(s.Brokers[0].CorruptLogs, p.String())
+}
+
+// HasUnconfinedCorruption reports whether HasCorruption may affect more than the plan's shared topics.
+func (s *State) HasUnconfinedCorruption() bool {
+	return s.HasCorruption() && s.Brokers[0].CorruptLogs == nil
+}
 
 // IsRewound reports whether the broker is the rewound one.
 func (s *State) IsRewound(b *Broker) bool { return s.Rewound != nil && s.Rewound.Broker == b }
