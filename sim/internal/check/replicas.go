@@ -188,8 +188,9 @@ func (c *Replicas) checkOffsets(b *view.Broker, p *replica.Partition, was *Repli
 		c.reportInternalf("EndsInOrder", "broker %d, %s: offsets out of order: log start %d, durable end %d, log end %d", b.ID, log.Name, log.Start(), log.DurableEnd(), log.End())
 	case high > log.DurableEnd():
 		c.reportInternalf("HighWatermarkStable", "broker %d considers %s committed through offset %d, but offset %d is not durable on its disk", b.ID, log.Name, high-1, log.DurableEnd())
-	// except when a corrupt replica is re-replicated
-	case high < was.HighWatermark && epoch == was.Epoch && !(c.IsCluster() && !p.IsLeader() && log.End() == log.Start()):
+	// except when a corrupt replica is re-replicated, or a follower truncates what an unclean election has lost
+	case high < was.HighWatermark && epoch == was.Epoch && !(c.IsCluster() && !p.IsLeader() && log.End() == log.Start()) &&
+		!(high == log.End() && !p.IsLeader() && c.copies.hasLostRecords(b, view.KeyOfLog(log))):
 		c.reportInternalf("HighWatermarkMonotone", "broker %d considered %s committed through offset %d, but in the same epoch (%d) no longer considers offset %d committed", b.ID, log.Name, was.HighWatermark-1, epoch, high)
 	case log.End() < was.End && p.IsLeader():
 		c.reportInternalf("LeaderAppendOnly", "broker %d leads %s and had offset %d, but truncated its log at offset %d", b.ID, log.Name, was.End-1, log.End())
