@@ -176,7 +176,7 @@ func (b *Broker) start(t *task.Task) (Started, error) {
 	if err := b.listenForNodes(t); err != nil {
 		return Started{}, err
 	}
-	options.FindCluster = b.discoverClusterID
+	options.FindCluster, options.ValidateImport = b.discoverClusterID, b.checkTakeover
 	if b.directory, err = storage.Open(t, b.env, options); err != nil {
 		return Started{}, err
 	}

@@ -94,7 +94,8 @@ func StorageOptions(o Options) storage.Options {
 		CheckpointBytes: int(s.Long("journal.checkpoint.bytes")), OpenFilesMax: files,
 		QuorumStateCodec: storage.QuorumStateCodec{ToFile: quorum.QuorumStateOf, FromFile: quorum.EncodeQuorumState},
 		ValidateImport: func(t *task.Task, d *storage.Directory) error {
-			return quorum.CheckTakeover(t, d, int32(s.Int("node.id")), s.Bool("takeover.ignore.acls") || s.HasAuthorizer())
+			_, err := CheckTakeover(t, d, s)
+			return err
 		},
 		ScrubBytes: int(s.Long("scrub.bytes.per.second")), LargeAppendBytes: s.Int("large.append.bytes"),
 		Compaction: compactionOptions(s), QuarantineBytes: s.Long("quarantine.max.bytes"),

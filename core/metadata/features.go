@@ -1,5 +1,7 @@
 package metadata
 
+import "fmt"
+
 // Feature is a versioned, cluster-wide capability (KIP-584). Its level is stored in the metadata,
 // and an operator raises it once all nodes support it. Until then the release that created the
 // cluster can still serve it.
@@ -46,6 +48,19 @@ func FindFeature(name string) (Feature, bool) {
 		}
 	}
 	return Feature{}, false
+}
+
+// CheckFeatureLevel returns an error if this release cannot serve a cluster with the feature at
+// this level. Level 0 means that the feature is disabled.
+func CheckFeatureLevel(name string, level int16) error {
+	switch f, isKnown := FindFeature(name); {
+	case level == 0:
+	case !isKnown:
+		return fmt.Errorf("the cluster has the feature %q at level %d, which this release does not know", name, level)
+	case level < f.Min || level > f.Max:
+		return fmt.Errorf("the cluster's %s is %d, but this release supports levels %d to %d", name, level, f.Min, f.Max)
+	}
+	return nil
 }
 
 // ChangesRecords reports whether a metadata.version introduces records that the previous one cannot

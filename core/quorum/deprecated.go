@@ -7,9 +7,15 @@ import (
 
 // This file keeps former exported names compiling.
 
-// Deprecated: Use CheckTakeover.
+// Deprecated: Use ReadTakeover.
 func Examine(t *task.Task, d *storage.Directory, self int32, ignoreACLs bool) error {
 	return CheckTakeover(t, d, self, ignoreACLs)
+}
+
+// Deprecated: Use ReadTakeover.
+func CheckTakeover(t *task.Task, d *storage.Directory, self int32, ignoreACLs bool) error {
+	_, err := ReadTakeover(t, d, Options{Self: self}, ignoreACLs)
+	return err
 }
 
 // Deprecated: Use CheckBootstrap.

@@ -2,6 +2,7 @@ package quorum
 
 import (
 	"errors"
+	"fmt"
 	"slices"
 
 	"barnabas/core/protocol"
@@ -220,4 +221,22 @@ func (q *Quorum) votersChanged() {
 	q.node.SetVoters(e.voters(), e.end)
 	q.addPeersFromLog()
 	q.startNetworking()
+}
+
+// walkControls decodes the control records of a batch. Each value starts with its own version.
+func walkControls(batch []byte, h *record.Header, f func(protocol.Message) error) error {
+	return record.Walk(batch[record.HeaderBytes:h.Length], h.Count, func(r *record.Record) error {
+		control, err := protocol.ControlType(r.Key)
+		if err != nil {
+			return err
+		}
+		if len(r.Value) < 2 {
+			return fmt.Errorf("control record too short: %d bytes", len(r.Value))
+		}
+		m, err := protocol.DecodeControl(control, r.Value, int16(r.Value[0])<<8|int16(r.Value[1]))
+		if err != nil {
+			return err
+		}
+		return f(m)
+	})
 }

@@ -41,8 +41,8 @@ type Options struct {
 	CheckpointBytes  int
 	OpenFilesMax     int // the limit on open segment files (open.files.max)
 	QuorumStateCodec QuorumStateCodec
-	// ValidateImport checks the logs that Apache Kafka left, before the directory changes owner,
-	// and returns an error if they cannot be imported.
+	// ValidateImport checks the logs that Apache Kafka left, and returns an error if they cannot be
+	// imported. It runs before the first write, and must read records with Log.ScanImported.
 	ValidateImport   func(t *task.Task, d *Directory) error
 	ScrubBytes       int // the scrubber's read rate (scrub.bytes.per.second); 0 disables it
 	Compaction       CompactionOptions

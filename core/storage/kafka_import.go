@@ -3,6 +3,7 @@ package storage
 import (
 	"errors"
 	"fmt"
+	"slices"
 
 	"barnabas/core/env"
 	"barnabas/core/event"
@@ -15,13 +16,17 @@ import (
 // checkpoint of a new journal describes Kafka's segments. After a clean shutdown of Kafka, no
 // partition file is written. After a crash, the logs are recovered as Kafka would recover them:
 // everything beyond the recovery point is verified, and the log is truncated at the first corrupt
-// batch. The import takes effect when meta.properties has version 2. If the process stops before
-// that, the directory is still Kafka's.
+// batch.
+//
+// An import reads and checks everything before its first write, so a directory that it rejects is
+// unchanged (rule K3). It takes effect when meta.properties has version 2. If the process stops
+// before that, the directory is still Kafka's.
 
 // importer holds the state of an import.
 type importer struct {
 	d              *Directory
 	cleanShutdown  bool
+	isFormatted    bool
 	recoveryPoints map[segment.PartitionDir]record.Offset // Kafka had synced everything below them
 	logStarts      map[segment.PartitionDir]record.Offset // only where they differ from the first segment's base offset
 	highWatermarks map[segment.PartitionDir]record.Offset
@@ -29,39 +34,62 @@ type importer struct {
 	// progress.
 	cleanerOffsets map[segment.PartitionDir]record.Offset
 	records        int64
+	writes         []func(*task.Task) error // run in order, once the directory has passed all checks
 }
 
-// importFromKafka creates logs from the files that Kafka left. Its errors name what cannot be
-// imported.
+// importFromKafka creates logs from the files that Kafka left. If they cannot be imported, it
+// returns an *ImportError.
 func (d *Directory) importFromKafka(t *task.Task, left ownership) error {
 	if d.options.QuorumStateCodec.FromFile == nil || d.options.ValidateImport == nil {
 		return fmt.Errorf("%s was written by Apache Kafka, but no metadata importer is configured", d.options.Dir)
 	}
-	if err := d.checkNotTiered(t); err != nil {
-		return err
-	}
-	if err := d.beginTakeover(t); err != nil {
-		return err
-	}
-	if err := d.removeOldJournal(t); err != nil {
-		return err
-	}
 	d.node.brokerEpoch = left.brokerEpoch
 	im := &importer{d: d, cleanShutdown: left.cleanShutdown}
-	if err := im.readOffsets(t); err != nil {
-		return err
+	err := im.read(t)
+	if err == nil {
+		err = d.options.ValidateImport(t, d)
 	}
+	if err != nil {
+		return &ImportError{Dir: d.options.Dir, Err: err}
+	}
+	for _, write := range append([]func(*task.Task) error{d.beginTakeover, d.removeOldJournal}, im.writes...) {
+		if err := write(t); err != nil {
+			return err
+		}
+	}
+	if im.isFormatted {
+		event.StorageImportUnused.Logf(d.env.Talk,
+			"%s was formatted for Apache Kafka but never used: starting a new cluster", d.options.Dir)
+		return nil
+	}
+	event.StorageImport.Logf(d.env.Talk,
+		"importing %s from Apache Kafka: %d logs with %d records", d.options.Dir,
+		d.logs.Len(), im.records)
+	return nil
+}
+
+// read builds the state of all logs in memory. It writes nothing.
+func (im *importer) read(t *task.Task) error {
+	d := im.d
 	names, err := d.env.Disk.List(d.options.Dir).Wait(t)
 	if err != nil {
 		return err
 	}
-	if formatted, err := isFormatted(t, d, names); formatted || err != nil {
-		if err == nil {
-			err = im.importFormatted(t, names)
-		}
+	d.returnedFromKafka = wasOwned(names)
+	// Kafka's first start creates the offset checkpoints, even if it has no partitions.
+	if !slices.Contains(names, metadataDir) && slices.Contains(names, segment.RecoveryPointFile) && !d.returnedFromKafka {
+		return errNoMetadataLog()
+	}
+	if err := im.readOffsets(t); err != nil {
 		return err
 	}
-	if !left.cleanShutdown {
+	if im.isFormatted, err = isFormatted(t, d, names); err != nil {
+		return err
+	}
+	if im.isFormatted {
+		return im.importFormatted(names)
+	}
+	if !im.cleanShutdown {
 		event.StorageImportUnclean.Logf(d.env.Talk,
 			"Apache Kafka did not shut down cleanly on %s: recovering its logs",
 			d.options.Dir)
@@ -72,16 +100,10 @@ func (d *Directory) importFromKafka(t *task.Task, left ownership) error {
 			continue
 		}
 		if err := im.importDir(t, name, dir); err != nil {
-			return fmt.Errorf("cannot import %s from Apache Kafka: %s: %w", d.options.Dir, name, err)
+			return fmt.Errorf("%s: %w", name, err)
 		}
 	}
-	if err := d.importQuorumState(t); err != nil {
-		return err
-	}
-	event.StorageImport.Logf(d.env.Talk,
-		"importing %s from Apache Kafka: %d logs with %d records", d.options.Dir,
-		d.logs.Len(), im.records)
-	return nil
+	return d.importQuorumState(t)
 }
 
 // removeOldJournal removes an earlier journal, which is obsolete because Kafka has used the
@@ -136,7 +158,7 @@ func (im *importer) importDir(t *task.Task, name string, f segment.PartitionDir)
 	case segment.Deleting:
 		d.trash.add(&trashItem{from: name, to: name, isDir: true, renamed: true})
 	case segment.FutureReplica:
-		return errors.New("it is being moved between log directories: let Kafka finish the move first")
+		return Unsupportedf("it is being moved between log directories: let Kafka finish the move first")
 	case segment.StrayPartition:
 		event.StorageImportSkipped.Logf(d.env.Talk,
 			"%s is not a partition of this broker and is left unchanged", name)
@@ -165,6 +187,43 @@ func (d *Directory) importQuorumState(t *task.Task) error {
 		d.node.quorumState = d.options.QuorumStateCodec.FromFile(state)
 		return nil
 	}
-	return fmt.Errorf("%s has no metadata log: a node with metadata.log.dir or with separate controllers cannot be "+
-		"imported; copy its topics with MirrorMaker instead", d.options.Dir)
+	return errNoMetadataLog()
+}
+
+func errNoMetadataLog() error {
+	return Unsupportedf("it has no metadata log (%s), and a node with a separate metadata.log.dir is not supported: "+
+		"copy its topics with MirrorMaker instead", metadataDir)
+}
+
+// ScanImported calls visit with each batch that has offsets in [from, to). It reads Kafka's segment
+// files directly, so that Options.ValidateImport can use it before the journal exists.
+func (l *Log) ScanImported(t *task.Task, from, to record.Offset, visit func(batch []byte) error) error {
+	for _, s := range l.segments {
+		if s.end <= from || s.base >= to {
+			continue
+		}
+		path := l.dir.segmentPath(s)
+		p, err := readFile(t, l.directory.env.Disk, path, maxWholeFileBytes)
+		if err != nil {
+			return err
+		}
+		for p = p[:min(len(p), int(s.size))]; len(p) > 0; {
+			h, err := record.ParseHeader(p)
+			if err == nil && h.BaseOffset >= to {
+				return nil
+			}
+			if err == nil && h.EndOffset() <= from && h.Length <= len(p) {
+				p = p[h.Length:]
+				continue
+			}
+			if h, err = record.Check(p); err != nil {
+				return fmt.Errorf("%s: %w", path, err)
+			}
+			if err := visit(p[:h.Length]); err != nil {
+				return err
+			}
+			p = p[h.Length:]
+		}
+	}
+	return nil
 }

@@ -5,7 +5,6 @@ import (
 	"fmt"
 
 	"barnabas/core/env"
-	"barnabas/core/event"
 	"barnabas/core/storage/segment"
 	"barnabas/core/task"
 )
@@ -41,7 +40,7 @@ func isFormatted(t *task.Task, d *Directory, names []string) (bool, error) {
 // importFormatted imports a directory that was formatted and never used. It writes the metadata
 // log's partition.metadata, as Kafka's first start would, which is harmless to Kafka if the import
 // is interrupted.
-func (im *importer) importFormatted(t *task.Task, names []string) error {
+func (im *importer) importFormatted(names []string) error {
 	d := im.d
 	for _, name := range names {
 		f, err := segment.ParsePartitionDir(name)
@@ -49,26 +48,22 @@ func (im *importer) importFormatted(t *task.Task, names []string) error {
 			continue
 		}
 		if name != metadataDir {
-			return fmt.Errorf("%s has an empty directory %s of a topic that is not in its metadata: remove it",
-				d.options.Dir, name)
+			return fmt.Errorf("it has an empty directory %s of a topic that is not in its metadata: remove it", name)
 		}
 		path := d.options.Dir + "/" + name
 		id := [16]byte{15: 1}
-		if err := d.writeWholeFile(t, path+"/"+segment.PartitionMetadataFile,
-			segment.EncodePartitionMetadata(id)); err != nil {
+		im.writes = append(im.writes, func(t *task.Task) error {
+			err := d.writeWholeFile(t, path+"/"+segment.PartitionMetadataFile, segment.EncodePartitionMetadata(id))
+			if err == nil {
+				_, err = d.env.Disk.SyncDir(path).Wait(t)
+			}
 			return err
-		}
-		if _, err := d.env.Disk.SyncDir(path).Wait(t); err != nil {
-			return err
-		}
+		})
 		d.lastLogNumber++
 		l := newLog(d, d.lastLogNumber, id, f.Partition, name)
 		l.dir.durable = true
 		d.addLog(l)
 	}
-	event.StorageImportUnused.Logf(d.env.Talk,
-		"%s was formatted for Apache Kafka but never used: starting a new cluster",
-		d.options.Dir)
 	return nil
 }
 

@@ -100,7 +100,7 @@ func (im *importer) classifyFiles(l *Log, names []string) (bases, snapshots []re
 		case n.Stage == segment.Deleted:
 			im.d.trash.add(&trashItem{log: l.Number, from: l.Name + "/" + name, to: l.Name + "/" + name, renamed: true})
 		case n.Stage != segment.InUse:
-			return nil, nil, fmt.Errorf("%s: compaction was interrupted: start and stop Kafka once", name)
+			return nil, nil, Unsupportedf("%s: compaction was interrupted: start and stop Kafka once", name)
 		case n.Kind == segment.Log:
 			bases = append(bases, n.Offset)
 		case n.Kind == segment.ProducerSnapshot:

@@ -4,6 +4,7 @@ import (
 	"encoding/binary"
 	"errors"
 	"fmt"
+	"slices"
 
 	"barnabas/core/env"
 	"barnabas/core/event"
@@ -121,7 +122,7 @@ func (li logImporter) importFirstBatch(t *task.Task, s *logSegment) error {
 		return err
 	}
 	if p[16] < 2 {
-		return fmt.Errorf("%s holds records in message format %d, from before Kafka 0.11, which is not supported",
+		return Unsupportedf("%s holds records in message format %d, from before Kafka 0.11, which is not supported",
 			l.dir.segmentPath(s), p[16])
 	}
 	s.firstTimestamp = max(int64(binary.BigEndian.Uint64(p[35:])), record.NoTimestamp)
@@ -162,7 +163,8 @@ func (im *importer) scanSegment(t *task.Task, l *Log, i int, covered record.Offs
 	if im.cleanShutdown {
 		return fmt.Errorf("%s, position %d: %w", l.dir.segmentPath(s), end, reason)
 	}
-	return im.truncateLog(t, l, i, end, reason)
+	im.truncateLog(l, i, end, reason)
+	return nil
 }
 
 // scanBatches imports the batches from a position to the end of the segment file. It returns the
@@ -235,18 +237,29 @@ func (li logImporter) importBatch(s *logSegment, p []byte, h *record.Header, cov
 	}
 }
 
-// truncateLog truncates the log at its first corrupt batch, as Kafka does after a crash, and logs
-// that.
-func (im *importer) truncateLog(t *task.Task, l *Log, i int, position uint32, reason error) error {
-	s := l.segments[i]
+// truncateLog truncates the log at its first corrupt batch, as Kafka does after a crash. The files
+// change later, with the import's other writes.
+func (im *importer) truncateLog(l *Log, i int, position uint32, reason error) {
+	s, removed := l.segments[i], slices.Clone(l.segments[i+1:])
 	bytes := int64(s.size - position)
-	for _, later := range l.segments[i+1:] {
+	for _, later := range removed {
 		bytes += int64(later.size)
 	}
-	event.StorageImportTruncated.Logf(im.d.env.Talk,
-		"CUT: %s ends at offset %d: Apache Kafka crashed, and %s is invalid at position %d (%v); %d bytes were truncated",
-		l.Name, s.end, l.dir.segmentPath(s), position, reason, bytes)
-	for _, later := range l.segments[i+1:] {
+	l.segments = l.segments[:i+1]
+	s.size, s.sealed, s.index, s.indexSums = position, false, nil, indexSums{}
+	l.bytes -= bytes
+	l.epochs.TruncateEnd(s.end)
+	im.writes = append(im.writes, func(t *task.Task) error {
+		event.StorageImportTruncated.Logf(im.d.env.Talk,
+			"CUT: %s ends at offset %d: Apache Kafka crashed, and %s is invalid at position %d (%v); %d bytes were truncated",
+			l.Name, s.end, l.dir.segmentPath(s), position, reason, bytes)
+		return im.truncateFiles(t, l, s, removed)
+	})
+}
+
+// truncateFiles removes the files of the segments that followed s, and truncates s to its size.
+func (im *importer) truncateFiles(t *task.Task, l *Log, s *logSegment, removed []*logSegment) error {
+	for _, later := range removed {
 		for _, kind := range []segment.Kind{segment.Log, segment.OffsetIndex, segment.TimeIndex} {
 			if _, err := im.d.env.Disk.Remove(l.dir.filePath(later, kind)).Wait(t); err != nil &&
 				!errors.Is(err, env.ErrNotExist) {
@@ -259,18 +272,14 @@ func (im *importer) truncateLog(t *task.Task, l *Log, i int, position uint32, re
 	if _, err := im.d.env.Disk.SyncDir(l.dir.path()).Wait(t); err != nil {
 		return err
 	}
-	l.segments = l.segments[:i+1]
 	file, err := im.d.env.Disk.Open(l.dir.segmentPath(s), env.OpenExisting).Wait(t)
 	if err != nil {
 		return err
 	}
 	defer file.Close()
-	if _, err := file.Truncate(int64(position)).Wait(t); err != nil {
+	if _, err := file.Truncate(int64(s.size)).Wait(t); err != nil {
 		return err
 	}
-	s.size, s.sealed, s.index, s.indexSums = position, false, nil, indexSums{}
-	l.bytes -= bytes
-	l.epochs.TruncateEnd(s.end)
 	return im.syncSegment(t, l, s)
 }
 

@@ -91,9 +91,6 @@ func (d *Directory) takeOwnership(t *task.Task, n ownership) error {
 		}
 	}
 	if n.leftByKafka() {
-		if err := d.options.ValidateImport(t, d); err != nil {
-			return d.explainImportError(fmt.Errorf("cannot import %s from Apache Kafka: %w", d.options.Dir, err))
-		}
 		// if the start is interrupted after this, the next one need not repeat the first-import
 		// checks
 		if err := d.endTakeover(t); err != nil {

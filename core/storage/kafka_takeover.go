@@ -2,6 +2,8 @@ package storage
 
 import (
 	"errors"
+	"slices"
+	"strings"
 
 	"barnabas/core/env"
 	"barnabas/core/task"
@@ -12,8 +14,8 @@ import (
 // the directory before.
 //
 // An existing journal is not proof of that: an import creates its journal before it has succeeded,
-// and a rejected or interrupted import leaves it behind. A first import therefore creates a marker
-// file before the journal, and removes it once the import has been validated. While the marker
+// and an interrupted import leaves it behind. A first import therefore creates a marker file
+// before the journal, and removes it just before the directory changes owner. While the marker
 // exists, the directory counts as never owned.
 
 // firstTakeoverFile is the name of the marker file.
@@ -23,26 +25,19 @@ const firstTakeoverFile = "takeover-begun"
 // to this broker before that.
 func (d *Directory) ReturnedFromKafka() bool { return d.returnedFromKafka }
 
-// beginTakeover determines whether this broker has owned the directory before, and durably creates
-// the marker file if not.
+// wasOwned reports whether this broker has owned the directory that has these files.
+func wasOwned(names []string) bool {
+	isJournal := func(name string) bool { return strings.HasPrefix(name, "journal-") }
+	return slices.ContainsFunc(names, isJournal) && !slices.Contains(names, firstTakeoverFile)
+}
+
+// beginTakeover durably creates the marker file, unless this broker has owned the directory before.
 func (d *Directory) beginTakeover(t *task.Task) error {
-	journals, err := d.journalFiles(t)
+	if d.returnedFromKafka {
+		return nil
+	}
+	file, err := d.env.Disk.Open(d.options.Dir+"/"+firstTakeoverFile, env.OpenCreate).Wait(t)
 	if err != nil {
-		return err
-	}
-	name := d.options.Dir + "/" + firstTakeoverFile
-	file, err := d.env.Disk.Open(name, env.OpenExisting).Wait(t)
-	switch {
-	case err == nil:
-		file.Close()
-		return nil
-	case !errors.Is(err, env.ErrNotExist):
-		return err
-	case len(journals) > 0:
-		d.returnedFromKafka = true
-		return nil
-	}
-	if file, err = d.env.Disk.Open(name, env.OpenCreate).Wait(t); err != nil {
 		return err
 	}
 	file.Close()

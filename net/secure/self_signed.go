@@ -37,6 +37,9 @@ func SelfSignedIn(folder string) SelfSigned {
 	}
 }
 
+// Files returns the paths of all files that Ensure writes.
+func (s SelfSigned) Files() []string { return []string{s.KeyStoreFile, s.CAFile, s.caKeyFile} }
+
 const (
 	certificateValidity = 90 * 24 * time.Hour
 	caValidity          = 10 * 365 * 24 * time.Hour

@@ -113,6 +113,10 @@ func (s *Server) Run(stop <-chan struct{}) error {
 	if err := CheckRestoreComplete(settings.DataDir()); err != nil {
 		return err
 	}
+	if err := CheckKafkaStopped(settings.DataDir()); err != nil {
+		return err
+	}
+	restoreLockFile := Preserve(lockFile(settings.DataDir()))
 	certificates, err := s.readCertificates()
 	if err != nil {
 		return err
@@ -173,6 +177,7 @@ func (s *Server) Run(stop <-chan struct{}) error {
 	s.host.Loop().Go("ready", func(t *task.Task) {
 		admitClients := sync.OnceFunc(func() { s.admitClients(ctx) })
 		started, err := s.broker.Ready().Wait(t)
+		restoreLockFile(err) // while the lock is still held
 		if err == nil {
 			err = s.createDeclared(t, admitClients)
 			if s.isStopping {

@@ -1,6 +1,7 @@
 package doctor
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -27,7 +28,8 @@ const doctorHelp = `Inspects the data directory of a stopped broker. It runs the
 kept in memory, so nothing in the directory changes.
 
 It verifies the metadata and every journal commit that a start would replay, and checks that segment
-files exist and have the expected sizes. --deep also reads and verifies every batch.
+files exist and have the expected sizes. --deep also reads and verifies every batch. For a
+directory of Apache Kafka, it runs the checks of a takeover and lists the configs that will not apply.
 
 With --config or --set, it reads the broker's config as barnabas start does. If that enables tiered
 storage, it also tests the object store, even while the broker runs: it puts, lists, reads and
@@ -55,7 +57,7 @@ const doctorPath = "barnabas doctor"
 func prepareDoctor(p *cli.Program, flags *pflag.FlagSet) func() int {
 	var f doctorFlags
 	flags.StringVar(&f.dataDir, "data", config.DefaultDataDir, "data directory `path`")
-	flags.StringVar(&f.configFile, "config", "", "broker properties `file`, for the object store and log.dirs")
+	flags.StringVar(&f.configFile, "config", "", "broker properties `file`, for the object store, log.dirs and a takeover")
 	flags.StringArrayVar(&f.set, "set", nil, "set a broker config: `key=value` (repeatable)")
 	flags.BoolVar(&f.deep, "deep", false, "verify every batch in the segment files")
 	flags.StringVar(&f.output, "output", "table", "output `format`: table or json")
@@ -84,7 +86,7 @@ func runDoctor(p *cli.Program, f doctorFlags, settings *config.Settings) int {
 		return p.Fail(doctorPath, fmt.Errorf("%s holds a cluster of %d brokers with one directory each; inspect them one at a time, as in --data %s",
 			f.dataDir, c.Brokers, c.BrokerDir(1)))
 	}
-	d := &doctor{dir: f.dataDir, deep: f.deep}
+	d := &doctor{dir: f.dataDir, deep: f.deep, settings: settings}
 	if settings != nil && settings.HasTieredStorage() {
 		store, err := objectstore.Open(settings, objectstore.Options{Getenv: p.Getenv})
 		if err != nil {
@@ -121,6 +123,7 @@ func runDoctor(p *cli.Program, f doctorFlags, settings *config.Settings) int {
 type doctor struct {
 	dir         string
 	deep        bool
+	settings    *config.Settings // nil if no config was given
 	items       []storage.Item
 	problems    int  // number of items that report corruption
 	inUse       bool // locked by a running broker, so nothing was inspected
@@ -155,6 +158,9 @@ func (d *doctor) examine() error {
 	}
 	d.reportFileSystem(seen)
 	d.checkPermissions()
+	if seen.Locked == nil {
+		seen.Locked = server.CheckKafkaStopped(d.dir)
+	}
 	if seen.Locked != nil {
 		d.inUse = true
 		if d.store != nil {
@@ -180,9 +186,9 @@ func (d *doctor) examine() error {
 	switch {
 	case errors.Is(err, fs.ErrPermission):
 		return err
-	case isTieredStorageError(err):
+	case errors.As(err, new(*storage.ImportError)) && errors.Is(err, errors.ErrUnsupported):
 		d.unsupported = true
-		d.addItem("recovery", "", field("is", "not attempted: Barnabas does not take over a Kafka directory with tiered topics"))
+		d.addItem("recovery", "", field("is", "not attempted: Barnabas does not take over this Kafka directory"))
 		d.addVerdict("fail: " + err.Error())
 		return nil
 	case err != nil:
@@ -190,14 +196,21 @@ func (d *doctor) examine() error {
 		d.addVerdict("fail: " + err.Error())
 		return nil
 	}
+	d.reportTakeover(found.takeover)
 	d.checkHistory(found)
 	return d.reportRecovery(found)
 }
 
-// isTieredStorageError reports whether storage.Open rejected a Kafka directory for its tiered
-// topics. That error has no type of its own.
-func isTieredStorageError(err error) bool {
-	return err != nil && strings.Contains(err.Error(), "from Apache Kafka: its remote storage cannot be read")
+// reportTakeover lists what a takeover would keep without applying it. takeover may be nil.
+func (d *doctor) reportTakeover(takeover *core.Takeover) {
+	if takeover == nil {
+		return
+	}
+	for _, state := range append(takeover.IgnoredConfigs, takeover.IgnoredState) {
+		if state != "" {
+			d.addItem("ignored", "", field("is", state))
+		}
+	}
 }
 
 // reportFileSystem reports the directory's file system and its durability.
@@ -226,6 +239,7 @@ type recoveryResult struct {
 	batches, bytes  int64            // valid batches and their size, with --deep
 	batchesErr      error            // why reading the batches stopped early
 	metadata        *quorum.Survivor // nil without a metadata log
+	takeover        *core.Takeover   // nil unless Apache Kafka used the directory last
 	segmentsMissing int
 }
 
@@ -264,8 +278,16 @@ func (d *doctor) withRecovered(inspect func(*task.Task, *recoveryResult) error) 
 	found := &recoveryResult{}
 	h := host.New(host.Options{Log: func(line string) { found.logLines = append(found.logLines, line) }})
 	e := h.Env(newOverlayDisk(h), nil)
+	options := core.StorageOptions(core.Options{Settings: settings, Dir: d.dir})
+	if d.settings != nil && d.settings.Origin("node.id").Source != config.FromTable {
+		options.NodeID = int32(d.settings.Int("node.id"))
+	}
+	options.ValidateImport = func(t *task.Task, dir *storage.Directory) (err error) {
+		found.takeover, err = core.CheckTakeover(t, dir, cmp.Or(d.settings, settings))
+		return err
+	}
 	return found, runTask(h, func(t *task.Task) (err error) {
-		if found.Directory, err = storage.Open(t, e, core.StorageOptions(core.Options{Settings: settings, Dir: d.dir})); err != nil {
+		if found.Directory, err = storage.Open(t, e, options); err != nil {
 			return err
 		}
 		return inspect(t, found)

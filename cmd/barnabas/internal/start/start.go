@@ -147,6 +147,7 @@ func (p *launcher) startBroker(f startFlags) int {
 		if err := rejectClusterDir(settings.DataDir()); err != nil {
 			return err
 		}
+		restoreTLSFiles := server.Preserve(f.tlsFiles(settings)...)
 		certificate, err := f.setUpTLS(settings, log)
 		if err != nil {
 			return err
@@ -158,6 +159,7 @@ func (p *launcher) startBroker(f startFlags) int {
 			return p.announceReady(log, []BrokerInfo{now}, settings, f, time.Since(startTime))
 		}
 		if err := p.Serve(s, stopped); err != nil {
+			restoreTLSFiles(err)
 			return explainStartError(err, settings)
 		}
 		return nil

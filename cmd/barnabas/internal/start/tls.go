@@ -238,3 +238,12 @@ func (t *devTLS) clientProperties(addresses []string, caPEM string) string {
 	return clientFileHeader + "#\n# Clients based on librdkafka, such as kcat and those for Python and .NET, need these lines instead:\n#\n#   " +
 		strings.Join(librdkafka, "\n#   ") + "\n\n" + strings.Join(java, "\n") + "\n"
 }
+
+// tlsFiles returns the files that setUpTLS may write.
+func (f *startFlags) tlsFiles(settings *config.Settings) []string {
+	if !f.tls {
+		return nil
+	}
+	dir := settings.DataDir()
+	return append(secure.SelfSignedIn(dir).Files(), filepath.Join(dir, AdminPasswordFile))
+}
