@@ -218,6 +218,10 @@ kafka-and-back DIR:
     cmd/barnabas/compat/kafka/create-data-dir {{DIR}}
     cmd/barnabas/compat/kafka/round-trip {{DIR}}
 
+# Migrate from three Apache Kafka nodes under load with MirrorMaker 2, as docs/MIGRATION.md describes (needs Java and kcat).
+migration:
+    cmd/barnabas/compat/migration/run
+
 # Regenerate the Apache Kafka message fixtures of core/protocol (needs a JDK).
 kafka-messages:
     cmd/barnabas/compat/kafka/messages

@@ -12,6 +12,7 @@ import (
 	"barnabas/cmd/barnabas/internal/doctor"
 	"barnabas/cmd/barnabas/internal/faults"
 	"barnabas/cmd/barnabas/internal/group"
+	"barnabas/cmd/barnabas/internal/migrate"
 	"barnabas/cmd/barnabas/internal/quarantine"
 	"barnabas/cmd/barnabas/internal/records"
 	"barnabas/cmd/barnabas/internal/restore"
@@ -48,6 +49,7 @@ func commands(rt *start.Runtime, s *simulate.Simulator) *cli.Command {
 			doctor.Command(),
 			quarantine.Command(),
 			restore.Command(),
+			migrate.Command(),
 			doctor.RecoverQuorumCommand(),
 			start.HealthCommand(),
 			simulate.CheckCommand(s),

@@ -27,12 +27,7 @@ type Record struct {
 // Field reads a key or a value, and returns up to limit bytes of it and its size. The bytes are nil
 // for null, and valid until the next call.
 func (r *Record) Field(limit int) (start []byte, size int) {
-	var length int64
-	if r.isLegacy {
-		length = r.fixed(4)
-	} else {
-		length = r.varint()
-	}
+	length := r.fieldLength()
 	kept := min(length, int64(limit))
 	if length < 0 || !r.take(kept) {
 		return nil, 0
@@ -42,6 +37,33 @@ func (r *Record) Field(limit int) (start []byte, size int) {
 	r.skip(length - kept)
 	return r.scratch, int(length)
 }
+
+// CopyField reads a key or a value and writes it to w, which must not fail. It returns the size, or
+// -1 for null.
+func (r *Record) CopyField(w io.Writer) int {
+	length := r.fieldLength()
+	if length < 0 || !r.take(length) {
+		return -1
+	}
+	for left := int(length); left > 0 && r.err == nil; {
+		var p []byte
+		p, r.err = r.in.Peek(min(left, r.in.Size()))
+		_, _ = w.Write(p)
+		_, _ = r.in.Discard(len(p))
+		left -= len(p)
+	}
+	return int(length)
+}
+
+func (r *Record) fieldLength() int64 {
+	if r.isLegacy {
+		return r.fixed(4)
+	}
+	return r.varint()
+}
+
+// IsValid reports whether all reads of the record have succeeded so far.
+func (r *Record) IsValid() bool { return r.err == nil }
 
 // HeaderCount reads the number of headers.
 func (r *Record) HeaderCount() int {

@@ -1,6 +1,7 @@
 package client
 
 import (
+	"cmp"
 	"strings"
 	"time"
 
@@ -20,6 +21,7 @@ const (
 // connecting.
 type ClusterFlags struct {
 	bootstrapServers string // comma-separated HOST:PORT
+	serversFlag      string // the name of its flag, unless that is bootstrap-server
 	output           string
 
 	commandConfig      string
@@ -59,6 +61,14 @@ func (f *ClusterFlags) RegisterConnection(p *cli.Program, flags *pflag.FlagSet) 
 	f.p, f.hasExplicitServers = p, func() bool { return defaultServers != defaultBootstrapServer || flags.Changed("bootstrap-server") }
 }
 
+// RegisterNamed declares --NAME and --NAME-config, for a command that uses several clusters. They
+// have no defaults.
+func (f *ClusterFlags) RegisterNamed(p *cli.Program, flags *pflag.FlagSet, name string) {
+	flags.StringVar(&f.bootstrapServers, name, "", "comma-separated `HOST:PORT` of the "+name+"'s brokers")
+	flags.StringVar(&f.commandConfig, name+"-config", "", "client properties `file` with the "+name+"'s TLS and SASL configs")
+	f.p, f.output, f.serversFlag, f.hasExplicitServers = p, "table", name, func() bool { return flags.Changed(name) }
+}
+
 // Addresses returns the bootstrap servers as HOST:PORT. The default port is 9092. Like Kafka's
 // clients, it ignores blanks around an entry and a prefix such as PLAINTEXT://.
 func (f *ClusterFlags) Addresses() []string {
@@ -91,12 +101,16 @@ func (f *ClusterFlags) Load() (err error) {
 	if servers := f.Security.Properties["bootstrap.servers"]; servers != "" && !f.hasExplicitServers() {
 		f.bootstrapServers = strings.TrimRight(servers, ", ") // Kafka's clients allow a trailing comma
 	}
+	if f.serversFlag != "" && f.bootstrapServers == "" {
+		return cli.Usagef("--%s HOST:PORT is required", f.serversFlag)
+	}
+	flag := cmp.Or(f.serversFlag, "bootstrap-server")
 	for _, address := range f.Addresses() {
 		if address == "" {
-			return cli.Usagef("--bootstrap-server %q has an empty entry; want HOST:PORT,...", f.bootstrapServers)
+			return cli.Usagef("--%s %q has an empty entry; want HOST:PORT,...", flag, f.bootstrapServers)
 		}
 		if err := config.CheckAddress(address); err != nil {
-			return cli.Usagef("--bootstrap-server: %v", err)
+			return cli.Usagef("--%s: %v", flag, err)
 		}
 	}
 	return cli.OneOf("output", f.output, "table", "json")

@@ -28,6 +28,12 @@ func (s *Session) ScanCommitted(topic string, partition int32, in OffsetRange, v
 	return err
 }
 
+// CommittedFetcher returns a function that fetches a partition's batches at an offset below its last
+// stable offset, with read_committed isolation. The function is not safe for concurrent use.
+func (s *Session) CommittedFetcher(topic string, partition int32) func(offset int64) (batches.Fetched, error) {
+	return (&partitionScanner{Session: s, topic: topic, partition: partition, readCommitted: true}).fetchWithRetries
+}
+
 // partitionScanner reads the records of one partition.
 type partitionScanner struct {
 	*Session

@@ -1,0 +1,84 @@
+package migrate
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"barnabas/cmd/barnabas/internal/cli"
+	"barnabas/core/config"
+)
+
+func TestCheckReadsACluster(t *testing.T) {
+	t.Parallel()
+	source := startCluster(t, withAuthorizer, asSuperUser, "num.io.threads=3")
+	args := []string{"check", "-b", source.address}
+	expect(t, args, cli.ExitOK, "checked 1 broker, 0 topics and 0 groups")
+	if topics, err := source.ListTopicsWithInternal(t.Context()); err != nil || len(topics) > 0 {
+		t.Errorf("check has created a topic: %q, %v", topics.Names(), err)
+	}
+	source.createTopic("orders", 1, "flush.ms=1", "message.timestamp.type=LogAppendTime")
+	source.write("orders", "+a")
+	source.commit("billing", "orders", 1)
+	source.allowRead("alice", "orders")
+	expect(t, args, cli.ExitOK, "num.io.threads has no effect", "flush.ms has no effect", "would replace the timestamps",
+		"User:alice", "read_committed", "checked 1 broker, 1 topic and 1 group: 0 errors")
+
+	denying := startCluster(t, withAuthorizer)
+	expect(t, []string{"check", "-b", denying.address}, cli.ExitFailure,
+		"INCOMPLETE", "cannot read the ACLs on the source: CLUSTER_AUTHORIZATION_FAILED")
+}
+
+// Barnabas cannot have what Barnabas lacks, so these are descriptions as Kafka would return them.
+func TestCheckFindsWhatIsUnsupported(t *testing.T) {
+	entries := func(source kmsg.ConfigSource, configs string) (all []configEntry) {
+		for text := range strings.FieldsSeq(configs) {
+			name, value, _ := strings.Cut(text, "=")
+			all = append(all, configEntry{Name: name, Value: &value, Source: source})
+		}
+		return all
+	}
+	broker := func(configs string) func(*checker) {
+		return func(c *checker) {
+			defaults := entries(kmsg.ConfigSourceDefaultConfig, "sasl.enabled.mechanisms=GSSAPI num.io.threads=8")
+			c.checkBroker("1", append(defaults, entries(kmsg.ConfigSourceStaticBrokerConfig, configs)...))
+		}
+	}
+	const saslListener = "listeners=IN://:1,OUT://:2 listener.security.protocol.map=IN:PLAINTEXT,OUT:SASL_SSL "
+	for want, run := range map[string]func(*checker){
+		"": broker(saslListener + "listener.name.out.sasl.enabled.mechanisms=PLAIN,SCRAM-SHA-512 log.retention.hours=1"),
+		"error: listener OUT uses the SASL mechanism GSSAPI": broker(saslListener),
+		"error: create.topic.policy.class.name=x.Policy":     broker("create.topic.policy.class.name=x.Policy"),
+		"error: authorizer.class.name=x.Ranger":              broker("authorizer.class.name=x.Ranger"),
+		"error: replica.selector.class=x.Selector":           broker("replica.selector.class=x.Selector"),
+		"warning: log.dirs has several":                      broker("log.dirs=/a,/b"),
+		"warning: vendor.secret is unknown":                  broker("vendor.secret=hunter2"),
+		"error: max.decompressed.message.bytes is unknown": func(c *checker) {
+			c.checkTopic("t", entries(kmsg.ConfigSourceDynamicTopicConfig, "max.decompressed.message.bytes=1 retention.ms=1"))
+		},
+		"error: errors.deadletterqueue.topic.name is unknown": func(c *checker) {
+			c.checkGroup("g", entries(kmsg.ConfigSourceGroupConfig, "errors.deadletterqueue.topic.name=dead"))
+		},
+		"warning: the cluster's share.version is 2": func(c *checker) {
+			c.checkFeatures([]kmsg.ApiVersionsResponseFinalizedFeature{{Name: "share.version", MaxVersionLevel: 2}, {Name: "group.version", MaxVersionLevel: 1}})
+		},
+		"address ranges are not supported": func(c *checker) { c.checkACL(acl{host: "10.0.0.0/8"}) },
+		"error: connection_creation_rate is not enforced": func(c *checker) {
+			c.checkQuota(kmsg.DescribeClientQuotasResponseEntry{
+				Entity: []kmsg.DescribeClientQuotasResponseEntryEntity{{Type: "ip"}},
+				Values: []kmsg.DescribeClientQuotasResponseEntryValue{{Key: "connection_creation_rate"}},
+			})
+		},
+	} {
+		c := &checker{defaults: config.Defaults()}
+		run(c)
+		var got []string
+		for f := range c.names {
+			got = append(got, f.Level+": "+f.Message)
+		}
+		if text := strings.Join(got, "\n"); len(got) != min(len(want), 1) || !strings.Contains(text, want) || strings.Contains(text, "hunter2") {
+			t.Errorf("got %q, want only %q", got, want)
+		}
+	}
+}

@@ -1,0 +1,63 @@
+package migrate
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"sync/atomic"
+	"testing"
+
+	"barnabas/cmd/barnabas/internal/batches"
+	"barnabas/cmd/barnabas/internal/client"
+	"barnabas/core/record"
+)
+
+// memoryLog returns a log with one batch, in which each number is the key of a record.
+func memoryLog(keys ...[]int) partitionLog {
+	all := slices.Concat(keys...)
+	b := record.NewBuilder(nil, 0, 0)
+	for _, key := range all {
+		b.Append(1, fmt.Append(nil, key), []byte("value"))
+	}
+	batch := b.Finish(0)
+	return partitionLog{
+		OffsetRange: client.OffsetRange{End: int64(len(all))}, read: new(atomic.Int64),
+		fetch: func(offset int64) (batches.Fetched, error) {
+			return batches.Fetched{Offset: offset, Batches: batch}, nil
+		},
+	}
+}
+
+func numbers(first, end int) (all []int) {
+	for n := first; n < end; n++ {
+		all = append(all, n)
+	}
+	return all
+}
+
+func TestDuplicatesBeyondTheBuffers(t *testing.T) {
+	const n = maxBufferedEntries + 100
+	p := &partition{source: memoryLog(numbers(0, n)), target: memoryLog(numbers(0, n-1), numbers(5, n))}
+	var c comparison
+	if err := p.compareSequences(&c); err != nil || c != (comparison{records: n, duplicates: n - 6}) {
+		t.Errorf("got %+v, %v", c, err)
+	}
+}
+
+func TestMoreKeysThanFitInMemory(t *testing.T) {
+	const n, maxKeys = 60, 7
+	p := &partition{source: memoryLog(numbers(0, n)), target: memoryLog(numbers(9, n), numbers(0, n))}
+	var c comparison
+	if err := p.compareKeys(&c, maxKeys); err != nil || c != (comparison{records: n}) {
+		t.Errorf("got %+v, %v", c, err)
+	}
+	if all, _ := p.readLatest(&keyRange{0, 1<<64 - 1}, maxKeys); len(all) > maxKeys {
+		t.Errorf("keys in memory: got %d, want at most %d", len(all), maxKeys)
+	}
+	for missing := range n {
+		p.target, c = memoryLog(numbers(0, missing), numbers(missing+1, n)), comparison{}
+		if err := p.compareKeys(&c, maxKeys); err != nil || !strings.HasSuffix(c.difference, fmt.Sprint("source offset ", missing)) {
+			t.Errorf("without key %d: got %+v, %v", missing, c, err)
+		}
+	}
+}

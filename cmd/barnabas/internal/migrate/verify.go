@@ -1,0 +1,166 @@
+package migrate
+
+import (
+	"errors"
+	"fmt"
+	"regexp"
+	"slices"
+	"strings"
+	"sync/atomic"
+
+	"github.com/spf13/pflag"
+	"github.com/twmb/franz-go/pkg/kadm"
+
+	"barnabas/cmd/barnabas/internal/cli"
+	"barnabas/cmd/barnabas/internal/client"
+)
+
+const verifyHelp = `Compares two clusters whose topics have the same names, and changes nothing.
+Stop the source's clients first, and let MirrorMaker 2 catch up. It sees only what each user may
+describe and read.
+
+Topics   The target has each topic, with as many partitions and the same effective configs.
+         Replication throttles are ignored, and built-in defaults that differ are a warning.
+ACLs     The target has each ACL. Additional ones are a warning.
+Records  Each partition has the source's committed records in order, with the same key, value,
+         headers and timestamp (unless the target has LogAppendTime). Offsets may differ. The
+         target may also have duplicates, and records that the source has deleted from its start.
+         It may lack the oldest records if its own retention has deleted them.
+         In a compacted topic, only the latest record of each key must match, and a tombstone
+         matches an absent key. One difference is reported per partition.
+Groups   From its offset on the target, each group reads every record that it has not read on the
+         source. Reading records again is a warning.
+
+A source partition that is written during the comparison, or has an open transaction, is an error.
+Memory use is bounded: a compacted partition is read once for every 250,000 to 500,000 keys.
+
+A REGEX must match a whole name. --output json prints one object per finding, and then the summary.
+
+Exit codes: 0 no errors, 1 something could not be read, 2 usage error, 6 the clusters differ.
+`
+
+// verifier compares the source with the target.
+type verifier struct {
+	report
+	source, target cluster
+	topics, groups nameFilter
+	ignoredConfigs []string
+
+	partitions           []*partition
+	topicCount           int
+	groupCount, aclCount int
+	records, recordsRead atomic.Int64 // of the source; read from either cluster
+	maxKeys              int          // see compareKeys
+}
+
+// nameFilter selects the names that match include and not exclude.
+type nameFilter struct{ include, exclude string }
+
+// compile returns the predicate. noun is the plural in the names of the flags.
+func (f nameFilter) compile(noun string) (func(string) bool, error) {
+	var both [2]*regexp.Regexp
+	for i, flag := range [][2]string{{noun, f.include}, {"exclude-" + noun, f.exclude}} {
+		if _, err := regexp.Compile(flag[1]); err != nil {
+			return nil, cli.Usagef("--%s: %v", flag[0], err)
+		}
+		var err error
+		if both[i], err = regexp.Compile("^(?s:" + flag[1] + ")$"); err != nil {
+			return nil, cli.Usagef("--%s: %v", flag[0], err)
+		}
+	}
+	return func(name string) bool { return both[0].MatchString(name) && !both[1].MatchString(name) }, nil
+}
+
+func prepareVerify(p *cli.Program, flags *pflag.FlagSet) func() int {
+	const path = "barnabas migrate verify"
+	var source, target client.ClusterFlags
+	source.RegisterNamed(p, flags, "source")
+	target.RegisterNamed(p, flags, "target")
+	v := &verifier{maxKeys: defaultMaxKeys}
+	flags.StringVar(&v.topics.include, "topics", ".*", "`REGEX` of the topics to compare")
+	flags.StringVar(&v.topics.exclude, "exclude-topics", `__.*|mm2-.*\.internal`, "`REGEX` of the topics to skip")
+	flags.StringVar(&v.groups.include, "groups", ".*", "`REGEX` of the groups to compare")
+	flags.StringVar(&v.groups.exclude, "exclude-groups", `__.*|console-consumer-.*`, "`REGEX` of the groups to skip")
+	flags.StringSliceVar(&v.ignoredConfigs, "ignore-config", nil, "topic config `NAME` that may differ (repeatable)")
+	output := flags.String("output", "table", "output `format`: table or json")
+	return func() int {
+		isTopic, topicsErr := v.topics.compile("topics")
+		isGroup, groupsErr := v.groups.compile("groups")
+		err := errors.Join(source.Load(), target.Load(), topicsErr, groupsErr, cli.OneOf("output", *output, "table", "json"))
+		if err != nil {
+			return p.FailUsage(path, err)
+		}
+		if v.source, err = open(&source, "source"); err != nil {
+			return p.Fail(path, err)
+		}
+		defer v.source.Close()
+		if v.target, err = open(&target, "target"); err != nil {
+			return p.Fail(path, err)
+		}
+		defer v.target.Close()
+		progress := p.NewProgress("")
+		err = v.run(progress, isTopic, isGroup)
+		progress.Clear()
+		return v.print(p, path, *output == "json", v.summary(), err)
+	}
+}
+
+func open(f *client.ClusterFlags, role string) (cluster, error) {
+	s, err := f.OpenSession()
+	if err != nil { // the advice in the error names the flags of commands that have one cluster
+		ownFlags := strings.NewReplacer("with -b", "with --"+role, "--command-config", "--"+role+"-config")
+		return cluster{}, fmt.Errorf("%s: %s", role, ownFlags.Replace(err.Error()))
+	}
+	return cluster{s, role}, nil
+}
+
+func (v *verifier) run(progress *cli.Progress, isTopic, isGroup func(string) bool) error {
+	progress.Show("comparing topics, configs and ACLs")
+	source, err := v.source.Admin.Metadata(v.source.Ctx)
+	if err != nil {
+		return v.source.explain("list the topics", err)
+	}
+	target, err := v.target.Admin.Metadata(v.target.Ctx)
+	if err != nil {
+		return v.target.explain("list the topics", err)
+	}
+	if source.Cluster == target.Cluster && slices.ContainsFunc(source.Brokers, func(a kadm.BrokerDetail) bool {
+		return slices.ContainsFunc(target.Brokers, func(b kadm.BrokerDetail) bool { return a.Host == b.Host && a.Port == b.Port })
+	}) {
+		return errors.New("--source and --target are the same cluster")
+	}
+	topics, err := v.compareTopics(source.Topics, target.Topics, isTopic)
+	if err != nil {
+		return err
+	}
+	if err := v.compareACLs(); err != nil {
+		return err
+	}
+	if len(topics) == 0 { // kadm would take that for all topics
+		return nil
+	}
+	progress.Show("reading the offsets")
+	if err := v.loadGroups(isGroup); err != nil {
+		return err
+	}
+	if err := v.loadRanges(topics); err != nil {
+		return err
+	}
+	if err := v.comparePartitions(progress); err != nil {
+		return err
+	}
+	return v.checkSourceIdle(topics)
+}
+
+func (v *verifier) summary() summary {
+	records := v.records.Load()
+	return summary{
+		Text: fmt.Sprintf("compared %s, %s, %s, %s and %s",
+			cli.Pluralize(v.topicCount, "topic"), cli.Pluralize(len(v.partitions), "partition"), cli.Pluralize(int(records), "record"),
+			cli.Pluralize(v.groupCount, "group"), cli.Pluralize(v.aclCount, "ACL")),
+		Counts: map[string]int64{
+			"topics": int64(v.topicCount), "partitions": int64(len(v.partitions)), "records": records,
+			"groups": int64(v.groupCount), "acls": int64(v.aclCount),
+		},
+	}
+}

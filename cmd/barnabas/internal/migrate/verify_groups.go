@@ -1,0 +1,119 @@
+package migrate
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/twmb/franz-go/pkg/kadm"
+
+	"barnabas/cmd/barnabas/internal/cli"
+)
+
+// position is a group's committed offsets in one partition.
+type position struct {
+	group          string
+	source, target int64 // target is -1 if the group has none
+	// limit is the target offset of the first record that the group has yet to read. The comparison
+	// of the records sets it.
+	limit int64
+}
+
+// committedOffsets returns a group's offsets, or a share group's start offsets.
+func (c cluster) committedOffsets(g kadm.ListedGroup) (kadm.Offsets, error) {
+	if g.ProtocolType != shareProtocol {
+		all, err := c.Admin.FetchOffsets(c.Ctx, g.Group)
+		return all.Offsets(), c.explain("read the offsets of group "+cli.SafeName(g.Group), cmp.Or(err, all.Error()))
+	}
+	all, err := c.Admin.DescribeShareGroupOffsets(c.Ctx, g.Group)
+	err = cmp.Or(err, all[g.Group].Err)
+	offsets := make(kadm.Offsets)
+	for topic, partitions := range all[g.Group].Offsets {
+		for id, o := range partitions {
+			err = cmp.Or(err, o.Err)
+			offsets.Add(kadm.Offset{Topic: topic, Partition: id, At: o.StartOffset})
+		}
+	}
+	return offsets, c.explain("read the offsets of share group "+cli.SafeName(g.Group), err)
+}
+
+// loadGroups adds the groups' positions to the partitions. It asks only for groups that a cluster
+// lists, because the search for a coordinator would create __consumer_offsets.
+func (v *verifier) loadGroups(isSelected func(string) bool) error {
+	source, err := v.source.Admin.ListGroups(v.source.Ctx)
+	if err != nil {
+		return v.source.explain("list the groups", err)
+	}
+	target, err := v.target.Admin.ListGroups(v.target.Ctx)
+	if err != nil {
+		return v.target.explain("list the groups", err)
+	}
+	byName := make(map[string]*partition)
+	for _, p := range v.partitions {
+		byName[p.String()] = p
+	}
+	for _, g := range source.Sorted() {
+		if !isSelected(g.Group) {
+			v.warnf("group", g.Group, "excluded, and not compared")
+			continue
+		}
+		from, err := v.source.committedOffsets(g)
+		var to kadm.Offsets
+		copied, exists := target[g.Group]
+		if err == nil && exists && (copied.ProtocolType == shareProtocol) == (g.ProtocolType == shareProtocol) {
+			to, err = v.target.committedOffsets(copied)
+		}
+		if err != nil {
+			return err
+		}
+		isCompared := false
+		from.Each(func(o kadm.Offset) {
+			p := byName[partitionName(o.Topic, o.Partition)]
+			if p == nil || o.At < 0 {
+				return
+			}
+			at := &position{group: g.Group, source: o.At, target: -1}
+			if copied, found := to.Lookup(o.Topic, o.Partition); found {
+				at.target = copied.At
+			}
+			p.positions, isCompared = append(p.positions, at), true
+		})
+		if isCompared {
+			v.groupCount++
+			if g.State != "Empty" && g.State != "" {
+				v.warnf("group", g.Group, "still has members on the source")
+			}
+		}
+	}
+	for _, p := range v.partitions {
+		slices.SortFunc(p.positions, func(a, b *position) int { return cmp.Compare(a.source, b.source) })
+	}
+	return nil
+}
+
+// comparePosition checks a group in a partition whose records match.
+func (v *verifier) comparePosition(p *partition, at *position) error {
+	switch {
+	case at.target < 0:
+		v.errorf("group", at.group, "%v: offset %d on the source, none on the target", p, at.source)
+	case at.target > p.target.End, at.target < p.target.Start && at.source >= p.source.Start:
+		v.errorf("group", at.group, "%v: offset %d on the target is outside its log, which has offsets %d to %d",
+			p, at.target, p.target.Start, p.target.End)
+	case at.target < at.limit:
+		again, err := p.target.from(at.target).count(at.limit)
+		if again > 0 {
+			v.warnf("group", at.group, "%v: will read %s again; its next record has offset %d on the target",
+				p, cli.Pluralize(again, "record"), at.limit)
+		}
+		return err
+	case at.target > at.limit:
+		// The offset may point into a run of duplicates, which then has the unread records again.
+		if !p.policy.isCompacted {
+			if ok, err := p.isSubsequence(p.source.from(at.source), p.target.from(at.target)); ok || err != nil {
+				return err
+			}
+		}
+		v.errorf("group", at.group, "%v: would skip records: offset %d on the target is after its next record, at offset %d",
+			p, at.target, at.limit)
+	}
+	return nil
+}
