@@ -217,6 +217,10 @@ func (d *Disk) SyncDir(dir string) *task.Pending[task.Done] {
 // os.File.Sync cannot do that on Windows.
 func SyncDir(dir string) error { return wrapError("sync directory", dir, syncDir(dir)) }
 
+// NativePath returns the form of a path in which package os reaches every file that a Disk can
+// create. It differs from the path only on Windows, where names such as "aux.events-0" are special.
+func NativePath(path string) string { return nativePath(path) }
+
 // Lock locks the file at path, or .lock if path is a directory, until Stop or process exit.
 func (d *Disk) Lock(path string) *task.Pending[task.Done] {
 	o := d.newRequest("lock", (*request).lock)

@@ -10,6 +10,7 @@ import (
 
 	"barnabas/core/env"
 	"barnabas/core/task"
+	"barnabas/disk"
 	"barnabas/net/host"
 )
 
@@ -55,7 +56,7 @@ func (d *overlayDisk) find(path string) (*overlayInode, error) {
 		}
 		return f, nil
 	}
-	info, err := os.Stat(path)
+	info, err := os.Stat(disk.NativePath(path))
 	if err != nil {
 		return nil, toEnvError(err)
 	}
@@ -81,7 +82,7 @@ func (d *overlayDisk) Open(path string, mode env.OpenMode) *task.Pending[env.Fil
 	}
 	handle := &overlayFile{disk: d, overlayInode: f}
 	if f.path != "" {
-		if handle.real, err = os.Open(f.path); err != nil {
+		if handle.real, err = os.Open(disk.NativePath(f.path)); err != nil {
 			return complete[env.File](d, nil, toEnvError(err))
 		}
 	}
@@ -90,7 +91,7 @@ func (d *overlayDisk) Open(path string, mode env.OpenMode) *task.Pending[env.Fil
 
 // List lists the real directory with the overlay's changes applied.
 func (d *overlayDisk) List(dir string) *task.Pending[[]string] {
-	entries, err := os.ReadDir(dir)
+	entries, err := os.ReadDir(disk.NativePath(dir))
 	if err != nil && !d.createdDirs[filepath.Clean(dir)] {
 		return complete[[]string](d, nil, toEnvError(err))
 	}
