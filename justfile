@@ -42,9 +42,13 @@ ready:
 ready-all:
     CI_ALL=1 .ci/run
 
-# Build the release artifacts: static Linux binaries, Debian packages and checksums.
-package DIR='dist':
-    cmd/barnabas/package/build {{DIR}}
+# Build the release artifacts: Linux binaries, Debian packages, archives for macOS and Windows, and checksums.
+package DIR='dist' *PLATFORMS='':
+    cmd/barnabas/package/build {{DIR}} {{PLATFORMS}}
+
+# Test the Windows build under Wine, which is installed if it is missing.
+wine:
+    .ci/run wine
 
 # Simulate one seed.
 sim SEED='1':
