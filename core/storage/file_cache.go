@@ -3,6 +3,7 @@ package storage
 import (
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 
 	"barnabas/core/env"
@@ -21,7 +22,8 @@ type fileCache struct {
 	disk    env.Disk
 	maxOpen int
 	open    map[string]*openFile
-	lru     openFile // the head of a circular list: lru.next is the most recently used, lru.prev the least
+	opening []*openFile // files that acquire is opening, so that they too can be invalidated
+	lru     openFile    // the head of a circular list: lru.next is the most recently used, lru.prev the least
 
 	evicting bool // a task is syncing and closing files, see freeDescriptors
 
@@ -76,23 +78,27 @@ func (f *fileCache) acquire(t *task.Task, path string, mode env.OpenMode) (*open
 		f.touch(o)
 		return o, nil
 	}
-	if err := f.evict(t, f.maxOpen-1); err != nil {
-		return nil, err
+	o := &openFile{path: path, refs: 1}
+	f.opening = append(f.opening, o)
+	err := f.evict(t, f.maxOpen-1)
+	if err == nil {
+		err = f.retryWithEviction(t, func(t *task.Task) (err error) {
+			o.File, err = f.disk.Open(path, mode).Wait(t)
+			return err
+		})
 	}
-	var file env.File
-	err := f.retryWithEviction(t, func(t *task.Task) (err error) {
-		file, err = f.disk.Open(path, mode).Wait(t)
-		return err
-	})
+	f.opening = slices.DeleteFunc(f.opening, func(other *openFile) bool { return other == o })
 	if err != nil {
 		return nil, err
 	}
-	if o, ok := f.open[path]; ok { // another task opened it meanwhile
-		file.Close()
-		o.refs++
+	if o.stale { // the path may name another file by now
 		return o, nil
 	}
-	o := &openFile{File: file, path: path, refs: 1}
+	if other, ok := f.open[path]; ok { // another task opened it meanwhile
+		o.Close()
+		other.refs++
+		return other, nil
+	}
 	if f.open == nil {
 		f.open = make(map[string]*openFile)
 	}
@@ -111,6 +117,9 @@ func (f *fileCache) release(o *openFile) {
 func (f *fileCache) invalidate(path string) {
 	if o, ok := f.open[path]; ok {
 		f.drop(o)
+	}
+	for _, o := range f.opening {
+		o.stale = o.stale || o.path == path
 	}
 }
 
@@ -202,5 +211,8 @@ func (f *fileCache) invalidateDir(dir string) {
 			f.drop(o)
 		}
 		o = before
+	}
+	for _, o := range f.opening {
+		o.stale = o.stale || strings.HasPrefix(o.path, prefix)
 	}
 }

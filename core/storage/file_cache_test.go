@@ -166,3 +166,57 @@ func TestUnsyncedFilesMakeRoomForTheJournal(t *testing.T) {
 		t.Errorf("synced: %t, open files: %d", synced, len(d.files.open))
 	}
 }
+
+// slowOpenDisk opens a file at once, but completes the next Open only after a delay.
+type slowOpenDisk struct {
+	env.Disk
+	loop  *task.Loop
+	delay time.Duration
+}
+
+func (d *slowOpenDisk) Open(path string, mode env.OpenMode) *task.Pending[env.File] {
+	opened, delay := d.Disk.Open(path, mode), d.delay
+	if d.delay = 0; delay == 0 {
+		return opened
+	}
+	result := task.NewPending[env.File](d.loop)
+	d.loop.Go("slow open", func(t *task.Task) {
+		file, err := opened.Wait(t)
+		t.Sleep(d.loop.Now().Add(delay))
+		result.Complete(file, err)
+	})
+	return result
+}
+
+// A read is still opening a segment when its log is dropped. That file must not be cached under the
+// old path, or a successor with the same name would write its records into the deleted file.
+func TestFileOpenedDuringDropIsNotCached(t *testing.T) {
+	r := newHarness(9, simdisk.PosixMin)
+	d := r.mustOpen()
+	r.step(func() { mustAppendAsLeader(d.Create(topic, 0, "t-0"), newBatch(0, 1, 0, "old"), 0) })
+	if err := r.stop(); err != nil {
+		t.Fatal(err)
+	}
+	r.crash(simdisk.ProcessDeath)
+	d = r.mustOpen()
+	r.advance(time.Second)
+	slow := &slowOpenDisk{d.files.disk, r.loop, 100 * time.Millisecond}
+	r.step(func() {
+		d.files.closeIdle(false)
+		d.files.disk = slow
+		d.Find(topic, 0).Load(0)
+	})
+	r.advance(time.Millisecond)
+	if slow.delay != 0 {
+		t.Fatal("the read opened no file")
+	}
+	r.step(func() { d.Drop(d.Find(topic, 0)) })
+	r.advance(time.Second)
+
+	want := newBatch(0, 1, 0, "new")
+	r.step(func() { mustAppendAsLeader(d.Create([16]byte{2}, 0, "t-0"), want, 0) })
+	r.checkpoint()
+	if got, _ := r.readFile("t-0/00000000000000000000.log"); !bytes.HasPrefix([]byte(got), want) {
+		t.Errorf("the successor's segment has %d bytes, want %d; files: %q", len(got), len(want), r.machine.Files())
+	}
+}
