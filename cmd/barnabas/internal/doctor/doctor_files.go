@@ -142,11 +142,12 @@ func (d *doctor) checkSegments(l *storage.LogReport, known expectedPaths) (missi
 // reportUnknownFiles lists the files and directories that belong to no log in the journal. They are
 // harmless.
 func (d *doctor) reportUnknownFiles(known expectedPaths) error {
-	return filepath.WalkDir(d.dir, func(at string, entry fs.DirEntry, err error) error {
+	root := disk.NativePath(d.dir)
+	return filepath.WalkDir(root, func(at string, entry fs.DirEntry, err error) error {
 		if err != nil {
 			return err
 		}
-		name, err := filepath.Rel(d.dir, at)
+		name, err := filepath.Rel(root, at)
 		if err != nil || name == "." {
 			return err
 		}
