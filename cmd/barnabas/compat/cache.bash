@@ -59,9 +59,9 @@ python_env() {
 }
 
 python_linters() {
-	local packages=(ruff==0.17.8 mypy==2.5.0 pytest==9.2.0 hatchling==1.33.0)
+	local pinned=(ruff==0.17.8 mypy==2.5.0 pytest==9.2.0 hatchling==1.33.0)
 	python3 -c 'import ensurepip' 2>/dev/null || need pip3 python3-venv
-	cached "linters-$({ python3 --version; echo "${packages[@]}"; } | sha256sum | cut -c 1-16)" install_python_package "${packages[@]}"
+	cached "linters-$({ python3 --version; echo "${pinned[@]}"; } | sha256sum | cut -c 1-16)" install_python_package "${pinned[@]}"
 	linters=$cached_dir/bin
 }
 
