@@ -45,10 +45,12 @@ type broker struct {
 	crashAfterCreateTopic *plan.Fault // fires when the next topic is created
 	failGroupLoad         *plan.Fault // fires when it next loads consumer groups from disk
 	requestFaults         fault.Set
-	polledStarts          uint64         // Starts, when causes were last polled
-	activity              brokerActivity // for feature-fault pair coverage
-	disconnectedAt        task.Instant   // when a request fault last closed a connection
-	journalWrites         []journalWrite // in flight, oldest first
+	polledStarts          uint64           // Starts, when causes were last polled
+	activity              brokerActivity   // for feature-fault pair coverage
+	disconnectedAt        task.Instant     // when a request fault last closed a connection
+	journalWrites         []journalWrite   // in flight, oldest first
+	mistake               *mistake         // in the environment of the latest process; may be nil
+	unmounted             *simdisk.Machine // as in Broker.Unmounted
 }
 
 func newBroker(s *simulation, id int32, configs *config.Settings) *broker {
@@ -79,7 +81,7 @@ func newBroker(s *simulation, id int32, configs *config.Settings) *broker {
 // start starts a process on the machine's current disk.
 func (b *broker) start() {
 	s := b.sim
-	if b.IsZombie {
+	if b.IsZombie || s.cluster != nil && s.cluster.operator.holdsNodes {
 		return
 	}
 	switch {
@@ -92,6 +94,7 @@ func (b *broker) start() {
 	b.Starts++
 	s.causes.Count("BrokerFailed", b.HasIntactDisk() && !b.RecoverablyCorrupted)
 	b.Up, b.failure, b.RunningConfig = false, nil, b.Config
+	b.applyEnvironment()
 	b.acceptUndeclaredCorruption()
 	s.checks.Recovery.CheckDisk(b.Broker, b.survivesPowerLoss())
 	e := b.host.Start()
@@ -107,7 +110,7 @@ func (b *broker) start() {
 	b.RemovedFiles, b.journalWrites = nil, nil // a crash may have left writes unreported
 	b.diskFaults.resetForNewProcess()
 	o := core.Options{
-		Settings: b.Config, Dir: view.DataDir, OnCommitted: b.onMetadataCommitted, OnAppend: s.checks.Copies.OnAppend,
+		Settings: b.RunningConfig, Dir: view.DataDir, OnCommitted: b.onMetadataCommitted, OnAppend: s.checks.Copies.OnAppend,
 		Listeners: b.standaloneListeners(),
 		// A simulated token is the name of its user, and is always valid.
 		CheckToken: func(_, token string) (string, time.Duration, error) { return token, time.Hour, nil },
@@ -129,6 +132,10 @@ func (b *broker) start() {
 				o.Listeners[i].Protocol = config.TLS
 			}
 		}
+	}
+	if b.mistake != nil && b.mistake.foundsCluster {
+		b.startInOtherCluster(e, o)
+		return
 	}
 	b.listeners, b.process = o.Listeners, core.Open(e, o)
 	b.Process = b.process

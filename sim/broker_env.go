@@ -17,7 +17,7 @@ type brokerClock struct {
 const wallEpochMillis = 1_700_000_000_000
 
 func (c brokerClock) Wall() env.Timestamp {
-	return env.Timestamp(wallEpochMillis + int64(c.loop.Now()/1e6) + c.broker.clockShift)
+	return env.Timestamp(wallEpochMillis + int64(c.loop.Now()/1e6) + c.broker.clockError())
 }
 
 type brokerLogger struct{ b *broker }

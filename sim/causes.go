@@ -34,7 +34,7 @@ func (b *broker) disruptedUntil() task.Instant {
 func (s *simulation) recordFaultDisruption(f *plan.Fault) {
 	cause := excuse.OtherFault
 	switch f.Kind {
-	case plan.Clock, plan.Aim, plan.Clone, plan.DamageReplica:
+	case plan.Clock, plan.Aim, plan.Clone, plan.DamageReplica, plan.Mistake, plan.Procedure:
 		return
 	case plan.Pause:
 		cause = excuse.Paused

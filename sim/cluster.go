@@ -25,6 +25,7 @@ type cluster struct {
 	fullDiskBroker      *broker                // the target of outageDiskFull, or nil
 	clone               *clone                 // may be nil
 	uncleanElection     *uncleanElection       // the latest plan.Unclean, until its election commits; may be nil
+	operator            operator
 	// mayBeRemovedUntil is until when a requested reassignment may begin to remove each replica.
 	mayBeRemovedUntil map[namedReplica]task.Instant
 }

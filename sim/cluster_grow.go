@@ -36,7 +36,7 @@ const defaultReplicationFactorConfig = "default.replication.factor"
 
 // staticConfig returns the value of a config that every broker was started with, or "".
 func (s *simulation) staticConfig(name string) string {
-	if name == defaultReplicationFactorConfig && s.Plan.Has(plan.Grow, 0) {
+	if name == defaultReplicationFactorConfig && s.Plan.Has(plan.Grow, 0) || mayBeMistaken(s.Plan, name) {
 		return ""
 	}
 	return s.Plan.Value(name)

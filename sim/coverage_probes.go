@@ -58,6 +58,10 @@ var simulatorProbes = append(requestProbes(), strings.Fields(`
 	replicated-sync-failed replicated-disk-full replicated-share-group replicated-compacted-topic
 	unsynced-group-state-lost unsynced-share-state-lost
 	unclean-election-lost-records unclean-election-tiered set-aside-records-found previous-release-fields-dropped corruption-confined
+	mistake-data-path mistake-other-cluster mistake-node-id mistake-voters mistake-retention mistake-clock mistake-store-url
+	mistake-on-several-nodes mistake-refused mistake-directory-needed mistake-corrected
+	procedure-decommission procedure-unregister procedure-recover-quorum procedure-recover-quorum-empty
+	procedure-interrupted procedure-repeated unregistered-broker-exited
 `)...)
 
 // MarksMax is the number of coverage probes that Result.Seen has room for.

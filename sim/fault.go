@@ -46,6 +46,10 @@ func (s *simulation) injectFault(f *plan.Fault) {
 		s.injectTieringFault(f)
 		return
 	}
+	if s.cluster.operatorWithholds(f.Kind) {
+		s.veto(f.Kind)
+		return
+	}
 	b := s.broker(f.Broker)
 	until := s.kernel.Now().Add(f.For)
 	if s.cluster != nil && (mayGetBrokerFenced(f.Kind) && !s.cluster.mayDisrupt() || s.Rewound != nil) { // see fault_restore.go
@@ -150,6 +154,8 @@ func (c *cluster) injectFault(b *broker, f *plan.Fault) {
 		c.injectUncleanElection(f)
 	case plan.Downgrade:
 		c.downgrade(f)
+	case plan.Mistake, plan.Procedure:
+		c.operate(f)
 	default:
 		panic("unhandled fault kind " + f.Kind.String())
 	}

@@ -136,7 +136,7 @@ func (b *broker) hasDamagedReplica() bool {
 func (s *simulation) vetoesReassignment(p ledger.Partition, replicas []int32) bool {
 	c, name := s.cluster, p.String()
 	if s.checks.Repair.HasDamage(func(d *check.Damage) bool { return d.Name == name && !slices.Contains(replicas, d.Keeper.ID) }) ||
-		s.Rewound != nil && s.Rewound.Damage != nil {
+		s.Rewound != nil && s.Rewound.Damage != nil || len(replicas) == 1 && s.Plan.Has(plan.Mistake, 0) {
 		s.countVeto("reassign")
 		return true
 	}

@@ -5,6 +5,7 @@ import (
 
 	"barnabas/core/metadata"
 	"barnabas/sim/internal/view"
+	"barnabas/sim/plan"
 )
 
 // With durability=replicated, or on a disk with false syncs, a power loss drops acknowledged
@@ -25,7 +26,8 @@ func (s *simulation) mayLosePower(b *broker) bool {
 		return true
 	case c == nil:
 		return s.mayBlackOut()
-	case b.isKeeper(), c.dependsOnFormerMembers(), slices.ContainsFunc(s.brokers, func(other *broker) bool { return other != b && other.LostAckedData }):
+	case b.isKeeper(), c.dependsOnFormerMembers(), c.operatorWithholds(plan.Blackout),
+		slices.ContainsFunc(s.brokers, func(other *broker) bool { return other != b && other.LostAckedData }):
 		return false
 	}
 	return !c.AnyPartition(func(p *metadata.Partition) bool { return !c.survivesLossOf(b, p) })

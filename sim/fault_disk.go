@@ -193,7 +193,7 @@ func (s *simulation) scheduleDiskSnapshots(b *broker) {
 		if s.Healed {
 			return
 		}
-		if b.Starts > 0 && !b.isOnlyVoter() && !b.hasDamagedReplica() { // restored damage would have no keeper
+		if b.Starts > 0 && !b.isOnlyVoter() && !b.hasDamagedReplica() && b.unmounted == nil { // restored damage would have no keeper
 			b.diskFaults.snapshots = append(b.diskFaults.snapshots, diskSnapshot{b.disk.Snapshot(), b.LostSyncedData || b.hasFalseSyncs(), b.Up && !b.Corrupted, b.DirectoryID})
 		}
 		if len(b.diskFaults.snapshots) > planinfo.MaxDiskSnapshots {
@@ -232,6 +232,9 @@ func (b *broker) restoreOldSnapshot(f *plan.Fault) {
 // justifies the error. If so, it also restarts the broker where possible.
 func (b *broker) handleFatalError(reason error) bool {
 	s := b.sim
+	if b.followExitAdvice(reason) {
+		return true
+	}
 	// Only the first start needs disk space, to create the log directory (rules J15, A5).
 	justified := !b.HasIntactDisk() || b.RecoverablyCorrupted || !b.formatted && errors.Is(reason, env.ErrNoSpace)
 	cause := excuse.Corruption

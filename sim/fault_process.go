@@ -155,6 +155,7 @@ func (s *simulation) shiftClock(b *broker, by time.Duration) {
 	s.countFault("T1")
 	b.clockShift = by.Milliseconds()
 	s.minClockShift, s.MaxClockShift = min(s.minClockShift, b.clockShift), max(s.MaxClockShift, b.clockShift)
+	s.maxSharedClockShift = max(s.maxSharedClockShift, b.clockShift)
 	if s.ledger.LogAppendTime {
 		s.ledger.MaxClockLag = max(s.ledger.MaxClockLag, -b.clockShift)
 	}

@@ -19,14 +19,15 @@ import (
 // an object at rest (rule O3). They need no budget: a replica that waits for the store is outside
 // the ISR, on which the budgets of disk faults depend.
 
+const storeURLConfig = "remote.log.storage.url"
+
 // storeClient returns the object store of a broker's process on the node.
 func (s *simulation) storeClient(node *kernel.Node, id int32) env.Store {
 	if !s.HasStore {
 		s.observeStore()
 	}
-	const urlConfig = "remote.log.storage.url"
-	url := s.broker(id).Config.String(urlConfig)
-	if usual := s.Plan.Value(urlConfig); usual == "" || url == usual {
+	url := s.broker(id).RunningConfig.String(storeURLConfig)
+	if usual := s.Plan.Value(storeURLConfig); usual == "" || url == usual {
 		return s.world.Store.Client(node, id)
 	}
 	if s.otherStores[url] == nil {

@@ -48,7 +48,8 @@ func TestARunWithoutItsLastFaultIsTheSameUntilThen(t *testing.T) {
 		p.Virtual = last.At - 1 // both runs end before the fault
 		with := RunPlan(p, Options{}).Digest
 		p.Faults = p.Faults[:len(p.Faults)-1]
-		if without := RunPlan(p, Options{}).Digest; without != with && last.Kind != plan.Rollback && last.Kind != plan.Restore && last.Kind != plan.Grow {
+		if without := RunPlan(p, Options{}).Digest; without != with && last.Kind != plan.Rollback && last.Kind != plan.Restore && last.Kind != plan.Grow &&
+			last.Kind != plan.Mistake {
 			t.Errorf("seed %d: a future fault changed the run", seed)
 		}
 		tried++

@@ -12,7 +12,7 @@ func (c *scenarioCluster) Reformat(tool func(*task.Task, env.Env, core.Options),
 	s, b := c.sim, c.sim.brokers[0]
 	s.kernel.At(s.kernel.Now(), func() { // outside the client's step
 		b.replaceDisk()
-		b.LostAckedData = true
+		b.LostAckedData, b.RunningConfig = true, b.Config
 		e := b.host.Start()
 		e.Clock, e.Limits, e.Store = brokerClock{b, e.Loop}, s.Plan.EnvLimits(), s.storeClient(b.node, b.ID)
 		e.Loop.Go("tool", func(t *task.Task) {

@@ -75,6 +75,7 @@ type simulation struct {
 	checkerFailed       bool            // a checker outside the brokers reported a violation
 	startRejected       bool            // the only broker no longer starts on its corrupt disk, which ends the run
 	minClockShift       int64           // the smallest wall clock error so far; zero or negative
+	maxSharedClockShift int64           // MaxClockShift without the operator's mistakes, which affect one node at a time
 	imageBuffer         *view.ImageBuffer
 	budget              eventBudget
 	pairCoverage        pairCoverage
@@ -97,6 +98,7 @@ func newSimulation(p *plan.Plan, o Options) *simulation {
 		replacedUncleanlyAt: make(map[string]task.Instant), imageBuffer: imageBuffers.Get().(*view.ImageBuffer),
 	}
 	s.ledger = ledger.New(s.reportInternalViolation, s.maxWallMillis)
+	s.ledger.RetentionWall = func() int64 { return s.wallMillis() + s.maxSharedClockShift }
 	s.ledger.ProducerIDExpiration = planinfo.ProducerIDExpiration(p)
 	s.ledger.LogAppendTime, s.ledger.Recompresses = p.Value("log.message.timestamp.type") == "LogAppendTime", !slices.Contains([]string{"", "producer"}, p.Value("compression.type"))
 	s.causes = excuse.New(s.kernel.Now, func(id int32) bool { return s.cluster != nil && s.cluster.isRecentVoter(s.broker(id)) })

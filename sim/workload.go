@@ -21,7 +21,8 @@ import (
 // clientOptions returns the options that all clients of the run share.
 func (s *simulation) clientOptions(id uint64, fetchVersion int16) client.Options {
 	h := s.checks.Hooks()
-	h.ProducerIDsExpire, h.MayResetProducerState = planinfo.ProducerIDExpiration(s.Plan) < planinfo.Week, s.mayResetProducerState()
+	h.ProducerIDsExpire = planinfo.ProducerIDExpiration(s.Plan) < planinfo.Week || s.Plan.HasMistake(plan.WrongClock)
+	h.MayResetProducerState = s.mayResetProducerState()
 	h.MayLoseProducerState = h.ProducerIDsExpire || h.MayResetProducerState || s.isReplicated() || s.Plan.MayEndDirectory() ||
 		s.Plan.Has(plan.Unclean, 0)
 	h.NeverRetry, h.HasTransactions, h.BrokerConfig, h.TopicConfigs = s.weakness.neverRetry, usesTransactions(s.Plan), s.staticConfig, &s.topicConfigs

@@ -35,6 +35,11 @@ func (c *Client) ElectUnclean(p ledger.Partition) {
 	c.Go("elect unclean", func(t *task.Task) { c.sendAdminRequest(t, elect, 1) })
 }
 
+// UnregisterBroker starts a task that sends one UnregisterBroker request.
+func (c *Client) UnregisterBroker(id int32) {
+	c.Go("unregister a broker", func(t *task.Task) { c.sendAdminRequest(t, &protocol.UnregisterBrokerRequest{BrokerId: id}, 0) })
+}
+
 // maxReassignAttempts is the number of attempts to start a reassignment.
 const maxReassignAttempts = 10
 

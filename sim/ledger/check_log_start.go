@@ -94,7 +94,7 @@ func (l *Ledger) CheckLogStart(name Partition, start int64) {
 func (l *Ledger) mayStartAt(p *partitionState, start int64) (aged int64, ok bool) {
 	aged = start
 	if p.retention.Age >= 0 {
-		limit := l.Wall() - p.retention.Age.Milliseconds()
+		limit := l.RetentionWall() - p.retention.Age.Milliseconds()
 		for aged > max(p.start, p.deletableEnd()) && l.olderThan(p, aged-1, limit) {
 			aged--
 		}

@@ -62,6 +62,8 @@ type Ledger struct {
 	Violate func(invariant, detail string)
 	// Wall returns the latest time any broker's wall clock may have shown, in milliseconds.
 	Wall func() int64
+	// RetentionWall is Wall without the clocks that no other replica shares (rule S28).
+	RetentionWall func() int64
 	// ProducerIDExpiration is producer.id.expiration.ms, which brokers compare with their wall
 	// clock and record timestamps. Retries of an expired producer are not deduplicated.
 	ProducerIDExpiration time.Duration
@@ -98,7 +100,7 @@ type partitionState struct {
 // New returns an empty ledger.
 func New(violate func(invariant, detail string), wall func() int64) *Ledger {
 	return &Ledger{
-		Violate: violate, Wall: wall, ProducerIDExpiration: math.MaxInt64, partitions: make(map[Partition]*partitionState), producerIDs: make(map[int64]bool), deletedTopics: make(map[[16]byte]bool),
+		Violate: violate, Wall: wall, RetentionWall: wall, ProducerIDExpiration: math.MaxInt64, partitions: make(map[Partition]*partitionState), producerIDs: make(map[int64]bool), deletedTopics: make(map[[16]byte]bool),
 		groups: make(map[string]*Group),
 	}
 }

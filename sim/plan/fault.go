@@ -22,6 +22,7 @@ type Fault struct {
 	//   - Succeed: the delay until the zombie wakes, once its replacement is up.
 	//   - Restore, Remount: how much later than the others the broker starts.
 	//   - Unclean: how long the others continue without the replica.
+	//   - Procedure: how long the operator waits for each step.
 	For time.Duration
 	// Number is a parameter that depends on the kind:
 	//   - Limp: the slowdown factor.
@@ -36,6 +37,8 @@ type Fault struct {
 	//   - Split: the blocked directions.
 	//   - FailLoad: the number of operations that fail.
 	//   - Disconnect: the number of requests.
+	//   - Procedure: the number of steps after which the operator abandons it. With fewer than
+	//     MaxProcedureSteps, it interrupts recover-quorum once.
 	Number uint64
 	Files  string // a pattern of the affected files
 	How    string // Split: the peers; Damage, RotLast: the corruption; Aim: a Sight
@@ -45,6 +48,8 @@ type Fault struct {
 	//   - DamageReplica: the process is killed first. Otherwise it stops cleanly, unless Down is 0.
 	//   - FailLoad: opens fail instead of reads.
 	//   - Replace: the machine may be replaced while the broker is in sync.
+	//   - Mistake: the operator kills processes instead of stopping them.
+	//   - Procedure: the operator repeats each step.
 	//   - Readdress: the process shuts down cleanly.
 	//   - Restore, Remount: dedicated controllers are killed too.
 	//   - Other kinds that end a process: the machine also loses power.
@@ -105,6 +110,8 @@ const (
 	DamageReplica             // any file of a node in a cluster is corrupted, truncated or removed (D9, FileRemoved)
 	Unclean                   // a replica falls behind, the ISR is killed, and an unclean election follows (P1)
 	Downgrade                 // the broker restarts without the inter-broker fields of this release (P5)
+	Mistake                   // an operator restarts the broker, or without one all nodes, in a wrong environment
+	Procedure                 // an operator runs a documented procedure on the broker
 	numKinds
 )
 
@@ -162,6 +169,8 @@ func kindSyntaxes() [numKinds]kindSyntax {
 		DamageReplica: {name: "damage-replica", hasBroker: true, hasDown: true, hasFiles: true, variants: ReplicaDamages(), flagName: "kill", corruptsAtRest: true},
 		Unclean:       {name: "unclean", hasDown: true, hasFor: true, losesData: true},
 		Downgrade:     {name: "downgrade", hasBroker: true, hasDown: true, hasFor: true},
+		Mistake:       {name: "mistake", hasBroker: true, mayOmitBroker: true, variants: Mistakes(), hasFor: true, hasDown: true, flagName: "kill"},
+		Procedure:     {name: "procedure", hasBroker: true, variants: Procedures(), hasFor: true, numberName: "steps", minNumber: 1, maxNumber: MaxProcedureSteps, hasDown: true, flagName: "twice"},
 	}
 }
 

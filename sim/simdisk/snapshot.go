@@ -15,6 +15,12 @@ func (m *Machine) Snapshot() Snapshot {
 	return Snapshot{m.root.durableCopy(map[*inode]*inode{})}
 }
 
+// LiveSnapshot is Snapshot for the names, sizes and contents that a process would read.
+func (m *Machine) LiveSnapshot() Snapshot {
+	m.applyCompleted()
+	return Snapshot{m.root.liveCopy(map[*inode]*inode{})}
+}
+
 // Restore replaces the disk's contents with a snapshot of the same machine (fault D13) or of
 // another one (P4). No process may be using the machine.
 func (m *Machine) Restore(s Snapshot) {
@@ -49,6 +55,30 @@ func (f *inode) durableCopy(copies map[*inode]*inode) *inode {
 	}
 	for name, child := range f.durableNames.All {
 		d := child.durableCopy(copies)
+		c.names.Set(name, d)
+		c.durableNames.Set(name, d)
+	}
+	return c
+}
+
+// liveCopy is durableCopy for the live state of an inode, which becomes the durable state of the copy.
+func (f *inode) liveCopy(copies map[*inode]*inode) *inode {
+	if c := copies[f]; c != nil {
+		return c
+	}
+	c := &inode{key: f.key, seq: f.seq, isDir: f.isDir, size: f.size, durableSize: f.size}
+	copies[f] = c
+	for block := range f.slots {
+		if p := f.block(block); p != nil && int64(block)*env.BlockBytes < f.size {
+			c.ensureSlots(block + 1)
+			c.slots[block].live = p.share()
+		}
+	}
+	for block, h := range f.corruption.All {
+		c.corruption.Set(block, h)
+	}
+	for name, child := range f.names.All {
+		d := child.liveCopy(copies)
 		c.names.Set(name, d)
 		c.durableNames.Set(name, d)
 	}

@@ -56,7 +56,7 @@ func newCopies(e *Env, tiering *Tiering) *Copies {
 // disks yields the disks of the cluster. Those of zombies and clones are not part of it.
 func (c *Copies) disks(yield func(ledger.Image) bool) {
 	for _, b := range c.Brokers {
-		if !yield(b.PeekDisk()) {
+		if !yield(b.PeekDisk()) || b.Unmounted != nil && !yield(b.PeekUnmounted()) {
 			return
 		}
 	}

@@ -71,7 +71,8 @@ func (c *Recovery) CheckDisk(b *view.Broker, durable bool) {
 	c.Ledger.CheckDiskPartitions(name, held, func(name ledger.Partition) bool {
 		p := c.PartitionByName(name)
 		isDamaged := c.repair.HasDamage(func(d *Damage) bool { return d.Broker == b && d.Name == name.String() })
-		return p != nil && p.IsInISR(b.ID) && !isDamaged && !c.HasUnreportedPowerLoss(b) && !c.HasUndetectedDiskLoss(b)
+		return p != nil && p.IsInISR(b.ID) && !isDamaged && !c.HasUnreportedPowerLoss(b) && !c.HasUndetectedDiskLoss(b) &&
+			!c.IsRegisteredUnmounted(b)
 	})
 }
 

@@ -72,7 +72,8 @@ type brokerLogs struct {
 	durableEnds map[view.LogKey]record.Offset // kept across restarts
 	// the logs of durableEnds; a partition reassigned away and back has a new log
 	logNumbers map[view.LogKey]storage.LogNumber
-	replicas   []Replica // of the broker's current process
+	replicas   []Replica   // of the broker's current process
+	unmounted  *brokerLogs // the durable ends and log numbers of Broker.Unmounted
 }
 
 // ledEpoch is a leader epoch and the broker process that led in it.
@@ -142,6 +143,17 @@ func (c *Replicas) ForgetDurableEnds(b *view.Broker, kept ...view.LogKey) {
 	if !b.Alive() { // a running process keeps its logs, and their durable ends are observed again
 		clear(l.logNumbers)
 	}
+}
+
+// SwapDirectories must be called when a broker that is not running changes to its other directory.
+// isNew means that this one is empty.
+func (c *Replicas) SwapDirectories(b *view.Broker, isNew bool) {
+	l := c.of(b)
+	if isNew {
+		l.unmounted = &brokerLogs{durableEnds: make(map[view.LogKey]record.Offset), logNumbers: make(map[view.LogKey]storage.LogNumber)}
+	}
+	l.durableEnds, l.unmounted.durableEnds = l.unmounted.durableEnds, l.durableEnds
+	l.logNumbers, l.unmounted.logNumbers = l.unmounted.logNumbers, l.logNumbers
 }
 
 // forEach calls visit with each replica of the broker and its last observed state.
@@ -295,6 +307,9 @@ func (c *Replicas) CheckISR(p *metadata.Partition) {
 	committed := c.committed[key]
 	for _, id := range slices.Concat(p.ISR, p.ELR) {
 		b := c.Broker(id)
+		if c.IsRegisteredUnmounted(b) {
+			continue // its records are checked when the directory returns
+		}
 		if !c.enforces("InSyncHasCommitted", !b.LostAckedData && !c.HasUnreportedPowerLoss(b) && !c.HasUndetectedDiskLoss(b)) {
 			continue // the broker reported its log end correctly before it lost data, as durability=replicated allows
 		}

@@ -115,3 +115,17 @@ func PartitionsPerTopic(p *plan.Plan) int32 {
 	}
 	return int32(n)
 }
+
+// MayTakeDirectory reports whether a fault may destroy a part of a data directory, or change which
+// directories the cluster relies on. Power losses count only if they lose acknowledged records,
+// which is what plan.Blackout stands for.
+func MayTakeDirectory(kind plan.Kind) bool {
+	switch kind {
+	case plan.Crash, plan.Power, plan.Pause, plan.Limp, plan.Lead, plan.Stop, plan.Clock, plan.FailSync, plan.Fail,
+		plan.Full, plan.ReadOnly, plan.NoDescriptors, plan.Aim, plan.Depose, plan.CrashTopic, plan.Split, plan.Roll,
+		plan.FailLoad, plan.CrashWithin, plan.Command, plan.Readdress, plan.Disconnect, plan.Store, plan.Tier,
+		plan.Mistake, plan.Procedure:
+		return false
+	}
+	return true
+}

@@ -90,6 +90,7 @@ const (
 	StreamFileDamage             = env.StreamSimulator + 574
 	StreamCompound               = env.StreamSimulator + 577
 	StreamTiering                = env.StreamSimulator + 601
+	StreamOperator               = env.StreamSimulator + 620
 )
 
 // Streams for running a plan.

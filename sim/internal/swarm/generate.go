@@ -73,7 +73,7 @@ func Generate(o Options) *plan.Plan {
 	}
 	topology := g.sequence(rng.StreamTopology)
 	buggify := topology.oneIn(2)
-	noFaults := topology.oneIn(10) && !g.profile.reference || g.profile.noFaults
+	noFaults := topology.oneIn(10) && !g.profile.reference && !g.profile.operator || g.profile.noFaults
 	several, brokers := topology.oneIn(2) || g.profile.multiBroker, 1
 	isSwarm := o.Profile == "" || o.Profile == "swarm"
 	if g.chooseCompound(isSwarm && !noFaults); g.profile.compound {
@@ -153,6 +153,7 @@ func Generate(o Options) *plan.Plan {
 	g.fitFaultsToWorkloads()
 	g.genReplicaDamage(noFaults)
 	g.genMixedReleases()
+	g.genOperator(isSwarm, noFaults)
 	// scenarios choose their own brokers, clients and configs
 	if g.profile.tiered {
 		o.Scenarios = tieredScenarios(o.Scenarios)

@@ -29,6 +29,7 @@ type Profile struct {
 	saslUsers             bool // every seed creates and deletes SASL users
 	tiered                bool // every seed has tiered topics
 	compound              bool // every seed has a compound plan
+	operator              bool // every seed has an operator
 	scenariosOnly         bool // a seed runs only scenarios
 }
 
@@ -103,6 +104,7 @@ func Profiles() []Profile {
 			Name: "compound-faults", compound: true,
 			Doc: "swarm with overlapping failures, lossy unclean elections and mixed releases",
 		},
+		{Name: "operator", Doc: "cluster with an operator who runs procedures and makes mistakes", multiBroker: true, operator: true},
 		{Name: "scenarios", Doc: "only the scenarios: small clusters whose responses are checked by models", scenariosOnly: true},
 		{Name: "speed", Doc: "simulator benchmark: a small fixed workload without faults", brokers: 1, noFaults: true, fast: true},
 		{

@@ -17,7 +17,8 @@ import (
 // profile swarm. It runs after those workloads are chosen.
 func (g *generator) genTieredStorage(isSwarm, noFaults bool) {
 	rnd := g.sequence(rng.StreamTiering)
-	if chosen := rnd.oneIn(8) && isSwarm || g.compound.isTiered; !chosen && !g.profile.tiered || strings.Contains(g.Value("log.cleanup.policy"), "compact") {
+	chosen := rnd.oneIn(8) && isSwarm || g.compound.isTiered || g.profile.operator && rnd.oneIn(3)
+	if !chosen && !g.profile.tiered || strings.Contains(g.Value("log.cleanup.policy"), "compact") {
 		return
 	}
 	if !g.require(plan.Setting{Name: "remote.log.storage.system.enable", Value: "true"}) {

@@ -38,6 +38,9 @@ type Broker struct {
 	LostMetadataEnd record.Offset // the durable end of the metadata log on that disk
 	DiskLostInEpoch int64         // broker epoch in which it lost its disk, or 0
 
+	Unmounted          Disk          // has the directory that an operator's mistake keeps out of use; may be nil
+	UnmountedDirectory protocol.UUID // the ID of that directory, also after its deletion
+
 	LostAckedData        bool     // a fault dropped acknowledged data, as durability=replicated allows
 	LostAckedDataInEpoch int64    // the registered broker epoch when a power loss last did so, or 0
 	Corrupted            bool     // stored blocks are permanently corrupt

@@ -45,6 +45,11 @@ func (b *Broker) DiskImage(durable bool) ledger.Image {
 // operations in flight.
 func (b *Broker) PeekDisk() ledger.Image { return b.imageOf(b.Disk.PeekFiles, b.Disk.Peek) }
 
+// PeekUnmounted is PeekDisk for Unmounted.
+func (b *Broker) PeekUnmounted() ledger.Image {
+	return b.imageOf(b.Unmounted.PeekFiles, b.Unmounted.Peek)
+}
+
 func (b *Broker) imageOf(files func() []string, read func(string, func(int) []byte) ([]byte, bool)) ledger.Image {
 	b.Buffer.used = 0
 	return ledger.Image{

@@ -164,3 +164,13 @@ func (s *State) HasUndetectedDiskLoss(b *Broker) bool {
 func (s *State) HasUnreportedPowerLoss(b *Broker) bool {
 	return b.LostAckedDataInEpoch > 0 && b.LostAckedDataInEpoch == s.RegisteredEpoch(b.ID)
 }
+
+// IsRegisteredUnmounted reports whether the broker's registration names the directory that it no
+// longer uses. The controller does not know that until the broker registers again.
+func (s *State) IsRegisteredUnmounted(b *Broker) bool {
+	if b.UnmountedDirectory.IsZero() {
+		return false
+	}
+	registered, ok := s.Image.Brokers.Get(b.ID)
+	return ok && slices.Contains(registered.LogDirs, b.UnmountedDirectory)
+}

@@ -1,0 +1,84 @@
+package swarm
+
+import (
+	"cmp"
+	"slices"
+	"time"
+
+	"barnabas/sim/internal/planinfo"
+	"barnabas/sim/internal/rng"
+	"barnabas/sim/plan"
+)
+
+// genOperator adds an operator's mistakes and procedures, in a third of the multi-broker runs of the
+// profile swarm that have faults and are not compound. The other faults keep their IDs.
+func (g *generator) genOperator(isSwarm, noFaults bool) {
+	rnd := g.sequence(rng.StreamOperator)
+	if chosen := rnd.oneIn(3) && isSwarm; !chosen && !g.profile.operator || noFaults || g.Compound || g.Brokers() == 1 {
+		return
+	}
+	var id uint64
+	for _, f := range g.Faults {
+		id = max(id, f.ID)
+	}
+	if g.profile.operator && !rnd.oneIn(4) { // most actions would wait for the cluster to recover from these
+		g.Faults = slices.DeleteFunc(g.Faults, func(f plan.Fault) bool { return planinfo.MayTakeDirectory(f.Kind) })
+	}
+	variants := g.operatorVariants()
+	for at := time.Second + rnd.upTo(3*time.Second); at < g.Virtual*5/6; {
+		id++
+		f := plan.Fault{ID: id, At: at, Kind: plan.Mistake, How: variants[rnd.below(uint64(len(variants)))]}
+		f.For, f.Down, f.Flag = rnd.between(500*time.Millisecond, 8*time.Second), rnd.upTo(planinfo.MaxDowntime/2), rnd.oneIn(2)
+		switch brokers := g.dataBrokers(); {
+		case slices.Contains(plan.Procedures(), f.How):
+			f.Kind, f.Broker, f.For = plan.Procedure, brokers[rnd.below(uint64(len(brokers)))], f.For/2
+			f.Number = min(1+rnd.below(2*plan.MaxProcedureSteps), plan.MaxProcedureSteps)
+			if f.How == plan.RecoverQuorum || f.How == plan.RecoverQuorumEmpty {
+				f.Broker = int32(1 + rnd.below(uint64(g.Voters)))
+			}
+		case f.How == plan.WrongRetention || f.How == plan.WrongClock:
+			f.Broker = brokers[rnd.below(uint64(len(brokers)))]
+		case !rnd.oneIn(3):
+			f.Broker = int32(1 + rnd.below(uint64(g.Brokers())))
+		}
+		g.addFault(f)
+		at += f.For + 2*f.Down + rnd.upTo(4*time.Second)
+	}
+	slices.SortStableFunc(g.Faults, func(a, b plan.Fault) int { return cmp.Compare(a.At, b.At) })
+
+	// This job creates partitions with a single replica, which no mistake may touch.
+	for i := range g.Clients {
+		for k := range g.Clients[i].Administrators {
+			a := &g.Clients[i].Administrators[k]
+			a.Jobs = slices.DeleteFunc(a.Jobs, func(job plan.Ask) bool { return job.What == "move" && g.Has(plan.Mistake, 0) })
+		}
+	}
+}
+
+// operatorVariants returns the mistakes and procedures that suit the plan, some of them repeatedly.
+func (g *generator) operatorVariants() []string {
+	all := []string{plan.WrongCluster, plan.WrongNodeID, plan.WrongVoters, plan.Decommission, plan.Decommission, plan.Unregister}
+	if len(g.dataBrokers()) > 1 && !g.Has(plan.Grow, 0) {
+		all = append(all, plan.WrongDataPath, plan.WrongDataPath, plan.WrongDataPath, plan.WrongDataPath,
+			plan.WrongRetention, plan.WrongRetention, plan.WrongClock)
+	}
+	if g.Apart {
+		all = append(all, plan.RecoverQuorum, plan.RecoverQuorum, plan.RecoverQuorumEmpty, plan.RecoverQuorumEmpty)
+	} else if g.Voters == 1 {
+		all = append(all, plan.RecoverQuorum, plan.RecoverQuorum)
+	}
+	if g.Value("remote.log.storage.url") != "" {
+		all = append(all, plan.WrongStoreURL, plan.WrongStoreURL, plan.WrongStoreURL, plan.WrongStoreURL)
+	}
+	return all
+}
+
+// dataBrokers returns the IDs of the nodes that are not only controllers.
+func (g *generator) dataBrokers() (ids []int32) {
+	for id := 1; id <= g.Brokers(); id++ {
+		if g.Keeps(id) {
+			ids = append(ids, int32(id))
+		}
+	}
+	return ids
+}

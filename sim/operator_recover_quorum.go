@@ -1,0 +1,179 @@
+package sim
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	"barnabas/core"
+	"barnabas/core/env"
+	"barnabas/core/quorum"
+	"barnabas/core/raft"
+	"barnabas/core/storage"
+	"barnabas/core/task"
+	"barnabas/sim/internal/planinfo"
+	"barnabas/sim/internal/view"
+	"barnabas/sim/plan"
+	"barnabas/sim/simdisk"
+)
+
+// All nodes are killed, and the dedicated controllers lose their disks, except perhaps the fault's
+// own. The operator rebuilds the quorum on that node as `barnabas recover-quorum` does (rule S29),
+// starts the nodes and adds the voters again. It runs the tool until it succeeds, because any fault
+// of the machine may interrupt it. The procedure begins only while every node has exactly the
+// committed metadata, so none of it may be lost.
+
+// maxToolRuntime bounds when the operator interrupts the tool, from when it begins to write.
+const maxToolRuntime = 64 * time.Millisecond
+
+// quorumRecovery is a plan.Procedure that rebuilds the quorum.
+type quorumRecovery struct {
+	*cluster
+	fault         *plan.Fault
+	formerVoters  []*broker
+	runs          uint64 // of the tool
+	runsNeeded    int    // successful ones that remain
+	isInterrupted bool   // the operator has yet to interrupt a run
+}
+
+// newQuorumRecovery returns nil unless the lost disks would hold nothing but copies of the metadata.
+func (c *cluster) newQuorumRecovery(f *plan.Fault) action {
+	r := &quorumRecovery{cluster: c, fault: f, formerVoters: c.voters(), runsNeeded: 1}
+	isLost := func(b *broker) bool { return c.IsVoter(b.ID) && (b.ID != f.Broker || f.How == plan.RecoverQuorumEmpty) }
+	if !c.IsVoter(f.Broker) || !c.hasIntactDirectories() || slices.ContainsFunc(c.sim.brokers, func(b *broker) bool {
+		log := b.Log(view.MetadataKey)
+		return log.End() != c.Image.End || log.DurableEnd() != c.Image.End || isLost(b) && c.Plan.Keeps(int(b.ID))
+	}) {
+		return nil
+	}
+	if r.isInterrupted = f.Number < plan.MaxProcedureSteps; f.Flag {
+		r.runsNeeded++
+	}
+	c.sim.traceOperator("kills all nodes to rebuild the quorum on node %d", f.Broker)
+	c.operator.holdsNodes = true
+	for _, b := range c.sim.brokers {
+		c.sim.countFault("P1")
+		if b.crash(false); isLost(b) {
+			b.replaceDisk()
+		}
+	}
+	return r
+}
+
+func (r *quorumRecovery) withholds(kind plan.Kind) bool { return planinfo.MayTakeDirectory(kind) }
+
+func (r *quorumRecovery) step() string {
+	s, target := r.sim, r.sim.broker(r.fault.Broker)
+	switch {
+	case r.runsNeeded > 0:
+		if !target.node.Alive() {
+			r.runTool(target)
+		}
+		return "recover-quorum has not succeeded"
+	case r.operator.holdsNodes:
+		r.operator.holdsNodes = false
+		s.probe("procedure-" + r.fault.How)
+		target.start()
+		for _, b := range s.brokers {
+			s.restartAfter(b, time.Duration(s.faultRandom(uint64(r.fault.Down)+1, r.fault, uint64(b.ID))))
+		}
+	}
+	for _, b := range r.formerVoters {
+		if pending := r.restoreVoter(b); pending != "" {
+			return pending
+		}
+	}
+	return ""
+}
+
+// runTool starts a process that rebuilds the quorum in the node's directory.
+func (r *quorumRecovery) runTool(b *broker) {
+	s := r.sim
+	r.runs++
+	s.checks.OnStart(b.Broker)
+	e := b.host.Start()
+	e.Clock, e.Limits = brokerClock{b, e.Loop}, s.Plan.EnvLimits()
+	incarnation := b.node.Incarnation()
+	exitAfter := func(delay time.Duration, then func()) {
+		s.kernel.At(s.kernel.Now().Add(delay), func() {
+			if b.node.Alive() && b.node.Incarnation() == incarnation {
+				b.crash(false)
+				then()
+			}
+		})
+	}
+	e.Loop.Go("recover-quorum", func(t *task.Task) {
+		recovery, err := r.readSurvivors(t, e, b)
+		if err != nil { // the copies have no faults
+			s.reportViolation("BrokerStarts", fmt.Sprintf("recover-quorum on node %d: %v", b.ID, err))
+			return
+		}
+		if r.isInterrupted {
+			r.isInterrupted = false
+			exitAfter(maxToolRuntime>>s.faultRandom(8, r.fault, r.runs<<16), func() { s.probe("procedure-interrupted") })
+		}
+		rebuilt, err := writeRecovery(t, e, b, recovery)
+		s.traceOperator("has run recover-quorum on node %d, with the error: %v", b.ID, err)
+		exitAfter(0, func() {
+			if err == nil {
+				r.recordRebuilt(b, rebuilt)
+			}
+		})
+	})
+	b.node.Poke()
+}
+
+// readSurvivors reads a copy of each node's directory, unless it is empty.
+func (r *quorumRecovery) readSurvivors(t *task.Task, e env.Env, at *broker) (*quorum.Recovery, error) {
+	recovery := new(quorum.Recovery)
+	for _, b := range r.sim.brokers {
+		if !slices.Contains(b.disk.Names(view.DataDir), "meta.properties") {
+			continue
+		}
+		copied := simdisk.New(r.sim.kernel, at.node, simdisk.Plain(simdisk.Ordered))
+		copied.Restore(b.disk.LiveSnapshot())
+		e.Disk = copied.Disk(at.node.Incarnation())
+		d, err := storage.Open(t, e, core.StorageOptions(core.Options{Settings: b.Config, Dir: view.DataDir}))
+		if err != nil {
+			return nil, err
+		}
+		survivor, err := quorum.ReadSurvivor(t, d)
+		if err != nil {
+			return nil, err
+		}
+		recovery.Survivors = append(recovery.Survivors, survivor)
+	}
+	recovery.Source = quorum.LongestLog(recovery.Survivors)
+	return recovery, nil
+}
+
+// writeRecovery writes the node's directory, and returns what it then holds.
+func writeRecovery(t *task.Task, e env.Env, b *broker, recovery *quorum.Recovery) (*quorum.Survivor, error) {
+	o := core.Options{Settings: b.Config, Dir: view.DataDir, ClusterID: recovery.Source.ClusterID}
+	d, err := storage.Open(t, e, core.StorageOptions(o))
+	if err != nil {
+		return nil, err
+	}
+	if err := recovery.Write(t, e, d); err != nil {
+		return nil, err
+	}
+	rebuilt, err := quorum.ReadSurvivor(t, d)
+	switch {
+	case err != nil:
+		return nil, err
+	case rebuilt.Err != nil || !d.ClosedCleanly():
+		return rebuilt, rebuilt.Err
+	}
+	return rebuilt, d.Close(t)
+}
+
+// recordRebuilt continues the committed metadata at the new snapshot. Only its offset, the voters and
+// the next producer ID may have changed, which MetadataDiverged checks at the end of the run.
+func (r *quorumRecovery) recordRebuilt(b *broker, rebuilt *quorum.Survivor) {
+	if r.runsNeeded--; r.runsNeeded > 0 {
+		r.sim.probe("procedure-repeated")
+	}
+	r.Image.End, r.Image.NextProducerID = rebuilt.Image.End, max(r.Image.NextProducerID, rebuilt.Image.NextProducerID)
+	r.VoterSet = []raft.Voter{{ID: b.ID, Directory: rebuilt.Directory}}
+	b.DirectoryID, b.formatted = rebuilt.Directory, true
+}
