@@ -197,7 +197,7 @@ func (b *Broker) unfence(t *task.Task) error {
 	isUnfenced := func() bool { me, ok := b.image.Brokers.Get(b.self); return ok && !me.Fenced }
 	for {
 		response := callController(t, b.sendHeartbeat, b.heartbeatRequest())
-		if response.ErrorCode == protocol.ErrBrokerIdNotRegistered {
+		if _, isRegistered := b.image.Brokers.Get(b.self); !isRegistered {
 			return b.unregisteredError()
 		}
 		if response.ErrorCode == protocol.ErrNone && !response.IsFenced {
@@ -218,14 +218,13 @@ func (b *Broker) unfence(t *task.Task) error {
 
 // heartbeatLoop sends periodic heartbeats, which also report a full disk. A broker that is the only
 // voter sends them too, because other brokers may take over its partitions.
+//
+// Only the metadata proves that this broker was unregistered. Heartbeats carry no cluster ID, so a
+// controller that has restarted on an empty directory responds that it does not know the broker.
 func (b *Broker) heartbeatLoop(t *task.Task) {
 	interval := b.options.Settings.Duration("broker.heartbeat.interval.ms")
 	for b.heartbeatNow.Wait(t, b.env.Loop.Now().Add(interval)); b.stopped == nil && b.failure == nil; b.heartbeatNow.Wait(t, b.env.Loop.Now().Add(interval)) {
 		response := callController(t, b.sendHeartbeat, b.heartbeatRequest())
-		if response.ErrorCode == protocol.ErrBrokerIdNotRegistered {
-			b.env.Talk.Fail(b.unregisteredError())
-			return
-		}
 		if code := response.ErrorCode; code == protocol.ErrStaleBrokerEpoch {
 			b.env.Talk.Fail(fmt.Errorf("another broker has registered with node.id=%d: %w", b.self, code))
 			return
