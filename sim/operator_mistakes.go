@@ -17,7 +17,7 @@ import (
 
 // Every mistake is a change to the environment in which a node's processes start. The operator
 // restarts the node, and later corrects the environment and restarts it again. The checkers keep
-// judging by the correct configs and clock.
+// using the correct configs and clock.
 
 // mistake is how a node's environment differs from the correct one.
 type mistake struct {
