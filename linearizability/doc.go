@@ -32,7 +32,8 @@
 //
 // # Limits
 //
-// For consumer groups only the committed offsets are checked (set_registers.go). Compacted topics
-// are not checked. Polls need not be recent: recency is required only of a Latest with a leader
-// epoch, and of a poll that is marked final because its client knows that all writes have ended.
+// For consumer groups only the committed offsets are checked (set_registers.go). The consumer of a
+// compacted topic must seek across each gap. Polls need not be recent: recency is required only of a
+// Latest with a leader epoch, and of a poll that is marked final because its client knows that all
+// writes have ended.
 package linearizability

@@ -38,9 +38,15 @@ func (c *checker) checkShares() {
 		}
 		c.report.Findings = append(c.report.Findings, finding)
 	}
+	c.report.Checked.ShareDeliveries = h.Deliveries()
+}
+
+// Deliveries returns the number of acquisitions in the history.
+func (h *ShareHistory) Deliveries() (n int) {
 	for i := range h.Events {
 		if h.Events[i].Kind == ShareAcquire {
-			c.report.Checked.ShareDeliveries++
+			n++
 		}
 	}
+	return n
 }

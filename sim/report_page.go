@@ -35,10 +35,11 @@ func (s *simulation) startRecorder() {
 // buildPage builds the failure page, if there was a violation.
 func (s *simulation) buildPage() {
 	var finding *linearizability.Finding
+	history := s.witness.History()
 	if r := &s.result; len(r.Findings) > 0 && len(r.Violations) > 0 && r.Findings[0].Anomaly.String() == r.Violations[0].Invariant {
-		finding = &r.Findings[0]
+		history, finding = r.History, &r.Findings[0]
 	}
-	p := s.recorder.Page(page.ClientEvents(s.witness.History(), finding))
+	p := s.recorder.Page(page.ClientEvents(history, finding))
 	if p == nil {
 		return
 	}

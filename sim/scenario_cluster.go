@@ -39,9 +39,13 @@ func (c *scenarioCluster) ClientHost() string               { return c.sim.netwo
 func (c *scenarioCluster) Setting(name string) string       { return c.sim.Plan.Value(name) }
 func (c *scenarioCluster) Wall() int64                      { return c.sim.maxWallMillis() }
 func (c *scenarioCluster) Process(id int32) *core.Broker    { return c.sim.broker(id).process }
-func (c *scenarioCluster) Disk(id int32) *simdisk.Machine   { return c.sim.broker(id).disk }
 func (c *scenarioCluster) Violate(invariant, detail string) { c.sim.reportViolation(invariant, detail) }
 func (c *scenarioCluster) Trace(line func() string)         { c.sim.trace(line) }
+
+func (c *scenarioCluster) Disk(id int32) *simdisk.Machine {
+	c.sim.batches.End() // the scenario may change the logs
+	return c.sim.broker(id).disk
+}
 
 func (c *scenarioCluster) Asked(request protocol.Message, version int16) {
 	c.sim.result.Operations++

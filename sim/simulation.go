@@ -14,6 +14,7 @@ import (
 	"barnabas/sim/internal/excuse"
 	"barnabas/sim/internal/planinfo"
 	"barnabas/sim/internal/rng"
+	"barnabas/sim/internal/traffic"
 	"barnabas/sim/internal/view"
 	"barnabas/sim/internal/workload/admin"
 	"barnabas/sim/kernel"
@@ -34,6 +35,7 @@ type simulation struct {
 	causes              *excuse.Table
 	ledger              *ledger.Ledger
 	witness             *witness.Witness
+	batches             *traffic.BatchRecorder
 	options             Options
 	weakness            Weakness // zero if there is none
 	buggifyEnabled      [env.NumBuggifyPoints]bool
@@ -102,7 +104,7 @@ func newSimulation(p *plan.Plan, o Options) *simulation {
 	s.ledger.ProducerIDExpiration = planinfo.ProducerIDExpiration(p)
 	s.ledger.LogAppendTime, s.ledger.Recompresses = p.Value("log.message.timestamp.type") == "LogAppendTime", !slices.Contains([]string{"", "producer"}, p.Value("compression.type"))
 	s.causes = excuse.New(s.kernel.Now, func(id int32) bool { return s.cluster != nil && s.cluster.isRecentVoter(s.broker(id)) })
-	s.witness = witness.New(s.kernel.Now)
+	s.witness, s.batches = witness.New(s.kernel.Now), traffic.NewBatchRecorder(recordedCluster{s})
 	// The replication model has no variants, and black-box mode needs its steps only for the history.
 	modelsReplication := p.Brokers() > 1 && p.Variant == "" && (!o.LedgerOff || o.KeepHistory) && !o.skipsReplicationModel
 	s.checks = check.New(&check.Env{
@@ -169,6 +171,7 @@ func (s *simulation) build() {
 		}
 	}
 	s.attachEventLog()
+	s.recordBatches()
 	s.startRecorder()
 	for i := range s.Plan.Clients {
 		s.Clients = append(s.Clients, s.startClient(s.plannedClientOptions(&s.Plan.Clients[i])))

@@ -12,6 +12,7 @@ import (
 // guarantees allow. It removes what the history has observed of them: their sends get an unknown
 // outcome, and polls and offset queries end at the offset. Consumers beyond it must seek.
 func (w *Witness) ForgetFrom(p ledger.Partition, offset int64) {
+	w.hasForgotten = true
 	partition, ok := w.partitions[p]
 	if !ok {
 		return
@@ -48,6 +49,9 @@ func (w *Witness) ForgetRegistersSince(prefix string, since task.Instant) (found
 	}
 	return found
 }
+
+// HasForgotten reports whether ForgetFrom was called, for any partition.
+func (w *Witness) HasForgotten() bool { return w.hasForgotten }
 
 // batchBase returns the base offset of the batch that was read at the offset, or else the offset. A
 // log can restart inside a batch, at a start offset that DeleteRecords has synced.

@@ -20,6 +20,8 @@ type Witness struct {
 	now          func() task.Instant
 	history      linearizability.History
 	partitions   map[ledger.Partition]uint32
+	topics       map[string]bool // the topics of partitions
+	hasForgotten bool
 	producers    []producer // indexed by the ledger's producer numbers
 	readers      []reader
 	undecodable  uint32                // payloads that were not ledger values
@@ -56,11 +58,14 @@ type Sent int
 
 // New returns a witness with an empty history.
 func New(now func() task.Instant) *Witness {
-	return &Witness{now: now, partitions: make(map[ledger.Partition]uint32)}
+	return &Witness{now: now, partitions: make(map[ledger.Partition]uint32), topics: make(map[string]bool)}
 }
 
 // History returns the recorded history.
 func (w *Witness) History() *linearizability.History { return &w.history }
+
+// HasTopic reports whether the history has a partition of the topic.
+func (w *Witness) HasTopic(name string) bool { return w.topics[name] }
 
 func (w *Witness) partitionIndex(p ledger.Partition) uint32 {
 	number, ok := w.partitions[p]
@@ -70,7 +75,7 @@ func (w *Witness) partitionIndex(p ledger.Partition) uint32 {
 			name = fmt.Sprintf("%s#%d", name, p.Incarnation)
 		}
 		number = w.history.AddPartition(linearizability.Partition{Name: name})
-		w.partitions[p] = number
+		w.partitions[p], w.topics[p.Topic] = number, true
 	}
 	return number
 }

@@ -41,7 +41,9 @@ func (c *History) Check() (h *linearizability.History, report *linearizability.R
 			unknown++
 		}
 	}
+	transactions := 0
 	if c.Transactions != nil && c.enforces(linearizability.TornTransaction.String(), !c.HasUnconfinedCorruption()) {
+		transactions = len(c.Transactions.Transactions)
 		for _, f := range linearizability.JudgeTransactions(c.Transactions) {
 			c.Report(f.Anomaly.String(), f.Detail)
 		}
@@ -58,6 +60,7 @@ func (c *History) Check() (h *linearizability.History, report *linearizability.R
 			c.Report(f.Anomaly.String(), strings.TrimPrefix(h.Describe(f), f.Anomaly.String()+": "))
 		}
 	}
+	report.Checked.Transactions = transactions
 	c.countRegisterChecks(h.Operations)
 	return h, report, unknown + uint64(report.Counts[linearizability.LinearizabilityUnknown])
 }

@@ -1,5 +1,6 @@
 // Package traffic reassembles and decodes the requests and responses on a simulated network, for
-// the event log and the failure page. It only reads deliveries, so it does not affect a run.
+// the event log, the failure page and the history of batches. It only reads deliveries, so it does
+// not affect a run.
 package traffic
 
 import (
@@ -35,6 +36,10 @@ type Call struct {
 	sequence    int                     // the order of arrival
 	sender      *kernel.Node
 	incarnation int // of the sender's process
+
+	// For a BatchRecorder.
+	wantsResponse bool
+	partitions    []requested
 }
 
 // State is the progress of a call.
@@ -54,6 +59,10 @@ type Decoder struct {
 	// for an unknown ID.
 	TopicName func(protocol.UUID) string
 
+	// only, if set, has the keys of the requests to decode. Responses are then decoded only if the
+	// call wants them, and nothing is formatted.
+	only []int16
+
 	onChange   func(*Call)
 	partial    map[uint64][]byte  // the incomplete frame, by sending connection end
 	calls      map[uint64][]*Call // the calls without a response, by connection
@@ -69,16 +78,30 @@ func NewDecoder(onChange func(*Call)) *Decoder {
 	}
 }
 
+// stream is a delivery of bytes on a connection.
+type stream interface {
+	Stream() (from *kernel.Node, end uint64, bytes []byte)
+}
+
+// Sender returns the node that sent a delivery of bytes, or nil for any other delivery.
+func Sender(in task.Input) (from *kernel.Node) {
+	if in, ok := in.(stream); ok {
+		from, _, _ = in.Stream()
+	}
+	return from
+}
+
 // Observe takes every delivery of the kernel, in order.
 func (d *Decoder) Observe(e kernel.Event, in task.Input) {
 	switch in := in.(type) {
 	case interface{ ClosedEnd() uint64 }:
 		d.onClose(in.ClosedEnd() >> 1)
-	case interface {
-		Stream() (from *kernel.Node, end uint64, bytes []byte)
-	}:
-		from, end, bytes := in.Stream()
-		rest := append(d.partial[end], bytes...)
+	case stream:
+		from, end, rest := in.Stream()
+		partial, isContinued := d.partial[end]
+		if isContinued {
+			rest = append(partial, rest...)
+		}
 		for len(rest) >= 4 && uint64(len(rest)-4) >= uint64(binary.BigEndian.Uint32(rest)) {
 			size := 4 + int(binary.BigEndian.Uint32(rest))
 			if end&1 == 0 {
@@ -88,8 +111,13 @@ func (d *Decoder) Observe(e kernel.Event, in task.Input) {
 			}
 			rest = rest[size:]
 		}
-		if d.partial[end] = rest; len(rest) == 0 {
+		switch {
+		case len(rest) == 0:
 			delete(d.partial, end)
+		case isContinued:
+			d.partial[end] = rest
+		default:
+			d.partial[end] = slices.Clone(rest)
 		}
 		if e.Kind == kernel.KindConnection { // end of stream
 			d.onClose(end >> 1)
@@ -143,6 +171,9 @@ func (d *Decoder) notify(c *Call, m protocol.Message) {
 func (d *Decoder) decodeRequest(c *Call, frame []byte) (protocol.RequestHeader, protocol.Message) {
 	r := protocol.NewReader(frame, decodeBudget)
 	header, err := protocol.DecodeRequestHeader(r)
+	if d.only != nil && (err != nil || !slices.Contains(d.only, header.RequestApiKey)) {
+		return header, nil
+	}
 	c.Name = "unknown request"
 	if api, known := protocol.APIByKey(header.RequestApiKey); known && len(frame) >= 8 {
 		c.Name, c.Subject.Requests = api.Name, append(c.Subject.Requests, api.Name)
@@ -151,7 +182,9 @@ func (d *Decoder) decodeRequest(c *Call, frame []byte) (protocol.RequestHeader, 
 		m := protocol.NewRequest(header.RequestApiKey)
 		m.Decode(r, header.RequestApiVersion)
 		if err = r.Done(); err == nil {
-			c.Request = d.format(m, &c.Subject)
+			if d.only == nil {
+				c.Request = d.format(m, &c.Subject)
+			}
 			return header, m
 		}
 	}
@@ -180,6 +213,9 @@ func (d *Decoder) onResponse(connection uint64, frame []byte) {
 }
 
 func (d *Decoder) decodeResponse(c *Call, h *protocol.RequestHeader, frame []byte) protocol.Message {
+	if d.only != nil && !c.wantsResponse {
+		return nil
+	}
 	_, m, err := protocol.DecodeResponse(protocol.NewReader(frame, decodeBudget), h.RequestApiKey, h.RequestApiVersion)
 	if err != nil && h.RequestApiKey == protocol.KeyApiVersions { // UNSUPPORTED_VERSION comes in version 0
 		_, m, err = protocol.DecodeResponse(protocol.NewReader(frame, decodeBudget), h.RequestApiKey, 0)
@@ -188,7 +224,9 @@ func (d *Decoder) decodeResponse(c *Call, h *protocol.RequestHeader, frame []byt
 		c.Response = describeUndecodable(frame, err)
 		return nil
 	}
-	c.Response = d.format(m, &c.Subject)
+	if d.only == nil {
+		c.Response = d.format(m, &c.Subject)
+	}
 	return m
 }
 
