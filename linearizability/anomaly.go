@@ -144,6 +144,8 @@ type Finding struct {
 	Operations []int // indexes of the operations that prove it, one per role in the proof
 	// Evidence is the proof of a finding about transactions, share groups or replication.
 	Evidence []Evidence
+	// Rule is, for an IllegalReplicationStep, the rule that the step has broken.
+	Rule string
 
 	partition int32 // -1 for a register
 }

@@ -3,6 +3,7 @@ package linearizability
 import (
 	"errors"
 	"fmt"
+	"slices"
 
 	"barnabas/linearizability/replication"
 )
@@ -17,7 +18,11 @@ func (c *checker) checkReplication() error {
 	}
 	for _, v := range violations {
 		c.open(v.Partition, -1)
+		at := len(c.report.Findings)
 		c.addReplicationFinding(IllegalReplicationStep, v.Events, fmt.Sprintf("the last of these events breaks the rule that %s", v.Rule))
+		if at < len(c.report.Findings) {
+			c.report.Findings[at].Rule = brokenRule(c.h.Replication, v)
+		}
 	}
 	c.report.Checked.ReplicationEvents = len(c.h.Replication)
 	for _, e := range c.h.Replication {
@@ -26,6 +31,25 @@ func (c *checker) checkReplication() error {
 		}
 	}
 	return nil
+}
+
+// brokenRule returns the rule of a violation. The election of a replica that is not eligible breaks
+// one of two rules, depending on the ISR that it leaves, and both get the same words.
+func brokenRule(events []replication.Event, v replication.Violation) string {
+	last := v.Events[len(v.Events)-1]
+	after, isChange := events[last].Step.(*replication.PartitionState)
+	if !isChange || after.Leader == replication.None || v.Rule != replication.LeaderInISR && v.Rule != replication.JoinByProposal {
+		return string(v.Rule)
+	}
+	for _, e := range slices.Backward(events[:last]) {
+		if before, is := e.Step.(*replication.PartitionState); is && e.Partition == v.Partition {
+			if before.Leader != after.Leader {
+				return "only an eligible replica is elected leader"
+			}
+			break
+		}
+	}
+	return string(v.Rule)
 }
 
 // addReplicationFinding records an anomaly that the events with the given indexes prove.

@@ -41,6 +41,10 @@ type Violation struct {
 	Invariant string        `json:"invariant"`
 	Detail    string        `json:"detail"`
 	At        time.Duration `json:"at_ns"`
+	Check     string        `json:"check,omitempty"` // the function that reported it
+	// Rule is the first rule of the replication model that the run broke. Occurrences have it only
+	// if all their seeds broke the same.
+	Rule string `json:"rule,omitempty"`
 }
 
 // Occurrences summarizes the seeds that have one signature.
@@ -86,6 +90,9 @@ func (t *tally) merge(other *tally) {
 
 func (t *tally) addFinding(found Occurrences) {
 	sum, exists := t.Findings[found.Signature]
+	if exists && sum.Rule != found.Rule {
+		sum.Rule, found.Rule = "", ""
+	}
 	if !exists || found.FirstSeed < sum.FirstSeed {
 		sum.Violation, sum.FirstSeed = found.Violation, found.FirstSeed
 	}

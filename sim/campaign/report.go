@@ -1,7 +1,6 @@
 package campaign
 
 import (
-	"cmp"
 	"fmt"
 	"maps"
 	"slices"
@@ -27,6 +26,10 @@ type Report struct {
 
 	Findings    []Finding `json:"findings"`     // new ones first, then by first seed
 	KnownUnseen []string  `json:"known_unseen"` // known signatures that no seed had
+	// Groups has the same signatures, grouped by guarantee and cause.
+	Groups []Group `json:"groups"`
+	// Failures counts the seeds by the class of their first violation.
+	Failures map[sim.Class]uint64 `json:"failures_by_class"`
 
 	Probes Coverage          `json:"probes"`
 	Pairs  Coverage          `json:"pairs"`
@@ -45,7 +48,7 @@ const (
 	OutcomeNothingNew     = "nothing new"
 )
 
-// Finding is a group of seeds whose first violations have the same signature.
+// Finding is the seeds whose first violations have the same signature: one variant of a Group.
 type Finding struct {
 	Occurrences
 	Known   bool          `json:"known"`
@@ -161,7 +164,8 @@ func (m *merger) addBlocks(dirs []*directory, shard Shard) error {
 func (m *merger) report(manifest *manifest, known Known) *Report {
 	r := &Report{
 		Spec: *m.spec, Seeds: uint64(len(m.Seeds)), Verdicts: map[sim.Verdict]uint64{}, Checks: m.Checks, Faults: m.Faults, Vetoes: m.Vetoes,
-		Incomplete: []string{}, MissingBlocks: []BlockRange{}, Findings: []Finding{}, KnownUnseen: []string{}, records: m.Seeds,
+		Incomplete: []string{}, MissingBlocks: []BlockRange{}, Findings: m.findings(known), KnownUnseen: []string{},
+		Failures: map[sim.Class]uint64{}, records: m.Seeds,
 	}
 	cpuUpTo := make(map[uint64]time.Duration, len(m.Seeds))
 	for _, record := range m.Seeds {
@@ -173,15 +177,15 @@ func (m *merger) report(manifest *manifest, known Known) *Report {
 		cpuUpTo[record.Seed] = r.CPU
 	}
 	r.Probes, r.Pairs = newCoverage(manifest.Probes, m.Probes, cpuUpTo), newCoverage(manifest.Pairs, m.Pairs, cpuUpTo)
-	for signature, found := range m.Findings {
-		r.Findings = append(r.Findings, Finding{
-			found, known[signature], m.spec.seedCommand(found.FirstSeed), cpuUpTo[found.FirstSeed], m.examples[signature],
-		})
+	for _, class := range sim.Classes() {
+		r.Failures[class] = 0
 	}
-	slices.SortFunc(r.Findings, func(a, b Finding) int {
-		// "new" sorts after "known".
-		return cmp.Or(cmp.Compare(b.Status(), a.Status()), cmp.Compare(a.FirstSeed, b.FirstSeed), cmp.Compare(a.Signature, b.Signature))
-	})
+	for i := range r.Findings {
+		f := &r.Findings[i]
+		f.Command, f.FoundAt, f.Example = m.spec.seedCommand(f.FirstSeed), cpuUpTo[f.FirstSeed], m.examples[f.Signature]
+		r.Failures[f.Class] += f.Count
+	}
+	r.Groups = groupFindings(r.Findings)
 	for _, signature := range slices.Sorted(maps.Keys(known)) {
 		if _, seen := m.Findings[signature]; !seen {
 			r.KnownUnseen = append(r.KnownUnseen, signature)

@@ -32,14 +32,22 @@ const (
 	maxEmbeddedTotalBytes = 16 << 20
 )
 
-// htmlFinding is a finding with the contents of its files; each is "" if it is not embedded.
+// htmlFinding is a group with its variants.
 type htmlFinding struct {
+	*Group
+	Summary  string
+	Variants []htmlSignature
+}
+
+// htmlSignature is a variant with the contents of its files; each is "" if it is not embedded.
+type htmlSignature struct {
 	*Finding
+	Number           int
 	Facts            []fact
 	Page, Plan, Test string
 }
 
-// htmlFindings returns the findings with as many of their files as fit into room bytes.
+// htmlFindings returns the groups with as many of their files as fit into room bytes.
 func (r *Report) htmlFindings(room int) (findings []htmlFinding) {
 	embed := func(e *Example, name string) string {
 		content, err := textfile.ReadBytes(filepath.Join(e.Dir, name), int64(min(room, maxEmbeddedFileBytes)))
@@ -49,12 +57,16 @@ func (r *Report) htmlFindings(room int) (findings []htmlFinding) {
 		room -= len(content)
 		return string(content)
 	}
-	for i := range r.Findings {
-		f := htmlFinding{Finding: &r.Findings[i], Facts: r.findingFacts(&r.Findings[i])}
-		if e := f.Example; e != nil {
-			f.Page, f.Plan, f.Test = embed(e, pageFile), embed(e, planFile), embed(e, testFile)
+	for i := range r.Groups {
+		g := htmlFinding{Group: &r.Groups[i], Summary: r.describeGroup(&r.Groups[i])}
+		for n, f := range g.variants {
+			v := htmlSignature{Finding: f, Number: n + 1, Facts: r.findingFacts(f)}
+			if e := f.Example; e != nil {
+				v.Page, v.Plan, v.Test = embed(e, pageFile), embed(e, planFile), embed(e, testFile)
+			}
+			g.Variants = append(g.Variants, v)
 		}
-		findings = append(findings, f)
+		findings = append(findings, g)
 	}
 	return findings
 }
@@ -62,8 +74,9 @@ func (r *Report) htmlFindings(room int) (findings []htmlFinding) {
 // WriteHTML writes the report as one HTML file that loads nothing and runs no script.
 func (r *Report) WriteHTML(w io.Writer) error {
 	var foundAt []time.Duration
-	for i := range r.Findings {
-		foundAt = append(foundAt, r.Findings[i].FoundAt)
+	for i := range r.Groups {
+		first := slices.MinFunc(r.Groups[i].variants, func(a, b *Finding) int { return cmp.Compare(a.FoundAt, b.FoundAt) })
+		foundAt = append(foundAt, first.FoundAt)
 	}
 	slices.Sort(foundAt)
 	return reportTemplate.Execute(w, map[string]any{

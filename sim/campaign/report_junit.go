@@ -39,8 +39,8 @@ type junitMessage struct {
 	Text    string `xml:",chardata"`
 }
 
-// WriteJUnit writes a JUnit XML file with one test for completeness and one for each finding. New
-// findings are failures, or errors if they are the harness's. Known findings are skipped tests.
+// WriteJUnit writes a JUnit XML file with one test for completeness and one for each signature. New
+// ones are failures, or errors if they are the harness's. Known ones are skipped tests.
 func (r *Report) WriteJUnit(w io.Writer) error { return writeJUnit(w, r.junitSuite()) }
 
 func (r *Report) junitSuite() junitSuite {
@@ -56,7 +56,7 @@ func (r *Report) junitSuite() junitSuite {
 	}
 	for i := range r.Findings {
 		f := &r.Findings[i]
-		message := &junitMessage{fmt.Sprintf("%s finding in %d of %d seeds", f.Status(), f.Count, r.Seeds), f.Detail}
+		message := &junitMessage{fmt.Sprintf("%s finding in %d of %d seeds: %s", f.Status(), f.Count, r.Seeds, f.Title()), f.Detail}
 		for _, fact := range r.findingFacts(f) {
 			message.Text += "\n" + fact.Name + ": " + fact.Value
 		}

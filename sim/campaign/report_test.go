@@ -21,7 +21,8 @@ func TestReportFormats(t *testing.T) {
 	c := newConfig(t, "bug", 10)
 	r := mustRun(t, c)
 	text, html := render(t, r.WriteText), render(t, r.WriteHTML)
-	wantText(t, text, "new finding: "+lostSignature, "1 of 10 (10.0%)", `\x1b[2J`, "sim run --seed 7 --minutes", "commit 0123456")
+	wantText(t, text, "new finding: LostWrite: An acknowledged record is never lost.", lostSignature,
+		"safety 1 (10.0%), progress 0 (0%), suspicion 0 (0%), harness 0 (0%)", "1 of 10 (10.0%)", `\x1b[2J`, "sim run --seed 7 --minutes", "commit 0123456")
 	wantText(t, html, "&lt;script&gt;", "<iframe", "kill (15)", "Coverage probes: 5", "commit 0123456", r.Pairs.Missed[0])
 	if strings.Contains(text, "\x1b") || strings.Contains(html, "<script") {
 		t.Error("a violation's detail is not escaped")

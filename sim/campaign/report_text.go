@@ -20,12 +20,15 @@ const maxTextDetailBytes = 300
 // WriteText writes the report for a terminal.
 func (r *Report) WriteText(w io.Writer) error {
 	var lines []string
-	for i := range r.Findings {
-		f := &r.Findings[i]
-		firstLine, _, _ := strings.Cut(f.Detail, "\n")
-		lines = append(lines, fmt.Sprintf("%s finding: %s", f.Status(), f.Signature), "  "+truncate(firstLine, maxTextDetailBytes))
-		for _, fact := range r.findingFacts(f) {
-			lines = append(lines, fmt.Sprintf("  %-11s %s", fact.Name, fact.Value))
+	for i := range r.Groups {
+		g := &r.Groups[i]
+		lines = append(lines, fmt.Sprintf("%s finding: %s", g.Status(), g.Title), "  "+r.describeGroup(g))
+		for n, f := range g.variants {
+			firstLine, _, _ := strings.Cut(f.Detail, "\n")
+			lines = append(lines, fmt.Sprintf("  variant %d (%s): %s", n+1, f.Status(), truncate(firstLine, maxTextDetailBytes)))
+			for _, fact := range r.findingFacts(f) {
+				lines = append(lines, fmt.Sprintf("    %-11s %s", fact.Name, fact.Value))
+			}
 		}
 		lines = append(lines, "")
 	}
@@ -56,31 +59,50 @@ func writeJSONLine(w io.Writer, value any) error {
 type fact struct{ Name, Value string }
 
 func (r *Report) facts() []fact {
-	options, known := r.Spec.Flags(), 0
+	options := r.Spec.Flags()
 	if r.Shard != nil {
 		options += " --shard " + r.Shard.String()
 	}
-	for _, f := range r.Findings {
-		if f.Known {
-			known++
-		}
-	}
+	unknown, known := countGroups(r.Groups)
 	return []fact{
 		{"build", r.Spec.Build.String()},
 		{"options", options},
 		{"seeds", fmt.Sprintf("%d: %d ok, %d vacuous, %d violated, %d harness failures; %d rechecked in a second process",
 			r.Seeds, r.Verdicts[sim.VerdictOK], r.Verdicts[sim.VerdictVacuous], r.Verdicts[sim.VerdictViolated],
 			r.Verdicts[sim.VerdictHarness], r.Rechecked)},
+		{"failures", r.describeFailures()},
 		{"time", fmt.Sprintf("%s CPU, %s virtual", formatDuration(r.CPU), formatDuration(r.Virtual))},
 		{"coverage", fmt.Sprintf("%d of %d probes, %d of %d feature-fault pairs",
 			len(r.Probes.ReachedAt), r.Probes.Total, len(r.Pairs.ReachedAt), r.Pairs.Total)},
-		{"findings", fmt.Sprintf("%d new, %d known", len(r.Findings)-known, known)},
+		{"findings", fmt.Sprintf("%d new, %d known", unknown, known)},
 	}
+}
+
+// describeFailures returns the failure rate of each class.
+func (r *Report) describeFailures() string {
+	classes := sim.Classes()
+	if r.Failures[Resource] > 0 {
+		classes = append(classes, Resource)
+	}
+	var rates []string
+	for _, class := range classes {
+		rates = append(rates, fmt.Sprintf("%s %d (%s)", class, r.Failures[class], percent(r.Failures[class], r.Seeds)))
+	}
+	return strings.Join(rates, ", ")
+}
+
+func (r *Report) describeGroup(g *Group) string {
+	text := fmt.Sprintf("in %d of %d seeds (%s)", g.Count, r.Seeds, percent(g.Count, r.Seeds))
+	if len(g.variants) > 1 {
+		text += fmt.Sprintf(", with %d variants", len(g.variants))
+	}
+	return text
 }
 
 func (r *Report) findingFacts(f *Finding) []fact {
 	facts := []fact{
 		{"invariant", strings.TrimSuffix(sim.PreferredName(f.Invariant)+": "+page.Guarantee(f.Invariant), ": ")},
+		{"signature", f.Signature},
 		{"seeds", fmt.Sprintf("%d of %d (%s)", f.Count, r.Seeds, percent(f.Count, r.Seeds))},
 		{"first seed", f.Command},
 	}

@@ -37,7 +37,7 @@ type Progress struct {
 	Seeds, TotalSeeds uint64 // TotalSeeds is 0 if there is no limit
 	SeedsPerSecond    float64
 	Virtual           time.Duration
-	New, Known        int           // findings
+	New, Known        int           // groups of findings
 	Left              time.Duration // negative if unknown
 }
 
@@ -329,13 +329,7 @@ func (r *runner) save() error {
 func (r *runner) progress() Progress {
 	p := Progress{Seeds: r.seeds.finished, TotalSeeds: r.Shard.seeds(&r.Spec), Virtual: r.seeds.virtual, Left: -1}
 	p.SeedsPerSecond = float64(p.Seeds-r.seedsBefore) / time.Since(r.startTime).Seconds()
-	for signature := range r.seeds.findings.Findings {
-		if r.Known[signature] {
-			p.Known++
-		} else {
-			p.New++
-		}
-	}
+	p.New, p.Known = countGroups(groupFindings(r.seeds.findings.findings(r.Known)))
 	if p.TotalSeeds > 0 && p.SeedsPerSecond > 0 {
 		p.Left = time.Duration(min(float64(p.TotalSeeds-p.Seeds)/p.SeedsPerSecond, 1e9) * float64(time.Second))
 	}

@@ -6,10 +6,12 @@ import (
 	"os"
 	"runtime/debug"
 	"runtime/metrics"
+	"slices"
 	"strings"
 	"time"
 
 	"barnabas/core/mutant"
+	"barnabas/linearizability"
 	"barnabas/sim"
 	"barnabas/sim/page"
 	"barnabas/sim/plan"
@@ -125,7 +127,12 @@ func firstViolation(r *sim.Result) *Violation {
 	switch {
 	case len(r.Violations) > 0:
 		v := &r.Violations[0]
-		return &Violation{v.Signature, v.Class, v.Invariant, truncate(v.Detail, maxDetailBytes), time.Duration(v.At)}
+		first := &Violation{v.Signature, v.Class, v.Invariant, truncate(v.Detail, maxDetailBytes), time.Duration(v.At), v.Check, ""}
+		at := slices.IndexFunc(r.Findings, func(f linearizability.Finding) bool { return f.Rule != "" })
+		if at >= 0 && v.Class != sim.Harness {
+			first.Rule = r.Findings[at].Rule
+		}
+		return first
 	case r.Unknown > 0:
 		return newViolation(sim.Harness, inconclusive, "a check was inconclusive", fmt.Sprintf("%d checks were inconclusive", r.Unknown))
 	}

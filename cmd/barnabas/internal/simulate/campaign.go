@@ -21,7 +21,8 @@ invocations together: raise it to continue a campaign that has used its time. Th
 flags from --seeds to --mutant cannot change.
 
 A seed's finding is its first violation, or the crash, timeout or memory overrun of its worker.
-Findings are grouped by signature. DIR/findings has a plan, a failure page and a Go test for each.
+Failures with the same guarantee and cause are one finding, with a variant for each signature.
+DIR/findings has a plan, a failure page and a Go test for each variant.
 Shrinking the plans takes at most a fifth of the time. One seed in 100 is run again in another
 process, and must have the same digest.
 
@@ -178,10 +179,12 @@ func (p *runner) showProgress(c *engine.Config) *cli.Progress {
 			p.Logf("%s", formatProgress(now))
 		}
 	}
+	logged := make(map[string]bool) // by cause
 	c.OnFinding = func(seed uint64, v *engine.Violation) {
-		if !c.Known[v.Signature] {
+		if !c.Known[v.Signature] && !logged[v.Cause()] {
+			logged[v.Cause()] = true
 			progress.Clear()
-			p.Logf("seed %d: new finding: %s", seed, cli.EscapeControls(v.Signature))
+			p.Logf("seed %d: new finding: %s", seed, cli.EscapeControls(v.Title()))
 		}
 	}
 	return progress

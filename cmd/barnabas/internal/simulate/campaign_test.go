@@ -47,7 +47,7 @@ func TestCampaignExitCodes(t *testing.T) {
 		{"report DIR", 1, "is not a campaign directory"},
 		{"RUN --shard 0/2", 0, "nothing new"},
 		{"report DIR", 1, "missing blocks: 1 (seed 2)"},
-		{"RUN --shard 1/2", 0, "seed 2: new finding: LostWrite: lost"},
+		{"RUN --shard 1/2", 0, "seed 2: new finding: LostWrite: An acknowledged record is never lost."},
 		{"RUN", 6, "1 new, 0 known"},
 		{"RUN --brokers 3", 2, "has --brokers 1, but this command has --brokers 3"},
 		{"RUN --set log.retention.ms=50000", 2, "has no --set, but this command has --set log.retention.ms=50000"},
