@@ -21,7 +21,10 @@ func TestSignature(t *testing.T) {
 			"Heartbeat at broker-1:9092: " + protocol.ErrNotCoordinator.Error() + " after 1.5ms",
 			"Heartbeat at broker-3:9092: NOT_COORDINATOR after 2m3s\n    proof",
 		}},
-		{"X: topic * got * want *", []string{`topic orders: got [1 [2 3]], want {a:"}" b:true}`, `topic "a b": got map[a:1], want false`}},
+		{"X: topic * got * want *", []string{
+			`topic orders: got [1 [2 3]], want {a:"}" b:true}`, `topic "a b": got map[a:1], want false`,
+			"topic orders: mismatch in leader: got 2, want 3; ISR: got [2], want [3]",
+		}},
 		{"X: a b c d e f g h i j k l m n Fetch NOT_CONTROLLER", []string{"a b c d e f g h i j k l m n o Fetch p NOT_CONTROLLER Fetch"}},
 	} {
 		for _, detail := range c.details {

@@ -11,6 +11,7 @@ import (
 	"barnabas/core/protocol/protocoltest"
 	"barnabas/core/task"
 	"barnabas/linearizability"
+	"barnabas/sim/internal/mismatch"
 	"barnabas/sim/ledger"
 )
 
@@ -139,8 +140,10 @@ func (o *groupAdmin) checkListGroups(v expectedGroup) (ok bool) {
 			ok = false
 		case (at >= 0) != (v.state != "Dead"):
 			o.failf("ListGroups: listed is %t, but the expected state is %s", at >= 0, v.state)
-		case at >= 0 && (version >= 4 && m.Groups[at].GroupState != v.state || version >= 5 && m.Groups[at].GroupType != groupType(v)):
-			o.failf("ListGroups: got %+v, want type %s and state %s", m.Groups[at], groupType(v), v.state)
+		case at >= 0 && version >= 4 && m.Groups[at].GroupState != v.state:
+			o.failf("ListGroups: %s", mismatch.Fields("state", m.Groups[at].GroupState, v.state))
+		case at >= 0 && version >= 5 && m.Groups[at].GroupType != groupType(v):
+			o.failf("ListGroups: %s", mismatch.Fields("type", m.Groups[at].GroupType, groupType(v)))
 		}
 	})
 	return ok
@@ -175,7 +178,8 @@ func (o *groupAdmin) checkDescribeGroups(v expectedGroup) (ok bool) {
 			o.failf("DescribeGroups: got state %s with %d members, want %s with %d",
 				row.GroupState, len(row.Members), state, members)
 		} else if members > 0 && (row.Members[0].MemberId != v.member.id || string(row.Members[0].MemberAssignment) != string(v.member.assignment)) {
-			o.failf("DescribeGroups member: got %+v, want %+v", row.Members[0], *v.member)
+			o.failf("DescribeGroups member: %s",
+				mismatch.Fields("ID", row.Members[0].MemberId, v.member.id, "assignment", row.Members[0].MemberAssignment, v.member.assignment))
 		}
 	})
 	return ok
@@ -193,9 +197,11 @@ func (o *groupAdmin) checkConsumerGroupDescribe(v expectedGroup) (ok bool) {
 		}
 		switch {
 		case row.GroupState != v.state || (len(row.Members) == 1) != (v.member != nil) || row.GroupEpoch != row.AssignmentEpoch && v.member != nil:
-			o.failf("ConsumerGroupDescribe: got %+v, want state %s", *row, v.state)
+			o.failf("ConsumerGroupDescribe: %s", mismatch.Fields("state", row.GroupState, v.state,
+				"has one member", len(row.Members) == 1, v.member != nil, "has a stale assignment", v.member != nil && row.AssignmentEpoch != row.GroupEpoch, false))
 		case v.member != nil && (row.Members[0].MemberId != v.member.id || row.Members[0].MemberEpoch != v.member.epoch):
-			o.failf("ConsumerGroupDescribe member: got %+v, want %+v", row.Members[0], *v.member)
+			o.failf("ConsumerGroupDescribe member: %s",
+				mismatch.Fields("ID", row.Members[0].MemberId, v.member.id, "epoch", row.Members[0].MemberEpoch, v.member.epoch))
 		}
 	})
 	return ok

@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+
+	"barnabas/sim/internal/mismatch"
 )
 
 // KeyedRecord is a record of a compacted topic. Deletes marks a tombstone.
@@ -54,7 +56,8 @@ func (k *CompactionChecker) Check(read []KeyedRecord, after int64, violate func(
 	state, next := make(map[string]int64), int64(0)
 	for _, r := range read {
 		if r.Offset < next || k.written[r.Offset] != r {
-			violate("CompactedRecordChanged", fmt.Sprintf("read %+v, want %+v, after offset %d", r, k.written[r.Offset], next-1))
+			violate("CompactedRecordChanged", fmt.Sprintf("record at offset %d, read after offset %d: %s", r.Offset, next-1,
+				mismatch.Fields("in order", r.Offset >= next, true, "record", r, k.written[r.Offset])))
 			return false
 		}
 		state[r.Key], next = r.Offset, r.Offset+1

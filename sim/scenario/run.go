@@ -7,6 +7,7 @@ import (
 
 	"barnabas/core/env"
 	"barnabas/core/task"
+	"barnabas/sim/internal/mismatch"
 )
 
 // Run is one task of a running scenario. Only that task may call its blocking methods.
@@ -95,7 +96,7 @@ func (r *Run) withLastStep(text string) string {
 // empty slices or maps are equal.
 func Same[T any](r *Run, what string, got, want T) {
 	if !reflect.DeepEqual(got, want) && fmt.Sprintf("%+v", got) != fmt.Sprintf("%+v", want) {
-		r.Wrong("%s: got %+v, want %+v", what, got, want)
+		r.Wrong("%s: %s", what, mismatch.Of(got, want))
 	}
 }
 

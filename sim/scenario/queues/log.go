@@ -11,6 +11,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"barnabas/core/protocol"
+	"barnabas/sim/internal/mismatch"
 	"barnabas/sim/scenario"
 	"barnabas/sim/scenario/internal/ops"
 )
@@ -147,5 +148,5 @@ func diff[T comparable](what string, got, want T) string {
 	if got == want {
 		return ""
 	}
-	return fmt.Sprintf("%s: got %+v, want %+v", what, got, want)
+	return what + ": " + mismatch.Of(got, want)
 }

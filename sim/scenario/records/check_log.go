@@ -9,6 +9,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"barnabas/core/protocol"
+	"barnabas/sim/internal/mismatch"
 	"barnabas/sim/scenario"
 )
 
@@ -68,8 +69,7 @@ func diffBatches(got, want []scenario.Batch) string {
 			g.Size = 0
 		}
 		if !reflect.DeepEqual(g, m) {
-			return fmt.Sprintf("batch: got %+v from producer %+v, want %+v from producer %+v",
-				g, g.Producer, m, m.Producer)
+			return "batch: " + mismatch.Of(g, m)
 		}
 		if !slices.EqualFunc(got[i].Records, want[i].Records, sameRecord) {
 			return fmt.Sprintf("records of the batch at offset %d: got %.400s, want %.400s",

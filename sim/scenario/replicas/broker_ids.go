@@ -22,5 +22,8 @@ func without(ids []int32, others ...int32) []int32 {
 
 func containsAll(ids, some []int32) bool { return len(without(some, ids...)) == 0 }
 
+// sortedIDs returns a sorted copy of the list.
+func sortedIDs(ids []int32) []int32 { return slices.Sorted(slices.Values(ids)) }
+
 // sameSet reports whether two lists are equal, ignoring order.
 func sameSet(a, b []int32) bool { return len(a) == len(b) && containsAll(a, b) && containsAll(b, a) }

@@ -6,6 +6,7 @@ import (
 
 	"barnabas/core/protocol"
 	"barnabas/core/protocol/protocoltest"
+	"barnabas/sim/internal/mismatch"
 	"barnabas/sim/scenario"
 )
 
@@ -22,9 +23,12 @@ func (m *controllerModel) diff() string {
 		if is.Leader != p.leader || is.LeaderEpoch != p.epoch || is.PartitionEpoch < p.version || is.Recovering != p.recovering ||
 			!slices.Equal(is.Replicas, p.replicas) || !sameSet(is.Adding, p.adding) || !sameSet(is.Removing, p.removing) ||
 			!sameSet(is.ISR, p.isr) || !sameSet(is.ELR, p.elr) || !sameSet(is.LastKnownELR, p.lastKnown) {
-			got := *is
-			got.Directories = nil
-			return fmt.Sprintf("partition metadata: got %+v, want %+v", got, *p)
+			return fmt.Sprintf("%s-%d: partition metadata: %s", p.topic, p.index, mismatch.Fields(
+				"leader", is.Leader, p.leader, "leader epoch", is.LeaderEpoch, p.epoch, "recovering", is.Recovering, p.recovering,
+				"replicas", is.Replicas, p.replicas, "ISR", sortedIDs(is.ISR), sortedIDs(p.isr), "ELR", sortedIDs(is.ELR), sortedIDs(p.elr),
+				"adding", sortedIDs(is.Adding), sortedIDs(p.adding), "removing", sortedIDs(is.Removing), sortedIDs(p.removing),
+				"last known ELR", sortedIDs(is.LastKnownELR), sortedIDs(p.lastKnown),
+				"partition epoch", is.PartitionEpoch, max(is.PartitionEpoch, p.version)))
 		}
 	}
 	return ""
@@ -63,7 +67,10 @@ func (m *controllerModel) compareRow(p *partition, row protocol.MetadataResponse
 	offline := filter(p.replicas, func(id int32) bool { return m.brokers[id].fenced })
 	if row.ErrorCode != code || row.LeaderId != p.leader || row.LeaderEpoch != p.epoch || !slices.Equal(row.ReplicaNodes, p.replicas) ||
 		!sameSet(row.IsrNodes, p.isr) || !sameSet(row.OfflineReplicas, offline) {
-		m.r.Wrong("partition as reported to clients: got %+v, want %+v with offline replicas %d", row, *p, offline)
+		m.r.Wrong("%s-%d: partition as reported to clients: %s", p.topic, p.index, mismatch.Fields(
+			"error", row.ErrorCode, code, "leader", row.LeaderId, p.leader, "leader epoch", row.LeaderEpoch, p.epoch,
+			"replicas", row.ReplicaNodes, p.replicas, "ISR", sortedIDs(row.IsrNodes), sortedIDs(p.isr),
+			"offline replicas", sortedIDs(row.OfflineReplicas), sortedIDs(offline)))
 	}
 }
 
@@ -76,7 +83,8 @@ func (m *controllerModel) compareDescription() {
 		OfflineReplicas: row.OfflineReplicas,
 	})
 	if !sameSet(row.EligibleLeaderReplicas, p.elr) || !sameSet(row.LastKnownElr, p.lastKnown) {
-		m.r.Wrong("DescribeTopicPartitions: got %+v, want %+v", row, *p)
+		m.r.Wrong("%s-%d: DescribeTopicPartitions: %s", p.topic, p.index, mismatch.Fields(
+			"ELR", sortedIDs(row.EligibleLeaderReplicas), sortedIDs(p.elr), "last known ELR", sortedIDs(row.LastKnownElr), sortedIDs(p.lastKnown)))
 	}
 }
 
@@ -104,9 +112,13 @@ func (m *controllerModel) compareReassignments() {
 	for _, topic := range scenario.Ask[*protocol.ListPartitionReassignmentsResponse](m.r.Any(), request, 0).Topics {
 		for _, row := range topic.Partitions {
 			rows++
-			if p := m.findPartition(topic.Name, row.PartitionIndex); !slices.Contains(moving, p) || !slices.Equal(row.Replicas, p.replicas) ||
-				!sameSet(row.AddingReplicas, p.adding) || !sameSet(row.RemovingReplicas, p.removing) {
-				m.r.Wrong("ListPartitionReassignments: got %+v for %s, want %+v", row, topic.Name, p)
+			p := m.findPartition(topic.Name, row.PartitionIndex)
+			if !slices.Contains(moving, p) {
+				m.r.Wrong("%s-%d: ListPartitionReassignments lists an unexpected partition", topic.Name, row.PartitionIndex)
+			}
+			if !slices.Equal(row.Replicas, p.replicas) || !sameSet(row.AddingReplicas, p.adding) || !sameSet(row.RemovingReplicas, p.removing) {
+				m.r.Wrong("%s-%d: ListPartitionReassignments: %s", p.topic, p.index, mismatch.Fields("replicas", row.Replicas, p.replicas,
+					"adding", sortedIDs(row.AddingReplicas), sortedIDs(p.adding), "removing", sortedIDs(row.RemovingReplicas), sortedIDs(p.removing)))
 			}
 		}
 	}

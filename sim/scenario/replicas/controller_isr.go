@@ -4,9 +4,11 @@ package replicas
 // each partition's error code (KIP-497, KIP-903).
 
 import (
+	"fmt"
 	"slices"
 
 	"barnabas/core/protocol"
+	"barnabas/sim/internal/mismatch"
 	"barnabas/sim/scenario"
 )
 
@@ -84,7 +86,9 @@ func (m *controllerModel) sendAlterPartition(b *brokerModel, partitions []*parti
 		code := m.applyAlterPartition(b, p, row)
 		if got.ErrorCode != code || got.PartitionIndex != p.index || code == protocol.ErrNone &&
 			(got.LeaderId != p.leader || got.LeaderEpoch != p.epoch || got.PartitionEpoch != p.version || !sameSet(got.Isr, p.isr)) {
-			m.r.Wrong("AlterPartition %+v: got %+v, want %v with %+v", *row, got, code, *p)
+			scenario.Same(m.r, fmt.Sprintf("AlterPartition %+v", *row), got.ErrorCode, code)
+			m.r.Wrong("AlterPartition %+v: %s", *row, mismatch.Fields("partition", got.PartitionIndex, p.index, "leader", got.LeaderId, p.leader,
+				"leader epoch", got.LeaderEpoch, p.epoch, "partition epoch", got.PartitionEpoch, p.version, "ISR", sortedIDs(got.Isr), sortedIDs(p.isr)))
 		}
 	}
 }

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"barnabas/core/protocol"
+	"barnabas/sim/internal/mismatch"
 	"barnabas/sim/scenario"
 )
 
@@ -91,8 +92,8 @@ func (l *leaderModel) fetch(f *follower, offset int64) {
 	l.advanceHighWatermark()
 	row := &response.Responses[0].Partitions[0]
 	if row.HighWatermark < l.highWatermark || row.LogStartOffset != l.logStart || row.DivergingEpoch.EndOffset >= 0 {
-		l.r.Wrong("follower fetch: got %+v, want high watermark %d and log start offset %d",
-			*row, l.highWatermark, l.logStart)
+		l.r.Wrong("follower fetch: %s", mismatch.Fields("high watermark", row.HighWatermark, max(row.HighWatermark, l.highWatermark),
+			"log start offset", row.LogStartOffset, l.logStart, "diverging end offset", max(row.DivergingEpoch.EndOffset, -1), -1))
 	}
 	// a new log start offset is sent immediately, without records that are not in memory
 	if f.start == l.logStart || row.Records.Len() > 0 {

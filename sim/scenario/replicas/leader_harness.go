@@ -9,6 +9,7 @@ import (
 
 	"barnabas/core/protocol"
 	"barnabas/core/replica"
+	"barnabas/sim/internal/mismatch"
 	"barnabas/sim/scenario"
 )
 
@@ -99,7 +100,8 @@ func (l *leaderHarness) compareRecords(row *protocol.FetchPartitionData, from, l
 	}
 	for i, b := range batches {
 		if at := from + int64(i); b.First != at || b.LeaderEpoch != l.epochs[at] || string(b.Records[0].Value) != strconv.FormatInt(at, 10) {
-			l.r.Wrong("fetched batch: got %+v, want offset %d in epoch %d", b, at, l.epochs[at])
+			l.r.Wrong("fetched batch: %s", mismatch.Fields("offset", b.First, at, "leader epoch", b.LeaderEpoch, l.epochs[at],
+				"value", b.Records[0].Value, strconv.FormatInt(at, 10)))
 		}
 	}
 }

@@ -11,6 +11,7 @@ import (
 
 	"barnabas/core/protocol"
 	"barnabas/core/protocol/protocoltest"
+	"barnabas/sim/internal/mismatch"
 	"barnabas/sim/scenario"
 )
 
@@ -79,8 +80,9 @@ func (q *quorumModel) diff() string {
 	}
 	if row.LeaderId != q.r.Controller() || row.HighWatermark != end || len(row.CurrentVoters) != len(q.voters) ||
 		!sameSet(current(row.CurrentVoters), q.voters) || !sameSet(current(row.Observers), without(q.r.Nodes(), q.voters...)) {
-		return fmt.Sprintf("DescribeQuorum: got %+v, want leader %d, voters %d and log end offset %d",
-			row, q.r.Controller(), q.voters, end)
+		return "DescribeQuorum: " + mismatch.Fields("leader", row.LeaderId, q.r.Controller(), "high watermark", row.HighWatermark, end,
+			"voters", len(row.CurrentVoters), len(q.voters), "caught-up voters", sortedIDs(current(row.CurrentVoters)), sortedIDs(q.voters),
+			"caught-up observers", sortedIDs(current(row.Observers)), sortedIDs(without(q.r.Nodes(), q.voters...)))
 	}
 	return ""
 }

@@ -9,6 +9,7 @@ import (
 	"slices"
 
 	"barnabas/core/protocol"
+	"barnabas/sim/internal/mismatch"
 	"barnabas/sim/scenario"
 )
 
@@ -136,8 +137,10 @@ func checkTopology(r *scenario.Run, got *protocol.StreamsGroupDescribeTopology, 
 			return !slices.ContainsFunc(topics, func(own topicInfo) bool { return own.Name == t.Name })
 		})
 	}
-	if got == nil || got.Epoch != want.Epoch || len(got.Subtopologies) != len(want.Subtopologies) {
-		r.Wrong("described topology: got %+v, want %+v", got, want)
+	if got == nil {
+		r.Wrong("the description has no topology")
+	} else if got.Epoch != want.Epoch || len(got.Subtopologies) != len(want.Subtopologies) {
+		r.Wrong("described topology: %s", mismatch.Fields("epoch", got.Epoch, want.Epoch, "subtopologies", len(got.Subtopologies), len(want.Subtopologies)))
 	}
 	for _, s := range want.Subtopologies {
 		at := slices.IndexFunc(got.Subtopologies, func(d protocol.StreamsGroupDescribeSubtopology) bool { return d.SubtopologyId == s.SubtopologyId })

@@ -5,6 +5,7 @@ import (
 
 	"barnabas/core/protocol"
 	"barnabas/core/protocol/protocoltest"
+	"barnabas/sim/internal/mismatch"
 	"barnabas/sim/scenario"
 )
 
@@ -86,8 +87,7 @@ func (h *harness) checkTierBoundaries(p *partition) {
 		if stored > p.start {
 			want[1] = at(stored - 1)
 		}
-		return unless(got == want, "earliest local, latest tiered and earliest pending of %v: got %+v, want %+v",
-			p, got, want)
+		return unless(got == want, "earliest local, latest tiered and earliest pending of %v: %s", p, mismatch.Of(got, want))
 	})
 }
 

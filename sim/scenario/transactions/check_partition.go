@@ -9,6 +9,7 @@ import (
 	"slices"
 
 	"barnabas/core/protocol"
+	"barnabas/sim/internal/mismatch"
 	"barnabas/sim/scenario"
 )
 
@@ -128,7 +129,8 @@ func (w *harness) readMarkers(p *partition, e txnOutcome, coordinatorMax int32) 
 			break
 		}
 		if at := coordinatorEpochOf(&b); identityOf(&b) != e.identity || b.Commits() != e.commits || at < e.coordinator || at > coordinatorMax {
-			w.Wrong("marker in %v: got %+v at %d, want %+v", p, txnOutcome{identityOf(&b), b.Commits(), at}, b.First, e)
+			w.Wrong("marker in %v at %d: %s", p, b.First, mismatch.Fields("producer", identityOf(&b), e.identity, "commit", b.Commits(), e.commits,
+				"coordinator epoch", at, min(max(at, e.coordinator), coordinatorMax)))
 		}
 		p.append(&b)
 	}

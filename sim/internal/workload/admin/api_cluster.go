@@ -6,6 +6,7 @@ import (
 
 	"barnabas/core/protocol"
 	"barnabas/sim/client"
+	"barnabas/sim/internal/mismatch"
 )
 
 // apiVersions checks that the broker advertises every API that the checker uses, and each API once
@@ -20,7 +21,8 @@ func (a *apiChecker) apiVersions() {
 		announced := make(map[int16]bool)
 		for _, v := range got.ApiKeys {
 			if api, known := protocol.APIByKey(v.ApiKey); !known || announced[v.ApiKey] || v.MinVersion != api.AdvertisedMin || v.MaxVersion != api.Max {
-				a.failf("advertised versions %+v are duplicated or differ from %+v", v, api)
+				a.failf("advertised API %d: %s", v.ApiKey, mismatch.Fields("is known", known, true, "is repeated", announced[v.ApiKey], false,
+					"min version", v.MinVersion, api.AdvertisedMin, "max version", v.MaxVersion, api.Max))
 			}
 			announced[v.ApiKey] = true
 		}
@@ -144,7 +146,8 @@ func (a *apiChecker) describeTopicPartitions() {
 					a.failf("partition %d follows %d", row.PartitionIndex, next-1)
 				}
 				if a.standalone && (row.LeaderId != 1 || !slices.Equal(row.ReplicaNodes, []int32{1}) || !slices.Equal(row.IsrNodes, []int32{1}) || len(row.OfflineReplicas) > 0) {
-					a.failf("got %+v, want broker 1 as the leader and only replica", row)
+					a.failf("partition %d: %s", row.PartitionIndex, mismatch.Fields("leader", row.LeaderId, 1, "replicas", row.ReplicaNodes, []int32{1},
+						"ISR", row.IsrNodes, []int32{1}, "offline replicas", row.OfflineReplicas, []int32{}))
 				}
 				next = row.PartitionIndex + 1
 			}

@@ -8,6 +8,7 @@ import (
 	"barnabas/core/protocol/protocoltest"
 	"barnabas/core/task"
 	"barnabas/sim/client"
+	"barnabas/sim/internal/mismatch"
 	"barnabas/sim/internal/workload"
 )
 
@@ -223,6 +224,6 @@ func (u *HealthCheck) checkMetrics() {
 		counted.Bytes = u.expected.Bytes
 	}
 	if counted != u.expected {
-		u.failf("topic metrics summed over all brokers: got %+v, want %+v", counted, u.expected)
+		u.failf("topic metrics summed over all brokers: %s", mismatch.Of(counted, u.expected))
 	}
 }

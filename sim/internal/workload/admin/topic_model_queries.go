@@ -8,6 +8,7 @@ import (
 	"barnabas/core/protocol/protocoltest"
 	"barnabas/core/task"
 	"barnabas/sim/client"
+	"barnabas/sim/internal/mismatch"
 )
 
 // missingPartition is a partition that the topic does not have.
@@ -146,7 +147,8 @@ func (s *TopicModel) leaderEpoch(t *task.Task) (epoch int32) {
 		part := &row.Partitions[0]
 		if part.ErrorCode == protocol.ErrNone &&
 			(part.PartitionIndex != 0 || part.LeaderId != self[0] || !slices.Equal(part.ReplicaNodes, self) || !slices.Equal(part.IsrNodes, self)) {
-			s.failf("version %d: unexpected metadata %+v", a.version, part)
+			s.failf("version %d: partition metadata: %s", a.version, mismatch.Fields("partition", part.PartitionIndex, 0,
+				"leader", part.LeaderId, self[0], "replicas", part.ReplicaNodes, self, "ISR", part.IsrNodes, self))
 		}
 		epoch = part.LeaderEpoch
 		return part.ErrorCode
@@ -237,8 +239,9 @@ func (s *TopicModel) checkProducers(t *task.Task) {
 			s.failf("got %d active producers; the only producer has written: %t", len(all), s.hasWritten)
 		case len(all) == 1 && (all[0].ProducerId != s.producerID || all[0].ProducerEpoch != 0 || client.SequenceAfter(all[0].LastSequence, 1) != s.sequence || all[0].LastTimestamp != s.lastBatchTimestamp ||
 			all[0].CoordinatorEpoch != -1 || all[0].CurrentTxnStartOffset != -1):
-			s.failf("got %+v, want producer %d with next sequence %d and timestamp %d",
-				all[0], s.producerID, s.sequence, s.lastBatchTimestamp)
+			s.failf("active producer: %s", mismatch.Fields("ID", all[0].ProducerId, s.producerID, "epoch", all[0].ProducerEpoch, 0,
+				"next sequence", client.SequenceAfter(all[0].LastSequence, 1), s.sequence, "timestamp", all[0].LastTimestamp, s.lastBatchTimestamp,
+				"coordinator epoch", all[0].CoordinatorEpoch, -1, "transaction start offset", all[0].CurrentTxnStartOffset, -1))
 		}
 		return row.ErrorCode
 	})
@@ -266,8 +269,10 @@ func (s *TopicModel) checkLogSize(t *task.Task) {
 			s.failf("got %+v, want only partition 0", topics)
 			return protocol.ErrNone
 		}
-		if row := &topics[0].Partitions[0]; whole && row.PartitionSize != int64(want) || row.OffsetLag != 0 || row.IsFutureKey {
-			s.failf("got %+v, want a current replica without lag and with %d bytes", row, want)
+		if row := &topics[0].Partitions[0]; whole && row.PartitionSize != int64(want) {
+			s.failf("replica: %s", mismatch.Fields("bytes", row.PartitionSize, want))
+		} else if row.OffsetLag != 0 || row.IsFutureKey {
+			s.failf("replica: %s", mismatch.Fields("lag", row.OffsetLag, 0, "is future", row.IsFutureKey, false))
 		}
 		return protocol.ErrNone
 	})
