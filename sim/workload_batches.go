@@ -42,16 +42,7 @@ func (s *simulation) mayHaveLostRecords() bool {
 func (s *simulation) checkRecordedBatches() (*linearizability.History, *linearizability.Report) {
 	// A scenario has no such clients, and may make brokers forget producers.
 	h := s.batches.History(len(s.Clients) > 0 && !s.Clients[0].Hooks().MayLoseProducerState)
-	report, err := linearizability.Examine(h, linearizability.Windows{})
-	if err != nil {
-		panic(err) // the recorder built an invalid history
-	}
-	for i := range report.Findings {
-		if f := &report.Findings[i]; f.Anomaly != linearizability.LinearizabilityUnknown {
-			s.reportViolation(f.Anomaly.String(), strings.TrimPrefix(h.Describe(f), f.Anomaly.String()+": "))
-		}
-	}
-	return h, report
+	return h, s.checks.History.Examine(h)
 }
 
 // recordedCluster implements traffic.Cluster.

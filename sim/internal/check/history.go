@@ -51,18 +51,24 @@ func (c *History) Check() (h *linearizability.History, report *linearizability.R
 	if h = c.Witness.History(); c.replication != nil {
 		h.Replication = c.replication.events
 	}
+	report = c.Examine(h)
+	report.Checked.Transactions = transactions
+	c.countRegisterChecks(h.Operations)
+	return h, report, unknown + uint64(report.Counts[linearizability.LinearizabilityUnknown])
+}
+
+// Examine checks one history that the simulator has recorded, and reports its anomalies.
+func (c *History) Examine(h *linearizability.History) *linearizability.Report {
 	report, err := linearizability.Examine(h, linearizability.Windows{})
 	if err != nil {
-		panic(err) // the witness recorded an invalid history
+		panic(err) // the simulator recorded an invalid history
 	}
 	for i := range report.Findings {
 		if f := &report.Findings[i]; f.Anomaly != linearizability.LinearizabilityUnknown {
 			c.Report(f.Anomaly.String(), strings.TrimPrefix(h.Describe(f), f.Anomaly.String()+": "))
 		}
 	}
-	report.Checked.Transactions = transactions
-	c.countRegisterChecks(h.Operations)
-	return h, report, unknown + uint64(report.Counts[linearizability.LinearizabilityUnknown])
+	return report
 }
 
 // countRegisterChecks counts the checks that need metadata offsets, which only topics have.
