@@ -44,6 +44,9 @@ func (g *generator) genOperator(isSwarm, noFaults bool) {
 		g.addFault(f)
 		at += f.For + 2*f.Down + rnd.upTo(4*time.Second)
 	}
+	if len(g.Faults) == 0 {
+		g.Faults = nil // as in a parsed plan
+	}
 	slices.SortStableFunc(g.Faults, func(a, b plan.Fault) int { return cmp.Compare(a.At, b.At) })
 
 	// This job creates partitions with a single replica, which no mistake may touch.
@@ -51,6 +54,9 @@ func (g *generator) genOperator(isSwarm, noFaults bool) {
 		for k := range g.Clients[i].Administrators {
 			a := &g.Clients[i].Administrators[k]
 			a.Jobs = slices.DeleteFunc(a.Jobs, func(job plan.Ask) bool { return job.What == "move" && g.Has(plan.Mistake, 0) })
+			if len(a.Jobs) == 0 {
+				a.Jobs = nil // as in a parsed plan
+			}
 		}
 	}
 }
