@@ -1,5 +1,6 @@
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ExecutionException;
@@ -54,7 +55,9 @@ public final class Service {
     }
 
     private void runWithoutTransactions() throws ExecutionException, InterruptedException {
-        KafkaProducer<String, String> producer = newProducer("enable.idempotence", !mode.equals("non-idempotent"));
+        // If a new producer's first batch is rejected, the broker stores a pipelined one before it.
+        KafkaProducer<String, String> producer = newProducer(Map.of(
+                "enable.idempotence", !mode.equals("non-idempotent"), "max.in.flight.requests.per.connection", 1));
         while (true) {
             ConsumerRecords<String, String> orders = nextOrders();
             if (mode.equals("commit-before-produce")) {
@@ -70,7 +73,8 @@ public final class Service {
     }
 
     private void runWithTransactions() {
-        KafkaProducer<String, String> producer = newProducer("transactional.id", System.getenv("BARNABAS_INSTANCE"));
+        KafkaProducer<String, String> producer =
+                newProducer(Map.of("transactional.id", System.getenv("BARNABAS_INSTANCE")));
         producer.initTransactions();
         while (true) {
             ConsumerRecords<String, String> orders = nextOrders();
@@ -91,9 +95,10 @@ public final class Service {
         }
     }
 
-    private static KafkaProducer<String, String> newProducer(String config, Object value) {
-        return new KafkaProducer<>(
-                Map.of("bootstrap.servers", BOOTSTRAP, config, value), new StringSerializer(), new StringSerializer());
+    private static KafkaProducer<String, String> newProducer(Map<String, Object> configs) {
+        Map<String, Object> all = new HashMap<>(configs);
+        all.put("bootstrap.servers", BOOTSTRAP);
+        return new KafkaProducer<>(all, new StringSerializer(), new StringSerializer());
     }
 
     private ConsumerRecords<String, String> nextOrders() {

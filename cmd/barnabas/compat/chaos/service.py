@@ -64,7 +64,8 @@ def exit_on_error(error: KafkaError | None, _: Message) -> None:
 
 def run_without_transactions() -> None:
     """Processes one batch at a time."""
-    producer = Producer({**BOOTSTRAP, "enable.idempotence": MODE != "non-idempotent"})
+    # If a new producer's first batch is rejected, the broker stores a pipelined one before it.
+    producer = Producer({**BOOTSTRAP, "enable.idempotence": MODE != "non-idempotent", "max.in.flight": 1})
     while True:
         orders = next_orders()
         if MODE == "commit-before-produce":
