@@ -44,9 +44,9 @@ func TestRealTimeServesClientsOnSockets(t *testing.T) {
 		quickly := kgo.MetadataMinAge(50 * time.Millisecond)
 		copier := c.Start("copier", func(ctx context.Context, p *clustertest.Process) error {
 			return commitThenCopy(ctx, kgo.SeedBrokers(p.Addresses()...), kgo.SessionTimeout(5*time.Minute),
-				kgo.RebalanceTimeout(5*time.Minute), quickly)
+				kgo.RebalanceTimeout(5*time.Minute), quickly, kgo.AlwaysRetryEOF())
 		})
-		client, err := kgo.NewClient(kgo.SeedBrokers(c.Addresses()...), kgo.ConsumeTopics("out"), quickly)
+		client, err := kgo.NewClient(kgo.SeedBrokers(c.Addresses()...), kgo.ConsumeTopics("out"), quickly, kgo.AlwaysRetryEOF())
 		if err != nil {
 			t.Fatal(err)
 		}

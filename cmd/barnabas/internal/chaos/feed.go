@@ -37,6 +37,7 @@ func newFeeder(e *experiment, cluster *client.ClusterFlags) (f *feeder, err erro
 func (f *feeder) newProducer(options ...kgo.Opt) (*kgo.Client, error) {
 	return f.cluster.NewClient(append(options,
 		kgo.ClientID("input"), kgo.DefaultProduceTopic(f.input), kgo.ProducerBatchCompression(kgo.NoCompression()),
+		kgo.AlwaysRetryEOF(), // a broker that is down resets connections
 		kgo.UnknownTopicRetries(-1), kgo.RetryBackoffFn(func(int) time.Duration { return clientBackoff }))...)
 }
 
