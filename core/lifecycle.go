@@ -225,6 +225,10 @@ func (b *Broker) heartbeatLoop(t *task.Task) {
 	interval := b.options.Settings.Duration("broker.heartbeat.interval.ms")
 	for b.heartbeatNow.Wait(t, b.env.Loop.Now().Add(interval)); b.stopped == nil && b.failure == nil; b.heartbeatNow.Wait(t, b.env.Loop.Now().Add(interval)) {
 		response := callController(t, b.sendHeartbeat, b.heartbeatRequest())
+		if response.ErrorCode == protocol.ErrBrokerIdNotRegistered && b.quorum.IsSoleVoter() { // its own controller's response
+			b.env.Talk.Fail(b.unregisteredError())
+			return
+		}
 		if code := response.ErrorCode; code == protocol.ErrStaleBrokerEpoch {
 			b.env.Talk.Fail(fmt.Errorf("another broker has registered with node.id=%d: %w", b.self, code))
 			return
