@@ -24,7 +24,8 @@ type cluster struct {
 	keptDown            *broker                // not restarted until all faults are healed; may be nil
 	fullDiskBroker      *broker                // the target of outageDiskFull, or nil
 	clone               *clone                 // may be nil
-	uncleanElection     *uncleanElection       // the latest plan.Unclean, until its election commits; may be nil
+	uncleanRequests     map[view.LogKey]uncleanRequests
+	uncleanElection     *uncleanElection // the latest plan.Unclean, until its election commits; may be nil
 	operator            operator
 	// mayBeRemovedUntil is until when a requested reassignment may begin to remove each replica.
 	mayBeRemovedUntil map[namedReplica]task.Instant
@@ -32,7 +33,10 @@ type cluster struct {
 
 func newCluster(s *simulation) *cluster {
 	s.Image = new(metadata.Image)
-	return &cluster{State: s.State, sim: s, lastVoterAt: make(map[int32]task.Instant), mayBeRemovedUntil: make(map[namedReplica]task.Instant)}
+	return &cluster{
+		State: s.State, sim: s, lastVoterAt: make(map[int32]task.Instant), mayBeRemovedUntil: make(map[namedReplica]task.Instant),
+		uncleanRequests: make(map[view.LogKey]uncleanRequests),
+	}
 }
 
 // onMetadataCommitted receives each metadata batch that a broker considers committed. The first

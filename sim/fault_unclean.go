@@ -27,7 +27,13 @@ type uncleanElection struct {
 	key         view.LogKey
 	deadline    task.Instant // of the current step
 	requestedAt task.Instant // when the election was last requested, or 0
-	leaderEpoch int32        // at that time
+}
+
+// uncleanRequests are the operator's requests for a partition that have not caused an election. A
+// delayed one causes an election the next time that the partition is offline.
+type uncleanRequests struct {
+	count       int
+	leaderEpoch int32 // of the latest request or election
 }
 
 // injectUncleanElection injects plan.Unclean.
@@ -83,7 +89,8 @@ func (c *cluster) killMembers(e *uncleanElection, stale *broker) {
 	}
 	c.awaitUncleanStep(e, func(p *metadata.Partition) bool {
 		if c.Now().Sub(e.requestedAt) > time.Second && c.mayElectUncleanly(p) {
-			e.requestedAt, e.leaderEpoch = c.Now(), p.LeaderEpoch
+			e.requestedAt = c.Now()
+			c.uncleanRequests[e.key] = uncleanRequests{c.uncleanRequests[e.key].count + 1, p.LeaderEpoch}
 			c.admin().ElectUnclean(ledger.Partition{Topic: p.Topic, Index: p.ID})
 		}
 		return false // accountForUncleanElection ends the step
@@ -106,13 +113,19 @@ func (c *cluster) mayElectUncleanly(p *metadata.Partition) bool {
 
 // accountForUncleanElection lowers the guarantee if p is the result of a requested unclean election.
 func (c *cluster) accountForUncleanElection(p *metadata.Partition) {
-	s, e := c.sim, c.uncleanElection
-	if e == nil || e.requestedAt == 0 || e.key != view.KeyOf(p) || p.Leader == metadata.NoLeader || p.LeaderEpoch <= e.leaderEpoch {
+	s, e, key := c.sim, c.uncleanElection, view.KeyOf(p)
+	requests := c.uncleanRequests[key]
+	if requests.count == 0 || p.Leader == metadata.NoLeader || p.LeaderEpoch <= requests.leaderEpoch {
 		return
 	}
-	if c.uncleanElection = nil; !p.Recovering {
+	isAwaited := e != nil && e.requestedAt != 0 && e.key == key
+	if isAwaited {
+		c.uncleanElection = nil
+	}
+	if !p.Recovering {
 		return // a member returned first
 	}
+	c.uncleanRequests[key] = uncleanRequests{requests.count - 1, p.LeaderEpoch}
 	name := ledger.Partition{Topic: p.Topic, Index: p.ID}
 	known, end := s.ledger.End(name), s.checks.ForgetUnelected(p)
 	if s.forgetFrom(name, end); end < known {
@@ -125,7 +138,9 @@ func (c *cluster) accountForUncleanElection(p *metadata.Partition) {
 	for _, b := range s.brokers {
 		if !b.node.Alive() {
 			s.replacedUncleanlyAt[b.Address] = c.Now()
-			s.restartAfter(b, e.fault.Down)
+			if isAwaited {
+				s.restartAfter(b, e.fault.Down)
+			}
 		}
 	}
 }
