@@ -61,7 +61,7 @@ func (p *Partition) LowWatermark() record.Offset {
 		return low
 	}
 	for id, f := range p.followers.All {
-		counts := p.manager.options.IsAlive(id) || slices.Contains(p.maximalISR(), id) || slices.Contains(p.elr, id)
+		counts := p.manager.options.IsAlive(id) || p.isElectable(id)
 		if f.durableStart < low && counts {
 			low = f.durableStart
 		}

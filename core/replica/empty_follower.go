@@ -16,6 +16,10 @@ func (p *Partition) MustRestartLog(id int32, fetch *protocol.FetchPartition) boo
 		return false
 	}
 	isEmpty := fetch.LastFetchedEpoch < 0 && fetch.LogStartOffset == fetch.FetchOffset
-	return isEmpty && fetch.LogStartOffset > int64(p.Log.Start()) &&
-		!slices.Contains(p.maximalISR(), id) && !slices.Contains(p.elr, id)
+	return isEmpty && fetch.LogStartOffset > int64(p.Log.Start()) && !p.isElectable(id)
+}
+
+// isElectable reports whether the replica is in the maximal ISR or the ELR.
+func (p *Partition) isElectable(id int32) bool {
+	return slices.Contains(p.maximalISR(), id) || slices.Contains(p.elr, id)
 }

@@ -50,7 +50,7 @@ func (p *Partition) expectsResponseFrom(f *fetcher) bool {
 // handleFetchedPartition applies one partition of a response, and reports whether to back off
 // before fetching it again.
 func (p *Partition) handleFetchedPartition(row *protocol.FetchPartitionData) (backOff bool) {
-	probe := p.manager.env.Probe
+	probe, hasMatched := p.manager.env.Probe, p.fetchState.matchesLeader
 	p.fetchState.matchesLeader = false
 	switch {
 	case row.ErrorCode == protocol.ErrOffsetOutOfRange:
@@ -72,6 +72,11 @@ func (p *Partition) handleFetchedPartition(row *protocol.FetchPartitionData) (ba
 		}
 		p.truncate(min(end, record.Offset(row.DivergingEpoch.EndOffset)))
 		probe.Sometimes(env.ProbeFollowerTruncated)
+		return false
+	case !hasMatched && p.endsAt(record.Offset(row.LogStartOffset)) && !p.isElectable(p.manager.self):
+		// The leader has deleted all these offsets, and may lack the epochs to compare them. If they
+		// diverged, their producer state would acknowledge retries of batches that were never committed.
+		p.restartAt(p.Log.End())
 		return false
 	}
 	if len(row.Records.Bytes) > 0 {

@@ -1,6 +1,7 @@
 package replica
 
 import (
+	"slices"
 	"testing"
 	"time"
 
@@ -125,6 +126,36 @@ func TestFollowerThatEndsInsideLeadersFirstBatchRestarts(t *testing.T) {
 	}
 	if start, end := p.Log.Start(), p.Log.End(); start != 1 || end != 2 {
 		t.Errorf("log: got offsets %d to %d, want 1 to 2", start, end)
+	}
+}
+
+// The leader has deleted the offsets of all the follower's records, which may be divergent.
+func TestFollowerDropsProducerStateThatNoLeaderHasCompared(t *testing.T) {
+	for _, isInSync := range []bool{false, true} {
+		machine, p := newFollower(t)
+		b := record.NewBuilder(nil, 0, 0)
+		b.SetProducer(7, 0, 0)
+		b.Append(0, nil, []byte("value"))
+		batch := b.Finish(0)
+		record.Patch(batch, 1, 0)
+		machine.Do(func() {
+			if isInSync {
+				p.isr = []int32{1, 2}
+			}
+			if _, err := p.Log.AppendAsFollower(batch); err != nil {
+				t.Error(err)
+			}
+		})
+		row := protocol.NewFetchPartitionData()
+		row.LogStartOffset, row.HighWatermark = 2, 2
+		for range 2 {
+			machine.Kernel.Run(machine.Kernel.Now().Add(time.Second))
+			machine.Do(func() { respond(p, row, 1) })
+		}
+		hasProducer := len(slices.Collect(p.Log.ActiveProducers)) > 0
+		if start, end := p.Log.Start(), p.Log.End(); start != 2 || end != 2 || hasProducer != isInSync {
+			t.Errorf("in sync %t: got offsets %d to %d and producer state %t, want 2 to 2 and %[1]t", isInSync, start, end, hasProducer)
+		}
 	}
 }
 

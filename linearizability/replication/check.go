@@ -224,7 +224,7 @@ func (p *partition) replayReplica(r *Replica, s *ReplicaState) (rule Rule) {
 	switch {
 	case s.End < r.Log.End:
 		rule = p.Truncate(r, s.End)
-	case s.End > r.Log.End && s.Start == s.End:
+	case s.Start == s.End && (s.End > r.Log.End || s.Start > r.Start && p.mayHaveDiverged(r, v)):
 		rule = p.Skip(r, s.End)
 	case s.End > r.Log.End:
 		rule = p.Append(r, Log{s.LastEpoch, s.End})
@@ -243,6 +243,12 @@ func (p *partition) replayReplica(r *Replica, s *ReplicaState) (rule Rule) {
 		rule = p.Delete(r, s.Start)
 	}
 	return rule
+}
+
+// mayHaveDiverged reports whether the replica is not electable, and its records are not known to be
+// committed. If it deletes them all, it has restarted its log.
+func (p *partition) mayHaveDiverged(r *Replica, v *Metadata) bool {
+	return !(v.ISR | v.ELR).Has(r.Broker) && p.Observed.Has(v.Leader) && r.Committed < r.Log.End && !p.isCommitted(r.Log, r.Log.End, v.LeaderEpoch)
 }
 
 func (p *partition) replayProposal(r *Replica, s *AlterPartition) Rule {

@@ -136,10 +136,7 @@ func (m *Model) Advance(r *Replica, to int64) Rule {
 	case m.breaks(OffsetsInOrder, to <= r.DurableEnd):
 		return OffsetsInOrder
 	case v.Leader != r.Broker:
-		// A leader whose own log was restarted at its log start cannot compare the records below it.
-		t := m.Term(v.LeaderEpoch)
-		isCommitted := t != nil && to <= t.Start || m.isCommitted(r.Log, to, v.LeaderEpoch)
-		if m.breaks(FollowCommitted, to > r.Committed && isCommitted || !m.Observed.Has(v.Leader)) {
+		if m.breaks(FollowCommitted, to > r.Committed && m.isCommitted(r.Log, to, v.LeaderEpoch) || !m.Observed.Has(v.Leader)) {
 			return FollowCommitted
 		}
 	case m.breaks(LeaderAppends, to > r.Committed):

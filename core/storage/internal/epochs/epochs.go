@@ -112,7 +112,7 @@ func (e *History) EndOf(epoch record.LeaderEpoch, logEnd record.Offset) (record.
 //
 // Kafka assumes that everything below the start is common history, and so keeps producer state from
 // a divergent one. EndForFollower assumes the same only if that epoch is unknown because this log
-// was itself restarted there.
+// was itself restarted there. A follower outside the ISR then drops that state on its own.
 func (e *History) EndForFollower(
 	epoch record.LeaderEpoch, logStart, logEnd record.Offset,
 ) (record.LeaderEpoch, record.Offset) {
