@@ -20,7 +20,7 @@ import (
 func (b *broker) acceptLoggedCorruption(line string) {
 	switch {
 	case b.sim.HasCorruption() && strings.HasPrefix(line, "groups in ") && strings.Contains(line, "are corrupt and offline"):
-		b.sim.ledger.ForgetGroupGenerations()
+		b.sim.ledger.RewindGroups()
 	case strings.HasPrefix(line, "LOST:"):
 		b.acceptTruncatedCorruption(line)
 	}

@@ -204,6 +204,21 @@ func TestTheRecordsAreTheGroup(t *testing.T) {
 	}
 }
 
+// Otherwise the member could commit in a repeated generation, with the assignment of the lost one.
+func TestMembersFromBeforeSkippedRecordsAreFenced(t *testing.T) {
+	d := newFakeHost(t)
+	id, _ := d.joinNewMember()
+	d.advance(2 * time.Second)
+	d.sync(id, 1, protocol.SyncGroupRequestAssignment{MemberId: id, Assignment: []byte("all")})
+	d.commitOffset(id, 1, 5)
+	d.groups = d.reload()
+	d.groups.RecordsSkipped()
+	d.decide(d.groups.Loaded)
+	if code := d.commitOffset(id, 1, 9); code != protocol.ErrUnknownMemberId || committedOffsetIn(d.groups) != 5 {
+		t.Errorf("OffsetCommit: got %s and offset %d, want UNKNOWN_MEMBER_ID and 5", code, committedOffsetIn(d.groups))
+	}
+}
+
 // Heartbeats queue behind a response that waits for a slow commit, so the session must outlast it.
 func TestSessionRestartsWhenDelayedResponseIsSent(t *testing.T) {
 	for name, send := range map[string]func(s *Groups, id string){

@@ -114,7 +114,20 @@ func New(host Host, o Options) *Groups { return &Groups{host: host, options: o} 
 
 // RecordsSkipped implements coordinator.GapObserver. The target assignments may now be a mix of old
 // and new ones, so each group computes a new one at its next heartbeat.
-func (s *Groups) RecordsSkipped() { s.hasReplayGap = true }
+//
+// A classic group may repeat the generations that the gap held. Its members could pass for members
+// of the new ones, so they are removed, unless a later record restores them.
+func (s *Groups) RecordsSkipped() {
+	s.hasReplayGap = true
+	for _, g := range s.groups.All {
+		if old := g.classic; old.members.Len() > 0 {
+			g.classic = newClassicGroup(s, g)
+			g.classic.restore(&protocol.GroupMetadataValue{
+				ProtocolType: old.protocolType.Value, Generation: old.generation + 1, CurrentStateTimestamp: int64(s.host.Wall()),
+			})
+		}
+	}
+}
 
 // Loaded is called after the replay. It starts the session timers and offset expiration.
 func (s *Groups) Loaded() {

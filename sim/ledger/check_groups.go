@@ -59,8 +59,10 @@ func (g *Group) Snapshot() GroupSnapshot {
 }
 
 // ForgetGroupGenerations records that a coordinator has skipped corrupt records in the only copy of
-// its log. Its groups may then repeat generations.
-func (l *Ledger) ForgetGroupGenerations() { l.groupStateLost = true }
+// its log.
+//
+// Deprecated: use RewindGroups.
+func (l *Ledger) ForgetGroupGenerations() { l.RewindGroups() }
 
 // RewindGroups records that coordinators may have lost their latest records. Their groups may repeat
 // the generations and assignments seen so far, but not later ones.
@@ -78,7 +80,7 @@ func (l *Ledger) RewindGroups() {
 // hasUniqueGenerations reports whether the coordinator that handles the request must remember the
 // group's generations.
 func (g *Group) hasUniqueGenerations(atSend GroupSnapshot) bool {
-	return atSend.persistent && atSend.rewinds == g.rewinds && !g.ledger.groupStateLost
+	return atSend.persistent && atSend.rewinds == g.rewinds
 }
 
 // CheckJoin checks the generation in a JoinGroup response.

@@ -83,7 +83,6 @@ type Ledger struct {
 	cachedState      *partitionState
 	deletedTopics    map[[16]byte]bool // by topic ID
 	groups           map[string]*Group
-	groupStateLost   bool // see ForgetGroupGenerations
 }
 
 type partitionState struct {
