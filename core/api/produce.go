@@ -51,8 +51,18 @@ func (h *Handlers) produce(r *wire.Request, m *protocol.ProduceRequest) {
 		p.start()
 	}
 	if p.pending > 0 || !p.appended {
-		h.env.Loop.Arm(&p.timer, h.env.Loop.Now().Add(requestTimeout(m.TimeoutMs)), p.onExpire)
+		deadline := h.env.Loop.Now().Add(requestTimeout(m.TimeoutMs))
+		if p.isQueued {
+			deadline = p.backpressureDeadline()
+		}
+		h.env.Loop.Arm(&p.timer, deadline, p.onExpire)
 	}
+}
+
+// backpressureDeadline counts the timeout from when the request was read, so that the waits of
+// pipelined requests do not add up.
+func (p *produceOp) backpressureDeadline() task.Instant {
+	return p.request.Received().Add(requestTimeout(p.message.TimeoutMs))
 }
 
 // minRequestTimeout is the lower bound on a request's timeout. Some clients send 0 to avoid waiting
@@ -192,7 +202,7 @@ func (p *produceOp) producePartition(topic *protocol.TopicProduceData, data *pro
 		acks = replica.AcksLeader // no response is sent, but holding the frame lets a slow disk throttle the client
 	}
 	if acks == replica.AcksAll && !at.Duplicate && part.Charge(len(data.Records.Bytes)) {
-		part.AwaitFollowers(p.request.Arrived.Add(requestTimeout(p.message.TimeoutMs)), p.request.Connection().Pause())
+		part.AwaitFollowers(p.backpressureDeadline(), p.request.Connection().Pause())
 	}
 	part.Await(at, acks, p.newWait(row, part))
 	return true

@@ -26,8 +26,9 @@ type Shard[M Machine] struct {
 	loaded      bool
 	resigned    bool // a new leader epoch has started, or the broker is stopping
 
-	blocked     ordered.Queue[*decision] // decisions waiting for journal space
-	awaitsSpace bool                     // a callback for free journal space is registered
+	blocked      ordered.Queue[*decision] // decisions waiting for journal space
+	blockedTimer task.Timer               // expires the first of them
+	awaitsSpace  bool                     // a callback for free journal space is registered
 
 	batch          *record.Builder // the records of the current decision; nil if none yet
 	marker         []byte          // or else its transaction marker
@@ -44,6 +45,7 @@ type decision struct {
 	transactional bool // the decision's records belong to a transaction
 	decide        func()
 	reject        func(error)
+	deadline      task.Instant // when it stops waiting for journal space
 }
 
 // pendingCommit holds the responses that wait for a decision's records to be committed.
@@ -67,8 +69,8 @@ func (s *Shard[M]) Machine() M { return s.machine }
 func (s *Shard[M]) Partition() int32 { return s.partition.ID }
 
 // Decide runs decide as a decision, immediately or when the journal has space, in call order. bytes
-// bounds what the request itself may append. If nothing can be appended, reject is called instead
-// of decide.
+// bounds what the request itself may append. If nothing can be appended, or the journal has no
+// space within CommitTimeout, reject is called instead of decide.
 func (s *Shard[M]) Decide(bytes int, decide func(), reject func(error)) {
 	s.submit(&decision{bytes: bytes, decide: decide, reject: reject})
 }
@@ -81,9 +83,24 @@ func (s *Shard[M]) DecideBounded(bytes int, decide func(), reject func(error)) {
 
 func (s *Shard[M]) submit(d *decision) {
 	if s.blocked.Len() > 0 || !s.tryDecide(d) {
+		d.deadline = s.Now().Add(s.coordinator.options.CommitTimeout)
 		s.blocked.Push(d)
 		s.awaitSpace()
+		s.armBlockedTimer()
 	}
+}
+
+// armBlockedTimer rejects each blocked decision at its deadline.
+func (s *Shard[M]) armBlockedTimer() {
+	if s.blocked.Len() == 0 || s.blockedTimer.IsSet() {
+		return
+	}
+	s.coordinator.env.Loop.Arm(&s.blockedTimer, s.blocked.First().deadline, func() {
+		for s.blocked.Len() > 0 && s.blocked.First().deadline <= s.Now() {
+			s.blocked.Pop().reject(fmt.Errorf("%w: the journal is full", protocol.ErrCoordinatorNotAvailable))
+		}
+		s.armBlockedTimer()
+	})
 }
 
 // Read runs a decision that appends nothing. It never waits for journal space.
@@ -254,6 +271,7 @@ func (s *Shard[M]) resign(err error) {
 		return
 	}
 	s.resigned = true
+	s.blockedTimer.Stop()
 	for _, d := range s.blocked.Drain() {
 		d.reject(err)
 	}

@@ -45,6 +45,8 @@ func (n *node) advance(d time.Duration) { n.machine.Kernel.Run(n.machine.Kernel.
 func (n *node) start() {
 	settings, _, err := config.Parse([]config.Pair{
 		{Name: "journal.segment.bytes", Value: "262144"},
+		{Name: "journal.max.bytes", Value: "2097152"},
+		{Name: "journal.checkpoint.bytes", Value: "262144"},
 		{Name: "message.max.bytes", Value: "16384"},
 		{Name: "journal.commit.max.bytes", Value: "32768"},
 	})
@@ -55,9 +57,9 @@ func (n *node) start() {
 	n.env.Limits = make(env.Limits, env.LimitColdCache+1)
 	n.env.Limits[env.LimitColdCache] = 1
 	n.coordinator = coordinator.New(n.env, coordinator.Options[*batchCounter]{
-		Topic: "t",
-		New:   func(*coordinator.Shard[*batchCounter]) *batchCounter { return &batchCounter{} },
-		Log:   func(partition int32, text string) { n.t.Errorf("partition %d logged: %s", partition, text) },
+		Topic: "t", CommitTimeout: time.Second, MaxBatchBytes: 16384,
+		New: func(*coordinator.Shard[*batchCounter]) *batchCounter { return &batchCounter{} },
+		Log: func(partition int32, text string) { n.t.Errorf("partition %d logged: %s", partition, text) },
 	})
 	n.env.Loop.Go("open", func(t *task.Task) {
 		directory, err := storage.Open(t, n.env, core.StorageOptions(core.Options{Settings: settings, Dir: "data"}))

@@ -114,8 +114,8 @@ func (c *Connection) OnFrame(f *env.Frame) {
 			c.sasl.handleRawToken(f)
 			return
 		}
-		f.Facts.(*Facts).receivedAt = c.lastActive
 	}
+	f.Facts.(*Facts).receivedAt = c.lastActive
 	c.waiting.Push(f)
 	c.waitingBytes += int64(len(f.Bytes))
 	if !c.server.serving {

@@ -27,7 +27,7 @@ type Facts struct {
 	Named   int              // number of topics, partitions and other array elements
 	Err     error
 
-	receivedAt  task.Instant // set only on SASL connections
+	receivedAt  task.Instant
 	reader      protocol.Reader
 	names       protocol.Names
 	produce     protocol.ProduceRequest

@@ -42,6 +42,10 @@ type Request struct {
 	handlerTime      time.Duration
 }
 
+// Received returns when the request was read. It starts later, at Arrived, if it waited behind others
+// on its connection.
+func (r *Request) Received() task.Instant { return r.Facts.receivedAt }
+
 // Connection returns the connection that the request arrived on.
 func (r *Request) Connection() *Connection { return r.connection }
 
