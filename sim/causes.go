@@ -117,7 +117,6 @@ func (s *simulation) pollCauses() {
 		b.recordCause(excuse.Paused, b.pausedUntil)
 		b.recordCause(excuse.Corruption, nowIf(!b.HasIntactDisk() || b.RecoverablyCorrupted, 0))
 		b.recordCause(excuse.RequestFault, nowIf(b.requestFaults.Of(b.ID).Any(), 0))
-		b.recordCause(excuse.Backpressure, nowIf(b.Up && b.process.Replicas().HasPausedProducers(), 0))
 		b.recordCause(excuse.FormatChange, nowIf(b.Up && b.process.Directory().AwaitsTransactionFormat(), 0))
 		b.recordCause(excuse.JournalFull, nowIf(b.Up && b.process.Directory().BytesUsed() > b.process.Directory().BytesMax()/8*7, 0))
 		b.recordCause(excuse.RemoteReadQueue, nowIf(b.Up && s.HasStore && b.process.Tier() != nil && b.process.Tier().HasQueuedReads(), 0))

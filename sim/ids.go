@@ -17,6 +17,7 @@ const (
 	lastTopicsID             = 1<<33 + 11 // creates their topics if necessary
 	tieringAdminID           = 1<<33 + 12 // changes the tiered storage configs of topics
 	lateTransactionReaderID  = 1<<33 + 13 // consumes tiered transactional topics from their start
+	outageWriterID           = 1<<33 + 14 // writes to the majority while one broker is broken
 	firstWorkloadID          = 1 << 34    // plus the seed of a plan.Workload
 )
 

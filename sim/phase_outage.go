@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"barnabas/core/metadata"
+	"barnabas/core/task"
 	"barnabas/sim/client"
 	"barnabas/sim/internal/planinfo"
 	"barnabas/sim/internal/rng"
@@ -15,7 +16,8 @@ import (
 
 // A cluster must stay available during one permanent fault. All other faults are healed and
 // producers have stopped, so no traffic helps the cluster along. The remaining brokers must
-// complete all work that does not need the affected one.
+// complete all work that does not need the affected one. They must do so again after an
+// operator's changes, and finally accept new records.
 
 // outageRecoveryTimeout is how long the cluster may take to recover. Consumer groups get
 // outageGroupsTimeout in addition, because their members may contact unresponsive brokers.
@@ -82,6 +84,7 @@ func (c *cluster) checkAvailabilityDuringOutage() {
 	}
 	isSoleISRLeader := func(p *metadata.Partition) bool { return p.Leader == o.broker.ID && len(p.ISR) == 1 }
 	since, begin, renewed := s.kernel.Now(), s.kernel.Now(), false
+	var writer *client.Client // nil until the cluster has recovered twice
 	for !s.shouldStop() {
 		if o.kind == outagePaused && o.broker.node.Alive() {
 			o.broker.node.Pause() // repeated, because the end of an earlier pause resumes the node
@@ -91,6 +94,9 @@ func (c *cluster) checkAvailabilityDuringOutage() {
 			return // the voter set has changed: a voter has a new disk, or restarted with a pending change
 		}
 		reason, timeout := s.checks.Liveness.PendingPartitionsDuringOutage(o.affects, out), outageRecoveryTimeout
+		if reason == "" && writer != nil {
+			reason = s.checks.Liveness.PendingWritesDuringOutage(o.affects, writer.Producers)
+		}
 		// groups need not progress if only one link is down
 		if reason == "" && o.kind != outageLinkDown && !(o.kind == outageDiskFull && c.AnyPartition(isSoleISRLeader)) {
 			reason, timeout = s.checks.Liveness.PendingGroupsDuringOutage(outageRecoveryTimeout), outageRecoveryTimeout+outageGroupsTimeout
@@ -102,14 +108,39 @@ func (c *cluster) checkAvailabilityDuringOutage() {
 				s.reportInternalViolation("GoesOnWithout", fmt.Sprintf("no recovery %v after all other faults ended, while broker %d %s: %s%s", now.Sub(begin), o.broker.ID, o, reason, s.DescribeReplicas()))
 				return
 			}
+		case writer != nil:
+			s.probe("went-on-without-one")
+			return
 		case now.Sub(since) >= outageStablePeriod && !renewed:
 			since, begin, renewed = now, now, true
 			c.reassignAndRestart(o, choose)
 		case now.Sub(since) >= outageStablePeriod:
-			s.probe("went-on-without-one")
-			return
+			begin, writer = now, c.startOutageWriter(o)
 		}
 	}
+}
+
+// startOutageWriter starts a client that knows only the unaffected brokers, and writes a few batches
+// to each partition of the shared topic.
+func (c *cluster) startOutageWriter(o *outage) *client.Client {
+	s := c.sim
+	options := s.clientOptions(outageWriterID, 12)
+	options.Brokers = slices.DeleteFunc(options.Brokers, func(address string) bool { return o.affects(s.BrokerAt(address).ID) })
+	for p := range c.Partitions {
+		if len(options.Brokers) == 0 || !slices.Contains(s.Plan.Topics[:min(1, len(s.Plan.Topics))], p.Topic) {
+			continue
+		}
+		producer := plan.Producer{ID: uint64(p.ID), Topic: p.Topic, Partition: p.ID, Idempotent: true, Acks: -1, Version: 12}
+		for i := range uint64(3) {
+			producer.Sends = append(producer.Sends, plan.Send{ID: i, Records: 1, Bytes: 8})
+		}
+		options.Producers = append(options.Producers, client.ProducerPlan{
+			Producer: producer, Partition: ledger.Partition{Topic: p.Topic, Index: p.ID}, DurableAcks: true, StopAt: task.Never,
+		})
+	}
+	writer := s.startClient(options)
+	s.Clients = append(s.Clients, writer)
+	return writer
 }
 
 // reassignAndRestart acts like an operator during an outage: it reassigns some replicas of the

@@ -19,16 +19,10 @@ type Conn struct {
 	address  string
 	mayBlock bool // requests may block on other clients, so a timeout is not a violation
 	dials    int  // number of times the connection was dialed
-	// nextResponseBy is when the next response is due if the last acks=all Produce request that got
-	// a response has paused the connection.
-	nextResponseBy task.Instant
 	// lastResponseAt is when the latest response arrived, and servedFrom when the one before it did.
 	// The broker could not begin the latest request earlier, unless both were Produce (rule T4).
 	lastResponseAt, servedFrom task.Instant
 }
-
-// resumeDelay is how long after a request's timeout a broker may resume a paused connection.
-const resumeDelay = 100 * time.Millisecond
 
 // MemberClientID is the client ID of group members. Their requests may block at the coordinator
 // until other members act, so timeouts on such connections are not violations.
@@ -78,13 +72,10 @@ func (l *Conn) Send(m protocol.Message, version int16, timeout time.Duration) *t
 	hooks := l.client.Hooks()
 	hooks.CountRequest(m.APIKey(), version)
 	sentAt, current := l.client.Now(), l.client.metadataCurrentAt(l.address)
-	response, pause := l.peer.Send(m, version, timeout), maxPause(m)
+	response := l.peer.Send(m, version, timeout)
 	response.Then(func(reply *wire.Reply, err error) {
 		if err == nil {
 			l.servedFrom, l.lastResponseAt = l.lastResponseAt, l.client.Now()
-			if pause > 0 { // the next request then waits for its own replication
-				l.nextResponseBy = l.client.Now().Add(2 * pause)
-			}
 			for _, reason := range hooks.UnjustifiedErrors(l.address, m, reply.Message, sentAt, current) {
 				l.client.reportUnjustifiedError("%s", reason)
 			}
@@ -100,14 +91,6 @@ func (l *Conn) Send(m protocol.Message, version int16, timeout time.Duration) *t
 	return response
 }
 
-// maxPause returns how long a request may pause its connection (rule S23).
-func maxPause(m protocol.Message) time.Duration {
-	if produce, ok := m.(*protocol.ProduceRequest); ok && produce.Acks == -1 {
-		return time.Duration(produce.TimeoutMs)*time.Millisecond + resumeDelay
-	}
-	return 0
-}
-
 // checkNoResponse checks a request that failed without a response. Callers retry such requests, so
 // the failure would otherwise go unnoticed.
 func (l *Conn) checkNoResponse(key, version int16, sentAt task.Instant, err error) {
@@ -116,7 +99,7 @@ func (l *Conn) checkNoResponse(key, version int16, sentAt task.Instant, err erro
 	case err == nil:
 	case errors.Is(err, wire.ErrPeerTimeout) && l.mayBlock:
 	case errors.Is(err, wire.ErrPeerTimeout):
-		l.client.Hooks().RequestTimedOut(l.address, api.Name, sentAt, l.client.Now() <= l.nextResponseBy)
+		l.client.Hooks().RequestTimedOut(l.address, api.Name, sentAt, false)
 	case !IsNetworkError(err):
 		l.client.Hooks().Violate("UnexpectedError", fmt.Sprintf("%s v%d: invalid response: %v", api.Name, version, err))
 	}

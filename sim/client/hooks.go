@@ -50,7 +50,7 @@ type Hooks struct {
 	// applies only to clusters with a controller quorum.
 	MetadataCurrentAt func(address string) task.Instant
 	// RequestTimedOut is called when a request to address, sent at since, times out. isQueued is
-	// true if Produce requests before it on the connection may have delayed it until now.
+	// always false.
 	RequestTimedOut func(address, request string, since task.Instant, isQueued bool)
 	// IsLeader reports whether the broker at address leads the partition. It returns false for a
 	// deposed leader that is not yet aware of its successor.

@@ -7,6 +7,7 @@ import (
 
 	"barnabas/core/metadata"
 	"barnabas/core/task"
+	"barnabas/sim/client"
 	"barnabas/sim/internal/excuse"
 	"barnabas/sim/internal/view"
 )
@@ -147,6 +148,19 @@ func (c *Liveness) PendingPartitionsDuringOutage(affects func(id int32) bool, ou
 			return fmt.Sprintf("%s-%d has ISR %d, but replicas %d", p.Topic, p.ID, p.ISR, p.Replicas)
 		case p.IsMoving() && !slices.ContainsFunc(p.Target(), affects) && !c.tiering.hasExcusedBootstrap(p):
 			return fmt.Sprintf("the reassignment of %s-%d to %d has not completed", p.Topic, p.ID, p.Target())
+		}
+	}
+	return ""
+}
+
+// PendingWritesDuringOutage describes a producer that has not finished, although the unaffected members
+// of its partition's ISR are enough for acks=all.
+func (c *Liveness) PendingWritesDuringOutage(affects func(id int32) bool, producers []*client.Producer) string {
+	for _, producer := range producers {
+		p := c.PartitionByName(producer.Partition())
+		healthy := slices.DeleteFunc(slices.Clone(p.ISR), affects)
+		if p.Leader != metadata.NoLeader && len(healthy) >= min(c.MinISR(p.Topic), len(p.Replicas)) && !producer.Settled() {
+			return producer.Pending()
 		}
 	}
 	return ""

@@ -15,15 +15,13 @@ import (
 	"barnabas/sim/ledger"
 )
 
-// Progress requires clients to make progress whenever enough replicas are healthy, even before faults
-// end. A broker that is stuck until the next fault restarts it would pass every end-of-run check. So
-// it accumulates the time during which no fault disrupted the brokers of a partition, and reports a
-// client that waits through more of it than correct brokers ever need.
+// Progress requires clients to make progress in quiet windows: whenever no fault is in effect
+// anywhere, even before the last one. A broker that is stuck until the next fault restarts it would
+// pass every end-of-run check. So it accumulates the quiet time of each available partition, and
+// reports a client that waits through more of it than correct brokers ever need.
 type Progress struct {
 	*Env
 	availability *Availability
-	isr          *ISRChanges
-	repair       *Repair
 	tiering      *Tiering
 	partitions   []partitionHealth // per partition of the shared topic; one entry with a single broker
 	checkedAt    task.Instant
@@ -33,13 +31,12 @@ type Progress struct {
 	HasEnded bool // the clients have finished their work, and may be killed
 }
 
-// partitionHealth accumulates the time during which no fault disrupted a partition's brokers.
+// partitionHealth accumulates the quiet time during which a partition was available.
 type partitionHealth struct {
 	leaderAndISR leaderAndISR
 	changedAt    task.Instant // when the leader or the ISR last changed
 	isHealthy    bool         // at the last check
 	healthyTime  time.Duration
-	replicated   int64 // see replicationProgress
 }
 
 // leaderAndISR is the leader, leader epoch and ISR of a partition.
@@ -86,18 +83,16 @@ func (c *Progress) healthOf(p ledger.Partition) *partitionHealth {
 	return &c.partitions[min(int(p.Index), len(c.partitions)-1)]
 }
 
-// partitionHealthySince returns since when no fault has prevented producing to and consuming from
-// the partition, or Never if one does now. cause is the latest such fault.
+// partitionHealthySince returns since when the partition has been available in a quiet window, or
+// Never. cause is the latest fault.
 func (c *Progress) partitionHealthySince(index int) (since task.Instant, cause excuse.Cause) {
-	needed := []int32{1}
 	if c.IsCluster() {
 		p := c.sharedPartition(int32(index))
 		if p == nil || p.Leader == metadata.NoLeader || len(p.ISR) < c.Config().Int("min.insync.replicas") {
 			return task.Never, 0
 		}
-		needed = p.ISR
 	}
-	cause, since = c.Causes.ExcusedUntil(excuse.ClientStall, needed...)
+	cause, since = c.Causes.ExcusedUntil(excuse.ClientStall)
 	if since = max(since, c.partitions[index].changedAt); since > c.Now() {
 		return task.Never, cause
 	}
@@ -134,13 +129,11 @@ func (c *Progress) Check(isStopping bool) {
 			if oldest, waits := p.Oldest(); !waits {
 				delete(c.producers, p)
 			} else {
-				checkStalled(c, c.producers, p, p.Partition(), int64(oldest)+c.replicationProgress(p.Partition()), p.Pending)
+				checkStalled(c, c.producers, p, p.Partition(), int64(oldest), p.Pending)
 			}
 		}
 		for _, consumer := range one.Consumers {
 			if end := c.Ledger.End(consumer.Partition()); consumer.Stopped() || consumer.Position() >= end || consumer.MayWait(end) ||
-				c.isReceivingSlowly(consumer) || c.awaitsDisruptedFormerReplica(consumer) || c.awaitsUninformedLeader(consumer) ||
-				c.awaitsDisruptedKeeper(consumer) ||
 				c.MayBeCorrupt(consumer.Partition()) || // it retries corrupt records indefinitely
 				!consumer.HasStarted() || c.tiering.isRemoteReadExcused(consumer.Partition(), consumer.Position()) {
 				delete(c.consumers, consumer)
@@ -151,68 +144,12 @@ func (c *Progress) Check(isStopping bool) {
 	}
 }
 
-// awaitsDisruptedFormerReplica reports whether the consumer's fetch is at a broker that has left the
-// ISR and may have half-open connections. A long poll on one ends only with its timeout.
-func (c *Progress) awaitsDisruptedFormerReplica(consumer *client.Consumer) bool {
-	if !c.IsCluster() || consumer.FetchingFrom() == "" {
-		return false
-	}
-	b := c.BrokerAt(consumer.FetchingFrom())
-	return !slices.Contains(c.healthOf(consumer.Partition()).leaderAndISR.isr, b.ID) &&
-		c.Causes.Until(excuse.HalfOpen, b.Place()) > c.Now()
-}
-
-// awaitsUninformedLeader reports whether the consumer's fetch is at a deposed leader that a fault
-// keeps from the controller. Its empty responses give the consumer no reason to look elsewhere.
-func (c *Progress) awaitsUninformedLeader(consumer *client.Consumer) bool {
-	if !c.IsCluster() || consumer.FetchingFrom() == "" {
-		return false
-	}
-	b, p := c.BrokerAt(consumer.FetchingFrom()), c.PartitionByName(consumer.Partition())
-	if p == nil || p.Leader == b.ID {
-		return false
-	}
-	r := b.Replica(view.KeyOf(p))
-	return r != nil && r.IsLeader() && c.IsExcused(excuse.DeposedLeaderStall, protocol.ErrNone, c.Now(), b.ID)
-}
-
-// awaitsDisruptedKeeper reports whether the consumer is at offsets that its leader has found
-// corrupt, while a fault disrupts the broker that keeps their intact copy.
-func (c *Progress) awaitsDisruptedKeeper(consumer *client.Consumer) bool {
-	return c.repair.HasDamage(func(d *Damage) bool {
-		_, until := c.Causes.ExcusedUntil(excuse.ClientStall, d.Keeper.ID)
-		return d.isDetected && until >= c.Now() && d.Name == consumer.Partition().String() &&
-			d.Broker.ID == c.healthOf(consumer.Partition()).leaderAndISR.leader &&
-			int64(d.From) <= consumer.Position() && consumer.Position() < int64(d.To)
-	})
-}
-
-// isReceivingSlowly reports whether a long response of the partition's leader may be on its way to
-// the consumer.
-func (c *Progress) isReceivingSlowly(consumer *client.Consumer) bool {
-	leader := c.Brokers[0]
-	if c.IsCluster() {
-		leader = c.Broker(c.healthOf(consumer.Partition()).leaderAndISR.leader)
-	}
-	return leader != nil && c.isSendingLongResponse(leader)
-}
-
-// checkRequestTimeout reports a request that timed out although no fault disrupted the broker.
-// After a timeout, the client closes the connection and retries.
-func (c *Progress) checkRequestTimeout(address, request string, since task.Instant, isQueued bool) {
-	b, code := c.BrokerAt(address), protocol.ErrNone
-	if isQueued {
-		code = protocol.ErrRequestTimedOut
-	}
-	if c.HasCorruption() || c.IsExcused(excuse.RequestTimeout, code, since, b.ID) {
-		return
-	}
-	isCoordinated := slices.ContainsFunc(coordinatedRequests[:], func(names *regexp.Regexp) bool { return names.MatchString(request) })
-	if isCoordinated && c.IsExcused(excuse.CoordinatorTimeout, code, since, b.ID) {
-		return
-	}
-	if c.needsUnderMinISRCoordinator(b, request, since) {
-		c.Causes.CountExcuse(excuse.RequestTimeout.String(), excuse.UnderMinISR)
+// checkRequestTimeout reports a request that timed out in a quiet window. After a timeout, the client
+// closes the connection and retries.
+func (c *Progress) checkRequestTimeout(address, request string, since task.Instant, _ bool) {
+	b := c.BrokerAt(address)
+	if c.HasCorruption() || c.IsExcused(excuse.RequestTimeout, protocol.ErrNone, since) ||
+		coordinatedRequests.MatchString(request) && c.mayCoordinatorHaveWaited(b, since) {
 		return
 	}
 	c.trackPartitions()
@@ -222,44 +159,17 @@ func (c *Progress) checkRequestTimeout(address, request string, since task.Insta
 	}
 }
 
-// coordinatedRequests matches the names of the requests that may wait for a commit to each internal
-// topic.
-var coordinatedRequests = [...]*regexp.Regexp{
-	protocol.ConsumerOffsets:  regexp.MustCompile(`Offset(Commit|Fetch|Delete)|Group(s|Offsets|Describe|Heartbeat)?$|^Heartbeat`),
-	protocol.TransactionState: regexp.MustCompile(`InitProducerId|Txn$|^Txn|Transactions`),
-	protocol.ShareGroupState:  regexp.MustCompile(`Share(Fetch|Acknowledge|GroupState|GroupOffsets)|DeleteGroups`),
-}
+// coordinatedRequests matches the names of the requests that may wait for a coordinator's write.
+var coordinatedRequests = regexp.MustCompile(`Offset(Commit|Fetch|Delete)|Group(s|Offsets|Describe|Heartbeat|State)?$|^Heartbeat|` +
+	`InitProducerId|Txn$|^Txn|Transactions|Share(Fetch|Acknowledge|GroupState)`)
 
-// remotelyCoordinatedRequests matches those of the requests that wait for a coordinator at any
-// broker. The others wait only for partitions that the requested broker leads.
-var remotelyCoordinatedRequests = [len(coordinatedRequests)]*regexp.Regexp{
-	protocol.TransactionState: regexp.MustCompile(`^TxnOffsetCommit$`),
-	protocol.ShareGroupState:  regexp.MustCompile(`Share(Fetch|Acknowledge|GroupOffsets)|DeleteGroups`),
-}
-
-// needsUnderMinISRCoordinator reports whether the request to the broker may have waited for a
-// partition of an internal topic that was under min ISR since the given time. Records that were
-// appended before the ISR shrank cannot be committed then, and a coordinator waits for them longer
-// than clients do.
-func (c *Progress) needsUnderMinISRCoordinator(b *view.Broker, request string, since task.Instant) bool {
-	if !c.IsCluster() {
-		return false
-	}
-	for topic, names := range coordinatedRequests {
-		t := c.Image.Topics.At(protocol.InternalTopic(topic).String())
-		if t == nil || !names.MatchString(request) {
-			continue
-		}
-		remote := remotelyCoordinatedRequests[topic]
-		isRemote := remote != nil && remote.MatchString(request)
-		for _, p := range t.Partitions.All {
-			mayHaveLed := p.Leader == b.ID || c.isr.LastLeaderChange >= since && slices.Contains(p.Replicas, b.ID)
-			if (isRemote || mayHaveLed) && c.availability.wasUnderMinISR(ledger.Partition{Topic: p.Topic, Index: p.ID}, since) {
-				return true
-			}
-		}
-	}
-	return false
+// mayCoordinatorHaveWaited reports whether the broker's journal was full or an internal partition
+// was under min ISR since the given time. A write then waits for its commit timeout, which is longer
+// than the timeout of the simulated clients.
+func (c *Progress) mayCoordinatorHaveWaited(b *view.Broker, since task.Instant) bool {
+	return c.IsExcused(excuse.CoordinatorTimeout, protocol.ErrNone, since, b.ID) || c.IsCluster() && c.AnyPartition(func(p *metadata.Partition) bool {
+		return protocol.IsInternal(p.Topic) && c.availability.underMinISRUntil[view.KeyOf(p)] >= since
+	})
 }
 
 // allHealthySince reports whether every partition has been healthy since the given time.
@@ -270,23 +180,6 @@ func (c *Progress) allHealthySince(then task.Instant) bool {
 		}
 	}
 	return true
-}
-
-// replicationProgress returns the last high watermark seen while the network delayed replication.
-// Followers can then fall arbitrarily far behind, and a record that waits for them is not stalled
-// as long as they advance.
-func (c *Progress) replicationProgress(part ledger.Partition) int64 {
-	health := c.healthOf(part)
-	if !c.IsCluster() {
-		return 0
-	}
-	if p := c.sharedPartition(part.Index); p != nil {
-		_, until := c.Causes.ExcusedUntil(excuse.SlowReplication)
-		if led := c.LeaderReplica(p); led != nil && until >= c.Now() {
-			health.replicated = int64(led.HighWatermark())
-		}
-	}
-	return health.replicated
 }
 
 // checkStalled records a client's position, and reports the client if the position has not changed

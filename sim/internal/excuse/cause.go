@@ -18,7 +18,7 @@ import (
 // Cause is a set of fault effects.
 type Cause uint32
 
-// The causes. The first five affect a link, the last three the cluster, and the others one broker.
+// The causes. The first five affect a link, the last two the cluster, and the others one broker.
 const (
 	LateMessage Cause = 1 << iota
 	LostMessage
@@ -37,7 +37,6 @@ const (
 	InjectedError
 	InjectedDelay
 	RequestFault    // a request fault is set, or has fired
-	Backpressure    // the broker has paused a producer's connection until followers catch up (rule S23)
 	FormatChange    // the directory's first transactional batch waits for a checkpoint
 	JournalFull     // the broker's journal is nearly full until a checkpoint ends
 	SlowStore       // a request of the broker to the object store is delayed
@@ -45,15 +44,14 @@ const (
 	LateWrite       // a PUT or DELETE that has failed is yet to take effect
 	RemoteReadQueue // a remote read waits for room that other readers hold, or for the fetch quota
 	OtherFault      // a fault that has no cause of its own
-	UnderMinISR     // a partition of an internal topic cannot commit
 	Outage
 	VoterChange
 )
 
 const causeNames = `late-message lost-message slow-link long-response partition down stopping zombie
 	half-open paused slow-disk disk-error disk-full corruption injected-error injected-delay
-	request-fault backpressure format-change journal-full slow-store store-error
-	late-write remote-read-queue other-fault under-min-isr outage voter-change`
+	request-fault format-change journal-full slow-store store-error
+	late-write remote-read-queue other-fault outage voter-change`
 
 // Disruption is every cause that keeps a broker from responding promptly.
 const Disruption = Down | Stopping | Zombie | HalfOpen | Paused | SlowDisk | DiskError | DiskFull | InjectedError | InjectedDelay | OtherFault

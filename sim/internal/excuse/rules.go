@@ -30,8 +30,6 @@ const (
 	RequestTimeout
 	CoordinatorTimeout
 	ClientStall
-	DeposedLeaderStall
-	SlowReplication
 	SlowRead
 	SlowTransaction
 	Throttled
@@ -85,6 +83,10 @@ const (
 	// CoordinatorLoadTimeout is how long a new coordinator may take to load a partition.
 	CoordinatorLoadTimeout = 10 * time.Second
 )
+
+// outsideQuietWindows suspends a stall check while any fault delays anything. What a healthy majority
+// must do beside a broken minority is checked in a phase of its own, which takes no excuses.
+var outsideQuietWindows = []rule{{causes: delay | LongResponse, scope: everywhere}}
 
 // definitions is the one place that says which cause excuses what. Rule O8 in docs/RULES.md applies
 // to every change that widens a rule.
@@ -165,31 +167,14 @@ var definitions = [NumChecks]definition{
 		{causes: notServing},
 		{causes: delay, only: protocol.ErrRequestTimedOut},
 	}},
-	// A request gets no response. The code is set if its connection is still working through the
-	// Produce requests before it, each of which may take its whole timeout (rules S23, J14).
-	RequestTimeout: {"Standstill/request", []rule{
-		{causes: Disruption | Outage, scope: quorum},
-		{causes: LateMessage | LostMessage | Partition, scope: everywhere},
-		{causes: SlowLink},
-		{causes: Backpressure | JournalFull, only: protocol.ErrRequestTimedOut},
-	}},
-	// Likewise for a request that a coordinator must write for, which has no timeout of its own.
+	// A request gets no response.
+	RequestTimeout: {"Standstill/request", outsideQuietWindows},
+	// Likewise for a request that a coordinator must write for (rule J14).
 	CoordinatorTimeout: {"Standstill/request", []rule{
 		{causes: JournalFull},
 	}},
-	// A producer or consumer makes no progress. The question names the partition's ISR.
-	ClientStall: {"Standstill/client", []rule{
-		{causes: Disruption | Outage},
-		{causes: LostMessage | Partition, scope: everywhere},
-	}},
-	// A consumer makes no progress at a deposed leader, which the question names.
-	DeposedLeaderStall: {"Standstill/client", []rule{
-		{causes: Down | Paused | Partition, scope: quorum},
-	}},
-	// A record waits for followers that are advancing, but slowly.
-	SlowReplication: {"Standstill/replication", []rule{
-		{causes: LateMessage | LostMessage | SlowLink, scope: anyBroker, grace: 2 * planinfo.StallTimeout},
-	}},
+	// A producer or consumer makes no progress.
+	ClientStall: {"Standstill/client", outsideQuietWindows},
 	// A consumer's position does not advance, because it moves only once a whole response has arrived.
 	SlowRead: {"Standstill/read", []rule{
 		{causes: LongResponse},
