@@ -121,10 +121,7 @@ func (s *brokerSessions) rebalanceLeaders() {
 	interval := time.Duration(settings.Int("leader.imbalance.check.interval.seconds")) * time.Second
 	if now := b.env.Loop.Now(); settings.Bool("auto.leader.rebalance.enable") && now.Sub(s.lastRebalance) >= interval {
 		s.lastRebalance = now
-		m := protocol.NewElectLeadersRequest()
-		m.TopicPartitions = nil // all partitions
-		records, _ := b.controller.ElectLeaders(m)
-		b.appendRecords(records, func(error) {})
+		b.appendRecords(b.controller.RebalanceLeaders(), func(error) {})
 	}
 }
 

@@ -1,10 +1,18 @@
 package api
 
-import "barnabas/core/protocol"
+import (
+	"barnabas/core/controller"
+	"barnabas/core/event"
+	"barnabas/core/protocol"
+)
 
 // decideAlterPartition responds once the new ISR is committed.
 func decideAlterPartition(s ActiveController, m *protocol.AlterPartitionRequest, done func(*protocol.AlterPartitionResponse)) {
 	records, response := s.Controller().AlterPartition(m)
+	if n := controller.CountHandovers(m, response); n > 0 {
+		event.ControllerLeaderUnreachable.Logf(s.Env().Talk,
+			"the followers of broker %d cannot reach it: moving the leadership of %d partitions", m.BrokerId, n)
+	}
 	s.CommitInBatches(records, respondOnCommit(m, response, rejectAlterPartition, done))
 }
 

@@ -32,7 +32,7 @@ func (c *Controller) AlterPartition(m *protocol.AlterPartitionRequest) (records 
 				records = append(records, change...)
 				if after.Leader == m.BrokerId {
 					row.LeaderId, row.LeaderEpoch, row.Isr, row.PartitionEpoch = after.Leader, after.LeaderEpoch, after.ISR, after.PartitionEpoch
-				} else { // the change completed a reassignment that removed the requesting broker
+				} else { // a handover, or the end of a reassignment that removed the requesting broker
 					row.ErrorCode = protocol.ErrNewLeaderElected
 				}
 			}
@@ -58,6 +58,9 @@ func (c *Controller) validateISRChange(leader int32, topic protocol.UUID, reques
 	}
 	if code := checkLeadership(p, leader, request); code != protocol.ErrNone {
 		return nil, code
+	}
+	if isHandoverRequest(request) {
+		return c.planHandover(p)
 	}
 	members := request.NewIsrWithEpochs
 	for _, id := range request.NewIsr { // version 2 has no broker epochs

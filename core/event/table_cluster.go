@@ -48,6 +48,8 @@ var (
 		"A broker has free disk space again.")
 	ControllerCorruptReplicas = declare(Warn, "controller.corrupt_replicas", "broker moved",
 		"Leadership moves off corrupt replicas.")
+	ControllerLeaderUnreachable = declare(Warn, "controller.leader_unreachable", "broker moved",
+		"Leadership moves off a broker that its followers cannot reach.")
 	ControllerLogsCompared = declare(Info, "controller.logs_compared", "partitions",
 		"Leaders were elected by comparing replica logs after an unclean shutdown.")
 	ControllerAwaitingLogs = declare(Error, "controller.awaiting_logs", "partitions broker",

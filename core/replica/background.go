@@ -21,7 +21,7 @@ func (m *Manager) startBackgroundTasks() {
 	})
 	if o.AlterPartition != nil {
 		interval := cmp.Or(o.Variant.ISRCheckInterval, o.LagMax/2)
-		m.env.Loop.Go("in-sync replicas", func(t *task.Task) { m.runPeriodically(t, interval, interval, (*Partition).maybeAlterISR) })
+		m.env.Loop.Go("in-sync replicas", func(t *task.Task) { m.runPeriodically(t, interval, interval, (*Partition).checkISR) })
 	}
 	m.env.Loop.Go("producer expiration", func(t *task.Task) {
 		m.runPeriodically(t, o.ProducerInterval, o.ProducerInterval, (*Partition).expireProducers)

@@ -26,6 +26,7 @@ func (m *Manager) NewSession(follower int32, brokerEpoch int64) *Session {
 func (s *Session) Fetched() {
 	if known := s.manager.options.BrokerEpochOf; known == nil || s.brokerEpoch >= known(s.follower) {
 		s.lastFetchTime = s.manager.env.Loop.Now()
+		s.manager.recordContact(s.follower)
 	}
 }
 

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"time"
 
+	"barnabas/core/metadata"
 	"barnabas/core/mutant"
 	"barnabas/core/ordered"
 	"barnabas/core/protocol"
@@ -69,6 +70,7 @@ func (p *Partition) CheckFollower(id int32, brokerEpoch int64) error {
 		f.durableEnd = -1
 	}
 	f.brokerEpoch = brokerEpoch
+	p.manager.recordContact(id)
 	return nil
 }
 
@@ -122,7 +124,7 @@ func (p *Partition) maybeAlterISR() {
 	if p.role != roleLeader || p.isrState.changeQueued || p.manager.options.AlterPartition == nil {
 		return
 	}
-	if p.needsISRChange() {
+	if p.needsISRChange() || p.wantsHandover() {
 		p.isrState.changeQueued = true
 		p.manager.isrChanges.add(p)
 	}
@@ -188,7 +190,7 @@ func (c *isrChanges) sendNext() bool {
 	room := wire.ElementsMax(m.env.Limits, protocol.KeyAlterPartition, m.options.FrameBytesMax)
 	for ; c.sent < len(c.round) && !m.stopped; c.sent++ {
 		p := c.round[c.sent]
-		if p.role != roleLeader || m.byNumber.At(p.Log.Number) != p || !p.needsISRChange() {
+		if p.role != roleLeader || m.byNumber.At(p.Log.Number) != p || !p.needsISRChange() && !p.wantsHandover() {
 			continue
 		}
 		room -= 2 + len(p.replicas) // at most a topic, the partition and its ISR
@@ -199,27 +201,11 @@ func (c *isrChanges) sendNext() bool {
 		if isFull {
 			break
 		}
-		row := protocol.AlterPartitionRequestPartitionData{
-			PartitionIndex: p.ID, LeaderEpoch: int32(p.epoch), PartitionEpoch: p.isrState.partitionEpoch,
-		}
-		for _, id := range p.desiredISR() {
-			row.NewIsrWithEpochs = append(row.NewIsrWithEpochs, protocol.BrokerState{BrokerId: id, BrokerEpoch: m.options.BrokerEpochOf(id)})
-			if !slices.Contains(p.isr, id) && !slices.Contains(p.isrState.joining, id) {
-				p.isrState.joining = append(p.isrState.joining, id)
-			}
-		}
-		if o := m.options.Observer; o != nil {
-			o.Requested(p, &row)
-		}
-		if mutant.On(mutant.ShrunkEarly) {
-			p.isr = p.desiredISR()
-			p.advanceHighWatermark()
-		}
 		if n := len(request.Topics); n == 0 || request.Topics[n-1].TopicId != p.Log.TopicID {
 			request.Topics = append(request.Topics, protocol.AlterPartitionRequestTopicData{TopicId: p.Log.TopicID})
 		}
 		topic := &request.Topics[len(request.Topics)-1]
-		topic.Partitions = append(topic.Partitions, row)
+		topic.Partitions = append(topic.Partitions, p.buildISRChange())
 	}
 	if len(request.Topics) == 0 {
 		return false
@@ -227,6 +213,33 @@ func (c *isrChanges) sendNext() bool {
 	c.inFlight = true
 	m.options.AlterPartition(request, c.handleResponse)
 	return true
+}
+
+// buildISRChange returns the partition's row of an AlterPartition request, which proposes an ISR or
+// else asks for a handover.
+func (p *Partition) buildISRChange() protocol.AlterPartitionRequestPartitionData {
+	m := p.manager
+	row := protocol.AlterPartitionRequestPartitionData{
+		PartitionIndex: p.ID, LeaderEpoch: int32(p.epoch), PartitionEpoch: p.isrState.partitionEpoch,
+	}
+	if p.handover.isSent = !p.needsISRChange(); p.handover.isSent {
+		row.LeaderRecoveryState, p.handover.isDue = metadata.HandoverRequested, false
+		return row
+	}
+	for _, id := range p.desiredISR() {
+		row.NewIsrWithEpochs = append(row.NewIsrWithEpochs, protocol.BrokerState{BrokerId: id, BrokerEpoch: m.options.BrokerEpochOf(id)})
+		if !slices.Contains(p.isr, id) && !slices.Contains(p.isrState.joining, id) {
+			p.isrState.joining = append(p.isrState.joining, id)
+		}
+	}
+	if o := m.options.Observer; o != nil {
+		o.Requested(p, &row)
+	}
+	if mutant.On(mutant.ShrunkEarly) {
+		p.isr = p.desiredISR()
+		p.advanceHighWatermark()
+	}
+	return row
 }
 
 // handleResponse processes an AlterPartition response. Accepted changes arrive through the
@@ -242,7 +255,7 @@ func (c *isrChanges) handleResponse(response *protocol.AlterPartitionResponse) {
 		for i := range topic.Partitions {
 			row := &topic.Partitions[i]
 			p := m.partitions[Key{topic.TopicId, row.PartitionIndex}]
-			if o := m.options.Observer; o != nil && p != nil {
+			if o := m.options.Observer; o != nil && p != nil && !p.handover.isSent {
 				o.Responded(p, row.ErrorCode)
 			}
 			if mutant.On(mutant.JoiningForgotten) && p != nil && row.ErrorCode != protocol.ErrNone {

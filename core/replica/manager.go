@@ -86,6 +86,7 @@ type Manager struct {
 	traffic        ordered.Map[string, *Traffic] // by topic name and ID
 	changeLog      changeLog
 	isrChanges     isrChanges
+	lastContact    map[int32]task.Instant // when each follower last sent a fetch
 
 	backpressure backpressure
 	repairs      repairs
@@ -107,6 +108,7 @@ type Manager struct {
 func NewManager(e env.Env, directory *storage.Directory, o Options) *Manager {
 	m := &Manager{
 		env: e, options: o, self: o.Self, directory: directory, partitions: make(map[Key]*Partition),
+		lastContact: make(map[int32]task.Instant),
 	}
 	m.changeLog.manager, m.isrChanges.manager = m, m
 	m.backpressure = backpressure{manager: m, catchUps: make(map[int32]catchUp)}

@@ -11,9 +11,9 @@ type Observer interface {
 	// log start has advanced, and after a bootstrap has replaced its log. One step of the event loop
 	// may have several such changes.
 	Observe(p *Partition)
-	// Requested is called for each partition of an AlterPartition request.
+	// Requested is called for each ISR that an AlterPartition request proposes.
 	Requested(p *Partition, request *protocol.AlterPartitionRequestPartitionData)
-	// Responded is called for each partition of an AlterPartition response.
+	// Responded is called for the response to each such proposal.
 	Responded(p *Partition, code protocol.Error)
 }
 

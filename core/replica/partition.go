@@ -78,6 +78,7 @@ type Partition struct {
 	unlogged           unloggedChange
 	fetchState         fetchState
 	isrState           isrState
+	handover           handover
 	throttle           replicaThrottle
 	producerPacing
 
@@ -376,6 +377,7 @@ func (p *Partition) applyMetadata(m *metadata.Partition, minISR int) {
 	epoch := record.LeaderEpoch(m.LeaderEpoch)
 	was := p.role
 	changed := epoch != p.epoch || m.Leader != p.leader
+	p.updateHandover(changed)
 	if !changed {
 		p.maybeStoreEpoch()
 		p.markFetchDirty()
