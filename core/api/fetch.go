@@ -287,6 +287,9 @@ func (f *fetchOp) readPartition(topic *protocol.FetchTopic, requested *protocol.
 	if mutant.On(mutant.ReadPastHighWatermark) && !f.isFollower() {
 		limit = p.Log.DurableEnd()
 	}
+	if mutant.On(mutant.LSOInclusive) && f.isReadCommitted() && !f.isFollower() {
+		limit = min(limit+1, p.VisibleEnd())
+	}
 	if mutant.On(mutant.WokenReadsAll) && f.isReadCommitted() && f.timer != nil {
 		limit = p.VisibleEnd()
 	}
@@ -418,6 +421,9 @@ func (f *fetchOp) checkDivergence(p *replica.Partition, requested *protocol.Fetc
 	}
 	row.DivergingEpoch = protocol.FetchEpochEndOffset{Epoch: int32(epoch), EndOffset: int64(end)}
 	row.HighWatermark, row.LastStableOffset = -1, -1
+	if mutant.On(mutant.WatermarkBeforeTruncation) && f.isFollower() {
+		row.HighWatermark = int64(p.HighWatermark())
+	}
 	return true, true
 }
 

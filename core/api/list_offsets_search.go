@@ -39,12 +39,16 @@ func (l *listOffsetsOp) findByTimestamp(p *replica.Partition, timestamp int64, f
 		if mutant.On(mutant.UnreadHasNoTime) && err != nil {
 			at.Found, err = false, nil
 		}
+		readable := l.readableEnd(p)
+		if mutant.On(mutant.TimestampAboveLSO) {
+			readable = p.VisibleEnd()
+		}
 		switch {
 		case err != nil:
 			setSearchError(p, row, err)
 		case at.Found && at.End > p.VisibleEnd():
 			l.setNotAvailable(row) // consumers may have seen it under the previous leader
-		case at.Found && at.Base >= l.readableEnd(p): // the match is not visible to this client
+		case at.Found && at.Base >= readable: // the match is not visible to this client
 		case at.Found:
 			// The matching record may be below the log start offset. The search then continues with
 			// the later batches.

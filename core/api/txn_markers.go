@@ -179,6 +179,9 @@ func (e *pendingMarkers) finish() {
 func (e *pendingMarkers) removeWritten(topic *protocol.WritableTxnMarkerTopicResult) {
 	written := make(map[int32]bool, len(topic.Partitions))
 	for _, p := range topic.Partitions {
+		if mutant.On(mutant.MarkerErrorFatal) && p.ErrorCode == protocol.ErrKafkaStorageError {
+			e.isFenced = true
+		}
 		switch code := p.ErrorCode; {
 		case errors.Is(code, protocol.ErrTransactionCoordinatorFenced):
 			e.isFenced = true

@@ -273,6 +273,9 @@ func (s *Shard[M]) resign(err error) {
 	s.resigned = true
 	s.blockedTimer.Stop()
 	for _, d := range s.blocked.Drain() {
+		if mutant.On(mutant.BlockedRequestsForgotten) {
+			continue
+		}
 		d.reject(err)
 	}
 	s.machine.Resigned(err)

@@ -40,6 +40,9 @@ func (s *Shard[M]) AppendMarker(producer int64, epoch int16, m record.Marker) {
 func (s *Shard[M]) OnCommit(f func()) { s.onCommit = append(s.onCommit, f) }
 
 func (s *Shard[M]) runWhenCommitted(end record.Offset, callbacks []func()) {
+	if mutant.On(mutant.MarkersBeforeDecision) {
+		end = 0
+	}
 	wait := replica.NewWait(func(err error) {
 		if err != nil || s.resigned {
 			return

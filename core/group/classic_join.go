@@ -257,11 +257,24 @@ func (j *joinRequest) replaceStaticMember(old *classicMember, id string) {
 	}
 	c.estimateBytes()
 	c.resetSessionTimer(m, m.sessionTimeout)
-	if c.state != stateStable || c.selectProtocol() != c.protocol.Value {
+	keepsAssignment := c.state == stateStable
+	if mutant.On(mutant.StaticReplacedSilently) && c.state == stateCompletingRebalance {
+		keepsAssignment = true
+	}
+	if !keepsAssignment || c.selectProtocol() != c.protocol.Value {
 		c.maybeRebalance()
 		return
 	}
-	c.writeMetadata()
+	needsWrite := true
+	if mutant.On(mutant.StaticReplacementUnwritten) {
+		needsWrite = false
+	}
+	if mutant.On(mutant.StaticReplacedSilently) {
+		needsWrite = c.state == stateStable
+	}
+	if needsWrite {
+		c.writeMetadata()
+	}
 	response := c.joinResponse(m)
 	if wasLeader && j.version < joinSkipAssignmentVersion {
 		// An older client would compute a new assignment that no other member receives, so it is

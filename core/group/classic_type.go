@@ -36,6 +36,9 @@ func (c *classicGroup) retentionStart(topic string, committed int64) (since int6
 		}
 	case c.state == stateStable && c.subscribedTopics != nil && !c.subscribedTopics[topic]:
 	default:
+		if mutant.On(mutant.OffsetsExpireInRebalance) && c.subscribedTopics != nil && !c.subscribedTopics[topic] {
+			return committed, true
+		}
 		if mutant.On(mutant.OffsetsExpireInUse) {
 			return committed, true
 		}

@@ -1,9 +1,7 @@
 package mutant
 
-// Mutants of compaction. The tests of core/storage detect all of them. All lists only those that
-// the simulator detects too; the other three need conditions that it does not create:
-//   - ProducersLastRemoved: a replica that replicated its log again must become leader, and then
-//     receive a retried batch that only it does not recognize.
+// Mutants of compaction. The tests of core/storage detect all of them. All omits two that need
+// conditions that the simulator does not create:
 //   - ReplacedGoesEarly: the journal commit that replaced a segment must become corrupt before the
 //     next checkpoint. No checker can tell which losses such corruption justifies in a compacted
 //     topic.
@@ -26,5 +24,6 @@ func compactionMutants() []Entry {
 		{ID: ReplacedOutOfOrder, Name: "replaced-out-of-order", Origin: "segments are replaced from newest to oldest, and a crash leaves an old value without its tombstone", Claim: "C12", Invariant: "DeletedKeyBack", Package: "core/storage", Profile: "compaction"},
 		{ID: KeysShareHash, Name: "keys-share-hash", Origin: "keys are compared by a four-bit hash, so one replaces another (why Kafka's offset map uses MD5)", Claim: "C12", Invariant: "CompactionLostKey", Package: "core/storage", Profile: "compaction"},
 		{ID: DeletionsStay, Name: "deletions-stay", Origin: "a tombstone's delete horizon is never set, so it is retained forever (KAFKA-8522 class)", Claim: "C12", Invariant: "CompactionUndone", Package: "core/storage", Profile: "compaction"},
+		{ID: ProducersLastRemoved, Name: "producers-last-removed", Origin: "compaction removes a producer's last batch, so a new replica lacks its sequence number (KAFKA-5490)", Claim: "C3", Invariant: "UnlikeModel", Package: "core/storage"},
 	}
 }

@@ -362,6 +362,10 @@ func (q *Quorum) Append(records []protocol.Record, done func(error)) {
 	case len(records) == 0 && len(q.pendingCommits) == 0:
 		done(nil)
 	case len(records) == 0:
+		if mutant.On(mutant.RejectedByUncommitted) {
+			done(nil)
+			return
+		}
 		q.pendingCommits = append(q.pendingCommits, pendingCommit{q.log.End(), done})
 	default:
 		batch, err := q.buildBatch(records)

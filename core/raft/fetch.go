@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"barnabas/core/assert"
+	"barnabas/core/mutant"
 	"barnabas/core/protocol"
 	"barnabas/core/record"
 )
@@ -132,6 +133,11 @@ func (n *Node) highWatermarkForReplicas() record.Offset {
 // NextFetch returns the next Fetch for the leader. ok is true only for a follower whose whole log
 // is durable.
 func (n *Node) NextFetch() (leader int32, f Fetch, ok bool) {
+	if mutant.On(mutant.VoterFetchesUnsynced) && n.role == Follower {
+		return n.state.LeaderID, Fetch{
+			Epoch: n.state.Epoch, Replica: n.options.ID, Directory: n.options.Directory, Offset: n.log.End(), LastEpoch: n.log.LastEpoch(),
+		}, true
+	}
 	if n.role != Follower || n.log.DurableEnd() < n.log.End() {
 		return NoVoter, Fetch{}, false
 	}

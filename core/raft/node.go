@@ -273,6 +273,9 @@ func (n *Node) tickLeader() {
 			n.sendBeginEpoch(r.voter)
 		}
 	}
+	if mutant.On(mutant.NoCheckQuorum) {
+		heard = n.majority()
+	}
 	if heard < n.majority() || n.isDiskStalled() {
 		n.stepDown()
 	}
@@ -364,6 +367,9 @@ func (n *Node) advanceCommitted() {
 	if n.IsVoter() {
 		ends = append(ends, n.log.DurableEnd())
 	}
+	if mutant.On(mutant.RemovedLeaderCounted) && !n.IsVoter() {
+		ends = append(ends, n.log.DurableEnd())
+	}
 	for _, r := range n.replicas {
 		ends = append(ends, r.endOffset)
 	}
@@ -374,7 +380,11 @@ func (n *Node) advanceCommitted() {
 	}
 	// The leader never exposes records that are not durable locally, even if a majority of the
 	// others has them.
-	if end := min(n.log.DurableEnd(), ends[len(ends)-needed]); end > n.epochStart {
+	end := min(n.log.DurableEnd(), ends[len(ends)-needed])
+	if end > n.epochStart {
+		n.committed = max(n.committed, end)
+	}
+	if mutant.On(mutant.OldEpochCommitted) && end == n.epochStart {
 		n.committed = max(n.committed, end)
 	}
 }

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"barnabas/core/env"
+	"barnabas/core/mutant"
 	"barnabas/core/storage"
 	"barnabas/core/task"
 )
@@ -56,7 +57,11 @@ func (m *Manager) forEachPartition(t *task.Task, do func(*Partition)) {
 // enforceRetention deletes expired segments below the high watermark, and wakes fetches if the log
 // start has advanced.
 func (p *Partition) enforceRetention() {
-	if p.Log.ApplyRetention(p.manager.env.Clock.Wall(), p.highWatermark) > 0 {
+	limit := p.highWatermark
+	if mutant.On(mutant.RetentionAboveWatermark) {
+		limit = p.Log.End()
+	}
+	if p.Log.ApplyRetention(p.manager.env.Clock.Wall(), limit) > 0 {
 		p.onLogStartAdvanced()
 	}
 }

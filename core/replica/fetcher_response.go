@@ -61,6 +61,9 @@ func (p *Partition) handleFetchedPartition(row *protocol.FetchPartitionData) (ba
 	case row.ErrorCode != protocol.ErrNone:
 		return true
 	case row.DivergingEpoch.EndOffset >= 0 && row.DivergingEpoch.Epoch >= 0:
+		if mutant.On(mutant.WatermarkBeforeTruncation) {
+			p.followLeaderOffsets(row.HighWatermark, -1)
+		}
 		// Truncate to the smaller of the local and the leader's end offset of the diverging epoch
 		// (KIP-279).
 		epoch, end := p.Log.Epochs().EndOf(record.LeaderEpoch(row.DivergingEpoch.Epoch), p.Log.End())

@@ -419,6 +419,9 @@ func (p *Partition) applyMetadata(m *metadata.Partition, minISR int) {
 		if p.deleteWaits.hasWaits() {
 			p.manager.env.Probe.Sometimes(env.ProbeDeletionLostLeader)
 		}
+		if mutant.On(mutant.DeposedLeaderAcknowledges) {
+			p.commitWaits.failAll(nil)
+		}
 		p.durableWaits.failAll(protocol.ErrNotLeaderOrFollower)
 		p.commitWaits.failAll(protocol.ErrNotLeaderOrFollower)
 		p.deleteWaits.failAll(protocol.ErrNotLeaderOrFollower)
@@ -438,7 +441,11 @@ func (p *Partition) becomeLeader() {
 	}
 	p.role = roleLeader
 	p.epochStart, p.deletedBelow, p.chargedEnd = p.Log.End(), p.Log.Start(), 0
-	if p.epoch > p.Log.Epochs().Latest() {
+	isNewEpoch := p.epoch > p.Log.Epochs().Latest()
+	if mutant.On(mutant.EmptyEpochUnrecorded) {
+		isNewEpoch = false
+	}
+	if isNewEpoch {
 		p.Log.BeginEpoch(p.epoch)
 	}
 	p.maybeStoreEpoch()

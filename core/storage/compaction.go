@@ -7,6 +7,7 @@ import (
 
 	"barnabas/core/env"
 	"barnabas/core/event"
+	"barnabas/core/mutant"
 	"barnabas/core/record"
 	"barnabas/core/storage/journal"
 	"barnabas/core/task"
@@ -179,6 +180,9 @@ func (lc *logCompaction) cleanableEnd(wall int64, durable bool) record.Offset {
 	l := lc.log
 	limits, now := l.AgreedCleanup(env.Timestamp(wall))
 	end, stableEnd := l.start, min(l.LastStableOffset(l.highWatermark), l.durableEnd)
+	if mutant.On(mutant.CompactionAboveWatermark) {
+		stableEnd = l.LastStableOffset(l.durableEnd)
+	}
 	for i, s := range l.segments {
 		young := limits.CompactionLagMs > 0 && now-l.retentionTimestamp(s) <= limits.CompactionLagMs
 		unsynced := durable && (!s.sealed || s.end > l.writeback.syncedEnd)

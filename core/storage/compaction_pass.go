@@ -48,6 +48,9 @@ func (p *compactionPass) run(t *task.Task) error {
 	}
 	p.cleanEnd = p.offsets.end
 	for _, group := range p.groupSegments() {
+		if mutant.On(mutant.MarkerRemovedAcrossSegments) {
+			clear(p.txns.ongoing)
+		}
 		if err := p.rewrite(t, group); err != nil {
 			return err
 		}

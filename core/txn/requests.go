@@ -227,6 +227,10 @@ func (s *Transactions) EndTxn(
 		s.respond(m.TransactionalId, err, func(err error) { reply(producer, epoch, err) })
 	}
 	t := s.byID.At(m.TransactionalId)
+	if mutant.On(mutant.CommitRetryRejected) && t != nil && t.state == completeCommit && m.Committed {
+		done(noProducer, noEpoch, protocol.ErrInvalidTxnState)
+		return
+	}
 	if bumpsEpoch && t != nil && t.state != empty && t.state != ongoing && t.isRetry(m.ProducerId, m.ProducerEpoch) {
 		s.retryEnd(t, m.Committed, freshID, reply)
 		return

@@ -102,6 +102,9 @@ func (p *State) checkSequence(h *record.Header) (*Duplicate, error) {
 		return nil, nil
 	}
 	for _, b := range known.Window() {
+		if mutant.On(mutant.DuplicateRejected) {
+			break
+		}
 		if b.FirstSequence == h.BaseSequence && b.LastSequence == h.LastSequence() {
 			return &Duplicate{b.Base, b.End, b.MaxTimestamp}, nil
 		}
@@ -159,6 +162,9 @@ func (t *Transactions) unexpired(now, age int64) func(int64, *Producer) bool {
 		}
 		last, _ := known.LastBatch()
 		newest := max(last.MaxTimestamp, known.MarkerTimestamp)
+		if mutant.On(mutant.MarkerTimestampIgnored) && known.MarkerTimestamp > 0 {
+			newest = max(last.MaxTimestamp, 0)
+		}
 		if newest < 0 {
 			known.firstSeen = cmp.Or(known.firstSeen, now)
 			newest = known.firstSeen
