@@ -2,6 +2,7 @@
 #
 #   $rotation    the number of commits
 #   in_turn N    prints every Nth line of its input, from a line that depends on $rotation
+#   has_race     succeeds in every third commit: the race detector compiles everything once more
 
 # shellcheck shell=bash
 
@@ -12,3 +13,5 @@ in_turn() {
 	[[ ! ${CI_ALL-} ]] || every=1
 	awk -v every="$every" -v rotation="$rotation" 'NR % every == rotation % every'
 }
+
+has_race() { [[ ${CI_ALL-} ]] || ((rotation % 3 == 2)); }
