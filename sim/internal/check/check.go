@@ -104,7 +104,7 @@ func New(e *Env, modelsReplication bool) *Checkers {
 	c.History = &History{Env: e, replication: c.Replication}
 	c.Recovery = &Recovery{Env: e, replicas: c.Replicas, repair: c.Repair, tiering: c.Tiering}
 	c.Liveness = &Liveness{Env: e, repair: c.Repair, tiering: c.Tiering}
-	c.Progress = &Progress{Env: e, availability: c.Availability, tiering: c.Tiering}
+	c.Progress = &Progress{Env: e, availability: c.Availability, repair: c.Repair, tiering: c.Tiering}
 	c.Errors = &Errors{
 		Env: e, availability: c.Availability, progress: c.Progress, replicas: c.Replicas, tiering: c.Tiering,
 		apis: api.NewSpecs(), walkers: make(map[reflect.Type]errorWalker),

@@ -113,7 +113,7 @@ func (c *Errors) unjustifiedErrors(address string, request, response protocol.Me
 // countChecks counts the checks that apply to the response to a request. Errors are rare, so only
 // the responses without one show whether a check is active.
 func (c *Errors) countChecks(b *view.Broker, request protocol.Message, sentAt task.Instant) {
-	c.Causes.Examine(excuse.RequestTimeout, !c.HasCorruption() && c.progress.allHealthySince(sentAt), sentAt, b.ID)
+	c.Causes.Examine(excuse.RequestTimeout, !c.HasCorruption() && c.progress.allHealthySince(sentAt), sentAt, c.BrokerIDs()...)
 	switch row := c.apis.Of(request); {
 	case request.APIKey() == protocol.KeyFindCoordinator:
 		c.Causes.Examine(excuse.BrokerError, true, sentAt, b.ID)

@@ -15,13 +15,14 @@ import (
 	"barnabas/sim/ledger"
 )
 
-// Progress requires clients to make progress in quiet windows: whenever no fault is in effect
-// anywhere, even before the last one. A broker that is stuck until the next fault restarts it would
-// pass every end-of-run check. So it accumulates the quiet time of each available partition, and
-// reports a client that waits through more of it than correct brokers ever need.
+// Progress requires clients to make progress in quiet windows: whenever no fault is in effect,
+// except that fenced brokers may stay down. A broker that is stuck until the next fault restarts it
+// would pass every end-of-run check. So it accumulates the quiet time of each available partition,
+// and reports a client that waits through more of it than correct brokers ever need.
 type Progress struct {
 	*Env
 	availability *Availability
+	repair       *Repair
 	tiering      *Tiering
 	partitions   []partitionHealth // per partition of the shared topic; one entry with a single broker
 	checkedAt    task.Instant
@@ -92,11 +93,23 @@ func (c *Progress) partitionHealthySince(index int) (since task.Instant, cause e
 			return task.Never, 0
 		}
 	}
-	cause, since = c.Causes.ExcusedUntil(excuse.ClientStall)
+	cause, since = c.Causes.ExcusedUntil(excuse.ClientStall, c.neededBrokers()...)
 	if since = max(since, c.partitions[index].changedAt); since > c.Now() {
 		return task.Never, cause
 	}
 	return since, cause
+}
+
+// neededBrokers returns all brokers but the broken minority: those that are down and fenced, with no
+// half-open connection and no copy that a repair needs.
+func (c *Progress) neededBrokers() (ids []int32) {
+	for _, b := range c.Brokers {
+		if b.Up || !c.IsCluster() || !c.IsFenced(b.ID) || c.Causes.Until(excuse.HalfOpen, b.Place()) > c.Now() ||
+			c.repair.HasDamage(func(d *Damage) bool { return d.Keeper.ID == b.ID }) {
+			ids = append(ids, b.ID)
+		}
+	}
+	return ids
 }
 
 // Check adds the healthy time since the last check, and reports clients that have stalled
@@ -148,7 +161,7 @@ func (c *Progress) Check(isStopping bool) {
 // closes the connection and retries.
 func (c *Progress) checkRequestTimeout(address, request string, since task.Instant, _ bool) {
 	b := c.BrokerAt(address)
-	if c.HasCorruption() || c.IsExcused(excuse.RequestTimeout, protocol.ErrNone, since) ||
+	if c.HasCorruption() || c.IsExcused(excuse.RequestTimeout, protocol.ErrNone, since, c.BrokerIDs()...) ||
 		coordinatedRequests.MatchString(request) && c.mayCoordinatorHaveWaited(b, since) {
 		return
 	}

@@ -36,6 +36,7 @@ func TestExcuseIsBoundToPlaceTimeAndCode(t *testing.T) {
 		{"another code", Paused, Place{Broker: 1}, CoordinatorError, notCoordinator, 19, false},
 		{"no quiet window", LateMessage, Place{3, 2}, ClientStall, 0, 19, true},
 		{"a quiet window", Paused, Place{Broker: 1}, ClientStall, 0, 21, false},
+		{"a minority that stays down", Down, Place{Broker: 2}, ClientStall, 0, 19, false},
 		{"a full journal is no fault", JournalFull, Place{Broker: 1}, RequestTimeout, 0, 19, false},
 		{"a remote read", StoreError, Place{Broker: 1}, RemoteReadError, protocol.ErrKafkaStorageError, 19, true},
 		{"another broker's store", StoreError, Place{Broker: 2}, RemoteReadError, protocol.ErrKafkaStorageError, 19, false},

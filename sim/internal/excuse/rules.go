@@ -84,9 +84,12 @@ const (
 	CoordinatorLoadTimeout = 10 * time.Second
 )
 
-// outsideQuietWindows suspends a stall check while any fault delays anything. What a healthy majority
-// must do beside a broken minority is checked in a phase of its own, which takes no excuses.
-var outsideQuietWindows = []rule{{causes: delay | LongResponse, scope: everywhere}}
+// outsideQuietWindows suspends a stall check while a fault delays anything. A broker that the question
+// does not name may stay down.
+var outsideQuietWindows = []rule{
+	{causes: delay&^(Down|HalfOpen) | LongResponse, scope: everywhere},
+	{causes: Down | HalfOpen},
+}
 
 // definitions is the one place that says which cause excuses what. Rule O8 in docs/RULES.md applies
 // to every change that widens a rule.
