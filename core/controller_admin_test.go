@@ -2,7 +2,9 @@ package core_test
 
 import (
 	"fmt"
+	"slices"
 	"testing"
+	"time"
 
 	"barnabas/core/api"
 	"barnabas/core/metadata"
@@ -97,4 +99,33 @@ func TestControllersHaveSettings(t *testing.T) {
 		row := c.requestAt(other, 9093, describe).(*protocol.DescribeConfigsResponse).Results[0]
 		return row.ErrorCode == protocol.ErrNone && len(row.Configs) == 2 && row.Configs[0].Value.Value == fmt.Sprint(other.id) && row.Configs[1].Value.Value == "5000"
 	})
+}
+
+// kafka-acls --list and kafka-reassign-partitions --list send these requests with
+// --bootstrap-controller.
+func TestControllersListACLsAndReassignments(t *testing.T) {
+	c := newCluster(t, 1, 3, aclConfigs...)
+	c.awaitAllReady()
+	c.mustSucceed(protocoltest.CreateAssignedTopic("t", [][]int32{{1}}))
+	c.request(c.nodes[0], denyACL("orders"))
+	c.nodes[2].crash(false)
+	c.advance(15 * time.Second)
+	c.mustSucceed(protocoltest.Reassign("t", 0, []int32{3}, time.Minute))
+	controller := c.controller()
+	versions := c.requestVersion(controller, 9093, protocol.NewApiVersionsRequest(), 0).(*protocol.ApiVersionsResponse)
+	var keys []int16
+	for _, served := range versions.ApiKeys {
+		keys = append(keys, served.ApiKey)
+	}
+	if !slices.Contains(keys, protocol.KeyDescribeAcls) || !slices.Contains(keys, protocol.KeyListPartitionReassignments) {
+		t.Fatalf("advertised APIs: %d", keys)
+	}
+	filter := &protocol.DescribeAclsRequest{ResourceTypeFilter: 1, PatternTypeFilter: 1, Operation: 1, PermissionType: 1}
+	if got := c.requestAt(controller, 9093, filter).(*protocol.DescribeAclsResponse); len(got.Resources) != 1 {
+		t.Errorf("ACLs: got %+v, want one", got)
+	}
+	all := &protocol.ListPartitionReassignmentsRequest{}
+	if got := c.requestAt(controller, 9093, all).(*protocol.ListPartitionReassignmentsResponse); len(got.Topics) != 1 {
+		t.Errorf("reassignments: got %+v, want one", got)
+	}
 }

@@ -106,9 +106,12 @@ func (b *Broker) handleControllerRequest(r *wire.Request) {
 	if _, ok := r.Message.(*protocol.EnvelopeRequest); ok && !b.unwrapEnvelope(r) {
 		return
 	}
-	if _, ok := r.Message.(*protocol.DescribeConfigsRequest); ok && b.handlers != nil {
-		b.handlers.Handle(r)
-		return
+	switch r.Message.(type) {
+	case *protocol.DescribeConfigsRequest, *protocol.DescribeAclsRequest, *protocol.ListPartitionReassignmentsRequest:
+		if b.handlers != nil { // they only read the committed metadata, which every node has
+			b.handlers.Handle(r)
+			return
+		}
 	}
 	row := b.specs.Of(r.Message)
 	if !b.authorizeAtController(r, row) || b.quorum.Handle(r) {

@@ -68,6 +68,7 @@ func (b *Broker) joinCluster(t *task.Task) error {
 			"the metadata contains state that this release preserves but does not apply: %s", kept)
 	}
 	b.warnTieredTopics()
+	b.warnCordonIgnored()
 	if n := b.image.Kept.ClientQuotas(); n > 0 {
 		event.BrokerQuotasConfigured.Logf(b.env.Talk, "client quotas configured: %d; see barnabas quota list", n)
 	}
@@ -179,6 +180,7 @@ func (b *Broker) mayBeFenced() bool {
 func (b *Broker) heartbeatRequest() *protocol.BrokerHeartbeatRequest {
 	m := protocol.NewBrokerHeartbeatRequest()
 	m.BrokerId, m.BrokerEpoch, m.CurrentMetadataOffset, m.OfflineLogDirs = b.self, b.epoch, int64(b.image.End)-1, b.offlineLogDirs()
+	m.CordonedLogDirs = b.cordonedLogDirs()
 	m.CorruptReplicas = metadata.EncodeCorruptReplicas(b.replicas.CorruptReplicas())
 	// A broker that cannot apply metadata would not learn of its leaderships, and so block them.
 	m.WantFence = b.quorum.StalledFor() > b.sessions.timeout()

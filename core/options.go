@@ -2,6 +2,7 @@ package core
 
 import (
 	"fmt"
+	"math"
 	"slices"
 	"strings"
 	"time"
@@ -136,6 +137,12 @@ func logConfig(topic string, t config.TopicSettings) storage.LogConfig {
 	}
 	if t.Has("internal.segment.bytes") {
 		c.SegmentBytes = t.Int("internal.segment.bytes")
+	}
+	if n := t.Long("flush.messages"); n < math.MaxInt64 {
+		c.FlushRecords = n
+	}
+	if c.FlushDelay = t.Duration("flush.ms"); c.FlushDelay == 0 {
+		c.FlushRecords = 1
 	}
 	setTieredConfig(&c, topic, t)
 	return c

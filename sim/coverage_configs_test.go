@@ -33,6 +33,8 @@ var configsNotGenerated = map[string]string{
 
 	"producer.state.max.entries": "scenarios only",
 
+	"cordoned.log.dirs": "affects only placement; core tests it",
+
 	"quarantine.max.bytes": "at the limit a replica waits for an operator, which no plan has; core/storage tests it",
 
 	"delegation.token.secret.key": "scenarios only", "delegation.token.max.lifetime.ms": "scenarios only",

@@ -1,6 +1,7 @@
 package api
 
 import (
+	"errors"
 	"fmt"
 	"slices"
 	"strconv"
@@ -13,9 +14,9 @@ import (
 	"barnabas/core/wire"
 )
 
-// This file verifies changes of listener configs on the broker that receives the request, before
-// the controller commits them. Only that broker can tell whether a key store exists and opens
-// there.
+// This file verifies changes of listener configs and paths on the broker that receives the request,
+// before the controller commits them. Only that broker can tell whether a key store exists and
+// opens there.
 
 // brokerChange is what a request changes for one broker, or for all brokers ("").
 type brokerChange struct {
@@ -75,7 +76,7 @@ func (h *Handlers) verifyBrokerChanges(r *wire.Request, changes []brokerChange, 
 	var own, defaults *brokerChange
 	for i := range changes {
 		c := &changes[i]
-		switch rejected[c.broker] = h.checkListenerNames(c); c.broker {
+		switch rejected[c.broker] = errors.Join(h.checkListenerNames(c), h.checkCordonedLogDirs(c)); c.broker {
 		case strconv.Itoa(int(h.options.Self)):
 			own = c
 		case "":
@@ -116,6 +117,24 @@ func (h *Handlers) checkListenerNames(c *brokerChange) error {
 			return fmt.Errorf("%q: broker %d has no listener %q", change.Name, id, listener)
 		case !isSelf && isTLS && isBroker && !target.Fenced:
 			return fmt.Errorf("%q: send the request to broker %d, which must verify the change", change.Name, id)
+		}
+	}
+	return nil
+}
+
+// checkCordonedLogDirs rejects a path that is not this broker's data directory. The paths of other
+// brokers are unknown here.
+func (h *Handlers) checkCordonedLogDirs(c *brokerChange) error {
+	for _, change := range c.configs {
+		isAdded := change.ConfigOperation == configSet || change.ConfigOperation == configAppend
+		value := strings.TrimSpace(change.Value.Value)
+		switch {
+		case change.Name != config.CordonedLogDirs || !isAdded || c.broker == "":
+		case c.broker == strconv.Itoa(int(h.options.Self)):
+			entries := h.configAfter(c).List(config.CordonedLogDirs)
+			return config.CheckCordonedLogDirs(entries, h.replicas.Directory().Path(), h.options.Settings().DataDir())
+		case value != "" && value != "*":
+			return fmt.Errorf("%s: use *, or send the request to broker %s, which must verify the path", change.Name, c.broker)
 		}
 	}
 	return nil

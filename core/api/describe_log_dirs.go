@@ -25,7 +25,7 @@ func (h *Handlers) describeLogDirs(t *task.Task, r *wire.Request, m *protocol.De
 	response := protocol.NewDescribeLogDirsResponse()
 	directory := h.replicas.Directory()
 	row := protocol.NewDescribeLogDirsResult()
-	row.LogDir = directory.Path()
+	row.LogDir, row.IsCordoned = directory.Path(), h.image().IsCordoned(h.options.Self)
 	if directory.Failure() != nil {
 		row.ErrorCode = protocol.ErrKafkaStorageError
 	} else {

@@ -54,12 +54,12 @@ func TestAGroupsSettingsHoldForItsMembers(t *testing.T) {
 // The response that sets a config says if the config has no effect.
 func TestSettingsWithoutEffectAreNamed(t *testing.T) {
 	r := newHarness(t)
-	m := protocoltest.CreateTopic("t", 1, 1, "flush.ms", "5", "retention.ms", "5")
-	const want = "stored, but without effect in Barnabas: flush.ms"
+	m := protocoltest.CreateTopic("t", 1, 1, "preallocate", "true", "retention.ms", "5")
+	const want = "stored, but without effect in Barnabas: preallocate"
 	if row := r.request(m, 7).(*protocol.CreateTopicsResponse).Topics[0]; row.ErrorCode != protocol.ErrNone || row.ErrorMessage.Value != want {
 		t.Errorf("created: %q, %s", row.ErrorCode, row.ErrorMessage.Value)
 	}
-	changes := alterConfigsRequest(topics, "t", configOp(opSet, "flush.ms", "6"), configOp(opSet, "retention.ms", "6"), configOp(opDelete, "preallocate", ""))
+	changes := alterConfigsRequest(topics, "t", configOp(opSet, "preallocate", "false"), configOp(opSet, "retention.ms", "6"), configOp(opDelete, "segment.ms", ""))
 	if code, text := r.alterConfigs(changes); code != "NONE" || text != want {
 		t.Errorf("altered: %s, %s", code, text)
 	}

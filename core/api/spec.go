@@ -93,7 +93,7 @@ func newSpecs(h *Handlers) *Specs {
 var controllerListenerAPIs = []int16{
 	protocol.KeyFetch, protocol.KeyApiVersions, protocol.KeyDescribeConfigs, protocol.KeyVote, protocol.KeyBeginQuorumEpoch,
 	protocol.KeyEndQuorumEpoch, protocol.KeyFetchSnapshot, protocol.KeyDescribeCluster, protocol.KeyUpdateRaftVoter,
-	protocol.KeyEnvelope,
+	protocol.KeyEnvelope, protocol.KeyDescribeAcls, protocol.KeyListPartitionReassignments,
 }
 
 // ControllerKeys returns the keys of all requests that a controller's listener serves, in ascending

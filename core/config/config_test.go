@@ -113,10 +113,10 @@ func TestParse(t *testing.T) {
 
 func TestSettingsWithoutEffectAreWarnedOfOnce(t *testing.T) {
 	_, warnings, err := Parse(pairs(
-		"log.flush.interval.ms=junk", "num.io.threads=8", "log.flush.interval.ms=1", "listener.name.plaintext.num.network.threads=x",
+		"queued.max.requests=junk", "num.io.threads=8", "queued.max.requests=1", "listener.name.plaintext.num.network.threads=x",
 		"background.threads=3",
 	))
-	want := []Warning{"Kafka configs that have no effect here: log.flush.interval.ms, num.io.threads, " +
+	want := []Warning{"Kafka configs that have no effect here: queued.max.requests, num.io.threads, " +
 		"listener.name.plaintext.num.network.threads, background.threads"}
 	if err != nil || !slices.Equal(warnings, want) {
 		t.Errorf("got %q, %v\nwant %q", warnings, err, want)

@@ -55,7 +55,8 @@ func Parse(pairs []Pair) (*Settings, []Warning, error) {
 	if err = errors.Join(err, s.checkRestrictions(pairs)); err != nil {
 		return nil, nil, err
 	}
-	return s, slices.Concat(warnIgnored(ignored), s.warnInsecure(pairs, ignored), warnUnknown(unknownPairs), s.warnUnusedScopes(), more), nil
+	return s, slices.Concat(warnIgnored(ignored), s.warnUnsupportedPlacement(), s.warnInsecure(pairs, ignored),
+		warnUnknown(unknownPairs), s.warnUnusedScopes(), more), nil
 }
 
 // Defaults returns the default settings.

@@ -55,6 +55,10 @@ var brokerRows = []Row{
 		Meaning: "the data directory (only one is supported)",
 	},
 	{
+		Name: CordonedLogDirs, Rule: Rule{Type: List}, Dynamic: true,
+		Meaning: "* or the data directory: this broker gets no new replicas; dynamic only per broker",
+	},
+	{
 		Name: "listeners", Rule: Rule{Type: List}, Default: "PLAINTEXT://localhost:9092",
 		Meaning: "addresses to listen on, NAME://HOST:PORT; empty host: all interfaces; port 0: a free port",
 	},

@@ -35,6 +35,19 @@ var logRows = []Row{
 		Meaning: "log.roll.jitter.ms in hours",
 	},
 	{
+		Name: "log.flush.interval.messages", Rule: atLeast(Long, 1), Default: longMaxText,
+		Meaning: "with durability=replicated, a partition is synced after this many records, before the last of them is acknowledged",
+	},
+	{
+		Name: "log.flush.interval.ms", Rule: atLeast(Duration, 0), Default: "",
+		Meaning: "with durability=replicated, the longest delay before a record is synced; 0: before it is acknowledged; " +
+			"not set: log.flush.scheduler.interval.ms",
+	},
+	{
+		Name: "log.flush.scheduler.interval.ms", Rule: atLeast(Duration, 0), Default: longMaxText,
+		Meaning: "the default of log.flush.interval.ms; records are synced after about a second in any case",
+	},
+	{
 		Name: "log.index.interval.bytes", Rule: atLeast(Int, 0), Default: "4096",
 		Meaning:    "log bytes between index entries",
 		Simulation: []string{"0", "1000", "4096"},

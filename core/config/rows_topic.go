@@ -33,11 +33,12 @@ var topicTable = []TopicRow{
 	},
 	{
 		Name: "flush.messages", Rule: atLeast(Long, 1), Default: longMaxText,
-		About: "number of records between syncs; the durability config controls syncing instead",
+		Broker: synonymOf("log.flush.interval.messages"), Effect: true,
 	},
 	{
 		Name: "flush.ms", Rule: atLeast(Duration, 0), Default: longMaxText,
-		About: "time between syncs; the durability config controls syncing instead",
+		Broker: []Synonym{{"log.flush.interval.ms", 1}, {"log.flush.scheduler.interval.ms", 1}}, Effect: true,
+		About: "with durability=replicated, the longest delay before a record is synced; 0: before it is acknowledged",
 	},
 	{
 		Name: "follower.replication.throttled.replicas", Rule: Rule{Type: List, skipsEmpty: true}, Default: "",

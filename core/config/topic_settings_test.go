@@ -96,7 +96,7 @@ func TestDescribe(t *testing.T) {
 		{"retention.ms", "300000true 4 2 [{log.retention.minutes 5 4} {log.retention.hours 1 4} {log.retention.hours 168 5}]"},
 		{"segment.bytes", "2000000true 1 0 [{segment.bytes 2000000 1} {log.segment.bytes 1073741824 5}]"},
 		{"segment.ms", "604800000true 5 2 [{log.roll.hours 168 5}]"},
-		{"flush.ms", longMaxText + "true 5 2 []"},
+		{"flush.ms", longMaxText + "true 5 2 [{log.flush.scheduler.interval.ms " + longMaxText + " 5}]"},
 		{"internal.segment.bytes", "none"},
 	} {
 		if got := of(s.Describe(), c.name); got != c.want {

@@ -26,6 +26,8 @@ func (s *Settings) validate(jaasFile Pair) ([]Warning, error) {
 	if folders := s.List("log.dirs"); len(folders) != 1 {
 		errs = append(errs, fmt.Errorf("%s lists %d directories: only one is supported",
 			s.describe("log.dirs"), len(folders)))
+	} else {
+		errs = append(errs, CheckCordonedLogDirs(s.List(CordonedLogDirs), s.DataDir()))
 	}
 	errs = append(errs, s.readVoters(), s.checkAuthorizer())
 	warnings, err := s.readListeners()

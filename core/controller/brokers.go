@@ -60,7 +60,7 @@ func (c *Controller) Register(r Registration, end record.Offset) (records []prot
 			Name: metadata.FeatureMetadata, MinSupportedVersion: metadata.MetadataVersionMax, MaxSupportedVersion: metadata.MetadataVersionMax,
 		}}
 	}
-	records = append(records, versioned(registrationRecordVersion, register))
+	records = append(records, c.registrationRecord(register))
 	if c.options.Config != nil && c.options.Config.HasTieredStorage() {
 		records = append(records, c.image.RegistrationRecords(r.Incarnation, record.Offset(epoch))...)
 	}
@@ -141,7 +141,7 @@ func (c *Controller) BrokerHeartbeat(
 	default:
 		response.IsFenced = b.Fenced
 	}
-	return records, response
+	return append(c.cordonRecords(b, m.CordonedLogDirs), records...), response
 }
 
 // Fence fences a broker. It loses its leaderships and leaves every ISR, except where it is the last

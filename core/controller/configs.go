@@ -363,6 +363,9 @@ func (c *Controller) alteredValue(res configResource, a configOp) (protocol.Null
 			res, a.operation)
 	}
 	if res.kind == metadata.ResourceBroker {
+		if err := checkPlacementConfig(res, a.name); err != nil {
+			return a.value, err
+		}
 		if err := c.options.Config.CheckDynamicRestriction(res.name, a.name, value); err != nil {
 			return a.value, apiErrorf(protocol.ErrInvalidConfig, "%s: %v", res, err)
 		}

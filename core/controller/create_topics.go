@@ -250,7 +250,7 @@ func (c *Controller) assignReplicas(request *protocol.CreatableTopic, brokers []
 	if partitions < 1 || partitions > maxPartitionsPerRequest {
 		return nil, apiErrorf(protocol.ErrInvalidPartitions, "invalid partition count %d: must be 1 to %d, or -1 for the default", request.NumPartitions, maxPartitionsPerRequest)
 	}
-	return placePartitions(brokers, nil, int(partitions), int(factor))
+	return c.placePartitions(brokers, nil, int(partitions), int(factor))
 }
 
 // manualAssignment validates and returns the client's replica assignment.
@@ -284,5 +284,5 @@ func (c *Controller) checkReplicas(partition int, ids []int32) *apiError {
 	if len(c.activeBrokers(ids)) == 0 {
 		return apiErrorf(protocol.ErrInvalidReplicaAssignment, "partition %d: all of its brokers are fenced or shutting down", partition)
 	}
-	return nil
+	return c.checkNotCordoned(partition, ids)
 }

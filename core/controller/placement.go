@@ -120,12 +120,15 @@ func (p *Placement) distance(from, to int) int {
 	return (to - from - 1 + len(p.brokers)) % len(p.brokers)
 }
 
-// placementBrokers returns the brokers with their load.
+// placementBrokers returns the brokers that may get new replicas, with their load.
 func (c *Controller) placementBrokers() []BrokerLoad {
 	brokers := make([]BrokerLoad, 0, c.image.Brokers.Len())
-	hasRoom := func(id int32) bool { return c.isActive(id) && !c.IsDiskFull(id) }
+	hasRoom := func(id int32) bool { return c.isActive(id) && !c.IsDiskFull(id) && !c.image.IsCordoned(id) }
 	isAnyWithRoom := slices.ContainsFunc(c.image.Brokers.Keys(), hasRoom)
 	for id, b := range c.image.Brokers.All {
+		if c.image.IsCordoned(id) {
+			continue
+		}
 		load := BrokerLoad{Broker: id, Rack: b.Rack.Value, Away: !c.isActive(id) || isAnyWithRoom && c.IsDiskFull(id)}
 		if hosted := c.index.byBroker.At(id); hosted != nil {
 			load.Replicas, load.Leads = hosted.len(), hosted.preferred
@@ -137,14 +140,18 @@ func (c *Controller) placementBrokers() []BrokerLoad {
 
 // placePartitions assigns replicas to new partitions of a topic. others holds the replicas of its
 // existing partitions.
-func placePartitions(brokers []BrokerLoad, others [][]int32, partitions, factor int) ([][]int32, *apiError) {
+func (c *Controller) placePartitions(brokers []BrokerLoad, others [][]int32, partitions, factor int) ([][]int32, *apiError) {
+	if cordoned := c.image.Brokers.Len() - len(brokers); factor > len(brokers) && cordoned > 0 {
+		return nil, apiErrorf(protocol.ErrInvalidReplicationFactor,
+			"invalid replication factor %d: %d brokers are available, and %d are cordoned", factor, len(brokers), cordoned)
+	}
 	if factor < 1 || factor > len(brokers) {
 		return nil, apiErrorf(protocol.ErrInvalidReplicationFactor, "invalid replication factor %d: %d brokers are available", factor, len(brokers))
 	}
 	placement, all := NewPlacement(brokers, others), make([][]int32, partitions)
 	for i := range all {
 		if all[i] = placement.Assign(factor); all[i] == nil {
-			return nil, apiErrorf(protocol.ErrInvalidReplicationFactor, "no broker can lead a partition: all are fenced")
+			return nil, apiErrorf(protocol.ErrInvalidReplicationFactor, "no broker can lead a partition: all are fenced or cordoned")
 		}
 	}
 	return all, nil

@@ -91,7 +91,7 @@ func (c *Controller) checkReassignment(p *metadata.Partition, replicas []int32, 
 	if factor := len(p.Target()); !factorMayChange && len(replicas) != factor {
 		return apiErrorf(protocol.ErrInvalidReplicationFactor, "%s-%d: the replication factor would change from %d to %d, which the request does not allow", p.Topic, p.ID, factor, len(replicas))
 	}
-	return nil
+	return c.checkNotCordoned(int(p.ID), metadata.Except(replicas, p.Replicas))
 }
 
 // cancelReassignment restores a partition's original replicas, in the order that the reassignment

@@ -71,6 +71,7 @@ type Log struct {
 	reads      logReader
 	compaction logCompaction
 	txnSync    txnSyncer
+	flush      flushState
 	changes    logChanges
 	setAside   *setAsideCopy // nil until the first SetAside
 	repair     *logRepairer  // nil until the first call of repairer
@@ -255,7 +256,7 @@ func (l *Log) journalBatch(
 	if startsSegment {
 		e.Flags |= journal.FlagStartsSegment
 	}
-	needsSync := l.txnSync.needsSync(h)
+	needsSync := l.applyFlushPolicy(h) || l.txnSync.needsSync(h)
 	if len(p) < minAlignedBatchBytes && (len(p) < minZeroCopyBytes || !d.env.Probe.Chance(env.BuggifyAlignBatch)) {
 		at, memory = d.journal.Append(e, p, needsSync)
 	} else {

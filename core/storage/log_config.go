@@ -15,6 +15,9 @@ type LogConfig struct {
 	RetentionBytes     int64         // retention.bytes; negative means unlimited
 	FileDeleteDelay    time.Duration // file.delete.delay.ms: delay between removing a file from the log and deleting it
 
+	FlushRecords int64         // flush.messages; 0 means none
+	FlushDelay   time.Duration // flush.ms; 0 means none, and flush.ms=0 is a FlushRecords of 1
+
 	Compact         bool          // cleanup.policy contains compact
 	DirtyMillionths int64         // min.cleanable.dirty.ratio, in millionths
 	CompactionLag   time.Duration // min.compaction.lag.ms: younger segments are not compacted

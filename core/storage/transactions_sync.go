@@ -17,7 +17,8 @@ import (
 //
 // Recovery truncates a log at the first large append that the page cache lost, so such a batch is
 // durable only if no unsynced large append precedes it. Before its first transactional batch, a log
-// stops using the page cache for large appends and syncs those that it has made.
+// stops using the page cache for large appends and syncs those that it has made. So does a log with
+// a flush policy (log_flush.go).
 
 // txnSyncer applies rule S24 to a log. Its state is not persisted.
 type txnSyncer struct {
@@ -40,7 +41,7 @@ func (tx *txnSyncer) admitsBatch(a record.Attributes) bool {
 	if mutant.On(mutant.TransactionInPageCache) {
 		return allowed
 	}
-	if !a.IsTransactional() || !d.acksFromPageCache() || tx.cacheFlushed {
+	if !a.IsTransactional() && !l.hasFlushPolicy() || !d.acksFromPageCache() || tx.cacheFlushed {
 		return allowed
 	}
 	tx.bypassesCache = true

@@ -146,14 +146,14 @@ func TestRealReadyFile(t *testing.T) {
 // other warnings.
 func TestRealWarnings(t *testing.T) {
 	t.Parallel()
-	file := writeConfig(t, "num.io.threads=8\nlog.flush.interval.ms=1000\nbackground.threads=3\nnum.partitions=2\nnum.io.threads=4\n")
+	file := writeConfig(t, "num.io.threads=8\nqueued.max.requests=1000\nbackground.threads=3\nnum.partitions=2\nnum.io.threads=4\n")
 	b := startBroker(t, t.TempDir(), "--config", file)
 	warnings := slices.DeleteFunc(strings.Split(b.stderr(), "\n"), func(line string) bool { return !strings.Contains(line, "warning") })
 	want := "warning: Kafka configs that have no effect here: "
 	if len(warnings) != 1 || !strings.HasPrefix(warnings[0], want) {
 		t.Fatalf("%q", warnings)
 	}
-	for _, name := range []string{"num.io.threads", "log.flush.interval.ms", "background.threads"} {
+	for _, name := range []string{"num.io.threads", "queued.max.requests", "background.threads"} {
 		if strings.Count(warnings[0], name) != 1 {
 			t.Errorf("%s does not appear exactly once: %s", name, warnings[0])
 		}

@@ -108,8 +108,8 @@ func topicSpecs() []configSpec {
 		numberSpec("compression.zstd.level", typeInt, "3", -131072, 22, "1").withFallbacks("compression.zstd.level"),
 		longSpec("delete.retention.ms", "86400000", 0, "1001").withFallbacks("log.cleaner.delete.retention.ms"),
 		longSpec("file.delete.delay.ms", "60000", 0, "1002").withFallbacks("log.segment.delete.delay.ms"),
-		longSpec("flush.messages", maxLong, 1),
-		longSpec("flush.ms", maxLong, 0),
+		longSpec("flush.messages", maxLong, 1).withFallbacks("log.flush.interval.messages"),
+		longSpec("flush.ms", maxLong, 0).withFallbacks("log.flush.interval.ms", "log.flush.scheduler.interval.ms"),
 		enumSpec("follower.replication.throttled.replicas", typeList, "", "0:1 0:2 1:1 *", "0 0:x -1:1"),
 		intSpec("index.interval.bytes", "4096", 0, "1003").withFallbacks("log.index.interval.bytes"),
 		intSpec("internal.segment.bytes", "", 1, "10004").withFallbacks("internal.log.segment.bytes"),
@@ -145,7 +145,7 @@ func topicDefaultSpecs() (all []configSpec) {
 		if len(u.fallbacks) == 0 {
 			continue
 		}
-		if len(u.fallbacks) > 1 { // the default belongs to the synonym in hours
+		if len(u.fallbacks) > 1 { // the default belongs to the last synonym
 			u.defaultValue = ""
 		}
 		if u.name, u.fallbacks = u.fallbacks[0], nil; u.name == "log.retention.ms" {
@@ -156,6 +156,7 @@ func topicDefaultSpecs() (all []configSpec) {
 	for _, u := range []configSpec{
 		intSpec("log.retention.minutes", "", 1, "90"), intSpec("log.retention.hours", "168", 1, "48"),
 		intSpec("log.roll.hours", "168", 1, "24"), intSpec("log.roll.jitter.hours", "0", 0, "2"),
+		longSpec("log.flush.scheduler.interval.ms", maxLong, 0),
 	} {
 		u.isReadOnly = true
 		all = append(all, u)

@@ -23,8 +23,8 @@ name.
   barnabas cluster reassign orders --to 1,2    place orders on brokers 1 and 2 only
 
 The plan copies as few replicas as possible. It first spreads each partition over racks
-(broker.rack), then each topic over brokers, then all topics together. Replicas on an offline
-broker stay there, unless --drain or --to excludes it.
+(broker.rack), then each topic over brokers, then all topics together. An offline or cordoned
+broker gets no new replicas, and keeps its own unless --drain or --to excludes it.
 
 The command prints the plan and asks for confirmation; without a terminal it needs --yes. --dry-run
 stops after the plan. Partitions stay available during a reassignment, and old replicas are removed

@@ -9,6 +9,7 @@ import (
 	"text/tabwriter"
 
 	"github.com/twmb/franz-go/pkg/kadm"
+	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"barnabas/cmd/barnabas/internal/cli"
 	"barnabas/cmd/barnabas/internal/client"
@@ -69,7 +70,7 @@ func planReassignments(s *client.Session, f *reassignFlags, logf func(string, ..
 			current[x.Topic] = append(current[x.Topic], replicas)
 		}
 	}
-	candidates, err := f.candidateBrokers(metadata, current, logf)
+	candidates, err := f.candidateBrokers(metadata, current, cordonedBrokers(s, metadata.Brokers), logf)
 	if err != nil {
 		return nil, err
 	}
@@ -115,10 +116,12 @@ func (f *reassignFlags) selectTopics(all kadm.TopicDetails) (selected []kadm.Top
 }
 
 // candidateBrokers returns the brokers that may hold replicas, with their current load.
-func (f *reassignFlags) candidateBrokers(m kadm.Metadata, current map[string][][]int32, logf func(string, ...any)) ([]controller.BrokerLoad, error) {
+func (f *reassignFlags) candidateBrokers(
+	m kadm.Metadata, current map[string][][]int32, cordoned []int32, logf func(string, ...any),
+) ([]controller.BrokerLoad, error) {
 	found := make(map[int32]*controller.BrokerLoad)
 	for _, b := range m.Brokers {
-		candidate := controller.BrokerLoad{Broker: b.NodeID}
+		candidate := controller.BrokerLoad{Broker: b.NodeID, Away: slices.Contains(cordoned, b.NodeID)}
 		if b.Rack != nil {
 			candidate.Rack = *b.Rack
 		}
@@ -150,11 +153,28 @@ func (f *reassignFlags) candidateBrokers(m kadm.Metadata, current map[string][][
 	}
 	slices.SortFunc(candidates, func(a, b controller.BrokerLoad) int { return cmp.Compare(a.Broker, b.Broker) })
 	for _, candidate := range candidates {
+		state := "offline"
+		if slices.Contains(cordoned, candidate.Broker) {
+			state = "cordoned"
+		}
 		if candidate.Away {
-			logf("broker %d is offline and keeps its replicas; add --drain %d to move them", candidate.Broker, candidate.Broker)
+			logf("broker %d is %s and keeps its replicas; add --drain %[1]d to move them", candidate.Broker, state)
 		}
 	}
 	return candidates, nil
+}
+
+// cordonedBrokers returns the live brokers that report a cordoned log directory. If one does not
+// respond, the controller still rejects new replicas on it.
+func cordonedBrokers(s *client.Session, brokers kadm.BrokerDetails) (ids []int32) {
+	request := &kmsg.DescribeLogDirsRequest{Topics: []kmsg.DescribeLogDirsRequestTopic{}}
+	for _, b := range brokers {
+		response, err := request.RequestWith(s.Ctx, s.Broker(int(b.NodeID)))
+		if err == nil && slices.ContainsFunc(response.Dirs, func(d kmsg.DescribeLogDirsResponseDir) bool { return d.IsCordoned }) {
+			ids = append(ids, b.NodeID)
+		}
+	}
+	return ids
 }
 
 func without(ids, others []int32) []int32 {

@@ -234,7 +234,7 @@ func TestTakeoverListsIgnoredConfigs(t *testing.T) {
 	d.appendMetadata(
 		featureRecord("future.version", 1), featureRecord("future.version", 0),
 		configRecord(config.ResourceTopic, "orders", "max.decompressed.message.bytes", "1000"),
-		configRecord(config.ResourceTopic, "orders", "flush.ms", "1"),
+		configRecord(config.ResourceTopic, "orders", "preallocate", "true"),
 		configRecord(config.ResourceTopic, "orders", "min.cleanable.dirty.ratio", "NaN"),
 		configRecord(config.ResourceTopic, "orders", "segment.ms", "60000"),
 		configRecord(config.ResourceGroup, "g", "streams.assignor.name", "sticky"),
@@ -252,7 +252,7 @@ func TestTakeoverListsIgnoredConfigs(t *testing.T) {
 	}
 	for _, got := range []string{report, log} {
 		for _, want := range []string{
-			`"max.decompressed.message.bytes" of topic "orders" is unknown`, `"flush.ms" of topic "orders" has no effect`,
+			`"max.decompressed.message.bytes" of topic "orders" is unknown`, `"preallocate" of topic "orders" has no effect`,
 			`"min.cleanable.dirty.ratio" of topic "orders" has a value`, `"streams.assignor.name" of group "g" is unknown`,
 			`"background.threads" of all brokers has no effect`, `"vendor.password" of broker "1" is unknown`,
 			`"interval.ms" of client metrics subscription "m" has no effect`, "ACLs: 1",

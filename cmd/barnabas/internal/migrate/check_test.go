@@ -18,11 +18,11 @@ func TestCheckReadsACluster(t *testing.T) {
 	if topics, err := source.ListTopicsWithInternal(t.Context()); err != nil || len(topics) > 0 {
 		t.Errorf("check has created a topic: %q, %v", topics.Names(), err)
 	}
-	source.createTopic("orders", 1, "flush.ms=1", "message.timestamp.type=LogAppendTime")
+	source.createTopic("orders", 1, "preallocate=true", "message.timestamp.type=LogAppendTime")
 	source.write("orders", "+a")
 	source.commit("billing", "orders", 1)
 	source.allowRead("alice", "orders")
-	expect(t, args, cli.ExitOK, "num.io.threads has no effect", "flush.ms has no effect", "would replace the timestamps",
+	expect(t, args, cli.ExitOK, "num.io.threads has no effect", "preallocate has no effect", "would replace the timestamps",
 		"User:alice", "read_committed", "checked 1 broker, 1 topic and 1 group: 0 errors")
 
 	denying := startCluster(t, withAuthorizer)

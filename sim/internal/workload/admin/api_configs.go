@@ -19,7 +19,8 @@ var harmlessConfigs = []struct {
 	{"index.interval.bytes", []string{"0", "100", "4096"}},
 	{"file.delete.delay.ms", []string{"0", "100", "60000"}},
 	{"segment.ms", []string{"100", "10000", "604800000"}},
-	{"flush.ms", []string{"1", "1000"}}, // accepted and described, but has no effect
+	{"flush.ms", []string{"1", "1000"}},
+	{"flush.messages", []string{"1", "10", "9223372036854775807"}},
 }
 
 // incrementalAlterConfigs changes one config of the topic.
