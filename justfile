@@ -264,6 +264,12 @@ perf-scale WHAT='partitions' DIR='scale-data' *ARGS='':
     go build -o barnabas ./cmd/barnabas
     go run ./cmd/barnabas/perf/scale ./barnabas {{quote(DIR)}} {{quote(WHAT)}} {{ARGS}}
 
+# Saturate a broker with a memory budget of MIB MiB, with small and with large batches, and fail if its resident size exceeds that (Linux).
+perf-memory MIB='256' DIR='memory-data' *ARGS='':
+    go build -o barnabas ./cmd/barnabas
+    go run ./cmd/barnabas/perf/scale --phase 20s {{ARGS}} ./barnabas {{quote(DIR)}} memory {{quote(MIB)}}
+    go run ./cmd/barnabas/perf/scale --phase 20s --batch-bytes 1000000 {{ARGS}} ./barnabas {{quote(DIR)}} memory {{quote(MIB)}}
+
 # Measure tiered storage against a loopback S3 server in DIR: produce latency, cold reads, memory, and a new replica of MIB MiB (idle Linux machine).
 perf-tiered DIR='tiered-data' MIB='10240':
     go build -o barnabas ./cmd/barnabas

@@ -104,6 +104,27 @@ func TestLargeBuffersAreAlignedAndReturned(t *testing.T) {
 	}
 }
 
+func TestIdleLimitBoundsTheFreeBuffersOfAllSizes(t *testing.T) {
+	m := bufferAllocator{idleLimit: 4 << 20}
+	defer m.unmap()
+	for _, size := range []int{16 << 20, 64 << 10, 300 << 10, 1 << 20} {
+		var held [][]byte
+		for range 20 {
+			held = append(held, m.allocate(size))
+		}
+		for _, p := range held {
+			m.release(p)
+		}
+	}
+	mapped := len(m.slabs) * slabBytes
+	for _, whole := range m.large {
+		mapped += len(whole)
+	}
+	if mapped == 0 || mapped > m.idleLimit {
+		t.Errorf("mapped bytes: got %d, want 1 to %d", mapped, m.idleLimit)
+	}
+}
+
 func TestBuffersForLargeReadsShareAHugePage(t *testing.T) {
 	var m bufferAllocator
 	defer m.unmap()

@@ -33,8 +33,23 @@ type bufferAllocator struct {
 	free           [64][][]byte
 	used           map[*byte]int // size class of each buffer in use, by its address
 	slabs          [][]byte
-	large          map[*byte][]byte // mapping of each buffer larger than a slab, by its address
+	large          map[*byte][]byte // mapping of each large buffer, by its address
 	freeLargeBytes int              // total size of the free large buffers
+	idleLimit      int              // Options.IdleBufferBytes if that applies, and otherwise 0
+}
+
+// isLarge reports whether a buffer has a mapping of its own. Slabs are never unmapped, so under an
+// idle limit only the smallest buffers are carved from them.
+func (m *bufferAllocator) isLarge(size int) bool {
+	return size > slabBytes || m.idleLimit > 0 && size >= minHugeBufferBytes/4
+}
+
+// keeps reports whether a large buffer that was released stays mapped.
+func (m *bufferAllocator) keeps(size int) bool {
+	if m.idleLimit > 0 { // a rarely used size must not take all the room
+		return size <= m.idleLimit/4 && m.freeLargeBytes+size <= m.idleLimit
+	}
+	return m.freeLargeBytes+size <= maxFreeLargeBytes
 }
 
 // sizeClass returns the size class for a size. Buffers of a class have BlockBytes << class bytes.
@@ -60,7 +75,7 @@ func (m *bufferAllocator) allocateClass(c int) []byte {
 	last := len(m.free[c]) - 1
 	p := m.free[c][last]
 	m.free[c] = m.free[c][:last]
-	if len(p) > slabBytes {
+	if m.isLarge(len(p)) {
 		m.freeLargeBytes -= len(p)
 	}
 	m.used[&p[0]] = c
@@ -70,8 +85,14 @@ func (m *bufferAllocator) allocateClass(c int) []byte {
 // grow adds at least one buffer to a size class.
 func (m *bufferAllocator) grow(c int) {
 	size := env.BlockBytes << c
-	if size > slabBytes {
-		p, whole := mmapHugePages(size)
+	if m.isLarge(size) {
+		var p, whole []byte
+		if m.idleLimit > 0 {
+			p = mmapAnonymous(size)
+			whole = p
+		} else {
+			p, whole = mmapHugePages(size)
+		}
 		m.large[&p[0]] = whole
 		m.freeLargeBytes += size
 		m.free[c] = append(m.free[c], p)
@@ -99,7 +120,7 @@ func mmapHugePages(size int) (p, whole []byte) {
 	return p, whole
 }
 
-// release frees a buffer. Large buffers beyond maxFreeLargeBytes are unmapped.
+// release frees a buffer. A large one is unmapped if too many are free.
 func (m *bufferAllocator) release(p []byte) {
 	m.mutex.Lock()
 	defer m.mutex.Unlock()
@@ -108,8 +129,8 @@ func (m *bufferAllocator) release(p []byte) {
 	assert.That(ok, "a buffer is freed exactly once, in full")
 	delete(m.used, start)
 	p = unsafe.Slice(start, env.BlockBytes<<c)
-	if len(p) > slabBytes {
-		if m.freeLargeBytes+len(p) > maxFreeLargeBytes {
+	if m.isLarge(len(p)) {
+		if !m.keeps(len(p)) {
 			munmap(m.large[start])
 			delete(m.large, start)
 			return
@@ -125,7 +146,7 @@ func (m *bufferAllocator) unmap() {
 	defer m.mutex.Unlock()
 	for c := range m.free {
 		for _, p := range m.free[c] {
-			if len(p) > slabBytes {
+			if m.isLarge(len(p)) {
 				munmap(m.large[&p[0]])
 			}
 		}

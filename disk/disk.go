@@ -26,6 +26,9 @@ type Options struct {
 	// CacheBytes limits the cache of file ranges returned by View; 0 disables it. It has no effect
 	// on Windows.
 	CacheBytes int64
+	// IdleBufferBytes, if it is between 0 and 64 MiB, limits the free buffers that are kept for reuse,
+	// and disables huge pages. That saves memory at the cost of page faults.
+	IdleBufferBytes int64
 	// Ring makes WriteSync use io_uring. If the system lacks io_uring or the directory does not
 	// support direct I/O, the disk logs that and uses its worker pool.
 	Ring bool
@@ -76,6 +79,9 @@ func New(loop *task.Loop, post func(task.Input), options Options) *Disk {
 	}
 	d.permissions = permissionsFor(options.Dir)
 	d.mappings.init()
+	if options.IdleBufferBytes < maxFreeLargeBytes {
+		d.buffers.idleLimit = int(options.IdleBufferBytes)
+	}
 	if hasCurrentFileTimes { // the cache recognizes a modified file by its times
 		d.viewCache = newViewCache(options.CacheBytes)
 	}

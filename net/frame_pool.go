@@ -10,8 +10,9 @@ import (
 // framePool pools frames in power-of-two size classes. Small ones use sync.Pool. Large ones are
 // expensive to allocate, so they use a bounded free list that the garbage collector does not clear.
 type framePool struct {
-	poison bool
-	small  [smallClasses]sync.Pool
+	poison        bool
+	maxLargeBytes int
+	small         [smallClasses]sync.Pool
 
 	mu         sync.Mutex
 	large      [largeClasses][]*env.Frame
@@ -75,7 +76,7 @@ func (m *framePool) Give(f *env.Frame) {
 	}
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	if m.largeBytes+cap(f.Bytes) <= maxPooledLargeBytes {
+	if m.largeBytes+cap(f.Bytes) <= m.maxLargeBytes {
 		m.largeBytes += cap(f.Bytes)
 		m.large[class-firstLargeClass] = append(m.large[class-firstLargeClass], f)
 	}

@@ -51,6 +51,8 @@ type Options struct {
 	// FrameMemoryMax bounds the memory of received frames. At the limit, sockets are not read. Zero
 	// means unlimited.
 	FrameMemoryMax int64
+	// FramePoolBytes, if not 0, lowers the 64 MiB of free large frames that are kept for reuse.
+	FramePoolBytes int64
 	// PartialFrameTimeout is how long a frame may take to arrive, plus one second per 16 KiB
 	// received. The default is 30 seconds.
 	PartialFrameTimeout time.Duration
@@ -144,6 +146,7 @@ func New(h *host.Host, options Options) *Network {
 	n.handshakeSlots = make(chan struct{}, max(1, min(runtime.GOMAXPROCS(0), runtime.NumCPU())/2))
 	n.limits = options.Limits
 	n.frames.poison = options.Poison
+	n.frames.maxLargeBytes = int(min(cmp.Or(options.FramePoolBytes, maxPooledLargeBytes), maxPooledLargeBytes))
 	n.budget.max, n.budget.onPressure, n.budget.pressureInterval = options.FrameMemoryMax, n.relievePressure, cmp.Or(options.StalledTimeout, stalledTimeout)/2
 	n.context, n.cancel = context.WithCancel(context.Background())
 	n.directWrite.prepare()

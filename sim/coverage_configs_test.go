@@ -33,7 +33,7 @@ var configsNotGenerated = map[string]string{
 
 	"producer.state.max.entries": "scenarios only",
 
-	"cordoned.log.dirs": "affects only placement; core tests it",
+	"memory.max.bytes": "real process only", "cordoned.log.dirs": "affects only placement; core tests it",
 
 	"quarantine.max.bytes": "at the limit a replica waits for an operator, which no plan has; core/storage tests it",
 

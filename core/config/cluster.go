@@ -92,17 +92,7 @@ func (s *Settings) IsBroker() bool { return len(s.listeners) > 0 }
 // WithVoterCount returns the settings with default.replication.factor defaulting to the number of
 // voters, up to three.
 func (s *Settings) WithVoterCount(voters int) *Settings {
-	i := rowIndex("default.replication.factor")
-	factor := int64(max(1, min(maxDefaultReplicas, voters)))
-	if s.values[i].isExplicit || s.values[i].number == factor {
-		return s
-	}
-	now := *s
-	now.values = slices.Clone(s.values)
-	e := &now.values[i]
-	e.number = factor
-	e.text = strconv.FormatInt(e.number, 10)
-	return &now
+	return s.WithDefault("default.replication.factor", int64(max(1, min(maxDefaultReplicas, voters))))
 }
 
 // ControllerListeners returns the controller listeners that this node opens.

@@ -102,6 +102,11 @@ var brokerRows = []Row{
 		Meaning: "connections accepted per second; further ones wait. Listeners are counted as for max.connections",
 	},
 	{
+		Name: "memory.max.bytes", Rule: atLeast(Long, -1), Default: "-1",
+		Meaning: "the memory budget of the process, which lowers the defaults of buffers and caches and sets Go's memory limit; " +
+			"0 or -1: none; not set: 90% of the container's memory limit, if there is one",
+	},
+	{
 		Name: "queued.max.request.bytes", Rule: atLeast(Long, -1), Default: "268435456",
 		Meaning: "memory for requests in progress; when it is used up, no more requests are read; 0 or -1: no limit",
 	},

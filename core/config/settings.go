@@ -2,6 +2,7 @@ package config
 
 import (
 	"slices"
+	"strconv"
 	"time"
 
 	"barnabas/core/assert"
@@ -45,6 +46,19 @@ func (s *Settings) Has(name string) bool { return !s.values[rowIndex(name)].unse
 
 // IsExplicit reports whether the value was configured, rather than being the default.
 func (s *Settings) IsExplicit(name string) bool { return s.values[rowIndex(name)].isExplicit }
+
+// WithDefault returns the settings with another default for a numeric config. An explicit value
+// stays. The caller must preserve the constraints between configs.
+func (s *Settings) WithDefault(name string, n int64) *Settings {
+	i := rowIndex(name)
+	if s.values[i].isExplicit || s.values[i].number == n {
+		return s
+	}
+	now := *s
+	now.values = slices.Clone(s.values)
+	now.values[i].number, now.values[i].text = n, strconv.FormatInt(n, 10)
+	return &now
+}
 
 // Int returns a config of type Int.
 func (s *Settings) Int(name string) int { return int(s.get(name, Int).number) }

@@ -21,6 +21,7 @@ func (s *Server) networkOptions(share descriptorBudget) net.Options {
 	return net.Options{
 		Limits: limits, MaxConnectionDescriptors: share.connections, Listeners: listenerOptions(settings),
 		FrameMemoryMax: max(0, settings.Long("queued.max.request.bytes")), Events: s.log, Reserved: s.options.Reserved,
+		FramePoolBytes: idleBufferBytes(s.brokerBudget()) / 2,
 		AwaitHostNames: len(settings.Voters()) > 0 || expectsOtherNodes(settings),
 	}
 }

@@ -97,6 +97,7 @@ type Server struct {
 
 // New returns a server. It touches neither disk nor network until Run.
 func New(options Options) *Server {
+	options.Settings = WithMemoryBudget(options.Settings, 0)
 	s := &Server{options: options, host: host.New(host.Options{})}
 	s.log = event.NewFilter(event.Either(options.Events, options.Log), options.LogLevels)
 	s.settings.Store(options.Settings)
@@ -138,7 +139,7 @@ func (s *Server) Run(stop <-chan struct{}) error {
 		event.BrokerDescriptorsLow.Logf(s.log, "%s", line)
 	}
 	files := disk.New(s.host.Loop(), func(in task.Input) { s.host.Post(in, true) }, disk.Options{
-		Dir: settings.DataDir(), CacheBytes: settings.Long("read.cache.bytes"),
+		Dir: settings.DataDir(), CacheBytes: settings.Long("read.cache.bytes"), IdleBufferBytes: idleBufferBytes(s.brokerBudget()),
 		Ring: settings.String("disk.backend") == "io_uring", Events: s.log, NoSync: s.options.NoSync,
 	})
 	s.host.AtEnd(files.Stop)
@@ -153,7 +154,7 @@ func (s *Server) Run(stop <-chan struct{}) error {
 		faults = s.options.Faults.Of(int32(settings.Int("node.id")))
 	}
 	world, isReady := s.host.Env(files, s.network), func(string) {}
-	world.Subjects = certificates.subjects
+	world.Subjects, world.Limits = certificates.subjects, budgetKnobs(s.brokerBudget())
 	if s.store != nil {
 		world.Store = s.store.OnLoop(s.host)
 	}

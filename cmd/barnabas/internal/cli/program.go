@@ -16,6 +16,7 @@ import (
 
 	"golang.org/x/term"
 
+	"barnabas/cmd/barnabas/internal/cgroup"
 	"barnabas/net/textfile"
 )
 
@@ -48,6 +49,8 @@ type Program struct {
 	Now        func() time.Time // timestamps the broker log; nil for none
 	Dial       func(address string, timeout time.Duration) (net.Conn, error)
 	NotifyStop func() (stopped <-chan struct{}, release func()) // stopped is closed on SIGINT or SIGTERM
+	// MemoryLimit returns the memory limit of the container, or 0. It may be nil.
+	MemoryLimit func() int64
 }
 
 // NewProgram returns a Program that is connected to this process.
@@ -57,6 +60,7 @@ func NewProgram(root *Command, hasMutants bool) *Program {
 		Stdin: os.Stdin, Stdout: os.Stdout, Stderr: os.Stderr, Environ: os.Environ(),
 		Interactive: isTerminal(os.Stdin) && isTerminal(os.Stderr), showProgress: isTerminal(os.Stderr),
 		Now: time.Now, Dial: DialTCP, NotifyStop: notifyOnSignal,
+		MemoryLimit: func() int64 { return cgroup.MemoryLimit(os.DirFS("/")) },
 	}
 	if isTerminal(os.Stdout) && enableEscapes(os.Stdout) {
 		p.ScreenSize = func() (columns, rows int) {

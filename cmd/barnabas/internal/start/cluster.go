@@ -178,6 +178,10 @@ func (f startFlags) brokerConfig(
 	if metrics := shared.String("metrics.listen"); metrics != "" {
 		set("metrics.listen", offsetPort(metrics, i))
 	}
+	if budget := shared.Long("memory.max.bytes"); budget > 0 { // these may derive from the container's limit
+		set("memory.max.bytes", strconv.FormatInt(budget, 10))
+		set("arena.chunk.bytes", strconv.Itoa(shared.Int("arena.chunk.bytes")))
+	}
 	for _, m := range memoryBudgets {
 		set(m.configName, strconv.FormatInt(m.perBroker(shared, len(ports)), 10))
 	}

@@ -11,6 +11,7 @@ import (
 	"barnabas/cmd/barnabas/internal/providers"
 	"barnabas/core/config"
 	"barnabas/net/objectstore"
+	"barnabas/net/server"
 	"barnabas/net/textfile"
 )
 
@@ -129,7 +130,13 @@ func loadConfig(p *cli.Program, path string, f startFlags) (*config.Settings, []
 	if err != nil {
 		return nil, nil, p.FailUsage(path, err)
 	}
-	return settings, slices.Concat(warnings, listenWarnings(pairs), f.migrationWarnings(p, settings)), cli.ExitOK
+	var containerLimit int64
+	if p.MemoryLimit != nil {
+		containerLimit = p.MemoryLimit()
+	}
+	settings = server.WithMemoryBudget(settings, containerLimit)
+	warnings = slices.Concat(warnings, listenWarnings(pairs), f.migrationWarnings(p, settings), server.WarnMemoryBudget(settings))
+	return settings, warnings, cli.ExitOK
 }
 
 // LoadConfig is loadConfig for another command with the flags --config, --set and --data. It prints

@@ -5,6 +5,8 @@ import (
 	"runtime"
 	"runtime/debug"
 	"runtime/metrics"
+
+	"barnabas/net/server"
 )
 
 // Go lets the heap grow to twice its live size between two collections. A broker's heap is large
@@ -27,6 +29,18 @@ const (
 func limitHeapHeadroom(isTiered bool) {
 	if os.Getenv("GOGC") == "" && os.Getenv("GOMEMLIMIT") == "" {
 		adjustGCPercent(gcPercent(0), isTiered)
+	}
+}
+
+// limitHeap gives the Go runtime its part of memory.max.bytes, unless the operator has set
+// GOMEMLIMIT.
+func limitHeap(s BrokerSpec) {
+	brokers := 1
+	if s.cluster != nil {
+		brokers = s.cluster.brokers
+	}
+	if limit := server.HeapLimit(s.Settings, brokers); limit > 0 && os.Getenv("GOMEMLIMIT") == "" {
+		debug.SetMemoryLimit(limit)
 	}
 }
 

@@ -46,6 +46,9 @@ func (p *launcher) announceReady(log *logger, all []BrokerInfo, settings *config
 		{"durability", durability},
 		{"recovery", strings.Join(recoveries, "; ")},
 	}
+	if budget := settings.Long("memory.max.bytes"); budget > 0 {
+		fields = append(fields, [2]string{"memory", fmt.Sprintf("%d MiB (memory.max.bytes)", budget>>20)})
+	}
 	if runtime.GOOS != "linux" && !f.dev {
 		fields = append(fields, [2]string{"platform", runtime.GOOS + ": for development only; use Linux in production"})
 	}

@@ -10,14 +10,15 @@ import (
 // all, and the event loop waits while the cores are idle.
 const minThreads = 8
 
-// serveWithThreads adjusts GOMAXPROCS and GOGC and calls Serve. It is for a process that runs only
-// brokers.
+// serveWithThreads adjusts GOMAXPROCS, GOGC and GOMEMLIMIT, and calls Serve. It is for a process
+// that runs only brokers.
 func serveWithThreads(s BrokerSpec, stop <-chan struct{}) error {
 	now := runtime.GOMAXPROCS(0)
 	if n := threadCount(os.Getenv("GOMAXPROCS"), now, runtime.NumCPU()); n != now {
 		runtime.GOMAXPROCS(n)
 	}
 	limitHeapHeadroom(s.Settings.HasTieredStorage())
+	limitHeap(s)
 	return Serve(s, stop)
 }
 

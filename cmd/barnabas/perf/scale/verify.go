@@ -41,21 +41,26 @@ func (t *topics) verifyWith(consumers int) error {
 	return errors.Join(errs...)
 }
 
-// fetch returns the unfinished partitions. Those that got records go last, as in Kafka's consumer.
-func (v *verifier) fetch(c *conn, indexes []int) (rest []int, err error) {
+// fetchRequest returns a request for the partitions. positions has the next offsets, by index.
+func (t *topics) fetchRequest(indexes []int, positions []int64) *kmsg.FetchRequest {
 	request := kmsg.NewPtrFetchRequest()
 	request.ReplicaID, request.MaxBytes, request.MinBytes, request.MaxWaitMillis, request.SessionEpoch = -1, 50<<20, 1, 500, -1
 	for _, index := range indexes {
-		name, partition := v.partition(index)
+		name, partition := t.partition(index)
 		if len(request.Topics) == 0 || request.Topics[len(request.Topics)-1].Topic != name {
 			request.Topics = append(request.Topics, kmsg.FetchRequestTopic{Topic: name})
 		}
 		p := kmsg.NewFetchRequestTopicPartition()
-		p.Partition, p.FetchOffset, p.PartitionMaxBytes = partition, v.positions[index], 1<<20
+		p.Partition, p.FetchOffset, p.PartitionMaxBytes = partition, positions[index], 1<<20
 		topic := &request.Topics[len(request.Topics)-1]
 		topic.Partitions = append(topic.Partitions, p)
 	}
-	response, err := call[*kmsg.FetchResponse](c, request, 12)
+	return request
+}
+
+// fetch returns the unfinished partitions. Those that got records go last, as in Kafka's consumer.
+func (v *verifier) fetch(c *conn, indexes []int) (rest []int, err error) {
+	response, err := call[*kmsg.FetchResponse](c, v.fetchRequest(indexes, v.positions), 12)
 	if err == nil {
 		err = codeError(response.ErrorCode)
 	}
