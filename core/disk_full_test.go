@@ -80,6 +80,37 @@ func TestALeaderStaysWhereAllAreFull(t *testing.T) {
 	c.wait("produce succeeds again", func() bool { return c.produce("t", "last") })
 }
 
+// With all disks full, a group can still join and commit offsets, until it has used its part of the
+// journal's spare segment. The rest still admits the deletion that frees space (rule J14).
+func TestGroupsWorkWhereAllAreFull(t *testing.T) {
+	c := newCluster(t, 1, 3, config.Pair{Name: "journal.segment.bytes", Value: "524288"}, config.Pair{Name: "min.insync.replicas", Value: "2"},
+		config.Pair{Name: "offsets.topic.num.partitions", Value: "1"}, config.Pair{Name: "log.segment.delete.delay.ms", Value: "0"})
+	c.awaitAllReady()
+	c.createTopic("t", c.nodes[0])
+	c.fillDisk("t", c.nodes...)
+	c.wait("produce fails", func() bool { return !c.produce("t", strings.Repeat("x", 8000)) })
+	c.request(c.nodes[0], &protocol.FindCoordinatorRequest{CoordinatorKeys: []string{"g"}})
+	coordinator := func() *node { return c.leader(protocol.ConsumerOffsets.String()) }
+	c.wait("a member has joined", func() bool {
+		r := c.request(coordinator(), protocoltest.JoinConsumerGroup("g", "member", time.Minute, "t"))
+		return r.(*protocol.ConsumerGroupHeartbeatResponse).ErrorCode == protocol.ErrNone
+	})
+	commits := 0
+	for ; commits < 1000; commits++ {
+		m := protocoltest.OffsetCommit("other", "t", protocol.OffsetCommitRequestPartition{CommittedOffset: int64(commits)})
+		r := c.requestVersion(coordinator(), 9092, m, 8).(*protocol.OffsetCommitResponse)
+		if r.Topics[0].Partitions[0].ErrorCode != protocol.ErrNone {
+			break
+		}
+	}
+	if commits < 20 || commits == 1000 {
+		t.Errorf("offset commits on full disks: got %d, want at least 20, and then an error", commits)
+	}
+	if r := c.request(c.nodes[0], protocoltest.DeleteTopic("t", time.Minute)).(*protocol.DeleteTopicsResponse); r.Responses[0].ErrorCode != protocol.ErrNone {
+		t.Errorf("deleting the topic: %+v", r.Responses[0])
+	}
+}
+
 // A broker that is behind the start of the metadata log cannot catch up while its disk is full. It
 // is fenced until then, so that it is not elected for partitions that it would never lead.
 func TestBrokerThatCannotStoreASnapshotIsFenced(t *testing.T) {

@@ -28,20 +28,34 @@ func (j *Journal) exceedsLimit(number uint32) bool {
 // journal is reserved for control entries (rule J14), as is all remaining space when the disk has
 // no room for another segment. Control entries never wait and may exceed the limit, because only a
 // checkpoint frees a full journal, and it waits for the commits before it.
-func (j *Journal) CheckCapacity(size int) error { return j.checkCapacity(size, j.options.BytesMax/16) }
+func (j *Journal) CheckCapacity(size int) error {
+	return j.checkCapacity(size, j.options.BytesMax/16, false)
+}
 
 // CheckOffsetsCapacity is CheckCapacity for consumer offset commits. They may use half of the
-// control entry reserve, so that consumers continue while producers are blocked.
+// control entry reserve, so that consumers continue while producers are blocked. On a full disk,
+// that is all but half a segment.
 func (j *Journal) CheckOffsetsCapacity(size int) error {
-	return j.checkCapacity(size, j.options.BytesMax/32)
+	fitsSpare := j.Starved() && j.allocatedBytes()-2*(size+j.reservedBytes) >= j.options.SegmentBytes/2
+	return j.checkCapacity(size, j.options.BytesMax/32, fitsSpare)
+}
+
+// allocatedBytes returns the space after the next commit's position in the segments that exist.
+func (j *Journal) allocatedBytes() int {
+	left := -int(j.position.Position)
+	for n := j.position.Segment; j.files.segment(n) != nil; n++ {
+		left += int(j.files.segment(n).bytes)
+	}
+	return left
 }
 
 // checkCapacity checks whether size bytes can be appended while leaving the given reserve free.
-func (j *Journal) checkCapacity(size, kept int) error {
+// fitsSpare is set if they may be appended even though no further segment can be created.
+func (j *Journal) checkCapacity(size, kept int, fitsSpare bool) error {
 	if j.failure != nil {
 		return fmt.Errorf("%w: %w", ErrOffline, j.failure)
 	}
-	if j.files.starved != nil {
+	if j.files.starved != nil && !fitsSpare {
 		j.env.Probe.Sometimes(env.ProbeJournalFull)
 		return fmt.Errorf("%w: cannot create the next segment: %s: %w", ErrFull, Advice(j.files.starved), j.files.starved)
 	}
