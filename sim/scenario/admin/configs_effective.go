@@ -68,6 +68,12 @@ func (v configView) logConfig() storage.LogConfig {
 		DirtyMillionths: scaled(v.value("min.cleanable.dirty.ratio"), 1_000_000), DeleteRetention: v.duration("delete.retention.ms"),
 		CompactionLag: v.duration("min.compaction.lag.ms"), CompactionDue: v.duration("max.compaction.lag.ms"),
 	}
+	switch c.FlushDelay = v.duration("flush.ms"); {
+	case c.FlushDelay == 0:
+		c.FlushRecords = 1
+	case v.number("flush.messages") != math.MaxInt64:
+		c.FlushRecords = v.number("flush.messages")
+	}
 	if bytes := v.number("internal.segment.bytes"); bytes > 0 {
 		c.SegmentBytes = int(bytes)
 	}
