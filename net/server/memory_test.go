@@ -65,7 +65,7 @@ func TestSizesDeriveFromTheBudget(t *testing.T) {
 		if heap := HeapLimit(s, 1); heap < minBudgetBytes/4 || heap >= s.Long(budgetConfig) {
 			t.Errorf("limit %d, %q: the heap limit is %d", c.limit, c.configs, heap)
 		}
-		if again := WithMemoryBudget(s, 0); again != s {
+		if again := WithMemoryBudget(s, 0); !slices.Equal(again.All(), s.All()) {
 			t.Errorf("limit %d, %q: a second call has changed the settings", c.limit, c.configs)
 		}
 	}
