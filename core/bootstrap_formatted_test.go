@@ -27,9 +27,17 @@ const (
 func (m *machine) format(standalone bool) {
 	m.t.Helper()
 	files := map[string]string{"data/meta.properties": "meta.properties", "data/bootstrap.checkpoint": "bootstrap.checkpoint"}
-	dirs := []string{"data"}
 	if standalone {
 		files[votersFile] = "voters.checkpoint"
+	}
+	m.copyFormatted("formatted", files)
+}
+
+// copyFormatted writes files from a directory in testdata to the machine's disk, by their paths there.
+func (m *machine) copyFormatted(from string, files map[string]string) {
+	m.t.Helper()
+	dirs := []string{"data"}
+	if files[votersFile] != "" {
 		dirs = append(dirs, "data/__cluster_metadata-0")
 	}
 	disk, done := m.process.Disk, false
@@ -38,7 +46,7 @@ func (m *machine) format(standalone bool) {
 			must(disk.MakeFolder(dir).Wait(t))
 		}
 		for path, name := range files {
-			p, err := os.ReadFile("testdata/formatted/" + name)
+			p, err := os.ReadFile("testdata/" + from + "/" + name)
 			must(0, err)
 			f := must(disk.Open(path, env.OpenCreate).Wait(t))
 			must(f.WriteAt(p, 0).Wait(t))
@@ -92,6 +100,32 @@ func TestAFormattedFolderBeginsItsCluster(t *testing.T) {
 				t.Fatalf("standalone %t: the voters checkpoint exists: %t", standalone, there)
 			}
 		}
+	}
+}
+
+// testdata/formatted-4.4 was created by Kafka 4.4, with the same user and without the other flags.
+// The records in its snapshot must reach the log, from which all other nodes get them.
+func TestBootstrapRecordsInTheFirstSnapshotAreAppended(t *testing.T) {
+	for crashStep := range 60 {
+		m := newMachine(t)
+		m.copyFormatted("formatted-4.4", map[string]string{"data/meta.properties": "meta.properties", votersFile: "snapshot.checkpoint"})
+		if crashStep > 0 {
+			core.Open(m.env(), m.options(core.Options{Dir: "data"}))
+			m.Node.Poke()
+			m.Kernel.Run(m.Kernel.Now() + task.Instant(crashStep)*400_000)
+			m.restart(crashStep%2 == 0)
+		}
+		var fromLog metadata.Image
+		b, _, err := m.open(core.Options{Dir: "data", OnCommitted: func(batch []byte) { must(0, fromLog.ApplyBatch(batch)) }})
+		if err != nil {
+			t.Fatalf("crash at step %d: %v", crashStep, err)
+		}
+		for _, image := range []*metadata.Image{&fromLog, b.Image()} {
+			if image.Features.At("metadata.version") != 33 || !image.HasDeadLetterTopics() || !acceptsPassword(image, "alice", "secret") {
+				t.Fatalf("crash at step %d: got features %v, want all of them and the user", crashStep, image.Features.Keys())
+			}
+		}
+		m.wait(b.Stop().IsDone)
 	}
 }
 

@@ -129,3 +129,27 @@ func TestControllersListACLsAndReassignments(t *testing.T) {
 		t.Errorf("reassignments: got %+v, want one", got)
 	}
 }
+
+// Dedicated controllers do not register, so the active one asks them before it raises
+// metadata.version.
+func TestVotersConfirmTheirFeatureLevels(t *testing.T) {
+	c := withDedicatedControllers(t)
+	leader := c.nodes[c.nodes[3].broker.Quorum().Leader()-1]
+	other := c.nodes[leader.id%3]
+	for _, check := range []struct {
+		voter int32
+		level int16
+		want  string
+	}{
+		{other.id, 33, "<nil>"},
+		{other.id, 34, fmt.Sprintf("controller %d does not support that level", other.id)},
+		{9, 33, "controller 9 cannot be asked whether it supports that level"},
+	} {
+		got := ""
+		leader.broker.Quorum().CheckVoterSupport([]int32{check.voter}, metadata.FeatureMetadata, check.level, func(err error) { got = fmt.Sprint(err) })
+		leader.machine.Node.Poke()
+		if c.wait("the check ends", func() bool { return got != "" }); got != check.want {
+			t.Errorf("level %d on voter %d: got %q, want %q", check.level, check.voter, got, check.want)
+		}
+	}
+}

@@ -37,7 +37,11 @@ func (m metadataListener) Records() ([]protocol.Record, bool) {
 // BecameLeader activates the local controller, starting from the committed metadata.
 func (m metadataListener) BecameLeader() {
 	m.b.controller.ResetTo(&m.b.image)
-	m.b.quorum.Append(m.b.controller.Bootstrap(m.b.bootstrapRecords...), func(error) {})
+	formatted := m.b.image.BootstrapRecords()
+	if len(formatted) == 0 {
+		formatted = m.b.bootstrapRecords
+	}
+	m.b.quorum.Append(m.b.controller.Bootstrap(formatted...), func(error) {})
 	m.b.sessions.activate()
 	m.b.scheduleTokenExpiry()
 }

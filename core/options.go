@@ -206,9 +206,10 @@ func throttledReplicas(t config.TopicSettings) replica.ThrottledReplicas {
 func batchRules(t config.TopicSettings) replica.ProduceConfig {
 	r := replica.ProduceConfig{
 		MessageBytesMax: t.Int("max.message.bytes"), SegmentBytesMax: t.Int("segment.bytes"),
-		KeyRequired:   slices.Contains(t.List("cleanup.policy"), "compact"),
-		LogAppendTime: t.String("message.timestamp.type") == "LogAppendTime",
-		BeforeMax:     t.Milliseconds("message.timestamp.before.max.ms"), AfterMax: t.Milliseconds("message.timestamp.after.max.ms"),
+		RecordBytesMax: t.Int("max.decompressed.message.bytes"),
+		KeyRequired:    slices.Contains(t.List("cleanup.policy"), "compact"),
+		LogAppendTime:  t.String("message.timestamp.type") == "LogAppendTime",
+		BeforeMax:      t.Milliseconds("message.timestamp.before.max.ms"), AfterMax: t.Milliseconds("message.timestamp.after.max.ms"),
 	}
 	codec, ok := compress.ByName(t.String("compression.type"))
 	if !ok {

@@ -94,6 +94,7 @@ func (b *Broker) streamsGroupConfig() group.StreamsConfig {
 			return b.groupConfig(id).Duration("streams.initial.rebalance.delay.ms")
 		},
 		StandbyReplicasOf: func(id string) int { return b.groupConfig(id).Int("streams.num.standby.replicas") },
+		RequiredTagsOf:    func(id string) []string { return b.groupConfig(id).List("streams.rack.aware.assignment.tags") },
 	}
 }
 

@@ -2,6 +2,7 @@ package core
 
 import (
 	"barnabas/core/api"
+	"barnabas/core/config"
 	"barnabas/core/coordinator"
 	"barnabas/core/replica"
 	"barnabas/core/share"
@@ -40,14 +41,23 @@ func (b *Broker) shareOptions() api.ShareOptions {
 func (b *Broker) sharePartitionConfig(group string) api.ShareSettings {
 	own := b.groupConfig(group)
 	reset := own.OffsetReset()
+	var named api.DeadLetterTopic
+	if name := own.String(config.DeadLetterTopicConfig); name != "" && b.image.HasDeadLetterTopics() {
+		named = api.DeadLetterTopic{
+			Name: name, CopiesRecord: own.Bool("errors.deadletterqueue.copy.record.enable"),
+			RequiredPrefix: b.config.String("errors.deadletterqueue.topic.name.prefix"),
+			AutoCreate:     b.config.Bool("errors.deadletterqueue.auto.create.topics.enable"),
+		}
+	}
 	return api.ShareSettings{
 		Config: share.Config{
 			LockDuration: own.Duration("share.record.lock.duration.ms"), DeliveryLimit: int16(own.Int("share.delivery.count.limit")),
 			MaxRecordLocks: min(own.Int("share.partition.max.record.locks"), b.maxCoordinatorBatchBytes()/coordinatorBatchDivisor/shareBatchBytes),
 			RenewEnabled:   own.Bool("share.renew.acknowledge.enable"),
 			RetryBackoff:   b.config.Duration("share.retry.backoff.ms"), MaxRetryBackoff: b.config.Duration("share.retry.backoff.max.ms"),
-			DeadLetters: b.config.String("share.dead.letter.prefix") != "",
+			DeadLetters: named.Name != "" || b.config.String("share.dead.letter.prefix") != "",
 		},
 		ReadCommitted: own.String("share.isolation.level") == "read_committed", Earliest: reset.Earliest, ResetDuration: reset.ByDuration,
+		DeadLetterTopic: named,
 	}
 }

@@ -31,6 +31,9 @@ var configsNotGenerated = map[string]string{
 	"sasl.oauthbearer.jwks.endpoint.refresh.ms": "OAuth only", "config.providers": "real process only",
 	"java.security.auth.login.config": "real process only",
 
+	"errors.deadletterqueue.topic.name.prefix": "core/api tests it", "errors.deadletterqueue.auto.create.topics.enable": "core/api tests it",
+	"group.streams.assignors": "has one valid value", "group.streams.rack.aware.assignment.tags": "only causes a warning",
+
 	"producer.state.max.entries": "scenarios only",
 
 	"memory.max.bytes": "real process only", "cordoned.log.dirs": "affects only placement; core tests it",
@@ -69,7 +72,10 @@ var configsNotGenerated = map[string]string{
 }
 
 // configsNotAltered lists the topic configs that no simulated client alters, each with the reason.
-var configsNotAltered = map[string]string{"unclean.leader.election.enable": "it loses records that the checkers require"}
+var configsNotAltered = map[string]string{
+	"unclean.leader.election.enable":      "it loses records that the checkers require",
+	"errors.deadletterqueue.group.enable": "core/api tests it", "max.decompressed.message.bytes": "core/api tests it",
+}
 
 // A new config that affects behavior must be set by the generator or altered by a client, and a
 // checker must know its expected effect.

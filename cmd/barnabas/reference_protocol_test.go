@@ -35,7 +35,7 @@ func protocolReference() string {
 	var b strings.Builder
 	b.WriteString(generatedHeader + `# Protocol
 
-Barnabas implements the protocol of Apache Kafka 4.3. The column "Served" has the versions of each request that a broker advertises
+Barnabas implements the protocol of Apache Kafka 4.4. The column "Served" has the versions of each request that a broker advertises
 and supports. If a client sends another request or version, the broker closes the connection. The first comment of each file in ` + "`core/api`" + `
 describes how the request is handled. ` + "`core/protocol/definitions`" + ` describes all requests and responses, including unsupported ones.
 
@@ -48,7 +48,7 @@ request sent to it directly, as a broker would. See [SECURITY](SECURITY.md#reque
 
 `)
 	fmt.Fprintf(&b, "## APIs\n\n%d of %d are served on broker listeners. Those of the quorum and the controller, such as Vote and Envelope, are served on controller listeners.\n\n", len(served), countAPIs(protocol.APIs))
-	b.WriteString("| Key | API | Kafka 4.3 | Flexible from | Served | Notes |\n|---|---|---|---|---|---|\n")
+	b.WriteString("| Key | API | Kafka 4.4 | Flexible from | Served | Notes |\n|---|---|---|---|---|---|\n")
 	for row := range protocol.APIs {
 		versions, flexible, answered := formatVersionRange(row.Min, row.Max), "never", ""
 		if row.Flexible >= 0 {

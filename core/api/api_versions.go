@@ -43,14 +43,20 @@ func finalizedFeature(name string, level int16) protocol.FinalizedFeatureKey {
 
 // apiVersions advertises exactly the APIs that this broker implements.
 //
-// Key 18, versions 0–4 (flexible from 3; the response header stays at version 0). Package wire
+// Key 18, versions 0–5 (flexible from 3; the response header stays at version 0). Package wire
 // responds to unknown versions (KIP-511).
 //
 //   - The client's software name and version consist of letters and digits, with hyphens and dots
 //     only in between (KIP-511).
 //   - Produce is advertised from version 0, although versions 0–2 are rejected. Otherwise
 //     librdkafka silently disables compression.
+//   - From version 5, a client may name the cluster and the node that it means to reach. If this is
+//     another one, REBOOTSTRAP_REQUIRED makes it discard its metadata (KIP-1242).
 func (h *Handlers) apiVersions(r *wire.Request, m *protocol.ApiVersionsRequest) {
+	if isValidAPIVersions(r, m) && m.ClusterId.Valid && (m.ClusterId.Value != h.options.ClusterID || m.NodeId != h.options.Self) {
+		h.reject(r, protocol.ErrRebootstrapRequired)
+		return
+	}
 	RespondAPIVersions(r, m, h.specs.BrokerKeys(), h.image(), h.options.KRaftVersion())
 }
 
@@ -58,7 +64,7 @@ func (h *Handlers) apiVersions(r *wire.Request, m *protocol.ApiVersionsRequest) 
 func RespondAPIVersions(r *wire.Request, m *protocol.ApiVersionsRequest, keys []int16, image *metadata.Image, kraft int16) {
 	response := &protocol.ApiVersionsResponse{}
 	response.Default()
-	if r.Header.RequestApiVersion >= clientSoftwareSince && !(isValidSoftwareName(m.ClientSoftwareName) && isValidSoftwareName(m.ClientSoftwareVersion)) {
+	if !isValidAPIVersions(r, m) {
 		response.ErrorCode = protocol.ErrInvalidRequest
 		r.Respond(response, nil)
 		return
@@ -77,6 +83,13 @@ func RespondAPIVersions(r *wire.Request, m *protocol.ApiVersionsRequest, keys []
 // clientSoftwareSince is the first ApiVersions version that carries the client's software name and
 // version.
 const clientSoftwareSince = 3
+
+// isValidAPIVersions reports whether the request has a valid client software name and version, and
+// either both a cluster ID and a node ID, or neither.
+func isValidAPIVersions(r *wire.Request, m *protocol.ApiVersionsRequest) bool {
+	return r.Header.RequestApiVersion < clientSoftwareSince ||
+		isValidSoftwareName(m.ClientSoftwareName) && isValidSoftwareName(m.ClientSoftwareVersion) && m.ClusterId.Valid == (m.NodeId != -1)
+}
 
 // isValidSoftwareName reports whether text is a valid client software name or version. Unlike
 // Kafka, it accepts the empty string.

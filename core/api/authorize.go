@@ -176,7 +176,8 @@ const (
 		1<<OperationDescribeConfigs | 1<<OperationAlterConfigs | 1<<OperationIdempotentWrite
 	topicOperations = 1<<OperationRead | 1<<OperationWrite | 1<<OperationCreate | 1<<OperationDelete | 1<<OperationAlter |
 		1<<OperationDescribe | 1<<OperationDescribeConfigs | 1<<OperationAlterConfigs
-	groupOperations = 1<<OperationRead | 1<<OperationDelete | 1<<OperationDescribe
+	groupOperations = 1<<OperationRead | 1<<OperationDelete | 1<<OperationDescribe |
+		1<<OperationDescribeConfigs | 1<<OperationAlterConfigs
 )
 
 // authorizedOperations returns the subset of the bit set all that the client may perform on the

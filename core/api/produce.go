@@ -170,6 +170,7 @@ type produceOp struct {
 	isSuspended              bool   // waiting for asynchronous work that will call resume
 	expiredWhileSuspended    bool
 	verifications            []txnVerification
+	measured                 *record.Facts // the last batch that measureRecords has checked
 }
 
 // producePartition appends one partition's batch. It returns false if the batch has to wait for
@@ -237,6 +238,10 @@ func (p *produceOp) append(topic *protocol.TopicProduceData, data *protocol.Part
 			return replica.Appended{}, part, nil
 		}
 		return replica.Appended{}, part, err
+	}
+	if p.measured != facts && mayHaveOversizedRecord(rules, facts) {
+		p.measureRecords(rules.RecordBytesMax, data, facts)
+		return replica.Appended{}, part, nil
 	}
 	if err := p.verifyTxn(part, facts, p.nextBatch); err != nil || p.isSuspended {
 		return replica.Appended{}, part, err

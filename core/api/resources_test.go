@@ -42,6 +42,8 @@ func requestWithOneResource(key, version int16, id protocol.UUID) protocol.Messa
 		}
 	case *protocol.OffsetCommitRequest:
 		m.Topics[0].TopicId = id
+	case *protocol.TxnOffsetCommitRequest:
+		m.Topics[0].TopicId = id
 	case *protocol.OffsetFetchRequest:
 		if version < 8 {
 			m.Topics = []protocol.OffsetFetchRequestTopic{{Name: "led", PartitionIndexes: partitions}}

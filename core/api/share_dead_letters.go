@@ -5,14 +5,12 @@ import (
 	"errors"
 	"fmt"
 	"math"
-	"strings"
 	"time"
 
 	"barnabas/core/event"
 	"barnabas/core/protocol"
 	"barnabas/core/record"
 	"barnabas/core/replica"
-	"barnabas/core/security"
 	"barnabas/core/share"
 	"barnabas/core/storage"
 	"barnabas/core/task"
@@ -20,9 +18,9 @@ import (
 	"barnabas/core/wire"
 )
 
-// If share.dead.letter.prefix is set, a record that a share group gives up on is first copied to
-// the group's dead-letter topic. The copy is committed before the record is archived, so a crash
-// can duplicate a dead letter but never loses one.
+// A record that a share group gives up on is first copied to the group's dead-letter topic, if the
+// group names one or share.dead.letter.prefix is set. The copy is committed before the record is
+// archived, so a crash can duplicate a dead letter but never loses one.
 //
 // No dead letter blocks its share partition. A batch that is too large for the topic is split, and
 // a single record falls back through the deadLetterForms. Whatever is omitted is logged.
@@ -33,8 +31,9 @@ type deadLetterBatch struct {
 	dead        share.DeadLetter
 	first, last record.Offset
 	topic       string
-	batch       []byte // nil if the log no longer has any of the records
-	count       int    // records in batch
+	named       *DeadLetterTopic // nil for a topic of share.dead.letter.prefix
+	batch       []byte           // nil if the log no longer has any of the records
+	count       int              // records in batch
 	form        deadLetterForm
 	rules       replica.ProduceConfig // the produce configs of the dead-letter topic
 	maxBytes    int                   // size limit for a batch of several records
@@ -55,32 +54,18 @@ func (q *sharePartition) sendDeadLetters() {
 		return
 	}
 	q.isSendingDeadLetters = true
-	l := &deadLetterBatch{source: q, dead: dead, first: dead.First, last: dead.Last, topic: deadLetterTopic(q.handlers.options.Shares.DeadLetterPrefix, q.key.Group)}
-	l.read()
-}
-
-// deadLetterTopic returns a group's dead-letter topic. Read permission on the group is enough to
-// write there, so two groups must never share one. If prefix+group is not a usable topic name, it
-// is sanitized and gets a digest of the group ID as a suffix. So does a name that already looks as
-// if it had such a suffix.
-func deadLetterTopic(prefix, group string) string {
-	const (
-		nameBytesMax = 249
-		separator    = "--"
-		suffixBytes  = len(separator) + 16
-	)
-	name := strings.Map(func(r rune) rune {
-		if r >= 'a' && r <= 'z' || r >= 'A' && r <= 'Z' || r >= '0' && r <= '9' || strings.ContainsRune("._-", r) {
-			return r
-		}
-		return '_'
-	}, prefix+group)
-	digits, hasSuffix := strings.CutPrefix(name[max(0, len(name)-suffixBytes):], separator)
-	hasSuffix = hasSuffix && strings.Trim(digits, "0123456789abcdef") == ""
-	if strings.HasSuffix(name, group) && len(name) <= nameBytesMax && !hasSuffix && !protocol.IsInternal(name) {
-		return name
+	l := &deadLetterBatch{source: q, dead: dead, first: dead.First, last: dead.Last}
+	options := &q.handlers.options.Shares
+	switch named := options.SettingsOf(q.key.Group).DeadLetterTopic; {
+	case named.Name != "":
+		l.topic, l.named = named.Name, &named
+	case options.DeadLetterPrefix != "":
+		l.topic = deadLetterTopic(options.DeadLetterPrefix, q.key.Group)
+	default: // the group no longer has a dead-letter topic
+		q.handlers.env.Loop.At(q.now(), func() { l.complete(nil) })
+		return
 	}
-	return fmt.Sprintf("%.*s%s%016x", nameBytesMax-suffixBytes, name, separator, security.Digest(group))
+	l.read()
 }
 
 // read reads the source batch that contains l.first, then encodes and sends the dead letters.
@@ -201,10 +186,22 @@ func firstBatchHeader(s *storage.Slice) (record.Header, error) {
 // send writes the batch to the dead-letter topic, creating the topic if necessary.
 func (l *deadLetterBatch) send() {
 	h := l.source.handlers
+	if l.named != nil {
+		if err := l.named.check(h.image()); err != nil {
+			l.complete(err)
+			return
+		}
+	}
 	topic := h.image().Topics.At(l.topic)
 	if topic == nil {
 		create := protocol.NewCreatableTopic()
 		create.Name, create.NumPartitions, create.ReplicationFactor = l.topic, -1, -1
+		if l.named != nil {
+			create.Configs = []protocol.CreatableTopicConfig{
+				{Name: deadLetterOptIn, Value: protocol.String("true")},
+				{Name: "message.timestamp.type", Value: protocol.String("CreateTime")},
+			}
+		}
 		h.controller.Send(&protocol.CreateTopicsRequest{Topics: []protocol.CreatableTopic{create}, TimeoutMs: 30_000}, func(response protocol.Message) {
 			row := &response.(*protocol.CreateTopicsResponse).Topics[0]
 			if row.ErrorCode != protocol.ErrNone && row.ErrorCode != protocol.ErrTopicAlreadyExists {

@@ -58,6 +58,12 @@ func (l *deadLetterBatch) encode(w *workerScratch, source []byte, h *record.Head
 			}
 			continue
 		}
+		if l.named != nil && !l.named.CopiesRecord {
+			if _, err := records.Discard(length); err != nil {
+				return err
+			}
+			length = 0
+		}
 		added := l.headers(offset)
 		size += length + deadLetterOverhead(added)
 		if b.Count() > 0 && (size > l.maxBytes || length > maxDeadLetterRecordBytes) {
@@ -67,14 +73,23 @@ func (l *deadLetterBatch) encode(w *workerScratch, source []byte, h *record.Head
 		if length > maxDeadLetterRecordBytes {
 			l.form = deadLetterReference
 		}
-		if l.form == deadLetterReference {
+		switch {
+		case length == 0: // only headers
+			if l.rules.KeyRequired {
+				r.Value = []byte{} // not a tombstone
+			}
+		case l.form == deadLetterReference:
 			r.Value = []byte{} // not null, which would be a tombstone
 			added = append(added, deadLetterHeader("omitted.bytes", strconv.Itoa(length)))
-		} else if r, err = readRecord(records, length); err != nil {
-			return err
+		default:
+			if r, err = readRecord(records, length); err != nil {
+				return err
+			}
 		}
 		timestamp := h.BaseTimestamp + r.TimestampDelta
-		if skewOf(&l.rules, timestamp, now) != skewNone {
+		if l.named != nil { // Kafka's dead letters keep only the key and the value
+			timestamp, r.Headers = now, nil
+		} else if skewOf(&l.rules, timestamp, now) != skewNone {
 			timestamp = now
 		}
 		if r.Key == nil && l.rules.KeyRequired {

@@ -11,7 +11,6 @@ import (
 	"time"
 
 	"barnabas/core/compress"
-	"barnabas/core/protocol"
 	"barnabas/core/record"
 )
 
@@ -96,13 +95,9 @@ func TestDeadLettersFitTheirTopic(t *testing.T) {
 				t.Fatalf("acquired: got %q, want 0-2×1", got)
 			}
 			a.wantPoll("", "reject 0-2")
-			summary := &protocol.ReadShareGroupStateSummaryRequest{GroupId: "workers", Topics: []protocol.ReadStateSummaryData{
-				{TopicId: idOf("led"), Partitions: []protocol.ReadShareGroupStateSummaryPartitionData{{LeaderEpoch: -1}}},
-			}}
 			r.advance(5 * time.Second)
-			state := r.request(summary, 0).(*protocol.ReadShareGroupStateSummaryResponse).Results[0].Partitions[0]
-			if state.StartOffset != 3 {
-				t.Errorf("start offset: got %d, want 3", state.StartOffset)
+			if got := r.shareStartOffset(); got != 3 {
+				t.Errorf("start offset: got %d, want 3", got)
 			}
 			if got := r.deadLetters(limit); !slices.Equal(got, c.want) {
 				t.Errorf("dead letters: got %q, want %q", got, c.want)

@@ -24,6 +24,8 @@ type ShareSettings struct {
 	ReadCommitted bool          // share.isolation.level=read_committed
 	Earliest      bool          // share.auto.offset.reset=earliest
 	ResetDuration time.Duration // if positive, share.auto.offset.reset=by_duration
+	// DeadLetterTopic overrides ShareOptions.DeadLetterPrefix if it has a name.
+	DeadLetterTopic DeadLetterTopic
 }
 
 // sharePartitionManager holds the share partitions of the partitions that this broker leads.

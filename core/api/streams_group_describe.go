@@ -10,7 +10,8 @@ import (
 
 // streamsGroupDescribe describes streams groups, their topologies and their members.
 //
-// Key 89, version 0 (flexible).
+// Key 89, versions 0–1 (flexible). No group has a topology description, as in Kafka without a
+// plugin that stores them (KIP-1331).
 func (h *Handlers) streamsGroupDescribe(r *wire.Request, m *protocol.StreamsGroupDescribeRequest) {
 	d := groupDescriber[protocol.StreamsGroupDescribeDescribedGroup]{
 		groups: m.GroupIds, describe: (*group.Groups).DescribeStreams, errorResult: streamsGroupError,
@@ -27,6 +28,12 @@ func (h *Handlers) streamsGroupDescribe(r *wire.Request, m *protocol.StreamsGrou
 		}
 	}
 	describeEachGroup(h, r, &d, func(rows []protocol.StreamsGroupDescribeDescribedGroup) {
+		const notStored = 1
+		for i := range rows {
+			if m.IncludeTopologyDescription && rows[i].ErrorCode == protocol.ErrNone {
+				rows[i].TopologyDescriptionStatus = notStored
+			}
+		}
 		r.Respond(&protocol.StreamsGroupDescribeResponse{Groups: rows}, nil)
 	})
 }

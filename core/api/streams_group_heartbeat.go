@@ -16,7 +16,7 @@ var errNoStreamsGroups = fmt.Errorf("%w: the cluster has streams.version=0; run:
 
 // streamsGroupHeartbeat joins, stays in or leaves a streams group (KIP-1071).
 //
-// Key 88, version 0 (flexible).
+// Key 88, versions 0–1 (flexible).
 //
 //   - Heartbeats that change nothing never wait for journal space.
 //   - Missing repartition and changelog topics are created in the background. Tasks are assigned
@@ -25,6 +25,12 @@ var errNoStreamsGroups = fmt.Errorf("%w: the cluster has streams.version=0; run:
 //     shuts down.
 func (h *Handlers) streamsGroupHeartbeat(r *wire.Request, m *protocol.StreamsGroupHeartbeatRequest) {
 	fail := func(err error) { h.reject(r, err) }
+	respond := func(response *protocol.StreamsGroupHeartbeatResponse) {
+		if r.Header.RequestApiVersion == 0 {
+			response.Status = slices.DeleteFunc(response.Status, func(s protocol.Status) bool { return s.StatusCode == group.StatusMissingClientTags })
+		}
+		r.Respond(response, nil)
+	}
 
 	if !h.image().HasStreamsGroups() {
 		fail(errNoStreamsGroups)
@@ -46,7 +52,7 @@ func (h *Handlers) streamsGroupHeartbeat(r *wire.Request, m *protocol.StreamsGro
 	}
 	responded := false
 	shard.Read(func() {
-		responded = groups.TryFastStreamsHeartbeat(m, responder[protocol.StreamsGroupHeartbeatResponse](r, fail))
+		responded = groups.TryFastStreamsHeartbeat(m, func(response *protocol.StreamsGroupHeartbeatResponse, _ error) { respond(response) })
 	})
 	if responded {
 		return
@@ -61,7 +67,7 @@ func (h *Handlers) streamsGroupHeartbeat(r *wire.Request, m *protocol.StreamsGro
 			if len(wanted) > 0 {
 				h.groups.streamsTopics.create(r, wanted, response)
 			}
-			r.Respond(response, nil)
+			respond(response)
 		})
 	}, fail)
 }

@@ -414,7 +414,7 @@ func (h *Handlers) table() []Spec {
 			reject: rejectsWithMessage(func(a *protocol.StreamsGroupHeartbeatResponse) (*protocol.Error, *protocol.NullString) {
 				return &a.ErrorCode, &a.ErrorMessage
 			}),
-			Notes: "no static members, regular expressions, or warm-up tasks, as in Kafka 4.3",
+			Notes: "no regular expressions, and no warm-up tasks are assigned, as in Kafka",
 		},
 		{
 			Key: protocol.KeyStreamsGroupDescribe, DecidedBy: ByCoordinator, serve: serves(h.streamsGroupDescribe),
@@ -438,6 +438,21 @@ func (h *Handlers) table() []Spec {
 			reject: rejectsWithMessage(func(a *protocol.DeleteShareGroupOffsetsResponse) (*protocol.Error, *protocol.NullString) {
 				return &a.ErrorCode, &a.ErrorMessage
 			}),
+		},
+		{
+			Key: protocol.KeyStreamsGroupTopologyDescriptionUpdate, DecidedBy: ByBroker, OnPartialFailure: RestSkipped,
+			serve:     serves(h.streamsGroupTopologyDescriptionUpdate),
+			resources: listsGroups(func(m *protocol.StreamsGroupTopologyDescriptionUpdateRequest) []string { return []string{m.GroupId} }),
+			reject: rejectsWithMessage(func(a *protocol.StreamsGroupTopologyDescriptionUpdateResponse) (*protocol.Error, *protocol.NullString) {
+				return &a.ErrorCode, &a.ErrorMessage
+			}),
+			Notes: "UNSUPPORTED_VERSION, as in Kafka without a plugin",
+		},
+		{
+			Key: protocol.KeyUnregisterController, DecidedBy: ByController, serve: h.serveForwarded, clusterOperation: OperationAlter,
+			errorCode: topLevelCode(func(a *protocol.UnregisterControllerResponse) protocol.Error { return a.ErrorCode }),
+			decide:    decides(decideUnregisterController), reject: rejects(rejectUnregisterController), applied: appliedWhen(unregisterControllerApplied),
+			Notes: "removes a registration that Kafka left; Barnabas's controllers do not register",
 		},
 	}
 }

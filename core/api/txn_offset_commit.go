@@ -8,17 +8,20 @@ import (
 	"barnabas/core/wire"
 )
 
+// txnCommitTopicIDSince is the first TxnOffsetCommit version that identifies topics by ID.
+const txnCommitTopicIDSince = 6
+
 // txnOffsetCommit stores a group's offsets as part of a transaction. They take effect when the
 // transaction commits.
 //
-// Key 28, versions 0–5 (flexible from 3).
+// Key 28, versions 0–6 (flexible from 3). From version 6, topics are identified by ID (KIP-1319).
 func (h *Handlers) txnOffsetCommit(r *wire.Request, m *protocol.TxnOffsetCommitRequest) {
 	missing := &protocol.TxnOffsetCommitResponse{} // collects unknown and unauthorized partitions
 	fail := func(err error) {
 		response := &protocol.TxnOffsetCommitResponse{Topics: missing.Topics}
 		code := txnErrorCode(err, r.Header.RequestApiVersion, producerFencedSince)
 		for _, topic := range m.Topics {
-			row := protocol.TxnOffsetCommitResponseTopic{Name: topic.Name}
+			row := protocol.TxnOffsetCommitResponseTopic{Name: topic.Name, TopicId: topic.TopicId}
 			for _, p := range topic.Partitions {
 				row.Partitions = append(row.Partitions, protocol.TxnOffsetCommitResponsePartition{PartitionIndex: p.PartitionIndex, ErrorCode: code})
 			}
@@ -83,7 +86,7 @@ func (h *Handlers) stageOffsets(
 			fail(protocol.ErrInvalidTxnState)
 			return
 		}
-		shard.Machine().CommitTxnOffsets(m, func(response *protocol.TxnOffsetCommitResponse, err error) {
+		shard.Machine().CommitOffsetsInTxn(r.Header.RequestApiVersion, m, func(response *protocol.TxnOffsetCommitResponse, err error) {
 			if err != nil {
 				fail(coordinatorError(err))
 				return
@@ -96,14 +99,22 @@ func (h *Handlers) stageOffsets(
 }
 
 // removeInvalidTxnCommits moves unknown and unauthorized partitions from the request to missing. It
-// returns an upper bound on the size of the remaining offset records.
+// fills in the names of topics given by ID, and returns an upper bound on the size of the remaining
+// offset records.
 func (h *Handlers) removeInvalidTxnCommits(r *wire.Request, m *protocol.TxnOffsetCommitRequest, missing *protocol.TxnOffsetCommitResponse) (bytes int) {
 	topics := m.Topics[:0:0]
 	for _, topic := range m.Topics {
+		isUnknownID := r.Header.RequestApiVersion >= txnCommitTopicIDSince
+		if found := h.image().Topic(topic.TopicId); isUnknownID && found != nil {
+			topic.Name, isUnknownID = found.Name, false
+		}
 		good := topic.Partitions[:0:0]
-		bad := protocol.TxnOffsetCommitResponseTopic{Name: topic.Name}
+		bad := protocol.TxnOffsetCommitResponseTopic{Name: topic.Name, TopicId: topic.TopicId}
 		for _, p := range topic.Partitions {
-			code, _ := errorCode(h.checkPartition(r, OperationRead, topic.Name, p.PartitionIndex))
+			code := protocol.ErrUnknownTopicId
+			if !isUnknownID {
+				code, _ = errorCode(h.checkPartition(r, OperationRead, topic.Name, p.PartitionIndex))
+			}
 			if code == protocol.ErrNone && h.partitionExists(topic.Name, p.PartitionIndex) {
 				good = append(good, p)
 				bytes += offsetRecordBytes + len(m.GroupId) + len(topic.Name) + len(p.CommittedMetadata.Value)
@@ -128,7 +139,7 @@ func (h *Handlers) removeInvalidTxnCommits(r *wire.Request, m *protocol.TxnOffse
 func rejectTxnOffsetCommit(m *protocol.TxnOffsetCommitRequest, err error) *protocol.TxnOffsetCommitResponse {
 	code, _ := errorCode(err)
 	return &protocol.TxnOffsetCommitResponse{Topics: mapSlice(m.Topics, func(t *protocol.TxnOffsetCommitRequestTopic) protocol.TxnOffsetCommitResponseTopic {
-		return protocol.TxnOffsetCommitResponseTopic{Name: t.Name, Partitions: mapSlice(t.Partitions,
+		return protocol.TxnOffsetCommitResponseTopic{Name: t.Name, TopicId: t.TopicId, Partitions: mapSlice(t.Partitions,
 			func(p *protocol.TxnOffsetCommitRequestPartition) protocol.TxnOffsetCommitResponsePartition {
 				return protocol.TxnOffsetCommitResponsePartition{PartitionIndex: p.PartitionIndex, ErrorCode: code}
 			})}
@@ -140,6 +151,6 @@ func txnOffsetCommitResources(m *protocol.TxnOffsetCommitRequest, name resourceV
 	name.group(m.GroupId)
 	for i := range m.Topics {
 		t := &m.Topics[i]
-		name.partitions(t.Name, protocol.UUID{}, mapSlice(t.Partitions, func(p *protocol.TxnOffsetCommitRequestPartition) int32 { return p.PartitionIndex }))
+		name.partitions(t.Name, t.TopicId, mapSlice(t.Partitions, func(p *protocol.TxnOffsetCommitRequestPartition) int32 { return p.PartitionIndex }))
 	}
 }

@@ -126,6 +126,17 @@ func TestTxnOffsetCommitErrors(t *testing.T) {
 	r.expect("group not added, version 3", r.offsetCommitRequest(0), 3, protocol.ErrInvalidTxnState)
 	r.expect("group not added, version 4", r.offsetCommitRequest(0), 4, protocol.ErrTransactionAbortable)
 	r.expect("wrong epoch", r.offsetCommitRequest(1), 5, protocol.ErrInvalidProducerEpoch)
+
+	m := r.offsetCommitRequest(0)
+	m.Topics[0].TopicId = protocol.UUID{9}
+	r.expect("unknown topic ID", m, 6, protocol.ErrUnknownTopicId)
+	m.Topics[0].TopicId, m.MemberId, m.GenerationId = r.createTopic("paid", 1).TopicId, "member", 3
+	r.expect("no group, version 5", m, 5, protocol.ErrIllegalGeneration)
+	r.expect("no group, version 6", m, 6, protocol.ErrGroupIdNotFound)
+	m.MemberId, m.GenerationId = "", -1
+	if row := r.request(m, 6).(*protocol.TxnOffsetCommitResponse).Topics[0]; row.TopicId != m.Topics[0].TopicId || row.Partitions[0].ErrorCode != protocol.ErrNone {
+		t.Errorf("commit by topic ID: got %+v", row)
+	}
 }
 
 func TestInitProducerIDNeedsBothIDAndEpoch(t *testing.T) {

@@ -1,6 +1,9 @@
 package api
 
 import (
+	"fmt"
+	"slices"
+
 	"barnabas/core/controller"
 	"barnabas/core/event"
 	"barnabas/core/metadata"
@@ -32,11 +35,44 @@ func (h *Handlers) updateFeatures(r *wire.Request, m *protocol.UpdateFeaturesReq
 // Key 57, versions 0–2 (flexible).
 //
 //   - The updates are atomic. The error message covers each feature that failed.
-//   - A level is rejected if a registered broker does not support it.
+//   - A level is rejected if a registered broker does not support it. A higher metadata.version
+//     also needs every dedicated controller to confirm its support.
 //   - Lowering a level requires a downgrade update type. metadata.version can be lowered only to a
 //     level with the same record formats.
 //   - A kraft.version update is executed by the quorum, before all others.
 func decideUpdateFeatures(s ActiveController, m *protocol.UpdateFeaturesRequest, done func(*protocol.UpdateFeaturesResponse)) {
+	image := s.Controller().Image()
+	i := slices.IndexFunc(m.FeatureUpdates, func(u protocol.FeatureUpdateKey) bool { return u.Feature == metadata.FeatureMetadata })
+	if i < 0 || !isRaisedWithinRange(image, &m.FeatureUpdates[i]) {
+		commitFeatures(s, m, done)
+		return
+	}
+	var unregistered []int32 // the metadata does not have their feature ranges
+	for _, v := range s.Quorum().Controllers() {
+		if v.ID != s.Quorum().Leader() && image.Brokers.At(v.ID) == nil {
+			unregistered = append(unregistered, v.ID)
+		}
+	}
+	u := m.FeatureUpdates[i]
+	s.Quorum().CheckVoterSupport(unregistered, u.Feature, u.MaxVersionLevel, func(err error) {
+		switch {
+		case !s.Quorum().IsLeader():
+			done(rejectUpdateFeatures(m, protocol.ErrNotController))
+		case err != nil:
+			done(rejectUpdateFeatures(m, fmt.Errorf("%w: cannot set %s to %d: %v", protocol.ErrInvalidUpdateVersion, u.Feature, u.MaxVersionLevel, err)))
+		default:
+			commitFeatures(s, m, done)
+		}
+	})
+}
+
+// isRaisedWithinRange reports whether an update raises a feature to a level that this node supports.
+func isRaisedWithinRange(image *metadata.Image, u *protocol.FeatureUpdateKey) bool {
+	return u.MaxVersionLevel > image.Features.At(u.Feature) && metadata.CheckFeatureLevel(u.Feature, u.MaxVersionLevel) == nil
+}
+
+// commitFeatures validates the updates against the metadata, and commits them.
+func commitFeatures(s ActiveController, m *protocol.UpdateFeaturesRequest, done func(*protocol.UpdateFeaturesResponse)) {
 	records, raise, response := s.Controller().UpdateFeatures(m, controller.KRaft{Level: s.Quorum().KRaftVersion(), Check: s.Quorum().CheckKRaftVersion})
 	finish := respondOnCommit(m, response, rejectUpdateFeatures, done)
 	logAndFinish := func(err error) {

@@ -74,6 +74,8 @@ func minimalRequest(key, version int16) protocol.Message {
 		return protocoltest.AlterShareGroupOffset("made-share", "led", 0, 0)
 	case *protocol.DeleteShareGroupOffsetsRequest:
 		m.GroupId, m.Topics = "made-share", []protocol.DeleteShareGroupOffsetsRequestTopic{{TopicName: "led"}}
+	case *protocol.StreamsGroupTopologyDescriptionUpdateRequest:
+		m.GroupId = "group"
 	case *protocol.StreamsGroupDescribeRequest:
 		m.GroupIds = []string{"made-streams"}
 	case *protocol.DescribeGroupsRequest:
@@ -158,8 +160,8 @@ func TestEveryAPIAnswersInEveryVersion(t *testing.T) {
 	r := newHarness(t)
 	id := r.createTopic("led", 1).TopicId
 	advertised := r.request(protocol.NewApiVersionsRequest(), 4).(*protocol.ApiVersionsResponse)
-	if len(advertised.ApiKeys) != 75 {
-		t.Errorf("%d APIs are advertised, this test knows 75", len(advertised.ApiKeys))
+	if len(advertised.ApiKeys) != 77 {
+		t.Errorf("%d APIs are advertised, this test knows 77", len(advertised.ApiKeys))
 	}
 	find := minimalRequest(protocol.KeyFindCoordinator, 4).(*protocol.FindCoordinatorRequest)
 	r.request(find, 4) // creates __consumer_offsets
@@ -182,6 +184,8 @@ func TestEveryAPIAnswersInEveryVersion(t *testing.T) {
 					m.Topics[0].TopicId = id
 				}
 			case *protocol.OffsetCommitRequest:
+				m.Topics[0].TopicId = id
+			case *protocol.TxnOffsetCommitRequest:
 				m.Topics[0].TopicId = id
 			}
 			if code, want := codeIn(r.request(m, version)), minimalRequestCode(api.Key, version); code != want {
@@ -221,6 +225,10 @@ func minimalRequestCode(key, version int16) protocol.Error {
 		return protocol.ErrNonEmptyGroup // ShareGroupHeartbeat added a member
 	case protocol.KeyUnregisterBroker:
 		return protocol.ErrBrokerIdNotRegistered // the request names broker 0
+	case protocol.KeyUnregisterController:
+		return protocol.ErrControllerIdNotRegistered
+	case protocol.KeyStreamsGroupTopologyDescriptionUpdate:
+		return protocol.ErrUnsupportedVersion
 	case protocol.KeyAddRaftVoter, protocol.KeyRemoveRaftVoter:
 		return protocol.ErrUnsupportedVersion // a single broker starts with kraft.version=0
 	case protocol.KeyDescribeTransactions:

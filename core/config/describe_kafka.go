@@ -50,7 +50,7 @@ var kafkaTypes = map[string]Type{
 // emptyByDefault are the configs whose default in Kafka is empty and not null.
 var emptyByDefault = []string{
 	authorizerConfig, ProvidersConfig, "controller.quorum.bootstrap.servers", "controller.quorum.voters",
-	CordonedLogDirs, perIPOverrides, audienceConfig, "ssl.cipher.suites",
+	CordonedLogDirs, perIPOverrides, audienceConfig, "ssl.cipher.suites", streamsTagsConfig,
 }
 
 // hasNullDefault reports whether the config is described as null while it is not set.

@@ -44,8 +44,8 @@ func HasEffect(of int8, name string) bool {
 		_, _, isJAAS := splitJAASName(name)
 		return findRow(name) >= 0 || isOfListener || isJAAS
 	case ResourceGroup:
-		_, ok := findGroup(name)
-		return ok
+		row, ok := findGroup(name)
+		return ok && !row.isIgnored
 	}
 	return false
 }

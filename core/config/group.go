@@ -1,12 +1,14 @@
 package config
 
 import (
+	"errors"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 )
 
-// GroupRow defines a per-group config of Kafka 4.3.
+// GroupRow defines a per-group config of Kafka 4.4.
 type GroupRow struct {
 	Name string
 	Rule Rule
@@ -15,6 +17,7 @@ type GroupRow struct {
 
 	minConfig, maxConfig string // broker configs that bound the value; "" for no bound
 	doc                  string // "" to use that of the broker config
+	isIgnored            bool   // internal in Kafka, and only stored here; not described unless it is set
 }
 
 // Meaning returns the config's documentation.
@@ -33,14 +36,32 @@ func boundedGroupRow(kind, rest string, rule Rule) GroupRow {
 	}
 }
 
-const offsetResetConfig = "share.auto.offset.reset"
+func ignoredGroupRow(name string, rule Rule, value string) GroupRow {
+	return GroupRow{Name: name, Rule: rule, Default: value, doc: NoEffect, isIgnored: true}
+}
+
+const (
+	offsetResetConfig = "share.auto.offset.reset"
+	// DeadLetterTopicConfig is the group config that names a share group's dead-letter topic.
+	DeadLetterTopicConfig = "errors.deadletterqueue.topic.name"
+)
 
 // groupTable is sorted by name.
 var groupTable = []GroupRow{
 	boundedGroupRow("consumer", "assignment.interval.ms", atLeast(Duration, 0)),
+	ignoredGroupRow("consumer.assignor.offload.enable", Rule{Type: Bool}, "true"),
 	boundedGroupRow("consumer", "heartbeat.interval.ms", atLeast(Duration, 1)),
 	boundedGroupRow("consumer", "session.timeout.ms", atLeast(Duration, 1)),
+	{
+		Name: "errors.deadletterqueue.copy.record.enable", Rule: Rule{Type: Bool}, Default: "false",
+		doc: "whether the dead letters in " + DeadLetterTopicConfig + " have the record's key and value, and not only headers that locate it",
+	},
+	{
+		Name: DeadLetterTopicConfig, Rule: Rule{Type: String},
+		doc: "the topic for records that a share group gives up on; it must have errors.deadletterqueue.group.enable=true",
+	},
 	boundedGroupRow("share", "assignment.interval.ms", atLeast(Duration, 0)),
+	ignoredGroupRow("share.assignor.offload.enable", Rule{Type: Bool}, "true"),
 	{
 		Name: offsetResetConfig, Rule: Rule{Type: String}, Default: "latest",
 		doc: "where a share group starts in a partition: earliest, latest, or by_duration:PT1H for the last hour",
@@ -58,14 +79,20 @@ var groupTable = []GroupRow{
 		doc: "whether share consumers may renew the acquisition lock on a record",
 	},
 	boundedGroupRow("share", "session.timeout.ms", atLeast(Duration, 1)),
+	ignoredGroupRow("streams.acceptable.recovery.lag", atLeast(Long, 0), "10000"),
 	boundedGroupRow("streams", "assignment.interval.ms", atLeast(Duration, 0)),
+	{Name: "streams.assignor.name", Rule: oneOf("sticky"), Broker: "group.streams.assignors", doc: "the task assignor of a streams group"},
+	ignoredGroupRow("streams.assignor.offload.enable", Rule{Type: Bool}, "true"),
 	boundedGroupRow("streams", "heartbeat.interval.ms", atLeast(Duration, 1)),
 	{Name: "streams.initial.rebalance.delay.ms", Rule: atLeast(Duration, 0), Broker: "group.streams.initial.rebalance.delay.ms"},
 	{
 		Name: "streams.num.standby.replicas", Rule: atLeast(Int, 0), Broker: "group.streams.num.standby.replicas",
 		maxConfig: "group.streams.max.standby.replicas",
 	},
+	ignoredGroupRow("streams.num.warmup.replicas", atLeast(Int, 0), "2"),
+	{Name: "streams.rack.aware.assignment.tags", Rule: Rule{Type: List}, Broker: streamsTagsConfig},
 	boundedGroupRow("streams", "session.timeout.ms", atLeast(Duration, 1)),
+	ignoredGroupRow("streams.task.offset.interval.ms", atLeast(Duration, 1), "60000"),
 }
 
 // GroupRows returns all group configs, sorted by name.
@@ -84,6 +111,12 @@ func (r GroupRow) parse(text string) (value, error) {
 	v, err := r.Rule.parse(text)
 	if err == nil && r.Name == offsetResetConfig {
 		_, err = parseOffsetReset(v.text)
+	}
+	if err == nil && len(slices.Compact(slices.Sorted(slices.Values(v.list)))) < len(v.list) {
+		err = errors.New("has a duplicate element")
+	}
+	if err == nil && r.Name == DeadLetterTopicConfig && strings.HasPrefix(v.text, "__") {
+		err = errors.New("must not start with __, which is reserved for internal topics")
 	}
 	return v, err
 }
@@ -167,6 +200,9 @@ func (g GroupSettings) Bool(name string) bool { return g.effective(name).number 
 // String returns a config of type String or Enum.
 func (g GroupSettings) String(name string) string { return g.effective(name).text }
 
+// List returns the elements of a config of type List.
+func (g GroupSettings) List(name string) []string { return slices.Clone(g.effective(name).list) }
+
 // OffsetReset returns the group's share.auto.offset.reset.
 func (g GroupSettings) OffsetReset() OffsetReset {
 	reset, _ := parseOffsetReset(g.String(offsetResetConfig))
@@ -212,10 +248,15 @@ func (g GroupSettings) Describe() []Description {
 		d := Description{Name: row.Name, HasValue: true, Type: row.Rule.Type, Meaning: row.Meaning()}
 		if text, given := g.overrides(row.Name); given {
 			d.Synonyms = []DescribedSynonym{{row.Name, text, SourceGroup}}
+		} else if row.isIgnored {
+			continue
 		}
-		if row.Broker != "" {
+		switch {
+		case row.Broker != "":
 			d.Synonyms = append(d.Synonyms, g.broker.synonyms(Synonym{row.Broker, 1})...)
-		} else {
+		case row.isIgnored:
+			d.Synonyms = append(d.Synonyms, DescribedSynonym{"group." + row.Name, row.Default, SourceDefault})
+		default:
 			d.Synonyms = append(d.Synonyms, DescribedSynonym{row.Name, row.Default, SourceDefault})
 		}
 		d.Value, d.Source = d.Synonyms[0].Value, d.Synonyms[0].Source

@@ -5,7 +5,7 @@ import (
 	"strings"
 )
 
-// legacyConfigs may still appear in broker config files although Kafka 4.3 does not define them;
+// legacyConfigs may still appear in broker config files although Kafka 4.4 does not define them;
 // most were removed in 4.0. See also legacyAddressConfigs.
 var legacyConfigs = []string{
 	"broker.id.generation.enable",

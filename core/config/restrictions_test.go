@@ -21,6 +21,7 @@ var unrestrictive = map[string]string{
 	"sasl.client.callback.handler.class":    "only for the broker's own authentication to others",
 	"sasl.kerberos.":                        "GSSAPI is rejected",
 	"sasl.login.":                           "only for the broker's own authentication to others",
+	"sasl.oauthbearer.allow.unverified.":    "the audience and the issuer are always verified",
 	"sasl.oauthbearer.assertion.":           "only for requesting tokens",
 	"sasl.oauthbearer.client.credentials.":  "only for requesting tokens",
 	"sasl.oauthbearer.jwks.endpoint.retry.": "timing of retries",

@@ -173,6 +173,10 @@ var brokerRows = []Row{
 		Meaning: "maximum decompressed size of a produced batch; larger ones are rejected",
 	},
 	{
+		Name: "max.decompressed.message.bytes", Rule: decompressedRecordRule, Default: "2147483639",
+		Meaning: "maximum size of one record in a compressed batch that a producer sends",
+	},
+	{
 		Name: "compression.type", Default: "producer", Rule: oneOf(compressionTypes...),
 		Meaning: "the codec for stored batches; producer: keep the producer's codec",
 	},

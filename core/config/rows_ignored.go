@@ -23,7 +23,7 @@ const (
 	clusterWide                   // dynamic for one broker or for all
 )
 
-// ignoredConfigs are the broker configs of Kafka 4.3 that have no effect here, sorted by name. A
+// ignoredConfigs are the broker configs of Kafka 4.4 that have no effect here, sorted by name. A
 // config moves to brokerTable once it is implemented.
 var ignoredConfigs = []ignoredRow{
 	{"add.partitions.to.txn.retry.backoff.max.ms", Int, readOnly, "100"},
@@ -49,15 +49,25 @@ var ignoredConfigs = []ignoredRow{
 	{"early.start.listeners", List, readOnly, null},
 	{"fetch.purgatory.purge.interval.requests", Int, readOnly, "1000"},
 	{"follower.fetch.last.tiered.offset.enable", Bool, clusterWide, "false"},
+	{"group.consumer.assignor.offload.enable", Bool, clusterWide, internal},
 	{"group.consumer.regex.refresh.interval.ms", Int, readOnly, internal},
 	{"group.coordinator.append.linger.ms", Int, readOnly, "-1"},
 	{"group.coordinator.background.threads", Int, readOnly, "2"},
 	{"group.coordinator.cached.buffer.max.bytes", Int, clusterWide, "1048588"},
 	{"group.coordinator.rebalance.protocols", List, readOnly, "classic,consumer,streams"},
 	{"group.coordinator.threads", Int, readOnly, "4"},
+	{"group.share.assignor.offload.enable", Bool, clusterWide, internal},
 	{"group.share.assignors", List, readOnly, "simple"},
+	{"group.share.dlq.manager.class.name", String, readOnly, internal},
 	{"group.share.initialize.retry.interval.ms", Int, readOnly, internal},
 	{"group.share.persister.class.name", String, readOnly, internal},
+	{"group.streams.acceptable.recovery.lag", Long, readOnly, internal},
+	{"group.streams.assignor.offload.enable", Bool, clusterWide, internal},
+	{"group.streams.max.warmup.replicas", Int, readOnly, internal},
+	{"group.streams.min.task.offset.interval.ms", Int, readOnly, internal},
+	{"group.streams.num.warmup.replicas", Int, readOnly, internal},
+	{"group.streams.task.offset.interval.ms", Int, readOnly, internal},
+	{"group.streams.topology.description.plugin.class", Class, readOnly, null},
 	{"initial.broker.registration.timeout.ms", Int, readOnly, "60000"},
 	{"internal.metadata.delete.delay.millis", Long, readOnly, internal},
 	{"internal.metadata.log.segment.bytes", Int, readOnly, internal},
@@ -71,6 +81,8 @@ var ignoredConfigs = []ignoredRow{
 	{"log.flush.offset.checkpoint.interval.ms", Int, readOnly, "60000"},
 	{"log.flush.start.offset.checkpoint.interval.ms", Int, readOnly, "60000"},
 	{"log.preallocate", Bool, clusterWide, "false"},
+	{"log.remote.copy.lag.bytes", Long, clusterWide, "-1"},
+	{"log.remote.copy.lag.ms", Long, clusterWide, "0"},
 	{"max.request.partition.size.limit", Int, readOnly, "2000"},
 	{"metadata.log.dir", String, readOnly, null},
 	{"metadata.max.idle.interval.ms", Int, readOnly, "500"},
@@ -141,6 +153,8 @@ var ignoredConfigs = []ignoredRow{
 	{"sasl.login.refresh.window.jitter", Double, perBroker, "0.05"},
 	{"sasl.login.retry.backoff.max.ms", Long, readOnly, "10000"},
 	{"sasl.login.retry.backoff.ms", Long, readOnly, "100"},
+	{"sasl.oauthbearer.allow.unverified.audience", Bool, readOnly, "false"},
+	{"sasl.oauthbearer.allow.unverified.issuer", Bool, readOnly, "false"},
 	{"sasl.oauthbearer.assertion.algorithm", String, readOnly, "RS256"},
 	{"sasl.oauthbearer.assertion.claim.aud", String, readOnly, null},
 	{"sasl.oauthbearer.assertion.claim.exp.seconds", Int, readOnly, "300"},

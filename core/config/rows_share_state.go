@@ -17,7 +17,15 @@ var shareStateRows = []Row{
 	},
 	{
 		Name: "share.dead.letter.prefix", Rule: Rule{Type: String}, Default: "",
-		Meaning: "records that a share group gives up on are copied to the dead-letter topic PREFIXGROUP, with the reason in their headers; not set: disabled",
+		Meaning: "records that a share group gives up on are copied to the dead-letter topic PREFIXGROUP, with the reason in their headers, unless the group names a topic; not set: disabled",
+	},
+	{
+		Name: "errors.deadletterqueue.topic.name.prefix", Rule: Rule{Type: String}, Default: "dlq.", Dynamic: true,
+		Meaning: "prefix that a dead-letter topic must have if a share group names it; empty: any name",
+	},
+	{
+		Name: "errors.deadletterqueue.auto.create.topics.enable", Rule: Rule{Type: Bool}, Default: "false", Dynamic: true,
+		Meaning: "whether the dead-letter topic that a share group names is created if it is missing",
 	},
 	{
 		Name: "share.coordinator.write.timeout.ms", Rule: atLeast(Duration, 1), Default: "5000",

@@ -2,6 +2,8 @@ package config
 
 import "slices"
 
+const streamsTagsConfig = "group.streams.rack.aware.assignment.tags"
+
 // streamsGroupRows are the configs of streams groups (KIP-1071).
 var streamsGroupRows = slices.Concat(
 	rowsWithBounds("streams", "session.timeout.ms", atLeast(Duration, 1), "45000", "45000", "60000",
@@ -22,6 +24,14 @@ var streamsGroupRows = slices.Concat(
 		{
 			Name: "group.streams.num.standby.replicas", Rule: atLeast(Int, 0), Default: "0",
 			Meaning: "number of standby replicas of each task",
+		},
+		{
+			Name: "group.streams.assignors", Rule: listOf("sticky"), Default: "sticky",
+			Meaning: "task assignors of streams groups",
+		},
+		{
+			Name: streamsTagsConfig, Rule: Rule{Type: List}, Default: "",
+			Meaning: "client tags that streams members are warned about if they lack them; as in Kafka, the assignor does not use them",
 		},
 		{
 			Name: "group.streams.max.standby.replicas", Rule: atLeast(Int, 0), Default: "2",

@@ -2,6 +2,8 @@ package config
 
 const longMaxText = "9223372036854775807"
 
+var decompressedRecordRule = between(Int, 1, 2147483639)
+
 var topicTable = []TopicRow{
 	{
 		Name: "cleanup.policy", Rule: listOf("compact", "delete"), Default: "delete", Broker: synonymOf("log.cleanup.policy"),
@@ -26,6 +28,10 @@ var topicTable = []TopicRow{
 	{
 		Name: "delete.retention.ms", Rule: atLeast(Duration, 0), Default: "86400000",
 		Broker: synonymOf("log.cleaner.delete.retention.ms"), Effect: true,
+	},
+	{
+		Name: "errors.deadletterqueue.group.enable", Rule: Rule{Type: Bool}, Default: "false", Effect: true,
+		About: "whether share groups may name this topic in errors.deadletterqueue.topic.name",
 	},
 	{
 		Name: "file.delete.delay.ms", Rule: atLeast(Duration, 0), Default: "60000", Broker: synonymOf("log.segment.delete.delay.ms"),
@@ -72,6 +78,10 @@ var topicTable = []TopicRow{
 		Broker: synonymOf("log.cleaner.max.compaction.lag.ms"), Effect: true,
 	},
 	{
+		Name: "max.decompressed.message.bytes", Rule: decompressedRecordRule, Default: "2147483639",
+		Broker: synonymOf("max.decompressed.message.bytes"), Effect: true,
+	},
+	{
 		Name: "max.message.bytes", Rule: atLeast(Int, 0), Default: "1048588", Broker: synonymOf("message.max.bytes"), Effect: true,
 	},
 	{
@@ -100,6 +110,14 @@ var topicTable = []TopicRow{
 	{
 		Name: "preallocate", Rule: Rule{Type: Bool}, Default: "false",
 		About: "whether segment files are preallocated",
+	},
+	{
+		Name: "remote.copy.lag.bytes", Rule: atLeast(Long, -1), Default: "-1",
+		About: "bytes of newer records after which a segment is uploaded; segments are uploaded once they are closed",
+	},
+	{
+		Name: "remote.copy.lag.ms", Rule: atLeast(Duration, -1), Default: "0",
+		About: "age at which a segment is uploaded; segments are uploaded once they are closed",
 	},
 	{
 		Name: "remote.log.copy.disable", Rule: Rule{Type: Bool}, Default: "false", Effect: true,

@@ -7,7 +7,7 @@ import (
 )
 
 // forEachKafkaConfig calls each with the resource, name, type and (for brokers) update mode of
-// every config of Kafka 4.3. cmd/barnabas/compat/kafka/configs generates the file.
+// every config of Kafka 4.4. cmd/barnabas/compat/kafka/configs generates the file.
 func forEachKafkaConfig(t *testing.T, each func(of, name, kind, changes string)) {
 	t.Helper()
 	text, err := os.ReadFile("testdata/kafka-settings.txt")

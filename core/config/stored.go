@@ -19,8 +19,11 @@ func (s *Settings) CheckStored(of int8, name, value string) error {
 		}
 		return invalidValue(s.ValidateTopicConfig(name, value))
 	case ResourceGroup:
-		if !HasEffect(of, name) {
+		switch row, isKnown := findGroup(name); {
+		case !isKnown:
 			return unknown
+		case row.isIgnored:
+			return noEffect
 		}
 		return invalidValue(s.ValidateGroupConfig(name, value))
 	case ResourceBroker:

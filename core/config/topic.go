@@ -8,7 +8,7 @@ import (
 	"barnabas/core/assert"
 )
 
-// TopicRow defines a topic config of Kafka 4.3.
+// TopicRow defines a topic config of Kafka 4.4.
 type TopicRow struct {
 	Name    string
 	About   string // documentation; "" to use that of the broker config

@@ -58,7 +58,7 @@ func (c *Controller) checkACLHost(host string) *apiError {
 		return apiErrorf(protocol.ErrInvalidRequest, "invalid address range %q", host)
 	case level < addressRangeMetadataVersion:
 		return apiErrorf(protocol.ErrUnsupportedVersion, "the address range %q requires metadata.version %d, but the cluster has %d; "+
-			"create one ACL per address", host, addressRangeMetadataVersion, level)
+			"run barnabas cluster feature upgrade, or create one ACL per address", host, addressRangeMetadataVersion, level)
 	}
 	return nil
 }
@@ -86,6 +86,8 @@ func checkACL(m *protocol.AclCreation, a security.ACL) *apiError {
 		return apiErrorf(protocol.ErrInvalidRequest, "invalid ACL operation %d", m.Operation)
 	case a.Permission != security.Allow && a.Permission != security.Deny:
 		return apiErrorf(protocol.ErrInvalidRequest, "invalid ACL permission type %d; use 2 (deny) or 3 (allow)", m.PermissionType)
+	case a.Host == "":
+		return apiErrorf(protocol.ErrInvalidRequest, "the ACL host must not be empty; use * for all hosts")
 	case !strings.Contains(m.Principal, ":"):
 		return apiErrorf(protocol.ErrInvalidRequest, "invalid principal %q; use the form User:NAME", m.Principal)
 	}

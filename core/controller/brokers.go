@@ -56,8 +56,9 @@ func (c *Controller) Register(r Registration, end record.Offset) (records []prot
 	register.Rack = r.Rack // null if there is none, because clients treat an empty string as a rack
 	register.EndPoints, register.LogDirs, register.Fenced = r.EndPoints, r.LogDirs, true
 	if register.Features = r.Features; len(r.Features) == 0 {
+		const level = 30 // of the first release, which reports no features
 		register.Features = []protocol.BrokerFeature{{
-			Name: metadata.FeatureMetadata, MinSupportedVersion: metadata.MetadataVersionMax, MaxSupportedVersion: metadata.MetadataVersionMax,
+			Name: metadata.FeatureMetadata, MinSupportedVersion: level, MaxSupportedVersion: level,
 		}}
 	}
 	records = append(records, c.registrationRecord(register))

@@ -10,7 +10,7 @@ import (
 func TestAFirstStartFinalisesTheMetadataVersionOnce(t *testing.T) {
 	r := &harness{t: t, c: newController()}
 	r.append(r.c.Bootstrap())
-	if level := r.c.Image().Features.At("metadata.version"); level != 30 {
+	if level := r.c.Image().Features.At("metadata.version"); level != 33 {
 		t.Errorf("metadata.version: got %d", level)
 	}
 	if again := r.c.Bootstrap(); len(again) != 0 {

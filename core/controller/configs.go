@@ -223,8 +223,13 @@ func (c *Controller) alterResource(res configResource, alterations []configOp, i
 	return records, nil
 }
 
-// checkGroupConfig rejects group configs that conflict with each other or with the broker configs.
+// checkGroupConfig rejects group configs that conflict with each other, the broker configs or the
+// feature levels.
 func (c *Controller) checkGroupConfig(group string, newValues map[string]protocol.NullString) *apiError {
+	if newValues[config.DeadLetterTopicConfig].Value != "" && !c.image.HasDeadLetterTopics() {
+		return apiErrorf(protocol.ErrInvalidConfig, "group %q: %s requires share.version=2; run: barnabas cluster feature upgrade",
+			group, config.DeadLetterTopicConfig)
+	}
 	own := func(name string) (string, bool) {
 		if value, ok := newValues[name]; ok {
 			return value.Value, value.Valid

@@ -140,14 +140,14 @@ func (c *Controller) Bootstrap(formatted ...protocol.Record) (records []protocol
 		}
 		return append(append(records, formatted...), disableOmittedGroupVersion(formatted)...)
 	}
-	return append(append(records,
-		versioned(0, &protocol.FeatureLevelRecord{Name: metadata.FeatureMetadata, FeatureLevel: metadata.MetadataVersionMax}),
-		versioned(0, &protocol.FeatureLevelRecord{Name: metadata.FeatureELR, FeatureLevel: 1}),
-		versioned(0, &protocol.FeatureLevelRecord{Name: metadata.FeatureGroup, FeatureLevel: 1}),
-		versioned(0, &protocol.FeatureLevelRecord{Name: metadata.FeatureShare, FeatureLevel: 1}),
-		versioned(0, &protocol.FeatureLevelRecord{Name: metadata.FeatureStreams, FeatureLevel: 1}),
-		versioned(0, &protocol.FeatureLevelRecord{Name: metadata.FeatureTransaction, FeatureLevel: 2}),
-	), c.clusterMinISRRecords()...)
+	for _, name := range []string{
+		metadata.FeatureMetadata, metadata.FeatureELR, metadata.FeatureGroup, metadata.FeatureShare, metadata.FeatureStreams,
+		metadata.FeatureTransaction,
+	} {
+		f, _ := metadata.FindFeature(name)
+		records = append(records, versioned(0, &protocol.FeatureLevelRecord{Name: name, FeatureLevel: f.Max}))
+	}
+	return append(records, c.clusterMinISRRecords()...)
 }
 
 // AllocateProducerIDs allocates the next block of producer IDs to a broker.

@@ -47,8 +47,8 @@ func TestUpdateFeatures(t *testing.T) {
 		{down, false, []protocol.FeatureUpdateKey{level("group.version", 1)}, "cannot set group.version to 1: the current level is 0, and raising it requires an upgrade"},
 		{up, false, []protocol.FeatureUpdateKey{level("group.version", 1), level("x", 1)}, "cannot set x to 1: unknown feature"},
 		{up, false, []protocol.FeatureUpdateKey{level("group.version", 1)}, "cannot set group.version to 1: broker 2 does not support that level"},
-		{unsafe, false, []protocol.FeatureUpdateKey{level("metadata.version", 29)}, "cannot set metadata.version to 29: the metadata may contain records that require version 30"},
-		{up, false, []protocol.FeatureUpdateKey{level("metadata.version", 31)}, "cannot set metadata.version to 31: only levels 7 to 30 are supported"},
+		{unsafe, false, []protocol.FeatureUpdateKey{level("metadata.version", 32)}, "cannot set metadata.version to 32: the metadata may contain records that require version 33"},
+		{up, false, []protocol.FeatureUpdateKey{level("metadata.version", 34)}, "cannot set metadata.version to 34: only levels 7 to 33 are supported"},
 		{up, false, []protocol.FeatureUpdateKey{level("kraft.version", 1)}, ""},
 		{down, false, []protocol.FeatureUpdateKey{level("kraft.version", 0)}, "cannot set kraft.version to 0: not now"},
 		{4, false, []protocol.FeatureUpdateKey{level("group.version", 0)}, "cannot set group.version to 0: unknown upgrade type 4"},
@@ -77,13 +77,13 @@ func TestABrokerThatDoesNotKnowAFeature(t *testing.T) {
 		want     protocol.Error
 	}{
 		{nil, protocol.ErrNone},
-		{[]protocol.BrokerRegistrationFeature{{Name: "metadata.version", MaxSupportedVersion: 30}}, protocol.ErrUnsupportedVersion},
+		{[]protocol.BrokerRegistrationFeature{{Name: "metadata.version", MaxSupportedVersion: 33}}, protocol.ErrUnsupportedVersion},
 		{[]protocol.BrokerRegistrationFeature{
-			{Name: "metadata.version", MaxSupportedVersion: 30},
+			{Name: "metadata.version", MaxSupportedVersion: 33},
 			{Name: "group.version", MaxSupportedVersion: 1},
 			{Name: "transaction.version", MaxSupportedVersion: 2},
 			{Name: "eligible.leader.replicas.version", MaxSupportedVersion: 1},
-			{Name: "share.version", MaxSupportedVersion: 1},
+			{Name: "share.version", MaxSupportedVersion: 2},
 			{Name: "streams.version", MaxSupportedVersion: 1},
 		}, protocol.ErrNone},
 	} {

@@ -3,6 +3,7 @@ package controller
 import (
 	"fmt"
 
+	"barnabas/core/metadata"
 	"barnabas/core/protocol"
 )
 
@@ -26,4 +27,28 @@ func (c *Controller) UnregisterBroker(
 		leaveISR(b.ID)(t)
 	})
 	return append(records, versioned(0, &protocol.UnregisterBrokerRecord{BrokerId: b.ID, BrokerEpoch: b.Epoch})), response
+}
+
+// unregisterControllerMetadataVersion is the first metadata.version that has
+// UnregisterControllerRecord.
+const unregisterControllerMetadataVersion = 33
+
+// UnregisterController deletes the registration of a controller other than the active one.
+func (c *Controller) UnregisterController(
+	m *protocol.UnregisterControllerRequest, active int32,
+) ([]protocol.Record, *protocol.UnregisterControllerResponse) {
+	var err *apiError
+	switch level := c.image.Features.At(metadata.FeatureMetadata); {
+	case m.ControllerId == active:
+		err = apiErrorf(protocol.ErrInvalidRequest, "controller %d is the active controller", active)
+	case level < unregisterControllerMetadataVersion:
+		err = apiErrorf(protocol.ErrUnsupportedVersion, "unregistering a controller requires metadata.version %d, but the cluster has %d",
+			unregisterControllerMetadataVersion, level)
+	case c.image.Kept.Controllers.At(m.ControllerId) == nil:
+		err = apiErrorf(protocol.ErrControllerIdNotRegistered, "controller %d is not registered", m.ControllerId)
+	default:
+		record := versioned(0, &protocol.UnregisterControllerRecord{ControllerId: m.ControllerId})
+		return []protocol.Record{record}, &protocol.UnregisterControllerResponse{}
+	}
+	return nil, &protocol.UnregisterControllerResponse{ErrorCode: err.code, ErrorMessage: protocol.String(err.Error())}
 }

@@ -34,6 +34,8 @@ var (
 		"A reassignment was canceled.")
 	ControllerBrokerUnregistered = declare(Info, "controller.broker_unregistered", "broker",
 		"A broker was removed from the cluster.")
+	ControllerUnregistered = declare(Info, "controller.controller_unregistered", "controller",
+		"The registration of a controller was removed.")
 	ControllerChangesOmitted = declare(Info, "controller.changes_omitted", "count",
 		"A request made more changes than are logged.")
 	ControllerSessionExpired = declare(Warn, "controller.session_expired", "broker timeout",

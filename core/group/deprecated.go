@@ -12,9 +12,9 @@ type ConsumerSettings = ConsumerConfig
 // Deprecated: Use MaxDecisionBytes.
 func (s *Groups) BytesMax() int { return s.MaxDecisionBytes() }
 
-// Deprecated: Use CommitTxnOffsets.
+// Deprecated: Use CommitOffsetsInTxn.
 func (s *Groups) CommitWithin(m *protocol.TxnOffsetCommitRequest, reply func(*protocol.TxnOffsetCommitResponse, error)) {
-	s.CommitTxnOffsets(m, reply)
+	s.CommitOffsetsInTxn(5, m, reply)
 }
 
 // Deprecated: Use ConsumerHeartbeatBytes.
@@ -58,3 +58,8 @@ type StreamsSettings = StreamsConfig
 
 // Deprecated: Use Timeouts.
 type Times = Timeouts
+
+// Deprecated: Use CommitOffsetsInTxn.
+func (s *Groups) CommitTxnOffsets(m *protocol.TxnOffsetCommitRequest, reply func(*protocol.TxnOffsetCommitResponse, error)) {
+	s.CommitOffsetsInTxn(5, m, reply)
+}

@@ -78,9 +78,13 @@ func (s *Groups) pendingOffsets(id string) (keys []*protocol.OffsetCommitKey) {
 	return keys
 }
 
-// CommitTxnOffsets handles TxnOffsetCommit. The offsets take effect when the transaction commits.
+// txnCommitGroupErrorsVersion is the first TxnOffsetCommit version whose clients handle
+// STALE_MEMBER_EPOCH and GROUP_ID_NOT_FOUND. Earlier ones get ILLEGAL_GENERATION for both.
+const txnCommitGroupErrorsVersion = 6
+
+// CommitOffsetsInTxn handles TxnOffsetCommit. The offsets take effect when the transaction commits.
 // Requires: the request's partitions exist.
-func (s *Groups) CommitTxnOffsets(m *protocol.TxnOffsetCommitRequest, reply func(*protocol.TxnOffsetCommitResponse, error)) {
+func (s *Groups) CommitOffsetsInTxn(version int16, m *protocol.TxnOffsetCommitRequest, reply func(*protocol.TxnOffsetCommitResponse, error)) {
 	member, err := s.validateTxnOffsetCommit(m)
 	for _, topic := range m.Topics {
 		for _, p := range topic.Partitions {
@@ -89,7 +93,7 @@ func (s *Groups) CommitTxnOffsets(m *protocol.TxnOffsetCommitRequest, reply func
 			}
 		}
 	}
-	if errors.Is(err, protocol.ErrStaleMemberEpoch) { // producers handle only the classic protocol's error
+	if version < txnCommitGroupErrorsVersion && (errors.Is(err, protocol.ErrStaleMemberEpoch) || errors.Is(err, protocol.ErrGroupIdNotFound)) {
 		err = protocol.ErrIllegalGeneration
 	}
 	now := int64(s.host.Wall())
@@ -98,7 +102,7 @@ func (s *Groups) CommitTxnOffsets(m *protocol.TxnOffsetCommitRequest, reply func
 	for i := range m.Topics {
 		topic := &m.Topics[i]
 		row := &response.Topics[i]
-		row.Name = topic.Name
+		row.Name, row.TopicId = topic.Name, topic.TopicId
 		for _, p := range topic.Partitions {
 			code, _ := err.(protocol.Error)
 			if err == nil && s.isMetadataTooLarge(p.CommittedMetadata) {
@@ -132,7 +136,7 @@ func (s *Groups) validateTxnOffsetCommit(m *protocol.TxnOffsetCommitRequest) (co
 	}
 	g := s.groups.At(m.GroupId)
 	if g == nil {
-		return nil, protocol.ErrIllegalGeneration
+		return nil, protocol.ErrGroupIdNotFound
 	}
 	return g.typed().validateTxnOffsetCommit(m)
 }

@@ -10,7 +10,7 @@ import (
 // commitTxnOffset commits an offset in a transaction of producer 5.
 func (d *fakeHost) commitTxnOffset(topic string) {
 	d.decide(func() {
-		d.groups.CommitTxnOffsets(&protocol.TxnOffsetCommitRequest{
+		d.groups.CommitOffsetsInTxn(5, &protocol.TxnOffsetCommitRequest{
 			GroupId: "billing", ProducerId: 5, GenerationId: -1,
 			Topics: []protocol.TxnOffsetCommitRequestTopic{{Name: topic, Partitions: []protocol.TxnOffsetCommitRequestPartition{{CommittedOffset: 9}}}},
 		}, func(*protocol.TxnOffsetCommitResponse, error) {})
@@ -114,8 +114,13 @@ func TestCommitWithEarlierMemberEpoch(t *testing.T) {
 			}
 		}
 		w.decide(0, func() {
-			w.groups.CommitTxnOffsets(txn, func(a *protocol.TxnOffsetCommitResponse, _ error) {
+			w.groups.CommitOffsetsInTxn(5, txn, func(a *protocol.TxnOffsetCommitResponse, _ error) {
 				check("TxnOffsetCommit", a.Topics[0].Partitions[0].ErrorCode, c.txn)
+			})
+		})
+		w.decide(0, func() {
+			w.groups.CommitOffsetsInTxn(6, txn, func(a *protocol.TxnOffsetCommitResponse, _ error) {
+				check("TxnOffsetCommit version 6", a.Topics[0].Partitions[0].ErrorCode, c.plain)
 			})
 		})
 		w.decide(0, func() {

@@ -57,6 +57,8 @@ type streamsMember struct {
 	target               taskSet
 	hasTargetRecord      bool
 
+	taskOffsets, taskEndOffsets []protocol.StreamsGroupDescribeTaskOffset // as last reported
+
 	sessionTimer   timer // removes the member when its session expires
 	rebalanceTimer timer // deadline to revoke tasks
 }
@@ -69,6 +71,7 @@ type StreamsConfig struct {
 	TimeoutsOf          func(group string) Timeouts      // the results of these functions may change at any time
 	InitialDelayOf      func(group string) time.Duration // streams.initial.rebalance.delay.ms
 	StandbyReplicasOf   func(group string) int           // streams.num.standby.replicas
+	RequiredTagsOf      func(group string) []string      // streams.rack.aware.assignment.tags; may be nil
 }
 
 func newStreamsGroup(s *Groups, g *group) *streamsGroup {
@@ -130,12 +133,15 @@ func (c *streamsGroup) startRevocationTimer(m *streamsMember) {
 // computes the new target assignment.
 func (c *streamsGroup) removeMember(m *streamsMember) {
 	c.writeMemberTombstones(m.id)
+	c.endShutdownIfStopped()
 	if c.members.Len() == 0 {
-		c.shutdownRequester = ""
 		c.initialDelayTimer.stop()
 	}
 	c.endpointChanges++
 	c.putGroupEpoch(c.epoch+1, c.metadataHash, c.validatedTopologyEpoch, c.standbyReplicas)
+	if c.members.Len() == 0 { // nothing is left to assign
+		c.PutAssignmentEpoch(c.epoch)
+	}
 	c.estimateBytes()
 }
 

@@ -20,6 +20,7 @@ func (s *Groups) DescribeStreams(id string, reply func(*protocol.StreamsGroupDes
 		return
 	}
 	row.GroupState, row.GroupEpoch, row.AssignmentEpoch = c.state(), c.epoch, c.assignmentEpoch
+	row.AssignorName = protocol.String("sticky")
 	if c.topology != nil {
 		var counts map[string]int32
 		if l := c.configureTopology(); l.isReady() && c.isValidated() {
@@ -30,6 +31,7 @@ func (s *Groups) DescribeStreams(id string, reply func(*protocol.StreamsGroupDes
 	for _, m := range c.members.All {
 		member := protocol.StreamsGroupDescribeMember{
 			MemberId: m.id, MemberEpoch: m.epoch, Assignment: describedTasks(m.assigned), TargetAssignment: describedTasks(m.target),
+			TaskOffsets: m.taskOffsets, TaskEndOffsets: m.taskEndOffsets,
 		}
 		if v := m.metadata; v != nil {
 			member.InstanceId, member.RackId, member.ClientId, member.ClientHost = v.InstanceId, v.RackId, v.ClientId, v.ClientHost

@@ -18,21 +18,19 @@ func (s *Groups) CheckStreamsHeartbeat(m *protocol.StreamsGroupHeartbeatRequest)
 		return invalid("the group ID must not be empty")
 	case m.MemberId == "":
 		return invalid("the member ID must not be empty")
-	case m.InstanceId.Valid:
-		return invalid("streams groups do not support static membership yet; remove group.instance.id")
+	case m.InstanceId.Valid && m.InstanceId.Value == "":
+		return invalid("the instance ID must not be empty")
 	case m.RackId.Valid && m.RackId.Value == "":
 		return invalid("the rack ID must not be empty")
-	case m.MemberEpoch < leaveEpoch:
+	case m.MemberEpoch == staticLeaveEpoch && !m.InstanceId.Valid:
+		return invalid("the instance ID must be set when leaving temporarily")
+	case m.MemberEpoch < staticLeaveEpoch:
 		return invalid(fmt.Sprintf("invalid member epoch %d", m.MemberEpoch))
-	case m.TaskOffsets != nil || m.TaskEndOffsets != nil:
-		return invalid("task offsets are not supported yet")
-	case len(m.WarmupTasks) > 0:
-		return invalid("warm-up tasks are not supported yet")
 	case (m.ActiveTasks == nil) != (m.StandbyTasks == nil) || (m.ActiveTasks == nil) != (m.WarmupTasks == nil):
 		return invalid("active, standby and warm-up tasks must be all null or all non-null")
 	case isJoin && m.RebalanceTimeoutMs < 0:
 		return invalid("the rebalance timeout must be set when joining")
-	case isJoin && (m.ActiveTasks == nil || len(m.ActiveTasks)+len(m.StandbyTasks) > 0):
+	case isJoin && (m.ActiveTasks == nil || len(m.ActiveTasks)+len(m.StandbyTasks)+len(m.WarmupTasks) > 0):
 		return invalid("the owned tasks must be empty lists when joining")
 	case isJoin && m.Topology == nil:
 		return invalid("the topology must be set when joining")
@@ -60,10 +58,12 @@ func (s *Groups) TryFastStreamsHeartbeat(m *protocol.StreamsGroupHeartbeatReques
 	}
 	member := c.members.At(m.MemberId)
 	if member == nil || !c.hasJoinData(member) || member.epoch != m.MemberEpoch || !c.isReconciled(member) || c.epoch != c.assignmentEpoch ||
-		!c.configureTopology().isReady() || c.configured.metadataHash != c.metadataHash || c.standbyReplicas != c.config().StandbyReplicasOf(m.GroupId) {
+		!c.configureTopology().isReady() || c.configured.metadataHash != c.metadataHash || c.standbyReplicas != c.config().StandbyReplicasOf(m.GroupId) ||
+		m.InstanceId.Valid && m.InstanceId != member.instanceID() {
 		return false
 	}
 	c.resetSessionTimer(member)
+	c.updateTaskOffsets(member, m)
 	reply(c.heartbeatResponse(member, m.EndpointInformationEpoch), nil)
 	return true
 }
@@ -84,15 +84,21 @@ func (s *Groups) StreamsHeartbeat(from Client, m *protocol.StreamsGroupHeartbeat
 
 func (s *Groups) streamsHeartbeat(from Client, m *protocol.StreamsGroupHeartbeatRequest) (*protocol.StreamsGroupHeartbeatResponse, []protocol.CreatableTopic, error) {
 	c, member, err := s.resolveStreamsMember(m)
-	if m.MemberEpoch == leaveEpoch && m.ShutdownApplication && c != nil && c.numMembers() > 0 {
+	if m.MemberEpoch < 0 && m.ShutdownApplication && c != nil && c.numMembers() > 0 {
 		c.shutdownRequester = m.MemberId // also if the member was already removed
 	}
 	if err != nil {
 		return nil, nil, err
 	}
-	if m.MemberEpoch == leaveEpoch {
-		c.removeMember(member)
-		return &protocol.StreamsGroupHeartbeatResponse{MemberId: m.MemberId, MemberEpoch: leaveEpoch, Status: []protocol.Status{}}, nil, nil
+	if m.MemberEpoch < 0 {
+		if m.MemberEpoch == staticLeaveEpoch {
+			c.leaveTemporarily(member)
+		} else {
+			c.removeMember(member)
+		}
+		response := protocol.NewStreamsGroupHeartbeatResponse()
+		response.MemberId, response.MemberEpoch, response.Status = m.MemberId, m.MemberEpoch, []protocol.Status{}
+		return response, nil, nil
 	}
 	report := ownedTasks{isReported: true}
 	if c == nil {
@@ -111,6 +117,10 @@ func (s *Groups) streamsHeartbeat(from Client, m *protocol.StreamsGroupHeartbeat
 		c.initialDelayTimer.set(s.host, delay, func() { c.UpdateGroupEpoch(false) })
 	}
 	changed := c.updateTopology(m.Topology)
+	if member != nil && member.epoch == staticLeaveEpoch {
+		c.replaceStaticMember(member, m, changed)
+		changed = changed || c.scheduler.isBusy // an assignment in progress may have the previous member ID
+	}
 	changed = c.updateMember(from, m) || changed
 	c.UpdateGroupEpoch(changed)
 	member = c.members.At(m.MemberId)
@@ -118,6 +128,7 @@ func (s *Groups) streamsHeartbeat(from Client, m *protocol.StreamsGroupHeartbeat
 		c.shutdownRequester = m.MemberId
 	}
 	c.reconcile(member, report)
+	c.updateTaskOffsets(member, m)
 	c.resetSessionTimer(member)
 	response := c.heartbeatResponse(member, m.EndpointInformationEpoch)
 	if m.MemberEpoch == 0 || m.MemberEpoch != member.epoch || !had.equal(member.assigned) {
@@ -160,7 +171,8 @@ func (c *streamsGroup) ownedTasksOf(m *protocol.StreamsGroupHeartbeatRequest) (o
 func (c *streamsGroup) heartbeatResponse(m *streamsMember, endpoints int32) *protocol.StreamsGroupHeartbeatResponse {
 	response := &protocol.StreamsGroupHeartbeatResponse{
 		MemberId: m.id, MemberEpoch: m.epoch, HeartbeatIntervalMs: milliseconds(c.Timeouts().Heartbeat), Status: []protocol.Status{},
-		EndpointInformationEpoch: c.endpointEpoch(),
+		EndpointInformationEpoch: c.endpointEpoch(), TaskOffsetIntervalMs: taskOffsetIntervalMs,
+		AcceptableRecoveryLag64: acceptableRecoveryLag,
 	}
 	addStatus := func(code int8, text string, args ...any) {
 		response.Status = append(response.Status, protocol.Status{StatusCode: code, StatusDetail: fmt.Sprintf(text, args...)})
@@ -177,21 +189,39 @@ func (c *streamsGroup) heartbeatResponse(m *streamsMember, endpoints int32) *pro
 	if c.shutdownRequester != "" {
 		addStatus(statusShutdownApplication, "Member %s encountered a fatal error and requested a shutdown of the application.", c.shutdownRequester)
 	}
+	if missing := c.missingTags(m); len(missing) > 0 {
+		addStatus(StatusMissingClientTags, "The member lacks the client tags %v; set client.tag.KEY for each.", missing)
+	}
 	if response.EndpointInformationEpoch != endpoints {
 		response.PartitionsByUserEndpoint = c.partitionsByEndpoint()
 	}
 	return response
 }
 
+// StatusMissingClientTags is the status of a member that lacks a required client tag. Clients know
+// it from version 1 of StreamsGroupHeartbeat on.
+const StatusMissingClientTags int8 = 6
+
+// missingTags returns the client tags that the group requires and the member lacks.
+func (c *streamsGroup) missingTags(m *streamsMember) []string {
+	if c.config().RequiredTagsOf == nil {
+		return nil
+	}
+	return slices.DeleteFunc(c.config().RequiredTagsOf(c.group.id), func(key string) bool {
+		return slices.ContainsFunc(m.metadata.ClientTags, func(t protocol.StreamsGroupMemberMetadataKeyValue) bool { return t.Key == key })
+	})
+}
+
 // resolveStreamsMember returns the group and the member that the request identifies. Either may be
-// nil for a join. It changes nothing if it returns an error.
+// nil for a join, and a static member may have another ID then. It changes nothing if it returns an
+// error.
 func (s *Groups) resolveStreamsMember(m *protocol.StreamsGroupHeartbeatRequest) (*streamsGroup, *streamsMember, error) {
 	g := s.groups.At(m.GroupId)
 	c, is := groupAs[*streamsGroup](g)
 	isJoin := m.MemberEpoch == 0
 	if !is {
 		switch {
-		case m.MemberEpoch == leaveEpoch:
+		case m.MemberEpoch < 0:
 			return nil, nil, fmt.Errorf("%w: streams group %s does not exist", protocol.ErrGroupIdNotFound, m.GroupId)
 		case !isJoin:
 			// Kafka returns GROUP_ID_NOT_FOUND, which is fatal to the application. This error makes
@@ -204,13 +234,15 @@ func (s *Groups) resolveStreamsMember(m *protocol.StreamsGroupHeartbeatRequest) 
 		}
 		return nil, nil, g.checkTypeChange(typeStreams)
 	}
-	member := c.members.At(m.MemberId)
+	member, err := c.findMember(m)
 	switch {
+	case err != nil:
+		return c, nil, err
 	case isJoin:
 		return c, member, c.validateJoin(member, m)
 	case member == nil:
 		return c, nil, fmt.Errorf("%w: member %s is not in the group", protocol.ErrUnknownMemberId, m.MemberId)
-	case m.MemberEpoch == leaveEpoch:
+	case m.MemberEpoch < 0:
 		return c, member, nil
 	case !c.hasJoinData(member):
 		return c, nil, errMemberRecordsLost
@@ -280,13 +312,17 @@ func (c *streamsGroup) updateTopology(m *protocol.StreamsGroupHeartbeatTopology)
 	return true
 }
 
-// updateMember updates the member from the request, and reports whether anything changed.
+// updateMember updates the member from the request, and reports whether that calls for a new
+// assignment.
 func (c *streamsGroup) updateMember(from Client, r *protocol.StreamsGroupHeartbeatRequest) (changed bool) {
 	v, m := protocol.StreamsGroupMemberMetadataValue{}, c.members.At(r.MemberId)
 	if m != nil && m.metadata != nil {
 		v = *m.metadata
 	}
 	v.ClientId, v.ClientHost = from.ID, from.Host
+	if r.InstanceId.Valid {
+		v.InstanceId = r.InstanceId
+	}
 	if r.RackId.Valid {
 		v.RackId = r.RackId
 	}
@@ -301,6 +337,8 @@ func (c *streamsGroup) updateMember(from Client, r *protocol.StreamsGroupHeartbe
 	}
 	if r.UserEndpoint != nil {
 		v.UserEndpoint = &protocol.StreamsGroupMemberMetadataEndpoint{Host: r.UserEndpoint.Host, Port: r.UserEndpoint.Port}
+	} else if r.MemberEpoch == 0 {
+		v.UserEndpoint = nil
 	}
 	if r.ClientTags != nil {
 		v.ClientTags = nil
@@ -311,8 +349,13 @@ func (c *streamsGroup) updateMember(from Client, r *protocol.StreamsGroupHeartbe
 	if m != nil && m.metadata != nil && bytes.Equal(encodeVersioned(m.metadata, 0), encodeVersioned(&v, 0)) {
 		return false
 	}
+	changed = m == nil || m.metadata == nil || !v.InstanceId.Valid || affectsAssignment(m.metadata, &v)
 	c.putMember(r.MemberId, &v)
-	return true
+	if !changed {
+		c.endpointChanges++
+		c.estimateBytes()
+	}
+	return changed
 }
 
 // StreamsHeartbeatBytes bounds what a heartbeat adds to its decision: the member, and the topology
@@ -336,7 +379,7 @@ func (s *Groups) streamsJoinBytes(m *protocol.StreamsGroupHeartbeatRequest) int 
 
 // streamsMemberBytes bounds the metadata and the topology in a heartbeat.
 func streamsMemberBytes(m *protocol.StreamsGroupHeartbeatRequest) int {
-	n := len(m.RackId.Value) + len(m.ProcessId.Value)
+	n := len(m.InstanceId.Value) + len(m.RackId.Value) + len(m.ProcessId.Value)
 	for _, t := range m.ClientTags {
 		n += len(t.Key) + len(t.Value) + 8
 	}

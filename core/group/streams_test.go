@@ -18,6 +18,7 @@ type streamThread struct {
 	h                *harness
 	id               string
 	process          string
+	instance         protocol.NullString
 	epoch            int32
 	topologyEpoch    int32
 	assigned         taskSet
@@ -93,7 +94,7 @@ func (c *streamThread) poll(lost bool) {
 // send sends a heartbeat as core/api does, and creates the missing internal topics.
 func (c *streamThread) send(r *protocol.StreamsGroupHeartbeatRequest, then func(*protocol.StreamsGroupHeartbeatResponse)) {
 	w := c.h
-	r.GroupId, r.MemberId, r.MemberEpoch = groupID, c.id, c.epoch
+	r.GroupId, r.MemberId, r.MemberEpoch, r.InstanceId = groupID, c.id, c.epoch, c.instance
 	w.runStep(func() {
 		if err := w.groups.CheckStreamsHeartbeat(r); err != nil {
 			w.t.Fatalf("%v", err)
@@ -117,6 +118,13 @@ func (c *streamThread) leave() {
 	c.send(protocol.NewStreamsGroupHeartbeatRequest(), func(*protocol.StreamsGroupHeartbeatResponse) {})
 }
 
+// restart stops a static member, and starts it again with another member ID.
+func (c *streamThread) restart(process string) {
+	c.epoch = staticLeaveEpoch
+	c.send(protocol.NewStreamsGroupHeartbeatRequest(), func(*protocol.StreamsGroupHeartbeatResponse) {})
+	*c = streamThread{h: c.h, id: c.id + "'", process: process, instance: c.instance}
+}
+
 // Under random member actions and topic changes, no task is active on two members, no process has a
 // task twice, and replaying the log, compacted or not, reproduces the in-memory state. Afterwards
 // the members' numbers of active tasks differ by at most one.
@@ -131,10 +139,15 @@ func TestATaskNeverHasTwoOwners(t *testing.T) {
 		made := 0
 		for range rapid.IntRange(5, 60).Draw(t, "steps") {
 			n := len(all)
-			switch kind := rapid.IntRange(0, 9).Draw(t, "action"); {
+			switch kind := rapid.IntRange(0, 10).Draw(t, "action"); {
 			case n == 0 || kind == 0 && n < 6:
 				made++
 				all = append(all, &streamThread{h: w, id: fmt.Sprintf("t%d", made), process: rapid.SampledFrom([]string{"p", "q", "r"}).Draw(t, "process")})
+				if rapid.Bool().Draw(t, "static") {
+					all[n].instance = protocol.String(all[n].id)
+				}
+			case kind == 10 && all[n-1].instance.Valid:
+				all[n-1].restart(rapid.SampledFrom([]string{all[n-1].process, "p"}).Draw(t, "process"))
 			case kind == 1: // the thread crashes
 				i := rapid.IntRange(0, n-1).Draw(t, "thread")
 				all = slices.Delete(all, i, i+1)
@@ -279,7 +292,8 @@ func TestWhichStreamsHeartbeatsAreRefused(t *testing.T) {
 	}{
 		"fine":                    {protocol.ErrNone, func(*protocol.StreamsGroupHeartbeatRequest) {}},
 		"no group":                {protocol.ErrInvalidRequest, func(r *protocol.StreamsGroupHeartbeatRequest) { r.GroupId = "" }},
-		"static":                  {protocol.ErrInvalidRequest, func(r *protocol.StreamsGroupHeartbeatRequest) { r.InstanceId = protocol.String("i") }},
+		"static":                  {protocol.ErrNone, func(r *protocol.StreamsGroupHeartbeatRequest) { r.InstanceId = protocol.String("i") }},
+		"empty instance ID":       {protocol.ErrInvalidRequest, func(r *protocol.StreamsGroupHeartbeatRequest) { r.InstanceId = protocol.String("") }},
 		"no topology":             {protocol.ErrInvalidRequest, func(r *protocol.StreamsGroupHeartbeatRequest) { r.Topology = nil }},
 		"topology after the join": {protocol.ErrInvalidRequest, func(r *protocol.StreamsGroupHeartbeatRequest) { r.MemberEpoch = 5 }},
 		"join without task lists": {protocol.ErrInvalidRequest, func(r *protocol.StreamsGroupHeartbeatRequest) { r.ActiveTasks = nil }},

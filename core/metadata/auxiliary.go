@@ -17,7 +17,7 @@ import (
 // delegation tokens without a key. It is preserved all the same, so that a data directory that goes
 // back to Kafka has the same records, and because rejecting it would make the directory of every
 // secured cluster unreadable. The broker logs it at every start, because an operator may rely on
-// it. Metadata newer than Kafka 4.3 is rejected before anything is modified.
+// it. Metadata newer than Kafka 4.4 is rejected before anything is modified.
 type Kept struct {
 	ACLs        ordered.Map[string, *protocol.AccessControlEntryRecord] // by ID
 	Credentials ordered.Map[string, *protocol.UserScramCredentialRecord]
@@ -95,6 +95,8 @@ func (k *Kept) apply(m protocol.Message) (known bool, err error) {
 		k.usersChanged = true
 	case *protocol.RegisterControllerRecord:
 		k.Controllers.Set(m.ControllerId, m)
+	case *protocol.UnregisterControllerRecord:
+		k.Controllers.Delete(m.ControllerId)
 	case *protocol.ZkMigrationStateRecord:
 		k.Migration = m
 	default:

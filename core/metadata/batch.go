@@ -43,6 +43,9 @@ func (i *Image) applyRecords(batch []byte, h *record.Header) error {
 	}
 	return record.Walk(batch[record.HeaderBytes:h.Length], h.Count, func(r *record.Record) error {
 		m, err := protocol.DecodeRecord(r.Value)
+		if err == nil && i.bootstrap != nil {
+			err = i.endBootstrap(m.Message)
+		}
 		if err != nil {
 			return fmt.Errorf("offset %d: %w", h.BaseOffset+record.Offset(r.OffsetDelta), err)
 		}
@@ -93,6 +96,13 @@ func (i *Image) Restore(batches [][]byte, end record.Offset) error {
 		return fmt.Errorf("the snapshot ends at offset %d, before the image's end offset %d", end, i.End)
 	}
 	next := Image{}
+	if end == 0 {
+		records, err := DecodeRecords(batches)
+		if err != nil {
+			return fmt.Errorf("snapshot: %w", err)
+		}
+		next.bootstrap, batches = records, nil
+	}
 	for _, batch := range batches {
 		h, err := record.ParseHeader(batch)
 		if err != nil {

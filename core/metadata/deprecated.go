@@ -14,3 +14,8 @@ const FeatureEligible = FeatureELR
 func LimitedBy(entity []protocol.QuotaEntity) (of quota.Entity, isClient bool) {
 	return ClientEntity(entity)
 }
+
+// MetadataVersionMax is the highest metadata.version of release 0.4.
+//
+// Deprecated: Use FindFeature.
+const MetadataVersionMax = 30

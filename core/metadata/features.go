@@ -20,21 +20,18 @@ const (
 	// transactions implicitly (KIP-890).
 	FeatureTransaction = "transaction.version"
 	FeatureELR         = "eligible.leader.replicas.version"
-	FeatureShare       = "share.version"   // share groups (KIP-932)
+	FeatureShare       = "share.version"   // share groups (KIP-932); level 2 adds dead-letter topics (KIP-1191)
 	FeatureStreams     = "streams.version" // streams groups (KIP-1071)
 )
 
-// MetadataVersionMax is the highest supported metadata.version, that of Kafka 4.3.
-const MetadataVersionMax = 30
-
-// Features returns the supported features, sorted by name.
+// Features returns the supported features, sorted by name. Their levels are those of Kafka 4.4.
 func Features() []Feature {
 	return []Feature{
 		{Name: FeatureELR, Max: 1, MinMetadataVersion: 23},
 		{Name: FeatureGroup, Max: 1},
 		{Name: FeatureKRaft, Max: 1}, // the highest level that core/quorum supports
-		{Name: FeatureMetadata, Min: 7, Max: MetadataVersionMax},
-		{Name: FeatureShare, Max: 1},
+		{Name: FeatureMetadata, Min: 7, Max: 33},
+		{Name: FeatureShare, Max: 2},
 		{Name: FeatureStreams, Max: 1},
 		{Name: FeatureTransaction, Max: 2},
 	}
@@ -67,7 +64,7 @@ func CheckFeatureLevel(name string, level int16) error {
 // read.
 func ChangesRecords(version int16) bool {
 	switch version {
-	case 7, 8, 11, 13, 14, 15, 17, 23, 30:
+	case 7, 8, 11, 13, 14, 15, 17, 23, 30, 32, 33:
 		return true
 	}
 	return false
@@ -83,6 +80,9 @@ func (i *Image) HasConsumerProtocol() bool {
 
 // HasShareGroups reports whether share groups are enabled.
 func (i *Image) HasShareGroups() bool { return i.Features.At(FeatureShare) > 0 }
+
+// HasDeadLetterTopics reports whether share groups may name their dead-letter topics.
+func (i *Image) HasDeadLetterTopics() bool { return i.Features.At(FeatureShare) > 1 }
 
 // HasStreamsGroups reports whether streams groups are enabled.
 func (i *Image) HasStreamsGroups() bool { return i.Features.At(FeatureStreams) > 0 }

@@ -34,10 +34,11 @@ type Image struct {
 	NextProducerID int64
 	Kept           Kept
 
-	openTxn *transaction // the open metadata transaction, if any
-	byID    map[protocol.UUID]*Topic
-	changed []changeEntry // since the last TakeChanges
-	removed []*Topic      // by the last batch
+	bootstrap []protocol.Record // see BootstrapRecords
+	openTxn   *transaction      // the open metadata transaction, if any
+	byID      map[protocol.UUID]*Topic
+	changed   []changeEntry // since the last TakeChanges
+	removed   []*Topic      // by the last batch
 
 	brokersChanged bool // broker configs have changed
 }

@@ -2,10 +2,12 @@
 
 package protocol
 
-// ApiVersionsRequest is the message of API key 18, versions 0 to 4.
+// ApiVersionsRequest is the message of API key 18, versions 0 to 5.
 type ApiVersionsRequest struct {
-	ClientSoftwareName    string // 3+
-	ClientSoftwareVersion string // 3+
+	ClientSoftwareName    string     // 3+
+	ClientSoftwareVersion string     // 3+
+	ClusterId             NullString // 5+, nullable
+	NodeId                int32      // 5+
 }
 
 // NewApiVersionsRequest returns a value with Kafka's defaults.
@@ -20,12 +22,14 @@ func (*ApiVersionsRequest) APIKey() int16 { return 18 }
 
 // Default implements [Message].
 func (m *ApiVersionsRequest) Default() {
-	*m = ApiVersionsRequest{}
+	*m = ApiVersionsRequest{
+		NodeId: -1,
+	}
 }
 
 // Encode implements [Message].
 func (m *ApiVersionsRequest) Encode(w *Writer, version int16) {
-	if c := (coder{w: w, flexible: version >= 3}); c.has("ApiVersionsRequest", version, 0, 4) {
+	if c := (coder{w: w, flexible: version >= 3}); c.has("ApiVersionsRequest", version, 0, 5) {
 		m.code(&c, version)
 	}
 }
@@ -33,7 +37,7 @@ func (m *ApiVersionsRequest) Encode(w *Writer, version int16) {
 // Decode implements [Message].
 func (m *ApiVersionsRequest) Decode(r *Reader, version int16) {
 	m.Default()
-	if c := (coder{r: r, flexible: version >= 3}); c.has("ApiVersionsRequest", version, 0, 4) {
+	if c := (coder{r: r, flexible: version >= 3}); c.has("ApiVersionsRequest", version, 0, 5) {
 		m.code(&c, version)
 	}
 }
@@ -44,6 +48,12 @@ func (m *ApiVersionsRequest) code(c *coder, version int16) {
 	}
 	if version >= 3 {
 		c.string(&m.ClientSoftwareVersion, "ApiVersionsRequest.ClientSoftwareVersion")
+	}
+	if version >= 5 {
+		c.nullString(&m.ClusterId, false, true, "ApiVersionsRequest.ClusterId")
+	}
+	if version >= 5 {
+		c.int32(&m.NodeId, "ApiVersionsRequest.NodeId")
 	}
 	c.noTags("ApiVersionsRequest")
 }

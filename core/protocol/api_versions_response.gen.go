@@ -2,7 +2,7 @@
 
 package protocol
 
-// ApiVersionsResponse is the message of API key 18, versions 0 to 4.
+// ApiVersionsResponse is the message of API key 18, versions 0 to 5.
 type ApiVersionsResponse struct {
 	ErrorCode              Error
 	ApiKeys                []ApiVersion
@@ -35,7 +35,7 @@ func (m *ApiVersionsResponse) Default() {
 
 // Encode implements [Message].
 func (m *ApiVersionsResponse) Encode(w *Writer, version int16) {
-	if c := (coder{w: w, flexible: version >= 3}); c.has("ApiVersionsResponse", version, 0, 4) {
+	if c := (coder{w: w, flexible: version >= 3}); c.has("ApiVersionsResponse", version, 0, 5) {
 		m.code(&c, version)
 	}
 }
@@ -43,7 +43,7 @@ func (m *ApiVersionsResponse) Encode(w *Writer, version int16) {
 // Decode implements [Message].
 func (m *ApiVersionsResponse) Decode(r *Reader, version int16) {
 	m.Default()
-	if c := (coder{r: r, flexible: version >= 3}); c.has("ApiVersionsResponse", version, 0, 4) {
+	if c := (coder{r: r, flexible: version >= 3}); c.has("ApiVersionsResponse", version, 0, 5) {
 		m.code(&c, version)
 	}
 }

@@ -4,95 +4,97 @@ package protocol
 
 // The API keys.
 const (
-	KeyProduce                      int16 = 0
-	KeyFetch                        int16 = 1
-	KeyListOffsets                  int16 = 2
-	KeyMetadata                     int16 = 3
-	KeyOffsetCommit                 int16 = 8
-	KeyOffsetFetch                  int16 = 9
-	KeyFindCoordinator              int16 = 10
-	KeyJoinGroup                    int16 = 11
-	KeyHeartbeat                    int16 = 12
-	KeyLeaveGroup                   int16 = 13
-	KeySyncGroup                    int16 = 14
-	KeyDescribeGroups               int16 = 15
-	KeyListGroups                   int16 = 16
-	KeySaslHandshake                int16 = 17
-	KeyApiVersions                  int16 = 18
-	KeyCreateTopics                 int16 = 19
-	KeyDeleteTopics                 int16 = 20
-	KeyDeleteRecords                int16 = 21
-	KeyInitProducerId               int16 = 22
-	KeyOffsetForLeaderEpoch         int16 = 23
-	KeyAddPartitionsToTxn           int16 = 24
-	KeyAddOffsetsToTxn              int16 = 25
-	KeyEndTxn                       int16 = 26
-	KeyWriteTxnMarkers              int16 = 27
-	KeyTxnOffsetCommit              int16 = 28
-	KeyDescribeAcls                 int16 = 29
-	KeyCreateAcls                   int16 = 30
-	KeyDeleteAcls                   int16 = 31
-	KeyDescribeConfigs              int16 = 32
-	KeyAlterConfigs                 int16 = 33
-	KeyAlterReplicaLogDirs          int16 = 34
-	KeyDescribeLogDirs              int16 = 35
-	KeySaslAuthenticate             int16 = 36
-	KeyCreatePartitions             int16 = 37
-	KeyCreateDelegationToken        int16 = 38
-	KeyRenewDelegationToken         int16 = 39
-	KeyExpireDelegationToken        int16 = 40
-	KeyDescribeDelegationToken      int16 = 41
-	KeyDeleteGroups                 int16 = 42
-	KeyElectLeaders                 int16 = 43
-	KeyIncrementalAlterConfigs      int16 = 44
-	KeyAlterPartitionReassignments  int16 = 45
-	KeyListPartitionReassignments   int16 = 46
-	KeyOffsetDelete                 int16 = 47
-	KeyDescribeClientQuotas         int16 = 48
-	KeyAlterClientQuotas            int16 = 49
-	KeyDescribeUserScramCredentials int16 = 50
-	KeyAlterUserScramCredentials    int16 = 51
-	KeyVote                         int16 = 52
-	KeyBeginQuorumEpoch             int16 = 53
-	KeyEndQuorumEpoch               int16 = 54
-	KeyDescribeQuorum               int16 = 55
-	KeyAlterPartition               int16 = 56
-	KeyUpdateFeatures               int16 = 57
-	KeyEnvelope                     int16 = 58
-	KeyFetchSnapshot                int16 = 59
-	KeyDescribeCluster              int16 = 60
-	KeyDescribeProducers            int16 = 61
-	KeyBrokerRegistration           int16 = 62
-	KeyBrokerHeartbeat              int16 = 63
-	KeyUnregisterBroker             int16 = 64
-	KeyDescribeTransactions         int16 = 65
-	KeyListTransactions             int16 = 66
-	KeyAllocateProducerIds          int16 = 67
-	KeyConsumerGroupHeartbeat       int16 = 68
-	KeyConsumerGroupDescribe        int16 = 69
-	KeyControllerRegistration       int16 = 70
-	KeyGetTelemetrySubscriptions    int16 = 71
-	KeyPushTelemetry                int16 = 72
-	KeyAssignReplicasToDirs         int16 = 73
-	KeyListConfigResources          int16 = 74
-	KeyDescribeTopicPartitions      int16 = 75
-	KeyShareGroupHeartbeat          int16 = 76
-	KeyShareGroupDescribe           int16 = 77
-	KeyShareFetch                   int16 = 78
-	KeyShareAcknowledge             int16 = 79
-	KeyAddRaftVoter                 int16 = 80
-	KeyRemoveRaftVoter              int16 = 81
-	KeyUpdateRaftVoter              int16 = 82
-	KeyInitializeShareGroupState    int16 = 83
-	KeyReadShareGroupState          int16 = 84
-	KeyWriteShareGroupState         int16 = 85
-	KeyDeleteShareGroupState        int16 = 86
-	KeyReadShareGroupStateSummary   int16 = 87
-	KeyStreamsGroupHeartbeat        int16 = 88
-	KeyStreamsGroupDescribe         int16 = 89
-	KeyDescribeShareGroupOffsets    int16 = 90
-	KeyAlterShareGroupOffsets       int16 = 91
-	KeyDeleteShareGroupOffsets      int16 = 92
+	KeyProduce                               int16 = 0
+	KeyFetch                                 int16 = 1
+	KeyListOffsets                           int16 = 2
+	KeyMetadata                              int16 = 3
+	KeyOffsetCommit                          int16 = 8
+	KeyOffsetFetch                           int16 = 9
+	KeyFindCoordinator                       int16 = 10
+	KeyJoinGroup                             int16 = 11
+	KeyHeartbeat                             int16 = 12
+	KeyLeaveGroup                            int16 = 13
+	KeySyncGroup                             int16 = 14
+	KeyDescribeGroups                        int16 = 15
+	KeyListGroups                            int16 = 16
+	KeySaslHandshake                         int16 = 17
+	KeyApiVersions                           int16 = 18
+	KeyCreateTopics                          int16 = 19
+	KeyDeleteTopics                          int16 = 20
+	KeyDeleteRecords                         int16 = 21
+	KeyInitProducerId                        int16 = 22
+	KeyOffsetForLeaderEpoch                  int16 = 23
+	KeyAddPartitionsToTxn                    int16 = 24
+	KeyAddOffsetsToTxn                       int16 = 25
+	KeyEndTxn                                int16 = 26
+	KeyWriteTxnMarkers                       int16 = 27
+	KeyTxnOffsetCommit                       int16 = 28
+	KeyDescribeAcls                          int16 = 29
+	KeyCreateAcls                            int16 = 30
+	KeyDeleteAcls                            int16 = 31
+	KeyDescribeConfigs                       int16 = 32
+	KeyAlterConfigs                          int16 = 33
+	KeyAlterReplicaLogDirs                   int16 = 34
+	KeyDescribeLogDirs                       int16 = 35
+	KeySaslAuthenticate                      int16 = 36
+	KeyCreatePartitions                      int16 = 37
+	KeyCreateDelegationToken                 int16 = 38
+	KeyRenewDelegationToken                  int16 = 39
+	KeyExpireDelegationToken                 int16 = 40
+	KeyDescribeDelegationToken               int16 = 41
+	KeyDeleteGroups                          int16 = 42
+	KeyElectLeaders                          int16 = 43
+	KeyIncrementalAlterConfigs               int16 = 44
+	KeyAlterPartitionReassignments           int16 = 45
+	KeyListPartitionReassignments            int16 = 46
+	KeyOffsetDelete                          int16 = 47
+	KeyDescribeClientQuotas                  int16 = 48
+	KeyAlterClientQuotas                     int16 = 49
+	KeyDescribeUserScramCredentials          int16 = 50
+	KeyAlterUserScramCredentials             int16 = 51
+	KeyVote                                  int16 = 52
+	KeyBeginQuorumEpoch                      int16 = 53
+	KeyEndQuorumEpoch                        int16 = 54
+	KeyDescribeQuorum                        int16 = 55
+	KeyAlterPartition                        int16 = 56
+	KeyUpdateFeatures                        int16 = 57
+	KeyEnvelope                              int16 = 58
+	KeyFetchSnapshot                         int16 = 59
+	KeyDescribeCluster                       int16 = 60
+	KeyDescribeProducers                     int16 = 61
+	KeyBrokerRegistration                    int16 = 62
+	KeyBrokerHeartbeat                       int16 = 63
+	KeyUnregisterBroker                      int16 = 64
+	KeyDescribeTransactions                  int16 = 65
+	KeyListTransactions                      int16 = 66
+	KeyAllocateProducerIds                   int16 = 67
+	KeyConsumerGroupHeartbeat                int16 = 68
+	KeyConsumerGroupDescribe                 int16 = 69
+	KeyControllerRegistration                int16 = 70
+	KeyGetTelemetrySubscriptions             int16 = 71
+	KeyPushTelemetry                         int16 = 72
+	KeyAssignReplicasToDirs                  int16 = 73
+	KeyListConfigResources                   int16 = 74
+	KeyDescribeTopicPartitions               int16 = 75
+	KeyShareGroupHeartbeat                   int16 = 76
+	KeyShareGroupDescribe                    int16 = 77
+	KeyShareFetch                            int16 = 78
+	KeyShareAcknowledge                      int16 = 79
+	KeyAddRaftVoter                          int16 = 80
+	KeyRemoveRaftVoter                       int16 = 81
+	KeyUpdateRaftVoter                       int16 = 82
+	KeyInitializeShareGroupState             int16 = 83
+	KeyReadShareGroupState                   int16 = 84
+	KeyWriteShareGroupState                  int16 = 85
+	KeyDeleteShareGroupState                 int16 = 86
+	KeyReadShareGroupStateSummary            int16 = 87
+	KeyStreamsGroupHeartbeat                 int16 = 88
+	KeyStreamsGroupDescribe                  int16 = 89
+	KeyDescribeShareGroupOffsets             int16 = 90
+	KeyAlterShareGroupOffsets                int16 = 91
+	KeyDeleteShareGroupOffsets               int16 = 92
+	KeyStreamsGroupTopologyDescriptionUpdate int16 = 93
+	KeyUnregisterController                  int16 = 94
 )
 
 // The control record types.
@@ -136,7 +138,7 @@ func APIByKey(key int16) (API, bool) {
 	case 17:
 		return API{Key: 17, Name: "SaslHandshake", Min: 0, Max: 1, Flexible: -1, AdvertisedMin: 0}, true
 	case 18:
-		return API{Key: 18, Name: "ApiVersions", Min: 0, Max: 4, Flexible: 3, AdvertisedMin: 0}, true
+		return API{Key: 18, Name: "ApiVersions", Min: 0, Max: 5, Flexible: 3, AdvertisedMin: 0}, true
 	case 19:
 		return API{Key: 19, Name: "CreateTopics", Min: 2, Max: 7, Flexible: 5, AdvertisedMin: 2}, true
 	case 20:
@@ -156,7 +158,7 @@ func APIByKey(key int16) (API, bool) {
 	case 27:
 		return API{Key: 27, Name: "WriteTxnMarkers", Min: 1, Max: 2, Flexible: 1, AdvertisedMin: 1}, true
 	case 28:
-		return API{Key: 28, Name: "TxnOffsetCommit", Min: 0, Max: 5, Flexible: 3, AdvertisedMin: 0}, true
+		return API{Key: 28, Name: "TxnOffsetCommit", Min: 0, Max: 6, Flexible: 3, AdvertisedMin: 0}, true
 	case 29:
 		return API{Key: 29, Name: "DescribeAcls", Min: 1, Max: 3, Flexible: 2, AdvertisedMin: 1}, true
 	case 30:
@@ -184,7 +186,7 @@ func APIByKey(key int16) (API, bool) {
 	case 41:
 		return API{Key: 41, Name: "DescribeDelegationToken", Min: 1, Max: 3, Flexible: 2, AdvertisedMin: 1}, true
 	case 42:
-		return API{Key: 42, Name: "DeleteGroups", Min: 0, Max: 2, Flexible: 2, AdvertisedMin: 0}, true
+		return API{Key: 42, Name: "DeleteGroups", Min: 0, Max: 3, Flexible: 2, AdvertisedMin: 0}, true
 	case 43:
 		return API{Key: 43, Name: "ElectLeaders", Min: 0, Max: 2, Flexible: 2, AdvertisedMin: 0}, true
 	case 44:
@@ -276,21 +278,25 @@ func APIByKey(key int16) (API, bool) {
 	case 87:
 		return API{Key: 87, Name: "ReadShareGroupStateSummary", Min: 0, Max: 1, Flexible: 0, AdvertisedMin: 0}, true
 	case 88:
-		return API{Key: 88, Name: "StreamsGroupHeartbeat", Min: 0, Max: 0, Flexible: 0, AdvertisedMin: 0}, true
+		return API{Key: 88, Name: "StreamsGroupHeartbeat", Min: 0, Max: 1, Flexible: 0, AdvertisedMin: 0}, true
 	case 89:
-		return API{Key: 89, Name: "StreamsGroupDescribe", Min: 0, Max: 0, Flexible: 0, AdvertisedMin: 0}, true
+		return API{Key: 89, Name: "StreamsGroupDescribe", Min: 0, Max: 1, Flexible: 0, AdvertisedMin: 0}, true
 	case 90:
 		return API{Key: 90, Name: "DescribeShareGroupOffsets", Min: 0, Max: 1, Flexible: 0, AdvertisedMin: 0}, true
 	case 91:
 		return API{Key: 91, Name: "AlterShareGroupOffsets", Min: 0, Max: 0, Flexible: 0, AdvertisedMin: 0}, true
 	case 92:
 		return API{Key: 92, Name: "DeleteShareGroupOffsets", Min: 0, Max: 0, Flexible: 0, AdvertisedMin: 0}, true
+	case 93:
+		return API{Key: 93, Name: "StreamsGroupTopologyDescriptionUpdate", Min: 0, Max: 0, Flexible: 0, AdvertisedMin: 0}, true
+	case 94:
+		return API{Key: 94, Name: "UnregisterController", Min: 0, Max: 0, Flexible: 0, AdvertisedMin: 0}, true
 	}
 	return API{}, false
 }
 
 // maxKey is the highest API key.
-const maxKey = 92
+const maxKey = 94
 
 // NewRequest returns the request of an API, with Kafka's defaults, or nil if there is no such API.
 func NewRequest(key int16) Message {
@@ -473,6 +479,10 @@ func NewRequest(key int16) Message {
 		return NewAlterShareGroupOffsetsRequest()
 	case 92:
 		return NewDeleteShareGroupOffsetsRequest()
+	case 93:
+		return NewStreamsGroupTopologyDescriptionUpdateRequest()
+	case 94:
+		return NewUnregisterControllerRequest()
 	}
 	return nil
 }
@@ -658,6 +668,10 @@ func NewResponse(key int16) Message {
 		return NewAlterShareGroupOffsetsResponse()
 	case 92:
 		return NewDeleteShareGroupOffsetsResponse()
+	case 93:
+		return NewStreamsGroupTopologyDescriptionUpdateResponse()
+	case 94:
+		return NewUnregisterControllerResponse()
 	}
 	return nil
 }
@@ -717,6 +731,8 @@ func newRecord(key int16) (m Message, least, greatest int16) {
 		return NewRegisterControllerRecord(), 0, 0
 	case 28:
 		return NewClearElrRecord(), 0, 0
+	case 29:
+		return NewUnregisterControllerRecord(), 0, 0
 	}
 	return nil, 0, 0
 }

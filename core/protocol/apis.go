@@ -1,7 +1,7 @@
 package protocol
 
 // API describes an API key and the versions that this package encodes and decodes, which are those
-// of Kafka 4.3.
+// of Kafka 4.4.
 type API struct {
 	Key      int16
 	Name     string

@@ -2,7 +2,7 @@
 
 package protocol
 
-// DeleteGroupsRequest is the message of API key 42, versions 0 to 2.
+// DeleteGroupsRequest is the message of API key 42, versions 0 to 3.
 type DeleteGroupsRequest struct {
 	GroupsNames []string
 }
@@ -24,7 +24,7 @@ func (m *DeleteGroupsRequest) Default() {
 
 // Encode implements [Message].
 func (m *DeleteGroupsRequest) Encode(w *Writer, version int16) {
-	if c := (coder{w: w, flexible: version >= 2}); c.has("DeleteGroupsRequest", version, 0, 2) {
+	if c := (coder{w: w, flexible: version >= 2}); c.has("DeleteGroupsRequest", version, 0, 3) {
 		m.code(&c, version)
 	}
 }
@@ -32,7 +32,7 @@ func (m *DeleteGroupsRequest) Encode(w *Writer, version int16) {
 // Decode implements [Message].
 func (m *DeleteGroupsRequest) Decode(r *Reader, version int16) {
 	m.Default()
-	if c := (coder{r: r, flexible: version >= 2}); c.has("DeleteGroupsRequest", version, 0, 2) {
+	if c := (coder{r: r, flexible: version >= 2}); c.has("DeleteGroupsRequest", version, 0, 3) {
 		m.code(&c, version)
 	}
 }

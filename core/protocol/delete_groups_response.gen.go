@@ -2,7 +2,7 @@
 
 package protocol
 
-// DeleteGroupsResponse is the message of API key 42, versions 0 to 2.
+// DeleteGroupsResponse is the message of API key 42, versions 0 to 3.
 type DeleteGroupsResponse struct {
 	ThrottleTimeMs int32
 	Results        []DeletableGroupResult
@@ -28,7 +28,7 @@ func (m *DeleteGroupsResponse) Default() {
 
 // Encode implements [Message].
 func (m *DeleteGroupsResponse) Encode(w *Writer, version int16) {
-	if c := (coder{w: w, flexible: version >= 2}); c.has("DeleteGroupsResponse", version, 0, 2) {
+	if c := (coder{w: w, flexible: version >= 2}); c.has("DeleteGroupsResponse", version, 0, 3) {
 		m.code(&c, version)
 	}
 }
@@ -36,14 +36,14 @@ func (m *DeleteGroupsResponse) Encode(w *Writer, version int16) {
 // Decode implements [Message].
 func (m *DeleteGroupsResponse) Decode(r *Reader, version int16) {
 	m.Default()
-	if c := (coder{r: r, flexible: version >= 2}); c.has("DeleteGroupsResponse", version, 0, 2) {
+	if c := (coder{r: r, flexible: version >= 2}); c.has("DeleteGroupsResponse", version, 0, 3) {
 		m.code(&c, version)
 	}
 }
 
 func (m *DeleteGroupsResponse) code(c *coder, version int16) {
 	c.int32(&m.ThrottleTimeMs, "DeleteGroupsResponse.ThrottleTimeMs")
-	if n := c.array(len(m.Results), 4, 24, "DeleteGroupsResponse.Results"); n > 0 {
+	if n := c.array(len(m.Results), leastDeletableGroupResult(version), 48, "DeleteGroupsResponse.Results"); n > 0 {
 		m.Results = make([]DeletableGroupResult, n)
 	}
 	for i := range m.Results {
@@ -56,15 +56,27 @@ func (m *DeleteGroupsResponse) code(c *coder, version int16) {
 
 // DeletableGroupResult is nested in [DeleteGroupsResponse].
 type DeletableGroupResult struct {
-	GroupId   string
-	ErrorCode Error
+	GroupId      string
+	ErrorCode    Error
+	ErrorMessage NullString // 3+, nullable
 }
 
 // NewDeletableGroupResult returns a value with Kafka's defaults, which are all zero.
 func NewDeletableGroupResult() (m DeletableGroupResult) { return m }
 
-func (m *DeletableGroupResult) code(c *coder, _ int16) {
+func (m *DeletableGroupResult) code(c *coder, version int16) {
 	c.string(&m.GroupId, "DeletableGroupResult.GroupId")
 	c.error(&m.ErrorCode, "DeletableGroupResult.ErrorCode")
+	if version >= 3 {
+		c.nullString(&m.ErrorMessage, false, true, "DeletableGroupResult.ErrorMessage")
+	}
 	c.noTags("DeletableGroupResult")
+}
+
+// leastDeletableGroupResult returns the minimum encoded size.
+func leastDeletableGroupResult(version int16) int {
+	if version >= 3 {
+		return 5
+	}
+	return 4
 }

@@ -2,6 +2,7 @@ package protocol
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/hex"
 	"fmt"
 	"math/rand/v2"
@@ -79,8 +80,8 @@ func TestEveryKeyAndVersionEncodesAsKmsgDoes(t *testing.T) {
 			}
 		}
 	}
-	// Kafka 4.3 has 89 API keys, with this many versions in total.
-	if want := 301 * 2 * seeds; compared != want && !t.Failed() {
+	// Kafka 4.4 has 91 API keys, with this many versions in total.
+	if want := 308 * 2 * seeds; compared != want && !t.Failed() {
 		t.Errorf("compared %d messages, not %d", compared, want)
 	}
 	fields := 0
@@ -89,7 +90,7 @@ func TestEveryKeyAndVersionEncodesAsKmsgDoes(t *testing.T) {
 			t.Errorf("%s has %d fields, of which %d were compared", key[0].Name(), key[0].NumField(), len(list))
 		}
 	}
-	if want := 1589; fields != want && !t.Failed() {
+	if want := 1635; fields != want && !t.Failed() {
 		t.Errorf("compared %d fields, not %d", fields, want)
 	}
 }
@@ -236,7 +237,7 @@ func kmsgFields(t *testing.T, ours, theirs reflect.Type) []int {
 	var unnamed []int
 	for i := range fields {
 		at := slices.IndexFunc(left, func(j int) bool {
-			return strings.EqualFold(theirs.Field(j).Name, ours.Field(i).Name)
+			return strings.EqualFold(theirs.Field(j).Name, kafkaName(ours, i))
 		})
 		if at < 0 {
 			unnamed = append(unnamed, i)
@@ -250,6 +251,19 @@ func kmsgFields(t *testing.T, ours, theirs reflect.Type) []int {
 	}
 	kmsgFieldsFound[key] = fields
 	return fields
+}
+
+// renamed holds Kafka's current names of the fields that keep an older name here.
+var renamed = map[string]string{
+	"TxnOffsetCommitRequest.GenerationId":                   "GenerationIdOrMemberEpoch",
+	"StreamsGroupHeartbeatResponse.AcceptableRecoveryLag":   "AcceptableRecoveryLagLegacy",
+	"StreamsGroupHeartbeatResponse.AcceptableRecoveryLag64": "AcceptableRecoveryLag",
+}
+
+// kafkaName returns Kafka's name of a struct's field.
+func kafkaName(ours reflect.Type, field int) string {
+	name := ours.Field(field).Name
+	return cmp.Or(renamed[ours.Name()+"."+name], name)
 }
 
 // extensions are the tagged fields that Kafka does not have. They are the last fields of their structs.
@@ -347,26 +361,15 @@ func resetUnchecked(version int16, v reflect.Value) {
 	}
 }
 
-// kmsgAhead lists the fields of versions that Kafka 4.3 does not have.
+// kmsgAhead lists the fields of versions that Kafka 4.4 does not have.
 var kmsgAhead = map[string]bool{
-	"ApiVersionsRequest.ClusterID":                                true, // 5
-	"ApiVersionsRequest.NodeID":                                   true, // 5
-	"DescribeConfigsResponseResourceConfig.IsDefault":             true, // 0
-	"ListOffsetsRequestTopicPartition.MaxNumOffsets":              true, // 0
-	"ListOffsetsResponseTopicPartition.OldStyleOffsets":           true, // 0
-	"AlterPartitionRequestTopic.Topic":                            true, // 0-1
-	"AlterPartitionResponseTopic.Topic":                           true, // 0-1
-	"OffsetCommitRequestTopicPartition.Timestamp":                 true, // 1
-	"DeleteGroupsResponseGroup.ErrorMessage":                      true, // 3
-	"ShareFetchRequestTopicPartition.PartitionMaxBytes":           true, // 0
-	"TxnOffsetCommitRequestTopic.TopicID":                         true, // 6
-	"TxnOffsetCommitResponseTopic.TopicID":                        true, // 6
-	"StreamsGroupDescribeRequest.IncludeTopologyDescription":      true, // 1
-	"StreamsGroupDescribeResponseGroup.TopologyDescription":       true, // 1
-	"StreamsGroupDescribeResponseGroup.TopologyDescriptionStatus": true, // 1
-	"StreamsGroupDescribeResponseGroup.AssignorName":              true, // 1
-	"StreamsGroupHeartbeatResponse.AcceptableRecoveryLag":         true, // 1
-	"StreamsGroupHeartbeatResponse.TopologyDescriptionRequired":   true, // 1
+	"DescribeConfigsResponseResourceConfig.IsDefault":   true, // 0
+	"ListOffsetsRequestTopicPartition.MaxNumOffsets":    true, // 0
+	"ListOffsetsResponseTopicPartition.OldStyleOffsets": true, // 0
+	"AlterPartitionRequestTopic.Topic":                  true, // 0-1
+	"AlterPartitionResponseTopic.Topic":                 true, // 0-1
+	"OffsetCommitRequestTopicPartition.Timestamp":       true, // 1
+	"ShareFetchRequestTopicPartition.PartitionMaxBytes": true, // 0
 }
 
 // toKmsg copies a value to kmsg's type.

@@ -1,4 +1,4 @@
-// Package protocol encodes and decodes Kafka's wire messages at every version that Kafka 4.3
+// Package protocol encodes and decodes Kafka's wire messages at every version that Kafka 4.4
 // accepts: requests, responses, headers, KRaft metadata and control records, and the keys and
 // values of the internal topics for groups, transactions and share groups. A message defined here
 // is not necessarily served; package api advertises those that are.

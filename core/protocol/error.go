@@ -19,7 +19,7 @@ func (e Error) row() (errorRow, bool) {
 	return errorTable[i], true
 }
 
-// Known reports whether Kafka 4.3 defines the code.
+// Known reports whether Kafka 4.4 defines the code.
 func (e Error) Known() bool {
 	_, ok := e.row()
 	return ok

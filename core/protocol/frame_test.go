@@ -13,7 +13,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// An independent copy of the version ranges of Kafka 4.3.
+// An independent copy of the version ranges of Kafka 4.4.
 func TestTheTableOfAPIs(t *testing.T) {
 	var got []string
 	for api := range APIs {
@@ -86,7 +86,7 @@ func TestUnsupportedRequestsCanBeAnswered(t *testing.T) {
 		key, version int16
 		known        bool
 	}{
-		{KeyApiVersions, 5, true},
+		{KeyApiVersions, 6, true},
 		{KeyApiVersions, 99, true},
 		{KeyApiVersions, -1, true},
 		{KeyProduce, 2, true},

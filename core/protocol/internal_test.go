@@ -48,7 +48,7 @@ func TestInternalTopics(t *testing.T) {
 			}
 		}
 	}
-	// Kafka 4.3 has as many record types in each internal topic.
+	// Kafka 4.4 has as many record types in each internal topic.
 	if count[ConsumerOffsets] != 22 || count[TransactionState] != 1 || count[ShareGroupState] != 2 {
 		t.Errorf("record types: %v", count)
 	}

@@ -126,7 +126,7 @@ func kafkaLeaves(path string, v reflect.Value, out map[string]string) {
 		}
 	case reflect.Struct:
 		for i := range v.NumField() {
-			kafkaLeaves(strings.TrimPrefix(path+"."+v.Type().Field(i).Name, "."), v.Field(i), out)
+			kafkaLeaves(strings.TrimPrefix(path+"."+kafkaName(v.Type(), i), "."), v.Field(i), out)
 		}
 	case reflect.Slice:
 		if v.IsNil() {
@@ -170,7 +170,7 @@ func TestKafkasDefaults(t *testing.T) {
 
 func checkKafkaDefaults(t *testing.T, path string, v reflect.Value, want map[string]string) {
 	for i := range kafkaFieldCount(v.Type()) {
-		name := path + "." + v.Type().Field(i).Name
+		name := path + "." + kafkaName(v.Type(), i)
 		expected, listed := want[name]
 		delete(want, name)
 		f := v.Field(i)

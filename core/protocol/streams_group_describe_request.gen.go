@@ -2,10 +2,11 @@
 
 package protocol
 
-// StreamsGroupDescribeRequest is the message of API key 89, versions 0 to 0.
+// StreamsGroupDescribeRequest is the message of API key 89, versions 0 to 1.
 type StreamsGroupDescribeRequest struct {
 	GroupIds                    []string
 	IncludeAuthorizedOperations bool
+	IncludeTopologyDescription  bool // 1+
 }
 
 // NewStreamsGroupDescribeRequest returns a value with Kafka's defaults.
@@ -25,7 +26,7 @@ func (m *StreamsGroupDescribeRequest) Default() {
 
 // Encode implements [Message].
 func (m *StreamsGroupDescribeRequest) Encode(w *Writer, version int16) {
-	if c := (coder{w: w, flexible: true}); c.has("StreamsGroupDescribeRequest", version, 0, 0) {
+	if c := (coder{w: w, flexible: true}); c.has("StreamsGroupDescribeRequest", version, 0, 1) {
 		m.code(&c, version)
 	}
 }
@@ -33,12 +34,12 @@ func (m *StreamsGroupDescribeRequest) Encode(w *Writer, version int16) {
 // Decode implements [Message].
 func (m *StreamsGroupDescribeRequest) Decode(r *Reader, version int16) {
 	m.Default()
-	if c := (coder{r: r, flexible: true}); c.has("StreamsGroupDescribeRequest", version, 0, 0) {
+	if c := (coder{r: r, flexible: true}); c.has("StreamsGroupDescribeRequest", version, 0, 1) {
 		m.code(&c, version)
 	}
 }
 
-func (m *StreamsGroupDescribeRequest) code(c *coder, _ int16) {
+func (m *StreamsGroupDescribeRequest) code(c *coder, version int16) {
 	if n := c.array(len(m.GroupIds), minStringBytes(c.flexible), 16, "StreamsGroupDescribeRequest.GroupIds"); n > 0 {
 		m.GroupIds = make([]string, n)
 	}
@@ -46,5 +47,10 @@ func (m *StreamsGroupDescribeRequest) code(c *coder, _ int16) {
 		c.string(&m.GroupIds[i], "StreamsGroupDescribeRequest.GroupIds")
 	}
 	c.bool(&m.IncludeAuthorizedOperations, "StreamsGroupDescribeRequest.IncludeAuthorizedOperations")
+	if version >= 1 {
+		c.bool(&m.IncludeTopologyDescription, "StreamsGroupDescribeRequest.IncludeTopologyDescription")
+	} else if m.IncludeTopologyDescription {
+		c.absent("StreamsGroupDescribeRequest.IncludeTopologyDescription", version)
+	}
 	c.noTags("StreamsGroupDescribeRequest")
 }

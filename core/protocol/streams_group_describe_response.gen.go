@@ -2,7 +2,7 @@
 
 package protocol
 
-// StreamsGroupDescribeResponse is the message of API key 89, versions 0 to 0.
+// StreamsGroupDescribeResponse is the message of API key 89, versions 0 to 1.
 type StreamsGroupDescribeResponse struct {
 	ThrottleTimeMs int32
 	Groups         []StreamsGroupDescribeDescribedGroup
@@ -28,7 +28,7 @@ func (m *StreamsGroupDescribeResponse) Default() {
 
 // Encode implements [Message].
 func (m *StreamsGroupDescribeResponse) Encode(w *Writer, version int16) {
-	if c := (coder{w: w, flexible: true}); c.has("StreamsGroupDescribeResponse", version, 0, 0) {
+	if c := (coder{w: w, flexible: true}); c.has("StreamsGroupDescribeResponse", version, 0, 1) {
 		m.code(&c, version)
 	}
 }
@@ -36,14 +36,14 @@ func (m *StreamsGroupDescribeResponse) Encode(w *Writer, version int16) {
 // Decode implements [Message].
 func (m *StreamsGroupDescribeResponse) Decode(r *Reader, version int16) {
 	m.Default()
-	if c := (coder{r: r, flexible: true}); c.has("StreamsGroupDescribeResponse", version, 0, 0) {
+	if c := (coder{r: r, flexible: true}); c.has("StreamsGroupDescribeResponse", version, 0, 1) {
 		m.code(&c, version)
 	}
 }
 
 func (m *StreamsGroupDescribeResponse) code(c *coder, version int16) {
 	c.int32(&m.ThrottleTimeMs, "StreamsGroupDescribeResponse.ThrottleTimeMs")
-	if n := c.array(len(m.Groups), 20, 112, "StreamsGroupDescribeResponse.Groups"); n > 0 {
+	if n := c.array(len(m.Groups), leastStreamsGroupDescribeDescribedGroup(version), 152, "StreamsGroupDescribeResponse.Groups"); n > 0 {
 		m.Groups = make([]StreamsGroupDescribeDescribedGroup, n)
 		for i := range m.Groups {
 			m.Groups[i].Default()
@@ -59,15 +59,18 @@ func (m *StreamsGroupDescribeResponse) code(c *coder, version int16) {
 
 // StreamsGroupDescribeDescribedGroup is nested in [StreamsGroupDescribeResponse].
 type StreamsGroupDescribeDescribedGroup struct {
-	ErrorCode            Error
-	ErrorMessage         NullString // nullable
-	GroupId              string
-	GroupState           string
-	GroupEpoch           int32
-	AssignmentEpoch      int32
-	Topology             *StreamsGroupDescribeTopology // nullable
-	Members              []StreamsGroupDescribeMember
-	AuthorizedOperations int32
+	ErrorCode                 Error
+	ErrorMessage              NullString // nullable
+	GroupId                   string
+	GroupState                string
+	GroupEpoch                int32
+	AssignmentEpoch           int32
+	Topology                  *StreamsGroupDescribeTopology // nullable
+	Members                   []StreamsGroupDescribeMember
+	AuthorizedOperations      int32
+	TopologyDescription       *DescribedTopology // 1+, nullable
+	TopologyDescriptionStatus int8               // 1+
+	AssignorName              NullString         // 1+, nullable
 }
 
 // NewStreamsGroupDescribeDescribedGroup returns a value with Kafka's defaults.
@@ -105,7 +108,33 @@ func (m *StreamsGroupDescribeDescribedGroup) code(c *coder, version int16) {
 		}
 	}
 	c.int32(&m.AuthorizedOperations, "StreamsGroupDescribeDescribedGroup.AuthorizedOperations")
+	if version >= 1 {
+		if c.present(m.TopologyDescription != nil, 48, "StreamsGroupDescribeDescribedGroup.TopologyDescription") {
+			if m.TopologyDescription == nil {
+				m.TopologyDescription = new(DescribedTopology)
+			}
+			m.TopologyDescription.code(c, version)
+		}
+	} else if m.TopologyDescription != nil {
+		c.absent("StreamsGroupDescribeDescribedGroup.TopologyDescription", version)
+	}
+	if version >= 1 {
+		c.int8(&m.TopologyDescriptionStatus, "StreamsGroupDescribeDescribedGroup.TopologyDescriptionStatus")
+	} else if m.TopologyDescriptionStatus != 0 {
+		c.absent("StreamsGroupDescribeDescribedGroup.TopologyDescriptionStatus", version)
+	}
+	if version >= 1 {
+		c.nullString(&m.AssignorName, false, true, "StreamsGroupDescribeDescribedGroup.AssignorName")
+	}
 	c.noTags("StreamsGroupDescribeDescribedGroup")
+}
+
+// leastStreamsGroupDescribeDescribedGroup returns the minimum encoded size.
+func leastStreamsGroupDescribeDescribedGroup(version int16) int {
+	if version >= 1 {
+		return 23
+	}
+	return 20
 }
 
 // StreamsGroupDescribeTopology is nested in [StreamsGroupDescribeResponse].
@@ -195,6 +224,35 @@ func (m *StreamsGroupDescribeMember) code(c *coder, version int16) {
 	m.TargetAssignment.code(c, version)
 	c.bool(&m.IsClassic, "StreamsGroupDescribeMember.IsClassic")
 	c.noTags("StreamsGroupDescribeMember")
+}
+
+// DescribedTopology is nested in [StreamsGroupDescribeResponse].
+type DescribedTopology struct {
+	Subtopologies []DescribedTopologySubtopology
+	GlobalStores  []DescribedTopologyGlobalStore
+}
+
+// NewDescribedTopology returns a value with Kafka's defaults, which are all zero.
+func NewDescribedTopology() (m DescribedTopology) { return m }
+
+func (m *DescribedTopology) code(c *coder, version int16) {
+	if n := c.array(len(m.Subtopologies), 3, 40, "DescribedTopology.Subtopologies"); n > 0 {
+		m.Subtopologies = make([]DescribedTopologySubtopology, n)
+	}
+	for i := range m.Subtopologies {
+		if m.Subtopologies[i].code(c, version); c.failed() {
+			return
+		}
+	}
+	if n := c.array(len(m.GlobalStores), 15, 240, "DescribedTopology.GlobalStores"); n > 0 {
+		m.GlobalStores = make([]DescribedTopologyGlobalStore, n)
+	}
+	for i := range m.GlobalStores {
+		if m.GlobalStores[i].code(c, version); c.failed() {
+			return
+		}
+	}
+	c.noTags("DescribedTopology")
 }
 
 // StreamsGroupDescribeSubtopology is nested in [StreamsGroupDescribeResponse].
@@ -331,6 +389,43 @@ func (m *StreamsGroupDescribeAssignment) isDefault() bool {
 	return !(len(m.ActiveTasks) > 0 || len(m.StandbyTasks) > 0 || len(m.WarmupTasks) > 0)
 }
 
+// DescribedTopologySubtopology is nested in [StreamsGroupDescribeResponse].
+type DescribedTopologySubtopology struct {
+	SubtopologyId string
+	Nodes         []DescribedTopologyNode
+}
+
+// NewDescribedTopologySubtopology returns a value with Kafka's defaults, which are all zero.
+func NewDescribedTopologySubtopology() (m DescribedTopologySubtopology) { return m }
+
+func (m *DescribedTopologySubtopology) code(c *coder, version int16) {
+	c.string(&m.SubtopologyId, "DescribedTopologySubtopology.SubtopologyId")
+	if n := c.array(len(m.Nodes), 7, 120, "DescribedTopologySubtopology.Nodes"); n > 0 {
+		m.Nodes = make([]DescribedTopologyNode, n)
+	}
+	for i := range m.Nodes {
+		if m.Nodes[i].code(c, version); c.failed() {
+			return
+		}
+	}
+	c.noTags("DescribedTopologySubtopology")
+}
+
+// DescribedTopologyGlobalStore is nested in [StreamsGroupDescribeResponse].
+type DescribedTopologyGlobalStore struct {
+	Source    DescribedTopologyNode
+	Processor DescribedTopologyNode
+}
+
+// NewDescribedTopologyGlobalStore returns a value with Kafka's defaults, which are all zero.
+func NewDescribedTopologyGlobalStore() (m DescribedTopologyGlobalStore) { return m }
+
+func (m *DescribedTopologyGlobalStore) code(c *coder, version int16) {
+	m.Source.code(c, version)
+	m.Processor.code(c, version)
+	c.noTags("DescribedTopologyGlobalStore")
+}
+
 // StreamsGroupDescribeTopicInfo is nested in [StreamsGroupDescribeResponse].
 type StreamsGroupDescribeTopicInfo struct {
 	Name              string
@@ -375,4 +470,46 @@ func (m *StreamsGroupDescribeTaskIds) code(c *coder, _ int16) {
 		c.int32(&m.Partitions[i], "StreamsGroupDescribeTaskIds.Partitions")
 	}
 	c.noTags("StreamsGroupDescribeTaskIds")
+}
+
+// DescribedTopologyNode is nested in [StreamsGroupDescribeResponse].
+type DescribedTopologyNode struct {
+	Name         string
+	NodeType     int8
+	SourceTopics []string
+	SinkTopic    NullString // nullable
+	Stores       []string
+	Successors   []string
+}
+
+// NewDescribedTopologyNode returns a value with Kafka's defaults, which are all zero.
+func NewDescribedTopologyNode() (m DescribedTopologyNode) { return m }
+
+func (m *DescribedTopologyNode) code(c *coder, _ int16) {
+	c.string(&m.Name, "DescribedTopologyNode.Name")
+	c.int8(&m.NodeType, "DescribedTopologyNode.NodeType")
+	if n := c.array(len(m.SourceTopics), minStringBytes(c.flexible), 16, "DescribedTopologyNode.SourceTopics"); n > 0 {
+		m.SourceTopics = make([]string, n)
+	}
+	for i := range m.SourceTopics {
+		c.string(&m.SourceTopics[i], "DescribedTopologyNode.SourceTopics")
+	}
+	c.nullString(&m.SinkTopic, false, true, "DescribedTopologyNode.SinkTopic")
+	if n := c.array(len(m.Stores), minStringBytes(c.flexible), 16, "DescribedTopologyNode.Stores"); n > 0 {
+		m.Stores = make([]string, n)
+	}
+	for i := range m.Stores {
+		c.string(&m.Stores[i], "DescribedTopologyNode.Stores")
+	}
+	if n := c.array(len(m.Successors), minStringBytes(c.flexible), 16, "DescribedTopologyNode.Successors"); n > 0 {
+		m.Successors = make([]string, n)
+	}
+	for i := range m.Successors {
+		c.string(&m.Successors[i], "DescribedTopologyNode.Successors")
+	}
+	c.noTags("DescribedTopologyNode")
+}
+
+func (m *DescribedTopologyNode) isDefault() bool {
+	return !(m.Name != "" || m.NodeType != 0 || len(m.SourceTopics) > 0 || m.SinkTopic.Valid || len(m.Stores) > 0 || len(m.Successors) > 0)
 }

@@ -2,7 +2,7 @@
 
 package protocol
 
-// StreamsGroupHeartbeatRequest is the message of API key 88, versions 0 to 0.
+// StreamsGroupHeartbeatRequest is the message of API key 88, versions 0 to 1.
 type StreamsGroupHeartbeatRequest struct {
 	GroupId                  string
 	MemberId                 string
@@ -42,7 +42,7 @@ func (m *StreamsGroupHeartbeatRequest) Default() {
 
 // Encode implements [Message].
 func (m *StreamsGroupHeartbeatRequest) Encode(w *Writer, version int16) {
-	if c := (coder{w: w, flexible: true}); c.has("StreamsGroupHeartbeatRequest", version, 0, 0) {
+	if c := (coder{w: w, flexible: true}); c.has("StreamsGroupHeartbeatRequest", version, 0, 1) {
 		m.code(&c, version)
 	}
 }
@@ -50,7 +50,7 @@ func (m *StreamsGroupHeartbeatRequest) Encode(w *Writer, version int16) {
 // Decode implements [Message].
 func (m *StreamsGroupHeartbeatRequest) Decode(r *Reader, version int16) {
 	m.Default()
-	if c := (coder{r: r, flexible: true}); c.has("StreamsGroupHeartbeatRequest", version, 0, 0) {
+	if c := (coder{r: r, flexible: true}); c.has("StreamsGroupHeartbeatRequest", version, 0, 1) {
 		m.code(&c, version)
 	}
 }

@@ -2,22 +2,24 @@
 
 package protocol
 
-// StreamsGroupHeartbeatResponse is the message of API key 88, versions 0 to 0.
+// StreamsGroupHeartbeatResponse is the message of API key 88, versions 0 to 1.
 type StreamsGroupHeartbeatResponse struct {
-	ThrottleTimeMs           int32
-	ErrorCode                Error
-	ErrorMessage             NullString // nullable
-	MemberId                 string
-	MemberEpoch              int32
-	HeartbeatIntervalMs      int32
-	AcceptableRecoveryLag    int32
-	TaskOffsetIntervalMs     int32
-	Status                   []Status                               // nullable
-	ActiveTasks              []StreamsGroupHeartbeatResponseTaskIds // nullable
-	StandbyTasks             []StreamsGroupHeartbeatResponseTaskIds // nullable
-	WarmupTasks              []StreamsGroupHeartbeatResponseTaskIds // nullable
-	EndpointInformationEpoch int32
-	PartitionsByUserEndpoint []EndpointToPartitions // nullable
+	ThrottleTimeMs              int32
+	ErrorCode                   Error
+	ErrorMessage                NullString // nullable
+	MemberId                    string
+	MemberEpoch                 int32
+	HeartbeatIntervalMs         int32
+	AcceptableRecoveryLag       int32 // 0
+	TaskOffsetIntervalMs        int32
+	AcceptableRecoveryLag64     int64                                  // 1+
+	Status                      []Status                               // nullable
+	ActiveTasks                 []StreamsGroupHeartbeatResponseTaskIds // nullable
+	StandbyTasks                []StreamsGroupHeartbeatResponseTaskIds // nullable
+	WarmupTasks                 []StreamsGroupHeartbeatResponseTaskIds // nullable
+	TopologyDescriptionRequired bool                                   // 1+
+	EndpointInformationEpoch    int32
+	PartitionsByUserEndpoint    []EndpointToPartitions // nullable
 }
 
 // NewStreamsGroupHeartbeatResponse returns a value with Kafka's defaults.
@@ -36,13 +38,14 @@ func (m *StreamsGroupHeartbeatResponse) Throttle(ms int32) { m.ThrottleTimeMs = 
 // Default implements [Message].
 func (m *StreamsGroupHeartbeatResponse) Default() {
 	*m = StreamsGroupHeartbeatResponse{
-		Status: []Status{},
+		AcceptableRecoveryLag64: -1,
+		Status:                  []Status{},
 	}
 }
 
 // Encode implements [Message].
 func (m *StreamsGroupHeartbeatResponse) Encode(w *Writer, version int16) {
-	if c := (coder{w: w, flexible: true}); c.has("StreamsGroupHeartbeatResponse", version, 0, 0) {
+	if c := (coder{w: w, flexible: true}); c.has("StreamsGroupHeartbeatResponse", version, 0, 1) {
 		m.code(&c, version)
 	}
 }
@@ -50,7 +53,7 @@ func (m *StreamsGroupHeartbeatResponse) Encode(w *Writer, version int16) {
 // Decode implements [Message].
 func (m *StreamsGroupHeartbeatResponse) Decode(r *Reader, version int16) {
 	m.Default()
-	if c := (coder{r: r, flexible: true}); c.has("StreamsGroupHeartbeatResponse", version, 0, 0) {
+	if c := (coder{r: r, flexible: true}); c.has("StreamsGroupHeartbeatResponse", version, 0, 1) {
 		m.code(&c, version)
 	}
 }
@@ -62,8 +65,15 @@ func (m *StreamsGroupHeartbeatResponse) code(c *coder, version int16) {
 	c.string(&m.MemberId, "StreamsGroupHeartbeatResponse.MemberId")
 	c.int32(&m.MemberEpoch, "StreamsGroupHeartbeatResponse.MemberEpoch")
 	c.int32(&m.HeartbeatIntervalMs, "StreamsGroupHeartbeatResponse.HeartbeatIntervalMs")
-	c.int32(&m.AcceptableRecoveryLag, "StreamsGroupHeartbeatResponse.AcceptableRecoveryLag")
+	if version <= 0 {
+		c.int32(&m.AcceptableRecoveryLag, "StreamsGroupHeartbeatResponse.AcceptableRecoveryLag")
+	} else if m.AcceptableRecoveryLag != 0 {
+		c.absent("StreamsGroupHeartbeatResponse.AcceptableRecoveryLag", version)
+	}
 	c.int32(&m.TaskOffsetIntervalMs, "StreamsGroupHeartbeatResponse.TaskOffsetIntervalMs")
+	if version >= 1 {
+		c.int64(&m.AcceptableRecoveryLag64, "StreamsGroupHeartbeatResponse.AcceptableRecoveryLag64")
+	}
 	if n := c.nullArray(len(m.Status), m.Status == nil, true, 3, 24, "StreamsGroupHeartbeatResponse.Status"); n >= 0 {
 		m.Status = make([]Status, n)
 	} else if n == gotNull {
@@ -97,6 +107,11 @@ func (m *StreamsGroupHeartbeatResponse) code(c *coder, version int16) {
 		if m.WarmupTasks[i].code(c, version); c.failed() {
 			return
 		}
+	}
+	if version >= 1 {
+		c.bool(&m.TopologyDescriptionRequired, "StreamsGroupHeartbeatResponse.TopologyDescriptionRequired")
+	} else if m.TopologyDescriptionRequired {
+		c.absent("StreamsGroupHeartbeatResponse.TopologyDescriptionRequired", version)
 	}
 	c.int32(&m.EndpointInformationEpoch, "StreamsGroupHeartbeatResponse.EndpointInformationEpoch")
 	if n := c.nullArray(len(m.PartitionsByUserEndpoint), m.PartitionsByUserEndpoint == nil, true, 7, 72, "StreamsGroupHeartbeatResponse.PartitionsByUserEndpoint"); n >= 0 {

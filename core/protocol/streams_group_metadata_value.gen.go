@@ -4,10 +4,12 @@ package protocol
 
 // StreamsGroupMetadataValue is the value of __consumer_offsets's records of type 17, versions 0 to 0.
 type StreamsGroupMetadataValue struct {
-	Epoch                  int32
-	MetadataHash           int64
-	ValidatedTopologyEpoch int32                  // tag 0
-	LastAssignmentConfigs  []LastAssignmentConfig // nullable, tag 1
+	Epoch                          int32
+	MetadataHash                   int64
+	ValidatedTopologyEpoch         int32                  // tag 0
+	LastAssignmentConfigs          []LastAssignmentConfig // nullable, tag 1
+	StoredDescriptionTopologyEpoch int32                  // tag 2
+	FailedDescriptionTopologyEpoch int32                  // tag 3
 }
 
 // NewStreamsGroupMetadataValue returns a value with Kafka's defaults.
@@ -23,8 +25,10 @@ func (*StreamsGroupMetadataValue) APIKey() int16 { return 17 }
 // Default implements [Message].
 func (m *StreamsGroupMetadataValue) Default() {
 	*m = StreamsGroupMetadataValue{
-		ValidatedTopologyEpoch: -1,
-		LastAssignmentConfigs:  []LastAssignmentConfig{},
+		ValidatedTopologyEpoch:         -1,
+		LastAssignmentConfigs:          []LastAssignmentConfig{},
+		StoredDescriptionTopologyEpoch: -1,
+		FailedDescriptionTopologyEpoch: -1,
 	}
 }
 
@@ -54,6 +58,12 @@ func (m *StreamsGroupMetadataValue) code(c *coder, version int16) {
 		if m.LastAssignmentConfigs == nil || len(m.LastAssignmentConfigs) > 0 {
 			sent |= 1 << 1
 		}
+		if m.StoredDescriptionTopologyEpoch != -1 {
+			sent |= 1 << 2
+		}
+		if m.FailedDescriptionTopologyEpoch != -1 {
+			sent |= 1 << 3
+		}
 		for t := c.tags(sent, "StreamsGroupMetadataValue"); t.next(c); {
 			switch {
 			case t.tag == 0:
@@ -69,6 +79,10 @@ func (m *StreamsGroupMetadataValue) code(c *coder, version int16) {
 						return
 					}
 				}
+			case t.tag == 2:
+				c.int32(&m.StoredDescriptionTopologyEpoch, "StreamsGroupMetadataValue.StoredDescriptionTopologyEpoch")
+			case t.tag == 3:
+				c.int32(&m.FailedDescriptionTopologyEpoch, "StreamsGroupMetadataValue.FailedDescriptionTopologyEpoch")
 			default:
 				t.skip(c)
 			}

@@ -2,7 +2,7 @@
 
 package protocol
 
-// TxnOffsetCommitRequest is the message of API key 28, versions 0 to 5.
+// TxnOffsetCommitRequest is the message of API key 28, versions 0 to 6.
 type TxnOffsetCommitRequest struct {
 	TransactionalId string
 	GroupId         string
@@ -33,7 +33,7 @@ func (m *TxnOffsetCommitRequest) Default() {
 
 // Encode implements [Message].
 func (m *TxnOffsetCommitRequest) Encode(w *Writer, version int16) {
-	if c := (coder{w: w, flexible: version >= 3}); c.has("TxnOffsetCommitRequest", version, 0, 5) {
+	if c := (coder{w: w, flexible: version >= 3}); c.has("TxnOffsetCommitRequest", version, 0, 6) {
 		m.code(&c, version)
 	}
 }
@@ -41,7 +41,7 @@ func (m *TxnOffsetCommitRequest) Encode(w *Writer, version int16) {
 // Decode implements [Message].
 func (m *TxnOffsetCommitRequest) Decode(r *Reader, version int16) {
 	m.Default()
-	if c := (coder{r: r, flexible: version >= 3}); c.has("TxnOffsetCommitRequest", version, 0, 5) {
+	if c := (coder{r: r, flexible: version >= 3}); c.has("TxnOffsetCommitRequest", version, 0, 6) {
 		m.code(&c, version)
 	}
 }
@@ -66,7 +66,7 @@ func (m *TxnOffsetCommitRequest) code(c *coder, version int16) {
 	} else if m.GroupInstanceId.Valid {
 		c.absent("TxnOffsetCommitRequest.GroupInstanceId", version)
 	}
-	if n := c.array(len(m.Topics), leastTxnOffsetCommitRequestTopic(version), 40, "TxnOffsetCommitRequest.Topics"); n > 0 {
+	if n := c.array(len(m.Topics), leastTxnOffsetCommitRequestTopic(version), 56, "TxnOffsetCommitRequest.Topics"); n > 0 {
 		m.Topics = make([]TxnOffsetCommitRequestTopic, n)
 	}
 	for i := range m.Topics {
@@ -79,7 +79,8 @@ func (m *TxnOffsetCommitRequest) code(c *coder, version int16) {
 
 // TxnOffsetCommitRequestTopic is nested in [TxnOffsetCommitRequest].
 type TxnOffsetCommitRequestTopic struct {
-	Name       string
+	Name       string // 0-5
+	TopicId    UUID   // 6+
 	Partitions []TxnOffsetCommitRequestPartition
 }
 
@@ -87,7 +88,12 @@ type TxnOffsetCommitRequestTopic struct {
 func NewTxnOffsetCommitRequestTopic() (m TxnOffsetCommitRequestTopic) { return m }
 
 func (m *TxnOffsetCommitRequestTopic) code(c *coder, version int16) {
-	c.string(&m.Name, "TxnOffsetCommitRequestTopic.Name")
+	if version <= 5 {
+		c.string(&m.Name, "TxnOffsetCommitRequestTopic.Name")
+	}
+	if version >= 6 {
+		c.uuid(&m.TopicId, "TxnOffsetCommitRequestTopic.TopicId")
+	}
 	if n := c.array(len(m.Partitions), leastTxnOffsetCommitRequestPartition(version), 48, "TxnOffsetCommitRequestTopic.Partitions"); n > 0 {
 		m.Partitions = make([]TxnOffsetCommitRequestPartition, n)
 		for i := range m.Partitions {
@@ -104,6 +110,9 @@ func (m *TxnOffsetCommitRequestTopic) code(c *coder, version int16) {
 
 // leastTxnOffsetCommitRequestTopic returns the minimum encoded size.
 func leastTxnOffsetCommitRequestTopic(version int16) int {
+	if version >= 6 {
+		return 18
+	}
 	if version >= 3 {
 		return 3
 	}

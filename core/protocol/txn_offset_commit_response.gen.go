@@ -2,7 +2,7 @@
 
 package protocol
 
-// TxnOffsetCommitResponse is the message of API key 28, versions 0 to 5.
+// TxnOffsetCommitResponse is the message of API key 28, versions 0 to 6.
 type TxnOffsetCommitResponse struct {
 	ThrottleTimeMs int32
 	Topics         []TxnOffsetCommitResponseTopic
@@ -28,7 +28,7 @@ func (m *TxnOffsetCommitResponse) Default() {
 
 // Encode implements [Message].
 func (m *TxnOffsetCommitResponse) Encode(w *Writer, version int16) {
-	if c := (coder{w: w, flexible: version >= 3}); c.has("TxnOffsetCommitResponse", version, 0, 5) {
+	if c := (coder{w: w, flexible: version >= 3}); c.has("TxnOffsetCommitResponse", version, 0, 6) {
 		m.code(&c, version)
 	}
 }
@@ -36,14 +36,14 @@ func (m *TxnOffsetCommitResponse) Encode(w *Writer, version int16) {
 // Decode implements [Message].
 func (m *TxnOffsetCommitResponse) Decode(r *Reader, version int16) {
 	m.Default()
-	if c := (coder{r: r, flexible: version >= 3}); c.has("TxnOffsetCommitResponse", version, 0, 5) {
+	if c := (coder{r: r, flexible: version >= 3}); c.has("TxnOffsetCommitResponse", version, 0, 6) {
 		m.code(&c, version)
 	}
 }
 
 func (m *TxnOffsetCommitResponse) code(c *coder, version int16) {
 	c.int32(&m.ThrottleTimeMs, "TxnOffsetCommitResponse.ThrottleTimeMs")
-	if n := c.array(len(m.Topics), leastTxnOffsetCommitResponseTopic(version), 40, "TxnOffsetCommitResponse.Topics"); n > 0 {
+	if n := c.array(len(m.Topics), leastTxnOffsetCommitResponseTopic(version), 56, "TxnOffsetCommitResponse.Topics"); n > 0 {
 		m.Topics = make([]TxnOffsetCommitResponseTopic, n)
 	}
 	for i := range m.Topics {
@@ -56,7 +56,8 @@ func (m *TxnOffsetCommitResponse) code(c *coder, version int16) {
 
 // TxnOffsetCommitResponseTopic is nested in [TxnOffsetCommitResponse].
 type TxnOffsetCommitResponseTopic struct {
-	Name       string
+	Name       string // 0-5
+	TopicId    UUID   // 6+
 	Partitions []TxnOffsetCommitResponsePartition
 }
 
@@ -64,7 +65,12 @@ type TxnOffsetCommitResponseTopic struct {
 func NewTxnOffsetCommitResponseTopic() (m TxnOffsetCommitResponseTopic) { return m }
 
 func (m *TxnOffsetCommitResponseTopic) code(c *coder, version int16) {
-	c.string(&m.Name, "TxnOffsetCommitResponseTopic.Name")
+	if version <= 5 {
+		c.string(&m.Name, "TxnOffsetCommitResponseTopic.Name")
+	}
+	if version >= 6 {
+		c.uuid(&m.TopicId, "TxnOffsetCommitResponseTopic.TopicId")
+	}
 	if n := c.array(len(m.Partitions), leastTxnOffsetCommitResponsePartition(version), 8, "TxnOffsetCommitResponseTopic.Partitions"); n > 0 {
 		m.Partitions = make([]TxnOffsetCommitResponsePartition, n)
 	}
@@ -78,6 +84,9 @@ func (m *TxnOffsetCommitResponseTopic) code(c *coder, version int16) {
 
 // leastTxnOffsetCommitResponseTopic returns the minimum encoded size.
 func leastTxnOffsetCommitResponseTopic(version int16) int {
+	if version >= 6 {
+		return 18
+	}
 	if version >= 3 {
 		return 3
 	}

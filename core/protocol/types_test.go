@@ -61,7 +61,8 @@ func TestErrors(t *testing.T) {
 		{ErrKafkaStorageError, 56, "KAFKA_STORAGE_ERROR", true},
 		{ErrUnknownTopicId, 100, "UNKNOWN_TOPIC_ID", true},
 		{ErrShareSessionLimitReached, 133, "SHARE_SESSION_LIMIT_REACHED", true},
-		{134, 134, "error 134", false},
+		{ErrControllerIdNotRegistered, 136, "CONTROLLER_ID_NOT_REGISTERED", false},
+		{137, 137, "error 137", false},
 		{-2, -2, "error -2", false},
 		{-32768, -32768, "error -32768", false},
 		{32767, 32767, "error 32767", false},
@@ -69,7 +70,7 @@ func TestErrors(t *testing.T) {
 		if int(c.code) != c.number || c.code.Name() != c.name || c.code.Retriable() != c.retriable {
 			t.Errorf("%d is %s, retriable %t", c.code, c.code.Name(), c.code.Retriable())
 		}
-		if c.code.Known() != (c.number >= -1 && c.number <= 133) || c.code.Known() != (c.code.Message() != "") {
+		if c.code.Known() != (c.number >= -1 && c.number <= 136) || c.code.Known() != (c.code.Message() != "") {
 			t.Errorf("%d: known %t, message %q", c.code, c.code.Known(), c.code.Message())
 		}
 	}

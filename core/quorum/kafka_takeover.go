@@ -90,6 +90,9 @@ func (x *takeoverChecker) read(t *task.Task) (err error) {
 	}
 	records, err := Bootstrap(t, q.directory)
 	q.options.Formatted = len(records) > 0
+	if inSnapshot := x.image.BootstrapRecords(); len(inSnapshot) > 0 {
+		records = inSnapshot
+	}
 	// The controller writes the bootstrap records unless the log already has a metadata.version.
 	if _, isBootstrapped := x.image.Features.Get(metadata.FeatureMetadata); !isBootstrapped {
 		for _, r := range records {

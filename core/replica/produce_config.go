@@ -7,6 +7,7 @@ import "barnabas/core/compress"
 type ProduceConfig struct {
 	MessageBytesMax int // max.message.bytes
 	SegmentBytesMax int // segment.bytes: a batch must fit into a segment
+	RecordBytesMax  int // max.decompressed.message.bytes, for compressed batches; 0 means no limit
 	KeyRequired     bool
 	LogAppendTime   bool
 	// BeforeMax and AfterMax bound the difference between a CreateTime and the broker's clock, in

@@ -3,6 +3,7 @@ package security
 import (
 	"fmt"
 	"net/netip"
+	"strings"
 )
 
 // Operation is an ACL operation, with Kafka's numbering.
@@ -91,13 +92,19 @@ type Client struct {
 // Write, Delete or Alter implies Describe, and allowing AlterConfigs implies DescribeConfigs. A
 // Deny implies nothing.
 func (a *ACL) appliesTo(who *Client, o Operation) bool {
-	if !hostMatches(a.Host, who.Host) {
+	if !hostMatches(a.Host, who.Host) && !a.deniesUnknownRange() {
 		return false
 	}
 	if a.Operation == o || a.Operation == OperationAll {
 		return true
 	}
 	return a.Permission == Allow && implies(a.Operation, o)
+}
+
+// deniesUnknownRange reports whether the ACL is a Deny for a CIDR range that cannot be parsed. It
+// applies to every host, because Kafka accepts and enforces more notations, such as 010.0.0.0/8.
+func (a *ACL) deniesUnknownRange() bool {
+	return a.Permission == Deny && strings.Contains(a.Host, "/") && !IsAddressRange(a.Host)
 }
 
 func implies(allowed, o Operation) bool {

@@ -69,7 +69,7 @@ func (s *Coordinator) apply(at record.Offset, key, value []byte) error {
 	return nil
 }
 
-// storedArchiving is the delivery state that newer Kafka versions store for a record on its way to
+// storedArchiving is the delivery state that Kafka stores for a record on its way to
 // a dead-letter topic. It is loaded as available, like pendingDeadLetter.
 const storedArchiving = 3
 

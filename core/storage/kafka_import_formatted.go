@@ -10,8 +10,8 @@ import (
 )
 
 // `kafka-storage format` prepares a log directory before its first broker starts. The directory has
-// an identity and no log. The initial metadata records are in bootstrap.checkpoint, and with
-// --standalone the voters are in a snapshot of an otherwise empty metadata log. Such a directory is
+// an identity and no log. A snapshot at offset 0 has the initial metadata records, which were in
+// bootstrap.checkpoint before Kafka 4.4, and with --standalone the voters. Such a directory is
 // imported like any other of Kafka's, and this broker bootstraps the cluster.
 
 // bootstrapFile holds the initial metadata records of a new cluster.

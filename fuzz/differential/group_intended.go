@@ -41,7 +41,7 @@ func init() {
 			},
 		},
 		intendedDifference{
-			name: "A static member rejoins a consumer group with its current member id", diverges: true,
+			name: "A static member rejoins a consumer or streams group with its current member id", diverges: true,
 			matches: func(d difference) bool {
 				return strings.HasPrefix(d.step, "consumer-join ") && strings.Contains(d.step, "new-id=false") &&
 					strings.HasPrefix(d.kafka, "UNRELEASED_INSTANCE_ID") && strings.HasPrefix(d.barnabas, "NONE") &&

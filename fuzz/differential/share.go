@@ -255,6 +255,9 @@ func (c *shareClient) describeOffsets(partitions []int32) string {
 			first, lag := c.partitions[row.Partition].progress()
 			lines = append(lines, fmt.Sprintf(shareOffsetsFormat,
 				row.Partition, errorName(row.ErrorCode), row.StartOffset, row.Lag, first))
+			if c.partitions[row.Partition].wasOmitted {
+				lines[len(lines)-1] += omittedSuffix
+			}
 			isSettled = isSettled && row.Lag == lag
 		}
 		return isSettled
@@ -280,6 +283,8 @@ func (c *shareClient) alterOffsets(partitions []int32, start int64) string {
 			lines = append(lines, fmt.Sprintf("p%d %s", p.Partition, errorName(p.ErrorCode)))
 			if p.ErrorCode == 0 && p.Partition < sharePartitions {
 				c.partitions[p.Partition].reset(true, start)
+				other := &c.partitions[sharePartitions-1-p.Partition]
+				other.wasOmitted = other.wasOmitted || !other.hasState
 			}
 		}
 	}

@@ -6,6 +6,9 @@ import (
 	"strings"
 )
 
+// omittedSuffix marks the described offsets of a partition that AlterShareGroupOffsets has omitted.
+const omittedSuffix = " omitted"
+
 func init() {
 	intendedDifferences = append(intendedDifferences, intendedDifference{
 		name: "ShareGroupHeartbeat of a member whose group does not exist",
@@ -22,6 +25,19 @@ func init() {
 		name: "Start offset in DescribeShareGroupOffsets",
 		matches: func(d difference) bool {
 			return d.workload == "share" && strings.HasPrefix(d.step, "describe-offsets ") && kafkaStartTrails(d)
+		},
+	}, intendedDifference{
+		name: "AlterShareGroupOffsets omits a partition of a topic that is new to the group",
+		matches: func(d difference) bool {
+			kafka, _ := d.lines()
+			i := slices.IndexFunc(kafka, func(line string) bool {
+				return strings.Contains(line, " start=0 ") && strings.HasSuffix(line, omittedSuffix)
+			})
+			if i < 0 || strings.Contains(d.barnabas, omittedSuffix) {
+				return false
+			}
+			d.kafka = strings.Trim(strings.Replace(d.kafka, kafka[i], "", 1), "\n")
+			return d.kafka == d.barnabas || kafkaStartTrails(d)
 		},
 	}, intendedDifference{
 		name: "Locks in a forgotten partition when the share session closes",

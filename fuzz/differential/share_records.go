@@ -13,9 +13,10 @@ import (
 // Brokers load states and release records asynchronously, so the expectation selects offsets to
 // acknowledge and decides how long a step polls.
 type sharePartition struct {
-	hasState bool
-	isLoaded bool          // records were acquired, and some member has fetched it or held locks ever since
-	records  []shareRecord // by offset
+	wasOmitted bool // it had no state when the start offset of only the other partition was set
+	hasState   bool
+	isLoaded   bool          // records were acquired, and some member has fetched it or held locks ever since
+	records    []shareRecord // by offset
 
 	isRequested bool // a fetch has asked for its records since the last eviction
 }
@@ -48,7 +49,7 @@ func (r shareRecord) isAvailable() bool { return r.holder == nil && !r.isDone }
 func (p *sharePartition) isComparable() bool { return p.hasState && (p.isLoaded || !p.isRequested) }
 
 func (p *sharePartition) reset(hasState bool, start int64) {
-	p.hasState, p.isLoaded = hasState, false
+	p.hasState, p.isLoaded, p.wasOmitted = hasState, false, false
 	for i := range p.records {
 		p.records[i] = shareRecord{isDone: int64(i) < start}
 	}

@@ -44,5 +44,11 @@ func init() {
 				strings.Contains(d.barnabas, "describe: NotReady") && !d.failed()
 		},
 		diverges: true,
+	}, intendedDifference{
+		name: "A static member rejoins a consumer or streams group with its current member id",
+		matches: func(d difference) bool {
+			return strings.HasPrefix(d.kafka, "UNRELEASED_INSTANCE_ID\n"+staticRejoinNote) && strings.HasPrefix(d.barnabas, "NONE")
+		},
+		diverges: true,
 	})
 }

@@ -80,13 +80,12 @@ var invalidJoins = map[string]func(*streamsRequest, *streamsSubtopology){
 	"empty-group-id":       func(r *streamsRequest, _ *streamsSubtopology) { r.Group = "" },
 	"empty-member-id":      func(r *streamsRequest, _ *streamsSubtopology) { r.MemberID = "" },
 	"empty-rack":           func(r *streamsRequest, _ *streamsSubtopology) { r.RackID = kmsg.StringPtr("") },
-	"instance-id":          func(r *streamsRequest, _ *streamsSubtopology) { r.InstanceID = kmsg.StringPtr("static") },
+	"empty-instance-id":    func(r *streamsRequest, _ *streamsSubtopology) { r.InstanceID = kmsg.StringPtr("") },
 	"no-rebalance-timeout": func(r *streamsRequest, _ *streamsSubtopology) { r.RebalanceTimeoutMillis = -1 },
 	"no-topology":          func(r *streamsRequest, _ *streamsSubtopology) { r.Topology = nil },
 	"null-tasks":           func(r *streamsRequest, _ *streamsSubtopology) { r.StandbyTasks = nil },
 	"static-leave":         func(r *streamsRequest, _ *streamsSubtopology) { r.MemberEpoch, r.Topology = -2, nil },
 	"topology-after-join":  func(r *streamsRequest, _ *streamsSubtopology) { r.MemberEpoch = 3 },
-	"task-offsets":         func(r *streamsRequest, _ *streamsSubtopology) { r.TaskOffsets = []kmsg.TaskOffset{} },
 	"owned-tasks": func(r *streamsRequest, _ *streamsSubtopology) {
 		r.ActiveTasks = []kmsg.TaskIDs{{SubtopologyID: "0", Partitions: []int32{0}}}
 	},

@@ -155,7 +155,7 @@ func (g *txnGenerator) commitOffset(who string) {
 		g.add(func(c *txnClient) string { return c.addOffsets(version, c.resolve(who)) },
 			"add-offsets v%d as=%s", version, who)
 	}
-	version := g.version(who, []int16{0, 1, 2, 3, 4}, []int16{5})
+	version := g.version(who, []int16{0, 1, 2, 3, 4}, []int16{5, 6})
 	partition, offset := pick[int32](g.Rand, 0, 0, 0, 1, 1, txnPartitions), int64(len(g.steps))
 	g.add(func(c *txnClient) string { return c.commitOffset(version, c.writer(who), partition, offset) },
 		"commit-offset v%d partition=%d offset=%d as=%s", version, partition, offset, who)
@@ -249,7 +249,7 @@ func (c *txnClient) commitOffset(version int16, p producerEpoch, partition int32
 	resp := call[*kmsg.TxnOffsetCommitResponse](c.session, version, &kmsg.TxnOffsetCommitRequest{
 		TransactionalID: c.id, ProducerID: p.id, ProducerEpoch: p.epoch, Group: c.group, Generation: -1,
 		Topics: []kmsg.TxnOffsetCommitRequestTopic{{
-			Topic:      c.topic.name,
+			Topic: c.topic.name, TopicID: c.topic.id,
 			Partitions: []kmsg.TxnOffsetCommitRequestTopicPartition{{Partition: partition, Offset: offset}},
 		}},
 	})

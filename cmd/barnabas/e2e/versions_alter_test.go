@@ -67,6 +67,12 @@ func (v *versionTester) testAlterAPI(key, version int16) {
 		request.BrokerID = 7
 		response := v.rawConn.roundTrip(version, request).(*kmsg.UnregisterBrokerResponse)
 		v.checkCode(response.ErrorCode, errorBrokerIDNotRegistered, response)
+	case 93:
+		response := v.rawConn.roundTrip(version, kmsg.NewPtrStreamsGroupTopologyDescriptionUpdateRequest()).(*kmsg.StreamsGroupTopologyDescriptionUpdateResponse)
+		v.checkCode(response.ErrorCode, errorUnsupportedVersion, response)
+	case 94:
+		response := v.rawConn.roundTrip(version, &kmsg.UnregisterControllerRequest{ControllerID: 7}).(*kmsg.UnregisterControllerResponse)
+		v.checkCode(response.ErrorCode, errorControllerIDNotRegistered, response)
 	case 80: // a single broker has kraft.version=0, so its voter set is static
 		response := v.rawConn.roundTrip(version, kmsg.NewPtrAddRaftVoterRequest()).(*kmsg.AddRaftVoterResponse)
 		v.checkCode(response.ErrorCode, errorUnsupportedVersion, response)

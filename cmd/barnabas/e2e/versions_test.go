@@ -9,14 +9,15 @@ import (
 )
 
 const (
-	errorNone                   = 0
-	errorUnsupportedVersion     = 35
-	errorElectionNotNeeded      = 84
-	errorTokenRequestNotAllowed = 64
-	errorBrokerIDNotRegistered  = 102
+	errorNone                      = 0
+	errorUnsupportedVersion        = 35
+	errorElectionNotNeeded         = 84
+	errorTokenRequestNotAllowed    = 64
+	errorBrokerIDNotRegistered     = 102
+	errorControllerIDNotRegistered = 136
 )
 
-// servedVersions are Kafka 4.3's version ranges for the APIs that the broker serves. Produce is
+// servedVersions are Kafka 4.4's version ranges for the APIs that the broker serves. Produce is
 // advertised from version 0 but served from 3.
 var servedVersions = []kmsg.ApiVersionsResponseApiKey{
 	{ApiKey: 0, MinVersion: 0, MaxVersion: 13},
@@ -33,7 +34,7 @@ var servedVersions = []kmsg.ApiVersionsResponseApiKey{
 	{ApiKey: 15, MinVersion: 0, MaxVersion: 6},
 	{ApiKey: 16, MinVersion: 0, MaxVersion: 5},
 	{ApiKey: 17, MinVersion: 0, MaxVersion: 1},
-	{ApiKey: 18, MinVersion: 0, MaxVersion: 4},
+	{ApiKey: 18, MinVersion: 0, MaxVersion: 5},
 	{ApiKey: 19, MinVersion: 2, MaxVersion: 7},
 	{ApiKey: 20, MinVersion: 1, MaxVersion: 6},
 	{ApiKey: 21, MinVersion: 0, MaxVersion: 2},
@@ -43,7 +44,7 @@ var servedVersions = []kmsg.ApiVersionsResponseApiKey{
 	{ApiKey: 25, MinVersion: 0, MaxVersion: 4},
 	{ApiKey: 26, MinVersion: 0, MaxVersion: 5},
 	{ApiKey: 27, MinVersion: 1, MaxVersion: 2},
-	{ApiKey: 28, MinVersion: 0, MaxVersion: 5},
+	{ApiKey: 28, MinVersion: 0, MaxVersion: 6},
 	{ApiKey: 29, MinVersion: 1, MaxVersion: 3},
 	{ApiKey: 30, MinVersion: 1, MaxVersion: 3},
 	{ApiKey: 31, MinVersion: 1, MaxVersion: 3},
@@ -57,7 +58,7 @@ var servedVersions = []kmsg.ApiVersionsResponseApiKey{
 	{ApiKey: 39, MinVersion: 1, MaxVersion: 2},
 	{ApiKey: 40, MinVersion: 1, MaxVersion: 2},
 	{ApiKey: 41, MinVersion: 1, MaxVersion: 3},
-	{ApiKey: 42, MinVersion: 0, MaxVersion: 2},
+	{ApiKey: 42, MinVersion: 0, MaxVersion: 3},
 	{ApiKey: 43, MinVersion: 0, MaxVersion: 2},
 	{ApiKey: 44, MinVersion: 0, MaxVersion: 1},
 	{ApiKey: 45, MinVersion: 0, MaxVersion: 1},
@@ -89,11 +90,13 @@ var servedVersions = []kmsg.ApiVersionsResponseApiKey{
 	{ApiKey: 85, MinVersion: 0, MaxVersion: 1},
 	{ApiKey: 86, MinVersion: 0, MaxVersion: 0},
 	{ApiKey: 87, MinVersion: 0, MaxVersion: 1},
-	{ApiKey: 88, MinVersion: 0, MaxVersion: 0},
-	{ApiKey: 89, MinVersion: 0, MaxVersion: 0},
+	{ApiKey: 88, MinVersion: 0, MaxVersion: 1},
+	{ApiKey: 89, MinVersion: 0, MaxVersion: 1},
 	{ApiKey: 90, MinVersion: 0, MaxVersion: 1},
 	{ApiKey: 91, MinVersion: 0, MaxVersion: 0},
 	{ApiKey: 92, MinVersion: 0, MaxVersion: 0},
+	{ApiKey: 93, MinVersion: 0, MaxVersion: 0},
+	{ApiKey: 94, MinVersion: 0, MaxVersion: 0},
 }
 
 // TestRealVersions sends every API at every version, and checks that each response is correct and
@@ -178,7 +181,7 @@ func (v *versionTester) testAPI(key, version int16) {
 		v.testDescribeAPI(key, version)
 	case 8, 9, 11, 12, 13, 14, 15, 42, 47, 68, 69:
 		v.testGroupAPI(key, version)
-	case 33, 34, 37, 38, 39, 40, 41, 43, 44, 45, 64, 80, 81:
+	case 33, 34, 37, 38, 39, 40, 41, 43, 44, 45, 64, 80, 81, 93, 94:
 		v.testAlterAPI(key, version)
 	case 24, 25, 26, 27, 28, 65, 66:
 		v.testTransactionAPI(key, version)

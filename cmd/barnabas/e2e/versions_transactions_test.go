@@ -12,7 +12,7 @@ const errorLoadInProgress = 14
 func (v *versionTester) testTransactionAPI(key, version int16) {
 	v.t.Helper()
 	const topic = "paid" // other tests count the records of v.topic
-	v.ensureTopic(topic)
+	topicID := v.ensureTopic(topic).TopicID
 	id := fmt.Sprintf("id-%d-%d", key, version)
 	find := kmsg.NewPtrFindCoordinatorRequest()
 	find.CoordinatorType, find.CoordinatorKeys = 1, []string{id}
@@ -68,7 +68,9 @@ func (v *versionTester) testTransactionAPI(key, version int16) {
 		request := kmsg.NewPtrTxnOffsetCommitRequest()
 		request.TransactionalID, request.ProducerID, request.ProducerEpoch, request.Group = id, producer.ProducerID, producer.ProducerEpoch, "group"
 		request.Generation = -1
-		request.Topics = []kmsg.TxnOffsetCommitRequestTopic{{Topic: topic, Partitions: []kmsg.TxnOffsetCommitRequestTopicPartition{{LeaderEpoch: -1}}}}
+		request.Topics = []kmsg.TxnOffsetCommitRequestTopic{{
+			Topic: topic, TopicID: topicID, Partitions: []kmsg.TxnOffsetCommitRequestTopicPartition{{LeaderEpoch: -1}},
+		}}
 		response := v.rawConn.roundTrip(version, request).(*kmsg.TxnOffsetCommitResponse)
 		v.checkCode(response.Topics[0].Partitions[0].ErrorCode, errorNone, response)
 	case 65:
@@ -89,7 +91,7 @@ func (v *versionTester) testTransactionAPI(key, version int16) {
 // updateFeatures requests the feature level that the cluster already has.
 func (v *versionTester) updateFeatures(version int16) {
 	request := kmsg.NewPtrUpdateFeaturesRequest()
-	request.FeatureUpdates = []kmsg.UpdateFeaturesRequestFeatureUpdate{{Feature: "metadata.version", MaxVersionLevel: 30, UpgradeType: 1}}
+	request.FeatureUpdates = []kmsg.UpdateFeaturesRequestFeatureUpdate{{Feature: "metadata.version", MaxVersionLevel: 33, UpgradeType: 1}}
 	response := v.rawConn.roundTrip(version, request).(*kmsg.UpdateFeaturesResponse)
 	v.checkCode(response.ErrorCode, errorNone, response)
 }

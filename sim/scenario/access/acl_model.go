@@ -57,7 +57,7 @@ func operationsOf(kind int8) []int8 {
 	case resourceTopic:
 		return []int8{opRead, opWrite, opCreate, opDelete, opAlter, opDescribe, opDescribeConfigs, opAlterConfigs}
 	case resourceGroup:
-		return []int8{opRead, opDelete, opDescribe}
+		return []int8{opRead, opDelete, opDescribe, opDescribeConfigs, opAlterConfigs}
 	case resourceCluster:
 		return []int8{opCreate, opAlter, opDescribe, opClusterAction, opDescribeConfigs, opAlterConfigs, opIdempotentWrite}
 	}

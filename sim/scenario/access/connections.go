@@ -190,7 +190,7 @@ func (w *connectionsRun) unusualRequests() {
 	scenario.Same(r, "supported versions", response.ApiKeys, []protocol.ApiVersion{{ApiKey: api.Key, MinVersion: api.Min, MaxVersion: api.Max}})
 
 	r.Step("send ApiVersions with an invalid client software name")
-	request := &protocol.ApiVersionsRequest{ClientSoftwareName: "a-1.B", ClientSoftwareVersion: "1.0"}
+	request := &protocol.ApiVersionsRequest{ClientSoftwareName: "a-1.B", ClientSoftwareVersion: "1.0", NodeId: -1}
 	r.Expect(l.roundTrip(request, api.Max))
 	*scenario.Pick(r, &request.ClientSoftwareName, &request.ClientSoftwareVersion) = scenario.Pick(r, "-a", "a.", "a b", "a_b")
 	r.Expect(l.roundTrip(request, r.Version(request, 3, api.Max)), protocol.ErrInvalidRequest)

@@ -154,7 +154,7 @@ func (w *membersRun) checkGroupDescribe(group string, topics []string, request p
 	const eve = "eve"
 	r := w.r
 	w.delete(aclFilter{ResourceTypeFilter: filterAny, PatternTypeFilter: filterAny, PrincipalFilter: protocol.String("User:" + eve), Operation: filterAny, PermissionType: filterAny})
-	actions := append(onEach(opDescribe, resourceTopic, scenario.Shuffled(r, permanentTopics())[r.Below(2):]), on(scenario.Pick(r, operationsOf(resourceGroup)...), resourceGroup, group))
+	actions := append(onEach(opDescribe, resourceTopic, scenario.Shuffled(r, permanentTopics())[r.Below(2):]), on(scenario.Pick[int8](r, opRead, opDelete, opDescribe), resourceGroup, group))
 	w.create(mapSlice(actions, func(n action) acl { return aclFor(eve, allow, n) })...)
 	r.Step("eve describes %s, whose members are assigned %v, with permissions %v", group, topics, actions)
 	w.checkCase(w.connOf(eve, 1), eve, requiring(request, onEach(opDescribe, resourceTopic, topics)...))

@@ -53,7 +53,7 @@ func (w *requestsRun) alterRequests() []protocol.Message {
 		protocoltest.ElectLeader(protocoltest.Preferred, topic, 0, requestTimeout),
 		&protocol.AlterUserScramCredentialsRequest{Upsertions: []protocol.ScramCredentialUpsertion{randomCredential(w.r, nobody, scramSHA256).upsertion()}},
 		move, features, voter, &protocol.RemoveRaftVoterRequest{VoterId: noVoter},
-		&protocol.UnregisterBrokerRequest{BrokerId: noVoter},
+		&protocol.UnregisterBrokerRequest{BrokerId: noVoter}, &protocol.UnregisterControllerRequest{ControllerId: noVoter},
 		&protocol.AlterReplicaLogDirsRequest{Dirs: []protocol.AlterReplicaLogDir{
 			{Path: "data", Topics: []protocol.AlterReplicaLogDirTopic{{Name: topic, Partitions: []int32{0}}}},
 		}},

@@ -85,7 +85,8 @@ func (w *requestsRun) txnOffsetCommit() authCase {
 	request.TransactionalId, request.GroupId, request.ProducerId, request.ProducerEpoch = w.txnID, w.group, p.ID, p.Epoch
 	request.Topics = mapSlice(names, func(name string) protocol.TxnOffsetCommitRequestTopic {
 		return protocol.TxnOffsetCommitRequestTopic{
-			Name: name, Partitions: []protocol.TxnOffsetCommitRequestPartition{{CommittedOffset: w.count, CommittedLeaderEpoch: -1}},
+			Name: name, TopicId: w.topicID(name),
+			Partitions: []protocol.TxnOffsetCommitRequestPartition{{CommittedOffset: w.count, CommittedLeaderEpoch: -1}},
 		}
 	})
 	q.request, q.perResource, q.state = request, onEach(opRead, resourceTopic, names), w.committedOffset

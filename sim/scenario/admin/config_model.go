@@ -110,7 +110,7 @@ func (l *configModel) brokerSynonyms(broker string, names ...string) (all []syno
 				has = value != ""
 			default:
 				u := l.spec(resourceBroker, name)
-				value, has = u.defaultValue, u.defaultValue != "" || name == perIPOverrides
+				value, has = u.defaultValue, u.defaultValue != "" || name == perIPOverrides || strings.HasSuffix(name, ".assignment.tags")
 			}
 			if has {
 				all = append(all, synonym{Name: name, Value: protocol.String(value), Source: source})

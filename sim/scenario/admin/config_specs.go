@@ -86,6 +86,9 @@ func (u configSpec) accepts(value string) bool {
 		return u.hasNoEffect || slices.Contains(u.valid, value)
 	}
 	words := splitList(value)
+	if strings.HasPrefix(u.name, "streams.") && len(slices.Compact(slices.Sorted(slices.Values(words)))) < len(words) {
+		return false
+	}
 	isStarAmongOthers := len(words) > 1 && slices.Contains(words, "*")
 	return u.hasNoEffect || !isStarAmongOthers && count(words, func(w string) bool { return slices.Contains(u.valid, w) }) == len(words)
 }
@@ -107,6 +110,7 @@ func topicSpecs() []configSpec {
 		enumSpec("compression.type", typeString, "producer", "producer uncompressed gzip snappy lz4 zstd", "none GZIP").withFallbacks("compression.type"),
 		numberSpec("compression.zstd.level", typeInt, "3", -131072, 22, "1").withFallbacks("compression.zstd.level"),
 		longSpec("delete.retention.ms", "86400000", 0, "1001").withFallbacks("log.cleaner.delete.retention.ms"),
+		boolSpec("errors.deadletterqueue.group.enable", "false"),
 		longSpec("file.delete.delay.ms", "60000", 0, "1002").withFallbacks("log.segment.delete.delay.ms"),
 		longSpec("flush.messages", maxLong, 1).withFallbacks("log.flush.interval.messages"),
 		longSpec("flush.ms", maxLong, 0).withFallbacks("log.flush.interval.ms", "log.flush.scheduler.interval.ms"),
@@ -117,6 +121,7 @@ func topicSpecs() []configSpec {
 		longSpec("local.retention.bytes", "-2", -2).withFallbacks("log.local.retention.bytes"),
 		longSpec("local.retention.ms", "-2", -2).withFallbacks("log.local.retention.ms"),
 		longSpec("max.compaction.lag.ms", maxLong, 1, "70000", "69999").withFallbacks("log.cleaner.max.compaction.lag.ms"),
+		enumSpec("max.decompressed.message.bytes", typeInt, "2147483639", "50000000 2147483639", "0 2147483640").withFallbacks("max.decompressed.message.bytes"),
 		// bounded by the journal's batch size limit
 		enumSpec("max.message.bytes", typeInt, "1048588", "0 400 1000 5000", "-1 2147483647 90000000").withFallbacks("message.max.bytes"),
 		longSpec("message.timestamp.after.max.ms", "3600000", 0, "60000").withFallbacks("log.message.timestamp.after.max.ms"),
@@ -126,6 +131,8 @@ func topicSpecs() []configSpec {
 		longSpec("min.compaction.lag.ms", "0", 0, "70000").withFallbacks("log.cleaner.min.compaction.lag.ms"),
 		intSpec("min.insync.replicas", "1", 1, "2", "3").withFallbacks("min.insync.replicas"),
 		boolSpec("preallocate", "false"),
+		longSpec("remote.copy.lag.bytes", "-1", -1),
+		longSpec("remote.copy.lag.ms", "0", -1),
 		boolSpec("remote.log.copy.disable", "false"),
 		boolSpec("remote.log.delete.on.disable", "false"),
 		boolSpec("remote.storage.enable", "false").withInvalid("true").withInvalid("TRUE"), // without an object store
@@ -205,6 +212,10 @@ func groupSpecs(started func(name, defaultValue string) string) []configSpec {
 		return numberSpec(of+"."+rest, kind, defaultValue, toNumber(lower), toNumber(upper)).withFallbacks("group." + of + "." + rest)
 	}
 	all := []configSpec{
+		boolSpec("errors.deadletterqueue.copy.record.enable", "false"),
+		enumSpec("errors.deadletterqueue.topic.name", typeString, "", "dlq.one two", "__three"),
+		enumSpec("streams.assignor.name", typeString, "sticky", "sticky", "range").withFallbacks("group.streams.assignors"),
+		enumSpec("streams.rack.aware.assignment.tags", typeList, "", "zone rack", "").withFallbacks("group.streams.rack.aware.assignment.tags"),
 		enumSpec("share.auto.offset.reset", typeString, "latest", "earliest latest by_duration:PT1H", "none by_duration: by_duration:1H"),
 		bounded("share", "delivery.count.limit", typeInt, "5", "2", "10"),
 		enumSpec("share.isolation.level", typeString, "read_uncommitted", "read_committed read_uncommitted", "committed"),
@@ -226,6 +237,9 @@ func groupKinds() []string { return []string{"consumer", "share", "streams"} }
 // groupDefaultSpecs returns the specs of the broker configs that supply group defaults.
 func groupDefaultSpecs(ofGroups []configSpec) (all []configSpec) {
 	for _, u := range ofGroups {
+		if u.name == "streams.assignor.name" { // a group has one of the broker's assignors
+			u.kind = typeList
+		}
 		if len(u.fallbacks) > 0 {
 			all = append(all, configSpec{
 				name: u.fallbacks[0], kind: u.kind, defaultValue: u.defaultValue, valid: []string{"0", "2000"}, invalid: []string{"-1"},

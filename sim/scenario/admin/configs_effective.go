@@ -96,7 +96,7 @@ func (v configView) batchRules() replica.ProduceConfig {
 		MessageBytesMax: int(v.number("max.message.bytes")), SegmentBytesMax: int(v.number("segment.bytes")), KeyRequired: v.hasPolicy("compact"),
 		LogAppendTime: v.value("message.timestamp.type") == "LogAppendTime", AsProduced: codec == "producer",
 		BeforeMax: v.number("message.timestamp.before.max.ms"), AfterMax: v.number("message.timestamp.after.max.ms"),
-		Level: int(v.number("compression." + codec + ".level")),
+		Level: int(v.number("compression." + codec + ".level")), RecordBytesMax: int(v.number("max.decompressed.message.bytes")),
 	}
 	for c := scenario.Uncompressed; c <= scenario.Zstd; c++ {
 		if c.String() == codec {

@@ -27,8 +27,8 @@ func supportedFeatures() []protocol.SupportedFeatureKey {
 		{Name: featureEligible, MaxVersion: 1},
 		{Name: featureGroup, MaxVersion: 1},
 		{Name: featureKRaft, MaxVersion: 1},
-		{Name: featureMetadata, MinVersion: 7, MaxVersion: 30},
-		{Name: featureShare, MaxVersion: 1},
+		{Name: featureMetadata, MinVersion: 7, MaxVersion: 33},
+		{Name: featureShare, MaxVersion: 2},
 		{Name: featureStreams, MaxVersion: 1},
 		{Name: "transaction.version", MaxVersion: 2},
 	}
@@ -140,7 +140,7 @@ func (w *featuresWalk) randomUpdate(version int16, errs *expectedErrors) protoco
 // checkLevels compares the features in ApiVersions with the model. If allKnow is set, every broker
 // has reached the features epoch that this one reports.
 func (w *featuresWalk) checkLevels(to *scenario.Conn, allKnow bool) {
-	r, request := w.r, &protocol.ApiVersionsRequest{ClientSoftwareName: "scenario", ClientSoftwareVersion: "1"}
+	r, request := w.r, &protocol.ApiVersionsRequest{ClientSoftwareName: "scenario", ClientSoftwareVersion: "1", NodeId: -1}
 	version := r.Version(request, 3, scenario.Latest)
 	response := scenario.Ask[*protocol.ApiVersionsResponse](to, request, version)
 	r.Expect(response)
@@ -198,6 +198,7 @@ func (w *featuresWalk) probeSoftware() {
 	valid, bad := []string{"a", "azAZ09", "a-b.c", "3.9.0"}, []string{"-a", "a.", "a b", "a_b", "a/b", "a:b"}
 	request := &protocol.ApiVersionsRequest{
 		ClientSoftwareName: scenario.Pick(r, append(valid, scenario.Pick(r, bad...))...), ClientSoftwareVersion: scenario.Pick(r, append(valid, scenario.Pick(r, bad...))...),
+		NodeId: -1,
 	}
 	var errs expectedErrors
 	errs.addIf(slices.Contains(bad, request.ClientSoftwareName) || slices.Contains(bad, request.ClientSoftwareVersion), protocol.ErrInvalidRequest)

@@ -210,6 +210,9 @@ func (g *group) remove(m *member) {
 	g.members = slices.DeleteFunc(g.members, func(other *member) bool { return other == m })
 	g.Expect(sendToCoordinator[*protocol.StreamsGroupHeartbeatResponse](g.Run, applicationID, m.newHeartbeat()), protocol.ErrUnknownMemberId)
 	g.epoch++ // the next heartbeat computes the target
+	if len(g.members) == 0 {
+		g.assignmentEpoch = g.epoch
+	}
 	g.checkDescription(describeGroup(g.Run, applicationID))
 }
 

@@ -223,7 +223,7 @@ func (a *singleMemberApp) sendInvalidJoin() {
 	ofRequest := []func(){
 		func() { s.SourceTopicRegex = []string{"in.*"} },
 		func() { request.MemberId = "" },
-		func() { request.InstanceId = protocol.String("static") },
+		func() { request.InstanceId = protocol.String("") },
 		func() { request.RackId = protocol.String("") },
 		func() { request.RebalanceTimeoutMs = -1 },
 		func() { request.Topology = nil },

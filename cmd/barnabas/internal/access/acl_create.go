@@ -48,7 +48,7 @@ func prepareACLDeny(p *cli.Program, flags *pflag.FlagSet) func() int {
 // checkHost rejects a host that no client can match. The brokers accept any name, as Kafka does.
 func checkHost(host string) error {
 	if _, err := netip.ParseAddr(host); err != nil && host != security.Wildcard && !security.IsAddressRange(host) {
-		return cli.Usagef("--host %q would match no client; want an IP address or '*'", host)
+		return cli.Usagef("--host %q would match no client; want an IP address, a CIDR range or '*'", host)
 	}
 	return nil
 }

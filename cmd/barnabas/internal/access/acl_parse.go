@@ -22,7 +22,7 @@ func (f *aclFlags) register(flags *pflag.FlagSet) {
 	flags.StringArrayVarP(&f.groups, "group", "g", nil, "consumer `group`, or PREFIX* (repeatable)")
 	flags.StringArrayVar(&f.transactionalIDs, "transactional-id", nil, "transactional `id`, or PREFIX* (repeatable)")
 	flags.BoolVar(&f.cluster, "cluster", false, "the cluster resource")
-	flags.StringVar(&f.host, "host", security.Wildcard, "apply only to clients at this IP `address`")
+	flags.StringVar(&f.host, "host", security.Wildcard, "apply only to clients at this IP `address`, or in this CIDR range")
 }
 
 // parsePrincipal accepts a user name, User:NAME, or * for all users.

@@ -170,14 +170,14 @@ func TestRejectedTakeoverChangesNothing(t *testing.T) {
 		want      string
 		isCorrupt bool
 	}{
-		{name: "feature level", change: withRecords(featureRecord("share.version", 2)), want: "share.version is 2"},
+		{name: "feature level", change: withRecords(featureRecord("share.version", 3)), want: "share.version is 3"},
 		{name: "unknown feature", change: withRecords(featureRecord("future.version", 1)), want: `"future.version" at level 1`},
 		{name: "old metadata.version", change: withRecords(featureRecord("metadata.version", 6)), want: "metadata.version is 6"},
 		{name: "unknown record", change: withRecords(unknownRecord), want: "unknown metadata record 99"},
 		{name: "unknown record version", change: withRecords([]byte{1, 2, 9, 0}), want: "has no version 9"},
 		{
-			name: "feature of an unknown record", want: "metadata.version is 33",
-			change: withRecords(unknownRecord, featureRecord("metadata.version", 33)),
+			name: "feature of an unknown record", want: "metadata.version is 34",
+			change: withRecords(unknownRecord, featureRecord("metadata.version", 34)),
 		},
 		{name: "second broker", change: broker(2), want: "broker 2 is registered"},
 		{name: "two log directories", change: broker(1, protocol.UUID{1}, protocol.UUID{2}), want: "2 log directories"},
@@ -195,13 +195,13 @@ func TestRejectedTakeoverChangesNothing(t *testing.T) {
 		{name: "ACLs", change: func(*kafkaDir) {}, config: "num.partitions=1", want: "the cluster has ACLs (1)"},
 		{name: "ACLs after a crash", change: (*kafkaDir).crash, config: "num.partitions=1", want: "the cluster has ACLs (1)"},
 		{
-			name: "feature level after a crash", want: "share.version is 2",
-			change: func(d *kafkaDir) { d.appendMetadata(featureRecord("share.version", 2)); d.crash() },
+			name: "feature level after a crash", want: "share.version is 3",
+			change: func(d *kafkaDir) { d.appendMetadata(featureRecord("share.version", 3)); d.crash() },
 		},
 		{
-			name: "feature level after a return to Kafka", want: "share.version is 2",
+			name: "feature level after a return to Kafka", want: "share.version is 3",
 			change: func(d *kafkaDir) {
-				d.appendMetadata(featureRecord("share.version", 2))
+				d.appendMetadata(featureRecord("share.version", 3))
 				d.write("journal-0.checkpoint", []byte("obsolete"))
 			},
 		},
@@ -233,11 +233,11 @@ func TestTakeoverListsIgnoredConfigs(t *testing.T) {
 	d := newKafkaDir(t)
 	d.appendMetadata(
 		featureRecord("future.version", 1), featureRecord("future.version", 0),
-		configRecord(config.ResourceTopic, "orders", "max.decompressed.message.bytes", "1000"),
+		configRecord(config.ResourceTopic, "orders", "future.bytes", "1000"),
 		configRecord(config.ResourceTopic, "orders", "preallocate", "true"),
 		configRecord(config.ResourceTopic, "orders", "min.cleanable.dirty.ratio", "NaN"),
 		configRecord(config.ResourceTopic, "orders", "segment.ms", "60000"),
-		configRecord(config.ResourceGroup, "g", "streams.assignor.name", "sticky"),
+		configRecord(config.ResourceGroup, "g", "future.name", "sticky"),
 		configRecord(config.ResourceGroup, "g", "share.auto.offset.reset", "earliest"),
 		configRecord(config.ResourceBroker, "", "background.threads", "3"),
 		configRecord(config.ResourceBroker, "1", "vendor.password", "hunter2"),
@@ -252,8 +252,8 @@ func TestTakeoverListsIgnoredConfigs(t *testing.T) {
 	}
 	for _, got := range []string{report, log} {
 		for _, want := range []string{
-			`"max.decompressed.message.bytes" of topic "orders" is unknown`, `"preallocate" of topic "orders" has no effect`,
-			`"min.cleanable.dirty.ratio" of topic "orders" has a value`, `"streams.assignor.name" of group "g" is unknown`,
+			`"future.bytes" of topic "orders" is unknown`, `"preallocate" of topic "orders" has no effect`,
+			`"min.cleanable.dirty.ratio" of topic "orders" has a value`, `"future.name" of group "g" is unknown`,
 			`"background.threads" of all brokers has no effect`, `"vendor.password" of broker "1" is unknown`,
 			`"interval.ms" of client metrics subscription "m" has no effect`, "ACLs: 1",
 		} {

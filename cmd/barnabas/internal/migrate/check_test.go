@@ -54,14 +54,14 @@ func TestCheckFindsWhatIsUnsupported(t *testing.T) {
 		"error: replica.selector.class=x.Selector":           broker("replica.selector.class=x.Selector"),
 		"warning: log.dirs has several":                      broker("log.dirs=/a,/b"),
 		"warning: vendor.secret is unknown":                  broker("vendor.secret=hunter2"),
-		"error: max.decompressed.message.bytes is unknown": func(c *checker) {
-			c.checkTopic("t", entries(kmsg.ConfigSourceDynamicTopicConfig, "max.decompressed.message.bytes=1 retention.ms=1"))
+		"error: future.bytes is unknown": func(c *checker) {
+			c.checkTopic("t", entries(kmsg.ConfigSourceDynamicTopicConfig, "future.bytes=1 retention.ms=1"))
 		},
-		"error: errors.deadletterqueue.topic.name is unknown": func(c *checker) {
-			c.checkGroup("g", entries(kmsg.ConfigSourceGroupConfig, "errors.deadletterqueue.topic.name=dead"))
+		"error: future.topic is unknown": func(c *checker) {
+			c.checkGroup("g", entries(kmsg.ConfigSourceGroupConfig, "future.topic=dead"))
 		},
-		"warning: the cluster's share.version is 2": func(c *checker) {
-			c.checkFeatures([]kmsg.ApiVersionsResponseFinalizedFeature{{Name: "share.version", MaxVersionLevel: 2}, {Name: "group.version", MaxVersionLevel: 1}})
+		"warning: the cluster's share.version is 3": func(c *checker) {
+			c.checkFeatures([]kmsg.ApiVersionsResponseFinalizedFeature{{Name: "share.version", MaxVersionLevel: 3}, {Name: "group.version", MaxVersionLevel: 1}})
 		},
 		"address ranges are not supported": func(c *checker) { c.checkACL(acl{host: "10.0.0.0/8"}) },
 		"error: connection_creation_rate is not enforced": func(c *checker) {

@@ -166,7 +166,7 @@ func (a *apiChecker) describeScramCredentials() {
 
 // updateFeatures requests either the current metadata.version or an unknown one.
 func (a *apiChecker) updateFeatures() {
-	level, want := int16(30), protocol.ErrNone
+	level, want := int16(33), protocol.ErrNone
 	if a.random(2, 3) == 0 {
 		level, want = 99, protocol.ErrInvalidUpdateVersion
 	}

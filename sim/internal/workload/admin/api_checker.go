@@ -71,7 +71,7 @@ func apiChecks() map[string]apiCheck {
 		"markers-without-a-place": {protocol.KeyWriteTxnMarkers, (*apiChecker).writeTxnMarkers},
 		"add-voter":               {protocol.KeyAddRaftVoter, (*apiChecker).addVoter},
 		"remove-voter":            {protocol.KeyRemoveRaftVoter, (*apiChecker).removeVoter},
-		"unregister-broker":       {protocol.KeyUnregisterBroker, (*apiChecker).unregisterBroker},
+		"unregister-broker":       {protocol.KeyUnregisterBroker, (*apiChecker).unregisterNode},
 		"alter-log-dirs":          {protocol.KeyAlterReplicaLogDirs, (*apiChecker).alterReplicaLogDirs},
 		"tokens":                  {protocol.KeyCreateDelegationToken, (*apiChecker).delegationTokens},
 	}

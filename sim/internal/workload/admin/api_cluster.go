@@ -12,7 +12,7 @@ import (
 // apiVersions checks that the broker advertises every API that the checker uses, and each API once
 // and with the version range in package protocol.
 func (a *apiChecker) apiVersions() {
-	request := &protocol.ApiVersionsRequest{ClientSoftwareName: "sim", ClientSoftwareVersion: "1"}
+	request := &protocol.ApiVersionsRequest{ClientSoftwareName: "sim", ClientSoftwareVersion: "1", NodeId: -1}
 	a.send(request, 0, func(response protocol.Message, _ int16) {
 		got := response.(*protocol.ApiVersionsResponse)
 		if !a.expect(got.ErrorCode, protocol.ErrNone) {
@@ -111,8 +111,14 @@ func (a *apiChecker) removeVoter() {
 	})
 }
 
-// unregisterBroker tries to unregister a broker that was never registered.
-func (a *apiChecker) unregisterBroker() {
+// unregisterNode tries to unregister a broker or a controller that was never registered.
+func (a *apiChecker) unregisterNode() {
+	if a.random(2, 3) == 0 {
+		a.send(&protocol.UnregisterControllerRequest{ControllerId: 1000}, 0, func(response protocol.Message, _ int16) {
+			a.expectChange(response.(*protocol.UnregisterControllerResponse).ErrorCode, protocol.ErrControllerIdNotRegistered)
+		})
+		return
+	}
 	a.send(&protocol.UnregisterBrokerRequest{BrokerId: 1000}, 0, func(response protocol.Message, _ int16) {
 		a.expectChange(response.(*protocol.UnregisterBrokerResponse).ErrorCode, protocol.ErrBrokerIdNotRegistered)
 	})

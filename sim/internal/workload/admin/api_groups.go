@@ -23,7 +23,14 @@ func (a *apiChecker) streamsGroupHeartbeat() {
 	})
 }
 
+// describeStreamsGroup requests a group's description, or submits that of its topology.
 func (a *apiChecker) describeStreamsGroup() {
+	if a.random(3, 3) == 0 {
+		a.send(&protocol.StreamsGroupTopologyDescriptionUpdateRequest{GroupId: unknownID}, 0, func(response protocol.Message, _ int16) {
+			a.expect(response.(*protocol.StreamsGroupTopologyDescriptionUpdateResponse).ErrorCode, protocol.ErrUnsupportedVersion)
+		})
+		return
+	}
 	a.send(&protocol.StreamsGroupDescribeRequest{GroupIds: []string{unknownID}}, 0, func(response protocol.Message, _ int16) {
 		a.expectUnknownGroup(response.(*protocol.StreamsGroupDescribeResponse).Groups[0].ErrorCode)
 	})

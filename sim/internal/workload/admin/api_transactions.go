@@ -79,10 +79,13 @@ func (a *apiChecker) txnOffsetCommit() {
 	offset := protocol.NewTxnOffsetCommitRequestPartition()
 	offset.PartitionIndex = a.plan.Partition.Index
 	request.Topics = []protocol.TxnOffsetCommitRequestTopic{{
-		Name: a.plan.Partition.Topic, Partitions: []protocol.TxnOffsetCommitRequestPartition{offset},
+		Name: a.plan.Partition.Topic, TopicId: a.topicID, Partitions: []protocol.TxnOffsetCommitRequestPartition{offset},
 	}}
 	a.send(request, 0, func(response protocol.Message, _ int16) {
-		a.expectUnknownTransaction(response.(*protocol.TxnOffsetCommitResponse).Topics[0].Partitions[0].ErrorCode)
+		code := response.(*protocol.TxnOffsetCommitResponse).Topics[0].Partitions[0].ErrorCode
+		if code != protocol.ErrUnknownTopicId || a.standalone { // a broker's metadata may be stale
+			a.expectUnknownTransaction(code)
+		}
 	})
 }
 
