@@ -78,6 +78,9 @@ func (c *staticClient) run(action, instance, member, process string) string {
 	}
 	resp := call[*kmsg.StreamsGroupHeartbeatResponse](c.session, 1, req)
 	if resp.ErrorCode != 0 {
+		// In Kafka, even a rejected request moves the instance's pending tasks to its member id,
+		// which takes another group epoch to repair.
+		c.contested = c.contested || len(c.current) > 1 && c.current[instance] != member
 		return errorName(resp.ErrorCode) + note
 	}
 	if c.epochs[member], c.current[instance] = resp.MemberEpoch, member; action == "leave" {
@@ -94,6 +97,12 @@ func (c *staticClient) run(action, instance, member, process string) string {
 func (c *staticClient) observe() string {
 	req := &kmsg.StreamsGroupDescribeRequest{Groups: []string{c.group}, IncludeTopologyDescription: true}
 	g := call[*kmsg.StreamsGroupDescribeResponse](c.session, 1, req).Groups[0]
+	if c.contested {
+		g.Epoch = 0
+		for i := range g.Members {
+			g.Members[i].MemberEpoch = min(g.Members[i].MemberEpoch, -1)
+		}
+	}
 	lines := []string{fmt.Sprintf("describe: %s epoch=%d assignor=%s topology-description=%d",
 		errorName(g.ErrorCode), g.Epoch, textOf(g.AssignorName), g.TopologyDescriptionStatus)}
 	for _, m := range sortedStreamsMembers(g) {
