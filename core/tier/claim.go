@@ -88,18 +88,33 @@ func (m *Manager) makeClaim(t *task.Task) error {
 	}
 	err := m.storeClaim(t)
 	if err == nil {
-		err = m.awaitController(t, func() bool { return m.options.Image().LastWriter() != "" })
-	}
-	if err == nil {
-		err = m.store.inBackground(t, opList, m.listWriters)
-	}
-	if err == nil && m.isForeignStore() {
-		err = errObsolete
+		err = m.confirmStore(t)
 	}
 	if err == nil {
 		c.granted = c.stored.Epoch
 	}
 	return err
+}
+
+// confirmStore returns nil once a listing has a last writer that is newer than this process. An older
+// one is in every copy of the store, so brokers could otherwise each continue in another (rule R10).
+func (m *Manager) confirmStore(t *task.Task) error {
+	for {
+		last := m.options.Image().LastWriter()
+		if err := m.store.inBackground(t, opList, m.listWriters); err != nil {
+			return err
+		}
+		w, hasLast := ParseWriter(last)
+		switch b := m.options.Image().Brokers.At(m.options.Self); {
+		case b == nil || m.isForeignStore():
+			return errObsolete
+		case hasLast && (w.Incarnation == m.options.Incarnation() || int64(w.Epoch) > b.Epoch):
+			return nil
+		}
+		if err := m.awaitController(t, func() bool { return m.options.Image().LastWriter() != last }); err != nil {
+			return err
+		}
+	}
 }
 
 // storeClaim has the controller record a new claim, and stores its writer object. Requires: the
@@ -162,7 +177,8 @@ func (m *Manager) reportClaims(heartbeat *protocol.BrokerHeartbeatRequest) {
 		heartbeat.StoreClaim = int64(c.requested)
 	}
 	last, hasLast := ParseWriter(image.LastWriter())
-	if c.stored.Epoch > 0 && (!hasLast || m.writers.isConfirmed && c.stored.Epoch > last.Epoch) {
+	isInStore := image.LastWriter() == m.writers.confirmed || last.Incarnation == m.options.Incarnation()
+	if c.stored.Epoch > 0 && (!hasLast || isInStore && c.stored.Epoch > last.Epoch) {
 		heartbeat.StoredWriter, heartbeat.ReplacedWriter = c.stored.Name(), image.LastWriter()
 	}
 }

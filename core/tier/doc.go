@@ -58,8 +58,8 @@
 // # Topic objects
 //
 // A topic object is written before a broker's first upload for the topic, and before its next
-// upload after the topic has changed. It is the only kind that is overwritten. The last writer
-// wins, so its partition count and configs may be out of date.
+// upload after the topic has changed or a minute has passed. It is the only kind that is
+// overwritten. The last writer wins, so its partition count and configs may be out of date.
 //
 //	uint16    version, 1
 //	16 bytes  topic ID

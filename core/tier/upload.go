@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"fmt"
 	"slices"
+	"time"
 
 	"barnabas/core/assert"
 	"barnabas/core/env"
@@ -23,6 +24,9 @@ const (
 	putAttempts = 3
 	// trailerDivisor is the ratio of an object's size to the room for the growth of its trailer.
 	trailerDivisor = 256
+	// topicMaxAge is how long a topic object is assumed to exist. A broker may not notice that the
+	// store was lost, and a restore needs that object for all later ones.
+	topicMaxAge = time.Minute
 )
 
 // MaxOvertaking is how many later objects of a partition are sent while one PUT is in flight. It
@@ -41,6 +45,7 @@ type uploader struct {
 type writtenTopic struct {
 	id      protocol.UUID
 	content []byte // with ImageEnd 0
+	at      task.Instant
 }
 
 // uploadPipeline is where a leader's next object begins. That is ahead of the tiered end while PUTs
@@ -309,8 +314,8 @@ func (m *Manager) finishUpload(s *replicaState, err error) {
 	m.visit(s)
 }
 
-// writeTopic stores the topic object, unless this process has done so and the topic is unchanged.
-// Without that object, the topic's other objects would never be found after its deletion.
+// writeTopic stores the topic object, unless this process has just done so and the topic is
+// unchanged. Without that object, the topic's other objects would never be found after its deletion.
 func (m *Manager) writeTopic(t *task.Task, id protocol.UUID) error {
 	image, u := m.options.Image(), &m.uploader
 	if image.Topic(id) == nil {
@@ -319,9 +324,10 @@ func (m *Manager) writeTopic(t *task.Task, id protocol.UUID) error {
 	topic := describeTopic(image, image.Topic(id))
 	undated := topic
 	undated.ImageEnd = 0
-	written := writtenTopic{id, undated.Encode()}
+	written := writtenTopic{id, undated.Encode(), m.env.Loop.Now()}
 	byID := func(a, b writtenTopic) int { return bytes.Compare(a.id[:], b.id[:]) }
-	if i, found := slices.BinarySearchFunc(u.topics, written, byID); found && bytes.Equal(u.topics[i].content, written.content) {
+	if i, found := slices.BinarySearchFunc(u.topics, written, byID); found &&
+		bytes.Equal(u.topics[i].content, written.content) && written.at.Sub(u.topics[i].at) < topicMaxAge {
 		return nil
 	}
 	if err := m.store.put(t, TopicsPrefix(m.options.ClusterID)+id.String(), topic.Encode()); err != nil {

@@ -56,12 +56,12 @@ func (w Writer) Implies(other Writer) bool { return w.Broker == other.Broker && 
 type storeWriters struct {
 	// unknown are the listed writers that the image lacked. Removing the object does not clear one,
 	// because catalogs may still hold its start markers.
-	unknown     []Writer
-	own         []Writer // of this broker's processes, as of the last listing
-	missing     string   // the image's last writer, if the last listing lacked it
-	isConfirmed bool     // a listing had the image's last writer; a process cannot change its store
-	freshUntil  task.Instant
-	stalledFor  int // task intervals
+	unknown    []Writer
+	own        []Writer // of this broker's processes, as of the last listing
+	missing    string   // the image's last writer, if the last listing lacked it
+	confirmed  string   // the image's last writer, when a listing last had it
+	freshUntil task.Instant
+	stalledFor int // task intervals
 }
 
 // hasUnknownWriter reports whether the store may belong to another history. If the image was only
@@ -111,7 +111,7 @@ func (m *Manager) reportForeignStore() {
 // needsWriters reports whether the last listing of the writers is too old to rely on.
 func (m *Manager) needsWriters() bool {
 	w := &m.writers
-	return m.env.Loop.Now() >= w.freshUntil || !w.isConfirmed && m.options.Image().LastWriter() != ""
+	return m.env.Loop.Now() >= w.freshUntil || w.confirmed == "" && m.options.Image().LastWriter() != ""
 }
 
 // listWriters compares the writer objects with the image.
@@ -119,17 +119,16 @@ func (m *Manager) listWriters(t *task.Task) error {
 	w, prefix, began := &m.writers, WritersPrefix(m.options.ClusterID), m.env.Loop.Now()
 	last, hasLast := ParseWriter(m.options.Image().LastWriter())
 	var own []Writer
+	isFound := false
 	err := m.store.listAll(t, prefix, "", func(_ *task.Task, page []env.ListedObject) error {
 		for _, listed := range page {
-			switch writer, ok := ParseWriter(strings.TrimPrefix(listed.Name, prefix)); {
+			writer, ok := ParseWriter(strings.TrimPrefix(listed.Name, prefix))
+			switch isFound = isFound || ok && hasLast && writer.Implies(last); {
 			case !ok || slices.Contains(w.unknown, writer):
 			case !m.isKnownWriter(writer):
 				w.unknown = append(w.unknown, writer)
-			default:
-				w.isConfirmed = w.isConfirmed || hasLast && writer.Implies(last)
-				if writer.Broker == m.options.Self {
-					own = append(own, writer)
-				}
+			case writer.Broker == m.options.Self:
+				own = append(own, writer)
 			}
 		}
 		return nil
@@ -138,10 +137,10 @@ func (m *Manager) listWriters(t *task.Task) error {
 		return err
 	}
 	if mutant.On(mutant.AnyStoreWillDo) {
-		w.isConfirmed = hasLast
+		isFound = hasLast
 	}
-	if w.own, w.freshUntil = own, began.Add(writersMaxAge); w.isConfirmed {
-		w.missing = ""
+	if w.own, w.freshUntil = own, began.Add(writersMaxAge); isFound {
+		w.missing, w.confirmed = "", last.Name()
 	} else if hasLast {
 		w.missing = last.Name()
 	}

@@ -124,6 +124,39 @@ func TestNewPartitionIsNotUploadedToAnotherStore(t *testing.T) {
 	b.wantStarts(0, 8)
 }
 
+// Both stores have the last writer from before the move.
+func TestOnlyOneCopyOfAMovedStoreIsUsed(t *testing.T) {
+	b := newClaimingBroker(t)
+	b.register(1, 2)
+	b.register(2, 3)
+	peers := Writer{b.image.End - 2, 2, protocol.UUID{3}}.Name()
+	b.Store.Intercept = func(r *simstore.Request) { // the peer's claim on the other store is recorded first
+		if r.Op == simstore.OpPut {
+			b.Store.Intercept = nil
+			b.apply(metadata.LastWriterRecord(peers).Message)
+		}
+	}
+	b.restart()
+	b.produce(8)
+	b.advance(time.Minute)
+	b.wantObjects(0, 8)
+	if b.wantLines(peers); b.image.LastWriter() != peers {
+		t.Errorf("last writer: got %s, want %s", b.image.LastWriter(), peers)
+	}
+}
+
+func TestLostTopicObjectIsStoredAgain(t *testing.T) {
+	b := newClaimingBroker(t)
+	name := TopicsPrefix("cluster") + testTopicID.String()
+	b.Store.Remove(name)
+	b.advance(topicMaxAge)
+	b.produce(8)
+	b.advance(10 * testInterval)
+	if _, found := b.Store.Read(name); !found {
+		t.Errorf("names: got %q, want %s among them", b.Store.Names(""), name)
+	}
+}
+
 func TestOldCopyOfTheStoreIsNotUsed(t *testing.T) {
 	b := newClaimingBroker(t)
 	old := b.Store.Names("")
