@@ -45,6 +45,9 @@ type Violation struct {
 	// Rule is the first rule of the replication model that the run broke. Occurrences have it only
 	// if all their seeds broke the same.
 	Rule string `json:"rule,omitempty"`
+	// Mutant is the campaign's mutant, if the seed passes without it. Occurrences have it only if all
+	// their seeds do.
+	Mutant string `json:"mutant,omitempty"`
 }
 
 // Occurrences summarizes the seeds that have one signature.
@@ -92,6 +95,9 @@ func (t *tally) addFinding(found Occurrences) {
 	sum, exists := t.Findings[found.Signature]
 	if exists && sum.Rule != found.Rule {
 		sum.Rule, found.Rule = "", ""
+	}
+	if exists && sum.Mutant != found.Mutant {
+		sum.Mutant, found.Mutant = "", ""
 	}
 	if !exists || found.FirstSeed < sum.FirstSeed {
 		sum.Violation, sum.FirstSeed = found.Violation, found.FirstSeed

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"barnabas/core/mutant"
 	"barnabas/sim"
 	"barnabas/sim/page"
 )
@@ -27,6 +28,9 @@ func (g *Group) Status() string { return (&Finding{Known: g.Known}).Status() }
 
 // Title states the guarantee that was violated, or else names the invariant.
 func (v *Violation) Title() string {
+	if m, found := mutant.Find(v.Mutant); found {
+		return "Mutant " + m.Name + " violates " + m.Claim + ": " + page.Guarantee(m.Invariant)
+	}
 	if v.Rule != "" {
 		return strings.ToUpper(v.Rule[:1]) + v.Rule[1:] + "."
 	}
@@ -43,11 +47,14 @@ var generalInvariants = []string{
 
 // Cause returns a key that is equal for the violations of one Group.
 //
-// A broken rule of the replication model is the cause of whatever follows from it. Without one, a
-// safety invariant and the check that reported it identify the bug. Other invariants, such as a
-// missed deadline, are violated by unrelated bugs, which only their messages tell apart.
+// A mutant is the cause if the seeds pass without it, and a broken rule of the replication model is
+// the cause of whatever follows from it. Otherwise a safety invariant and the check that reported it
+// identify the bug. Other invariants, such as a missed deadline, are violated by unrelated bugs,
+// which only their messages tell apart.
 func (v *Violation) Cause() string {
 	switch {
+	case v.Mutant != "":
+		return "mutant " + v.Mutant
 	case v.Rule != "":
 		return v.Rule
 	case v.Class == sim.Safety && v.Check != "" && !slices.Contains(generalInvariants, v.Invariant):

@@ -13,6 +13,10 @@ func TestGrouping(t *testing.T) {
 	safety := func(invariant, message, check, rule string) Violation {
 		return Violation{Signature: invariant + ": " + message, Class: sim.Safety, Invariant: invariant, Check: check, Rule: rule}
 	}
+	ofMutant := func(v Violation) Violation {
+		v.Mutant = "new-disk-in-sync"
+		return v
+	}
 	const lost = "LostWrite: An acknowledged record is never lost."
 	for _, test := range []struct {
 		name  string
@@ -25,6 +29,18 @@ func TestGrouping(t *testing.T) {
 			[]Violation{safety("LostWrite", "a", "x", "a rule"), safety("UnlikeModel", "b", "y", "a rule")},
 			nil,
 			[]string{"new A rule. 2 2"},
+		},
+		{
+			"three symptoms of a mutant, of which one also occurs without it",
+			[]Violation{
+				ofMutant(safety("LostWrite", "a", "x", "a rule")), ofMutant(safety("UnlikeModel", "b", "y", "")),
+				ofMutant(safety("LostWrite", "c", "z", "")), safety("LostWrite", "c", "z", ""),
+			},
+			nil,
+			[]string{
+				"new Mutant new-disk-in-sync violates C4: Every in-sync replica has every committed record on disk. 2 2",
+				"new " + lost + " 2 1",
+			},
 		},
 		{
 			"one guarantee, two rules",

@@ -116,6 +116,9 @@ func (s Simulator) respond(r *request) *response {
 	}
 	result := s.RunPlan(p, options)
 	out := &response{Violation: firstViolation(&result), Coverage: coverageOf(r.Seed, &result), Page: renderPage(r, &result)}
+	if m, found := mutant.Find(r.Spec.Mutant); found && r.Plan == "" && len(result.Violations) > 0 && s.passesWithout(m.ID, p, options) {
+		out.Violation.Mutant = m.Name
+	}
 	out.Record = seedRecord{
 		Seed: r.Seed, Digest: fmt.Sprintf("%016x", result.Digest), Verdict: result.Verdict(),
 		CPU: cpuTime() - cpuBefore, Virtual: result.Virtual, Measurements: result.Measurements,
@@ -123,11 +126,18 @@ func (s Simulator) respond(r *request) *response {
 	return out
 }
 
+// passesWithout runs the plan with the mutant switched off, and reports whether nothing is violated.
+func (s Simulator) passesWithout(id mutant.ID, p *plan.Plan, o sim.Options) bool {
+	mutant.Switch(mutant.None)
+	defer mutant.Switch(id)
+	return len(s.RunPlan(p, o).Violations) == 0
+}
+
 func firstViolation(r *sim.Result) *Violation {
 	switch {
 	case len(r.Violations) > 0:
 		v := &r.Violations[0]
-		first := &Violation{v.Signature, v.Class, v.Invariant, truncate(v.Detail, maxDetailBytes), time.Duration(v.At), v.Check, ""}
+		first := &Violation{v.Signature, v.Class, v.Invariant, truncate(v.Detail, maxDetailBytes), time.Duration(v.At), v.Check, "", ""}
 		at := slices.IndexFunc(r.Findings, func(f linearizability.Finding) bool { return f.Rule != "" })
 		if at >= 0 && v.Class != sim.Harness {
 			first.Rule = r.Findings[at].Rule

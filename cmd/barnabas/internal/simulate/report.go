@@ -60,7 +60,8 @@ type jsonSummary struct {
 	SometimesMissed []string                `json:"sometimes_missed"`
 	Pairs           []jsonPair              `json:"pairs,omitempty"` // with --pairs
 	Vacuous         uint64                  `json:"vacuous"`
-	Classes         map[sim.Class]uint64    `json:"classes"` // violations by class
+	Classes         map[sim.Class]uint64    `json:"classes"`            // violations by class
+	Failures        map[sim.Class]uint64    `json:"failures,omitempty"` // seeds by the class of their first violation
 	Checked         linearizability.Checked `json:"checked,omitzero"`
 	checkTotals
 }
@@ -86,7 +87,8 @@ func (j jsonReporter) legend() error { return nil }
 func (j jsonReporter) summary(t *totals) error {
 	s := jsonSummary{
 		Seeds: t.seeds, Violations: t.violations, VirtualMs: milliseconds(t.virtual), WallMs: wallMs(t.wall), Events: t.events,
-		Unknown: t.unknown, SometimesMissed: t.missedProbes(), Vacuous: t.vacuous, Classes: t.classes, Checked: t.checked, checkTotals: t.checks,
+		Unknown: t.unknown, SometimesMissed: t.missedProbes(), Vacuous: t.vacuous, Classes: t.classes, Failures: t.failures,
+		Checked: t.checked, checkTotals: t.checks,
 	}
 	if t.pairs != nil {
 		s.Pairs = t.pairs.json()
@@ -196,6 +198,14 @@ func (t *tableReporter) summary(sum *totals) error {
 		fmt.Fprintf(&b, "  vacuous %d", sum.vacuous)
 	}
 	b.WriteString("\n")
+	if len(sum.failures) > 0 && sum.seeds > 1 {
+		var rates []string
+		for _, class := range sim.Classes() {
+			n := sum.failures[class]
+			rates = append(rates, fmt.Sprintf("%s %d (%.3g%%)", class, n, 100*float64(n)/float64(sum.seeds)))
+		}
+		b.WriteString("failed seeds: " + strings.Join(rates, ", ") + "\n")
+	}
 	if missed := sum.missedProbes(); t.showMissed && len(missed) > 0 {
 		fmt.Fprintf(&b, "coverage probes never hit: %s\n", strings.Join(missed, ", "))
 	}

@@ -35,6 +35,7 @@ type totals struct {
 	checked                            linearizability.Checked
 	vacuous                            uint64
 	classes                            map[sim.Class]uint64 // violations by class
+	failures                           map[sim.Class]uint64 // seeds by the class of their first violation
 	virtual, wall                      time.Duration
 	probesHit                          sim.Result   // only its probes are set
 	pairs                              pairCoverage // nil without --pairs
@@ -44,13 +45,16 @@ type totals struct {
 
 func (t *totals) add(r *sim.Result) {
 	if t.classes == nil {
-		t.classes = make(map[sim.Class]uint64)
+		t.classes, t.failures = make(map[sim.Class]uint64), make(map[sim.Class]uint64)
 	}
 	t.seeds++
 	t.checks.add(r)
 	t.violations += uint64(len(r.Violations))
 	for _, v := range r.Violations {
 		t.classes[v.Class]++
+	}
+	if len(r.Violations) > 0 {
+		t.failures[r.Violations[0].Class]++
 	}
 	if r.Verdict() == sim.VerdictVacuous {
 		t.vacuous++

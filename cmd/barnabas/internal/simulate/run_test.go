@@ -51,7 +51,7 @@ func TestJSONGolden(t *testing.T) {
 	p, code := runSim("--output json --first-seed 2 --seeds 9 --minutes 0.5")
 	want := `{"seed":2,"digest":"0000000000000ab2","virtual_ms":30000,"wall_ms":1.5,"events":1000,"operations":20,"acked":10,"faults":{"D1":2,"N10":1},"violations":[],"verdict":"ok"}
 {"seed":3,"digest":"0000000000000ab3","virtual_ms":30000,"wall_ms":1.5,"events":1000,"operations":20,"acked":10,"faults":{"D1":2,"N10":1},"violations":[{"invariant":"LostWrite","detail":"<orders[2]@431> \"gone\"","at_ms":12381.0005,"class":"safety","signature":"LostWrite: gone","check":"sim.check"}],"verdict":"violated"}
-{"summary":{"seeds":2,"violations":1,"virtual_ms":60000,"wall_ms":WALL,"events":2000,"unknown":0,"sometimes_missed":["cold-read","step-of-many"],"vacuous":0,"classes":{"safety":1}}}
+{"summary":{"seeds":2,"violations":1,"virtual_ms":60000,"wall_ms":WALL,"events":2000,"unknown":0,"sometimes_missed":["cold-read","step-of-many"],"vacuous":0,"classes":{"safety":1},"failures":{"safety":1}}}
 `
 	got := p.Out.String()
 	before, wall, found := strings.Cut(p.Out.LastLine(), `"wall_ms":`)
@@ -194,7 +194,8 @@ func TestTable(t *testing.T) {
 		t.Errorf("got\n%s\nwant\n%s", got, strings.Join(want, "\n"))
 	}
 	summary := lines[len(want):]
-	if len(summary) != 2 || !strings.HasPrefix(summary[0], "seeds 4  violations 1  undecided 2  virtual 4m0s  wall ") {
+	if len(summary) != 3 || !strings.HasPrefix(summary[0], "seeds 4  violations 1  undecided 2  virtual 4m0s  wall ") ||
+		summary[1] != "failed seeds: safety 1 (25%), progress 0 (0%), suspicion 0 (0%), harness 0 (0%)" {
 		t.Errorf("summary %q", summary)
 	}
 	p, _ = runSim("--first-seed 2 --seeds 4 --keep-going --missed")
