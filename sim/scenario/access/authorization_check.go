@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"barnabas/core/protocol"
+	"barnabas/sim/internal/mismatch"
 	"barnabas/sim/scenario"
 )
 
@@ -75,7 +76,7 @@ func (m *aclModel) checkCase(c *scenario.Conn, user string, q authCase) {
 			q.checkDenied(r, what, n, own)
 			served = slices.DeleteFunc(served, func(f responseItem) bool { return slices.Contains(f.names, n.name) })
 		} else if len(own) == 0 && len(facts.forResource("").codes()) == 0 {
-			r.Wrong("%s has no result for %s: %+v", what, n.name, response)
+			r.Wrong("%s has no result for %s: %s", what, n.name, mismatch.Outline(response))
 		}
 		if isDone := len(own) > 0 && len(own.codes()) == 0; q.state != nil && isDone == (after[i] == before[i]) {
 			r.Wrong("%s returned %v for %s, whose state was %q and is now %q", what, own.codes(), n.name, before[i], after[i])
@@ -83,7 +84,7 @@ func (m *aclModel) checkCase(c *scenario.Conn, user string, q authCase) {
 	}
 	for _, code := range served.codes() {
 		if isAuthorizationError(code) {
-			r.Wrong("%s was denied with %v although the ACLs allow it; it requires %v and %v: %+v", what, code, q.required, q.perResource, response)
+			r.Wrong("%s was denied with %v although the ACLs allow it; it requires %v and %v: %s", what, code, q.required, q.perResource, mismatch.Outline(response))
 		}
 	}
 }

@@ -126,7 +126,7 @@ func (w *bandwidthRun) fetch() {
 			bytes = len(response.Responses[0].Partitions[0].Records.Bytes)
 		}
 		if response.ThrottleTimeMs == 0 && bytes == 0 || request.SessionId != 0 && response.SessionId != request.SessionId {
-			r.Wrong("a fetch in session %d returned no records or lost its session: %+v", request.SessionId, response)
+			r.Wrong("a fetch: got %d bytes in session %d, want records or a throttle time in session %d", bytes, response.SessionId, request.SessionId)
 		}
 		if w.checkFetchThrottle(broker, client, c, response.ThrottleTimeMs, bytes); left == 1 || response.ThrottleTimeMs > 0 {
 			w.checkMutedAndClose(l, c, response.ThrottleTimeMs)

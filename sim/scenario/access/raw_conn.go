@@ -133,7 +133,7 @@ func (l *rawConn) receive(c *call) protocol.Message {
 	reader.Reset(f.bytes, 64<<20)
 	correlation, response, err := protocol.DecodeResponse(&reader, c.header.RequestApiKey, c.header.RequestApiVersion)
 	if c.respondedAt = f.at; err != nil || correlation != c.header.CorrelationId {
-		l.r.Wrong("the next response does not belong to %+v: its correlation ID is %d: %v", c.header, correlation, err)
+		l.r.Wrong("correlation ID of the next response: got %d, want %d; decoding error: %v", correlation, c.header.CorrelationId, err)
 	}
 	return response
 }
@@ -143,7 +143,7 @@ func (l *rawConn) receive(c *call) protocol.Message {
 func (l *rawConn) mustReceive(c *call) protocol.Message {
 	response := l.receive(c)
 	if response == nil {
-		l.r.Wrong("the broker closed the connection instead of responding to %+v", c.header)
+		l.r.Wrong("the broker closed the connection instead of responding to request %d with API key %d", c.header.CorrelationId, c.header.RequestApiKey)
 	}
 	return response
 }

@@ -103,7 +103,7 @@ func (w *imageWalk) batch(records []protocol.Record, first record.Offset) []byte
 	for _, one := range append(records, protocol.Record{Message: &protocol.NoOpRecord{}}) {
 		value, err := protocol.AppendRecord(nil, one)
 		if err != nil {
-			w.r.Wrong("cannot encode %+v in version %d: %v", one.Message, one.Version, err)
+			w.r.Wrong("cannot encode a %T in version %d: %v", one.Message, one.Version, err)
 		}
 		b.Records = append(b.Records, scenario.Record{Value: value})
 	}

@@ -8,6 +8,7 @@ import (
 	"barnabas/core"
 	"barnabas/core/metric"
 	"barnabas/core/protocol"
+	"barnabas/sim/internal/mismatch"
 	"barnabas/sim/scenario"
 )
 
@@ -163,8 +164,9 @@ func (w *metricsWalk) sizes(broker int32) core.Metrics {
 func (w *metricsWalk) checkBounds(broker int32, m core.Metrics) {
 	r := w.r
 	if !m.Ready || m.Failure != nil || m.JournalBytes > m.JournalBytesMax || m.Journal.Bytes == 0 || m.Journal.Took.Count() == 0 {
-		r.Wrong("broker %d is serving but reports: ready %t, failure %v, %d of %d journal bytes, %+v",
-			broker, m.Ready, m.Failure, m.JournalBytes, m.JournalBytesMax, m.Journal)
+		r.Wrong("metrics of serving broker %d: %s", broker, mismatch.Fields("ready", m.Ready, true, "failure", m.Failure, nil,
+			"journal within its limit", m.JournalBytes <= m.JournalBytesMax, true,
+			"journal writes counted", m.Journal.Bytes > 0 && m.Journal.Took.Count() > 0, true))
 	}
 	for i, t := range m.ByTopic {
 		if i > 0 && m.ByTopic[i-1].Topic == t.Topic {

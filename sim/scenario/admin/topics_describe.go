@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"barnabas/core/protocol"
+	"barnabas/sim/internal/mismatch"
 	"barnabas/sim/scenario"
 )
 
@@ -292,14 +293,14 @@ func logSizes(r *scenario.Run, broker int32, request *protocol.DescribeLogDirsRe
 	response := scenario.Ask[*protocol.DescribeLogDirsResponse](r.To(broker), request, r.Version(request, 0, scenario.Latest))
 	r.Expect(response)
 	if len(response.Results) != 1 || response.Results[0].LogDir != "data" {
-		r.Wrong("DescribeLogDirs does not report exactly the data directory: %+v", response.Results)
+		r.Wrong("log directories: got %s, want only data", mismatch.Outline(response.Results))
 	}
 	sizes := make(map[string]int64)
 	for _, t := range response.Results[0].Topics {
 		for _, p := range t.Partitions {
 			name := fmt.Sprintf("%s-%d", t.Name, p.PartitionIndex)
 			if _, twice := sizes[name]; twice || p.OffsetLag != 0 || p.IsFutureKey {
-				r.Wrong("DescribeLogDirs reports %s twice or as lagging: %+v", name, p)
+				r.Wrong("DescribeLogDirs of %s: %s", name, mismatch.Fields("repeated", twice, false, "lag", p.OffsetLag, 0, "future", p.IsFutureKey, false))
 			}
 			sizes[name] = p.PartitionSize
 		}

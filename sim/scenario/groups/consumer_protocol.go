@@ -15,7 +15,7 @@ const (
 func (s *harness) encodeVersioned(m protocol.Message, version int16) []byte {
 	b, err := protocol.AppendVersioned(nil, m, version)
 	if err != nil {
-		s.Wrong("the scenario cannot encode %+v: %v", m, err)
+		s.Wrong("the scenario cannot encode a %T: %v", m, err)
 	}
 	return b
 }

@@ -4,6 +4,7 @@ import (
 	"fmt"
 
 	"barnabas/core/protocol"
+	"barnabas/sim/internal/mismatch"
 	"barnabas/sim/scenario"
 )
 
@@ -21,7 +22,7 @@ func (s *harness) checkGroups(groups []*group) {
 		for _, c := range g.pendingCalls() {
 			if c.Ended != 0 {
 				response, err := c.Wait()
-				g.Wrong("%s is in state %v, but a request that must wait has completed: %+v, %v", g.id, g.state, response, err)
+				g.Wrong("%s is in state %v, but a request that must wait has completed: %s, %v", g.id, g.state, mismatch.Outline(response), err)
 			}
 		}
 		if g.expiryInterval() > 0 {

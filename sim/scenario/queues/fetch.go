@@ -218,6 +218,6 @@ func (w *harness) checkLeaderHint(q *sharePartition, named protocol.ShareFetchLe
 	if !slices.ContainsFunc(nodes, func(n protocol.ShareFetchNodeEndpoint) bool {
 		return n.NodeId == p.Leader && fmt.Sprintf("%s:%d", n.Host, n.Port) == w.Address(p.Leader)
 	}) {
-		w.Wrong("the response names broker %d as the leader, but has the endpoints %+v", p.Leader, nodes)
+		w.Wrong("the response names broker %d as the leader, but none of its %d endpoints is %s", p.Leader, len(nodes), w.Address(p.Leader))
 	}
 }

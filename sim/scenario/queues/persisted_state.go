@@ -9,6 +9,7 @@ import (
 	"slices"
 
 	"barnabas/core/protocol"
+	"barnabas/sim/internal/mismatch"
 	"barnabas/sim/scenario"
 )
 
@@ -58,7 +59,7 @@ func (s *persistedState) diff(q *sharePartition) string {
 	case q.startState == startUnresolved:
 		return diff("start offset before any leader has read the state", s.StartOffset, -1)
 	case s.StartOffset < 0 || s.StartOffset > q.end() || s.at(s.StartOffset).isDone:
-		return fmt.Sprintf("the start offset is not the first incomplete offset: %+v", *s)
+		return fmt.Sprintf("start offset: got %d, want the first incomplete offset up to %d", s.StartOffset, q.end())
 	}
 	for offset := range q.end() {
 		r := q.at(offset)
@@ -143,7 +144,7 @@ func (w *harness) describeOffsets(q *sharePartition) protocol.DescribeShareGroup
 			}
 		}
 	}
-	w.Wrong("the described offsets omit %v: %+v", q, response.Groups)
+	w.Wrong("described offsets: got %s, want %v among them", mismatch.Outline(response.Groups), q)
 	return protocol.DescribeShareGroupOffsetsResponsePartition{}
 }
 

@@ -218,7 +218,7 @@ func (k *coordinatorModel) readAs(some []*shareState, epochOf func(int32) int32)
 		next := max(s.start, 0)
 		for _, b := range row.StateBatches {
 			if b.FirstOffset < next || b.LastOffset < b.FirstOffset || b.LastOffset >= modeledOffsets {
-				k.Wrong("the state batches are out of order: %+v", row)
+				k.Wrong("a state batch: got offsets %d to %d, want some of %d to %d", b.FirstOffset, b.LastOffset, next, modeledOffsets-1)
 			}
 			for next = b.FirstOffset; next <= b.LastOffset; next++ {
 				marks[next] = offsetState{b.DeliveryState, b.DeliveryCount}

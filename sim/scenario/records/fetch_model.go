@@ -203,14 +203,14 @@ func (c *consumer) checkAborted(s partitionResult, p *partition) {
 	for _, a := range s.row.AbortedTransactions {
 		t := p.transactionOf(&scenario.Batch{Transactional: true, Producer: &scenario.Producer{ID: a.ProducerId}, First: a.FirstOffset})
 		if t == nil || !t.aborted || t.marker < s.offset {
-			c.Wrong("the fetch of %v reports %+v as aborted, but the model has transaction %+v", s.fetchTarget, a, t)
+			c.Wrong("the fetch of %v reports the transaction of producer %d from offset %d, which is not aborted or ends before the fetch offset",
+				s.fetchTarget, a.ProducerId, a.FirstOffset)
 		}
 		named[t] = a.FirstOffset
 	}
 	for _, b := range s.batches {
 		if first, ok := named[p.transactionOf(&b)]; c.readCommitted && p.isAborted(&b) && (!ok || first > b.First) {
-			c.Wrong("the fetch of %v returned the aborted batch at offset %d, but reports only %+v as aborted",
-				s.fetchTarget, b.First, s.row.AbortedTransactions)
+			c.Wrong("the fetch of %v returned the aborted batch at offset %d, but does not report its transaction", s.fetchTarget, b.First)
 		}
 	}
 }

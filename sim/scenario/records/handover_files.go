@@ -13,6 +13,7 @@ import (
 	"strings"
 
 	"barnabas/core/protocol"
+	"barnabas/sim/internal/mismatch"
 	"barnabas/sim/scenario"
 )
 
@@ -186,7 +187,10 @@ func (w *harness) checkAborts(p *partition, base, last int64) {
 		at := slices.IndexFunc(got, func(a abort) bool { return a.Marker == t.marker })
 		belongs, want := t.aborted && base <= t.marker && t.marker <= last, abort{0, t.producer, t.first, t.marker, t.stable}
 		if min(t.first, t.stable) >= p.start && (belongs != (at >= 0) || belongs && got[at] != want) {
-			w.Wrong("%s has %+v, which does not match transaction %+v", path, got, *t)
+			if belongs && at >= 0 {
+				w.Wrong("an aborted transaction in %s: %s", path, mismatch.Of(got[at], want))
+			}
+			w.Wrong("%s has the transaction with the marker at offset %d: got %t, want %t", path, t.marker, at >= 0, belongs)
 		}
 	}
 }

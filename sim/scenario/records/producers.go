@@ -107,7 +107,7 @@ func (w *harness) endTransaction(p *partition, x *producerModel) {
 	w.AwaitMarkersRecorded(x.transactionalID)
 	got := w.ReadBatches(p.name, p.index, p.end, false)
 	if len(got) != 1 || !got[0].Control || got[0].Commits() == t.aborted || got[0].Producer.ID != t.producer {
-		w.Wrong("%v: got %+v, want the transaction marker", p, got)
+		w.Wrong("%v from offset %d: got %d batches, want only the marker of producer %d (abort: %t)", p, p.end, len(got), t.producer, t.aborted)
 	}
 	p.appendBatch(got[0])
 	t.stable = p.readLimit(true)

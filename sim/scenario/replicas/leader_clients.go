@@ -10,6 +10,7 @@ import (
 
 	"barnabas/core/protocol"
 	"barnabas/core/protocol/protocoltest"
+	"barnabas/sim/internal/mismatch"
 	"barnabas/sim/scenario"
 )
 
@@ -73,8 +74,8 @@ func (l *leaderModel) compareWaiting() {
 	l.waiting = slices.DeleteFunc(l.waiting, func(w delayedRequest) bool {
 		if !l.isDue(w) {
 			if w.sent.Ended != 0 {
-				l.r.Wrong("the request for offset %d completed too early: %+v",
-					w.offset, scenario.Answer[protocol.Message](w.sent))
+				l.r.Wrong("the request for offset %d completed too early: %s",
+					w.offset, mismatch.Outline(scenario.Answer[protocol.Message](w.sent)))
 			}
 			return false
 		}
@@ -160,8 +161,8 @@ func (l *leaderModel) checkEpochEnd() {
 	if row := response.Topics[0].Partitions[0]; code == protocol.ErrNone && requested <= l.epoch {
 		l.compareEpochEnd(requested, row.LeaderEpoch, row.EndOffset)
 	} else if row.LeaderEpoch != -1 || row.EndOffset != -1 {
-		l.r.Wrong("OffsetForLeaderEpoch: got %+v for epoch %d, want no result; the leader epoch is %d",
-			row, requested, l.epoch)
+		l.r.Wrong("OffsetForLeaderEpoch for epoch %d: got epoch %d and end offset %d, want no result; the leader epoch is %d",
+			requested, row.LeaderEpoch, row.EndOffset, l.epoch)
 	}
 }
 

@@ -12,6 +12,7 @@ import (
 
 	"barnabas/core/protocol"
 	"barnabas/core/task"
+	"barnabas/sim/internal/mismatch"
 	"barnabas/sim/scenario"
 )
 
@@ -73,7 +74,8 @@ func (g *group) send(m *member, request *protocol.StreamsGroupHeartbeatRequest, 
 	scenario.Same(g.Run, "member ID and epoch", []any{response.MemberId, response.MemberEpoch}, []any{m.id, m.epoch})
 	if response.ActiveTasks != nil || request.MemberEpoch != m.epoch || !slices.Equal(had, m.assigned) {
 		if response.ActiveTasks == nil || response.StandbyTasks == nil || response.WarmupTasks == nil {
-			g.Wrong("the response to %s omits some lists of its tasks %v: %+v", m.id, m.assigned, response)
+			g.Wrong("the response to %s omits lists of tasks: %s", m.id, mismatch.Fields("active", response.ActiveTasks != nil, true,
+				"standby", response.StandbyTasks != nil, true, "warmup", response.WarmupTasks != nil, true))
 		}
 		scenario.Same(g.Run, "tasks of "+m.id, taskSetOf(response.ActiveTasks, response.StandbyTasks), m.assigned)
 	}

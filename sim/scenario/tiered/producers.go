@@ -52,7 +52,7 @@ func (h *harness) endTransaction(p *partition, x *producer) {
 	h.AwaitMarkersRecorded(x.transactionalID)
 	got := h.ReadBatches(p.topic, p.index, p.end, false)
 	if len(got) != 1 || !got[0].Control || got[0].Commits() == t.isAborted || got[0].Producer.ID != x.next.ID {
-		h.Wrong("%v from offset %d: got %+v, want the transaction's marker", p, p.end, got)
+		h.Wrong("%v from offset %d: got %d batches, want only the marker of producer %d (abort: %t)", p, p.end, len(got), x.next.ID, t.isAborted)
 	}
 	p.append(got[0], nil)
 }

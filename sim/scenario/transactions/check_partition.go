@@ -81,11 +81,11 @@ func (w *harness) checkAborted(what string, p *partition, from, last int64, list
 		case at >= 0:
 			left = slices.Delete(left, at, at+1)
 		case a.first <= last:
-			w.Wrong("%s up to %d lists the aborted transactions %+v, but omits %+v", what, last, listed, a)
+			w.Wrong("%s up to %d omits the aborted transaction from offset %d", what, last, a.first)
 		}
 	}
 	if len(left) > 0 {
-		w.Wrong("%s lists the unexpected aborted transactions %+v; the partition has %+v", what, left, p.aborted)
+		w.Wrong("%s lists an unexpected aborted transaction: producer %d from offset %d", what, left[0].ProducerId, left[0].FirstOffset)
 	}
 }
 

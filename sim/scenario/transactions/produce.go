@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"barnabas/core/protocol"
+	"barnabas/sim/internal/mismatch"
 	"barnabas/sim/scenario"
 )
 
@@ -199,7 +200,7 @@ func (w *harness) healIsolatedBroker(broker int32, sent []*scenario.Sent) {
 	w.Calm()
 	for _, s := range sent {
 		if response, err := s.Wait(); err == nil && scenario.Code(response) == protocol.ErrNone {
-			w.Wrong("an isolated broker acknowledged a write that it could not replicate: %+v", response)
+			w.Wrong("an isolated broker acknowledged a write that it could not replicate: %s", mismatch.Outline(response))
 		}
 	}
 }

@@ -42,7 +42,7 @@ func (w *harness) coordinatorEpoch(t *txnModel) int32 {
 // checkNewProducerID checks that a response has an unused producer ID with epoch 0.
 func (w *harness) checkNewProducerID(producer identity) identity {
 	if producer.id < 0 || producer.epoch != 0 || w.issuedIDs[producer.id] {
-		w.Wrong("new producer: got %+v, want an unused ID with epoch 0", producer)
+		w.Wrong("new producer: got ID %d with epoch %d, want an unused ID with epoch 0", producer.id, producer.epoch)
 	}
 	w.issuedIDs[producer.id] = true
 	return producer

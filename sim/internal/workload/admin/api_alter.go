@@ -5,6 +5,7 @@ import (
 
 	"barnabas/core/protocol"
 	"barnabas/core/protocol/protocoltest"
+	"barnabas/sim/internal/mismatch"
 )
 
 // createPartitions either requests a single partition, which is not an increase and must be
@@ -158,7 +159,7 @@ func (a *apiChecker) describeScramCredentials() {
 		}
 		for i, user := range request.Users {
 			if row := &got.Results[i]; row.User != user.Name || row.ErrorCode != protocol.ErrResourceNotFound {
-				a.failf("unexpected result for a nonexistent user: %+v", row)
+				a.failf("unexpected result for a nonexistent user: %s", mismatch.Outline(row))
 			}
 		}
 	})

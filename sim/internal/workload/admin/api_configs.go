@@ -137,8 +137,8 @@ func (a *apiChecker) listConfigResources() {
 		listed := make(map[protocol.ConfigResource]bool)
 		for _, r := range got.ConfigResources {
 			if listed[r] || len(request.ResourceTypes) > 0 && r.ResourceType != client.ResourceTopic || version == 0 {
-				a.failf("version %d lists unexpected or duplicate resource %+v for types %v",
-					version, r, request.ResourceTypes)
+				a.failf("version %d lists unexpected or duplicate resource %q of type %d for types %v",
+					version, r.ResourceName, r.ResourceType, request.ResourceTypes)
 			}
 			listed[r] = true
 		}

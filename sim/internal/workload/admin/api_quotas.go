@@ -1,6 +1,9 @@
 package admin
 
-import "barnabas/core/protocol"
+import (
+	"barnabas/core/protocol"
+	"barnabas/sim/internal/mismatch"
+)
 
 // unusedClientID is a client ID that no client uses. It is the only one whose quotas alterQuotas
 // changes.
@@ -40,7 +43,7 @@ func (a *apiChecker) alterQuotas() {
 	a.send(request, 0, func(response protocol.Message, _ int16) {
 		got := response.(*protocol.AlterClientQuotasResponse)
 		if len(got.Entries) != 1 {
-			a.failf("got %+v, want one entity", got.Entries)
+			a.failf("got %s, want one entity", mismatch.Outline(got.Entries))
 			return
 		}
 		a.expectChange(got.Entries[0].ErrorCode, want)

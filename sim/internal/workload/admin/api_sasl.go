@@ -1,6 +1,9 @@
 package admin
 
-import "barnabas/core/protocol"
+import (
+	"barnabas/core/protocol"
+	"barnabas/sim/internal/mismatch"
+)
 
 // saslHandshake and saslAuthenticate try to authenticate on a listener without SASL, which must
 // fail.
@@ -24,7 +27,7 @@ func (a *apiChecker) alterScramCredentials() {
 	a.send(request, 0, func(response protocol.Message, _ int16) {
 		got := response.(*protocol.AlterUserScramCredentialsResponse)
 		if len(got.Results) != 1 || got.Results[0].User != "nobody" {
-			a.failf("got %+v, want only the requested user", got.Results)
+			a.failf("got %s, want only the requested user", mismatch.Outline(got.Results))
 			return
 		}
 		a.expectChange(got.Results[0].ErrorCode, protocol.ErrResourceNotFound)

@@ -9,6 +9,7 @@ import (
 	"barnabas/core/protocol/protocoltest"
 	"barnabas/core/task"
 	"barnabas/sim/client"
+	"barnabas/sim/internal/mismatch"
 	"barnabas/sim/internal/workload"
 	"barnabas/sim/kernel"
 	"barnabas/sim/ledger"
@@ -236,7 +237,7 @@ func (s *TopicModel) createTopic(t *task.Task) {
 	})
 	sendAndCheck(s, t, request, 0, latestVersion, func(m *protocol.CreateTopicsResponse, _ *attempt) protocol.Error {
 		if len(m.Topics) != 1 || m.Topics[0].ErrorCode == protocol.ErrNone {
-			s.failf("creating the topic again did not fail: %+v", m.Topics)
+			s.failf("creating the topic again did not fail: %s", mismatch.Outline(m.Topics))
 			return protocol.ErrNone
 		}
 		return ignoreExpected(m.Topics[0].ErrorCode, protocol.ErrTopicAlreadyExists)
@@ -255,7 +256,7 @@ func ignoreExpected(code, want protocol.Error) protocol.Error {
 
 func (s *TopicModel) checkCreated(m *protocol.CreateTopicsResponse, a *attempt, again bool) protocol.Error {
 	if len(m.Topics) != 1 || m.Topics[0].Name != s.plan.Topic {
-		s.failf("unexpected CreateTopics results: %+v", m.Topics)
+		s.failf("unexpected CreateTopics results: %s", mismatch.Outline(m.Topics))
 		return protocol.ErrNone
 	}
 	row := &m.Topics[0]
@@ -322,7 +323,7 @@ func (s *TopicModel) checkTopicUnknown(t *task.Task) {
 	request.AllowAutoTopicCreation = s.client.Hooks().BrokerConfig("auto.create.topics.enable") == "false"
 	sendAndCheck(s, t, request, 4, latestVersion, func(m *protocol.MetadataResponse, _ *attempt) protocol.Error {
 		if len(m.Topics) != 1 || m.Topics[0].ErrorCode == protocol.ErrNone {
-			s.failf("got %+v, want an error for a topic that was never created", m.Topics)
+			s.failf("got %s, want an error for a topic that was never created", mismatch.Outline(m.Topics))
 			return protocol.ErrNone
 		}
 		return ignoreExpected(m.Topics[0].ErrorCode, protocol.ErrUnknownTopicOrPartition)

@@ -8,6 +8,7 @@ import (
 	"barnabas/core/protocol"
 	"barnabas/core/task"
 	"barnabas/sim/client"
+	"barnabas/sim/internal/mismatch"
 )
 
 // topicConfig is a topic config that a TopicModel changes.
@@ -128,11 +129,11 @@ func (s *TopicModel) alterConfigs(t *task.Task) {
 	}
 	sendAndCheck(s, t, request, 0, latestVersion, func(m *protocol.IncrementalAlterConfigsResponse, _ *attempt) protocol.Error {
 		if len(m.Responses) != 1 || m.Responses[0].ResourceName != s.plan.Topic || m.Responses[0].ResourceType != client.ResourceTopic {
-			s.failf("unexpected results for altered configs: %+v", m.Responses)
+			s.failf("unexpected results for altered configs: %s", mismatch.Outline(m.Responses))
 			return protocol.ErrNone
 		}
 		if code := m.Responses[0].ErrorCode; code == protocol.ErrNone && want != protocol.ErrNone {
-			s.failf("invalid configs %+v were accepted", resource.Configs)
+			s.failf("invalid configs %s were accepted", mismatch.Outline(resource.Configs))
 			return protocol.ErrNone
 		}
 		return ignoreExpected(m.Responses[0].ErrorCode, want)
@@ -152,7 +153,7 @@ func (s *TopicModel) replaceConfigs(t *task.Task, to map[string]string) {
 	request := &protocol.AlterConfigsRequest{Resources: []protocol.AlterConfigsResource{resource}}
 	sendAndCheck(s, t, request, 0, latestVersion, func(m *protocol.AlterConfigsResponse, _ *attempt) protocol.Error {
 		if len(m.Responses) != 1 || m.Responses[0].ResourceName != s.plan.Topic {
-			s.failf("unexpected results for altered configs: %+v", m.Responses)
+			s.failf("unexpected results for altered configs: %s", mismatch.Outline(m.Responses))
 			return protocol.ErrNone
 		}
 		return m.Responses[0].ErrorCode

@@ -13,6 +13,7 @@ import (
 	"barnabas/core/record"
 	"barnabas/core/task"
 	"barnabas/sim/client"
+	"barnabas/sim/internal/mismatch"
 )
 
 // modelBatch is an acknowledged batch.
@@ -75,7 +76,7 @@ func (s *TopicModel) produce(t *task.Task) {
 	mayBeStored := false // a retry was rejected, but the clock may have jumped since the first attempt
 	sendAndCheck(s, t, request, minVersion, maxVersion, func(m *protocol.ProduceResponse, a *attempt) protocol.Error {
 		if len(m.Responses) != 1 || len(m.Responses[0].PartitionResponses) != 1 {
-			s.failf("got %+v, want one partition result", m.Responses)
+			s.failf("got %s, want one partition result", mismatch.Outline(m.Responses))
 			return protocol.ErrNone
 		}
 		row := &m.Responses[0].PartitionResponses[0]
@@ -301,7 +302,6 @@ func (s *TopicModel) checkRejected(w *outgoingBatch, row *protocol.PartitionProd
 		blamed = int(row.RecordErrors[0].BatchIndex)
 	}
 	if blamed < 0 || blamed >= len(w.records) || row.ErrorCode == protocol.ErrInvalidRecord && w.records[blamed].key != "" {
-		s.failf("version %d wrongly reported record %d as the cause of %v: %+v",
-			a.version, blamed, row.ErrorCode, w.records)
+		s.failf("version %d wrongly reported record %d of %d as the cause of %v", a.version, blamed, len(w.records), row.ErrorCode)
 	}
 }

@@ -78,7 +78,7 @@ func (s *TopicModel) listOffset(t *task.Task, time int64) (found int64) {
 	request.Topics[0].Partitions = append(request.Topics[0].Partitions, row, row)
 	sendAndCheck(s, t, request, minListOffsetsVersion(time), latestVersion, func(m *protocol.ListOffsetsResponse, a *attempt) protocol.Error {
 		if len(m.Topics) != 1 || len(m.Topics[0].Partitions) != 3 {
-			s.failf("got %+v, want three partition results", m.Topics)
+			s.failf("got %s, want three partition results", mismatch.Outline(m.Topics))
 			return protocol.ErrNone
 		}
 		rows := m.Topics[0].Partitions
@@ -141,7 +141,8 @@ func (s *TopicModel) leaderEpoch(t *task.Task) (epoch int32) {
 		}
 		self := []int32{m.Brokers[0].NodeId}
 		if row.Name.Value != s.plan.Topic || row.IsInternal || a.version >= 10 && row.TopicId != s.topicID || len(row.Partitions) != 1 {
-			s.failf("version %d: unexpected metadata %+v", a.version, row)
+			s.failf("metadata in version %d: got topic %s with ID %s and %d partitions (internal: %t), want %s with ID %s and 1",
+				a.version, row.Name.Value, row.TopicId, len(row.Partitions), row.IsInternal, s.plan.Topic, s.topicID)
 			return protocol.ErrNone
 		}
 		part := &row.Partitions[0]
@@ -198,7 +199,7 @@ func (s *TopicModel) checkEpochEnd(t *task.Task, known []epochStart, leader, epo
 	request.Topics[0].Partitions = append(request.Topics[0].Partitions, row)
 	sendAndCheck(s, t, request, 0, latestVersion, func(m *protocol.OffsetForLeaderEpochResponse, a *attempt) protocol.Error {
 		if len(m.Topics) != 1 || len(m.Topics[0].Partitions) != 2 || m.Topics[0].Partitions[0].ErrorCode != protocol.ErrUnknownTopicOrPartition {
-			s.failf("got %+v, want results for one nonexistent and one existing partition", m.Topics)
+			s.failf("got %s, want results for one nonexistent and one existing partition", mismatch.Outline(m.Topics))
 			return protocol.ErrNone
 		}
 		got := &m.Topics[0].Partitions[1]
@@ -229,7 +230,7 @@ func (s *TopicModel) checkProducers(t *task.Task) {
 	request.Topics = []protocol.DescribeProducersTopicRequest{{Name: s.plan.Topic, PartitionIndexes: []int32{missingPartition, 0}}}
 	sendAndCheck(s, t, request, 0, latestVersion, func(m *protocol.DescribeProducersResponse, _ *attempt) protocol.Error {
 		if len(m.Topics) != 1 || len(m.Topics[0].Partitions) != 2 || m.Topics[0].Partitions[0].ErrorCode != protocol.ErrUnknownTopicOrPartition {
-			s.failf("got %+v, want results for one nonexistent and one existing partition", m.Topics)
+			s.failf("got %s, want results for one nonexistent and one existing partition", mismatch.Outline(m.Topics))
 			return protocol.ErrNone
 		}
 		row := &m.Topics[0].Partitions[1]
@@ -266,7 +267,7 @@ func (s *TopicModel) checkLogSize(t *task.Task) {
 		}
 		topics := m.Results[0].Topics
 		if len(topics) != 1 || len(topics[0].Partitions) != 1 || topics[0].Partitions[0].PartitionIndex != 0 {
-			s.failf("got %+v, want only partition 0", topics)
+			s.failf("got %s, want only partition 0", mismatch.Outline(topics))
 			return protocol.ErrNone
 		}
 		if row := &topics[0].Partitions[0]; whole && row.PartitionSize != int64(want) {
@@ -301,7 +302,7 @@ func (s *TopicModel) deleteRecords(t *task.Task) {
 	}
 	sendAndCheck(s, t, request, 0, latestVersion, func(m *protocol.DeleteRecordsResponse, a *attempt) protocol.Error {
 		if len(m.Topics) != 1 || len(m.Topics[0].Partitions) != 2 || m.Topics[0].Partitions[1].ErrorCode != protocol.ErrUnknownTopicOrPartition {
-			s.failf("got %+v, want results for one existing and one nonexistent partition", m.Topics)
+			s.failf("got %s, want results for one existing and one nonexistent partition", mismatch.Outline(m.Topics))
 			return protocol.ErrNone
 		}
 		got := &m.Topics[0].Partitions[0]
