@@ -81,7 +81,7 @@ func newBroker(s *simulation, id int32, configs *config.Settings) *broker {
 // start starts a process on the machine's current disk.
 func (b *broker) start() {
 	s := b.sim
-	if b.IsZombie || s.cluster != nil && s.cluster.operator.holdsNodes {
+	if b.IsZombie || s.operator.holdsNodes {
 		return
 	}
 	switch {

@@ -26,7 +26,6 @@ type cluster struct {
 	clone               *clone                 // may be nil
 	uncleanRequests     map[view.LogKey]uncleanRequests
 	uncleanElection     *uncleanElection // the latest plan.Unclean, until its election commits; may be nil
-	operator            operator
 	// mayBeRemovedUntil is until when a requested reassignment may begin to remove each replica.
 	mayBeRemovedUntil map[namedReplica]task.Instant
 }

@@ -61,7 +61,7 @@ var simulatorProbes = append(requestProbes(), strings.Fields(`
 	mistake-data-path mistake-other-cluster mistake-node-id mistake-voters mistake-retention mistake-clock mistake-store-url
 	mistake-on-several-nodes mistake-refused mistake-directory-needed mistake-corrected
 	procedure-decommission procedure-unregister procedure-recover-quorum procedure-recover-quorum-empty
-	procedure-interrupted procedure-repeated unregistered-broker-exited
+	procedure-interrupted procedure-repeated unregistered-broker-exited procedure-restore procedure-recover-quorum-restored
 `)...)
 
 // MarksMax is the number of coverage probes that Result.Seen has room for.

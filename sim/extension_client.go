@@ -57,8 +57,10 @@ func (c *Client) AwaitRecovery() {
 
 // MayHaveLostData reports whether a fault has occurred that acknowledged records need not survive:
 // damage to a single broker's disk, or a power loss of all brokers under durability=replicated.
-func (c *Client) MayHaveLostData() bool {
-	return c.sim.HasCorruption() || c.sim.LastBlackout != 0 || len(c.sim.replacedUncleanlyAt) > 0
+func (c *Client) MayHaveLostData() bool { return c.sim.mayHaveLostData() }
+
+func (s *simulation) mayHaveLostData() bool {
+	return s.HasCorruption() || s.LastBlackout != 0 || len(s.replacedUncleanlyAt) > 0
 }
 
 // Logf adds a line to the event log and the failure page.

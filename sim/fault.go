@@ -46,7 +46,7 @@ func (s *simulation) injectFault(f *plan.Fault) {
 		s.injectTieringFault(f)
 		return
 	}
-	if s.cluster.operatorWithholds(f.Kind) {
+	if s.operatorWithholds(f.Kind) {
 		s.veto(f.Kind)
 		return
 	}
@@ -114,6 +114,8 @@ func (s *simulation) injectFault(f *plan.Fault) {
 		b.failLoad(f)
 	case plan.Command:
 		s.addRequestFault(b, f)
+	case plan.Mistake, plan.Procedure:
+		s.operate(f)
 	default:
 		if s.cluster != nil {
 			s.cluster.injectFault(b, f)
@@ -154,8 +156,6 @@ func (c *cluster) injectFault(b *broker, f *plan.Fault) {
 		c.injectUncleanElection(f)
 	case plan.Downgrade:
 		c.downgrade(f)
-	case plan.Mistake, plan.Procedure:
-		c.operate(f)
 	default:
 		panic("unhandled fault kind " + f.Kind.String())
 	}

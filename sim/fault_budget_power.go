@@ -26,7 +26,7 @@ func (s *simulation) mayLosePower(b *broker) bool {
 		return true
 	case c == nil:
 		return s.mayBlackOut()
-	case b.isKeeper(), c.dependsOnFormerMembers(), c.operatorWithholds(plan.Blackout),
+	case b.isKeeper(), c.dependsOnFormerMembers(), s.operatorWithholds(plan.Blackout),
 		slices.ContainsFunc(s.brokers, func(other *broker) bool { return other != b && other.LostAckedData }):
 		return false
 	}

@@ -103,15 +103,15 @@ func (s *simulation) corruptBlock(b *broker, f *plan.Fault) {
 	}
 }
 
-// recordCorruption records that the fault has corrupted a file of the only broker. In a compound plan,
-// bit rot in a segment of a shared topic excuses only the records that it hit, and their consumers.
+// recordCorruption records that the fault has corrupted a file of the only broker. Bit rot in a
+// segment of a shared topic excuses only the records that it hit, and their consumers.
 func (b *broker) recordCorruption(f *plan.Fault, file string, before []byte) {
 	s, log, rots := b.sim, path.Base(path.Dir(file)), plan.Rots()
 	isShared := slices.ContainsFunc(s.ledger.Partitions(), func(p ledger.Partition) bool {
 		return p.String() == log && slices.Contains(s.Plan.Topics, p.Topic)
 	})
 	_, isSegment := view.SegmentBase(file)
-	if !s.Plan.Compound || !isShared || !isSegment || !slices.Contains(rots[:], f.How) || s.HasUnconfinedCorruption() {
+	if !isShared || !isSegment || !slices.Contains(rots[:], f.How) || s.HasUnconfinedCorruption() {
 		b.Corrupted, b.CorruptLogs = true, nil
 		return
 	}

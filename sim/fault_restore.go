@@ -122,7 +122,7 @@ func (c *cluster) hasOtherISRMembers(b *broker) bool {
 // effect. except may be nil.
 func (c *cluster) isUndisturbedExcept(except *broker) bool {
 	s := c.sim
-	if c.Rewound != nil || c.clone != nil || c.InOutage || c.isVoterChangePending() || c.operator.action != nil {
+	if c.Rewound != nil || c.clone != nil || c.InOutage || c.isVoterChangePending() || s.operator.action != nil {
 		return false
 	}
 	return !s.hasPartition() &&

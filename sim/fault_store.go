@@ -26,24 +26,33 @@ func (s *simulation) storeClient(node *kernel.Node, id int32) env.Store {
 	if !s.HasStore {
 		s.observeStore()
 	}
-	url := s.broker(id).RunningConfig.String(storeURLConfig)
+	return s.storeAt(s.broker(id).RunningConfig.String(storeURLConfig)).Client(node, id)
+}
+
+// storeAt returns the object store with the URL.
+func (s *simulation) storeAt(url string) *simstore.Store {
 	if usual := s.Plan.Value(storeURLConfig); usual == "" || url == usual {
-		return s.world.Store.Client(node, id)
+		return s.world.Store
 	}
 	if s.otherStores[url] == nil {
 		s.otherStores[url] = simstore.New(s.kernel)
 	}
-	return s.otherStores[url].Client(node, id)
+	return s.otherStores[url]
 }
 
 // observeStore connects the run's object store to the checkers and to the table of causes.
 func (s *simulation) observeStore() {
 	store, c := s.world.Store, s.checks
 	s.HasStore = true
-	store.OnSend, store.OnPut, store.OnFault, store.OnFaultReceived = c.Tiering.OnSend, c.Tiering.OnPut, s.onStoreFault, s.onStoreFaultReceived
+	store.OnSend, store.OnFault, store.OnFaultReceived = c.Tiering.OnSend, s.onStoreFault, s.onStoreFaultReceived
+	store.OnPut = func(r *simstore.Request, content []byte) {
+		c.Tiering.OnPut(r, content)
+		s.sampleStore()
+	}
 	store.OnDelete = func(r *simstore.Request) {
 		c.Tiering.OnDelete(r)
 		c.Copies.OnDelete(r)
+		s.sampleStore()
 	}
 	// With short pages, a slow store would not list a partition within any deadline.
 	if !s.IsScenario && s.Plan.EnvLimits().Of(env.LimitListPage) == env.LimitListPage.Default() {

@@ -43,8 +43,8 @@ func (c *cluster) injectUncleanElection(f *plan.Fault) {
 	name := ledger.Partition{Topic: s.Plan.Topics[0], Index: index}
 	s.whenAllowed(f, func() bool {
 		p := c.PartitionByName(name)
-		isBusy := c.uncleanElection != nil && c.Now() < c.uncleanElection.deadline
-		return !isBusy && p != nil && len(p.ISR) > 1 && p.Leader != metadata.NoLeader && !c.mayShrinkToDataLoss() && c.Rewound == nil
+		return !c.isElectingUncleanly() && p != nil && len(p.ISR) > 1 && p.Leader != metadata.NoLeader &&
+			!c.mayShrinkToDataLoss() && c.Rewound == nil && !s.operatorWithholds(f.Kind)
 	}, func() {
 		p := c.PartitionByName(name)
 		stale := s.broker(p.ISR[s.faultRandom(uint64(len(p.ISR)), f, 1)])
@@ -59,6 +59,11 @@ func (c *cluster) injectUncleanElection(f *plan.Fault) {
 			return true
 		})
 	})
+}
+
+// isElectingUncleanly reports whether a plan.Unclean is in progress.
+func (c *cluster) isElectingUncleanly() bool {
+	return c.uncleanElection != nil && c.Now() < c.uncleanElection.deadline
 }
 
 // awaitUncleanStep polls step until it returns true, or uncleanStepTimeout has passed.

@@ -7,10 +7,10 @@ import (
 	"barnabas/sim/plan"
 )
 
-// The operator of a cluster makes mistakes (operator_mistakes.go) and runs procedures
+// The operator makes mistakes (operator_mistakes.go) and runs procedures
 // (operator_procedures.go, operator_recover_quorum.go), one action at a time, while the other faults
 // continue. It finishes its action even after the faults have ended, and the cluster must then settle
-// as usual. No action excuses a lost record.
+// as usual. No action excuses a lost record. Procedures need a cluster.
 
 // operator is the state of the operator.
 type operator struct {
@@ -32,57 +32,62 @@ type action interface {
 }
 
 // operate injects plan.Mistake or plan.Procedure.
-func (c *cluster) operate(f *plan.Fault) {
+func (s *simulation) operate(f *plan.Fault) {
 	var a action
-	if o := &c.operator; o.mistakes == nil {
+	c, o := s.cluster, &s.operator
+	if o.mistakes == nil {
 		o.mistakes, o.unregistered = make(map[int32]*mistake), make(map[int32]bool)
 	}
-	c.sim.whenAllowed(f, func() bool {
+	s.whenAllowed(f, func() bool {
 		switch {
-		case c.operator.action != nil || c.growth.clusterConfig != nil || c.growth.pending != "" || c.Image.End == 0:
+		case o.action != nil || c != nil && (c.growth.clusterConfig != nil || c.growth.pending != "" || c.Image.End == 0):
 		case f.Kind == plan.Mistake:
-			a = c.newMistakeAction(f)
-		case f.How == plan.RecoverQuorum || f.How == plan.RecoverQuorumEmpty:
-			a = c.newQuorumRecovery(f)
-		default:
+			a = s.newMistakeAction(f)
+		case c == nil:
+		case f.How == plan.Decommission || f.How == plan.Unregister:
 			a = c.newProcedure(f)
+		default:
+			a = c.newQuorumRecovery(f)
 		}
 		return a != nil
 	}, func() {
 		c.killClone()
-		c.operator.action = a
-		c.pollOperator()
+		o.action = a
+		s.pollOperator()
 	})
 }
 
-func (c *cluster) pollOperator() {
-	s, o := c.sim, &c.operator
+func (s *simulation) pollOperator() {
+	o := &s.operator
 	if o.pending = o.action.step(); o.pending == "" {
 		o.action = nil
 		return
 	}
-	s.kernel.At(s.kernel.Now().Add(faultPollInterval), c.pollOperator)
+	s.kernel.At(s.kernel.Now().Add(faultPollInterval), s.pollOperator)
 }
 
-// operatorWithholds reports whether the operator's action forbids a kind of fault now. c may be nil.
-func (c *cluster) operatorWithholds(kind plan.Kind) bool {
-	return c != nil && c.operator.action != nil && c.operator.action.withholds(kind)
+// operatorWithholds reports whether the operator's action forbids a kind of fault now.
+func (s *simulation) operatorWithholds(kind plan.Kind) bool {
+	return s.operator.action != nil && s.operator.action.withholds(kind)
 }
 
-// pendingOperator describes what the operator is waiting for, or returns "". c may be nil.
-func (c *cluster) pendingOperator() string {
-	if c == nil || c.operator.action == nil {
+// pendingOperator describes what the operator is waiting for, or returns "".
+func (s *simulation) pendingOperator() string {
+	if s.operator.action == nil {
 		return ""
 	}
-	return "the operator has not finished: " + c.operator.pending
+	return "the operator has not finished: " + s.operator.pending
 }
 
 // hasIntactDirectories reports whether no fault that planinfo.MayTakeDirectory names is in progress.
-func (c *cluster) hasIntactDirectories() bool {
-	return c.Rewound == nil && !c.isVoterChangePending() && c.allVotersCurrent() &&
-		!slices.ContainsFunc(c.sim.brokers, func(b *broker) bool {
-			return !b.isDependable() || b.hasDamagedReplica() || c.ZombieOf(b.ID) != nil
-		})
+func (s *simulation) hasIntactDirectories() bool {
+	if c := s.cluster; c != nil && (c.Rewound != nil || c.isVoterChangePending() || !c.allVotersCurrent() ||
+		c.Plan.Compound && (c.mayShrinkToDataLoss() || c.isElectingUncleanly())) {
+		return false
+	}
+	return !slices.ContainsFunc(s.brokers, func(b *broker) bool {
+		return !b.isDependable() || b.hasDamagedReplica() || s.ZombieOf(b.ID) != nil
+	})
 }
 
 // restoreVoter adds a node to the voters again, and describes what remains to be done for that.
@@ -96,8 +101,7 @@ func (c *cluster) restoreVoter(b *broker) string {
 // followExitAdvice acts as the operator of a process that exits because of one of its actions, and
 // reports whether it has.
 func (b *broker) followExitAdvice(reason error) bool {
-	c := b.sim.cluster
-	if c == nil || !c.followRefusal(b, reason) && !c.followUnregistration(b, reason) {
+	if !b.sim.followRefusal(b, reason) && !b.sim.followUnregistration(b, reason) {
 		return false
 	}
 	b.sim.traceOperator("restarts node %d, which has exited: %v", b.ID, reason)

@@ -54,14 +54,14 @@ func (a *mistakeAction) reconcileDirectories() string {
 		case b.mistake == nil && a.AnyPartition(b.isAwaitedUnmounted):
 			s.traceOperator("returns node %d to the directory that a partition waits for", n.id)
 			s.probe("mistake-directory-needed")
-			a.operator.mistakes[n.id] = a.mistake
+			s.operator.mistakes[n.id] = a.mistake
 			return fmt.Sprintf("node %d has not restarted", n.id)
 		case b.mistake == nil:
 		case a.AnyPartition(b.hasOnlyCompleteReplica):
 			pending = fmt.Sprintf("a partition still needs the wrong directory of node %d", n.id)
 		default:
 			s.traceOperator("corrects node %d again", n.id)
-			delete(a.operator.mistakes, n.id)
+			delete(s.operator.mistakes, n.id)
 			return fmt.Sprintf("node %d has not restarted", n.id)
 		}
 	}
@@ -70,7 +70,7 @@ func (a *mistakeAction) reconcileDirectories() string {
 	}
 	for _, n := range a.nodes {
 		if pending == "" && n.wasVoter {
-			pending = a.restoreVoter(s.broker(n.id))
+			pending = s.cluster.restoreVoter(s.broker(n.id))
 		}
 	}
 	if pending != "" {

@@ -11,6 +11,7 @@ import (
 	"barnabas/core/task"
 	"barnabas/sim/internal/excuse"
 	"barnabas/sim/internal/planinfo"
+	"barnabas/sim/internal/view"
 	"barnabas/sim/plan"
 	"barnabas/sim/simworld"
 )
@@ -26,6 +27,7 @@ type mistake struct {
 	hasOtherPath  bool   // see operator_data_path.go
 	foundsCluster bool   // the node has another cluster ID, as when all voters have empty directories
 	refusal       string // if set, the node must refuse to start, with this advice
+	appliesAlone  bool   // it is also made on a single broker
 	// needsPeers is set if the guarantees hold only for partitions with several replicas.
 	needsPeers bool
 	// appliesTo, if set, reports whether the guarantees cover the mistake on the node now.
@@ -42,7 +44,7 @@ var mistakes = map[string]*mistake{
 		return !b.sim.IsVoter(b.ID) || b.sim.VotersHaveDirectoryIDs()
 	}},
 	plan.WrongCluster: {hasOtherPath: true, foundsCluster: true},
-	plan.WrongNodeID:  {configs: []plan.Setting{{Name: "node.id", Value: "9999"}}, refusal: "set node.id"},
+	plan.WrongNodeID:  {configs: []plan.Setting{{Name: "node.id", Value: "9999"}}, refusal: "set node.id", appliesAlone: true},
 	plan.WrongVoters: {
 		configs:   []plan.Setting{{Name: "controller.quorum.voters", Value: "$SELF"}},
 		appliesTo: func(b *broker) bool { return b.sim.IsVoter(b.ID) && b.sim.VotersHaveDirectoryIDs() },
@@ -57,8 +59,14 @@ var mistakes = map[string]*mistake{
 	plan.WrongClock: {needsPeers: true, appliesTo: hasDiskSpace, clockError: wrongClockError},
 	// The first store that a cluster writes to is its own (rule R10).
 	plan.WrongStoreURL: {
-		configs:   []plan.Setting{{Name: storeURLConfig, Value: "file:///typo"}},
-		appliesTo: func(b *broker) bool { return b.sim.Image.LastWriter() != "" },
+		configs:      []plan.Setting{{Name: storeURLConfig, Value: "file:///typo"}},
+		appliesAlone: true,
+		appliesTo: func(b *broker) bool {
+			if b.sim.cluster == nil {
+				return b.Up && b.process.Image().LastWriter() != ""
+			}
+			return b.sim.Image.LastWriter() != ""
+		},
 	},
 }
 
@@ -70,8 +78,9 @@ func hasDiskSpace(b *broker) bool {
 
 // mistakeAction makes a mistake on some nodes at once, and corrects them one by one.
 type mistakeAction struct {
-	*cluster
+	*view.State
 	*mistake
+	sim   *simulation
 	fault *plan.Fault
 	nodes []*mistakenNode
 }
@@ -86,10 +95,10 @@ type mistakenNode struct {
 }
 
 // newMistakeAction returns nil if the guarantees do not cover the fault's mistake now.
-func (c *cluster) newMistakeAction(f *plan.Fault) action {
-	s := c.sim
-	a := &mistakeAction{cluster: c, mistake: mistakes[f.How], fault: f}
-	if a.needsDirectories() && !c.hasIntactDirectories() || a.needsPeers && c.mayHaveSoleReplica() {
+func (s *simulation) newMistakeAction(f *plan.Fault) action {
+	a := &mistakeAction{State: s.State, sim: s, mistake: mistakes[f.How], fault: f}
+	if a.needsDirectories() && !s.hasIntactDirectories() || a.needsPeers && s.mayHaveSoleReplica() ||
+		s.cluster == nil && !a.appliesAlone {
 		return nil
 	}
 	for _, b := range a.chooseNodes() {
@@ -100,14 +109,14 @@ func (c *cluster) newMistakeAction(f *plan.Fault) action {
 		if f.Broker == 0 {
 			after += time.Duration(s.faultRandom(uint64(f.For)+1, f, uint64(b.ID)))
 		}
-		a.nodes = append(a.nodes, &mistakenNode{id: b.ID, wasVoter: c.IsVoter(b.ID), correctAt: s.kernel.Now().Add(after)})
+		a.nodes = append(a.nodes, &mistakenNode{id: b.ID, wasVoter: s.IsVoter(b.ID), correctAt: s.kernel.Now().Add(after)})
 	}
 	if len(a.nodes) == 0 {
 		return nil
 	}
 	for _, n := range a.nodes {
 		s.traceOperator("makes the mistake %s on node %d", f.How, n.id)
-		c.operator.mistakes[n.id] = a.mistake
+		s.operator.mistakes[n.id] = a.mistake
 	}
 	if len(a.nodes) > 1 {
 		s.probe("mistake-on-several-nodes")
@@ -128,8 +137,10 @@ func (a *mistakeAction) chooseNodes() []*broker {
 		nodes = slices.Clone(s.brokers)
 	}
 	// Unless one voter keeps its directory, the others found another cluster.
-	voters := a.voters()
-	if a.hasOtherPath && !a.foundsCluster && (f.Broker == 0 || len(voters) == 1) {
+	if !a.hasOtherPath || a.foundsCluster {
+		return nodes
+	}
+	if voters := s.cluster.voters(); f.Broker == 0 || len(voters) == 1 {
 		spared := voters[s.faultRandom(uint64(len(voters)), f, 0)]
 		nodes = slices.DeleteFunc(nodes, func(b *broker) bool { return b == spared })
 	}
@@ -151,9 +162,9 @@ func (a *mistakeAction) withholds(kind plan.Kind) bool {
 
 // mayHaveSoleReplica reports whether a partition has, or may get, only one replica. In a plan with a
 // mistake, no client reassigns a partition to a single broker.
-func (c *cluster) mayHaveSoleReplica() bool {
-	return len(c.DataBrokerIDs()) < 2 || c.Plan.Has(plan.Grow, 0) ||
-		c.AnyPartition(func(p *metadata.Partition) bool { return len(p.Before()) < 2 || len(p.Target()) < 2 })
+func (s *simulation) mayHaveSoleReplica() bool {
+	return len(s.DataBrokerIDs()) < 2 || s.Plan.Has(plan.Grow, 0) ||
+		s.AnyPartition(func(p *metadata.Partition) bool { return len(p.Before()) < 2 || len(p.Target()) < 2 })
 }
 
 func (a *mistakeAction) step() (pending string) {
@@ -163,10 +174,10 @@ func (a *mistakeAction) step() (pending string) {
 		if !n.isCorrected && (s.Healed || s.kernel.Now() >= n.correctAt) {
 			s.traceOperator("corrects node %d", n.id)
 			n.isCorrected = true
-			delete(a.operator.mistakes, n.id)
+			delete(s.operator.mistakes, n.id)
 		}
 		switch {
-		case b.mistake != a.operator.mistakes[n.id]:
+		case b.mistake != s.operator.mistakes[n.id]:
 			a.restart(n)
 			pending = fmt.Sprintf("node %d has not restarted", n.id)
 		case !n.isCorrected:
@@ -188,7 +199,7 @@ func (a *mistakeAction) step() (pending string) {
 // restart ends the node's process, once the fault budget allows it.
 func (a *mistakeAction) restart(n *mistakenNode) {
 	s, b, down := a.sim, a.sim.broker(n.id), a.fault.Down
-	if !b.node.Alive() || b.Stopping || n.endedStart == b.Starts || a.mustStayUp(b) {
+	if !b.node.Alive() || b.Stopping || n.endedStart == b.Starts || s.cluster != nil && s.cluster.mustStayUp(b) {
 		return
 	}
 	if n.endedStart = b.Starts; s.Healed {
@@ -204,17 +215,14 @@ func (a *mistakeAction) restart(n *mistakenNode) {
 // applyEnvironment prepares the next process of the node, with or without a mistake.
 func (b *broker) applyEnvironment() {
 	s, was := b.sim, b.mistake
-	if s.cluster == nil {
-		return
-	}
-	m := s.cluster.operator.mistakes[b.ID]
+	m := s.operator.mistakes[b.ID]
 	if b.mistake = m; (was != nil && was.hasOtherPath) != (m != nil && m.hasOtherPath) {
 		b.swapDirectories()
 	}
 	if m == nil {
 		return
 	}
-	s.probe("mistake-" + s.cluster.operator.action.(*mistakeAction).fault.How)
+	s.probe("mistake-" + s.operator.action.(*mistakeAction).fault.How)
 	b.RunningConfig = b.configWith(m.configs)
 	if m.clockError > 0 { // it may abort transactions and expire producers early, but delete nothing
 		s.MaxClockShift = max(s.MaxClockShift, (m.clockError + time.Hour).Milliseconds())
@@ -258,15 +266,15 @@ func mayBeMistaken(p *plan.Plan, name string) bool {
 
 // followRefusal corrects a node that refuses to start with the advice that its mistake calls for,
 // and reports whether it has.
-func (c *cluster) followRefusal(b *broker, reason error) bool {
+func (s *simulation) followRefusal(b *broker, reason error) bool {
 	if b.mistake == nil || b.mistake.refusal == "" || !strings.Contains(reason.Error(), b.mistake.refusal) {
 		return false
 	}
-	for _, n := range c.operator.action.(*mistakeAction).nodes {
+	for _, n := range s.operator.action.(*mistakeAction).nodes {
 		if n.id == b.ID {
-			n.correctAt = c.sim.kernel.Now()
+			n.correctAt = s.kernel.Now()
 		}
 	}
-	c.sim.probe("mistake-refused")
+	s.probe("mistake-refused")
 	return true
 }

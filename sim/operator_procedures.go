@@ -60,7 +60,7 @@ type procedure struct {
 
 // newProcedure returns nil if the fault's procedure cannot begin now.
 func (c *cluster) newProcedure(f *plan.Fault) action {
-	if c.RegisteredEpoch(f.Broker) == 0 || !c.hasIntactDirectories() {
+	if c.RegisteredEpoch(f.Broker) == 0 || !c.sim.hasIntactDirectories() {
 		return nil
 	}
 	p := &procedure{cluster: c, fault: f, steps: []procedureStep{unregisterStep}, outcome: "procedure-" + f.How}
@@ -140,16 +140,16 @@ func (p *procedure) stop(b *broker) {
 }
 
 func (p *procedure) unregister(b *broker) {
-	p.operator.unregistered[b.ID] = true
+	p.sim.operator.unregistered[b.ID] = true
 	p.admin().UnregisterBroker(b.ID)
 }
 
 // followUnregistration reports whether a broker that the operator has unregistered exits with the
 // advice to restart it.
-func (c *cluster) followUnregistration(b *broker, reason error) bool {
-	if !c.operator.unregistered[b.ID] || !strings.Contains(reason.Error(), "it registers again if it is restarted") {
+func (s *simulation) followUnregistration(b *broker, reason error) bool {
+	if !s.operator.unregistered[b.ID] || !strings.Contains(reason.Error(), "it registers again if it is restarted") {
 		return false
 	}
-	c.sim.probe("unregistered-broker-exited")
+	s.probe("unregistered-broker-exited")
 	return true
 }

@@ -22,6 +22,9 @@ import (
 // starts the nodes and adds the voters again. It runs the tool until it succeeds, because any fault
 // of the machine may interrupt it. The procedure begins only while every node has exactly the
 // committed metadata, so none of it may be lost.
+//
+// With plan.RecoverQuorumRestored, the node returns with an earlier backup. It is not started before
+// the tool has run: it would raise leader epochs in a history that the checkers do not know.
 
 // maxToolRuntime bounds when the operator interrupts the tool, from when it begins to write.
 const maxToolRuntime = 64 * time.Millisecond
@@ -30,34 +33,59 @@ const maxToolRuntime = 64 * time.Millisecond
 type quorumRecovery struct {
 	*cluster
 	fault         *plan.Fault
-	formerVoters  []*broker
+	formerVoters  []*broker         // nil until the nodes are killed
+	backup        *simdisk.Snapshot // that the fault's node returns with; may be nil
+	backupAt      task.Instant
 	runs          uint64 // of the tool
 	runsNeeded    int    // successful ones that remain
 	isInterrupted bool   // the operator has yet to interrupt a run
 }
 
-// newQuorumRecovery returns nil unless the lost disks would hold nothing but copies of the metadata.
+// newQuorumRecovery returns nil if the procedure cannot begin now.
 func (c *cluster) newQuorumRecovery(f *plan.Fault) action {
-	r := &quorumRecovery{cluster: c, fault: f, formerVoters: c.voters(), runsNeeded: 1}
-	isLost := func(b *broker) bool { return c.IsVoter(b.ID) && (b.ID != f.Broker || f.How == plan.RecoverQuorumEmpty) }
-	if !c.IsVoter(f.Broker) || !c.hasIntactDirectories() || slices.ContainsFunc(c.sim.brokers, func(b *broker) bool {
-		log := b.Log(view.MetadataKey)
-		return log.End() != c.Image.End || log.DurableEnd() != c.Image.End || isLost(b) && c.Plan.Keeps(int(b.ID))
-	}) {
+	r := &quorumRecovery{cluster: c, fault: f, runsNeeded: 1, isInterrupted: f.Number < plan.MaxProcedureSteps}
+	if !r.losesOnlyCopies() {
 		return nil
 	}
-	if r.isInterrupted = f.Number < plan.MaxProcedureSteps; f.Flag {
+	if f.Flag {
 		r.runsNeeded++
 	}
-	c.sim.traceOperator("kills all nodes to rebuild the quorum on node %d", f.Broker)
-	c.operator.holdsNodes = true
-	for _, b := range c.sim.brokers {
-		c.sim.countFault("P1")
-		if b.crash(false); isLost(b) {
+	if f.How == plan.RecoverQuorumRestored {
+		c.sim.traceOperator("backs up node %d", f.Broker)
+		backup := c.sim.broker(f.Broker).disk.Snapshot()
+		r.backup, r.backupAt = &backup, c.Now()
+	} else {
+		r.killNodes()
+	}
+	return r
+}
+
+// isLost reports whether the node loses its current directory.
+func (r *quorumRecovery) isLost(b *broker) bool {
+	return r.IsVoter(b.ID) && (b.ID != r.fault.Broker || r.fault.How != plan.RecoverQuorum)
+}
+
+// losesOnlyCopies reports whether the lost directories would hold nothing but copies of the metadata.
+func (r *quorumRecovery) losesOnlyCopies() bool {
+	return r.IsVoter(r.fault.Broker) && r.sim.hasIntactDirectories() && !slices.ContainsFunc(r.sim.brokers, func(b *broker) bool {
+		log := b.Log(view.MetadataKey)
+		return log.End() != r.Image.End || log.DurableEnd() != r.Image.End || r.isLost(b) && r.Plan.Keeps(int(b.ID))
+	})
+}
+
+func (r *quorumRecovery) killNodes() {
+	s := r.sim
+	s.traceOperator("kills all nodes to rebuild the quorum on node %d", r.fault.Broker)
+	r.formerVoters, s.operator.holdsNodes = r.voters(), true
+	for _, b := range s.brokers {
+		s.countFault("P1")
+		if b.crash(false); b.ID == r.fault.Broker && r.backup != nil {
+			b.disk.Restore(*r.backup)
+			s.checks.Replicas.ForgetDurableEnds(b.Broker)
+		} else if r.isLost(b) {
 			b.replaceDisk()
 		}
 	}
-	return r
 }
 
 func (r *quorumRecovery) withholds(kind plan.Kind) bool { return planinfo.MayTakeDirectory(kind) }
@@ -65,13 +93,20 @@ func (r *quorumRecovery) withholds(kind plan.Kind) bool { return planinfo.MayTak
 func (r *quorumRecovery) step() string {
 	s, target := r.sim, r.sim.broker(r.fault.Broker)
 	switch {
+	case r.formerVoters == nil && s.Healed:
+		return ""
+	case r.formerVoters == nil:
+		if r.Now().Sub(r.backupAt) >= r.fault.For && r.losesOnlyCopies() {
+			r.killNodes()
+		}
+		return "the backup is not restored"
 	case r.runsNeeded > 0:
 		if !target.node.Alive() {
 			r.runTool(target)
 		}
 		return "recover-quorum has not succeeded"
-	case r.operator.holdsNodes:
-		r.operator.holdsNodes = false
+	case s.operator.holdsNodes:
+		s.operator.holdsNodes = false
 		s.probe("procedure-" + r.fault.How)
 		target.start()
 		for _, b := range s.brokers {

@@ -43,12 +43,17 @@ set broker.heartbeat.interval.ms 300
 	return p
 }
 
+const tieredHeader = "set remote.log.storage.system.enable true\nset remote.log.storage.url file:///store\n" +
+	"set remote.log.manager.task.interval.ms 200"
+
+func TestOperatorRestoresEvictedRecords(t *testing.T) {
+	p := operatorPlan(t, 3, tieredHeader, "0s tier evict topic topic-0", "4s crash broker 1 down 1s")
+	p.Seed = 2 // copies the store after the first eviction
+	requireClean(t, p, "procedure-restore")
+}
+
 func TestOperatorLosesNoRecord(t *testing.T) {
-	const (
-		dedicated = "voters 1 apart\nset default.replication.factor 3"
-		tiered    = "set remote.log.storage.system.enable true\nset remote.log.storage.url file:///store\n" +
-			"set remote.log.manager.task.interval.ms 200"
-	)
+	const dedicated = "voters 1 apart\nset default.replication.factor 3"
 	for _, c := range []struct {
 		probe  string
 		nodes  int
@@ -67,13 +72,18 @@ func TestOperatorLosesNoRecord(t *testing.T) {
 		{"mistake-voters", 3, "", []string{"3s mistake voters for 3s down 100ms"}},
 		{"mistake-retention", 3, "", []string{"3s mistake broker 2 retention for 3s down 100ms", "9s roll down 100ms"}},
 		{"mistake-clock", 3, "", []string{"3s mistake broker 2 clock for 3s down 100ms", "9s roll down 100ms"}},
-		{"mistake-store-url", 3, tiered, []string{"0s tier evict topic topic-0", "4s mistake store-url for 3s down 100ms"}},
+		{"mistake-store-url", 3, tieredHeader, []string{"0s tier evict topic topic-0", "4s mistake store-url for 3s down 100ms"}},
 		{"procedure-decommission", 3, "", []string{"3s procedure broker 3 decommission for 1s steps 4 down 100ms twice"}},
 		{"procedure-interrupted", 3, "", []string{"3s procedure broker 3 decommission for 1s steps 2 down 100ms"}},
 		{"procedure-recover-quorum-empty", 4, dedicated, []string{"3s procedure broker 1 recover-quorum-empty for 1s steps 1 down 1s twice"}},
 		{"procedure-recover-quorum", 5, "voters 3 apart\nset default.replication.factor 2", []string{
 			"3s procedure broker 2 recover-quorum for 1s steps 4 down 1s",
 		}},
+		{"procedure-recover-quorum-restored", 4, dedicated, []string{
+			"2s procedure broker 1 recover-quorum-restored for 4s steps 4 down 1s", "3s stop broker 2 down 100ms",
+		}},
+		{"mistake-refused", 1, "", []string{"3s mistake broker 1 node-id for 3s down 100ms kill"}},
+		{"mistake-store-url", 1, tieredHeader, []string{"0s tier evict topic topic-0", "4s mistake store-url for 3s down 100ms"}},
 		{"unregistered-broker-exited", 3, "", []string{"3s procedure broker 1 unregister for 1s steps 1 down 100ms"}},
 	} {
 		r := RunPlan(operatorPlan(t, c.nodes, c.header, c.faults...), Options{})

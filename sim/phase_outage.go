@@ -69,7 +69,7 @@ func (c *cluster) checkAvailabilityDuringOutage() {
 		return int(s.kernel.Random.Below(uint64(n), rng.StreamOutage, s.Plan.Seed, which))
 	}
 	c.killClone()
-	if c.isVoterChangePending() || c.Image.End == 0 || c.Rewound != nil || c.operator.action != nil {
+	if c.isVoterChangePending() || c.Image.End == 0 || c.Rewound != nil || c.sim.operator.action != nil {
 		s.causes.Count("GoesOnWithout", false)
 		return // the voter set is not settled, and bootstrapping needs all nodes
 	}

@@ -41,7 +41,7 @@ func (s *simulation) isMakingProgress() bool {
 // pendingWork describes the first thing that has not settled yet, or returns "".
 func (s *simulation) pendingWork() string {
 	l := s.checks.Liveness
-	return firstPending(s.cluster.pendingOperator, l.PendingBrokers, s.cluster.pendingWork, l.PendingProducers, l.PendingConsumers, s.pendingTransactions,
+	return firstPending(s.pendingOperator, l.PendingBrokers, s.cluster.pendingWork, l.PendingProducers, l.PendingConsumers, s.pendingTransactions,
 		s.pendingShareGroup, l.PendingGroups, s.pendingAdmins, l.PendingStreamsTask, l.PendingStreamsEndpoint)
 }
 

@@ -85,6 +85,7 @@ func (s *simulation) runPhases() Result {
 	}
 	s.finish()
 	s.release()
+	s.rehearseRestore()
 	return s.result
 }
 

@@ -197,6 +197,8 @@ func (c *scenarioCluster) Restore(id int32, backup simdisk.Snapshot) {
 
 func (c *scenarioCluster) Store() *simstore.Store { return c.sim.world.Store }
 
+func (c *scenarioCluster) StoreAt(url string) *simstore.Store { return c.sim.storeAt(url) }
+
 func (c *scenarioCluster) LoseCache(id int32) {
 	c.sim.broker(id).disk.LoseCache()
 	c.sim.cluster.recordRewound(c.sim.broker(id), plan.Remount)

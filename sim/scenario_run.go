@@ -21,8 +21,12 @@ const scenarioTimeout = 4 * time.Hour
 
 // runScenario runs one scenario in a simulation of its own.
 func runScenario(one plan.Scenario, variant string, o Options) Result {
-	chosen, draws := o.Extensions.scenariosMatching(one.Name)[0], scenario.NewDraws(rng.ForSeed(one.Seed))
-	setup, p, problem := setUpScenario(chosen, one.Seed, draws)
+	return runChosenScenario(o.Extensions.scenariosMatching(one.Name)[0], one.Seed, variant, o)
+}
+
+func runChosenScenario(chosen scenario.Scenario, seed uint64, variant string, o Options) Result {
+	draws := scenario.NewDraws(rng.ForSeed(seed))
+	setup, p, problem := setUpScenario(chosen, seed, draws)
 	if problem != "" {
 		return Result{Violations: []Violation{extensionFunc{"scenario", chosen.Name, "Setup"}.badExtension(problem)}}
 	}
@@ -47,8 +51,9 @@ func (s *simulation) playScenario(chosen scenario.Scenario, setup scenario.Setup
 	c.host.Node.Crashed = func(cause any, stack string) { s.reportPanic("the client", cause, stack) }
 	s.clientNodes, s.clientHosts = append(s.clientNodes, c.host.Node), append(s.clientHosts, c.host)
 	s.recorder.NameNode(c.host.Node, scenarioLane)
-	done := false
-	scenario.Start(chosen, c.host.Start(), c, draws, func() { done = true })
+	done, e := false, c.host.Start()
+	e.Store = s.world.Store.Client(c.host.Node, 0) // for the operator's tools
+	scenario.Start(chosen, e, c, draws, func() { done = true })
 	c.host.Node.Poke()
 	for !done && len(s.result.Violations) == 0 && len(s.result.Ignored) == 0 && !s.shouldStop() {
 		if s.runUntil(s.kernel.Now().Add(50 * time.Millisecond)); s.kernel.Now() > task.Instant(0).Add(scenarioTimeout) {

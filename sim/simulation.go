@@ -44,11 +44,14 @@ type simulation struct {
 	kernel              *kernel.Kernel             // world.Kernel
 	network             *simnet.Network            // world.Network
 	otherStores         map[string]*simstore.Store // of nodes with a URL of their own; their objects count as no copy
+	storeCopy           *storeCopy                 // for the rehearsal of a restore; may be nil
+	storeChanges        uint64                     // PUTs and DELETEs that took effect
 	cluster             *cluster                   // nil in a single-broker run
-	brokers             []*broker                  // as in State.Brokers
-	zombies             []*broker                  // as in State.Zombies
-	cloneCount          int                        // clones started so far
-	brokersByNode       []*broker                  // indexed by node ID; includes zombies
+	operator            operator
+	brokers             []*broker // as in State.Brokers
+	zombies             []*broker // as in State.Zombies
+	cloneCount          int       // clones started so far
+	brokersByNode       []*broker // indexed by node ID; includes zombies
 	clientNodes         []*kernel.Node
 	clientHosts         []*simworld.Machine     // the machines of all clients
 	helperClients       map[uint64]helperClient // by client ID

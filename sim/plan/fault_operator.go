@@ -24,11 +24,13 @@ const (
 	RecoverQuorum = "recover-quorum"
 	// RecoverQuorumEmpty does so after that voter has lost its disk too.
 	RecoverQuorumEmpty = "recover-quorum-empty"
+	// RecoverQuorumRestored does so after that voter was restored from a backup.
+	RecoverQuorumRestored = "recover-quorum-restored"
 )
 
 // Procedures returns all variants of Procedure.
 func Procedures() []string {
-	return []string{Decommission, Unregister, RecoverQuorum, RecoverQuorumEmpty}
+	return []string{Decommission, Unregister, RecoverQuorum, RecoverQuorumEmpty, RecoverQuorumRestored}
 }
 
 // MaxProcedureSteps is the number of steps of the longest procedure.

@@ -97,6 +97,12 @@ type Stores interface {
 	Store() *simstore.Store
 }
 
+// OtherStores gives access to the stores of nodes that are configured with another URL than the
+// cluster's. The Cluster of a simulation run implements it.
+type OtherStores interface {
+	StoreAt(url string) *simstore.Store
+}
+
 // Tools runs offline tools. The Cluster of a simulation run implements it.
 type Tools interface {
 	// Reformat gives the only broker, which must not be running, an empty disk. It runs the tool on

@@ -42,7 +42,8 @@ type tieredPartition struct {
 	ledger.StoredPartition
 	// stableEnds has, for each leader epoch, the offset up to which its records have been below a
 	// replica's last stable offset.
-	stableEnds map[record.LeaderEpoch]record.Offset
+	stableEnds   map[record.LeaderEpoch]record.Offset
+	highestStart int64 // of any replica so far
 }
 
 // tieredReplica is the last observed state of a partition on one broker.
@@ -93,7 +94,10 @@ func (c *Tiering) observe(b *view.Broker, p *replica.Partition) {
 	if start > r.Start && (!r.IsTiered && !b.TopicConfig(image, p.Topic).IsTiered() || isDisabledSince(image, log.TopicID, r.imageEnd)) {
 		c.allowDeletion(p, min(start, r.RemoteEnd))
 	}
-	r.imageEnd = image.End
+	if r.imageEnd = image.End; start > r.Start {
+		stored := c.partition(key.LogKey)
+		stored.highestStart = max(stored.highestStart, start)
+	}
 	hasEvicted := log.HasRemote() && (isNewLog || localStart > r.LocalStart)
 	if r.Start, r.LocalStart = start, localStart; hasEvicted {
 		r.RemoteEnd, c.ChangedAt = max(r.RemoteEnd, localStart), c.Now()
@@ -143,12 +147,17 @@ func (c *Tiering) trackStableEnds(r *tieredReplica, p *replica.Partition) {
 	r.lastStableOffset = stable
 }
 
+// reliesOnStore reports whether the log has remote records, and its topic still exists. A single
+// broker drops its logs with the topic, so only the requests of clients are known.
+func (c *Tiering) reliesOnStore(log *storage.Log) bool {
+	return log.HasRemote() && (c.IsCluster() && c.Image.Topic(log.TopicID) != nil || !c.IsCluster() && !c.Ledger.IsTopicDeleted(log.TopicID))
+}
+
 // checkRemoteRecords checks that the store accounts for every offset between the replica's two
 // start offsets. event continues the message.
 func (c *Tiering) checkRemoteRecords(b *view.Broker, p *replica.Partition, event string) {
-	// A single broker drops its logs with the topic, so only the requests of clients are known.
 	log := p.Log
-	if !log.HasRemote() || c.IsCluster() && c.Image.Topic(log.TopicID) == nil || !c.IsCluster() && c.Ledger.IsTopicDeleted(log.TopicID) {
+	if !c.reliesOnStore(log) {
 		return
 	}
 	// A corrupt journal may have lost the leader epochs of the remote records.

@@ -102,4 +102,5 @@ const (
 	StreamGroupOperator = env.StreamSimulator + 214
 	StreamOutage        = env.StreamSimulator + 305
 	StreamStoreLatency  = env.StreamSimulator + 602
+	StreamRehearsal     = env.StreamSimulator + 621
 )

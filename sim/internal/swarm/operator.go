@@ -10,11 +10,12 @@ import (
 	"barnabas/sim/plan"
 )
 
-// genOperator adds an operator's mistakes and procedures, in a third of the multi-broker runs of the
-// profile swarm that have faults and are not compound. The other faults keep their IDs.
+// genOperator adds an operator's mistakes and procedures, in a third of the runs of the profile swarm
+// that have faults, if any of them suits the run. The other faults keep their IDs.
 func (g *generator) genOperator(isSwarm, noFaults bool) {
 	rnd := g.sequence(rng.StreamOperator)
-	if chosen := rnd.oneIn(3) && isSwarm; !chosen && !g.profile.operator || noFaults || g.Compound || g.Brokers() == 1 {
+	variants, backups := g.operatorVariants(), g.sequenceAt(rng.StreamOperator, 1<<32)
+	if chosen := rnd.oneIn(3) && isSwarm; !chosen && !g.profile.operator || noFaults || len(variants) == 0 {
 		return
 	}
 	var id uint64
@@ -24,7 +25,6 @@ func (g *generator) genOperator(isSwarm, noFaults bool) {
 	if g.profile.operator && !rnd.oneIn(4) { // most actions would wait for the cluster to recover from these
 		g.Faults = slices.DeleteFunc(g.Faults, func(f plan.Fault) bool { return planinfo.MayTakeDirectory(f.Kind) })
 	}
-	variants := g.operatorVariants()
 	for at := time.Second + rnd.upTo(3*time.Second); at < g.Virtual*5/6; {
 		id++
 		f := plan.Fault{ID: id, At: at, Kind: plan.Mistake, How: variants[rnd.below(uint64(len(variants)))]}
@@ -34,7 +34,9 @@ func (g *generator) genOperator(isSwarm, noFaults bool) {
 			f.Kind, f.Broker, f.For = plan.Procedure, brokers[rnd.below(uint64(len(brokers)))], f.For/2
 			f.Number = min(1+rnd.below(2*plan.MaxProcedureSteps), plan.MaxProcedureSteps)
 			if f.How == plan.RecoverQuorum || f.How == plan.RecoverQuorumEmpty {
-				f.Broker = int32(1 + rnd.below(uint64(g.Voters)))
+				if f.Broker = int32(1 + rnd.below(uint64(g.Voters))); g.Apart && backups.oneIn(3) {
+					f.How = plan.RecoverQuorumRestored
+				}
 			}
 		case f.How == plan.WrongRetention || f.How == plan.WrongClock:
 			f.Broker = brokers[rnd.below(uint64(len(brokers)))]
@@ -63,7 +65,20 @@ func (g *generator) genOperator(isSwarm, noFaults bool) {
 
 // operatorVariants returns the mistakes and procedures that suit the plan, some of them repeatedly.
 func (g *generator) operatorVariants() []string {
+	var wrongStore []string
+	if g.Value("remote.log.storage.url") != "" {
+		wrongStore = slices.Repeat([]string{plan.WrongStoreURL}, 4)
+	}
+	if g.Brokers() == 1 { // the other mistakes lose records there, and so may corruption
+		if len(wrongStore) == 0 && !g.profile.operator || g.Has(plan.Damage, 0) || g.Has(plan.RotLast, 0) {
+			return nil
+		}
+		return append(wrongStore, plan.WrongNodeID)
+	}
 	all := []string{plan.WrongCluster, plan.WrongNodeID, plan.WrongVoters, plan.Decommission, plan.Decommission, plan.Unregister}
+	if g.Compound { // its faults need the directories that the other actions take away
+		return append(all, wrongStore...)
+	}
 	if len(g.dataBrokers()) > 1 && !g.Has(plan.Grow, 0) {
 		all = append(all, plan.WrongDataPath, plan.WrongDataPath, plan.WrongDataPath, plan.WrongDataPath,
 			plan.WrongRetention, plan.WrongRetention, plan.WrongClock)
@@ -73,10 +88,7 @@ func (g *generator) operatorVariants() []string {
 	} else if g.Voters == 1 {
 		all = append(all, plan.RecoverQuorum, plan.RecoverQuorum)
 	}
-	if g.Value("remote.log.storage.url") != "" {
-		all = append(all, plan.WrongStoreURL, plan.WrongStoreURL, plan.WrongStoreURL, plan.WrongStoreURL)
-	}
-	return all
+	return append(all, wrongStore...)
 }
 
 // dataBrokers returns the IDs of the nodes that are not only controllers.

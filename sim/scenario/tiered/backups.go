@@ -33,6 +33,7 @@ func playBackups(r *scenario.Run) {
 		h.End(broker)
 		h.Cluster.(scenario.Copies).Restore(broker, backup)
 		h.checkStoreIsLeftAlone(p, broker)
+		h.restoreAfterBackup(p, future)
 		return
 	}
 	if !isCold {
@@ -49,6 +50,7 @@ func playBackups(r *scenario.Run) {
 	h.Cluster.(scenario.Copies).Restore(broker, backup)
 	if h.OneIn(4) {
 		h.checkStoreIsLeftAlone(p, broker)
+		h.restoreAfterBackup(p, future)
 		return
 	}
 	h.Step("put back the writer objects of the backup, so that only the records show the lost future")
@@ -104,6 +106,25 @@ func (h *harness) checkStoreIsLeftAlone(p *partition, broker int32) {
 	scenario.Same(h.Run, "names in the store", h.store.Names(""), before)
 	h.Start(broker)
 	h.Calm()
-	h.setConfig(p, localBytesConfig, "-2")
-	h.setConfig(p, copyDisabledConfig, "true") // tiering is not expected to catch up
+}
+
+// restoreAfterBackup follows the advice of the stalled broker: it replaces it with a restore from the
+// store, which must have the lost future and none of the stalled broker's records.
+func (h *harness) restoreAfterBackup(stalled, future *partition) {
+	const broker = 1
+	h.Step("the broker must advise a restore")
+	h.writeSegments(stalled, 1)
+	h.Within(scenario.Patience, func() string {
+		reason := h.stallReason(broker, stalled)
+		return unless(strings.Contains(reason, "run barnabas restore"), "the broker's advice: got %q, want a restore", reason)
+	})
+	cluster := h.Process(broker).Directory().Identity.ClusterID
+	h.stopBrokers()
+	h.restoreCluster(cluster, future)
+	h.injectStoreFaults()
+	h.disturb(future)
+	h.store.EndFaults()
+	h.writeSegments(future, 2)
+	h.awaitEvicted(future)
+	h.checkLog(future)
 }

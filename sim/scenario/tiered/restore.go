@@ -33,25 +33,30 @@ func playRestore(r *scenario.Run) {
 		if h.OneIn(2) {
 			h.checkEmptyClusterLeavesStoreAlone(broker, cluster)
 		}
-		h.Step("restore the cluster from its store")
-		h.reformat(func(t *task.Task, e env.Env, o core.Options) error {
-			plan, err := restore.Read(t, e, cluster)
-			if err != nil {
-				return err
-			}
-			if len(plan.Problems) > 0 {
-				return plan.Problems[0].Err
-			}
-			return plan.Write(t, e, core.StorageOptions(o), o.Settings)
-		})
-		p.end, p.producers = h.storedEnd(p, p.start), nil
-		p.batches = slices.DeleteFunc(p.batches, func(b *batch) bool { return b.First >= p.end })
-		h.Start(broker)
-		h.Calm()
-		h.checkLog(p)
+		h.restoreCluster(cluster, p)
 	}
 	h.writeSegments(p, 2)
 	h.awaitEvicted(p)
+	h.checkLog(p)
+}
+
+// restoreCluster runs barnabas restore for the only broker, and starts it. The partition keeps what
+// the store has of its history.
+func (h *harness) restoreCluster(cluster string, p *partition) {
+	h.Step("restore the cluster from its store")
+	h.reformat(func(t *task.Task, e env.Env, o core.Options) error {
+		plan, err := restore.Read(t, e, cluster)
+		if err != nil {
+			return err
+		}
+		if len(plan.Problems) > 0 {
+			return plan.Problems[0].Err
+		}
+		return plan.Write(t, e, core.StorageOptions(o), o.Settings)
+	})
+	p.end, p.producers = h.storedEnd(p, p.start), nil
+	p.batches = slices.DeleteFunc(p.batches, func(b *batch) bool { return b.First >= p.end })
+	h.startBrokers()
 	h.checkLog(p)
 }
 

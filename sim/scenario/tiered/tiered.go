@@ -2,7 +2,8 @@
 //
 // [All] lists the scenarios. They share a model of a partition's records (model.go) and of the
 // objects in the store (objects.go), and a harness that writes (harness.go, producers.go) and reads
-// (fetch.go, offsets.go). Each of the remaining files has one scenario.
+// (fetch.go, offsets.go). operator.go has the steps of procedures. Each of the remaining files has
+// one scenario.
 package tiered
 
 import (
@@ -60,6 +61,18 @@ func All() []scenario.Scenario {
 		{
 			Name: "tiered-wrong-url", Setup: separateControllerSetup, Play: playWrongURL,
 			Doc: "a broker with another store than its peers uploads and evicts nothing",
+		},
+		{
+			Name: "tiered-moved-store", Setup: movedStoreSetup, Play: playMovedStore,
+			Doc: "a move of the store loses nothing if the copy is interrupted, or a broker keeps the old URL",
+		},
+		{
+			Name: "tiered-lost-store", Setup: oneOrThreeSetup, Play: playLostStore,
+			Doc: "after the store is lost, the brokers' advice resumes tiering and keeps the local records",
+		},
+		{
+			Name: "tiered-test-copy", Setup: testCopySetup, Play: playTestCopy,
+			Doc: "a cluster gets its store back from a test copy, even if it is started between the steps",
 		},
 		{
 			Name: "tiered-disabling", Setup: separateControllerSetup, Play: playDisabling,

@@ -9,7 +9,6 @@ import (
 // playWrongURL restarts one broker with a mistyped URL, and lets it lead a partition that has no
 // remote records yet (rule R10).
 func playWrongURL(r *scenario.Run) {
-	const urlConfig = "remote.log.storage.url"
 	h := newHarness(r)
 	ids := scenario.Shuffled(h, h.Brokers())
 	mistyped := ids[0]
