@@ -11,8 +11,8 @@ const leakTimeout = 45 * time.Second
 
 // checkLeaks kills all clients and checks that the brokers release their resources.
 func (s *simulation) checkLeaks() {
-	s.causes.Count("KeptForNobody", !s.shouldStop() && !s.HasUnconfinedCorruption())
-	if s.shouldStop() || s.HasUnconfinedCorruption() {
+	s.causes.Count("KeptForNobody", !s.shouldStop())
+	if s.shouldStop() {
 		return
 	}
 	s.killClients()
