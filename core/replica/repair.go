@@ -34,9 +34,16 @@ const (
 
 // repairs is a manager's state for its corrupt replicas.
 type repairs struct {
-	all     ordered.Map[storage.LogNumber, *replicaRepair]
-	due     ordered.Queue[*replicaRepair]
-	workers int
+	all        ordered.Map[storage.LogNumber, *replicaRepair]
+	due        ordered.Queue[*replicaRepair]
+	workers    int
+	readStored func(*task.Task, *Partition, record.Offset) ([]byte, error) // may be nil
+}
+
+// OnRepairFromStore sets the source of the batches that a corrupt replica needs, and that the others
+// have evicted. It must behave as a storage.StoreReader.
+func (m *Manager) OnRepairFromStore(read func(*task.Task, *Partition, record.Offset) ([]byte, error)) {
+	m.repairs.readStored = read
 }
 
 // replicaRepair is the repair of one replica. It is due, in an attempt, or backing off.
@@ -118,7 +125,15 @@ func (r *replicaRepair) attempt(t *task.Task) error {
 			donors = append(donors, c.send)
 		}
 	}
-	return p.Log.Repair(t, donors)
+	read := p.manager.repairs.readStored
+	if read == nil {
+		return p.Log.Repair(t, donors)
+	}
+	return p.Log.RepairWithStore(t, donors, func(t *task.Task, from record.Offset) ([]byte, error) {
+		batches, err := read(t, p, from)
+		r.fetchedBytes += int64(len(batches))
+		return batches, err
+	})
 }
 
 // report records the result of an attempt, and logs it if it is news.

@@ -1,6 +1,7 @@
 package storage
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 
@@ -19,7 +20,8 @@ type donation struct {
 	repairResponse
 	headers []record.Header // of the batches; empty if no donor has the first
 	// unknown is the error of a donor that may have the batch. Such a donor never counts as lacking it.
-	unknown error
+	unknown   error
+	isEvicted bool // a donor has the batch only in the object store
 }
 
 // each yields the batches.
@@ -46,7 +48,7 @@ func (r *repair) fetch(t *task.Task, donors []*donor, q repairRequest) (donation
 		}
 		switch {
 		case err != nil:
-			lack.unknown = err
+			lack.unknown, lack.isEvicted = err, lack.isEvicted || m.failure == errEvicted.Error()
 		case len(m.headers) > 0:
 			return m, nil
 		case m.next > q.from && (m.next < lack.next || m.next == lack.next && lack.holeBytes == 0):
@@ -54,6 +56,36 @@ func (r *repair) fetch(t *task.Task, donors []*donor, q repairRequest) (donation
 		}
 	}
 	return lack, nil
+}
+
+// storeDonor returns the object store as a donor, or nil without a reader. It fills only holes,
+// because a rewrite needs the state of its sources.
+func storeDonor(read StoreReader) *donor {
+	if read == nil {
+		return nil
+	}
+	return &donor{send: func(t *task.Task, request []byte) ([]byte, error) {
+		var m repairResponse
+		q, err := decodeRepairRequest(request)
+		if err == nil {
+			m.batches, err = read(t, q.from)
+		}
+		return m.encode(), err
+	}}
+}
+
+// fetchWithStore is fetch from all donors and, if one has evicted the offset, from the object store.
+func (r *repair) fetchWithStore(t *task.Task, q repairRequest) (donation, error) {
+	m, err := r.fetch(t, r.donors, q)
+	if err != nil || !m.isEvicted || r.store == nil {
+		return m, err
+	}
+	stored, err := r.fetch(t, []*donor{r.store}, q)
+	if err != nil || len(stored.headers) > 0 {
+		return stored, err
+	}
+	m.unknown = cmp.Or(stored.unknown, m.unknown)
+	return m, nil
 }
 
 // ask sends one request. The donor runs in a task of its own, so that Close does not wait for it.

@@ -54,7 +54,7 @@ func (r *repair) patchHole(t *task.Task, s *logSegment, h hole) (unknown error) 
 	p := &holePatcher{repair: r, segment: s, hole: h, isCompacted: r.mayBeCompacted(s)}
 	p.pending = patch{base: h.base, end: h.base, position: h.from}
 	for p.pending.end < h.end {
-		m, err := r.fetch(t, r.donors, repairRequest{from: max(p.pending.end, l.start), end: h.end})
+		m, err := r.fetchWithStore(t, repairRequest{from: max(p.pending.end, l.start), end: h.end})
 		switch {
 		case err != nil:
 		case len(m.headers) > 0:

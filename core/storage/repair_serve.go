@@ -11,6 +11,10 @@ import (
 // donorPause is how long a request for a whole log pauses its compaction.
 const donorPause = time.Second
 
+// errEvicted is the failure of a donor that has the offset only in the object store. The requester
+// recognizes its text.
+var errEvicted = errors.New("its copy is in the object store")
+
 // ServeRepair responds to a request of another node's Log.Repair. It serves all durable batches,
 // committed or not, so the caller must have authorized the requester as a node of the cluster.
 func (d *Directory) ServeRepair(t *task.Task, request []byte) []byte {
@@ -48,7 +52,7 @@ func (d *Directory) readForRepair(t *task.Task, q repairRequest) (m repairRespon
 		case q.from < l.logStart:
 			return repairResponse{next: l.logStart}, nil
 		case q.from < l.start:
-			return m, errors.New("its copy is in the object store")
+			return m, errEvicted
 		case l.corrupt.at(q.from) != nil:
 			return l.repairer().describeHole(t, q.from)
 		}

@@ -55,6 +55,7 @@ func NewManager(e env.Env, replicas *replica.Manager, o Options) *Manager {
 	m.claims.turn.free = 1
 	m.registerBootstrap()
 	if e.Store != nil {
+		replicas.OnRepairFromStore(m.readForRepair)
 		e.Loop.Go("tiered storage", m.run)
 		e.Loop.Go("tiered storage sweep", m.sweep)
 		e.Loop.Go("tiered storage writers", m.watchWriters)
