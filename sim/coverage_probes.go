@@ -1,6 +1,7 @@
 package sim
 
 import (
+	"math"
 	"slices"
 	"strings"
 
@@ -14,7 +15,7 @@ import (
 // simulatorProbes are the probes that the simulator observes itself: one per served API, one per
 // fault kind that takes effect, broker lifecycle events, and errors returned to clients. New
 // ones go last, so that Marks keeps the names that it has.
-var simulatorProbes = append(requestProbes(), strings.Fields(`
+var simulatorProbes = slices.Concat(requestProbes(0, lastMarkedAPI), strings.Fields(`
 	fault-N1 fault-N2 fault-N5 fault-N6 fault-N8
 	fault-D1 fault-D2 fault-D3 fault-D4 fault-D5 fault-D6 fault-D7 fault-D8 fault-D9 fault-D10 fault-D11 fault-D13
 	fault-P1 fault-P2 fault-P3 fault-P5 fault-T1 fault-C2 fault-DeleteRecords fault-Command fault-Readdress fault-Disconnect
@@ -62,7 +63,7 @@ var simulatorProbes = append(requestProbes(), strings.Fields(`
 	mistake-on-several-nodes mistake-refused mistake-directory-needed mistake-corrected
 	procedure-decommission procedure-unregister procedure-recover-quorum procedure-recover-quorum-empty
 	procedure-interrupted procedure-repeated unregistered-broker-exited procedure-restore procedure-recover-quorum-restored
-`)...)
+`), requestProbes(lastMarkedAPI+1, math.MaxInt16))
 
 // MarksMax is the number of coverage probes that Result.Seen has room for.
 const MarksMax = 320

@@ -8,10 +8,15 @@ import (
 // Every API that brokers serve is sent by some simulated client that checks the response. A
 // coverage probe per API shows that a campaign sent it, and a test fails if no client does.
 
-// requestProbes returns a probe for each served API, in order of API key.
-func requestProbes() (names []string) {
+// lastMarkedAPI is the last API whose probe is among Marks, whose indexes must not change.
+const lastMarkedAPI = protocol.KeyDeleteShareGroupOffsets
+
+// requestProbes returns a probe for each served API with a key from first to last, in that order.
+func requestProbes(first, last int16) (names []string) {
 	for _, row := range api.Table() {
-		names = append(names, requestProbe(row.Key))
+		if first <= row.Key && row.Key <= last {
+			names = append(names, requestProbe(row.Key))
+		}
 	}
 	return names
 }
