@@ -24,7 +24,7 @@ func TestCreateACLsRejectsAddressRangesBelowLevel32(t *testing.T) {
 		if records, _ := c.CreateACLs(request); (len(records) == 0) != (want == protocol.ErrInvalidRequest) {
 			t.Errorf("%s: got %d records at the latest level", host, len(records))
 		}
-		c.image.Features.Set("metadata.version", 31)
+		c.Image().Features.Set("metadata.version", 31)
 		records, response := c.CreateACLs(request)
 		if got := response.Results[0].ErrorCode; got != want || (len(records) == 1) != (want == protocol.ErrNone) {
 			t.Errorf("%s: got %v and %d records, want %v", host, got, len(records), want)

@@ -116,7 +116,7 @@ func (c *corpus) lengths() {
 
 // headers adds the cases about request headers.
 func (c *corpus) headers() {
-	for _, key := range []int16{-1, -32768, 32767, 93, 1000, 4, 5, 6, 7} {
+	for _, key := range []int16{-1, -32768, 32767, 95, 1000, 4, 5, 6, 7} {
 		c.add(fmt.Sprintf("header/key %d", key), framed(requestHeader(key, 0, false)))
 	}
 	for api := range protocol.APIs {
