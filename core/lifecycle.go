@@ -124,9 +124,6 @@ func (b *Broker) register(t *task.Task) error {
 				me, ok := b.image.Brokers.Get(b.self)
 				return ok && me.Incarnation == b.incarnation
 			})
-		// after a storage error, another controller takes over
-		case protocol.ErrNotController, protocol.ErrRequestTimedOut, protocol.ErrKafkaStorageError:
-			began = b.env.Loop.Now()
 		case protocol.ErrUnsupportedVersion:
 			return errors.New("the cluster has feature levels that this release does not support: see barnabas " +
 				"cluster feature list")
@@ -135,7 +132,10 @@ func (b *Broker) register(t *task.Task) error {
 				return err
 			}
 		default:
-			return fmt.Errorf("the controller rejected this broker's registration: %w", code)
+			if !code.Retriable() { // even after a storage error, another controller takes over
+				return fmt.Errorf("the controller rejected this broker's registration: %w", code)
+			}
+			began = b.env.Loop.Now()
 		}
 		if err := b.backOff(t); err != nil {
 			return err
