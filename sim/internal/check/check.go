@@ -140,6 +140,7 @@ func (c *Checkers) AfterStep(b *view.Broker, changed func(p *replica.Partition, 
 			changed(p, was)
 			c.Replicas.advance(b, p, was)
 		}
+		c.Replicas.checkCleanup(b, p, was)
 		if p.Log.IsCorrupt() {
 			c.Causes.Record(excuse.Corruption, b.Place(), c.Now())
 		}

@@ -34,6 +34,9 @@ type quorumNode struct {
 	controllerEpoch      int32         // the latest epoch in which it led the metadata quorum
 	committedAtElection  record.Offset // the metadata log's commit offset at the start of controllerEpoch
 	metadataCurrentAt    task.Instant  // when it last had all committed metadata
+
+	committed record.Offset // its commit offset as the leader
+	voters    []raft.Voter  // its voter set then, if that was not committed yet
 }
 
 // appendedVoterSet is a voter set that a leader of the metadata quorum has appended. It takes effect
@@ -115,11 +118,26 @@ func (c *Quorum) checkLeader(b *view.Broker, q *quorum.Quorum, n *quorumNode) {
 	}
 	c.controllers[epoch] = now
 	c.trackAppendedVoters(q)
+	c.checkCommitDuringVoterChange(b, q, n)
 	if committed, isEstablished := q.Committed(); n.controllerEpoch != epoch {
 		n.controllerEpoch, n.committedAtElection = epoch, committed
 	} else if committed > n.committedAtElection && !isEstablished {
 		c.reportInternalf("CommittedByMajority", "broker %d leads the metadata quorum in epoch %d and advanced the commit offset to %d (from %d) before committing a record of that epoch",
 			b.ID, epoch, committed, n.committedAtElection)
+	}
+}
+
+// checkCommitDuringVoterChange checks that a leader commits only by the voter set that it has appended
+// (rule S22). CheckMajority also accepts the previous set, since it does not know when the leader
+// committed.
+func (c *Quorum) checkCommitDuringVoterChange(b *view.Broker, q *quorum.Quorum, n *quorumNode) {
+	committed, _ := q.Committed()
+	isSameTerm := n.controllerEpoch == q.Epoch() && n.voters != nil && slices.Equal(n.voters, q.VoterSet())
+	if isSameTerm && committed > n.committed && !c.hasMajority(n.voters, committed) {
+		c.reportInternalf("CommittedByMajority", "broker %d committed metadata up to %d without a durable majority of its new voter set", b.ID, committed)
+	}
+	if n.committed, n.voters = committed, nil; q.HasUncommittedVoters() {
+		n.voters = slices.Clone(q.VoterSet())
 	}
 }
 
@@ -167,19 +185,20 @@ func (c *Quorum) CheckMajority(by *view.Broker, end record.Offset) {
 // isOnMajority reports whether the metadata up to end is durable on a majority of the committed
 // voter set, or of an appended one that differs from it by at most one node.
 func (c *Quorum) isOnMajority(end record.Offset) bool {
-	hasMajority := func(voters []raft.Voter) bool {
-		have := 0
-		for _, v := range voters {
-			if c.voterDurableEnd(v) >= end {
-				have++
-			}
-		}
-		return have > len(voters)/2
-	}
 	committed := c.committedVoters()
-	return hasMajority(committed) || slices.ContainsFunc(c.appendedVoters, func(s appendedVoterSet) bool {
-		return s.end >= end && countMissing(s.voters, committed)+countMissing(committed, s.voters) <= 1 && hasMajority(s.voters)
+	return c.hasMajority(committed, end) || slices.ContainsFunc(c.appendedVoters, func(s appendedVoterSet) bool {
+		return s.end >= end && countMissing(s.voters, committed)+countMissing(committed, s.voters) <= 1 && c.hasMajority(s.voters, end)
 	})
+}
+
+func (c *Quorum) hasMajority(voters []raft.Voter, end record.Offset) bool {
+	have := 0
+	for _, v := range voters {
+		if c.voterDurableEnd(v) >= end {
+			have++
+		}
+	}
+	return have > len(voters)/2
 }
 
 // countMissing returns the number of voters whose node ID is not in other.

@@ -93,6 +93,7 @@ type Replica struct {
 	isr              []int32
 	resetPending     bool          // the log was reset, and the reset is not durable yet
 	lastStableOffset record.Offset // of a leader, or -1
+	cleanup          cleanupProgress
 }
 
 func newReplicas(e *Env, copies *Copies) *Replicas {
@@ -262,7 +263,7 @@ func (c *Replicas) advance(b *view.Broker, p *replica.Partition, was *Replica) {
 	if !isResetPending(log) {
 		l.durableEnds[key] = max(l.durableEnds[key], high, log.DurableEnd())
 	}
-	*was = Replica{log, was.openedAt, epoch, high, log.End(), log.DurableEnd(), p.ISR(), isResetPending(log), stable}
+	*was = Replica{log, was.openedAt, epoch, high, log.End(), log.DurableEnd(), p.ISR(), isResetPending(log), stable, was.cleanup}
 }
 
 // checkLeader checks the leader replica of a partition in a cluster. began is set in the first step

@@ -33,7 +33,7 @@ var table = []Entry{
 	{"DeletedKeyBack", "DeletedKeyReappeared", safety, inLedger, "A key with a tombstone stays deleted."},
 	{"DeletionGoneEarly", "TombstoneRemovedEarly", safety, inLedger, "A tombstone is retained for delete.retention.ms."},
 	{"StableEndMonotone", "LastStableOffsetMonotone", safety, inCheck, "The last stable offset never decreases within a leader epoch."},
-	{"EndsInOrder", "LogOffsetsOrdered", safety, inCheck, "Log start offset ≤ durable end offset ≤ log end offset."},
+	{"EndsInOrder", "LogOffsetsOrdered", safety, inCheck, "Log start offset ≤ durable end offset ≤ log end offset, and retention and compaction stay below the high watermark."},
 	{"HighWatermarkStable", "HighWatermarkDurable", safety, inCheck, "The high watermark covers only durable records."},
 	{"CompactedRecordChanged", "", safety, inLedger, "Compaction never changes a record that it keeps."},
 

@@ -1,0 +1,32 @@
+package check
+
+import (
+	"barnabas/core/record"
+	"barnabas/core/replica"
+	"barnabas/sim/internal/view"
+)
+
+// cleanupProgress is how far retention and compaction have come in a leader's log.
+type cleanupProgress struct {
+	isLeader        bool
+	start, cleanEnd record.Offset
+}
+
+// checkCleanup checks, in the step in which a leader deletes or compacts records, that it relied only
+// on committed ones. Later the high watermark has usually caught up, which hides the mistake.
+func (c *Replicas) checkCleanup(b *view.Broker, p *replica.Partition, was *Replica) {
+	log, before := p.Log, was.cleanup
+	was.cleanup = cleanupProgress{p.IsLeader(), log.Start(), log.CleanEnd()}
+	if !before.isLeader || !p.IsLeader() || was.cleanup == before {
+		return
+	}
+	switch committed := max(p.HighWatermark(), c.Committed(view.KeyOfLog(log))); {
+	case log.Start() > max(before.start, committed):
+		c.reportInternalf("EndsInOrder", "broker %d deleted uncommitted records of %s: log start offset %d, high watermark %d",
+			b.ID, log.Name, log.Start(), committed)
+	// A repair that rewrites a segment also marks it as compacted.
+	case log.CleanEnd() > max(before.cleanEnd, committed, log.KnownHighWatermark()) && !b.MayHaveLostBytes():
+		c.reportInternalf("EndsInOrder", "broker %d compacted uncommitted records of %s: clean up to offset %d, high watermark %d",
+			b.ID, log.Name, log.CleanEnd(), committed)
+	}
+}
