@@ -162,6 +162,10 @@ mutants:
 mutant-plans *ARGS='':
     go run -tags mutants ./cmd/barnabas/ci/mutants -record {{ARGS}}
 
+# Measure the seeds that the bugs of docs/TICKETS.md need, and write that page (MUTANTS: names, or none).
+tickets *MUTANTS='':
+    go run -tags mutants ./cmd/barnabas/ci/mutants -tickets -record {{MUTANTS}}
+
 # Fuzz every target. CI fuzzes a third of them in each run.
 fuzz:
     CI_ALL=1 .ci/run fuzz

@@ -29,7 +29,7 @@ const (
 func (s *suite) search(t *target, shrinks bool) (small *plan.Plan, err error) {
 	for i := range uint64(searchRanges) {
 		first := t.seed + i*1000
-		p, v := s.firstDetectingSeed(t, first)
+		p, v := s.firstDetectingSeed(t, first, searchSeeds)
 		if p == nil {
 			s.failf("%v: not detected in %d seeds from %d", t, searchSeeds, first)
 			return nil, nil
@@ -54,12 +54,12 @@ func (s *suite) search(t *target, shrinks bool) (small *plan.Plan, err error) {
 	return nil, nil
 }
 
-// firstDetectingSeed returns the plan of the first seed that detects the target, or nil.
-func (s *suite) firstDetectingSeed(t *target, first uint64) (*plan.Plan, sim.Violation) {
+// firstDetectingSeed returns the plan of the first of some seeds that detects the target, or nil.
+func (s *suite) firstDetectingSeed(t *target, first uint64, seeds int) (*plan.Plan, sim.Violation) {
 	s.enable(t.mutant.ID)
 	defer s.enable(mutant.None)
 	// The first seed runs alone, because it is often the only one needed.
-	for done, count := 0, 1; done < searchSeeds; done, count = done+count, s.jobs {
+	for done, count := 0, 1; done < seeds; done, count = done+count, min(s.jobs, seeds-done-count) {
 		plans := make([]*plan.Plan, count)
 		results := s.runAll(count, func(i int) sim.Result {
 			plans[i] = s.draw(sim.Options{Seed: first + uint64(done+i), Virtual: t.virtual, Profile: t.profile})
@@ -89,14 +89,8 @@ func (s *suite) shrink(t *target, p *plan.Plan, v sim.Violation) *plan.Plan {
 		}
 		return time.Duration(found.At), ok
 	}
-	// A run has its own cluster first, and then one for each scenario.
-	small := p.Clone()
-	small.Scenarios = slices.DeleteFunc(small.Scenarios, func(one plan.Scenario) bool {
-		return !strings.HasPrefix(v.Detail, "scenario "+one.Name+":")
-	})
-	if len(small.Scenarios) > 0 {
-		small.Clients, small.Faults, small.Settings, small.Chances, small.Limits = nil, nil, nil, nil, nil
-	} else {
+	small := failingPart(p, v)
+	if len(small.Scenarios) == 0 {
 		small = shrink.Coarse(small, time.Duration(v.At), detects, func() bool { return events >= s.shrinkEvents })
 	}
 	small.Mutant, small.Expect = t.mutant.Name, v.Invariant
@@ -109,4 +103,24 @@ func (s *suite) shrink(t *target, p *plan.Plan, v sim.Violation) *plan.Plan {
 		return nil
 	}
 	return small
+}
+
+// failingPart returns the part of a plan in which the violation occurred: its own cluster, which runs
+// first, or a scenario.
+func failingPart(p *plan.Plan, v sim.Violation) *plan.Plan {
+	part := p.Clone()
+	part.Scenarios = slices.DeleteFunc(part.Scenarios, func(one plan.Scenario) bool { return one.Name != scenarioOf(v) })
+	if len(part.Scenarios) > 0 {
+		part.Clients, part.Faults, part.Settings, part.Chances, part.Limits = nil, nil, nil, nil, nil
+	}
+	return part
+}
+
+// scenarioOf returns the scenario that has the violation, or "".
+func scenarioOf(v sim.Violation) string {
+	if rest, ok := strings.CutPrefix(v.Detail, "scenario "); ok {
+		name, _, _ := strings.Cut(rest, ":")
+		return name
+	}
+	return ""
 }

@@ -27,7 +27,9 @@ func newFakeSimulator(t *testing.T) *fakeSimulator {
 	if err := os.Mkdir(filepath.Join(f.dir, plansDir), 0o755); err != nil {
 		t.Fatal(err)
 	}
-	for name, text := range map[string]string{seedsFile: testMutant + " 10\n", pairsFile: "AckedOnDisk " + testMutant + " single 1 10\n"} {
+	for name, text := range map[string]string{
+		seedsFile: testMutant + " 10\n", pairsFile: "AckedOnDisk " + testMutant + " single 1 10\n", ticketsFile: "",
+	} {
 		if err := os.WriteFile(filepath.Join(f.dir, name), []byte(text), 0o644); err != nil {
 			t.Fatal(err)
 		}
@@ -45,6 +47,10 @@ func onlySeed(detecting uint64, invariant string) func(uint64, bool) string {
 }
 
 func (f *fakeSimulator) run(record bool, search time.Duration) error {
+	return f.suite(record, search).run([]string{testMutant})
+}
+
+func (f *fakeSimulator) suite(record bool, search time.Duration) *suite {
 	var enabled mutant.ID
 	s := suite{dir: f.dir, jobs: 1, record: record, searchBudget: search, out: io.Discard}
 	s.enable = func(id mutant.ID) { enabled = id }
@@ -61,7 +67,7 @@ func (f *fakeSimulator) run(record bool, search time.Duration) error {
 		return r
 	}
 	f.searched = 0
-	return s.run([]string{testMutant})
+	return &s
 }
 
 func TestRecordedPlan(t *testing.T) {

@@ -14,8 +14,9 @@ import (
 )
 
 const (
-	seedsFile = "mutant-seeds.txt"
-	pairsFile = "invariant-mutants.txt"
+	defaultDir = "sim/testdata/campaign"
+	seedsFile  = "mutant-seeds.txt"
+	pairsFile  = "invariant-mutants.txt"
 
 	defaultSeed = 7_000_001 // where the search for a new mutant starts
 )
@@ -87,10 +88,17 @@ func loadTargets(dir string, names []string) ([][]*target, error) {
 			return nil, fmt.Errorf("unknown mutant %q", name)
 		}
 	}
+	measured, err := loadMeasurements(dir)
+	if err != nil {
+		return nil, err
+	}
 	var all [][]*target
 	for _, e := range mutant.All() {
 		targets := byMutant[e.Name]
-		if e.Test == "" {
+		// docs/TICKETS.md lists the mutants that no seed is known to detect.
+		m, isTicket := measured[e.Name]
+		isMissed := isTicket && m.seeds == 0 && seeds[e.Name] == 0
+		if e.Test == "" && !isMissed {
 			t := &target{mutant: e, profile: e.Profile, virtual: time.Minute, seed: defaultSeed}
 			if seed, ok := seeds[e.Name]; ok {
 				t.seed = seed

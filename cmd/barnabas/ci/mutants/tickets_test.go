@@ -1,0 +1,48 @@
+package main
+
+import (
+	"os"
+	"path/filepath"
+	"testing"
+)
+
+func TestTicketsPageIsCurrent(t *testing.T) {
+	const root = "../../../.."
+	want, err := ticketsPage(filepath.Join(root, defaultDir))
+	if err != nil {
+		t.Fatal(err)
+	}
+	if got, err := os.ReadFile(filepath.Join(root, ticketsPagePath)); err != nil || string(got) != want {
+		t.Errorf("%s differs from the mutants and their measurements (just tickets none): %v", ticketsPagePath, err)
+	}
+}
+
+func TestMeasureTicket(t *testing.T) {
+	const name, last = "no-check-quorum", ticketFirstSeed + ticketSeeds - 1
+	for _, c := range []struct {
+		name     string
+		violated func(uint64, bool) string
+		want     measurement
+	}{
+		{"in the last seed", onlySeed(last, "AckedOnDisk"), measurement{seeds: ticketSeeds, invariant: "AckedOnDisk"}},
+		{"too late", onlySeed(last+1, "AckedOnDisk"), measurement{}},
+		{"also without the mutant", func(uint64, bool) string { return "AckedOnDisk" }, measurement{}},
+	} {
+		t.Run(c.name, func(t *testing.T) {
+			f := newFakeSimulator(t)
+			f.violated = c.violated
+			if err := f.suite(false, 0).measureTickets([]string{name}); err != nil {
+				t.Fatal(err)
+			}
+			results, err := loadMeasurements(f.dir)
+			if got, ok := results[name]; err != nil || !ok || got != c.want {
+				t.Errorf("measurement: got %v (recorded: %t, error: %v), want %v", got, ok, err, c.want)
+			}
+			// CI has no seed for a missed mutant, and must not search for one.
+			targets, err := loadTargets(f.dir, []string{name})
+			if err != nil || (len(targets) > 0) != (c.want.seeds > 0) {
+				t.Errorf("got %d targets and error %v", len(targets), err)
+			}
+		})
+	}
+}
