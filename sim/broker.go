@@ -106,6 +106,9 @@ func (b *broker) start() {
 	if b.runsPreviousRelease = b.isDowngraded; s.Plan.Has(plan.Downgrade, 0) {
 		e.Network = mixedNetwork{e.Network, e.Loop, b}
 	}
+	if c := s.scenario; c != nil && c.peerErrors != nil {
+		e.Network = peerErrorNetwork{e.Network, e.Loop, c.peerErrors}
+	}
 	s.checks.OnStart(b.Broker)
 	b.RemovedFiles, b.journalWrites = nil, nil // a crash may have left writes unreported
 	b.diskFaults.resetForNewProcess()

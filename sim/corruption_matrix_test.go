@@ -12,6 +12,7 @@ import (
 	"barnabas/sim/internal/rng"
 	"barnabas/sim/internal/view"
 	"barnabas/sim/ledger"
+	"barnabas/sim/plan"
 	"barnabas/sim/scenario"
 )
 
@@ -89,7 +90,7 @@ func (m *corruptionMatrix) run(t *testing.T, seed uint64) {
 		return setup.With("min.insync.replicas", "2", "scrub.bytes.per.second", "10485760")
 	}}
 	draws := scenario.NewDraws(rng.ForSeed(seed))
-	setup, p, problem := setUpScenario(chosen, seed, draws)
+	setup, p, problem := setUpScenario(chosen, plan.Scenario{Seed: seed}, draws)
 	if problem != "" {
 		t.Fatal(problem)
 	}

@@ -39,6 +39,7 @@ func Draw(o Options) *plan.Plan {
 	p := swarm.Generate(swarm.Options{
 		Seed: o.Seed, Virtual: o.Virtual, Profile: o.Profile, Brokers: o.Brokers, Clients: o.Clients,
 		Scenarios: scenarioNames(scenarios), SingleScenario: o.Scenario != "", Overrides: normalizeOverrides(o.Set),
+		HasOwnScenarios: len(e.Scenarios) > 0,
 	})
 	p.Variant, p.Invariants = o.Variant, e.invariantNames()
 	if p.HasOnlyScenarios() {

@@ -16,6 +16,7 @@ import (
 	"barnabas/sim/internal/rng"
 	"barnabas/sim/internal/view"
 	"barnabas/sim/kernel"
+	"barnabas/sim/plan"
 	"barnabas/sim/scenario"
 	"barnabas/sim/simstore"
 )
@@ -69,7 +70,7 @@ func (s *simulation) rehearseRestore() {
 			(&restoreRehearsal{r, r.Cluster.(*scenarioCluster), s.storeCopy}).play(s.checks.Tiering)
 		},
 	}
-	result := runChosenScenario(rehearsal, s.kernel.Random.Below(1<<32, rng.StreamRehearsal, 0), "", o)
+	result := runChosenScenario(rehearsal, plan.Scenario{Seed: s.kernel.Random.Below(1<<32, rng.StreamRehearsal, 0)}, "", o)
 	if s.result.Violations, s.result.Page = result.Violations, result.Page; len(s.storeCopy.required) > 0 {
 		s.probe("procedure-restore")
 	}

@@ -23,6 +23,7 @@ type scenarioCluster struct {
 	nodeConfigs map[int32][]plan.Setting // per-node overrides of the plan's configs
 	frozen      map[int32]bool
 	isolated    map[int32]bool // partitioned from all other nodes
+	peerErrors  *peerErrors    // nil without Setup.PeerErrors
 }
 
 // indefinitely is longer than any scenario, so a fault with this duration lasts until the scenario
@@ -253,6 +254,13 @@ func (c *scenarioCluster) Slow(id int32, factor int64, duration time.Duration) {
 func (c *scenarioCluster) Fill(id int32, duration time.Duration) {
 	f := plan.Fault{At: time.Duration(c.sim.kernel.Now() - task.Instant(0)), Kind: plan.Full, Broker: id, For: duration}
 	c.sim.injectFault(&f)
+}
+
+func (c *scenarioCluster) Inject(f plan.Fault) {
+	if f.At = time.Duration(c.sim.kernel.Now()); f.Kind == plan.RotLast {
+		c.sim.batches.End() // the fault changes the logs
+	}
+	c.sim.kernel.At(c.sim.kernel.Now(), func() { c.sim.injectFault(&f) }) // outside the client's step
 }
 
 func (c *scenarioCluster) SetClocksAhead(by time.Duration) {

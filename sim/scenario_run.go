@@ -21,12 +21,12 @@ const scenarioTimeout = 4 * time.Hour
 
 // runScenario runs one scenario in a simulation of its own.
 func runScenario(one plan.Scenario, variant string, o Options) Result {
-	return runChosenScenario(o.Extensions.scenariosMatching(one.Name)[0], one.Seed, variant, o)
+	return runChosenScenario(o.Extensions.scenariosMatching(one.Name)[0], one, variant, o)
 }
 
-func runChosenScenario(chosen scenario.Scenario, seed uint64, variant string, o Options) Result {
-	draws := scenario.NewDraws(rng.ForSeed(seed))
-	setup, p, problem := setUpScenario(chosen, seed, draws)
+func runChosenScenario(chosen scenario.Scenario, one plan.Scenario, variant string, o Options) Result {
+	draws := scenario.NewDraws(rng.ForSeed(one.Seed))
+	setup, p, problem := setUpScenario(chosen, one, draws)
 	if problem != "" {
 		return Result{Violations: []Violation{extensionFunc{"scenario", chosen.Name, "Setup"}.badExtension(problem)}}
 	}
@@ -39,6 +39,9 @@ func (s *simulation) playScenario(chosen scenario.Scenario, setup scenario.Setup
 	c := &scenarioCluster{sim: s, nodeConfigs: make(map[int32][]plan.Setting), frozen: make(map[int32]bool), isolated: make(map[int32]bool)}
 	for id, own := range setup.Own {
 		c.nodeConfigs[id] = own
+	}
+	if setup.PeerErrors {
+		c.peerErrors = newPeerErrors(s)
 	}
 	s.scenario, s.IsScenario, s.weakness.ignoredInvariants = c, true, strings.Join(setup.Unjudged, " ")
 	s.build()
@@ -78,7 +81,7 @@ func (s *simulation) playScenario(chosen scenario.Scenario, setup scenario.Setup
 
 // setUpScenario returns the scenario's setup and the plan of its cluster, or what is wrong with its
 // Setup function.
-func setUpScenario(chosen scenario.Scenario, seed uint64, draws *scenario.Draws) (setup scenario.Setup, p *plan.Plan, problem string) {
+func setUpScenario(chosen scenario.Scenario, one plan.Scenario, draws *scenario.Draws) (setup scenario.Setup, p *plan.Plan, problem string) {
 	defer func() {
 		if cause := recover(); cause != nil {
 			problem = fmt.Sprint("panicked: ", cause)
@@ -89,7 +92,7 @@ func setUpScenario(chosen scenario.Scenario, seed uint64, draws *scenario.Draws)
 		setup.Apart && (setup.Voters == 0 || setup.Voters == setup.Brokers) {
 		return setup, nil, fmt.Sprintf("returned an invalid cluster: Brokers %d, Voters %d, Apart %t", setup.Brokers, setup.Voters, setup.Apart)
 	}
-	p = swarm.GenerateScenario(seed, setup, scenarioTimeout)
+	p = swarm.GenerateScenario(one, setup, scenarioTimeout)
 	if _, err := parseBrokerConfigs(p, setup.Own); err != nil {
 		return setup, nil, "returned " + err.Error()
 	}

@@ -31,7 +31,7 @@ func TestEveryScenarioIsCleanAndHasOneDigest(t *testing.T) {
 }
 
 func TestSeedsOfTheSwarmTakeTurnsWithAllScenarios(t *testing.T) {
-	const each = 6 // scenarios per virtual minute
+	const each, eachTiered, eachOfArea = 18, 12, 6 // scenarios per virtual minute
 	plays, all := make(map[string]int), Scenarios()
 	for seed := range uint64(len(all)) {
 		for _, s := range Draw(Options{Seed: 100 + seed, Virtual: time.Minute, Profile: "scenarios"}).Scenarios {
@@ -47,9 +47,14 @@ func TestSeedsOfTheSwarmTakeTurnsWithAllScenarios(t *testing.T) {
 	if !slices.Equal(swarm.Scenarios, only.Scenarios) || swarm.HasOnlyScenarios() || !only.HasOnlyScenarios() {
 		t.Errorf("profile swarm has the scenarios %v, but profile scenarios has %v", swarm.Scenarios, only.Scenarios)
 	}
-	tiered := Draw(Options{Seed: 7, Virtual: time.Minute, Profile: "tiered"}).Scenarios
-	if len(tiered) != each || slices.ContainsFunc(tiered, func(s plan.Scenario) bool { return !strings.HasPrefix(s.Name, "tiered-") }) {
-		t.Errorf("scenarios of profile tiered: got %v, want %d about tiered storage", tiered, each)
+	for _, c := range []struct {
+		profile, prefix string
+		want            int
+	}{{"tiered", "tiered-", eachTiered}, {"cluster", "replicas-", eachOfArea}, {"no-faults", "", 0}} {
+		got := Draw(Options{Seed: 7, Virtual: time.Minute, Profile: c.profile}).Scenarios
+		if len(got) != c.want || slices.ContainsFunc(got, func(s plan.Scenario) bool { return !strings.HasPrefix(s.Name, c.prefix) }) {
+			t.Errorf("scenarios of profile %s: got %v, want %d with the prefix %q", c.profile, got, c.want, c.prefix)
+		}
 	}
 	if p := Draw(Options{Seed: 7, Virtual: time.Minute, Brokers: 1}); len(p.Scenarios) > 0 {
 		t.Errorf("a run with a fixed broker count has scenarios: %v", p.Scenarios)
@@ -57,10 +62,13 @@ func TestSeedsOfTheSwarmTakeTurnsWithAllScenarios(t *testing.T) {
 }
 
 func TestAPlanKeepsItsScenarios(t *testing.T) {
-	o := Options{Seed: 3, Virtual: time.Minute, Scenario: "costs-writes"}
+	o := Options{Seed: 4, Virtual: time.Minute, Scenario: "costs-writes"}
 	read, err := plan.Parse(Draw(o).String())
 	if err != nil {
 		t.Fatal(err)
+	}
+	if !read.Scenarios[0].AllKnobs {
+		t.Errorf("the parsed scenario lacks all-knobs: %+v", read.Scenarios)
 	}
 	if byPlan, bySeed := RunPlan(read, Options{}), Run(o); byPlan.Digest != bySeed.Digest || bySeed.Operations == 0 {
 		t.Errorf("digest %x from the plan, %x from the seed, with %d operations", byPlan.Digest, bySeed.Digest, bySeed.Operations)

@@ -11,6 +11,7 @@ import (
 	"barnabas/sim/internal/check"
 	"barnabas/sim/internal/planinfo"
 	"barnabas/sim/internal/rng"
+	"barnabas/sim/plan"
 	"barnabas/sim/scenario"
 )
 
@@ -75,7 +76,7 @@ func TestPorcupineChecksEveryWorkload(t *testing.T) {
 func runToEnd(o Options) *simulation {
 	if o.Scenario != "" {
 		chosen, draws := o.Extensions.scenariosMatching(o.Scenario)[0], scenario.NewDraws(rng.ForSeed(1))
-		setup, p, _ := setUpScenario(chosen, 1, draws)
+		setup, p, _ := setUpScenario(chosen, plan.Scenario{Seed: 1}, draws)
 		s := newSimulation(p, o)
 		s.playScenario(chosen, setup, draws)
 		return s

@@ -52,7 +52,11 @@ func (p *Plan) String() string {
 		w.fault(&p.Faults[i])
 	}
 	for _, s := range p.Scenarios {
-		w.line("scenario", s.Name, s.Seed)
+		if s.AllKnobs {
+			w.line("scenario", s.Name, s.Seed, "all-knobs")
+		} else {
+			w.line("scenario", s.Name, s.Seed)
+		}
 	}
 	for _, one := range p.Workloads {
 		w.line("workload", one.Name, one.Seed)

@@ -112,7 +112,7 @@ func (r *parser) parseLine(l *lineScanner) {
 	case "fault":
 		p.Faults = append(p.Faults, l.fault(p.Brokers()))
 	case "scenario":
-		p.Scenarios = append(p.Scenarios, Scenario{Name: l.name(), Seed: l.unsigned(1<<64 - 1)})
+		p.Scenarios = append(p.Scenarios, Scenario{Name: l.name(), Seed: l.unsigned(1<<64 - 1), AllKnobs: l.accept("all-knobs")})
 	case "client":
 		r.endActor(l)
 		p.Clients = append(p.Clients, Client{ID: l.unsigned(1 << 32), FetchVersion: l.version("fetch-version")})

@@ -5,6 +5,8 @@ package plan
 type Scenario struct {
 	Name string
 	Seed uint64 // determines all its random choices
+	// AllKnobs lets the seed shrink the knobs that change the size or timing of responses too.
+	AllKnobs bool
 }
 
 // HasOnlyScenarios reports whether the plan's own cluster has nothing to do, so that a run can skip

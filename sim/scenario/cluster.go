@@ -91,6 +91,15 @@ type Copies interface {
 	Clone(id int32, lasts time.Duration)
 }
 
+// Injector injects further faults. The Cluster of a simulation run implements it.
+type Injector interface {
+	// Inject injects a fault as if it were in a plan. A process that it ends is restarted automatically.
+	Inject(f plan.Fault)
+	// FailPeerRequests makes one in n requests between nodes fail with one of RetriableErrors,
+	// without any effect. 0 ends that. It requires Setup.PeerErrors.
+	FailPeerRequests(oneIn int)
+}
+
 // Stores gives access to the object store, which brokers use if their configs enable tiered
 // storage. The Cluster of a simulation run implements it.
 type Stores interface {

@@ -2,6 +2,7 @@ package scenario
 
 import (
 	"fmt"
+	"math"
 	"reflect"
 	"slices"
 
@@ -63,6 +64,16 @@ func AskAgain[T protocol.Message](to func() *Conn, request protocol.Message, ver
 		return ""
 	})
 	return response
+}
+
+// RetriableErrors returns the error codes after which Kafka's clients retry.
+func RetriableErrors() (codes []protocol.Error) {
+	for code := range protocol.Error(math.MaxUint8) {
+		if code.Retriable() {
+			codes = append(codes, code)
+		}
+	}
+	return codes
 }
 
 // Codes returns the error codes in a response other than ErrNone, in field order.

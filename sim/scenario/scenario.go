@@ -48,6 +48,8 @@ type Setup struct {
 	UsualLimits []env.Limit
 	// Limits are knobs of core that the scenario sets explicitly.
 	Limits []plan.Limit
+	// PeerErrors enables Injector.FailPeerRequests.
+	PeerErrors bool
 }
 
 // With returns the setup with additional configs for all nodes, given as alternating names and

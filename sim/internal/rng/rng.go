@@ -81,6 +81,8 @@ const (
 	StreamShareGroups            = env.StreamSimulator + 350
 	StreamScenarioSeeds          = env.StreamSimulator + 361
 	StreamScenarioCluster        = env.StreamSimulator + 362
+	StreamExtraScenarios         = env.StreamSimulator + 363
+	StreamScenarioKnobs          = env.StreamSimulator + 364
 	StreamWriteBack              = env.StreamSimulator + 542
 	StreamFaultsAtStates         = env.StreamSimulator + 570
 	StreamReaddressing           = env.StreamSimulator + 571
@@ -96,6 +98,7 @@ const (
 // Streams for running a plan.
 const (
 	StreamFaultDetails  = env.StreamSimulator + 31
+	StreamPeerErrors    = env.StreamSimulator + 365
 	StreamBuggify       = env.StreamSimulator + 61
 	StreamIdleCheck     = env.StreamSimulator + 72
 	StreamAudits        = env.StreamSimulator + 73

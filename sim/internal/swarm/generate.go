@@ -53,6 +53,8 @@ type Options struct {
 
 	// Scenarios are the names of the scenarios to choose from.
 	Scenarios []string
+	// HasOwnScenarios means that Scenarios are extensions, whose models expect the usual knobs.
+	HasOwnScenarios bool
 	// SingleScenario makes the plan consist of one of Scenarios and nothing else.
 	SingleScenario bool
 	// Overrides are broker configs that replace the generated ones. They are set first, so that
@@ -64,7 +66,7 @@ type Options struct {
 func Generate(o Options) *plan.Plan {
 	g := &generator{Plan: &plan.Plan{Seed: o.Seed, Virtual: o.Virtual}, profile: findProfile(o.Profile), random: rng.ForSeed(o.Seed)}
 	if o.SingleScenario || g.profile.scenariosOnly {
-		g.Disks, g.Topics, g.Scenarios = []simdisk.Profile{simdisk.Plain(simdisk.Ordered)}, []string{"unused"}, genScenarios(o, g.random)
+		g.Disks, g.Topics, g.Scenarios = []simdisk.Profile{simdisk.Plain(simdisk.Ordered)}, []string{"unused"}, g.genScenarios(o, false)
 		return g.Plan
 	}
 	g.overrides = o.Overrides
@@ -155,11 +157,8 @@ func Generate(o Options) *plan.Plan {
 	g.genMixedReleases()
 	g.genOperator(isSwarm, noFaults)
 	// scenarios choose their own brokers, clients and configs
-	if g.profile.tiered {
-		o.Scenarios = tieredScenarios(o.Scenarios)
-	}
-	if (isSwarm || g.profile.tiered) && len(o.Scenarios) > 0 && o.Brokers == 0 && o.Clients == 0 && len(o.Overrides) == 0 {
-		g.Scenarios = genScenarios(o, g.random)
+	if o.Brokers == 0 && o.Clients == 0 && len(o.Overrides) == 0 {
+		g.Scenarios = g.genScenarios(o, isSwarm)
 	}
 	return g.Plan
 }

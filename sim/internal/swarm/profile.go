@@ -31,6 +31,8 @@ type Profile struct {
 	compound              bool // every seed has a compound plan
 	operator              bool // every seed has an operator
 	scenariosOnly         bool // a seed runs only scenarios
+
+	scenarioArea string // the package of sim/scenario whose scenarios a seed also runs
 }
 
 // Profiles returns all simulator profiles. A profile selects the workload and the faults of a run.
@@ -46,32 +48,32 @@ func Profiles() []Profile {
 			Doc: "swarm without disk faults, except that power loss drops unsynced data",
 		},
 		{
-			Name: "disk-faults", FormerName: "ailing", flakyDisks: true,
+			Name: "disk-faults", scenarioArea: "records", FormerName: "ailing", flakyDisks: true,
 			Doc: "swarm with frequent disk errors of every kind that preserve synced data",
 		},
 		{
 			Name: "network-partitions", FormerName: "split", brokers: 3, frequentPartitions: true,
 			Doc: "swarm with three brokers and frequent network partitions",
 		},
-		{Name: "single", Doc: "swarm with one broker that is its own controller", brokers: 1},
-		{Name: "replicas", Doc: "swarm with three brokers that replicate every partition", brokers: 3},
+		{Name: "single", scenarioArea: "records", Doc: "swarm with one broker that is its own controller", brokers: 1},
+		{Name: "replicas", scenarioArea: "replicas", Doc: "swarm with three brokers that replicate every partition", brokers: 3},
 		{
 			Name: "full-journal", FormerName: "full", brokers: 1, smallJournal: true,
 			Doc: "swarm with one broker whose small journal is sometimes full",
 		},
-		{Name: "groups", Doc: "swarm with a consumer group in every seed", groups: true},
+		{Name: "groups", scenarioArea: "groups", Doc: "swarm with a consumer group in every seed", groups: true},
 		{
 			Name: "topic-configs", FormerName: "settings", brokers: 1, reliableDisks: true, topicModel: true,
 			Doc: "one broker with healthy disks; a model checks topic config changes",
 		},
-		{Name: "cluster", Doc: "swarm with several nodes, some of them only brokers or controllers", multiBroker: true},
+		{Name: "cluster", scenarioArea: "replicas", Doc: "swarm with several nodes, some of them only brokers or controllers", multiBroker: true},
 		{
-			Name: "coordinator-failover", FormerName: "reigns", brokers: 3, groups: true, coordinatorFailovers: true,
+			Name: "coordinator-failover", scenarioArea: "groups", FormerName: "reigns", brokers: 3, groups: true, coordinatorFailovers: true,
 			Doc: "groups with three brokers and frequent coordinator changes",
 		},
 		{Name: "compaction", Doc: "one broker with healthy disks that compacts constantly and crashes often", brokers: 1, reliableDisks: true, compaction: true},
 		{
-			Name: "strict-isr", FormerName: "strict", brokers: 3, groups: true, strictMinISR: true,
+			Name: "strict-isr", scenarioArea: "groups", FormerName: "strict", brokers: 3, groups: true, strictMinISR: true,
 			Doc: "groups with three brokers and min.insync.replicas=3",
 		},
 		{
@@ -82,13 +84,13 @@ func Profiles() []Profile {
 			Name: "corruption", brokers: 3, damagedReplicas: true,
 			Doc: "swarm with three brokers whose files are often corrupted, truncated or removed",
 		},
-		{Name: "transactions", Doc: "cluster with transactional producers and consume-transform-produce loops", multiBroker: true, transactions: true},
+		{Name: "transactions", scenarioArea: "transactions", Doc: "cluster with transactional producers and consume-transform-produce loops", multiBroker: true, transactions: true},
 		{
-			Name: "share-groups", FormerName: "queues", multiBroker: true, shareGroups: true,
+			Name: "share-groups", scenarioArea: "queues", FormerName: "queues", multiBroker: true, shareGroups: true,
 			Doc: "cluster with a share group in every seed",
 		},
 		{
-			Name: "acls", FormerName: "rights", acls: true,
+			Name: "acls", scenarioArea: "access", FormerName: "rights", acls: true,
 			Doc: "swarm with changing ACLs in every seed",
 		},
 		{
@@ -96,10 +98,10 @@ func Profiles() []Profile {
 			Doc: "swarm with faults injected into client requests in every seed",
 		},
 		{
-			Name: "sasl", FormerName: "users", saslUsers: true,
+			Name: "sasl", scenarioArea: "access", FormerName: "users", saslUsers: true,
 			Doc: "swarm with SASL authentication, and users that are created and deleted",
 		},
-		{Name: "tiered", Doc: "swarm with tiered topics in every seed, and an object store that fails", tiered: true},
+		{Name: "tiered", scenarioArea: "tiered", Doc: "swarm with tiered topics in every seed, and an object store that fails", tiered: true},
 		{
 			Name: "compound-faults", compound: true,
 			Doc: "swarm with overlapping failures, lossy unclean elections and mixed releases",

@@ -13,25 +13,43 @@ import (
 	"barnabas/sim/simdisk"
 )
 
-// virtualTimePerScenario is the virtual run time for which a plan gets one scenario.
-const virtualTimePerScenario = 10 * time.Second
+// A plan of the profiles swarm, scenarios and tiered gets one scenario per virtualTimePerScenario. For
+// each virtualTimePerRound, it also gets a round of scenarios with all knobs, which a profile with a
+// scenarioArea gets too.
+const (
+	virtualTimePerScenario = 10 * time.Second
+	virtualTimePerRound    = 20 * time.Second
+	scenariosPerRound      = 4
+	areaScenariosPerRound  = 2
+)
 
-// genScenarios assigns scenarios to seeds round-robin, so that a campaign runs each equally often.
-func genScenarios(o Options, random env.Random) (chosen []plan.Scenario) {
-	count := uint64(o.Virtual / virtualTimePerScenario)
-	if o.SingleScenario {
-		count = 1
+// genScenarios returns the plan's scenarios. They are assigned to seeds round-robin, so that a
+// campaign runs each equally often.
+func (g *generator) genScenarios(o Options, isSwarm bool) []plan.Scenario {
+	names, count, perRound := o.Scenarios, uint64(o.Virtual/virtualTimePerScenario), uint64(scenariosPerRound)
+	take := func(count, first uint64, stream env.Stream, allKnobs bool) (chosen []plan.Scenario) {
+		for i := uint64(0); i < count && len(names) > 0; i++ {
+			name := names[(first+o.Seed*count+i)%uint64(len(names))]
+			chosen = append(chosen, plan.Scenario{Name: name, Seed: g.random.Below(1<<32, stream, i), AllKnobs: allKnobs})
+		}
+		return chosen
 	}
-	for i := range count {
-		name := o.Scenarios[(o.Seed*count+i)%uint64(len(o.Scenarios))]
-		chosen = append(chosen, plan.Scenario{Name: name, Seed: random.Below(1<<32, rng.StreamScenarioSeeds, i)})
+	switch area := g.profile.scenarioArea; {
+	case o.SingleScenario:
+		return take(1, 0, rng.StreamScenarioSeeds, !o.HasOwnScenarios && o.Seed/uint64(len(names))%2 == 0)
+	case area != "":
+		names = slices.DeleteFunc(slices.Clone(names), func(name string) bool { return !strings.HasPrefix(name, area+"-") })
+		if perRound = areaScenariosPerRound; !g.profile.tiered {
+			count = 0
+		}
+	case !isSwarm && !g.profile.scenariosOnly:
+		return nil
 	}
-	return chosen
-}
-
-// tieredScenarios returns the names of the scenarios about tiered storage.
-func tieredScenarios(names []string) []string {
-	return slices.DeleteFunc(slices.Clone(names), func(name string) bool { return !strings.HasPrefix(name, "tiered-") })
+	if o.HasOwnScenarios {
+		perRound = 0
+	}
+	return slices.Concat(take(count, 0, rng.StreamScenarioSeeds, false),
+		take(perRound*uint64(o.Virtual/virtualTimePerRound), uint64(len(names)/2), rng.StreamExtraScenarios, true))
 }
 
 // transparentConfigs are the randomized configs that do not affect any response.
@@ -51,7 +69,8 @@ func transparentLimits() []env.Limit {
 
 // GenerateScenario returns the plan for the cluster of a scenario that may run for the given
 // virtual time. See scenario.Setup.
-func GenerateScenario(seed uint64, setup scenario.Setup, timeout time.Duration) *plan.Plan {
+func GenerateScenario(one plan.Scenario, setup scenario.Setup, timeout time.Duration) *plan.Plan {
+	seed := one.Seed
 	g := &generator{Plan: &plan.Plan{Seed: seed, Virtual: timeout, Voters: setup.Voters, Apart: setup.Apart, Topics: []string{"unused"}}, random: rng.ForSeed(seed)}
 	rnd := g.sequence(rng.StreamScenarioCluster)
 	for range setup.Brokers {
@@ -79,7 +98,24 @@ func GenerateScenario(seed uint64, setup scenario.Setup, timeout time.Duration) 
 			g.Limits = append(g.Limits, plan.Limit{Name: limit.String(), Value: max(1<<rnd.below(10), limit.Min())})
 		}
 	}
+	if one.AllKnobs {
+		g.shrinkOtherLimits(setup.UsualLimits)
+	}
 	return g.Plan
+}
+
+// shrinkOtherLimits shrinks a third of the knobs that are neither set nor reserved. A scenario has
+// little data, so the values are near their minimum.
+func (g *generator) shrinkOtherLimits(reserved []env.Limit) {
+	// These decide which responses are correct, so every model would have to know them.
+	reserved = slices.Concat(reserved, []env.Limit{env.LimitDescribePage, env.LimitSessions, env.LimitSessionIdle})
+	for _, limit := range env.AllLimits() {
+		rnd := g.sequenceAt(rng.StreamScenarioKnobs, uint64(limit+1)<<32)
+		isSet := slices.ContainsFunc(g.Limits, func(l plan.Limit) bool { return l.Name == limit.String() })
+		if !isSet && !slices.Contains(reserved, limit) && rnd.oneIn(3) {
+			g.Limits = append(g.Limits, plan.Limit{Name: limit.String(), Value: limit.Min() << rnd.below(3)})
+		}
+	}
 }
 
 func (g *generator) setScenarioDefaultConfigs() {

@@ -22,6 +22,7 @@ func All() []scenario.Scenario {
 		{Name: "groups-expiry", Doc: "offsets and groups expire by each retention rule, neither early nor late", Setup: expirySetup, Play: expiryWalk},
 		{Name: "groups-failover", Doc: "a coordinator loses its followers or its leadership while requests are pending", Setup: failoverSetup, Play: failover},
 		{Name: "groups-large", Doc: "a group has very many partitions, or members with oversized metadata", Setup: largeSetup, Play: largeGroup},
+		{Name: "groups-full-journal", Doc: "a coordinator moves while its requests wait for journal space", Setup: fullJournalSetup, Play: fullJournal},
 	}
 }
 

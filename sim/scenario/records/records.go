@@ -19,6 +19,8 @@ func All() []scenario.Scenario {
 		{Name: "records-fetches", Doc: "multi-partition fetches respect their byte limits and wait times", Setup: fetchesSetup, Play: playFetches},
 		{Name: "records-sessions", Doc: "fetch sessions return exactly the changes, starve no partition, and are evicted correctly", Setup: sessionsSetup, Play: playSessions},
 		{Name: "records-handover", Doc: "a clean shutdown leaves valid Apache Kafka files, and startup takes over Kafka's", Setup: singleBrokerSetup, Play: playHandover},
+		{Name: "records-crashes", Doc: "a broker crashes at chosen disk operations, and a journal commit is corrupted", Setup: crashesSetup, Play: playCrashes},
+		{Name: "records-uncommitted", Doc: "retention and compaction ignore the records above a stalled high watermark", Setup: uncommittedSetup, Play: playUncommitted},
 	}
 }
 

@@ -31,6 +31,7 @@ func All() []scenario.Scenario {
 		{Name: "replicas-limits", Doc: "fetches, ISR changes and markers exceed the size of one request", Setup: limitsSetup, Play: playLimits},
 		{Name: "replicas-producer-limit", Doc: "only new producers are rejected at the limit on producer state, which survives restarts", Setup: producerLimitSetup, Play: playProducerLimit},
 		{Name: "replicas-backpressure", Doc: "followers stay in the ISR, and rejoin it, under full acks=all load", Setup: backpressureSetup, Play: playBackpressure},
+		{Name: "replicas-peer-errors", Doc: "requests between nodes fail with every retriable error", Setup: peerErrorsSetup, Play: playPeerErrors},
 	}
 }
 
