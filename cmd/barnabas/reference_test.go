@@ -18,7 +18,7 @@ func TestReferencesAreFresh(t *testing.T) {
 	for file, want := range map[string]string{
 		"../../docs/SETTINGS.md": settingsReference(), "../../docs/METRICS.md": metricsReference(),
 		"../../docs/PROTOCOL.md": protocolReference(), "../../docs/INVARIANTS.md": invariantsReference(),
-		"../../docs/EVENTS.md": eventsReference(),
+		"../../docs/EVENTS.md": eventsReference(), "../../docs/COMMANDS.md": commandsReference(),
 	} {
 		if *updateReferences {
 			if err := os.WriteFile(file, []byte(want), 0o644); err != nil {
