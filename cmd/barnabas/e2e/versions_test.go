@@ -328,7 +328,7 @@ func TestRealUnknownVersions(t *testing.T) {
 	request.SetVersion(0)
 	response := r.receive(request).(*kmsg.ApiVersionsResponse)
 	if response.ErrorCode != errorUnsupportedVersion || len(response.ApiKeys) != 1 ||
-		response.ApiKeys[0].ApiKey != 18 || response.ApiKeys[0].MaxVersion != 4 {
+		response.ApiKeys[0].ApiKey != 18 || response.ApiKeys[0].MaxVersion != 5 {
 		t.Errorf("%+v", response)
 	}
 	if response := r.roundTrip(4, request).(*kmsg.ApiVersionsResponse); response.ErrorCode != errorNone {

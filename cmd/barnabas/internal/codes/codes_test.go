@@ -36,7 +36,7 @@ func TestFind(t *testing.T) {
 		}
 	}
 	for word, want := range map[string]string{
-		"9999": "unknown error code 9999: Kafka's codes are -1 to 133", "-2": "unknown error code -2: Kafka's codes are -1 to 133",
+		"9999": "unknown error code 9999: Kafka's codes are -1 to 136", "-2": "unknown error code -2: Kafka's codes are -1 to 136",
 		"not-controler": `unknown error "not-controler"; the nearest is NOT_CONTROLLER`,
 	} {
 		if _, err := Find(word); err == nil || err.Error() != want {

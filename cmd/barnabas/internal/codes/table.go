@@ -546,4 +546,16 @@ var adviceByCode = map[protocol.Error]advice{
 		"the limit of group.share.max.share.sessions is reached",
 		"close some sessions, or raise the limit",
 	},
+	protocol.ErrGroupDeletionFailed: {
+		"Kafka could not delete what a plugin stores for the group",
+		"read the error message, and delete the group again",
+	},
+	protocol.ErrStreamsTopologyDescriptionUpdateFailed: {
+		"Kafka's plugin could not store the description of a streams topology",
+		"read the broker's log; the application runs without it",
+	},
+	protocol.ErrControllerIdNotRegistered: {
+		"no controller with this ID is registered",
+		"check the ID; only Kafka's controllers register",
+	},
 }
