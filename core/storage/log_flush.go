@@ -17,11 +17,11 @@ type flushState struct {
 
 // hasFlushPolicy reports whether the log's configs ask for more than the periodic syncs.
 func (l *Log) hasFlushPolicy() bool {
-	return l.directory.acksFromPageCache() && (l.config.FlushRecords > 0 || l.hasShortFlushDelay())
+	return l.directory.acksFromPageCache() && (l.config.FlushRecords > 0 || l.config.hasShortFlushDelay())
 }
 
-func (l *Log) hasShortFlushDelay() bool {
-	return l.config.FlushDelay > 0 && l.config.FlushDelay < largeAppendSyncInterval
+func (c *LogConfig) hasShortFlushDelay() bool {
+	return c.FlushDelay > 0 && c.FlushDelay < largeAppendSyncInterval
 }
 
 // applyFlushPolicy is called for each batch that enters the journal. It reports whether the batch
@@ -34,18 +34,18 @@ func (l *Log) applyFlushPolicy(h *record.Header) bool {
 		l.flush.records = 0
 		return true
 	}
-	if l.hasShortFlushDelay() && !l.flush.isScheduled {
+	if l.config.hasShortFlushDelay() && !l.flush.isScheduled {
 		l.flush.isScheduled = true
 		loop := l.directory.env.Loop
-		loop.At(loop.Now().Add(l.config.FlushDelay), l.onFlushDue)
+		loop.At(loop.Now().Add(l.config.FlushDelay), func() { l.flush.onDue(l.directory) })
 	}
 	return false
 }
 
-// onFlushDue requests a sync that no acknowledgement waits for. A failure takes the journal offline.
-func (l *Log) onFlushDue() {
-	l.flush.isScheduled = false
-	if d := l.directory; !d.stopping {
+// onDue requests a sync that no acknowledgement waits for. A failure takes the journal offline.
+func (f *flushState) onDue(d *Directory) {
+	f.isScheduled = false
+	if !d.stopping {
 		d.journal.AwaitDurable(d.journal.LastSequence()).Then(func(task.Done, error) {})
 	}
 }
