@@ -184,9 +184,7 @@ func (r *restoreRehearsal) checkRestored(restored *restore.Plan) {
 		if p == nil {
 			p = new(restore.Partition)
 		}
-		if int64(p.Start) > want.Start || int64(p.End) < want.End {
-			r.Violate("TieredLost", fmt.Sprintf("barnabas restore leaves out evicted records of %s: got offsets [%d, %d), want [%d, %d)",
-				want.Name, p.Start, p.End, want.Start, want.End))
+		if !r.cluster.sim.checks.Tiering.CheckRestored(want, int64(p.Start), int64(p.End)) {
 			return
 		}
 		if len(restored.Problems) > 0 {

@@ -29,6 +29,16 @@ func (c *Tiering) RemoteRanges() (all []RemoteRange) {
 	return all
 }
 
+// CheckRestored reports whether the restored offsets [start, end) include the required ones.
+func (c *Tiering) CheckRestored(want RemoteRange, start, end int64) bool {
+	if start <= want.Start && end >= want.End {
+		return true
+	}
+	c.reportf("TieredLost", "barnabas restore leaves out evicted records of %s: got offsets [%d, %d), want [%d, %d)",
+		want.Name, start, end, want.Start, want.End)
+	return false
+}
+
 // Adopt records an object that was copied from the store of another simulation.
 func (c *Tiering) Adopt(from *Tiering, name string, content []byte) {
 	if sent, isOfPartition := from.sent[name]; isOfPartition {

@@ -49,15 +49,18 @@ var topicConfigs = []topicConfig{
 	{"segment.ms", "log.roll.ms", "", []string{"100", "10000"}},
 }
 
-// AlteredConfigs returns the sorted names of the topic configs that a TopicModel changes during a
-// run.
+// AlteredConfigs returns the sorted names of the topic configs that a TopicModel or an API checker
+// changes during a run.
 func AlteredConfigs() []string {
 	names := []string{"retention.bytes", "retention.ms"}
 	for _, one := range topicConfigs {
 		names = append(names, one.name)
 	}
+	for _, one := range harmlessConfigs {
+		names = append(names, one.name)
+	}
 	slices.Sort(names)
-	return names
+	return slices.Compact(names)
 }
 
 // effectiveConfig returns a config's effective value and Kafka's code for its source. known is
