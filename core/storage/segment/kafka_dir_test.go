@@ -182,7 +182,7 @@ func (k *kafkaDir) readSegment(t *testing.T, name string, base record.Offset, lo
 	crashed := err != nil
 
 	parse := ParseIndex
-	if crashed {
+	if crashed || name == "__cluster_metadata-0" { // Kafka does not trim its indexes at shutdown
 		parse = ParseKafkaIndex
 	}
 	x, err := parse(base, kafkaIntervalBytes, offsets, times)
@@ -202,7 +202,8 @@ func (k *kafkaDir) readSegment(t *testing.T, name string, base record.Offset, lo
 		ours.Append(b.LastOffset(), b.position, b.MaxTimestamp)
 		restarted = restarted || i > 0 && b.LeaderEpoch != batches[i-1].LeaderEpoch
 	}
-	if !crashed || usedTimes*TimeEntryBytes == len(times) {
+	// A preallocated index has the closing entry too if Kafka has not written to it since a restart.
+	if _, unsealed := ours.Len(); !crashed || usedTimes*TimeEntryBytes == len(times) || usedTimes > unsealed {
 		ours.Seal()
 	}
 	if restarted {
