@@ -43,12 +43,22 @@ func (g *group) describeGroups() {
 	})
 }
 
+// deleteMessagesVersion is the first version of DeleteGroups with error messages.
+const deleteMessagesVersion = 3
+
 func (g *group) deleteGroups() {
 	g.step(func() {
 		groups, ids := g.withRandomOthers()
 		r := &protocol.DeleteGroupsRequest{GroupsNames: ids}
 		g.Step("delete groups %q", ids)
-		response := roundTrip[*protocol.DeleteGroupsResponse](g, anyClient, r, g.Version(r, 0, scenario.Latest))
+		version := g.Version(r, 0, scenario.Latest)
+		response := roundTrip[*protocol.DeleteGroupsResponse](g, anyClient, r, version)
+		for i := range response.Results {
+			row := &response.Results[i]
+			scenario.Same(g.Run, "DeleteGroups has an error message", row.ErrorMessage.Value != "",
+				row.ErrorCode != protocol.ErrNone && version >= deleteMessagesVersion)
+			row.ErrorMessage = protocol.NullString{}
+		}
 		var want []protocol.DeletableGroupResult
 		for _, o := range groups {
 			row := protocol.DeletableGroupResult{GroupId: o.id}

@@ -79,6 +79,7 @@ func (p *pipeline) writeTransaction(round int) {
 	input := txnOffsetCommit{who: identity{p.producer.ID, p.producer.Epoch}, as: noMember}
 	input.rows = []pendingOffset{{p.producer.ID, topicPartition{pipelineName, 0}, position{offset: p.offset}}}
 	request := input.request(&txnModel{name: pipelineName}, &group{name: pipelineName})
+	request.Topics[0].TopicId = p.TopicID(pipelineName)
 	p.Expect(scenario.AskCoordinator[protocol.Message](p.Run, scenario.OfGroup, pipelineName, request, scenario.Latest))
 }
 
