@@ -28,6 +28,9 @@ type Tiering struct {
 	neededStoreAt map[followerKey]task.Instant // when each replica was last seen to need a bootstrap
 
 	ChangedAt task.Instant // when an object was last stored or deleted, or a segment evicted
+
+	// HasAcceptedGaps is set if the logs are from a restore that has reported gaps in the store.
+	HasAcceptedGaps bool
 }
 
 func newTiering(e *Env) *Tiering {
@@ -162,7 +165,7 @@ func (c *Tiering) checkRemoteRecords(b *view.Broker, p *replica.Partition, event
 	}
 	// A corrupt journal may have lost the leader epochs of the remote records.
 	isIntact := !b.MayHaveLostBytes() || len(log.CorruptRanges()) == 0 && !c.HasCorruption()
-	if !c.enforces("TieredLost", isIntact) {
+	if !c.enforces("TieredLost", isIntact && !c.HasAcceptedGaps) {
 		return
 	}
 	stored := c.partition(view.KeyOfLog(log))
