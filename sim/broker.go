@@ -107,7 +107,7 @@ func (b *broker) start() {
 		e.Network = mixedNetwork{e.Network, e.Loop, b}
 	}
 	if c := s.scenario; c != nil && c.peerErrors != nil {
-		e.Network = peerErrorNetwork{e.Network, e.Loop, c.peerErrors}
+		e.Network = peerErrorNetwork{e.Network, e.Loop, c.peerErrors, b}
 	}
 	s.checks.OnStart(b.Broker)
 	b.RemovedFiles, b.journalWrites = nil, nil // a crash may have left writes unreported

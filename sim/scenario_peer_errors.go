@@ -11,6 +11,7 @@ import (
 	"barnabas/core/env"
 	"barnabas/core/protocol"
 	"barnabas/core/task"
+	"barnabas/sim/internal/excuse"
 	"barnabas/sim/internal/rng"
 	"barnabas/sim/scenario"
 )
@@ -55,11 +56,12 @@ type peerErrorNetwork struct {
 	env.Network
 	loop   *task.Loop
 	errors *peerErrors
+	broker *broker
 }
 
 // Dial implements env.Network.
 func (n peerErrorNetwork) Dial(address string, options env.ConnOptions, handler env.ConnHandler) *task.Pending[env.Conn] {
-	c := &peerErrorConn{ConnHandler: handler, errors: n.errors, responses: make(map[int32][]byte)}
+	c := &peerErrorConn{ConnHandler: handler, errors: n.errors, sender: n.broker, responses: make(map[int32][]byte)}
 	dialed := task.NewPending[env.Conn](n.loop)
 	n.Network.Dial(address, options, c).Then(func(conn env.Conn, err error) {
 		if c.Conn = conn; err != nil {
@@ -76,6 +78,7 @@ type peerErrorConn struct {
 	env.Conn
 	env.ConnHandler
 	errors    *peerErrors
+	sender    *broker
 	responses map[int32][]byte // the error responses to deliver, by correlation ID
 }
 
@@ -110,6 +113,7 @@ func (c *peerErrorConn) OnFrame(f *env.Frame) {
 	id := int32(binary.BigEndian.Uint32(f.Bytes))
 	if response, ok := c.responses[id]; ok {
 		delete(c.responses, id)
+		c.sender.recordCause(excuse.InjectedError, c.errors.sim.kernel.Now())
 		f.Release()
 		f = &env.Frame{Bytes: response}
 	}
