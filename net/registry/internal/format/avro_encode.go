@@ -7,9 +7,15 @@ import (
 )
 
 func (s *avroSchema) encoder(string) (EncodeFunc, error) {
-	// The library gets one text that also defines the types of the references.
-	standalone := avroSchema{root: s.root}
-	codec, err := avro.Parse(standalone.text(false), avro.WithLaxNames(nil))
+	// The library gets one text that also defines the imported types. Without properties it has no
+	// logical types, so the encoder reads what decode writes. The library rejects a schema with an
+	// invalid default, which then only means that documents must have all fields.
+	p := avroPrinter{omitProperties: true, omitDefaults: checkDefaults(s.root, nil) != nil}
+	codec, err := avro.Parse(p.print(s.root, nil), avro.WithLaxNames(nil))
+	if err != nil && !p.omitDefaults {
+		p.omitDefaults = true
+		codec, err = avro.Parse(p.print(s.root, nil), avro.WithLaxNames(nil))
+	}
 	if err != nil {
 		return nil, err
 	}

@@ -6,8 +6,6 @@ import (
 	"slices"
 	"strconv"
 	"strings"
-
-	"github.com/twmb/avro"
 )
 
 // avroSchema is a schema as Apache Avro's Java library models it. The stored text and the
@@ -78,12 +76,8 @@ func (t *avroType) label() string {
 
 var avroPrimitives = []string{"null", "boolean", "int", "long", "float", "double", "bytes", "string"}
 
-// maxAvroName bounds names and namespaces, because each use of a type repeats its namespace in the
-// normalized text.
-const maxAvroName = 1000
-
 func parseAvro(text string, refs []Reference, lim limits) (*avroSchema, error) {
-	p := avroParser{lim: lim, named: map[avroName]*avroType{}}
+	p := avroParser{lim: lim, named: map[avroName]*avroType{}, inReference: true}
 	for _, ref := range refs {
 		if _, err := p.parseText(ref.Source.Text); err != nil {
 			return nil, fmt.Errorf("reference %q: %w", ref.Name, err)
@@ -93,17 +87,22 @@ func parseAvro(text string, refs []Reference, lim limits) (*avroSchema, error) {
 	for _, t := range p.named {
 		s.imported[t] = true
 	}
+	p.inReference = false
 	var err error
-	if s.root, err = p.parseText(text); err != nil {
-		return nil, err
+	if s.root, err = p.parseText(text); err == nil && !lim.lenient {
+		err = checkDefaults(s.root, s.imported)
 	}
-	return s, nil
+	return s, err
 }
 
 type avroParser struct {
-	lim   limits
-	named map[avroName]*avroType
+	lim         limits
+	named       map[avroName]*avroType
+	inReference bool
 }
+
+// lenient reports whether names go unchecked. A reference is already registered, so its are.
+func (p *avroParser) lenient() bool { return p.lim.lenient || p.inReference }
 
 func (p *avroParser) parseText(text string) (*avroType, error) {
 	value, err := parseSchemaJSON(text, p.lim)
@@ -260,8 +259,8 @@ func (p *avroParser) parseNamed(t *avroType, o *object, space string, depth int)
 }
 
 func (p *avroParser) checkTypeName(n avroName) error {
-	if len(n.space)+len(n.short) > maxAvroName {
-		return tooLargef("a type name has more than %d bytes", maxAvroName)
+	if len(n.space)+len(n.short) > maxNameBytes {
+		return tooLargef("a type name has more than %d bytes", maxNameBytes)
 	}
 	if n.space == "" && slices.Contains(avroPrimitives, n.short) {
 		return invalidf("type name %q is reserved", n.short)
@@ -277,7 +276,8 @@ func (p *avroParser) checkTypeName(n avroName) error {
 }
 
 func (p *avroParser) checkName(name string) error {
-	if !p.lim.lenient && avro.JavaNaming(name) != nil {
+	const digits, letters = "0123456789", "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz_"
+	if !p.lenient() && (name == "" || strings.ContainsAny(name[:1], digits) || strings.Trim(name, letters+digits) != "") {
 		return invalidf("name %q is invalid: want a letter or '_', followed by letters, digits and '_'", name)
 	}
 	return nil
@@ -365,24 +365,4 @@ func stringOrNil(o *object, key string) any {
 		return s
 	}
 	return nil
-}
-
-// distinct returns the first occurrence of each element, in order.
-func distinct[T comparable](list []T) (result []T) {
-	seen := make(map[T]bool, len(list))
-	for _, item := range list {
-		if !seen[item] {
-			seen[item] = true
-			result = append(result, item)
-		}
-	}
-	return result
-}
-
-func setOf[T comparable](list []T) map[T]bool {
-	set := make(map[T]bool, len(list))
-	for _, item := range list {
-		set[item] = true
-	}
-	return set
 }

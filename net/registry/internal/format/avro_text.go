@@ -8,13 +8,7 @@ import (
 
 // text returns what Java's Schema.toString does, which is the text that Confluent's registry stores.
 func (s *avroSchema) text(normalize bool) string {
-	defined := map[*avroType]bool{}
-	p := avroPrinter{normalize: normalize, define: func(t *avroType) bool {
-		first := !defined[t] && !s.imported[t]
-		defined[t] = true
-		return first
-	}}
-	return formatJSON(p.typeJSON(s.root, ""), false)
+	return avroPrinter{normalize: normalize}.print(s.root, s.imported)
 }
 
 // definition returns the normalized text of a named type, in which all other types are names.
@@ -25,8 +19,20 @@ func (t *avroType) definition() string {
 
 // avroPrinter converts types back to JSON values.
 type avroPrinter struct {
-	normalize bool                 // write full names, and sort properties and aliases
-	define    func(*avroType) bool // whether this occurrence of a named type is its definition
+	normalize                    bool // write full names, and sort properties and aliases
+	omitProperties, omitDefaults bool
+	define                       func(*avroType) bool // whether this occurrence of a named type is its definition
+}
+
+// print defines each named type where it first occurs, unless it is imported.
+func (p avroPrinter) print(root *avroType, imported map[*avroType]bool) string {
+	defined := map[*avroType]bool{}
+	p.define = func(t *avroType) bool {
+		first := !defined[t] && !imported[t]
+		defined[t] = true
+		return first
+	}
+	return formatJSON(p.typeJSON(root, ""), false)
 }
 
 func (p avroPrinter) typeJSON(t *avroType, space string) any {
@@ -111,7 +117,7 @@ func (p avroPrinter) fieldJSON(f *avroField, space string) *object {
 	if f.doc != nil {
 		o.set("doc", f.doc)
 	}
-	if f.hasDefault {
+	if f.hasDefault && !p.omitDefaults {
 		o.set("default", p.value(f.defaultValue))
 	}
 	if f.order != "ascending" {
@@ -132,7 +138,7 @@ func (p avroPrinter) addAliases(o *object, aliases []string) {
 }
 
 func (p avroPrinter) addProperties(o, properties *object) {
-	if properties == nil {
+	if properties == nil || p.omitProperties {
 		return
 	}
 	keys := properties.keys

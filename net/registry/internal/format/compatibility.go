@@ -33,7 +33,12 @@ func merge(found, more []incompatibility) []incompatibility {
 // that was written with the writer schema, or nil if it can. BACKWARD compatibility has the new
 // schema as the reader, and FORWARD as the writer. A pair that is too expensive to compare is
 // incompatible.
-func Incompatibilities(reader, writer *Schema) []string {
+func Incompatibilities(reader, writer *Schema) (messages []string) {
+	defer func() {
+		if p := recover(); p != nil {
+			messages = []string{fmt.Sprintf("%s: %v", internalError, p)}
+		}
+	}()
 	if reader.typ != writer.typ {
 		return []string{fmt.Sprintf("SCHEMA_TYPE_CHANGED: the reader is %s, and the writer is %s", reader.typ, writer.typ)}
 	}
@@ -43,7 +48,6 @@ func Incompatibilities(reader, writer *Schema) []string {
 		return []string{fmt.Sprintf("TOO_COMPLEX: comparing the schemas takes more than %d steps or %d levels",
 			maxSteps, maxCheckDepth)}
 	}
-	var messages []string
 	for _, f := range found {
 		if f.where != "" {
 			f.code += " at " + abbreviate(f.where)

@@ -14,6 +14,9 @@ const (
 	lenientFactor = 10
 )
 
+// maxNameBytes bounds the names of types and scopes, which are repeated in every name inside them.
+const maxNameBytes = 1000
+
 // The limits on one compatibility check.
 const (
 	maxSteps      = 1_000_000

@@ -95,6 +95,10 @@ func Parse(src Source, opts Options) (_ *Schema, err error) {
 	switch src.Type {
 	case Avro:
 		s.parsed, err = parseAvro(src.Text, refs, lim)
+	case Protobuf:
+		s.parsed, err = parseProtobuf(&src, refs, lim)
+	case JSON:
+		s.parsed, err = parseJSONSchema(&src, refs, lim)
 	default:
 		err = invalidf("unsupported schema type %q", src.Type)
 	}
@@ -128,6 +132,9 @@ func (s *Schema) Identity(normalize bool) Identity {
 // Serialized returns the response to format=serialized: a base64 FileDescriptorProto for Protobuf,
 // and Text(false) for the other formats.
 func (s *Schema) Serialized() string {
+	if p, ok := s.parsed.(*protoSchema); ok {
+		return p.serialized
+	}
 	return s.Text(false)
 }
 
