@@ -16,6 +16,7 @@ import (
 	"barnabas/cmd/barnabas/internal/quarantine"
 	"barnabas/cmd/barnabas/internal/records"
 	"barnabas/cmd/barnabas/internal/restore"
+	"barnabas/cmd/barnabas/internal/schemaregistry"
 	"barnabas/cmd/barnabas/internal/simulate"
 	"barnabas/cmd/barnabas/internal/start"
 	"barnabas/cmd/barnabas/internal/topic"
@@ -38,6 +39,7 @@ func commands(rt *start.Runtime, s *simulate.Simulator) *cli.Command {
 			access.QuotaCommand(),
 			cluster.Command(),
 			console.Command(),
+			schemaregistry.Command(),
 			access.UserCommand(),
 			faults.Command(),
 			chaos.Command(),

@@ -82,6 +82,10 @@ var top = map[string][]string{
 	"net/brokertest": {"core/..."},
 	"net/fault":      {"core/..."}, // the fault injection rules
 
+	// The schema registry evaluates the cluster's ACLs itself, and is tested on a simulated cluster.
+	"net/registry/internal/access":  {"core/config", "core/security"},
+	"net/registry/internal/simtest": {"sim/clustertest"},
+
 	// The object store that a broker's config selects, and a fake S3 server on a directory store.
 	"net/objectstore": {"core/config", "core/env", "core/task", "disk"},
 	"net/s3/s3test":   {"core/env", "disk"},

@@ -25,6 +25,8 @@ type Broker struct {
 	faults    fault.Set
 	machines  fault.Machines // holds only this broker's machine
 	machine   *fault.Machine
+
+	registryURL string // "" until SchemaRegistry is called
 }
 
 // Start starts a broker on a free loopback port with a temporary data directory, and returns when

@@ -32,6 +32,8 @@
 //
 // The broker logs to the test's log, which go test shows on failure or with -v.
 //
+// SchemaRegistry starts a schema registry for the broker, and returns its URL.
+//
 // Fail injects faults into requests, the broker or its disk, to test how a client handles them.
 //
 // Kill simulates a process crash, not a power loss: written data survives even if it was not

@@ -17,6 +17,14 @@ import (
 	"barnabas/net/tokens"
 )
 
+// Mechanism returns the SASL mechanism with the client's credentials, or nil without SASL.
+func (s *Security) Mechanism() sasl.Mechanism {
+	if s.credentials == nil {
+		return nil
+	}
+	return saslMechanism(s.credentials)
+}
+
 // saslMechanism returns the SASL mechanism for the credentials.
 func saslMechanism(l *config.Login) sasl.Mechanism {
 	switch l.Mechanism {

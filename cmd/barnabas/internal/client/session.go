@@ -174,15 +174,20 @@ func (d *dialWarner) observe(address string, err error) {
 	}
 }
 
+// DialContext connects to a broker, with TLS if that is configured.
+func (f *ClusterFlags) DialContext(ctx context.Context, _, address string) (net.Conn, error) {
+	timeout := RequestTimeout
+	if deadline, ok := ctx.Deadline(); ok {
+		timeout = min(timeout, time.Until(deadline))
+	}
+	return f.dial(address, timeout)
+}
+
 // NewClient creates a franz-go client for the cluster.
 func (f *ClusterFlags) NewClient(options ...kgo.Opt) (*kgo.Client, error) {
 	d := &dialWarner{p: f.p, seen: f.Addresses()}
-	dialer := func(ctx context.Context, _, address string) (net.Conn, error) {
-		timeout := RequestTimeout
-		if deadline, ok := ctx.Deadline(); ok {
-			timeout = min(timeout, time.Until(deadline))
-		}
-		connection, err := f.dial(address, timeout)
+	dialer := func(ctx context.Context, network, address string) (net.Conn, error) {
+		connection, err := f.DialContext(ctx, network, address)
 		d.observe(address, err)
 		return connection, err
 	}

@@ -11,11 +11,12 @@ import (
 // maxConnections bounds the open connections. Each takes a descriptor, which storage may need.
 const maxConnections = 32
 
-// connections enforces maxConnections by closing an old connection for each new one. If new ones
+// connections enforces a limit by closing an old connection for each new one. If new ones
 // waited instead, idle clients could make /livez time out and have a healthy broker restarted.
 type connections struct {
-	mu   sync.Mutex
-	open []connection // ordered by last state change
+	limit int
+	mu    sync.Mutex
+	open  []connection // ordered by last state change
 }
 
 type connection struct {
@@ -24,7 +25,12 @@ type connection struct {
 }
 
 // LimitConnections returns an http.Server.ConnState hook that enforces maxConnections.
-func LimitConnections() func(net.Conn, http.ConnState) { return new(connections).track }
+func LimitConnections() func(net.Conn, http.ConnState) { return LimitConnectionsTo(maxConnections) }
+
+// LimitConnectionsTo is LimitConnections with another limit.
+func LimitConnectionsTo(limit int) func(net.Conn, http.ConnState) {
+	return (&connections{limit: limit}).track
+}
 
 // track is an http.Server.ConnState hook. It evicts the connection that has been idle longest, or
 // else the oldest request.
@@ -37,7 +43,7 @@ func (all *connections) track(c net.Conn, state http.ConnState) {
 		all.open = slices.Delete(all.open, at, at+1)
 	case state != http.StateNew:
 		return // the connection was evicted
-	case len(all.open) >= maxConnections:
+	case len(all.open) >= all.limit:
 		at = max(0, slices.IndexFunc(all.open, func(other connection) bool { return !other.isActive }))
 		evicted := all.open[at].Conn
 		if encrypted, ok := evicted.(*tls.Conn); ok {

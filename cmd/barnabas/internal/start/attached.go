@@ -48,11 +48,12 @@ func (p *launcher) stopWithStdin(
 }
 
 // printAddresses prints the line by which the parent of an attached broker learns that it is ready.
-func (p *launcher) printAddresses(addresses []string) error {
+func (p *launcher) printAddresses(addresses []string, registryURL string) error {
 	line := struct {
 		BootstrapServers string           `json:"bootstrap_servers"`
 		Faults           *faults.Endpoint `json:"faults,omitempty"`
-	}{BootstrapServers: strings.Join(addresses, ",")}
+		SchemaRegistry   string           `json:"schema_registry_url,omitempty"`
+	}{BootstrapServers: strings.Join(addresses, ","), SchemaRegistry: registryURL}
 	if p.faultServer != nil {
 		line.Faults = &p.faultServer.Endpoint
 	}

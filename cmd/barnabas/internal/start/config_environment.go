@@ -43,7 +43,7 @@ func (f startFlags) withEnvironment(file []config.Pair, environ []string) ([]con
 		*f.fromKafkaEnv = read
 		pairs = append(pairs, read.Pairs...)
 	}
-	notConfigs := []string{defaultsEnv, topicsEnv, healthSocketEnv, binaryEnv, console.TokenEnv, faults.TokenEnv}
+	notConfigs := []string{defaultsEnv, topicsEnv, healthSocketEnv, binaryEnv, console.TokenEnv, faults.TokenEnv, registryEnv, registryConfigEnv}
 	for _, p := range config.Environment(environ) {
 		if !slices.Contains(notConfigs, p.Origin.Name) {
 			p.Name = kafkaenv.RestoreSeparators(p.Name)

@@ -3,7 +3,6 @@ package start
 import (
 	"fmt"
 	"io"
-	"net"
 	"strings"
 
 	"github.com/spf13/pflag"
@@ -71,17 +70,9 @@ func (c *embeddedConsole) start(p *cli.Program, log *logger, isDev bool, brokers
 	if c.address == consoleOff {
 		return "", nil
 	}
-	var addresses []string
-	for _, b := range brokers {
-		address := b.Addresses[0]
-		if host, port, _ := net.SplitHostPort(address); host == "" || net.ParseIP(host).IsUnspecified() {
-			address = net.JoinHostPort("localhost", port)
-		}
-		addresses = append(addresses, address)
-	}
 	quiet := *p // the page shows the client's warnings, so they stay out of the broker's log
 	quiet.Stderr = io.Discard
-	cluster, err := client.NewClusterFlags(&quiet, addresses, c.clientFile)
+	cluster, err := client.NewClusterFlags(&quiet, localAddresses(brokers, 0), c.clientFile)
 	if err != nil {
 		return "", fmt.Errorf("--console-config: %s", strings.TrimLeft(strings.TrimPrefix(err.Error(), "--command-config"), ": "))
 	}

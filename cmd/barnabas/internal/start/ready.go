@@ -3,6 +3,7 @@ package start
 import (
 	"errors"
 	"fmt"
+	"net"
 	"os"
 	"path/filepath"
 	"runtime"
@@ -55,6 +56,13 @@ func (p *launcher) announceReady(log *logger, all []BrokerInfo, settings *config
 	if len(metrics) > 0 {
 		fields = append(fields, [2]string{"metrics", strings.Join(metrics, ", ")})
 	}
+	registryURL, err := f.registry.start(p.Program, log, settings, all)
+	if err != nil {
+		return err
+	}
+	if registryURL != "" {
+		fields = append(fields, [2]string{"registry", registryURL})
+	}
 	consoleURL, err := f.console.start(p.Program, log, f.dev, all)
 	if err != nil {
 		return err
@@ -74,11 +82,23 @@ func (p *launcher) announceReady(log *logger, all []BrokerInfo, settings *config
 		}
 	}
 	if f.attached {
-		if err := p.printAddresses(addresses); err != nil {
+		if err := p.printAddresses(addresses, registryURL); err != nil {
 			return err
 		}
 	}
 	return notifySystemd(p.Environ)
+}
+
+// localAddresses returns the address at which this process reaches a listener of each broker.
+func localAddresses(brokers []BrokerInfo, listener int) (addresses []string) {
+	for _, b := range brokers {
+		address := b.Addresses[listener]
+		if host, port, _ := net.SplitHostPort(address); host == "" || net.ParseIP(host).IsUnspecified() {
+			address = net.JoinHostPort("localhost", port)
+		}
+		addresses = append(addresses, address)
+	}
+	return addresses
 }
 
 // AbsPath returns dir as an absolute path, or unchanged if that fails.

@@ -27,6 +27,10 @@ The startup summary has its URL. --dev turns it on if the first listener is PLAI
 is an ordinary client, anonymous unless --console-config gives it an identity. To choose an address,
 write --console=HOST:PORT; barnabas help console says when the page requires a token.
 
+--schema-registry serves Confluent's schema registry API. To choose an address, write
+--schema-registry=HOST:PORT. On a secured cluster it needs an identity in --schema-registry-config,
+and beyond loopback it uses the broker's certificate. barnabas help schema-registry has more.
+
 --topic orders:3 creates a topic before the broker reports ready. An existing topic is not changed.
 BARNABAS_TOPICS=orders:3,payments does the same. In a cluster, a topic with more replicas than there
 are voters waits up to a minute for enough brokers.
@@ -68,7 +72,8 @@ type startFlags struct {
 	auditInterval time.Duration
 
 	metricsAddress, logFormat string
-	console                   *embeddedConsole // shared by copies of the flags
+	console                   *embeddedConsole  // shared by copies of the flags
+	registry                  *embeddedRegistry // likewise
 
 	topics []server.Topic // from --topic and the environment
 
@@ -100,6 +105,8 @@ func prepareStart(p *launcher, flags *pflag.FlagSet) func() int {
 		"for tests: verify the broker's internal state once per `duration`, and exit if it is inconsistent")
 	f.console = new(embeddedConsole)
 	f.console.register(flags)
+	f.registry = new(embeddedRegistry)
+	f.registry.register(p.Program, flags)
 	return func() int {
 		if err := f.resolveFaults(p.Environ); err != nil {
 			return p.FailUsage(startPath, err)
@@ -175,6 +182,9 @@ func (p *launcher) runProcess(
 	if err := f.console.resolve(f.dev, settings); err != nil {
 		return p.FailUsage(startPath, err)
 	}
+	if err := f.registry.resolve(settings); err != nil {
+		return p.FailUsage(startPath, err)
+	}
 	signal.Ignore(syscall.SIGPIPE) // survive the exit of the log's reader, such as a journald restart
 	log := newLogger(p.Program, settings)
 	for _, w := range warnings {
@@ -196,6 +206,7 @@ func (p *launcher) runProcess(
 	p.faultServer = control
 	f.console.faults = set
 	defer f.console.close()
+	defer f.registry.close()
 	stopped, release := p.NotifyStop()
 	defer release()
 	endDev := f.beginDev(log)

@@ -1,0 +1,154 @@
+package schemalog
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"strconv"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kadm"
+	"github.com/twmb/franz-go/pkg/kerr"
+	"github.com/twmb/franz-go/pkg/kgo"
+	"github.com/twmb/franz-go/pkg/kmsg"
+)
+
+const (
+	maxReplicas = 3
+	// segmentBytes is Kafka's minimum. Only closed segments are compacted, and barriers keep adding
+	// records.
+	segmentBytes = 1 << 20
+	// maxBatchBytes is the default of max.message.bytes, rounded down. Other registries cannot be
+	// expected to read larger records.
+	maxBatchBytes = 1 << 20
+)
+
+// SetupError is a problem that only an operator can fix.
+type SetupError struct{ Cause error }
+
+func (e SetupError) Error() string { return e.Cause.Error() }
+func (e SetupError) Unwrap() error { return e.Cause }
+
+func setupErrorf(format string, args ...any) error { return SetupError{fmt.Errorf(format, args...)} }
+
+// NeedsOperator reports whether retrying cannot fix err.
+func NeedsOperator(err error) bool {
+	for _, denial := range []error{
+		kerr.TopicAuthorizationFailed, kerr.ClusterAuthorizationFailed, kerr.TransactionalIDAuthorizationFailed,
+		kerr.SaslAuthenticationFailed, kerr.UnsupportedSaslMechanism, kerr.IllegalSaslState,
+		kerr.InvalidTopicException, kerr.PolicyViolation,
+	} {
+		if errors.Is(err, denial) {
+			return true
+		}
+	}
+	return errors.As(err, new(SetupError))
+}
+
+// topicMetadata is what the registry needs from a Metadata response.
+type topicMetadata struct {
+	id     [16]byte
+	leader int32
+}
+
+// describeTopic bypasses the client's metadata cache.
+func describeTopic(ctx context.Context, client *kgo.Client, topic string) (m topicMetadata, brokers int, err error) {
+	request := kmsg.NewPtrMetadataRequest()
+	request.Topics = []kmsg.MetadataRequestTopic{{Topic: &topic}}
+	response, err := request.RequestWith(ctx, client)
+	if err != nil {
+		return m, 0, err
+	}
+	if len(response.Topics) != 1 {
+		return m, 0, fmt.Errorf("metadata of topic %s: got %d topics", topic, len(response.Topics))
+	}
+	row := &response.Topics[0]
+	if err := kerr.ErrorForCode(row.ErrorCode); err != nil {
+		return m, len(response.Brokers), fmt.Errorf("topic %s: %w", topic, err)
+	}
+	if len(row.Partitions) != 1 {
+		return m, 0, setupErrorf("topic %s has %d partitions, but must have one", topic, len(row.Partitions))
+	}
+	return topicMetadata{id: row.TopicID, leader: row.Partitions[0].Leader}, len(response.Brokers), nil
+}
+
+// missingTopic returns the replication factor for a topic that does not exist, or 0 if it exists.
+// The controller confirms an absence, because a broker's metadata may be stale.
+func missingTopic(ctx context.Context, client *kgo.Client, topic string) (replicas int16, err error) {
+	_, brokers, err := describeTopic(ctx, client, topic)
+	if !errors.Is(err, kerr.UnknownTopicOrPartition) {
+		return 0, err
+	}
+	// While a cluster starts, its default says better than its live brokers how large it is.
+	replicas = -1
+	if brokers >= maxReplicas {
+		replicas = maxReplicas
+	}
+	results, err := kadm.NewClient(client).ValidateCreateTopics(ctx, 1, replicas, nil, topic)
+	if err == nil {
+		err = results[topic].Err
+	}
+	switch {
+	case errors.Is(err, kerr.TopicAlreadyExists):
+		return 0, nil
+	case err != nil:
+		return 0, fmt.Errorf("create topic %s: %w", topic, err)
+	}
+	return min(maxReplicas, max(results[topic].ReplicationFactor, int16(min(brokers, maxReplicas)), 1)), nil
+}
+
+// createTopic succeeds also if another registry has just created the topic.
+func createTopic(ctx context.Context, client *kgo.Client, topic string, replicas int16) error {
+	_, err := kadm.NewClient(client).CreateTopic(ctx, 1, replicas, map[string]*string{
+		"cleanup.policy":                 new("compact"),
+		"unclean.leader.election.enable": new("false"),
+		"min.insync.replicas":            new(strconv.Itoa(int(replicas)/2 + int(replicas)%2)),
+		"segment.bytes":                  new(strconv.Itoa(segmentBytes)),
+	}, topic)
+	if err != nil && !errors.Is(err, kerr.TopicAlreadyExists) {
+		return fmt.Errorf("create topic %s: %w", topic, err)
+	}
+	return nil
+}
+
+func ensureTopic(ctx context.Context, client *kgo.Client, topic string) error {
+	replicas, err := missingTopic(ctx, client, topic)
+	if replicas == 0 {
+		return err
+	}
+	return createTopic(ctx, client, topic, replicas)
+}
+
+// topicConfig holds the topic's configs that affect the registry.
+type topicConfig struct {
+	batchBytes      int32
+	deleteRetention time.Duration // how long compaction keeps tombstones and transaction markers
+}
+
+// checkConfig rejects a topic whose configs let it lose records.
+func checkConfig(ctx context.Context, client *kgo.Client, topic string) (*topicConfig, error) {
+	described, err := kadm.NewClient(client).DescribeTopicConfigs(ctx, topic)
+	var resource kadm.ResourceConfig
+	if err == nil {
+		resource, err = described.On(topic, func(r *kadm.ResourceConfig) error { return r.Err })
+	}
+	if err != nil {
+		return nil, fmt.Errorf("configs of topic %s: %w", topic, err)
+	}
+	c := &topicConfig{batchBytes: maxBatchBytes, deleteRetention: 24 * time.Hour}
+	for _, config := range resource.Configs {
+		value := config.MaybeValue()
+		number, notNumber := strconv.ParseInt(value, 10, 64)
+		switch key := config.Key; {
+		case key == "cleanup.policy" && value != "compact":
+			return nil, setupErrorf("topic %s has cleanup.policy=%s, which can delete schemas; set it to compact", topic, value)
+		case key == "unclean.leader.election.enable" && value == "true":
+			return nil, setupErrorf("topic %s has %s=true, which can lose schemas; set it to false", topic, key)
+		case key == "max.message.bytes" && notNumber == nil:
+			c.batchBytes = int32(min(number, maxBatchBytes))
+		case key == "delete.retention.ms" && notNumber == nil:
+			c.deleteRetention = min(c.deleteRetention, time.Duration(min(number, 1<<40))*time.Millisecond)
+		}
+	}
+	return c, nil
+}
