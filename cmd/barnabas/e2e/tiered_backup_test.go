@@ -26,7 +26,7 @@ func newBackedUpSite(t *testing.T) *backedUpSite {
 	s.run(exitOK, "", "topic", "create", "orders", "-c", "remote.storage.enable=true", "-c", "local.retention.ms=1", "-b", b.address())
 	s.records = s.produceEvicted(b, nil, "old")
 	b.stop(t)
-	s.backup = s.copyOf(s.data)
+	s.backup = copyDir(s, s.data)
 	return s
 }
 
@@ -36,13 +36,6 @@ func (s *tieredSite) produceEvicted(b *broker, before []string, prefix string) [
 	all := slices.Concat(before, s.produce(b, prefix, 20))
 	s.awaitEvicted(b, int64(len(all)))
 	return all
-}
-
-func (s *tieredSite) copyOf(dir string) string {
-	s.Helper()
-	to := s.TempDir()
-	must(s, os.CopyFS(to, os.DirFS(dir)))
-	return to
 }
 
 // objects returns the names of the files in the store.
@@ -99,7 +92,7 @@ func TestTieredRestartFromBackup(t *testing.T) {
 func TestTieredCopyWithItsOwnStore(t *testing.T) {
 	t.Parallel()
 	s := newBackedUpSite(t)
-	other := newTieredSite(t, s.copyOf(s.store))
+	other := newTieredSite(t, copyDir(s, s.store))
 	original, copied := s.start(s.data), other.start(s.backup)
 	want, wantCopied := s.produceEvicted(original, s.records, "original"), other.produceEvicted(copied, s.records, "copy")
 	s.wantRecords(original, want)
@@ -169,7 +162,7 @@ func TestTieredRestoreNeedsConsent(t *testing.T) {
 	must(s, os.WriteFile(objects[2], []byte(intact), 0o600))
 
 	// The original uploads offsets 400 to 409, which a restored copy has used for other records.
-	other := newTieredSite(t, s.copyOf(store))
+	other := newTieredSite(t, copyDir(s, store))
 	for _, history := range []struct {
 		*tieredSite
 		*broker

@@ -4,6 +4,9 @@ import (
 	"context"
 	"flag"
 	"fmt"
+	"maps"
+	"os/exec"
+	"regexp"
 	"sync"
 	"sync/atomic"
 	"testing"
@@ -14,7 +17,17 @@ import (
 	"barnabas/fuzz/harness"
 )
 
-var upgradeFrom = flag.String("upgrade.from", "", "the binary of a released version, which TestUpgrade upgrades from and downgrades to")
+var (
+	upgradeFrom    = flag.String("upgrade.from", "", "the binary of a released version, which TestUpgrade upgrades from and downgrades to")
+	upgradeRelease = flag.String("upgrade.release", "0.4", "the number of that release")
+)
+
+func skipWithoutRelease(t *testing.T) {
+	t.Helper()
+	if *upgradeFrom == "" {
+		t.Skip("-upgrade.from is not set; .ci/parts/53-upgrade runs this test")
+	}
+}
 
 // consumeInGroup consumes and commits after every poll until ctx ends, and counts distinct records.
 func consumeInGroup(ctx context.Context, t *testing.T, member *kgo.Client, read *atomic.Int64) {
@@ -27,13 +40,12 @@ func consumeInGroup(ctx context.Context, t *testing.T, member *kgo.Client, read 
 	}
 }
 
-// TestUpgrade does a rolling upgrade under load from a release to this version, and a rolling
-// downgrade. In each, two brokers are stopped cleanly and one is killed. No acknowledged record may
-// be lost or duplicated, and the group must keep consuming. .ci/parts/53-upgrade runs it.
+// TestUpgrade does a rolling upgrade under load from a release to this version, a rolling downgrade,
+// and the upgrade again, which it completes by raising the features. In each round, two brokers are
+// stopped cleanly and one is killed. No acknowledged record may be lost or duplicated, and the group
+// must keep consuming. .ci/parts/53-upgrade runs it.
 func TestUpgrade(t *testing.T) {
-	if *upgradeFrom == "" {
-		t.Skip("-upgrade.from is not set; .ci/parts/53-upgrade runs this test")
-	}
+	skipWithoutRelease(t)
 	c, released := newCluster(t, shortSessions), []string{*upgradeFrom}
 	c.commands = [3][]string{released, released, released}
 	c.timeout = 2 * waitTimeout
@@ -52,7 +64,9 @@ func TestUpgrade(t *testing.T) {
 		}
 	})
 	defer stop()
-	for _, to := range []struct{ what, binary string }{{"this version", binaryPath(t)}, {"the released version", *upgradeFrom}} {
+	for _, to := range []struct{ what, binary string }{
+		{"this version", binaryPath(t)}, {"the released version", *upgradeFrom}, {"this version again", binaryPath(t)},
+	} {
 		for id := int32(1); id <= 3; id++ {
 			c.await("full ISRs", isInSync)
 			ackedBefore, readBefore := load.acked.Load(), read.Load()
@@ -63,6 +77,9 @@ func TestUpgrade(t *testing.T) {
 			}
 			c.commands[id-1] = []string{to.binary}
 			c.start(id)
+			if *upgradeRelease > "0.2" { // under an older controller, only the ISRs tell
+				newProcedure(t, c.node(id)).await("cluster", "status")
+			}
 			waitFor(t, c, fmt.Sprintf("progress of the clients when broker %d runs %s", id, to.what), func() bool {
 				return load.acked.Load() >= ackedBefore+100 && read.Load() >= readBefore+100
 			})
@@ -70,10 +87,72 @@ func TestUpgrade(t *testing.T) {
 		c.await("full ISRs", isInSync)
 		t.Logf("all brokers run %s", to.what)
 	}
+	for id := int32(1); id <= 3 && *upgradeRelease <= "0.2"; id++ { // its controller recorded no features
+		c.stop(id)
+		c.start(id).await("full ISRs", isInSync)
+	}
+	requireCLI(t, exitOK, "", "cluster", "feature", "upgrade", "-b", c.node(1).address())
 	stop()
 	clients.Wait()
-	load.sendSync(0)
+	load.sendSync(100)
 	load.verify(c.node(1))
 	t.Logf("%d records were acknowledged, and the group has read %d", load.sent, read.Load())
 	c.stop(1, 2, 3)
+}
+
+// TestRollBackOneBroker returns to the release three times: after plain writes, after incremental
+// checkpoints, and after a transaction. A release that cannot read the directory must leave it
+// unchanged, and docs/UPGRADING.md says what to do then.
+func TestRollBackOneBroker(t *testing.T) {
+	skipWithoutRelease(t)
+	dir := t.TempDir()
+	releasedArgs := []string{"start", "--data", dir, "--set", smallJournal, "--listen", fmt.Sprint("localhost:", freePorts(t, 1)[0])}
+	released := func() *broker { return launch(t, exec.Command(*upgradeFrom, releasedArgs...)).waitReady(t) }
+	current := func(configs ...string) *broker { return startBroker(t, dir, setFlags(append(configs, smallJournal)...)...) }
+	snapshot := func() string { return regexp.MustCompile(`\.lock .*`).ReplaceAllString(snapshotDir(t, dir), "") }
+	requireRejected := func() {
+		t.Helper()
+		before := snapshot()
+		_, stderr, code := startProcess(t, exec.Command(*upgradeFrom, releasedArgs...), harness.Options{}).result(t)
+		if isChanged := snapshot() != before; code != exitFailed || isChanged {
+			t.Fatalf("the release: got exit code %d, want %d; changed the directory: %t\n%s", code, exitFailed, isChanged, stderr)
+		}
+	}
+	p := newProcedure(t, nil)
+	use := func(b *broker, topics ...string) {
+		t.Helper()
+		p.via = b
+		for _, topic := range topics {
+			p.produce(topic)
+		}
+		p.verify()
+		b.stop(t)
+	}
+	use(released(), "orders")
+	backup, backedUp := copyDir(t, dir), maps.Clone(p.acked)
+	use(current(), "orders")
+	use(released(), "orders")
+
+	use(current("journal.checkpoint.bytes=4096"), numbered("topic", 0, 8)...)
+	if *upgradeRelease <= "0.3" {
+		requireRejected()
+		use(current())
+	}
+	use(released(), "orders")
+
+	b := current("transaction.state.log.num.partitions=1")
+	producer, err := kgo.NewClient(kgo.SeedBrokers(b.address()), kgo.TransactionalID("checkout"), kgo.DefaultProduceTopic("orders"))
+	must(t, err)
+	defer producer.Close()
+	must(t, producer.BeginTransaction())
+	must(t, producer.ProduceSync(testContext(t), kgo.StringRecord("transactional")).FirstErr())
+	must(t, producer.EndTransaction(testContext(t), kgo.TryCommit))
+	p.acked["orders"] = append(p.acked["orders"], "transactional")
+	use(b)
+	if *upgradeRelease <= "0.2" {
+		requireRejected()
+		replaceDir(t, dir, backup)
+		p.acked = backedUp
+	}
+	use(released(), "orders")
 }
