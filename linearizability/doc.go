@@ -36,4 +36,16 @@
 // compacted topic must seek across each gap. Polls need not be recent: recency is required only of a
 // Latest with a leader epoch, and of a poll that is marked final because its client knows that all
 // writes have ended.
+//
+// # In the simulator
+//
+// The simulator gives Porcupine the ISR changes of the replication model, and the batches of every
+// workload and scenario: their offsets, order and content. Whether a transaction is atomic, a
+// delivery legal or a compaction complete is left to the other checkers. Internal and dead-letter
+// topics are omitted. For all but the plain and idempotent producers, the history ends once a log
+// may legally lose records, or a scenario accesses a disk.
+//
+// Where a log loses records (docs/CLAIMS.md), a history file must name the partition and time span
+// in a txn-loss or share-loss line. ".ci/run history-mutants" shows that files alone expose 17
+// mutants.
 package linearizability

@@ -7,11 +7,8 @@
 // of its plan and has the same digest in any process. Plans can be saved, replayed and minimized
 // (package shrink). Those in testdata/regressions once found a bug.
 //
-// Faults and workloads run for the requested virtual time. Then all faults are healed, and the
-// cluster has 30 virtual seconds to settle: every idempotent batch is acknowledged and every
-// consumer reaches the log end. Finally, every log is read again and compared with the ledger.
-// runCluster in run.go lists these phases. The cluster is either one broker with its own metadata
-// quorum, or several brokers that elect a controller.
+// The cluster is either one broker with its own metadata quorum, or several brokers that elect a
+// controller. runCluster in run.go runs the phases that are described below.
 //
 // Violations come from three sources:
 //   - the internal state of the brokers, which package internal/check reads through
@@ -36,4 +33,296 @@
 //	report_*    violations, the event log, the failure page, costs and measurements
 //
 // Not simulated yet: replacing a broker by another machine that has a copy of its disk.
+//
+// # Phases of a run
+//
+//  1. Workloads and faults run for "sim run --minutes", 1 by default. Safety is checked throughout.
+//     Stalls and request timeouts are checked in quiet windows, when no fault is in effect except
+//     that fenced brokers stay down, here and in phases 3 and 4.
+//  2. In a cluster with pauses or partitions, one broker stays down, paused, isolated or out of
+//     disk space, and all other faults end. The others must finish all work that does not need it,
+//     and then acknowledge new records. The broken broker excuses nothing.
+//  3. All faults end, and everything must settle within 30 virtual seconds.
+//  4. Every log is read again and compared with the acknowledged records.
+//  5. Group members continue until no fault excuses their removal. Then all clients leave, and
+//     brokers must release their resources and finish tiering.
+//  6. Once no fault excuses anything, a single client runs each kind of operation. Since it is
+//     alone, it knows the exact responses, metrics and latency bounds. A few more transactions
+//     follow, if the run had any.
+//  7. In a cluster, a reassignment or restart must complete without clients.
+//  8. Scenarios follow, unless --brokers or --clients is given.
+//
+// The checkers in sim/internal/check run throughout. They read the cluster through
+// sim/internal/view, and cannot inject faults.
+//
+// Simulated disks (sim/simdisk) track what was synced, and a power loss keeps any subset of the
+// rest that a file system could. The network (sim/simnet) delays, drops, resets and partitions. The
+// object store (sim/simstore) is slow, fails or denies requests, applies writes up to a minute
+// late, returns wrong bytes, and lists stale or incomplete names. Its faults excuse only remote
+// reads, bootstraps and tiering itself. An independent parser checks every uploaded object.
+//
+// Brokers also restart at other inter-broker addresses, and clients disconnect in the middle of
+// responses. Any fault can wait for a state (plan.ISRChangePending lists them). This plan line
+// isolates the first broker that reaches one: "fault 1 at 5s when voter-change-uncommitted split
+// brokers for 4s ways 0".
+//
+// # Profiles
+//
+// A profile biases what a seed generates. The default, swarm, gives each feature to a share of the
+// seeds, and the named profile gives it to every seed:
+//
+//   - Up to five voters: failover, rolling restarts, voter changes, paused processes that resume
+//     after being replaced, and disks that are lost, restored, cloned or ignore syncs (seeds: half;
+//     profile cluster).
+//   - Damaged replicas (seeds: a third; profile corruption).
+//   - Compound faults (seeds: a sixth; profile compound-faults).
+//   - Classic and consumer groups whose members hang, crash and rejoin (seeds: a third; profile
+//     groups).
+//   - ACLs that change under load (seeds: a third; profile acls).
+//   - SASL users and re-authentication (seeds: a quarter; profile sasl).
+//   - Share groups with releases, rejections, renewals and resets (seeds: a sixth; profile
+//     share-groups).
+//   - Kafka Streams threads (seeds: a sixth, and about half in groups).
+//   - Injected request faults (docs/FAULTS.md) (seeds: an eighth; profile request-faults).
+//   - Tiered topics, with consumers that start late and configs that change (seeds: an eighth;
+//     profile tiered).
+//   - An operator who runs procedures and makes mistakes (seeds: an eighth; profile operator).
+//   - Transactions, with zombie producers and crashes between decision and markers (seeds: some;
+//     profile transactions).
+//   - A topic with one client, checked against an exact model (seeds: some; profile topic-configs).
+//   - An administrator who changes partitions, configs and assignments (seeds: most).
+//
+// Every one or two virtual seconds, an audit recomputes each broker's counters, indexes, caches and
+// timers from its primary state.
+//
+// # Damaged replicas
+//
+// In a cluster, the fault damage-replica picks a file from the listing of any node's data
+// directory. It flips a bit, truncates or removes the file, or removes the partition's directory,
+// while the process runs or after it is stopped or killed. Each kind of file has a coverage probe,
+// damaged-KIND. The fault budget (rule O3) keeps one intact copy of everything, so a file is
+// damaged under these conditions:
+//
+//   - Indexes, partition.metadata, Kafka's other files of a partition, quarantine-*: always.
+//   - Segments of topics and coordinator logs: if another ISR member has the batches. Several
+//     replicas can be damaged at once. Uncommitted batches, unsynced large appends and the
+//     administrator's topics are spared.
+//   - Segments and snapshots of the metadata log: if the other voters are intact, form a majority,
+//     and do not change in this run.
+//   - The journal, its checkpoints, meta.properties and the other files in the root; an active
+//     segment that is removed under its process: if the other nodes are healthy and have all
+//     records and votes. The node restarts within 12 seconds, and other faults wait until it is
+//     whole.
+//
+// Damage excuses no lost record. A node may refuse to start only if its journal, a checkpoint,
+// meta.properties or .kafka_cleanshutdown is damaged. Its message must name the file and advise an
+// empty directory, which the simulated operator then provides. After the faults end, every record
+// must be readable, and every range that went offline must be in the replica's files again.
+//
+// Throughout, the ledger of copies parses all disks and the object store, and reports
+// LastCopyRemoved if a required record is in none of them (rule O9). That includes the records of
+// transactions, the compacted topic and the coordinators.
+//
+// On a single broker, bit rot in a segment of a shared topic excuses only the records that it hit,
+// and that partition's consumers.
+//
+// "just sim-matrix" corrupts four batches on three replicas in all 4,096 patterns, in about 40 CPU
+// seconds; "go test ./sim" runs 66 of them. Each batch that has an intact copy must become readable
+// and intact on all replicas, which in 2,401 patterns is every batch. No intact copy may change,
+// and no fetch may return other bytes than were stored.
+//
+// # Compound faults
+//
+// A plan with the line compound gets combinations that the fault budget otherwise vetoes. The
+// simulator derives what must survive:
+//
+//   - Brokers crash, stop, pause or are partitioned while a disk loss is undetected: every
+//     committed record. If no ISR or ELR member remains, the operator elects uncleanly once all
+//     replicas are back.
+//   - replicated with disk errors and full disks: in a cluster, every record; on one broker, a
+//     failed sync releases the unsynced ones.
+//   - replicated with share groups or the compacted topic: their usual guarantees.
+//   - A blackout with consumer, Streams or share groups: the offsets and acknowledgements from
+//     before the first unsynced commit.
+//   - unclean: a replica falls behind, the ISR is killed, and the operator elects that replica: the
+//     records that it has. The others must have set the rest aside when they rejoin the ISR.
+//   - downgrade: a node's connections drop the tagged fields that release 0.4 lacks: everything.
+//
+// A third of these plans have tiered topics.
+//
+// # The operator
+//
+// An operator takes one action at a time while other faults continue. No action excuses a lost
+// record, and none needs an unclean election. With a mistake, one node or all restart in a wrong
+// environment, and are corrected one by one: "fault 1 at 5s mistake broker 2 data-path for 4s down
+// 1s kill". The mistakes, and what is required after each:
+//
+//   - data-path: an empty directory; one voter keeps its own. If a partition then waits for the
+//     wrong directory, the operator returns to it until another replica has caught up.
+//   - other-cluster: an empty directory with another cluster ID. The other nodes keep running.
+//   - node-id: another node.id. The node refuses to start, and says what to set.
+//   - voters: controller.quorum.voters lists only the node. No second quorum forms.
+//   - retention, clock: on one broker, 168 ms and 1 byte, or a clock that is 30 days ahead. Nothing
+//     is deleted early (rule S28).
+//   - store-url: an empty object store. Only that broker's remote reads and tiering fail.
+//
+// A single broker gets node-id and store-url. While a procedure runs or a node has a wrong
+// directory, ID or voter list, no fault destroys data. The procedures of docs/OPERATING.md and
+// docs/TIERED.md run as follows:
+//
+//   - Decommission a broker, or unregister a running one: the procedure of that name, which may be
+//     interrupted or repeated, and ends with all nodes back.
+//   - recover-quorum: likewise, after dedicated controllers have lost their disks, or one is
+//     restored from a backup.
+//   - Grow a cluster, change voters, reassign, trim, restart in turn, replace a disk, restore one
+//     node, start a clone, remove quarantined files, turn tiering on and off: other faults and
+//     workloads.
+//   - "barnabas restore": every run with tiering copies the store after a random PUT or DELETE. A
+//     second simulation restores that copy twice, with store faults and power losses, and must
+//     serve every evicted record.
+//   - Move a store: the scenario tiered-moved-store: the copy is interrupted, or a broker keeps the
+//     old URL.
+//   - A lost store: tiered-lost-store: the advice is followed in any order, and repeated.
+//   - Get a store back from a test copy: tiered-test-copy: the broker is started too early after
+//     any step.
+//   - A backup or an empty disk with tiering: tiered-backups and tiered-restore: the broker stalls,
+//     and is replaced by a restore.
+//
+// In these scenarios, nodes restart and the store fails between the steps.
+//
+// # Excuses
+//
+// Clients retry and replicas rejoin, which hides transient bugs from end-of-run checks. So each
+// fault and late message records a cause, with its broker or link and its time span.
+// sim/internal/excuse/rules.go declares which cause excuses which check and error code; rule O8
+// governs changes.
+//
+// "sim run --checks" shows how often each check was evaluated and excused, and in how many seeds it
+// was active: able to fail at least once. CI requires 80% of the seeds that have the check's
+// feature (sim/testdata/campaign/min-active-checks.txt). Under dense faults, the ISR, controller,
+// stall, member and transaction checks are active mostly after the faults end. The register- checks
+// that need metadata offsets cover recreated topics; the simulator reads the offsets from the
+// broker.
+//
+// # Scenarios
+//
+// Under random faults, checkers must tolerate unknown outcomes. A scenario injects its own faults
+// into a small cluster, so its model knows the one correct response. The seed varies the cluster,
+// request options, versions and faults. Per virtual minute, the profile swarm runs 18 scenarios,
+// which is about half of its CPU time. Profiles such as cluster or groups run 6 of their own area.
+// In 12 of the 18, all of the 6, and half of the seeds of --scenario, any knob may shrink, except
+// the limits on fetch sessions and on pages of DescribeTopicPartitions.
+//
+// The packages in sim/scenario model these areas:
+//
+//   - records: every record field through codecs, retention, compaction, crashes and a handover to
+//     Kafka.
+//   - replicas: leaders, ISR, ELR, high watermarks, reassignments, votes, restores, retriable
+//     errors in requests between nodes.
+//   - groups, queues, streams: consumer, share and Streams groups; --scenario also accepts
+//     share-groups for queues.
+//   - transactions: epochs, sequences, outcomes and visibility.
+//   - access: authentication, ACLs, quotas, request ordering.
+//   - admin: topics, configs, features, metrics.
+//   - tiered: remote reads, bootstraps, diverged histories, procedures, wrong URLs, lost objects,
+//     turning tiering off, retention and deletion, with an object store that fails; also in the
+//     profile tiered.
+//   - costs: syncs, bytes and events per operation; leaks.
+//
+// Broker invariants apply too, unless a scenario breaks them deliberately (Setup.Unjudged). Brokers
+// and simulated clients share one codec, so franz-go also decodes a scenario's traffic as an
+// independent check. shrink isolates the failing scenario but does not shorten it.
+//
+// # Coverage
+//
+// "just sim-coverage 200 core/raft" reports statement coverage of core over 200 seeds, and lists
+// that package's missed branches. CI fails if a package falls below its value in
+// sim/testdata/campaign/min-coverage.txt. Three mechanisms in core/env reach rare states:
+//
+//   - knob (env.Limit): a size limit that half of the seeds shrink.
+//   - buggify point (Probe.Chance): a rare path that only the simulator takes.
+//   - coverage probe (Probe.Sometimes): a state that some seed must reach.
+//
+// "barnabas sim mutation --checkers" tests the simulator itself: with one checker or fault
+// disabled, the mutant that depends on it must go undetected. fuzz/explore exhaustively explores
+// small models of Raft and of a partition, and prints the shortest counterexample ("just explore").
+//
+// TestCosts fails if events, bytes or commit latency per operation change by more than a quarter;
+// "just costs RELEASE" records a new baseline. CI also fails if events per operation have grown by
+// more than a quarter since the last release.
+//
+// "just sim-scale" takes 10 and 100 brokers with 2,000 replicas each through a rolling restart of
+// all brokers and the loss of a rack. docs/PERFORMANCE.md has its cost and results. It fails if
+// metadata bytes or the controller's work grow faster than the affected replicas, or if failover
+// slows down. At that size the per-step replica checks run every 250 ms, audits run only at the
+// end, and the replication model is off. "go test" runs 6 and 15 brokers with all checks.
+//
+// # Overridden configs
+//
+// Options can override a broker config, as in "sim run --set durability=replicated". Such runs have
+// no scenarios. Faults, workloads and checks adapt as if the seed had chosen that value. Values
+// that the simulator never chooses, such as long timeouts, can fail progress checks. With
+// durability=replicated, only compound plans have a share group workload.
+//
+// # Rules
+//
+// docs/RULES.md lists all rules, and defines their terms. A gap is the part of a rule that is not
+// implemented.
+//
+// Rule O1. Checkers accept all legal behavior, including stale metadata and deposed leaders. They
+// use the controller's records, and parse network and disk bytes independently. Gap: frames are
+// decoded by core/protocol, and CommitBelowMinISR asks the broker. Why: false alarms get a checker
+// weakened, and asking the broker repeats its mistakes.
+//
+// Rule O2. After each recovery, before any fetch, a replica is checked against what it
+// acknowledged. Why: replication soon hides a bad recovery.
+//
+// Rule O3. Faults that destroy data share a budget, so that some replica keeps an intact copy of
+// each acknowledged record. A disk loses data only while another electable replica has all
+// committed offsets. Damage to a replica's files needs a keeper, an ISR member that has the
+// affected batches intact, or the whole log if it may be compacted. Until the repair, the keeper's
+// copy is not damaged, lost with its disk or reassigned away. Damage to files that all logs share,
+// such as the journal, counts as the loss of that disk's data. Faults of the object store never
+// harm a stored object, which may be the only copy. A single broker has no second copy, and must
+// detect the corruption instead. Under replicated, a blackout, in which all machines lose power,
+// lowers the guarantee instead: records that an electable replica has not synced get an unknown
+// outcome. Compound plans lower it likewise for a single broker's failed sync and an unclean
+// election, and lift the vetoes that protect no copy. Vetoed faults are counted. Gap:
+// docs/SIMULATOR.md lists what is never generated. Why: two legal faults can cause an unavoidable
+// loss.
+//
+// Rule O4. Some seeds use a small journal and short timers. Why: a journal that is never recycled
+// hides bugs in the partition logs.
+//
+// Rule O5. A mutant that loses data must also be found from client histories alone ("sim run
+// --black-box"). Gap: not all are. Why: tests of real brokers have only client histories.
+//
+// Rule O6. Simulator speed is stated per CPU second, and as a multiple of real time only at the
+// reference load ("just sim-reference"). Why: any multiple can be reached with a light enough load.
+//
+// Rule O7. Scenarios run after a seed's main cluster, each in its own cluster, and their models
+// never call the code they check. Why: a new scenario must not change existing seeds, and a shared
+// implementation shares its bugs.
+//
+// Rule O8. A check is loosened only in a commit of its own, which names the guarantee or Kafka
+// behavior that makes the run legal. The excuse is bound to a broker, a time span and an error
+// code. The shrunk plan is kept, and the check's mutants must still be found in twice the CPU time.
+// Otherwise the finding stays open. Safety checks take no excuses, and change only with
+// docs/CLAIMS.md. A mutant is never deleted, only listed there as not found. Why: an excuse is the
+// quickest way to make a seed pass, and it can hide a bug.
+//
+// Rule O9. No broker removes the last intact copy of an acknowledged or consumed record
+// (LastCopyRemoved). A copy is a batch with a valid checksum in a journal, a segment file, a
+// quarantine-* file, a -stray directory or the object store. Only the clients' deletions and
+// retention configs release a record, and the faults that O3 lets destroy every copy: a blackout
+// releases the unsynced records, and corruption of a single broker those that it may have hit.
+// Those that an unclean election loses are required until their replicas have rejoined the ISR. A
+// file's records are checked when it is removed or truncated, and all records every 15 virtual
+// seconds and at the end. Records of the transactional topics, the compacted topic and the
+// coordinators are required from their commit. In the last two, a later committed record with the
+// same key releases one (for share state, only a snapshot), and tombstones and aborted records need
+// no copy. Gap: the metadata log, the topics of share groups, Streams, the topic model and the
+// administrator, and scenarios have only their own checkers. Why: checks of single replicas exempt
+// a damaged one, and a check that took its requirements from the disks would excuse the broker that
+// emptied them.
 package sim

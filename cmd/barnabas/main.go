@@ -5,6 +5,27 @@
 // 2 for a usage error, and 6 if a check found a violation.
 //
 // Each command family is a package under internal; commands.go assembles the tree.
+//
+// # Input limits
+//
+// Input beyond a limit is an error that names the limit. A regular file is rejected by its size,
+// before it is read.
+//
+//   - Config file, --command-config file: 16 MiB and 10,000 entries.
+//   - Password, JAAS file, key store, trust store, other small files: 16 MiB.
+//   - JWKS, OAuth token file: 1 MiB.
+//   - Simulator plan, file of a campaign directory: 256 MiB.
+//   - History for "barnabas check": 4 GiB, or 256 MiB in UTF-16; 64 MiB per line.
+//   - File of a metadata log, for recover-quorum: 2 GiB.
+//   - Line for "barnabas produce": --batch-bytes; 12 times that with "--input json".
+//   - Compressed batch in a Produce request: decompressed.max.bytes.
+//   - Compressed batch for consume and "quarantine export": 1 GiB of decoded records and headers.
+//     Outside a share group, consume decodes about 128 MiB at a time.
+//   - Records for a console page: 10 seconds. They are streamed, so their size does not matter.
+//   - zstd back-reference: 8 MiB.
+//
+// Parsing takes linear time: "go test ./cmd/barnabas/e2e ./cmd/barnabas/internal/batches -run '^$'
+// -bench 'ReadInput|Decode'" measures it at two sizes.
 package main
 
 //go:generate go test . -run ^TestReferencesAreFresh$ -count=1 -references.update

@@ -10,4 +10,29 @@
 // sessions, quota usage, and the share partitions of the partitions that this broker leads. It also
 // hosts the group, transaction and share coordinators. Logs and replication state belong to package
 // replica, and cluster metadata to package metadata.
+//
+// # Produce and Fetch
+//
+// A batch is stored and served as received, except for its base offset and leader epoch. The broker
+// changes more only to apply LogAppendTime, to correct a wrong max timestamp, or to recompress for
+// a topic's own compression.type.
+//
+// Backpressure pauses a producer's connection when writeback lags (produce_backpressure.go) or
+// followers do (rule S23). Errors would make clients back off, which cuts throughput to a tenth.
+//
+// A fetch without enough data waits, and only counts the bytes that arrive meanwhile
+// (fetch_tally.go). Requests for many partitions are processed 256 partitions per step.
+// queued.max.request.bytes, queued.max.response.bytes and max.connections bound the memory that
+// clients can claim. Follower fetches with ClusterAction are exempt from the response limit, so
+// that slow consumers cannot shrink the ISR.
+//
+// # Forwarding
+//
+// core/controller_client.go sends requests to the controller, in an Envelope if they come from a
+// client. It retries a request that certainly had no effect. After a lost response, it retries only
+// idempotent requests.
+//
+// Release 0.3 and earlier have no Envelope, so only the broker authorizes a forwarded request. An
+// old broker uses the metadata that it has, and forwards under its own principal. A new broker
+// first catches up with the old controller's metadata, and returns NOT_CONTROLLER if it cannot.
 package api

@@ -36,4 +36,23 @@
 // The test cache does not track the output of the go command. The test therefore reads every
 // directory and Go file of the module itself, which the cache does track, so a cached pass stays
 // valid. CI runs it with -count=1 regardless.
+//
+// # Limits
+//
+// Simulated workloads are small, so the code beyond a size or count limit runs only if a test
+// crosses the limit on purpose. Therefore "go test ./core/architecture" requires every size or
+// count constant in core and disk to be a knob or have a row in
+// core/architecture/testdata/limits.txt:
+//
+//   - knob (preferred): an env.Limit that code outside core/env reads, with a minimum at which
+//     brokers still make progress
+//   - test row: the named test uses the constant; a test in another package may repeat its exact
+//     value instead
+//   - scenario row: the scenario's package uses the exported constant
+//   - format, pool, message or factor row: an exemption, for which the row gives a reason
+//   - untested row: only for older constants; their number may not grow
+//
+// The rule covers integer constants of 8 or more, literals such as "10 << 20", and numbers assigned
+// to limit fields. It skips durations, enumerations and versions. Whether a test really crosses the
+// value needs review.
 package architecture

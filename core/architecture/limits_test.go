@@ -16,7 +16,7 @@ import (
 
 // Code beyond a size or count limit runs only in production unless a test crosses the limit on
 // purpose. So each such limit in core and disk must either be a randomized knob (env.Limit) or have
-// a row in limitsFile. docs/SIMULATOR.md describes the rows.
+// a row in limitsFile. doc.go describes the rows.
 
 const limitsFile = "core/architecture/testdata/limits.txt"
 

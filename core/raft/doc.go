@@ -15,4 +15,55 @@
 //   - Records below Committed are permanent. Later records must not be exposed.
 //   - The newest voters record in the log defines the voter set, committed or not. Call SetVoters
 //     when it changes.
+//
+// # Rules
+//
+// docs/RULES.md lists all rules, and defines their terms. A gap is the part of a rule that is not
+// implemented. Package quorum, which does the I/O, implements these together with this package.
+//
+// Rule S9. Metadata records and votes are synced before they take effect, regardless of durability.
+// They wait behind at most one journal commit of partition data. Gap: votes also wait for data
+// commits that are already queued. Why: a forgotten vote allows two leaders in one epoch.
+//
+// Rule S17. The metadata log may be deleted up to the end of the second newest snapshot. Before
+// that, this process must have written the newest snapshot without an error, both journal
+// checkpoints must record the log's directory, and the journal must record the voters. Why: the log
+// could start at an offset that no snapshot reaches, or a node could take its voters from the
+// config and lead a second cluster.
+//
+// Rule S19. The newest voter record in the metadata log, committed or not, defines the voters. With
+// kraft.version=1, that record lists each voter with its directory id. At level 0, the first record
+// of each epoch lists the voters. The config defines the voters only at a cluster's first start,
+// and afterwards only supplies their addresses. Why: after a config change from one voter to three,
+// the two new nodes could elect each other without the data.
+//
+// Rule S21. Voters change one at a time, after the previous change and a record of the leader's
+// epoch have committed. A leader that removes itself leads until that commits, without counting
+// itself. A removal needs a live majority of the remaining voters. Why: concurrent changes allow
+// disjoint majorities.
+//
+// Rule S22. With kraft.version=1, a node votes only with the directory id that the metadata log
+// lists for it. With a new directory it is an observer until a majority has replaced the old id. A
+// voter's process exits when another directory takes its place, or another process leads with its
+// id. Followers reconnect to their leader when another process uses its id, so a replaced leader
+// loses them. A voter set takes effect when it is appended, also for earlier records. New clusters
+// with several voters start at level 1 and single brokers at level 0. Existing directories keep
+// their level until it is raised. Why: a voter that lost its disk has forgotten its votes, so an
+// epoch could have two leaders. A single broker starts at level 0 because it has no controller
+// address to record yet, and so that release 0.2 can open its directory.
+//
+// Rule S29. A node exits rather than truncate metadata that it knows to be committed. Only
+// "barnabas recover-quorum" overrides a majority: it gives one controller a snapshot that names it
+// as the only voter, at an offset and epoch above those of every compared log. A restored
+// controller reuses epochs, so a follower also compares its last batch with the leader's on each
+// new connection. Gap: if a snapshot has replaced that batch, the node follows, and sets aside the
+// topics that the controller lacks (S26). Why: the brokers may hold the last copies of the
+// metadata. The new offset and epoch make every node install the snapshot, whichever history it
+// has.
+//
+// # Corrupt metadata
+//
+// A node fetches corrupt or missing parts of __cluster_metadata-0 from the voters, even while they
+// have no leader. If they have trimmed those records, or the node has no intact snapshot, it takes
+// a snapshot from the leader. A start waits for this, without voting. A sole voter exits instead.
 package raft

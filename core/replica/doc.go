@@ -16,4 +16,100 @@
 //
 // Delayed requests, which Kafka keeps in a purgatory, wait on the partition (waiters.go): produces
 // in queues ordered by offset, and fetches as watchers.
+//
+// An out-of-sync follower fetches four times replica.fetch.max.bytes at once. Backpressure slows
+// producers only if that is not enough to catch up.
+//
+// # Rules
+//
+// docs/RULES.md lists all rules, and defines their terms. A gap is the part of a rule that is not
+// implemented.
+//
+// Rule S1. A batch is durable when its journal commit is synced (durability=fsync) or written to
+// the page cache (replicated, but see S24). A replica counts and reports only durable batches.
+// Batches that are not durable yet may be sent to followers, but never to consumers. A new log
+// start offset is durable only when synced. Why: a replica could be counted for a batch that it has
+// only in memory, lose power, and be elected without it.
+//
+// Rule S2. A follower fetches from its durable end. Voters of the metadata log do the same, and
+// always sync first. If a request in a fetch session omits a partition, the last offset sent for it
+// still applies. Why: a fetch offset acknowledges everything below it.
+//
+// Rule S3. The HW is the lowest durable end in the maximal ISR. It advances only while the ISR in
+// the committed metadata has min.insync.replicas members, capped at the replication factor.
+// Replicas that a reassignment adds raise that cap only once it completes, so that the partition
+// stays writable. Why: any ISR member may become the leader, so each must have every committed
+// batch.
+//
+// Rule S4. An acks=all batch is acknowledged when the HW passes it, and an acks=1 batch when the
+// leader's durable end does. A retried batch waits for the same condition as its first copy.
+// Consumers read below both the HW and the serving broker's durable end, and under read_committed
+// below the last stable offset. Why: a retry could be acknowledged from memory just before a crash.
+//
+// Rule S5. A leader may replicate batches before they are durable, so it never gives their offsets
+// to other batches. A write that fails for lack of space or quota is retried with the same bytes
+// and position. Any other failed write or sync takes the data directory offline. Why: a follower
+// and its leader could hold different batches at the same offset and epoch, and comparing epochs
+// would not reveal it.
+//
+// Rule S6. A broker leads only in epochs that it learned after its current registration. Why: a
+// restart may lose batches that followers have, and a leader that continued in its old epoch would
+// reuse their offsets.
+//
+// Rule S8. A follower validates each batch's checksum, offsets and epoch, and ignores batches from
+// an epoch above the one it fetched in. Why: corruption would spread, and a late response could
+// bypass the divergence check with a new leader.
+//
+// Rule S13. A replica that truncates below its own HW (after a restart: its floor, J21) logs "DATA
+// LOSS" and increments barnabas_data_loss_truncations_total. This happens after an unclean
+// election, or when several disks report syncs that they did not perform. The records are set aside
+// (S26). Why: nothing else shows that committed records have left the partition.
+//
+// Rule S23. Backpressure slows acks=all producers to the pace of replication. Batches are always
+// appended, but while a partition is congested the connection starts no further request, for at
+// most the request's timeout from when it was read. The window is twice replica.fetch.max.bytes (at
+// most two full fetch responses), and the stall timeout is a quarter of replica.lag.time.max.ms. A
+// partition is congested in three cases:
+//
+//  1. An in-sync follower is more than a window behind.
+//  2. An in-sync follower has not caught up within the stall timeout, and lacks an acks=all batch.
+//  3. A follower outside the ISR is catching up, and acks=all appends exceed half of what it has
+//     fetched by more than a window. All partitions that it copies from this leader count together.
+//
+// An in-sync follower that has not fetched in this epoch or within the stall timeout causes no
+// congestion. Neither does a follower outside the ISR that is throttled, stores nothing, or takes
+// over a second per fetch. An unthrottled follower that waits for a read from the leader's disk
+// still counts as catching up, for at most the stall timeout. Why: a follower stays in the ISR only
+// by reaching the log end, and pipelined requests (T4) keep the log end ahead of it. Once outside
+// the ISR, it is no faster than the followers that set the pace, so it would never rejoin. Errors
+// would make clients back off, and pausing before the append would block requests that wait for
+// journal space.
+//
+// Rule S24. Transactional batches, markers and __transaction_state records are durable only when
+// synced, regardless of durability. Before a log accepts its first transactional batch, it syncs
+// its large appends (J13). Its later large appends go through the journal until the broker
+// restarts. Why: a power loss takes a different tail from each log. A commit could survive without
+// its records, or records without their marker.
+//
+// Rule S28. Retention, local or remote, compaction, and the expiry of tombstones, offsets and
+// transactional IDs remove only what other replicas would remove too. Fetch requests and responses
+// carry the sender's limits and wall clock in tagged fields. A follower applies the larger limits
+// and the earlier clock of itself and its leader. A leader does so over the maximal ISR or, if it
+// is alone there, over its live followers. While a report is missing, or no other replica is live,
+// nothing is removed, except from the full disk of a replica that follows no leader. A broker
+// before release 0.5 restricts nothing. A broker whose clock is more than a minute behind at least
+// half of the clocks that it knows, its own included, takes the earliest of those for the
+// timestamps that it assigns. Gap: until it has heard from another replica, it uses its own. Why: a
+// replica with a wrong config or clock would delete records, stay in sync, and spread its log start
+// offset as leader.
+//
+// Rule S30. A leader hands over if its ISR is below min.insync.replicas only because at least two
+// unfenced followers have sent it no fetch, for any partition, within replica.lag.time.max.ms. Two
+// consecutive ISR checks must find that. The controller moves the leader to the ELR, and elects the
+// next replica that is eligible (S10) and has disk space. Without one, or if the controller runs an
+// earlier release, the leader stays. Each attempt doubles the wait, until the ISR has recovered.
+// The next twelve automatic preferred elections of that controller skip the broker, unless it
+// restarts. Why: a broker that reaches the controller is never fenced, and would reject acks=all
+// writes indefinitely. A handover discards uncommitted records, so slow followers cause none.
+// Neither does a single silent follower, which may be the one at fault.
 package replica

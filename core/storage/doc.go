@@ -94,4 +94,253 @@
 // formats are in package segment.
 //
 // The package does not move logs between directories.
+//
+// # The data directory
+//
+//   - meta.properties: cluster and node ids (rule K1)
+//   - journal-N.segment: the journal
+//   - journal-0.checkpoint, journal-1.checkpoint: the state of all logs, written alternately
+//   - TOPIC-PARTITION/: partition logs in Kafka's format
+//   - __cluster_metadata-0/*.checkpoint: metadata snapshots
+//   - quarantine-*, *-stray/: records that were set aside (rule S26), and copies of corrupt commits
+//     and batches
+//   - object-store: the path of a file:// store, once it was used
+//   - metadata-before-*.tar: the metadata logs that "barnabas recover-quorum" replaced
+//   - restore-incomplete: present while "barnabas restore" writes the directory
+//   - repair-blocks: present while a repair writes into a segment (rule J22)
+//   - scrub-position: where the scrub continues after a restart
+//   - last-boot: the boot id at the last registration, under replicated
+//   - *.deleted, *-delete: files awaiting removal
+//
+// # Large appends, reads and compaction
+//
+// Under durability=fsync, large appends bypass the journal only while the disk is busy, because the
+// journal completes a lone request sooner.
+//
+// Records that are no longer in the journal's memory are read or mapped into a separate cache of 32
+// MiB, and large reads are checksummed outside the loop. A load starts only if that cache has room
+// for it, except for one per fetch, so prefetching does not evict unsent data
+// (core/storage/read_admission.go). The same holds for reads of the journal file. About 256 loads
+// run at once, and further prefetches queue. Fetches keep about 4 MiB of reads in flight, because
+// commits queue behind them.
+//
+// Compaction writes new segments and swaps them in with one journal entry, so a crash leaves either
+// the old or the new segments. It removes aborted records, and keeps a transaction's marker while
+// any of its batches remains.
+//
+// # Corruption
+//
+// A background scrub looks for removed and truncated files after each start, and then reads all
+// segments, continuing where the last process stopped. A leader that is not repaired by its next
+// heartbeat hands over to an intact ISR member. A lookup by timestamp fails if its result would
+// directly follow a corrupt range. Restoring a single file from a backup does not bring its offsets
+// back online.
+//
+// # Rules
+//
+// docs/RULES.md lists all rules, and defines their terms. A gap is the part of a rule that is not
+// implemented.
+//
+// Rule S7. A log's appends, truncations, epochs and start offsets take effect in journal order: if
+// one survives a crash, so do all before it. Why: an append without the preceding truncation would
+// mix two histories.
+//
+// Rule S11. Corrupt offset ranges are recorded in the journal and survive restarts. Corrupt is not
+// missing: the replica keeps its log and its place in the ISR or ELR, and its broker lists it in
+// each heartbeat. It leads only if no ISR member is in a better state. A reassignment does not
+// complete while all remaining ISR members await a repair. A coordinator skips a corrupt range only
+// after every other replica has responded that it lacks the range too. Gap: a replica with removed
+// files counts as complete until the check that follows the start has reached it. Why: a replica
+// with one bad batch may have the last copy of all others.
+//
+// Rule S12. A replica repairs a corrupt range from any other replicas, whatever their roles, with a
+// Fetch that acknowledges nothing. It accepts a batch only if its own log has that leader epoch at
+// those offsets. An unreachable replica never counts as lacking a batch, and batches that one has
+// evicted come from the object store. Batches that fit are written in place (J22). If the logs are
+// compacted differently, or the range of a compacted log exceeds 8 MiB, the whole log is rewritten
+// and swapped in as by compaction: from an intact replica, or else from the intact parts of all,
+// the most compacted first. A source may lack records only where the sources of earlier records are
+// compacted too, and may lack whole batches only while none of their transactions is open. A
+// replica never truncates because of a corrupt range. Gap: a rewrite repairs all of its ranges or
+// none, so one range without such a source keeps the others offline. A replica that has lost the
+// state of its remote records (R7) leaves the ISR, sets its log aside and bootstraps again. Why:
+// truncating at the first bad byte would discard good records and reuse their offsets. Spliced logs
+// could have a value without its tombstone, or aborted records without their marker.
+//
+// Rule S14. An offline data directory returns only with a new registration. A leader whose commit
+// hangs reports its directory offline. Gap: a failed directory ends the process, and only the
+// leader of the metadata log resigns when its disk hangs. Why: a flapping disk would bounce
+// leadership, and a hung one would stall its partitions.
+//
+// Rule S15. A failed sync is never retried, even by a later process. Startup rewrites whatever is
+// not proven to be synced: journal batches, large appends (J13), checkpoints and directory entries.
+// If it finds unsynced commits, it replaces both checkpoints, so that neither is replayed through
+// them. A segment file with unsynced writes is synced before it is closed to stay within
+// open.files.max (but see J18). Why: after a failed sync, the kernel may mark unwritten pages
+// clean, so a later sync that succeeds proves nothing. Linux may also forget the error when the
+// file is closed.
+//
+// Rule S26. Records leave a log only under an authority that covers their offsets: a new log start
+// offset, a metadata snapshot, an upload, a replacement segment, or a recorded deletion or
+// reassignment (core/storage/removal_guard.go). The architecture test lists who may claim each.
+// That another node lacks records is no authority:
+//
+//   - A follower diverges: it syncs a copy to a quarantine-* file, and then truncates at the batch
+//     boundary. Where compaction or transactions force it to empty the log, it copies all of it.
+//   - The same on a full disk: a tail above the HW goes without a copy. With committed records,
+//     that replica waits for space, as it does once quarantine.max.bytes of them are set aside.
+//   - The metadata log diverges below its floor (J21): the node exits.
+//   - The metadata lacks a log and no removal record was applied, or assigns it to others in an
+//     older epoch than the log's: the log is written back, and its directory renamed to -stray.
+//   - A directory that no checkpoint records has a log's name: files with batches that the log
+//     lacks become quarantine-* files.
+//
+// Gap: recovery keeps no copy of what follows a torn write (J3, J13, K1). Why: a wrong election or
+// a restored controller would make the intact replicas destroy the last copies.
+//
+// Rule J7. A log has a number that is never reused. Its create entry maps the number to topic id,
+// partition and name. Its directory is created with its first file, and its drop entry is synced
+// before any file is renamed or removed. Gap: logs cannot move between data directories. Why: a
+// partition that leaves a broker and returns has the same topic id, so replay would apply the old
+// log's truncations to the new one.
+//
+// Rule J9. A checkpoint holds each log's start offset, epochs, producers, segments, synced file
+// position, and the journal location of each later batch. There are two checkpoint files, and a new
+// checkpoint replaces or extends (J20) the older. Log files are synced first, then directories,
+// then the checkpoint; journal space that neither checkpoint needs is then recycled. Checkpoints
+// and metadata snapshots have no size limit: a reader may enforce only limits that the writer
+// enforces. Why: some of this state is in no log file, and a broker that rejects its own file never
+// starts again.
+//
+// Rule J10. A file is truncated, removed or rewritten only after the journal entry for that change
+// is durable. Recovery trusts a file up to its checkpointed position or a later truncation, treats
+// bad bytes there as corruption, and rewrites the rest from the journal. The last block may be
+// torn, so it is rewritten before the file is extended or closed. Checkpoints hold a copy of it.
+// Once the state exceeds journal.checkpoint.bytes, an idle log drops that copy, and its next
+// writeback waits for a checkpoint that has it again.
+//
+// Recovery never overwrites bytes without a verified copy. Batches that share a rewritten block are
+// verified and preserved. A corrupt batch is zeroed after its bytes have been copied to a
+// quarantine-batch-* file. No copy is made of unreadable blocks, on a full disk, or of bytes beyond
+// a truncation (J13). Why: a synced, truncated and rewritten range would look corrupt. Under
+// replicated, the segment holds the only copy of a large append.
+//
+// Rule J11. Replay applies entries to the checkpointed state, skips those it already has, and opens
+// no partition file. An append must start at the log end. Why: retention and compaction may have
+// changed the files since.
+//
+// Rule J12. A segment is compacted only when all of it is synced, and removed only after the entry
+// with the new start offset is synced. A replaced file stays until a synced checkpoint names its
+// successor. Checkpoints list a deleted file until its removal is synced. Why: replay would find
+// changed files or missing records, or a power loss would restore the file.
+//
+// Rule J13. Large appends (large.append.bytes) may be written to the partition log before the
+// journal records them. Before any other entry of that log, those that are not recorded yet enter
+// the journal as ordinary appends. What the journal entry of a large append guarantees depends on
+// durability:
+//
+//   - fsync: the entry refers only to a synced prefix of the file, and holds the bytes after the
+//     last whole block.
+//   - replicated: the file is written but not synced (A7), and the entry lists batch checksums.
+//     After the file is synced, a second entry says so and holds the last partial block. Startup
+//     verifies and rewrites the batches that no second entry covers. After a reboot, it truncates
+//     the log at the first torn batch. Without a reboot, it truncates only at a batch with a
+//     missing or zeroed sector, as after a remount. Other bad batches, and those that compaction
+//     has seen or that were already offline, are marked corrupt. Rewriting changes no later batch
+//     and needs no free space, so recovery can be killed at any point. If a full disk prevents
+//     restoring journaled batches, the log is truncated at the next batch that is only in the file.
+//
+// Why: writing twice halves a slow device's throughput. Under replicated, waiting for the device
+// would make producers slower than with Kafka. But a restart that trusted unsynced bytes would
+// serve garbage, and truncating below compacted data would empty the log.
+//
+// Rule J15. Startup needs no free space and does not read file ranges that are known to be synced.
+// Records that are only in the journal are served from it. Why: a broker must start on a full disk.
+//
+// Rule J16. Producer state, epochs and start offsets reach Kafka's files only at a clean stop. Why:
+// otherwise each election would cost a write, rename and sync per partition.
+//
+// Rule J17. Each start journals the value of durability. If it changed, recovery first replays the
+// existing journal. Why: changing the config after a crash must not lose records that were
+// acknowledged under the old value.
+//
+// Rule J18. While 512 logs or more await writeback or export, writes of up to 128 KiB, new
+// partition directories and Kafka's files are not synced one by one. One sync of the file system
+// (syncfs), begun after them, covers them before a checkpoint, a large append or version=1 (K1)
+// relies on them. Its failure takes the directory offline. This needs Linux 5.17 with ext4, XFS or
+// Btrfs, and never applies to writeback of the metadata log. Why: a partition's first record and
+// export would cost a dozen syncs. Older kernels do not report every failure of syncfs; newer ones
+// report it even for closed files.
+//
+// Rule J19. For each 16 MiB that the active segment grows, a checkpoint appends the index entries
+// below the HW to the index files, and records their checksums. After a restart, only the batches
+// after this prefix are read to rebuild the index. A truncation below the HW discards the prefix.
+// It is never synced, and a failure to write it is ignored. Why: a follower's read, and with it
+// acks=all producers, would wait for a scan of up to 1 GiB.
+//
+// Rule J20. A checkpoint costs what has changed. Once the state exceeds a quarter of
+// journal.checkpoint.bytes, a checkpoint appends the changed logs, with only their changed
+// producers, to the older file, syncs them, and then rewrites the header. Each file is complete
+// without the other. A file is rewritten whole after a start or a failed checkpoint, when it
+// exceeds the state by half, and at the latest after 64 times the state in checkpoint intervals.
+// Gap: a changed log's segments, epochs and batches above the HW are written whole. Why: rewriting
+// a large state for each interval multiplies the writes. A base shared by both files would be a
+// single point of failure, and a file that is never rewritten would keep undetected corruption.
+//
+// Rule J21. A log stores its caught-up epoch, in order with its appends (S7), and its floor: its
+// HW, journaled within a second of a change and without a sync of its own. A truncation lowers the
+// floor, and revokes a caught-up epoch whose start it removes. Releases before 0.5 ignore both.
+// Why: after a crash, a replica could not tell committed records from an uncommitted tail.
+//
+// Rule J22. Before a repair writes into a segment file, it syncs the write's first and last block
+// to repair-blocks, and recovery writes those again. That file is emptied durably before anything
+// else may change the segment. Only the next checkpoint records that the range is repaired; after
+// an earlier crash, the next repair finds it intact. Why: a power loss could tear the intact
+// batches that share those blocks, and they may be the last copy.
+//
+// Rule A1. The journal's memory is a cache of chunks, evictable once durable and unreferenced. Gap:
+// slow clients can pin it beyond its bound. Why: with a ring buffer, one stalled consumer would
+// block all producers.
+//
+// Rule A2. Writeback is oldest first, in pieces of at most 1 MiB with pauses, and continues during
+// checkpoints. Only large appends bypass it (J13). Files sync concurrently and are deleted
+// incrementally. Bytes stay in memory until they are written back, and producers are paused if
+// there are too many. Why: large writes and deletions delay commits by hundreds of milliseconds,
+// and writeback that rereads the journal never catches up.
+//
+// Rule A3. A response's memory is immutable until sent. If a response refers to a memory-mapped
+// file range, the range is copied before the file is written or truncated. Why: a slow client could
+// receive a mix of old and new batches.
+//
+// Rule A4. Records read from a file are checksummed before they are sent. Why: most consumers do
+// not verify them, and followers would store the corruption.
+//
+// Rule A5. The first start creates one journal segment, and the rest in the background. Why:
+// creating all of them takes seconds.
+//
+// Rule A6. With producer.state.max.entries entries on its broker, one per producer and partition, a
+// leader rejects producers that are new to the partition. No entry is evicted early. Followers,
+// recovery, markers and internal topics are exempt. Gap: they can exceed the limit, and the marker
+// that aborts a rejected transaction admits its producer. Why: evicting an entry would silently
+// store a retry twice, and a rejected marker would leave its transaction open.
+//
+// Rule A7. Under replicated, partition logs are written through the page cache. If those writes
+// take a quarter of the time and syncs keep up with them, the broker changes to direct I/O. It
+// changes back when the rate falls by a quarter. If the device was the cause, the next attempt
+// waits for up to a minute. Gap: meanwhile, acknowledgements of large appends wait for the device,
+// and consumers that lag by more than arena.max.bytes read from it. Why: allocating and filling
+// pages limits throughput long before a fast device does.
+//
+// Rule K1. meta.properties has version=2 while in use or after a crash, and version=1 after a clean
+// stop has exported all state to Kafka's files, which is impossible while some records are only
+// remote. Version 1 without a clean-shutdown marker means Kafka crashed: the broker recovers as
+// Kafka would, and registers unclean. Why: Kafka ignores the journal, so it would lose records and
+// vote twice. It refuses to start on version 2.
+//
+// Rule K2. Subdirectories, metadata records and internal topics contain only what Kafka could have
+// written. Why: Kafka exits when it finds a directory or a record that it does not know.
+//
+// Rule K3. A takeover checks everything that the start needs before its first write
+// (core.CheckTakeover). Why: a start that fails after writing version=2 leaves a directory that
+// neither broker opens.
 package storage

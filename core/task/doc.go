@@ -17,4 +17,31 @@
 // simulator, and its inputs determine the order of everything.
 //
 // The package starts no goroutines, reads no clock and does no I/O.
+//
+// A Pending is a future. It completes in a later step, never within the call that starts it. Hooks
+// run in registration order: journal writes, follower responses, and last, socket writes.
+//
+// Between steps, all derived state (counters, indexes, timers) is consistent. The audit.go files
+// verify that in the simulator, and in a real broker under --audit-interval. Every build asserts
+// cheap invariants where offsets, epochs and roles change, and a failed assertion ends the process.
+//
+// # Rules
+//
+// docs/RULES.md lists all rules, and defines their terms. A gap is the part of a rule that is not
+// implemented.
+//
+// Rule T1. Real and simulated hosts both give each step of the event loop a list of inputs and one
+// timestamp. The step's effects are released at its end. Why: simultaneous inputs are common in
+// production and must be simulated.
+//
+// Rule T2. Work on many partitions is sliced into steps of at most 1 ms. Gap: everything that one
+// commit makes durable is handled in a single step, and so is one topic's metadata. Why: a long
+// step pauses every client and heartbeat.
+//
+// Rule T3. Killing a simulated broker detaches its disk and network before its loop ends. Only a
+// task's root recovers panics. Every Pending of a live loop completes. Why: the deferred functions
+// of killed tasks could write to a dead machine's disk.
+//
+// Rule T5. Each process seeds its random numbers from the operating system. Secrets come only from
+// env.Secrets. Why: a stored seed repeats ids and makes tokens predictable.
 package task

@@ -14,4 +14,16 @@
 //
 // The package does not write the markers or locate partitions (see Options.WriteMarkers), and it
 // never sees the producers' records.
+//
+// A partition accepts a transaction's first batch only after the coordinator has verified it.
+// Package api sends the markers (txn_markers.go), and aborts a hanging transaction that no
+// coordinator owns (txn_hanging.go).
+//
+// New clusters have transaction.version=2 (KIP-890): each transaction gets a new producer epoch,
+// and a producer whose transaction timed out can abort it and continue. At levels 0 and 1 such a
+// producer is fenced. Unlike Kafka, a broker at level 0 accepts the request versions of level 2, so
+// running producers survive a downgrade.
+//
+// A transaction's partition list is limited to 256 KiB (4 bytes per partition, and 8 plus the name
+// per topic); a request beyond that fails with INVALID_REQUEST.
 package txn

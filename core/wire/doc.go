@@ -9,4 +9,49 @@
 //
 // The package does not implement the APIs themselves. A Server passes requests to a Handler, which
 // package api provides.
+//
+// # Limits on connections
+//
+// On listeners with authentication, a connection that has not authenticated yet costs 10 KiB of
+// memory, plus 1.5 times what it sends, and is closed after ten seconds. A failed authentication
+// costs 1 to 2 ms of CPU, and is delayed by connection.failed.authentication.delay.ms, 100 ms by
+// default ("just hostile"). Before authentication, these limits apply:
+//
+//   - TLS handshake: 64 KiB
+//   - requests: 16, of sasl.server.max.receive.size each
+//   - first SCRAM message: 4 KiB
+//   - last SCRAM message, PLAIN message: 16 KiB
+//
+// Controller listeners and a separate inter-broker listener are counted apart from client
+// listeners, so that clients cannot lock out other nodes:
+//
+//   - max.connections and max.connection.creation.rate count all client listeners together, and the
+//     controller listeners apart. The inter-broker listener is exempt.
+//   - With a listener prefix, those configs apply to any listener.
+//   - max.connections.per.ip counts each of the three kinds apart.
+//   - An eighth of the open files, at most 512, is reserved for the inter-broker listener, and as
+//     many for the controller listeners.
+//
+// On a full inter-broker or controller listener with TLS or SASL, a new connection evicts the
+// oldest unauthenticated one, except at the per-IP limit. Host names in
+// max.connections.per.ip.overrides must resolve when the config is applied.
+//
+// # Rules
+//
+// docs/RULES.md lists all rules, and defines their terms. A gap is the part of a rule that is not
+// implemented.
+//
+// Rule T4. Consecutive Produce requests on a connection are pipelined. Any other request waits for
+// those before it, and blocks those after it. Why: clients rely on Kafka's ordering, and throughput
+// on pipelining.
+//
+// Rule T6. Requests are decoded off the loop and decided on it. Nothing that outlives a step
+// references request memory. Gap: response memory is bounded only by the requests' limits. Why: an
+// off-loop decision could use stale configs, and request memory is reused.
+//
+// Rule T7. Requests between nodes are split to fit the receiver's limits on bytes and on elements
+// (wire.ElementsMax). The element limits are the same in all releases. The controller appends a
+// large decision in several batches, and stops at a rejected one. Why: the receiver closes the
+// connection on an oversized request, so the sender would retry it forever, and later records
+// depend on earlier ones.
 package wire

@@ -7,4 +7,21 @@
 //
 // Copy and FingerprintOf help to write models. They work on any plain struct by reflection, so a
 // new field is copied and hashed automatically.
+//
+// # Replication
+//
+// The tests explore package linearizability/replication, exhaustively for three brokers within the
+// bounds in TestReplicationInvariants. Learning, fetching, syncing, truncating and advancing are
+// unlimited. "just explore" runs the large bounds, which give between 175,000 and 1,150,000 states
+// each. Each of 18 rules is also removed in turn, which must give a counterexample.
+//
+// Those runs compare logs as release 0.4 reports them. TestReplicationRanking explores caught-up
+// epochs with coarser steps, in which appends are durable at once and only the current leader
+// commits. No log that the controller's BestLog can prefer to an intact member may lack a committed
+// record. Three records, three elections and any number of ISR changes give 1,815,125 states. Each
+// of four conditions of rule S27 is removed in turn; ranking by the last record's epoch fails with
+// two records and two elections.
+//
+// States are compared by 64-bit hashes, and the exploration offers changes of one replica at a
+// time.
 package explore

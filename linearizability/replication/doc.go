@@ -1,6 +1,6 @@
 // Package replication is an executable specification of partition replication: leader epochs, the
 // ISR, eligible leader replicas (ELR), the high watermark and truncation. It imports nothing from
-// the broker. docs/REPLICATION.md explains the protocol and why it is safe.
+// the broker. docs/REPLICATION.md introduces the protocol and its terms.
 //
 // Model is the state of one partition, and its methods are the steps. Each step is guarded by rules
 // (see Rule). The same steps serve two checks: Check replays recorded events on them, and the tests
@@ -25,4 +25,86 @@
 //
 // A history may consist of partition-state lines alone. If it has one replica-state line of a
 // broker, it must have every step of that broker, and all registrations.
+//
+// # Steps
+//
+// Each step is listed with the condition that allows it, and its rules. HW is the high watermark.
+//
+//   - Learn a version: it is newer, and not from before the process registered. A process leads
+//     only in a leader epoch that began after that (ApplyMetadata, LeadNewEpoch).
+//   - Append: a leader appends in its own epoch, and never truncates. A follower copies its
+//     leader's records onto a prefix of its leader's log (LeaderAppends, CopyLeader).
+//   - Sync: always. A follower then acknowledges its durable end, unless its log has diverged
+//     (OffsetsInOrder).
+//   - Truncate: the leader lacks those records, as leader epochs show (KeepShared).
+//   - Advance a leader's HW: the ISR has min.insync.replicas members. The leader, the ISR and every
+//     pending member have the records durably (CommitOnMinISR, CommitOnISR).
+//   - Advance a follower's HW: a leader has committed those records (FollowCommitted).
+//   - Propose a member: its process has reached the HW and the start of the leader epoch. It is
+//     pending until the leader learns a newer version (JoinCaughtUp, KeepPending).
+//   - Commit a proposal: the partition epoch is unchanged, and the named processes are still the
+//     registered ones (JoinByProposal, CompareAndSet, CurrentProcesses).
+//   - Commit a smaller ISR (fencing, lag, handover): always. A replica that leaves may stay in the
+//     ELR while the ISR is too small to commit (ELRFromMembers, ELROnlyBelowMin).
+//   - Commit an election: the leader is a verified member, and gets a new leader epoch
+//     (LeaderInISR, NewLeaderEpoch).
+//   - Commit a reassignment: new replicas join by proposal. Old ones are removed only if a verified
+//     ISR member remains (KeepComplete).
+//   - Register, then Open the log: if durable records are missing, the registration has removed the
+//     replica or marked it unverified (S10) (DistrustAfterLoss).
+//
+// The model does not rank logs: ElectComplete requires the winner to have every committed record if
+// an intact member took part.
+//
+// # Why the invariants hold
+//
+// Log matching. Logs that have the same leader epoch at an offset are equal up to it. One process
+// leads in each epoch, and only appends. Followers extend only prefixes of its log. A leader that
+// restarts may have lost records that followers have, so it must not continue in its epoch.
+//
+// Quorum superset. The current leader waits for every replica in the controller's ISR. Within a
+// leader epoch the ISR grows only by a proposal, and a proposal applies only to the version that it
+// names. The leader counts the proposed replica from before it asks until it learns what replaced
+// that version. It uses a smaller ISR only once that is committed.
+//
+// Candidate completeness. Every verified member has every committed record durably. By induction
+// over the steps:
+//
+//   - The current leader commits. It waits for the whole ISR, and the ELR is empty whenever the ISR
+//     can commit.
+//   - A deposed leader commits. It waits for every member of the last version of its epoch,
+//     including its successor. The successor acknowledged the records before it began to lead, so
+//     it has them, and so does every replica that joins later.
+//   - A replica joins. Its log reaches the start of the leader's epoch, which covers what earlier
+//     leaders committed, and the HW, which covers the rest. The HW alone would not do, since a new
+//     leader's may be stale. Broker epochs ensure that the acknowledgement did not come from an
+//     earlier process with another disk.
+//   - A replica moves to the ELR. Nothing is committed without it until the ELR is cleared.
+//   - A follower truncates. Its leader has the committed records, and it keeps what its leader has.
+//   - A replica loses records. It is no longer a verified member when its process starts.
+//   - Logs are compared. A leader commits only once its whole ISR has stored its epoch. So if
+//     records were last committed in epoch e, an intact member has a caught-up epoch of at least e.
+//     A log with a later epoch than e reached the start of a leader that had those records. A log
+//     of epoch e that is as long as the member's has copied them from that epoch's leader. Two
+//     members therefore suffice if at most one has lost records. The epoch of the last record would
+//     not do, since a leader commits earlier records without writing in its own epoch.
+//
+// Leader completeness follows, since a leader is a verified member. So do consistent reads (what
+// any replica has below its HW is a prefix of one committed log) and durability (no step of the
+// protocol removes the last copy).
+//
+// # Checks of a history
+//
+// Check replays every partition record, replica state and AlterPartition request on the steps
+// (IllegalReplicationStep). Given only the controller's records, as from a real cluster, it checks
+// the rules that need no replica state.
+//
+// Porcupine checks the same events independently of the model (ISRNotLinearizable): the ISR is a
+// register that AlterPartition compares and sets, and each advance of the HW is a read that the
+// register's members must have reached. An election reads the last committed record, which the
+// winner must have if an intact member took part.
+//
+// The history has no caught-up epochs, so conformance checks the outcome of a comparison, and not
+// the steps of S27. If it does not list the members that took part (compared=), a loss is reported
+// only if all that could have were intact. Runs with a single broker record no replication events.
 package replication

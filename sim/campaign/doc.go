@@ -18,4 +18,8 @@
 //
 // A seed's finding is its first violation, and findings are grouped by signature. A worker that
 // panics, hangs or exceeds its memory limit is replaced, and that is the finding of its seed.
+//
+// One seed in 100 is repeated in another process, and must have the same digest. Shrinking gets at
+// most a fifth of the time. Failures of a worker have no page. Timeouts, memory overruns and known
+// variants are not shrunk. A finding is new if any of its variants is.
 package campaign

@@ -99,3 +99,21 @@ func TestDumpAndReload(t *testing.T) {
 		t.Errorf("%d reloaded records differ from their originals:\n%s", len(got), strings.Join(got[:min(5, len(got))], "\n"))
 	}
 }
+
+func TestRestoreAWholeCluster(t *testing.T) {
+	t.Parallel()
+	c := newCluster(t, shortSessions, smallJournal, "min.insync.replicas=2").start(1, 2, 3)
+	p := newProcedure(t, c.node(1))
+	backedUp := p.produce("orders")
+	c.stop(1, 2, 3)
+	backup := copyDir(t, c.dir)
+	p.via = c.start(1, 2, 3).node(1)
+	p.produce("orders")
+	c.kill(1, 2, 3)
+
+	replaceDir(t, c.dir, backup)
+	p.via, p.acked["orders"] = c.start(1, 2, 3).node(1), backedUp
+	p.await("cluster", "status")
+	p.produce("orders")
+	p.verify()
+}

@@ -13,7 +13,7 @@ import (
 var quickGroups = []string{"group.initial.rebalance.delay.ms=0", "offsets.topic.num.partitions=1"}
 
 // procedure runs the commands of a documented procedure, and remembers every acknowledged record.
-// Its topics have one partition. ../docs_procedures_test.go lists the test of each procedure.
+// Its topics have one partition. ../docs_manual_test.go lists the test of each procedure.
 type procedure struct {
 	*testing.T
 	via   *broker             // the commands' bootstrap server

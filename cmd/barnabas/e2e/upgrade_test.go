@@ -108,7 +108,9 @@ func TestRollBackOneBroker(t *testing.T) {
 	dir := t.TempDir()
 	releasedArgs := []string{"start", "--data", dir, "--set", smallJournal, "--listen", fmt.Sprint("localhost:", freePorts(t, 1)[0])}
 	released := func() *broker { return launch(t, exec.Command(*upgradeFrom, releasedArgs...)).waitReady(t) }
-	current := func(configs ...string) *broker { return startBroker(t, dir, setFlags(append(configs, smallJournal)...)...) }
+	current := func(configs ...string) *broker {
+		return startBroker(t, dir, setFlags(append(configs, smallJournal)...)...)
+	}
 	snapshot := func() string { return regexp.MustCompile(`\.lock .*`).ReplaceAllString(snapshotDir(t, dir), "") }
 	requireRejected := func() {
 		t.Helper()

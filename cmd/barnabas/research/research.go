@@ -1,5 +1,14 @@
 // Package research gives a program with its own simulator extensions the commands of "barnabas
 // sim". docs/RESEARCH.md is the guide, and the directory majority is a complete program.
+//
+// Runs with a variant omit the invariants that assume the standard protocol:
+//
+//   - Every ISR member has all committed records: InSyncHasCommitted, LeaderHasCommitted,
+//     AckedOnDisk.
+//   - No replica truncates committed records: DurableRecordsRecovered, HighWatermarkMonotone.
+//   - Commits need min.insync.replicas members: CommitBelowMinISR.
+//   - Only faults and lag shrink the ISR: UnjustifiedISROrLeaderChange.
+//   - Every step follows the model: IllegalReplicationStep, ISRNotLinearizable.
 package research
 
 import (

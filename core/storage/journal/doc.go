@@ -80,4 +80,56 @@
 // entry then records that they are durable in the partition's segment file. Alternatively, a
 // Written entry records that they are in the file, and a later Synced entry records how far the
 // file is durable.
+//
+// # Rules
+//
+// docs/RULES.md lists all rules, and defines their terms. A gap is the part of a rule that is not
+// implemented.
+//
+// Rule J1. Each data directory has one journal: segments and two checkpoints, as plain files in its
+// root. Headers carry the format, required features, journal id and directory id. Why: Kafka
+// rejects unknown subdirectories, and without the ids a restart could replay another journal's
+// segments.
+//
+// Rule J2. A commit carries the journal id, a generation (incremented at each start), a sequence
+// number that never decreases, its own position and length, the previous commit's hash, the highest
+// sequence known to be synced, a table of its entries, checksums, and a copy of the previous
+// commit's table. Why: recovery must tell a torn commit from a corrupt one and an old commit from a
+// new one, and must know which logs a corrupt commit touched.
+//
+// Rule J3. Recovery replays from the newest valid checkpoint to the first bad commit, then scans
+// all segments for later ones. If any of them declares that the bad commit, or a later one, was
+// synced, the bad commit is corrupt: replay continues for unaffected logs and ends with a
+// checkpoint. Otherwise it is torn, and is dropped with its successors. Why: a power loss may
+// persist only the second of two commits in flight, which is harmless. Corruption of acknowledged
+// data must not be mistaken for that.
+//
+// Rule J4. If a commit has no successor within 10 ms, the journal writes an empty witness commit,
+// and a second one if the sync completes later. A clean stop writes a closing commit. Why: only a
+// successor proves that the last commit was synced. Without one, its corruption would look like a
+// torn write.
+//
+// Rule J5. A corrupt commit's table, or its copy in the next commit, identifies the affected logs.
+// If both are unreadable, all logs and the node's vote must be treated as corrupt. Gap: the broker
+// then refuses to start and names the location. Why: a lost truncation or vote leaves no offset gap
+// to detect.
+//
+// Rule J6. Under replicated, a commit is declared synced only after an explicit sync. The journal
+// syncs every second, every 32 MiB, and for entries that require it. A partition log with large
+// appends is synced one second after its previous sync ended. The batch that reaches a log's
+// flush.messages is durable only when synced, and a shorter flush.ms starts a sync sooner. Such a
+// log treats its large appends as under S24. Why: a later commit would declare bytes synced that
+// are only in the page cache, and an ordinary power loss would look like corruption.
+//
+// Rule J8. core/storage/journal/entry.go defines the entry kinds. Recovery stops at an unknown
+// required kind. An append entry also identifies its idempotent producer. Why: skipping an entry
+// would silently change a log, and a retry must be deduplicated even if the original batch is
+// corrupt and unreadable.
+//
+// Rule J14. Data may fill 15/16 of the journal. The rest is reserved for control entries (such as
+// truncations) and the metadata log, and coordinators and transaction markers may use half of it.
+// Control entries never wait and may exceed the journal's size limit, which also rises if a
+// metadata batch needs larger segments. One spare segment is reserved for a full disk, and
+// coordinators and markers may use half of that too. Produce requests wait while writeback lags,
+// and fail when the disk is full. Why: a full journal must accept the entry that frees space.
 package journal
