@@ -3,7 +3,8 @@
 // per value.
 //
 // Unlike Kafka, it treats a placeholder that cannot be resolved as an error, because its text would
-// otherwise become a password. Errors never contain a resolved value.
+// otherwise become a password. Errors never contain a resolved value. The directory provider drops a
+// trailing newline.
 package providers
 
 import (
