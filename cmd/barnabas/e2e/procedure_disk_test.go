@@ -1,6 +1,7 @@
 package e2e
 
 import (
+	"crypto/rand"
 	"encoding/json"
 	"fmt"
 	"os"
@@ -21,7 +22,10 @@ func TestReplaceEveryDisk(t *testing.T) {
 		must(t, os.RemoveAll(c.dataDir(id)))
 		p.via = c.start(id).node(id)
 		p.produce("orders")
-		p.await("cluster", "status")
+		waitFor(t, c, "a healthy cluster with three voters", func() bool {
+			status, _, code := runCLI(t, "cluster", "status", "--output", "json", "-b", p.via.address())
+			return code == exitOK && strings.Count(status, `{"voter":`) == 3
+		})
 	}
 	p.verify()
 	p.wantValues(p.acked["orders"][100:], "consume", "orders", "--group", "shop", "-e")
@@ -92,8 +96,11 @@ func TestFreeAFullDisk(t *testing.T) {
 	}
 	fault := []string{"fault", "add", "--process", fmt.Sprint(p.via.Cmd.Process.Pid)}
 	requireCLI(t, exitOK, "", slices.Concat(fault, []string{"disk=full"})...)
-	filler := startCLI(t, "produce", "old-orders", "-b", p.via.address(),
-		"-f", p.fileWith(strings.Repeat(strings.Repeat("x", 100_000)+"\n", 200)))
+	var incompressible strings.Builder
+	for incompressible.Len() < 4<<20 {
+		incompressible.WriteString(rand.Text() + rand.Text() + "\n")
+	}
+	filler := startCLI(t, "produce", "old-orders", "-b", p.via.address(), "-f", p.fileWith(incompressible.String()))
 	waitFor(t, p.via, "the report of the full disk", func() bool { return strings.Contains(p.via.stderr(), "is full") })
 	filler.Kill()
 

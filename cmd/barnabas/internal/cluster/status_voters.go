@@ -76,10 +76,14 @@ func newVoterStatuses(row *protocol.DescribeQuorumResponsePartitionData) (all []
 		if r.LastFetchTimestamp >= 0 {
 			view.sinceFetch = time.Duration(now-r.LastFetchTimestamp) * time.Millisecond
 		}
+		// A node with a new disk fetches as an observer, and cannot vote yet.
+		isReplaced := slices.ContainsFunc(row.Observers, func(o protocol.DescribeQuorumReplicaState) bool {
+			return o.ReplicaId == r.ReplicaId && o.LastFetchTimestamp > r.LastFetchTimestamp
+		})
 		switch {
 		case r.ReplicaId == row.LeaderId:
 			view.State = voterLeader
-		case r.LogEndOffset < 0 || view.sinceFetch > voterFetchTimeout:
+		case r.LogEndOffset < 0 || view.sinceFetch > voterFetchTimeout || isReplaced:
 			view.State = voterUnresponsive
 		}
 		all = append(all, view)
