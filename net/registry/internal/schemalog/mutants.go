@@ -18,13 +18,14 @@ const (
 )
 
 func (l *Log) readToLatestOffset(ctx context.Context) (*state.State, error) {
-	c := cursor{client: l.client, topic: l.options.Topic}
 	var end int64
 	err := retry(ctx, func() (err error) {
 		ctx, cancel := context.WithTimeout(ctx, requestTimeout)
 		defer cancel()
-		if err = c.locate(ctx); err == nil {
-			end, err = c.listOffset(ctx, latestOffset)
+		leader, _, _ := l.client.PartitionLeader(l.options.Topic, 0)
+		c := cursor{topic: l.options.Topic, leader: l.client.Broker(int(leader))}
+		if end, err = c.listOffset(ctx, latestOffset); err != nil {
+			l.client.ForceMetadataRefresh()
 		}
 		return err
 	})
