@@ -1,0 +1,208 @@
+package registry_test
+
+import (
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/twmb/franz-go/pkg/kadm"
+	"github.com/twmb/franz-go/pkg/kgo"
+
+	"barnabas/net/registry"
+)
+
+const (
+	topic = registry.DefaultTopic
+	noop  = `{"keytype":"NOOP","magic":0}`
+)
+
+func expectRecords(t *testing.T, got []string, want ...string) {
+	t.Helper()
+	for _, r := range want {
+		if !slices.Contains(got, r) {
+			t.Errorf("no record %s in:\n%s", r, strings.Join(got, "\n"))
+		}
+	}
+}
+
+func TestRecordsHaveConfluentsFormat(t *testing.T) {
+	c := startCluster(t)
+	c.start(registry.Options{}).run(`
+		POST /subjects/a<b/versions {"schema":"\"int\""} => 200
+		POST /subjects/j/versions {"schema":"{}","schemaType":"JSON"} => 200
+		PUT /config {"compatibility":"FULL"} => 200
+		PUT /mode/j {"mode":"READONLY"} => 200
+		DELETE /subjects/a<b => 200
+		DELETE /subjects/a<b?permanent=true => 200`)
+	const key = `{"keytype":"SCHEMA","subject":"a<b","version":1,"magic":1}`
+	expectRecords(t, c.records(topic), noop, key,
+		key+` {"subject":"a<b","version":1,"id":1,"schema":"\"int\"","deleted":false}`,
+		key+` {"subject":"a<b","version":1,"id":1,"schema":"\"int\"","deleted":true}`,
+		`{"keytype":"SCHEMA","subject":"j","version":1,"magic":1} {"subject":"j","version":1,"id":2,"schemaType":"JSON","schema":"{}","deleted":false}`,
+		`{"keytype":"CONFIG","subject":null,"magic":0} {"compatibilityLevel":"FULL"}`,
+		`{"keytype":"MODE","subject":"j","magic":0} {"mode":"READONLY"}`)
+}
+
+func TestTakeOver(t *testing.T) {
+	c := startCluster(t)
+	const (
+		redpandaKey  = `{"keytype":"SCHEMA","subject":"redpanda","version":1,"magic":1,"seq":0,"node":2}`
+		reorderedKey = `{"subject":"spaced","version":1,"magic":1,"keytype":"SCHEMA"}`
+		configKey    = `{"subject":"spaced","magic":0,"keytype":"CONFIG"}`
+		inContext    = `{"keytype":"SCHEMA","subject":":.dev:s","version":1,"magic":1} {"id":1,"schema":"\"bytes\""}`
+	)
+	c.createTopic(topic, 1,
+		redpandaKey+` {"subject":"redpanda","version":1,"id":1,"schema":"\"int\"","deleted":false}`,
+		`{"keytype":"SCHEMA","subject":"loser","version":1,"magic":1,"seq":0,"node":1} {"id":1,"schema":"\"long\""}`,
+		reorderedKey+` {"id":2,"schema":"{ \"items\": \"int\", \"type\": \"array\" }","ts":17}`,
+		configKey+` {"compatibilityLevel":"NONE"}`,
+		`{"keytype":"SCHEMA","subject":"broken","version":1,"magic":1} {"id":3,"schema":"{not a schema"}`,
+		`{"keytype":"SCHEMA","subject":"secret","version":1,"magic":1} {"id":4,"schema":"\"string\"","ruleSet":{"domainRules":[{"type":"ENCRYPT"}]}}`,
+		`{"keytype":"SCHEMA","subject":"soft","version":1,"magic":1} {"id":5,"schema":"\"float\""}`,
+		`{"keytype":"DELETE_SUBJECT","subject":"soft","magic":0} {"subject":"soft","version":1}`,
+		`{"keytype":"SCHEMA","subject":"cleared","version":1,"magic":1} {"id":6,"schema":"\"null\"","deleted":true}`,
+		`{"keytype":"CLEAR_SUBJECT","subject":"cleared","magic":0} {"subject":"cleared"}`,
+		`{"keytype":"SCHEMA","subject":"compacted","version":7,"magic":1}`,
+		`{"keytype":"DELETE_SUBJECT","subject":"compacted","magic":0} {"subject":"compacted","version":7}`,
+		`{"keytype":"SCHEMA","subject":"gone","version":1,"magic":1} {"id":9,"schema":"\"double\""}`,
+		`{"keytype":"SCHEMA","subject":"gone","version":1,"magic":1}`,
+		`{"keytype":"CONFIG","subject":"aliased","magic":0} {"alias":"redpanda"}`,
+		`{"keytype":"ASSOC","subject":"x","magic":0} {}`, inContext, "garbage value", noop)
+	n := c.start(registry.Options{})
+	n.expectWarnings("its seq is not its offset", "contexts are not supported", "ASSOC", `invalid key "garbage"`)
+	n.run(`
+		GET /subjects?deleted=true => 200 ["broken","redpanda","secret","soft","spaced"]
+		GET /subjects?deletedOnly=true => 200 ["soft"]
+		GET /schemas/ids/1/schema => 200 "int"
+		GET /schemas/ids/3/schema => 200 {not a schema
+		POST /subjects/broken/versions {"schema":"\"int\""} => 409 cannot be parsed
+		POST /subjects/spaced/versions {"schema":"{\"items\":\"int\",\"type\":\"array\"}"} => 200 "version":1,"id":2,
+		GET /schemas/ids/4 => 200 "ruleSet":{"domainRules":[{"type":"ENCRYPT"}]}
+		POST /subjects/secret/versions {"schema":"\"bytes\""} => 42205 rule set
+		POST /subjects/aliased/versions {"schema":"\"bytes\""} => 42205 alias
+		POST /subjects/plain/versions {"schema":"\"string\""} => 200 "id":10,
+		DELETE /subjects/spaced => 200 [1]
+		DELETE /subjects/spaced?permanent=true => 200 [1]
+		DELETE /subjects/redpanda => 200 [1]
+		DELETE /subjects/redpanda?permanent=true => 200 [1]`)
+	records := c.records(topic)
+	expectRecords(t, records, redpandaKey, reorderedKey, configKey,
+		`{"keytype":"SCHEMA","subject":"spaced","version":1,"magic":1} {"subject":"spaced","version":1,"id":2,`+
+			`"schema":"{ \"items\": \"int\", \"type\": \"array\" }","deleted":true,"ts":17}`)
+	if !strings.Contains(strings.Join(records, ""), `retired_id_9"`) {
+		t.Error("the id 9 was not retired, so compaction would erase it")
+	}
+	_, err := registry.Export(testContext(t), registry.Options{Brokers: []string{c.Address()}}, "exported")
+	must(t, err)
+	expectRecords(t, c.records("exported"), inContext)
+}
+
+func TestUnsafeTopicsAreRejected(t *testing.T) {
+	c := startCluster(t)
+	c.createTopic("wide", 2)
+	c.expectRefusal(registry.Options{Topic: "wide"}, "has 2 partitions")
+	n := c.start(registry.Options{})
+	for _, config := range [][3]string{
+		{"cleanup.policy", "compact,delete", "compact"}, {"unclean.leader.election.enable", "true", "false"},
+	} {
+		c.setConfig(topic, config[0], config[1])
+		c.expectRefusal(registry.Options{}, config[0]+"="+config[1])
+		n.run(`POST /subjects/s/versions {"schema":"\"int\""} => 50001 ` + config[0])
+		c.setConfig(topic, config[0], config[2])
+	}
+	n.run(`POST /subjects/s/versions {"schema":"\"int\""} => 200 "id":1,`)
+}
+
+// startWithTwoSchemas returns a registry whose topic has the ids 1 and 2, and the offset between them.
+func startWithTwoSchemas(c *cluster) (n node, between int64) {
+	n = c.start(registry.Options{})
+	n.run(`POST /subjects/a/versions {"schema":"\"int\""} => 200 "id":1,`)
+	between = int64(len(c.records(topic)))
+	n.run(`POST /subjects/b/versions {"schema":"\"long\""} => 200 "id":2,`)
+	return n, between
+}
+
+const registerThird = `POST /subjects/c/versions {"schema":"\"string\""}`
+
+func TestDeletedTopicReusesNoID(t *testing.T) {
+	c := startCluster(t)
+	running, _ := startWithTwoSchemas(c)
+	c.deleteTopic(topic)
+	running.with(withShortDeadline(t)).run(registerThird + " => 50002")
+	c.expectRefusal(registry.Options{}, "was deleted: schema ids up to 2")
+
+	// This is what a restore of an older copy leaves.
+	c.createTopic(topic, 1, `{"keytype":"SCHEMA","subject":"a","version":1,"magic":1} {"id":1,"schema":"\"int\""}`)
+	c.expectRefusal(registry.Options{}, "its highest schema id is 1, but 2 was assigned")
+	running.run(registerThird + " => 50001 restore the topic")
+	running.run("GET /schemas/ids/2 => 200")
+	running.Close()
+
+	c.deleteTopic(topic)
+	_, err := registry.Export(testContext(t), registry.Options{Brokers: []string{c.Address()}}, topic)
+	must(t, err)
+	c.start(registry.Options{}).run(registerThird + ` => 200 "id":3,`)
+}
+
+func TestTruncatedTopicReusesNoID(t *testing.T) {
+	c := startCluster(t)
+	running, between := startWithTwoSchemas(c)
+	running.Close()
+	c.setConfig(topic, "cleanup.policy", "delete")
+	deleted, err := c.admin.DeleteRecords(testContext(t), kadm.Offsets{topic: {0: {Topic: topic, At: between}}})
+	must(t, err)
+	must(t, deleted.Error())
+	c.setConfig(topic, "cleanup.policy", "compact")
+	c.expectRefusal(registry.Options{}, "was truncated")
+
+	_, err = registry.Export(testContext(t), registry.Options{Brokers: []string{c.Address()}}, "salvaged")
+	must(t, err)
+	c.start(registry.Options{Topic: "salvaged"}).run(`
+		GET /subjects => 200 ["b"]
+		` + registerThird + ` => 200 "id":3,`)
+}
+
+// A registry that has not seen the lost records learns of them from the witness before it writes.
+func TestRunningRegistryChecksTheWitness(t *testing.T) {
+	c := startCluster(t)
+	running, _ := startWithTwoSchemas(c)
+	later := &kgo.Record{Topic: topic + "_highest_id", Key: []byte("highest-id"), Value: []byte("3")}
+	must(t, c.client.ProduceSync(testContext(t), later).FirstErr())
+	running.run(registerThird + " => 50001 has lost records")
+	running.expectWarnings("has lost records")
+}
+
+func TestExportHasOnlyCommittedState(t *testing.T) {
+	c := startCluster(t)
+	n, _ := startWithTwoSchemas(c)
+	n.run(`
+		PUT /config/a {"compatibility":"FULL"} => 200
+		DELETE /subjects/b => 200
+		DELETE /subjects/b?permanent=true => 200`)
+	ctx, options := testContext(t), registry.Options{Brokers: []string{c.Address()}}
+	c.connect(kgo.TransactionalID("schema-registry-" + topic))
+	must(t, c.client.BeginTransaction())
+	must(t, c.client.ProduceSync(ctx, &kgo.Record{
+		Topic: topic, Key: []byte(`{"keytype":"SCHEMA","subject":"aborted","version":1,"magic":1}`),
+		Value: []byte(`{"id":1,"schema":"\"bytes\""}`),
+	}).FirstErr())
+	must(t, c.client.EndTransaction(ctx, kgo.TryAbort))
+	n.run(`GET /subjects => 200 ["a"]`)
+
+	count, err := registry.Export(ctx, options, "exported")
+	must(t, err)
+	got := c.records("exported")
+	if text := strings.Join(got, "\n"); count != 4 || len(got) != count || strings.Contains(text, "aborted") || got[3] != noop {
+		t.Errorf("got %d records, want a schema, a retired id, a config and a NOOP:\n%s", count, text)
+	}
+	c.start(registry.Options{Topic: "exported"}).run(`
+		GET /config/a => 200 FULL
+		` + registerThird + ` => 200 "id":3,`)
+	if _, err := registry.Export(ctx, options, "exported"); err == nil || !strings.Contains(err.Error(), "already exists") {
+		t.Errorf("a second export: got %v", err)
+	}
+	options.Topic = "typo"
+	if _, err := registry.Export(ctx, options, "other"); err == nil || !strings.Contains(err.Error(), "does not exist") {
+		t.Errorf("export of a missing topic: got %v", err)
+	}
+}
