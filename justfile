@@ -199,6 +199,14 @@ perf-allocations DIR='requests-data':
 turns PARTITIONS='10000':
     go test ./core/api -run '^$' -bench '^BenchmarkTurns$' -benchtime 1x -turns.figures {{PARTITIONS}}
 
+# Measure the startup time, memory and lookups of a schema registry with 10,000 schemas. The machine should be idle.
+perf-registry:
+    go test ./cmd/barnabas/e2e -run '^$' -bench '^BenchmarkRealRegistry$' -benchtime 1x
+
+# Check for this long that three schema registries are linearizable under random faults.
+sim-registry TIME='10m':
+    CLUSTERTEST_SEEDS=random CLUSTERTEST_TIME={{TIME}} go test -tags synctests ./net/registry/internal/simtest -run '^TestLinearizable' -count=1 -timeout 0
+
 # Measure how fast histories are checked and parsed.
 checker-speed:
     go test ./linearizability -run '^$' -bench . -benchtime 5x

@@ -141,7 +141,9 @@ func TestDeletedTopicReusesNoID(t *testing.T) {
 	c.deleteTopic(topic)
 	_, err := registry.Export(testContext(t), registry.Options{Brokers: []string{c.Address()}}, topic)
 	must(t, err)
-	c.start(registry.Options{}).run(registerThird + ` => 200 "id":3,`)
+	c.start(registry.Options{}).run(registerThird + ` => 200 "id":3,
+		PUT /mode/b {"mode":"IMPORT"} => 200
+		POST /subjects/b/versions {"schema":"\"long\"","id":2,"version":1} => 200 "id":2,`)
 }
 
 func TestTruncatedTopicReusesNoID(t *testing.T) {
@@ -157,9 +159,14 @@ func TestTruncatedTopicReusesNoID(t *testing.T) {
 
 	_, err = registry.Export(testContext(t), registry.Options{Brokers: []string{c.Address()}}, "salvaged")
 	must(t, err)
-	c.start(registry.Options{Topic: "salvaged"}).run(`
+	c.deleteTopic(topic)
+	_, err = registry.Export(testContext(t), registry.Options{Brokers: []string{c.Address()}, Topic: "salvaged"}, topic)
+	must(t, err)
+	c.start(registry.Options{}).run(`
 		GET /subjects => 200 ["b"]
-		` + registerThird + ` => 200 "id":3,`)
+		` + registerThird + ` => 200 "id":3,
+		PUT /mode/a {"mode":"IMPORT"} => 200
+		POST /subjects/a/versions {"schema":"\"int\"","id":1,"version":1} => 200 "id":1,`)
 }
 
 // A registry that has not seen the lost records learns of them from the witness before it writes.

@@ -14,7 +14,8 @@ ENV BARNABAS_DEFAULTS="listeners=PLAINTEXT://:9092 log.dir=/data"
 # /dev/shm is writable even if the root file system is read-only.
 ENV BARNABAS_HEALTH_SOCKET=/dev/shm/barnabas-health
 VOLUME /data
-EXPOSE 9092
+# Port 8081 is for BARNABAS_SCHEMA_REGISTRY=:8081.
+EXPOSE 9092 8081
 HEALTHCHECK --interval=2s --timeout=10s --start-period=5m CMD ["/barnabas", "health"]
 ENTRYPOINT ["/barnabas"]
 CMD ["start"]

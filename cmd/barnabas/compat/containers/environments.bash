@@ -24,12 +24,21 @@ refused() {
 
 no_delay=GROUP_INITIAL_REBALANCE_DELAY_MS=0
 
-read_only=yes create small small BARNABAS_$no_delay
+# registers NAME checks that the container serves a schema registry with a schema.
+registers() {
+	local got
+	got=$(curl -sS --noproxy '*' --json '{"schema":"\"int\""}' "$1:8081/subjects/greetings-value/versions" | jq .id)
+	[[ $got == 1 ]] || fail "$1: schema id '$got': $(cat "$work/$1.log")"
+	grep -q '8081 is reachable from other machines without authentication' "$work/$1.log" || fail "$1: no warning"
+}
+
+read_only=yes create small small BARNABAS_$no_delay BARNABAS_SCHEMA_REGISTRY=:8081
 ! healthy small 2>/dev/null || fail "the health check passes without a broker"
 resolve small
 start small
 await small healthy small
 round_trip small small:9092
+registers small
 stop small KILL
 start small # the socket of the killed broker is still there
 await small healthy small
@@ -163,6 +172,11 @@ up early-user "$port" "$port" bash -ec 'kafka-configs.sh --zookeeper localhost:2
 round_trip early-user "localhost:$port" "${sasl[@]}" -Xsasl.{mechanism=SCRAM-SHA-512,password=teapot}
 denied early-user "localhost:$port" "${sasl[@]}" -Xsasl.{mechanism=SCRAM-SHA-256,password=teapot}
 stop early-user
+
+create registry kafka BARNABAS_SCHEMA_REGISTRY=:8081
+up registry $((++port)) 9092
+registers registry
+stop registry
 
 create restricted kafka KAFKA_CONFLUENT_AUTHORIZER_ACCESS_RULE_PROVIDERS=CONFLUENT
 refused restricted 'restrict access'

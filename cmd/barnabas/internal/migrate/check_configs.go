@@ -12,6 +12,7 @@ import (
 
 	"barnabas/cmd/barnabas/internal/client"
 	"barnabas/core/config"
+	"barnabas/net/registry"
 )
 
 func (c *checker) checkBrokers() error {
@@ -95,6 +96,10 @@ func (c *checker) checkTopics() error {
 }
 
 func (c *checker) checkTopic(topic string, configs []configEntry) {
+	if topic == registry.DefaultTopic {
+		c.warnf("topic", topic, "two registries would assign the same ids: stop the schema registry with the producers, "+
+			"and start none on the target before the cutover")
+	}
 	for _, e := range configs {
 		name, value := e.Name, client.StringOrEmpty(e.Value)
 		switch {

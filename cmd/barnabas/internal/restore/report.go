@@ -138,6 +138,9 @@ Not restored: records that were not uploaded, compacted and other topics without
 group offsets, users, ACLs, quotas and broker configs. Topics and records that were deleted shortly
 before the loss may be back.
 
+Schemas are not restored either. If records have schema ids, import the schemas before anything
+registers one: an empty registry would give those ids to other schemas.
+
 Make sure that the old cluster is gone for good: two clusters would delete each other's objects.
 `
 

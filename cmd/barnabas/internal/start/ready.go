@@ -82,7 +82,7 @@ func (p *launcher) announceReady(log *logger, all []BrokerInfo, settings *config
 		}
 	}
 	if f.attached {
-		if err := p.printAddresses(addresses, registryURL); err != nil {
+		if err := f.registry.whenReady(log, func() error { return p.printAddresses(addresses, registryURL) }); err != nil {
 			return err
 		}
 	}

@@ -2,9 +2,11 @@ package start
 
 import (
 	"cmp"
+	"context"
 	"fmt"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/spf13/pflag"
 
@@ -97,6 +99,23 @@ func (r *embeddedRegistry) start(p *cli.Program, log *logger, settings *config.S
 		return "", fmt.Errorf("--schema-registry: %w", err)
 	}
 	return r.server.URL, nil
+}
+
+// whenReady calls announce once the registry has read its topic or failed to, so that the registry's
+// startup does not use up a fault that a test injects. Without a registry it calls announce at once.
+func (r *embeddedRegistry) whenReady(log *logger, announce func() error) error {
+	if r.server == nil {
+		return announce()
+	}
+	go func() {
+		ctx, cancel := context.WithTimeout(context.Background(), time.Minute)
+		defer cancel()
+		_ = r.server.Ready(ctx) // its responses report the problem
+		if err := announce(); err != nil {
+			event.ProcessConfigWarning.Logf(log.events, "%v", err)
+		}
+	}()
+	return nil
 }
 
 // loadTLS returns the certificate of the broker's first TLS listener, unless the registry is on

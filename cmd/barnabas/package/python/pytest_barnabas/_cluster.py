@@ -19,8 +19,15 @@ class Cluster:
     wider scope than one test, use the class as a context manager.
     """
 
-    def __init__(self, brokers: int = 1, configs: Mapping[str, object] | None = None) -> None:
+    def __init__(
+        self,
+        brokers: int = 1,
+        configs: Mapping[str, object] | None = None,
+        schema_registry: bool = False,
+    ) -> None:
         flags = [f"--set={name}={value}" for name, value in _as_text(configs).items()]
+        if schema_registry:
+            flags.append("--schema-registry=127.0.0.1:0")
         self._process = Process(["--listen=127.0.0.1:0", f"--brokers={brokers}", *flags])
 
     def __enter__(self) -> Cluster:
@@ -33,6 +40,13 @@ class Cluster:
     def bootstrap_servers(self) -> str:
         """The value for a client's bootstrap.servers. It stays the same across restarts."""
         return self._process.bootstrap_servers
+
+    @property
+    def schema_registry_url(self) -> str:
+        """The URL of the schema registry, which keeps running while brokers are down."""
+        if self._process.schema_registry_url is None:
+            raise BarnabasError("the cluster has no schema registry; set schema_registry=True")
+        return self._process.schema_registry_url
 
     def create_topic(
         self,

@@ -66,6 +66,7 @@ class Process:
         try:
             ready = json.loads(self._read_ready_line())
             self.bootstrap_servers: str = ready["bootstrap_servers"]
+            self.schema_registry_url: str | None = ready.get("schema_registry_url")
             self.api_address: str = ready["faults"]["address"]
             self.api_token: str = ready["faults"]["token"]
         except (ValueError, LookupError, TypeError):

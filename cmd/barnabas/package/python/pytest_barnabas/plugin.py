@@ -9,7 +9,9 @@ from pytest_barnabas._cluster import Cluster
 
 def pytest_configure(config: pytest.Config) -> None:
     config.addinivalue_line(
-        "markers", "barnabas(brokers=1, configs=None): the cluster of the barnabas fixture"
+        "markers",
+        "barnabas(brokers=1, configs=None, schema_registry=False): "
+        "the cluster of the barnabas fixture",
     )
 
 

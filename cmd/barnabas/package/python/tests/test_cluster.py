@@ -7,6 +7,8 @@ import select
 import signal
 import subprocess
 import sys
+from contextlib import closing
+from http.client import HTTPConnection
 from pathlib import Path
 
 import pytest
@@ -30,6 +32,20 @@ def test_configs(barnabas: Cluster) -> None:
     topic = json.loads(described.splitlines()[0])
     assert (len(topic["partitions"]), topic["settings"]) == (2, {"retention.ms": "60000"})
     assert "auto.create.topics.enable" in cli(barnabas, "config", "describe", "--overrides")
+
+
+@pytest.mark.barnabas(schema_registry=True)
+def test_schema_registry(barnabas: Cluster) -> None:
+    barnabas.restart(1)
+    address = barnabas.schema_registry_url.removeprefix("http://")
+    with closing(HTTPConnection(address, timeout=60)) as connection:
+        connection.request("POST", "/subjects/s/versions", json.dumps({"schema": '"int"'}))
+        assert json.load(connection.getresponse())["id"] == 1
+
+
+def test_schema_registry_is_off_by_default(barnabas: Cluster) -> None:
+    with pytest.raises(BarnabasError, match="schema_registry=True"):
+        _ = barnabas.schema_registry_url
 
 
 def test_records_survive_restarts(barnabas: Cluster) -> None:

@@ -24,4 +24,7 @@ public @interface Barnabas {
 
     /** Broker configs, each as {@code key=value}. */
     String[] configs() default {};
+
+    /** Whether to run a schema registry, at {@link Cluster#schemaRegistryUrl}. */
+    boolean schemaRegistry() default false;
 }

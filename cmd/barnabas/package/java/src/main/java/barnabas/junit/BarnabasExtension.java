@@ -24,7 +24,9 @@ final class BarnabasExtension implements ParameterResolver, AfterEachCallback, A
         AnnotatedElement element = annotatedElement(context);
         Barnabas options = annotation(element).orElseThrow();
         return context.getStore(NAMESPACE).getOrComputeIfAbsent(
-                element, key -> Cluster.start(options.brokers(), options.configs()), Cluster.class);
+                element,
+                key -> Cluster.start(options.brokers(), options.schemaRegistry(), options.configs()),
+                Cluster.class);
     }
 
     @Override

@@ -20,23 +20,41 @@ import java.util.Map;
  */
 public final class Cluster implements AutoCloseable {
     private final BrokerProcess process;
+    private final boolean hasSchemaRegistry;
 
-    private Cluster(BrokerProcess process) {
+    private Cluster(BrokerProcess process, boolean hasSchemaRegistry) {
         this.process = process;
+        this.hasSchemaRegistry = hasSchemaRegistry;
     }
 
     /** Starts brokers with configs of the form {@code key=value}, and waits until they are ready. */
     public static Cluster start(int brokers, String... configs) {
+        return start(brokers, false, configs);
+    }
+
+    /** Starts brokers, and a schema registry if requested, and waits until they are ready. */
+    public static Cluster start(int brokers, boolean schemaRegistry, String... configs) {
         List<String> flags = new ArrayList<>(List.of("--listen=127.0.0.1:0", "--brokers=" + brokers));
+        if (schemaRegistry) {
+            flags.add("--schema-registry=127.0.0.1:0");
+        }
         for (String config : configs) {
             flags.add("--set=" + config);
         }
-        return new Cluster(new BrokerProcess(flags));
+        return new Cluster(new BrokerProcess(flags), schemaRegistry);
     }
 
     /** Returns the value for a client's bootstrap.servers. It stays the same across restarts. */
     public String bootstrapServers() {
         return process.readyField("bootstrap_servers");
+    }
+
+    /** Returns the value for a serializer's schema.registry.url. The registry outlives the brokers. */
+    public String schemaRegistryUrl() {
+        if (!hasSchemaRegistry) {
+            throw new BarnabasException("the cluster has no schema registry; set schemaRegistry = true");
+        }
+        return process.readyField("schema_registry_url");
     }
 
     /** Creates a topic with one partition, and with three replicas in a cluster. */

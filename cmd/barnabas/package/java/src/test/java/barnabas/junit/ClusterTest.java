@@ -1,5 +1,6 @@
 package barnabas.junit;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertNotSame;
@@ -9,6 +10,9 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.io.File;
 import java.io.IOException;
+import java.io.InputStream;
+import java.net.Proxy;
+import java.net.URI;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
@@ -45,8 +49,18 @@ class ClusterTest {
     }
 
     @Test
+    @Barnabas(schemaRegistry = true)
+    void schemaRegistry(Cluster cluster) throws IOException {
+        URI subjects = URI.create(cluster.schemaRegistryUrl() + "/subjects");
+        try (InputStream response = subjects.toURL().openConnection(Proxy.NO_PROXY).getInputStream()) {
+            assertEquals("[]", new String(response.readAllBytes(), UTF_8).strip());
+        }
+    }
+
+    @Test
     @Barnabas
     void badInput(Cluster cluster) {
+        assertFails("schemaRegistry = true", cluster::schemaRegistryUrl);
         assertFails("unknown API \"Pro\\\"dü$1\\\\\"", () -> cluster.inject("Pro\"dü$1\\ lose=response"));
         assertFails("broker 2 does not exist", () -> cluster.kill(2));
         assertFails("retention.ms", () -> cluster.createTopic("orders", 1, 1, Map.of("retention.ms", "soon")));
