@@ -127,16 +127,20 @@ const registerThird = `POST /subjects/c/versions {"schema":"\"string\""}`
 func TestDeletedTopicReusesNoID(t *testing.T) {
 	c := startCluster(t)
 	running, _ := startWithTwoSchemas(c)
+	idle := c.start(registry.Options{})
 	c.deleteTopic(topic)
-	running.with(withShortDeadline(t)).run(registerThird + " => 50002")
+	running.await(registerThird, 50001)
+	running.expectWarnings("was deleted")
 	c.expectRefusal(registry.Options{}, "was deleted: schema ids up to 2")
 
 	// This is what a restore of an older copy leaves.
 	c.createTopic(topic, 1, `{"keytype":"SCHEMA","subject":"a","version":1,"magic":1} {"id":1,"schema":"\"int\""}`)
 	c.expectRefusal(registry.Options{}, "its highest schema id is 1, but 2 was assigned")
-	running.run(registerThird + " => 50001 restore the topic")
-	running.run("GET /schemas/ids/2 => 200")
-	running.Close()
+	for _, n := range []node{running, idle} {
+		n.run(registerThird + " => 50001 restore the topic")
+		n.run("GET /schemas/ids/2 => 200")
+		n.Close()
+	}
 
 	c.deleteTopic(topic)
 	_, err := registry.Export(testContext(t), registry.Options{Brokers: []string{c.Address()}}, topic)
@@ -149,13 +153,15 @@ func TestDeletedTopicReusesNoID(t *testing.T) {
 func TestTruncatedTopicReusesNoID(t *testing.T) {
 	c := startCluster(t)
 	running, between := startWithTwoSchemas(c)
-	running.Close()
 	c.setConfig(topic, "cleanup.policy", "delete")
 	deleted, err := c.admin.DeleteRecords(testContext(t), kadm.Offsets{topic: {0: {Topic: topic, At: between}}})
 	must(t, err)
 	must(t, deleted.Error())
 	c.setConfig(topic, "cleanup.policy", "compact")
 	c.expectRefusal(registry.Options{}, "was truncated")
+	running.run(registerThird + ` => 50001 was truncated
+		GET /subjects => 200 ["a","b"]`)
+	running.Close()
 
 	_, err = registry.Export(testContext(t), registry.Options{Brokers: []string{c.Address()}}, "salvaged")
 	must(t, err)

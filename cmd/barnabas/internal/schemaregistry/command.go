@@ -104,7 +104,7 @@ func serve(ctx context.Context, p *cli.Program, o Options) int {
 		return p.Fail(path, err)
 	}
 	defer s.Close()
-	if err := s.Ready(ctx); err != nil && ctx.Err() == nil {
+	if err := awaitReady(ctx, p, s); err != nil && ctx.Err() == nil {
 		return p.Fail(path, fmt.Errorf("could not start: %w", err))
 	}
 	if ctx.Err() == nil {
@@ -114,6 +114,19 @@ func serve(ctx context.Context, p *cli.Program, o Options) int {
 	}
 	<-ctx.Done()
 	return cli.ExitOK
+}
+
+// awaitReady waits for as long as the problem may pass, and says periodically what it is.
+func awaitReady(ctx context.Context, p *cli.Program, s *Server) error {
+	for {
+		period, cancel := context.WithTimeout(ctx, client.RetryTimeout)
+		err := s.Ready(period)
+		hasExpired := period.Err() != nil
+		if cancel(); err == nil || !hasExpired || ctx.Err() != nil {
+			return err
+		}
+		p.Logf("warning: not ready yet: %v", err)
+	}
 }
 
 func export(ctx context.Context, p *cli.Program, o Options, destination string) int {

@@ -26,6 +26,11 @@ func lostErrorf(format string, args ...any) error {
 	return SetupError{lostError{fmt.Errorf(format+"; restore the topic, or see --export-to in barnabas help schema-registry", args...)}}
 }
 
+// truncatedError is for a start offset other than 0, which compaction alone never causes.
+func truncatedError(topic string, start int64) error {
+	return lostErrorf("topic %s was truncated: it starts at offset %d", topic, start)
+}
+
 // cursor reads the committed records of a topic. It sends its own Fetch requests, because a consumer
 // would hide that the topic was truncated or re-created. It is not safe for concurrent use.
 type cursor struct {
@@ -34,6 +39,7 @@ type cursor struct {
 	skipsDeletion bool // continue at the start offset of a truncated or re-created topic
 
 	position int64
+	start    int64 // the log start offset of the last response
 	topicID  [16]byte
 	leader   *kgo.Broker // nil until it is looked up, and after an error
 }
@@ -125,7 +131,7 @@ func (c *cursor) fetch(ctx context.Context, waits bool) (p kgo.FetchPartition, e
 	case p.Err != nil:
 		return p, fmt.Errorf("topic %s: %w", c.topic, p.Err)
 	}
-	c.position = next
+	c.position, c.start = next, p.LogStartOffset
 	return p, nil
 }
 
@@ -136,7 +142,7 @@ func (c *cursor) checkStart(ctx context.Context) error {
 	case err != nil:
 		return err
 	case start > c.position && !c.skipsDeletion:
-		return lostErrorf("topic %s was truncated: it starts at offset %d", c.topic, start)
+		return truncatedError(c.topic, start)
 	case c.skipsDeletion:
 		c.position = start
 	}

@@ -229,7 +229,7 @@ func (l *Log) Read(ctx context.Context) (*state.State, error) {
 }
 
 // Decision returns the records that an operation adds to a state. It may be called several times, one
-// call at a time, and the last call applies.
+// call at a time, and the last call applies. It must not retain the state.
 type Decision func(*state.State) ([]state.Record, error)
 
 // Update applies a decision atomically to the latest state, at most once. It returns the decision's

@@ -7,6 +7,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"barnabas/net/registry/internal/state"
@@ -36,6 +37,7 @@ type reader struct {
 type snapshot struct {
 	state *state.State
 	began time.Time
+	start int64 // the topic's start offset
 	// outcomes has all transaction markers from the offset outcomesFrom on.
 	outcomes     []outcome
 	outcomesFrom int64
@@ -184,7 +186,7 @@ func (r *reader) pass(target int64) (err error) {
 	if err != nil {
 		return err
 	}
-	next.began = began
+	next.began, next.start = began, r.cursor.start
 	r.latest.Store(next)
 	return nil
 }
@@ -196,9 +198,7 @@ func (r *reader) produceNoop() (int64, error) {
 	offset, err := produce(ctx, r.log.client, &kgo.Record{Topic: r.cursor.topic, Key: []byte(state.NoopKey)})
 	if err != nil {
 		r.log.client.ForceMetadataRefresh()
-		ctx, cancel := context.WithTimeout(r.log.ctx, requestTimeout/4)
-		defer cancel()
-		if cause := r.cursor.locate(ctx); NeedsOperator(cause) {
+		if cause := r.diagnose(); cause != nil {
 			return 0, cause
 		}
 		if !r.log.isOpen() { // the client rejects records for a re-created topic
@@ -211,6 +211,21 @@ func (r *reader) produceNoop() (int64, error) {
 			r.cursor.topic, offset, r.cursor.position)
 	}
 	return offset + 1, nil
+}
+
+// diagnose returns an error if the topic was deleted or replaced.
+func (r *reader) diagnose() error {
+	ctx, cancel := context.WithTimeout(r.log.ctx, requestTimeout/4)
+	defer cancel()
+	switch err := r.cursor.locate(ctx); {
+	case NeedsOperator(err):
+		return err
+	case errors.Is(err, kerr.UnknownTopicOrPartition):
+		if replicas, _ := missingTopic(ctx, r.log.client, r.cursor.topic); replicas > 0 {
+			return lostErrorf("topic %s was deleted", r.cursor.topic)
+		}
+	}
+	return nil
 }
 
 // maxOutcomes is how many transaction markers a snapshot keeps. A writer that has missed more does

@@ -139,6 +139,9 @@ func (w *writer) attempt(writes []*write) error {
 	if err := w.witness.check(l.options.Topic, s.HighestID()); err != nil {
 		return err
 	}
+	if latest := l.reader.latest.Load(); latest != nil && latest.start > 0 {
+		return truncatedError(l.options.Topic, latest.start) // reads continue, so that the state can be saved
+	}
 	records, highestID := w.decide(s, writes, int(batchBytes)-batchOverhead)
 	if highestID > w.witness.highestID {
 		records = append(records, w.witness.record(highestID))
@@ -185,9 +188,6 @@ func (w *writer) decide(s *state.State, writes []*write, maxRecordBytes int) (al
 		}
 		if write.err != nil {
 			continue
-		}
-		if len(records) > 0 && len(writes) > 1 {
-			s = s.Clone() // a decision's result may refer to the state that it was given
 		}
 		for _, r := range records {
 			_ = s.Apply(r, state.NoOffset) // the reader reports problems

@@ -5,12 +5,19 @@ import (
 	"math"
 	"slices"
 	"strings"
+	"time"
 
 	"barnabas/net/registry/internal/format"
 )
 
-// maxBytes bounds the text of all versions, which is kept in memory.
-const maxBytes = 256 << 20
+// limits apply to new versions.
+type limits struct {
+	bytes int // of the text of all versions, which is kept in memory
+	// checkTime bounds a transitive check, during which other writes wait. Each pair has a step budget.
+	checkTime time.Duration
+}
+
+var defaultLimits = limits{bytes: 256 << 20, checkTime: 4 * time.Second}
 
 // Lookup returns the last selected version of the subject that has the proposed schema.
 func (s *State) Lookup(p Proposal, d Deletion) (*Version, error) {
@@ -70,8 +77,8 @@ func (s *State) Register(p Proposal) (*Version, []Record, error) {
 	if err != nil {
 		return nil, nil, err
 	}
-	if s.bytes+len(v.Text) > maxBytes {
-		return nil, nil, Errorf(NotPermitted, "The registry is full: it holds at most %d MiB of schemas", maxBytes>>20)
+	if s.bytes+len(v.Text) > s.limits.bytes {
+		return nil, nil, Errorf(NotPermitted, "The registry is full: it holds at most %d MiB of schemas", s.limits.bytes>>20)
 	}
 	return v, []Record{v.record()}, nil
 }
@@ -101,7 +108,11 @@ func (s *State) newVersion(p Proposal, c *candidate) (*Version, error) {
 	if p.Version != 0 && p.Version != number {
 		return nil, Errorf(InvalidSchema, "Version is not one more than previous version")
 	}
-	if reasons := s.incompatibilities(p.Subject, c, Live.filter(s.subjects[p.Subject].all)); len(reasons) > 0 {
+	reasons, err := s.incompatibilities(p.Subject, c, Live.filter(s.subjects[p.Subject].all))
+	if err != nil {
+		return nil, err
+	}
+	if len(reasons) > 0 {
 		return nil, Errorf(Incompatible, "Schema being registered is incompatible with an earlier schema for subject %q, details: [%s]",
 			p.Subject, strings.Join(reasons, "; "))
 	}
@@ -189,16 +200,20 @@ func (s *State) Test(p Proposal, number int32) ([]string, error) {
 	case c.invalid != nil:
 		return nil, c.invalid
 	}
-	return s.incompatibilities(p.Subject, c, earlier), nil
+	return s.incompatibilities(p.Subject, c, earlier)
 }
 
 // incompatibilities returns the reasons of the last earlier version that has any.
-func (s *State) incompatibilities(subject string, c *candidate, earlier []*Version) (reasons []string) {
+func (s *State) incompatibilities(subject string, c *candidate, earlier []*Version) (reasons []string, err error) {
 	level, isTransitive := strings.CutSuffix(s.level(subject), transitiveSuffix)
 	if level == levelNone {
-		return nil
+		return nil, nil
 	}
+	began := time.Now()
 	for _, v := range slices.Backward(earlier) {
+		if time.Since(began) > s.limits.checkTime {
+			return nil, Errorf(Timeout, "Operation timed out: the compatibility check took more than %v", s.limits.checkTime)
+		}
 		add := func(problem string, details ...string) {
 			for _, detail := range details {
 				reasons = append(reasons, fmt.Sprintf("version %d %s: %s", v.Number, problem, detail))
@@ -219,5 +234,5 @@ func (s *State) incompatibilities(subject string, c *candidate, earlier []*Versi
 			break
 		}
 	}
-	return reasons
+	return reasons, nil
 }

@@ -28,6 +28,7 @@ type State struct {
 
 	generation *generation
 	parsed     *parseCache
+	limits     limits
 }
 
 // generation identifies the State that may change a versionList in place. It is not empty, so that
@@ -51,7 +52,7 @@ func New() *State {
 	return &State{
 		subjects: map[string]versionList{}, ids: map[int32]versionList{}, guids: map[string][]int32{},
 		retired: map[int32]retirement{}, configs: map[string]setting{}, modes: map[string]setting{},
-		foreign: map[string]foreignRecord{}, generation: new(generation), parsed: new(parseCache),
+		foreign: map[string]foreignRecord{}, generation: new(generation), parsed: new(parseCache), limits: defaultLimits,
 	}
 }
 
