@@ -90,6 +90,9 @@ var top = map[string][]string{
 	"net/objectstore": {"core/config", "core/env", "core/task", "disk"},
 	"net/s3/s3test":   {"core/env", "disk"},
 
+	// The property tests of the schema formats have a fixed seed.
+	"net/registry/internal/format": {"fuzz/seeded"},
+
 	// Campaigns read their files through the size limits of textfile.
 	"sim/campaign": {"core/...", "linearizability/...", "fuzz/...", "net/fault", "net/textfile"},
 

@@ -5,8 +5,22 @@ import "slices"
 // checkReads gives the verdicts of Apache Avro's SchemaCompatibility, which Confluent's registry
 // calls. Logical types play no part in them.
 func (s *avroSchema) checkReads(writer parsed, b *budget) []incompatibility {
-	c := avroChecker{budget: b, results: map[[2]*avroType][]incompatibility{}}
-	return c.check(s.root, writer.(*avroSchema).root)
+	w := writer.(*avroSchema)
+	c := avroChecker{budget: b, results: map[[2]*avroType][]incompatibility{}, triesAllBranches: mayBeAmbiguous(s, w)}
+	found := c.check(s.root, w.root)
+	return merge(found, c.ambiguity)
+}
+
+// mayBeAmbiguous reports whether the writer uses two of the names of one of the reader's fields.
+func mayBeAmbiguous(reader, writer *avroSchema) bool {
+	written := map[string]bool{}
+	for _, f := range writer.fields {
+		written[f.name] = true
+	}
+	return slices.ContainsFunc(reader.fields, func(f *avroField) bool {
+		names := append(slices.Clip(f.aliases), f.name)
+		return len(slices.DeleteFunc(names, func(name string) bool { return !written[name] })) > 1
+	})
 }
 
 type avroChecker struct {
@@ -14,6 +28,11 @@ type avroChecker struct {
 	// results has the compared pairs of named types. A pair that is still being compared has a nil
 	// entry, so recursive types are compatible unless something else differs.
 	results map[[2]*avroType][]incompatibility
+
+	// Apache Avro fails the whole check if a reader's field matches two fields of a writer, even while
+	// it tries an unrelated branch of a union. Such branches matter for nothing else.
+	ambiguity        []incompatibility
+	triesAllBranches bool
 }
 
 // avroPromotions lists the other writer types that each reader type accepts.
@@ -67,10 +86,15 @@ func (c *avroChecker) checkUnion(reader, writer *avroType) []incompatibility {
 		if !c.spend(1) {
 			return nil
 		}
-		if kindsMatch(branch, writer) && c.namesMatch(branch, writer) {
+		if !kindsMatch(branch, writer) {
+			continue
+		}
+		if c.namesMatch(branch, writer) {
 			if closest = c.check(branch, writer); closest == nil {
 				return nil
 			}
+		} else if c.triesAllBranches {
+			c.check(branch, writer)
 		}
 	}
 	return merge(incompatible("MISSING_UNION_BRANCH", "", "no branch of the reader's union can read writer type %s",
@@ -114,8 +138,9 @@ func (c *avroChecker) checkField(field *avroField, writer *avroType) []incompati
 	for _, alias := range field.aliases {
 		if aliased := writer.fieldByName[alias]; aliased != nil {
 			if match != nil {
-				return incompatible("AMBIGUOUS_FIELD_ALIAS", "", "the reader's field matches the writer's %q and %q",
-					match.name, aliased.name)
+				c.ambiguity = incompatible("AMBIGUOUS_FIELD_ALIAS", "", "the reader's field %q matches both %q and %q of %s",
+					field.name, match.name, aliased.name, writer.name)
+				return nil
 			}
 			match = aliased
 		}

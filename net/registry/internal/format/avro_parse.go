@@ -14,15 +14,17 @@ import (
 type avroSchema struct {
 	root     *avroType
 	imported map[*avroType]bool // the named types that references define
+	fields   []*avroField       // of all records
 }
 
 type avroType struct {
 	kind       string // a primitive's name, record, enum, fixed, array, map or union
 	properties *object
 
-	name    avroName // record, enum and fixed
-	aliases []avroName
-	doc     any // a string or nil
+	name       avroName // record, enum and fixed
+	aliases    []avroName
+	doc        any  // a string or nil
+	isComplete bool // the parser has passed the end of the definition
 
 	isError     bool // a record that is declared as "error"
 	fields      []*avroField
@@ -64,7 +66,12 @@ func (n avroName) String() string {
 	return n.space + "." + n.short
 }
 
-func (t *avroType) isNamed() bool { return t.kind == "record" || t.kind == "enum" || t.kind == "fixed" }
+// undefinedKind is the kind of a named type between its first use and its definition.
+const undefinedKind = "undefined"
+
+func (t *avroType) isNamed() bool {
+	return t.kind == "record" || t.kind == "enum" || t.kind == "fixed" || t.kind == undefinedKind
+}
 
 // label returns the name that identifies t among the branches of a union.
 func (t *avroType) label() string {
@@ -75,6 +82,9 @@ func (t *avroType) label() string {
 }
 
 var avroPrimitives = []string{"null", "boolean", "int", "long", "float", "double", "bytes", "string"}
+
+// maxForwardReferences bounds the recursion of printing, in which each can add a whole definition.
+const maxForwardReferences = 200
 
 func parseAvro(text string, refs []Reference, lim limits) (*avroSchema, error) {
 	p := avroParser{lim: lim, named: map[avroName]*avroType{}, inReference: true}
@@ -89,7 +99,17 @@ func parseAvro(text string, refs []Reference, lim limits) (*avroSchema, error) {
 	}
 	p.inReference = false
 	var err error
-	if s.root, err = p.parseText(text); err == nil && !lim.lenient {
+	if s.root, err = p.parseText(text); err != nil {
+		return nil, err
+	}
+	s.fields = p.fields
+	if len(p.forward) > 0 {
+		// The text defines each type at its first use, which can nest it more deeply.
+		if _, err := parseSchemaJSON(s.text(false), lim); err != nil {
+			return nil, err
+		}
+	}
+	if !lim.lenient {
 		err = checkDefaults(s.root, s.imported)
 	}
 	return s, err
@@ -98,6 +118,8 @@ func parseAvro(text string, refs []Reference, lim limits) (*avroSchema, error) {
 type avroParser struct {
 	lim         limits
 	named       map[avroName]*avroType
+	forward     []*avroType // the types that were used before their definitions
+	fields      []*avroField
 	inReference bool
 }
 
@@ -109,7 +131,16 @@ func (p *avroParser) parseText(text string) (*avroType, error) {
 	if err != nil {
 		return nil, err
 	}
-	return p.parseType(value, "", 0)
+	t, err := p.parseType(value, "", 0)
+	if err != nil {
+		return nil, err
+	}
+	for _, used := range p.forward {
+		if used.kind == undefinedKind {
+			return nil, invalidf("type %q is not defined", used.name)
+		}
+	}
+	return t, nil
 }
 
 // parseType parses a type in the given namespace, inside depth records, arrays and maps.
@@ -129,12 +160,21 @@ func (p *avroParser) lookUp(name, space string) (*avroType, error) {
 	if slices.Contains(avroPrimitives, name) {
 		return &avroType{kind: name}, nil
 	}
-	for _, s := range []string{space, ""} {
-		if t := p.named[qualify(name, s)]; t != nil {
-			return t, nil
-		}
+	full := qualify(name, space)
+	if t := p.named[full]; t != nil {
+		return t, nil
 	}
-	return nil, invalidf("type %q is not defined", name)
+	// Apache Avro also looks in the null namespace: its older versions for any type there, and version
+	// 1.12 only for one whose definition has ended.
+	if t := p.named[qualify(name, "")]; t != nil && (t.isComplete || p.lenient() && t.kind != undefinedKind) {
+		return t, nil
+	}
+	if len(p.forward) == maxForwardReferences {
+		return nil, tooLargef("more than %d types are used before their definitions", maxForwardReferences)
+	}
+	t := &avroType{kind: undefinedKind, name: full}
+	p.named[full], p.forward = t, append(p.forward, t)
+	return t, nil
 }
 
 func (p *avroParser) parseUnion(items []any, space string, depth int) (*avroType, error) {
@@ -235,6 +275,9 @@ func (p *avroParser) parseNamed(t *avroType, o *object, space string, depth int)
 	previous := p.named[t.name]
 	if previous == nil {
 		p.named[t.name] = t
+	} else if previous.kind == undefinedKind {
+		*previous = *t
+		t, previous = previous, nil
 	}
 	switch t.kind {
 	case "record":
@@ -248,7 +291,7 @@ func (p *avroParser) parseNamed(t *avroType, o *object, space string, depth int)
 			err = invalidf("fixed %q has no valid size", t.name)
 		}
 	}
-	if err != nil || previous == nil {
+	if t.isComplete = true; err != nil || previous == nil {
 		return t, err
 	}
 	// Several references may each contain the same definition.
@@ -297,7 +340,7 @@ func (p *avroParser) parseFields(t *avroType, o *object, depth int) error {
 		if t.fieldByName[f.name] != nil {
 			return invalidf("record %q has two fields named %q", t.name, f.name)
 		}
-		t.fields, t.fieldByName[f.name] = append(t.fields, f), f
+		t.fields, t.fieldByName[f.name], p.fields = append(t.fields, f), f, append(p.fields, f)
 	}
 	return nil
 }

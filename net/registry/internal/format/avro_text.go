@@ -19,9 +19,9 @@ func (t *avroType) definition() string {
 
 // avroPrinter converts types back to JSON values.
 type avroPrinter struct {
-	normalize                    bool // write full names, and sort properties and aliases
-	omitProperties, omitDefaults bool
-	define                       func(*avroType) bool // whether this occurrence of a named type is its definition
+	normalize                                 bool // write full names, and sort properties and aliases
+	omitProperties, omitAliases, omitDefaults bool
+	define                                    func(*avroType) bool // whether this occurrence of a named type is its definition
 }
 
 // print defines each named type where it first occurs, unless it is imported.
@@ -132,7 +132,7 @@ func (p avroPrinter) addAliases(o *object, aliases []string) {
 	if p.normalize {
 		aliases = slices.Sorted(slices.Values(aliases))
 	}
-	if len(aliases) > 0 {
+	if len(aliases) > 0 && !p.omitAliases {
 		o.set("aliases", jsonStrings(aliases))
 	}
 }
