@@ -29,6 +29,7 @@ type ClusterFlags struct {
 	Security           Security      // loaded from --command-config by Load
 	ConnTimeout        time.Duration // replaces RequestTimeout for a Conn, if set
 	hasExplicitServers func() bool   // set by the flag or the environment
+	usesRegistry       bool          // set by OpenSchemaRegistry
 }
 
 // NewClusterFlags returns loaded flags for a client that has no command line. The properties file

@@ -23,7 +23,7 @@ func (f *ClusterFlags) WarnIgnoredConfigs(inEffect ...FlagConfig) {
 	for _, name := range slices.Sorted(maps.Keys(f.Security.Properties)) {
 		switch i := slices.IndexFunc(inEffect, func(c FlagConfig) bool { return c.Name == name }); {
 		case isClientSecurityConfig(name), name == "bootstrap.servers", strings.HasPrefix(name, config.ProvidersConfig),
-			name == config.JAASFileContent, !configName.MatchString(name):
+			name == config.JAASFileContent, !configName.MatchString(name), f.usesRegistry && isRegistryConfig(name):
 		case i < 0:
 			ignored = append(ignored, name)
 		case !strings.EqualFold(f.Security.Properties[name], inEffect[i].Value):

@@ -22,6 +22,7 @@ func consumeHelp() string {
   barnabas consume orders --group billing    consume in group billing, from its committed offsets
   barnabas consume jobs --share workers      consume in share group workers, as from a queue
   barnabas consume 'orders-.*' --pattern     consume every topic whose whole name matches
+  barnabas consume orders -r localhost:8081  decode Avro, Protobuf and JSON Schema records to JSON
 
 With --pattern, topics that are created later are consumed too, unless -e is given. Internal topics
 must be named explicitly.
@@ -47,6 +48,12 @@ member. A record is acknowledged once it is printed, and is redelivered if its m
 new share group starts at the earliest offset, or at the latest with -o end. With -e, a member
 exits after 5 seconds without records.
 
+With --schema-registry, keys and values are printed as JSON: in Avro's JSON encoding, which wraps a
+union's value in its type, or in Protobuf's JSON mapping. Keys without a schema id stay as they are.
+Any other record that cannot be decoded is reported, printed as stored, and makes the exit code 1.
+If the registry is unavailable, the command stops before that record.
+
+` + registryConfigHelp + `
 Verbs of --format:
 
 ` + text.VerbsHelp() + `
@@ -67,6 +74,7 @@ type consumeFlags struct {
 	count                                  int
 	exitAtEnd, readCommitted, pattern      bool
 	hasIsolationFlag                       bool
+	registryURL, decode                    string
 }
 
 const consumePath = "barnabas consume"
@@ -85,9 +93,13 @@ func prepareConsume(p *cli.Program, flags *pflag.FlagSet) func() int {
 	flags.Int32SliceVarP(&f.partitions, "partition", "p", nil, "comma-separated `partitions` to consume (default: all)")
 	flags.BoolVar(&f.pattern, "pattern", false, "treat each TOPIC as a regular expression")
 	flags.BoolVar(&f.readCommitted, "read-committed", false, "skip the records of open and aborted transactions")
+	registerSchemaRegistry(flags, &f.registryURL, "decode to JSON")
+	flags.StringVar(&f.decode, "decode", "both", "`fields` to decode with --schema-registry: key, value or both")
 	return func() int {
 		f.hasIsolationFlag = flags.Changed("read-committed")
-		if err := checkNullText(flags, f.nullText); err != nil {
+		err := errors.Join(checkNullText(flags, f.nullText), checkSchemaRegistry(flags, f.registryURL, "decode"),
+			cli.OneOf("decode", f.decode, "key", "value", "both"))
+		if err != nil {
 			return p.FailUsage(consumePath, err)
 		}
 		switch {
@@ -180,6 +192,14 @@ func consume(p *cli.Program, f consumeFlags, topics []string) int {
 	if err = errors.Join(errLoad, err, errSelection); err != nil {
 		return p.FailUsage(consumePath, err)
 	}
+	var decoder *recordDecoder
+	if f.registryURL != "" {
+		decoder = &recordDecoder{keys: f.decode != "value", values: f.decode != "key"}
+		if decoder.registry, err = f.OpenSchemaRegistry(f.registryURL); err != nil {
+			return p.FailUsage(consumePath, err)
+		}
+		defer decoder.registry.Close()
+	}
 	level, levelName := kgo.ReadUncommitted(), "read_uncommitted"
 	if f.readCommitted {
 		level, levelName = kgo.ReadCommitted(), "read_committed"
@@ -223,6 +243,7 @@ func consume(p *cli.Program, f consumeFlags, topics []string) int {
 	c := &consumer{
 		Session: s, flags: &f, formatRecord: formatRecord, out: p.NewOutput(), progress: p.NewProgress("records"),
 		connectivity: connectivity{p: p, tracker: tracker, leaderOf: s.Leader, assignment: m}, decompressor: decompressor,
+		decoder: decoder,
 	}
 	switch {
 	case f.shareGroup != "":
@@ -243,7 +264,7 @@ func consume(p *cli.Program, f consumeFlags, topics []string) int {
 	}
 	c.progress.Clear()
 	c.out.Flush()
-	if err = errors.Join(err, c.out.Err); err != nil {
+	if err = errors.Join(err, c.out.Err, c.registryErr, c.decodeError()); err != nil {
 		return p.Fail(consumePath, err)
 	}
 	return cli.ExitOK

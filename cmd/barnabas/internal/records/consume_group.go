@@ -196,8 +196,10 @@ func (c *consumer) runGroup(m *assignment, ends client.OffsetRanges) error {
 		var printed []*kgo.Record
 		for iter := fetches.RecordIter(); !iter.Done() && !last; {
 			r := iter.Next()
-			last = c.printRecord(r)
-			printed = append(printed, r)
+			var isConsumed bool
+			if isConsumed, last = c.printRecord(r); isConsumed {
+				printed = append(printed, r)
+			}
 		}
 		if c.out.Flush(); c.out.Err == nil {
 			c.MarkCommitRecords(printed...)

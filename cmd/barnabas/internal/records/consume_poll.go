@@ -25,6 +25,8 @@ type consumer struct {
 	printed      int
 	endOffsets   map[string]map[int32]int64 // with --exit: startup end offsets that are not reached yet
 	buf          []byte
+	decoder      *recordDecoder // nil without --schema-registry
+	registryErr  error          // why the command stopped before a record
 	// discovery assigns partitions that are created later. It is nil if they are not wanted.
 	discovery *partitionDiscovery
 	connectivity
@@ -57,7 +59,7 @@ func (c *consumer) runStandalone() error {
 			return err
 		}
 		for iter := fetches.RecordIter(); !iter.Done(); {
-			if c.printRecord(iter.Next()) {
+			if _, last := c.printRecord(iter.Next()); last {
 				return nil
 			}
 		}
@@ -92,13 +94,23 @@ func groupError(group string, err error) error {
 	return fmt.Errorf("group %s: %w%s", cli.SafeName(group), client.BrokerError(err, ""), hint)
 }
 
-// printRecord prints a record and reports whether --count is reached.
-func (c *consumer) printRecord(r *kgo.Record) (last bool) {
+// printRecord prints a record. It reports whether the record may be committed, and whether the
+// command must stop: --count is reached, or the schema registry does not respond.
+func (c *consumer) printRecord(r *kgo.Record) (isConsumed, last bool) {
 	end, waiting := c.endOffsets[r.Topic][r.Partition]
 	if c.flags.exitAtEnd && (!waiting || r.Offset >= end) {
-		return false // produced after the command started
+		return true, false // produced after the command started
 	}
 	c.idle = 0
+	if c.decoder != nil && !r.Attrs.IsControl() {
+		var err error
+		if r, err = c.decoder.decode(c.Ctx, r, c.reportUndecodable); err != nil {
+			if c.Ctx.Err() == nil { // an interrupt is not an error
+				c.registryErr = err
+			}
+			return false, true
+		}
+	}
 	if !r.Attrs.IsControl() {
 		c.buf = c.formatRecord(c.buf[:0], r)
 		c.out.AddBytes(c.buf)
@@ -111,5 +123,5 @@ func (c *consumer) printRecord(r *kgo.Record) (last bool) {
 			delete(c.endOffsets, r.Topic)
 		}
 	}
-	return c.flags.count > 0 && c.printed >= c.flags.count
+	return true, c.flags.count > 0 && c.printed >= c.flags.count
 }

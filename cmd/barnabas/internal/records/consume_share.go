@@ -61,12 +61,15 @@ func (c *consumer) runShareGroup() error {
 		var printed []*kgo.Record
 		for iter := fetches.RecordIter(); !iter.Done(); {
 			r := iter.Next()
-			if last {
-				r.Ack(kgo.AckRelease)
-				continue
+			isConsumed := false
+			if !last {
+				isConsumed, last = c.printRecord(r)
 			}
-			last = c.printRecord(r)
-			printed = append(printed, r)
+			if isConsumed {
+				printed = append(printed, r)
+			} else {
+				r.Ack(kgo.AckRelease)
+			}
 		}
 		c.out.Flush()
 		if len(printed) > 0 && c.out.Err == nil {

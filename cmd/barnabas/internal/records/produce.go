@@ -16,11 +16,13 @@ import (
 	"barnabas/cmd/barnabas/internal/cli"
 	"barnabas/cmd/barnabas/internal/client"
 	"barnabas/cmd/barnabas/internal/text"
+	"barnabas/net/registry/serde"
 )
 
 const produceHelp = `  echo 'two teapots' | barnabas produce orders     produce one record
   barnabas produce stock -K : -f stock.txt         produce lines such as teapot:10, with key teapot
   barnabas produce copy --input json -f dump       reload the output of consume --output json
+  barnabas produce orders -r localhost:8081        encode JSON with the schema of orders-value
 
 Each line of stdin or --file becomes the value of a record. With -K, the text before the first
 separator is the key, and a line without the separator has no key. A trailing \r is removed unless
@@ -30,6 +32,11 @@ With --input json, each line is an object such as {"key":"teapot","value":"10"}.
 value_base64, and may have key or key_base64, headers and timestamp. Its partition is used only with
 --keep-partitions, and its topic and offset never. Blank lines are skipped.
 
+With --schema-registry, values are JSON, and are encoded with the latest Avro, Protobuf or JSON
+schema of the subject TOPIC-value. --value-schema selects another one, and --key-schema encodes the
+keys too; "topic" then means TOPIC-key. A line that does not match fails alone. Nulls stay null.
+
+` + registryConfigHelp + `
 Only the connection configs are read from --command-config. A warning names the others.
 
 For each line, the command prints TOPIC[PARTITION]@OFFSET, or with --output json an object that
@@ -56,6 +63,7 @@ type ProduceFlags struct {
 	quiet, hasNullText, raw                   bool
 	input                                     string
 	keepPartitions                            bool
+	encoder                                   recordEncoder
 }
 
 const producePath = "barnabas produce"
@@ -76,6 +84,7 @@ func prepareProduce(p *cli.Program, flags *pflag.FlagSet) func() int {
 	flags.Int32Var(&f.BatchBytes, "batch-bytes", 1_000_000, "maximum batch size in bytes, which also limits the record size")
 	flags.BoolVar(&f.raw, "raw", false, "treat the input as bytes: keep a trailing \\r and a byte-order mark")
 	flags.BoolVarP(&f.quiet, "quiet", "q", false, "do not print the offsets")
+	f.encoder.register(flags)
 	return func() int {
 		f.hasNullText = flags.Changed("null")
 		if err := errors.Join(checkNullText(flags, f.nullText), f.checkInput()); err != nil {
@@ -83,6 +92,9 @@ func prepareProduce(p *cli.Program, flags *pflag.FlagSet) func() int {
 		}
 		if flags.NArg() != 1 || flags.Arg(0) == "" { // an empty argument is probably an unset shell variable
 			return p.FailUsage(producePath, cli.Usagef("specify exactly one topic"))
+		}
+		if err := f.encoder.parseFlags(flags, flags.Arg(0)); err != nil {
+			return p.FailUsage(producePath, err)
 		}
 		return produce(p, f, flags.Arg(0))
 	}
@@ -138,7 +150,7 @@ var Codecs = map[string]kgo.CompressionCodec{
 func (f *ProduceFlags) newLineReader(input io.Reader) (*text.LineReader, error) {
 	l := text.NewLineReader(input)
 	l.MaxBytes, l.Text = int(f.BatchBytes), !f.raw
-	if f.isJSONInput() {
+	if f.isJSONInput() || f.encoder.url != "" {
 		l.MaxBytes = int(min(maxJSONExpansion*int64(f.BatchBytes), 1<<30))
 	}
 	if f.hasNullText {
@@ -163,6 +175,13 @@ func produce(p *cli.Program, f ProduceFlags, topic string) int {
 	options, err := f.Options(topic)
 	if err != nil {
 		return p.FailUsage(producePath, err)
+	}
+	var registry *serde.Client
+	if f.encoder.url != "" {
+		if registry, err = f.OpenSchemaRegistry(f.encoder.url); err != nil {
+			return p.FailUsage(producePath, err)
+		}
+		defer registry.Close()
 	}
 	f.WarnIgnoredConfigs(
 		client.FlagConfig{Name: "acks", Flag: "--acks", Value: f.Acks},
@@ -191,6 +210,9 @@ func produce(p *cli.Program, f ProduceFlags, topic string) int {
 		return p.Fail(producePath, err)
 	}
 	defer s.Close()
+	if err := f.encoder.fetchSchemas(s.Ctx, registry); err != nil {
+		return p.Fail(producePath, err)
+	}
 	producer, err := newSender(&f, s, topic, options)
 	if err != nil {
 		return p.Fail(producePath, err)
@@ -227,6 +249,9 @@ func (f *ProduceFlags) sendAll(producer *sender, lines *text.LineReader, headers
 			continue
 		case f.isJSONInput():
 			record, err = f.parseJSON(record.Value)
+		}
+		if err == nil {
+			err = f.encoder.encode(record)
 		}
 		pending := &pendingRecord{line: number, record: record, err: err, done: make(chan struct{})}
 		inFlight <- pending

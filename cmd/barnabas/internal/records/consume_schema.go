@@ -1,0 +1,78 @@
+package records
+
+import (
+	"context"
+	"errors"
+	"fmt"
+
+	"github.com/twmb/franz-go/pkg/kgo"
+
+	"barnabas/net/registry/serde"
+)
+
+// recordDecoder converts the keys and values of records from a registry's wire format to JSON.
+type recordDecoder struct {
+	registry     *serde.Client
+	keys, values bool // which fields to decode
+	failed       int  // the number of reported records
+}
+
+// decode returns a copy of r with decoded fields. A field that cannot be decoded is reported, and
+// stays as it is. An error means that the registry did not respond, so r must not be consumed.
+func (d *recordDecoder) decode(ctx context.Context, r *kgo.Record, report func(problem string)) (*kgo.Record, error) {
+	decoded, hasFailed := *r, false
+	for _, f := range []struct {
+		name, header string
+		data         *[]byte
+		isWanted     bool
+		mayBePlain   bool // most topics with a schema have strings as keys
+	}{
+		{"key", serde.KeyHeader, &decoded.Key, d.keys, d.values},
+		{"value", serde.ValueHeader, &decoded.Value, d.values, false},
+	} {
+		if !f.isWanted || *f.data == nil {
+			continue
+		}
+		result, err := d.registry.Decode(ctx, *f.data, lastHeader(r, f.header))
+		if err == nil {
+			*f.data = result.JSON
+			continue
+		}
+		problem := fmt.Sprintf("%s[%d]@%d: cannot decode the %s: %s", r.Topic, r.Partition, r.Offset, f.name, printable(err))
+		if errors.Is(err, serde.ErrUnavailable) {
+			return nil, errors.New(problem)
+		}
+		if !f.mayBePlain || !errors.Is(err, serde.ErrNotEncoded) {
+			report(problem)
+			hasFailed = true
+		}
+	}
+	if hasFailed {
+		d.failed++
+	}
+	return &decoded, nil
+}
+
+func lastHeader(r *kgo.Record, name string) (value []byte) {
+	for _, h := range r.Headers {
+		if h.Key == name {
+			value = h.Value
+		}
+	}
+	return value
+}
+
+// reportUndecodable prints a problem to stderr, after the records that precede it.
+func (c *consumer) reportUndecodable(problem string) {
+	c.progress.Clear()
+	c.out.Flush()
+	c.p.Logf("%s: %s", consumePath, problem)
+}
+
+// decodeError returns the command's error for the records that were not decoded, if there are any.
+func (c *consumer) decodeError() error {
+	if c.decoder == nil || c.decoder.failed == 0 {
+		return nil
+	}
+	return fmt.Errorf("%d of %d records could not be decoded, and were printed as stored", c.decoder.failed, c.printed)
+}
