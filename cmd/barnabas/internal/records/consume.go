@@ -22,7 +22,6 @@ func consumeHelp() string {
   barnabas consume orders --group billing    consume in group billing, from its committed offsets
   barnabas consume jobs --share workers      consume in share group workers, as from a queue
   barnabas consume 'orders-.*' --pattern     consume every topic whose whole name matches
-  barnabas consume orders -r localhost:8081  decode Avro, Protobuf and JSON Schema records to JSON
 
 With --pattern, topics that are created later are consumed too, unless -e is given. Internal topics
 must be named explicitly.
@@ -48,10 +47,10 @@ member. A record is acknowledged once it is printed, and is redelivered if its m
 new share group starts at the earliest offset, or at the latest with -o end. With -e, a member
 exits after 5 seconds without records.
 
-With --schema-registry, keys and values are printed as JSON: in Avro's JSON encoding, which wraps a
-union's value in its type, or in Protobuf's JSON mapping. Keys without a schema id stay as they are.
-Any other record that cannot be decoded is reported, printed as stored, and makes the exit code 1.
-If the registry is unavailable, the command stops before that record.
+With --schema-registry URL, Avro, Protobuf and JSON Schema keys and values are printed as JSON. An
+Avro union's value is wrapped in its type, as in {"int":1}. Keys without a schema id stay as they
+are. Any other record that cannot be decoded is reported, printed as stored, and makes the exit code
+1. If the registry is unavailable, the command stops before that record.
 
 ` + registryConfigHelp + `
 Verbs of --format:

@@ -22,7 +22,7 @@ import (
 const produceHelp = `  echo 'two teapots' | barnabas produce orders     produce one record
   barnabas produce stock -K : -f stock.txt         produce lines such as teapot:10, with key teapot
   barnabas produce copy --input json -f dump       reload the output of consume --output json
-  barnabas produce orders -r localhost:8081        encode JSON with the schema of orders-value
+  barnabas produce orders --schema-registry URL    encode JSON with the schema of orders-value
 
 Each line of stdin or --file becomes the value of a record. With -K, the text before the first
 separator is the key, and a line without the separator has no key. A trailing \r is removed unless

@@ -16,9 +16,9 @@ basic.auth.credentials.source=SASL_INHERIT or bearer.auth.token. An https URL us
 schema.registry.ssl.* configs, or else the brokers' TLS configs.
 `
 
-// registerSchemaRegistry declares the flag that produce and consume share. -r is kcat's name.
+// registerSchemaRegistry declares the flag that produce and consume share.
 func registerSchemaRegistry(flags *pflag.FlagSet, url *string, purpose string) {
-	flags.StringVarP(url, "schema-registry", "r", "", purpose+" with the schema registry at this `URL`")
+	flags.StringVar(url, "schema-registry", "", purpose+" with the schema registry at this `URL`")
 }
 
 // checkSchemaRegistry rejects an empty URL, and the dependent flags without a URL.

@@ -57,7 +57,7 @@ func isValidDefault(t *avroType, value any, b *budget) bool {
 	case bool:
 		return t.kind == "boolean"
 	case string:
-		return t.kind == "string" || t.kind == "bytes" || t.kind == "enum" || t.kind == "fixed"
+		return b.spend(len(v)/64) && (t.kind == "string" || t.kind == "bytes" || t.kind == "enum" || t.kind == "fixed")
 	case json.Number:
 		n, err := strconv.ParseInt(string(v), 10, 64)
 		return t.kind == "float" || t.kind == "double" ||

@@ -303,7 +303,7 @@ func (p *avroParser) parseNamed(t *avroType, o *object, space string, depth int)
 
 func (p *avroParser) checkTypeName(n avroName) error {
 	if len(n.space)+len(n.short) > maxNameBytes {
-		return tooLargef("a type name has more than %d bytes", maxNameBytes)
+		return errLongName
 	}
 	if n.space == "" && slices.Contains(avroPrimitives, n.short) {
 		return invalidf("type name %q is reserved", n.short)
@@ -319,6 +319,9 @@ func (p *avroParser) checkTypeName(n avroName) error {
 }
 
 func (p *avroParser) checkName(name string) error {
+	if len(name) > maxNameBytes {
+		return errLongName
+	}
 	const digits, letters = "0123456789", "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz_"
 	if !p.lenient() && (name == "" || strings.ContainsAny(name[:1], digits) || strings.Trim(name, letters+digits) != "") {
 		return invalidf("name %q is invalid: want a letter or '_', followed by letters, digits and '_'", name)

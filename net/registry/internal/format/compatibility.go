@@ -3,6 +3,7 @@ package format
 import (
 	"fmt"
 	"slices"
+	"time"
 )
 
 // maxIncompatibilities bounds the messages of one check.
@@ -42,11 +43,11 @@ func Incompatibilities(reader, writer *Schema) (messages []string) {
 	if reader.typ != writer.typ {
 		return []string{fmt.Sprintf("SCHEMA_TYPE_CHANGED: the reader is %s, and the writer is %s", reader.typ, writer.typ)}
 	}
-	var b budget
+	b := budget{deadline: time.Now().Add(maxCheckTime)}
 	found := reader.parsed.checkReads(writer.parsed, &b)
 	if b.exhausted {
-		return []string{fmt.Sprintf("TOO_COMPLEX: comparing the schemas takes more than %d steps or %d levels",
-			maxSteps, maxCheckDepth)}
+		return []string{fmt.Sprintf("TOO_COMPLEX: comparing the schemas takes more than %d steps, %d levels or %v",
+			maxSteps, maxCheckDepth, maxCheckTime)}
 	}
 	for _, f := range found {
 		if f.where != "" {

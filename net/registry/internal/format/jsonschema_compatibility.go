@@ -335,7 +335,7 @@ func (c *jsonChecker) checkNarrowed(reader *jsonNode, w alternative, more []*jso
 // isDisjoint reports whether provably no value of w, which has one type, is valid for n.
 func (c *jsonChecker) isDisjoint(n *jsonNode, w alternative) bool {
 	defer c.leave()
-	if !c.enter() || n.types&w.types == 0 || isOutOfRange(n, w) {
+	if !c.enter() || !c.spend(len(w.schemas)/4) || n.types&w.types == 0 || isOutOfRange(n, w) {
 		return true
 	}
 	disjoint := func(part *jsonNode) bool { return c.isDisjoint(part, w) }

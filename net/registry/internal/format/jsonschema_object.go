@@ -155,7 +155,7 @@ func (c *jsonChecker) schemasForPattern(writer *jsonNode, source string) []*json
 func (c *jsonChecker) schemasForOthers(writer, reader *jsonNode) []*jsonNode {
 	candidates := []*jsonNode{c.otherProperties(writer, false)}
 	for _, p := range writer.patterns {
-		if !slices.ContainsFunc(reader.patterns, func(r patternProperty) bool { return r.source == p.source }) {
+		if c.spend(len(reader.patterns)/16) && !slices.ContainsFunc(reader.patterns, func(r patternProperty) bool { return r.source == p.source }) {
 			candidates = append(candidates, p.schema)
 		}
 	}

@@ -11,7 +11,7 @@ import (
 )
 
 const (
-	maxPatternBytes = 256 << 10 // of all distinct patterns of a schema
+	maxPatternBytes = 64 << 10 // of all distinct patterns of a schema
 	// backtrackingTimeout bounds one match of a pattern that needs backtracking.
 	backtrackingTimeout = time.Second
 )

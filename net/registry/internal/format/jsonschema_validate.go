@@ -104,7 +104,7 @@ func (n *jsonNode) installHook() {
 			return nil
 		}
 		key := valueKey(value)
-		n.owner.charge(len(key) / 32)
+		n.owner.charge(len(key) / 8)
 		if _, listed := n.values[key]; n.values != nil && !listed {
 			return fmt.Errorf("%.100s is not among the allowed values", key)
 		}

@@ -3,6 +3,7 @@ package format
 import (
 	"cmp"
 	"strings"
+	"time"
 )
 
 // The limits on a new schema. Options.Lenient multiplies them by lenientFactor.
@@ -14,13 +15,22 @@ const (
 	lenientFactor = 10
 )
 
+// maxElements bounds the declarations of a Protobuf file, and the subschemas of a JSON schema. The
+// libraries' time is quadratic in both, so Options.Lenient only doubles it.
+const maxElements = 10_000
+
 // maxNameBytes bounds the names of types and scopes, which are repeated in every name inside them.
 const maxNameBytes = 1000
+
+var errLongName = tooLargef("a name has more than %d bytes", maxNameBytes)
 
 // The limits on one compatibility check.
 const (
 	maxSteps      = 1_000_000
 	maxCheckDepth = 2000 // a chain of named types can be deeper than any nesting in the text
+	// maxCheckTime is a backstop for steps that are unusually slow, such as on huge names or numbers.
+	// The other limits end a check within about a second.
+	maxCheckTime = 10 * time.Second
 )
 
 // The limits on one record.
@@ -30,15 +40,15 @@ const (
 )
 
 type limits struct {
-	bytes, depth, references int
-	lenient                  bool
+	bytes, depth, references, elements int
+	lenient                            bool
 }
 
 func limitsFor(opts Options) limits {
 	if opts.Lenient {
-		return limits{MaxBytes * lenientFactor, MaxDepth * lenientFactor, MaxReferences * lenientFactor, true}
+		return limits{MaxBytes * lenientFactor, MaxDepth * lenientFactor, MaxReferences * lenientFactor, 2 * maxElements, true}
 	}
-	return limits{MaxBytes, MaxDepth, MaxReferences, false}
+	return limits{MaxBytes, MaxDepth, MaxReferences, maxElements, false}
 }
 
 func (l limits) tooDeep() error {
@@ -95,10 +105,14 @@ func transitiveReferences(root *Source, lim limits) (refs []Reference, size int,
 type budget struct {
 	steps, depth int
 	exhausted    bool
+	deadline     time.Time // optional
 }
 
 // spend charges n steps, and reports whether the traversal may continue.
 func (b *budget) spend(n int) bool {
+	if !b.deadline.IsZero() && b.steps>>10 != (b.steps+n)>>10 && time.Now().After(b.deadline) {
+		b.exhausted = true
+	}
 	b.steps += n
 	b.exhausted = b.exhausted || b.steps > maxSteps || b.depth > maxCheckDepth
 	return !b.exhausted

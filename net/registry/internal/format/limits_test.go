@@ -10,6 +10,7 @@ import (
 	"strings"
 	"sync/atomic"
 	"testing"
+	"time"
 
 	"google.golang.org/protobuf/encoding/protowire"
 	"google.golang.org/protobuf/types/descriptorpb"
@@ -85,7 +86,7 @@ func TestAtTheLimits(t *testing.T) {
 		"JSON enum":         jsonSource(`{"enum":[` + repeat(10_000, "<i>,") + `"last"]}`),
 		"JSON event types":  jsonSource(`{"oneOf":[` + repeat(200, `{"type":"object","properties":{"a<i>":{"type":"string"}}},`) + `false]}`),
 		"Protobuf depth":    protoSource(nest(31, "message M {", "", "}")),
-		"Protobuf messages": protoSource(repeat(2000, "message M<i> { M<j> next = 1; }") + "message M2000 {}"),
+		"Protobuf messages": protoSource(repeat(500, "message M<i> { M<j> next = 1; }") + "message M500 {}"),
 		"Protobuf references": chain(Protobuf, 200, func(i int) string {
 			return strings.ReplaceAll(fmt.Sprintf(`import "f%d"; message M%d {}`, i-1, i), `import "f-1";`, "")
 		}),
@@ -124,14 +125,18 @@ func TestBeyondTheLimits(t *testing.T) {
 		"JSON depth":             jsonSource(nest(MaxDepth+1, `{"properties":{"a":`, "true", "}}")),
 		"JSON brackets":          jsonSource(strings.Repeat(`{"not":`, 1<<17)),
 		"JSON chain":             jsonSource(jsonDoubling(101, "allOf", "true")),
-		"JSON subschemas":        jsonSource(`{"anyOf":[` + strings.Repeat("{},", maxSubschemas) + "{}]}"),
+		"JSON subschemas":        jsonSource(`{"anyOf":[` + strings.Repeat("{},", maxElements) + "{}]}"),
 		"JSON paths":             jsonSource(`{"properties":{"` + strings.Repeat("n", 1<<18) + `":{"anyOf":[` + strings.Repeat("{},", 99) + "{}]}}}"),
+		"JSON values":            jsonSource(`{"enum":[` + repeat(maxElements*valuesPerElement, "<i>,") + "-1]}"),
+		"JSON targets":           jsonSource(`{"anyOf":[` + repeat(3000, `{"$ref":"#/x/<i>"},`) + "{}]}"),
+		"Protobuf declarations":  protoSource("enum E {" + repeat(maxElements, "V<i> = <i>;") + "}"),
 		"JSON number":            jsonSource(`{"minimum":1e999999}`),
 		"JSON patterns":          jsonSource(`{"pattern":"` + strings.Repeat("a", maxPatternBytes+1) + `"}`),
 		"JSON endless URLs":      source(JSON, `{"$ref":"x/a"}`, "x/a", `{"items":{"$ref":"x/a"}}`),
 		"Protobuf messages":      protoSource(nest(32, "message M {", "", "}")),
 		"Protobuf braces":        protoSource(`/* " */ option (a) = ` + strings.Repeat("{a:", 1<<18)),
 		"Protobuf option name":   protoSource("option (a)" + strings.Repeat(".a", 1<<18) + " = 1;"),
+		"Protobuf scope":         protoSource(nest(10, "message "+long[:200]+" {", "", "}")),
 		"Protobuf name":          protoSource("message " + long + " {}"),
 		"Protobuf descriptor":    descriptorSource(t, &descriptorpb.FileDescriptorProto{MessageType: []*descriptorpb.DescriptorProto{deepDescriptor}}),
 		"Protobuf public imports": protoSource(`import "a0"; message M { Missing m = 1; }`,
@@ -180,6 +185,15 @@ func TestExpensiveChecks(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			wantVerdict(t, name, mustParse(t, pair[0]), mustParse(t, pair[1]), "TOO_COMPLEX")
 		})
+	}
+}
+
+func TestBudgetDeadline(t *testing.T) {
+	b := budget{deadline: time.Now().Add(-time.Second)}
+	for b.spend(1) {
+	}
+	if b.steps > 2000 {
+		t.Errorf("the budget allowed %d steps after its deadline", b.steps)
 	}
 }
 

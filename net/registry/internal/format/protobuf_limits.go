@@ -1,6 +1,7 @@
 package format
 
 import (
+	"slices"
 	"strings"
 
 	"google.golang.org/protobuf/reflect/protoreflect"
@@ -40,7 +41,7 @@ func checkProtoText(text string, lim limits) error {
 			return lim.tooDeep()
 		}
 		if word > maxNameBytes {
-			return tooLargef("a name has more than %d bytes", maxNameBytes)
+			return errLongName
 		}
 	}
 	return nil
@@ -55,13 +56,35 @@ func endOf(text string, from int, terminator string) int {
 	return from + i + len(terminator) - 1
 }
 
-// hasLongName reports whether a part of a descriptor has a name beyond maxNameBytes.
-func hasLongName(m protoreflect.Message) bool {
-	switch d := m.Interface().(type) {
-	case *descriptorpb.FileDescriptorProto:
-		return len(d.GetPackage()) > maxNameBytes
-	case interface{ GetName() string }:
-		return len(d.GetName()) > maxNameBytes
+// countDeclarations returns the number of declarations in a file, and applies the limits on their
+// number and their names.
+func countDeclarations(d *descriptorpb.FileDescriptorProto, lim limits) (count int, err error) {
+	hasLongName := len(d.GetPackage()) > maxNameBytes || hasLongScope(d.MessageType, 0)
+	anyMessage(d, func(m protoreflect.Message) bool {
+		switch element := m.Interface().(type) {
+		case interface{ GetName() string }:
+			count, hasLongName = count+1, hasLongName || len(element.GetName()) > maxNameBytes
+		case interface{ GetStart() int32 }: // a reserved or extension range
+			count++
+		}
+		if scope, ok := m.Interface().(interface{ GetReservedName() []string }); ok {
+			count += len(scope.GetReservedName())
+		}
+		return count > lim.elements
+	})
+	switch {
+	case hasLongName:
+		return 0, errLongName
+	case count > lim.elements:
+		return 0, tooLargef("%s: more than %d declarations", d.GetName(), lim.elements)
 	}
-	return false
+	return count, nil
+}
+
+// hasLongScope reports whether a message's name is too long together with those around it.
+func hasLongScope(messages []*descriptorpb.DescriptorProto, outer int) bool {
+	return slices.ContainsFunc(messages, func(m *descriptorpb.DescriptorProto) bool {
+		length := outer + len(m.GetName())
+		return length > maxNameBytes || hasLongScope(m.NestedType, length)
+	})
 }

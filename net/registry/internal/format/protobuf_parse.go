@@ -78,7 +78,7 @@ type protoCompiler struct {
 	imported map[string]*protoFile // nil while the file is being compiled
 	files    protoregistry.Files   // the same files
 	symbols  linker.Symbols        // of the same files
-	lookups  int                   // an estimate of the linker's work
+	work     int                   // an estimate for all files, in lookups of a name in one file
 }
 
 type protoFile struct {
@@ -89,8 +89,8 @@ type protoFile struct {
 	visible int
 }
 
-// maxLookups bounds the number of declarations times the number of files that each can see.
-const maxLookups = 20_000_000
+// workPerDeclaration is the cost of a declaration besides looking up its type in the visible files.
+const workPerDeclaration = 100
 
 func (c *protoCompiler) load(path string) (*protoFile, error) {
 	if f, seen := c.imported[path]; f != nil {
@@ -148,6 +148,11 @@ func (c *protoCompiler) compile(name, text string, symbols *linker.Symbols) (*pr
 		return nil, err
 	}
 
+	declarations, err := countDeclarations(f.descriptor, c.lim)
+	if err != nil {
+		return nil, err
+	}
+
 	var deps linker.Files
 	visible := 1
 	for i, path := range f.descriptor.Dependency {
@@ -164,8 +169,8 @@ func (c *protoCompiler) compile(name, text string, symbols *linker.Symbols) (*pr
 			return nil, tooLargef("%s: too many imports, counting each path of public imports", name)
 		}
 	}
-	if c.lookups += visible * proto.Size(f.descriptor) / 16; c.lookups > maxLookups {
-		return nil, tooLargef("%s: too many declarations for its number of imports", name)
+	if c.work += declarations * (workPerDeclaration + visible); c.work > 5*c.lim.elements*workPerDeclaration {
+		return nil, tooLargef("the schema and its imports have too many declarations")
 	}
 
 	if parsed != nil {
@@ -204,9 +209,10 @@ func (c *protoCompiler) parseText(name, text string) (parser.Result, error) {
 	if err != nil {
 		return nil, invalidf("%v", err)
 	}
-	// Confluent's tools use its options without importing their file.
 	d := parsed.FileDescriptorProto()
-	if !slices.Contains(d.Dependency, confluentMeta) && name != confluentMeta && usesConfluentOptions(d) {
+	// Confluent's tools use its options without importing their file.
+	if strings.Contains(text, "_meta") && !slices.Contains(d.Dependency, confluentMeta) && name != confluentMeta &&
+		usesConfluentOptions(d) {
 		d.Dependency, repaired = append(d.Dependency, confluentMeta), true
 	}
 	if repaired {
@@ -285,9 +291,6 @@ func (c *protoCompiler) unmarshal(name string, binary []byte, resolver linker.Re
 		return invalidf("%s: neither a .proto file nor a base64 FileDescriptorProto", name)
 	}
 	f.descriptor.Name, f.descriptor.SourceCodeInfo = &name, nil
-	if anyMessage(f.descriptor, hasLongName) {
-		return tooLargef("%s: a name has more than %d bytes", name, maxNameBytes)
-	}
 	return nil
 }
 

@@ -38,7 +38,7 @@ type Reference struct {
 // Options control Parse.
 type Options struct {
 	// Lenient is for schemas that a registry has already accepted: stored, imported or fetched ones.
-	// It skips the checks that other registries may not make, and multiplies the limits by ten.
+	// It skips the checks that other registries may not make, and raises the limits.
 	Lenient bool
 }
 
