@@ -16,6 +16,7 @@ import (
 type Record struct {
 	Offset, Timestamp int64
 	IsTransactional   bool
+	IsAborted         bool // see Fetched.KeepsAborted
 
 	isLegacy bool // the message format is from before Kafka 0.11
 	in       *bufio.Reader

@@ -23,6 +23,8 @@ type Fetched struct {
 	Offset  int64 // the fetch offset
 	Batches []byte
 	Aborted []kmsg.FetchResponseTopicPartitionAbortedTransaction // empty unless the fetch was read_committed
+
+	KeepsAborted bool // Scan also visits aborted records, and marks them
 }
 
 // scanner is the state of one Scan.
@@ -51,9 +53,9 @@ func (f Fetched) Scan(deadline time.Time, visit func(*Record) bool) (next int64,
 		for ; len(f.Aborted) > 0 && f.Aborted[0].FirstOffset < int64(h.EndOffset()); f.Aborted = f.Aborted[1:] {
 			isAborted[f.Aborted[0].ProducerID] = true
 		}
-		if h.Attributes.IsControl() {
+		if s.IsTransactional = h.Attributes.IsTransactional(); h.Attributes.IsControl() {
 			delete(isAborted, h.ProducerID)
-		} else if s.IsTransactional = h.Attributes.IsTransactional(); !s.IsTransactional || !isAborted[h.ProducerID] {
+		} else if s.IsAborted = s.IsTransactional && isAborted[h.ProducerID]; !s.IsAborted || f.KeepsAborted {
 			isStopped := false
 			for !isStopped && advance() {
 				isStopped = s.Offset >= next && !visit(&s.Record)
