@@ -1,8 +1,11 @@
 package group
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
+	"maps"
+	"slices"
 	"strings"
 	"text/tabwriter"
 
@@ -61,51 +64,89 @@ func resetGroup(p *cli.Program, f *client.ClusterFlags, group string, to client.
 		return p.Fail(resetPath, err)
 	}
 	defer s.Close()
-	g := newGroupView(group)
-	describer{s, client.RetryTimeout}.describe([]*groupView{g})
-	err = g.err
-	if errors.Is(err, kerr.GroupIDNotFound) && len(wanted) > 0 {
-		g, err = &groupView{Group: group}, nil // committing offsets creates the group
-	}
-	if err != nil {
-		return p.Fail(resetPath, fmt.Errorf("group %s: %w", group, client.BrokerError(err, "")))
-	}
-	if g.Members > 0 {
-		return p.Fail(resetPath, fmt.Errorf("group %s has %d members; stop them first", group, g.Members))
-	}
-	partitions, err := partitionsToReset(s, g, wanted)
+	r, err := PlanReset(s, group, to, wanted, p.Logf)
 	if err != nil {
 		return p.Fail(resetPath, err)
 	}
-	w := &client.Selection{From: to}
-	found, err := w.ListRanges(s, partitions, p.Logf)
-	if err != nil {
-		return p.Fail(resetPath, errors.New(strings.ReplaceAll(err.Error(), "choose another with -o, or partitions with -p", "choose another with --to")))
-	}
-	offsets := make(kadm.Offsets)
-	for topic, ranges := range found {
-		for n, e := range ranges {
-			offsets.AddOffset(topic, n, e.Start, -1)
-		}
-	}
-	if code := p.Print(formatReset(g, offsets)); dryRun || code != cli.ExitOK {
+	if code := p.Print(formatReset(r.Changes)); dryRun || code != cli.ExitOK {
 		return code
 	}
 	if err := p.Confirm(yes, "reset "+group+" as shown?"); err != nil {
 		return p.FailUsage(resetPath, err)
 	}
-	if g.Protocol == "share" {
-		var all kadm.AlterShareGroupOffsetsResponses
-		if all, err = s.Admin.AlterShareGroupOffsets(s.Ctx, group, offsets); err == nil {
-			err = all.Error()
-		}
-	} else {
-		err = s.Admin.CommitAllOffsets(s.Ctx, group, offsets)
-	}
-	if err != nil {
-		return p.Fail(resetPath, client.BrokerError(err, ""))
+	if err := r.Apply(s); err != nil {
+		return p.Fail(resetPath, err)
 	}
 	return cli.ExitOK
+}
+
+// Reset is a change of a group's offsets that has not been applied yet.
+type Reset struct {
+	Changes []OffsetChange // sorted by topic and partition
+	group   *groupView
+}
+
+// OffsetChange is the reset of one partition.
+type OffsetChange struct {
+	Topic     string `json:"topic"`
+	Partition int32  `json:"partition"`
+	Committed int64  `json:"committed"` // -1 if there is none
+	New       int64  `json:"new"`
+}
+
+// PlanReset resolves a position in the wanted partitions of an empty group. It warns through logf.
+func PlanReset(
+	s *client.Session, group string, to client.Position, wanted map[string][]int32, logf func(string, ...any),
+) (*Reset, error) {
+	g := newGroupView(group)
+	describer{s, client.RetryTimeout}.describe([]*groupView{g})
+	err := g.err
+	if errors.Is(err, kerr.GroupIDNotFound) && len(wanted) > 0 {
+		g, err = &groupView{Group: group}, nil // committing offsets creates the group
+	}
+	if err != nil {
+		return nil, fmt.Errorf("group %s: %w", group, client.BrokerError(err, ""))
+	}
+	if g.Members > 0 {
+		return nil, fmt.Errorf("group %s has %d members; stop them first", group, g.Members)
+	}
+	partitions, err := partitionsToReset(s, g, wanted)
+	if err != nil {
+		return nil, err
+	}
+	w := &client.Selection{From: to}
+	found, err := w.ListRanges(s, partitions, logf)
+	if err != nil {
+		return nil, errors.New(strings.ReplaceAll(err.Error(), "choose another with -o, or partitions with -p", "choose another with --to"))
+	}
+	before := make(map[topicPartition]int64)
+	for _, row := range g.Partitions {
+		before[topicPartition{row.Topic, row.Partition}] = row.Committed
+	}
+	r := &Reset{group: g}
+	for _, topic := range slices.Sorted(maps.Keys(found)) {
+		for _, n := range slices.Sorted(maps.Keys(found[topic])) {
+			committed, known := before[topicPartition{topic, n}]
+			if !known {
+				committed = -1
+			}
+			r.Changes = append(r.Changes, OffsetChange{topic, n, committed, found[topic][n].Start})
+		}
+	}
+	return r, nil
+}
+
+// Apply commits the new offsets.
+func (r *Reset) Apply(s *client.Session) error {
+	offsets := make(kadm.Offsets)
+	for _, c := range r.Changes {
+		offsets.AddOffset(c.Topic, c.Partition, c.New, -1)
+	}
+	if r.group.Protocol != "share" {
+		return client.BrokerError(s.Admin.CommitAllOffsets(s.Ctx, r.group.Group, offsets), "")
+	}
+	all, err := s.Admin.AlterShareGroupOffsets(s.Ctx, r.group.Group, offsets)
+	return client.BrokerError(cmp.Or(err, all.Error()), "")
 }
 
 // partitionsToReset returns the wanted partitions, or by default all for which the group has
@@ -132,20 +173,12 @@ func partitionsToReset(s *client.Session, g *groupView, wanted map[string][]int3
 }
 
 // formatReset returns a table of each partition's current and new offset.
-func formatReset(g *groupView, offsets kadm.Offsets) string {
-	before := make(map[string]int64)
-	for _, row := range g.Partitions {
-		before[fmt.Sprint(row.Topic, ":", row.Partition)] = row.Committed
-	}
+func formatReset(changes []OffsetChange) string {
 	var b strings.Builder
 	table := tabwriter.NewWriter(&b, 0, 0, 2, ' ', 0)
 	fmt.Fprintln(table, "TOPIC\tPARTITION\tCOMMITTED\tNEW")
-	for _, o := range offsets.Sorted() {
-		committed, known := before[fmt.Sprint(o.Topic, ":", o.Partition)]
-		if !known {
-			committed = -1
-		}
-		fmt.Fprintf(table, "%s\t%d\t%s\t%d\n", o.Topic, o.Partition, cli.NumberOr(committed, "-"), o.At)
+	for _, c := range changes {
+		fmt.Fprintf(table, "%s\t%d\t%s\t%d\n", c.Topic, c.Partition, cli.NumberOr(c.Committed, "-"), c.New)
 	}
 	_ = table.Flush()
 	return b.String()
