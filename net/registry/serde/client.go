@@ -82,6 +82,9 @@ func New(cfg Config) (*Client, error) {
 	return c, nil
 }
 
+// Registry returns the underlying client, for other requests with the same credentials and limits.
+func (c *Client) Registry() *sr.Client { return c.registry }
+
 // Close closes the client's idle connections.
 func (c *Client) Close() { c.http.CloseIdleConnections() }
 

@@ -43,7 +43,7 @@ const dependencyNone = ""
 
 func newRoute(address string, key kmsg.Key) route {
 	switch key {
-	case kmsg.Metadata, kmsg.DescribeConfigs:
+	case kmsg.Metadata, kmsg.DescribeConfigs, kmsg.DescribeACLs:
 		return route{address, dependencyNone}
 	case kmsg.DescribeQuorum:
 		return route{address, "controller"}
@@ -114,11 +114,15 @@ func (b *brokerClients) request(address string, r kmsg.Request, timeout time.Dur
 }
 
 // send sends a request to a broker, unless the broker is known to be down.
-func send[R kmsg.Response](c *console, b *broker, r kmsg.Request) (none R, err error) {
+func send[R kmsg.Response](c *console, b *broker, r kmsg.Request) (R, error) {
+	return sendWithin[R](c, b, r, requestTimeout)
+}
+
+func sendWithin[R kmsg.Response](c *console, b *broker, r kmsg.Request, timeout time.Duration) (none R, err error) {
 	if b.Error != "" {
 		return none, fmt.Errorf("broker %d is unreachable: %s", b.ID, b.Error)
 	}
-	response, err := c.brokers.request(b.Address, r, requestTimeout)
+	response, err := c.brokers.request(b.Address, r, timeout)
 	if err != nil {
 		name := kmsg.NameForKey(r.Key())
 		reason := client.DescribeNetError(client.ExplainUnsupported(err, name))
@@ -162,7 +166,7 @@ func (w *warnings) check(subject string, code int16) bool {
 // checkCoordinators warns if a coordinator's topic has an offline partition, whose groups or
 // transactions no broker lists.
 func (w *warnings) checkCoordinators(t *topology, topic, subject string) {
-	if x := t.topic(topic); x != nil && slices.ContainsFunc(x.partitions, func(p partition) bool { return p.Leader < 0 }) {
+	if x := t.topic(topic); x != nil && slices.ContainsFunc(x.partitions, func(p partition) bool { return t.isDown(p.Leader) }) {
 		w.addf("some %s have no coordinator, because %s has offline partitions", subject, topic)
 	}
 }

@@ -28,6 +28,9 @@ type browser struct {
 	isReadCommitted bool
 	lastRecords     int64 // if positive, each window starts this many records before its end
 	warnings        warnings
+
+	record         recordBuffer
+	isRegistryDown bool // a request to it has failed, so no more records are decoded
 }
 
 // window is the range [low, high) of a partition whose readable range is [start, end). Reading
@@ -92,7 +95,7 @@ func (b *browser) fill(p *window, n int, deadline time.Time) (err error) {
 // long, the start is n offsets before the end.
 func (b *browser) seekLast(p *window, n int64, deadline time.Time) error {
 	low, err := client.FindLast(n, client.OffsetRange{Start: p.start, End: p.end}, func(in client.OffsetRange) (offsets []int64, err error) {
-		_, err = b.scanRange(p.id, in.Start, in.End, math.MaxInt, countFetchBytes, deadline, func(r *batches.Record) {
+		_, err = b.scanRange(p.id, in.Start, in.End, math.MaxInt, countFetchBytes, deadline, func(r *batches.Record, _ bool) {
 			offsets = append(offsets, r.Offset)
 		})
 		return offsets, err
@@ -108,20 +111,21 @@ func (b *browser) seekLast(p *window, n int64, deadline time.Time) error {
 // scanRange visits the first n records in [low, high), and returns the end of the offsets that they
 // cover.
 func (b *browser) scanRange(
-	id partitionID, low, high int64, n int, fetchBytes int32, deadline time.Time, visit func(*batches.Record),
+	id partitionID, low, high int64, n int, fetchBytes int32, deadline time.Time,
+	visit func(r *batches.Record, isUnstable bool),
 ) (end int64, err error) {
 	for low < high && n > 0 {
 		if time.Now().After(deadline) {
 			return 0, errReadTimeout
 		}
-		f, err := b.console.fetch(b.topology.leader(id), id, low, fetchBytes, b.isReadCommitted)
+		f, err := b.fetchToShow(id, low, fetchBytes)
 		if err != nil {
 			return 0, err
 		}
 		low, err = f.scan(deadline, func(r *batches.Record) bool {
 			isWanted := r.Offset < high && n > 0
 			if isWanted {
-				visit(r)
+				visit(r, f.isUnstable)
 				n--
 			}
 			return isWanted
@@ -138,8 +142,10 @@ func (b *browser) scanRange(
 
 // readRange is scanRange for the records of a page.
 func (b *browser) readRange(id partitionID, low, high int64, n int, deadline time.Time) (records []recordView, end int64, err error) {
-	end, err = b.scanRange(id, low, high, n, browseFetchBytes, deadline, func(r *batches.Record) {
-		records = append(records, newRecordView(id.index, r))
+	end, err = b.scanRange(id, low, high, n, browseFetchBytes, deadline, func(r *batches.Record, isUnstable bool) {
+		b.record.read(r, maxFieldBytes, nil)
+		b.decodeRecord()
+		records = append(records, b.record.view(id.index, r, isUnstable))
 	})
 	return records, end, err
 }

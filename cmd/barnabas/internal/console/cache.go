@@ -63,6 +63,13 @@ func (c *cache[T]) refresh(previous *T) {
 	c.loading = nil
 }
 
+// peek returns the latest sample, or nil, without loading one.
+func (c *cache[T]) peek() *T {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return c.sample
+}
+
 // isOlderThan reports whether there is no sample from within this many lifetimes.
 func (c *cache[T]) isOlderThan(lifetimes time.Duration) bool {
 	c.mu.Lock()

@@ -17,6 +17,7 @@ type console struct {
 	topology     cache[topology]
 	quorum       cache[quorum]
 	disks        cache[disks]
+	storage      cache[storageHealth]
 	throughput   cache[throughput]
 	groups       cache[groupList]
 	lags         cache[groupLags]
@@ -31,6 +32,8 @@ type console struct {
 	lagHistory   history // by group
 	delayHistory history // by group: the lag in seconds
 
+	loggingBrokers sync.Map // the IDs of the brokers whose log the console receives
+
 	browsing  sync.Mutex // held while records are read, to bound memory
 	watching  sync.Once
 	lastVisit atomic.Int64 // Unix milliseconds
@@ -41,6 +44,7 @@ func newConsole(o Options) *console {
 	c.topology.load, c.quorum.load, c.disks.load = c.loadTopology, c.loadQuorum, c.loadDisks
 	c.throughput.load, c.groups.load, c.lags.load = c.loadThroughput, c.loadGroups, c.loadAllLags
 	c.transactions.load, c.topicDetails.load, c.groupDetails.load = c.loadTransactions, c.loadTopic, c.loadGroup
+	c.storage.load = c.loadStorageHealth
 	if o.Faults != nil {
 		o.Faults.Observe(func(began time.Time, fault string) { c.events.add(began, kindFault, levelError, fault) })
 	}
@@ -98,7 +102,7 @@ func (c *console) watch() {
 // sampleEvents refreshes the expired samples whose changes are events.
 func (c *console) sampleEvents() *topology {
 	t := c.topology.get()
-	concurrently(func() { c.quorum.get() }, func() { c.groups.get() })
+	concurrently(func() { c.quorum.get() }, func() { c.groups.get() }, func() { c.storage.get() })
 	return t
 }
 

@@ -24,6 +24,7 @@ const (
 	kindISR      = "isr"
 	kindGroup    = "group"
 	kindTopic    = "topic"
+	kindStorage  = "storage"
 
 	levelOK      = "ok"
 	levelInfo    = "info"

@@ -32,6 +32,9 @@ func (c *console) injectFault(r *http.Request) (view, error) {
 	if err := decodeBody(r, &request); err != nil {
 		return view{}, err
 	}
+	if request.Action == flipAction && c.options.Demo != nil {
+		return view{}, c.flipBit(request.Broker)
+	}
 	if !slices.Contains(faultActions, request.Action) {
 		return view{}, badRequestf("unknown action %q; want one of %s", request.Action, strings.Join(faultActions, ", "))
 	}

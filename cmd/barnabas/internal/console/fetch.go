@@ -19,6 +19,7 @@ var errReadTimeout = fmt.Errorf("%w; select a single partition", batches.ErrTime
 type fetched struct {
 	id partitionID
 	batches.Fetched
+	isUnstable bool // the records are at or above the last stable offset
 }
 
 // scan is Scan with the partition in its errors.
@@ -55,5 +56,18 @@ func (c *console) fetch(b *broker, id partitionID, offset int64, maxBytes int32,
 	if err := kerr.ErrorForCode(raw.ErrorCode); err != nil {
 		return fetched{}, fmt.Errorf("topic %s: %w", id.topic, client.BrokerError(err, ""))
 	}
-	return fetched{id, batches.Fetched{Offset: offset, Batches: raw.RecordBatches, Aborted: raw.AbortedTransactions}}, nil
+	return fetched{id: id, Fetched: batches.Fetched{Offset: offset, Batches: raw.RecordBatches, Aborted: raw.AbortedTransactions}}, nil
+}
+
+// fetchToShow fetches from the leader. Only read_committed responses identify aborted records, so it
+// uses read_uncommitted only from the last stable offset on.
+func (b *browser) fetchToShow(id partitionID, offset int64, maxBytes int32) (fetched, error) {
+	leader := b.topology.leader(id)
+	f, err := b.console.fetch(leader, id, offset, maxBytes, true)
+	if err == nil && len(f.Batches) == 0 && !b.isReadCommitted {
+		f, err = b.console.fetch(leader, id, offset, maxBytes, false)
+		f.isUnstable = true
+	}
+	f.KeepsAborted = !b.isReadCommitted
+	return f, err
 }

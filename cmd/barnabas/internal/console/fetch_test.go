@@ -19,8 +19,10 @@ import (
 )
 
 func scanViews(p []byte, offset int64) (views []recordView, next int64, err error) {
+	var b recordBuffer
 	next, err = batches.Fetched{Offset: offset, Batches: p}.Scan(time.Now().Add(time.Hour), func(r *batches.Record) bool {
-		views = append(views, newRecordView(0, r))
+		b.read(r, maxFieldBytes, nil)
+		views = append(views, b.view(0, r, false))
 		return true
 	})
 	return views, next, err

@@ -28,6 +28,7 @@ type fixture struct {
 	*testing.T
 	address string
 	handler http.Handler
+	console *console
 }
 
 func testOptions(t *testing.T, address string) Options {
@@ -52,7 +53,7 @@ func newFixture(t *testing.T, address string) *fixture {
 	c := newConsole(testOptions(t, address))
 	c.interval = 0
 	t.Cleanup(c.brokers.close)
-	return &fixture{t, address, c.routes(guard{})}
+	return &fixture{t, address, c.routes(guard{}), c}
 }
 
 func (f *fixture) client(options ...kgo.Opt) *kgo.Client {

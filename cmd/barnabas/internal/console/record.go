@@ -2,16 +2,19 @@ package console
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/binary"
 	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
+	"slices"
 	"unicode"
 	"unicode/utf8"
 
 	"barnabas/cmd/barnabas/internal/batches"
 	"barnabas/cmd/barnabas/internal/cli"
+	"barnabas/net/registry/serde"
 )
 
 // The limits on what is shown of a record.
@@ -20,7 +23,7 @@ const (
 	maxKeyBytes    = 1 << 10 // also of a header's key and value
 	maxBinaryBytes = 256
 	maxHeaders     = 32
-	maxFieldBytes  = 1 << 20 // how much of a key or value is read to tell whether it is JSON
+	maxFieldBytes  = 1 << 20 // how much of a key or value is read to decode it, or to tell whether it is JSON
 )
 
 type recordView struct {
@@ -32,6 +35,11 @@ type recordView struct {
 	Headers         [][2]*payload `json:"headers"`
 	HeaderCount     int           `json:"header_count"`
 	IsTransactional bool          `json:"transactional"`
+	IsAborted       bool          `json:"aborted"`
+	// IsUnstable marks a transactional record at or above the last stable offset, where brokers do
+	// not report the outcome.
+	IsUnstable bool   `json:"unstable"`
+	Excerpt    string `json:"excerpt,omitempty"` // the text around a search's match in the value
 }
 
 // payload is the displayable beginning of a key, value or header.
@@ -42,24 +50,98 @@ type payload struct {
 	Shown  int    `json:"shown"` // the number of bytes that Text represents
 	// Escaped is a binary payload that is mostly text, with escapes for the other bytes.
 	Escaped string `json:"escaped,omitempty"`
-	// SchemaID is set if a binary payload starts with the header of a schema registry serializer.
+	// SchemaID is set if the payload starts with the header of a schema registry serializer.
 	SchemaID uint32 `json:"schema_id,omitempty"`
+	// SchemaType is set if Text was decoded with a schema. Shown then counts toward DecodedBytes.
+	SchemaType   string `json:"schema_type,omitempty"`
+	DecodedBytes int    `json:"decoded_bytes,omitempty"`
+	DecodeError  string `json:"decode_error,omitempty"`
 }
 
-// newRecordView reads what is shown of a record.
-func newRecordView(partition int32, r *batches.Record) recordView {
-	field := func(limit int) *payload {
-		data, size := r.Field(maxFieldBytes)
-		return newPayload(data, size, limit)
+// field is the start of a key, value or header.
+type field struct {
+	data []byte // nil for null
+	size int
+
+	decoded   serde.Decoded // zero unless a schema has decoded data
+	decodeErr error
+}
+
+// recordBuffer holds the fields of one record at a time, because a scan can read them only once.
+type recordBuffer struct {
+	key, value  field
+	headers     [][2]field // at most maxHeaders
+	headerCount int
+
+	keySchema, valueSchema []byte // the headers that identify a schema
+	bytes                  []byte // backs all of the above
+	headerKey              []byte
+}
+
+// read keeps up to limit bytes of the key and of the value. It passes all headers to visit, unless
+// that is nil.
+func (b *recordBuffer) read(r *batches.Record, limit int, visit func(key, value []byte)) {
+	*b = recordBuffer{bytes: b.bytes[:0], headers: b.headers[:0], headerKey: b.headerKey}
+	b.key = b.keep(r.Field(limit))
+	b.value = b.keep(r.Field(limit))
+	b.headerCount = r.HeaderCount()
+	for i := 0; i < b.headerCount && r.IsValid() && (i < maxHeaders || visit != nil); i++ {
+		key, keySize := r.Field(limit)
+		b.headerKey = append(b.headerKey[:0], key...)
+		value, valueSize := r.Field(limit)
+		if visit != nil {
+			visit(b.headerKey, value)
+		}
+		if i >= maxHeaders {
+			continue
+		}
+		// One byte more than is shown tells newPayload that the last character may be split.
+		start := func(p []byte) []byte { return p[:min(len(p), maxKeyBytes+1)] }
+		b.headers = append(b.headers, [2]field{b.keep(start(b.headerKey), keySize), b.keep(start(value), valueSize)})
+		switch string(b.headerKey) {
+		case serde.KeyHeader:
+			b.keySchema = b.headers[i][1].data
+		case serde.ValueHeader:
+			b.valueSchema = b.headers[i][1].data
+		}
 	}
+}
+
+func (b *recordBuffer) keep(data []byte, size int) field {
+	if len(data) == 0 {
+		return field{data: slices.Clip(data), size: size}
+	}
+	b.bytes = append(b.bytes, data...)
+	return field{data: b.bytes[len(b.bytes)-len(data):], size: size}
+}
+
+// view returns what is shown of the record that was read last.
+func (b *recordBuffer) view(partition int32, r *batches.Record, isUnstable bool) recordView {
 	v := recordView{
-		Partition: partition, Offset: r.Offset, Timestamp: r.Timestamp, IsTransactional: r.IsTransactional,
-		Key: field(maxKeyBytes), Value: field(maxValueBytes), HeaderCount: r.HeaderCount(),
+		Partition: partition, Offset: r.Offset, Timestamp: r.Timestamp,
+		Key: b.key.payload(maxKeyBytes), Value: b.value.payload(maxValueBytes), HeaderCount: b.headerCount,
+		IsTransactional: r.IsTransactional, IsAborted: r.IsAborted, IsUnstable: r.IsTransactional && isUnstable,
 	}
-	for range min(v.HeaderCount, maxHeaders) {
-		v.Headers = append(v.Headers, [2]*payload{field(maxKeyBytes), field(maxKeyBytes)})
+	for i := range b.headers {
+		h := &b.headers[i]
+		v.Headers = append(v.Headers, [2]*payload{cmp.Or(h[0].payload(maxKeyBytes), &payload{}), h[1].payload(maxKeyBytes)})
 	}
 	return v
+}
+
+func (f *field) payload(limit int) *payload {
+	if text := f.decoded.JSON; text != nil {
+		shown := trimPartialRune(text[:min(len(text), limit)])
+		return &payload{
+			Format: "json", Text: string(shown), Bytes: f.size, Shown: len(shown),
+			SchemaID: uint32(f.decoded.ID), SchemaType: f.decoded.Type, DecodedBytes: len(text),
+		}
+	}
+	p := newPayload(f.data[:min(len(f.data), maxFieldBytes)], f.size, limit)
+	if p != nil && f.decodeErr != nil {
+		p.DecodeError = f.decodeErr.Error()
+	}
+	return p
 }
 
 // newPayload returns the payload of a field of size bytes that starts with data, or nil for null.
@@ -93,15 +175,21 @@ func isJSON(data []byte, size int) bool {
 // schemaHeaderBytes is the size of a schema registry header: a zero byte and the schema ID.
 const schemaHeaderBytes = 5
 
+// schemaID returns the ID in a schema registry header, or 0. Registries count IDs from 1, so a large
+// number is more likely other data.
+func schemaID(data []byte) uint32 {
+	if len(data) < schemaHeaderBytes || data[0] != 0 || data[1] != 0 {
+		return 0
+	}
+	return binary.BigEndian.Uint32(data[1:])
+}
+
 // newBinaryPayload returns the payload of data that is not text. start is data up to its limit.
 func newBinaryPayload(data, start []byte, size int) *payload {
 	shown := data[:min(len(data), maxBinaryBytes)]
 	p := &payload{Format: "binary", Text: fmt.Sprintf("% x", shown), Bytes: size, Shown: len(shown)}
-	// Registries count IDs from 1, so a large number is more likely other data.
-	if len(start) > schemaHeaderBytes && start[0] == 0 && start[1] == 0 {
-		if p.SchemaID = binary.BigEndian.Uint32(start[1:]); p.SchemaID > 0 {
-			start = start[schemaHeaderBytes:]
-		}
+	if p.SchemaID = schemaID(start); p.SchemaID > 0 {
+		start = start[schemaHeaderBytes:]
 	}
 	// An escape takes about four bytes, so this admits one unprintable byte in three.
 	if escaped := cli.EscapeControls(string(start)); len(escaped) <= 2*len(start) {

@@ -23,6 +23,7 @@ type response struct {
 	RefreshMs int64    `json:"refresh_ms"`         // when to poll again
 	Now       int64    `json:"now"`                // Unix milliseconds, like all times in the API
 	CanWrite  bool     `json:"can_write"`
+	Outage    *outage  `json:"outage,omitempty"`
 }
 
 // view is the result of a GET request.
@@ -64,12 +65,14 @@ func (c *console) routes(g guard) http.Handler {
 	handle := func(pattern string, needsToken bool, serve func(*http.Request) (view, error)) {
 		mux.HandleFunc(pattern, func(w http.ResponseWriter, r *http.Request) {
 			r.Body = http.MaxBytesReader(w, r.Body, maxBodyBytes)
+			var o *outage
 			v, err := view{}, g.check(r, needsToken)
 			if err == nil {
 				c.recordVisit()
 				v, err = serve(r)
+				o = c.currentOutage()
 			}
-			c.respond(w, v, err)
+			c.respond(w, v, o, err)
 		})
 	}
 	// withTopology adapts a view that has nothing to show while the cluster is unreachable.
@@ -91,16 +94,25 @@ func (c *console) routes(g guard) http.Handler {
 	handle("GET /api/groups", false, withTopology(c.groupsView))
 	handle("GET /api/group", false, withTopology(c.groupView))
 	handle("GET /api/transactions", false, withTopology(c.transactionsView))
+	handle("GET /api/consumers", false, withTopology(c.consumersView))
+	handle("GET /api/broker", false, withTopology(c.brokerConfigsView))
+	handle("GET /api/acls", false, withTopology(c.aclsView))
+	handle("GET /api/search", false, c.searchView)
+	handle("GET /api/subjects", false, c.withRegistry(listSubjects))
+	handle("GET /api/subject", false, c.withRegistry(describeSubject))
+	handle("POST /api/offsets", false, c.resetOffsets)
+	handle("POST /api/configs", false, c.alterConfig)
+	handle("POST /api/elections", false, c.electPreferred)
 	handle("POST /api/topics", false, c.createTopic)
 	handle("POST /api/records", false, c.produce)
 	handle("POST /api/faults", c.options.Faults != nil, c.injectFault)
 	return withSecurityHeaders(mux)
 }
 
-func (c *console) respond(w http.ResponseWriter, v view, err error) {
+func (c *console) respond(w http.ResponseWriter, v view, o *outage, err error) {
 	body := response{
 		Data: v.data, Warnings: v.warnings, RefreshMs: max(v.refresh, c.interval).Milliseconds(),
-		Now: time.Now().UnixMilli(), CanWrite: c.options.AllowsWrites,
+		Now: time.Now().UnixMilli(), CanWrite: c.options.AllowsWrites, Outage: o,
 	}
 	w.Header().Set("Content-Type", "application/json")
 	if err != nil {

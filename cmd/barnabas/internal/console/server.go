@@ -12,6 +12,7 @@ import (
 	"barnabas/cmd/barnabas/internal/client"
 	"barnabas/cmd/barnabas/internal/monitor"
 	"barnabas/net/fault"
+	"barnabas/net/registry/serde"
 )
 
 const (
@@ -30,6 +31,9 @@ type Options struct {
 	AllowsWrites bool
 	WritesFlag   string     // the flag that sets AllowsWrites, for messages
 	Faults       *fault.Set // nil without fault injection; its World must be *fault.Machines
+
+	Registry *serde.Client // nil without a schema registry
+	Demo     Demo          // nil unless "barnabas demo" runs the console
 
 	// WaitsForVisitor postpones all requests to the cluster until a page is opened. Otherwise
 	// events are recorded from the start.
@@ -62,8 +66,9 @@ func serve(l net.Listener, o Options) *Server {
 	bound := *l.Addr().(*net.TCPAddr)
 	s := &Server{console: newConsole(o), done: make(chan struct{})}
 	g := guard{
-		token:         cmp.Or(o.Token, rand.Text()),
-		protectsViews: o.Token != "" || !bound.IP.IsLoopback() || o.Cluster.Security.HasIdentity(),
+		token: cmp.Or(o.Token, rand.Text()),
+		protectsViews: o.Token != "" || !bound.IP.IsLoopback() || o.Cluster.Security.HasIdentity() ||
+			o.Registry != nil && o.Cluster.Security.HasRegistryIdentity(),
 	}
 	if !bound.IP.IsLoopback() {
 		s.Warning = "the console at " + bound.String() + " is reachable from other machines over plain HTTP, " +
@@ -101,4 +106,7 @@ func (s *Server) Close() {
 	_ = s.server.Close()
 	<-s.done
 	s.console.brokers.close()
+	if registry := s.console.options.Registry; registry != nil {
+		registry.Close()
+	}
 }

@@ -25,6 +25,7 @@ type topology struct {
 	topics     []*topic  // sorted by name
 	partitions int
 	source     *broker // the broker that returned the metadata
+	at         time.Time
 	refresh    time.Duration
 
 	err error // why no broker responded; the other fields are then those of the last sample
@@ -86,6 +87,27 @@ func (t *topology) leader(id partitionID) *broker {
 		return t.broker(p.Leader)
 	}
 	return nil
+}
+
+// isDown reports whether a broker is unknown, fenced or unreachable. The metadata still names a dead
+// broker as a leader and an ISR member until a controller fences it, which needs a quorum.
+func (t *topology) isDown(id int32) bool {
+	b := t.broker(id)
+	return b == nil || b.Error != ""
+}
+
+// availability returns a partition's leader, or -1 if that is down, and how many of its in-sync
+// replicas are up.
+func (t *topology) availability(p *partition) (leader int32, inSync int) {
+	for _, id := range p.ISR {
+		if !t.isDown(id) {
+			inSync++
+		}
+	}
+	if t.isDown(p.Leader) {
+		return -1, inSync
+	}
+	return p.Leader, inSync
 }
 
 func (x *topic) partitionIDs() []partitionID {
@@ -206,7 +228,7 @@ func (c *console) explainUnreachable(address string, err error) error {
 }
 
 func newTopology(m *kmsg.MetadataResponse, previous *topology) *topology {
-	t := &topology{clusterID: client.StringOrEmpty(m.ClusterID)}
+	t := &topology{clusterID: client.StringOrEmpty(m.ClusterID), at: time.Now()}
 	brokers := make(map[int32]*broker)
 	for _, b := range m.Brokers {
 		address := net.JoinHostPort(b.Host, strconv.Itoa(int(b.Port)))

@@ -18,6 +18,8 @@ type clusterView struct {
 	Rates    []point        `json:"rates"`
 	Events   []event        `json:"events"`
 	CanFault bool           `json:"can_fault"`
+	Storage  *storageHealth `json:"storage"`
+	Demo     *DemoCounts    `json:"demo,omitempty"`
 }
 
 type brokerView struct {
@@ -33,13 +35,13 @@ type topicSummary struct {
 	Name            string     `json:"name"`
 	IsInternal      bool       `json:"internal"`
 	Partitions      int        `json:"partitions"`
-	Replicas        int        `json:"replicas"` // of the partition with the fewest
-	Offline         int        `json:"offline"`
+	Replicas        int        `json:"replicas"`         // of the partition with the fewest
+	Offline         int        `json:"offline"`          // without a leader that responds
 	UnderReplicated int        `json:"under_replicated"` // without the offline ones
 	Rate            *float64   `json:"rate"`
 	Bytes           *int64     `json:"bytes"`
 	Trend           []float32  `json:"trend,omitempty"`
-	Cells           [][3]int32 `json:"cells,omitempty"` // leader, ISR size and replica count
+	Cells           [][3]int32 `json:"cells,omitempty"` // availability, and the replica count
 }
 
 const recentEvents = 30
@@ -56,14 +58,19 @@ func (c *console) clusterView(*http.Request) (view, error) {
 	}
 	var d *disks
 	var s *throughput
-	concurrently(func() { v.Quorum = c.quorum.get() }, func() { d = c.disks.get() }, func() { s = c.throughput.get() })
+	concurrently(func() { v.Quorum = c.quorum.get() }, func() { d = c.disks.get() }, func() { s = c.throughput.get() },
+		func() { v.Storage = c.storage.get() })
+	if c.options.Demo != nil {
+		v.Demo = new(c.options.Demo.Counts())
+	}
 	v.Rate, v.Rates, v.Events = s.total, c.rateHistory.points(""), c.events.latest(recentEvents)
 	v.Brokers, v.Topics = summarizeBrokers(t, d, faults), summarizeTopics(t, d, s)
 	for i, x := range t.topics {
 		v.Topics[i].Cells = make([][3]int32, len(x.partitions))
 		for k := range x.partitions {
 			p := &x.partitions[k]
-			v.Topics[i].Cells[k] = [3]int32{p.Leader, int32(len(p.ISR)), int32(len(p.Replicas))}
+			leader, inSync := t.availability(p)
+			v.Topics[i].Cells[k] = [3]int32{leader, int32(inSync), int32(len(p.Replicas))}
 		}
 	}
 	var w warnings
@@ -88,7 +95,9 @@ func summarizeBrokers(t *topology, d *disks, faults map[int32][]string) []*broke
 			p := &x.partitions[i]
 			for _, id := range p.Replicas {
 				b := byID[id]
-				b.Replicas++
+				if b.Replicas++; b.Error != "" {
+					continue
+				}
 				if id == p.Leader {
 					b.Leaders++
 				}
@@ -116,9 +125,9 @@ func summarizeTopics(t *topology, d *disks, s *throughput) []topicSummary {
 			if k == 0 || len(p.Replicas) < all[i].Replicas {
 				all[i].Replicas = len(p.Replicas)
 			}
-			if p.Leader < 0 {
+			if leader, inSync := t.availability(p); leader < 0 {
 				all[i].Offline++
-			} else if len(p.ISR) < len(p.Replicas) {
+			} else if inSync < len(p.Replicas) {
 				all[i].UnderReplicated++
 			}
 		}

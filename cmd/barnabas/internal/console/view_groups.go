@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"net/http"
 	"net/url"
+	"slices"
 )
 
 type groupSummary struct {
@@ -55,6 +56,34 @@ func (c *console) groupsView(*topology, url.Values) (view, error) {
 	for i, g := range s.groups {
 		groups[i] = g.summary()
 		groups[i].Trend = c.lagHistory.trend(g.name)
+	}
+	return view{map[string]any{"groups": groups}, s.warnings, s.refresh / 2}, nil
+}
+
+// consumersView lists the groups that have offsets or an assignment in a topic, with their lag in it.
+func (c *console) consumersView(t *topology, query url.Values) (view, error) {
+	x, err := c.requireTopic(t, query.Get("name"))
+	if err != nil {
+		return view{}, err
+	}
+	s, groups := c.lags.get(), []groupSummary{}
+	for _, g := range s.groups {
+		row := g.summary()
+		if !slices.Contains(row.Topics, x.name) {
+			continue
+		}
+		row.lag = lag{}
+		for i := range g.partitions {
+			if p := &g.partitions[i]; p.Topic == x.name {
+				row.Records, row.Seconds = row.Records+max(p.Records, 0), max(row.Seconds, p.Seconds)
+				row.IsRecordsPartial = row.IsRecordsPartial || p.Records < 0
+				row.IsSecondsPartial = row.IsSecondsPartial || p.Seconds < 0
+			}
+		}
+		if row.IsSecondsPartial && row.Seconds == 0 {
+			row.Seconds = -1
+		}
+		groups = append(groups, row)
 	}
 	return view{map[string]any{"groups": groups}, s.warnings, s.refresh / 2}, nil
 }

@@ -34,19 +34,11 @@ const maxBrowsedPartitions = 100
 //	before=CURSOR   the last records before the cursor
 //	tail=CURSOR     the newest records from the cursor
 func (c *console) recordsView(t *topology, query url.Values) (view, error) {
-	x, err := c.requireTopic(t, query.Get("name"))
+	x, ids, err := c.selectPartitions(t, query)
 	if err != nil {
 		return view{}, err
 	}
 	var w warnings
-	ids := x.partitionIDs()
-	if word := query.Get("partition"); word != "" {
-		n, err := strconv.Atoi(word)
-		if err != nil || n < 0 || n >= len(ids) {
-			return view{}, badRequestf("topic %s has no partition %s; its partitions are 0 to %d", x.name, word, len(ids)-1)
-		}
-		ids = ids[n : n+1]
-	}
 	if len(ids) > maxBrowsedPartitions {
 		w.addf("only partitions 0 to %d are shown together; select a partition to see another", maxBrowsedPartitions-1)
 		ids = ids[:maxBrowsedPartitions]
@@ -69,6 +61,23 @@ func (c *console) recordsView(t *topology, query url.Values) (view, error) {
 	}
 	v.Older, v.Newer = strings.Join(older, ","), strings.Join(newer, ",")
 	return view{v, b.warnings, c.pace(len(v.Records), pageRecords/2)}, nil
+}
+
+// selectPartitions returns the topic and the partitions that a query names.
+func (c *console) selectPartitions(t *topology, query url.Values) (*topic, []partitionID, error) {
+	x, err := c.requireTopic(t, query.Get("name"))
+	if err != nil {
+		return nil, nil, err
+	}
+	ids := x.partitionIDs()
+	if word := query.Get("partition"); word != "" {
+		n, err := strconv.Atoi(word)
+		if err != nil || n < 0 || n >= len(ids) {
+			return nil, nil, badRequestf("topic %s has no partition %s; its partitions are 0 to %d", x.name, word, len(ids)-1)
+		}
+		ids = ids[n : n+1]
+	}
+	return x, ids, nil
 }
 
 // seek sets the window of each partition to all the offsets that the query allows.

@@ -2,15 +2,9 @@ package console
 
 import (
 	"cmp"
-	"errors"
-	"fmt"
 	"net/url"
 	"slices"
 	"time"
-
-	"github.com/twmb/franz-go/pkg/kmsg"
-
-	"barnabas/cmd/barnabas/internal/client"
 )
 
 // topicDetail is a sample of one topic's partitions.
@@ -138,37 +132,4 @@ func (c *console) measureReplicaLag(t *topology, topic string, d, previous *topi
 			}
 		}
 	}
-}
-
-type configView struct {
-	Name        string  `json:"name"`
-	Value       *string `json:"value"`
-	IsOverride  bool    `json:"override"` // set on the topic
-	IsSensitive bool    `json:"sensitive"`
-}
-
-func (c *console) configsView(t *topology, query url.Values) (view, error) {
-	x, err := c.requireTopic(t, query.Get("name"))
-	if err != nil {
-		return view{}, err
-	}
-	response, err := send[*kmsg.DescribeConfigsResponse](c, t.source, &kmsg.DescribeConfigsRequest{
-		Resources: []kmsg.DescribeConfigsRequestResource{{ResourceType: kmsg.ConfigResourceTypeTopic, ResourceName: x.name}},
-	})
-	if err != nil {
-		return view{}, err
-	}
-	if len(response.Resources) != 1 {
-		return view{}, errors.New("the DescribeConfigs response lacks the topic")
-	}
-	r := &response.Resources[0]
-	if err := client.ResponseError(r.ErrorCode, r.ErrorMessage); err != nil {
-		return view{}, fmt.Errorf("configs of topic %s: %w", x.name, err)
-	}
-	var all []configView
-	for _, config := range r.Configs {
-		all = append(all, configView{config.Name, config.Value, config.Source == kmsg.ConfigSourceDynamicTopicConfig, config.IsSensitive})
-	}
-	slices.SortFunc(all, func(a, b configView) int { return cmp.Compare(a.Name, b.Name) })
-	return view{data: map[string]any{"configs": all}, refresh: 5 * c.interval}, nil
 }

@@ -4,12 +4,14 @@ import (
 	"fmt"
 	"io"
 	"strings"
+	"sync/atomic"
 
 	"github.com/spf13/pflag"
 
 	"barnabas/cmd/barnabas/internal/cli"
 	"barnabas/cmd/barnabas/internal/client"
 	"barnabas/cmd/barnabas/internal/console"
+	"barnabas/cmd/barnabas/internal/schemaregistry"
 	"barnabas/core/config"
 	"barnabas/core/event"
 	"barnabas/net/fault"
@@ -28,7 +30,7 @@ type embeddedConsole struct {
 	allowsWrites bool
 
 	faults *fault.Set
-	server *console.Server // nil until the brokers are ready
+	server atomic.Pointer[console.Server] // nil until the brokers are ready
 }
 
 func (c *embeddedConsole) register(flags *pflag.FlagSet) {
@@ -37,7 +39,7 @@ func (c *embeddedConsole) register(flags *pflag.FlagSet) {
 	flags.Lookup("console").NoOptDefVal = consoleLoopback
 	flags.StringVar(&c.clientFile, "console-config", "",
 		"client properties `file` with the console's TLS and SASL configs, like --command-config")
-	flags.BoolVar(&c.allowsWrites, "console-writes", false, "let the console create topics and produce records, as --dev does")
+	flags.BoolVar(&c.allowsWrites, "console-writes", false, "let the console change the cluster and produce records, as --dev does")
 }
 
 // resolve validates the flags and decides whether the console runs. The console has no identity but
@@ -66,7 +68,9 @@ func (c *embeddedConsole) resolve(isDev bool, settings *config.Settings) error {
 
 // start serves the console and returns its URL, or "" if it is off. It runs when the brokers are
 // ready, so that it cannot take one of their ports and --tls has written its client file.
-func (c *embeddedConsole) start(p *cli.Program, log *logger, isDev bool, brokers []BrokerInfo) (string, error) {
+func (c *embeddedConsole) start(
+	p *cli.Program, log *logger, isDev bool, brokers []BrokerInfo, registry *schemaregistry.Server,
+) (string, error) {
 	if c.address == consoleOff {
 		return "", nil
 	}
@@ -82,19 +86,41 @@ func (c *embeddedConsole) start(p *cli.Program, log *logger, isDev bool, brokers
 		AllowsWrites: c.allowsWrites || isDev, WritesFlag: "--console-writes",
 		WaitsForVisitor: isImplied, // a test's broker gets no requests but the test's
 	}
+	if registry != nil {
+		if options.Registry, err = cluster.OpenEmbeddedSchemaRegistry(registry); err != nil {
+			return "", fmt.Errorf("--console-config: %w", err)
+		}
+	}
 	if c.address != consoleLoopback {
 		options.Listen = c.address
 	}
-	switch c.server, err = console.Start(options); {
+	server, err := console.Start(options)
+	switch c.server.Store(server); {
 	case err != nil && isImplied:
 		event.ProcessConsoleUnavailable.Logf(log.summary, "the console is off: %v", err)
 		return "", nil
 	case err != nil:
 		return "", fmt.Errorf("--console: %w", err)
-	case c.server.Warning != "":
-		event.ProcessConsoleWarning.Logf(log.summary, "%s", c.server.Warning)
+	case server.Warning != "":
+		event.ProcessConsoleWarning.Logf(log.summary, "%s", server.Warning)
 	}
-	return c.server.URL, nil
+	return server.URL, nil
 }
 
-func (c *embeddedConsole) close() { c.server.Close() }
+// observe returns a log that also passes its entries to the console.
+func (c *embeddedConsole) observe(log event.Handler, settings *config.Settings) event.Handler {
+	return func(entry event.Entry) {
+		if server := c.server.Load(); server != nil {
+			broker := settings.Int("node.id")
+			entry.Attributes(func(key string, value any) {
+				if id, isInt := value.(int); isInt && key == "node" { // added by the supervisor of --brokers
+					broker = id
+				}
+			})
+			server.ObserveLog(int32(broker), entry)
+		}
+		log(entry)
+	}
+}
+
+func (c *embeddedConsole) close() { c.server.Load().Close() }

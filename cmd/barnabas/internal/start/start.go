@@ -204,7 +204,7 @@ func (p *launcher) runProcess(
 	}
 	defer control.Close()
 	p.faultServer = control
-	f.console.faults = set
+	f.console.faults, log.events = set, f.console.observe(log.events, settings)
 	defer f.console.close()
 	defer f.registry.close()
 	stopped, release := p.NotifyStop()

@@ -9,6 +9,7 @@
  * @property {number} refresh_ms
  * @property {number} now
  * @property {boolean} can_write
+ * @property {{reason: string, since: number}} [outage]
  */
 
 // Unlike a cookie, local storage is not sent to other ports of the same host.
@@ -23,9 +24,10 @@ export function setToken(token) {
  * Sends a GET request, or a POST request if there is a body. A failure is a reply with an error.
  * @param {string} path
  * @param {object} [body]
+ * @param {AbortSignal} [signal]
  * @returns {Promise<Reply>}
  */
-export async function call(path, body) {
+export async function call(path, body, signal) {
   const token = localStorage.getItem(tokenKey);
   const failure = { status: 0, refresh_ms: 2000, now: Date.now(), can_write: false };
   try {
@@ -33,6 +35,7 @@ export async function call(path, body) {
       method: body ? "POST" : "GET",
       headers: { "Content-Type": "application/json", ...(token && { Authorization: "Bearer " + token }) },
       body: JSON.stringify(body),
+      signal,
     });
     if (response.headers.get("Content-Type") !== "application/json") {
       return { ...failure, error: `the console responded with ${response.status}: ${await response.text()}` };

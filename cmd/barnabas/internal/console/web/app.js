@@ -3,12 +3,19 @@
 import { setToken } from "./api.js";
 import { find } from "./dom.js";
 import { show, togglePause } from "./page.js";
+import { aclsView } from "./views/acls.js";
 import { clusterView } from "./views/cluster.js";
+import { brokerConfigsView, configsView } from "./views/configs.js";
 import { eventsView } from "./views/events.js";
-import { groupView, groupsView } from "./views/groups.js";
+import { consumersView, groupView, groupsView } from "./views/groups.js";
 import { recordsView } from "./views/records.js";
-import { configsView, topicView, topicsView } from "./views/topics.js";
+import { subjectView, subjectsView } from "./views/schemas.js";
+import { searchView } from "./views/search.js";
+import { topicView, topicsView } from "./views/topics.js";
 import { transactionsView } from "./views/transactions.js";
+
+/** @type {Map<string | undefined, typeof topicView>} */
+const topicTabs = new Map(Object.entries({ records: recordsView, search: searchView, consumers: consumersView, configs: configsView }));
 
 /**
  * @param {string} section
@@ -19,7 +26,13 @@ function viewFor(section, key, tab) {
   switch (section) {
     case "topics":
       if (!key) return topicsView();
-      return tab === "records" ? recordsView(key) : tab === "configs" ? configsView(key) : topicView(key);
+      return (topicTabs.get(tab) ?? topicView)(key);
+    case "brokers":
+      return brokerConfigsView(key ?? "");
+    case "schemas":
+      return key ? subjectView(key, tab) : subjectsView();
+    case "acls":
+      return aclsView();
     case "groups":
       return key === undefined ? groupsView() : groupView(key);
     case "transactions":
@@ -37,8 +50,9 @@ function route() {
     history.replaceState(null, "", "#/");
   }
   const [, section = "", key, tab] = location.hash.split("/");
+  const current = section === "brokers" ? "" : section;
   for (const link of document.querySelectorAll("#sidebar nav a")) {
-    link.ariaCurrent = link.getAttribute("href") === "#/" + section ? "page" : null;
+    link.ariaCurrent = link.getAttribute("href") === "#/" + current ? "page" : null;
   }
   show(viewFor(section, key, tab));
 }

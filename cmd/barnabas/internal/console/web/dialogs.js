@@ -2,6 +2,7 @@
 
 import { call } from "./api.js";
 import { h, patch } from "./dom.js";
+import { count, plural } from "./format.js";
 import { reload, sentence, session, toast } from "./page.js";
 
 /** @import {Attributes, Child} from "./dom.js" */
@@ -11,8 +12,9 @@ import { reload, sentence, session, toast } from "./page.js";
  * @param {string} title
  * @param {Child} fields
  * @param {(value: (name: string) => string) => Promise<void>} submit
+ * @param {string} [action] the label of the submit button
  */
-function openDialog(title, fields, submit) {
+function openDialog(title, fields, submit, action = title) {
   const problem = h("div", { role: "alert" });
   /** @param {SubmitEvent & {target: HTMLFormElement}} event */
   const onsubmit = async (event) => {
@@ -30,7 +32,7 @@ function openDialog(title, fields, submit) {
   };
   const dialog = /** @type {HTMLDialogElement} */ (h("dialog", { "aria-label": title, onclose: () => dialog.remove() },
     h("form.stack", { onsubmit }, h("h2", {}, title), fields, problem,
-      h("div.toolbar", {}, h("button.primary", {}, title), h("button", { type: "button", onclick: () => dialog.close() }, "Cancel")))));
+      h("div.toolbar", {}, h("button.primary", {}, action), h("button", { type: "button", onclick: () => dialog.close() }, "Cancel")))));
   document.body.append(dialog);
   dialog.showModal();
 }
@@ -40,8 +42,41 @@ function openDialog(title, fields, submit) {
  * @param {string} tag
  * @param {Attributes} attributes
  */
-function field(label, tag, attributes) {
+export function field(label, tag, attributes) {
   return h("label.field", {}, label, h(tag, { spellcheck: "false", autocomplete: "off", ...attributes }));
+}
+
+/**
+ * Opens a form whose request first only lists its changes, and then asks to confirm those.
+ * @template T
+ * @param {object} write
+ * @param {string} write.title
+ * @param {Child} write.fields
+ * @param {string} write.path
+ * @param {(value: (name: string) => string) => object} write.request
+ * @param {Record<string, (change: T) => Child>} write.columns
+ * @param {string} write.ifNone the error if there is nothing to change
+ */
+function openReviewDialog({ title, fields, path, request, columns, ifNone }) {
+  openDialog(title, fields, async (value) => {
+    const body = request(value);
+    const { data, error, warnings } = await call(path, body);
+    if (error || !data.changes.length) throw new Error(error ?? ifNone);
+    /** @type {T[]} */
+    const changes = data.changes;
+    openDialog(title, [
+      warnings && h("div.notice.warning", {}, warnings.map((w) => h("span", {}, sentence(w)))),
+      h("p", {}, `Nothing has changed yet. Confirm ${plural(changes.length, "change")}:`),
+      h("div.review", { tabindex: 0 }, h("table", {},
+        h("thead", {}, h("tr", {}, Object.keys(columns).map((name) => h("th", { scope: "col" }, name)))),
+        h("tbody", {}, changes.map((change) =>
+          h("tr", {}, Object.entries(columns).map(([name, cell]) => h("td.wrap", { "data-label": name }, cell(change)))))))),
+    ], async () => {
+      await post(path, { ...body, confirmed: changes });
+      toast(`Applied ${plural(changes.length, "change")}`);
+      reload();
+    }, "Confirm");
+  }, "Review");
 }
 
 /**
@@ -109,4 +144,59 @@ export function produceButton(topic) {
     reload();
   });
   return session.canWrite && h("button.primary", { onclick }, "Produce record");
+}
+
+/**
+ * @param {string} key the group's name, escaped for a URL
+ * @param {string[]} topics
+ */
+export function resetOffsetsButton(key, topics) {
+  const onclick = () => openReviewDialog({
+    title: "Reset offsets",
+    fields: [
+      h("p.muted", {}, "The group must have no members."),
+      field("Position: start, end, an offset, -N records before the end, or a time such as -1h or @2006-01-02T15:04:05Z", "input",
+        { name: "to", value: "start", required: true }),
+      field("Topics, as TOPIC or TOPIC:PARTITION, separated by commas", "input", { name: "topics", value: topics.join(", ") }),
+    ],
+    path: "offsets?name=" + key,
+    request: (value) => ({ to: value("to").trim(), topics: value("topics").split(/[\s,]+/).filter(Boolean) }),
+    /** @type {Record<string, (c: {topic: string, partition: number, committed: number, new: number}) => Child>} */
+    columns: { Topic: (c) => c.topic, Partition: (c) => c.partition, Committed: (c) => count(c.committed), New: (c) => count(c.new) },
+    ifNone: "the group has no offsets to reset",
+  });
+  return session.canWrite && h("button", { onclick }, "Reset offsets");
+}
+
+/**
+ * @param {string} topic
+ * @param {import("./views/configs.js").Config} config
+ */
+export function editConfigButton(topic, { name, value, override }) {
+  const onclick = () => openReviewDialog({
+    title: "Edit config",
+    fields: [
+      field(name, "input", { name: "value", value: value ?? "" }),
+      override && h("label", {}, h("input", { name: "unset", type: "checkbox" }), "Remove the override, and use the default"),
+    ],
+    path: "configs",
+    request: (form) => ({ topic, name, value: form("unset") ? null : form("value").trim() }),
+    /** @type {Record<string, (c: {name: string, old: string, new: string}) => Child>} */
+    columns: { Topic: () => topic, Config: (c) => c.name, Current: (c) => c.old, New: (c) => c.new },
+    ifNone: "the config is unchanged",
+  });
+  return session.canWrite && h("button.compact", { onclick, "aria-label": "Edit " + name }, "Edit");
+}
+
+export function electButton() {
+  const onclick = () => openReviewDialog({
+    title: "Elect preferred leaders",
+    fields: h("p", {}, "Moves the leadership of each partition back to its first replica, if that is in sync. No record is lost."),
+    path: "elections",
+    request: () => ({}),
+    /** @type {Record<string, (c: {topic: string, partition: number, leader: number, preferred: number}) => Child>} */
+    columns: { Topic: (c) => c.topic, Partition: (c) => c.partition, Leader: (c) => count(c.leader), "New leader": (c) => c.preferred },
+    ifNone: "every preferred replica that is in sync already leads",
+  });
+  return session.canWrite && h("button", { onclick }, "Elect preferred leaders");
 }

@@ -2,6 +2,7 @@
 
 import { call, setToken } from "./api.js";
 import { find, h, patch } from "./dom.js";
+import { clock, duration } from "./format.js";
 
 /** @import {Reply} from "./api.js" */
 /** @import {Child} from "./dom.js" */
@@ -14,6 +15,7 @@ import { find, h, patch } from "./dom.js";
  * @property {(data: any) => Child} body
  * @property {(data: any) => any} [receive] converts the data of each reply
  * @property {() => boolean} [isLive] whether to poll; the default is true
+ * @property {() => void} [leave] called when another view replaces it
  */
 
 /** What the last reply said about the console. */
@@ -31,6 +33,7 @@ let isPaused = false;
 
 /** @param {View} next */
 export function show(next) {
+  view?.leave?.();
   view = next;
   reply = data = undefined;
   document.title = `${view.title} · Barnabas`;
@@ -39,10 +42,22 @@ export function show(next) {
   reload();
 }
 
+/** @param {Reply} from */
+function outageNotice({ outage, now }) {
+  if (!outage) return null;
+  const age = outage.since ? `It was last current at ${clock(outage.since)}, ${duration(Math.round((now - outage.since) / 1000))} ago.`
+    : "Its age is unknown, because the outage began before the console.";
+  return h("div.notice.error.outage", { role: "status", "aria-live": "off", "data-key": "outage" },
+    h("strong", {}, sentence(outage.reason)),
+    h("span", {}, `The metadata is stale. ${age} `,
+      "Without a controller, dead leaders are not replaced, and acks=all writes wait for dead in-sync replicas."));
+}
+
 export function redraw() {
   const error = reply?.error;
   patch(find("main"), [
     view.header(),
+    reply && outageNotice(reply),
     error && h("div.notice.error", { role: "alert", "data-key": "error" },
       h("strong", {}, sentence(error)),
       data !== undefined && h("span", {}, "The data below is out of date."),

@@ -57,6 +57,22 @@ export function topicLink(name) {
   return h("a.name", { href: "#/topics/" + encodeURIComponent(name), title: name }, name);
 }
 
+/**
+ * Returns text that may be too long for its cell.
+ * @param {string} text
+ */
+export function clipped(text) {
+  return h("span.name", { title: text }, text);
+}
+
+/**
+ * Decodes a name from the URL's fragment.
+ * @param {string} key
+ */
+export function decodeKey(key) {
+  return new URLSearchParams("name=" + key).get("name") ?? "";
+}
+
 /** @param {Record<string, number[]>} byTopic */
 export function partitionList(byTopic) {
   const entries = Object.entries(byTopic);

@@ -33,6 +33,7 @@ const faults = [
   { label: "Pause", action: "pause", state: "paused", help: "Suspend the broker like SIGSTOP" },
   { label: "Isolate", action: "isolate", state: "isolated", help: "Partition the broker from all clients and brokers" },
   { label: "Fill disk", action: "disk=full", state: "disk full", help: "Fail disk operations that need more space" },
+  { label: "Flip a bit", action: "flip", state: "corrupt", help: "Corrupt a record in a segment file; the scrub finds it within 20 s" },
   { label: "Restart", action: "restart", help: "Kill the broker if it is running, and start it again" },
   { label: "Heal", action: "heal", help: "End all faults of the broker" },
 ];
@@ -55,14 +56,18 @@ async function inject(broker, action) {
   reload();
 }
 
-/** @param {Broker} broker */
-function faultButtons({ id, faults: active }) {
-  return h("div.faults", { role: "group", "aria-label": `Faults of broker ${id}` }, faults.map(({ label, action, state, help }) => {
+/**
+ * @param {Broker} broker
+ * @param {boolean} isDemo
+ */
+function faultButtons({ id, faults: active }, isDemo) {
+  const offered = faults.filter((f) => isDemo || f.action !== "flip");
+  return h("div.faults", { role: "group", "aria-label": `Faults of broker ${id}` }, offered.map(({ label, action, state, help }) => {
     const applies = state ? !active?.includes(state) && !active?.includes("down") : action === "restart" || active;
     const isEnabled = applies && !pending.has(id);
     // Unlike disabled, aria-disabled lets the button keep the focus.
     return h(state ? "button.danger" : active && action === "heal" ? "button.primary" : "button", {
-      title: help, "aria-label": `${label} broker ${id}`, "aria-disabled": String(!isEnabled),
+      title: help, "aria-label": `${label}${action === "flip" ? " on" : ""} broker ${id}`, "aria-disabled": String(!isEnabled),
       "aria-busy": String(pending.get(id) === action), onclick: () => isEnabled && inject(id, action),
     }, label);
   }));
@@ -93,8 +98,9 @@ function quorumRole(id, quorum) {
  * @param {Broker[]} brokers
  * @param {Quorum} quorum
  * @param {boolean} canFault
+ * @param {boolean} isDemo
  */
-export function brokerCards(brokers, quorum, canFault) {
+export function brokerCards(brokers, quorum, canFault, isDemo) {
   const controllers = quorum.voters?.filter((v) => !brokers.some((b) => b.id === v.id)) ?? [];
   const tokenEntered = () => {
     needsToken = false;
@@ -107,11 +113,13 @@ export function brokerCards(brokers, quorum, canFault) {
       brokers.map((b) => h(`section.card.broker${b.error ? ".down" : ""}`, { "data-key": b.id, "aria-label": `Broker ${b.id}` },
         h("header", {}, h("h2", {}, "Broker ", brokerChip(b.id)),
           h("div.toolbar", {}, b.faults?.map((f) => badge("error", f)),
-            b.fenced ? badge("error", "fenced") : b.error ? badge("warning", "unreachable") : badge("ok", "up"))),
+            b.fenced ? badge("error", "fenced") : b.error ? badge("error", "unreachable") : badge("ok", "up"))),
         h("div.identity", {}, h("span.muted.name", {}, b.address || "Address unknown", b.rack && ` · rack ${b.rack}`), quorumRole(b.id, quorum)),
-        h("p", {}, "Leads ", h("strong", {}, count(b.leaders)), " · in sync ", h("strong", {}, count(b.in_sync)), ` of ${count(b.replicas)}`),
+        h("div.identity", {},
+          h("p", {}, "Leads ", h("strong", {}, count(b.leaders)), " · in sync ", h("strong", {}, count(b.in_sync)), ` of ${count(b.replicas)}`),
+          !b.error && h("a", { href: "#/brokers/" + b.id, "aria-label": `Configs of broker ${b.id}` }, "Configs")),
         diskUse(b),
-        canFault && faultButtons(b))),
+        canFault && faultButtons(b, isDemo))),
       controllers.map((v) => h("section.card.broker", { "data-key": v.id, "aria-label": `Node ${v.id}` },
         h("header", {}, h("h2", {}, "Node ", brokerChip(v.id)), quorumRole(v.id, quorum)),
         h("p.muted", {}, "Votes in the controller quorum and has no replicas.")))),

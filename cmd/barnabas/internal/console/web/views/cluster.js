@@ -1,15 +1,16 @@
 // The cluster view: problems, brokers, the partition grid and recent events.
 
 import { chart } from "../chart.js";
-import { createTopicButton } from "../dialogs.js";
+import { createTopicButton, electButton } from "../dialogs.js";
 import { h } from "../dom.js";
-import { compact, count, plural } from "../format.js";
+import { bytes, compact, count, plural } from "../format.js";
 import { sentence } from "../page.js";
 import { List, brokerColor, card, heading, stats, topicLink } from "../widgets.js";
 import { brokerCards } from "./brokers.js";
 import { eventList } from "./events.js";
 
 /** @import {Point} from "../chart.js" */
+/** @import {Child} from "../dom.js" */
 /** @import {View} from "../page.js" */
 /** @import {Broker, Quorum} from "./brokers.js" */
 /** @import {ClusterEvent} from "./events.js" */
@@ -26,9 +27,12 @@ import { eventList } from "./events.js";
  * @property {Point[] | null} rates
  * @property {ClusterEvent[] | null} events
  * @property {boolean} can_fault
+ * @property {{corrupt: (Place & {start: number, end: number})[] | null, set_aside: (Place & {kind: string, bytes: number})[] | null}} storage
+ * @property {{acknowledged: number, waiting: number, consumed: number, verified: number, lost: number}} [demo]
  */
+/** @typedef {{broker: number, topic: string, partition: number}} Place */
 
-const maxProblemTopics = 5;
+const maxProblemLines = 5;
 const maxLabeledCells = 64; // a topic with more partitions gets small cells
 const maxCells = 20000;
 
@@ -42,8 +46,20 @@ function byUrgency(a, b) {
   return rank(a) - rank(b);
 }
 
+/**
+ * Returns a line for each of the first items, and one that counts the rest.
+ * @template T
+ * @param {T[]} items
+ * @param {string} noun
+ * @param {(item: T) => Child} line
+ */
+function firstLines(items, noun, line) {
+  const rest = items.length - maxProblemLines;
+  return [...items.slice(0, maxProblemLines).map(line), ...(rest > 0 ? [`and ${plural(rest, "more " + noun)}`] : [])];
+}
+
 /** @param {Cluster} cluster */
-function problems({ error, brokers, quorum, topics }) {
+function problems({ error, brokers, quorum, topics, storage }) {
   if (error) {
     return h("div.notice.error", { role: "alert", "data-key": "problems" },
       h("strong", {}, sentence(error)), h("span", {}, "This is the last known state."));
@@ -51,15 +67,19 @@ function problems({ error, brokers, quorum, topics }) {
   const unhealthy = topics.filter((t) => t.offline || t.under_replicated);
   const lines = [
     ...brokers.filter((b) => b.error).map((b) => `Broker ${b.id} is ${b.fenced ? "fenced" : "unreachable from the console: " + b.error}`),
-    ...(quorum.error && !quorum.denied ? [`No controller responds: ${quorum.error}`] : []),
+    ...(quorum.controller < 0 && !quorum.denied ? ["There is no controller"] : []),
     ...(quorum.voters ?? []).filter((v) => v.unresponsive && !brokers.some((b) => b.id === v.id && b.error))
       .map((v) => `Voter ${v.id} is unresponsive`),
-    ...unhealthy.slice(0, maxProblemTopics).map((t) => [topicLink(t.name), ": ",
+    ...firstLines(storage.corrupt ?? [], "corrupt range", (r) =>
+      `Broker ${r.broker}: offsets ${r.start} to ${r.end - 1} of ${r.topic}-${r.partition} are corrupt and await repair`),
+    ...firstLines(storage.set_aside ?? [], "quarantined item", (q) =>
+      `Broker ${q.broker} set aside ${bytes(q.bytes)} of ${q.topic}-${q.partition} (${q.kind}); see barnabas quarantine list`),
+    ...firstLines(unhealthy, "topic", (t) => [topicLink(t.name), ": ",
       Object.entries({ offline: t.offline, "under-replicated": t.under_replicated })
         .filter(([, n]) => n).map(([state, n]) => `${count(n)} of ${count(t.partitions)} ${state}`).join(", ")]),
-    ...(unhealthy.length > maxProblemTopics ? [`and ${plural(unhealthy.length - maxProblemTopics, "more topic")}`] : []),
   ];
-  const level = !lines.length ? "ok" : topics.some((t) => t.offline) ? "error" : "warning";
+  const isOutage = topics.some((t) => t.offline) || storage.corrupt || (quorum.controller < 0 && !quorum.denied);
+  const level = !lines.length ? "ok" : isOutage ? "error" : "warning";
   return h(`div.notice.problems.${level}`, { role: "status", "data-key": "problems" },
     lines.length ? [h("strong", {}, "Problems"), lines.map((line) => h("span", {}, line))]
       : [h("strong", {}, "Healthy"), h("span", {}, "All brokers respond, and all replicas are in sync.")]);
@@ -70,7 +90,7 @@ function cells({ name, cells = [] }) {
   const isLabeled = cells.length <= maxLabeledCells;
   return cells.slice(0, maxCells).map(([leader, inSync, replicas], index) => {
     const state = leader < 0 ? ".offline" : `.${brokerColor(leader)}${inSync < replicas ? ".under" : ""}`;
-    const title = `${name}-${index}: ${leader < 0 ? "no leader" : `leader ${leader}`}, ${inSync} of ${replicas} replicas in sync`;
+    const title = `${name}-${index}: ${leader < 0 ? "no leader responds" : `leader ${leader}`}, ${inSync} of ${replicas} replicas in sync`;
     if (!isLabeled) return h("span.cell.small" + state, { title });
     return h("span.cell" + state, { title }, leader < 0 ? "×" : leader,
       h("span.dots", {}, Array.from({ length: Math.min(replicas, 5) }, (_, i) => h(i < inSync ? "i" : "i.out"))));
@@ -95,6 +115,17 @@ function grid(topics, list) {
       h("span", {}, h("span.cell.small.offline"), "offline")));
 }
 
+/** @param {Cluster} cluster */
+function demoCard({ demo }) {
+  return demo && card("Demo traffic", h("span.muted", {}, "Kill a broker or flip a bit below. No acknowledged order may be lost."),
+    stats(
+      ["Acknowledged", count(demo.acknowledged)],
+      ["Awaiting acks", count(demo.waiting), demo.waiting > 50 && "warning"],
+      ["Consumed", count(demo.consumed)],
+      ["Read back intact", count(demo.verified)],
+      ["Lost", count(demo.lost), demo.lost ? "error" : "ok"]));
+}
+
 /** @returns {View} */
 export function clusterView() {
   const list = new List();
@@ -102,7 +133,7 @@ export function clusterView() {
   return {
     title: "Cluster",
     path: () => "cluster",
-    header: () => heading(["Cluster ", h("small", {}, id)], createTopicButton()),
+    header: () => heading(["Cluster ", h("small", {}, id)], electButton(), createTopicButton()),
     receive(/** @type {Cluster} */ cluster) {
       id = cluster.id;
       cluster.topics.sort(byUrgency);
@@ -115,14 +146,16 @@ export function clusterView() {
       const offline = sum((t) => t.offline);
       return [
         problems(cluster),
+        demoCard(cluster),
         stats(
-          ["Brokers up", `${up} of ${brokers.length}`, up < brokers.length && "warning"],
-          ["Controller", quorum.denied ? h("span.muted", { title: quorum.error }, "denied") : count(quorum.controller)],
+          ["Brokers up", `${up} of ${brokers.length}`, up < brokers.length && (2 * up > brokers.length ? "warning" : "error")],
+          quorum.denied ? ["Controller", h("span.muted", { title: quorum.error }, "unknown")]
+            : quorum.controller < 0 ? ["Controller", "none", "error"] : ["Controller", quorum.controller],
           ["Topics", count(topics.length)],
           ["Partitions", count(sum((t) => t.partitions))],
           ["Under-replicated", count(under), under > 0 && "warning"],
           ["Offline", count(offline), offline > 0 && "error"]),
-        brokerCards(brokers, quorum, cluster.can_fault),
+        brokerCards(brokers, quorum, cluster.can_fault, Boolean(cluster.demo)),
         h("div.columns", { "data-key": "columns" },
           grid(topics, list),
           h("div.stack", {},

@@ -1,4 +1,4 @@
-// The timeline of elections, ISR changes, fencing, rebalances and injected faults.
+// The timeline of elections, ISR changes, fencing, rebalances, repairs and injected faults.
 
 import { axisStart, timeAxis } from "../chart.js";
 import { h } from "../dom.js";
@@ -10,7 +10,7 @@ import { List, badge, card, heading } from "../widgets.js";
 /** @typedef {{id: number, at: number, kind: string, level: import("../widgets.js").Level, text: string}} ClusterEvent */
 
 /** @type {Record<string, string>} */
-const kinds = { fault: "Fault", broker: "Broker", election: "Election", isr: "ISR", group: "Group", topic: "Topic" };
+const kinds = { fault: "Fault", broker: "Broker", election: "Election", isr: "ISR", storage: "Storage", group: "Group", topic: "Topic" };
 
 /** @param {ClusterEvent[]} events */
 export function eventList(events) {

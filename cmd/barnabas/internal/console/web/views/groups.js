@@ -1,11 +1,14 @@
 // The list of groups, and a group's members and lag.
 
 import { chart, sparkline } from "../chart.js";
+import { resetOffsetsButton } from "../dialogs.js";
 import { h } from "../dom.js";
 import { compact, count, duration } from "../format.js";
-import { List, badge, card, heading, numberColumn, partitionList, stats, topicLink } from "../widgets.js";
+import { List, badge, card, clipped, decodeKey, heading, numberColumn, partitionList, stats, topicLink } from "../widgets.js";
+import { topicHeader } from "./topics.js";
 
 /** @import {Point} from "../chart.js" */
+/** @import {Child} from "../dom.js" */
 /** @import {View} from "../page.js" */
 
 /** @typedef {{lag: number, lag_seconds: number, lag_partial?: boolean, lag_seconds_partial?: boolean}} Lag */
@@ -40,10 +43,12 @@ const lagColumns = [
   { title: "Time lag", isNumber: true, cell: seconds, order: (/** @type {Lag} */ l) => l.lag_seconds },
 ];
 
-/** @param {string} text */
-function name(text) {
-  return h("span.name", { title: text }, text);
-}
+/** @type {{title: string, cell: (g: Group) => Child, order: (g: Group) => string}[]} */
+const groupColumns = [
+  { title: "Group", cell: (g) => h("a.name", { href: "#/groups/" + g.key, title: g.name }, g.name || '""'), order: (g) => g.name },
+  { title: "Protocol", cell: (g) => g.protocol, order: (g) => g.protocol },
+  { title: "State", cell: (g) => stateBadge(g.state), order: (g) => g.state },
+];
 
 /** @returns {View} */
 export function groupsView() {
@@ -54,14 +59,28 @@ export function groupsView() {
     header: () => heading("Groups"),
     body: (/** @type {{groups: Group[]}} */ { groups }) => card("All groups", list.search("Filter groups"),
       list.table(groups, (g) => g.name, "The console sees no groups.", [
-        { title: "Group", cell: (g) => h("a.name", { href: "#/groups/" + g.key, title: g.name }, g.name || '""'), order: (g) => g.name },
-        { title: "Protocol", cell: (g) => g.protocol, order: (g) => g.protocol },
-        { title: "State", cell: (g) => stateBadge(g.state), order: (g) => g.state },
+        ...groupColumns,
         { title: "Topics", cell: ({ topics }) => topics && [topicLink(topics[0]), topics.length > 1 && ` +${topics.length - 1}`] },
         numberColumn("Members", (g) => g.member_count),
         ...lagColumns,
         { title: "Lag trend", cell: (g) => sparkline(g.trend) },
       ])),
+  };
+}
+
+/**
+ * @param {string} topic
+ * @returns {View}
+ */
+export function consumersView(topic) {
+  const list = new List();
+  return {
+    title: topic,
+    path: () => "consumers?name=" + topic,
+    header: () => topicHeader(topic, "Consumers"),
+    body: (/** @type {{groups: Group[]}} */ { groups }) => card("Groups, with their lag in this topic", list.search("Filter groups"),
+      list.table(groups, (g) => g.name, "No group has offsets or an assignment in this topic.",
+        [...groupColumns, numberColumn("Members", (g) => g.member_count), ...lagColumns])),
   };
 }
 
@@ -85,13 +104,18 @@ function owners(members) {
  * @returns {View}
  */
 export function groupView(key) {
-  const title = new URLSearchParams("name=" + key).get("name") ?? "";
+  const title = decodeKey(key);
+  /** @type {string[]} */
+  let topics = [];
   const memberList = new List();
   const partitionTable = new List();
   return {
     title,
     path: () => "group?name=" + key,
-    header: () => heading([h("a", { href: "#/groups" }, "Groups"), " / ", name(title)]),
+    header: () => heading([h("a", { href: "#/groups" }, "Groups"), " / ", clipped(title)], resetOffsetsButton(key, topics)),
+    receive(/** @type {GroupDetail} */ g) {
+      topics = g.topics ?? [];
+    },
     body(/** @type {GroupDetail} */ g) {
       const assigned = owners(g.members ?? []);
       const id = (/** @type {Progress} */ p) => `${p.topic}-${p.partition}`;
@@ -100,8 +124,8 @@ export function groupView(key) {
           ["Members", count(g.member_count)], ["Lag", records(g)], ["Time lag", seconds(g)]),
         h("div.columns", {}, chart("Lag in offsets", g.lags, compact), chart("Age of the oldest unconsumed record", g.delays, duration)),
         card("Members", null, memberList.table(g.members ?? [], (m) => m.id, g.member_count ? "The members are unknown." : "The group has no members.", [
-          { title: "Client", cell: (m) => name(m.client), order: (m) => m.client },
-          { title: "Member ID", cell: (m) => name(m.id) },
+          { title: "Client", cell: (m) => clipped(m.client), order: (m) => m.client },
+          { title: "Member ID", cell: (m) => clipped(m.id) },
           { title: "Host", cell: (m) => m.host, order: (m) => m.host },
           { title: "Assignment", cell: (m) => partitionList(m.assignment) },
         ])),
@@ -109,7 +133,7 @@ export function groupView(key) {
           partitionTable.table(g.partitions ?? [], id, "The group has no committed offsets and no assignment.", [
             { title: "Topic", cell: (p) => topicLink(p.topic), order: (p) => p.topic },
             numberColumn("Partition", (p) => p.partition),
-            { title: "Assigned to", cell: (p) => name(assigned.get(id(p))?.join(", ") ?? "–") },
+            { title: "Assigned to", cell: (p) => clipped(assigned.get(id(p))?.join(", ") ?? "–") },
             numberColumn(g.protocol === "share" ? "Start offset" : "Committed", (p) => p.committed),
             numberColumn("High watermark", (p) => p.end),
             ...lagColumns,

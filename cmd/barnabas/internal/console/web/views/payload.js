@@ -13,16 +13,22 @@ import { badge } from "../widgets.js";
  * @property {number} shown
  * @property {string} [escaped]
  * @property {number} [schema_id]
+ * @property {string} [schema_type]
+ * @property {number} [decoded_bytes]
+ * @property {string} [decode_error]
  */
 
 const maxIndent = 20;
+
+/** @type {Record<string, string>} */
+export const schemaTypes = { AVRO: "Avro", PROTOBUF: "Protobuf", JSON: "JSON Schema" };
 
 /**
  * Indents and colors JSON, which may be truncated. It works on tokens, because JSON.parse would
  * round large numbers and drop duplicate keys.
  * @param {string} text
  */
-function prettyJSON(text) {
+export function prettyJSON(text) {
   const tokens = text.match(/"(?:[^"\\]|\\.)*"?|\{\s*\}|\[\s*\]|[{}[\],:]|[^\s{}[\],:"]+/g) ?? [];
   let depth = 0;
   const newline = () => "\n" + "  ".repeat(Math.min(Math.max(depth, 0), maxIndent));
@@ -57,7 +63,8 @@ export function payloadPreview(p, maxLength) {
   const isCut = text.length > maxLength;
   return [
     p.format === "binary" && [badge("neutral", "binary"), " "],
-    p.shown < p.bytes && [badge("neutral", "truncated"), " "],
+    p.schema_type && [badge("info", schemaTypes[p.schema_type]), " "],
+    p.shown < (p.decoded_bytes ?? p.bytes) && [badge("neutral", "truncated"), " "],
     h("code", {}, text.slice(0, maxLength), isCut && "…"),
   ];
 }
@@ -69,12 +76,15 @@ export function payloadPreview(p, maxLength) {
  */
 export function payloadDetail(title, p, ifNull) {
   if (!p) return [h("h3", {}, title), h("p.muted", {}, ifNull)];
-  const format = { text: "text", json: "JSON", binary: "binary, in hexadecimal" }[p.format];
+  const format = p.schema_type ? schemaTypes[p.schema_type] + (p.schema_id ? `, schema ID ${p.schema_id}` : "")
+    : { text: "text", json: "JSON", binary: "binary, in hexadecimal" }[p.format];
+  const size = p.decoded_bytes ?? p.bytes;
   return [
     h("h3", {}, title, " ", h("small", {}, `${format}, ${bytes(p.bytes)}`)),
     h("pre", {}, p.format === "json" ? prettyJSON(p.text) : p.text),
-    p.shown < p.bytes && h("p.muted", {}, `Truncated to the first ${bytes(p.shown)} of ${bytes(p.bytes)}. barnabas consume prints all of it.`),
-    p.schema_id !== undefined && h("p.muted", {}, `Starts like a schema registry header with schema ID ${p.schema_id}.`),
+    p.shown < size && h("p.muted", {}, `Truncated to the first ${bytes(p.shown)} of ${bytes(size)}. barnabas consume prints all of it.`),
+    p.decode_error && h("p.muted", {}, `Not decoded: ${p.decode_error}`),
+    p.schema_id !== undefined && !p.schema_type && h("p.muted", {}, `Starts like a schema registry header with schema ID ${p.schema_id}.`),
     p.escaped !== undefined && [h("p.muted", {}, "As text:"), h("pre", {}, p.escaped)],
   ];
 }

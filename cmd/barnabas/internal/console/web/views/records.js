@@ -20,6 +20,9 @@ import { topicHeader } from "./topics.js";
  * @property {[Payload, Payload | null][] | null} headers
  * @property {number} header_count
  * @property {boolean} transactional
+ * @property {boolean} aborted
+ * @property {boolean} unstable
+ * @property {string} [excerpt]
  */
 /**
  * @typedef {object} Page
@@ -35,10 +38,25 @@ import { topicHeader } from "./topics.js";
 const maxTailRecords = 200;
 
 /** @param {KafkaRecord} r */
+function outcome(r) {
+  if (r.aborted) return "aborted: read_committed consumers skip it";
+  return r.unstable ? "at or above the last stable offset, so the outcome is not known yet" : "committed";
+}
+
+/** @param {KafkaRecord} r */
+function valuePreview(r) {
+  return [
+    r.aborted && [badge("error", "aborted"), " "],
+    r.unstable && [badge("warning", "pending"), " "],
+    r.excerpt ? h("code", {}, "…", r.excerpt) : r.value ? payloadPreview(r.value, 200) : badge("warning", "tombstone"),
+  ];
+}
+
+/** @param {KafkaRecord} r */
 function details(r) {
   const omitted = r.header_count - (r.headers?.length ?? 0);
   return h("div.record", {},
-    r.transactional && h("p", {}, badge("info", "transactional")),
+    r.transactional && h("p", {}, badge("info", "transactional"), " ", outcome(r)),
     payloadDetail("Key", r.key, "null"),
     payloadDetail("Value", r.value, "null: a tombstone, which deletes its key from a compacted topic"),
     r.headers && [h("h3", {}, "Headers"), h("dl.headers", {}, r.headers.map(([key, value]) =>
@@ -50,7 +68,7 @@ function details(r) {
  * @param {KafkaRecord[]} records
  * @param {Set<string>} expanded
  */
-function recordTable(records, expanded) {
+export function recordTable(records, expanded) {
   const rows = records.map((r) => {
     const key = `${r.partition}:${r.offset}`;
     const onclick = () => {
@@ -64,7 +82,7 @@ function recordTable(records, expanded) {
         h("td", { "data-label": "Partition" }, r.partition),
         h("td.muted", {}, timestamp(r.timestamp)),
         h("td.key", { "data-label": "Key" }, payloadPreview(r.key, 60)),
-        h("td.value", { "data-label": "Value" }, r.value ? payloadPreview(r.value, 200) : badge("warning", "tombstone")),
+        h("td.value", { "data-label": "Value" }, valuePreview(r)),
         h("td.number.muted", {}, r.value && bytes(r.value.bytes))),
       expanded.has(key) && h("tr", { "data-key": key + " details" }, h("td.details", { colspan: 6 }, details(r))),
     ];

@@ -36,7 +36,6 @@ import { List, badge, brokerChip, card, heading, numberColumn, stats, topicLink 
  * @property {number} bytes
  * @property {Tiered} [tiered]
  */
-/** @typedef {{name: string, value: string | null, override: boolean, sensitive: boolean}} Config */
 
 /** @param {Topic} t */
 function health(t) {
@@ -70,7 +69,7 @@ export function topicsView() {
  * @param {string} current the title of the open tab
  */
 export function topicHeader(name, current) {
-  const tabs = { Partitions: "", Records: "/records", Configs: "/configs" };
+  const tabs = { Partitions: "", Records: "/records", Search: "/search", Consumers: "/consumers", Configs: "/configs" };
   return [
     heading([h("a", { href: "#/topics" }, "Topics"), " / ", name], produceButton(name)),
     h("nav.tabs", { "aria-label": "Topic" }, Object.entries(tabs).map(([title, path]) =>
@@ -87,8 +86,19 @@ function replica(r) {
 }
 
 /** @param {Partition} p */
+function isOffline(p) {
+  return !p.replicas.some((r) => r.broker === p.leader && !r.down);
+}
+
+/** @param {Partition} p */
 function isUnhealthy(p) {
-  return p.leader < 0 || p.replicas.some((r) => !r.in_sync);
+  return isOffline(p) || p.replicas.some((r) => !r.in_sync || r.down);
+}
+
+/** @param {Partition} p */
+function leader(p) {
+  return [p.leader >= 0 && isOffline(p) ? badge("error", `offline: ${p.leader} is down`) : brokerChip(p.leader),
+    h("span.muted", {}, ` epoch ${count(p.leader_epoch)}`)];
 }
 
 /** @param {Partition} p */
@@ -132,6 +142,7 @@ export function topicView(name) {
       const total = (/** @type {(p: Partition) => number} */ value) =>
         partitions.some((p) => value(p) < 0) ? -1 : partitions.reduce((n, p) => n + value(p), 0);
       const unhealthy = partitions.filter(isUnhealthy).length;
+      const offline = partitions.filter(isOffline).length;
       const isTiered = partitions.some((p) => p.tiered);
       /** @type {[string, string][]} */
       const tieredStats = [
@@ -142,14 +153,15 @@ export function topicView(name) {
         stats(
           ["Partitions", count(partitions.length)],
           ["Not fully in sync", count(unhealthy), unhealthy > 0 && "warning"],
+          ["Offline", count(offline), offline > 0 && "error"],
           ["Retained offsets", count(total((p) => (p.start < 0 ? -1 : p.end - p.start)))],
           ["Size at leaders", bytes(total((p) => p.bytes))],
           ...(isTiered ? tieredStats : [])),
         h("div.columns", {}, chart("Records per second", topic.rates, compact), chart("Log growth per second", topic.byte_rates, bytes)),
         card("Partitions", list.search("Filter partitions"), list.table(partitions, (p) => String(p.partition), "The topic has no partitions.", [
           { title: "Partition", cell: (p) => p.partition, order: (p) => p.partition },
-          { title: "Leader", cell: (p) => [brokerChip(p.leader), h("span.muted", {}, ` epoch ${count(p.leader_epoch)}`)], order: (p) => p.leader },
-          { title: "Replicas", cell: (p) => p.replicas.map(replica) },
+          { title: "Leader", cell: leader, order: (p) => p.leader },
+          { title: "Replicas", cell: (p) => h("div.replicas", {}, p.replicas.map(replica)) },
           numberColumn("Log start", (p) => p.start),
           numberColumn("High watermark", (p) => p.end),
           {
@@ -161,24 +173,5 @@ export function topicView(name) {
         isTiered && tieredCard(tieredList, partitions),
       ];
     },
-  };
-}
-
-/**
- * @param {string} name
- * @returns {View}
- */
-export function configsView(name) {
-  const list = new List();
-  return {
-    title: name,
-    path: () => "configs?name=" + name,
-    header: () => topicHeader(name, "Configs"),
-    body: (/** @type {{configs: Config[] | null}} */ { configs }) => card("Configs", list.search("Filter configs"),
-      list.table((configs ?? []).toSorted((a, b) => Number(b.override) - Number(a.override)), (c) => c.name, "The topic has no configs.", [
-        { title: "Name", cell: (c) => h("code", {}, c.name), order: (c) => c.name },
-        { title: "Value", cell: (c) => (c.sensitive ? h("span.muted", {}, "hidden") : h("code.wrap", {}, c.value ?? "null")) },
-        { title: "Source", cell: (c) => (c.override ? badge("info", "topic") : h("span.muted", {}, "default")) },
-      ])),
   };
 }
