@@ -9,6 +9,7 @@ import (
 	"barnabas/cmd/barnabas/internal/codes"
 	"barnabas/cmd/barnabas/internal/configs"
 	"barnabas/cmd/barnabas/internal/console"
+	"barnabas/cmd/barnabas/internal/demo"
 	"barnabas/cmd/barnabas/internal/doctor"
 	"barnabas/cmd/barnabas/internal/faults"
 	"barnabas/cmd/barnabas/internal/group"
@@ -30,6 +31,7 @@ func commands(rt *start.Runtime, s *simulate.Simulator) *cli.Command {
 		Short: "a Kafka-compatible broker with a deterministic simulator",
 		Subcommands: []*cli.Command{
 			start.Command(rt),
+			demo.Command(rt),
 			topic.Command(),
 			records.ProduceCommand(),
 			records.ConsumeCommand(),

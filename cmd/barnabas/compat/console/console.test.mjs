@@ -3,8 +3,9 @@
 
 import assert from "node:assert/strict";
 import { execFile, spawn } from "node:child_process";
+import { randomUUID } from "node:crypto";
 import { once } from "node:events";
-import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { mkdtempSync, readFileSync, readdirSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { after, before, test } from "node:test";
 import { pathToFileURL } from "node:url";
@@ -13,7 +14,8 @@ import { promisify } from "node:util";
 import { launchBrowser } from "./browser.mjs";
 
 const home = mkdtempSync(tmpdir() + "/console-");
-const options = { cwd: home, env: { ...process.env, XDG_CACHE_HOME: home, TMPDIR: home } };
+const faultsToken = randomUUID();
+const options = { cwd: home, env: { ...process.env, XDG_CACHE_HOME: home, TMPDIR: home, BARNABAS_FAULTS_TOKEN: faultsToken } };
 const markup = "</script><img src=x onerror=document.body.remove()>";
 const children = [];
 let browser, cluster;
@@ -37,7 +39,17 @@ async function startBroker(...flags) {
     done.child.stdin.end(input);
     return done;
   };
-  return { address, run, url: log.match(/^ +console +(\S+)/m)[1] };
+  return { address, run, log, url: log.match(/^ +console +(\S+)/m)[1], registry: log.match(/^ +registry +(\S+)/m)?.[1] };
+}
+
+// register returns the header of a record with this Avro schema.
+async function register({ registry }, subject, fields) {
+  const response = await fetch(`${registry}/subjects/${encodeURIComponent(subject)}/versions`, {
+    method: "POST", headers: { "Content-Type": "application/json" },
+    body: JSON.stringify({ schema: JSON.stringify({ type: "record", name: "User", doc: markup, fields }) }),
+  });
+  assert.equal(response.status, 200);
+  return Buffer.from([0, 0, 0, 0, (await response.json()).id]);
 }
 
 // open returns a page whose test fails on a script error, a CSP violation or a request elsewhere.
@@ -79,7 +91,7 @@ async function tabTo(page, locator) {
 
 before(async () => {
   [browser, cluster] = await Promise.all([
-    launchBrowser(), startBroker("--brokers", "3", "--faults", "--topic", "orders:6,payments:3,odd:1"),
+    launchBrowser(), startBroker("--brokers", "3", "--faults", "--schema-registry=127.0.0.1:0", "--topic", "orders:6,payments:3,odd:1"),
   ]);
   await Promise.all([
     cluster.run(["produce", "orders", "-p", "0"], "first\n"),
@@ -113,6 +125,90 @@ test("names and records are text, and large or binary values are truncated", asy
   await screenshot(page, "hostile");
   await visit(page, "#/topics/missing");
   await shows(page.getByRole("alert"), 'Topic "missing" does not exist');
+});
+
+test("a search finds text and fields, pauses after many matches, and can be canceled", async (t) => {
+  const page = await open(t, cluster.url.replace(/#.*/, "#/topics/odd/search"));
+  const search = async (text, status) => {
+    await page.getByLabel("Text", { exact: true }).fill(text);
+    await button(page, "Search").click();
+    await shows(region(page, "Matches"), status);
+  };
+  await search("<IMG src", "Finished: 6 of 6 records"); // in every header
+  await page.getByLabel("Search in").selectOption("Value");
+  await search("onerror", "1 of 6 records");
+  await shows(page.locator("td.value"), markup);
+  assert.equal(await page.locator("main img").count(), 0);
+  await page.getByLabel("Search in").selectOption("JSON field");
+  await page.getByLabel("Field path").fill("tags");
+  await search("<b>", "1 of 6 records");
+  await shows(page.locator("td.value"), "12345678901234567890");
+  await screenshot(page, "search");
+
+  await cluster.run(["produce", "payments", "-p", "1"], "paid\n".repeat(120));
+  await visit(page, "#/topics/payments/search");
+  await shows(page.getByRole("heading", { level: 1 }), "payments");
+  await search("paid", "Stopped at 41%: 50 of 50 records");
+  await page.route("**/api/search?*", () => {}, { times: 1 }); // never responds
+  await button(page, "Continue").click();
+  await shows(page, "Searching at 41%");
+  await Promise.all([page.waitForEvent("requestfailed"), button(page, "Cancel").click()]);
+  await button(page, "Continue").click();
+  await shows(page, "Stopped at 83%: 100 of 100 records");
+});
+
+test("schemas have versions, and decode records", async (t) => {
+  const fields = [{ name: "name", type: "string" }];
+  const header = await register(cluster, markup, fields);
+  await register(cluster, markup, [...fields, { name: "age", type: "int", default: 0 }]);
+  await cluster.run(["produce", "payments", "-p", "0", "--raw"], Buffer.concat([header, Buffer.from("\x06<b>\n")]));
+  const url = await background(["console", "--listen", "127.0.0.1:0", "-b", cluster.address, "--schema-registry", cluster.registry], /^http.*\n/);
+  for (const base of [cluster.url.split("#")[0], url.trim()]) {
+    const page = await open(t, base + "#/schemas");
+    await link(page, markup).click();
+    await shows(region(page, "Schema"), '"age"');
+    await screenshot(page, "schema");
+    await link(page, "Version 1").click();
+    await page.locator('[aria-label="Version 1"][aria-current]').waitFor();
+    assert.doesNotMatch(await region(page, "Schema").innerText(), /"age"/);
+    assert.equal(await page.locator("main img").count(), 0);
+    await visit(page, "#/topics/payments/records");
+    await button(page, "Partition 0, offset 0").click();
+    await shows(page.locator(".record"), '"name": "<b>"');
+    await shows(page.locator(".record"), "Avro, schema ID 1");
+    await screenshot(page, "decoded");
+  }
+});
+
+test("offsets and configs change only after a review", async (t) => {
+  const page = await open(t, cluster.url.replace(/#.*/, "#/topics/odd/consumers"));
+  const row = page.locator("main tbody tr");
+  await row.filter({ hasText: /Empty04/ }).waitFor();
+  await link(page, markup + " /?#%+").click();
+  await row.waitFor();
+  await button(page, "Reset offsets").click();
+  await page.getByLabel("Position").fill("-1");
+  await button(page, "Review").click();
+  await page.getByRole("dialog").locator("tr", { hasText: "odd025" }).waitFor();
+  await screenshot(page, "review");
+  await button(page, "Confirm").click();
+  await row.filter({ hasText: "odd0–561" }).waitFor();
+
+  await visit(page, "#/topics/odd/configs");
+  for (const [value, choice] of [["1h", "Cancel"], ["2h", "Confirm"]]) {
+    await button(page, "Edit retention.ms").click();
+    await page.getByRole("dialog").getByLabel("retention.ms").fill(value);
+    await button(page, "Review").click();
+    await page.getByRole("dialog").locator("td", { hasText: "604800000" }).waitFor();
+    await button(page, choice).click();
+  }
+  await row.filter({ hasText: "retention.ms7200000topic" }).waitFor();
+  await screenshot(page, "configs");
+  await link(page, "Cluster").click();
+  await link(page, "Configs of broker 2").click();
+  await row.filter({ hasText: "node.id2broker startup" }).waitFor();
+  await page.getByLabel("Filter configs").fill("password");
+  await row.filter({ hasText: /^ssl.key.passwordhidden/ }).waitFor();
 });
 
 test("a tiered topic shows its sizes, and as text why its uploads stall", async (t) => {
@@ -182,7 +278,8 @@ test("both color schemes apply, and every view fits a narrow screen", async (t) 
   await page.emulateMedia({ colorScheme: "dark" });
   assert.equal(await isDark(), true);
   const group = "groups/" + encodeURIComponent(markup + " /?#%+");
-  for (const view of ["", "topics", "topics/orders", "topics/odd/records", "topics/odd/configs", "groups", group, "transactions", "events"]) {
+  for (const view of ["", "topics", "topics/orders", "topics/odd/records", "topics/odd/configs", "groups", group, "transactions", "events",
+    "topics/odd/search", "topics/odd/consumers", "brokers/1", "schemas", "schemas/" + encodeURIComponent(markup), "acls"]) {
     await visit(page, "#/" + view);
     await page.locator("main .card").first().waitFor();
     assert.equal(await page.evaluate(() => document.documentElement.scrollWidth), 360, `width of #/${view}`);
@@ -222,8 +319,38 @@ test("killing the leader shrinks the ISR and elects another, and the follower ca
   await screenshot(page, "events");
 });
 
-test("every fault of a single broker can be healed, and needs the token", async (t) => {
-  const { url } = await startBroker("--faults");
+test("the demo shows a lost quorum as an outage, repairs a flipped bit, and cleans up", async (t) => {
+  const dataDirs = () => readdirSync(home).filter((name) => name.startsWith("barnabas-dev-")).length;
+  const before = dataDirs();
+  const log = await background(["demo", "--listen", "127.0.0.1:0"], /^ready in/m);
+  const demo = children.at(-1);
+  const page = await open(t, log.match(/^ +console +(\S+)/m)[1]);
+  const stat = (name, value) => page.locator(".stats > div", { hasText: new RegExp(`^${name}${value}$`) }).waitFor();
+  await stat("Read back intact", "(?!2,0)\\d+,\\d+");
+  for (let status; status !== 200;) { // a flip needs the first checkpoint
+    const [response] = await Promise.all([page.waitForResponse("**/api/faults"), button(page, "Flip a bit on broker 2").click()]);
+    assert.match(String((status = response.status())), /200|409/);
+  }
+  await shows(page.locator(".events"), "broker=2: flipped a bit in orders-");
+  await button(page, "Kill broker 2").click();
+  await button(page, "Kill broker 3").click();
+  await shows(page.locator(".outage"), "The controller quorum is lost: 2 of 3 voters unresponsive");
+  await shows(page.locator(".outage"), /stale. It was last current at [\d:]+, \d+ s ago/);
+  await Promise.all([stat("Offline", "[1-7]"), stat("Controller", "none"), shows(region(page, "Broker 3"), "Leads 0 · in sync 0 of 7")]);
+  await screenshot(page, "outage");
+  await button(page, "Restart broker 2").click();
+  await button(page, "Restart broker 3").click();
+  await shows(page, "Healthy");
+  await stat("Lost", "0");
+  await link(page, "Events").click();
+  await shows(page.locator(".events"), "Broker 2 repaired orders-");
+  demo.kill("SIGINT");
+  assert.deepEqual(await once(demo, "exit"), [0, null]);
+  assert.equal(dataDirs(), before);
+});
+
+test("every fault of a single broker can be healed, and needs the token; its corruption shows", async (t) => {
+  const { url, run, log } = await startBroker("--faults", "--topic", "kept");
   const [origin, token] = url.split("#token=");
   const page = await open(t, origin);
   await button(page, "Kill broker 1").click();
@@ -238,11 +365,23 @@ test("every fault of a single broker can be healed, and needs the token", async 
     await badge.waitFor({ state: "detached" });
   }
   await shows(page, "Healthy");
+
+  for (const value of ["first", "x".repeat(10000)]) await run(["produce", "kept"], value + "\n");
+  const inject = async (fault) => assert.ok((await fetch(log.match(/http:\S+\/faults/)[0],
+    { method: "POST", body: JSON.stringify({ fault }), headers: { Authorization: "Bearer " + faultsToken } })).ok);
+  await inject("broker=1 stop"); // a clean stop writes the segment
+  const segment = log.match(/^ +data +(.*)/m)[1] + "/kept-0/00000000000000000000.log";
+  writeFileSync(segment, readFileSync(segment, "latin1").replace("first", "First"), "latin1");
+  await inject("broker=1 heal");
+  await shows(page.locator(".problems.error"), "Broker 1: offsets 0 to 0 of kept-0 are corrupt");
+  await shows(page.locator(".events"), "Broker 1 found corruption in kept-0");
+  await screenshot(page, "corrupt");
 });
 
 test("a console with credentials needs its token, and ACLs apply to it", async (t) => {
   const admin = "barnabas.client.properties";
-  const secured = await startBroker("--tls", "--acls", "--topic", "visible,hidden", "--console-config", admin);
+  const secured = await startBroker("--tls", "--acls", "--topic", "visible,hidden", "--console-config", admin,
+    "--schema-registry=127.0.0.1:0", "--schema-registry-config", admin);
   await secured.run(["user", "create", "viewer", "--command-config", admin]);
   await secured.run(["acl", "allow", "viewer", "produce", "visible", "--command-config", admin]);
   const url = await background(["console", "--listen", "127.0.0.1:0", "--command-config", "viewer.client.properties"], /^http.*\n/);
@@ -258,5 +397,13 @@ test("a console with credentials needs its token, and ACLs apply to it", async (
   await shows(page.getByRole("alert"), "TOPIC_AUTHORIZATION_FAILED");
   await page.goto(url.replace(/#.*\n/, "#/topics/hidden"));
   await shows(page.getByRole("alert"), /hidden: TOPIC_AUTHORIZATION_FAILED/);
-  await link(await open(t, secured.url), "hidden").waitFor();
+  await visit(page, "#/acls");
+  await shows(page.getByRole("alert"), "CLUSTER_AUTHORIZATION_FAILED");
+  const admins = await open(t, secured.url);
+  await link(admins, "hidden").waitFor();
+  await link(admins, "ACLs").click();
+  await admins.locator("tr", { hasText: "User:viewerallowwritetopicvisible" }).waitFor();
+  await screenshot(admins, "acls");
+  await link(admins, "Schemas").click();
+  await shows(admins, "The console sees no subjects.");
 });
