@@ -124,14 +124,20 @@ func TestJSONSchemaCompatibility(t *testing.T) {
 		"recursion":        {tree("integer"), tree("number"), "", "TYPE_NARROWED at #/properties/value"},
 		"dynamic":          {dynamic("integer") + "}", dynamic("number") + "}", "", "TYPE_NARROWED"},
 		"dynamic scope":    {dynamic("integer") + twoAnchors, dynamic("number") + twoAnchors, undecidable, undecidable},
-		// The first branch fails only after the pair below "next" has succeeded on the assumption that it holds.
-		"failed assumption": {
-			`{"type":"object","properties":{"next":{"type":"array","items":{"$ref":"#"}},"v":{"type":"string"}}}`,
-			`{"anyOf":[{"$ref":"#/definitions/a"},{"properties":{"next":{"$ref":"#/definitions/a/properties/next"}}}],
-			  "definitions":{"a":{"properties":{"next":{"items":{"$ref":"#/definitions/a"}},"v":{"type":"null"}}}}}`,
-			"SUM_TYPE_NARROWED", "TYPE_CHANGED",
-		},
 	})
+}
+
+// TestJSONSchemaFailedAssumption has a cycle a.p, b.q. In the first branch, b.q passes on the assumption
+// that a.p does, which then fails at b.v. The second branch reaches b.q again.
+func TestJSONSchemaFailedAssumption(t *testing.T) {
+	const a, b = `{"$ref":"#/definitions/a"}`, `{"$ref":"#/definitions/b"}`
+	schema := func(root, v string) *Schema {
+		return mustParse(t, jsonSource(`{"type":"object",`+root+`,"definitions":{"a":{"properties":{"p":`+b+`}},
+			"b":{"properties":{"q":`+a+`,"v":`+v+`}}}}`))
+	}
+	reader := schema(`"anyOf":[{"properties":{"x":`+a+`}},{"properties":{"y":`+b+`}}]`, `{"type":"null"}`)
+	writer := schema(`"properties":{"x":`+a+`,"y":{"allOf":[`+b+`,{"properties":{"v":{"type":"null"}}}]}}`, "true")
+	wantVerdict(t, "cycle", reader, writer, "SUM_TYPE_NARROWED")
 }
 
 func TestJSONSchemaData(t *testing.T) {
