@@ -242,9 +242,13 @@ migration:
 kafka-messages:
     cmd/barnabas/compat/kafka/messages
 
-# Benchmark Barnabas against Apache Kafka on an idle disk (DIR). WHAT lists suites (needs Java and fio; FLAGS: --help).
-compare DIR='compare-data' ROUNDS='2' WHAT='all' *FLAGS='':
+# Benchmark Barnabas against Apache Kafka on an idle disk (DIR). WHAT lists rows or suites (needs Java, fio and perf; FLAGS: --help).
+compare DIR='compare-data' ROUNDS='3' WHAT='targets' *FLAGS='':
     cmd/barnabas/perf/compare/run {{DIR}} {{ROUNDS}} {{WHAT}} {{FLAGS}}
+
+# Benchmark the working tree against an earlier binary (BEFORE), in the rows or suites WHAT (needs fio; FLAGS: --help).
+compare-change BEFORE WHAT='targets' ROUNDS='3' *FLAGS='':
+    cmd/barnabas/perf/compare/run compare-data {{quote(ROUNDS)}} {{quote(WHAT)}} --before {{quote(BEFORE)}} {{FLAGS}}
 
 # Measure the time from process start to the first record consumed in a group, also on Apache Kafka (idle machine; needs Java).
 perf-startup ROUNDS='5':
@@ -252,7 +256,7 @@ perf-startup ROUNDS='5':
 
 # Compare transaction rate and commit latency with Apache Kafka on an idle disk (DIR; needs Java and fio).
 perf-transactions DIR='transaction-data' SECONDS='10':
-    cmd/barnabas/perf/compare/run {{DIR}} 1 transactions --duration {{SECONDS}}s
+    cmd/barnabas/perf/compare/run {{DIR}} 3 transactions --duration {{SECONDS}}s
 
 # Compare ten share consumers with ordinary consumers, also on Apache Kafka, on an idle disk (DIR; needs Java).
 perf-share-groups DIR='share-data' BYTES='500000000':
@@ -290,10 +294,11 @@ perf-tiered DIR='tiered-data' MIB='10240':
     go run ./cmd/barnabas/perf/scale ./barnabas {{quote(DIR)}} tiered-memory
     go run ./cmd/barnabas/perf/scale ./barnabas {{quote(DIR)}} tiered-replica {{quote(MIB)}}
 
-# Measure the cost of consumer groups, parked fetches and compaction on an idle disk (DIR).
+# Measure the cost of consumer groups, parked fetches and compaction on an idle disk (DIR; needs fio).
 perf-groups DIR='group-data' *FIGURES='':
     go build -o barnabas ./cmd/barnabas
     go run ./cmd/barnabas/perf/groups ./barnabas {{DIR}} {{FIGURES}}
+    case {{quote(FIGURES)}} in ''|*parked*) cmd/barnabas/perf/compare/run {{DIR}} 3 min-bytes --systems fsync --barnabas ./barnabas; esac
 
 # Measure the load time and CPU cost of each view of the web console, with 10,000 partitions and 1,000 groups (needs Node.js and Chromium).
 perf-console SECONDS='60' BROKERS='1':

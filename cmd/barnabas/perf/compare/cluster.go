@@ -31,9 +31,11 @@ import (
 	"barnabas/fuzz/harness"
 )
 
-// javaOptions are those of Kafka's kafka-run-class.sh.
+// javaOptions are those of Kafka's kafka-run-class.sh. The last one keeps idle compiler threads, and
+// with them the record of their CPU time.
 var javaOptions = strings.Fields(`-server -XX:+UseG1GC -XX:MaxGCPauseMillis=20 -XX:InitiatingHeapOccupancyPercent=35
-	-XX:+ExplicitGCInvokesConcurrent -XX:MaxInlineLevel=15 -Djava.awt.headless=true -Dlog4j2.level=WARN`)
+	-XX:+ExplicitGCInvokesConcurrent -XX:MaxInlineLevel=15 -Djava.awt.headless=true -Dlog4j2.level=WARN
+	-XX:-UseDynamicNumberOfCompilerThreads`)
 
 // commonConfig is given to both systems. Clients choose between two listeners; replication is
 // always in plaintext. The short delays free the space of a deleted topic before the next load.
@@ -64,32 +66,45 @@ const kafkaConfig = `broker.session.timeout.ms=60000
 controller.quorum.fetch.timeout.ms=20000
 `
 
+// barnabasConfigs holds what distinguishes the systems of Barnabas.
+var barnabasConfigs = map[string]string{
+	replicated: "durability=replicated\n",
+	fsync:      "durability=fsync\n",
+	posix:      "durability=fsync\ndisk.backend=posix\n",
+	ioUring:    "durability=fsync\ndisk.backend=io_uring\n",
+}
+
 // cluster is one or three broker processes of one system.
 type cluster struct {
 	*options
 	system, root             string
 	brokers                  int
+	round                    int             // of the current turn
 	ctx                      context.Context // ends when a broker exits or logs an alarming line
 	cancel                   context.CancelCauseFunc
-	processes                []*harness.Process
+	processes                processes
 	plainAddress, tlsAddress string
+	metricsAddresses         []string // Barnabas only
 	tls                      *tls.Config
 	admin                    *kadm.Client
-	freeAtStart              float64      // GB
-	topics                   int          // number of topic names used
+	topics                   atomic.Int64 // number of topic names used
 	widePartitions           atomic.Int64 // partitions of the wide topic that are ready
 }
 
 // startCluster returns a cluster that must be killed, also with an error.
-func startCluster(ctx context.Context, o *options, system string, brokers int) (*cluster, error) {
+func startCluster(ctx context.Context, o *options, system string, shape layout) (*cluster, error) {
+	brokers := shape.brokers
 	log.Printf("starting %s, %s", system, countBrokers(brokers))
-	c := &cluster{options: o, system: system, brokers: brokers, root: filepath.Join(o.dir, "cluster"), freeAtStart: freeGB(o.dir)}
+	c := &cluster{options: o, system: system, brokers: brokers, root: filepath.Join(o.dir, strings.ReplaceAll(system, " ", "-"))}
 	c.ctx, c.cancel = context.WithCancelCause(ctx)
-	addresses, err := harness.Addresses(3 * brokers)
+	addresses, err := harness.Addresses(4 * brokers)
 	if err = errors.Join(err, os.Mkdir(c.root, 0o755), c.writeKeystore()); err != nil {
 		return c, err
 	}
 	c.plainAddress, c.tlsAddress = addresses[0], addresses[1]
+	if system != kafka {
+		c.metricsAddresses = addresses[3*brokers:]
+	}
 	var voters []string
 	for i := range brokers {
 		voters = append(voters, fmt.Sprintf("%d@%s", i+1, addresses[3*i+2]))
@@ -97,6 +112,9 @@ func startCluster(ctx context.Context, o *options, system string, brokers int) (
 	for i := range brokers {
 		own := addresses[3*i:]
 		config := fmt.Sprintf(commonConfig, i+1, c.root, own[0], own[1], own[2], strings.Join(voters, ","), brokers, min(brokers, 2))
+		if !shape.isWide { // checking thousands of partitions this often would be a load of its own
+			config += "log.retention.check.interval.ms=500\n"
+		}
 		if err := c.startBroker(i+1, config); err != nil {
 			return c, err
 		}
@@ -116,17 +134,26 @@ func startCluster(ctx context.Context, o *options, system string, brokers int) (
 	if err != nil {
 		return c, fmt.Errorf("start: %w", err)
 	}
-	log.Print("started")
+	if strings.Contains(c.processes[0].Log(), "broker.io_uring_unavailable") && strings.HasPrefix(system, ioUring) {
+		return c, errors.New("io_uring is not available here, and the broker fell back to posix")
+	}
 	return c, nil
 }
 
 func (c *cluster) startBroker(id int, config string) error {
 	file := filepath.Join(c.root, fmt.Sprintf("%d.properties", id))
-	extra, args := "durability="+c.system+"\n", []string{c.binary, "start", "--config", file}
+	var extra string
+	var args []string
 	if c.system == kafka {
 		// The start script's heap is 1 GiB. In a cluster it may grow, for 10,000 partitions.
 		heap := fmt.Sprintf("-Xmx%dG", min(c.brokers, 2))
 		extra, args = kafkaConfig, slices.Concat([]string{"java", "-Xms1G", heap}, javaOptions, []string{"kafka.Kafka", file})
+	} else {
+		system, isBefore := strings.CutSuffix(c.system, beforeSuffix)
+		extra, args = barnabasConfigs[system], []string{c.binary, "start", "--config", file, "--metrics-listen", c.metricsAddresses[id-1]}
+		if isBefore {
+			args[0] = c.before
+		}
 	}
 	if err := os.WriteFile(file, []byte(config+extra), 0o644); err != nil {
 		return err

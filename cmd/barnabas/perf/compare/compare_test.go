@@ -5,56 +5,12 @@ package main
 import (
 	"context"
 	"errors"
+	"io"
 	"math"
-	"path/filepath"
 	"strings"
 	"testing"
 	"time"
 )
-
-// TestTables prints two rounds with failures, after a round trip through the raw file.
-func TestTables(t *testing.T) {
-	const name = "3 brokers, 1 MB batches"
-	measured := func(column string, rate float64) row {
-		return row{Load: name, Column: column, Values: values{megabytes: rate, cpuPerGB: 1000 / rate, peakMemory: rate, jitPercent: rate / 25}}
-	}
-	file := filepath.Join(t.TempDir(), "rows")
-	for _, r := range []row{
-		{Load: deviceLoad, Values: values{megabytes: 1800, readMegabytes: 2500, syncs: 400}},
-		{Load: warmupLoad(3), Column: replicated, Values: values{seconds: 6}},
-		{Load: warmupLoad(3), Column: kafka, Values: values{seconds: 60, capped: 1, jitPercent: 21}},
-		measured(replicated, 2000), measured(kafka, 250), measured(fsync, 100),
-		{Load: name, Column: kafkaFlush, Error: "slow", TimedOut: true},
-		measured(replicated, 1000), measured(kafka, 500),
-		{Load: name, Column: fsync, Error: "broken"},
-		{Load: name, Column: kafkaFlush, Error: "slow", TimedOut: true},
-	} {
-		if err := appendRow(file, r); err != nil {
-			t.Fatal(err)
-		}
-	}
-	rows, err := readRows([]string{file})
-	if err != nil {
-		t.Fatal(err)
-	}
-	const columns = " | replicated | Kafka | ratio | fsync | Kafka, flush.messages=1 | ratio |\n|---|---|---|---|---|---|---|"
-	want := `| Throughput, MB/s` + columns + `
-| 3 brokers, 1 MB batches | 1,500 (1,000–2,000) | 375 (250–500) | 5.00 (2.00–8.00) | 100, 1 of 2 failed | timed out | – |
-
-| Broker CPU, s/GB` + columns + `
-| 3 brokers, 1 MB batches | 0.75 | 3.00 | 0.31 (0.12–0.50) | 10, 1 of 2 failed | timed out | – |
-
-| Other` + columns + `
-| 3 brokers, 1 MB batches: peak memory, MB | 1,500 | 375 | 5.00 (2.00–8.00) | 100, 1 of 2 failed | timed out | – |
-
-The device (fio) writes 1,800 MB/s, reads 2,500 MB/s, and completes 400 synced 4 KiB writes per second.
-Warm-up of 3 brokers: replicated 6 s; Kafka 60 s (capped, JIT at 21%).
-During the loads, the JIT compilers took a median of 15 (10–20) percent of Kafka's CPU.
-`
-	if got := formatTables(rows); got != want {
-		t.Errorf("got\n%s\nwant\n%s", got, want)
-	}
-}
 
 func TestIsSteady(t *testing.T) {
 	for _, c := range []struct {
@@ -72,21 +28,81 @@ func TestIsSteady(t *testing.T) {
 	}
 }
 
-func TestParseSummary(t *testing.T) {
-	const produced = `400 records sent, 80.0 records/sec (0.08 MB/sec), 9.0 ms avg latency, 20.0 ms max latency.
-5000 records sent, 1000.0 records/sec (0.98 MB/sec), 5.00 ms avg latency, 20.00 ms max latency, 4 ms 50th, 9 ms 95th, 12 ms 99th, 19 ms 99.9th.
+func TestParseConsumerProgress(t *testing.T) {
+	const out = `time, threadId, data.consumed.in.MB, MB.sec, data.consumed.in.nMsg, nMsg.sec, rebalance.time.ms, fetch.time.ms, fetch.MB.sec, fetch.nMsg.sec
+2026-01-01 10:00:00:000, 0, 0.1, 0.1, 100, 100.0, 0, 1000, 0.1, 100.0
+2026-01-01 10:00:09:500, 0, 2.0, 0.2, 2000, 200.0, 0, 9500, 0.2, 200.0
+2026-01-01 10:00:12:000, 0, 4.4, 1.0, 4500, 1000.0, 0, 2500, 1.0, 1000.0
 `
-	const consumed = `start.time, end.time, data.consumed.in.MB, MB.sec, data.consumed.in.nMsg, nMsg.sec, rebalance.time.ms, fetch.time.ms, fetch.MB.sec, fetch.nMsg.sec
-2026-01-01 10:00:00:000, 2026-01-01 10:00:05:000, 4.8828, 0.9766, 5000, 1000.0000, 2500, 2500, 1.9531, 2000.0000
+	if v, err := parseConsumerProgress(out, 5000); err != nil || v[megabytes] != 1.024 || v[window] != 2.5 {
+		t.Errorf("got %v, %v, want 1.024 MB/s in 2.5 s", v, err)
+	}
+	if _, err := parseConsumerProgress(out+"WARNING: Exiting before consuming the expected number of records", 5000); err == nil {
+		t.Error("missing records were not reported")
+	}
+	if _, err := parseConsumerProgress(out, 12_000); err == nil {
+		t.Error("a single line of progress gave a rate")
+	}
+}
+
+func TestParsePerf(t *testing.T) {
+	const report = "2900,,raw_syscalls:sys_enter,1342515,100.00,,\n0,,context-switches:u,1342515,100.00,,\n"
+	if n, err := parsePerfCount(report, systemCallEvent); err != nil || n != 2900 {
+		t.Errorf("system calls: got %v, %v, want 2900", n, err)
+	}
+	if _, err := parsePerfCount(report, contextSwitchEvent); err == nil {
+		t.Error("a count that excludes the kernel was accepted")
+	}
+	const others = "\n\t1 runtime.futex\n\n\t2 runtime.sysmon\n\n"
+	const loop = "\t3 write\n\t4 barnabas/net/host.(*Host).step\n\n\t5 barnabas/core/task.(*Task).run\n\n"
+	if percent, err := parseLoopPercent(others + loop); err != nil || percent != 50 {
+		t.Errorf("loop: got %v, %v, want 50", percent, err)
+	}
+	if _, err := parseLoopPercent(others); err == nil {
+		t.Error("a profile without the loop was accepted")
+	}
+}
+
+func TestParseIOCalls(t *testing.T) {
+	const trace = `71 read(9<socket:[5]>, ""..., 4096) = 170
+72 epoll_pwait(4<anon_inode:[eventpoll]>,  <unfinished ...>
+71 write(5<anon_inode:[eventfd]>, ""..., 8) = 8
+71 fdatasync(8</data/journal-1.segment> <unfinished ...>
+72 --- SIGURG {si_signo=SIGURG} ---
+71 <... fdatasync resumed>) = 0
 `
-	if v, err := parseSummary(producerSummary, produced, 5000); err != nil || v[megabytes] != 1.024 {
-		t.Errorf("producer: got %v, %v, want 1.024 MB/s", v, err)
+	if got := parseIOCalls(trace); got != 2 {
+		t.Errorf("got %v, want 2", got)
 	}
-	if v, err := parseSummary(consumerSummary, consumed, 5000); err != nil || v[megabytes] != 2.048 {
-		t.Errorf("consumer: got %v, %v, want 2.048 MB/s", v, err)
+}
+
+func TestParseProcessStat(t *testing.T) {
+	parent, isKernel, cpu := parseProcessStat([]byte("7 (a) 1 (b) S 3 7 7 0 -1 4194560 9 9 9 9 100 200 300 400 20 0 1"))
+	if parent != 3 || isKernel || cpu != 10 {
+		t.Errorf("got parent %d, kernel thread %v, %v s, want 3, false, 10 s", parent, isKernel, cpu)
 	}
-	if _, err := parseSummary(consumerSummary, consumed, 5001); err == nil {
-		t.Error("a missing record was not reported")
+	if _, isKernel, _ := parseProcessStat([]byte("9 (kworker/0:1) I 2 0 0 0 -1 69238880 0 0 0 0 0 5 0 0 20 0 1")); !isKernel {
+		t.Error("a kernel thread was not recognized")
+	}
+}
+
+func TestBounds(t *testing.T) {
+	l, _ := findLoad("lone-io")
+	rows := []row{{Load: l.title(), Values: values{ioCalls: 4}}, {Load: l.title(), Values: values{ioCalls: 4}}, {Load: l.title(), Values: values{ioCalls: 5}}}
+	for text, want := range map[string]string{
+		"lone-io:file and socket calls per record=5":   "",
+		"lone-io:file and socket calls per record=4.5": "got 4.00 (4.00–5.00), want at most 4.5",
+		"lone-io:allocations per record=9":             "got –",
+		"lone-io:CPU s/GB=9":                           "want ROW:COUNT=BOUND",
+		"other:allocations per record=9":               "want ROW:COUNT=BOUND",
+	} {
+		bounds, err := parseBounds([]string{text})
+		if err == nil {
+			err = checkBounds(io.Discard, bounds, rows)
+		}
+		if (err == nil) != (want == "") || err != nil && !strings.Contains(err.Error(), want) {
+			t.Errorf("%s: got %v, want %q", text, err, want)
+		}
 	}
 }
 

@@ -3,8 +3,6 @@
 package main
 
 import (
-	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"os"
@@ -13,37 +11,12 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// measureDevice measures the disk with fio: sequential direct writes and reads of 1 MiB, and the
-// latency of fdatasync after a 4 KiB write.
-func measureDevice(ctx context.Context, o *options) (row, error) {
-	r := row{Load: deviceLoad}
-	ctx, cancel := context.WithTimeout(ctx, o.loadTimeout())
-	defer cancel()
-	file := filepath.Join(o.dir, "fio")
-	defer syncDisk(o.dir)
-	defer os.Remove(file)
-	out, err := output(ctx, "fio", "--output-format=json", "--thread", "--filename="+file, "--size=2g", "--direct=1",
-		"--ioengine=libaio", "--bs=1m", "--iodepth=8", "--stonewall",
-		"--name=write", "--rw=write", "--end_fsync=1",
-		"--name=read", "--rw=read",
-		"--name=sync", "--rw=write", "--ioengine=psync", "--iodepth=1", "--bs=4k", "--fdatasync=1", "--runtime=1")
-	if err != nil {
-		return r, err
-	}
-	var report struct {
-		Jobs []struct {
-			Read, Write struct {
-				Bytes float64 `json:"bw_bytes"`
-				IOPS  float64
-			}
-		}
-	}
-	if err := json.Unmarshal([]byte(out), &report); err != nil || len(report.Jobs) != 3 {
-		return r, fmt.Errorf("unexpected output of fio: %s", tail([]byte(out)))
-	}
-	r.Values = values{megabytes: report.Jobs[0].Write.Bytes / 1e6, readMegabytes: report.Jobs[1].Read.Bytes / 1e6, syncs: report.Jobs[2].Write.IOPS}
-	return r, nil
-}
+// reservedGB is the space that a run leaves free.
+const reservedGB = 2
+
+// retainedBytes is how much a topic may hold, in all its replicas. It leaves room for the active
+// segments, the journals, and a second of writes between two retention checks.
+func (o *options) retainedBytes() float64 { return min(8e9, o.maxDiskGB*1e9/2.5) }
 
 // syncDisk writes back the file system of dir, so that a load does not pay for earlier writes.
 func syncDisk(dir string) {

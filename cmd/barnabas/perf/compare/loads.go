@@ -4,29 +4,46 @@ package main
 
 import (
 	"context"
-	"errors"
 	"fmt"
-	"time"
-
-	"github.com/twmb/franz-go/pkg/kgo"
-
-	"barnabas/cmd/barnabas/internal/bench"
+	"slices"
 )
-
-const recordBytes = 1024
 
 // load is a row of the tables.
 type load struct {
+	id         string // selects it on the command line
 	nodes      int
 	name       string
 	suites     []string
-	partitions int
-	encrypted  bool
 	run        func(context.Context, *trial) (values, error)
 	shown      []metric // the raw rows have more
+	limit      metric   // the measurement of the device to print beside it
+	partitions int
+	encrypted  bool
+	isTrimmed  bool     // it writes at full speed, so retention must bound its topic
+	isCount    bool     // it counts events in a fixed amount of work, and needs no long window
+	runsOn     []string // its columns, if they are not pairedColumns
+	tool       string   // a program that it needs
+	cost       float64  // its expected duration in windows, if that is not the usual one
 }
 
 func (l load) title() string { return countBrokers(l.nodes) + ", " + l.name }
+
+func (l load) isWide() bool { return l.partitions > 100 }
+
+func (l load) possibleColumns() []string {
+	if l.runsOn != nil {
+		return l.runsOn
+	}
+	return pairedColumns
+}
+
+func findLoad(id string) (l load, exists bool) {
+	i := slices.IndexFunc(loads, func(l load) bool { return l.id == id })
+	if i < 0 {
+		return l, false
+	}
+	return loads[i], true
+}
 
 func countBrokers(n int) string {
 	if n == 1 {
@@ -36,153 +53,124 @@ func countBrokers(n int) string {
 }
 
 var (
-	rateAndCPU = []metric{megabytes, cpuPerGB}
-	withMemory = []metric{megabytes, cpuPerGB, peakMemory}
+	rateOnly     = []metric{megabytes}
+	rateAndCPU   = []metric{megabytes, cpuPerGB}
+	withMemory   = []metric{megabytes, cpuPerGB, peakMemory}
+	durabilities = []string{replicated, fsync}
 )
 
-// loads run in this order, so those that leave many partitions behind are last.
+// loads run in this order. Those that show peak memory come first, and the wide topic only grows.
 var loads = []load{
-	{1, "1 MB batches", []string{"single", "tls"}, 6, false, largeBatches, withMemory},
-	{1, "16 KiB batches", []string{"single"}, 6, false, smallBatches, rateAndCPU},
-	{1, "franz-go producer", []string{"single"}, 6, false, ordinaryProducer, []metric{megabytes}},
-	{1, "consume", []string{"single", "tls"}, 6, false, consume, rateAndCPU},
-	{1, "5,000 records/s", []string{"single"}, 6, false, fixedRate, []metric{p99}},
-	{1, "catch-up consumer", []string{"catch-up"}, 6, false, catchUp, []metric{megabytes, p99}},
-	{1, "TLS, 1 MB batches", []string{"tls"}, 6, true, largeBatches, rateAndCPU},
-	{1, "TLS, consume", []string{"tls"}, 6, true, consume, rateAndCPU},
-	{1, "Kafka's producer tool", []string{"tools"}, 6, false, producerTool(256<<10, 150e6), []metric{megabytes}},
-	{1, "Kafka's consumer tool", []string{"tools"}, 6, false, consumerTool, []metric{megabytes}},
-	{1, "1 partition", []string{"transactions"}, 1, false, transactions, []metric{commits}},
-	{1, "10 partitions", []string{"transactions"}, 10, false, transactions, []metric{commits, commitP99}},
-	{3, "1 MB batches", []string{"cluster"}, 6, false, largeBatches, withMemory},
-	{3, "TLS, 1 MB batches", []string{"cluster"}, 6, true, largeBatches, rateAndCPU},
-	{3, "5,000 records/s", []string{"cluster"}, 6, false, fixedRate, []metric{p99}},
-	{3, "16 KiB batches", []string{"cluster", "1000", "10000"}, 6, false, smallBatches, rateAndCPU},
-	{3, "16 KiB, 1,000 partitions", []string{"1000"}, 1000, false, smallBatches, rateAndCPU},
-	{3, "Kafka's producer tool, 1,000 partitions", []string{"1000"}, 1000, false, producerTool(16<<10, 25e6), []metric{megabytes}},
-	{3, "16 KiB, 10,000 partitions", []string{"10000"}, 10_000, false, smallBatches, withMemory},
-}
-
-func largeBatches(ctx context.Context, t *trial) (values, error) {
-	return t.runPlan(ctx, t.preparedPlan(ctx, 4, 5, 1_000_000))
-}
-
-// smallBatches uses many producers with one request in flight each, because Kafka handles one
-// request per connection at a time.
-func smallBatches(ctx context.Context, t *trial) (values, error) {
-	return t.runPlan(ctx, t.preparedPlan(ctx, 128, 1, 16<<10))
-}
-
-func ordinaryProducer(ctx context.Context, t *trial) (values, error) {
-	p := t.newPlan(ctx, kgo.ProducerLinger(5*time.Millisecond))
-	p.Producers = 2
-	return t.runPlan(ctx, p)
-}
-
-func fixedRate(ctx context.Context, t *trial) (values, error) {
-	return t.runPlan(ctx, t.fixedRatePlan(ctx))
-}
-
-func consume(ctx context.Context, t *trial) (values, error) {
-	return t.runPlan(ctx, t.consumePlan(ctx))
-}
-
-// catchUp reads a backlog from the device while a producer appends to the same partitions at the
-// fixed rate. It returns the consumer's rate, and the producer's latency during that time.
-func catchUp(ctx context.Context, t *trial) (values, error) {
-	producer, consumer := t.fixedRatePlan(ctx), t.consumePlan(ctx)
-	started, stop, ended := make(chan struct{}), make(chan struct{}), make(chan struct{})
-	producer.Duration, producer.Stop = t.loadTimeout(), stop
-	producer.OnWindowStart = func() { close(started) }
-	var produced values
-	var errEvict, errProduce error
-	consumer.OnWindowStart = func() {
-		errEvict = t.evict(t.topic)
-		go func() {
-			defer close(ended)
-			produced, errProduce = t.runPlan(ctx, producer)
-		}()
-		select {
-		case <-started:
-		case <-ended:
-		}
-	}
-	consumed, err := t.runPlan(ctx, consumer)
-	close(stop)
-	if err != nil {
-		return nil, err
-	}
-	<-ended
-	return values{megabytes: consumed[megabytes], p50: produced[p50], p99: produced[p99]}, errors.Join(errEvict, errProduce)
-}
-
-// newPlan returns the plan of one franz-go producer that sends to all partitions in turn.
-func (t *trial) newPlan(ctx context.Context, options ...kgo.Opt) bench.Plan {
-	newClient := func(more ...kgo.Opt) (*kgo.Client, error) { return t.newClient(ctx, append(more, options...)...) }
-	return bench.Plan{
-		Mode: bench.Produce, Topic: t.topic, Partitions: t.partitions, RecordBytes: recordBytes,
-		Producers: 1, Consumers: 2, Outstanding: 10_000, Warmup: t.duration / 4, Duration: t.duration,
-		NewProducer: newClient, NewConsumer: newClient,
-		Progress: func(int64, string) {}, OnWindowStart: func() {}, OnWindowEnd: func() {},
-	}
-}
-
-// preparedPlan sends one pre-built batch per request, with inFlight requests per producer.
-func (t *trial) preparedPlan(ctx context.Context, producers, inFlight, batchBytes int) bench.Plan {
-	p := t.newPlan(ctx)
-	p.Producers, p.Outstanding = producers, inFlight*(batchBytes/recordBytes)
-	p.Prepared = &bench.Prepared{BatchBytes: batchBytes, Codec: kgo.NoCompression(), Acks: -1}
-	return p
-}
-
-func (t *trial) fixedRatePlan(ctx context.Context) bench.Plan {
-	p := t.newPlan(ctx)
-	p.Rate = 5000
-	return p
-}
-
-// consumePlan writes 400 MB per second of --duration, and then fetches all of it.
-func (t *trial) consumePlan(ctx context.Context) bench.Plan {
-	p := t.preparedPlan(ctx, 1, 1, 1_000_000)
-	p.Mode, p.PrefillBytes, p.Duration = bench.Consume, int64(400e6*t.duration.Seconds()), t.loadTimeout()
-	return p
-}
-
-// runPlan runs a plan, and adds the brokers' resource usage during its measurement window. CPU per
-// GB excludes JIT compilation, which a long-running broker has behind it.
-func (t *trial) runPlan(ctx context.Context, p bench.Plan) (values, error) {
-	var before, after bench.ProcessUsage
-	var jit float64
-	onStart := p.OnWindowStart
-	p.OnWindowStart = func() { onStart(); before, jit = t.usage(), t.compilerSeconds() }
-	p.OnWindowEnd = func() { after, jit = t.usage(), t.compilerSeconds()-jit }
-	result, err := bench.Run(ctx, p)
-	switch err = errors.Join(err, result.FirstError); {
-	case err != nil:
-		return nil, err
-	case result.Errors > 0:
-		return nil, fmt.Errorf("%d records were not delivered", result.Errors)
-	case result.Bytes == 0:
-		return nil, fmt.Errorf("no records in the measurement window: %w", context.DeadlineExceeded)
-	}
-	cpu := (after.CPU - before.CPU).Seconds()
-	v := values{
-		jitPercent: 100 * jit / max(cpu, 0.01),
-		megabytes:  float64(result.Bytes) / 1e6 / result.Window.Seconds(),
-		cpuPerGB:   (cpu - jit) / (float64(result.Bytes) / 1e9),
-		cores:      cpu / result.Window.Seconds(),
-		peakMemory: float64(after.MaxRSS) / 1e6,
-	}
-	if h := result.Latency; h != nil {
-		v[p50], v[p99], v[longest] = float64(h.ValueAtQuantile(50))/1e3, float64(h.ValueAtQuantile(99))/1e3, float64(h.Max())/1e3
-	}
-	return v, nil
-}
-
-// usage sums the resource usage of the brokers.
-func (c *cluster) usage() (sum bench.ProcessUsage) {
-	for _, p := range c.processes {
-		sum.CPU, sum.MaxRSS = sum.CPU+p.Usage().CPU, sum.MaxRSS+p.Memory("VmHWM")
-	}
-	return sum
+	{
+		id: "sustained", nodes: 1, name: "1 MB batches", suites: []string{"single", "tls"}, partitions: 6,
+		run: largeBatches, shown: withMemory, limit: megabytes, isTrimmed: true, cost: 2,
+	},
+	{
+		id: "burst", nodes: 1, name: "1 MB batches in bursts", suites: []string{"single"}, partitions: 6,
+		run: bursts, shown: rateAndCPU, limit: megabytes, cost: 1.8,
+	},
+	{
+		id: "16k", nodes: 1, name: "16 KiB batches", suites: []string{"single"}, partitions: 6,
+		run: smallBatches, shown: rateAndCPU, limit: megabytes, isTrimmed: true,
+	},
+	{
+		id: "franz-go", nodes: 1, name: "franz-go producer", suites: []string{"single"}, partitions: 6,
+		run: ordinaryProducer, shown: rateOnly, limit: megabytes, isTrimmed: true,
+	},
+	{
+		id: "consume", nodes: 1, name: "consume", suites: []string{"single", "tls"}, partitions: 6,
+		run: consume, shown: rateAndCPU, limit: readMegabytes, cost: 4,
+	},
+	{
+		id: "one-record", nodes: 1, name: "consume one-record batches", suites: []string{"single"}, partitions: 6,
+		run: oneRecordBatches, shown: rateAndCPU, limit: readMegabytes,
+	},
+	{
+		id: "staggered", nodes: 1, name: "third and fourth lagging group", suites: []string{"catch-up"}, partitions: 6,
+		run: staggeredGroups, shown: []metric{readPerByte}, limit: readMegabytes, isCount: true, cost: 0.3,
+	},
+	{
+		id: "latency", nodes: 1, name: "5,000 records/s", suites: []string{"single"}, partitions: 6,
+		run: fixedRate, shown: []metric{p99}, limit: syncs,
+	},
+	{
+		id: "end-to-end", nodes: 1, name: "5,000 records/s to a consumer", suites: []string{"single"}, partitions: 6,
+		run: endToEnd, shown: []metric{deliveryP50, deliveryP99}, limit: syncs,
+	},
+	{
+		id: "min-bytes", nodes: 1, name: "beside ten consumers with fetch.min.bytes", suites: []string{"single"}, partitions: 6,
+		run: parkedFetches, shown: []metric{p50Ratio, cpuRatio}, limit: syncs, cost: 2.1,
+	},
+	{
+		id: "lagging", nodes: 1, name: "catch-up consumer", suites: []string{"catch-up"}, partitions: 6,
+		run: catchUp, shown: []metric{megabytes, p99}, limit: readMegabytes, cost: 3,
+	},
+	{
+		id: "tls-sustained", nodes: 1, name: "TLS, 1 MB batches", suites: []string{"tls"}, partitions: 6, encrypted: true,
+		run: largeBatches, shown: rateAndCPU, limit: megabytes, isTrimmed: true, cost: 2,
+	},
+	{
+		id: "tls-consume", nodes: 1, name: "TLS, consume", suites: []string{"tls"}, partitions: 6, encrypted: true,
+		run: consume, shown: rateAndCPU, limit: readMegabytes, cost: 4,
+	},
+	{
+		id: "producer-tool", nodes: 1, name: "Kafka's producer tool", suites: []string{"tools"}, partitions: 6,
+		run: producerTool(256 << 10), shown: rateOnly, limit: megabytes, isTrimmed: true, tool: "java", cost: 2.2,
+	},
+	{
+		id: "consumer-tool", nodes: 1, name: "Kafka's consumer tool", suites: []string{"tools"}, partitions: 6,
+		run: consumerTool, shown: rateOnly, limit: readMegabytes, tool: "java", cost: 3.5,
+	},
+	{
+		id: "transactions-1", nodes: 1, name: "1 partition", suites: []string{"transactions"}, partitions: 1,
+		run: transactions, shown: []metric{commits}, limit: syncs,
+	},
+	{
+		id: "transactions-10", nodes: 1, name: "10 partitions", suites: []string{"transactions"}, partitions: 10,
+		run: transactions, shown: []metric{commits, commitP99}, limit: syncs,
+	},
+	{
+		id: "lone", nodes: 1, name: "lone produce", partitions: 1, runsOn: durabilities,
+		run: loneSystemCalls, shown: []metric{systemCalls, contextSwitches}, limit: syncs, isCount: true, tool: "perf", cost: 0.3,
+	},
+	{
+		id: "lone-io", nodes: 1, name: "I/O of a lone produce", partitions: 1, runsOn: durabilities,
+		run: loneIO, shown: []metric{ioCalls, writtenPerByte}, limit: syncs, isCount: true, tool: "strace", cost: 0.6,
+	},
+	{
+		id: "io-uring", nodes: 1, name: "lone synced produce", partitions: 1, runsOn: []string{posix, ioUring},
+		run: loneCPU, shown: []metric{cpuPerRecord}, limit: syncs, cost: 1.1,
+	},
+	{
+		id: "event-loop", nodes: 1, name: "100-byte requests", partitions: 6, runsOn: durabilities,
+		run: eventLoopShare, shown: []metric{loopPercent, cpuPerRecord}, limit: syncs, tool: "perf", cost: 1.4,
+	},
+	{
+		id: "cluster-sustained", nodes: 3, name: "1 MB batches", suites: []string{"cluster"}, partitions: 6,
+		run: largeBatches, shown: withMemory, limit: megabytes, isTrimmed: true, cost: 2,
+	},
+	{
+		id: "cluster-tls", nodes: 3, name: "TLS, 1 MB batches", suites: []string{"cluster"}, partitions: 6, encrypted: true,
+		run: largeBatches, shown: rateAndCPU, limit: megabytes, isTrimmed: true, cost: 2,
+	},
+	{
+		id: "cluster-latency", nodes: 3, name: "5,000 records/s", suites: []string{"cluster"}, partitions: 6,
+		run: fixedRate, shown: []metric{p99}, limit: syncs,
+	},
+	{
+		id: "cluster-16k", nodes: 3, name: "16 KiB batches", suites: []string{"cluster", "1000", "10000"}, partitions: 6,
+		run: smallBatches, shown: rateAndCPU, limit: megabytes, isTrimmed: true,
+	},
+	{
+		id: "16k-1000", nodes: 3, name: "16 KiB, 1,000 partitions", suites: []string{"1000"}, partitions: 1000,
+		run: smallBatches, shown: rateAndCPU, limit: megabytes,
+	},
+	{
+		id: "producer-tool-1000", nodes: 3, name: "Kafka's producer tool, 1,000 partitions", suites: []string{"1000"}, partitions: 1000,
+		run: producerTool(16 << 10), shown: rateOnly, limit: megabytes, tool: "java", cost: 3,
+	},
+	{
+		id: "16k-10000", nodes: 3, name: "16 KiB, 10,000 partitions", suites: []string{"10000"}, partitions: 10_000,
+		run: smallBatches, shown: withMemory, limit: megabytes,
+	},
 }

@@ -17,14 +17,14 @@ import (
 )
 
 const (
-	// setupTimeout bounds the start of a cluster, and the creation of the wide topic.
+	// setupTimeout bounds the start of a cluster, and the creation of its first topics or the wide one.
 	setupTimeout = 3 * time.Minute
 	// wideTopic serves all loads with more than 100 partitions. It only grows, because creating and
 	// deleting that many partitions takes much longer than a load.
 	wideTopic = "wide"
 )
 
-func (o *options) loadTimeout() time.Duration { return 20*time.Second + 10*o.duration }
+func (o *options) loadTimeout() time.Duration { return time.Minute + 10*o.duration + o.maxWarmup/4 }
 
 // trial is one execution of a load on a topic.
 type trial struct {
@@ -33,22 +33,40 @@ type trial struct {
 	topic    string
 	flush    bool          // Kafka syncs every append
 	duration time.Duration // of the measurement window
+	retained float64       // bytes in all replicas at which retention starts, or 0 for the default configs
 }
 
 func (c *cluster) newTrial(l load, flush bool) *trial {
-	if l.partitions > 100 {
-		return &trial{c, l, wideTopic, flush, c.duration}
+	t := &trial{cluster: c, load: l, topic: wideTopic, flush: flush, duration: c.duration}
+	if !l.isWide() {
+		t.topic = fmt.Sprintf("load%03d", c.topics.Add(1))
 	}
-	c.topics++
-	return &trial{c, l, fmt.Sprintf("load%03d", c.topics), flush, c.duration}
+	if l.isTrimmed {
+		t.retained = c.retainedBytes()
+	}
+	return t
+}
+
+// onNewTopic calls f with a copy of the trial that has a topic and clients of its own.
+func (t *trial) onNewTopic(ctx context.Context, f func(context.Context, *trial) error) error {
+	own := t.newTrial(t.load, t.flush)
+	own.duration = t.duration
+	defer own.deleteTopic()
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	if err := own.createTopic(ctx); err != nil {
+		return fmt.Errorf("create topic: %w", err)
+	}
+	syncDisk(t.dir)
+	return f(ctx, own)
 }
 
 // measure runs a load. If the JIT compilers were busy during it, it counts as further warm-up and
 // is repeated once.
 func (c *cluster) measure(l load, flush bool) (row, error) {
-	c.setCompilerNice(warmupNice)
+	c.processes.setCompilerNice(warmupNice)
 	r, err := c.runTrial(c.newTrial(l, flush))
-	if c.setCompilerNice(0); err == nil && r.Values[jitPercent] >= warmJITPercent {
+	if c.processes.setCompilerNice(0); err == nil && r.Values[jitPercent] >= warmJITPercent {
 		return c.runTrial(c.newTrial(l, flush))
 	}
 	return r, err
@@ -65,10 +83,10 @@ func (c *cluster) runTrial(t *trial) (row, error) {
 		return row{}, fmt.Errorf("create topic: %w", err)
 	}
 	syncDisk(c.dir)
-	cpu, jit := c.usage().CPU, c.compilerSeconds()
+	cpu, jit := c.processes.cpuSeconds(), c.processes.compilerSeconds()
 	v, err := c.bounded(c.loadTimeout(), func(ctx context.Context) (values, error) { return t.run(ctx, t) })
 	if _, ok := v[jitPercent]; err == nil && !ok { // the load has no measurement window of its own
-		v[jitPercent] = 100 * (c.compilerSeconds() - jit) / max((c.usage().CPU-cpu).Seconds(), 0.01)
+		v[jitPercent] = 100 * (c.processes.compilerSeconds() - jit) / max(c.processes.cpuSeconds()-cpu, 0.01)
 	}
 	return row{Values: v}, err
 }
@@ -93,7 +111,7 @@ func (c *cluster) bounded(timeout time.Duration, f func(context.Context) (values
 			}
 		case <-tick:
 			if used := c.freeAtStart - freeGB(c.dir); used > c.maxDiskGB {
-				return nil, fmt.Errorf("disk use of %.1f GB exceeds --max-disk", used)
+				return nil, fmt.Errorf("disk use of %.1f GB exceeds --max-disk or the free space", used)
 			}
 		}
 	}
@@ -106,7 +124,7 @@ func (c *cluster) bounded(timeout time.Duration, f func(context.Context) (values
 func (t *trial) createTopic(ctx context.Context) error {
 	// Kafka's controller writes at most 10,000 records per request, so that many partitions take two.
 	const most = 9000
-	_, err := t.admin.CreateTopic(ctx, int32(min(t.partitions, most)), int16(t.brokers), nil, t.topic)
+	_, err := t.admin.CreateTopic(ctx, int32(min(t.partitions, most)), int16(t.brokers), t.retentionConfigs(), t.topic)
 	if err != nil && !errors.Is(err, kerr.TopicAlreadyExists) {
 		return err
 	}
@@ -138,6 +156,16 @@ func (t *trial) createTopic(ctx context.Context) error {
 		t.widePartitions.Store(int64(t.partitions))
 	}
 	return errTimeout
+}
+
+// retentionConfigs makes a topic delete its oldest segments, so that a window of any length fits on
+// the disk.
+func (t *trial) retentionConfigs() map[string]*string {
+	if t.retained == 0 {
+		return nil
+	}
+	each := int(t.retained) / (t.partitions * t.brokers)
+	return map[string]*string{"retention.bytes": new(strconv.Itoa(each)), "segment.bytes": new(strconv.Itoa(max(each/4, 2<<20)))}
 }
 
 func (t *trial) isInSync(ctx context.Context) bool {

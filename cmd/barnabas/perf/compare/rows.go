@@ -8,7 +8,6 @@ import (
 	"errors"
 	"fmt"
 	"log"
-	"maps"
 	"os"
 	"slices"
 )
@@ -19,10 +18,33 @@ const (
 	fsync      = "fsync"
 	kafka      = "Kafka"
 	kafkaFlush = "Kafka, flush.messages=1"
+	posix      = "posix" // fsync with this disk.backend
+	ioUring    = "io_uring"
+
+	// beforeSuffix marks a system or column of the earlier binary.
+	beforeSuffix = " before"
 )
 
-// systems are started separately. One Kafka cluster serves both of its columns.
-var systems = []string{replicated, kafka, fsync}
+var (
+	pairedColumns = []string{replicated, kafka, fsync, kafkaFlush}
+	// systems are started separately. One Kafka cluster serves both of its columns.
+	systems = []string{replicated, kafka, fsync, posix, ioUring}
+)
+
+func systemOf(column string) string {
+	if column == kafkaFlush {
+		return kafka
+	}
+	return column
+}
+
+// withBefore returns each system, followed by that of the earlier binary.
+func withBefore(systems []string) (all []string) {
+	for _, system := range systems {
+		all = append(all, system, system+beforeSuffix)
+	}
+	return all
+}
 
 // metric is the name of a measured value.
 type metric string
@@ -42,7 +64,34 @@ const (
 	seconds       metric = "seconds"
 	jitPercent    metric = "JIT percent"
 	capped        metric = "capped"
+
+	window           metric = "window, s"
+	deliveryP50      metric = "end-to-end p50, ms"
+	deliveryP99      metric = "end-to-end p99, ms"
+	p50Ratio         metric = "produce p50 relative to none"
+	cpuRatio         metric = "CPU relative to none"
+	cpuPerRecord     metric = "CPU µs per record"
+	loopPercent      metric = "event loop's percent of CPU"
+	clientJITPercent metric = "client JIT percent"
+	unwrittenPercent metric = "unwritten percent" // growth of the dirty pages, relative to the load
+
+	systemCalls     metric = "system calls per record"
+	contextSwitches metric = "context switches per record"
+	ioCalls         metric = "file and socket calls per record"
+	allocations     metric = "allocations per record"
+	readPerByte     metric = "device bytes read per byte"
+	writtenPerByte  metric = "device bytes written per byte"
+
+	cachedWrites   metric = "cached writes, CPU s/GB"
+	cachedRewrites metric = "cached writes into freed memory, CPU s/GB"
+	pauseCores     metric = "busy cores in a pause"
+	otherCores     metric = "cores of other processes"
+	otherMegabytes metric = "disk MB/s of other processes"
+	kernelCores    metric = "cores of kernel threads"
+	stealPercent   metric = "steal percent"
 )
+
+func (m metric) isHigherBetter() bool { return m == megabytes || m == commits }
 
 type values map[metric]float64
 
@@ -50,21 +99,39 @@ type values map[metric]float64
 type row struct {
 	Load     string `json:"load"`
 	Column   string `json:"column,omitempty"`
+	Round    int    `json:"round,omitempty"`
 	Values   values `json:"values,omitempty"`
 	Error    string `json:"error,omitempty"`
 	TimedOut bool   `json:"timed_out,omitempty"`
+
+	// Only the device's rows have these.
+	Congestion string `json:"congestion_control,omitempty"`
+	Machine    string `json:"machine,omitempty"`
 }
 
 const deviceLoad = "device"
 
 func warmupLoad(brokers int) string { return countBrokers(brokers) + ", warm-up" }
 
+func find(rows []row, load, column string) []row {
+	return slices.DeleteFunc(slices.Clone(rows), func(r row) bool { return r.Load != load || r.Column != column })
+}
+
+// appendRow logs the main values of a row, and appends all of it to the file.
 func appendRow(file string, r row) error {
-	progress := r.Error
-	for _, m := range slices.Sorted(maps.Keys(r.Values)) {
-		progress += fmt.Sprintf("%s %s; ", m, formatNumber(r.Values[m]))
+	shown, progress := []metric{megabytes, seconds}, r.Error
+	if i := slices.IndexFunc(loads, func(l load) bool { return l.title() == r.Load }); i >= 0 {
+		shown = loads[i].shown
 	}
-	log.Printf("%s | %s | %s", r.Load, r.Column, progress)
+	for _, m := range shown {
+		if value, ok := r.Values[m]; ok {
+			progress += fmt.Sprintf("%s %s; ", m, formatNumber(value))
+		}
+	}
+	if r.wasBusy() {
+		progress += "the machine is not idle"
+	}
+	log.Printf("round %d | %s | %s | %s", r.Round, r.Load, r.Column, progress)
 	f, err := os.OpenFile(file, os.O_APPEND|os.O_CREATE|os.O_WRONLY, 0o644)
 	if err != nil {
 		return err

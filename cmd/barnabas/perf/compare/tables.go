@@ -8,140 +8,110 @@ import (
 	"strings"
 )
 
-var tables = []struct {
-	heading string
-	metrics []metric
-}{
-	{"Throughput, MB/s", []metric{megabytes}},
-	{"Broker CPU, s/GB", []metric{cpuPerGB}},
-	{"Other", []metric{p99, peakMemory, commits, commitP99}},
+// formatTables returns the Markdown for the rows of any number of rounds.
+func formatTables(rows []row) string {
+	comparison := formatChanges(rows)
+	if comparison == "" {
+		comparison = formatSystems(rows, "Throughput, MB/s", megabytes) + formatSystems(rows, "Broker CPU, s/GB", cpuPerGB) +
+			formatSystems(rows, "Other", "")
+	}
+	return formatBusy(rows) + formatTargets(rows) + comparison +
+		formatDevice(rows) + formatWarmups(rows, 1) + formatWarmups(rows, 3) + formatJIT(rows)
 }
 
-// formatTables returns the Markdown for the rows of any number of rounds. Cells hold the median.
-// Ratios and throughputs also show their range.
-func formatTables(rows []row) string {
-	var b strings.Builder
-	for _, table := range tables {
-		var lines string
-		for _, m := range table.metrics {
-			for _, l := range loads {
-				if !slices.Contains(l.shown, m) || !slices.ContainsFunc(rows, func(r row) bool { return r.Load == l.title() }) {
-					continue
-				}
-				label := l.title()
-				if len(table.metrics) > 1 {
-					label += ": " + string(m)
-				}
-				lines += fmt.Sprintf("| %s | %s | %s |\n", label,
-					formatPair(find(rows, l.title(), replicated), find(rows, l.title(), kafka), m),
-					formatPair(find(rows, l.title(), fsync), find(rows, l.title(), kafkaFlush), m))
+// formatSystems returns a table that compares each durability with the Kafka of equal guarantees.
+// It has one metric, or if that is empty, all that have no table of their own.
+func formatSystems(rows []row, heading string, only metric) string {
+	var lines []string
+	for _, l := range loads {
+		for _, m := range l.shown {
+			if m != only && (only != "" || m == megabytes || m == cpuPerGB) {
+				continue
+			}
+			cells, all := []string{l.title()}, []row(nil)
+			if only == "" {
+				cells[0] += ": " + string(m)
+			}
+			for pair := range slices.Chunk(pairedColumns, 2) {
+				ours, theirs := find(rows, l.title(), pair[0]), find(rows, l.title(), pair[1])
+				cells = append(cells, formatCell(ours, m), formatCell(theirs, m), formatRatio(spreadOf(ours, m), spreadOf(theirs, m)))
+				all = slices.Concat(all, ours, theirs)
+			}
+			if cells[0] += formatCaveats(l, all); len(all) > 0 {
+				lines = append(lines, formatLine(append(cells, formatLimit(rows, l))...))
 			}
 		}
-		if lines != "" {
-			fmt.Fprintf(&b, "| %s | %s | %s | ratio | %s | %s | ratio |\n|---|---|---|---|---|---|---|\n%s\n",
-				table.heading, replicated, kafka, fsync, kafkaFlush, lines)
-		}
 	}
-	if device := find(rows, deviceLoad, ""); len(device) > 0 {
-		fmt.Fprintf(&b, "The device (fio) writes %s MB/s, reads %s MB/s, and completes %s synced 4 KiB writes per second.\n",
-			formatCell(device, megabytes, true), formatCell(device, readMegabytes, true), formatCell(device, syncs, true))
-	}
-	return b.String() + formatWarmups(rows, 1) + formatWarmups(rows, 3) + formatJIT(rows)
+	return formatTable(lines, heading, replicated, kafka, "ratio", fsync, kafkaFlush, "ratio", limitHeading)
 }
 
-// formatJIT says how far from warm Kafka was during the measurements.
-func formatJIT(rows []row) string {
-	var shares []float64
-	for _, r := range rows {
-		if share, ok := r.Values[jitPercent]; ok && r.Column == kafka && r.Values[megabytes] > 0 {
-			shares = append(shares, share)
+// formatChanges returns the table that compares two binaries.
+func formatChanges(rows []row) string {
+	var lines []string
+	for _, l := range loads {
+		for _, system := range systems {
+			after, before := find(rows, l.title(), system), find(rows, l.title(), system+beforeSuffix)
+			for _, m := range l.shown {
+				if a, b := spreadOf(after, m), spreadOf(before, m); len(before) > 0 {
+					lines = append(lines, formatLine(l.title()+": "+string(m), system, formatCell(before, m), formatCell(after, m), a.over(b).String(),
+						compareSpreads(a, b, m)+formatCaveats(l, slices.Concat(after, before)), formatLimit(rows, l)))
+				}
+			}
 		}
 	}
-	if len(shares) == 0 {
+	return formatTable(lines, "Change", "system", "before", "after", "ratio", "result", limitHeading)
+}
+
+func formatTable(lines []string, headings ...string) string {
+	if len(lines) == 0 {
 		return ""
 	}
-	return fmt.Sprintf("During the loads, the JIT compilers took a median of %s percent of Kafka's CPU.\n", formatMedian(shares, true))
+	return formatLine(headings...) + strings.Repeat("|---", len(headings)) + "|\n" + strings.Join(lines, "") + "\n"
 }
 
-func find(rows []row, load, column string) []row {
-	return slices.DeleteFunc(slices.Clone(rows), func(r row) bool { return r.Load != load || r.Column != column })
-}
+func formatLine(cells ...string) string { return "| " + strings.Join(cells, " | ") + " |\n" }
 
-// formatPair returns the cells of Barnabas, of Kafka, and of their ratio within each round.
-func formatPair(ours, theirs []row, m metric) string {
-	var ratios []float64
-	for i := range min(len(ours), len(theirs)) {
-		if ours[i].Error == "" && theirs[i].Error == "" && theirs[i].Values[m] > 0 {
-			ratios = append(ratios, ours[i].Values[m]/theirs[i].Values[m])
-		}
+func formatRatio(ours, theirs spread) string {
+	if ours.overlaps(theirs) {
+		return ours.over(theirs).String() + ", tie"
 	}
-	return formatCell(ours, m, m == megabytes) + " | " + formatCell(theirs, m, m == megabytes) + " | " + formatMedian(ratios, true)
+	return ours.over(theirs).String()
 }
 
-func formatCell(rounds []row, m metric, withRange bool) string {
-	var numbers []float64
-	failure := "timed out"
+func formatCell(rounds []row, m metric) string {
+	failed, failure := 0, "timed out"
 	for _, r := range rounds {
-		if r.Error == "" {
-			numbers = append(numbers, r.Values[m])
-		} else if !r.TimedOut {
-			failure = "failed"
+		if r.Error != "" {
+			if failed++; !r.TimedOut {
+				failure = "failed"
+			}
 		}
 	}
-	switch failed := len(rounds) - len(numbers); {
-	case failed == 0:
-		return formatMedian(numbers, withRange)
-	case len(numbers) == 0:
+	switch failed {
+	case 0:
+		return spreadOf(rounds, m).String()
+	case len(rounds):
 		return failure
-	default:
-		return fmt.Sprintf("%s, %d of %d %s", formatMedian(numbers, withRange), failed, len(rounds), failure)
 	}
+	return fmt.Sprintf("%v, %d of %d %s", spreadOf(rounds, m), failed, len(rounds), failure)
 }
 
-func formatMedian(numbers []float64, withRange bool) string {
-	n := len(numbers)
-	if n == 0 {
+const limitHeading = "device; cached writes; TCP"
+
+// formatLimit returns the medians of the machine's limits that concern a load. All replicas share
+// one device.
+func formatLimit(rows []row, l load) string {
+	device := find(rows, deviceLoad, "")
+	limit := spreadOf(device, l.limit)
+	if limit.n == 0 {
 		return "–"
 	}
-	slices.Sort(numbers)
-	text := formatNumber((numbers[(n-1)/2] + numbers[n/2]) / 2)
-	if low, high := formatNumber(numbers[0]), formatNumber(numbers[n-1]); withRange && low != high {
-		text += " (" + low + "–" + high + ")"
+	text := formatNumber(limit.median) + " " + string(l.limit)
+	if l.limit == megabytes && l.nodes > 1 {
+		text = formatNumber(limit.median/float64(l.nodes)) + " MB/s per replica"
+	}
+	if cached := spreadOf(device, cachedWrites); cached.n > 0 { // older files lack it
+		text += fmt.Sprintf("; %s s/GB; %s", formatNumber(cached.median), device[0].Congestion)
 	}
 	return text
-}
-
-func formatNumber(x float64) string {
-	switch {
-	case x < 9.995:
-		return fmt.Sprintf("%.2f", x)
-	case x < 999.5:
-		return fmt.Sprintf("%.0f", x)
-	}
-	text := fmt.Sprintf("%.0f", x)
-	return text[:len(text)-3] + "," + text[len(text)-3:]
-}
-
-// formatWarmups lists the warm-up time of each round, and says which ones ended at the cap.
-func formatWarmups(rows []row, brokers int) string {
-	var parts []string
-	for _, system := range systems {
-		var rounds []string
-		for _, r := range find(rows, warmupLoad(brokers), system) {
-			text := fmt.Sprintf("%.0f s", r.Values[seconds])
-			if r.Error != "" {
-				text = "failed"
-			} else if r.Values[capped] > 0 {
-				text += fmt.Sprintf(" (capped, JIT at %.0f%%)", r.Values[jitPercent])
-			}
-			rounds = append(rounds, text)
-		}
-		if len(rounds) > 0 {
-			parts = append(parts, system+" "+strings.Join(rounds, ", "))
-		}
-	}
-	if len(parts) == 0 {
-		return ""
-	}
-	return fmt.Sprintf("Warm-up of %s: %s.\n", countBrokers(brokers), strings.Join(parts, "; "))
 }

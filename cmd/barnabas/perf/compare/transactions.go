@@ -33,7 +33,8 @@ func transactions(ctx context.Context, t *trial) (values, error) {
 	}
 	slices.Sort(millis)
 	n := len(millis)
-	return values{commits: float64(n) / time.Since(start).Seconds(), p50: millis[n/2], commitP99: millis[n*99/100]}, nil
+	elapsed := time.Since(start).Seconds()
+	return values{window: elapsed, commits: float64(n) / elapsed, p50: millis[n/2], commitP99: millis[n*99/100]}, nil
 }
 
 // commitFor repeatedly writes to each partition, waits for the acknowledgements, and commits. It

@@ -1,5 +1,5 @@
-// Command groups measures the cost of consumer groups, parked fetches and compaction. It starts a
-// new broker for each measurement:
+// Command groups measures the cost of consumer groups and compaction. It starts a new broker for
+// each measurement:
 //
 //	groups BARNABAS DIR [MEASUREMENT...]
 //
@@ -30,7 +30,6 @@ var measurements = []struct {
 	{"load", measureLoad},
 	{"crowd", measureLargeGroup},
 	{"compaction", measureCompaction},
-	{"parked", measureParkedFetches},
 }
 
 func main() {
