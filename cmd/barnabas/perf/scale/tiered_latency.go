@@ -15,7 +15,8 @@ const (
 )
 
 // measureTieredLatency produces at a fixed rate, in turns to a topic that deletes each closed segment
-// and to one that uploads it first. The last phase has tiering on and the store down.
+// and to one that uploads it first. The last phase has tiering on and the store down. It shows
+// the noise: its 99th percentile has ranged from 0.8 to 1.7 times that without tiering.
 func measureTieredLatency(r *run, megabytesPerSecond int) {
 	store := r.startStore()
 	defer store.close(r)
