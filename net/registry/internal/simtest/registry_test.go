@@ -194,7 +194,11 @@ func TestLinearizableUnderRandomFaults(t *testing.T) {
 		follower, _ := d.startReady()
 		defer follower.Close()
 		d.runWorkload(func() {
-			time.Sleep(5 * time.Second)
+			time.Sleep(10 * time.Second)
+			// The follower now idles until compaction has removed the tombstones of what it has read.
+			if _, err := follower.Read(t.Context()); err != nil {
+				t.Fatal(err)
+			}
 			c.RandomFaults(90 * time.Second)
 			time.Sleep(5 * time.Second)
 		})
