@@ -81,6 +81,7 @@ func TestProtobufTextAndDescriptorShareAnID(t *testing.T) {
 		POST /subjects/s/versions %[1]s => 200 "version":1,"id":1,
 		POST /subjects/other/versions %[1]s => 200 "version":1,"id":1,
 		POST /subjects/s/versions %[2]s => 409`, schema(serialized.Schema, kind), record("a"))
+	n.run(`POST /subjects/s/versions %s => 200 "schema":%q`, schema(serialized.Schema, kind), serialized.Schema)
 }
 
 func TestLevels(t *testing.T) {

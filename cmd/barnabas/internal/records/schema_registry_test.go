@@ -99,7 +99,7 @@ func TestRealSchemaFormats(t *testing.T) {
 	for command, want := range map[string]string{
 		"produce t --key-schema topic":                "--key-schema needs --schema-registry",
 		"produce t --schema-registry=":                "must not be empty",
-		"produce t --schema-registry ftp://localhost":                "invalid schema registry URL",
+		"produce t --schema-registry ftp://localhost": "invalid schema registry URL",
 		"produce t REGISTRY --value-schema none":      "no effect",
 		"produce t REGISTRY --value-schema s:0":       "start at 1",
 		"produce t REGISTRY --key-schema 99999999999": "start at 1",

@@ -174,6 +174,11 @@ func (r *request) proposal(o access.Operation) (p state.Proposal, err error) {
 			return p, err
 		}
 	}
+	// Python's client caches the response by id, and its deserializer can only read a descriptor.
+	if body.SchemaType == format.Protobuf && !strings.ContainsAny(body.Schema, ";{") && !r.query.Has("format") {
+		r.query = r.URL.Query() // it is nil for a request without parameters
+		r.query.Set("format", "serialized")
+	}
 	return state.Proposal{
 		Subject: r.subject, Type: body.SchemaType, Text: body.Schema, References: body.References,
 		Normalize: r.flag("normalize"), ID: max(body.ID, 0), Version: max(body.Version, 0),
