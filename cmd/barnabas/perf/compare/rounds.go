@@ -45,6 +45,9 @@ type runner struct {
 	ctx      context.Context
 	kept     *cluster // waits for its next turn
 	failures error
+	// pauseCores is from the latest measurement of the device. Every row repeats it, because it is
+	// the only sign of load from outside this container.
+	pauseCores float64
 }
 
 // run measures all turns, and appends each row to the file as soon as it is known.
@@ -123,6 +126,10 @@ func (r *runner) record(round int, measure func() (row, error)) {
 		err = fmt.Errorf("%s, %s: %w", result.Load, result.Column, err)
 	} else {
 		maps.Copy(result.Values, readActivity(r.kept).since(before))
+		if result.Load == deviceLoad {
+			r.pauseCores = result.Values[pauseCores]
+		}
+		result.Values[pauseCores] = r.pauseCores
 	}
 	r.failures = errors.Join(r.failures, err, appendRow(r.rowsFile, result))
 }
