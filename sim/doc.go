@@ -209,8 +209,8 @@
 // Under random faults, checkers must tolerate unknown outcomes. A scenario injects its own faults
 // into a small cluster, so its model knows the one correct response. The seed varies the cluster,
 // request options, versions and faults. Per virtual minute, the profile swarm runs 18 scenarios,
-// which is about half of its CPU time. Profiles such as cluster or groups run 6 of their own area.
-// In 12 of the 18, all of the 6, and half of the seeds of --scenario, any knob may shrink, except
+// which is about half of its CPU time. Profiles such as cluster or groups run 12 of their own area.
+// In those, in 12 of the 18, and in half of the seeds of --scenario, any knob may shrink, except
 // the limits on fetch sessions and on pages of DescribeTopicPartitions.
 //
 // The packages in sim/scenario model these areas:

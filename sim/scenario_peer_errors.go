@@ -25,6 +25,9 @@ type peerErrors struct {
 	codes []protocol.Error
 	oneIn uint64 // 0 while no request fails
 	draws uint64
+	// queued has the errors for the next requests of queuedKey.
+	queued    []protocol.Error
+	queuedKey int16
 }
 
 func newPeerErrors(s *simulation) *peerErrors {
@@ -34,14 +37,29 @@ func newPeerErrors(s *simulation) *peerErrors {
 // FailPeerRequests implements scenario.Injector.
 func (c *scenarioCluster) FailPeerRequests(oneIn int) { c.peerErrors.oneIn = uint64(oneIn) }
 
+// RejectPeerRequests implements scenario.Injector.
+func (c *scenarioCluster) RejectPeerRequests(key int16, codes []protocol.Error) {
+	c.peerErrors.queuedKey, c.peerErrors.queued = key, codes
+}
+
+// nextError returns the error for a request, or ErrNone if it is delivered.
+func (p *peerErrors) nextError(key int16) (code protocol.Error) {
+	switch {
+	case len(p.queued) > 0 && key == p.queuedKey:
+		code, p.queued = p.queued[0], p.queued[1:]
+	case p.oneIn > 0 && p.below(p.oneIn) == 0:
+		code = p.codes[p.below(uint64(len(p.codes)))]
+	}
+	return code
+}
+
 func (p *peerErrors) below(n uint64) uint64 {
 	p.draws++
 	return p.sim.kernel.Random.Below(n, rng.StreamPeerErrors, p.draws)
 }
 
-// reject returns a response with a random error. The APIs of the metadata quorum have no Spec.
-func (p *peerErrors) reject(request protocol.Message) protocol.Message {
-	code := p.codes[p.below(uint64(len(p.codes)))]
+// reject returns a response with the error. The APIs of the metadata quorum have no Spec.
+func (p *peerErrors) reject(request protocol.Message, code protocol.Error) protocol.Message {
 	p.sim.trace(func() string { return fmt.Sprintf("%T fails with %v", request, code) })
 	if spec := p.specs.Of(request); spec != nil {
 		return spec.Reject(request, code)
@@ -84,14 +102,15 @@ type peerErrorConn struct {
 
 // Send implements env.Conn. The parts are one request with its length prefix.
 func (c *peerErrorConn) Send(parts [][]byte, sent func()) {
-	if p := c.errors; p.oneIn > 0 && p.below(p.oneIn) == 0 {
-		parts = [][]byte{c.replaceRequest(slices.Concat(parts...))}
+	frame := slices.Concat(parts...)
+	if code := c.errors.nextError(int16(binary.BigEndian.Uint16(frame[4:]))); code != protocol.ErrNone {
+		parts = [][]byte{c.replaceRequest(frame, code)}
 	}
 	c.Conn.Send(parts, sent)
 }
 
 // replaceRequest prepares the error response, and returns the request to send instead.
-func (c *peerErrorConn) replaceRequest(frame []byte) []byte {
+func (c *peerErrorConn) replaceRequest(frame []byte, code protocol.Error) []byte {
 	r := protocol.NewReader(frame[4:], rewriteBudget)
 	h, err := protocol.DecodeRequestHeader(r)
 	if err != nil {
@@ -99,7 +118,7 @@ func (c *peerErrorConn) replaceRequest(frame []byte) []byte {
 	}
 	request, response, substitute := protocol.NewRequest(h.RequestApiKey), protocol.NewWriter(nil), protocol.NewWriter(nil)
 	request.Decode(r, h.RequestApiVersion)
-	err = cmp.Or(r.Done(), protocol.EncodeResponse(response, h.RequestApiVersion, h.CorrelationId, c.errors.reject(request)))
+	err = cmp.Or(r.Done(), protocol.EncodeResponse(response, h.RequestApiVersion, h.CorrelationId, c.errors.reject(request, code)))
 	h.RequestApiKey, h.RequestApiVersion = protocol.KeyApiVersions, 0
 	if err = cmp.Or(err, protocol.EncodeRequest(substitute, h, protocol.NewRequest(protocol.KeyApiVersions))); err != nil {
 		panic(err)

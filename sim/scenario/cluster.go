@@ -98,6 +98,9 @@ type Injector interface {
 	// FailPeerRequests makes one in n requests between nodes fail with one of RetriableErrors,
 	// without any effect. 0 ends that. It requires Setup.PeerErrors.
 	FailPeerRequests(oneIn int)
+	// RejectPeerRequests makes the next requests of an API between nodes fail without any effect, one
+	// with each of the codes. It requires Setup.PeerErrors.
+	RejectPeerRequests(key int16, codes []protocol.Error)
 }
 
 // Stores gives access to the object store, which brokers use if their configs enable tiered

@@ -20,13 +20,12 @@ const (
 	virtualTimePerScenario = 10 * time.Second
 	virtualTimePerRound    = 20 * time.Second
 	scenariosPerRound      = 4
-	areaScenariosPerRound  = 2
 )
 
 // genScenarios returns the plan's scenarios. They are assigned to seeds round-robin, so that a
 // campaign runs each equally often.
 func (g *generator) genScenarios(o Options, isSwarm bool) []plan.Scenario {
-	names, count, perRound := o.Scenarios, uint64(o.Virtual/virtualTimePerScenario), uint64(scenariosPerRound)
+	names, count := o.Scenarios, uint64(o.Virtual/virtualTimePerScenario)
 	take := func(count, first uint64, stream env.Stream, allKnobs bool) (chosen []plan.Scenario) {
 		for i := uint64(0); i < count && len(names) > 0; i++ {
 			name := names[(first+o.Seed*count+i)%uint64(len(names))]
@@ -39,17 +38,18 @@ func (g *generator) genScenarios(o Options, isSwarm bool) []plan.Scenario {
 		return take(1, 0, rng.StreamScenarioSeeds, !o.HasOwnScenarios && o.Seed/uint64(len(names))%2 == 0)
 	case area != "":
 		names = slices.DeleteFunc(slices.Clone(names), func(name string) bool { return !strings.HasPrefix(name, area+"-") })
-		if perRound = areaScenariosPerRound; !g.profile.tiered {
+		if !g.profile.tiered {
 			count = 0
 		}
 	case !isSwarm && !g.profile.scenariosOnly:
 		return nil
 	}
+	extra := scenariosPerRound * uint64(o.Virtual/virtualTimePerRound)
 	if o.HasOwnScenarios {
-		perRound = 0
+		extra = 0
 	}
 	return slices.Concat(take(count, 0, rng.StreamScenarioSeeds, false),
-		take(perRound*uint64(o.Virtual/virtualTimePerRound), uint64(len(names)/2), rng.StreamExtraScenarios, true))
+		take(extra, uint64(len(names)/2), rng.StreamExtraScenarios, true))
 }
 
 // transparentConfigs are the randomized configs that do not affect any response.

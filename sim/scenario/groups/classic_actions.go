@@ -68,6 +68,20 @@ func (g *group) joinExistingMember() {
 	})
 }
 
+// restartStaticMember joins with a static member's instance ID and protocols, as its new process does.
+// The coordinator may change next.
+func (g *group) restartStaticMember() {
+	members := g.filterMembers(func(m *member) bool { return m.isClassic() && m.instanceID.Valid })
+	if len(members) == 0 {
+		return
+	}
+	m := scenario.Pick(g, members...)
+	g.step(func() { g.join(m.client, g.joinRequest(memberIdentity{instanceID: m.instanceID}, m.protocols)) })
+	if g.OneIn(3) {
+		g.changeCoordinator()
+	}
+}
+
 // currentProtocols returns a member's protocols with its currently owned partitions.
 func (g *group) currentProtocols(m *member) []protocol.JoinGroupRequestProtocol {
 	s, ok := decodeSubscription(m.protocols[0].Metadata)
@@ -151,6 +165,16 @@ func (g *group) leaveSome() {
 // one member does not.
 func (g *group) rebalance() {
 	skipped := g.randomSender(func(*member) bool { return g.OneIn(12) }).id
+	g.rejoinExcept(skipped)
+	g.stepEach(func(m *member) bool {
+		return m.id != skipped && m.isClassic() && (m.isUnsynced || g.consumer != nil)
+	}, func(m *member) { g.sync(g.syncRequest(m.memberIdentity)) })
+}
+
+// rejoinAll completes the first half of a rebalance, after which the group waits for SyncGroup.
+func (g *group) rejoinAll() { g.rejoinExcept("") }
+
+func (g *group) rejoinExcept(skipped string) {
 	if g.state == preparing {
 		for _, e := range slices.Clone(g.pendingMembers) {
 			g.step(func() { g.join(anyClient, g.joinRequest(memberIdentity{id: e.id}, g.randomProtocols())) })
@@ -162,7 +186,4 @@ func (g *group) rebalance() {
 	for g.isInitial && !g.isAmbiguous {
 		g.advanceTo(g.joinTimer.at.from)
 	}
-	g.stepEach(func(m *member) bool {
-		return m.id != skipped && m.isClassic() && (m.isUnsynced || g.consumer != nil)
-	}, func(m *member) { g.sync(g.syncRequest(m.memberIdentity)) })
 }

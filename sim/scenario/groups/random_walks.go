@@ -13,7 +13,8 @@ type action struct {
 }
 
 func classicWalk(r *scenario.Run) {
-	newHarness(r, 1).randomWalk(70, []action{
+	s := newHarness(r, 1)
+	s.takeActions(70, []action{
 		{7, (*group).joinNewMember},
 		{4, (*group).joinExistingMember},
 		{4, (*group).syncOne},
@@ -29,6 +30,13 @@ func classicWalk(r *scenario.Run) {
 		{3, (*group).idle},
 		{2, (*group).awaitDeadline},
 		{2, (*group).changeCoordinator},
+	})
+	// A rolling restart of static members, in every state of the group.
+	s.randomWalk(16, []action{
+		{4, (*group).restartStaticMember},
+		{2, (*group).joinNewMember},
+		{2, (*group).rejoinAll},
+		{2, (*group).rebalance},
 	})
 }
 
@@ -98,6 +106,7 @@ func expiryWalk(r *scenario.Run) {
 		{12, (*group).commitSome},
 		{3, (*group).joinAndRebalance},
 		{1, (*group).joinExistingMember},
+		{1, (*group).joinNewMember},
 		{2, (*group).joinConsumerMember},
 		{1, (*group).resubscribe},
 		{3, (*group).leaveAll},
@@ -109,8 +118,8 @@ func expiryWalk(r *scenario.Run) {
 // maxWalkTime limits the simulated time of a walk, because even idle time costs events.
 const maxWalkTime = 7 * time.Minute
 
-// randomWalk takes count random actions. At the end, reloading the log must reproduce the groups.
-func (s *harness) randomWalk(count int, actions []action) {
+// takeActions takes count random actions.
+func (s *harness) takeActions(count int, actions []action) {
 	var weighted []func(*group)
 	for _, m := range actions {
 		for range m.weight {
@@ -120,6 +129,11 @@ func (s *harness) randomWalk(count int, actions []action) {
 	for ; count > 0 && s.now() < maxWalkTime && !s.isAmbiguous; count-- {
 		scenario.Pick(s, weighted...)(scenario.Pick(s, s.groups...))
 	}
+}
+
+// randomWalk ends a scenario with count random actions. Reloading the log must then reproduce the groups.
+func (s *harness) randomWalk(count int, actions []action) {
+	s.takeActions(count, actions)
 	g := s.groups[0]
 	g.changeCoordinator()
 	switch {

@@ -18,7 +18,29 @@ func (w *harness) checkPartition(p *partition) {
 	scenario.Same(w.Run, "producers of "+p.String(), w.describeProducers(p), p.producers())
 	if w.OneIn(4) {
 		scenario.Same(w.Run, "last stable offset of "+p.String(), w.Offset(p.topic, p.index, scenario.End, true), p.lastStableOffset())
+		w.checkTimestampLookup(p)
 	}
+}
+
+// checkTimestampLookup looks up the timestamp of a recent batch with read_committed, which must find
+// the first such record or marker below the last stable offset.
+func (w *harness) checkTimestampLookup(p *partition) {
+	if p.compacted || len(p.batches) == 0 {
+		return
+	}
+	recent := scenario.Pick(w, p.batches[max(0, len(p.batches)-5):]...)
+	at, want := max(recent.MaxTime, 0), int64(-1) // a batch may have no timestamp
+	for _, b := range slices.Backward(p.batches) {
+		for _, one := range slices.Backward(b.Records) {
+			if b.ByBroker {
+				one.Time = b.MaxTime
+			}
+			if one.Time >= at && p.start <= one.Offset && one.Offset < p.lastStableOffset() {
+				want = one.Offset
+			}
+		}
+	}
+	scenario.Same(w.Run, fmt.Sprintf("read_committed offset of timestamp %d in %v", at, p), w.Offset(p.topic, p.index, at, true), want)
 }
 
 // checkFetch fetches a random range, usually with read_committed.

@@ -19,7 +19,8 @@ func compactionSetup(d *scenario.Draws) scenario.Setup {
 func compaction(r *scenario.Run) {
 	w := newHarness(r)
 	w.MakeTopicOn("keys", [][]int32{{1}}, "cleanup.policy", "compact", "segment.ms", randomNumber(w, 10, 100), "min.cleanable.dirty.ratio", "0",
-		"delete.retention.ms", randomNumber(w, 0, 200, 1_000_000))
+		"delete.retention.ms", randomNumber(w, 0, 200, 1_000_000),
+		"internal.segment.bytes", randomNumber(w, 200, 400, 1<<20)) // a pass merges segments up to this size
 	w.trackTopic("keys")
 	p, producers := w.partitions[0], w.newProducers(w.Between(2, 3))
 	p.compacted = true

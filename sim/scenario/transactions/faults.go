@@ -16,7 +16,7 @@ import (
 // faultsSetup is a cluster whose controller survives any faults of its three brokers. Sometimes
 // coordinators have a short commit timeout.
 func faultsSetup(d *scenario.Draws) scenario.Setup {
-	s := scenario.Setup{Brokers: 4, Voters: 1, Apart: true}
+	s := scenario.Setup{Brokers: 4, Voters: 1, Apart: true, PeerErrors: true}
 	if d.OneIn(5) {
 		return s.With("offsets.commit.timeout.ms", "700")
 	}
@@ -42,7 +42,7 @@ func faults(r *scenario.Run) {
 	if w.Setting("offsets.commit.timeout.ms") != "" {
 		all = []func(*txnModel){w.delayPrepareCommit}
 	}
-	for _, fault := range scenario.Shuffled(w, all) {
+	for _, fault := range append(scenario.Shuffled(w, all), w.rejectMarkers) {
 		for _, p := range scenario.Shuffled(w, w.partitions) {
 			w.writeTransactional(t, p)
 		}
@@ -129,6 +129,14 @@ func (w *harness) stopPartitionLeader(t *txnModel) {
 	w.Calm()
 	w.awaitComplete(t)
 	w.endTransaction(t, e)
+}
+
+// rejectMarkers fails the coordinator's WriteTxnMarkers with every retriable error. The transaction
+// must still complete.
+func (w *harness) rejectMarkers(t *txnModel) {
+	w.Step("reject the markers of %s with each retriable error", t.name)
+	w.Cluster.(scenario.Injector).RejectPeerRequests(protocol.KeyWriteTxnMarkers, scenario.Shuffled(w, scenario.RetriableErrors()))
+	w.endOrFence(t)
 }
 
 // awaitMarker waits until the partition's last stable offset is past the transaction.
