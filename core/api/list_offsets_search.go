@@ -48,7 +48,7 @@ func (l *listOffsetsOp) findByTimestamp(p *replica.Partition, timestamp int64, f
 			setSearchError(p, row, err)
 		case at.Found && at.End > p.VisibleEnd():
 			l.setNotAvailable(row) // consumers may have seen it under the previous leader
-		case at.Found && at.Base >= readable: // the match is not visible to this client
+		case at.Found && firstUndeleted(p, at) >= readable: // the match is not visible to this client
 		case at.Found:
 			// The matching record may be below the log start offset. The search then continues with
 			// the later batches.
@@ -71,7 +71,7 @@ func (l *listOffsetsOp) findMaxTimestamp(p *replica.Partition, from, limit recor
 			setSearchError(p, row, err)
 		case found && at.End > p.VisibleEnd():
 			l.setNotAvailable(row) // consumers may have seen the record under the previous leader
-		case found && at.Base >= l.readableEnd(p):
+		case found && firstUndeleted(p, at) >= l.readableEnd(p):
 		case found:
 			s := &timestampSearch{timestamp: at.MaxTimestamp, maxTimestamp: -1}
 			s.onMiss = func() {
@@ -84,6 +84,12 @@ func (l *listOffsetsOp) findMaxTimestamp(p *replica.Partition, from, limit recor
 		}
 		l.finish()
 	})
+}
+
+// firstUndeleted returns the first offset of the matching batch that is still in the log. After
+// DeleteRecords, the log start offset and the last stable offset can lie inside a batch.
+func firstUndeleted(p *replica.Partition, at storage.TimestampMatch) record.Offset {
+	return max(at.Base, p.Log.Start())
 }
 
 // setSearchError reports a search that has failed. A reassignment drops the log under the search,
