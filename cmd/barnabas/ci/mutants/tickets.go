@@ -79,8 +79,6 @@ type measurement struct {
 	seeds     int    // 0 if it was missed
 	invariant string // the released name
 	scenario  string // "" for the random phase
-	// isUnfinished marks a search that was stopped before its last seed, without a detection.
-	isUnfinished bool
 }
 
 // updateTickets measures the named mutants, or all, and writes the page.
@@ -148,9 +146,6 @@ func (s *suite) measure(name, profile string) (measurement, error) {
 
 // String returns the columns of ticketsFile that follow the mutant.
 func (m measurement) String() string {
-	if m.isUnfinished {
-		return "unfinished"
-	}
 	if m.seeds == 0 {
 		return "missed"
 	}
@@ -163,13 +158,12 @@ func loadMeasurements(dir string) (map[string]measurement, error) {
 	return results, forEachRow(filepath.Join(dir, ticketsFile), func(row []string) (err error) {
 		var m measurement
 		switch {
-		case len(row) == 2 && (row[1] == "missed" || row[1] == "unfinished"):
-			m.isUnfinished = row[1] == "unfinished"
+		case len(row) == 2 && row[1] == "missed":
 		case len(row) == 3 || len(row) == 4:
 			m.invariant, m.scenario = row[2], strings.Join(row[3:], "")
 			m.seeds, err = strconv.Atoi(row[1])
 		default:
-			err = fmt.Errorf("got %d columns, want 3 or 4, or the word missed or unfinished", len(row))
+			err = fmt.Errorf("got %d columns, want 3 or 4, or the word missed", len(row))
 		}
 		results[row[0]] = m
 		return err

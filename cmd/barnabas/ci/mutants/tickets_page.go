@@ -23,7 +23,7 @@ within %d seeds, and half of all within %d.
 
 Each mutant runs its area's profile from seed %d, for one virtual minute per seed, until a checker outside its package reports a
 violation that does not occur without it. ` + "`just tickets`" + ` measures again, in about 15 CPU minutes. A count is one trial, so any change of the
-code can move it. A mutant reproduces the bug's effect in Barnabas's code, and the simulator's authors knew the mutants: this is not a
+code can move it. A mutant reproduces the bug's effect in Barnabas's code, and scenarios were extended to find some of them: this is not a
 blind test. *Breaks* names the [guarantee](CLAIMS.md#guarantees), and *Found by* the [invariant](INVARIANTS.md) and the scenario, if any.
 `
 
@@ -49,9 +49,6 @@ func ticketsPage(dir string) (string, error) {
 			tables.WriteString("| Ticket | Bug and mutant | Breaks | Seeds | Found by |\n|---|---|---|---|---|\n")
 		}
 		seeds, by := "**missed**", ""
-		if m.isUnfinished {
-			seeds = "**missed** in a search that was stopped early"
-		}
 		if m.seeds > 0 {
 			found, seeds, by = append(found, m.seeds), fmt.Sprint(m.seeds), sim.PreferredName(m.invariant)
 		} else if e.Test != "" {
