@@ -10,6 +10,8 @@ import (
 	"barnabas/core/config"
 	"barnabas/core/env"
 	"barnabas/core/protocol"
+	"barnabas/core/protocol/protocoltest"
+	"barnabas/core/record"
 	"barnabas/core/storage"
 )
 
@@ -97,6 +99,37 @@ func TestOneNodesConfigOrClockRemovesNothing(t *testing.T) {
 				}
 			})
 		}
+	}
+}
+
+func TestOneNodesClockExpiresNoProducer(t *testing.T) {
+	const producer = 7
+	setClockAhead := func(n *node) { n.clockShift = 30 * 24 * time.Hour }
+	c := newCluster(t, 1, 3, config.Pair{Name: "producer.id.expiration.check.interval.ms", Value: "100"})
+	c.awaitAllReady()
+	c.createAssigned("t", 1, 2, 3)
+	b := record.NewBuilder(nil, 0, -1)
+	b.SetProducer(producer, 0, 0)
+	b.Append(1, nil, []byte("once"))
+	c.request(c.leader("t"), protocoltest.Produce(c.leader("t").partition("t").TopicID, 0, b.Finish(0), time.Second))
+	hasExpired := func(n *node) bool { return !n.log("t").HasProducer(producer) }
+
+	for i, wrong := range c.nodes[:2] { // the leader, and then a follower
+		setClockAhead(wrong)
+		if c.advance(5 * time.Second); slices.ContainsFunc(c.nodes, hasExpired) {
+			t.Fatalf("the clock of broker %d has expired the producer", i+1)
+		}
+		if c.restartWith(wrong, func(*node) {}); hasExpired(wrong) {
+			t.Fatalf("broker %d has expired the producer before it heard from another replica", i+1)
+		}
+		c.restartWith(wrong, func(n *node) { n.clockShift = 0 })
+		c.advance(5 * time.Second)
+	}
+	for _, n := range c.nodes {
+		setClockAhead(n)
+	}
+	for _, n := range c.nodes {
+		c.wait("the producer expires once all agree", func() bool { return hasExpired(n) })
 	}
 }
 

@@ -24,6 +24,7 @@ func (m *Manager) startBackgroundTasks() {
 		interval := cmp.Or(o.Variant.ISRCheckInterval, o.LagMax/2)
 		m.env.Loop.Go("in-sync replicas", func(t *task.Task) { m.runPeriodically(t, interval, interval, (*Partition).checkISR) })
 	}
+	m.cleanup.startedAt = m.env.Loop.Now()
 	m.env.Loop.Go("producer expiration", func(t *task.Task) {
 		m.runPeriodically(t, o.ProducerInterval, o.ProducerInterval, (*Partition).expireProducers)
 	})
@@ -66,9 +67,13 @@ func (p *Partition) enforceRetention() {
 	}
 }
 
-// expireProducers removes the state of idle producers.
+// expireProducers removes the state of idle producers (rule S28). A missing report suspends that
+// only while the process is younger than the expiration, so that the state stays bounded.
 func (p *Partition) expireProducers() {
-	p.Log.ExpireProducers(p.manager.env.Clock.Wall(), p.manager.options.ProducerExpiration())
+	m, age := p.manager, p.manager.options.ProducerExpiration()
+	if wall, isComplete := p.expiryTime(); isComplete || m.env.Loop.Now().Sub(m.cleanup.startedAt) >= age {
+		p.Log.ExpireProducers(wall, age)
+	}
 }
 
 // onLogStartAdvanced wakes fetches: those below the new start must fail, and followers advance

@@ -44,6 +44,7 @@ type cleanupAgreement struct {
 	clocks    ordered.Map[int32, clockReport]
 	disagrees bool // the last retention check found a disagreement
 	logAt     task.Instant
+	startedAt task.Instant // when the background tasks started
 }
 
 // RecordPeerClock records the wall clock that a broker has sent.
@@ -148,6 +149,18 @@ func (p *Partition) peerCleanup() (limits storage.CleanupLimits, wall env.Timest
 		limits = storage.NoCleanup()
 	}
 	return limits, wall
+}
+
+// expiryTime returns this broker's clock, or that of a replica that must agree and is far behind it.
+// It also returns whether no report is missing.
+func (p *Partition) expiryTime() (wall env.Timestamp, isComplete bool) {
+	wall = p.manager.env.Clock.Wall()
+	isComplete = p.visitCleanupPeers(func(id int32, _ storage.CleanupLimits) {
+		if peer := p.manager.peerClock(id); int64(wall-peer) > clockSkewMax.Milliseconds() {
+			wall = peer
+		}
+	})
+	return wall, isComplete
 }
 
 // cleanupDisagreement describes how a leader's followers differ from it, or returns "".

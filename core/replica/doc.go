@@ -101,7 +101,9 @@
 // half of the clocks that it knows, its own included, takes the earliest of those for the
 // timestamps that it assigns. Gap: until it has heard from another replica, it uses its own. Why: a
 // replica with a wrong config or clock would delete records, stay in sync, and spread its log start
-// offset as leader.
+// offset as leader. Producer state follows these clocks too, because a replica without it would
+// store a retry twice. Gaps: each replica applies its own producer.id.expiration.ms, and its own
+// clock if a report is missing after the process has run for that long.
 //
 // Rule S30. A leader hands over if its ISR is below min.insync.replicas only because at least two
 // unfenced followers have sent it no fetch, for any partition, within replica.lag.time.max.ms. Two
