@@ -46,7 +46,7 @@ type Options struct {
 	// TokenClaim is the brokers' sasl.oauthbearer.sub.claim.name. Without it, bearer tokens are rejected.
 	TokenClaim string
 
-	// Warn, if not nil, is told of skipped records and of problems that need an operator.
+	// Warn, if not nil, reports skipped records and problems that need an operator.
 	Warn func(message string)
 }
 
