@@ -54,6 +54,12 @@ func (n *node) flipSnapshots() {
 	}
 }
 
+// newestSnapshot returns the path of the node's newest metadata snapshot.
+func (n *node) newestSnapshot() string {
+	isOther := func(name string) bool { return !strings.HasSuffix(name, ".checkpoint") }
+	return metadataDir + "/" + slices.Max(slices.DeleteFunc(n.machine.Disk.Names(metadataDir), isOther))
+}
+
 func (n *node) removeMetadata() {
 	for _, name := range n.machine.Disk.Names(metadataDir) {
 		n.machine.Disk.Remove(metadataDir + "/" + name)
@@ -100,6 +106,51 @@ func TestNodeThatAwaitsRepairServesOnlySuperUsers(t *testing.T) {
 	response, _ := c.requestAt(n, 9093, m).(*protocol.FetchResponse)
 	if n.broker.Image().End == 0 || response == nil || response.ErrorCode != protocol.ErrClusterAuthorizationFailed {
 		t.Errorf("with the metadata up to offset %d: got %+v, want a denial", n.broker.Image().End, response)
+	}
+}
+
+// The metadata is loaded again after a repair. By then the image holds a snapshot, and cannot go back
+// to older files.
+func TestSnapshotIsLostWhileNodeAwaitsRepair(t *testing.T) {
+	const snapshotBytes = "metadata.log.max.record.bytes.between.snapshots"
+	flip := func(n *node) { n.flip(n.newestSnapshot(), 200) }
+	remove := func(n *node) { n.machine.Disk.Remove(n.newestSnapshot()) }
+	for _, test := range []struct {
+		name     string
+		trimming []int
+		lose     func(*node)
+	}{
+		{"the only one is corrupt", nil, flip},
+		{"the only one is removed", nil, remove},
+		{"the newer one is corrupt", []int{1}, flip},
+		{"the newer one is removed", []int{1}, remove},
+	} {
+		t.Run(test.name, func(t *testing.T) {
+			c := newRepairCluster(t, 3, test.trimming...)
+			n := c.nodes[0]
+			for _, bytes := range []string{"12000", "100000000"} { // writes at most one snapshot, and then no more
+				c.restartWith(n, func(n *node) { n.setConfig(snapshotBytes, bytes) })
+				c.advance(time.Second)
+			}
+			for i := range repairTopics {
+				c.createAssigned(fmt.Sprint("after-the-snapshot-", i), 1)
+			}
+			c.stop(c.nodes...)
+			n.flipAt("after-the-snapshot-0")
+			n.start()
+			c.wait("a warning", func() bool { return c.logged("waiting for the voters to repair") })
+			test.lose(n)
+			c.nodes[1].start()
+			c.nodes[2].start()
+			for range 2 { // the second start has only the files
+				c.wait("the start ends", func() bool { return n.ready || len(n.failures) > 0 })
+				if got := n.broker.Image().Topics.Len(); got != 2*repairTopics || len(n.failures) > 0 {
+					t.Fatalf("topics: got %d, want %d; failures: %q", got, 2*repairTopics, n.failures)
+				}
+				n.crash(true)
+				n.start()
+			}
+		})
 	}
 }
 

@@ -36,6 +36,7 @@ func (q *Quorum) loadAndRepair(t *task.Task) error {
 	for unreadable := (*unreadableError)(nil); errors.As(err, &unreadable); {
 		err = q.awaitRepair(t, unreadable)
 	}
+	q.snapshots.restored = nil
 	return err
 }
 

@@ -1,6 +1,7 @@
 package quorum
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"slices"
@@ -43,11 +44,37 @@ const (
 	controlSnapshotFooter = 4
 )
 
+// restoredSnapshot is the snapshot that Open has passed to the state machine, which cannot go back
+// to an earlier offset. It stays in memory until Open has loaded the metadata, so that loading again
+// after a repair does not depend on its file.
+type restoredSnapshot struct {
+	name  storage.MetadataSnapshot
+	bytes []byte
+}
+
+// listSnapshots returns the snapshots on disk and the restored one, newest first.
+func (q *Quorum) listSnapshots(t *task.Task) ([]storage.MetadataSnapshot, error) {
+	names, err := q.log.Snapshots(t)
+	if r := q.snapshots.restored; r != nil && !slices.Contains(names, r.name) {
+		names = append(names, r.name)
+		slices.SortStableFunc(names, func(a, b storage.MetadataSnapshot) int { return cmp.Compare(b.End, a.End) })
+	}
+	return names, err
+}
+
+// readSnapshot returns the contents of a snapshot that listSnapshots has returned.
+func (q *Quorum) readSnapshot(t *task.Task, name storage.MetadataSnapshot) ([]byte, error) {
+	if r := q.snapshots.restored; r != nil && r.name == name {
+		return r.bytes, nil
+	}
+	return q.log.ReadSnapshot(t, name)
+}
+
 // restoreSnapshot loads the newest usable snapshot and returns the offset at which replay
 // continues, which is 0 if there is none. Errors: the log is trimmed and no snapshot reaches its
 // start; disk errors.
 func (q *Quorum) restoreSnapshot(t *task.Task) (record.Offset, error) {
-	names, err := q.log.Snapshots(t)
+	names, err := q.listSnapshots(t)
 	if err != nil {
 		return 0, err
 	}
@@ -56,7 +83,7 @@ func (q *Quorum) restoreSnapshot(t *task.Task) (record.Offset, error) {
 		if name.End < q.log.Start() {
 			break // there is a gap between this snapshot and the log
 		}
-		p, err := q.log.ReadSnapshot(t, name)
+		p, err := q.readSnapshot(t, name)
 		if err != nil && !errors.Is(err, env.ErrIO) {
 			return 0, err
 		}
@@ -72,6 +99,7 @@ func (q *Quorum) restoreSnapshot(t *task.Task) (record.Offset, error) {
 		if err := q.loadSnapshot(s); err != nil {
 			return 0, fmt.Errorf("%s/%s: %w", LogName, name, err)
 		}
+		q.snapshots.restored = &restoredSnapshot{name, p}
 		q.snapshots.retained = slices.DeleteFunc(slices.Clone(names[i:]), func(s storage.MetadataSnapshot) bool { return s.End < q.log.Start() })
 		slices.Reverse(q.snapshots.retained)
 		return s.End, nil

@@ -24,6 +24,7 @@ type snapshotState struct {
 	isRequested    bool   // the next snapshot is due regardless of the thresholds
 	lastFailure    string // the last logged write error, to avoid repeating it
 	cached         cachedSnapshot
+	restored       *restoredSnapshot
 	stall          metadataStall
 }
 
