@@ -79,9 +79,12 @@ func (w *requestsRun) addOffsets() authCase {
 }
 
 func (w *requestsRun) txnOffsetCommit() authCase {
-	q, p, names := w.addOffsets(), w.producers[w.txnID], w.chooseTopics(false)
+	const topicIDsSince = 6
+	q, p := w.addOffsets(), w.producers[w.txnID]
 	w.r.Expect(scenario.Ask[protocol.Message](w.r.Any(), q.request, scenario.Latest))
 	request := protocol.NewTxnOffsetCommitRequest()
+	q.version = w.chooseVersion(request, 0, scenario.Latest)
+	names := w.chooseTopics(*q.version >= topicIDsSince)
 	request.TransactionalId, request.GroupId, request.ProducerId, request.ProducerEpoch = w.txnID, w.group, p.ID, p.Epoch
 	request.Topics = mapSlice(names, func(name string) protocol.TxnOffsetCommitRequestTopic {
 		return protocol.TxnOffsetCommitRequestTopic{
