@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"barnabas/sim/plan"
 )
@@ -93,5 +94,32 @@ func TestOperatorLosesNoRecord(t *testing.T) {
 		if !r.Hit(slices.Index(Probes(), c.probe)) {
 			t.Errorf("%q: the probe %s was not hit", c.faults, c.probe)
 		}
+	}
+}
+
+// CreatePartitions fails while fewer brokers are registered than the topic has replicas. The API
+// check accepts that error only for that time.
+func TestCreatePartitionsWhileBrokerIsUnregistered(t *testing.T) {
+	p := operatorPlan(t, 3, "", "3s procedure broker 1 unregister for 1s steps 1 down 2s", "8s stop broker 2 down 3s")
+	inquiry := plan.Inquiry{Topic: "topic-0"}
+	for id := range uint64(100) {
+		at := time.Second + time.Duration(id)*50*time.Millisecond
+		inquiry.Asks = append(inquiry.Asks, plan.Ask{ID: id, At: at, What: "create-partitions"})
+	}
+	p.Clients = append(p.Clients, plan.Client{ID: 2, FetchVersion: 13, Inquiries: []plan.Inquiry{inquiry}})
+	s := newSimulation(p, Options{})
+	s.build()
+	for _, c := range []struct {
+		state string
+		at    time.Duration
+		want  bool
+	}{{"registered", 2 * time.Second, false}, {"unregistered", 4 * time.Second, true}, {"fenced", 10 * time.Second, false}} {
+		s.runUntil(instant(c.at))
+		if got := s.checks.Hooks().TooFewBrokers("topic-0", s.kernel.Now()); got != c.want {
+			t.Errorf("with a broker %s: too few brokers: got %t, want %t", c.state, got, c.want)
+		}
+	}
+	for _, v := range s.runPhases().Violations {
+		t.Errorf("at %v: %s: %s", time.Duration(v.At), v.Invariant, v.Detail)
 	}
 }

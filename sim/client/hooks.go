@@ -64,6 +64,9 @@ type Hooks struct {
 	// AllFenced reports whether every broker was fenced or shutting down at some point since the
 	// given time.
 	AllFenced func(since task.Instant) bool
+	// TooFewBrokers reports whether the topic's first partition had more replicas than there were
+	// registered brokers at any point since the given time.
+	TooFewBrokers func(topic string, since task.Instant) bool
 	// UnderMinISR reports whether the partition's ISR was smaller than min.insync.replicas at any
 	// point since the given time.
 	UnderMinISR func(p ledger.Partition, since task.Instant) bool

@@ -17,11 +17,14 @@ type Availability struct {
 	needsFencedUntil map[view.LogKey]task.Instant // offline until the return of a fenced broker
 	leaderlessUntil  map[view.LogKey]task.Instant
 	fencedUntil      map[int32]task.Instant // or unregistered
+	// tooFewBrokersUntil is for partitions with more replicas than there are registered brokers.
+	tooFewBrokersUntil map[view.LogKey]task.Instant
+	registeredBrokers  int
 }
 
 func newAvailability(e *Env) *Availability {
 	type times = map[view.LogKey]task.Instant
-	return &Availability{e, make(times), make(times), make(times), make(map[int32]task.Instant)}
+	return &Availability{e, make(times), make(times), make(times), make(map[int32]task.Instant), make(times), 0}
 }
 
 // trackState updates until when the key was in a state.
@@ -46,6 +49,12 @@ func (c *Availability) Track(changed []*metadata.Partition) {
 	}
 	for _, b := range c.Brokers {
 		trackState(c.fencedUntil, b.ID, c.IsFenced(b.ID), c.Now())
+	}
+	if count := c.Image.Brokers.Len(); count != c.registeredBrokers {
+		c.registeredBrokers, changed = count, slices.Collect(c.Partitions)
+	}
+	for _, p := range changed {
+		trackState(c.tooFewBrokersUntil, view.KeyOf(p), len(p.Replicas) > c.registeredBrokers, c.Now())
 	}
 }
 
@@ -80,4 +89,13 @@ func (c *Availability) wereAllFenced(since task.Instant) bool {
 	return c.IsCluster() && !slices.ContainsFunc(c.DataBrokerIDs(), func(id int32) bool {
 		return !c.WasFenced(id, since) && !c.WasStoppingSince(c.Broker(id).Address, since)
 	})
+}
+
+// hadTooFewBrokers implements client.Hooks.TooFewBrokers.
+func (c *Availability) hadTooFewBrokers(topic string, since task.Instant) bool {
+	if !c.IsCluster() {
+		return false
+	}
+	first := c.PartitionByName(ledger.Partition{Topic: topic})
+	return first != nil && c.tooFewBrokersUntil[view.KeyOf(first)] >= since
 }

@@ -22,6 +22,7 @@ func (c *Checkers) Hooks() client.Hooks {
 		AllFenced: c.Availability.wereAllFenced, UnderMinISR: c.Availability.wasUnderMinISR, Tiering: c.Tiering.stateAt,
 		UnjustifiedErrors: c.Errors.unjustifiedErrors, UnjustifiedCoordinatorError: c.Errors.unjustifiedCoordinatorError,
 		ShareUnavailableUntil: c.Errors.shareUnavailableUntil, ImageEnd: c.History.imageEndAt,
+		TooFewBrokers: c.Availability.hadTooFewBrokers,
 
 		Incarnation:            func(address string) uint64 { return c.BrokerAt(address).Starts },
 		ConsumerSessionTimeout: func() time.Duration { return c.Config().Duration("group.consumer.session.timeout.ms") },

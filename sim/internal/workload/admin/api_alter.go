@@ -18,8 +18,10 @@ func (a *apiChecker) createPartitions() {
 	}
 	a.send(request, 0, func(response protocol.Message, _ int16) {
 		if rows := response.(*protocol.CreatePartitionsResponse).Results; len(rows) == 1 {
-			// As in Kafka, new partitions need an unfenced broker.
-			if rows[0].ErrorCode != protocol.ErrInvalidReplicationFactor || !a.client.Hooks().AllFenced(a.sentAt) {
+			// As in Kafka, new partitions need an unfenced broker, and a registered one per replica.
+			hooks := a.client.Hooks()
+			if rows[0].ErrorCode != protocol.ErrInvalidReplicationFactor ||
+				!hooks.AllFenced(a.sentAt) && !hooks.TooFewBrokers(part.Topic, a.sentAt) {
 				a.expectChange(rows[0].ErrorCode, want)
 			}
 		} else if a.standalone {
