@@ -28,6 +28,7 @@ func (s *simulation) scheduleFaults() {
 			}
 		})
 	}
+	s.kernel.SkipCalls(max(0, s.Plan.FaultSlots-len(s.Plan.Faults)))
 	for _, b := range s.brokers {
 		if s.Plan.Has(plan.Rollback, b.ID) || s.Plan.Has(plan.Restore, b.ID) {
 			s.scheduleDiskSnapshots(b)

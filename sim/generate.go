@@ -41,7 +41,7 @@ func Draw(o Options) *plan.Plan {
 		Scenarios: scenarioNames(scenarios), SingleScenario: o.Scenario != "", Overrides: normalizeOverrides(o.Set),
 		HasOwnScenarios: len(e.Scenarios) > 0,
 	})
-	p.Variant, p.Invariants = o.Variant, e.invariantNames()
+	p.Variant, p.Invariants, p.FaultSlots = o.Variant, e.invariantNames(), len(p.Faults)
 	if p.HasOnlyScenarios() {
 		return p
 	}

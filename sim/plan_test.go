@@ -37,11 +37,12 @@ func TestARunByItsPlanIsTheRunByItsSeed(t *testing.T) {
 // Removing a fault from a plan does not change any other random choice, so the run is identical up
 // to the time of that fault.
 func TestARunWithoutItsLastFaultIsTheSameUntilThen(t *testing.T) {
+	const reorderedSeed = 5 // has simultaneous events whose order matters
 	tried := 0
 	for seed := range uint64(6) {
 		o := Options{Seed: seed, Virtual: 10 * time.Second, Profile: "swarm"}
 		p := Draw(o)
-		if len(p.Faults) == 0 || tried == 3 && !*full {
+		if len(p.Faults) == 0 || tried >= 3 && seed != reorderedSeed && !*full {
 			continue
 		}
 		last := p.Faults[len(p.Faults)-1]

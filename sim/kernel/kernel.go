@@ -42,7 +42,7 @@ type Kernel struct {
 	now            task.Instant
 	queue          eventHeap
 	scheduled      uint64 // events scheduled so far; the final tie-breaker
-	scheduledCalls uint64 // events that were scheduled with At
+	scheduledCalls uint64 // calls of At, including skipped ones
 	digest         Digest
 	nodes          []*Node
 	halted         bool
@@ -91,12 +91,16 @@ func (k *Kernel) Note(values ...uint64) {
 }
 
 // At schedules f for when, or for now if when is in the past. Events of one instant run in the
-// order of a keyed hash.
+// order of a hash, which is keyed by the number of earlier calls.
 func (k *Kernel) At(when task.Instant, f func()) {
 	k.scheduled++
 	k.scheduledCalls++
 	k.queue.push(event{when: max(when, k.now), tieBreak: k.Random.Uint64(streamTieBreak, k.scheduledCalls), seq: k.scheduled, run: f})
 }
+
+// SkipCalls consumes the tie-break keys of count calls of At, without scheduling anything. Later
+// events then have the same order as if those calls had been scheduled.
+func (k *Kernel) SkipCalls(count int) { k.scheduledCalls += uint64(count) }
 
 // Run runs events up to and including the instant. It reports whether any events remain.
 func (k *Kernel) Run(until task.Instant) bool {

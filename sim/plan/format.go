@@ -48,6 +48,9 @@ func (p *Plan) String() string {
 	for _, topic := range p.Topics {
 		w.line("topic", topic)
 	}
+	if p.FaultSlots > 0 {
+		w.line("fault-slots", p.FaultSlots)
+	}
 	for i := range p.Faults {
 		w.fault(&p.Faults[i])
 	}

@@ -109,6 +109,8 @@ func (r *parser) parseLine(l *lineScanner) {
 		l.legacyReplicas(p)
 	case "topic":
 		p.Topics = append(p.Topics, l.name())
+	case "fault-slots":
+		p.FaultSlots = int(l.unsigned(1 << 30))
 	case "fault":
 		p.Faults = append(p.Faults, l.fault(p.Brokers()))
 	case "scenario":

@@ -38,6 +38,10 @@ type Plan struct {
 	Topics   []string // auto-created, with num.partitions partitions each
 	Faults   []Fault  // in the order they were generated
 	Clients  []Client
+	// FaultSlots is the number of faults that the plan was generated with, or 0. The order of
+	// simultaneous events depends on the greater of it and len(Faults), so that removing a fault
+	// changes nothing before that fault's time.
+	FaultSlots int
 	// Compound allows the combinations of faults and workloads whose outcome the simulator accounts
 	// for. Without it, the fault budget vetoes them.
 	Compound bool

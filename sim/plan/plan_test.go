@@ -53,6 +53,7 @@ func randomPlan(t *rapid.T) *Plan {
 		p.Apart = p.Voters > 0 && rapid.Bool().Draw(t, "apart")
 	}
 	p.Topics = []string{name.Draw(t, "topic")}
+	p.FaultSlots = rapid.IntRange(0, 9).Draw(t, "fault slots")
 	for range rapid.IntRange(0, 5).Draw(t, "faults") {
 		p.Faults = append(p.Faults, randomFault(t, p, times, id))
 	}

@@ -78,6 +78,9 @@ func Minimize(p *plan.Plan, at time.Duration, o Options) (smallest *plan.Plan, r
 			break
 		}
 	}
+	if s.best.FaultSlots > 0 { // last, because it keeps the order of events while faults are removed
+		s.runPass("faults", func() { s.try(func(p *plan.Plan) { p.FaultSlots = 0 }) })
+	}
 	return s.best, s.runs
 }
 

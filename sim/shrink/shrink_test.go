@@ -58,7 +58,8 @@ func TestWhatTheFailureDoesNotNeedGoes(t *testing.T) {
 		for _, f := range small.Faults {
 			maxBrokers = max(maxBrokers, int(f.Broker))
 		}
-		if len(small.Faults) != 3 || small.Operations() != 3 || small.Brokers() > maxBrokers || len(small.Settings) != 1 || len(small.Chances) != 0 {
+		if len(small.Faults) != 3 || small.Operations() != 3 || small.Brokers() > maxBrokers || len(small.Settings) != 1 || len(small.Chances) != 0 ||
+			small.FaultSlots != 0 {
 			t.Errorf("%d jobs: the plan is not minimal:\n%s", jobs, small)
 		}
 		texts = append(texts, small.String())

@@ -26,6 +26,8 @@
 //   - "network …", "chance NAME", "limit NAME VALUE": delay and loss; a buggify point; a knob
 //   - "topic NAME": a topic; exactly one in a cluster
 //   - "fault 1 at 5s crash broker 2 down 1s": a fault (see plan.Kind), after the disk lines
+//   - "fault-slots 12": up to this many faults, their number does not affect the order of
+//     simultaneous events
 //   - "client 1 fetch-version 12": a client, followed by its actors, after the topic lines
 //   - "producer 1 topic t acks -1 version 9": an actor; others include consumer, member and
 //     transactor
