@@ -127,9 +127,9 @@ func (c *scenarioCluster) pendingOnNode(id int32, whole bool) string {
 
 func (c *scenarioCluster) pendingOnPartition(p *metadata.Partition, whole bool) string {
 	if p.Leader == metadata.NoLeader {
-		// An unverified replica needs a second log to be compared with, unless it is the only
-		// member (rule S10).
-		serving := slices.DeleteFunc(slices.Clone(p.Replicas), func(id int32) bool { return !c.IsServing(id) })
+		// An unverified replica needs a second member to be compared with, unless it is the only
+		// one (rule S10).
+		serving := slices.DeleteFunc(slices.Concat(p.ISR, p.ELR), func(id int32) bool { return !c.IsServing(id) })
 		isComparable := slices.ContainsFunc(serving, p.IsUnverified) && (len(serving) > 1 || len(p.ISR)+len(p.ELR) == 1)
 		if whole || isComparable || slices.ContainsFunc(serving, p.IsEligible) {
 			return "has no leader"

@@ -60,14 +60,23 @@ func (c *Availability) Track(changed []*metadata.Partition) {
 
 // needsFencedBroker reports whether the partition cannot have a leader until a fenced broker
 // returns. Either all members of its ISR and ELR are fenced, or one is and the log comparison lacks
-// a second replica (rule S10).
+// a second member (rule S10).
 func (c *Availability) needsFencedBroker(p *metadata.Partition) bool {
 	if p.Leader != metadata.NoLeader {
 		return false
 	}
-	unfenced := slices.DeleteFunc(slices.Clone(p.Replicas), c.IsFenced)
-	return slices.ContainsFunc(p.Replicas, func(id int32) bool { return p.IsInISROrELR(id) && c.IsFenced(id) }) &&
-		(!slices.ContainsFunc(unfenced, p.IsInISROrELR) || p.AwaitsLogComparison() && len(unfenced) < 2)
+	return len(p.ISR)+len(p.ELR) > 0 && countMembersExcept(p, c.IsFenced) == 0 || awaitsSecondMember(p, c.IsFenced)
+}
+
+// awaitsSecondMember reports whether a log comparison has to wait for an absent member of the ISR
+// or the ELR, because fewer than two are present (rule S10).
+func awaitsSecondMember(p *metadata.Partition, isAbsent func(id int32) bool) bool {
+	return p.AwaitsLogComparison() && countMembersExcept(p, isAbsent) < min(2, len(p.ISR)+len(p.ELR))
+}
+
+// countMembersExcept counts the members of the ISR and the ELR that are not absent.
+func countMembersExcept(p *metadata.Partition, isAbsent func(id int32) bool) int {
+	return len(slices.DeleteFunc(slices.Concat(p.ISR, p.ELR), isAbsent))
 }
 
 // wasUnderMinISR implements client.Hooks.UnderMinISR.

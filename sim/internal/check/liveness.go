@@ -135,9 +135,7 @@ func (c *Liveness) PendingPartitionsDuringOutage(affects func(id int32) bool, ou
 		switch {
 		// no other replica has all records
 		case !slices.ContainsFunc(p.ISR, func(id int32) bool { return !affects(id) }):
-		case p.AwaitsLogComparison() && len(slices.DeleteFunc(slices.Clone(p.Replicas), affects)) < 2 &&
-			// no second log can confirm the unverified one (rule S10)
-			slices.ContainsFunc(slices.Concat(p.ISR, p.ELR), affects):
+		case awaitsSecondMember(p, affects):
 		case p.Leader == metadata.NoLeader || p.Leader == out:
 			return fmt.Sprintf("%s-%d has leader %d and ISR %d", p.Topic, p.ID, p.Leader, p.ISR)
 		case c.LeaderReplica(p) == nil:
