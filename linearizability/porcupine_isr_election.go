@@ -65,6 +65,9 @@ func (l *isrLogs) election(before, next *replication.PartitionState) *isrElectio
 		return nil
 	}
 	e, members := &isrElection{logs: l, winner: l.latest[next.Leader]}, next.Compared
+	if len(members) == 1 { // a lone member must wait for a second one (rule S10)
+		members = slices.Concat(members, before.ISR, before.ELR)
+	}
 	if len(members) == 0 && !next.Recovering && next.Epoch == before.Epoch+1 {
 		members = slices.Concat(before.ISR, before.ELR)
 		e.isUncertain = before.Leader == replication.None && len(before.Unverified) > 0

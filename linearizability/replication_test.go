@@ -120,7 +120,7 @@ func TestElectionMustKeepCommittedRecords(t *testing.T) {
 		"the member lost the record":        {[]string{member, "$1 end=1 durable=1"}, true},
 		"the member is corrupt":             {[]string{member, "$0 corrupt=true"}, true},
 		"either member may have been alone": {twoMembers, true},
-		"the empty member was alone":        {append([]string{election, "$1 compared=2"}, twoMembers...), true},
+		"the empty member was alone":        {append([]string{election, "$1 compared=2"}, twoMembers...), false},
 		"both members took part":            {append([]string{election, "$1 compared=4,2"}, twoMembers...), false},
 	} {
 		report, err := examineText(editedHistory(t, "testdata/stale_election.txt", c.edits...))

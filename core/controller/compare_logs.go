@@ -1,7 +1,6 @@
 package controller
 
 import (
-	"cmp"
 	"fmt"
 	"slices"
 	"time"
@@ -155,10 +154,24 @@ func (c *Controller) decideComparison(p *metadata.Partition, reports []*logRepor
 	case len(members) > 1, len(reports) == len(p.Replicas):
 	case c.reporters.At(member.broker).firstHeartbeat > deadline:
 		return nil // the other brokers may be starting too
-	case len(reports) == 1 && cmp.Or(len(p.ISR)+len(p.ELR), len(p.LastKnownELR)) > 1 && !c.allowsUncleanElection(p.Topic):
-		return nil // nothing confirms this log, and an absent replica has every committed record
+	case hasAbsentMember(p, reports) && !c.allowsUncleanElection(p.Topic):
+		// The log of a replica that is no member confirms nothing: records may have been committed
+		// since it left, and the one member that reported may have lost exactly those.
+		return nil
 	}
 	return bestReport(reports)
+}
+
+// hasAbsentMember reports whether a member of the ISR or the ELR has not reported. If both are
+// empty, their last members count.
+func hasAbsentMember(p *metadata.Partition, reports []*logReport) bool {
+	members := slices.Concat(p.ISR, p.ELR)
+	if len(members) == 0 {
+		members = p.LastKnownELR
+	}
+	return slices.ContainsFunc(members, func(id int32) bool {
+		return !slices.ContainsFunc(reports, func(r *logReport) bool { return r.broker == id })
+	})
 }
 
 // bestReport applies BestLog to one or more reports.

@@ -88,7 +88,9 @@ func TestLogComparison(t *testing.T) {
 		{"deleted records stay deleted", "3", logs{1: full, 2: from(50, full)}, "2[2]", ""},
 		{"an emptied log is not a short one", "3", logs{1: old, 2: from(100, logOf(100))}, "2[2]", ""},
 		{"one of two members returns alone", "2", logs{2: old}, "-1[]", "-1[]"},
-		{"one member and a former member return", "2", logs{1: old, 2: full}, "-1[]", "2[2]"},
+		{"one member and a former member return", "2", logs{1: old, 2: full}, "-1[]", "-1[]"},
+		{"a former member confirms no equal log", "2", logs{1: full, 2: full}, "-1[]", "-1[]"},
+		{"nor does it replace an absent member", "2", logs{1: full, 2: old}, "-1[]", "-1[]"},
 		{"no member returns", "1", logs{1: full, 2: full}, "-1[]", "-1[]"},
 		{"the only member returns alone", "1", logs{3: full}, "-1[]", "3[3]"},
 		{"the only member is restored", "1", logs{1: logOf(50, 0, 0), 2: full, 3: old}, "2[2]", ""},
@@ -139,6 +141,38 @@ func TestLogComparison(t *testing.T) {
 				t.Errorf("awaits a comparison: %t, and the controller logs %q", p.AwaitsLogComparison(), lines)
 			}
 		})
+	}
+}
+
+// Of the members 2 and 3, broker 2 returns with an older log, together with the former member 1.
+// The wait for broker 3 ends with its report, or with an unclean election.
+func TestWaitForAbsentMemberEnds(t *testing.T) {
+	for want, end := range map[string]func(*harness){
+		"3[3]": func(r *harness) {
+			r.crashAndRestart(3)
+			r.reportLogs(map[int32]metadata.LogSummary{3: logOf(100, 0, 0)}, 2*comparisonTimeout)
+		},
+		"2[2]": func(r *harness) {
+			records, _ := r.c.ElectLeaders(protocoltest.ElectAllLeaders(protocoltest.Unclean))
+			r.append(records)
+		},
+	} {
+		r := newHarness(t, 3)
+		r.alterMinISR(4, "", "2")
+		r.create(assigned("t", []int32{1, 2, 3}))
+		for id := int32(1); id <= 3; id++ {
+			r.append(r.c.Fence(id))
+		}
+		r.crashAndRestart(1)
+		r.crashAndRestart(2)
+		logs := map[int32]metadata.LogSummary{1: logOf(10, 0, 0), 2: logOf(20, 0, 0)}
+		r.reportLogs(logs, 0)
+		if r.reportLogs(logs, 2*comparisonTimeout); r.leaderAndISR() != "-1[]" {
+			t.Fatalf("without broker 3: got %s, want no leader", r.leaderAndISR())
+		}
+		if end(r); r.leaderAndISR() != want {
+			t.Errorf("got %s, want %s", r.leaderAndISR(), want)
+		}
 	}
 }
 

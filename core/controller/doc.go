@@ -34,10 +34,11 @@
 //
 //   - Two or more: the election takes place at once. At most one member is assumed to have lost
 //     records.
-//   - One: the election takes place when all replicas have reported, or the absent ones have had
-//     one session timeout to appear.
-//   - One of several, and no other replica has reported: the election takes place when a second
-//     replica reports.
+//   - The only one: the election takes place when all replicas have reported, or the absent ones
+//     have had one session timeout to appear.
+//   - One of several: the election takes place when a second member reports. No other replica can
+//     confirm the log, because neither its caught-up epoch nor its floor (J21) bounds what was
+//     committed after it left.
 //
 // unclean.leader.election.enable ends the last wait after the session timeout; a manual unclean
 // election ends any wait at once. The metadata marks an unverified replica with a reserved

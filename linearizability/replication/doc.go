@@ -54,7 +54,7 @@
 //     replica or marked it unverified (S10) (DistrustAfterLoss).
 //
 // The model does not rank logs: ElectComplete requires the winner to have every committed record if
-// an intact member took part.
+// an intact member took part. If only one member took part, the absent members count too.
 //
 // # Why the invariants hold
 //

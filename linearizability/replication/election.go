@@ -6,10 +6,14 @@ import "math"
 // committed, so it also rejects a ranking that is wrong by design.
 
 // keepsCommitted reports whether the replicas that a log comparison promotes have every committed
-// record, or no intact member took part.
+// record, or no intact member took part. A lone member must wait for a second one (rule S10), so if
+// it did not, the absent members count too.
 func (m *Model) keepsCommitted(before *Metadata, promoted, compared Set) bool {
 	if m.withCommitted(promoted) == promoted || !m.Observed.Has(before.Members()|compared) {
 		return true
+	}
+	if compared.Len() == 1 {
+		compared |= before.Members()
 	}
 	if compared != 0 {
 		return m.intact(compared) == 0

@@ -125,6 +125,27 @@ func playStaleReplica(r *scenario.Run) {
 	r.Settle()
 	r.Start(a, b, c)
 	expectValues(r, "base", "committed")
+	restoreBesideStaleReplica(r, "base", "committed")
+}
+
+// restoreBesideStaleReplica restores one of two ISR members from a backup, and starts it with a
+// replica that had left the ISR. Only the other member has the last record, and it returns late.
+func restoreBesideStaleReplica(r *scenario.Run, values ...string) {
+	ids := scenario.Shuffled(r, r.Brokers())
+	stale, restored, intact := ids[0], ids[1], ids[2]
+	r.Kill(stale)
+	r.Settle()
+	backup := r.Disk(restored).Snapshot()
+	r.Write(electionTopic, 0, r.Values("last"))
+	r.Step("both ISR members crash, broker %d is restored, and broker %d stays down", restored, intact)
+	r.Kill(restored)
+	r.Kill(intact)
+	r.Cluster.(scenario.Copies).Restore(restored, backup)
+	r.Start(stale, restored)
+	r.Sleep(12 * time.Second) // longer than broker.session.timeout.ms
+	r.Settle()
+	r.Start(intact)
+	expectValues(r, append(values, "last")...)
 }
 
 // appendAndCrash waits until the broker leads, appends a record that cannot commit, and kills it.
