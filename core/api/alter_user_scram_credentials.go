@@ -1,6 +1,7 @@
 package api
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 
@@ -16,7 +17,7 @@ import (
 // alterUserScramCredentials forwards the request to the controller, and logs a warning if
 // credentials crossed the network unencrypted. They are still accepted, because Kafka accepts them
 // and its tools send them.
-func (h *Handlers) alterUserScramCredentials(t *task.Task, r *wire.Request) {
+func (h *Handlers) alterUserScramCredentials(_ *task.Task, r *wire.Request) {
 	m := r.Message.(*protocol.AlterUserScramCredentialsRequest)
 	if len(m.Upsertions) > 0 && h.options.IsRemotePlaintext != nil && h.options.IsRemotePlaintext(r.Connection()) {
 		event.SecurityPlaintextCredential.Logf(h.env.Talk,
@@ -28,7 +29,30 @@ func (h *Handlers) alterUserScramCredentials(t *task.Task, r *wire.Request) {
 		h.reject(r, err)
 		return
 	}
-	h.serveForwarded(t, r)
+	h.forward(r, m, nil, func(response protocol.Message) {
+		noteConfiguredUsers(h.options.Settings(), response.(*protocol.AlterUserScramCredentialsResponse))
+		h.specs.Of(m).Respond(r, response)
+	})
+}
+
+// noteConfiguredUsers adds a message to each successful result whose user also has a password in
+// this broker's config, which no request changes. Such a change is not rejected, because Kafka
+// allows it, and a migration from PLAIN to SCRAM needs it. "barnabas user" prints the message.
+func noteConfiguredUsers(s *config.Settings, response *protocol.AlterUserScramCredentialsResponse) {
+	var users []config.User
+	for _, l := range s.AllListeners() {
+		if l.Protocol.HasSASL() {
+			users = append(users, s.Users(l.Name)...)
+		}
+	}
+	for i := range response.Results {
+		row := &response.Results[i]
+		at := slices.IndexFunc(users, func(u config.User) bool { return u.Name == row.User })
+		if at >= 0 && row.ErrorCode == protocol.ErrNone {
+			row.ErrorMessage = protocol.String(fmt.Sprintf("the broker config also defines this user; "+
+				"for %s, the password there stays valid and overrides any other", cmp.Or(users[at].Mechanism, "all mechanisms")))
+		}
+	}
 }
 
 // checkNodeUsers rejects a change of a user that a SCRAM JAAS config defines, because the

@@ -75,7 +75,7 @@ func prepareUserDelete(p *cli.Program, flags *pflag.FlagSet) func() int {
 		defer s.Close()
 		code := cli.ExitOK
 		for _, name := range names {
-			if err := deleteUser(s, name); err != nil {
+			if err := deleteUser(p, s, name); err != nil {
 				code = p.Fail(path, fmt.Errorf("user %s: %w", cli.SafeName(name), err))
 				continue
 			}
@@ -107,25 +107,27 @@ func describeCredentials(s *client.Session, name string) ([]kadm.CredInfo, error
 	return u.CredInfos, nil
 }
 
-func deleteUser(s *client.Session, name string) error {
+func deleteUser(p *cli.Program, s *client.Session, name string) error {
 	credentials, err := describeCredentials(s, name)
 	if err != nil {
 		return err
 	}
 	if len(credentials) == 0 {
-		return errors.New("the user does not exist")
+		return errors.New("the user does not exist, or only the broker config defines it")
 	}
 	var deletions []kadm.DeleteSCRAM
 	for _, c := range credentials {
 		deletions = append(deletions, kadm.DeleteSCRAM{User: name, Mechanism: c.Mechanism})
 	}
-	return alterUser(s, name, deletions, nil)
+	return alterUser(p, s, name, deletions, nil)
 }
 
 // unknownOutcomeError marks a request that may or may not have been applied.
 type unknownOutcomeError struct{ error }
 
-func alterUser(s *client.Session, name string, deletions []kadm.DeleteSCRAM, upserts []kadm.UpsertSCRAM) error {
+// alterUser changes a user's credentials. A message in a successful result is a warning: the broker
+// sends one if a password in its config stays valid.
+func alterUser(p *cli.Program, s *client.Session, name string, deletions []kadm.DeleteSCRAM, upserts []kadm.UpsertSCRAM) error {
 	response, err := s.Admin.AlterUserSCRAMs(s.Ctx, deletions, upserts)
 	if err != nil {
 		return unknownOutcomeError{client.BrokerError(err, "")}
@@ -133,6 +135,9 @@ func alterUser(s *client.Session, name string, deletions []kadm.DeleteSCRAM, ups
 	row, found := response[name]
 	if !found {
 		return unknownOutcomeError{errors.New("missing from the broker's response")}
+	}
+	if row.Err == nil && row.ErrMessage != "" {
+		p.Logf("warning: user %s: %s", cli.SafeName(name), row.ErrMessage)
 	}
 	return client.BrokerError(row.Err, row.ErrMessage)
 }

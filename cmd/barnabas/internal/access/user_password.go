@@ -199,7 +199,7 @@ func setPassword(p *cli.Program, s *client.Session, f *passwordFlags, name, pass
 	for _, m := range []kadm.ScramMechanism{kadm.ScramSha256, kadm.ScramSha512} {
 		upserts = append(upserts, kadm.UpsertSCRAM{User: name, Mechanism: m, Iterations: scramIterations, Password: password})
 	}
-	if err := alterUser(s, name, nil, upserts); err != nil {
+	if err := alterUser(p, s, name, nil, upserts); err != nil {
 		if errors.As(err, new(unknownOutcomeError)) {
 			return fmt.Errorf("user %s: the new password may or may not be in effect; it is saved in %s: %w", cli.SafeName(name), next, err)
 		}
