@@ -109,7 +109,8 @@ func (s *restoreModel) killAll() {
 	}
 }
 
-// restart starts the brokers. After a crash of the whole cluster, two of the three must be enough.
+// restart starts the brokers. After a crash of the whole cluster, two of the three must be enough,
+// unless one of them has noticed its loss.
 func (s *restoreModel) restart() {
 	r := s.r
 	returning := scenario.Shuffled(r, r.Brokers())
@@ -117,17 +118,28 @@ func (s *restoreModel) restart() {
 		r.Step("only the brokers %d return", returning[1:])
 		r.Start(returning[1:]...)
 		r.Settle()
-		s.compare()
+		s.compare(returning[0])
 		returning = returning[:1]
 	}
 	r.Start(returning...)
 	r.Calm()
 	s.write()
-	s.compare()
+	s.compare(0)
 }
 
-func (s *restoreModel) compare() {
+// awaits reports whether a partition has to wait for the absent broker: the victim has returned
+// with evidence of loss and is no member anymore, so only one member is running (rule S10).
+func (s *restoreModel) awaits(partition, absent int32) bool {
+	p := s.r.Partition(restoreTopic, partition)
+	return p.AwaitsLogComparison() && p.IsInISROrELR(absent) && !p.IsInISROrELR(s.victim)
+}
+
+// compare checks the records of all partitions. absent is the broker that is still down, or 0.
+func (s *restoreModel) compare(absent int32) {
 	for i, want := range s.written {
+		if s.awaits(int32(i), absent) {
+			continue
+		}
 		var got []string
 		s.r.Within(scenario.Patience, func() string {
 			p := replicaAt(s.r, s.r.Leader(restoreTopic, int32(i)), restoreTopic, int32(i))
