@@ -75,7 +75,7 @@ func (s *Scanner) scan(count int32, visit func(i int32, r Summary) error) error 
 // buffer. It returns the record's length, or 0 if the slow path is needed.
 func (s *Scanner) nextFast(r *Summary) int {
 	p := s.buf
-	if s.source != nil || len(p) < recordBytesMin {
+	if len(p) < recordBytesMin {
 		return 0
 	}
 	length, at := varintAt(p, 0)

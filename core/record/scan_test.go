@@ -11,8 +11,8 @@ import (
 	"pgregory.net/rapid"
 )
 
-// TestAGlanceSeesWhatALookSees compares the fast path for slices with the slow path that streams
-// take.
+// TestAGlanceSeesWhatALookSees compares the fast path, for slices and for streams, with the slow
+// path.
 func TestAGlanceSeesWhatALookSees(t *testing.T) {
 	glanced := 0
 	rapid.Check(t, func(t *rapid.T) {
@@ -51,10 +51,13 @@ func TestAGlanceSeesWhatALookSees(t *testing.T) {
 		}
 		got := look(func(visit func(int32, Summary) error) error { return s.Scan(p, int32(count), visit) })
 		want := look(func(visit func(int32, Summary) error) error {
+			return scanSlowly(p, int32(count), visit)
+		})
+		streamed := look(func(visit func(int32, Summary) error) error {
 			return s.ScanStream(bytes.NewReader(p), int32(count), visit)
 		})
-		if got != want {
-			t.Fatalf("in memory: %s\nstreamed:  %s", got, want)
+		if got != want || streamed != want {
+			t.Fatalf("in memory: %s\nstreamed:  %s\nslow path: %s", got, streamed, want)
 		}
 		s.buf, s.source = p, nil
 		if s.nextFast(new(Summary)) > 0 {
@@ -63,6 +66,40 @@ func TestAGlanceSeesWhatALookSees(t *testing.T) {
 	})
 	if glanced == 0 {
 		t.Error("no record took the fast path")
+	}
+}
+
+// scanSlowly is Scanner.Scan without the fast path.
+func scanSlowly(p []byte, count int32, visit func(int32, Summary) error) error {
+	s := Scanner{buf: p}
+	for i := range count {
+		var r Summary
+		if err := s.next(&r); err != nil {
+			return fmt.Errorf("record %d of %d: %w", i, count, err)
+		}
+		if err := visit(i, r); err != nil {
+			return err
+		}
+	}
+	if len(s.buf) > 0 {
+		return fmt.Errorf("%w: bytes follow the last of %d records", ErrInvalid, count)
+	}
+	return nil
+}
+
+// BenchmarkScanStream scans 300 records of 100 bytes, as they come from a decompressor.
+func BenchmarkScanStream(b *testing.B) {
+	const count = 300
+	builder := NewBuilder(nil, 0, 0)
+	for i := range int64(count) {
+		builder.Append(1_700_000_000_000+i/10, nil, make([]byte, 100))
+	}
+	p := builder.Finish(0)[HeaderBytes:]
+	var s Scanner
+	for b.Loop() {
+		if err := s.ScanStream(bytes.NewReader(p), count, nil); err != nil {
+			b.Fatal(err)
+		}
 	}
 }
 
