@@ -22,6 +22,9 @@ func (tail logTail) search(offset record.Offset) int {
 		}
 		return n
 	}
+	if n == 0 || tail[0].end > offset { // a scan of older batches searches for each of them
+		return 0
+	}
 	return sort.Search(n, func(i int) bool { return tail[i].end > offset })
 }
 

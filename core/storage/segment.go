@@ -28,12 +28,11 @@ func (list segmentList) containing(offset record.Offset) *logSegment {
 
 // withBase returns the segment with the given base offset, or nil.
 func (list segmentList) withBase(base record.Offset) *logSegment {
-	for _, s := range list {
-		if s.base == base {
-			return s
-		}
+	i := sort.Search(len(list), func(i int) bool { return list[i].base >= base })
+	if i == len(list) || list[i].base != base {
+		return nil
 	}
-	return nil
+	return list[i]
 }
 
 // find returns the position in the list of the segments to be replaced. ok is false if one of them
