@@ -22,7 +22,8 @@
 //	WriteAt, other         on completion in the page cache, until Sync
 //	WriteCached            always the page cache
 //	ReadAt, whole blocks   O_DIRECT, unless the file has cached writes since the last Sync
-//	ReadCached, View       the same, unless the page cache has the whole range (Linux 6.5 and later)
+//	ReadCached, View       the same, unless the page cache has the whole range (Linux 6.5 and later),
+//	                       or the range was read recently (read_history.go)
 //
 // Support for O_DIRECT says nothing about a file system's durability. Describe reports its type.
 //

@@ -13,9 +13,9 @@ func isBlockAligned(p []byte, offset int64) bool {
 	return len(p) > 0 && len(p)%env.BlockBytes == 0 && offset%env.BlockBytes == 0 && isAligned(p)
 }
 
-// read implements ReadAt and, if the page cache is preferred, ReadCached.
-func (f *file) read(p []byte, offset int64, preferCache bool) (read int, err error) {
-	if isBlockAligned(p, offset) && !f.gate.isDirty() && !(preferCache && f.inPageCache(p, offset)) {
+// read reads directly if it can, unless useCache is set.
+func (f *file) read(p []byte, offset int64, useCache bool) (read int, err error) {
+	if isBlockAligned(p, offset) && !f.gate.isDirty() && !useCache {
 		if read = f.readDirect(p, offset); read == len(p) || f.endsAt(offset+int64(read)) {
 			return read, nil
 		}
@@ -26,16 +26,6 @@ func (f *file) read(p []byte, offset int64, preferCache bool) (read int, err err
 		return err
 	})
 	return read, err
-}
-
-// inPageCache reports whether the page cache has the whole range. Copying from there is faster and
-// leaves the device free for other I/O.
-func (f *file) inPageCache(p []byte, offset int64) (all bool) {
-	_ = f.withAnyDescriptor(func(descriptor int) error {
-		all = isCached(descriptor, offset, len(p))
-		return nil
-	})
-	return all
 }
 
 // readDirect issues one direct read, which may stop short at the end of the file or at a device

@@ -63,3 +63,31 @@ func TestReadsLookIntoThePageCache(t *testing.T) {
 		}
 	})
 }
+
+// The second reader of a range brings it into the page cache. Direct writes that extend the file
+// leave it there, and readers see them.
+func TestRepeatedReadsFillThePageCache(t *testing.T) {
+	openDirect(t, func(s *task.Task, d *Disk, f *file) {
+		const size = 4 << 20 // larger than any folio
+		p, got := d.Buffer(2*size), d.Buffer(size)
+		for i := range p {
+			p[i] = byte(i / 1000)
+		}
+		must(t, s, f.WriteSync(p[:size+env.BlockBytes], 0))
+		for reader := range 3 {
+			before := deviceBytesRead(t)
+			must(t, s, f.ReadCached(got, 0))
+			if n := deviceBytesRead(t) - before; (n >= size) != (reader < 2) || reader == 2 && n > 0 || !bytes.Equal(got, p[:size]) {
+				t.Errorf("reader %d: %d bytes came from the device; equal: %t", reader, n, bytes.Equal(got, p[:size]))
+			}
+			if n := residentPages(t, f.path); reader == 0 && n > 0 {
+				t.Errorf("the first reader left %d pages in the cache", n)
+			}
+			must(t, s, f.WriteSync(p[size:size+(reader+2)*env.BlockBytes], size))
+			tail := got[:(reader+2)*env.BlockBytes]
+			if must(t, s, f.ReadCached(tail, size)); !bytes.Equal(tail, p[size:][:len(tail)]) {
+				t.Errorf("reader %d does not see the last write", reader)
+			}
+		}
+	})
+}

@@ -11,7 +11,7 @@ type readRequest struct {
 	file        *file // kept open for the request
 	buffer      []byte
 	offset      int64
-	preferCache bool // use the page cache if it has the range
+	preferCache bool // see shouldReadCached
 	bytesRead   int
 	err         error
 }
@@ -23,8 +23,8 @@ func (f *file) ReadAt(p []byte, offset int64) *task.Pending[int] {
 	return f.startRead(p, offset, false)
 }
 
-// ReadCached reads at offset, from the page cache if that has the whole range, and otherwise as
-// ReadAt does.
+// ReadCached reads at offset, through the page cache if that has the whole range or the range was
+// read recently, and otherwise as ReadAt does.
 func (f *file) ReadCached(p []byte, offset int64) *task.Pending[int] {
 	return f.startRead(p, offset, true)
 }
@@ -41,7 +41,7 @@ func (f *file) startRead(p []byte, offset int64, preferCache bool) *task.Pending
 }
 
 func (r *readRequest) run() {
-	read, err := r.file.read(r.buffer, r.offset, r.preferCache)
+	read, err := r.file.read(r.buffer, r.offset, r.preferCache && r.file.shouldReadCached(r.offset, len(r.buffer)))
 	r.bytesRead, r.err = read, wrapError("read", r.file.path, err)
 	r.file.release()
 	r.file.disk.post(r)

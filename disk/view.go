@@ -76,14 +76,17 @@ func (f *file) view(offset int64, size int, inspect env.ViewInspector) (*region,
 		d.viewCounts.cached.Add(1)
 		return r, nil
 	}
-	if r := f.mapIfRepeated(p, inspect); r != nil {
-		d.viewCounts.mapped.Add(1)
-		return r, nil
+	isRepeated := d.readHistory.record(f.path, offset, size)
+	if isRepeated {
+		if r := f.mapRange(p, inspect); r != nil {
+			d.viewCounts.mapped.Add(1)
+			return r, nil
+		}
 	}
 	d.viewCounts.read.Add(1)
 	skip := int(offset % env.BlockBytes)
 	r := &region{disk: d, fileRange: p, pages: d.Buffer(skip + size)}
-	n, err := f.read(r.pages, offset-int64(skip), true)
+	n, err := f.read(r.pages, offset-int64(skip), isRepeated || f.inPageCache(offset-int64(skip), len(r.pages)))
 	if err == nil {
 		r.bytes = r.pages[min(skip, n):min(skip+size, n)]
 		r.inspected, err = inspect(r.bytes)

@@ -2,7 +2,6 @@ package disk
 
 import (
 	"fmt"
-	"hash/maphash"
 	"os"
 	"runtime/debug"
 	"sync"
@@ -31,13 +30,10 @@ type mappings struct {
 	count       int
 	regionCount atomic.Int32 // number of mapped regions
 	truncating  map[inode]int
-
-	seed maphash.Seed
-	seen [1 << 13]atomic.Uint64 // hashes of recently requested ranges
 }
 
 func (m *mappings) init() {
-	m.regions, m.truncating, m.seed = make(map[inode]map[*region]bool), make(map[inode]int), maphash.MakeSeed()
+	m.regions, m.truncating = make(map[inode]map[*region]bool), make(map[inode]int)
 	// in older kernels, MADV_POPULATE_READ is missing or may retry a bad sector forever
 	m.unsupported = !kernelAtLeast(6, 9)
 }
@@ -54,17 +50,11 @@ func kernelAtLeast(major, minor int) bool {
 	return a > major || a == major && b >= minor
 }
 
-// seenRecently reports whether the range was requested recently, and records this request.
-func (m *mappings) seenRecently(p fileRange) bool {
-	sum := maphash.Comparable(m.seed, p) | 1
-	return m.seen[sum>>51].Swap(sum) == sum
-}
-
-// mapIfRepeated maps a range that was requested before. It returns nil if the range must be read
-// instead: it is new, it cannot be mapped, or there is an error that a read will report properly.
-func (f *file) mapIfRepeated(p fileRange, inspect env.ViewInspector) *region {
+// mapRange maps a range. It returns nil if the range must be read instead: it cannot be mapped, or
+// there is an error that a read will report properly.
+func (f *file) mapRange(p fileRange, inspect env.ViewInspector) *region {
 	m := &f.disk.mappings
-	if m.unsupported || f.gate.isDirty() || !m.seenRecently(p) || p.offset+int64(p.size) > p.fileSize {
+	if m.unsupported || f.gate.isDirty() || p.offset+int64(p.size) > p.fileSize {
 		return nil
 	}
 	r := &region{disk: f.disk, fileRange: p, mapped: true}

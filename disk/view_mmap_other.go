@@ -15,6 +15,6 @@ func (*mappings) isMapped(inode) bool { return false }
 
 func (*mappings) detachAll(inode) error { return nil }
 
-func (f *file) mapIfRepeated(fileRange, env.ViewInspector) *region { return nil }
+func (f *file) mapRange(fileRange, env.ViewInspector) *region { return nil }
 
 func (f *file) truncateUnmapped(size int64) error { return f.setLength(size) }
