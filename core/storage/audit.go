@@ -131,6 +131,19 @@ func (c *readCache) audit(a *assert.Audit) {
 	if bytes != c.bytes || unread != c.unreadBytes {
 		a.Failf("read cache bytes: actual %d (%d unread), counter %d (%d unread)", bytes, unread, c.bytes, c.unreadBytes)
 	}
+	c.coalesced.audit(a)
+}
+
+func (c *runCache) audit(a *assert.Audit) {
+	bytes := 0
+	for _, r := range c.runs {
+		if bytes += len(r.memory); r.refs < 1 || a.Quiet && r.refs > 1 {
+			a.Failf("the coalesced run at offset %d has %d references", r.base, r.refs)
+		}
+	}
+	if bytes != c.bytes {
+		a.Failf("coalesced bytes: actual %d, counter %d", bytes, c.bytes)
+	}
 }
 
 // HasConfig reports whether c is the log's current config.

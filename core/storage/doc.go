@@ -122,7 +122,8 @@
 // for it, except for one per fetch, so prefetching does not evict unsent data
 // (core/storage/read_admission.go). The same holds for reads of the journal file. About 256 loads
 // run at once, and further prefetches queue. Fetches keep about 4 MiB of reads in flight, because
-// commits queue behind them.
+// commits queue behind them. Room that the cache does not need holds contiguous copies of small
+// batches from the journal's memory, which fetches share (core/storage/read_coalesce.go).
 //
 // Compaction writes new segments and swaps them in with one journal entry, so a crash leaves either
 // the old or the new segments. It removes aborted records, and keeps a transaction's marker while
@@ -312,8 +313,10 @@
 // file range, the range is copied before the file is written or truncated. Why: a slow client could
 // receive a mix of old and new batches.
 //
-// Rule A4. Records read from a file are checksummed before they are sent. Why: most consumers do
-// not verify them, and followers would store the corruption.
+// Rule A4. Records read from a file are checksummed before they are sent, also if they come
+// from the page cache. Gap: a page of a mapped range that the kernel evicts before it is sent is read
+// again without a checksum. Why: most consumers do not verify them, and followers would store the
+// corruption.
 //
 // Rule A5. The first start creates one journal segment, and the rest in the background. Why:
 // creating all of them takes seconds.

@@ -29,10 +29,13 @@ type Slice struct {
 	FromFile     bool          // some batches came from the read cache
 	pins         []pin
 	pendingEmpty batchView // an empty batch that may be merged with the next
-	lastPartEnd  uint32    // end of the last part within its backing memory
+	lastPartEnd  uint32    // end of the last part within its backing memory, or noPartEnd
 
 	poison bool // overwrite each batch's bytes after use, in simulation; see Batches
 }
+
+// noPartEnd is the lastPartEnd of a Slice whose last part is a coalescedRun, which no batch extends.
+const noPartEnd = math.MaxUint32
 
 // Batches yields the batches one by one. Each batch's bytes are valid only until the next
 // iteration, because the log reuses its memory. Reuse may happen much later, so in simulation the
@@ -244,7 +247,7 @@ func (rd *logReader) viewBatch(at record.Offset, toSend bool, cursor *batchCurso
 		v, ok := l.directory.readCache.find(l, at, toSend, cursor)
 		return v, ok, nil
 	}
-	cursor.chunk, cursor.tail = pinned, l.tail[i+1:]
+	cursor.log, cursor.chunk, cursor.tail = l, pinned, l.tail[i+1:]
 	return batchView{b.base, b.end, p, from, pinned}, true, nil
 }
 

@@ -85,6 +85,7 @@ type readCache struct {
 	searches      int // how often a read had to search for a batch, in the arena too
 	queued        ordered.Queue[*inflightLoad]
 	journalLoads  []journalLoad
+	coalesced     runCache
 	bytes         int
 	unreadBytes   int            // the part of bytes in ranges that are not consumed
 	ranges        []*cachedRange // oldest first
@@ -99,7 +100,8 @@ func newReadCache(e env.Env) readCache {
 		slots:     perFetch * perFetch, // for as many fetches as each has loads
 		softLimit: e.Limits.Of(env.LimitColdRetained), hardLimit: e.Limits.Of(env.LimitColdCache),
 		disk: e.Disk, loop: e.Loop, byLog: make(map[LogNumber][]*cachedRange),
-		gate: readGate{limit: e.Limits.Of(env.LimitColdCache) / readGateDivisor},
+		coalesced: runCache{byLog: make(map[LogNumber][]*coalescedRun)},
+		gate:      readGate{limit: e.Limits.Of(env.LimitColdCache) / readGateDivisor},
 	}
 }
 
@@ -180,6 +182,7 @@ func (c *readCache) add(r *cachedRange) {
 	of := c.byLog[r.log]
 	c.byLog[r.log] = slices.Insert(of, sort.Search(len(of), func(i int) bool { return of[i].base() > r.base() }), r)
 	c.evict()
+	c.trimRuns()
 }
 
 // evict drops the oldest ranges, last of all those that a reader awaits, and never the newest.
@@ -249,6 +252,7 @@ func (c *readCache) free(r *cachedRange) {
 
 // invalidate drops all of a log's ranges, because its offsets may now refer to different records.
 func (c *readCache) invalidate(log LogNumber) {
+	c.coalesced.invalidate(log)
 	for len(c.byLog[log]) > 0 {
 		c.drop(c.byLog[log][0])
 	}

@@ -9,6 +9,7 @@ import (
 // same arena chunk or cached range need no search and no pin of their own, which would be most of
 // the cost of a small batch. A cursor is valid within one call of Log.Read.
 type batchCursor struct {
+	log   *Log
 	chunk journal.Pin
 	tail  logTail
 
@@ -26,14 +27,21 @@ func (c *batchCursor) extend(s *Slice, at, limit record.Offset, bytesMax int) re
 	follows := func(base, end record.Offset, bytes uint32) bool {
 		return base == at && end <= limit && bytes > record.HeaderBytes && s.Bytes+int(bytes) <= bytesMax
 	}
-	for ; len(c.tail) > 0; c.tail = c.tail[1:] {
+	for uncopied := 0; len(c.tail) > 0; {
 		b := &c.tail[0]
 		p, from, ok := c.chunk.Appended(b.location, b.bytes)
 		if !ok || !follows(b.base, b.end, b.bytes) || !b.matchesHeader(p) {
 			break
 		}
+		if uncopied <= 0 && s.ToSend && b.bytes <= maxCoalescedBatchBytes {
+			if uncopied, ok = c.addCoalesced(s, limit, bytesMax); ok {
+				at = s.End
+				continue
+			}
+		}
 		s.addPinned(p, from, b.end)
-		at = b.end
+		at, c.tail = b.end, c.tail[1:]
+		uncopied--
 	}
 	for ; len(c.batches) > 0; c.batches = c.batches[1:] {
 		b := &c.batches[0]
