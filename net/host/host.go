@@ -1,14 +1,16 @@
 // Package host drives a task.Loop in production.
 //
-// Connections, files and signals post inputs to the host's inbox. The loop goroutine takes the
-// whole inbox as one step, so inputs that accumulate while it is busy share one wakeup, one journal
-// commit and one socket write. A step receives the same things here as in the simulator (rule T1):
-// two lists of inputs and one timestamp.
+// Connections, files and signals post inputs to the host's inbox. A step takes the whole inbox, so
+// inputs that accumulate while the loop is busy share one journal commit and one socket write. A
+// step receives the same things here as in the simulator (rule T1): two lists of inputs and one
+// timestamp.
 //
-//	Post → inbox → Loop.Step → flush hooks
+//	Post → inbox → Loop.Step → flush hooks → deferred functions
 //
-// The loop never polls: when idle, it sleeps until a post or its next deadline. The goroutine is
-// not locked to a thread, because waking a locked one takes 18 µs or more.
+// One goroutine at a time holds the loop. Waking a thread costs more than most steps, so a goroutine
+// that has inputs may run the step itself (Drive). Run's goroutine runs the others, and sleeps until
+// a post or the next deadline. Work that needs no broker state, such as socket writes, is deferred
+// until the step has released the loop.
 //
 // The package does no I/O itself. Packages net and disk do, and post the results.
 package host
@@ -38,7 +40,9 @@ type Host struct {
 	start     time.Time
 	wall      env.Timestamp // wall clock time of the current step
 	stepStart time.Time
+	stepHooks []func() // run before each step
 	flushes   []func() // run after each step
+	deferred  []func() // of the current step
 	stopHooks []func(done func())
 	endHooks  []func()
 	busy      atomic.Int64 // nanoseconds spent in steps and their flush hooks
@@ -49,18 +53,21 @@ type Host struct {
 	mu          sync.Mutex
 	completions []task.Input
 	arrivals    []task.Input
-	sleeping    bool
-	finished    bool // posts are dropped
-	exiting     bool // the loop exits after the current step
+	isHeld      bool         // a goroutine is running a step, or Run has not begun
+	deadline    task.Instant // of the loop, while it is not held
+	finished    bool         // posts are dropped
+	exiting     bool         // no further step starts
 	reason      error
 
-	wake chan struct{} // signaled by a post that finds the loop asleep
-
-	alarm         *time.Timer // wakes the loop at alarmDeadline
+	alarm         *time.Timer // wakes Run's goroutine at alarmDeadline
 	alarmDeadline task.Instant
-	spare         [2][]task.Input // the previous step's input slices, for reuse
-	pendingStops  int
-	sleeps        int // number of times the loop has slept, for tests
+
+	steps sync.WaitGroup // steps in progress, including their deferred functions
+	wake  chan struct{}  // wakes Run's goroutine
+
+	spare        [2][]task.Input // the previous step's input slices, for reuse
+	pendingStops int
+	sleeps       int // number of times Run's goroutine has slept, for tests
 }
 
 // maxIdleTasks is the size of the task pool, which matches the tasks that a checkpoint starts at
@@ -71,10 +78,10 @@ const maxIdleTasks = 32
 func New(options Options) *Host {
 	h := &Host{
 		loop: task.NewLoop(0, nil), log: options.Log, start: time.Now(),
-		wake: make(chan struct{}, 1), alarmDeadline: task.Never,
+		wake: make(chan struct{}, 1), alarmDeadline: task.Never, isHeld: true,
 	}
 	h.wall, h.stepStart = env.Timestamp(h.start.UnixMilli()), h.start
-	h.alarm = time.AfterFunc(time.Hour, h.wakeIfSleeping)
+	h.alarm = time.AfterFunc(time.Hour, h.signalWake)
 	h.alarm.Stop()
 	h.loop.KeepTasks(maxIdleTasks)
 	return h
@@ -98,6 +105,9 @@ func (h *Host) Env(disk env.Disk, network env.Network) env.Env {
 		Elapsed: func() time.Duration { return time.Since(h.stepStart) },
 	}
 }
+
+// BeforeStep registers hook to run on the loop before every step. Call it before Run.
+func (h *Host) BeforeStep(hook func()) { h.stepHooks = append(h.stepHooks, hook) }
 
 // AfterStep registers flush to run on the loop after every step, in registration order. Call it
 // before Run.
@@ -126,7 +136,7 @@ func (h *Host) exit() {
 	h.mu.Lock()
 	h.exiting = true
 	h.mu.Unlock()
-	h.wakeIfSleeping()
+	h.signalWake()
 }
 
 type clock struct{ h *Host }

@@ -17,36 +17,32 @@ func (c Call) Happen() { c() }
 // Post queues an input for the loop, as a completion or an arrival. It may be called from any
 // goroutine and never blocks. Inputs are dropped after the host has finished.
 func (h *Host) Post(in task.Input, completion bool) {
-	h.mu.Lock()
-	if h.finished {
-		h.mu.Unlock()
-		return
+	if isFree := h.enqueue(in, completion); isFree {
+		h.signalWake()
 	}
-	if completion {
+}
+
+// Queue is Post for a goroutine that calls Drive next, or that is within Drive. It wakes no other
+// goroutine.
+func (h *Host) Queue(in task.Input, completion bool) { h.enqueue(in, completion) }
+
+// enqueue adds an input to the inbox, and reports whether no goroutine holds the loop. One that
+// does checks the inbox again after its step.
+func (h *Host) enqueue(in task.Input, completion bool) (isFree bool) {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	switch {
+	case h.finished:
+		return false
+	case completion:
 		h.completions = append(h.completions, in)
-	} else {
+	default:
 		h.arrivals = append(h.arrivals, in)
 	}
-	asleep := h.sleeping
-	h.sleeping = false
-	h.mu.Unlock()
-	if asleep {
-		h.signalWake()
-	}
+	return !h.isHeld
 }
 
-// wakeIfSleeping wakes the loop if it is asleep.
-func (h *Host) wakeIfSleeping() {
-	h.mu.Lock()
-	asleep := h.sleeping
-	h.sleeping = false
-	h.mu.Unlock()
-	if asleep {
-		h.signalWake()
-	}
-}
-
-// signalWake never blocks, because one pending signal is enough to wake the loop.
+// signalWake wakes Run's goroutine. It never blocks, because one pending signal is enough.
 func (h *Host) signalWake() {
 	select {
 	case h.wake <- struct{}{}:
@@ -54,8 +50,8 @@ func (h *Host) signalWake() {
 	}
 }
 
-// Run runs the loop on the calling goroutine. It returns nil once stop is closed and all AtStop
-// hooks are done, or else the reason passed to Fail.
+// Run runs the loop until it ends. It returns nil once stop is closed and all AtStop hooks are
+// done, or else the reason passed to Fail.
 func (h *Host) Run(stop <-chan struct{}) error {
 	ended := make(chan struct{})
 	var watcher sync.WaitGroup
@@ -66,18 +62,107 @@ func (h *Host) Run(stop <-chan struct{}) error {
 		case <-ended:
 		}
 	})
-	for h.step() {
+	h.release()
+	for !h.isExiting() {
+		if !h.tryStep(nil) {
+			h.sleeps++
+			<-h.wake
+		}
 	}
+	h.steps.Wait()
 	close(ended)
 	watcher.Wait()
 	return h.finish()
 }
 
-// step waits for work and runs one step. It reports whether to continue.
-func (h *Host) step() bool {
-	completions, arrivals, ending := h.takeInputs()
-	if ending {
+func (h *Host) isExiting() bool {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	return h.exiting
+}
+
+// drivenSteps is how many steps one call of Drive runs at most: one for the caller's inputs, and one
+// for the completions of what that step sent.
+const drivenSteps = 2
+
+// Drive runs the steps that are due on the calling goroutine, unless another one holds the loop.
+// That saves waking a thread. It returns soon, and leaves further steps to Run's goroutine.
+// afterStep, if not nil, is called after each step, before the step's deferred functions.
+//
+// Requires: the caller holds no lock that a step takes, and is not locked to its thread, because
+// tasks are coroutines.
+func (h *Host) Drive(afterStep func()) {
+	for range drivenSteps {
+		if !h.tryStep(afterStep) {
+			return
+		}
+	}
+	h.mu.Lock()
+	isDue := h.pollDue()
+	h.mu.Unlock()
+	if isDue {
+		h.signalWake()
+	}
+}
+
+// Defer queues f to run after the current step has released the loop, on the goroutine that ran the
+// step. The next step may run at the same time. f posts its results with Queue. Call Defer on the
+// loop.
+func (h *Host) Defer(f func()) { h.deferred = append(h.deferred, f) }
+
+// tryStep runs one step and its deferred functions, and reports whether a step could start.
+func (h *Host) tryStep(afterStep func()) bool {
+	h.mu.Lock()
+	if !h.pollDue() {
+		h.mu.Unlock()
 		return false
+	}
+	completions, arrivals := h.completions, h.arrivals
+	h.completions, h.arrivals, h.isHeld = h.spare[0], h.spare[1], true
+	h.steps.Add(1)
+	h.mu.Unlock()
+
+	h.step(completions, arrivals)
+	deferred := append(make([]func(), 0, 2), h.deferred...)
+	clear(h.deferred)
+	h.deferred = h.deferred[:0]
+	h.release()
+
+	if afterStep != nil {
+		afterStep()
+	}
+	for _, f := range deferred {
+		f()
+	}
+	h.steps.Done()
+	return true
+}
+
+// pollDue reports whether a step can start. If the loop is only waiting for its deadline, it arms
+// the alarm. Requires: h.mu is held.
+func (h *Host) pollDue() bool {
+	if h.isHeld || h.exiting {
+		return false
+	}
+	if len(h.completions)+len(h.arrivals) > 0 || h.deadline != task.Never && h.deadline <= h.instant(time.Now()) {
+		return true
+	}
+	h.setAlarm(h.deadline)
+	return false
+}
+
+// release lets another goroutine take the loop.
+func (h *Host) release() {
+	deadline := h.loop.NextDeadline()
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	h.isHeld, h.deadline = false, deadline
+}
+
+// step runs one step and its hooks. Requires: the caller holds the loop.
+func (h *Host) step(completions, arrivals []task.Input) {
+	for _, hook := range h.stepHooks {
+		hook()
 	}
 	now := time.Now()
 	h.wall, h.stepStart = env.Timestamp(now.UnixMilli()), now
@@ -89,34 +174,12 @@ func (h *Host) step() bool {
 	clear(arrivals)
 	h.spare = [2][]task.Input{completions[:0], arrivals[:0]}
 	h.busy.Add(int64(time.Since(now)))
-	return true
 }
 
 func (h *Host) instant(now time.Time) task.Instant { return task.Instant(now.Sub(h.start)) }
 
-// takeInputs empties the inbox, sleeping until there is an input or a deadline.
-func (h *Host) takeInputs() (completions, arrivals []task.Input, ending bool) {
-	for {
-		deadline := h.loop.NextDeadline()
-		due := deadline != task.Never && deadline <= h.instant(time.Now())
-		h.mu.Lock()
-		if due || h.exiting || len(h.completions)+len(h.arrivals) > 0 {
-			completions, arrivals = h.completions, h.arrivals
-			h.completions, h.arrivals = h.spare[0], h.spare[1]
-			ending = h.exiting
-			h.mu.Unlock()
-			return completions, arrivals, ending
-		}
-		h.sleeping = true
-		h.mu.Unlock()
-		h.sleeps++
-		h.setAlarm(deadline)
-		<-h.wake
-	}
-}
-
 // setAlarm arms the timer for the deadline. An unchanged deadline is left alone, because most
-// sleeps end with a post before it.
+// sleeps end with an input before it. Requires: h.mu is held.
 func (h *Host) setAlarm(deadline task.Instant) {
 	if deadline == h.alarmDeadline {
 		return
