@@ -43,6 +43,7 @@ func (b *Broker) saslConfig(l config.Listener, authenticated env.ConnOptions) (e
 	unauthenticated := authenticated
 	unauthenticated.FrameBytesMax = min(authenticated.FrameBytesMax, s.MaxUnauthenticatedBytes(l.Name))
 	unauthenticated.FramesHeldMax, unauthenticated.Inspect = wire.MaxUnauthenticatedFrames, wire.InspectUnauthenticated
+	unauthenticated.TryInspect = nil
 	return unauthenticated, &wire.SASLConfig{
 		Mechanisms: s.Mechanisms(l.Name), NewExchange: from.newExchange, OnFailure: b.auditLog.loginFailed, AuthenticatedOptions: authenticated,
 		Reject: func(r *wire.Request, err error) {

@@ -9,8 +9,8 @@ import (
 // Network carries Kafka frames (a 4-byte big-endian length, then that many bytes) over byte
 // streams.
 //
-// Framing and Inspect are pure and run off the loop: on the connection's goroutine in production,
-// and on delivery in the simulator. Data sent during a step is written when the step ends.
+// Framing and Inspect are pure and run off the loop: in the connection's reader in production, and
+// on delivery in the simulator. Data sent during a step is written when the step ends.
 type Network interface {
 	// Listen accepts connections at address ("host:port", with port 0 for a free one). accept runs
 	// on the loop for each connection and returns its handler. Errors: the address is in use or
@@ -26,6 +26,9 @@ type ConnOptions struct {
 	FrameBytesMax int     // a longer frame or a negative length closes the connection
 	FramesHeldMax int     // reading pauses while this many delivered frames are unreleased
 	Inspect       Inspect // may be nil
+	// TryInspect, if not nil, is Inspect for a thread that serves many connections. It returns false
+	// instead of doing work that is not linear in the frame's size, and Inspect then runs elsewhere.
+	TryInspect func(frame []byte, last Facts) (Facts, bool)
 	// Listener names the listener whose TLS config applies: the local one for accepted connections,
 	// or the remote one for dialed connections. "" means no encryption.
 	Listener string

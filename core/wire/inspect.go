@@ -88,16 +88,33 @@ func NewInspect(work env.Workers, openedMax int64) env.Inspect {
 // under limits that the simulator may have lowered. See NewInspect.
 func NewInspectWithin(work env.Workers, openedMax int64, limits env.Limits) env.Inspect {
 	nodeElements := limits.Of(env.LimitNodeElements)
-	openers := make([]batchDecoder, work.Places())
+	decoders := make([]batchDecoder, work.Places())
 	return func(frame []byte, last env.Facts) env.Facts {
-		f := resetFacts(last)
-		if f.decodeWithin(frame, nodeElements); f.Err == nil && f.Header.RequestApiKey == protocol.KeyProduce {
-			f.records = recordInspector{work: work, decoders: openers, maxBatchBytes: openedMax, remainingBytes: openedMax + decompressionFactor*int64(len(frame))}
-			f.Records = f.records.inspectProduce(&f.produce, f.Records)
-		}
-		f.decodeEnvelope()
-		return f
+		remainingBytes := openedMax + decompressionFactor*int64(len(frame))
+		records := recordInspector{work: work, decoders: decoders, maxBatchBytes: openedMax, remainingBytes: remainingBytes}
+		return inspect(frame, last, nodeElements, &records)
 	}
+}
+
+// NewTryInspect returns the env.ConnOptions.TryInspect that goes with NewInspectWithin. It declines
+// requests with compressed batches.
+func NewTryInspect(limits env.Limits) func(frame []byte, last env.Facts) (env.Facts, bool) {
+	nodeElements := limits.Of(env.LimitNodeElements)
+	return func(frame []byte, last env.Facts) (env.Facts, bool) {
+		f := inspect(frame, last, nodeElements, &recordInspector{})
+		return f, !f.records.hasSkipped
+	}
+}
+
+// inspect decodes a request, and inspects the records of a Produce request with a copy of records.
+func inspect(frame []byte, last env.Facts, nodeElements int, records *recordInspector) *Facts {
+	f := resetFacts(last)
+	if f.decodeWithin(frame, nodeElements); f.Err == nil && f.Header.RequestApiKey == protocol.KeyProduce {
+		f.records = *records
+		f.Records = f.records.inspectProduce(&f.produce, f.Records)
+	}
+	f.decodeEnvelope()
+	return f
 }
 
 // decode sets Header and Message, or Err.
@@ -137,7 +154,8 @@ type batchDecoder struct {
 
 // recordInspector inspects the batches of one produce request.
 type recordInspector struct {
-	work                          env.Workers
+	work                          env.Workers // if nil, compressed batches are skipped
+	hasSkipped                    bool
 	decoders                      []batchDecoder
 	uncompressed                  record.Inspector
 	maxBatchBytes, remainingBytes int64 // decompression limits for one batch and for the rest of the request
@@ -157,6 +175,10 @@ func (l *recordInspector) inspectProduce(m *protocol.ProduceRequest, facts []rec
 func (l *recordInspector) inspectBatch(p []byte) record.Facts {
 	if !isCompressed(p) {
 		return l.uncompressed.Inspect(p)
+	}
+	if l.work == nil {
+		l.hasSkipped = true
+		return record.Facts{}
 	}
 	worker := l.work.Enter()
 	defer l.work.Leave(worker)

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"os"
 	"reflect"
+	"slices"
 	"testing"
 
 	"barnabas/core/compress"
@@ -22,6 +23,21 @@ import (
 // inspectBatches inspects a Produce request with one partition per batch and returns the facts for
 // each.
 func inspectBatches(t testing.TB, openedMax int64, batches ...[]byte) []record.Facts {
+	frame := produceFrameOf(t, batches...)
+	facts := wire.NewInspect(env.InlineWorkers{}, openedMax)(frame, nil).(*wire.Facts)
+	if facts.Err != nil {
+		t.Fatal(facts.Err)
+	}
+	// TryInspect must agree, or decline if and only if a batch is compressed.
+	tried, isDone := wire.NewTryInspect(nil)(frame, nil)
+	isCompressed := slices.ContainsFunc(batches, func(p []byte) bool { return len(p) >= record.HeaderBytes && p[22]&7 != 0 })
+	if isDone == isCompressed || isDone && !reflect.DeepEqual(tried.(*wire.Facts).Records, facts.Records) {
+		t.Fatalf("TryInspect: got %v, %+v; want %v, %+v", isDone, tried.(*wire.Facts).Records, !isCompressed, facts.Records)
+	}
+	return facts.Records
+}
+
+func produceFrameOf(t testing.TB, batches ...[]byte) []byte {
 	request := protocol.NewProduceRequest()
 	topic := protocol.TopicProduceData{Name: "t"}
 	for _, b := range batches {
@@ -32,11 +48,7 @@ func inspectBatches(t testing.TB, openedMax int64, batches ...[]byte) []record.F
 	if err := protocol.EncodeRequest(w, protocol.RequestHeader{RequestApiVersion: 9}, request); err != nil {
 		t.Fatal(err)
 	}
-	facts := wire.NewInspect(env.InlineWorkers{}, openedMax)(w.Bytes()[4:], nil).(*wire.Facts)
-	if facts.Err != nil {
-		t.Fatal(facts.Err)
-	}
-	return facts.Records
+	return w.Bytes()[4:]
 }
 
 // compressed returns the batch with its records compressed by a client library.
