@@ -25,12 +25,11 @@ type conn struct {
 	reader        reader
 
 	// Owned by the loop.
-	handler  env.ConnHandler
-	out      []outgoing // queued in this step
-	outBytes int
-	dirty    bool // in network.dirty
-	closing  bool // Close was called
-	dead     bool // nothing more is sent
+	handler env.ConnHandler
+	out     []outgoing // queued in this step
+	dirty   bool       // in network.dirty
+	closing bool       // Close was called
+	dead    bool       // nothing more is sent
 
 	sent atomic.Int64 // bytes
 
@@ -42,8 +41,9 @@ type conn struct {
 	closableOnce    sync.Once
 
 	mu             sync.Mutex
-	queue          []outgoing // for the writer goroutine
-	writing        bool       // a writer goroutine is running
+	queue          []outgoing // flushed and not yet taken by the writer
+	spare          []outgoing // an empty slice for reuse
+	writing        bool       // a flush or a writer goroutine owns the socket's write side
 	closeRequested bool
 	readerDone     bool
 	closePosted    bool
@@ -55,6 +55,13 @@ type conn struct {
 type outgoing struct {
 	parts [][]byte
 	sent  func()
+}
+
+func (o outgoing) size() (bytes int) {
+	for _, p := range o.parts {
+		bytes += len(p)
+	}
+	return bytes
 }
 
 // newConn wraps a socket. dialled is the HOST:PORT that was dialed, or "" for an accepted
@@ -71,7 +78,7 @@ func (n *Network) newConn(socket *stdnet.TCPConn, options env.ConnOptions, diall
 	}
 	c.reader.init(c)
 	if !n.register(c) {
-		_ = socket.Close()
+		_ = c.transport.Close()
 		return nil, stdnet.ErrClosed
 	}
 	return c, nil
@@ -80,7 +87,11 @@ func (n *Network) newConn(socket *stdnet.TCPConn, options env.ConnOptions, diall
 // start sets the handler and starts reading. It runs on the loop.
 func (c *conn) start(handler env.ConnHandler) {
 	c.handler = handler
-	c.network.group.Go(c.readLoop)
+	c.network.group.Add(1)
+	c.transport.Serve(func() {
+		defer c.network.group.Done()
+		c.readLoop()
+	})
 }
 
 // ID returns the connection's unique ID.
@@ -111,14 +122,11 @@ func (c *conn) BytesSent() int64 { return c.sent.Load() }
 func (c *conn) Send(parts [][]byte, sent func()) {
 	if c.closing || c.dead {
 		if sent != nil {
-			c.network.postSentCallbacks([]func(){sent})
+			c.network.host.Post(newSentEvent([]func(){sent}), true)
 		}
 		return
 	}
 	c.out = append(c.out, outgoing{parts, sent})
-	for _, p := range parts {
-		c.outBytes += len(p)
-	}
 	c.markDirty()
 }
 
@@ -149,7 +157,7 @@ func (c *conn) outputDone() {
 	c.postClose()
 }
 
-// fail ends the connection after a write error. It runs on the loop or the writer.
+// fail ends the connection after a write error. It may run on any goroutine.
 func (c *conn) fail(err error) {
 	c.mu.Lock()
 	if c.cause == nil {

@@ -3,6 +3,7 @@ package net
 import (
 	"container/list"
 	"fmt"
+	"io"
 	stdnet "net"
 	"time"
 
@@ -67,7 +68,7 @@ type usage struct {
 type slot struct {
 	ip             string
 	pool, listener *usage
-	socket         *stdnet.TCPConn
+	socket         io.Closer
 	pending        *list.Element // in listener.unauthenticated, or nil
 	isReleased     bool
 }
@@ -127,7 +128,8 @@ func (n *Network) admit(listener string, socket *stdnet.TCPConn) *slot {
 		event.NetworkConnectionEvicted.Logf(n.rejectionLog.sink(n), "closing the oldest unauthenticated connection: %s", reason)
 		evicted := oldest.Value.(*slot)
 		evicted.release()
-		n.group.Go(func() { _ = evicted.socket.Close() }) // Close waits for the socket's reader
+		victim := evicted.socket
+		n.group.Go(func() { _ = victim.Close() }) // Close waits for the socket's reader
 	}
 	if s.pool.perIP == nil {
 		s.pool.perIP = make(map[string]int)
@@ -139,6 +141,18 @@ func (n *Network) admit(listener string, socket *stdnet.TCPConn) *slot {
 		s.pending = s.listener.unauthenticated.PushBack(s)
 	}
 	return s
+}
+
+// bindSlot gives an accepted connection its slot. Its transport may have replaced the socket that an
+// eviction would close.
+func (n *Network) bindSlot(c *conn, s *slot) {
+	n.mu.Lock()
+	c.slot, s.socket = s, c.transport
+	isEvicted := s.isReleased
+	n.mu.Unlock()
+	if isEvicted {
+		_ = c.transport.Close()
+	}
 }
 
 // exceededLimit names the limit that one more connection to the listener would exceed, or returns

@@ -222,7 +222,7 @@ func (l *listener) handleAccepted(socket *stdnet.TCPConn) {
 		n.releaseSlot(slot)
 		return
 	}
-	c.slot = slot
+	n.bindSlot(c, slot)
 	if _, ok := c.transport.(*tlsTransport); ok {
 		n.group.Go(func() { l.handshake(c) })
 		return

@@ -1,11 +1,11 @@
 // Package net implements env.Network for production: Kafka frames over TCP, optionally with TLS
 // (tls.go).
 //
-// Each connection has a reader goroutine, which splits each read into frames, inspects them and
-// posts them to the loop as one input. The loop collects its sends per connection and writes them
-// itself after the step, without blocking, so many responses cost one system call and no goroutine
-// wakeup. Whatever the kernel does not accept goes to a writer goroutine, which exits when its
-// queue is empty.
+// Each connection has a reader, which splits each read into frames, inspects them and posts them to
+// the loop as one input. It runs on a goroutine of its own or, for plaintext, on one of
+// Options.Pollers. The loop collects its sends per connection. The goroutine that ran the step then
+// writes them without blocking, so many responses cost one system call and no wakeup. Whatever the
+// kernel does not accept goes to a writer goroutine, which exits when its queue is empty.
 //
 //	socket → reader → frameBatch → host inbox → loop ─ Send ─→ flush → socket
 //	                                                            └─ the rest → writer → socket
@@ -31,6 +31,7 @@ import (
 	"barnabas/core/event"
 	"barnabas/core/task"
 	"barnabas/net/host"
+	"barnabas/net/internal/poll"
 )
 
 // Options configure a Network. The zero value is valid.
@@ -76,6 +77,8 @@ type Options struct {
 	// Congestion selects the TCP congestion control algorithm on Linux. Empty means the system
 	// default.
 	Congestion string
+	// Pollers, if not nil, read the plaintext connections. They must outlast the network.
+	Pollers *poll.Group
 	// Poison overwrites released frames, so that tests detect a use after release.
 	Poison bool
 }
@@ -100,15 +103,12 @@ type Network struct {
 	ids            atomic.Uint64
 	context        context.Context
 	cancel         context.CancelFunc
-	group          sync.WaitGroup // all goroutines; only the loop and group members add to it
+	group          sync.WaitGroup // all goroutines; only steps and group members add to it
 	handshakeSlots chan struct{}  // semaphore for the CPU work of TLS handshakes
 
 	accepting chan struct{} // closed by AcceptAll
 
-	// Owned by the loop.
-	dirty         []*conn // connections to flush or close
-	sentCallbacks []func()
-	directWrite   directWrite
+	dirty []*conn // connections to flush or close; owned by the loop
 
 	mu                sync.Mutex
 	limits            Limits
@@ -149,7 +149,6 @@ func New(h *host.Host, options Options) *Network {
 	n.frames.maxLargeBytes = int(min(cmp.Or(options.FramePoolBytes, maxPooledLargeBytes), maxPooledLargeBytes))
 	n.budget.max, n.budget.onPressure, n.budget.pressureInterval = options.FrameMemoryMax, n.relievePressure, cmp.Or(options.StalledTimeout, stalledTimeout)/2
 	n.context, n.cancel = context.WithCancel(context.Background())
-	n.directWrite.prepare()
 	h.AfterStep(n.flush)
 	h.AtEnd(n.stop)
 	return n
@@ -216,25 +215,11 @@ func checkOptions(options env.ConnOptions) {
 	assert.That(options.FrameBytesMax > 0 && options.FramesHeldMax > 0, "a connection's frame limits must be positive")
 }
 
-// flush writes the data that the step has queued. It runs on the loop's goroutine after every step.
-func (n *Network) flush() {
-	for i, c := range n.dirty {
-		n.dirty[i] = nil
-		c.flush()
-	}
-	n.dirty = n.dirty[:0]
-	if len(n.sentCallbacks) > 0 {
-		n.postSentCallbacks(n.sentCallbacks)
-		clear(n.sentCallbacks)
-		n.sentCallbacks = n.sentCallbacks[:0]
-	}
-}
-
-// postSentCallbacks posts the callbacks as one completion. It does not retain the slice.
-func (n *Network) postSentCallbacks(sents []func()) {
+// newSentEvent returns the input that runs the callbacks. It does not retain the slice.
+func newSentEvent(callbacks []func()) *sentEvent {
 	s := sentEventPool.Get().(*sentEvent)
-	s.callbacks = append(s.callbacks, sents...)
-	n.host.Post(s, true)
+	s.callbacks = append(s.callbacks, callbacks...)
+	return s
 }
 
 // sentEvent is the input that runs the callbacks of finished sends.

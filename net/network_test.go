@@ -1,6 +1,7 @@
 package net_test
 
 import (
+	"os"
 	"runtime"
 	"strings"
 	"testing"
@@ -9,10 +10,25 @@ import (
 	"barnabas/core/env/envtest"
 	"barnabas/net"
 	"barnabas/net/host"
+	"barnabas/net/internal/poll"
 )
 
 // testTimeout bounds waits for expected events. Only failing tests reach it.
 const testTimeout = 20 * time.Second
+
+// pollers is the number of pollers that newHarness starts.
+var pollers int
+
+// TestMain runs the tests with a goroutine per connection and, on Linux, again with pollers.
+func TestMain(m *testing.M) {
+	code := m.Run()
+	if code == 0 && runtime.GOOS == "linux" {
+		pollers = 2
+		runtime.GOMAXPROCS(max(runtime.GOMAXPROCS(0), 8))
+		code = m.Run()
+	}
+	os.Exit(code)
+}
 
 func TestNetwork(t *testing.T) {
 	envtest.Network(t, func(t *testing.T) *envtest.NetworkHarness {
@@ -40,6 +56,14 @@ func newHarness(t testing.TB, options net.Options) *harness {
 	checkGoroutines(t)
 	w := &harness{
 		host: host.New(host.Options{}), stop: make(chan struct{}), ended: make(chan error, 1), waits: make(chan wait, 1),
+	}
+	if pollers > 0 {
+		t.Log("with pollers")
+		var err error
+		if options.Pollers, err = poll.Start(w.host, pollers); err != nil {
+			t.Fatal(err)
+		}
+		w.host.AtEnd(options.Pollers.Stop)
 	}
 	w.network = net.New(w.host, options)
 	w.host.AfterStep(w.checkCond)

@@ -22,7 +22,7 @@ type readBuffer [readBufferBytes]byte
 // data into frames.
 var readBuffers = sync.Pool{New: func() any { return new(readBuffer) }}
 
-// reader is the part of a connection that its reader goroutine owns.
+// reader is the part of a connection that its reader owns.
 type reader struct {
 	conn             *conn
 	splitter         env.Splitter
@@ -77,8 +77,12 @@ type budgetedMemory reader
 // be waiting for their memory.
 func (m *budgetedMemory) Take(size int) *env.Frame {
 	n := int64(classBytes(size))
+	if size > readBufferBytes { // allocating it and copying into it take long
+		m.conn.transport.Detach()
+	}
 	if !m.account.tryAcquire(n) {
 		(*reader)(m).post()
+		m.conn.transport.Detach()
 		m.frameStart = m.frameStart.Add(m.account.acquire(n, m.conn.readStopped))
 	}
 	m.partialBytes.Store(n)
@@ -96,11 +100,12 @@ func (m *budgetedMemory) Give(f *env.Frame) {
 	m.account.release(n, added)
 }
 
-// readLoop is the reader goroutine. It reads until the stream ends, and closes the socket once the
-// loop has handled the close.
+// readLoop is the reader. It reads until the stream ends, and closes the socket once the loop has
+// handled the close. It may run on a poller, and detaches before it blocks or does bulk work.
 func (c *conn) readLoop() {
 	r := &c.reader
 	err := r.readUntilError()
+	c.transport.Detach()
 	r.dropPartialFrame()
 	c.readerEnded(err)
 	<-c.closable
@@ -176,6 +181,7 @@ const minBytesPerSecond = 16 << 10
 // readDirect reads directly into a partial frame.
 func (r *reader) readDirect(gap []byte) error {
 	n, err := r.conn.transport.readInto(gap)
+	r.conn.transport.Detach()
 	if err != nil {
 		return err
 	}
@@ -192,6 +198,9 @@ func (r *reader) readDirect(gap []byte) error {
 // readBuffered reads through a pooled buffer and delivers the complete frames.
 func (r *reader) readBuffered() error {
 	buffer, n, err := r.conn.transport.readPooled()
+	if n == readBufferBytes {
+		r.conn.transport.Detach()
+	}
 	r.received += int64(n)
 	r.totalBytes.Add(int64(n))
 	if err == nil {
@@ -236,8 +245,8 @@ func (r *reader) addFrame(f *env.Frame) {
 		f.Free = r.releaseOverdraft
 		r.holdsOverdraft.Store(true)
 	}
-	if inspect := r.conn.options.Inspect; inspect != nil {
-		f.Facts = inspect(f.Bytes, f.Facts)
+	if r.conn.options.Inspect != nil {
+		r.inspect(f)
 		if sized, ok := f.Facts.(env.Sized); ok {
 			if n := sized.MemoryBytes(); n > 0 {
 				f.Charge += n
@@ -253,6 +262,18 @@ func (r *reader) addFrame(f *env.Frame) {
 	r.ready.frames = append(r.ready.frames, f)
 }
 
+// inspect sets a frame's Facts, off the poller unless that is quick.
+func (r *reader) inspect(f *env.Frame) {
+	c, isDone := r.conn, false
+	if c.transport.IsOnPoller() && c.options.TryInspect != nil && len(f.Bytes) <= readBufferBytes {
+		f.Facts, isDone = c.options.TryInspect(f.Bytes, f.Facts)
+	}
+	if !isDone {
+		c.transport.Detach()
+		f.Facts = c.options.Inspect(f.Bytes, f.Facts)
+	}
+}
+
 // httpResponse is sent to a browser or health check that connects to the Kafka port.
 const httpResponse = "HTTP/1.1 400 Bad Request\r\nContent-Type: text/plain\r\nConnection: close\r\nContent-Length: 60\r\n\r\n" +
 	"This port speaks Kafka's protocol. Use a Kafka client here.\n"
@@ -265,6 +286,7 @@ func (r *reader) respondToHTTP(err error) {
 	}
 	var length *env.LengthError
 	if errors.As(err, &length) && length.GuessProtocol() == env.HTTP {
+		r.conn.transport.Detach()
 		_ = r.conn.transport.writeAll(stdnet.Buffers{[]byte(httpResponse)})
 		r.conn.transport.closeWrite()
 	}
@@ -272,16 +294,21 @@ func (r *reader) respondToHTTP(err error) {
 
 // post delivers the complete frames to the loop.
 func (r *reader) post() {
-	if r.ready != nil {
-		r.conn.network.host.Post(r.ready, false)
-		r.ready = nil
+	switch h := r.conn.network.host; {
+	case r.ready == nil:
+	case r.conn.transport.IsOnPoller():
+		h.Queue(r.ready, false)
+	default:
+		h.Post(r.ready, false)
 	}
+	r.ready = nil
 }
 
 // awaitCapacity blocks until another frame may be delivered. It returns errReadStopped if reading
 // has stopped.
 func (r *reader) awaitCapacity() error {
 	if r.inFlight.full() {
+		r.conn.transport.Detach()
 		r.account.isWaiting.Store(true)
 		room := r.inFlight.wait(r.conn.readStopped)
 		r.account.isWaiting.Store(false)
@@ -307,6 +334,7 @@ func (r *reader) awaitCapacity() error {
 func (r *reader) drain() {
 	for {
 		buffer, _, err := r.conn.transport.readPooled()
+		r.conn.transport.Detach()
 		if buffer != nil {
 			readBuffers.Put(buffer)
 		}

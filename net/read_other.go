@@ -8,12 +8,14 @@ type socketRead struct{}
 func (t *socketRead) prepare() {}
 
 // readInto reads into p.
-func (t *socketRead) readInto(from *plainTransport, p []byte) (int, error) { return from.Read(p) }
+func (t *socketRead) readInto(from socket, p []byte) (int, error) {
+	return from.(*goSocket).tcp.Read(p)
+}
 
 // readPooled reads into a pooled buffer, which the caller returns.
-func (t *socketRead) readPooled(from *plainTransport) (*readBuffer, int, error) {
+func (t *socketRead) readPooled(from socket) (*readBuffer, int, error) {
 	buffer := readBuffers.Get().(*readBuffer)
-	n, err := from.Read(buffer[:])
+	n, err := t.readInto(from, buffer[:])
 	if n > 0 {
 		err = nil
 	}

@@ -12,6 +12,7 @@ import (
 type socketRead struct {
 	gap    []byte // the destination, or nil for a pooled buffer
 	buffer *readBuffer
+	room   int // the size of the destination
 	n      int
 	err    error
 	try    func(fd uintptr) bool
@@ -20,7 +21,7 @@ type socketRead struct {
 func (t *socketRead) prepare() { t.try = t.once }
 
 // readInto reads into p.
-func (t *socketRead) readInto(from *plainTransport, p []byte) (int, error) {
+func (t *socketRead) readInto(from socket, p []byte) (int, error) {
 	t.gap = p
 	err := t.run(from)
 	t.gap = nil
@@ -28,26 +29,29 @@ func (t *socketRead) readInto(from *plainTransport, p []byte) (int, error) {
 }
 
 // readPooled reads into a pooled buffer, which the caller returns.
-func (t *socketRead) readPooled(from *plainTransport) (*readBuffer, int, error) {
+func (t *socketRead) readPooled(from socket) (*readBuffer, int, error) {
 	err := t.run(from)
 	buffer := t.buffer
 	t.buffer = nil
 	return buffer, t.n, err
 }
 
-func (t *socketRead) run(from *plainTransport) error {
-	t.n, t.err = 0, nil
-	if err := from.raw.Read(t.try); err != nil {
+func (t *socketRead) run(from socket) error {
+	t.n, t.room, t.err = 0, 0, nil
+	if err := from.Read(t.try); err != nil {
 		return err
 	}
 	if t.err == nil && t.n == 0 {
 		return io.EOF
 	}
+	if t.n < t.room {
+		from.MarkDrained()
+	}
 	return t.err
 }
 
-// once attempts a read and reports whether it is finished. If not, the runtime calls it again when
-// the socket is readable.
+// once attempts a read and reports whether it is finished. If not, it is called again when the
+// socket is readable.
 func (t *socketRead) once(fd uintptr) bool {
 	p := t.gap
 	if p == nil {
@@ -58,7 +62,7 @@ func (t *socketRead) once(fd uintptr) bool {
 		n, err := syscall.Read(int(fd), p)
 		switch err {
 		case nil:
-			t.n = n
+			t.n, t.room = n, len(p)
 			return true
 		case syscall.EINTR:
 		case syscall.EAGAIN:

@@ -28,6 +28,7 @@ type TLS interface {
 
 // tlsTransport is the transport for TLS. It does not expose the underlying socket.
 type tlsTransport struct {
+	ownGoroutine
 	tls     *tls.Conn
 	socket  *tlsSocket
 	conn    *conn
@@ -150,7 +151,7 @@ func (e *tlsTransport) readBuffered(p []byte, n int) int {
 }
 
 // tryWrite writes nothing: the writer goroutine does all TLS writes.
-func (e *tlsTransport) tryWrite([]outgoing) (int, error) { return 0, nil }
+func (e *tlsTransport) tryWrite(*directWrite, []outgoing) (int, error) { return 0, nil }
 
 func (e *tlsTransport) writeAll(buffers stdnet.Buffers) error {
 	record := tlsRecordPool.Get().(*[tlsRecordBytes]byte)

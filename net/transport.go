@@ -7,16 +7,17 @@ import (
 )
 
 // transport carries the bytes of one connection. All socket operations go through it, so that
-// nothing can bypass encryption. The reader goroutine reads; the loop and the writer goroutine take
+// nothing can bypass encryption. The reader reads; a step's flush and the writer goroutine take
 // turns writing.
 type transport interface {
+	scheduler
+
 	// readInto reads into p. Like readPooled, it blocks until data arrives.
 	readInto(p []byte) (int, error)
 	// readPooled reads into a pooled buffer, which the caller returns.
 	readPooled() (*readBuffer, int, error)
-	// tryWrite writes what it can without blocking, and returns the byte count. Only the loop calls
-	// it.
-	tryWrite(out []outgoing) (int, error)
+	// tryWrite writes what it can without blocking, and returns the byte count.
+	tryWrite(w *directWrite, out []outgoing) (int, error)
 	// writeAll writes everything, as long as the peer keeps making progress.
 	writeAll(buffers stdnet.Buffers) error
 	// closeWrite half-closes the connection without blocking.
@@ -28,34 +29,79 @@ type transport interface {
 	Close() error
 }
 
+// scheduler decides where a connection's reader runs. poll.Socket documents its methods.
+type scheduler interface {
+	Serve(read func())
+	Detach()
+	IsOnPoller() bool
+	MarkDrained()
+}
+
+// ownGoroutine is the scheduler that gives the reader a goroutine.
+type ownGoroutine struct{}
+
+func (ownGoroutine) Serve(read func()) { go read() }
+func (ownGoroutine) Detach()           {}
+func (ownGoroutine) IsOnPoller() bool  { return false }
+func (ownGoroutine) MarkDrained()      {}
+
+// socket is a TCP connection that either Go's poller or one of Options.Pollers serves.
+type socket interface {
+	scheduler
+	syscall.RawConn
+	// writeBuffers writes and consumes the buffers, until an error or the write deadline.
+	writeBuffers(buffers *stdnet.Buffers) (int64, error)
+
+	SetReadDeadline(at time.Time) error
+	SetWriteDeadline(at time.Time) error
+	CloseWrite() error
+	Close() error
+}
+
+// goSocket is a socket that Go's poller serves.
+type goSocket struct {
+	ownGoroutine
+	syscall.RawConn
+	tcp *stdnet.TCPConn
+}
+
+func (s *goSocket) writeBuffers(b *stdnet.Buffers) (int64, error) { return b.WriteTo(s.tcp) }
+func (s *goSocket) SetReadDeadline(at time.Time) error            { return s.tcp.SetReadDeadline(at) }
+
+func (s *goSocket) SetWriteDeadline(at time.Time) error { return s.tcp.SetWriteDeadline(at) }
+func (s *goSocket) CloseWrite() error                   { return s.tcp.CloseWrite() }
+func (s *goSocket) Close() error                        { return s.tcp.Close() }
+
 // plainTransport is the transport for plaintext.
 type plainTransport struct {
-	*stdnet.TCPConn
+	socket
 	conn   *conn
-	raw    syscall.RawConn
 	readOp socketRead
 }
 
-func newPlainTransport(c *conn, socket *stdnet.TCPConn) (*plainTransport, error) {
-	raw, err := socket.SyscallConn()
-	if err != nil {
-		return nil, err
+func newPlainTransport(c *conn, tcp *stdnet.TCPConn) (*plainTransport, error) {
+	p := &plainTransport{socket: adopt(c.network.options.Pollers, tcp), conn: c}
+	if p.socket == nil {
+		raw, err := tcp.SyscallConn()
+		if err != nil {
+			return nil, err
+		}
+		p.socket = &goSocket{RawConn: raw, tcp: tcp}
 	}
-	p := &plainTransport{TCPConn: socket, conn: c, raw: raw}
 	p.readOp.prepare()
 	return p, nil
 }
 
-func (p *plainTransport) readInto(gap []byte) (int, error) { return p.readOp.readInto(p, gap) }
+func (p *plainTransport) readInto(gap []byte) (int, error) { return p.readOp.readInto(p.socket, gap) }
 
-func (p *plainTransport) readPooled() (*readBuffer, int, error) { return p.readOp.readPooled(p) }
+func (p *plainTransport) readPooled() (*readBuffer, int, error) { return p.readOp.readPooled(p.socket) }
 
-func (p *plainTransport) tryWrite(out []outgoing) (int, error) {
-	return p.conn.network.directWrite.write(p.raw, out)
+func (p *plainTransport) tryWrite(w *directWrite, out []outgoing) (int, error) {
+	return w.write(p.socket, out)
 }
 
 func (p *plainTransport) writeAll(buffers stdnet.Buffers) error {
-	return p.conn.retryWrite(func() (int64, error) { return buffers.WriteTo(p.TCPConn) })
+	return p.conn.retryWrite(func() (int64, error) { return p.writeBuffers(&buffers) })
 }
 
 func (p *plainTransport) closeWrite() { _ = p.CloseWrite() }

@@ -5,72 +5,132 @@ import (
 	"fmt"
 	stdnet "net"
 	"os"
+	"sync"
 	"time"
 )
 
-// directWriteBytes is the most that the loop itself writes to one connection after a step. More
-// would delay the next step by longer than waking a writer takes.
+// directWriteBytes is the most that a step's goroutine writes to one connection. More would delay
+// the other connections by longer than waking a writer takes.
 const directWriteBytes = 64 << 10
 
 // writeBatchBytes is roughly how much a writer sends before it posts the callbacks that free the
 // memory.
 const writeBatchBytes = 1 << 20
 
-// flush writes the data that the step has queued on the connection. It runs on the loop after the
-// step.
-func (c *conn) flush() {
-	c.dirty = false
-	if len(c.out) > 0 {
-		c.flushOut()
-	}
-	if c.closing {
-		c.flushClose()
-	}
+// flushBatch is the output of one step, which is written after the step has released the loop.
+type flushBatch struct {
+	conns     []*conn
+	write     directWrite
+	callbacks []func()
+	run       func() // writeAll, bound once
 }
 
-func (c *conn) flushOut() {
-	total := c.outBytes
-	c.outBytes = 0
+// flushBatchPool holds empty batches.
+var flushBatchPool sync.Pool
+
+func newFlushBatch() *flushBatch {
+	b, _ := flushBatchPool.Get().(*flushBatch)
+	if b == nil {
+		b = new(flushBatch)
+		b.run = b.writeAll
+		b.write.prepare()
+	}
+	return b
+}
+
+// flush passes on the data that the step has queued. It runs on the loop after every step.
+func (n *Network) flush() {
+	if len(n.dirty) == 0 {
+		return
+	}
+	b := newFlushBatch()
+	for i, c := range n.dirty {
+		n.dirty[i], c.dirty = nil, false
+		if len(c.out) > 0 && c.queueOutput() {
+			b.conns = append(b.conns, c)
+		}
+		if c.closing {
+			c.flushClose()
+		}
+	}
+	n.dirty = n.dirty[:0]
+	n.host.Defer(b.run)
+}
+
+// queueOutput moves the step's output to the queue. It reports whether the caller has become the
+// connection's writer.
+func (c *conn) queueOutput() (isWriter bool) {
 	c.mu.Lock()
-	busy := c.writing
+	defer c.mu.Unlock()
+	isWriter, c.writing = !c.writing, true
+	if isWriter {
+		c.queue, c.out, c.spare = c.out, c.spare, nil
+	} else {
+		c.queue = append(c.queue, c.out...)
+		clear(c.out)
+		c.out = c.out[:0]
+	}
+	return isWriter
+}
+
+func (b *flushBatch) writeAll() {
+	for i, c := range b.conns {
+		b.conns[i] = nil
+		b.writeWithoutBlocking(c)
+	}
+	b.conns = b.conns[:0]
+	flushBatchPool.Put(b)
+}
+
+// writeWithoutBlocking writes a connection's queue, and leaves what the socket does not accept to a
+// writer goroutine.
+func (b *flushBatch) writeWithoutBlocking(c *conn) {
+	c.mu.Lock()
+	out := c.queue // later steps only append to it
 	c.mu.Unlock()
-	written := 0
-	if !busy && total <= directWriteBytes {
+	total, written := 0, 0
+	for _, o := range out {
+		total += o.size()
+	}
+	if total <= directWriteBytes {
 		var err error
-		written, err = c.transport.tryWrite(c.out)
+		written, err = c.transport.tryWrite(&b.write, out)
 		c.sent.Add(int64(written))
 		if err != nil {
 			c.fail(err)
 			written = total // the remaining data will never be sent
 		}
 	}
-	if written == total && !busy {
-		for i, o := range c.out {
-			if o.sent != nil {
-				c.network.sentCallbacks = append(c.network.sentCallbacks, o.sent)
-			}
-			c.out[i] = outgoing{}
+	if written == total {
+		b.queueCallbacks(c, out)
+		c.mu.Lock()
+		if len(c.queue) == len(out) {
+			clear(c.queue)
+			c.spare = c.queue[:0]
+			c.endWritingAndUnlock()
+			return
 		}
-		c.out = c.out[:0]
-		return
+		c.queue, written = c.queue[len(out):], 0
+		c.mu.Unlock()
 	}
-	c.handOffToWriter(written)
+	c.startWriter(written)
 }
 
-// handOffToWriter passes the step's output to the writer goroutine. Its first written bytes have
-// already been sent.
-func (c *conn) handOffToWriter(written int) {
-	out := c.out
-	c.out = nil
-	c.mu.Lock()
-	c.queue = append(c.queue, out...)
-	start := !c.writing
-	c.writing = true
-	c.mu.Unlock()
-	if start {
-		c.network.group.Go(func() { c.writeLoop(written) })
+// queueCallbacks queues the sent callbacks of output that was written.
+func (b *flushBatch) queueCallbacks(c *conn, out []outgoing) {
+	for _, o := range out {
+		if o.sent != nil {
+			b.callbacks = append(b.callbacks, o.sent)
+		}
+	}
+	if len(b.callbacks) > 0 {
+		c.network.host.Queue(newSentEvent(b.callbacks), true)
+		clear(b.callbacks)
+		b.callbacks = b.callbacks[:0]
 	}
 }
+
+func (c *conn) startWriter(skip int) { c.network.group.Go(func() { c.writeLoop(skip) }) }
 
 // flushClose starts closing the connection, now or when the writer has finished.
 func (c *conn) flushClose() {
@@ -103,7 +163,7 @@ func (c *conn) writeLoop(skip int) {
 			c.fail(err)
 		}
 		if len(sents) > 0 {
-			c.network.postSentCallbacks(sents)
+			c.network.host.Post(newSentEvent(sents), true)
 		}
 	}
 }
@@ -140,20 +200,24 @@ func (c *conn) nextBatch() []outgoing {
 		defer c.mu.Unlock()
 		n, bytes := 0, 0
 		for n < len(c.queue) && bytes < writeBatchBytes {
-			for _, p := range c.queue[n].parts {
-				bytes += len(p)
-			}
+			bytes += c.queue[n].size()
 			n++
 		}
 		batch := c.queue[:n]
 		c.queue = c.queue[n:]
 		return batch
 	}
-	c.queue = nil
-	c.writing = false
 	if !c.closeRequested && !c.readerDone {
-		_ = c.transport.SetWriteDeadline(time.Time{}) // the loop's own writes have no deadline
+		_ = c.transport.SetWriteDeadline(time.Time{}) // writes that do not block have no deadline
 	}
+	c.endWritingAndUnlock()
+	return nil
+}
+
+// endWritingAndUnlock records that the queue is written, and continues a close that waited for
+// that. Requires: c.mu is held.
+func (c *conn) endWritingAndUnlock() {
+	c.queue, c.writing = nil, false
 	closed := c.closeRequested && c.cause == nil
 	if c.readerDone {
 		c.postClose()
@@ -162,7 +226,6 @@ func (c *conn) nextBatch() []outgoing {
 	if closed {
 		c.outputDone()
 	}
-	return nil
 }
 
 // gather returns the parts of a batch without its first skip bytes, and their callbacks.

@@ -4,7 +4,7 @@ package net
 
 import "syscall"
 
-// directWrite is one non-blocking write by the loop.
+// directWrite is one non-blocking write after a step.
 type directWrite struct {
 	parts     [][]byte
 	total     int
@@ -37,7 +37,7 @@ func (a *directWrite) write(raw syscall.RawConn, out []outgoing) (int, error) {
 	return n, err
 }
 
-// once always reports that it is finished, because the loop must not wait for a socket.
+// once always reports that it is finished, because a flush must not wait for a socket.
 func (a *directWrite) once(fd uintptr) bool {
 	if a.total == 0 {
 		return true
