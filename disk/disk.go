@@ -29,21 +29,37 @@ type Options struct {
 	// IdleBufferBytes, if it is between 0 and 64 MiB, limits the free buffers that are kept for reuse,
 	// and disables huge pages. That saves memory at the cost of page faults.
 	IdleBufferBytes int64
-	// Ring makes WriteSync use io_uring. If the system lacks io_uring or the directory does not
-	// support direct I/O, the disk logs that and uses its worker pool.
+	// Poller, if not nil, serves io_uring. Otherwise a thread of the disk does.
+	Poller Poller
+	// Deliver, if not nil, replaces post for the worker pools. It may run steps of the loop.
+	Deliver func(task.Input)
+	// Ring makes WriteSync and ReadAt use io_uring. If the system lacks io_uring or the directory does
+	// not support direct I/O, the disk logs that and uses its worker pool.
 	Ring bool
+	// TryRing is Ring without the log line.
+	TryRing bool
 	// Events receives the log lines. If it is nil, Say receives their texts.
 	Events event.Sink
 	Say    func(line string)
 }
 
+// Poller is a thread that waits for io_uring together with other descriptors, and runs steps of the
+// loop. It must call poll no more once the disk stops.
+type Poller interface {
+	// Watch makes the poller call poll after Wake, and while the descriptor is readable.
+	Watch(descriptor int, poll func()) error
+	Wake()
+	// Queue delivers an input from within poll.
+	Queue(in task.Input)
+}
+
 // Disk implements env.Disk with system calls.
 type Disk struct {
 	loop         *task.Loop
-	post         func(task.Input)
-	work         workerPool // all other operations
-	commits      workerPool // WriteSync and WriteCached
-	syncs        workerPool // Sync, SyncDir and SyncAll
+	post         func(task.Input) // for the worker pools
+	work         workerPool       // all other operations
+	commits      workerPool       // WriteSync and WriteCached
+	syncs        workerPool       // Sync, SyncDir and SyncAll
 	buffers      bufferAllocator
 	mappings     mappings
 	readHistory  readHistory
@@ -65,6 +81,9 @@ type Disk struct {
 	locks []int // descriptors of lock files, open until Stop or process exit
 }
 
+// idleWorkers is how many goroutines each pool keeps if they run steps of the loop.
+const idleWorkers = 4
+
 // New returns a disk whose operations complete on the event loop. post may be called from any
 // goroutine, and must deliver the input to a later step of the loop.
 func New(loop *task.Loop, post func(task.Input), options Options) *Disk {
@@ -75,8 +94,12 @@ func New(loop *task.Loop, post func(task.Input), options Options) *Disk {
 		options.Workers = 16
 	}
 	d := &Disk{loop: loop, post: post, noSync: options.NoSync, stopping: make(chan struct{})}
+	maxIdle := 0
+	if options.Deliver != nil {
+		d.post, maxIdle = options.Deliver, idleWorkers
+	}
 	for _, p := range []*workerPool{&d.work, &d.commits, &d.syncs} {
-		p.init(options.Workers)
+		p.init(options.Workers, maxIdle)
 	}
 	d.permissions = permissionsFor(options.Dir)
 	d.mappings.init()
@@ -90,8 +113,8 @@ func New(loop *task.Loop, post func(task.Input), options Options) *Disk {
 	if options.NoSync {
 		d.description.Write = "pwrite"
 	}
-	if options.Ring {
-		if err := d.openRing(); err != nil {
+	if options.Ring || options.TryRing {
+		if err := d.openRing(options.Poller, post); err != nil && options.Ring {
 			event.BrokerIOUringUnavailable.Logf(event.Either(options.Events, options.Say), "not using io_uring: %v", err)
 		}
 	}
@@ -99,11 +122,11 @@ func New(loop *task.Loop, post func(task.Input), options Options) *Disk {
 }
 
 // openRing enables io_uring, or returns the reason why it is unavailable.
-func (d *Disk) openRing() (err error) {
+func (d *Disk) openRing(poller Poller, post func(task.Input)) (err error) {
 	if !d.direct {
 		return fmt.Errorf("the data directory is on %s, which does not support direct I/O", d.description.FileSystem)
 	}
-	if d.ring, err = newRing(d); err != nil {
+	if d.ring, err = newRing(poller, post); err != nil {
 		return err
 	}
 	d.description.Backend = "io_uring"
@@ -117,11 +140,11 @@ func (d *Disk) Stop() {
 	if d.ring != nil {
 		d.ring.stop()
 	}
-	d.work.wait()
-	d.commits.wait()
-	d.syncs.wait()
+	d.work.stop()
+	d.commits.stop()
+	d.syncs.stop()
 	d.viewCache.close()
-	d.work.wait() // regions evicted from the cache are unmapped by this pool
+	d.work.stop() // regions evicted from the cache are unmapped by this pool
 	d.mutex.Lock()
 	defer d.mutex.Unlock()
 	for _, descriptor := range d.locks {

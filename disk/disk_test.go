@@ -262,7 +262,7 @@ func panics(f func()) (yes bool) {
 
 func TestPoolKeepsItsLimit(t *testing.T) {
 	var p workerPool
-	p.init(3)
+	p.init(3, 2)
 	var mutex sync.Mutex
 	running, most, ran := 0, 0, 0
 	for range 200 {
@@ -281,6 +281,10 @@ func TestPoolKeepsItsLimit(t *testing.T) {
 	p.wait()
 	if most > 3 || ran != 200 {
 		t.Errorf("%d ran, %d at once", ran, most)
+	}
+	p.submit(jobFunc(func() { ran++ })) // on an idle goroutine
+	if p.stop(); ran != 201 || p.idle != 0 || p.running != 0 {
+		t.Errorf("after stop: %d jobs ran, %d goroutines are idle and %d running; want 201, 0 and 0", ran, p.idle, p.running)
 	}
 }
 

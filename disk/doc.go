@@ -1,13 +1,13 @@
 // Package disk implements env.Disk on the files of a POSIX system or Windows.
 //
 // Operations are system calls that run on bounded pools of goroutines. Each completion is posted as
-// an input to the event loop that started the operation; pool goroutines never touch the loop.
+// an input to the event loop that started the operation; a job never touches the loop itself.
 // WriteSync has its own pool, and so do the syncs, so that slow reads cannot delay a commit and a
 // long flush cannot delay a read.
 //
-// With Options.Ring, WriteSync uses io_uring on Linux whenever the file is open for direct I/O and
-// has no dirty pages in the page cache. Otherwise a pool performs the write. A pool also repeats
-// any write that the ring left incomplete.
+// With Options.Ring, WriteSync and ReadAt use io_uring on Linux whenever the file is open for direct
+// I/O and has no dirty pages in the page cache. Otherwise a pool performs the operation. A pool also
+// continues any that the ring left incomplete.
 //
 // A directory lock is released only when none of its owner's writes can still reach the disk. A
 // pool's writes end before the process does, but io_uring writes may land later. The ring therefore

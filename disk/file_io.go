@@ -81,7 +81,7 @@ func (f *file) writeAuto(parts [][]byte, offset int64) error {
 }
 
 // WriteCached writes at offset into the page cache. It uses the commit pool, so slow reads cannot
-// delay it.
+// delay it. io_uring saves nothing here: on ext4 it hands such writes to a thread too.
 func (f *file) WriteCached(p []byte, offset int64) *task.Pending[task.Done] {
 	return f.newWriteRequest((*request).writeCached, p, offset).start(&f.disk.commits)
 }
@@ -91,23 +91,10 @@ func (f *file) WriteSync(p []byte, offset int64) *task.Pending[task.Done] {
 	assert.That(len(p)%env.BlockBytes == 0 && offset%env.BlockBytes == 0, "direct writes are whole blocks")
 	assert.That(len(p) == 0 || isAligned(p), "direct writes come from Buffer")
 	o := f.newWriteRequest((*request).writeDurably, p, offset)
-	if f.disk.ring != nil && len(p) > 0 && !f.disk.mappings.isMapped(f.inode) {
-		if descriptor, ok := f.tryEnterDirect(); ok {
-			f.disk.ring.write(o, descriptor)
-			return &o.result
-		}
+	if r := f.disk.ring; r != nil && r.tryWrite(o) {
+		return &o.result
 	}
 	return o.start(&f.disk.commits)
-}
-
-// tryEnterDirect admits a direct write if it need not wait, and returns its descriptor.
-func (f *file) tryEnterDirect() (descriptor int, ok bool) {
-	descriptor, ok = f.descriptors.tryAcquireDirect()
-	if ok && !f.gate.tryEnterDirect() {
-		f.descriptors.release(direct, true)
-		return noDescriptor, false
-	}
-	return descriptor, ok
 }
 
 func (f *file) writeDurably(parts [][]byte, offset int64) error {

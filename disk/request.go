@@ -25,9 +25,6 @@ type request struct {
 	parts      [][]byte
 	singlePart [1][]byte // backing array of parts for a single part
 	offset     int64     // or the size, for a truncation
-
-	descriptor int      // used by the ring
-	next       *request // the next request that completed together with this one
 }
 
 // newRequest returns a request for the caller to fill in and start. It must be called on the event
@@ -78,15 +75,8 @@ func (o *request) subject() string {
 	return o.path
 }
 
-// Happen completes the request, and those that completed with it, on the event loop.
-func (o *request) Happen() {
-	for o != nil {
-		next := o.next
-		o.next = nil // the waiter may cause the request to be reused
-		o.result.Complete(task.Done{}, o.err)
-		o = next
-	}
-}
+// Happen completes the request on the event loop.
+func (o *request) Happen() { o.result.Complete(task.Done{}, o.err) }
 
 // TakeBack returns the request to the pool. It must be called on the event loop.
 func (o *request) TakeBack() {

@@ -36,13 +36,16 @@ func (f *file) startRead(p []byte, offset int64, preferCache bool) *task.Pending
 	r := d.freeReads.get()
 	r.file, r.buffer, r.offset, r.preferCache = f, p, offset, preferCache
 	r.result.Begin(d.loop, r)
-	d.work.submit(r)
+	if d.ring == nil || !d.ring.tryRead(r) {
+		d.work.submit(r)
+	}
 	return &r.result
 }
 
 func (r *readRequest) run() {
-	read, err := r.file.read(r.buffer, r.offset, r.preferCache && r.file.shouldReadCached(r.offset, len(r.buffer)))
-	r.bytesRead, r.err = read, wrapError("read", r.file.path, err)
+	p, offset := r.buffer[r.bytesRead:], r.offset+int64(r.bytesRead) // the ring may have read a part
+	read, err := r.file.read(p, offset, r.preferCache && r.file.shouldReadCached(offset, len(p)))
+	r.bytesRead, r.err = r.bytesRead+read, wrapError("read", r.file.path, err)
 	r.file.release()
 	r.file.disk.post(r)
 }
@@ -53,6 +56,6 @@ func (r *readRequest) Happen() { r.result.Complete(r.bytesRead, r.err) }
 // TakeBack returns the request to the pool. It must be called on the event loop.
 func (r *readRequest) TakeBack() {
 	d := r.file.disk
-	r.file, r.buffer, r.err = nil, nil, nil
+	r.file, r.buffer, r.bytesRead, r.err = nil, nil, 0, nil
 	d.freeReads.put(r)
 }

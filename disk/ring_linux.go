@@ -1,229 +1,155 @@
 package disk
 
 import (
-	"encoding/binary"
 	"fmt"
-	"runtime"
 	"sync"
+	"sync/atomic"
 	"time"
-	"unsafe"
 
 	"golang.org/x/sys/unix"
 
-	"barnabas/core/assert"
+	"barnabas/core/task"
 )
 
-// ringSlots limits the writes in flight. Further writes wait for a free slot.
+// ringSlots limits the operations in flight. Further ones wait for a free slot.
 const ringSlots = 64
+
+// maxRingReads leaves slots for commits while reads are slow. Further reads use a worker pool.
+const maxRingReads = ringSlots / 2
 
 // maxRingLockFiles limits the lock files that the ring can hold. A broker has one.
 const maxRingLockFiles = 8
 
-// wakeSlot is the slot of the read that waits on the wakeup eventfd.
-const wakeSlot = ringSlots
-
-// ring performs writes through io_uring. A goroutine locked to its own thread submits all queued
-// writes and waits for completions in one system call. An eventfd wakes it for new writes.
-// Completions reach the event loop together, as one input.
+// ring performs reads and writes through io_uring. Steps queue them, and one Poller submits them
+// all in one system call and collects their completions. Only that thread submits, because the
+// kernel completes an operation on the thread that submitted it, and a pool's thread may be blocked
+// in a long sync by then.
 //
 // The kernel tears a ring down after its process has exited, and its writes may land until then.
 // The ring therefore also holds the lock files, so that the next process to get the lock after kill
 // -9 finds no write still in flight.
 type ring struct {
-	disk      *Disk
-	uring     *uring
-	wakeFD    int           // an eventfd
-	wakeCount uint64        // buffer for the eventfd read
-	done      chan struct{} // closed when the goroutine exits
+	uring  *uring
+	poller Poller
+	thread *ringThread  // the poller, if the disk was given none
+	reads  atomic.Int32 // queued or in flight
 
 	mutex     sync.Mutex
-	incoming  []*request // requests that the goroutine has not taken yet
-	asleep    bool       // the goroutine is blocked until a wakeup or a completion
-	stopping  bool
+	incoming  []ringOperation // not yet taken by the poller
 	lockFiles int
 
-	// The following fields are owned by the goroutine.
-	waiting   []*request // requests waiting for a slot
-	inFlight  [ringSlots]*request
+	// The following fields are owned by the poller.
+	waiting   []ringOperation // for a slot
+	inFlight  [ringSlots]ringOperation
 	freeSlots []uint64
 }
 
-// newRing starts a ring. It fails if the system does not provide io_uring.
-func newRing(d *Disk) (*ring, error) {
-	u, err := newUring(2*ringSlots, maxRingLockFiles)
+// newRing starts a ring, on a thread of its own if poller is nil. It fails if the system does not
+// provide io_uring.
+func newRing(poller Poller, post func(task.Input)) (*ring, error) {
+	u, err := newUring(ringSlots, maxRingLockFiles)
 	if err != nil {
 		return nil, err
 	}
-	wakeFD, err := unix.Eventfd(0, unix.EFD_CLOEXEC)
-	if err != nil {
-		u.close()
-		return nil, fmt.Errorf("eventfd: %w", err)
-	}
-	r := &ring{disk: d, uring: u, wakeFD: wakeFD, done: make(chan struct{})}
+	r := &ring{uring: u, poller: poller}
 	for slot := range uint64(ringSlots) {
 		r.freeSlots = append(r.freeSlots, slot)
 	}
-	go r.work()
+	if poller == nil {
+		r.thread = &ringThread{post: post}
+		r.poller = r.thread
+	}
+	if err := r.poller.Watch(u.descriptor, r.poll); err != nil {
+		u.close()
+		return nil, err
+	}
 	return r, nil
 }
 
-// write queues a durable write of the request's part to the descriptor. It does not block.
-func (r *ring) write(o *request, descriptor int) {
-	o.descriptor = descriptor
+// add queues an operation. It does not block.
+func (r *ring) add(o ringOperation) {
 	r.mutex.Lock()
 	r.incoming = append(r.incoming, o)
-	r.wakeAndUnlock()
-}
-
-// wakeAndUnlock wakes the goroutine if it is asleep and unlocks the mutex, which the caller must
-// hold.
-func (r *ring) wakeAndUnlock() {
-	asleep := r.asleep
-	r.asleep = false
 	r.mutex.Unlock()
-	if asleep {
-		one := binary.NativeEndian.AppendUint64(nil, 1)
-		err := retryOnEINTR(func() error { _, err := unix.Write(r.wakeFD, one); return err })
-		assert.That(err == nil, "the io_uring wakeup eventfd is writable")
-	}
+	r.poller.Wake()
 }
 
 // holdLockFile holds a lock file for as long as the ring may write.
 func (r *ring) holdLockFile(descriptor int) error {
 	r.mutex.Lock()
-	defer r.mutex.Unlock()
-	if r.lockFiles == maxRingLockFiles {
+	slot := r.lockFiles
+	r.lockFiles++
+	r.mutex.Unlock()
+	if slot >= maxRingLockFiles {
 		return fmt.Errorf("io_uring already holds %d locks: %w", maxRingLockFiles, unix.EMFILE)
 	}
-	r.lockFiles++
-	return r.uring.registerFile(r.lockFiles-1, descriptor)
+	return r.uring.registerFile(slot, descriptor)
 }
 
-// stop waits for all queued writes to complete and closes the ring.
+// stop waits for all queued operations to complete and closes the ring.
 func (r *ring) stop() {
-	r.mutex.Lock()
-	r.stopping = true
-	r.wakeAndUnlock()
-	<-r.done
+	if r.thread != nil {
+		r.thread.stop()
+	}
+	for r.poll(); len(r.freeSlots) < ringSlots; r.poll() {
+		_, _ = unix.Poll([]unix.PollFd{{Fd: int32(r.uring.descriptor), Events: unix.POLLIN}}, -1)
+	}
 	r.uring.close()
-	closeDescriptor(r.wakeFD)
 }
 
-// work is the ring's goroutine. It stays on one thread, because the kernel completes an operation
-// on the thread that submitted it.
-func (r *ring) work() {
-	defer close(r.done)
-	runtime.LockOSThread()
-	defer runtime.UnlockOSThread()
-	r.armWakeRead()
-	for r.takeIncoming() {
+// poll submits the queued operations and delivers the completed ones. It does not wait for the
+// disk.
+func (r *ring) poll() {
+	r.mutex.Lock()
+	r.waiting = append(r.waiting, r.incoming...)
+	clear(r.incoming)
+	r.incoming = r.incoming[:0]
+	r.mutex.Unlock()
+	for r.reap(); r.fillSlots(); r.reap() {
 		r.submit()
+	}
+}
+
+// fillSlots moves waiting operations to the submission queue, and reports whether there were any.
+func (r *ring) fillSlots() bool {
+	count := min(len(r.waiting), len(r.freeSlots))
+	for _, o := range r.waiting[:count] {
+		last := len(r.freeSlots) - 1
+		o.entry.slot, r.freeSlots = r.freeSlots[last], r.freeSlots[:last]
+		r.inFlight[o.entry.slot] = o
+		r.uring.add(o.entry)
+	}
+	n := copy(r.waiting, r.waiting[count:])
+	clear(r.waiting[n:])
+	r.waiting = r.waiting[:n]
+	return count > 0
+}
+
+// submit passes the submission queue to the kernel.
+func (r *ring) submit() {
+	for r.uring.unsubmitted() > 0 {
 		switch err := r.uring.enter(); err {
-		case nil, unix.EINTR: // the Go runtime signals threads for preemption
-		case unix.EAGAIN, unix.EBUSY:
+		case nil, unix.EINTR:
+		case unix.EAGAIN, unix.ENOMEM:
 			time.Sleep(time.Millisecond) // the system is short of memory
 		default:
 			// writes in flight still use their buffers, which could never be freed
 			panic(fmt.Errorf("io_uring_enter: %w", err))
 		}
-		r.reapCompletions()
 	}
 }
 
-// markAwake suppresses wakeups, because the goroutine is about to check the queue.
-func (r *ring) markAwake() {
-	r.mutex.Lock()
-	defer r.mutex.Unlock()
-	r.asleep = false
-}
-
-// armWakeRead submits a read of the wakeup eventfd.
-func (r *ring) armWakeRead() {
-	r.uring.add(submission{
-		operation: opRead, descriptor: int32(r.wakeFD), address: uint64(uintptr(unsafe.Pointer(&r.wakeCount))),
-		length: 8, slot: wakeSlot,
-	})
-}
-
-// takeIncoming takes the queued requests and enables wakeups again. It reports whether the
-// goroutine should continue.
-func (r *ring) takeIncoming() bool {
-	r.mutex.Lock()
-	defer r.mutex.Unlock()
-	r.waiting = append(r.waiting, r.incoming...)
-	clear(r.incoming)
-	r.incoming = r.incoming[:0]
-	r.asleep = true
-	return !r.stopping || len(r.waiting) > 0 || len(r.freeSlots) < ringSlots
-}
-
-// submit moves waiting requests to the submission queue while there are free slots.
-func (r *ring) submit() {
-	count := min(len(r.waiting), len(r.freeSlots))
-	for _, o := range r.waiting[:count] {
-		last := len(r.freeSlots) - 1
-		slot := r.freeSlots[last]
-		r.freeSlots = r.freeSlots[:last]
-		r.inFlight[slot] = o
-		p := o.parts[0]
-		r.uring.add(submission{
-			operation: opWrite, descriptor: int32(o.descriptor), offset: uint64(o.offset),
-			address: uint64(uintptr(unsafe.Pointer(&p[0]))), length: uint32(len(p)), rwFlags: unix.RWF_DSYNC, slot: slot,
-		})
-	}
-	n := copy(r.waiting, r.waiting[count:])
-	clear(r.waiting[n:])
-	r.waiting = r.waiting[:n]
-}
-
-// reapCompletions processes the completions and posts them as one input.
-func (r *ring) reapCompletions() {
-	r.markAwake()
-	var first, last *request
-	for {
-		c, ok := r.uring.next()
-		if !ok {
-			break
-		}
-		if c.slot == wakeSlot {
-			r.armWakeRead()
-			continue
-		}
+// reap delivers the completed operations.
+func (r *ring) reap() {
+	for c, ok := r.uring.next(); ok; c, ok = r.uring.next() {
 		o := r.inFlight[c.slot]
-		r.inFlight[c.slot] = nil
+		r.inFlight[c.slot] = ringOperation{}
 		r.freeSlots = append(r.freeSlots, c.slot)
-		if !o.completeRingWrite(int(c.result)) {
-			r.disk.commits.submit(o) // the pool's attempt also finds the cause
-			continue
+		if o.read != nil {
+			r.reads.Add(-1)
 		}
-		if last == nil {
-			first = o
-		} else {
-			last.next = o
+		if in := o.complete(int(c.result)); in != nil {
+			r.poller.Queue(in)
 		}
-		last = o
 	}
-	if first != nil {
-		r.disk.post(first)
-	}
-}
-
-// completeRingWrite finishes a ring write and reports whether the request is complete. If the write
-// was short or the file rejected direct I/O, a worker pool must repeat it.
-func (o *request) completeRingWrite(result int) bool {
-	f := o.file
-	f.gate.leave(direct)
-	f.descriptors.release(direct, f.gate.isDirty())
-	if result < 0 {
-		switch err := unix.Errno(-result); err {
-		case unix.EINTR, unix.EAGAIN, unix.ECANCELED, unix.EINVAL, unix.EOPNOTSUPP:
-			return false
-		default:
-			o.err = wrapError(o.op, o.subject(), err)
-		}
-	} else if result < len(o.parts[0]) {
-		return false
-	}
-	f.release()
-	return true
 }

@@ -52,6 +52,50 @@ func TestTheRingWrites(t *testing.T) {
 	})
 }
 
+// idlePoller never polls the ring by itself.
+type idlePoller struct {
+	poll   func()
+	inputs []task.Input
+}
+
+func (p *idlePoller) Watch(_ int, poll func()) error { p.poll = poll; return nil }
+func (p *idlePoller) Wake()                          {}
+func (p *idlePoller) Queue(in task.Input)            { p.inputs = append(p.inputs, in) }
+
+// Direct reads use at most half of the ring, and a pool completes one that ends early.
+func TestTheRingReads(t *testing.T) {
+	requireRing(t)
+	poller := new(idlePoller)
+	w := openTestDisk(t, t.TempDir(), Options{Ring: true, Poller: poller})
+	d := w.Disk.(*Disk)
+	all, blocks := numberedBlocks(d, maxRingReads+2)
+	w.Run(func(s *task.Task) {
+		f := must(t, s, d.Open(w.Dir+"/f", env.OpenNew))
+		defer f.Close()
+		must(t, s, f.WriteSync(all, 0)) // opens the file for direct I/O
+		whole := d.Buffer(len(all) + env.BlockBytes)
+		reads, buffers := []*task.Pending[int]{f.ReadAt(whole, 0)}, [][]byte{whole}
+		for i := range blocks {
+			buffers = append(buffers, d.Buffer(env.BlockBytes))
+			reads = append(reads, f.ReadAt(buffers[i+1], int64(i*env.BlockBytes)))
+		}
+		if got := len(d.ring.incoming); got != maxRingReads {
+			t.Errorf("reads in the ring: got %d, want %d", got, maxRingReads)
+		}
+		for d.ring.reads.Load() > 0 {
+			poller.poll()
+		}
+		for _, in := range poller.inputs {
+			in.Happen()
+		}
+		for i, want := range append([][]byte{all}, blocks...) {
+			if n := must(t, s, reads[i]); !bytes.Equal(buffers[i][:n], want) {
+				t.Errorf("read %d returned %d bytes that differ from the file's %d", i, n, len(want))
+			}
+		}
+	})
+}
+
 // TestTheLockOutlivesItsOwner kills a process with many ring writes in flight. Once the next
 // process holds the lock, the file must not change.
 func TestTheLockOutlivesItsOwner(t *testing.T) {

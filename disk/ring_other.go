@@ -2,14 +2,20 @@
 
 package disk
 
-import "errors"
+import (
+	"errors"
+
+	"barnabas/core/task"
+)
 
 // ring is a stub, because only Linux has io_uring.
 type ring struct{}
 
-func newRing(*Disk) (*ring, error) { return nil, errors.ErrUnsupported }
+func newRing(Poller, func(task.Input)) (*ring, error) { return nil, errors.ErrUnsupported }
 
-func (*ring) write(*request, int) {}
+func (*ring) tryWrite(*request) bool { return false }
+
+func (*ring) tryRead(*readRequest) bool { return false }
 
 func (*ring) holdLockFile(int) error { return errors.ErrUnsupported }
 

@@ -16,7 +16,7 @@ const (
 	offsetQueues      = 0
 	offsetSubmissions = 0x10000000
 
-	enterGetEvents = 1
+	flagAsync = 1 << 4
 
 	registerFiles       = 2
 	registerFilesUpdate = 6
@@ -181,10 +181,12 @@ func (u *uring) add(s submission) {
 	atomic.StoreUint32(u.sqTail, tail+1)
 }
 
-// enter submits the queued operations and waits for at least one completion.
+// unsubmitted returns the number of operations that the kernel has not taken yet.
+func (u *uring) unsubmitted() uint32 { return *u.sqTail - atomic.LoadUint32(u.sqHead) }
+
+// enter submits the queued operations, without waiting for them.
 func (u *uring) enter() error {
-	count := *u.sqTail - atomic.LoadUint32(u.sqHead)
-	_, _, number := unix.Syscall6(unix.SYS_IO_URING_ENTER, uintptr(u.descriptor), uintptr(count), 1, enterGetEvents, 0, 0)
+	_, _, number := unix.Syscall6(unix.SYS_IO_URING_ENTER, uintptr(u.descriptor), uintptr(u.unsubmitted()), 0, 0, 0, 0)
 	if number != 0 {
 		return number
 	}
