@@ -225,8 +225,8 @@ var journalRows = []Row{
 		Simulation: []string{"fsync", "fsync", "fsync", "replicated"},
 	},
 	{
-		Name: "disk.backend", Rule: oneOf("posix", "io_uring"), Default: "posix",
-		Meaning: "how the journal issues synchronous writes: one system call each (posix), or through io_uring (Linux only; falls back to posix if it is not permitted)",
+		Name: "disk.backend", Rule: oneOf("auto", "posix", "io_uring"), Default: "auto",
+		Meaning: "how synced writes and direct reads are issued: by a thread each (posix), or through io_uring (Linux only; falls back to posix if it is not permitted); auto uses io_uring if the broker has pollers",
 	},
 	{
 		Name: "read.cache.bytes", Rule: atLeast(Long, 0), Default: "0",

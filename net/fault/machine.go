@@ -87,7 +87,7 @@ func (p *Process) End() {
 	close(p.ended)
 }
 
-// Halt blocks while the broker is paused. Call it on the broker's loop after each step.
+// Halt blocks while the broker is paused. Call it on the broker's loop between steps.
 func (p *Process) Halt() {
 	select {
 	case h := <-p.pauseRequests:

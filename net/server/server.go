@@ -32,7 +32,7 @@ import (
 // Options configure a Server.
 type Options struct {
 	Settings *config.Settings
-	// Events receives the broker's log lines, on the goroutine of Run.
+	// Events receives the broker's log lines, one at a time.
 	Events event.Sink
 	// Log receives their texts if Events is nil.
 	Log func(line string)
@@ -58,6 +58,10 @@ type Options struct {
 	// AuditInterval, if not 0, is the time between two runs of core.Broker.Audit, whose first finding
 	// ends the broker. It is for tests, because an audit blocks the loop while it visits all state.
 	AuditInterval time.Duration
+	// Pollers is the number of threads that wait for sockets and io_uring, and handle small requests
+	// without waking another. Each needs a spare slot in Go's scheduler (GOMAXPROCS). With 0, and on
+	// systems other than Linux, each connection has a goroutine instead.
+	Pollers int
 
 	// For several brokers in one process:
 
@@ -104,8 +108,8 @@ func New(options Options) *Server {
 	return s
 }
 
-// Run runs the broker on the calling goroutine. It returns nil once stop is closed and all accepted
-// writes are flushed, or else the broker's fatal error. Call it once.
+// Run runs the broker. It returns nil once stop is closed and all accepted writes are flushed,
+// or else the broker's fatal error. Call it once.
 func (s *Server) Run(stop <-chan struct{}) error {
 	settings := s.options.Settings
 	if len(filepath.VolumeName(absolutePath(settings.DataDir()))) > len("C:") {
@@ -138,13 +142,10 @@ func (s *Server) Run(stop <-chan struct{}) error {
 	if line := share.warning(settings, s.options.Brokers); line != "" {
 		event.BrokerDescriptorsLow.Logf(s.log, "%s", line)
 	}
-	files := disk.New(s.host.Loop(), func(in task.Input) { s.host.Post(in, true) }, disk.Options{
-		Dir: settings.DataDir(), CacheBytes: settings.Long("read.cache.bytes"), IdleBufferBytes: idleBufferBytes(s.brokerBudget()),
-		Ring: settings.String("disk.backend") == "io_uring", Events: s.log, NoSync: s.options.NoSync,
-	})
-	s.host.AtEnd(files.Stop)
-	s.files = files
+	pollers := s.startPollers()
+	files := s.openDisk(pollers)
 	options := s.networkOptions(share)
+	options.Pollers = pollers
 	options.TLS, options.HoldClients = certificates.byListener(), true
 	s.network = net.New(s.host, options)
 	go certificates.watch(ctx.Done())
@@ -256,7 +257,7 @@ func (s *Server) enableFaultInjection(world *env.Env, stop <-chan struct{}) (*fa
 	m, loop := s.options.Machine, s.host.Loop()
 	process := m.Begin(s.host.Fail, func(f func()) { s.host.Post(host.Call(f), false) })
 	world.Disk, world.Network = process.Disk(world.Disk, loop), process.Network(world.Network, loop)
-	s.host.AfterStep(process.Halt) // after the network's flush, so that responses are sent before a pause
+	s.host.BeforeStep(process.Halt) // the previous step's responses are still sent
 	stopping, ended := make(chan struct{}), make(chan struct{})
 	s.host.AtEnd(func() { close(ended) })
 	go func() {

@@ -28,7 +28,7 @@ func TestRealTopicCommands(t *testing.T) {
 		return stdout + stderr, code
 	}
 	const id = `[A-Za-z0-9_-]{22}`
-	promise := `broker 1 at (127\.0\.0\.1|\[::1\]):` + b.port() + `: durability fsync: acknowledged records are synced to disk \([a-z0-9]+, posix, .*\)\n`
+	promise := `broker 1 at (127\.0\.0\.1|\[::1\]):` + b.port() + `: durability fsync: acknowledged records are synced to disk \([a-z0-9]+, (posix|io_uring), .*\)\n`
 	if strings.Contains(b.stderr(), "none (memory)") {
 		promise = `broker 1 at (127\.0\.0\.1|\[::1\]):` + b.port() + `: durability fsync: nothing survives a power loss, since the data directory is in memory \(.*\)\n`
 	}

@@ -34,11 +34,7 @@ func limitHeapHeadroom(isTiered bool) {
 
 // limitHeap gives the Go runtime its part of memory.max.bytes, unless the operator has set
 // GOMEMLIMIT.
-func limitHeap(s BrokerSpec) {
-	brokers := 1
-	if s.cluster != nil {
-		brokers = s.cluster.brokers
-	}
+func limitHeap(s BrokerSpec, brokers int) {
 	if limit := server.HeapLimit(s.Settings, brokers); limit > 0 && os.Getenv("GOMEMLIMIT") == "" {
 		debug.SetMemoryLimit(limit)
 	}

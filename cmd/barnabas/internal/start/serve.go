@@ -23,6 +23,7 @@ type BrokerSpec struct {
 	health        *healthServer
 	logLevels     map[string]event.Level
 	auditInterval time.Duration
+	pollers       int
 	Log           event.Sink // may be nil
 	// OnReady is called once, when the broker accepts produce requests. An error stops the broker.
 	OnReady func(BrokerInfo) error
@@ -94,7 +95,7 @@ func (s *BrokerSpec) serveOnce(stop <-chan struct{}) error {
 		})
 	}}
 	options.ClusterID, options.Declared, options.NoSync = s.clusterID, s.declared, s.noSync
-	options.LogLevels, options.AuditInterval = s.logLevels, s.auditInterval
+	options.LogLevels, options.AuditInterval, options.Pollers = s.logLevels, s.auditInterval, s.pollers
 	if s.cluster != nil {
 		options.Brokers, options.Reserved = s.cluster.brokers, s.cluster.reserved
 	}

@@ -17,8 +17,13 @@ func serveWithThreads(s BrokerSpec, stop <-chan struct{}) error {
 	if n := threadCount(os.Getenv("GOMAXPROCS"), now, runtime.NumCPU()); n != now {
 		runtime.GOMAXPROCS(n)
 	}
+	brokers := 1
+	if s.cluster != nil {
+		brokers = s.cluster.brokers
+	}
+	s.pollers = pollerCount(runtime.GOMAXPROCS(0), runtime.NumCPU(), brokers)
 	limitHeapHeadroom(s.Settings.HasTieredStorage())
-	limitHeap(s)
+	limitHeap(s, brokers)
 	return Serve(s, stop)
 }
 
@@ -30,4 +35,16 @@ func threadCount(set string, now, cores int) int {
 		return now
 	}
 	return max(now, minThreads)
+}
+
+// maxPollers is enough to keep the event loop busy, which takes about a quarter of the CPU.
+const maxPollers = 4
+
+// pollerCount returns the number of pollers for each of the process's brokers. A waiting poller keeps
+// its P, so they get at most half of them, and none if there are few.
+func pollerCount(threads, cores, brokers int) int {
+	if threads < minThreads {
+		return 0
+	}
+	return min(max(cores/2/brokers, 1), maxPollers, threads/2/brokers)
 }
