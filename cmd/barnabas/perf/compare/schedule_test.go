@@ -29,12 +29,12 @@ func TestSelectLoads(t *testing.T) {
 		hasBefore   bool
 		want        string
 	}{
-		{"16k,io-uring", "", false, "16k [replicated Kafka] io-uring [posix io_uring] "},
+		{"16k,io-uring", "", false, "16k [replicated Kafka fsync Kafka, flush.messages=1] io-uring [posix io_uring] "},
 		{"16k", "fsync", false, "16k [fsync] "},
-		{"16k", "", true, "16k [replicated replicated before] "},
+		{"16k", "", true, "16k [replicated replicated before fsync fsync before] "},
 		{"franz-go", "Kafka", false, "franz-go [Kafka Kafka, flush.messages=1] "},
 		{"1000", "fsync", false, "cluster-16k [fsync] 16k-1000 [fsync] producer-tool-1000 [fsync] "},
-		{"targets", "fsync", false, "staggered [fsync] lone [fsync] "},
+		{"targets", "fsync", false, "sustained [fsync] 16k [fsync] staggered [fsync] lone [fsync] "},
 		{"device", "", false, ""},
 		{"16K", "", false, `unknown row or suite "16K"`},
 		{"lone", "Kafka", false, "these rows run on none of these systems"},
@@ -72,7 +72,7 @@ func TestSchedule(t *testing.T) {
 	}
 }
 
-// TestDefaultRun checks that the default measures every target, in about 25 minutes.
+// TestDefaultRun checks that the default measures every target, in about half an hour.
 func TestDefaultRun(t *testing.T) {
 	o := options{duration: minWindow, maxWarmup: defaultMaxWarmup, maxDiskGB: 1}
 	if err := o.parse([]string{filepath.Join(t.TempDir(), "data")}, nil, nil); err != nil {
@@ -93,7 +93,7 @@ func TestDefaultRun(t *testing.T) {
 			t.Errorf("%v: got %d and %d rounds of %v", target, ours, theirs, l.shown)
 		}
 	}
-	if got := o.estimate(); got < 15*time.Minute || got > 26*time.Minute {
-		t.Errorf("expected duration: got %v, want about 25m", got)
+	if got := o.estimate(); got < 15*time.Minute || got > 30*time.Minute {
+		t.Errorf("expected duration: got %v, want 15m to 30m", got)
 	}
 }
