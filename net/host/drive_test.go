@@ -1,6 +1,7 @@
 package host_test
 
 import (
+	"errors"
 	"slices"
 	"sync"
 	"testing"
@@ -86,5 +87,15 @@ func TestDriveHandsOverLongWork(t *testing.T) {
 		h.Queue(again, false)
 		h.Drive(nil)
 		await(t, "the last step", done)
+	}
+}
+
+// A loop that ends during a pause runs no further step, as a process that is killed while stopped.
+func TestNoStepFollowsAFailureDuringAPause(t *testing.T) {
+	h := host.New(host.Options{})
+	h.BeforeStep(func() { h.Fail(errors.New("killed")) })
+	h.Post(host.Call(func() { t.Error("a step ran") }), false)
+	if err := h.Run(nil); err == nil {
+		t.Error("Run returned no error")
 	}
 }

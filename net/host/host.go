@@ -106,7 +106,8 @@ func (h *Host) Env(disk env.Disk, network env.Network) env.Env {
 	}
 }
 
-// BeforeStep registers hook to run on the loop before every step. Call it before Run.
+// BeforeStep registers hook to run on the loop before every step takes its inputs. It may block, which
+// pauses the loop. Call it before Run.
 func (h *Host) BeforeStep(hook func()) { h.stepHooks = append(h.stepHooks, hook) }
 
 // AfterStep registers flush to run on the loop after every step, in registration order. Call it

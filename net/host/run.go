@@ -117,12 +117,11 @@ func (h *Host) tryStep(afterStep func()) bool {
 		h.mu.Unlock()
 		return false
 	}
-	completions, arrivals := h.completions, h.arrivals
-	h.completions, h.arrivals, h.isHeld = h.spare[0], h.spare[1], true
+	h.isHeld = true
 	h.steps.Add(1)
 	h.mu.Unlock()
 
-	h.step(completions, arrivals)
+	h.step()
 	deferred := append(make([]func(), 0, 2), h.deferred...)
 	clear(h.deferred)
 	h.deferred = h.deferred[:0]
@@ -160,10 +159,18 @@ func (h *Host) release() {
 }
 
 // step runs one step and its hooks. Requires: the caller holds the loop.
-func (h *Host) step(completions, arrivals []task.Input) {
+func (h *Host) step() {
 	for _, hook := range h.stepHooks {
 		hook()
 	}
+	h.mu.Lock()
+	if h.exiting { // while a hook was blocked
+		h.mu.Unlock()
+		return
+	}
+	completions, arrivals := h.completions, h.arrivals
+	h.completions, h.arrivals = h.spare[0], h.spare[1]
+	h.mu.Unlock()
 	now := time.Now()
 	h.wall, h.stepStart = env.Timestamp(now.UnixMilli()), now
 	h.loop.Step(h.instant(now), completions, arrivals)
