@@ -36,7 +36,7 @@ type Options struct {
 	// Ring makes WriteSync and ReadAt use io_uring. If the system lacks io_uring or the directory does
 	// not support direct I/O, the disk logs that and uses its worker pool.
 	Ring bool
-	// TryRing is Ring without the log line.
+	// TryRing is Ring without the log line, and only on Linux 6.1 or later.
 	TryRing bool
 	// Events receives the log lines. If it is nil, Say receives their texts.
 	Events event.Sink
@@ -113,7 +113,7 @@ func New(loop *task.Loop, post func(task.Input), options Options) *Disk {
 	if options.NoSync {
 		d.description.Write = "pwrite"
 	}
-	if options.Ring || options.TryRing {
+	if options.Ring || options.TryRing && isRingMature() {
 		if err := d.openRing(options.Poller, post); err != nil && options.Ring {
 			event.BrokerIOUringUnavailable.Logf(event.Either(options.Events, options.Say), "not using io_uring: %v", err)
 		}

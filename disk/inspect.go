@@ -1,9 +1,13 @@
 package disk
 
 import (
+	"context"
 	"errors"
 	"io/fs"
 	"syscall"
+	"time"
+
+	"barnabas/core/env"
 )
 
 // DirInfo is the result of Inspect.
@@ -21,9 +25,12 @@ func FreeBytes(dir string) int64 {
 	return usable
 }
 
+// inspectLockTimeout is short, because a live owner in another PID namespace can look dead.
+const inspectLockTimeout = 3 * time.Second
+
 // Inspect reports a directory's file system and whether a process has locked it. It has no side
-// effects: unlike New it does not probe with a write, and it only tests the lock. It fails if the
-// lock file exists but cannot be read.
+// effects: unlike New it does not probe with a write, and it only tests the lock. Like Lock, it waits
+// for the last writes of a killed owner. It fails if the lock file exists but cannot be read.
 func Inspect(dir string) (DirInfo, error) {
 	s := DirInfo{FileSystem: fileSystem(dir), FreeBytes: FreeBytes(dir)}
 	s.Durable = !isInMemoryFS(s.FileSystem)
@@ -38,9 +45,11 @@ func Inspect(dir string) (DirInfo, error) {
 	defer closeDescriptor(descriptor)
 	// A shared lock fails while a broker holds its exclusive lock, and is released when the file is
 	// closed.
-	err = tryLock(descriptor, sharedLock)
-	if err == syscall.EWOULDBLOCK {
-		s.Locked = lockedError(descriptor)
+	ctx, cancel := context.WithTimeout(context.Background(), inspectLockTimeout)
+	defer cancel()
+	err = acquireLock(descriptor, sharedLock, ctx.Done())
+	if errors.Is(err, env.ErrLocked) {
+		s.Locked = err
 		return s, nil
 	}
 	return s, wrapError("lock", name, err)

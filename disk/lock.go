@@ -32,7 +32,7 @@ func lock(path string, mode uint32, stopping <-chan struct{}) (descriptor int, e
 	if err != nil {
 		return 0, err
 	}
-	if err = acquireLock(descriptor, stopping); err == nil {
+	if err = acquireLock(descriptor, exclusiveLock, stopping); err == nil {
 		err = writeOwnerPID(descriptor)
 	}
 	if err != nil {
@@ -54,13 +54,13 @@ func hasUpperCaseAlias(path string) bool {
 
 // acquireLock locks an open lock file. After kill -9, the kernel keeps the lock until the dead
 // process's io_uring writes have completed. If the owner is dead, acquireLock therefore waits,
-// until lockTimeout or Stop.
-func acquireLock(descriptor int, stopping <-chan struct{}) error {
+// until lockTimeout or until stopping is closed.
+func acquireLock(descriptor int, kind lockKind, stopping <-chan struct{}) error {
 	pause, timeout := time.NewTicker(lockPollInterval), time.NewTimer(lockTimeout)
 	defer pause.Stop()
 	defer timeout.Stop()
 	for {
-		err := tryLock(descriptor, exclusiveLock)
+		err := tryLock(descriptor, kind)
 		if err != syscall.EWOULDBLOCK {
 			return err
 		}

@@ -17,8 +17,11 @@ const (
 // so it lies beyond the owner's process ID.
 const lockOffset = 1 << 30
 
+// lockKind is sharedLock or exclusiveLock.
+type lockKind = uint32
+
 // tryLock locks an open file, or returns EWOULDBLOCK.
-func tryLock(descriptor int, kind uint32) error {
+func tryLock(descriptor int, kind lockKind) error {
 	err := windows.LockFileEx(windows.Handle(descriptor), kind|windows.LOCKFILE_FAIL_IMMEDIATELY, 0, 1, 0, position(lockOffset))
 	if err == windows.ERROR_LOCK_VIOLATION {
 		return syscall.EWOULDBLOCK

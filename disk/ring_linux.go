@@ -44,6 +44,10 @@ type ring struct {
 	freeSlots []uint64
 }
 
+// isRingMature reports whether io_uring may be used without being asked for. It was largely rewritten
+// during Linux 5.
+func isRingMature() bool { return kernelAtLeast(6, 1) }
+
 // newRing starts a ring, on a thread of its own if poller is nil. It fails if the system does not
 // provide io_uring.
 func newRing(poller Poller, post func(task.Input)) (*ring, error) {

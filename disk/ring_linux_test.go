@@ -52,7 +52,7 @@ func TestTheRingWrites(t *testing.T) {
 	})
 }
 
-// idlePoller never polls the ring by itself.
+// idlePoller leaves polling the ring to the test.
 type idlePoller struct {
 	poll   func()
 	inputs []task.Input
@@ -72,8 +72,8 @@ func TestTheRingReads(t *testing.T) {
 	w.Run(func(s *task.Task) {
 		f := must(t, s, d.Open(w.Dir+"/f", env.OpenNew))
 		defer f.Close()
-		must(t, s, f.WriteSync(all, 0)) // opens the file for direct I/O
-		whole := d.Buffer(len(all) + env.BlockBytes)
+		must(t, s, f.WriteSync(all, 0))                                       // opens the file for direct I/O
+		whole := d.Buffer(max(len(all), maxInlineRingBytes) + env.BlockBytes) // issued by a kernel thread
 		reads, buffers := []*task.Pending[int]{f.ReadAt(whole, 0)}, [][]byte{whole}
 		for i := range blocks {
 			buffers = append(buffers, d.Buffer(env.BlockBytes))
@@ -114,7 +114,7 @@ func TestTheLockOutlivesItsOwner(t *testing.T) {
 		descriptor, err := openDescriptor(dir+"/"+lockName, unix.O_RDWR|unix.O_CLOEXEC)
 		if err == nil {
 			// Lock would also write to the lock file, which takes as long as the writes in flight
-			err = acquireLock(descriptor, nil)
+			err = acquireLock(descriptor, exclusiveLock, nil)
 		}
 		if err != nil {
 			t.Fatal(err)
@@ -131,6 +131,22 @@ func TestTheLockOutlivesItsOwner(t *testing.T) {
 		}
 		f.Close()
 	})
+}
+
+// A command that inspects a directory just after kill -9 does not take the dead process for its user.
+func TestInspectWaitsForAKilledOwner(t *testing.T) {
+	requireRing(t)
+	dir := t.TempDir()
+	w := openTestDisk(t, dir, Options{})
+	w.Run(func(s *task.Task) {
+		f := must(t, s, w.Disk.Open(dir+"/f", env.OpenNew))
+		defer f.Close()
+		must(t, s, f.WriteSync(w.Disk.Buffer(ringSlots*partBytes), 0))
+	})
+	runKilledProcess(t, "^TestTheLockOutlivesItsOwner$", crashDir+"="+dir)
+	if info, err := Inspect(dir); err != nil || info.Locked != nil {
+		t.Errorf("got %v, %v; want an unlocked directory", info.Locked, err)
+	}
 }
 
 // partBytes is the size of each write of the process to be killed.

@@ -11,6 +11,8 @@ import (
 // ring is a stub, because only Linux has io_uring.
 type ring struct{}
 
+func isRingMature() bool { return false }
+
 func newRing(Poller, func(task.Input)) (*ring, error) { return nil, errors.ErrUnsupported }
 
 func (*ring) tryWrite(*request) bool { return false }

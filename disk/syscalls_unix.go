@@ -61,8 +61,11 @@ func fstat(descriptor int) (fileStatus, error) {
 	return fileStatus{inode{uint64(s.Dev), s.Ino}, s.Size, s.Mtim.Nano(), s.Ctim.Nano()}, err
 }
 
+// lockKind is sharedLock or exclusiveLock.
+type lockKind = int
+
 // tryLock locks an open file, or returns EWOULDBLOCK.
-func tryLock(descriptor, kind int) error {
+func tryLock(descriptor int, kind lockKind) error {
 	return retryOnEINTR(func() error { return unix.Flock(descriptor, kind|unix.LOCK_NB) })
 }
 
