@@ -107,6 +107,16 @@ func (r *Result) SetHit(probe int) {
 	}
 }
 
+// requireProbes makes the result inconclusive unless the run has hit all the named probes.
+func (r *Result) requireProbes(names []string) {
+	for _, name := range names {
+		if probe := slices.Index(Probes(), name); probe < 0 || !r.Hit(probe) {
+			r.Unreached = append(r.Unreached, name)
+			r.Unknown++
+		}
+	}
+}
+
 // countResponse hits the probe for an error that a client received.
 func (s *simulation) countResponse(request string, code protocol.Error) {
 	if code != protocol.ErrNone {

@@ -131,6 +131,10 @@ type Result struct {
 	Seen       [MarksMax]bool // coverage probes that were hit, indexed like Marks
 	MoreSeen   []int          // the indexes in Probes of the other probes that were hit; see Hit
 
+	// Unreached lists the probes of Plan.Reach that a run without violations has missed. Each counts
+	// as an inconclusive check.
+	Unreached []string
+
 	Checks        []CheckCount // the checks that a fault or a config can disable, by name; without scenarios
 	Vetoes        []FaultCount // planned faults that were withheld or weakened; by kind, ascending
 	OnlyScenarios bool         // the plan has no workload of its own, so Acked is 0

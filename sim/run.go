@@ -49,6 +49,9 @@ func run(p *plan.Plan, o Options) Result {
 			}
 		}
 	}
+	if len(r.Violations) == 0 {
+		r.requireProbes(p.Reach)
+	}
 	r.completePage()
 	r.Wall = max(wallClock().Sub(began), 1)
 	return r

@@ -95,7 +95,7 @@ func validatePlanOptions(p *plan.Plan, o Options) []Violation {
 }
 
 // Check returns an error if the plan cannot be run: its configs are invalid, or it refers to
-// partitions, scenarios or extensions that do not exist.
+// partitions, probes, scenarios or extensions that do not exist.
 func Check(p *plan.Plan) error { return new(Extensions).Check(p) }
 
 // Check is the function Check for a program with these extensions.
@@ -106,6 +106,11 @@ func (e *Extensions) Check(p *plan.Plan) error {
 	configs, err := parseBrokerConfigs(p, nil)
 	if err = cmp.Or(err, e.checkNames(p)); err != nil {
 		return err
+	}
+	for _, name := range p.Reach {
+		if probes := Probes(); !slices.Contains(probes, name) {
+			return fmt.Errorf("unknown coverage probe %q; did you mean %s?", name, config.Nearest(name, probes))
+		}
 	}
 	all := planinfo.PartitionsPerTopic(p)
 	for i := range p.Clients {

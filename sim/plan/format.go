@@ -23,6 +23,9 @@ func (p *Plan) String() string {
 	w.optional("mutant", p.Mutant)
 	w.optional("variant", p.Variant)
 	w.optional("expect", p.Expect)
+	for _, probe := range p.Reach {
+		w.line("reach", probe)
+	}
 	for _, name := range p.Invariants {
 		w.line("invariant", name)
 	}

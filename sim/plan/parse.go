@@ -62,6 +62,8 @@ type parser struct {
 	parseAction func(*lineScanner) // parses an action line of actor
 	churnHas    [2]bool            // whether the current churn has its consumer and its producer
 	sawSeed     bool
+
+	repeatedLines int // the sum of the counts of repeat lines
 }
 
 func (r *parser) parseLine(l *lineScanner) {
@@ -88,6 +90,10 @@ func (r *parser) parseLine(l *lineScanner) {
 		p.Workloads = append(p.Workloads, Workload{Name: l.name(), Seed: l.unsigned(1<<32 - 1)})
 	case "expect":
 		p.Expect = l.name()
+	case "reach":
+		p.Reach = append(p.Reach, l.name())
+	case "repeat":
+		r.parseRepeat(l)
 	case "set":
 		p.Settings = append(p.Settings, l.setting(p.Settings))
 	case "disk":
@@ -114,7 +120,7 @@ func (r *parser) parseLine(l *lineScanner) {
 	case "fault":
 		p.Faults = append(p.Faults, l.fault(p.Brokers()))
 	case "scenario":
-		p.Scenarios = append(p.Scenarios, Scenario{Name: l.name(), Seed: l.unsigned(1<<64 - 1), AllKnobs: l.accept("all-knobs")})
+		p.Scenarios = append(p.Scenarios, l.scenario())
 	case "client":
 		r.endActor(l)
 		p.Clients = append(p.Clients, Client{ID: l.unsigned(1 << 32), FetchVersion: l.version("fetch-version")})
@@ -279,6 +285,9 @@ func (l *lineScanner) setting(known []Setting) Setting {
 func (l *lineScanner) disk() (d simdisk.Profile) {
 	strictness := []string{simdisk.Ordered.String(), simdisk.PosixMin.String(), simdisk.Adversarial.String()}
 	d.Strictness = simdisk.Strictness(slices.Index(strictness, l.oneOf("strictness", strictness)))
+	if len(l.words) == 0 {
+		return simdisk.Plain(d.Strictness)
+	}
 	l.expect("call")
 	d.Call = l.duration()
 	l.expect("read")

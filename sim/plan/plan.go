@@ -9,7 +9,13 @@
 //
 // A plan is exact for only one version of the code. If a broker does something a microsecond
 // earlier, a power loss may miss the write that the plan was minimized for. The plan is then still
-// worth running, but no longer proves that the bug would be found again.
+// worth running, but no longer proves that the bug would be found again. A written plan therefore
+// sets up its state with wide margins, and names that state in a reach line. Parse accepts
+// abbreviations for such plans, which String expands:
+//
+//	disk ordered # with the speeds of simdisk.Plain
+//	repeat 6 every 2s fault 1 at 3s crash broker 1|2|3 down 1s
+//	repeat 4 scenario groups-classic 1
 //
 // This package neither generates plans (package swarm) nor runs them (package sim).
 package plan
@@ -45,6 +51,8 @@ type Plan struct {
 	// Compound allows the combinations of faults and workloads whose outcome the simulator accounts
 	// for. Without it, the fault budget vetoes them.
 	Compound bool
+	// Reach names the coverage probes that the run must hit. A run that misses one is inconclusive.
+	Reach []string
 	// Scenarios run after the plan's own cluster.
 	Scenarios []Scenario
 
@@ -255,7 +263,7 @@ func (p *Plan) Clone() *Plan {
 	c := *p
 	c.Settings, c.Disks, c.Chances = slices.Clone(p.Settings), slices.Clone(p.Disks), slices.Clone(p.Chances)
 	c.Workloads, c.Invariants = slices.Clone(p.Workloads), slices.Clone(p.Invariants)
-	c.Limits, c.Scenarios = slices.Clone(p.Limits), slices.Clone(p.Scenarios)
+	c.Limits, c.Scenarios, c.Reach = slices.Clone(p.Limits), slices.Clone(p.Scenarios), slices.Clone(p.Reach)
 	c.Topics, c.Faults, c.Clients = slices.Clone(p.Topics), slices.Clone(p.Faults), slices.Clone(p.Clients)
 	for i := range c.Clients {
 		k := &c.Clients[i]

@@ -269,6 +269,7 @@ func TestOlderPlansOpen(t *testing.T) {
 // Any input is either rejected with a line number, or yields a plan that round-trips.
 func FuzzParse(f *testing.F) {
 	f.Add(smallPlan)
+	f.Add(writtenHeader + "repeat 3 every 2s fault 4 at 1s crash broker 1|2 down 1s\nrepeat 2 scenario a 7")
 	files, err := filepath.Glob("../testdata/regressions/*.plan")
 	if err != nil {
 		f.Fatal(err)

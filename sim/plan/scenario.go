@@ -9,6 +9,10 @@ type Scenario struct {
 	AllKnobs bool
 }
 
+func (l *lineScanner) scenario() Scenario {
+	return Scenario{Name: l.name(), Seed: l.unsigned(1<<64 - 1), AllKnobs: l.accept("all-knobs")}
+}
+
 // HasOnlyScenarios reports whether the plan's own cluster has nothing to do, so that a run can skip
 // it.
 func (p *Plan) HasOnlyScenarios() bool {

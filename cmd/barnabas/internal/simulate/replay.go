@@ -108,6 +108,9 @@ func (p *runner) replay(loaded *plan.Plan, f replayFlags) int {
 		}
 		return cli.ExitOK
 	}
+	for _, probe := range out.result.Unreached {
+		p.Logf("%s: the run did not reach %s, which the plan requires", p.path("replay"), probe)
+	}
 	if err := p.writeReplayPage(loaded, f, o, &out.result); err != nil {
 		p.Logf("%s: %v", p.path("replay"), err)
 	}
