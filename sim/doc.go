@@ -5,7 +5,8 @@
 // A seed first becomes a plan (package plan): topology, configs, timed faults and a script for each
 // client. Package internal/swarm generates plans, and this package runs them. A run is a function
 // of its plan and has the same digest in any process. Plans can be saved, replayed and minimized
-// (package shrink). Those in testdata/regressions once found a bug.
+// (package shrink). Those in testdata/regressions once found a bug, and those in testdata/cases
+// were written to reach a rare state or to detect mutants.
 //
 // The cluster is either one broker with its own metadata quorum, or several brokers that elect a
 // controller. runCluster in run.go runs the phases that are described below.
@@ -199,8 +200,8 @@
 // governs changes.
 //
 // "sim run --checks" shows how often each check was evaluated and excused, and in how many seeds it
-// was active: able to fail at least once. CI requires 80% of the seeds that have the check's
-// feature (sim/testdata/campaign/min-active-checks.txt). Under dense faults, the ISR, controller,
+// was active: able to fail at least once. The nightly run requires 80% of the seeds that have the
+// check's feature (testdata/campaign/min-active-checks.txt). Under dense faults, the ISR, controller,
 // stall, member and transaction checks are active mostly after the faults end. The register- checks
 // that need metadata offsets cover recreated topics; the simulator reads the offsets from the
 // broker.
@@ -237,7 +238,7 @@
 // # Coverage
 //
 // "just sim-coverage 200 core/raft" reports statement coverage of core over 200 seeds, and lists
-// that package's missed branches. CI fails if a package falls below its value in
+// that package's missed branches. The nightly run fails if a package falls below its value in
 // sim/testdata/campaign/min-coverage.txt. Three mechanisms in core/env reach rare states:
 //
 //   - knob (env.Limit): a size limit that half of the seeds shrink.

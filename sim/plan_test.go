@@ -60,7 +60,7 @@ func TestARunWithoutItsLastFaultIsTheSameUntilThen(t *testing.T) {
 	}
 }
 
-// regressionPlans returns the plans that once found a bug or a mutant, by file name.
+// regressionPlans returns the short plans that once found a bug or a mutant, by file name.
 func regressionPlans(t *testing.T) map[string]*plan.Plan {
 	files, err := filepath.Glob("testdata/regressions/*.plan")
 	if err != nil || len(files) == 0 {
@@ -88,7 +88,7 @@ func regressionPlans(t *testing.T) map[string]*plan.Plan {
 }
 
 // Each regression plan found a bug that is now fixed, or a mutant. Without mutants, all of them
-// pass. Only the smallest run by default; CI runs this test with -full.
+// pass. Only the smallest run by default; .ci/run plans runs them all.
 func TestRegressionsStayFixed(t *testing.T) {
 	for file, p := range regressionPlans(t) {
 		if !*full && len(p.String()) > 400 {

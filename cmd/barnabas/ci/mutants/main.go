@@ -1,13 +1,21 @@
-// Command mutants verifies that the simulator detects every mutant, and that every safety invariant
-// detects the mutant it is paired with. Build it with -tags mutants, and run it in the repository's
-// root.
+// Command mutants runs the written plans of sim/testdata, or searches for mutants in generated seeds.
+// Build it with -tags mutants, and run it in the repository's root.
 //
-// It replays small recorded plans, which must fail with their mutant and pass without it. If no plan
-// detects a mutant, it searches generated seeds, which is much slower. Since plans bypass the
-// generator, -search also searches for mutants that a plan has detected.
+// A plan must pass without mutants, hit the probes of its reach lines, and detect the targets that
+// its comments name. A target is a mutant, which any checker outside its package may detect, or a
+// mutant and the only invariant that may report:
 //
-// With -tickets it instead measures how many seeds the mutants of public tickets need, and writes
-// docs/TICKETS.md. The name "none" only writes the page.
+//	# Detects ack-before-sync
+//	# Detects ack-before-sync by AckedOnDisk
+//
+// A change to the broker shifts the timing of every run, so a plan has a few fixed seeds, of which
+// -at-least must meet each expectation. A miss starts no search. Each target is named by a plan or
+// listed in unplanned-mutants.txt.
+//
+// Plans bypass the generator, so -search requires generated seeds to detect the targets too.
+//
+// -tickets measures how many seeds the mutants of public tickets need, and writes docs/TICKETS.md.
+// The name "none" only writes the page.
 package main
 
 import (
@@ -22,28 +30,36 @@ import (
 
 func main() {
 	s := suite{out: os.Stdout, draw: sim.Draw, runPlan: sim.RunPlan, enable: mutant.Switch}
-	flag.StringVar(&s.dir, "dir", defaultDir, "`directory` of the recorded seeds and plans")
+	flag.StringVar(&s.dir, "dir", defaultDir, "`directory` of the lists of mutants, beside those of the plans")
 	flag.IntVar(&s.jobs, "jobs", 2, "runs in parallel")
-	flag.BoolVar(&s.record, "record", false, "record the seeds that searches find, and a plan for each miss")
-	flag.Uint64Var(&s.shrinkEvents, "shrink-events", 300_000, "simulator events to spend on shrinking a plan")
-	flag.DurationVar(&s.searchBudget, "search", 0, "time to spend on searches that test the generator")
-	flag.IntVar(&s.rotation, "rotation", 0, "selects the first mutant of these searches")
+	flag.IntVar(&s.seeds, "seeds", 5, "seeds per plan")
+	flag.IntVar(&s.minHits, "at-least", 1, "seeds in which a plan must meet each expectation")
+	flag.Uint64Var(&s.firstSeed, "first-seed", 0, "added to the seeds of plans; where a search continues after its recorded seed")
+	flag.BoolVar(&s.record, "record", false, "record the seeds that searches find")
+	search := flag.String("search", "", "search for the targets that are `planned or unplanned`, instead of running plans")
 	measuresTickets := flag.Bool("tickets", false, "measure the mutants of "+ticketsPagePath+", and write that page")
 	flag.Usage = func() {
-		fmt.Fprintln(os.Stderr, "usage: mutants [flags] [MUTANT...]")
+		fmt.Fprintln(os.Stderr, "usage: mutants [flags] [PLAN or MUTANT...]")
 		flag.PrintDefaults()
 	}
 	flag.Parse()
-	if !mutant.Available || s.jobs < 1 || s.rotation < 0 {
-		fmt.Fprintln(os.Stderr, "mutants: needs -tags mutants, -jobs of at least 1 and -rotation of at least 0")
+	if !mutant.Available || s.jobs < 1 || s.minHits < 1 || s.minHits > s.seeds {
+		fmt.Fprintln(os.Stderr, "mutants: needs -tags mutants, -jobs of at least 1, and -at-least from 1 to -seeds")
 		os.Exit(2)
 	}
 	debug.SetGCPercent(400) // a simulation has a small live heap
-	run := s.run
-	if *measuresTickets {
-		run = s.updateTickets
+	var err error
+	switch {
+	case *measuresTickets:
+		err = s.updateTickets(flag.Args())
+	case *search == "planned" || *search == "unplanned":
+		err = s.searchAll(flag.Args(), *search == "planned")
+	case *search == "":
+		err = s.checkPlans(flag.Args())
+	default:
+		err = fmt.Errorf("-search: got %q, want planned or unplanned", *search)
 	}
-	if err := run(flag.Args()); err != nil {
+	if err != nil {
 		fmt.Fprintln(os.Stderr, err)
 		os.Exit(1)
 	}

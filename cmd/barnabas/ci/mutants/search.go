@@ -1,57 +1,71 @@
 package main
 
 import (
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
-	"time"
 
 	"barnabas/core/mutant"
 	"barnabas/sim"
 	"barnabas/sim/plan"
-	"barnabas/sim/shrink"
 )
 
-const (
-	// searchSeeds bounds a search: ten times what most mutants need that depend on several
-	// conditions.
-	searchSeeds = 200
-	// searchRanges is how many ranges of seeds a search tries while the detecting seed also fails
-	// without the mutant. Reporting such seeds is the job of a campaign.
-	searchRanges = 3
+// searchSeeds bounds a range of a search: ten times what most mutants need that depend on several
+// conditions.
+const searchSeeds = 200
 
-	maxPlanBytes   = 32 << 10
-	runSetupEvents = 1500 // the cost of a run besides its events
-)
+// searchAll searches for the targets of the named mutants, or of all, that have a plan or have none.
+func (s *suite) searchAll(names []string, withPlan bool) error {
+	files, err := loadPlans(s.dir)
+	if err != nil {
+		return err
+	}
+	targets, err := loadTargets(s.dir, names)
+	if err != nil {
+		return err
+	}
+	planned := plannedTargets(files)
+	targets = slices.DeleteFunc(targets, func(t *target) bool { return planned[t.String()] != withPlan })
+	if len(targets) == 0 {
+		return errors.New("no target matches -search and the named mutants")
+	}
+	for _, t := range targets {
+		if err := s.search(t); err != nil {
+			return err
+		}
+	}
+	fmt.Fprintf(s.out, "searched for %d mutants and invariant pairs: %d failures\n", len(targets), len(s.failures))
+	return errors.Join(s.failures...)
+}
 
 // search runs generated seeds until one detects the target and passes without the mutant. It records
-// a failure if none does. If shrinks is set and the plan gets small enough, it returns that plan.
-func (s *suite) search(t *target, shrinks bool) (small *plan.Plan, err error) {
-	for i := range uint64(searchRanges) {
-		first := t.seed + i*1000
-		p, v := s.firstDetectingSeed(t, first, searchSeeds)
+// a failure if none does. The recorded seed is first, because it is often the only one needed. Its
+// successors are last, as a second chance for a rare mutant.
+func (s *suite) search(t *target) error {
+	ranges := []struct {
+		first uint64
+		seeds int
+	}{{t.seed, 1}, {s.firstSeed, searchSeeds}, {t.seed + 1, searchSeeds}}
+	for _, one := range ranges {
+		p, v := s.firstDetectingSeed(t, one.first, one.seeds)
 		if p == nil {
-			s.failf("%v: not detected in %d seeds from %d", t, searchSeeds, first)
-			return nil, nil
+			continue
 		}
-		if shrinks {
-			small = s.shrink(t, p, v)
+		r := s.runPlan(failingPart(p, v), sim.Options{OnlyInvariant: t.invariant})
+		if !isClean(&r) { // reporting such seeds is the job of a campaign
+			fmt.Fprintf(s.out, "%v: seed %d also fails without the mutant: %s\n", t, p.Seed, describe(&r))
+			continue
 		}
-		if small == nil {
-			if r := s.runPlan(p, sim.Options{OnlyInvariant: t.invariant}); !isClean(&r) {
-				fmt.Fprintf(s.out, "%v: seed %d also fails without the mutant: %s\n", t, p.Seed, describe(&r))
-				continue
-			}
-		}
-		fmt.Fprintf(s.out, "%v: %s in seed %d, after %d seeds\n", t, v.Invariant, p.Seed, p.Seed-first+1)
+		fmt.Fprintf(s.out, "%v: %s in seed %d, after %d seeds\n", t, v.Invariant, p.Seed, p.Seed-one.first+1)
 		if s.record && p.Seed != t.seed {
 			t.seed = p.Seed
-			err = t.saveSeed(s.dir)
+			return t.saveSeed(s.dir)
 		}
-		return small, err
+		return nil
 	}
-	s.failf("%v: each detecting seed also fails without the mutant", t)
-	return nil, nil
+	s.failf("%v: not detected in %d seeds from %d, nor from %d", t, searchSeeds, s.firstSeed, t.seed)
+	return nil
 }
 
 // firstDetectingSeed returns the plan of the first of some seeds that detects the target, or nil.
@@ -72,37 +86,6 @@ func (s *suite) firstDetectingSeed(t *target, first uint64, seeds int) (*plan.Pl
 		}
 	}
 	return nil, sim.Violation{}
-}
-
-// shrink returns a small plan that detects the target and passes without the mutant, or nil. v is
-// how p detects the target.
-func (s *suite) shrink(t *target, p *plan.Plan, v sim.Violation) *plan.Plan {
-	var events uint64
-	detects := func(p *plan.Plan, stopAt time.Duration) (time.Duration, bool) {
-		s.enable(t.mutant.ID)
-		defer s.enable(mutant.None)
-		r := s.runPlan(p, sim.Options{OnlyInvariant: t.invariant, StopAt: stopAt})
-		events += r.Events + runSetupEvents
-		found, ok := t.detection(&r)
-		if ok = ok && (stopAt == 0 || time.Duration(found.At) < stopAt); ok {
-			v = found
-		}
-		return time.Duration(found.At), ok
-	}
-	small := failingPart(p, v)
-	if len(small.Scenarios) == 0 {
-		small = shrink.Coarse(small, time.Duration(v.At), detects, func() bool { return events >= s.shrinkEvents })
-	}
-	small.Mutant, small.Expect = t.mutant.Name, v.Invariant
-	if size := len(small.String()); size > maxPlanBytes {
-		fmt.Fprintf(s.out, "%v: the plan has %d bytes, want at most %d; raise -shrink-events\n", t, size, maxPlanBytes)
-		return nil
-	}
-	if r := s.runPlan(small, sim.Options{}); !isClean(&r) {
-		fmt.Fprintf(s.out, "%v: the shrunk plan also fails without the mutant: %s\n", t, describe(&r))
-		return nil
-	}
-	return small
 }
 
 // failingPart returns the part of a plan in which the violation occurred: its own cluster, which runs

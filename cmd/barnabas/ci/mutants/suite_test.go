@@ -1,12 +1,12 @@
 package main
 
 import (
+	"errors"
 	"io"
 	"os"
 	"path/filepath"
 	"strings"
 	"testing"
-	"time"
 
 	"barnabas/core/mutant"
 	"barnabas/sim"
@@ -17,24 +17,42 @@ const testMutant = "lost-long-poll-wakeup"
 
 // fakeSimulator reports an invariant in the runs for which violated returns one.
 type fakeSimulator struct {
-	dir      string
-	violated func(seed uint64, hasMutant bool) string
-	searched int // generated seeds
+	dir       string
+	violated  func(seed uint64, hasMutant bool) string
+	unreached []string
+	searched  int // generated seeds
 }
 
+const testPlan = "# Detects " + testMutant + "\n# Detects " + testMutant + ` by AckedOnDisk
+barnabas plan 1
+seed 10
+virtual 1s
+reach clone-started
+disk ordered
+topic orders
+`
+
 func newFakeSimulator(t *testing.T) *fakeSimulator {
-	f := &fakeSimulator{dir: t.TempDir(), violated: onlySeed(12, "AckedOnDisk")}
-	if err := os.Mkdir(filepath.Join(f.dir, plansDir), 0o755); err != nil {
-		t.Fatal(err)
-	}
-	for name, text := range map[string]string{
-		seedsFile: testMutant + " 10\n", pairsFile: "AckedOnDisk " + testMutant + " single 1 10\n", ticketsFile: "",
-	} {
-		if err := os.WriteFile(filepath.Join(f.dir, name), []byte(text), 0o644); err != nil {
-			t.Fatal(err)
+	f := &fakeSimulator{dir: filepath.Join(t.TempDir(), "campaign"), violated: onlySeed(12, "AckedOnDisk")}
+	var unplanned strings.Builder
+	for _, e := range mutant.All() {
+		if e.Test == "" && e.Name != testMutant {
+			unplanned.WriteString(e.Name + "\n")
 		}
 	}
+	f.write(t, unplannedFile, unplanned.String())
+	f.write(t, seedsFile, testMutant+" 10\n")
+	f.write(t, pairsFile, "AckedOnDisk "+testMutant+" single 1 10\n")
+	f.write(t, ticketsFile, "")
+	f.write(t, "../cases/test.plan", testPlan)
 	return f
+}
+
+func (f *fakeSimulator) write(t *testing.T, name, text string) {
+	path := filepath.Join(f.dir, name)
+	if err := errors.Join(os.MkdirAll(filepath.Dir(path), 0o755), os.WriteFile(path, []byte(text), 0o644)); err != nil {
+		t.Fatal(err)
+	}
 }
 
 func onlySeed(detecting uint64, invariant string) func(uint64, bool) string {
@@ -46,94 +64,109 @@ func onlySeed(detecting uint64, invariant string) func(uint64, bool) string {
 	}
 }
 
-func (f *fakeSimulator) run(record bool, search time.Duration) error {
-	return f.suite(record, search).run([]string{testMutant})
-}
-
-func (f *fakeSimulator) suite(record bool, search time.Duration) *suite {
+func (f *fakeSimulator) suite() *suite {
 	var enabled mutant.ID
-	s := suite{dir: f.dir, jobs: 1, record: record, searchBudget: search, out: io.Discard}
+	s := suite{dir: f.dir, jobs: 1, seeds: 5, minHits: 1, out: io.Discard}
 	s.enable = func(id mutant.ID) { enabled = id }
 	s.draw = func(o sim.Options) *plan.Plan {
 		f.searched++
-		p := sim.Draw(sim.Options{Seed: 1, Virtual: time.Millisecond, Profile: "calm"})
-		p.Seed = o.Seed
-		return p
+		return &plan.Plan{Seed: o.Seed}
 	}
-	s.runPlan = func(p *plan.Plan, o sim.Options) (r sim.Result) {
-		if name := f.violated(p.Seed, enabled != mutant.None); name != "" && (o.OnlyInvariant == "" || o.OnlyInvariant == name) {
-			r.Violations = []sim.Violation{{Invariant: name}}
+	s.runPlan = func(p *plan.Plan, o sim.Options) sim.Result {
+		name := f.violated(p.Seed, enabled != mutant.None)
+		if name != "" && (o.OnlyInvariant == "" || o.OnlyInvariant == name) {
+			return sim.Result{Violations: []sim.Violation{{Invariant: name}}}
 		}
-		return r
+		return sim.Result{Unreached: f.unreached, Unknown: uint64(len(f.unreached))}
 	}
 	f.searched = 0
 	return &s
 }
 
-func TestRecordedPlan(t *testing.T) {
+// requireError requires an error that contains want, or none if want is empty.
+func requireError(t *testing.T, err error, want string) {
+	t.Helper()
+	if (err == nil) != (want == "") || err != nil && !strings.Contains(err.Error(), want) {
+		t.Errorf("got %v, want %q", err, want)
+	}
+}
+
+func alwaysViolated(uint64, bool) string { return "AckedOnDisk" }
+
+func TestPlan(t *testing.T) {
 	for _, c := range []struct {
-		name     string
-		violated func(uint64, bool) string
-		search   time.Duration
-		searched int
-		want     string
+		name      string
+		violated  func(uint64, bool) string
+		unreached []string
+		minHits   int
+		text      string
+		want      string
 	}{
-		{name: "is replayed without a search", violated: onlySeed(12, "AckedOnDisk")},
-		{name: "is retried with later seeds", violated: onlySeed(15, "AckedOnDisk")},
-		{name: "that misses falls back to a search", violated: onlySeed(50, "AckedOnDisk"), searched: 39 + 41},
-		{name: "does not replace the test of the generator", violated: onlySeed(12, "AckedOnDisk"), search: time.Hour, searched: 1 + 3},
-		{name: "needs an independent checker", violated: onlySeed(12, "Panic"), searched: 400, want: testMutant + ": not detected"},
-		{name: "needs the paired invariant", violated: onlySeed(12, "LostWrite"), searched: 200, want: "by AckedOnDisk: not detected"},
-		{name: "must pass without the mutant", violated: func(uint64, bool) string { return "AckedOnDisk" }, want: "also fails without"},
+		{name: "may detect in its last seed", violated: onlySeed(14, "AckedOnDisk")},
+		{name: "has no further seeds", violated: onlySeed(15, "AckedOnDisk"), want: "got 0 of 5"},
+		{name: "needs enough hits", minHits: 2, want: "got 1 of 5, want 2"},
+		{name: "needs an independent checker", violated: onlySeed(12, "Panic"), want: testMutant + ": got 0"},
+		{name: "needs the paired invariant", violated: onlySeed(12, "LostWrite"), want: "by AckedOnDisk: got 0"},
+		{name: "must pass without the mutant", violated: alwaysViolated, want: "fails without a mutant"},
+		{name: "must reach its probes", unreached: []string{"clone-started"}, want: "reach clone-started: got 0"},
+		{name: "must be short", text: testPlan + strings.Repeat("\n", maxPlanLines), want: "want at most 80"},
+		{name: "names existing mutants", text: testPlan + "# Detects nothing\n", want: "unknown mutant"},
+		{name: "cannot drop a target", text: strings.Replace(testPlan, "Detects", "", 1), want: "no plan detects"},
+		{name: "replaces a listed target", text: testPlan + "# Detects ack-before-sync\n", want: "remove the line"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			f := newFakeSimulator(t)
-			if err := f.run(true, 0); err != nil {
-				t.Fatal(err)
+			f.unreached = c.unreached
+			if c.violated != nil {
+				f.violated = c.violated
 			}
-			if files, _ := os.ReadDir(filepath.Join(f.dir, plansDir)); len(files) != 1 {
-				t.Fatalf("recorded plans: got %v, want one for both targets", files)
+			if c.text != "" {
+				f.write(t, "../cases/test.plan", c.text)
 			}
-			f.violated = c.violated
-			err := f.run(false, c.search)
-			if (err == nil) != (c.want == "") || err != nil && !strings.Contains(err.Error(), c.want) {
-				t.Errorf("got %v, want %q", err, c.want)
-			}
-			if f.searched != c.searched {
-				t.Errorf("generated seeds: got %d, want %d", f.searched, c.searched)
+			s := f.suite()
+			s.minHits = max(c.minHits, 1)
+			requireError(t, s.checkPlans(nil), c.want)
+			if f.searched != 0 {
+				t.Errorf("generated seeds: got %d, want none", f.searched)
 			}
 		})
 	}
 }
 
-func TestRecordingReplacesAPlanThatMisses(t *testing.T) {
-	f := newFakeSimulator(t)
-	for _, seed := range []uint64{12, 50} {
-		f.violated = onlySeed(seed, "AckedOnDisk")
-		if err := f.run(true, 0); err != nil {
-			t.Fatal(err)
-		}
-	}
-	files, _ := os.ReadDir(filepath.Join(f.dir, plansDir))
-	if err := f.run(false, 0); err != nil || f.searched != 0 || len(files) != 1 {
-		t.Errorf("got %v, %d generated seeds and the plans %v; want one plan that detects both targets", err, f.searched, files)
+func TestSearch(t *testing.T) {
+	for _, c := range []struct {
+		name     string
+		violated func(uint64, bool) string
+		searched int // per target
+		want     string
+	}{
+		{"starts at the recorded seed", onlySeed(10, "AckedOnDisk"), 1, ""},
+		{"continues with fresh seeds", onlySeed(5002, "AckedOnDisk"), 1 + 3, ""},
+		{"ends after the recorded seed", onlySeed(12, "AckedOnDisk"), 1 + searchSeeds + 2, ""},
+		{"needs an independent checker", onlySeed(12, "Panic"), 1 + 2*searchSeeds, "not detected"},
+		{"rejects seeds that fail without the mutant", alwaysViolated, 3, "not detected"},
+	} {
+		t.Run(c.name, func(t *testing.T) {
+			f := newFakeSimulator(t)
+			f.violated = c.violated
+			s := f.suite()
+			s.firstSeed, s.record = 5000, true
+			requireError(t, s.searchAll(nil, true), c.want)
+			if f.searched != 2*c.searched {
+				t.Errorf("generated seeds: got %d, want %d", f.searched, 2*c.searched)
+			}
+			if c.want == "" {
+				requireError(t, f.suite().searchAll(nil, true), "")
+				if f.searched != 2 {
+					t.Errorf("generated seeds after recording: got %d, want 2", f.searched)
+				}
+			}
+		})
 	}
 }
 
-func TestSearchRejectsSeedsThatFailWithoutTheMutant(t *testing.T) {
-	f := newFakeSimulator(t)
-	f.violated = func(uint64, bool) string { return "AckedOnDisk" }
-	if err := f.run(true, 0); err == nil || !strings.Contains(err.Error(), "each detecting seed also fails") {
-		t.Errorf("got %v, want a failure without the mutant", err)
-	}
-}
-
-func TestRecordedFilesLoad(t *testing.T) {
-	const dir = "../../../../sim/testdata/campaign"
-	if targets, err := loadTargets(dir, nil); err != nil || len(targets) == 0 {
-		t.Errorf("got %d mutants and %v", len(targets), err)
-	}
-	if files, err := loadPlans(dir); err != nil || len(files) == 0 {
-		t.Errorf("got plans of %d mutants and %v", len(files), err)
+func TestPlansOfTheRepositoryLoad(t *testing.T) {
+	if files, err := loadPlans("../../../../" + defaultDir); err != nil || len(files) == 0 {
+		t.Errorf("got %d plans and %v", len(files), err)
 	}
 }

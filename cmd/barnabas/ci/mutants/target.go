@@ -47,9 +47,8 @@ func (t *target) detection(r *sim.Result) (sim.Violation, bool) {
 	return sim.Violation{}, false
 }
 
-// loadTargets returns the targets of each named mutant, or of all. A mutant's invariant pairs come
-// first, because their seeds are shorter and their plans usually serve the mutant's own target too.
-func loadTargets(dir string, names []string) ([][]*target, error) {
+// loadTargets returns the targets of the named mutants, or of all.
+func loadTargets(dir string, names []string) ([]*target, error) {
 	byMutant, seeds := make(map[string][]*target), make(map[string]uint64)
 	err := forEachRow(filepath.Join(dir, pairsFile), func(row []string) error {
 		if len(row) == 4 && row[1] == "test" {
@@ -92,7 +91,7 @@ func loadTargets(dir string, names []string) ([][]*target, error) {
 	if err != nil {
 		return nil, err
 	}
-	var all [][]*target
+	var all []*target
 	for _, e := range mutant.All() {
 		targets := byMutant[e.Name]
 		// docs/TICKETS.md lists the mutants that no seed is known to detect.
@@ -105,8 +104,8 @@ func loadTargets(dir string, names []string) ([][]*target, error) {
 			}
 			targets = append(targets, t)
 		}
-		if len(targets) > 0 && (len(names) == 0 || slices.Contains(names, e.Name)) {
-			all = append(all, targets)
+		if len(names) == 0 || slices.Contains(names, e.Name) {
+			all = append(all, targets...)
 		}
 	}
 	return all, nil

@@ -91,8 +91,7 @@ func (s *suite) updateTickets(names []string) error {
 	return writeTicketsPage(s.dir)
 }
 
-// measureTickets searches for the named mutants of tickets, or all, and saves each result. If
-// s.record is set, it also records the plan of a mutant that has none.
+// measureTickets searches for the named mutants of tickets, or all, and saves each result.
 func (s *suite) measureTickets(names []string) error {
 	results, err := loadMeasurements(s.dir)
 	if err != nil {
@@ -107,9 +106,7 @@ func (s *suite) measureTickets(names []string) error {
 		if len(names) > 0 && !slices.Contains(names, one.mutant) {
 			continue
 		}
-		if results[one.mutant], err = s.measure(one.mutant, areaProfiles[one.area]); err != nil {
-			return err
-		}
+		results[one.mutant] = s.measure(one.mutant, areaProfiles[one.area])
 		fmt.Fprintln(s.out, one.name, one.mutant, results[one.mutant])
 		if err := saveMeasurements(s.dir, results); err != nil {
 			return err
@@ -119,28 +116,20 @@ func (s *suite) measureTickets(names []string) error {
 }
 
 // measure runs seeds of a profile until one fails with the mutant and passes without it.
-func (s *suite) measure(name, profile string) (measurement, error) {
+func (s *suite) measure(name, profile string) measurement {
 	e, _ := mutant.Find(name)
 	t := &target{mutant: e, profile: profile, virtual: time.Minute}
 	for first := uint64(ticketFirstSeed); ; {
 		p, v := s.firstDetectingSeed(t, first, int(ticketFirstSeed+ticketSeeds-first))
 		if p == nil {
-			return measurement{}, nil
+			return measurement{}
 		}
 		if r := s.runPlan(failingPart(p, v), sim.Options{}); !isClean(&r) {
 			fmt.Fprintf(s.out, "%v: seed %d also fails without the mutant: %s\n", t, p.Seed, describe(&r))
 			first = p.Seed + 1
 			continue
 		}
-		result := measurement{seeds: int(p.Seed-ticketFirstSeed) + 1, invariant: v.Invariant, scenario: scenarioOf(v)}
-		path := filepath.Join(s.dir, plansDir, name+".plan")
-		if _, err := os.Stat(path); !s.record || err == nil || e.Test != "" {
-			return result, nil
-		}
-		if small := s.shrink(t, p, v); small != nil {
-			return result, savePlans([]*planFile{{path: path, plan: small, detected: []string{name}}})
-		}
-		return result, nil
+		return measurement{seeds: int(p.Seed-ticketFirstSeed) + 1, invariant: v.Invariant, scenario: scenarioOf(v)}
 	}
 }
 

@@ -31,7 +31,7 @@ func TestMeasureTicket(t *testing.T) {
 		t.Run(c.name, func(t *testing.T) {
 			f := newFakeSimulator(t)
 			f.violated = c.violated
-			if err := f.suite(false, 0).measureTickets([]string{name}); err != nil {
+			if err := f.suite().measureTickets([]string{name}); err != nil {
 				t.Fatal(err)
 			}
 			results, err := loadMeasurements(f.dir)
