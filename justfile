@@ -1,3 +1,7 @@
+# The recipes compile as CI does, so that both use the same entries of Go's build cache.
+export CGO_ENABLED := "0"
+export GOFLAGS := "-trimpath " + env_var_or_default("GOFLAGS", "")
+
 # List the recipes.
 default:
     @just --list --unsorted
@@ -6,7 +10,7 @@ default:
 check: lint test
     .ci/run build
 
-# Run all Go tests.
+# Run the Go tests that need no real processes.
 test:
     go test ./...
 
@@ -22,9 +26,9 @@ properties N='3000':
         go test "./$dir" -rapid.seed=0 -rapid.checks={{N}}
     done
 
-# Check formatting, and run shellcheck, vet and staticcheck, with and without build tags.
+# Check formatting, and run the linters of all languages, with and without build tags.
 lint:
-    .ci/run format shellcheck vet staticcheck
+    .ci/run format shellcheck script-linters vet staticcheck
 
 # Format the Go code.
 fmt:
@@ -34,13 +38,16 @@ fmt:
 generate:
     go generate ./...
 
-# Run CI. Slow checks rotate by the number of commits.
+# Run CI's gate, which every change must pass.
 ready:
     .ci/run
 
-# Run CI with every check that otherwise rotates or has a time budget.
-ready-all:
-    CI_ALL=1 .ci/run
+# Run the searches and slow tests on fresh seeds (ARGS: the seed of a run to resume, and names of parts).
+nightly *ARGS='':
+    .ci/nightly {{ARGS}}
+
+# Run the gate and the nightly parts.
+ready-all: ready nightly
 
 # Build the release artifacts: Linux binaries, Debian packages, archives for macOS and Windows, and checksums.
 package DIR='dist' *PLATFORMS='':
@@ -92,7 +99,7 @@ bench DIR='bench-data' *FLAGS='':
 
 # Repeatedly kill a broker under load, and verify every acknowledged record.
 kill-loop ROUNDS='200':
-    go test ./cmd/barnabas/e2e -run '^TestRealKill$' -count=1 -v -timeout 1h -kill.rounds {{ROUNDS}}
+    go test -tags e2e ./cmd/barnabas/e2e -run '^TestRealKill$' -count=1 -v -timeout 1h -kill.rounds {{ROUNDS}}
 
 # Run real brokers with default configs at full speed under process faults, and verify every acknowledged record (FLAGS: --help).
 soak DURATION='3m' *FLAGS='':
@@ -103,19 +110,19 @@ soak DURATION='3m' *FLAGS='':
 differential N='500' *FLAGS='':
     cmd/barnabas/compat/kafka/differential run --sequences {{quote(N)}} {{FLAGS}}
 
-# Run the Flink, Debezium and Spring jobs against a broker. CI runs one of them per commit (needs Java, kcat and PostgreSQL).
+# Run the Flink, Debezium and Spring jobs against a broker (needs Java, kcat and PostgreSQL).
 ecosystem:
     for job in cmd/barnabas/compat/ecosystem/*/run; do "$job" || exit; done
 
 # Cut the power of a broker's emulated disk under load; then check that a mutant loses data (needs root).
 power-cut CUTS='50':
-    go test ./cmd/barnabas/e2e -run '^TestPowerCut$' -count=1 -v -timeout 2h -power.cuts {{CUTS}}
-    go test -tags mutants ./cmd/barnabas/e2e -run '^TestPowerCut$' -count=1 -v -timeout 2h -power.cuts {{CUTS}} -power.mutant ack-before-sync
+    go test -tags e2e ./cmd/barnabas/e2e -run '^TestPowerCut$' -count=1 -v -timeout 2h -power.cuts {{CUTS}}
+    go test -tags e2e,mutants ./cmd/barnabas/e2e -run '^TestPowerCut$' -count=1 -v -timeout 2h -power.cuts {{CUTS}} -power.mutant ack-before-sync
 
 # Send malformed input to a broker; measure the cost of heavy requests and unauthenticated clients (idle Linux machine).
 hostile:
-    go test ./cmd/barnabas/e2e -run '^TestRealCorpus$' -count=1 -v -timeout 30m -hostile.all
-    go test ./cmd/barnabas/e2e -run '^$' -bench '^BenchmarkReal(Hostile|Strangers)$' -benchtime 1x -timeout 30m
+    go test -tags e2e ./cmd/barnabas/e2e -run '^TestRealCorpus$' -count=1 -v -timeout 30m -hostile.all
+    go test -tags e2e ./cmd/barnabas/e2e -run '^$' -bench '^BenchmarkReal(Hostile|Strangers)$' -benchtime 1x -timeout 30m
 
 # Measure simulator events per CPU second.
 sim-speed:
@@ -154,21 +161,21 @@ perf-shrink BUDGET='5m':
     go build -tags mutants -o barnabas ./cmd/barnabas
     cmd/barnabas/perf/shrink {{BUDGET}}
 
-# Detect all mutants, by their recorded plans and in generated seeds.
+# Detect all mutants, by their plans and in generated seeds.
 mutants:
-    CI_ALL=1 .ci/run mutants
+    .ci/nightly plans mutants mutant-search generator
 
-# Record a shrunk plan for each mutant that no plan detects (ARGS: -help, or names of mutants).
+# Check that plans meet their expectations in 8 of 10 seeds (ARGS: -help, or names of plans or mutants).
 mutant-plans *ARGS='':
-    go run -tags mutants ./cmd/barnabas/ci/mutants -record {{ARGS}}
+    go run -tags mutants ./cmd/barnabas/ci/mutants -seeds 10 -at-least 8 {{ARGS}}
 
 # Measure the seeds that the bugs of docs/TICKETS.md need, and write that page (MUTANTS: names, or none).
 tickets *MUTANTS='':
-    go run -tags mutants ./cmd/barnabas/ci/mutants -tickets -record {{MUTANTS}}
+    go run -tags mutants ./cmd/barnabas/ci/mutants -tickets {{MUTANTS}}
 
-# Fuzz every target. CI fuzzes a third of them in each run.
+# Fuzz every target.
 fuzz:
-    CI_ALL=1 .ci/run fuzz
+    .ci/run fuzz
 
 # Regenerate the regression plan of a mutant.
 regression MUTANT FIRST='50001':
@@ -201,7 +208,7 @@ turns PARTITIONS='10000':
 
 # Measure the startup time, memory and lookups of a schema registry with 10,000 schemas. The machine should be idle.
 perf-registry:
-    go test ./cmd/barnabas/e2e -run '^$' -bench '^BenchmarkRealRegistry$' -benchtime 1x
+    go test -tags e2e ./cmd/barnabas/e2e -run '^$' -bench '^BenchmarkRealRegistry$' -benchtime 1x
 
 # Check for this long that three schema registries are linearizable under random faults.
 sim-registry TIME='10m':
@@ -213,7 +220,7 @@ checker-speed:
 
 # Measure startup time, write amplification and commit latency. The machine should be idle.
 perf-broker DIR='':
-    go test ./cmd/barnabas/e2e -run '^$' -bench '^BenchmarkRealFigures$' -benchtime 1x -timeout 1h -figures.folder '{{DIR}}'
+    go test -tags e2e ./cmd/barnabas/e2e -run '^$' -bench '^BenchmarkRealFigures$' -benchtime 1x -timeout 1h -figures.folder '{{DIR}}'
 
 # Explore all crash states of small storage models (100,000), up to STATES states of each quorum and partition model, and the replication model.
 explore STATES='3000000':
@@ -269,11 +276,11 @@ perf-event-loop DIR='loop-data' SECONDS='5':
 
 # Measure failover time and the cost of thousands of partitions, with three brokers on one machine.
 perf-cluster KILLS='20':
-    go test ./cmd/barnabas/e2e -run '^$' -bench '^BenchmarkRealCluster$' -benchtime 1x -timeout 1h -cluster.kills {{KILLS}}
+    go test -tags e2e ./cmd/barnabas/e2e -run '^$' -bench '^BenchmarkRealCluster$' -benchtime 1x -timeout 1h -cluster.kills {{KILLS}}
 
 # Measure the traffic and a consumer's wait for the repair of one batch in a partition of 2 GiB.
 perf-repair:
-    go test ./cmd/barnabas/e2e -run '^$' -bench '^BenchmarkRepair$' -benchtime 1x
+    go test -tags e2e ./cmd/barnabas/e2e -run '^$' -bench '^BenchmarkRepair$' -benchtime 1x
 
 # Measure real brokers at N and 10 N in DIR. WHAT is partitions, producers, cold-reads or cluster (Linux; ARGS: sizes, or --help).
 perf-scale WHAT='partitions' DIR='scale-data' *ARGS='':

@@ -23,8 +23,7 @@ type checker struct {
 func check(results, baselines string, out io.Writer) error {
 	c := &checker{baselines: baselines, out: out}
 	campaigns := c.readCampaigns(filepath.Join(results, "campaigns"))
-	regressions := c.readCampaigns(filepath.Join(results, "regressions"))
-	c.checkViolations(slices.Concat(campaigns, regressions))
+	c.checkViolations(campaigns)
 	c.checkAcknowledged(campaigns)
 	c.checkActiveChecks(campaigns)
 	c.checkProbes(campaigns)

@@ -14,15 +14,14 @@ const passingCampaign = `{"seed":1,"acked":5,"violations":[{"signature":"known"}
 `
 
 var passingFiles = map[string]string{
-	"campaigns/swarm.1.json":   passingCampaign,
-	"campaigns/sound.1.json":   `{"seed":1,"acked":5}` + "\n" + `{"summary":{"seeds":1,"sometimes_missed":["rare","elsewhere"]}}`,
-	"regressions/swarm.7.json": `{"seed":7,"violations":[]}` + "\n" + `{"summary":{"seeds":1}}`,
-	"coverage":                 "core   100  90\n",
-	"known-findings.txt":       "# comment\nknown\n",
-	"min-active-checks.txt":    "Listed 50\n",
-	"missed-probes.txt":        "rare # comment\n",
-	"feature-fault-pairs.txt":  "f kill\n",
-	"min-coverage.txt":         "core 90\n",
+	"campaigns/swarm.1.json":  passingCampaign,
+	"campaigns/sound.1.json":  `{"seed":1,"acked":5}` + "\n" + `{"summary":{"seeds":1,"sometimes_missed":["rare","elsewhere"]}}`,
+	"coverage":                "core   100  90\n",
+	"known-findings.txt":      "# comment\nknown\n",
+	"min-active-checks.txt":   "Listed 50\n",
+	"missed-probes.txt":       "rare # comment\n",
+	"feature-fault-pairs.txt": "f kill\n",
+	"min-coverage.txt":        "core 90\n",
 }
 
 func TestEachShortfallFails(t *testing.T) {
@@ -30,8 +29,7 @@ func TestEachShortfallFails(t *testing.T) {
 	for _, c := range []struct{ file, old, new, want string }{
 		{},
 		{swarm, `"known"`, `"new"`, "--profile swarm --seed 1 has a violation: new"},
-		{"regressions/swarm.7.json", "[]", `[{"signature":"new"}]`, "--seed 7 has a violation"},
-		{"regressions/swarm.7.json", `{"summary":{"seeds":1}}`, "", "incomplete after 1 seeds"},
+		{swarm, `"seeds":1,"some`, `"seeds":2,"some`, "incomplete after 1 seeds"},
 		{swarm, `"acked":5`, `"acked":0`, "1 of 1 seeds acknowledged no record"},
 		{swarm, `"active":5`, `"active":4`, "Listed: active in 4 of 10 seeds"},
 		{swarm, `"active":8`, `"active":7`, "Other: active in 7 of 10 seeds"},

@@ -6,7 +6,6 @@
 // The directory RESULTS has:
 //
 //	campaigns/PROFILE.*.json     output of barnabas sim run --pairs --output json
-//	regressions/PROFILE.*.json   the same for seeds of which only the violations are checked
 //	coverage                     output of sim-coverage packages
 package main
 

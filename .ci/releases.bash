@@ -1,0 +1,15 @@
+# Sourced by parts that compare this tree with releases. A release is read from its commit, so the
+# clone needs its history.
+
+# shellcheck shell=bash disable=SC2034 # the sourcing script reads the variables
+
+declare -A release_commits=([0.2]=c5227d0 [0.3]=4107762 [0.4]=e2986cd [0.5]=925d6841)
+latest_release=0.5
+
+# extract_release NUMBER DIR creates a directory with the sources of a release.
+extract_release() {
+	local commit=${release_commits[$1]}
+	git cat-file -e "$commit^{commit}" 2>/dev/null || git fetch --quiet --unshallow ||
+		{ echo "this clone lacks commit $commit: fetch the whole history"; return 1; }
+	mkdir "$2" && git archive "$commit" | tar -x -C "$2"
+}
