@@ -26,7 +26,7 @@ type userView struct {
 func prepareUserList(p *cli.Program, flags *pflag.FlagSet) func() int {
 	const path = "barnabas user list"
 	return client.PrepareWithSession(p, path, flags, func(s *client.Session, f *client.ClusterFlags) int {
-		users, err := s.Admin.DescribeUserSCRAMs(s.Ctx)
+		users, err := s.ListUsers()
 		if err != nil {
 			return p.Fail(path, client.BrokerError(err, ""))
 		}
@@ -35,10 +35,10 @@ func prepareUserList(p *cli.Program, flags *pflag.FlagSet) func() int {
 		if !f.JSON() {
 			fmt.Fprintln(table, "USER\tLOGS IN WITH")
 		}
-		for _, u := range users.Sorted() {
+		for _, u := range users {
 			view := userView{User: u.User}
-			for _, c := range u.CredInfos {
-				view.Mechanisms = append(view.Mechanisms, c.Mechanism.String())
+			for _, c := range u.CredentialInfos {
+				view.Mechanisms = append(view.Mechanisms, kadm.ScramMechanism(c.Mechanism).String())
 			}
 			if f.JSON() {
 				cli.WriteJSON(&b, view)

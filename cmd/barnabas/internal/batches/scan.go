@@ -72,6 +72,19 @@ func (f Fetched) Scan(deadline time.Time, visit func(*Record) bool) (next int64,
 	return next, nil
 }
 
+// Measure returns the stored size of the complete batches, and the offset that follows them.
+func (f Fetched) Measure() (bytes, next int64) {
+	s := &scanner{Record: Record{in: bufio.NewReader(nil)}, deadline: time.Now().Add(time.Minute)}
+	for next = f.Offset; bytes < int64(len(f.Batches)); {
+		h, _, err := s.openBatch(f.Batches[bytes:])
+		if err != nil {
+			break
+		}
+		bytes, next = bytes+int64(h.Length), max(next, int64(h.EndOffset()))
+	}
+	return bytes, next
+}
+
 // openBatch verifies the first batch of p. advance moves to its next record, if there is one.
 func (s *scanner) openBatch(p []byte) (h record.Header, advance func() bool, err error) {
 	if s.isLegacy = len(p) > magicPosition && p[magicPosition] < 2; s.isLegacy {

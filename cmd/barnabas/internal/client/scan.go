@@ -18,6 +18,10 @@ const (
 	scanBackoff    = 100 * time.Millisecond
 )
 
+// ErrOffsetOutOfRange means that records of a range were deleted before a scan reached them. The scan
+// does not skip them, because its caller would take them for records that never existed.
+var ErrOffsetOutOfRange = errors.New("OFFSET_OUT_OF_RANGE: records were deleted while they were being read")
+
 // ScanCommitted calls visit for each committed record of a partition in a range that ends at or
 // below the last stable offset. It joins no group, and its memory does not depend on the records.
 func (s *Session) ScanCommitted(topic string, partition int32, in OffsetRange, visit func(*batches.Record)) error {
@@ -87,6 +91,8 @@ func (s *partitionScanner) fetchWithRetries(offset int64) (batches.Fetched, erro
 			err = fmt.Errorf("the leader returned nothing at offset %d", offset)
 		case errors.Is(err, kerr.TopicAuthorizationFailed):
 			return f, ErrCannotCount
+		case errors.Is(err, kerr.OffsetOutOfRange):
+			return f, ErrOffsetOutOfRange
 		case errors.As(err, &code) && !code.Retriable:
 			return f, BrokerError(err, "")
 		}

@@ -15,6 +15,7 @@ import (
 	"barnabas/core/config"
 	"barnabas/core/metadata"
 	"barnabas/core/quota"
+	"barnabas/core/security"
 )
 
 const checkHelp = `Reads the feature levels, configs, SASL mechanisms, ACLs, quotas, users and
@@ -142,8 +143,8 @@ func (c *checker) checkACLs() error {
 
 func (c *checker) checkACL(a acl) {
 	switch {
-	case strings.Contains(a.host, "/"):
-		c.errorf("acl", a.principal, "%v: address ranges are not supported; create one ACL per address", a)
+	case strings.Contains(a.host, "/") && !security.IsAddressRange(a.host):
+		c.errorf("acl", a.principal, "%v: the host is not a valid address range", a)
 	case a.resource > kmsg.ACLResourceTypeUser || a.operation > kmsg.ACLOperationDescribeTokens:
 		c.errorf("acl", a.principal, "%v: this resource type or operation is not supported", a)
 	default:
@@ -199,9 +200,9 @@ func (c *checker) checkUsers() error {
 	if !c.supports(kmsg.DescribeUserSCRAMCredentials, 0) {
 		return nil
 	}
-	users, err := c.Admin.DescribeUserSCRAMs(c.Ctx)
-	for name := range users {
-		c.warnf("user", name, "SCRAM credentials cannot be copied: create them with barnabas user")
+	users, err := c.ListUsers()
+	for _, u := range users {
+		c.warnf("user", u.User, "SCRAM credentials cannot be copied: create them with barnabas user")
 	}
 	return err
 }

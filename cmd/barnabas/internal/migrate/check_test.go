@@ -28,7 +28,8 @@ func TestCheckReadsACluster(t *testing.T) {
 
 	denying := startCluster(t, withAuthorizer)
 	expect(t, []string{"check", "-b", denying.address}, cli.ExitFailure,
-		"INCOMPLETE", "cannot read the ACLs on the source: CLUSTER_AUTHORIZATION_FAILED")
+		"INCOMPLETE", "cannot read the ACLs on the source: CLUSTER_AUTHORIZATION_FAILED",
+		"cannot read the SCRAM users on the source: CLUSTER_AUTHORIZATION_FAILED")
 }
 
 // Barnabas cannot have what Barnabas lacks, so these are descriptions as Kafka would return them.
@@ -64,7 +65,8 @@ func TestCheckFindsWhatIsUnsupported(t *testing.T) {
 		"warning: the cluster's share.version is 3": func(c *checker) {
 			c.checkFeatures([]kmsg.ApiVersionsResponseFinalizedFeature{{Name: "share.version", MaxVersionLevel: 3}, {Name: "group.version", MaxVersionLevel: 1}})
 		},
-		"address ranges are not supported": func(c *checker) { c.checkACL(acl{host: "10.0.0.0/8"}) },
+		"warning: MirrorMaker does not copy all ACLs": func(c *checker) { c.checkACL(acl{host: "10.0.0.0/8"}) },
+		"not a valid address range":                   func(c *checker) { c.checkACL(acl{host: "10.0.0.0/33"}) },
 		"error: connection_creation_rate is not enforced": func(c *checker) {
 			c.checkQuota(kmsg.DescribeClientQuotasResponseEntry{
 				Entity: []kmsg.DescribeClientQuotasResponseEntryEntity{{Type: "ip"}},

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"maps"
 	"math"
+	"slices"
 )
 
 // defaultMaxKeys bounds the keys in memory for one partition.
@@ -26,22 +27,22 @@ func (r keyRange) has(key digest) bool {
 // the latest record of each key must match. Each pass over the logs covers a range of key hashes
 // that has at most maxKeys keys.
 func (p *partition) compareKeys(c *comparison, maxKeys int) error {
+	for _, at := range p.positions {
+		at.limit = p.target.End
+	}
 	for keys := (keyRange{0, math.MaxUint64}); ; {
-		all, err := p.readLatest(&keys, maxKeys)
-		if err != nil {
-			return err
-		}
-		var differing *latest
-		for _, l := range all {
-			if !p.compareKey(c, l) && (differing == nil || l.isBefore(differing)) {
-				differing = l
+		before := *c
+		err := p.retryAfterDeletion(func() error {
+			*c = before
+			before.sourceStartsFirst, before.targetStartsFirst = false, false // a retry has other start offsets
+			all, err := p.readLatest(&keys, maxKeys)
+			if err != nil {
+				return err
 			}
-		}
-		if differing != nil {
-			c.difference = differing.describe()
-		}
-		if differing != nil || keys.last == math.MaxUint64 {
-			return nil
+			return p.compareLatest(c, slices.SortedFunc(maps.Values(all), (*latest).compare))
+		})
+		if err != nil || c.difference != "" || keys.last == math.MaxUint64 {
+			return err
 		}
 		first := keys.last + 1
 		keys = keyRange{first, first + min(keys.last-keys.first, math.MaxUint64-first)}
@@ -79,33 +80,81 @@ func (p *partition) readLatest(keys *keyRange, maxKeys int) (map[digest]*latest,
 	return all, nil
 }
 
-// compareKey reports whether a key's records match, and lowers the limits of the groups that have
-// yet to read it.
-func (p *partition) compareKey(c *comparison, l *latest) bool {
-	if l.source.offset >= 0 {
-		c.records++
-	}
-	switch {
-	case l.source.offset >= 0 && l.target.offset >= 0:
-		for _, at := range p.positions {
-			if at.source <= l.source.offset {
-				at.limit = min(at.limit, l.target.offset)
+// compareLatest compares the keys of one pass, which are sorted by offset, and lowers the limits of
+// the groups that have yet to read them.
+func (p *partition) compareLatest(c *comparison, all []*latest) error {
+	var onlySource, onlyTarget *latest                                          // the last key that only this cluster has
+	firstSource, firstTarget, previous := p.source.End, p.target.End, int64(-1) // of keys that both have
+	for _, l := range all {
+		switch {
+		case l.source.offset >= 0 && l.target.offset >= 0:
+			c.records++
+			if !p.isCopy(l.source, l.target) {
+				c.difference = l.describe()
+				return nil
 			}
+			for _, at := range p.positions {
+				if at.source <= l.source.offset {
+					at.limit = min(at.limit, l.target.offset)
+				}
+			}
+			firstSource, firstTarget = min(firstSource, l.source.offset), min(firstTarget, l.target.offset)
+			c.isReordered, previous = c.isReordered || l.target.offset < previous, l.target.offset
+		case l.source.isTombstone: // the other cluster has removed the tombstone
+			c.records++
+		case l.target.isTombstone:
+		case l.source.offset >= 0:
+			onlySource = l
+			c.expired.add(l.source)
+		default:
+			onlyTarget = l
+			c.older++
 		}
-		return p.isCopy(l.source, l.target)
-	case l.source.isTombstone || l.target.isTombstone: // the other cluster has removed the tombstone
-	case l.source.offset >= 0 && p.mayHaveExpired(l.source):
-		c.expired++
-	case l.target.offset >= 0 && p.policy.sourceDeletes && p.source.Start > 0:
-		c.older++
-	default:
-		return false
 	}
-	return true
+	c.sourceStartsFirst = c.sourceStartsFirst || onlySource != nil
+	c.targetStartsFirst = c.targetStartsFirst || onlyTarget != nil
+	if c.sourceStartsFirst && c.targetStartsFirst {
+		c.difference = cmp.Or(onlySource, onlyTarget).describe()
+		return nil
+	}
+	// A cluster deletes only from the start of its log, and at least one offset for each key.
+	if onlyTarget != nil {
+		isDeleted := p.policy.sourceDeletes && int64(c.older) <= p.source.Start && onlyTarget.target.offset < firstTarget
+		if !isDeleted {
+			c.difference = onlyTarget.describe()
+			return nil
+		}
+	}
+	if onlySource == nil {
+		return nil
+	}
+	hasExpired, err := p.hasExpired(c.expired)
+	if hasExpired {
+		hasExpired, err = p.precedesTarget(onlySource.source.offset, firstSource)
+	}
+	if !hasExpired {
+		c.difference = onlySource.describe()
+	}
+	return err
 }
 
-func (l *latest) isBefore(other *latest) bool {
-	return cmp.Or(cmp.Compare(l.source.offset, other.source.offset), cmp.Compare(l.target.offset, other.target.offset)) < 0
+// precedesTarget reports whether a source offset is before all records of the target, which has the
+// one at the source offset shared. Its first record may be an earlier one that was superseded.
+func (p *partition) precedesTarget(offset, shared int64) (bool, error) {
+	source, target := p.source.from(0), p.target.from(0)
+	start := shared
+	if first, hasTarget := target.peek(); hasTarget {
+		for r, ok := source.next(); ok && r.offset <= shared; r, ok = source.next() {
+			if p.isCopy(r, first) {
+				start = r.offset
+			}
+		}
+	}
+	return offset < start, cmp.Or(source.err, target.err)
+}
+
+func (l *latest) compare(other *latest) int {
+	return cmp.Or(cmp.Compare(l.source.offset, other.source.offset), cmp.Compare(l.target.offset, other.target.offset))
 }
 
 func (l *latest) describe() string {

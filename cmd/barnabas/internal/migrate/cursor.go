@@ -22,6 +22,17 @@ type partitionLog struct {
 	name    string
 	fetch   func(offset int64) (batches.Fetched, error)
 	read    *atomic.Int64 // counts the records read, for the progress line
+
+	listStart   func() (int64, error) // asks for the current start offset
+	startListed time.Time             // when Start was current
+}
+
+// explain describes a failed read. It returns nil for nil.
+func (l *partitionLog) explain(err error) error {
+	if errors.Is(err, client.ErrCannotCount) {
+		err = kerr.TopicAuthorizationFailed
+	}
+	return l.cluster.explain("read "+l.name, err)
 }
 
 // digest is a truncated SHA-256 hash.
@@ -58,12 +69,7 @@ func (c *cursor) peek() (entry, bool) {
 		if c.err != nil || c.fetched.Offset >= c.end {
 			return entry{}, false
 		}
-		switch err := c.fill(); {
-		case errors.Is(err, client.ErrCannotCount):
-			c.err = c.log.cluster.explain("read "+c.log.name, kerr.TopicAuthorizationFailed)
-		case err != nil:
-			c.err = c.log.cluster.explain("read "+c.log.name, err)
-		}
+		c.err = c.log.explain(c.fill())
 	}
 	return c.buffered[0], true
 }
@@ -133,7 +139,7 @@ func readEntry(r *batches.Record, h hash.Hash) entry {
 		return size < 0
 	}
 	h.Reset()
-	addField()
+	hasKey := !addField()
 	e.key = digest(h.Sum(scratch[:0]))
 	e.isTombstone = addField()
 	for n := r.HeaderCount(); n > 0 && r.IsValid(); n-- {
@@ -141,5 +147,8 @@ func readEntry(r *batches.Record, h hash.Hash) entry {
 		addField()
 	}
 	e.content = digest(h.Sum(scratch[:0]))
+	if !hasKey { // no later record supersedes this one
+		e.key = e.content
+	}
 	return e
 }

@@ -25,14 +25,18 @@ ACLs     The target has each ACL. Additional ones are a warning.
 Records  Each partition has the source's committed records in order, with the same key, value,
          headers and timestamp (unless the target has LogAppendTime). Offsets may differ. The
          target may also have duplicates, and records that the source has deleted from its start.
-         It may lack the oldest records if its own retention has deleted them.
+         It may lack the oldest records only if its retention accounts for them: it has deleted
+         as many offsets, and they are older than retention.ms or it still holds retention.bytes.
          In a compacted topic, only the latest record of each key must match, and a tombstone
-         matches an absent key. One difference is reported per partition.
+         matches an absent key. Another order of the keys is a warning. One difference is reported
+         per partition.
 Groups   From its offset on the target, each group reads every record that it has not read on the
          source. Reading records again is a warning.
 
 A source partition that is written during the comparison, or has an open transaction, is an error.
-Memory use is bounded: a compacted partition is read once for every 250,000 to 500,000 keys.
+Retention may run meanwhile. Warnings name the records and partitions that could not be compared.
+Memory use is bounded: a compacted partition is read once for every 250,000 to 500,000 keys, and
+only keys of the same pass are compared for their order.
 
 A REGEX must match a whole name. --output json prints one object per finding, and then the summary.
 
@@ -50,6 +54,7 @@ type verifier struct {
 	topicCount           int
 	groupCount, aclCount int
 	records, recordsRead atomic.Int64 // of the source; read from either cluster
+	expired              atomic.Int64 // records of the source that the target's retention has deleted
 	maxKeys              int          // see compareKeys
 }
 
@@ -101,7 +106,7 @@ func prepareVerify(p *cli.Program, flags *pflag.FlagSet) func() int {
 		progress := p.NewProgress("")
 		err = v.run(progress, isTopic, isGroup)
 		progress.Clear()
-		return v.print(p, path, *output == "json", v.summary(), err)
+		return v.print(p, path, *output == "json", v.summarize(), err)
 	}
 }
 
@@ -143,24 +148,36 @@ func (v *verifier) run(progress *cli.Progress, isTopic, isGroup func(string) boo
 	if err := v.loadGroups(isGroup); err != nil {
 		return err
 	}
-	if err := v.loadRanges(topics); err != nil {
+	if err := v.loadRanges(); err != nil {
 		return err
 	}
 	if err := v.comparePartitions(progress); err != nil {
 		return err
 	}
-	return v.checkSourceIdle(topics)
+	return v.checkSourceIdle()
 }
 
-func (v *verifier) summary() summary {
-	records := v.records.Load()
-	return summary{
+// summarize counts what was compared, and adds a finding for the partitions that were not.
+func (v *verifier) summarize() summary {
+	records, expired, partitions := v.records.Load(), v.expired.Load(), 0
+	for _, p := range v.partitions {
+		if p.isCompared {
+			partitions++
+		} else {
+			v.warnf("partition", p.String(), "not compared, because the command stopped early")
+		}
+	}
+	s := summary{
 		Text: fmt.Sprintf("compared %s, %s, %s, %s and %s",
-			cli.Pluralize(v.topicCount, "topic"), cli.Pluralize(len(v.partitions), "partition"), cli.Pluralize(int(records), "record"),
+			cli.Pluralize(v.topicCount, "topic"), cli.Pluralize(partitions, "partition"), cli.Pluralize(int(records), "record"),
 			cli.Pluralize(v.groupCount, "group"), cli.Pluralize(v.aclCount, "ACL")),
 		Counts: map[string]int64{
-			"topics": int64(v.topicCount), "partitions": int64(len(v.partitions)), "records": records,
-			"groups": int64(v.groupCount), "acls": int64(v.aclCount),
+			"topics": int64(v.topicCount), "partitions": int64(partitions), "records": records,
+			"groups": int64(v.groupCount), "acls": int64(v.aclCount), "expired_records": expired,
 		},
 	}
+	if expired > 0 {
+		s.Text += ", but not " + cli.Pluralize(int(expired), "expired record")
+	}
+	return s
 }

@@ -2,8 +2,9 @@ package migrate
 
 import (
 	"cmp"
+	"context"
 	"fmt"
-	"strconv"
+	"slices"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -22,6 +23,7 @@ type partition struct {
 	policy         policy
 	source, target partitionLog
 	positions      []*position // in order of their source offsets
+	isCompared     bool        // the comparison has reached a verdict
 }
 
 func partitionName(topic string, id int32) string { return fmt.Sprintf("%s:%d", topic, id) }
@@ -33,31 +35,16 @@ type policy struct {
 	isCompacted       bool
 	sourceDeletes     bool // the source's cleanup.policy includes delete
 	ignoresTimestamps bool
-	// The target's retention may have deleted the records with a timestamp below expiredBefore, or
-	// any of the oldest records if hasSizeLimit is set.
-	expiredBefore int64
-	hasSizeLimit  bool
+	targetRetention   retention
 }
 
 func policyOf(source, target []configEntry) policy {
-	p := policy{
+	return policy{
 		isCompacted:       strings.Contains(configValue(source, "cleanup.policy"), "compact"),
 		sourceDeletes:     strings.Contains(configValue(source, "cleanup.policy"), "delete"),
 		ignoresTimestamps: configValue(target, timestampTypeConfig) == logAppendTime,
+		targetRetention:   retentionOf(target),
 	}
-	if strings.Contains(configValue(target, "cleanup.policy"), "delete") {
-		if age, err := strconv.ParseInt(configValue(target, "retention.ms"), 10, 64); err == nil && age >= 0 {
-			p.expiredBefore = time.Now().UnixMilli() - age
-		}
-		size, err := strconv.ParseInt(configValue(target, "retention.bytes"), 10, 64)
-		p.hasSizeLimit = err == nil && size >= 0
-	}
-	return p
-}
-
-// mayHaveExpired reports whether the target's retention can explain that it lacks a source record.
-func (p *partition) mayHaveExpired(r entry) bool {
-	return p.target.Start > 0 && (p.policy.hasSizeLimit || r.timestamp >= 0 && r.timestamp < p.policy.expiredBefore)
 }
 
 // isCopy reports whether two records are equal. A producer replaces a missing timestamp.
@@ -66,20 +53,34 @@ func (p *partition) isCopy(original, copied entry) bool {
 		(original.timestamp == copied.timestamp || original.timestamp < 0 || p.policy.ignoresTimestamps)
 }
 
-// offsetsOf returns a lookup in the result of a ListOffsets request.
-func (c cluster) offsetsOf(all kadm.ListedOffsets, err error) (func(*partition) int64, error) {
-	return func(p *partition) int64 { return all[p.topic][p.id].Offset }, c.explain("list the offsets", cmp.Or(err, all.Error()))
+// listOffsets runs one of kadm's ListOffsets calls, and returns a lookup in its result. A partition
+// that the result lacks is an error, because it would pass for an empty one.
+func (c cluster) listOffsets(
+	list func(context.Context, ...string) (kadm.ListedOffsets, error), partitions ...*partition,
+) (func(*partition) int64, error) {
+	var topics []string
+	for _, p := range partitions {
+		topics = append(topics, p.topic)
+	}
+	all, err := list(c.Ctx, slices.Compact(topics)...)
+	err = cmp.Or(err, all.Error())
+	for _, p := range partitions {
+		if o, found := all.Lookup(p.topic, p.id); err == nil && (!found || o.Offset < 0) {
+			err = fmt.Errorf("the response has no offset for %v", p)
+		}
+	}
+	return func(p *partition) int64 { return all[p.topic][p.id].Offset }, c.explain("list the offsets", err)
 }
 
 // loadRanges fixes the offsets to compare. The target comes first, so that all its records are in
 // the source's range even while MirrorMaker runs.
-func (v *verifier) loadRanges(topics []string) error {
+func (v *verifier) loadRanges() error {
 	for _, c := range []cluster{v.target, v.source} {
-		start, err := c.offsetsOf(c.Admin.ListStartOffsets(c.Ctx, topics...))
+		start, err := c.listOffsets(c.Admin.ListStartOffsets, v.partitions...)
 		if err != nil {
 			return err
 		}
-		end, err := c.offsetsOf(c.Admin.ListCommittedOffsets(c.Ctx, topics...))
+		end, err := c.listOffsets(c.Admin.ListCommittedOffsets, v.partitions...)
 		if err != nil {
 			return err
 		}
@@ -91,6 +92,11 @@ func (v *verifier) loadRanges(topics []string) error {
 			*log = partitionLog{
 				OffsetRange: client.OffsetRange{Start: start(p), End: end(p)},
 				cluster:     c, name: p.String(), fetch: c.CommittedFetcher(p.topic, p.id), read: &v.recordsRead,
+				startListed: time.Now(),
+				listStart: func() (int64, error) {
+					current, err := c.listOffsets(c.Admin.ListStartOffsets, p)
+					return current(p), err
+				},
 			}
 		}
 	}
@@ -98,8 +104,8 @@ func (v *verifier) loadRanges(topics []string) error {
 }
 
 // checkSourceIdle reports the source's records beyond the ranges that were compared.
-func (v *verifier) checkSourceIdle(topics []string) error {
-	end, err := v.source.offsetsOf(v.source.Admin.ListEndOffsets(v.source.Ctx, topics...))
+func (v *verifier) checkSourceIdle() error {
+	end, err := v.source.listOffsets(v.source.Admin.ListEndOffsets, v.partitions...)
 	if err != nil {
 		return err
 	}
@@ -121,9 +127,12 @@ func (v *verifier) comparePartitions(progress *cli.Progress) error {
 	for range concurrentPartitions {
 		workers.Go(func() {
 			for i := next.Add(1); i <= int64(len(v.partitions)) && failure.Load() == nil; i = next.Add(1) {
-				if err := v.comparePartition(v.partitions[i-1]); err != nil {
+				p := v.partitions[i-1]
+				err := v.comparePartition(p)
+				if err != nil {
 					failure.CompareAndSwap(nil, &err)
 				}
+				p.isCompared = err == nil
 				done.Add(1)
 			}
 		})
@@ -145,43 +154,57 @@ func (v *verifier) comparePartitions(progress *cli.Progress) error {
 
 // comparison is the result of comparing the records of a partition.
 type comparison struct {
-	difference string // the first one; "" if the records match
-	records    int64  // the source's records that were compared
-	duplicates int
-	older      int // records that only the target still has
-	expired    int // records that only the source still has
+	difference  string // the first one; "" if the records match
+	records     int64  // the source's records that were compared
+	duplicates  int
+	older       int     // records that only the target still has
+	expired     absence // records that only the source still has
+	isReordered bool    // the latest records of two keys are in different orders
+
+	// Deletions explain keys that only the source has, or keys that only the target has, but not both.
+	sourceStartsFirst, targetStartsFirst bool
 }
 
 func (v *verifier) comparePartition(p *partition) error {
-	for _, at := range p.positions {
-		at.limit = p.target.End
-	}
+	sourceStart := p.source.Start
 	var c comparison
 	var err error
 	if p.policy.isCompacted {
 		err = p.compareKeys(&c, v.maxKeys)
 	} else {
-		err = p.compareSequences(&c)
+		err = p.retryAfterDeletion(func() error { return p.compareSequences(&c) })
 	}
 	v.records.Add(c.records)
 	if err != nil {
 		return err
 	}
+	if p.source.Start > sourceStart {
+		v.warnf("partition", p.String(), "the source deleted offsets %d to %d before their comparison was complete",
+			sourceStart, p.source.Start-1)
+	}
 	if c.difference != "" {
 		v.errorf("partition", p.String(), "%s", c.difference)
 		return nil
 	}
+	v.expired.Add(int64(c.expired.count))
+	if c.isReordered {
+		v.warnf("partition", p.String(), "the keys have the same latest records, but in another order")
+	}
 	for text, n := range map[string]int{
-		"the target has duplicates of %s":                     c.duplicates,
-		"the target still has %s that the source has deleted": c.older,
-		"the target's retention has deleted %s":               c.expired,
+		"the target has duplicates of %s":                                    c.duplicates,
+		"the target still has %s that the source has deleted":                c.older,
+		"the target's retention has deleted %s, which could not be compared": c.expired.count,
 	} {
 		if n > 0 {
 			v.warnf("partition", p.String(), text, cli.Pluralize(n, "record"))
 		}
 	}
 	for _, at := range p.positions {
-		if err := v.comparePosition(p, at); err != nil {
+		if at.source < c.expired.end {
+			v.errorf("group", at.group, "%v: has yet to read records before source offset %d, which the target has deleted",
+				p, c.expired.end)
+		}
+		if err := p.retryAfterDeletion(func() error { return v.comparePosition(p, at) }); err != nil {
 			return err
 		}
 	}

@@ -18,6 +18,7 @@ func TestVerifyRecordsAndGroups(t *testing.T) {
 	const (
 		same, differ = cli.ExitOK, cli.ExitViolation
 		compact      = "cleanup.policy=compact"
+		expiring     = "cleanup.policy=compact,delete retention.ms=60000"
 		clean        = "0 errors"
 	)
 	for i, c := range []struct {
@@ -52,6 +53,15 @@ func TestVerifyRecordsAndGroups(t *testing.T) {
 		{"target expired", "retention.ms=60000", "a b c", "a b | c", nil, same, "retention has deleted 2 records"},
 		{"target expired all", "retention.ms=60000", "a", "a |", nil, same, "retention has deleted 1 record"},
 		{"old, but never copied", "retention.ms=60000", "a b", "b", nil, differ, "from source offset 0 on"},
+		{"old, but more than were deleted", "retention.ms=60000", "a b c", "b | c", nil, differ, "from source offset 0 on"},
+		{"expired among equal records", "retention.ms=60000", "a a a b", "a a | a b", nil, same, "but not 2 expired records"},
+		{"expired, and repeated", "retention.ms=60000", "a b c", "a | b a b c", nil, same, "duplicates of 2"},
+		{"size limit reached", "retention.bytes=100", "a b c", "a | b c", nil, same, "retention has deleted 1 record"},
+		{"size limit not reached", "retention.bytes=1000", "a b c", "a | b c", nil, differ, "from source offset 0 on"},
+		{"key expired", expiring, "k=1 l=1", "k=1 | l=1", nil, same, "retention has deleted 1 record"},
+		{"old key missing", expiring, "k=1 k=2 l=1 k=3", "k=1 | k=2 k=3", nil, differ, "lacks the key at source offset 2"},
+		{"key deleted on the source", expiring, "k=1 | l=1", "k=1 l=1", nil, same, "still has 1 record"},
+		{"additional key", expiring, "l=0 | l=1", "l=1 k=1", nil, differ, "source lacks the key"},
 		{"compacted", compact, "k=1 l=1 k=2 m=1 m=", "l=1 n=1 k=2 n=", nil, same, clean},
 		{"compacted, stale", compact, "k=1 k=2", "k=2 k=1", nil, differ, "differs: source offset 1, target offset 1"},
 		{"compacted, key missing", compact, "k=1 l=1", "k=1", nil, differ, "lacks the key at source offset 1"},
@@ -64,6 +74,8 @@ func TestVerifyRecordsAndGroups(t *testing.T) {
 		{"group not translated", "", "+a b c", "a b c", []int64{2, 2}, differ, "would skip records"},
 		{"group among duplicates", "", "a b c", "a b c b c", []int64{1, 3}, same, "duplicates of 2"},
 		{"group too far among duplicates", "", "a b c", "a b c b c", []int64{1, 4}, differ, "would skip records"},
+		{"group before expired records", "retention.ms=60000", "a b", "a | b", []int64{0, 1}, differ, "has yet to read"},
+		{"group after expired records", "retention.ms=60000", "a b", "a | b", []int64{1, 1}, same, "0 errors, "},
 		{"group beyond the end", "", "a", "a", []int64{1, 2}, differ, "outside its log"},
 		{"group missing", "", "a", "a", []int64{1}, differ, "none on the target, where its next record has offset 1"},
 		{"group missing, behind", "", "+a b c", "a b c", []int64{2}, differ, "where its next record has offset 1"},
