@@ -52,7 +52,7 @@ func (c *cache) get(key schemaKey) (entry, bool) {
 	return e, ok && (e.err == nil || time.Now().Before(e.expires))
 }
 
-func (c *cache) put(key schemaKey, e entry) {
+func (c *cache) put(key schemaKey, e entry, maxBytes int) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if c.entries == nil {
@@ -60,7 +60,7 @@ func (c *cache) put(key schemaKey, e entry) {
 	}
 	c.remove(key)
 	for victim := range c.entries {
-		if c.bytes+e.cost() <= maxCacheBytes {
+		if c.bytes+e.cost() <= maxBytes {
 			break
 		}
 		c.remove(victim)

@@ -121,9 +121,9 @@ func requestError(err error) error {
 	return fmt.Errorf("%w: %w", ErrUnavailable, err)
 }
 
-// parse fetches a schema's references and parses it.
-func (c *Client) parse(ctx context.Context, schema sr.Schema) (*format.Schema, error) {
-	r := resolver{registry: c.registry, sources: map[sr.SubjectVersion]*format.Source{}}
+// parse fetches a schema's references and parses it. maxBytes bounds the texts together.
+func (c *Client) parse(ctx context.Context, schema sr.Schema, maxBytes int) (*format.Schema, error) {
+	r := resolver{registry: c.registry, sources: map[sr.SubjectVersion]*format.Source{}, maxBytes: maxBytes}
 	var src format.Source
 	if err := r.resolve(sr.WithParams(ctx, sr.ShowDeleted), schema, &src); err != nil {
 		return nil, err
@@ -136,11 +136,12 @@ type resolver struct {
 	registry *sr.Client
 	sources  map[sr.SubjectVersion]*format.Source
 	bytes    int
+	maxBytes int
 }
 
 func (r *resolver) resolve(ctx context.Context, schema sr.Schema, into *format.Source) error {
-	if r.bytes += len(schema.Schema); r.bytes > maxResponseBytes || len(r.sources) > format.MaxReferences {
-		return fmt.Errorf("the references exceed %d schemas or %d bytes", format.MaxReferences, maxResponseBytes)
+	if r.bytes += len(schema.Schema); r.bytes > r.maxBytes || len(r.sources) > format.MaxReferences {
+		return fmt.Errorf("the schema and its references exceed %d schemas or %d bytes", format.MaxReferences, r.maxBytes)
 	}
 	into.Type, into.Text = format.Type(schema.Type.String()), schema.Schema
 	for _, ref := range schema.References {

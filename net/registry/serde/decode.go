@@ -1,6 +1,7 @@
 package serde
 
 import (
+	"cmp"
 	"context"
 	"encoding/binary"
 	"errors"
@@ -8,8 +9,6 @@ import (
 	"math"
 	"slices"
 	"time"
-
-	"github.com/twmb/franz-go/pkg/sr"
 
 	"barnabas/net/registry/internal/format"
 )
@@ -38,9 +37,29 @@ type Decoded struct {
 	GUID string // empty if the record names its schema by id
 }
 
+// DecodeOptions control DecodeWith.
+type DecodeOptions struct {
+	// LogicalTypes is how decimals, dates, times and UUIDs are written: "text" for 12.34 and
+	// "2026-01-31", or "raw", the default, for their underlying types.
+	LogicalTypes string
+	// BareUnions writes the value of an Avro union without its type: 1 instead of {"int":1}.
+	BareUnions bool
+	// MaxMemory, if set, roughly bounds the bytes for decoding the value, and those for the cached
+	// schemas. A value or a schema that needs more is an error.
+	MaxMemory int
+}
+
+// parsedExpansion is the typical ratio of a parsed schema's memory to its text.
+const parsedExpansion = 25
+
 // Decode converts a key or a value to JSON. header is the value of the record's KeyHeader or
 // ValueHeader, or nil if it has none.
 func (c *Client) Decode(ctx context.Context, data, header []byte) (Decoded, error) {
+	return c.DecodeWith(ctx, data, header, DecodeOptions{})
+}
+
+// DecodeWith is Decode with options.
+func (c *Client) DecodeWith(ctx context.Context, data, header []byte, opts DecodeOptions) (Decoded, error) {
 	if len(header) > 0 {
 		data = slices.Concat(header, data)
 	}
@@ -58,11 +77,16 @@ func (c *Client) Decode(ctx context.Context, data, header []byte) (Decoded, erro
 	default:
 		return Decoded{}, ErrNotEncoded
 	}
-	schema, err := c.schema(ctx, key)
+	schema, err := c.schema(ctx, key, cmp.Or(opts.MaxMemory/parsedExpansion, maxResponseBytes))
 	if err != nil {
 		return Decoded{}, fmt.Errorf("%v: %w", key, err)
 	}
-	document, err := schema.Decode(data)
+	document, err := schema.DecodeWith(data, format.DecodeOptions{
+		LogicalTypes: format.LogicalTypes(opts.LogicalTypes), BareUnions: opts.BareUnions, MaxMemory: opts.MaxMemory,
+	})
+	if errors.Is(err, format.ErrValueTooLarge) {
+		return Decoded{}, err
+	}
 	if err != nil {
 		return Decoded{}, fmt.Errorf("the data does not match %v: %w", key, err)
 	}
@@ -76,28 +100,29 @@ func (k schemaKey) String() string {
 	return fmt.Sprintf("schema %d", k.id)
 }
 
-func (c *Client) schema(ctx context.Context, key schemaKey) (*format.Schema, error) {
+func (c *Client) schema(ctx context.Context, key schemaKey, maxBytes int) (*format.Schema, error) {
 	e, ok := c.cache.get(key)
 	if !ok {
-		e.schema, e.err = c.fetch(ctx, key)
+		e.schema, e.err = c.fetch(ctx, key, maxBytes)
 		e.expires = time.Now().Add(failureTTL)
 		if ctx.Err() == nil {
-			c.cache.put(key, e)
+			c.cache.put(key, e, min(maxBytes, maxCacheBytes))
 		}
 	}
 	return e.schema, e.err
 }
 
-func (c *Client) fetch(ctx context.Context, key schemaKey) (*format.Schema, error) {
-	var found sr.SubjectSchema
-	var err error
+func (c *Client) fetch(ctx context.Context, key schemaKey, maxBytes int) (*format.Schema, error) {
+	path := []any{"schemas", "ids", key.id}
 	if key.guid != "" {
-		found, err = c.registry.SchemaByGUID(ctx, key.guid)
-	} else {
-		found.Schema, err = c.registry.SchemaByID(ctx, key.id)
+		path = []any{"schemas", "guids", key.guid}
 	}
+	found, err := c.get(ctx, path...)
 	if err != nil {
-		return nil, requestError(err)
+		return nil, err
 	}
-	return c.parse(ctx, found.Schema)
+	if found.transformsPayload() { // ciphertext can pass for a value
+		return nil, errors.New("the schema has encoding rules, such as for encryption, which are not supported")
+	}
+	return c.parse(ctx, found.Schema, maxBytes)
 }

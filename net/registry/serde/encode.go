@@ -7,8 +7,6 @@ import (
 	"errors"
 	"fmt"
 
-	"github.com/twmb/franz-go/pkg/sr"
-
 	"barnabas/net/registry/internal/format"
 )
 
@@ -18,6 +16,10 @@ type Selector struct {
 	Subject string
 	Version int    // of Subject; 0 means the latest
 	Message string // a Protobuf message type; the default is the first of the file
+
+	// LogicalTypes is how the documents spell decimals, dates, times and UUIDs: "text" or "raw", as
+	// in DecodeOptions. By default both are accepted, and a string that could be either is rejected.
+	LogicalTypes string
 }
 
 // Encoder converts JSON to the wire format of one schema. It is safe for concurrent use.
@@ -41,29 +43,29 @@ func (c *Client) Encoder(ctx context.Context, sel Selector) (*Encoder, error) {
 }
 
 func (c *Client) newEncoder(ctx context.Context, sel Selector) (*Encoder, error) {
-	found := sr.SubjectSchema{ID: sel.ID}
-	var err error
+	path := []any{"subjects", sel.Subject, "versions", "latest"}
 	if sel.ID != 0 {
-		found.Schema, err = c.registry.SchemaByID(ctx, sel.ID)
-	} else {
-		found, err = c.registry.SchemaByVersion(ctx, sel.Subject, cmp.Or(sel.Version, -1))
+		path = []any{"schemas", "ids", sel.ID}
+	} else if sel.Version != 0 && sel.Version != -1 {
+		path = []any{"subjects", sel.Subject, "versions", sel.Version}
 	}
+	found, err := c.get(ctx, path...)
 	if err != nil {
-		return nil, requestError(err)
+		return nil, err
 	}
 	// Ignoring an encryption rule would write plaintext.
-	if rules := found.SchemaRuleSet; rules != nil && len(rules.DomainRules) > 0 {
-		return nil, errors.New("the schema has data contract rules, which are not supported")
+	if len(found.RuleSet.Domain) > 0 || found.transformsPayload() {
+		return nil, errors.New("the schema has data contract rules, such as for encryption, which are not supported")
 	}
-	schema, err := c.parse(ctx, found.Schema)
+	schema, err := c.parse(ctx, found.Schema, maxResponseBytes)
 	if err != nil {
 		return nil, err
 	}
-	encode, err := schema.Encoder(sel.Message)
+	encode, err := schema.EncoderWith(sel.Message, format.LogicalTypes(sel.LogicalTypes))
 	if err != nil {
 		return nil, err
 	}
-	return &Encoder{found.ID, encode}, nil
+	return &Encoder{cmp.Or(sel.ID, found.ID), encode}, nil
 }
 
 // Encode validates a JSON document, and returns it in the wire format.

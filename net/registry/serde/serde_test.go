@@ -54,6 +54,7 @@ func newFakeRegistry() *fakeRegistry {
 		"/schemas/ids/6":         http.StatusFound,
 		"/schemas/ids/7": json.RawMessage(
 			`{"schema":"\"string\"","ruleSet":{"domainRules":[{"name":"pii","kind":"TRANSFORM","mode":"WRITEREAD","type":"ENCRYPT"}]}}`),
+		"/schemas/ids/8":                                 json.RawMessage(`{"schema":"\"bytes\"","ruleSet":{"encodingRules":[{"type":"ENCRYPT_PAYLOAD"}]}}`),
 		"/subjects/orders/versions/latest":               sr.SubjectSchema{ID: 2, Schema: order},
 		"/subjects/lists/versions/4":                     sr.SubjectSchema{ID: 3, Schema: sr.Schema{Type: sr.TypeJSON, Schema: `{}`}},
 		"/subjects/x%2Fid.proto/versions/1?deleted=true": sr.Schema{Type: sr.TypeProtobuf, Schema: `syntax = "proto3"; message Id { int32 n = 1; }`},
@@ -120,6 +121,7 @@ func TestErrors(t *testing.T) {
 		{"\x00\x00\x00\x00\x04", "circular", nil},
 		{"\x00\x00\x00\x00\x05", "HTTP 503", ErrUnavailable},
 		{"\x00\x00\x00\x00\x06\x00", "HTTP 302", ErrUnavailable},
+		{"\x00\x00\x00\x00\x08ciphertext", "encoding rules", nil},
 		{"\x00\x00\x00\x00\x63", `schema 99: HTTP 404: "Schema not found"`, nil},
 	} {
 		_, err := c.Decode(t.Context(), []byte(tc.data), nil)
@@ -130,6 +132,8 @@ func TestErrors(t *testing.T) {
 	}
 	for want, sel := range map[string]Selector{
 		"data contract rules":              {ID: 7},
+		"such as for encryption":           {ID: 8},
+		"not a valid name":                 {Subject: ".."},
 		"only to Protobuf":                 {ID: 1, Message: "M"},
 		`subject "no" version 2: HTTP 404`: {Subject: "no", Version: 2},
 	} {
@@ -159,13 +163,13 @@ func TestCache(t *testing.T) {
 	if n := registry.requests.Load(); n != 2 {
 		t.Errorf("requests: got %d, want 2", n)
 	}
-	c.cache.put(schemaKey{id: 1}, entry{err: ErrUnavailable, expires: time.Now().Add(-time.Second)})
+	c.cache.put(schemaKey{id: 1}, entry{err: ErrUnavailable, expires: time.Now().Add(-time.Second)}, maxCacheBytes)
 	if _, err := c.Decode(t.Context(), known, nil); err != nil {
 		t.Errorf("after a failure has expired: %v", err)
 	}
 	const capacity = maxCacheBytes / entryBytes
 	for id := range 2 * capacity {
-		c.cache.put(schemaKey{id: id}, entry{})
+		c.cache.put(schemaKey{id: id}, entry{}, maxCacheBytes)
 	}
 	if _, ok := c.cache.get(schemaKey{id: 2*capacity - 1}); !ok || len(c.cache.entries) != capacity {
 		t.Errorf("entries: got %d, want %d with the newest", len(c.cache.entries), capacity)

@@ -12,14 +12,14 @@ import (
 // decode converts binary data to the JSON encoding of the Avro specification, in which a union's
 // value names its branch. It streams into a bounded buffer instead of building values, because
 // records and nulls occupy no input: a few bytes can stand for any amount of output.
-func (s *avroSchema) decode(payload []byte) ([]byte, error) {
-	d := avroDecoder{in: payload}
+func (s *avroSchema) decode(payload []byte, opts DecodeOptions) ([]byte, error) {
+	d := avroDecoder{in: payload, opts: opts}
 	if s.root.kind == "bytes" {
 		// Confluent's serializers write top-level bytes without a length.
-		d.appendBytes(payload)
-		return d.out, nil
+		d.bytes(s.root, d.take(int64(len(payload))))
+	} else {
+		d.value(s.root, 0)
 	}
-	d.value(s.root, 0)
 	if d.err == nil && len(d.in) > 0 {
 		d.err = fmt.Errorf("%d bytes follow the end of the value", len(d.in))
 	}
@@ -32,6 +32,7 @@ func (s *avroSchema) decode(payload []byte) ([]byte, error) {
 // avroDecoder keeps its first error, after which reads return zero values.
 type avroDecoder struct {
 	in, out []byte
+	opts    DecodeOptions
 	err     error
 }
 
@@ -75,12 +76,9 @@ func (d *avroDecoder) index(t *avroType, count int) (int, bool) {
 
 func (d *avroDecoder) value(t *avroType, depth int) {
 	if depth > maxDataDepth {
-		d.fail(fmt.Errorf("the value is nested more than %d levels deep", maxDataDepth))
+		d.fail(errDataDepth)
 	}
-	if len(d.out) > maxDecodedBytes {
-		d.fail(fmt.Errorf("the value has more than %d bytes as JSON", maxDecodedBytes))
-	}
-	if d.err != nil {
+	if !d.hasRoom(0) {
 		return
 	}
 	switch t.kind {
@@ -95,7 +93,7 @@ func (d *avroDecoder) value(t *avroType, depth int) {
 		if t.kind == "int" && v != int64(int32(v)) {
 			d.fail(fmt.Errorf("%d is out of range for an int", v))
 		}
-		d.out = strconv.AppendInt(d.out, v, 10)
+		d.integer(t, v)
 	case "float":
 		if b := d.take(4); d.err == nil {
 			d.appendFloat(float64(math.Float32frombits(binary.LittleEndian.Uint32(b))), 32)
@@ -107,9 +105,9 @@ func (d *avroDecoder) value(t *avroType, depth int) {
 	case "string":
 		d.string()
 	case "bytes":
-		d.appendBytes(d.take(d.long()))
+		d.bytes(t, d.take(d.long()))
 	case "fixed":
-		d.appendBytes(d.take(int64(t.size)))
+		d.bytes(t, d.take(int64(t.size)))
 	case "enum":
 		if i, ok := d.index(t, len(t.symbols)); ok {
 			d.out = appendJSONString(d.out, t.symbols[i])
@@ -138,7 +136,56 @@ func (d *avroDecoder) string() {
 	if !utf8.Valid(b) {
 		d.fail(errors.New("a string is not valid UTF-8"))
 	}
-	d.out = appendJSONString(d.out, string(b))
+	if d.hasRoom(escapedSize(b)) {
+		d.out = appendJSONString(d.out, string(b))
+	}
+}
+
+// escapedSize is an upper bound on the size of a text inside a JSON string.
+func escapedSize(text []byte) int {
+	size := len(text)
+	for _, c := range text {
+		if c == '"' || c == '\\' || c == '\n' {
+			size++
+		} else if c < ' ' {
+			size += len("u0000")
+		}
+	}
+	return size
+}
+
+// hasRoom reports whether decoding may continue with n more bytes of output.
+func (d *avroDecoder) hasRoom(n int) bool {
+	if len(d.out)+n > d.opts.maxJSONBytes() {
+		d.fail(d.opts.jsonTooLarge())
+	}
+	return d.err == nil
+}
+
+func (d *avroDecoder) integer(t *avroType, v int64) {
+	if temporal, ok := t.temporal(); ok && d.opts.LogicalTypes == LogicalText {
+		if text, ok := temporal.format(v); ok {
+			d.out = appendJSONString(d.out, text)
+			return
+		}
+	}
+	d.out = strconv.AppendInt(d.out, v, 10)
+}
+
+func (d *avroDecoder) bytes(t *avroType, b []byte) {
+	decimal, isDecimal := t.decimal()
+	switch {
+	case d.err != nil || d.opts.LogicalTypes != LogicalText:
+	case t.isBinaryUUID():
+		d.out = appendJSONString(d.out, formatUUID(b))
+		return
+	case isDecimal:
+		if number, ok := decimalOf(b, decimal.scale); ok {
+			d.out = append(d.out, number.String()...)
+			return
+		}
+	}
+	d.appendBytes(b, isDecimal && resemblesNumber(string(b)))
 }
 
 func (d *avroDecoder) union(t *avroType, depth int) {
@@ -147,7 +194,7 @@ func (d *avroDecoder) union(t *avroType, depth int) {
 		return
 	}
 	branch := t.branches[i]
-	if branch.kind == "null" {
+	if branch.kind == "null" || d.opts.BareUnions {
 		d.value(branch, depth)
 		return
 	}
@@ -184,11 +231,14 @@ func (d *avroDecoder) collection(t *avroType, depth int) {
 }
 
 // appendBytes writes each byte as the code point of the same value.
-func (d *avroDecoder) appendBytes(b []byte) {
+func (d *avroDecoder) appendBytes(b []byte, escapesAll bool) {
 	const hex = "0123456789abcdef"
 	d.out = append(d.out, '"')
 	for _, c := range b {
-		if c < ' ' || c > '~' || c == '"' || c == '\\' {
+		if !d.hasRoom(1) {
+			return
+		}
+		if escapesAll || c < ' ' || c > '~' || c == '"' || c == '\\' {
 			d.out = append(d.out, '\\', 'u', '0', '0', hex[c>>4], hex[c&15])
 		} else {
 			d.out = append(d.out, c)

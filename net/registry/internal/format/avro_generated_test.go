@@ -181,8 +181,6 @@ func avroValue(r *rand.Rand, t *avroType, depth int) (value string, ok bool) {
 	switch t.kind {
 	case "enum":
 		return `"` + t.symbols[r.IntN(len(t.symbols))] + `"`, true
-	case "fixed":
-		return `"` + strings.Repeat(`\u00fe`, t.size) + `"`, true
 	case "array", "map":
 		if value, ok = avroValue(r, t.element, depth+2); t.kind == "array" {
 			return "[" + value + "]", true
@@ -209,10 +207,7 @@ func avroValue(r *rand.Rand, t *avroType, depth int) (value string, ok bool) {
 		}
 		return "{" + strings.Join(members, ",") + "}", true
 	}
-	return map[string]string{
-		"null": "null", "boolean": "true", "int": fmt.Sprint(r.Int32()), "long": fmt.Sprint(-r.Int64()),
-		"float": "0.25", "double": "-1e+100", "bytes": `"b\u0000"`, "string": `"é\n"`,
-	}[t.kind], true
+	return avroScalar(r, t), true
 }
 
 // TestAvroReadersReadWriterData uses the library's schema resolution as the reader. The

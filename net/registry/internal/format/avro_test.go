@@ -204,7 +204,7 @@ func TestAvroBadData(t *testing.T) {
 	}
 	for document, want := range map[string]string{
 		`{}`: "count", `{"count":"1"}`: "count", `{"count":1.5}`: "count", `{"count":4294967296}`: "count",
-		`{"count":1,"typo":2}`: "typo", `{"count":1} x`: "trailing", `count`: "expected '{'",
+		`{"count":1,"typo":2}`: "typo", `{"count":1} x`: "invalid JSON", `count`: "invalid JSON",
 	} {
 		_, err := encode(nil, []byte(document))
 		wantError(t, document, err, want)

@@ -61,11 +61,27 @@ func newPattern(source string) (p *pattern, err error) {
 	if len(source) > 10*maxNameBytes { // the engine recurses on groups
 		return nil, tooLargef("a pattern that needs backtracking has more than %d bytes", 10*maxNameBytes)
 	}
-	if p.backtracking, err = regexp2.Compile(source, regexp2.ECMAScript); err != nil {
+	p.backtracking, err = compileBacktracking(source)
+	if err != nil {
 		return nil, err
 	}
 	p.backtracking.MatchTimeout = backtrackingTimeout
 	return p, nil
+}
+
+var unicodeClass = regexp.MustCompile(`\\[pP]\{`)
+
+// compileBacktracking uses the first dialect that accepts the pattern. ECMAScript applies \p only in
+// its Unicode mode, which rejects needless escapes such as \_ that Java allows.
+func compileBacktracking(source string) (*regexp2.Regexp, error) {
+	if unicodeClass.MatchString(source) {
+		for _, dialect := range []regexp2.RegexOptions{regexp2.ECMAScript | regexp2.Unicode, regexp2.RE2} {
+			if re, err := regexp2.Compile(source, dialect); err == nil {
+				return re, nil
+			}
+		}
+	}
+	return regexp2.Compile(source, regexp2.ECMAScript)
 }
 
 func countInstructions(tree *syntax.Regexp) int {

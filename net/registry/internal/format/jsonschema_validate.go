@@ -15,7 +15,9 @@ import (
 )
 
 // decode does not validate: the consumer wants to see what the record holds.
-func (s *jsonSchema) decode(payload []byte) ([]byte, error) { return appendCompact(nil, payload) }
+func (s *jsonSchema) decode(payload []byte, _ DecodeOptions) ([]byte, error) {
+	return appendCompact(nil, payload)
+}
 
 func appendCompact(dst, document []byte) ([]byte, error) {
 	if !utf8.Valid(document) {
@@ -28,7 +30,7 @@ func appendCompact(dst, document []byte) ([]byte, error) {
 	return out.Bytes(), nil
 }
 
-func (s *jsonSchema) encoder(string) (EncodeFunc, error) {
+func (s *jsonSchema) encoder(string, LogicalTypes) (EncodeFunc, error) {
 	if s.root == nil {
 		return nil, fmt.Errorf("cannot validate with the schema: %w", s.unsupported)
 	}

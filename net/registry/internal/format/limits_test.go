@@ -235,7 +235,8 @@ func TestExpensiveData(t *testing.T) {
 		src            Source
 		document, want string
 	}{
-		"Avro depth":     {list, nest(100_000, `{"a":`, "null", "}"), "deep"},
+		"Avro depth":     {list, nest(100_000, `{"a":`, "null", "}"), "depth"},
+		"Avro recursion": {list, nest(maxDataDepth, `{"a":`, "null", "}"), "deep"},
 		"Avro unions":    {avroSource(avroRecord(`{"name":"a","type":["R",{"type":"map","values":["R",{"type":"map","values":"R"}]}]}`)), nest(80, `{"a":`, "1", "}"), ""},
 		"Avro doubling":  {avroSource(doubling(60, "")), `{"R60":{}}`, "missing"},
 		"Protobuf depth": {recursive, nest(100_000, `{"m":`, "{}", "}"), "recursion depth"},

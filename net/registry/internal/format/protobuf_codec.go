@@ -2,11 +2,9 @@ package format
 
 import (
 	"bytes"
-	"encoding/binary"
 	"encoding/json"
 	"errors"
 	"fmt"
-	"slices"
 	"strings"
 
 	"google.golang.org/protobuf/encoding/protojson"
@@ -16,13 +14,18 @@ import (
 )
 
 // decode converts a payload to Protobuf's JSON mapping.
-func (s *protoSchema) decode(payload []byte) ([]byte, error) {
-	descriptor, payload, err := s.readIndexes(payload)
+func (s *protoSchema) decode(payload []byte, opts DecodeOptions) ([]byte, error) {
+	types, payload, err := s.readIndexes(payload)
 	if err != nil {
 		return nil, err
 	}
-	d := protoDecoder{types: s.types}
-	message, err := d.unmarshal(descriptor, payload, 0)
+	descriptor, meter := types[0], s.measure(types[0], payload, opts)
+	if len(types) > 1 && meter.hasMismatch {
+		if other := s.measure(types[1], payload, opts); !other.hasMismatch {
+			descriptor, meter = types[1], other
+		}
+	}
+	message, err := meter.unmarshal(descriptor, payload, 0)
 	if err != nil {
 		return nil, err
 	}
@@ -31,119 +34,31 @@ func (s *protoSchema) decode(payload []byte) ([]byte, error) {
 		return nil, protoError(err)
 	}
 	var compact bytes.Buffer // protojson varies its whitespace between builds
-	err = json.Compact(&compact, spaced)
-	return compact.Bytes(), err
+	if err := json.Compact(&compact, spaced); err != nil || opts.LogicalTypes != LogicalText {
+		return compact.Bytes(), err
+	}
+	return s.convertLogical(descriptor, compact.Bytes(), logicalToText)
 }
 
-// readIndexes reads the path of the message type: a count, and that many indexes into the nested
-// lists of messages. A count of zero stands for the file's first message.
-func (s *protoSchema) readIndexes(payload []byte) (m protoreflect.MessageDescriptor, rest []byte, err error) {
-	d := avroDecoder{in: payload} // the indexes are zigzag varints, like Avro's integers
-	count := d.long()
-	for i, list := int64(0), s.file.Messages(); i < max(count, 1); i, list = i+1, m.Messages() {
-		var index int64
-		if count != 0 {
-			index = d.long()
-		}
-		if d.err != nil || count < 0 || index < 0 || index >= int64(list.Len()) {
-			return nil, nil, errors.New("the message indexes name no message type")
-		}
-		m = list.Get(int(index))
-	}
-	return m, d.in, nil
-}
-
-func appendIndexes(dst []byte, m protoreflect.MessageDescriptor) []byte {
-	var path []int
-	for ok := true; ok; m, ok = m.Parent().(protoreflect.MessageDescriptor) {
-		path = append(path, m.Index())
-	}
-	if slices.Equal(path, []int{0}) {
-		return append(dst, 0)
-	}
-	dst = binary.AppendVarint(dst, int64(len(path)))
-	for _, index := range slices.Backward(path) {
-		dst = binary.AppendVarint(dst, int64(index))
-	}
-	return dst
-}
-
-// maxAnyDepth bounds nested Any values. Each level holds another copy of the data, and the library's
-// recursion limit starts again in each.
-const maxAnyDepth = 16
-
-// protoDecoder unmarshals a message, and checks that converting it to JSON has a bounded cost.
-type protoDecoder struct {
-	types *dynamicpb.Types
-	names int // bytes of the field and enum value names that the JSON repeats
-}
-
-func (d *protoDecoder) unmarshal(descriptor protoreflect.MessageDescriptor, data []byte, anyDepth int) (proto.Message, error) {
-	message := dynamicpb.NewMessage(descriptor)
-	if err := (proto.UnmarshalOptions{Resolver: d.types, RecursionLimit: maxDataDepth}).Unmarshal(data, message); err != nil {
-		return nil, protoError(err)
-	}
-	var err error
-	anyMessage(message, func(m protoreflect.Message) bool {
-		err = d.check(m, anyDepth)
-		return err != nil
-	})
-	return message, err
-}
-
-func (d *protoDecoder) check(m protoreflect.Message, anyDepth int) error {
-	for field, value := range m.Range {
-		d.names += len(field.JSONName())
-		switch {
-		case field.IsList() && field.Enum() != nil:
-			for _, item := range elements(value.List()) {
-				d.countEnumName(field, item)
-			}
-		case field.IsMap() && field.MapValue().Enum() != nil:
-			for _, item := range value.Map().Range {
-				d.countEnumName(field.MapValue(), item)
-			}
-		case field.Enum() != nil:
-			d.countEnumName(field, value)
-		}
-	}
-	if d.names > maxDecodedBytes {
-		return fmt.Errorf("the value has more than %d bytes as JSON", maxDecodedBytes)
-	}
-	if m.Descriptor().FullName() != "google.protobuf.Any" {
-		return nil
-	}
-	if anyDepth == maxAnyDepth {
-		return fmt.Errorf("the value has more than %d nested Any messages", maxAnyDepth)
-	}
-	fields := m.Descriptor().Fields()
-	inner, err := d.types.FindMessageByURL(m.Get(fields.ByNumber(1)).String())
-	if err != nil {
-		return nil // protojson reports an unknown type, unless the message is empty
-	}
-	_, err = d.unmarshal(inner.Descriptor(), m.Get(fields.ByNumber(2)).Bytes(), anyDepth+1)
-	return err
-}
-
-func (d *protoDecoder) countEnumName(field protoreflect.FieldDescriptor, value protoreflect.Value) {
-	if known := field.Enum().Values().ByNumber(value.Enum()); known != nil {
-		d.names += len(known.Name())
-	}
-}
-
-func (s *protoSchema) encoder(name string) (EncodeFunc, error) {
+func (s *protoSchema) encoder(name string, logical LogicalTypes) (EncodeFunc, error) {
 	descriptor, err := s.findMessage(strings.TrimPrefix(name, "."))
 	if err != nil {
 		return nil, err
 	}
-	return func(dst, document []byte) ([]byte, error) {
+	indexes := s.indexesOf(descriptor)
+	return func(dst, document []byte) (_ []byte, err error) {
+		if logical != LogicalRaw {
+			if document, err = s.convertLogical(descriptor, document, logicalFromText); err != nil {
+				return nil, err
+			}
+		}
 		message := dynamicpb.NewMessage(descriptor)
-		err := protojson.UnmarshalOptions{Resolver: s.types, RecursionLimit: maxDataDepth}.Unmarshal(document, message)
+		err = protojson.UnmarshalOptions{Resolver: s.types, RecursionLimit: maxDataDepth}.Unmarshal(document, message)
 		if err != nil {
 			return nil, protoError(err)
 		}
 		// Equal keys must have equal bytes, to reach the same partition.
-		return proto.MarshalOptions{Deterministic: true}.MarshalAppend(appendIndexes(dst, descriptor), message)
+		return proto.MarshalOptions{Deterministic: true}.MarshalAppend(append(dst, indexes...), message)
 	}, nil
 }
 
@@ -151,9 +66,11 @@ func (s *protoSchema) encoder(name string) (EncodeFunc, error) {
 func (s *protoSchema) findMessage(name string) (protoreflect.MessageDescriptor, error) {
 	var names []string
 	for queue := elements(s.file.Messages()); len(queue) > 0; queue = queue[1:] {
-		if m := queue[0]; name == "" || name == string(m.FullName()) || name == localName(m) {
+		switch m := queue[0]; {
+		case m.IsMapEntry():
+		case name == "" || name == string(m.FullName()) || name == localName(m):
 			return m, nil
-		} else if !m.IsMapEntry() {
+		default:
 			names, queue = append(names, string(m.FullName())), append(queue, elements(m.Messages())...)
 		}
 	}

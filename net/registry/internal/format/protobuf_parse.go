@@ -22,6 +22,7 @@ import (
 )
 
 type protoSchema struct {
+	mapEntries
 	file                           protoreflect.FileDescriptor
 	types                          *dynamicpb.Types // of file and its transitive imports
 	stored, normalized, serialized string
@@ -67,7 +68,7 @@ func parseProtobuf(src *Source, refs []Reference, lim limits) (*protoSchema, err
 		return nil, invalidf("%v", err)
 	}
 	s.file, s.serialized = printed.File, base64.StdEncoding.EncodeToString(serialized)
-	return s, nil
+	return s, c.keepDeclaredEntries(s, submitted.descriptor)
 }
 
 // protoCompiler compiles one schema and its imports. It calls protocompile's phases directly, which
@@ -79,6 +80,8 @@ type protoCompiler struct {
 	files    protoregistry.Files   // the same files
 	symbols  linker.Symbols        // of the same files
 	work     int                   // an estimate for all files, in lookups of a name in one file
+
+	declaredEntries map[*descriptorpb.DescriptorProto]bool
 }
 
 type protoFile struct {
@@ -199,6 +202,7 @@ func (c *protoCompiler) parseText(name, text string) (parser.Result, error) {
 		// Java's serializer declares the entry types of maps, which protoc does not allow in text. This
 		// skips the validation, which the printed text gets instead.
 		if parsed, err = parser.ResultFromAST(file, false, reporter.NewHandler(nil)); err == nil {
+			c.noteDeclaredEntries(parsed.FileDescriptorProto().MessageType, false)
 			interpretMapEntries(parsed.FileDescriptorProto().MessageType)
 			repaired = true
 		}
@@ -291,6 +295,7 @@ func (c *protoCompiler) unmarshal(name string, binary []byte, resolver linker.Re
 		return invalidf("%s: neither a .proto file nor a base64 FileDescriptorProto", name)
 	}
 	f.descriptor.Name, f.descriptor.SourceCodeInfo = &name, nil
+	c.noteDeclaredEntries(f.descriptor.MessageType, true)
 	return nil
 }
 

@@ -76,8 +76,8 @@ type parsed interface {
 	text(normalize bool) string
 	// checkReads compares the receiver, as the reader, with a writer of the same format.
 	checkReads(writer parsed, b *budget) []incompatibility
-	decode(payload []byte) ([]byte, error)
-	encoder(message string) (EncodeFunc, error)
+	decode(payload []byte, opts DecodeOptions) ([]byte, error)
+	encoder(message string, logical LogicalTypes) (EncodeFunc, error)
 }
 
 // Parse parses and validates a schema and all that it references.
@@ -136,33 +136,6 @@ func (s *Schema) Serialized() string {
 		return p.serialized
 	}
 	return s.Text(false)
-}
-
-// Decode converts a record's payload, which is what follows the schema id in Confluent's wire
-// format, to one line of JSON. A Protobuf payload starts with the message indexes.
-func (s *Schema) Decode(payload []byte) (_ []byte, err error) {
-	defer recoverAs(&err, fmt.Errorf)
-	return s.parsed.decode(payload)
-}
-
-// EncodeFunc validates a JSON document, and appends it to dst as a payload that Decode accepts.
-type EncodeFunc func(dst, document []byte) ([]byte, error)
-
-// Encoder returns the schema's encoder. For Protobuf, message names the message type, and defaults
-// to the first of the file. For the other formats it must be empty.
-func (s *Schema) Encoder(message string) (_ EncodeFunc, err error) {
-	defer recoverAs(&err, fmt.Errorf)
-	if message != "" && s.typ != Protobuf {
-		return nil, fmt.Errorf("a message type applies only to Protobuf, and the schema is %s", s.typ)
-	}
-	encode, err := s.parsed.encoder(message)
-	if err != nil {
-		return nil, err
-	}
-	return func(dst, document []byte) (_ []byte, err error) {
-		defer recoverAs(&err, fmt.Errorf)
-		return encode(dst, document)
-	}, nil
 }
 
 // recoverAs turns a panic into an error. Parsing libraries see untrusted input here, and a bug in

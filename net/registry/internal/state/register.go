@@ -31,6 +31,10 @@ func (s *State) Lookup(p Proposal, d Deletion) (*Version, error) {
 	if v := s.find(p, c, d); v != nil {
 		return v, nil
 	}
+	if text := c.parsed.TextWithMapFields(); text != "" { // producers that only look up keep their ids
+		p.Text = text
+		return s.Lookup(p, d)
+	}
 	return nil, Errorf(SchemaNotFound, "Schema not found")
 }
 
