@@ -61,7 +61,7 @@ func Open(settings *config.Settings, options Options) (*Store, error) {
 // String returns the store's URL and, for S3, its endpoint.
 func (s *Store) String() string { return s.description }
 
-// IsVersioned reports whether a Put has shown that the store keeps the versions of deleted objects.
+// IsVersioned reports whether a Get has shown that the store keeps the versions of deleted objects.
 func (s *Store) IsVersioned() bool {
 	client, isS3 := s.backend.(*s3.Client)
 	return isS3 && client.IsVersioned()

@@ -95,8 +95,9 @@ func New(options Options) (*Client, error) {
 	return c, nil
 }
 
-// IsVersioned reports whether the response to a Put has shown that the bucket keeps the versions of
-// deleted objects. Unlike asking for the bucket's config, that needs no further permission.
+// IsVersioned reports whether the response to a Get has shown that the bucket keeps the versions of
+// deleted objects. Unlike asking for the bucket's config, that needs no further permission. A Put
+// shows nothing, because Cloudflare R2 responds with a version id although it keeps no versions.
 func (c *Client) IsVersioned() bool { return c.isVersioned.Load() }
 
 // Close closes the idle connections.
@@ -140,9 +141,6 @@ func (c *Client) Put(ctx context.Context, name string, p []byte) error {
 		if err == nil && info.ETag == "" {
 			return errors.New("the response to a PUT has no ETag" + notS3)
 		}
-		if info.VersionID != "" && info.VersionID != "null" { // "null" means that versioning is suspended
-			c.isVersioned.Store(true)
-		}
 		return err
 	})
 }
@@ -169,6 +167,9 @@ func (c *Client) Get(ctx context.Context, name string, offset int64, p []byte) (
 			return err
 		}
 		defer body.Close()
+		if info.VersionID != "" && info.VersionID != "null" { // "null" means that versioning is suspended
+			c.isVersioned.Store(true)
+		}
 		length, err := rangeLength(header.Get("Content-Range"), info.Size, offset, int64(len(p)))
 		if err == nil {
 			n, err = io.ReadFull(watch(body), p[:length])

@@ -48,6 +48,15 @@ func TestRealDoctorOfS3(t *testing.T) {
 				return false
 			},
 		},
+		{
+			name: "version id only for a put", want: `(operation [a-z ]+  ms \d+  is ok\n[a-z]* *){5}a start would`,
+			intercept: func(w http.ResponseWriter, r *http.Request) bool {
+				if r.Method == http.MethodPut {
+					w.Header().Set("X-Amz-Version-Id", "1")
+				}
+				return false
+			},
+		},
 		{name: "off", config: "remote.log.storage.system.enable=false", want: "tiered storage is off"},
 		{name: "malformed", config: "remote.log.storage.url=s3://id:" + s3test.SecretKey + "@bucket", code: 2, want: "must not contain credentials"},
 		{name: "wrong key", config: "remote.log.storage.s3.access.key.id=other", code: 6, want: "FAILED: .*access.key.id.*unable to list"},

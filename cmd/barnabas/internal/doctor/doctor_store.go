@@ -36,14 +36,14 @@ func (d *doctor) checkStore(store *objectstore.Store) {
 	if !isListed || !p.try("put", "be unable to upload, so tiered topics would fill the local disk", p.put) {
 		return
 	}
-	if store.IsVersioned() {
-		d.addItem("store", "", field("warning", "the bucket is versioned, so deleting objects frees no space; "+
-			"add a lifecycle rule that expires noncurrent versions and delete markers"))
-	}
 	p.try("list after put", "not find its objects, so it could not evict or read them", func() error {
 		return p.wantListing(env.ListedObject{Name: p.name, Bytes: int64(len(p.data))})
 	})
 	p.try("get a range", "evict nothing, because it cannot read back what it uploads", p.getRange)
+	if store.IsVersioned() {
+		d.addItem("store", "", field("warning", "the bucket is versioned, so deleting objects frees no space; "+
+			"add a lifecycle rule that expires noncurrent versions and delete markers"))
+	}
 	p.try("delete", "never delete expired objects; remove "+p.name+" from the store yourself", p.delete)
 }
 
