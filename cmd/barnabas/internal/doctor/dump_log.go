@@ -24,7 +24,9 @@ file is checked using only its own directory. After a crash the newest .log may 
 tail. That is not data loss, because the journal still has the data; barnabas doctor takes this
 into account.
 
---output json prints one object per line.
+--output json prints one object per line. --output records prints only the records of a topic's .log
+files, in the form that produce --input json reads. It includes compressed batches, and aborted and
+open transactions.
 
 Exit codes: 0 success, 1 a file is unreadable or of an unknown type, 2 usage error, 6 corruption
 was found.
@@ -40,9 +42,9 @@ func prepareDumpLog(p *cli.Program, flags *pflag.FlagSet) func() int {
 	var f dumpLogFlags
 	flags.BoolVar(&f.Entries, "entries", false, "print the entries of journal commits")
 	flags.BoolVar(&f.Records, "records", false, "print the records of uncompressed batches, decoding metadata records")
-	flags.StringVar(&f.output, "output", "table", "output `format`: table or json")
+	flags.StringVar(&f.output, "output", "table", "output `format`: table, json or records")
 	return func() int {
-		if err := cli.OneOf("output", f.output, "table", "json"); err != nil {
+		if err := cli.OneOf("output", f.output, "table", "json", "records"); err != nil {
 			return p.FailUsage(dumpLogPath, err)
 		}
 		if flags.NArg() == 0 {
@@ -58,7 +60,14 @@ const dumpLogPath = "barnabas dump-log"
 func dumpLog(p *cli.Program, f dumpLogFlags, paths []string) int {
 	code := cli.ExitOK
 	for _, path := range paths {
-		found, err := dumpFile(p, f, path)
+		var found storage.InspectResult
+		var skipped int64
+		var err error
+		if f.output == "records" {
+			skipped, err = dumpRecords(p, path)
+		} else {
+			found, err = dumpFile(p, f, path)
+		}
 		var unwritable outputError
 		switch {
 		case errors.As(err, &unwritable):
@@ -66,6 +75,9 @@ func dumpLog(p *cli.Program, f dumpLogFlags, paths []string) int {
 		case err != nil:
 			p.Fail(dumpLogPath, fmt.Errorf("%s: %w", path, err))
 			code = max(code, cli.ExitFailure)
+		case skipped > 0:
+			p.Logf("%s: %s: DAMAGED: skipped %d bytes that are not intact batches", dumpLogPath, path, skipped)
+			code = cli.ExitViolation
 		}
 		if found.Corrupt > 0 {
 			p.Logf("%s: %s: DAMAGED in %d places", dumpLogPath, path, found.Corrupt)

@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"barnabas/cmd/barnabas/internal/cli/clitest"
+	"barnabas/core/record"
 )
 
 // runDumpLog runs dump-log in this process.
@@ -37,6 +38,8 @@ func TestDumpLogOfNoSuchFile(t *testing.T) {
 		{[]string{aside, good}, 6, "DAMAGED: the commit header is missing or corrupt", "DAMAGED in 1 places"},
 		{[]string{dir}, 1, "", "not a regular file"},
 		{[]string{good, "--output", "json"}, 0, `{"item":"epoch","epoch":3,"start":14}` + "\n", ""},
+		{[]string{good, "--output", "records"}, 1, "", "needs a .log file of a topic"},
+		{[]string{"__cluster_metadata-0/00000000000000000000.log", "--output", "records"}, 1, "", "needs a .log file of a topic"},
 		{nil, 2, "", "specify at least one FILE"},
 		{[]string{good, "--output", "yaml"}, 2, "", "is not one of table, json"},
 	} {
@@ -49,5 +52,20 @@ func TestDumpLogOfNoSuchFile(t *testing.T) {
 	p.Stdout = clitest.FailingWriter{}
 	if code := p.Run([]string{"dump-log", good}); code != 1 || p.Err.String() != "barnabas: no space\n" {
 		t.Errorf("exit %d: %s", code, p.Err.String())
+	}
+}
+
+func TestDumpRecordsTellsPaddingFromCorruption(t *testing.T) {
+	b := record.NewBuilder(nil, 0, 0)
+	b.Append(1, nil, []byte("teapot"))
+	batch, zeros := string(b.Finish(0)), strings.Repeat("\x00", 100)
+	path := filepath.Join(t.TempDir(), "00000000000000000000.log")
+	for content, want := range map[string]int{batch + zeros: 0, batch + batch[:30] + zeros: 6, zeros + batch + zeros: 6} {
+		if err := os.WriteFile(path, []byte(content), 0o600); err != nil {
+			t.Fatal(err)
+		}
+		if out, stderr, code := runDumpLog(path, "--output", "records"); code != want || !strings.Contains(out, "teapot") {
+			t.Errorf("%q: got exit code %d and %s%s, want %d", content, code, out, stderr, want)
+		}
 	}
 }

@@ -48,9 +48,13 @@ new share group starts at the earliest offset, or at the latest with -o end. Wit
 exits after 5 seconds without records.
 
 With --schema-registry URL, Avro, Protobuf and JSON Schema keys and values are printed as JSON. An
-Avro union's value is wrapped in its type, as in {"int":1}. Keys without a schema id stay as they
-are. Any other record that cannot be decoded is reported, printed as stored, and makes the exit code
-1. If the registry is unavailable, the command stops before that record.
+Avro union's value is wrapped in its type, as in {"int":1}. With --logical-types text, decimals,
+dates, times and UUIDs are printed as people write them. A record that cannot be decoded is reported,
+printed as stored, and makes the exit code 1. If the registry is unavailable, the command stops
+before that record.
+
+Keys without a schema stay as they are. A binary number can look like a schema id, so a key that
+cannot be decoded is reported only if the subject TOPIC-key exists, or with --decode key.
 
 ` + registryConfigHelp + `
 Verbs of --format:
@@ -73,7 +77,7 @@ type consumeFlags struct {
 	count                                  int
 	exitAtEnd, readCommitted, pattern      bool
 	hasIsolationFlag                       bool
-	registryURL, decode                    string
+	registryURL, decode, logicalTypes      string
 }
 
 const consumePath = "barnabas consume"
@@ -94,10 +98,11 @@ func prepareConsume(p *cli.Program, flags *pflag.FlagSet) func() int {
 	flags.BoolVar(&f.readCommitted, "read-committed", false, "skip the records of open and aborted transactions")
 	registerSchemaRegistry(flags, &f.registryURL, "decode to JSON")
 	flags.StringVar(&f.decode, "decode", "both", "`fields` to decode with --schema-registry: key, value or both")
+	flags.StringVar(&f.logicalTypes, "logical-types", "raw", "`form` of decimals, dates, times and UUIDs: raw or text")
 	return func() int {
 		f.hasIsolationFlag = flags.Changed("read-committed")
-		err := errors.Join(checkNullText(flags, f.nullText), checkSchemaRegistry(flags, f.registryURL, "decode"),
-			cli.OneOf("decode", f.decode, "key", "value", "both"))
+		err := errors.Join(checkNullText(flags, f.nullText), checkSchemaRegistry(flags, f.registryURL, "decode", "logical-types"),
+			cli.OneOf("decode", f.decode, "key", "value", "both"), cli.OneOf("logical-types", f.logicalTypes, "raw", "text"))
 		if err != nil {
 			return p.FailUsage(consumePath, err)
 		}
@@ -198,6 +203,7 @@ func consume(p *cli.Program, f consumeFlags, topics []string) int {
 			return p.FailUsage(consumePath, err)
 		}
 		defer decoder.registry.Close()
+		decoder.classifier, decoder.options.LogicalTypes = newKeyClassifier(decoder.registry), f.logicalTypes
 	}
 	level, levelName := kgo.ReadUncommitted(), "read_uncommitted"
 	if f.readCommitted {

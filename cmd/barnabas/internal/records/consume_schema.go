@@ -13,6 +13,8 @@ import (
 // recordDecoder converts the keys and values of records from a registry's wire format to JSON.
 type recordDecoder struct {
 	registry     *serde.Client
+	options      serde.DecodeOptions
+	classifier   *keyClassifier
 	keys, values bool // which fields to decode
 	failed       int  // the number of reported records
 }
@@ -33,7 +35,10 @@ func (d *recordDecoder) decode(ctx context.Context, r *kgo.Record, report func(p
 		if !f.isWanted || *f.data == nil {
 			continue
 		}
-		result, err := d.registry.Decode(ctx, *f.data, lastHeader(r, f.header))
+		result, err := d.registry.DecodeWith(ctx, *f.data, lastHeader(r, f.header), d.options)
+		if f.mayBePlain && d.classifier.isPlain(ctx, r, result, err) {
+			continue
+		}
 		if err == nil {
 			*f.data = result.JSON
 			continue
@@ -42,10 +47,8 @@ func (d *recordDecoder) decode(ctx context.Context, r *kgo.Record, report func(p
 		if errors.Is(err, serde.ErrUnavailable) {
 			return nil, errors.New(problem)
 		}
-		if !f.mayBePlain || !errors.Is(err, serde.ErrNotEncoded) {
-			report(problem)
-			hasFailed = true
-		}
+		report(problem)
+		hasFailed = true
 	}
 	if hasFailed {
 		d.failed++

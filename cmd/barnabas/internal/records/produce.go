@@ -30,11 +30,17 @@ separator is the key, and a line without the separator has no key. A trailing \r
 
 With --input json, each line is an object such as {"key":"teapot","value":"10"}. It needs value or
 value_base64, and may have key or key_base64, headers and timestamp. Its partition is used only with
---keep-partitions, and its topic and offset never. Blank lines are skipped.
+--keep-partitions, and its topic and offset never. Blank lines are skipped. A key or value that is an
+object, an array or a number stands for its JSON text.
 
 With --schema-registry, values are JSON, and are encoded with the latest Avro, Protobuf or JSON
 schema of the subject TOPIC-value. --value-schema selects another one, and --key-schema encodes the
-keys too; "topic" then means TOPIC-key. A line that does not match fails alone. Nulls stay null.
+keys too; "topic" then means TOPIC-key. A line that does not match fails alone. Nulls stay null, and
+blank lines are skipped. A schema with rules, such as for encryption, is rejected.
+
+An Avro union's value needs its type, as in {"Created":{"id":1}}, only if it fits several. Logical
+types can be text (12.34, "2026-01-31", "2026-01-31T23:59:00Z") or their underlying types. A quoted
+decimal such as "1.5" can also be three bytes, and then needs --logical-types text or raw.
 
 ` + registryConfigHelp + `
 Only the connection configs are read from --command-config. A warning names the others.
@@ -245,7 +251,7 @@ func (f *ProduceFlags) sendAll(producer *sender, lines *text.LineReader, headers
 			err = fmt.Errorf("%w: raise --batch-bytes, up to the topic's max.message.bytes", err)
 		case err != nil:
 			return err
-		case f.isJSONInput() && len(bytes.TrimSpace(record.Value)) == 0:
+		case (f.isJSONInput() || f.encoder.value.selector != nil) && isBlank(record):
 			continue
 		case f.isJSONInput():
 			record, err = f.parseJSON(record.Value)
@@ -268,4 +274,9 @@ func (f *ProduceFlags) sendAll(producer *sender, lines *text.LineReader, headers
 			close(pending.done)
 		})
 	}
+}
+
+// isBlank reports whether a line has only whitespace. With an empty --null, that is a tombstone.
+func isBlank(r *kgo.Record) bool {
+	return r.Key == nil && r.Value != nil && len(bytes.TrimSpace(r.Value)) == 0
 }

@@ -17,8 +17,8 @@ import (
 
 // recordEncoder converts the keys and values of records from JSON to a registry's wire format.
 type recordEncoder struct {
-	url        string
-	key, value fieldEncoder
+	url, logicalTypes string
+	key, value        fieldEncoder
 }
 
 // fieldEncoder encodes either keys or values.
@@ -37,15 +37,17 @@ func (e *recordEncoder) register(flags *pflag.FlagSet) {
 	flags.StringVar(&e.value.schema, "value-schema", "topic", "`SCHEMA` of the values, as for --key-schema")
 	flags.StringVar(&e.key.message, "key-message", "", "Protobuf message `TYPE` of the keys (default: the first)")
 	flags.StringVar(&e.value.message, "value-message", "", "Protobuf message `TYPE` of the values (default: the first)")
+	flags.StringVar(&e.logicalTypes, "logical-types", "auto", "`form` of decimals, dates, times and UUIDs: auto, text or raw")
 }
 
 // parseFlags validates the flags, and sets the selectors.
 func (e *recordEncoder) parseFlags(flags *pflag.FlagSet, topic string) error {
-	err := checkSchemaRegistry(flags, e.url, "key-schema", "value-schema", "key-message", "value-message")
+	err := checkSchemaRegistry(flags, e.url, "key-schema", "value-schema", "key-message", "value-message", "logical-types")
 	if err != nil || e.url == "" {
 		return err
 	}
-	if err := errors.Join(e.key.parseFlags(topic), e.value.parseFlags(topic)); err != nil {
+	errLogical := cli.OneOf("logical-types", e.logicalTypes, "auto", "text", "raw")
+	if err := errors.Join(errLogical, e.key.parseFlags(topic), e.value.parseFlags(topic)); err != nil {
 		return err
 	}
 	if e.key.selector == nil && e.value.selector == nil {
@@ -86,6 +88,7 @@ func (e *recordEncoder) fetchSchemas(ctx context.Context, registry *serde.Client
 		if f.selector == nil {
 			continue
 		}
+		f.selector.LogicalTypes = e.logicalTypes
 		if f.encoder, err = registry.Encoder(ctx, *f.selector); err != nil {
 			return fmt.Errorf("%s schema: %w", f.name, err)
 		}

@@ -163,3 +163,44 @@ func TestRealRegistryCredentials(t *testing.T) {
 	f.run(consume("-e", "basic.auth.credentials.source=SASL_INHERIT"), "", cli.ExitUsage, "", "needs a SASL user")
 	f.run("consume t REGISTRY -e", "", cli.ExitFailure, "\n", "certificate")
 }
+
+func TestRealOrdinaryInput(t *testing.T) {
+	f := newRegistryFixture(t)
+	f.register("t-value", sr.Schema{Schema: `{"type":"record","name":"R","fields":[
+		{"name":"price","type":{"type":"bytes","logicalType":"decimal","precision":10,"scale":2}}]}`})
+	f.run("produce t -q REGISTRY", "\ufeff{\"price\":12.34}\r\n \r\n\r\n", cli.ExitOK, "")
+	f.run("produce t -q REGISTRY", `{"price":"1.5"}`, cli.ExitFailure, "", "ambiguous")
+	f.run("produce t -q REGISTRY --input json --logical-types text", `{"key":7,"value":{"price":"1.5"}}`, cli.ExitOK, "")
+	f.run("consume t REGISTRY -e -K = --logical-types text", "", cli.ExitOK, "={\"price\":12.34}\n7={\"price\":1.50}\n")
+	f.run("consume t REGISTRY -n 1", "", cli.ExitOK, `{"price":"\u0004\u00d2"}`+"\n")
+
+	// These numbers start with the id 0, an unknown id, and the id 1 with invalid and with valid data.
+	const longs = "\x00\x00\x00\x00\x00\x00\x00*=NULL\n\x00\x00\x01\x90abcd=NULL\n" +
+		"\x00\x00\x00\x00\x01abc=NULL\n\x00\x00\x00\x00\x01\x04ab=NULL\n"
+	f.run("produce longs -q -K = -Z NULL", longs, cli.ExitOK, "")
+	f.run("consume longs REGISTRY -e -K = -Z NULL", "", cli.ExitOK, longs)
+	f.register("longs-key", sr.Schema{Schema: `"long"`})
+	f.run("consume longs REGISTRY -e -K = -Z NULL", "", cli.ExitFailure, longs, "longs[0]@2: cannot decode the key")
+}
+
+// A schema that declares the entry type of a map numbers its nested messages differently. It gets an
+// id of its own, but until then a lookup finds the form that release 0.5 stored for it.
+func TestRealDeclaredMapEntries(t *testing.T) {
+	f := newRegistryFixture(t)
+	schema := func(labels string) sr.Schema {
+		return sr.Schema{Type: sr.TypeProtobuf, Schema: `syntax = "proto3"; message M { ` + labels + ` message N {} }`}
+	}
+	declared := schema(`repeated AEntry a = 1; message AEntry { option map_entry = true; bool key = 1; bool value = 2; }`)
+	client, err := sr.NewClient(sr.URLs(f.url))
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, registered := range []sr.Schema{schema(`map<bool, bool> a = 1;`), declared} {
+		want := f.register("t-value", registered)
+		if got, err := client.LookupSchema(t.Context(), "t-value", declared); got.ID != want {
+			t.Errorf("lookup: got id %d and error %v, want %d", got.ID, err, want)
+		}
+		f.run("produce t -q REGISTRY --value-message M.N", "{}", cli.ExitOK, "")
+	}
+	f.run("consume t -e", "", cli.ExitOK, "\x00\x00\x00\x00\x01\x04\x00\x00\n\x00\x00\x00\x00\x02\x04\x00\x02\n")
+}

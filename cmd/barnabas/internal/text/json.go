@@ -26,6 +26,7 @@ type jsonRecord struct {
 
 type jsonHeader struct {
 	Key         string  `json:"key"`
+	KeyBase64   []byte  `json:"key_base64,omitempty"` // replaces Key, which then only approximates it
 	Value       *string `json:"value"`
 	ValueBase64 string  `json:"value_base64,omitempty"`
 }
@@ -43,6 +44,9 @@ func AppendJSON(b []byte, r *kgo.Record) []byte {
 	o.Value, o.ValueBase64 = encodeField(r.Value)
 	for _, h := range r.Headers {
 		to := jsonHeader{Key: h.Key}
+		if !utf8.ValidString(h.Key) {
+			to.KeyBase64 = []byte(h.Key)
+		}
 		to.Value, to.ValueBase64 = encodeField(h.Value)
 		o.Headers = append(o.Headers, to)
 	}

@@ -18,14 +18,20 @@ type jsonInput struct {
 	jsonRecord
 	Partition *int32          `json:"partition"`
 	Timestamp *int64          `json:"timestamp"`
+	Key       json.RawMessage `json:"key"`
 	Value     json.RawMessage `json:"value"`
+
+	// These two identify a line of "quarantine export --output json", whose keys and values are base64.
+	ProducerID    *int64 `json:"producer_id"`
+	Transactional *bool  `json:"transactional"`
 }
 
 // maxTimestamp is the largest timestamp that franz-go can produce, which converts to nanoseconds.
 const maxTimestamp = (1<<63 - 1) / int64(time.Millisecond)
 
 // ParseJSON is the inverse of AppendJSON, except that it ignores the topic, the offset and the
-// timestamp type. Only the value is required. The partition is -1 if the line has none.
+// timestamp type. Only the value is required. The partition is -1 if the line has none. A key
+// or value that is neither a string nor null stands for its own JSON text.
 func ParseJSON(line []byte) (*kgo.Record, error) {
 	in, err := decodeJSON(line)
 	if err != nil {
@@ -41,25 +47,35 @@ func ParseJSON(line []byte) (*kgo.Record, error) {
 		}
 		r.Timestamp = time.UnixMilli(*ms)
 	}
-	var value *string
-	switch {
-	case in.Value == nil && in.ValueBase64 == "":
+	if in.Value == nil && in.ValueBase64 == "" {
 		return nil, errors.New(`the field "value" is missing; a tombstone has "value":null`)
-	case in.Value != nil && json.Unmarshal(in.Value, &value) != nil:
-		return nil, errors.New(`the field "value" must be a string or null`)
 	}
 	decode := func(name string, text *string, encoded string) []byte {
+		if in.ProducerID != nil && text != nil && *text != "" && encoded == "" {
+			text, encoded = nil, *text
+		}
 		b, errField := decodeField(name, text, encoded)
 		if err == nil {
 			err = errField
 		}
 		return b
 	}
-	r.Key, r.Value = decode("key", in.Key, in.KeyBase64), decode("value", value, in.ValueBase64)
+	r.Key, r.Value = decode("key", textOf(in.Key), in.KeyBase64), decode("value", textOf(in.Value), in.ValueBase64)
 	for _, h := range in.Headers {
+		if h.KeyBase64 != nil {
+			h.Key = string(h.KeyBase64)
+		}
 		r.Headers = append(r.Headers, kgo.RecordHeader{Key: h.Key, Value: decode("headers.value", h.Value, h.ValueBase64)})
 	}
 	return r, err
+}
+
+// textOf returns a string's content, nil for null or an absent field, and any other value as it is.
+func textOf(value json.RawMessage) (text *string) {
+	if value != nil && json.Unmarshal(value, &text) != nil {
+		return new(string(value))
+	}
+	return text
 }
 
 // decodeJSON decodes a line that holds exactly one object without unknown fields.
@@ -81,6 +97,13 @@ func decodeJSON(line []byte) (in jsonInput, err error) {
 		return in, fmt.Errorf("invalid JSON record: %s", strings.TrimPrefix(err.Error(), "json: "))
 	case decoder.InputOffset() < int64(len(line)):
 		return in, errors.New("text follows the JSON object; want one object per line")
+	case (in.ProducerID == nil) != (in.Transactional == nil):
+		return in, errors.New(`want both "producer_id" and "transactional", as from quarantine export, or neither`)
+	}
+	if bytes.Contains(line, []byte(`\u`)) {
+		if _, isValid := AppendUnescapedJSON(nil, line); !isValid { // the decoder has replaced it
+			return in, errors.New("a string has half of a surrogate pair; put binary data in key_base64 or value_base64")
+		}
 	}
 	return in, nil
 }

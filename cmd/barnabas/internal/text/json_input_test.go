@@ -18,8 +18,8 @@ func TestParseJSONInvertsAppendJSON(t *testing.T) {
 			Key: field.Draw(t, "key"), Value: field.Draw(t, "value"), Partition: rapid.Int32Min(0).Draw(t, "partition"),
 			Timestamp: time.UnixMilli(rapid.Int64Range(-1, maxTimestamp).Draw(t, "timestamp")),
 		}
-		for _, name := range rapid.SliceOf(rapid.String()).Draw(t, "headers") {
-			want.Headers = append(want.Headers, kgo.RecordHeader{Key: name, Value: field.Draw(t, "header")})
+		for _, name := range rapid.SliceOf(field).Draw(t, "headers") {
+			want.Headers = append(want.Headers, kgo.RecordHeader{Key: string(name), Value: field.Draw(t, "header")})
 		}
 		if got, err := ParseJSON(AppendJSON(nil, want)); err != nil || !reflect.DeepEqual(got, want) {
 			t.Fatalf("got %+v and error %v, want %+v", got, err, want)
@@ -31,8 +31,9 @@ func TestParseJSONRejects(t *testing.T) {
 	for line, want := range map[string]string{
 		`null`:                                      "want a JSON object",
 		`{"key":"a"}`:                               `"value" is missing`,
-		`{"value":{"a":1}}`:                         "must be a string or null",
-		`{"key":1,"value":""}`:                      `"key" cannot be a JSON number`,
+		`{"value":"\udc80"}`:                        "surrogate",
+		`{"value":"abcd","producer_id":1}`:          "or neither",
+		`{"headers":1,"value":""}`:                  `"headers" cannot be a JSON number`,
 		`{"value":"a","kye":"b"}`:                   `unknown field "kye"`,
 		`{"value":"a"}{"value":"b"}`:                "one object per line",
 		`{"value":"a`:                               "invalid JSON",
