@@ -60,6 +60,10 @@ func (m matcher) id(r *kgo.Record) (string, bool) {
 // jsonField returns a string's content, or the text of any other value, so that the number 17
 // matches the key "17". Dots in the path select nested fields.
 func jsonField(value json.RawMessage, path string) (string, bool) {
+	const schemaPrefixBytes = 5 // a JSON Schema serializer writes a zero byte and the schema's id first
+	if len(value) > schemaPrefixBytes && value[0] == 0 {
+		value = value[schemaPrefixBytes:]
+	}
 	for name := range strings.SplitSeq(path, ".") {
 		var fields map[string]json.RawMessage
 		if json.Unmarshal(value, &fields) != nil || fields[name] == nil || string(fields[name]) == "null" {
