@@ -3,6 +3,7 @@ package console
 import (
 	"errors"
 	"math"
+	"net/url"
 	"slices"
 	"time"
 
@@ -26,11 +27,18 @@ type browser struct {
 	windows         []*window
 	isForward       bool // the page has the oldest records of the windows, not the newest
 	isReadCommitted bool
-	lastRecords     int64 // if positive, each window starts this many records before its end
+	logicalTypes    string // see serde.DecodeOptions
+	lastRecords     int64  // if positive, each window starts this many records before its end
 	warnings        warnings
 
 	record         recordBuffer
 	isRegistryDown bool // a request to it has failed, so no more records are decoded
+}
+
+func (c *console) newBrowser(t *topology, query url.Values) *browser {
+	return &browser{
+		console: c, topology: t, isReadCommitted: query.Get("committed") == "true", logicalTypes: query.Get("logical"),
+	}
 }
 
 // window is the range [low, high) of a partition whose readable range is [start, end). Reading
@@ -145,7 +153,7 @@ func (b *browser) readRange(id partitionID, low, high int64, n int, deadline tim
 	end, err = b.scanRange(id, low, high, n, browseFetchBytes, deadline, func(r *batches.Record, isUnstable bool) {
 		b.record.read(r, maxFieldBytes, nil)
 		b.decodeRecord()
-		records = append(records, b.record.view(id.index, r, isUnstable))
+		records = append(records, b.record.view(id.index, r, isUnstable, b.console.limits.shownBytes))
 	})
 	return records, end, err
 }

@@ -34,6 +34,9 @@ type console struct {
 
 	loggingBrokers sync.Map // the IDs of the brokers whose log the console receives
 
+	limits        memoryLimits
+	largeRequests chan struct{} // a semaphore; see admit
+
 	browsing  sync.Mutex // held while records are read, to bound memory
 	watching  sync.Once
 	lastVisit atomic.Int64 // Unix milliseconds
@@ -41,6 +44,8 @@ type console struct {
 
 func newConsole(o Options) *console {
 	c := &console{options: o, brokers: newBrokerClients(o.Cluster), interval: time.Second}
+	c.limits = newMemoryLimits(o.MemoryBudget)
+	c.largeRequests = make(chan struct{}, c.limits.largeRequests)
 	c.topology.load, c.quorum.load, c.disks.load = c.loadTopology, c.loadQuorum, c.loadDisks
 	c.throughput.load, c.groups.load, c.lags.load = c.loadThroughput, c.loadGroups, c.loadAllLags
 	c.transactions.load, c.topicDetails.load, c.groupDetails.load = c.loadTransactions, c.loadTopic, c.loadGroup

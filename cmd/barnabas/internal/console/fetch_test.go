@@ -22,7 +22,7 @@ func scanViews(p []byte, offset int64) (views []recordView, next int64, err erro
 	var b recordBuffer
 	next, err = batches.Fetched{Offset: offset, Batches: p}.Scan(time.Now().Add(time.Hour), func(r *batches.Record) bool {
 		b.read(r, maxFieldBytes, nil)
-		views = append(views, b.view(0, r, false))
+		views = append(views, b.view(0, r, false, newMemoryLimits(0).shownBytes))
 		return true
 	})
 	return views, next, err

@@ -11,6 +11,7 @@ import (
 	"slices"
 	"unicode"
 	"unicode/utf8"
+	"unsafe"
 
 	"barnabas/cmd/barnabas/internal/batches"
 	"barnabas/cmd/barnabas/internal/cli"
@@ -115,18 +116,26 @@ func (b *recordBuffer) keep(data []byte, size int) field {
 	return field{data: b.bytes[len(b.bytes)-len(data):], size: size}
 }
 
-// view returns what is shown of the record that was read last.
-func (b *recordBuffer) view(partition int32, r *batches.Record, isUnstable bool) recordView {
+// view returns what is shown of the record that was read last, in about maxBytes.
+func (b *recordBuffer) view(partition int32, r *batches.Record, isUnstable bool, maxBytes int) recordView {
 	v := recordView{
 		Partition: partition, Offset: r.Offset, Timestamp: r.Timestamp,
-		Key: b.key.payload(maxKeyBytes), Value: b.value.payload(maxValueBytes), HeaderCount: b.headerCount,
+		Key: b.key.payload(maxKeyBytes), Value: b.value.payload(min(maxValueBytes, maxBytes*4/5)), HeaderCount: b.headerCount,
 		IsTransactional: r.IsTransactional, IsAborted: r.IsAborted, IsUnstable: r.IsTransactional && isUnstable,
 	}
-	for i := range b.headers {
-		h := &b.headers[i]
-		v.Headers = append(v.Headers, [2]*payload{cmp.Or(h[0].payload(maxKeyBytes), &payload{}), h[1].payload(maxKeyBytes)})
+	left := maxBytes - v.Key.memory() - v.Value.memory()
+	for i := 0; i < len(b.headers) && left > 0; i++ {
+		key, value := cmp.Or(b.headers[i][0].payload(maxKeyBytes), &payload{}), b.headers[i][1].payload(maxKeyBytes)
+		v.Headers, left = append(v.Headers, [2]*payload{key, value}), left-key.memory()-value.memory()
 	}
 	return v
+}
+
+func (p *payload) memory() int {
+	if p == nil {
+		return 0
+	}
+	return int(unsafe.Sizeof(*p)) + len(p.Text) + len(p.Escaped)
 }
 
 func (f *field) payload(limit int) *payload {

@@ -16,11 +16,11 @@ import (
 
 // decodeRecord decodes the key and the value of the record that was read last, if they name a schema.
 func (b *browser) decodeRecord() {
-	b.decode(&b.record.key, b.record.keySchema)
-	b.decode(&b.record.value, b.record.valueSchema)
+	b.decode(&b.record.key, b.record.keySchema, false)
+	b.decode(&b.record.value, b.record.valueSchema, false)
 }
 
-func (b *browser) decode(f *field, header []byte) {
+func (b *browser) decode(f *field, header []byte, bareUnions bool) {
 	registry := b.console.options.Registry
 	if registry == nil || b.isRegistryDown || f.data == nil || len(header) == 0 && schemaID(f.data) == 0 {
 		return
@@ -31,7 +31,9 @@ func (b *browser) decode(f *field, header []byte) {
 	}
 	ctx, cancel := context.WithTimeout(b.console.brokers.ctx, probeTimeout)
 	defer cancel()
-	f.decoded, f.decodeErr = registry.Decode(ctx, f.data, header)
+	f.decoded, f.decodeErr = registry.DecodeWith(ctx, f.data, header, serde.DecodeOptions{
+		LogicalTypes: b.logicalTypes, BareUnions: bareUnions, MaxMemory: b.console.limits.decodeBytes,
+	})
 	if b.isRegistryDown = errors.Is(f.decodeErr, serde.ErrUnavailable); b.isRegistryDown {
 		b.warnings.addf("records are not decoded: %v", f.decodeErr)
 	}

@@ -68,6 +68,11 @@ func (c *console) routes(g guard) http.Handler {
 			var o *outage
 			v, err := view{}, g.check(r, needsToken)
 			if err == nil {
+				release, ok := c.admit(r)
+				if !ok {
+					return
+				}
+				defer release()
 				c.recordVisit()
 				v, err = serve(r)
 				o = c.currentOutage()
@@ -121,5 +126,6 @@ func (c *console) respond(w http.ResponseWriter, v view, o *outage, err error) {
 		body.Error = err.Error()
 		w.WriteHeader(failure.status)
 	}
-	_ = json.NewEncoder(w).Encode(body) // fails only if the browser has disconnected
+	_ = http.NewResponseController(w).SetWriteDeadline(time.Now().Add(responseTimeout)) // a test's recorder has none
+	_ = json.NewEncoder(w).Encode(body)                                                 // fails only if the browser has disconnected
 }

@@ -15,7 +15,6 @@ import (
 const (
 	searchSlice      = 400 * time.Millisecond
 	searchFetchBytes = 1 << 20
-	maxSearchedBytes = 16 << 20 // of a key, value or header
 )
 
 type searchView struct {
@@ -44,8 +43,8 @@ type searcher struct {
 	sliceEnd time.Time
 }
 
-// searchView continues a search. The query has the parameters name, partition, committed and from of
-// recordsView, those of newMatcher, and cursor.
+// searchView continues a search. The query has the parameters name, partition, committed, logical and
+// from of recordsView, those of newMatcher, and cursor.
 func (c *console) searchView(r *http.Request) (view, error) {
 	t, query := c.topology.get(), r.URL.Query()
 	if t.err != nil {
@@ -55,7 +54,7 @@ func (c *console) searchView(r *http.Request) (view, error) {
 	if err != nil {
 		return view{}, err
 	}
-	s := &searcher{browser: &browser{console: c, topology: t, isReadCommitted: query.Get("committed") == "true"}, ctx: r.Context()}
+	s := &searcher{browser: c.newBrowser(t, query), ctx: r.Context()}
 	if s.matcher, err = newMatcher(query); err != nil {
 		return view{}, err
 	}
@@ -124,17 +123,22 @@ func (s *searcher) scanFetch(p *window) error {
 }
 
 func (s *searcher) examine(id partitionID, r *batches.Record, isUnstable bool) {
-	isMatch, record := false, &s.record
-	record.read(r, maxSearchedBytes, func(key, value []byte) { isMatch = isMatch || s.matcher.matchesHeader(key, value) })
-	if max(record.key.size, record.value.size) > maxSearchedBytes {
-		s.warnings.addf("only the first %d MiB of a key or value are searched, and %v has larger ones", maxSearchedBytes>>20, id)
+	isMatch, record, limit := false, &s.record, s.console.limits.searchedBytes
+	record.read(r, limit, func(key, value []byte) { isMatch = isMatch || s.matcher.matchesHeader(key, value) })
+	if max(record.key.size, record.value.size) > limit {
+		s.warnings.addf("only the first %d MiB of a key or value are searched, and %v has larger ones", limit>>20, id)
 	}
 	if s.decodeRecord(); record.value.decodeErr != nil && !s.isRegistryDown {
 		s.warnings.add("some values name a schema but could not be decoded, so their stored bytes were searched")
 	}
 	isValueMatch, excerpt := s.matcher.matchesValue(&record.value)
+	if !isValueMatch && s.matcher.scope == inJSON && s.matcher.name != "" && record.value.decoded.Type == "AVRO" {
+		bare := record.value // a path may omit the types that wrap the values of unions
+		s.decode(&bare, record.valueSchema, true)
+		isValueMatch, _ = s.matcher.matchesValue(&bare)
+	}
 	if r.IsValid() && (isMatch || isValueMatch || s.matcher.matchesKey(&record.key)) {
-		v := record.view(id.index, r, isUnstable)
+		v := record.view(id.index, r, isUnstable, s.console.limits.shownBytes)
 		v.Excerpt = excerpt
 		s.Records = append(s.Records, v)
 	}

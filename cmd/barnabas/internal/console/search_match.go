@@ -13,6 +13,7 @@ import (
 	"unicode/utf8"
 
 	"barnabas/cmd/barnabas/internal/cli"
+	"barnabas/cmd/barnabas/internal/text"
 )
 
 // The scopes of a search.
@@ -31,7 +32,7 @@ type matcher struct {
 	text    []byte // in lower case, unless isExact
 	isExact bool
 
-	folded []byte // scratch space
+	folded, unescaped []byte // scratch space
 }
 
 // newMatcher reads these parameters:
@@ -89,6 +90,32 @@ func (m *matcher) index(data []byte) int {
 	return -1
 }
 
+// find is index for a key, value or header. JSON may escape any character, so find also searches it
+// without its escapes. It returns the data that the position refers to.
+func (m *matcher) find(data []byte) (searched []byte, at int) {
+	if at = m.index(data); at >= 0 || bytes.IndexByte(data, '\\') < 0 {
+		return data, at
+	}
+	if start := bytes.TrimSpace(withoutSchemaID(data)); len(start) == 0 || !bytes.ContainsAny(start[:1], `{["`) {
+		return data, -1
+	}
+	m.unescaped, _ = text.AppendUnescapedJSON(m.unescaped[:0], data)
+	return m.unescaped, m.index(m.unescaped)
+}
+
+func (m *matcher) occursIn(data []byte) bool {
+	_, at := m.find(data)
+	return at >= 0
+}
+
+// withoutSchemaID makes a JSON Schema payload readable without its registry.
+func withoutSchemaID(data []byte) []byte {
+	if schemaID(data) > 0 {
+		return data[schemaHeaderBytes:]
+	}
+	return data
+}
+
 // content returns the bytes to search: those that a schema has decoded, or else the stored ones.
 func (f *field) content() []byte {
 	if f.decoded.JSON != nil {
@@ -98,7 +125,7 @@ func (f *field) content() []byte {
 }
 
 func (m *matcher) matchesKey(key *field) bool {
-	return (m.scope == inAnything || m.scope == inKey) && m.index(key.content()) >= 0
+	return (m.scope == inAnything || m.scope == inKey) && m.occursIn(key.content())
 }
 
 func (m *matcher) matchesHeader(key, value []byte) bool {
@@ -106,9 +133,9 @@ func (m *matcher) matchesHeader(key, value []byte) bool {
 	case m.scope != inAnything && m.scope != inHeader:
 		return false
 	case m.name != "":
-		return string(key) == m.name && m.index(value) >= 0
+		return string(key) == m.name && m.occursIn(value)
 	}
-	return m.index(key) >= 0 || m.index(value) >= 0
+	return m.index(key) >= 0 || m.occursIn(value)
 }
 
 const (
@@ -121,15 +148,12 @@ func (m *matcher) matchesValue(value *field) (isMatch bool, excerpt string) {
 	data := value.content()
 	switch m.scope {
 	case inJSON:
-		if schemaID(data) > 0 { // a JSON Schema payload is readable without its registry
-			data = data[schemaHeaderBytes:]
-		}
-		decoder := json.NewDecoder(bytes.NewReader(data))
+		decoder := json.NewDecoder(bytes.NewReader(withoutSchemaID(data)))
 		decoder.UseNumber()
 		isMatch, _ = m.matchesJSON(decoder, m.name, 0) // other values do not match
 		return isMatch, ""
 	case inAnything, inValue:
-		at := m.index(data)
+		data, at := m.find(data)
 		if at <= previewBytes {
 			return at >= 0, ""
 		}
@@ -145,7 +169,8 @@ func (m *matcher) matchesValue(value *field) (isMatch bool, excerpt string) {
 const maxJSONDepth = 100
 
 // matchesJSON reads a JSON value, and reports whether a scalar at or below the path matches. The path
-// continues in every element of an array, unless it starts with an index.
+// continues in every element of an array, unless it starts with an index. It may omit the
+// envelope of Kafka Connect's JSON converter, {"schema":...,"payload":...}.
 func (m *matcher) matchesJSON(d *json.Decoder, path string, depth int) (bool, error) {
 	if depth > maxJSONDepth {
 		return false, d.Decode(new(json.RawMessage))
@@ -163,6 +188,7 @@ func (m *matcher) matchesJSON(d *json.Decoder, path string, depth int) (bool, er
 	case !isContainer:
 		return path == "" && m.index(fmt.Append([]byte{}, token)) >= 0, nil
 	}
+	hasSchema := false
 	for i := 0; d.More(); i++ {
 		step := strconv.Itoa(i)
 		if open == '{' {
@@ -172,11 +198,12 @@ func (m *matcher) matchesJSON(d *json.Decoder, path string, depth int) (bool, er
 			step, _ = token.(string)
 		}
 		rest, isOnPath := strings.CutPrefix(path+".", step+".")
+		hasSchema = hasSchema || depth == 0 && step == "schema"
 		isMatch := false
 		switch {
 		case isOnPath:
 			isMatch, err = m.matchesJSON(d, strings.TrimSuffix(rest, "."), depth+1)
-		case path == "" || open == '[':
+		case path == "" || open == '[', hasSchema && step == "payload":
 			isMatch, err = m.matchesJSON(d, path, depth+1)
 		default:
 			err = d.Decode(new(json.RawMessage))

@@ -35,6 +35,8 @@ type Options struct {
 	Registry *serde.Client // nil without a schema registry
 	Demo     Demo          // nil unless "barnabas demo" runs the console
 
+	MemoryBudget int64 // memory.max.bytes of the process; there is none unless it is positive
+
 	// WaitsForVisitor postpones all requests to the cluster until a page is opened. Otherwise
 	// events are recorded from the start.
 	WaitsForVisitor bool

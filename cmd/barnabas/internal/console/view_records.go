@@ -29,6 +29,7 @@ const maxBrowsedPartitions = 100
 //
 //	partition=N     only this partition
 //	committed=true  read as a read_committed consumer does
+//	logical=text    decode decimals, dates, times and UUIDs as people write them
 //	from=POSITION   the first records from a position, in the syntax of "consume --offset"
 //	after=CURSOR    the first records from the cursor
 //	before=CURSOR   the last records before the cursor
@@ -43,7 +44,8 @@ func (c *console) recordsView(t *topology, query url.Values) (view, error) {
 		w.addf("only partitions 0 to %d are shown together; select a partition to see another", maxBrowsedPartitions-1)
 		ids = ids[:maxBrowsedPartitions]
 	}
-	b := &browser{console: c, topology: t, isReadCommitted: query.Get("committed") == "true", warnings: w}
+	b := c.newBrowser(t, query)
+	b.warnings = w
 	if err := b.seek(ids, query); err != nil {
 		return view{}, err
 	}

@@ -69,7 +69,7 @@ func (c *embeddedConsole) resolve(isDev bool, settings *config.Settings) error {
 // start serves the console and returns its URL, or "" if it is off. It runs when the brokers are
 // ready, so that it cannot take one of their ports and --tls has written its client file.
 func (c *embeddedConsole) start(
-	p *cli.Program, log *logger, isDev bool, brokers []BrokerInfo, registry *schemaregistry.Server,
+	p *cli.Program, log *logger, isDev bool, settings *config.Settings, brokers []BrokerInfo, registry *schemaregistry.Server,
 ) (string, error) {
 	if c.address == consoleOff {
 		return "", nil
@@ -84,6 +84,7 @@ func (c *embeddedConsole) start(
 	options := console.Options{
 		Cluster: cluster, Token: p.Getenv(console.TokenEnv), Faults: c.faults,
 		AllowsWrites: c.allowsWrites || isDev, WritesFlag: "--console-writes",
+		MemoryBudget:    settings.Long("memory.max.bytes"),
 		WaitsForVisitor: isImplied, // a test's broker gets no requests but the test's
 	}
 	if registry != nil {

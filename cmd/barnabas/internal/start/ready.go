@@ -63,7 +63,7 @@ func (p *launcher) announceReady(log *logger, all []BrokerInfo, settings *config
 	if registryURL != "" {
 		fields = append(fields, [2]string{"registry", registryURL})
 	}
-	consoleURL, err := f.console.start(p.Program, log, f.dev, all, f.registry.server)
+	consoleURL, err := f.console.start(p.Program, log, f.dev, settings, all, f.registry.server)
 	if err != nil {
 		return err
 	}

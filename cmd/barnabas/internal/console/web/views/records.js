@@ -138,7 +138,10 @@ export function recordsView(name) {
   /** @param {HTMLFormElement} element */
   function seek(element, tail = false) {
     const form = new FormData(element);
-    selection = { partition: String(form.get("partition")), committed: String(form.has("committed")) };
+    selection = {
+      partition: String(form.get("partition")), committed: String(form.has("committed")),
+      logical: form.has("logical") ? "text" : "raw",
+    };
     isNewestFirst = tail || start === "newest";
     go(tail ? {} : position(form), tail);
   }
@@ -173,6 +176,7 @@ export function recordsView(name) {
       start === "time" && h("label.field", { "data-key": start }, "Local time",
         h("input", { name: "time", type: "datetime-local", step: 1, required: true })),
       h("label", { "data-key": "committed" }, h("input", { name: "committed", type: "checkbox" }), "Committed only"),
+      h("label", { "data-key": "logical" }, h("input", { name: "logical", type: "checkbox" }), "Logical types"),
       h("button", {}, "Load"),
       h("button", { type: "button", "aria-pressed": String(isTailing), onclick: toggleTail }, "Live tail"));
   }

@@ -107,7 +107,7 @@ export function searchView(name) {
     search = new Search({
       name, in: scope, text: value("text"), field: value("field").trim(), partition: value("partition"),
       from: value("since") && "@" + new Date(value("since")).getTime(),
-      exact: String(form.has("exact")), committed: String(form.has("committed")),
+      exact: String(form.has("exact")), committed: String(form.has("committed")), logical: form.has("logical") ? "text" : "raw",
     });
     search.run();
   }
@@ -130,6 +130,7 @@ export function searchView(name) {
       field("Partition", "input", { name: "partition", type: "number", min: 0, placeholder: "all" }),
       field("Since (local time)", "input", { name: "since", type: "datetime-local" }),
       h("label", {}, h("input", { name: "exact", type: "checkbox" }), "Exact"),
+      h("label", {}, h("input", { name: "logical", type: "checkbox" }), "Logical types"),
       h("label", {}, h("input", { name: "committed", type: "checkbox" }), "Committed only")));
 
   return {
