@@ -58,9 +58,10 @@ func TestDumpLogOfNoSuchFile(t *testing.T) {
 func TestDumpRecordsTellsPaddingFromCorruption(t *testing.T) {
 	b := record.NewBuilder(nil, 0, 0)
 	b.Append(1, nil, []byte("teapot"))
-	batch, zeros := string(b.Finish(0)), strings.Repeat("\x00", 100)
+	batch := string(b.Finish(0))
+	zeros := strings.Repeat("\x00", 4096-len(batch))
 	path := filepath.Join(t.TempDir(), "00000000000000000000.log")
-	for content, want := range map[string]int{batch + zeros: 0, batch + batch[:30] + zeros: 6, zeros + batch + zeros: 6} {
+	for content, want := range map[string]int{batch + zeros: 0, batch + zeros[:7]: 6, zeros + batch + zeros: 6} {
 		if err := os.WriteFile(path, []byte(content), 0o600); err != nil {
 			t.Fatal(err)
 		}
