@@ -105,6 +105,16 @@ func TestAvroStoresWhatTheDocumentStates(t *testing.T) {
 	}
 }
 
+func TestDecimalBytesThatResembleNumbers(t *testing.T) {
+	s := mustParse(t, avroSource(priceType))
+	for _, payload := range []string{"5", "-1", "1.5", "1e3", "$1"} {
+		document, _ := s.Decode([]byte(payload))
+		if got := mustEncode(t, s, "", string(document)); string(got) != payload {
+			t.Errorf("%s: got %q, want %q", document, got, payload)
+		}
+	}
+}
+
 // avroScalar returns a random valid value of any magnitude, in the form that Decode writes.
 func avroScalar(r *rand.Rand, t *avroType) string {
 	var d avroDecoder

@@ -115,7 +115,7 @@ function position(form) {
  * @returns {View}
  */
 export function recordsView(name) {
-  /** @type {Record<string, string>} which partitions to read, and at which isolation level */
+  /** @type {Record<string, string>} which partitions to read, at which isolation level, and in which form */
   let selection = {};
   /** @type {Record<string, string>} where to read */
   let place = {};
