@@ -70,6 +70,12 @@ func (c *Cluster) Trouble(lasts time.Duration) {
 	c.runNemesis(lasts, func() []plannedFault { return c.planBrokerFaults(lasts, troubleRules) })
 }
 
+// InjectedFaults returns the faults that RandomFaults and Trouble have begun so far, in that order.
+func (c *Cluster) InjectedFaults() (all []Fault) {
+	c.driver.do(func() { all = slices.Clone(c.nemesis.injected) })
+	return all
+}
+
 // runNemesis injects the faults of one round. They are planned in advance, so that they depend
 // neither on the brokers' behavior nor on when the round starts.
 func (c *Cluster) runNemesis(lasts time.Duration, plan func() []plannedFault) {

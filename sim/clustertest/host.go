@@ -31,6 +31,7 @@ type clientHost struct {
 	endpoints []endpoint     // to replace in responses; nil in virtual time
 
 	// Accessed only by the driver.
+	hasSent          bool // a request has reached a broker
 	partitioned      bool
 	partitionCounted bool          // the current partition has blocked a message
 	members          []groupMember // that its requests have named since the last eviction

@@ -76,6 +76,13 @@ func (i *Instance) HasSent(request string) (hasSent bool) {
 	return hasSent
 }
 
+// IsConnected reports whether the instance has a running process that has sent a request. In real
+// time, a program can take seconds to get there after a restart.
+func (i *Instance) IsConnected() (isConnected bool) {
+	i.cluster.driver.do(func() { isConnected = i.current != nil && i.current.host.hasSent })
+	return isConnected
+}
+
 // Kill kills the instance and its zombies like kill -9, until Restart. Their connections break
 // before their contexts are canceled, so they cannot commit offsets or leave a group.
 func (i *Instance) Kill() { i.inject("Kill", i.kill) }

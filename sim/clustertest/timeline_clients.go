@@ -58,6 +58,7 @@ func laneOf(h *clientHost, clientID string) string {
 func (o *clientObserver) onCall(call *traffic.Call) {
 	c := o.cluster
 	h, broker := c.hostsByNode[call.Client], c.brokers[call.Server].lane() // the brokers are the first nodes
+	h.hasSent = true
 	h.noteMember(call)
 	if call.State == traffic.Waiting || call.State == traffic.OneWay {
 		sent := c.nemesis.sent

@@ -18,10 +18,13 @@ import (
 const chaosHelp = `  barnabas chaos --input orders --output invoices --expect exactly-once -- python service.py
   barnabas chaos --input orders --output invoices --file orders.txt -K : -- java -jar service.jar
 
-For each seed, the command starts a temporary cluster and instances of the program, feeds the input
-topic, and injects faults. Then it heals them, waits for the service to finish, and checks the
-topics. It stops at the first seed that fails. A seed repeats the schedule of faults, but not the
+For each seed, the command starts a temporary cluster and instances of the program, feeds the input,
+and injects faults. Then it heals them, waits for the service to finish, and checks the outputs. It
+stops at the first seed that does not pass. A seed repeats the schedule of faults, but not the
 timing, so a failure may need several runs to recur.
+
+A run without faults, the baseline, comes first and must meet the expectation. For a filter or a
+fan-out, --trust-baseline expects as many outputs of each input as the baseline had.
 
 The program gets the brokers' addresses in BARNABAS_BOOTSTRAP_SERVER and KAFKA_BOOTSTRAP_SERVERS.
 BARNABAS_INSTANCE has its instance's name, which suits transactional.id. If the program exits once
@@ -38,8 +41,7 @@ A generated input has the key record-N, a header id, and the value {"id":"record
 Unless --match is key, the keys repeat, and the header or field that --match names has the ID.
 
 ` + checkHelp + `
-Exit codes: 0 all seeds passed, 6 a guarantee is violated, 1 the service could not be tested,
-2 usage error.
+Exit codes: 0 all seeds passed, 6 a guarantee is violated, 1 inconclusive or an error, 2 usage error.
 `
 
 const chaosPath = "barnabas chaos"
@@ -70,6 +72,10 @@ type experiment struct {
 	faults, configs, topics        []string
 	pageFile, junitFile            string
 	isVerbose                      bool
+
+	groups        groupWatcher
+	hasWorked     bool          // a baseline has passed
+	baselineDelay time.Duration // how long an output took there, after all input was committed
 }
 
 // The limits of the flags. Each instance is a process, and the brokers keep all records in memory.
@@ -97,6 +103,7 @@ func prepareChaos(p *cli.Program, flags *pflag.FlagSet) func() int {
 	flags.IntVar(&e.partitions, "partitions", 4, "the `number` of partitions of each topic")
 	flags.StringArrayVar(&e.topics, "topic", nil, "also create this `topic` (repeatable)")
 	flags.StringArrayVar(&e.configs, "set", nil, "a broker config: `key=value` (repeatable)")
+	flags.BoolVar(&e.trustsBaseline, "trust-baseline", false, "expect as many outputs of each input as without faults")
 	e.source.register(flags)
 	flags.StringVar(&e.pageFile, "report", "barnabas-chaos.html", "the `file` for a failure's timeline, or none")
 	flags.StringVar(&e.junitFile, "junit", "barnabas-chaos.xml", "the `file` for JUnit XML, or none; if not given, only a failure writes it")
@@ -153,7 +160,7 @@ func (e *experiment) validate() error {
 	return e.source.validate(e.flags, e.duration)
 }
 
-// run runs the seeds until one fails.
+// run runs the baseline, and then the seeds until one does not pass.
 func (e *experiment) run() int {
 	stopped, release := e.p.NotifyStop()
 	defer release()
@@ -168,8 +175,17 @@ func (e *experiment) run() int {
 	}()
 	var runs []*seedRun
 	code := cli.ExitOK
+	e.groups = groupWatcher{inputs: e.inputs, ownsCluster: true}
+	baseline := e.runBaseline(ctx)
+	if ctx.Err() != nil {
+		return e.p.Fail(chaosPath, errInterrupted)
+	}
+	if baseline.err != nil {
+		runs, code = append(runs, baseline), e.report(baseline)
+	}
 	for n := uint64(0); n < e.seeds && code == cli.ExitOK; n++ {
-		r := e.runSeed(ctx, e.firstSeed+n)
+		r := &seedRun{experiment: e, seed: e.firstSeed + n}
+		r.run(ctx)
 		if ctx.Err() != nil {
 			return e.p.Fail(chaosPath, errInterrupted)
 		}

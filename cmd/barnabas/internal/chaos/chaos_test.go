@@ -1,7 +1,6 @@
 package chaos
 
 import (
-	"context"
 	"encoding/xml"
 	"fmt"
 	"io"
@@ -13,8 +12,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/twmb/franz-go/pkg/kgo"
-
 	"barnabas/cmd/barnabas/internal/cli"
 	"barnabas/cmd/barnabas/internal/cli/clitest"
 )
@@ -22,6 +19,7 @@ import (
 // TestMain makes the test binary the service under test if it is started with "service MODE".
 func TestMain(m *testing.M) {
 	if len(os.Args) < 3 || os.Args[1] != "service" {
+		doubtfulQuietPeriod = quietPeriod // the services here commit only what they have finished
 		os.Exit(m.Run())
 	}
 	switch mode := os.Args[2]; mode {
@@ -38,26 +36,8 @@ func TestMain(m *testing.M) {
 			_, _ = io.Copy(io.Discard, conn)
 		}
 	default:
-		copyOrders(mode)
+		serve(mode, os.Args[3:])
 	}
-}
-
-// copyOrders copies "orders" to "invoices", except for the record with the given key.
-func copyOrders(skippedKey string) {
-	ctx := context.Background()
-	client, err := kgo.NewClient(kgo.SeedBrokers(strings.Split(os.Getenv("KAFKA_BOOTSTRAP_SERVERS"), ",")...),
-		kgo.ConsumeTopics("orders"), kgo.ConsumerGroup("billing"), kgo.DisableAutoCommit(), kgo.MetadataMinAge(50*time.Millisecond))
-	for err == nil {
-		for r := range client.PollFetches(ctx).RecordsAll() {
-			if string(r.Key) != skippedKey && err == nil {
-				err = client.ProduceSync(ctx, &kgo.Record{Topic: "invoices", Key: r.Key, Value: r.Value}).FirstErr()
-			}
-		}
-		if err == nil {
-			err = client.CommitUncommittedOffsets(ctx)
-		}
-	}
-	fmt.Println(err)
 }
 
 func newHarness() *clitest.Harness {
@@ -68,8 +48,14 @@ func newHarness() *clitest.Harness {
 
 // runChaos runs one short seed with the test binary as the service.
 func runChaos(h *clitest.Harness, flags string, mode ...string) int {
+	return runShape(h, strings.Fields("--input orders --output invoices "+flags), mode...)
+}
+
+// runShape is runChaos without its topics.
+func runShape(h *clitest.Harness, flags []string, mode ...string) int {
 	program, _ := os.Executable()
-	words := strings.Fields("chaos --input orders --output invoices --seeds 1 --duration 1s --brokers 1 --instances 1 --faults requests " + flags)
+	const defaults = "chaos --seeds 1 --duration 1s --brokers 1 --partitions 1 --instances 1 --faults requests --report none --junit none"
+	words := append(strings.Fields(defaults), flags...)
 	return h.Run(append(append(words, "--", program, "service"), mode...))
 }
 
@@ -90,16 +76,16 @@ func TestACorrectServicePassesWithTheRecordsOfAFile(t *testing.T) {
 	t.Parallel()
 	h, file := newHarness(), clitest.WriteUTF16File(t, "a:1\r\nb:2\r\n\r\na:3\r\n")
 	code := runChaos(h, "--expect ordered --match value -K : --file "+file, "none")
-	assertResult(t, h, code, cli.ExitOK, "seed 1: ordered holds: 3 inputs, ")
+	assertResult(t, h, code, cli.ExitOK, "baseline: 3 inputs, 3 outputs", "seed 1: ordered holds: 3 inputs, ", "not tried: brokers, instances")
 }
 
 func TestALostRecordIsNamedInEveryReport(t *testing.T) {
 	t.Parallel()
 	h, dir := newHarness(), t.TempDir()
 	pageFile, junitFile := filepath.Join(dir, "page.html"), filepath.Join(dir, "junit.xml")
-	code := runChaos(h, "--first-seed 7 --faults instances --report "+pageFile+" --junit "+junitFile, "record-20")
+	code := runChaos(h, "--first-seed 7 --faults instances --report "+pageFile+" --junit "+junitFile, "lossy", t.TempDir())
 	assertResult(t, h, code, cli.ExitViolation, "seed 7: at-least-once is violated: 50 inputs, ", "1 lost", `input "record-20" at offset`,
-		"not the timing", "barnabas chaos --input orders --output invoices --duration 1s", "--seed 7 -- ", " service record-20\n")
+		"not the timing", "barnabas chaos --duration 1s", "--input orders --output invoices", "--seed 7 -- ", " service lossy ")
 	if page, err := os.ReadFile(pageFile); err != nil || !strings.Contains(string(page), "record-20") {
 		t.Errorf("the timeline does not name the record: %v", err)
 	}
@@ -118,6 +104,7 @@ func TestAServiceThatCannotBeTestedNeverPasses(t *testing.T) {
 		{"", "exit", "exited before any fault: exit status 3\nThe program's last output:\n  instance-1: \\x1b[2Jno such module"},
 		{"--timeout 1s", "idle", "has not connected within 1s"},
 		{"--match-output value", "none", `no output matches an input: the first input has the ID "record-`},
+		{"", "filter", "inconclusive: the service does not meet at-least-once even without faults: 50 inputs, 25 outputs"},
 		{"--set nonsense", "none", "invalid config nonsense"},
 	} {
 		t.Run(row.mode, func(t *testing.T) {
@@ -161,10 +148,12 @@ func TestBadInputIsRejectedBeforeAnythingStarts(t *testing.T) {
 		return path
 	}
 	for flags, want := range map[string]string{
-		"--output json":              "use --json",
-		"--expect exactly_once":      "did you mean exactly-once?",
-		"--expect ordered":           "needs an ID that tells the records of one key apart",
-		"--match header":             "want key, value, header:NAME or json:FIELD",
+		"--output json":         "use --json",
+		"--expect exactly_once": "did you mean exactly-once?",
+		"--expect ordered":      "needs an ID that tells the records of one key apart",
+		"--match header":        "want key, value, header:NAME or json:FIELD",
+		"--input orders":        "is given twice",
+		"--input b --file-format json --file " + write(`{"topic":"c","value":""}`): `topic "c" is not an --input`,
 		"--seed 3":                   "cannot be combined",
 		"--instances 17":             "want 1 to 16",
 		"--rate 1000000":             "at most 200000 records",
@@ -193,7 +182,7 @@ func TestAGeneratedRecordHasEveryKindOfID(t *testing.T) {
 		"key": "record-5", "header:trace": "record-5", "json:id": "record-5", "json:order.id": "record-5", "json:number": "5",
 	} {
 		m, _ := parseMatcher("match", text)
-		if got, _ := m.id((&inputSource{id: m}).record(4)); got != want {
+		if got, _ := m.id((&inputSource{id: m, topics: []string{"orders"}}).record(4)); got != want {
 			t.Errorf("--match %s: got ID %q, want %q", text, got, want)
 		}
 	}

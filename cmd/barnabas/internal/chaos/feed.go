@@ -17,7 +17,7 @@ const (
 	clientBackoff = 100 * time.Millisecond
 )
 
-// feeder writes the input topic. Only what that topic holds is checked, so the result does not
+// feeder writes the input topics. Only what they hold is checked, so the result does not
 // depend on how the feeder's requests end.
 type feeder struct {
 	*experiment
@@ -36,7 +36,7 @@ func newFeeder(e *experiment, cluster *client.ClusterFlags) (f *feeder, err erro
 
 func (f *feeder) newProducer(options ...kgo.Opt) (*kgo.Client, error) {
 	return f.cluster.NewClient(append(options,
-		kgo.ClientID("input"), kgo.DefaultProduceTopic(f.input), kgo.ProducerBatchCompression(kgo.NoCompression()),
+		kgo.ClientID("input"), kgo.ProducerBatchCompression(kgo.NoCompression()),
 		kgo.AlwaysRetryEOF(), // a broker that is down resets connections
 		kgo.UnknownTopicRetries(-1), kgo.RetryBackoffFn(func(int) time.Duration { return clientBackoff }))...)
 }
@@ -52,19 +52,20 @@ func (f *feeder) sendUpTo(ctx context.Context, count int) {
 	}
 }
 
-// run spreads the remaining records over the experiment's duration, and waits for their
-// acknowledgements.
-func (f *feeder) run(ctx context.Context) error {
-	first, total, start := int(f.sent.Load()), f.source.total(f.duration), time.Now()
-	for int(f.sent.Load()) < total && sleep(ctx, feedInterval) {
-		f.sendUpTo(ctx, first+int(float64(total-first)*time.Since(start).Seconds()/f.duration.Seconds()))
+// run spreads records over a period until count have been sent, and waits for their acknowledgements.
+func (f *feeder) run(ctx context.Context, count int, period time.Duration) error {
+	first, start := int(f.sent.Load()), time.Now()
+	for int(f.sent.Load()) < count && sleep(ctx, feedInterval) {
+		f.sendUpTo(ctx, first+int(float64(count-first)*min(1, time.Since(start).Seconds()/period.Seconds())))
 	}
+	ctx, cancel := context.WithTimeout(ctx, max(f.timeout, client.RetryTimeout))
+	defer cancel()
 	err := f.producer.Flush(ctx)
 	if failure := f.failure.Load(); failure != nil {
 		err = *failure
 	}
 	if err != nil {
-		return fmt.Errorf("cannot write topic %q: %w", f.input, err)
+		return fmt.Errorf("cannot write topic %s: %w", quoteTopics(f.inputs), err)
 	}
 	return nil
 }
@@ -72,6 +73,8 @@ func (f *feeder) run(ctx context.Context) error {
 // runAborts writes copies of recent records in transactions that it aborts, for the experiment's
 // duration. It leaves no transaction open.
 func (f *feeder) runAborts(ctx context.Context) error {
+	ctx, cancel := context.WithTimeout(ctx, f.duration+max(f.timeout, client.RetryTimeout))
+	defer cancel()
 	for end := time.Now().Add(f.duration); ctx.Err() == nil; {
 		producer, err := f.newProducer(kgo.TransactionalID("barnabas-chaos-input"))
 		if err != nil {
@@ -88,7 +91,7 @@ func (f *feeder) runAborts(ctx context.Context) error {
 		}
 		sleep(ctx, clientBackoff)
 	}
-	return fmt.Errorf("cannot abort a transaction in topic %q: %w", f.input, ctx.Err())
+	return fmt.Errorf("cannot abort a transaction in topic %s: %w", quoteTopics(f.inputs), ctx.Err())
 }
 
 func (f *feeder) abortCopy(ctx context.Context, producer *kgo.Client) error {

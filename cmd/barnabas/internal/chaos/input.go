@@ -2,6 +2,7 @@ package chaos
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -35,6 +36,7 @@ type inputSource struct {
 	rate                       int
 
 	id      matcher
+	topics  []string
 	records []*kgo.Record // of the file
 }
 
@@ -64,7 +66,8 @@ func (s *inputSource) validate(flags *pflag.FlagSet, duration time.Duration) (er
 
 // load reads the file, if there is one, and verifies that its records can be checked.
 func (s *inputSource) load(p *cli.Program, c *check) error {
-	if s.id = c.inputID; s.file == "" {
+	s.id, s.topics = c.inputID, c.inputs
+	if s.file == "" {
 		return nil
 	}
 	in := p.Stdin
@@ -79,7 +82,7 @@ func (s *inputSource) load(p *cli.Program, c *check) error {
 	limited := &io.LimitedReader{R: in, N: maxInputBytes + 1}
 	lines := text.NewLineReader(limited)
 	lines.Separator, lines.MaxBytes, lines.Text = s.keySeparator, maxInputRecordBytes, true
-	flawless := delivery.NewChecker(c.input, c.output)
+	flawless := delivery.NewChecker("", "")
 	for {
 		r, number, err := lines.Next()
 		switch {
@@ -94,7 +97,7 @@ func (s *inputSource) load(p *cli.Program, c *check) error {
 		case err == nil && r.Key == nil && len(bytes.TrimSpace(r.Value)) == 0:
 			continue
 		case err == nil && s.format == "json":
-			r, err = text.ParseJSON(r.Value)
+			r, err = s.parseJSON(r.Value)
 		}
 		if err != nil {
 			return fmt.Errorf("%s: line %d: %w", s.file, number, err)
@@ -109,6 +112,23 @@ func (s *inputSource) load(p *cli.Program, c *check) error {
 	}
 }
 
+// parseJSON parses a line of the file. Its topic applies only if there is a choice.
+func (s *inputSource) parseJSON(line []byte) (*kgo.Record, error) {
+	r, err := text.ParseJSON(line)
+	if err != nil || len(s.topics) < 2 {
+		return r, err
+	}
+	var named struct{ Topic string }
+	if err := json.Unmarshal(line, &named); err != nil {
+		return nil, err
+	}
+	if named.Topic != "" && !slices.Contains(s.topics, named.Topic) {
+		return nil, fmt.Errorf("topic %q is not an --input", named.Topic)
+	}
+	r.Topic = named.Topic
+	return r, nil
+}
+
 // total returns the number of records that a seed feeds.
 func (s *inputSource) total(duration time.Duration) int {
 	if s.file != "" {
@@ -117,15 +137,16 @@ func (s *inputSource) total(duration time.Duration) int {
 	return int(float64(s.rate) * duration.Seconds())
 }
 
-// record returns a new copy of the record with this index.
+// record returns a new copy of the record with this index. The input topics take turns.
 func (s *inputSource) record(index int) *kgo.Record {
+	topic := s.topics[index%len(s.topics)]
 	if s.file != "" {
 		r := s.records[index]
-		return &kgo.Record{Key: r.Key, Value: r.Value, Headers: r.Headers}
+		return &kgo.Record{Topic: cmp.Or(r.Topic, topic), Key: r.Key, Value: r.Value, Headers: r.Headers}
 	}
 	number := index + 1
 	id := fmt.Sprint("record-", number)
-	r := &kgo.Record{Key: []byte(id), Headers: []kgo.RecordHeader{{Key: "id", Value: []byte(id)}}}
+	r := &kgo.Record{Topic: topic, Key: []byte(id), Headers: []kgo.RecordHeader{{Key: "id", Value: []byte(id)}}}
 	fields := map[string]any{"id": id, "number": number}
 	switch s.id.part {
 	case "header":

@@ -21,9 +21,14 @@ func (e *experiment) report(r *seedRun) (code int) {
 			*result
 			Faults  map[string]int `json:"faults"`
 			Seconds float64        `json:"seconds"`
-		}{r.seed, r.result, r.injected, r.took.Seconds()}
+			Windows map[string]int `json:"windows"`
+		}{r.seed, r.result, r.injected, r.took.Seconds(), r.windows}
 		details := fmt.Sprintf("; %s in %.0fs", cli.Pluralize(sum(r.injected), "fault"), r.took.Seconds())
-		code = e.print(e.p, row, fmt.Sprintf("seed %d: %s", r.seed, r.result.format(&e.check, details)), r.err != nil)
+		text := r.name() + ": " + r.result.format(&e.check, details)
+		if r.err == nil {
+			text += r.describeTried()
+		}
+		code = e.print(e.p, row, text, r.result.Verdict)
 	} else {
 		code = e.p.Fail(chaosPath, r.err)
 	}
@@ -44,10 +49,10 @@ func (e *experiment) report(r *seedRun) (code int) {
 	return code
 }
 
-// isChecked reports whether the seed has passed or has violations, and nothing else went wrong.
+// isChecked reports whether the seed has a verdict, and nothing else went wrong.
 func (r *seedRun) isChecked() bool {
-	_, isViolated := errors.AsType[*result](r.err)
-	return r.err == nil || isViolated
+	_, isResult := errors.AsType[*result](r.err)
+	return r.err == nil || isResult
 }
 
 // warnOfMissingFaults says so if a seed has passed without a fault that should have tested it.
@@ -66,6 +71,9 @@ func (r *seedRun) warnOfMissingFaults() {
 func (r *seedRun) writeTimeline() error {
 	p := r.timeline
 	p.Heading, p.Command = fmt.Sprintf("barnabas chaos failed at seed %d", r.seed), r.repeatCommand(r.seed)
+	if !r.isChecked() || r.result.Verdict == inconclusive {
+		p.Heading = fmt.Sprintf("barnabas chaos was inconclusive at seed %d", r.seed)
+	}
 	p.Facts = append(p.Facts, page.Fact{Name: "Expected", Value: r.guarantees()})
 	if r.result != nil {
 		p.Facts = append(p.Facts, page.Fact{Name: "Records", Value: r.result.summary()})
@@ -103,11 +111,11 @@ type junitMessage struct {
 func (e *experiment) writeJUnit(runs []*seedRun) error {
 	suite := junitSuite{Name: chaosPath, Tests: len(runs)}
 	for _, r := range runs {
-		test := junitCase{Class: "chaos." + e.guarantees(), Name: fmt.Sprint("seed ", r.seed), Seconds: fmt.Sprintf("%.3f", r.took.Seconds())}
+		test := junitCase{Class: "chaos." + e.guarantees(), Name: r.name(), Seconds: fmt.Sprintf("%.3f", r.took.Seconds())}
 		if r.err != nil {
 			first, _, _ := strings.Cut(r.err.Error(), "\n")
 			message := &junitMessage{first, fmt.Sprintf("%v\n%s", r.err, e.repeatCommand(r.seed))}
-			if r.isChecked() {
+			if r.isChecked() && r.result.Verdict == violated {
 				test.Failure, suite.Failures = message, suite.Failures+1
 			} else {
 				test.Error, suite.Errors = message, suite.Errors+1

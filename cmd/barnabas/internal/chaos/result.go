@@ -8,12 +8,53 @@ import (
 	"barnabas/sim/delivery"
 )
 
-// result is the outcome of a check. As an error, it reports the violations.
+// verdict is one of the three outcomes of a check.
+type verdict string
+
+const (
+	holds        verdict = "holds"
+	violated     verdict = "violated"
+	inconclusive verdict = "inconclusive"
+)
+
+var exitCodes = map[verdict]int{holds: cli.ExitOK, violated: cli.ExitViolation, inconclusive: cli.ExitFailure}
+
+// result is the outcome of a check. As an error, it reports the violations and the notes.
 type result struct {
 	delivery.Counts
 	Violations []delivery.Violation `json:"violations"`
-	Notes      []string             `json:"notes"` // possible causes
+	Notes      []string             `json:"notes"` // what could not be checked, and possible causes
+	Verdict    verdict              `json:"verdict"`
+
+	pending int // the inputs that lack outputs, but may not be lost
 }
+
+func newResult(found *snapshot) *result {
+	return &result{
+		Counts:     delivery.Counts{Inputs: found.input.count, Outputs: found.output.count, Matched: found.matched},
+		Violations: []delivery.Violation{}, Notes: []string{}, Verdict: holds,
+	}
+}
+
+func (r *result) addViolations(all ...delivery.Violation) {
+	if len(all) > 0 {
+		r.Violations, r.Verdict = append(r.Violations, all...), violated
+	}
+}
+
+// addDoubt rules out a pass, unless the reason is "".
+func (r *result) addDoubt(doubt, reason string) {
+	if reason == "" {
+		return
+	}
+	r.Notes = append(r.Notes, doubt+": "+reason)
+	if r.Verdict == holds {
+		r.Verdict = inconclusive
+	}
+}
+
+// missing counts the problems that further outputs could resolve.
+func (r *result) missing() int { return r.pending + r.count(delivery.Lost) }
 
 // maxShownViolations limits the violations of each kind in text. JSON has all of them.
 const maxShownViolations = 5
@@ -64,10 +105,15 @@ func (r *result) Error() string {
 
 // format returns a line with the verdict and the summary, and the violations below it.
 func (r *result) format(c *check, details string) string {
-	if len(r.Violations) == 0 {
-		return fmt.Sprintf("%s holds: %s%s\n", c.guarantees(), r.summary(), details)
+	predicate := "is " + r.Verdict
+	if r.Verdict == holds {
+		predicate = holds
 	}
-	return fmt.Sprintf("%s is violated: %s%s\n%s\n", c.guarantees(), r.summary(), details, indent(r.Error()))
+	text := fmt.Sprintf("%s %s: %s%s\n", c.guarantees(), predicate, r.summary(), details)
+	if lines := r.Error(); lines != "" {
+		text += indent(lines) + "\n"
+	}
+	return text
 }
 
 func indent(text string) string { return "  " + strings.ReplaceAll(text, "\n", "\n  ") }

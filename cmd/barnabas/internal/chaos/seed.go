@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 	"sync"
@@ -19,10 +20,11 @@ import (
 	"barnabas/sim/page"
 )
 
-// seedRun is the run of one seed.
+// seedRun is the run of one seed, or a baseline.
 type seedRun struct {
 	*experiment
-	seed uint64
+	seed       uint64
+	isBaseline bool // no fault is injected
 
 	ctx     context.Context
 	session *client.Session
@@ -30,29 +32,39 @@ type seedRun struct {
 	service *service
 	status  atomic.Pointer[func() string] // for the progress line
 
-	hasStarted bool    // the service has processed an input
-	result     *result // nil if the topics were not checked
-	err        error   // nil if the seed has passed
-	injected   map[string]int
-	timeline   *page.Page
-	took       time.Duration
+	hasStarted   bool // the faults have begun
+	found        *snapshot
+	longestPause time.Duration // see activityClock
+	result       *result       // nil if the topics were not checked
+	err          error         // nil if the seed has passed
+	injected     map[string]int
+	windows      map[string]int
+	timeline     *page.Page
+	took         time.Duration
 }
 
-func (e *experiment) runSeed(ctx context.Context, seed uint64) *seedRun {
-	r, start := &seedRun{experiment: e, seed: seed, ctx: ctx}, time.Now()
+func (r *seedRun) name() string {
+	if r.isBaseline {
+		return "baseline"
+	}
+	return fmt.Sprint("seed ", r.seed)
+}
+
+func (r *seedRun) run(ctx context.Context) {
+	r.ctx = ctx
+	e, start := r.experiment, time.Now()
 	options := clustertest.RunOptions{
-		Seed: seed, Brokers: e.brokers, Configs: append([]string{fmt.Sprint("num.partitions=", e.partitions)}, e.configs...),
+		Seed: r.seed, Brokers: e.brokers, Configs: append([]string{fmt.Sprint("num.partitions=", e.partitions)}, e.configs...),
 	}
 	r.setStatus("starting the cluster")
 	if e.isVerbose {
 		options.Log = e.p.Stderr
 	} else {
-		options.Log = warningLog{e.p, seed == e.firstSeed}
+		options.Log = warningLog{e.p, !e.hasWorked}
 		defer r.showProgress(start)()
 	}
 	r.timeline, r.err = clustertest.Run(ctx, options, r.test)
 	r.took = time.Since(start)
-	return r
 }
 
 // warningLog prints only the warnings about configs, which every seed repeats.
@@ -75,13 +87,16 @@ func (r *seedRun) setStatusFunc(status func() string) { r.status.Store(&status) 
 // showProgress updates the progress line until the returned function is called.
 func (r *seedRun) showProgress(start time.Time) (stop func()) {
 	ctx, cancel := context.WithCancel(r.ctx)
+	name := r.name()
+	if !r.isBaseline {
+		name += fmt.Sprintf(" (%d of %d)", r.seed-r.firstSeed+1, r.seeds)
+	}
 	var updater sync.WaitGroup
 	updater.Go(func() {
 		progress := r.p.NewProgress("")
 		defer progress.Clear()
 		for sleep(ctx, cli.ProgressInterval) {
-			progress.Show(fmt.Sprintf("seed %d (%d of %d), %.0fs: %s",
-				r.seed, r.seed-r.firstSeed+1, r.seeds, time.Since(start).Seconds(), (*r.status.Load())()))
+			progress.Show(fmt.Sprintf("%s, %.0fs: %s", name, time.Since(start).Seconds(), (*r.status.Load())()))
 		}
 	})
 	return func() { cancel(); updater.Wait() }
@@ -89,7 +104,7 @@ func (r *seedRun) showProgress(start time.Time) (stop func()) {
 
 // test runs the service in the cluster, and returns its violations or why it could not be tested.
 func (r *seedRun) test(c *clustertest.Cluster) error {
-	for _, topic := range slices.Compact(slices.Sorted(slices.Values(append([]string{r.input, r.output}, r.topics...)))) {
+	for _, topic := range slices.Compact(slices.Sorted(slices.Values(slices.Concat(r.inputs, r.outputs, r.topics)))) {
 		c.CreateTopic(topic, int32(r.partitions))
 	}
 	cluster, err := client.NewClusterFlags(r.p, c.Addresses(), "")
@@ -105,21 +120,29 @@ func (r *seedRun) test(c *clustertest.Cluster) error {
 	}
 	defer r.feeder.producer.Close()
 	r.service = startService(r.experiment, c)
-	if err := r.awaitFirstOutput(); err != nil {
+	return r.testService(c)
+}
+
+func (r *seedRun) testService(c *clustertest.Cluster) error {
+	if err := r.warmUp(); err != nil {
 		return err
 	}
-	r.hasStarted = true
-	if err := r.injectFaults(c); err != nil {
+	if err := r.feed(c); err != nil {
 		return err
 	}
-	found, hasFinished, err := r.awaitFinish()
-	if err == nil {
-		r.result, err = r.evaluate(found)
-	}
-	if err != nil || len(r.result.Violations) == 0 {
+	if err := r.awaitFinish(); err != nil {
 		return err
 	}
-	r.addNotes(hasFinished)
+	if err := r.checkSetup(r.found); err != nil {
+		return err
+	}
+	if r.found.output.count == 0 {
+		return errors.New(r.explainNoOutput() + r.service.describeOutput())
+	}
+	if r.result.Verdict == holds {
+		return nil
+	}
+	r.addNotes()
 	return r.result
 }
 
@@ -136,25 +159,49 @@ func (e *experiment) clusterFaults() (selected []clustertest.FaultKind) {
 	return selected
 }
 
-// injectFaults feeds the input under faults, and returns when all of both has ended.
-func (r *seedRun) injectFaults(c *clustertest.Cluster) error {
+const (
+	// baselineSpeedup is how much faster than a seed the baseline is fed.
+	baselineSpeedup = 5
+
+	// One in tailShare inputs is fed after the faults have healed. They show that the service has
+	// recovered, and make it repeat a commit that has failed.
+	tailShare = 20
+
+	abortedInput = "AbortedInput"
+)
+
+// feed sends the remaining inputs, and returns when they are acknowledged and all faults have healed.
+func (r *seedRun) feed(c *clustertest.Cluster) error {
+	total := r.source.total(r.duration)
 	r.setStatusFunc(func() string {
-		return fmt.Sprintf("%d of %d inputs, %s", r.feeder.sent.Load(), r.source.total(r.duration), cli.Pluralize(sum(c.Faults()), "fault"))
+		return fmt.Sprintf("%d of %d inputs, %s", r.feeder.sent.Load(), total, cli.Pluralize(sum(c.Faults()), "fault"))
 	})
-	ctx, cancel := context.WithTimeout(r.ctx, r.duration+max(r.timeout, client.RetryTimeout))
-	defer cancel()
+	if r.isBaseline {
+		return r.feeder.run(r.ctx, total, r.duration/baselineSpeedup)
+	}
+	r.hasStarted = true
+	if err := r.injectFaults(c, total-max(1, total/tailShare)); err != nil {
+		return err
+	}
+	return r.feeder.run(r.ctx, total, r.duration/tailShare)
+}
+
+// injectFaults feeds inputs under faults, until count have been sent.
+func (r *seedRun) injectFaults(c *clustertest.Cluster, count int) error {
 	var writers sync.WaitGroup
 	var feedErr, abortErr error
-	writers.Go(func() { feedErr = r.feeder.run(ctx) })
+	writers.Go(func() { feedErr = r.feeder.run(r.ctx, count, r.duration) })
 	if r.abortsInput() {
-		writers.Go(func() { abortErr = r.feeder.runAborts(ctx) })
+		writers.Go(func() { abortErr = r.feeder.runAborts(r.ctx) })
 	}
 	if kinds := r.clusterFaults(); len(kinds) > 0 {
 		c.RandomFaults(r.duration, kinds...)
 	}
 	writers.Wait()
-	if r.injected = c.Faults(); r.abortsInput() && r.injected != nil {
-		r.injected["AbortedInput"] = len(r.feeder.aborted)
+	r.injected, r.windows = make(map[string]int), countWindows(c.InjectedFaults())
+	maps.Copy(r.injected, c.Faults())
+	if r.abortsInput() {
+		r.injected[abortedInput] = len(r.feeder.aborted)
 	}
 	return errors.Join(feedErr, abortErr)
 }
@@ -167,22 +214,12 @@ func sum(counts map[string]int) (total int) {
 }
 
 // addNotes adds the likely causes of the violations.
-func (r *seedRun) addNotes(hasFinished bool) {
+func (r *seedRun) addNotes() {
 	found := r.result
 	onlyAborted := !slices.ContainsFunc(found.Violations, func(v delivery.Violation) bool {
 		return v.Kind != delivery.Duplicated || !r.feeder.aborted[v.ID]
 	})
-	lostFirst := slices.ContainsFunc(found.Violations, func(v delivery.Violation) bool {
-		return v.Kind == delivery.Lost && strings.Contains(v.Message, " at offset 0 of "+r.input+"-")
-	})
-	switch {
-	case onlyAborted:
+	if onlyAborted && found.Verdict == violated {
 		found.Notes = append(found.Notes, "each of these inputs also has an aborted copy; is the consumer's isolation.level read_committed?")
-	case !hasFinished && found.count(delivery.Lost) > 0:
-		found.Notes = append(found.Notes, fmt.Sprintf(
-			"the service has made no progress for %v without faults, so it may be stuck; see --timeout%s",
-			r.timeout, r.service.describeOutput()))
-	case lostFirst:
-		found.Notes = append(found.Notes, "the first record of a partition is lost; is the consumer's auto.offset.reset earliest?")
 	}
 }

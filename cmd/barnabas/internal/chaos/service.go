@@ -10,6 +10,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 
 	"barnabas/cmd/barnabas/internal/cli"
 	"barnabas/cmd/barnabas/internal/client"
@@ -20,12 +21,13 @@ import (
 const (
 	maxLineBytes   = 1000
 	maxLoggedLines = 200 // of each process; further lines only reach the tail
-	maxTailLines   = 15
+	maxTailLines   = 40
 )
 
 // service is the instances of the user's program.
 type service struct {
 	instances []*clustertest.Instance
+	processes atomic.Int64 // that have started
 
 	mu   sync.Mutex
 	tail []string // the last lines of output
@@ -36,6 +38,7 @@ func startService(e *experiment, c *clustertest.Cluster) *service {
 	s := &service{}
 	for n := 1; n <= e.instances; n++ {
 		s.instances = append(s.instances, c.Start(fmt.Sprint("instance-", n), func(_ context.Context, p *clustertest.Process) error {
+			s.processes.Add(1)
 			addresses := strings.Join(p.Addresses(), ",")
 			output := &processOutput{service: s, process: p, isUnlimited: e.isVerbose}
 			cmd := exec.Command(e.program[0], e.program[1:]...)
@@ -59,9 +62,19 @@ func (s *service) firstExit() error {
 	return s.exit
 }
 
-// hasSent reports whether any instance has sent any of the request types.
-func (s *service) hasSent(requests ...string) bool {
-	return slices.ContainsFunc(s.instances, func(i *clustertest.Instance) bool { return slices.ContainsFunc(requests, i.HasSent) })
+// countSenders counts the instances that have sent any of the request types.
+func (s *service) countSenders(requests ...string) (count int) {
+	for _, i := range s.instances {
+		if slices.ContainsFunc(requests, i.HasSent) {
+			count++
+		}
+	}
+	return count
+}
+
+// isConnected reports whether no instance is down or still starting.
+func (s *service) isConnected() bool {
+	return !slices.ContainsFunc(s.instances, func(i *clustertest.Instance) bool { return !i.IsConnected() })
 }
 
 // describeOutput returns the program's last lines, as the end of a message.

@@ -2,12 +2,16 @@ package chaos
 
 import (
 	"errors"
+	"strconv"
 	"strings"
 	"testing"
+	"time"
 
+	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"barnabas/cmd/barnabas/internal/cli"
+	"barnabas/cmd/barnabas/internal/cli/clitest"
 	"barnabas/net/brokertest"
 )
 
@@ -61,10 +65,93 @@ func TestVerifyChecksCommittedRecords(t *testing.T) {
 		{"--output swapped --expect ordered --match value --match-output json:order.id", cli.ExitViolation, `input "2" follows "1" of key "a"`},
 		{"--output swapped", cli.ExitFailure, "no output matches an input"},
 		{"--output twice --match header:trace", cli.ExitFailure, `the record at offset 2 of in-0 has no header "trace"`},
-		{"--output open", cli.ExitViolation, "note: topic open has an open transaction"},
+		{"--output open", cli.ExitFailure, "at-least-once is inconclusive: 3 inputs, 0 outputs\n"},
+		{"--output open --json", cli.ExitFailure, `topic open has an open transaction"],"verdict":"inconclusive"`},
+		{"--output twice --output open --match value", cli.ExitOK, "at-least-once holds"},
+		{"--output twice --group absent", cli.ExitFailure, `group "absent" does not exist`},
 		{"--output absent", cli.ExitFailure, `topic "absent" does not exist`},
 	} {
 		h := newHarness()
 		assertResult(t, h, h.Run(strings.Fields("verify --input in -b "+broker.Address()+" "+row.flags)), row.code, row.want)
 	}
+}
+
+// verifyFixture is a broker, and a client that prepares its topics and groups.
+type verifyFixture struct {
+	*testing.T
+	address string
+	client  *kgo.Client
+}
+
+func newVerifyFixture(t *testing.T, configs ...string) verifyFixture {
+	address := brokertest.Start(t, configs...).Address()
+	client, err := kgo.NewClient(kgo.SeedBrokers(address), kgo.AllowAutoTopicCreation(), kgo.MetadataMinAge(10*time.Millisecond))
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(client.Close)
+	return verifyFixture{t, address, client}
+}
+
+func (f verifyFixture) produce(topic string, keys ...string) {
+	f.Helper()
+	for _, key := range keys {
+		if err := f.client.ProduceSync(f.Context(), &kgo.Record{Topic: topic, Key: []byte(key), Value: []byte(key)}).FirstErr(); err != nil {
+			f.Fatal(err)
+		}
+	}
+}
+
+func (f verifyFixture) commit(group, topic string, offset int64) {
+	f.Helper()
+	var offsets kadm.Offsets
+	offsets.AddOffset(topic, 0, offset, -1)
+	if err := kadm.NewClient(f.client).CommitAllOffsets(f.Context(), group, offsets); err != nil {
+		f.Fatal(err)
+	}
+}
+
+func (f verifyFixture) run(flags string) (*clitest.Harness, int) {
+	h := newHarness()
+	return h, h.Run(strings.Fields("verify --input in --output out -b " + f.address + " " + flags))
+}
+
+func (f verifyFixture) expect(flags string, wantCode int, want string) {
+	f.Helper()
+	h, code := f.run(flags)
+	assertResult(f.T, h, code, wantCode, want)
+}
+
+func TestVerifyReportsNoLossWhileAGroupHasLag(t *testing.T) {
+	t.Parallel()
+	f := newVerifyFixture(t)
+	f.produce("in", "a", "b")
+	f.produce("out", "a")
+	f.expect("", cli.ExitFailure, "no group has committed offset 1 of in-0, and no later input has an output")
+	f.commit("billing", "in", 1)
+	f.expect("", cli.ExitFailure, `group "billing" has not committed offset 1 of in-0`)
+	f.commit("billing", "in", 2)
+	f.produce("retry", "b")
+	f.commit("retrier", "retry", 0)
+	f.expect("", cli.ExitFailure, `group "retrier" has not committed offset 0 of retry-0`)
+	f.expect("--group billing", cli.ExitViolation, "1 lost")
+	f.commit("retrier", "retry", 1)
+	f.commit("downstream", "out", 0)
+	f.expect("", cli.ExitViolation, "1 lost")
+}
+
+func TestVerifyDoesNotPassOnceCompactionHasRemovedADuplicate(t *testing.T) {
+	t.Parallel()
+	f := newVerifyFixture(t, "log.cleanup.policy=compact", "log.cleaner.backoff.ms=10", "log.roll.ms=1", "log.cleaner.min.cleanable.ratio=0")
+	f.produce("in", "first", "a")
+	f.produce("out", "first", "a")
+	f.expect("--expect exactly-once", cli.ExitOK, "holds")
+	f.produce("out", "a")
+	for n, code := 0, cli.ExitViolation; code == cli.ExitViolation && n < 2000; n++ { // each record rolls a segment
+		f.produce("in", strconv.Itoa(n))
+		f.produce("out", strconv.Itoa(n))
+		_, code = f.run("--expect exactly-once")
+	}
+	f.expect("--expect exactly-once", cli.ExitFailure, "duplicates cannot be ruled out: topic out has gaps in its offsets, as compaction")
+	f.expect("", cli.ExitOK, "at-least-once holds")
 }

@@ -2,143 +2,168 @@ package chaos
 
 import (
 	"cmp"
-	"errors"
 	"fmt"
-	"slices"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kadm"
 
-	"barnabas/cmd/barnabas/internal/client"
+	"barnabas/cmd/barnabas/internal/cli"
+	"barnabas/sim/delivery"
 )
 
 const (
-	pollInterval   = 250 * time.Millisecond
-	warmUpInterval = time.Second // between the first inputs
+	pollInterval = 250 * time.Millisecond
+
+	// quietPeriod is how long nothing may change after the service has written and committed everything.
+	quietPeriod = time.Second
+
+	// maxTimeouts ends the wait for a service whose other topics never drain, in units of --timeout.
+	maxTimeouts = 10
 )
 
-// awaitFirstOutput feeds single records until one has an output. No fault is injected before, so
-// every failure here is one of the setup.
-func (r *seedRun) awaitFirstOutput() error {
-	r.setStatus("waiting for the service's first output")
-	var fedAt time.Time
-	for end := time.Now().Add(r.timeout); sleep(r.ctx, pollInterval); {
-		isFetching := r.service.hasSent("Fetch", "ShareFetch")
-		if isFetching && time.Since(fedAt) >= warmUpInterval { // not earlier, as it may start at the end of the topic
-			fedAt = time.Now()
-			r.feeder.sendUpTo(r.ctx, int(r.feeder.sent.Load())+1)
+// doubtfulQuietPeriod replaces quietPeriod if the service may hold work that the brokers cannot see.
+// It exceeds the default interval of automatic commits and the longest default backoff of a client.
+// Tests shorten it.
+var doubtfulQuietPeriod = 12 * time.Second
+
+// activity is what changes while a service works.
+type activity struct {
+	outputs, missing int
+	committed        int64 // the sum of all groups' offsets
+	committedInputs  int64
+	written          int64 // while outputs are missing, the sum of all end offsets
+	processes        int   // that have started
+	isConnected      bool  // each instance has a process that has sent a request
+	isBusy           bool
+}
+
+// activityClock holds the times of the last changes.
+type activityClock struct {
+	last                                              activity
+	changedAt, progressAt, inputProgressAt, startedAt time.Time
+	longestPause                                      time.Duration // before an output, while no work was visible
+}
+
+func (c *activityClock) update(a activity, now time.Time) {
+	if a.outputs > c.last.outputs && !c.last.isBusy {
+		c.longestPause = max(c.longestPause, now.Sub(c.changedAt))
+	}
+	if a.missing < c.last.missing || a.committedInputs > c.last.committedInputs {
+		c.progressAt, c.inputProgressAt = now, now
+	}
+	if a.committed > c.last.committed {
+		c.progressAt = now
+	}
+	if a.processes > c.last.processes && c.last.processes > 0 {
+		c.startedAt = now
+	}
+	if a != c.last {
+		c.last, c.changedAt = a, now
+	}
+}
+
+// awaitFinish waits until the service has finished or has stalled, and sets the run's result.
+func (r *seedRun) awaitFinish() error {
+	r.setStatus("waiting for the service to finish")
+	start := time.Now()
+	clock := activityClock{last: activity{isBusy: true}, changedAt: start, progressAt: start, inputProgressAt: start}
+	for sleep(r.ctx, min(max(pollInterval, time.Since(clock.changedAt)/2), quietPeriod)) {
+		polledAt := time.Now() // a slow poll must not count as quiet time
+		p, now, err := r.poll()
+		if err == nil {
+			clock.update(now, time.Now())
+			r.longestPause = clock.longestPause
 		}
-		found, err := r.read(r.session, func() {})
+		hasStalled := polledAt.Sub(clock.progressAt) > r.timeout
+		isEndless := polledAt.Sub(clock.inputProgressAt)/maxTimeouts > r.timeout
 		switch {
-		case r.service.firstExit() != nil:
-			err = fmt.Errorf("the program has exited before any fault: %w", r.service.firstExit())
-		case err != nil && time.Now().Before(end):
-			continue
-		case err != nil:
+		case err != nil && hasStalled:
 			return err
-		case found.Counts().Matched > 0:
+		case err != nil:
+		case r.hasFinished(p, now, polledAt.Sub(clock.changedAt)):
 			return nil
-		case found.Counts().Outputs > 0 && (found.Counts().Inputs >= maxUnmatchedInputs || time.Now().After(end)):
-			return r.describeMismatch(found)
-		case time.Now().Before(end):
-			continue
-		case !r.service.hasSent("ApiVersions", "Metadata"):
-			err = fmt.Errorf("the program has not connected within %v; it must read the addresses from %s or KAFKA_BOOTSTRAP_SERVERS",
-				r.timeout, client.BootstrapServerEnv)
-		case !isFetching:
-			err = fmt.Errorf("the program has connected, but has not consumed within %v; does it read topic %q?", r.timeout, r.input)
-		default:
-			err = fmt.Errorf("the program has committed no record to topic %q within %v; does it read topic %q, and accept its records? "+
-				"--file feeds your own", r.output, r.timeout, r.input)
+		case hasStalled || isEndless:
+			if isEndless {
+				p.unknown = "the service keeps processing records of other topics"
+			} else if polledAt.Sub(clock.startedAt) < r.timeout/2 {
+				p.unknown = "the program keeps exiting"
+			}
+			return r.giveUp(p)
 		}
-		return fmt.Errorf("%w%s", err, r.service.describeOutput())
 	}
 	return errInterrupted
 }
 
-// maxUnmatchedInputs is the number of inputs after which outputs with other IDs show a wrong --match.
-const maxUnmatchedInputs = 5
-
-// How long nothing may change before the service counts as finished. A doubtful state gets longer
-// than the default interval of automatic commits. Inputs that are committed and have no output by
-// then are lost when the instances are killed. If kills are not among the faults, their outputs also
-// get the longest default backoff of a client.
-const (
-	quietPeriod         = time.Second
-	doubtfulQuietPeriod = 6 * time.Second
-	maxClientBackoff    = 10 * time.Second
-)
-
-// activity is what changes while a service works.
-type activity struct {
-	matched   int
-	committed int64 // the sum of all groups' offsets
-	written   int64 // the outputs, or while some are missing, the sum of all end offsets
+// hasFinished reports whether further waiting would not change the result.
+func (r *seedRun) hasFinished(p *progress, now activity, quiet time.Duration) bool {
+	hasOffsets := len(p.committed) > 0
+	isPatient := quiet > doubtfulQuietPeriod+2*r.baselineDelay
+	switch {
+	case r.result.pending > 0 || r.result.Verdict == inconclusive:
+		return false
+	case now.missing > 0: // without offsets, the service gets all of --timeout
+		return hasOffsets && now.isConnected && isPatient
+	case r.isLearning():
+		return isPatient
+	}
+	isFinal := !r.isBaseline && !r.expects(delivery.ExactlyOnce) // further outputs would be allowed
+	return isPatient || quiet > quietPeriod && (isFinal || hasOffsets && !now.isBusy)
 }
 
-// awaitFinish waits until the service has finished or has stalled, and returns the topics' content.
-func (r *seedRun) awaitFinish() (found *snapshot, hasFinished bool, err error) {
-	r.setStatus("waiting for the service to finish")
-	var last activity
-	for changedAt, progressAt := time.Now(), time.Now(); sleep(r.ctx, pollInterval); {
-		var now activity
-		var isCaughtUp bool
-		if found, err = r.read(r.session, func() {}); err == nil {
-			now, isCaughtUp, err = r.observe(found)
-		}
-		if err != nil {
-			if time.Since(progressAt) > r.timeout {
-				return nil, false, err
-			}
-			continue
-		}
-		if now.matched > last.matched || now.committed > last.committed {
-			progressAt = time.Now()
-		}
-		if now != last {
-			last, changedAt = now, time.Now()
-		}
-		counts, quiet := found.Counts(), time.Since(changedAt)
-		if counts.Matched < counts.Inputs && !slices.Contains(r.faults, "instances") {
-			quiet -= maxClientBackoff
-		}
-		r.setStatus(fmt.Sprintf("waiting for the service, %d of %d inputs have an output", counts.Matched, counts.Inputs))
-		switch isComplete := counts.Matched == counts.Inputs; {
-		case found.input.hasOpenTransaction && time.Since(progressAt) <= r.timeout:
-		case isComplete && isCaughtUp && quiet > quietPeriod, (isComplete || isCaughtUp) && quiet > doubtfulQuietPeriod:
-			return found, true, nil
-		case time.Since(progressAt) > r.timeout:
-			return found, false, nil
-		}
+// isLearning reports whether the run has no way to know how many outputs will come.
+func (r *seedRun) isLearning() bool { return r.trustsBaseline && r.baseline == nil }
+
+// giveUp sets the result of a service that has stalled.
+func (r *seedRun) giveUp(p *progress) error {
+	err := r.updateResult(p)
+	if err == nil && (r.result.pending > 0 || r.result.Verdict == inconclusive) {
+		r.result.Notes = append(r.result.Notes, fmt.Sprintf(
+			"the service has made no progress for %v without faults, so it may be stuck; see --timeout%s",
+			r.timeout, r.service.describeOutput()))
 	}
-	return nil, false, errInterrupted
+	return err
 }
 
-// observe also reports whether the service has caught up: a group has committed past every input,
-// no group has lag there or is rebalancing, and no transaction can still add outputs.
-func (r *seedRun) observe(found *snapshot) (now activity, isCaughtUp bool, err error) {
-	ctx, admin, counts := r.session.Ctx, r.session.Admin, found.Counts()
-	now = activity{matched: counts.Matched, written: int64(counts.Outputs)}
-	if counts.Matched < counts.Inputs { // the missing records may be in a topic of the service
-		ends, err := admin.ListEndOffsets(ctx)
-		if err = cmp.Or(err, ends.Error()); err != nil {
-			return now, false, err
-		}
-		ends.Each(func(end kadm.ListedOffset) { now.written += end.Offset })
+// poll updates the run's snapshot and result.
+func (r *seedRun) poll() (p *progress, now activity, err error) {
+	if p, err = r.groups.observe(r.session); err != nil {
+		return nil, now, err
 	}
-	groups, err := admin.ListGroups(ctx)
-	isBusy := found.output.hasOpenTransaction
-	for name, group := range groups {
-		offsets, fetchErr := admin.FetchOffsets(ctx, name)
-		offsets.Each(func(o kadm.OffsetResponse) { now.committed += o.At })
-		if err = errors.Join(err, fetchErr); len(offsets[r.input]) == 0 {
-			continue
-		}
-		isCaughtUp, isBusy = true, isBusy || !slices.Contains([]string{"Stable", "Empty"}, group.State)
-		for partition, last := range found.input.lastOffsets {
-			committed, hasCommitted := offsets.Lookup(r.input, partition)
-			isBusy = isBusy || !hasCommitted || committed.At <= last
-		}
+	if err := r.updateResult(p); err != nil {
+		return nil, now, err
 	}
-	return now, isCaughtUp && !isBusy, err
+	now = activity{
+		outputs: r.result.Outputs, missing: r.result.missing(), committed: p.total, isBusy: r.unfinishedWork(p) != "",
+		processes: int(r.service.processes.Load()), isConnected: r.service.isConnected(),
+	}
+	for _, offset := range p.committed {
+		now.committedInputs += offset
+	}
+	r.setStatus(fmt.Sprintf("waiting for the service: %s, %d missing", cli.Pluralize(now.outputs, "output"), now.missing))
+	if now.missing == 0 {
+		return p, now, nil
+	}
+	ends, err := r.session.Admin.ListEndOffsets(r.session.Ctx) // a topic may be read without a group
+	ends.Each(func(end kadm.ListedOffset) { now.written += end.Offset })
+	return p, now, cmp.Or(err, ends.Error())
+}
+
+func (r *seedRun) updateResult(p *progress) (err error) {
+	if r.found, err = r.takeSnapshot(); err != nil {
+		return err
+	}
+	r.result = r.evaluate(r.found, p)
+	if r.isLearning() {
+		r.result.addDoubt("further outputs may follow", r.unfinishedWork(p))
+	}
+	return nil
+}
+
+func (r *seedRun) unfinishedWork(p *progress) string {
+	return cmp.Or(p.inputLag, p.backlog, p.unknown, r.found.input.openTransaction, r.found.output.openTransaction)
+}
+
+func (r *seedRun) takeSnapshot() (*snapshot, error) {
+	found := newSnapshot()
+	return found, reader{check: &r.check, session: r.session}.read(found)
 }

@@ -1,0 +1,92 @@
+package chaos
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+
+	"barnabas/cmd/barnabas/internal/cli"
+	"barnabas/sim/delivery"
+)
+
+// runBaseline runs the service without faults. If some inputs are filtered or fanned out, and a
+// second run agrees, that run's outputs become what the seeds must have.
+func (e *experiment) runBaseline(ctx context.Context) *seedRun {
+	first := e.runWithoutFaults(ctx)
+	if first.err != nil {
+		return first
+	}
+	e.baseline = first.found
+	if n := countUnmatched(first.found); n > 0 {
+		e.p.Logf("warning: %s without an input's ID will not be checked", cli.Pluralize(n, "output"))
+	}
+	isIrregular := func(x *entry) bool { return len(x.inputs) > 0 && len(x.outputs) != len(x.inputs) }
+	if !slices.ContainsFunc(first.found.entries, isIrregular) {
+		return first
+	}
+	second := e.runWithoutFaults(ctx)
+	if second.result == nil {
+		return second
+	}
+	switch difference := describeDifference(first.found, second.found); {
+	case difference == "":
+	case e.trustsBaseline:
+		second.err = errors.New("inconclusive: " + difference + "; --trust-baseline needs outputs that depend only on their input")
+	default:
+		e.p.Logf("warning: %s, so only one output of each input is required", difference)
+		e.baseline = nil
+		return first
+	}
+	return second
+}
+
+func (e *experiment) runWithoutFaults(ctx context.Context) *seedRun {
+	r := &seedRun{experiment: e, seed: e.firstSeed, isBaseline: true}
+	r.run(ctx)
+	switch {
+	case r.err == nil:
+		e.hasWorked, e.baselineDelay = true, max(e.baselineDelay, r.longestPause)
+		e.p.Logf("baseline: %s without faults in %.0fs", r.result.summary(), r.took.Seconds())
+	case r.isChecked():
+		r.err = fmt.Errorf("inconclusive: the service does not meet %s even without faults: %s\n%s%s",
+			e.guarantees(), r.result.summary(), indent(r.result.Error()), r.suggestSetup())
+	}
+	return r
+}
+
+// suggestSetup names the flags that may describe the service better, as the end of a message.
+func (r *seedRun) suggestSetup() string {
+	switch {
+	case r.result.count(delivery.Lost) > 0:
+		return "\nIf it also writes to other topics, such as a dead-letter topic, add an --output for each. " +
+			"If it filters records, add --trust-baseline."
+	case r.result.count(delivery.Duplicated) > 0:
+		return "\nIf it writes several outputs for an input, add --trust-baseline."
+	}
+	return ""
+}
+
+func countUnmatched(found *snapshot) (outputs int) {
+	for _, e := range found.entries {
+		if len(e.inputs) == 0 {
+			outputs += len(e.outputs)
+		}
+	}
+	return outputs
+}
+
+// describeDifference names an input on which two runs disagree, or returns "".
+func describeDifference(first, second *snapshot) string {
+	for _, a := range first.entries {
+		b := second.byID[a.id]
+		if b == nil || len(a.inputs) == 0 || len(a.inputs) != len(b.inputs) {
+			continue
+		}
+		if !maps.Equal(countBy(a, topicOf), countBy(b, topicOf)) {
+			return fmt.Sprintf("two runs without faults differ in the number or the topics of the outputs of input %q", a.id)
+		}
+	}
+	return ""
+}

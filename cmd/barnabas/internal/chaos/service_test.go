@@ -1,0 +1,66 @@
+package chaos
+
+import (
+	"context"
+	"fmt"
+	"os"
+	"path/filepath"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kgo"
+)
+
+// serve runs a service of the given shape. With a directory as its argument, it counts its
+// processes there, and misbehaves once the baselines are over.
+func serve(shape string, arguments []string) {
+	earlier := 0
+	for len(arguments) > 0 && os.IsExist(os.Mkdir(filepath.Join(arguments[0], strconv.Itoa(earlier)), 0o700)) {
+		earlier++
+	}
+	if shape == "retry" {
+		go consume("retrier", []string{"retry"}, func(*kgo.Record) []string {
+			if earlier > 0 {
+				select {}
+			}
+			return []string{"invoices"}
+		})
+	}
+	consume("billing", []string{"orders", "refunds"}, func(r *kgo.Record) []string {
+		n, _ := strconv.Atoi(strings.TrimPrefix(string(r.Key), "record-"))
+		switch {
+		case shape == "lossy" && n == 20 && earlier > 0, shape == "filter" && n%2 == earlier:
+			return nil
+		case shape == "fan-out" && (n != 20 || earlier < 2):
+			return []string{"invoices", "invoices"}
+		case shape == "retry" && n == 20:
+			return []string{"retry"}
+		case r.Topic == "refunds":
+			return []string{"credits"}
+		}
+		return []string{"invoices"}
+	})
+}
+
+// consume copies each record to the topics that route returns, and then commits it.
+func consume(group string, topics []string, route func(*kgo.Record) []string) {
+	ctx := context.Background()
+	client, err := kgo.NewClient(kgo.SeedBrokers(strings.Split(os.Getenv("KAFKA_BOOTSTRAP_SERVERS"), ",")...),
+		kgo.ConsumeTopics(topics...), kgo.ConsumerGroup(group), kgo.DisableAutoCommit(), kgo.ProducerLinger(0),
+		kgo.MetadataMinAge(50*time.Millisecond), kgo.AllowAutoTopicCreation(), kgo.FetchMaxWait(500*time.Millisecond),
+		kgo.RetryBackoffFn(func(int) time.Duration { return 50 * time.Millisecond }))
+	for err == nil {
+		var outputs []*kgo.Record
+		for r := range client.PollFetches(ctx).RecordsAll() {
+			for n, topic := range route(r) {
+				outputs = append(outputs, &kgo.Record{Topic: topic, Key: r.Key, Value: []byte(string(r.Value) + strings.Repeat(" ", n))})
+			}
+		}
+		if err = client.ProduceSync(ctx, outputs...).FirstErr(); err == nil {
+			err = client.CommitUncommittedOffsets(ctx)
+		}
+	}
+	fmt.Println(err)
+	os.Exit(1)
+}

@@ -1,0 +1,57 @@
+package chaos
+
+import (
+	"strings"
+	"sync"
+	"testing"
+
+	"barnabas/cmd/barnabas/internal/cli"
+)
+
+// shapeTest is a run of barnabas chaos on a service of serve.
+type shapeTest struct {
+	flags      string
+	shape      string
+	misbehaves bool
+	code       int
+	want       string
+}
+
+// runShapeTests ignores -parallel, because the runs spend nearly all their time waiting.
+func runShapeTests(t *testing.T, tests map[string]shapeTest) {
+	var runs sync.WaitGroup
+	for name, test := range tests {
+		runs.Go(func() { t.Run(name, test.run) })
+	}
+	runs.Wait()
+}
+
+func (s shapeTest) run(t *testing.T) {
+	h, mode, flags := newHarness(), []string{s.shape}, strings.Fields(s.flags)
+	if s.misbehaves {
+		mode = append(mode, t.TempDir())
+	}
+	assertResult(t, h, runShape(h, flags, mode...), s.code, s.want)
+}
+
+const bothTopics = "--input orders --output invoices "
+
+func TestShapesBetweenTopics(t *testing.T) {
+	t.Parallel()
+	runShapeTests(t, map[string]shapeTest{
+		"routing": {flags: bothTopics + "--input refunds --output credits", shape: "none", want: "holds: 50 inputs"},
+		"filter":  {flags: bothTopics + "--trust-baseline", shape: "filter", want: "holds: 50 inputs"},
+		"unstable filter": {
+			flags: bothTopics + "--trust-baseline", shape: "filter", misbehaves: true,
+			code: cli.ExitFailure, want: "two runs without faults differ",
+		},
+		"lossy fan-out": {
+			flags: bothTopics, shape: "fan-out", misbehaves: true,
+			code: cli.ExitViolation, want: `input "record-20" at offset 19 of orders-0 has 1 `,
+		},
+		"stuck retry": {
+			flags: bothTopics + "--topic retry --timeout 10s", shape: "retry", misbehaves: true,
+			code: cli.ExitFailure, want: "seed 1: at-least-once is inconclusive",
+		},
+	})
+}

@@ -1,0 +1,84 @@
+package chaos
+
+import (
+	"fmt"
+	"time"
+
+	"barnabas/cmd/barnabas/internal/client"
+)
+
+const (
+	warmUpInterval = time.Second // between the first inputs
+
+	// maxUnmatchedInputs is the number of inputs after which outputs with other IDs show a wrong --match.
+	maxUnmatchedInputs = 5
+
+	// maxJoinWait limits the wait for further instances, some of which may get no partition.
+	maxJoinWait = 10 * time.Second
+)
+
+var fetchRequests = []string{"Fetch", "ShareFetch"}
+
+// warmUp feeds single records until the service has processed one. No fault is injected before, so
+// every failure here is one of the setup.
+func (r *seedRun) warmUp() error {
+	r.setStatus("waiting for the service's first output")
+	var fedAt time.Time
+	for end := time.Now().Add(r.timeout); sleep(r.ctx, pollInterval); {
+		// Nothing is fed earlier, because the service may start at the end of the topic.
+		isReady := r.service.countSenders(fetchRequests...) > 0
+		if isReady && fedAt.IsZero() && r.isBaseline {
+			r.awaitAllInstances()
+			end = time.Now().Add(r.timeout)
+		}
+		if isReady && time.Since(fedAt) >= warmUpInterval {
+			fedAt = time.Now()
+			r.feeder.sendUpTo(r.ctx, int(r.feeder.sent.Load())+1)
+		}
+		found, err := r.takeSnapshot()
+		isLate := time.Now().After(end)
+		switch exit := r.service.firstExit(); {
+		case exit != nil:
+			return fmt.Errorf("the program has exited before any fault: %w%s", exit, r.service.describeOutput())
+		case err != nil && isLate:
+			return err
+		case err != nil:
+		case r.hasProcessedInput(found):
+			return nil
+		case found.output.count > 0 && (found.input.count >= maxUnmatchedInputs || isLate && found.input.count > 0):
+			return r.checkSetup(found)
+		case isLate:
+			return fmt.Errorf("%s%s", r.explainNoOutput(), r.service.describeOutput())
+		}
+	}
+	return errInterrupted
+}
+
+// awaitAllInstances keeps the first rebalances, which can duplicate records, out of the baseline.
+func (r *seedRun) awaitAllInstances() {
+	for end := time.Now().Add(maxJoinWait); r.service.countSenders(fetchRequests...) < r.instances; {
+		if time.Now().After(end) || !sleep(r.ctx, pollInterval) {
+			return
+		}
+	}
+}
+
+func (r *seedRun) hasProcessedInput(found *snapshot) bool {
+	mayHaveNoOutput := r.trustsBaseline && found.input.count >= maxUnmatchedInputs
+	return found.matched > 0 || mayHaveNoOutput
+}
+
+func (r *seedRun) explainNoOutput() string {
+	switch {
+	case r.service.countSenders("ApiVersions", "Metadata") == 0:
+		return fmt.Sprintf("the program has not connected within %v; it must read the addresses from %s or KAFKA_BOOTSTRAP_SERVERS",
+			r.timeout, client.BootstrapServerEnv)
+	case r.service.countSenders(fetchRequests...) == 0:
+		return fmt.Sprintf("the program has connected, but has not consumed within %v; does it read topic %s?",
+			r.timeout, quoteTopics(r.inputs))
+	case r.hasWorked:
+		return "the program has written no output, unlike in the baseline; every run feeds the same IDs, so it needs a fresh state"
+	}
+	return fmt.Sprintf("the program has committed no record to %s; does it read topic %s, and accept its records? "+
+		"--file feeds your own", describeTopics(r.outputs...), quoteTopics(r.inputs))
+}
