@@ -19,15 +19,16 @@ func (e *experiment) runBaseline(ctx context.Context) *seedRun {
 		return first
 	}
 	e.baseline = first.found
-	if n := countUnmatched(first.found); n > 0 {
+	if n := countUnmatched(first.found); n > 0 && e.checkCommand == "" {
 		e.p.Logf("warning: %s without an input's ID will not be checked", cli.Pluralize(n, "output"))
 	}
 	isIrregular := func(x *entry) bool { return len(x.inputs) > 0 && len(x.outputs) != len(x.inputs) }
-	if !slices.ContainsFunc(first.found.entries, isIrregular) {
+	isOneToOne := !e.matchesIDs() || !slices.ContainsFunc(first.found.entries, isIrregular)
+	if isOneToOne && e.checkCommand == "" { // a check is repeated, because leftover state would fail it
 		return first
 	}
 	second := e.runWithoutFaults(ctx)
-	if second.result == nil {
+	if second.result == nil || isOneToOne {
 		return second
 	}
 	switch difference := describeDifference(first.found, second.found); {
@@ -37,7 +38,9 @@ func (e *experiment) runBaseline(ctx context.Context) *seedRun {
 	default:
 		e.p.Logf("warning: %s, so only one output of each input is required", difference)
 		e.baseline = nil
-		return first
+		if second.result.count(failedCheck) == 0 {
+			return first
+		}
 	}
 	return second
 }
@@ -59,6 +62,8 @@ func (e *experiment) runWithoutFaults(ctx context.Context) *seedRun {
 // suggestSetup names the flags that may describe the service better, as the end of a message.
 func (r *seedRun) suggestSetup() string {
 	switch {
+	case r.hasWorked:
+		return "\nThe first run passed; " + freshStateAdvice + "."
 	case r.result.count(delivery.Lost) > 0:
 		return "\nIf it also writes to other topics, such as a dead-letter topic, add an --output for each. " +
 			"If it filters records, add --trust-baseline."
@@ -70,7 +75,7 @@ func (r *seedRun) suggestSetup() string {
 
 func countUnmatched(found *snapshot) (outputs int) {
 	for _, e := range found.entries {
-		if len(e.inputs) == 0 {
+		if len(e.inputs)+e.unconfirmed == 0 {
 			outputs += len(e.outputs)
 		}
 	}
@@ -81,7 +86,7 @@ func countUnmatched(found *snapshot) (outputs int) {
 func describeDifference(first, second *snapshot) string {
 	for _, a := range first.entries {
 		b := second.byID[a.id]
-		if b == nil || len(a.inputs) == 0 || len(a.inputs) != len(b.inputs) {
+		if b == nil || !hasSameInputs(a, b) {
 			continue
 		}
 		if !maps.Equal(countBy(a, topicOf), countBy(b, topicOf)) {

@@ -29,6 +29,13 @@ fan-out, --trust-baseline expects as many outputs of each input as the baseline 
 The program gets the brokers' addresses in BARNABAS_BOOTSTRAP_SERVER and KAFKA_BOOTSTRAP_SERVERS.
 BARNABAS_INSTANCE has its instance's name, which suits transactional.id. If the program exits once
 the faults have begun, it is restarted. Other topics are created on first use, or with --topic.
+BARNABAS_STATE_DIR is a directory that is empty at the start of each run. With --schema-registry,
+SCHEMA_REGISTRY_URL is set. These commands run in a shell, with the same addresses and directory:
+  --setup           runs before the program starts; it may also register the schemas of the inputs
+  --input-command   gets the value on stdin, BARNABAS_ID and BARNABAS_KEY; exit code 0 means accepted
+  --output-command  prints all outputs so far, one on a line: the ID, and optionally a tab and more
+  --check           reads the files BARNABAS_INPUTS and BARNABAS_OUTPUTS, which have lines as from
+                    consume --output json; exit code 0 means correct, and 1 a violation
 
 --faults selects among these:
   brokers     kill, stop, pause or partition a broker, cut its power, or slow, fill or fail its disk
@@ -71,11 +78,13 @@ type experiment struct {
 	duration, timeout              time.Duration
 	faults, configs, topics        []string
 	pageFile, junitFile            string
-	isVerbose                      bool
+	setupCommand                   string
+	isVerbose, hasRegistry         bool
 
 	groups        groupWatcher
 	hasWorked     bool          // a baseline has passed
 	baselineDelay time.Duration // how long an output took there, after all input was committed
+	initialLines  []string      // of --output-command, before the first baseline
 }
 
 // The limits of the flags. Each instance is a process, and the brokers keep all records in memory.
@@ -104,6 +113,11 @@ func prepareChaos(p *cli.Program, flags *pflag.FlagSet) func() int {
 	flags.StringArrayVar(&e.topics, "topic", nil, "also create this `topic` (repeatable)")
 	flags.StringArrayVar(&e.configs, "set", nil, "a broker config: `key=value` (repeatable)")
 	flags.BoolVar(&e.trustsBaseline, "trust-baseline", false, "expect as many outputs of each input as without faults")
+	flags.StringVar(&e.inputCommand, "input-command", "", "run this `command` for each input, instead of writing an --input")
+	flags.StringVar(&e.outputCommand, "output-command", "", "a `command` that prints the ID of each output on a line")
+	flags.StringVar(&e.checkCommand, "check", "", "a `command` that checks the outputs, instead of or besides --expect")
+	flags.StringVar(&e.setupCommand, "setup", "", "a `command` that resets the service's state before each run")
+	flags.BoolVar(&e.hasRegistry, "schema-registry", false, "serve a schema registry, and encode and decode records with it")
 	e.source.register(flags)
 	flags.StringVar(&e.pageFile, "report", "barnabas-chaos.html", "the `file` for a failure's timeline, or none")
 	flags.StringVar(&e.junitFile, "junit", "barnabas-chaos.xml", "the `file` for JUnit XML, or none; if not given, only a failure writes it")
@@ -143,7 +157,18 @@ func (e *experiment) validate() error {
 			return err
 		}
 	}
+	for _, name := range []string{"input-command", "output-command", "check", "setup"} {
+		if f := e.flags.Lookup(name); f.Changed && strings.TrimSpace(f.Value.String()) == "" {
+			return cli.Usagef("--%s is empty", name)
+		}
+	}
 	switch {
+	case e.inputCommand != "" && len(e.inputs) > 0:
+		return cli.Usagef("--input-command cannot be combined with --input")
+	case e.trustsBaseline && !e.matchesIDs():
+		return cli.Usagef("--trust-baseline has no effect on --check; add --expect")
+	case len(e.outputs) == 0 && e.flags.Changed("match-output"):
+		return cli.Usagef("--match-output does not apply to --output-command, whose lines begin with the ID")
 	case len(e.program) == 0:
 		return cli.Usagef("no program; put it after --, as in -- python service.py")
 	case e.flags.Changed("seed") && (e.flags.Changed("seeds") || e.flags.Changed("first-seed")):

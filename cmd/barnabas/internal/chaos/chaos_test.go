@@ -29,6 +29,11 @@ func TestMain(m *testing.M) {
 	case "idle":
 		listener, _ := net.Listen("tcp", "127.0.0.1:0")
 		_, _ = listener.Accept()
+	case "register":
+		if err := registerSchema(); err != nil {
+			fmt.Println(err)
+			os.Exit(1)
+		}
 	case "parent":
 		_ = exec.Command(os.Args[0], "service", "child", os.Args[3]).Run()
 	case "child":
@@ -154,13 +159,16 @@ func TestBadInputIsRejectedBeforeAnythingStarts(t *testing.T) {
 		"--match header":        "want key, value, header:NAME or json:FIELD",
 		"--input orders":        "is given twice",
 		"--input b --file-format json --file " + write(`{"topic":"c","value":""}`): `topic "c" is not an --input`,
-		"--seed 3":                   "cannot be combined",
-		"--instances 17":             "want 1 to 16",
-		"--rate 1000000":             "at most 200000 records",
-		"-K :":                       "no --file",
-		"--file " + write("\n"):      "has no records",
-		"--file " + write("one\n"):   "line 1 has no key",
-		"--file " + write("") + "-x": "orders-x",
+		"--check=":                      "--check is empty",
+		"--input-command true":          "cannot be combined with --input",
+		"--check true --trust-baseline": "has no effect",
+		"--seed 3":                      "cannot be combined",
+		"--instances 17":                "want 1 to 16",
+		"--rate 1000000":                "at most 200000 records",
+		"-K :":                          "no --file",
+		"--file " + write("\n"):         "has no records",
+		"--file " + write("one\n"):      "line 1 has no key",
+		"--file " + write("") + "-x":    "orders-x",
 
 		"--file-format json --file " + write(`{"key":"a","value":""}`+"\n{"): "line 2: ",
 		"--expect ordered --match value -K : --file " + write("a:1\nb:2\n"):  "cannot check the order",

@@ -32,6 +32,8 @@ type check struct {
 	// Only chaos sets these.
 	baseline       *snapshot // of the run without faults
 	trustsBaseline bool      // an input needs as many outputs as in the baseline, even none
+
+	inputCommand, outputCommand, checkCommand string
 }
 
 // register declares the flags. The function that it returns validates them.
@@ -48,6 +50,9 @@ func (c *check) register(flags *pflag.FlagSet) (validate func() error) {
 		}
 		if len(*expect) == 0 {
 			return cli.Usagef("--expect is empty")
+		}
+		if c.checkCommand != "" && !flags.Changed("expect") {
+			*expect = nil
 		}
 		for _, word := range *expect {
 			if err := cli.OneOf("expect", word, "at-least-once", "exactly-once", "ordered"); err != nil {
@@ -72,7 +77,7 @@ func (c *check) validateTopics() error {
 	switch {
 	case len(c.outputs) > 1 && slices.Contains(c.outputs, "json"):
 		return cli.Usagef("--output names a topic here; use --json for JSON")
-	case len(c.inputs) == 0 || len(c.outputs) == 0 || slices.Contains(all, ""):
+	case len(c.sources()) == 0 || len(c.destinations()) == 0 || slices.Contains(all, ""):
 		return cli.Usagef("want an --input TOPIC and an --output TOPIC")
 	}
 	for at, topic := range all {
@@ -86,6 +91,25 @@ func (c *check) validateTopics() error {
 	return nil
 }
 
+// sources returns the topics that the positions of inputs can have.
+func (c *check) sources() []string {
+	if c.inputCommand != "" {
+		return []string{inputCommandTopic}
+	}
+	return c.inputs
+}
+
+// destinations returns the topics that the positions of outputs can have.
+func (c *check) destinations() []string {
+	if c.outputCommand != "" {
+		return append(slices.Clone(c.outputs), outputCommandTopic)
+	}
+	return c.outputs
+}
+
+// matchesIDs is false if --check alone gives the verdict.
+func (c *check) matchesIDs() bool { return len(c.expected) > 0 }
+
 func (c *check) expects(e delivery.Expectation) bool { return slices.Contains(c.expected, e) }
 
 // guarantees names the expectations in a message.
@@ -93,6 +117,9 @@ func (c *check) guarantees() string {
 	var words []string
 	for _, e := range c.expected {
 		words = append(words, string(e))
+	}
+	if c.checkCommand != "" {
+		words = append(words, "the check")
 	}
 	return strings.Join(words, " and ")
 }

@@ -17,20 +17,25 @@ func (c *check) compare(e *entry) (kind delivery.Kind, message string) {
 	if c.baseline != nil {
 		base = c.baseline.byID[e.id]
 	}
-	isComparable := in > 0 && base != nil && len(base.inputs) == in
+	isComparable := base != nil && hasSameInputs(e, base)
 	switch {
 	case isComparable && len(base.outputs) != in:
 		return c.compareToBaseline(e, base)
-	case !isComparable && in > 0 && c.trustsBaseline:
+	case !isComparable && in+e.unconfirmed > 0 && c.trustsBaseline:
 		return "", ""
-	case in == out, in < out && !c.expects(delivery.ExactlyOnce):
+	case in <= out && out <= in+e.unconfirmed, in < out && !c.expects(delivery.ExactlyOnce):
 		return "", ""
-	case in == 0:
+	case in+e.unconfirmed == 0:
 		return delivery.Unexpected, fmt.Sprintf("output %q at %v has no input", e.id, e.outputs[0])
 	case out == 0:
 		return delivery.Lost, c.describeNoOutput(e)
 	}
-	return kindOf(out, in), fmt.Sprintf("input %q has %d outputs instead of %d, at %s", e.id, out, in, list(e.outputs))
+	return kindOf(out, in), fmt.Sprintf("input %q has %d outputs instead of %d, at %s", e.id, out, in+e.unconfirmed, list(e.outputs))
+}
+
+// hasSameInputs reports whether two runs have certainly had the same inputs with one ID.
+func hasSameInputs(a, b *entry) bool {
+	return len(a.inputs) > 0 && len(a.inputs) == len(b.inputs) && a.unconfirmed+b.unconfirmed == 0
 }
 
 func kindOf(got, want int) delivery.Kind {
@@ -41,10 +46,15 @@ func kindOf(got, want int) delivery.Kind {
 }
 
 func (c *check) describeNoOutput(e *entry) string {
-	return fmt.Sprintf("input %q at %v has no output in %s", e.id, e.inputs[0], describeTopics(c.outputs...))
+	return fmt.Sprintf("input %q at %v has no output in %s", e.id, e.inputs[0], describeTopics(c.destinations()...))
 }
 
-func describeTopics(topics ...string) string { return "topic " + strings.Join(topics, " or ") }
+func describeTopics(topics ...string) string {
+	if slices.Equal(topics, []string{outputCommandTopic}) {
+		return outputCommandTopic
+	}
+	return "topic " + strings.Join(topics, " or ")
+}
 
 // compareToBaseline compares an input that is filtered or fanned out.
 func (c *check) compareToBaseline(e, base *entry) (kind delivery.Kind, message string) {
@@ -111,8 +121,8 @@ func list(outputs []output) string {
 // checkOrder checks each output topic against each input topic. isCheckable is false if no order of
 // the outputs would have been a violation.
 func (c *check) checkOrder(found *snapshot) (reordered []delivery.Violation, isCheckable bool) {
-	for _, from := range c.inputs {
-		for _, to := range c.outputs {
+	for _, from := range c.sources() {
+		for _, to := range c.destinations() {
 			checker := newOrderChecker(found, from, to)
 			isCheckable = isCheckable || checker.CanCheckOrder()
 			for _, v := range checker.Violations(delivery.Ordered) {
@@ -128,7 +138,7 @@ func (c *check) checkOrder(found *snapshot) (reordered []delivery.Violation, isC
 func newOrderChecker(found *snapshot, from, to string) *delivery.Checker {
 	checker := delivery.NewChecker(from, to)
 	for _, e := range found.entries {
-		if len(e.inputs) != 1 || e.inputs[0].topic != from {
+		if len(e.inputs) != 1 || e.unconfirmed > 0 || e.inputs[0].topic != from {
 			continue
 		}
 		checker.AddInput(e.id, []byte(e.key), delivery.Position{Partition: e.inputs[0].partition, Offset: e.inputs[0].offset})

@@ -16,6 +16,9 @@ var errNoOrder = errors.New("cannot check the order: no two inputs have the same
 // work nor removed records can explain it.
 func (c *check) evaluate(found *snapshot, p *progress) *result {
 	r := newResult(found)
+	if !c.matchesIDs() {
+		return r
+	}
 	c.evaluateCounts(r, found, p)
 	if c.expects(delivery.Ordered) {
 		reordered, isCheckable := c.checkOrder(found)
@@ -41,7 +44,7 @@ func (c *check) evaluate(found *snapshot, p *progress) *result {
 func (c *check) evaluateCounts(r *result, found *snapshot, p *progress) {
 	lossDoubt := cmp.Or(found.output.removal, found.output.openTransaction, p.backlog, p.unknown)
 	surplusDoubt := cmp.Or(found.input.removal, found.input.openTransaction)
-	processed, pendingReason, surplus := lastProcessed(found), "", 0
+	processed, pendingReason, surplus := c.lastProcessed(found), "", 0
 	for _, e := range found.entries {
 		kind, message := c.compare(e)
 		switch {
@@ -65,7 +68,8 @@ func (c *check) evaluateCounts(r *result, found *snapshot, p *progress) {
 }
 
 // lastProcessed returns the offset of each partition's last input that certainly has an output.
-func lastProcessed(found *snapshot) map[topicPartition]int64 {
+// It omits a partition whose final inputs lack outputs, because the service may be stuck there.
+func (c *check) lastProcessed(found *snapshot) map[topicPartition]int64 {
 	last := make(map[topicPartition]int64)
 	for _, e := range found.entries {
 		if len(e.outputs) < len(e.inputs) {
@@ -73,6 +77,16 @@ func lastProcessed(found *snapshot) map[topicPartition]int64 {
 		}
 		for _, in := range e.inputs {
 			last[in.topicPartition] = max(last[in.topicPartition], in.offset)
+		}
+	}
+	for _, e := range found.entries {
+		for _, in := range e.inputs {
+			if offset, exists := last[in.topicPartition]; !exists || in.offset < offset {
+				continue
+			}
+			if kind, _ := c.compare(e); kind == delivery.Lost {
+				delete(last, in.topicPartition)
+			}
 		}
 	}
 	return last
@@ -87,7 +101,7 @@ func (p *progress) whyPending(e *entry, processed map[topicPartition]int64) stri
 			return cmp.Or(p.inputLag, fmt.Sprintf("%v is not committed", in))
 		}
 		if !hasGroup && processed[in.topicPartition] <= in.offset {
-			return fmt.Sprintf("no group has committed %v, and no later input has an output", in)
+			return fmt.Sprintf("no group has committed %v, and the last inputs have no output either", in)
 		}
 	}
 	return ""
@@ -98,7 +112,7 @@ func (c *check) checkSetup(found *snapshot) error {
 	switch {
 	case found.input.count == 0:
 		return fmt.Errorf("input topic %s has no committed records", quoteTopics(c.inputs))
-	case found.matched == 0 && found.output.count > 0:
+	case found.matched == 0 && found.output.count > 0 && c.matchesIDs():
 		return fmt.Errorf("no output matches an input: the first input has the ID %.100q, and the first output %.100q; "+
 			"choose the IDs with --match and --match-output", found.input.firstID, found.output.firstID)
 	}

@@ -5,6 +5,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/twmb/franz-go/pkg/kgo"
+
 	"barnabas/sim/clustertest"
 	"barnabas/sim/delivery"
 )
@@ -14,10 +16,10 @@ var inputPartition = topicPartition{topic: "in"}
 // oneInput returns a snapshot of one input, with outputs of the form TOPIC=VALUE.
 func oneInput(outputs string) *snapshot {
 	found := newSnapshot()
-	found.addInput("a", nil, position{topicPartition: inputPartition})
+	found.addInput("a", &kgo.Record{}, position{topicPartition: inputPartition})
 	for word := range strings.FieldsSeq(outputs) {
 		topic, value, _ := strings.Cut(word, "=")
-		found.addOutput("a", nil, []byte(value), position{topicPartition: topicPartition{topic: topic}})
+		found.addOutput("a", &kgo.Record{Value: []byte(value)}, position{topicPartition: topicPartition{topic: topic}})
 	}
 	return found
 }
@@ -76,6 +78,7 @@ func TestADoubtAffectsOnlyTheVerdictsThatItCouldChange(t *testing.T) {
 
 func TestALossWaitsForRestartsAndForTheDelayOfTheBaseline(t *testing.T) {
 	r := &seedRun{experiment: &experiment{baselineDelay: time.Minute}}
+	r.expected = []delivery.Expectation{delivery.AtLeastOnce}
 	r.result = r.evaluate(oneInput(""), caughtUp())
 	for _, row := range []struct {
 		quiet             time.Duration
@@ -95,5 +98,30 @@ func TestAPassListsItsFaultsAndWindows(t *testing.T) {
 	const want = "  brokers: Pause (1)\n  instances: Kill after Produce (1)\n  requests: Fetch (3)\n  not tried: aborts"
 	if got := r.describeTried(); !strings.HasPrefix(got, want) {
 		t.Errorf("got:\n%s\nwant:\n%s", got, want)
+	}
+}
+
+func TestAnUnconfirmedInputMayHaveOneOutputOrNone(t *testing.T) {
+	c := check{expected: []delivery.Expectation{delivery.ExactlyOnce}}
+	for outputs, want := range []delivery.Kind{"", "", delivery.Duplicated} {
+		if got, _ := c.compare(&entry{unconfirmed: 1, outputs: make([]output, outputs)}); got != want {
+			t.Errorf("%d outputs: got %q, want %q", outputs, got, want)
+		}
+	}
+}
+
+func TestWithoutOffsetsALossNeedsAnOutputOfTheLastInput(t *testing.T) {
+	c := check{expected: []delivery.Expectation{delivery.AtLeastOnce}}
+	for outputs, want := range map[string]verdict{"abc": holds, "bc": violated, "ab": inconclusive, "b": inconclusive} {
+		found := newSnapshot()
+		for n, id := range "abc" {
+			found.addInput(string(id), &kgo.Record{}, position{inputPartition, int64(n)})
+		}
+		for _, id := range outputs {
+			found.addOutput(string(id), &kgo.Record{}, position{})
+		}
+		if got := c.evaluate(found, &progress{}).Verdict; got != want {
+			t.Errorf("outputs %q: got %s, want %s", outputs, got, want)
+		}
 	}
 }

@@ -21,6 +21,8 @@ const (
 // depend on how the feeder's requests end.
 type feeder struct {
 	*experiment
+	command  commandInput
+	encoders encoders
 	cluster  *client.ClusterFlags
 	producer *kgo.Client
 	sent     atomic.Int64
@@ -28,8 +30,11 @@ type feeder struct {
 	aborted  map[string]bool // the IDs that also have an aborted copy
 }
 
-func newFeeder(e *experiment, cluster *client.ClusterFlags) (f *feeder, err error) {
-	f = &feeder{experiment: e, cluster: cluster, aborted: make(map[string]bool)}
+func newFeeder(r *seedRun, cluster *client.ClusterFlags) (f *feeder, err error) {
+	f = &feeder{experiment: r.experiment, command: commandInput{run: r}, cluster: cluster, aborted: make(map[string]bool)}
+	if f.encoders, err = r.loadEncoders(); err != nil {
+		return nil, err
+	}
 	f.producer, err = f.newProducer(kgo.MaxBufferedRecords(maxInputRecords))
 	return f, err
 }
@@ -42,21 +47,38 @@ func (f *feeder) newProducer(options ...kgo.Opt) (*kgo.Client, error) {
 }
 
 // sendUpTo produces the next records, until that many have been sent or none is left.
-func (f *feeder) sendUpTo(ctx context.Context, count int) {
-	for int(f.sent.Load()) < min(count, f.source.total(f.duration)) {
-		f.producer.Produce(ctx, f.source.record(int(f.sent.Add(1)-1)), func(_ *kgo.Record, err error) {
-			if err != nil {
-				f.failure.CompareAndSwap(nil, &err)
-			}
-		})
+func (f *feeder) sendUpTo(ctx context.Context, count int) (err error) {
+	for err == nil && int(f.sent.Load()) < min(count, f.source.total(f.duration)) {
+		r := f.source.record(int(f.sent.Add(1) - 1))
+		if f.inputCommand != "" {
+			err = f.command.send(r)
+		} else {
+			err = f.produce(ctx, r)
+		}
 	}
+	return err
+}
+
+func (f *feeder) produce(ctx context.Context, r *kgo.Record) error {
+	if err := f.encoders.encode(r); err != nil {
+		return err
+	}
+	f.producer.Produce(ctx, r, func(_ *kgo.Record, err error) {
+		if err != nil {
+			f.failure.CompareAndSwap(nil, &err)
+		}
+	})
+	return nil
 }
 
 // run spreads records over a period until count have been sent, and waits for their acknowledgements.
 func (f *feeder) run(ctx context.Context, count int, period time.Duration) error {
 	first, start := int(f.sent.Load()), time.Now()
 	for int(f.sent.Load()) < count && sleep(ctx, feedInterval) {
-		f.sendUpTo(ctx, first+int(float64(count-first)*min(1, time.Since(start).Seconds()/period.Seconds())))
+		due := first + int(float64(count-first)*min(1, time.Since(start).Seconds()/period.Seconds()))
+		if err := f.sendUpTo(ctx, due); err != nil {
+			return err
+		}
 	}
 	ctx, cancel := context.WithTimeout(ctx, max(f.timeout, client.RetryTimeout))
 	defer cancel()
@@ -98,6 +120,9 @@ func (f *feeder) abortCopy(ctx context.Context, producer *kgo.Client) error {
 	r := f.source.record(int(f.sent.Load()) - 1)
 	id, _ := f.inputID.id(r)
 	f.aborted[id] = true
+	if err := f.encoders.encode(r); err != nil {
+		return err
+	}
 	if err := producer.BeginTransaction(); err != nil {
 		return err
 	}

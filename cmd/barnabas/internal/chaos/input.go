@@ -66,7 +66,7 @@ func (s *inputSource) validate(flags *pflag.FlagSet, duration time.Duration) (er
 
 // load reads the file, if there is one, and verifies that its records can be checked.
 func (s *inputSource) load(p *cli.Program, c *check) error {
-	s.id, s.topics = c.inputID, c.inputs
+	s.id, s.topics = c.inputID, c.sources()
 	if s.file == "" {
 		return nil
 	}
@@ -103,7 +103,7 @@ func (s *inputSource) load(p *cli.Program, c *check) error {
 			return fmt.Errorf("%s: line %d: %w", s.file, number, err)
 		}
 		id, hasID := s.id.id(r)
-		if !hasID {
+		if !hasID && c.matchesIDs() {
 			return fmt.Errorf("%s: line %d has no %v; see --key-separator and --match", s.file, number, s.id)
 		}
 		flawless.AddInput(id, r.Key, delivery.Position{})

@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"strings"
+	"time"
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
@@ -46,15 +47,20 @@ func (m matcher) id(r *kgo.Record) (string, bool) {
 	case "value":
 		id = r.Value
 	case "header":
-		for _, h := range r.Headers {
-			if h.Key == m.name {
-				id = h.Value
-			}
-		}
+		id = lastHeader(r, m.name)
 	case "json":
 		return jsonField(r.Value, m.name)
 	}
 	return string(id), id != nil
+}
+
+func lastHeader(r *kgo.Record, name string) (value []byte) {
+	for _, h := range r.Headers {
+		if h.Key == name {
+			value = h.Value
+		}
+	}
+	return value
 }
 
 // jsonField returns a string's content, or the text of any other value, so that the number 17
@@ -71,11 +77,14 @@ func jsonField(value json.RawMessage, path string) (string, bool) {
 		}
 		value = fields[name]
 	}
-	var text string
+	return unquote(value), true
+}
+
+func unquote(value json.RawMessage) (text string) {
 	if json.Unmarshal(value, &text) != nil {
-		text = string(value)
+		return string(value)
 	}
-	return text, true
+	return text
 }
 
 // maxRecordBytes bounds the memory for one record.
@@ -90,7 +99,7 @@ func decode(scanned *batches.Record) (r *kgo.Record, err error) {
 		left -= size
 		return bytes.Clone(start)
 	}
-	r = &kgo.Record{Key: field(), Value: field()}
+	r = &kgo.Record{Key: field(), Value: field(), Timestamp: time.UnixMilli(scanned.Timestamp)}
 	for n := scanned.HeaderCount(); n > 0 && left >= 0; n, left = n-1, left-headerOverhead {
 		r.Headers = append(r.Headers, kgo.RecordHeader{Key: string(field()), Value: field()})
 	}

@@ -14,13 +14,15 @@ import (
 	"barnabas/cmd/barnabas/internal/batches"
 	"barnabas/cmd/barnabas/internal/client"
 	"barnabas/core/record"
+	"barnabas/net/registry/serde"
 )
 
 // reader takes snapshots of a cluster's topics.
 type reader struct {
 	*check
 	session  *client.Session
-	onRecord func(*kgo.Record) // may be nil
+	schemas  *serde.Client // may be nil
+	onRecord func()        // may be nil
 }
 
 // read adds the committed records of the input and output topics to a snapshot.
@@ -36,10 +38,10 @@ func (r reader) read(found *snapshot) error {
 	}
 	err = r.readSide(&found.input, inputs, func(in *kgo.Record, at position) error {
 		id, hasID := r.inputID.id(in)
-		if !hasID {
+		if !hasID && r.matchesIDs() {
 			return fmt.Errorf("has no %v; choose its ID with --match", r.inputID)
 		}
-		found.addInput(id, in.Key, at)
+		found.addInput(id, in, at)
 		return nil
 	})
 	if err != nil {
@@ -50,7 +52,7 @@ func (r reader) read(found *snapshot) error {
 		if !hasID {
 			id = fmt.Sprintf("(no %v)", r.outputID)
 		}
-		found.addOutput(id, out.Key, out.Value, at)
+		found.addOutput(id, out, at)
 		return nil
 	})
 }
@@ -82,11 +84,14 @@ func (r reader) readSide(s *side, ranges []stableRange, add func(*kgo.Record, po
 
 func (r reader) readRecord(scanned *batches.Record, at position, add func(*kgo.Record, position) error) error {
 	decoded, err := decode(scanned)
+	if err == nil && r.schemas != nil {
+		err = decodeSchemas(r.session.Ctx, r.schemas, decoded)
+	}
 	if err != nil {
 		return err
 	}
 	if r.onRecord != nil {
-		r.onRecord(decoded)
+		r.onRecord()
 	}
 	return add(decoded, at)
 }

@@ -54,12 +54,12 @@ func (r *result) addDoubt(doubt, reason string) {
 }
 
 // missing counts the problems that further outputs could resolve.
-func (r *result) missing() int { return r.pending + r.count(delivery.Lost) }
+func (r *result) missing() int { return r.pending + r.count(delivery.Lost) + r.count(failedCheck) }
 
 // maxShownViolations limits the violations of each kind in text. JSON has all of them.
 const maxShownViolations = 5
 
-var kinds = []delivery.Kind{delivery.Lost, delivery.Duplicated, delivery.Reordered, delivery.Unexpected}
+var kinds = []delivery.Kind{delivery.Lost, delivery.Duplicated, delivery.Reordered, delivery.Unexpected, failedCheck}
 
 func (r *result) count(kind delivery.Kind) (n int) {
 	for _, v := range r.Violations {
@@ -74,7 +74,7 @@ func (r *result) count(kind delivery.Kind) (n int) {
 func (r *result) summary() string {
 	parts := []string{cli.Pluralize(r.Inputs, "input"), cli.Pluralize(r.Outputs, "output")}
 	for _, kind := range kinds {
-		if n := r.count(kind); n > 0 {
+		if n := r.count(kind); n > 0 && kind != failedCheck {
 			parts = append(parts, fmt.Sprint(n, " ", kind))
 		}
 	}

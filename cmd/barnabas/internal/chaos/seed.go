@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"os"
 	"slices"
 	"strings"
 	"sync"
@@ -15,6 +16,8 @@ import (
 
 	"barnabas/cmd/barnabas/internal/cli"
 	"barnabas/cmd/barnabas/internal/client"
+	"barnabas/cmd/barnabas/internal/schemaregistry"
+	"barnabas/net/registry/serde"
 	"barnabas/sim/clustertest"
 	"barnabas/sim/delivery"
 	"barnabas/sim/page"
@@ -26,11 +29,15 @@ type seedRun struct {
 	seed       uint64
 	isBaseline bool // no fault is injected
 
-	ctx     context.Context
-	session *client.Session
-	feeder  *feeder
-	service *service
-	status  atomic.Pointer[func() string] // for the progress line
+	ctx       context.Context
+	dir       string // temporary
+	addresses []string
+	registry  *schemaregistry.Server // nil without --schema-registry, like schemas
+	schemas   *serde.Client
+	session   *client.Session
+	feeder    *feeder
+	service   *service
+	status    atomic.Pointer[func() string] // for the progress line
 
 	hasStarted   bool // the faults have begun
 	found        *snapshot
@@ -41,6 +48,8 @@ type seedRun struct {
 	windows      map[string]int
 	timeline     *page.Page
 	took         time.Duration
+
+	digestWhenHealed uint64 // of the outputs before the last inputs; only with --check
 }
 
 func (r *seedRun) name() string {
@@ -52,6 +61,10 @@ func (r *seedRun) name() string {
 
 func (r *seedRun) run(ctx context.Context) {
 	r.ctx = ctx
+	if r.dir, r.err = os.MkdirTemp("", "barnabas-chaos-"); r.err != nil {
+		return
+	}
+	defer os.RemoveAll(r.dir)
 	e, start := r.experiment, time.Now()
 	options := clustertest.RunOptions{
 		Seed: r.seed, Brokers: e.brokers, Configs: append([]string{fmt.Sprint("num.partitions=", e.partitions)}, e.configs...),
@@ -107,7 +120,8 @@ func (r *seedRun) test(c *clustertest.Cluster) error {
 	for _, topic := range slices.Compact(slices.Sorted(slices.Values(slices.Concat(r.inputs, r.outputs, r.topics)))) {
 		c.CreateTopic(topic, int32(r.partitions))
 	}
-	cluster, err := client.NewClusterFlags(r.p, c.Addresses(), "")
+	r.addresses = c.Addresses()
+	cluster, err := client.NewClusterFlags(r.p, r.addresses, "")
 	if err == nil {
 		r.session, err = cluster.OpenSession(kgo.ClientID("")) // without an ID, it gets no lane on the timeline
 	}
@@ -115,11 +129,18 @@ func (r *seedRun) test(c *clustertest.Cluster) error {
 		return err
 	}
 	defer r.session.Close()
-	if r.feeder, err = newFeeder(r.experiment, cluster); err != nil {
+	defer r.closeRegistry()
+	if err := r.startRegistry(cluster, func(warning string) { c.Logf("schema registry: %s", warning) }); err != nil {
+		return err
+	}
+	if err := r.resetState(); err != nil {
+		return err
+	}
+	if r.feeder, err = newFeeder(r, cluster); err != nil {
 		return err
 	}
 	defer r.feeder.producer.Close()
-	r.service = startService(r.experiment, c)
+	r.service = startService(r, c)
 	return r.testService(c)
 }
 
@@ -139,6 +160,9 @@ func (r *seedRun) testService(c *clustertest.Cluster) error {
 	if r.found.output.count == 0 {
 		return errors.New(r.explainNoOutput() + r.service.describeOutput())
 	}
+	if note := r.feeder.command.describeFailures(r.found); note != "" {
+		r.result.Notes = append(r.result.Notes, note)
+	}
 	if r.result.Verdict == holds {
 		return nil
 	}
@@ -147,7 +171,7 @@ func (r *seedRun) testService(c *clustertest.Cluster) error {
 }
 
 func (e *experiment) abortsInput() bool {
-	return slices.Contains(e.faults, "aborts") && e.expects(delivery.ExactlyOnce)
+	return slices.Contains(e.faults, "aborts") && e.expects(delivery.ExactlyOnce) && e.inputCommand == ""
 }
 
 func (e *experiment) clusterFaults() (selected []clustertest.FaultKind) {
@@ -183,6 +207,12 @@ func (r *seedRun) feed(c *clustertest.Cluster) error {
 	if err := r.injectFaults(c, total-max(1, total/tailShare)); err != nil {
 		return err
 	}
+	if r.checkCommand != "" {
+		if found, err := r.takeSnapshot(); err == nil {
+			r.digestWhenHealed = found.digest
+		}
+	}
+	r.feeder.command.patientUntil = time.Now().Add(r.timeout)
 	return r.feeder.run(r.ctx, total, r.duration/tailShare)
 }
 

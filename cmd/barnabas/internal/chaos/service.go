@@ -12,8 +12,6 @@ import (
 	"sync"
 	"sync/atomic"
 
-	"barnabas/cmd/barnabas/internal/cli"
-	"barnabas/cmd/barnabas/internal/client"
 	"barnabas/sim/clustertest"
 )
 
@@ -34,17 +32,15 @@ type service struct {
 	exit error    // the first exit of a process
 }
 
-func startService(e *experiment, c *clustertest.Cluster) *service {
+func startService(r *seedRun, c *clustertest.Cluster) *service {
 	s := &service{}
-	for n := 1; n <= e.instances; n++ {
+	for n := 1; n <= r.instances; n++ {
 		s.instances = append(s.instances, c.Start(fmt.Sprint("instance-", n), func(_ context.Context, p *clustertest.Process) error {
 			s.processes.Add(1)
-			addresses := strings.Join(p.Addresses(), ",")
-			output := &processOutput{service: s, process: p, isUnlimited: e.isVerbose}
-			cmd := exec.Command(e.program[0], e.program[1:]...)
+			output := &processOutput{service: s, process: p, isUnlimited: r.isVerbose}
+			cmd := exec.Command(r.program[0], r.program[1:]...)
 			cmd.Stdout, cmd.Stderr = output, output
-			cmd.Env = append(slices.Clone(e.p.Environ),
-				client.BootstrapServerEnv+"="+addresses, "KAFKA_BOOTSTRAP_SERVERS="+addresses, "BARNABAS_INSTANCE="+p.Name())
+			cmd.Env = append(r.environment(p.Addresses()), "BARNABAS_INSTANCE="+p.Name())
 			err := cmp.Or(p.Exec(cmd), errors.New("exit status 0"))
 			output.endLine()
 			s.mu.Lock()
@@ -106,7 +102,7 @@ func (o *processOutput) Write(text []byte) (int, error) {
 }
 
 func (o *processOutput) endLine() {
-	line := cli.EscapeControls(strings.ReplaceAll(strings.TrimRight(string(o.line), "\r\n"), "\t", "    "))
+	line := printableLine(string(o.line))
 	if o.line = o.line[:0]; line == "" {
 		return
 	}

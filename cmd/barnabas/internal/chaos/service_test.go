@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kgo"
+	"github.com/twmb/franz-go/pkg/sr"
 )
 
 // serve runs a service of the given shape. With a directory as its argument, it counts its
@@ -30,10 +31,16 @@ func serve(shape string, arguments []string) {
 	consume("billing", []string{"orders", "refunds"}, func(r *kgo.Record) []string {
 		n, _ := strconv.Atoi(strings.TrimPrefix(string(r.Key), "record-"))
 		switch {
-		case shape == "lossy" && n == 20 && earlier > 0, shape == "filter" && n%2 == earlier:
+		case shape == "lossy" && n == 20 && earlier > 0, shape == "lossy-later" && n == 20 && earlier > 1,
+			shape == "filter" && n%2 == earlier:
 			return nil
 		case shape == "fan-out" && (n != 20 || earlier < 2):
 			return []string{"invoices", "invoices"}
+		case shape == "sink":
+			appendLine(filepath.Join(os.Getenv(stateDirEnv), "ledger"), r.Key)
+			return nil
+		case shape == "avro" && r.Value[0] != 0:
+			panic("the input is not encoded")
 		case shape == "retry" && n == 20:
 			return []string{"retry"}
 		case r.Topic == "refunds":
@@ -63,4 +70,22 @@ func consume(group string, topics []string, route func(*kgo.Record) []string) {
 	}
 	fmt.Println(err)
 	os.Exit(1)
+}
+
+func appendLine(path string, line []byte) {
+	file, err := os.OpenFile(path, os.O_APPEND|os.O_CREATE|os.O_WRONLY, 0o600)
+	if err != nil {
+		panic(err)
+	}
+	defer file.Close()
+	_, _ = fmt.Fprintf(file, "%s\r\n", line)
+}
+
+func registerSchema() error {
+	const order = `{"type":"record","name":"Order","fields":[{"name":"id","type":"string"},{"name":"number","type":"long"}]}`
+	client, err := sr.NewClient(sr.URLs(os.Getenv("SCHEMA_REGISTRY_URL")))
+	if err == nil {
+		_, err = client.CreateSchema(context.Background(), "orders-value", sr.Schema{Schema: order})
+	}
+	return err
 }

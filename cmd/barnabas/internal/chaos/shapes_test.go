@@ -11,6 +11,7 @@ import (
 // shapeTest is a run of barnabas chaos on a service of serve.
 type shapeTest struct {
 	flags      string
+	commands   []string // further flags, whose values have spaces
 	shape      string
 	misbehaves bool
 	code       int
@@ -27,7 +28,7 @@ func runShapeTests(t *testing.T, tests map[string]shapeTest) {
 }
 
 func (s shapeTest) run(t *testing.T) {
-	h, mode, flags := newHarness(), []string{s.shape}, strings.Fields(s.flags)
+	h, mode, flags := newHarness(), []string{s.shape}, append(strings.Fields(s.flags), s.commands...)
 	if s.misbehaves {
 		mode = append(mode, t.TempDir())
 	}

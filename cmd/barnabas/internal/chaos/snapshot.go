@@ -4,6 +4,17 @@ import (
 	"crypto/sha256"
 	"fmt"
 	"hash/maphash"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kgo"
+
+	"barnabas/cmd/barnabas/internal/text"
+)
+
+// The records of the user's commands have these in place of a topic. No topic's name has a space.
+const (
+	inputCommandTopic  = "the input command"
+	outputCommandTopic = "the output command"
 )
 
 // topicPartition names a partition.
@@ -21,6 +32,12 @@ type position struct {
 }
 
 func (p position) String() string {
+	switch p.topic {
+	case inputCommandTopic:
+		return fmt.Sprintf("call %d of %s", p.offset, p.topic)
+	case outputCommandTopic:
+		return fmt.Sprintf("line %d of %s", p.offset, p.topic)
+	}
 	return fmt.Sprintf("offset %d of %v", p.offset, p.topicPartition)
 }
 
@@ -36,6 +53,8 @@ type entry struct {
 	key     string // of the first input; "" if it has none
 	inputs  []position
 	outputs []output
+
+	unconfirmed int // further inputs, which may or may not have reached the service
 }
 
 // snapshot holds the inputs and outputs at one time. All inputs are added before the outputs, and
@@ -45,12 +64,17 @@ type snapshot struct {
 	byID          map[string]*entry
 	input, output side
 	matched       int // the inputs that have an output
+
+	unconfirmed side   // the inputs for which --input-command has failed
+	digest      uint64 // of all outputs, in any order
+	keepsJSON   bool
 }
 
 // side describes either the inputs or the outputs of a snapshot.
 type side struct {
-	count   int
-	firstID string
+	count     int
+	firstID   string
+	jsonLines []byte // the records, if the snapshot keeps them
 
 	// Why records may be missing from the snapshot, or "".
 	removal, openTransaction string
@@ -58,32 +82,48 @@ type side struct {
 
 func newSnapshot() *snapshot { return &snapshot{byID: make(map[string]*entry)} }
 
-func (s *snapshot) addInput(id string, key []byte, at position) {
+func (s *snapshot) addInput(id string, r *kgo.Record, at position) {
 	e := s.entry(id)
 	e.inputs = append(e.inputs, at)
 	if len(e.inputs) == 1 {
-		e.key = shorten(string(key))
+		e.key = shorten(string(r.Key))
 	}
-	s.input.add(e)
+	s.addTo(&s.input, e, r, at)
+}
+
+func (s *snapshot) addUnconfirmed(id string, r *kgo.Record, at position) {
+	e := s.entry(id)
+	e.unconfirmed++
+	s.addTo(&s.unconfirmed, e, r, at)
 }
 
 var digestSeed = maphash.MakeSeed()
 
-func (s *snapshot) addOutput(id string, key, value []byte, at position) {
+func (s *snapshot) addOutput(id string, r *kgo.Record, at position) {
 	e := s.entry(id)
-	digest := maphash.Comparable(digestSeed, [...]string{at.topic, string(key), string(value)})
+	digest := maphash.Comparable(digestSeed, [...]string{at.topic, string(r.Key), string(r.Value)})
 	e.outputs = append(e.outputs, output{at, digest})
 	if len(e.outputs) <= len(e.inputs) {
 		s.matched++
 	}
-	s.output.add(e)
+	s.digest += digest
+	s.addTo(&s.output, e, r, at)
 }
 
-func (s *side) add(e *entry) {
-	if s.count == 0 {
-		s.firstID = e.id
+func (s *snapshot) addTo(to *side, e *entry, r *kgo.Record, at position) {
+	if to.count == 0 {
+		to.firstID = e.id
 	}
-	s.count++
+	to.count++
+	if !s.keepsJSON {
+		return
+	}
+	placed := *r
+	placed.Topic, placed.Partition, placed.Offset = at.topic, at.partition, at.offset
+	if at.topic == inputCommandTopic || at.topic == outputCommandTopic {
+		placed.Topic, placed.Timestamp = "", time.UnixMilli(-1)
+	}
+	to.jsonLines = text.AppendJSON(to.jsonLines, &placed)
 }
 
 func (s *snapshot) entry(id string) *entry {
@@ -100,10 +140,10 @@ func (s *snapshot) entry(id string) *entry {
 const maxShownBytes = 100
 
 // shorten bounds the memory of a long ID or key, and keeps different ones distinct.
-func shorten(text string) string {
-	if len(text) <= maxShownBytes {
-		return text
+func shorten(id string) string {
+	if len(id) <= maxShownBytes {
+		return id
 	}
-	sum := sha256.Sum256([]byte(text))
-	return fmt.Sprintf("%s… %x", text[:maxShownBytes], sum[:12])
+	sum := sha256.Sum256([]byte(id))
+	return fmt.Sprintf("%s… %x", id[:maxShownBytes], sum[:12])
 }

@@ -5,7 +5,6 @@ import (
 	"strings"
 
 	"github.com/spf13/pflag"
-	"github.com/twmb/franz-go/pkg/kgo"
 
 	"barnabas/cmd/barnabas/internal/cli"
 	"barnabas/cmd/barnabas/internal/client"
@@ -41,11 +40,21 @@ func prepareVerify(p *cli.Program, flags *pflag.FlagSet) func() int {
 	var cluster client.ClusterFlags
 	validate := c.register(flags)
 	groups := flags.StringArray("group", nil, "a consumer `group` of the service (repeatable)")
+	registryURL := flags.String("schema-registry", "", "decode the records with the schema registry at this `URL`")
 	cluster.RegisterConnection(p, flags)
 	return func() int {
 		return cluster.WithSession(path, validate(), func(s *client.Session) int {
 			line, records := p.NewProgress("records"), 0
-			r, err := verify(reader{check: &c, session: s, onRecord: func(*kgo.Record) { records++; line.Count(records) }}, *groups)
+			topics := reader{check: &c, session: s, onRecord: func() { records++; line.Count(records) }}
+			if flags.Changed("schema-registry") {
+				schemas, err := cluster.OpenSchemaRegistry(*registryURL)
+				if err != nil {
+					return p.FailUsage(path, err)
+				}
+				defer schemas.Close()
+				topics.schemas = schemas
+			}
+			r, err := verify(topics, *groups)
 			line.Clear()
 			if s.Ctx.Err() != nil {
 				err = errInterrupted

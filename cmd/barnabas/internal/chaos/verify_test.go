@@ -127,7 +127,7 @@ func TestVerifyReportsNoLossWhileAGroupHasLag(t *testing.T) {
 	f := newVerifyFixture(t)
 	f.produce("in", "a", "b")
 	f.produce("out", "a")
-	f.expect("", cli.ExitFailure, "no group has committed offset 1 of in-0, and no later input has an output")
+	f.expect("", cli.ExitFailure, "no group has committed offset 1 of in-0, and the last inputs have no output either")
 	f.commit("billing", "in", 1)
 	f.expect("", cli.ExitFailure, `group "billing" has not committed offset 1 of in-0`)
 	f.commit("billing", "in", 2)

@@ -28,13 +28,14 @@ var doubtfulQuietPeriod = 12 * time.Second
 
 // activity is what changes while a service works.
 type activity struct {
-	outputs, missing int
-	committed        int64 // the sum of all groups' offsets
-	committedInputs  int64
-	written          int64 // while outputs are missing, the sum of all end offsets
-	processes        int   // that have started
-	isConnected      bool  // each instance has a process that has sent a request
-	isBusy           bool
+	digest          uint64 // of the outputs
+	missing         int
+	committed       int64 // the sum of all groups' offsets
+	committedInputs int64
+	written         int64 // while outputs are missing, the sum of all end offsets
+	processes       int   // that have started
+	isConnected     bool  // each instance has a process that has sent a request
+	isBusy          bool
 }
 
 // activityClock holds the times of the last changes.
@@ -45,13 +46,13 @@ type activityClock struct {
 }
 
 func (c *activityClock) update(a activity, now time.Time) {
-	if a.outputs > c.last.outputs && !c.last.isBusy {
+	if a.digest != c.last.digest && !c.last.isBusy {
 		c.longestPause = max(c.longestPause, now.Sub(c.changedAt))
 	}
 	if a.missing < c.last.missing || a.committedInputs > c.last.committedInputs {
 		c.progressAt, c.inputProgressAt = now, now
 	}
-	if a.committed > c.last.committed {
+	if a.committed > c.last.committed || a.digest != c.last.digest && a.committed == 0 {
 		c.progressAt = now
 	}
 	if a.processes > c.last.processes && c.last.processes > 0 {
@@ -84,7 +85,7 @@ func (r *seedRun) awaitFinish() error {
 			return nil
 		case hasStalled || isEndless:
 			if isEndless {
-				p.unknown = "the service keeps processing records of other topics"
+				p.unknown = "the service keeps processing other records"
 			} else if polledAt.Sub(clock.startedAt) < r.timeout/2 {
 				p.unknown = "the program keeps exiting"
 			}
@@ -106,8 +107,8 @@ func (r *seedRun) hasFinished(p *progress, now activity, quiet time.Duration) bo
 	case r.isLearning():
 		return isPatient
 	}
-	isFinal := !r.isBaseline && !r.expects(delivery.ExactlyOnce) // further outputs would be allowed
-	return isPatient || quiet > quietPeriod && (isFinal || hasOffsets && !now.isBusy)
+	isFinal := !r.isBaseline && !r.expects(delivery.ExactlyOnce) && r.checkCommand == "" // further outputs would be allowed
+	return isPatient || quiet > quietPeriod+r.baselineDelay && (isFinal || hasOffsets && !now.isBusy)
 }
 
 // isLearning reports whether the run has no way to know how many outputs will come.
@@ -133,13 +134,13 @@ func (r *seedRun) poll() (p *progress, now activity, err error) {
 		return nil, now, err
 	}
 	now = activity{
-		outputs: r.result.Outputs, missing: r.result.missing(), committed: p.total, isBusy: r.unfinishedWork(p) != "",
+		digest: r.found.digest, missing: r.result.missing(), committed: p.total, isBusy: r.unfinishedWork(p) != "",
 		processes: int(r.service.processes.Load()), isConnected: r.service.isConnected(),
 	}
 	for _, offset := range p.committed {
 		now.committedInputs += offset
 	}
-	r.setStatus(fmt.Sprintf("waiting for the service: %s, %d missing", cli.Pluralize(now.outputs, "output"), now.missing))
+	r.setStatus(fmt.Sprintf("waiting for the service: %s, %d missing", cli.Pluralize(r.result.Outputs, "output"), now.missing))
 	if now.missing == 0 {
 		return p, now, nil
 	}
@@ -156,6 +157,9 @@ func (r *seedRun) updateResult(p *progress) (err error) {
 	if r.isLearning() {
 		r.result.addDoubt("further outputs may follow", r.unfinishedWork(p))
 	}
+	if r.checkCommand != "" {
+		return r.applyCheck(p)
+	}
 	return nil
 }
 
@@ -165,5 +169,14 @@ func (r *seedRun) unfinishedWork(p *progress) string {
 
 func (r *seedRun) takeSnapshot() (*snapshot, error) {
 	found := newSnapshot()
-	return found, reader{check: &r.check, session: r.session}.read(found)
+	found.keepsJSON = r.checkCommand != ""
+	r.feeder.command.addTo(found)
+	listed, err := r.listOutputs()
+	if err == nil {
+		err = reader{check: &r.check, session: r.session, schemas: r.schemas}.read(found)
+	}
+	for _, line := range listed {
+		found.addOutput(string(line.Key), line, position{topicPartition{topic: outputCommandTopic}, line.Offset})
+	}
+	return found, err
 }

@@ -2,6 +2,7 @@ package chaos
 
 import (
 	"fmt"
+	"slices"
 	"time"
 
 	"barnabas/cmd/barnabas/internal/client"
@@ -26,14 +27,17 @@ func (r *seedRun) warmUp() error {
 	var fedAt time.Time
 	for end := time.Now().Add(r.timeout); sleep(r.ctx, pollInterval); {
 		// Nothing is fed earlier, because the service may start at the end of the topic.
-		isReady := r.service.countSenders(fetchRequests...) > 0
-		if isReady && fedAt.IsZero() && r.isBaseline {
+		isFetching := r.service.countSenders(fetchRequests...) > 0
+		isReady := isFetching || r.inputCommand != ""
+		if isFetching && fedAt.IsZero() && r.isBaseline {
 			r.awaitAllInstances()
 			end = time.Now().Add(r.timeout)
 		}
 		if isReady && time.Since(fedAt) >= warmUpInterval {
 			fedAt = time.Now()
-			r.feeder.sendUpTo(r.ctx, int(r.feeder.sent.Load())+1)
+			if err := r.feeder.sendUpTo(r.ctx, int(r.feeder.sent.Load())+1); err != nil {
+				return err
+			}
 		}
 		found, err := r.takeSnapshot()
 		isLate := time.Now().After(end)
@@ -45,7 +49,7 @@ func (r *seedRun) warmUp() error {
 		case err != nil:
 		case r.hasProcessedInput(found):
 			return nil
-		case found.output.count > 0 && (found.input.count >= maxUnmatchedInputs || isLate && found.input.count > 0):
+		case r.matchesIDs() && countUnmatched(found) > 0 && (found.input.count >= maxUnmatchedInputs || isLate && found.input.count > 0):
 			return r.checkSetup(found)
 		case isLate:
 			return fmt.Errorf("%s%s", r.explainNoOutput(), r.service.describeOutput())
@@ -64,21 +68,29 @@ func (r *seedRun) awaitAllInstances() {
 }
 
 func (r *seedRun) hasProcessedInput(found *snapshot) bool {
-	mayHaveNoOutput := r.trustsBaseline && found.input.count >= maxUnmatchedInputs
-	return found.matched > 0 || mayHaveNoOutput
+	hasEnoughInputs := found.input.count >= min(maxUnmatchedInputs, r.source.total(r.duration))
+	if !r.matchesIDs() {
+		return hasEnoughInputs || found.input.count > 0 && found.output.count > len(r.initialLines)
+	}
+	return found.matched > 0 || r.trustsBaseline && hasEnoughInputs
 }
 
 func (r *seedRun) explainNoOutput() string {
+	isAccepted := func(call inputCall) bool { return call.isAccepted }
 	switch {
+	case r.feeder.command.lastFailure != nil && !slices.ContainsFunc(r.feeder.command.calls, isAccepted):
+		return fmt.Sprintf("no input was accepted; %v", r.feeder.command.lastFailure)
 	case r.service.countSenders("ApiVersions", "Metadata") == 0:
 		return fmt.Sprintf("the program has not connected within %v; it must read the addresses from %s or KAFKA_BOOTSTRAP_SERVERS",
 			r.timeout, client.BootstrapServerEnv)
-	case r.service.countSenders(fetchRequests...) == 0:
+	case r.service.countSenders(fetchRequests...) == 0 && r.inputCommand == "":
 		return fmt.Sprintf("the program has connected, but has not consumed within %v; does it read topic %s?",
 			r.timeout, quoteTopics(r.inputs))
 	case r.hasWorked:
-		return "the program has written no output, unlike in the baseline; every run feeds the same IDs, so it needs a fresh state"
+		return "the program has written no output, unlike in the baseline; " + freshStateAdvice
+	case r.inputCommand != "":
+		return "the accepted inputs have no output in " + describeTopics(r.destinations()...)
 	}
 	return fmt.Sprintf("the program has committed no record to %s; does it read topic %s, and accept its records? "+
-		"--file feeds your own", describeTopics(r.outputs...), quoteTopics(r.inputs))
+		"--file feeds your own", describeTopics(r.destinations()...), quoteTopics(r.inputs))
 }

@@ -1,0 +1,14 @@
+package chaos
+
+import (
+	"context"
+	"os/exec"
+	"syscall"
+)
+
+// shellCommand sets the whole command line, because cmd.exe does not understand Go's quoting.
+func shellCommand(ctx context.Context, command string) *exec.Cmd {
+	cmd := exec.CommandContext(ctx, "cmd.exe")
+	cmd.SysProcAttr = &syscall.SysProcAttr{CmdLine: `cmd.exe /S /C "` + command + `"`}
+	return cmd
+}
