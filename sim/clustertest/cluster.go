@@ -74,7 +74,7 @@ func newCluster(t reporter, l *watchdog, seed uint64, brokers int, settings []st
 	}
 	c.faults.World = faultTarget{cluster: c}
 	c.nemesis.sent, c.timeline.repeated = requestTimes{}, make(map[string]map[string]int)
-	c.nemesis.triggered = make(map[string]int)
+	c.nemesis.triggered = make(map[strike]int)
 	for id := 1; id <= brokers; id++ {
 		c.brokers = append(c.brokers, newBroker(c, id))
 	}

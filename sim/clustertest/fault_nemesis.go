@@ -18,12 +18,15 @@ const (
 	BrokerFaults FaultKind = iota + 1
 	// InstanceFaults hit each instance independently. It is killed, stopped, paused or partitioned,
 	// and sometimes replaced meanwhile. Such a zombie is killed 15 seconds after its fault ends. In
-	// real time, these faults strike right after a write or commit of the instance, and it is also
-	// evicted from its groups.
+	// real time, these faults strike right before or after a write or commit of the instance, and it
+	// is also evicted from its groups.
 	InstanceFaults
 	// RequestFaults are retriable errors and lost responses, for request types that the target has
 	// sent. The targets are the instances or, if there are none, the clients that use Dial.
 	RequestFaults
+	// RejectedSends fail a Produce request with INVALID_RECORD, which no client retries. The targets
+	// are those of RequestFaults. They are injected only if they are selected.
+	RejectedSends
 )
 
 // nemesis is the state of Trouble and RandomFaults.
@@ -35,13 +38,13 @@ type nemesis struct {
 	zombies  []*Process   // of the current round
 	sent     requestTimes // by the clients that use Dial
 
-	triggered map[string]int // how often each action has followed each request type
+	triggered map[strike]int
 }
 
 // RandomFaults injects random, overlapping faults of the given kinds for the given duration. The
-// default is all kinds. A majority of the brokers stays healthy, and no acknowledged record is
-// lost. RandomFaults returns when all faults are healed and the brokers have caught up. Your own
-// code may need more time; see AssertNoLag.
+// default is all kinds but RejectedSends. A majority of the brokers stays healthy, and no
+// acknowledged record is lost. RandomFaults returns when all faults are healed and the brokers have
+// caught up. Your own code may need more time; see AssertNoLag.
 func (c *Cluster) RandomFaults(lasts time.Duration, kinds ...FaultKind) {
 	c.t.Helper()
 	if lasts < time.Millisecond { // faults last whole milliseconds, so none would be injected
@@ -49,7 +52,7 @@ func (c *Cluster) RandomFaults(lasts time.Duration, kinds ...FaultKind) {
 	}
 	for _, kind := range kinds {
 		switch {
-		case kind < BrokerFaults || kind > RequestFaults:
+		case kind < BrokerFaults || kind > RejectedSends:
 			c.t.Fatalf("clustertest: RandomFaults: unknown FaultKind %d", kind)
 		case kind == InstanceFaults && len(c.instances) == 0:
 			c.t.Fatalf("clustertest: RandomFaults: InstanceFaults needs an instance; call Start first")

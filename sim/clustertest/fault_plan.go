@@ -14,6 +14,7 @@ const (
 	streamBrokerFaults env.Stream = env.StreamSimulator + 400 + iota
 	streamInstanceFaults
 	streamRequestFaults
+	streamRejectedSends
 )
 
 // plannedFault is a fault that has not begun yet. If its Action is "", a request fault is chosen
@@ -22,7 +23,7 @@ type plannedFault struct {
 	Fault
 	guard *Broker // if set, the fault is skipped unless this broker and the cluster are healthy
 	key   uint64  // the random key for choosing the request fault or the trigger
-	waits bool    // for a trigger, even if After is ""
+	waits bool    // for a trigger, even if After and Before are ""
 }
 
 // The actions to choose from. Repeated entries are more likely.
@@ -53,11 +54,33 @@ func (c *Cluster) planRandomFaults(lasts time.Duration, kinds []FaultKind) (all 
 	if isWanted(RequestFaults) && len(c.instances) == 0 {
 		all = append(all, c.planSequence(lasts, streamRequestFaults, "", 0)...)
 	}
+	if slices.Contains(kinds, RejectedSends) {
+		all = append(all, c.planRejectedSends(lasts)...)
+	}
 	for at := range all { // for a readable Schedule
 		f := &all[at]
 		f.At, f.For = f.At.Truncate(time.Millisecond), f.For.Truncate(time.Millisecond)
 	}
 	return slices.DeleteFunc(all, func(f plannedFault) bool { return f.For == 0 })
+}
+
+// rejectionsPerTarget is small, because a correct service may exit at each rejection.
+const rejectionsPerTarget = 2
+
+// planRejectedSends plans rules that each wait for one Produce request until the round ends.
+func (c *Cluster) planRejectedSends(lasts time.Duration) (all []plannedFault) {
+	for index := range max(1, len(c.instances)) {
+		f := Fault{Action: "Produce error=INVALID_RECORD times=1"}
+		if len(c.instances) > 0 {
+			f.Instance = c.instances[index].name
+		}
+		for n := range uint64(rejectionsPerTarget) {
+			at := c.world.Kernel.Random.Below(uint64(lasts-lasts/4), streamRejectedSends, uint64(c.nemesis.rounds), uint64(index), n)
+			f.At, f.For = time.Duration(at), lasts-time.Duration(at)
+			all = append(all, plannedFault{Fault: f})
+		}
+	}
+	return all
 }
 
 // planBrokerFaults plans faults that do not overlap, chosen from brokerChoices and the rules.

@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"barnabas/core/api"
+	"barnabas/core/protocol"
 	"barnabas/core/wire"
 	"barnabas/net/fault"
 )
@@ -28,7 +29,14 @@ func (f requestFaults) Draw(r *wire.Request, resources func(func(api.NamedResour
 	if r.Header.ClientId.Value == checkClientID || c.drainHost.Load() != nil {
 		return nil
 	}
-	sender := c.senderOf(r)
+	var sender *Instance
+	if h := c.hostOf(r); h != nil {
+		sender = h.instance
+		request, _ := protocol.APIByKey(r.Header.RequestApiKey)
+		if c.triggerFault(h, window{before: request.Name}) {
+			return &api.Fault{Lost: true}
+		}
+	}
 	sets := make([]*fault.Set, 0, 8)
 	for _, rule := range c.nemesis.rules {
 		if rule.instance == nil || rule.instance == sender {
@@ -46,16 +54,13 @@ func (f requestFaults) Draw(r *wire.Request, resources func(func(api.NamedResour
 	return nil
 }
 
-// senderOf returns the instance that sent a request, or nil.
-func (c *Cluster) senderOf(r *wire.Request) *Instance {
+// hostOf returns the host that sent a request, or nil if it cannot be an instance's.
+func (c *Cluster) hostOf(r *wire.Request) *clientHost {
 	if len(c.instances) == 0 {
 		return nil
 	}
 	name, _, _ := strings.Cut(r.RemoteAddress(), ":")
-	if h := c.hostsByName[name]; h != nil {
-		return h.instance
-	}
-	return nil
+	return c.hostsByName[name]
 }
 
 // activeRule is a request fault of the nemesis.

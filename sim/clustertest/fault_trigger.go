@@ -5,7 +5,6 @@ import (
 	"time"
 
 	"barnabas/core/task"
-	"barnabas/sim/internal/traffic"
 )
 
 // triggerRequests are the requests by which a service makes progress durable. A service loses or
@@ -26,7 +25,7 @@ type triggerQueue struct {
 
 // armFault begins a fault whose time has come, or lets it wait for its trigger.
 func (c *Cluster) armFault(f plannedFault) {
-	if f.waits || f.After != "" {
+	if f.waits || f.window() != (window{}) {
 		q := &c.findInstance(f.Instance).triggers
 		q.faults = append(q.faults, f)
 	} else {
@@ -43,39 +42,71 @@ func (c *Cluster) disarmFaults() (isBusy bool) {
 	return isBusy
 }
 
-// triggerFault begins the next fault of a host's instance, if it waits for this call. The fault
-// begins at the instant of the response, so no later request of the process precedes it.
-func (c *Cluster) triggerFault(h *clientHost, call *traffic.Call) {
+// window is the instant right before a request takes effect, or right after its response. One of
+// the fields is set.
+type window struct{ before, after string }
+
+func (f *Fault) window() window { return window{f.Before, f.After} }
+
+// strike is an action in a window.
+type strike struct {
+	action string
+	window window
+}
+
+// triggerFault begins the next fault of a host's instance, and reports that, if the fault waits for
+// this window. It begins at the same instant, so no later request of the process precedes it.
+func (c *Cluster) triggerFault(h *clientHost, w window) bool {
 	i, now := h.instance, c.world.Kernel.Now()
 	if i == nil || i.current == nil || i.current.host != h || len(i.triggers.faults) == 0 || now <= i.triggers.busyUntil ||
-		!slices.Contains(triggerRequests, call.Name) || len(call.Subject.Errors) > 0 {
-		return
+		!slices.Contains(triggerRequests, w.before+w.after) {
+		return false
 	}
 	q := &i.triggers
 	f := q.faults[0]
 	if q.waitingSince == 0 {
 		q.waitingSince = now
 	}
-	if f.After == "" && (call.Name == c.chooseTrigger(i) || now.Sub(q.waitingSince) > maxTriggerWait) {
-		f.After = call.Name
+	isOverdue := w.after != "" && now.Sub(q.waitingSince) > maxTriggerWait
+	if f.window() == (window{}) && (isOverdue || w == c.chooseWindow(i)) {
+		f.Before, f.After = w.before, w.after
 	}
-	if f.After == call.Name {
-		q.faults, q.waitingSince, q.busyUntil = q.faults[1:], 0, now.Add(f.For)
-		c.nemesis.triggered[call.Name+f.Action]++
-		c.after(0, func() { c.beginFault(f) })
+	if f.window() != w {
+		return false
 	}
+	q.faults, q.waitingSince, q.busyUntil = q.faults[1:], 0, now.Add(f.For)
+	c.nemesis.triggered[strike{f.Action, w}]++
+	c.after(0, func() { c.beginFault(f) })
+	return true
 }
 
-// chooseTrigger returns the request type for the instance's next fault. Of those that it has sent,
-// that is the one that this action has followed least often, so a short run covers all windows.
-func (c *Cluster) chooseTrigger(i *Instance) (best string) {
+// chooseWindow returns the window for the instance's next fault. That is the one in which this
+// action has struck least often, so a short run covers all windows.
+func (c *Cluster) chooseWindow(i *Instance) (best window) {
 	f := &i.triggers.faults[0]
-	count := func(request string) int { return c.nemesis.triggered[request+f.Action] }
-	for at := range triggerRequests {
-		request := pick(triggerRequests, f.key>>32+uint64(at))
-		if _, wasSent := i.sent[request]; wasSent && (best == "" || count(request) < count(best)) {
-			best = request
+	count := func(w window) int { return c.nemesis.triggered[strike{f.Action, w}] }
+	windows := i.windows(f.Action)
+	for at := range windows {
+		if w := pick(windows, f.key>>32+uint64(at)); at == 0 || count(w) < count(best) {
+			best = w
 		}
 	}
 	return best
+}
+
+// windows lists the windows of the request types that the instance has sent. The brokers do not see
+// a write to a database or a response to an HTTP request, so a kill also strikes before the request
+// that follows one: the commit or, if there is none, the Produce request.
+func (i *Instance) windows(action string) (all []window) {
+	for _, request := range triggerRequests {
+		if _, wasSent := i.sent[request]; wasSent {
+			all = append(all, window{after: request})
+		}
+	}
+	for _, request := range []string{"OffsetCommit", "ShareAcknowledge", "EndTxn", "Produce"} {
+		if _, wasSent := i.sent[request]; wasSent && action == "Kill" {
+			return append(all, window{before: request})
+		}
+	}
+	return all
 }

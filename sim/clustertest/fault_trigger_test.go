@@ -15,8 +15,14 @@ import (
 
 // The window between the service's commit and its produce is a millisecond of each second, and the
 // fault is armed half a second away from it.
-func TestAFaultStrikesRightAfterItsRequest(t *testing.T) {
-	for after, wantOutputs := range map[string]int{"OffsetCommit": 9, "Produce": 10} {
+func TestAFaultStrikesInItsWindow(t *testing.T) {
+	for name, row := range map[string]struct {
+		before, after string
+		wantOutputs   int
+	}{
+		"after OffsetCommit": {"", "OffsetCommit", 9}, "before OffsetCommit": {"OffsetCommit", "", 10},
+		"after Produce": {"", "Produce", 10}, "before Produce": {"Produce", "", 9},
+	} {
 		test := func(t *testing.T) {
 			clustertest.Explore(t, 1, 1, func(t *testing.T, c *clustertest.Cluster) {
 				c.CreateTopic("in", 1)
@@ -36,13 +42,14 @@ func TestAFaultStrikesRightAfterItsRequest(t *testing.T) {
 				c.AssertNoLag("copiers", "in", 5*time.Minute)
 				c.Settle()
 				time.Sleep(time.Second) // virtual time, for the last output
-				if got, kills := len(c.Records("out")), c.Faults()["Instance.Kill"]; got != wantOutputs || kills != 1 {
-					t.Errorf("kill after %s: got %d outputs and %d kills, want %d and 1", after, got, kills, wantOutputs)
+				if got, kills := len(c.Records("out")), c.Faults()["Instance.Kill"]; got != row.wantOutputs || kills != 1 {
+					t.Errorf("got %d outputs and %d kills, want %d and 1", got, kills, row.wantOutputs)
 				}
 			})
 		}
-		kill := clustertest.Fault{At: 6500 * time.Millisecond, For: time.Second, Instance: "copier", Action: "Kill", After: after}
-		t.Run(after, func(t *testing.T) {
+		kill := clustertest.Fault{At: 6500 * time.Millisecond, For: time.Second, Instance: "copier", Action: "Kill"}
+		kill.Before, kill.After = row.before, row.after
+		t.Run(name, func(t *testing.T) {
 			clustertest.Replay(t, test, clustertest.Schedule{Seed: 1, Faults: []clustertest.Fault{kill}})
 		})
 	}

@@ -43,6 +43,10 @@ type Fault struct {
 	// After, if set, delays an instance's fault from At until the instance gets a response to this
 	// request: Produce, OffsetCommit, TxnOffsetCommit, EndTxn or ShareAcknowledge.
 	After string
+
+	// Before is like After, but only for Kill: the instance is killed when it sends this request,
+	// which takes no effect.
+	Before string
 }
 
 // Replay calls a test that uses Explore, and makes it run only the given schedule:
@@ -90,6 +94,9 @@ func (f *Fault) validate() error {
 	case f.After != "" && (f.Instance == "" || !isInstanceAction || !slices.Contains(triggerRequests, f.After)):
 		return fmt.Errorf("invalid After %q; it needs an Action for an Instance, and one of %s",
 			f.After, strings.Join(triggerRequests, ", "))
+	case f.Before != "" && (f.Instance == "" || f.Action != "Kill" || f.After != "" || !slices.Contains(triggerRequests, f.Before)):
+		return fmt.Errorf("invalid Before %q; it needs the Action Kill for an Instance, no After, and one of %s",
+			f.Before, strings.Join(triggerRequests, ", "))
 	case f.Broker > 0 && !isBrokerAction:
 		return fmt.Errorf("unknown Action %q for a broker; want one of %s", f.Action, listKeys(brokerActions))
 	case f.Broker > 0, f.Instance != "" && isInstanceAction, f.Instance == "" && f.Action == cutOffClients:
@@ -160,6 +167,9 @@ func (f *Fault) describe() string {
 	if action == cutOffClients {
 		action = clientsPartitionedText
 	}
+	if f.Before != "" {
+		return fmt.Sprintf("%s for %v, right before its %s", action, f.For.Round(time.Millisecond), f.Before)
+	}
 	if f.After != "" {
 		return fmt.Sprintf("%s for %v, right after its %s", action, f.For.Round(time.Millisecond), f.After)
 	}
@@ -178,7 +188,8 @@ func (s *Schedule) testSource(test string) string {
 	for _, f := range s.Faults {
 		fmt.Fprintf(&b, "\t\t{%sAt: %s, For: %s, %s%s%sAction: %q},\n", fieldSource("Round", f.Round),
 			durationSource(f.At), durationSource(f.For),
-			fieldSource("Broker", f.Broker), fieldSource("Instance", f.Instance), fieldSource("After", f.After), f.Action)
+			fieldSource("Broker", f.Broker), fieldSource("Instance", f.Instance),
+			fieldSource("After", f.After)+fieldSource("Before", f.Before), f.Action)
 	}
 	b.WriteString("\t}})\n}\n")
 	return b.String()

@@ -84,7 +84,9 @@ func (o *clientObserver) onCall(call *traffic.Call) {
 	if call.State == traffic.Responded {
 		delete(o.aborts, call)
 		delete(o.offsets, call)
-		c.triggerFault(h, call)
+		if len(call.Subject.Errors) == 0 {
+			c.triggerFault(h, window{after: call.Name})
+		}
 	}
 }
 

@@ -37,12 +37,14 @@ SCHEMA_REGISTRY_URL is set. These commands run in a shell, with the same address
   --check           reads the files BARNABAS_INPUTS and BARNABAS_OUTPUTS, which have lines as from
                     consume --output json; exit code 0 means correct, and 1 a violation
 
---faults selects among these:
-  brokers     kill, stop, pause or partition a broker, cut its power, or slow, fill or fail its disk
-  instances   kill, stop, pause, partition, evict or replace an instance, right after one of its
-              writes or commits; its group rebalances without waiting for the session timeout
-  requests    lost responses and retriable errors
-  aborts      aborted transactions in the input topic; only with --expect exactly-once
+--faults is all, or selects among these:
+  brokers       kill, stop, pause or partition a broker, cut its power, or slow, fill or fail its disk
+  instances     kill, stop, pause, partition, evict or replace an instance, right before or after a
+                write or commit; its group rebalances without waiting for the session timeout
+  requests      lost responses and retriable errors
+  aborts        aborted transactions in the input topic; only with --expect exactly-once
+  rejects       sends that fail with an error that no client retries
+  redeliveries  inputs that arrive twice, but count once
 
 A generated input has the key record-N, a header id, and the value {"id":"record-N","number":N}.
 Unless --match is key, the keys repeat, and the header or field that --match names has the ID.
@@ -85,6 +87,7 @@ type experiment struct {
 	hasWorked     bool          // a baseline has passed
 	baselineDelay time.Duration // how long an output took there, after all input was committed
 	initialLines  []string      // of --output-command, before the first baseline
+	usualTopics   []string      // that have records without faults
 }
 
 // The limits of the flags. Each instance is a process, and the brokers keep all records in memory.
@@ -95,7 +98,10 @@ const (
 	maxDuration   = time.Hour
 )
 
-var faultNames = []string{"brokers", "instances", "requests", "aborts"}
+var (
+	defaultFaults = []string{"brokers", "instances", "requests", "aborts"}
+	faultNames    = slices.Concat(defaultFaults, []string{"rejects", "redeliveries"})
+)
 
 func prepareChaos(p *cli.Program, flags *pflag.FlagSet) func() int {
 	e := &experiment{p: p, flags: flags}
@@ -106,7 +112,7 @@ func prepareChaos(p *cli.Program, flags *pflag.FlagSet) func() int {
 	seed := flags.Uint64("seed", 0, "run only this `seed`")
 	cli.DurationVar(flags, &e.duration, "duration", 15*time.Second, "how long each seed injects faults")
 	cli.DurationVar(flags, &e.timeout, "timeout", 90*time.Second, "how long the service may go without progress")
-	flags.StringSliceVar(&e.faults, "faults", faultNames, "the `kinds` of faults")
+	flags.StringSliceVar(&e.faults, "faults", defaultFaults, "the `kinds` of faults")
 	flags.IntVar(&e.instances, "instances", 2, "the `number` of instances of the program")
 	flags.IntVar(&e.brokers, "brokers", 3, "the `number` of brokers")
 	flags.IntVar(&e.partitions, "partitions", 4, "the `number` of partitions of each topic")
@@ -153,7 +159,7 @@ func (e *experiment) validate() error {
 		}
 	}
 	for _, kind := range e.faults {
-		if err := cli.OneOf("faults", kind, faultNames...); err != nil {
+		if err := cli.OneOf("faults", kind, append([]string{"all"}, faultNames...)...); err != nil {
 			return err
 		}
 	}
@@ -179,8 +185,8 @@ func (e *experiment) validate() error {
 		return cli.Usagef("--duration: got %v, want 1s to 1h", e.duration)
 	case e.timeout < time.Second:
 		return cli.Usagef("--timeout: got %v, want at least 1s", e.timeout)
-	case len(e.clusterFaults()) == 0 && !e.abortsInput():
-		return cli.Usagef("--faults selects nothing; aborts needs --expect exactly-once")
+	case len(e.clusterFaults()) == 0 && !e.abortsInput() && !e.selects("redeliveries"):
+		return cli.Usagef("--faults selects nothing; aborts needs an --input, and --expect exactly-once")
 	}
 	return e.source.validate(e.flags, e.duration)
 }

@@ -62,7 +62,7 @@ func (c *commandInput) addTo(found *snapshot) {
 
 // describeFailures says how much of the input a verdict does not cover, or returns "".
 func (c *commandInput) describeFailures(found *snapshot) string {
-	if c.lastFailure == nil {
+	if found.unconfirmed.count == 0 {
 		return ""
 	}
 	return fmt.Sprintf("%d of %d inputs were not accepted, and need no output; most recently, %v",

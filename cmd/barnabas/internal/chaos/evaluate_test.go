@@ -5,6 +5,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"barnabas/sim/clustertest"
@@ -122,6 +123,18 @@ func TestWithoutOffsetsALossNeedsAnOutputOfTheLastInput(t *testing.T) {
 		}
 		if got := c.evaluate(found, &progress{}).Verdict; got != want {
 			t.Errorf("outputs %q: got %s, want %s", outputs, got, want)
+		}
+	}
+}
+
+func TestATopicThatIsWrittenOnlyUnderFaultsRulesOutALoss(t *testing.T) {
+	e := &experiment{topics: []string{"declared"}}
+	(&seedRun{experiment: e, isBaseline: true}).noteTopic(caughtUp(), kadm.ListedOffset{Topic: "changelog", Offset: 1})
+	for topic, want := range map[string]bool{"declared": false, "changelog": false, "dead": true} {
+		p := caughtUp()
+		(&seedRun{experiment: e}).noteTopic(p, kadm.ListedOffset{Topic: topic, Offset: 1})
+		if (p.unknown != "") != want {
+			t.Errorf("topic %s: got the doubt %q", topic, p.unknown)
 		}
 	}
 }

@@ -3,6 +3,7 @@ package chaos
 import (
 	"context"
 	"fmt"
+	"slices"
 	"sync/atomic"
 	"time"
 
@@ -15,6 +16,9 @@ const (
 	feedInterval  = 20 * time.Millisecond
 	abortInterval = time.Second
 	clientBackoff = 100 * time.Millisecond
+
+	redeliveryInterval = 10                    // in inputs
+	redeliveryHeader   = "barnabas-redelivery" // marks a copy, which does not count as an input
 )
 
 // feeder writes the input topics. Only what they hold is checked, so the result does not
@@ -28,10 +32,14 @@ type feeder struct {
 	sent     atomic.Int64
 	failure  atomic.Pointer[error]
 	aborted  map[string]bool // the IDs that also have an aborted copy
+
+	redelivers  bool
+	redelivered map[string]bool // the IDs that were sent twice
 }
 
 func newFeeder(r *seedRun, cluster *client.ClusterFlags) (f *feeder, err error) {
 	f = &feeder{experiment: r.experiment, command: commandInput{run: r}, cluster: cluster, aborted: make(map[string]bool)}
+	f.redelivered = make(map[string]bool)
 	if f.encoders, err = r.loadEncoders(); err != nil {
 		return nil, err
 	}
@@ -49,14 +57,31 @@ func (f *feeder) newProducer(options ...kgo.Opt) (*kgo.Client, error) {
 // sendUpTo produces the next records, until that many have been sent or none is left.
 func (f *feeder) sendUpTo(ctx context.Context, count int) (err error) {
 	for err == nil && int(f.sent.Load()) < min(count, f.source.total(f.duration)) {
-		r := f.source.record(int(f.sent.Add(1) - 1))
+		index := int(f.sent.Add(1) - 1)
+		r := f.source.record(index)
 		if f.inputCommand != "" {
 			err = f.command.send(r)
 		} else {
 			err = f.produce(ctx, r)
 		}
+		if err == nil && f.redelivers && (uint64(index)+f.command.run.seed)%redeliveryInterval == 0 {
+			err = f.redeliver(ctx, index/2) // early copies follow closely, and late ones outlast a process
+		}
 	}
 	return err
+}
+
+// redeliver sends an input again, as a producer upstream does after a lost acknowledgement.
+func (f *feeder) redeliver(ctx context.Context, index int) error {
+	r := f.source.record(index)
+	id, _ := f.inputID.id(r)
+	f.redelivered[shorten(id)] = true
+	if f.inputCommand != "" {
+		_, err := f.command.call(r)
+		return err
+	}
+	r.Headers = append(slices.Clone(r.Headers), kgo.RecordHeader{Key: redeliveryHeader, Value: []byte("true")})
+	return f.produce(ctx, r)
 }
 
 func (f *feeder) produce(ctx context.Context, r *kgo.Record) error {
@@ -119,7 +144,7 @@ func (f *feeder) runAborts(ctx context.Context) error {
 func (f *feeder) abortCopy(ctx context.Context, producer *kgo.Client) error {
 	r := f.source.record(int(f.sent.Load()) - 1)
 	id, _ := f.inputID.id(r)
-	f.aborted[id] = true
+	f.aborted[shorten(id)] = true
 	if err := f.encoders.encode(r); err != nil {
 		return err
 	}

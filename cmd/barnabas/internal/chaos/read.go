@@ -37,6 +37,9 @@ func (r reader) read(found *snapshot) error {
 		return err
 	}
 	err = r.readSide(&found.input, inputs, func(in *kgo.Record, at position) error {
+		if lastHeader(in, redeliveryHeader) != nil {
+			return nil
+		}
 		id, hasID := r.inputID.id(in)
 		if !hasID && r.matchesIDs() {
 			return fmt.Errorf("has no %v; choose its ID with --match", r.inputID)

@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"os"
-	"slices"
 	"strings"
 
 	"barnabas/cmd/barnabas/internal/cli"
@@ -63,7 +62,7 @@ func (r *seedRun) warnOfMissingFaults() {
 	}
 	if sum(r.injected) == 0 {
 		r.p.Logf("warning: no fault took effect; raise --duration")
-	} else if !hitsInstance && slices.Contains(r.faults, "instances") {
+	} else if !hitsInstance && r.selects("instances") {
 		r.p.Logf("warning: no fault hit an instance, because none had a write or commit acknowledged in time; raise --duration")
 	}
 }

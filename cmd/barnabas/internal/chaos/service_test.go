@@ -21,14 +21,14 @@ func serve(shape string, arguments []string) {
 		earlier++
 	}
 	if shape == "retry" {
-		go consume("retrier", []string{"retry"}, func(*kgo.Record) []string {
+		go consume(shape, "retrier", []string{"retry"}, func(*kgo.Record) []string {
 			if earlier > 0 {
 				select {}
 			}
 			return []string{"invoices"}
 		})
 	}
-	consume("billing", []string{"orders", "refunds"}, func(r *kgo.Record) []string {
+	consume(shape, "billing", []string{"orders", "refunds"}, func(r *kgo.Record) []string {
 		n, _ := strconv.Atoi(strings.TrimPrefix(string(r.Key), "record-"))
 		switch {
 		case shape == "lossy" && n == 20 && earlier > 0, shape == "lossy-later" && n == 20 && earlier > 1,
@@ -51,7 +51,7 @@ func serve(shape string, arguments []string) {
 }
 
 // consume copies each record to the topics that route returns, and then commits it.
-func consume(group string, topics []string, route func(*kgo.Record) []string) {
+func consume(shape, group string, topics []string, route func(*kgo.Record) []string) {
 	ctx := context.Background()
 	client, err := kgo.NewClient(kgo.SeedBrokers(strings.Split(os.Getenv("KAFKA_BOOTSTRAP_SERVERS"), ",")...),
 		kgo.ConsumeTopics(topics...), kgo.ConsumerGroup(group), kgo.DisableAutoCommit(), kgo.ProducerLinger(0),
@@ -64,7 +64,7 @@ func consume(group string, topics []string, route func(*kgo.Record) []string) {
 				outputs = append(outputs, &kgo.Record{Topic: topic, Key: r.Key, Value: []byte(string(r.Value) + strings.Repeat(" ", n))})
 			}
 		}
-		if err = client.ProduceSync(ctx, outputs...).FirstErr(); err == nil {
+		if err = client.ProduceSync(ctx, outputs...).FirstErr(); err == nil || shape == "careless" {
 			err = client.CommitUncommittedOffsets(ctx)
 		}
 	}

@@ -50,6 +50,13 @@ func TestShapesBetweenTopics(t *testing.T) {
 			flags: bothTopics, shape: "fan-out", misbehaves: true,
 			code: cli.ExitViolation, want: `input "record-20" at offset 19 of orders-0 has 1 `,
 		},
+		"ignored rejection": {
+			flags: bothTopics + "--faults rejects --seeds 20", shape: "careless", code: cli.ExitViolation, want: "has no output",
+		},
+		"redelivery": {
+			flags: bothTopics + "--faults redeliveries --expect exactly-once", shape: "none",
+			code: cli.ExitViolation, want: "is violated: 50 inputs",
+		},
 		"stuck retry": {
 			flags: bothTopics + "--topic retry --timeout 10s", shape: "retry", misbehaves: true,
 			code: cli.ExitFailure, want: "seed 1: at-least-once is inconclusive",

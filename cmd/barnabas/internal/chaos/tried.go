@@ -16,6 +16,8 @@ func countWindows(faults []clustertest.Fault) map[string]int {
 	for _, f := range faults {
 		if f.After != "" {
 			counts[f.Action+" after "+f.After]++
+		} else if f.Before != "" {
+			counts[f.Action+" before "+f.Before]++
 		}
 	}
 	return counts
@@ -31,6 +33,10 @@ func (r *seedRun) describeTried() string {
 			continue
 		case name == abortedInput:
 			kind = "aborts"
+		case name == redeliveredInput:
+			kind = "redeliveries"
+		case strings.Contains(name, "INVALID_RECORD"):
+			kind, name = "rejects", "Produce"
 		case strings.Contains(name, "="):
 			kind = "requests"
 			name, _, _ = strings.Cut(name, " ")

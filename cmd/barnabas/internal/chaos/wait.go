@@ -3,6 +3,7 @@ package chaos
 import (
 	"cmp"
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kadm"
@@ -130,6 +131,11 @@ func (r *seedRun) poll() (p *progress, now activity, err error) {
 	if p, err = r.groups.observe(r.session); err != nil {
 		return nil, now, err
 	}
+	ends, err := r.session.Admin.ListEndOffsets(r.session.Ctx)
+	if err = cmp.Or(err, ends.Error()); err != nil {
+		return nil, now, err
+	}
+	ends.Each(func(end kadm.ListedOffset) { r.noteTopic(p, end) })
 	if err := r.updateResult(p); err != nil {
 		return nil, now, err
 	}
@@ -141,12 +147,22 @@ func (r *seedRun) poll() (p *progress, now activity, err error) {
 		now.committedInputs += offset
 	}
 	r.setStatus(fmt.Sprintf("waiting for the service: %s, %d missing", cli.Pluralize(r.result.Outputs, "output"), now.missing))
-	if now.missing == 0 {
-		return p, now, nil
+	if now.missing > 0 { // a topic may be read without a group
+		ends.Each(func(end kadm.ListedOffset) { now.written += end.Offset })
 	}
-	ends, err := r.session.Admin.ListEndOffsets(r.session.Ctx) // a topic may be read without a group
-	ends.Each(func(end kadm.ListedOffset) { now.written += end.Offset })
-	return p, now, cmp.Or(err, ends.Error())
+	return p, now, nil
+}
+
+// noteTopic rules out a loss if the service writes to an unknown topic only under faults, because
+// that is probably its dead-letter topic.
+func (r *seedRun) noteTopic(p *progress, end kadm.ListedOffset) {
+	switch known := slices.Concat(r.usualTopics, r.inputs, r.outputs, r.topics); {
+	case end.Offset == 0 || slices.Contains(known, end.Topic):
+	case r.isBaseline:
+		r.usualTopics = append(r.usualTopics, end.Topic)
+	default:
+		p.unknown = fmt.Sprintf("topic %s has records only under faults; name it with --output if they count, or else with --topic", end.Topic)
+	}
 }
 
 func (r *seedRun) updateResult(p *progress) (err error) {
