@@ -42,9 +42,11 @@ func (c *Cluster) assertDelivery(
 	case input == output:
 		c.t.Fatalf("clustertest: %s: input and output are both %q", method, input)
 	}
-	checker := delivery.NewChecker(input, output)
+	checker, inputs := delivery.NewChecker(input, output), make(map[string][]Record)
 	for _, r := range c.Records(input) {
-		checker.AddInput(inputID(r), r.Key, delivery.Position{Partition: r.Partition, Offset: r.Offset})
+		id := inputID(r)
+		inputs[id] = append(inputs[id], r)
+		checker.AddInput(id, r.Key, delivery.Position{Partition: r.Partition, Offset: r.Offset})
 	}
 	if checker.Counts().Inputs == 0 {
 		c.violate("input topic %q has no committed records", input)
@@ -54,7 +56,9 @@ func (c *Cluster) assertDelivery(
 		checker.AddOutput(outputID(r), delivery.Position{Partition: r.Partition, Offset: r.Offset})
 	}
 	var problems []string
-	for _, v := range checker.Violations(expected) {
+	violations := checker.Violations(expected)
+	c.logCause(violations, inputs)
+	for _, v := range violations {
 		problems = append(problems, v.Message)
 	}
 	c.reportProblems(problems)

@@ -47,6 +47,7 @@ type Cluster struct {
 	faultCounts        map[string]int
 	nemesis            nemesis
 
+	history  history
 	timeline timeline
 	recorder *story.Recorder // nil except in real time, and in a rerun for a failure page
 }
@@ -66,7 +67,7 @@ type reporter interface {
 func newCluster(t reporter, l *watchdog, seed uint64, brokers int, settings []string) *Cluster {
 	w := simworld.New(env.NewRandom(seed, 0))
 	c := &Cluster{
-		t: t, pace: &virtualPace, watchdog: l, world: w, faultCounts: make(map[string]int),
+		t: t, pace: &virtualPace, watchdog: l, world: w, faultCounts: make(map[string]int), history: newHistory(),
 		hostsByNode: make(map[int]*clientHost), hostsByName: make(map[string]*clientHost),
 	}
 	if c.isRealTime() {

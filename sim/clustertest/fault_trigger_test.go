@@ -11,6 +11,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"barnabas/sim/clustertest"
+	"barnabas/sim/delivery"
 )
 
 // The window between the service's commit and its produce is a millisecond of each second, and the
@@ -44,6 +45,10 @@ func TestAFaultStrikesInItsWindow(t *testing.T) {
 				time.Sleep(time.Second) // virtual time, for the last output
 				if got, kills := len(c.Records("out")), c.Faults()["Instance.Kill"]; got != row.wantOutputs || kills != 1 {
 					t.Errorf("got %d outputs and %d kills, want %d and 1", got, kills, row.wantOutputs)
+				}
+				cause := c.Explain(delivery.Lost, []clustertest.Record{{Topic: "in", Offset: 7}})
+				if row.wantOutputs < 10 {
+					assertContains(t, cause, "in-0 offset 7 was lost: copier committed offset 8 at ", "and was killed before")
 				}
 			})
 		}

@@ -35,6 +35,7 @@ type clientHost struct {
 	partitioned      bool
 	partitionCounted bool          // the current partition has blocked a message
 	members          []groupMember // that its requests have named since the last eviction
+	history          processHistory
 
 	mu      sync.Mutex
 	lane    string        // the host's name in the log and on the failure page

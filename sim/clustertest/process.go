@@ -41,7 +41,7 @@ func startProcess(i *Instance) *Process {
 	ctx, cancel := context.WithCancel(context.Background())
 	p := &Process{instance: i, canceled: ctx.Done(), cancel: cancel, returned: make(chan struct{})}
 	p.host = c.newClientHost(i.name, uint64((i.index+1)*maxProcesses+number))
-	p.host.instance = i
+	p.host.instance, p.host.history.name = i, i.name
 	c.attachHost(p.host)
 	c.log(i.name, page.Lifecycle, fmt.Sprintf("starts process %d", number))
 	go func() {
@@ -128,6 +128,7 @@ func (p *Process) onExit(err error, uptime time.Duration) {
 		text += ": " + err.Error()
 	}
 	i.cluster.log(p.host.name(), page.Lifecycle, text)
+	p.host.history.end(i.cluster.elapsed(), "exited")
 	if i.current == p && !p.isStopping {
 		i.scheduleRestart(uptime)
 	}
@@ -140,6 +141,7 @@ func (p *Process) kill() {
 		p.instance.current = nil
 	}
 	if !p.host.isKilled() {
+		p.host.history.end(p.instance.cluster.elapsed(), "was killed")
 		p.host.kill()
 		p.cancel()
 		p.instance.cluster.expireSessions(p.host)

@@ -60,6 +60,9 @@ func (o *clientObserver) onCall(call *traffic.Call) {
 	h, broker := c.hostsByNode[call.Client], c.brokers[call.Server].lane() // the brokers are the first nodes
 	h.hasSent = true
 	h.noteMember(call)
+	if h.instance != nil {
+		c.recordCall(h, call)
+	}
 	if call.State == traffic.Waiting || call.State == traffic.OneWay {
 		sent := c.nemesis.sent
 		if h.instance != nil {

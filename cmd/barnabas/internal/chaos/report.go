@@ -77,6 +77,9 @@ func (r *seedRun) writeTimeline() error {
 	if r.result != nil {
 		p.Facts = append(p.Facts, page.Fact{Name: "Records", Value: r.result.summary()})
 	}
+	if r.result != nil && r.result.Cause != "" {
+		p.Happened = "Likely cause: " + r.result.Cause
+	}
 	p.Listings = []page.Fact{{Name: "Details", Value: r.err.Error()}}
 	var html bytes.Buffer
 	if err := p.Write(&html); err != nil {
@@ -115,6 +118,9 @@ func (e *experiment) writeJUnit(runs []*seedRun) error {
 			first, _, _ := strings.Cut(r.err.Error(), "\n")
 			message := &junitMessage{first, fmt.Sprintf("%v\n%s", r.err, e.repeatCommand(r.seed))}
 			if r.isChecked() && r.result.Verdict == violated {
+				if r.result.Cause != "" {
+					message.Text = "likely cause: " + r.result.Cause + "\n" + message.Text
+				}
 				test.Failure, suite.Failures = message, suite.Failures+1
 			} else {
 				test.Error, suite.Errors = message, suite.Errors+1

@@ -23,8 +23,9 @@ var exitCodes = map[verdict]int{holds: cli.ExitOK, violated: cli.ExitViolation, 
 type result struct {
 	delivery.Counts
 	Violations []delivery.Violation `json:"violations"`
-	Notes      []string             `json:"notes"` // what could not be checked, and possible causes
+	Notes      []string             `json:"notes"` // what could not be checked
 	Verdict    verdict              `json:"verdict"`
+	Cause      string               `json:"cause,omitempty"` // the likely one, and its usual fix
 
 	pending int // the inputs that lack outputs, but may not be lost
 }
@@ -110,6 +111,9 @@ func (r *result) format(c *check, details string) string {
 		predicate = holds
 	}
 	text := fmt.Sprintf("%s %s: %s%s\n", c.guarantees(), predicate, r.summary(), details)
+	if r.Cause != "" {
+		text += "  likely cause: " + r.Cause + "\n"
+	}
 	if lines := r.Error(); lines != "" {
 		text += indent(lines) + "\n"
 	}

@@ -18,7 +18,6 @@ import (
 	"barnabas/cmd/barnabas/internal/schemaregistry"
 	"barnabas/net/registry/serde"
 	"barnabas/sim/clustertest"
-	"barnabas/sim/delivery"
 	"barnabas/sim/page"
 )
 
@@ -165,17 +164,6 @@ func (r *seedRun) testService(c *clustertest.Cluster) error {
 	if r.result.Verdict == holds {
 		return nil
 	}
-	r.addNotes()
+	r.result.Cause = r.findCause(c)
 	return r.result
-}
-
-// addNotes adds the likely causes of the violations.
-func (r *seedRun) addNotes() {
-	found := r.result
-	onlyAborted := !slices.ContainsFunc(found.Violations, func(v delivery.Violation) bool {
-		return v.Kind != delivery.Duplicated || !r.feeder.aborted[v.ID]
-	})
-	if onlyAborted && found.Verdict == violated {
-		found.Notes = append(found.Notes, "each of these inputs also has an aborted copy; is the consumer's isolation.level read_committed?")
-	}
 }

@@ -51,11 +51,11 @@ func TestShapesBetweenTopics(t *testing.T) {
 			code: cli.ExitViolation, want: `input "record-20" at offset 19 of orders-0 has 1 `,
 		},
 		"ignored rejection": {
-			flags: bothTopics + "--faults rejects --seeds 20", shape: "careless", code: cli.ExitViolation, want: "has no output",
+			flags: bothTopics + "--faults rejects --seeds 20", shape: "careless", code: cli.ExitViolation, want: "lost: a send of instance-1 was rejected",
 		},
 		"redelivery": {
 			flags: bothTopics + "--faults redeliveries --expect exactly-once", shape: "none",
-			code: cli.ExitViolation, want: "is violated: 50 inputs",
+			code: cli.ExitViolation, want: "arrived twice, and the service processed both copies",
 		},
 		"stuck retry": {
 			flags: bothTopics + "--topic retry --timeout 10s", shape: "retry", misbehaves: true,
