@@ -96,14 +96,18 @@ func (c *Cluster) chooseWindow(i *Instance) (best window) {
 
 // windows lists the windows of the request types that the instance has sent. The brokers do not see
 // a write to a database or a response to an HTTP request, so a kill also strikes before the request
-// that follows one: the commit or, if there is none, the Produce request.
+// that follows one: the commit or, if the instance consumes nothing, the Produce request.
 func (i *Instance) windows(action string) (all []window) {
 	for _, request := range triggerRequests {
 		if _, wasSent := i.sent[request]; wasSent {
 			all = append(all, window{after: request})
 		}
 	}
-	for _, request := range []string{"OffsetCommit", "ShareAcknowledge", "EndTxn", "Produce"} {
+	candidates := []string{"OffsetCommit", "ShareAcknowledge", "EndTxn"}
+	if _, consumes := i.sent["Fetch"]; !consumes {
+		candidates = append(candidates, "Produce")
+	}
+	for _, request := range candidates {
 		if _, wasSent := i.sent[request]; wasSent && action == "Kill" {
 			return append(all, window{before: request})
 		}

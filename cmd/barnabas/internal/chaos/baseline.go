@@ -48,10 +48,14 @@ func (e *experiment) runBaseline(ctx context.Context) *seedRun {
 func (e *experiment) runWithoutFaults(ctx context.Context) *seedRun {
 	r := &seedRun{experiment: e, seed: e.firstSeed, isBaseline: true}
 	r.run(ctx)
+	hadCopies := r.result != nil && e.matchesIDs() && !e.trustsBaseline && dropCopies(r.found)
 	switch {
 	case r.err == nil:
 		e.hasWorked, e.baselineDelay = true, max(e.baselineDelay, r.longestPause)
 		e.p.Logf("baseline: %s without faults in %.0fs", r.result.summary(), r.took.Seconds())
+		if hadCopies {
+			e.p.Logf("warning: some inputs have identical outputs; only --trust-baseline requires all of them")
+		}
 	case r.isChecked():
 		r.err = fmt.Errorf("inconclusive: the service does not meet %s even without faults: %s\n%s%s",
 			e.guarantees(), r.result.summary(), indent(r.result.Error()), r.suggestSetup())
@@ -71,6 +75,27 @@ func (r *seedRun) suggestSetup() string {
 		return "\nIf it writes several outputs for an input, add --trust-baseline."
 	}
 	return ""
+}
+
+// dropCopies removes the outputs that repeat another one of their input, and reports whether there
+// were any. They are more likely duplicates than a fan-out, so a seed need not have them.
+func dropCopies(found *snapshot) (hadCopies bool) {
+	for _, e := range found.entries {
+		spare := len(e.outputs) - len(e.inputs)
+		if spare <= 0 || len(e.inputs) == 0 {
+			continue
+		}
+		seen := make(map[uint64]bool)
+		e.outputs = slices.DeleteFunc(e.outputs, func(o output) bool {
+			isCopy := seen[o.digest] && spare > 0
+			if isCopy {
+				spare, hadCopies = spare-1, true
+			}
+			seen[o.digest] = true
+			return isCopy
+		})
+	}
+	return hadCopies
 }
 
 func countUnmatched(found *snapshot) (outputs int) {

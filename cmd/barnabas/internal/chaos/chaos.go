@@ -83,11 +83,12 @@ type experiment struct {
 	setupCommand                   string
 	isVerbose, hasRegistry         bool
 
-	groups        groupWatcher
-	hasWorked     bool          // a baseline has passed
-	baselineDelay time.Duration // how long an output took there, after all input was committed
-	initialLines  []string      // of --output-command, before the first baseline
-	usualTopics   []string      // that have records without faults
+	groups         groupWatcher
+	hasWorked      bool          // a baseline has passed
+	commitsOffsets bool          // it has sent OffsetCommit
+	baselineDelay  time.Duration // how long an output took there, after all input was committed
+	initialLines   []string      // of --output-command, before the first baseline
+	usualTopics    []string      // that have records without faults
 }
 
 // The limits of the flags. Each instance is a process, and the brokers keep all records in memory.

@@ -138,3 +138,22 @@ func TestATopicThatIsWrittenOnlyUnderFaultsRulesOutALoss(t *testing.T) {
 		}
 	}
 }
+
+func TestDuplicatesInTheBaselineAreNoFanOut(t *testing.T) {
+	c := check{baseline: oneInput("x=1 x=1 x=2 x=2")}
+	dropCopies(c.baseline)
+	for outputs, want := range map[string]delivery.Kind{"x=1 x=2": "", "x=1": delivery.Lost} {
+		if got, _ := c.compare(oneInput(outputs).entries[0]); got != want {
+			t.Errorf("outputs %q: got %q, want %q", outputs, got, want)
+		}
+	}
+}
+
+func TestAGroupOfTheBaselineIsAwaitedUnlessAnotherReadsItsTopic(t *testing.T) {
+	w := groupWatcher{commits: map[subscription]bool{{"retrier", "retry"}: true, {"renamed", "retry"}: false}}
+	for group, wantAbsent := range map[string]bool{"retrier": false, "renamed": false, "billing": true} {
+		if got := w.findAbsentGroup([]kadm.ListedGroup{{Group: group}}); (got != "") != wantAbsent {
+			t.Errorf("only group %s exists: got %q", group, got)
+		}
+	}
+}

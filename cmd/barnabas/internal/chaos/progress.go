@@ -66,10 +66,25 @@ func (w *groupWatcher) observe(s *client.Session) (*progress, error) {
 			}
 		}
 	}
+	p.unknown = cmp.Or(p.unknown, w.findAbsentGroup(groups))
 	if !w.ownsCluster && w.only == nil {
 		p.backlog, p.unknown = "", cmp.Or(p.backlog, p.unknown)
 	}
 	return p, nil
+}
+
+// findAbsentGroup describes a topic that a group consumed in an earlier run, and that none reads yet.
+func (w *groupWatcher) findAbsentGroup(groups []kadm.ListedGroup) string {
+	for key, commits := range w.commits {
+		isRead := slices.ContainsFunc(groups, func(g kadm.ListedGroup) bool {
+			_, isSubscribed := w.commits[subscription{g.Group, key.topic}]
+			return isSubscribed
+		})
+		if commits && !isRead {
+			return fmt.Sprintf("group %q has not started to read topic %s", key.group, key.topic)
+		}
+	}
+	return ""
 }
 
 func (w *groupWatcher) listGroups(s *client.Session) ([]kadm.ListedGroup, error) {

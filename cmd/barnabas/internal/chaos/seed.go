@@ -152,6 +152,9 @@ func (r *seedRun) testService(c *clustertest.Cluster) error {
 	if err := r.awaitFinish(); err != nil {
 		return err
 	}
+	if r.isBaseline {
+		r.commitsOffsets = r.service.countSenders("OffsetCommit") > 0
+	}
 	if err := r.checkSetup(r.found); err != nil {
 		return err
 	}

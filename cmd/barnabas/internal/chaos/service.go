@@ -68,9 +68,14 @@ func (s *service) countSenders(requests ...string) (count int) {
 	return count
 }
 
-// isConnected reports whether no instance is down or still starting.
-func (s *service) isConnected() bool {
-	return !slices.ContainsFunc(s.instances, func(i *clustertest.Instance) bool { return !i.IsConnected() })
+// countConnected counts the instances that are neither down nor still starting.
+func (s *service) countConnected() (count int) {
+	for _, i := range s.instances {
+		if i.IsConnected() {
+			count++
+		}
+	}
+	return count
 }
 
 // describeOutput returns the program's last lines, as the end of a message.

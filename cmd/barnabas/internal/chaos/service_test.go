@@ -7,6 +7,7 @@ import (
 	"path/filepath"
 	"strconv"
 	"strings"
+	"sync"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kgo"
@@ -21,12 +22,15 @@ func serve(shape string, arguments []string) {
 		earlier++
 	}
 	if shape == "retry" {
+		joined := make(chan struct{})
+		onJoin := sync.OnceFunc(func() { close(joined) })
 		go consume(shape, "retrier", []string{"retry"}, func(*kgo.Record) []string {
 			if earlier > 0 {
 				select {}
 			}
 			return []string{"invoices"}
-		})
+		}, kgo.OnPartitionsAssigned(func(context.Context, *kgo.Client, map[string][]int32) { onJoin() }))
+		<-joined
 	}
 	consume(shape, "billing", []string{"orders", "refunds"}, func(r *kgo.Record) []string {
 		n, _ := strconv.Atoi(strings.TrimPrefix(string(r.Key), "record-"))
@@ -51,12 +55,12 @@ func serve(shape string, arguments []string) {
 }
 
 // consume copies each record to the topics that route returns, and then commits it.
-func consume(shape, group string, topics []string, route func(*kgo.Record) []string) {
+func consume(shape, group string, topics []string, route func(*kgo.Record) []string, options ...kgo.Opt) {
 	ctx := context.Background()
-	client, err := kgo.NewClient(kgo.SeedBrokers(strings.Split(os.Getenv("KAFKA_BOOTSTRAP_SERVERS"), ",")...),
+	client, err := kgo.NewClient(append(options, kgo.SeedBrokers(strings.Split(os.Getenv("KAFKA_BOOTSTRAP_SERVERS"), ",")...),
 		kgo.ConsumeTopics(topics...), kgo.ConsumerGroup(group), kgo.DisableAutoCommit(), kgo.ProducerLinger(0),
 		kgo.MetadataMinAge(50*time.Millisecond), kgo.AllowAutoTopicCreation(), kgo.FetchMaxWait(500*time.Millisecond),
-		kgo.RetryBackoffFn(func(int) time.Duration { return 50 * time.Millisecond }))
+		kgo.RetryBackoffFn(func(int) time.Duration { return 50 * time.Millisecond }))...)
 	for err == nil {
 		var outputs []*kgo.Record
 		for r := range client.PollFetches(ctx).RecordsAll() {

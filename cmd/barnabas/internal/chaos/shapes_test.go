@@ -58,7 +58,7 @@ func TestShapesBetweenTopics(t *testing.T) {
 			code: cli.ExitViolation, want: "arrived twice, and the service processed both copies",
 		},
 		"stuck retry": {
-			flags: bothTopics + "--topic retry --timeout 10s", shape: "retry", misbehaves: true,
+			flags: bothTopics + "--topic retry --timeout 20s", shape: "retry", misbehaves: true,
 			code: cli.ExitFailure, want: "seed 1: at-least-once is inconclusive",
 		},
 	})

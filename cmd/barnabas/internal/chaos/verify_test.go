@@ -2,6 +2,8 @@ package chaos
 
 import (
 	"errors"
+	"net/http"
+	"net/http/httptest"
 	"strconv"
 	"strings"
 	"testing"
@@ -154,4 +156,31 @@ func TestVerifyDoesNotPassOnceCompactionHasRemovedADuplicate(t *testing.T) {
 	}
 	f.expect("--expect exactly-once", cli.ExitFailure, "duplicates cannot be ruled out: topic out has gaps in its offsets, as compaction")
 	f.expect("", cli.ExitOK, "at-least-once holds")
+}
+
+func TestVerifyWaitsForAGroupThatHasNotCommittedYet(t *testing.T) {
+	t.Parallel()
+	f := newVerifyFixture(t, "group.initial.rebalance.delay.ms=0")
+	f.produce("in", "a", "b")
+	f.produce("out", "b")
+	f.expect("", cli.ExitViolation, "1 lost")
+	consumer, err := kgo.NewClient(kgo.SeedBrokers(f.address), kgo.ConsumeTopics("in"), kgo.ConsumerGroup("billing"), kgo.DisableAutoCommit())
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer consumer.Close()
+	consumer.PollFetches(t.Context())
+	f.expect("", cli.ExitFailure, `group "billing" has not committed offset 0 of in-0`)
+}
+
+func TestVerifyReportsARegistryThatFails(t *testing.T) {
+	t.Parallel()
+	registry := httptest.NewServer(http.NotFoundHandler())
+	defer registry.Close()
+	f := newVerifyFixture(t)
+	f.produce("in", "a")
+	f.produce("out", "a")
+	f.expect("--schema-registry "+registry.URL, cli.ExitOK, "holds")
+	f.produce("out", "\x00\x00\x00\x00\x07a")
+	f.expect("--schema-registry "+registry.URL, cli.ExitFailure, "the record at offset 1 of out-0 cannot be decoded")
 }

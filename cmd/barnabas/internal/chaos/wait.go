@@ -87,8 +87,8 @@ func (r *seedRun) awaitFinish() error {
 		case hasStalled || isEndless:
 			if isEndless {
 				p.unknown = "the service keeps processing other records"
-			} else if polledAt.Sub(clock.startedAt) < r.timeout/2 {
-				p.unknown = "the program keeps exiting"
+			} else if polledAt.Sub(clock.startedAt) < r.timeout/2 || r.service.countConnected() == 0 {
+				p.unknown = "the program has not recovered from its last exit"
 			}
 			return r.giveUp(p)
 		}
@@ -141,7 +141,7 @@ func (r *seedRun) poll() (p *progress, now activity, err error) {
 	}
 	now = activity{
 		digest: r.found.digest, missing: r.result.missing(), committed: p.total, isBusy: r.unfinishedWork(p) != "",
-		processes: int(r.service.processes.Load()), isConnected: r.service.isConnected(),
+		processes: int(r.service.processes.Load()), isConnected: r.service.countConnected() == r.instances,
 	}
 	for _, offset := range p.committed {
 		now.committedInputs += offset

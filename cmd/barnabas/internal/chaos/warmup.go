@@ -14,8 +14,8 @@ const (
 	// maxUnmatchedInputs is the number of inputs after which outputs with other IDs show a wrong --match.
 	maxUnmatchedInputs = 5
 
-	// maxJoinWait limits the wait for further instances, some of which may get no partition.
-	maxJoinWait = 10 * time.Second
+	// maxSenderWait limits the wait for a request, because an instance may get no partition.
+	maxSenderWait = 10 * time.Second
 )
 
 var fetchRequests = []string{"Fetch", "ShareFetch"}
@@ -30,7 +30,7 @@ func (r *seedRun) warmUp() error {
 		isFetching := r.service.countSenders(fetchRequests...) > 0
 		isReady := isFetching || r.inputCommand != ""
 		if isFetching && fedAt.IsZero() && r.isBaseline {
-			r.awaitAllInstances()
+			r.awaitSenders(r.instances, fetchRequests...) // a later rebalance could duplicate records
 			end = time.Now().Add(r.timeout)
 		}
 		if isReady && time.Since(fedAt) >= warmUpInterval {
@@ -58,9 +58,9 @@ func (r *seedRun) warmUp() error {
 	return errInterrupted
 }
 
-// awaitAllInstances keeps the first rebalances, which can duplicate records, out of the baseline.
-func (r *seedRun) awaitAllInstances() {
-	for end := time.Now().Add(maxJoinWait); r.service.countSenders(fetchRequests...) < r.instances; {
+// awaitSenders waits until that many instances have sent any of the request types.
+func (r *seedRun) awaitSenders(count int, requests ...string) {
+	for end := time.Now().Add(maxSenderWait); r.service.countSenders(requests...) < count; {
 		if time.Now().After(end) || !sleep(r.ctx, pollInterval) {
 			return
 		}
