@@ -32,7 +32,8 @@ func (r *seedRun) findCause(c *clustertest.Cluster) string {
 	case len(inputs) > 0:
 		return c.Explain(kind, inputs)
 	case redelivered > 0:
-		return fmt.Sprintf("%s arrived twice, and the service processed both copies. Deduplicate by ID.", cli.Pluralize(redelivered, "input"))
+		return fmt.Sprintf("%s arrived twice, and the service processed both copies. Deduplicate by ID.",
+			cli.Pluralize(redelivered, "input"))
 	case aborted > 0:
 		return "each duplicated input also has a copy in an aborted transaction. Set isolation.level to read_committed."
 	}

@@ -81,7 +81,8 @@ func TestACorrectServicePassesWithTheRecordsOfAFile(t *testing.T) {
 	t.Parallel()
 	h, file := newHarness(), clitest.WriteUTF16File(t, "a:1\r\nb:2\r\n\r\na:3\r\n")
 	code := runChaos(h, "--expect ordered --match value -K : --file "+file, "none")
-	assertResult(t, h, code, cli.ExitOK, "baseline: 3 inputs, 3 outputs", "seed 1: ordered holds: 3 inputs, ", "not tried: brokers, instances")
+	assertResult(t, h, code, cli.ExitOK, "baseline: 3 inputs, 3 outputs",
+		"seed 1: ordered holds: 3 inputs, ", "not tried: brokers, instances")
 }
 
 func TestALostRecordIsNamedInEveryReport(t *testing.T) {

@@ -55,7 +55,7 @@ func (r *seedRun) feed(c *clustertest.Cluster) error {
 		return r.feeder.run(r.ctx, total, r.duration/baselineSpeedup)
 	}
 	if r.commitsOffsets { // early kills would keep an automatic commit, and its windows, from ever occurring
-		r.awaitSenders(1, "OffsetCommit")
+		r.awaitBriefly(func() bool { return r.service.countSenders("OffsetCommit") > 0 })
 	}
 	r.hasStarted = true
 	if err := r.injectFaults(c, total-max(1, total/tailShare)); err != nil {

@@ -51,7 +51,8 @@ func TestShapesBetweenTopics(t *testing.T) {
 			code: cli.ExitViolation, want: `input "record-20" at offset 19 of orders-0 has 1 `,
 		},
 		"ignored rejection": {
-			flags: bothTopics + "--faults rejects --seeds 20", shape: "careless", code: cli.ExitViolation, want: "lost: a send of instance-1 was rejected",
+			flags: bothTopics + "--faults rejects --seeds 20", shape: "careless",
+			code: cli.ExitViolation, want: "lost: a send of instance-1 was rejected",
 		},
 		"redelivery": {
 			flags: bothTopics + "--faults redeliveries --expect exactly-once", shape: "none",

@@ -164,7 +164,8 @@ func TestVerifyWaitsForAGroupThatHasNotCommittedYet(t *testing.T) {
 	f.produce("in", "a", "b")
 	f.produce("out", "b")
 	f.expect("", cli.ExitViolation, "1 lost")
-	consumer, err := kgo.NewClient(kgo.SeedBrokers(f.address), kgo.ConsumeTopics("in"), kgo.ConsumerGroup("billing"), kgo.DisableAutoCommit())
+	consumer, err := kgo.NewClient(kgo.SeedBrokers(f.address), kgo.ConsumeTopics("in"),
+		kgo.ConsumerGroup("billing"), kgo.DisableAutoCommit())
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -161,7 +161,8 @@ func (r *seedRun) noteTopic(p *progress, end kadm.ListedOffset) {
 	case r.isBaseline:
 		r.usualTopics = append(r.usualTopics, end.Topic)
 	default:
-		p.unknown = fmt.Sprintf("topic %s has records only under faults; name it with --output if they count, or else with --topic", end.Topic)
+		p.unknown = fmt.Sprintf("topic %s has records only under faults; "+
+			"name it with --output if they count, or else with --topic", end.Topic)
 	}
 }
 

@@ -14,8 +14,8 @@ const (
 	// maxUnmatchedInputs is the number of inputs after which outputs with other IDs show a wrong --match.
 	maxUnmatchedInputs = 5
 
-	// maxSenderWait limits the wait for a request, because an instance may get no partition.
-	maxSenderWait = 10 * time.Second
+	// briefWait limits the wait for what may never happen: an instance may get no partition.
+	briefWait = 10 * time.Second
 )
 
 var fetchRequests = []string{"Fetch", "ShareFetch"}
@@ -29,8 +29,8 @@ func (r *seedRun) warmUp() error {
 		// Nothing is fed earlier, because the service may start at the end of the topic.
 		isFetching := r.service.countSenders(fetchRequests...) > 0
 		isReady := isFetching || r.inputCommand != ""
-		if isFetching && fedAt.IsZero() && r.isBaseline {
-			r.awaitSenders(r.instances, fetchRequests...) // a later rebalance could duplicate records
+		if isFetching && fedAt.IsZero() {
+			r.awaitConsumers()
 			end = time.Now().Add(r.timeout)
 		}
 		if isReady && time.Since(fedAt) >= warmUpInterval {
@@ -58,9 +58,35 @@ func (r *seedRun) warmUp() error {
 	return errInterrupted
 }
 
-// awaitSenders waits until that many instances have sent any of the request types.
-func (r *seedRun) awaitSenders(count int, requests ...string) {
-	for end := time.Now().Add(maxSenderWait); r.service.countSenders(requests...) < count; {
+// awaitConsumers keeps the service's startup from duplicating or skipping the first inputs.
+func (r *seedRun) awaitConsumers() {
+	if r.isBaseline { // a further instance causes a rebalance
+		r.awaitBriefly(func() bool { return r.service.countSenders(fetchRequests...) == r.instances })
+	}
+	if r.service.countSenders("ShareFetch") > 0 {
+		r.awaitBriefly(r.hasShareStartOffsets)
+	}
+}
+
+// hasShareStartOffsets reports whether a share group has started in every input partition. By
+// default, it skips the records that a partition has at that time.
+func (r *seedRun) hasShareStartOffsets() bool {
+	groups, err := r.session.Admin.DescribeShareGroupOffsets(r.session.Ctx)
+	started := 0
+	for _, g := range groups {
+		for _, topic := range r.inputs {
+			for _, o := range g.Offsets[topic] {
+				if o.Err == nil && o.StartOffset >= 0 {
+					started++
+				}
+			}
+		}
+	}
+	return err == nil && started >= len(r.inputs)*r.partitions
+}
+
+func (r *seedRun) awaitBriefly(condition func() bool) {
+	for end := time.Now().Add(briefWait); !condition(); {
 		if time.Now().After(end) || !sleep(r.ctx, pollInterval) {
 			return
 		}
