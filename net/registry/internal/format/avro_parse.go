@@ -127,7 +127,7 @@ type avroParser struct {
 func (p *avroParser) lenient() bool { return p.lim.lenient || p.inReference }
 
 func (p *avroParser) parseText(text string) (*avroType, error) {
-	value, err := parseSchemaJSON(text, p.lim)
+	value, err := parseSchemaJSON(stripComments(text), p.lim)
 	if err != nil {
 		return nil, err
 	}

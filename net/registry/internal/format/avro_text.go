@@ -20,6 +20,7 @@ func (t *avroType) definition() string {
 // avroPrinter converts types back to JSON values.
 type avroPrinter struct {
 	normalize                                 bool // write full names, and sort properties and aliases
+	respellNumbers                            bool // only with normalize
 	omitProperties, omitAliases, omitDefaults bool
 	define                                    func(*avroType) bool // whether this occurrence of a named type is its definition
 }
@@ -118,7 +119,7 @@ func (p avroPrinter) fieldJSON(f *avroField, space string) *object {
 		o.set("doc", f.doc)
 	}
 	if f.hasDefault && !p.omitDefaults {
-		o.set("default", p.value(f.defaultValue))
+		o.set("default", p.value(f.defaultValue, f.typ.kind == "float" || f.typ.kind == "double"))
 	}
 	if f.order != "ascending" {
 		o.set("order", f.order)
@@ -146,14 +147,17 @@ func (p avroPrinter) addProperties(o, properties *object) {
 		keys = slices.Sorted(slices.Values(keys))
 	}
 	for _, key := range keys {
-		o.set(key, p.value(properties.values[key]))
+		o.set(key, p.value(properties.values[key], false))
 	}
 }
 
 // value returns a default or a property, with sorted keys if the printer normalizes.
-func (p avroPrinter) value(v any) any {
+func (p avroPrinter) value(v any, isFloat bool) any {
 	if !p.normalize {
 		return v
+	}
+	if p.respellNumbers {
+		v = respell(v, isFloat)
 	}
 	return json.Number(formatJSON(v, true)) // appendJSON copies a Number verbatim
 }

@@ -98,7 +98,7 @@ func readJSON(dec *json.Decoder, depthLeft int) (any, error) {
 // parseSchemaJSON parses the text of an Avro or JSON schema. One level of types takes up to four
 // levels of JSON: a record, its fields, a field and a union.
 func parseSchemaJSON(text string, lim limits) (any, error) {
-	value, err := parseJSON(text, 4*(lim.depth+1))
+	value, err := parseJSON(strings.TrimPrefix(text, "\ufeff"), 4*(lim.depth+1))
 	if errors.Is(err, errJSONDepth) {
 		return nil, lim.tooDeep()
 	}

@@ -89,7 +89,7 @@ func (l *jsonLoader) convert(document any, address string) (any, error) {
 			delete(o, "$schema")
 		}
 	}
-	return plain, nil
+	return plain, tidyJSONSchema(plain, address, l.lim)
 }
 
 // isDefinition reports whether a $ref names a document, an anchor or a top-level definition.

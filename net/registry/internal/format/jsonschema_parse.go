@@ -51,7 +51,8 @@ func parseJSONSchema(src *Source, refs []Reference, lim limits) (*jsonSchema, er
 		fmt.Fprintf(hash, "%q%s", ref.Name, formatJSON(document, true))
 	}
 	hash.Sum(s.sources[:0])
-	if s.unsupported = s.compile(l); s.unsupported != nil && !lim.lenient && !errors.Is(s.unsupported, errDynamicScope) {
+	s.unsupported = s.compile(l)
+	if errors.Is(s.unsupported, ErrInvalid) && !lim.lenient || errors.Is(s.unsupported, ErrTooLarge) && !lim.isRaised {
 		return nil, s.unsupported
 	}
 	return s, nil
@@ -65,7 +66,7 @@ func (s *jsonSchema) compile(l *jsonLoader) error {
 	c := jsonschema.NewCompiler()
 	c.DefaultDraft(jsonschema.Draft7)
 	c.UseLoader(l) // the default one reads files
-	patterns := patternCompiler{owner: s, compiled: map[string]*pattern{}}
+	patterns := patternCompiler{owner: s, compiled: map[string]*pattern{}, costLeft: int64(l.lim.elements) * patternCostPerElement}
 	c.UseRegexpEngine(patterns.compile)
 	if err := c.AddResource(baseURL, document); err != nil {
 		return invalidf("%v", err)

@@ -32,6 +32,7 @@ type patternCompiler struct {
 	owner    *jsonSchema
 	compiled map[string]*pattern
 	bytes    int
+	costLeft int64
 	err      error // set when the limit is exceeded
 }
 
@@ -41,6 +42,11 @@ func (c *patternCompiler) compile(source string) (jsonschema.Regexp, error) {
 	}
 	if c.bytes += len(source); c.bytes > maxPatternBytes {
 		c.err = tooLargef("the patterns have more than %d bytes", maxPatternBytes)
+		return nil, c.err
+	}
+	c.costLeft -= patternCost(source, c.costLeft)
+	if c.costLeft < 0 {
+		c.err = tooLargef("the patterns have too many Unicode classes or wide case-insensitive ranges")
 		return nil, c.err
 	}
 	p, err := newPattern(source)

@@ -181,5 +181,10 @@ func isBetterViolation(a, b *jsonschema.ValidationError) bool {
 	if len(a.InstanceLocation) != len(b.InstanceLocation) {
 		return len(a.InstanceLocation) > len(b.InstanceLocation)
 	}
+	if slices.Equal(a.InstanceLocation, b.InstanceLocation) { // an alternative of another type says least
+		_, aIsType := a.ErrorKind.(*kind.Type)
+		_, bIsType := b.ErrorKind.(*kind.Type)
+		return bIsType && !aIsType
+	}
 	return slices.Compare(a.InstanceLocation, b.InstanceLocation) < 0
 }

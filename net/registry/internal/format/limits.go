@@ -41,14 +41,14 @@ const (
 
 type limits struct {
 	bytes, depth, references, elements int
-	lenient                            bool
+	lenient, isRaised                  bool
 }
 
 func limitsFor(opts Options) limits {
 	if opts.Lenient {
-		return limits{MaxBytes * lenientFactor, MaxDepth * lenientFactor, MaxReferences * lenientFactor, 2 * maxElements, true}
+		return limits{MaxBytes * lenientFactor, MaxDepth * lenientFactor, MaxReferences * lenientFactor, 2 * maxElements, true, true}
 	}
-	return limits{MaxBytes, MaxDepth, MaxReferences, maxElements, false}
+	return limits{MaxBytes, MaxDepth, MaxReferences, maxElements, opts.SkipValidation, false}
 }
 
 func (l limits) tooDeep() error {

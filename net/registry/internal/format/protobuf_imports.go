@@ -3,29 +3,21 @@ package format
 import (
 	"strings"
 
+	"github.com/bufbuild/protocompile"
 	"google.golang.org/protobuf/reflect/protoreflect"
-	"google.golang.org/protobuf/reflect/protoregistry"
-
-	// These packages register the well-known files.
-	_ "google.golang.org/protobuf/types/known/anypb"
-	_ "google.golang.org/protobuf/types/known/apipb"
-	_ "google.golang.org/protobuf/types/known/durationpb"
-	_ "google.golang.org/protobuf/types/known/emptypb"
-	_ "google.golang.org/protobuf/types/known/fieldmaskpb"
-	_ "google.golang.org/protobuf/types/known/sourcecontextpb"
-	_ "google.golang.org/protobuf/types/known/structpb"
-	_ "google.golang.org/protobuf/types/known/timestamppb"
-	_ "google.golang.org/protobuf/types/known/typepb"
-	_ "google.golang.org/protobuf/types/known/wrapperspb"
 )
 
 // wellKnownFile returns one of the files that come with protoc, or nil.
 func wellKnownFile(path string) protoreflect.FileDescriptor {
-	if !strings.HasPrefix(path, "google/protobuf/") {
-		return nil
-	}
-	file, _ := protoregistry.GlobalFiles.FindFileByPath(path)
-	return file
+	found, _ := protocompile.WithStandardImports(protocompile.CompositeResolver{}).FindFileByPath(path)
+	return found.Desc
+}
+
+// isReplaceable reports whether a reference takes precedence over a well-known file. These files
+// change with protoc's releases, and stored schemas bring their own copies.
+func isReplaceable(path string) bool {
+	return strings.HasSuffix(path, "/java_features.proto") || strings.HasSuffix(path, "/cpp_features.proto") ||
+		strings.HasSuffix(path, "/compiler/plugin.proto")
 }
 
 const (

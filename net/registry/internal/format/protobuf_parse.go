@@ -26,6 +26,9 @@ type protoSchema struct {
 	file                           protoreflect.FileDescriptor
 	types                          *dynamicpb.Types // of file and its transitive imports
 	stored, normalized, serialized string
+
+	// droppedOptions describes the options that only the submitted text has.
+	submitted, droppedOptions string
 }
 
 func (s *protoSchema) text(normalize bool) string {
@@ -49,7 +52,7 @@ func parseProtobuf(src *Source, refs []Reference, lim limits) (*protoSchema, err
 	if err != nil {
 		return nil, err
 	}
-	s := &protoSchema{types: dynamicpb.NewTypes(&c.files)}
+	s := &protoSchema{types: dynamicpb.NewTypes(&c.files), submitted: src.Text, droppedOptions: submitted.droppedOptions}
 	if s.stored, err = printProto(submitted.descriptor, &c.files, false); err != nil {
 		return nil, err
 	}
@@ -90,6 +93,8 @@ type protoFile struct {
 	// visible counts the files that a name lookup in this one visits: itself, and its public imports
 	// once for every path to them.
 	visible int
+
+	droppedOptions string // see dropOptions
 }
 
 // workPerDeclaration is the cost of a declaration besides looking up its type in the visible files.
@@ -114,8 +119,8 @@ func (c *protoCompiler) load(path string) (*protoFile, error) {
 }
 
 func (c *protoCompiler) compileImport(path string) (*protoFile, error) {
-	// A reference cannot replace a well-known file: options and the JSON mapping rely on its content.
-	if known := wellKnownFile(path); known != nil {
+	// A reference cannot replace most well-known files: options and the JSON mapping rely on them.
+	if known := wellKnownFile(path); known != nil && (c.texts[path] == "" || !isReplaceable(path)) {
 		var deps linker.Files
 		for i := range known.Imports().Len() {
 			dep, err := c.load(known.Imports().Get(i).Path())
@@ -177,7 +182,7 @@ func (c *protoCompiler) compile(name, text string, symbols *linker.Symbols) (*pr
 	}
 
 	if parsed != nil {
-		f.File, err = link(parsed, deps, symbols)
+		err = c.linkText(parsed, f, deps, symbols)
 	} else {
 		err = c.linkDescriptor(name, binary, f, deps)
 	}
@@ -275,7 +280,7 @@ func link(parsed parser.Result, deps linker.Files, symbols *linker.Symbols) (lin
 	if _, err := options.InterpretOptions(linked, handler); err != nil {
 		return nil, err
 	}
-	if err := linked.ValidateOptions(handler, symbols); err != nil {
+	if err := validateOptions(linked, symbols); err != nil {
 		return nil, err
 	}
 	linked.RemoveAST()

@@ -2,6 +2,7 @@ package format
 
 import (
 	"cmp"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -33,7 +34,18 @@ func printProto(d *descriptorpb.FileDescriptorProto, imports protodesc.Resolver,
 	if err := printer.PrintProtoFile(file, &text); err != nil {
 		return "", invalidf("%v", err)
 	}
-	return text.String(), nil
+	return unqualifyExtensions(text.String()), nil
+}
+
+var stringOrExtension = regexp.MustCompile(`"(?:[^"\\]|\\.)*"|\[\.`)
+
+// unqualifyExtensions removes the leading dot that the printer gives to an extension in a message
+// literal, as in "features = { [.pb.java]: ... }". It is a syntax error there.
+func unqualifyExtensions(text string) string {
+	if !strings.Contains(text, "[.") {
+		return text
+	}
+	return stringOrExtension.ReplaceAllStringFunc(text, func(token string) string { return strings.TrimSuffix(token, ".") })
 }
 
 // The field numbers in descriptor.proto that make up the paths of source locations.

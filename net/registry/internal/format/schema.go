@@ -40,6 +40,8 @@ type Options struct {
 	// Lenient is for schemas that a registry has already accepted: stored, imported or fetched ones.
 	// It skips the checks that other registries may not make, and raises the limits.
 	Lenient bool
+	// SkipValidation skips the same checks, but keeps the limits.
+	SkipValidation bool
 }
 
 // Every error of Parse matches one of these with errors.Is. Its text is only the reason.
@@ -118,7 +120,12 @@ func (s *Schema) Size() int { return s.size }
 // Text returns the text to store and to serve: the schema without insignificant formatting. With
 // normalize, whatever has no significant order is also sorted. Parsing the result with the same
 // references gives the same Text again.
-func (s *Schema) Text(normalize bool) string { return s.parsed.text(normalize) }
+func (s *Schema) Text(normalize bool) string {
+	if p, ok := s.parsed.(*protoSchema); ok && p.droppedOptions != "" {
+		return p.submitted // the printed text would lack those options
+	}
+	return s.parsed.text(normalize)
+}
 
 // Identity is a hash of a schema's type and Text.
 type Identity [sha256.Size]byte
@@ -126,7 +133,25 @@ type Identity [sha256.Size]byte
 // Identity returns the key for deduplication and lookup. It does not cover the references: two
 // registrations are the same schema if their identities and their reference lists are equal.
 func (s *Schema) Identity(normalize bool) Identity {
-	return sha256.Sum256([]byte(string(s.typ) + "\x00" + s.Text(normalize)))
+	text := s.Text(normalize)
+	if p, ok := s.parsed.(*protoSchema); ok && p.droppedOptions != "" {
+		text = p.text(normalize) + p.droppedOptions
+	}
+	return sha256.Sum256([]byte(string(s.typ) + "\x00" + text))
+}
+
+// HasField reports whether the top-level record, object or first message has a field of this name.
+func (s *Schema) HasField(name string) bool {
+	switch p := s.parsed.(type) {
+	case *avroSchema:
+		return p.root.fieldByName[name] != nil
+	case *jsonSchema:
+		return p.root != nil && p.root.properties[name] != nil
+	case *protoSchema:
+		messages := p.file.Messages()
+		return messages.Len() > 0 && messages.Get(0).Fields().ByTextName(name) != nil
+	}
+	return false
 }
 
 // Serialized returns the response to format=serialized: a base64 FileDescriptorProto for Protobuf,
