@@ -56,7 +56,7 @@ func TestRegisterAndRead(t *testing.T) {
 
 func TestNormalize(t *testing.T) {
 	n := startCluster(t).start(registry.Options{})
-	const kind = `"schemaType":"JSON"`
+	const kind = `"schemaType":"PROTOBUF"`
 	n.run(`
 		POST /subjects/s/versions %[1]s => 200 "id":1,
 		POST /subjects/s %[2]s => 40403
@@ -64,7 +64,8 @@ func TestNormalize(t *testing.T) {
 		PUT /config/s {"normalize":true} => 200 {"normalize":true}
 		GET /config/s => 200 {"compatibilityLevel":"BACKWARD","normalize":true}
 		POST /subjects/s/versions %[2]s => 200 "id":1,`,
-		schema(`{"type":"object","title":"T"}`, kind), schema(`{"title":"T","type":"object"}`, kind))
+		schema(`syntax = "proto3"; message M { int32 b = 2; int32 a = 1; }`, kind),
+		schema(`syntax = "proto3"; message M { int32 a = 1; int32 b = 2; }`, kind))
 }
 
 func TestProtobufTextAndDescriptorShareAnID(t *testing.T) {
@@ -224,13 +225,18 @@ func TestBadRequests(t *testing.T) {
 		POST /subjects/s/versions {"schema":"{"} => 42201 Invalid schema
 		POST /subjects/s/versions {"schema":"\"int\"","schemaType":"XML"} => 42201
 		POST /subjects/s/versions {"schema":"{\"$ref\":\"other.json\"}","schemaType":"JSON"} => 42201
-		POST /subjects/s/versions {"schema":"\"int\"","metadata":{"properties":{"owner":"x"}}} => 42205 metadata
-		POST /subjects/s/versions {"schema":"\"int\"","ruleSet":{"domainRules":[{"type":"ENCRYPT"}]}} => 42205 ruleSet
-		PUT /config {"compatibility":"NONE","defaultRuleSet":{"domainRules":[{}]}} => 42205 defaultRuleSet
-		PUT /config/s {"alias":"t"} => 42205 alias
-		POST /subjects/:.dev:s/versions {"schema":"\"int\""} => 42208 contexts are not supported
-		GET /schemas/ids/1?subject=:.dev:s => 42208
-		GET /contexts/.dev/subjects => 404
+		POST /subjects/s/versions {"schema":"\"int\"","metadata":{"properties":{"owner":[]}}} => 400 metadata
+		POST /subjects/s/versions {"schema":"\"int\"","ruleSet":{"domainRules":[{"type":"ENCRYPT"}]}} => 42210 want a name
+		POST /subjects/s/versions {"schema":"\"int\"","ruleSet":{"otherRules":[{"type":"ENCRYPT"}]}} => 42210 otherRules
+		POST /subjects/s/versions {"schema":"\"int\"","schemaTagsToAdd":[{}]} => 42205 schemaTagsToAdd
+		PUT /config {"defaultRuleSet":{"migrationRules":[{"name":"a","type":"JSONATA"}]}} => 42210 UPGRADE
+		PUT /config/s {"compatibilityPolicy":"LENIENT"} => 42205 compatibilityPolicy
+		PUT /config/s {"alias":":.dev:"} => 42208
+		POST /subjects/:.dev:/versions {"schema":"\"int\""} => 42208
+		POST /subjects/:*:s/versions {"schema":"\"int\""} => 42208
+		POST /subjects/:.__GLOBAL:s/versions {"schema":"\"int\""} => 42208
+		POST /subjects/:.::.dev:s/versions {"schema":"\"int\""} => 42208
+		GET /contexts/a:b/subjects => 400
 		POST /subjects/a%%0Ab/versions {"schema":"\"int\""} => 42208
 		POST /subjects/%s/versions {"schema":"\"int\""} => 42208
 		POST /subjects/s/versions %s => 42209

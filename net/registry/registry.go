@@ -26,6 +26,7 @@ import (
 	"barnabas/net/registry/internal/access"
 	"barnabas/net/registry/internal/rest"
 	"barnabas/net/registry/internal/schemalog"
+	"barnabas/net/registry/internal/state"
 )
 
 // DefaultTopic is where a registry keeps its state, like Confluent's.
@@ -46,6 +47,10 @@ type Options struct {
 	// TokenClaim is the brokers' sasl.oauthbearer.sub.claim.name. Without it, bearer tokens are rejected.
 	TokenClaim string
 
+	// MemoryBudget is the memory budget of the whole process in bytes, or 0 for none. The registry
+	// limits its schemas, caches and requests to about a third of it.
+	MemoryBudget int64
+
 	// Warn, if not nil, reports skipped records and problems that need an operator.
 	Warn func(message string)
 }
@@ -62,7 +67,7 @@ func (o *Options) logOptions() schemalog.Options {
 	if o.SASL != nil {
 		client = append(client, kgo.SASL(o.SASL))
 	}
-	return schemalog.Options{Client: client, Topic: cmp.Or(o.Topic, DefaultTopic), Warn: o.Warn}
+	return schemalog.Options{Client: client, Topic: cmp.Or(o.Topic, DefaultTopic), Budget: state.Budget(o.MemoryBudget), Warn: o.Warn}
 }
 
 var errNoBrokers = errors.New("the schema registry needs the address of a broker")
@@ -100,7 +105,7 @@ func Start(o Options) (*Registry, error) {
 		admin.Close()
 		return nil, err
 	}
-	return &Registry{log: log, admin: admin, handler: rest.New(log, guard)}, nil
+	return &Registry{log: log, admin: admin, handler: rest.New(log, guard, options.Budget)}, nil
 }
 
 // Ready waits until the registry has read its topic. It returns early if that needs an operator: the

@@ -136,6 +136,23 @@ func TestACLs(t *testing.T) {
 		POST /subjects/orders/versions {"schema":"\"bytes\"","id":99} => 40301
 		DELETE /subjects/orders-key => 200`)
 
+	// Neither a context nor an alias gives access to another topic's subjects.
+	n.with(as("root")).run(`
+		POST /subjects/:.hr:salaries-value/versions {"schema":"\"long\""} => 200
+		PUT /config/lib-key {"alias":"salaries-value"} => 200`)
+	n.with(as("owner")).run(`
+		POST /subjects/:.dev:orders-value/versions {"schema":"\"int\""} => 200
+		GET /contexts => 200 [".",".dev"]
+		GET /contexts/.hr/subjects => 200 []
+		GET /contexts/.hr/schemas/ids/1 => 40301
+		PUT /config/:.dev: {"compatibility":"NONE"} => 40301
+		DELETE /contexts/.dev => 40301
+		PUT /config/lib-value {"alias":"salaries-value"} => 40301
+		GET /subjects/lib-key/versions/1 => 40301
+		GET /schemas?aliases=true&subjectPrefix=lib-key => 200 []
+		POST /subjects/lib-key/versions {"schema":"\"long\""} => 40301
+		DELETE /subjects/lib-key => 40301`)
+
 	c.createACLs(kadm.NewACLs().Deny("User:billing").Topics("orders").ResourcePatternType(kadm.ACLPatternLiteral).Operations(kadm.OpAll))
 	n.with(as("billing")).await("GET /schemas/ids/3", 40301)
 }

@@ -49,7 +49,8 @@ func TestTakeOver(t *testing.T) {
 		redpandaKey  = `{"keytype":"SCHEMA","subject":"redpanda","version":1,"magic":1,"seq":0,"node":2}`
 		reorderedKey = `{"subject":"spaced","version":1,"magic":1,"keytype":"SCHEMA"}`
 		configKey    = `{"subject":"spaced","magic":0,"keytype":"CONFIG"}`
-		inContext    = `{"keytype":"SCHEMA","subject":":.dev:s","version":1,"magic":1} {"id":1,"schema":"\"bytes\""}`
+		inContext    = `{"keytype":"SCHEMA","subject":":.dev:s","version":1,"magic":1} ` +
+			`{"subject":":.dev:s","version":1,"id":1,"schema":"\"bytes\"","deleted":false}`
 	)
 	c.createTopic(topic, 1,
 		redpandaKey+` {"subject":"redpanda","version":1,"id":1,"schema":"\"int\"","deleted":false}`,
@@ -69,18 +70,19 @@ func TestTakeOver(t *testing.T) {
 		`{"keytype":"CONFIG","subject":"aliased","magic":0} {"alias":"redpanda"}`,
 		`{"keytype":"ASSOC","subject":"x","magic":0} {}`, inContext, "garbage value", noop)
 	n := c.start(registry.Options{})
-	n.expectWarnings("its seq is not its offset", "contexts are not supported", "ASSOC", `invalid key "garbage"`)
+	n.expectWarnings("its seq is not its offset", "ASSOC", `invalid key "garbage"`)
 	n.run(`
-		GET /subjects?deleted=true => 200 ["broken","redpanda","secret","soft","spaced"]
+		GET /subjects?deleted=true => 200 [":.dev:s","broken","redpanda","secret","soft","spaced"]
 		GET /subjects?deletedOnly=true => 200 ["soft"]
 		GET /schemas/ids/1/schema => 200 "int"
 		GET /schemas/ids/3/schema => 200 {not a schema
 		POST /subjects/broken/versions {"schema":"\"int\""} => 409 cannot be parsed
 		POST /subjects/spaced/versions {"schema":"{\"items\":\"int\",\"type\":\"array\"}"} => 200 "version":1,"id":2,
 		GET /schemas/ids/4 => 200 "ruleSet":{"domainRules":[{"type":"ENCRYPT"}]}
-		POST /subjects/secret/versions {"schema":"\"bytes\""} => 42205 rule set
-		POST /subjects/aliased/versions {"schema":"\"bytes\""} => 42205 alias
+		GET /schemas/ids/1/schema?subject=:.dev: => 200 "bytes"
+		GET /subjects/aliased/versions/1 => 200 "subject":"redpanda"
 		POST /subjects/plain/versions {"schema":"\"string\""} => 200 "id":10,
+		POST /subjects/secret/versions {"schema":"\"bytes\""} => 200 "ruleSet":{"domainRules":[{"type":"ENCRYPT"}]}
 		DELETE /subjects/spaced => 200 [1]
 		DELETE /subjects/spaced?permanent=true => 200 [1]
 		DELETE /subjects/redpanda => 200 [1]
@@ -94,7 +96,7 @@ func TestTakeOver(t *testing.T) {
 	}
 	_, err := registry.Export(testContext(t), registry.Options{Brokers: []string{c.Address()}}, "exported")
 	must(t, err)
-	expectRecords(t, c.records("exported"), inContext)
+	expectRecords(t, c.records("exported"), inContext, `{"keytype":"ASSOC","subject":"x","magic":0} {}`)
 }
 
 func TestUnsafeTopicsAreRejected(t *testing.T) {

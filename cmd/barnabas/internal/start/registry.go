@@ -91,6 +91,7 @@ func (r *embeddedRegistry) start(p *cli.Program, log *logger, settings *config.S
 	if isSecured(settings) && o.Cluster.Security.Mechanism() == nil {
 		return "", fmt.Errorf("--schema-registry-config: the cluster is secured, but %s has no SASL identity", r.clientFile)
 	}
+	o.Registry.MemoryBudget = max(settings.Long("memory.max.bytes"), 0)
 	o.Registry.TokenClaim = tokenClaim(settings)
 	if o.TLS, err = r.loadTLS(settings); err != nil {
 		return "", err

@@ -110,9 +110,10 @@ const (
 	AlterConfigs = security.OperationAlterConfigs
 )
 
-// resourceOf returns the resource whose ACLs apply to a subject.
-func resourceOf(subject string) (security.Resource, string) {
-	if subject == state.Global {
+// resourceOf returns the resource whose ACLs apply to a subject, whatever its context.
+func resourceOf(qualified string) (security.Resource, string) {
+	_, subject := state.SplitSubject(qualified)
+	if subject == "" {
 		return security.ResourceCluster, security.ClusterName
 	}
 	if topic, found := strings.CutSuffix(subject, "-key"); found {
@@ -122,7 +123,7 @@ func resourceOf(subject string) (security.Resource, string) {
 }
 
 // May reports whether the caller may perform an operation on a subject, or on the cluster for
-// state.Global.
+// state.Global and other whole contexts.
 func (c *Caller) May(o Operation, subject string) bool {
 	if c == nil {
 		return true

@@ -2,8 +2,7 @@ package rest
 
 import (
 	"encoding/json"
-	"io"
-	"mime"
+	"iter"
 	"net/http"
 	"net/url"
 	"slices"
@@ -12,30 +11,49 @@ import (
 
 	"barnabas/net/registry/internal/access"
 	"barnabas/net/registry/internal/format"
-	"barnabas/net/registry/internal/schemalog"
 	"barnabas/net/registry/internal/state"
 )
-
-// maxBodyBytes leaves room for the formatting of a schema whose record has the maximum size.
-const maxBodyBytes = 4 << 20
 
 // request is an authenticated request.
 type request struct {
 	*http.Request
-	log     *schemalog.Log
+	*server
+	control *http.ResponseController
 	caller  *access.Caller
 	query   url.Values
-	subject string // of the path; state.Global if it has none
+
+	context state.Context // of the path
+	// subject is that of the path, or its context if it has none. With followsAlias, read and update
+	// replace it with the target of its alias.
+	subject      string
+	followsAlias bool
+
+	releaseTransfer func() // nil without a reservation
+}
+
+func (r *request) pathSubject() string { return r.context.Qualify(r.PathValue("subject")) }
+
+// resolveAlias applies the aliases of a state. The caller needs the operation on the target too.
+func (r *request) resolveAlias(s *state.State, o access.Operation) error {
+	if !r.followsAlias {
+		return nil
+	}
+	r.subject = s.ResolveAlias(r.pathSubject())
+	return r.caller.Require(o, r.subject)
 }
 
 // read returns the current state, if the caller may describe the request's subject.
 func (r *request) read() (*state.State, error) {
-	if r.subject != state.Global {
+	if !state.IsContext(r.subject) {
 		if err := r.caller.Require(access.Describe, r.subject); err != nil {
 			return nil, err
 		}
 	}
-	return r.log.Read(r.Context())
+	s, err := r.log.Read(r.Context())
+	if err != nil {
+		return nil, err
+	}
+	return s, r.resolveAlias(s, access.Describe)
 }
 
 // update applies a decision, if the caller may perform the operation on the request's subject.
@@ -44,6 +62,9 @@ func update[T any](r *request, o access.Operation, decide func(*state.State) (T,
 		return result, err
 	}
 	err = r.log.Update(r.Context(), func(s *state.State) (records []state.Record, err error) {
+		if err := r.resolveAlias(s, o); err != nil {
+			return nil, err
+		}
 		result, records, err = decide(s)
 		return records, err
 	})
@@ -82,72 +103,38 @@ func (r *request) version() (int32, error) {
 	return int32(number), nil
 }
 
-// subjectFilter returns the test for the subjects that a list may show.
-func (r *request) subjectFilter() (func(subject string) bool, error) {
-	prefix, err := state.Unqualify(strings.TrimPrefix(r.query.Get("subjectPrefix"), ":*:")) // all contexts
+// subjectFilter returns the test for the subjects that a list may show. The default prefix applies if
+// the request has neither a prefix nor a context.
+func (r *request) subjectFilter(defaultPrefix state.Context) func(subject string) bool {
+	wanted, prefix := state.SplitSubject(r.context.Qualify(r.query.Get("subjectPrefix")))
+	if !r.query.Has("subjectPrefix") && r.PathValue("context") == "" {
+		wanted = defaultPrefix
+	}
 	return func(subject string) bool {
-		return strings.HasPrefix(subject, prefix) && r.caller.May(access.Describe, subject)
-	}, err
+		c, name := state.SplitSubject(subject)
+		isInContext := c == wanted || wanted == state.AnyContext
+		return isInContext && strings.HasPrefix(name, prefix) && r.caller.May(access.Describe, subject)
+	}
 }
 
-// page applies the parameters offset and limit. Its result is never nil, which would be encoded as null.
-func page[T any](r *request, all []T) []T {
-	if offset, err := strconv.Atoi(r.query.Get("offset")); err == nil {
-		all = all[min(max(offset, 0), len(all)):]
-	}
-	if limit, err := strconv.Atoi(r.query.Get("limit")); err == nil && limit > 0 {
-		all = all[:min(limit, len(all))]
-	}
-	if all == nil {
-		return []T{}
-	}
-	return all
-}
-
-// decode reads the body into each of the targets.
-func (r *request) decode(targets ...any) error {
-	if header := r.Header.Get("Content-Type"); header != "" {
-		media, _, _ := mime.ParseMediaType(header)
-		if media != "application/json" && media != "application/octet-stream" && !strings.HasSuffix(media, "+json") {
-			return state.Errorf(http.StatusUnsupportedMediaType, "HTTP 415 Unsupported Media Type: want %s", contentType)
+// page applies the parameters offset and limit.
+func page[T any](r *request, items iter.Seq[T]) list {
+	offset, _ := strconv.Atoi(r.query.Get("offset")) // an invalid number is ignored
+	limit, _ := strconv.Atoi(r.query.Get("limit"))
+	return func(yield func(any) bool) {
+		count := -max(offset, 0)
+		for item := range items {
+			count++
+			if count > 0 && (!yield(item) || count == limit) {
+				return
+			}
 		}
 	}
-	var body []byte
-	var err error
-	if r.ContentLength <= maxBodyBytes {
-		body, err = io.ReadAll(io.LimitReader(r.Body, maxBodyBytes+1))
-	}
-	if r.ContentLength > maxBodyBytes || len(body) > maxBodyBytes {
-		return state.Errorf(state.SchemaTooLarge,
-			"Register operation failed because schema is too large: a request may have %d MiB", maxBodyBytes>>20)
-	}
-	for _, target := range targets {
-		if err == nil {
-			err = json.Unmarshal(body, target)
-		}
-	}
-	if err != nil {
-		return state.Errorf(state.BadRequest, "Invalid request body: %v", err)
-	}
-	return nil
-}
-
-// decodeSupported is decode that rejects the named fields, unless they are empty.
-func (r *request) decodeSupported(target any, unsupported ...string) error {
-	var fields map[string]json.RawMessage
-	if err := r.decode(target, &fields); err != nil {
-		return err
-	}
-	for _, name := range unsupported {
-		if !state.IsEmpty(fields[name]) {
-			return state.Errorf(state.NotPermitted, "The field %s is not supported", name)
-		}
-	}
-	return nil
 }
 
 // proposal reads the schema in the body. The caller needs the operation on the subject, and Describe
-// on the references, which the schema's id reveals.
+// on the references, which the schema's id reveals. The subject is left to be set once its alias is
+// resolved.
 func (r *request) proposal(o access.Operation) (p state.Proposal, err error) {
 	if err := r.caller.Require(o, r.subject); err != nil {
 		return p, err
@@ -157,30 +144,37 @@ func (r *request) proposal(o access.Operation) (p state.Proposal, err error) {
 		SchemaType  format.Type
 		References  []state.Reference
 		ID, Version int32
+		state.Contract
+
+		SchemaTagsToAdd, SchemaTagsToRemove json.RawMessage
 	}
-	if err := r.decodeSupported(&body, "metadata", "ruleSet", "schemaTagsToAdd", "schemaTagsToRemove"); err != nil {
+	if err := r.decode(&body); err != nil {
 		return p, err
 	}
 	if len(body.References) > format.MaxReferences {
 		return p, state.Errorf(state.SchemaTooLarge,
 			"Register operation failed because schema is too large: it has more than %d references", format.MaxReferences)
 	}
-	for i := range body.References {
-		subject := &body.References[i].Subject
-		if *subject, err = state.Unqualify(*subject); err != nil {
-			return p, err
-		}
-		if err := r.caller.Require(access.Describe, *subject); err != nil {
+	for _, reference := range body.References {
+		if err := r.caller.Require(access.Describe, reference.Subject); err != nil {
 			return p, err
 		}
 	}
+	if !state.IsEmpty(body.SchemaTagsToAdd) || !state.IsEmpty(body.SchemaTagsToRemove) {
+		return p, state.Errorf(state.NotPermitted, "The fields schemaTagsToAdd and schemaTagsToRemove are not supported")
+	}
+	contract, err := body.Canonical()
+	if err != nil {
+		return p, err
+	}
 	// Python's client caches the response by id, and its deserializer can only read a descriptor.
-	if body.SchemaType == format.Protobuf && !strings.ContainsAny(body.Schema, ";{") && !r.query.Has("format") {
+	isDescriptor := body.SchemaType == format.Protobuf && body.Schema != "" && !strings.ContainsAny(body.Schema, ";{")
+	if isDescriptor && !r.query.Has("format") {
 		r.query = r.URL.Query() // it is nil for a request without parameters
 		r.query.Set("format", "serialized")
 	}
 	return state.Proposal{
-		Subject: r.subject, Type: body.SchemaType, Text: body.Schema, References: body.References,
+		Type: body.SchemaType, Text: body.Schema, References: body.References, Contract: contract,
 		Normalize: r.flag("normalize"), ID: max(body.ID, 0), Version: max(body.Version, 0),
 	}, nil
 }

@@ -2,10 +2,13 @@ package rest
 
 import (
 	"cmp"
-	"encoding/json"
+	"context"
+	"iter"
+	"net/http"
 	"slices"
 	"strconv"
 	"strings"
+	"time"
 
 	"barnabas/net/registry/internal/access"
 	"barnabas/net/registry/internal/format"
@@ -14,36 +17,54 @@ import (
 
 // schemaBody is a schema in a response, with its version if the request was for one.
 type schemaBody struct {
-	Subject    string            `json:"subject,omitempty"`
-	Version    int32             `json:"version,omitempty"`
-	ID         int32             `json:"id,omitempty"`
-	GUID       string            `json:"guid"`
-	Type       format.Type       `json:"schemaType"`
-	References []state.Reference `json:"references,omitempty"`
-	Metadata   json.RawMessage   `json:"metadata,omitempty"`
-	RuleSet    json.RawMessage   `json:"ruleSet,omitempty"`
-	Schema     string            `json:"schema"`
-	Deleted    bool              `json:"deleted,omitempty"`
+	Subject string      `json:"subject,omitempty"`
+	Version int32       `json:"version,omitempty"`
+	ID      int32       `json:"id,omitempty"`
+	GUID    string      `json:"guid"`
+	Type    format.Type `json:"schemaType"`
+	Aliases []string    `json:"aliases,omitempty"`
+
+	// writeSchema adds these fields, which can be large.
+	references []state.Reference
+	contract   state.Contract
+	text       string
+	isDeleted  bool
 }
 
 // schemaBody applies the parameter format.
-func (r *request) schemaBody(s *state.State, schema *state.Schema) (*schemaBody, error) {
-	b := &schemaBody{
-		GUID: schema.GUID, Type: schema.Type, References: schema.References,
-		Metadata: schema.Metadata, RuleSet: schema.RuleSet, Schema: schema.Text,
-	}
+func (r *request) schemaBody(s *state.State, schema *state.Schema) (b *schemaBody, err error) {
+	b = &schemaBody{GUID: schema.GUID, Type: schema.Type, references: schema.References, contract: schema.Contract}
 	switch name := strings.ToLower(r.query.Get("format")); {
 	case name == "serialized" && schema.Type == format.Protobuf:
-		parsed, err := s.Parse(schema)
-		if err != nil {
-			return nil, err
-		}
-		b.Schema = parsed.Serialized()
-	case name == "", name == "default", name == "serialized", name == "resolved" && len(schema.References) == 0:
+		b.text, err = r.convert(s, schema, (*format.Schema).Serialized)
+	case name == "resolved" && schema.Type == format.Avro && len(schema.References) > 0:
+		b.text, err = r.convert(s, schema, (*format.Schema).Resolved)
+	case name == "", name == "default", name == "serialized", name == "resolved":
+		b.text = schema.Text
 	default:
-		return nil, state.Errorf(state.NotPermitted, "The format %.40q is not supported", name)
+		err = state.Errorf(state.NotPermitted, "The format %.40q is not supported", name)
 	}
-	return b, nil
+	return b, err
+}
+
+// convert returns another text of a stored schema.
+func (r *request) convert(s *state.State, schema *state.Schema, text func(*format.Schema) string) (string, error) {
+	textBytes, parseBytes := s.Footprint(schema)
+	if r.Method == http.MethodGet { // a POST has the reservation of its body, and must not stall the writer
+		if err := r.reserveTransfer(textBytes); err != nil {
+			return "", err
+		}
+	}
+	release, err := r.parsing.reserve(r.Context(), parseBytes)
+	if err != nil {
+		return "", err
+	}
+	defer release()
+	parsed, err := s.Parse(schema)
+	if err != nil {
+		return "", err
+	}
+	return text(parsed), nil
 }
 
 func (r *request) versionBody(s *state.State, v *state.Version) (*schemaBody, error) {
@@ -51,7 +72,7 @@ func (r *request) versionBody(s *state.State, v *state.Version) (*schemaBody, er
 	if err != nil {
 		return nil, err
 	}
-	b.Subject, b.Version, b.ID, b.Deleted = v.Subject, v.Number, v.ID, v.IsDeleted
+	b.Subject, b.Version, b.ID, b.isDeleted = v.Subject, v.Number, v.ID, v.IsDeleted
 	return b, nil
 }
 
@@ -62,7 +83,7 @@ func textOf(get endpoint) endpoint {
 		if err != nil {
 			return nil, err
 		}
-		return schemaText(body.(*schemaBody).Schema), nil
+		return schemaText(body.(*schemaBody).text), nil
 	}
 }
 
@@ -80,37 +101,68 @@ func (r *request) readCached(try func(*state.State) (*schemaBody, error)) (any, 
 	return try(s)
 }
 
-// id returns the id of the path. The parameter subject only selects a context.
+// id returns the number of the path's id.
 func (r *request) id() (int32, error) {
-	id, err := strconv.ParseInt(r.PathValue("id"), 10, 32)
+	number, err := strconv.ParseInt(r.PathValue("id"), 10, 32)
 	if err != nil {
 		return 0, state.Errorf(state.SchemaNotFound, "Schema %.40s not found", r.PathValue("id"))
 	}
-	_, err = state.Unqualify(r.query.Get("subject"))
-	return int32(id), err
+	return int32(number), nil
+}
+
+// locate applies the parameter subject, which only selects the context of an id.
+func (r *request) locate(s *state.State, number int32) (id state.ID, isGuess bool) {
+	return s.LocateID(number, r.context.Qualify(r.query.Get("subject")))
+}
+
+// guessTimeout is how long an outage delays a known id that the request's subject does not have.
+const guessTimeout = time.Second
+
+// refreshIfGuessing updates the cached state if another context may have just given the id to the
+// request's subject. A registry without contexts continues during an outage.
+func (r *request) refreshIfGuessing(number int32) error {
+	s := r.log.Cached()
+	if s == nil {
+		return nil
+	}
+	if _, isGuess := r.locate(s, number); !isGuess {
+		return nil
+	}
+	if s.HasContexts() {
+		_, err := r.read()
+		return err
+	}
+	ctx, cancel := context.WithTimeout(r.Context(), guessTimeout)
+	defer cancel()
+	_, _ = r.log.Read(ctx)
+	return nil
 }
 
 func (r *request) mayDescribe(v *state.Version) bool { return r.caller.May(access.Describe, v.Subject) }
 
 // byID is State.ByID for a caller that may describe a subject which has or references the schema.
-func (r *request) byID(s *state.State, id int32) (*state.Schema, []*state.Version, error) {
+func (r *request) byID(s *state.State, id state.ID) (*state.Schema, []*state.Version, error) {
 	schema, versions := s.ByID(id)
 	if schema == nil {
-		return nil, nil, state.Errorf(state.SchemaNotFound, "Schema %d not found", id)
+		return nil, nil, state.Errorf(state.SchemaNotFound, "Schema %d not found", id.Number)
 	}
 	if !slices.ContainsFunc(versions, r.mayDescribe) &&
 		!slices.ContainsFunc(s.Referrers(state.LiveOrDeleted, versions...), r.mayDescribe) {
-		return nil, nil, state.Errorf(state.Forbidden, "User is denied operation Describe on the subjects of schema %d", id)
+		return nil, nil, state.Errorf(state.Forbidden, "User is denied operation Describe on the subjects of schema %d", id.Number)
 	}
 	return schema, versions, nil
 }
 
 func getSchema(r *request) (any, error) {
-	id, err := r.id()
+	number, err := r.id()
 	if err != nil {
 		return nil, err
 	}
+	if err := r.refreshIfGuessing(number); err != nil {
+		return nil, err
+	}
 	return r.readCached(func(s *state.State) (*schemaBody, error) {
+		id, _ := r.locate(s, number)
 		schema, _, err := r.byID(s, id)
 		if err != nil {
 			return nil, err
@@ -120,7 +172,7 @@ func getSchema(r *request) (any, error) {
 }
 
 // idsOfGUID returns the readable ids of the path's GUID, at least one.
-func (r *request) idsOfGUID(s *state.State) (ids []int32, err error) {
+func (r *request) idsOfGUID(s *state.State) (ids []state.ID, err error) {
 	guid := strings.ToLower(r.PathValue("guid"))
 	err = state.Errorf(state.SchemaNotFound, "Schema %.40s not found", guid)
 	for _, id := range s.IDsOfGUID(guid) {
@@ -153,7 +205,7 @@ func listIDsOfGUID(r *request) (any, error) {
 	ids, err := r.idsOfGUID(s)
 	var all []map[string]any
 	for _, id := range ids {
-		all = append(all, map[string]any{"context": ".", "id": id})
+		all = append(all, map[string]any{"context": id.Context.Name(), "id": id.Number})
 	}
 	return all, err
 }
@@ -166,7 +218,7 @@ type subjectVersion struct {
 
 // versionsOfID returns the sorted versions that have the path's id, and that the request may list.
 func (r *request) versionsOfID() (all []subjectVersion, err error) {
-	id, err := r.id()
+	number, err := r.id()
 	if err != nil {
 		return nil, err
 	}
@@ -174,6 +226,7 @@ func (r *request) versionsOfID() (all []subjectVersion, err error) {
 	if err != nil {
 		return nil, err
 	}
+	id, _ := r.locate(s, number)
 	_, versions, err := r.byID(s, id)
 	for _, v := range versions {
 		if r.mayDescribe(v) && (!v.IsDeleted || r.flag("deleted")) {
@@ -188,7 +241,7 @@ func (r *request) versionsOfID() (all []subjectVersion, err error) {
 
 func listVersionsOfID(r *request) (any, error) {
 	all, err := r.versionsOfID()
-	return page(r, all), err
+	return page(r, slices.Values(all)), err
 }
 
 func listSubjectsOfID(r *request) (any, error) {
@@ -197,34 +250,55 @@ func listSubjectsOfID(r *request) (any, error) {
 	for _, v := range all {
 		subjects = append(subjects, v.Subject)
 	}
-	return page(r, slices.Compact(subjects)), err
+	return page(r, slices.Values(slices.Compact(subjects))), err
 }
 
 func listSchemas(r *request) (any, error) {
-	isListed, err := r.subjectFilter()
-	if err != nil {
-		return nil, err
-	}
 	s, err := r.read()
 	if err != nil {
 		return nil, err
 	}
-	var selected []*state.Version
-	for _, subject := range s.Subjects(state.LiveOrDeleted) {
-		if versions, err := s.Versions(subject, r.deletion()); err == nil && isListed(subject) {
+	isListed, aliases := r.subjectFilter(state.DefaultContext), map[string][]string{}
+	if r.flag("aliases") {
+		for alias, target := range s.Aliases {
+			if isListed(alias) && r.caller.May(access.Describe, target) {
+				aliases[target] = append(aliases[target], alias)
+			}
+		}
+	}
+	versions := r.listedVersions(s, func(subject string) bool { return isListed(subject) || aliases[subject] != nil })
+	return list(func(yield func(any) bool) {
+		for v := range page(r, versions) {
+			body, err := r.versionBody(s, v.(*state.Version))
+			if err != nil {
+				yield(err)
+				return
+			}
+			body.Aliases = aliases[body.Subject]
+			if !yield(body) {
+				return
+			}
+		}
+	}), nil
+}
+
+// listedVersions applies the parameters deleted, latestOnly and ruleType.
+func (r *request) listedVersions(s *state.State, isListed func(subject string) bool) iter.Seq[*state.Version] {
+	ruleType := r.query.Get("ruleType")
+	return func(yield func(*state.Version) bool) {
+		for subject := range s.Subjects(state.LiveOrDeleted) {
+			versions, err := s.Versions(subject, r.deletion())
+			if err != nil || !isListed(subject) {
+				continue
+			}
 			if r.flag("latestOnly") {
 				versions = versions[len(versions)-1:]
 			}
-			selected = append(selected, versions...)
+			for _, v := range versions {
+				if (ruleType == "" || v.HasRule(ruleType)) && !yield(v) {
+					return
+				}
+			}
 		}
 	}
-	all := []*schemaBody{}
-	for _, v := range page(r, selected) {
-		body, err := r.versionBody(s, v)
-		if err != nil {
-			return nil, err
-		}
-		all = append(all, body)
-	}
-	return all, nil
 }

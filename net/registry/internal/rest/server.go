@@ -8,9 +8,6 @@
 package rest
 
 import (
-	"context"
-	"encoding/json"
-	"errors"
 	"net/http"
 	"net/url"
 	"strings"
@@ -22,16 +19,12 @@ import (
 
 const contentType = "application/vnd.schemaregistry.v1+json"
 
-// endpoint returns a response body, which is encoded as JSON unless it is a schemaText.
+// endpoint returns a response body for respond.
 type endpoint func(*request) (any, error)
-
-// schemaText is a response body that is sent as it is.
-type schemaText string
 
 // routes has the endpoints by path and method.
 var routes = map[string]map[string]endpoint{
-	"/{$}":      {"GET": constant(struct{}{})},
-	"/contexts": {"GET": constant([]string{"."})},
+	"/contexts": {"GET": listContexts},
 
 	"/schemas":                   {"GET": listSchemas},
 	"/schemas/types":             {"GET": constant([]string{"JSON", "PROTOBUF", "AVRO"})},
@@ -44,6 +37,7 @@ var routes = map[string]map[string]endpoint{
 
 	"/subjects":                                           {"GET": listSubjects},
 	"/subjects/{subject}":                                 {"POST": lookUp, "DELETE": deleteSubject},
+	"/subjects/{subject}/metadata":                        {"GET": getVersionByMetadata},
 	"/subjects/{subject}/versions":                        {"GET": listVersions, "POST": register},
 	"/subjects/{subject}/versions/{version}":              {"GET": getVersion, "DELETE": deleteVersion},
 	"/subjects/{subject}/versions/{version}/schema":       {"GET": textOf(getVersion)},
@@ -56,33 +50,50 @@ var routes = map[string]map[string]endpoint{
 	"/config/{subject}": {"GET": getConfig, "PUT": putConfig, "DELETE": deleteConfig},
 	"/mode":             {"GET": getMode, "PUT": putMode, "DELETE": deleteMode},
 	"/mode/{subject}":   {"GET": getMode, "PUT": putMode, "DELETE": deleteMode},
-
-	// Serializers first ask for /associations, and fail on any error but 404.
-	"/": nil,
 }
 
 func constant(body any) endpoint { return func(*request) (any, error) { return body, nil } }
 
+// server is what all requests share.
+type server struct {
+	log                *schemalog.Log
+	guard              *access.Guard
+	transfers, parsing pool
+}
+
+// contextPath may precede every route, and selects the context of the subjects that name none.
+const contextPath = "/contexts/{context}"
+
 // New returns the API's handler. A nil guard admits everyone.
-func New(log *schemalog.Log, guard *access.Guard) http.Handler {
+func New(log *schemalog.Log, guard *access.Guard, budget state.Budget) http.Handler {
+	s := &server{log, guard, newPool(budget.Transfers()), newPool(budget.Parsing())}
 	mux := http.NewServeMux() // it matches escaped paths, so a subject may contain slashes
-	for path, methods := range routes {
-		handler := func(w http.ResponseWriter, r *http.Request) {
-			body, err := serve(&request{Request: r, log: log}, guard, methods)
-			respond(w, body, err)
-		}
-		if mux.HandleFunc(path, handler); path != "/" && path != "/{$}" {
-			mux.HandleFunc(path+"/{$}", handler)
-		}
+	handle := func(pattern string, methods map[string]endpoint) {
+		followsAlias := strings.Contains(pattern, "/subjects/{subject}")
+		mux.HandleFunc(pattern, func(w http.ResponseWriter, in *http.Request) {
+			r := &request{Request: in, server: s, control: http.NewResponseController(w), followsAlias: followsAlias}
+			defer r.endTransfer()
+			body, err := r.serve(methods)
+			r.respond(w, body, err)
+		})
 	}
+	for _, slash := range []string{"", "/{$}"} {
+		for path, methods := range routes {
+			handle(path+slash, methods)
+			handle(contextPath+path+slash, methods)
+		}
+		handle(contextPath+slash, map[string]endpoint{"GET": constant(struct{}{}), "DELETE": deleteContext})
+	}
+	handle("/{$}", map[string]endpoint{"GET": constant(struct{}{})})
+	handle("/", nil) // serializers first ask for /associations, and fail on any error but 404
 	return mux
 }
 
-func serve(r *request, guard *access.Guard, methods map[string]endpoint) (body any, err error) {
+func (r *request) serve(methods map[string]endpoint) (body any, err error) {
 	if isCrossOrigin(r.Request) {
 		return nil, state.Errorf(http.StatusForbidden, "Requests from web pages are not allowed")
 	}
-	if r.caller, err = guard.Authenticate(r.Request); err != nil {
+	if r.caller, err = r.guard.Authenticate(r.Request); err != nil {
 		return nil, err
 	}
 	handle := methods[r.Method]
@@ -95,9 +106,10 @@ func serve(r *request, guard *access.Guard, methods map[string]endpoint) (body a
 	if r.URL.RawQuery != "" {
 		r.query = r.URL.Query()
 	}
-	if r.subject, err = state.Unqualify(r.PathValue("subject")); err != nil {
+	if r.context, err = state.ParseContext(r.PathValue("context")); err != nil {
 		return nil, err
 	}
+	r.subject = r.pathSubject()
 	return handle(r)
 }
 
@@ -112,46 +124,4 @@ func isCrossOrigin(r *http.Request) bool {
 	}
 	from, err := url.Parse(origin)
 	return err != nil || from.Host != r.Host
-}
-
-// The values of the headers of every response, which are shared to save allocations.
-var (
-	contentTypeHeader = []string{contentType}
-	noSniffHeader     = []string{"nosniff"}
-)
-
-func respond(w http.ResponseWriter, body any, err error) {
-	header := w.Header()
-	header["Content-Type"], header["X-Content-Type-Options"] = contentTypeHeader, noSniffHeader
-	if err != nil {
-		e := asError(err)
-		status := int(e.Code)
-		if status >= 1000 {
-			status /= 100
-		}
-		if status == http.StatusUnauthorized {
-			header.Set("WWW-Authenticate", `Basic realm="schema registry"`)
-		}
-		w.WriteHeader(status)
-		body = e
-	}
-	// A failed write means that the client has gone.
-	if text, isText := body.(schemaText); isText {
-		_, _ = w.Write([]byte(text))
-		return
-	}
-	encoder := json.NewEncoder(w)
-	encoder.SetEscapeHTML(false)
-	_ = encoder.Encode(body)
-}
-
-func asError(err error) *state.Error {
-	if e, isResponse := errors.AsType[*state.Error](err); isResponse {
-		return e
-	}
-	message := strings.ReplaceAll(err.Error(), "\n", "; ")
-	if errors.Is(err, context.DeadlineExceeded) || errors.Is(err, context.Canceled) {
-		return &state.Error{Code: state.Timeout, Message: "Operation timed out: " + message}
-	}
-	return &state.Error{Code: state.StoreFailure, Message: "Error in the backend data store: " + message}
 }

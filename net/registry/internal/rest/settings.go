@@ -1,6 +1,8 @@
 package rest
 
 import (
+	"encoding/json"
+	"maps"
 	"strings"
 
 	"barnabas/net/registry/internal/access"
@@ -16,30 +18,31 @@ func getConfig(r *request) (any, error) {
 }
 
 // decodeSetting reads the body of a request that changes a config or a mode.
-func (r *request) decodeSetting(target any, unsupported ...string) error {
+func (r *request) decodeSetting(target any) error {
 	if err := r.caller.Require(access.AlterConfigs, r.subject); err != nil {
 		return err
 	}
-	if r.subject != state.Global {
-		if err := state.CheckSubject(r.subject); err != nil {
-			return err
-		}
-	}
-	return r.decodeSupported(target, unsupported...)
+	return r.decode(target)
 }
 
 func putConfig(r *request) (any, error) {
-	var body struct {
-		Level     string `json:"compatibility,omitempty"`
-		Normalize *bool  `json:"normalize,omitempty"`
-	}
-	if err := r.decodeSetting(&body, state.UnsupportedConfigs...); err != nil {
+	var body map[string]json.RawMessage
+	if err := r.decodeSetting(&body); err != nil {
 		return nil, err
 	}
-	body.Level = strings.ToUpper(body.Level)
-	return update(r, access.AlterConfigs, func(s *state.State) (any, []state.Record, error) {
-		records, err := s.SetConfig(r.subject, body.Level, body.Normalize)
-		return body, records, err
+	change, err := state.ParseConfigUpdate(body)
+	if err != nil {
+		return nil, err
+	}
+	// An alias redirects the writes and deletions of other users to its target.
+	if err := r.caller.Require(access.AlterConfigs, change.AliasTarget(r.subject)); err != nil {
+		return nil, err
+	}
+	set := maps.Clone(change)
+	maps.DeleteFunc(set, func(_ string, value json.RawMessage) bool { return value == nil })
+	return update(r, access.AlterConfigs, func(s *state.State) (map[string]json.RawMessage, []state.Record, error) {
+		records, err := s.SetConfig(r.subject, change)
+		return set, records, err
 	})
 }
 
@@ -83,7 +86,7 @@ func putMode(r *request) (any, error) {
 func deleteMode(r *request) (any, error) {
 	return update(r, access.AlterConfigs, func(s *state.State) (modeBody, []state.Record, error) {
 		previous, _ := s.Mode(r.subject, true) // it fails only without the default
-		records, err := s.DeleteMode(r.subject)
+		records, err := s.DeleteMode(r.subject, r.flag("recursive"))
 		return modeBody{previous}, records, err
 	})
 }

@@ -8,15 +8,18 @@ import (
 )
 
 func listSubjects(r *request) (any, error) {
-	isListed, err := r.subjectFilter()
-	if err != nil {
-		return nil, err
-	}
 	s, err := r.read()
 	if err != nil {
 		return nil, err
 	}
-	return page(r, slices.DeleteFunc(s.Subjects(r.deletion()), func(subject string) bool { return !isListed(subject) })), nil
+	isListed := r.subjectFilter(state.AnyContext)
+	return page(r, func(yield func(string) bool) {
+		for subject := range s.Subjects(r.deletion()) {
+			if isListed(subject) && !yield(subject) {
+				return
+			}
+		}
+	}), nil
 }
 
 func listVersions(r *request) (any, error) {
@@ -25,7 +28,7 @@ func listVersions(r *request) (any, error) {
 		return nil, err
 	}
 	versions, err := s.Versions(r.subject, r.deletion())
-	return page(r, state.Numbers(versions)), err
+	return page(r, slices.Values(state.Numbers(versions))), err
 }
 
 // readVersion returns the version that the path names.
@@ -41,12 +44,31 @@ func (r *request) readVersion(d state.Deletion) (*state.State, *state.Version, e
 	if number == state.Latest { // a serializer must not choose a deleted version
 		d = state.Live
 	}
-	v, err := s.Version(r.subject, number, d)
+	v, err := r.search(s, func(subject string) (*state.Version, error) { return s.Version(subject, number, d) })
 	return s, v, err
 }
 
 func getVersion(r *request) (any, error) {
 	s, v, err := r.readVersion(r.deletion())
+	if err != nil {
+		return nil, err
+	}
+	return r.versionBody(s, v)
+}
+
+func getVersionByMetadata(r *request) (any, error) {
+	names, values, wanted := r.query["key"], r.query["value"], map[string]string{}
+	if len(names) != len(values) {
+		return nil, state.Errorf(state.BadRequest, "The request has %d keys, but %d values", len(names), len(values))
+	}
+	for i, name := range names {
+		wanted[name] = values[i]
+	}
+	s, err := r.read()
+	if err != nil {
+		return nil, err
+	}
+	v, err := s.LatestWithProperties(r.subject, wanted, r.deletion())
 	if err != nil {
 		return nil, err
 	}
@@ -65,7 +87,7 @@ func listReferrers(r *request) (any, error) {
 		}
 	}
 	slices.Sort(ids)
-	return page(r, slices.Compact(ids)), nil
+	return page(r, slices.Values(slices.Compact(ids))), nil
 }
 
 func lookUp(r *request) (any, error) {
@@ -78,7 +100,14 @@ func lookUp(r *request) (any, error) {
 		return nil, err
 	}
 	p.ID, p.Version = 0, 0
-	v, err := s.Lookup(p, r.deletion())
+	v, err := r.search(s, func(subject string) (v *state.Version, err error) {
+		p.Subject = subject
+		err = r.withParsing(s, p, func() (err error) {
+			v, err = s.Lookup(p, r.deletion())
+			return err
+		})
+		return v, err
+	})
 	if err != nil {
 		return nil, err
 	}
@@ -91,7 +120,13 @@ func register(r *request) (any, error) {
 		return nil, err
 	}
 	return update(r, access.Write, func(s *state.State) (*schemaBody, []state.Record, error) {
-		v, records, err := s.Register(p)
+		var v *state.Version
+		var records []state.Record
+		p.Subject = r.subject
+		err := r.withParsing(s, p, func() (err error) {
+			v, records, err = s.Register(p)
+			return err
+		})
 		if err == nil && p.ID > 0 && len(records) > 0 { // ids are shared by all subjects
 			err = r.caller.Require(access.AlterConfigs, state.Global)
 		}
@@ -116,7 +151,12 @@ func testCompatibility(r *request) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	reasons, err := s.Test(p, number)
+	var reasons []string
+	p.Subject = r.subject
+	err = r.withParsing(s, p, func() (err error) {
+		reasons, err = s.Test(p, number)
+		return err
+	})
 	body := map[string]any{"is_compatible": len(reasons) == 0}
 	if r.flag("verbose") {
 		body["messages"] = append([]string{}, reasons...)

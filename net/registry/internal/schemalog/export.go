@@ -46,7 +46,7 @@ func Export(ctx context.Context, o Options, destination string) (int, error) {
 
 // salvage reads the state from whichever of the topic and its witness exist.
 func salvage(ctx context.Context, client *kgo.Client, o Options) (*state.State, error) {
-	w, s := newWitness(client, o.Topic), state.New()
+	w, s := newWitness(client, o.Topic), state.New(o.Budget)
 	witnessReplicas, err := missingTopic(ctx, client, w.topic)
 	if err == nil && witnessReplicas == 0 {
 		err = w.refresh(ctx)
@@ -57,7 +57,7 @@ func salvage(ctx context.Context, client *kgo.Client, o Options) (*state.State, 
 	switch replicas, err := missingTopic(ctx, client, o.Topic); {
 	case err != nil:
 		return nil, err
-	case replicas > 0 && w.highestID == 0:
+	case replicas > 0 && w.highestID() == 0:
 		return nil, fmt.Errorf("topic %s does not exist", o.Topic)
 	case replicas == 0:
 		c := cursor{client: client, topic: o.Topic, skipsDeletion: true}
@@ -73,9 +73,10 @@ func salvage(ctx context.Context, client *kgo.Client, o Options) (*state.State, 
 			return nil, err
 		}
 	}
-	if s.HighestID() < w.highestID {
-		o.Warn(fmt.Sprintf("topic %s has lost records; the export reserves the schema ids up to %d", o.Topic, w.highestID))
-		s.Reserve(w.highestID)
+	for _, id := range w.lostIDs(s) {
+		o.Warn(fmt.Sprintf("topic %s has lost records; the export reserves the schema ids up to %d%s",
+			o.Topic, id.Number, inContext(id.Context)))
+		s.Reserve(id)
 	}
 	return s, nil
 }

@@ -28,6 +28,7 @@ const (
 type Options struct {
 	Client []kgo.Opt // how to reach the cluster
 	Topic  string
+	Budget state.Budget
 	// Check, if not nil, must succeed before the topic is touched.
 	Check func(context.Context) error
 	// Warn reports skipped records and problems that need an operator.
@@ -103,17 +104,22 @@ func (l *Log) open() error {
 	if err != nil {
 		return err
 	}
-	if err := l.writer.witness.check(l.options.Topic, s.HighestID()); err != nil {
+	if err := l.writer.witness.check(l.options.Topic, s); err != nil {
 		return err
 	}
-	if len(s.Unretired()) > 0 || s.HighestID() > l.writer.witness.highestID {
+	if len(s.Unretired()) > 0 || len(l.writer.witness.updates(s)) > 0 {
 		// Another kind of registry wrote the topic. Its ids are protected from now on.
 		ctx, cancel := context.WithTimeout(l.ctx, OperationTimeout)
 		defer cancel()
+		isFirstUse := l.writer.witness.highestID() == 0
 		takeOver := newWrite(ctx, func(s *state.State) ([]state.Record, error) { return s.Unretired(), nil })
 		l.writer.process([]*write{takeOver})
 		if err := <-takeOver.done; err != nil {
 			return err
+		}
+		if isFirstUse && s.LacksDefaultLevel() {
+			l.options.Warn(fmt.Sprintf("topic %s has no default compatibility level, so BACKWARD applies; "+
+				"if the previous registry had another one in its config file, set it with PUT /config", l.options.Topic))
 		}
 	}
 	return nil
@@ -137,9 +143,9 @@ func (l *Log) prepareTopics() error {
 	switch replicas, err := missingTopic(ctx, l.client, topic); {
 	case err != nil:
 		return err
-	case replicas > 0 && witness.highestID > 0:
+	case replicas > 0 && witness.highestID() > 0:
 		return lostErrorf("topic %s was deleted: schema ids up to %d were assigned according to topic %s",
-			topic, witness.highestID, witness.topic)
+			topic, witness.highestID(), witness.topic)
 	case replicas > 0:
 		if err := createTopic(ctx, l.client, topic, replicas); err != nil {
 			return err

@@ -239,7 +239,7 @@ func (r *reader) readTo(target int64) (*snapshot, error) {
 	// Compaction may have removed tombstones that were not read in time.
 	replays := previous == nil || time.Since(previous.began) > r.log.config.Load().deleteRetention/2
 	if replays {
-		next.state, r.cursor.position = state.New(), 0
+		next.state, r.cursor.position = state.New(r.log.options.Budget), 0
 	} else {
 		*next, isShared = *previous, true
 	}
@@ -258,9 +258,8 @@ func (r *reader) readTo(target int64) (*snapshot, error) {
 			r.warn(record, start, next.state.Apply(state.Record{Key: record.Key, Value: record.Value}, record.Offset))
 		}
 	})
-	if err == nil && previous != nil && next.state.HighestID() < previous.state.HighestID() {
-		err = lostErrorf("topic %s has lost records: its highest schema id is %d, but was %d",
-			r.cursor.topic, next.state.HighestID(), previous.state.HighestID())
+	if err == nil && previous != nil && replays {
+		err = r.checkReplay(previous.state, next.state)
 	}
 	if err != nil {
 		r.cursor.position = start
@@ -270,6 +269,17 @@ func (r *reader) readTo(target int64) (*snapshot, error) {
 		next.outcomes, next.outcomesFrom = nil, r.cursor.position
 	}
 	return next, nil
+}
+
+// checkReplay rejects a replayed state that lacks ids of the previous one.
+func (r *reader) checkReplay(previous, replayed *state.State) error {
+	for c, id := range previous.HighestIDs {
+		if replayed.HighestID(c) < id {
+			return lostErrorf("topic %s has lost records: its highest schema id%s is %d, but was %d",
+				r.cursor.topic, inContext(c), replayed.HighestID(c), id)
+		}
+	}
+	return nil
 }
 
 // warn reports a problem with a record, unless the record is before start and so was read earlier.

@@ -136,16 +136,13 @@ func (w *writer) attempt(writes []*write) error {
 	if err != nil {
 		return err
 	}
-	if err := w.witness.check(l.options.Topic, s.HighestID()); err != nil {
+	if err := w.witness.check(l.options.Topic, s); err != nil {
 		return err
 	}
 	if latest := l.reader.latest.Load(); latest != nil && latest.start > 0 {
 		return truncatedError(l.options.Topic, latest.start) // reads continue, so that the state can be saved
 	}
-	records, highestID := w.decide(s, writes, int(batchBytes)-batchOverhead)
-	if highestID > w.witness.highestID {
-		records = append(records, w.witness.record(highestID))
-	}
+	records := w.decide(s, writes, int(batchBytes)-batchOverhead)
 	if len(records) == 0 {
 		return nil
 	}
@@ -166,8 +163,9 @@ func (w *writer) fenceAndRead(ctx context.Context, t *transaction) (*state.State
 	return w.log.reader.barrier(ctx)
 }
 
-// decide calls the decisions in order, each with the effects of the earlier ones.
-func (w *writer) decide(s *state.State, writes []*write, maxRecordBytes int) (all []*kgo.Record, highestID int32) {
+// decide calls the decisions in order, each with the effects of the earlier ones. It returns their
+// records, followed by those of the witness.
+func (w *writer) decide(s *state.State, writes []*write, maxRecordBytes int) (all []*kgo.Record) {
 	s = s.Clone()
 	for _, write := range writes {
 		var records []state.Record
@@ -194,7 +192,7 @@ func (w *writer) decide(s *state.State, writes []*write, maxRecordBytes int) (al
 			all = append(all, &kgo.Record{Topic: w.log.options.Topic, Key: r.Key, Value: r.Value})
 		}
 	}
-	return all, s.HighestID()
+	return append(all, w.witness.updates(s)...)
 }
 
 // resolve reads past a transaction whose first record is at the offset, and returns its outcome.

@@ -58,7 +58,7 @@ func (d *deployment) open(dial func(context.Context, string, string) (net.Conn, 
 	if err != nil {
 		panic(err) // only invalid options fail
 	}
-	return log, rest.New(log, nil)
+	return log, rest.New(log, nil, 0)
 }
 
 // startReady starts a registry that is not the target of instance faults.
@@ -181,7 +181,8 @@ func (d *deployment) checkReplay(follower *schemalog.Log) {
 	}
 	log, handler := d.startReady()
 	defer log.Close()
-	if got := log.Cached(); !reflect.DeepEqual(got.Records(), want.Records()) || got.HighestID() != want.HighestID() {
+	if got := log.Cached(); !reflect.DeepEqual(got.Records(), want.Records()) ||
+		got.HighestID(state.DefaultContext) != want.HighestID(state.DefaultContext) {
 		d.t.Errorf("state after replay: got\n%s\nwant\n%s", got.Records(), want.Records())
 	}
 	d.readEverything(handler)

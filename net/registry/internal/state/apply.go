@@ -20,23 +20,28 @@ func (s *State) Apply(r Record, offset int64) error {
 	if err := json.Unmarshal(r.Key, &k); err != nil {
 		return fmt.Errorf("skipped a record with the invalid key %.80q", r.Key)
 	}
+	if len(r.Value) == 0 { // Karapace deletes with an empty value
+		r.Value = nil
+	}
 	var err error
 	switch subject := k.subject(); {
 	case k.Type == keyNoop:
 		return s.applyNoop(subject, r.Value)
-	case isInContext(subject): // each context has its own ids
-		return s.keepForeign(r, offset, "contexts are not supported")
+	case DefaultContext.Qualify(subject) != subject || ContextOf(subject) == AnyContext:
+		return s.keepForeign(r, offset, "its context is invalid")
 	case k.Sequence != nil && *k.Sequence != offset && r.Value != nil:
 		if v, _ := decodeVersion(k, r.Value); k.Type == keySchema {
-			s.Reserve(v.ID)
+			s.Reserve(v.fullID())
 		}
 		err = errors.New("its seq is not its offset; if the topic was copied from Redpanda, import the schemas instead")
 	case k.Type == keySchema:
 		return s.applySchema(k, r)
 	case k.Type == keyConfig:
-		err = applySetting(s.configs, k, r)
+		err = s.configs.apply(subject, r)
 	case k.Type == keyMode:
-		err = applySetting(s.modes, k, r)
+		err = s.modes.apply(subject, r)
+	case k.Type == keyContext:
+		err = s.applyContext(k.Context, r.Value)
 	case k.Type == keyDeleteSubject:
 		err = s.applyDeleteSubject(subject, r.Value)
 	case k.Type == keyClearSubject:
@@ -52,29 +57,41 @@ func (s *State) Apply(r Record, offset int64) error {
 
 func (s *State) keepForeign(r Record, offset int64, reason string) error {
 	if r.Value == nil {
-		delete(s.foreign, string(r.Key))
+		s.foreign.delete(string(r.Key))
 		return nil
 	}
-	s.foreign[string(r.Key)] = foreignRecord{offset, bytes.Clone(r.Value)}
+	s.foreign.set(string(r.Key), foreignRecord{offset, bytes.Clone(r.Value)}, len(r.Key)+len(r.Value))
 	return fmt.Errorf("skipped the record %.200q: %s", r.Key, reason)
 }
 
 func (s *State) applyNoop(subject string, value []byte) error {
-	if !strings.HasPrefix(subject, retiredPrefix) || value == nil {
+	c, name := SplitSubject(subject)
+	if !strings.HasPrefix(name, retiredPrefix) || value == nil {
 		return nil
 	}
 	r := retirement{isRecorded: true}
 	if err := json.Unmarshal(value, &r); err != nil {
 		return fmt.Errorf("skipped the retirement %.80q: %w", value, err)
 	}
-	s.retired[r.ID], s.highestID = r, max(s.highestID, r.ID)
+	s.retire(c, r)
 	return nil
 }
 
+func (s *State) retire(c Context, r retirement) {
+	s.retired.set(ID{c, r.ID}, r, len(c)+len(r.Digest))
+	s.raiseHighestID(ID{c, r.ID})
+}
+
+func (s *State) raiseHighestID(id ID) {
+	if id.Number > s.HighestID(id.Context) {
+		s.highestIDs.set(id.Context, id.Number, len(id.Context))
+	}
+}
+
 // Reserve retires an id whose schema is unknown.
-func (s *State) Reserve(id int32) {
-	if _, isRetired := s.retired[id]; id > 0 && !isRetired {
-		s.retired[id], s.highestID = retirement{ID: id}, max(s.highestID, id)
+func (s *State) Reserve(id ID) {
+	if id.Number > 0 && !s.retired.has(id) {
+		s.retire(id.Context, retirement{ID: id.Number})
 	}
 }
 
@@ -86,14 +103,14 @@ func (s *State) applySchema(k key, r Record) error {
 	}
 	v, err := decodeVersion(k, r.Value)
 	if err != nil {
-		s.Reserve(v.ID)
+		s.Reserve(v.fullID())
 		return fmt.Errorf("skipped the record %.200q: %w", r.Key, err)
 	}
 	if old != nil {
 		v.otherKeys = old.otherKeys
 	}
 	v.otherKeys = withKey(v.otherKeys, r.Key, schemaKey(v.Subject, v.Number))
-	switch named, _ := s.ByID(v.ID); {
+	switch named, _ := s.ByID(v.fullID()); {
 	case named == nil:
 	case named.equal(v.Schema):
 		v.Schema = named
@@ -114,7 +131,7 @@ func (s *State) applyDeleteSubject(subject string, value []byte) error {
 	if err := json.Unmarshal(value, &upTo); err != nil {
 		return err
 	}
-	for _, v := range Live.filter(s.subjects[subject].all) {
+	for _, v := range Live.filter(s.subjects.at(subject).all) {
 		if v.Number <= upTo.Version {
 			s.replace(v, v.softDeleted())
 		}
@@ -124,12 +141,11 @@ func (s *State) applyDeleteSubject(subject string, value []byte) error {
 
 // applyClearSubject removes soft-deleted versions. Confluent writes this record before an import.
 func (s *State) applyClearSubject(subject string, value []byte) {
-	for name, versions := range s.subjects {
-		if value != nil && (subject == Global || subject == name) {
-			for _, v := range Deleted.filter(versions.all) {
-				s.remove(v)
-			}
-		}
+	if value == nil {
+		return
+	}
+	for _, v := range slices.Collect(s.versionsIn(subject, Deleted)) {
+		s.remove(v)
 	}
 }
 
@@ -139,31 +155,53 @@ func (v *Version) softDeleted() *Version {
 	return &deleted
 }
 
-// edit replaces a list of an index with the result of change, which may modify its argument.
-func edit[K comparable](s *State, index map[K]versionList, k K, change func([]*Version) []*Version) {
-	list := index[k]
+// owned returns the versions of a list in a slice that this state may modify.
+func (s *State) owned(list versionList) []*Version {
 	if list.owner != s.generation {
-		list = versionList{slices.Clone(list.all), s.generation}
+		return slices.Clone(list.all)
 	}
-	if list.all = change(list.all); len(list.all) == 0 {
-		delete(index, k)
-	} else {
-		index[k] = list
+	return list.all
+}
+
+func (s *State) setVersionsOfSubject(subject string, all []*Version) {
+	if len(all) == 0 {
+		s.subjects.delete(subject)
+		return
 	}
+	s.subjects.set(subject, versionList{all, s.generation}, 0)
+}
+
+func (s *State) setVersionsOfID(id ID, all []*Version) {
+	if len(all) == 0 {
+		s.ids.delete(id)
+		return
+	}
+	s.ids.set(id, versionList{all, s.generation}, all[len(all)-1].Schema.bytes())
+}
+
+func (s *State) setIDsOfGUID(guid string, ids []ID) {
+	if len(ids) == 0 {
+		s.guids.delete(guid)
+		return
+	}
+	s.guids.set(guid, ids, 0)
 }
 
 // replace adds a version in place of old, which may be nil.
 func (s *State) replace(old, v *Version) {
-	edit(s, s.ids, v.ID, func(all []*Version) []*Version { return append(all, v) })
+	id := v.fullID()
+	s.setVersionsOfID(id, append(s.owned(s.ids.at(id)), v))
 	s.remove(old) // afterward, so that an id which remains in use is not retired
-	edit(s, s.subjects, v.Subject, func(all []*Version) []*Version {
-		i, _ := slices.BinarySearchFunc(all, v.Number, compareNumber)
-		return slices.Insert(all, i, v)
-	})
-	if i, found := slices.BinarySearch(s.guids[v.GUID], v.ID); !found {
-		s.guids[v.GUID] = slices.Insert(slices.Clone(s.guids[v.GUID]), i, v.ID)
+	versions := s.owned(s.subjects.at(v.Subject))
+	i, _ := slices.BinarySearchFunc(versions, v.Number, compareNumber)
+	s.setVersionsOfSubject(v.Subject, slices.Insert(versions, i, v))
+	ids := s.IDsOfGUID(v.GUID)
+	if i, found := slices.BinarySearchFunc(ids, id, compareIDs); !found {
+		s.setIDsOfGUID(v.GUID, slices.Insert(slices.Clone(ids), i, id))
 	}
-	s.highestID, s.bytes = max(s.highestID, v.ID), s.bytes+len(v.Text)
+	s.addContext(id.Context)
+	s.raiseHighestID(id)
+	s.versionBytes += int64(v.bytes())
 }
 
 // remove removes a version, if it is not nil.
@@ -171,20 +209,15 @@ func (s *State) remove(v *Version) {
 	if v == nil {
 		return
 	}
-	without := func(all []*Version) []*Version {
-		return slices.DeleteFunc(all, func(other *Version) bool { return other == v })
-	}
-	edit(s, s.subjects, v.Subject, without)
-	edit(s, s.ids, v.ID, without)
-	s.bytes -= len(v.Text)
-	schema, _ := s.ByID(v.ID)
+	id, isRemoved := v.fullID(), func(other *Version) bool { return other == v }
+	s.setVersionsOfSubject(v.Subject, slices.DeleteFunc(s.owned(s.subjects.at(v.Subject)), isRemoved))
+	s.setVersionsOfID(id, slices.DeleteFunc(s.owned(s.ids.at(id)), isRemoved))
+	s.versionBytes -= int64(v.bytes())
+	schema, _ := s.ByID(id)
 	if schema == nil || schema.GUID != v.GUID {
-		ids := slices.DeleteFunc(slices.Clone(s.guids[v.GUID]), func(id int32) bool { return id == v.ID })
-		if s.guids[v.GUID] = ids; len(ids) == 0 {
-			delete(s.guids, v.GUID)
-		}
+		s.setIDsOfGUID(v.GUID, slices.DeleteFunc(slices.Clone(s.IDsOfGUID(v.GUID)), func(other ID) bool { return other == id }))
 	}
-	if known := s.retired[v.ID]; schema == nil && !known.isRecorded {
-		s.retired[v.ID] = retirement{ID: v.ID, Digest: cmp.Or(known.Digest, v.digest())}
+	if known := s.retired.at(id); schema == nil && !known.isRecorded {
+		s.retire(id.Context, retirement{ID: v.ID, Digest: cmp.Or(known.Digest, v.digest())})
 	}
 }

@@ -75,13 +75,13 @@ func (s *State) delete(versions []*Version) (records []Record, err error) {
 			records = append(records, v.softDeleted().record())
 			continue
 		}
-		if _, users := s.ByID(v.ID); !slices.ContainsFunc(users, remains) {
-			records = append(records, retirement{ID: v.ID, Digest: v.digest()}.record())
+		if _, users := s.ByID(v.fullID()); !slices.ContainsFunc(users, remains) {
+			records = append(records, retirement{ID: v.ID, Digest: v.digest()}.record(v.context))
 		}
 		records = append(records, tombstones(schemaKey(subject, v.Number), v.otherKeys)...)
 	}
-	if !isPermanent && !slices.ContainsFunc(Live.filter(s.subjects[subject].all), remains) {
-		records = slices.Concat(records, deleteSetting(s.configs, keyConfig, subject), deleteSetting(s.modes, keyMode, subject))
+	if !isPermanent && !slices.ContainsFunc(Live.filter(s.subjects.at(subject).all), remains) {
+		records = slices.Concat(records, s.configs.tombstones(subject), s.modes.tombstones(subject))
 	}
 	return records, nil
 }

@@ -8,4 +8,7 @@
 // meaning. Compaction does erase a permanently deleted schema, so its id is retired: a NOOP record,
 // which other registries skip, keeps the id and a digest of the schema. That id is never assigned
 // again, and can be imported only with the same schema.
+//
+// Each Context has its own subjects and ids. Methods take subjects in the form that Context.Qualify
+// returns, and do not resolve aliases, because the caller must authorize the target.
 package state

@@ -28,6 +28,8 @@ const (
 	StillReferenced       Code = 42206
 	InvalidSubject        Code = 42208
 	SchemaTooLarge        Code = 42209
+	InvalidRuleSet        Code = 42210
+	ContextNotEmpty       Code = 42211
 	StoreFailure          Code = 50001
 	Timeout               Code = 50002
 )
@@ -44,6 +46,8 @@ func (e *Error) Error() string { return e.Message }
 func Errorf(code Code, format string, args ...any) error {
 	return &Error{code, fmt.Sprintf(format, args...)}
 }
+
+var errSchemaNotFound = Errorf(SchemaNotFound, "Schema not found")
 
 func subjectNotFound(subject string) error {
 	return Errorf(SubjectNotFound, "Subject '%s' not found.", subject)

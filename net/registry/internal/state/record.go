@@ -6,7 +6,6 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"maps"
 	"slices"
 	"strconv"
 
@@ -23,13 +22,14 @@ const (
 	keyMode          = "MODE"
 	keyDeleteSubject = "DELETE_SUBJECT"
 	keyClearSubject  = "CLEAR_SUBJECT"
+	keyContext       = "CONTEXT"
 	keyNoop          = "NOOP"
 )
 
 // NoopKey is the key of a record that changes nothing.
 const NoopKey = `{"keytype":"NOOP","magic":0}`
 
-// retiredPrefix begins the subject in the NOOP key of a retired id.
+// retiredPrefix follows the context in the subject of the NOOP key of a retired id.
 const retiredPrefix = "__barnabas_retired_id_"
 
 // key is a record's key. Compaction compares bytes, so the order of the fields is Confluent's.
@@ -38,6 +38,7 @@ type key struct {
 	Subject *string `json:"subject"`
 	Version int32   `json:"version,omitempty"`
 	Magic   int     `json:"magic"`
+	Context string  `json:"context,omitempty"`
 	// Sequence is Redpanda's. Its writer has lost a race unless this is the record's offset.
 	Sequence *int64 `json:"seq,omitempty"`
 }
@@ -104,22 +105,42 @@ func (f fields) take(name string, into any) error {
 	return nil
 }
 
+// text returns a string field, or "" if it is missing.
+func (f fields) text(name string) (text string) {
+	_ = json.Unmarshal(f[name], &text) // a missing field has no value
+	return text
+}
+
+// nonEmpty returns a field, or nil if it has no content.
+func (f fields) nonEmpty(name string) json.RawMessage {
+	if IsEmpty(f[name]) {
+		return nil
+	}
+	return f[name]
+}
+
 func (v *Version) record() Record {
 	value := struct {
-		Subject    string      `json:"subject"`
-		Version    int32       `json:"version"`
-		ID         int32       `json:"id"`
-		Type       format.Type `json:"schemaType,omitempty"`
-		References []Reference `json:"references,omitempty"`
-		Schema     string      `json:"schema"`
-		Deleted    bool        `json:"deleted"`
-	}{v.Subject, v.Number, v.ID, v.Type, v.References, v.Text, v.IsDeleted}
+		Subject    string          `json:"subject"`
+		Version    int32           `json:"version"`
+		ID         int32           `json:"id"`
+		GUID       string          `json:"guid,omitempty"`
+		Type       format.Type     `json:"schemaType,omitempty"`
+		References []Reference     `json:"references,omitempty"`
+		Metadata   json.RawMessage `json:"metadata,omitempty"`
+		RuleSet    json.RawMessage `json:"ruleSet,omitempty"`
+		Schema     string          `json:"schema"`
+		Deleted    bool            `json:"deleted"`
+	}{v.Subject, v.Number, v.ID, "", v.Type, v.References, v.Metadata, v.RuleSet, v.Text, v.IsDeleted}
 	if v.Type == format.Avro {
 		value.Type = ""
 	}
+	if !v.Contract.isZero() { // release 0.5 would compute the GUID without the contract
+		value.GUID = v.GUID
+	}
 	encoded := marshal(value)
-	for _, name := range slices.Sorted(maps.Keys(v.otherFields)) {
-		encoded = fmt.Appendf(encoded[:len(encoded)-1], ",%s:%s}", marshal(name), v.otherFields[name])
+	if v.otherFields != nil {
+		encoded = slices.Concat(encoded[:len(encoded)-1], []byte(","), v.otherFields[1:])
 	}
 	return Record{schemaKey(v.Subject, v.Number), encoded}
 }
@@ -132,7 +153,7 @@ func decodeVersion(k key, value []byte) (*Version, error) {
 		return v, err
 	}
 	var kind format.Type
-	var text, guid string
+	var text string
 	var references []Reference
 	err := errors.Join(f.take("id", &v.ID), f.take("schemaType", &kind), f.take("schema", &text),
 		f.take("references", &references), f.take("deleted", &v.IsDeleted))
@@ -144,19 +165,22 @@ func decodeVersion(k key, value []byte) (*Version, error) {
 	}
 	delete(f, "subject")
 	delete(f, "version")
-	v.Schema = newSchema(cmp.Or(kind, format.Avro), text, references)
-	if len(f) == 0 {
-		return v, nil
-	}
-	v.otherFields = f
-	if json.Unmarshal(f["guid"], &guid) == nil && guid != "" {
-		v.GUID = guid
-	}
-	if !IsEmpty(f["metadata"]) {
-		v.Metadata = f["metadata"]
+	var contract Contract
+	if m, err := decodeMetadata(f["metadata"]); err != nil || len(m.words()) > 0 {
+		contract.Metadata = f["metadata"]
+		delete(f, "metadata")
 	}
 	if !IsEmpty(f["ruleSet"]) {
-		v.RuleSet = f["ruleSet"]
+		contract.RuleSet = f["ruleSet"]
+		delete(f, "ruleSet")
+	}
+	v.Schema = newSchema(ContextOf(v.Subject), cmp.Or(kind, format.Avro), text, references, contract)
+	v.GUID = cmp.Or(f.text("guid"), v.GUID)
+	if !contract.isZero() {
+		delete(f, "guid")
+	}
+	if len(f) > 0 {
+		v.otherFields = marshal(f)
 	}
 	return v, nil
 }
@@ -169,6 +193,6 @@ type retirement struct {
 	isRecorded bool
 }
 
-func (r retirement) record() Record {
-	return Record{subjectKey(keyNoop, retiredPrefix+strconv.Itoa(int(r.ID))), marshal(r)}
+func (r retirement) record(c Context) Record {
+	return Record{subjectKey(keyNoop, string(c)+retiredPrefix+strconv.Itoa(int(r.ID))), marshal(r)}
 }

@@ -1,185 +1,90 @@
 package state
 
 import (
-	"cmp"
 	"encoding/json"
 	"errors"
-	"maps"
-	"slices"
 )
 
-// The compatibility levels.
-const (
-	levelNone     = "NONE"
-	levelBackward = "BACKWARD"
-	levelForward  = "FORWARD"
-	levelFull     = "FULL"
-
-	transitiveSuffix = "_TRANSITIVE"
-)
-
-var levels = []string{
-	levelNone, levelBackward, levelForward, levelFull,
-	levelBackward + transitiveSuffix, levelForward + transitiveSuffix, levelFull + transitiveSuffix,
-}
-
-// The modes.
-const (
-	modeReadWrite = "READWRITE"
-	modeReadOnly  = "READONLY"
-	// modeOverride, as the global mode, makes subjects with a mode of their own read-only too.
-	modeOverride = "READONLY_OVERRIDE"
-	ModeImport   = "IMPORT"
-)
-
-// The fields of configs and modes.
-const (
-	levelField     = "compatibilityLevel"
-	normalizeField = "normalize"
-	modeField      = "mode"
-)
-
-// UnsupportedConfigs are the fields of Confluent's configs that would change how schemas are
-// registered.
-var UnsupportedConfigs = []string{
-	"alias", "aliasForDeks", "compatibilityGroup", "compatibilityPolicy",
-	"defaultMetadata", "overrideMetadata", "defaultRuleSet", "overrideRuleSet",
-}
-
-// setting is the config or the mode of a subject.
+// setting is the config or the mode of a subject or a context.
 type setting struct {
 	fields    fields
 	otherKeys []string
 }
 
-func (s setting) text(name string) (text string) {
-	_ = json.Unmarshal(s.fields[name], &text) // a missing field has no value
-	return text
+// settings are the configs or the modes, by subject.
+type settings struct {
+	index[string, setting]
+	keyType string
 }
 
-func applySetting(settings map[string]setting, k key, r Record) error {
-	subject := k.subject()
+// settingBytes is the memory of a setting with short values.
+const settingBytes = 512
+
+// sizeOfSetting is the same for all levels and modes, so that a full registry can change those.
+func sizeOfSetting(subject string, f fields) int {
+	bytes := 0
+	for _, value := range f {
+		bytes += len(value)
+	}
+	return len(subject) + (1+bytes/settingBytes)*settingBytes
+}
+
+func (x *settings) apply(subject string, r Record) error {
 	if r.Value == nil {
-		delete(settings, subject)
+		x.delete(subject)
 		return nil
 	}
 	var f fields
 	if err := json.Unmarshal(r.Value, &f); err != nil || f == nil {
 		return errors.New("its value is not a JSON object")
 	}
-	settings[subject] = setting{f, withKey(settings[subject].otherKeys, r.Key, subjectKey(k.Type, subject))}
+	otherKeys := withKey(x.at(subject).otherKeys, r.Key, subjectKey(x.keyType, subject))
+	x.set(subject, setting{f, otherKeys}, sizeOfSetting(subject, f))
 	return nil
 }
 
-func (s *State) level(subject string) string {
-	return cmp.Or(s.configs[subject].text(levelField), s.configs[Global].text(levelField), levelBackward)
+// scopes returns the subjects whose settings apply to a subject, nearest first.
+func scopes(subject string) []string {
+	return []string{subject, string(ContextOf(subject)), string(globalContext)}
 }
 
-// normalizes reports whether a config asks to normalize the schemas of a subject.
-func (s *State) normalizes(subject string) bool {
-	for _, of := range []string{subject, Global} {
-		if value := string(s.configs[of].fields[normalizeField]); value == "true" || value == "false" {
-			return value == "true"
+// inherited returns the fields of the nearest scope that sets a field.
+func (x *settings) inherited(subject, name string) fields {
+	for _, scope := range scopes(subject) {
+		if f := x.at(scope).fields; f.nonEmpty(name) != nil {
+			return f
 		}
 	}
-	return false
+	return nil
 }
 
-// Config returns the fields of a subject's config, always with the effective level.
-func (s *State) Config(subject string, defaultsToGlobal bool) (map[string]json.RawMessage, error) {
-	config, found := s.configs[subject]
-	switch {
-	case found || subject == Global:
-	case defaultsToGlobal:
-		config = s.configs[Global]
-	default:
-		return nil, Errorf(ConfigNotFound, "Subject '%s' does not have subject-level compatibility configured", subject)
-	}
-	all := fields{levelField: marshal(s.level(subject))}
-	for name, value := range config.fields {
-		if name != levelField && (name == normalizeField || slices.Contains(UnsupportedConfigs, name)) && !IsEmpty(value) {
-			all[name] = value
-		}
-	}
-	return all, nil
+// text returns the value of a string field that applies to a subject, or "".
+func (x *settings) text(subject, name string) string { return x.inherited(subject, name).text(name) }
+
+// isDefined reports whether a subject has its own setting. The top-level scopes have a default one.
+func (x *settings) isDefined(subject string) bool {
+	return x.has(subject) || subject == Global || Context(subject) == globalContext
 }
 
-// SetConfig changes the level unless it is "", and normalize unless it is nil.
-func (s *State) SetConfig(subject, level string, normalize *bool) ([]Record, error) {
-	if !slices.Contains(levels, level) && (level != "" || normalize == nil) {
-		return nil, Errorf(InvalidLevel, "Invalid compatibility level. Valid values are none, backward, forward, full, "+
-			"backward_transitive, forward_transitive, and full_transitive")
+func (x *settings) record(subject string, f fields) Record {
+	return Record{subjectKey(x.keyType, subject), marshal(f)}
+}
+
+func (x *settings) tombstones(subject string) []Record {
+	if old, found := x.get(subject); found {
+		return tombstones(subjectKey(x.keyType, subject), old.otherKeys)
 	}
-	if err := s.checkWritable(subject); err != nil {
+	return nil
+}
+
+// putSetting returns the record that replaces a setting.
+func (s *State) putSetting(x *settings, subject string, f fields) ([]Record, error) {
+	if err := checkScope(subject); err != nil {
 		return nil, err
 	}
-	config := fields{}
-	maps.Copy(config, s.configs[subject].fields)
-	if level != "" {
-		config[levelField] = marshal(level)
+	growth := sizeOfSetting(subject, f)
+	if x.isDefined(subject) {
+		growth -= sizeOfSetting(subject, x.at(subject).fields)
 	}
-	if normalize != nil {
-		config[normalizeField] = marshal(*normalize)
-	}
-	return []Record{{subjectKey(keyConfig, subject), marshal(config)}}, nil
-}
-
-// DeleteConfig makes a subject inherit the global config, or resets that.
-func (s *State) DeleteConfig(subject string) ([]Record, error) {
-	if _, found := s.configs[subject]; !found && subject != Global {
-		return nil, subjectNotFound(subject)
-	}
-	return deleteSetting(s.configs, keyConfig, subject), s.checkWritable(subject)
-}
-
-func deleteSetting(settings map[string]setting, keyType, subject string) []Record {
-	if old, found := settings[subject]; found {
-		return tombstones(subjectKey(keyType, subject), old.otherKeys)
-	}
-	return nil
-}
-
-// mode returns the mode that applies to a subject.
-func (s *State) mode(subject string) string {
-	global := s.modes[Global].text(modeField)
-	if global == modeOverride {
-		return global
-	}
-	return cmp.Or(s.modes[subject].text(modeField), global, modeReadWrite)
-}
-
-// Mode returns the mode of a subject.
-func (s *State) Mode(subject string, defaultsToGlobal bool) (string, error) {
-	if _, found := s.modes[subject]; !found && subject != Global && !defaultsToGlobal {
-		return "", Errorf(ModeNotFound, "Subject '%s' does not have subject-level mode configured", subject)
-	}
-	return s.mode(subject), nil
-}
-
-// SetMode changes the mode of a subject. Unless it is forced, an import needs an empty destination.
-func (s *State) SetMode(subject, mode string, isForced bool) ([]Record, error) {
-	if !slices.Contains([]string{modeReadWrite, modeReadOnly, modeOverride, ModeImport}, mode) {
-		return nil, Errorf(InvalidMode, "Invalid mode. Valid values are READWRITE, READONLY, READONLY_OVERRIDE and IMPORT.")
-	}
-	if mode == ModeImport && s.mode(subject) != ModeImport && !isForced {
-		if live := s.Subjects(Live); subject == Global && len(live) > 0 || slices.Contains(live, subject) {
-			return nil, Errorf(NotPermitted, "Cannot import since found existing subjects")
-		}
-	}
-	return []Record{{subjectKey(keyMode, subject), marshal(fields{modeField: marshal(mode)})}}, nil
-}
-
-// DeleteMode makes a subject inherit the global mode, or resets that.
-func (s *State) DeleteMode(subject string) ([]Record, error) {
-	if _, found := s.modes[subject]; !found && subject != Global {
-		return nil, subjectNotFound(subject)
-	}
-	return deleteSetting(s.modes, keyMode, subject), nil
-}
-
-func (s *State) checkWritable(subject string) error {
-	if mode := s.mode(subject); mode != modeReadWrite && mode != ModeImport {
-		return Errorf(NotPermitted, "Subject %s is in read-only mode", cmp.Or(subject, "null"))
-	}
-	return nil
+	return []Record{x.record(subject, f)}, s.checkRoom(growth)
 }

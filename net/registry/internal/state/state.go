@@ -2,11 +2,13 @@ package state
 
 import (
 	"cmp"
+	"iter"
 	"maps"
 	"slices"
+	"strings"
 )
 
-// Global is the subject of the config and mode that apply by default.
+// Global is the subject of the config and mode of the default context.
 const Global = ""
 
 // Latest is the number that selects a subject's last version.
@@ -15,16 +17,16 @@ const Latest = -1
 // State is the content of a registry. Once it is shared it must not change, and is then safe for
 // concurrent use; Apply records to a Clone instead.
 type State struct {
-	subjects map[string]versionList // ordered by number
-	ids      map[int32]versionList  // the last one has the id's schema
-	guids    map[string][]int32     // in increasing order
-	retired  map[int32]retirement
-	configs  map[string]setting
-	modes    map[string]setting
-	foreign  map[string]foreignRecord // by key
+	subjects       index[string, versionList] // ordered by number
+	ids            index[ID, versionList]     // the last one has the id's schema
+	guids          index[string, []ID]        // in increasing order
+	retired        index[ID, retirement]
+	highestIDs     index[Context, int32]
+	contexts       index[Context, struct{}]
+	configs, modes settings
+	foreign        index[string, foreignRecord] // by key
 
-	highestID int32
-	bytes     int // of all versions' texts
+	versionBytes int64
 
 	generation *generation
 	parsed     *parseCache
@@ -48,25 +50,36 @@ type foreignRecord struct {
 }
 
 // New returns an empty state.
-func New() *State {
+func New(budget Budget) *State {
 	return &State{
-		subjects: map[string]versionList{}, ids: map[int32]versionList{}, guids: map[string][]int32{},
-		retired: map[int32]retirement{}, configs: map[string]setting{}, modes: map[string]setting{},
-		foreign: map[string]foreignRecord{}, generation: new(generation), parsed: new(parseCache), limits: defaultLimits,
+		subjects:   newIndex[string, versionList](strings.Compare),
+		ids:        newIndex[ID, versionList](compareIDs),
+		guids:      newIndex[string, []ID](strings.Compare),
+		retired:    newIndex[ID, retirement](compareIDs),
+		highestIDs: newIndex[Context, int32](cmp.Compare[Context]),
+		contexts:   newIndex[Context, struct{}](func(a, b Context) int { return cmp.Compare(a.Name(), b.Name()) }),
+		configs:    settings{newIndex[string, setting](strings.Compare), keyConfig},
+		modes:      settings{newIndex[string, setting](strings.Compare), keyMode},
+		foreign:    newIndex[string, foreignRecord](strings.Compare),
+		generation: new(generation), parsed: new(parseCache), limits: budget.limits(),
 	}
 }
 
-// Clone returns a copy. The original must not change afterward.
+// Clone returns a copy in constant time. The original must not change afterward.
 func (s *State) Clone() *State {
 	c := *s
-	c.subjects, c.ids, c.guids = maps.Clone(s.subjects), maps.Clone(s.ids), maps.Clone(s.guids)
-	c.retired, c.configs, c.modes = maps.Clone(s.retired), maps.Clone(s.configs), maps.Clone(s.modes)
-	c.foreign, c.generation = maps.Clone(s.foreign), new(generation)
+	c.subjects, c.ids, c.guids = s.subjects.clone(), s.ids.clone(), s.guids.clone()
+	c.retired, c.highestIDs, c.contexts = s.retired.clone(), s.highestIDs.clone(), s.contexts.clone()
+	c.configs.index, c.modes.index = s.configs.clone(), s.modes.clone()
+	c.foreign, c.generation = s.foreign.clone(), new(generation)
 	return &c
 }
 
-// HighestID returns the highest id that was ever assigned, or 0.
-func (s *State) HighestID() int32 { return s.highestID }
+// HighestID returns the highest id that was ever assigned in a context, or 0.
+func (s *State) HighestID(c Context) int32 { return s.highestIDs.at(c) }
+
+// HighestIDs yields the HighestID of each context that has one.
+func (s *State) HighestIDs(yield func(Context, int32) bool) { s.highestIDs.all(yield) }
 
 // Deletion selects versions by whether they are soft-deleted.
 type Deletion int
@@ -86,21 +99,45 @@ func (d Deletion) filter(all []*Version) []*Version {
 	return slices.DeleteFunc(slices.Clone(all), func(v *Version) bool { return !d.selects(v) })
 }
 
-// Subjects returns the sorted subjects. A subject is soft-deleted if all its versions are.
-func (s *State) Subjects(d Deletion) []string {
-	all := []string{}
-	for subject, versions := range s.subjects {
-		if d == LiveOrDeleted || slices.ContainsFunc(versions.all, Live.selects) == (d == Live) {
-			all = append(all, subject)
+// Subjects yields the sorted subjects. A subject is soft-deleted if all its versions are.
+func (s *State) Subjects(d Deletion) iter.Seq[string] {
+	return func(yield func(string) bool) {
+		for subject, versions := range s.subjects.all {
+			isSelected := d == LiveOrDeleted || slices.ContainsFunc(versions.all, Live.selects) == (d == Live)
+			if isSelected && !yield(subject) {
+				return
+			}
 		}
 	}
-	slices.Sort(all)
-	return all
+}
+
+// versionsIn yields the selected versions of a subject or a context.
+func (s *State) versionsIn(scope string, d Deletion) iter.Seq[*Version] {
+	prefix := strings.TrimPrefix(scope, string(globalContext))
+	return func(yield func(*Version) bool) {
+		for subject, versions := range s.subjects.from(prefix) {
+			if !strings.HasPrefix(subject, prefix) {
+				return
+			}
+			for _, v := range versions.all {
+				if covers(scope, subject) && d.selects(v) && !yield(v) {
+					return
+				}
+			}
+		}
+	}
+}
+
+func (s *State) hasSubjects(scope string, d Deletion) bool {
+	for range s.versionsIn(scope, d) {
+		return true
+	}
+	return false
 }
 
 // Versions returns the selected versions of a subject, oldest first. Without any, it returns an error.
 func (s *State) Versions(subject string, d Deletion) ([]*Version, error) {
-	if all := d.filter(s.subjects[subject].all); len(all) > 0 {
+	if all := d.filter(s.subjects.at(subject).all); len(all) > 0 {
 		return all, nil
 	}
 	return nil, subjectNotFound(subject)
@@ -108,7 +145,7 @@ func (s *State) Versions(subject string, d Deletion) ([]*Version, error) {
 
 // Version returns one of the selected versions of a subject. The number may be Latest.
 func (s *State) Version(subject string, number int32, d Deletion) (*Version, error) {
-	all := s.subjects[subject].all
+	all := s.subjects.at(subject).all
 	if v := s.version(subject, number); v != nil && d.selects(v) {
 		return v, nil
 	}
@@ -126,19 +163,30 @@ func (s *State) Version(subject string, number int32, d Deletion) (*Version, err
 
 // version returns nil if the version does not exist, not even soft-deleted.
 func (s *State) version(subject string, number int32) *Version {
-	all := s.subjects[subject].all
+	all := s.subjects.at(subject).all
 	if i, found := slices.BinarySearchFunc(all, number, compareNumber); found {
 		return all[i]
 	}
 	return nil
 }
 
+// latest returns the last live version, or nil.
+func (s *State) latest(subject string) *Version {
+	v, _ := s.Version(subject, Latest, Live)
+	return v
+}
+
+// referenced returns the version that one of a schema's references names, or nil.
+func (s *State) referenced(from *Schema, r Reference) *Version {
+	return s.version(from.context.Qualify(r.Subject), r.Version)
+}
+
 func compareNumber(v *Version, number int32) int { return cmp.Compare(v.Number, number) }
 
 // ByID returns the schema that an id names, or nil, and its versions, including soft-deleted ones. The
 // caller must not change the slice.
-func (s *State) ByID(id int32) (*Schema, []*Version) {
-	versions := s.ids[id].all
+func (s *State) ByID(id ID) (*Schema, []*Version) {
+	versions := s.ids.at(id).all
 	if len(versions) == 0 {
 		return nil, nil
 	}
@@ -146,7 +194,7 @@ func (s *State) ByID(id int32) (*Schema, []*Version) {
 }
 
 // IDsOfGUID returns the ids of the schemas with a GUID. The caller must not change the slice.
-func (s *State) IDsOfGUID(guid string) []int32 { return s.guids[guid] }
+func (s *State) IDsOfGUID(guid string) []ID { return s.guids.at(guid) }
 
 // Referrers returns the selected versions that refer to one of the targets, in no order.
 func (s *State) Referrers(d Deletion, targets ...*Version) (all []*Version) {
@@ -154,9 +202,9 @@ func (s *State) Referrers(d Deletion, targets ...*Version) (all []*Version) {
 	for _, v := range targets {
 		isTarget[v] = true
 	}
-	refersToTarget := func(r Reference) bool { return isTarget[s.version(r.Subject, r.Version)] }
-	for _, versions := range s.subjects {
+	for _, versions := range s.subjects.all {
 		for _, v := range versions.all {
+			refersToTarget := func(r Reference) bool { return isTarget[s.referenced(v.Schema, r)] }
 			if d.selects(v) && slices.ContainsFunc(v.References, refersToTarget) {
 				all = append(all, v)
 			}
@@ -167,9 +215,9 @@ func (s *State) Referrers(d Deletion, targets ...*Version) (all []*Version) {
 
 // Unretired returns the records that retire the ids which another registry has deleted.
 func (s *State) Unretired() (all []Record) {
-	for _, id := range slices.Sorted(maps.Keys(s.retired)) {
-		if _, isLive := s.ids[id]; !isLive && !s.retired[id].isRecorded {
-			all = append(all, s.retired[id].record())
+	for id, r := range s.retired.all {
+		if !s.ids.has(id) && !r.isRecorded {
+			all = append(all, r.record(id.Context))
 		}
 	}
 	return all
@@ -178,7 +226,10 @@ func (s *State) Unretired() (all []Record) {
 // Records returns a log whose replay gives the same state. Schemas are ordered by id, so they usually
 // follow their references.
 func (s *State) Records() (all []Record) {
-	for _, id := range slices.Sorted(maps.Keys(s.ids)) {
+	for c := range s.Contexts {
+		all = append(all, c.record())
+	}
+	for id := range s.ids.all {
 		schema, versions := s.ByID(id)
 		rank := func(v *Version) int { // of conflicting schemas, the id's own must come last
 			if v.Schema.equal(schema) {
@@ -192,20 +243,20 @@ func (s *State) Records() (all []Record) {
 			all = append(all, v.record())
 		}
 	}
-	for _, id := range slices.Sorted(maps.Keys(s.retired)) {
-		if _, isLive := s.ids[id]; !isLive {
-			all = append(all, s.retired[id].record())
+	for id, r := range s.retired.all {
+		if !s.ids.has(id) {
+			all = append(all, r.record(id.Context))
 		}
 	}
-	for _, subject := range slices.Sorted(maps.Keys(s.configs)) {
-		all = append(all, Record{subjectKey(keyConfig, subject), marshal(s.configs[subject].fields)})
+	for _, x := range []*settings{&s.configs, &s.modes} {
+		for subject, setting := range x.all {
+			all = append(all, x.record(subject, setting.fields))
+		}
 	}
-	for _, subject := range slices.Sorted(maps.Keys(s.modes)) {
-		all = append(all, Record{subjectKey(keyMode, subject), marshal(s.modes[subject].fields)})
-	}
-	byOffset := func(a, b string) int { return cmp.Compare(s.foreign[a].offset, s.foreign[b].offset) }
-	for _, k := range slices.SortedFunc(maps.Keys(s.foreign), byOffset) {
-		all = append(all, Record{[]byte(k), s.foreign[k].value})
+	foreign := maps.Collect(s.foreign.all)
+	byOffset := func(a, b string) int { return cmp.Compare(foreign[a].offset, foreign[b].offset) }
+	for _, k := range slices.SortedFunc(maps.Keys(foreign), byOffset) {
+		all = append(all, Record{[]byte(k), foreign[k].value})
 	}
 	return all
 }

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"reflect"
+	"runtime"
 	"strings"
 	"testing"
 )
@@ -14,7 +15,7 @@ func stored(subject string, version, id int, text, more string) Record {
 
 // replay returns the state of a log, and its problems.
 func replay(records ...Record) (s *State, problems error) {
-	s = New()
+	s = New(0)
 	for offset, r := range records {
 		problems = errors.Join(problems, s.Apply(r, int64(offset)))
 	}
@@ -54,7 +55,7 @@ func TestConflictingIDs(t *testing.T) {
 	}
 	exported, _ := replay(s.Records()...)
 	for _, s := range []*State{s, exported} {
-		if named, _ := s.ByID(1); named.Text != `"long"` || s.version("z", 1).Text != `"int"` {
+		if named, _ := s.ByID(ID{Number: 1}); named.Text != `"long"` || s.version("z", 1).Text != `"int"` {
 			t.Errorf("id 1 names %s, and subject z has %s", named.Text, s.version("z", 1).Text)
 		}
 		if v, _, err := s.Register(Proposal{Subject: "new", Text: `"int"`}); err != nil || v.ID != 2 {
@@ -65,8 +66,8 @@ func TestConflictingIDs(t *testing.T) {
 
 func TestUnreadableRecordKeepsItsID(t *testing.T) {
 	s, problems := replay(stored("a", 1, 8, `"int"`, `,"references":7`))
-	if problems == nil || s.HighestID() != 8 || len(s.Unretired()) != 1 {
-		t.Errorf("got the highest id %d, the records %s, and %v", s.HighestID(), s.Unretired(), problems)
+	if problems == nil || s.HighestID(DefaultContext) != 8 || len(s.Unretired()) != 1 {
+		t.Errorf("got the highest id %d, the records %s, and %v", s.HighestID(DefaultContext), s.Unretired(), problems)
 	}
 }
 
@@ -78,10 +79,72 @@ func TestReferenceCycle(t *testing.T) {
 
 func TestLimits(t *testing.T) {
 	s, _ := replay(stored("a", 1, 1, `"int"`, ""))
-	s.limits.bytes = len(`"int""long"`) - 1
+	s.limits.stateBytes = s.bytes()
 	_, _, err := s.Register(Proposal{Subject: "a", Text: `"long"`})
 	expectCode(t, err, NotPermitted)
-	s.limits = limits{bytes: defaultLimits.bytes, checkTime: -1}
+	level := ConfigUpdate{requestLevelField: marshal(levelNone)}
+	_, err = s.SetConfig("other", level)
+	expectCode(t, err, NotPermitted)
+	if _, err = s.SetConfig(Global, level); err != nil {
+		t.Errorf("changing the default level of a full registry: %v", err)
+	}
+	s.limits = Budget(minBudget).limits()
+	wide := `{"type":"int","x":[` + strings.Repeat("0,", 100_000) + `0]}`
+	_, _, err = s.Register(Proposal{Subject: "a", Text: wide})
+	expectCode(t, err, SchemaTooLarge)
+	err = s.Apply(stored("wide", 1, 2, wide, ""), NoOffset)
+	if err = errors.Join(err, s.checkParseBytes(Proposal{Subject: "wide", Text: wide})); err != nil {
+		t.Errorf("a schema that was stored under a larger budget: %v", err)
+	}
+	s.limits.checkTime = -1
 	_, _, err = s.Register(Proposal{Subject: "a", Text: `"long"`})
 	expectCode(t, err, Timeout)
+}
+
+func memoryStats() (m runtime.MemStats) {
+	runtime.GC()
+	runtime.ReadMemStats(&m)
+	return m
+}
+
+func stateWithSubjects(count int) *State {
+	var records []Record
+	for i := range count {
+		text := fmt.Sprintf(`{"type":"fixed","name":"F","size":%d}`, i)
+		records = append(records, stored(fmt.Sprint("s", i), 1, i+1, text, `,"ts":1`))
+	}
+	s, _ := replay(records...)
+	return s
+}
+
+func TestRegistrationCostDoesNotGrow(t *testing.T) {
+	allocated := func(s *State) uint64 {
+		before := memoryStats()
+		for i := range 50 {
+			s = s.Clone()
+			_, records, err := s.Register(Proposal{Subject: fmt.Sprint("new", i), Text: fmt.Sprintf(`{"type":"int","n":%d}`, i)})
+			if err != nil || s.Apply(records[0], NoOffset) != nil {
+				t.Fatalf("got %s, %v", records, err)
+			}
+		}
+		return memoryStats().TotalAlloc - before.TotalAlloc
+	}
+	if small, large := allocated(stateWithSubjects(1000)), allocated(stateWithSubjects(10_000)); large > 2*small {
+		t.Errorf("allocated bytes: got %d with 1,000 subjects, and %d with 10,000", small, large)
+	}
+}
+
+func TestSizeEstimate(t *testing.T) {
+	before := memoryStats()
+	s := stateWithSubjects(5000)
+	actual := int64(memoryStats().HeapAlloc - before.HeapAlloc)
+	if s.bytes() < actual*3/4 || s.bytes() > 2*actual {
+		t.Errorf("estimated %d bytes, but the state has %d", s.bytes(), actual)
+	}
+	for i := range 5000 {
+		s.remove(s.version(fmt.Sprint("s", i), 1))
+	}
+	if want := s.retired.bytes + s.highestIDs.bytes; s.bytes() != want {
+		t.Errorf("bytes after deleting everything: got %d, want %d", s.bytes(), want)
+	}
 }

@@ -1,0 +1,73 @@
+package state
+
+import (
+	"iter"
+
+	"github.com/tidwall/btree"
+)
+
+// index is a sorted map whose clones share their unchanged nodes, so that the cost of a write does
+// not grow with the registry. It also estimates its memory.
+type index[K, V any] struct {
+	tree  *btree.BTreeG[entry[K, V]]
+	bytes int64
+}
+
+type entry[K, V any] struct {
+	key   K
+	value V
+	bytes int
+}
+
+// entryBytes is the memory of an entry in a half-full node.
+const entryBytes = 128
+
+func newIndex[K, V any](compare func(a, b K) int) index[K, V] {
+	less := func(a, b entry[K, V]) bool { return compare(a.key, b.key) < 0 }
+	return index[K, V]{tree: btree.NewBTreeGOptions(less, btree.Options{NoLocks: true, Degree: 16})}
+}
+
+// clone takes constant time. The original must not change afterward.
+func (x *index[K, V]) clone() index[K, V] {
+	tree := *x.tree // Copy writes to its receiver, and other goroutines read the original
+	return index[K, V]{tree.Copy(), x.bytes}
+}
+
+func (x *index[K, V]) get(key K) (V, bool) {
+	e, found := x.tree.Get(entry[K, V]{key: key})
+	return e.value, found
+}
+
+// at returns the zero value for a missing key.
+func (x *index[K, V]) at(key K) V {
+	value, _ := x.get(key)
+	return value
+}
+
+func (x *index[K, V]) has(key K) bool {
+	_, found := x.get(key)
+	return found
+}
+
+// set adds or replaces an entry whose key and value point to this many bytes.
+func (x *index[K, V]) set(key K, value V, bytes int) {
+	old, _ := x.tree.Set(entry[K, V]{key, value, entryBytes + bytes})
+	x.bytes += int64(entryBytes + bytes - old.bytes)
+}
+
+func (x *index[K, V]) delete(key K) {
+	old, _ := x.tree.Delete(entry[K, V]{key: key})
+	x.bytes -= int64(old.bytes)
+}
+
+// all yields the entries in order. The index must not change meanwhile.
+func (x *index[K, V]) all(yield func(K, V) bool) {
+	x.tree.Scan(func(e entry[K, V]) bool { return yield(e.key, e.value) })
+}
+
+// from is all, starting at a key.
+func (x *index[K, V]) from(first K) iter.Seq2[K, V] {
+	return func(yield func(K, V) bool) {
+		x.tree.Ascend(entry[K, V]{key: first}, func(e entry[K, V]) bool { return yield(e.key, e.value) })
+	}
+}
