@@ -20,7 +20,11 @@ def send(request: str) -> Any:
     method, path, body = [*request.split(" ", 2), ""][:3]
     headers = {"Content-Type": "application/vnd.schemaregistry.v1+json"}
     try:
-        return json.load(urllib.request.urlopen(urllib.request.Request(URL + path, body.encode() or None, headers, method=method)))
+        return json.load(
+            urllib.request.urlopen(
+                urllib.request.Request(URL + path, body.encode() or None, headers, method=method)
+            )
+        )
     except urllib.error.HTTPError as error:
         return {"error_code": json.load(error)["error_code"]}
 
@@ -43,15 +47,38 @@ register("orders", "AVRO", record("Order", '"Address"'), "Address")
 for number in ("0.00010", "1.0E-4"):
     register("prices", "AVRO", record("Price", f'"double","default":{number}'))
 for properties in ('"scale":2,"precision":9', '"precision":9,"scale":2'):
-    register("amounts", "AVRO", record("Amount", f'{{"type":"bytes","logicalType":"decimal",{properties}}}'))
-register("notes", "JSON", '{"type":"object","properties":{"z":{"type":"number","minimum":1.50},"a":{}}}')
-register("notes", "JSON", '{"properties":{"a":{},"z":{"type":"number","minimum":1.5}},"type":"object"}')
+    register(
+        "amounts",
+        "AVRO",
+        record("Amount", f'{{"type":"bytes","logicalType":"decimal",{properties}}}'),
+    )
+register(
+    "notes", "JSON", '{"type":"object","properties":{"z":{"type":"number","minimum":1.50},"a":{}}}'
+)
+register(
+    "notes", "JSON", '{"properties":{"a":{},"z":{"type":"number","minimum":1.5}},"type":"object"}'
+)
 PROTO = 'syntax = "proto3";\npackage shop;\n'
-register("item.proto", "PROTOBUF", PROTO + "// An item.\nmessage Item { oneof id { string sku = 2; } int32 n = 1; }")
-register("carts", "PROTOBUF", PROTO + 'import "item.proto"; enum E { A = 0; } message Cart { Item item = 1; }', "item.proto")
-register("maps", "PROTOBUF", PROTO + "message M { message A {} map<string, A> labels = 1; message B {} }")
+register(
+    "item.proto",
+    "PROTOBUF",
+    PROTO + "// An item.\nmessage Item { oneof id { string sku = 2; } int32 n = 1; }",
+)
+register(
+    "carts",
+    "PROTOBUF",
+    PROTO + 'import "item.proto"; enum E { A = 0; } message Cart { Item item = 1; }',
+    "item.proto",
+)
+register(
+    "maps", "PROTOBUF", PROTO + "message M { message A {} map<string, A> labels = 1; message B {} }"
+)
 ENTRY = "message LabelsEntry { option map_entry = true; string key = 1; string value = 2; }"
-register("entries", "PROTOBUF", PROTO + f"message M {{ repeated LabelsEntry labels = 1; {ENTRY} message B {{}} }}")
+register(
+    "entries",
+    "PROTOBUF",
+    PROTO + f"message M {{ repeated LabelsEntry labels = 1; {ENTRY} message B {{}} }}",
+)
 checks.pop()  # only the lookup: release 0.5 dropped the entry type, so a registration may add a corrected version
 
 for request in (
@@ -81,7 +108,9 @@ checks += [
 ]
 
 Path(DIRECTORY).mkdir(exist_ok=True)
-topic = subprocess.check_output([BARNABAS, "consume", "_schemas", "-e", "--output", "json", "-b", BROKER])
+topic = subprocess.check_output(
+    [BARNABAS, "consume", "_schemas", "-e", "--output", "json", "-b", BROKER]
+)
 with Path(DIRECTORY, "records.jsonl").open("w") as file:
     for row in map(json.loads, topic.splitlines()):
         parts = [part for part in (row["key"], row.get("value")) if part is not None]

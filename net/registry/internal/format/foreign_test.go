@@ -113,6 +113,7 @@ func TestLimitsApplyWithoutValidation(t *testing.T) {
 		pattern("(?i)(?=a)", `[B-\\uffff]`, 600),
 		pattern("", `\\pL`, 5000),
 		pattern("(?i)(?=a)", ".", 100),
+		pattern("", "a{1000}", 1000),
 		`{"anyOf":[` + repeat(30, pattern("(?i)<i>", "[B-\U0010ffff]", 1)+",") + "true]}",
 	} {
 		if _, err := Parse(jsonSource(text), Options{SkipValidation: true}); !errors.Is(err, ErrTooLarge) {

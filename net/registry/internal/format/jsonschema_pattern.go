@@ -44,17 +44,15 @@ func (c *patternCompiler) compile(source string) (jsonschema.Regexp, error) {
 		c.err = tooLargef("the patterns have more than %d bytes", maxPatternBytes)
 		return nil, c.err
 	}
-	c.costLeft -= patternCost(source, c.costLeft)
-	if c.costLeft < 0 {
-		c.err = tooLargef("the patterns have too many Unicode classes or wide case-insensitive ranges")
-		return nil, c.err
+	if err := c.charge(patternCost(source, c.costLeft)); err != nil {
+		return nil, err
 	}
 	p, err := newPattern(source)
 	if err != nil {
 		return nil, err
 	}
 	p.owner, c.compiled[source] = c.owner, p
-	return p, nil
+	return p, c.charge(instructionCost * int64(p.instructions))
 }
 
 func newPattern(source string) (p *pattern, err error) {

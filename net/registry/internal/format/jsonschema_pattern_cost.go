@@ -14,12 +14,21 @@ import (
 const (
 	patternCostPerElement = 2000 // the limit for all patterns of a schema, relative to limits.elements
 	unicodeClassCost      = 10_000
+	instructionCost       = 40 // x{1000} compiles to a thousand instructions
 )
 
 var (
 	ignoreCaseFlag = regexp.MustCompile(`\(\?[a-zA-Z+-]*[iI]`)
 	hexEscape      = regexp.MustCompile(`^\\(?:[xu]\{([[:xdigit:]]+)|u([[:xdigit:]]{4}))`)
 )
+
+func (c *patternCompiler) charge(cost int64) error {
+	c.costLeft -= cost
+	if c.costLeft < 0 {
+		c.err = tooLargef("the patterns have too many Unicode classes, repetitions or wide case-insensitive ranges")
+	}
+	return c.err
+}
 
 // patternCost returns an upper bound, or any number above the limit. It takes every hyphen for a
 // range that starts at zero.
