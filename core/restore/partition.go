@@ -19,6 +19,8 @@ type Partition struct {
 	Start, End record.Offset // the log start offset and the tiered end
 	Bytes      int64         // the size of the objects between them
 	Open       []OpenTransaction
+	// Batches follow the restored records. Only a topic that the caller adds to the plan has any.
+	Batches [][]byte
 
 	topic    *Topic
 	prefix   string

@@ -58,6 +58,8 @@ type Options struct {
 	SkipVerification bool
 	// OnVerify, if set, is called with the amount of data before it is verified.
 	OnVerify func(objects int, bytes int64)
+	// OnBatches, if set, is called with the verified batches of each chunk. It must not retain them.
+	OnBatches func(batches []byte)
 }
 
 // Read is Options.Read with the defaults.
@@ -87,7 +89,8 @@ func (o Options) Read(t *task.Task, e env.Env, cluster string) (*Plan, error) {
 		if o.OnVerify != nil {
 			o.OnVerify(len(objects), bytes)
 		}
-		if err := forEach(t, objects, s.verifyObject); err != nil {
+		verify := func(t *task.Task, object storedObject) error { return s.verifyObject(t, object, o.OnBatches) }
+		if err := forEach(t, objects, verify); err != nil {
 			return nil, err
 		}
 	}

@@ -47,7 +47,7 @@ func objectsToVerify(partitions []*Partition) (objects []storedObject, bytes int
 }
 
 // verifyObject reads the whole object, and records any corruption in its partition (rule R8).
-func (s storeReader) verifyObject(t *task.Task, o storedObject) error {
+func (s storeReader) verifyObject(t *task.Task, o storedObject, onBatches func([]byte)) error {
 	p := o.partition
 	trailer, problem, err := s.readTrailer(t, p, o.Object)
 	if trailer == nil {
@@ -55,11 +55,14 @@ func (s storeReader) verifyObject(t *task.Task, o storedObject) error {
 		return err
 	}
 	for _, c := range trailer.Chunks {
-		_, problem, err := s.readChunk(t, p, o.Object, c)
+		batches, problem, err := s.readChunk(t, p, o.Object, c)
 		if err != nil {
 			return err
 		}
 		p.markCorrupt(o.Object, offsetRange{c.Base, c.End}, problem)
+		if onBatches != nil {
+			onBatches(batches)
+		}
 	}
 	return nil
 }

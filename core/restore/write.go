@@ -82,8 +82,12 @@ func (p *Partition) writeLog(t *task.Task, d *storage.Directory, log *storage.Lo
 	}
 	epoch := p.leaderEpoch()
 	log.BeginEpoch(epoch)
+	var markers [][]byte
 	for _, open := range p.Open {
-		batch := record.AppendMarker(nil, record.Marker{Committed: open.IsCommitted}, open.Producer, open.Epoch, int64(now))
+		marker := record.Marker{Committed: open.IsCommitted}
+		markers = append(markers, record.AppendMarker(nil, marker, open.Producer, open.Epoch, int64(now)))
+	}
+	for _, batch := range append(markers, p.Batches...) {
 		h, err := record.ParseHeader(batch)
 		if err != nil {
 			return err

@@ -29,6 +29,8 @@ those that expire. For a rehearsal while the old cluster runs, use --dry-run or 
 
 Not restored: records that were not uploaded, compacted and other topics without tiered storage,
 group offsets, users, ACLs, quotas and broker configs. Each partition ends at its own last upload.
+If records have schema ids, restore reserves those in a new topic _schemas, and the schema registry
+starts in IMPORT mode.
 
 Broker configs come from the same sources as for barnabas start. Pass S3 keys in the --config file,
 or as AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY.
@@ -126,7 +128,8 @@ func (o *options) run(p *cli.Program, settings *config.Settings, store *objectst
 	if err := checkEmpty(settings.DataDir()); err != nil && !o.dryRun {
 		return nil, err
 	}
-	plan, err := o.readPlan(p, store)
+	ids := newSchemaIDs(o.noVerify)
+	plan, err := o.readPlan(p, store, ids)
 	if err != nil {
 		return nil, err
 	}
@@ -147,6 +150,7 @@ func (o *options) run(p *cli.Program, settings *config.Settings, store *objectst
 	}
 	r := newReport(plan, settings, o.dryRun, o.startCommand(p))
 	r.summary.IsVerified = !o.noVerify
+	r.summary.Schemas = ids.protect(plan)
 	if o.dryRun {
 		return r, nil
 	}
@@ -189,10 +193,10 @@ func (o *options) startCommand(p *cli.Program) string {
 }
 
 // readPlan selects the cluster, and reads what the store has of it.
-func (o *options) readPlan(p *cli.Program, store *objectstore.Store) (plan *restore.Plan, err error) {
+func (o *options) readPlan(p *cli.Program, store *objectstore.Store, ids *schemaIDs) (plan *restore.Plan, err error) {
 	h := host.New(host.Options{Log: func(string) {}})
 	e := env.Env{Loop: h.Loop(), Store: store.OnLoop(h)}
-	reading := restore.Options{SkipVerification: o.noVerify, OnVerify: func(objects int, bytes int64) {
+	reading := restore.Options{SkipVerification: o.noVerify, OnBatches: ids.scan, OnVerify: func(objects int, bytes int64) {
 		if bytes >= slowVerificationBytes {
 			p.Logf("%s: verifying %d MiB in %s; --no-verify skips this", path, bytes>>20, cli.Pluralize(objects, "object"))
 		}

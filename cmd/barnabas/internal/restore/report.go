@@ -45,6 +45,7 @@ type summaryView struct {
 	Ignored      []string      `json:"ignored_objects"`
 	StartCommand string        `json:"start_command"`
 	IsVerified   bool          `json:"verified"`
+	Schemas      *schemasView  `json:"schemas,omitempty"`
 }
 
 type leftOutView struct {
@@ -126,6 +127,9 @@ func (r *report) format(asJSON bool) string {
 	}
 	_ = table.Flush()
 	r.writeWarnings(&b)
+	if s.Schemas != nil {
+		b.WriteString(s.Schemas.advice())
+	}
 	b.WriteString(limitations)
 	if !s.IsDryRun {
 		fmt.Fprintf(&b, "Then start the broker:\n\n  %s\n", s.StartCommand)
@@ -137,9 +141,6 @@ const limitations = `
 Not restored: records that were not uploaded, compacted and other topics without tiered storage,
 group offsets, users, ACLs, quotas and broker configs. Topics and records that were deleted shortly
 before the loss may be back.
-
-Schemas are not restored either. If records have schema ids, import the schemas before anything
-registers one: an empty registry would give those ids to other schemas.
 
 Make sure that the old cluster is gone for good: two clusters would delete each other's objects.
 `
