@@ -9,7 +9,6 @@ import (
 	"github.com/bufbuild/protocompile/options"
 	"github.com/bufbuild/protocompile/parser"
 	"github.com/bufbuild/protocompile/reporter"
-	"google.golang.org/protobuf/proto"
 	"google.golang.org/protobuf/reflect/protopath"
 	"google.golang.org/protobuf/reflect/protorange"
 	"google.golang.org/protobuf/reflect/protoreflect"
@@ -35,16 +34,17 @@ func validateOptions(linked linker.Result, symbols *linker.Symbols) (first error
 
 // linkText links a parsed file. If that fails for one that a registry has already accepted, it links
 // the file again without custom and invalid options.
-func (c *protoCompiler) linkText(parsed parser.Result, f *protoFile, deps linker.Files, symbols *linker.Symbols) (err error) {
-	isRoot := f.descriptor.GetName() == rootFileName
-	if isRoot && !c.lim.lenient {
-		f.File, err = link(parsed, deps, symbols)
+func (c *protoCompiler) linkText(text string, parsed parser.Result, f *protoFile, deps linker.Files, symbols *linker.Symbols) (err error) {
+	name := f.descriptor.GetName()
+	f.File, err = link(parsed, deps, symbols)
+	if err == nil || name == rootFileName && !c.lim.lenient {
 		return err
 	}
-	unlinked := proto.CloneOf(f.descriptor)
-	if f.File, err = link(parsed, deps, symbols); err == nil {
-		return nil
+	parsed, err = c.parseText(name, text) // linking has modified the first result
+	if err != nil {
+		return err
 	}
+	unlinked := parsed.FileDescriptorProto()
 	dropped := dropOptions(unlinked, func(o *descriptorpb.UninterpretedOption) bool {
 		return slices.ContainsFunc(o.Name, (*descriptorpb.UninterpretedOption_NamePart).GetIsExtension)
 	})

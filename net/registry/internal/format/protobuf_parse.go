@@ -182,7 +182,7 @@ func (c *protoCompiler) compile(name, text string, symbols *linker.Symbols) (*pr
 	}
 
 	if parsed != nil {
-		err = c.linkText(parsed, f, deps, symbols)
+		err = c.linkText(text, parsed, f, deps, symbols)
 	} else {
 		err = c.linkDescriptor(name, binary, f, deps)
 	}
