@@ -14,7 +14,7 @@ import (
 // After a restore, the registry waits for an import, and never assigns an id that a record has.
 func TestRestoreReservesSchemaIDs(t *testing.T) {
 	t.Parallel()
-	url := "file://"+filepath.ToSlash(t.TempDir())
+	url := "file://" + filepath.ToSlash(t.TempDir())
 	flags := []string{
 		"--set", "remote.log.storage.system.enable=true", "--set", "remote.log.storage.url=" + url, "--set", smallJournal,
 		"--set", "remote.log.manager.task.interval.ms=20", "--set", "transaction.state.log.num.partitions=1",
