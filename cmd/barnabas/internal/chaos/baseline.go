@@ -46,8 +46,7 @@ func (e *experiment) runBaseline(ctx context.Context) *seedRun {
 }
 
 func (e *experiment) runWithoutFaults(ctx context.Context) *seedRun {
-	r := &seedRun{experiment: e, seed: e.firstSeed, isBaseline: true}
-	r.run(ctx)
+	r := e.runSeed(ctx, e.firstSeed, true)
 	hadCopies := r.result != nil && e.matchesIDs() && !e.trustsBaseline && dropCopies(r.found)
 	switch {
 	case r.err == nil:

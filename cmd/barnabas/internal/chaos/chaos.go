@@ -85,6 +85,7 @@ type experiment struct {
 
 	groups         groupWatcher
 	hasWorked      bool          // a baseline has passed
+	needsNewIDs    bool          // the service remembers the IDs of earlier runs
 	commitsOffsets bool          // it has sent OffsetCommit
 	baselineDelay  time.Duration // how long an output took there, after all input was committed
 	initialLines   []string      // of --output-command, before the first baseline
@@ -216,8 +217,7 @@ func (e *experiment) run() int {
 		runs, code = append(runs, baseline), e.report(baseline)
 	}
 	for n := uint64(0); n < e.seeds && code == cli.ExitOK; n++ {
-		r := &seedRun{experiment: e, seed: e.firstSeed + n}
-		r.run(ctx)
+		r := e.runSeed(ctx, e.firstSeed+n, false)
 		if ctx.Err() != nil {
 			return e.p.Fail(chaosPath, errInterrupted)
 		}

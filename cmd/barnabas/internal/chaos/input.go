@@ -38,6 +38,8 @@ type inputSource struct {
 	id      matcher
 	topics  []string
 	records []*kgo.Record // of the file
+
+	numberOffset int // added to the numbers of generated records; see experiment.runSeed
 }
 
 func (s *inputSource) register(flags *pflag.FlagSet) {
@@ -144,7 +146,7 @@ func (s *inputSource) record(index int) *kgo.Record {
 		r := s.records[index]
 		return &kgo.Record{Topic: cmp.Or(r.Topic, topic), Key: r.Key, Value: r.Value, Headers: r.Headers}
 	}
-	number := index + 1
+	number := s.numberOffset + index + 1
 	id := fmt.Sprint("record-", number)
 	r := &kgo.Record{Topic: topic, Key: []byte(id), Headers: []kgo.RecordHeader{{Key: "id", Value: []byte(id)}}}
 	fields := map[string]any{"id": id, "number": number}

@@ -38,6 +38,7 @@ type seedRun struct {
 	status    atomic.Pointer[func() string] // for the progress line
 
 	hasStarted   bool // the faults have begun
+	skipsInputs  bool // the service has consumed the IDs of an earlier run without any output
 	found        *snapshot
 	longestPause time.Duration // see activityClock
 	result       *result       // nil if the topics were not checked

@@ -38,6 +38,8 @@ func serve(shape string, arguments []string) {
 		case shape == "lossy" && n == 20 && earlier > 0, shape == "lossy-later" && n == 20 && earlier > 1,
 			shape == "filter" && n%2 == earlier:
 			return nil
+		case shape == "inbox" && os.Mkdir(filepath.Join(arguments[0], string(r.Key)), 0o700) != nil:
+			return nil
 		case shape == "fan-out" && (n != 20 || earlier < 2):
 			return []string{"invoices", "invoices"}
 		case shape == "sink":

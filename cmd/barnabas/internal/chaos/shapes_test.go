@@ -58,6 +58,10 @@ func TestShapesBetweenTopics(t *testing.T) {
 			flags: bothTopics + "--faults redeliveries --expect exactly-once", shape: "none",
 			code: cli.ExitViolation, want: "arrived twice, and the service processed both copies",
 		},
+		"state that outlives the baseline": {
+			flags: bothTopics + "--faults redeliveries --timeout 15s", shape: "inbox", misbehaves: true,
+			want: "the service skips the baseline's IDs",
+		},
 		"stuck retry": {
 			flags: bothTopics + "--topic retry --timeout 20s", shape: "retry", misbehaves: true,
 			code: cli.ExitFailure, want: "seed 1: at-least-once is inconclusive",

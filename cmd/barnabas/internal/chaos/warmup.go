@@ -52,6 +52,7 @@ func (r *seedRun) warmUp() error {
 		case r.matchesIDs() && countUnmatched(found) > 0 && (found.input.count >= maxUnmatchedInputs || isLate && found.input.count > 0):
 			return r.checkSetup(found)
 		case isLate:
+			r.skipsInputs = r.hasWorked && isFetching
 			return fmt.Errorf("%s%s", r.explainNoOutput(), r.service.describeOutput())
 		}
 	}
