@@ -24,7 +24,7 @@
 //   - Records for a console page: 10 seconds. They are streamed, so their size does not matter.
 //   - zstd back-reference: 8 MiB.
 //
-// Parsing takes linear time: "go test ./cmd/barnabas/e2e ./cmd/barnabas/internal/batches -run '^$'
+// Parsing takes linear time: "go test -tags e2e ./cmd/barnabas/e2e ./cmd/barnabas/internal/batches -run '^$'
 // -bench 'ReadInput|Decode'" measures it at two sizes.
 package main
 

@@ -34,7 +34,7 @@ build_barnabas() {
 
 build_e2e() {
 	build_barnabas "$1/barnabas"
-	link_once e2e.test "$1/e2e.test" test -c -vet=off -ldflags=-w ./cmd/barnabas/e2e
+	link_once e2e.test "$1/e2e.test" test -c -tags e2e -vet=off -ldflags=-w ./cmd/barnabas/e2e
 	e2e=(env -C cmd/barnabas/e2e "E2E_BINARY=$1/barnabas" "$1/e2e.test" -test.v)
 }
 

@@ -1,3 +1,5 @@
+//go:build e2e
+
 package e2e
 
 import (
@@ -16,7 +18,7 @@ import (
 // .ci/parts/52-cluster runs one round. To run more:
 //
 //	unshare --user --map-root-user --net --mount \
-//	  go test ./cmd/barnabas/e2e -run '^TestClusterApart$' -count=1 -v -timeout 1h -cluster.rounds 20
+//	  go test -tags e2e ./cmd/barnabas/e2e -run '^TestClusterApart$' -count=1 -v -timeout 1h -cluster.rounds 20
 var clusterRounds = flag.Int("cluster.rounds", 0, "how often TestClusterApart kills, pauses and isolates a broker; 0 skips it, since it needs its own network namespace")
 
 // TestClusterApart runs three brokers in separate network namespaces, as if on three machines.

@@ -1,3 +1,5 @@
+//go:build e2e
+
 package e2e
 
 import (
@@ -17,7 +19,7 @@ import (
 
 // CI runs 20 rounds. To run more, use `just kill-loop 200` or:
 //
-//	go test ./cmd/barnabas/e2e -run '^TestRealKill$' -count=1 -v -timeout 1h -kill.rounds 200
+//	go test -tags e2e ./cmd/barnabas/e2e -run '^TestRealKill$' -count=1 -v -timeout 1h -kill.rounds 200
 var (
 	killRounds = flag.Int("kill.rounds", 2, "how often TestRealKill kills the broker under load")
 	killSeed   = flag.Uint64("kill.seed", 0, "the random seed; 0 picks one")

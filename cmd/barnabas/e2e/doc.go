@@ -1,5 +1,9 @@
 // Package e2e holds the end-to-end tests and benchmarks of the barnabas binary.
 //
+// They need the build tag e2e:
+//
+//	go test -tags e2e ./cmd/barnabas/e2e
+//
 // The tests build the binary once per run, start it on loopback, and use it as a user would:
 // through its commands, through franz-go, and through raw frames that franz-go's kmsg encodes and
 // decodes. They import nothing from package main. With -short, no process is started.

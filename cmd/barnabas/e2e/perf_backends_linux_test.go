@@ -1,3 +1,5 @@
+//go:build e2e
+
 package e2e
 
 import (
@@ -21,7 +23,7 @@ var (
 // BenchmarkRealBackends compares the values of disk.backend under two loads, and prints the medians
 // and their ratio. The default backend is based on it. Run it on an idle machine:
 //
-//	go test ./cmd/barnabas/e2e -run '^$' -bench '^BenchmarkRealBackends$' -benchtime 1x
+//	go test -tags e2e ./cmd/barnabas/e2e -run '^$' -bench '^BenchmarkRealBackends$' -benchtime 1x
 func BenchmarkRealBackends(b *testing.B) {
 	brokers := make(map[string]*broker)
 	for _, backend := range []string{"posix", "io_uring"} {

@@ -1,3 +1,5 @@
+//go:build e2e
+
 package e2e
 
 import (
@@ -121,7 +123,7 @@ func measureFailover(b *testing.B, c *benchCluster) {
 // BenchmarkRealCluster measures the failover time after a leader is killed, and the cost of
 // thousands of partitions with three replicas. Run it on an idle machine:
 //
-//	go test ./cmd/barnabas/e2e -run '^$' -bench '^BenchmarkRealCluster$' -benchtime 1x -timeout 30m
+//	go test -tags e2e ./cmd/barnabas/e2e -run '^$' -bench '^BenchmarkRealCluster$' -benchtime 1x -timeout 30m
 func BenchmarkRealCluster(b *testing.B) {
 	c := startBenchCluster(b)
 	measureFailover(b, c)

@@ -1,3 +1,5 @@
+//go:build e2e
+
 package e2e
 
 import (
@@ -16,7 +18,7 @@ var readCacheMB = flag.Int("cache.megabytes", 64, "how much BenchmarkRealReadCac
 // that is read only once. It prints bytes read from the device per byte served, with
 // read.cache.bytes at 0 and with room for the first topic:
 //
-//	go test ./cmd/barnabas/e2e -run '^$' -bench '^BenchmarkRealReadCache$' -benchtime 1x
+//	go test -tags e2e ./cmd/barnabas/e2e -run '^$' -bench '^BenchmarkRealReadCache$' -benchtime 1x
 func BenchmarkRealReadCache(b *testing.B) {
 	const passes, recordBytes = 4, 100_000
 	bytes := *readCacheMB << 20

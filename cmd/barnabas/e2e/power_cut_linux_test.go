@@ -1,3 +1,5 @@
+//go:build e2e
+
 package e2e
 
 import (
@@ -20,7 +22,7 @@ import (
 
 // `just power-cut` sets these flags. It needs root and a kernel with loop devices, FUSE and ext4:
 //
-//	go test ./cmd/barnabas/e2e -run '^TestPowerCut$' -count=1 -v -timeout 1h -power.cuts 50
+//	go test -tags e2e ./cmd/barnabas/e2e -run '^TestPowerCut$' -count=1 -v -timeout 1h -power.cuts 50
 //	go test -tags mutants … -power.mutant ack-before-sync
 var (
 	powerCuts   = flag.Int("power.cuts", 0, "how often TestPowerCut cuts the power under load; 0 skips it")
