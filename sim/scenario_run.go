@@ -56,6 +56,7 @@ func (s *simulation) playScenario(chosen scenario.Scenario, setup scenario.Setup
 	s.recorder.NameNode(c.host.Node, scenarioLane)
 	done, e := false, c.host.Start()
 	e.Store = s.world.Store.Client(c.host.Node, 0) // for the operator's tools
+	e.Limits = s.Plan.EnvLimits()                  // for models whose expectations depend on a knob
 	scenario.Start(chosen, e, c, draws, func() { done = true })
 	c.host.Node.Poke()
 	for !done && len(s.result.Violations) == 0 && len(s.result.Ignored) == 0 && !s.shouldStop() {

@@ -41,6 +41,20 @@ func newControllerModel(r *scenario.Run) *controllerModel {
 	return m
 }
 
+// clone returns a model whose brokers and partitions change independently of the original's.
+func (m *controllerModel) clone() *controllerModel {
+	c := *m
+	c.brokers, c.partitions = map[int32]*brokerModel{}, nil
+	for _, id := range m.ids {
+		b := *m.brokers[id]
+		c.brokers[id] = &b
+	}
+	for _, p := range m.partitions {
+		c.partitions = append(c.partitions, &m.newChange(p).partition)
+	}
+	return &c
+}
+
 func (m *controllerModel) isActive(id int32) bool { return m.brokers[id].isActive() }
 
 func (m *controllerModel) isFull(id int32) bool { return id != noBrokerID && m.brokers[id].diskFull }

@@ -9,6 +9,8 @@ import (
 	"strconv"
 	"time"
 
+	"barnabas/core/env"
+	"barnabas/core/protocol"
 	"barnabas/core/task"
 	"barnabas/sim/scenario"
 )
@@ -72,25 +74,36 @@ func (s *sessionModel) expectNoChangeUntil(end task.Instant) {
 }
 
 // await waits until the metadata matches the model.
-func (s *sessionModel) await(limit time.Duration) {
+func (s *sessionModel) await(limit time.Duration) { s.awaitNoDiff(limit, s.diff) }
+
+func (s *sessionModel) awaitNoDiff(limit time.Duration, diff func() string) {
 	lastHeartbeat := s.r.Now()
 	s.r.Within(limit+slack, func() string {
 		if s.r.Now().Sub(lastHeartbeat) > sessionTimeout/3 {
 			s.heartbeatAll()
 			lastHeartbeat = s.r.Now()
 		}
-		return s.diff()
+		return diff()
 	})
 	s.compare()
 }
 
 // electUnclean applies the unclean elections that the configs allow.
-func (s *sessionModel) electUnclean() {
+func (s *sessionModel) electUnclean() { s.electUncleanUpTo(len(s.partitions)) }
+
+// electUncleanUpTo applies at most limit of those elections, in topic and partition order, and
+// returns their number.
+func (s *sessionModel) electUncleanUpTo(limit int) (elected int) {
 	for _, p := range s.partitions {
-		if cmp.Or(s.unclean[p.topic], s.unclean[""]) == "true" {
-			s.elect(p, uncleanElection, true)
+		if elected == limit || cmp.Or(s.unclean[p.topic], s.unclean[""]) != "true" {
+			continue
+		}
+		code := s.elect(p, uncleanElection, true)
+		if code == protocol.ErrNone {
+			elected++
 		}
 	}
+	return elected
 }
 
 // expectFenced stops the brokers' heartbeats and expects them to be fenced one by one, between from
@@ -98,11 +111,35 @@ func (s *sessionModel) electUnclean() {
 func (s *sessionModel) expectFenced(ids []int32, from, by task.Instant) {
 	s.unresponsive = append(s.unresponsive, ids...)
 	s.expectNoChangeUntil(from.Add(-slack))
-	for _, id := range slices.Sorted(slices.Values(ids)) {
-		s.fence(s.brokers[id])
-		s.electUnclean()
+	outcomes := s.fencingOutcomes(ids)
+	s.awaitNoDiff(by.Sub(s.r.Now()), func() string {
+		matching := slices.IndexFunc(outcomes, func(m *controllerModel) bool { return m.diff() == "" })
+		if matching < 0 {
+			return outcomes[0].diff()
+		}
+		s.controllerModel = outcomes[matching]
+		return ""
+	})
+}
+
+// fencingOutcomes returns the legal states after one or two brokers were fenced. The unclean
+// elections that follow a fencing are sliced into steps (rule T2). The first step precedes the next
+// broker's fencing, and the others may follow it. So there is only one outcome if one step suffices.
+func (s *sessionModel) fencingOutcomes(ids []int32) (outcomes []*controllerModel) {
+	perStep := s.r.Env().Limits.Of(env.LimitLeaderChanges)
+	for limit := perStep; ; limit += perStep {
+		next := sessionModel{controllerModel: s.clone(), unclean: s.unclean}
+		mostElected := 0
+		for _, id := range slices.Sorted(slices.Values(ids)) {
+			next.fence(next.brokers[id])
+			mostElected = max(mostElected, next.electUncleanUpTo(limit))
+		}
+		next.electUnclean()
+		outcomes = append(outcomes, next.controllerModel)
+		if mostElected < limit {
+			return outcomes
+		}
 	}
-	s.await(by.Sub(s.r.Now()))
 }
 
 func (s *sessionModel) randomResponsive() []int32 {

@@ -6,6 +6,7 @@ import (
 	"regexp"
 	"slices"
 
+	"barnabas/core/env"
 	"barnabas/core/restore"
 	"barnabas/sim/scenario"
 	"barnabas/sim/simstore"
@@ -101,7 +102,9 @@ func namesSince(store *simstore.Store, earlier []string) []string {
 func (h *harness) checkRestorable(p *partition) {
 	h.Step("barnabas restore --dry-run")
 	evictedEnd := h.localStart(p)
-	plan, err := restore.Read(h.Task(), h.Env(), h.Process(h.leader(p)).Directory().Identity.ClusterID)
+	e := h.Env()
+	e.Limits = env.Limits{} // the check lists the store in pages of the default size
+	plan, err := restore.Read(h.Task(), e, h.Process(h.leader(p)).Directory().Identity.ClusterID)
 	if err != nil {
 		h.Wrong("barnabas restore has failed: %v", err)
 	}
