@@ -209,12 +209,16 @@ func (r *report) checkLimits(untested int) error {
 // parseAll parses the files that match a pattern below the root, for whichever system they are.
 // The layout rules report files that do not parse.
 func (r *report) parseAll(pattern string) (files []*ast.File) {
+	if cached, ok := r.parsed[pattern]; ok {
+		return cached
+	}
 	names, _ := filepath.Glob(filepath.Join(r.root, pattern))
 	for _, name := range names {
-		if file, _, err := parse(token.NewFileSet(), name); err == nil {
+		if file, _, err := parse(token.NewFileSet(), name, 0); err == nil {
 			files = append(files, file)
 		}
 	}
+	r.parsed[pattern] = files
 	return files
 }
 

@@ -13,6 +13,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strings"
 )
 
@@ -20,6 +21,7 @@ import (
 type listed struct {
 	ImportPath, Dir, Export                                      string
 	GoFiles, CgoFiles, SFiles, CFiles, TestGoFiles, XTestGoFiles []string
+	Imports                                                      []string
 	Error                                                        *struct{ Err string }
 }
 
@@ -70,8 +72,8 @@ func findRoot() (string, error) {
 // list runs go list. With -e, a broken package becomes a finding and does not hide the others.
 func list(root string, args ...string) ([]listed, error) {
 	args = append([]string{
-		"list", "-e", "-export", "-deps",
-		"-json=ImportPath,Dir,Export,GoFiles,CgoFiles,SFiles,CFiles,TestGoFiles,XTestGoFiles,Error",
+		"list", "-e",
+		"-json=ImportPath,Dir,Export,GoFiles,CgoFiles,SFiles,CFiles,TestGoFiles,XTestGoFiles,Imports,Error",
 	}, args...)
 	cmd := exec.Command("go", args...)
 	cmd.Dir = root
@@ -107,25 +109,66 @@ func exportImporter(fset *token.FileSet, all []listed) types.Importer {
 	})
 }
 
+// moduleImporter imports the module's packages as they were type-checked from source, so that no
+// build variant has to be compiled. Other packages come from export data.
+type moduleImporter struct {
+	checked map[string]*types.Package // by import path
+	foreign types.Importer
+}
+
+func newModuleImporter(fset *token.FileSet, root string, packages []listed) (*moduleImporter, error) {
+	args := []string{"-export"}
+	for _, l := range packages {
+		if needsTypes(l.ImportPath) {
+			args = append(args, slices.DeleteFunc(slices.Clone(l.Imports), isInModule)...)
+		}
+	}
+	foreign, err := list(root, args...)
+	if err != nil {
+		return nil, err
+	}
+	return &moduleImporter{checked: map[string]*types.Package{}, foreign: exportImporter(fset, foreign)}, nil
+}
+
+func (m *moduleImporter) Import(path string) (*types.Package, error) {
+	if !isInModule(path) {
+		return m.foreign.Import(path)
+	}
+	if m.checked[path] == nil {
+		return nil, fmt.Errorf("%s does not type-check, or is not part of the broker", path)
+	}
+	return m.checked[path], nil
+}
+
+func isInModule(path string) bool { return under(path, module) }
+
+// needsTypes reports whether rules that use type information apply to the package.
+func needsTypes(path string) bool {
+	pkgName, inCore := coreNameOf(path)
+	return inCore && outside[pkgName] == "" || under(path, module+"/disk")
+}
+
 // checkVariant loads the module with one set of build tags and applies every per-package rule.
 func (r *report) checkVariant(tags string) error {
-	all, err := list(r.root, "-tags="+tags, "./...")
+	all, err := list(r.root, "-deps", "-tags="+tags, "./...") // -deps lists a package after its imports
 	if err != nil {
 		return err
 	}
+	all = slices.DeleteFunc(all, func(l listed) bool { return !isInModule(l.ImportPath) })
 	fset := token.NewFileSet()
-	imports := exportImporter(fset, all)
+	imports, err := newModuleImporter(fset, r.root, all)
+	if err != nil {
+		return err
+	}
 	for _, l := range all {
-		if _, mine := relativePath(l.ImportPath); mine || l.ImportPath == module {
-			if err := r.checkListed(fset, imports, l); err != nil {
-				return err
-			}
+		if err := r.checkListed(fset, imports, l); err != nil {
+			return err
 		}
 	}
 	return nil
 }
 
-func (r *report) checkListed(fset *token.FileSet, imports types.Importer, l listed) error {
+func (r *report) checkListed(fset *token.FileSet, imports *moduleImporter, l listed) error {
 	dir := r.position(token.Position{Filename: l.Dir})
 	if l.Error != nil {
 		r.broken[dir.file] = true
@@ -138,8 +181,12 @@ func (r *report) checkListed(fset *token.FileSet, imports types.Importer, l list
 	if ruled && len(l.CgoFiles)+len(l.SFiles)+len(l.CFiles) > 0 {
 		r.add(dir, "core is pure Go: no cgo, no C, no assembly")
 	}
+	mode := parser.ImportsOnly
+	if needsTypes(l.ImportPath) || slices.Contains(l.Imports, mutantPackage) {
+		mode = parser.ParseComments
+	}
 	for _, name := range l.GoFiles {
-		file, source, err := parse(fset, filepath.Join(l.Dir, name))
+		file, source, err := parse(fset, filepath.Join(l.Dir, name), mode)
 		if err != nil {
 			return err
 		}
@@ -154,7 +201,7 @@ func (r *report) checkListed(fset *token.FileSet, imports types.Importer, l list
 
 	tests := &unit{path: l.ImportPath, fset: fset}
 	for _, name := range append(l.TestGoFiles, l.XTestGoFiles...) {
-		file, _, err := parse(fset, filepath.Join(l.Dir, name))
+		file, _, err := parse(fset, filepath.Join(l.Dir, name), parser.ImportsOnly)
 		if err != nil {
 			return err
 		}
@@ -162,13 +209,13 @@ func (r *report) checkListed(fset *token.FileSet, imports types.Importer, l list
 	}
 	r.checkImports(tests, true)
 
-	isDisk := l.ImportPath == module+"/disk"
-	if ruled || isDisk {
+	if needsTypes(l.ImportPath) {
 		if err := u.typeCheck(imports); err != nil {
 			r.broken[dir.file] = true
 			r.add(dir, "does not type-check, so it cannot be checked: %v", err)
 			return nil
 		}
+		imports.checked[u.path] = u.pkg
 		r.collectLimits(u)
 	}
 	if ruled {
@@ -180,12 +227,12 @@ func (r *report) checkListed(fset *token.FileSet, imports types.Importer, l list
 }
 
 // parse reads the file through package os, so that the test cache tracks it.
-func parse(fset *token.FileSet, path string) (*ast.File, []byte, error) {
+func parse(fset *token.FileSet, path string, mode parser.Mode) (*ast.File, []byte, error) {
 	source, err := os.ReadFile(path)
 	if err != nil {
 		return nil, nil, err
 	}
-	file, err := parser.ParseFile(fset, path, source, parser.ParseComments|parser.SkipObjectResolution)
+	file, err := parser.ParseFile(fset, path, source, mode|parser.SkipObjectResolution)
 	return file, source, err
 }
 

@@ -2,6 +2,7 @@ package architecture
 
 import (
 	"go/ast"
+	"go/parser"
 	"go/token"
 	"path/filepath"
 	"slices"
@@ -122,7 +123,7 @@ func TestLimitViolations(t *testing.T) {
 				limitsFile: v.rows,
 			}}.write(t, r.root)
 			u := &unit{path: module + "/" + v.dir, fset: token.NewFileSet()}
-			file, _, err := parse(u.fset, filepath.Join(r.root, v.dir, "x.go"))
+			file, _, err := parse(u.fset, filepath.Join(r.root, v.dir, "x.go"), parser.ParseComments)
 			if err != nil {
 				t.Fatal(err)
 			}

@@ -21,6 +21,7 @@ type report struct {
 	checked  map[string]bool // files of core that some variant compiles
 	broken   map[string]bool // directories already reported as not building
 	limits   limitFacts
+	parsed   map[string][]*ast.File // the results of parseAll, by pattern
 }
 
 // position is a line of a file, relative to the module's root.
@@ -41,7 +42,7 @@ type waiver struct {
 func newReport(root string) *report {
 	return &report{
 		root: root, findings: map[string]bool{}, waivers: map[position]*waiver{}, checked: map[string]bool{},
-		broken: map[string]bool{}, limits: newLimitFacts(),
+		broken: map[string]bool{}, limits: newLimitFacts(), parsed: map[string][]*ast.File{},
 	}
 }
 

@@ -2,6 +2,7 @@ package architecture
 
 import (
 	"go/token"
+	"go/types"
 	"os"
 	"path/filepath"
 	"slices"
@@ -80,7 +81,7 @@ func TestUnchecked(t *testing.T) {
 		t.Helper()
 		r := newReport("/")
 		l.ImportPath, l.Dir = module+"/core/raft", "/core/raft"
-		if err := r.checkListed(token.NewFileSet(), nil, l); err != nil {
+		if err := r.checkListed(token.NewFileSet(), &moduleImporter{checked: map[string]*types.Package{}}, l); err != nil {
 			t.Fatal(err)
 		}
 		if got := r.sorted(); !slices.Equal(got, []string{want}) {

@@ -5,7 +5,7 @@ const module = "barnabas"
 
 // variants are the build tag sets under which the rules are checked. A file of core that no variant
 // compiles fails the test, since no rule would have checked it.
-var variants = []string{"", "mutants"}
+var variants = []string{"", "mutants,e2e"}
 
 // layers assigns each package of core to a layer. A package may import only lower layers, not its
 // own. The key "" is package core itself.
@@ -64,6 +64,9 @@ const suite = "env/envtest"
 
 var suiteUsers = []string{"sim", "net", "disk", "core/env"}
 
+// samplingPackage may be imported by every test, and by nothing else.
+const samplingPackage = "internal/sampling"
+
 // top lists the module's top-level directories and the module packages that each may import. An
 // entry ending in /... covers a subtree. A directory may always import itself, except core, which
 // is subject to the layers. A row for a single package overrides that of its directory.
@@ -73,6 +76,7 @@ var top = map[string][]string{
 	"disk":            adapterImports,
 	"sim":             {"core/...", "linearizability/...", "fuzz/...", "net/fault"},
 	"linearizability": {},
+	"internal":        {},
 	"fuzz":            {"core/...", "sim/...", "linearizability/...", "net/...", "disk/..."},
 	"cmd":             {"core/...", "net/...", "disk/...", "sim/...", "linearizability/...", "fuzz/..."},
 

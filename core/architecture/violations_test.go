@@ -76,7 +76,9 @@ type planted struct {
 
 var realStd = []string{"cmp", "fmt", "io", "maps", "math", "runtime/debug", "slices", "strings", "time"}
 
-var listStd = sync.OnceValues(func() ([]listed, error) { return list(".", realStd...) })
+var listStd = sync.OnceValues(func() ([]listed, error) {
+	return list(".", append([]string{"-export"}, realStd...)...)
+})
 
 func newPlanted(t *testing.T, fset *token.FileSet) *planted {
 	t.Helper()
