@@ -1,6 +1,7 @@
 package disk
 
 import (
+	"runtime"
 	"testing"
 
 	"barnabas/core/env"
@@ -13,6 +14,9 @@ func TestTheCacheKeepsWhatIsAskedForAgain(t *testing.T) {
 	if !hasCurrentFileTimes {
 		t.Skip("this platform has no view cache")
 	}
+	// ristretto drops access counts while the goroutine that records them is not running. With a
+	// single thread, yielding runs that goroutine however busy the machine is.
+	defer runtime.GOMAXPROCS(runtime.GOMAXPROCS(1))
 	const size, parts, hot = 64 << 10, 64, 8
 	w := openTestDisk(t, tempDir(t), Options{CacheBytes: parts / 4 * size})
 	d := w.Disk.(*Disk)
@@ -31,6 +35,7 @@ func TestTheCacheKeepsWhatIsAskedForAgain(t *testing.T) {
 				t.Fatalf("part %d: %v", number, v.Found())
 			}
 			v.Release()
+			runtime.Gosched()
 			d.viewCache.entries.Wait() // ristretto admits entries asynchronously
 		}
 		for range 20 {

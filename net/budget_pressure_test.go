@@ -16,6 +16,10 @@ const (
 	unreadResponseFrameBytes = 7       // gets a response that the client does not read
 )
 
+// testStalledTimeout exceeds the scheduling delays of a busy machine, which would otherwise make a
+// healthy peer look stalled.
+const testStalledTimeout = 300 * time.Millisecond
+
 // listenRetaining responds to each frame with one byte, except for the special sizes above.
 func (w *harness) listenRetaining(t *testing.T, o env.ConnOptions) (address string) {
 	return w.listenWith(t, o, "127.0.0.1:0", func(c env.Conn) env.ConnHandler {
@@ -47,13 +51,13 @@ func awaitResponse(socket stdnet.Conn) error {
 
 // A slow peer that keeps completing frames is not stalled.
 func TestSlowFramesAreNotStalled(t *testing.T) {
-	w := newHarness(t, net.Options{FrameMemoryMax: 1 << 20, StalledTimeout: 100 * time.Millisecond})
+	w := newHarness(t, net.Options{FrameMemoryMax: 1 << 20, StalledTimeout: testStalledTimeout})
 	address := w.listenRetaining(t, defaultOptions)
 	send(connect(t, address), retainedFrameBytes, 0)
 	send(connect(t, address), retainedFrameBytes, 0) // waits for the whole test
 	slow, p := connect(t, address), frame(make([]byte, 1000))
 	_, _ = slow.Write(p[:500])
-	for range 40 {
+	for range 3 * testStalledTimeout / (10 * time.Millisecond) {
 		<-time.After(10 * time.Millisecond) // the peer is slow
 		_, _ = slow.Write(append(p[500:len(p):len(p)], p[:500]...))
 		if err := awaitResponse(slow); err != nil {
@@ -64,7 +68,7 @@ func TestSlowFramesAreNotStalled(t *testing.T) {
 
 // A complete frame is not stalled, however long Inspect takes.
 func TestAFrameThatIsLookedAtIsNotStalled(t *testing.T) {
-	w := newHarness(t, net.Options{FrameMemoryMax: 1 << 20, StalledTimeout: 20 * time.Millisecond})
+	w := newHarness(t, net.Options{FrameMemoryMax: 1 << 20, StalledTimeout: testStalledTimeout})
 	looks, ends := make(chan struct{}), make(chan struct{})
 	o := defaultOptions
 	o.Inspect = func(p []byte, _ env.Facts) env.Facts {
@@ -80,7 +84,7 @@ func TestAFrameThatIsLookedAtIsNotStalled(t *testing.T) {
 	<-looks
 	send(connect(t, address), retainedFrameBytes, 0)
 	send(connect(t, address), retainedFrameBytes, 0)
-	<-time.After(200 * time.Millisecond) // long enough to detect a stall
+	<-time.After(3 * testStalledTimeout) // long enough to detect a stall
 	close(ends)
 	for range 2 {
 		if err := awaitResponse(socket); err != nil {
@@ -92,7 +96,7 @@ func TestAFrameThatIsLookedAtIsNotStalled(t *testing.T) {
 
 // A dropped connection frees its memory at once, even though its socket lingers for unread data.
 func TestWhoWasGivenUpHidesNobody(t *testing.T) {
-	w := newHarness(t, net.Options{FrameMemoryMax: 7 << 19, StalledTimeout: 20 * time.Millisecond})
+	w := newHarness(t, net.Options{FrameMemoryMax: 7 << 19, StalledTimeout: testStalledTimeout})
 	address := w.listenRetaining(t, defaultOptions)
 	for range 2 {
 		socket := connect(t, address)
@@ -163,7 +167,7 @@ func (p *holdUntilPressure) OnMemoryPressure() {
 
 // A handler that holds frames for a long poll is notified when other connections need the memory.
 func TestWhoHoldsMemoryIsHurried(t *testing.T) {
-	w := newHarness(t, net.Options{FrameMemoryMax: 1 << 20, StalledTimeout: 20 * time.Millisecond})
+	w := newHarness(t, net.Options{FrameMemoryMax: 1 << 20, StalledTimeout: testStalledTimeout})
 	patients := 0
 	address := w.listen(t, "127.0.0.1:0", func(c env.Conn) env.ConnHandler {
 		if patients++; patients > 5 {

@@ -197,7 +197,7 @@ func (holdingHandler) OnClose(error)          {}
 // Stalled partial frames are dropped for readers that need their memory.
 func TestAStalledFrameGivesWay(t *testing.T) {
 	said := make(chan string, 10)
-	w := newHarness(t, net.Options{FrameMemoryMax: 1 << 20, StalledTimeout: 20 * time.Millisecond, Log: func(line string) { said <- line }})
+	w := newHarness(t, net.Options{FrameMemoryMax: 1 << 20, StalledTimeout: testStalledTimeout, Log: func(line string) { said <- line }})
 	address := w.listenEcho(t, "127.0.0.1:0").Address()
 	p := frame(make([]byte, 600<<10))
 	for range 3 {

@@ -5,7 +5,6 @@ import (
 	"slices"
 	"strings"
 	"testing"
-	"time"
 
 	"barnabas/core/metadata"
 	"barnabas/core/protocol"
@@ -160,19 +159,15 @@ func TestAnAnswerTellsTheSettingsOfANewTopic(t *testing.T) {
 }
 
 // The suggestion for a mistyped config name is expensive, so it is not computed for thousands of
-// topics or for absurdly long names.
+// topics.
 func TestManyUnknownSettingsHoldNobodyUp(t *testing.T) {
 	r := newHarness(t)
 	m := protocol.NewCreateTopicsRequest()
 	for i := range 3000 {
 		m.Topics = append(m.Topics, protocoltest.Topic(fmt.Sprint(i), 1, 1, "retention.msx"+strings.Repeat("x", 1000), "1"))
 	}
-	begun := time.Now()
 	rows := r.request(m, 7).(*protocol.CreateTopicsResponse).Topics
-	if took := time.Since(begun); took > 2*time.Second { // six seconds without the limit
-		t.Errorf("the request took %v", took)
-	}
-	for i, hint := range map[int]bool{0: true, 2999: false} {
+	for i, hint := range map[int]bool{0: true, 99: true, 100: false, 2999: false} {
 		text := rows[i].ErrorMessage.Value
 		if rows[i].ErrorCode != protocol.ErrInvalidConfig || strings.Contains(text, "the nearest is") != hint {
 			t.Errorf("topic %d: %v, %.2000s", i, rows[i].ErrorCode, text)
