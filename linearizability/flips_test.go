@@ -1,3 +1,5 @@
+//go:build e2e
+
 package linearizability
 
 import (
@@ -65,7 +67,8 @@ func TestEveryFlipOfACheckIsNoticed(t *testing.T) {
 	if err := os.WriteFile(file, text, 0o644); err != nil {
 		t.Fatal(err)
 	}
-	command := exec.Command("go", "test", "-overlay", file, "-run", "^TestFlips$", "-count=1", "-v", ".")
+	command := exec.Command("go", "test", "-tags", "e2e", "-vet=off", "-overlay", file,
+		"-run", "^TestFlips$", "-count=1", "-v", ".")
 	out, err := command.CombinedOutput()
 	if err != nil || !strings.Contains(string(out), "--- PASS: TestFlips ") {
 		t.Fatalf("%v: %s", err, out)

@@ -16,6 +16,7 @@ import (
 	"barnabas/cmd/barnabas/internal/simulate"
 	"barnabas/cmd/barnabas/internal/start"
 	"barnabas/core/mutant"
+	"barnabas/internal/sampling"
 	"barnabas/sim"
 )
 
@@ -194,8 +195,8 @@ func TestStrangers(t *testing.T) {
 	} {
 		for _, words := range []string{"topic list", "topic create x", "consume x", "produce x"} {
 			test := func(t *testing.T) {
-				if name == "timed out" && testing.Short() {
-					t.Skip("waits until the client's patience ends")
+				if name == "timed out" { // waits for the client's timeout
+					sampling.SkipUnlessFull(t)
 				}
 				listener, err := net.Listen("tcp", "127.0.0.1:0")
 				if err != nil {

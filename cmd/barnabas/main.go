@@ -24,8 +24,9 @@
 //   - Records for a console page: 10 seconds. They are streamed, so their size does not matter.
 //   - zstd back-reference: 8 MiB.
 //
-// Parsing takes linear time: "go test -tags e2e ./cmd/barnabas/e2e ./cmd/barnabas/internal/batches -run '^$'
-// -bench 'ReadInput|Decode'" measures it at two sizes.
+// Parsing takes linear time. This command measures it at two sizes:
+//
+//	go test -tags e2e ./cmd/barnabas/e2e ./cmd/barnabas/internal/batches -run '^$' -bench 'ReadInput|Decode'
 package main
 
 //go:generate go test . -run ^TestReferencesAreFresh$ -count=1 -references.update

@@ -21,6 +21,7 @@ import (
 	"barnabas/cmd/barnabas/internal/faults"
 	"barnabas/cmd/barnabas/internal/start"
 	"barnabas/core/config"
+	"barnabas/internal/sampling"
 	"barnabas/net/fault"
 )
 
@@ -43,11 +44,20 @@ func TestMain(m *testing.M) {
 //	get PATH             GET http://METRICS/PATH; needs metrics.listen=127.0.0.1:0
 //	plain FILE           write the last stdout to FILE, with IDs, timestamps and ports masked
 //	until REGEXP WORD... repeat the command until its stdout matches
+//
+// The condition [full] holds with BARNABAS_TEST_FULL=1.
 func TestStories(t *testing.T) {
 	testscript.Run(t, testscript.Params{
-		Dir: "testdata/stories", UpdateScripts: *updateStories, Setup: startStoryBroker,
+		Dir: "testdata/stories", UpdateScripts: *updateStories, Setup: startStoryBroker, Condition: storyCondition,
 		Cmds: map[string]func(*testscript.TestScript, bool, []string){"exits": cmdExits, "get": cmdGet, "plain": cmdPlain, "until": cmdUntil},
 	})
+}
+
+func storyCondition(name string) (bool, error) {
+	if name != "full" {
+		return false, fmt.Errorf("unknown condition %q", name)
+	}
+	return sampling.IsFull(), nil
 }
 
 func startStoryBroker(e *testscript.Env) error {

@@ -10,6 +10,7 @@ import (
 	"barnabas/core/protocol"
 	"barnabas/core/protocol/protocoltest"
 	"barnabas/core/wire"
+	"barnabas/internal/sampling"
 )
 
 // The tests in this file cross the size limits of groups and transactions at their default values.
@@ -124,6 +125,7 @@ func TestLargeConsumerGroup(t *testing.T) {
 }
 
 func TestLargeShareGroup(t *testing.T) {
+	sampling.SkipUnlessFull(t)
 	r, names := newLargeHarness(t, largeGroup, 23)
 	runLargeGroup(r, func(id string, m *largeMember) protocol.Message {
 		request := protocoltest.ShareGroupHeartbeat("workers", id, m.epoch)

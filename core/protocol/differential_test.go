@@ -12,6 +12,8 @@ import (
 	"testing"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"barnabas/internal/sampling"
 )
 
 // The tests in this file compare against franz-go's kmsg, an independent implementation of the
@@ -55,10 +57,7 @@ type kmsgMessage interface {
 // This package must encode it to the same bytes without an error, and decode those bytes to the
 // same value.
 func TestEveryKeyAndVersionEncodesAsKmsgDoes(t *testing.T) {
-	seeds := 200
-	if testing.Short() {
-		seeds = 20
-	}
+	seeds := sampling.Pick(20, 200)
 	compared := 0
 	for api := range APIs {
 		for version := api.Min; version <= api.Max; version++ {

@@ -8,6 +8,7 @@ import (
 	"pgregory.net/rapid"
 
 	"barnabas/core/security"
+	_ "barnabas/fuzz/seeded"
 )
 
 func topicACL(permission security.Permission, user string, o security.Operation, pattern security.Pattern, name string) security.ACL {

@@ -4,9 +4,11 @@ import (
 	"flag"
 	"runtime"
 	"testing"
+
+	"barnabas/internal/sampling"
 )
 
-var full = flag.Bool("full", false, "run all cases of the exhaustive tests, not a sample")
+var full = flag.Bool("full", sampling.IsFull(), "run all cases of the exhaustive tests, not a sample")
 
 // samplingInterval returns n if an exhaustive test runs only every nth case, and otherwise 1.
 func samplingInterval(n int) int {

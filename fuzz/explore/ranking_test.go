@@ -10,6 +10,7 @@ import (
 	"barnabas/core/metadata"
 	"barnabas/core/record"
 	"barnabas/fuzz/explore"
+	"barnabas/internal/sampling"
 )
 
 // ranking is a partition on three brokers, on which the controller's BestLog is explored. Its steps
@@ -224,6 +225,7 @@ func TestReplicationRanking(t *testing.T) {
 }
 
 func TestReplicationRankingNeedsItsConditions(t *testing.T) {
+	sampling.SkipUnlessFull(t)
 	for flaw := ranksByLastRecord; flaw <= truncationForgetsEpoch; flaw++ {
 		r := walkRanking(rankingBounds{records: 3, elections: 3}, flaw)
 		if t.Logf("flaw %d: %v", flaw, r); r.Err == nil {

@@ -18,15 +18,16 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"barnabas/core/mutant"
+	"barnabas/internal/sampling"
 )
 
 // `just power-cut` sets these flags. It needs root and a kernel with loop devices, FUSE and ext4:
 //
-//	go test -tags e2e ./cmd/barnabas/e2e -run '^TestPowerCut$' -count=1 -v -timeout 1h -power.cuts 50
+//	go test -tags e2e ./cmd/barnabas/e2e -run '^TestPowerCut$' -count=1 -v -timeout 1h -power.cuts 50 -power.seed 0
 //	go test -tags mutants … -power.mutant ack-before-sync
 var (
 	powerCuts   = flag.Int("power.cuts", 0, "how often TestPowerCut cuts the power under load; 0 skips it")
-	powerSeed   = flag.Uint64("power.seed", 0, "the random seed; 0 picks one")
+	powerSeed   = flag.Uint64("power.seed", sampling.Pick[uint64](1, 0), "the random seed; 0 picks one")
 	powerMutant = flag.String("power.mutant", "", "the mutant to enable; the broker must then lose data")
 )
 

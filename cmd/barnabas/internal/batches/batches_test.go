@@ -18,6 +18,7 @@ import (
 
 	"barnabas/core/compress"
 	"barnabas/core/record"
+	_ "barnabas/fuzz/seeded"
 )
 
 func pack(t rapid.TB, codec compress.Codec, p []byte) []byte {

@@ -5,6 +5,8 @@ import (
 	"testing"
 
 	"pgregory.net/rapid"
+
+	_ "barnabas/fuzz/seeded"
 )
 
 func TestFindLastCountsRecords(t *testing.T) {
