@@ -21,8 +21,8 @@ import (
 )
 
 var (
-	diskScripts = flag.Int("disk.scripts", 300, "how many random scripts TestDiskScripts runs")
-	diskKills   = flag.Int("disk.kills", 60, "how many scripts TestDiskScriptsKilled runs, each in a process of its own")
+	diskScripts = flag.Int("disk.scripts", sampling.Pick(64, 300), "how many random scripts TestDiskScripts runs")
+	diskKills   = flag.Int("disk.kills", sampling.Pick(32, 60), "how many scripts TestDiskScriptsKilled runs, each in a process of its own")
 	diskSeed    = flag.Uint64("disk.seed", sampling.Pick[uint64](1, 0), "the first script's seed; 0 picks a random one")
 )
 

@@ -4,11 +4,14 @@ import (
 	"bytes"
 	"testing"
 	"time"
+
+	"barnabas/internal/sampling"
 )
 
 // Check finds every violation that JudgeWindows finds. JudgeWindows finds all violations except
 // those that involve client positions, distant copies or the end of the log.
 func TestCheckAgreesWithWindows(t *testing.T) {
+	sampling.SkipUnlessFull(t)
 	if testing.Short() {
 		t.Skip("-short: thousands of histories that are cross-checked with Porcupine")
 	}

@@ -146,6 +146,7 @@ func TestLargeShareGroup(t *testing.T) {
 
 // A classic group is one record, of 25 MB here. It also converts to the consumer protocol and back.
 func TestLargeClassicGroup(t *testing.T) {
+	sampling.SkipUnlessFull(t)
 	r, names := newLargeHarness(t, largeGroup, 23, "group.initial.rebalance.delay.ms", "3000")
 	join := joinRequest("")
 	join.SessionTimeoutMs, join.RebalanceTimeoutMs = 300_000, 300_000

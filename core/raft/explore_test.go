@@ -7,6 +7,7 @@ import (
 
 	"barnabas/core/protocol"
 	"barnabas/fuzz/explore"
+	"barnabas/internal/sampling"
 )
 
 var exploreMaxStates = flag.Int("explore.most", 0, "let more happen in the small worlds, and visit at most so many states of each")
@@ -48,7 +49,7 @@ func TestSmallWorlds(t *testing.T) {
 	if testing.Short() {
 		t.Skip("it visits 100,000 states")
 	}
-	for _, c := range []struct {
+	for i, c := range []struct {
 		name  string
 		disks [3]modelDisk
 		rules modelConfig
@@ -65,6 +66,9 @@ func TestSmallWorlds(t *testing.T) {
 		{"founded", emptyDisks(), modelConfig{maxEpoch: 2, preVotes: true}, eventBudget{Timeouts: 2, Crashes: 1, Disks: 1}, eventBudget{Timeouts: 3, Crashes: 1, Disks: 1}},
 	} {
 		t.Run(c.name, func(t *testing.T) {
+			if i%3 != 0 && *exploreMaxStates == 0 {
+				sampling.SkipUnlessFull(t)
+			}
 			most := 100_000
 			if *exploreMaxStates > 0 {
 				most, c.left = *exploreMaxStates, c.more

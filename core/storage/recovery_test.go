@@ -207,7 +207,8 @@ func TestRecoveryOnAFullDiskKeepsIntactBatches(t *testing.T) {
 
 // A power loss while the import truncates a crashed Kafka's log must not leave a hole in the log.
 func TestPowerLossDuringImportLeavesNoHole(t *testing.T) {
-	for delay, finished := time.Duration(0), false; !finished; delay += 50 * time.Microsecond {
+	step := time.Duration(samplingInterval(3)) * 50 * time.Microsecond
+	for delay, finished := time.Duration(0), false; !finished; delay += step {
 		r := newHarness(uint64(delay), simdisk.Adversarial)
 		populateKafkaDirectory(r, false)
 		l := r.directory.Find(topic, 0)

@@ -214,9 +214,9 @@ func walkRanking(left rankingBounds, flaw rankingFlaw) explore.Result {
 
 // A log that ranks at least as high as an intact member has every committed record.
 func TestReplicationRanking(t *testing.T) {
-	left := rankingBounds{records: 2, elections: 3}
+	left := rankingBounds{records: 2, elections: sampling.Pick[int8](2, 3)}
 	if *large {
-		left.records = 3
+		left = rankingBounds{records: 3, elections: 3}
 	}
 	r := walkRanking(left, noFlaw)
 	if t.Logf("%+v: %v", left, r); !r.Complete {

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"barnabas/core/task"
+	"barnabas/internal/sampling"
 	"barnabas/sim/simdisk"
 )
 
@@ -57,6 +58,10 @@ func TestEveryCrashOfASmallWorldRecovers(t *testing.T) {
 		t.Skip("-short: every crash of the small scenarios")
 	}
 	defer debug.SetGCPercent(debug.SetGCPercent(400)) // the test clones thousands of machines
+	interval := sampling.Pick(3, 1)                   // the sample has each scenario on one kind of disk
+	if *exploreSeeds > 1 {
+		interval = 1
+	}
 	began := time.Now()
 	var states, points atomic.Int64
 	t.Run("worlds", func(t *testing.T) {
@@ -64,7 +69,10 @@ func TestEveryCrashOfASmallWorldRecovers(t *testing.T) {
 			t.Run(strictness.String(), func(t *testing.T) {
 				t.Parallel()
 				for seed := range uint64(*exploreSeeds) {
-					for _, w := range crashScenarios {
+					for i, w := range crashScenarios {
+						if (i+int(strictness))%interval != 0 {
+							continue
+						}
 						e := newCrashExplorer(w, strictness, seed)
 						if e.run(); len(e.violation) > 0 {
 							t.Fatalf("%s: %s", w.name, e.violation[0])
@@ -77,7 +85,7 @@ func TestEveryCrashOfASmallWorldRecovers(t *testing.T) {
 		}
 	})
 	t.Logf("%d crash states at %d points recovered in %v", states.Load(), points.Load(), time.Since(began).Round(time.Millisecond))
-	if want := int64(8_000 * *exploreSeeds); states.Load() < want && !t.Failed() {
+	if want := int64(8_000 * *exploreSeeds / interval); states.Load() < want && !t.Failed() {
 		t.Errorf("%d crash states, want %d", states.Load(), want)
 	}
 }
