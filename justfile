@@ -99,7 +99,7 @@ bench DIR='bench-data' *FLAGS='':
 
 # Repeatedly kill a broker under load, and verify every acknowledged record.
 kill-loop ROUNDS='200':
-    go test -tags e2e ./cmd/barnabas/e2e -run '^TestRealKill$' -count=1 -v -timeout 1h -kill.rounds {{ROUNDS}}
+    go test -tags e2e ./cmd/barnabas/e2e -run '^TestRealKill$' -count=1 -v -timeout 1h -kill.seed 0 -kill.rounds {{ROUNDS}}
 
 # Run real brokers with default configs at full speed under process faults, and verify every acknowledged record (FLAGS: --help).
 soak DURATION='3m' *FLAGS='':
@@ -116,8 +116,8 @@ ecosystem:
 
 # Cut the power of a broker's emulated disk under load; then check that a mutant loses data (needs root).
 power-cut CUTS='50':
-    go test -tags e2e ./cmd/barnabas/e2e -run '^TestPowerCut$' -count=1 -v -timeout 2h -power.cuts {{CUTS}}
-    go test -tags e2e,mutants ./cmd/barnabas/e2e -run '^TestPowerCut$' -count=1 -v -timeout 2h -power.cuts {{CUTS}} -power.mutant ack-before-sync
+    go test -tags e2e ./cmd/barnabas/e2e -run '^TestPowerCut$' -count=1 -v -timeout 2h -power.seed 0 -power.cuts {{CUTS}}
+    go test -tags e2e,mutants ./cmd/barnabas/e2e -run '^TestPowerCut$' -count=1 -v -timeout 2h -power.seed 0 -power.cuts {{CUTS}} -power.mutant ack-before-sync
 
 # Send malformed input to a broker; measure the cost of heavy requests and unauthenticated clients (idle Linux machine).
 hostile:

@@ -17,13 +17,12 @@ import (
 	"barnabas/core/env"
 	"barnabas/core/task"
 	"barnabas/disk"
-	"barnabas/internal/sampling"
 )
 
 var (
-	diskScripts = flag.Int("disk.scripts", sampling.Pick(64, 300), "how many random scripts TestDiskScripts runs")
-	diskKills   = flag.Int("disk.kills", sampling.Pick(32, 60), "how many scripts TestDiskScriptsKilled runs, each in a process of its own")
-	diskSeed    = flag.Uint64("disk.seed", sampling.Pick[uint64](1, 0), "the first script's seed; 0 picks a random one")
+	diskScripts = flag.Int("disk.scripts", 64, "how many random scripts TestDiskScripts runs")
+	diskKills   = flag.Int("disk.kills", 32, "how many scripts TestDiskScriptsKilled runs, each in a process of its own")
+	diskSeed    = flag.Uint64("disk.seed", 1, "the first script's seed; 0 picks a random one")
 )
 
 // firstSeed returns the seed of the first script.

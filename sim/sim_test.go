@@ -3,16 +3,15 @@ package sim
 import (
 	"flag"
 	"fmt"
+	"os"
 	"runtime"
 	"strconv"
 	"testing"
 	"time"
-
-	"barnabas/internal/sampling"
 )
 
 var (
-	full         = flag.Bool("full", sampling.IsFull(), "run all cases of the tests that otherwise run a sample (just sim-tests)")
+	full         = flag.Bool("full", os.Getenv("BARNABAS_TEST_FULL") == "1", "run all cases of the tests that otherwise run a sample (just sim-tests)")
 	sampleOffset = flag.Uint("sample", 0, "selects the sample of profiles, faults and scenarios; consecutive values cover all")
 )
 

@@ -16,7 +16,6 @@ import (
 	"barnabas/cmd/barnabas/internal/simulate"
 	"barnabas/cmd/barnabas/internal/start"
 	"barnabas/core/mutant"
-	"barnabas/internal/sampling"
 	"barnabas/sim"
 )
 
@@ -196,7 +195,9 @@ func TestStrangers(t *testing.T) {
 		for _, words := range []string{"topic list", "topic create x", "consume x", "produce x"} {
 			test := func(t *testing.T) {
 				if name == "timed out" { // waits for the client's timeout
-					sampling.SkipUnlessFull(t)
+					if os.Getenv("BARNABAS_TEST_FULL") != "1" {
+						t.Skip("runs only with BARNABAS_TEST_FULL=1")
+					}
 				}
 				listener, err := net.Listen("tcp", "127.0.0.1:0")
 				if err != nil {

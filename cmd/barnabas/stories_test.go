@@ -21,7 +21,6 @@ import (
 	"barnabas/cmd/barnabas/internal/faults"
 	"barnabas/cmd/barnabas/internal/start"
 	"barnabas/core/config"
-	"barnabas/internal/sampling"
 	"barnabas/net/fault"
 )
 
@@ -57,7 +56,7 @@ func storyCondition(name string) (bool, error) {
 	if name != "full" {
 		return false, fmt.Errorf("unknown condition %q", name)
 	}
-	return sampling.IsFull(), nil
+	return os.Getenv("BARNABAS_TEST_FULL") == "1", nil
 }
 
 func startStoryBroker(e *testscript.Env) error {

@@ -2,6 +2,7 @@ package api_test
 
 import (
 	"fmt"
+	"os"
 	"slices"
 	"strings"
 	"testing"
@@ -10,7 +11,6 @@ import (
 	"barnabas/core/protocol"
 	"barnabas/core/protocol/protocoltest"
 	"barnabas/core/wire"
-	"barnabas/internal/sampling"
 )
 
 // The tests in this file cross the size limits of groups and transactions at their default values.
@@ -125,7 +125,9 @@ func TestLargeConsumerGroup(t *testing.T) {
 }
 
 func TestLargeShareGroup(t *testing.T) {
-	sampling.SkipUnlessFull(t)
+	if os.Getenv("BARNABAS_TEST_FULL") != "1" {
+		t.Skip("runs only with BARNABAS_TEST_FULL=1")
+	}
 	r, names := newLargeHarness(t, largeGroup, 23)
 	runLargeGroup(r, func(id string, m *largeMember) protocol.Message {
 		request := protocoltest.ShareGroupHeartbeat("workers", id, m.epoch)
@@ -146,7 +148,9 @@ func TestLargeShareGroup(t *testing.T) {
 
 // A classic group is one record, of 25 MB here. It also converts to the consumer protocol and back.
 func TestLargeClassicGroup(t *testing.T) {
-	sampling.SkipUnlessFull(t)
+	if os.Getenv("BARNABAS_TEST_FULL") != "1" {
+		t.Skip("runs only with BARNABAS_TEST_FULL=1")
+	}
 	r, names := newLargeHarness(t, largeGroup, 23, "group.initial.rebalance.delay.ms", "3000")
 	join := joinRequest("")
 	join.SessionTimeoutMs, join.RebalanceTimeoutMs = 300_000, 300_000

@@ -87,8 +87,6 @@ func (r *report) checkTop(u *unit, at position, mine string, tests bool) bool {
 			return false
 		}
 		return true
-	case mine == samplingPackage && tests:
-		return true
 	case from == to && from != "core":
 		return true
 	}

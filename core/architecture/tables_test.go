@@ -64,9 +64,6 @@ const suite = "env/envtest"
 
 var suiteUsers = []string{"sim", "net", "disk", "core/env"}
 
-// samplingPackage may be imported by every test, and by nothing else.
-const samplingPackage = "internal/sampling"
-
 // top lists the module's top-level directories and the module packages that each may import. An
 // entry ending in /... covers a subtree. A directory may always import itself, except core, which
 // is subject to the layers. A row for a single package overrides that of its directory.
@@ -76,7 +73,6 @@ var top = map[string][]string{
 	"disk":            adapterImports,
 	"sim":             {"core/...", "linearizability/...", "fuzz/...", "net/fault"},
 	"linearizability": {},
-	"internal":        {},
 	"fuzz":            {"core/...", "sim/...", "linearizability/...", "net/...", "disk/..."},
 	"cmd":             {"core/...", "net/...", "disk/...", "sim/...", "linearizability/...", "fuzz/..."},
 

@@ -6,14 +6,13 @@ import (
 	"encoding/hex"
 	"fmt"
 	"math/rand/v2"
+	"os"
 	"reflect"
 	"slices"
 	"strings"
 	"testing"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
-
-	"barnabas/internal/sampling"
 )
 
 // The tests in this file compare against franz-go's kmsg, an independent implementation of the
@@ -57,7 +56,10 @@ type kmsgMessage interface {
 // This package must encode it to the same bytes without an error, and decode those bytes to the
 // same value.
 func TestEveryKeyAndVersionEncodesAsKmsgDoes(t *testing.T) {
-	seeds := sampling.Pick(20, 200)
+	seeds := 20
+	if os.Getenv("BARNABAS_TEST_FULL") == "1" {
+		seeds = 200
+	}
 	compared := 0
 	for api := range APIs {
 		for version := api.Min; version <= api.Max; version++ {

@@ -2,12 +2,12 @@ package raft
 
 import (
 	"flag"
+	"os"
 	"strings"
 	"testing"
 
 	"barnabas/core/protocol"
 	"barnabas/fuzz/explore"
-	"barnabas/internal/sampling"
 )
 
 var exploreMaxStates = flag.Int("explore.most", 0, "let more happen in the small worlds, and visit at most so many states of each")
@@ -67,7 +67,9 @@ func TestSmallWorlds(t *testing.T) {
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			if i%3 != 0 && *exploreMaxStates == 0 {
-				sampling.SkipUnlessFull(t)
+				if os.Getenv("BARNABAS_TEST_FULL") != "1" {
+					t.Skip("runs only with BARNABAS_TEST_FULL=1")
+				}
 			}
 			most := 100_000
 			if *exploreMaxStates > 0 {

@@ -2,13 +2,12 @@ package storage
 
 import (
 	"flag"
+	"os"
 	"runtime"
 	"testing"
-
-	"barnabas/internal/sampling"
 )
 
-var full = flag.Bool("full", sampling.IsFull(), "run all cases of the exhaustive tests, not a sample")
+var full = flag.Bool("full", os.Getenv("BARNABAS_TEST_FULL") == "1", "run all cases of the exhaustive tests, not a sample")
 
 // samplingInterval returns n if an exhaustive test runs only every nth case, and otherwise 1.
 func samplingInterval(n int) int {

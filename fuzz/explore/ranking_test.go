@@ -2,6 +2,7 @@ package explore_test
 
 import (
 	"fmt"
+	"os"
 	"runtime/debug"
 	"strings"
 	"testing"
@@ -10,7 +11,6 @@ import (
 	"barnabas/core/metadata"
 	"barnabas/core/record"
 	"barnabas/fuzz/explore"
-	"barnabas/internal/sampling"
 )
 
 // ranking is a partition on three brokers, on which the controller's BestLog is explored. Its steps
@@ -214,7 +214,10 @@ func walkRanking(left rankingBounds, flaw rankingFlaw) explore.Result {
 
 // A log that ranks at least as high as an intact member has every committed record.
 func TestReplicationRanking(t *testing.T) {
-	left := rankingBounds{records: 2, elections: sampling.Pick[int8](2, 3)}
+	left := rankingBounds{records: 2, elections: 2}
+	if os.Getenv("BARNABAS_TEST_FULL") == "1" {
+		left.elections = 3
+	}
 	if *large {
 		left = rankingBounds{records: 3, elections: 3}
 	}
@@ -225,7 +228,9 @@ func TestReplicationRanking(t *testing.T) {
 }
 
 func TestReplicationRankingNeedsItsConditions(t *testing.T) {
-	sampling.SkipUnlessFull(t)
+	if os.Getenv("BARNABAS_TEST_FULL") != "1" {
+		t.Skip("runs only with BARNABAS_TEST_FULL=1")
+	}
 	for flaw := ranksByLastRecord; flaw <= truncationForgetsEpoch; flaw++ {
 		r := walkRanking(rankingBounds{records: 3, elections: 3}, flaw)
 		if t.Logf("flaw %d: %v", flaw, r); r.Err == nil {

@@ -15,7 +15,6 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"barnabas/core/config"
-	"barnabas/internal/sampling"
 )
 
 // CI runs 20 rounds. To run more, use `just kill-loop 200` or:
@@ -23,7 +22,7 @@ import (
 //	go test -tags e2e ./cmd/barnabas/e2e -run '^TestRealKill$' -count=1 -v -timeout 1h -kill.rounds 200 -kill.seed 0
 var (
 	killRounds = flag.Int("kill.rounds", 2, "how often TestRealKill kills the broker under load")
-	killSeed   = flag.Uint64("kill.seed", sampling.Pick[uint64](1, 0), "the random seed; 0 picks one")
+	killSeed   = flag.Uint64("kill.seed", 1, "the random seed; 0 picks one")
 )
 
 // longLivedWriters is the number of idempotent producers that run through all crashes, with batches

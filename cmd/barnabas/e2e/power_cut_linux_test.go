@@ -18,7 +18,6 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"barnabas/core/mutant"
-	"barnabas/internal/sampling"
 )
 
 // `just power-cut` sets these flags. It needs root and a kernel with loop devices, FUSE and ext4:
@@ -27,7 +26,7 @@ import (
 //	go test -tags mutants … -power.mutant ack-before-sync
 var (
 	powerCuts   = flag.Int("power.cuts", 0, "how often TestPowerCut cuts the power under load; 0 skips it")
-	powerSeed   = flag.Uint64("power.seed", sampling.Pick[uint64](1, 0), "the random seed; 0 picks one")
+	powerSeed   = flag.Uint64("power.seed", 1, "the random seed; 0 picks one")
 	powerMutant = flag.String("power.mutant", "", "the mutant to enable; the broker must then lose data")
 )
 

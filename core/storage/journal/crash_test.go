@@ -3,13 +3,13 @@ package journal
 import (
 	"flag"
 	"fmt"
+	"os"
 	"runtime/debug"
 	"sync/atomic"
 	"testing"
 	"time"
 
 	"barnabas/core/task"
-	"barnabas/internal/sampling"
 	"barnabas/sim/simdisk"
 )
 
@@ -58,7 +58,10 @@ func TestEveryCrashOfASmallWorldRecovers(t *testing.T) {
 		t.Skip("-short: every crash of the small scenarios")
 	}
 	defer debug.SetGCPercent(debug.SetGCPercent(400)) // the test clones thousands of machines
-	interval := sampling.Pick(3, 1)                   // the sample has each scenario on one kind of disk
+	interval := 3                                     // the sample has each scenario on one kind of disk
+	if os.Getenv("BARNABAS_TEST_FULL") == "1" {
+		interval = 1
+	}
 	if *exploreSeeds > 1 {
 		interval = 1
 	}
