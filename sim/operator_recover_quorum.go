@@ -202,13 +202,15 @@ func writeRecovery(t *task.Task, e env.Env, b *broker, recovery *quorum.Recovery
 	return rebuilt, d.Close(t)
 }
 
-// recordRebuilt continues the committed metadata at the new snapshot. Only its offset, the voters and
-// the next producer ID may have changed, which MetadataDiverged checks at the end of the run.
+// recordRebuilt continues the committed metadata at the new snapshot. Only its offset, the voters, the
+// partitions' epochs and the next producer ID may have changed, which MetadataDiverged checks at the
+// end of the run.
 func (r *quorumRecovery) recordRebuilt(b *broker, rebuilt *quorum.Survivor) {
 	if r.runsNeeded--; r.runsNeeded > 0 {
 		r.sim.probe("procedure-repeated")
 	}
 	r.Image.End, r.Image.NextProducerID = rebuilt.Image.End, max(r.Image.NextProducerID, rebuilt.Image.NextProducerID)
+	r.sim.checks.RecordRebuiltEpochs(&rebuilt.Image)
 	r.VoterSet = []raft.Voter{{ID: b.ID, Directory: rebuilt.Directory}}
 	b.DirectoryID, b.formatted = rebuilt.Directory, true
 }

@@ -56,7 +56,9 @@ func (c *Controller) addPartitions(request *protocol.CreatePartitionsTopic, isDu
 	}
 	var records []protocol.Record
 	for i, replicas := range assignments {
-		records = append(records, versioned(partitionRecordVersion, c.newPartition(t.ID, int32(count+i), replicas)))
+		partition := c.newPartition(t.ID, int32(count+i), replicas)
+		partition.LeaderEpoch = t.FirstLeaderEpoch()
+		records = append(records, versioned(partitionRecordVersion, partition))
 	}
 	return records, nil
 }

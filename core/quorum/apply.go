@@ -3,6 +3,7 @@ package quorum
 import (
 	"errors"
 	"fmt"
+	"math"
 
 	"barnabas/core/env"
 	"barnabas/core/record"
@@ -12,9 +13,12 @@ import (
 
 // replay applies the whole log to the state machine. It is for a sole voter, whose whole log is
 // committed.
-func (q *Quorum) replay(t *task.Task) error {
-	for q.applied < q.log.End() {
-		err := q.applyNextBatches(q.log.End())
+func (q *Quorum) replay(t *task.Task) error { return q.replayBelow(t, math.MaxInt64) }
+
+// replayBelow applies the part of the log that is below limit.
+func (q *Quorum) replayBelow(t *task.Task, limit record.Offset) error {
+	for q.applied < min(limit, q.log.End()) {
+		err := q.applyNextBatches(min(limit, q.log.End()))
 		if errors.Is(err, storage.ErrNotInMemory) {
 			_, err = q.log.Load(q.applied).Wait(t)
 		}

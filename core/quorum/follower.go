@@ -178,8 +178,13 @@ func (q *Quorum) redialReplacedLeader(leader int32) {
 
 // failOnLostCommits shuts this node down because the leader lacks records that are committed here.
 func (q *Quorum) failOnLostCommits(leader int32, end record.Offset) error {
-	err := fmt.Errorf("the metadata log of node %d diverges from this node's at offset %d, below the committed offset: "+
-		"a majority of the voters have lost their logs or were restored from a backup; %s", leader, end, recoveryAdvice)
+	return q.failOnOtherHistory(fmt.Errorf(
+		"the metadata log of node %d diverges from this node's at offset %d, below the committed offset", leader, end))
+}
+
+func (q *Quorum) failOnOtherHistory(evidence error) error {
+	err := fmt.Errorf("%w: a majority of the voters have lost their logs or were restored from a backup; %s",
+		evidence, recoveryAdvice)
 	q.Fail(err)
 	q.env.Talk.Fail(err)
 	return err

@@ -2,7 +2,9 @@ package quorum
 
 import (
 	"errors"
+	"fmt"
 
+	"barnabas/core/metadata"
 	"barnabas/core/protocol"
 	"barnabas/core/raft"
 	"barnabas/core/storage"
@@ -32,4 +34,37 @@ func (q *Quorum) verifyHistory(t *task.Task, leader int32, f raft.Fetch, m *prot
 	}
 	q.verifiedEpoch = f.Epoch
 	return nil
+}
+
+// verifySnapshot shuts this node down if the leader's snapshot would undo elections that are committed
+// here (rule S29). It runs before the snapshot is stored, so the node keeps its own metadata.
+func (q *Quorum) verifySnapshot(t *task.Task, leader int32, s Snapshot) error {
+	if q.options.Image == nil {
+		return nil
+	}
+	own := q.committedImage(t)
+	if own.Topics.Len() == 0 || s.End < own.End || q.isShutDown() {
+		return nil
+	}
+	var next metadata.Image
+	if err := next.Restore(s.Batches, s.End); err != nil {
+		return err
+	}
+	if err := own.CheckSuccessor(&next); err != nil {
+		return q.failOnOtherHistory(fmt.Errorf("with the metadata snapshot of node %d, %w", leader, err))
+	}
+	return nil
+}
+
+// committedImage returns the metadata that this node knows to be committed. After a restart, the
+// state machine has only the newest snapshot of it.
+func (q *Quorum) committedImage(t *task.Task) *metadata.Image {
+	floor := q.log.HighWatermarkFloor()
+	if q.applied >= floor {
+		return q.options.Image
+	}
+	s := &Survivor{Image: *q.options.Image.Copy()}
+	reader := &Quorum{log: q.log, applied: q.applied, machine: survivorReader{survivor: s}}
+	_ = reader.replayBelow(t, floor) // the snapshot may be what repairs the log, so a prefix must do
+	return &s.Image
 }

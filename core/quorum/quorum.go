@@ -22,6 +22,7 @@ import (
 	"barnabas/core/assert"
 	"barnabas/core/env"
 	"barnabas/core/event"
+	"barnabas/core/metadata"
 	"barnabas/core/mutant"
 	"barnabas/core/ordered"
 	"barnabas/core/protocol"
@@ -85,6 +86,8 @@ type Options struct {
 	// OnRepair, if not nil, is called when Open waits for the voters to repair the metadata. They may
 	// be waiting for this node too, so the caller must then pass its requests to ServeRepair.
 	OnRepair func()
+	// Image, if not nil, is the state machine's metadata, which a leader's snapshot must continue.
+	Image *metadata.Image
 	// A snapshot is written after SnapshotBytes of committed records, or SnapshotInterval after the
 	// last one. Zero disables either trigger.
 	SnapshotBytes    int64

@@ -53,8 +53,8 @@ func (r *Recovery) Snapshot() (name storage.MetadataSnapshot) {
 	return name
 }
 
-// records returns the source's metadata, changed so that no leader epoch or producer ID that
-// another survivor knows is used again.
+// records returns the source's metadata, changed so that no epoch or producer ID is used
+// again, even if only an absent node knows it (rule S31).
 func (r *Recovery) records() []protocol.Record {
 	image := r.Source.Image.Copy()
 	for _, s := range r.Survivors {
@@ -66,6 +66,8 @@ func (r *Recovery) records() []protocol.Record {
 			for _, s := range r.Survivors {
 				p.LeaderEpoch = max(p.LeaderEpoch, s.leaderEpoch(p.TopicId, p.PartitionId))
 			}
+			p.LeaderEpoch = metadata.SkipLostEpochs(p.LeaderEpoch)
+			p.PartitionEpoch = metadata.SkipLostEpochs(p.PartitionEpoch)
 		}
 	}
 	return records

@@ -35,6 +35,9 @@ func (q *Quorum) installSnapshot(t *task.Task, f raft.Fetch, leader int32, name 
 		event.QuorumSnapshotRejected.Logf(q.env.Talk, "rejecting %s from node %d: %v", name, leader, err)
 		return err
 	}
+	if err := q.verifySnapshot(t, leader, s); err != nil {
+		return err
+	}
 	if err := q.setAsideFrom(t, name.End); err != nil {
 		return err
 	}

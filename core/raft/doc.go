@@ -56,10 +56,16 @@
 // "barnabas recover-quorum" overrides a majority: it gives one controller a snapshot that names it
 // as the only voter, at an offset and epoch above those of every compared log. A restored
 // controller reuses epochs, so a follower also compares its last batch with the leader's on each
-// new connection. Gap: if a snapshot has replaced that batch, the node follows, and sets aside the
-// topics that the controller lacks (S26). Why: the brokers may hold the last copies of the
-// metadata. The new offset and epoch make every node install the snapshot, whichever history it
-// has.
+// new connection, and rejects a snapshot that lowers a leader epoch. Gap: if a snapshot has replaced
+// that batch and lowers no epoch, the node follows, and sets aside the topics that the controller
+// lacks (S26). Why: the brokers may hold the last copies of the metadata. The new offset and epoch
+// make every node install the snapshot, whichever history it has.
+//
+// Rule S31. A rebuilt metadata log skips the quorum, leader and partition epochs and producer IDs that an
+// absent node may hold. A partition that is added to a topic later starts above the gap too. Metadata
+// offsets, and so broker epochs, are not skipped: a longer log is how a node that was left out notices
+// the loss (S29), and incarnation IDs tell registrations apart. Gap: two recoveries from the same
+// directories choose the same numbers. Why: replicas compare their logs only by offset and epoch.
 //
 // # Corrupt metadata
 //

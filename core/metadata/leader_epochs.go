@@ -1,0 +1,40 @@
+package metadata
+
+import (
+	"fmt"
+	"math"
+)
+
+// An offset and a leader epoch identify a record. A rebuilt metadata log therefore skips the leader
+// epochs that the lost one may have used, because an absent broker may hold records of them (rule S31).
+
+// leaderEpochGap exceeds the elections of one partition in any lost part of the metadata log.
+const leaderEpochGap = 1_000_000
+
+// SkipLostEpochs returns the leader or partition epoch at which a rebuilt log continues, given the
+// highest known one. The gap shrinks after two thousand recoveries, so that the epoch cannot overflow.
+func SkipLostEpochs(known int32) int32 { return known + min(leaderEpochGap, (math.MaxInt32-known)/2) }
+
+// FirstLeaderEpoch returns the leader epoch of a partition that is added to the topic. It includes
+// the topic's gaps, because a lost log may have added the same partition.
+func (t *Topic) FirstLeaderEpoch() int32 {
+	first := t.Partitions.At(0)
+	if first == nil {
+		return 0
+	}
+	return first.LeaderEpoch / leaderEpochGap * leaderEpochGap
+}
+
+// CheckSuccessor returns an error if a leader epoch is lower in a later image, which proves that the
+// images belong to different histories.
+func (i *Image) CheckSuccessor(later *Image) error {
+	for _, t := range i.Topics.All {
+		for id, p := range t.Partitions.All {
+			if next := later.Partition(t.ID, id); next != nil && next.LeaderEpoch < p.LeaderEpoch {
+				return fmt.Errorf("the leader epoch of %s-%d would fall from %d to %d",
+					t.Name, id, p.LeaderEpoch, next.LeaderEpoch)
+			}
+		}
+	}
+	return nil
+}
