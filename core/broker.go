@@ -113,6 +113,7 @@ func Open(e env.Env, o Options) *Broker {
 		specs: api.NewSpecs(), incarnation: e.Random.UUID(env.StreamIncarnationID), epoch: -1, heartbeatNow: task.NewSignal(e.Loop),
 		startedAt: e.Loop.Now(),
 	}
+	b.env, b.controllerEnv = wire.WithClusterID(b.env, b.clusterID), wire.WithClusterID(b.controllerEnv, b.clusterID)
 	b.sessions.broker, b.auditLog = b, &auditLog{env: e}
 	b.guard, b.controllerGuard = b.newGuard(b.Image), b.newGuard(b.latestImage)
 	e.Loop.Go("start", func(t *task.Task) {
@@ -167,7 +168,11 @@ func (b *Broker) start(t *task.Task) (Started, error) {
 	b.server = wire.NewServer(b.env, wire.Limits{
 		IdleMax:        b.options.Settings.Duration("connections.max.idle.ms"),
 		UnsentBytesMax: b.options.Settings.Long("queued.max.response.bytes"),
-	}, func(r *wire.Request) { b.handlers.Handle(r) })
+	}, func(r *wire.Request) {
+		if b.admitCluster(r) {
+			b.handlers.Handle(r)
+		}
+	})
 	b.server.SetReplicaCheck(b.guard.MayReplicate)
 	if err := b.listen(t); err != nil {
 		return Started{}, err

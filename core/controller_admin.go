@@ -41,9 +41,7 @@ func (b *Broker) describeControllers(r *wire.Request, m *protocol.DescribeCluste
 		response.ErrorMessage = protocol.String("broker endpoints were requested from a controller listener")
 		return response
 	}
-	if b.directory != nil {
-		response.ClusterId = b.directory.Identity.ClusterID
-	}
+	response.ClusterId = b.clusterID()
 	reject := func(code protocol.Error, format string, args ...any) *protocol.DescribeClusterResponse {
 		response.ErrorCode, response.ErrorMessage = code, protocol.String(fmt.Sprintf(format, args...))
 		return response

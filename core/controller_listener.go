@@ -92,6 +92,9 @@ func (b *Broker) handleControllerRequest(r *wire.Request) {
 		b.controllerAPIVersions(r, m)
 		return
 	}
+	if b.directory != nil && !b.admitCluster(r) { // an early request is checked when it is handled again
+		return
+	}
 	if b.quorum == nil && b.repairsMetadata {
 		b.handleDuringRepair(r)
 		return

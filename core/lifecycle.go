@@ -223,8 +223,8 @@ func (b *Broker) unfence(t *task.Task) error {
 // heartbeatLoop sends periodic heartbeats, which also report a full disk. A broker that is the only
 // voter sends them too, because other brokers may take over its partitions.
 //
-// Only the metadata proves that this broker was unregistered. Heartbeats carry no cluster ID, so a
-// controller that has restarted on an empty directory responds that it does not know the broker.
+// Only the metadata proves that this broker was unregistered. A controller of an older release
+// that has restarted on an empty directory responds that it does not know the broker.
 func (b *Broker) heartbeatLoop(t *task.Task) {
 	interval := b.options.Settings.Duration("broker.heartbeat.interval.ms")
 	for b.heartbeatNow.Wait(t, b.env.Loop.Now().Add(interval)); b.stopped == nil && b.failure == nil; b.heartbeatNow.Wait(t, b.env.Loop.Now().Add(interval)) {

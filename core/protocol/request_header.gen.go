@@ -8,6 +8,7 @@ type RequestHeader struct {
 	RequestApiVersion int16
 	CorrelationId     int32
 	ClientId          NullString // nullable
+	ClusterId         string     // 2+, tag 50
 }
 
 // NewRequestHeader returns a value with Kafka's defaults.
@@ -39,7 +40,16 @@ func (m *RequestHeader) Encode(w *Writer, version int16) {
 	w.Int32(m.CorrelationId)
 	w.NullString(false, true, m.ClientId, "RequestHeader.ClientId")
 	if flexible {
-		w.Uvarint(0)
+		tags := uint32(0)
+		if m.ClusterId != "" {
+			tags++
+		}
+		w.Uvarint(tags)
+		if m.ClusterId != "" {
+			start := w.beginTag(50)
+			w.String(flexible, m.ClusterId, "RequestHeader.ClusterId")
+			w.endTag(start)
+		}
 	}
 }
 
@@ -56,6 +66,15 @@ func (m *RequestHeader) Decode(r *Reader, version int16) {
 	m.CorrelationId = r.Int32("RequestHeader.CorrelationId")
 	m.ClientId = r.NullString(false, true, "RequestHeader.ClientId")
 	if flexible {
-		r.skipTags("RequestHeader")
+		for n := r.tags("RequestHeader"); n > 0 && r.err == nil; n-- {
+			tag, outer := r.enterTag("RequestHeader")
+			switch {
+			case tag == 50:
+				m.ClusterId = r.String(flexible, "RequestHeader.ClusterId")
+				r.leaveTag(outer, "RequestHeader.ClusterId")
+			default:
+				r.skipTag(outer)
+			}
+		}
 	}
 }

@@ -56,7 +56,8 @@ type Peer struct {
 	onTimeout     func() // the callback of request timers, bound once
 	onLost        func() // called when the other side closes the connection
 
-	announced announcedAPIs // the APIs that the peer serves on the current connection
+	announced       announcedAPIs // the APIs that the peer serves on the current connection
+	hasNamedCluster bool          // a request on the current connection has carried the cluster ID
 
 	redials       bool // see RedialAfterTimeout
 	isDialOverdue bool // a request has timed out during the latest dial
@@ -103,11 +104,13 @@ func (p *Peer) Send(m protocol.Message, version int16, timeout time.Duration) *t
 	w := protocol.NewWriter(make([]byte, 0, initialMessageBytes))
 	header := protocol.RequestHeader{
 		RequestApiVersion: version, CorrelationId: q.correlationID, ClientId: protocol.String(p.clientID),
+		ClusterId: p.clusterIDFor(m, version),
 	}
 	if err := protocol.EncodeRequest(w, header, m); err != nil {
 		q.pending.Complete(nil, err)
 		return q.pending
 	}
+	p.hasNamedCluster = p.hasNamedCluster || header.ClusterId != ""
 	p.inFlight.Push(q)
 	p.env.Loop.Arm(&q.timer, p.env.Loop.Now().Add(timeout), p.onTimeout)
 	if p.conn == nil {
@@ -181,7 +184,7 @@ func (p *Peer) fail(err error) {
 	if !p.wasSent {
 		err = unsentError{err}
 	}
-	p.wasSent = false
+	p.wasSent, p.hasNamedCluster = false, false
 	inFlight := p.inFlight
 	p.inFlight, p.unsent = ordered.Queue[*inFlightRequest]{}, nil
 	for _, q := range inFlight.Drain() {
