@@ -90,7 +90,7 @@ type fetchOp struct {
 	pendingLoads     int // cold reads in flight; wakeups are ignored until they finish
 	failedLoads      []failedLoad
 	sessionPartition *cachedPartition // the partition being read, for an incremental fetch
-	quotaBytes       int              // record bytes that the client's quota still allows
+	quotaBytes       int              // record bytes that the client's quota and the response backlog allow
 	awaitsBacklog    bool             // waiting for the response backlog to drain
 	isSliced         bool             // has too many partitions for one step
 	isReading        bool             // a read that a wakeup may interrupt is in progress
@@ -147,8 +147,8 @@ func (f *fetchOp) tryCompleteIn(t *task.Task) {
 		f.complete(nil)
 		return
 	}
-	if f.awaitsBacklog || f.request.AwaitBacklog(f.onBacklogDrained) {
-		f.awaitsBacklog, f.isReading = true, false
+	if f.awaitsBacklog {
+		f.isReading = false
 		return
 	}
 	if wait := f.updateQuota(); wait > 0 {
@@ -180,13 +180,13 @@ func (f *fetchOp) tryCompleteIn(t *task.Task) {
 		if late && f.bytes == 0 {
 			f.handlers.env.Probe.Sometimes(env.ProbeFetchTimedOut)
 		}
-		f.respond(t)
+		f.respondIfRoom(t)
 	case len(f.cold) > 0 && f.bytes == 0:
 		f.isReading = false
 		f.context.finishUnsent(&f.response)
 		f.loadCold()
 	case len(f.cold) > 0: // send what is in memory, and leave the rest to the next fetch
-		f.respond(t)
+		f.respondIfRoom(t)
 	default:
 		f.context.finishUnsent(&f.response)
 		f.releaseReads()
@@ -197,9 +197,15 @@ func (f *fetchOp) tryCompleteIn(t *task.Task) {
 // updateQuota sets quotaBytes, and returns the throttle time of a consumer that is over its quota.
 func (f *fetchOp) updateQuota() (wait time.Duration) {
 	if !f.isFollower() {
-		f.quotaBytes, wait = f.handlers.quotas.fetchAllowance(f.request)
+		f.quotaBytes, wait = f.handlers.fetchAllowance(f.request)
 	}
 	return wait
+}
+
+// fetchAllowance returns how many record bytes a consumer may read now, or its throttle time.
+func (h *Handlers) fetchAllowance(r *wire.Request) (bytes int, wait time.Duration) {
+	bytes, wait = h.quotas.fetchAllowance(r)
+	return min(bytes, r.FetchAllowance()), wait
 }
 
 // minBytes returns how many record bytes complete the fetch.
@@ -518,6 +524,19 @@ func (f *fetchOp) replicationAllowance(p *replica.Partition) int {
 	return allowance
 }
 
+// respondIfRoom responds, or discards the read and waits for the response backlog (rule T9).
+func (f *fetchOp) respondIfRoom(t *task.Task) {
+	if f.request.HasRoom(f.bytes) {
+		f.respond(t)
+		return
+	}
+	f.context.finishUnsent(&f.response)
+	f.releaseReads()
+	f.response.Responses = nil
+	f.isReading, f.awaitsBacklog = false, true
+	f.request.AwaitRoom(f.bytes, f.onBacklogDrained)
+}
+
 // respond sends the response. Its memory stays pinned until it has been written. Cold batches are
 // prefetched, because the next fetch may also have to respond without waiting for them.
 func (f *fetchOp) respond(t *task.Task) {
@@ -681,7 +700,7 @@ func (f *fetchOp) expireNow() {
 // onBacklogDrained retries the fetch once the response backlog may have room.
 func (f *fetchOp) onBacklogDrained() {
 	f.awaitsBacklog = false
-	f.tryComplete()
+	f.retry()
 }
 
 // loadCold loads the cold batches concurrently, and then retries the fetch.

@@ -176,11 +176,10 @@ func (f *shareFetchOp) tryComplete() {
 	case f.request.Closed() || f.session.isClosed:
 		f.respond(nil)
 		return
-	case f.awaitsBacklog || f.request.AwaitBacklog(f.onBacklogDrained):
-		f.awaitsBacklog = true
+	case f.awaitsBacklog:
 		return
 	}
-	quotaBytes, wait := h.quotas.fetchAllowance(f.request)
+	quotaBytes, wait := h.fetchAllowance(f.request)
 	if wait > 0 {
 		h.quotas.throttle(f.request, quota.Consume, wait)
 		f.respond(nil)
@@ -201,7 +200,12 @@ func (f *shareFetchOp) tryComplete() {
 	late := f.scan.isFinal && (bytes > 0 || f.isLastWindow())
 	switch {
 	case urgent || late && len(cold) == 0 || bytes > 0 && f.isCutShort || f.hasMinBytes(bytes, quotaBytes):
-		f.respond(reads)
+		if f.request.HasRoom(bytes) {
+			f.respond(reads)
+			return
+		}
+		releaseReads(reads)
+		f.awaitsBacklog = f.request.AwaitRoom(bytes, f.onBacklogDrained)
 	case len(cold) > 0:
 		releaseReads(reads)
 		f.loadCold(cold)

@@ -75,7 +75,7 @@ func (f *shareFetchOp) staysParked(q *sharePartition) bool {
 		h.image().End != f.tally.metadataEnd {
 		return false
 	}
-	quotaBytes, wait := h.quotas.fetchAllowance(f.request)
+	quotaBytes, wait := h.fetchAllowance(f.request)
 	if wait > 0 {
 		return false
 	}

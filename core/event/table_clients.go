@@ -18,6 +18,8 @@ var (
 		"New connections wait because of `max.connection.creation.rate`.")
 	NetworkConnectionStalled = declare(Warn, "network.connection_stalled", "address error bytes",
 		"A connection is closed because its incomplete request holds memory that others need.")
+	NetworkSlowClients = declare(Warn, "network.slow_clients", "bytes limit connections address",
+		"Fetches are limited, because clients read their responses slowly.")
 	NetworkHandshakeError = declare(Warn, "network.handshake_error", "address listener_address reason",
 		"A TLS handshake did not complete.")
 	NetworkConnectionRefused = declare(Warn, "network.connection_refused", "address error",

@@ -31,12 +31,13 @@ func (c *Connection) audit(a *assert.Audit) {
 		}
 	}
 	address := c.RemoteAddress()
+	awaitsBacklog := c.awaitsBacklog[prioritySmall] || c.awaitsBacklog[priorityBulk] && c.unsentBytes > 0
 	switch {
 	case ahead != c.waitingBytes:
 		a.Failf("%d request bytes from %s are queued, but the counter is %d", ahead, address, c.waitingBytes)
 	case c.pauseCount < holding:
 		a.Failf("%d requests from %s have paused the connection, but the counter is %d", holding, address, c.pauseCount)
-	case c.waiting.Len() > 0 && c.active.Len() == 0 && c.pauseCount == 0 && !c.awaitsBacklog && c.unsentBytes < c.server.maxUnsentBytes:
+	case c.waiting.Len() > 0 && c.active.Len() == 0 && c.pauseCount == 0 && !awaitsBacklog && c.unsentBytes < c.server.maxUnsentBytes:
 		a.Failf("a request from %s is queued although nothing blocks it", address)
 	case c.active.Len() > 0 && c.active.First().isReady():
 		a.Failf("a response to %s is ready but was not sent", address)
@@ -70,9 +71,12 @@ func (b *backlog) audit(a *assert.Audit) {
 	switch {
 	case bytes != b.bytes:
 		a.Failf("connections have %d unsent response bytes, but the counter is %d", bytes, b.bytes)
-	case b.waiting.Len() > 0 && !b.isFull():
-		a.Failf("%d requests are waiting for the response backlog although it has room", b.waiting.Len())
-	case b.isFull() && !b.timer.IsSet():
-		a.Failf("the response backlog is full, but no timer checks for stalled clients")
+	case b.isCrowded() && !b.timer.IsSet():
+		a.Failf("the response backlog is crowded, but no timer checks for stalled clients")
+	}
+	for p := range priorityCount {
+		if n := b.waiting[p].Len(); n > 0 && b.hasRoom(p) {
+			a.Failf("%d requests are waiting for the response backlog although it has room", n)
+		}
 	}
 }

@@ -1,9 +1,7 @@
 package wire
 
 import (
-	"cmp"
-	"fmt"
-	"slices"
+	"math"
 	"time"
 
 	"barnabas/core/env"
@@ -13,12 +11,11 @@ import (
 	"barnabas/core/task"
 )
 
-// backlog bounds the memory held by unsent responses across all connections, which grows while
-// clients do not read. When it is full, a connection with unsent responses starts no further
-// requests. On other connections Fetch waits, Produce never does because its responses are small,
-// and all other requests continue until the backlog is an eighth over the limit. So the total is at
-// most that plus one response. While it is full, clients that have read nothing for
-// slowClientTimeout are disconnected, longest stalled first.
+// backlog bounds the memory held by unsent responses across all connections, and puts the cost on the
+// clients that do not read (rule T9).
+//
+// Fetches shrink as the backlog grows, but each returns at least one batch, so it can still fill up.
+// A reserve above the limit then serves the responses that will not stay for long; see priority.
 //
 // A follower's Fetch never waits and comes on top, because slow consumers must not shrink the ISR.
 type backlog struct {
@@ -26,33 +23,60 @@ type backlog struct {
 	maxBytes     int64 // 0 means unlimited
 	bytes        int64
 	connections  []*Connection // the connections with unsent responses
-	waiting      ordered.Queue[func()]
-	timer        *task.Timer
+	waiting      [priorityCount]ordered.Queue[func()]
+	timer        *task.Timer // set while the backlog is crowded
+	nextLog      task.Instant
 	mayReplicate func(*Request) bool // see SetReplicaCheck
 }
 
-// slowClientTimeout is how long a client may read nothing while the backlog is full.
-// slowClientCheckInterval is how often that is checked.
+// priority is how many eighths of the limit a response may use as a reserve.
+type priority int
+
 const (
-	slowClientTimeout       = 5 * time.Second
-	slowClientCheckInterval = time.Second
+	// priorityBulk is for a large fetch beyond its connection's window, and for all requests behind
+	// an unsent response.
+	priorityBulk priority = iota
+	// priorityPrompt is for a fetch within its connection's window.
+	priorityPrompt
+	// prioritySmall is for small fetches and all other requests.
+	prioritySmall
+	priorityCount
 )
 
-func (b *backlog) isFull() bool { return b.maxBytes > 0 && b.bytes >= b.maxBytes }
+const (
+	// smallFetchBytes is about what a socket's buffer takes at once. No fetch is limited to less.
+	smallFetchBytes = 64 << 10
+	// promptSendTime is how soon a client must take a response to keep its window.
+	promptSendTime = 250 * time.Millisecond
+	// windowDivisor limits a window to a fraction of the free memory.
+	windowDivisor = 16
+)
+
+func (b *backlog) hasRoom(p priority) bool {
+	return b.maxBytes == 0 || b.bytes-b.maxBytes < b.maxBytes/8*int64(p)
+}
+
+func (b *backlog) isFull() bool { return !b.hasRoom(priorityBulk) }
+
+// isCrowded reports whether the backlog has at least halved the size of a new client's fetch.
+func (b *backlog) isCrowded() bool { return b.maxBytes > 0 && b.bytes > b.maxBytes/4 }
 
 // add counts an encoded response toward the unsent bytes of its connection and of the server.
 func (b *backlog) add(c *Connection, bytes int) {
+	now := b.server.loop.Now()
 	if c.unsentBytes == 0 {
-		c.lastProgress, c.backlogIndex = b.server.loop.Now(), len(b.connections)
+		c.unsentSince, c.lastProgress, c.backlogIndex = now, now, len(b.connections)
 		b.connections = append(b.connections, c)
 	}
-	wasFull := b.isFull()
+	wasCrowded, wasFull := b.isCrowded(), b.isFull()
 	c.unsentBytes += bytes
 	b.bytes += int64(bytes)
+	if !wasCrowded && b.isCrowded() {
+		b.scheduleCheck()
+	}
 	if !wasFull && b.isFull() {
 		b.server.traffic.Crowded++
 		b.server.probe.Sometimes(env.ProbeResponseMemoryFull)
-		b.timer = b.server.loop.At(b.server.loop.Now().Add(slowClientCheckInterval), b.closeSlowest)
 	}
 }
 
@@ -62,10 +86,14 @@ func (b *backlog) remove(c *Connection, bytes int) {
 	if mutant.On(mutant.ClosedResponsesCounted) && c.closed {
 		return
 	}
-	wasFull := b.isFull()
+	wasCrowded := b.isCrowded()
 	c.unsentBytes -= bytes
 	b.bytes -= int64(bytes)
 	c.lastProgress = b.server.loop.Now()
+	c.windowBytes = max(c.windowBytes, 2*int64(bytes))
+	if c.isSlow() {
+		c.windowBytes = 0
+	}
 	if c.unsentBytes == 0 {
 		last := len(b.connections) - 1
 		b.connections[c.backlogIndex] = b.connections[last]
@@ -73,16 +101,21 @@ func (b *backlog) remove(c *Connection, bytes int) {
 		b.connections[last] = nil
 		b.connections = b.connections[:last]
 	}
-	if wasFull && !b.isFull() {
+	if wasCrowded && !b.isCrowded() {
 		b.timer.Stop()
-		if mutant.On(mutant.CrowdedForgotten) {
-			return
-		}
-		for b.waiting.Len() > 0 && !b.isFull() {
-			b.waiting.Pop()()
+	}
+	if mutant.On(mutant.CrowdedForgotten) {
+		return
+	}
+	for p := prioritySmall; p >= priorityBulk; p-- {
+		for b.waiting[p].Len() > 0 && b.hasRoom(p) {
+			b.waiting[p].Pop()()
 		}
 	}
 }
+
+// isSlow reports whether a connection in the backlog has been there for too long to keep its window.
+func (c *Connection) isSlow() bool { return c.server.loop.Now().Sub(c.unsentSince) > promptSendTime }
 
 // isFollowerFetch reports whether a request is a Fetch with a replica ID from a client that may act
 // as a broker.
@@ -95,61 +128,74 @@ func (c *Connection) isFollowerFetch(facts *Facts) bool {
 	return mayReplicate == nil || mayReplicate(&Request{Header: facts.Header, Message: m, Facts: facts, connection: c})
 }
 
+// hasSmallResponse reports whether an API never waits for other clients' responses.
+func hasSmallResponse(key int16) bool {
+	switch key {
+	case protocol.KeyProduce, protocol.KeyApiVersions, protocol.KeyHeartbeat, protocol.KeyConsumerGroupHeartbeat,
+		protocol.KeyShareGroupHeartbeat, protocol.KeyStreamsGroupHeartbeat:
+		return true
+	}
+	return false
+}
+
 // blocks reports whether a request must wait. If so, the connection is resumed when there is room.
 func (b *backlog) blocks(c *Connection, key int16, facts *Facts) bool {
-	short := c.unsentBytes == 0 && (key == protocol.KeyProduce || key != protocol.KeyFetch && b.bytes < b.maxBytes+b.maxBytes/8)
-	if !b.isFull() || short || c.isFollowerFetch(facts) {
+	p := prioritySmall
+	if c.unsentBytes > 0 {
+		p = priorityBulk
+	}
+	if b.hasRoom(p) || p == prioritySmall && hasSmallResponse(key) || c.isFollowerFetch(facts) {
 		return false
 	}
-	if !c.awaitsBacklog {
-		c.awaitsBacklog = true
-		b.waiting.Push(func() {
-			c.awaitsBacklog = false
+	if !c.awaitsBacklog[p] {
+		c.awaitsBacklog[p] = true
+		b.waiting[p].Push(func() {
+			c.awaitsBacklog[p] = false
 			c.dispatch()
 		})
 	}
 	return true
 }
 
-// closeSlowest closes just enough stalled connections to bring the backlog below its limit.
-func (b *backlog) closeSlowest() {
-	now := b.server.loop.Now()
-	var left int64 // bytes of the connections that stay open
-	var slow []*Connection
-	for _, c := range b.connections {
-		if c.closed {
-			continue
-		}
-		if taken := c.conn.BytesSent(); taken != c.lastBytesSent {
-			c.lastBytesSent, c.lastProgress = taken, now // slow but progressing, as with a large response
-		}
-		left += int64(c.unsentBytes)
-		slow = append(slow, c)
+// FetchAllowance returns how many record bytes a consumer's fetch may read now. All clients share the
+// lower half of the backlog, and each fetch may take half of what is left of it. Beyond that, a client
+// gets only its window.
+func (r *Request) FetchAllowance() int {
+	b := &r.connection.server.backlog
+	if b.maxBytes == 0 {
+		return math.MaxInt
 	}
-	slices.SortFunc(slow, func(x, y *Connection) int {
-		return cmp.Or(cmp.Compare(x.lastProgress, y.lastProgress), cmp.Compare(x.ID(), y.ID()))
-	})
-	for _, c := range slow {
-		unread := now.Sub(c.lastProgress)
-		if left < b.maxBytes || unread < slowClientTimeout {
-			break
-		}
-		left -= int64(c.unsentBytes)
-		c.close(&b.server.traffic.Unread, fmt.Sprintf("%s has not read %d bytes of responses for %v, and unread "+
-			"responses of all clients have reached the limit (queued.max.response.bytes=%d)", c.conn.RemoteAddress(), c.unsentBytes, unread.Round(time.Second), b.maxBytes))
-	}
-	b.timer = b.server.loop.At(now.Add(slowClientCheckInterval), b.closeSlowest)
+	shared := (b.maxBytes/2 - b.bytes) / 2
+	window := min(r.connection.windowBytes, (b.maxBytes-b.bytes)/windowDivisor)
+	return int(min(max(shared, window, smallFetchBytes), math.MaxInt))
 }
 
-// AwaitBacklog reports whether a potentially large response must wait because the backlog is full.
-// If so, again is called when there may be room.
-func (r *Request) AwaitBacklog(again func()) bool {
-	b := &r.connection.server.backlog
-	if !b.isFull() || r.connection.isFollowerFetch(r.Facts) {
+func (c *Connection) fetchPriority(bytes int) priority {
+	switch {
+	case bytes <= smallFetchBytes:
+		return prioritySmall
+	case int64(bytes) <= c.windowBytes:
+		return priorityPrompt
+	}
+	return priorityBulk
+}
+
+// HasRoom reports whether the backlog admits a response with this many record bytes.
+func (r *Request) HasRoom(bytes int) bool {
+	c := r.connection
+	return c.server.backlog.hasRoom(c.fetchPriority(bytes)) || c.isFollowerFetch(r.Facts)
+}
+
+// AwaitRoom reports whether such a response must wait. If so, again is called when there may be room.
+func (r *Request) AwaitRoom(bytes int, again func()) bool {
+	if r.HasRoom(bytes) {
 		return false
 	}
-	b.waiting.Push(again)
+	r.connection.server.backlog.waiting[r.connection.fetchPriority(bytes)].Push(again)
 	return true
 }
+
+// AwaitBacklog is AwaitRoom for a response of unknown size.
+func (r *Request) AwaitBacklog(again func()) bool { return r.AwaitRoom(math.MaxInt, again) }
 
 func isProduce(f *env.Frame) bool { return apiKey(f.Bytes) == protocol.KeyProduce }

@@ -46,10 +46,10 @@ func (c *conn) resume() {
 	})
 }
 
-// Unread responses block all clients' requests except Produce until they are read.
+// Once unread responses have used up the reserve too, only requests with small responses start.
 func TestUnreadAnswersAreBoundedTogether(t *testing.T) {
 	w := newHarness(t)
-	w.maxUnsentBytes = 1 << 20
+	w.maxUnsentBytes = 900 << 10
 	s := w.serve(-1, true)
 	slow := w.stalledClient(1 << 20)
 	if n := s.Unsent(); n < 1<<20 || n > 2<<20 {
@@ -81,7 +81,7 @@ func TestUnreadAnswersAreBoundedTogether(t *testing.T) {
 // are closed, and each is logged.
 func TestTheSlowestReaderIsClosed(t *testing.T) {
 	w := newHarness(t)
-	w.maxUnsentBytes = 1 << 20
+	w.maxUnsentBytes = 900 << 10
 	s := w.serve(-1, true)
 	slow := []*conn{w.stalledClient(largest), w.stalledClient(largest)}
 	good := w.dial()
@@ -94,7 +94,8 @@ func TestTheSlowestReaderIsClosed(t *testing.T) {
 	if s.Traffic().Unread != 1 {
 		t.Fatalf("%d closed", s.Traffic().Unread)
 	}
-	if len(w.logs) != 1 || !strings.Contains(w.logs[0], "has not read") || !strings.Contains(w.logs[0], "queued.max.response.bytes=1048576") {
+	if len(w.logs) != 2 || !strings.Contains(w.logs[0], "slow connections: 2") ||
+		!strings.Contains(w.logs[1], "has not read") || !strings.Contains(w.logs[1], "queued.max.response.bytes=921600") {
 		t.Fatalf("%q", w.logs)
 	}
 	w.on(w.clientNode, func() { slow[0].conn.Close() }) // a real network stack drops it after a few seconds
@@ -124,16 +125,53 @@ func TestASlowReaderIsNotOneWhoReadsNothing(t *testing.T) {
 	}
 }
 
-// Other requests with short responses proceed while fetches are blocked.
-func TestMetadataPassWhereFetchesWait(t *testing.T) {
+// fetch sends a Fetch and returns it once the server has started it.
+func (c *conn) fetch() *wire.Request {
+	c.w.t.Helper()
+	c.w.started = nil
+	c.sendRequests("F")
+	if len(c.w.started) != 1 {
+		c.w.t.Fatal("the fetch did not start")
+	}
+	return c.w.started[0]
+}
+
+func TestFullBacklogAdmitsSmallAndPromptFetches(t *testing.T) {
+	const smallFetchBytes = 64 << 10
 	w := newHarness(t)
-	w.maxUnsentBytes = 1200 << 10
+	w.maxUnsentBytes = 2 * largest
 	w.serve(-1, true)
-	w.stalledClient(1200 << 10)
-	w.dial().sendRequests("F")
-	w.dial().sendRequests("M")
-	if got := w.keys(); got != "M" {
-		t.Errorf("%q in progress", got)
+	prompt := w.dial()
+	first := prompt.fetch()
+	w.on(w.serverNode, func() { first.Respond(largeFetchResponse(largest), nil) })
+	w.advance(100 * time.Millisecond)
+	slow := w.stalledClient(largest)
+	w.advance(time.Second)
+	slow.resume()
+	w.advance(100 * time.Millisecond)
+	w.stalledClient(2 * largest)
+	for name, c := range map[string]*conn{"prompt": prompt, "slow": slow, "new": w.dial()} {
+		r := c.fetch()
+		if got := r.FetchAllowance(); got != smallFetchBytes || !r.HasRoom(got) {
+			t.Errorf("%s client: got an allowance of %d, room: %t; want %d, true", name, got, r.HasRoom(got), smallFetchBytes)
+		}
+		if got, want := r.HasRoom(smallFetchBytes+1), c == prompt; got != want {
+			t.Errorf("%s client: room for a large batch: got %t, want %t", name, got, want)
+		}
+	}
+}
+
+func TestRequestBehindAnUnsentResponseWaitsOnlyForThatResponse(t *testing.T) {
+	w := newHarness(t)
+	w.maxUnsentBytes = 2 * largest
+	w.serve(-1, true)
+	w.stalledClient(2 * largest)
+	w.respondsImmediately = true
+	c := w.dial()
+	c.sendRequests("MMF")
+	w.advance(100 * time.Millisecond)
+	if len(c.got) != 3 {
+		t.Errorf("responses: got %d, want 3", len(c.got))
 	}
 }
 
@@ -186,7 +224,7 @@ func TestResponseResumedByAClosedConnectionIsSent(t *testing.T) {
 // Slow consumers must not stop replication.
 func TestFollowerFetchesPassAFullBacklog(t *testing.T) {
 	w := newHarness(t)
-	w.maxUnsentBytes = 1 << 20
+	w.maxUnsentBytes = 900 << 10
 	w.serve(-1, true)
 	w.stalledClient(1 << 20)
 	m := protocol.NewFetchRequest()
@@ -200,7 +238,7 @@ func TestFollowerFetchesPassAFullBacklog(t *testing.T) {
 
 func TestReplicaIDWithoutClusterActionWaitsForTheBacklog(t *testing.T) {
 	w := newHarness(t)
-	w.maxUnsentBytes = 1 << 20
+	w.maxUnsentBytes = 900 << 10
 	w.mayReplicate = func(r *wire.Request) bool { return r.Client().Principal.Name != "ANONYMOUS" }
 	w.serve(-1, true)
 	w.stalledClient(1 << 20)

@@ -28,11 +28,14 @@ type Connection struct {
 	release       []func()                  // run when the responses in out have been sent
 	isFlushQueued bool
 	closed        bool
-	pauseCount    int   // no request starts while it is positive
-	unsentBytes   int   // bytes of encoded responses that are not sent yet
-	awaitsBacklog bool  // blocked by the server's backlog
-	backlogIndex  int   // position in backlog.connections
-	lastBytesSent int64 // as of the last check for slow clients
+	pauseCount    int                 // no request starts while it is positive
+	unsentBytes   int                 // bytes of encoded responses that are not sent yet
+	awaitsBacklog [priorityCount]bool // in that queue of the server's backlog
+	backlogIndex  int                 // position in backlog.connections
+	lastBytesSent int64               // as of the last check for slow clients
+	unsentSince   task.Instant        // when unsentBytes last became positive
+	// windowBytes is twice the largest send that the client has taken promptly since it was last slow.
+	windowBytes int64
 	// lastProgress is when the client last read something or had nothing to read.
 	lastProgress task.Instant
 	lastActive   task.Instant // time of the last request or response

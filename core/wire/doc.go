@@ -54,4 +54,15 @@
 // large decision in several batches, and stops at a rejected one. Why: the receiver closes the
 // connection on an oversized request, so the sender would retry it forever, and later records
 // depend on earlier ones.
+//
+// Rule T8. A node names its cluster on each connection, in a tagged field of the first request header
+// that can carry it. A node of another cluster closes the connection. Envelopes and the quorum's
+// requests have the ID in their bodies instead, and get an error. Gap: releases up to 0.5 neither send
+// nor check the field. Why: addresses are reused, and a handshake would add a round trip to each
+// failover.
+//
+// Rule T9. Unsent responses delay the clients that do not read them. Fetches shrink as the backlog
+// grows. At its limit, a reserve of a quarter serves small responses and clients that read promptly.
+// Gap: a new connection looks like a slow one, so at the limit its first batch of more than 64 KiB
+// waits in line. Why: a few consumers on slow links would otherwise hold all of the memory.
 package wire

@@ -38,10 +38,10 @@ func (s *Server) newSendBuffer(to *Connection) *sendBuffer {
 func (o *sendBuffer) sendDone() {
 	runAll(o.release)
 	c, bytes := o.connection, o.bytes
-	full := c.unsentBytes >= c.server.maxUnsentBytes
+	wasBlocked := c.unsentBytes >= c.server.maxUnsentBytes || c.awaitsBacklog[priorityBulk]
 	o.recycle()
 	c.server.backlog.remove(c, bytes)
-	if full {
+	if wasBlocked {
 		c.dispatch()
 	}
 }

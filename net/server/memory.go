@@ -32,7 +32,7 @@ var configShares = []struct {
 	{"arena.max.bytes", 8},
 	{"queued.max.request.bytes", 8},
 	{"queued.max.response.bytes", 16},
-	{"fetch.max.bytes", 32}, // one response may exceed queued.max.response.bytes
+	{"fetch.max.bytes", 32}, // a follower's fetch is exempt from queued.max.response.bytes
 	{"log.cleaner.dedupe.buffer.size", 16},
 	{"remote.log.storage.cache.bytes", 64},
 }

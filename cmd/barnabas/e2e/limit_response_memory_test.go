@@ -37,13 +37,15 @@ func TestRealUnreadAnswers(t *testing.T) {
 		produce(900_000)
 	}
 	id := dialRaw(t, b).ensureTopic("topic").TopicID
-	for range 3 {
+	for range 6 {
 		r := dialRaw(t, b)
 		_ = r.Conn.(*net.TCPConn).SetReadBuffer(4096)
 		request := fetchRequest("", id, 0, 0)
 		request.SetVersion(18)
-		request.MaxBytes = 8_000_000 // two exceed the limit, and one exceeds the socket buffers
-		r.send(request)
+		request.MaxBytes = 8_000_000
+		for range 16 { // the broker shrinks each fetch, so only many exceed the socket buffers
+			r.send(request)
+		}
 	}
 	waitFor(t, b, "a closed connection", func() bool {
 		produce(1)

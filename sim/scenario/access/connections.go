@@ -38,6 +38,7 @@ func playConnections(r *scenario.Run) {
 		r.To(1).Close() // otherwise the broker might close it as idle just as a request is sent
 		w.checkEndOffset()
 	}
+	w.slowConsumer()
 }
 
 func (w *connectionsRun) dial() *rawConn { return dial(w.r, w.r.Address(1), "") }

@@ -107,3 +107,27 @@ func (w *connectionsRun) unreadResponses() {
 	l.close()
 	other.close()
 }
+
+// slowConsumer has one client fetch more than the budget for all clients in one request, and not read
+// it. Another client's fetch must not wait for that (rule T9).
+func (w *connectionsRun) slowConsumer() {
+	r := w.r
+	r.Step("a consumer does not read a large response")
+	first := w.end
+	for range 12 {
+		r.Write(pipelineTopic, 0, r.Values(strings.Repeat("v", 60_000)))
+		w.end++
+	}
+	slow, other := w.dial(), w.dial()
+	slow.isPaused = true
+	slow.ping() // the client holds this response, and reads no further
+	slow.send(r.FetchRequest(pipelineTopic, 0, first), scenario.Latest)
+	r.Sleep(slack)
+	since := r.Now()
+	fetch := other.send(r.FetchRequest(pipelineTopic, 0, w.end), scenario.Latest)
+	r.Expect(other.mustReceive(fetch))
+	checkDuration(r, "the response to another consumer", fetch.respondedAt.Sub(since), 0)
+	slow.resumeReading()
+	slow.close()
+	other.close()
+}
