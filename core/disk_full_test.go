@@ -190,3 +190,20 @@ func TestATinyJournalFollowsTheMetadata(t *testing.T) {
 		}
 	}
 }
+
+// A full follower cannot append the records of a fetch response, but must apply its log start offset.
+func TestTrimReachesAFullFollower(t *testing.T) {
+	c := newCluster(t, 1, 3, config.Pair{Name: "journal.max.bytes", Value: "1048576"},
+		config.Pair{Name: "journal.checkpoint.bytes", Value: "131072"})
+	c.awaitAllReady()
+	c.createAssigned("t", 1, 2, 3)
+	c.produceAll("t", 0, 3)
+	leader, full := c.nodes[0], c.nodes[1]
+	c.fillDisk("t", full)
+	c.wait("the follower lags", func() bool {
+		c.produce("t", strings.Repeat("x", 8000))
+		return full.log("t").End()+3 < leader.log("t").End()
+	})
+	c.request(leader, protocoltest.DeleteRecords("t", 0, 3, time.Second))
+	c.wait("the follower deletes the records", func() bool { return full.log("t").Start() == 3 })
+}

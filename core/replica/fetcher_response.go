@@ -102,6 +102,9 @@ func (p *Partition) handleFetchedPartition(row *protocol.FetchPartitionData) (ba
 			if !lacked && !p.fetchState.journalBusy { // a full disk is logged only once
 				event.ReplicaAppendError.Logf(p.manager.env.Talk, "replica of %s: %v", p.Log.Name, err)
 			}
+			if p.diskFull { // a new log start offset may be what frees the space
+				p.followLeaderOffsets(row.HighWatermark, row.LogStartOffset)
+			}
 			p.matchLeader(row)
 			return !p.wantsToLeaveISR()
 		}
