@@ -97,14 +97,19 @@ func (a *arena) adopt(c *chunk) {
 	a.segments[c.segment] = append(of, c)
 }
 
-// find returns a chunk that holds the bytes, or nil if they are only on disk.
-func (a *arena) find(at Location, length uint32) *chunk {
+// find returns a chunk that holds the bytes, or nil if they are only on disk. It prefers the chunk
+// that they were appended to over the latest read of the file, which may be corrupt.
+func (a *arena) find(at Location, length uint32) (found *chunk) {
 	for _, c := range slices.Backward(a.segments[at.Segment]) {
-		if c.covers(at, length) {
+		switch {
+		case !c.covers(at, length):
+		case !c.cold:
 			return c
+		case found == nil:
+			found = c
 		}
 	}
-	return nil
+	return found
 }
 
 func (a *arena) unpin(c *chunk) {
