@@ -10,6 +10,7 @@ import (
 	"barnabas/core/config"
 	"barnabas/core/protocol"
 	"barnabas/core/protocol/protocoltest"
+	"barnabas/sim/simdisk"
 )
 
 // flipAt flips a bit where a segment file of the stopped node has the text.
@@ -85,6 +86,59 @@ func TestCoordinatorWaitsForTheLastCopy(t *testing.T) {
 		want := map[bool]int64{true: 900, false: 100}[hasCopy]
 		if got := c.committedOffset("t"); got != want || c.logged("NO COPY: offsets 1 to 1") == hasCopy {
 			t.Errorf("got offset %d, want %d; NO COPY was logged: %t", got, want, c.logged("NO COPY"))
+		}
+	}
+}
+
+func TestOnlyReplicaRecoversFromTransientReadErrors(t *testing.T) {
+	c := newClusterOfOneVoter(t, 1)
+	n := c.nodes[0]
+	c.createAssigned("t", 1)
+	for range 5 {
+		c.produce("t", strings.Repeat("x", 8000))
+	}
+	c.stop(n)
+	n.start()
+	c.awaitAllReady()
+	n.machine.Disk.Fail(simdisk.Of(simdisk.OpReadAt), "*.log", c.Kernel.Now().Add(20*time.Second), 1)
+	c.requestVersion(n, 9092, protocoltest.Fetch("t", 0, 0), 12)
+	c.wait("the records are offline", n.log("t").IsCorrupt)
+	c.wait("the records are online again", func() bool { return !n.log("t").IsCorrupt() })
+	if got := len(c.consume("t")); got != 5 {
+		t.Errorf("records: got %d, want 5", got)
+	}
+}
+
+// Only a clean stop puts all records into the partition logs, so only then is the advice lossless.
+func TestAdviceForMissingJournalSegments(t *testing.T) {
+	for _, isClean := range []bool{true, false} {
+		c := newClusterOfOneVoter(t, 1)
+		n := c.nodes[0]
+		c.createAssigned("t", 1)
+		c.produceAll("t", 0, 5)
+		startWithout := func(suffix string) {
+			n.crash(false)
+			for _, path := range n.machine.Disk.Files() {
+				if strings.Contains(path, "journal-") && strings.HasSuffix(path, suffix) {
+					n.machine.Disk.Remove(path)
+				}
+			}
+			n.start()
+		}
+		if isClean {
+			c.stop(n)
+		}
+		startWithout(".segment")
+		c.wait("the start fails", func() bool { return len(n.failures) > 0 })
+		if got := n.failures[0]; strings.Contains(got, "journal-0.checkpoint") != isClean {
+			t.Fatalf("clean stop: %t: got the error %q", isClean, got)
+		}
+		if isClean {
+			startWithout(".checkpoint")
+			c.awaitAllReady()
+			if got := len(c.consume("t")); got != 5 {
+				t.Errorf("records: got %d, want 5", got)
+			}
 		}
 	}
 }

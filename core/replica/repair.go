@@ -55,7 +55,8 @@ type replicaRepair struct {
 	isDelayLogged    bool
 }
 
-// maybeRepair starts to repair the replica if it is corrupt and there are others.
+// maybeRepair starts to repair the replica if it is corrupt. An only replica reads its ranges again,
+// because a read error may have been transient.
 func (p *Partition) maybeRepair() {
 	if m := p.manager; p.needsRepair() && m.repairs.all.At(p.Log.Number) == nil {
 		r := &replicaRepair{partition: p, timeout: minRepairTimeout}
@@ -65,7 +66,7 @@ func (p *Partition) maybeRepair() {
 }
 
 func (p *Partition) needsRepair() bool {
-	return p.Log.IsCorrupt() && len(p.replicas) > 1 && p.isWritable()
+	return p.Log.IsCorrupt() && p.isWritable()
 }
 
 // AwaitsRepair reports whether another replica may have some of this replica's corrupt records.
@@ -144,6 +145,7 @@ func (r *replicaRepair) report(err error) {
 	case err == nil:
 		event.ReplicaRepaired.Logf(talk,
 			"REPAIRED: %s is whole again, after fetching %d bytes", p.Log.Name, r.fetchedBytes)
+	case len(p.replicas) == 1: // no other replica was asked
 	case errors.Is(err, storage.ErrNoCopy):
 		ranges := p.Log.CorruptRanges()
 		for _, c := range ranges {

@@ -153,7 +153,7 @@ func Open(t *task.Task, e env.Env, o Options) (*Directory, error) {
 			return nil, d.explainImportError(err)
 		}
 	}
-	o.Journal.Existing = !fresh && !left.leftByKafka()
+	o.Journal.Existing, o.Journal.IsExported = !fresh && !left.leftByKafka(), left.signature != ""
 	d.journal, d.Recovered, err = journal.Open(t, e, o.Journal, d.Identity.Directory, replayer{d})
 	if err != nil {
 		return nil, err

@@ -154,7 +154,8 @@
 // files counts as complete until the check that follows the start has reached it. Why: a replica
 // with one bad batch may have the last copy of all others.
 //
-// Rule S12. A replica repairs a corrupt range from any other replicas, whatever their roles, with a
+// Rule S12. A replica reads a corrupt range again periodically, because read errors may pass. It
+// repairs the range from any other replicas, whatever their roles, with a
 // Fetch that acknowledges nothing. It accepts a batch only if its own log has that leader epoch at
 // those offsets. An unreachable replica never counts as lacking a batch, and batches that one has
 // evicted come from the object store. Batches that fit are written in place (J22). If the logs are

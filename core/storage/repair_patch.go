@@ -48,6 +48,9 @@ func (r *repair) patchHole(t *task.Task, s *logSegment, h hole) (unknown error) 
 			return nil
 		})
 	}
+	if len(r.donors) == 0 {
+		return nil
+	}
 	if h.end <= l.start {
 		return errOtherLayout
 	}

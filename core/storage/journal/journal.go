@@ -24,6 +24,8 @@ type Options struct {
 	Synced bool
 	// Existing makes Open fail if it finds no journal.
 	Existing bool
+	// IsExported means that a clean stop has left all records in the partition logs.
+	IsExported bool
 }
 
 // Journal timings.

@@ -325,9 +325,14 @@ func (j *Journal) openSegments(t *task.Task, found bool, id identity) error {
 		}
 	}
 	if found && len(j.files.segments) == 0 {
-		return fmt.Errorf(
-			"the journal has a checkpoint, but %s is missing: files were removed from the directory; restore them or the whole directory from a backup, or give this broker an empty directory",
-			segmentName(j.files.first))
+		advice := "restore them or the whole directory from a backup, or give this broker an empty directory"
+		if j.options.IsExported {
+			advice = fmt.Sprintf("the last stop was clean, so the partition logs have all records: to start from them, "+
+				"move %s, %s and any other journal-* file out of the directory. Or %s",
+				checkpointName(0), checkpointName(1), advice)
+		}
+		return fmt.Errorf("the journal has a checkpoint, but %s is missing: files were removed from the directory; %s",
+			segmentName(j.files.first), advice)
 	}
 	return nil
 }
