@@ -68,6 +68,31 @@ func TestHalfClosedPeerGetsLargeAnswersToo(t *testing.T) {
 	}
 }
 
+// longPoll holds a request until it is asked to complete it.
+type longPoll struct {
+	conn    env.Conn
+	request *env.Frame
+}
+
+func (p *longPoll) OnFrame(f *env.Frame) { p.request = f }
+func (p *longPoll) OnClose(error)        {}
+
+func (p *longPoll) OnMemoryPressure() {
+	p.request.Release()
+	p.conn.Send([][]byte{[]byte("response")}, nil)
+}
+
+func TestHalfClosedPeerGetsAPendingResponse(t *testing.T) {
+	w := newHarness(t, net.Options{})
+	listener := w.listen(t, "127.0.0.1:0", func(c env.Conn) env.ConnHandler { return &longPoll{conn: c} })
+	socket := connect(t, listener.Address())
+	_, _ = socket.Write(frame([]byte("request")))
+	_ = socket.CloseWrite()
+	if got, err := io.ReadAll(socket); err != nil || string(got) != "response" {
+		t.Errorf("got %q and the error %v, want the response", got, err)
+	}
+}
+
 // A local Close reports no error, whatever the peer does at the same time.
 func TestWhoClosesHearsNoError(t *testing.T) {
 	w := newHarness(t, net.Options{})

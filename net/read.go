@@ -150,10 +150,28 @@ func (r *reader) readUntilError() error {
 			return fmt.Errorf("%w: a request stalled after %d bytes and %v", env.ErrClosed, r.received, time.Since(r.frameStart).Round(time.Second))
 		case errors.Is(err, io.EOF) && r.splitter.Partial():
 			return fmt.Errorf("%w inside a frame", env.ErrClosed)
+		case errors.Is(err, io.EOF) && r.conn.isAccepted:
+			r.awaitResponses()
+			return closedError(err)
 		default:
 			return closedError(err)
 		}
 	}
+}
+
+// awaitResponses gives the handler lingerTimeout to release its frames, because a client that has
+// closed only its sending side still reads. Most have closed both, so long polls complete at once.
+func (r *reader) awaitResponses() {
+	if r.inFlight.held.Load() == 0 {
+		return
+	}
+	c := r.conn
+	c.transport.Detach()
+	c.network.host.Post((*pressureEvent)(c), false)
+	timeout := time.AfterFunc(lingerTimeout, c.stopReading)
+	defer timeout.Stop()
+	r.inFlight.max = 1
+	r.inFlight.wait(c.readStopped)
 }
 
 // updateDeadline sets the read deadline for a partial frame: a base timeout plus an allowance per
