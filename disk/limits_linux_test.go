@@ -31,6 +31,7 @@ var limits = []struct {
 	{"short writes", false, shortWrites},
 	{"no descriptors", false, noDescriptors},
 	{"no io_uring", false, noRing},
+	{"no io_uring_enter", false, noRingEnter},
 	{"full", true, diskFull},
 	{"read-only", true, readOnly},
 }
@@ -176,9 +177,23 @@ func noDescriptors(t *testing.T, dir string) {
 
 // noRing blocks io_uring as container runtimes do.
 func noRing(t *testing.T, dir string) {
+	denyRingCall(t, dir, unix.SYS_IO_URING_SETUP, "io_uring_setup")
+}
+
+// noRingEnter lets a ring be created, but not used.
+func noRingEnter(t *testing.T, dir string) {
+	u, err := newUring(ringSlots, maxRingLockFiles)
+	if err != nil {
+		t.Skip(err)
+	}
+	u.close()
+	denyRingCall(t, dir, unix.SYS_IO_URING_ENTER, "io_uring_enter")
+}
+
+func denyRingCall(t *testing.T, dir string, call uint32, name string) {
 	filter := []unix.SockFilter{
 		{Code: unix.BPF_LD | unix.BPF_W | unix.BPF_ABS}, // the system call number
-		{Code: unix.BPF_JMP | unix.BPF_JEQ | unix.BPF_K, Jf: 1, K: unix.SYS_IO_URING_SETUP},
+		{Code: unix.BPF_JMP | unix.BPF_JEQ | unix.BPF_K, Jf: 1, K: call},
 		{Code: unix.BPF_RET | unix.BPF_K, K: unix.SECCOMP_RET_ERRNO | uint32(unix.EPERM)},
 		{Code: unix.BPF_RET | unix.BPF_K, K: unix.SECCOMP_RET_ALLOW},
 	}
@@ -192,7 +207,7 @@ func noRing(t *testing.T, dir string) {
 	}
 	var said []string
 	w := openTestDisk(t, dir, Options{Ring: true, Say: func(line string) { said = append(said, line) }})
-	if w.Disk.Describe().Backend != "posix" || len(said) != 1 || !strings.Contains(said[0], "io_uring_setup: operation not permitted") {
+	if w.Disk.Describe().Backend != "posix" || len(said) != 1 || !strings.Contains(said[0], name+": operation not permitted") {
 		t.Errorf("%+v; said %q", w.Disk.Describe(), said)
 	}
 	w.Run(func(s *task.Task) {

@@ -114,6 +114,9 @@ func (u *uring) init(p *uringParams, files int) (err error) {
 	for i := range order {
 		order[i] = uint32(i) // the queue refers to entries by index; use the identity mapping
 	}
+	if err := u.enter(); err != nil { // a seccomp filter may deny only this call
+		return fmt.Errorf("io_uring_enter: %w", err)
+	}
 	none := make([]int32, files)
 	for i := range none {
 		none[i] = -1
