@@ -12,8 +12,9 @@ import (
 // unlimitedBytes is below the value by which cgroup v1 means no limit, for any page size.
 const unlimitedBytes = 1 << 62
 
-// MemoryLimit returns the lowest memory limit of this process's cgroup and its visible ancestors, or
-// 0 if there is none or it cannot be read. root is the root of the file system.
+// MemoryLimit returns the lowest memory limit of this process's cgroup and its ancestors, or 0 if
+// there is none or it cannot be read. Only cgroup v1 reveals the limits of invisible ancestors.
+// root is the root of the file system.
 func MemoryLimit(root fs.FS) int64 {
 	lowest := int64(unlimitedBytes)
 	for _, line := range readLines(root, "/proc/self/cgroup") { // ID:CONTROLLERS:PATH
@@ -21,14 +22,14 @@ func MemoryLimit(root fs.FS) int64 {
 		if len(fields) < 3 {
 			continue
 		}
-		fileSystem, file := "cgroup2", "memory.max"
+		fileSystem := "cgroup2"
 		if hasMemoryController(fields[1]) {
-			fileSystem, file = "cgroup", "memory.limit_in_bytes"
+			fileSystem = "cgroup"
 		} else if fields[1] != "" {
 			continue
 		}
 		for _, dir := range directories(root, fileSystem, fields[2]) {
-			for _, text := range readLines(root, path.Join(dir, file)) {
+			for _, text := range readLimits(root, fileSystem, dir) {
 				if n, err := strconv.ParseInt(text, 10, 64); err == nil && n > 0 { // otherwise "max"
 					lowest = min(lowest, n)
 				}
@@ -39,6 +40,22 @@ func MemoryLimit(root fs.FS) int64 {
 		return 0
 	}
 	return lowest
+}
+
+// readLimits returns the limits in a cgroup's directory. memory.high is one, because the kernel
+// throttles a process above it.
+func readLimits(root fs.FS, fileSystem, dir string) []string {
+	read := func(name string) []string { return readLines(root, path.Join(dir, name)) }
+	if fileSystem == "cgroup2" {
+		return append(read("memory.max"), read("memory.high")...)
+	}
+	limits := read("memory.limit_in_bytes")
+	for _, line := range read("memory.stat") {
+		if limit, ok := strings.CutPrefix(line, "hierarchical_memory_limit "); ok {
+			limits = append(limits, limit)
+		}
+	}
+	return limits
 }
 
 // directories returns the directories of a cgroup and its ancestors, in all mounts of its hierarchy.
