@@ -48,6 +48,8 @@ type clusterStatus struct {
 	Partitions      int    `json:"partitions"`
 	Leaderless      int    `json:"leaderless_partitions"`
 	UnderReplicated int    `json:"under_replicated_partitions"`
+	// IsStale means that no controller has recorded the loss of the unreachable brokers.
+	IsStale bool `json:"stale_metadata,omitempty"`
 
 	LowReplication []lowReplicationTopic `json:"thin_topics,omitempty"`
 	SingleReplica  []string              `json:"single_replica_topics,omitempty"`
@@ -158,7 +160,14 @@ func fetchStatus(ctx context.Context, s *client.Session, f *client.ClusterFlags)
 	}
 	defer reachable.Close()
 	status.describeQuorum(reachable)
+	status.markStale()
 	return status, nil
+}
+
+// markStale sets IsStale. A missing controller alone does not: that of release 0.2 cannot be described.
+func (v *clusterStatus) markStale() {
+	isLost := func(b brokerStatus) bool { return b.Error != "" && b.Error != stateFenced }
+	v.IsStale = v.quorumError != "" && slices.ContainsFunc(v.brokers, isLost)
 }
 
 func newClusterStatus(m kadm.Metadata) *clusterStatus {
@@ -248,7 +257,11 @@ func (v *clusterStatus) format(asJSON bool) string {
 	v.writeVoters(&b)
 	v.writeLowReplication(&b)
 	v.writeSingleReplicaTopics(&b)
-	fmt.Fprintf(&b, "\nwithout leader %d  under-replicated %d\n", v.Leaderless, v.UnderReplicated)
+	if v.IsStale {
+		b.WriteString("\nwithout leader unknown  under-replicated unknown: without a controller, leaders and ISRs may be stale\n")
+	} else {
+		fmt.Fprintf(&b, "\nwithout leader %d  under-replicated %d\n", v.Leaderless, v.UnderReplicated)
+	}
 	v.writeUnreachable(&b)
 	for _, m := range v.brokers {
 		m.writeStorage(&b)

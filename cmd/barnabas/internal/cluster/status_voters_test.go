@@ -1,6 +1,7 @@
 package cluster
 
 import (
+	"strings"
 	"testing"
 
 	"barnabas/core/protocol"
@@ -19,6 +20,20 @@ func TestVoterWithANewDiskIsUnresponsive(t *testing.T) {
 	for i, want := range []string{voterLeader, voterUnresponsive, voterFollower} {
 		if got := voters[i].State; got != want {
 			t.Errorf("voter %d: got %s, want %s", i+1, got, want)
+		}
+	}
+}
+
+func TestCountsAreUnknownWithoutAQuorum(t *testing.T) {
+	for _, c := range []struct{ quorumError, brokerError, want string }{
+		{"timed out", "refused", "under-replicated unknown"},
+		{"timed out", "", "under-replicated 0"},
+		{"", "refused", "under-replicated 0"},
+	} {
+		v := &clusterStatus{quorumError: c.quorumError, brokers: []brokerStatus{{Error: c.brokerError}}}
+		v.markStale()
+		if got := v.format(false); !strings.Contains(got, c.want) {
+			t.Errorf("%+v: got\n%s", c, got)
 		}
 	}
 }
