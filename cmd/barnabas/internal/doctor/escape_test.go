@@ -7,6 +7,7 @@ import (
 	"barnabas/cmd/barnabas/internal/cli/clitest"
 	"barnabas/cmd/barnabas/internal/start"
 	"barnabas/core/protocol"
+	"barnabas/core/quorum"
 	"barnabas/core/storage"
 )
 
@@ -32,5 +33,13 @@ func TestClientTextIsEscaped(t *testing.T) {
 		if !strings.Contains(got, escapedText) || strings.Count(got, "\n") != 1 {
 			t.Errorf("%s: got %q, want one line with %q", what, got, escapedText)
 		}
+	}
+}
+
+func TestRecoveryPlanEscapesDirectoryNames(t *testing.T) {
+	s := new(quorum.Survivor)
+	plan := &recoveryPlan{Recovery: quorum.Recovery{Source: s, Survivors: []*quorum.Survivor{s}}, dirs: []string{hostileText}}
+	if got := plan.compareLogs(); !strings.Contains(got, escapedText) {
+		t.Errorf("got %q, want a row with %q", got, escapedText)
 	}
 }

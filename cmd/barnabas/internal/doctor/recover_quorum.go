@@ -77,7 +77,7 @@ func prepareRecover(p *cli.Program, flags *pflag.FlagSet) func() int {
 			return p.Fail(recoverPath, err)
 		}
 		return p.Print(fmt.Sprintf("rebuilt the quorum; the previous metadata logs are in %s\n"+
-			"start node %d first, then the other nodes\n", plan.archivePath(), plan.nodeID))
+			"start node %d first, then the other nodes\n", cli.EscapeControls(plan.archivePath()), plan.nodeID))
 	}
 }
 
@@ -101,7 +101,7 @@ func planRecovery(settings *config.Settings, others []string, from string) (*rec
 		}
 		if own.NodeID != plan.nodeID {
 			return nil, fmt.Errorf("%s belongs to node %d, but node.id is %d: pass that node's config with --config",
-				settings.DataDir(), own.NodeID, plan.nodeID)
+				cli.EscapeControls(settings.DataDir()), own.NodeID, plan.nodeID)
 		}
 	}
 	for _, dir := range others {
@@ -129,11 +129,12 @@ func (plan *recoveryPlan) add(dir string) (*quorum.Survivor, error) {
 	}
 	s, err := readSurvivor(dir)
 	if err != nil {
-		return nil, fmt.Errorf("%s: %w", dir, err)
+		return nil, fmt.Errorf("%s: %s", cli.EscapeControls(dir), cli.EscapeControls(err.Error()))
 	}
 	plan.dirs, plan.Survivors = append(plan.dirs, dir), append(plan.Survivors, s)
 	if first := plan.Survivors[0]; s.ClusterID != first.ClusterID {
-		return nil, fmt.Errorf("%s belongs to cluster %q, but %s to cluster %q", dir, s.ClusterID, plan.dirs[0], first.ClusterID)
+		return nil, fmt.Errorf("%s belongs to cluster %q, but %s to cluster %q",
+			cli.EscapeControls(dir), s.ClusterID, cli.EscapeControls(plan.dirs[0]), first.ClusterID)
 	}
 	return s, nil
 }
@@ -144,21 +145,30 @@ func (plan *recoveryPlan) checkUnambiguous() error {
 	for i, s := range plan.Survivors {
 		if s.FirstMissingFrom(plan.Source) < s.Committed && len(plan.MissingTopics(s)) > 0 {
 			return cli.Usagef("nodes %d and %d have committed different metadata: choose the one to keep with --from %s or --from %s",
-				s.NodeID, plan.Source.NodeID, plan.dirs[i], plan.dirs[slices.Index(plan.Survivors, plan.Source)])
+				s.NodeID, plan.Source.NodeID, cli.EscapeControls(plan.dirs[i]),
+				cli.EscapeControls(plan.dirs[slices.Index(plan.Survivors, plan.Source)]))
 		}
 	}
 	return nil
 }
 
-// describe returns the comparison of the logs, and what the recovery would lose.
-func (plan *recoveryPlan) describe() string {
+// compareLogs returns a table of the survivors.
+func (plan *recoveryPlan) compareLogs() string {
 	var text strings.Builder
 	table := tabwriter.NewWriter(&text, 0, 0, 2, ' ', 0)
 	fmt.Fprintln(table, "NODE\tEPOCH\tEND\tCOMMITTED\tTOPICS\tDIRECTORY")
 	for i, s := range plan.Survivors {
-		fmt.Fprintf(table, "%d\t%d\t%d\t%d\t%d\t%s\n", s.NodeID, s.LastEpoch, s.End, s.Committed, s.Image.Topics.Len(), plan.dirs[i])
+		fmt.Fprintf(table, "%d\t%d\t%d\t%d\t%d\t%s\n", s.NodeID, s.LastEpoch, s.End, s.Committed, s.Image.Topics.Len(),
+			cli.EscapeControls(plan.dirs[i]))
 	}
 	_ = table.Flush() // a strings.Builder does not fail
+	return text.String()
+}
+
+// describe returns the comparison of the logs, and what the recovery would lose.
+func (plan *recoveryPlan) describe() string {
+	var text strings.Builder
+	text.WriteString(plan.compareLogs())
 	fmt.Fprintf(&text, "\nnode %d becomes the only voter, with the metadata of node %d below offset %d\n",
 		plan.nodeID, plan.Source.NodeID, plan.Source.Image.End)
 	losses := plan.losses()
