@@ -36,9 +36,9 @@ const (
 	// priorityBulk is for a large fetch beyond its connection's window, and for all requests behind
 	// an unsent response.
 	priorityBulk priority = iota
-	// priorityPrompt is for a fetch within its connection's window.
+	// priorityPrompt is for a fetch within its connection's window, or within smallFetchBytes.
 	priorityPrompt
-	// prioritySmall is for small fetches and all other requests.
+	// prioritySmall is for the smallest fetches and all other requests.
 	prioritySmall
 	priorityCount
 )
@@ -46,6 +46,9 @@ const (
 const (
 	// smallFetchBytes is about what a socket's buffer takes at once. No fetch is limited to less.
 	smallFetchBytes = 64 << 10
+	// smallFetchDivisor limits a fetch of prioritySmall to a fraction of the limit, so that it takes
+	// hundreds of frozen clients to use up the last eighth of the reserve.
+	smallFetchDivisor = 4096
 	// promptSendTime is how soon a client must take a response to keep its window.
 	promptSendTime = 250 * time.Millisecond
 	// windowDivisor limits a window to a fraction of the free memory.
@@ -172,9 +175,9 @@ func (r *Request) FetchAllowance() int {
 
 func (c *Connection) fetchPriority(bytes int) priority {
 	switch {
-	case bytes <= smallFetchBytes:
+	case int64(bytes) <= min(smallFetchBytes, c.server.backlog.maxBytes/smallFetchDivisor):
 		return prioritySmall
-	case int64(bytes) <= c.windowBytes:
+	case int64(bytes) <= max(smallFetchBytes, c.windowBytes):
 		return priorityPrompt
 	}
 	return priorityBulk

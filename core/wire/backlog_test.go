@@ -161,6 +161,16 @@ func TestFullBacklogAdmitsSmallAndPromptFetches(t *testing.T) {
 	}
 }
 
+func TestFetchesLeavePartOfTheReserve(t *testing.T) {
+	w := newHarness(t)
+	w.maxUnsentBytes = 1 << 20
+	w.serve(-1, true)
+	w.stalledClient(2 * largest) // between an eighth and a quarter above the limit
+	if r := w.dial().fetch(); !r.HasRoom(100) || r.HasRoom(50_000) {
+		t.Errorf("room for 100 and 50,000 bytes: got %t and %t, want true and false", r.HasRoom(100), r.HasRoom(50_000))
+	}
+}
+
 func TestRequestBehindAnUnsentResponseWaitsOnlyForThatResponse(t *testing.T) {
 	w := newHarness(t)
 	w.maxUnsentBytes = 2 * largest

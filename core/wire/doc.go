@@ -64,5 +64,7 @@
 // Rule T9. Unsent responses delay the clients that do not read them. Fetches shrink as the backlog
 // grows. At its limit, a reserve of a quarter serves small responses and clients that read promptly.
 // Gap: a new connection looks like a slow one, so at the limit its first batch of more than 64 KiB
-// waits in line. Why: a few consumers on slow links would otherwise hold all of the memory.
+// waits in line. Many clients that freeze at once can take the prompt clients' part of the reserve
+// until they are disconnected.
+// Why: a few consumers on slow links would otherwise hold all of the memory.
 package wire
