@@ -20,8 +20,9 @@ const (
 
 // schemaKey identifies a schema by either its id or its GUID.
 type schemaKey struct {
-	id   int
-	guid string
+	id      int
+	guid    string
+	subject string // of the record; it selects the context
 }
 
 // entry is the result of a lookup.

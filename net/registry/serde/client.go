@@ -122,8 +122,8 @@ func requestError(err error) error {
 }
 
 // parse fetches a schema's references and parses it. maxBytes bounds the texts together.
-func (c *Client) parse(ctx context.Context, schema sr.Schema, maxBytes int) (*format.Schema, error) {
-	r := resolver{registry: c.registry, sources: map[sr.SubjectVersion]*format.Source{}, maxBytes: maxBytes}
+func (c *Client) parse(ctx context.Context, schema *registered, maxBytes int) (*format.Schema, error) {
+	r := resolver{client: c, sources: map[sr.SubjectVersion]*format.Source{}, maxBytes: maxBytes}
 	var src format.Source
 	if err := r.resolve(sr.WithParams(ctx, sr.ShowDeleted), schema, &src); err != nil {
 		return nil, err
@@ -133,26 +133,31 @@ func (c *Client) parse(ctx context.Context, schema sr.Schema, maxBytes int) (*fo
 
 // resolver fetches each transitive reference of one schema once.
 type resolver struct {
-	registry *sr.Client
+	client   *Client
 	sources  map[sr.SubjectVersion]*format.Source
 	bytes    int
 	maxBytes int
 }
 
-func (r *resolver) resolve(ctx context.Context, schema sr.Schema, into *format.Source) error {
-	if r.bytes += len(schema.Schema); r.bytes > r.maxBytes || len(r.sources) > format.MaxReferences {
+func (r *resolver) resolve(ctx context.Context, schema *registered, into *format.Source) error {
+	text := schema.Schema.Schema
+	r.bytes += len(text)
+	if r.bytes > r.maxBytes || len(r.sources) > format.MaxReferences {
 		return fmt.Errorf("the schema and its references exceed %d schemas or %d bytes", format.MaxReferences, r.maxBytes)
 	}
-	into.Type, into.Text = format.Type(schema.Type.String()), schema.Schema
+	into.Type, into.Text = format.Type(schema.Type.String()), text
 	for _, ref := range schema.References {
+		if contextPrefix(ref.Subject) == "" {
+			ref.Subject = schema.context + ref.Subject
+		}
 		key := sr.SubjectVersion{Subject: ref.Subject, Version: ref.Version}
 		if r.sources[key] == nil {
 			r.sources[key] = new(format.Source)
-			fetched, err := r.registry.SchemaByVersion(ctx, ref.Subject, ref.Version)
+			fetched, err := r.client.getVersion(ctx, ref.Subject, ref.Version)
 			if err != nil {
-				return fmt.Errorf("reference to subject %q version %d: %w", ref.Subject, ref.Version, requestError(err))
+				return fmt.Errorf("reference to subject %q version %d: %w", ref.Subject, ref.Version, err)
 			}
-			if err := r.resolve(ctx, fetched.Schema, r.sources[key]); err != nil {
+			if err := r.resolve(ctx, fetched, r.sources[key]); err != nil {
 				return err
 			}
 		}

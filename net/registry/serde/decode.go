@@ -35,10 +35,17 @@ type Decoded struct {
 	Type string // AVRO, PROTOBUF or JSON
 	ID   int    // 0 if the record names its schema by GUID
 	GUID string // empty if the record names its schema by id
+
+	// Message and OtherMessage are set only if a Protobuf record fits two message types, because
+	// clients number nested types in two ways. JSON holds Message, as Java's deserializer reads it.
+	Message, OtherMessage string
 }
 
 // DecodeOptions control DecodeWith.
 type DecodeOptions struct {
+	// Subject is the record's TOPIC-key or TOPIC-value, which selects the context of its schema. If the
+	// subject is empty or lacks the schema, the context is that of the registry's URL.
+	Subject string
 	// LogicalTypes is how decimals, dates, times and UUIDs are written: "text" for 12.34 and
 	// "2026-01-31", or "raw", the default, for their underlying types.
 	LogicalTypes string
@@ -63,7 +70,7 @@ func (c *Client) DecodeWith(ctx context.Context, data, header []byte, opts Decod
 	if len(header) > 0 {
 		data = slices.Concat(header, data)
 	}
-	var key schemaKey
+	key := schemaKey{subject: opts.Subject}
 	switch {
 	case len(data) >= 5 && data[0] == magicID:
 		id := binary.BigEndian.Uint32(data[1:])
@@ -81,8 +88,10 @@ func (c *Client) DecodeWith(ctx context.Context, data, header []byte, opts Decod
 	if err != nil {
 		return Decoded{}, fmt.Errorf("%v: %w", key, err)
 	}
-	document, err := schema.DecodeWith(data, format.DecodeOptions{
+	decoded := Decoded{Type: string(schema.Type()), ID: key.id, GUID: key.guid}
+	decoded.JSON, err = schema.Decode(data, format.DecodeOptions{
 		LogicalTypes: format.LogicalTypes(opts.LogicalTypes), BareUnions: opts.BareUnions, MaxMemory: opts.MaxMemory,
+		OnAmbiguity: func(chosen, other string) { decoded.Message, decoded.OtherMessage = chosen, other },
 	})
 	if errors.Is(err, format.ErrValueTooLarge) {
 		return Decoded{}, err
@@ -90,7 +99,7 @@ func (c *Client) DecodeWith(ctx context.Context, data, header []byte, opts Decod
 	if err != nil {
 		return Decoded{}, fmt.Errorf("the data does not match %v: %w", key, err)
 	}
-	return Decoded{JSON: document, Type: string(schema.Type()), ID: key.id, GUID: key.guid}, nil
+	return decoded, nil
 }
 
 func (k schemaKey) String() string {
@@ -113,16 +122,18 @@ func (c *Client) schema(ctx context.Context, key schemaKey, maxBytes int) (*form
 }
 
 func (c *Client) fetch(ctx context.Context, key schemaKey, maxBytes int) (*format.Schema, error) {
-	path := []any{"schemas", "ids", key.id}
+	var found *registered
+	var err error
 	if key.guid != "" {
-		path = []any{"schemas", "guids", key.guid}
+		found, err = c.getByGUID(ctx, key.guid, key.subject)
+	} else {
+		found, err = c.getByID(ctx, key.id, key.subject)
 	}
-	found, err := c.get(ctx, path...)
 	if err != nil {
 		return nil, err
 	}
 	if found.transformsPayload() { // ciphertext can pass for a value
 		return nil, errors.New("the schema has encoding rules, such as for encryption, which are not supported")
 	}
-	return c.parse(ctx, found.Schema, maxBytes)
+	return c.parse(ctx, found, maxBytes)
 }

@@ -13,7 +13,7 @@ import (
 // Selector names the schema to encode with: by ID if that is set, and otherwise by Subject.
 type Selector struct {
 	ID      int
-	Subject string
+	Subject string // with ID, it selects the context, as in DecodeOptions
 	Version int    // of Subject; 0 means the latest
 	Message string // a Protobuf message type; the default is the first of the file
 
@@ -24,8 +24,9 @@ type Selector struct {
 
 // Encoder converts JSON to the wire format of one schema. It is safe for concurrent use.
 type Encoder struct {
-	id     int
-	encode format.EncodeFunc
+	id      int
+	subject string // as the registry names it; empty if the schema was selected by id
+	encode  format.EncodeFunc
 }
 
 // Encoder fetches a schema, and returns its encoder.
@@ -43,13 +44,14 @@ func (c *Client) Encoder(ctx context.Context, sel Selector) (*Encoder, error) {
 }
 
 func (c *Client) newEncoder(ctx context.Context, sel Selector) (*Encoder, error) {
-	path := []any{"subjects", sel.Subject, "versions", "latest"}
+	e := &Encoder{id: sel.ID}
+	var found *registered
+	var err error
 	if sel.ID != 0 {
-		path = []any{"schemas", "ids", sel.ID}
-	} else if sel.Version != 0 && sel.Version != -1 {
-		path = []any{"subjects", sel.Subject, "versions", sel.Version}
+		found, err = c.getByID(ctx, sel.ID, sel.Subject)
+	} else {
+		found, err = c.getVersion(ctx, sel.Subject, cmp.Or(sel.Version, -1))
 	}
-	found, err := c.get(ctx, path...)
 	if err != nil {
 		return nil, err
 	}
@@ -57,15 +59,18 @@ func (c *Client) newEncoder(ctx context.Context, sel Selector) (*Encoder, error)
 	if len(found.RuleSet.Domain) > 0 || found.transformsPayload() {
 		return nil, errors.New("the schema has data contract rules, such as for encryption, which are not supported")
 	}
-	schema, err := c.parse(ctx, found.Schema, maxResponseBytes)
+	schema, err := c.parse(ctx, found, maxResponseBytes)
 	if err != nil {
 		return nil, err
 	}
-	encode, err := schema.EncoderWith(sel.Message, format.LogicalTypes(sel.LogicalTypes))
+	e.encode, err = schema.Encoder(sel.Message, format.LogicalTypes(sel.LogicalTypes))
 	if err != nil {
 		return nil, err
 	}
-	return &Encoder{cmp.Or(sel.ID, found.ID), encode}, nil
+	if sel.ID == 0 {
+		e.id, e.subject = found.ID, found.Subject
+	}
+	return e, nil
 }
 
 // Encode validates a JSON document, and returns it in the wire format.

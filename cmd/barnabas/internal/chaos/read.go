@@ -88,7 +88,7 @@ func (r reader) readSide(s *side, ranges []stableRange, add func(*kgo.Record, po
 func (r reader) readRecord(scanned *batches.Record, at position, add func(*kgo.Record, position) error) error {
 	decoded, err := decode(scanned)
 	if err == nil && r.schemas != nil {
-		err = decodeSchemas(r.session.Ctx, r.schemas, decoded)
+		err = decodeSchemas(r.session.Ctx, r.schemas, at.topic, decoded)
 	}
 	if err != nil {
 		return err

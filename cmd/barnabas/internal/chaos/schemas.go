@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
@@ -48,6 +49,11 @@ func (r *seedRun) loadEncoders() (encoders, error) {
 		return nil, nil
 	}
 	subjects, err := r.schemas.Registry().Subjects(r.ctx)
+	for i, subject := range subjects {
+		if rest, hasContext := strings.CutPrefix(subject, ":."); hasContext { // the registry searches all contexts
+			_, subjects[i], _ = strings.Cut(rest, ":")
+		}
+	}
 	all := encoders{}
 	for _, topic := range r.inputs {
 		for _, subject := range []string{topic + "-key", topic + "-value"} {
@@ -76,12 +82,16 @@ func (e encoders) encode(r *kgo.Record) error {
 
 // decodeSchemas converts a key and a value that are in a registry's wire format to JSON. A string
 // loses its quotes, so that it matches the same text without a schema.
-func decodeSchemas(ctx context.Context, schemas *serde.Client, r *kgo.Record) error {
+func decodeSchemas(ctx context.Context, schemas *serde.Client, topic string, r *kgo.Record) error {
 	for header, data := range map[string]*[]byte{serde.KeyHeader: &r.Key, serde.ValueHeader: &r.Value} {
 		if *data == nil {
 			continue
 		}
-		decoded, err := schemas.Decode(ctx, *data, lastHeader(r, header))
+		subject := topic + "-value"
+		if header == serde.KeyHeader {
+			subject = topic + "-key"
+		}
+		decoded, err := schemas.DecodeWith(ctx, *data, lastHeader(r, header), serde.DecodeOptions{Subject: subject})
 		isBinaryKey := header == serde.KeyHeader && !errors.Is(err, serde.ErrUnavailable) // an integer also starts with a zero
 		switch {
 		case err == nil:

@@ -152,7 +152,7 @@ func (b *browser) scanRange(
 func (b *browser) readRange(id partitionID, low, high int64, n int, deadline time.Time) (records []recordView, end int64, err error) {
 	end, err = b.scanRange(id, low, high, n, browseFetchBytes, deadline, func(r *batches.Record, isUnstable bool) {
 		b.record.read(r, maxFieldBytes, nil)
-		b.decodeRecord()
+		b.decodeRecord(id.topic)
 		records = append(records, b.record.view(id.index, r, isUnstable, b.console.limits.shownBytes))
 	})
 	return records, end, err

@@ -7,6 +7,7 @@ import (
 	"net/http"
 	"slices"
 	"strconv"
+	"strings"
 
 	"github.com/twmb/franz-go/pkg/sr"
 
@@ -15,12 +16,12 @@ import (
 )
 
 // decodeRecord decodes the key and the value of the record that was read last, if they name a schema.
-func (b *browser) decodeRecord() {
-	b.decode(&b.record.key, b.record.keySchema, false)
-	b.decode(&b.record.value, b.record.valueSchema, false)
+func (b *browser) decodeRecord(topic string) {
+	b.decode(&b.record.key, topic+"-key", b.record.keySchema, false)
+	b.decode(&b.record.value, topic+"-value", b.record.valueSchema, false)
 }
 
-func (b *browser) decode(f *field, header []byte, bareUnions bool) {
+func (b *browser) decode(f *field, subject string, header []byte, bareUnions bool) {
 	registry := b.console.options.Registry
 	if registry == nil || b.isRegistryDown || f.data == nil || len(header) == 0 && schemaID(f.data) == 0 {
 		return
@@ -32,7 +33,7 @@ func (b *browser) decode(f *field, header []byte, bareUnions bool) {
 	ctx, cancel := context.WithTimeout(b.console.brokers.ctx, probeTimeout)
 	defer cancel()
 	f.decoded, f.decodeErr = registry.DecodeWith(ctx, f.data, header, serde.DecodeOptions{
-		LogicalTypes: b.logicalTypes, BareUnions: bareUnions, MaxMemory: b.console.limits.decodeBytes,
+		Subject: subject, LogicalTypes: b.logicalTypes, BareUnions: bareUnions, MaxMemory: b.console.limits.decodeBytes,
 	})
 	if b.isRegistryDown = errors.Is(f.decodeErr, serde.ErrUnavailable); b.isRegistryDown {
 		b.warnings.addf("records are not decoded: %v", f.decodeErr)
@@ -82,6 +83,18 @@ type subjectView struct {
 	References    []sr.SchemaReference `json:"references"`
 }
 
+// qualifyReferences adds a subject's context to those of its references that name none, so that their
+// links stay in that context.
+func qualifyReferences(subject string, references []sr.SchemaReference) {
+	rest, hasContext := strings.CutPrefix(subject, ":.")
+	name, _, _ := strings.Cut(rest, ":")
+	for i, r := range references {
+		if hasContext && !strings.HasPrefix(r.Subject, ":.") {
+			references[i].Subject = ":." + name + ":" + r.Subject
+		}
+	}
+}
+
 // describeSubject returns the version in the query, or else the latest.
 func describeSubject(ctx context.Context, registry *sr.Client, r *http.Request) (any, error) {
 	name, word := r.URL.Query().Get("name"), r.URL.Query().Get("version")
@@ -99,6 +112,7 @@ func describeSubject(ctx context.Context, registry *sr.Client, r *http.Request) 
 	if err != nil {
 		return nil, err
 	}
+	qualifyReferences(s.Subject, s.References)
 	v := subjectView{true, versions, "", s.Version, s.ID, s.Type.String(), s.Schema.Schema, s.References}
 	if results := registry.Compatibility(sr.WithParams(ctx, sr.DefaultToGlobal), name); len(results) == 1 && results[0].Err == nil {
 		v.Compatibility = results[0].Level.String()

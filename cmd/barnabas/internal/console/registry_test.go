@@ -80,6 +80,7 @@ func TestSchemaRegistry(t *testing.T) {
 		}
 	}
 	f.expectError("subject?name=missing", "", "HTTP 404")
+	checkSchemaContexts(t, f, schemas.Registry())
 
 	server.Close()
 	produce(1000, "while the registry is down")
@@ -87,5 +88,38 @@ func TestSchemaRegistry(t *testing.T) {
 	var page recordsView
 	if r := f.call("records?name=typed", "", &page); len(page.Records) != 7 || !strings.Contains(fmt.Sprint(r.Warnings), "not decoded") {
 		t.Errorf("while the registry is down: got %d records and warnings %q", len(page.Records), r.Warnings)
+	}
+}
+
+// checkSchemaContexts expects that the default context has other schemas with the ids 1 and 2.
+func checkSchemaContexts(t *testing.T, f *fixture, schemas *sr.Client) {
+	_, err := schemas.RegisterSchema(t.Context(), ":.dev:city", sr.Schema{
+		Schema: `{"type":"record","name":"City","fields":[{"name":"city","type":"string"}]}`,
+	}, -1, -1)
+	f.must(err)
+	_, err = schemas.RegisterSchema(t.Context(), ":.dev:trips-value", sr.Schema{
+		Schema:     `{"type":"record","name":"Trip","fields":[{"name":"to","type":"City"},{"name":"km","type":["null","int"]}]}`,
+		References: []sr.SchemaReference{{Name: "City", Subject: "city", Version: 1}},
+	}, -1, -1)
+	f.must(err)
+	f.must(schemas.SetCompatibility(t.Context(), sr.SetCompatibility{Level: sr.CompatFull}, ":.dev:")[0].Err)
+	f.createTopic("trips", 1)
+	f.must(f.client().ProduceSync(t.Context(), &kgo.Record{Topic: "trips", Value: []byte("\x00\x00\x00\x00\x02\x06Ulm\x00")}).FirstErr())
+
+	const want = `{"to":{"city":"Ulm"},"km":null}`
+	if got := await[recordsView](f, "records?name=trips", nil).Records[0].Value; got.Text != want {
+		t.Errorf("record in a context: got %+v, want %s", got, want)
+	}
+	for query, want := range map[string]int{"to.city": 1, "name": 0} {
+		if found, _ := f.search("name=trips&in=json&text=Ulm&field=" + query); len(found.Records) != want {
+			t.Errorf("matches in the field %s: got %d, want %d", query, len(found.Records), want)
+		}
+	}
+	if v := await[subjectsView](f, "subjects", nil); !slices.Contains(v.Subjects, ":.dev:trips-value") {
+		t.Errorf("subjects: got %+v", v)
+	}
+	v := await[subjectView](f, "subject?name=:.dev:trips-value", nil)
+	if v.ID != 2 || v.Compatibility != "FULL" || v.References[0].Subject != ":.dev:city" {
+		t.Errorf("subject in a context: got %+v", v)
 	}
 }

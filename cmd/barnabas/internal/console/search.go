@@ -128,13 +128,14 @@ func (s *searcher) examine(id partitionID, r *batches.Record, isUnstable bool) {
 	if max(record.key.size, record.value.size) > limit {
 		s.warnings.addf("only the first %d MiB of a key or value are searched, and %v has larger ones", limit>>20, id)
 	}
-	if s.decodeRecord(); record.value.decodeErr != nil && !s.isRegistryDown {
+	s.decodeRecord(id.topic)
+	if record.value.decodeErr != nil && !s.isRegistryDown {
 		s.warnings.add("some values name a schema but could not be decoded, so their stored bytes were searched")
 	}
 	isValueMatch, excerpt := s.matcher.matchesValue(&record.value)
 	if !isValueMatch && s.matcher.scope == inJSON && s.matcher.name != "" && record.value.decoded.Type == "AVRO" {
 		bare := record.value // a path may omit the types that wrap the values of unions
-		s.decode(&bare, record.valueSchema, true)
+		s.decode(&bare, id.topic+"-value", record.valueSchema, true)
 		isValueMatch, _ = s.matcher.matchesValue(&bare)
 	}
 	if r.IsValid() && (isMatch || isValueMatch || s.matcher.matchesKey(&record.key)) {

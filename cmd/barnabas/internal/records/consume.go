@@ -198,7 +198,7 @@ func consume(p *cli.Program, f consumeFlags, topics []string) int {
 	}
 	var decoder *recordDecoder
 	if f.registryURL != "" {
-		decoder = &recordDecoder{keys: f.decode != "value", values: f.decode != "key"}
+		decoder = &recordDecoder{keys: f.decode != "value", values: f.decode != "key", hasWarned: map[topicSchema]bool{}}
 		if decoder.registry, err = f.OpenSchemaRegistry(f.registryURL); err != nil {
 			return p.FailUsage(consumePath, err)
 		}

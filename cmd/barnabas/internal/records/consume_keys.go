@@ -18,11 +18,11 @@ import (
 type keyClassifier struct {
 	registry        *sr.Client
 	lacksKeySubject map[string]bool // by topic
-	isValueSchema   map[int]bool    // by id
+	isValueSchema   map[topicSchema]bool
 }
 
 func newKeyClassifier(registry *serde.Client) *keyClassifier {
-	return &keyClassifier{registry.Registry(), map[string]bool{}, map[int]bool{}}
+	return &keyClassifier{registry.Registry(), map[string]bool{}, map[topicSchema]bool{}}
 }
 
 // longBytes is the size of a key of Java's LongSerializer. Keys from 2^24 on start with the id 1,
@@ -37,21 +37,32 @@ func (k *keyClassifier) isPlain(ctx context.Context, r *kgo.Record, result serde
 	case errors.Is(err, serde.ErrUnavailable), lastHeader(r, serde.KeyHeader) != nil:
 		return false
 	case err == nil:
-		return len(r.Key) == longBytes && k.hasOnlyValueSubjects(ctx, result.ID)
+		return len(r.Key) == longBytes && k.hasOnlyValueSubjects(ctx, topicSchema{topic: r.Topic, id: result.ID})
 	}
 	if _, isKnown := k.lacksKeySubject[r.Topic]; !isKnown {
 		_, err := k.registry.SubjectVersions(sr.WithParams(ctx, sr.ShowDeleted), r.Topic+"-key")
-		response, ok := errors.AsType[*sr.ResponseError](err)
-		k.lacksKeySubject[r.Topic] = ok && response.StatusCode == http.StatusNotFound
+		if isNotFound(err) { // only a request for one version searches the other contexts
+			_, err = k.registry.SchemaByVersion(ctx, r.Topic+"-key", -1)
+		}
+		k.lacksKeySubject[r.Topic] = isNotFound(err)
 	}
 	return k.lacksKeySubject[r.Topic]
 }
 
-func (k *keyClassifier) hasOnlyValueSubjects(ctx context.Context, id int) bool {
-	if _, isKnown := k.isValueSchema[id]; !isKnown {
-		subjects, err := k.registry.SubjectsByID(sr.WithParams(ctx, sr.ShowDeleted), id)
+func isNotFound(err error) bool {
+	response, ok := errors.AsType[*sr.ResponseError](err)
+	return ok && response.StatusCode == http.StatusNotFound
+}
+
+func (k *keyClassifier) hasOnlyValueSubjects(ctx context.Context, schema topicSchema) bool {
+	if _, isKnown := k.isValueSchema[schema]; !isKnown {
+		ctx = sr.WithParams(ctx, sr.ShowDeleted)
+		subjects, err := k.registry.SubjectsByID(sr.WithParams(ctx, sr.Subject(schema.topic+"-key")), schema.id)
+		if len(subjects) == 0 { // some registries require that the subject has the id
+			subjects, err = k.registry.SubjectsByID(ctx, schema.id)
+		}
 		mayBeForKeys := func(subject string) bool { return !strings.HasSuffix(subject, "-value") }
-		k.isValueSchema[id] = err == nil && len(subjects) > 0 && !slices.ContainsFunc(subjects, mayBeForKeys)
+		k.isValueSchema[schema] = err == nil && len(subjects) > 0 && !slices.ContainsFunc(subjects, mayBeForKeys)
 	}
-	return k.isValueSchema[id]
+	return k.isValueSchema[schema]
 }

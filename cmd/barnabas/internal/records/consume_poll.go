@@ -104,7 +104,7 @@ func (c *consumer) printRecord(r *kgo.Record) (isConsumed, last bool) {
 	c.idle = 0
 	if c.decoder != nil && !r.Attrs.IsControl() {
 		var err error
-		if r, err = c.decoder.decode(c.Ctx, r, c.reportUndecodable); err != nil {
+		if r, err = c.decoder.decode(c.Ctx, r, c.reportDecodeProblem); err != nil {
 			if c.Ctx.Err() == nil { // an interrupt is not an error
 				c.registryErr = err
 			}

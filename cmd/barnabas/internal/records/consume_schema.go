@@ -15,8 +15,16 @@ type recordDecoder struct {
 	registry     *serde.Client
 	options      serde.DecodeOptions
 	classifier   *keyClassifier
-	keys, values bool // which fields to decode
-	failed       int  // the number of reported records
+	keys, values bool                 // which fields to decode
+	failed       int                  // the number of reported records
+	hasWarned    map[topicSchema]bool // of an ambiguous message type
+}
+
+// topicSchema identifies a schema. The same id may name another schema in another topic's context.
+type topicSchema struct {
+	topic string
+	id    int
+	guid  string
 }
 
 // decode returns a copy of r with decoded fields. A field that cannot be decoded is reported, and
@@ -35,12 +43,15 @@ func (d *recordDecoder) decode(ctx context.Context, r *kgo.Record, report func(p
 		if !f.isWanted || *f.data == nil {
 			continue
 		}
-		result, err := d.registry.DecodeWith(ctx, *f.data, lastHeader(r, f.header), d.options)
+		options := d.options
+		options.Subject = r.Topic + "-" + f.name
+		result, err := d.registry.DecodeWith(ctx, *f.data, lastHeader(r, f.header), options)
 		if f.mayBePlain && d.classifier.isPlain(ctx, r, result, err) {
 			continue
 		}
 		if err == nil {
 			*f.data = result.JSON
+			d.warnIfAmbiguous(r, f.name, result, report)
 			continue
 		}
 		problem := fmt.Sprintf("%s[%d]@%d: cannot decode the %s: %s", r.Topic, r.Partition, r.Offset, f.name, printable(err))
@@ -56,6 +67,18 @@ func (d *recordDecoder) decode(ctx context.Context, r *kgo.Record, report func(p
 	return &decoded, nil
 }
 
+// warnIfAmbiguous reports the first record of each schema that fits two Protobuf message types.
+func (d *recordDecoder) warnIfAmbiguous(r *kgo.Record, field string, result serde.Decoded, report func(string)) {
+	schema := topicSchema{r.Topic, result.ID, result.GUID}
+	if result.OtherMessage == "" || d.hasWarned[schema] {
+		return
+	}
+	d.hasWarned[schema] = true
+	report(fmt.Sprintf("warning: %s[%d]@%d: the %s was decoded as %s, but also fits %s, which a serializer other than "+
+		"Java's may have meant; later records of this schema are not reported",
+		r.Topic, r.Partition, r.Offset, field, result.Message, result.OtherMessage))
+}
+
 func lastHeader(r *kgo.Record, name string) (value []byte) {
 	for _, h := range r.Headers {
 		if h.Key == name {
@@ -65,8 +88,8 @@ func lastHeader(r *kgo.Record, name string) (value []byte) {
 	return value
 }
 
-// reportUndecodable prints a problem to stderr, after the records that precede it.
-func (c *consumer) reportUndecodable(problem string) {
+// reportDecodeProblem prints a problem to stderr, after the records that precede it.
+func (c *consumer) reportDecodeProblem(problem string) {
 	c.progress.Clear()
 	c.out.Flush()
 	c.p.Logf("%s: %s", consumePath, problem)

@@ -216,7 +216,7 @@ func produce(p *cli.Program, f ProduceFlags, topic string) int {
 		return p.Fail(producePath, err)
 	}
 	defer s.Close()
-	if err := f.encoder.fetchSchemas(s.Ctx, registry); err != nil {
+	if err := f.encoder.fetchSchemas(s.Ctx, p, registry); err != nil {
 		return p.Fail(producePath, err)
 	}
 	producer, err := newSender(&f, s, topic, options)

@@ -25,6 +25,7 @@ type recordEncoder struct {
 type fieldEncoder struct {
 	name, header    string
 	schema, message string          // the flags
+	topicSubject    string          // the subject that consumers send with the id
 	selector        *serde.Selector // nil if the field is not encoded
 	encoder         *serde.Encoder
 }
@@ -63,6 +64,7 @@ func (f *fieldEncoder) parseFlags(topic string) error {
 		}
 		return nil
 	}
+	f.topicSubject = topic + "-" + f.name
 	f.selector = &serde.Selector{Subject: f.schema, Message: f.message}
 	colon := strings.LastIndexByte(f.schema, ':')
 	suffix := f.schema[colon+1:]
@@ -70,12 +72,12 @@ func (f *fieldEncoder) parseFlags(topic string) error {
 	isNumber := err == nil || errors.Is(err, strconv.ErrRange)
 	switch {
 	case f.schema == "topic":
-		f.selector.Subject = topic + "-" + f.name
+		f.selector.Subject = f.topicSubject
 	case f.schema == "" || isNumber && (err != nil || number < 1 || colon == 0):
 		return cli.Usagef("--%s-schema %q: want none, topic, an id or SUBJECT[:VERSION]; ids and versions start at 1",
 			f.name, f.schema)
 	case isNumber && colon < 0:
-		f.selector.ID = int(number)
+		f.selector.ID, f.selector.Subject = int(number), f.topicSubject
 	case colon > 0 && (isNumber || suffix == "latest"):
 		f.selector.Subject, f.selector.Version = f.schema[:colon], int(number)
 	}
@@ -83,7 +85,7 @@ func (f *fieldEncoder) parseFlags(topic string) error {
 }
 
 // fetchSchemas prepares the encoders. All records of a run get the same version.
-func (e *recordEncoder) fetchSchemas(ctx context.Context, registry *serde.Client) (err error) {
+func (e *recordEncoder) fetchSchemas(ctx context.Context, p *cli.Program, registry *serde.Client) (err error) {
 	for _, f := range []*fieldEncoder{&e.key, &e.value} {
 		if f.selector == nil {
 			continue
@@ -91,6 +93,9 @@ func (e *recordEncoder) fetchSchemas(ctx context.Context, registry *serde.Client
 		f.selector.LogicalTypes = e.logicalTypes
 		if f.encoder, err = registry.Encoder(ctx, *f.selector); err != nil {
 			return fmt.Errorf("%s schema: %w", f.name, err)
+		}
+		if warning := registry.ContextWarning(ctx, f.encoder, f.topicSubject); warning != "" {
+			p.Logf("%s: warning: %s", producePath, warning)
 		}
 	}
 	return nil

@@ -226,14 +226,13 @@ func TestAvroReadersReadWriterData(t *testing.T) {
 			return false
 		}
 		payload := mustEncode(t, writer, "", document)
-		if got, err := writer.Decode(payload); string(got) != document {
+		if got, err := writer.Decode(payload, DecodeOptions{}); string(got) != document {
 			t.Fatalf("%s: got %s and error %v, want %s", writer.Text(false), got, err, document)
 		}
 		if root.kind == "bytes" || writer.Identity(false) == reader.Identity(false) || Incompatibilities(reader, writer) != nil {
 			return false
 		}
-		plain := avroPrinter{omitProperties: true} // the library also compares logical types
-		w, r := avro.MustParse(plain.print(root, nil)), avro.MustParse(plain.print(reader.parsed.(*avroSchema).root, nil))
+		w, r := librarySchema(t, writer, true), librarySchema(t, reader, true) // the library also compares logical types
 		resolved, err := avro.Resolve(w, r)
 		if err == nil {
 			_, err = resolved.Decode(payload, new(any))

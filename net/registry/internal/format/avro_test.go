@@ -87,7 +87,7 @@ func TestAvroLenient(t *testing.T) {
 		if err != nil || s.Text(false) != c.text {
 			t.Fatalf("%s: lenient parsing fails, or changes the text: %v", c.text, err)
 		}
-		if got, err := s.Decode(mustEncode(t, s, "", c.document)); string(got) != c.document {
+		if got, err := s.Decode(mustEncode(t, s, "", c.document), DecodeOptions{}); string(got) != c.document {
 			t.Errorf("%s: got %s and error %v, want %s", c.text, got, err, c.document)
 		}
 	}
@@ -175,13 +175,13 @@ func TestAvroData(t *testing.T) {
 		if c.out == "" {
 			c.out = c.in
 		}
-		if got, err := s.Decode([]byte(c.payload)); string(got) != c.out {
+		if got, err := s.Decode([]byte(c.payload), DecodeOptions{}); string(got) != c.out {
 			t.Errorf("%s: got %s and error %v, want %s", c.schema, got, err, c.out)
 		}
 	}
 	// A negative count is followed by the block's size.
 	blocks := mustParse(t, avroSource(`{"type":"map","values":"int"}`))
-	if got, err := blocks.Decode([]byte("\x01\x06\x02b\x02\x02\x02a\x04\x00")); string(got) != `{"b":1,"a":2}` {
+	if got, err := blocks.Decode([]byte("\x01\x06\x02b\x02\x02\x02a\x04\x00"), DecodeOptions{}); string(got) != `{"b":1,"a":2}` {
 		t.Errorf("blocks: got %s and error %v", got, err)
 	}
 }
@@ -195,10 +195,10 @@ func TestAvroBadData(t *testing.T) {
 		{`"int"`, "\xff\xff\xff\xff\xff\x01", "out of range"},
 		{`["null","int"]`, "\x04", "union index 2"},
 	} {
-		_, err := mustParse(t, avroSource(c.schema)).Decode([]byte(c.payload))
+		_, err := mustParse(t, avroSource(c.schema)).Decode([]byte(c.payload), DecodeOptions{})
 		wantError(t, c.schema, err, c.want)
 	}
-	encode, err := mustParse(t, avroSource(avroRecord(`{"name":"count","type":"int"}`))).Encoder("")
+	encode, err := mustParse(t, avroSource(avroRecord(`{"name":"count","type":"int"}`))).Encoder("", "")
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -19,10 +19,9 @@ func (t *avroType) definition() string {
 
 // avroPrinter converts types back to JSON values.
 type avroPrinter struct {
-	normalize                                 bool // write full names, and sort properties and aliases
-	respellNumbers                            bool // only with normalize
-	omitProperties, omitAliases, omitDefaults bool
-	define                                    func(*avroType) bool // whether this occurrence of a named type is its definition
+	normalize      bool                 // write full names, and sort properties and aliases
+	respellNumbers bool                 // only with normalize
+	define         func(*avroType) bool // whether this occurrence of a named type is its definition
 }
 
 // print defines each named type where it first occurs, unless it is imported.
@@ -118,7 +117,7 @@ func (p avroPrinter) fieldJSON(f *avroField, space string) *object {
 	if f.doc != nil {
 		o.set("doc", f.doc)
 	}
-	if f.hasDefault && !p.omitDefaults {
+	if f.hasDefault {
 		o.set("default", p.value(f.defaultValue, f.typ.kind == "float" || f.typ.kind == "double"))
 	}
 	if f.order != "ascending" {
@@ -133,13 +132,13 @@ func (p avroPrinter) addAliases(o *object, aliases []string) {
 	if p.normalize {
 		aliases = slices.Sorted(slices.Values(aliases))
 	}
-	if len(aliases) > 0 && !p.omitAliases {
+	if len(aliases) > 0 {
 		o.set("aliases", jsonStrings(aliases))
 	}
 }
 
 func (p avroPrinter) addProperties(o, properties *object) {
-	if properties == nil || p.omitProperties {
+	if properties == nil {
 		return
 	}
 	keys := properties.keys

@@ -28,7 +28,7 @@ func temporalSchema(name string) string {
 }
 
 func encodeAs(s *Schema, logical LogicalTypes, document string) ([]byte, error) {
-	encode, err := s.EncoderWith("", logical)
+	encode, err := s.Encoder("", logical)
 	if err != nil {
 		return nil, err
 	}
@@ -94,7 +94,7 @@ func TestAvroStoresWhatTheDocumentStates(t *testing.T) {
 		payload, err := encodeAs(s, "", c.document)
 		if c.wantError != "" {
 			wantError(t, c.document, err, c.wantError)
-		} else if got, _ := s.DecodeWith(payload, DecodeOptions{LogicalTypes: LogicalText}); err != nil || string(got) != c.want {
+		} else if got, _ := s.Decode(payload, DecodeOptions{LogicalTypes: LogicalText}); err != nil || string(got) != c.want {
 			t.Errorf("%s as %s: got %s and error %v, want %s", c.document, c.schema, got, err, c.want)
 		}
 	}
@@ -108,7 +108,7 @@ func TestAvroStoresWhatTheDocumentStates(t *testing.T) {
 func TestDecimalBytesThatResembleNumbers(t *testing.T) {
 	s := mustParse(t, avroSource(priceType))
 	for _, payload := range []string{"5", "-1", "1.5", "1e3", "$1"} {
-		document, _ := s.Decode([]byte(payload))
+		document, _ := s.Decode([]byte(payload), DecodeOptions{})
 		if got := mustEncode(t, s, "", string(document)); string(got) != payload {
 			t.Errorf("%s: got %q, want %q", document, got, payload)
 		}
@@ -186,7 +186,7 @@ func (s avroSample) check(t failer, binary []byte, spellings map[LogicalTypes]st
 	if s.root.kind == "bytes" { // without its length
 		binary = binary[1:]
 	}
-	if got, err := s.Decode(binary); string(got) != s.document {
+	if got, err := s.Decode(binary, DecodeOptions{}); string(got) != s.document {
 		t.Fatalf("%s: got %s and error %v, want %s", s.Text(false), got, err, s.document)
 	}
 	wantBinary := func(logical LogicalTypes, document string) {
@@ -195,7 +195,7 @@ func (s avroSample) check(t failer, binary []byte, spellings map[LogicalTypes]st
 		}
 	}
 	for _, logical := range []LogicalTypes{LogicalRaw, LogicalText} {
-		document, _ := s.DecodeWith(binary, DecodeOptions{LogicalTypes: logical})
+		document, _ := s.Decode(binary, DecodeOptions{LogicalTypes: logical})
 		wantBinary("", string(document))
 		wantBinary(logical, string(document))
 	}
@@ -204,13 +204,41 @@ func (s avroSample) check(t failer, binary []byte, spellings map[LogicalTypes]st
 	}
 }
 
+// librarySchema returns a schema for the library, without properties such as logical types. Aliases
+// and defaults are kept only for schema resolution.
+func librarySchema(t failer, s *Schema, isForResolution bool) *avro.Schema {
+	var strip func(*avroType)
+	strip = func(typ *avroType) {
+		typ.properties = nil
+		if !isForResolution {
+			typ.aliases = nil
+		}
+		if typ.element != nil {
+			strip(typ.element)
+		}
+		for _, branch := range typ.branches {
+			strip(branch)
+		}
+	}
+	clone := mustParse(t, avroSource(s.Text(false))).parsed.(*avroSchema)
+	strip(clone.root)
+	for _, f := range clone.fields {
+		strip(f.typ)
+		f.properties = nil
+		if !isForResolution {
+			f.aliases, f.hasDefault = nil, false
+		}
+	}
+	return avro.MustParse(clone.text(false))
+}
+
 func TestAvroRoundTrip(t *testing.T) {
 	forPairs(t, 10, func(t *rapid.T, a, _ genome) bool {
 		s, ok := newAvroSample(a.seed)
 		if !ok {
 			return false
 		}
-		library := avro.MustParse(avroPrinter{omitProperties: true, omitAliases: true, omitDefaults: true}.print(s.root, nil))
+		library := librarySchema(t, s.Schema, false)
 		var value any
 		if err := library.DecodeJSON([]byte(s.document), &value, avro.TaggedUnions()); err != nil {
 			t.Fatal(err)

@@ -15,11 +15,14 @@ const (
 	LogicalText LogicalTypes = "text" // as people write them
 )
 
-// DecodeOptions control DecodeWith.
+// DecodeOptions control Decode.
 type DecodeOptions struct {
 	LogicalTypes LogicalTypes
 	BareUnions   bool // the value of an Avro union does not name its branch
 	MaxMemory    int  // roughly bounds the working memory in bytes; 0 means 1 GiB
+
+	// OnAmbiguity, if set, is called if a Protobuf payload fits both types that its indexes can name.
+	OnAmbiguity func(chosen, other string)
 }
 
 func (o DecodeOptions) memory() int { return cmp.Or(o.MaxMemory, 1<<30) }
@@ -36,14 +39,9 @@ var ErrValueTooLarge = errors.New("the value is too large to decode")
 
 var errDataDepth = fmt.Errorf("the value is nested more than %d levels deep", maxDataDepth)
 
-// Decode is DecodeWith the default options.
-func (s *Schema) Decode(payload []byte) ([]byte, error) {
-	return s.DecodeWith(payload, DecodeOptions{})
-}
-
-// DecodeWith converts a record's payload, which is what follows the schema id in Confluent's wire
+// Decode converts a record's payload, which is what follows the schema id in Confluent's wire
 // format, to one line of JSON. A Protobuf payload starts with the message indexes.
-func (s *Schema) DecodeWith(payload []byte, opts DecodeOptions) (_ []byte, err error) {
+func (s *Schema) Decode(payload []byte, opts DecodeOptions) (_ []byte, err error) {
 	defer recoverAs(&err, fmt.Errorf)
 	return s.parsed.decode(payload, opts)
 }
@@ -51,12 +49,9 @@ func (s *Schema) DecodeWith(payload []byte, opts DecodeOptions) (_ []byte, err e
 // EncodeFunc validates a JSON document, and appends it to dst as a payload that Decode accepts.
 type EncodeFunc func(dst, document []byte) ([]byte, error)
 
-// Encoder is EncoderWith both forms of logical types.
-func (s *Schema) Encoder(message string) (EncodeFunc, error) { return s.EncoderWith(message, "") }
-
-// EncoderWith returns the schema's encoder. For Protobuf, message names the message type, and
+// Encoder returns the schema's encoder. For Protobuf, message names the message type, and
 // defaults to the first of the file. For the other formats it must be empty.
-func (s *Schema) EncoderWith(message string, logical LogicalTypes) (_ EncodeFunc, err error) {
+func (s *Schema) Encoder(message string, logical LogicalTypes) (_ EncodeFunc, err error) {
 	defer recoverAs(&err, fmt.Errorf)
 	if message != "" && s.typ != Protobuf {
 		return nil, fmt.Errorf("a message type applies only to Protobuf, and the schema is %s", s.typ)

@@ -29,7 +29,7 @@ func TestJSONRoundTrip(t *testing.T) {
 		want, _ := json.Marshal(value)
 		spaced, _ := json.MarshalIndent(value, "", " ")
 		payload := mustEncode(t, s, "", string(spaced))
-		if got, err := s.Decode(spaced); string(got) != string(want) || string(payload) != string(want) {
+		if got, err := s.Decode(spaced, DecodeOptions{}); string(got) != string(want) || string(payload) != string(want) {
 			t.Fatalf("got payload %s, decoded %s and error %v, want %s", payload, got, err, want)
 		}
 		if d, err := parseDocument(spaced); d.raw != string(want) {
@@ -76,7 +76,7 @@ func TestDecodingRespectsMaxMemory(t *testing.T) {
 			var before, after runtime.MemStats
 			payload := []byte(c.payload(n))
 			runtime.ReadMemStats(&before)
-			_, err = c.schema.DecodeWith(payload, DecodeOptions{MaxMemory: limit})
+			_, err = c.schema.Decode(payload, DecodeOptions{MaxMemory: limit})
 			runtime.ReadMemStats(&after)
 			if got := after.TotalAlloc - before.TotalAlloc; got > 3*limit {
 				t.Fatalf("%d %s: allocated %d bytes with a limit of %d", n, name, got, limit)

@@ -60,7 +60,7 @@ func TestJSONSchemaHarmlessViolations(t *testing.T) {
 	} {
 		s := mustParse(t, jsonSource(text))
 		mustEncode(t, s, "", `{"title":1}`)
-		encode, _ := s.Encoder("")
+		encode, _ := s.Encoder("", "")
 		if _, err := encode(nil, []byte(`{"title":"x"}`)); err == nil || s.Text(false) != text {
 			t.Errorf("%s: got the text %s, and the error %v for an invalid document", text, s.Text(false), err)
 		}

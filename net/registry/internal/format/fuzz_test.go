@@ -107,12 +107,12 @@ func fuzzFormat(f *testing.F, typ Type) {
 		for _, message := range Incompatibilities(schemas[0], schemas[1]) {
 			failsCleanly(errors.New(message))
 		}
-		if document, err := schemas[0].Decode(data); !failsCleanly(err) && !json.Valid(document) {
+		if document, err := schemas[0].Decode(data, DecodeOptions{}); !failsCleanly(err) && !json.Valid(document) {
 			t.Fatalf("decoded to invalid JSON: %s", document)
 		}
-		if encode, err := schemas[0].Encoder(""); !failsCleanly(err) {
+		if encode, err := schemas[0].Encoder("", ""); !failsCleanly(err) {
 			if payload, err := encode(nil, data); !failsCleanly(err) {
-				if _, err := schemas[0].Decode(payload); err != nil {
+				if _, err := schemas[0].Decode(payload, DecodeOptions{}); err != nil {
 					t.Fatalf("cannot decode what was encoded: %v", err)
 				}
 			}

@@ -38,7 +38,7 @@ func mustParse(t failer, src Source) *Schema {
 
 func mustEncode(t failer, s *Schema, message, document string) []byte {
 	t.Helper()
-	encode, err := s.Encoder(message)
+	encode, err := s.Encoder(message, "")
 	if err != nil {
 		t.Fatalf("%v\n%s", err, s.Text(false))
 	}

@@ -47,7 +47,7 @@ func TestJSONSchemaInvalid(t *testing.T) {
 		}
 		wantVerdict(t, text, s, s, "")
 		wantVerdict(t, text, s, mustParse(t, jsonSource("{}")), undecidable)
-		_, err = s.Encoder("")
+		_, err = s.Encoder("", "")
 		wantError(t, text, err, want)
 	}
 }
@@ -143,7 +143,7 @@ func TestJSONSchemaFailedAssumption(t *testing.T) {
 func TestJSONSchemaData(t *testing.T) {
 	s := mustParse(t, jsonSource(`{"required":["id"],"properties":{"id":{"type":"integer"},"state":{"enum":["new"]},
 		"name":{"pattern":"^(?!admin)\\u0061"},"day":{"format":"date"},"list":{"items":{"minimum":1}}}}`))
-	encode, err := s.Encoder("")
+	encode, err := s.Encoder("", "")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -167,10 +167,10 @@ func TestJSONSchemaData(t *testing.T) {
 	group.Wait()
 	const want = `{"id":12345678901234567890,"name":"ann"}`
 	payload := mustEncode(t, s, "", `{ "id": 12345678901234567890, "name": "ann" }`)
-	if got, err := s.Decode(payload); string(payload) != want || string(got) != want {
+	if got, err := s.Decode(payload, DecodeOptions{}); string(payload) != want || string(got) != want {
 		t.Errorf("got payload %s, decoded %s and error %v", payload, got, err)
 	}
-	_, err = s.Decode([]byte(`{"id":`))
+	_, err = s.Decode([]byte(`{"id":`), DecodeOptions{})
 	wantError(t, "truncated", err, "invalid JSON")
 }
 

@@ -43,7 +43,7 @@ func TestSchemasReadNothing(t *testing.T) {
 			_, err := Parse(src, Options{})
 			wantError(t, src.Text, err, "is not among the references")
 			if s, err := Parse(src, Options{Lenient: true}); err == nil {
-				_, err = s.Encoder("")
+				_, err = s.Encoder("", "")
 				wantError(t, src.Text, err, "is not among the references")
 			}
 		}
@@ -227,7 +227,7 @@ func TestExpensiveData(t *testing.T) {
 		"JSON depth":     {jsonSource("{}"), strings.Repeat("[", 1<<20), "depth"},
 	} {
 		t.Run("decode "+name, func(t *testing.T) {
-			_, err := mustParse(t, c.src).Decode([]byte(c.payload))
+			_, err := mustParse(t, c.src).Decode([]byte(c.payload), DecodeOptions{})
 			wantError(t, name, err, c.want)
 		})
 	}
@@ -245,7 +245,7 @@ func TestExpensiveData(t *testing.T) {
 		"JSON recursion": {jsonSource(`{"allOf":[{"items":{"$ref":"#"}},{"items":{"$ref":"#"}}]}`), nest(100, "[", "", "]"), "too many steps"},
 	} {
 		t.Run("encode "+name, func(t *testing.T) {
-			encode, err := mustParse(t, c.src).Encoder("")
+			encode, err := mustParse(t, c.src).Encoder("", "")
 			if err != nil {
 				t.Fatal(err)
 			}

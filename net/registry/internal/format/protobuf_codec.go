@@ -20,9 +20,14 @@ func (s *protoSchema) decode(payload []byte, opts DecodeOptions) ([]byte, error)
 		return nil, err
 	}
 	descriptor, meter := types[0], s.measure(types[0], payload, opts)
-	if len(types) > 1 && meter.hasMismatch {
-		if other := s.measure(types[1], payload, opts); !other.hasMismatch {
+	if len(types) > 1 {
+		other := s.measure(types[1], payload, opts)
+		switch {
+		case other.hasMismatch:
+		case meter.hasMismatch:
 			descriptor, meter = types[1], other
+		case opts.OnAmbiguity != nil:
+			opts.OnAmbiguity(string(types[0].FullName()), string(types[1].FullName()))
 		}
 	}
 	message, err := meter.unmarshal(descriptor, payload, 0)

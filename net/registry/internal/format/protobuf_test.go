@@ -203,17 +203,17 @@ func TestProtobufData(t *testing.T) {
 		if got := mustEncode(t, s, c.message, c.document); string(got) != c.payload {
 			t.Errorf("%s is encoded as %q, want %q", c.document, got, c.payload)
 		}
-		if got, err := s.Decode([]byte(c.payload)); string(got) != c.document {
+		if got, err := s.Decode([]byte(c.payload), DecodeOptions{}); string(got) != c.document {
 			t.Errorf("got %s and error %v, want %s", got, err, c.document)
 		}
 	}
 	for payload, want := range map[string]string{"": "indexes", "\x02\x04": "indexes", "\x01": "indexes", "\x00\x0a\x05": "wire-format"} {
-		_, err := s.Decode([]byte(payload))
+		_, err := s.Decode([]byte(payload), DecodeOptions{})
 		wantError(t, payload, err, want)
 	}
-	_, err := s.Encoder("Nope")
+	_, err := s.Encoder("Nope", "")
 	wantError(t, "unknown message", err, "only shop.Order, shop.Refund")
-	encode, _ := s.Encoder("")
+	encode, _ := s.Encoder("", "")
 	if _, err = encode(nil, []byte(`{"typo":1}`)); err == nil || err.Error() != `unknown field "typo"` {
 		t.Errorf("got error %v", err)
 	}

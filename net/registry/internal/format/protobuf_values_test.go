@@ -61,7 +61,7 @@ func TestProtobufRoundTrip(t *testing.T) {
 		roundTrip := func(m protoreflect.MessageDescriptor, indexes ...byte) {
 			written, read := randomMessage(r, m, 0), dynamicpb.NewMessage(m)
 			payload, _ := proto.MarshalOptions{}.MarshalAppend(indexes, written)
-			document, err := s.Decode(payload)
+			document, err := s.Decode(payload, DecodeOptions{})
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -97,7 +97,7 @@ func TestProtobufIndexesAfterAMapField(t *testing.T) {
 		{"Python", "\x04\x00\x02\x0a\x01x\x10\x01", `{"id":"x","n":1}`},
 		{"Python", "\x04\x00\x04\x0a\x01x", `{"reason":"x"}`},
 	} {
-		if got, err := s.Decode([]byte(c.payload)); string(got) != c.want {
+		if got, err := s.Decode([]byte(c.payload), DecodeOptions{}); string(got) != c.want {
 			t.Errorf("%s's %q: got %s and error %v, want %s", c.writer, c.payload, got, err, c.want)
 		}
 	}
@@ -124,7 +124,7 @@ func TestProtobufLogicalTypes(t *testing.T) {
 	}
 	for _, document := range forms {
 		for logical, want := range forms {
-			if got, err := s.DecodeWith(mustEncode(t, s, "", document), DecodeOptions{LogicalTypes: logical}); string(got) != want {
+			if got, err := s.Decode(mustEncode(t, s, "", document), DecodeOptions{LogicalTypes: logical}); string(got) != want {
 				t.Errorf("got %s and error %v, want %s", got, err, want)
 			}
 		}

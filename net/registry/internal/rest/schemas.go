@@ -148,7 +148,7 @@ func (r *request) byID(s *state.State, id state.ID) (*state.Schema, []*state.Ver
 	}
 	if !slices.ContainsFunc(versions, r.mayDescribe) &&
 		!slices.ContainsFunc(s.Referrers(state.LiveOrDeleted, versions...), r.mayDescribe) {
-		return nil, nil, state.Errorf(state.Forbidden, "User is denied operation Describe on the subjects of schema %d", id.Number)
+		return nil, nil, state.Errorf(state.Forbidden, state.SchemaDenied+" %d", id.Number)
 	}
 	return schema, versions, nil
 }

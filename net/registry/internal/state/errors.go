@@ -47,6 +47,10 @@ func Errorf(code Code, format string, args ...any) error {
 	return &Error{code, fmt.Sprintf(format, args...)}
 }
 
+// SchemaDenied begins the message for an id whose schema the caller may not read. Package serde tells
+// it from another registry's denial of the request's subject.
+const SchemaDenied = "User is denied operation Describe on the subjects of schema"
+
 var errSchemaNotFound = Errorf(SchemaNotFound, "Schema not found")
 
 func subjectNotFound(subject string) error {
