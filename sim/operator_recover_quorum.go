@@ -210,7 +210,21 @@ func (r *quorumRecovery) recordRebuilt(b *broker, rebuilt *quorum.Survivor) {
 		r.sim.probe("procedure-repeated")
 	}
 	r.Image.End, r.Image.NextProducerID = rebuilt.Image.End, max(r.Image.NextProducerID, rebuilt.Image.NextProducerID)
-	r.sim.checks.RecordRebuiltEpochs(&rebuilt.Image)
+	r.adoptEpochs(rebuilt)
 	r.VoterSet = []raft.Voter{{ID: b.ID, Directory: rebuilt.Directory}}
 	b.DirectoryID, b.formatted = rebuilt.Directory, true
+}
+
+// adoptEpochs gives each committed partition the epochs that it has in the rebuilt metadata.
+func (r *quorumRecovery) adoptEpochs(rebuilt *quorum.Survivor) {
+	for _, t := range rebuilt.Image.Topics.All {
+		for id, p := range t.Partitions.All {
+			if before := r.Image.Partition(t.ID, id); before != nil {
+				after := *before
+				after.LeaderEpoch, after.PartitionEpoch = p.LeaderEpoch, p.PartitionEpoch
+				r.Image.Topic(t.ID).Partitions.Set(id, &after)
+				r.sim.checks.RecordRebuiltPartition(*before, after)
+			}
+		}
+	}
 }
