@@ -10,8 +10,8 @@ import (
 // Check finds every violation that JudgeWindows finds. JudgeWindows finds all violations except
 // those that involve client positions, distant copies or the end of the log.
 func TestCheckAgreesWithWindows(t *testing.T) {
-	if os.Getenv("BARNABAS_TEST_FULL") != "1" {
-		t.Skip("runs only with BARNABAS_TEST_FULL=1")
+	if os.Getenv("TEST_FULL") != "1" {
+		t.Skip("runs only with TEST_FULL=1")
 	}
 	if testing.Short() {
 		t.Skip("-short: thousands of histories that are cross-checked with Porcupine")

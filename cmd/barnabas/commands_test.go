@@ -195,8 +195,8 @@ func TestStrangers(t *testing.T) {
 		for _, words := range []string{"topic list", "topic create x", "consume x", "produce x"} {
 			test := func(t *testing.T) {
 				if name == "timed out" { // waits for the client's timeout
-					if os.Getenv("BARNABAS_TEST_FULL") != "1" {
-						t.Skip("runs only with BARNABAS_TEST_FULL=1")
+					if os.Getenv("TEST_FULL") != "1" {
+						t.Skip("runs only with TEST_FULL=1")
 					}
 				}
 				listener, err := net.Listen("tcp", "127.0.0.1:0")

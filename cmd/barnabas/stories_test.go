@@ -44,7 +44,7 @@ func TestMain(m *testing.M) {
 //	plain FILE           write the last stdout to FILE, with IDs, timestamps and ports masked
 //	until REGEXP WORD... repeat the command until its stdout matches
 //
-// The condition [full] holds with BARNABAS_TEST_FULL=1.
+// The condition [full] holds with TEST_FULL=1.
 func TestStories(t *testing.T) {
 	testscript.Run(t, testscript.Params{
 		Dir: "testdata/stories", UpdateScripts: *updateStories, Setup: startStoryBroker, Condition: storyCondition,
@@ -56,7 +56,7 @@ func storyCondition(name string) (bool, error) {
 	if name != "full" {
 		return false, fmt.Errorf("unknown condition %q", name)
 	}
-	return os.Getenv("BARNABAS_TEST_FULL") == "1", nil
+	return os.Getenv("TEST_FULL") == "1", nil
 }
 
 func startStoryBroker(e *testscript.Env) error {

@@ -125,8 +125,8 @@ func TestLargeConsumerGroup(t *testing.T) {
 }
 
 func TestLargeShareGroup(t *testing.T) {
-	if os.Getenv("BARNABAS_TEST_FULL") != "1" {
-		t.Skip("runs only with BARNABAS_TEST_FULL=1")
+	if os.Getenv("TEST_FULL") != "1" {
+		t.Skip("runs only with TEST_FULL=1")
 	}
 	r, names := newLargeHarness(t, largeGroup, 23)
 	runLargeGroup(r, func(id string, m *largeMember) protocol.Message {
@@ -148,8 +148,8 @@ func TestLargeShareGroup(t *testing.T) {
 
 // A classic group is one record, of 25 MB here. It also converts to the consumer protocol and back.
 func TestLargeClassicGroup(t *testing.T) {
-	if os.Getenv("BARNABAS_TEST_FULL") != "1" {
-		t.Skip("runs only with BARNABAS_TEST_FULL=1")
+	if os.Getenv("TEST_FULL") != "1" {
+		t.Skip("runs only with TEST_FULL=1")
 	}
 	r, names := newLargeHarness(t, largeGroup, 23, "group.initial.rebalance.delay.ms", "3000")
 	join := joinRequest("")

@@ -57,7 +57,7 @@ type kmsgMessage interface {
 // same value.
 func TestEveryKeyAndVersionEncodesAsKmsgDoes(t *testing.T) {
 	seeds := 20
-	if os.Getenv("BARNABAS_TEST_FULL") == "1" {
+	if os.Getenv("TEST_FULL") == "1" {
 		seeds = 200
 	}
 	compared := 0

@@ -67,8 +67,8 @@ func TestSmallWorlds(t *testing.T) {
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			if i%3 != 0 && *exploreMaxStates == 0 {
-				if os.Getenv("BARNABAS_TEST_FULL") != "1" {
-					t.Skip("runs only with BARNABAS_TEST_FULL=1")
+				if os.Getenv("TEST_FULL") != "1" {
+					t.Skip("runs only with TEST_FULL=1")
 				}
 			}
 			most := 100_000

@@ -7,7 +7,7 @@ import (
 	"testing"
 )
 
-var full = flag.Bool("full", os.Getenv("BARNABAS_TEST_FULL") == "1", "run all cases of the exhaustive tests, not a sample")
+var full = flag.Bool("full", os.Getenv("TEST_FULL") == "1", "run all cases of the exhaustive tests, not a sample")
 
 // samplingInterval returns n if an exhaustive test runs only every nth case, and otherwise 1.
 func samplingInterval(n int) int {

@@ -215,7 +215,7 @@ func walkRanking(left rankingBounds, flaw rankingFlaw) explore.Result {
 // A log that ranks at least as high as an intact member has every committed record.
 func TestReplicationRanking(t *testing.T) {
 	left := rankingBounds{records: 2, elections: 2}
-	if os.Getenv("BARNABAS_TEST_FULL") == "1" {
+	if os.Getenv("TEST_FULL") == "1" {
 		left.elections = 3
 	}
 	if *large {
@@ -228,8 +228,8 @@ func TestReplicationRanking(t *testing.T) {
 }
 
 func TestReplicationRankingNeedsItsConditions(t *testing.T) {
-	if os.Getenv("BARNABAS_TEST_FULL") != "1" {
-		t.Skip("runs only with BARNABAS_TEST_FULL=1")
+	if os.Getenv("TEST_FULL") != "1" {
+		t.Skip("runs only with TEST_FULL=1")
 	}
 	for flaw := ranksByLastRecord; flaw <= truncationForgetsEpoch; flaw++ {
 		r := walkRanking(rankingBounds{records: 3, elections: 3}, flaw)

@@ -59,7 +59,7 @@ func TestEveryCrashOfASmallWorldRecovers(t *testing.T) {
 	}
 	defer debug.SetGCPercent(debug.SetGCPercent(400)) // the test clones thousands of machines
 	interval := 3                                     // the sample has each scenario on one kind of disk
-	if os.Getenv("BARNABAS_TEST_FULL") == "1" {
+	if os.Getenv("TEST_FULL") == "1" {
 		interval = 1
 	}
 	if *exploreSeeds > 1 {
