@@ -5,6 +5,7 @@ import (
 
 	"barnabas/core/protocol"
 	"barnabas/core/raft"
+	"barnabas/sim/internal/machine"
 	"barnabas/sim/internal/view"
 	"barnabas/sim/plan"
 )
@@ -12,16 +13,17 @@ import (
 // A voter that returns with an empty disk cannot vote yet. The quorum tolerates another failure
 // only once it can.
 func TestNobodyVotesWithANewDisk(t *testing.T) {
-	c := newCluster(&simulation{State: &view.State{Plan: &plan.Plan{}}})
+	c := newSimulation(&plan.Plan{}, Options{})
 	for id := byte(1); id <= 3; id++ {
 		dir := protocol.UUID{id}
-		c.sim.brokers = append(c.sim.brokers, &broker{Broker: &view.Broker{ID: int32(id), DirectoryID: dir}})
+		b := &view.Broker{ID: int32(id), DirectoryID: dir}
+		c.Brokers, c.machines.Brokers = append(c.Brokers, b), append(c.machines.Brokers, &machine.Broker{Broker: b})
 		c.VoterSet = append(c.VoterSet, raft.Voter{ID: int32(id), Directory: dir})
 	}
 	if spare := c.dispensableBrokers(); len(spare) != 3 {
 		t.Errorf("all voters current: got %d dispensable brokers, want 3", len(spare))
 	}
-	c.sim.brokers[0].DirectoryID = protocol.UUID{9}
+	c.Brokers[0].DirectoryID = protocol.UUID{9}
 	if spare := c.dispensableBrokers(); len(spare) != 0 {
 		t.Errorf("one voter has a new disk: got %d dispensable brokers, want 0", len(spare))
 	}

@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"barnabas/core/config"
+	"barnabas/sim/internal/machine"
 	"barnabas/sim/plan"
 )
 
@@ -60,9 +61,9 @@ func checkReplicationFactor(p *plan.Plan) error {
 	if p.Apart {
 		brokers -= p.Voters
 	}
-	if factor, _ := strconv.Atoi(p.Value(defaultReplicationFactorConfig)); factor > brokers {
+	if factor, _ := strconv.Atoi(p.Value(machine.ReplicationFactorConfig)); factor > brokers {
 		return fmt.Errorf("%s=%d exceeds the number of brokers, %d; also set that number (--brokers)",
-			defaultReplicationFactorConfig, factor, brokers)
+			machine.ReplicationFactorConfig, factor, brokers)
 	}
 	return nil
 }

@@ -110,7 +110,7 @@ func (m *corruptionMatrix) play(r *scenario.Run) {
 	m.produce(r)
 	for _, id := range scenario.Shuffled(r, r.Nodes()) {
 		r.Stop(id)
-		m.sim.broker(id).WasCorrupted = true
+		m.sim.machines.Broker(id).WasCorrupted = true
 	}
 	for _, p := range m.partitions {
 		p.corrupt(r)
@@ -182,7 +182,7 @@ func (p *matrixPartition) corrupt(r *scenario.Run) {
 // reports a violation if that replica's own copy was intact.
 func (m *corruptionMatrix) pendingRepair(r *scenario.Run) (pending string) {
 	for _, p := range m.partitions {
-		for _, b := range m.sim.brokers {
+		for _, b := range m.sim.machines.Brokers {
 			content, _ := b.PeekDisk().Read(p.file()[len(view.DataDir)+1:])
 			for offset, batch := range p.batches {
 				switch {

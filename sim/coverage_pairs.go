@@ -8,6 +8,8 @@ import (
 	"barnabas/core/metadata"
 	"barnabas/core/task"
 	"barnabas/sim/internal/check"
+	"barnabas/sim/internal/machine"
+	"barnabas/sim/internal/view"
 )
 
 // A feature and a fault that never overlap are not tested together, however often each occurs. A
@@ -69,29 +71,13 @@ func Features() (all []Named) {
 	return all
 }
 
-// pairFault is a class of faults in feature-fault pair coverage.
-type pairFault uint8
-
-const (
-	pairKill pairFault = iota
-	pairPowerLoss
-	pairStop
-	pairPause
-	pairPartition
-	pairFailover
-	pairDiskFull
-	pairDiskError
-	pairSlowDisk
-	numPairFaults
-)
-
 // MeetingFaults returns the faults of feature-fault pair coverage.
 func MeetingFaults() []Named {
 	return []Named{
-		pairKill: {"kill", "the process was killed"}, pairPowerLoss: {"power", "the machine lost power"}, pairStop: {"stop", "the broker was shut down cleanly"},
-		pairPause: {"pause", "the process was paused"}, pairPartition: {"split", "the broker was partitioned"},
-		pairFailover: {"failover", "the broker gained or lost the leadership of a partition"},
-		pairDiskFull: {"full-disk", "the disk was full"}, pairDiskError: {"disk-error", "a disk operation failed"}, pairSlowDisk: {"slow-disk", "the disk was slow"},
+		machine.Killed: {"kill", "the process was killed"}, machine.PowerLost: {"power", "the machine lost power"}, machine.Stopped: {"stop", "the broker was shut down cleanly"},
+		machine.Paused: {"pause", "the process was paused"}, machine.Partitioned: {"split", "the broker was partitioned"},
+		machine.FailedOver: {"failover", "the broker gained or lost the leadership of a partition"},
+		machine.DiskFull:   {"full-disk", "the disk was full"}, machine.DiskError: {"disk-error", "a disk operation failed"}, machine.SlowDisk: {"slow-disk", "the disk was slow"},
 	}
 }
 
@@ -110,26 +96,35 @@ func featuresByProbe() (all [env.NumCoverageProbes]int8) {
 
 // pairCoverage records the feature-fault pairs that a run has covered.
 type pairCoverage struct {
+	now            func() task.Instant
+	activity       map[*view.Broker]*brokerActivity
 	features       []feature
 	featureOfProbe [env.NumCoverageProbes]int8
-	covered        [maxFeatures][numPairFaults]bool
+	covered        [maxFeatures][machine.NumFaultClasses]bool
 }
 
-func newPairCoverage() pairCoverage {
-	return pairCoverage{features: allFeatures(), featureOfProbe: featuresByProbe()}
+func newPairCoverage(now func() task.Instant) pairCoverage {
+	return pairCoverage{now: now, activity: make(map[*view.Broker]*brokerActivity), features: allFeatures(), featureOfProbe: featuresByProbe()}
 }
 
 // brokerActivity records until when each feature and each fault is active on a broker.
 type brokerActivity struct {
 	features [maxFeatures]task.Instant
-	faults   [numPairFaults]task.Instant
+	faults   [machine.NumFaultClasses]task.Instant
+}
+
+func (m *pairCoverage) activityOf(b *view.Broker) *brokerActivity {
+	if m.activity[b] == nil {
+		m.activity[b] = new(brokerActivity)
+	}
+	return m.activity[b]
 }
 
 // markFeatureActive records that a feature is active on the broker.
-func (b *broker) markFeatureActive(feature int) {
-	m, now := &b.sim.pairCoverage, b.sim.kernel.Now()
-	b.activity.features[feature] = now.Add(m.features[feature].duration)
-	for fault, until := range b.activity.faults {
+func (m *pairCoverage) markFeatureActive(b *view.Broker, feature int) {
+	activity, now := m.activityOf(b), m.now()
+	activity.features[feature] = now.Add(m.features[feature].duration)
+	for fault, until := range activity.faults {
 		if until > now {
 			m.covered[feature][fault] = true
 		}
@@ -137,11 +132,11 @@ func (b *broker) markFeatureActive(feature int) {
 }
 
 // markFaultActive records that a fault is in effect on the broker until the given time.
-func (b *broker) markFaultActive(fault pairFault, until task.Instant) {
-	m, now := &b.sim.pairCoverage, b.sim.kernel.Now()
-	b.activity.faults[fault] = max(b.activity.faults[fault], until)
+func (m *pairCoverage) markFaultActive(b *view.Broker, fault machine.FaultClass, until task.Instant) {
+	activity, now := m.activityOf(b), m.now()
+	activity.faults[fault] = max(activity.faults[fault], until)
 	for feature := range m.features {
-		if b.activity.features[feature] > now {
+		if activity.features[feature] > now {
 			m.covered[feature][fault] = true
 		}
 	}
@@ -165,14 +160,13 @@ const failoverDuration = 100 * time.Millisecond
 
 // trackPartitionCoverage records the features and faults that a partition change implies. was
 // is nil for a new partition.
-func (c *cluster) trackPartitionCoverage(now *metadata.Partition, was *check.Assignment) {
+func (s *simulation) trackPartitionCoverage(now *metadata.Partition, was *check.Assignment) {
 	if was == nil {
 		return
 	}
-	s := c.sim
 	tell := func(id int32, feature int) {
-		if b := s.broker(id); b != nil {
-			b.markFeatureActive(feature)
+		if b := s.Broker(id); b != nil {
+			s.pairCoverage.markFeatureActive(b, feature)
 		}
 	}
 	if now.IsMoving() {
@@ -188,8 +182,8 @@ func (c *cluster) trackPartitionCoverage(now *metadata.Partition, was *check.Ass
 	}
 	if now.Leader != was.Leader {
 		for _, id := range []int32{now.Leader, was.Leader} {
-			if b := s.broker(id); b != nil {
-				b.markFaultActive(pairFailover, s.kernel.Now().Add(failoverDuration))
+			if b := s.Broker(id); b != nil {
+				s.pairCoverage.markFaultActive(b, machine.FailedOver, s.kernel.Now().Add(failoverDuration))
 			}
 		}
 	}

@@ -6,41 +6,38 @@ import (
 	"time"
 
 	"barnabas/core/env"
-	"barnabas/sim/internal/rng"
-	"barnabas/sim/simworld"
+	"barnabas/core/task"
+	"barnabas/sim/internal/machine"
+	"barnabas/sim/internal/view"
 )
 
 func TestAFeatureMeetsAFaultAtTheSameTimeOnTheSameBroker(t *testing.T) {
-	simulated := simworld.New(rng.ForSeed(1))
-	s := &simulation{world: simulated, kernel: simulated.Kernel, pairCoverage: newPairCoverage()}
-	one, other := &broker{sim: s}, &broker{sim: s}
-	held, read := int(s.pairCoverage.featureOfProbe[env.ProbeProduceHeld]), int(s.pairCoverage.featureOfProbe[env.ProbeGroupsLoaded])
-	wait := func(d time.Duration) {
-		until := s.kernel.Now().Add(d)
-		s.kernel.At(until, func() {})
-		s.kernel.Run(until)
-	}
+	var now task.Instant
+	m := newPairCoverage(func() task.Instant { return now })
+	one, other := new(view.Broker), new(view.Broker)
+	held, read := int(m.featureOfProbe[env.ProbeProduceHeld]), int(m.featureOfProbe[env.ProbeGroupsLoaded])
+	wait := func(d time.Duration) { now = now.Add(d) }
 	wait(time.Second)
-	one.markFeatureActive(held)
-	other.markFaultActive(pairPowerLoss, s.kernel.Now())
-	if met := s.pairCoverage.coveredPairs(); met != nil {
+	m.markFeatureActive(one, held)
+	m.markFaultActive(other, machine.PowerLost, now)
+	if met := m.coveredPairs(); met != nil {
 		t.Errorf("power loss on another broker: got pairs %v, want none", met)
 	}
-	one.markFaultActive(pairFailover, s.kernel.Now().Add(time.Second))
+	m.markFaultActive(one, machine.FailedOver, now.Add(time.Second))
 	wait(500 * time.Millisecond)
-	one.markFeatureActive(read)
-	one.markFaultActive(pairKill, s.kernel.Now())
+	m.markFeatureActive(one, read)
+	m.markFaultActive(one, machine.Killed, now)
 	wait(time.Second)
-	one.markFeatureActive(read)
+	m.markFeatureActive(one, read)
 	want := []Meeting{{"full-journal", "failover"}, {"new-coordinator", "kill"}, {"new-coordinator", "failover"}}
-	if met := s.pairCoverage.coveredPairs(); !slices.Equal(met, want) {
+	if met := m.coveredPairs(); !slices.Equal(met, want) {
 		t.Errorf("got pairs %v, want %v", met, want)
 	}
 }
 
 func TestEachFeatureHasAPlaceAndAMark(t *testing.T) {
-	if n := len(allFeatures()); n > maxFeatures || len(MeetingFaults()) != int(numPairFaults) {
-		t.Errorf("%d features (at most %d) and %d faults (want %d)", n, maxFeatures, len(MeetingFaults()), numPairFaults)
+	if n := len(allFeatures()); n > maxFeatures || len(MeetingFaults()) != int(machine.NumFaultClasses) {
+		t.Errorf("%d features (at most %d) and %d faults (want %d)", n, maxFeatures, len(MeetingFaults()), machine.NumFaultClasses)
 	}
 	for i, f := range allFeatures() {
 		if f.Name == "" || f.Doc == "" || f.duration == 0 || len(f.probes) == 0 && i > featureSoleISR {

@@ -21,12 +21,14 @@
 //
 // Package internal/invariant declares each invariant, and the package that checks it.
 //
+// Faults have four packages under internal. machine has the processes, disks, clocks and links.
+// nemesis has a type for each kind of fault, which declares its effect. budget allows an effect or
+// names the reason why not, and obligation knows what each directory must still hold.
+//
 // The other files are grouped by prefix:
 //
-//	broker*     a broker's machine and its successive processes
-//	cluster*    committed metadata and voters of a cluster with several brokers
+//	observer*   passing the events of machines and processes to the checkers
 //	workload*   starting the clients of a plan
-//	fault*      fault injection, and the budget that keeps faults within what brokers must tolerate
 //	phase_*     the checks that drive the run once the plan's faults have ended
 //	scenario*   running scenarios (package scenario)
 //	extension*  a program's own scenarios, workloads, invariants and variants

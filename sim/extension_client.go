@@ -60,7 +60,7 @@ func (c *Client) AwaitRecovery() {
 func (c *Client) MayHaveLostData() bool { return c.sim.mayHaveLostData() }
 
 func (s *simulation) mayHaveLostData() bool {
-	return s.HasCorruption() || s.LastBlackout != 0 || len(s.replacedUncleanlyAt) > 0
+	return s.HasCorruption() || s.LastBlackout != 0 || len(s.nemesis.ReplacedUncleanlyAt) > 0
 }
 
 // Logf adds a line to the event log and the failure page.
@@ -125,7 +125,7 @@ func (c *Client) Produce(topic string, partition int32, values ...string) (offse
 	}
 	var batch scenario.Batch
 	for _, value := range values {
-		batch.Records = append(batch.Records, scenario.Record{Time: c.sim.wallMillis(), Value: []byte(value)})
+		batch.Records = append(batch.Records, scenario.Record{Time: c.sim.machines.WallMillis(), Value: []byte(value)})
 	}
 	request := protocol.NewProduceRequest()
 	request.Acks, request.TimeoutMs = -1, workloadTimeoutMs

@@ -53,7 +53,7 @@ type ReplicaState struct {
 
 func (s *simulation) replicaStateOf(id int32, key view.LogKey) ReplicaState {
 	state := ReplicaState{Broker: id, LeaderEpoch: -1, LastEpoch: -1, LogStart: -1, LogEnd: -1, DurableEnd: -1, HighWatermark: -1}
-	b := s.broker(id)
+	b := s.machines.Broker(id)
 	if b == nil || b.Replica(key) == nil {
 		return state
 	}
@@ -73,12 +73,11 @@ func (o *Options) hasStepInvariants() bool {
 }
 
 // checkOwnInvariantsOfReplica calls the Step functions after a replica on the broker has changed.
-func (b *broker) checkOwnInvariantsOfReplica(key view.LogKey) {
-	s := b.sim
+func (s *simulation) checkOwnInvariantsOfReplica(b *view.Broker, key view.LogKey) {
 	if s.partitionStates == nil {
 		return
 	}
-	if p := cmp.Or(s.Image, b.process.Image()).Partition(key.Topic, key.Partition); p != nil {
+	if p := cmp.Or(s.Image, b.Process.Image()).Partition(key.Topic, key.Partition); p != nil {
 		s.checkOwnInvariants(p)
 	}
 }
@@ -91,7 +90,7 @@ func (s *simulation) checkOwnInvariants(p *metadata.Partition) {
 	key := view.KeyOf(p)
 	after := PartitionState{
 		Time: s.elapsed(), Topic: p.Topic, Partition: p.ID, Leader: p.Leader, LeaderEpoch: p.LeaderEpoch,
-		ISR: slices.Clone(p.ISR), ELR: slices.Clone(p.ELR), Committed: int64(s.checks.Replicas.Committed(key)),
+		ISR: slices.Clone(p.ISR), ELR: slices.Clone(p.ELR), Committed: int64(s.checks.Obligations.Committed(key)),
 	}
 	for _, id := range p.Replicas {
 		after.Replicas = append(after.Replicas, s.replicaStateOf(id, key))

@@ -119,13 +119,13 @@ func (s *simulation) isExemptByVariant(invariant string) bool {
 }
 
 // applyVariant sets the plan's variant in the options of a broker process.
-func (b *broker) applyVariant(o *core.Options) {
-	e := &b.sim.options.Extensions
-	at := slices.IndexFunc(e.Variants, func(v Variant) bool { return v.Name == b.sim.Plan.Variant })
+func (s *simulation) applyVariant(b *view.Broker, o *core.Options) {
+	e := &s.options.Extensions
+	at := slices.IndexFunc(e.Variants, func(v Variant) bool { return v.Name == s.Plan.Variant })
 	if at < 0 {
 		return
 	}
-	v := variantAdapter{&e.Variants[at], b}
+	v := variantAdapter{&e.Variants[at], s, b}
 	o.LeaderVariant.ISRCheckInterval = v.ISRCheckInterval
 	if v.Elect != nil {
 		o.ElectionVariant = v.elect
@@ -142,14 +142,15 @@ func (b *broker) applyVariant(o *core.Options) {
 // invalid one, the standard decision applies until the run has stopped.
 type variantAdapter struct {
 	*Variant
-	b *broker
+	sim *simulation
+	b   *view.Broker
 }
 
 func (v variantAdapter) elect(e controller.Election) int32 {
 	if len(e.Active) == 0 {
 		return e.Standard
 	}
-	s, id, p := v.b.sim, extensionFunc{"variant", v.Name, "Elect"}, e.Partition
+	s, id, p := v.sim, extensionFunc{"variant", v.Name, "Elect"}, e.Partition
 	election := Election{Topic: p.Topic, Partition: p.ID, Previous: p.Leader, Standard: e.Standard}
 	for _, broker := range e.Active {
 		state := s.replicaStateOf(broker, view.KeyOf(p))
@@ -172,7 +173,7 @@ func (v variantAdapter) elect(e controller.Election) int32 {
 func (v variantAdapter) inSync(p *replica.Partition, follower int32, standard bool) bool {
 	_, end := p.FollowerOffsets(follower)
 	_, _, minISR := p.ReplicaCounts()
-	return callExtension(v.b.sim, extensionFunc{"variant", v.Name, "InSync"}, v.InSync, Follower{
+	return callExtension(v.sim, extensionFunc{"variant", v.Name, "InSync"}, v.InSync, Follower{
 		Topic: p.Topic, Partition: p.ID, Broker: follower, ISR: slices.Clone(p.ISR()), MinISR: minISR,
 		Lag: p.FollowerLag(follower), MaxLag: v.b.RunningConfig.Duration("replica.lag.time.max.ms"),
 		DurableEnd: int64(end), LeaderEnd: int64(p.Log.End()), HighWatermark: int64(p.HighWatermark()), Standard: standard,
@@ -180,7 +181,7 @@ func (v variantAdapter) inSync(p *replica.Partition, follower int32, standard bo
 }
 
 func (v variantAdapter) commit(p *replica.Partition, standard record.Offset) record.Offset {
-	s, id := v.b.sim, extensionFunc{"variant", v.Name, "Commit"}
+	s, id := v.sim, extensionFunc{"variant", v.Name, "Commit"}
 	c := Commit{
 		Topic: p.Topic, Partition: p.ID, Leader: v.b.ID, ISR: slices.Concat(p.ISR(), p.PendingISR()),
 		HighWatermark: int64(p.HighWatermark()), Standard: int64(standard),

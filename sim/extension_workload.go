@@ -7,6 +7,7 @@ import (
 
 	"barnabas/core/task"
 	"barnabas/core/wire"
+	"barnabas/sim/internal/machine"
 	"barnabas/sim/internal/rng"
 	"barnabas/sim/scenario"
 )
@@ -27,8 +28,8 @@ func (s *simulation) startOwnWorkloads() {
 	e := &s.options.Extensions
 	for _, planned := range s.Plan.Workloads {
 		at := slices.Index(e.workloadNames(), planned.Name)
-		w, process := e.Workloads[at], s.startClient(s.clientOptions(firstWorkloadID+planned.Seed, 18))
-		node := s.clientNodes[len(s.clientNodes)-1]
+		w, process := e.Workloads[at], s.machines.StartClient(s.clientOptions(machine.FirstWorkloadID+planned.Seed, 18))
+		node := s.machines.LastClientHost().Node
 		s.recorder.NameNode(node, w.Name)
 		node.Crashed = func(cause any, stack string) {
 			if p, ok := cause.(*task.Panic); ok {

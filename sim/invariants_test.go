@@ -14,11 +14,11 @@ import (
 
 // Every reported invariant is in the table of package invariant, with the package that reports it.
 func TestEveryInvariantHasItsHome(t *testing.T) {
-	report := regexp.MustCompile(`(?:violate|Violate|wrong|say|reportViolation|reportInternalViolation|newViolation|reportf|reportInternalf)\((?:\w+, )?"(\w+)"`)
+	report := regexp.MustCompile(`(?:violate|Violate|wrong|say|Report|reportViolation|reportInternalViolation|newViolation|reportf|reportInternalf)\((?:\w+, )?"(\w+)"`)
 	named := map[string]bool{ // reported through a variable or a struct literal
 		"LostWrite": true, "InconsistentOffset": true, "DigestMismatch": true, "TaskIdle": true, "TwoActive": true,
 	}
-	for _, dir := range []string{".", "internal/check", "ledger", "client", "internal/workload/admin", "internal/workload/access", "scenario"} {
+	for _, dir := range []string{".", "internal/check", "internal/nemesis", "ledger", "client", "internal/workload/admin", "internal/workload/access", "scenario"} {
 		files, err := filepath.Glob(filepath.Join(dir, "*.go"))
 		if err != nil || len(files) == 0 {
 			t.Fatal(files, err)

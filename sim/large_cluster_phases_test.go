@@ -85,8 +85,8 @@ func (l *largeRun) write() {
 	for _, s := range sent {
 		l.Expect(scenario.Answer[*protocol.ProduceResponse](s))
 	}
-	for _, b := range l.sim.brokers {
-		b.checkAfterStep() // sampled checks must see the durable ends before a process exits
+	for _, b := range l.sim.machines.Brokers {
+		l.sim.checkAfterStep(b) // sampled checks must see the durable ends before a process exits
 	}
 }
 

@@ -109,14 +109,14 @@ const largeCheckInterval = 250 * time.Millisecond
 // each step, which scan all replicas of a broker, and the audits, which scan all partitions.
 func (l *largeRun) watchSteps() {
 	s, checkAll := l.sim, l.sim.kernel.AfterStep
-	counted, checkedAt := make([]uint64, len(s.brokers)+1), make([]time.Duration, len(s.brokers)+1)
-	checkedStart := make([]uint64, len(s.brokers)+1) // the process whose recovery was checked
+	counted, checkedAt := make([]uint64, len(s.machines.Brokers)+1), make([]time.Duration, len(s.machines.Brokers)+1)
+	checkedStart := make([]uint64, len(s.machines.Brokers)+1) // the process whose recovery was checked
 	s.kernel.AfterStep = func(n *kernel.Node) {
-		b := s.brokerOfNode(n.ID)
-		if b == nil || b.process == nil {
+		b := s.machines.BrokerOfNode(n.ID)
+		if b == nil || b.Process == nil {
 			return
 		}
-		visits := b.process.ControllerVisits() // 0 in a new process
+		visits := b.Process.ControllerVisits() // 0 in a new process
 		l.visits, counted[b.ID] = l.visits+visits-min(visits, counted[b.ID]), visits
 		switch {
 		case !*largeSampled:
@@ -124,7 +124,7 @@ func (l *largeRun) watchSteps() {
 		case !b.HasReplicas():
 		case checkedStart[b.ID] != b.Starts || s.elapsed() >= checkedAt[b.ID]+largeCheckInterval:
 			checkedAt[b.ID], checkedStart[b.ID] = s.elapsed(), b.Starts
-			b.checkAfterStep()
+			s.checkAfterStep(b)
 		default:
 			s.checks.Quorum.Check(b.Broker)
 		}
@@ -137,8 +137,8 @@ const largeDeduplicateInterval = 10
 // deduplicateDisks keeps one copy of the metadata log in memory, instead of one per node.
 func (l *largeRun) deduplicateDisks() {
 	var disks []*simdisk.Machine
-	for _, b := range l.sim.brokers {
-		disks = append(disks, b.disk)
+	for _, b := range l.sim.machines.Brokers {
+		disks = append(disks, b.Disk)
 	}
 	simdisk.Deduplicate(disks...)
 }
@@ -153,10 +153,10 @@ func (l *largeRun) costs() largeCosts {
 	c := largeCosts{
 		seconds: s.elapsed().Seconds(), records: float64(l.Image().End), batches: float64(s.checks.Quorum.Batches()),
 		bytes:  float64(l.Process(l.Controller()).Directory().Find(protocol.MetadataTopicID(), 0).Bytes()),
-		visits: float64(l.visits), sent: float64(s.network.Sent),
+		visits: float64(l.visits), sent: float64(s.machines.Network.Sent),
 	}
-	for _, b := range s.brokers[:largeRacks] {
-		c.events += float64(b.node.Delivered)
+	for _, b := range s.machines.Brokers[:largeRacks] {
+		c.events += float64(b.Node.Delivered)
 	}
 	return c
 }

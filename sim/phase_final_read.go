@@ -5,6 +5,7 @@ import (
 
 	"barnabas/core/protocol"
 	"barnabas/sim/client"
+	"barnabas/sim/internal/machine"
 	"barnabas/sim/ledger"
 	"barnabas/sim/plan"
 )
@@ -16,7 +17,7 @@ const finalReadTimeout = 5 * time.Minute
 // startFinalRead starts the client that reads every partition again from its log start.
 func (s *simulation) startFinalRead() {
 	s.ledger.BeginFinalRead()
-	o := s.clientOptions(finalReaderID, 18)
+	o := s.clientOptions(machine.FinalReaderID, 18)
 	o.ChurnTopicIDs = make(map[ledger.Partition]protocol.UUID)
 	for i, partition := range s.ledger.Partitions() {
 		if id, ok := s.ledger.TopicID(partition); ok {
@@ -27,7 +28,7 @@ func (s *simulation) startFinalRead() {
 			Partition: partition, TimestampLookups: 8, FinalFetches: 8,
 		})
 	}
-	s.FinalReader = s.startClient(o)
+	s.FinalReader = s.machines.StartClient(o)
 	s.checks.Progress.Check(s.shouldStop()) // the readers are waiting from now on
 }
 
@@ -48,8 +49,8 @@ func (s *simulation) checkFinalState() {
 	}
 	s.ledger.CheckFinalRead(func(p ledger.Partition) (from, to int64) { return rows[p].from, rows[p].to })
 	s.checks.Quorum.CheckConverged()
-	for _, b := range s.brokers {
-		s.checks.Recovery.CheckDisk(b.Broker, b.survivesPowerLoss())
+	for _, b := range s.machines.Brokers {
+		s.checks.Recovery.CheckDisk(b.Broker, b.SurvivesPowerLoss())
 	}
 	s.checks.Copies.CheckAll()
 }

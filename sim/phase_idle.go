@@ -5,9 +5,10 @@ import (
 	"slices"
 	"time"
 
+	"barnabas/sim/internal/machine"
+	"barnabas/sim/internal/nemesis"
 	"barnabas/sim/internal/rng"
 	"barnabas/sim/ledger"
-	"barnabas/sim/plan"
 )
 
 // Traffic hides lost wakeups, because the next request makes the broker re-examine its state. So
@@ -23,23 +24,22 @@ const (
 
 // checkProgressWhileIdle reassigns a partition or restarts a broker, and checks that the cluster
 // settles without client traffic.
-func (c *cluster) checkProgressWhileIdle() {
-	s := c.sim
+func (s *simulation) checkProgressWhileIdle() {
 	s.causes.Count("Liveness/idle", !s.shouldStop())
 	if s.shouldStop() {
 		return
 	}
-	what := c.reassignRandomPartition()
+	what := s.reassignRandomPartition()
 	if what == "" {
-		b := s.brokers[s.kernel.Random.Below(uint64(len(s.brokers)), rng.StreamIdleCheck, s.Plan.Seed, 2)]
+		b := s.machines.Brokers[s.kernel.Random.Below(uint64(len(s.machines.Brokers)), rng.StreamIdleCheck, s.Plan.Seed, 2)]
 		what = fmt.Sprintf("broker %d was restarted", b.ID)
-		s.stop(b, &plan.Fault{Down: time.Second})
+		s.nemesis.Stop(b, 0, nemesis.Restart{Down: time.Second})
 	}
 	s.runUntil(s.kernel.Now().Add(idleAdminTime))
-	s.killClients()
+	s.machines.KillClients()
 	for deadline := s.kernel.Now().Add(idleProgressTimeout); !s.shouldStop(); {
 		s.runUntil(s.kernel.Now().Add(100 * time.Millisecond))
-		reason := firstPending(s.pendingStart, c.pendingWork, s.checks.Liveness.PendingCommits, s.checks.Leaks.Find)
+		reason := firstPending(s.pendingStart, s.pendingReplication, s.checks.Liveness.PendingCommits, s.checks.Leaks.Find)
 		if reason == "" {
 			s.probe("finished-in-silence")
 			return
@@ -53,7 +53,7 @@ func (c *cluster) checkProgressWhileIdle() {
 
 // pendingStart describes a broker that is not up, or returns "".
 func (s *simulation) pendingStart() string {
-	if i := slices.IndexFunc(s.brokers, func(b *broker) bool { return !b.Up }); i >= 0 {
+	if i := slices.IndexFunc(s.machines.Brokers, func(b *machine.Broker) bool { return !b.Up }); i >= 0 {
 		return fmt.Sprintf("broker %d is not up", i+1)
 	}
 	return ""
@@ -61,12 +61,11 @@ func (s *simulation) pendingStart() string {
 
 // reassignRandomPartition, in half of the runs, moves each replica of a random partition to the
 // next broker. It returns a description of the reassignment, or "" if there was none.
-func (c *cluster) reassignRandomPartition() string {
-	s := c.sim
+func (s *simulation) reassignRandomPartition() string {
 	choose := func(n int, which uint64) int {
 		return int(s.kernel.Random.Below(uint64(n), rng.StreamIdleCheck, s.Plan.Seed, which))
 	}
-	all, dataBrokers := slices.Collect(c.Partitions), c.DataBrokerIDs()
+	all, dataBrokers := slices.Collect(s.Partitions), s.DataBrokerIDs()
 	if len(all) == 0 || len(dataBrokers) < 2 || choose(2, 0) == 0 {
 		return ""
 	}
@@ -74,7 +73,6 @@ func (c *cluster) reassignRandomPartition() string {
 	for _, id := range p.Replicas {
 		to = append(to, dataBrokers[(int(id-dataBrokers[0])+1)%len(dataBrokers)])
 	}
-	delete(s.helperClients, clusterAdminID) // the previous one has been killed
-	c.admin().Reassign(ledger.Partition{Topic: p.Topic, Index: p.ID}, to)
+	s.machines.NewAdmin().Reassign(ledger.Partition{Topic: p.Topic, Index: p.ID}, to)
 	return fmt.Sprintf("%s-%d was reassigned from %d to %d", p.Topic, p.ID, p.Replicas, to)
 }

@@ -10,6 +10,7 @@ import (
 	"barnabas/core/protocol"
 	"barnabas/core/task"
 	"barnabas/sim/internal/excuse"
+	"barnabas/sim/internal/machine"
 	"barnabas/sim/internal/workload/admin"
 	"barnabas/sim/kernel"
 	"barnabas/sim/ledger"
@@ -47,12 +48,12 @@ func (s *simulation) checkIdleLatency() {
 // if that came just before the attempt.
 func (s *simulation) runHealthCheck(attempt int) (finished bool) {
 	began := s.kernel.Now()
-	isDown := func(b *broker) bool { return !b.Up }
-	if s.lastTargetedCrash > 0 && began.Sub(s.lastTargetedCrash) < leaderSettleTime && slices.ContainsFunc(s.brokers, isDown) {
+	isDown := func(b *machine.Broker) bool { return !b.Up }
+	if s.nemesis.LastTargetedCrash > 0 && began.Sub(s.nemesis.LastTargetedCrash) < leaderSettleTime && slices.ContainsFunc(s.machines.Brokers, isDown) {
 		return false
 	}
-	c := s.startClient(s.clientOptions(healthCheckID, 18))
-	defer s.clientHosts[len(s.clientHosts)-1].Crash(false)
+	c := s.machines.StartClient(s.clientOptions(machine.HealthCheckID, 18))
+	defer s.machines.LastClientHost().Crash(false)
 	configs := s.Config()
 	retention := s.offsetRetention()
 	if retention > time.Minute {
@@ -72,7 +73,7 @@ func (s *simulation) runHealthCheck(attempt int) (finished bool) {
 	})
 	for !s.shouldStop() && !u.Done() {
 		s.runUntil(s.kernel.Now().Add(20 * time.Millisecond))
-		if s.lastTargetedCrash >= began || s.cluster != nil && (s.checks.ISRChanges.LastLeaderChange >= began || s.lostControllerToSlowDisk(began)) {
+		if s.nemesis.LastTargetedCrash >= began || s.IsCluster() && (s.checks.ISRChanges.LastLeaderChange >= began || s.lostControllerToSlowDisk(began)) {
 			return false
 		}
 		if s.kernel.Now().Sub(began) >= healthCheckTimeout {
@@ -98,7 +99,7 @@ func (s *simulation) awaitedTransactionFormat(written ledger.Partition, round in
 		return false
 	}
 	replicas := s.BrokerIDs()
-	if s.cluster != nil {
+	if s.IsCluster() {
 		replicas = s.PartitionByName(written).Replicas
 	}
 	return s.checks.IsExcused(excuse.SlowTransaction, protocol.ErrNone, s.kernel.Now().Add(-span), replicas...)
@@ -120,7 +121,7 @@ func (s *simulation) maxLatency(what string) time.Duration {
 		"create a topic", "find its leaders", "list end offsets", "alter a config",
 		"delete the topic",
 	}, what)
-	if config := s.Config(); len(s.brokers) > 1 && !isOfController {
+	if config := s.Config(); len(s.machines.Brokers) > 1 && !isOfController {
 		limit += config.Duration("replica.fetch.wait.max.ms") + config.Duration("replica.fetch.backoff.ms")
 	}
 	return limit
@@ -138,8 +139,8 @@ func (s *simulation) diskLatencyAllowance() (allowance time.Duration) {
 func (s *simulation) sumTopicMetrics(name string, done func(admin.TopicMetrics)) {
 	var sum admin.TopicMetrics
 	left := 0
-	for _, b := range s.brokers {
-		if b.process == nil {
+	for _, b := range s.machines.Brokers {
+		if b.Process == nil {
 			continue
 		}
 		left++
@@ -160,10 +161,10 @@ func (s *simulation) sumTopicMetrics(name string, done func(admin.TopicMetrics))
 }
 
 // readMetrics collects a broker's metrics in a task on the broker's own loop.
-func (s *simulation) readMetrics(b *broker, done func(core.Metrics)) {
-	process := b.process
-	b.node.Deliver(s.kernel.Now(), kernel.KindControl, false, 0, kernel.Call(func() {
-		b.node.Loop().Go("count", func(t *task.Task) { done(process.Metrics(t)) })
+func (s *simulation) readMetrics(b *machine.Broker, done func(core.Metrics)) {
+	process := b.Process
+	b.Node.Deliver(s.kernel.Now(), kernel.KindControl, false, 0, kernel.Call(func() {
+		b.Node.Loop().Go("count", func(t *task.Task) { done(process.Metrics(t)) })
 	}))
 }
 
@@ -172,15 +173,15 @@ func (s *simulation) readMetrics(b *broker, done func(core.Metrics)) {
 func (s *simulation) awaitLastExcuse() {
 	// A dial from during a partition may still hang.
 	until := s.causes.Until(excuse.Partition, excuse.Place{Broker: 1, Peer: excuse.Clients})
-	if s.cluster != nil {
+	if s.IsCluster() {
 		cause, last := s.causes.ExcusedUntil(excuse.ControllerError)
 		s.trace(func() string {
 			return fmt.Sprintf("health check: the last cause is %v, until %v", cause, time.Duration(last))
 		})
-		until = min(last, s.kernel.Now().Add(dialTimeout)).Add(max(s.checks.ISRChanges.RemovalWindow(), s.checks.Errors.MaxElectionTime()) + time.Second)
+		until = min(last, s.kernel.Now().Add(machine.DialTimeout)).Add(max(s.checks.ISRChanges.RemovalWindow(), s.checks.Errors.MaxElectionTime()) + time.Second)
 	}
-	for _, b := range s.brokers { // an operation stays slow after the fault that slowed it has ended
-		until = max(until, b.disk.BusyUntil())
+	for _, b := range s.machines.Brokers { // an operation stays slow after the fault that slowed it has ended
+		until = max(until, b.Disk.BusyUntil())
 	}
 	s.runUntil(until)
 }

@@ -15,7 +15,7 @@ func (s *simulation) checkLeaks() {
 	if s.shouldStop() {
 		return
 	}
-	s.killClients()
+	s.machines.KillClients()
 	for deadline := s.kernel.Now().Add(leakTimeout); !s.shouldStop(); {
 		s.runUntil(s.kernel.Now().Add(100 * time.Millisecond))
 		reason := s.checks.Leaks.Find()

@@ -8,6 +8,8 @@ import (
 	"barnabas/core/metadata"
 	"barnabas/core/task"
 	"barnabas/sim/client"
+	"barnabas/sim/internal/machine"
+	"barnabas/sim/internal/nemesis"
 	"barnabas/sim/internal/planinfo"
 	"barnabas/sim/internal/rng"
 	"barnabas/sim/internal/view"
@@ -35,8 +37,8 @@ const outageStablePeriod = 5 * time.Second
 // outage is the one fault that is not healed.
 type outage struct {
 	kind   outageKind
-	broker *broker // the affected broker
-	peer   *broker // the other end of the link for outageLinkDown, otherwise nil
+	broker *machine.Broker // the affected broker
+	peer   *machine.Broker // the other end of the link for outageLinkDown, otherwise nil
 }
 
 type outageKind uint8
@@ -60,25 +62,25 @@ func (o *outage) affects(id int32) bool { return id == o.broker.ID || o.peer != 
 
 // checkAvailabilityDuringOutage heals all faults, injects one outage, and checks that the other
 // brokers recover.
-func (c *cluster) checkAvailabilityDuringOutage() {
-	s := c.sim
-	spare := slices.DeleteFunc(slices.Clone(c.dispensableBrokers()), (*broker).isKeeper) // repairs need the keepers
-	if len(spare) == 0 || s.shouldStop() || !s.Plan.Has(plan.Pause, 0) && !s.Plan.Has(plan.Split, 0) {
+func (s *simulation) checkAvailabilityDuringOutage() {
+	isKeeper := func(b *machine.Broker) bool { return s.checks.Obligations.IsKeeper(b.Broker) }
+	spare := slices.DeleteFunc(slices.Clone(s.dispensableBrokers()), isKeeper) // repairs need the keepers
+	if len(spare) == 0 || s.shouldStop() || !nemesis.Has[*nemesis.Pause](s.Plan) && !nemesis.Has[*nemesis.Partition](s.Plan) {
 		return
 	}
 	choose := func(n int, which uint64) int {
 		return int(s.kernel.Random.Below(uint64(n), rng.StreamOutage, s.Plan.Seed, which))
 	}
-	c.killClone()
-	if c.isVoterChangePending() || c.Image.End == 0 || c.Rewound != nil || c.sim.operator.action != nil {
+	s.machines.KillClone()
+	if s.IsVoterChangePending() || s.Image.End == 0 || s.Rewound != nil || s.IsOperating {
 		s.causes.Count("GoesOnWithout", false)
 		return // the voter set is not settled, and bootstrapping needs all nodes
 	}
 	s.causes.Count("GoesOnWithout", true)
-	c.InOutage = true
+	s.InOutage = true
 	o := &outage{broker: spare[choose(len(spare), 0)], kind: outageKind(choose(int(numOutageKinds), 1))}
 	s.healExcept(o.broker)
-	c.beginOutage(o, choose)
+	s.beginOutage(o, choose)
 	out := o.broker.ID
 	if o.kind == outageLinkDown || o.kind == outageDiskFull { // it may still lead idle partitions
 		out = 0
@@ -87,11 +89,11 @@ func (c *cluster) checkAvailabilityDuringOutage() {
 	since, begin, renewed := s.kernel.Now(), s.kernel.Now(), false
 	var writer *client.Client // nil until the cluster has recovered twice
 	for !s.shouldStop() {
-		if o.kind == outagePaused && o.broker.node.Alive() {
-			o.broker.node.Pause() // repeated, because the end of an earlier pause resumes the node
+		if o.kind == outagePaused && o.broker.Node.Alive() {
+			o.broker.Node.Pause() // repeated, because the end of an earlier pause resumes the node
 		}
 		s.runUntil(s.kernel.Now().Add(100 * time.Millisecond))
-		if !slices.Contains(c.dispensableBrokers(), o.broker) || c.hasUncommittedVoterChange() {
+		if !slices.Contains(s.dispensableBrokers(), o.broker) || s.HasUncommittedVoterChange() {
 			return // the voter set has changed: a voter has a new disk, or restarted with a pending change
 		}
 		reason, timeout := s.checks.Liveness.PendingPartitionsDuringOutage(o.affects, out), outageRecoveryTimeout
@@ -99,14 +101,14 @@ func (c *cluster) checkAvailabilityDuringOutage() {
 			reason = s.checks.Liveness.PendingWritesDuringOutage(o.affects, writer.Producers)
 		}
 		// groups need not progress if only one link is down
-		if reason == "" && o.kind != outageLinkDown && !(o.kind == outageDiskFull && c.AnyPartition(isSoleISRLeader)) {
+		if reason == "" && o.kind != outageLinkDown && !(o.kind == outageDiskFull && s.AnyPartition(isSoleISRLeader)) {
 			reason, timeout = s.checks.Liveness.PendingGroupsDuringOutage(outageRecoveryTimeout), outageRecoveryTimeout+outageGroupsTimeout
 		}
 		switch now := s.kernel.Now(); {
 		case reason != "":
 			since = now
 			if now.Sub(begin) >= timeout && !s.isMakingProgress() {
-				if c.lacksVotingMajority(o) {
+				if s.lacksVotingMajority(o) {
 					return
 				}
 				s.reportInternalViolation("GoesOnWithout", fmt.Sprintf("no recovery %v after all other faults ended, while broker %d %s: %s%s", now.Sub(begin), o.broker.ID, o, reason, s.DescribeReplicas()))
@@ -117,9 +119,9 @@ func (c *cluster) checkAvailabilityDuringOutage() {
 			return
 		case now.Sub(since) >= outageStablePeriod && !renewed:
 			since, begin, renewed = now, now, true
-			c.reassignAndRestart(o, choose)
+			s.reassignAndRestart(o, choose)
 		case now.Sub(since) >= outageStablePeriod:
-			begin, writer = now, c.startOutageWriter(o)
+			begin, writer = now, s.startOutageWriter(o)
 		}
 	}
 }
@@ -127,25 +129,24 @@ func (c *cluster) checkAvailabilityDuringOutage() {
 // lacksVotingMajority reports whether the outage leaves too few voters for an election, because a
 // rollback has emptied the metadata log of another. That one votes only once it has replicated from
 // a leader (rule S22).
-func (c *cluster) lacksVotingMajority(o *outage) bool {
-	voters := c.voters()
-	if !c.IsVoter(o.broker.ID) || o.peer != nil && !c.IsVoter(o.peer.ID) {
+func (s *simulation) lacksVotingMajority(o *outage) bool {
+	voters := s.Voters()
+	if !s.IsVoter(o.broker.ID) || o.peer != nil && !s.IsVoter(o.peer.ID) {
 		return false
 	}
-	voting := slices.DeleteFunc(slices.Clone(voters), func(v *broker) bool {
+	voting := slices.DeleteFunc(slices.Clone(voters), func(v *view.Broker) bool {
 		log := v.Log(view.MetadataKey)
-		return v == o.broker || log != nil && log.End() == 0
+		return v == o.broker.Broker || log != nil && log.End() == 0
 	})
 	return len(voting) <= len(voters)/2
 }
 
 // startOutageWriter starts a client that knows only the unaffected brokers, and writes a few batches
 // to each partition of the shared topic.
-func (c *cluster) startOutageWriter(o *outage) *client.Client {
-	s := c.sim
-	options := s.clientOptions(outageWriterID, 12)
+func (s *simulation) startOutageWriter(o *outage) *client.Client {
+	options := s.clientOptions(machine.OutageWriterID, 12)
 	options.Brokers = slices.DeleteFunc(options.Brokers, func(address string) bool { return o.affects(s.BrokerAt(address).ID) })
-	for p := range c.Partitions {
+	for p := range s.Partitions {
 		if len(options.Brokers) == 0 || !slices.Contains(s.Plan.Topics[:min(1, len(s.Plan.Topics))], p.Topic) {
 			continue
 		}
@@ -157,17 +158,16 @@ func (c *cluster) startOutageWriter(o *outage) *client.Client {
 			Producer: producer, Partition: ledger.Partition{Topic: p.Topic, Index: p.ID}, DurableAcks: true, StopAt: task.Never,
 		})
 	}
-	writer := s.startClient(options)
+	writer := s.machines.StartClient(options)
 	s.Clients = append(s.Clients, writer)
 	return writer
 }
 
 // reassignAndRestart acts like an operator during an outage: it reassigns some replicas of the
 // affected broker and restarts one of the other brokers.
-func (c *cluster) reassignAndRestart(o *outage, choose func(n int, which uint64) int) {
-	s := c.sim
-	var others []*broker
-	for _, b := range s.brokers {
+func (s *simulation) reassignAndRestart(o *outage, choose func(n int, which uint64) int) {
+	var others []*machine.Broker
+	for _, b := range s.machines.Brokers {
 		if !o.affects(b.ID) && b.Up && s.Plan.Keeps(int(b.ID)) {
 			others = append(others, b)
 		}
@@ -175,53 +175,53 @@ func (c *cluster) reassignAndRestart(o *outage, choose func(n int, which uint64)
 	if len(others) == 0 {
 		return
 	}
-	for p := range c.Partitions {
+	for p := range s.Partitions {
 		at := slices.Index(p.Replicas, o.broker.ID)
-		free := slices.IndexFunc(others, func(b *broker) bool { return !slices.Contains(p.Replicas, b.ID) })
+		free := slices.IndexFunc(others, func(b *machine.Broker) bool { return !slices.Contains(p.Replicas, b.ID) })
 		if at < 0 || free < 0 || p.IsMoving() || client.IsAdministered(p.Topic) || choose(2, uint64(10+p.ID)) == 0 {
 			continue
 		}
 		replicas := slices.Clone(p.Replicas)
 		replicas[at] = others[free].ID
-		c.admin().Reassign(ledger.Partition{Topic: p.Topic, Index: p.ID}, replicas)
+		s.machines.Admin().Reassign(ledger.Partition{Topic: p.Topic, Index: p.ID}, replicas)
 	}
-	s.crash(others[choose(len(others), 3)], false, planinfo.MaxDowntime/4)
+	s.nemesis.Crash(others[choose(len(others), 3)], nemesis.Restart{Down: planinfo.MaxDowntime / 4})
 }
 
 // beginOutage injects the outage. It lasts until all faults are healed.
-func (c *cluster) beginOutage(o *outage, choose func(n int, which uint64) int) {
-	s, how := c.sim, plan.FromAll
+func (s *simulation) beginOutage(o *outage, choose func(n int, which uint64) int) {
+	partition := &nemesis.Partition{Header: nemesis.Header{Broker: o.broker.ID}, Peers: plan.FromAll, For: time.Hour}
 	switch o.kind {
 	case outagePaused:
 		return
 	case outageDown:
-		c.keptDown = o.broker
-		if o.broker.node.Alive() {
-			s.countFault("P1")
-			o.broker.crash(false)
+		s.nemesis.KeptDown = o.broker
+		if o.broker.Node.Alive() {
+			s.machines.CountFault("P1")
+			s.nemesis.Kill(o.broker, false)
 		}
 		return
 	case outageLinkDown:
-		others := slices.DeleteFunc(slices.Clone(s.brokers), func(b *broker) bool { return b == o.broker })
+		others := slices.DeleteFunc(slices.Clone(s.machines.Brokers), func(b *machine.Broker) bool { return b == o.broker })
 		o.peer = others[choose(len(others), 2)]
-		how = plan.FromOne
+		partition.Peers, partition.Peer = plan.FromOne, o.peer.ID
 	}
-	if !o.broker.node.Alive() {
-		o.broker.start()
+	if !o.broker.Node.Alive() {
+		s.nemesis.Start(o.broker)
 	}
-	o.broker.node.Resume()
+	o.broker.Node.Resume()
 	if o.kind == outageDiskFull {
-		c.fullDiskBroker = o.broker
-		o.broker.disk.Fill(s.kernel.Now().Add(time.Hour), 0)
+		s.machines.FullDisk = o.broker
+		o.broker.Disk.Fill(s.kernel.Now().Add(time.Hour), 0)
 		return
 	}
-	s.partitionFrom(o.broker, o.peer, &plan.Fault{Kind: plan.Split, Broker: o.broker.ID, How: how, For: time.Hour})
+	s.nemesis.Force(partition)
 }
 
 // dispensableBrokers returns the brokers whose individual loss still allows a controller election.
-func (c *cluster) dispensableBrokers() []*broker {
-	if len(c.voters()) >= 3 && c.allVotersCurrent() {
-		return c.sim.brokers
+func (s *simulation) dispensableBrokers() []*machine.Broker {
+	if len(s.Voters()) >= 3 && s.AllVotersCurrent() {
+		return s.machines.Brokers
 	}
-	return slices.DeleteFunc(slices.Clone(c.sim.brokers), func(b *broker) bool { return c.IsVoter(b.ID) })
+	return slices.DeleteFunc(slices.Clone(s.machines.Brokers), func(b *machine.Broker) bool { return s.IsVoter(b.ID) })
 }

@@ -5,6 +5,7 @@ import (
 	"testing"
 	"time"
 
+	"barnabas/sim/internal/machine"
 	"barnabas/sim/plan"
 )
 
@@ -31,7 +32,7 @@ client 0 fetch-version 12
 		s.runFaultPhase()
 		var stallWriter func()
 		stallWriter = func() {
-			if host := s.clientHosts[len(s.clientHosts)-1]; host.Node.Key == firstClientKey+outageWriterID {
+			if host := s.machines.LastClientHost(); host.Node.Key == machine.FirstClientKey+machine.OutageWriterID {
 				host.Node.Pause()
 			} else {
 				s.kernel.At(s.kernel.Now().Add(100*time.Microsecond), stallWriter)
@@ -40,13 +41,13 @@ client 0 fetch-version 12
 		if isStalled {
 			s.kernel.At(s.kernel.Now(), stallWriter)
 		}
-		s.cluster.checkAvailabilityDuringOutage()
+		s.checkAvailabilityDuringOutage()
 		switch v := s.result.Violations; {
 		case !isStalled && (len(v) > 0 || s.result.Acked == 0):
 			t.Errorf("got violations %v and %d acknowledged batches, want none and some", v, s.result.Acked)
 		case isStalled && (len(v) == 0 || v[0].Invariant != "GoesOnWithout" || !strings.Contains(v[0].Detail, "producer")):
 			t.Errorf("got violations %v, want one of GoesOnWithout for a producer", v)
 		}
-		s.release()
+		s.machines.Release()
 	}
 }

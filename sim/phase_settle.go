@@ -41,8 +41,19 @@ func (s *simulation) isMakingProgress() bool {
 // pendingWork describes the first thing that has not settled yet, or returns "".
 func (s *simulation) pendingWork() string {
 	l := s.checks.Liveness
-	return firstPending(s.pendingOperator, l.PendingBrokers, s.cluster.pendingWork, l.PendingProducers, l.PendingConsumers, s.pendingTransactions,
+	return firstPending(s.nemesis.PendingOperator, l.PendingBrokers, s.pendingReplication, l.PendingProducers, l.PendingConsumers, s.pendingTransactions,
 		s.pendingShareGroup, l.PendingGroups, s.pendingAdmins, l.PendingStreamsTask, l.PendingStreamsEndpoint)
+}
+
+// pendingReplication describes how a cluster differs from a fully healthy one, or returns "".
+func (s *simulation) pendingReplication() string {
+	switch {
+	case !s.IsCluster():
+		return ""
+	case s.nemesis.PendingGrowth() != "":
+		return "the cluster is still growing: " + s.nemesis.PendingGrowth()
+	}
+	return s.checks.Liveness.PendingReplication()
 }
 
 // firstPending calls the functions until one describes pending work, and returns that or "".

@@ -27,7 +27,7 @@ func (s *simulation) checkTieringSettles() {
 	if s.causes.Count("OrphanedObject", isEnforced); !isEnforced {
 		return
 	}
-	s.runUntil(s.lastLateWrite())
+	s.runUntil(s.machines.LastLateWrite())
 	configs := s.Config()
 	timeout := check.TieringTimeout + 12*configs.Duration("remote.log.manager.task.interval.ms") + 2*configs.Duration("remote.log.delete.delay.ms")
 	// The listings of a deleted topic are at most as far apart as its deletion is old.

@@ -68,7 +68,7 @@ func TestTieringChecksFailWithoutACause(t *testing.T) {
 	} {
 		s = newSimulation(parseTieredPlan(t, ""), Options{OnlyInvariant: c.want})
 		s.build()
-		c.tamper(s.world.Store)
+		c.tamper(s.machines.World.Store)
 		got := s.runPhases().Violations
 		if (len(got) == 0) != (c.want == "") {
 			t.Errorf("got violations %v, want %q", got, c.want)

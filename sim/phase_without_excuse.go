@@ -5,6 +5,7 @@ import (
 
 	"barnabas/sim/client"
 	"barnabas/sim/internal/excuse"
+	"barnabas/sim/internal/machine"
 	"barnabas/sim/internal/planinfo"
 	"barnabas/sim/plan"
 )
@@ -35,13 +36,13 @@ func (s *simulation) runMembersWithoutExcuse() {
 	var keys []uint64
 	for _, c := range s.Clients {
 		for _, m := range c.Members {
-			timeout, keys = max(timeout, m.RemovalTimeout()), append(keys, firstClientKey+c.Options().ID)
+			timeout, keys = max(timeout, m.RemovalTimeout()), append(keys, machine.FirstClientKey+c.Options().ID)
 		}
 	}
 	if len(keys) == 0 || !s.mayRunWithoutExcuse() {
 		return
 	}
-	s.killClients(keys...)
+	s.machines.KillClients(keys...)
 	const twoHeartbeats = 2 * time.Second
 	s.runPastLastExcuse(excuse.MemberRemoved, timeout+twoHeartbeats)
 }
@@ -52,13 +53,13 @@ func (s *simulation) runTransactionsWithoutExcuse() {
 	if !usesTransactions(s.Plan) || !s.mayRunWithoutExcuse() {
 		return
 	}
-	hooks := s.clientOptions(lastTransactionsID, 12).Hooks
+	hooks := s.clientOptions(machine.LastTransactionsID, 12).Hooks
 	limit := hooks.TxnCompletionLimit()
 	s.runPastLastExcuse(excuse.TransactionBusy, limit)
 	state := client.NewTxnState(planinfo.TransactionPartitions)
 	run := func(id uint64, steps ...plan.Ask) {
-		c := s.startClient(s.clientOptions(id, 12))
-		defer s.clientHosts[len(s.clientHosts)-1].Crash(false)
+		c := s.machines.StartClient(s.clientOptions(id, 12))
+		defer s.machines.LastClientHost().Crash(false)
 		deadline := s.kernel.Now().Add(limit + settleTimeout)
 		p := plan.Transactor{Newer: s.Plan.Seed%2 == 0, Timeout: 8 * time.Second, Deals: steps}
 		producer := c.StartTxnProducer(state, client.TxnProducerPlan{Transactor: p, StopAt: deadline}, "1048576")
@@ -66,9 +67,9 @@ func (s *simulation) runTransactionsWithoutExcuse() {
 			if !producer.Done() {
 				return producer.Pending()
 			}
-			return s.cluster.pendingWork()
+			return s.pendingReplication()
 		})
 	}
-	run(lastTopicsID) // the coordinator must know a new topic before the first write to it
-	run(lastTransactionsID, plan.Ask{ID: 0, What: "commit"}, plan.Ask{ID: 1, What: "abort"}, plan.Ask{ID: 2, What: "commit"})
+	run(machine.LastTopicsID) // the coordinator must know a new topic before the first write to it
+	run(machine.LastTransactionsID, plan.Ask{ID: 0, What: "commit"}, plan.Ask{ID: 1, What: "abort"}, plan.Ask{ID: 2, What: "commit"})
 }

@@ -9,6 +9,7 @@ import (
 	"barnabas/core/protocol"
 	"barnabas/linearizability"
 	"barnabas/sim/internal/excuse"
+	"barnabas/sim/internal/nemesis"
 	"barnabas/sim/plan"
 )
 
@@ -54,9 +55,9 @@ func TestStalledFinalReaderIsReported(t *testing.T) {
 	s.build()
 	defer s.kernel.End()
 	s.runUntil(instant(p.Virtual))
-	s.heal()
+	s.healExcept(nil)
 	s.startFinalRead()
-	s.clientHosts[len(s.clientHosts)-1].Crash(false)
+	s.machines.LastClientHost().Crash(false)
 	s.runUntil(s.kernel.Now().Add(11 * time.Second))
 	if v := s.result.Violations; len(v) == 0 || v[0].Invariant != "Standstill" || !strings.Contains(v[0].Detail, "consumer of") {
 		t.Errorf("got violations %v, want a Standstill of a consumer", v)
@@ -69,7 +70,7 @@ func TestPartitionIsNoExcuseAtOtherBrokers(t *testing.T) {
 	s.build()
 	defer s.kernel.End()
 	s.runUntil(instant(time.Second))
-	s.partitionFrom(s.broker(1), s.broker(2), &plan.Fault{How: plan.FromOne, For: time.Second})
+	s.nemesis.Force(&nemesis.Partition{Header: nemesis.Header{Broker: 1}, Peers: plan.FromOne, Peer: 2, For: time.Second})
 	for id := int32(1); id <= 3; id++ {
 		if got := s.checks.IsExcused(excuse.MemberRemoved, protocol.ErrUnknownMemberId, instant(5*time.Second), id); got != (id < 3) {
 			t.Errorf("broker %d: got excused %t, want %t", id, got, id < 3)

@@ -54,11 +54,11 @@ func (s *simulation) recordCommitLatency(key view.LogKey, p *replica.Partition, 
 
 // cost returns the resource usage of the run.
 func (s *simulation) cost() (c Cost) {
-	for _, b := range s.brokers {
-		c.Written += b.disk.BytesWritten
-		c.Calls += b.disk.Operations
+	for _, b := range s.machines.Brokers {
+		c.Written += b.Disk.BytesWritten
+		c.Calls += b.Disk.Operations
 	}
-	if c.Sent = s.network.Sent; s.commitLatency.count > 0 {
+	if c.Sent = s.machines.Network.Sent; s.commitLatency.count > 0 {
 		c.Spread = s.commitLatency.total / time.Duration(s.commitLatency.count)
 	}
 	return c

@@ -10,6 +10,7 @@ import (
 	"barnabas/core/protocol"
 	"barnabas/core/replica"
 	"barnabas/core/task"
+	"barnabas/sim/internal/machine"
 	"barnabas/sim/internal/traffic"
 	"barnabas/sim/kernel"
 	"barnabas/sim/page"
@@ -70,16 +71,16 @@ func describeEvent(e kernel.Event, in task.Input) string {
 
 // nodeName returns the name of a node in the event log.
 func (l *eventLog) nodeName(id int) string {
-	b := l.sim.brokerOfNode(id)
+	b := l.sim.machines.BrokerOfNode(id)
 	switch {
 	case b != nil && b.IsZombie:
 		return fmt.Sprintf("former-broker-%d", b.ID)
 	case b != nil:
 		return fmt.Sprintf("broker-%d", b.ID)
 	}
-	for _, n := range l.sim.clientNodes {
-		if n.ID == id {
-			return fmt.Sprintf("client-%d", n.Key-firstClientKey)
+	for _, host := range l.sim.machines.ClientHosts {
+		if n := host.Node; n.ID == id {
+			return fmt.Sprintf("client-%d", n.Key-machine.FirstClientKey)
 		}
 	}
 	return "clone"
@@ -119,7 +120,7 @@ func (l *eventLog) logStep(n *kernel.Node) {
 	given := strings.Join(l.inputs, "; ")
 	l.inputs = l.inputs[:0]
 	nodes, last, changed := []string{l.nodeName(n.ID)}, "", false
-	if b := l.sim.brokerOfNode(n.ID); b != nil {
+	if b := l.sim.machines.BrokerOfNode(n.ID); b != nil {
 		for p := range b.Replicas {
 			name := p.Log.Name
 			if strings.HasPrefix(name, "__") && l.filter.Topic != page.TopicOf(name) && l.filter.Partition != name {
@@ -188,6 +189,3 @@ func (s *simulation) traceFault(who, text string) {
 		l.writeLine("*", "", "fault: "+strings.TrimSpace(who+" "+text))
 	}
 }
-
-// tracesFaults reports whether traceFault has any effect.
-func (s *simulation) tracesFaults() bool { return s.recorder != nil || s.eventLog != nil }

@@ -74,7 +74,7 @@ func (s *simulation) runFaultPhase() {
 	s.measuring = s.options.Measure
 	s.runUntil(instant(s.Plan.Virtual))
 	if s.measuring && s.elapsed() >= s.Plan.Virtual {
-		s.result.Measurements = measure(s.witness.History(), s.Plan.Virtual, s.network.Sent)
+		s.result.Measurements = measure(s.witness.History(), s.Plan.Virtual, s.machines.Network.Sent)
 	}
 	s.measuring = false
 }

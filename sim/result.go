@@ -200,8 +200,3 @@ func addFaultCounts(sum []FaultCount, counts ...FaultCount) []FaultCount {
 	}
 	return sum
 }
-
-// countVeto records that a planned fault was withheld or weakened.
-func (s *simulation) countVeto(kind string) {
-	s.result.Vetoes = addFaultCounts(s.result.Vetoes, FaultCount{kind, 1})
-}

@@ -7,6 +7,7 @@ import (
 
 	"barnabas/core/task"
 	"barnabas/sim/internal/check"
+	"barnabas/sim/internal/machine"
 	"barnabas/sim/plan"
 )
 
@@ -68,11 +69,12 @@ func runCluster(p *plan.Plan, o Options) Result {
 func (s *simulation) runPhases() Result {
 	end := instant(s.Plan.Virtual)
 	s.runFaultPhase()
-	if s.cluster != nil {
-		s.cluster.checkAvailabilityDuringOutage()
+	if s.IsCluster() {
+		s.checkAvailabilityDuringOutage()
 		end = s.kernel.Now()
 	}
-	s.heal()
+	s.nemesis.KeptDown, s.InOutage = nil, false
+	s.healExcept(nil)
 	s.awaitSettled(end.Add(settleTimeout), s.pendingWork)
 	s.finishOwnWorkloads()
 	s.startFinalRead()
@@ -83,13 +85,21 @@ func (s *simulation) runPhases() Result {
 	s.checkTieringSettles()
 	s.checkIdleLatency()
 	s.runTransactionsWithoutExcuse()
-	if s.cluster != nil {
-		s.cluster.checkProgressWhileIdle()
+	if s.IsCluster() {
+		s.checkProgressWhileIdle()
 	}
 	s.finish()
-	s.release()
+	s.machines.Release()
 	s.rehearseRestore()
 	return s.result
+}
+
+// healExcept ends all faults, except those of the broker's process and disk. It may be nil.
+func (s *simulation) healExcept(b *machine.Broker) {
+	s.Healed, s.HealedAt = true, s.Now()
+	if !s.shouldStop() {
+		s.nemesis.Heal(b)
+	}
 }
 
 // finish runs the final checks and completes the result.
@@ -103,11 +113,11 @@ func (s *simulation) finish() {
 
 // finalizeResult completes the digest and the result.
 func (s *simulation) finalizeResult() {
-	for _, b := range s.brokers {
-		if b.process != nil {
-			b.process.Hash(func(v uint64) { s.kernel.Note(v) })
+	for _, b := range s.machines.Brokers {
+		if b.Process != nil {
+			b.Process.Hash(func(v uint64) { s.kernel.Note(v) })
 		}
-		s.kernel.Note(b.disk.Hash())
+		s.kernel.Note(b.Disk.Hash())
 	}
 	r := &s.result
 	r.Digest, r.Virtual, r.Events = s.kernel.Digest(), time.Duration(s.kernel.Now()), s.kernel.Delivered
@@ -130,7 +140,7 @@ func (s *simulation) finalizeResult() {
 // still find the cause. With the ledger off, the run continues to the final read, where clients
 // observe most anomalies.
 func (s *simulation) shouldStop() bool {
-	return s.aborted || s.startRejected || !s.options.LedgerOff && !s.measuring && s.checkerFailed
+	return s.aborted || s.nemesis.HasGivenUp || !s.options.LedgerOff && !s.measuring && s.checkerFailed
 }
 
 // runUntil runs events until the given time, or until shouldStop.
@@ -138,18 +148,13 @@ func (s *simulation) runUntil(end task.Instant) {
 	for s.kernel.Now() < end && !s.shouldStop() {
 		s.budget.renew(s.kernel)
 		s.kernel.Run(min(s.kernel.Now().Add(check.Interval), end))
-		s.pollCauses()
-		if s.checks.Periodic(s.shouldStop()); s.cluster != nil {
-			s.cluster.clearRewoundIfVerified()
+		s.machines.PollCauses()
+		s.checks.Periodic(s.shouldStop())
+		if s.IsCluster() {
+			s.nemesis.EndRewindIfVerified()
 			s.checks.Repair.DropRepaired()
 		}
 		s.checkEventBudget()
 		s.aborted = s.aborted || s.options.StopAt > 0 && time.Duration(s.kernel.Now()) >= s.options.StopAt
 	}
-}
-
-// release ends all processes and gives up the memory that later runs can reuse.
-func (s *simulation) release() {
-	s.kernel.End()
-	imageBuffers.Put(s.imageBuffer)
 }

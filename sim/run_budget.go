@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"barnabas/core/task"
+	"barnabas/sim/internal/machine"
 	"barnabas/sim/kernel"
 	"barnabas/sim/plan"
 )
@@ -51,14 +52,14 @@ func (s *simulation) checkEventBudget() {
 	}
 	s.aborted = true
 	who, maxEvents := "", uint64(0)
-	for _, b := range s.brokers {
-		if b.node.Delivered > maxEvents {
-			who, maxEvents = fmt.Sprintf("broker %d", b.ID), b.node.Delivered
+	for _, b := range s.machines.Brokers {
+		if b.Node.Delivered > maxEvents {
+			who, maxEvents = fmt.Sprintf("broker %d", b.ID), b.Node.Delivered
 		}
 	}
-	for _, n := range s.clientNodes {
-		if n.Delivered > maxEvents {
-			who, maxEvents = fmt.Sprintf("client %d", n.Key-firstClientKey), n.Delivered
+	for _, host := range s.machines.ClientHosts {
+		if n := host.Node; n.Delivered > maxEvents {
+			who, maxEvents = fmt.Sprintf("client %d", n.Key-machine.FirstClientKey), n.Delivered
 		}
 	}
 	s.reportViolation("OverBudget", fmt.Sprintf("event budget exceeded: %d events after %v of virtual time, too many in total or in the last second; the busiest node is %s, with %d",

@@ -12,6 +12,8 @@ import (
 	"barnabas/core/protocol"
 	"barnabas/core/task"
 	"barnabas/sim/internal/excuse"
+	"barnabas/sim/internal/machine"
+	"barnabas/sim/internal/nemesis"
 	"barnabas/sim/internal/rng"
 	"barnabas/sim/scenario"
 )
@@ -74,7 +76,7 @@ type peerErrorNetwork struct {
 	env.Network
 	loop   *task.Loop
 	errors *peerErrors
-	broker *broker
+	broker *machine.Broker
 }
 
 // Dial implements env.Network.
@@ -96,7 +98,7 @@ type peerErrorConn struct {
 	env.Conn
 	env.ConnHandler
 	errors    *peerErrors
-	sender    *broker
+	sender    *machine.Broker
 	responses map[int32][]byte // the error responses to deliver, by correlation ID
 }
 
@@ -111,7 +113,7 @@ func (c *peerErrorConn) Send(parts [][]byte, sent func()) {
 
 // replaceRequest prepares the error response, and returns the request to send instead.
 func (c *peerErrorConn) replaceRequest(frame []byte, code protocol.Error) []byte {
-	r := protocol.NewReader(frame[4:], rewriteBudget)
+	r := protocol.NewReader(frame[4:], nemesis.RewriteBudget)
 	h, err := protocol.DecodeRequestHeader(r)
 	if err != nil {
 		panic(err)
@@ -132,7 +134,7 @@ func (c *peerErrorConn) OnFrame(f *env.Frame) {
 	id := int32(binary.BigEndian.Uint32(f.Bytes))
 	if response, ok := c.responses[id]; ok {
 		delete(c.responses, id)
-		c.sender.recordCause(excuse.InjectedError, c.errors.sim.kernel.Now())
+		c.sender.RecordCause(excuse.InjectedError, c.errors.sim.kernel.Now())
 		f.Release()
 		f = &env.Frame{Bytes: response}
 	}

@@ -7,12 +7,12 @@ import (
 	"time"
 
 	"barnabas/core/task"
+	"barnabas/sim/internal/nemesis"
 	"barnabas/sim/internal/rng"
 	"barnabas/sim/internal/swarm"
 	"barnabas/sim/page"
 	"barnabas/sim/plan"
 	"barnabas/sim/scenario"
-	"barnabas/sim/simdisk"
 )
 
 // scenarioTimeout bounds the virtual time of a scenario. It is this long because a coordinator
@@ -36,7 +36,7 @@ func runChosenScenario(chosen scenario.Scenario, one plan.Scenario, variant stri
 
 // playScenario starts the cluster, runs the scenario and ends the simulation.
 func (s *simulation) playScenario(chosen scenario.Scenario, setup scenario.Setup, draws *scenario.Draws) Result {
-	c := &scenarioCluster{sim: s, nodeConfigs: make(map[int32][]plan.Setting), frozen: make(map[int32]bool), isolated: make(map[int32]bool)}
+	c := &scenarioCluster{sim: s, nodeConfigs: make(map[int32][]plan.Setting), scenarioFaults: newScenarioFaults(s.nemesis)}
 	for id, own := range setup.Own {
 		c.nodeConfigs[id] = own
 	}
@@ -49,14 +49,11 @@ func (s *simulation) playScenario(chosen scenario.Scenario, setup scenario.Setup
 		return fmt.Sprintf("scenario %s starts with its own cluster: %s", chosen.Name, chosen.Doc)
 	})
 
-	c.host = s.world.Add(simdisk.Plain(simdisk.Ordered))
-	c.host.Node.Key = firstClientKey
-	c.host.Node.Crashed = func(cause any, stack string) { s.reportPanic("the client", cause, stack) }
-	s.clientNodes, s.clientHosts = append(s.clientNodes, c.host.Node), append(s.clientHosts, c.host)
+	c.host = s.machines.AddClientHost(0, "the client")
 	s.recorder.NameNode(c.host.Node, scenarioLane)
 	done, e := false, c.host.Start()
-	e.Store = s.world.Store.Client(c.host.Node, 0) // for the operator's tools
-	e.Limits = s.Plan.EnvLimits()                  // for models whose expectations depend on a knob
+	e.Store = s.machines.World.Store.Client(c.host.Node, 0) // for the operator's tools
+	e.Limits = s.Plan.EnvLimits()                           // for models whose expectations depend on a knob
 	scenario.Start(chosen, e, c, draws, func() { done = true })
 	c.host.Node.Poke()
 	for !done && len(s.result.Violations) == 0 && len(s.result.Ignored) == 0 && !s.shouldStop() {
@@ -68,7 +65,7 @@ func (s *simulation) playScenario(chosen scenario.Scenario, setup scenario.Setup
 		c.checkFinalState()
 	}
 	s.finalizeResult()
-	s.release()
+	s.machines.Release()
 	if p := s.result.Page; p != nil {
 		p.Facts = append(p.Facts, page.Fact{Name: "Scenario", Value: chosen.Name + ": " + chosen.Doc})
 	}
@@ -94,7 +91,7 @@ func setUpScenario(chosen scenario.Scenario, one plan.Scenario, draws *scenario.
 		return setup, nil, fmt.Sprintf("returned an invalid cluster: Brokers %d, Voters %d, Apart %t", setup.Brokers, setup.Voters, setup.Apart)
 	}
 	p = swarm.GenerateScenario(one, setup, scenarioTimeout)
-	if _, err := parseBrokerConfigs(p, setup.Own); err != nil {
+	if _, err := nemesis.LayoutOf(p).Configs(setup.Own); err != nil {
 		return setup, nil, "returned " + err.Error()
 	}
 	return setup, p, ""

@@ -9,19 +9,20 @@ import (
 
 // Reformat implements scenario.Tools.
 func (c *scenarioCluster) Reformat(tool func(*task.Task, env.Env, core.Options), done func()) {
-	s, b := c.sim, c.sim.brokers[0]
+	s, b := c.sim, c.sim.machines.Brokers[0]
 	s.kernel.At(s.kernel.Now(), func() { // outside the client's step
-		b.replaceDisk()
-		b.LostAckedData, b.RunningConfig = true, b.Config
-		e := b.host.Start()
-		e.Clock, e.Limits, e.Store = brokerClock{b, e.Loop}, s.Plan.EnvLimits(), s.storeClient(b.node, b.ID)
+		s.nemesis.ReplaceDisk(b)
+		s.checks.Obligations.LoseRecords(b.Broker)
+		b.RunningConfig = b.Config
+		e := b.StartTool()
+		e.Store = s.machines.StoreClient(b.Node, b.ID)
 		e.Loop.Go("tool", func(t *task.Task) {
 			tool(t, e, core.Options{Settings: b.Config, Dir: view.DataDir})
 			s.kernel.At(s.kernel.Now(), func() {
-				b.host.Crash(false)
+				b.Host.Crash(false)
 				done()
 			})
 		})
-		b.node.Poke()
+		b.Node.Poke()
 	})
 }

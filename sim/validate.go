@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"barnabas/core/config"
+	"barnabas/sim/internal/nemesis"
 	"barnabas/sim/internal/planinfo"
 	"barnabas/sim/plan"
 )
@@ -100,10 +101,10 @@ func Check(p *plan.Plan) error { return new(Extensions).Check(p) }
 
 // Check is the function Check for a program with these extensions.
 func (e *Extensions) Check(p *plan.Plan) error {
-	if p.Has(plan.Readdress, 0) && p.Value("inter.broker.listener.name") != "" {
+	if nemesis.Has[*nemesis.AddressChange](p) && p.Value("inter.broker.listener.name") != "" {
 		return errors.New("a plan with the fault readdress cannot set inter.broker.listener.name")
 	}
-	configs, err := parseBrokerConfigs(p, nil)
+	configs, err := nemesis.LayoutOf(p).Configs(nil)
 	if err = cmp.Or(err, e.checkNames(p)); err != nil {
 		return err
 	}

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strings"
 
+	"barnabas/sim/internal/nemesis"
 	"barnabas/sim/plan"
 )
 
@@ -22,7 +23,7 @@ type Weakness struct {
 
 	crashIdle         bool // processes crash only while no disk I/O is in flight
 	neverRetry        bool // producers never resend a batch
-	disabledFaults    []plan.Kind
+	noCorruptCommits  bool
 	noPowerLoss       bool // processes are killed, but machines keep their power
 	noTopicDeletion   bool
 	ignoredInvariants string // separated by spaces
@@ -34,7 +35,7 @@ func Weaknesses() []Weakness {
 		{Name: "crash-when-idle", Doc: "never crash while I/O is pending", Canary: "torn-commit-accepted", crashIdle: true},
 		{Name: "never-retry", Doc: "producers never retry", Canary: "producers-forgotten", neverRetry: true, ignoredInvariants: "WrongAnswer"},
 		{Name: "no-power-loss", Doc: "machines never lose power", Canary: "folder-not-synced", LedgerOff: true, noPowerLoss: true},
-		{Name: "no-rot", Doc: "the last commits are never corrupted", Canary: "last-commit-unwitnessed", disabledFaults: []plan.Kind{plan.RotLast}},
+		{Name: "no-rot", Doc: "the last commits are never corrupted", Canary: "last-commit-unwitnessed", noCorruptCommits: true},
 		{Name: "same-topics", Doc: "topics are never deleted and recreated", Canary: "dropped-log-redone", noTopicDeletion: true},
 		{Name: "blind-to-loss", Canary: "ack-before-sync", ignoredInvariants: "AckedOnDisk LastCopyRemoved LostWrite RecoveredCoversPromised InconsistentOffset HighWatermarkBacked lost-write unseen inconsistent-offsets torn-batch"},
 		{Name: "blind-to-duplicates", Canary: "produce-reused-early", ignoredInvariants: "Duplicate duplicate"},
@@ -87,10 +88,20 @@ func (w *Weakness) weaken(p *plan.Plan) *plan.Plan {
 	}
 	weak := *p
 	weak.Faults = slices.DeleteFunc(slices.Clone(p.Faults), func(f plan.Fault) bool {
-		return slices.Contains(w.disabledFaults, f.Kind) || w.crashIdle && f.Kind == plan.Aim || w.noPowerLoss && (f.Kind == plan.Power || f.Kind == plan.Blackout)
+		switch nemesis.Decode(f).(type) {
+		case *nemesis.CorruptCommit:
+			return w.noCorruptCommits
+		case *nemesis.CrashAtOperation:
+			return w.crashIdle
+		case *nemesis.PowerLoss, *nemesis.Blackout:
+			return w.noPowerLoss
+		}
+		return false
 	})
 	for i := range weak.Faults {
-		weak.Faults[i].Flag = weak.Faults[i].Flag && !w.noPowerLoss
+		if w.noPowerLoss {
+			weak.Faults[i] = nemesis.WithoutOption(weak.Faults[i])
+		}
 	}
 	weak.Clients = slices.Clone(p.Clients)
 	for i := range weak.Clients {

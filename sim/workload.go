@@ -1,21 +1,18 @@
 package sim
 
 import (
-	"fmt"
-	"slices"
 	"strconv"
 	"strings"
 	"time"
 
 	"barnabas/sim/client"
+	"barnabas/sim/internal/nemesis"
 	"barnabas/sim/internal/planinfo"
 	"barnabas/sim/internal/view"
 	"barnabas/sim/internal/workload/access"
 	"barnabas/sim/internal/workload/admin"
-	"barnabas/sim/kernel"
 	"barnabas/sim/ledger"
 	"barnabas/sim/plan"
-	"barnabas/sim/simdisk"
 )
 
 // clientOptions returns the options that all clients of the run share.
@@ -23,21 +20,24 @@ func (s *simulation) clientOptions(id uint64, fetchVersion int16) client.Options
 	h := s.checks.Hooks()
 	h.ProducerIDsExpire = planinfo.ProducerIDExpiration(s.Plan) < planinfo.Week || s.Plan.HasMistake(plan.WrongClock)
 	h.MayResetProducerState = s.mayResetProducerState()
-	h.MayLoseProducerState = h.ProducerIDsExpire || h.MayResetProducerState || s.isReplicated() || s.Plan.MayEndDirectory() ||
-		s.Plan.Has(plan.Unclean, 0)
-	h.NeverRetry, h.HasTransactions, h.BrokerConfig, h.TopicConfigs = s.weakness.neverRetry, usesTransactions(s.Plan), s.staticConfig, &s.topicConfigs
+	h.MayLoseProducerState = h.ProducerIDsExpire || h.MayResetProducerState || s.IsReplicated() || s.Plan.MayEndDirectory() ||
+		nemesis.Has[*nemesis.UncleanElection](s.Plan)
+	h.BrokerConfig = func(name string) string { return nemesis.StaticConfig(s.Plan, name) }
+	h.NeverRetry, h.HasTransactions, h.TopicConfigs = s.weakness.neverRetry, usesTransactions(s.Plan), &s.topicConfigs
 	h.CountOperation, h.Acked = func() { s.result.Operations++ }, func() { s.result.Acked++ }
-	h.CountChange, h.CountRequest, h.CountResponse = s.countFault, s.countRequest, s.countResponse
-	h.TopicCreated, h.VetoesReassignment = s.onTopicCreated, s.vetoesReassignment
-	h.WallClock, h.OffsetRetention, h.SegmentBaseOffsets = s.wallMillis, s.offsetRetention, s.segmentBaseOffsets
-	h.ReorderedReplicas = func(p ledger.Partition) [][]int32 { return s.reorderedReplicas[p] }
+	h.CountChange, h.CountRequest, h.CountResponse = s.machines.CountFault, s.countRequest, s.countResponse
+	h.TopicCreated, h.VetoesReassignment = s.nemesis.OnTopicCreated, s.nemesis.VetoesReassignment
+	h.WallClock, h.OffsetRetention, h.SegmentBaseOffsets = s.machines.WallMillis, s.offsetRetention, s.segmentBaseOffsets
+	h.ReorderedReplicas = func(p ledger.Partition) [][]int32 { return s.nemesis.ReorderedReplicas[p] }
 	h.MaxWriteLatency = func() time.Duration { return s.maxLatency("write") }
-	h.ClockSkew = func() time.Duration { return time.Duration(s.MaxClockShift-s.minClockShift) * time.Millisecond }
+	h.ClockSkew = func() time.Duration {
+		return time.Duration(s.MaxClockShift-s.machines.MinClockShift) * time.Millisecond
+	}
 	o := client.Options{ID: id, Random: s.kernel.Random, FetchVersion: fetchVersion, Hooks: h, CanReassign: s.IsCluster()}
 	for _, id := range s.DataBrokerIDs() {
 		o.Brokers = append(o.Brokers, s.Broker(id).Address)
 	}
-	o.ControllerOnlyNodes = int32(len(s.brokers) - len(o.Brokers))
+	o.ControllerOnlyNodes = int32(len(s.machines.Brokers) - len(o.Brokers))
 	return o
 }
 
@@ -49,7 +49,7 @@ func (s *simulation) mayResetProducerState() bool {
 	for i := range s.Plan.Clients {
 		goes = goes || len(s.Plan.Clients[i].Deletions) > 0
 	}
-	goes = goes || disablesTiering(s.Plan, s.Plan.Topics[0])
+	goes = goes || nemesis.DisablesTiering(s.Plan, s.Plan.Topics[0])
 	return goes && s.Plan.Brokers() > 1
 }
 
@@ -109,45 +109,9 @@ func (s *simulation) isDurableAck(acks int16) bool {
 	return acks == -1 || acks == 1 && s.Plan.Brokers() == 1
 }
 
-func (s *simulation) startClient(o client.Options) *client.Client {
-	host := s.world.Add(simdisk.Plain(simdisk.Ordered)) // clients use no disk
-	host.Node.Key = firstClientKey + o.ID
-	host.Node.Crashed = func(cause any, stack string) { s.reportPanic(fmt.Sprintf("client %d", o.ID), cause, stack) }
-	s.clientNodes, s.clientHosts = append(s.clientNodes, host.Node), append(s.clientHosts, host)
-	s.recorder.NameNode(host.Node, fmt.Sprintf("client %d", o.ID))
-	e := host.Start()
-	e.Network = clientNetwork{e.Network, s}
-	return client.Start(e, o)
-}
-
-// helperClient is a client without a script, through which faults and phases send requests.
-type helperClient struct {
-	*client.Client
-	node *kernel.Node
-}
-
-// helperClient returns the client with the ID, and starts it on first use.
-func (s *simulation) helperClient(id uint64, fetchVersion int16) *client.Client {
-	if s.helperClients[id].Client == nil {
-		c := s.startClient(s.clientOptions(id, fetchVersion))
-		s.helperClients[id] = helperClient{c, s.clientNodes[len(s.clientNodes)-1]}
-	}
-	s.helperClients[id].node.Poke() // otherwise a new task would wait for the client's next step
-	return s.helperClients[id].Client
-}
-
-// killClients kills all clients, except those on the nodes with the given keys.
-func (s *simulation) killClients(except ...uint64) {
-	for _, host := range s.clientHosts {
-		if host.Node.Alive() && !slices.Contains(except, host.Node.Key) {
-			host.Crash(false)
-		}
-	}
-}
-
 // segmentBaseOffsets returns the base offsets of the partition's segment files on the first broker.
 func (s *simulation) segmentBaseOffsets(p ledger.Partition) (bases []int64) {
-	for _, name := range s.brokers[0].disk.Names(view.DataDir + "/" + p.String()) {
+	for _, name := range s.machines.Brokers[0].Disk.Names(view.DataDir + "/" + p.String()) {
 		if digits, isLog := strings.CutSuffix(name, ".log"); isLog {
 			if base, err := strconv.ParseInt(digits, 10, 64); err == nil {
 				bases = append(bases, base)

@@ -21,6 +21,3 @@ func (s *simulation) pendingAdmins() string {
 	}
 	return ""
 }
-
-// admin returns the client that reassigns partitions, elects leaders and changes voters.
-func (c *cluster) admin() *client.Client { return c.sim.helperClient(clusterAdminID, 13) }

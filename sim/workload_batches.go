@@ -7,6 +7,7 @@ import (
 	"barnabas/core/protocol"
 	"barnabas/core/task"
 	"barnabas/linearizability"
+	"barnabas/sim/internal/machine"
 	"barnabas/sim/internal/traffic"
 	"barnabas/sim/kernel"
 )
@@ -24,7 +25,7 @@ func (s *simulation) recordBatches() {
 		if s.mayHaveLostRecords() {
 			s.batches.End()
 		}
-		if from := traffic.Sender(in); from != nil && (s.brokerOfNode(from.ID) == nil || s.brokerOfNode(int(e.Node)) == nil) {
+		if from := traffic.Sender(in); from != nil && (s.machines.BrokerOfNode(from.ID) == nil || s.machines.BrokerOfNode(int(e.Node)) == nil) {
 			s.batches.Observe(e, in)
 		}
 	}
@@ -34,8 +35,8 @@ func (s *simulation) recordBatches() {
 // the random phase of a cluster, every such loss calls Witness.ForgetFrom. A scenario has no fault
 // budget, so it may lose records with any damaged disk.
 func (s *simulation) mayHaveLostRecords() bool {
-	return s.witness.HasForgotten() || s.LastBlackout != 0 || (s.cluster == nil || s.IsScenario) &&
-		slices.ContainsFunc(s.brokers, func(b *broker) bool { return !b.HasAllData() || b.HasNewDisk })
+	return s.witness.HasForgotten() || s.LastBlackout != 0 || (!s.IsCluster() || s.IsScenario) &&
+		slices.ContainsFunc(s.machines.Brokers, func(b *machine.Broker) bool { return !b.HasAllData() || b.HasNewDisk })
 }
 
 // checkRecordedBatches checks the history of the recorded batches, and reports its anomalies.
@@ -49,11 +50,11 @@ func (s *simulation) checkRecordedBatches() (*linearizability.History, *lineariz
 type recordedCluster struct{ sim *simulation }
 
 func (c recordedCluster) Topic(node int, name string, id protocol.UUID) (traffic.Topic, bool) {
-	b := c.sim.brokerOfNode(node)
-	if b == nil || b.process == nil || b.process.Image() == nil {
+	b := c.sim.machines.BrokerOfNode(node)
+	if b == nil || b.Process == nil || b.Process.Image() == nil {
 		return traffic.Topic{}, false
 	}
-	image := b.process.Image()
+	image := b.Process.Image()
 	t := image.Topic(id)
 	if id == (protocol.UUID{}) {
 		t, _ = image.Topics.Get(name)
@@ -65,7 +66,7 @@ func (c recordedCluster) Topic(node int, name string, id protocol.UUID) (traffic
 		return traffic.Topic{Name: t.Name, ID: t.ID}, true
 	}
 	config := b.TopicConfig(image, t.Name)
-	if c.sim.cluster != nil && config.Bool("unclean.leader.election.enable") {
+	if c.sim.IsCluster() && config.Bool("unclean.leader.election.enable") {
 		c.sim.batches.End()
 	}
 	return traffic.Topic{Name: t.Name, ID: t.ID, IsCompacted: slices.Contains(config.List("cleanup.policy"), "compact")}, true

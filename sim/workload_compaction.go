@@ -2,9 +2,10 @@ package sim
 
 import (
 	"barnabas/sim/internal/check"
+	"barnabas/sim/internal/machine"
+	"barnabas/sim/internal/nemesis"
 	"barnabas/sim/internal/planinfo"
 	"barnabas/sim/internal/workload/admin"
-	"barnabas/sim/plan"
 )
 
 // compactedSegmentBytes is small enough to give the compacted topic work every second.
@@ -17,10 +18,10 @@ func (s *simulation) startCompactedTopic() {
 	}
 	s.probeIfReplicated("compacted-topic")
 	retention := planinfo.ParseMillis(s.Plan.Value("log.cleaner.delete.retention.ms"))
-	if s.Plan.Has(plan.Clock, 0) { // a clock jump can expire tombstones at any time
+	if nemesis.Has[*nemesis.ClockJump](s.Plan) { // a clock jump can expire tombstones at any time
 		retention = 0
 	}
-	s.compactedTopic = admin.StartCompactedTopic(s.startClient(s.clientOptions(compactedTopicClientID, 11)), admin.CompactedTopicPlan{
+	s.compactedTopic = admin.StartCompactedTopic(s.machines.StartClient(s.clientOptions(machine.CompactedTopicClientID, 11)), admin.CompactedTopicPlan{
 		Topic: check.CompactedTopic, SegmentBytes: compactedSegmentBytes, TombstoneRetention: retention,
 		CompactionEnabled: s.Plan.Value("log.cleaner.enable") != "false", StopAt: instant(s.Plan.Virtual),
 	})

@@ -2,6 +2,7 @@ package sim
 
 import (
 	"barnabas/sim/client"
+	"barnabas/sim/internal/machine"
 	"barnabas/sim/internal/rng"
 	"barnabas/sim/ledger"
 )
@@ -18,7 +19,7 @@ func (s *simulation) startGroupAdmin() {
 			operated.Watched = append(operated.Watched, client.WatchedGroup{Group: name, Partitions: parts})
 		}
 	}
-	s.startClient(s.clientOptions(groupAdminID, 13)).StartGroupAdmin(operated)
+	s.machines.StartClient(s.clientOptions(machine.GroupAdminID, 13)).StartGroupAdmin(operated)
 }
 
 // partitionsWithRetainedOffsets returns the partitions that a group consumes, or nil if its offsets

@@ -6,6 +6,7 @@ import (
 
 	"barnabas/core/task"
 	"barnabas/sim/client"
+	"barnabas/sim/internal/machine"
 	"barnabas/sim/ledger"
 )
 
@@ -19,15 +20,15 @@ func TestClientAvoidsUnresponsiveBrokers(t *testing.T) {
 	defer s.kernel.End()
 	s.runUntil(instant(2 * time.Second))
 	const lookups = 30
-	c, done := s.startClient(s.clientOptions(healthCheckID, 12)), 0
+	c, done := s.machines.StartClient(s.clientOptions(machine.HealthCheckID, 12)), 0
 	c.Go("lookups", func(lookup *task.Task) {
 		for part := (ledger.Partition{Topic: p.Topics[0]}); done < lookups; done++ {
 			leader, _ := c.Leader(lookup, part)
 			c.ForgetLeader(part, leader)
 			if done == 0 {
 				lookup.Sleep(c.Now().Add(time.Second)) // all brokers learn of the topic
-				for _, b := range s.brokers[1:] {
-					b.node.Pause()
+				for _, b := range s.machines.Brokers[1:] {
+					b.Node.Pause()
 				}
 			}
 		}

@@ -1,12 +1,12 @@
 package sim
 
 import (
-	"fmt"
 	"time"
 
 	"barnabas/core/config"
 	"barnabas/core/security"
 	"barnabas/core/task"
+	"barnabas/sim/internal/machine"
 	"barnabas/sim/internal/planinfo"
 	"barnabas/sim/internal/workload/access"
 )
@@ -17,14 +17,14 @@ import (
 // startSASLUsers starts the plan's SASL users.
 func (s *simulation) startSASLUsers() {
 	var addresses []string
-	for _, b := range s.brokers {
+	for _, b := range s.machines.Brokers {
 		if s.Plan.Keeps(int(b.ID)) {
-			addresses = append(addresses, s.saslAddressOf(b))
+			addresses = append(addresses, b.SASLAddress())
 		}
 	}
 	for i := range s.Plan.Clients {
 		for _, g := range s.Plan.Clients[i].Visitors {
-			if !hasSASLListener(s.Plan) {
+			if !machine.HasSASLListener(s.Plan) {
 				continue // shrinking removed the listener
 			}
 			access.StartSASLUser(s.Clients[i], access.SASLUserPlan{
@@ -36,18 +36,14 @@ func (s *simulation) startSASLUsers() {
 	}
 }
 
-func (s *simulation) saslAddressOf(b *broker) string {
-	return fmt.Sprintf("%s:%d", s.network.HostOf(b.node), saslPort)
-}
-
 // wasFencedSince reports whether the broker at the SASL address was fenced at any time since the
 // given one. Metadata changes do not wait for a fenced broker, so it may be stale.
 func (s *simulation) wasFencedSince(address string, since task.Instant) bool {
-	if s.cluster == nil {
+	if !s.IsCluster() {
 		return false
 	}
-	for _, b := range s.brokers {
-		if s.saslAddressOf(b) == address {
+	for _, b := range s.machines.Brokers {
+		if b.SASLAddress() == address {
 			// older connections to that address lead to the zombie
 			return b.IsZombie || s.ZombieOf(b.ID) != nil || s.checks.Availability.WasFenced(b.ID, since)
 		}
@@ -58,11 +54,11 @@ func (s *simulation) wasFencedSince(address string, since task.Instant) bool {
 // keptConnectionsSince reports whether the broker at the SASL address has had no reason to close
 // connections since the given time.
 func (s *simulation) keptConnectionsSince(address string, since task.Instant) bool {
-	for _, b := range s.brokers {
-		if s.saslAddressOf(b) == address {
+	for _, b := range s.machines.Brokers {
+		if b.SASLAddress() == address {
 			idle := b.Config.Duration("connections.max.idle.ms")
 			return b.Up && b.UpSince <= since && !s.WasStoppingSince(b.Address, since) && !s.checks.InjectedErrorSince(b.Address, since) &&
-				b.disconnectedAt < since && (idle < 0 || idle > time.Minute)
+				b.DisconnectedAt < since && (idle < 0 || idle > time.Minute)
 		}
 	}
 	return false

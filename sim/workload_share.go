@@ -2,6 +2,7 @@ package sim
 
 import (
 	"barnabas/sim/client"
+	"barnabas/sim/internal/machine"
 	"barnabas/sim/internal/planinfo"
 	"barnabas/sim/internal/rng"
 	"barnabas/sim/ledger"
@@ -29,7 +30,7 @@ func (s *simulation) startShareGroup() {
 	}
 	if s.shareGroup != nil {
 		s.probeIfReplicated("share-group")
-		s.shareGroup.admin = s.startClient(s.clientOptions(shareAdminID, 12)).StartShareAdmin(s.shareGroup.model, stopAt)
+		s.shareGroup.admin = s.machines.StartClient(s.clientOptions(machine.ShareAdminID, 12)).StartShareAdmin(s.shareGroup.model, stopAt)
 	}
 }
 
@@ -46,15 +47,15 @@ func (s *simulation) shareGroupPlan() client.ShareGroupPlan {
 // localLeaderEpochAt returns the epoch in which the broker at the address believes that it leads
 // the partition.
 func (s *simulation) localLeaderEpochAt(p ledger.Partition, address string) (epoch int32, ok bool) {
-	for _, b := range s.brokers {
+	for _, b := range s.machines.Brokers {
 		if b.Address != address || !b.Up {
 			continue
 		}
-		topic := b.process.Image().Topics.At(p.Topic)
+		topic := b.Process.Image().Topics.At(p.Topic)
 		if topic == nil {
 			return -1, false
 		}
-		if replica := b.process.Replicas().Find(topic.ID, p.Index); replica != nil && replica.IsLeader() {
+		if replica := b.Process.Replicas().Find(topic.ID, p.Index); replica != nil && replica.IsLeader() {
 			_, epoch := replica.Leader()
 			return int32(epoch), true
 		}

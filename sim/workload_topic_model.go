@@ -3,9 +3,10 @@ package sim
 import (
 	"time"
 
+	"barnabas/sim/internal/machine"
+	"barnabas/sim/internal/nemesis"
 	"barnabas/sim/internal/planinfo"
 	"barnabas/sim/internal/workload/admin"
-	"barnabas/sim/plan"
 )
 
 // startTopicModels starts the clients that each check a topic of their own against an exact model.
@@ -23,14 +24,14 @@ func (s *simulation) startTopicModels() {
 				checks = 5 * time.Minute
 			}
 			p := admin.TopicModelPlan{
-				Solo: solo, StopAt: instant(s.Plan.Virtual), ClocksAccurate: !s.Plan.Has(plan.Clock, 0), ProducerIDsExpire: planinfo.ProducerIDExpiration(s.Plan) < planinfo.Week, RetentionCheckInterval: checks,
+				Solo: solo, StopAt: instant(s.Plan.Virtual), ClocksAccurate: !nemesis.Has[*nemesis.ClockJump](s.Plan), ProducerIDsExpire: planinfo.ProducerIDExpiration(s.Plan) < planinfo.Week, RetentionCheckInterval: checks,
 				OtherTopics: otherTopics,
 			}
 			s.topicModels = append(s.topicModels, admin.StartTopicModel(s.Clients[i], p))
 		}
 	}
 	if len(otherTopics) > 0 && len(s.topicModels) == 0 {
-		admin.CreateDefaultTopics(s.helperClient(topicCreatorID, 13), otherTopics)
+		admin.CreateDefaultTopics(s.machines.Helper(machine.TopicCreatorID, 13), otherTopics)
 	}
 }
 

@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"barnabas/sim/client"
+	"barnabas/sim/internal/machine"
 	"barnabas/sim/internal/planinfo"
 	"barnabas/sim/internal/rng"
 	"barnabas/sim/plan"
@@ -39,7 +40,7 @@ func (s *simulation) startTxnProducers() {
 		return
 	}
 	s.checks.Replicas.HasTransactions, s.checks.History.Transactions = true, &s.transactions.state.History
-	watcher := s.startClient(s.clientOptions(transactionReaderID, 12))
+	watcher := s.machines.StartClient(s.clientOptions(machine.TransactionReaderID, 12))
 	for i, part := range s.transactions.state.AllPartitions() {
 		stopAt := instant(s.Plan.Virtual)
 		if watcher.WatchTransactions(s.transactions.state, part, false, stopAt); i == 0 {
@@ -48,7 +49,7 @@ func (s *simulation) startTxnProducers() {
 	}
 	if s.HasStore { // the first reader never falls behind the local start offset
 		s.kernel.At(instant(s.Plan.Virtual*2/3), func() {
-			late := s.startClient(s.clientOptions(lateTransactionReaderID, 12))
+			late := s.machines.StartClient(s.clientOptions(machine.LateTransactionReaderID, 12))
 			for _, part := range s.transactions.state.AllPartitions() {
 				late.WatchTransactions(s.transactions.state, part, false, instant(s.Plan.Virtual))
 			}
@@ -78,7 +79,7 @@ func (s *simulation) pendingTransactionRead() string {
 	}
 	if !x.finalReadStarted {
 		x.finalReadStarted = true
-		s.startClient(s.clientOptions(transactionFinalReaderID, 12)).ReadFinalState(x.state, func() { x.finalReadDone = true })
+		s.machines.StartClient(s.clientOptions(machine.TransactionFinalReaderID, 12)).ReadFinalState(x.state, func() { x.finalReadDone = true })
 	}
 	return "the final read of the transactional topics has not finished"
 }

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"time"
 
+	"barnabas/sim/internal/nemesis"
 	"barnabas/sim/plan"
 	"barnabas/sim/simdisk"
 	"barnabas/sim/simnet"
@@ -264,8 +265,8 @@ func (s *shrinker) simplifyValues() {
 	})
 	s.try(func(p *plan.Plan) { forEachProducer(p, func(one *plan.Producer) { setEarlyRetry(one, 0) }) })
 	for i := range s.best.Faults {
-		if f := s.best.Faults[i]; f.Flag && f.Kind != plan.Power {
-			s.try(func(p *plan.Plan) { p.Faults[i].Flag = false })
+		if f := s.best.Faults[i]; f != nemesis.WithoutOption(f) && !nemesis.Is[*nemesis.PowerLoss](f) {
+			s.try(func(p *plan.Plan) { p.Faults[i] = nemesis.WithoutOption(f) })
 		}
 		for _, d := range []time.Duration{10 * time.Millisecond, 100 * time.Millisecond, time.Second} {
 			if f := s.best.Faults[i]; f.Down > d && s.try(func(p *plan.Plan) { p.Faults[i].Down = d }) {

@@ -19,6 +19,7 @@ import (
 	"barnabas/core/replica"
 	"barnabas/core/task"
 	"barnabas/sim/internal/excuse"
+	"barnabas/sim/internal/obligation"
 	"barnabas/sim/internal/view"
 	"barnabas/sim/ledger"
 	"barnabas/sim/witness"
@@ -27,11 +28,12 @@ import (
 // Env is what all checkers of a run share.
 type Env struct {
 	*view.State
-	Causes     *excuse.Table
-	Ledger     *ledger.Ledger
-	Witness    *witness.Witness
-	Random     env.Random
-	IsBlackBox bool // only what clients can observe is reported
+	Obligations *obligation.Model
+	Causes      *excuse.Table
+	Ledger      *ledger.Ledger
+	Witness     *witness.Witness
+	Random      env.Random
+	IsBlackBox  bool // only what clients can observe is reported
 
 	Report func(invariant, detail string)
 	Trace  func(line func() string)
@@ -88,6 +90,7 @@ type Checkers struct {
 
 // New returns the checkers of a run, and connects each to those whose observations it needs.
 func New(e *Env, modelsReplication bool) *Checkers {
+	e.Obligations = obligation.New(e.State)
 	c := &Checkers{
 		Env: e, Availability: newAvailability(e), Connections: &Connections{Env: e}, Corruption: &Corruption{e},
 		Leaks: &Leaks{Env: e}, Repair: &Repair{Env: e},
@@ -98,11 +101,11 @@ func New(e *Env, modelsReplication bool) *Checkers {
 	c.Tiering = newTiering(e)
 	c.Copies = newCopies(e, c.Tiering)
 	c.Replicas = newReplicas(e, c.Copies)
-	c.Quorum = newQuorum(e, c.Replicas)
+	c.Quorum = newQuorum(e)
 	c.ISRChanges = newISRChanges(e, c.Replicas)
 	c.Audits = &Audits{Env: e, replicas: c.Replicas}
 	c.History = &History{Env: e, replication: c.Replication}
-	c.Recovery = &Recovery{Env: e, replicas: c.Replicas, repair: c.Repair, tiering: c.Tiering}
+	c.Recovery = &Recovery{Env: e, tiering: c.Tiering}
 	c.Liveness = &Liveness{Env: e, repair: c.Repair, tiering: c.Tiering}
 	c.Progress = &Progress{Env: e, availability: c.Availability, repair: c.Repair, tiering: c.Tiering}
 	c.Errors = &Errors{

@@ -20,7 +20,7 @@ func (c *Replicas) checkCleanup(b *view.Broker, p *replica.Partition, was *Repli
 	if !before.isLeader || !p.IsLeader() || was.cleanup == before {
 		return
 	}
-	switch committed := max(p.HighWatermark(), c.Committed(view.KeyOfLog(log))); {
+	switch committed := max(p.HighWatermark(), c.Obligations.Committed(view.KeyOfLog(log))); {
 	case log.Start() > max(before.start, committed):
 		c.reportInternalf("EndsInOrder", "broker %d deleted uncommitted records of %s: log start offset %d, high watermark %d",
 			b.ID, log.Name, log.Start(), committed)

@@ -33,7 +33,6 @@ type Copies struct {
 	copies   *ledger.Copies
 	removals map[diskOperation][]ledger.Run // the records that each operation in flight removes
 	logs     map[view.LogKey]*ledger.CommittedLog
-	lost     []*lostRecords
 	nextAt   task.Instant
 	violated bool
 }

@@ -213,5 +213,5 @@ func (c *Errors) controllerCheck(sentAt task.Instant) (excuse.Check, task.Instan
 // failure, elect a new controller and inform the brokers.
 func (c *Errors) MaxElectionTime() time.Duration {
 	config := c.Config()
-	return config.Duration("controller.quorum.fetch.timeout.ms") + 3*config.Duration("controller.quorum.election.timeout.ms") + FailureDetectionSlack
+	return config.Duration("controller.quorum.fetch.timeout.ms") + 3*config.Duration("controller.quorum.election.timeout.ms") + view.FailureDetectionSlack
 }

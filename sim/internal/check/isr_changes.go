@@ -57,10 +57,6 @@ type pendingWrite struct {
 	since                    task.Instant
 }
 
-// FailureDetectionSlack bounds the time from the end of a disruption until the cluster has
-// committed the resulting changes.
-const FailureDetectionSlack = 5 * time.Second
-
 func newISRChanges(e *Env, replicas *Replicas) *ISRChanges {
 	return &ISRChanges{
 		Env: e, replicas: replicas, assignments: make(map[view.LogKey]Assignment), followerLags: make(map[followerKey]followerLag),
@@ -127,7 +123,7 @@ func (c *ISRChanges) isHandoverJustified(p *metadata.Partition, was Assignment, 
 
 // RemovalWindow returns for how long after its end a disruption can explain a removal.
 func (c *ISRChanges) RemovalWindow() time.Duration {
-	return c.Config().Duration("replica.lag.time.max.ms") + c.Config().Duration("broker.session.timeout.ms") + FailureDetectionSlack
+	return c.Config().Duration("replica.lag.time.max.ms") + c.Config().Duration("broker.session.timeout.ms") + view.FailureDetectionSlack
 }
 
 // hasKeptUp reports whether the replica has everything that its leader has, and has not lagged
@@ -139,7 +135,7 @@ func (c *ISRChanges) hasKeptUp(p *metadata.Partition, id, leader int32, since ta
 }
 
 func (c *ISRChanges) isBehind(p *metadata.Partition, id, leader int32) bool {
-	return c.replicas.DurableEnd(c.Broker(id), view.KeyOf(p)) < c.replicas.DurableEnd(c.Broker(leader), view.KeyOf(p))
+	return c.Obligations.DurableEnd(c.Broker(id), view.KeyOf(p)) < c.Obligations.DurableEnd(c.Broker(leader), view.KeyOf(p))
 }
 
 // followersCanKeepUp reports whether followers fetch often enough for replica.lag.time.max.ms, also

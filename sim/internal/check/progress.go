@@ -10,6 +10,7 @@ import (
 	"barnabas/core/task"
 	"barnabas/sim/client"
 	"barnabas/sim/internal/excuse"
+	"barnabas/sim/internal/obligation"
 	"barnabas/sim/internal/planinfo"
 	"barnabas/sim/internal/view"
 	"barnabas/sim/ledger"
@@ -105,7 +106,7 @@ func (c *Progress) partitionHealthySince(index int) (since task.Instant, cause e
 func (c *Progress) neededBrokers() (ids []int32) {
 	for _, b := range c.Brokers {
 		if b.Up || !c.IsCluster() || !c.IsFenced(b.ID) || c.Causes.Until(excuse.HalfOpen, b.Place()) > c.Now() ||
-			c.repair.HasDamage(func(d *Damage) bool { return d.Keeper.ID == b.ID }) {
+			c.Obligations.HasDamage(func(d *obligation.Damage) bool { return d.Keeper.ID == b.ID }) {
 			ids = append(ids, b.ID)
 		}
 	}

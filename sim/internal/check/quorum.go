@@ -18,7 +18,6 @@ import (
 // Quorum checks the metadata quorum: its leaders, and what they commit.
 type Quorum struct {
 	*Env
-	replicas       *Replicas
 	batchHashes    map[record.Offset]uint64 // of each committed metadata batch, by base offset
 	controllers    map[int32]processID      // the quorum leader of each epoch
 	appendedVoters []appendedVoterSet       // voter sets that leaders have used and that are not committed
@@ -46,8 +45,8 @@ type appendedVoterSet struct {
 	end    record.Offset // the highest log end offset of a leader with this voter set
 }
 
-func newQuorum(e *Env, replicas *Replicas) *Quorum {
-	return &Quorum{Env: e, replicas: replicas, batchHashes: make(map[record.Offset]uint64), controllers: make(map[int32]processID)}
+func newQuorum(e *Env) *Quorum {
+	return &Quorum{Env: e, batchHashes: make(map[record.Offset]uint64), controllers: make(map[int32]processID)}
 }
 
 func (c *Quorum) onStart(b *view.Broker) { *c.nodes.of(b) = quorumNode{} }
@@ -91,15 +90,16 @@ func (c *Quorum) Check(b *view.Broker) {
 	if log == nil {
 		return
 	}
-	ends, hadUncommittedVoters := c.replicas.of(b).durableEnds, n.hasUncommittedVoters
+	hadUncommittedVoters := n.hasUncommittedVoters
 	n.hasUncommittedVoters = q != nil && q.HasUncommittedVoters()
 	if log.End() < n.metadataEnd { // a follower may truncate uncommitted records
-		ends[view.MetadataKey] = min(ends[view.MetadataKey], log.End())
+		c.Obligations.Retract(b, view.MetadataKey, log.End())
 		if hadUncommittedVoters && !n.hasUncommittedVoters {
 			c.Probe("voter-change-truncated")
 		}
 	}
-	n.metadataEnd, ends[view.MetadataKey] = log.End(), max(ends[view.MetadataKey], log.DurableEnd())
+	n.metadataEnd = log.End()
+	c.Obligations.Promise(b, view.MetadataKey, log.DurableEnd())
 	if q != nil && q.Leader() == b.ID {
 		c.checkLeader(b, q, n)
 	}
@@ -236,7 +236,7 @@ func (c *Quorum) voterDurableEnd(v raft.Voter) record.Offset {
 	case v.Directory == b.LostDirectory:
 		return b.LostMetadataEnd
 	}
-	return c.replicas.DurableEnd(b, view.MetadataKey)
+	return c.Obligations.DurableEnd(b, view.MetadataKey)
 }
 
 // CheckConverged checks that all brokers of a cluster end up with the same metadata, whether they

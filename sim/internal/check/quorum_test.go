@@ -34,7 +34,7 @@ func TestMajorityDuringVoterChange(t *testing.T) {
 		c := newCheckers(4).Quorum
 		c.VoterSet, c.appendedVoters = test.committed, []appendedVoterSet{test.appended}
 		for _, id := range test.durable {
-			c.replicas.of(c.Broker(id)).durableEnds[view.MetadataKey] = end
+			c.Obligations.Promise(c.Broker(id), view.MetadataKey, end)
 		}
 		if got := c.isOnMajority(end); got != test.want {
 			t.Errorf("%s: got %t, want %t", test.name, got, test.want)

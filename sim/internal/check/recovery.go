@@ -7,6 +7,7 @@ import (
 
 	"barnabas/core/record"
 	"barnabas/core/storage"
+	"barnabas/sim/internal/obligation"
 	"barnabas/sim/internal/view"
 	"barnabas/sim/ledger"
 	"barnabas/sim/simdisk"
@@ -16,10 +17,8 @@ import (
 // that a new process recovers exactly that.
 type Recovery struct {
 	*Env
-	replicas *Replicas
-	repair   *Repair
-	tiering  *Tiering
-	disks    perBroker[diskState]
+	tiering *Tiering
+	disks   perBroker[diskState]
 }
 
 // diskState is what has been observed of a broker's disk.
@@ -70,9 +69,8 @@ func (c *Recovery) CheckDisk(b *view.Broker, durable bool) {
 	}
 	c.Ledger.CheckDiskPartitions(name, held, func(name ledger.Partition) bool {
 		p := c.PartitionByName(name)
-		isDamaged := c.repair.HasDamage(func(d *Damage) bool { return d.Broker == b && d.Name == name.String() })
-		return p != nil && p.IsInISR(b.ID) && !isDamaged && !c.HasUnreportedPowerLoss(b) && !c.HasUndetectedDiskLoss(b) &&
-			!c.IsRegisteredUnmounted(b)
+		isDamaged := c.Obligations.HasDamage(func(d *obligation.Damage) bool { return d.Broker == b && d.Name == name.String() })
+		return p != nil && p.IsInISR(b.ID) && !isDamaged && c.Obligations.MustHoldCommitted(b, p)
 	})
 }
 
@@ -114,7 +112,7 @@ func (c *Recovery) Check(b *view.Broker) {
 		found[view.KeyOfLog(log)] = true
 		c.checkLog(b, log, d.atStart.Logs[uint64(number)])
 	}
-	if !b.LostAckedData && !c.ScenarioDeletesTopics { // the ledger does not learn of a scenario's deletions
+	if !c.ScenarioDeletesTopics { // the ledger does not learn of a scenario's deletions
 		c.checkMissingLogs(b, found)
 	}
 }
@@ -122,13 +120,10 @@ func (c *Recovery) Check(b *view.Broker) {
 // checkLog checks one recovered log. onDisk may be nil.
 func (c *Recovery) checkLog(b *view.Broker, log *storage.Log, onDisk *ledger.Log) {
 	// The durable end is what was recovered. The log end may include appends from this very step.
-	observed, key, recovered := c.replicas.of(b), view.KeyOfLog(log), log.DurableEnd()
-	observed.trackLog(log)
-	// LostAckedData ends when the broker leaves every ISR, which may be before it restarts.
-	if b.LostAckedData || key == view.MetadataKey && b.LostSyncedData {
-		observed.durableEnds[key] = min(observed.durableEnds[key], recovered)
-	}
-	if promised := observed.durableEnds[key]; recovered < promised && !(key == view.MetadataKey && hasMetadataSnapshot(b, promised)) {
+	key, recovered := view.KeyOfLog(log), log.DurableEnd()
+	c.Obligations.OpenLog(b, key, uint64(log.Number))
+	promised := c.Obligations.Recover(b, key, recovered)
+	if recovered < promised && !(key == view.MetadataKey && hasMetadataSnapshot(b, promised)) {
 		c.reportInternalf("RecoveredCoversPromised", "broker %d had %s durable through offset %d, but restarted without offset %d", b.ID, log.Name, promised-1, recovered)
 	}
 	// The files of a segment that is entirely below the start offset may already be deleted.
@@ -175,11 +170,8 @@ func (c *Recovery) checkOfflineRanges(b *view.Broker) {
 // checkMissingLogs reports logs that had durable records and are missing entirely after recovery.
 func (c *Recovery) checkMissingLogs(b *view.Broker, found map[view.LogKey]bool) {
 	var missing []string
-	for key, promised := range c.replicas.of(b).durableEnds {
-		// A replica that is out of sync may have been reassigned. So may one that is in sync only
-		// through the broker's other directory.
-		isNeeded := key == view.MetadataKey || c.IsInSync(b.ID, key) && !c.replicas.of(b).reassigned[key]
-		if isNeeded && promised > 0 && !found[key] && !c.Ledger.IsTopicDeleted(key.Topic) {
+	for key, promised := range c.Obligations.RequiredLogs(b) {
+		if !found[key] && !c.Ledger.IsTopicDeleted(key.Topic) {
 			missing = append(missing, fmt.Sprintf("topic %x partition %d up to %d", key.Topic, key.Partition, promised))
 		}
 	}

@@ -9,6 +9,7 @@ import (
 
 	"barnabas/core/record"
 	"barnabas/core/storage"
+	"barnabas/sim/internal/obligation"
 	"barnabas/sim/internal/view"
 	"barnabas/sim/ledger"
 )
@@ -16,45 +17,11 @@ import (
 // Repair requires every replica that has detected damage to become whole once the faults have ended:
 // no offset is offline, and its files have the batches again, according to the ledger's parser. Damage
 // that neither a reader nor the scrub has reached may remain.
-type Repair struct {
-	*Env
-	damage []*Damage // not repaired yet
-}
-
-// Damage is a range of a replica's offsets whose batches may be destroyed.
-type Damage struct {
-	Broker, Keeper *view.Broker
-	Key            view.LogKey
-	Log            storage.LogNumber
-	Name           string // TOPIC-PARTITION
-	From, To       record.Offset
-	// MayBeCompacted means that the keeper's whole log must stay intact, because differently
-	// compacted logs cannot be spliced.
-	MayBeCompacted bool
-	// GrowsInStart is the process, as in Broker.Starts, that may append to a removed file, or 0.
-	GrowsInStart uint64
-	// Snapshot is the node's newest metadata snapshot before any was damaged, or nil.
-	Snapshot       *view.Snapshot
-	isDetected     bool               // the broker has taken some of the offsets offline
-	awaitingRepair [][2]record.Offset // those ranges, until the files have them again
-}
-
-// Overlaps reports whether two damages may hit the same batches.
-func (d *Damage) Overlaps(other *Damage) bool {
-	return d.Key == other.Key && (d.MayBeCompacted || d.From < other.To && other.From < d.To)
-}
-
-// HasDamage reports whether any unrepaired damage matches.
-func (c *Repair) HasDamage(matches func(*Damage) bool) bool {
-	return slices.ContainsFunc(c.damage, matches)
-}
-
-// Damages returns the unrepaired damages, whose keepers the fault budget may replace.
-func (c *Repair) Damages() []*Damage { return c.damage }
+type Repair struct{ *Env }
 
 // Track records damage that was just injected.
-func (c *Repair) Track(d *Damage) {
-	if c.HasDamage(func(other *Damage) bool { return other.Key == d.Key && other.Broker != d.Broker }) {
+func (c *Repair) Track(d *obligation.Damage) {
+	if c.Obligations.HasDamage(func(other *obligation.Damage) bool { return other.Key == d.Key && other.Broker != d.Broker }) {
 		c.Probe("several-replicas-damaged")
 	}
 	if d.Key == view.MetadataKey && d.From < d.To {
@@ -62,41 +29,23 @@ func (c *Repair) Track(d *Damage) {
 	} else if d.Key != view.MetadataKey && strings.HasPrefix(d.Name, "__") {
 		c.Probe("coordinator-log-damaged")
 	}
-	for _, earlier := range c.damage {
-		if earlier.Broker == d.Broker && earlier.Key == d.Key {
-			earlier.forgetOffsets(d.From, d.To)
-		}
-	}
-	c.damage = append(c.damage, d)
+	c.Obligations.AddDamage(d)
 	c.Trace(func() string { return fmt.Sprintf("%v; broker %d keeps a copy", d, d.Keeper.ID) })
 }
 
-// forgetOffsets leaves offsets to a later damage, which may have hit them just after their repair.
-func (d *Damage) forgetOffsets(from, to record.Offset) {
-	var rest [][2]record.Offset
-	for _, r := range d.awaitingRepair {
-		rest = append(rest, [2]record.Offset{r[0], min(r[1], from)}, [2]record.Offset{max(r[0], to), r[1]})
-	}
-	d.awaitingRepair = slices.DeleteFunc(rest, func(r [2]record.Offset) bool { return r[0] >= r[1] })
-}
-
-func (d *Damage) String() string {
-	return fmt.Sprintf("damage to offsets %d to %d of %s on broker %d", d.From, d.To-1, d.Name, d.Broker.ID)
-}
-
 // currentLog returns the damaged log, or nil if it is gone. Its broker's directory must be open.
-func (c *Repair) currentLog(d *Damage) *storage.Log {
+func (c *Repair) currentLog(d *obligation.Damage) *storage.Log {
 	if c.HasDamagedDirectory(d.Broker) { // an import from Kafka's files renumbers the logs
 		if log := d.Broker.Log(d.Key); log != nil {
-			d.Log = log.Number
+			d.Log = uint64(log.Number)
 		}
 	}
-	return d.Broker.Process.Directory().Logs().At(d.Log)
+	return d.Broker.Process.Directory().Logs().At(storage.LogNumber(d.Log))
 }
 
 // observe runs after each step of the broker, and records the damage that it has detected.
 func (c *Repair) observe(b *view.Broker) {
-	for _, d := range c.damage {
+	for _, d := range c.Obligations.Damages {
 		if d.Broker != b || c.currentLog(d) == nil {
 			continue
 		}
@@ -104,8 +53,8 @@ func (c *Repair) observe(b *view.Broker) {
 			d.To = max(d.To, c.currentLog(d).End())
 		}
 		for _, r := range c.currentLog(d).CorruptRanges() {
-			if r[0] < d.To && d.From < r[1] && !slices.Contains(d.awaitingRepair, r) {
-				d.isDetected, d.awaitingRepair = true, append(d.awaitingRepair, r)
+			if r[0] < d.To && d.From < r[1] && !slices.Contains(d.AwaitingRepair, r) {
+				d.IsDetected, d.AwaitingRepair = true, append(d.AwaitingRepair, r)
 			}
 		}
 	}
@@ -113,11 +62,11 @@ func (c *Repair) observe(b *view.Broker) {
 
 // DropRepaired releases the keepers of the replicas that are whole again.
 func (c *Repair) DropRepaired() {
-	c.damage = slices.DeleteFunc(c.damage, func(d *Damage) bool {
+	c.Obligations.Damages = slices.DeleteFunc(c.Obligations.Damages, func(d *obligation.Damage) bool {
 		if !c.verifyRepair(d) {
 			return false
 		}
-		if d.isDetected {
+		if d.IsDetected {
 			c.Probe("replica-repaired")
 		}
 		c.Trace(func() string { return fmt.Sprintf("%v is gone", d) })
@@ -125,9 +74,9 @@ func (c *Repair) DropRepaired() {
 	})
 }
 
-// verifyRepair updates awaitingRepair, and reports whether all batches were repaired durably or
+// verifyRepair updates AwaitingRepair, and reports whether all batches were repaired durably or
 // deleted.
-func (c *Repair) verifyRepair(d *Damage) bool {
+func (c *Repair) verifyRepair(d *obligation.Damage) bool {
 	if d.Broker.IsZombie || d.Broker.HasNewDisk {
 		return true
 	}
@@ -142,15 +91,15 @@ func (c *Repair) verifyRepair(d *Damage) bool {
 		return false
 	}
 	// A file that compaction has replaced, or is still writing, may have the same offsets.
-	if len(log.CorruptRanges()) > 0 || d.MayBeCompacted && !d.isDetected {
+	if len(log.CorruptRanges()) > 0 || d.MayBeCompacted && !d.IsDetected {
 		return false
 	}
-	d.awaitingRepair = slices.DeleteFunc(d.awaitingRepair, func(r [2]record.Offset) bool {
+	d.AwaitingRepair = slices.DeleteFunc(d.AwaitingRepair, func(r [2]record.Offset) bool {
 		return hasIntactBatches(d.Broker, d.Broker.DiskImage(false), log, max(r[0], log.LocalStart()), min(r[1], d.To))
 	})
 	// A reader has to pass the deleted batches of the first segment.
 	first, _, _, ok := log.FirstSegment()
-	if !ok || d.isDetected {
+	if !ok || d.IsDetected {
 		first = log.LocalStart()
 	}
 	return hasIntactBatches(d.Broker, d.Broker.DiskImage(true), log, max(d.From, first), d.To) &&
@@ -190,9 +139,9 @@ func (c *Repair) pending() string {
 			}
 		}
 	}
-	for _, d := range c.damage {
-		if len(d.awaitingRepair) > 0 && !c.awaitsSecondSnapshot(d.Broker, d.Key) {
-			return fmt.Sprintf("after the %v, the ranges %d are online again, but not in the files", d, d.awaitingRepair)
+	for _, d := range c.Obligations.Damages {
+		if len(d.AwaitingRepair) > 0 && !c.awaitsSecondSnapshot(d.Broker, d.Key) {
+			return fmt.Sprintf("after the %v, the ranges %d are online again, but not in the files", d, d.AwaitingRepair)
 		}
 	}
 	return ""

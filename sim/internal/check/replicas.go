@@ -2,7 +2,6 @@ package check
 
 import (
 	"fmt"
-	"maps"
 	"slices"
 
 	"barnabas/core/metadata"
@@ -10,6 +9,7 @@ import (
 	"barnabas/core/replica"
 	"barnabas/core/storage"
 	"barnabas/core/task"
+	"barnabas/sim/internal/obligation"
 	"barnabas/sim/internal/view"
 )
 
@@ -17,12 +17,9 @@ import (
 // epoch has one leader, and every replica that may be elected has the committed records durably.
 type Replicas struct {
 	*Env
-	copies    *Copies
-	committed map[view.LogKey]commitPoint
-	leaders   map[partitionEpoch]leaderTerm // the leader of each partition in each leader epoch
-	brokers   perBroker[brokerLogs]
-
-	commitTimes map[view.LogKey][]commitTime // oldest first; only in compound plans
+	copies  *Copies
+	leaders map[partitionEpoch]leaderTerm // the leader of each partition in each leader epoch
+	brokers perBroker[brokerLogs]
 
 	HasTransactions bool // the run has a transactional workload, so last stable offsets are checked
 }
@@ -45,37 +42,17 @@ type partitionEpoch struct {
 	epoch record.LeaderEpoch
 }
 
-// commitPoint is the highest offset ever committed in a partition, with the leader epoch of its
-// last record.
-type commitPoint struct {
-	end              record.Offset
-	writtenInEpoch   record.LeaderEpoch // -1 if the log no longer had that leader epoch
-	committedInEpoch record.LeaderEpoch // may be later than writtenInEpoch
-}
-
-// commitTime is when a partition's commit point reached an offset.
-type commitTime struct {
-	end record.Offset
-	at  task.Instant
-}
-
-// matches reports whether the log has the committed history. The log must reach c.end. A disk that
+// hasHistory reports whether the log has the committed history. The log must reach c.End. A disk that
 // was rolled back may have a tail that has since been truncated elsewhere. Equal epochs at the same
 // offset imply equal history before it.
-func (c commitPoint) matches(log *storage.Log) bool {
-	return c.writtenInEpoch < 0 || log.Start() >= c.end || log.Epochs().At(c.end-1) == c.writtenInEpoch
+func hasHistory(log *storage.Log, c obligation.CommitPoint) bool {
+	return c.WrittenInEpoch < 0 || log.Start() >= c.End || log.Epochs().At(c.End-1) == c.WrittenInEpoch
 }
 
 // brokerLogs is what has been observed of a broker, to check that it never regresses.
 type brokerLogs struct {
-	ledEpochs   map[view.LogKey]ledEpoch      // the latest epoch in which it led each partition
-	durableEnds map[view.LogKey]record.Offset // kept across restarts
-	// the logs of durableEnds; a partition reassigned away and back has a new log
-	logNumbers map[view.LogKey]storage.LogNumber
-	// the logs that were no longer assigned to the broker when it last left this directory
-	reassigned map[view.LogKey]bool
-	replicas   []Replica   // of the broker's current process
-	unmounted  *brokerLogs // the durable ends and log numbers of Broker.Unmounted
+	ledEpochs map[view.LogKey]ledEpoch // the latest epoch in which it led each partition
+	replicas  []Replica                // of the broker's current process
 }
 
 // ledEpoch is a leader epoch and the broker process that led in it.
@@ -99,71 +76,18 @@ type Replica struct {
 }
 
 func newReplicas(e *Env, copies *Copies) *Replicas {
-	return &Replicas{
-		Env: e, copies: copies, committed: make(map[view.LogKey]commitPoint), leaders: make(map[partitionEpoch]leaderTerm),
-		commitTimes: make(map[view.LogKey][]commitTime),
-	}
+	return &Replicas{Env: e, copies: copies, leaders: make(map[partitionEpoch]leaderTerm)}
 }
 
 func (c *Replicas) of(b *view.Broker) *brokerLogs {
 	l := c.brokers.of(b)
-	if l.durableEnds == nil {
-		l.ledEpochs, l.durableEnds = make(map[view.LogKey]ledEpoch), make(map[view.LogKey]record.Offset)
-		l.logNumbers = make(map[view.LogKey]storage.LogNumber)
+	if l.ledEpochs == nil {
+		l.ledEpochs = make(map[view.LogKey]ledEpoch)
 	}
 	return l
 }
 
 func (c *Replicas) onStart(b *view.Broker) { c.of(b).replicas = nil }
-
-// trackLog resets the recorded durable end if the partition now has a different log.
-func (l *brokerLogs) trackLog(log *storage.Log) {
-	key := view.KeyOfLog(log)
-	if number, known := l.logNumbers[key]; known && number != log.Number {
-		l.durableEnds[key] = 0
-	}
-	l.logNumbers[key] = log.Number
-	delete(l.reassigned, key)
-}
-
-// Committed returns the highest high watermark that any leader of the partition has had.
-func (c *Replicas) Committed(key view.LogKey) record.Offset { return c.committed[key].end }
-
-// DurableEnd returns the durable end of a log on the broker, or its last known value if no process
-// has the log.
-func (c *Replicas) DurableEnd(b *view.Broker, key view.LogKey) record.Offset {
-	if log := b.Log(key); log != nil {
-		return log.DurableEnd()
-	}
-	return c.of(b).durableEnds[key]
-}
-
-// ForgetDurableEnds discards the observed durable ends when the cluster no longer relies on them,
-// except for those of the kept logs.
-func (c *Replicas) ForgetDurableEnds(b *view.Broker, kept ...view.LogKey) {
-	l := c.of(b)
-	c.copies.ReleaseSetAside(b)
-	maps.DeleteFunc(l.durableEnds, func(key view.LogKey, _ record.Offset) bool { return !slices.Contains(kept, key) })
-	if !b.Alive() { // a running process keeps its logs, and their durable ends are observed again
-		clear(l.logNumbers)
-	}
-}
-
-// SwapDirectories must be called when a broker that is not running changes to its other directory.
-// isNew means that this one is empty.
-func (c *Replicas) SwapDirectories(b *view.Broker, isNew bool) {
-	l := c.of(b)
-	if isNew {
-		l.unmounted = &brokerLogs{durableEnds: make(map[view.LogKey]record.Offset), logNumbers: make(map[view.LogKey]storage.LogNumber)}
-	}
-	l.reassigned = make(map[view.LogKey]bool)
-	for key := range l.durableEnds {
-		l.reassigned[key] = c.IsCluster() && c.Partition(key) != nil && !slices.Contains(c.Partition(key).Replicas, b.ID)
-	}
-	l.reassigned, l.unmounted.reassigned = l.unmounted.reassigned, l.reassigned
-	l.durableEnds, l.unmounted.durableEnds = l.unmounted.durableEnds, l.durableEnds
-	l.logNumbers, l.unmounted.logNumbers = l.unmounted.logNumbers, l.logNumbers
-}
 
 // forEach calls visit with each replica of the broker and its last observed state.
 func (c *Replicas) forEach(b *view.Broker, visit func(*replica.Partition, *Replica)) {
@@ -174,7 +98,7 @@ func (c *Replicas) forEach(b *view.Broker, visit func(*replica.Partition, *Repli
 		}
 		if i == len(l.replicas) || l.replicas[i].log != p.Log {
 			l.replicas = slices.Insert(l.replicas, i, Replica{log: p.Log, Epoch: -1, openedAt: c.Now()})
-			l.trackLog(p.Log)
+			c.Obligations.OpenLog(b, view.KeyOfLog(p.Log), uint64(p.Log.Number))
 		}
 		visit(p, &l.replicas[i])
 		i++
@@ -211,7 +135,7 @@ func (c *Replicas) checkOffsets(b *view.Broker, p *replica.Partition, was *Repli
 		c.reportInternalf("HighWatermarkStable", "broker %d considers %s committed through offset %d, but offset %d is not durable on its disk", b.ID, log.Name, high-1, log.DurableEnd())
 	// except when a corrupt replica is re-replicated, or a follower truncates what an unclean election has lost
 	case high < was.HighWatermark && epoch == was.Epoch && !(c.IsCluster() && !p.IsLeader() && log.End() == log.Start()) &&
-		!(high == log.End() && !p.IsLeader() && c.copies.hasLostRecords(b, view.KeyOfLog(log))):
+		!(high == log.End() && !p.IsLeader() && c.Obligations.HasSetAside(b, view.KeyOfLog(log))):
 		c.reportInternalf("HighWatermarkMonotone", "broker %d considered %s committed through offset %d, but in the same epoch (%d) no longer considers offset %d committed", b.ID, log.Name, was.HighWatermark-1, epoch, high)
 	case log.End() < was.End && p.IsLeader():
 		c.reportInternalf("LeaderAppendOnly", "broker %d leads %s and had offset %d, but truncated its log at offset %d", b.ID, log.Name, was.End-1, log.End())
@@ -224,7 +148,7 @@ func (c *Replicas) checkOffsets(b *view.Broker, p *replica.Partition, was *Repli
 		if high > was.HighWatermark && isSameSlice(was.isr, p.ISR()) {
 			c.checkMinISR(b, p)
 		}
-	case high > c.Committed(view.KeyOfLog(log)):
+	case high > c.Obligations.Committed(view.KeyOfLog(log)):
 		c.commit(log, high, epoch)
 	}
 }
@@ -235,10 +159,7 @@ func (c *Replicas) commit(log *storage.Log, end record.Offset, epoch record.Lead
 	if log.Start() < end {
 		written = log.Epochs().At(end - 1)
 	}
-	key := view.KeyOfLog(log)
-	if c.committed[key] = (commitPoint{end, written, epoch}); c.Plan.Compound {
-		c.commitTimes[key] = append(c.commitTimes[key], commitTime{end, c.Now()})
-	}
+	c.Obligations.Commit(view.KeyOfLog(log), obligation.CommitPoint{End: end, WrittenInEpoch: written, CommittedInEpoch: epoch})
 	c.copies.onCommit(log, end)
 }
 
@@ -262,14 +183,10 @@ func (c *Replicas) advance(b *view.Broker, p *replica.Partition, was *Replica) {
 		}
 	}
 	if log.End() < was.End {
-		// A follower may truncate uncommitted records, but never committed ones.
-		l.durableEnds[key] = min(l.durableEnds[key], log.End())
-		if c.IsInSync(b.ID, key) {
-			l.durableEnds[key] = max(l.durableEnds[key], c.Committed(key))
-		}
+		c.Obligations.Truncate(b, key, log.End())
 	}
 	if !isResetPending(log) {
-		l.durableEnds[key] = max(l.durableEnds[key], high, log.DurableEnd())
+		c.Obligations.Promise(b, key, max(high, log.DurableEnd()))
 	}
 	*was = Replica{log, was.openedAt, epoch, high, log.End(), log.DurableEnd(), p.ISR(), isResetPending(log), stable, was.cleanup}
 }
@@ -279,7 +196,7 @@ func (c *Replicas) advance(b *view.Broker, p *replica.Partition, was *Replica) {
 func (c *Replicas) checkLeader(b *view.Broker, p *replica.Partition, began bool) {
 	key := view.KeyOfLog(p.Log)
 	_, epoch := p.Leader()
-	at, now, committed := partitionEpoch{key, epoch}, processID{b.ID, b.Starts}, c.committed[key]
+	at, now, committed := partitionEpoch{key, epoch}, processID{b.ID, b.Starts}, c.Obligations.CommitPoint(key)
 	if before, ok := c.leaders[at]; !ok || before.processID != now {
 		if c.leaders[at] = (leaderTerm{now, c.Now()}); ok {
 			c.reportInternalf("OneLeader", "%s: broker %d leads in epoch %d, which another process of broker %d already led",
@@ -287,12 +204,12 @@ func (c *Replicas) checkLeader(b *view.Broker, p *replica.Partition, began bool)
 		}
 	}
 	// A broker that learns late of its leadership need not have what later leaders committed.
-	if began && c.enforces("LeaderHasCommitted", !b.LostAckedData || c.IsRewound(b)) && committed.committedInEpoch < epoch &&
-		(p.Log.End() < committed.end || committed.end > 0 && !committed.matches(p.Log)) {
+	if began && c.enforces("LeaderHasCommitted", !b.LostAckedData || c.IsRewound(b)) && committed.CommittedInEpoch < epoch &&
+		(p.Log.End() < committed.End || committed.End > 0 && !hasHistory(p.Log, committed)) {
 		c.reportInternalf("LeaderHasCommitted", "%s: records through offset %d were committed in epoch %d, but broker %d leads in epoch %d with a log that is divergent or missing at offset %d",
-			p.Log.Name, committed.end-1, committed.committedInEpoch, b.ID, epoch, min(p.Log.End(), committed.end-1))
+			p.Log.Name, committed.End-1, committed.CommittedInEpoch, b.ID, epoch, min(p.Log.End(), committed.End-1))
 	}
-	if high := p.HighWatermark(); high > committed.end && !c.commitsOnlyRemoved(key, p) {
+	if high := p.HighWatermark(); high > committed.End && !c.commitsOnlyRemoved(key, p) {
 		c.commit(p.Log, high, epoch)
 		if known := c.Partition(key); known != nil {
 			c.CheckISR(known)
@@ -313,26 +230,22 @@ func (c *Replicas) commitsOnlyRemoved(key view.LogKey, leader *replica.Partition
 // committed, because the controller may elect any of them.
 func (c *Replicas) CheckISR(p *metadata.Partition) {
 	key := view.KeyOf(p)
-	committed := c.committed[key]
+	committed := c.Obligations.CommitPoint(key)
 	for _, id := range slices.Concat(p.ISR, p.ELR) {
 		b := c.Broker(id)
-		if c.IsRegisteredUnmounted(b) {
-			continue // its records are checked when the directory returns
-		}
-		if !c.enforces("InSyncHasCommitted", !b.LostAckedData && !c.HasUnreportedPowerLoss(b) && !c.HasUndetectedDiskLoss(b)) {
-			continue // the broker reported its log end correctly before it lost data, as durability=replicated allows
+		if !c.enforces("InSyncHasCommitted", c.Obligations.MustHoldCommitted(b, p)) {
+			continue
 		}
 		missing := ""
-		switch end, log := c.DurableEnd(b, key), b.Log(key); {
-		case b.HasNewDisk && !p.IsInISR(id): // it leaves the ELR when it registers
-		case end < committed.end:
+		switch end, log := c.Obligations.DurableEnd(b, key), b.Log(key); {
+		case end < committed.End:
 			missing = fmt.Sprintf("does not have offset %d on disk", end)
-		case log != nil && committed.end > 0 && !committed.matches(log):
-			missing = fmt.Sprintf("has a divergent log before offset %d", committed.end)
+		case log != nil && committed.End > 0 && !hasHistory(log, committed):
+			missing = fmt.Sprintf("has a divergent log before offset %d", committed.End)
 		}
 		if missing != "" {
 			c.reportInternalf("InSyncHasCommitted", "%s-%d: records are committed through offset %d, but ISR or ELR member broker %d %s%s",
-				p.Topic, p.ID, committed.end-1, id, missing, c.DescribeReplicas())
+				p.Topic, p.ID, committed.End-1, id, missing, c.DescribeReplicas())
 		}
 	}
 }

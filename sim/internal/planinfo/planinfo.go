@@ -3,7 +3,6 @@
 package planinfo
 
 import (
-	"slices"
 	"strconv"
 	"time"
 
@@ -81,18 +80,6 @@ func IsReliable(n *simnet.Faults) bool {
 	return n.SlowPercent == 0 && n.LossIn == 0 && n.TailIn == 0 && n.WindowBytes == 0
 }
 
-// ToleratesLostRecords reports whether the checkers of the plan's workloads can allow for the loss
-// of unsynced records. The models of topics and administrators cannot, and those of groups do so only
-// in compound plans. Nor is it known what a corrupt disk has synced.
-func ToleratesLostRecords(p *plan.Plan) bool {
-	if p.Brokers() == 1 && (p.Has(plan.Damage, 0) || p.Has(plan.RotLast, 0)) || HasCompactedTopic(p) {
-		return false
-	}
-	return !slices.ContainsFunc(p.Clients, func(c plan.Client) bool {
-		return len(c.Solos)+len(c.Administrators) > 0 || len(c.Members)+len(c.Workers) > 0 && !p.Compound
-	})
-}
-
 // HasCompactedTopic reports whether the run has a compacted topic. That requires a short cleaner
 // backoff, and that no acknowledged record or producer state can be lost. With several replicas the
 // leader has all records, whatever happens to the other disks.
@@ -114,18 +101,4 @@ func PartitionsPerTopic(p *plan.Plan) int32 {
 		return 1
 	}
 	return int32(n)
-}
-
-// MayTakeDirectory reports whether a fault may destroy a part of a data directory, or change which
-// directories the cluster relies on. Power losses count only if they lose acknowledged records,
-// which is what plan.Blackout stands for.
-func MayTakeDirectory(kind plan.Kind) bool {
-	switch kind {
-	case plan.Crash, plan.Power, plan.Pause, plan.Limp, plan.Lead, plan.Stop, plan.Clock, plan.FailSync, plan.Fail,
-		plan.Full, plan.ReadOnly, plan.NoDescriptors, plan.Aim, plan.Depose, plan.CrashTopic, plan.Split, plan.Roll,
-		plan.FailLoad, plan.CrashWithin, plan.Command, plan.Readdress, plan.Disconnect, plan.Store, plan.Tier,
-		plan.Mistake, plan.Procedure:
-		return false
-	}
-	return true
 }

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"time"
 
+	"barnabas/sim/internal/nemesis"
 	"barnabas/sim/internal/planinfo"
 	"barnabas/sim/internal/rng"
 	"barnabas/sim/plan"
@@ -55,14 +56,14 @@ func (g *generator) genCompoundFaults() {
 	}
 	if g.Value("durability") == "replicated" && rnd.oneIn(2) {
 		repeat(5*time.Second, 20*time.Second, func(at time.Duration) {
-			g.addFault(plan.Fault{At: at, Kind: plan.Blackout, Down: rnd.upTo(planinfo.MaxDowntime)})
+			g.addFault(&nemesis.Blackout{Header: on(0, at), Down: rnd.upTo(planinfo.MaxDowntime)})
 		})
 	}
 	if g.Brokers() == 1 && g.compound.corruptsOneLog {
 		repeat(2*time.Second, 10*time.Second, func(at time.Duration) {
-			g.addFault(plan.Fault{
-				At: at, Kind: plan.Damage, Broker: 1, Files: "data/" + g.Topics[0] + "-0/*.log", How: plan.Rots()[rnd.below(4)],
-				Flag: rnd.oneIn(2), Down: rnd.upTo(planinfo.MaxDowntime),
+			g.addFault(&nemesis.CorruptBlock{
+				Header: on(1, at), Files: "data/" + g.Topics[0] + "-0/*.log", Corruption: plan.Rots()[rnd.below(4)],
+				Kills: rnd.oneIn(2), Down: rnd.upTo(planinfo.MaxDowntime),
 			})
 		})
 	}
@@ -71,7 +72,10 @@ func (g *generator) genCompoundFaults() {
 	}
 	if (g.Apart || g.Brokers() >= 5) && rnd.oneIn(2) {
 		repeat(8*time.Second, 20*time.Second, func(at time.Duration) {
-			g.addFault(plan.Fault{At: at, Kind: plan.Unclean, For: rnd.between(100*time.Millisecond, 3*time.Second), Down: rnd.upTo(planinfo.MaxDowntime)})
+			g.addFault(&nemesis.UncleanElection{
+				Header: on(0, at), Lag: rnd.between(100*time.Millisecond, 3*time.Second),
+				Down: rnd.upTo(planinfo.MaxDowntime),
+			})
 		})
 	}
 	g.sortAndNumberFaults()
@@ -80,23 +84,20 @@ func (g *generator) genCompoundFaults() {
 // genDiskLossWithFailures replaces the disk of a broker that is in sync, and disrupts most other
 // brokers before the controller notices. A clean stop leaves the ISR at once.
 func (g *generator) genDiskLossWithFailures(rnd *sequence, at time.Duration) {
-	var brokers []int32
-	for id := 1; id <= g.Brokers(); id++ {
-		if g.Keeps(id) {
-			brokers = append(brokers, int32(id))
-		}
-	}
+	brokers := g.dataBrokers()
 	lost := brokers[rnd.below(uint64(len(brokers)))]
-	g.addFault(plan.Fault{At: at, Kind: plan.Replace, Broker: lost, Flag: true, Down: rnd.upTo(planinfo.MaxDowntime)})
+	g.addFault(&nemesis.DiskLoss{Header: on(lost, at), MayBeInSync: true, Down: rnd.upTo(planinfo.MaxDowntime)})
 	for _, id := range brokers {
-		f := plan.Fault{At: at + 60*time.Millisecond + rnd.upTo(500*time.Millisecond), Broker: id}
-		switch f.Kind = []plan.Kind{plan.Stop, plan.Stop, plan.Crash, plan.Pause, plan.Split}[rnd.below(5)]; f.Kind {
-		case plan.Split:
-			f.How, f.For = plan.FromBrokers, rnd.between(time.Second, 6*time.Second)
-		case plan.Pause:
-			f.For = rnd.between(time.Second, 6*time.Second)
+		var f nemesis.Fault
+		switch h := on(id, at+60*time.Millisecond+rnd.upTo(500*time.Millisecond)); rnd.below(5) {
+		case 0, 1:
+			f = &nemesis.Stop{Header: h, Restart: nemesis.Restart{Down: rnd.upTo(2 * planinfo.MaxDowntime)}}
+		case 2:
+			f = &nemesis.Crash{Header: h, Down: rnd.upTo(2 * planinfo.MaxDowntime)}
+		case 3:
+			f = &nemesis.Pause{Header: h, For: rnd.between(time.Second, 6*time.Second)}
 		default:
-			f.Down = rnd.upTo(2 * planinfo.MaxDowntime)
+			f = &nemesis.Partition{Header: h, Peers: plan.FromBrokers, For: rnd.between(time.Second, 6*time.Second)}
 		}
 		if id != lost && !rnd.oneIn(6) {
 			g.addFault(f)
@@ -107,16 +108,22 @@ func (g *generator) genDiskLossWithFailures(rnd *sequence, at time.Duration) {
 // genMixedReleases downgrades and upgrades nodes. It leaves out what docs/UPGRADING.md does not
 // guarantee meanwhile: tiered storage, repairs and restores.
 func (g *generator) genMixedReleases() {
-	if !g.compound.mixesReleases || g.Brokers() == 1 || g.Has(plan.Tier, 0) {
+	if !g.compound.mixesReleases || g.Brokers() == 1 || nemesis.Has[*nemesis.TieringChange](g.Plan) {
 		return
 	}
-	unsupported := []plan.Kind{plan.DamageReplica, plan.RotLast, plan.Lie, plan.Restore, plan.Remount}
-	g.Faults = slices.DeleteFunc(g.Faults, func(f plan.Fault) bool { return slices.Contains(unsupported, f.Kind) })
+	g.Faults = slices.DeleteFunc(g.Faults, func(f plan.Fault) bool {
+		switch nemesis.Decode(f).(type) {
+		case *nemesis.FileDamage, *nemesis.CorruptCommit, *nemesis.FalseSyncs, *nemesis.Restore, *nemesis.Remount:
+			return true
+		}
+		return false
+	})
 	rnd := g.sequenceAt(rng.StreamCompound, 2<<32)
 	for id := range int32(g.Brokers()) {
 		if id == 0 || rnd.oneIn(2) {
-			g.addFault(plan.Fault{
-				At: rnd.upTo(g.Virtual / 2), Kind: plan.Downgrade, Broker: id + 1, Down: rnd.upTo(time.Second), For: rnd.upTo(2 * g.Virtual),
+			g.addFault(&nemesis.Downgrade{
+				Header: on(id+1, rnd.upTo(g.Virtual/2)), Down: rnd.upTo(time.Second),
+				For: rnd.upTo(2 * g.Virtual),
 			})
 		}
 	}

@@ -2,9 +2,11 @@ package swarm
 
 import (
 	"cmp"
+	"iter"
 	"slices"
 	"time"
 
+	"barnabas/sim/internal/nemesis"
 	"barnabas/sim/internal/planinfo"
 	"barnabas/sim/internal/rng"
 	"barnabas/sim/plan"
@@ -80,58 +82,73 @@ func (g *generator) genStopAndClockIntervals(r *faultIntervals) {
 	}
 }
 
-// repeatFault calls draw for a fault of the kind at random times until the end of the run. Each
-// kind and broker has its own keys.
-func (g *generator) repeatFault(interval time.Duration, kind plan.Kind, broker int32, draw func(rnd *sequence, f plan.Fault)) {
-	if interval == 0 {
-		return
-	}
-	rnd := g.sequenceAt(rng.StreamFaultTimes, uint64(kind)<<48|uint64(broker)<<32)
-	for at := rnd.upTo(2 * interval); at < g.Virtual; at += time.Microsecond + rnd.upTo(2*interval) {
-		draw(rnd, plan.Fault{At: at, Kind: kind, Broker: broker})
+// repeatFault calls draw for a fault of the type F at random times until the end of the run. Each
+// type and broker has its own keys.
+func repeatFault[F nemesis.Fault](g *generator, interval time.Duration, broker int32, draw func(*sequence, F)) {
+	rnd := g.sequenceAt(rng.StreamFaultTimes, nemesis.Key(*new(F))<<48|uint64(broker)<<32)
+	for at := range g.randomTimes(rnd, interval) {
+		draw(rnd, nemesis.Make[F](on(broker, at)))
 	}
 }
 
-func (g *generator) addFault(f plan.Fault) { g.Faults = append(g.Faults, f) }
+// randomTimes yields times until the end of the run, with the mean interval. If that is 0, it yields none.
+func (g *generator) randomTimes(rnd *sequence, interval time.Duration) iter.Seq[time.Duration] {
+	return func(yield func(time.Duration) bool) {
+		if interval == 0 {
+			return
+		}
+		for at := rnd.upTo(2 * interval); at < g.Virtual && yield(at); {
+			at += time.Microsecond + rnd.upTo(2*interval)
+		}
+	}
+}
+
+// on returns the header of a fault on the broker, or on none if that is 0.
+func on(broker int32, at time.Duration) nemesis.Header { return nemesis.Header{At: at, Broker: broker} }
+
+// anyNode returns a random node ID.
+func (g *generator) anyNode(rnd *sequence) int32 { return int32(1 + rnd.below(uint64(g.Brokers()))) }
+
+func (g *generator) addFault(f nemesis.Fault) { g.Faults = append(g.Faults, nemesis.Encode(f)) }
 
 func (g *generator) genProcessFaults(r faultIntervals) {
 	for i := range g.Brokers() {
 		id := int32(i + 1)
-		g.repeatFault(r.crash, plan.Crash, id, func(rnd *sequence, f plan.Fault) {
+		repeatFault(g, r.crash, id, func(rnd *sequence, f *nemesis.Crash) {
 			f.Down = rnd.upTo(planinfo.MaxDowntime)
 			g.addFault(f)
 		})
-		g.repeatFault(r.pause, plan.Pause, id, func(rnd *sequence, f plan.Fault) {
+		repeatFault(g, r.pause, id, func(rnd *sequence, f *nemesis.Pause) {
 			f.For = 10*time.Millisecond<<rnd.below(9) + rnd.upTo(10*time.Millisecond)
 			g.addFault(f)
 		})
-		g.repeatFault(r.slowDisk, plan.Limp, id, func(rnd *sequence, f plan.Fault) {
-			f.For, f.Number = 50*time.Millisecond+rnd.upTo(3*time.Second), 10<<rnd.below(6)
+		repeatFault(g, r.slowDisk, id, func(rnd *sequence, f *nemesis.SlowDisk) {
+			f.For, f.Factor = 50*time.Millisecond+rnd.upTo(3*time.Second), 10<<rnd.below(6)
 			g.addFault(f)
 		})
-		g.repeatFault(r.stop, plan.Stop, id, func(rnd *sequence, f plan.Fault) {
-			f.Down, f.Flag = rnd.upTo(planinfo.MaxDowntime), rnd.oneIn(2)
+		repeatFault(g, r.stop, id, func(rnd *sequence, f *nemesis.Stop) {
+			f.Down, f.CutsPower = rnd.upTo(planinfo.MaxDowntime), rnd.oneIn(2)
 			g.addFault(f)
 		})
-		g.repeatFault(r.clockJump, plan.Clock, id, func(rnd *sequence, f plan.Fault) {
+		repeatFault(g, r.clockJump, id, func(rnd *sequence, f *nemesis.ClockJump) {
 			// Usually small, and at most an hour.
 			reach := time.Hour >> rnd.below(12)
-			f.For = (rnd.upTo(2*reach) - reach).Truncate(time.Millisecond)
+			f.Error = (rnd.upTo(2*reach) - reach).Truncate(time.Millisecond)
 			if rnd.oneIn(3) {
-				f.For = 0
+				f.Error = 0
 			}
 			g.addFault(f)
 		})
 	}
-	g.repeatFault(r.powerLoss, plan.Power, 0, g.genPowerLoss)
+	repeatFault(g, r.powerLoss, 0, g.genPowerLoss)
 	if g.Brokers() > 1 {
-		g.repeatFault(r.leaderChange, plan.Lead, 0, func(_ *sequence, f plan.Fault) { g.addFault(f) })
+		repeatFault(g, r.leaderChange, 0, func(_ *sequence, f *nemesis.LeaderTransfer) { g.addFault(f) })
 	}
 }
 
 // genPowerLoss cuts the power of several brokers at once: usually a minority, sometimes all.
 // Under durability=replicated the guarantees cover only one broker and all of them.
-func (g *generator) genPowerLoss(rnd *sequence, f plan.Fault) {
+func (g *generator) genPowerLoss(rnd *sequence, f *nemesis.PowerLoss) {
 	all := g.Brokers()
 	count := 1 + int(rnd.below(uint64(maxMinority(all))))
 	if rnd.oneIn(4) {
@@ -139,14 +156,14 @@ func (g *generator) genPowerLoss(rnd *sequence, f plan.Fault) {
 	}
 	if all > 1 && g.Value("durability") == "replicated" {
 		if count == all || rnd.oneIn(4) {
-			g.addFault(plan.Fault{At: f.At, Kind: plan.Blackout, Down: rnd.upTo(planinfo.MaxDowntime)})
+			g.addFault(&nemesis.Blackout{Header: on(0, f.At), Down: rnd.upTo(planinfo.MaxDowntime)})
 			return
 		}
 		count = 1
 	}
 	first := int(rnd.below(uint64(all)))
 	for i := range count {
-		f.Broker, f.Down, f.Flag = int32((first+i)%all+1), rnd.upTo(planinfo.MaxDowntime), count > 1
+		f.Broker, f.Down, f.IsShared = int32((first+i)%all+1), rnd.upTo(planinfo.MaxDowntime), count > 1
 		g.addFault(f)
 	}
 }
@@ -154,30 +171,39 @@ func (g *generator) genPowerLoss(rnd *sequence, f plan.Fault) {
 // fitFaultsToWorkloads removes the faults that the configs and workloads, which are chosen later,
 // do not support. The other faults keep their IDs.
 func (g *generator) fitFaultsToWorkloads() {
-	keepsPower := g.Value("durability") == "replicated" && !planinfo.ToleratesLostRecords(g.Plan)
+	keepsPower := g.Value("durability") == "replicated" && !nemesis.ToleratesLostRecords(g.Plan)
 	g.Faults = slices.DeleteFunc(g.Faults, func(f plan.Fault) bool {
-		isBlackout := f.Kind == plan.Blackout || f.Kind == plan.Power && g.Brokers() == 1
-		return isBlackout && keepsPower || f.Kind == plan.Readdress && g.Value("inter.broker.listener.name") != ""
+		switch nemesis.Decode(f).(type) {
+		case *nemesis.Blackout:
+			return keepsPower
+		case *nemesis.PowerLoss:
+			return keepsPower && g.Brokers() == 1
+		case *nemesis.AddressChange:
+			return g.Value("inter.broker.listener.name") != ""
+		}
+		return false
 	})
 }
 
 // genReferenceFaults generates one fault per second, of the kinds that any topology supports.
 func (g *generator) genReferenceFaults() {
-	kinds := []plan.Kind{plan.Crash, plan.Pause, plan.Limp, plan.Stop, plan.Clock, plan.Power}
 	rnd := g.sequence(rng.StreamFaultRates)
 	for at := rnd.upTo(time.Second); at < g.Virtual; at += time.Second {
-		f := plan.Fault{At: at, Kind: kinds[rnd.below(uint64(len(kinds)))], Broker: int32(1 + rnd.below(uint64(g.Brokers())))}
-		switch f.Kind {
-		case plan.Pause:
-			f.For = rnd.upTo(time.Second)
-		case plan.Limp:
-			f.For, f.Number = rnd.upTo(time.Second), 10
-		case plan.Clock:
-			f.For = rnd.upTo(time.Minute).Truncate(time.Millisecond)
+		kind := rnd.below(6)
+		switch h := on(g.anyNode(rnd), at); kind {
+		case 0:
+			g.addFault(&nemesis.Crash{Header: h, Down: rnd.upTo(time.Second)})
+		case 1:
+			g.addFault(&nemesis.Pause{Header: h, For: rnd.upTo(time.Second)})
+		case 2:
+			g.addFault(&nemesis.SlowDisk{Header: h, For: rnd.upTo(time.Second), Factor: 10})
+		case 3:
+			g.addFault(&nemesis.Stop{Header: h, Restart: nemesis.Restart{Down: rnd.upTo(time.Second)}})
+		case 4:
+			g.addFault(&nemesis.ClockJump{Header: h, Error: rnd.upTo(time.Minute).Truncate(time.Millisecond)})
 		default:
-			f.Down = rnd.upTo(time.Second)
+			g.addFault(&nemesis.PowerLoss{Header: h, Down: rnd.upTo(time.Second)})
 		}
-		g.addFault(f)
 	}
 	g.sortAndNumberFaults()
 }

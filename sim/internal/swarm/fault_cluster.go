@@ -4,6 +4,8 @@ import (
 	"slices"
 	"time"
 
+	"barnabas/sim/internal/machine"
+	"barnabas/sim/internal/nemesis"
 	"barnabas/sim/internal/planinfo"
 	"barnabas/sim/internal/rng"
 	"barnabas/sim/plan"
@@ -39,19 +41,19 @@ func (g *generator) genClusterFaults() {
 	if interval > 0 {
 		hows := []string{plan.FromAll, plan.FromAll, plan.FromBrokers, plan.FromOne, plan.FromOne, plan.FromController, plan.FromController, plan.FromClients}
 		for i := range g.Brokers() {
-			g.repeatFault(interval*time.Duration(g.Brokers()), plan.Split, int32(i+1), func(rnd *sequence, f plan.Fault) {
-				f.How, f.For = hows[rnd.below(uint64(len(hows)))], 100*time.Millisecond<<rnd.below(8)+rnd.upTo(100*time.Millisecond)
+			repeatFault(g, interval*time.Duration(g.Brokers()), int32(i+1), func(rnd *sequence, f *nemesis.Partition) {
+				f.Peers, f.For = hows[rnd.below(uint64(len(hows)))], 100*time.Millisecond<<rnd.below(8)+rnd.upTo(100*time.Millisecond)
 				if rnd.oneIn(3) {
-					f.Number = plan.OnlyOut + rnd.below(2)
+					f.Directions = machine.OnlyOut + machine.Directions(rnd.below(2))
 				}
 				g.addFault(f)
 			})
 		}
 	}
-	g.repeatFault(pick(3*time.Second, 20*time.Second), plan.Depose, 0, func(rnd *sequence, f plan.Fault) {
-		f.For, f.Down, f.Flag = rnd.between(time.Second, 8*time.Second), rnd.upTo(planinfo.MaxDowntime), rnd.oneIn(2)
+	repeatFault(g, pick(3*time.Second, 20*time.Second), 0, func(rnd *sequence, f *nemesis.DeposedLeader) {
+		f.For, f.Down, f.CutsPower = rnd.between(time.Second, 8*time.Second), rnd.upTo(planinfo.MaxDowntime), rnd.oneIn(2)
 		if !rnd.oneIn(3) {
-			f.Number = 1 + rnd.below(1000<<rnd.below(9))
+			f.CrashMicros = 1 + rnd.below(1000<<rnd.below(9))
 		}
 		g.addFault(f)
 	})
@@ -92,15 +94,15 @@ func (g *generator) genRestartsAndReplacements() {
 	rnd := g.sequence(rng.StreamReplacements)
 	interval, replaces := rnd.between(10*time.Second, 40*time.Second), rnd.between(5*time.Second, 40*time.Second)
 	if rnd.oneIn(4) {
-		g.repeatFault(interval, plan.Roll, 0, func(rnd *sequence, f plan.Fault) {
-			f.Down, f.Flag = rnd.upTo(planinfo.MaxDowntime), rnd.oneIn(2)
+		repeatFault(g, interval, 0, func(rnd *sequence, f *nemesis.RollingRestart) {
+			f.Down, f.CutsPower = rnd.upTo(planinfo.MaxDowntime), rnd.oneIn(2)
 			g.addFault(f)
 		})
 	}
 	if rnd.oneIn(5) {
 		for i := range g.Brokers() {
-			g.repeatFault(replaces*time.Duration(g.Brokers()), plan.RotLast, int32(i+1), func(rnd *sequence, f plan.Fault) {
-				f.How, f.Number, f.Down = plan.Rots()[rnd.below(4)], 1+rnd.below(4), rnd.upTo(planinfo.MaxDowntime)
+			repeatFault(g, replaces*time.Duration(g.Brokers()), int32(i+1), func(rnd *sequence, f *nemesis.CorruptCommit) {
+				f.Rot, f.Back, f.Down = plan.Rots()[rnd.below(4)], 1+int(rnd.below(4)), rnd.upTo(planinfo.MaxDowntime)
 				g.addFault(f)
 			})
 		}
@@ -110,8 +112,8 @@ func (g *generator) genRestartsAndReplacements() {
 		return
 	}
 	for i := range g.Brokers() {
-		g.repeatFault(replaces*time.Duration(g.Brokers()), plan.Replace, int32(i+1), func(rnd *sequence, f plan.Fault) {
-			f.Down, f.Flag = rnd.upTo(planinfo.MaxDowntime), !rnd.oneIn(4)
+		repeatFault(g, replaces*time.Duration(g.Brokers()), int32(i+1), func(rnd *sequence, f *nemesis.DiskLoss) {
+			f.Down, f.MayBeInSync = rnd.upTo(planinfo.MaxDowntime), !rnd.oneIn(4)
 			g.addFault(f)
 		})
 	}
@@ -122,7 +124,10 @@ func (g *generator) genRestartsAndReplacements() {
 func (g *generator) genGrowthAndVoterChanges() {
 	rnd := g.sequence(rng.StreamClusterGrowth)
 	if rnd.oneIn(6) && !g.Apart && !g.profile.strictMinISR {
-		g.addFault(plan.Fault{At: rnd.upTo(g.Virtual / 3), Kind: plan.Grow, Down: rnd.upTo(planinfo.MaxDowntime), Flag: rnd.oneIn(2)})
+		g.addFault(&nemesis.Growth{
+			Header:  on(0, rnd.upTo(g.Virtual/3)),
+			Restart: nemesis.Restart{Down: rnd.upTo(planinfo.MaxDowntime), CutsPower: rnd.oneIn(2)},
+		})
 	}
 	rnd = g.sequence(rng.StreamVoterChanges)
 	interval := rnd.between(time.Second, 10*time.Second)
@@ -131,9 +136,9 @@ func (g *generator) genGrowthAndVoterChanges() {
 	}
 	for i := range g.Brokers() {
 		if g.Votes(i + 1) {
-			g.repeatFault(interval*time.Duration(g.Brokers()), plan.ChangeVoter, int32(i+1), func(rnd *sequence, f plan.Fault) {
-				if f.How = plan.AddVoter; rnd.oneIn(2) {
-					f.How = plan.RemoveVoter
+			repeatFault(g, interval*time.Duration(g.Brokers()), int32(i+1), func(rnd *sequence, f *nemesis.VoterChange) {
+				if f.Change = plan.AddVoter; rnd.oneIn(2) {
+					f.Change = plan.RemoveVoter
 				}
 				if rnd.oneIn(4) {
 					g.genVoterChangeTruncation(rnd, f.At)
@@ -151,8 +156,8 @@ func (g *generator) genZombies(interval time.Duration) {
 		return
 	}
 	for i := range g.Brokers() {
-		g.repeatFault(interval*time.Duration(g.Brokers()), plan.Succeed, int32(i+1), func(rnd *sequence, f plan.Fault) {
-			f.Down, f.For = rnd.upTo(planinfo.MaxDowntime), rnd.upTo(time.Second<<rnd.below(4))
+		repeatFault(g, interval*time.Duration(g.Brokers()), int32(i+1), func(rnd *sequence, f *nemesis.Zombie) {
+			f.Down, f.WakeAfter = rnd.upTo(planinfo.MaxDowntime), rnd.upTo(time.Second<<rnd.below(4))
 			g.addFault(f)
 		})
 	}
@@ -161,23 +166,28 @@ func (g *generator) genZombies(interval time.Duration) {
 // genRestoresAndClones generates the faults in which a directory is restored, remounted or cloned.
 func (g *generator) genRestoresAndClones() {
 	rnd := g.sequenceAt(rng.StreamReplacements, 1<<40)
-	kind, interval := plan.Restore, rnd.between(15*time.Second, 40*time.Second)*time.Duration(g.Brokers())
-	if g.Value("durability") == "replicated" && rnd.oneIn(2) {
-		kind = plan.Remount
+	interval := rnd.between(15*time.Second, 40*time.Second) * time.Duration(g.Brokers())
+	remounts := g.Value("durability") == "replicated" && rnd.oneIn(2)
+	randomRewind := func(rnd *sequence) nemesis.Rewind {
+		return nemesis.Rewind{Down: rnd.upTo(planinfo.MaxDowntime), Later: rnd.upTo(100 * time.Millisecond), KillsControllers: rnd.oneIn(2)}
 	}
 	rewinds := rnd.oneIn(3) && !g.profile.reliableDisks && !g.profile.fast
 	for i := range g.Brokers() {
-		if rewinds && g.Keeps(i+1) {
-			g.repeatFault(interval, kind, int32(i+1), func(rnd *sequence, f plan.Fault) {
-				f.Down, f.For, f.Flag = rnd.upTo(planinfo.MaxDowntime), rnd.upTo(100*time.Millisecond), rnd.oneIn(2)
-				if kind == plan.Restore {
-					f.Number = 1 + rnd.below(planinfo.MaxDiskSnapshots)
-				}
+		switch {
+		case !rewinds || !g.Keeps(i+1):
+		case remounts:
+			repeatFault(g, interval, int32(i+1), func(rnd *sequence, f *nemesis.Remount) {
+				f.Rewind = randomRewind(rnd)
+				g.addFault(f)
+			})
+		default:
+			repeatFault(g, interval, int32(i+1), func(rnd *sequence, f *nemesis.Restore) {
+				f.Rewind, f.Back = randomRewind(rnd), 1+int(rnd.below(planinfo.MaxDiskSnapshots))
 				g.addFault(f)
 			})
 		}
 		if !g.Votes(i+1) && planinfo.IsReliable(&g.Network) && !g.profile.fast {
-			g.repeatFault(interval, plan.Clone, int32(i+1), func(rnd *sequence, f plan.Fault) {
+			repeatFault(g, interval, int32(i+1), func(rnd *sequence, f *nemesis.Clone) {
 				f.For = rnd.between(time.Second, 5*time.Second)
 				g.addFault(f)
 			})
@@ -192,8 +202,8 @@ func (g *generator) genLongOutage(noFaults bool) {
 		return
 	}
 	at := rnd.upTo(g.Virtual / 4)
-	away := plan.Fault{At: at, Kind: plan.Crash, Broker: int32(1 + rnd.below(uint64(g.Brokers()))), Down: 25*time.Second + rnd.upTo(g.Virtual/4)}
-	g.Faults = slices.DeleteFunc(g.Faults, func(f plan.Fault) bool { return f.At > at && f.At < at+away.Down && f.Kind != plan.Clock })
+	away := &nemesis.Crash{Header: on(g.anyNode(rnd), at), Down: 25*time.Second + rnd.upTo(g.Virtual/4)}
+	g.Faults = slices.DeleteFunc(g.Faults, func(f plan.Fault) bool { return f.At > at && f.At < at+away.Down && !nemesis.Is[*nemesis.ClockJump](f) })
 	g.addFault(away)
 	g.sortAndNumberFaults()
 }

@@ -3,6 +3,7 @@ package swarm
 import (
 	"time"
 
+	"barnabas/sim/internal/nemesis"
 	"barnabas/sim/internal/planinfo"
 	"barnabas/sim/internal/rng"
 	"barnabas/sim/plan"
@@ -79,60 +80,62 @@ var corruptionTargets = [...]string{"journal-*.segment", "journal-*.checkpoint",
 func (g *generator) genDiskFaults(r diskFaultIntervals) {
 	for i := range g.Brokers() {
 		id := int32(i + 1)
-		g.repeatFault(r.errors, plan.Fail, id, g.genDiskError)
-		g.repeatFault(r.full, plan.Full, id, func(rnd *sequence, f plan.Fault) {
-			f.For, f.Number = randomFaultDuration(rnd), rnd.below(3)<<14
+		repeatFault(g, r.errors, id, g.genDiskError)
+		repeatFault(g, r.full, id, func(rnd *sequence, f *nemesis.FullDisk) {
+			f.For, f.FreeBytes = randomFaultDuration(rnd), int64(rnd.below(3))<<14
 			g.addFault(f)
 		})
-		g.repeatFault(r.rejects, plan.ReadOnly, id, func(rnd *sequence, f plan.Fault) {
-			if f.For = randomFaultDuration(rnd); rnd.oneIn(2) {
-				f.Kind = plan.NoDescriptors
+		repeatFault(g, r.rejects, id, func(rnd *sequence, f *nemesis.ReadOnlyDisk) {
+			f.For = randomFaultDuration(rnd)
+			if rnd.oneIn(2) {
+				g.addFault(&nemesis.NoDescriptors{Header: f.Header, For: f.For})
+			} else {
+				g.addFault(f)
 			}
-			g.addFault(f)
 		})
 		if g.Brokers() == 1 {
 			how := g.genCorruption
 			if g.sequence(rng.StreamRecoverableCorruption).oneIn(2) {
 				how = g.genRecoverableCorruption
 			}
-			g.repeatFault(r.corruption, plan.Damage, id, how)
+			repeatFault(g, r.corruption, id, how)
 			continue
 		}
-		g.repeatFault(r.falseSync, plan.Lie, id, func(rnd *sequence, f plan.Fault) {
-			f.For, f.Number = randomFaultDuration(rnd), 1+rnd.below(4)
+		repeatFault(g, r.falseSync, id, func(rnd *sequence, f *nemesis.FalseSyncs) {
+			f.For, f.OneIn = randomFaultDuration(rnd), 1+rnd.below(4)
 			g.addFault(f)
 		})
-		g.repeatFault(r.rollback, plan.Rollback, id, func(rnd *sequence, f plan.Fault) {
-			f.Number, f.Down = 1+rnd.below(planinfo.MaxDiskSnapshots), rnd.upTo(planinfo.MaxDowntime)
+		repeatFault(g, r.rollback, id, func(rnd *sequence, f *nemesis.Rollback) {
+			f.Back, f.Down = 1+int(rnd.below(planinfo.MaxDiskSnapshots)), rnd.upTo(planinfo.MaxDowntime)
 			g.addFault(f)
 		})
 	}
 }
 
 // genDiskError fails either one sync, or a fraction of all operations for a short time.
-func (g *generator) genDiskError(rnd *sequence, f plan.Fault) {
+func (g *generator) genDiskError(rnd *sequence, f *nemesis.DiskErrors) {
 	switch rnd.below(3) {
 	case 0:
-		f.Kind = plan.FailSync
+		g.addFault(&nemesis.FailedSync{Header: f.Header})
 	case 1:
-		f.Kind, f.Files = plan.FailSync, corruptionTargets[rnd.below(uint64(len(corruptionTargets)))]
+		g.addFault(&nemesis.FailedSync{Header: f.Header, Files: corruptionTargets[rnd.below(uint64(len(corruptionTargets)))]})
 	default:
-		f.For, f.Number = randomFaultDuration(rnd), 1<<rnd.below(7)
+		f.For, f.OneIn = randomFaultDuration(rnd), 1<<rnd.below(7)
+		g.addFault(f)
 	}
-	g.addFault(f)
 }
 
-func (g *generator) genCorruption(rnd *sequence, f plan.Fault) {
+func (g *generator) genCorruption(rnd *sequence, f *nemesis.CorruptBlock) {
 	f.Files = corruptionTargets[rnd.below(uint64(len(corruptionTargets)))]
 	switch rnd.below(3) {
 	case 0:
-		f.How = plan.Unreadable
+		f.Corruption = plan.Unreadable
 	case 1:
-		f.How = plan.Astray
+		f.Corruption = plan.Astray
 	default:
-		f.How = plan.Rots()[rnd.below(4)]
+		f.Corruption = plan.Rots()[rnd.below(4)]
 	}
-	f.Flag, f.Down = rnd.oneIn(2), rnd.upTo(planinfo.MaxDowntime)
+	f.Kills, f.Down = rnd.oneIn(2), rnd.upTo(planinfo.MaxDowntime)
 	g.addFault(f)
 }
 
@@ -147,8 +150,8 @@ func (g *generator) genFrequentRecoverableCorruption() {
 	}
 	rnd := g.sequenceAt(rng.StreamRedundantCorruption, 1<<62)
 	interval := rnd.between(500*time.Millisecond, 4*time.Second)
-	for at := rnd.upTo(2 * interval); at < g.Virtual; at += time.Microsecond + rnd.upTo(2*interval) {
-		g.genRecoverableCorruption(rnd, plan.Fault{At: at, Kind: plan.Damage, Broker: 1})
+	for at := range g.randomTimes(rnd, interval) {
+		g.genRecoverableCorruption(rnd, &nemesis.CorruptBlock{Header: on(1, at)})
 	}
 	g.sortAndNumberFaults()
 }
@@ -156,15 +159,15 @@ func (g *generator) genFrequentRecoverableCorruption() {
 // genRecoverableCorruption corrupts only redundant or rebuildable data. Half of the runs with
 // corruption use it exclusively, because any other corruption in the same run would excuse more
 // failures.
-func (g *generator) genRecoverableCorruption(rnd *sequence, f plan.Fault) {
+func (g *generator) genRecoverableCorruption(rnd *sequence, f *nemesis.CorruptBlock) {
 	rots := plan.Rots()
-	f.Files, f.How = recoverableTargets[rnd.below(uint64(len(recoverableTargets)))], plan.Unreadable
+	f.Files, f.Corruption = recoverableTargets[rnd.below(uint64(len(recoverableTargets)))], plan.Unreadable
 	if rnd.oneIn(2) {
-		f.How = rots[rnd.below(4)]
+		f.Corruption = rots[rnd.below(4)]
 	}
-	f.Flag, f.Down = rnd.oneIn(2), rnd.upTo(planinfo.MaxDowntime)
+	f.Kills, f.Down = rnd.oneIn(2), rnd.upTo(planinfo.MaxDowntime)
 	if g.sequenceAt(rng.StreamRedundantCorruption, uint64(f.At)).oneIn(2) {
-		f.Files, f.How = "", plan.Twice
+		f.Files, f.Corruption = "", plan.Twice
 	}
 	g.addFault(f)
 }
@@ -179,12 +182,12 @@ func (g *generator) genLoadFailures() {
 	}
 	interval := rnd.between(500*time.Millisecond, 4*time.Second)
 	for i := range g.Brokers() {
-		g.repeatFault(interval, plan.FailLoad, int32(i+1), func(rnd *sequence, f plan.Fault) {
+		repeatFault(g, interval, int32(i+1), func(rnd *sequence, f *nemesis.FailedLoad) {
 			loads := plan.Loads()
-			if f.How = loads[rnd.below(uint64(len(loads)))]; grouped && rnd.oneIn(2) {
-				f.How = plan.LoadGroups
+			if f.State = loads[rnd.below(uint64(len(loads)))]; grouped && rnd.oneIn(2) {
+				f.State = plan.LoadGroups
 			}
-			f.For, f.Number, f.Flag = 50*time.Millisecond<<rnd.below(6), 1+rnd.below(3), rnd.oneIn(2)
+			f.For, f.Times, f.FailsOpens = 50*time.Millisecond<<rnd.below(6), 1+rnd.below(3), rnd.oneIn(2)
 			g.addFault(f)
 		})
 	}

@@ -3,6 +3,8 @@ package swarm
 import (
 	"time"
 
+	"barnabas/sim/internal/machine"
+	"barnabas/sim/internal/nemesis"
 	"barnabas/sim/internal/planinfo"
 	"barnabas/sim/internal/rng"
 	"barnabas/sim/plan"
@@ -30,10 +32,10 @@ func (g *generator) genClientPartitions() {
 	if !rnd.oneIn(3) {
 		return
 	}
-	g.repeatFault(rnd.between(3*time.Second, 24*time.Second), plan.Split, 1, func(rnd *sequence, f plan.Fault) {
-		f.How, f.For = plan.FromClients, 100*time.Millisecond<<rnd.below(8)+rnd.upTo(100*time.Millisecond)
+	repeatFault(g, rnd.between(3*time.Second, 24*time.Second), 1, func(rnd *sequence, f *nemesis.Partition) {
+		f.Peers, f.For = plan.FromClients, 100*time.Millisecond<<rnd.below(8)+rnd.upTo(100*time.Millisecond)
 		if rnd.oneIn(3) {
-			f.Number = plan.OnlyOut + rnd.below(2)
+			f.Directions = machine.OnlyOut + machine.Directions(rnd.below(2))
 		}
 		g.addFault(f)
 	})
@@ -48,8 +50,8 @@ func (g *generator) genReaddressing() {
 	interval := rnd.between(8*time.Second, 30*time.Second) * time.Duration(g.Brokers())
 	for i := range g.Brokers() {
 		if g.Keeps(i + 1) {
-			g.repeatFault(interval, plan.Readdress, int32(i+1), func(rnd *sequence, f plan.Fault) {
-				f.Down, f.Flag = rnd.upTo(planinfo.MaxDowntime), rnd.oneIn(2)
+			repeatFault(g, interval, int32(i+1), func(rnd *sequence, f *nemesis.AddressChange) {
+				f.Down, f.StopsCleanly = rnd.upTo(planinfo.MaxDowntime), rnd.oneIn(2)
 				g.addFault(f)
 			})
 		}
@@ -65,8 +67,8 @@ func (g *generator) genDisconnects() {
 	interval := rnd.between(2*time.Second, 12*time.Second) * time.Duration(g.Brokers())
 	for i := range g.Brokers() {
 		if g.Keeps(i + 1) {
-			g.repeatFault(interval, plan.Disconnect, int32(i+1), func(rnd *sequence, f plan.Fault) {
-				f.For, f.Number = rnd.upTo(10*time.Microsecond<<rnd.below(16)), 1+rnd.below(8)
+			repeatFault(g, interval, int32(i+1), func(rnd *sequence, f *nemesis.Disconnect) {
+				f.Delay, f.Requests = rnd.upTo(10*time.Microsecond<<rnd.below(16)), 1+int(rnd.below(8))
 				g.addFault(f)
 			})
 		}

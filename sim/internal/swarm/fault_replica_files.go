@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"barnabas/sim/internal/nemesis"
 	"barnabas/sim/internal/planinfo"
 	"barnabas/sim/internal/rng"
 	"barnabas/sim/plan"
@@ -29,7 +30,7 @@ func (g *generator) genReplicaDamage(noFaults bool) {
 	for _, f := range g.Faults {
 		id = max(id, f.ID)
 	}
-	add := func(f plan.Fault) {
+	add := func(f *nemesis.FileDamage) {
 		id++
 		f.ID = id
 		g.addFault(f)
@@ -48,7 +49,7 @@ func (g *generator) genReplicaDamage(noFaults bool) {
 
 // genSegmentDamage mostly flips bits in the segments of brokers, often enough that several replicas
 // are damaged at once.
-func (g *generator) genSegmentDamage(rnd *sequence, add func(plan.Fault)) {
+func (g *generator) genSegmentDamage(rnd *sequence, add func(*nemesis.FileDamage)) {
 	interval := rnd.between(2*time.Second, 12*time.Second)
 	if g.profile.damagedReplicas {
 		interval /= 4
@@ -57,10 +58,10 @@ func (g *generator) genSegmentDamage(rnd *sequence, add func(plan.Fault)) {
 		if !g.Keeps(i + 1) {
 			continue
 		}
-		g.repeatFault(interval, plan.DamageReplica, int32(i+1), func(rnd *sequence, f plan.Fault) {
-			f.How, f.Files = plan.FlipBit, replicaFileTargets[rnd.below(uint64(len(replicaFileTargets)))]
+		repeatFault(g, interval, int32(i+1), func(rnd *sequence, f *nemesis.FileDamage) {
+			f.Damage, f.Files = plan.FlipBit, replicaFileTargets[rnd.below(uint64(len(replicaFileTargets)))]
 			if all := plan.ReplicaDamages(); rnd.oneIn(3) {
-				f.How, f.Flag = all[rnd.below(uint64(len(all)))], rnd.oneIn(2)
+				f.Damage, f.Kills = all[rnd.below(uint64(len(all)))], rnd.oneIn(2)
 				f.Down = rnd.between(100*time.Millisecond, planinfo.MaxDowntime)
 			}
 			add(f)
@@ -69,16 +70,16 @@ func (g *generator) genSegmentDamage(rnd *sequence, add func(plan.Fault)) {
 }
 
 // genAnyFileDamage damages any file of any node in any way, half of the time under a running process.
-func (g *generator) genAnyFileDamage(rnd *sequence, add func(plan.Fault)) {
+func (g *generator) genAnyFileDamage(rnd *sequence, add func(*nemesis.FileDamage)) {
 	interval, all := rnd.between(time.Second, 5*time.Second), plan.ReplicaDamages()
-	for at := rnd.upTo(2 * interval); at < g.Virtual; at += time.Microsecond + rnd.upTo(2*interval) {
-		f := plan.Fault{At: at, Kind: plan.DamageReplica, Broker: int32(1 + rnd.below(uint64(g.Brokers())))}
-		f.How, f.Files = all[rnd.below(uint64(len(all)))], anyFileTargets[rnd.below(uint64(len(anyFileTargets)))]
-		if f.How == plan.RemoveDirectory {
+	for at := range g.randomTimes(rnd, interval) {
+		f := &nemesis.FileDamage{Header: on(g.anyNode(rnd), at)}
+		f.Damage, f.Files = all[rnd.below(uint64(len(all)))], anyFileTargets[rnd.below(uint64(len(anyFileTargets)))]
+		if f.Damage == plan.RemoveDirectory {
 			f.Files = ""
 		}
 		if rnd.oneIn(2) {
-			f.Flag, f.Down = rnd.oneIn(2), rnd.between(100*time.Millisecond, planinfo.MaxDowntime)
+			f.Kills, f.Down = rnd.oneIn(2), rnd.between(100*time.Millisecond, planinfo.MaxDowntime)
 		}
 		add(f)
 	}

@@ -5,6 +5,7 @@ import (
 	"strings"
 	"time"
 
+	"barnabas/sim/internal/nemesis"
 	"barnabas/sim/internal/rng"
 	"barnabas/sim/plan"
 )
@@ -42,9 +43,9 @@ func (g *generator) genRequestFaults(noFaults bool) {
 			continue
 		}
 		interval := rnd.between(500*time.Millisecond, 8*time.Second)
-		for at := rnd.upTo(2 * interval); at < g.Virtual; at += time.Microsecond + rnd.upTo(2*interval) {
+		for at := range g.randomTimes(rnd, interval) {
 			rule := all[rnd.below(uint64(len(all)))] + [...]string{" times=1", " times=2 every=3", " times=4 chance=30% seed=7"}[rnd.below(3)]
-			g.addFault(plan.Fault{ID: uint64(len(g.Faults)) + 1, At: at, Kind: plan.Command, Broker: id, Says: rule})
+			g.addFault(&nemesis.RequestFault{Header: nemesis.Header{ID: uint64(len(g.Faults)) + 1, At: at, Broker: id}, Rule: rule})
 		}
 	}
 }

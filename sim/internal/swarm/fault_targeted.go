@@ -3,6 +3,7 @@ package swarm
 import (
 	"time"
 
+	"barnabas/sim/internal/nemesis"
 	"barnabas/sim/internal/planinfo"
 	"barnabas/sim/internal/rng"
 	"barnabas/sim/plan"
@@ -43,25 +44,26 @@ func (g *generator) genTargetedFaultIntervals(disk *diskFaultIntervals) (r targe
 func (g *generator) genTargetedFaults(r targetedFaultIntervals) {
 	sights, rots := plan.Sights(), plan.Rots()
 	for i := range g.Brokers() {
-		g.repeatFault(r.crashAtOperation, plan.Aim, int32(i+1), func(rnd *sequence, f plan.Fault) {
-			f.How, f.Number = sights[rnd.below(uint64(len(sights)))].Name, 1+rnd.below(18)
-			f.For, f.Down, f.Flag = targetedCrashTimeout, rnd.upTo(planinfo.MaxDowntime), rnd.oneIn(2)
+		repeatFault(g, r.crashAtOperation, int32(i+1), func(rnd *sequence, f *nemesis.CrashAtOperation) {
+			f.Operation = sights[rnd.below(uint64(len(sights)))].Name
+			f.SetInstant(rnd.below(nemesis.NumInstants))
+			f.Timeout, f.Down, f.CutsPower = targetedCrashTimeout, rnd.upTo(planinfo.MaxDowntime), rnd.oneIn(2)
 			g.addFault(f)
 		})
 	}
-	g.repeatFault(r.deposeLeader, plan.Depose, 0, func(rnd *sequence, f plan.Fault) {
-		f.For, f.Down, f.Flag = 50*time.Millisecond<<rnd.below(7), rnd.upTo(planinfo.MaxDowntime), rnd.oneIn(2)
+	repeatFault(g, r.deposeLeader, 0, func(rnd *sequence, f *nemesis.DeposedLeader) {
+		f.For, f.Down, f.CutsPower = 50*time.Millisecond<<rnd.below(7), rnd.upTo(planinfo.MaxDowntime), rnd.oneIn(2)
 		if !rnd.oneIn(4) {
-			f.Number = 1 + rnd.below(1000<<rnd.below(9))
+			f.CrashMicros = 1 + rnd.below(1000<<rnd.below(9))
 		}
 		g.addFault(f)
 	})
-	g.repeatFault(r.corruptLastCommit, plan.RotLast, 1, func(rnd *sequence, f plan.Fault) {
-		f.How, f.Number, f.Down, f.Flag = rots[rnd.below(4)], 1+rnd.below(2), rnd.upTo(planinfo.MaxDowntime), rnd.oneIn(2)
+	repeatFault(g, r.corruptLastCommit, 1, func(rnd *sequence, f *nemesis.CorruptCommit) {
+		f.Rot, f.Back, f.Down, f.CutsPower = rots[rnd.below(4)], 1+int(rnd.below(2)), rnd.upTo(planinfo.MaxDowntime), rnd.oneIn(2)
 		g.addFault(f)
 	})
-	g.repeatFault(r.crashAfterCreateTopic, plan.CrashTopic, 1, func(rnd *sequence, f plan.Fault) {
-		f.For, f.Down, f.Flag = time.Microsecond+rnd.upTo(time.Millisecond<<rnd.below(10)), rnd.upTo(planinfo.MaxDowntime), rnd.oneIn(2)
+	repeatFault(g, r.crashAfterCreateTopic, 1, func(rnd *sequence, f *nemesis.CrashAfterCreateTopic) {
+		f.Delay, f.Down, f.CutsPower = time.Microsecond+rnd.upTo(time.Millisecond<<rnd.below(10)), rnd.upTo(planinfo.MaxDowntime), rnd.oneIn(2)
 		g.addFault(f)
 	})
 }
@@ -73,10 +75,13 @@ const targetedCrashTimeout = 5 * time.Second
 // has decided or written something that others do not know yet.
 func (g *generator) genCrashesAtProbes(rnd *sequence, moments []string) {
 	interval := rnd.between(500*time.Millisecond, 8*time.Second)
-	for at := rnd.upTo(2 * interval); at < g.Virtual; at += time.Microsecond + rnd.upTo(2*interval) {
-		f := plan.Fault{At: at, Kind: plan.CrashWithin, How: moments[rnd.below(uint64(len(moments)))], Down: rnd.upTo(planinfo.MaxDowntime), Flag: rnd.oneIn(2)}
+	for at := range g.randomTimes(rnd, interval) {
+		f := &nemesis.CrashAtProbe{
+			Header: on(0, at), Probe: moments[rnd.below(uint64(len(moments)))],
+			Restart: nemesis.Restart{Down: rnd.upTo(planinfo.MaxDowntime), CutsPower: rnd.oneIn(2)},
+		}
 		if !rnd.oneIn(3) {
-			f.For = rnd.upTo(100 * time.Microsecond << rnd.below(8))
+			f.Delay = rnd.upTo(100 * time.Microsecond << rnd.below(8))
 		}
 		g.addFault(f)
 	}

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"barnabas/core/env"
+	"barnabas/sim/internal/nemesis"
 	"barnabas/sim/internal/planinfo"
 	"barnabas/sim/internal/rng"
 	"barnabas/sim/plan"
@@ -122,33 +123,34 @@ func (g *generator) focusFaults() {
 		switch g.focus {
 		case noFocus, focusColdReads, focusFullJournal:
 		case focusTornCommits:
-			g.repeatFocusFault(often, plan.Aim, id, func(rnd *sequence, f plan.Fault) {
-				f.How, f.Number = "large-commit", 2+3*rnd.below(3) // during the first, second or third such write
-				f.For, f.Down, f.Flag = targetedCrashTimeout, rnd.upTo(planinfo.MaxDowntime/4), !rnd.oneIn(5)
+			repeatFocusFault(g, often, id, func(rnd *sequence, f *nemesis.CrashAtOperation) {
+				f.Operation, f.Point, f.Skips = "large-commit", nemesis.During, rnd.below(nemesis.MaxOperations)
+				f.Timeout, f.Down, f.CutsPower = targetedCrashTimeout, rnd.upTo(planinfo.MaxDowntime/4), !rnd.oneIn(5)
 				g.addFault(f)
 			})
 		case focusJournalWraparound:
-			g.repeatFocusFault(often, plan.Aim, id, func(rnd *sequence, f plan.Fault) {
-				f.How = []string{"checkpoint-sync", "checkpoint-sync", "checkpoint-write", "segment-name"}[rnd.below(4)]
-				f.Number, f.Flag = 1+rnd.below(3), !rnd.oneIn(3)
+			repeatFocusFault(g, often, id, func(rnd *sequence, f *nemesis.CrashAtOperation) {
+				f.Operation = []string{"checkpoint-sync", "checkpoint-sync", "checkpoint-write", "segment-name"}[rnd.below(4)]
+				f.Point, f.CutsPower = nemesis.Point(rnd.below(3)), !rnd.oneIn(3)
 				// kill, leaving data in the page cache, then cut power during recovery
-				if !f.Flag || f.How == "checkpoint-sync" {
-					f.Number, f.Flag = f.Number+9, false
+				if !f.CutsPower || f.Operation == "checkpoint-sync" {
+					f.Twice, f.CutsPower = true, false
 				}
-				f.For, f.Down = targetedCrashTimeout, rnd.upTo(planinfo.MaxDowntime/4)
+				f.Timeout, f.Down = targetedCrashTimeout, rnd.upTo(planinfo.MaxDowntime/4)
 				g.addFault(f)
 			})
 		case focusSlowCheckpoints:
-			g.repeatFocusFault(2*often, plan.Aim, id, func(rnd *sequence, f plan.Fault) {
-				f.How, f.Number, f.For, f.Down, f.Flag = "slow-checkpoint", 1+rnd.below(2), targetedCrashTimeout, rnd.upTo(planinfo.MaxDowntime/4), rnd.oneIn(2)
+			repeatFocusFault(g, 2*often, id, func(rnd *sequence, f *nemesis.CrashAtOperation) {
+				f.Operation, f.Point = "slow-checkpoint", nemesis.Point(rnd.below(2))
+				f.Timeout, f.Down, f.CutsPower = targetedCrashTimeout, rnd.upTo(planinfo.MaxDowntime/4), rnd.oneIn(2)
 				g.addFault(f)
 			})
 		case focusFailedSyncs:
-			g.repeatFocusFault(often, plan.FailSync, id, func(_ *sequence, f plan.Fault) {
+			repeatFocusFault(g, often, id, func(_ *sequence, f *nemesis.FailedSync) {
 				f.Files = "*.log"
 				g.addFault(f)
 			})
-			g.repeatFocusFault(3*often, plan.Power, id, func(rnd *sequence, f plan.Fault) {
+			repeatFocusFault(g, 3*often, id, func(rnd *sequence, f *nemesis.PowerLoss) {
 				f.Down = rnd.upTo(planinfo.MaxDowntime / 4)
 				g.addFault(f)
 			})
@@ -157,12 +159,11 @@ func (g *generator) focusFaults() {
 	g.sortAndNumberFaults()
 }
 
-// repeatFocusFault calls draw for a fault of the kind at random times until the end of the run. It
-// uses the random stream reserved for focus faults.
-func (g *generator) repeatFocusFault(interval time.Duration, kind plan.Kind, broker int32, draw func(rnd *sequence, f plan.Fault)) {
-	rnd := g.sequenceAt(rng.StreamFocusFaults, uint64(kind+1)<<48|uint64(broker)<<32)
-	for at := rnd.upTo(2 * interval); at < g.Virtual; at += time.Microsecond + rnd.upTo(2*interval) {
-		draw(rnd, plan.Fault{At: at, Kind: kind, Broker: broker})
+// repeatFocusFault is repeatFault with the random stream that is reserved for focus faults.
+func repeatFocusFault[F nemesis.Fault](g *generator, interval time.Duration, broker int32, draw func(*sequence, F)) {
+	rnd := g.sequenceAt(rng.StreamFocusFaults, (nemesis.Key(*new(F))+1)<<48|uint64(broker)<<32)
+	for at := range g.randomTimes(rnd, interval) {
+		draw(rnd, nemesis.Make[F](on(broker, at)))
 	}
 }
 

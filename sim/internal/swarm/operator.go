@@ -5,6 +5,8 @@ import (
 	"slices"
 	"time"
 
+	"barnabas/sim/internal/budget"
+	"barnabas/sim/internal/nemesis"
 	"barnabas/sim/internal/planinfo"
 	"barnabas/sim/internal/rng"
 	"barnabas/sim/plan"
@@ -23,27 +25,25 @@ func (g *generator) genOperator(isSwarm, noFaults bool) {
 		id = max(id, f.ID)
 	}
 	if g.profile.operator && !rnd.oneIn(4) { // most actions would wait for the cluster to recover from these
-		g.Faults = slices.DeleteFunc(g.Faults, func(f plan.Fault) bool { return planinfo.MayTakeDirectory(f.Kind) })
+		g.Faults = slices.DeleteFunc(g.Faults, func(f plan.Fault) bool { return nemesis.MayDo(f, budget.TakesDirectory) })
 	}
 	for at := time.Second + rnd.upTo(3*time.Second); at < g.Virtual*5/6; {
 		id++
-		f := plan.Fault{ID: id, At: at, Kind: plan.Mistake, How: variants[rnd.below(uint64(len(variants)))]}
-		f.For, f.Down, f.Flag = rnd.between(500*time.Millisecond, 8*time.Second), rnd.upTo(planinfo.MaxDowntime/2), rnd.oneIn(2)
+		f := &nemesis.Mistake{Header: nemesis.Header{ID: id, At: at}, Variant: variants[rnd.below(uint64(len(variants)))]}
+		f.For, f.Down, f.Kills = rnd.between(500*time.Millisecond, 8*time.Second), rnd.upTo(planinfo.MaxDowntime/2), rnd.oneIn(2)
 		switch brokers := g.dataBrokers(); {
-		case slices.Contains(plan.Procedures(), f.How):
-			f.Kind, f.Broker, f.For = plan.Procedure, brokers[rnd.below(uint64(len(brokers)))], f.For/2
-			f.Number = min(1+rnd.below(2*plan.MaxProcedureSteps), plan.MaxProcedureSteps)
-			if f.How == plan.RecoverQuorum || f.How == plan.RecoverQuorumEmpty {
-				if f.Broker = int32(1 + rnd.below(uint64(g.Voters))); g.Apart && backups.oneIn(3) {
-					f.How = plan.RecoverQuorumRestored
-				}
-			}
-		case f.How == plan.WrongRetention || f.How == plan.WrongClock:
+		case slices.Contains(plan.Procedures(), f.Variant):
+			f.Broker, f.For = brokers[rnd.below(uint64(len(brokers)))], f.For/2
+			g.genProcedure(rnd, backups, &nemesis.Procedure{Header: f.Header, Name: f.Variant, Patience: f.For, Down: f.Down, Repeats: f.Kills})
+		case f.Variant == plan.WrongRetention || f.Variant == plan.WrongClock:
 			f.Broker = brokers[rnd.below(uint64(len(brokers)))]
-		case !rnd.oneIn(3):
-			f.Broker = int32(1 + rnd.below(uint64(g.Brokers())))
+			g.addFault(f)
+		default:
+			if !rnd.oneIn(3) {
+				f.Broker = g.anyNode(rnd)
+			}
+			g.addFault(f)
 		}
-		g.addFault(f)
 		at += f.For + 2*f.Down + rnd.upTo(4*time.Second)
 	}
 	if len(g.Faults) == 0 {
@@ -55,12 +55,24 @@ func (g *generator) genOperator(isSwarm, noFaults bool) {
 	for i := range g.Clients {
 		for k := range g.Clients[i].Administrators {
 			a := &g.Clients[i].Administrators[k]
-			a.Jobs = slices.DeleteFunc(a.Jobs, func(job plan.Ask) bool { return job.What == "move" && g.Has(plan.Mistake, 0) })
+			a.Jobs = slices.DeleteFunc(a.Jobs, func(job plan.Ask) bool { return job.What == "move" && nemesis.Has[*nemesis.Mistake](g.Plan) })
 			if len(a.Jobs) == 0 {
 				a.Jobs = nil // as in a parsed plan
 			}
 		}
 	}
+}
+
+// genProcedure completes a procedure, and adds it.
+func (g *generator) genProcedure(rnd, backups *sequence, f *nemesis.Procedure) {
+	f.Steps = min(1+int(rnd.below(2*plan.MaxProcedureSteps)), plan.MaxProcedureSteps)
+	if f.Name == plan.RecoverQuorum || f.Name == plan.RecoverQuorumEmpty {
+		f.Broker = int32(1 + rnd.below(uint64(g.Voters)))
+		if g.Apart && backups.oneIn(3) {
+			f.Name = plan.RecoverQuorumRestored
+		}
+	}
+	g.addFault(f)
 }
 
 // operatorVariants returns the mistakes and procedures that suit the plan, some of them repeatedly.
@@ -70,7 +82,7 @@ func (g *generator) operatorVariants() []string {
 		wrongStore = slices.Repeat([]string{plan.WrongStoreURL}, 4)
 	}
 	if g.Brokers() == 1 { // the other mistakes lose records there, and so may corruption
-		if len(wrongStore) == 0 && !g.profile.operator || g.Has(plan.Damage, 0) || g.Has(plan.RotLast, 0) {
+		if len(wrongStore) == 0 && !g.profile.operator || nemesis.CorruptsOnlyCopy(g.Plan) {
 			return nil
 		}
 		return append(wrongStore, plan.WrongNodeID)
@@ -79,7 +91,7 @@ func (g *generator) operatorVariants() []string {
 	if g.Compound { // its faults need the directories that the other actions take away
 		return append(all, wrongStore...)
 	}
-	if len(g.dataBrokers()) > 1 && !g.Has(plan.Grow, 0) {
+	if len(g.dataBrokers()) > 1 && !nemesis.Has[*nemesis.Growth](g.Plan) {
 		all = append(all, plan.WrongDataPath, plan.WrongDataPath, plan.WrongDataPath, plan.WrongDataPath,
 			plan.WrongRetention, plan.WrongRetention, plan.WrongClock)
 	}

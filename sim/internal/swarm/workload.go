@@ -144,7 +144,7 @@ func (g *generator) genRereadsAndDeleteRecords() {
 	}
 	deletion := plan.Deletion{Topic: g.Topics[rnd.below(uint64(len(g.Topics)))]}
 	interval := rnd.between(500*time.Millisecond, 16*time.Second)
-	for at := rnd.upTo(2 * interval); at < g.Virtual; at += time.Microsecond + rnd.upTo(2*interval) {
+	for at := range g.randomTimes(rnd, interval) {
 		deletion.Turns = append(deletion.Turns, plan.Turn{ID: uint64(len(deletion.Turns)), At: at})
 	}
 	g.Clients = append(g.Clients, plan.Client{ID: uint64(len(g.Clients)), FetchVersion: 13, Deletions: []plan.Deletion{deletion}})

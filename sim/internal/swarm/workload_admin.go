@@ -3,6 +3,7 @@ package swarm
 import (
 	"time"
 
+	"barnabas/sim/internal/nemesis"
 	"barnabas/sim/internal/planinfo"
 	"barnabas/sim/internal/rng"
 	"barnabas/sim/plan"
@@ -11,7 +12,7 @@ import (
 // genAdmins adds an admin workload to every run in which no acknowledged record can be lost.
 func (g *generator) genAdmins() {
 	rnd := g.sequence(rng.StreamAdmins)
-	mayLose := g.Brokers() == 1 && (g.MayEndDirectory() || g.Has(plan.Damage, 0) || g.Has(plan.RotLast, 0)) || g.Value("durability") == "replicated"
+	mayLose := g.Brokers() == 1 && (g.MayEndDirectory() || nemesis.CorruptsOnlyCopy(g.Plan)) || g.Value("durability") == "replicated"
 	if g.profile.fast || mayLose || planinfo.ProducerIDExpiration(g.Plan) < planinfo.Week {
 		return
 	}
@@ -20,7 +21,7 @@ func (g *generator) genAdmins() {
 	}
 	jobs, interval := plan.Jobs(), rnd.between(2*time.Second, 8*time.Second)
 	a := plan.Administrator{}
-	for at := rnd.upTo(2 * interval); at < g.Virtual; at += time.Microsecond + rnd.upTo(2*interval) {
+	for at := range g.randomTimes(rnd, interval) {
 		a.Jobs = append(a.Jobs, plan.Ask{ID: uint64(len(a.Jobs)), At: at, What: jobs[rnd.below(uint64(len(jobs)))]})
 	}
 	g.addClient(plan.Client{Administrators: []plan.Administrator{a}})
@@ -34,7 +35,7 @@ func (g *generator) genInquiries() {
 	}
 	all, interval := plan.Questions(), rnd.between(100*time.Millisecond, 3*time.Second)
 	q := plan.Inquiry{Topic: g.Topics[rnd.below(uint64(len(g.Topics)))]}
-	for at := rnd.upTo(2 * interval); at < g.Virtual; at += time.Microsecond + rnd.upTo(2*interval) {
+	for at := range g.randomTimes(rnd, interval) {
 		kind := all[rnd.below(uint64(len(all)))]
 		if rnd.oneIn(3) {
 			kind = "offsets" // ListOffsets has the most cases to get wrong
@@ -54,7 +55,7 @@ func (g *generator) genReassignments() {
 	interval := rnd.between(500*time.Millisecond, 10*time.Second)
 	for _, topic := range g.Topics {
 		q := plan.Inquiry{Topic: topic}
-		for at := rnd.upTo(2 * interval); at < g.Virtual; at += time.Microsecond + rnd.upTo(2*interval) {
+		for at := range g.randomTimes(rnd, interval) {
 			q.Asks = append(q.Asks, plan.Ask{ID: uint64(len(q.Asks)), At: at, What: "reassign"})
 		}
 		if len(q.Asks) > 0 {
@@ -72,7 +73,7 @@ func (g *generator) genRacingAdmins() {
 	}
 	interval, acts := rnd.between(500*time.Millisecond, 4*time.Second), plan.Acts()
 	rivals := []plan.Rival{{ID: 0, Topic: "contested"}, {ID: 1, Topic: "contested"}}
-	for at := rnd.upTo(2 * interval); at < g.Virtual; at += time.Microsecond + rnd.upTo(2*interval) {
+	for at := range g.randomTimes(rnd, interval) {
 		for i := range rivals {
 			r := &rivals[i]
 			act := plan.Act{ID: uint64(len(r.Acts)), At: at, What: acts[rnd.below(uint64(len(acts)))]}
@@ -91,13 +92,13 @@ func (g *generator) genRacingAdmins() {
 // predicts every response. It requires a single broker that never loses acknowledged records.
 func (g *generator) genTopicModel() {
 	rnd := g.sequence(rng.StreamTopicModel)
-	if g.profile.fast || g.Brokers() > 1 || g.Value("durability") == "replicated" || g.Has(plan.Damage, 0) || g.Has(plan.RotLast, 0) ||
+	if g.profile.fast || g.Brokers() > 1 || g.Value("durability") == "replicated" || nemesis.CorruptsOnlyCopy(g.Plan) ||
 		!g.profile.topicModel && rnd.oneIn(4) {
 		return
 	}
 	steps, interval := plan.SoloSteps(), rnd.between(50*time.Millisecond, 800*time.Millisecond)
 	solo := plan.Solo{Topic: "alone"}
-	for at := rnd.upTo(2 * interval); at < g.Virtual; at += time.Microsecond + rnd.upTo(2*interval) {
+	for at := range g.randomTimes(rnd, interval) {
 		kind := steps[rnd.below(uint64(len(steps)))]
 		if rnd.oneIn(3) {
 			kind = "write"

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"barnabas/core/env"
+	"barnabas/sim/internal/nemesis"
 	"barnabas/sim/internal/rng"
 	"barnabas/sim/plan"
 )
@@ -29,8 +30,12 @@ func (g *generator) genCompaction() {
 	}
 	g.unthrottleCleanerIfMapIsSmall()
 	interval := rnd.between(250*time.Millisecond, 2*time.Second)
-	for at := rnd.upTo(2 * interval); at < g.Virtual; at += time.Microsecond + rnd.upTo(2*interval) {
-		g.addFault(plan.Fault{At: at, Kind: []plan.Kind{plan.Crash, plan.Power}[rnd.below(2)], Broker: 1, Down: rnd.upTo(interval / 2)})
+	for at := range g.randomTimes(rnd, interval) {
+		if rnd.oneIn(2) {
+			g.addFault(&nemesis.Crash{Header: on(1, at), Down: rnd.upTo(interval / 2)})
+		} else {
+			g.addFault(&nemesis.PowerLoss{Header: on(1, at), Down: rnd.upTo(interval / 2)})
+		}
 	}
 	g.sortAndNumberFaults()
 }

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"barnabas/sim/internal/nemesis"
 	"barnabas/sim/internal/planinfo"
 	"barnabas/sim/internal/rng"
 	"barnabas/sim/plan"
@@ -62,10 +63,10 @@ func (g *generator) genConsumerGroup() {
 // coordinator may have records that the old one lacks.
 func (g *generator) genCoordinatorFailovers(rnd *sequence) {
 	interval := rnd.between(500*time.Millisecond, 2*time.Second)
-	for at := rnd.upTo(2 * interval); at < g.Virtual; at += time.Microsecond + rnd.upTo(2*interval) {
-		g.addFault(plan.Fault{At: at, Kind: plan.Lead})
+	for at := range g.randomTimes(rnd, interval) {
+		g.addFault(&nemesis.LeaderTransfer{Header: on(0, at)})
 		if rnd.oneIn(2) {
-			g.addFault(plan.Fault{At: at, Kind: plan.Limp, Broker: 1 + int32(rnd.below(uint64(g.Brokers()))), For: rnd.upTo(2 * interval), Number: 100 << rnd.below(7)})
+			g.addFault(&nemesis.SlowDisk{Header: on(g.anyNode(rnd), at), For: rnd.upTo(2 * interval), Factor: 100 << rnd.below(7)})
 		}
 	}
 	g.sortAndNumberFaults()
@@ -82,7 +83,7 @@ func (g *generator) genFinalPause(rnd *sequence, members []plan.Member) {
 		return
 	}
 	g.Faults = slices.DeleteFunc(g.Faults, func(f plan.Fault) bool { return f.At+planinfo.MaxDowntime > begins })
-	g.addFault(plan.Fault{At: begins, Kind: plan.Pause, Broker: 1 + int32(rnd.below(uint64(g.Brokers()))), For: finalPauseDuration})
+	g.addFault(&nemesis.Pause{Header: on(g.anyNode(rnd), begins), For: finalPauseDuration})
 	g.sortAndNumberFaults()
 	for i := range members {
 		m := &members[i]
@@ -139,7 +140,7 @@ func (g *generator) genRecreatedTopicGroup() {
 // genMemberActions generates what a member does besides consuming, until the end of the run.
 func (g *generator) genMemberActions(rnd *sequence, m *plan.Member, interval time.Duration) {
 	kinds := plan.Deeds()
-	for at := rnd.upTo(2 * interval); at < g.Virtual; at += time.Microsecond + rnd.upTo(2*interval) {
+	for at := range g.randomTimes(rnd, interval) {
 		action := plan.Deed{ID: uint64(len(m.Deeds)), At: at, Kind: kinds[rnd.below(uint64(len(kinds)))], For: rnd.upTo(2 * m.Session), Syncing: rnd.oneIn(3)}
 		if action.Kind == plan.Idle {
 			action.For, action.Syncing = time.Minute, true

@@ -3,6 +3,7 @@ package swarm
 import (
 	"time"
 
+	"barnabas/sim/internal/nemesis"
 	"barnabas/sim/internal/planinfo"
 	"barnabas/sim/internal/rng"
 	"barnabas/sim/plan"
@@ -50,7 +51,10 @@ func (g *generator) genLoneProducer(noFaults bool) {
 	g.addClient(plan.Client{Producers: []plan.Producer{p}})
 	g.Faults = nil
 	for at := rnd.upTo(loneUptime); at < g.Virtual; at += loneUptime {
-		away := plan.Fault{At: at, Kind: plan.Crash, Broker: dataBrokers[rnd.below(uint64(len(dataBrokers)))], Down: loneMinDowntime + rnd.upTo(5*time.Second)}
+		away := &nemesis.Crash{
+			Header: on(dataBrokers[rnd.below(uint64(len(dataBrokers)))], at),
+			Down:   loneMinDowntime + rnd.upTo(5*time.Second),
+		}
 		g.addFault(away)
 		at += away.Down
 	}

@@ -25,7 +25,7 @@ func (g *generator) genACLUsers() {
 	}
 	actions = actions[:len(actions)-1]
 	user := plan.Guest{Topic: "guarded"}
-	for at := rnd.upTo(2 * interval); at < g.Virtual; at += time.Microsecond + rnd.upTo(2*interval) {
+	for at := range g.randomTimes(rnd, interval) {
 		kind := actions[rnd.below(uint64(len(actions)))]
 		if rnd.oneIn(4) {
 			kind = "allow" // otherwise there would be few permissions to revoke
@@ -72,7 +72,7 @@ func (g *generator) genSASLUsers() {
 	actions, interval := plan.Visits()[:4], rnd.between(200*time.Millisecond, 2*time.Second)
 	for i := range 1 + rnd.below(2) {
 		user := plan.Visitor{ID: i, User: fmt.Sprint("visitor-", i)}
-		for at := rnd.upTo(2 * interval); at < g.Virtual; at += time.Microsecond + rnd.upTo(2*interval) {
+		for at := range g.randomTimes(rnd, interval) {
 			kind := actions[rnd.below(uint64(len(actions)))]
 			if rnd.oneIn(3) {
 				kind = "ask"

@@ -4,6 +4,7 @@ import (
 	"strconv"
 	"time"
 
+	"barnabas/sim/internal/nemesis"
 	"barnabas/sim/internal/planinfo"
 	"barnabas/sim/internal/rng"
 	"barnabas/sim/plan"
@@ -36,7 +37,7 @@ func (g *generator) genShareGroup(noFaults bool) {
 	interval := rnd.between(50*time.Millisecond, 800*time.Millisecond)
 	for i := range 2 + rnd.below(4) {
 		w, all := plan.Worker{ID: i}, plan.Shifts()
-		for at := rnd.upTo(2 * interval); at < g.Virtual; at += time.Microsecond + rnd.upTo(2*interval) {
+		for at := range g.randomTimes(rnd, interval) {
 			kind := all[rnd.below(uint64(len(all)))]
 			if rnd.oneIn(3) {
 				kind = "accept"
@@ -61,8 +62,8 @@ func (g *generator) genShareGroup(noFaults bool) {
 func (g *generator) genShareGroupFaults(rnd *sequence) {
 	if rnd.oneIn(2) {
 		interval := rnd.between(500*time.Millisecond, 8*time.Second)
-		for at := rnd.upTo(2 * interval); at < g.Virtual; at += time.Microsecond + rnd.upTo(2*interval) {
-			g.addFault(plan.Fault{At: at, Kind: plan.Lead})
+		for at := range g.randomTimes(rnd, interval) {
+			g.addFault(&nemesis.LeaderTransfer{Header: on(0, at)})
 		}
 	}
 	if rnd.oneIn(2) {

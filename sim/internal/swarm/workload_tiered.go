@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"barnabas/core/env"
+	"barnabas/sim/internal/nemesis"
 	"barnabas/sim/internal/planinfo"
 	"barnabas/sim/internal/rng"
 	"barnabas/sim/plan"
@@ -90,17 +91,17 @@ func (g *generator) genTieredTopics(rnd *sequence) {
 		topics = append(topics, planinfo.ShareTopic)
 	}
 	for _, topic := range topics {
-		f := plan.Fault{Kind: plan.Tier, How: plan.TierEnable, Topic: topic}
+		f := &nemesis.TieringChange{Change: plan.TierEnable, Topic: topic}
 		if rnd.oneIn(4) {
 			f.At = rnd.upTo(g.Virtual / 2)
 		}
 		g.addFault(f)
 	}
 	if rnd.oneIn(2) {
-		g.repeatFault(rnd.between(2*time.Second, 16*time.Second), plan.Tier, 0, func(rnd *sequence, f plan.Fault) {
+		repeatFault(g, rnd.between(2*time.Second, 16*time.Second), 0, func(rnd *sequence, f *nemesis.TieringChange) {
 			changes := append(plan.TierChanges(), plan.TierEnable)
-			f.Topic, f.How = topics[rnd.below(uint64(len(topics)))], changes[rnd.below(uint64(len(changes)))]
-			if f.How != plan.TierDisable || slices.Contains(g.Topics, f.Topic) {
+			f.Topic, f.Change = topics[rnd.below(uint64(len(topics)))], changes[rnd.below(uint64(len(changes)))]
+			if f.Change != plan.TierDisable || slices.Contains(g.Topics, f.Topic) {
 				g.addFault(f)
 			}
 		})
@@ -148,12 +149,12 @@ func (g *generator) genStoreFaults(rnd *sequence) {
 	if rnd.oneIn(3) || len(kinds) == 0 {
 		return
 	}
-	g.repeatFault(rnd.between(time.Second, 12*time.Second), plan.Store, 0, func(rnd *sequence, f plan.Fault) {
-		f.How, f.For, f.Number = kinds[rnd.below(uint64(len(kinds)))], rnd.between(100*time.Millisecond, 12*time.Second), 1<<rnd.below(3)
+	repeatFault(g, rnd.between(time.Second, 12*time.Second), 0, func(rnd *sequence, f *nemesis.StoreFault) {
+		f.Variant, f.For, f.OneIn = kinds[rnd.below(uint64(len(kinds)))], rnd.between(100*time.Millisecond, 12*time.Second), 1<<rnd.below(3)
 		if rnd.oneIn(2) {
-			f.Broker = 1 + int32(rnd.below(uint64(g.Brokers())))
+			f.Broker = g.anyNode(rnd)
 		}
-		switch f.StoreEffect() {
+		switch f.OnRequests() {
 		case simstore.Slow, simstore.Down, simstore.FailAfter:
 			f.Delay = rnd.between(time.Millisecond, maxStoreDelay)
 		case simstore.Late, simstore.Stale:

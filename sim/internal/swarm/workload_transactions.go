@@ -26,7 +26,7 @@ func (g *generator) genTransactions(noFaults bool) {
 			a.Reads = int32(rnd.below(planinfo.TransactionPartitions))
 		}
 		outcomes := plan.Deals()
-		for at := rnd.upTo(2 * interval); at < g.Virtual; at += time.Microsecond + rnd.upTo(2*interval) {
+		for at := range g.randomTimes(rnd, interval) {
 			kind := "commit"
 			if rnd.oneIn(2) {
 				kind = outcomes[rnd.below(uint64(len(outcomes)))]

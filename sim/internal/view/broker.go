@@ -1,6 +1,8 @@
 package view
 
 import (
+	"slices"
+
 	"barnabas/core/assert"
 	"barnabas/core/config"
 	"barnabas/core/metadata"
@@ -11,6 +13,7 @@ import (
 	"barnabas/core/storage"
 	"barnabas/core/task"
 	"barnabas/sim/internal/excuse"
+	"barnabas/sim/simdisk"
 )
 
 // Broker is the state of one broker's machine, which outlives its processes.
@@ -31,6 +34,10 @@ type Broker struct {
 	Stopping  bool         // the current process is shutting down cleanly
 	StoppedAt task.Instant // when the latest clean shutdown ended
 	IsZombie  bool         // another machine has replaced it
+
+	PausedUntil task.Instant         // when the latest pause ends
+	Formatted   bool                 // the broker has been ready before, so its log directory exists
+	FalseSyncs  []*simdisk.Injection // the rules since the last power loss that may have faked syncs
 
 	DirectoryID     protocol.UUID // last observed directory ID; only set in multi-broker runs
 	HasNewDisk      bool          // the broker's disk was replaced, and it has not been ready since
@@ -73,6 +80,19 @@ func (b *Broker) HasAllData() bool { return b.HasIntactDisk() && !b.LostAckedDat
 // MayHaveLostBytes reports whether a fault has ever destroyed synced bytes that have no second copy
 // on the broker's disk. Such bytes may be found long after the fault, or return with a backup.
 func (b *Broker) MayHaveLostBytes() bool { return !b.HasIntactDisk() || b.WasCorrupted }
+
+// HasFalseSyncs reports whether the disk has acknowledged a sync that it did not perform.
+func (b *Broker) HasFalseSyncs() bool {
+	return slices.ContainsFunc(b.FalseSyncs, func(i *simdisk.Injection) bool { return i.Fired > 0 })
+}
+
+// SurvivesPowerLoss reports whether the broker's acknowledged records survive a power loss.
+func (b *Broker) SurvivesPowerLoss() bool {
+	return b.Config.String("durability") == "fsync" && !b.HasFalseSyncs()
+}
+
+// IsRepaired reports whether a broker with a corrupt disk has re-replicated all corrupt ranges.
+func (b *Broker) IsRepaired() bool { return b.Up && b.CorruptLog() == nil }
 
 // HasReplicas reports whether a process is running and has opened its data directory.
 func (b *Broker) HasReplicas() bool { return b.Process != nil && b.Process.Replicas() != nil }

@@ -29,6 +29,7 @@ type Disk interface {
 	BytesIn(path string, take func(size int) []byte) ([]byte, bool)
 	DurableBytesIn(path string, take func(size int) []byte) ([]byte, bool)
 	Peek(path string, take func(size int) []byte) ([]byte, bool)
+	HasArmedFault() bool
 	HeldResources() simdisk.Resources
 }
 

@@ -1,4 +1,4 @@
-// Package view is the true state of a simulated cluster, as checkers see it. Only package sim writes
+// Package view is the true state of a simulated cluster, as checkers see it. Checkers never write
 // it, and it gives no access to the kernel, the network, or the fault methods of disks and processes.
 package view
 
@@ -29,6 +29,14 @@ type State struct {
 	Image    *metadata.Image // the committed metadata; nil in a single-broker run
 	VoterSet []raft.Voter    // the committed voters; with directory IDs from kraft.version=1
 
+	LastVoterAt         map[int32]task.Instant // when a voter set with each node was last replaced
+	VoterChangeDeadline task.Instant           // until when a requested voter change may still begin
+
+	NetworkPartitions    int          // those in effect
+	Clone                *Clone       // may be nil
+	IsOperating          bool         // the operator has not finished a mistake or a procedure
+	UncleanElectionUntil task.Instant // until when the operator prepares an unclean election
+
 	HasStore    bool                         // a broker has an object store
 	StoredNames func(prefix string) []string // lists that store
 
@@ -41,6 +49,12 @@ type State struct {
 	Rewound       *Rewound     // may be nil
 	LastBlackout  task.Instant // when a blackout last may have lost records, or 0
 	MaxClockShift int64        // the largest wall clock error so far, in milliseconds
+}
+
+// Clone describes the original of a process that runs on a copy of a broker's directory.
+type Clone struct {
+	ID    int32
+	Epoch int64 // the broker epoch when the copy was taken
 }
 
 // Rewound is a broker whose directory has lost records, and that is not verified yet.
@@ -61,6 +75,14 @@ type DirectoryDamage struct {
 
 // IsCluster reports whether the run has several brokers.
 func (s *State) IsCluster() bool { return s.Image != nil }
+
+// IsReplicated reports whether the plan has durability=replicated.
+func (s *State) IsReplicated() bool { return s.Plan.Value("durability") == "replicated" }
+
+// AnyBroker reports whether any of Brokers matches.
+func (s *State) AnyBroker(matches func(*Broker) bool) bool {
+	return slices.ContainsFunc(s.Brokers, matches)
+}
 
 // Config returns the config of the first broker, for the values that all brokers share.
 func (s *State) Config() *config.Settings { return s.Brokers[0].Config }

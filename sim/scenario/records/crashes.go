@@ -1,9 +1,5 @@
 package records
 
-// A broker with a small journal crashes again and again, each time at a disk operation that recovery
-// must cope with. Idempotent producers retry, so the log must have exactly their batches. Finally a
-// recent journal commit is corrupted, which may take offsets offline but must not shorten a log.
-
 import (
 	"fmt"
 	"strings"
@@ -11,10 +7,15 @@ import (
 
 	"barnabas/core/protocol"
 	"barnabas/core/protocol/protocoltest"
+	"barnabas/sim/internal/nemesis"
 	"barnabas/sim/plan"
 	"barnabas/sim/scenario"
 	"barnabas/sim/scenario/internal/ops"
 )
+
+// A broker with a small journal crashes again and again, each time at a disk operation that recovery
+// must cope with. Idempotent producers retry, so the log must have exactly their batches. Finally a
+// recent journal commit is corrupted, which may take offsets offline but must not shorten a log.
 
 const (
 	crashTopic = "crashing"
@@ -46,10 +47,10 @@ func playCrashes(r *scenario.Run) {
 	}
 	for _, target := range scenario.Shuffled(r, plan.Sights())[:5] {
 		r.Step("crash at %s", target.Name)
-		injector.Inject(plan.Fault{
-			Kind: plan.Aim, Broker: 1, How: target.Name, Number: uint64(r.Between(1, 18)), Flag: r.OneIn(2),
-			For: crashWindow, Down: time.Millisecond,
-		})
+		crash := &nemesis.CrashAtOperation{Header: nemesis.Header{Broker: 1}, Operation: target.Name, Timeout: crashWindow}
+		crash.SetInstant(uint64(r.Below(nemesis.NumInstants)))
+		crash.Down, crash.CutsPower = time.Millisecond, r.OneIn(2)
+		injector.Inject(nemesis.Encode(crash))
 		for range r.Between(4, 12) {
 			scenario.Pick(r, writers...).writeBurst()
 		}
@@ -124,10 +125,10 @@ func corruptRecentCommit(r *scenario.Run, writers []*crashWriter) {
 		scenario.Pick(r, writers...).writeBurst()
 	}
 	r.Step("corrupt a recent journal commit")
-	r.Cluster.(scenario.Injector).Inject(plan.Fault{
-		Kind: plan.RotLast, Broker: 1, How: scenario.Pick(r, rots[:]...), Number: uint64(r.Between(1, 4)), Flag: r.OneIn(2),
-		Down: time.Millisecond,
-	})
+	r.Cluster.(scenario.Injector).Inject(nemesis.Encode(&nemesis.CorruptCommit{
+		Header: nemesis.Header{Broker: 1}, Rot: scenario.Pick(r, rots[:]...), Back: r.Between(1, 4),
+		Restart: nemesis.Restart{Down: time.Millisecond, CutsPower: r.OneIn(2)},
+	}))
 	if r.Sleep(maxCrashDelay); r.Process(1) == process {
 		return // the journal had too few commits
 	}

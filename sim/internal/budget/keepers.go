@@ -1,0 +1,116 @@
+package budget
+
+import (
+	"slices"
+	"time"
+
+	"barnabas/core/metadata"
+	"barnabas/core/task"
+	"barnabas/sim/internal/obligation"
+	"barnabas/sim/internal/view"
+)
+
+// Damage to a replica's batches needs a keeper: another replica that has them intact (rule O3).
+// Until the damage is repaired, no fault damages those batches on the keeper or makes its disk lose
+// data, and no client reassigns the partition away from it. The keeper may still crash, lag and
+// leave the ISR, and be damaged at other offsets.
+
+// reassignmentDelay bounds how long a reassignment request can be on its way to the controller.
+const reassignmentDelay = 20 * time.Second
+
+// namedReplica identifies a replica by its partition's name and its broker.
+type namedReplica struct {
+	partition string
+	broker    int32
+}
+
+// RecordReassignment must be called when a client requests a reassignment that was allowed.
+func (u *Budget) RecordReassignment(e Effect) {
+	if u.mayBeRemovedUntil == nil {
+		u.mayBeRemovedUntil = make(map[namedReplica]task.Instant)
+	}
+	for _, id := range metadata.Except(u.BrokerIDs(), e.Replicas) {
+		u.mayBeRemovedUntil[namedReplica{e.Partition.String(), id}] = u.Now().Add(reassignmentDelay)
+	}
+}
+
+func (u *Budget) removesKeeper(e Effect) bool {
+	return u.HasDamage(func(d *obligation.Damage) bool {
+		return d.Name == e.Partition.String() && !slices.Contains(e.Replicas, d.Keeper.ID)
+	})
+}
+
+// lacksKeeper chooses the keepers that the effect needs, and reports whether one is missing. Only
+// committed batches are certain to have a second copy.
+func (u *Budget) lacksKeeper(e Effect) bool {
+	d := e.Damage
+	switch {
+	case e.has(DamagesDirectory):
+		return !u.replaceKeeper(e.Broker)
+	case d.Key == view.MetadataKey:
+		d.Keeper = u.findMetadataKeeper(d)
+	case d.To > u.Committed(d.Key):
+	case u.HasDamage(func(other *obligation.Damage) bool { return other.Keeper == d.Broker && other.Overlaps(d) }):
+	default:
+		d.Keeper = u.findKeeper(d, nil)
+	}
+	return d.Keeper == nil
+}
+
+// findKeeper returns an ISR member other than except that can be the keeper, or nil.
+func (u *Budget) findKeeper(d *obligation.Damage, except *view.Broker) *view.Broker {
+	if p := u.Partition(d.Key); p != nil {
+		for _, id := range p.ISR {
+			if b := u.Broker(id); b != except && u.mayKeep(b, d, p) {
+				return b
+			}
+		}
+	}
+	return nil
+}
+
+// replaceKeeper makes other brokers the keepers in place of b, and reports whether it could. Damage to
+// the metadata log already has several.
+func (u *Budget) replaceKeeper(b *view.Broker) bool {
+	for _, d := range u.Damages {
+		if d.Keeper != b || d.Key == view.MetadataKey {
+			continue
+		}
+		other := u.findKeeper(d, b)
+		if other == nil {
+			return false
+		}
+		d.Keeper = other
+	}
+	return true
+}
+
+// mayKeep reports whether an ISR member has the batches, and nothing that has already begun can
+// take them away.
+func (u *Budget) mayKeep(b *view.Broker, d *obligation.Damage, p *metadata.Partition) bool {
+	r := b.Replica(d.Key)
+	switch {
+	case b == d.Broker || !u.isDependable(b) || r == nil:
+	case slices.Contains(p.Removing, b.ID), slices.Contains(p.Adding, b.ID):
+	case u.mayBeRemovedUntil[namedReplica{d.Name, b.ID}] > u.Now():
+	case u.HasDamage(func(other *obligation.Damage) bool { return other.Broker == b && other.Overlaps(d) }):
+	default:
+		return r.Log.LocalStart() <= d.From && d.To <= r.Log.DurableEnd()
+	}
+	return false
+}
+
+// findMetadataKeeper returns one of the keepers of a damaged metadata log, or nil. The voters may have
+// replaced the range with a snapshot, which only a leader serves. So the metadata of one node at a time
+// is damaged, and all other voters are its keepers: they must form a majority without it.
+func (u *Budget) findMetadataKeeper(d *obligation.Damage) *view.Broker {
+	keepers := slices.DeleteFunc(u.Voters(), func(v *view.Broker) bool { return v == d.Broker })
+	mayLack := func(v *view.Broker) bool { return !u.isDependable(v) || u.DurableEnd(v, view.MetadataKey) < d.To }
+	switch {
+	case d.To > u.Image.End, len(keepers) <= len(u.Voters())/2, !u.hasFixedVoters(), slices.ContainsFunc(keepers, mayLack):
+	case u.HasDamage(func(other *obligation.Damage) bool { return other.Key == view.MetadataKey && other.Broker != d.Broker }):
+	default:
+		return keepers[0]
+	}
+	return nil
+}

@@ -1,0 +1,113 @@
+package machine
+
+import (
+	"time"
+
+	"barnabas/core/task"
+	"barnabas/sim/internal/excuse"
+	"barnabas/sim/kernel"
+	"barnabas/sim/simnet"
+)
+
+// This file writes the table of causes (package excuse). Network and disk faults are recorded when
+// they fire. The state of processes and partitions is polled, at least before every question.
+
+// DialTimeout is how long a dial that began during a network partition may hang after it heals.
+const DialTimeout = 10 * time.Second
+
+// maxRetransmitDelay bounds the time until lost bytes arrive, or the connection is replaced.
+const maxRetransmitDelay = 4 * time.Second
+
+// RecordCause records that a cause affects the broker until the given time.
+func (b *Broker) RecordCause(cause excuse.Cause, until task.Instant) {
+	b.cluster.Causes.Record(cause, b.Place(), until)
+}
+
+// linkBetween returns the link between two nodes, whatever their order.
+func (c *Cluster) linkBetween(from, to *kernel.Node) excuse.Place {
+	id := func(n *kernel.Node) int32 {
+		if b := c.BrokerOfNode(n.ID); b != nil {
+			return b.ID
+		}
+		return excuse.Clients
+	}
+	return excuse.Place{Broker: max(id(from), id(to)), Peer: min(id(from), id(to))}
+}
+
+// RecordPartitions records the network partitions in effect on the links that they cut.
+func (c *Cluster) RecordPartitions() {
+	for _, p := range c.partitions {
+		if p.blocked == nil {
+			continue
+		}
+		for _, link := range p.links {
+			c.Causes.Record(excuse.Partition, link, c.Now().Add(DialTimeout))
+		}
+	}
+}
+
+// recordDelay records a late or lost message on its link.
+func (c *Cluster) recordDelay(from, to *kernel.Node, why simnet.Delay, arrival task.Instant) {
+	link := c.linkBetween(from, to)
+	switch why {
+	case simnet.Late:
+		c.Causes.Record(excuse.LateMessage, link, arrival)
+	case simnet.Lost:
+		c.Causes.Record(excuse.LostMessage, link, c.Now().Add(maxRetransmitDelay))
+	case simnet.Slow:
+		c.Causes.Record(excuse.SlowLink, link, arrival)
+	case simnet.Long:
+		if link.Peer == excuse.Clients && c.BrokerOfNode(from.ID) != nil {
+			c.Causes.Record(excuse.LongResponse, link, arrival)
+		}
+	}
+}
+
+// PollCauses records the causes that are in effect now.
+func (c *Cluster) PollCauses() {
+	now, isPartitioned := c.Now(), c.NetworkPartitions > 0
+	nowIf := func(holds bool, otherwise task.Instant) task.Instant {
+		if holds {
+			return now
+		}
+		return otherwise
+	}
+	for _, b := range c.Brokers {
+		hasZombie := c.ZombieOf(b.ID) != nil
+		b.RecordCause(excuse.Down, nowIf(!b.Up, b.UpSince))
+		b.RecordCause(excuse.Stopping, nowIf(b.Stopping, b.StoppedAt))
+		b.RecordCause(excuse.Zombie, nowIf(hasZombie, 0))
+		b.RecordCause(excuse.Paused, b.PausedUntil)
+		b.RecordCause(excuse.Corruption, nowIf(!b.HasIntactDisk() || b.RecoverablyCorrupted, 0))
+		b.RecordCause(excuse.RequestFault, nowIf(b.RequestFaults.Of(b.ID).Any(), 0))
+		b.RecordCause(excuse.FormatChange, nowIf(b.Up && b.Process.Directory().AwaitsTransactionFormat(), 0))
+		b.RecordCause(excuse.JournalFull, nowIf(b.Up && b.Process.Directory().BytesUsed() > b.Process.Directory().BytesMax()/8*7, 0))
+		b.RecordCause(excuse.RemoteReadQueue, nowIf(b.Up && c.HasStore && b.Process.Tier() != nil && b.Process.Tier().HasQueuedReads(), 0))
+		b.markIfDiskHung()
+		if !b.Up || b.Stopping || b.Starts != b.polledStarts || hasZombie {
+			b.polledStarts = b.Starts
+			b.RecordCause(excuse.HalfOpen, now.Add(c.maxHalfOpenTime(isPartitioned)))
+		}
+	}
+	c.RecordPartitions()
+	if c.IsCluster() {
+		c.Causes.Record(excuse.Outage, excuse.Place{}, nowIf(c.InOutage, 0))
+		c.Causes.Record(excuse.VoterChange, excuse.Place{}, nowIf(c.IsVoterChangePending(), 0))
+		if c.InOutage && c.FullDisk != nil {
+			c.FullDisk.RecordCause(excuse.DiskFull, now)
+		}
+	}
+}
+
+// maxHalfOpenTime returns how long peers may keep half-open connections to a dead process. A peer
+// that is partitioned from the process receives no reset.
+func (c *Cluster) maxHalfOpenTime(isPartitioned bool) time.Duration {
+	n := c.Network.Faults()
+	switch {
+	case !isPartitioned && n.HalfOpenPercent == 0:
+		return 0
+	case n.HalfOpenMax == 0:
+		return time.Minute
+	}
+	return n.HalfOpenMax
+}

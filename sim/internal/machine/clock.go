@@ -1,0 +1,32 @@
+package machine
+
+import (
+	"time"
+
+	"barnabas/core/env"
+	"barnabas/core/task"
+)
+
+const wallEpochMillis = 1_700_000_000_000
+
+// WallMillis returns the time of an accurate wall clock, in milliseconds.
+func (c *Cluster) WallMillis() int64 { return wallEpochMillis + int64(c.Now()/1e6) }
+
+// clock is a broker's wall clock: virtual time since a fixed date, plus any injected skew.
+type clock struct {
+	broker *Broker
+	loop   *task.Loop
+}
+
+func (c clock) Wall() env.Timestamp {
+	skew := c.broker.clockShift + c.broker.ClockMistake.Milliseconds()
+	return env.Timestamp(wallEpochMillis + int64(c.loop.Now()/1e6) + skew)
+}
+
+// ShiftClock sets the error of the wall clock, which may be 0. The monotonic clock is unaffected.
+func (b *Broker) ShiftClock(by time.Duration) {
+	c := b.cluster
+	b.clockShift = by.Milliseconds()
+	c.MinClockShift, c.MaxClockShift = min(c.MinClockShift, b.clockShift), max(c.MaxClockShift, b.clockShift)
+	c.MaxSharedClockShift = max(c.MaxSharedClockShift, b.clockShift)
+}

@@ -1,0 +1,30 @@
+package machine
+
+import (
+	"slices"
+	"testing"
+
+	"barnabas/core/config"
+	"barnabas/sim/internal/planinfo"
+	"barnabas/sim/plan"
+)
+
+// Users connect while the cluster is still a single broker, and the SASL listener may later be the
+// inter-broker listener. The first broker therefore has that listener from the start.
+func TestABrokerThatBeginsAloneHasAListenerForUsers(t *testing.T) {
+	p := &plan.Plan{Settings: []plan.Setting{
+		{Name: planinfo.AdminPasswordConfig, Value: "a password"},
+		{Name: "sasl.enabled.mechanisms", Value: "SCRAM-SHA-512"},
+		{Name: "inter.broker.listener.name", Value: planinfo.SASLListener},
+		{Name: config.InterBrokerMechanism, Value: "SCRAM-SHA-512"},
+	}}
+	s, err := StandaloneConfig(p)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if !slices.ContainsFunc(s.Listeners(), func(l config.Listener) bool {
+		return l.Name == planinfo.SASLListener && l.Protocol == config.SASLPlaintext
+	}) {
+		t.Errorf("the listeners are %v", s.Listeners())
+	}
+}

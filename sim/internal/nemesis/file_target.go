@@ -1,0 +1,162 @@
+package nemesis
+
+import (
+	"bytes"
+	"maps"
+	"math"
+	"path"
+	"slices"
+	"strings"
+
+	"barnabas/core/env"
+	"barnabas/core/record"
+	"barnabas/sim/client"
+	"barnabas/sim/internal/machine"
+	"barnabas/sim/internal/obligation"
+	"barnabas/sim/internal/view"
+	"barnabas/sim/ledger"
+	"barnabas/sim/plan"
+)
+
+// fileTarget is the place that a FileDamage hits.
+type fileTarget struct {
+	broker    *machine.Broker
+	how       string
+	dir, file string // the name of the directory, and the path of the file
+	content   []byte
+	position  int
+}
+
+// chooseTarget chooses a directory, a file and a position. ok is false if the file has nothing to damage.
+func chooseTarget(b *machine.Broker, how string, byDir map[string][]string, choose func(int, uint64) int) (t *fileTarget, ok bool) {
+	dir := slices.Sorted(maps.Keys(byDir))[choose(len(byDir), 0)]
+	t = &fileTarget{broker: b, how: how, dir: dir, file: byDir[dir][choose(len(byDir[dir]), 1)]}
+	t.content, _ = b.Disk.Bytes(t.file)
+	used := len(bytes.TrimRight(t.content, "\x00")) // the journal is preallocated
+	if used == 0 {
+		return t, t.isRemoved()
+	}
+	t.position = choose(used, 2)
+	if view.KindOfFile(t.file) == "journal" { // most of a small commit's block is padding
+		t.position = skipPadding(t.content, t.position, choose)
+	}
+	return t, true
+}
+
+func (t *fileTarget) isRemoved() bool {
+	return t.how == plan.RemoveFile || t.how == plan.RemoveDirectory
+}
+
+// skipPadding returns the position of a random byte that is not zero, in the block of the position
+// or the first later one that has any.
+func skipPadding(content []byte, position int, choose func(n int, which uint64) int) int {
+	var candidates []int
+	for at := position / env.BlockBytes * env.BlockBytes; at < len(content) && (len(candidates) == 0 || at%env.BlockBytes > 0); at++ {
+		if content[at] != 0 {
+			candidates = append(candidates, at)
+		}
+	}
+	if len(candidates) == 0 {
+		return position
+	}
+	return candidates[choose(len(candidates), 3)]
+}
+
+// destroys returns the batches and the snapshot that the damage would destroy, or nil if the node needs
+// none of them. ok is false for a target that is spared.
+func (t *fileTarget) destroys(n *Nemesis) (d *obligation.Damage, ok bool) {
+	b := t.broker
+	from, to, hasBatches := t.affectedOffsets()
+	hitsSnapshot := t.dir == view.MetadataLogName && (t.how == plan.RemoveDirectory || view.IsCheckpoint(t.file))
+	if !hasBatches && !hitsSnapshot || strings.HasSuffix(t.dir, "-stray") || strings.HasSuffix(t.dir, "-delete") {
+		return nil, true
+	}
+	held := n.checks.Recovery.ReadDisk(b.Broker, false)
+	for number, log := range held.Logs { // at most one matches
+		key := view.LogKey{Topic: log.Topic, Partition: log.Partition}
+		d = &obligation.Damage{
+			Broker: b.Broker, Key: key, Log: number, Name: t.dir,
+			From: max(from, record.Offset(log.LocalStart)), To: min(to, record.Offset(log.End)),
+		}
+		if b.Alive() && to == math.MaxInt64 && t.isRemoved() {
+			d.GrowsInStart = b.Starts
+		}
+		if key == view.MetadataKey && t.dir == view.MetadataLogName {
+			if hitsSnapshot {
+				d.Snapshot = b.NewestSnapshot()
+			}
+			return d, d.From < d.To || d.Snapshot != nil
+		}
+		// An administrator's model depends on its own reassignments, so they cannot be vetoed.
+		if p := n.Partition(key); log.Name == t.dir && p != nil && !client.IsAdministered(p.Topic) {
+			_, isPlain := n.checks.Ledger.PartitionOf(p.Topic, p.TopicID, p.ID)
+			d.MayBeCompacted = !isPlain
+			// Recovery takes a damaged large append that is not declared synced for torn (rule J13).
+			return d, d.From < d.To && int64(d.To) <= held.SyncedEnd(number, held)
+		}
+	}
+	return nil, false
+}
+
+// affectedOffsets returns a range that includes every batch that the damage would destroy.
+func (t *fileTarget) affectedOffsets() (from, to record.Offset, hasBatches bool) {
+	to = math.MaxInt64
+	if t.how == plan.RemoveDirectory {
+		return 0, to, true
+	}
+	from, hasBatches = view.SegmentBase(t.file)
+	if !hasBatches {
+		return 0, 0, false
+	}
+	for _, other := range t.broker.Disk.Names(path.Dir(t.file)) {
+		if base, ok := view.SegmentBase(other); ok && base > from {
+			to = min(to, base)
+		}
+	}
+	for batch := range ledger.IntactBatches(t.content) {
+		if t.how == plan.RemoveFile || record.Offset(batch.Base) != from {
+			break
+		}
+		if t.position < batch.Position+batch.Size {
+			if t.how == plan.FlipBit {
+				to = record.Offset(batch.End)
+			}
+			break
+		}
+		from = record.Offset(batch.End)
+	}
+	return from, to, true
+}
+
+// apply does the damage, and reports whether it could. Only synced bits flip.
+func (t *fileTarget) apply(n *Nemesis) bool {
+	b, file := t.broker, t.file
+	switch t.how {
+	case plan.FlipBit:
+		return b.Disk.Flip(file, int64(t.position))
+	case plan.TruncateFile:
+		return b.Disk.Rewrite(file, func(p []byte) []byte { return p[:t.position] })
+	case plan.RemoveDirectory:
+		file = path.Dir(file)
+		for _, name := range b.Disk.Names(file) {
+			b.RemoveFile(path.Join(file, name))
+		}
+	}
+	n.CountFault("FileRemoved")
+	return b.RemoveFile(file)
+}
+
+// record records damage that was applied.
+func (t *fileTarget) record(n *Nemesis) {
+	b := t.broker
+	if path.Base(t.file) == "partition.metadata" {
+		b.DamagedTopicIDs = append(b.DamagedTopicIDs, t.dir)
+	}
+	n.obligations.ReleaseSetAside(b.Broker)
+	n.Probe("replica-damage-" + t.how)
+	n.Probe("damaged-" + view.KindOfFile(t.file))
+	if b.Up {
+		n.Probe("running-damage-" + t.how)
+	}
+	n.Tracef("broker %d: damage (%s) to %s at position %d of %d", b.ID, t.how, t.file, t.position, len(t.content))
+}

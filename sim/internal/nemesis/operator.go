@@ -1,0 +1,63 @@
+package nemesis
+
+import "barnabas/sim/internal/budget"
+
+// The operator makes mistakes and runs procedures, one action at a time, while the other faults
+// continue. It finishes its action even after the faults have ended, and the cluster must then settle
+// as usual. No action excuses a lost record.
+
+// operator is the state of the operator.
+type operator struct {
+	action  action // nil while the operator is idle
+	pending string // describes what the action is waiting for
+	// environments has the wrong environment in which each node's next process starts.
+	environments map[int32]*environment
+	// unregistered has the brokers for which an UnregisterBroker request may still arrive.
+	unregistered map[int32]bool
+	holdsNodes   bool // no node may start
+}
+
+// action is a mistake with its correction, or a procedure.
+type action interface {
+	// begin begins the action, or says why it cannot now.
+	begin(*Nemesis) budget.Reason
+	// step does what is possible now. It describes what remains to be done, or returns "".
+	step(*Nemesis) string
+}
+
+// operate runs the fault's action once the operator is idle. Until its end, no other fault may do the
+// reserved harms.
+func (n *Nemesis) operate(f Fault, a action, reserved budget.Harm) {
+	n.whenAllowed(f, func() budget.Reason {
+		if isForming := n.IsCluster() && (n.growth != growthState{} || n.Image.End == 0); isForming || n.IsOperating {
+			return noTarget
+		}
+		return a.begin(n)
+	}, func() {
+		n.KillClone()
+		n.operator.action, n.IsOperating, n.budget.Reserved = a, true, reserved
+		n.pollOperator()
+	})
+}
+
+func (n *Nemesis) pollOperator() {
+	o := &n.operator
+	o.pending = o.action.step(n)
+	if o.pending == "" {
+		o.action, n.IsOperating, n.budget.Reserved = nil, false, 0
+		return
+	}
+	n.After(pollInterval, n.pollOperator)
+}
+
+// PendingOperator describes what the operator is waiting for, or returns "".
+func (n *Nemesis) PendingOperator() string {
+	if n.operator.action == nil {
+		return ""
+	}
+	return "the operator has not finished: " + n.operator.pending
+}
+
+func (n *Nemesis) traceOperator(format string, arguments ...any) {
+	n.Tracef("the operator "+format, arguments...)
+}

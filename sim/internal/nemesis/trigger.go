@@ -1,0 +1,102 @@
+package nemesis
+
+import (
+	"slices"
+	"time"
+
+	"barnabas/core/env"
+	"barnabas/core/replica"
+	"barnabas/sim/internal/machine"
+	"barnabas/sim/plan"
+)
+
+// Many states of the replication protocols last for only a round trip, so faults at random times
+// rarely hit them. Any fault of a plan can therefore wait for a state (plan.Fault.When).
+
+// awaitState makes the fault wait for its state, for at most preconditionTimeout.
+func (n *Nemesis) awaitState(f Fault) {
+	n.waiting = append(n.waiting, f)
+	n.After(preconditionTimeout, func() {
+		n.waiting = slices.DeleteFunc(n.waiting, func(other Fault) bool { return other == f })
+	})
+}
+
+// fireWaitingFault injects the oldest fault that waits for a state that the broker is in. It runs
+// at the end of a step, before the step's messages are transmitted, so a network partition holds
+// them back. Other faults follow at the same instant, because a process cannot die within its step.
+func (n *Nemesis) fireWaitingFault(b *machine.Broker) {
+	if len(n.waiting) == 0 || n.Healed || !b.Up || b.IsZombie {
+		return
+	}
+	at := slices.IndexFunc(n.waiting, func(f Fault) bool {
+		h := f.header()
+		return (h.Broker == 0 || h.Broker == b.ID) && n.isInState(b, h.When)
+	})
+	if at < 0 {
+		return
+	}
+	f, h := n.waiting[at], n.waiting[at].header()
+	h.Broker, n.waiting = b.ID, slices.Delete(n.waiting, at, at+1)
+	n.Probe("when-" + h.When)
+	n.Tracef("broker %d is in state %s, which fault %d waits for", b.ID, h.When, h.ID)
+	if _, isPartition := f.(*Partition); isPartition {
+		n.Inject(f)
+		return
+	}
+	n.After(0, func() {
+		if !n.Healed {
+			n.Inject(f)
+		}
+	})
+}
+
+// isInState reports whether a broker that is up is in one of plan.States.
+func (n *Nemesis) isInState(b *machine.Broker, state string) bool {
+	switch state {
+	case plan.ISRChangePending:
+		return b.Process.Replicas().HasPendingISRChanges()
+	case plan.HighWatermarkBehind:
+		return b.LeadsAny(func(p *replica.Partition) bool { return p.HighWatermark() < p.EpochStart() })
+	case plan.Reassigning:
+		return b.LeadsAny(func(p *replica.Partition) bool {
+			known := b.Process.Image().Partition(p.Log.TopicID, p.Log.Partition)
+			return known != nil && known.IsMoving()
+		})
+	case plan.FollowerTruncated:
+		return n.states[b].probeHitAt[env.ProbeFollowerTruncated] == n.Now()
+	case plan.TransactionDecided:
+		return n.states[b].probeHitAt[env.ProbeTransactionEnding] == n.Now()
+	case plan.VoterChangeUncommitted:
+		return b.Process.Quorum().IsLeader() && b.Process.Quorum().HasUncommittedVoters()
+	}
+	panic("unknown state " + state) // the plan was parsed or generated
+}
+
+// OnProbe must be called for each coverage probe that a broker hits. It fires the faults that wait
+// for one.
+func (n *Nemesis) OnProbe(b *machine.Broker, probe env.CoverageProbe) {
+	state := n.states[b]
+	state.probeHitAt[probe] = n.Now()
+	if f := n.crashAtProbe; f != nil && probe.String() == f.Probe && !n.Healed {
+		n.crashAtProbe = nil
+		n.crashLater(b, f.Delay, f.Restart, f.coverageProbe())
+	}
+	if f := state.failGroupLoad; f != nil && probe == env.ProbeGroupsLoaded {
+		state.failGroupLoad = nil
+		f.failReads(n, b, "")
+	}
+	if f := state.crashAfterTruncation; f != nil && probe == env.ProbeTruncatedBelowFileEnd {
+		state.crashAfterTruncation = nil
+		n.crashLater(b, f.crashDelay(), f.Restart, "crashed-after-cut")
+	}
+}
+
+// crashLater crashes the broker's current process after the delay, and hits the probe if it does.
+func (n *Nemesis) crashLater(b *machine.Broker, delay time.Duration, r Restart, probe string) {
+	b.IfStillRunning(delay, func() {
+		if !n.Healed {
+			n.Probe(probe)
+			n.Crash(b, r)
+		}
+	})
+}

@@ -1,0 +1,109 @@
+package obligation
+
+import (
+	"slices"
+
+	"barnabas/core/record"
+	"barnabas/core/task"
+	"barnabas/sim/internal/view"
+)
+
+// CommitPoint is the highest offset ever committed in a partition, with the leader epoch of its
+// last record.
+type CommitPoint struct {
+	End              record.Offset
+	WrittenInEpoch   record.LeaderEpoch // -1 if the log no longer had that leader epoch
+	CommittedInEpoch record.LeaderEpoch // may be later than WrittenInEpoch
+}
+
+// history is the committed history of a partition.
+type history struct {
+	CommitPoint
+	times []commitTime // oldest first; only in compound plans
+}
+
+// commitTime is when a partition's commit point reached an offset.
+type commitTime struct {
+	end record.Offset
+	at  task.Instant
+}
+
+// CommitPoint returns the partition's commit point, which is zero before its first commit.
+func (m *Model) CommitPoint(key view.LogKey) CommitPoint {
+	if h := m.histories[key]; h != nil {
+		return h.CommitPoint
+	}
+	return CommitPoint{}
+}
+
+// Committed returns the highest high watermark that any leader of the partition has had.
+func (m *Model) Committed(key view.LogKey) record.Offset { return m.CommitPoint(key).End }
+
+func (m *Model) historyOf(key view.LogKey) *history {
+	if m.histories[key] == nil {
+		m.histories[key] = new(history)
+	}
+	return m.histories[key]
+}
+
+// Commit records a new commit point.
+func (m *Model) Commit(key view.LogKey, point CommitPoint) {
+	h := m.historyOf(key)
+	h.CommitPoint = point
+	if m.Plan.Compound {
+		h.times = append(h.times, commitTime{point.End, m.Now()})
+	}
+}
+
+// Uncommit releases the partition's records from the offset on. It returns when the first of them
+// was committed, which only compound plans record, or Never.
+func (m *Model) Uncommit(key view.LogKey, end record.Offset) task.Instant {
+	h := m.historyOf(key)
+	h.End, h.WrittenInEpoch = end, -1
+	first := slices.IndexFunc(h.times, func(t commitTime) bool { return t.end > end })
+	if first < 0 {
+		return task.Never
+	}
+	at := h.times[first].at
+	h.times = h.times[:first]
+	return at
+}
+
+// LoseUnsynced lowers the commit points and promises to what survives a blackout. synced has the
+// synced end offsets of each broker. It returns the result of Uncommit for each partition that may
+// lose records.
+func (m *Model) LoseUnsynced(synced []map[view.LogKey]record.Offset, alwaysSynced map[view.LogKey]bool) map[view.LogKey]task.Instant {
+	committedAt := make(map[view.LogKey]task.Instant)
+	for key, h := range m.histories {
+		if end := m.syncedEnd(key, synced); end < h.End && !alwaysSynced[key] {
+			committedAt[key] = m.Uncommit(key, end)
+		}
+	}
+	for i, b := range m.Brokers {
+		for key := range m.directoryOf(b).promised {
+			if !alwaysSynced[key] {
+				m.Retract(b, key, synced[i][key])
+			}
+		}
+	}
+	return committedAt
+}
+
+// syncedEnd returns the offset up to which every replica that may be elected has synced the
+// partition. That includes replicas that have caught up, because a pending change may add them to
+// the ISR.
+func (m *Model) syncedEnd(key view.LogKey, synced []map[view.LogKey]record.Offset) record.Offset {
+	if !m.IsCluster() {
+		return synced[0][key]
+	}
+	end, p := m.Committed(key), m.Partition(key)
+	if p == nil {
+		return 0 // the topic was deleted
+	}
+	for _, id := range p.Replicas {
+		if b := m.Broker(id); !b.HasNewDisk && (p.IsInISROrELR(id) || m.Promised(b, key) >= m.Committed(key)) {
+			end = min(end, synced[id-1][key])
+		}
+	}
+	return end
+}

@@ -1,0 +1,76 @@
+package obligation
+
+import (
+	"fmt"
+	"slices"
+
+	"barnabas/core/record"
+	"barnabas/sim/internal/view"
+)
+
+// Damage to a replica's batches moves the obligation to a keeper: another replica that has them
+// intact. Once the damaged replica has detected the damage, it must get the batches back.
+
+// Damage is a range of a replica's offsets whose batches may be destroyed.
+type Damage struct {
+	Broker, Keeper *view.Broker
+	Key            view.LogKey
+	Log            uint64
+	Name           string // TOPIC-PARTITION
+	From, To       record.Offset
+	// MayBeCompacted means that the keeper's whole log must stay intact, because differently
+	// compacted logs cannot be spliced.
+	MayBeCompacted bool
+	// GrowsInStart is the process, as in Broker.Starts, that may append to a removed file, or 0.
+	GrowsInStart uint64
+	// Snapshot is the node's newest metadata snapshot before any was damaged, or nil.
+	Snapshot       *view.Snapshot
+	IsDetected     bool               // the broker has taken some of the offsets offline
+	AwaitingRepair [][2]record.Offset // those ranges, until the files have them again
+}
+
+// Overlaps reports whether two damages may hit the same batches.
+func (d *Damage) Overlaps(other *Damage) bool {
+	return d.Key == other.Key && (d.MayBeCompacted || d.From < other.To && other.From < d.To)
+}
+
+// forgetOffsets leaves offsets to a later damage, which may have hit them just after their repair.
+func (d *Damage) forgetOffsets(from, to record.Offset) {
+	var rest [][2]record.Offset
+	for _, r := range d.AwaitingRepair {
+		rest = append(rest, [2]record.Offset{r[0], min(r[1], from)}, [2]record.Offset{max(r[0], to), r[1]})
+	}
+	d.AwaitingRepair = slices.DeleteFunc(rest, func(r [2]record.Offset) bool { return r[0] >= r[1] })
+}
+
+func (d *Damage) String() string {
+	return fmt.Sprintf("damage to offsets %d to %d of %s on broker %d", d.From, d.To-1, d.Name, d.Broker.ID)
+}
+
+// AddDamage records damage that was just injected.
+func (m *Model) AddDamage(d *Damage) {
+	for _, earlier := range m.Damages {
+		if earlier.Broker == d.Broker && earlier.Key == d.Key {
+			earlier.forgetOffsets(d.From, d.To)
+		}
+	}
+	m.Damages, d.Broker.WasCorrupted = append(m.Damages, d), true
+}
+
+// HasDamage reports whether any unrepaired damage matches.
+func (m *Model) HasDamage(matches func(*Damage) bool) bool {
+	return slices.ContainsFunc(m.Damages, matches)
+}
+
+// HasDamagedReplica reports whether any replica of the broker has unrepaired damage.
+func (m *Model) HasDamagedReplica(b *view.Broker) bool {
+	return m.HasDamage(func(d *Damage) bool { return d.Broker == b })
+}
+
+// IsKeeper reports whether the broker may have the last intact copy of a batch. All other voters are
+// the keepers of a damaged metadata log.
+func (m *Model) IsKeeper(b *view.Broker) bool {
+	return m.HasDamage(func(d *Damage) bool {
+		return d.Keeper == b || d.Key == view.MetadataKey && d.Broker != b && m.IsVoter(b.ID)
+	})
+}

@@ -1,0 +1,83 @@
+package obligation
+
+import (
+	"testing"
+
+	"barnabas/core/record"
+	"barnabas/sim/internal/view"
+	"barnabas/sim/internal/view/viewtest"
+)
+
+func TestALossExemptsOnlyItsBrokerUntilItRegisters(t *testing.T) {
+	for name, lose := range map[string]func(*Model, *view.Broker){
+		"power loss": (*Model).LosePower, "rewind": (*Model).Rewind, "disk loss": (*Model).LoseRegisteredDisk,
+	} {
+		s, p := viewtest.New(t, "durability", "replicated")
+		m, b := New(s), s.Broker(4)
+		require := func(step string, want bool) {
+			m.EndRewind()
+			m.EndLosses()
+			if got, other := m.MustHoldCommitted(b, p), m.MustHoldCommitted(s.Broker(5), p); got != want || !other {
+				t.Errorf("%s, %s: got %t, and %t for another broker; want %t and true", name, step, got, other, want)
+			}
+		}
+		require("at first", true)
+		lose(m, b)
+		require("after the loss", false)
+		p.ISR = []int32{5, 6}
+		require("outside the ISR", false)
+		p.ISR = p.Replicas
+		require("added by a fetch of its previous process", false)
+		s.Image.Brokers.At(b.ID).Epoch++
+		require("registered again", true)
+	}
+}
+
+func TestAPowerLossReleasesNothingWithFsync(t *testing.T) {
+	s, p := viewtest.New(t, "durability", "fsync")
+	m, b := New(s), s.Broker(4)
+	m.Promise(b, view.KeyOf(p), 10)
+	m.LosePower(b)
+	if got := m.Recover(b, view.KeyOf(p), 5); got != 10 || !m.MustHoldCommitted(b, p) {
+		t.Errorf("required end: got %d, want 10 and the committed history", got)
+	}
+}
+
+func TestAnISRMemberCannotTruncateItsObligation(t *testing.T) {
+	s, p := viewtest.New(t)
+	m, key := New(s), view.KeyOf(p)
+	p.ISR = []int32{5, 6}
+	m.Commit(key, CommitPoint{End: 7})
+	for id, want := range map[int32]record.Offset{4: 3, 5: 7} {
+		m.Promise(s.Broker(id), key, 10)
+		m.Truncate(s.Broker(id), key, 3)
+		if got := m.Promised(s.Broker(id), key); got != want {
+			t.Errorf("promise of broker %d: got %d, want %d", id, got, want)
+		}
+	}
+}
+
+func TestEachDirectoryKeepsItsPromises(t *testing.T) {
+	s, p := viewtest.New(t)
+	m, b, key := New(s), s.Broker(4), view.KeyOf(p)
+	m.Promise(b, key, 10)
+	for i, want := range []record.Offset{0, 10, 2} {
+		m.SwapDirectories(b)
+		b.Unmounted = b.Disk
+		if got := m.RequiredLogs(b)[key]; got != want {
+			t.Errorf("after swap %d: got promise %d, want %d", i+1, got, want)
+		}
+		m.Promise(b, key, 2)
+	}
+}
+
+func TestABlackoutKeepsWhatEveryElectableReplicaHasSynced(t *testing.T) {
+	s, p := viewtest.New(t, "durability", "replicated")
+	m, key := New(s), view.KeyOf(p)
+	p.ISR = []int32{5, 6}
+	m.Commit(key, CommitPoint{End: 10})
+	m.LoseUnsynced([]map[view.LogKey]record.Offset{3: {key: 1}, {key: 6}, {key: 8}}, nil)
+	if got := m.Committed(key); got != 6 {
+		t.Errorf("committed: got %d, want 6", got)
+	}
+}

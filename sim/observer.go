@@ -1,0 +1,84 @@
+package sim
+
+import (
+	"fmt"
+
+	"barnabas/core"
+	"barnabas/core/env"
+	"barnabas/core/task"
+	"barnabas/sim/client"
+	"barnabas/sim/internal/machine"
+	"barnabas/sim/kernel"
+	"barnabas/sim/ledger"
+	"barnabas/sim/simdisk"
+	"barnabas/sim/simstore"
+)
+
+// observer implements machine.Events, which documents the methods. It passes what happens to the
+// checkers, the reports and the nemesis.
+type observer struct{ *simulation }
+
+func (s observer) Probe(name string)                            { s.probe(name) }
+func (s observer) CountFault(code string)                       { s.faultCounts[code]++ }
+func (s observer) Trace(line func() string)                     { s.trace(line) }
+func (s observer) TraceFault(lane, text string)                 { s.traceFault(lane, text) }
+func (s observer) Panicked(who string, cause any, stack string) { s.reportPanic(who, cause, stack) }
+func (s observer) UnsyncedLost()                                { s.forgetUnsynced() }
+func (s observer) RecordsLost(p ledger.Partition, offset int64) { s.forgetFrom(p, offset) }
+func (s observer) HelperStarting(o *client.Options)             { *o = s.clientOptions(o.ID, o.FetchVersion) }
+
+func (s observer) CountVeto(name string) {
+	s.result.Vetoes = addFaultCounts(s.result.Vetoes, FaultCount{name, 1})
+}
+
+func (s observer) Disrupted(b *machine.Broker, class machine.FaultClass, until task.Instant) {
+	s.pairCoverage.markFaultActive(b.Broker, class, until)
+}
+
+func (s observer) ClientStarting(name string, node *kernel.Node, e *env.Env) {
+	s.recorder.NameNode(node, name)
+	e.Network = clientNetwork{e.Network, s.simulation}
+}
+
+func (s observer) BrokerOpening(b *machine.Broker, e *env.Env, o *core.Options) {
+	if s.buggifyCounts[b] == nil {
+		s.buggifyCounts[b] = new(buggifyCounts)
+	}
+	p := &process{s.simulation, b, s.buggifyCounts[b]}
+	e.Probe, e.Talk, o.OnCommitted, o.OnAppend = p, p, p.onMetadataCommitted, s.checks.Copies.OnAppend
+	if c := s.scenario; c != nil && c.peerErrors != nil {
+		e.Network = peerErrorNetwork{e.Network, e.Loop, c.peerErrors, b}
+	}
+	if r := s.checks.Replication; r != nil {
+		o.ReplicaObserver, o.OnLogComparison = r.ObserverOf(b.Broker), r.RecordComparison
+	}
+	s.applyVariant(b.Broker, o)
+}
+
+func (s observer) BrokerStarted(b *machine.Broker, err error) {
+	if err != nil && !s.nemesis.OnFatalError(b, err) {
+		s.reportViolation("BrokerStarts", fmt.Sprintf("broker %d: %v", b.ID, err))
+	}
+	if err == nil && !s.IsCluster() { // in a cluster, recovery was checked before replication could change the logs
+		s.checks.Recovery.Check(b.Broker)
+	}
+}
+
+func (s observer) DiskProgressed(b *machine.Broker, p simdisk.Progress) {
+	s.checks.Copies.OnDiskProgress(b.Broker, p)
+	s.checks.Recovery.OnDiskProgress(b.Broker, p)
+}
+
+func (s observer) StoreOpened() {
+	store, c := s.machines.World.Store, s.checks
+	store.OnSend = c.Tiering.OnSend
+	store.OnPut = func(r *simstore.Request, content []byte) {
+		c.Tiering.OnPut(r, content)
+		s.sampleStore()
+	}
+	store.OnDelete = func(r *simstore.Request) {
+		c.Tiering.OnDelete(r)
+		c.Copies.OnDelete(r)
+		s.sampleStore()
+	}
+}

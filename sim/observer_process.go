@@ -1,0 +1,86 @@
+package sim
+
+import (
+	"fmt"
+
+	"barnabas/core/env"
+	"barnabas/core/replica"
+	"barnabas/sim/internal/check"
+	"barnabas/sim/internal/machine"
+	"barnabas/sim/internal/rng"
+	"barnabas/sim/internal/view"
+)
+
+// process observes one process of a broker. It is that process's log, buggify points and probes.
+type process struct {
+	sim *simulation
+	*machine.Broker
+	buggifyCounts *buggifyCounts
+}
+
+// buggifyCounts counts how often the processes of a machine have passed each buggify point.
+type buggifyCounts [env.NumBuggifyPoints]uint64
+
+func (p *process) Say(line string) {
+	p.sim.trace(func() string { return fmt.Sprintf("broker %d log: %s", p.ID, line) })
+	p.sim.checks.Corruption.CheckLogLine(p.Broker.Broker, line)
+	p.sim.nemesis.OnLogLine(p.Broker, line)
+}
+
+// Fail handles a fatal broker error. It is a violation unless a fault justifies it or the process is a
+// zombie.
+func (p *process) Fail(reason error) {
+	p.Failure = reason
+	if p.IsZombie {
+		p.sim.nemesis.TerminateZombie(p.Broker, reason)
+	} else if !p.sim.nemesis.OnFatalError(p.Broker, reason) {
+		p.sim.reportViolation("BrokerFailed", fmt.Sprintf("broker %d: %v", p.ID, reason))
+	}
+}
+
+// Chance fires each buggify point that the plan enables one time in eight.
+func (p *process) Chance(site env.BuggifyPoint) bool {
+	if !p.sim.buggifyEnabled[site] || p.sim.Healed {
+		return false
+	}
+	p.buggifyCounts[site]++
+	return p.sim.kernel.Random.OneIn(8, rng.StreamBuggify, uint64(p.ID), uint64(site), p.buggifyCounts[site])
+}
+
+func (p *process) Sometimes(probe env.CoverageProbe) {
+	s := p.sim
+	s.result.Seen[probe] = true
+	if feature := s.pairCoverage.featureOfProbe[probe]; feature >= 0 {
+		s.pairCoverage.markFeatureActive(p.Broker.Broker, int(feature))
+	}
+	s.nemesis.OnProbe(p.Broker, probe)
+}
+
+func (p *process) onMetadataCommitted(batch []byte) {
+	s, b := p.sim, p.Broker.Broker
+	if s.IsCluster() {
+		s.onMetadataCommitted(b, batch)
+	} else {
+		s.checks.History.OnCommitted(b, batch)
+	}
+	s.checks.Leaks.OnCommitted(b, batch)
+}
+
+// checkAfterStep runs the checks that follow each step of the broker.
+func (s *simulation) checkAfterStep(b *machine.Broker) {
+	if !b.HasReplicas() {
+		return
+	}
+	if s.IsCluster() {
+		b.DirectoryID = b.Process.Directory().Identity.Directory
+	}
+	s.checks.AfterStep(b.Broker, func(p *replica.Partition, was *check.Replica) {
+		if _, epoch := p.Leader(); p.IsLeader() && epoch != was.Epoch {
+			s.nemesis.OnBecameLeader(b)
+		}
+		s.checkOwnInvariantsOfReplica(b.Broker, view.KeyOfLog(p.Log))
+		if s.commitLatency.last != nil {
+			s.recordCommitLatency(view.KeyOfLog(p.Log), p, was)
+		}
+	})
+}

@@ -1,0 +1,105 @@
+package sim
+
+import (
+	"time"
+
+	"barnabas/sim/internal/excuse"
+	"barnabas/sim/internal/nemesis"
+	"barnabas/sim/plan"
+	"barnabas/sim/simdisk"
+	"barnabas/sim/simstore"
+)
+
+// scenarioFaults implements the faults of scenario.Cluster, which documents the methods.
+type scenarioFaults struct {
+	nemesis  *nemesis.Nemesis
+	frozen   map[int32]bool
+	isolated map[int32]bool // partitioned from all other nodes
+}
+
+// indefinitely is longer than any scenario, so a fault with this duration lasts until the scenario
+// ends it.
+const indefinitely = 2 * scenarioTimeout
+
+func newScenarioFaults(n *nemesis.Nemesis) scenarioFaults {
+	return scenarioFaults{n, make(map[int32]bool), make(map[int32]bool)}
+}
+
+func (f scenarioFaults) Store() *simstore.Store             { return f.nemesis.World.Store }
+func (f scenarioFaults) StoreAt(url string) *simstore.Store { return f.nemesis.StoreAt(url) }
+func (f scenarioFaults) LoseCache(id int32)                 { f.nemesis.LoseCache(f.nemesis.Broker(id)) }
+
+func (f scenarioFaults) Crash(id int32, power bool) {
+	n, b := f.nemesis, f.nemesis.Broker(id)
+	n.CountCrash(b, power)
+	delete(f.frozen, id)
+	b.PausedUntil = min(b.PausedUntil, n.Now())
+	n.Kill(b, power)
+}
+
+func (f scenarioFaults) BeginStop(id int32) {
+	f.nemesis.Stop(f.nemesis.Broker(id), 0, nemesis.Restart{Down: indefinitely})
+}
+
+// BeginStart starts the process outside the client's step, like all other processes.
+func (f scenarioFaults) BeginStart(id int32) {
+	f.nemesis.After(0, func() { f.nemesis.Start(f.nemesis.Broker(id)) })
+}
+
+func (f scenarioFaults) Wipe(id int32) {
+	f.nemesis.CountFault("D13")
+	f.nemesis.Wipe(f.nemesis.Broker(id))
+}
+
+func (f scenarioFaults) Restore(id int32, backup simdisk.Snapshot) {
+	f.nemesis.RestoreBackup(f.nemesis.Broker(id), backup)
+}
+
+func (f scenarioFaults) Clone(id int32, duration time.Duration) {
+	f.nemesis.After(0, func() { f.nemesis.Broker(id).StartClone(duration) })
+}
+
+func (f scenarioFaults) Freeze(id int32) {
+	f.frozen[id] = true
+	f.nemesis.Force(&nemesis.Pause{Header: nemesis.Header{Broker: id}, For: indefinitely})
+}
+
+func (f scenarioFaults) Thaw(id int32) {
+	n, b := f.nemesis, f.nemesis.Broker(id)
+	delete(f.frozen, id)
+	n.PollCauses()
+	n.Causes.End(excuse.Disruption, b.Place())
+	b.Resume()
+}
+
+func (f scenarioFaults) Cut(id int32, from ...int32) {
+	h := nemesis.Header{Broker: id}
+	if len(from) == 0 {
+		f.isolated[id] = true
+		f.nemesis.Force(&nemesis.Partition{Header: h, Peers: plan.FromBrokers, For: indefinitely})
+	}
+	for _, other := range from {
+		f.nemesis.Force(&nemesis.Partition{Header: h, Peers: plan.FromOne, Peer: other, For: indefinitely})
+	}
+	f.nemesis.PollCauses()
+}
+
+func (f scenarioFaults) Mend() {
+	clear(f.isolated)
+	f.nemesis.HealPartitions()
+}
+
+func (f scenarioFaults) Slow(id int32, factor int64, duration time.Duration) {
+	f.nemesis.Inject(&nemesis.SlowDisk{Header: nemesis.Header{Broker: id}, For: duration, Factor: factor})
+}
+
+func (f scenarioFaults) Fill(id int32, duration time.Duration) {
+	f.nemesis.Inject(&nemesis.FullDisk{Header: nemesis.Header{Broker: id}, For: duration})
+}
+
+func (f scenarioFaults) SetClocksAhead(by time.Duration) {
+	by += time.Duration(f.nemesis.MaxClockShift) * time.Millisecond
+	for _, id := range f.nemesis.BrokerIDs() {
+		f.nemesis.Force(&nemesis.ClockJump{Header: nemesis.Header{Broker: id}, Error: by})
+	}
+}
