@@ -63,6 +63,7 @@ var simulatorProbes = slices.Concat(requestProbes(0, lastMarkedAPI), strings.Fie
 	mistake-on-several-nodes mistake-refused mistake-directory-needed mistake-corrected
 	procedure-decommission procedure-unregister procedure-recover-quorum procedure-recover-quorum-empty
 	procedure-interrupted procedure-repeated unregistered-broker-exited procedure-restore procedure-recover-quorum-restored
+	disrupted-while-unverified
 `), requestProbes(lastMarkedAPI+1, math.MaxInt16))
 
 // MarksMax is the number of coverage probes that Result.Seen has room for.

@@ -35,7 +35,10 @@ func (u *Budget) Admit(harm Harm) Reason {
 	if harm&u.Reserved != 0 {
 		return operatorNeedsIt
 	}
-	return u.Check(Effect{Harm: addsFault | harm&MayFence})
+	if harm&(TakesDirectory|FailsSync|Misconfigures|NeedsDirectories) != 0 {
+		return u.Check(Effect{Harm: addsLoss | harm&MayFence})
+	}
+	return u.Check(Effect{Harm: addsDisruption | harm&MayFence})
 }
 
 // Check decides whether a step with the effect can be taken now. It may choose other keepers for

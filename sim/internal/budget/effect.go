@@ -12,8 +12,9 @@ type Harm uint32
 
 // The harms that disrupt the cluster, but destroy no data.
 const (
-	addsFault Harm = 1 << iota // any fault begins
-	MayFence                   // a broker may become unresponsive or die, at a time that the budget does not control
+	addsDisruption Harm = 1 << iota // a fault begins that puts no data at risk
+	addsLoss                        // any other fault begins
+	MayFence                        // a broker may become unresponsive or die, at a time that the budget does not control
 	EndsProcess
 	FillsDisk
 	DuplicatesNode // a second process runs with the node's ID and a copy of its directory

@@ -18,6 +18,14 @@ func (u *Budget) isDisturbed(e Effect) bool {
 	})
 }
 
+// sparesRewound reports whether no broker may be disrupted until the rewound one is verified. A compound
+// plan waits only for the end of the process that was hit, which may acknowledge records and votes that
+// its directory will not keep.
+func (u *Budget) sparesRewound(Effect) bool {
+	r := u.Rewound
+	return r != nil && (!u.Plan.Compound || r.Broker.Alive() && r.Broker.Starts == r.Starts)
+}
+
 func (u *Budget) isResponsive(b *view.Broker) bool {
 	return b.Up && !b.Stopping && b.PausedUntil <= u.Now()
 }

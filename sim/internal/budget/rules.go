@@ -22,8 +22,10 @@ const (
 	// needsCalm has the harms that must not begin while another fault is in effect.
 	needsCalm = losesInSync | DuplicatesNode
 	// needsTrueISRs has the harms that rely on the ISRs to name only replicas that have the records.
-	needsTrueISRs  = DropsAllUnsynced | DamagesDirectory | RisksCommitted
-	destroysFenced = DestroysTail | DestroysDisk
+	needsTrueISRs = DropsAllUnsynced | DamagesDirectory | RisksCommitted
+	// needsAllVerified has the harms that could take what an unverified directory relies on.
+	needsAllVerified = addsLoss | needsCalm | NeedsDirectories | RisksDisk | RisksCommitted | DropsCommitted
+	destroysFenced   = DestroysTail | DestroysDisk
 )
 
 const operatorNeedsIt Reason = "the operator's action depends on what it would take"
@@ -42,9 +44,10 @@ var rulesOfAnyRun = []rule{
 // A rule may assume that the earlier rules for its harm do not hold.
 var rulesOfClusters = []rule{
 	// Other faults.
-	{"a directory that has lost records is not verified yet", addsFault | EndsProcess | needsCalm | NeedsDirectories | RisksCommitted | DropsCommitted, func(u *Budget, _ Effect) bool {
+	{"a directory that has lost records is not verified yet", needsAllVerified, func(u *Budget, _ Effect) bool {
 		return u.Rewound != nil
 	}},
+	{"the unverified directory may lose more, or the plan is not compound", addsDisruption | EndsProcess, (*Budget).sparesRewound},
 	{"a damaged directory is not whole yet", MovesReplicas, func(u *Budget, _ Effect) bool {
 		return u.Rewound != nil && u.Rewound.Damage != nil
 	}},

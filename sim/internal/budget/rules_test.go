@@ -43,6 +43,7 @@ func TestEachReason(t *testing.T) {
 		{"single replica", NeedsPeers, 0, func(c *testCase) { c.p.Removing = []int32{4, 5} }},
 		{"later mistake", MovesReplicas, 0, func(c *testCase) { c.Planned = Misconfigures }},
 		{"not verified yet", RewindsLogs, follower, func(c *testCase) { c.Rewind(c.Broker(5)) }},
+		{"may lose more", EndsProcess, follower, func(c *testCase) { c.Rewind(c.Broker(5)) }},
 		{"not whole yet", MovesReplicas, 0, func(c *testCase) { c.DamageDirectory(c.Broker(5), "", true) }},
 		{"operator's action", DropsUnsynced, follower, func(c *testCase) { c.Reserved = TakesDirectory }},
 		{"final outage", AddsVoter, follower, func(c *testCase) { c.InOutage = true }},

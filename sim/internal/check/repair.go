@@ -130,7 +130,7 @@ func hasIntactBatches(b *view.Broker, image ledger.Image, log *storage.Log, from
 // brokers must be up.
 func (c *Repair) pending() string {
 	for _, b := range c.Brokers {
-		if c.HasDamagedDirectory(b) && b.Starts == c.Rewound.Damage.Starts {
+		if c.HasDamagedDirectory(b) && b.Starts == c.Rewound.Starts {
 			return fmt.Sprintf("broker %d has not restarted since its directory was damaged", b.ID)
 		}
 		for _, log := range b.Process.Directory().Logs().All {

@@ -120,7 +120,7 @@ func (n *Nemesis) dropsFakeSynced(b *machine.Broker) bool {
 	case !n.IsCluster() || b.IsZombie:
 		return true
 	case n.HasDamagedDirectory(b.Broker):
-		return n.Rewound.Damage.Starts == b.Starts && n.Rewound.Damage.MayRefuse
+		return n.Rewound.Starts == b.Starts && n.Rewound.Damage.MayRefuse
 	case n.ask(budget.DamagesDirectory, b) != "":
 		return false
 	}

@@ -35,7 +35,7 @@ func (f *Partition) inject(n *Nemesis, b *machine.Broker) {
 	if len(peers) == 0 {
 		return
 	}
-	n.probeLastIntactMember(b)
+	n.probeDisruption(b)
 	n.Tracef("broker %d is partitioned (peers: %s) for %v", b.ID, f.Peers, f.For)
 	b.Partition(peers, f.Directions, f.For)
 }

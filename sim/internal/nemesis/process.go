@@ -107,7 +107,7 @@ func (f *Pause) inject(n *Nemesis, b *machine.Broker) {
 	if !b.Alive() {
 		return
 	}
-	n.probeLastIntactMember(b)
+	n.probeDisruption(b)
 	n.CountFault("P3")
 	b.Node.Pause()
 	n.Disrupted(b, machine.Paused, n.Now())

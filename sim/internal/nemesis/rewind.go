@@ -13,7 +13,7 @@ import (
 // returns with an older copy of its directory, or its page cache is lost without a reboot. The
 // other brokers are killed at the same time, so none of them can prove that its own log is
 // complete. Nothing may be lost (rule S10). The fault budget (rule O3) allows one such replica, and
-// no further fault until the cluster has verified it.
+// no further loss until the cluster has verified it.
 
 // Rewind has the parameters of both faults.
 type Rewind struct {

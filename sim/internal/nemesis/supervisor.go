@@ -77,7 +77,7 @@ func (n *Nemesis) Crash(b *machine.Broker, r Restart) {
 		n.dropFalseSyncs(b, r.Down)
 	default:
 		r.CutsPower = r.CutsPower && !n.vetoes("power", n.ask(budget.DropsUnsynced, b))
-		n.probeLastIntactMember(b)
+		n.probeDisruption(b)
 		n.CountCrash(b, r.CutsPower)
 		n.killAndRestart(b, r)
 	}
@@ -125,7 +125,7 @@ func (n *Nemesis) Stop(b *machine.Broker, id uint64, r Restart) {
 	if !b.Up || !b.Alive() || n.vetoes("stop", n.ask(budget.EndsProcess, b)) {
 		return
 	}
-	n.probeLastIntactMember(b)
+	n.probeDisruption(b)
 	n.shutDown(b, id, r)
 }
 
@@ -153,9 +153,12 @@ func (n *Nemesis) shutDown(b *machine.Broker, id uint64, r Restart) {
 	n.After(shutdownTimeout, func() { exit(false) })
 }
 
-// probeLastIntactMember must be called before a fault kills, stops, pauses or isolates the broker.
-func (n *Nemesis) probeLastIntactMember(b *machine.Broker) {
+// probeDisruption must be called before a fault kills, stops, pauses or isolates the broker.
+func (n *Nemesis) probeDisruption(b *machine.Broker) {
 	if n.IsCluster() && n.Plan.Compound && n.budget.IsLastIntactMember(b.Broker) {
 		n.Probe("last-intact-member-disrupted")
+	}
+	if n.Rewound != nil {
+		n.Probe("disrupted-while-unverified")
 	}
 }

@@ -41,13 +41,13 @@ func (m *Model) RollBack(b *view.Broker, lacksSyncedData bool) {
 // Rewind records that a broker may have lost records without leaving any ISR. Its exemption lasts
 // until the cluster has verified its replicas (rule S10).
 func (m *Model) Rewind(b *view.Broker) {
-	m.Rewound, b.LostAckedData = &view.Rewound{Broker: b, Epoch: m.RegisteredEpoch(b.ID)}, true
+	m.Rewound, b.LostAckedData = &view.Rewound{Broker: b, Epoch: m.RegisteredEpoch(b.ID), Starts: b.Starts}, true
 }
 
 // DamageDirectory records damage to a file on which all logs of the node depend. file may be "".
 func (m *Model) DamageDirectory(b *view.Broker, file string, mayRefuse bool) {
 	m.Rewind(b)
-	m.Rewound.Damage = &view.DirectoryDamage{Starts: b.Starts, MetadataEnd: m.Image.End, MayRefuse: mayRefuse, File: file}
+	m.Rewound.Damage = &view.DirectoryDamage{MetadataEnd: m.Image.End, MayRefuse: mayRefuse, File: file}
 	m.Corrupt(b)
 	m.ReleasePromises(b)
 }
@@ -112,7 +112,7 @@ func (m *Model) EndRewind() *view.Rewound {
 	}
 	if d := r.Damage; d != nil {
 		hasMetadata := m.DurableEnd(b, view.MetadataKey) >= d.MetadataEnd && (!m.IsVoter(b.ID) || m.IsCurrentVoter(b))
-		if b.Starts == d.Starts || !b.IsRepaired() || !hasMetadata {
+		if b.Starts == r.Starts || !b.IsRepaired() || !hasMetadata {
 			return nil
 		}
 		m.EndCorruption(b)

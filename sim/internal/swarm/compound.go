@@ -68,7 +68,7 @@ func (g *generator) genCompoundFaults() {
 		})
 	}
 	if g.Brokers() > 1 && rnd.oneIn(2) {
-		repeat(8*time.Second, 20*time.Second, func(at time.Duration) { g.genDiskLossWithFailures(rnd, at) })
+		repeat(8*time.Second, 20*time.Second, func(at time.Duration) { g.genLossWithFailures(rnd, at) })
 	}
 	if (g.Apart || g.Brokers() >= 5) && rnd.oneIn(2) {
 		repeat(8*time.Second, 20*time.Second, func(at time.Duration) {
@@ -81,12 +81,19 @@ func (g *generator) genCompoundFaults() {
 	g.sortAndNumberFaults()
 }
 
-// genDiskLossWithFailures replaces the disk of a broker that is in sync, and disrupts most other
-// brokers before the controller notices. A clean stop leaves the ISR at once.
-func (g *generator) genDiskLossWithFailures(rnd *sequence, at time.Duration) {
+// genLossWithFailures takes data from a broker that is in sync, and disrupts most other brokers before
+// the controller notices. A clean stop leaves the ISR at once.
+func (g *generator) genLossWithFailures(rnd *sequence, at time.Duration) {
 	brokers := g.dataBrokers()
 	lost := brokers[rnd.below(uint64(len(brokers)))]
-	g.addFault(&nemesis.DiskLoss{Header: on(lost, at), MayBeInSync: true, Down: rnd.upTo(planinfo.MaxDowntime)})
+	switch h, down := on(lost, at), rnd.upTo(planinfo.MaxDowntime); rnd.below(4) {
+	case 0:
+		g.addFault(&nemesis.FileDamage{Header: h, Files: "journal-*", Damage: pick(rnd, plan.FlipBit, plan.TruncateFile, plan.RemoveFile), Kills: true, Down: down})
+	case 1: // it kills the others too, so their disruption follows their restart
+		g.addFault(&nemesis.Restore{Header: h, Back: 1, Rewind: nemesis.Rewind{Later: down}})
+	default:
+		g.addFault(&nemesis.DiskLoss{Header: h, MayBeInSync: true, Down: down})
+	}
 	for _, id := range brokers {
 		var f nemesis.Fault
 		switch h := on(id, at+60*time.Millisecond+rnd.upTo(500*time.Millisecond)); rnd.below(5) {

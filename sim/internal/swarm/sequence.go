@@ -43,3 +43,6 @@ func (s *sequence) between(lo, hi time.Duration) time.Duration {
 func (s *sequence) upTo(bound time.Duration) time.Duration {
 	return time.Duration(s.below(uint64(bound))).Truncate(time.Microsecond)
 }
+
+// pick returns one of the values at random.
+func pick[T any](s *sequence, values ...T) T { return values[s.below(uint64(len(values)))] }

@@ -61,12 +61,12 @@ type Clone struct {
 type Rewound struct {
 	Broker *Broker
 	Epoch  int64            // the broker epoch at the time of the fault
+	Starts uint64           // Broker.Starts at that time
 	Damage *DirectoryDamage // nil for a restore or a remount
 }
 
 // DirectoryDamage is damage that may affect any log of a rewound broker.
 type DirectoryDamage struct {
-	Starts      uint64 // Broker.Starts at the time
 	MetadataEnd record.Offset
 	MayRefuse   bool   // the node cannot start without the file
 	File        string // the path of the damaged file, if the fault chose one
