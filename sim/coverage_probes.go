@@ -64,6 +64,7 @@ var simulatorProbes = slices.Concat(requestProbes(0, lastMarkedAPI), strings.Fie
 	procedure-decommission procedure-unregister procedure-recover-quorum procedure-recover-quorum-empty
 	procedure-interrupted procedure-repeated unregistered-broker-exited procedure-restore procedure-recover-quorum-restored
 	disrupted-while-unverified
+	uncommitted-batch-damaged
 `), requestProbes(lastMarkedAPI+1, math.MaxInt16))
 
 // MarksMax is the number of coverage probes that Result.Seen has room for.

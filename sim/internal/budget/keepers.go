@@ -36,12 +36,11 @@ func (u *Budget) RecordReassignment(e Effect) {
 
 func (u *Budget) removesKeeper(e Effect) bool {
 	return u.HasDamage(func(d *obligation.Damage) bool {
-		return d.Name == e.Partition.String() && !slices.Contains(e.Replicas, d.Keeper.ID)
+		return d.Name == e.Partition.String() && (d.HasUncommitted() || !slices.Contains(e.Replicas, d.Keeper.ID))
 	})
 }
 
-// lacksKeeper chooses the keepers that the effect needs, and reports whether one is missing. Only
-// committed batches are certain to have a second copy.
+// lacksKeeper chooses the keepers that the effect needs, and reports whether one is missing.
 func (u *Budget) lacksKeeper(e Effect) bool {
 	d := e.Damage
 	switch {
@@ -49,12 +48,23 @@ func (u *Budget) lacksKeeper(e Effect) bool {
 		return !u.replaceKeeper(e.Broker)
 	case d.Key == view.MetadataKey:
 		d.Keeper = u.findMetadataKeeper(d)
-	case d.To > u.Committed(d.Key):
-	case u.HasDamage(func(other *obligation.Damage) bool { return other.Keeper == d.Broker && other.Overlaps(d) }):
+	case d.CommittedTo < d.To && !u.commitsOnlyWithCopy(d):
+	case u.HasDamage(func(other *obligation.Damage) bool { return u.Keeps(d.Broker, other) && other.Overlaps(d) }):
 	default:
 		d.Keeper = u.findKeeper(d, nil)
 	}
 	return d.Keeper == nil
+}
+
+// commitsOnlyWithCopy reports whether the damaged batches can be committed only once another replica
+// has them intact.
+func (u *Budget) commitsOnlyWithCopy(d *obligation.Damage) bool {
+	p := u.Partition(d.Key)
+	mayLose := func(b *view.Broker) bool {
+		return !b.HasAllData() || len(b.FalseSyncs) > 0 || u.mayBeRemovedUntil[namedReplica{d.Name, b.ID}] > u.Now()
+	}
+	isStable := !p.IsMoving() && !u.anyOf(p.Replicas, mayLose) && d.GrowsInStart == 0
+	return isStable && u.minISR(p) > 1 && !u.HasDamage(d.Overlaps)
 }
 
 // findKeeper returns an ISR member other than except that can be the keeper, or nil.
@@ -73,11 +83,11 @@ func (u *Budget) findKeeper(d *obligation.Damage, except *view.Broker) *view.Bro
 // the metadata log already has several.
 func (u *Budget) replaceKeeper(b *view.Broker) bool {
 	for _, d := range u.Damages {
-		if d.Keeper != b || d.Key == view.MetadataKey {
+		if !u.Keeps(b, d) || d.Key == view.MetadataKey {
 			continue
 		}
 		other := u.findKeeper(d, b)
-		if other == nil {
+		if other == nil || d.HasUncommitted() {
 			return false
 		}
 		d.Keeper = other
@@ -95,7 +105,7 @@ func (u *Budget) mayKeep(b *view.Broker, d *obligation.Damage, p *metadata.Parti
 	case u.mayBeRemovedUntil[namedReplica{d.Name, b.ID}] > u.Now():
 	case u.HasDamage(func(other *obligation.Damage) bool { return other.Broker == b && other.Overlaps(d) }):
 	default:
-		return r.Log.LocalStart() <= d.From && d.To <= r.Log.DurableEnd()
+		return r.Log.LocalStart() <= d.From && (d.CommittedTo == d.From || d.CommittedTo <= r.Log.DurableEnd())
 	}
 	return false
 }

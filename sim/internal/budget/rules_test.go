@@ -23,7 +23,7 @@ type testCase struct {
 }
 
 func (c *testCase) damage(broker, keeper int32) {
-	c.AddDamage(&obligation.Damage{Broker: c.Broker(broker), Keeper: c.Broker(keeper), Key: view.KeyOf(c.p), Name: "orders-0", To: 1})
+	c.AddDamage(&obligation.Damage{Broker: c.Broker(broker), Keeper: c.Broker(keeper), Key: view.KeyOf(c.p), Name: "orders-0", CommittedTo: 1, To: 1})
 }
 
 func (c *testCase) fakeSync(id int32) { c.Broker(id).FalseSyncs = []*simdisk.Injection{{Fired: 1}} }

@@ -29,6 +29,9 @@ func (c *Repair) Track(d *obligation.Damage) {
 	} else if d.Key != view.MetadataKey && strings.HasPrefix(d.Name, "__") {
 		c.Probe("coordinator-log-damaged")
 	}
+	if d.HasUncommitted() {
+		c.Probe("uncommitted-batch-damaged")
+	}
 	c.Obligations.AddDamage(d)
 	c.Trace(func() string { return fmt.Sprintf("%v; broker %d keeps a copy", d, d.Keeper.ID) })
 }

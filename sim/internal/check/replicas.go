@@ -159,7 +159,7 @@ func (c *Replicas) commit(log *storage.Log, end record.Offset, epoch record.Lead
 	if log.Start() < end {
 		written = log.Epochs().At(end - 1)
 	}
-	c.Obligations.Commit(view.KeyOfLog(log), obligation.CommitPoint{End: end, WrittenInEpoch: written, CommittedInEpoch: epoch})
+	c.Obligations.Commit(view.KeyOfLog(log), obligation.CommitPoint{End: end, WrittenInEpoch: written, CommittedInEpoch: epoch}, log.Epochs().At)
 	c.copies.onCommit(log, end)
 }
 

@@ -82,6 +82,7 @@ func (t *fileTarget) destroys(n *Nemesis) (d *obligation.Damage, ok bool) {
 			d.GrowsInStart = b.Starts
 		}
 		if key == view.MetadataKey && t.dir == view.MetadataLogName {
+			d.CommittedTo = d.To // the budget spares the others
 			if hitsSnapshot {
 				d.Snapshot = b.NewestSnapshot()
 			}
@@ -90,12 +91,30 @@ func (t *fileTarget) destroys(n *Nemesis) (d *obligation.Damage, ok bool) {
 		// An administrator's model depends on its own reassignments, so they cannot be vetoed.
 		if p := n.Partition(key); log.Name == t.dir && p != nil && !client.IsAdministered(p.Topic) {
 			_, isPlain := n.checks.Ledger.PartitionOf(p.Topic, p.TopicID, p.ID)
-			d.MayBeCompacted = !isPlain
+			d.MayBeCompacted, d.CommittedTo = !isPlain, t.committedEnd(n.obligations, d)
 			// Recovery takes a damaged large append that is not declared synced for torn (rule J13).
 			return d, d.From < d.To && int64(d.To) <= held.SyncedEnd(number, held)
 		}
 	}
 	return nil, false
+}
+
+// committedEnd returns the offset in the damaged range from which the replica's batches are not
+// committed. A divergent batch has the offsets of committed records, but another leader epoch.
+func (t *fileTarget) committedEnd(m *obligation.Model, d *obligation.Damage) record.Offset {
+	end, image := min(d.To, m.Committed(d.Key)), t.broker.PeekDisk()
+	for _, name := range t.broker.Disk.Names(path.Dir(t.file)) {
+		if base, ok := view.SegmentBase(name); !ok || base >= end {
+			continue
+		}
+		content, _ := image.Read(path.Join(t.dir, name))
+		for batch := range ledger.IntactBatches(content) {
+			if last := record.Offset(batch.End - 1); last >= d.From && !m.IsCommitted(d.Key, last, record.LeaderEpoch(batch.Epoch)) {
+				end = min(end, record.Offset(batch.Base))
+			}
+		}
+	}
+	return max(end, d.From)
 }
 
 // affectedOffsets returns a range that includes every batch that the damage would destroy.

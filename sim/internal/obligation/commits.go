@@ -2,6 +2,7 @@ package obligation
 
 import (
 	"slices"
+	"sort"
 
 	"barnabas/core/record"
 	"barnabas/core/task"
@@ -19,13 +20,27 @@ type CommitPoint struct {
 // history is the committed history of a partition.
 type history struct {
 	CommitPoint
-	times []commitTime // oldest first; only in compound plans
+	epochs []epochRange // contiguous from offset 0, oldest first
+	times  []commitTime // oldest first; only in compound plans
 }
 
 // commitTime is when a partition's commit point reached an offset.
 type commitTime struct {
 	end record.Offset
 	at  task.Instant
+}
+
+// epochRange is the committed records that were written in one leader epoch.
+type epochRange struct {
+	epoch record.LeaderEpoch
+	end   record.Offset
+}
+
+// IsCommitted reports whether the record that was written at the offset in the epoch is committed.
+func (m *Model) IsCommitted(key view.LogKey, offset record.Offset, epoch record.LeaderEpoch) bool {
+	epochs := m.historyOf(key).epochs
+	at := slices.IndexFunc(epochs, func(r epochRange) bool { return offset < r.end })
+	return at >= 0 && epochs[at].epoch == epoch
 }
 
 // CommitPoint returns the partition's commit point, which is zero before its first commit.
@@ -46,9 +61,17 @@ func (m *Model) historyOf(key view.LogKey) *history {
 	return m.histories[key]
 }
 
-// Commit records a new commit point.
-func (m *Model) Commit(key view.LogKey, point CommitPoint) {
+// Commit records a new commit point. epochAt returns the leader epoch of a newly committed offset.
+func (m *Model) Commit(key view.LogKey, point CommitPoint, epochAt func(record.Offset) record.LeaderEpoch) {
 	h := m.historyOf(key)
+	for offset := h.End; offset < point.End; {
+		r := epochRange{epoch: epochAt(offset)}
+		r.end = offset + record.Offset(sort.Search(int(point.End-offset), func(i int) bool { return epochAt(offset+record.Offset(i)) != r.epoch }))
+		if last := len(h.epochs) - 1; last >= 0 && h.epochs[last].epoch == r.epoch {
+			h.epochs = h.epochs[:last]
+		}
+		h.epochs, offset = append(h.epochs, r), r.end
+	}
 	h.CommitPoint = point
 	if m.Plan.Compound {
 		h.times = append(h.times, commitTime{point.End, m.Now()})
@@ -60,6 +83,9 @@ func (m *Model) Commit(key view.LogKey, point CommitPoint) {
 func (m *Model) Uncommit(key view.LogKey, end record.Offset) task.Instant {
 	h := m.historyOf(key)
 	h.End, h.WrittenInEpoch = end, -1
+	if last := slices.IndexFunc(h.epochs, func(r epochRange) bool { return r.end >= end }); last >= 0 {
+		h.epochs[last].end, h.epochs = end, h.epochs[:last+1]
+	}
 	first := slices.IndexFunc(h.times, func(t commitTime) bool { return t.end > end })
 	if first < 0 {
 		return task.Never

@@ -2,6 +2,7 @@ package obligation
 
 import (
 	"fmt"
+	"math"
 	"slices"
 
 	"barnabas/core/record"
@@ -18,6 +19,9 @@ type Damage struct {
 	Log            uint64
 	Name           string // TOPIC-PARTITION
 	From, To       record.Offset
+	// CommittedTo is the end of the batches that were committed at the time. The replica may truncate the
+	// others. If they are committed later, any other replica may have their only intact copy.
+	CommittedTo record.Offset
 	// MayBeCompacted means that the keeper's whole log must stay intact, because differently
 	// compacted logs cannot be spliced.
 	MayBeCompacted bool
@@ -67,10 +71,32 @@ func (m *Model) HasDamagedReplica(b *view.Broker) bool {
 	return m.HasDamage(func(d *Damage) bool { return d.Broker == b })
 }
 
-// IsKeeper reports whether the broker may have the last intact copy of a batch. All other voters are
-// the keepers of a damaged metadata log.
+// HasUncommitted reports whether the damage has hit batches that were not committed.
+func (d *Damage) HasUncommitted() bool { return d.CommittedTo < d.To && d.GrowsInStart == 0 }
+
+// Keeps reports whether the broker may have the last intact copy of the damaged batches. All other
+// voters are the keepers of a metadata log.
+func (m *Model) Keeps(b *view.Broker, d *Damage) bool {
+	switch {
+	case b == d.Keeper || b == d.Broker:
+		return b == d.Keeper
+	case d.Key == view.MetadataKey:
+		return m.IsVoter(b.ID)
+	}
+	return d.HasUncommitted() && m.Partition(d.Key) != nil && slices.Contains(m.Partition(d.Key).Replicas, b.ID)
+}
+
+// IsKeeper reports whether the broker keeps any damaged batches.
 func (m *Model) IsKeeper(b *view.Broker) bool {
-	return m.HasDamage(func(d *Damage) bool {
-		return d.Keeper == b || d.Key == view.MetadataKey && d.Broker != b && m.IsVoter(b.ID)
-	})
+	return m.HasDamage(func(d *Damage) bool { return m.Keeps(b, d) })
+}
+
+// dropUncommittedDamage forgets the uncommitted batches that a replica no longer has from the offset on.
+func (m *Model) dropUncommittedDamage(b *view.Broker, key view.LogKey, end record.Offset) {
+	for _, d := range m.Damages {
+		if d.Broker == b && d.Key == key && d.HasUncommitted() && end < d.To {
+			d.To = max(end, d.CommittedTo)
+			d.forgetOffsets(d.To, math.MaxInt64)
+		}
+	}
 }

@@ -47,7 +47,7 @@ func TestAnISRMemberCannotTruncateItsObligation(t *testing.T) {
 	s, p := viewtest.New(t)
 	m, key := New(s), view.KeyOf(p)
 	p.ISR = []int32{5, 6}
-	m.Commit(key, CommitPoint{End: 7})
+	m.Commit(key, CommitPoint{End: 7}, epochOfTens)
 	for id, want := range map[int32]record.Offset{4: 3, 5: 7} {
 		m.Promise(s.Broker(id), key, 10)
 		m.Truncate(s.Broker(id), key, 3)
@@ -75,9 +75,39 @@ func TestABlackoutKeepsWhatEveryElectableReplicaHasSynced(t *testing.T) {
 	s, p := viewtest.New(t, "durability", "replicated")
 	m, key := New(s), view.KeyOf(p)
 	p.ISR = []int32{5, 6}
-	m.Commit(key, CommitPoint{End: 10})
+	m.Commit(key, CommitPoint{End: 10}, epochOfTens)
 	m.LoseUnsynced([]map[view.LogKey]record.Offset{3: {key: 1}, {key: 6}, {key: 8}}, nil)
 	if got := m.Committed(key); got != 6 {
 		t.Errorf("committed: got %d, want 6", got)
+	}
+}
+
+func epochOfTens(offset record.Offset) record.LeaderEpoch { return record.LeaderEpoch(offset / 10) }
+
+func TestADivergentRecordIsNotCommitted(t *testing.T) {
+	s, p := viewtest.New(t)
+	m, key := New(s), view.KeyOf(p)
+	m.Commit(key, CommitPoint{End: 5}, epochOfTens)
+	m.Commit(key, CommitPoint{End: 35}, epochOfTens)
+	m.Uncommit(key, 25)
+	for offset := range record.Offset(40) {
+		for epoch := range record.LeaderEpoch(4) {
+			if got, want := m.IsCommitted(key, offset, epoch), offset < 25 && epoch == epochOfTens(offset); got != want {
+				t.Errorf("offset %d in epoch %d: got committed %t, want %t", offset, epoch, got, want)
+			}
+		}
+	}
+}
+
+func TestTruncationReleasesOnlyUncommittedDamage(t *testing.T) {
+	s, p := viewtest.New(t)
+	m, d := New(s), &Damage{Broker: s.Broker(4), Keeper: s.Broker(5), Key: view.KeyOf(p), From: 2, CommittedTo: 6, To: 9}
+	m.AddDamage(d)
+	if !m.IsKeeper(s.Broker(6)) {
+		t.Error("a replica that may commit the batches is no keeper")
+	}
+	m.Truncate(d.Broker, d.Key, 3)
+	if d.To != 6 || m.IsKeeper(s.Broker(6)) {
+		t.Errorf("after the truncation: got %v, want offsets 2 to 5 with one keeper", d)
 	}
 }

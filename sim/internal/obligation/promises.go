@@ -58,6 +58,7 @@ func (m *Model) Retract(b *view.Broker, key view.LogKey, end record.Offset) {
 // Truncate records a follower's truncation. An ISR member may drop only uncommitted records.
 func (m *Model) Truncate(b *view.Broker, key view.LogKey, end record.Offset) {
 	m.Retract(b, key, end)
+	m.dropUncommittedDamage(b, key, end)
 	if m.IsInSync(b.ID, key) {
 		m.Promise(b, key, m.Committed(key))
 	}
@@ -69,6 +70,7 @@ func (m *Model) Recover(b *view.Broker, key view.LogKey, end record.Offset) (req
 	if b.LostAckedData || key == view.MetadataKey && b.LostSyncedData {
 		m.Retract(b, key, end)
 	}
+	m.dropUncommittedDamage(b, key, end)
 	return m.Promised(b, key)
 }
 
