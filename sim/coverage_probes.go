@@ -65,6 +65,7 @@ var simulatorProbes = slices.Concat(requestProbes(0, lastMarkedAPI), strings.Fie
 	procedure-interrupted procedure-repeated unregistered-broker-exited procedure-restore procedure-recover-quorum-restored
 	disrupted-while-unverified
 	uncommitted-batch-damaged
+	replica-damage-unreadable replica-damage-astray running-damage-unreadable running-damage-astray
 `), requestProbes(lastMarkedAPI+1, math.MaxInt16))
 
 // MarksMax is the number of coverage probes that Result.Seen has room for.

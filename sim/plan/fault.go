@@ -203,7 +203,7 @@ func rotNames() []string {
 
 func corruptionVariants() []string { return append([]string{Unreadable, Astray, Twice}, rotNames()...) }
 
-// The variants of DamageReplica.
+// The variants of DamageReplica, besides Unreadable and Astray.
 const (
 	FlipBit         = "bit"
 	TruncateFile    = "truncate"
@@ -212,7 +212,9 @@ const (
 )
 
 // ReplicaDamages returns all variants of DamageReplica.
-func ReplicaDamages() []string { return []string{FlipBit, TruncateFile, RemoveFile, RemoveDirectory} }
+func ReplicaDamages() []string {
+	return []string{FlipBit, TruncateFile, RemoveFile, RemoveDirectory, Unreadable, Astray}
+}
 
 // The variants of ChangeVoter.
 const (

@@ -13,10 +13,10 @@ import (
 	"barnabas/sim/simdisk"
 )
 
-// FileDamage flips a bit in any file of a node's data directory, truncates or removes the file, or
-// removes its partition directory. The node may be a leader or in sync, and other replicas may be
-// damaged at other offsets. The budget keeps one intact copy of each batch, and check.Repair requires
-// the repair.
+// FileDamage damages any file of a node's data directory. It flips a bit, makes a block unreadable,
+// leaves what a misdirected write would, truncates or removes the file, or removes its partition
+// directory. The node may be a leader or in sync, and other replicas may be damaged at other offsets. The
+// budget keeps one intact copy of each batch, and check.Repair requires the repair.
 //
 // All logs of a node depend on its journal, its checkpoints and meta.properties, so damage to the files
 // in the directory's root may cost all its records and votes. It has the budget of a Restore. If the

@@ -16,15 +16,16 @@ import (
 	"barnabas/sim/internal/view"
 	"barnabas/sim/ledger"
 	"barnabas/sim/plan"
+	"barnabas/sim/simdisk"
 )
 
 // fileTarget is the place that a FileDamage hits.
 type fileTarget struct {
-	broker    *machine.Broker
-	how       string
-	dir, file string // the name of the directory, and the path of the file
-	content   []byte
-	position  int
+	broker        *machine.Broker
+	how           string
+	dir, file     string // the name of the directory, and the path of the file
+	content       []byte
+	position, end int // the bytes that are hit, unless the file is removed
 }
 
 // chooseTarget chooses a directory, a file and a position. ok is false if the file has nothing to damage.
@@ -40,7 +41,29 @@ func chooseTarget(b *machine.Broker, how string, byDir map[string][]string, choo
 	if view.KindOfFile(t.file) == "journal" { // most of a small commit's block is padding
 		t.position = skipPadding(t.content, t.position, choose)
 	}
+	switch how {
+	case plan.FlipBit:
+		t.end = t.position + 1
+	case plan.Unreadable:
+		return t, t.extendToBlocks(1, used)
+	case plan.Astray:
+		return t, t.extendToBlocks(2, used)
+	default:
+		t.end = math.MaxInt
+	}
 	return t, true
+}
+
+// extendToBlocks makes the target whole blocks, and reports whether the file has that many. A later
+// append to the last block of a segment would extend the damage, so that block is spared.
+func (t *fileTarget) extendToBlocks(count, used int) bool {
+	blocks := (used + env.BlockBytes - 1) / env.BlockBytes
+	if view.KindOfFile(t.file) == "segment" {
+		blocks = used / env.BlockBytes
+	}
+	t.position = min(t.position/env.BlockBytes, blocks-count) * env.BlockBytes
+	t.end = min(t.position+count*env.BlockBytes, len(t.content))
+	return t.position >= 0
 }
 
 func (t *fileTarget) isRemoved() bool {
@@ -132,17 +155,17 @@ func (t *fileTarget) affectedOffsets() (from, to record.Offset, hasBatches bool)
 			to = min(to, base)
 		}
 	}
+	next := from // the offset after the batches so far, which must have no gap
 	for batch := range ledger.IntactBatches(t.content) {
-		if t.how == plan.RemoveFile || record.Offset(batch.Base) != from {
+		if t.how == plan.RemoveFile || record.Offset(batch.Base) != next {
 			break
 		}
-		if t.position < batch.Position+batch.Size {
-			if t.how == plan.FlipBit {
-				to = record.Offset(batch.End)
-			}
-			break
+		next = record.Offset(batch.End)
+		if batchEnd := batch.Position + batch.Size; batchEnd <= t.position {
+			from = next
+		} else if batchEnd >= t.end {
+			return from, next, true
 		}
-		from = record.Offset(batch.End)
 	}
 	return from, to, true
 }
@@ -153,6 +176,15 @@ func (t *fileTarget) apply(n *Nemesis) bool {
 	switch t.how {
 	case plan.FlipBit:
 		return b.Disk.Flip(file, int64(t.position))
+	case plan.Unreadable: // the block is also zeroed, so that no checker takes it for a copy
+		block := simdisk.Target{Path: file, Block: t.position / env.BlockBytes}
+		return b.Disk.Flip(file, int64(t.position)) && b.Disk.Rot(block, simdisk.ZeroBlock) && b.Disk.Unreadable(block)
+	case plan.Astray: // the write of the second block has gone to the first
+		return b.Disk.Rewrite(file, func(p []byte) []byte {
+			copy(p[t.position:], p[t.position+env.BlockBytes:t.end])
+			clear(p[t.position+env.BlockBytes : t.end])
+			return p
+		})
 	case plan.TruncateFile:
 		return b.Disk.Rewrite(file, func(p []byte) []byte { return p[:t.position] })
 	case plan.RemoveDirectory:
