@@ -60,6 +60,8 @@ type Effect struct {
 	Harm   Harm
 	Broker *view.Broker // nil if the harm concerns no single broker
 
+	// Together has the other brokers that lose power at the same instant, for DropsUnsynced.
+	Together []int32
 	// MetadataEnd is the end of the node's metadata log, for DestroysTail and DestroysDisk.
 	MetadataEnd record.Offset
 	// FollowsBlackout means that the other replicas have lost records since the node was taken out.

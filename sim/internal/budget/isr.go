@@ -37,14 +37,14 @@ func (u *Budget) IsLastIntactMember(b *view.Broker) bool {
 	})
 }
 
-// sharesISRWithLoss reports whether the broker shares an ISR with one that has lost acknowledged
-// records, and min.insync.replicas is 1. If this broker were fenced, the other could commit alone,
-// and its shortened log would win. With a higher minimum, this broker stays in the ELR and leads
-// when it returns.
+// sharesISRWithLoss reports whether the broker shares an ISR with min.insync.replicas others that have
+// lost acknowledged records. If this broker were fenced, they could commit without it, and a shortened
+// log would win. With a higher minimum, this broker stays in the ELR and leads when it returns.
+// Two such members always suffice, because a log comparison waits for no third (rule S10).
 func (u *Budget) sharesISRWithLoss(b *view.Broker) bool {
 	hasLost := func(other *view.Broker) bool { return other.ID != b.ID && other.LostAckedData }
 	return u.AnyBroker(hasLost) && u.AnyPartition(func(p *metadata.Partition) bool {
-		return p.IsInISR(b.ID) && u.minISR(p) <= 1 && u.anyOf(p.ISR, hasLost)
+		return p.IsInISR(b.ID) && u.countOf(p.ISR, hasLost) >= min(u.minISR(p), 2)
 	})
 }
 
@@ -54,25 +54,27 @@ func (u *Budget) dependsOnFormerMembers() bool {
 	return u.Plan.Compound && u.AnyPartition(u.HasOnlyLostMembers)
 }
 
-// survivesLossOf reports whether the partition keeps its committed records if the broker loses its
+// survivesLoss reports whether the partition keeps its committed records if the brokers lose their
 // unsynced ones.
 //
-// With min.insync.replicas of 2 or more, another ISR or ELR member always remains. With 1, a second
-// failure can leave the broker as the only member, which docs/CLAIMS.md excludes. So another ISR
-// member must be running and reachable, and no pending AlterPartition may remove it. The same
-// applies after false syncs, which the broker cannot report.
-func (u *Budget) survivesLossOf(b *view.Broker, p *metadata.Partition) bool {
+// If one replica is hit and min.insync.replicas is 2 or more, another ISR or ELR member always remains.
+// Otherwise a further failure can leave only those that were hit, which docs/CLAIMS.md excludes. So
+// another ISR member must be running and reachable, and no pending AlterPartition may remove it. The
+// same applies after false syncs, which the broker cannot report.
+func (u *Budget) survivesLoss(e Effect, p *metadata.Partition) bool {
+	b := e.Broker
+	isHit := func(other *view.Broker) bool { return other.ID == b.ID || slices.Contains(e.Together, other.ID) }
 	switch {
-	case p.IsMoving() && slices.Equal(p.Target(), []int32{b.ID}):
-		return false // a request in flight may complete the reassignment, and leave it the only replica
+	case p.IsMoving() && u.countOf(p.Target(), isHit) == len(p.Target()):
+		return false // a request in flight may complete the reassignment, and leave no other replica
 	case !p.IsInISROrELR(b.ID):
 		return true
-	case u.minISR(p) > 1 && !b.HasFalseSyncs():
+	case u.countOf(p.Replicas, isHit) == 1 && u.minISR(p) > 1 && !b.HasFalseSyncs():
 		return u.hasIntactPeer(b, p)
 	case u.NetworkPartitions > 0, p.Leader == b.ID && b.Up && b.Process.Replicas().HasPendingISRChanges():
 		return false
 	}
-	return u.anyOf(p.ISR, func(other *view.Broker) bool { return other != b && u.isResponsive(other) })
+	return u.anyOf(p.ISR, func(other *view.Broker) bool { return !isHit(other) && u.isResponsive(other) })
 }
 
 // HasOtherISRMembers reports whether all replicas are verified, and each partition that may elect the
@@ -153,4 +155,9 @@ func (u *Budget) minISR(p *metadata.Partition) int { return min(u.MinISR(p.Topic
 // anyOf reports whether any of the brokers matches.
 func (u *Budget) anyOf(ids []int32, matches func(*view.Broker) bool) bool {
 	return slices.ContainsFunc(ids, func(id int32) bool { return matches(u.Broker(id)) })
+}
+
+// countOf counts the brokers that match.
+func (u *Budget) countOf(ids []int32, matches func(*view.Broker) bool) int {
+	return len(slices.DeleteFunc(slices.Clone(ids), func(id int32) bool { return !matches(u.Broker(id)) }))
 }

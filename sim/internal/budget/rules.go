@@ -90,7 +90,7 @@ var rulesOfClusters = []rule{
 	}},
 	{"another broker has lost records, or may", DropsUnsynced | RisksSynced, (*Budget).hasOtherLoss},
 	{"no other replica is certain to keep the unsynced records", DropsUnsynced, func(u *Budget, e Effect) bool {
-		return u.AnyPartition(func(p *metadata.Partition) bool { return !u.survivesLossOf(e.Broker, p) })
+		return u.AnyPartition(func(p *metadata.Partition) bool { return !u.survivesLoss(e, p) })
 	}},
 	{"the node would return at once without data whose syncs were faked", DropsUnsynced, func(_ *Budget, e Effect) bool {
 		return e.Broker.HasFalseSyncs() && !e.has(RisksDisk)

@@ -70,6 +70,7 @@ func TestEachReason(t *testing.T) {
 		}},
 		{"another broker has lost", DropsUnsynced, follower, func(c *testCase) { c.LosePower(c.Broker(5)) }},
 		{"certain to keep", DropsUnsynced, follower, func(c *testCase) { c.Broker(5).Up, c.Broker(6).Stopping = false, true }},
+		{"certain to keep", DropsUnsynced, follower, func(c *testCase) { c.effect.Together = []int32{5, 6} }},
 		// A replica outside the ISR may be about to become the only one.
 		{"certain to keep", DropsUnsynced, follower, func(c *testCase) { c.p.ISR, c.p.Removing = []int32{5, 6}, []int32{5, 6} }},
 		{"syncs were faked", DropsUnsynced, follower, func(c *testCase) { c.fakeSync(follower) }},
