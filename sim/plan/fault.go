@@ -38,6 +38,7 @@ type Fault struct {
 	//   - Split: the blocked directions.
 	//   - FailLoad: the number of operations that fail.
 	//   - Disconnect: the number of requests.
+	//   - Rack: the number of nodes.
 	//   - Procedure: the number of steps after which the operator abandons it. With fewer than
 	//     MaxProcedureSteps, it interrupts recover-quorum once.
 	Number uint64
@@ -113,6 +114,7 @@ const (
 	Downgrade                 // the broker restarts without the inter-broker fields of this release (P5)
 	Mistake                   // an operator restarts the broker, or without one all nodes, in a wrong environment
 	Procedure                 // an operator runs a documented procedure on the broker
+	Rack                      // the broker and the next nodes lose power at once, and restart within Down (P2)
 	numKinds
 )
 
@@ -172,6 +174,7 @@ func kindSyntaxes() [numKinds]kindSyntax {
 		Downgrade:     {name: "downgrade", hasBroker: true, hasDown: true, hasFor: true},
 		Mistake:       {name: "mistake", hasBroker: true, mayOmitBroker: true, variants: Mistakes(), hasFor: true, hasDown: true, flagName: "kill"},
 		Procedure:     {name: "procedure", hasBroker: true, variants: Procedures(), hasFor: true, numberName: "steps", minNumber: 1, maxNumber: MaxProcedureSteps, hasDown: true, flagName: "twice"},
+		Rack:          {name: "rack", hasBroker: true, hasDown: true, numberName: "nodes", minNumber: 2, maxNumber: maxBrokers},
 	}
 }
 

@@ -51,6 +51,7 @@ var kinds = [...]Fault{
 	plan.Downgrade:     new(Downgrade),
 	plan.Mistake:       new(Mistake),
 	plan.Procedure:     new(Procedure),
+	plan.Rack:          new(RackPowerLoss),
 }
 
 func kindOf(f Fault) plan.Kind {

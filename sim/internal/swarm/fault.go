@@ -147,7 +147,7 @@ func (g *generator) genProcessFaults(r faultIntervals) {
 }
 
 // genPowerLoss cuts the power of several brokers at once: usually a minority, sometimes all.
-// Under durability=replicated the guarantees cover only one broker and all of them.
+// Under durability=replicated one broker, a rack and all brokers have different guarantees.
 func (g *generator) genPowerLoss(rnd *sequence, f *nemesis.PowerLoss) {
 	all := g.Brokers()
 	count := 1 + int(rnd.below(uint64(maxMinority(all))))
@@ -157,6 +157,10 @@ func (g *generator) genPowerLoss(rnd *sequence, f *nemesis.PowerLoss) {
 	if all > 1 && g.Value("durability") == "replicated" {
 		if count == all || rnd.oneIn(4) {
 			g.addFault(&nemesis.Blackout{Header: on(0, f.At), Down: rnd.upTo(planinfo.MaxDowntime)})
+			return
+		}
+		if all > 2 && rnd.oneIn(2) {
+			g.addFault(&nemesis.RackPowerLoss{Header: on(g.anyNode(rnd), f.At), Nodes: 2, Down: rnd.upTo(planinfo.MaxDowntime)})
 			return
 		}
 		count = 1
