@@ -88,10 +88,7 @@ func HasCompactedTopic(p *plan.Plan) bool {
 	if backoff != "50" && backoff != "500" || p.Value("durability") == "replicated" && !p.Compound || ProducerIDExpiration(p) != Week {
 		return false
 	}
-	if p.Brokers() > 1 { // constant compaction on several brokers is too slow to simulate
-		return backoff == "500"
-	}
-	return !p.MayEndDirectory()
+	return p.Brokers() > 1 || !p.MayEndDirectory()
 }
 
 // PartitionsPerTopic returns the partition count of the plan's topics.

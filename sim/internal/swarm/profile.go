@@ -72,6 +72,7 @@ func Profiles() []Profile {
 			Doc: "groups with three brokers and frequent coordinator changes",
 		},
 		{Name: "compaction", Doc: "one broker with healthy disks that compacts constantly and crashes often", brokers: 1, reliableDisks: true, compaction: true},
+		{Name: "compaction-failover", Doc: "three brokers that compact constantly while leaders change", brokers: 3, reliableDisks: true, compaction: true},
 		{
 			Name: "strict-isr", scenarioArea: "groups", FormerName: "strict", brokers: 3, groups: true, strictMinISR: true,
 			Doc: "groups with three brokers and min.insync.replicas=3",

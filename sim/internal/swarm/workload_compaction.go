@@ -11,8 +11,8 @@ import (
 	"barnabas/sim/plan"
 )
 
-// genCompaction throttles compaction so that it is almost always running, and crashes the only
-// broker repeatedly. Tombstones expire quickly.
+// genCompaction throttles compaction so that it is almost always running, and repeatedly crashes the
+// only broker, or moves the leaders of a cluster. Tombstones expire quickly.
 func (g *generator) genCompaction() {
 	if !g.profile.compaction {
 		return
@@ -31,7 +31,9 @@ func (g *generator) genCompaction() {
 	g.unthrottleCleanerIfMapIsSmall()
 	interval := rnd.between(250*time.Millisecond, 2*time.Second)
 	for at := range g.randomTimes(rnd, interval) {
-		if rnd.oneIn(2) {
+		if g.Brokers() > 1 {
+			g.addFault(&nemesis.LeaderTransfer{Header: on(0, at)})
+		} else if rnd.oneIn(2) {
 			g.addFault(&nemesis.Crash{Header: on(1, at), Down: rnd.upTo(interval / 2)})
 		} else {
 			g.addFault(&nemesis.PowerLoss{Header: on(1, at), Down: rnd.upTo(interval / 2)})
