@@ -66,6 +66,7 @@ var simulatorProbes = slices.Concat(requestProbes(0, lastMarkedAPI), strings.Fie
 	disrupted-while-unverified
 	uncommitted-batch-damaged
 	replica-damage-unreadable replica-damage-astray running-damage-unreadable running-damage-astray
+	when-event when-probe requests-released
 `), requestProbes(lastMarkedAPI+1, math.MaxInt16))
 
 // MarksMax is the number of coverage probes that Result.Seen has room for.

@@ -37,7 +37,7 @@ func (s observer) Disrupted(b *machine.Broker, class machine.FaultClass, until t
 
 func (s observer) ClientStarting(name string, node *kernel.Node, e *env.Env) {
 	s.recorder.NameNode(node, name)
-	e.Network = clientNetwork{e.Network, s.simulation}
+	e.Network = clientNetwork{s.nemesis.ClientNetwork(node, e), s.simulation}
 }
 
 func (s observer) BrokerOpening(b *machine.Broker, e *env.Env, o *core.Options) {

@@ -4,6 +4,7 @@ import (
 	"fmt"
 
 	"barnabas/core/env"
+	"barnabas/core/event"
 	"barnabas/core/replica"
 	"barnabas/sim/internal/check"
 	"barnabas/sim/internal/machine"
@@ -20,6 +21,13 @@ type process struct {
 
 // buggifyCounts counts how often the processes of a machine have passed each buggify point.
 type buggifyCounts [env.NumBuggifyPoints]uint64
+
+func (p *process) Enabled(e *event.Event) bool { return e.Level >= event.Info }
+
+func (p *process) Log(entry event.Entry) {
+	p.Say(entry.Text)
+	p.sim.nemesis.OnEvent(p.Broker, entry.Event.Name)
+}
 
 func (p *process) Say(line string) {
 	p.sim.trace(func() string { return fmt.Sprintf("broker %d log: %s", p.ID, line) })

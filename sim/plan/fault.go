@@ -58,8 +58,9 @@ type Fault struct {
 	Flag bool
 	// Says is the rule of a Command, in the syntax of package fault.
 	Says string
-	// When is one of States, or "". If it is set, the fault waits from At, for up to ten seconds,
-	// until its broker is in that state. A Broker of 0 then means the first broker that is.
+	// When is one of States, a coverage probe of core, the name of a log event, or "". If it is set, the
+	// fault waits from At, for up to ten seconds, until its broker is in that state, hits that probe or
+	// logs that event. A Broker of 0 then means the first broker that does.
 	When string
 	// Topic is the topic of a Tier.
 	Topic string
@@ -115,6 +116,7 @@ const (
 	Mistake                   // an operator restarts the broker, or without one all nodes, in a wrong environment
 	Procedure                 // an operator runs a documented procedure on the broker
 	Rack                      // the broker and the next nodes lose power at once, and restart within Down (P2)
+	Release                   // clients hold back requests that change state, and send them at When or after For
 	numKinds
 )
 
@@ -175,6 +177,7 @@ func kindSyntaxes() [numKinds]kindSyntax {
 		Mistake:       {name: "mistake", hasBroker: true, mayOmitBroker: true, variants: Mistakes(), hasFor: true, hasDown: true, flagName: "kill"},
 		Procedure:     {name: "procedure", hasBroker: true, variants: Procedures(), hasFor: true, numberName: "steps", minNumber: 1, maxNumber: MaxProcedureSteps, hasDown: true, flagName: "twice"},
 		Rack:          {name: "rack", hasBroker: true, hasDown: true, numberName: "nodes", minNumber: 2, maxNumber: maxBrokers},
+		Release:       {name: "release", hasBroker: true, hasFor: true},
 	}
 }
 

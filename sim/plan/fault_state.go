@@ -1,5 +1,13 @@
 package plan
 
+import (
+	"slices"
+	"strings"
+
+	"barnabas/core/env"
+	"barnabas/core/event"
+)
+
 // The broker states that a fault can wait for; see Fault.When.
 const (
 	// ISRChangePending means that the broker has an AlterPartition request queued or in flight.
@@ -19,7 +27,24 @@ const (
 	VoterChangeUncommitted = "voter-change-uncommitted"
 )
 
-// States returns all valid values of Fault.When, except "".
+// States returns the values of Fault.When that name a state.
 func States() []string {
 	return []string{ISRChangePending, HighWatermarkBehind, Reassigning, FollowerTruncated, TransactionDecided, VoterChangeUncommitted}
+}
+
+// trigger parses one of States, a coverage probe of core, or an event that brokers log by default.
+func (l *lineScanner) trigger() string {
+	word, all := l.word(), States()
+	for probe := range env.NumCoverageProbes {
+		all = append(all, env.CoverageProbe(probe).String())
+	}
+	for _, e := range event.All() {
+		if e.Level >= event.Info {
+			all = append(all, e.Name)
+		}
+	}
+	if !slices.Contains(all, word) {
+		l.failf("unknown state %q; valid values: %s, a coverage probe of the broker, or a log event", word, strings.Join(States(), ", "))
+	}
+	return word
 }

@@ -345,7 +345,7 @@ func (l *lineScanner) fault(brokers int) (f Fault) {
 	l.expect("at")
 	f.At = l.duration()
 	if l.accept("when") {
-		f.When = l.oneOf("state", States())
+		f.When = l.trigger()
 	}
 	var names []string
 	for _, k := range Kinds() {

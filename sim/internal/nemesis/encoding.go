@@ -52,6 +52,7 @@ var kinds = [...]Fault{
 	plan.Mistake:       new(Mistake),
 	plan.Procedure:     new(Procedure),
 	plan.Rack:          new(RackPowerLoss),
+	plan.Release:       new(HeldRequests),
 }
 
 func kindOf(f Fault) plan.Kind {

@@ -3,7 +3,6 @@ package nemesis
 import (
 	"time"
 
-	"barnabas/core/env"
 	"barnabas/core/task"
 	"barnabas/sim/internal/budget"
 	"barnabas/sim/internal/check"
@@ -41,6 +40,7 @@ type Nemesis struct {
 	operator        operator
 	growth          growthState
 	unclean         uncleanState
+	held            *HeldRequests  // may be nil
 	crashAtProbe    *CrashAtProbe  // may be nil
 	crashNextLeader *DeposedLeader // may be nil
 }
@@ -51,10 +51,10 @@ type brokerState struct {
 	errors              []diskError    // active and past
 	hasFailedSync       bool           // in the current process, under durability=replicated
 	snapshots           []diskSnapshot // oldest first
-	probeHitAt          [env.NumCoverageProbes]task.Instant
-	environment         *environment // the wrong one of the latest process
-	isDowngraded        bool         // its next process is of the previous release
-	runsPreviousRelease bool         // the current one is
+	reached             []string       // the probes and log events of the current step, while a fault is waiting
+	environment         *environment   // the wrong one of the latest process
+	isDowngraded        bool           // its next process is of the previous release
+	runsPreviousRelease bool           // the current one is
 
 	crashAfterTruncation  *DeposedLeader
 	crashAfterCreateTopic *CrashAfterCreateTopic
@@ -92,7 +92,8 @@ func (n *Nemesis) StartBrokers() {
 
 // adopt lets faults act on a new machine.
 func (n *Nemesis) adopt(b *machine.Broker) {
-	n.states[b] = new(brokerState)
+	state := new(brokerState)
+	n.states[b] = state
 	b.Disk.DropsFakeSynced = func() bool { return n.dropsFakeSynced(b) }
 	if n.Plan.Compound && n.IsReplicated() {
 		b.Disk.AllowsFailure = func(mayDropWrites bool) bool { return n.allowsDiskFailure(b, mayDropWrites) }
@@ -100,6 +101,7 @@ func (n *Nemesis) adopt(b *machine.Broker) {
 	transmit := b.Node.EndOfStep
 	b.Node.EndOfStep = func() {
 		n.fireWaitingFault(b)
+		state.reached = state.reached[:0]
 		transmit()
 	}
 }
@@ -169,6 +171,7 @@ func (n *Nemesis) Heal(except *machine.Broker) {
 		n.Force(f)
 	}
 	n.PollCauses() // a network partition is disruptive for a while after it heals
+	n.releaseRequests()
 	n.HealPartitions()
 	n.Network.SetFaults(simnet.Faults{HalfOpenMax: n.Plan.Network.HalfOpenMax})
 	n.World.Store.EndFaults()

@@ -2,6 +2,7 @@ package nemesis
 
 import (
 	"slices"
+	"strings"
 	"time"
 
 	"barnabas/core/env"
@@ -11,10 +12,14 @@ import (
 )
 
 // Many states of the replication protocols last for only a round trip, so faults at random times
-// rarely hit them. Any fault of a plan can therefore wait for a state (plan.Fault.When).
+// rarely hit them. Any fault of a plan can therefore wait for a state, a coverage probe or a log
+// event (plan.Fault.When).
 
 // awaitState makes the fault wait for its state, for at most preconditionTimeout.
 func (n *Nemesis) awaitState(f Fault) {
+	if f, ok := f.(*HeldRequests); ok {
+		f.hold(n)
+	}
 	n.waiting = append(n.waiting, f)
 	n.After(preconditionTimeout, func() {
 		n.waiting = slices.DeleteFunc(n.waiting, func(other Fault) bool { return other == f })
@@ -37,7 +42,14 @@ func (n *Nemesis) fireWaitingFault(b *machine.Broker) {
 	}
 	f, h := n.waiting[at], n.waiting[at].header()
 	h.Broker, n.waiting = b.ID, slices.Delete(n.waiting, at, at+1)
-	n.Probe("when-" + h.When)
+	switch {
+	case slices.Contains(plan.States(), h.When):
+		n.Probe("when-" + h.When)
+	case strings.Contains(h.When, "."):
+		n.Probe("when-event")
+	default:
+		n.Probe("when-probe")
+	}
 	n.Tracef("broker %d is in state %s, which fault %d waits for", b.ID, h.When, h.ID)
 	if _, isPartition := f.(*Partition); isPartition {
 		n.Inject(f)
@@ -50,7 +62,7 @@ func (n *Nemesis) fireWaitingFault(b *machine.Broker) {
 	})
 }
 
-// isInState reports whether a broker that is up is in one of plan.States.
+// isInState reports whether a broker that is up is in the state, or has reached it in this step.
 func (n *Nemesis) isInState(b *machine.Broker, state string) bool {
 	switch state {
 	case plan.ISRChangePending:
@@ -62,21 +74,26 @@ func (n *Nemesis) isInState(b *machine.Broker, state string) bool {
 			known := b.Process.Image().Partition(p.Log.TopicID, p.Log.Partition)
 			return known != nil && known.IsMoving()
 		})
-	case plan.FollowerTruncated:
-		return n.states[b].probeHitAt[env.ProbeFollowerTruncated] == n.Now()
 	case plan.TransactionDecided:
-		return n.states[b].probeHitAt[env.ProbeTransactionEnding] == n.Now()
+		state = env.ProbeTransactionEnding.String()
 	case plan.VoterChangeUncommitted:
 		return b.Process.Quorum().IsLeader() && b.Process.Quorum().HasUncommittedVoters()
 	}
-	panic("unknown state " + state) // the plan was parsed or generated
+	return slices.Contains(n.states[b].reached, state)
+}
+
+// OnEvent must be called with the name of each event that a broker logs.
+func (n *Nemesis) OnEvent(b *machine.Broker, name string) {
+	n.states[b].reached = append(n.states[b].reached, name)
 }
 
 // OnProbe must be called for each coverage probe that a broker hits. It fires the faults that wait
 // for one.
 func (n *Nemesis) OnProbe(b *machine.Broker, probe env.CoverageProbe) {
 	state := n.states[b]
-	state.probeHitAt[probe] = n.Now()
+	if len(n.waiting) > 0 {
+		n.OnEvent(b, probe.String())
+	}
 	if f := n.crashAtProbe; f != nil && probe.String() == f.Probe && !n.Healed {
 		n.crashAtProbe = nil
 		n.crashLater(b, f.Delay, f.Restart, f.coverageProbe())

@@ -70,6 +70,14 @@ func (g *generator) sortAndNumberFaults() {
 	}
 }
 
+// lastFaultID returns the highest ID of any fault.
+func (g *generator) lastFaultID() (id uint64) {
+	for _, f := range g.Faults {
+		id = max(id, f.ID)
+	}
+	return id
+}
+
 // genStopAndClockIntervals chooses the rates of clean stops and clock jumps. They have their own
 // stream, so that they affect no other choice.
 func (g *generator) genStopAndClockIntervals(r *faultIntervals) {

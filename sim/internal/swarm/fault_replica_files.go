@@ -26,10 +26,7 @@ func (g *generator) genReplicaDamage(noFaults bool) {
 	if noFaults || g.Brokers() == 1 || g.profile.reliableDisks || g.profile.fast || g.profile.reference {
 		return
 	}
-	var id uint64
-	for _, f := range g.Faults {
-		id = max(id, f.ID)
-	}
+	id := g.lastFaultID()
 	add := func(f *nemesis.FileDamage) {
 		id++
 		f.ID = id

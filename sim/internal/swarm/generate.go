@@ -152,6 +152,9 @@ func Generate(o Options) *plan.Plan {
 	g.genAdmins()
 	g.genTieredStorage(isSwarm, noFaults)
 	g.genCompoundFaults()
+	if !noFaults {
+		g.genFaultsAtProbes()
+	}
 	g.fitFaultsToWorkloads()
 	g.genReplicaDamage(noFaults)
 	g.genMixedReleases()

@@ -20,10 +20,7 @@ func (g *generator) genOperator(isSwarm, noFaults bool) {
 	if chosen := rnd.oneIn(3) && isSwarm; !chosen && !g.profile.operator || noFaults || len(variants) == 0 {
 		return
 	}
-	var id uint64
-	for _, f := range g.Faults {
-		id = max(id, f.ID)
-	}
+	id := g.lastFaultID()
 	if g.profile.operator && !rnd.oneIn(4) { // most actions would wait for the cluster to recover from these
 		g.Faults = slices.DeleteFunc(g.Faults, func(f plan.Fault) bool { return nemesis.MayDo(f, budget.TakesDirectory) })
 	}
