@@ -54,6 +54,30 @@ func (p *Page) MarkMentionedEvidence() {
 		named = append(named, servers...)
 	}
 	p.MarkEvidence(on, named...)
+	if r.offset >= 0 && slices.Contains(lossInvariants, p.Invariant) {
+		p.traceCopies(on)
+	}
+	p.markLastEvents(func(e *Event) bool { return slices.Contains(named, e.Who) || slices.Contains(named, e.Whom) })
+	p.markLastEvents(func(*Event) bool { return true })
+}
+
+// minEvidence is how many events before the violation a page shows at least, if there are that many.
+const minEvidence = 3
+
+// markLastEvents marks the last matching events until the page has minEvidence. A violation may mention
+// nothing that any event concerns.
+func (p *Page) markLastEvents(matches func(*Event) bool) {
+	missing := minEvidence
+	for i := range p.Events {
+		if p.Events[i].Proof && p.Events[i].Mark != Broken {
+			missing--
+		}
+	}
+	for i := len(p.Events) - 1; i >= 0 && missing > 0; i-- {
+		if e := &p.Events[i]; !e.Proof && !p.isLate(e) && matches(e) {
+			e.Proof, missing = true, missing-1
+		}
+	}
 }
 
 // containsName reports whether the text contains the name as a whole word.

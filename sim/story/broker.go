@@ -3,13 +3,15 @@ package story
 import (
 	"bytes"
 	"fmt"
+	"maps"
 	"math"
+	"regexp"
 	"strings"
 
 	"barnabas/core/metadata"
 	"barnabas/core/record"
 	"barnabas/core/replica"
-	"barnabas/sim/kernel"
+	"barnabas/sim/ledger"
 	"barnabas/sim/page"
 	"barnabas/sim/simdisk"
 )
@@ -17,9 +19,11 @@ import (
 // brokerState is the last observed state of a broker.
 type brokerState struct {
 	name, diskName string
+	disk           *simdisk.Machine
 	replicas       func() *replica.Manager
 	manager        *replica.Manager          // the replica manager of the current process
 	replicaStates  map[string]replicaState   // by partition name
+	beforeRestart  map[string]replicaState   // the last states in earlier processes
 	unjournaled    []page.Records            // appended, but not yet part of a journal write
 	journalWrites  map[uint64][]page.Records // the records of each journal write, by operation number
 }
@@ -31,21 +35,20 @@ type replicaState struct {
 	start, durableEnd, end, highWatermark record.Offset
 }
 
-// afterStep records the changes that a step made to a broker's logs.
-func (t *Recorder) afterStep(n *kernel.Node) {
+// afterStep records the changes that a step of the node has made to a broker's logs.
+func (t *Recorder) afterStep(node int) {
 	if t.violated {
 		return
 	}
-	if b := t.brokers[n.ID]; b != nil {
-		if manager := b.replicas(); manager != nil {
-			if manager != b.manager {
-				b.manager, b.unjournaled = manager, nil
-				clear(b.replicaStates)
-				clear(b.journalWrites)
-			}
-			for p := range manager.All {
-				t.recordReplica(b, p)
-			}
+	if b := t.brokers[node]; b != nil && b.replicas() != nil {
+		if manager := b.replicas(); manager != b.manager {
+			b.manager, b.unjournaled = manager, nil
+			maps.Copy(b.beforeRestart, b.replicaStates)
+			clear(b.replicaStates)
+			clear(b.journalWrites)
+		}
+		for p := range b.manager.All {
+			t.recordReplica(b, p)
 		}
 	}
 	t.recordPendingCommits()
@@ -62,6 +65,9 @@ func (t *Recorder) recordReplica(b *brokerState, p *replica.Partition) {
 	b.replicaStates[name] = now
 	tell := func(mark page.Mark, first, end record.Offset, format string, arguments ...any) {
 		t.add(page.Event{Who: b.name, Mark: mark, Text: fmt.Sprintf(format, arguments...), Of: []page.Records{{Partition: name, First: int64(first), End: int64(end)}}})
+	}
+	if before := b.beforeRestart[name]; !known && before.end > now.end {
+		tell(page.Lost, now.end, before.end, "restarts without %s of %s", describeOffsets(now.end, before.end), name)
 	}
 	if !known {
 		was = replicaState{leader: -1, epoch: -1, start: now.start, durableEnd: now.durableEnd, end: now.end, highWatermark: now.highWatermark}
@@ -144,6 +150,9 @@ func (t *Recorder) recordDiskOperation(b *brokerState, o simdisk.Progress) {
 		if isCommit(o) {
 			t.pendingCommits = append(t.pendingCommits, pendingCommit{b, o})
 		}
+		if o.Kind == simdisk.OpRemove || o.Kind == simdisk.OpTruncate {
+			t.recordRemoval(b, o)
+		}
 		return
 	}
 	e := page.Event{Who: b.diskName, Of: b.journalWrites[o.Number]}
@@ -166,6 +175,28 @@ func (t *Recorder) recordDiskOperation(b *brokerState, o simdisk.Progress) {
 	delete(b.journalWrites, o.Number)
 	t.add(e)
 }
+
+// recordRemoval records the batches that the removal or truncation of a segment file takes.
+func (t *Recorder) recordRemoval(b *brokerState, o simdisk.Progress) {
+	partition := partitionDirectory.FindStringSubmatch(o.Path)
+	if partition == nil {
+		return
+	}
+	content, _ := b.disk.Peek(o.Path, func(size int) []byte { return make([]byte, size) })
+	removed := page.Records{Partition: partition[1], First: math.MaxInt64}
+	for batch := range ledger.IntactBatches(content) {
+		if int64(batch.Position+batch.Size) > o.Offset {
+			removed.First, removed.End = min(removed.First, batch.Base), batch.End
+		}
+	}
+	if of := []page.Records{removed}; removed.First < removed.End {
+		t.add(page.Event{Who: b.name, Whom: b.diskName, Mark: page.Lost, Of: of, Text: fmt.Sprintf("starts to %v %s", o.Kind, describeOperation(o, of))})
+	}
+}
+
+// partitionDirectory matches the path of a segment file. Its group is the partition, without the suffix
+// of a directory that is about to be deleted.
+var partitionDirectory = regexp.MustCompile(`([^/]+-\d+)(?:\.[^/]*)?/\d+\.log[^/]*$`)
 
 // pendingCommit is a journal commit whose write began in the current step.
 type pendingCommit struct {

@@ -68,7 +68,7 @@ func New(k *kernel.Kernel) *Recorder {
 		if afterStep != nil {
 			afterStep(n)
 		}
-		t.afterStep(n)
+		t.afterStep(n.ID)
 	}
 	return t
 }
@@ -80,7 +80,7 @@ func (t *Recorder) AddBroker(id int32, m *simworld.Machine, replicas func() *rep
 		return
 	}
 	b := &brokerState{name: fmt.Sprintf("broker %d", id), diskName: fmt.Sprintf("disk %d", id), replicas: replicas, journalWrites: make(map[uint64][]page.Records)}
-	b.replicaStates = make(map[string]replicaState)
+	b.disk, b.replicaStates, b.beforeRestart = m.Disk, make(map[string]replicaState), make(map[string]replicaState)
 	t.brokers[m.Node.ID], t.names[m.Node.ID] = b, b.name
 	before := m.Disk.Told
 	m.Disk.Told = func(p simdisk.Progress) {
@@ -109,7 +109,11 @@ func (t *Recorder) RecordViolation(invariant, happened string) {
 	if t == nil || t.violated {
 		return
 	}
-	t.recordPendingCommits()
+	if invariant == "Panic" { // the broker's state may be inconsistent
+		t.recordPendingCommits()
+	} else {
+		t.afterStep(t.lastNode) // checkers run before the recorder sees the step
+	}
 	t.markLastResponses()
 	t.recordPendingRequests(invariant)
 	t.add(page.Event{Mark: page.Broken, Text: happened})

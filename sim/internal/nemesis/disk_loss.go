@@ -1,6 +1,7 @@
 package nemesis
 
 import (
+	"fmt"
 	"time"
 
 	"barnabas/sim/internal/budget"
@@ -82,6 +83,7 @@ func (n *Nemesis) ReplaceDisk(b *machine.Broker) {
 	b.Disk.Restore(simdisk.Snapshot{})
 	b.FailedStarts = 0
 	n.Probe("disk-replaced")
+	n.TraceFault(fmt.Sprintf("disk %d", b.ID), "is empty now")
 	n.Tracef("broker %d has an empty disk", b.ID)
 }
 

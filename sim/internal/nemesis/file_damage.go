@@ -110,6 +110,7 @@ func (f *FileDamage) damageRandomFile(n *Nemesis, b *machine.Broker, choose func
 	}
 	target.record(n)
 	if damage != nil {
+		n.TraceFault(f.ofDisk("has damage (%s) in offsets %d to %d of %s", f.Damage, damage.From, damage.To-1, damage.Name))
 		n.checks.Repair.Track(damage)
 	}
 	if risksDirectory {
