@@ -42,11 +42,13 @@ func openIdentity(t *task.Task, e env.Env, o Options) (id Identity, version int,
 		id, err := newIdentity(t, e, o)
 		return id, exclusiveVersion, true, err
 	}
-	if err != nil {
+	if err == nil {
+		id, version, err = parseIdentity(p)
+	} else if !errors.Is(err, env.ErrIO) {
 		return Identity{}, 0, false, err
 	}
-	id, version, err = parseIdentity(p)
 	switch {
+	case errors.Is(err, env.ErrIO): // it names the file
 	case err != nil:
 		err = fmt.Errorf("%s: %w", name, err)
 	case id.NodeID != o.NodeID:

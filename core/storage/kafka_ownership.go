@@ -35,7 +35,7 @@ func (d *Directory) readOwnership(t *task.Task, version int) (ownership, error) 
 	}
 	if errors.Is(err, env.ErrIO) {
 		err = fmt.Errorf("%w: this file records whether Apache Kafka has used the directory since, and so whether the journal or Kafka's files hold "+
-			"the current records. Nothing was changed; restore the directory from a backup, or let this broker replicate from other brokers", err)
+			"the current records. Nothing was changed; %s", err, journal.RestoreAdvice)
 	}
 	if err != nil {
 		return n, err
