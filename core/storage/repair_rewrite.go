@@ -17,8 +17,8 @@ import (
 // If the donors' batches do not fit into a hole, new segments are written and swapped in as by
 // compaction. There are two cases:
 //
-//   - The hole begins below the log start offset. Its segment is rewritten, from local batches
-//     where they are intact.
+//   - The hole begins below the log start offset, or shares an unreadable block with another
+//     batch. Its segment is rewritten, from local batches where they are intact.
 //   - The logs are compacted differently. All segments are rewritten, from one replica as far as
 //     possible (repair_sources.go).
 

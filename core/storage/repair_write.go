@@ -98,8 +98,9 @@ func (r *repair) write(t *task.Task, s *logSegment, h hole, p *patch) error {
 	return nil
 }
 
-// readEdge reads a block that a patch may cover only in part. An unreadable block is an error if it
-// holds the only local copy of bytes outside the hole.
+// readEdge reads a block that a patch may cover only in part. If an unreadable block has bytes outside
+// the hole, the result is errOtherLayout, so that the segment is rewritten. A batch that has only zeros in
+// that block passes its checksum, and never becomes part of the hole.
 func (r *repair) readEdge(t *task.Task, file env.File, s *logSegment, h hole, edge blockWrite) error {
 	l := r.log
 	_, err := file.ReadCached(edge.blocks, edge.position).Wait(t)
@@ -109,10 +110,13 @@ func (r *repair) readEdge(t *task.Task, file env.File, s *logSegment, h hole, ed
 	last, at := l.positionOf(l.writeback.fileEnd)
 	hasCopy := last == s && len(l.lastBlock.written) > 0 && int64(at)-int64(len(l.lastBlock.written)) == edge.position
 	isInHole := edge.position >= int64(h.from) && min(edge.end(), int64(l.writeback.fileBytes(s))) <= int64(h.to)
-	if err != nil {
-		if !errors.Is(err, env.ErrIO) || !hasCopy && !isInHole {
-			return fmt.Errorf("%s, position %d: %w", l.dir.segmentPath(s), edge.position, err)
-		}
+	switch {
+	case err == nil:
+	case !errors.Is(err, env.ErrIO):
+		return fmt.Errorf("%s, position %d: %w", l.dir.segmentPath(s), edge.position, err)
+	case !hasCopy && !isInHole:
+		return errOtherLayout
+	default:
 		clear(edge.blocks)
 	}
 	if hasCopy { // the file's version may be torn
