@@ -258,7 +258,8 @@ func (m *Machine) read(f *inode, p []byte, offset int64) (int64, error) {
 
 // unreadable reports whether the device cannot read the block and the page cache has no copy.
 func (f *inode) unreadable(block int64) bool {
-	return f.corruption.Len() > 0 && f.corruption.At(int(block)).unreadable && f.isClean(int(block))
+	isInFile := block*env.BlockBytes < f.size // a truncation frees the block
+	return isInFile && f.corruption.Len() > 0 && f.corruption.At(int(block)).unreadable && f.isClean(int(block))
 }
 
 // isClean reports whether reads of a block return its durable contents.
