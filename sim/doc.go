@@ -65,7 +65,8 @@
 // reads, bootstraps and tiering itself. An independent parser checks every uploaded object.
 //
 // Brokers also restart at other inter-broker addresses, and clients disconnect in the middle of
-// responses. Any fault can wait for a state (plan.ISRChangePending lists them). This plan line
+// responses. Any fault can wait for a state (plan.ISRChangePending lists them), a coverage probe of
+// core or a log event, and the fault release makes clients' requests wait for one. This plan line
 // isolates the first broker that reaches one: "fault 1 at 5s when voter-change-uncommitted split
 // brokers for 4s ways 0".
 //
@@ -101,15 +102,16 @@
 // # Damaged replicas
 //
 // In a cluster, the fault damage-replica picks a file from the listing of any node's data
-// directory. It flips a bit, truncates or removes the file, or removes the partition's directory,
+// directory. It flips a bit, makes a block unreadable, moves a block as a misdirected write would,
+// truncates or removes the file, or removes the partition's directory,
 // while the process runs or after it is stopped or killed. Each kind of file has a coverage probe,
 // damaged-KIND. The fault budget (rule O3) keeps one intact copy of everything, so a file is
 // damaged under these conditions:
 //
 //   - Indexes, partition.metadata, Kafka's other files of a partition, quarantine-*: always.
 //   - Segments of topics and coordinator logs: if another ISR member has the batches. Several
-//     replicas can be damaged at once. Uncommitted batches, unsynced large appends and the
-//     administrator's topics are spared.
+//     replicas can be damaged at once. Uncommitted batches need min.insync.replicas of 2 or more
+//     instead. Unsynced large appends and the administrator's topics are spared.
 //   - Segments and snapshots of the metadata log: if the other voters are intact, form a majority,
 //     and do not change in this run.
 //   - The journal, its checkpoints, meta.properties and the other files in the root; an active
@@ -143,6 +145,7 @@
 //   - Brokers crash, stop, pause or are partitioned while a disk loss is undetected: every
 //     committed record. If no ISR or ELR member remains, the operator elects uncleanly once all
 //     replicas are back.
+//   - The same before a restored or damaged directory is verified: every committed record.
 //   - replicated with disk errors and full disks: in a cluster, every record; on one broker, a
 //     failed sync releases the unsynced ones.
 //   - replicated with share groups or the compacted topic: their usual guarantees.

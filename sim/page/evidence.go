@@ -57,7 +57,11 @@ func (p *Page) MarkMentionedEvidence() {
 	if r.offset >= 0 && slices.Contains(lossInvariants, p.Invariant) {
 		p.traceCopies(on)
 	}
-	p.markLastEvents(func(e *Event) bool { return slices.Contains(named, e.Who) || slices.Contains(named, e.Whom) })
+	isNamed := func(e *Event) bool { return slices.Contains(named, e.Who) || slices.Contains(named, e.Whom) }
+	if containsName(p.Happened, "journal") {
+		p.markLastEvents(func(e *Event) bool { return isNamed(e) && strings.Contains(e.Text, "journal-") })
+	}
+	p.markLastEvents(isNamed)
 	p.markLastEvents(func(*Event) bool { return true })
 }
 

@@ -216,9 +216,6 @@ func isCommit(o simdisk.Progress) bool {
 func (t *Recorder) recordPendingCommits() {
 	for _, o := range t.pendingCommits {
 		b := o.broker
-		if len(b.unjournaled) == 0 {
-			continue
-		}
 		b.journalWrites[o.Number], b.unjournaled = b.unjournaled, nil
 		t.add(page.Event{
 			Who: b.name, Whom: b.diskName, Mark: page.Written, Of: b.journalWrites[o.Number],

@@ -50,6 +50,8 @@ func (u *Budget) lacksKeeper(e Effect) bool {
 		d.Keeper = u.findMetadataKeeper(d)
 	case d.CommittedTo < d.To && !u.commitsOnlyWithCopy(d):
 	case u.HasDamage(func(other *obligation.Damage) bool { return u.Keeps(d.Broker, other) && other.Overlaps(d) }):
+	case d.CommittedTo == d.From: // all other replicas are keepers, though none need have the batches
+		d.Keeper = u.Broker(metadata.Except(u.Partition(d.Key).Replicas, []int32{d.Broker.ID})[0])
 	default:
 		d.Keeper = u.findKeeper(d, nil)
 	}
@@ -105,7 +107,7 @@ func (u *Budget) mayKeep(b *view.Broker, d *obligation.Damage, p *metadata.Parti
 	case u.mayBeRemovedUntil[namedReplica{d.Name, b.ID}] > u.Now():
 	case u.HasDamage(func(other *obligation.Damage) bool { return other.Broker == b && other.Overlaps(d) }):
 	default:
-		return r.Log.LocalStart() <= d.From && (d.CommittedTo == d.From || d.CommittedTo <= r.Log.DurableEnd())
+		return r.Log.LocalStart() <= d.From && d.CommittedTo <= r.Log.DurableEnd()
 	}
 	return false
 }
