@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"barnabas/sim"
+	"barnabas/sim/internal/rng"
 	"barnabas/sim/plan"
 )
 
@@ -33,6 +34,8 @@ type Spec struct {
 	Variant   string         `json:"variant,omitempty"`
 	// Program is the name of a program with its own extensions, or "" for "barnabas sim".
 	Program string `json:"program,omitempty"`
+	// MostlyShort gives three of four seeds a quarter of Virtual. Short runs reach nearly as many states.
+	MostlyShort bool `json:"mostly_short,omitempty"`
 }
 
 // Build identifies a binary. A seed means something else in any other build.
@@ -79,9 +82,19 @@ func shortHash(text string) string {
 	return fmt.Sprintf("%x", sum[:6])
 }
 
+// ofSeed returns the spec with the fixed virtual time of one seed.
+func (s *Spec) ofSeed(seed uint64) *Spec {
+	one := *s
+	one.MostlyShort = false
+	if s.MostlyShort && !rng.ForSeed(seed).OneIn(4, rng.StreamRunLength) {
+		one.Virtual /= 4
+	}
+	return &one
+}
+
 func (s *Spec) options(seed uint64) sim.Options {
 	return sim.Options{
-		Seed: seed, Virtual: s.Virtual, Profile: s.Profile, Scenario: s.Scenario, Brokers: s.Brokers, Clients: s.Clients,
+		Seed: seed, Virtual: s.ofSeed(seed).Virtual, Profile: s.Profile, Scenario: s.Scenario, Brokers: s.Brokers, Clients: s.Clients,
 		Set: s.Set, Variant: s.Variant, Measure: s.Variant != "",
 	}
 }
@@ -89,6 +102,9 @@ func (s *Spec) options(seed uint64) sim.Options {
 // runFlags returns the flags that the spec shares with "sim run", or "" for each that is not set.
 func (s *Spec) runFlags() []string {
 	minutes := strconv.FormatFloat(float64(s.Virtual.Microseconds())/60e6, 'f', -1, 64)
+	if s.MostlyShort {
+		minutes = ""
+	}
 	var overrides []string
 	for _, config := range s.Set {
 		overrides = append(overrides, "--set "+shellQuote(config.Name+"="+config.Value))
@@ -139,7 +155,7 @@ func joinFlags(flags []string) (line string) {
 
 // seedCommand returns the command line that runs one seed again.
 func (s *Spec) seedCommand(seed uint64) string {
-	return fmt.Sprintf("%s --seed %d %s", s.command("run"), seed, joinFlags(s.runFlags()))
+	return fmt.Sprintf("%s --seed %d %s", s.command("run"), seed, joinFlags(s.ofSeed(seed).runFlags()))
 }
 
 // command returns the full name of a command of the campaign's program.

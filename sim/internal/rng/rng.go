@@ -93,6 +93,7 @@ const (
 	StreamCompound               = env.StreamSimulator + 577
 	StreamTiering                = env.StreamSimulator + 601
 	StreamOperator               = env.StreamSimulator + 620
+	StreamRunLength              = env.StreamSimulator + 640
 )
 
 // Streams for running a plan.

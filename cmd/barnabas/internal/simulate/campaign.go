@@ -20,6 +20,8 @@ results in DIR. The same command resumes, also after kill -9. --for counts the t
 invocations together: raise it to continue a campaign that has used its time. The binary and the
 flags from --seeds to --mutant cannot change.
 
+Without --minutes, three of four seeds of the default profile run for only 15 virtual seconds.
+
 A seed's finding is its first violation, or the crash, timeout or memory overrun of its worker.
 Failures with the same guarantee and cause are one finding, with a variant for each signature.
 DIR/findings has a plan, a failure page and a Go test for each variant.
@@ -105,6 +107,7 @@ func (f *campaignFlags) config(p *runner, flags *pflag.FlagSet) (*engine.Config,
 		Spec: engine.Spec{
 			FirstSeed: b.firstSeed, Seeds: f.run.seeds, Virtual: b.virtual, Profile: b.profile, Scenario: b.scenario,
 			Brokers: b.brokers, Clients: b.clients, Mutant: b.mutant.Name, Set: b.overrides, Variant: b.variant, Program: p.program,
+			MostlyShort: !flags.Changed("minutes") && b.profile == defaultProfile && b.variant == "" && p.program == "",
 		},
 	}
 	if p.program != "" {
