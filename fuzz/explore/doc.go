@@ -22,6 +22,26 @@
 // of four conditions of rule S27 is removed in turn; ranking by the last record's epoch fails with
 // two records and two elections.
 //
+// # Repair and removal
+//
+// TestRemovalInvariants adds corruption, repair, log start offsets, unclean elections and a rebuilt
+// quorum to those coarser steps. It checks five invariants:
+//
+//   - Log matching: an offset and a leader epoch identify a record.
+//   - Candidate completeness: each member has every committed record that was not deleted, if only
+//     as a corrupt range.
+//   - Producer state: no member remembers a deleted record that was never committed.
+//   - Final deletion: each member has every confirmed log start offset.
+//   - Last copy: no broker removes the last intact copy of a committed record that was not deleted.
+//
+// The large bounds have up to three records and two elections, and give under three million states.
+// TestRemovalNeedsItsRules removes eight rules in turn. TestRemovalLimits has the counterexamples
+// that need no broken rule, and that the other tests exclude. The model has no compaction, no
+// min.insync.replicas, and no leader epoch without records in a log. Like the broker, it calls
+// controller.BestLog and metadata.SkipLostEpochs.
+//
+// # Limits
+//
 // States are compared by 64-bit hashes, and the exploration offers changes of one replica at a
 // time.
 package explore

@@ -228,13 +228,27 @@ func TestReplicationRanking(t *testing.T) {
 }
 
 func TestReplicationRankingNeedsItsConditions(t *testing.T) {
-	if os.Getenv("TEST_FULL") != "1" {
-		t.Skip("runs only with TEST_FULL=1")
-	}
-	for flaw := ranksByLastRecord; flaw <= truncationForgetsEpoch; flaw++ {
-		r := walkRanking(rankingBounds{records: 3, elections: 3}, flaw)
-		if t.Logf("flaw %d: %v", flaw, r); r.Err == nil {
-			t.Errorf("flaw %d: got no counterexample", flaw)
-		}
+	for _, test := range []struct {
+		name string
+		flaw rankingFlaw
+	}{
+		{"rank-by-last-record", ranksByLastRecord},
+		{"count-before-epoch-is-stored", countsBeforeEpochIsStored},
+		{"store-before-epoch-start", storesBeforeEpochStart},
+		{"truncation-forgets-epoch", truncationForgetsEpoch},
+	} {
+		t.Run(test.name, func(t *testing.T) {
+			left := rankingBounds{records: 3, elections: 3}
+			if test.flaw == ranksByLastRecord {
+				left = rankingBounds{records: 2, elections: 2}
+			} else if os.Getenv("TEST_FULL") != "1" {
+				t.Skip("runs only with TEST_FULL=1")
+			}
+			r := walkRanking(left, test.flaw)
+			t.Log(r)
+			if r.Err == nil {
+				t.Error("got no counterexample")
+			}
+		})
 	}
 }
