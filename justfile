@@ -165,6 +165,10 @@ perf-shrink BUDGET='5m':
 mutants:
     .ci/nightly plans mutants mutant-search generator
 
+# Plant one bug, and print the violations that its plans report (docs/DESIGN.md has examples).
+mutant NAME:
+    go run -tags mutants ./cmd/barnabas/ci/mutants -show {{quote(NAME)}}
+
 # Check that plans meet their expectations in 8 of 10 seeds (ARGS: -help, or names of plans or mutants).
 mutant-plans *ARGS='':
     go run -tags mutants ./cmd/barnabas/ci/mutants -seeds 10 -at-least 8 {{ARGS}}
@@ -226,7 +230,11 @@ perf-broker DIR='':
 explore STATES='3000000':
     go test ./core/storage ./core/storage/journal -run '^TestEveryCrashOfASmallWorldRecovers' -count=1 -v -timeout 30m -explore.seeds 5
     go test ./core/raft ./core/controller -run '^TestSmall(Worlds|Partitions)$' -count=1 -v -timeout 2h -explore.most {{STATES}}
-    go test ./fuzz/explore -run '^TestReplication(Invariants|Ranking)$' -count=1 -v -timeout 1h -explore.large
+    go test ./fuzz/explore -run '^Test(Replication|Removal)(Invariants|Ranking)$' -count=1 -v -timeout 1h -explore.large
+
+# Print the shortest trace that violates an invariant of a model (docs/DESIGN.md has the names).
+counterexample NAME:
+    TEST_FULL=1 go test ./fuzz/explore -v -run '^Test(RemovalNeedsItsRules|RemovalLimits|ReplicationRankingNeedsItsConditions)$/^'{{quote(NAME)}}'$'
 
 # Run all cases of the tests of package storage, of which go test runs a sample.
 storage-tests:

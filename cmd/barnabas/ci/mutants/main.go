@@ -38,6 +38,7 @@ func main() {
 	flag.BoolVar(&s.record, "record", false, "record the seeds that searches find")
 	search := flag.String("search", "", "search for the targets that are `planned or unplanned`, instead of running plans")
 	measuresTickets := flag.Bool("tickets", false, "measure the mutants of "+ticketsPagePath+", and write that page")
+	shown := flag.String("show", "", "print the violations by which plans detect this `mutant`")
 	flag.Usage = func() {
 		fmt.Fprintln(os.Stderr, "usage: mutants [flags] [PLAN or MUTANT...]")
 		flag.PrintDefaults()
@@ -50,6 +51,8 @@ func main() {
 	debug.SetGCPercent(400) // a simulation has a small live heap
 	var err error
 	switch {
+	case *shown != "":
+		err = s.showMutant(*shown)
 	case *measuresTickets:
 		err = s.updateTickets(flag.Args())
 	case *search == "planned" || *search == "unplanned":

@@ -55,13 +55,18 @@ func (s *suite) checkPlan(f *planFile) {
 	for _, t := range f.targets {
 		s.requireHits(f, "detect "+t.String(), func(seed uint64) bool {
 			runUnmutated(seed)
-			s.enable(t.mutant.ID)
-			defer s.enable(mutant.None)
-			r := s.runPlan(f.withSeed(seed), sim.Options{OnlyInvariant: t.invariant})
-			_, isDetected := t.detection(&r)
+			_, isDetected := s.detect(f, t, seed)
 			return isDetected
 		})
 	}
+}
+
+// detect runs a plan with the target's mutant, and returns the violation that detects it.
+func (s *suite) detect(f *planFile, t *target, seed uint64) (sim.Violation, bool) {
+	s.enable(t.mutant.ID)
+	defer s.enable(mutant.None)
+	r := s.runPlan(f.withSeed(seed), sim.Options{OnlyInvariant: t.invariant})
+	return t.detection(&r)
 }
 
 // requireHits records a failure unless enough of the plan's seeds meet an expectation.

@@ -170,3 +170,17 @@ func TestPlansOfTheRepositoryLoad(t *testing.T) {
 		t.Errorf("got %d plans and %v", len(files), err)
 	}
 }
+
+func TestShowMutant(t *testing.T) {
+	f := newFakeSimulator(t)
+	var out strings.Builder
+	s := f.suite()
+	s.out = &out
+	requireError(t, s.showMutant(testMutant), "")
+	if want := "test.plan\n  AckedOnDisk"; !strings.Contains(out.String(), want) {
+		t.Errorf("got %q, want %q", out.String(), want)
+	}
+	requireError(t, s.showMutant("ack-before-sync"), "no plan detects")
+	f.violated = onlySeed(15, "AckedOnDisk")
+	requireError(t, s.showMutant(testMutant), "got 0 of 5")
+}
