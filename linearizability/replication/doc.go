@@ -1,6 +1,6 @@
 // Package replication is an executable specification of partition replication: leader epochs, the
 // ISR, eligible leader replicas (ELR), the high watermark and truncation. It imports nothing from
-// the broker. docs/REPLICATION.md introduces the protocol and its terms.
+// the broker. docs/REPLICATION.md introduces the protocol, and docs/DESIGN.md argues its safety.
 //
 // Model is the state of one partition, and its methods are the steps. Each step is guarded by rules
 // (see Rule). The same steps serve two checks: Check replays recorded events on them, and the tests
@@ -55,43 +55,6 @@
 //
 // The model does not rank logs: ElectComplete requires the winner to have every committed record if
 // an intact member took part. If only one member took part, the absent members count too.
-//
-// # Why the invariants hold
-//
-// Log matching. Logs that have the same leader epoch at an offset are equal up to it. One process
-// leads in each epoch, and only appends. Followers extend only prefixes of its log. A leader that
-// restarts may have lost records that followers have, so it must not continue in its epoch.
-//
-// Quorum superset. The current leader waits for every replica in the controller's ISR. Within a
-// leader epoch the ISR grows only by a proposal, and a proposal applies only to the version that it
-// names. The leader counts the proposed replica from before it asks until it learns what replaced
-// that version. It uses a smaller ISR only once that is committed.
-//
-// Candidate completeness. Every verified member has every committed record durably. By induction
-// over the steps:
-//
-//   - The current leader commits. It waits for the whole ISR, and the ELR is empty whenever the ISR
-//     can commit.
-//   - A deposed leader commits. It waits for every member of the last version of its epoch,
-//     including its successor. The successor acknowledged the records before it began to lead, so
-//     it has them, and so does every replica that joins later.
-//   - A replica joins. Its log reaches the start of the leader's epoch, which covers what earlier
-//     leaders committed, and the HW, which covers the rest. The HW alone would not do, since a new
-//     leader's may be stale. Broker epochs ensure that the acknowledgement did not come from an
-//     earlier process with another disk.
-//   - A replica moves to the ELR. Nothing is committed without it until the ELR is cleared.
-//   - A follower truncates. Its leader has the committed records, and it keeps what its leader has.
-//   - A replica loses records. It is no longer a verified member when its process starts.
-//   - Logs are compared. A leader commits only once its whole ISR has stored its epoch. So if
-//     records were last committed in epoch e, an intact member has a caught-up epoch of at least e.
-//     A log with a later epoch than e reached the start of a leader that had those records. A log
-//     of epoch e that is as long as the member's has copied them from that epoch's leader. Two
-//     members therefore suffice if at most one has lost records. The epoch of the last record would
-//     not do, since a leader commits earlier records without writing in its own epoch.
-//
-// Leader completeness follows, since a leader is a verified member. So do consistent reads (what
-// any replica has below its HW is a prefix of one committed log) and durability (no step of the
-// protocol removes the last copy).
 //
 // # Checks of a history
 //
