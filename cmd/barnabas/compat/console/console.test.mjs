@@ -336,7 +336,7 @@ test("the demo shows a lost quorum as an outage, repairs a flipped bit, and clea
   await button(page, "Kill broker 3").click();
   await shows(page.locator(".outage"), "The controller quorum is lost: 2 of 3 voters unresponsive");
   await shows(page.locator(".outage"), /stale. It was last current at [\d:]+, \d+ s ago/);
-  await Promise.all([stat("Offline", "[1-7]"), stat("Controller", "none"), shows(region(page, "Broker 3"), "Leads 0 · in sync 0 of 7")]);
+  await Promise.all([stat("Offline", "[1-9]\\d?"), stat("Controller", "none"), shows(region(page, "Broker 3"), "Leads 0 · in sync 0 of 13")]);
   await screenshot(page, "outage");
   await button(page, "Restart broker 2").click();
   await button(page, "Restart broker 3").click();

@@ -16,6 +16,7 @@ import (
 	"barnabas/cmd/barnabas/internal/console"
 	"barnabas/cmd/barnabas/internal/start"
 	"barnabas/core/config"
+	"barnabas/net/registry"
 )
 
 const help = `Starts three throwaway brokers on free ports, a producer, a consumer group and the web console, and
@@ -23,7 +24,8 @@ prints the console's URL. There you can kill a broker or flip a bit on its disk,
 failover or the repair. barnabas fault works too.
 
 The producer sends orders with acks=all. A verifier keeps reading the last 30,000 of them back, and
-counts an acknowledged record as lost if it is missing or changed. Ctrl-C removes all data.
+counts an acknowledged record as lost if it is missing or changed. A second producer sends Avro
+payments in transactions, and aborts every third transaction. Ctrl-C removes all data.
 
 Exit codes: 0 after SIGINT or SIGTERM, 1 could not start or failed, 2 usage error, 6 a record was
 lost.
@@ -83,9 +85,18 @@ func run(p *cli.Program, rt *start.Runtime, listen string, isVerbose bool) (coun
 	if err != nil {
 		return counts, err
 	}
+	schemaRegistry, err := registry.Start(registry.Options{Brokers: addresses, Dial: flags.DialContext})
+	if err != nil {
+		return counts, err
+	}
+	defer schemaRegistry.Close()
+	schemas, err := flags.OpenEmbeddedSchemaRegistry(schemaRegistry)
+	if err != nil {
+		return counts, err
+	}
 	ctx, cancel := context.WithCancel(context.Background())
 	defer cancel()
-	traffic, err := startTraffic(ctx, flags, d.ledger)
+	traffic, err := startTraffic(ctx, flags, schemas, d.ledger)
 	if err != nil {
 		return counts, err
 	}
@@ -95,7 +106,8 @@ func run(p *cli.Program, rt *start.Runtime, listen string, isVerbose bool) (coun
 		counts = d.Counts()
 	}()
 	page, err := console.Start(console.Options{
-		Cluster: flags, Listen: listen, Token: p.Getenv(console.TokenEnv), AllowsWrites: true, Faults: d.faults.Load(), Demo: d,
+		Cluster: flags, Listen: listen, Token: p.Getenv(console.TokenEnv), AllowsWrites: true,
+		Faults: d.faults.Load(), Registry: schemas, Demo: d,
 	})
 	if err != nil {
 		return counts, err

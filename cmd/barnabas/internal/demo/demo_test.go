@@ -27,6 +27,19 @@ type visitor struct {
 	page, token string
 }
 
+type topicCounts struct {
+	Partitions, Offline int
+	UnderReplicated     int `json:"under_replicated"`
+}
+
+// total sums the counts of all topics.
+func (r reply) total() (sum topicCounts) {
+	for _, t := range r.Data.Topics {
+		sum = topicCounts{sum.Partitions + t.Partitions, sum.Offline + t.Offline, sum.UnderReplicated + t.UnderReplicated}
+	}
+	return sum
+}
+
 type reply struct {
 	Error  string
 	Outage *struct {
@@ -39,12 +52,15 @@ type reply struct {
 			Leaders int
 			InSync  int `json:"in_sync"`
 		}
-		Topics []struct {
-			Partitions, Offline int
-			UnderReplicated     int `json:"under_replicated"`
-		}
+		Topics  []topicCounts
 		Events  []struct{ Text string }
 		Changes json.RawMessage
+
+		Transactions []struct {
+			ID      string
+			Started int64
+		}
+		Records json.RawMessage
 	}
 }
 
@@ -107,6 +123,7 @@ func (v visitor) inject(broker int, action string) {
 }
 
 func TestDemo(t *testing.T) {
+	const internalTopics = 4 // of groups, transactions and the registry, with one partition each
 	home := t.TempDir()
 	t.Setenv("TMPDIR", home)
 	h, stopped, code := clitest.New(Command(start.NewRuntime())), make(chan struct{}), 0
@@ -123,15 +140,19 @@ func TestDemo(t *testing.T) {
 	v.must(err)
 	awaitHealth := func() {
 		t.Helper()
-		before := v.call("cluster", "").Data.Demo
+		before, since := v.call("cluster", "").Data.Demo, time.Now()
 		r := v.await("the verification of all orders", "cluster", func(r reply) bool {
 			counts := r.Data.Demo
 			return r.Outage == nil && min(counts.Consumed, counts.Verified) > max(before.Acknowledged+before.Waiting, initialOrders) &&
-				len(r.Data.Topics) == 2 && r.Data.Topics[1].Offline+r.Data.Topics[1].UnderReplicated == 0
+				r.total() == topicCounts{Partitions: partitions + brokers + internalTopics}
 		})
 		if r.Data.Demo.Lost != 0 {
 			t.Fatalf("got %+v, want nothing lost", r.Data.Demo)
 		}
+		v.await("a new transaction", "transactions", func(r reply) bool {
+			open := r.Data.Transactions
+			return len(open) == 1 && open[0].ID == "cashier" && open[0].Started >= since.UnixMilli()
+		})
 	}
 	awaitHealth()
 
@@ -150,8 +171,8 @@ func TestDemo(t *testing.T) {
 			t.Errorf("the metadata is from %v, want about %v", time.UnixMilli(r.Outage.Since), began)
 		}
 		b, topics := r.Data.Brokers, r.Data.Topics
-		offline := topics[0].Offline + topics[1].Offline
-		if b[1].Leaders+b[1].InSync+b[2].Leaders+b[2].InSync != 0 || offline == 0 || offline != partitions+1-b[0].Leaders {
+		offline := r.total().Offline
+		if b[1].Leaders+b[1].InSync+b[2].Leaders+b[2].InSync != 0 || offline == 0 || offline != r.total().Partitions-b[0].Leaders {
 			t.Errorf("got brokers %+v and topics %+v, want all partitions offline that broker 1 does not lead", b, topics)
 		}
 	}
@@ -160,9 +181,13 @@ func TestDemo(t *testing.T) {
 	v.awaitEvent("quorum is restored")
 	v.awaitEvent("Broker 2 found corruption in orders-[0-5], offsets [0-9]+ to")
 	v.awaitEvent("Broker 2 repaired orders-[0-5] with [1-9][0-9]* bytes")
-	v.await("the fencing of broker 3", "cluster", func(r reply) bool { return r.Data.Topics[1].Offline == 0 })
+	v.await("the fencing of broker 3", "cluster", func(r reply) bool { return r.total().Offline == 0 })
 	v.inject(3, "restart")
 	awaitHealth()
+
+	v.await("a decoded payment", "records?name=payments", func(r reply) bool {
+		return strings.Contains(string(r.Data.Records), "amount")
+	})
 
 	review := v.call("elections", "{}")
 	if r := v.call("cluster", ""); review.Error != "" || r.Data.Brokers[2].Leaders != 0 {

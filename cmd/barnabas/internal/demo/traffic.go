@@ -13,6 +13,7 @@ import (
 
 	"barnabas/cmd/barnabas/internal/batches"
 	"barnabas/cmd/barnabas/internal/client"
+	"barnabas/net/registry/serde"
 )
 
 const (
@@ -50,7 +51,7 @@ func parseOrder(key, value []byte) (number int64, isIntact bool) {
 }
 
 // createTopic runs when all brokers are ready, so that each of them leads some partitions.
-func createTopic(ctx context.Context, cluster *client.ClusterFlags) error {
+func createTopic(ctx context.Context, cluster *client.ClusterFlags, topic string, partitions int32) error {
 	admin, err := cluster.NewClient()
 	if err != nil {
 		return err
@@ -63,9 +64,27 @@ func createTopic(ctx context.Context, cluster *client.ClusterFlags) error {
 	return nil
 }
 
-// startTraffic runs the producer, the group and the verifier until ctx is canceled.
-func startTraffic(ctx context.Context, cluster *client.ClusterFlags, l *ledger) (*sync.WaitGroup, error) {
-	if err := createTopic(ctx, cluster); err != nil {
+// connect returns a client that retries through faults, and is closed when ctx is canceled.
+func connect(ctx context.Context, cluster *client.ClusterFlags, id string, options ...kgo.Opt) (*kgo.Client, error) {
+	connection, err := cluster.NewClient(append(slices.Clip(options), kgo.ClientID(id), kgo.WithContext(ctx),
+		kgo.RequestTimeoutOverhead(requestTimeout), kgo.MetadataMaxAge(requestTimeout), kgo.DisableClientMetrics(),
+		kgo.UnknownTopicRetries(-1), kgo.RetryBackoffFn(func(int) time.Duration { return tick }))...)
+	if err == nil {
+		context.AfterFunc(ctx, connection.Close) // leaving the group may wait for a dead broker
+	}
+	return connection, err
+}
+
+// startTraffic runs the producers, the group and the verifier until ctx is canceled.
+func startTraffic(ctx context.Context, cluster *client.ClusterFlags, schemas *serde.Client, l *ledger) (*sync.WaitGroup, error) {
+	if err := createTopic(ctx, cluster, topic, partitions); err != nil {
+		return nil, err
+	}
+	if err := createTopic(ctx, cluster, paymentsTopic, brokers); err != nil {
+		return nil, err
+	}
+	cashier, err := newCashier(ctx, cluster, schemas)
+	if err != nil {
 		return nil, err
 	}
 	consumer := []kgo.Opt{
@@ -85,15 +104,13 @@ func startTraffic(ctx context.Context, cluster *client.ClusterFlags, l *ledger) 
 		{"billing-2", consume, consumer},
 		{"verifier", verify, nil},
 	} {
-		connection, err := cluster.NewClient(append(slices.Clip(c.options), kgo.ClientID(c.id), kgo.WithContext(ctx),
-			kgo.RequestTimeoutOverhead(requestTimeout), kgo.MetadataMaxAge(requestTimeout), kgo.DisableClientMetrics(),
-			kgo.UnknownTopicRetries(-1), kgo.RetryBackoffFn(func(int) time.Duration { return tick }))...)
+		connection, err := connect(ctx, cluster, c.id, c.options...)
 		if err != nil {
 			return nil, err
 		}
-		context.AfterFunc(ctx, connection.Close) // leaving the group may wait for a dead broker
 		running.Go(func() { c.run(ctx, connection, l) })
 	}
+	running.Go(func() { cashier.run(ctx) })
 	return &running, nil
 }
 
