@@ -66,8 +66,9 @@ func (c *console) loadTopic(name string, previous *topicDetail) (*topicDetail, t
 	d := &topicDetail{id: x.id, positions: make(map[replicaID]int64), refresh: c.pace(len(x.partitions), topicPace)}
 	ids := x.partitionIDs()
 	starts := c.listOffsets(t, ids, logStart, &d.warnings)
-	stables := c.listOffsets(t, ids, lastStableOffset, &d.warnings) // first, so that it is not above the end
 	d.ends = counters{values: c.listOffsets(t, ids, highWatermark, &d.warnings), at: time.Now()}
+	// The last stable offsets are read second, so that only an open transaction keeps one below its end.
+	stables := c.listOffsets(t, ids, lastStableOffset, &d.warnings)
 	d.sizes = counters{values: make(offsets), at: d.ends.at}
 	sizes, tiered := make(map[replicaID]int64), make(map[partitionID]*tieredView)
 	c.describeLogDirs(t, x, &d.warnings, func(broker int32, id partitionID, r *logDirReplica) {
@@ -82,6 +83,7 @@ func (c *console) loadTopic(name string, previous *topicDetail) (*topicDetail, t
 			Partition: id.index, Leader: p.Leader, LeaderEpoch: p.LeaderEpoch, Start: starts.get(id),
 			End: d.ends.values.get(id), LastStable: stables.get(id), Bytes: d.sizes.values.get(id), Tiered: tiered[id],
 		}
+		row.LastStable = min(row.LastStable, row.End)
 		for _, b := range p.Replicas {
 			r := replicaView{Broker: b, IsInSync: slices.Contains(p.ISR, b), IsDown: t.broker(b).Error != ""}
 			if size, found := sizes[replicaID{id.index, b}]; found && !r.IsInSync {
