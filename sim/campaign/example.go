@@ -176,7 +176,7 @@ func (b *exampleBuilder) replay() error {
 	if b.Replayed || !b.Violation.isReplayable() {
 		return nil
 	}
-	out := b.run(request{Seed: b.Seed, Plan: b.plan.String(), PageCommand: b.spec.command("replay ") + planFile}, false)
+	out := b.run(request{Seed: b.Seed, Plan: b.plan.String(), PageCommand: b.spec.rerunCommand("replay ") + planFile}, false)
 	if out == nil {
 		return nil
 	}

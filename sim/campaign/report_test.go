@@ -59,3 +59,15 @@ func TestShellQuoteStaysOnOneLine(t *testing.T) {
 		}
 	}
 }
+
+func TestSeedCommandNamesABuildThatCanRunIt(t *testing.T) {
+	for want, s := range map[string]Spec{
+		"barnabas sim run ":           {},
+		"./barnabas-mutants sim run ": {Mutant: "ack-before-sync"},
+		"majority run ":               {Mutant: "ack-before-sync", Program: "majority"},
+	} {
+		if got := s.seedCommand(1); !strings.HasPrefix(got, want) {
+			t.Errorf("got %q, want the prefix %q", got, want)
+		}
+	}
+}

@@ -155,11 +155,19 @@ func joinFlags(flags []string) (line string) {
 
 // seedCommand returns the command line that runs one seed again.
 func (s *Spec) seedCommand(seed uint64) string {
-	return fmt.Sprintf("%s --seed %d %s", s.command("run"), seed, joinFlags(s.ofSeed(seed).runFlags()))
+	return fmt.Sprintf("%s --seed %d %s", s.rerunCommand("run"), seed, joinFlags(s.ofSeed(seed).runFlags()))
 }
 
 // command returns the full name of a command of the campaign's program.
 func (s *Spec) command(name string) string { return cmp.Or(s.Program, "barnabas sim") + " " + name }
+
+// rerunCommand is command for repeating a failure. A mutant needs the build that has mutants.
+func (s *Spec) rerunCommand(name string) string {
+	if s.Program == "" && s.Mutant != "" {
+		return "./barnabas-mutants sim " + name
+	}
+	return s.command(name)
+}
 
 // hasRegressionTests reports whether a plan alone makes a Go test. It does not if it needs a
 // program's extensions.
