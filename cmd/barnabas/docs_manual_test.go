@@ -42,7 +42,7 @@ var procedureTests = map[string]map[string]string{
 	"docs/UPGRADING.md": {
 		"While releases are mixed": "",
 
-		"Steps":     "TestUpgrade TestTieredReleasedSampleOpens",
+		"Steps":     "TestUpgrade TestTieredReleasedSampleOpens TestReleasedDirectoryKeepsSchemasAndSetAsideRecords",
 		"Roll back": "TestUpgrade TestRollBackOneBroker",
 	},
 	"docs/MIGRATION.md": {
