@@ -37,6 +37,9 @@ type Page struct {
 	Listings []Fact
 	// LeftOut is the number of events that were dropped during recording.
 	LeftOut int
+	// Cause is the likely cause and its usual fix. It comes first, followed by the Bars.
+	Cause string
+	Bars  []Bar
 
 	subject Subject       // what MarkMentionedEvidence chose the evidence for
 	horizon time.Duration // the latest time that Happened mentions, or 0

@@ -37,6 +37,7 @@ func (p *Page) Write(w io.Writer) error {
 		Title: cmp.Or(p.Heading, "Invariant violated: "+invariant.Preferred(p.Invariant)), Listings: p.Listings,
 		Promised: truncateText(p.guarantee()), Happened: truncateText(p.Happened), Command: p.Command, Facts: p.Facts,
 		Lanes: lanes, Width: len(lanes) + 1, Configs: p.Configs, Comparison: compare(p.Happened), Subject: truncateText(p.subject.String()),
+		Cause: truncateText(p.Cause), Bars: layOutBars(p.Bars),
 		Script: template.JS(filterScript), ScriptHash: filterScriptHash(),
 		HasEvidence: slices.ContainsFunc(p.Events, func(e Event) bool { return e.Proof && e.Mark != Broken && e.Mark != Fault }),
 	}
@@ -52,6 +53,8 @@ func (p *Page) Write(w io.Writer) error {
 type templateData struct {
 	Title, Promised, Happened, Command string
 	Facts, Configs, Listings           []Fact
+	Cause                              string
+	Bars                               []barRow
 	Comparison                         *comparison
 	Subject, Subjects                  string
 	HasEvidence                        bool
