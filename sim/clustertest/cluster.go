@@ -32,6 +32,7 @@ type Cluster struct {
 
 	logsBrokers bool   // the brokers' log lines go to the test's log
 	violation   string // the message of the first assertion that failed
+	cause       string // of that violation, if it is known
 
 	instances   []*Instance
 	testHost    *clientHost                // of the clients that use Dial

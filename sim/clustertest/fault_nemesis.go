@@ -38,7 +38,9 @@ type nemesis struct {
 	zombies  []*Process   // of the current round
 	sent     requestTimes // by the clients that use Dial
 
-	triggered map[strike]int
+	triggered  map[strike]int
+	unassigned []plannedFault // for AnyInstance, until one reaches their window
+	unmatched  []Fault        // the request faults that ended without an effect
 }
 
 // RandomFaults injects random, overlapping faults of the given kinds for the given duration. The
@@ -73,15 +75,27 @@ func (c *Cluster) Trouble(lasts time.Duration) {
 	c.runNemesis(lasts, func() []plannedFault { return c.planBrokerFaults(lasts, troubleRules) })
 }
 
-// InjectedFaults returns the faults that RandomFaults and Trouble have begun so far, in that order.
+// InjectedFaults returns the random or scheduled faults that have begun so far, in that order. It
+// omits request faults that have ended without matching a request.
 func (c *Cluster) InjectedFaults() (all []Fault) {
-	c.driver.do(func() { all = slices.Clone(c.nemesis.injected) })
+	isUnmatched := func(f Fault) bool { return slices.Contains(c.nemesis.unmatched, f) }
+	c.driver.do(func() { all = slices.DeleteFunc(slices.Clone(c.nemesis.injected), isUnmatched) })
 	return all
 }
 
 // runNemesis injects the faults of one round. They are planned in advance, so that they depend
 // neither on the brokers' behavior nor on when the round starts.
 func (c *Cluster) runNemesis(lasts time.Duration, plan func() []plannedFault) {
+	c.t.Helper()
+	c.beginRound(lasts, plan)
+	select {
+	case <-time.After(lasts):
+	case <-c.driver.done:
+	}
+	c.endRound()
+}
+
+func (c *Cluster) beginRound(lasts time.Duration, plan func() []plannedFault) {
 	c.t.Helper()
 	n := &c.nemesis
 	var err error
@@ -101,10 +115,12 @@ func (c *Cluster) runNemesis(lasts time.Duration, plan func() []plannedFault) {
 	if err != nil {
 		c.t.Fatalf("clustertest: %v", err)
 	}
-	select {
-	case <-time.After(lasts):
-	case <-c.driver.done:
-	}
+}
+
+// endRound returns when all faults are healed.
+func (c *Cluster) endRound() {
+	c.t.Helper()
+	n := &c.nemesis
 	c.await("the brokers did not recover", func() string {
 		for _, b := range c.brokers {
 			if b.hitByNemesis && b.process == nil {
@@ -170,7 +186,10 @@ func (c *Cluster) endAfter(f Fault, end func()) {
 	})
 }
 
-const cutOffClients = "CutOffClients"
+const (
+	cutOffClients     = "CutOffClients"
+	cutOffFromBrokers = "CutOffFromBrokers"
+)
 
 // brokerActions are the functions that begin and end each fault of a broker.
 var brokerActions = map[string]struct{ begin, end func(*Broker) }{
@@ -182,14 +201,17 @@ var brokerActions = map[string]struct{ begin, end func(*Broker) }{
 	"SlowDisk": {func(b *Broker) { b.slowDisk(50 * time.Millisecond) }, (*Broker).repairDisk},
 	"FillDisk": {func(b *Broker) { b.host.Disk.Fill(task.Never, 0) }, (*Broker).repairDisk},
 	"FailDisk": {(*Broker).failDisk, (*Broker).repairDisk},
+
+	cutOffFromBrokers: {func(b *Broker) { b.setPeersBlocked(true) }, func(b *Broker) { b.setPeersBlocked(false) }},
 }
 
 func (c *Cluster) beginBrokerFault(f Fault) {
 	switch f.Action {
-	case "Kill", "PowerCut", "Stop", "Pause":
+	case "Kill", "PowerCut", "Stop", "Pause", cutOffFromBrokers:
 		c.faultCounts[f.Action]++ // the others are counted when they affect something
 	}
 	b, action := c.brokers[f.Broker-1], brokerActions[f.Action]
+	c.history.brokerFaults = append(c.history.brokerFaults, faultStep{f, c.elapsed()})
 	action.begin(b)
 	c.endAfter(f, func() { action.end(b) })
 }
@@ -212,6 +234,7 @@ var instanceActions = map[string]struct {
 func (c *Cluster) beginInstanceFault(f Fault, i *Instance) {
 	action, p := instanceActions[f.Action], i.current
 	i.countFault(action.method)
+	p.host.history.faults = append(p.host.history.faults, faultStep{f, c.elapsed()})
 	action.begin(i)
 	c.after(f.For, func() { action.end(i) })
 	if action.replaces {
@@ -250,7 +273,9 @@ func (c *Cluster) endRule(r *activeRule) {
 		c.nemesis.rules = slices.Delete(c.nemesis.rules, at, at+1)
 		addFaultCounts(c.faultCounts, &r.set)
 		if r.set.List()[0].Happened == 0 {
-			c.logHealed(r.lane(), fmt.Sprintf("end of %s, which matched no request", r.Action))
+			c.nemesis.unmatched = append(c.nemesis.unmatched, r.Fault)
+			c.timeline.collapse(r.lane(), faultPrefix+r.describe())
+			c.logEvent(r.lane(), fmt.Sprintf("end of %s, which matched no request", r.Action))
 		}
 	}
 }

@@ -33,6 +33,10 @@ func (b *Broker) setPartitioned(isPartitioned bool) {
 	for _, h := range b.cluster.hosts {
 		b.cluster.setBlocked(isPartitioned, b.host.Node, h.machine.Node)
 	}
+	b.setPeersBlocked(isPartitioned)
+}
+
+func (b *Broker) setPeersBlocked(isPartitioned bool) {
 	for _, other := range b.cluster.brokers {
 		if other != b {
 			b.cluster.setBlocked(isPartitioned, b.host.Node, other.host.Node)

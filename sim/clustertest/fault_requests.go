@@ -30,19 +30,26 @@ func (f requestFaults) Draw(r *wire.Request, resources func(func(api.NamedResour
 		return nil
 	}
 	var sender *Instance
-	if h := c.hostOf(r); h != nil {
+	h := c.hostOf(r)
+	if h != nil {
 		sender = h.instance
 		request, _ := protocol.APIByKey(r.Header.RequestApiKey)
 		if c.triggerFault(h, window{before: request.Name}) {
 			return &api.Fault{Lost: true}
 		}
 	}
-	sets := make([]*fault.Set, 0, 8)
 	for _, rule := range c.nemesis.rules {
-		if rule.instance == nil || rule.instance == sender {
-			sets = append(sets, &rule.set)
+		if !rule.appliesTo(sender) {
+			continue
+		}
+		if drawn := rule.set.Of(int32(f.broker.id)).Draw(r, resources); drawn != nil {
+			if sender != nil {
+				h.history.faults = append(h.history.faults, faultStep{rule.Fault, c.elapsed()})
+			}
+			return drawn
 		}
 	}
+	sets := make([]*fault.Set, 0, 3)
 	if sender != nil {
 		sets = append(sets, &sender.faults)
 	}
@@ -67,7 +74,12 @@ func (c *Cluster) hostOf(r *wire.Request) *clientHost {
 type activeRule struct {
 	Fault
 	set      fault.Set
-	instance *Instance // nil for all clients
+	instance *Instance // nil for all clients or all instances
+}
+
+// appliesTo takes nil for a client that is no instance.
+func (r *activeRule) appliesTo(sender *Instance) bool {
+	return r.Instance == "" || sender != nil && (r.instance == nil || r.instance == sender)
 }
 
 // disablesSessions reports whether fetch sessions are off while the rule can fire. For the rules of

@@ -25,7 +25,9 @@ type triggerQueue struct {
 
 // armFault begins a fault whose time has come, or lets it wait for its trigger.
 func (c *Cluster) armFault(f plannedFault) {
-	if f.waits || f.window() != (window{}) {
+	if f.window() != (window{}) && c.isForAnyInstance(f.Fault) {
+		c.nemesis.unassigned = append(c.nemesis.unassigned, f)
+	} else if f.waits || f.window() != (window{}) {
 		q := &c.findInstance(f.Instance).triggers
 		q.faults = append(q.faults, f)
 	} else {
@@ -35,6 +37,7 @@ func (c *Cluster) armFault(f plannedFault) {
 
 // disarmFaults drops the faults that still wait, and reports whether any other has not ended.
 func (c *Cluster) disarmFaults() (isBusy bool) {
+	c.nemesis.unassigned = nil
 	for _, i := range c.instances {
 		i.triggers.faults, i.triggers.waitingSince = nil, 0
 		isBusy = isBusy || c.world.Kernel.Now() < i.triggers.busyUntil
@@ -58,11 +61,15 @@ type strike struct {
 // this window. It begins at the same instant, so no later request of the process precedes it.
 func (c *Cluster) triggerFault(h *clientHost, w window) bool {
 	i, now := h.instance, c.world.Kernel.Now()
-	if i == nil || i.current == nil || i.current.host != h || len(i.triggers.faults) == 0 || now <= i.triggers.busyUntil ||
+	if i == nil || i.current == nil || i.current.host != h || now <= i.triggers.busyUntil ||
 		!slices.Contains(triggerRequests, w.before+w.after) {
 		return false
 	}
+	c.assignFault(i, w)
 	q := &i.triggers
+	if len(q.faults) == 0 {
+		return false
+	}
 	f := q.faults[0]
 	if q.waitingSince == 0 {
 		q.waitingSince = now

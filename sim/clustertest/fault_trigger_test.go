@@ -46,9 +46,9 @@ func TestAFaultStrikesInItsWindow(t *testing.T) {
 				if got, kills := len(c.Records("out")), c.Faults()["Instance.Kill"]; got != row.wantOutputs || kills != 1 {
 					t.Errorf("got %d outputs and %d kills, want %d and 1", got, kills, row.wantOutputs)
 				}
-				cause := c.Explain(delivery.Lost, []clustertest.Record{{Topic: "in", Offset: 7}})
+				cause := fmt.Sprint(c.Explain(delivery.Lost, []clustertest.Delivery{{Input: clustertest.Record{Topic: "in", Offset: 7}}}))
 				if row.wantOutputs < 10 {
-					assertContains(t, cause, "in-0 offset 7 was lost: copier committed offset 8 at ", "and was killed before")
+					assertContains(t, cause, "in-0 offset 7 was lost: copier committed offset 8, and was killed at ")
 				}
 			})
 		}

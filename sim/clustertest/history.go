@@ -10,12 +10,18 @@ import (
 	"barnabas/sim/internal/traffic"
 )
 
-// history is what the instances have fetched, written and committed. Only the driver accesses it.
+// history is what the instances have fetched, written and committed. All its lists are in the order
+// of time. Only the driver accesses it.
 type history struct {
-	fetches, commits map[partitionID][]offsetStep // in the order of time
-	written          map[string]bool              // topics
+	start            time.Time
+	processes        []*processHistory
+	fetches, commits map[partitionID][]offsetStep // commits omits those in transactions
+	writes           map[partitionID][]offsetStep // the acknowledged ones
+	brokerFaults     []faultStep
 
-	pendingCommits map[*traffic.Call]map[partitionID]int64
+	written          map[string]bool // topics
+	readsUncommitted map[string]bool // topics
+	pending          map[*traffic.Call]*exchange
 }
 
 type partitionID struct {
@@ -23,18 +29,41 @@ type partitionID struct {
 	index int32
 }
 
-// offsetStep is a fetch of the offsets from first up to end, or a commit of the offset end.
+// exchange is a request and its response.
+type exchange struct {
+	process         *processHistory
+	broker          int
+	at, respondedAt time.Duration
+	outcome         outcome
+}
+
+type outcome int
+
+const (
+	outcomeUnknown outcome = iota
+	outcomeAcknowledged
+	outcomeFailed
+	outcomeRejected     // a send has failed with an error that is not retriable
+	outcomeDisconnected // the process has outlived the connection
+)
+
+// offsetStep is a fetch of the offsets from first up to end, a write at first, or a commit of end.
 type offsetStep struct {
-	process    *processHistory
-	at         time.Duration
+	*exchange
 	first, end int64
+}
+
+// faultStep is a fault of the nemesis, and a time at which it took effect.
+type faultStep struct {
+	Fault
+	at time.Duration
 }
 
 // processHistory is the part of the history that concerns no partition.
 type processHistory struct {
-	name          string
-	rejections    []time.Duration // of sends, with an error that is not retriable
-	lostResponses []time.Duration // to sends
+	name           string
+	sends, commits []*exchange
+	faults         []faultStep
 
 	hasWeakAcks, lacksIdempotence bool
 
@@ -44,8 +73,10 @@ type processHistory struct {
 
 func newHistory() history {
 	return history{
+		start:   time.Now(),
 		fetches: make(map[partitionID][]offsetStep), commits: make(map[partitionID][]offsetStep),
-		written: make(map[string]bool), pendingCommits: make(map[*traffic.Call]map[partitionID]int64),
+		writes: make(map[partitionID][]offsetStep), written: make(map[string]bool),
+		readsUncommitted: make(map[string]bool), pending: make(map[*traffic.Call]*exchange),
 	}
 }
 
@@ -57,39 +88,46 @@ func (p *processHistory) end(at time.Duration, ending string) {
 }
 
 // recordCall adds a request or response of an instance's process to the history.
-func (c *Cluster) recordCall(h *clientHost, call *traffic.Call) {
-	p, now := &h.history, c.elapsed()
+func (c *Cluster) recordCall(host *clientHost, call *traffic.Call) {
+	h, p := &c.history, &host.history
+	x := h.pending[call]
+	if x == nil {
+		x = &exchange{process: p, broker: c.brokers[call.Server].id, at: c.elapsed()}
+	}
+	switch {
+	case call.State == traffic.Responded:
+		x.respondedAt, x.outcome = c.elapsed(), outcomeAcknowledged
+		if len(call.Subject.Errors) > 0 {
+			x.outcome = outcomeFailed
+		}
+		delete(h.pending, call)
+	case call.State == traffic.Disconnected && !host.isKilled():
+		x.outcome = outcomeDisconnected
+	}
 	switch m := call.Message.(type) {
+	case *protocol.FetchRequest:
+		for _, topic := range call.Subject.Topics {
+			h.readsUncommitted[topic] = h.readsUncommitted[topic] || m.IsolationLevel == 0
+		}
 	case *protocol.FetchResponse:
-		c.recordFetch(p, m)
+		c.recordFetch(x, m)
 	case *protocol.ProduceRequest:
+		h.pending[call], p.sends = x, append(p.sends, x)
 		c.recordProduce(p, m)
 	case *protocol.ProduceResponse:
-		if isRejected(m) {
-			p.rejections = append(p.rejections, now)
-		}
+		c.recordWrites(x, m)
 	case *protocol.OffsetCommitRequest:
-		offsets := make(map[partitionID]int64)
+		h.pending[call], p.commits = x, append(p.commits, x)
 		for _, topic := range m.Topics {
 			for _, row := range topic.Partitions {
-				offsets[partitionID{cmp.Or(topic.Name, c.topicName(topic.TopicId)), row.PartitionIndex}] = row.CommittedOffset
+				id := partitionID{cmp.Or(topic.Name, c.topicName(topic.TopicId)), row.PartitionIndex}
+				h.commits[id] = append(h.commits[id], offsetStep{exchange: x, end: row.CommittedOffset})
 			}
 		}
-		c.history.pendingCommits[call] = offsets
-	case *protocol.OffsetCommitResponse:
-		if len(call.Subject.Errors) == 0 {
-			for id, offset := range c.history.pendingCommits[call] {
-				c.history.commits[id] = append(c.history.commits[id], offsetStep{process: p, at: now, end: offset})
-			}
-		}
-		delete(c.history.pendingCommits, call)
-	}
-	if call.State == traffic.Disconnected && call.Name == "Produce" && !h.isKilled() {
-		p.lostResponses = append(p.lostResponses, now)
 	}
 }
 
-func (c *Cluster) recordFetch(p *processHistory, response *protocol.FetchResponse) {
+func (c *Cluster) recordFetch(x *exchange, response *protocol.FetchResponse) {
 	for _, topic := range response.Responses {
 		for _, row := range topic.Partitions {
 			rest := row.Records.Bytes
@@ -97,7 +135,7 @@ func (c *Cluster) recordFetch(p *processHistory, response *protocol.FetchRespons
 				continue
 			}
 			h, err := record.ParseHeader(rest)
-			step := offsetStep{process: p, at: c.elapsed(), first: int64(h.BaseOffset)}
+			step := offsetStep{exchange: x, first: int64(h.BaseOffset)}
 			for ; err == nil; h, err = record.ParseHeader(rest) {
 				step.end, rest = int64(h.EndOffset()), rest[h.Length:]
 			}
@@ -122,13 +160,15 @@ func (c *Cluster) recordProduce(p *processHistory, request *protocol.ProduceRequ
 // finalSendErrors are those that clients report to the application instead of recovering.
 var finalSendErrors = []protocol.Error{protocol.ErrInvalidRecord, protocol.ErrMessageTooLarge, protocol.ErrTopicAuthorizationFailed}
 
-func isRejected(response *protocol.ProduceResponse) bool {
+func (c *Cluster) recordWrites(x *exchange, response *protocol.ProduceResponse) {
 	for _, topic := range response.Responses {
 		for _, row := range topic.PartitionResponses {
-			if slices.Contains(finalSendErrors, row.ErrorCode) {
-				return true
+			id := partitionID{cmp.Or(topic.Name, c.topicName(topic.TopicId)), row.Index}
+			if row.ErrorCode.Err() == nil {
+				c.history.writes[id] = append(c.history.writes[id], offsetStep{exchange: x, first: row.BaseOffset})
+			} else if slices.Contains(finalSendErrors, row.ErrorCode) {
+				x.outcome = outcomeRejected
 			}
 		}
 	}
-	return false
 }

@@ -32,7 +32,7 @@ func (c *Cluster) startRecorder() {
 
 // buildPage returns the events of a run that has ended. writePage adds the test's message.
 func (c *Cluster) buildPage() *page.Page {
-	p := &page.Page{Facts: []page.Fact{{Name: "Brokers", Value: fmt.Sprint(len(c.brokers))}}}
+	p := &page.Page{Cause: c.cause, Facts: []page.Fact{{Name: "Brokers", Value: fmt.Sprint(len(c.brokers))}}}
 	for _, pair := range c.configs {
 		p.Configs = append(p.Configs, page.Fact{Name: pair.Name, Value: pair.Value})
 	}

@@ -29,12 +29,13 @@ type Fault struct {
 	At    time.Duration // since the start of that call
 	For   time.Duration // 0 is valid only for a request fault, which then lasts for the whole call
 
-	// The target is a broker's ID, an instance's name, or neither for all clients.
+	// The target is a broker's ID, an instance's name or AnyInstance, or neither for all clients.
 	Broker   int
 	Instance string
 
 	// Action is one of these:
-	//   - for a broker: Kill, PowerCut, Stop, Pause, CutOff, SlowDisk, FillDisk or FailDisk
+	//   - for a broker: Kill, PowerCut, Stop, Pause, CutOff, SlowDisk, FillDisk, FailDisk, or
+	//     CutOffFromBrokers, which leaves its clients connected
 	//   - for an instance: Kill, Stop, Pause, CutOff, PauseAndReplace, CutOffAndReplace or Evict
 	//   - for all clients: CutOffClients
 	//   - for an instance or all clients: a request fault, such as "EndTxn lose=response times=1"
@@ -66,7 +67,7 @@ func Replay(t *testing.T, test func(t *testing.T), schedule Schedule) {
 		t.Fatal("clustertest: Replay: test is nil")
 	}
 	for at, f := range schedule.Faults {
-		if err := f.validate(); err != nil {
+		if err := f.Validate(); err != nil {
 			t.Fatalf("clustertest: Replay: Faults[%d]: %v", at, err)
 		}
 	}
@@ -82,8 +83,8 @@ func Replay(t *testing.T, test func(t *testing.T), schedule Schedule) {
 	test(t)
 }
 
-// validate checks what can be checked without a cluster.
-func (f *Fault) validate() error {
+// Validate checks what can be checked without a cluster.
+func (f *Fault) Validate() error {
 	_, isBrokerAction := brokerActions[f.Action]
 	_, isInstanceAction := instanceActions[f.Action]
 	switch {
@@ -106,7 +107,7 @@ func (f *Fault) validate() error {
 		return nil
 	case f.Instance == "" && (isBrokerAction || isInstanceAction):
 		return fmt.Errorf("%s needs a Broker or an Instance", f.Action)
-	case f.Instance != "" && !strings.Contains(f.Action, "="):
+	case f.Instance != "" && !f.isRule():
 		return fmt.Errorf("unknown Action %q for an instance; want a request fault or one of %s", f.Action, listKeys(instanceActions))
 	}
 	if _, err := fault.Parse(f.Action); err != nil {
@@ -120,19 +121,10 @@ func listKeys[V any](m map[string]V) string { return strings.Join(slices.Sorted(
 // planReplay returns the schedule's faults for the current round.
 func (c *Cluster) planReplay(lasts time.Duration) (all []plannedFault, err error) {
 	for at, f := range c.nemesis.replay.Faults {
-		planned := plannedFault{Fault: f}
-		switch {
-		case f.Round != c.nemesis.rounds:
+		if f.Round != c.nemesis.rounds {
 			continue
-		case f.Broker > len(c.brokers):
-			err = fmt.Errorf("unknown Broker %d; the cluster has %d", f.Broker, len(c.brokers))
-		case f.Instance != "" && c.findInstance(f.Instance) == nil:
-			err = fmt.Errorf("unknown Instance %q", f.Instance)
-		case f.For > lasts-f.At:
-			err = fmt.Errorf("it ends too late: At is %v and For is %v, but the test injects faults for %v", f.At, f.For, lasts)
-		case f.Broker > 0:
-			planned.guard = c.brokers[f.Broker-1]
 		}
+		planned, err := c.planFault(f, lasts)
 		if err != nil {
 			return nil, fmt.Errorf("Replay: Faults[%d]: %w", at, err)
 		}
@@ -140,6 +132,25 @@ func (c *Cluster) planReplay(lasts time.Duration) (all []plannedFault, err error
 	}
 	return all, nil
 }
+
+// planFault checks a fault against the cluster and the duration of its round.
+func (c *Cluster) planFault(f Fault, lasts time.Duration) (planned plannedFault, err error) {
+	planned.Fault = f
+	isForAny := c.isForAnyInstance(f) && (f.isRule() || f.window() != window{})
+	switch {
+	case f.Broker > len(c.brokers):
+		err = fmt.Errorf("unknown Broker %d; the cluster has %d", f.Broker, len(c.brokers))
+	case f.Instance != "" && c.findInstance(f.Instance) == nil && !isForAny:
+		err = fmt.Errorf("unknown Instance %q", f.Instance)
+	case f.For > lasts-f.At:
+		err = fmt.Errorf("it ends too late: At is %v and For is %v, but the test injects faults for %v", f.At, f.For, lasts)
+	case f.Broker > 0:
+		planned.guard = c.brokers[f.Broker-1]
+	}
+	return planned, err
+}
+
+func (f *Fault) isRule() bool { return strings.Contains(f.Action, "=") }
 
 // checkReplayed fails a test that would pass only because it never injected a scheduled fault.
 func (c *Cluster) checkReplayed() {
@@ -153,10 +164,13 @@ func (c *Cluster) checkReplayed() {
 	}
 }
 
-// lane returns the name of the fault's target, or "" for all clients.
+// lane returns the name of the fault's target, or "" for all clients or instances.
 func (f *Fault) lane() string {
 	if f.Broker > 0 {
 		return fmt.Sprint("broker ", f.Broker)
+	}
+	if f.Instance == AnyInstance {
+		return ""
 	}
 	return f.Instance
 }

@@ -138,6 +138,18 @@ func (l *timeline) addWithOffsets(e page.Event, offsets partitionOffsets) {
 	l.entries = append(l.entries, entry)
 }
 
+// collapse makes the last event with this text an ordinary one, which a page shows only on request.
+func (l *timeline) collapse(lane, text string) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	for at, e := range slices.Backward(l.entries) {
+		if e.Who == lane && e.Text == text {
+			l.entries[at].Mark = page.Other
+			return
+		}
+	}
+}
+
 // finish returns the events, including the failure without its message.
 func (l *timeline) finish() (events []page.Event) {
 	l.mu.Lock()

@@ -46,7 +46,7 @@ func (e *experiment) runBaseline(ctx context.Context) *seedRun {
 }
 
 func (e *experiment) runWithoutFaults(ctx context.Context) *seedRun {
-	r := e.runSeed(ctx, e.firstSeed, true)
+	r := e.runSeed(ctx, runPlan{seed: e.firstSeed, isBaseline: true, label: "baseline"})
 	hadCopies := r.result != nil && e.matchesIDs() && !e.trustsBaseline && dropCopies(r.found)
 	switch {
 	case r.err == nil:
@@ -69,7 +69,7 @@ func (r *seedRun) suggestSetup() string {
 		return "\nThe first run passed; " + freshStateAdvice + "."
 	case r.result.count(delivery.Lost) > 0:
 		return "\nIf it also writes to other topics, such as a dead-letter topic, add an --output for each. " +
-			"If it filters records, add --trust-baseline."
+			"If it filters records, add --trust-baseline. If it delays them, add --max-delay."
 	case r.result.count(delivery.Duplicated) > 0:
 		return "\nIf it writes several outputs for an input, add --trust-baseline."
 	}

@@ -1,7 +1,6 @@
 package chaos
 
 import (
-	"context"
 	"errors"
 	"fmt"
 	"math"
@@ -13,6 +12,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"barnabas/cmd/barnabas/internal/cli"
+	"barnabas/sim/clustertest"
 )
 
 const chaosHelp = `  barnabas chaos --input orders --output invoices --expect exactly-once -- python service.py
@@ -20,11 +20,12 @@ const chaosHelp = `  barnabas chaos --input orders --output invoices --expect ex
 
 For each seed, the command starts a temporary cluster and instances of the program, feeds the input,
 and injects faults. Then it heals them, waits for the service to finish, and checks the outputs. It
-stops at the first seed that does not pass. A seed repeats the schedule of faults, but not the
-timing, so a failure may need several runs to recur.
+stops at the first seed that does not pass, and names the likely cause. Then it drops the faults that
+were not needed, and prints a command with the remaining ones.
 
 A run without faults, the baseline, comes first and must meet the expectation. For a filter or a
-fan-out, --trust-baseline expects as many outputs of each input as the baseline had.
+fan-out, --trust-baseline expects as many outputs of each input as the baseline had. If the baseline
+shows hazards, such as early commits, a short run with faults aimed at them precedes the seeds.
 
 The program gets the brokers' addresses in BARNABAS_BOOTSTRAP_SERVER and KAFKA_BOOTSTRAP_SERVERS.
 BARNABAS_INSTANCE has its instance's name, which suits transactional.id. If the program exits once
@@ -45,6 +46,10 @@ SCHEMA_REGISTRY_URL is set. These commands run in a shell, with the same address
   aborts        aborted transactions in the input topic; only with --expect exactly-once
   rejects       sends that fail with an error that no client retries
   redeliveries  inputs that arrive twice, but count once
+
+--inject replaces the aimed and random faults. It takes aborts, redeliveries, or a fault like these:
+  'Kill after=OffsetCommit'          'Pause instance=2 at=3s for=1s'
+  'Produce lose=response times=1'    'PowerCut broker=1 for=2s'
 
 A generated input has the key record-N, a header id, and the value {"id":"record-N","number":N}.
 Unless --match is key, the keys repeat, and the header or field that --match names has the ID.
@@ -77,19 +82,23 @@ type experiment struct {
 
 	seeds, firstSeed               uint64
 	instances, brokers, partitions int
-	duration, timeout              time.Duration
+	maxReruns                      int
+	givenFaults                    []fault // of --inject
+	duration, timeout, maxDelay    time.Duration
 	faults, configs, topics        []string
 	pageFile, junitFile            string
 	setupCommand                   string
 	isVerbose, hasRegistry         bool
 
 	groups         groupWatcher
-	hasWorked      bool          // a baseline has passed
-	needsNewIDs    bool          // the service remembers the IDs of earlier runs
-	commitsOffsets bool          // it has sent OffsetCommit
-	baselineDelay  time.Duration // how long an output took there, after all input was committed
-	initialLines   []string      // of --output-command, before the first baseline
-	usualTopics    []string      // that have records without faults
+	hasWorked      bool                 // a baseline has passed
+	hazards        []clustertest.Hazard // of that baseline
+	hasFedFile     bool                 // a seed has preceded the baseline
+	needsNewIDs    bool                 // the service remembers the IDs of earlier runs
+	commitsOffsets bool                 // it has sent OffsetCommit
+	baselineDelay  time.Duration        // how long an output took there, after all input was committed
+	initialLines   []string             // of --output-command, before the first baseline
+	usualTopics    []string             // that have records without faults
 }
 
 // The limits of the flags. Each instance is a process, and the brokers keep all records in memory.
@@ -100,6 +109,8 @@ const (
 	maxDuration   = time.Hour
 )
 
+const defaultSeeds = 3
+
 var (
 	defaultFaults = []string{"brokers", "instances", "requests", "aborts"}
 	faultNames    = slices.Concat(defaultFaults, []string{"rejects", "redeliveries"})
@@ -109,12 +120,16 @@ func prepareChaos(p *cli.Program, flags *pflag.FlagSet) func() int {
 	e := &experiment{p: p, flags: flags}
 	flags.SetInterspersed(false) // the program's flags are its own
 	validateCheck := e.check.register(flags)
-	flags.Uint64Var(&e.seeds, "seeds", 3, "the `number` of seeds")
+	flags.Uint64Var(&e.seeds, "seeds", defaultSeeds, "the `number` of seeds")
 	flags.Uint64Var(&e.firstSeed, "first-seed", 1, "the first `seed`")
 	seed := flags.Uint64("seed", 0, "run only this `seed`")
 	cli.DurationVar(flags, &e.duration, "duration", 15*time.Second, "how long each seed injects faults")
 	cli.DurationVar(flags, &e.timeout, "timeout", 90*time.Second, "how long the service may go without progress")
 	flags.StringSliceVar(&e.faults, "faults", defaultFaults, "the `kinds` of faults")
+	injected := flags.StringArray("inject", nil, "inject only this `fault` (repeatable)")
+	flags.IntVar(&e.maxReruns, "reruns", 8, "the largest `number` of reruns that look for the faults behind a violation")
+	cli.DurationVar(flags, &e.maxDelay, "max-delay", 0,
+		"how long the service may hold a committed or accepted input; if not given, 12s to --timeout")
 	flags.IntVar(&e.instances, "instances", 2, "the `number` of instances of the program")
 	flags.IntVar(&e.brokers, "brokers", 3, "the `number` of brokers")
 	flags.IntVar(&e.partitions, "partitions", 4, "the `number` of partitions of each topic")
@@ -137,6 +152,9 @@ func prepareChaos(p *cli.Program, flags *pflag.FlagSet) func() int {
 		err := validateCheck()
 		if err == nil {
 			err = e.validate()
+		}
+		if err == nil {
+			err = e.parseInjected(*injected)
 		}
 		if err != nil {
 			return p.FailUsage(chaosPath, err)
@@ -187,61 +205,36 @@ func (e *experiment) validate() error {
 		return cli.Usagef("--duration: got %v, want 1s to 1h", e.duration)
 	case e.timeout < time.Second:
 		return cli.Usagef("--timeout: got %v, want at least 1s", e.timeout)
+	case e.flags.Changed("max-delay") && (e.maxDelay < time.Second || e.maxDelay > e.timeout):
+		return cli.Usagef("--max-delay: got %v, want 1s to the --timeout of %v", e.maxDelay, e.timeout)
+	case e.maxReruns < 0:
+		return cli.Usagef("--reruns: got %d, want at least 0", e.maxReruns)
 	case len(e.clusterFaults()) == 0 && !e.abortsInput() && !e.selects("redeliveries"):
 		return cli.Usagef("--faults selects nothing; aborts needs an --input, and --expect exactly-once")
 	}
 	return e.source.validate(e.flags, e.duration)
 }
 
-// run runs the baseline, and then the seeds until one does not pass.
-func (e *experiment) run() int {
-	stopped, release := e.p.NotifyStop()
-	defer release()
-	ctx, cancel := context.WithCancel(context.Background())
-	defer cancel()
-	go func() {
-		select {
-		case <-stopped:
-			cancel()
-		case <-ctx.Done():
-		}
-	}()
-	var runs []*seedRun
-	code := cli.ExitOK
-	e.groups = groupWatcher{inputs: e.inputs, ownsCluster: true}
-	baseline := e.runBaseline(ctx)
-	if ctx.Err() != nil {
-		return e.p.Fail(chaosPath, errInterrupted)
-	}
-	if baseline.err != nil {
-		runs, code = append(runs, baseline), e.report(baseline)
-	}
-	for n := uint64(0); n < e.seeds && code == cli.ExitOK; n++ {
-		r := e.runSeed(ctx, e.firstSeed+n, false)
-		if ctx.Err() != nil {
-			return e.p.Fail(chaosPath, errInterrupted)
-		}
-		runs, code = append(runs, r), e.report(r)
-	}
-	if e.junitFile != "none" && (code != cli.ExitOK && runs[len(runs)-1].hasStarted || e.flags.Changed("junit")) {
-		if err := e.writeJUnit(runs); err != nil {
-			return max(code, e.p.Fail(chaosPath, err))
+// repeatCommand returns the command line that repeats a run, with only the faults that matter if
+// those are known.
+func (r *seedRun) repeatCommand() string {
+	omitted, added := []string{"seed", "seeds", "first-seed"}, []string{"--seed", fmt.Sprint(r.seed)}
+	if r.reproduction.failures > 0 {
+		omitted = append(omitted, "faults", "reruns")
+		added = []string{"--first-seed", fmt.Sprint(min(r.seed, math.MaxUint64-defaultSeeds+1))}
+		for _, text := range formatFaults(r.reproduction.faults) {
+			added = append(added, "--inject", cli.ShellQuoteIfNeeded(text))
 		}
 	}
-	return code
-}
-
-// repeatCommand returns the command line that runs one seed again.
-func (e *experiment) repeatCommand(seed uint64) string {
-	words := []string{e.p.Invocation, "chaos"}
-	e.flags.Visit(func(f *pflag.Flag) {
+	words := []string{r.p.Invocation, "chaos"}
+	r.flags.Visit(func(f *pflag.Flag) {
 		values := []string{f.Value.String()}
 		if list, isList := f.Value.(pflag.SliceValue); isList {
 			values = list.GetSlice()
 		}
 		for _, value := range values {
 			switch {
-			case slices.Contains([]string{"seed", "seeds", "first-seed"}, f.Name):
+			case slices.Contains(omitted, f.Name):
 			case f.NoOptDefVal == "":
 				words = append(words, "--"+f.Name, cli.ShellQuoteIfNeeded(value))
 			case value == "true":
@@ -249,8 +242,8 @@ func (e *experiment) repeatCommand(seed uint64) string {
 			}
 		}
 	})
-	words = append(words, "--seed", fmt.Sprint(seed), "--")
-	for _, word := range e.program {
+	words = append(append(words, added...), "--")
+	for _, word := range r.program {
 		words = append(words, cli.ShellQuoteIfNeeded(word))
 	}
 	return strings.Join(words, " ")

@@ -8,6 +8,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -59,8 +60,11 @@ func runChaos(h *clitest.Harness, flags string, mode ...string) int {
 // runShape is runChaos without its topics.
 func runShape(h *clitest.Harness, flags []string, mode ...string) int {
 	program, _ := os.Executable()
-	const defaults = "chaos --seeds 1 --duration 1s --brokers 1 --partitions 1 --instances 1 --faults requests --report none --junit none"
+	const defaults = "chaos --seeds 1 --duration 1s --brokers 1 --partitions 1 --instances 1 --reruns 0 --report none --junit none"
 	words := append(strings.Fields(defaults), flags...)
+	if !slices.Contains(flags, "--inject") {
+		words = append(words, "--faults", "requests")
+	}
 	return h.Run(append(append(words, "--", program, "service"), mode...))
 }
 
@@ -89,11 +93,12 @@ func TestALostRecordIsNamedInEveryReport(t *testing.T) {
 	t.Parallel()
 	h, dir := newHarness(), t.TempDir()
 	pageFile, junitFile := filepath.Join(dir, "page.html"), filepath.Join(dir, "junit.xml")
-	code := runChaos(h, "--first-seed 7 --faults instances --report "+pageFile+" --junit "+junitFile, "lossy", t.TempDir())
+	code := runChaos(h, "--first-seed 7 --max-delay 1s --faults instances --report "+pageFile+" --junit "+junitFile, "lossy", t.TempDir())
 	assertResult(t, h, code, cli.ExitViolation, "seed 7: at-least-once is violated: 50 inputs, ", "1 lost", `input "record-20" at offset`,
 		"not the timing", "barnabas chaos --duration 1s", "--input orders --output invoices", "--seed 7 -- ", " service lossy ")
-	if page, err := os.ReadFile(pageFile); err != nil || !strings.Contains(string(page), "record-20") {
-		t.Errorf("the timeline does not name the record: %v", err)
+	if page, err := os.ReadFile(pageFile); err != nil || !strings.Contains(string(page), "record-20") ||
+		!strings.Contains(string(page), `title="lost: 19 to 19" style="left:38.00%;width:2.00%"`) {
+		t.Errorf("the page lacks the record or its range: %v", err)
 	}
 	var report struct {
 		Suite junitSuite `xml:"testsuite"`
@@ -163,6 +168,10 @@ func TestBadInputIsRejectedBeforeAnythingStarts(t *testing.T) {
 		"--check=":                      "--check is empty",
 		"--input-command true":          "cannot be combined with --input",
 		"--check true --trust-baseline": "has no effect",
+		"--max-delay 2m":                "want 1s to the --timeout",
+		"--reruns -1":                   "want at least 0",
+		"--inject Kill":                 "needs a Broker or an Instance",
+		"--inject aborts --faults all":  "cannot be combined with --faults",
 		"--seed 3":                      "cannot be combined",
 		"--instances 17":                "want 1 to 16",
 		"--rate 1000000":                "at most 200000 records",

@@ -22,13 +22,15 @@ type commandInput struct {
 // inputCall is an input and its outcome. An input that was not accepted may still have taken effect.
 type inputCall struct {
 	record     *kgo.Record
+	at         time.Time // of its start
 	isAccepted bool
 }
 
 // send returns an error only if the command could not be run to its end.
 func (c *commandInput) send(record *kgo.Record) error {
+	start := time.Now()
 	isAccepted, err := c.call(record)
-	c.calls = append(c.calls, inputCall{record, isAccepted})
+	c.calls = append(c.calls, inputCall{record, start, isAccepted})
 	if !isAccepted && time.Now().Before(c.patientUntil) {
 		sleep(c.run.ctx, warmUpInterval)
 	}

@@ -37,7 +37,7 @@ func TestShapesWithCommands(t *testing.T) {
 			},
 		},
 		"check": {
-			flags: bothTopics, commands: []string{"--check", hasRecord20}, shape: "lossy-later", misbehaves: true,
+			flags: bothTopics + "--max-delay 1s", commands: []string{"--check", hasRecord20}, shape: "lossy-later", misbehaves: true,
 			code: cli.ExitViolation, want: "--check has failed: exit status 1\n    no 20",
 		},
 		"check with leftover state": {

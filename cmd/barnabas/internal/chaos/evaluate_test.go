@@ -78,7 +78,7 @@ func TestADoubtAffectsOnlyTheVerdictsThatItCouldChange(t *testing.T) {
 }
 
 func TestALossWaitsForRestartsAndForTheDelayOfTheBaseline(t *testing.T) {
-	r := &seedRun{experiment: &experiment{baselineDelay: time.Minute}}
+	r := &seedRun{experiment: &experiment{baselineDelay: time.Minute, maxDelay: time.Second}}
 	r.expected = []delivery.Expectation{delivery.AtLeastOnce}
 	r.result = r.evaluate(oneInput(""), caughtUp())
 	for _, row := range []struct {
@@ -129,7 +129,7 @@ func TestWithoutOffsetsALossNeedsAnOutputOfTheLastInput(t *testing.T) {
 
 func TestATopicThatIsWrittenOnlyUnderFaultsRulesOutALoss(t *testing.T) {
 	e := &experiment{topics: []string{"declared"}}
-	(&seedRun{experiment: e, isBaseline: true}).noteTopic(caughtUp(), kadm.ListedOffset{Topic: "changelog", Offset: 1})
+	(&seedRun{experiment: e, runPlan: runPlan{isBaseline: true}}).noteTopic(caughtUp(), kadm.ListedOffset{Topic: "changelog", Offset: 1})
 	for topic, want := range map[string]bool{"declared": false, "changelog": false, "dead": true} {
 		p := caughtUp()
 		(&seedRun{experiment: e}).noteTopic(p, kadm.ListedOffset{Topic: topic, Offset: 1})

@@ -97,9 +97,10 @@ func (f *feeder) produce(ctx context.Context, r *kgo.Record) error {
 }
 
 // run spreads records over a period until count have been sent, and waits for their acknowledgements.
-func (f *feeder) run(ctx context.Context, count int, period time.Duration) error {
+// isOver ends the period early, and may be nil.
+func (f *feeder) run(ctx context.Context, count int, period time.Duration, isOver *atomic.Bool) error {
 	first, start := int(f.sent.Load()), time.Now()
-	for int(f.sent.Load()) < count && sleep(ctx, feedInterval) {
+	for int(f.sent.Load()) < count && (isOver == nil || !isOver.Load()) && sleep(ctx, feedInterval) {
 		due := first + int(float64(count-first)*min(1, time.Since(start).Seconds()/period.Seconds()))
 		if err := f.sendUpTo(ctx, due); err != nil {
 			return err
@@ -118,8 +119,8 @@ func (f *feeder) run(ctx context.Context, count int, period time.Duration) error
 }
 
 // runAborts writes copies of recent records in transactions that it aborts, for the experiment's
-// duration. It leaves no transaction open.
-func (f *feeder) runAborts(ctx context.Context) error {
+// duration or until isOver. It leaves no transaction open.
+func (f *feeder) runAborts(ctx context.Context, isOver *atomic.Bool) error {
 	ctx, cancel := context.WithTimeout(ctx, f.duration+max(f.timeout, client.RetryTimeout))
 	defer cancel()
 	for end := time.Now().Add(f.duration); ctx.Err() == nil; {
@@ -128,7 +129,7 @@ func (f *feeder) runAborts(ctx context.Context) error {
 			return err
 		}
 		_, _, err = producer.ProducerID(ctx) // aborts the transaction of a failed predecessor
-		for err == nil && time.Now().Before(end) {
+		for err == nil && time.Now().Before(end) && !isOver.Load() {
 			if err = f.abortCopy(ctx, producer); err == nil {
 				sleep(ctx, min(abortInterval, time.Until(end)))
 			}

@@ -73,10 +73,10 @@ func (r reader) readSide(s *side, ranges []stableRange, add func(*kgo.Record, po
 		switch {
 		case err != nil || invalid != nil:
 			return cmp.Or(err, invalid)
-		case hasGaps:
-			s.removal = fmt.Sprintf("topic %s has gaps in its offsets, as compaction leaves them", stable.topic)
 		case stable.Start > 0:
 			s.removal = fmt.Sprintf("the first records of topic %s have been deleted", stable.topic)
+		case hasGaps:
+			s.removal = fmt.Sprintf("topic %s has gaps in its offsets, as compaction leaves them", stable.topic)
 		}
 		if stable.hasOpenTransaction {
 			s.openTransaction = fmt.Sprintf("topic %s has an open transaction", stable.topic)
@@ -136,11 +136,17 @@ func listStableRanges(s *client.Session, topics []string) (all []stableRange, er
 
 // scan visits the committed records until visit returns false. A complete scan reports whether any
 // offset has neither a record nor a transaction marker. Unlike cleanup.policy, that shows whether
-// compaction has actually removed something.
-func (r stableRange) scan(s *client.Session, visit func(*batches.Record) bool) (hasGaps bool, err error) {
+// compaction has actually removed something. If retention overtakes the scan, Start advances.
+func (r *stableRange) scan(s *client.Session, visit func(*batches.Record) bool) (hasGaps bool, err error) {
 	fetch, present := s.CommittedFetcher(r.topic, r.partition), int64(0)
 	for offset, continues := r.Start, true; offset < r.End && continues; {
 		fetched, err := fetch(offset)
+		if errors.Is(err, client.ErrOffsetOutOfRange) {
+			if start := r.listStart(s); start > offset {
+				r.Start, offset, present = start, start, 0
+				continue
+			}
+		}
 		if errors.Is(err, client.ErrCannotCount) {
 			err = client.BrokerError(kerr.TopicAuthorizationFailed, "")
 		}
@@ -165,6 +171,15 @@ func (r stableRange) scan(s *client.Session, visit func(*batches.Record) bool) (
 		}
 	}
 	return present < r.End-r.Start, nil
+}
+
+// listStart returns the partition's log start offset, or -1 if that is unknown.
+func (p topicPartition) listStart(s *client.Session) int64 {
+	starts, _ := s.Admin.ListStartOffsets(s.Ctx, p.topic) // the error may concern another partition
+	if start, found := starts.Lookup(p.topic, p.partition); found && start.Err == nil {
+		return start.Offset
+	}
+	return -1
 }
 
 // countMarkers counts the transaction markers between the fetch offset and end.

@@ -12,7 +12,7 @@ import (
 	"barnabas/sim/page"
 )
 
-// report prints the outcome of a seed, writes the timeline of a failure, and returns the exit code.
+// report prints the outcome of a seed, and returns the exit code.
 func (e *experiment) report(r *seedRun) (code int) {
 	if r.isChecked() {
 		row := struct {
@@ -34,19 +34,23 @@ func (e *experiment) report(r *seedRun) (code int) {
 	if r.err == nil {
 		r.warnOfMissingFaults()
 	}
-	if r.err == nil || !r.hasStarted {
-		return code
-	}
-	if e.pageFile != "none" {
-		if err := r.writeTimeline(); err != nil {
-			e.p.Fail(chaosPath, err)
-		} else {
-			e.p.Logf("Timeline: %s", e.pageFile)
-		}
-	}
-	e.p.Logf("This command repeats the schedule of faults, but not the timing:\n%s", e.repeatCommand(r.seed))
 	return code
 }
+
+// writeFiles writes the page of a failure, and the JUnit XML.
+func (e *experiment) writeFiles(runs []*seedRun) (err error) {
+	last := runs[len(runs)-1]
+	hasFailed := last.err != nil && last.hasStarted
+	if hasFailed && e.pageFile != "none" {
+		err = last.writeTimeline()
+	}
+	if e.junitFile != "none" && (hasFailed || e.flags.Changed("junit")) {
+		err = errors.Join(err, e.writeJUnit(runs))
+	}
+	return err
+}
+
+func (r *seedRun) isViolated() bool { return r.isChecked() && r.result.Verdict == violated }
 
 // isChecked reports whether the seed has a verdict, and nothing else went wrong.
 func (r *seedRun) isChecked() bool {
@@ -67,19 +71,25 @@ func (r *seedRun) warnOfMissingFaults() {
 	}
 }
 
+const namesOnPage = `"client input" feeds the inputs, "the test" reads the results, and the host relay--01 is broker 1`
+
 func (r *seedRun) writeTimeline() error {
-	p := r.timeline
-	p.Heading, p.Command = fmt.Sprintf("barnabas chaos failed at seed %d", r.seed), r.repeatCommand(r.seed)
-	if !r.isChecked() || r.result.Verdict == inconclusive {
+	p := *r.timeline
+	p.Heading, p.Command = fmt.Sprintf("barnabas chaos failed at seed %d", r.seed), r.repeatCommand()
+	if !r.isViolated() {
 		p.Heading = fmt.Sprintf("barnabas chaos was inconclusive at seed %d", r.seed)
 	}
 	p.Facts = append(p.Facts, page.Fact{Name: "Expected", Value: r.guarantees()})
 	if r.result != nil {
 		p.Facts = append(p.Facts, page.Fact{Name: "Records", Value: r.result.summary()})
 	}
-	if r.result != nil && r.result.Cause != "" {
-		p.Happened = "Likely cause: " + r.result.Cause
+	if r.isViolated() {
+		p.Cause, p.Bars = r.result.Cause, r.bars()
 	}
+	if found := r.reproduction; found.reruns > 0 {
+		p.Facts = append(p.Facts, page.Fact{Name: "Reruns", Value: fmt.Sprintf("%d of %d failed", found.failures, found.reruns)})
+	}
+	p.Facts = append(p.Facts, page.Fact{Name: "Names", Value: namesOnPage})
 	p.Listings = []page.Fact{{Name: "Details", Value: r.err.Error()}}
 	var html bytes.Buffer
 	if err := p.Write(&html); err != nil {
@@ -116,8 +126,8 @@ func (e *experiment) writeJUnit(runs []*seedRun) error {
 		test := junitCase{Class: "chaos." + e.guarantees(), Name: r.name(), Seconds: fmt.Sprintf("%.3f", r.took.Seconds())}
 		if r.err != nil {
 			first, _, _ := strings.Cut(r.err.Error(), "\n")
-			message := &junitMessage{first, fmt.Sprintf("%v\n%s", r.err, e.repeatCommand(r.seed))}
-			if r.isChecked() && r.result.Verdict == violated {
+			message := &junitMessage{first, fmt.Sprintf("%v\n%s", r.err, r.repeatCommand())}
+			if r.isViolated() {
 				if r.result.Cause != "" {
 					message.Text = "likely cause: " + r.result.Cause + "\n" + message.Text
 				}

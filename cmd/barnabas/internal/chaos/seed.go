@@ -1,6 +1,7 @@
 package chaos
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -21,12 +22,21 @@ import (
 	"barnabas/sim/page"
 )
 
+// runPlan is what distinguishes the runs of an experiment.
+type runPlan struct {
+	seed        uint64
+	isBaseline  bool    // no fault is injected
+	isRerun     bool    // of a violation
+	fixedFaults []fault // if set, they replace the random ones
+	label       string  // for the progress line; "" for one of --seeds
+}
+
 // seedRun is the run of one seed, or a baseline.
 type seedRun struct {
 	*experiment
-	seed       uint64
-	isBaseline bool // no fault is injected
+	runPlan
 
+	cluster   *clustertest.Cluster
 	ctx       context.Context
 	dir       string // temporary
 	addresses []string
@@ -44,6 +54,9 @@ type seedRun struct {
 	result       *result       // nil if the topics were not checked
 	err          error         // nil if the seed has passed
 	injected     map[string]int
+	struck       []fault // the faults that took effect
+	incidents    []clustertest.Incident
+	reproduction reproduction
 	windows      map[string]int
 	timeline     *page.Page
 	took         time.Duration
@@ -99,10 +112,7 @@ func (r *seedRun) setStatusFunc(status func() string) { r.status.Store(&status) 
 // showProgress updates the progress line until the returned function is called.
 func (r *seedRun) showProgress(start time.Time) (stop func()) {
 	ctx, cancel := context.WithCancel(r.ctx)
-	name := r.name()
-	if !r.isBaseline {
-		name += fmt.Sprintf(" (%d of %d)", r.seed-r.firstSeed+1, r.seeds)
-	}
+	name := cmp.Or(r.label, fmt.Sprintf("%s (%d of %d)", r.name(), r.seed-r.firstSeed+1, r.seeds))
 	var updater sync.WaitGroup
 	updater.Go(func() {
 		progress := r.p.NewProgress("")
@@ -119,7 +129,7 @@ func (r *seedRun) test(c *clustertest.Cluster) error {
 	for _, topic := range slices.Compact(slices.Sorted(slices.Values(slices.Concat(r.inputs, r.outputs, r.topics)))) {
 		c.CreateTopic(topic, int32(r.partitions))
 	}
-	r.addresses = c.Addresses()
+	r.cluster, r.addresses = c, c.Addresses()
 	cluster, err := client.NewClusterFlags(r.p, r.addresses, "")
 	if err == nil {
 		r.session, err = cluster.OpenSession(kgo.ClientID("")) // without an ID, it gets no lane on the timeline
@@ -140,14 +150,14 @@ func (r *seedRun) test(c *clustertest.Cluster) error {
 	}
 	defer r.feeder.producer.Close()
 	r.service = startService(r, c)
-	return r.testService(c)
+	return r.testService()
 }
 
-func (r *seedRun) testService(c *clustertest.Cluster) error {
+func (r *seedRun) testService() error {
 	if err := r.warmUp(); err != nil {
 		return err
 	}
-	if err := r.feed(c); err != nil {
+	if err := r.feed(); err != nil {
 		return err
 	}
 	if err := r.awaitFinish(); err != nil {
@@ -155,6 +165,7 @@ func (r *seedRun) testService(c *clustertest.Cluster) error {
 	}
 	if r.isBaseline {
 		r.commitsOffsets = r.service.countSenders("OffsetCommit") > 0
+		r.hazards = r.findHazards()
 	}
 	if err := r.checkSetup(r.found); err != nil {
 		return err
@@ -168,6 +179,9 @@ func (r *seedRun) testService(c *clustertest.Cluster) error {
 	if r.result.Verdict == holds {
 		return nil
 	}
-	r.result.Cause = r.findCause(c)
+	r.incidents = r.findIncidents()
+	if len(r.incidents) > 0 {
+		r.result.Cause = r.incidents[0].String()
+	}
 	return r.result
 }

@@ -32,10 +32,14 @@ type service struct {
 	exit error    // the first exit of a process
 }
 
+const instancePrefix = "instance-"
+
+func instanceName(number int) string { return fmt.Sprint(instancePrefix, number) }
+
 func startService(r *seedRun, c *clustertest.Cluster) *service {
 	s := &service{}
 	for n := 1; n <= r.instances; n++ {
-		s.instances = append(s.instances, c.Start(fmt.Sprint("instance-", n), func(_ context.Context, p *clustertest.Process) error {
+		s.instances = append(s.instances, c.Start(instanceName(n), func(_ context.Context, p *clustertest.Process) error {
 			s.processes.Add(1)
 			output := &processOutput{service: s, process: p, isUnlimited: r.isVerbose}
 			cmd := exec.Command(r.program[0], r.program[1:]...)

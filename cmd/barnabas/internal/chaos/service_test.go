@@ -42,6 +42,8 @@ func serve(shape string, arguments []string) {
 			return nil
 		case shape == "fan-out" && (n != 20 || earlier < 2):
 			return []string{"invoices", "invoices"}
+		case shape == "holding" && n == 40 && earlier > 0:
+			return []string{heldTopic}
 		case shape == "sink":
 			appendLine(filepath.Join(os.Getenv(stateDirEnv), "ledger"), r.Key)
 			return nil
@@ -56,6 +58,9 @@ func serve(shape string, arguments []string) {
 	})
 }
 
+// heldTopic stands for an invoice that is written long after its commit.
+const heldTopic = "held"
+
 // consume copies each record to the topics that route returns, and then commits it.
 func consume(shape, group string, topics []string, route func(*kgo.Record) []string, options ...kgo.Opt) {
 	ctx := context.Background()
@@ -67,8 +72,15 @@ func consume(shape, group string, topics []string, route func(*kgo.Record) []str
 		var outputs []*kgo.Record
 		for r := range client.PollFetches(ctx).RecordsAll() {
 			for n, topic := range route(r) {
+				if topic == heldTopic {
+					time.AfterFunc(8*quietPeriod, func() { client.Produce(ctx, &kgo.Record{Topic: "invoices", Key: r.Key}, nil) })
+					continue
+				}
 				outputs = append(outputs, &kgo.Record{Topic: topic, Key: r.Key, Value: []byte(string(r.Value) + strings.Repeat(" ", n))})
 			}
+		}
+		if shape == "early" {
+			_ = client.CommitUncommittedOffsets(ctx) // is repeated below
 		}
 		if err = client.ProduceSync(ctx, outputs...).FirstErr(); err == nil || shape == "careless" {
 			err = client.CommitUncommittedOffsets(ctx)

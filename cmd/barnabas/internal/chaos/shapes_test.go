@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"barnabas/cmd/barnabas/internal/cli"
+	"barnabas/cmd/barnabas/internal/cli/clitest"
 )
 
 // shapeTest is a run of barnabas chaos on a service of serve.
@@ -41,6 +42,7 @@ const bothTopics = "--input orders --output invoices "
 
 func TestShapesBetweenTopics(t *testing.T) {
 	t.Parallel()
+	file := clitest.WriteUTF16File(t, "record-1:a\nrecord-2:b\nrecord-3:c\n")
 	runShapeTests(t, map[string]shapeTest{
 		"routing": {flags: bothTopics + "--input refunds --output credits", shape: "none", want: "holds: 50 inputs"},
 		"filter":  {flags: bothTopics + "--trust-baseline", shape: "filter", want: "holds: 50 inputs"},
@@ -49,11 +51,11 @@ func TestShapesBetweenTopics(t *testing.T) {
 			code: cli.ExitFailure, want: "two runs without faults differ",
 		},
 		"lossy fan-out": {
-			flags: bothTopics, shape: "fan-out", misbehaves: true,
+			flags: bothTopics + "--max-delay 1s", shape: "fan-out", misbehaves: true,
 			code: cli.ExitViolation, want: `input "record-20" at offset 19 of orders-0 has 1 `,
 		},
 		"ignored rejection": {
-			flags: bothTopics + "--faults rejects --seeds 20", shape: "careless",
+			flags: bothTopics + "--faults rejects --seeds 20 --max-delay 1s", shape: "careless",
 			code: cli.ExitViolation, want: "lost: a send of instance-1 was rejected",
 		},
 		"redelivery": {
@@ -63,6 +65,23 @@ func TestShapesBetweenTopics(t *testing.T) {
 		"state that outlives the baseline": {
 			flags: bothTopics + "--faults redeliveries --timeout 15s", shape: "inbox", misbehaves: true,
 			want: "the service skips the baseline's IDs",
+		},
+		"state that outlives the records of a file": {
+			flags: bothTopics + "-K : --file " + file, shape: "inbox", misbehaves: true, want: "seed 1: at-least-once holds: 3 inputs",
+		},
+		"filter with the records of a file": {
+			flags: bothTopics + "--max-delay 2s -K : --file " + file, shape: "filter", code: cli.ExitFailure, want: "even without faults",
+		},
+		"input that is held after its commit": {
+			flags: bothTopics + "--inject redeliveries", shape: "holding", misbehaves: true, want: "holds: 50 inputs",
+		},
+		"unproven hazard": {
+			flags: bothTopics + "--inject redeliveries", shape: "early",
+			want: "warning: nothing was lost in these runs, but offsets are committed before",
+		},
+		"aimed and shrunk": {
+			flags: bothTopics + "--faults instances --duration 3s --reruns 2", shape: "early",
+			code: cli.ExitViolation, want: "--first-seed 1 --inject 'Kill after=OffsetCommit' -- ",
 		},
 		"stuck retry": {
 			flags: bothTopics + "--topic retry --timeout 20s", shape: "retry", misbehaves: true,

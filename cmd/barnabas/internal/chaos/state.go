@@ -44,11 +44,11 @@ const freshStateAdvice = "every run feeds the same IDs, so reset the service's s
 // runSeed runs a seed or a baseline. A service that keeps its state across runs may skip the IDs that
 // it has seen. If the inputs are generated and each needs only an output of its own, the run is then
 // repeated with new IDs, and all later runs get new ones too.
-func (e *experiment) runSeed(ctx context.Context, seed uint64, isBaseline bool) *seedRun {
+func (e *experiment) runSeed(ctx context.Context, plan runPlan) *seedRun {
 	if e.needsNewIDs {
 		e.source.numberOffset += e.source.total(e.duration)
 	}
-	r := &seedRun{experiment: e, seed: seed, isBaseline: isBaseline}
+	r := &seedRun{experiment: e, runPlan: plan}
 	r.run(ctx)
 	needsSameIDs := e.source.file != "" || e.trustsBaseline || e.checkCommand != "" || e.outputCommand != ""
 	if !r.skipsInputs || needsSameIDs || e.needsNewIDs {
@@ -57,5 +57,5 @@ func (e *experiment) runSeed(ctx context.Context, seed uint64, isBaseline bool) 
 	e.p.Logf("warning: the service skips the baseline's IDs, so each run gets new ones, and is not compared with the baseline; "+
 		"reset the service's state with --setup, or keep it in $%s", stateDirEnv)
 	e.needsNewIDs = true
-	return e.runSeed(ctx, seed, isBaseline)
+	return e.runSeed(ctx, plan)
 }

@@ -18,6 +18,8 @@ func countWindows(faults []clustertest.Fault) map[string]int {
 			counts[f.Action+" after "+f.After]++
 		} else if f.Before != "" {
 			counts[f.Action+" before "+f.Before]++
+		} else if faultKind(f) == "instances" {
+			counts[f.Action]++
 		}
 	}
 	return counts

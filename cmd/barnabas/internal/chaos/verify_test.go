@@ -14,7 +14,9 @@ import (
 
 	"barnabas/cmd/barnabas/internal/cli"
 	"barnabas/cmd/barnabas/internal/cli/clitest"
+	"barnabas/cmd/barnabas/internal/client"
 	"barnabas/net/brokertest"
+	"barnabas/sim/delivery"
 )
 
 func TestVerifyChecksCommittedRecords(t *testing.T) {
@@ -156,6 +158,35 @@ func TestVerifyDoesNotPassOnceCompactionHasRemovedADuplicate(t *testing.T) {
 	}
 	f.expect("--expect exactly-once", cli.ExitFailure, "duplicates cannot be ruled out: topic out has gaps in its offsets, as compaction")
 	f.expect("", cli.ExitOK, "at-least-once holds")
+}
+
+func TestVerifyContinuesIfRecordsAreDeletedDuringItsScan(t *testing.T) {
+	t.Parallel()
+	f := newVerifyFixture(t)
+	f.produce("in", "a", "b")
+	f.produce("out", "a", "b")
+	cluster, err := client.NewClusterFlags(&cli.Program{Dial: cli.DialTCP, NotifyStop: newHarness().NotifyStop}, []string{f.address}, "")
+	if err != nil {
+		t.Fatal(err)
+	}
+	session, err := cluster.OpenSession()
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer session.Close()
+	deleteFirstOutput := func() {
+		var offsets kadm.Offsets
+		offsets.AddOffset("out", 0, 1, -1)
+		if _, err := session.Admin.DeleteRecords(t.Context(), offsets); err != nil {
+			t.Fatal(err)
+		}
+	}
+	c := check{inputs: []string{"in"}, outputs: []string{"out"}, expected: []delivery.Expectation{delivery.AtLeastOnce}}
+	c.inputID.part, c.outputID.part = "key", "key"
+	r, err := verify(reader{check: &c, session: session, onRecord: deleteFirstOutput}, nil)
+	if err != nil || r.Verdict != inconclusive || r.Outputs != 1 || !strings.Contains(r.Error(), "have been deleted") {
+		t.Errorf("got %#v and error %v, want an inconclusive result with the remaining output", r, err)
+	}
 }
 
 func TestVerifyWaitsForAGroupThatHasNotCommittedYet(t *testing.T) {

@@ -99,12 +99,12 @@ func (r *seedRun) awaitFinish() error {
 // hasFinished reports whether further waiting would not change the result.
 func (r *seedRun) hasFinished(p *progress, now activity, quiet time.Duration) bool {
 	hasOffsets := len(p.committed) > 0
-	isPatient := quiet > doubtfulQuietPeriod+2*r.baselineDelay
+	isPatient := quiet > r.patience()
 	switch {
 	case r.result.pending > 0 || r.result.Verdict == inconclusive:
 		return false
-	case now.missing > 0: // without offsets, the service gets all of --timeout
-		return hasOffsets && now.isConnected && isPatient
+	case now.missing > 0:
+		return now.isConnected && isPatient && !r.mayHoldInputs(p)
 	case r.isLearning():
 		return isPatient
 	}

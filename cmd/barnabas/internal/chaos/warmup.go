@@ -25,6 +25,7 @@ var fetchRequests = []string{"Fetch", "ShareFetch"}
 func (r *seedRun) warmUp() error {
 	r.setStatus("waiting for the service's first output")
 	var fedAt time.Time
+	uncommittedAt := time.Now()
 	for end := time.Now().Add(r.timeout); sleep(r.ctx, pollInterval); {
 		// Nothing is fed earlier, because the service may start at the end of the topic.
 		isFetching := r.service.countSenders(fetchRequests...) > 0
@@ -40,7 +41,14 @@ func (r *seedRun) warmUp() error {
 			}
 		}
 		found, err := r.takeSnapshot()
-		isLate := time.Now().After(end)
+		if err == nil {
+			r.found = found
+		}
+		if r.service.countSenders("OffsetCommit", "TxnOffsetCommit") == 0 {
+			uncommittedAt = time.Now()
+		}
+		skipsFile := r.hasFedFile && !r.hasWorked && time.Since(uncommittedAt) > r.patience()
+		isLate := time.Now().After(end) || skipsFile
 		switch exit := r.service.firstExit(); {
 		case exit != nil:
 			return fmt.Errorf("the program has exited before any fault: %w%s", exit, r.service.describeOutput())
@@ -61,7 +69,7 @@ func (r *seedRun) warmUp() error {
 
 // awaitConsumers keeps the service's startup from duplicating or skipping the first inputs.
 func (r *seedRun) awaitConsumers() {
-	if r.isBaseline { // a further instance causes a rebalance
+	if r.isBaseline || r.fixedFaults != nil { // a further instance causes a rebalance
 		r.awaitBriefly(func() bool { return r.service.countSenders(fetchRequests...) == r.instances })
 	}
 	if r.service.countSenders("ShareFetch") > 0 {

@@ -1,0 +1,43 @@
+package chaos
+
+import (
+	"strings"
+	"testing"
+	"time"
+)
+
+func TestAFaultIsPrintedAsItIsGiven(t *testing.T) {
+	e := &experiment{instances: 2, brokers: 3, duration: 15 * time.Second}
+	for text, wantError := range map[string]string{
+		"Kill after=OffsetCommit":                  "",
+		"Kill instance=2 before=Produce at=1.5s":   "",
+		"PowerCut broker=3 for=2s":                 "",
+		"CutOffClients":                            "",
+		"Produce lose=response broker=2 for=200ms": "",
+		"redeliveries":                             "",
+
+		"":                           "empty fault",
+		"aborts":                     "needs an --input",
+		"redeliveries at=1s":         "takes no options",
+		"Kill instance=3":            "--instances is only 2",
+		"Kill broker=4":              "--brokers is only 3",
+		"Kill broker=0":              "at least 1",
+		"Kill broker=1 broker=2":     "given twice",
+		"Kill broker=1 at=soon":      "invalid duration",
+		"Kill broker=1 at=-1s":       "negative",
+		"Kill broker=1 at=9s for=9s": "does not end within",
+		"Kill after=Fetch":           "one of Produce",
+		"Explode instance=1":         "unknown Action",
+	} {
+		f, err := parseFault(text)
+		if err == nil {
+			err = e.validateFault(f)
+		}
+		switch {
+		case (err == nil) != (wantError == ""), err != nil && !strings.Contains(err.Error(), wantError):
+			t.Errorf("%q: got error %v, want %q", text, err, wantError)
+		case err == nil && formatFault(f) != text:
+			t.Errorf("%q is printed as %q", text, formatFault(f))
+		}
+	}
+}
