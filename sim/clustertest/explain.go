@@ -16,6 +16,10 @@ type Delivery struct {
 
 	// SentAt is set if the input did not come from a topic, but through an API or a table.
 	SentAt time.Time
+
+	// Path has the input and its copies in all topics that the service reads, in any order. Only a
+	// service of several stages needs it.
+	Path []Record
 }
 
 // Incident is the inputs of one partition that were lost or duplicated for one reason.
@@ -43,7 +47,7 @@ func (c *Cluster) Explain(kind delivery.Kind, affected []Delivery) (all []Incide
 }
 
 func (h *history) explain(kind delivery.Kind, affected []Delivery) (all []Incident) {
-	if kind != delivery.Lost && kind != delivery.Duplicated || h.hasSeveralStages() {
+	if kind != delivery.Lost && kind != delivery.Duplicated {
 		return nil
 	}
 	for _, d := range affected[:min(len(affected), maxExplained)] {

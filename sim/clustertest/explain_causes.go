@@ -1,6 +1,7 @@
 package clustertest
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"time"
@@ -31,6 +32,15 @@ func causef(faults []Fault, format string, arguments ...any) Incident {
 // findCause returns an incident without its inputs. Its Cause is "" if the history shows none.
 func (h *history) findCause(kind delivery.Kind, d Delivery) Incident {
 	switch {
+	case kind == delivery.Lost && len(d.Path) > 1:
+		last := slices.MaxFunc(d.Path, func(a, b Record) int { return cmp.Compare(h.firstFetchedAt(a), h.firstFetchedAt(b)) })
+		found := h.causeOfLoss(last)
+		if found.Cause != "" {
+			found.Cause = fmt.Sprintf("in %s-%d, %s", last.Topic, last.Partition, found.Cause)
+		}
+		return found
+	case h.hasSeveralStages() && len(d.Path) != 1:
+		return Incident{}
 	case !d.SentAt.IsZero():
 		return h.causeWithoutOffsets(kind, d.SentAt.Sub(h.start))
 	case kind == delivery.Lost:

@@ -88,6 +88,14 @@ func TestACauseIsNamedOnlyIfTheHistoryShowsIt(t *testing.T) {
 	}
 }
 
+func TestALossIsExplainedByItsLastStage(t *testing.T) {
+	h, input := parseHistory("chain fetch commit kill"), Record{Topic: "orders"}
+	got := fmt.Sprint(h.explain(delivery.Lost, []Delivery{{Input: input, Path: []Record{{Topic: "in"}, input}}}))
+	if want := "in in-0, a committed offset 5"; !strings.Contains(got, want) {
+		t.Errorf("got %q, want %q", got, want)
+	}
+}
+
 func TestHazardsFollowFromTheOrderOfRequests(t *testing.T) {
 	const separate = "commits outside transactions: Kill"
 	deliveries := []Delivery{{Input: Record{Topic: "in"}, Outputs: []Record{{Topic: "out"}}}}

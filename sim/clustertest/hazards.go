@@ -24,10 +24,11 @@ func (c *Cluster) Hazards(deliveries []Delivery) (all []Hazard) {
 	return all
 }
 
-// aimedKills returns two kills, because a window may be empty in one batch.
+// aimedKills returns several kills, because a small batch may have nothing to lose. The last one
+// usually hits the large batch that follows a restart.
 func aimedKills(w window) []Fault {
 	kill := Fault{For: 200 * time.Millisecond, Instance: AnyInstance, Action: "Kill", Before: w.before, After: w.after}
-	return []Fault{kill, kill}
+	return []Fault{kill, kill, kill}
 }
 
 // killWhileSendsFail widens the window of a service that commits beside its sends. The errors outlast

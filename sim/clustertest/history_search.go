@@ -44,6 +44,17 @@ func (h *history) fetchesOf(r Record) (all []offsetStep) {
 	return all
 }
 
+// firstFetchedAt orders the stages of an input. A copy that no process has fetched is the last one.
+func (h *history) firstFetchedAt(r Record) time.Duration {
+	if fetches := h.fetchesOf(r); len(fetches) > 0 {
+		return fetches[0].at
+	}
+	if h.written[r.Topic] {
+		return endOfTime
+	}
+	return 0
+}
+
 // writeOf returns the send that has written a record, or nil. It assumes that no response was lost.
 func (h *history) writeOf(r Record) *exchange {
 	var nearest offsetStep

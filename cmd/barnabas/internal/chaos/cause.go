@@ -19,7 +19,9 @@ func (r *seedRun) findIncidents() []clustertest.Incident {
 }
 
 func (r *seedRun) explainLosses() []clustertest.Incident {
-	return r.cluster.Explain(delivery.Lost, r.deliveries(r.affected(delivery.Lost)))
+	lost := r.deliveries(r.affected(delivery.Lost))
+	r.tracePaths(lost)
+	return r.cluster.Explain(delivery.Lost, lost)
 }
 
 func (r *seedRun) explainDuplicates() []clustertest.Incident {

@@ -33,7 +33,8 @@ type shrinker struct {
 
 func (s *shrinker) shrink(all, suspects []fault) reproduction {
 	s.best = reproduction{faults: all}
-	if !s.try(suspects) && len(suspects) == 1 && hasWindow(suspects[0]) {
+	isReliable := s.try(suspects) && s.confirm()
+	if !isReliable && len(suspects) == 1 && hasWindow(suspects[0]) {
 		s.try(slices.Repeat(suspects, fewFaults))
 	}
 	for hasShrunk := true; hasShrunk && len(s.best.faults) > fewFaults && s.budget > 1; {
@@ -43,13 +44,19 @@ func (s *shrinker) shrink(all, suspects []fault) reproduction {
 		})
 		hasShrunk = s.try(faults[:len(faults)/2]) || s.try(faults[len(faults)/2:])
 	}
+	s.confirm()
+	return s.best
+}
+
+// confirm reruns the best faults, and reports whether all their reruns have failed.
+func (s *shrinker) confirm() bool {
 	for ; s.budget > 0 && s.best.reruns < confirmations; s.budget-- {
 		s.best.reruns++
 		if s.fails(s.best.faults) {
 			s.best.failures++
 		}
 	}
-	return s.best
+	return s.best.failures == s.best.reruns
 }
 
 // try reruns with the faults, and keeps them if that fails.

@@ -83,6 +83,7 @@ func (r *seedRun) awaitFinish() error {
 			return err
 		case err != nil:
 		case r.hasFinished(p, now, polledAt.Sub(clock.changedAt)):
+			r.noteShortWait()
 			return nil
 		case hasStalled || isEndless:
 			if isEndless {

@@ -1,6 +1,7 @@
 package chaos
 
 import (
+	"fmt"
 	"os"
 	"slices"
 	"time"
@@ -29,6 +30,15 @@ func (r *seedRun) mayHoldInputs(p *progress) bool {
 	}
 	gone := slices.DeleteFunc(r.explainLosses(), func(i clustertest.Incident) bool { return i.MayBeHeld })
 	return countInputs(gone) < r.result.missing()
+}
+
+// noteShortWait states the assumption behind a loss that is reported before --timeout.
+func (r *seedRun) noteShortWait() {
+	if r.result.missing() > 0 && r.maxDelay == 0 && !r.isBaseline {
+		r.result.Notes = append(r.result.Notes, fmt.Sprintf(
+			"no process holds these inputs; if the service parks them in a store for more than %.0fs, set --max-delay",
+			r.patience().Seconds()))
+	}
 }
 
 // mayHaveState reports whether anything suggests that the service's memory outlives its processes.
