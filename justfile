@@ -329,7 +329,6 @@ alias figures := perf-broker
 alias requests := perf-allocations
 alias unreached := sim-coverage
 
-# Find each classic bug of the Python and Java services with barnabas chaos, and pass their corrections.
-chaos-evidence RUNS='10' SEEDS='20':
-    cmd/barnabas/compat/chaos/run find {{RUNS}} 60 $(cmd/barnabas/compat/chaos/run list)
-    cmd/barnabas/compat/chaos/run pass {{SEEDS}} $(cmd/barnabas/compat/chaos/run list)
+# Measure how barnabas chaos finds, names and repeats each bug, and passes its correction; see --help.
+chaos-evidence *ARGUMENTS:
+    cmd/barnabas/compat/chaos/run {{ARGUMENTS}}

@@ -1,4 +1,4 @@
-"""Services that are not one-to-one between two topics, for barnabas chaos. See ./shapes.
+"""Services of many shapes, for barnabas chaos. See cases.py.
 
 Usage: shapes.py SHAPE correct|buggy
        shapes.py check-totals
@@ -7,9 +7,9 @@ Usage: shapes.py SHAPE correct|buggy
 import json
 import os
 import socketserver
-import sqlite3
 import sys
-import time
+import threading
+import uuid
 from collections.abc import Callable, Iterator
 from http.server import BaseHTTPRequestHandler
 from pathlib import Path
@@ -23,10 +23,11 @@ STATE = Path(os.environ["BARNABAS_STATE_DIR"])
 Output = tuple[str, bytes | None, bytes | None]  # topic, key and value
 
 
-def subscribe() -> Consumer:
+def subscribe(auto_commit: bool = False, topic: str = "orders") -> Consumer:
     """Returns a consumer of the orders."""
-    consumer = Consumer({**BOOTSTRAP, "group.id": "shop", "enable.auto.commit": False, "auto.offset.reset": "earliest"})
-    consumer.subscribe(["orders"])
+    configs = {"group.id": topic, "enable.auto.commit": auto_commit, "auto.offset.reset": "earliest"}
+    consumer = Consumer({**BOOTSTRAP, **configs, "enable.auto.offset.store": IS_BUGGY})
+    consumer.subscribe([topic])
     return consumer
 
 
@@ -40,7 +41,7 @@ def batches(consumer: Consumer) -> Iterator[list[Message]]:
 def next_offsets(orders: list[Message]) -> list[TopicPartition]:
     """Returns the offsets to commit once the orders are processed."""
     last = {order.partition() or 0: order.offset() or 0 for order in orders}
-    return [TopicPartition("orders", partition, offset + 1) for partition, offset in last.items()]
+    return [TopicPartition(orders[0].topic() or "", partition, offset + 1) for partition, offset in last.items()]
 
 
 def commit(consumer: Consumer, orders: list[Message]) -> None:
@@ -65,9 +66,9 @@ def send(producer: Producer, outputs: list[Output]) -> None:
     producer.flush()
 
 
-def route(topics: Callable[[Message], list[str]], late_topic: str) -> None:
+def route(topics: Callable[[Message], list[str]], late_topic: str, source: str = "orders") -> None:
     """Copies each order to its topics. The bug is to write one of them after the commit."""
-    consumer, producer = subscribe(), Producer(BOOTSTRAP)
+    consumer, producer = subscribe(topic=source), Producer(BOOTSTRAP)
     for orders in batches(consumer):
         outputs = [(topic, order.key(), order.value()) for order in orders for topic in topics(order)]
         late = [output for output in outputs if IS_BUGGY and output[0] == late_topic]
@@ -81,6 +82,12 @@ def is_even(order: Message) -> bool:
     return int(json.loads(order.value() or b"")["number"]) % 2 == 0
 
 
+def retry_topic() -> None:
+    """Passes half of the orders through a second topic. The bug is in the consumer of that topic."""
+    threading.Thread(target=route, args=(lambda _: ["invoices"], "invoices", "retry"), daemon=True).start()
+    route(lambda order: ["invoices" if is_even(order) else "retry"], "")
+
+
 def failed_sends() -> None:
     """Copies the orders. The bug is to ignore the delivery reports."""
     consumer, producer = subscribe(), Producer(BOOTSTRAP)
@@ -91,29 +98,34 @@ def failed_sends() -> None:
         commit(consumer, orders)
 
 
-def sink() -> None:
-    """Stores the orders in a table. The bug is a missing unique index."""
-    consumer, db = subscribe(), sqlite3.connect(STATE / "db", timeout=60)
-    db.execute(f"create table if not exists ledger (id {'' if IS_BUGGY else 'unique'})")
+def weak_acks() -> None:
+    """Copies the orders. The bug is to wait only for the leader."""
+    consumer, producer = subscribe(), Producer({**BOOTSTRAP, "acks": 1 if IS_BUGGY else "all"})
     for orders in batches(consumer):
-        with db:
-            db.executemany("insert or ignore into ledger values (?)", [(order.key(),) for order in orders])
+        send(producer, [("invoices", order.key(), order.value()) for order in orders])
         commit(consumer, orders)
 
 
-def outbox() -> None:
-    """Relays the rows of a table. The bug is to delete them before they are sent."""
-    producer, db = Producer(BOOTSTRAP), sqlite3.connect(STATE / "db", timeout=60)
-    while True:
-        rows = db.execute("select id from outbox").fetchall()
-        outputs: list[Output] = [("invoices", row[0].encode(), b"{}") for row in rows]
+def auto_commit() -> None:
+    """Copies the orders. The bug is the client's default, which commits whatever it has returned."""
+    consumer, producer = subscribe(auto_commit=True), Producer(BOOTSTRAP)
+    for orders in batches(consumer):
+        send(producer, [("invoices", order.key(), order.value()) for order in orders])
         if not IS_BUGGY:
-            send(producer, outputs)
-        with db:
-            db.executemany("delete from outbox where id = ?", rows)
-        if IS_BUGGY:
-            send(producer, outputs)
-        time.sleep(0.05)
+            consumer.store_offsets(offsets=next_offsets(orders))
+
+
+def sink(buggy_key: Callable[[Message], str]) -> None:
+    """Stores the orders in PostgreSQL. The bug is a primary key other than the order's ID."""
+    import psycopg  # takes long, and the other services restart often
+
+    consumer, db = subscribe(), psycopg.connect(autocommit=True)
+    for orders in batches(consumer):
+        for order in orders:
+            order_id = (order.key() or b"").decode()
+            key = buggy_key(order) if IS_BUGGY else order_id
+            db.execute("insert into ledger values (%s, %s) on conflict do nothing", (key, order_id))
+        commit(consumer, orders)
 
 
 def http_api() -> None:
@@ -160,10 +172,12 @@ SHAPES: dict[str, Callable[[], None]] = {
     "fan-out": lambda: route(lambda _: ["invoices", "parcels", "parcels"], "parcels"),
     "dead-letters": lambda: route(lambda order: ["invoices" if is_even(order) else "dead"], "dead"),
     "avro": lambda: route(lambda _: ["invoices"], "invoices"),
+    "retry-topic": retry_topic,
     "failed-sends": failed_sends,
-    "sink": sink,
-    "redeliveries": sink,
-    "outbox": outbox,
+    "weak-acks": weak_acks,
+    "auto-commit": auto_commit,
+    "sink": lambda: sink(lambda _: str(uuid.uuid4())),
+    "redeliveries": lambda: sink(lambda order: f"{order.partition()}-{order.offset()}"),
     "http": http_api,
     "totals": totals,
     "check-totals": check_totals,

@@ -20,8 +20,8 @@ const chaosHelp = `  barnabas chaos --input orders --output invoices --expect ex
 
 For each seed, the command starts a temporary cluster and instances of the program, feeds the input,
 and injects faults. Then it heals them, waits for the service to finish, and checks the outputs. It
-stops at the first seed that does not pass, and names the likely cause. Then it drops the faults that
-were not needed, and prints a command with the remaining ones.
+stops at the first seed that does not pass, and names the likely cause. Then it drops the faults
+that were not needed, and prints a command with the remaining ones.
 
 A run without faults, the baseline, comes first and must meet the expectation. For a filter or a
 fan-out, --trust-baseline expects as many outputs of each input as the baseline had. If the baseline
