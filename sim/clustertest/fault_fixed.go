@@ -55,9 +55,9 @@ func (c *Cluster) isForAnyInstance(f Fault) bool {
 }
 
 // assignFault gives an instance the first fault for AnyInstance that waits for this window.
-func (c *Cluster) assignFault(i *Instance, w window) {
+func (c *Cluster) assignFault(i *Instance, w window, topics []string) {
 	n := &c.nemesis
-	if at := slices.IndexFunc(n.unassigned, func(f plannedFault) bool { return f.window() == w }); at >= 0 {
+	if at := slices.IndexFunc(n.unassigned, func(f plannedFault) bool { return f.waitsFor(w, topics) }); at >= 0 {
 		f := n.unassigned[at]
 		f.Instance = i.name
 		n.unassigned, i.triggers.faults = slices.Delete(n.unassigned, at, at+1), slices.Insert(i.triggers.faults, 0, f)

@@ -51,6 +51,11 @@ type window struct{ before, after string }
 
 func (f *Fault) window() window { return window{f.Before, f.After} }
 
+// waitsFor reports whether the window of a request with these topics triggers the fault.
+func (f *Fault) waitsFor(w window, topics []string) bool {
+	return f.window() == w && (f.Topic == "" || slices.Contains(topics, f.Topic))
+}
+
 // strike is an action in a window.
 type strike struct {
 	action string
@@ -59,13 +64,13 @@ type strike struct {
 
 // triggerFault begins the next fault of a host's instance, and reports that, if the fault waits for
 // this window. It begins at the same instant, so no later request of the process precedes it.
-func (c *Cluster) triggerFault(h *clientHost, w window) bool {
+func (c *Cluster) triggerFault(h *clientHost, w window, topics ...string) bool {
 	i, now := h.instance, c.world.Kernel.Now()
 	if i == nil || i.current == nil || i.current.host != h || now <= i.triggers.busyUntil ||
 		!slices.Contains(triggerRequests, w.before+w.after) {
 		return false
 	}
-	c.assignFault(i, w)
+	c.assignFault(i, w, topics)
 	q := &i.triggers
 	if len(q.faults) == 0 {
 		return false
@@ -78,7 +83,7 @@ func (c *Cluster) triggerFault(h *clientHost, w window) bool {
 	if f.window() == (window{}) && (isOverdue || w == c.chooseWindow(i)) {
 		f.Before, f.After = w.before, w.after
 	}
-	if f.window() != w {
+	if !f.waitsFor(w, topics) {
 		return false
 	}
 	q.faults, q.waitingSince, q.busyUntil = q.faults[1:], 0, now.Add(f.For)

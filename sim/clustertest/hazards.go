@@ -1,6 +1,7 @@
 package clustertest
 
 import (
+	"maps"
 	"slices"
 	"time"
 
@@ -39,6 +40,24 @@ func killWhileSendsFail() []Fault {
 	return []Fault{{For: maxTriggerWait + time.Second, Instance: AnyInstance, Action: "Produce error=NOT_ENOUGH_REPLICAS"}, kill}
 }
 
+// killsAfterEachStage names the topics, because the first stage would otherwise take every kill.
+func (h *history) killsAfterEachStage() (all []Fault) {
+	topics := make(map[string]bool)
+	for id := range h.commits {
+		topics[id.topic] = true
+	}
+	for _, topic := range slices.Sorted(maps.Keys(topics)) {
+		for _, kill := range aimedKills(window{after: "OffsetCommit"})[:2] {
+			kill.Topic = topic
+			if !h.written[topic] { // lets records reach the later stages first
+				kill.At = time.Second
+			}
+			all = append(all, kill)
+		}
+	}
+	return all
+}
+
 // commitHazards returns the windows between the service's writes and the record of its progress.
 func (h *history) commitHazards(deliveries []Delivery) []Hazard {
 	afterCommit, beforeCommit := aimedKills(window{after: "OffsetCommit"}), aimedKills(window{before: "OffsetCommit"})
@@ -65,7 +84,7 @@ func (h *history) commitHazards(deliveries []Delivery) []Hazard {
 	}
 	switch order := h.orderOfCommits(deliveries); {
 	case h.hasSeveralStages(): // the first stage rightly commits before the last one writes
-		early.Name, early.Warning = "commits of several stages", ""
+		early = Hazard{"commits of several stages", delivery.Lost, "", h.killsAfterEachStage()}
 	case order.beforeSend > order.total/5, order.total == 0 && h.commitsFirst():
 	case order.beforeAck > 0:
 		early.Faults = killWhileSendsFail()

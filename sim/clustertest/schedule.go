@@ -48,6 +48,9 @@ type Fault struct {
 	// Before is like After, but only for Kill: the instance is killed when it sends this request,
 	// which takes no effect.
 	Before string
+
+	// Topic, if set, limits After to the requests that name this topic.
+	Topic string
 }
 
 // Replay calls a test that uses Explore, and makes it run only the given schedule:
@@ -98,6 +101,8 @@ func (f *Fault) Validate() error {
 	case f.Before != "" && (f.Instance == "" || f.Action != "Kill" || f.After != "" || !slices.Contains(triggerRequests, f.Before)):
 		return fmt.Errorf("invalid Before %q; it needs the Action Kill for an Instance, no After, and one of %s",
 			f.Before, strings.Join(triggerRequests, ", "))
+	case f.Topic != "" && f.After == "":
+		return errors.New("a Topic needs After")
 	case f.Broker > 0 && !isBrokerAction:
 		return fmt.Errorf("unknown Action %q for a broker; want one of %s", f.Action, listKeys(brokerActions))
 	case f.Broker > 0, f.Instance != "" && isInstanceAction, f.Instance == "" && f.Action == cutOffClients:
@@ -203,7 +208,7 @@ func (s *Schedule) testSource(test string) string {
 		fmt.Fprintf(&b, "\t\t{%sAt: %s, For: %s, %s%s%sAction: %q},\n", fieldSource("Round", f.Round),
 			durationSource(f.At), durationSource(f.For),
 			fieldSource("Broker", f.Broker), fieldSource("Instance", f.Instance),
-			fieldSource("After", f.After)+fieldSource("Before", f.Before), f.Action)
+			fieldSource("After", f.After)+fieldSource("Before", f.Before)+fieldSource("Topic", f.Topic), f.Action)
 	}
 	b.WriteString("\t}})\n}\n")
 	return b.String()

@@ -88,7 +88,7 @@ func (o *clientObserver) onCall(call *traffic.Call) {
 		delete(o.aborts, call)
 		delete(o.offsets, call)
 		if len(call.Subject.Errors) == 0 {
-			c.triggerFault(h, window{after: call.Name})
+			c.triggerFault(h, window{after: call.Name}, call.Subject.Topics...)
 		}
 	}
 }

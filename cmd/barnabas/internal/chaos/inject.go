@@ -76,6 +76,8 @@ func parseFault(text string) (f fault, err error) {
 			f.Before = value
 		case "after":
 			f.After = value
+		case "topic":
+			f.Topic = value
 		case "instance":
 			var number int
 			number, err = parsePositive(value)
@@ -96,6 +98,9 @@ func parseFault(text string) (f fault, err error) {
 	f.Action = strings.Join(action, " ")
 	if isRule(f) && f.Broker > 0 { // a filter of the rule
 		f.Action, f.Broker = fmt.Sprintf("%s broker=%d", f.Action, f.Broker), 0
+	}
+	if isRule(f) && f.Topic != "" {
+		f.Action, f.Topic = f.Action+" topic="+f.Topic, ""
 	}
 	if isRule(f) || hasWindow(f) {
 		f.Instance = cmp.Or(f.Instance, clustertest.AnyInstance)
@@ -146,6 +151,7 @@ func formatFault(f fault) string {
 	add(hasInstance, "instance", instance)
 	add(f.Before != "", "before", f.Before)
 	add(f.After != "", "after", f.After)
+	add(f.Topic != "", "topic", f.Topic)
 	add(f.At > 0, "at", f.At)
 	add(f.For > 0 && (isRule(f) || f.For != defaultFaultDuration), "for", f.For)
 	return strings.Join(words, " ")

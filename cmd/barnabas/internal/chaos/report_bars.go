@@ -50,9 +50,18 @@ func (r *seedRun) newBar(in position) page.Bar {
 	}
 	isHere := func(x clustertest.Record) bool { return x.Topic == in.topic && x.Partition == in.partition }
 	for _, i := range r.incidents {
-		if slices.ContainsFunc(i.Inputs, isHere) && len(bar.Notes) < maxBarNotes {
-			bar.Notes = append(bar.Notes, page.Fact{Name: i.Summary, Value: strings.Join(formatFaults(i.Faults), ", ")})
+		if !slices.ContainsFunc(i.Inputs, isHere) || len(bar.Notes) == maxBarNotes {
+			continue
 		}
+		if slices.ContainsFunc(i.Inputs, func(x clustertest.Record) bool { return !isHere(x) }) {
+			i.Summary = "across the partitions, " + i.Summary
+		}
+		var faults []string
+		for _, f := range i.Faults {
+			f.At, f.For = 0, 0 // the timeline has the time at which it struck
+			faults = append(faults, formatFault(f))
+		}
+		bar.Notes = append(bar.Notes, page.Fact{Name: i.Summary, Value: strings.Join(faults, ", ")})
 	}
 	return bar
 }
