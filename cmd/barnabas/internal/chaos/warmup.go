@@ -24,8 +24,7 @@ var fetchRequests = []string{"Fetch", "ShareFetch"}
 // every failure here is one of the setup.
 func (r *seedRun) warmUp() error {
 	r.setStatus("waiting for the service's first output")
-	var fedAt time.Time
-	uncommittedAt := time.Now()
+	var fedAt, committedAt time.Time
 	for end := time.Now().Add(r.timeout); sleep(r.ctx, pollInterval); {
 		// Nothing is fed earlier, because the service may start at the end of the topic.
 		isFetching := r.service.countSenders(fetchRequests...) > 0
@@ -40,14 +39,16 @@ func (r *seedRun) warmUp() error {
 				return err
 			}
 		}
+		if committedAt.IsZero() && r.service.countSenders("OffsetCommit", "TxnOffsetCommit") > 0 {
+			committedAt = time.Now()
+		}
+		// This precedes the snapshot, so that a slow read does not count as time without an output.
+		isOverdue := !committedAt.IsZero() && time.Since(committedAt) > r.patience()
+		skipsFile := r.hasFedFile && !r.hasWorked && isOverdue
 		found, err := r.takeSnapshot()
 		if err == nil {
 			r.found = found
 		}
-		if r.service.countSenders("OffsetCommit", "TxnOffsetCommit") == 0 {
-			uncommittedAt = time.Now()
-		}
-		skipsFile := r.hasFedFile && !r.hasWorked && time.Since(uncommittedAt) > r.patience()
 		isLate := time.Now().After(end) || skipsFile
 		switch exit := r.service.firstExit(); {
 		case exit != nil:
