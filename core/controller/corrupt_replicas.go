@@ -45,17 +45,28 @@ func (c *Controller) ReportCorruption(
 			continue
 		}
 		t := c.newPartitionChange(p)
-		// An intact member of the ELR has every committed record. If it lacks the range, that was
-		// never committed, and no follower could fetch past it to join the ISR.
-		if !r.AwaitsRepair && len(p.ISR) == 1 && slices.ContainsFunc(p.ELR, func(id int32) bool {
-			return c.isActive(id) && !c.IsDiskFull(id) && !p.IsUnverified(id) && c.healthOf(p, id) == healthIntact
-		}) {
-			t.isr = nil
+		if !r.AwaitsRepair && len(p.ISR) == 1 {
+			t.yieldToIntactELR(broker)
 		}
 		change, _ := t.build()
 		records = append(records, change...)
 	}
 	return records, mayUnblock
+}
+
+// yieldToIntactELR deposes a leader that is alone in the ISR and has a range without a copy, if the ELR
+// has an intact member. That member has every committed record, so the range was never committed, and no
+// follower could fetch past it to join the ISR. If the member is unverified, a log comparison decides.
+func (t *partitionChange) yieldToIntactELR(leader int32) {
+	c, p := t.controller, t.current
+	intact := slices.DeleteFunc(slices.Clone(p.ELR), func(id int32) bool {
+		return !c.isActive(id) || c.IsDiskFull(id) || c.healthOf(p, id) != healthIntact
+	})
+	if len(metadata.Except(intact, p.Unverified())) > 0 {
+		t.isr = nil
+	} else if len(intact) > 0 {
+		t.markUnverified(leader)
+	}
 }
 
 func (c *Controller) healthOf(p *metadata.Partition, broker int32) replicaHealth {
