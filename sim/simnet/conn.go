@@ -54,6 +54,7 @@ type connEnd struct {
 	finSent          bool // a FIN or reset has been sent or scheduled
 	sendClosed       bool // further sends are dropped
 	closed           bool // OnClose was called
+	unanswered       int  // sends minus received frames
 	peerDeathNoticed bool // a send discovered that the peer is dead
 	lingering        bool // closing, and the linger timer for queued data is running
 	cause            error
@@ -142,6 +143,7 @@ func (e *connEnd) Send(parts [][]byte, sent func()) {
 		}
 		return
 	}
+	e.unanswered++
 	size := 0
 	for _, p := range parts {
 		size += len(p)
@@ -328,6 +330,9 @@ func (e *connEnd) noticePeerDeath() {
 	if there.blocked+back.blocked > 0 {
 		e.peerDeathNoticed = false // the peer is unreachable; a later send may notice
 		return
+	}
+	if e.unanswered > 0 {
+		n.reportDelay(e.host, e.peer.host, Lost, 0)
 	}
 	random := n.kernel.Random.Uint64(streamClose, e.number, 1001)
 	e.scheduleClose(n.now().Add(n.delay(there, random)+n.delay(back, random>>1)), ErrReset)

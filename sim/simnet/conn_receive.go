@@ -105,6 +105,7 @@ func (e *connEnd) deliver(f *env.Frame) {
 	if e.options.Inspect != nil {
 		f.Facts = e.options.Inspect(f.Bytes, f.Facts)
 	}
+	e.unanswered--
 	e.heldFrames++
 	e.endpoint.heldFrames++
 	e.handler.OnFrame(f)

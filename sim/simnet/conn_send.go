@@ -227,6 +227,9 @@ func (e *connEnd) transmit(c *chunk) {
 			return
 		}
 		when = when.Add(stall)
+		if stall > 0 {
+			n.reportDelay(e.host, e.peer.host, Lost, when.Sub(n.now()))
+		}
 	}
 	e.scheduleArrival(c, when)
 }
@@ -240,9 +243,9 @@ func (e *connEnd) maybeLose() (lost bool, stall time.Duration) {
 		return false, 0
 	}
 	n.countFault("N2")
-	n.reportDelay(e.host, e.peer.host, Lost, 0)
 	random = n.kernel.Random.Uint64(streamLoss, e.key(), e.chunksSent, 1)
 	if random&1 == 0 {
+		n.reportDelay(e.host, e.peer.host, Lost, 0)
 		e.reset()
 		return true, 0
 	}
@@ -284,6 +287,7 @@ func (e *connEnd) retransmit() {
 		wait := n.delay(l, random)
 		if i == 0 {
 			wait += randomDuration(random, time.Second) // retransmission timeout
+			n.reportDelay(e.host, e.peer.host, Lost, wait)
 		}
 		e.scheduleArrival(c, n.now().Add(wait))
 	}

@@ -3,6 +3,8 @@ package simnet
 import (
 	"math/bits"
 	"time"
+
+	"barnabas/sim/kernel"
 )
 
 // Delay is why a message does not arrive promptly.
@@ -10,10 +12,11 @@ type Delay uint8
 
 // The reasons for a delay.
 const (
-	Late Delay = iota // the link's latency
-	Lost              // packet loss: the message is retransmitted, or the connection is reset
-	Slow              // a slow reader, or a window that Faults.WindowBytes has lowered
-	Long              // like Slow, and the connection has been busy for longer than LongAfter
+	Late        Delay = iota // the link's latency
+	Lost                     // packet loss: the message is retransmitted, or the connection is reset
+	Slow                     // a slow reader, or a window that Faults.WindowBytes has lowered
+	Long                     // like Slow, and the connection has been busy for longer than LongAfter
+	Unreachable              // a dial on a blocked link, which hangs until it times out
 )
 
 // LongAfter is how long a slow connection must be busy without a break to count as a long transfer.
@@ -26,6 +29,18 @@ const LateAfter = 50 * time.Millisecond
 func (n *Network) reportDelay(from, to *host, why Delay, after time.Duration) {
 	if n.OnDelay != nil && (why == Lost || after > LateAfter) {
 		n.OnDelay(from.node, to.node, why, n.now().Add(after))
+	}
+}
+
+// HalfOpenRequests yields the two nodes of each connection on which the first has sent more messages
+// than it has received frames, and has not noticed yet that the second one's process is dead.
+func (n *Network) HalfOpenRequests(yield func(from, to *kernel.Node) bool) {
+	for _, p := range n.hosts {
+		for _, e := range p.conns {
+			if e.unanswered > 0 && !e.closed && e.peer.endpoint.dead && !yield(p.node, e.peer.host.node) {
+				return
+			}
+		}
 	}
 }
 

@@ -190,6 +190,7 @@ func (d *dialAttempt) sendSYN(to *host) {
 		}
 		if n.link(from, to).blocked > 0 || n.link(to, from).blocked > 0 {
 			n.reportBlocked(from, to)
+			n.reportDelay(from, to, Unreachable, began.Add(n.DialTimeout).Sub(n.now()))
 			d.fail(began.Add(n.DialTimeout), fmt.Errorf("%w: %s", env.ErrNoResponse, d.address))
 			return
 		}
