@@ -40,8 +40,7 @@
 // # Phases of a run
 //
 //  1. Workloads and faults run for "sim run --minutes", 1 by default. Safety is checked throughout.
-//     Stalls and request timeouts are checked in quiet windows, when no fault is in effect except
-//     that fenced brokers stay down, here and in phases 3 and 4.
+//     Stalls and request timeouts are checked whenever no fault blocks them, up to phase 4.
 //  2. In a cluster with pauses or partitions, one broker stays down, paused, isolated or out of
 //     disk space, and all other faults end. The others must finish all work that does not need it,
 //     and then acknowledge new records. The broken broker excuses nothing.
@@ -201,15 +200,18 @@
 //
 // Clients retry and replicas rejoin, which hides transient bugs from end-of-run checks. So each
 // fault and late message records a cause, with its broker or link and its time span.
-// sim/internal/excuse/rules.go declares which cause excuses which check and error code; rule O8
-// governs changes.
+// Package internal/availability derives from them whether a partition, a coordinator or the
+// controller must serve, and if not, which fault blocks it. Stalls, timeouts, controller errors,
+// leader changes and removals from an ISR or a group need such a blocker. internal/excuse/rules.go
+// declares which faults of a broker or its object store excuse that broker's other errors. Rule O8
+// governs changes to both.
 //
 // "sim run --checks" shows how often each check was evaluated and excused, and in how many seeds it
 // was active: able to fail at least once. The nightly run requires 80% of the seeds that have the
-// check's feature (testdata/campaign/min-active-checks.txt). Under dense faults, the ISR, controller,
-// stall, member and transaction checks are active mostly after the faults end. The register- checks
-// that need metadata offsets cover recreated topics; the simulator reads the offsets from the
-// broker.
+// check's feature (testdata/campaign/min-active-checks.txt). It also has floors for the share of
+// evaluations that are enforced (min-enforced-checks.txt); docs/SIMULATOR.md has the measured ones.
+// The register- checks that need metadata offsets cover recreated topics; the simulator reads the
+// offsets from the broker.
 //
 // # Scenarios
 //

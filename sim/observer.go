@@ -23,6 +23,7 @@ func (s observer) CountFault(code string)                       { s.faultCounts[
 func (s observer) Trace(line func() string)                     { s.trace(line) }
 func (s observer) TraceFault(lane, text string)                 { s.traceFault(lane, text) }
 func (s observer) Panicked(who string, cause any, stack string) { s.reportPanic(who, cause, stack) }
+func (s observer) ClockRead(broker int32, skew int64)           { s.checks.Clocks.OnRead(broker, skew) }
 func (s observer) UnsyncedLost()                                { s.forgetUnsynced() }
 func (s observer) RecordsLost(p ledger.Partition, offset int64) { s.forgetFrom(p, offset) }
 func (s observer) HelperStarting(o *client.Options)             { *o = s.clientOptions(o.ID, o.FetchVersion) }

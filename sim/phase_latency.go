@@ -171,14 +171,11 @@ func (s *simulation) readMetrics(b *machine.Broker, done func(core.Metrics)) {
 // awaitLastExcuse runs the idle cluster until no past fault excuses an ISR change or a controller
 // error. Under dense faults, those checks would otherwise never be active.
 func (s *simulation) awaitLastExcuse() {
-	// A dial from during a partition may still hang.
-	until := s.causes.Until(excuse.Partition, excuse.Place{Broker: 1, Peer: excuse.Clients})
+	until := s.checks.Model.LastFault()
+	s.trace(func() string { return fmt.Sprintf("health check: the last fault lasts until %v", time.Duration(until)) })
+	until = min(until, s.kernel.Now().Add(s.machines.Network.DialTimeout))
 	if s.IsCluster() {
-		cause, last := s.causes.ExcusedUntil(excuse.ControllerError)
-		s.trace(func() string {
-			return fmt.Sprintf("health check: the last cause is %v, until %v", cause, time.Duration(last))
-		})
-		until = min(last, s.kernel.Now().Add(machine.DialTimeout)).Add(max(s.checks.ISRChanges.RemovalWindow(), s.checks.Errors.MaxElectionTime()) + time.Second)
+		until = until.Add(s.checks.Model.RecoveryTime() + time.Second)
 	}
 	for _, b := range s.machines.Brokers { // an operation stays slow after the fault that slowed it has ended
 		until = max(until, b.Disk.BusyUntil())

@@ -8,11 +8,12 @@ import (
 	"barnabas/core/metadata"
 	"barnabas/core/task"
 	"barnabas/sim/client"
+	"barnabas/sim/internal/check"
+	"barnabas/sim/internal/excuse"
 	"barnabas/sim/internal/machine"
 	"barnabas/sim/internal/nemesis"
 	"barnabas/sim/internal/planinfo"
 	"barnabas/sim/internal/rng"
-	"barnabas/sim/internal/view"
 	"barnabas/sim/ledger"
 	"barnabas/sim/plan"
 )
@@ -91,6 +92,7 @@ func (s *simulation) checkAvailabilityDuringOutage() {
 	for !s.shouldStop() {
 		if o.kind == outagePaused && o.broker.Node.Alive() {
 			o.broker.Node.Pause() // repeated, because the end of an earlier pause resumes the node
+			s.causes.Record(excuse.Outage, o.broker.Place(), s.kernel.Now().Add(check.Interval))
 		}
 		s.runUntil(s.kernel.Now().Add(100 * time.Millisecond))
 		if !slices.Contains(s.dispensableBrokers(), o.broker) || s.HasUncommittedVoterChange() {
@@ -108,7 +110,7 @@ func (s *simulation) checkAvailabilityDuringOutage() {
 		case reason != "":
 			since = now
 			if now.Sub(begin) >= timeout && !s.isMakingProgress() {
-				if s.lacksVotingMajority(o) {
+				if separatesVoters := o.peer == nil || s.IsVoter(o.peer.ID); separatesVoters && !s.checks.Model.CanElectWithout(o.broker.ID) {
 					return
 				}
 				s.reportInternalViolation("GoesOnWithout", fmt.Sprintf("no recovery %v after all other faults ended, while broker %d %s: %s%s", now.Sub(begin), o.broker.ID, o, reason, s.DescribeReplicas()))
@@ -124,21 +126,6 @@ func (s *simulation) checkAvailabilityDuringOutage() {
 			begin, writer = now, s.startOutageWriter(o)
 		}
 	}
-}
-
-// lacksVotingMajority reports whether the outage leaves too few voters for an election, because a
-// rollback has emptied the metadata log of another. That one votes only once it has replicated from
-// a leader (rule S22).
-func (s *simulation) lacksVotingMajority(o *outage) bool {
-	voters := s.Voters()
-	if !s.IsVoter(o.broker.ID) || o.peer != nil && !s.IsVoter(o.peer.ID) {
-		return false
-	}
-	voting := slices.DeleteFunc(slices.Clone(voters), func(v *view.Broker) bool {
-		log := v.Log(view.MetadataKey)
-		return v == o.broker.Broker || log != nil && log.End() == 0
-	})
-	return len(voting) <= len(voters)/2
 }
 
 // startOutageWriter starts a client that knows only the unaffected brokers, and writes a few batches

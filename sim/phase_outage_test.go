@@ -39,6 +39,7 @@ client 0 fetch-version 12
 			}
 		}
 		if isStalled {
+			s.checks.Progress.HasEnded = true // it would report the writer first
 			s.kernel.At(s.kernel.Now(), stallWriter)
 		}
 		s.checkAvailabilityDuringOutage()

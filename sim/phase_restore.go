@@ -102,8 +102,8 @@ func (r *restoreRehearsal) play(origin *check.Tiering) {
 			r.checkRestored(new(restore.Plan))
 			return
 		}
-		if len(restored.Problems) > 0 { // checkRestored still requires every evicted record
-			r.cluster.sim.checks.Tiering.HasAcceptedGaps = true
+		for _, problem := range restored.Problems { // checkRestored still requires every evicted record
+			r.cluster.sim.checks.Tiering.AcceptReportedGap(problem.Err.Error())
 		}
 		r.Step("the machine loses power after the restore, and perhaps during the first start")
 		if r.Crash(broker, true); r.OneIn(2) {

@@ -4,7 +4,6 @@ import (
 	"time"
 
 	"barnabas/sim/client"
-	"barnabas/sim/internal/excuse"
 	"barnabas/sim/internal/machine"
 	"barnabas/sim/internal/planinfo"
 	"barnabas/sim/plan"
@@ -23,9 +22,9 @@ func (s *simulation) mayRunWithoutExcuse() bool {
 	return !s.shouldStop() && !s.HasCorruption() && !s.options.Costs
 }
 
-// runPastLastExcuse runs until the last cause that excuses the check is older than age.
-func (s *simulation) runPastLastExcuse(check excuse.Check, age time.Duration) {
-	_, last := s.causes.ExcusedUntil(check, s.BrokerIDs()...)
+// runPastLastExcuse runs until the last fault is older than age.
+func (s *simulation) runPastLastExcuse(age time.Duration) {
+	last := s.checks.Model.LastFault()
 	s.runUntil(min(last.Add(age), s.kernel.Now().Add(maxExcuseWait)))
 }
 
@@ -44,7 +43,7 @@ func (s *simulation) runMembersWithoutExcuse() {
 	}
 	s.machines.KillClients(keys...)
 	const twoHeartbeats = 2 * time.Second
-	s.runPastLastExcuse(excuse.MemberRemoved, timeout+twoHeartbeats)
+	s.runPastLastExcuse(timeout + twoHeartbeats)
 }
 
 // runTransactionsWithoutExcuse runs a few transactions back to back, once nothing would excuse a
@@ -55,7 +54,7 @@ func (s *simulation) runTransactionsWithoutExcuse() {
 	}
 	hooks := s.clientOptions(machine.LastTransactionsID, 12).Hooks
 	limit := hooks.TxnCompletionLimit()
-	s.runPastLastExcuse(excuse.TransactionBusy, limit)
+	s.runPastLastExcuse(limit + s.checks.Model.FetchBackoff)
 	state := client.NewTxnState(planinfo.TransactionPartitions)
 	run := func(id uint64, steps ...plan.Ask) {
 		c := s.machines.StartClient(s.clientOptions(id, 12))

@@ -70,10 +70,10 @@ func TestPartitionIsNoExcuseAtOtherBrokers(t *testing.T) {
 	s.build()
 	defer s.kernel.End()
 	s.runUntil(instant(time.Second))
-	s.nemesis.Force(&nemesis.Partition{Header: nemesis.Header{Broker: 1}, Peers: plan.FromOne, Peer: 2, For: time.Second})
+	s.nemesis.Force(&nemesis.Partition{Header: nemesis.Header{Broker: 1}, Peers: plan.FromClients, For: time.Second})
 	for id := int32(1); id <= 3; id++ {
-		if got := s.checks.IsExcused(excuse.MemberRemoved, protocol.ErrUnknownMemberId, instant(5*time.Second), id); got != (id < 3) {
-			t.Errorf("broker %d: got excused %t, want %t", id, got, id < 3)
+		if got := s.checks.IsExcused(excuse.MemberRemoved, protocol.ErrUnknownMemberId, instant(time.Second), id); got != (id == 1) {
+			t.Errorf("broker %d: got excused %t, want %t", id, got, id == 1)
 		}
 	}
 }

@@ -30,9 +30,9 @@ func (c *scenarioCluster) UsersAddress(id int32) string {
 	return c.sim.machines.Broker(id).SASLAddress()
 }
 
-func (c *scenarioCluster) ClientHost() string         { return c.sim.machines.Network.HostOf(c.host.Node) }
-func (c *scenarioCluster) Setting(name string) string { return c.sim.Plan.Value(name) }
-func (c *scenarioCluster) Wall() int64                { return c.sim.maxWallMillis() }
+func (c *scenarioCluster) ClientHost() string            { return c.sim.machines.Network.HostOf(c.host.Node) }
+func (c *scenarioCluster) Setting(name string) string    { return c.sim.Plan.Value(name) }
+func (c *scenarioCluster) Wall() int64                   { return c.sim.maxWallMillis() }
 func (c *scenarioCluster) Process(id int32) *core.Broker { return c.sim.machines.Broker(id).Process }
 
 func (c *scenarioCluster) Violate(invariant, detail string) { c.sim.reportViolation(invariant, detail) }

@@ -77,7 +77,9 @@ func newSimulation(p *plan.Plan, o Options) *simulation {
 	s.State, s.kernel, s.causes = s.machines.State, s.machines.Kernel, s.machines.Causes
 	s.pairCoverage = newPairCoverage(s.Now)
 	s.ledger = ledger.New(s.reportInternalViolation, s.maxWallMillis)
-	s.ledger.RetentionWall = func() int64 { return s.machines.WallMillis() + s.machines.MaxSharedClockShift }
+	s.ledger.RetentionWall = func() int64 {
+		return s.machines.WallMillis() + min(s.machines.MaxSharedClockShift, s.checks.Clocks.AgreedError())
+	}
 	s.ledger.ProducerIDExpiration = planinfo.ProducerIDExpiration(p)
 	s.ledger.LogAppendTime, s.ledger.Recompresses = p.Value("log.message.timestamp.type") == "LogAppendTime", !slices.Contains([]string{"", "producer"}, p.Value("compression.type"))
 	s.witness, s.batches = witness.New(s.kernel.Now), traffic.NewBatchRecorder(recordedCluster{s})

@@ -29,8 +29,8 @@ func (s *simulation) startSASLUsers() {
 			}
 			access.StartSASLUser(s.Clients[i], access.SASLUserPlan{
 				Visitor: g, Listeners: addresses, StopAt: instant(s.Plan.Virtual), MayBeStale: s.wasFencedSince, KeepsConnections: s.keptConnectionsSince, SessionLifetime: planinfo.ParseMillis(s.Plan.Value("connections.max.reauth.ms")),
-				MayForward: s.IsCluster(),
-				Admin:      security.Login{Mechanism: "SCRAM-SHA-256", User: config.Administrator, Password: s.Plan.Value(planinfo.AdminPasswordConfig)},
+				MayHaveRepeated: s.checks.Quorum.MayHaveRepeated,
+				Admin:           security.Login{Mechanism: "SCRAM-SHA-256", User: config.Administrator, Password: s.Plan.Value(planinfo.AdminPasswordConfig)},
 			})
 		}
 	}

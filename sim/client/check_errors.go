@@ -61,7 +61,18 @@ func (c *Client) checkNotLeader(request string, part ledger.Partition, code prot
 
 // CheckStorageError checks that a disk fault explains a KAFKA_STORAGE_ERROR. It ignores other codes.
 func (c *Client) CheckStorageError(request, address string, code protocol.Error, sentAt task.Instant) {
-	if hooks := c.Hooks(); code == protocol.ErrKafkaStorageError && !hooks.Excused(excuse.StorageError, address, code, sentAt) {
+	c.checkDiskFault(excuse.StorageError, request, address, code, sentAt)
+}
+
+// checkLogError is CheckStorageError for one partition, which other corrupt logs do not excuse.
+func (c *Client) checkLogError(request string, part ledger.Partition, address string, code protocol.Error, sentAt task.Instant) {
+	if code == protocol.ErrKafkaStorageError && !c.Hooks().CorruptSince(part, address, sentAt) {
+		c.checkDiskFault(excuse.PartitionStorageError, request, address, code, sentAt)
+	}
+}
+
+func (c *Client) checkDiskFault(check excuse.Check, request, address string, code protocol.Error, sentAt task.Instant) {
+	if hooks := c.Hooks(); code == protocol.ErrKafkaStorageError && !hooks.Excused(check, address, code, sentAt) {
 		hooks.Violate("UnexpectedError", fmt.Sprintf("%s at %s: %v after %v, although the disk is healthy", request, address, code, c.Now().Sub(sentAt)))
 	}
 }
@@ -160,8 +171,8 @@ func (m *Member) sessionTimeout() time.Duration {
 func (m *Member) checkUnknownMember(request string, sentAt task.Instant) {
 	silent := sentAt.Sub(m.lastConfirmed.confirmedAt)
 	// The confirming response may itself have been delayed, and the coordinator's timer started
-	// when it sent that response.
-	since := m.lastConfirmed.confirmedAt.Add(-m.RemovalTimeout())
+	// when it sent that response. A request that a fault has delayed can also predate the confirmation.
+	since := min(sentAt, m.lastConfirmed.confirmedAt).Add(-m.RemovalTimeout())
 	if !m.mustBeKnown(sentAt) ||
 		m.client.Hooks().Excused(excuse.MemberRemoved, m.lastConfirmed.term.address, protocol.ErrUnknownMemberId, since) {
 		return

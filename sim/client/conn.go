@@ -9,6 +9,7 @@ import (
 	"barnabas/core/protocol"
 	"barnabas/core/task"
 	"barnabas/core/wire"
+	"barnabas/sim/internal/excuse"
 )
 
 // Conn is a client's connection to a broker. It reports each request to the hooks, and checks error
@@ -19,6 +20,7 @@ type Conn struct {
 	address  string
 	mayBlock bool // requests may block on other clients, so a timeout is not a violation
 	dials    int  // number of times the connection was dialed
+	mayWait  int  // requests in flight that may wait for another node
 	// lastResponseAt is when the latest response arrived, and servedFrom when the one before it did.
 	// The broker could not begin the latest request earlier, unless both were Produce (rule T4).
 	lastResponseAt, servedFrom task.Instant
@@ -72,9 +74,20 @@ func (l *Conn) Send(m protocol.Message, version int16, timeout time.Duration) *t
 	hooks := l.client.Hooks()
 	hooks.CountRequest(m.APIKey(), version)
 	sentAt, current := l.client.Now(), l.client.metadataCurrentAt(l.address)
+	needsPeer := hooks.NeedsNoPeer == nil || !hooks.NeedsNoPeer(l.address, m)
+	if needsPeer {
+		l.mayWait++
+	}
+	isQueued := l.mayWait > 0
 	response := l.peer.Send(m, version, timeout)
 	response.Then(func(reply *wire.Reply, err error) {
+		if needsPeer {
+			l.mayWait--
+		}
 		if err == nil {
+			if key := m.APIKey(); key != protocol.KeyProduce && key != protocol.KeyFetch {
+				hooks.Examined(excuse.TimeoutCheck(isQueued), l.address, sentAt)
+			}
 			l.servedFrom, l.lastResponseAt = l.lastResponseAt, l.client.Now()
 			for _, reason := range hooks.UnjustifiedErrors(l.address, m, reply.Message, sentAt, current) {
 				l.client.reportUnjustifiedError("%s", reason)
@@ -85,7 +98,7 @@ func (l *Conn) Send(m protocol.Message, version int16, timeout time.Duration) *t
 		}
 		// A timeout also fails the requests queued behind it. Check only the one that timed out.
 		if late := l.client.Now().Sub(sentAt) >= timeout; late || !errors.Is(err, wire.ErrPeerTimeout) {
-			l.checkNoResponse(m.APIKey(), version, sentAt, err)
+			l.checkNoResponse(m.APIKey(), version, sentAt, isQueued, err)
 		}
 	})
 	return response
@@ -93,13 +106,13 @@ func (l *Conn) Send(m protocol.Message, version int16, timeout time.Duration) *t
 
 // checkNoResponse checks a request that failed without a response. Callers retry such requests, so
 // the failure would otherwise go unnoticed.
-func (l *Conn) checkNoResponse(key, version int16, sentAt task.Instant, err error) {
+func (l *Conn) checkNoResponse(key, version int16, sentAt task.Instant, isQueued bool, err error) {
 	api, _ := protocol.APIByKey(key)
 	switch {
 	case err == nil:
 	case errors.Is(err, wire.ErrPeerTimeout) && l.mayBlock:
 	case errors.Is(err, wire.ErrPeerTimeout):
-		l.client.Hooks().RequestTimedOut(l.address, api.Name, sentAt, false)
+		l.client.Hooks().RequestTimedOut(l.address, api.Name, sentAt, isQueued)
 	case !IsNetworkError(err):
 		l.client.Hooks().Violate("UnexpectedError", fmt.Sprintf("%s v%d: invalid response: %v", api.Name, version, err))
 	}

@@ -49,9 +49,11 @@ type Hooks struct {
 	// MetadataCurrentAt returns when the broker at address last had all committed metadata. It
 	// applies only to clusters with a controller quorum.
 	MetadataCurrentAt func(address string) task.Instant
-	// RequestTimedOut is called when a request to address, sent at since, times out. isQueued is
-	// always false.
+	// RequestTimedOut is called when a request to address, sent at since, times out. isQueued
+	// means that it, or a request before it on its connection, may have waited for another node.
 	RequestTimedOut func(address, request string, since task.Instant, isQueued bool)
+	// NeedsNoPeer reports whether the broker at address can respond without waiting for another node.
+	NeedsNoPeer func(address string, request protocol.Message) bool
 	// IsLeader reports whether the broker at address leads the partition. It returns false for a
 	// deposed leader that is not yet aware of its successor.
 	IsLeader func(p ledger.Partition, address string) bool
@@ -70,6 +72,9 @@ type Hooks struct {
 	// UnderMinISR reports whether the partition's ISR was smaller than min.insync.replicas at any
 	// point since the given time.
 	UnderMinISR func(p ledger.Partition, since task.Instant) bool
+	// CorruptSince reports whether the partition's log on the broker at address may have been corrupt
+	// at any point since the given time.
+	CorruptSince func(p ledger.Partition, address string, since task.Instant) bool
 	// ShareUnavailableUntil returns the last time at which the share group could not consume the
 	// partition, because that partition, the group's or the one of its share state needed a fenced
 	// broker, its leader was partitioned from the share coordinator, or its remote records were

@@ -274,7 +274,7 @@ func (p *Producer) send(b *producerBatch, address string, topicID protocol.UUID,
 // earlier error is legitimate only for a persistent condition, such as a full disk.
 func (p *Producer) checkStorageError(code protocol.Error, address string, sentAt task.Instant) {
 	if p.client.Now().Sub(sentAt) < p.timeout {
-		p.client.CheckStorageError("produce", address, code, sentAt)
+		p.client.checkLogError("produce", p.plan.Partition, address, code, sentAt)
 	}
 }
 

@@ -83,5 +83,5 @@ func (c *Consumer) checkFetchError(address string, offset int64, code protocol.E
 			return
 		}
 	}
-	c.client.CheckStorageError("fetch", address, code, sentAt)
+	c.client.checkLogError("fetch", c.plan.Partition, address, code, sentAt)
 }

@@ -87,7 +87,7 @@ func TestEachReason(t *testing.T) {
 		{"can keep the batches", DamagesBatches, voter, func(c *testCase) { c.effect.Damage.To = 1 }},
 	} {
 		s, p := viewtest.New(t, "durability", "replicated", "min.insync.replicas", "1")
-		c := &testCase{&Budget{Model: obligation.New(s), Causes: excuse.New(s.Now, s.IsVoter), ToleratesLostRecords: true}, Effect{
+		c := &testCase{&Budget{Model: obligation.New(s), Causes: excuse.New(s.Now), ToleratesLostRecords: true}, Effect{
 			Harm: test.harm, Broker: s.Broker(test.node), Partition: ledger.Partition{Topic: p.Topic}, Replicas: []int32{follower},
 			Damage: &obligation.Damage{Broker: s.Broker(test.node), Key: view.MetadataKey},
 		}, p}

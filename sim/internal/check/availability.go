@@ -2,81 +2,117 @@ package check
 
 import (
 	"slices"
+	"time"
 
 	"barnabas/core/metadata"
+	"barnabas/core/protocol"
+	"barnabas/core/record"
 	"barnabas/core/task"
+	"barnabas/sim/internal/availability"
+	"barnabas/sim/internal/excuse"
 	"barnabas/sim/internal/view"
 	"barnabas/sim/ledger"
 )
 
-// Availability records when partitions and brokers were unavailable according to the committed
-// metadata, which justifies errors and timeouts. Each time is Never while the state lasts.
+// Availability feeds the availability model with the committed metadata and the roles of the nodes.
 type Availability struct {
 	*Env
-	underMinISRUntil map[view.LogKey]task.Instant
-	needsFencedUntil map[view.LogKey]task.Instant // offline until the return of a fenced broker
-	leaderlessUntil  map[view.LogKey]task.Instant
-	fencedUntil      map[int32]task.Instant // or unregistered
-	// tooFewBrokersUntil is for partitions with more replicas than there are registered brokers.
+	quorum          *Quorum
+	clocks          *Clocks
+	controllerEpoch int32 // of the active controller at the last observation
+	awaited         perBroker[awaitedMetadata]
+	// tooFewBrokersUntil is for partitions with more replicas than there are registered brokers. It is
+	// Never while that lasts.
 	tooFewBrokersUntil map[view.LogKey]task.Instant
 	registeredBrokers  int
 }
 
-func newAvailability(e *Env) *Availability {
-	type times = map[view.LogKey]task.Instant
-	return &Availability{e, make(times), make(times), make(times), make(map[int32]task.Instant), make(times), 0}
+// awaitedMetadata is a log end offset of the controller that a node has yet to apply.
+type awaitedMetadata struct {
+	end   record.Offset
+	since task.Instant
 }
 
-// trackState updates until when the key was in a state.
-func trackState[K comparable](until map[K]task.Instant, key K, holds bool, now task.Instant) {
-	if holds {
-		until[key] = task.Never
-	} else if until[key] == task.Never {
-		until[key] = now
+// metadataDelay is how long after its append a node may lack a metadata record, and still count as
+// in contact with the controller.
+const metadataDelay = 200 * time.Millisecond
+
+// onStart configures the model. Configs are not known before the first broker starts.
+func (c *Availability) onStart(b *view.Broker) {
+	get := c.Config().Duration
+	c.Model.Timeouts = availability.Timeouts{
+		Session: get("broker.session.timeout.ms"), Heartbeat: get("broker.heartbeat.interval.ms"), Lag: get("replica.lag.time.max.ms"),
+		FetchWait: get("replica.fetch.wait.max.ms"), FetchBackoff: get("replica.fetch.backoff.ms"),
+		QuorumFetch: get("controller.quorum.fetch.timeout.ms"), Election: get("controller.quorum.election.timeout.ms"),
 	}
+	if !c.IsCluster() {
+		c.Model.SetFenced(b.ID, false)
+	}
+}
+
+// observe records the role of each node of a cluster. All lose contact when the controller changes.
+func (c *Availability) observe() {
+	if !c.IsCluster() {
+		return
+	}
+	var active *view.Broker
+	var epoch int32
+	var end record.Offset
+	for _, b := range c.Brokers {
+		if q := b.Quorum(); q != nil && q.IsLeader() && q.Epoch() > epoch {
+			active, epoch, end = b, q.Epoch(), q.End()
+		}
+	}
+	for _, b := range c.Brokers {
+		q, awaited := b.Quorum(), c.awaited.of(b)
+		follows := active != nil && epoch == c.controllerEpoch && q != nil && q.Leader() == active.ID && q.Epoch() == epoch
+		if follows && b.Process.Image().End >= min(awaited.end, end) {
+			*awaited = awaitedMetadata{end, c.Now()}
+		}
+		c.Model.SetNode(b.ID, availability.Node{
+			IsVoter: c.IsVoter(b.ID), IsController: b == active, HasEmptyLog: c.quorum.hasLostMetadata(b),
+			HasContact: follows && c.Now().Sub(awaited.since) < metadataDelay,
+		})
+	}
+	c.controllerEpoch = epoch
+	c.Model.Advance()
 }
 
 // Track runs after each metadata commit, with the partitions of the changed topics.
 func (c *Availability) Track(changed []*metadata.Partition) {
-	for _, p := range changed {
-		key := view.KeyOf(p)
-		if _, known := c.leaderlessUntil[key]; !known {
-			c.leaderlessUntil[key] = task.Never
-		}
-		trackState(c.leaderlessUntil, key, p.Leader == metadata.NoLeader, c.Now())
-		trackState(c.needsFencedUntil, key, c.needsFencedBroker(p), c.Now())
-		trackState(c.underMinISRUntil, key, len(p.ISR) < min(c.MinISR(p.Topic), len(p.Before())), c.Now())
-	}
 	for _, b := range c.Brokers {
-		trackState(c.fencedUntil, b.ID, c.IsFenced(b.ID), c.Now())
+		c.Model.SetFenced(b.ID, c.IsFenced(b.ID))
 	}
+	for _, p := range changed {
+		c.Model.SetPartition(c.modelOf(p))
+		c.clocks.onPartitionChange(p)
+	}
+	c.Model.DropDeleted(func(key view.LogKey) bool { return c.Partition(key) != nil })
 	if count := c.Image.Brokers.Len(); count != c.registeredBrokers {
 		c.registeredBrokers, changed = count, slices.Collect(c.Partitions)
 	}
 	for _, p := range changed {
-		trackState(c.tooFewBrokersUntil, view.KeyOf(p), len(p.Replicas) > c.registeredBrokers, c.Now())
+		if key := view.KeyOf(p); len(p.Replicas) > c.registeredBrokers {
+			c.tooFewBrokersUntil[key] = task.Never
+		} else if c.tooFewBrokersUntil[key] == task.Never {
+			c.tooFewBrokersUntil[key] = c.Now()
+		}
 	}
 }
 
-// needsFencedBroker reports whether the partition cannot have a leader until a fenced broker
-// returns. Either all members of its ISR and ELR are fenced, or one is and the log comparison lacks
-// a second member (rule S10).
-func (c *Availability) needsFencedBroker(p *metadata.Partition) bool {
-	if p.Leader != metadata.NoLeader {
-		return false
+// modelOf converts the committed metadata of a partition. The result shares its slices.
+func (e *Env) modelOf(p *metadata.Partition) availability.Partition {
+	m := availability.Partition{
+		Key: view.KeyOf(p), Epoch: p.PartitionEpoch, Leader: p.Leader, Replicas: p.Replicas, ISR: p.ISR, ELR: p.ELR,
+		MinISR: min(e.MinISR(p.Topic), len(p.Replicas)-len(p.Adding)),
 	}
-	return len(p.ISR)+len(p.ELR) > 0 && countMembersExcept(p, c.IsFenced) == 0 || awaitsSecondMember(p, c.IsFenced)
-}
-
-// awaitsSecondMember reports whether a log comparison has to wait for an absent member of the ISR
-// or the ELR, because fewer than two are present (rule S10).
-func awaitsSecondMember(p *metadata.Partition, isAbsent func(id int32) bool) bool {
-	return p.AwaitsLogComparison() && countMembersExcept(p, isAbsent) < min(2, len(p.ISR)+len(p.ELR))
-}
-
-// countMembersExcept counts the members of the ISR and the ELR that are not absent.
-func countMembersExcept(p *metadata.Partition, isAbsent func(id int32) bool) int {
-	return len(slices.DeleteFunc(slices.Concat(p.ISR, p.ELR), isAbsent))
+	unverified := protocol.UUID{15: 99} // the reserved directory ID of rule S10
+	for i, id := range p.Replicas {
+		if i < len(p.Directories) && p.Directories[i] == unverified && (slices.Contains(p.ISR, id) || slices.Contains(p.ELR, id)) {
+			m.Unverified = append(m.Unverified, id)
+		}
+	}
+	return m
 }
 
 // wasUnderMinISR implements client.Hooks.UnderMinISR.
@@ -85,12 +121,41 @@ func (c *Availability) wasUnderMinISR(name ledger.Partition, since task.Instant)
 		return false
 	}
 	p := c.PartitionByName(name)
-	return p == nil || c.underMinISRUntil[view.KeyOf(p)] >= since
+	return p == nil || c.Model.UnderMinISRUntil(view.KeyOf(p)) >= since
+}
+
+// wasCorrupt implements client.Hooks.CorruptSince. A fault of the whole disk may have hit any log.
+func (c *Availability) wasCorrupt(name ledger.Partition, address string, since task.Instant) bool {
+	b := c.BrokerAt(address)
+	if b.MayHaveCorruptLog(name.String()) {
+		return true
+	}
+	if !c.IsCluster() {
+		return false
+	}
+	p := c.PartitionByName(name)
+	return p != nil && c.isBlocked(excuse.PartitionStorageError, c.Model.Log(view.KeyOf(p), b.ID, since))
+}
+
+// needsNoPeer implements client.Hooks.NeedsNoPeer. The plan's topics and the internal ones are never
+// deleted, so a broker that knows them does not ask the controller to create them.
+func (c *Availability) needsNoPeer(address string, request protocol.Message) bool {
+	b := c.BrokerAt(address)
+	knows := func(topic string) bool { return b.Up && b.Process.Image().Topics.At(topic) != nil }
+	switch m := request.(type) {
+	case *protocol.MetadataRequest:
+		return !slices.ContainsFunc(m.Topics, func(t protocol.MetadataRequestTopic) bool {
+			return !slices.Contains(c.Plan.Topics, t.Name.Value) || !knows(t.Name.Value)
+		})
+	case *protocol.FindCoordinatorRequest:
+		return knows(coordinatorTopic(m.KeyType).String())
+	}
+	return false
 }
 
 // WasFenced reports whether a broker of a cluster was fenced at any time since the given one.
 func (c *Availability) WasFenced(id int32, since task.Instant) bool {
-	return c.fencedUntil[id] >= since
+	return c.Model.WasFenced(id, since)
 }
 
 // wereAllFenced implements client.Hooks.AllFenced.

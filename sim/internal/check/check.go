@@ -1,7 +1,7 @@
 // Package check has the checkers that inspect the brokers of a simulation. Each is a type with its
-// own state. It reads the cluster through package view, asks package excuse whether a fault explains
-// what it found, and can neither inject a fault nor let time pass. Checks that drive the run are
-// phases in package sim, and get their conditions from Liveness, Leaks and Tiering.
+// own state. It reads the cluster through package view, asks packages availability and excuse whether
+// a fault explains what it found, and can neither inject a fault nor let time pass. Checks that drive
+// the run are phases in package sim, and get their conditions from Liveness, Leaks and Tiering.
 package check
 
 import (
@@ -10,7 +10,6 @@ import (
 	"iter"
 	"reflect"
 	"slices"
-	"time"
 
 	"barnabas/core/api"
 	"barnabas/core/env"
@@ -18,6 +17,7 @@ import (
 	"barnabas/core/record"
 	"barnabas/core/replica"
 	"barnabas/core/task"
+	"barnabas/sim/internal/availability"
 	"barnabas/sim/internal/excuse"
 	"barnabas/sim/internal/obligation"
 	"barnabas/sim/internal/view"
@@ -28,8 +28,9 @@ import (
 // Env is what all checkers of a run share.
 type Env struct {
 	*view.State
-	Obligations *obligation.Model
+	Obligations *obligation.Model // set by New
 	Causes      *excuse.Table
+	Model       *availability.Model // set by New
 	Ledger      *ledger.Ledger
 	Witness     *witness.Witness
 	Random      env.Random
@@ -40,6 +41,7 @@ type Env struct {
 	Probe  func(name string)
 	// PollCauses records the causes that are in effect now, and PollPartitions only the network's.
 	PollCauses, PollPartitions func()
+	observeNodes               func()
 }
 
 // reportf reports a violation that is observable from outside the cluster.
@@ -62,8 +64,56 @@ func (e *Env) enforces(name string, isEnforced bool) bool {
 
 // IsExcused reports whether a cause explains what a check found at the brokers since the given time.
 func (e *Env) IsExcused(check excuse.Check, code protocol.Error, since task.Instant, brokers ...int32) bool {
-	e.PollCauses()
+	e.poll()
+	if blocker, isModeled := e.ask(check, since, brokers); isModeled {
+		return e.isBlocked(check, blocker)
+	}
 	return e.Causes.Excuses(check, code, since, brokers...)
+}
+
+// examine counts a case in which a finding would lead to IsExcused.
+func (e *Env) examine(check excuse.Check, since task.Instant, brokers ...int32) {
+	if blocker, isModeled := e.ask(check, since, brokers); isModeled {
+		e.Causes.Count(check.String(), !blocker.Blocks())
+	} else {
+		e.Causes.Examine(check, true, since, brokers...)
+	}
+}
+
+// ask puts the question of a check to the availability model, if the model decides that check.
+func (e *Env) ask(check excuse.Check, since task.Instant, brokers []int32) (_ availability.Blocker, isModeled bool) {
+	if isTimeout := check == excuse.RequestTimeout || check == excuse.LocalTimeout; isTimeout && e.HasCorruption() {
+		return availability.Blocker{Cause: excuse.Corruption}, true
+	}
+	switch check {
+	case excuse.ControllerError:
+		return e.Model.Controller(brokers[0], since), true
+	case excuse.MemberRemoved:
+		return e.Model.Broker(brokers[0], since), true
+	case excuse.LocalTimeout:
+		return e.Model.Connection(brokers[0], since), true
+	case excuse.MemberBlocked:
+		return e.Model.Coordinator(since, brokers...), true
+	case excuse.TransactionBusy:
+		return e.Model.Cluster(since), true
+	case excuse.RequestTimeout:
+		return e.Model.Request(brokers[0], since), true
+	}
+	return availability.Blocker{}, false
+}
+
+// poll brings the inputs of the model up to date.
+func (e *Env) poll() {
+	e.PollCauses()
+	e.observeNodes()
+}
+
+// isBlocked reports whether there is a blocker, and counts it as an excuse of the check.
+func (e *Env) isBlocked(check excuse.Check, blocker availability.Blocker) bool {
+	if blocker.Blocks() {
+		e.Causes.CountExcuse(check.String(), blocker.Cause)
+	}
+	return blocker.Blocks()
 }
 
 // Checkers are the checkers of one run.
@@ -71,6 +121,7 @@ type Checkers struct {
 	*Env
 	Audits       *Audits
 	Availability *Availability
+	Clocks       *Clocks
 	Connections  *Connections
 	Copies       *Copies
 	Corruption   *Corruption
@@ -92,8 +143,8 @@ type Checkers struct {
 func New(e *Env, modelsReplication bool) *Checkers {
 	e.Obligations = obligation.New(e.State)
 	c := &Checkers{
-		Env: e, Availability: newAvailability(e), Connections: &Connections{Env: e}, Corruption: &Corruption{e},
-		Leaks: &Leaks{Env: e}, Repair: &Repair{Env: e},
+		Env: e, Connections: &Connections{Env: e}, Corruption: &Corruption{e},
+		Leaks: &Leaks{Env: e}, Repair: &Repair{Env: e}, Clocks: &Clocks{Env: e, maxErrors: make(map[int32]int64)},
 	}
 	if modelsReplication {
 		c.Replication = newReplication(e)
@@ -102,14 +153,16 @@ func New(e *Env, modelsReplication bool) *Checkers {
 	c.Copies = newCopies(e, c.Tiering)
 	c.Replicas = newReplicas(e, c.Copies)
 	c.Quorum = newQuorum(e)
+	c.Availability = &Availability{Env: e, quorum: c.Quorum, clocks: c.Clocks, tooFewBrokersUntil: make(map[view.LogKey]task.Instant)}
+	e.Model, e.observeNodes = availability.New(e.Now, e.Causes), c.Availability.observe
 	c.ISRChanges = newISRChanges(e, c.Replicas)
 	c.Audits = &Audits{Env: e, replicas: c.Replicas}
 	c.History = &History{Env: e, replication: c.Replication}
 	c.Recovery = &Recovery{Env: e, tiering: c.Tiering}
 	c.Liveness = &Liveness{Env: e, repair: c.Repair, tiering: c.Tiering}
-	c.Progress = &Progress{Env: e, availability: c.Availability, repair: c.Repair, tiering: c.Tiering}
+	c.Progress = &Progress{Env: e, tiering: c.Tiering}
 	c.Errors = &Errors{
-		Env: e, availability: c.Availability, progress: c.Progress, replicas: c.Replicas, tiering: c.Tiering,
+		Env: e, replicas: c.Replicas, tiering: c.Tiering,
 		apis: api.NewSpecs(), walkers: make(map[reflect.Type]errorWalker),
 	}
 	return c
@@ -117,6 +170,7 @@ func New(e *Env, modelsReplication bool) *Checkers {
 
 // OnStart must be called when a process of the broker starts.
 func (c *Checkers) OnStart(b *view.Broker) {
+	c.Availability.onStart(b)
 	c.Replicas.onStart(b)
 	c.Quorum.onStart(b)
 	c.Recovery.onStart(b)
@@ -146,6 +200,7 @@ func (c *Checkers) AfterStep(b *view.Broker, changed func(p *replica.Partition, 
 		c.Replicas.checkCleanup(b, p, was)
 		if p.Log.IsCorrupt() {
 			c.Causes.Record(excuse.Corruption, b.Place(), c.Now())
+			c.Model.RecordCorruption(view.KeyOfLog(p.Log), b.ID)
 		}
 		if c.HasStore {
 			c.Tiering.observe(b, p)
@@ -154,10 +209,11 @@ func (c *Checkers) AfterStep(b *view.Broker, changed func(p *replica.Partition, 
 }
 
 // Interval is how often Periodic must be called.
-const Interval = 100 * time.Millisecond
+const Interval = view.PollInterval
 
 // Periodic runs the checks that sample the cluster. isStopping means that the run is ending early.
 func (c *Checkers) Periodic(isStopping bool) {
+	c.Availability.observe()
 	c.Progress.Check(isStopping)
 	c.Copies.checkIfDue()
 	if c.IsCluster() && !c.IsScenario { // scenarios have an exact model of the ISR instead

@@ -3,7 +3,6 @@ package check
 import (
 	"fmt"
 	"reflect"
-	"time"
 
 	"barnabas/core/api"
 	"barnabas/core/protocol"
@@ -18,12 +17,10 @@ import (
 // package client, which has more context for them.
 type Errors struct {
 	*Env
-	availability *Availability
-	progress     *Progress
-	replicas     *Replicas
-	tiering      *Tiering
-	apis         *api.Specs // the APIs that brokers serve
-	walkers      map[reflect.Type]errorWalker
+	replicas *Replicas
+	tiering  *Tiering
+	apis     *api.Specs // the APIs that brokers serve
+	walkers  map[reflect.Type]errorWalker
 }
 
 // errorWalker calls found for each error code in a value.
@@ -113,14 +110,12 @@ func (c *Errors) unjustifiedErrors(address string, request, response protocol.Me
 // countChecks counts the checks that apply to the response to a request. Errors are rare, so only
 // the responses without one show whether a check is active.
 func (c *Errors) countChecks(b *view.Broker, request protocol.Message, sentAt task.Instant) {
-	c.Causes.Examine(excuse.RequestTimeout, !c.HasCorruption() && c.progress.allHealthySince(sentAt), sentAt, c.BrokerIDs()...)
 	switch row := c.apis.Of(request); {
 	case request.APIKey() == protocol.KeyFindCoordinator:
 		c.Causes.Examine(excuse.BrokerError, true, sentAt, b.ID)
 	case row == nil:
 	case row.DecidedBy == api.ByController:
-		check, since := c.controllerCheck(sentAt)
-		c.Causes.Examine(check, true, since, b.ID)
+		c.examine(c.controllerCheck(), sentAt, b.ID)
 	case row.DecidedBy == api.ByCoordinator:
 		if group := groupIDOf(request); group != "" {
 			since, _, isCoordinator := c.coordinatorSince(b, protocol.ConsumerOffsets, group)
@@ -144,8 +139,8 @@ func (c *Errors) unjustifiedError(b *view.Broker, request protocol.Message, code
 		return ""
 	case *protocol.AlterShareGroupOffsetsRequest, *protocol.DeleteShareGroupOffsetsRequest: // these need both
 		replicas, underMinISRUntil := c.shareStateReplicas(request)
-		if c.IsExcused(excuse.ShareCoordinatorError, code, sentAt, append(replicas, b.ID)...) ||
-			code == protocol.ErrCoordinatorNotAvailable && underMinISRUntil > 0 && underMinISRUntil >= current {
+		wasUnderMinISR := underMinISRUntil > 0 && underMinISRUntil >= current
+		if code == protocol.ErrCoordinatorNotAvailable && (wasUnderMinISR || c.isCoordinatorBlocked(sentAt, append(replicas, b.ID))) {
 			return ""
 		}
 	case *protocol.FindCoordinatorRequest:
@@ -190,28 +185,19 @@ func groupIDOf(request protocol.Message) string {
 
 // UnjustifiedControllerError explains why a controller should have been available, or returns "".
 func (c *Errors) UnjustifiedControllerError(b *view.Broker, code protocol.Error, sentAt task.Instant) string {
-	check, since := c.controllerCheck(sentAt)
 	switch {
-	case c.IsExcused(check, code, since, b.ID):
+	case c.IsExcused(c.controllerCheck(), code, sentAt, b.ID):
 		return ""
 	case !c.IsCluster():
 		return "the only broker is its own controller, and is not shutting down"
 	}
-	return fmt.Sprintf("no fault has disrupted any broker for %v", c.Now().Sub(since))
+	return "no fault has disrupted the broker, the controller or the link between them"
 }
 
-// controllerCheck returns the check of a request to the controller, and the start of the period in
-// which a cause can explain an error.
-func (c *Errors) controllerCheck(sentAt task.Instant) (excuse.Check, task.Instant) {
+// controllerCheck returns the check of a request to the controller.
+func (c *Errors) controllerCheck() excuse.Check {
 	if !c.IsCluster() {
-		return excuse.BrokerError, sentAt
+		return excuse.BrokerError
 	}
-	return excuse.ControllerError, sentAt.Add(-c.MaxElectionTime())
-}
-
-// MaxElectionTime is how long a fault may affect requests to the controller: the time to detect the
-// failure, elect a new controller and inform the brokers.
-func (c *Errors) MaxElectionTime() time.Duration {
-	config := c.Config()
-	return config.Duration("controller.quorum.fetch.timeout.ms") + 3*config.Duration("controller.quorum.election.timeout.ms") + view.FailureDetectionSlack
+	return excuse.ControllerError
 }

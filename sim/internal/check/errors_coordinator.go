@@ -44,7 +44,7 @@ func (c *Errors) unjustifiedFindCoordinatorError(b *view.Broker, kind int8, key 
 	if p == nil {
 		return c.UnjustifiedControllerError(b, code, sentAt) // the first request creates the topic
 	}
-	if c.availability.leaderlessUntil[view.KeyOf(p)] >= current || c.availability.WasFenced(p.Leader, current) {
+	if c.Model.LeaderlessUntil(view.KeyOf(p)) >= current || c.Model.WasFenced(p.Leader, current) {
 		return ""
 	}
 	return fmt.Sprintf("%s-%d had a leader throughout, currently broker %d", p.Topic, p.ID, p.Leader)
@@ -59,7 +59,11 @@ func (c *Errors) unjustifiedCoordinatorError(kind int8, key, address string, cod
 	}
 	switch code {
 	case protocol.ErrCoordinatorLoadInProgress:
-		if now.Sub(since) < excuse.CoordinatorLoadTimeout {
+		replicas := []int32{b.ID} // loading waits for the high watermark, and a new producer ID for the controller
+		if c.IsCluster() {
+			replicas = c.Partition(shard).Replicas
+		}
+		if now.Sub(since) < excuse.CoordinatorLoadTimeout || c.isCoordinatorBlocked(sentAt.Add(-excuse.CoordinatorLoadTimeout), replicas) {
 			return ""
 		}
 		return fmt.Sprintf("the broker became the coordinator %v ago and no fault is in effect; loading must finish within %v",
@@ -67,10 +71,16 @@ func (c *Errors) unjustifiedCoordinatorError(kind int8, key, address string, cod
 	case protocol.ErrNotCoordinator:
 		return "the broker was the coordinator throughout the request, so it must not return this error"
 	}
-	if now.Sub(sentAt) >= b.Config.Duration("offsets.commit.timeout.ms") || c.IsCluster() && c.availability.underMinISRUntil[shard] >= current {
+	if now.Sub(sentAt) >= b.Config.Duration("offsets.commit.timeout.ms") || c.IsCluster() && c.Model.UnderMinISRUntil(shard) >= current {
 		return ""
 	}
 	return "the coordinator's partition was never under min ISR"
+}
+
+// isCoordinatorBlocked reports whether a fault has delayed a coordinator that needs the brokers.
+func (c *Errors) isCoordinatorBlocked(since task.Instant, brokers []int32) bool {
+	c.poll()
+	return c.isBlocked(excuse.CoordinatorError, c.Model.Coordinator(since, brokers...))
 }
 
 // coordinatorSince returns since when the broker has known that it is the coordinator for the key
@@ -106,9 +116,9 @@ func (c *Errors) shareUnavailableUntil(name ledger.Partition, group, stateKey st
 		if p == nil {
 			continue
 		}
-		until = max(until, c.availability.needsFencedUntil[view.KeyOf(p)])
+		until = max(until, c.Model.NeedsFencedUntil(view.KeyOf(p)))
 		if isCoordinator := i > 0; isCoordinator { // it cannot commit under min ISR
-			until = max(until, c.availability.underMinISRUntil[view.KeyOf(p)])
+			until = max(until, c.Model.UnderMinISRUntil(view.KeyOf(p)))
 		}
 	}
 	return min(until, c.Now())
@@ -121,7 +131,7 @@ func (c *Errors) partitionedUntil(p, q *metadata.Partition) task.Instant {
 		return 0
 	}
 	c.PollPartitions()
-	return c.Causes.Until(excuse.Partition, excuse.Place{Broker: max(p.Leader, q.Leader), Peer: min(p.Leader, q.Leader)})
+	return c.Causes.Until(excuse.Partition|excuse.HangingDial, excuse.Place{Broker: max(p.Leader, q.Leader), Peer: min(p.Leader, q.Leader)})
 }
 
 // shareStateReplicas returns the brokers that store the share state which an AlterShareGroupOffsets
@@ -151,7 +161,7 @@ func (c *Errors) shareStateReplicas(request protocol.Message) (replicas []int32,
 			key := fmt.Sprintf("%s:%s:%d", groupIDOf(request), t.ID, index)
 			p := view.CoordinatorPartition(c.Image, protocol.ShareGroupState, key)
 			replicas = append(replicas, p.Replicas...)
-			underMinISRUntil = max(underMinISRUntil, c.availability.underMinISRUntil[view.KeyOf(p)])
+			underMinISRUntil = max(underMinISRUntil, c.Model.UnderMinISRUntil(view.KeyOf(p)))
 		}
 	}
 	return replicas, underMinISRUntil

@@ -18,7 +18,7 @@ func newCheckers(brokers int32) *Checkers {
 	for id := range brokers {
 		s.Brokers = append(s.Brokers, &view.Broker{ID: id + 1})
 	}
-	return New(&Env{State: s, Causes: excuse.New(s.Now, s.IsVoter), PollPartitions: func() {}}, false)
+	return New(&Env{State: s, Causes: excuse.New(s.Now), PollPartitions: func() {}}, false)
 }
 
 // Only a network partition between a share partition's leader and its share coordinator excuses a

@@ -22,12 +22,12 @@ func (c *Checkers) Hooks() client.Hooks {
 		AllFenced: c.Availability.wereAllFenced, UnderMinISR: c.Availability.wasUnderMinISR, Tiering: c.Tiering.stateAt,
 		UnjustifiedErrors: c.Errors.unjustifiedErrors, UnjustifiedCoordinatorError: c.Errors.unjustifiedCoordinatorError,
 		ShareUnavailableUntil: c.Errors.shareUnavailableUntil, ImageEnd: c.History.imageEndAt,
-		TooFewBrokers: c.Availability.hadTooFewBrokers,
+		TooFewBrokers: c.Availability.hadTooFewBrokers, CorruptSince: c.Availability.wasCorrupt, NeedsNoPeer: c.Availability.needsNoPeer,
 
 		Incarnation:            func(address string) uint64 { return c.BrokerAt(address).Starts },
 		ConsumerSessionTimeout: func() time.Duration { return c.Config().Duration("group.consumer.session.timeout.ms") },
 		Examined: func(check excuse.Check, address string, since task.Instant) {
-			c.Causes.Examine(check, true, since, c.idsAt(address)...)
+			c.examine(check, since, c.idsAt(address)...)
 		},
 		ExcusedAtGroupReplicas: func(check excuse.Check, group string, code protocol.Error, since task.Instant) bool {
 			return c.IsCluster() &&

@@ -6,10 +6,10 @@ import (
 	"time"
 
 	"barnabas/core/metadata"
-	"barnabas/core/protocol"
 	"barnabas/core/record"
 	"barnabas/core/storage"
 	"barnabas/core/task"
+	"barnabas/sim/internal/availability"
 	"barnabas/sim/internal/excuse"
 	"barnabas/sim/internal/view"
 )
@@ -34,6 +34,7 @@ type Assignment struct {
 	Leader        int32
 	ISR, Replicas []int32
 	Target        []int32 // the target of the current reassignment, or nil
+	unverified    []int32
 }
 
 // followerKey identifies a partition's replica on one broker.
@@ -71,11 +72,12 @@ func (c *ISRChanges) Check(p *metadata.Partition) (was *Assignment, hasChanged b
 	if p.IsMoving() {
 		now.Target = slices.Clone(p.Target())
 	}
+	now.unverified = c.modelOf(p).Unverified
 	last, known := c.assignments[view.KeyOf(p)]
+	c.assignments[view.KeyOf(p)] = now
 	if known && last.Leader == now.Leader && slices.Equal(last.ISR, now.ISR) && slices.Equal(last.Replicas, now.Replicas) && slices.Equal(last.Target, now.Target) {
 		return nil, false
 	}
-	c.assignments[view.KeyOf(p)] = now
 	c.Trace(func() string {
 		return fmt.Sprintf("metadata committed: %s-%d has leader %d in epoch %d, ISR %d, replicas %d, ELR %d", p.Topic, p.ID, p.Leader, p.LeaderEpoch, p.ISR, p.Replicas, p.ELR)
 	})
@@ -92,46 +94,39 @@ func (c *ISRChanges) Check(p *metadata.Partition) (was *Assignment, hasChanged b
 // checkRemovalsJustified checks one partition change. It exempts replicas that were reassigned
 // away, and leadership that returns to the preferred replica.
 func (c *ISRChanges) checkRemovalsJustified(p *metadata.Partition, was Assignment) {
-	since := c.Now().Add(-c.RemovalWindow())
+	if was.Leader == metadata.NoLeader {
+		return
+	}
+	before := c.modelOf(p)
+	before.Leader, before.ISR, before.Replicas = was.Leader, was.ISR, was.Replicas
+	before.Epoch, before.Unverified = before.Epoch-1, was.unverified
 	for _, id := range was.ISR {
-		if !p.IsInISR(id) && slices.Contains(p.Replicas, id) && c.hasKeptUp(p, id, was.Leader, since) &&
-			!c.IsExcused(excuse.ISRShrink, protocol.ErrNone, since, id, was.Leader) {
-			c.reportInternalf("LostWithoutReason", "%s-%d: broker %d was removed from the ISR of leader %d, although no fault disrupted either%s", p.Topic, p.ID, id, was.Leader, c.DescribeReplicas())
+		if p.IsInISR(id) || !slices.Contains(p.Replicas, id) || !c.hasKeptUp(p, before, id) {
+			continue
+		}
+		c.poll()
+		if !c.isBlocked(excuse.ISRShrink, c.Model.Membership(before, id)) {
+			c.reportInternalf("LostWithoutReason", "%s-%d: broker %d was removed from the ISR of leader %d, although no fault disrupted either%s",
+				p.Topic, p.ID, id, was.Leader, c.DescribePartition(p.Topic, p.ID))
 		}
 	}
-	if id := was.Leader; id != metadata.NoLeader && p.Leader != id && p.Leader != p.Replicas[0] && slices.Contains(p.Replicas, id) &&
-		!c.IsExcused(excuse.LeaderChange, protocol.ErrNone, since, id) && !c.isHandoverJustified(p, was, since) {
-		c.reportInternalf("LostWithoutReason", "%s-%d: leadership moved from broker %d to broker %d, although no fault disrupted the former%s", p.Topic, p.ID, id, p.Leader, c.DescribeReplicas())
+	if p.Leader == was.Leader || p.Leader == p.Replicas[0] || !slices.Contains(p.Replicas, was.Leader) {
+		return
 	}
-}
-
-// isHandoverJustified reports whether the former leader moved to the ELR while faults kept two
-// followers out of its ISR. Until they are fenced, it cannot tell whether they are down or it is
-// unreachable (rule S30).
-func (c *ISRChanges) isHandoverJustified(p *metadata.Partition, was Assignment, since task.Instant) bool {
-	if !slices.Contains(p.ELR, was.Leader) {
-		return false
+	c.poll()
+	if !c.isBlocked(excuse.LeaderChange, c.Model.Leadership(before)) {
+		c.reportInternalf("LostWithoutReason", "%s-%d: leadership moved from broker %d to broker %d, although no fault disrupted the former%s",
+			p.Topic, p.ID, was.Leader, p.Leader, c.DescribePartition(p.Topic, p.ID))
 	}
-	disrupted := 0
-	for _, id := range metadata.Except(p.Replicas, was.ISR) {
-		if c.IsExcused(excuse.ISRShrink, protocol.ErrNone, since, id) {
-			disrupted++
-		}
-	}
-	return disrupted >= 2
-}
-
-// RemovalWindow returns for how long after its end a disruption can explain a removal.
-func (c *ISRChanges) RemovalWindow() time.Duration {
-	return c.Config().Duration("replica.lag.time.max.ms") + c.Config().Duration("broker.session.timeout.ms") + view.FailureDetectionSlack
 }
 
 // hasKeptUp reports whether the replica has everything that its leader has, and has not lagged
-// since the given time. A replica that lags may simply be slower than the producers, and one whose
+// recently. A replica that lags may simply be slower than the producers, and one whose
 // fetcher waited for the disk could not fetch any partition of that leader (rule S2).
-func (c *ISRChanges) hasKeptUp(p *metadata.Partition, id, leader int32, since task.Instant) bool {
+func (c *ISRChanges) hasKeptUp(p *metadata.Partition, m availability.Partition, id int32) bool {
+	leader, since := m.Leader, c.Model.DecidedSince(m)
 	lagged := max(c.followerLags[followerKey{view.KeyOf(p), id}].exceededAt, c.fetcherStalledAt[fetcherKey{id, leader}])
-	return leader != metadata.NoLeader && c.followersCanKeepUp() && !c.isBehind(p, id, leader) && (lagged == 0 || lagged < since)
+	return c.followersCanKeepUp() && !c.isBehind(p, id, leader) && (lagged == 0 || lagged < since)
 }
 
 func (c *ISRChanges) isBehind(p *metadata.Partition, id, leader int32) bool {
@@ -141,8 +136,8 @@ func (c *ISRChanges) isBehind(p *metadata.Partition, id, leader int32) bool {
 // followersCanKeepUp reports whether followers fetch often enough for replica.lag.time.max.ms, also
 // when they back off after an early fetch and then wait for the fetch of their other partitions.
 func (c *ISRChanges) followersCanKeepUp() bool {
-	wait := c.Config().Duration("replica.fetch.wait.max.ms")
-	return c.Config().Duration("replica.lag.time.max.ms") >= wait+max(wait, c.Config().Duration("replica.fetch.backoff.ms"))
+	t := c.Model.Timeouts
+	return t.Lag >= t.FetchWait+max(t.FetchWait, t.FetchBackoff)
 }
 
 // trackPendingWrite records a stall of the follower's fetcher while one of its writes has been
@@ -169,7 +164,7 @@ func (c *ISRChanges) trackPendingWrite(p *metadata.Partition, id int32, limit ti
 // sampleFollowers tracks the lag of in-sync followers, and counts once a second for which of them
 // a removal would be a violation.
 func (c *ISRChanges) sampleFollowers() {
-	since, maxLag := c.Now().Add(-c.RemovalWindow()), c.Config().Duration("replica.lag.time.max.ms")/2
+	maxLag := c.Model.Lag / 2
 	counts := c.Now().Sub(c.countedAt) >= time.Second
 	if counts {
 		c.countedAt = c.Now()
@@ -184,10 +179,11 @@ func (c *ISRChanges) sampleFollowers() {
 			case id != p.Leader:
 				c.trackLag(p, id, maxLag)
 				if counts && c.followersCanKeepUp() {
-					c.Causes.Examine(excuse.ISRShrink, c.hasKeptUp(p, id, p.Leader, since), since, id, p.Leader)
+					m := c.modelOf(p)
+					c.Causes.Count(excuse.ISRShrink.String(), c.hasKeptUp(p, m, id) && !c.Model.Membership(m, id).Blocks())
 				}
 			case counts:
-				c.Causes.Examine(excuse.LeaderChange, true, since, id)
+				c.Causes.Count(excuse.LeaderChange.String(), !c.Model.Leadership(c.modelOf(p)).Blocks())
 			}
 		}
 	}

@@ -135,7 +135,7 @@ func (c *Liveness) PendingPartitionsDuringOutage(affects func(id int32) bool, ou
 		switch {
 		// no other replica has all records
 		case !slices.ContainsFunc(p.ISR, func(id int32) bool { return !affects(id) }):
-		case awaitsSecondMember(p, affects):
+		case c.modelOf(p).NeedsAbsentMember(affects):
 		case p.Leader == metadata.NoLeader || p.Leader == out:
 			return fmt.Sprintf("%s-%d has leader %d and ISR %d", p.Topic, p.ID, p.Leader, p.ISR)
 		case c.LeaderReplica(p) == nil:

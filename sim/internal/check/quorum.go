@@ -10,6 +10,7 @@ import (
 	"barnabas/core/quorum"
 	"barnabas/core/raft"
 	"barnabas/core/record"
+	"barnabas/core/security"
 	"barnabas/core/task"
 	"barnabas/sim/internal/view"
 	"barnabas/sim/kernel"
@@ -29,6 +30,7 @@ type Quorum struct {
 // quorumNode is what has been observed of a node's current process.
 type quorumNode struct {
 	metadataEnd          record.Offset
+	hadMetadata          bool          // metadataEnd has been above 0
 	hasUncommittedVoters bool          // as of metadataEnd
 	controllerEpoch      int32         // the latest epoch in which it led the metadata quorum
 	committedAtElection  record.Offset // the metadata log's commit offset at the start of controllerEpoch
@@ -100,9 +102,17 @@ func (c *Quorum) Check(b *view.Broker) {
 	}
 	n.metadataEnd = log.End()
 	c.Obligations.Promise(b, view.MetadataKey, log.DurableEnd())
+	n.hadMetadata = n.hadMetadata || log.End() > 0
 	if q != nil && q.Leader() == b.ID {
 		c.checkLeader(b, q, n)
 	}
+}
+
+// hasLostMetadata reports whether the node's process has never had a metadata record, on a disk from
+// which a fault has taken data.
+func (c *Quorum) hasLostMetadata(b *view.Broker) bool {
+	isFaulty := b.LostAckedData || b.MayHaveLostBytes() || b.HasNewDisk
+	return isFaulty && !c.nodes.of(b).hadMetadata && c.Obligations.DurableEnd(b, view.MetadataKey) == 0
 }
 
 // checkLeader checks that an epoch has one leader, and that it does not advance the commit offset
@@ -139,6 +149,16 @@ func (c *Quorum) checkCommitDuringVoterChange(b *view.Broker, q *quorum.Quorum, 
 	if n.committed, n.voters = committed, nil; q.HasUncommittedVoters() {
 		n.voters = slices.Clone(q.VoterSet())
 	}
+}
+
+// MayHaveRepeated implements access.SASLUserPlan.MayHaveRepeated. A broker forwards a request again
+// only after NOT_CONTROLLER, so the controller must have changed, and the deletion committed.
+func (c *Quorum) MayHaveRepeated(deletion protocol.ScramCredentialDeletion, since task.Instant) bool {
+	if !c.IsCluster() || c.LastControllerChange < since {
+		return false
+	}
+	_, exists := c.Image.Kept.Credential(security.Scram(deletion.Mechanism), deletion.Name)
+	return !exists
 }
 
 // metadataCurrentAt implements client.Hooks.MetadataCurrentAt.

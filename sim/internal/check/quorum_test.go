@@ -3,6 +3,7 @@ package check
 import (
 	"testing"
 
+	"barnabas/core/protocol"
 	"barnabas/core/raft"
 	"barnabas/sim/internal/view"
 )
@@ -39,5 +40,24 @@ func TestMajorityDuringVoterChange(t *testing.T) {
 		if got := c.isOnMajority(end); got != test.want {
 			t.Errorf("%s: got %t, want %t", test.name, got, test.want)
 		}
+	}
+}
+
+func TestOnlyAFaultExplainsAnEmptyMetadataLog(t *testing.T) {
+	for _, test := range []struct{ isRolledBack, hadMetadata, want bool }{{true, false, true}, {false, false, false}, {true, true, false}} {
+		c := newCheckers(3).Quorum
+		b := c.Broker(1)
+		b.LostAckedData, c.nodes.of(b).hadMetadata = test.isRolledBack, test.hadMetadata
+		if got := c.hasLostMetadata(b); got != test.want {
+			t.Errorf("%+v: got %t", test, got)
+		}
+	}
+}
+
+func TestRepeatedDeletionNeedsAControllerChange(t *testing.T) {
+	c, deletion := newCheckers(3).Quorum, protocol.ScramCredentialDeletion{Name: "alice", Mechanism: 1}
+	c.LastControllerChange = 5
+	if during, before := c.MayHaveRepeated(deletion, 4), c.MayHaveRepeated(deletion, 6); !during || before {
+		t.Errorf("change during and before the request: got %t and %t, want true and false", during, before)
 	}
 }

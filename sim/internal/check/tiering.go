@@ -29,8 +29,7 @@ type Tiering struct {
 
 	ChangedAt task.Instant // when an object was last stored or deleted, or a segment evicted
 
-	// HasAcceptedGaps is set if the logs are from a restore that has reported gaps in the store.
-	HasAcceptedGaps bool
+	reportedGaps []gap // by the restore that the logs are from
 }
 
 func newTiering(e *Env) *Tiering {
@@ -165,12 +164,12 @@ func (c *Tiering) checkRemoteRecords(b *view.Broker, p *replica.Partition, event
 	}
 	// A corrupt journal may have lost the leader epochs of the remote records.
 	isIntact := !b.MayHaveLostBytes() || len(log.CorruptRanges()) == 0 && !c.HasCorruption()
-	if !c.enforces("TieredLost", isIntact && !c.HasAcceptedGaps) {
+	if !c.enforces("TieredLost", isIntact) {
 		return
 	}
 	stored := c.partition(view.KeyOfLog(log))
 	forEachEpoch(log, log.Start(), log.LocalStart(), func(epoch record.LeaderEpoch, from, to record.Offset) {
-		if end := stored.CoveredEnd(int64(from), int32(epoch)); end < int64(to) {
+		if end := c.accountedEnd(&stored.StoredPartition, log.Name, int64(from), int32(epoch)); end < int64(to) {
 			c.reportInternalf("TieredLost", "a remote offset is in no object of its leader epoch and below no start marker%s: offset %d of %s in epoch %d; broker %d has log start offset %d and local start offset %d",
 				event, end, log.Name, epoch, b.ID, log.Start(), log.LocalStart())
 		}

@@ -1,7 +1,12 @@
 package check
 
 import (
+	"regexp"
+	"slices"
+	"strconv"
+
 	"barnabas/sim/internal/view"
+	"barnabas/sim/ledger"
 	"barnabas/sim/simstore"
 )
 
@@ -44,5 +49,36 @@ func (c *Tiering) Adopt(from *Tiering, name string, content []byte) {
 	if sent, isOfPartition := from.sent[name]; isOfPartition {
 		c.sent[name] = sent
 		c.OnPut(&simstore.Request{Name: name}, content)
+	}
+}
+
+// reportedGap matches the problem with which a restore reports offsets that no object has.
+var reportedGap = regexp.MustCompile(`^partition (\S+): no intact object has offsets (\d+) to (\d+)`)
+
+// AcceptReportedGap exempts from TieredLost the offsets that a restore has reported as missing, if
+// that is what the problem says. Uploads run in parallel, so a copy of the store can have such gaps.
+func (c *Tiering) AcceptReportedGap(problem string) {
+	if match := reportedGap.FindStringSubmatch(problem); match != nil {
+		first, _ := strconv.ParseInt(match[2], 10, 64)
+		last, _ := strconv.ParseInt(match[3], 10, 64)
+		c.reportedGaps = append(c.reportedGaps, gap{match[1], first, last + 1})
+	}
+}
+
+// gap is the offsets [from, to) of a log.
+type gap struct {
+	log      string
+	from, to int64
+}
+
+// accountedEnd returns up to where the store and the reported gaps account for the log's offsets.
+func (c *Tiering) accountedEnd(stored *ledger.StoredPartition, log string, from int64, epoch int32) int64 {
+	for {
+		end := stored.CoveredEnd(from, epoch)
+		i := slices.IndexFunc(c.reportedGaps, func(g gap) bool { return g.log == log && g.from <= end && end < g.to })
+		if i < 0 {
+			return end
+		}
+		from = c.reportedGaps[i].to
 	}
 }

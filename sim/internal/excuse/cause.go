@@ -1,8 +1,9 @@
 // Package excuse decides whether a fault explains an error, a delay or an ISR change.
 //
-// Faults record causes in a [Table] when they take effect. A check that finds something suspicious
-// asks the table for an excuse, and rules.go declares which cause excuses what. The table also
-// counts how often each check could have failed, so that a check cannot be disabled unnoticed.
+// Faults record causes in a [Table] when they take effect. Package availability derives from them
+// which services must be available, and rules.go declares which of a broker's own faults excuse its
+// errors. The table also counts how often each check could have failed, so that a check cannot be
+// disabled unnoticed.
 //
 // Safety checks take no excuses: no [Check] exists for them, and they can only call [Table.Count].
 package excuse
@@ -16,21 +17,26 @@ import (
 )
 
 // Cause is a set of fault effects.
-type Cause uint32
+type Cause uint64
 
-// The causes. The first five affect a link, the last two the cluster, and the others one broker.
+// The causes. The first eight affect a link, the last two the cluster, and the others one broker.
 const (
 	LateMessage Cause = 1 << iota
+	Jitter            // a message is late by at most MaxJitter
 	LostMessage
+	HangingDial  // a dial that began during a network partition has not timed out yet
+	DeadPeer     // a request waits on a half-open connection
 	SlowLink     // a slow reader, or a small flow control window
 	LongResponse // a slow link has been carrying a response to a client for over a second
 	Partition
 	Down
 	Stopping
-	Zombie   // a replaced process with the broker's ID is still running
-	HalfOpen // peers may not have noticed that the broker's previous process is gone
+	Unregistered // by the operator
+	Zombie       // a replaced process with the broker's ID is still running
+	HalfOpen     // peers may not have noticed that the broker's previous process is gone
 	Paused
 	SlowDisk
+	DiskBacklog // operations that a slow disk has delayed are still in flight
 	DiskError
 	DiskFull
 	Corruption // the disk has corrupt blocks, or has lost synced data
@@ -44,14 +50,19 @@ const (
 	LateWrite       // a PUT or DELETE that has failed is yet to take effect
 	RemoteReadQueue // a remote read waits for room that other readers hold, or for the fetch quota
 	OtherFault      // a fault that has no cause of its own
-	Outage
+	Outage          // the broker stays paused after all other faults have ended
+	Recovery        // not a fault: a partition is electing a leader, or its replicas are catching up
 	VoterChange
 )
 
-const causeNames = `late-message lost-message slow-link long-response partition down stopping zombie
-	half-open paused slow-disk disk-error disk-full corruption injected-error injected-delay
+// MaxJitter is the longest delay of a message that no timeout of a second or more may notice.
+const MaxJitter = 200 * time.Millisecond
+
+const causeNames = `late-message jitter lost-message hanging-dial dead-peer slow-link long-response
+	partition down stopping unregistered zombie half-open paused slow-disk disk-backlog
+	disk-error disk-full corruption injected-error injected-delay
 	request-fault format-change journal-full slow-store store-error
-	late-write remote-read-queue other-fault outage voter-change`
+	late-write remote-read-queue other-fault outage recovery voter-change`
 
 // Disruption is every cause that keeps a broker from responding promptly.
 const Disruption = Down | Stopping | Zombie | HalfOpen | Paused | SlowDisk | DiskError | DiskFull | InjectedError | InjectedDelay | OtherFault
@@ -69,7 +80,21 @@ func (c Cause) String() string {
 // Place is what a cause affects: a broker, a link, or the whole cluster if it is zero.
 type Place struct {
 	Broker int32
-	Peer   int32 // the other end of a link: a broker or Clients
+	Peer   int32  // the other end of a link: a broker or Clients
+	Client uint64 // the key of one client's node, or 0 for all clients
+}
+
+// String returns the place as a phrase that follows a cause.
+func (p Place) String() string {
+	switch {
+	case p.Peer == Clients:
+		return fmt.Sprintf(" between broker %d and clients", p.Broker)
+	case p.Peer != 0:
+		return fmt.Sprintf(" between brokers %d and %d", p.Broker, p.Peer)
+	case p.Broker != 0:
+		return fmt.Sprintf(" at broker %d", p.Broker)
+	}
+	return ""
 }
 
 // Clients is the Peer of the links between a broker and its clients.
@@ -89,16 +114,15 @@ type span struct {
 
 // Table holds the causes and the check counts of one run.
 type Table struct {
-	now     func() task.Instant
-	isVoter func(broker int32) bool
-	spans   []span
-	index   map[spanKey]int
-	counts  map[string]*Count
+	now    func() task.Instant
+	spans  []span
+	index  map[spanKey]int
+	counts map[string]*Count
 }
 
 // New returns an empty table.
-func New(now func() task.Instant, isVoter func(broker int32) bool) *Table {
-	return &Table{now: now, isVoter: isVoter, index: make(map[spanKey]int), counts: make(map[string]*Count)}
+func New(now func() task.Instant) *Table {
+	return &Table{now: now, index: make(map[spanKey]int), counts: make(map[string]*Count)}
 }
 
 // Record notes that a cause is in effect until the given time, which may be past. 0 means never.
@@ -137,20 +161,32 @@ func (t *Table) Until(causes Cause, at Place) (until task.Instant) {
 	return until
 }
 
+// Last is Until for all places.
+func (t *Table) Last(causes Cause) (until task.Instant) {
+	for i := range t.spans {
+		if s := &t.spans[i]; s.cause&causes != 0 {
+			until = max(until, s.until)
+		}
+	}
+	return until
+}
+
+// Find returns one of the causes that has been in effect at a matching place since the given time,
+// or zeros.
+func (t *Table) Find(causes Cause, since task.Instant, matches func(Place) bool) (Cause, Place) {
+	for i := range t.spans {
+		if s := &t.spans[i]; s.cause&causes != 0 && s.until >= since && matches(s.Place) {
+			return s.cause, s.Place
+		}
+	}
+	return 0, Place{}
+}
+
 // String lists the latest period of each cause.
 func (t *Table) String() string {
 	var parts []string
 	for _, s := range t.spans {
-		where := ""
-		switch {
-		case s.Peer == Clients:
-			where = fmt.Sprintf(" between broker %d and clients", s.Broker)
-		case s.Peer != 0:
-			where = fmt.Sprintf(" between brokers %d and %d", s.Broker, s.Peer)
-		case s.Broker != 0:
-			where = fmt.Sprintf(" at broker %d", s.Broker)
-		}
-		parts = append(parts, fmt.Sprintf("%v%s from %v until %v", s.cause, where, time.Duration(s.from), time.Duration(s.until)))
+		parts = append(parts, fmt.Sprintf("%v%s from %v until %v", s.cause, s.Place, time.Duration(s.from), time.Duration(s.until)))
 	}
 	return strings.Join(parts, "; ")
 }

@@ -11,13 +11,13 @@ import (
 
 const second = task.Instant(time.Second)
 
-// newTable returns a table at the given time, for a cluster in which only broker 3 is a voter.
+// newTable returns a table at the given time.
 func newTable(now *task.Instant) *Table {
-	return New(func() task.Instant { return *now }, func(id int32) bool { return id == 3 })
+	return New(func() task.Instant { return *now })
 }
 
 func TestExcuseIsBoundToPlaceTimeAndCode(t *testing.T) {
-	const notCoordinator, loading = protocol.ErrNotCoordinator, protocol.ErrCoordinatorLoadInProgress
+	const notCoordinator, timedOut = protocol.ErrNotCoordinator, protocol.ErrRequestTimedOut
 	for _, c := range []struct {
 		name  string
 		cause Cause // ends at 20 s
@@ -32,23 +32,14 @@ func TestExcuseIsBoundToPlaceTimeAndCode(t *testing.T) {
 		{"another broker", DiskFull, Place{Broker: 2}, CoordinatorError, notCoordinator, 19, false},
 		{"within the grace period", DiskFull, Place{Broker: 1}, CoordinatorError, notCoordinator, 29, true},
 		{"after the grace period", DiskFull, Place{Broker: 1}, CoordinatorError, notCoordinator, 31, false},
-		{"the rule's code", Paused, Place{Broker: 1}, CoordinatorError, loading, 19, true},
-		{"another code", Paused, Place{Broker: 1}, CoordinatorError, notCoordinator, 19, false},
-		{"no quiet window", LateMessage, Place{3, 2}, ClientStall, 0, 19, true},
-		{"a quiet window", Paused, Place{Broker: 1}, ClientStall, 0, 21, false},
-		{"a minority that stays down", Down, Place{Broker: 2}, ClientStall, 0, 19, false},
-		{"a full journal is no fault", JournalFull, Place{Broker: 1}, RequestTimeout, 0, 19, false},
+		{"the rule's code", Paused, Place{Broker: 1}, ConnectionClosed, timedOut, 19, true},
+		{"another code", Paused, Place{Broker: 1}, ConnectionClosed, 0, 19, false},
 		{"a remote read", StoreError, Place{Broker: 1}, RemoteReadError, protocol.ErrKafkaStorageError, 19, true},
 		{"another broker's store", StoreError, Place{Broker: 2}, RemoteReadError, protocol.ErrKafkaStorageError, 19, false},
 		{"the store and a local read", StoreError, Place{Broker: 1}, StorageError, protocol.ErrKafkaStorageError, 19, false},
-		{"the store and a producer", SlowStore, Place{Broker: 1}, ClientStall, 0, 19, false},
-		{"a link to a voter", LostMessage, Place{3, 1}, LeaderChange, 0, 19, true},
-		{"a link to another broker", LostMessage, Place{2, 1}, LeaderChange, 0, 19, false},
-		{"a link to clients", LostMessage, Place{1, Clients}, LeaderChange, 0, 19, false},
-		{"an own link to clients", LostMessage, Place{1, Clients}, MemberRemoved, 0, 19, true},
-		{"the whole cluster", Outage, Place{}, LeaderChange, 0, 19, true},
-		{"a partition of an own link", Partition, Place{2, 1}, LeaderChange, 0, 19, true},
-		{"a partition of another link", Partition, Place{2, Clients}, MemberRemoved, 0, 19, false},
+		{"another corrupt log", Corruption, Place{Broker: 1}, PartitionStorageError, protocol.ErrKafkaStorageError, 19, false},
+		{"an own link", Partition, Place{Broker: 2, Peer: 1}, ShareSessionReplaced, 0, 19, true},
+		{"another link", Partition, Place{Broker: 2, Peer: Clients}, ShareSessionReplaced, 0, 19, false},
 	} {
 		now := 20 * second
 		table := newTable(&now)

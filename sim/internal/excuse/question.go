@@ -49,7 +49,7 @@ func (t *Table) find(check Check, code protocol.Error, since task.Instant, broke
 		}
 		for i := range t.spans {
 			s := &t.spans[i]
-			if end := s.until.Add(r.grace); s.cause&r.causes != 0 && end >= since && end > until && t.isInScope(s.Place, r.scope, brokers) {
+			if end := s.until.Add(r.grace); s.cause&r.causes != 0 && end >= since && end > until && r.scope.contains(s.Place, brokers) {
 				cause, until = s.cause, end
 			}
 		}
@@ -57,17 +57,8 @@ func (t *Table) find(check Check, code protocol.Error, since task.Instant, broke
 	return cause, until
 }
 
-func (t *Table) isInScope(at Place, s scope, brokers []int32) bool {
-	switch {
-	case at.Broker == 0 || s == everywhere:
-		return true
-	case s == own:
-		return slices.Contains(brokers, at.Broker) || slices.Contains(brokers, at.Peer)
-	case at.Peer == Clients:
-		return false
-	}
-	covers := func(id int32) bool { return id == 0 || s == anyBroker || slices.Contains(brokers, id) || t.isVoter(id) }
-	return covers(at.Broker) && covers(at.Peer)
+func (s scope) contains(at Place, brokers []int32) bool {
+	return s == anyBroker || slices.Contains(brokers, at.Broker) || slices.Contains(brokers, at.Peer)
 }
 
 // Count counts a case of the named check. enforced is false if the check could not have failed, for

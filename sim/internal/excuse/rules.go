@@ -13,11 +13,11 @@ type Check uint8
 // The checks. Their definitions say what each one is about.
 const (
 	CoordinatorError Check = iota
-	ShareCoordinatorError
 	ControllerError
 	BrokerError
 	LeaderError
 	StorageError
+	PartitionStorageError
 	MemberRemoved
 	MemberBlocked
 	FetchSessionLost
@@ -28,6 +28,7 @@ const (
 	LeaderChange
 	ConnectionClosed
 	RequestTimeout
+	LocalTimeout
 	CoordinatorTimeout
 	ClientStall
 	SlowRead
@@ -42,15 +43,12 @@ const (
 	NumChecks
 )
 
-// scope is where a cause must be in effect, relative to the brokers that a question names. A cause
-// that affects the whole cluster is in every scope.
+// scope is where a cause must be in effect, relative to the brokers that a question names.
 type scope uint8
 
 const (
-	own        scope = iota // the named brokers, and all their links
-	quorum                  // the named brokers and the voters, and the links among them
-	anyBroker               // all brokers, and the links among them
-	everywhere              // also the links to clients
+	own scope = iota // the named brokers, and all their links
+	anyBroker
 )
 
 // rule says that causes excuse a finding if one was in effect in the scope, during the period in
@@ -69,11 +67,11 @@ type definition struct {
 }
 
 const (
-	network = LateMessage | LostMessage | SlowLink | Partition
+	network = LateMessage | Jitter | LostMessage | HangingDial | DeadPeer | SlowLink | Partition
 	// notServing is why a broker may reject any request or close any connection.
 	notServing = Down | Stopping | Zombie
 	// delay is why a broker or a message may be arbitrarily late.
-	delay = Disruption | network | Outage
+	delay = Disruption | DiskBacklog | network | Outage
 	// diskRetry is how long a broker may take to retry after its disk has recovered.
 	diskRetry = 10 * time.Second
 	// storeRetry is how long a broker may back off after a failed request to the object store.
@@ -84,32 +82,24 @@ const (
 	CoordinatorLoadTimeout = 10 * time.Second
 )
 
-// outsideQuietWindows suspends a stall check while a fault delays anything. A broker that the question
-// does not name may stay down.
-var outsideQuietWindows = []rule{
-	{causes: delay&^(Down|HalfOpen) | LongResponse, scope: everywhere},
-	{causes: Down | HalfOpen},
-}
-
-// definitions is the one place that says which cause excuses what. Rule O8 in docs/RULES.md applies
-// to every change that widens a rule.
+// definitions says which cause excuses what. Rule O8 in docs/RULES.md applies to every change that
+// widens a rule.
 var definitions = [NumChecks]definition{
+	// The availability model decides these checks, so they have no rules.
+	ControllerError: {name: "RefusedWithoutReason/controller"},  // a request to a cluster's controller fails
+	MemberRemoved:   {name: "RefusedWithoutReason/member"},      // a member that sent its heartbeats is removed
+	MemberBlocked:   {name: "RefusedWithoutReason/member"},      // likewise, but its own commit held them back
+	TransactionBusy: {name: "RefusedWithoutReason/transaction"}, // CONCURRENT_TRANSACTIONS lasts too long
+	ISRShrink:       {name: "LostWithoutReason/isr"},            // a follower that has kept up leaves the ISR
+	LeaderChange:    {name: "LostWithoutReason/leader"},         // a replica other than the preferred one takes over
+	RequestTimeout:  {name: "Standstill/request"},               // a request gets no response
+	LocalTimeout:    {name: "Standstill/request"},               // likewise, and it needs no other node
+	ClientStall:     {name: "Standstill/client"},                // a producer or consumer makes no progress
+
 	// A broker that was the coordinator throughout a request returns a coordinator error.
 	CoordinatorError: {"RefusedWithoutReason/coordinator", []rule{
 		{causes: notServing | InjectedError | Corruption},
 		{causes: DiskError | DiskFull, grace: diskRetry},
-		// Loading waits for the high watermark, and a new producer ID for the controller.
-		{causes: delay, scope: anyBroker, grace: CoordinatorLoadTimeout, only: protocol.ErrCoordinatorLoadInProgress},
-	}},
-	// A group coordinator passes on that it could not reach a share coordinator. The question names
-	// it and the replicas of the share state.
-	ShareCoordinatorError: {"RefusedWithoutReason/coordinator", []rule{
-		{causes: delay, scope: quorum, only: protocol.ErrCoordinatorNotAvailable},
-	}},
-	// A request that needs a cluster's controller fails. The period includes an election.
-	ControllerError: {"RefusedWithoutReason/controller", []rule{
-		{causes: delay | VoterChange, scope: anyBroker},
-		{causes: Partition, scope: everywhere},
 	}},
 	// A request fails that needs no other broker: FindCoordinator, or a single broker's controller.
 	BrokerError: {"RefusedWithoutReason/broker", []rule{
@@ -125,15 +115,10 @@ var definitions = [NumChecks]definition{
 		{causes: Corruption | InjectedError},
 		{causes: DiskError | DiskFull, grace: diskRetry},
 	}},
-	// A coordinator removes a member that sent its heartbeats in time.
-	MemberRemoved: {"RefusedWithoutReason/member", []rule{
-		{causes: delay},
-	}},
-	// Likewise, but the member's own commit held its heartbeat back until the session had nearly
-	// expired (rule T4). The question names the replicas that the commit waited for.
-	MemberBlocked: {"RefusedWithoutReason/member", []rule{
-		{causes: Disruption, only: protocol.ErrUnknownMemberId},
-		{causes: network, scope: quorum, only: protocol.ErrUnknownMemberId},
+	// Likewise for a known partition, which only the corruption of its own log excuses.
+	PartitionStorageError: {"UnexpectedError/storage", []rule{
+		{causes: InjectedError},
+		{causes: DiskError | DiskFull, grace: diskRetry},
 	}},
 	// A broker does not know a session. It rejects incremental fetches while a request fault is set.
 	FetchSessionLost: {"RefusedWithoutReason/fetch-session", []rule{
@@ -148,36 +133,16 @@ var definitions = [NumChecks]definition{
 	ShareSessionReplaced: {"RefusedWithoutReason/share-session", []rule{
 		{causes: delay | RequestFault},
 	}},
-	// CONCURRENT_TRANSACTIONS lasts longer than it takes to write the markers.
-	TransactionBusy: {"RefusedWithoutReason/transaction", []rule{
-		{causes: delay | VoterChange, scope: anyBroker},
-		{causes: Partition, scope: everywhere},
-	}},
-	// A follower that has kept up leaves the ISR. The question names it and its leader.
-	ISRShrink: {"LostWithoutReason/isr", []rule{
-		{causes: delay, scope: quorum},
-		{causes: Partition},
-	}},
-	// Leadership moves to a replica that is not the preferred one.
-	LeaderChange: {"LostWithoutReason/leader", []rule{
-		{causes: Corruption}, // a corrupt leader hands over (rule S11)
-		{causes: delay, scope: quorum},
-		{causes: Partition},
-	}},
 	// A broker refuses or closes a connection. The code is set for a close that a delay can explain:
 	// the connection may have looked idle, or its responses were not read.
 	ConnectionClosed: {"ClosedWithoutReason", []rule{
 		{causes: notServing},
 		{causes: delay, only: protocol.ErrRequestTimedOut},
 	}},
-	// A request gets no response.
-	RequestTimeout: {"Standstill/request", outsideQuietWindows},
-	// Likewise for a request that a coordinator must write for (rule J14).
+	// A request that a coordinator must write for gets no response (rule J14).
 	CoordinatorTimeout: {"Standstill/request", []rule{
 		{causes: JournalFull},
 	}},
-	// A producer or consumer makes no progress.
-	ClientStall: {"Standstill/client", outsideQuietWindows},
 	// A consumer's position does not advance, because it moves only once a whole response has arrived.
 	SlowRead: {"Standstill/read", []rule{
 		{causes: LongResponse},
@@ -226,3 +191,11 @@ var definitions = [NumChecks]definition{
 
 // String returns the check's name: its invariant, and after a slash which part of it.
 func (c Check) String() string { return definitions[c].name }
+
+// TimeoutCheck returns the check of a request that gets no response.
+func TimeoutCheck(mayWaitForPeer bool) Check {
+	if mayWaitForPeer {
+		return RequestTimeout
+	}
+	return LocalTimeout
+}

@@ -5,18 +5,13 @@ import (
 
 	"barnabas/core/task"
 	"barnabas/sim/internal/excuse"
+	"barnabas/sim/internal/view"
 	"barnabas/sim/kernel"
 	"barnabas/sim/simnet"
 )
 
 // This file writes the table of causes (package excuse). Network and disk faults are recorded when
 // they fire. The state of processes and partitions is polled, at least before every question.
-
-// DialTimeout is how long a dial that began during a network partition may hang after it heals.
-const DialTimeout = 10 * time.Second
-
-// maxRetransmitDelay bounds the time until lost bytes arrive, or the connection is replaced.
-const maxRetransmitDelay = 4 * time.Second
 
 // RecordCause records that a cause affects the broker until the given time.
 func (b *Broker) RecordCause(cause excuse.Cause, until task.Instant) {
@@ -41,19 +36,37 @@ func (c *Cluster) RecordPartitions() {
 			continue
 		}
 		for _, link := range p.links {
-			c.Causes.Record(excuse.Partition, link, c.Now().Add(DialTimeout))
+			c.Causes.Record(excuse.Partition, link, c.Now().Add(view.PollInterval))
 		}
 	}
 }
 
+// connectionBetween is linkBetween, but tells one client from another.
+func (c *Cluster) connectionBetween(from, to *kernel.Node) excuse.Place {
+	link := c.linkBetween(from, to)
+	for _, n := range []*kernel.Node{from, to} {
+		if c.BrokerOfNode(n.ID) == nil {
+			link.Client = n.Key
+		}
+	}
+	return link
+}
+
 // recordDelay records a late or lost message on its link.
 func (c *Cluster) recordDelay(from, to *kernel.Node, why simnet.Delay, arrival task.Instant) {
-	link := c.linkBetween(from, to)
+	link, delay := c.connectionBetween(from, to), arrival.Sub(c.Now())
+	// A wait for the flow control window is reported at its end, so its length is unknown.
+	if (why == simnet.Late || why == simnet.Slow) && delay > 0 && delay <= excuse.MaxJitter {
+		c.Causes.Record(excuse.Jitter, link, arrival)
+		return
+	}
 	switch why {
 	case simnet.Late:
 		c.Causes.Record(excuse.LateMessage, link, arrival)
 	case simnet.Lost:
-		c.Causes.Record(excuse.LostMessage, link, c.Now().Add(maxRetransmitDelay))
+		c.Causes.Record(excuse.LostMessage, link, arrival)
+	case simnet.Unreachable:
+		c.Causes.Record(excuse.HangingDial, link, arrival)
 	case simnet.Slow:
 		c.Causes.Record(excuse.SlowLink, link, arrival)
 	case simnet.Long:
@@ -76,6 +89,7 @@ func (c *Cluster) PollCauses() {
 		hasZombie := c.ZombieOf(b.ID) != nil
 		b.RecordCause(excuse.Down, nowIf(!b.Up, b.UpSince))
 		b.RecordCause(excuse.Stopping, nowIf(b.Stopping, b.StoppedAt))
+		b.RecordCause(excuse.Unregistered, nowIf(c.Unregistered[b.ID] && c.RegisteredEpoch(b.ID) == 0, 0))
 		b.RecordCause(excuse.Zombie, nowIf(hasZombie, 0))
 		b.RecordCause(excuse.Paused, b.PausedUntil)
 		b.RecordCause(excuse.Corruption, nowIf(!b.HasIntactDisk() || b.RecoverablyCorrupted, 0))
@@ -84,14 +98,19 @@ func (c *Cluster) PollCauses() {
 		b.RecordCause(excuse.JournalFull, nowIf(b.Up && b.Process.Directory().BytesUsed() > b.Process.Directory().BytesMax()/8*7, 0))
 		b.RecordCause(excuse.RemoteReadQueue, nowIf(b.Up && c.HasStore && b.Process.Tier() != nil && b.Process.Tier().HasQueuedReads(), 0))
 		b.markIfDiskHung()
+		if slow := c.Causes.Until(excuse.SlowDisk, b.Place()); slow > 0 && slow.Add(view.PollInterval) >= now {
+			b.RecordCause(excuse.DiskBacklog, b.Disk.BusyUntil())
+		}
 		if !b.Up || b.Stopping || b.Starts != b.polledStarts || hasZombie {
 			b.polledStarts = b.Starts
 			b.RecordCause(excuse.HalfOpen, now.Add(c.maxHalfOpenTime(isPartitioned)))
 		}
 	}
 	c.RecordPartitions()
+	for from, to := range c.Network.HalfOpenRequests {
+		c.Causes.Record(excuse.DeadPeer, c.connectionBetween(from, to), now.Add(view.PollInterval))
+	}
 	if c.IsCluster() {
-		c.Causes.Record(excuse.Outage, excuse.Place{}, nowIf(c.InOutage, 0))
 		c.Causes.Record(excuse.VoterChange, excuse.Place{}, nowIf(c.IsVoterChangePending(), 0))
 		if c.InOutage && c.FullDisk != nil {
 			c.FullDisk.RecordCause(excuse.DiskFull, now)

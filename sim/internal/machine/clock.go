@@ -20,6 +20,7 @@ type clock struct {
 
 func (c clock) Wall() env.Timestamp {
 	skew := c.broker.clockShift + c.broker.ClockMistake.Milliseconds()
+	c.broker.cluster.ClockRead(c.broker.ID, skew)
 	return env.Timestamp(wallEpochMillis + int64(c.loop.Now()/1e6) + skew)
 }
 

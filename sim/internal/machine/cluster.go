@@ -34,6 +34,8 @@ type Cluster struct {
 	Zombies     []*Broker // as in State.Zombies
 	ClientHosts []*simworld.Machine
 
+	// Unregistered has the brokers for which an UnregisterBroker request may still arrive.
+	Unregistered map[int32]bool
 	// FullDisk is the broker whose disk stays full during the outage, or nil.
 	FullDisk *Broker
 	// MinClockShift is the smallest wall clock error so far. MaxSharedClockShift is MaxClockShift
@@ -52,9 +54,9 @@ type Cluster struct {
 // Node keys, which key the random choices of a node. Each kind of node has its own range above the
 // keys of brokers, so that removing nodes of one kind from a plan does not affect the others.
 const (
-	firstReplacementKey = 500  // machines that replace a broker whose process is still alive
-	firstCloneKey       = 750  // machines that run on a copy of a broker's disk
-	FirstClientKey      = 1000 // clients
+	firstReplacementKey = 500                 // machines that replace a broker whose process is still alive
+	firstCloneKey       = 750                 // machines that run on a copy of a broker's disk
+	FirstClientKey      = view.FirstClientKey // clients
 )
 
 // imageBuffers keeps the buffers, which grow to many megabytes, for later runs.
@@ -67,9 +69,9 @@ func New(p *plan.Plan, events Events) *Cluster {
 		State:  &view.State{Plan: p, Now: w.Kernel.Now, StoredNames: w.Store.Names, LastVoterAt: make(map[int32]task.Instant)},
 		Events: events, World: w, Kernel: w.Kernel, Network: w.Network,
 		helpers: make(map[uint64]helperClient), otherStores: make(map[string]*simstore.Store),
-		imageBuffer: imageBuffers.Get().(*view.ImageBuffer),
+		Unregistered: make(map[int32]bool), imageBuffer: imageBuffers.Get().(*view.ImageBuffer),
 	}
-	c.Causes = excuse.New(c.Now, func(id int32) bool { return c.IsCluster() && c.IsRecentVoter(id) })
+	c.Causes = excuse.New(c.Now)
 	return c
 }
 

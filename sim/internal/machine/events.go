@@ -34,6 +34,8 @@ type Events interface {
 	BrokerStarted(*Broker, error)
 	// DiskProgressed is called for each stage of each disk operation.
 	DiskProgressed(*Broker, simdisk.Progress)
+	// ClockRead is called when a process reads its wall clock, with the error in milliseconds.
+	ClockRead(broker int32, skew int64)
 	// HelperStarting lets the observer complete the options of a helper client.
 	HelperStarting(*client.Options)
 	// ClientStarting lets the observer attach itself to a client.

@@ -90,7 +90,7 @@ func (h holdingNetwork) Dial(address string, options env.ConnOptions, handler en
 	dialed := task.NewPending[env.Conn](h.node.Loop())
 	h.Network.Dial(address, options, handler).Then(func(conn env.Conn, err error) {
 		if at := slices.IndexFunc(h.nemesis.Brokers, func(b *machine.Broker) bool { return b.Address == address }); at >= 0 && err == nil {
-			conn = &holdingConn{Conn: conn, nemesis: h.nemesis, node: h.node, link: excuse.Place{Broker: int32(at + 1), Peer: excuse.Clients}}
+			conn = &holdingConn{Conn: conn, nemesis: h.nemesis, node: h.node, link: excuse.Place{Broker: int32(at + 1), Peer: excuse.Clients, Client: h.node.Key}}
 		}
 		dialed.Complete(conn, err)
 	})

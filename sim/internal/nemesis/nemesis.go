@@ -66,13 +66,14 @@ func New(c *machine.Cluster, checks *check.Checkers) *Nemesis {
 	n := &Nemesis{
 		Cluster: c, checks: checks, obligations: checks.Obligations, states: make(map[*machine.Broker]*brokerState),
 		budget:            &budget.Budget{Model: checks.Obligations, Causes: c.Causes, ToleratesLostRecords: ToleratesLostRecords(c.Plan)},
-		operator:          operator{environments: make(map[int32]*environment), unregistered: make(map[int32]bool)},
+		operator:          operator{environments: make(map[int32]*environment)},
 		unclean:           uncleanState{requests: make(map[view.LogKey]uncleanRequests)},
 		ReorderedReplicas: make(map[ledger.Partition][][]int32), ReplacedUncleanlyAt: make(map[string]task.Instant),
 	}
 	for _, f := range c.Plan.Faults {
 		n.budget.Planned |= Decode(f).Effect().Harm
 	}
+	c.MixesReleases = n.budget.Planned&budget.MixesReleases != 0
 	return n
 }
 

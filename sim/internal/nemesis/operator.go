@@ -12,8 +12,6 @@ type operator struct {
 	pending string // describes what the action is waiting for
 	// environments has the wrong environment in which each node's next process starts.
 	environments map[int32]*environment
-	// unregistered has the brokers for which an UnregisterBroker request may still arrive.
-	unregistered map[int32]bool
 	holdsNodes   bool // no node may start
 }
 

@@ -149,14 +149,14 @@ func (n *Nemesis) drain(b *machine.Broker) {
 }
 
 func (n *Nemesis) unregister(b *machine.Broker) {
-	n.operator.unregistered[b.ID] = true
+	n.Unregistered[b.ID] = true
 	n.Admin().UnregisterBroker(b.ID)
 }
 
 // followUnregistration reports whether a broker that the operator has unregistered exits with the
 // advice to restart it.
 func (n *Nemesis) followUnregistration(b *machine.Broker, reason error) bool {
-	if !n.operator.unregistered[b.ID] || !strings.Contains(reason.Error(), "it registers again if it is restarted") {
+	if !n.Unregistered[b.ID] || !strings.Contains(reason.Error(), "it registers again if it is restarted") {
 		return false
 	}
 	n.Probe("unregistered-broker-exited")

@@ -25,7 +25,7 @@ func (n *Nemesis) Start(b *machine.Broker) {
 		state.errors[i].firedAtStart = state.errors[i].Fired
 	}
 	state.runsPreviousRelease = state.isDowngraded
-	if n.budget.Planned&budget.MixesReleases != 0 {
+	if n.MixesReleases {
 		e.Network = mixedNetwork{e.Network, e.Loop, n, b}
 	}
 	if targets[*RequestFault](n.Plan, b.ID) {

@@ -94,6 +94,20 @@ func (b *Broker) SurvivesPowerLoss() bool {
 // IsRepaired reports whether a broker with a corrupt disk has re-replicated all corrupt ranges.
 func (b *Broker) IsRepaired() bool { return b.Up && b.CorruptLog() == nil }
 
+// MayHaveCorruptLog reports whether a fault of the whole disk may affect the named log.
+func (b *Broker) MayHaveCorruptLog(name string) bool {
+	isHit := b.Corrupted && (b.CorruptLogs == nil || slices.Contains(b.CorruptLogs, name))
+	return isHit || b.LostSyncedData || b.RecoverablyCorrupted
+}
+
+// Quorum returns the metadata quorum of the current process, or nil.
+func (b *Broker) Quorum() *quorum.Quorum {
+	if b.Process == nil {
+		return nil
+	}
+	return b.Process.Quorum()
+}
+
 // HasReplicas reports whether a process is running and has opened its data directory.
 func (b *Broker) HasReplicas() bool { return b.Process != nil && b.Process.Replicas() != nil }
 

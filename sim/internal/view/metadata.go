@@ -10,23 +10,21 @@ import (
 	"barnabas/core/record"
 	"barnabas/core/replica"
 	"barnabas/core/storage"
+	"barnabas/sim/internal/availability"
 	"barnabas/sim/ledger"
 )
 
 // LogKey identifies a partition by topic ID and index.
-type LogKey struct {
-	Topic     [16]byte
-	Partition int32
-}
+type LogKey = availability.Key
 
 // MetadataKey identifies the metadata log.
 var MetadataKey = LogKey{Topic: protocol.MetadataTopicID()}
 
 // KeyOf returns the key of a partition.
-func KeyOf(p *metadata.Partition) LogKey { return LogKey{p.TopicID, p.ID} }
+func KeyOf(p *metadata.Partition) LogKey { return LogKey{Topic: p.TopicID, Partition: p.ID} }
 
 // KeyOfLog returns the key of a log's partition.
-func KeyOfLog(log *storage.Log) LogKey { return LogKey{log.TopicID, log.Partition} }
+func KeyOfLog(log *storage.Log) LogKey { return LogKey{Topic: log.TopicID, Partition: log.Partition} }
 
 // PartitionsOf returns the partitions of those of the topics that exist.
 func PartitionsOf(image *metadata.Image, topics []protocol.UUID) (all []*metadata.Partition) {

@@ -6,16 +6,24 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"time"
 
 	"barnabas/core/config"
 	"barnabas/core/metadata"
 	"barnabas/core/raft"
 	"barnabas/core/record"
+	"barnabas/core/storage"
 	"barnabas/core/task"
 	"barnabas/sim/client"
 	"barnabas/sim/ledger"
 	"barnabas/sim/plan"
 )
+
+// FirstClientKey is what a client's ID is added to for the key of its node.
+const FirstClientKey = 1000
+
+// PollInterval is how often a run samples the state that no event reports.
+const PollInterval = 100 * time.Millisecond
 
 // State is the state of one run.
 type State struct {
@@ -36,6 +44,8 @@ type State struct {
 	Clone                *Clone       // may be nil
 	IsOperating          bool         // the operator has not finished a mistake or a procedure
 	UncleanElectionUntil task.Instant // until when the operator prepares an unclean election
+
+	MixesReleases bool // the plan runs some nodes as an earlier release
 
 	HasStore    bool                         // a broker has an object store
 	StoredNames func(prefix string) []string // lists that store
@@ -157,7 +167,15 @@ func (s *State) IsRewound(b *Broker) bool { return s.Rewound != nil && s.Rewound
 func (s *State) HasDamagedDirectory(b *Broker) bool { return s.IsRewound(b) && s.Rewound.Damage != nil }
 
 // DescribeReplicas describes the state of every replica, for the detail of a violation.
-func (s *State) DescribeReplicas() string {
+func (s *State) DescribeReplicas() string { return s.describe(func(*storage.Log) bool { return true }) }
+
+// DescribePartition is DescribeReplicas for one partition.
+func (s *State) DescribePartition(topic string, index int32) string {
+	name := fmt.Sprintf("%s-%d", topic, index)
+	return s.describe(func(log *storage.Log) bool { return log.Name == name })
+}
+
+func (s *State) describe(matches func(*storage.Log) bool) string {
 	var text strings.Builder
 	for _, b := range s.Brokers {
 		if !b.HasReplicas() {
@@ -167,6 +185,9 @@ func (s *State) DescribeReplicas() string {
 			fmt.Fprintf(&text, "; broker %d: metadata end %d, quorum leader %d in epoch %d, %d voters", b.ID, b.Process.Image().End, q.Leader(), q.Epoch(), q.VoterCount())
 		}
 		for p := range b.Replicas {
+			if !matches(p.Log) {
+				continue
+			}
 			leader, epoch := p.Leader()
 			fmt.Fprintf(&text, "; broker %d %s: leader %d in epoch %d, durable end %d, log end %d, high watermark %d, ISR end offsets",
 				b.ID, p.Log.Name, leader, epoch, p.Log.DurableEnd(), p.Log.End(), p.HighWatermark())

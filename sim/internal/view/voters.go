@@ -2,18 +2,14 @@ package view
 
 import (
 	"slices"
-	"time"
 
 	"barnabas/core/raft"
+	"barnabas/sim/internal/availability"
 )
 
 // The voter set is stored in the metadata log and can change. A voter is identified by its node ID
 // and directory ID. A voter with a new disk is only an observer until the quorum has removed the
 // old directory ID and added the new one. Meanwhile the quorum tolerates fewer failures.
-
-// FailureDetectionSlack bounds the time from the end of a disruption until the cluster has
-// committed the resulting changes.
-const FailureDetectionSlack = 5 * time.Second
 
 // Voters returns the brokers in the committed voter set, or the plan's voters before one is
 // committed.
@@ -25,7 +21,7 @@ func (s *State) Voters() []*Broker {
 // faults may have delayed the metadata that commits together with its removal.
 func (s *State) IsRecentVoter(id int32) bool {
 	at, wasVoter := s.LastVoterAt[id]
-	return s.IsVoter(id) || wasVoter && s.Now().Sub(at) <= FailureDetectionSlack
+	return s.IsVoter(id) || wasVoter && s.Now().Sub(at) <= availability.FailureDetectionSlack
 }
 
 // IsCurrentVoter reports whether a voter can vote with its current disk.

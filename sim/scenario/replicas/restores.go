@@ -131,7 +131,7 @@ func (s *restoreModel) restart() {
 // with evidence of loss and is no member anymore, so only one member is running (rule S10).
 func (s *restoreModel) awaits(partition, absent int32) bool {
 	p := s.r.Partition(restoreTopic, partition)
-	return p.AwaitsLogComparison() && p.IsInISROrELR(absent) && !p.IsInISROrELR(s.victim)
+	return p.Leader < 0 && len(p.Unverified()) > 0 && p.IsInISROrELR(absent) && !p.IsInISROrELR(s.victim)
 }
 
 // compare checks the records of all partitions. absent is the broker that is still down, or 0.

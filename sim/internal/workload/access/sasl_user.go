@@ -21,8 +21,9 @@ type SASLUserPlan struct {
 	Listeners []string // addresses of the brokers' SASL listeners
 	Admin     security.Login
 	StopAt    task.Instant
-	// MayForward means that the controller can be on another node than the broker.
-	MayForward bool
+	// MayHaveRepeated reports whether a broker may have forwarded the deletion twice since the given
+	// time, after the first attempt took effect.
+	MayHaveRepeated func(deletion protocol.ScramCredentialDeletion, since task.Instant) bool
 	// MayBeStale reports whether the broker with the given listener was fenced at any point since
 	// the given time. Such a broker may use stale credentials.
 	MayBeStale func(listener string, since task.Instant) bool
@@ -137,7 +138,7 @@ func (g *saslUser) alterCredentials(m *protocol.AlterUserScramCredentialsRequest
 		case protocol.ErrNotController, protocol.ErrRequestTimedOut, protocol.ErrKafkaStorageError:
 		// a broker may have forwarded the request twice, and the first attempt succeeded
 		case protocol.ErrResourceNotFound:
-			if !g.plan.MayForward {
+			if len(m.Deletions) == 0 || !g.plan.MayHaveRepeated(m.Deletions[0], g.changedAt) {
 				g.reportViolation("WrongAnswer", listener, "altering the credentials of user %s: %v",
 					g.name(), row.ErrorCode)
 			}

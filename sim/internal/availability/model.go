@@ -1,0 +1,130 @@
+// Package availability is the model that says whether a partition, a coordinator or the controller
+// must serve, and if not, what blocks it. Progress checks ask it instead of interpreting faults.
+//
+// Its inputs are plain data: the causes that faults record (package excuse), the committed metadata,
+// and which nodes follow the active controller. It calls no broker code.
+//
+// Each question names the nodes and links that a service depends on, and only a fault there blocks
+// it. The other voters matter only to a node that has lost contact with the controller. Every
+// question is about a period that ends now.
+package availability
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	"barnabas/core/task"
+	"barnabas/sim/internal/excuse"
+)
+
+// Timeouts are the broker configs that bound how long the effects of a fault last.
+type Timeouts struct {
+	Session      time.Duration // broker.session.timeout.ms
+	Heartbeat    time.Duration // broker.heartbeat.interval.ms
+	Lag          time.Duration // replica.lag.time.max.ms
+	FetchWait    time.Duration // replica.fetch.wait.max.ms
+	FetchBackoff time.Duration // replica.fetch.backoff.ms
+	QuorumFetch  time.Duration // controller.quorum.fetch.timeout.ms
+	Election     time.Duration // controller.quorum.election.timeout.ms
+}
+
+// FailureDetectionSlack bounds the time from the end of a disruption until the cluster has
+// committed the resulting changes.
+const FailureDetectionSlack = 5 * time.Second
+
+// RecoveryTime is the longest time for which a fault explains anything after its end. It covers an
+// election of the controller, and the removal of a broker from the ISRs.
+func (t Timeouts) RecoveryTime() time.Duration {
+	return max(t.Lag+t.Session, t.QuorumFetch+3*t.Election) + FailureDetectionSlack
+}
+
+// Model is the availability of one cluster.
+type Model struct {
+	Timeouts
+	now           func() task.Instant
+	causes        *excuse.Table
+	nodes         []node // by ID
+	partitions    map[Key]*partition
+	corruptAt     map[replica]task.Instant
+	degraded      map[Key]bool // partitions that are leaderless or under min ISR
+	anyIsDegraded state        // degraded is not empty
+}
+
+// New returns the model of a cluster without nodes and partitions.
+func New(now func() task.Instant, causes *excuse.Table) *Model {
+	return &Model{
+		now: now, causes: causes, degraded: make(map[Key]bool),
+		partitions: make(map[Key]*partition), corruptAt: make(map[replica]task.Instant),
+	}
+}
+
+// Blocker is why a service need not be available. It is zero if the service must be.
+type Blocker struct {
+	Cause excuse.Cause
+	At    excuse.Place
+}
+
+// Blocks reports whether there is a blocker.
+func (b Blocker) Blocks() bool { return b.Cause != 0 }
+
+func (b Blocker) String() string {
+	if !b.Blocks() {
+		return "must serve"
+	}
+	return fmt.Sprintf("%v%v", b.Cause, b.At)
+}
+
+// state is until when a condition held: Never while it holds, and 0 if it never did.
+type state task.Instant
+
+func (s *state) set(holds bool, now task.Instant) {
+	if holds {
+		*s = state(task.Never)
+	} else if s.holds() {
+		*s = state(now)
+	}
+}
+
+func (s state) holds() bool { return task.Instant(s) == task.Never }
+
+func (s state) heldSince(since task.Instant) bool { return s > 0 && task.Instant(s) >= since }
+
+// The causes, by what they disrupt.
+const (
+	// unresponsive processes accept requests, but may fail them or not respond.
+	unresponsive = excuse.Stopping | excuse.Zombie | excuse.Paused | excuse.Outage | excuse.InjectedError | excuse.InjectedDelay
+	process      = unresponsive | excuse.Down | excuse.Unregistered
+	failingDisk  = excuse.DiskError | excuse.DiskFull
+	machine      = process | failingDisk | excuse.SlowDisk | excuse.DiskBacklog
+	// messages are the causes that delay an established connection.
+	messages = excuse.LateMessage | excuse.LostMessage | excuse.SlowLink | excuse.Partition | excuse.DeadPeer
+	network  = messages | excuse.HangingDial
+	anyFault = machine | network | excuse.Jitter
+)
+
+// pollInterval is how old the record of a cause that is still in effect can be.
+const pollInterval = 100 * time.Millisecond
+
+// fault returns a cause that has been in effect at a matching place since the given time.
+func (m *Model) fault(causes excuse.Cause, since task.Instant, matches func(excuse.Place) bool) Blocker {
+	cause, at := m.causes.Find(causes, min(since, m.now().Add(-pollInterval)), matches)
+	return Blocker{cause, at}
+}
+
+// faultAmong returns a fault of the matching nodes or of the links among them.
+func (m *Model) faultAmong(causes excuse.Cause, since task.Instant, matches func(id int32) bool) Blocker {
+	return m.fault(causes, since, func(at excuse.Place) bool {
+		return at.Peer != excuse.Clients && (at.Broker == 0 || matches(at.Broker)) && (at.Peer == 0 || matches(at.Peer))
+	})
+}
+
+// faultAt is faultAmong for a list of nodes.
+func (m *Model) faultAt(causes excuse.Cause, since task.Instant, ids ...int32) Blocker {
+	return m.faultAmong(causes, since, func(id int32) bool { return slices.Contains(ids, id) })
+}
+
+func (m *Model) ago(d time.Duration) task.Instant { return m.now().Add(-d) }
+
+// LastFault returns when the last fault that can block a service ends, as far as is known.
+func (m *Model) LastFault() task.Instant { return m.causes.Last(anyFault | excuse.VoterChange) }

@@ -1,0 +1,237 @@
+package availability
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+	"time"
+
+	"barnabas/core/task"
+	"barnabas/sim/internal/excuse"
+)
+
+// Key identifies a partition by topic ID and index.
+type Key struct {
+	Topic     [16]byte
+	Partition int32
+}
+
+// NoLeader is the Leader of a partition without one.
+const NoLeader = -1
+
+// Partition is the committed metadata of a partition.
+type Partition struct {
+	Key                Key
+	Epoch              int32 // the partition epoch
+	Leader             int32
+	Replicas, ISR, ELR []int32
+	MinISR             int     // min.insync.replicas, but at most the replication factor
+	Unverified         []int32 // members of the ISR or the ELR that have crashed, and not caught up since
+	Stale              []int32 // the running brokers that have not applied this metadata
+}
+
+// partition is the history of a partition.
+type partition struct {
+	leaderless, underMinISR, needsFenced state
+	epoch                                int32
+	changedAt, previousChangeAt          task.Instant
+}
+
+// replica identifies a partition's log on one broker.
+type replica struct {
+	Key
+	broker int32
+}
+
+// SetPartition records a change of a partition.
+func (m *Model) SetPartition(p Partition) {
+	h, now := m.partitions[p.Key], m.now()
+	if h == nil {
+		h = &partition{leaderless: state(now), changedAt: now}
+		m.partitions[p.Key] = h
+	}
+	if p.Epoch != h.epoch {
+		h.epoch, h.changedAt, h.previousChangeAt = p.Epoch, now, h.changedAt
+	}
+	h.leaderless.set(p.Leader == NoLeader, now)
+	h.underMinISR.set(len(p.ISR) < p.MinISR, now)
+	h.needsFenced.set(p.NeedsAbsentMember(func(id int32) bool { return m.node(id).fenced.holds() }), now)
+	if h.leaderless.holds() || h.underMinISR.holds() {
+		m.degraded[p.Key] = true
+	} else {
+		delete(m.degraded, p.Key)
+	}
+	m.anyIsDegraded.set(len(m.degraded) > 0, now)
+}
+
+// DropDeleted forgets that partitions which no longer exist are degraded.
+func (m *Model) DropDeleted(exists func(Key) bool) {
+	maps.DeleteFunc(m.degraded, func(key Key, _ bool) bool { return !exists(key) })
+	m.anyIsDegraded.set(len(m.degraded) > 0, m.now())
+}
+
+// NeedsAbsentMember reports whether the partition cannot get a leader until an absent member of its
+// ISR or ELR returns. Unverified logs are compared, which takes two members if there are two (rule
+// S10).
+func (p Partition) NeedsAbsentMember(isAbsent func(id int32) bool) bool {
+	if p.Leader != NoLeader {
+		return false
+	}
+	members, needed := slices.Concat(p.ISR, p.ELR), 1
+	if len(p.Unverified) > 0 {
+		needed = 2
+	}
+	needed = min(needed, len(members))
+	return len(slices.DeleteFunc(members, isAbsent)) < needed
+}
+
+func (m *Model) history(key Key) partition {
+	if h := m.partitions[key]; h != nil {
+		return *h
+	}
+	return partition{}
+}
+
+// changedAt returns when the partition got this metadata, which is its latest or the one before.
+func (m *Model) changedAt(p Partition) task.Instant {
+	h := m.history(p.Key)
+	if p.Epoch != h.epoch {
+		return h.previousChangeAt
+	}
+	return h.changedAt
+}
+
+// LeaderlessUntil returns when the partition last had no leader or did not exist. Like the next two
+// methods, it returns Never while the state lasts, and 0 if it has never occurred.
+func (m *Model) LeaderlessUntil(key Key) task.Instant { return task.Instant(m.history(key).leaderless) }
+
+// UnderMinISRUntil returns when the partition's ISR was last below its minimum size.
+func (m *Model) UnderMinISRUntil(key Key) task.Instant {
+	return task.Instant(m.history(key).underMinISR)
+}
+
+// NeedsFencedUntil returns when the partition last waited for the return of a fenced broker.
+func (m *Model) NeedsFencedUntil(key Key) task.Instant {
+	return task.Instant(m.history(key).needsFenced)
+}
+
+// RecordCorruption records that the broker's replica has offsets offline now.
+func (m *Model) RecordCorruption(key Key, broker int32) { m.corruptAt[replica{key, broker}] = m.now() }
+
+// Log says whether the broker's replica had to be readable since the given time.
+func (m *Model) Log(key Key, broker int32, since task.Instant) Blocker {
+	if state(m.corruptAt[replica{key, broker}]).heldSince(since) {
+		return Blocker{excuse.Corruption, excuse.Place{Broker: broker}}
+	}
+	return Blocker{}
+}
+
+// Leadership says whether the leader must keep the partition, except to the preferred replica.
+func (m *Model) Leadership(p Partition) Blocker {
+	return cmp.Or(m.session(p.Leader), m.Log(p.Key, p.Leader, m.ago(m.RecoveryTime())), m.handover(p)) // rule S11
+}
+
+// handover returns a fault that keeps followers from fetching, if the ISR is too small and at least
+// two unfenced followers are affected. The leader must then assume that it is unreachable (rule S30).
+func (m *Model) handover(p Partition) (blocker Blocker) {
+	if len(p.ISR) >= p.MinISR {
+		return Blocker{}
+	}
+	since, silent := m.DecidedSince(p), 0
+	for _, id := range p.Replicas {
+		if slices.Contains(p.ISR, id) || !m.node(id).unfenced.heldSince(since) {
+			continue
+		}
+		if b := m.Membership(p, id); b.Blocks() {
+			blocker, silent = b, silent+1
+		}
+	}
+	if silent < 2 {
+		return Blocker{}
+	}
+	return blocker
+}
+
+// DecidedSince returns how old a fault of a follower can be, if a change that the leader has requested
+// because of it commits now. The follower backs off, and the request may wait for the controller.
+func (m *Model) DecidedSince(p Partition) task.Instant {
+	requestedAt := m.now()
+	if s := m.node(p.Leader).withoutController; s.until >= m.ago(decisionTime) {
+		requestedAt = max(s.from, m.changedAt(p)) // an older request has a stale partition epoch
+	}
+	return max(requestedAt, m.ago(controllerRetryTime)).Add(-m.FetchBackoff - m.FetchWait - decisionTime)
+}
+
+// controllerRetryTime is how long a broker retries a request to the controller.
+const controllerRetryTime = 10*time.Second + heartbeatTimeout
+
+// Membership says whether a replica that keeps up with its leader must stay in the ISR.
+func (m *Model) Membership(p Partition, id int32) Blocker {
+	if id == p.Leader {
+		return m.Leadership(p)
+	}
+	if slices.Contains(p.Unverified, id) { // the next leader may remove it, however old the crash is (rule S10)
+		return Blocker{excuse.Down, excuse.Place{Broker: id}}
+	}
+	since, causes := m.DecidedSince(p), machine|messages
+	if m.Lag-m.FetchWait < 4*excuse.MaxJitter { // a lag is measured over two round trips
+		causes |= excuse.Jitter
+	}
+	blocker := cmp.Or(m.faultAt(causes, since, id, p.Leader), m.session(id))
+	// A fetcher whose dial hangs is removed soon after the network partition, or the leader change.
+	dialed, isOutside := since.Add(-2*m.Lag), !slices.Contains(p.ISR, id)
+	if isOutside || m.changedAt(p) >= dialed || m.faultAt(excuse.Partition, dialed, id, p.Leader).Blocks() {
+		blocker = cmp.Or(blocker, m.faultAt(excuse.HangingDial, since, id, p.Leader))
+	}
+	for _, broker := range []int32{id, p.Leader} {
+		mayHaveMissedChange := m.changedAt(p) >= min(since, m.node(broker).lostContactAt).Add(-decisionTime)
+		if !blocker.Blocks() && (mayHaveMissedChange || isOutside) {
+			blocker = m.lostContact(since, broker)
+		}
+	}
+	return blocker
+}
+
+// Reads says whether the partition must serve its committed records now.
+func (m *Model) Reads(p Partition) Blocker {
+	if p.Leader == NoLeader {
+		return m.recovery(p)
+	}
+	now := m.now()
+	blocker := cmp.Or(m.faultAt(machine, now, p.Leader), m.staleMetadata(p, p.Leader))
+	if !blocker.Blocks() && m.Log(p.Key, p.Leader, m.ago(decisionTime)).Blocks() { // a repair may need any replica
+		return m.faultAt(machine|network, now, p.Replicas...)
+	}
+	return blocker
+}
+
+// Writes says whether the partition must commit records now.
+func (m *Model) Writes(p Partition) Blocker {
+	if p.Leader == NoLeader || len(p.ISR) < p.MinISR {
+		return m.recovery(p)
+	}
+	now, needed := m.now(), p.ISR
+	if len(p.ISR) < len(p.Replicas) && m.Controller(p.Leader, now).Blocks() {
+		needed = p.Replicas // any of them may be in the maximal ISR (rule S3)
+	}
+	blocker := m.Reads(p)
+	for _, id := range needed {
+		blocker = cmp.Or(blocker, m.faultAt(machine|network, now, id, p.Leader), m.staleMetadata(p, id))
+	}
+	return blocker
+}
+
+// staleMetadata returns the fault that keeps a broker from learning the partition's leader and ISR.
+func (m *Model) staleMetadata(p Partition, id int32) Blocker {
+	if !slices.Contains(p.Stale, id) {
+		return Blocker{}
+	}
+	return m.lostContact(m.now(), id)
+}
+
+// recovery returns what keeps a partition from getting a leader and enough in-sync replicas. Without
+// a fault, that is the time to catch up, which the deadlines of the later phases bound.
+func (m *Model) recovery(p Partition) Blocker {
+	now := m.now()
+	return cmp.Or(m.faultAt(machine|network, now, p.Replicas...), m.lostContact(now, p.Replicas...), Blocker{Cause: excuse.Recovery})
+}

@@ -1,0 +1,84 @@
+package availability
+
+import (
+	"cmp"
+	"slices"
+	"time"
+
+	"barnabas/core/task"
+	"barnabas/sim/internal/excuse"
+)
+
+const (
+	// decisionTime bounds the time from the end of a fault until a change that it prompted has
+	// committed, if the controller is available.
+	decisionTime = time.Second
+	// heartbeatTimeout is how long a broker waits for a heartbeat's dial or response before it retries.
+	heartbeatTimeout = 2 * time.Second
+)
+
+// session is what the model knows about a broker's heartbeats.
+type session struct {
+	silence     streak       // of faults that may have stopped every heartbeat
+	threat      Blocker      // the latest reason to take the broker's leaderships away
+	threatUntil task.Instant // until when that decision may commit
+}
+
+// streak is a period in which a condition has held with only short gaps.
+type streak struct{ from, until task.Instant }
+
+func (s *streak) extend(now task.Instant, maxGap time.Duration) {
+	if now.Sub(s.until) > maxGap {
+		s.from = now
+	}
+	s.until = now
+}
+
+// Advance updates the sessions. It must follow each round of SetNode, at least every 100 ms.
+func (m *Model) Advance() {
+	now := m.now()
+	hasController := slices.ContainsFunc(m.nodes, func(n node) bool { return n.controller.holds() })
+	commits := slices.ContainsFunc(m.nodes, func(n node) bool { return n.controller.holds() && !n.outOfContact.holds() })
+	for id := int32(1); int(id) < len(m.nodes); id++ {
+		if m.Controller(id, now).Blocks() {
+			m.nodes[id].withoutController.extend(now, decisionTime)
+		}
+		s := &m.nodes[id].session
+		threat := cmp.Or(m.faultAt(process&^excuse.Paused, now, id),
+			m.faultAt(failingDisk, m.ago(m.Session+FailureDetectionSlack), id)) // rule S20
+		if hasController { // a new controller restarts all sessions
+			threat = cmp.Or(threat, m.trackSilence(id, s))
+		}
+		if threat.Blocks() {
+			s.threat = threat
+		}
+		if threat.Blocks() || !commits && s.threatUntil >= now {
+			s.threatUntil = now.Add(decisionTime)
+		}
+	}
+}
+
+// trackSilence returns a fault that may stop the broker's heartbeats, once faults have done so for
+// long enough to end its session. A slow disk delays no heartbeat.
+func (m *Model) trackSilence(id int32, s *session) Blocker {
+	now := m.now()
+	fault := cmp.Or(m.pathToController(process|messages, now, id), m.lostContact(now, id),
+		m.pathToController(excuse.Partition, m.ago(heartbeatTimeout), id))
+	if !fault.Blocks() {
+		return Blocker{}
+	}
+	gap := m.Heartbeat + 2*excuse.MaxJitter // between two heartbeats, without a fault
+	s.silence.extend(now, gap)
+	if now.Sub(s.silence.from)+gap+m.Heartbeat < m.Session {
+		return Blocker{}
+	}
+	return fault
+}
+
+// session says whether the broker must stay unfenced and eligible.
+func (m *Model) session(broker int32) Blocker {
+	if s := m.node(broker).session; s.threatUntil >= m.now() {
+		return s.threat
+	}
+	return Blocker{}
+}
