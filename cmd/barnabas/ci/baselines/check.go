@@ -26,6 +26,7 @@ func check(results, baselines string, out io.Writer) error {
 	c.checkViolations(campaigns)
 	c.checkAcknowledged(campaigns)
 	c.checkActiveChecks(campaigns)
+	c.checkEnforcedChecks(campaigns)
 	c.checkProbes(campaigns)
 	c.checkPairs(campaigns)
 	c.checkCoverage(filepath.Join(results, "coverage"))
@@ -87,6 +88,23 @@ func (c *checker) checkActiveChecks(campaigns []campaign) {
 	for _, name := range slices.Sorted(maps.Keys(percents)) {
 		if seeds := applicable[name]; seeds == 0 || 100*active[name] < percents[name]*seeds {
 			c.failf("%s: active in %d of %d seeds, but min-active-checks.txt requires %d%%", name, active[name], seeds, percents[name])
+		}
+	}
+}
+
+// checkEnforcedChecks requires each listed check to be able to fail in enough of its evaluations.
+func (c *checker) checkEnforcedChecks(campaigns []campaign) {
+	percents := c.readNumbers(c.baseline("min-enforced-checks.txt"), 1)
+	evaluated, enforced := make(map[string]int64), make(map[string]int64)
+	for _, one := range campaigns {
+		for _, count := range one.summary.Checks {
+			evaluated[count.Check] += count.Evaluated
+			enforced[count.Check] += count.Enforced
+		}
+	}
+	for _, name := range slices.Sorted(maps.Keys(percents)) {
+		if all := evaluated[name]; all == 0 || 100*enforced[name] < int64(percents[name])*all {
+			c.failf("%s: enforced in %d of %d evaluations, but min-enforced-checks.txt requires %d%%", name, enforced[name], all, percents[name])
 		}
 	}
 }

@@ -10,7 +10,7 @@ import (
 
 const passingCampaign = `{"seed":1,"acked":5,"violations":[{"signature":"known"},{"signature":"consequence"}]}
 {"summary":{"seeds":1,"sometimes_missed":["rare"],"pairs":[{"feature":"f","fault":"kill","seeds":1}],` +
-	`"checks":[{"check":"Listed","applicable":10,"active":5},{"check":"Other","applicable":10,"active":8}]}}
+	`"checks":[{"check":"Listed","applicable":10,"active":5,"evaluated":100,"enforced":60},{"check":"Other","applicable":10,"active":8}]}}
 `
 
 var passingFiles = map[string]string{
@@ -19,6 +19,7 @@ var passingFiles = map[string]string{
 	"coverage":                "core   100  90\n",
 	"known-findings.txt":      "# comment\nknown\n",
 	"min-active-checks.txt":   "Listed 50\n",
+	"min-enforced-checks.txt": "Listed 60\n",
 	"missed-probes.txt":       "rare # comment\n",
 	"feature-fault-pairs.txt": "f kill\n",
 	"min-coverage.txt":        "core 90\n",
@@ -35,6 +36,8 @@ func TestEachShortfallFails(t *testing.T) {
 		{swarm, `"active":8`, `"active":7`, "Other: active in 7 of 10 seeds"},
 		{"min-active-checks.txt", "\n", "\nAbsent 0\n", "Absent: active in 0 of 0 seeds"},
 		{"min-active-checks.txt", " 50", "", "want a number in column 2"},
+		{swarm, `"enforced":60`, `"enforced":59`, "Listed: enforced in 59 of 100 evaluations"},
+		{"min-enforced-checks.txt", "Listed", "Absent", "Absent: enforced in 0 of 0 evaluations"},
 		{swarm, `"rare"`, `"rare","elsewhere"`, "probe elsewhere was missed"},
 		{swarm, `"kill","seeds":1`, `"kill","seeds":0`, "f kill never coincided"},
 		{"feature-fault-pairs.txt", "f kill", "", "lists no pair"},

@@ -30,8 +30,9 @@ type summary struct {
 		Seeds          int
 	}
 	Checks []struct {
-		Check              string
-		Applicable, Active int
+		Check               string
+		Applicable, Active  int
+		Evaluated, Enforced int64
 	}
 }
 
