@@ -78,22 +78,24 @@ func (q *Quorum) describePartition(row *protocol.DescribeQuorumResponsePartition
 			ReplicaId: v.ID, ReplicaDirectoryId: v.Directory, LogEndOffset: int64(q.log.End()), LastFetchTimestamp: now, LastCaughtUpTimestamp: now,
 		}
 		if v.ID != q.options.Self {
-			seen := replicaProgress{lastFetchTime: -1, lastCaughtUpTime: -1}
+			seen := newReplicaProgress()
 			if known, ok := q.voterProgress.Get(v.ID); ok {
-				seen = *known
+				seen = known
 			}
-			state.LogEndOffset, state.LastFetchTimestamp, state.LastCaughtUpTimestamp = int64(q.node.VoterEnd(v.ID)), int64(seen.lastFetchTime), int64(seen.lastCaughtUpTime)
+			state.LogEndOffset = int64(q.node.VoterEnd(v.ID))
+			state.LastFetchTimestamp, state.LastCaughtUpTimestamp = q.timestampOf(seen.lastFetchArrival), q.timestampOf(seen.lastCaughtUp)
 		}
 		row.CurrentVoters = append(row.CurrentVoters, state)
 	}
 	for id, seen := range q.observerProgress.All {
-		if now-int64(seen.lastFetchTime) < observerExpiryMs && !q.isVoter(id, seen.directory) {
+		if now-q.timestampOf(seen.lastFetchArrival) < observerExpiryMs && !q.isVoter(id, seen.directory) {
 			directory := seen.directory
 			if q.KRaftVersion() == 0 {
 				directory = protocol.UUID{}
 			}
 			row.Observers = append(row.Observers, protocol.DescribeQuorumReplicaState{
-				ReplicaId: id, ReplicaDirectoryId: directory, LogEndOffset: int64(seen.endOffset), LastFetchTimestamp: int64(seen.lastFetchTime), LastCaughtUpTimestamp: int64(seen.lastCaughtUpTime),
+				ReplicaId: id, ReplicaDirectoryId: directory, LogEndOffset: int64(seen.endOffset),
+				LastFetchTimestamp: q.timestampOf(seen.lastFetchArrival), LastCaughtUpTimestamp: q.timestampOf(seen.lastCaughtUp),
 			})
 		}
 	}

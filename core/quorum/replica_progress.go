@@ -1,7 +1,6 @@
 package quorum
 
 import (
-	"barnabas/core/env"
 	"barnabas/core/ordered"
 	"barnabas/core/protocol"
 	"barnabas/core/raft"
@@ -11,16 +10,27 @@ import (
 )
 
 // replicaProgress is the leader's record of a replica's fetches, for DescribeQuorum and voter
-// changes.
+// changes. Its times are monotonic, so that a step of the wall clock neither delays nor hastens the
+// replacement of a voter.
 type replicaProgress struct {
 	directory            protocol.UUID
-	lastFetchTime        env.Timestamp // -1 before its first fetch in this quorum epoch
-	lastCaughtUpTime     env.Timestamp // when it last had the leader's whole log; -1 if never in this quorum epoch
+	lastFetchArrival     task.Instant // Never before its first fetch in this quorum epoch
+	lastCaughtUp         task.Instant // when it last had the leader's whole log in this epoch, or Never
 	leaderEndAtLastFetch record.Offset
-	endOffset            record.Offset // the replica's last fetch offset
+	endOffset            record.Offset    // the replica's last fetch offset
+	connection           *wire.Connection // the connection of the last fetch
+}
 
-	lastFetchArrival task.Instant     // when the last fetch arrived, on the monotonic clock
-	connection       *wire.Connection // the connection of the last fetch
+func newReplicaProgress() *replicaProgress {
+	return &replicaProgress{lastFetchArrival: task.Never, lastCaughtUp: task.Never}
+}
+
+// timestampOf converts a past instant to the current wall clock, and Never to -1.
+func (q *Quorum) timestampOf(at task.Instant) int64 {
+	if at == task.Never {
+		return -1
+	}
+	return int64(q.env.Clock.Wall()) - q.env.Loop.Now().Sub(at).Milliseconds()
 }
 
 func (q *Quorum) resetProgress() {
@@ -38,15 +48,15 @@ func (q *Quorum) recordFetch(f raft.Fetch, c *wire.Connection) {
 	if seen == nil {
 		return
 	}
-	seen.directory, seen.lastFetchArrival, seen.connection = f.Directory, q.env.Loop.Now(), c
-	now := q.env.Clock.Wall()
+	seen.directory, seen.connection = f.Directory, c
+	now := q.env.Loop.Now()
 	switch {
 	case f.Offset >= q.log.End():
-		seen.lastCaughtUpTime = now
+		seen.lastCaughtUp = now
 	case f.Offset >= seen.leaderEndAtLastFetch:
-		seen.lastCaughtUpTime = seen.lastFetchTime
+		seen.lastCaughtUp = seen.lastFetchArrival
 	}
-	seen.lastFetchTime, seen.leaderEndAtLastFetch, seen.endOffset = now, q.log.End(), f.Offset
+	seen.lastFetchArrival, seen.leaderEndAtLastFetch, seen.endOffset = now, q.log.End(), f.Offset
 }
 
 // isLive reports whether a voter is this node, or has fetched recently over a connection that is
@@ -84,7 +94,7 @@ func (q *Quorum) progressOf(all *ordered.Map[int32, *replicaProgress], id int32)
 	if id < 0 || id == q.options.Self || all.Len() >= maxObservers {
 		return nil
 	}
-	seen := &replicaProgress{lastFetchTime: -1, lastCaughtUpTime: -1}
+	seen := newReplicaProgress()
 	all.Set(id, seen)
 	return seen
 }

@@ -137,8 +137,8 @@ func (o changeResult) message() protocol.NullString {
 // isObserverCaughtUp reports whether an observer has recently reached the log end.
 func (q *Quorum) isObserverCaughtUp(id int32, directory protocol.UUID) bool {
 	seen, ok := q.observerProgress.Get(id)
-	patience := 2 * max(q.options.FetchTimeout, fetchWaitMax).Milliseconds()
-	return ok && seen.directory == directory && seen.lastCaughtUpTime >= 0 && int64(q.env.Clock.Wall())-int64(seen.lastCaughtUpTime) < patience
+	patience := 2 * max(q.options.FetchTimeout, fetchWaitMax)
+	return ok && seen.directory == directory && seen.lastCaughtUp != task.Never && q.env.Loop.Now().Sub(seen.lastCaughtUp) < patience
 }
 
 // changeVoters appends the voter set that decide returns, retrying until that is possible or the
