@@ -148,6 +148,9 @@ func (r *report) checkLayer(at position, pkgName, to string) {
 
 // layerOf returns the layer of a package of core. An inner package has its parent's.
 func layerOf(pkgName string) (layer int, ok bool) {
+	if layer, ok := layers[pkgName]; ok {
+		return layer, true
+	}
 	first, _, _ := strings.Cut(pkgName, "/")
 	layer, ok = layers[first]
 	return layer, ok

@@ -29,7 +29,7 @@ func TestTables(t *testing.T) {
 		}
 	}
 	for pkgName := range layers {
-		if strings.Contains(pkgName, "/") {
+		if strings.Contains(strings.TrimPrefix(pkgName, "internal/"), "/") {
 			t.Errorf("layers %s: inner packages have their own table", pkgName)
 		}
 	}

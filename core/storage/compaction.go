@@ -60,8 +60,8 @@ type compactorState struct {
 	formatInUse      bool // checkpoints and the journal use the formats that compaction needs
 	formatRequested  bool // the next checkpoint switches to them
 	wake             *task.Signal
-	awaitsCheckpoint bool            // the next checkpoint raises wake when it ends
-	scratch          []filterScratch // one for each worker thread
+	awaitsCheckpoint bool // the next checkpoint raises wake when it ends
+	scratch          filterScratch
 }
 
 // PauseCompaction suspends compaction of the log until release is called, so that the caller can

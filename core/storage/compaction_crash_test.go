@@ -55,7 +55,6 @@ func (w *compactionScenario) write(t *task.Task, keys ...int) error {
 // compact runs one compaction pass, once the on-disk format allows it.
 func (w *compactionScenario) compact(t *task.Task) error {
 	d := w.directory
-	d.compactor.scratch = make([]filterScratch, 1)
 	for try := 0; !d.enableCompactionFormat(t); try++ {
 		if try > 100 || d.Failure() != nil {
 			return fmt.Errorf("no checkpoint allows compaction: %w", d.Failure())

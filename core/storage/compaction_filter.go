@@ -1,12 +1,6 @@
 package storage
 
 import (
-	"bytes"
-	"errors"
-	"io"
-	"math"
-
-	"barnabas/core/compress"
 	"barnabas/core/mutant"
 	"barnabas/core/record"
 )
@@ -42,38 +36,6 @@ type emptyRange struct {
 	epoch     record.LeaderEpoch
 }
 
-// filterScratch holds the codecs and buffers that one worker thread reuses.
-type filterScratch struct {
-	decoder      compress.Decoder
-	encoder      compress.Encoder
-	decompressed bytes.Buffer
-	records      []byte
-	rebased      []byte
-	encoded      []byte
-}
-
-// errUnreadable means that a batch cannot be decompressed or parsed, so the pass must skip its
-// segment.
-var errUnreadable = errors.New("cannot decode a batch")
-
-// decompress returns the uncompressed records of a batch.
-func (w *filterScratch) decompress(p []byte, h *record.Header) ([]byte, error) {
-	records := p[record.HeaderBytes:h.Length]
-	if h.Attributes.Codec() == 0 || h.Count == 0 {
-		return records, nil
-	}
-	w.decompressed.Reset()
-	stream, err := w.decoder.Open(h.Attributes.Codec(), records, compress.Unbounded)
-	if err == nil {
-		_, err = io.Copy(&w.decompressed, stream)
-	}
-	w.decoder.Close()
-	if err != nil {
-		return nil, errors.Join(errUnreadable, err)
-	}
-	return w.decompressed.Bytes(), nil
-}
-
 // addBatch adds the keys of the batch's records at or above from. It returns false if the map is
 // full.
 func (k *offsetMap) addBatch(
@@ -87,42 +49,34 @@ func (k *offsetMap) addBatch(
 		k.end = h.EndOffset()
 		return true, nil
 	}
-	records, err := w.decompress(p, h)
-	if err != nil {
-		return false, err
-	}
-	errFull := error(nil)
-	err = record.Walk(records, h.Count, func(r *record.Record) error {
-		at := h.BaseOffset + record.Offset(r.OffsetDelta)
-		if at < from || r.Key == nil || k.put(r.Key, at) {
-			return nil
+	hasRoom := true
+	err := w.scan(p, h, k.secret, func(r scannedRecord) bool {
+		hasRoom = r.offset < from || r.isKeyless || k.put(r.key, r.offset)
+		if !hasRoom {
+			k.end = r.offset
 		}
-		k.end, errFull = at, io.ErrShortBuffer
-		return errFull
+		return hasRoom
 	})
-	switch {
-	case errFull != nil:
-		return false, nil
-	case err != nil:
-		return false, errors.Join(errUnreadable, err)
+	if err != nil || !hasRoom {
+		return false, err
 	}
 	k.end = h.EndOffset()
 	return true, nil
 }
 
 // shouldRetain reports whether a record survives compaction.
-func (s *batchFilter) shouldRetain(h *record.Header, r *record.Record, isAborted bool) bool {
-	at := h.BaseOffset + record.Offset(r.OffsetDelta)
+func (s *batchFilter) shouldRetain(h *record.Header, r scannedRecord, isAborted bool) bool {
+	at := r.offset
 	switch {
 	case at >= s.offsets.end:
 		return true // beyond the offset map
 	case isAborted:
 		return false
-	case r.Key == nil:
+	case r.isKeyless:
 		return false // as in Kafka: no record could ever supersede it
-	case !s.offsets.isLatest(r.Key, at):
+	case !s.offsets.isLatest(r.key, at):
 		return false
-	case r.Value != nil:
+	case !r.isTombstone:
 		return true
 	}
 	if mutant.On(mutant.TombstoneTooEarly) {
@@ -155,74 +109,49 @@ func (s *batchFilter) filterBatch(w *filterScratch, p []byte, h *record.Header) 
 		s.remove(h.BaseOffset, h.EndOffset(), h.LeaderEpoch)
 		return nil
 	}
-	records, err := w.decompress(p, h)
+	left, err := w.selectRecords(p, h, s.offsets.secret, func(r scannedRecord) bool { return s.shouldRetain(h, r, isAborted) })
 	if err != nil {
 		return err
 	}
-	left, err := record.Retain(w.records[:0], records, h, func(r *record.Record) bool {
-		return s.shouldRetain(h, r, isAborted)
-	})
-	w.records = left.Records
-	if err != nil {
-		return errors.Join(errUnreadable, err)
-	}
-	if mutant.On(mutant.CompactionClearsValues) {
-		_ = record.Walk(left.Records, left.Count, func(r *record.Record) error { clear(r.Value); return nil })
-	}
 	// from now on the time runs for records that delete
-	setHorizon := left.HasTombstones && !h.Attributes.HasDeleteHorizon()
+	setHorizon := left.hasTombstones && !h.Attributes.HasDeleteHorizon()
 	if mutant.On(mutant.DeletionsStay) {
 		setHorizon = false
 	}
-	if left.Count == h.Count && !setHorizon {
+	if left.count == h.Count && !setHorizon {
 		s.write(h, p[:h.Length])
 		return nil
 	}
 	s.changed = true
-	if left.Count == 0 && !isLast {
+	if left.count == 0 && !isLast {
 		s.remove(h.BaseOffset, h.EndOffset(), h.LeaderEpoch)
 		return nil
 	}
-	return s.rewrite(w, *h, left, setHorizon)
+	return s.rewrite(w, p, h, left, setHorizon)
 }
 
 // rewrite writes a batch with its remaining records. It writes an empty batch too, which preserves
 // the producer's state.
-func (s *batchFilter) rewrite(w *filterScratch, h record.Header, left record.Retained, setHorizon bool) error {
-	h.Count = left.Count
-	if left.Count == 0 {
+func (s *batchFilter) rewrite(w *filterScratch, p []byte, old *record.Header, left selection, setHorizon bool) error {
+	h := *old
+	h.Count = left.count
+	if left.count == 0 {
 		h.Attributes, h.BaseTimestamp = h.Attributes&record.TransactionalBatch, record.NoTimestamp
-		w.encoded = h.Append(w.encoded[:0], nil)
-		s.write(&h, w.encoded)
+		s.write(&h, h.Append(nil, nil))
 		return nil
 	}
 	if !h.Attributes.IsLogAppendTime() {
-		h.MaxTimestamp = left.MaxTimestamp
+		h.MaxTimestamp = left.maxTimestamp
 	}
-	records := left.Records
 	if setHorizon {
-		var err error
-		if w.rebased, err = record.Rebase(w.rebased[:0], records, left.Count, s.deleteHorizon-h.BaseTimestamp); err != nil {
-			return errors.Join(errUnreadable, err)
-		}
-		records = w.rebased
 		h.BaseTimestamp, h.Attributes = s.deleteHorizon, h.Attributes|record.DeleteHorizon
 	}
-	if codec := compress.Codec(h.Attributes.Codec()); codec != compress.None {
-		packed, err := w.encoder.Append(nil, codec, defaultCompressionLevels[codec], bytes.NewReader(records),
-			int64(len(records)), math.MaxInt32)
-		if err != nil {
-			return errors.Join(errUnreadable, err)
-		}
-		records = packed
+	records, err := w.encodeSelected(p, old, left, h.BaseTimestamp)
+	if err == nil {
+		s.write(&h, h.Append(nil, records))
 	}
-	w.encoded = h.Append(w.encoded[:0], records)
-	s.write(&h, w.encoded)
-	return nil
+	return err
 }
-
-// defaultCompressionLevels are Kafka's default levels, by codec.
-var defaultCompressionLevels = [...]int{compress.Gzip: -1, compress.Snappy: 0, compress.LZ4: 9, compress.Zstd: 3}
 
 // fillGap covers the offsets up to end, which Kafka's compaction has left out, with empty batches.
 // epoch is that of the following batch, and is used where the log has no leader epoch for them.

@@ -140,7 +140,6 @@ func (m *compactionModel) check(when string) {
 
 // readDecompressed returns the keyed records of a log whose batches may be compressed.
 func readDecompressed(t *task.Task, l *Log) (all []keyedRecord, err error) {
-	var w filterScratch
 	next := l.Start()
 	for p := readAllBatches(t, l); len(p) > 0; {
 		h, err := record.Check(p)
@@ -152,7 +151,7 @@ func readDecompressed(t *task.Task, l *Log) (all []keyedRecord, err error) {
 		}
 		from := next // the batch may start earlier if a segment was replaced since the last read
 		next = h.EndOffset()
-		records, err := w.decompress(p, &h)
+		records, err := compress.Decompress(h.Attributes.Codec(), p[record.HeaderBytes:h.Length])
 		if err != nil {
 			return all, err
 		}

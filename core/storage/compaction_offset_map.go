@@ -19,7 +19,7 @@ type offsetMap struct {
 }
 
 type offsetMapSlot struct {
-	hash [2]uint64
+	hash keyHash
 	next record.Offset // the key's newest offset plus one, or 0 if the slot is free
 }
 
@@ -34,10 +34,9 @@ func newOffsetMap(secret [2]uint64, keys, bytesMax int) *offsetMap {
 }
 
 // slot returns the slot that holds the key or would receive it, and the key's hash.
-func (k *offsetMap) slot(key []byte) (*offsetMapSlot, [2]uint64) {
-	hash := hashKey(k.secret, key)
+func (k *offsetMap) slot(hash keyHash) (*offsetMapSlot, keyHash) {
 	if mutant.On(mutant.KeysShareHash) {
-		hash = [2]uint64{hash[0] >> 60 << 60, 0}
+		hash = keyHash{hash[0] >> 60 << 60, 0}
 	}
 	high, _ := bits.Mul64(hash[0], uint64(len(k.slots)))
 	for at := int(high); ; at++ {
@@ -52,7 +51,7 @@ func (k *offsetMap) slot(key []byte) (*offsetMapSlot, [2]uint64) {
 
 // put records that the key occurs at the offset. It returns false if the key is new and the map is
 // full, in which case the map ends before this offset.
-func (k *offsetMap) put(key []byte, at record.Offset) bool {
+func (k *offsetMap) put(key keyHash, at record.Offset) bool {
 	s, hash := k.slot(key)
 	if s.next == 0 {
 		if k.free == 0 {
@@ -66,29 +65,49 @@ func (k *offsetMap) put(key []byte, at record.Offset) bool {
 }
 
 // isLatest reports whether the map has no newer offset for the key.
-func (k *offsetMap) isLatest(key []byte, at record.Offset) bool {
+func (k *offsetMap) isLatest(key keyHash, at record.Offset) bool {
 	s, _ := k.slot(key)
 	return s.next <= at+1
 }
 
-// hashKey is SipHash-2-4 with 128 bits of output (Aumasson, Bernstein).
-func hashKey(secret [2]uint64, key []byte) [2]uint64 {
-	v := sipState{
+// keyHash stands for a key.
+type keyHash [2]uint64
+
+// keyHasher computes SipHash-2-4 with 128 bits of output (Aumasson, Bernstein) incrementally.
+type keyHasher struct {
+	state  sipState
+	length uint64
+	word   uint64 // the bytes since the last multiple of 8
+}
+
+func newKeyHasher(secret [2]uint64) keyHasher {
+	return keyHasher{state: sipState{
 		secret[0] ^ 0x736f6d6570736575, secret[1] ^ 0x646f72616e646f6d ^ 0xee, secret[0] ^ 0x6c7967656e657261,
 		secret[1] ^ 0x7465646279746573,
+	}}
+}
+
+func (h *keyHasher) write(p []byte) {
+	for len(p) > 0 {
+		if h.length%8 == 0 && len(p) >= 8 {
+			h.word, h.length, p = binary.LittleEndian.Uint64(p), h.length+8, p[8:]
+		} else {
+			h.word, h.length, p = h.word|uint64(p[0])<<(h.length%8*8), h.length+1, p[1:]
+		}
+		if h.length%8 == 0 {
+			h.state.absorb(h.word)
+			h.word = 0
+		}
 	}
-	last := uint64(len(key)) << 56
-	for ; len(key) >= 8; key = key[8:] {
-		v.absorb(binary.LittleEndian.Uint64(key))
-	}
-	for i, b := range key {
-		last |= uint64(b) << (8 * i)
-	}
-	v.absorb(last)
+}
+
+func (h *keyHasher) sum() keyHash {
+	v := h.state
+	v.absorb(h.word | h.length<<56)
 	v[2] ^= 0xee
 	first := v.finish()
 	v[1] ^= 0xdd
-	return [2]uint64{first, v.finish()}
+	return keyHash{first, v.finish()}
 }
 
 // sipState is the internal state of SipHash.

@@ -3,12 +3,30 @@ package storage
 import (
 	"encoding/binary"
 	"fmt"
+	"slices"
 	"testing"
 
 	"barnabas/core/record"
 
 	"pgregory.net/rapid"
 )
+
+func hashKey(secret [2]uint64, pieces ...[]byte) keyHash {
+	h := newKeyHasher(secret)
+	for _, p := range pieces {
+		h.write(p)
+	}
+	return h.sum()
+}
+
+func TestKeyHashIgnoresPieceBoundaries(t *testing.T) {
+	rapid.Check(t, func(t *rapid.T) {
+		pieces := rapid.SliceOf(rapid.SliceOfN(rapid.Byte(), 0, 30)).Draw(t, "pieces")
+		if got, want := hashKey([2]uint64{}, pieces...), hashKey([2]uint64{}, slices.Concat(pieces...)); got != want {
+			t.Fatalf("got %x, want %x", got, want)
+		}
+	})
+}
 
 // The first of the published SipHash test vectors for 128-bit output.
 func TestKeysAreHashedAsPublished(t *testing.T) {
@@ -32,7 +50,7 @@ func TestAKeyTableKnowsTheNewest(t *testing.T) {
 		keys := rapid.SliceOfN(rapid.StringN(0, 20, 20), 1, 60).Draw(t, "records")
 		end := len(keys)
 		for at, key := range keys {
-			if !table.put([]byte(key), record.Offset(at)) {
+			if !table.put(hashKey(table.secret, []byte(key)), record.Offset(at)) {
 				end = at
 				break
 			}
@@ -43,7 +61,7 @@ func TestAKeyTableKnowsTheNewest(t *testing.T) {
 		}
 		for at, key := range keys {
 			last, ok := known[key]
-			if got, want := table.isLatest([]byte(key), record.Offset(at)), !ok || last <= record.Offset(at); got != want {
+			if got, want := table.isLatest(hashKey(table.secret, []byte(key)), record.Offset(at)), !ok || last <= record.Offset(at); got != want {
 				t.Errorf("%q at %d: newest %t, the newest is at %d", key, at, got, last)
 			}
 		}

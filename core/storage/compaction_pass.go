@@ -88,7 +88,7 @@ func (p *compactionPass) buildOffsetMap(t *task.Task) error {
 			continue
 		}
 		room, err := true, error(nil)
-		errRead := p.readSegment(t, s, func(w *filterScratch, batch []byte, h *record.Header) bool {
+		errRead := p.readSegment(t, s, nil, func(w *filterScratch, batch []byte, h *record.Header) bool {
 			room, err = p.offsets.addBatch(w, batch, h, from, p.txns)
 			return room && err == nil
 		})
@@ -121,8 +121,11 @@ type scannedBatches struct {
 }
 
 // readSegment calls take for each batch of the segment, off the event loop, until it returns false.
-// Errors: errCorruptSegment, errStale, I/O errors.
-func (p *compactionPass) readSegment(t *task.Task, s *logSegment, take func(w *filterScratch, batch []byte, h *record.Header) bool) error {
+// In between it writes the pending output of out, which may be nil. Errors: errCorruptSegment,
+// errStale, and those of writeOutput.
+func (p *compactionPass) readSegment(
+	t *task.Task, s *logSegment, out *segmentOutput, take func(w *filterScratch, batch []byte, h *record.Header) bool,
+) error {
 	l, d := p.log, p.log.directory
 	at, next := uint32(0), s.base
 	for more := true; more && at < s.size; {
@@ -139,16 +142,16 @@ func (p *compactionPass) readSegment(t *task.Task, s *logSegment, take func(w *f
 		if err == nil && (l.corrupt.overlaps(s) || sc.gaveUp) {
 			err = errCorruptSegment
 		}
-		if err == nil && x.memory != nil {
-			d.env.Work.Do(func(place int) {
-				for i := range x.headers {
-					h := &x.headers[i]
-					if more = take(&d.compactor.scratch[place], x.memory[x.positions[i]:], h); !more {
-						return
-					}
+		for i := 0; err == nil && more && i < len(x.headers); {
+			d.env.Work.Do(func(int) {
+				for ; more && i < len(x.headers) && !out.isFull(); i++ {
+					more = take(&d.compactor.scratch, x.memory[x.positions[i]:], &x.headers[i])
 				}
 			}).Wait(t)
 			err = p.checkStale()
+			if err == nil && out.isFull() {
+				err = out.writer.writeOutput(t, out.file)
+			}
 		}
 		if x.memory != nil {
 			d.env.Disk.FreeBuffer(x.memory)

@@ -89,8 +89,12 @@ func (s *batchFilter) filterMarker(w *filterScratch, p []byte, h *record.Header)
 	case h.Count == 0: // Apache Kafka's cleaner leaves some markers as empty batches
 	case !h.Attributes.HasDeleteHorizon():
 		s.changed = true
-		all := record.Retained{Records: p[record.HeaderBytes:h.Length], Count: h.Count, MaxTimestamp: h.MaxTimestamp}
-		return s.rewrite(w, *h, all, true)
+		all, err := w.selectRecords(p, h, s.offsets.secret, func(scannedRecord) bool { return true })
+		if err != nil {
+			return err
+		}
+		all.maxTimestamp = h.MaxTimestamp
+		return s.rewrite(w, p, h, all, true)
 	case s.now < h.BaseTimestamp:
 		s.write(h, p[:h.Length])
 		return nil

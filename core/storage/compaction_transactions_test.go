@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"barnabas/core/compress"
 	"barnabas/core/record"
 	"barnabas/core/task"
 	"barnabas/sim/simdisk"
@@ -157,7 +158,6 @@ func (m *compactionModel) endTransaction(t *rapid.T) {
 // readCommitted reads like a read_committed consumer. It skips a producer's records from the start
 // of an aborted transaction to its marker.
 func readCommitted(t *task.Task, l *Log) (all []record.Offset, err error) {
-	var w filterScratch
 	end := l.LastStableOffset(l.highWatermark)
 	aborted, gone := l.AbortedIn(l.Start(), end), map[int64]bool{}
 	for p := readAllBatches(t, l); len(p) > 0; {
@@ -181,7 +181,7 @@ func readCommitted(t *task.Task, l *Log) (all []record.Offset, err error) {
 			}
 		case h.Attributes.IsTransactional() && gone[h.ProducerID]:
 		default:
-			records, err := w.decompress(batch, &h)
+			records, err := compress.Decompress(h.Attributes.Codec(), batch[record.HeaderBytes:h.Length])
 			if err != nil {
 				return all, err
 			}

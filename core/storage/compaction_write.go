@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"barnabas/core/env"
+	"barnabas/core/mutant"
 	"barnabas/core/record"
 	"barnabas/core/storage/segment"
 	"barnabas/core/task"
@@ -69,9 +70,10 @@ func (w *segmentWriter) write(t *task.Task) error {
 		return err
 	}
 	defer d.files.release(file)
+	out := &segmentOutput{w, file, d.knobs.sequentialReadBytes}
 	for _, s := range w.group {
 		var failed error
-		err := w.pass.readSegment(t, s, func(x *filterScratch, batch []byte, h *record.Header) bool {
+		err := w.pass.readSegment(t, s, out, func(x *filterScratch, batch []byte, h *record.Header) bool {
 			failed = w.filterBatch(x, batch, h)
 			return failed == nil
 		})
@@ -95,6 +97,20 @@ func (w *segmentWriter) write(t *task.Task) error {
 	}
 	_, err = file.Sync().Take(t)
 	return err
+}
+
+// segmentOutput bounds the output that a writer holds in memory (rule A8).
+type segmentOutput struct {
+	writer   *segmentWriter
+	file     env.File
+	maxBytes int
+}
+
+func (o *segmentOutput) isFull() bool {
+	if mutant.On(mutant.CompactionBuffersSegment) {
+		return false
+	}
+	return o != nil && len(o.writer.out) > o.maxBytes
 }
 
 // writeOutput writes the filter's pending output to the file.

@@ -220,7 +220,6 @@ func Open(t *task.Task, e env.Env, o Options) (*Directory, error) {
 	d.startTask("scrub", d.scrub)
 	d.startTask("look whether the folder is there", d.watchDir)
 	if o.Compaction.Enabled {
-		d.compactor.scratch = make([]filterScratch, e.Work.Places())
 		d.startTask("compact logs", d.runCompactor)
 	}
 	return d, nil

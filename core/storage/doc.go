@@ -338,6 +338,12 @@
 // and consumers that lag by more than arena.max.bytes read from it. Why: allocating and filling
 // pages limits throughput long before a fast device does.
 //
+// Rule A8. Decompressed records are streamed, and only a bounded number of operations hold a stored
+// batch. Compaction and repair write their output as they read, lookups by timestamp and dead letters
+// pass a gate, and the memory budget limits the workers with a codec. Gap: a coordinator decompresses
+// up to 64 MiB of a batch that a tool wrote to its topic. Compaction skips a segment if recompression
+// would grow a batch by more than its size plus 8 MiB. Why: a batch of 100 KB may hold a gigabyte.
+//
 // Rule K1. meta.properties has version=2 while in use or after a crash, and version=1 after a clean
 // stop has exported all state to Kafka's files, which is impossible while some records are only
 // remote. Version 1 without a clean-shutdown marker means Kafka crashed: the broker recovers as

@@ -1,6 +1,10 @@
 package storage
 
 import (
+	"bytes"
+	"io"
+
+	"barnabas/core/compress"
 	"barnabas/core/record"
 	"barnabas/core/storage/journal"
 )
@@ -43,4 +47,17 @@ func claimSynced(l *Log) {
 func appendBeforePending(l *Log, e journal.Entry) {
 	l.directory.journal.Append(e, nil, l.alwaysSync)
 	l.directory.trackAdvance(l)
+}
+
+// bufferBatch implements the mutant CompactionBuffersBatch.
+func (w *filterScratch) bufferBatch(p []byte, h *record.Header) {
+	records, _ := compress.Decompress(h.Attributes.Codec(), p[record.HeaderBytes:h.Length])
+	w.buffered = append(w.buffered[:0], records...)
+}
+
+// withClearedValues implements the mutant CompactionClearsValues.
+func withClearedValues(records io.Reader, count int32) io.Reader {
+	p, _ := io.ReadAll(records)
+	_ = record.Walk(p, count, func(r *record.Record) error { clear(r.Value); return nil })
+	return bytes.NewReader(p)
 }

@@ -246,7 +246,6 @@ func (m *compactionModel) growAndCompact(id int32) {
 		m.step(func() { m.replica(id).AdvanceHighWatermark(m.log().End()) })
 	}
 	m.checkpoint()
-	m.directory.compactor.scratch = make([]filterScratch, 1)
 	m.runTask(func(t *task.Task) { m.directory.compactLog(t, m.replica(id)) })
 	m.checkpoint()
 }
