@@ -99,7 +99,9 @@ func (m *Manager) visit(s *replicaState) {
 		return
 	}
 	m.followGeneration(m.stateOf(s.Partition))
-	if s.IsLeader() && isCopying(s.Log) {
+	// A follower uploads too if it must replace an object, and only closed segments are uploaded.
+	isUploader := s.IsLeader() || s.catalog != nil && s.catalog.repairEnd > s.Log.LocalStart()
+	if isUploader && isCopying(s.Log) {
 		s.Log.RollIfDue(m.env.Clock.Wall())
 	}
 	if s.catalog != nil {

@@ -40,4 +40,29 @@ func playRepairs(r *scenario.Run) {
 	for _, id := range h.Brokers() {
 		h.readToEnd(&consumer{partition: p, broker: id, maxBytes: 1 << 20})
 	}
+	h.repairFromIdleFollower()
+}
+
+// repairFromIdleFollower corrupts an object whose records remain only in a follower's active segment.
+func (h *harness) repairFromIdleFollower() {
+	p := h.createTopic("idle")
+	h.write(p, 1)
+	absent := scenario.Pick(h, without(h.Brokers(), h.leader(p))...)
+	h.Calm()
+	h.Stop(absent)
+	h.setConfig(p, localAgeConfig, "1")
+	awaitEmpty := func() {
+		for _, id := range h.servingReplicas(p) {
+			h.Within(h.patience(), func() string {
+				return unless(int64(h.logAt(id, p).LocalStart()) == p.end, "broker %d has not evicted all of %v", id, p)
+			})
+		}
+	}
+	awaitEmpty()
+	h.Step("corrupt the only object of %v, and start broker %d", p, absent)
+	h.store.Corrupt(h.objects(p)[0].name, 0)
+	h.Start(absent)
+	h.Calm()
+	awaitEmpty()
+	h.readToEnd(&consumer{partition: p, broker: h.leader(p), maxBytes: 1 << 20})
 }
