@@ -41,7 +41,14 @@ type location struct {
 // no object store. That error also wraps ErrPending unless the records are missing or corrupt. A load
 // is retried after any error, as long as the read is repeated.
 func (m *Manager) Read(p *replica.Partition, s *storage.Slice, from, limit record.Offset, bytesMax int, whole bool) (Read, error) {
-	at, err := m.locate(p, from, needsChunk)
+	return m.ReadFor(noClient, p, s, from, limit, bytesMax, whole)
+}
+
+// ReadFor is Read for the connection with that ID, whose load may overtake those of slow clients.
+func (m *Manager) ReadFor(
+	client uint64, p *replica.Partition, s *storage.Slice, from, limit record.Offset, bytesMax int, whole bool,
+) (Read, error) {
+	at, err := m.locate(p, from, needsChunk, client)
 	if err != nil {
 		return Read{}, err
 	}
@@ -99,6 +106,7 @@ func (r *Read) release(next record.Offset) (last *cacheEntry) {
 			break
 		}
 		e.isAwaited, last = next < min(o.chunks[e.end-1].End, end), e
+		r.manager.settleExpress(e)
 	}
 	o.trailer.isAwaited, o.trailer.window = false, 1
 	r.manager.admitSoon()
@@ -128,7 +136,7 @@ func (m *Manager) extentsAt(p *replica.Partition, offset record.Offset) (*catalo
 
 // locate returns where a remote offset is cached, or the errors of Read. While one object fails, it
 // also tries the next that holds the offset.
-func (m *Manager) locate(p *replica.Partition, offset record.Offset, need readNeed) (location, error) {
+func (m *Manager) locate(p *replica.Partition, offset record.Offset, need readNeed, client uint64) (location, error) {
 	c, extents, err := m.extentsAt(p, offset)
 	for _, x := range extents {
 		at := location{extent: x, object: m.reads.objects[keyOf(p, x.Object)]}
@@ -146,6 +154,7 @@ func (m *Manager) locate(p *replica.Partition, offset record.Offset, need readNe
 				m.enqueue(m.newEntry(p, &m.reads.chunks, o, at.chunk, at.chunk+1))
 				o.ranges[at.chunk].window = o.trailer.window
 			}
+			m.offerExpress(o.ranges[at.chunk], client)
 			if e = m.request(o.ranges[at.chunk], need); e.state == entryCached {
 				return at, nil
 			}

@@ -36,6 +36,7 @@ type readCache struct {
 	objects          map[objectKey]*cachedObject
 	listings         map[storage.LogNumber]*cacheEntry
 	entries          []*cacheEntry // in any state; sweep removes the dropped ones
+	express          expressLane
 	throttle         readThrottle
 	timer            task.Timer
 	admitsSoon       bool  // a call of admit is scheduled
@@ -106,10 +107,12 @@ type cacheEntry struct {
 	data        []byte             // the bytes of a cached range; responses may outlive the entry
 	bytes       int                // the room that it takes while resident
 	state       entryState
-	isAwaited   bool // a reader has yet to read it to the end
-	isRequested bool // a reader has reached it; otherwise it was only read ahead
-	isSearched  bool // is in the queue of searches
-	window      int  // how many chunks to read ahead of its reader
+	isAwaited   bool   // a reader has yet to read it to the end
+	isRequested bool   // a reader has reached it; otherwise it was only read ahead
+	isSearched  bool   // is in the queue of searches
+	isExpress   bool   // was admitted through the expressLane
+	client      uint64 // the connection that may use that lane for it
+	window      int    // how many chunks to read ahead of its reader
 
 	usedAt, loadedAt task.Instant
 	loadFailure
@@ -119,7 +122,7 @@ func (m *Manager) newEntry(p *replica.Partition, pool *cachePool, o *cachedObjec
 	c, now := &m.reads, m.env.Loop.Now()
 	e := &cacheEntry{
 		partition: p, pool: pool, object: o, first: first, end: end, isAwaited: true, window: 1, usedAt: now,
-		loadFailure: loadFailure{since: task.Never},
+		client: noClient, loadFailure: loadFailure{since: task.Never},
 	}
 	if pool != nil {
 		_, size := e.byteRange()
@@ -171,7 +174,11 @@ func (e *cacheEntry) isHeld(now task.Instant) bool {
 	if e.state != entryCached {
 		return e.state == entryQueued || e.state == entryLoading
 	}
-	isAwaited := e.isAwaited && now < min(e.usedAt.Add(readerGrace), e.loadedAt.Add(maxHold))
+	hold := maxHold
+	if e.isExpress {
+		hold = expressHold
+	}
+	isAwaited := e.isAwaited && now < min(e.usedAt.Add(readerGrace), e.loadedAt.Add(hold))
 	if mutant.On(mutant.UnreadChunksEvicted) {
 		isAwaited = false
 	}
@@ -201,7 +208,7 @@ func (p *cachePool) heldBytes(now task.Instant) (held int) {
 
 // enqueue makes an entry wait for room.
 func (m *Manager) enqueue(e *cacheEntry) {
-	e.state, e.isSearched = entryQueued, false
+	e.state, e.isSearched, e.isExpress = entryQueued, false, false
 	e.pool.fetches = append(e.pool.fetches, e)
 	m.admitSoon()
 }
@@ -217,6 +224,7 @@ func (m *Manager) admitSoon() {
 		c.admitsSoon = false
 		m.admit(&c.trailers)
 		m.admit(&c.chunks)
+		m.admitExpress()
 	})
 }
 
@@ -232,14 +240,18 @@ func (m *Manager) admit(p *cachePool) {
 			e.isAwaited = false
 		}
 	}
-	held := p.heldBytes(m.env.Loop.Now())
+	held, reserved := p.heldBytes(m.env.Loop.Now()), p.expressRoom(m.env.Loop.Now())
 	for _, queue := range []*[]*cacheEntry{&p.searches, &p.fetches} {
 		for ; len(*queue) > 0; *queue = (*queue)[1:] {
 			e := (*queue)[0]
 			if e.state != entryQueued {
 				continue
 			}
-			if held > 0 && held+e.bytes > p.capacity || !e.isSearched && !e.isTrailer() && m.isReadThrottled() {
+			isFetch, room := !e.isSearched && !e.isTrailer(), p.capacity-held
+			if isFetch && e.fitsExpress() {
+				room -= reserved
+			}
+			if held > 0 && e.bytes > room || isFetch && m.isReadThrottled() {
 				return
 			}
 			if held += e.bytes; e.err == nil {
@@ -310,6 +322,7 @@ func (m *Manager) dropEntry(e *cacheEntry) {
 func (m *Manager) sweepCache() {
 	c, now := &m.reads, m.env.Loop.Now()
 	c.stall = nil
+	c.express.sweep(now)
 	for _, e := range c.entries {
 		switch idle := now.Sub(e.usedAt); {
 		case e.state == entryQueued && idle >= readerGrace, e.state == entryFailed && idle >= failureGrace:
@@ -326,7 +339,7 @@ func (m *Manager) sweepCache() {
 		*queue = slices.DeleteFunc(*queue, func(e *cacheEntry) bool { return e.state != entryQueued })
 	}
 	if len(c.entries) == 0 {
-		c.entries, c.objects, c.listings = nil, nil, nil
+		c.entries, c.objects, c.listings, c.express = nil, nil, nil, expressLane{}
 		return
 	}
 	m.env.Loop.Arm(&c.timer, now.Add(cacheSweepInterval), m.sweepCache)

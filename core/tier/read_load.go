@@ -81,6 +81,9 @@ func (m *Manager) startLoad(e *cacheEntry) {
 		}
 		e.partition.WakeWatchers()
 		m.admitSoon()
+		if e.isExpress {
+			m.env.Loop.At(m.env.Loop.Now().Add(expressHold), m.admitSoon)
+		}
 		if isLoss(err) && m.hasReplica(e.partition) {
 			// Another object may hold the records, or a start marker may cover them.
 			_, _ = m.loadCatalog(t, e.partition, true)
