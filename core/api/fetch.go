@@ -453,7 +453,7 @@ func (f *fetchOp) readRecords(p *replica.Partition, requested *protocol.FetchPar
 		offset--
 	}
 	slice := &storage.Slice{ToSend: true, MergesEmpty: !f.isFollower()}
-	read, err := logReader{f.handlers, p}.read(slice, offset, limit, bytesMax, f.bytes == 0)
+	read, err := logReader{f.handlers, p}.readFor(f.request, slice, offset, limit, bytesMax, f.bytes == 0)
 	if read.isStoreFailure(err) {
 		row.ErrorCode, err = protocol.ErrKafkaStorageError, tier.ErrPending
 	}

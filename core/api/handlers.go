@@ -91,6 +91,8 @@ type Handlers struct {
 	slicer        timeSlicer
 	// maxColdReads is how many partitions one fetch loads from disk concurrently; see coldReadLimit.
 	maxColdReads     int
+	readGate         batchGate // for lookups by timestamp and the loads of share fetches
+	deadLetterGate   batchGate
 	groups           *groupCoordinator
 	transactions     *txnCoordinator
 	shareCoordinator *shareCoordinator
@@ -113,6 +115,8 @@ func NewHandlers(e env.Env, o Options, image func() *metadata.Image, replicas *r
 		backpressure: backpressureQueue{directory: replicas.Directory(), probe: e.Probe},
 		scratch:      make([]workerScratch, e.Work.Places()),
 	}
+	h.readGate = batchGate{slicer: &h.slicer, free: h.maxColdReads}
+	h.deadLetterGate = h.readGate
 	h.specs, h.quotas = newSpecs(h), newQuotaManager(h)
 	h.fetchSessions = newFetchSessionCache(e, &h.slicer, replicas, o.FetchSessionsMax)
 	h.groups, h.transactions, h.shareCoordinator = newGroupCoordinator(h), newTxnCoordinator(h), newShareCoordinator(h)

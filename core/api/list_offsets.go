@@ -73,6 +73,7 @@ type listOffsetsOp struct {
 	pending  int
 	seen     partitionSet
 	wait     tier.WaitLimit
+	line     gateLine
 
 	isReadCommitted bool // the log ends at the last stable offset
 	isDebugging     bool // the request has debuggingReplicaID

@@ -29,13 +29,17 @@ type timestampSearch struct {
 	maxEpoch     int32
 }
 
+func (l *listOffsetsOp) searcher(p *replica.Partition) logSearcher {
+	return logSearcher{logReader{l.handlers, p}, l.wait, &l.line}
+}
+
 // findByTimestamp finds the first record at or after the timestamp, among the batches with offsets
 // in [from, limit).
 func (l *listOffsetsOp) findByTimestamp(p *replica.Partition, timestamp int64, from, limit record.Offset,
 	row *protocol.ListOffsetsPartitionResponse,
 ) {
 	l.pending++
-	logReader{l.handlers, p}.findTimestamp(timestamp, from, limit, l.wait, func(at storage.TimestampMatch, err error) {
+	l.searcher(p).findTimestamp(timestamp, from, limit, func(at storage.TimestampMatch, err error) {
 		if mutant.On(mutant.UnreadHasNoTime) && err != nil {
 			at.Found, err = false, nil
 		}
@@ -64,7 +68,7 @@ func (l *listOffsetsOp) findByTimestamp(p *replica.Partition, timestamp int64, f
 // record of its batch is passed on as before, and compared with the result for the later batches.
 func (l *listOffsetsOp) findMaxTimestamp(p *replica.Partition, from, limit record.Offset, before *timestampSearch, row *protocol.ListOffsetsPartitionResponse) {
 	l.pending++
-	logReader{l.handlers, p}.findMaxTimestamp(from, limit, l.wait, func(at storage.TimestampMatch, err error) {
+	l.searcher(p).findMaxTimestamp(from, limit, func(at storage.TimestampMatch, err error) {
 		found := at.Found && (before == nil || at.MaxTimestamp > before.maxTimestamp)
 		switch {
 		case err != nil:
@@ -105,48 +109,65 @@ func setSearchError(p *replica.Partition, row *protocol.ListOffsetsPartitionResp
 	}
 }
 
-// loadAndSearch searches a batch, loading it first if necessary.
+// loadAndSearch searches a batch once the gate admits it.
 func (l *listOffsetsOp) loadAndSearch(p *replica.Partition, at storage.TimestampMatch, row *protocol.ListOffsetsPartitionResponse, s *timestampSearch) {
+	l.pending++
+	l.handlers.readGate.enter(&l.line, func(leave func()) { l.searchAdmitted(p, at, row, s, leave) })
+}
+
+// searchAdmitted loads the batch if necessary, searches it, and then calls leave and finish.
+func (l *listOffsetsOp) searchAdmitted(
+	p *replica.Partition, at storage.TimestampMatch, row *protocol.ListOffsetsPartitionResponse, s *timestampSearch, leave func(),
+) {
+	done := func() {
+		leave()
+		l.finish()
+	}
 	if !p.IsLeader() { // the log may have been truncated or dropped in the meantime
 		row.ErrorCode = protocol.ErrNotLeaderOrFollower
+		done()
 		return
 	}
-	if s.logStart = p.Log.Start(); s.logStart >= at.End { // the batch was deleted in the meantime
+	s.logStart = p.Log.Start()
+	if s.logStart >= at.End { // the batch was deleted in the meantime
 		s.onMiss()
+		done()
 		return
 	}
-	slice := &storage.Slice{}
-	load, err := logReader{l.handlers, p}.readBatch(slice, max(at.Base, s.logStart), at.End, l.wait)
-	if load != nil {
-		l.pending++
+	slice, reader, offset := &storage.Slice{}, logReader{l.handlers, p}, max(at.Base, s.logStart)
+	switch load, err := reader.readBatch(slice, offset, at.End, l.wait); {
+	case load != nil:
+		if reader.isRemote(offset) { // the remote cache admits its own loads
+			leave()
+		}
 		load.Then(func(_ task.Done, err error) {
 			if mutant.On(mutant.UnreadHasNoTime) && err != nil {
-				l.finish()
+				done()
 				return
 			}
 			if err != nil {
 				setSearchError(p, row, err)
+				done()
 			} else {
-				l.loadAndSearch(p, at, row, s)
+				l.searchAdmitted(p, at, row, s, leave)
 			}
-			l.finish()
 		})
-		return
-	}
-	if err == nil && len(slice.Parts) == 0 { // the log was truncated in the meantime
-		l.setNotAvailable(row)
-		return
-	}
-	if err != nil {
+	case err != nil:
 		row.ErrorCode, _ = errorCode(err)
-		return
+		done()
+	case len(slice.Parts) == 0: // the log was truncated in the meantime
+		l.setNotAvailable(row)
+		done()
+	default:
+		l.searchSlice(slice, s, int32(at.Epoch), row, done)
 	}
-	l.searchSlice(slice, s, int32(at.Epoch), row)
 }
 
-// searchSlice searches the slice's batch and releases the slice. A batch that must be decompressed
-// is searched off the event loop.
-func (l *listOffsetsOp) searchSlice(slice *storage.Slice, s *timestampSearch, epoch int32, row *protocol.ListOffsetsPartitionResponse) {
+// searchSlice searches the slice's batch, releases the slice and calls done. A batch that must be
+// decompressed is searched off the event loop.
+func (l *listOffsetsOp) searchSlice(
+	slice *storage.Slice, s *timestampSearch, epoch int32, row *protocol.ListOffsetsPartitionResponse, done func(),
+) {
 	batch := slice.Parts[0]
 	finish := func() {
 		slice.Release()
@@ -158,6 +179,7 @@ func (l *listOffsetsOp) searchSlice(slice *storage.Slice, s *timestampSearch, ep
 		default:
 			s.onMiss()
 		}
+		done()
 	}
 	h, err := record.ParseHeader(batch)
 	if err != nil {
@@ -171,14 +193,10 @@ func (l *listOffsetsOp) searchSlice(slice *storage.Slice, s *timestampSearch, ep
 		finish()
 		return
 	}
-	l.pending++
 	handlers := l.handlers
 	handlers.env.Work.Do(func(worker int) {
 		s.scanBatch(&handlers.scratch[worker], batch, &h)
-	}).Then(func(task.Done, error) {
-		finish()
-		l.finish()
-	})
+	}).Then(func(task.Done, error) { finish() })
 }
 
 // errFound stops the scan at the first match.

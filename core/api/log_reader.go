@@ -10,6 +10,7 @@ import (
 	"barnabas/core/storage"
 	"barnabas/core/task"
 	"barnabas/core/tier"
+	"barnabas/core/wire"
 )
 
 // logReader reads a replica's records, from the object store below the local start offset and from
@@ -40,6 +41,17 @@ func (r logReader) read(s *storage.Slice, from, limit record.Offset, bytesMax in
 	var err error
 	read.remote, err = r.handlers.options.Tier.Read(r.partition, s, from, limit, bytesMax, whole)
 	return read, err
+}
+
+// readFor is read for a client's fetch.
+func (r logReader) readFor(
+	request *wire.Request, s *storage.Slice, from, limit record.Offset, bytesMax int, whole bool,
+) (logRead, error) {
+	if !r.isRemote(from) {
+		return r.read(s, from, limit, bytesMax, whole)
+	}
+	remote, err := r.handlers.options.Tier.ReadFor(request.Connection().ID(), r.partition, s, from, limit, bytesMax, whole)
+	return logRead{log: r.partition.Log, from: from, isRemote: true, remote: remote}, err
 }
 
 // abortedBelow returns the aborted transactions of the batches that were read, up to end.
@@ -81,22 +93,30 @@ func (r logReader) readBatch(s *storage.Slice, offset, limit record.Offset, wait
 // searchDone receives the result of a search.
 type searchDone func(storage.TimestampMatch, error)
 
+// logSearcher is a logReader for the lookups of one request.
+type logSearcher struct {
+	logReader
+	wait tier.WaitLimit
+	line *gateLine
+}
+
 // findTimestamp is Log.FindTimestamp for both tiers, on the leader.
-func (r logReader) findTimestamp(timestamp int64, from, limit record.Offset, wait tier.WaitLimit, done searchDone) {
+func (r logSearcher) findTimestamp(timestamp int64, from, limit record.Offset, done searchDone) {
 	log := r.partition.Log
 	if end := r.remoteEnd(from, limit); end > from {
-		r.searchRemote(tier.TimestampQuery{From: from, End: end, Timestamp: timestamp}, wait, func(at storage.TimestampMatch, err error) {
+		r.searchRemote(tier.TimestampQuery{From: from, End: end, Timestamp: timestamp}, func(at storage.TimestampMatch, err error) {
 			if err != nil || at.Found {
 				done(at, err)
 			} else {
-				r.findTimestamp(timestamp, end, limit, wait, done)
+				r.findTimestamp(timestamp, end, limit, done)
 			}
 		})
 		return
 	}
-	log.FindTimestamp(timestamp, from, limit).Then(func(at storage.TimestampMatch, err error) {
+	search := func() *task.Pending[storage.TimestampMatch] { return log.FindTimestamp(timestamp, from, limit) }
+	readAdmitted(r.logReader, r.line, search, func(at storage.TimestampMatch, err error) {
 		if r.remoteEnd(from, limit) > from { // the search may have missed what was evicted meanwhile
-			r.findTimestamp(timestamp, from, limit, wait, done)
+			r.findTimestamp(timestamp, from, limit, done)
 		} else {
 			done(at, err)
 		}
@@ -105,14 +125,15 @@ func (r logReader) findTimestamp(timestamp int64, from, limit record.Offset, wai
 
 // findMaxTimestamp is Log.FindMaxTimestamp for both tiers, on the leader. The log is searched first:
 // it usually has the result, and then no object is downloaded.
-func (r logReader) findMaxTimestamp(from, limit record.Offset, wait tier.WaitLimit, done searchDone) {
-	r.partition.Log.FindMaxTimestamp(from, limit).Then(func(local storage.TimestampMatch, err error) {
+func (r logSearcher) findMaxTimestamp(from, limit record.Offset, done searchDone) {
+	search := func() *task.Pending[storage.TimestampMatch] { return r.partition.Log.FindMaxTimestamp(from, limit) }
+	readAdmitted(r.logReader, r.line, search, func(local storage.TimestampMatch, err error) {
 		q := tier.TimestampQuery{From: from, End: r.remoteEnd(from, limit), Timestamp: local.MaxTimestamp, Highest: true}
 		if err != nil || q.End <= from {
 			done(local, err)
 			return
 		}
-		r.searchRemote(q, wait, func(at storage.TimestampMatch, err error) {
+		r.searchRemote(q, func(at storage.TimestampMatch, err error) {
 			if !at.Found {
 				at = local
 			}
@@ -133,8 +154,23 @@ func (r logReader) remoteEnd(from, limit record.Offset) record.Offset {
 	return from
 }
 
-func (r logReader) searchRemote(q tier.TimestampQuery, wait tier.WaitLimit, done searchDone) {
+func (r logSearcher) searchRemote(q tier.TimestampQuery, done searchDone) {
 	r.handlers.env.Loop.Go("find a remote timestamp", func(t *task.Task) {
-		done(r.handlers.options.Tier.FindTimestamp(t, r.partition, q, wait))
+		done(r.handlers.options.Tier.FindTimestamp(t, r.partition, q, r.wait))
+	})
+}
+
+// readAdmitted starts a read of the leader's local log once the gate admits it.
+func readAdmitted[T any](r logReader, line *gateLine, read func() *task.Pending[T], done func(T, error)) {
+	r.handlers.readGate.enter(line, func(leave func()) {
+		finish := func(result T, err error) {
+			leave()
+			done(result, err)
+		}
+		if r.partition.IsLeader() {
+			read().Then(finish)
+		} else { // the log may have been dropped during the wait
+			finish(*new(T), protocol.ErrNotLeaderOrFollower)
+		}
 	})
 }

@@ -129,6 +129,7 @@ func (p *produceOp) appendRemaining() {
 				p.nextTopic, p.nextPartition = i, k
 				return
 			}
+			topic.PartitionData[k].Records.Bytes = nil // a recompressed batch is outside the request's memory
 			p.nextBatch++
 		}
 		p.nextPartition = 0
@@ -171,6 +172,7 @@ type produceOp struct {
 	expiredWhileSuspended    bool
 	verifications            []txnVerification
 	measured                 *record.Facts // the last batch that measureRecords has checked
+	recordErrors             int           // in the response so far
 }
 
 // producePartition appends one partition's batch. It returns false if the batch has to wait for
@@ -289,6 +291,7 @@ func (p *produceOp) fail(row *protocol.PartitionProduceResponse, err error) {
 	var of *recordErrors
 	if errors.As(err, &of) {
 		row.RecordErrors = of.records
+		p.recordErrors += len(of.records)
 	}
 }
 

@@ -21,6 +21,7 @@ type recompression struct {
 	level    int
 	maxBytes int // max.message.bytes
 	output   []byte
+	header   record.Header // of output
 	err      error
 }
 
@@ -39,10 +40,16 @@ func (p *produceOp) recompress(r *recompression) {
 
 // onRecompressed replaces the batch with the result, or records the error, and resumes the request.
 func (p *produceOp) onRecompressed(r *recompression) {
-	if r.err != nil {
+	switch held := &p.handlers.backpressure; {
+	case r.err != nil:
 		r.facts.Err = r.err
-	} else {
-		r.data.Records.Bytes = r.output
+	case !held.isEmpty() && !held.isFirst(p):
+		// The output is outside the request's memory, so it is built again when it can be appended.
+	default:
+		r.data.Records.Bytes, r.facts.Header, r.facts.Changed = r.output, r.header, true
+		if mutant.On(mutant.JudgedAsSent) {
+			r.facts.Changed = false
+		}
 	}
 	p.resume()
 }
@@ -66,10 +73,7 @@ func (r *recompression) run(w *workerScratch) {
 	case err != nil:
 		r.err = err
 	default:
-		record.Repack(r.output, h, int(r.codec))
-		r.facts.Changed = true
-		if mutant.On(mutant.JudgedAsSent) {
-			r.facts.Changed = false
-		}
+		r.header = *h
+		record.Repack(r.output, &r.header, int(r.codec))
 	}
 }

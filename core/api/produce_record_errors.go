@@ -62,17 +62,20 @@ func skewOf(rules *replica.ProduceConfig, timestamp, now int64) timestampSkew {
 func (p *produceOp) collectRecordErrors(bad *invalidRecordsError, data *protocol.PartitionProduceData, facts *record.Facts) {
 	h := p.handlers
 	p.suspend()
-	h.env.Work.Do(func(worker int) { facts.Err = bad.collect(&h.scratch[worker], data.Records.Bytes, &facts.Header) }).
+	limit := maxRecordErrors - p.recordErrors
+	h.env.Work.Do(func(worker int) {
+		facts.Err = bad.collect(&h.scratch[worker], data.Records.Bytes, &facts.Header, limit)
+	}).
 		Then(func(task.Done, error) { p.resume() })
 }
 
-// maxRecordErrors bounds the record errors reported for one batch. A small compressed batch can
+// maxRecordErrors bounds the record errors reported for one request. A small compressed batch can
 // hold millions of records.
 const maxRecordErrors = 1 << 16
 
-// collect returns a *recordErrors that lists the invalid records. It touches no shared state, so it
-// may run off the event loop.
-func (b *invalidRecordsError) collect(w *workerScratch, batch []byte, h *record.Header) error {
+// collect returns a *recordErrors that lists up to limit invalid records. It touches no shared
+// state, so it may run off the event loop.
+func (b *invalidRecordsError) collect(w *workerScratch, batch []byte, h *record.Header, limit int) error {
 	noKey := protocol.String("a compacted topic requires records to have a key")
 	skewMessages := [...]protocol.NullString{
 		skewPast: protocol.String(fmt.Sprintf("the timestamp is before the broker's time %d by more than message.timestamp.before.max.ms=%d",
@@ -96,7 +99,7 @@ func (b *invalidRecordsError) collect(w *workerScratch, batch []byte, h *record.
 		if all++; all == 1 {
 			first = fmt.Sprintf("record %d with timestamp %d: %s", i, timestamp, reason.Value)
 		}
-		if all <= maxRecordErrors {
+		if all <= limit {
 			named = append(named, protocol.ProduceBatchIndexAndErrorMessage{BatchIndex: i, BatchIndexErrorMessage: reason})
 		}
 		return nil

@@ -2,6 +2,7 @@ package api
 
 import (
 	"barnabas/core/compress"
+	"barnabas/core/internal/recordstream"
 	"barnabas/core/record"
 )
 
@@ -10,6 +11,7 @@ type workerScratch struct {
 	decoder compress.Decoder
 	encoder compress.Encoder
 	scanner record.Scanner
+	reader  recordstream.Reader
 }
 
 // scan calls visit for each record of a batch, decompressing it if necessary. The size needs no

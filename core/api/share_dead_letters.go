@@ -7,6 +7,7 @@ import (
 	"math"
 	"time"
 
+	"barnabas/core/compress"
 	"barnabas/core/event"
 	"barnabas/core/protocol"
 	"barnabas/core/record"
@@ -38,6 +39,7 @@ type deadLetterBatch struct {
 	rules       replica.ProduceConfig // the produce configs of the dead-letter topic
 	maxBytes    int                   // size limit for a batch of several records
 	err         error
+	leaveGate   func() // see Handlers.deadLetterGate
 }
 
 // deadLetterBackoff is the delay before a failed write is retried.
@@ -54,7 +56,7 @@ func (q *sharePartition) sendDeadLetters() {
 		return
 	}
 	q.isSendingDeadLetters = true
-	l := &deadLetterBatch{source: q, dead: dead, first: dead.First, last: dead.Last}
+	l := &deadLetterBatch{source: q, dead: dead, first: dead.First, last: dead.Last, leaveGate: func() {}}
 	options := &q.handlers.options.Shares
 	switch named := options.SettingsOf(q.key.Group).DeadLetterTopic; {
 	case named.Name != "":
@@ -65,22 +67,45 @@ func (q *sharePartition) sendDeadLetters() {
 		q.handlers.env.Loop.At(q.now(), func() { l.complete(nil) })
 		return
 	}
-	l.read()
+	l.start()
+}
+
+// smallDeadLetterBytes is the size of a batch that is written outside the gate, so that an
+// unavailable topic rarely delays the dead letters of other groups.
+const smallDeadLetterBytes = 4 << 10
+
+// start reads the source batch once the gate admits it.
+func (l *deadLetterBatch) start() {
+	l.batch = nil
+	l.source.handlers.deadLetterGate.enter(new(gateLine), func(leave func()) {
+		l.leaveGate = leave
+		l.read()
+	})
 }
 
 // read reads the source batch that contains l.first, then encodes and sends the dead letters.
 func (l *deadLetterBatch) read() {
+	if l.source.isClosed {
+		l.leaveGate()
+		return
+	}
 	log, h := l.source.partition.Log, l.source.handlers
 	slice := &storage.Slice{}
 	wait := tier.WaitLimit{Deadline: task.Never, IsCanceled: func() bool { return l.source.isClosed }}
-	load, err := logReader{h, l.source.partition}.readBatch(slice, l.first, l.source.partition.VisibleEnd(), wait)
+	reader := logReader{h, l.source.partition}
+	load, err := reader.readBatch(slice, l.first, l.source.partition.VisibleEnd(), wait)
 	switch {
 	case load != nil:
+		resume := l.read
+		if reader.isRemote(l.first) {
+			l.leaveGate()
+			resume = l.start
+		}
 		load.Then(func(_ task.Done, err error) {
 			if err != nil {
 				l.complete(err)
-			} else if !l.source.isClosed {
-				l.read()
+			} else {
+				resume()
 			}
 		})
 		return
@@ -106,19 +131,22 @@ func (l *deadLetterBatch) read() {
 	}
 	l.last = min(l.last, header.LastOffset())
 	l.rules = h.options.Shares.RulesOf(l.topic)
-	l.maxBytes = min(l.sizeLimit(), cmp.Or(l.source.deadLetterBytes, math.MaxInt))
+	limit := l.sizeLimit()
+	l.maxBytes = min(limit, cmp.Or(l.source.deadLetterBytes, math.MaxInt))
 	from, now := slice.Parts[0], int64(h.env.Clock.Wall())
-	encode := func(worker int) { l.err = l.encode(&h.scratch[worker], from, &header, now) }
+	encode := func(worker int) { l.err = l.encode(&h.scratch[worker], from, &header, now, limit) }
 	h.env.Work.Do(encode).Then(func(task.Done, error) {
 		slice.Release()
 		switch {
+		case errors.Is(l.err, compress.ErrOutput):
+			l.complete(fmt.Errorf("%w: the batch exceeds the limit of %d bytes", protocol.ErrMessageTooLarge, limit))
 		case l.err != nil:
 			l.complete(l.err)
 		case l.batch == nil:
 			l.skipDeleted(l.last + 1)
-		case len(l.batch) > l.sizeLimit():
-			l.complete(fmt.Errorf("%w: batch of %d bytes exceeds the limit of %d",
-				protocol.ErrMessageTooLarge, len(l.batch), l.sizeLimit()))
+		case len(l.batch) <= smallDeadLetterBytes:
+			l.leaveGate()
+			l.send()
 		default:
 			l.send()
 		}
@@ -133,6 +161,7 @@ func (l *deadLetterBatch) sizeLimit() int {
 
 // skipDeleted completes the records before end, which the log no longer has.
 func (l *deadLetterBatch) skipDeleted(end record.Offset) {
+	l.count = 0
 	if l.last = min(l.last, end-1); l.last >= l.first {
 		l.source.logDeleted(l.first, l.last)
 	}
@@ -169,11 +198,11 @@ func (l *deadLetterBatch) shrink(err error) {
 		event.ShareDeadLetterRejected.Logf(q.handlers.env.Talk,
 			"share group %.100q: offset %d of %s has no dead letter, because %s rejects even its headers: %v",
 			q.key.Group, l.last, q.partition.Log.Name, l.topic, err)
-		l.batch = nil
+		l.count = 0
 		l.complete(nil)
 		return
 	}
-	l.read()
+	l.start()
 }
 
 func firstBatchHeader(s *storage.Slice) (record.Header, error) {
@@ -261,11 +290,14 @@ func (l *deadLetterBatch) append(p *replica.Partition) {
 		l.complete(err)
 		return
 	}
+	l.batch = nil // the journal has a copy
+	l.leaveGate()
 	p.Await(appended, replica.AcksAll, replica.NewWait(l.complete))
 }
 
 // complete archives the records after a successful write, and retries after an error.
 func (l *deadLetterBatch) complete(err error) {
+	l.leaveGate()
 	q := l.source
 	if q.isClosed {
 		return
@@ -288,7 +320,7 @@ func (l *deadLetterBatch) complete(err error) {
 		})
 		return
 	}
-	if l.form == deadLetterReference && l.batch != nil {
+	if l.form == deadLetterReference && l.count > 0 {
 		event.ShareDeadLetterTruncated.Logf(q.handlers.env.Talk,
 			"share group %.100q: offset %d of %s is too large for %s, so its dead letter only refers to it",
 			q.key.Group, l.last, q.partition.Log.Name, l.topic)

@@ -1,15 +1,12 @@
 package api
 
 import (
-	"bufio"
-	"bytes"
 	"encoding/binary"
 	"fmt"
-	"io"
-	"math"
 	"strconv"
 
 	"barnabas/core/compress"
+	"barnabas/core/internal/recordstream"
 	"barnabas/core/record"
 )
 
@@ -23,91 +20,135 @@ const (
 	deadLetterReference                 // only the __dlq.errors headers, which locate the original record
 )
 
-const (
-	// maxDeadLetterRecordBytes bounds the memory for one decompressed record. A larger one gets a
-	// reference.
-	maxDeadLetterRecordBytes = 64 << 20
-	deadLetterZstdLevel      = 3
-)
+const deadLetterZstdLevel = 3
+
+// deadLetterLayout describes a batch of dead letters as pieces of the source batch.
+type deadLetterLayout struct {
+	header record.Header
+	pieces []recordstream.Piece
+	bytes  int64 // of all pieces
+}
 
 // encode builds l.batch from as many dead records of the source batch as fit into l.maxBytes, and
 // at least one. It lowers l.last to the last offset that the batch covers. It runs off the event
-// loop and streams the source, which may be far larger when decompressed.
-func (l *deadLetterBatch) encode(w *workerScratch, source []byte, h *record.Header, now int64) (err error) {
-	var stream io.Reader = bytes.NewReader(source[record.HeaderBytes:h.Length])
-	if codec := h.Attributes.Codec(); codec != int(compress.None) {
-		defer w.decoder.Close()
-		if stream, err = w.decoder.Open(codec, source[record.HeaderBytes:h.Length], compress.Unbounded); err != nil {
-			return err
-		}
+// loop and streams the records (rule A8). Errors: compress.ErrOutput if the batch would exceed limit.
+func (l *deadLetterBatch) encode(w *workerScratch, source []byte, h *record.Header, now int64, limit int) error {
+	defer w.decoder.Close()
+	w.reader.Open(&w.decoder, source, h)
+	layout := l.layOut(&w.reader, h, now)
+	l.batch, l.count = nil, int(layout.header.Count)
+	if l.count == 0 || w.reader.Err() != nil {
+		return w.reader.Err()
 	}
-	records, b, size := bufio.NewReader(stream), record.NewBuilder(nil, 0, -1), record.HeaderBytes
-	l.batch, l.count = nil, 0
-	for range h.Count {
-		r, length, err := peekRecord(records)
-		if err != nil {
-			return err
-		}
+	codec := compress.None
+	if l.form == deadLetterCompressed {
+		codec = compress.Zstd
+	}
+	w.reader.Open(&w.decoder, source, h)
+	stream := w.reader.Splice(layout.nextPiece)
+	records, err := w.encoder.Append(nil, codec, deadLetterZstdLevel, stream, layout.bytes, limit-record.HeaderBytes)
+	if err == nil {
+		layout.header.Attributes = record.Attributes(codec)
+		l.batch = layout.header.Append(nil, records)
+	}
+	return err
+}
+
+func (y *deadLetterLayout) nextPiece() (next recordstream.Piece, ok bool) {
+	if len(y.pieces) == 0 {
+		return next, false
+	}
+	next, y.pieces = y.pieces[0], y.pieces[1:]
+	return next, true
+}
+
+// layOut chooses the records of the batch.
+func (l *deadLetterBatch) layOut(records *recordstream.Reader, h *record.Header, now int64) (y deadLetterLayout) {
+	y.header = record.Header{LeaderEpoch: -1, ProducerID: record.NoProducer, ProducerEpoch: -1, BaseSequence: -1}
+	for r := (recordstream.Head{}); records.Next(&r); {
 		offset := h.BaseOffset + record.Offset(r.OffsetDelta)
 		if offset > l.last {
 			break
 		}
 		if offset < l.first {
-			if _, err := records.Discard(length); err != nil {
-				return err
-			}
 			continue
 		}
-		if l.named != nil && !l.named.CopiesRecord {
-			if _, err := records.Discard(length); err != nil {
-				return err
-			}
-			length = 0
+		timestamp := h.BaseTimestamp + r.TimestampDelta
+		if l.named != nil || skewOf(&l.rules, timestamp, now) != skewNone {
+			timestamp = now
 		}
-		added := l.headers(offset)
-		size += length + deadLetterOverhead(added)
-		if b.Count() > 0 && (size > l.maxBytes || length > maxDeadLetterRecordBytes) {
+		if !y.add(timestamp, l.fields(records, &r, offset), l.maxBytes) {
 			l.last = offset - 1
 			break
 		}
-		if length > maxDeadLetterRecordBytes {
-			l.form = deadLetterReference
-		}
-		switch {
-		case length == 0: // only headers
-			if l.rules.KeyRequired {
-				r.Value = []byte{} // not a tombstone
-			}
-		case l.form == deadLetterReference:
-			r.Value = []byte{} // not null, which would be a tombstone
-			added = append(added, deadLetterHeader("omitted.bytes", strconv.Itoa(length)))
-		default:
-			if r, err = readRecord(records, length); err != nil {
-				return err
-			}
-		}
-		timestamp := h.BaseTimestamp + r.TimestampDelta
-		if l.named != nil { // Kafka's dead letters keep only the key and the value
-			timestamp, r.Headers = now, nil
-		} else if skewOf(&l.rules, timestamp, now) != skewNone {
-			timestamp = now
-		}
-		if r.Key == nil && l.rules.KeyRequired {
-			r.Key = fmt.Appendf(nil, "%s-%d@%d", l.source.partition.Topic, l.source.partition.ID, offset)
-		}
-		b.AppendWith(timestamp, r.Key, r.Value, append(r.Headers, added...))
 		if l.form != deadLetterPlain {
 			l.last = offset
 			break
 		}
 	}
-	if l.count = b.Count(); l.count == 0 {
-		return nil
+	return y
+}
+
+// add adds a record, unless it is not the first and the batch would exceed maxBytes.
+func (y *deadLetterLayout) add(timestamp int64, fields []recordstream.Piece, maxBytes int) bool {
+	h, size := &y.header, int64(0)
+	if h.Count == 0 {
+		h.BaseTimestamp, h.MaxTimestamp = timestamp, timestamp
 	}
-	if l.batch = b.Finish(0); l.form == deadLetterCompressed {
-		l.batch, err = compressBatch(w, l.batch)
+	for _, f := range fields {
+		size += f.Len()
 	}
-	return err
+	head := recordstream.Head{TimestampDelta: timestamp - h.BaseTimestamp, OffsetDelta: h.Count}
+	first := recordstream.Piece{Prefix: head.Append(nil, size)}
+	total := y.bytes + first.Len() + size
+	if h.Count > 0 && record.HeaderBytes+total > int64(maxBytes) {
+		return false
+	}
+	y.pieces, y.bytes = append(append(y.pieces, first), fields...), total
+	h.LastOffsetDelta, h.Count, h.MaxTimestamp = h.Count, h.Count+1, max(h.MaxTimestamp, timestamp)
+	return true
+}
+
+// fields reads the current record, and returns the key, value and headers of its dead letter.
+func (l *deadLetterBatch) fields(records *recordstream.Reader, r *recordstream.Head, offset record.Offset) []recordstream.Piece {
+	isKeyless := records.Field(nil)
+	key := recordstream.Piece{From: r.KeyAt, To: records.Position()}
+	records.Field(nil)
+	value := recordstream.Piece{From: key.To, To: records.Position()}
+	headerCount := records.Varint()
+	headers, added := recordstream.Piece{From: records.Position(), To: r.End}, l.headers(offset)
+
+	literal := func(p []byte) recordstream.Piece { return recordstream.Piece{Prefix: appendRecordField(nil, p)} }
+	null, empty := literal(nil), literal([]byte{})
+	switch hasOnlyHeaders := l.named != nil && !l.named.CopiesRecord; {
+	case hasOnlyHeaders && l.rules.KeyRequired:
+		isKeyless, value = true, empty // null would be a tombstone
+	case hasOnlyHeaders:
+		key, value = null, null
+	case l.form == deadLetterReference:
+		isKeyless, key, value = true, null, empty
+		added = append(added, deadLetterHeader("omitted.bytes", strconv.FormatInt(r.End-r.Start, 10)))
+	}
+	if l.named != nil || l.form == deadLetterReference { // Kafka's dead letters keep only the key and the value
+		headers, headerCount = recordstream.Piece{}, 0
+	}
+	if isKeyless && l.rules.KeyRequired {
+		key = literal(fmt.Appendf(nil, "%s-%d@%d", l.source.partition.Topic, l.source.partition.ID, offset))
+	}
+	headers.Prefix = binary.AppendVarint(nil, headerCount+int64(len(added)))
+	var suffix []byte
+	for _, h := range added {
+		suffix = appendRecordField(appendRecordField(suffix, []byte(h.Key)), h.Value)
+	}
+	return []recordstream.Piece{key, value, headers, {Prefix: suffix}}
+}
+
+// appendRecordField appends a key or a value, which is null if it is nil.
+func appendRecordField(dst, p []byte) []byte {
+	if p == nil {
+		return binary.AppendVarint(dst, -1)
+	}
+	return append(binary.AppendVarint(dst, int64(len(p))), p...)
 }
 
 // headers returns the headers that identify the original record and the reason.
@@ -124,62 +165,4 @@ func (l *deadLetterBatch) headers(offset record.Offset) []record.RecordHeader {
 
 func deadLetterHeader(name, value string) record.RecordHeader {
 	return record.RecordHeader{Key: "__dlq.errors." + name, Value: []byte(value)}
-}
-
-// deadLetterOverhead estimates by how much a dead letter is larger than its record.
-func deadLetterOverhead(added []record.RecordHeader) int {
-	n := 2 * binary.MaxVarintLen64
-	for _, h := range added {
-		n += len(h.Key) + len(h.Value) + 4
-	}
-	return n
-}
-
-// peekRecord returns the deltas of the next record and its encoded length, without consuming it.
-func peekRecord(records *bufio.Reader) (r record.Record, length int, err error) {
-	p, err := records.Peek(3*binary.MaxVarintLen64 + 1)
-	if err != nil && err != io.EOF {
-		return r, 0, err
-	}
-	head := bytes.NewReader(p)
-	size, err := binary.ReadVarint(head)
-	if err != nil || size < 0 || size > math.MaxInt32 {
-		return r, 0, fmt.Errorf("%w: record length %d", record.ErrInvalid, size)
-	}
-	length = len(p) - head.Len() + int(size)
-	_, _ = head.ReadByte() // the attributes; if they are missing, the next read fails
-	if r.TimestampDelta, err = binary.ReadVarint(head); err != nil {
-		return r, 0, err
-	}
-	delta, err := binary.ReadVarint(head)
-	r.OffsetDelta = int32(delta)
-	return r, length, err
-}
-
-// readRecord consumes the next record, which has the given encoded length.
-func readRecord(records io.Reader, length int) (r record.Record, err error) {
-	p := make([]byte, length)
-	if _, err = io.ReadFull(records, p); err != nil {
-		return r, err
-	}
-	err = record.Walk(p, 1, func(parsed *record.Record) error {
-		r = *parsed
-		return nil
-	})
-	return r, err
-}
-
-func compressBatch(w *workerScratch, batch []byte) ([]byte, error) {
-	h, err := record.ParseHeader(batch)
-	if err != nil {
-		return nil, err
-	}
-	records := batch[record.HeaderBytes:]
-	packed, err := w.encoder.Append(bytes.Clone(batch[:record.HeaderBytes]), compress.Zstd, deadLetterZstdLevel,
-		bytes.NewReader(records), int64(len(records)), 2*maxDeadLetterRecordBytes)
-	if err != nil {
-		return nil, err
-	}
-	record.Repack(packed, &h, int(compress.Zstd))
-	return packed, nil
 }

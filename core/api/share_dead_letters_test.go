@@ -5,6 +5,7 @@ import (
 	"cmp"
 	"fmt"
 	"math/rand/v2"
+	"runtime"
 	"slices"
 	"strings"
 	"testing"
@@ -56,7 +57,7 @@ func zstdBatch(t *testing.T, plain []byte) []byte {
 func TestDeadLettersFitTheirTopic(t *testing.T) {
 	noise := make([]byte, 2000)
 	_, _ = rand.NewChaCha8([32]byte{}).Read(noise)
-	some := string(noise[:400])
+	some, large := string(noise[:400]), zstdBatch(t, batch("a", strings.Repeat("x", 32<<20), "b"))
 	for _, c := range []struct {
 		name    string
 		limit   int
@@ -72,9 +73,11 @@ func TestDeadLettersFitTheirTopic(t *testing.T) {
 			logged: "offset 1 of led-0 is too large",
 		},
 		{
-			name: "above 64 MiB", batch: zstdBatch(t, batch("a", strings.Repeat("x", 64<<20+1), "b")),
+			name: "too large when compressed", batch: large,
 			want: []string{"0  1", "1  0", "2  1"}, logged: "offset 1 of led-0 is too large",
 		},
+		{name: "large", limit: 20_000, batch: large, want: []string{"0  1", "1  33554432", "2  1"}},
+		{name: "above the small size", limit: 20_000, batch: batch("a", strings.Repeat("x", 4<<10), "b"), want: []string{"0  1", "1  4096", "2  1"}},
 		{name: "no room for headers", limit: 100, batch: batch("a", "b", "c"), logged: "offset 2 of led-0 has no dead letter"},
 		{
 			name: "compacted", configs: []string{"cleanup.policy", "compact"}, batch: batch("a", "b", "c"),
@@ -94,8 +97,14 @@ func TestDeadLettersFitTheirTopic(t *testing.T) {
 			if got := a.poll(); !strings.HasPrefix(got, "0-2×1") {
 				t.Fatalf("acquired: got %q, want 0-2×1", got)
 			}
+			var before, after runtime.MemStats
+			runtime.ReadMemStats(&before)
 			a.wantPoll("", "reject 0-2")
 			r.advance(5 * time.Second)
+			runtime.ReadMemStats(&after)
+			if got := after.TotalAlloc - before.TotalAlloc; got > 24<<20 {
+				t.Errorf("allocated %d bytes, want less than the largest record", got)
+			}
 			if got := r.shareStartOffset(); got != 3 {
 				t.Errorf("start offset: got %d, want 3", got)
 			}

@@ -373,7 +373,7 @@ func (f *shareFetchOp) readBatches(one *shareRead, at, limit record.Offset, byte
 	lockableEnd := q.state.End() + record.Offset(int64(f.config.MaxRecordLocks)-q.state.InFlight())
 	for ; ; size = min(2*size, bytesMax) {
 		slice = &storage.Slice{}
-		if one.source, err = reader.read(slice, at, limit, size, whole); err != nil {
+		if one.source, err = reader.readFor(f.request, slice, at, limit, size, whole); err != nil {
 			return slice, nil, err
 		}
 		parts = f.listBatches(&one.source, slice, at, limit)
@@ -626,8 +626,10 @@ func (f *shareFetchOp) onBacklogDrained() {
 // loadCold loads the cold batches, and then retries the fetch.
 func (f *shareFetchOp) loadCold(cold []coldRead) {
 	f.pendingLoads, f.failedLoads = len(cold), f.failedLoads[:0]
+	line := new(gateLine)
 	for _, c := range cold {
-		c.partition.Log.Load(c.offset).Then(func(_ task.Done, err error) {
+		load := func() *task.Pending[task.Done] { return c.partition.Log.Load(c.offset) }
+		readAdmitted(logReader{f.handlers, c.partition}, line, load, func(_ task.Done, err error) {
 			if err != nil {
 				f.failedLoads = append(f.failedLoads, failedLoad{c.partition, err})
 			}

@@ -244,8 +244,8 @@ func (q *sharePartition) findStartOffset(found func(record.Offset)) {
 	case settings.ResetDuration > 0:
 		since := int64(q.handlers.env.Clock.Wall()) - settings.ResetDuration.Milliseconds()
 		wait := tier.WaitLimit{Deadline: task.Never, IsCanceled: func() bool { return q.isClosed || q.members == 0 }}
-		reader := logReader{q.handlers, q.partition}
-		reader.findTimestamp(since, log.Start(), q.partition.VisibleEnd(), wait, func(at storage.TimestampMatch, err error) {
+		searcher := logSearcher{logReader{q.handlers, q.partition}, wait, new(gateLine)}
+		searcher.findTimestamp(since, log.Start(), q.partition.VisibleEnd(), func(at storage.TimestampMatch, err error) {
 			switch {
 			case q.isClosed:
 			case errors.Is(err, protocol.ErrRequestTimedOut), errors.Is(err, protocol.ErrNotLeaderOrFollower):
