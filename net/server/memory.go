@@ -90,6 +90,17 @@ func budgetKnobs(budget int64) (knobs env.Limits) {
 	return knobs
 }
 
+// budgetPerWorker is the budget that allows one more worker slot. The codecs of a slot keep up to a
+// third of that, so their sum must not depend on the number of processors.
+const budgetPerWorker = 128 * mib
+
+// limitWorkers permanently occupies the slots that the budget does not allow. It leaves at least two.
+func limitWorkers(workers env.Workers, budget int64) {
+	for n := int64(workers.Places()); budget > 0 && n > max(budget/budgetPerWorker, 2); n-- {
+		workers.Enter()
+	}
+}
+
 // idleBufferBytes returns disk.Options.IdleBufferBytes for a budget.
 func idleBufferBytes(budget int64) int64 {
 	if budget <= 0 {

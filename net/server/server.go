@@ -156,6 +156,7 @@ func (s *Server) Run(stop <-chan struct{}) error {
 	}
 	world, isReady := s.host.Env(files, s.network), func(string) {}
 	world.Subjects, world.Limits = certificates.subjects, budgetKnobs(s.brokerBudget())
+	limitWorkers(world.Work, s.brokerBudget())
 	if s.store != nil {
 		world.Store = s.store.OnLoop(s.host)
 	}
