@@ -113,7 +113,7 @@ var brokerRows = []Row{
 	{
 		Name: "queued.max.response.bytes", Rule: atLeast(Long, -1), Default: "268435456",
 		Meaning: "memory for responses that clients have not read yet, across all connections; fetches shrink as it fills; " +
-			"when it is used up, slow clients wait, the others share a reserve of a quarter more, " +
+			"when it is used up, slow clients wait, the others share a reserve of three eighths more, " +
 			"and a client that reads nothing for 5 seconds is disconnected; -1: no limit",
 		Simulation: []string{"32768", "268435456", "268435456"},
 	},

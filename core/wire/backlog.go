@@ -2,6 +2,7 @@ package wire
 
 import (
 	"math"
+	"slices"
 	"time"
 
 	"barnabas/core/env"
@@ -22,8 +23,11 @@ type backlog struct {
 	server       *Server
 	maxBytes     int64 // 0 means unlimited
 	bytes        int64
+	granted      int64         // room that is kept for resumed fetches; see grant
 	connections  []*Connection // the connections with unsent responses
 	waiting      [priorityCount]ordered.Queue[func()]
+	untried      []*func() // the bulk waiters that were not suspect, oldest first; see nextWaiter
+	isNewestNext bool
 	timer        *task.Timer // set while the backlog is crowded
 	nextLog      task.Instant
 	mayReplicate func(*Request) bool // see SetReplicaCheck
@@ -36,6 +40,9 @@ const (
 	// priorityBulk is for a large fetch beyond its connection's window, and for all requests behind
 	// an unsent response.
 	priorityBulk priority = iota
+	// priorityTrial is for such a fetch if its connection is not suspected of being slow. It has no
+	// queue, so a burst of new slow clients cannot keep this part of the reserve from later ones.
+	priorityTrial
 	// priorityPrompt is for a fetch within its connection's window, or within smallFetchBytes.
 	priorityPrompt
 	// prioritySmall is for the smallest fetches and all other requests.
@@ -56,10 +63,17 @@ const (
 )
 
 func (b *backlog) hasRoom(p priority) bool {
-	return b.maxBytes == 0 || b.bytes-b.maxBytes < b.maxBytes/8*int64(p)
+	if mutant.On(mutant.SlowConsumersTakeReserve) && b.isFull() {
+		return false
+	}
+	used := b.bytes
+	if p == priorityBulk {
+		used += b.granted
+	}
+	return b.maxBytes == 0 || used-b.maxBytes < b.maxBytes/8*int64(p)
 }
 
-func (b *backlog) isFull() bool { return !b.hasRoom(priorityBulk) }
+func (b *backlog) isFull() bool { return b.maxBytes > 0 && b.bytes >= b.maxBytes }
 
 // isCrowded reports whether the backlog has at least halved the size of a new client's fetch.
 func (b *backlog) isCrowded() bool { return b.maxBytes > 0 && b.bytes > b.maxBytes/4 }
@@ -95,8 +109,11 @@ func (b *backlog) remove(c *Connection, bytes int) {
 	c.lastProgress = b.server.loop.Now()
 	c.windowBytes = max(c.windowBytes, 2*int64(bytes))
 	if c.isSlow() {
-		c.windowBytes = 0
+		c.windowBytes, c.isSuspect = 0, true
+	} else if bytes > smallFetchBytes {
+		c.isSuspect = false
 	}
+	b.endGrant(c)
 	if c.unsentBytes == 0 {
 		last := len(b.connections) - 1
 		b.connections[c.backlogIndex] = b.connections[last]
@@ -107,14 +124,68 @@ func (b *backlog) remove(c *Connection, bytes int) {
 	if wasCrowded && !b.isCrowded() {
 		b.timer.Stop()
 	}
+	b.resumeWaiting()
+}
+
+// grant resumes a fetch that has waited for room, and keeps the room while it loads its records.
+// Otherwise each sent response would resume all waiting fetches, and each would read from disk.
+func (b *backlog) grant(c *Connection, bytes int, again func()) {
+	b.endGrant(c)
+	c.grantedBytes = min(int64(bytes), b.maxBytes)
+	b.granted += c.grantedBytes
+	unsent := c.unsentBytes
+	again()
+	if c.closed || c.unsentBytes > unsent {
+		b.endGrant(c)
+		return
+	}
+	c.grantTimer = b.server.loop.At(b.server.loop.Now().Add(promptSendTime), func() {
+		b.endGrant(c)
+		b.resumeWaiting()
+	})
+}
+
+func (b *backlog) endGrant(c *Connection) {
+	c.grantTimer.Stop()
+	b.granted, c.grantedBytes, c.grantTimer = b.granted-c.grantedBytes, 0, nil
+}
+
+func (b *backlog) resumeWaiting() {
 	if mutant.On(mutant.CrowdedForgotten) {
 		return
 	}
 	for p := prioritySmall; p >= priorityBulk; p-- {
 		for b.waiting[p].Len() > 0 && b.hasRoom(p) {
-			b.waiting[p].Pop()()
+			b.nextWaiter(p)()
 		}
 	}
+}
+
+// nextWaiter alternates between the oldest waiter and the newest untried one. A new client thus need
+// not wait until each of many frozen ones has been tried, and none of those starves.
+func (b *backlog) nextWaiter(p priority) func() {
+	if p == priorityBulk && len(b.untried) > 0 {
+		b.isNewestNext = !b.isNewestNext
+		if b.isNewestNext {
+			return *b.untried[len(b.untried)-1]
+		}
+	}
+	return b.waiting[p].Pop()
+}
+
+// queueBulk makes a large fetch wait for a grant.
+func (b *backlog) queueBulk(c *Connection, bytes int, again func()) {
+	var resume func()
+	resume = func() {
+		resume = func() {} // it may still be in the queue
+		b.untried = slices.DeleteFunc(b.untried, func(other *func()) bool { return other == &resume })
+		b.grant(c, bytes, again)
+	}
+	if !c.isSuspect {
+		b.untried = append(b.untried, &resume)
+	}
+	c.isSuspect = true
+	b.waiting[priorityBulk].Push(func() { resume() })
 }
 
 // isSlow reports whether a connection in the backlog has been there for too long to keep its window.
@@ -186,7 +257,14 @@ func (c *Connection) fetchPriority(bytes int) priority {
 // HasRoom reports whether the backlog admits a response with this many record bytes.
 func (r *Request) HasRoom(bytes int) bool {
 	c := r.connection
-	return c.server.backlog.hasRoom(c.fetchPriority(bytes)) || c.isFollowerFetch(r.Facts)
+	p, isOnTrial := c.fetchPriority(bytes), !c.isSuspect
+	if mutant.On(mutant.NewConsumerQueues) {
+		isOnTrial = false
+	}
+	if isOnTrial || c.grantedBytes > 0 {
+		p = max(p, priorityTrial)
+	}
+	return c.server.backlog.hasRoom(p) || c.isFollowerFetch(r.Facts)
 }
 
 // AwaitRoom reports whether such a response must wait. If so, again is called when there may be room.
@@ -194,7 +272,12 @@ func (r *Request) AwaitRoom(bytes int, again func()) bool {
 	if r.HasRoom(bytes) {
 		return false
 	}
-	r.connection.server.backlog.waiting[r.connection.fetchPriority(bytes)].Push(again)
+	c, b := r.connection, &r.connection.server.backlog
+	if p := c.fetchPriority(bytes); p > priorityBulk {
+		b.waiting[p].Push(again)
+	} else {
+		b.queueBulk(c, bytes, again)
+	}
 	return true
 }
 

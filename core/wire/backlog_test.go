@@ -1,6 +1,7 @@
 package wire_test
 
 import (
+	"strconv"
 	"strings"
 	"testing"
 	"time"
@@ -49,7 +50,7 @@ func (c *conn) resume() {
 // Once unread responses have used up the reserve too, only requests with small responses start.
 func TestUnreadAnswersAreBoundedTogether(t *testing.T) {
 	w := newHarness(t)
-	w.maxUnsentBytes = 900 << 10
+	w.maxUnsentBytes = 800 << 10
 	s := w.serve(-1, true)
 	slow := w.stalledClient(1 << 20)
 	if n := s.Unsent(); n < 1<<20 || n > 2<<20 {
@@ -81,7 +82,7 @@ func TestUnreadAnswersAreBoundedTogether(t *testing.T) {
 // are closed, and each is logged.
 func TestTheSlowestReaderIsClosed(t *testing.T) {
 	w := newHarness(t)
-	w.maxUnsentBytes = 900 << 10
+	w.maxUnsentBytes = 800 << 10
 	s := w.serve(-1, true)
 	slow := []*conn{w.stalledClient(largest), w.stalledClient(largest)}
 	good := w.dial()
@@ -95,7 +96,7 @@ func TestTheSlowestReaderIsClosed(t *testing.T) {
 		t.Fatalf("%d closed", s.Traffic().Unread)
 	}
 	if len(w.logs) != 2 || !strings.Contains(w.logs[0], "slow connections: 2") ||
-		!strings.Contains(w.logs[1], "has not read") || !strings.Contains(w.logs[1], "queued.max.response.bytes=921600") {
+		!strings.Contains(w.logs[1], "has not read") || !strings.Contains(w.logs[1], "queued.max.response.bytes=819200") {
 		t.Fatalf("%q", w.logs)
 	}
 	w.on(w.clientNode, func() { slow[0].conn.Close() }) // a real network stack drops it after a few seconds
@@ -155,7 +156,7 @@ func TestFullBacklogAdmitsSmallAndPromptFetches(t *testing.T) {
 		if got := r.FetchAllowance(); got != smallFetchBytes || !r.HasRoom(got) {
 			t.Errorf("%s client: got an allowance of %d, room: %t; want %d, true", name, got, r.HasRoom(got), smallFetchBytes)
 		}
-		if got, want := r.HasRoom(smallFetchBytes+1), c == prompt; got != want {
+		if got, want := r.HasRoom(smallFetchBytes+1), c != slow; got != want {
 			t.Errorf("%s client: room for a large batch: got %t, want %t", name, got, want)
 		}
 	}
@@ -163,9 +164,9 @@ func TestFullBacklogAdmitsSmallAndPromptFetches(t *testing.T) {
 
 func TestFetchesLeavePartOfTheReserve(t *testing.T) {
 	w := newHarness(t)
-	w.maxUnsentBytes = 1 << 20
+	w.maxUnsentBytes = 900 << 10
 	w.serve(-1, true)
-	w.stalledClient(2 * largest) // between an eighth and a quarter above the limit
+	w.stalledClient(2 * largest) // within the last eighth of the reserve
 	if r := w.dial().fetch(); !r.HasRoom(100) || r.HasRoom(50_000) {
 		t.Errorf("room for 100 and 50,000 bytes: got %t and %t, want true and false", r.HasRoom(100), r.HasRoom(50_000))
 	}
@@ -234,7 +235,7 @@ func TestResponseResumedByAClosedConnectionIsSent(t *testing.T) {
 // Slow consumers must not stop replication.
 func TestFollowerFetchesPassAFullBacklog(t *testing.T) {
 	w := newHarness(t)
-	w.maxUnsentBytes = 900 << 10
+	w.maxUnsentBytes = 800 << 10
 	w.serve(-1, true)
 	w.stalledClient(1 << 20)
 	m := protocol.NewFetchRequest()
@@ -248,7 +249,7 @@ func TestFollowerFetchesPassAFullBacklog(t *testing.T) {
 
 func TestReplicaIDWithoutClusterActionWaitsForTheBacklog(t *testing.T) {
 	w := newHarness(t)
-	w.maxUnsentBytes = 900 << 10
+	w.maxUnsentBytes = 800 << 10
 	w.mayReplicate = func(r *wire.Request) bool { return r.Client().Principal.Name != "ANONYMOUS" }
 	w.serve(-1, true)
 	w.stalledClient(1 << 20)
@@ -257,5 +258,25 @@ func TestReplicaIDWithoutClusterActionWaitsForTheBacklog(t *testing.T) {
 	w.dial().send(request(m, 1))
 	if w.keys() != "" {
 		t.Fatalf("started requests: got %q, want none", w.keys())
+	}
+}
+
+// A resumed fetch may have to load its records first, so it does not use its room at once.
+func TestFreedRoomResumesOnlyTheFetchesThatFit(t *testing.T) {
+	w := newHarness(t)
+	w.maxUnsentBytes = 1 << 20
+	w.serve(-1, true)
+	slow, resumed := w.stalledClient(2*largest), ""
+	for i := range 10 {
+		w.dial().fetch().AwaitRoom(largest, func() { resumed += strconv.Itoa(i) })
+	}
+	slow.resume()
+	w.advance(100 * time.Millisecond)
+	if resumed != "90" {
+		t.Errorf("resumed fetches: got %s, want the newest and the oldest", resumed)
+	}
+	w.advance(2 * time.Second)
+	if resumed != "9081726354" {
+		t.Errorf("resumed fetches after none has responded: got %s, want each once", resumed)
 	}
 }

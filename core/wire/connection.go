@@ -36,6 +36,10 @@ type Connection struct {
 	unsentSince   task.Instant        // when unsentBytes last became positive
 	// windowBytes is twice the largest send that the client has taken promptly since it was last slow.
 	windowBytes int64
+	// isSuspect is set if the client was slow or had to queue, until it takes a large send promptly.
+	isSuspect    bool
+	grantedBytes int64 // see backlog.grant
+	grantTimer   *task.Timer
 	// lastProgress is when the client last read something or had nothing to read.
 	lastProgress task.Instant
 	lastActive   task.Instant // time of the last request or response

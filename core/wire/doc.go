@@ -61,10 +61,11 @@
 // nor check the field. Why: addresses are reused, and a handshake would add a round trip to each
 // failover.
 //
-// Rule T9. Unsent responses delay the clients that do not read them. Fetches shrink as the backlog
-// grows. At its limit, a reserve of a quarter serves small responses and clients that read promptly.
-// Gap: a new connection looks like a slow one, so at the limit its first batch of more than 64 KiB
-// waits in line. Many clients that freeze at once can take the prompt clients' part of the reserve
-// until they are disconnected.
-// Why: a few consumers on slow links would otherwise hold all of the memory.
+// Rule T9. Slow clients queue for the memory of responses, requests and remote reads, and a reserve of
+// each serves the other clients (backlog.go, net/budget_uploads.go, tier/read_express.go). Fetches also
+// shrink as unsent responses accumulate. A client's last transfer shows whether it is slow, and a new
+// one is tried in a part of the reserve. Gap: while other new clients hold that part, it waits for one.
+// Many prompt clients that freeze at once can take the reserve until they are disconnected. The disk
+// and the workers that decompress serve all clients in arrival order. Why: a few clients on slow links
+// would otherwise hold all of the memory.
 package wire
