@@ -1,6 +1,7 @@
 package net
 
 import (
+	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -22,26 +23,32 @@ type budget struct {
 	onPressure       func()        // called periodically while a reader waits
 	pressureInterval time.Duration // the period of onPressure
 
-	mu          sync.Mutex
-	queue       []*waiter // FIFO
-	smallQueue  []*waiter // FIFO, for small frames
-	waiterCount int64     // source of waiter.sequence
-	overdrawnBy *account  // the account whose partial frame overdraws the budget
-	exceeded    atomic.Bool
+	mu           sync.Mutex
+	queue        []*waiter // FIFO
+	smallQueue   []*waiter // FIFO, for small frames
+	waiterCount  int64     // source of waiter.sequence
+	overdrawnBy  *account  // the account whose partial frame overdraws the budget
+	exceeded     atomic.Bool
+	uploadBytes  int64     // the sum over all accounts
+	uploadQueue  []*waiter // oldest first; see admitUpload
+	isNewestNext bool      // see nextUpload
 }
 
 // account is one connection's handle on the budget.
 type account struct {
 	budget    *budget
 	isWaiting atomic.Bool // blocked on memory or on the loop rather than on the peer
+	// uploadBytes is the charge of admitUpload. Other goroutines set it only while the reader waits.
+	uploadBytes int64
 }
 
 // waiter is a reader that waits for memory.
 type waiter struct {
-	account  *account
-	bytes    int64
-	sequence int64 // arrival order
-	ready    chan struct{}
+	account   *account
+	bytes     int64
+	sequence  int64 // arrival order
+	isUntried bool  // it waits with its connection's first large frame
+	ready     chan struct{}
 }
 
 // smallFrameBytes is the size limit for frames that can bypass waiting large ones.
@@ -82,7 +89,7 @@ func (a *account) acquire(n int64, gone <-chan struct{}) time.Duration {
 	}
 	b.waiting.Add(1) // before checking the usage, so that a concurrent release sees the waiter
 	b.waiterCount++
-	w := &waiter{a, n, b.waiterCount, make(chan struct{})}
+	w := &waiter{account: a, bytes: n, sequence: b.waiterCount, ready: make(chan struct{})}
 	if n <= smallFrameBytes {
 		b.smallQueue = append(b.smallQueue, w)
 	} else {
@@ -99,6 +106,7 @@ func (a *account) acquire(n int64, gone <-chan struct{}) time.Duration {
 // endFrame records that the account's partial frame is complete or dropped. It reports whether that
 // frame held the overdraft; if so, call endOverdraft when it is released.
 func (a *account) endFrame() (exceeds bool) {
+	a.endUpload()
 	b := a.budget
 	if !b.exceeded.Load() {
 		return false
@@ -145,6 +153,7 @@ func (w *waiter) wait(gone <-chan struct{}) {
 func (b *budget) cancelWait(w *waiter) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
+	b.uploadQueue = slices.DeleteFunc(b.uploadQueue, func(other *waiter) bool { return other == w })
 	for _, queue := range []*[]*waiter{&b.queue, &b.smallQueue} {
 		for i, other := range *queue {
 			if other == w {
@@ -194,7 +203,7 @@ func (b *budget) grantFirst(queue []*waiter) []*waiter {
 func (b *budget) wantedBytes() (n int64) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	for _, queue := range [][]*waiter{b.queue, b.smallQueue} {
+	for _, queue := range [][]*waiter{b.queue, b.smallQueue, b.uploadQueue} {
 		for _, w := range queue {
 			n += w.bytes
 		}

@@ -38,7 +38,9 @@ type reader struct {
 	received         int64        // bytes of the partial frame
 	frameStart       time.Time    // when the partial frame began, shifted by any time spent waiting for memory
 	inFrame          bool         // frameStart and received are valid
-	hasDeadline      bool         // the socket has a read deadline
+	pace             uploadPace
+	hasQueued        bool // the partial frame has waited in admitUpload
+	hasDeadline      bool // the socket has a read deadline
 }
 
 func (r *reader) init(c *conn) {
@@ -80,6 +82,7 @@ func (m *budgetedMemory) Take(size int) *env.Frame {
 	if size > readBufferBytes { // allocating it and copying into it take long
 		m.conn.transport.Detach()
 	}
+	(*reader)(m).admitUpload(n)
 	if !m.account.tryAcquire(n) {
 		(*reader)(m).post()
 		m.conn.transport.Detach()
@@ -206,7 +209,6 @@ func (r *reader) readDirect(gap []byte) error {
 	r.received += int64(n)
 	r.totalBytes.Add(int64(n))
 	if f := r.splitter.Filled(n); f != nil {
-		r.inFrame = false
 		r.addFrame(f)
 	}
 	r.post()
@@ -241,7 +243,6 @@ func (r *reader) splitFrames(p []byte) error {
 		if f == nil {
 			break
 		}
-		r.inFrame = false // the next frame gets its own deadline
 		r.addFrame(f)
 		if r.inFlight.full() {
 			r.post()
@@ -256,6 +257,8 @@ func (r *reader) splitFrames(p []byte) error {
 
 // addFrame adds a complete frame to the next batch.
 func (r *reader) addFrame(f *env.Frame) {
+	r.recordPace(len(f.Bytes))
+	r.inFrame = false       // the next frame gets its own deadline
 	r.partialBytes.Store(0) // before Inspect, which can be slow and must not count as a stall
 	r.totalFrames.Add(1)
 	f.Free = r.release

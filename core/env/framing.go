@@ -157,6 +157,9 @@ func (s *Splitter) takeFrame() *Frame {
 	return f
 }
 
+// FrameBytes returns the length of the current frame.
+func (s *Splitter) FrameBytes() int { return s.size }
+
 // Partial reports whether the stream is in the middle of a frame.
 func (s *Splitter) Partial() bool { return s.frame != nil || s.lengthFilled > 0 }
 
