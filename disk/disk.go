@@ -67,7 +67,8 @@ type Disk struct {
 	viewCounts   viewCounts
 	freeRequests freeList[request]
 	freeReads    freeList[readRequest]
-	ring         *ring // nil without io_uring
+	ring         *ring           // nil without io_uring
+	blocking     blockingThreads // nil without io_uring
 	direct       bool
 	noSync       bool
 	description  env.DiskDescription
@@ -126,9 +127,12 @@ func (d *Disk) openRing(poller Poller, post func(task.Input)) (err error) {
 	if !d.direct {
 		return fmt.Errorf("the data directory is on %s, which does not support direct I/O", d.description.FileSystem)
 	}
+	blocking := startBlockingThreads(d.work.limit + d.syncs.limit)
 	if d.ring, err = newRing(poller, post); err != nil {
+		close(blocking)
 		return err
 	}
+	d.blocking = blocking
 	d.description.Backend = "io_uring"
 	return nil
 }
@@ -145,6 +149,9 @@ func (d *Disk) Stop() {
 	d.syncs.stop()
 	d.viewCache.close()
 	d.work.stop() // regions evicted from the cache are unmapped by this pool
+	if d.blocking != nil {
+		close(d.blocking)
+	}
 	d.mutex.Lock()
 	defer d.mutex.Unlock()
 	for _, descriptor := range d.locks {

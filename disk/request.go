@@ -19,6 +19,9 @@ type request struct {
 	call   func(*request) error
 	err    error
 
+	threads  blockingThreads // nil if the pool's worker makes the call
+	returned chan error
+
 	file       *file // kept open for the request; nil for operations on paths
 	path       string
 	newPath    string
@@ -31,7 +34,7 @@ type request struct {
 // loop.
 func (d *Disk) newRequest(op string, call func(*request) error) *request {
 	o := d.freeRequests.get()
-	o.disk, o.op, o.call = d, op, call
+	o.disk, o.op, o.call, o.threads = d, op, call, nil
 	o.result.Begin(d.loop, o)
 	return o
 }
@@ -47,12 +50,15 @@ func (f *file) newRequest(op string, call func(*request) error) *request {
 
 // start submits the request to a worker pool.
 func (o *request) start(p *workerPool) *task.Pending[task.Done] {
+	if p != &o.disk.commits { // a commit must not pay for the handoff
+		o.threads = o.disk.blocking
+	}
 	p.submit(o)
 	return &o.result
 }
 
 func (o *request) run() {
-	if err := o.call(o); err != nil {
+	if err := o.threads.call(o); err != nil {
 		o.err = wrapError(o.op, o.subject(), err)
 		if errors.As(err, new(syncError)) {
 			o.disk.fileSystems.fail(o.err)

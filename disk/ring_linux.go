@@ -21,9 +21,8 @@ const maxRingReads = ringSlots / 2
 const maxRingLockFiles = 8
 
 // ring performs reads and writes through io_uring. Steps queue them, and one Poller submits them
-// all in one system call and collects their completions. Only that thread submits, because the
-// kernel completes an operation on the thread that submitted it, and a pool's thread may be blocked
-// in a long sync by then.
+// all in one system call and collects their completions. The kernel completes an operation on the
+// thread that submitted it, so long system calls stay off those threads (see blockingThreads).
 //
 // The kernel tears a ring down after its process has exited, and its writes may land until then.
 // The ring therefore also holds the lock files, so that the next process to get the lock after kill
