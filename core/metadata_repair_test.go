@@ -246,3 +246,24 @@ func TestSoleVoterWithCorruptMetadataNamesTheWayOut(t *testing.T) {
 		t.Errorf("error: got %q, want the offsets and the command", got)
 	}
 }
+
+// No voter has the corrupt range any more, and no further record follows (rule S17).
+func TestIdleClusterTrimsCorruptMetadata(t *testing.T) {
+	for name, trimming := range map[string][]int{"a sole voter": nil, "a follower": {2, 3}} {
+		t.Run(name, func(t *testing.T) {
+			c := newRepairCluster(t, 1+len(trimming), trimming...)
+			n := c.nodes[0]
+			c.restartWith(n, func(*node) {})
+			c.advance(5 * time.Second)
+			n.flipMetadata()
+			c.wait("the scrubber finds the corruption", func() bool { return c.logged("DAMAGED") })
+			c.wait("an intact log", func() bool { return !n.broker.Directory().Find(protocol.MetadataTopicID(), 0).IsCorrupt() })
+			n.crash(true)
+			n.start()
+			c.awaitAllReady()
+			if got := n.broker.Image().Topics.Len(); got != repairTopics {
+				t.Errorf("topics: got %d, want %d", got, repairTopics)
+			}
+		})
+	}
+}

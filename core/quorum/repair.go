@@ -89,8 +89,13 @@ func (q *Quorum) repairRanges(t *task.Task) error {
 		defer client.Close()
 		donors = append(donors, q.donorOn(client, address))
 	}
-	if len(donors) == 0 {
+	if len(donors) == 0 && q.corruptEnd() > q.log.Start() {
 		return storage.ErrNoCopy
+	}
+	if len(donors) == 0 { // the ranges are trimmed, so this node has all that their segment still needs
+		donors = append(donors, func(t *task.Task, request []byte) ([]byte, error) {
+			return q.directory.ServeRepair(t, request), nil
+		})
 	}
 	err := q.log.Repair(t, donors)
 	if err == nil {
@@ -129,7 +134,7 @@ func (q *Quorum) runRepair(t *task.Task) {
 func (q *Quorum) bypassCorruption(reason error) {
 	switch end := q.corruptEnd(); {
 	case end <= q.applied && errors.Is(reason, storage.ErrNoCopy):
-		q.requestSnapshot(q.applied) // the second snapshot above the ranges trims them (rule S17)
+		q.trimCorruption()
 	case end <= q.applied: // with a snapshot, neither the next start nor a follower needs the ranges
 		q.requestSnapshot(end)
 	case q.isApplyBlocked() && q.applied < q.node.Committed() && errors.Is(reason, storage.ErrNoCopy):
@@ -139,5 +144,20 @@ func (q *Quorum) bypassCorruption(reason error) {
 		q.env.Talk.Fail(err)
 	case !q.IsSoleVoter(): // a leader could neither apply nor replicate the range
 		q.node.Resign()
+	}
+}
+
+// trimCorruption takes the next step toward trimming applied ranges that no voter has. That needs two
+// snapshots above them (rule S17), but an idle cluster has no record to put between the two.
+func (q *Quorum) trimCorruption() {
+	switch s := &q.snapshots; {
+	case q.newestSnapshotEnd() < q.applied:
+		q.requestSnapshot(q.applied)
+	case s.writing || q.corruptEnd() <= q.log.Start():
+	case !q.IsSoleVoter() && !q.isActiveLeader:
+		s.isRequested, s.mayKeepOnlyNewest = true, true
+		q.snapshotIfDue()
+	case q.applied == q.log.End():
+		q.Append([]protocol.Record{{Message: &protocol.NoOpRecord{}}}, func(error) {}) // the next attempt repeats it
 	}
 }

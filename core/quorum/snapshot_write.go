@@ -26,6 +26,10 @@ type snapshotState struct {
 	cached         cachedSnapshot
 	restored       *restoredSnapshot
 	stall          metadataStall
+
+	// mayKeepOnlyNewest lets the requested snapshot replace all of the log before it. The log is
+	// corrupt, so the fallback for that snapshot is the leader's, as after installSnapshot.
+	mayKeepOnlyNewest bool
 }
 
 // snapshotRetryInterval returns the backoff after a failed snapshot write. It is short if the
@@ -83,6 +87,8 @@ func (q *Quorum) newestSnapshotEnd() record.Offset {
 // writeSnapshot writes the committed state to a snapshot and trims the log.
 func (q *Quorum) writeSnapshot(t *task.Task) error {
 	s := &q.snapshots
+	mayKeepOnlyNewest := s.mayKeepOnlyNewest
+	s.mayKeepOnlyNewest = false
 	records, ok := q.machine.Records()
 	if !ok {
 		return nil // a metadata transaction is open, and will end soon
@@ -98,27 +104,29 @@ func (q *Quorum) writeSnapshot(t *task.Task) error {
 		s.bytesSinceLast += bytes
 		return err
 	}
+	if mayKeepOnlyNewest && q.newestSnapshotEnd() == name.End {
+		return q.trimLog(t, 1)
+	}
 	if n := len(s.retained); n > 0 && s.retained[n-1].End >= name.End {
 		return nil // a leader's snapshot was installed in the meantime
 	}
 	s.retained = append(s.retained, name)
-	return q.trimLog(t)
+	return q.trimLog(t, 2) // so that corruption of the newest loses nothing
 }
 
-// trimLog advances the log start to the end of the second-newest snapshot, so that corruption of
-// the newest loses nothing.
-func (q *Quorum) trimLog(t *task.Task) error {
-	if len(q.snapshots.retained) < 2 {
+// trimLog advances the log start to the end of the oldest of the count newest snapshots.
+func (q *Quorum) trimLog(t *task.Task, count int) error {
+	if len(q.snapshots.retained) < count {
 		return nil
 	}
 	if err := q.log.AwaitDirCheckpointed(t); err != nil {
 		return err
 	}
 	kept := q.snapshots.retained
-	if len(kept) < 2 {
+	if len(kept) < count {
 		return nil // changed during the wait
 	}
-	kept = kept[len(kept)-2:]
+	kept = kept[len(kept)-count:]
 	assert.AtMost(kept[0].End, q.applied, LogName, "only applied records may be deleted")
 	q.snapshots.retained = kept
 	if kept[0].End > q.log.Start() {
