@@ -136,35 +136,16 @@ func (c *Repair) pending() string {
 		if c.HasDamagedDirectory(b) && b.Starts == c.Rewound.Starts {
 			return fmt.Sprintf("broker %d has not restarted since its directory was damaged", b.ID)
 		}
-		for _, log := range b.Process.Directory().Logs().All {
-			if len(log.CorruptRanges()) > 0 && !c.awaitsSecondSnapshot(b, view.KeyOfLog(log)) {
-				return fmt.Sprintf("broker %d has not repaired the corrupt ranges %d of %s", b.ID, log.CorruptRanges(), log.Name)
-			}
+		if log := b.CorruptLog(); log != nil {
+			return fmt.Sprintf("broker %d has not repaired the corrupt ranges %d of %s", b.ID, log.CorruptRanges(), log.Name)
 		}
 	}
 	for _, d := range c.Obligations.Damages {
-		if len(d.AwaitingRepair) > 0 && !c.awaitsSecondSnapshot(d.Broker, d.Key) {
+		if len(d.AwaitingRepair) > 0 {
 			return fmt.Sprintf("after the %v, the ranges %d are online again, but not in the files", d, d.AwaitingRepair)
 		}
 	}
 	return ""
-}
-
-// awaitsSecondSnapshot reports whether the log is a metadata log whose corrupt ranges no voter has
-// any more, and whose newest snapshot covers them. Only a second snapshot may trim them (rule S17),
-// and that needs a further metadata record.
-func (c *Repair) awaitsSecondSnapshot(b *view.Broker, key view.LogKey) bool {
-	if key != view.MetadataKey || b.Log(key) == nil || len(b.Log(key).CorruptRanges()) == 0 || b.NewestSnapshot() == nil {
-		return false
-	}
-	ranges := b.Log(key).CorruptRanges()
-	end := ranges[len(ranges)-1][1]
-	isDonor := func(other *view.Broker) bool {
-		log, quorum := other.Log(key), other.Process.Quorum()
-		return other != b && (log == nil || quorum == nil || !quorum.IsObserver() && log.Start() < end)
-	}
-	// A snapshot's name begins with its end offset.
-	return path.Base(b.NewestSnapshot().Path) >= fmt.Sprintf("%020d", end) && !slices.ContainsFunc(c.Brokers, isDonor)
 }
 
 // hasSnapshot reports whether the node has the snapshot unchanged, or a newer one.
