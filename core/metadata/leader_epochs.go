@@ -11,18 +11,23 @@ import (
 // leaderEpochGap exceeds the elections of one partition in any lost part of the metadata log.
 const leaderEpochGap = 1_000_000
 
-// SkipLostEpochs returns the leader or partition epoch at which a rebuilt log continues, given the
-// highest known one. The gap shrinks after two thousand recoveries, so that the epoch cannot overflow.
-func SkipLostEpochs(known int32) int32 { return known + min(leaderEpochGap, (math.MaxInt32-known)/2) }
+// SkipLostEpochs returns the epoch at which a rebuilt log continues, given the highest known one and
+// a clock in seconds. The result is the clock plus whole gaps, so that two recoveries from the same
+// directories differ. Near the end of the range the gap shrinks, so that the epoch cannot overflow.
+func SkipLostEpochs(known, clock int32) int32 {
+	behind := int64(known) + leaderEpochGap - int64(clock)
+	gaps := max(behind+leaderEpochGap-1, 0) / leaderEpochGap
+	return int32(min(int64(clock)+gaps*leaderEpochGap, (int64(known)+math.MaxInt32)/2))
+}
 
 // FirstLeaderEpoch returns the leader epoch of a partition that is added to the topic. It includes
 // the topic's gaps, because a lost log may have added the same partition.
 func (t *Topic) FirstLeaderEpoch() int32 {
 	first := t.Partitions.At(0)
-	if first == nil {
+	if first == nil || first.LeaderEpoch < leaderEpochGap {
 		return 0
 	}
-	return first.LeaderEpoch / leaderEpochGap * leaderEpochGap
+	return first.LeaderEpoch
 }
 
 // CheckSuccessor returns an error if a leader epoch is lower in a later image, which proves that the

@@ -2,10 +2,12 @@ package quorum
 
 import (
 	"cmp"
+	"math"
 	"slices"
 
 	"barnabas/core/env"
 	"barnabas/core/metadata"
+	"barnabas/core/mutant"
 	"barnabas/core/protocol"
 	"barnabas/core/raft"
 	"barnabas/core/record"
@@ -24,7 +26,19 @@ const recoveryAdvice = "stop all nodes, and rebuild the quorum from the longest 
 const (
 	recoveryEpochGap      = 1000
 	recoveryProducerIDGap = 1 << 32
+	// producerIDsPerSecond exceeds the rate at which a cluster uses producer IDs.
+	producerIDsPerSecond = 1 << 16
 )
+
+// recoveryClock returns the seconds since 2025, in the lower half of the range of epochs. Nothing in
+// a restored directory shows that it was recovered before, so only the time tells two recoveries apart.
+func recoveryClock(now env.Timestamp) int32 {
+	if mutant.On(mutant.RecoveryIgnoresClock) {
+		return 0
+	}
+	const origin = 1_735_689_600
+	return int32((int64(now)/1000 - origin) & (math.MaxInt32 / 2))
+}
 
 // Recovery is the plan for rebuilding a quorum.
 type Recovery struct {
@@ -45,7 +59,8 @@ func LongestLog(survivors []*Survivor) *Survivor {
 	})
 }
 
-// Snapshot returns the name of the snapshot with which the rebuilt log starts.
+// Snapshot returns the offset at which the rebuilt log starts, and a lower bound on its epoch, which
+// Write raises according to the clock.
 func (r *Recovery) Snapshot() (name storage.MetadataSnapshot) {
 	for _, s := range r.Survivors {
 		name.End, name.Epoch = max(name.End, s.End+1), max(name.Epoch, s.quorumEpoch+recoveryEpochGap)
@@ -55,19 +70,23 @@ func (r *Recovery) Snapshot() (name storage.MetadataSnapshot) {
 
 // records returns the source's metadata, changed so that no epoch or producer ID is used
 // again, even if only an absent node knows it (rule S31).
-func (r *Recovery) records() []protocol.Record {
+func (r *Recovery) records(clock int32) []protocol.Record {
 	image := r.Source.Image.Copy()
 	for _, s := range r.Survivors {
 		image.NextProducerID = max(image.NextProducerID, s.Image.NextProducerID+recoveryProducerIDGap)
 	}
+	image.NextProducerID += int64(clock) * producerIDsPerSecond
 	records := image.Records()
 	for _, m := range records {
 		if p, ok := m.Message.(*protocol.PartitionRecord); ok {
 			for _, s := range r.Survivors {
 				p.LeaderEpoch = max(p.LeaderEpoch, s.leaderEpoch(p.TopicId, p.PartitionId))
 			}
-			p.LeaderEpoch = metadata.SkipLostEpochs(p.LeaderEpoch)
-			p.PartitionEpoch = metadata.SkipLostEpochs(p.PartitionEpoch)
+			if mutant.On(mutant.RecoveryReusesEpochs) {
+				continue
+			}
+			p.LeaderEpoch = metadata.SkipLostEpochs(p.LeaderEpoch, clock)
+			p.PartitionEpoch = metadata.SkipLostEpochs(p.PartitionEpoch, clock)
 		}
 	}
 	return records
@@ -82,8 +101,9 @@ func (r *Recovery) Write(t *task.Task, e env.Env, d *storage.Directory) error {
 	q.voterHistory = voterHistory{{
 		version: maxKRaftVersion, record: &protocol.VotersRecord{Voters: []protocol.VotersRecordVoter{self}},
 	}}
-	name := r.Snapshot()
-	p, err := q.encodeSnapshot(t, name, r.records())
+	name, clock := r.Snapshot(), recoveryClock(e.Clock.Wall())
+	name.Epoch = record.LeaderEpoch(metadata.SkipLostEpochs(int32(name.Epoch), clock))
+	p, err := q.encodeSnapshot(t, name, r.records(clock))
 	if err != nil {
 		return err
 	}

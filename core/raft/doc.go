@@ -29,7 +29,9 @@
 // that, this process must have written the newest snapshot without an error, both journal
 // checkpoints must record the log's directory, and the journal must record the voters. Why: the log
 // could start at an offset that no snapshot reaches, or a node could take its voters from the
-// config and lead a second cluster.
+// config and lead a second cluster. If the log has a corrupt range that no voter can repair, a leader
+// appends a no-op record to get a second snapshot. A follower rewrites its newest snapshot and deletes
+// the log up to there, because its fallback is then the leader's snapshot in any case.
 //
 // Rule S19. The newest voter record in the metadata log, committed or not, defines the voters. With
 // kraft.version=1, that record lists each voter with its directory id. At level 0, the first record
@@ -62,10 +64,18 @@
 // make every node install the snapshot, whichever history it has.
 //
 // Rule S31. A rebuilt metadata log skips the quorum, leader and partition epochs and producer IDs that an
-// absent node may hold. A partition that is added to a topic later starts above the gap too. Metadata
-// offsets, and so broker epochs, are not skipped: a longer log is how a node that was left out notices
-// the loss (S29), and incarnation IDs tell registrations apart. Gap: two recoveries from the same
-// directories choose the same numbers. Why: replicas compare their logs only by offset and epoch.
+// absent node may hold. A partition that is added to a topic later starts above the gap too. The new
+// numbers also advance with the clock, so two recoveries from one backup differ by an epoch for each
+// second between them. Gap: that assumes a correct clock, and fewer elections than seconds. If the
+// backup is itself of a quorum that was rebuilt in the last weeks, the difference is modulo a million.
+// Why: replicas compare their logs only by offset and epoch.
+//
+// Metadata offsets are not skipped, because a longer log is how a node that was left out notices the
+// loss (S29). The quorum epoch tells the records at a reused offset apart. A broker epoch is such an
+// offset, and is compared only for one node ID. So it repeats only if that ID registers again while a
+// process of the lost history still runs. That process has none of the new leader epochs, so it can
+// neither replicate nor change an ISR. It exits as soon as it gets the metadata that has them, because
+// that names another incarnation.
 //
 // # Corrupt metadata
 //
