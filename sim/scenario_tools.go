@@ -3,8 +3,13 @@ package sim
 import (
 	"barnabas/core"
 	"barnabas/core/env"
+	"barnabas/core/quorum"
+	"barnabas/core/raft"
+	"barnabas/core/storage"
 	"barnabas/core/task"
+	"barnabas/sim/internal/machine"
 	"barnabas/sim/internal/view"
+	"barnabas/sim/simdisk"
 )
 
 // Reformat implements scenario.Tools.
@@ -14,15 +19,59 @@ func (c *scenarioCluster) Reformat(tool func(*task.Task, env.Env, core.Options),
 		s.nemesis.ReplaceDisk(b)
 		s.checks.Obligations.LoseRecords(b.Broker)
 		b.RunningConfig = b.Config
-		e := b.StartTool()
-		e.Store = s.machines.StoreClient(b.Node, b.ID)
-		e.Loop.Go("tool", func(t *task.Task) {
-			tool(t, e, core.Options{Settings: b.Config, Dir: view.DataDir})
-			s.kernel.At(s.kernel.Now(), func() {
-				b.Host.Crash(false)
-				done()
-			})
-		})
-		b.Node.Poke()
+		c.runTool(b, func(t *task.Task, e env.Env, o core.Options) {
+			e.Store = s.machines.StoreClient(b.Node, b.ID)
+			tool(t, e, o)
+		}, done)
 	})
+}
+
+// runTool runs an offline tool on the machine of a node that is not running.
+func (c *scenarioCluster) runTool(b *machine.Broker, tool func(*task.Task, env.Env, core.Options), done func()) {
+	s, e := c.sim, b.StartTool()
+	e.Loop.Go("tool", func(t *task.Task) {
+		tool(t, e, core.Options{Settings: b.Config, Dir: view.DataDir})
+		s.kernel.At(s.kernel.Now(), func() {
+			b.Host.Crash(false)
+			done()
+		})
+	})
+	b.Node.Poke()
+}
+
+// RebuildQuorum restores a controller, and runs recover-quorum on its directory alone. The metadata
+// that was committed after the backup is lost. No node may be running.
+func (c *scenarioCluster) RebuildQuorum(id int32, backup simdisk.Snapshot, done func(error)) {
+	s, b := c.sim, c.sim.machines.Broker(id)
+	var rebuilt *quorum.Survivor
+	var err error
+	tool := func(t *task.Task, e env.Env, o core.Options) { rebuilt, err = rebuildFromOwnDirectory(t, e, o) }
+	s.kernel.At(s.kernel.Now(), func() { // outside the client's step
+		b.Disk.Restore(backup)
+		s.checks.Obligations.ReleasePromises(b.Broker)
+		c.runTool(b, tool, func() {
+			if err == nil {
+				*s.Image, s.VoterSet = rebuilt.Image, []raft.Voter{{ID: id, Directory: rebuilt.Directory}}
+				s.checks.ForgetLostMetadata()
+			}
+			done(err)
+		})
+	})
+}
+
+// rebuildFromOwnDirectory returns what the directory holds after the recovery.
+func rebuildFromOwnDirectory(t *task.Task, e env.Env, o core.Options) (*quorum.Survivor, error) {
+	d, err := storage.Open(t, e, core.StorageOptions(o))
+	if err != nil {
+		return nil, err
+	}
+	own, err := quorum.ReadSurvivor(t, d)
+	if err != nil {
+		return nil, err
+	}
+	recovery := quorum.Recovery{Source: own, Survivors: []*quorum.Survivor{own}}
+	if err := recovery.Write(t, e, d); err != nil {
+		return nil, err
+	}
+	return quorum.ReadSurvivor(t, d)
 }

@@ -18,3 +18,7 @@ func (c *Checkers) RecordRebuiltPartition(before, after metadata.Partition) {
 		r.recordPartition(&after)
 	}
 }
+
+// ForgetLostMetadata must be called when the committed metadata is replaced by that of a rebuilt
+// backup, whose log reuses offsets.
+func (c *Checkers) ForgetLostMetadata() { clear(c.Quorum.batchHashes) }
