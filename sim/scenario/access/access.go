@@ -21,6 +21,7 @@ func All() []scenario.Scenario {
 		{Name: "access-quotas", Doc: "client quotas are altered and described, and throttle producers and consumers", Setup: quotasSetup, Play: playQuotas},
 		{Name: "access-changes", Doc: "mutation quotas throttle clients that create and delete partitions", Setup: mutationQuotaSetup, Play: playMutationQuotas},
 		{Name: "access-connections", Doc: "clients pipeline requests, send invalid ones, go idle, or disconnect", Setup: connectionsSetup, Play: playConnections},
+		{Name: "access-slow-consumers", Doc: "frozen consumers fill the response memory, and delay no other client", Setup: slowConsumersSetup, Play: playSlowConsumers},
 		{Name: "access-forwarded", Doc: "a user loses its ACLs while a broker is stalled, and sends it requests for " +
 			"the controller", Setup: forwardedSetup, Play: playForwarded},
 		{Name: "access-identities", Doc: "certificates, tokens and old passwords claim the identities of others", Setup: identitiesSetup, Play: playIdentities},

@@ -23,6 +23,7 @@ func All() []scenario.Scenario {
 		{Name: "replicas-quorum", Doc: "voters are partitioned, deposed, replaced, removed and added", Setup: quorumSetup, Play: playQuorum},
 		{Name: "replicas-returns", Doc: "a replica or controller returns after compaction, topic growth or other controllers' terms", Setup: returnsSetup, Play: playReturns},
 		{Name: "replicas-restores", Doc: "a replica is restored, remounted or cloned, and no committed record is lost", Setup: restoresSetup, Play: playRestores},
+		{Name: "replicas-rebuilt-quorum", Doc: "a broker returns with records of a history that recover-quorum has replaced", Setup: rebuiltQuorumSetup, Play: playRebuiltQuorum},
 		{Name: "replicas-empty-follower", Doc: "an empty follower copies the offsets that an unclean election has reused", Setup: emptyFollowerSetup, Play: playEmptyFollower},
 		{Name: "replicas-wrong-disks", Doc: "all brokers start on empty disks, and lose nothing once their own disks return", Setup: electionsSetup, Play: playWrongDisks},
 		{Name: "replicas-stale", Doc: "a stale replica neither wins a log comparison nor confirms a restored log", Setup: electionsSetup, Play: playStaleReplica},

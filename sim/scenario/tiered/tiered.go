@@ -94,6 +94,10 @@ func All() []scenario.Scenario {
 			Name: "tiered-costs", Setup: costsSetup, Play: playCosts,
 			Doc: "elections, readers and new replicas use the object store sparingly, and within quotas",
 		},
+		{
+			Name: "tiered-slow-readers", Setup: slowReadersSetup, Play: playSlowReaders,
+			Doc: "slow consumers fill the cache of remote records, and do not delay a prompt one",
+		},
 	}
 }
 

@@ -1,0 +1,86 @@
+package replicas
+
+import (
+	"fmt"
+	"time"
+
+	"barnabas/core/metadata"
+	"barnabas/core/protocol"
+	"barnabas/sim/scenario"
+	"barnabas/sim/simdisk"
+)
+
+// quorumRebuilder is implemented by the Cluster of a simulation run.
+type quorumRebuilder interface {
+	RebuildQuorum(id int32, backup simdisk.Snapshot, done func(error))
+}
+
+// rebuiltQuorumSetup allows for the loss of the records that only the absent broker has, and of
+// committed metadata, which the replication model excludes.
+func rebuiltQuorumSetup(*scenario.Draws) scenario.Setup {
+	violated := []string{"InSyncHasCommitted", "LeaderHasCommitted", "IllegalReplicationStep", "ISRNotLinearizable"}
+	return scenario.Setup{Brokers: 3, Voters: 1, Apart: true, Unjudged: violated}.
+		With("metadata.log.max.record.bytes.between.snapshots", "1000")
+}
+
+// playRebuiltQuorum lets each of two brokers write at the same offsets, in two histories that start
+// from one backup of the controller. The broker of the lost history then returns (rule S31).
+func playRebuiltQuorum(r *scenario.Run) {
+	const controller = 1
+	ids := scenario.Shuffled(r, r.Brokers())
+	absent, survivor := ids[0], ids[1]
+	r.MakeTopicOn(electionTopic, [][]int32{ids}, "min.insync.replicas", "1")
+	r.Write(electionTopic, 0, r.Values("base"))
+	for _, id := range scenario.Shuffled(r, ids) {
+		r.Stop(id)
+	}
+	r.Stop(controller)
+	backup := r.Disk(controller).Snapshot()
+	if r.OneIn(2) {
+		rebuildQuorum(r, controller, backup)
+	}
+	r.Start(controller)
+	writeAlone(r, absent, "lost")
+	r.Sleep(5 * time.Second)
+	r.Kill(controller)
+	r.Kill(absent)
+	lostEnd := r.Image().End
+
+	rebuildQuorum(r, controller, backup)
+	r.Start(controller)
+	writeAlone(r, survivor, "kept")
+	r.Step("change the metadata until snapshots replace the absent broker's log, which would otherwise exit (rule S29)")
+	log := r.Process(controller).Directory().Find(protocol.MetadataTopicID(), 0)
+	for i := 0; log.Start() <= lostEnd; i++ {
+		r.Set(scenario.TopicSettings, electionTopic, "retention.bytes", fmt.Sprint(1<<30+i))
+	}
+	r.Step("broker %d returns", absent)
+	r.Start(absent)
+	r.Calm()
+	r.Lead(electionTopic, 0, absent)
+	expectValues(r, "base", "kept")
+}
+
+func rebuildQuorum(r *scenario.Run, id int32, backup simdisk.Snapshot) {
+	r.Step("restore controller %d from the backup, and rebuild the quorum", id)
+	pending := "recover-quorum has not finished"
+	r.Cluster.(quorumRebuilder).RebuildQuorum(id, backup, func(err error) {
+		pending = ""
+		if err != nil {
+			pending = "recover-quorum: " + err.Error()
+		}
+	})
+	r.Within(scenario.Patience, func() string { return pending })
+}
+
+// writeAlone starts a broker, elects it and writes a record.
+func writeAlone(r *scenario.Run, id int32, value string) {
+	r.Step("broker %d writes %q alone", id, value)
+	r.Start(id)
+	r.Settle()
+	if r.Leader(electionTopic, 0) == metadata.NoLeader {
+		elect(r, electionTopic, uncleanElection)
+		r.Settle()
+	}
+	r.Write(electionTopic, 0, r.Values(value))
+}
