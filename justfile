@@ -290,7 +290,7 @@ perf-cluster KILLS='20':
 perf-repair:
     go test -tags e2e ./cmd/barnabas/e2e -run '^$' -bench '^BenchmarkRepair$' -benchtime 1x
 
-# Measure real brokers at N and 10 N in DIR. WHAT is partitions, producers, cold-reads or cluster (Linux; ARGS: sizes, or --help).
+# Measure real brokers at N and 10 N in DIR. WHAT is partitions, producers, cold-reads, wide-requests or cluster (Linux; ARGS: sizes, or --help).
 perf-scale WHAT='partitions' DIR='scale-data' *ARGS='':
     go build -o barnabas ./cmd/barnabas
     go run ./cmd/barnabas/perf/scale ./barnabas {{quote(DIR)}} {{quote(WHAT)}} {{ARGS}}
@@ -300,6 +300,12 @@ perf-memory MIB='256' DIR='memory-data' *ARGS='':
     go build -o barnabas ./cmd/barnabas
     go run ./cmd/barnabas/perf/scale --phase 20s {{ARGS}} ./barnabas {{quote(DIR)}} memory {{quote(MIB)}}
     go run ./cmd/barnabas/perf/scale --phase 20s --batch-bytes 1000000 {{ARGS}} ./barnabas {{quote(DIR)}} memory {{quote(MIB)}}
+
+# Measure one client's latencies beside CLIENTS slow, frozen or greedy ones, and fail if the broker exceeds its memory budget (Linux).
+perf-neighbors CLIENTS='200' DIR='neighbors-data' *ARGS='':
+    go build -o barnabas ./cmd/barnabas
+    go run ./cmd/barnabas/perf/scale {{ARGS}} ./barnabas {{quote(DIR)}} neighbors {{quote(CLIENTS)}}
+    go run ./cmd/barnabas/perf/scale --batch-bytes 500000 {{ARGS}} ./barnabas {{quote(DIR)}} neighbors {{quote(CLIENTS)}}
 
 # Measure tiered storage against a loopback S3 server in DIR: produce latency, cold reads, memory, and a new replica of MIB MiB (idle Linux machine).
 perf-tiered DIR='tiered-data' MIB='10240':

@@ -35,6 +35,8 @@ var measurements = []measurement{
 	{"cold-reads", "partitions", []int{30, 300}, measureColdReads},
 	{"cluster", "partitions", []int{10_000, 100_000}, measureCluster},
 	{"memory", "MiB", []int{256}, measureMemory},
+	{"neighbors", "clients", []int{200}, measureNeighbors},
+	{"wide-requests", "partitions", []int{400}, measureWideRequests},
 	{"tiered-latency", "MB/s", []int{20}, measureTieredLatency},
 	{"tiered-reads", "MiB", []int{1024}, measureTieredReads},
 	{"tiered-memory", "MiB", []int{1024}, measureTieredMemory},
@@ -64,13 +66,13 @@ func main() {
 	flags.DurationVar(&o.idle, "idle", 3*time.Second, "how long a broker must be idle for its deferred work to count as done")
 	flags.DurationVar(&o.timeout, "timeout", 5*time.Minute, "the limit for each wait")
 	flags.StringSliceVar(&o.durabilities, "durability", []string{"fsync", "replicated"}, "cold-reads: the modes to measure")
-	flags.IntVar(&o.batchBytes, "batch-bytes", 16_000, "cold-reads, memory: the size of a batch")
+	flags.IntVar(&o.batchBytes, "batch-bytes", 16_000, "cold-reads, memory, neighbors: the size of a batch")
 	flags.IntVar(&o.partitionBytes, "partition-bytes", 7_680_000, "cold-reads: the size of a partition")
 	flags.IntVar(&o.consumers, "consumers", 1, "cold-reads: the number of consumers, which divide the partitions")
 	flags.BoolVar(&o.crashes, "crash", false, "cold-reads: restart after kill -9 instead of a clean stop")
 	flags.IntVar(&o.steadyBytes, "steady-bytes", 500_000_000, "producers: the size of the load on one partition")
 	flags.BoolVar(&o.killsController, "kill-controller", false, "cluster: kill the active controller instead of another broker")
-	flags.DurationVar(&o.phase, "phase", 10*time.Second, "tiered-latency: the length of each of the five phases; memory: the length of the load")
+	flags.DurationVar(&o.phase, "phase", 10*time.Second, "tiered-latency: the length of each of the five phases; memory: the length of the load; neighbors: of each sample")
 	flags.DurationVar(&o.storeDelay, "store-delay", 50*time.Millisecond, "tiered-reads, tiered-memory: the time added to each request to the object store")
 	flags.Usage = func() {
 		fmt.Fprint(os.Stderr, "usage: scale [FLAGS] BARNABAS DIR MEASUREMENT [SIZE...]\n\nMeasurements and default sizes:\n")
