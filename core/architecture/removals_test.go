@@ -24,6 +24,7 @@ var removers = map[string]string{
 	"Log.Clear":      "",
 	"Directory.Drop": "replica/manager.go replica/strays.go",
 
+	"Directory.AcceptLoss":         "replica/loss.go",
 	"Directory.DiscardQuarantined": "replica/strays.go",
 
 	// These call the guard.
@@ -33,9 +34,10 @@ var removers = map[string]string{
 	"Directory.drop":        "directory.go quarantine_stray.go",
 
 	// These change files.
-	"Directory.removeDir":  "trash.go partition_dir.go quarantine.go",
-	"Directory.removeFile": "trash.go writeback.go quarantine.go compaction_write.go compaction_file_names.go",
-	"Directory.unlink":     "quarantine.go quarantine_copy.go quarantine_leftover.go",
+	"Directory.removeDir": "trash.go partition_dir.go quarantine.go",
+	"Directory.removeFile": "trash.go writeback.go quarantine.go compaction_write.go compaction_file_names.go " +
+		"compaction_reserve.go",
+	"Directory.unlink": "quarantine.go quarantine_copy.go quarantine_leftover.go",
 	"Disk.Remove": "trash.go quarantine.go file_io.go compaction_file_names.go directory_identity.go metadata_snapshots.go " +
 		"kafka_export_log.go kafka_import.go kafka_import_scan.go kafka_ownership.go kafka_takeover.go repair_blocks.go " +
 		"journal/open.go journal/recovery_rewrite.go journal/segment_grow.go journal/segment_recycle.go",

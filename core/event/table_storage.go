@@ -34,6 +34,8 @@ var (
 		"The disk is full, so uncommitted records are truncated without a copy.")
 	StorageSetAsideBlocked = declare(Error, "storage.set_aside_blocked", "first_offset last_offset partition error",
 		"A replica cannot truncate its log until the disk has space for a copy of committed records.")
+	StorageLossAccepted = declare(Error, "storage.loss_accepted", "first_offset last_offset partition",
+		"Records were discarded after `barnabas cluster accept-loss`.")
 	StorageQuarantineFull = declare(Error, "storage.quarantine_full", "partition limit",
 		"A replica cannot truncate its log until the quarantine is below quarantine.max.bytes.")
 )

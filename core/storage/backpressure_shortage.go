@@ -52,7 +52,7 @@ func (d *Directory) freeDescriptors() bool {
 
 // IsFull reports whether the last attempt of writeback or of the journal found the disk full.
 func (d *Directory) IsFull() bool {
-	return errors.Is(d.backpressure.shortage, env.ErrNoSpace) || d.journal.IsFull()
+	return errors.Is(d.backpressure.shortage, env.ErrNoSpace) || d.journal.IsFull() || d.compactor.reserve.isInUse
 }
 
 // OnFull registers f to be called when a write finds the disk full. It may be called repeatedly

@@ -174,9 +174,11 @@ func (d *Directory) checkpoint(t *task.Task, everything bool) error {
 	}
 	if shortage != nil {
 		d.checkpointer.unblocked = true // the shortage may end at any time, and no event signals that
+		// Eviction or compaction would end the shortage.
+		awaitsFormat := d.checkpointer.awaitsTieredFormat || d.compactor.formatRequested && !d.journal.Allows(journal.Replaced)
 		if d.journal.Position() == d.checkpointer.position &&
 			d.oldestNeededSegment(t, d.checkpointer.position) == d.checkpointer.oldestSegment &&
-			!d.anyBlockedWriteback(t) && !d.checkpointer.awaitsTieredFormat { // eviction would end the shortage
+			!d.anyBlockedWriteback(t) && !awaitsFormat {
 			return shortage // another checkpoint would have the same contents
 		}
 	}

@@ -62,6 +62,8 @@ type compactorState struct {
 	wake             *task.Signal
 	awaitsCheckpoint bool // the next checkpoint raises wake when it ends
 	scratch          filterScratch
+	closedBytes      int64 // the closed segments of all compacted logs, as of the last dirtiestLog
+	reserve          compactionReserve
 }
 
 // PauseCompaction suspends compaction of the log until release is called, so that the caller can
@@ -101,8 +103,17 @@ func (d *Directory) runCompactor(t *task.Task) {
 			d.awaitCheckpoint(t)
 			l, _ = d.dirtiestLog(t)
 		}
-		if l != nil && d.compactLog(t, l) {
-			continue
+		if !d.IsFull() && !d.isDone() {
+			d.growReserve(t, reserveBytesFor(d.compactor.closedBytes))
+		}
+		if l != nil {
+			err := d.compactLog(t, l)
+			if err == nil {
+				continue
+			}
+			if errors.Is(err, env.ErrNoSpace) && d.IsFull() {
+				d.compactWithReserve(t)
+			}
 		}
 		if !d.stopping && d.journal.Failure() == nil {
 			d.compactor.wake.Wait(t, d.env.Loop.Now().Add(max(d.options.Compaction.Backoff, time.Millisecond)))
@@ -127,7 +138,11 @@ func (d *Directory) awaitCheckpoint(t *task.Task) {
 func (d *Directory) dirtiestLog(t *task.Task) (dirtiest *Log, unsynced bool) {
 	limit := int64(-1)
 	wall := int64(d.env.Clock.Wall())
+	d.compactor.closedBytes = 0
 	d.forEachLog(t, func(l *Log) {
+		if n := len(l.segments); l.config.Compact && n > 0 {
+			d.compactor.closedBytes += l.bytes - int64(l.segments[n-1].size)
+		}
 		if l.config.Compact && l.config.Delete {
 			l.ApplyRetention(d.env.Clock.Wall(), l.highWatermark) // do not compact segments that retention would delete
 		}
@@ -194,18 +209,18 @@ func (lc *logCompaction) cleanableEnd(wall int64, durable bool) record.Offset {
 	return end
 }
 
-// compactLog runs one pass over the log and reports whether it succeeded. A pass that fails is
-// abandoned and retried later.
-func (d *Directory) compactLog(t *task.Task, l *Log) bool {
+// compactLog runs one pass over the log. A pass that fails is abandoned and retried later. Errors:
+// errStale, I/O errors.
+func (d *Directory) compactLog(t *task.Task, l *Log) error {
 	if !d.enableCompactionFormat(t) {
-		return false
+		return errStale
 	}
 	p := &compactionPass{
 		guard: l.guard(), end: l.compaction.cleanableEnd(int64(d.env.Clock.Wall()), true),
 		started: d.env.Loop.Now(), rate: d.options.Compaction.BytesPerSecond,
 	}
 	if p.end <= max(l.compaction.cleanEnd, l.start) { // the agreement ended after the log was chosen
-		return false
+		return errStale
 	}
 	err := p.run(t)
 	if p.replaced > 0 {
@@ -215,7 +230,7 @@ func (d *Directory) compactLog(t *task.Task, l *Log) bool {
 	switch {
 	case err == nil:
 		d.env.Probe.Sometimes(env.ProbeCompacted)
-		return true
+		return nil
 	case errors.Is(err, errSync):
 		d.journal.Fail(err) // the failed directory sync also covered other files
 	case !errors.Is(err, errStale) && l.compaction.lastError != err.Error():
@@ -224,7 +239,7 @@ func (d *Directory) compactLog(t *task.Task, l *Log) bool {
 			"compaction of %s was abandoned and will be retried: %v", l.Name, err)
 	}
 	d.env.Probe.Sometimes(env.ProbeCompactionAborted)
-	return false
+	return err
 }
 
 // enableCompactionFormat requests the journal and checkpoint formats that compaction needs, and

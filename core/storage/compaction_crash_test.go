@@ -60,7 +60,7 @@ func (w *compactionScenario) compact(t *task.Task) error {
 			return fmt.Errorf("no checkpoint allows compaction: %w", d.Failure())
 		}
 	}
-	if !d.compactLog(t, w.log()) {
+	if err := d.compactLog(t, w.log()); err != nil {
 		return fmt.Errorf("the pass was abandoned: %q", w.logLines)
 	}
 	w.passes++

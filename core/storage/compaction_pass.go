@@ -1,6 +1,7 @@
 package storage
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"math"
@@ -47,15 +48,21 @@ func (p *compactionPass) run(t *task.Task) error {
 		return err
 	}
 	p.cleanEnd = p.offsets.end
+	var noSpace error
 	for _, group := range p.groupSegments() {
 		if mutant.On(mutant.MarkerRemovedAcrossSegments) {
 			clear(p.txns.ongoing)
 		}
-		if err := p.rewrite(t, group); err != nil {
+		err := p.rewrite(t, group)
+		if errors.Is(err, env.ErrNoSpace) && !errors.Is(err, errSync) && l.directory.compactor.reserve.isInUse {
+			// Less may remain of a later group. This one is skipped like a corrupt one.
+			p.cleanEnd, noSpace, err = min(p.cleanEnd, group[0].base), err, p.checkStale()
+		}
+		if err != nil {
 			return err
 		}
 	}
-	if err := p.checkStale(); err != nil {
+	if err := cmp.Or(p.checkStale(), noSpace); err != nil {
 		return err
 	}
 	l.compaction.lastPassEnd = max(l.compaction.lastPassEnd, p.offsets.end)

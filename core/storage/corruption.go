@@ -107,6 +107,9 @@ func (l *Log) markCorrupt(base, end record.Offset, reason string) {
 		return
 	}
 	l.addCorruptRange(corruptRange{base, end, reason})
+	if lr := l.repair; lr != nil { // after a truncation, these offsets may hold other records
+		lr.withoutCopy, lr.accepted = lr.withoutCopy.without(base, end), lr.accepted.without(base, end)
+	}
 	l.appendEntry(journal.Entry{Kind: journal.CorruptRange, Base: int64(base), End: int64(end)})
 	l.directory.env.Loop.Later(func() {
 		if l.onDurable != nil {

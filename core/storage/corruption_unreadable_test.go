@@ -201,3 +201,60 @@ func TestAFileThatCantBeOpenedOnceKeepsItsRecords(t *testing.T) {
 		t.Errorf("the file begins with %q", got[:min(len(got), len(first))])
 	}
 }
+
+// failJournalReads returns a log with batches that are only in the journal, whose reads fail.
+func failJournalReads(batches [][]byte) (*harness, *simdisk.Injection) {
+	r := newHarness(48, simdisk.PosixMin)
+	r.options.CheckpointBytes = 64 << 20
+	r.mustOpen()
+	r.addReplica(1, defaultConfig(), batches)
+	r.step(func() { mustAppendAsFollower(r.directory.Create(topic, 0, "orders-0"), bytes.Join(batches, nil)) })
+	r.advance(time.Second)
+	r.reopen()
+	return r, r.machine.Fail(simdisk.Of(simdisk.OpReadAt), "journal-*.segment", task.Never, 1)
+}
+
+func TestUnreadableJournalNeitherDelaysAStopNorLosesBatches(t *testing.T) {
+	batches := numberedBatches(50, 10, 0)
+	r, failure := failJournalReads(batches)
+	began := r.kernel.Now()
+	if err := r.stop(); err != nil || r.kernel.Now().Sub(began) > 5*time.Second {
+		t.Fatalf("stop: got %v after %v, want no error within 5s", err, r.kernel.Now().Sub(began))
+	}
+	failure.End()
+	r.mustOpen()
+	if err := r.scrubAndRepair(0, nil); err != nil || !bytes.Equal(readLogBytes(r, r.replica(0)), bytes.Join(batches, nil)) {
+		t.Errorf("the batches have not returned: %v", err)
+	}
+}
+
+func TestWritebackPassesUnreadableBatches(t *testing.T) {
+	batches := numberedBatches(50, 10, 0)
+	for name, resolve := range map[string]func(r *harness) error{
+		"another replica has them": func(r *harness) error { return r.scrubAndRepair(0, r.donors(new(int), 1)) },
+		"their loss is accepted": func(r *harness) error {
+			_, err := r.acceptLosses(nil)
+			return err
+		},
+		"the journal is half full": func(r *harness) (err error) {
+			for range r.options.Journal.BytesMax / 10000 {
+				r.step(func() { err = appendBytes(r.replica(1), 10000) })
+				r.advance(time.Second)
+			}
+			return err
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			r, _ := failJournalReads(batches)
+			r.checkpoint()
+			r.advance(5 * time.Second)
+			l := r.replica(0)
+			if !l.IsCorrupt() || l.writeback.fileEnd != 0 {
+				t.Fatalf("got offline %v and file end %d, want writeback to wait", l.CorruptRanges(), l.writeback.fileEnd)
+			}
+			if err := resolve(r); err != nil || l.writeback.syncedEnd != l.end {
+				t.Errorf("got %v and synced end %d, want no error and %d", err, l.writeback.syncedEnd, l.end)
+			}
+		})
+	}
+}

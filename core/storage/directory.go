@@ -90,6 +90,8 @@ type Directory struct {
 	quarantine   quarantineState
 	tasks        taskGroup
 
+	failingSegments ordered.Map[uint32, task.Instant] // journal segments with read errors; see readFromJournal
+
 	returnedFromKafka bool // the directory was ours before Apache Kafka last used it
 	stopping          bool // Close has begun
 	closing           bool // the tasks have ended, and Close does what they would have done later

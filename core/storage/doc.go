@@ -87,6 +87,7 @@
 //	trash*              deleting files
 //	corruption*         corrupt ranges, scrubbing, missing files
 //	repair*             restoring corrupt ranges from other replicas
+//	loss                ranges that an operator may give up
 //	kafka_*             importing and exporting Apache Kafka's log directories
 //	inspect*            decoding files for tools
 //
@@ -108,6 +109,7 @@
 //   - metadata-before-*.tar: the metadata logs that "barnabas recover-quorum" replaced
 //   - restore-incomplete: present while "barnabas restore" writes the directory
 //   - repair-blocks: present while a repair writes into a segment (rule J22)
+//   - compaction-reserve: space for compaction on a full disk (rule A8)
 //   - scrub-position: where the scrub continues after a restart
 //   - last-boot: the boot id at the last registration, under replicated
 //   - *.deleted, *-delete: files awaiting removal
@@ -169,6 +171,10 @@
 // truncating at the first bad byte would discard good records and reuse their offsets. Spliced logs
 // could have a value without its tombstone, or aborted records without their marker.
 //
+// An unreadable batch that is only in the journal stays there, and the writeback of its log waits.
+// It is zeroed once another replica has it, its loss is accepted (S32), or the journal is half
+// full. Gap: recovery does not wait for such a batch.
+//
 // Rule S14. An offline data directory returns only with a new registration. A leader whose commit
 // hangs reports its directory offline. Gap: a failed directory ends the process, and only the
 // leader of the metadata log resigns when its disk hangs. Why: a flapping disk would bounce
@@ -202,6 +208,14 @@
 //
 // Why: a wrong election or a restored controller would make the intact replicas destroy the last
 // copies, and one flipped bit would destroy the records after it.
+//
+// Rule S32. core/blocked.go lists the states in which a broker waits to protect data. A log offers to
+// give up two kinds of ranges: corrupt ones for which every replica has responded without a usable
+// copy, and committed ones that it cannot set aside. An operator's consent names exactly such a
+// range, lasts until the process ends, and applies only if one more attempt fails. Corrupt offsets
+// then become empty batches, and the transaction markers among them are written again. Gap: a commit
+// marker is not if all records of its transaction are remote. Why: a compacted log never passes a
+// corrupt range, so it would block consumers and new replicas forever.
 //
 // Rule J7. A log has a number that is never reused. Its create entry maps the number to topic id,
 // partition and name. Its directory is created with its first file, and its drop entry is synced
@@ -343,6 +357,13 @@
 // pass a gate, and the memory budget limits the workers with a codec. Gap: a coordinator decompresses
 // up to 64 MiB of a batch that a tool wrote to its topic. Compaction skips a segment if recompression
 // would grow a batch by more than its size plus 8 MiB. Why: a batch of 100 KB may hold a gigabyte.
+//
+// Rule A8. The file compaction-reserve holds up to a quarter of the size of the compacted logs'
+// closed segments, and at most 64 MiB. If a pass fails on a full disk, compaction removes the file,
+// skips the segments whose output still does not fit, deletes the replaced ones without a delay, and
+// writes the file again. Writeback and the journal get no space meanwhile. Gap: nothing is freed if
+// more than the reserve would remain of every segment. Why: a disk that is full of superseded records
+// would stay full.
 //
 // Rule K1. meta.properties has version=2 while in use or after a crash, and version=1 after a clean
 // stop has exported all state to Kafka's files, which is impossible while some records are only

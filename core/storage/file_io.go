@@ -130,8 +130,7 @@ func fileSize(t *task.Task, disk env.Disk, path string) (int64, error) {
 // backoff doubles each time, and adds up to three seconds.
 const maxReadRetries = 5
 
-// readWithRetry reads from a file and retries after I/O errors. An I/O error may be transient,
-// whereas a corrupt range is permanent.
+// readWithRetry reads from a file and retries after I/O errors.
 func (d *Directory) readWithRetry(t *task.Task, file env.File, p []byte, at int64) (int, error) {
 	for try := 0; ; try++ {
 		n, err := file.ReadAt(p, at).Wait(t)

@@ -28,6 +28,14 @@ func (tail logTail) search(offset record.Offset) int {
 	return sort.Search(n, func(i int) bool { return tail[i].end > offset })
 }
 
+// withBase returns the batch with this base offset, or nil.
+func (tail logTail) withBase(base record.Offset) *batchInfo {
+	if i := tail.search(base); i < len(tail) && tail[i].base == base {
+		return &tail[i]
+	}
+	return nil
+}
+
 // tailStart returns the base offset of the first tail batch, or the log end offset if the tail is
 // empty.
 func (l *Log) tailStart() record.Offset {
@@ -82,6 +90,7 @@ type batchInfo struct {
 	attributes    record.Attributes
 	lost          bool   // corrupted before writeback; the segment file has zeros in its place
 	quarantined   bool   // lost batches only: the file's bytes at this position were saved, see quarantineLost
+	unreadable    bool   // offline, because reads of the journal have failed; not checkpointed
 	crc           uint32 // set if recovery must verify that the segment file has the batch
 }
 

@@ -25,6 +25,9 @@ type setAsideCopy struct {
 	// The last copy was made for a truncation to requested, when the log had this end.
 	copied         *truncation
 	requested, end record.Offset
+
+	isBlocked bool // there was no room for that copy
+	isWaived  bool // an operator allows that truncation without a copy
 }
 
 // After a copy has filled the disk, the next attempt waits this many times as long as that took.
@@ -38,7 +41,7 @@ func (l *Log) hasCurrentCopy() bool {
 // SetAside copies the records that a truncation to end would remove to a quarantine file. It returns
 // nil if there are none, or if that is done. Otherwise the caller waits for the result and calls it
 // again. On a full disk it gives up an uncommitted tail, but fails for committed records, as it
-// does at Options.QuarantineBytes.
+// does at Options.QuarantineBytes, until Directory.AcceptLoss waives the copy.
 func (l *Log) SetAside(end record.Offset) *task.Pending[task.Done] {
 	d := l.directory
 	if max(end, l.start) >= l.end || l.hasCurrentCopy() && l.setAside.requested == end {
@@ -57,7 +60,10 @@ func (l *Log) SetAside(end record.Offset) *task.Pending[task.Done] {
 		return task.Completed(d.env.Loop, task.Done{}, ErrFull)
 	}
 	done := task.NewPending[task.Done](d.env.Loop)
-	*s = setAsideCopy{running: done, requested: end, end: l.end, guard: l.guard()}
+	isRetry := s.isBlocked && s.requested == end && s.end == l.end
+	*s = setAsideCopy{
+		running: done, requested: end, end: l.end, guard: l.guard(), isBlocked: isRetry, isWaived: isRetry && s.isWaived,
+	}
 	d.startTask("set records aside", func(t *task.Task) {
 		err := s.run(t)
 		s.running = nil
@@ -85,11 +91,13 @@ func (sa *setAsideCopy) run(t *task.Task) error {
 	if sa.isObsolete() {
 		return errStale
 	}
-	if limit := d.options.QuarantineBytes; kind == QuarantineCommitted && limit > 0 && d.committedBytesSetAside() >= limit {
+	limit := d.options.QuarantineBytes
+	isAtLimit := kind == QuarantineCommitted && limit > 0 && d.committedBytesSetAside() >= limit
+	if isAtLimit && !sa.isWaived {
 		event.StorageQuarantineFull.Logf(d.env.Talk,
 			"committed records of %s cannot be set aside, so the replica waits: quarantine.max.bytes=%d "+
 				"is reached; free space with barnabas quarantine discard", l.Name, limit)
-		sa.retryAt = d.env.Loop.Now().Add(quarantineCheckInterval)
+		sa.isBlocked, sa.retryAt = true, d.env.Loop.Now().Add(quarantineCheckInterval)
 		return ErrFull
 	}
 	began := d.env.Loop.Now()
@@ -98,7 +106,10 @@ func (sa *setAsideCopy) run(t *task.Task) error {
 		return err
 	}
 	item := l.newQuarantineItem(kind, plan.cutoff, sa.end)
-	err = writeQuarantineFile(t, l, &item, sa.copyBatches)
+	err = env.ErrNoSpace
+	if !isAtLimit {
+		err = writeQuarantineFile(t, l, &item, sa.copyBatches)
+	}
 	isFull := errors.Is(err, env.ErrNoSpace) && !errors.Is(err, errSync)
 	switch {
 	case err == nil && kind == QuarantineTail: // routine, and one failover may leave thousands
@@ -109,12 +120,14 @@ func (sa *setAsideCopy) run(t *task.Task) error {
 	case isFull && kind == QuarantineTail:
 		event.StorageTailNotSetAside.Logf(d.env.Talk, "uncommitted offsets %d to %d of %s are truncated without a copy: %v",
 			item.Base, item.End-1, l.Name, err)
+	case isFull && sa.isWaived:
+		logAcceptedLoss(l, max(sa.requested, l.start), item.End)
 	case isFull:
 		event.StorageSetAsideBlocked.Logf(d.env.Talk,
 			"committed offsets %d to %d of %s cannot be set aside, so the replica waits for disk space: %v",
 			item.Base, item.End-1, l.Name, err)
 		d.expireTails()
-		sa.retryAt = d.env.Loop.Now().Add(time.Second + setAsideBackoffFactor*d.env.Loop.Now().Sub(began))
+		sa.isBlocked, sa.retryAt = true, d.env.Loop.Now().Add(time.Second+setAsideBackoffFactor*d.env.Loop.Now().Sub(began))
 		return err
 	default:
 		if !errors.Is(err, errStale) && !errors.Is(err, protocol.ErrKafkaStorageError) && !d.handleShortage(err) {
@@ -122,7 +135,7 @@ func (sa *setAsideCopy) run(t *task.Task) error {
 		}
 		return err
 	}
-	sa.copied = &plan
+	sa.copied, sa.isBlocked = &plan, false
 	return nil
 }
 

@@ -22,7 +22,7 @@ func (u journalLoad) covers(at journal.Location, bytes uint32) bool {
 }
 
 // loadJournaled loads a batch that is only in the journal file, or returns nil if the load is not
-// admitted. After an I/O error it checks in the background whether the batch is lost. Writeback
+// admitted. After an I/O error it checks in the background whether the error lasts. Writeback
 // would do that too, but an idle log may never be written back, and its readers would retry forever.
 func (rd *logReader) loadJournaled(b batchInfo, priority LoadPriority) *task.Pending[task.Done] {
 	d, g := rd.log.directory, rd.log.guard()
@@ -41,7 +41,7 @@ func (rd *logReader) loadJournaled(b batchInfo, priority LoadPriority) *task.Pen
 	return done
 }
 
-// recheckJournaled marks the batch as lost if reads of it keep failing.
+// recheckJournaled takes the batch offline if reads of it keep failing.
 func (rd *logReader) recheckJournaled(t *task.Task, b *batchInfo, g guard) {
 	l := rd.log
 	defer func() { rd.isRechecking = false }()

@@ -15,7 +15,7 @@ const (
 	byUpload                        // the object store has the records
 	byReplacement                   // compaction or a repair has written a durable segment for the offsets
 	byDeletion                      // committed metadata deletes the topic or reassigns the partition
-	bySetAside                      // a quarantine file has the records, or a full disk has expired them
+	bySetAside                      // a quarantine file has the records, or there is no room and no need for one
 	byStrayRename                   // the partition directory has the records, and is kept
 	byAcceptedLoss                  // the caller gives up the records, such as a torn tail that was never synced
 )

@@ -1,6 +1,7 @@
 package storage
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"slices"
@@ -14,10 +15,12 @@ import (
 // S12). An offset and its leader epoch identify a record, so any replica can be a donor, whatever
 // its role.
 //
+//	reread    try the journal again (corruption_unreadable.go)
 //	locate    find the holes, which are the bytes of the corrupt ranges (repair_holes.go)
 //	fetch     ask the donors for the batches (repair_fetch.go, repair_serve.go)
 //	patch     write them into the holes, if they fit (repair_patch.go, repair_write.go)
 //	rewrite   otherwise swap in new segments (repair_rewrite.go, repair_sources.go)
+//	discard   drop what has no copy, if an operator accepts that (repair_discard.go)
 
 // Donor sends a request to another node's Directory.ServeRepair, and returns the response.
 type Donor func(t *task.Task, request []byte) (response []byte, err error)
@@ -35,6 +38,9 @@ type logRepairer struct {
 	// would fail again until one of them changes.
 	blocked   error
 	blockedBy []donorState
+
+	withoutCopy corruptRanges // what the last attempt found no usable copy of, although all donors responded
+	accepted    corruptRanges // what an operator has given up, in any order
 }
 
 func (l *Log) repairer() *logRepairer {
@@ -93,6 +99,7 @@ func (l *Log) RepairWithStore(t *task.Task, donors []Donor, read StoreReader) er
 		d.journal.Fail(err)
 		return err
 	case len(l.corrupt) == 0:
+		l.repairer().withoutCopy, l.repairer().accepted = nil, nil
 		return nil
 	case err != nil:
 		return err
@@ -102,22 +109,45 @@ func (l *Log) RepairWithStore(t *task.Task, donors []Donor, read StoreReader) er
 	return ErrNoCopy
 }
 
-// run repairs each corrupt segment. A batch that no donor has is not an error.
-func (r *repair) run(t *task.Task) (failed error) {
-	l := r.log
+// run repairs each corrupt segment, and discards what has no copy if that is accepted. A batch that
+// no donor has is not an error.
+func (r *repair) run(t *task.Task) error {
+	l, lr := r.log, r.log.repairer()
+	awaited, failed := r.rereadJournal(t)
+	if errors.Is(failed, errStale) {
+		return failed
+	}
+	var unwritten, lacking, unusable []*logSegment
 	for _, s := range slices.Clone(l.segments) {
 		if !l.corrupt.overlaps(s) || l.segments.withBase(s.base) != s {
 			continue
 		}
+		if _, end := l.corrupt.within(s); end > awaited {
+			if failed == nil {
+				unwritten = append(unwritten, s)
+			}
+			continue
+		}
 		err := r.repairSegment(t, s)
-		if errors.Is(err, errStale) || errors.Is(err, errSync) {
+		switch {
+		case errors.Is(err, errStale) || errors.Is(err, errSync):
 			return err
+		case !l.corrupt.overlaps(s):
+		case err == nil:
+			lacking = append(lacking, s)
+		case errors.Is(err, errNoSource) || errors.Is(err, errPartialCopy):
+			unusable = append(unusable, s)
 		}
-		if err != nil {
-			failed = err
-		}
+		failed = cmp.Or(err, failed)
 	}
-	return failed
+	if len(lacking) == 0 { // otherwise those segments may be all that prevents a rewrite
+		lacking = unusable
+	}
+	lr.withoutCopy = nil
+	for _, s := range slices.Concat(lacking, unwritten) {
+		lr.withoutCopy = append(lr.withoutCopy, r.corruptIn(s)...)
+	}
+	return cmp.Or(r.discardAccepted(t, lacking), failed)
 }
 
 func (r *repair) repairSegment(t *task.Task, s *logSegment) (failed error) {
@@ -135,7 +165,7 @@ func (r *repair) repairSegment(t *task.Task, s *logSegment) (failed error) {
 			return err
 		case errors.Is(err, errOtherLayout):
 			needsRewrite = true
-		case err != nil:
+		case err != nil && (failed == nil || !errors.Is(err, errPartialCopy)):
 			failed = err
 		}
 	}

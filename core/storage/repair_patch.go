@@ -11,6 +11,9 @@ import (
 // errOtherLayout means that the donors' batches are not known to be the bytes that the hole had.
 var errOtherLayout = errors.New("the other replicas have compacted or deleted other records")
 
+// errPartialCopy means that all donors have responded, and that their batches cannot be placed.
+var errPartialCopy = errors.New("only part of a range has a copy")
+
 // patchWritesFactor is the size of a patch relative to a write of writeback.
 const patchWritesFactor = 4
 
@@ -68,6 +71,9 @@ func (r *repair) patchHole(t *task.Task, s *logSegment, h hole) (unknown error) 
 		if m.unknown != nil {
 			unknown = m.unknown
 		}
+		if errors.Is(err, errPartialCopy) && unknown != nil {
+			return unknown
+		}
 		if err != nil {
 			return err
 		}
@@ -79,7 +85,7 @@ func (r *repair) patchHole(t *task.Task, s *logSegment, h hole) (unknown error) 
 func (p *holePatcher) add(t *task.Task, m *donation) error {
 	next := &p.pending
 	if p.isUnplaced {
-		return fmt.Errorf("offset %d has a copy, but the batch before it has none", next.end)
+		return fmt.Errorf("%w: offset %d has a copy, but the batch before it has none", errPartialCopy, next.end)
 	}
 	for h, batch := range m.each {
 		if h.BaseOffset != next.end {
@@ -105,7 +111,7 @@ func (p *holePatcher) add(t *task.Task, m *donation) error {
 func (p *holePatcher) skip(t *task.Task, m *donation) error {
 	next := &p.pending
 	if p.isCompacted && len(next.bytes) > 0 {
-		return fmt.Errorf("offset %d has no available copy, and a compacted range is not repaired in part", next.end)
+		return fmt.Errorf("%w: offset %d has none, and a compacted range is not repaired in part", errPartialCopy, next.end)
 	}
 	if err := p.flush(t); err != nil {
 		return err
@@ -150,7 +156,7 @@ func (r *repair) markRepaired(s *logSegment, base, end record.Offset, newest new
 	l := r.log
 	l.corrupt = l.corrupt.without(base, end)
 	for i := l.tail.search(base); i < len(l.tail) && l.tail[i].end <= end; i++ {
-		l.tail[i].lost, l.tail[i].quarantined = false, false
+		l.tail[i].lost, l.tail[i].quarantined, l.tail[i].unreadable = false, false, false
 	}
 	// The timestamps and the index may have been computed without these batches.
 	isNewer := func(timestamp int64, offset record.Offset) bool {

@@ -8,6 +8,7 @@ import (
 
 	"barnabas/core/assert"
 	"barnabas/core/env"
+	"barnabas/core/ordered"
 	"barnabas/core/record"
 	"barnabas/core/storage/journal"
 	"barnabas/core/storage/segment"
@@ -30,6 +31,9 @@ type segmentRewrite struct {
 	isWhole  bool             // it replaces all segments, and accepts compacted batches
 	// openTxns has, by producer ID, the source of copied records whose marker is still to come.
 	openTxns map[int64]*rewriteSource
+
+	lost        corruptRanges                      // the ranges that need no source (repair_discard.go)
+	lostMarkers ordered.Map[record.Offset, []byte] // the markers to write into them
 }
 
 // errNoSource means that every source of a rewrite has responded, and none can supply an offset.
@@ -39,7 +43,7 @@ var errNoSource = errors.New("the segments must be rewritten, but no replica has
 func (r *repair) rewrite(t *task.Task, s *logSegment) error {
 	l := r.log
 	defer l.PauseCompaction()()
-	local := &donor{send: func(t *task.Task, q []byte) ([]byte, error) { return l.directory.ServeRepair(t, q), nil }}
+	local := r.localDonor()
 	if !r.mayBeCompacted(s) {
 		w := &segmentRewrite{repair: r, segments: []*logSegment{s}}
 		for _, d := range append([]*donor{local}, r.donors...) {
@@ -64,6 +68,11 @@ func (r *repair) rewrite(t *task.Task, s *logSegment) error {
 		return cmp.Or(unknown, err)
 	}
 	return err
+}
+
+// localDonor returns the log itself as a donor.
+func (r *repair) localDonor() *donor {
+	return &donor{send: func(t *task.Task, q []byte) ([]byte, error) { return r.log.directory.ServeRepair(t, q), nil }}
 }
 
 func (w *segmentRewrite) end() record.Offset { return w.segments[len(w.segments)-1].end }
@@ -98,7 +107,11 @@ func (w *segmentRewrite) run(t *task.Task) (err error) {
 func (w *segmentRewrite) closeSegments(t *task.Task) error {
 	l, d := w.log, w.log.directory
 	w.segments[len(w.segments)-1].mustRoll = true
-	isReady := func() bool { return min(l.KnownHighWatermark(), l.durableEnd) >= w.end() && !l.compaction.inPass }
+	isReady := func() bool {
+		// Followers cannot pass a lost range, so the high watermark may be waiting for this rewrite.
+		isCommitted := l.KnownHighWatermark() >= w.end() || len(w.lost) > 0
+		return isCommitted && l.durableEnd >= w.end() && !l.compaction.inPass
+	}
 	if err := w.await(t, "the high watermark", isReady); err != nil {
 		return err
 	}
@@ -122,6 +135,7 @@ func (w *segmentRewrite) copyNext(t *task.Task, out *segmentWriter, markers map[
 	} else if c := w.log.corrupt.at(q.from); c != nil {
 		q.end = min(q.end, c.end)
 	}
+	next := q.end // the lowest offset that a source may have
 	for _, source := range w.sources {
 		m, err := w.fetch(t, []*donor{source.donor}, q)
 		if err == nil && len(m.headers) > 0 {
@@ -136,6 +150,13 @@ func (w *segmentRewrite) copyNext(t *task.Task, out *segmentWriter, markers map[
 			return err
 		}
 		unknown = cmp.Or(unknown, m.unknown)
+		if m.next > q.from {
+			next = min(next, m.next)
+		}
+	}
+	if c := w.lost.at(q.from); c != nil && unknown == nil {
+		w.fillLost(out, min(next, c.end), markers)
+		return nil
 	}
 	return cmp.Or(unknown, fmt.Errorf("%w of offset %d", errNoSource, q.from))
 }
@@ -182,7 +203,7 @@ func (w *segmentRewrite) copyBatches(
 ) error {
 	end := out.segment.end
 	for h, p := range m.each {
-		if !w.isWhole && (!hasAllRecords(h) || h.BaseOffset > max(out.nextOffset, w.log.start)) {
+		if !w.isWhole && len(w.lost) == 0 && (!hasAllRecords(h) || h.BaseOffset > max(out.nextOffset, w.log.start)) {
 			return errOtherLayout
 		}
 		recordsLimit, batchesLimit := w.removalLimits(source)

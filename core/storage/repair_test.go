@@ -246,7 +246,7 @@ func (m *compactionModel) growAndCompact(id int32) {
 		m.step(func() { m.replica(id).AdvanceHighWatermark(m.log().End()) })
 	}
 	m.checkpoint()
-	m.runTask(func(t *task.Task) { m.directory.compactLog(t, m.replica(id)) })
+	m.runTask(func(t *task.Task) { _ = m.directory.compactLog(t, m.replica(id)) })
 	m.checkpoint()
 }
 

@@ -8,7 +8,6 @@ import (
 	"barnabas/core/env"
 	"barnabas/core/mutant"
 	"barnabas/core/record"
-	"barnabas/core/storage/journal"
 	"barnabas/core/task"
 )
 
@@ -56,9 +55,12 @@ func (wb *logWriteback) writeOnce(t *task.Task) (more bool, err error) {
 	defer d.trash.unpinDir(l.Name)
 	w := d.writeback.acquireBuffer()
 	defer d.releaseWriteBuffer(w)
-	w.batches = wb.nextBatches(w.batches)
+	w.batches = wb.readablePrefix(wb.nextBatches(w.batches))
 	if len(w.batches) == 0 {
 		return false, nil
+	}
+	if d.compactor.reserve.isInUse {
+		return false, env.ErrNoSpace
 	}
 	first, last := &w.batches[0], &w.batches[len(w.batches)-1]
 	s := l.segments.containing(first.base)
@@ -246,40 +248,11 @@ func (wb *logWriteback) batchBytes(t *task.Task, b *batchInfo, g guard) ([]byte,
 	}
 }
 
-// readFromJournal reads a batch back from the journal. A large batch is read on its own and
-// returned pinned. A small one is loaded into the arena with its neighbors, and the pin is nil. It
-// returns the same errors as batchBytes.
-func (wb *logWriteback) readFromJournal(t *task.Task, b *batchInfo, g guard) (pinned journal.Pin, err error) {
-	d := wb.log.directory
-	for try := 0; ; try++ {
-		err = g.wait(t, func(t *task.Task) (err error) {
-			if b.bytes >= minUncachedReadBytes {
-				pinned, err = d.journal.LoadDetached(b.location, b.bytes).Wait(t)
-			} else {
-				_, err = d.journal.Load(b.location, b.bytes).Wait(t)
-			}
-			return err
-		})
-		if errors.Is(err, errStale) && pinned != nil {
-			pinned.Release()
-			return nil, err
-		}
-		if !errors.Is(err, env.ErrIO) {
-			return pinned, err
-		}
-		if try == maxReadRetries {
-			wb.markBatchLost(b, err)
-			return nil, errStale
-		}
-		t.Sleep(d.env.Loop.Now().Add(retryDelay << try)) // an I/O error may be transient
-	}
-}
-
 // markBatchLost marks a tail batch as lost because it was corrupted before writeback.
 func (wb *logWriteback) markBatchLost(b *batchInfo, reason error) {
 	l := wb.log
-	if i := l.tail.search(b.base); i < len(l.tail) && l.tail[i].base == b.base {
-		l.tail[i].lost = true
+	if current := l.tail.withBase(b.base); current != nil {
+		current.lost = true
 		l.markCorrupt(b.base, b.end, reason.Error())
 	}
 }

@@ -24,11 +24,12 @@ type segmentFiles struct {
 	first    uint32
 	spares   []*segment // recycled files that wait for a new number
 
-	preparing    uint32           // the number of the segment that is being created, or 0
-	onPrepare    func(*task.Task) // runPrepareSegment, bound once
-	replenishing bool             // a spare is being created
-	starved      error            // why there is no next segment, or nil
-	unfinished   []string         // names of files that recovery removes: incomplete, or unusable as spares
+	preparing       uint32           // the number of the segment that is being created, or 0
+	onPrepare       func(*task.Task) // runPrepareSegment, bound once
+	isSpaceWithheld bool             // see WithholdSpace
+	replenishing    bool             // a spare is being created
+	starved         error            // why there is no next segment, or nil
+	unfinished      []string         // names of files that recovery removes: incomplete, or unusable as spares
 }
 
 func (f *segmentFiles) segment(number uint32) *segment {
@@ -126,6 +127,9 @@ func (j *Journal) zeroFillBytes() int {
 // Commits to written space are three times faster than to merely allocated space, and cannot fail
 // with ENOSPC.
 func (j *Journal) createSegment(t *task.Task, s *segment) (err error) {
+	if j.files.isSpaceWithheld {
+		return env.ErrNoSpace
+	}
 	disk, dir := j.env.Disk, j.options.Dir
 	s.path = segmentPath(dir, s.number)
 	file, err := disk.Open(s.path, env.OpenCreate).Wait(t)

@@ -115,6 +115,12 @@ func (j *Journal) markStarved(err error) {
 	j.callbacks.notifyCapacity()
 }
 
+// WithholdSpace makes the creation of segments fail as on a full disk, until release is called.
+func (j *Journal) WithholdSpace() (release func()) {
+	j.files.isSpaceWithheld = true
+	return func() { j.files.isSpaceWithheld = false }
+}
+
 // Starved reports whether the next segment cannot be created.
 func (j *Journal) Starved() bool { return j.files.starved != nil }
 

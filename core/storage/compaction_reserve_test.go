@@ -1,0 +1,59 @@
+package storage
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+	"time"
+
+	"barnabas/core/task"
+	"barnabas/sim/simdisk"
+)
+
+func TestReserveSize(t *testing.T) {
+	for closed, want := range map[int64]int64{
+		4*minReserveBytes - 1: 0, 7 * minReserveBytes: minReserveBytes, 100 * maxReserveBytes: maxReserveBytes,
+	} {
+		if got := reserveBytesFor(closed); got != want {
+			t.Errorf("reserve for %d bytes: got %d, want %d", closed, got, want)
+		}
+	}
+}
+
+// More than the reserve remains of the first segment, so the later ones must free the space for it.
+func TestCompactionFreesAFullDisk(t *testing.T) {
+	r := newHarness(1, simdisk.PosixMin)
+	enableFastCompaction(&r.options)
+	d, c := r.mustOpen(), compactedConfig()
+	c.SegmentBytes, c.FileDeleteDelay = 2*minReserveBytes, time.Hour
+	var l *Log
+	var resume func()
+	r.step(func() {
+		l = d.Create(topic, 0, "orders-0")
+		l.Configure(c)
+		resume = l.PauseCompaction()
+	})
+	const uniqueKeys = 40
+	for i := 0; !d.IsFull(); i++ {
+		if i == 170 {
+			r.machine.SetCapacity(r.machine.Used())
+		}
+		r.step(func() {
+			l.AdvanceHighWatermark(l.DurableEnd())
+			mustAppendAsLeader(l, keyedBatch(1, keyValue{fmt.Sprint(min(i, uniqueKeys)), strings.Repeat("v", 10000)}), 0)
+		})
+		r.advance(20 * time.Millisecond)
+	}
+	r.step(resume)
+	r.advance(5 * time.Second)
+	if reserve, _ := r.machine.Bytes("data/" + reserveFile); d.IsFull() || len(reserve) != minReserveBytes {
+		t.Fatalf("got full %t and a reserve of %d bytes, want false and %d", d.IsFull(), len(reserve), minReserveBytes)
+	}
+	r.reopen()
+	r.runTask(func(s *task.Task) {
+		all, err := readKeyed(s, r.replica(0))
+		if err != nil || all[uniqueKeys-1].offset != uniqueKeys-1 || all[uniqueKeys].offset < 100 {
+			t.Errorf("got %d records and %v, want the unique keys and no superseded record", len(all), err)
+		}
+	})
+}

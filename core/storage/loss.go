@@ -1,0 +1,47 @@
+package storage
+
+import (
+	"slices"
+
+	"barnabas/core/record"
+)
+
+// Loss is a range of offsets that blocks a log, and that only an operator may give up (rule S32).
+type Loss struct {
+	Base, End record.Offset
+	// IsDiverged means that the leader lacks the records, and that they cannot be set aside.
+	// Otherwise they are corrupt, and no replica has a usable copy.
+	IsDiverged bool
+}
+
+// PendingLosses returns the ranges of the log that AcceptLoss would accept.
+func (d *Directory) PendingLosses(l *Log) (all []Loss) {
+	if s := l.setAside; s != nil && s.isBlocked && s.end == l.end && l.start < l.end {
+		all = append(all, Loss{max(s.requested, l.start), s.end, true})
+	}
+	if l.repair == nil {
+		return all
+	}
+	for _, c := range l.repair.withoutCopy {
+		if l.corrupt.covers(c.base, c.end) {
+			all = append(all, Loss{Base: c.base, End: c.end})
+		}
+	}
+	return all
+}
+
+// AcceptLoss lets the log give up the range if one more attempt to keep it fails. It returns false
+// unless exactly that loss is pending. A restart revokes the consent.
+func (d *Directory) AcceptLoss(l *Log, loss Loss) bool {
+	switch {
+	case !slices.Contains(d.PendingLosses(l), loss):
+		return false
+	case loss.IsDiverged:
+		l.setAside.isWaived, l.setAside.retryAt = true, 0
+	default:
+		lr := l.repairer()
+		lr.accepted = append(lr.accepted.without(loss.Base, loss.End), corruptRange{base: loss.Base, end: loss.End})
+		lr.located, lr.blocked = nil, nil
+	}
+	return true
+}
