@@ -90,6 +90,7 @@ func (m *Manager) peerClock(broker int32) env.Timestamp {
 // CheckFollower has accepted the fetch.
 func (p *Partition) ExchangeCleanupLimits(id int32, limits protocol.FetchFollowerCleanup) protocol.FetchLeaderCleanup {
 	p.followers.At(id).cleanup = cleanupReport{true, storage.CleanupLimits(limits)}
+	p.lastReport = peerReport{p.followers.At(id).cleanup, id}
 	return protocol.FetchLeaderCleanup(p.Log.Config().CleanupLimits())
 }
 
@@ -98,13 +99,19 @@ func (p *Partition) ExchangeCleanupLimits(id int32, limits protocol.FetchFollowe
 func (f *fetcher) recordLeaderCleanup(p *Partition, row *protocol.FetchPartitionData) {
 	if p != nil && p.fetchState.fetcher == f && row.ErrorCode == protocol.ErrNone {
 		p.fetchState.leaderCleanup = cleanupReport{true, storage.CleanupLimits(row.Cleanup)}
+		p.lastReport = peerReport{p.fetchState.leaderCleanup, f.leader}
 	}
 }
 
 // configure sets the log's config, and lets follower fetches see changed limits.
 func (p *Partition) configure(config storage.LogConfig) {
-	if p.role == roleLeader && config.CleanupLimits() != p.Log.Config().CleanupLimits() {
-		p.markAppended()
+	if config.CleanupLimits() != p.Log.Config().CleanupLimits() {
+		if p.lastReport.limits != config.CleanupLimits() { // the change may apply to that replica too
+			p.lastReport = peerReport{}
+		}
+		if p.role == roleLeader {
+			p.markAppended()
+		}
 	}
 	isDisabling := enablesTiering(p.Log.Config()) && !enablesTiering(&config) && config.DeleteOnDisable
 	if p.Log.Configure(config); isDisabling {
@@ -139,13 +146,19 @@ func (p *Partition) visitCleanupPeers(visit func(id int32, limits storage.Cleanu
 }
 
 // peerCleanup returns the largest limits and the earliest clock of the replicas that must agree. A
-// missing report suspends cleanup, unless the disk is full and there is no leader to follow.
+// missing report suspends cleanup, unless a leader is alone. On a full disk, a replica that has no
+// leader to follow and no report at all applies its own.
 func (p *Partition) peerCleanup() (limits storage.CleanupLimits, wall env.Timestamp) {
 	wall = math.MaxInt64
 	isComplete := p.visitCleanupPeers(func(id int32, peer storage.CleanupLimits) {
 		limits, wall = limits.Max(peer), min(wall, p.manager.peerClock(id))
 	})
-	if !isComplete && (p.role == roleFollower || !p.manager.directory.IsFull()) {
+	isFull := p.manager.directory.IsFull()
+	switch {
+	case isComplete:
+	case p.isAlone() && (p.lastReport.isKnown || !isFull):
+		return p.absentCleanup()
+	case p.role == roleFollower || !isFull:
 		limits = storage.NoCleanup()
 	}
 	return limits, wall
@@ -163,8 +176,8 @@ func (p *Partition) expiryTime() (wall env.Timestamp, isComplete bool) {
 	return wall, isComplete
 }
 
-// cleanupDisagreement describes how a leader's followers differ from it, or returns "".
-func (p *Partition) cleanupDisagreement() (reason string) {
+// CleanupDisagreement describes how a leader's followers differ from it, or returns "".
+func (p *Partition) CleanupDisagreement() (reason string) {
 	if p.role != roleLeader {
 		return ""
 	}
@@ -178,8 +191,8 @@ func (p *Partition) cleanupDisagreement() (reason string) {
 			reason = fmt.Sprintf("the clock of broker %d differs from this broker's by %+d s", id, skewMs/1000)
 		}
 	})
-	if !isComplete && own != storage.NoCleanup() {
-		return "its followers are offline, so nothing is removed until they return or space runs out"
+	if !isComplete && p.isAlone() && p.absentFollowersKeepMore() {
+		return "its followers are offline, and their configs or clocks are unknown or keep more"
 	}
 	return reason
 }
@@ -207,7 +220,7 @@ func (m *Manager) checkRetention(t *task.Task) {
 	count, example := 0, ""
 	m.forEachPartition(t, func(p *Partition) {
 		p.enforceRetention()
-		if reason := p.cleanupDisagreement(); reason != "" {
+		if reason := p.CleanupDisagreement(); reason != "" {
 			count, example = count+1, p.Log.Name+": "+reason
 		}
 	})

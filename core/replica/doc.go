@@ -95,8 +95,11 @@
 // transactional IDs remove only what other replicas would remove too. Fetch requests and responses
 // carry the sender's limits and wall clock in tagged fields. A follower applies the larger limits
 // and the earlier clock of itself and its leader. A leader does so over the maximal ISR or, if it
-// is alone there, over its live followers. While a report is missing, or no other replica is live,
-// nothing is removed, except from the full disk of a replica that follows no leader. A broker
+// is alone there, over its live followers. While a report is missing, nothing is removed, except
+// from the full disk of a replica that follows no leader. A leader without live followers applies
+// the last report of any replica, also on a full disk, and forgets it when its own limits change. It
+// needs no report for limits that the topic sets along with cleanup.policy. Gap: without a report,
+// it compacts such a topic with its own min.compaction.lag.ms. A broker
 // before release 0.5 restricts nothing. A broker whose clock is more than a minute behind at least
 // half of the clocks that it knows, its own included, takes the earliest of those for the
 // timestamps that it assigns. Gap: until it has heard from another replica, it uses its own. Why: a

@@ -102,7 +102,11 @@ func (p *Partition) handleFetchedPartition(row *protocol.FetchPartitionData) (ba
 			if !lacked && !p.fetchState.journalBusy { // a full disk is logged only once
 				event.ReplicaAppendError.Logf(p.manager.env.Talk, "replica of %s: %v", p.Log.Name, err)
 			}
-			if p.diskFull { // a new log start offset may be what frees the space
+			followsStart := p.diskFull // a new log start offset may be what frees the space
+			if mutant.On(mutant.FullFollowerIgnoresTrim) {
+				followsStart = false
+			}
+			if followsStart {
 				p.followLeaderOffsets(row.HighWatermark, row.LogStartOffset)
 			}
 			p.matchLeader(row)

@@ -35,6 +35,8 @@ type Options struct {
 	IsAlive func(broker int32) bool
 	// MinISROf returns a topic's min.insync.replicas.
 	MinISROf func(topic string) int
+	// HasTopicConfig, if not nil, reports whether a config is set on the topic itself.
+	HasTopicConfig func(topic, name string) bool
 	// LogConfigOf returns a topic's log config.
 	LogConfigOf         func(topic string) storage.LogConfig
 	ProduceConfigOf     func(topic string) ProduceConfig

@@ -83,6 +83,8 @@ type Partition struct {
 	producerPacing
 
 	verification verification
+	lastReport   peerReport
+	divergedIn   record.LeaderEpoch // follower only: the last epoch in which a truncation awaited its copy
 }
 
 // Leader returns the leader's ID and epoch as known to this broker.

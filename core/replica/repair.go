@@ -53,6 +53,7 @@ type replicaRepair struct {
 	noCopy           [][2]record.Offset // the corrupt ranges when all other replicas last lacked them
 	fetchedBytes     int64
 	isDelayLogged    bool
+	lastError        error
 }
 
 // maybeRepair starts to repair the replica if it is corrupt. An only replica reads its ranges again,
@@ -66,6 +67,9 @@ func (p *Partition) maybeRepair() {
 }
 
 func (p *Partition) needsRepair() bool {
+	if mutant.On(mutant.OnlyReplicaNotReread) && len(p.replicas) == 1 {
+		return false
+	}
 	return p.Log.IsCorrupt() && p.isWritable()
 }
 
@@ -73,6 +77,16 @@ func (p *Partition) needsRepair() bool {
 func (p *Partition) AwaitsRepair() bool {
 	r := p.manager.repairs.all.At(p.Log.Number)
 	return p.Log.IsCorrupt() && len(p.replicas) > 1 && (r == nil || !slices.Equal(r.noCopy, p.Log.CorruptRanges()))
+}
+
+// RepairDelay returns why the last attempt to repair the replica failed, or "" if it did not or
+// found no copy.
+func (p *Partition) RepairDelay() string {
+	r := p.manager.repairs.all.At(p.Log.Number)
+	if r == nil || r.lastError == nil || errors.Is(r.lastError, storage.ErrNoCopy) || !p.Log.IsCorrupt() {
+		return ""
+	}
+	return r.lastError.Error()
 }
 
 // CorruptReplicas returns the corrupt replicas for a heartbeat, as many as fit (rule T7).
@@ -140,12 +154,13 @@ func (r *replicaRepair) attempt(t *task.Task) error {
 // report records the result of an attempt, and logs it if it is news.
 func (r *replicaRepair) report(err error) {
 	p, talk := r.partition, r.partition.manager.env.Talk
+	r.lastError = err
 	switch {
 	case !p.isWritable():
 	case err == nil:
 		event.ReplicaRepaired.Logf(talk,
 			"REPAIRED: %s is whole again, after fetching %d bytes", p.Log.Name, r.fetchedBytes)
-	case len(p.replicas) == 1: // no other replica was asked
+	case len(p.replicas) == 1 && errors.Is(err, storage.ErrNoCopy): // no other replica was asked
 	case errors.Is(err, storage.ErrNoCopy):
 		ranges := p.Log.CorruptRanges()
 		for _, c := range ranges {

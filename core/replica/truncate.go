@@ -30,6 +30,7 @@ func (p *Partition) afterCopy(copying *task.Pending[task.Done], retry func()) {
 	f, epoch, logEnd := p.fetchState.fetcher, p.epoch, p.Log.End()
 	f.delay(p, p.manager.after(p.manager.options.FetchBackoff))
 	f.settingAside++
+	p.divergedIn = epoch
 	copying.Then(func(_ task.Done, err error) {
 		f.settingAside--
 		if err != nil || p.fetchState.fetcher != f || p.epoch != epoch || !p.isWritable() {
