@@ -8,6 +8,7 @@ import (
 	"barnabas/core/protocol"
 	"barnabas/core/record"
 	"barnabas/core/replica"
+	"barnabas/core/storage"
 	"barnabas/core/task"
 	"barnabas/core/wire"
 )
@@ -23,6 +24,8 @@ import (
 //     replicas, or until the timeout, and carries the low watermark. Kafka responds as soon as the
 //     offset has advanced in memory.
 //   - The request needs no journal space for data, so it can relieve a full journal (rule J14).
+//   - A tagged field that Kafka does not have instead accepts a loss that DescribeLogDirs reports
+//     for this broker's replica, of any topic (rule S32). Any other range is OFFSET_OUT_OF_RANGE.
 func (h *Handlers) deleteRecords(t *task.Task, r *wire.Request, m *protocol.DeleteRecordsRequest) {
 	d := &deleteRecordsOp{handlers: h, request: r}
 	d.response.Topics = make([]protocol.DeleteRecordsTopicResult, len(m.Topics))
@@ -33,7 +36,13 @@ func (h *Handlers) deleteRecords(t *task.Task, r *wire.Request, m *protocol.Dele
 		for k := range topic.Partitions {
 			row := &response.Partitions[k]
 			row.PartitionIndex, row.LowWatermark = topic.Partitions[k].PartitionIndex, -1
-			if err := d.deletePartition(topic.Name, record.Offset(topic.Partitions[k].Offset), row); err != nil {
+			var err error
+			if loss := topic.Partitions[k].Loss; loss != nil {
+				err = d.acceptLoss(topic.Name, row.PartitionIndex, loss)
+			} else {
+				err = d.deletePartition(topic.Name, record.Offset(topic.Partitions[k].Offset), row)
+			}
+			if err != nil {
 				row.ErrorCode, _ = errorCode(err)
 			}
 			h.slicer.charge(t, 1)
@@ -104,6 +113,19 @@ func (d *deleteRecordsOp) deletePartition(topic string, to record.Offset, row *p
 		}
 	})
 	d.waits[slot].wait = wait
+	return nil
+}
+
+// acceptLoss lets the local replica give up a range, which it does in the background.
+func (d *deleteRecordsOp) acceptLoss(topic string, index int32, m *protocol.DeleteRecordsLoss) error {
+	p, err := d.handlers.findReplica(d.request, OperationDelete, topic, protocol.UUID{}, index)
+	if err != nil {
+		return err
+	}
+	isAccepted := p.AcceptLoss(storage.Loss{Base: record.Offset(m.Base), End: record.Offset(m.End), IsDiverged: m.IsDiverged})
+	if !isAccepted {
+		return protocol.ErrOffsetOutOfRange
+	}
 	return nil
 }
 

@@ -20,7 +20,8 @@ import (
 //   - A replica of a tiered topic also has its tiered storage state, in a tagged field that Kafka
 //     does not have. Its size is the local one. The response never waits for the object store, but
 //     naming a partition makes its leader list the objects if it has not yet.
-//   - For an empty topic list, another such field has the corrupt ranges and what is set aside.
+//   - For an empty topic list, other such fields have the corrupt ranges, what is set aside, and
+//     what is blocked (rule S32).
 func (h *Handlers) describeLogDirs(t *task.Task, r *wire.Request, m *protocol.DescribeLogDirsRequest) {
 	response := protocol.NewDescribeLogDirsResponse()
 	directory := h.replicas.Directory()
@@ -31,6 +32,9 @@ func (h *Handlers) describeLogDirs(t *task.Task, r *wire.Request, m *protocol.De
 	} else {
 		if m.Topics != nil && len(m.Topics) == 0 {
 			row.Health = logDirHealth(directory)
+			if h.options.Blocked != nil {
+				row.Blocked = h.options.Blocked(t)
+			}
 		}
 		requested := make(partitionSet)
 		for i := range m.Topics {

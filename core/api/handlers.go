@@ -72,6 +72,8 @@ type Options struct {
 	// DiskSpace, if not nil, returns the size of the data directory's file system and its usable
 	// space. It runs on a worker.
 	DiskSpace func() (total, usable int64)
+	// Blocked, if not nil, returns the states in which the broker waits to protect data.
+	Blocked func(*task.Task) []protocol.DescribeLogDirsBlocked
 }
 
 // Handlers serves the client requests of one broker.

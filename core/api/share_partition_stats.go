@@ -9,6 +9,8 @@ type SharePartitionStats struct {
 	share.Counts
 	TriesMax int16
 	Stuck    []share.Stuck // at most maxStuckRanges
+
+	DeadLetterError string // why the next dead letter cannot be written, or ""
 }
 
 // maxStuckRanges bounds the ranges of stuck records reported per share partition.
@@ -30,7 +32,7 @@ func (h *Handlers) SharePartitions(yield func(SharePartitionStats) bool) {
 func (q *sharePartition) stats(group string) SharePartitionStats {
 	row := SharePartitionStats{
 		Group: group, Topic: q.partition.Topic, Partition: q.partition.ID,
-		Counts: q.state.Counts(q.now()), TriesMax: q.config().DeliveryLimit,
+		Counts: q.state.Counts(q.now()), TriesMax: q.config().DeliveryLimit, DeadLetterError: q.lastDeadLetterError,
 	}
 	q.state.Stuck(q.now(), func(s share.Stuck) bool {
 		row.Stuck = append(row.Stuck, s)

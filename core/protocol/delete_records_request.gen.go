@@ -62,7 +62,7 @@ func NewDeleteRecordsTopic() (m DeleteRecordsTopic) { return m }
 
 func (m *DeleteRecordsTopic) code(c *coder, version int16) {
 	c.string(&m.Name, "DeleteRecordsTopic.Name")
-	if n := c.array(len(m.Partitions), leastDeleteRecordsPartition(version), 16, "DeleteRecordsTopic.Partitions"); n > 0 {
+	if n := c.array(len(m.Partitions), leastDeleteRecordsPartition(version), 24, "DeleteRecordsTopic.Partitions"); n > 0 {
 		m.Partitions = make([]DeleteRecordsPartition, n)
 	}
 	for i := range m.Partitions {
@@ -85,15 +85,37 @@ func leastDeleteRecordsTopic(version int16) int {
 type DeleteRecordsPartition struct {
 	PartitionIndex int32
 	Offset         int64
+	Loss           *DeleteRecordsLoss // 2+, nullable, tag 63
 }
 
 // NewDeleteRecordsPartition returns a value with Kafka's defaults, which are all zero.
 func NewDeleteRecordsPartition() (m DeleteRecordsPartition) { return m }
 
-func (m *DeleteRecordsPartition) code(c *coder, _ int16) {
+func (m *DeleteRecordsPartition) code(c *coder, version int16) {
 	c.int32(&m.PartitionIndex, "DeleteRecordsPartition.PartitionIndex")
 	c.int64(&m.Offset, "DeleteRecordsPartition.Offset")
-	c.noTags("DeleteRecordsPartition")
+	if version < 2 && m.Loss != nil {
+		c.absent("DeleteRecordsPartition.Loss", version)
+	}
+	if c.flexible {
+		sent := uint64(0)
+		if m.Loss != nil {
+			sent |= 1 << 63
+		}
+		for t := c.tags(sent, "DeleteRecordsPartition"); t.next(c); {
+			switch {
+			case t.tag == 63:
+				if c.presentTagged(m.Loss != nil, 24, "DeleteRecordsPartition.Loss") {
+					if m.Loss == nil {
+						m.Loss = new(DeleteRecordsLoss)
+					}
+					m.Loss.code(c, version)
+				}
+			default:
+				t.skip(c)
+			}
+		}
+	}
 }
 
 // leastDeleteRecordsPartition returns the minimum encoded size.
@@ -102,4 +124,21 @@ func leastDeleteRecordsPartition(version int16) int {
 		return 13
 	}
 	return 12
+}
+
+// DeleteRecordsLoss is nested in [DeleteRecordsRequest].
+type DeleteRecordsLoss struct {
+	Base       int64
+	End        int64
+	IsDiverged bool
+}
+
+// NewDeleteRecordsLoss returns a value with Kafka's defaults, which are all zero.
+func NewDeleteRecordsLoss() (m DeleteRecordsLoss) { return m }
+
+func (m *DeleteRecordsLoss) code(c *coder, _ int16) {
+	c.int64(&m.Base, "DeleteRecordsLoss.Base")
+	c.int64(&m.End, "DeleteRecordsLoss.End")
+	c.bool(&m.IsDiverged, "DeleteRecordsLoss.IsDiverged")
+	c.noTags("DeleteRecordsLoss")
 }

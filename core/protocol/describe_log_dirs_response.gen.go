@@ -47,7 +47,7 @@ func (m *DescribeLogDirsResponse) code(c *coder, version int16) {
 	if version >= 3 {
 		c.error(&m.ErrorCode, "DescribeLogDirsResponse.ErrorCode")
 	}
-	if n := c.array(len(m.Results), leastDescribeLogDirsResult(version), 80, "DescribeLogDirsResponse.Results"); n > 0 {
+	if n := c.array(len(m.Results), leastDescribeLogDirsResult(version), 104, "DescribeLogDirsResponse.Results"); n > 0 {
 		m.Results = make([]DescribeLogDirsResult, n)
 		for i := range m.Results {
 			m.Results[i].Default()
@@ -66,10 +66,11 @@ type DescribeLogDirsResult struct {
 	ErrorCode   Error
 	LogDir      string
 	Topics      []DescribeLogDirsTopic
-	TotalBytes  int64                  // 4+
-	UsableBytes int64                  // 4+
-	IsCordoned  bool                   // 5+
-	Health      *DescribeLogDirsHealth // 2+, nullable, tag 63
+	TotalBytes  int64                    // 4+
+	UsableBytes int64                    // 4+
+	IsCordoned  bool                     // 5+
+	Blocked     []DescribeLogDirsBlocked // 2+, tag 62
+	Health      *DescribeLogDirsHealth   // 2+, nullable, tag 63
 }
 
 // NewDescribeLogDirsResult returns a value with Kafka's defaults.
@@ -108,11 +109,23 @@ func (m *DescribeLogDirsResult) code(c *coder, version int16) {
 	}
 	if c.flexible {
 		sent := uint64(0)
+		if len(m.Blocked) > 0 {
+			sent |= 1 << 62
+		}
 		if m.Health != nil {
 			sent |= 1 << 63
 		}
 		for t := c.tags(sent, "DescribeLogDirsResult"); t.next(c); {
 			switch {
+			case t.tag == 62:
+				if n := c.array(len(m.Blocked), 9, 80, "DescribeLogDirsResult.Blocked"); n > 0 {
+					m.Blocked = make([]DescribeLogDirsBlocked, n)
+				}
+				for i := range m.Blocked {
+					if m.Blocked[i].code(c, version); c.failed() {
+						return
+					}
+				}
 			case t.tag == 63:
 				if c.presentTagged(m.Health != nil, 48, "DescribeLogDirsResult.Health") {
 					if m.Health == nil {
@@ -169,6 +182,46 @@ func leastDescribeLogDirsTopic(version int16) int {
 		return 3
 	}
 	return 6
+}
+
+// DescribeLogDirsBlocked is nested in [DescribeLogDirsResponse].
+type DescribeLogDirsBlocked struct {
+	State     string
+	Cause     string
+	Remedy    string
+	Topic     string
+	Partition int32
+	Loss      *DescribeLogDirsLoss // nullable, tag 0
+}
+
+// NewDescribeLogDirsBlocked returns a value with Kafka's defaults, which are all zero.
+func NewDescribeLogDirsBlocked() (m DescribeLogDirsBlocked) { return m }
+
+func (m *DescribeLogDirsBlocked) code(c *coder, version int16) {
+	c.string(&m.State, "DescribeLogDirsBlocked.State")
+	c.string(&m.Cause, "DescribeLogDirsBlocked.Cause")
+	c.string(&m.Remedy, "DescribeLogDirsBlocked.Remedy")
+	c.string(&m.Topic, "DescribeLogDirsBlocked.Topic")
+	c.int32(&m.Partition, "DescribeLogDirsBlocked.Partition")
+	if c.flexible {
+		sent := uint64(0)
+		if m.Loss != nil {
+			sent |= 1 << 0
+		}
+		for t := c.tags(sent, "DescribeLogDirsBlocked"); t.next(c); {
+			switch {
+			case t.tag == 0:
+				if c.presentTagged(m.Loss != nil, 24, "DescribeLogDirsBlocked.Loss") {
+					if m.Loss == nil {
+						m.Loss = new(DescribeLogDirsLoss)
+					}
+					m.Loss.code(c, version)
+				}
+			default:
+				t.skip(c)
+			}
+		}
+	}
 }
 
 // DescribeLogDirsHealth is nested in [DescribeLogDirsResponse].
@@ -244,6 +297,23 @@ func leastDescribeLogDirsPartition(version int16) int {
 		return 22
 	}
 	return 21
+}
+
+// DescribeLogDirsLoss is nested in [DescribeLogDirsResponse].
+type DescribeLogDirsLoss struct {
+	Base       int64
+	End        int64
+	IsDiverged bool
+}
+
+// NewDescribeLogDirsLoss returns a value with Kafka's defaults, which are all zero.
+func NewDescribeLogDirsLoss() (m DescribeLogDirsLoss) { return m }
+
+func (m *DescribeLogDirsLoss) code(c *coder, _ int16) {
+	c.int64(&m.Base, "DescribeLogDirsLoss.Base")
+	c.int64(&m.End, "DescribeLogDirsLoss.End")
+	c.bool(&m.IsDiverged, "DescribeLogDirsLoss.IsDiverged")
+	c.noTags("DescribeLogDirsLoss")
 }
 
 // DescribeLogDirsQuarantined is nested in [DescribeLogDirsResponse].
