@@ -142,3 +142,24 @@ func TestAdviceForMissingJournalSegments(t *testing.T) {
 		}
 	}
 }
+
+func TestSoleVoterStartsAfterTransientReadErrors(t *testing.T) {
+	c := newClusterOfOneVoter(t, 1)
+	n := c.nodes[0]
+	for i := range 40 { // checkpoints have a copy of the last block
+		c.createAssigned(strings.Repeat("t", i+1), 1)
+	}
+	c.stop(n)
+	errors := n.machine.Disk.Fail(simdisk.Of(simdisk.OpReadAt), "data/__cluster_metadata-0/*.log", c.Kernel.Now().Add(time.Hour), 1)
+	n.start()
+	c.wait("the start fails", func() bool { return len(n.failures) > 0 })
+	c.advance(time.Second)
+	n.crash(false)
+	errors.End()
+	n.failures = nil
+	n.start()
+	c.awaitAllReady()
+	if !c.logged("REPAIRED") || !c.produce("t", "last") {
+		t.Errorf("the metadata has not returned: %q", n.logs)
+	}
+}

@@ -89,10 +89,8 @@ func (q *Quorum) repairRanges(t *task.Task) error {
 		defer client.Close()
 		donors = append(donors, q.donorOn(client, address))
 	}
-	if len(donors) == 0 && q.corruptEnd() > q.log.Start() {
-		return storage.ErrNoCopy
-	}
-	if len(donors) == 0 { // the ranges are trimmed, so this node has all that their segment still needs
+	// If the ranges are trimmed, this node has all that their segment still needs.
+	if len(donors) == 0 && q.corruptEnd() <= q.log.Start() {
 		donors = append(donors, func(t *task.Task, request []byte) ([]byte, error) {
 			return q.directory.ServeRepair(t, request), nil
 		})

@@ -46,7 +46,13 @@ func (q *Quorum) awaitRepair(t *task.Task, unreadable *unreadableError) error {
 	hopeless := fmt.Errorf("%w; there is no other voter to repair the metadata from: restore the data directory "+
 		"from a backup, or %s", unreadable.error, recoveryAdvice)
 	if len(q.donorAddresses()) == 0 {
-		return hopeless
+		if !q.log.IsCorrupt() {
+			return hopeless
+		}
+		if err := q.repairRanges(t); err != nil { // read errors may have passed (rule S12)
+			return hopeless
+		}
+		return q.load(t)
 	}
 	if notify := q.options.OnRepair; notify != nil {
 		notify()
