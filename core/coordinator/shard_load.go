@@ -53,6 +53,7 @@ func (s *Shard[M]) load(t *task.Task) {
 			}
 			event.CoordinatorOffsetsSkipped.With(s.partition.Log.Name).Logf(s.Events(),
 				"skipping offsets %d to %d, which no replica has", at, next-1)
+			s.reloadWhenOnline(at)
 			if m, ok := any(s.machine).(GapObserver); ok {
 				m.RecordsSkipped()
 			}
@@ -107,4 +108,18 @@ func (s *Shard[M]) replayChunk(t *task.Task, at, end record.Offset) (record.Offs
 		}
 	}
 	return slice.End, nil
+}
+
+// reloadWhenOnline replays the log again once a skipped offset is no longer offline, for example
+// because read errors have passed (rule S12).
+func (s *Shard[M]) reloadWhenOnline(skipped record.Offset) {
+	s.coordinator.env.Loop.At(s.Now().Add(time.Second), func() {
+		switch {
+		case s.resigned:
+		case s.partition.Log.SkipCorruption(skipped) == skipped:
+			s.coordinator.LeaderChanged(s.partition)
+		default:
+			s.reloadWhenOnline(skipped)
+		}
+	})
 }
