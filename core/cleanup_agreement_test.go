@@ -133,17 +133,40 @@ func TestOneNodesClockExpiresNoProducer(t *testing.T) {
 	}
 }
 
-func TestLeaderWithoutFollowersRemovesRecordsOnlyFromAFullDisk(t *testing.T) {
+func TestLeaderWithoutFollowersAppliesTheirLastReport(t *testing.T) {
 	c := newCleanupCluster(t, 1, 2)
+	c.alterConfig(brokerResource, "", "log.retention.ms", "1100000") // the records are 1,000 seconds old
+	c.advance(2 * time.Second)
 	leader := c.nodes[0]
 	c.stop(c.nodes[1])
 	leader.clockShift = 30 * 24 * time.Hour
+	c.fillDisk("t", leader)
 	c.advance(70 * time.Second)
 	if removed, warned := hasRemovedRecords(leader), c.logged("its followers are offline"); removed || !warned {
 		t.Fatalf("removed records: %t, logged a warning: %t", removed, warned)
 	}
-	c.fillDisk("t", leader)
-	c.wait("retention frees the disk", func() bool { return hasRemovedRecords(leader) && c.produce("t", "last") })
+	c.wait("the records expire by the follower's clock", func() bool { return hasRemovedRecords(leader) })
+}
+
+func TestLeaderWithoutAnyReportRemovesRecordsOnlyFromAFullDisk(t *testing.T) {
+	for _, cause := range cleanupCauses {
+		t.Run(cause.name, func(t *testing.T) {
+			c := newCleanupCluster(t, 1, 2)
+			leader := c.nodes[0]
+			c.stop(c.nodes[1])
+			c.stop(leader)
+			cause.apply(leader)
+			leader.start()
+			leader.awaitBlocked("cleanup", "start the followers")
+			if c.advance(5 * time.Second); hasRemovedRecords(leader) {
+				t.Fatal("the leader has removed records")
+			}
+			if cause.name == "clock" {
+				c.fillDisk("t", leader)
+				c.wait("retention frees the disk", func() bool { return hasRemovedRecords(leader) && c.produce("t", "last") })
+			}
+		})
+	}
 }
 
 func TestRetentionFreesTheFullDisksOfAllReplicas(t *testing.T) {

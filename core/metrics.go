@@ -22,6 +22,8 @@ type Metrics struct {
 	Ready   bool
 	Failure error
 	Waits   string // what startup is waiting for and why, or ""
+	// Blocked counts the occurrences of each state in which the broker waits to protect data.
+	Blocked map[string]int
 
 	Connections int
 	Traffic     wire.Traffic
@@ -108,7 +110,8 @@ const metricsChunk = 1000
 // Metrics collects the broker's metrics. The per-replica values and group lags may span several
 // steps, while all others are from one instant.
 func (b *Broker) Metrics(t *task.Task) Metrics {
-	m := Metrics{Ready: b.isServing && b.stopped == nil && b.failure == nil, Failure: b.failure}
+	blocked := b.countBlocked(t)
+	m := Metrics{Blocked: blocked, Ready: b.isServing && b.stopped == nil && b.failure == nil, Failure: b.failure}
 	if !m.Ready && b.startupBlocker != nil {
 		m.Waits = b.startupBlocker()
 	}

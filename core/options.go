@@ -247,6 +247,10 @@ func (b *Broker) replicaOptions() replica.Options {
 			broker, ok := b.image.Brokers.Get(id)
 			return ok && !broker.Fenced && !broker.Stopping
 		},
+		HasTopicConfig: func(topic, name string) bool {
+			_, isSet := b.image.Setting(topic, name)
+			return isSet
+		},
 		MinISROf:            func(topic string) int { return b.topicConfig(topic).Int("min.insync.replicas") },
 		LogConfigOf:         b.replicaLogConfig,
 		ProduceConfigOf:     func(topic string) replica.ProduceConfig { return batchRules(b.topicConfig(topic)) },
@@ -277,7 +281,7 @@ func (b *Broker) apiOptions() api.Options {
 		FollowerFetching: s.String("replica.selector.class") == config.RackAwareSelector,
 		Groups:           b.groupOptions(), Transactions: b.transactionOptions(), Shares: b.shareOptions(),
 		AddressOf: b.interBrokerAddress, FrameBytesMax: s.Int("socket.request.max.bytes"),
-		Tier: b.tier, VerifySettings: b.options.VerifySettings, DiskSpace: b.options.DiskSpace,
+		Tier: b.tier, VerifySettings: b.options.VerifySettings, DiskSpace: b.options.DiskSpace, Blocked: b.describeBlocked,
 		Settings: func() *config.Settings { return b.config }, DurabilityGuarantee: durabilityGuarantee(durability(s), b.env.Disk.Describe()),
 	}
 }

@@ -20,6 +20,7 @@ var procedureTests = map[string]map[string]string{
 
 		"Run a cluster":      "TestRealCluster TestGrowAndDecommission",
 		"Change the cluster": "TestGrowAndDecommission TestRealReassign",
+		"Blocked states":     "TestAcceptTheLossOfACorruptBatch",
 		"A full disk":        "TestFreeAFullDisk",
 		"A lost disk":        "TestReplaceEveryDisk TestElectUncleanlyAndRecoverTheRecords TestReturnFromAWrongDataPath",
 		"A lost quorum or a stale controller": "TestRecoverQuorumAfterLosingTheMajority " +

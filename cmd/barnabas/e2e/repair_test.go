@@ -95,6 +95,42 @@ func TestClusterRepairsAllReplicas(t *testing.T) {
 	}
 }
 
+func TestAcceptTheLossOfACorruptBatch(t *testing.T) {
+	t.Parallel()
+	expectAlarms(t, `(DAMAGED|DATA LOSS): .*orders-0|has corrupt replicas`)
+	dir := t.TempDir()
+	p := newProcedure(t, startBroker(t, dir))
+	p.produce("other")
+	p.run("produce", "orders", "-f", p.fileWith("the lost record\n"))
+	for range 5 { // checkpoints have a copy of the last block
+		p.produce("orders")
+	}
+	p.via.stop(t)
+	file := filepath.Join(dir, "orders-0", "00000000000000000000.log")
+	content := []byte(readFile(file))
+	content[70] ^= 1
+	must(t, os.WriteFile(file, content, 0o600))
+	p.via = startBroker(t, dir)
+	reader := startCLI(t, "consume", "orders", "-b", p.via.address())
+	waitFor(t, p.via, "the way out in the status", func() bool {
+		status, _, _ := runCLI(t, "cluster", "status", "-b", p.via.address())
+		return strings.Contains(status, "barnabas cluster accept-loss\n  partitions: orders[0]")
+	})
+	reader.Kill()
+
+	accept := func(code int, want string, args ...string) {
+		t.Helper()
+		requireCLI(t, code, want, append([]string{"cluster", "accept-loss", "-b", p.via.address()}, args...)...)
+	}
+	accept(exitFailed, "missing", "missing", "--yes")
+	accept(exitOK, "nothing to accept", "other", "--yes")
+	accept(exitUsage, "add --yes")
+	accept(exitOK, `"topic":"orders","partition":0,"state":"no-copy","start":0,"end":1}`, "--dry-run", "--output", "json")
+	accept(exitOK, "orders  0          0      0     1        no-copy", "orders:0", "--yes")
+	p.await("cluster", "status")
+	p.verify()
+}
+
 // BenchmarkRepair flips a bit near the end of the leader's first segment, in a partition of 2 GiB.
 // It reports the longest wait of a consumer that reads across it, with and without the flip.
 func BenchmarkRepair(b *testing.B) {

@@ -30,6 +30,12 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "{{ $labels.instance }} has corrupt offset ranges that are offline; its log lists them"
+      - alert: BarnabasBlocked
+        expr: barnabas_blocked > 0
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} is blocked in the state {{ $labels.state }}; barnabas cluster status names the way out"
       - alert: BarnabasTooFewInSync
         expr: barnabas_under_min_isr_partitions > 0
         for: 2m

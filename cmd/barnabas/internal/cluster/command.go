@@ -32,6 +32,14 @@ func Command() *cli.Command {
 				Prepare:     prepareElect,
 			},
 			{
+				Name:        "accept-loss",
+				Short:       "give up records that block a replica",
+				Usage:       "[TOPIC[:PARTITION]...] [flags]",
+				Long:        acceptLossHelp,
+				AcceptsArgs: true,
+				Prepare:     prepareAcceptLoss,
+			},
+			{
 				Name:        "unregister",
 				Short:       "remove a stopped broker from the cluster",
 				Usage:       "NODE [flags]",

@@ -15,6 +15,7 @@ import (
 
 	"barnabas/cmd/barnabas/internal/cli"
 	"barnabas/cmd/barnabas/internal/client"
+	"barnabas/core/protocol"
 )
 
 const statusHelp = `Shows the brokers, whether each is reachable from here at its advertised address, and every
@@ -30,7 +31,8 @@ but stays in sync until the controller removes it. With several brokers, topics 
 replica are listed; they do not affect the exit code.
 
 Each broker's corrupt ranges are listed, and so are the records that it has set aside (see barnabas
-quarantine). Of these, only corrupt ranges affect the exit code.
+quarantine). A line that begins with "blocked" says why a broker waits or rejects requests to protect
+data, and the next names the way out. Of these, only corrupt ranges affect the exit code.
 
 --output json prints one object per line: the cluster, the brokers, the unhealthy partitions, and
 the voters.
@@ -75,6 +77,9 @@ type brokerStatus struct {
 
 	Corrupt     []corruptRange    `json:"corrupt_ranges,omitempty"`
 	Quarantined []quarantinedItem `json:"quarantined,omitempty"`
+	Blocked     []blockage        `json:"blocked,omitempty"`
+
+	storageError protocol.Error // why the last three are unknown
 }
 
 type unhealthyPartition struct {
@@ -266,6 +271,7 @@ func (v *clusterStatus) format(asJSON bool) string {
 	for _, m := range v.brokers {
 		m.writeStorage(&b)
 	}
+	v.writeBlocked(&b)
 	if len(v.unhealthy) == 0 {
 		return b.String()
 	}

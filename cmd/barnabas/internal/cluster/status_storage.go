@@ -26,8 +26,8 @@ type corruptRange struct {
 	End       int64  `json:"end"`
 }
 
-// describeStorage fetches the broker's corrupt ranges and what it has set aside. Apache Kafka does not
-// report them, and neither does a broker that denies the caller DescribeLogDirs.
+// describeStorage fetches the broker's corrupt ranges, what it has set aside and what is blocked. Apache
+// Kafka does not report them, and neither does a broker that denies the caller DescribeLogDirs.
 func (m *brokerStatus) describeStorage(conn *client.Conn) error {
 	if _, isServed := conn.MaxVersions[protocol.KeyDescribeLogDirs]; !isServed {
 		return nil
@@ -38,7 +38,12 @@ func (m *brokerStatus) describeStorage(conn *client.Conn) error {
 	if err != nil {
 		return err
 	}
-	for _, dir := range response.(*protocol.DescribeLogDirsResponse).Results {
+	dirs := response.(*protocol.DescribeLogDirsResponse)
+	m.storageError = dirs.ErrorCode
+	for _, dir := range dirs.Results {
+		for _, row := range dir.Blocked {
+			m.Blocked = append(m.Blocked, newBlockage(row))
+		}
 		if dir.Health == nil {
 			continue
 		}

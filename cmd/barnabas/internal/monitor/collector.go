@@ -117,6 +117,9 @@ func (c *collector) collectPartitions(s emitter, m *core.Metrics) {
 	s.value(metricUnderReplicated, float64(m.UnderReplicated))
 	s.value(metricUnderMinISR, float64(m.UnderMinISR))
 	s.value(metricOfflineRanges, float64(m.Offline))
+	for state, count := range m.Blocked {
+		s.value(metricBlocked, float64(count), state)
+	}
 	s.value(metricDataLoss, float64(m.DataLosses))
 	for _, kind := range []string{storage.QuarantineBatch, storage.QuarantineCommitted, storage.QuarantineStray, storage.QuarantineTail} {
 		s.value(metricQuarantined, float64(m.Quarantined[kind]), kind)

@@ -57,6 +57,7 @@ var (
 	metricUnderReplicated = newFamily("under_replicated_partitions", gauge, "partitions led by this broker whose ISR is smaller than their replica set")
 	metricUnderMinISR     = newFamily("under_min_isr_partitions", gauge, "partitions led by this broker that reject acks=all because their ISR is below min.insync.replicas")
 	metricOfflineRanges   = newFamily("offline_ranges", gauge, "offset ranges that are not served because their data is corrupt")
+	metricBlocked         = newFamily("blocked", gauge, "occurrences of each state in which the broker waits or rejects requests to protect data; barnabas cluster status names the way out", "state")
 	metricDataLoss        = newFamily("data_loss_truncations_total", counter, "truncations of a local replica below its high watermark, which lose committed records")
 	metricQuarantined     = newFamily("quarantined_bytes", gauge, "bytes of records that were set aside instead of deleted: tail, committed, batch or stray", "kind")
 	metricLogBytes        = newFamily("log_size_bytes", gauge, "record bytes of all replicas on this broker's disk")

@@ -123,6 +123,7 @@ func TestEveryFamilyIsListedAndThere(t *testing.T) {
 	b := &fakeBroker{metrics: core.Metrics{ByTopic: []core.TopicMetrics{{Topic: "orders", Traffic: replica.Traffic{ProducedRecords: 3}}}}}
 	b.metrics.Traffic.Requests[0].Observe(1)
 	b.metrics.Refused = []core.ProduceErrorCount{{Error: protocol.ErrKafkaStorageError, Partitions: 5}}
+	b.metrics.Blocked = map[string]int{"disk-full": 1}
 	b.metrics.Throttled[quota.Consume] = api.ThrottleStats{Answers: 2, Time: 3 * time.Second}
 	b.metrics.ByPartition = []core.PartitionMetrics{{Topic: "orders", Partition: 1, Start: 2, End: 9, Late: time.Hour}}
 	b.metrics.ByPartition = append(b.metrics.ByPartition,

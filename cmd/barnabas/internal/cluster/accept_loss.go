@@ -1,0 +1,164 @@
+package cluster
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"text/tabwriter"
+
+	"github.com/spf13/pflag"
+
+	"barnabas/cmd/barnabas/internal/cli"
+	"barnabas/cmd/barnabas/internal/client"
+	"barnabas/core/protocol"
+)
+
+const acceptLossHelp = `Gives up the records that block replicas of the named partitions, or of all. It applies to two states
+that barnabas cluster status reports:
+
+  no-copy     The offsets are corrupt or unreadable, and no replica has a usable copy. They become
+              a gap that consumers and followers pass. In a compacted topic, a key whose newest
+              record was lost has its previous value again, if compaction has kept that. A
+              transaction keeps its outcome, without the lost records.
+  set-aside   The leader lacks the records, and the replica has no room for a copy. It deletes them,
+              and follows the leader.
+
+The command prints the offsets and asks for confirmation; without a terminal it needs --yes.
+--dry-run only prints them. Each broker then tries once more to keep the records, and otherwise
+discards them in the background. If it restarts first, repeat the command. The records cannot be
+recovered afterward, so copy the data directory if you may need them.
+
+It needs Describe on the cluster, and Delete on the topics.
+
+Exit codes: 0 accepted or nothing to accept, 1 a broker is unreachable or rejected the request, 2 usage
+error or not confirmed.
+`
+
+const acceptLossPath = "barnabas cluster accept-loss"
+
+// pendingLoss is a range that one replica would give up.
+type pendingLoss struct {
+	Broker    int32  `json:"broker"`
+	Topic     string `json:"topic"`
+	Partition int32  `json:"partition"`
+	State     string `json:"state"`
+	lossRange
+
+	address string
+}
+
+func prepareAcceptLoss(p *cli.Program, flags *pflag.FlagSet) func() int {
+	var f client.ClusterFlags
+	f.Register(p, flags)
+	dryRun := flags.Bool("dry-run", false, "print the offsets without giving them up")
+	yes := flags.BoolP("yes", "y", false, "do not ask for confirmation")
+	return func() int {
+		wanted, err := client.ParsePartitions(flags.Args())
+		if err != nil {
+			err = cli.Usagef("%s", strings.TrimPrefix(err.Error(), "--topic "))
+		}
+		return f.WithSession(acceptLossPath, err, func(s *client.Session) int {
+			losses, err := findLosses(s, &f, wanted)
+			if err != nil {
+				return p.Fail(acceptLossPath, err)
+			}
+			if len(losses) == 0 {
+				p.Logf("nothing to accept: no replica waits to give up records; see barnabas cluster status")
+				return cli.ExitOK
+			}
+			if code := p.Print(formatLosses(losses, f.JSON())); *dryRun || code != cli.ExitOK {
+				return code
+			}
+			if err := p.Confirm(*yes, "give up these records for good?"); err != nil {
+				return p.FailUsage(acceptLossPath, err)
+			}
+			code := cli.ExitOK
+			for _, loss := range losses {
+				if err := loss.accept(&f); err != nil {
+					code = p.Fail(acceptLossPath, fmt.Errorf("%s[%d] on broker %d: %w", cli.SafeName(loss.Topic), loss.Partition, loss.Broker, err))
+				}
+			}
+			return code
+		})
+	}
+}
+
+// findLosses asks each unfenced broker for its pending losses in the wanted partitions, or in all.
+func findLosses(s *client.Session, f *client.ClusterFlags, wanted map[string][]int32) (losses []pendingLoss, err error) {
+	for topic, numbers := range wanted {
+		if _, err := (&client.Selection{Topics: []string{topic}, Partitions: numbers}).ListPartitions(s); err != nil {
+			return nil, err
+		}
+	}
+	status, err := fetchStatus(s.Ctx, s, f)
+	if err != nil {
+		return nil, err
+	}
+	for _, m := range status.brokers {
+		if m.Error != "" && m.Error != stateFenced {
+			return nil, fmt.Errorf("broker %d: %s", m.Broker, m.Error)
+		}
+		if m.storageError != protocol.ErrNone {
+			return nil, fmt.Errorf("broker %d: %w", m.Broker, client.BrokerError(m.storageError, ""))
+		}
+		for _, x := range m.Blocked {
+			numbers, isNamed := wanted[x.Topic]
+			isWanted := len(wanted) == 0 || isNamed && (numbers == nil || slices.Contains(numbers, x.Partition))
+			if x.Loss != nil && isWanted {
+				losses = append(losses, pendingLoss{m.Broker, x.Topic, x.Partition, x.State, *x.Loss, m.Address})
+			}
+		}
+	}
+	return losses, nil
+}
+
+// invalidOffset makes a broker that ignores the tagged field reject the DeleteRecords request.
+const invalidOffset = -2
+
+func (l pendingLoss) accept(f *client.ClusterFlags) error {
+	conn, err := f.ConnectTo(l.address)
+	if err != nil {
+		return err
+	}
+	defer conn.Close()
+	row := protocol.DeleteRecordsPartition{
+		PartitionIndex: l.Partition, Offset: invalidOffset, Loss: (*protocol.DeleteRecordsLoss)(&l.lossRange),
+	}
+	message, err := conn.Request(&protocol.DeleteRecordsRequest{
+		Topics: []protocol.DeleteRecordsTopic{{Name: l.Topic, Partitions: []protocol.DeleteRecordsPartition{row}}},
+	})
+	if err != nil {
+		return err
+	}
+	topics := message.(*protocol.DeleteRecordsResponse).Topics
+	if len(topics) != 1 || len(topics[0].Partitions) != 1 {
+		return errors.New("the response lacks the partition")
+	}
+	switch code := topics[0].Partitions[0].ErrorCode; code {
+	case protocol.ErrNone:
+		return nil
+	case protocol.ErrOffsetOutOfRange:
+		return errors.New("the blocked offsets have changed; run the command again")
+	default:
+		return client.BrokerError(code, "")
+	}
+}
+
+func formatLosses(losses []pendingLoss, asJSON bool) string {
+	var b strings.Builder
+	if asJSON {
+		for _, l := range losses {
+			cli.WriteJSON(&b, l)
+		}
+		return b.String()
+	}
+	table := tabwriter.NewWriter(&b, 0, 0, 2, ' ', 0)
+	fmt.Fprintln(table, "BROKER\tTOPIC\tPARTITION\tFIRST\tLAST\tOFFSETS\tSTATE")
+	for _, l := range losses {
+		fmt.Fprintf(table, "%d\t%s\t%d\t%d\t%d\t%d\t%s\n",
+			l.Broker, cli.SafeName(l.Topic), l.Partition, l.Base, l.End-1, l.End-l.Base, cli.SafeName(l.State))
+	}
+	_ = table.Flush()
+	return b.String()
+}
