@@ -10,6 +10,7 @@ import (
 	"barnabas/core/protocol"
 	"barnabas/core/protocol/protocoltest"
 	"barnabas/sim/scenario"
+	"barnabas/sim/scenario/internal/blocked"
 )
 
 func outagesSetup(*scenario.Draws) scenario.Setup {
@@ -131,12 +132,14 @@ func deadLetterTopicDown(o *outage) {
 	}
 	o.fetchRange(s, 4, 5, 1)
 	o.Sleep(randomDuration(o.Run, 100, 1500))
+	blocked.Await(o.Run, o.first, "dead-letter")
 	scenario.Same(o.Run, "start offset while dead letters are pending", readPersisted(o.Run, o.sharePartition).StartOffset, 0)
 	if o.OneIn(2) {
 		s.conn.Close()
 	}
 	o.restartBroker(o.second)
 	o.awaitStart(4)
+	blocked.AwaitEnd(o.Run, o.first, "dead-letter")
 	var copied []int64
 	for _, one := range readDeadLetters(o.Run, o.sharePartition) {
 		copied = append(copied, one.offset)

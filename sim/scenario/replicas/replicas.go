@@ -33,6 +33,11 @@ func All() []scenario.Scenario {
 		{Name: "replicas-producer-limit", Doc: "only new producers are rejected at the limit on producer state, which survives restarts", Setup: producerLimitSetup, Play: playProducerLimit},
 		{Name: "replicas-backpressure", Doc: "followers stay in the ISR, and rejoin it, under full acks=all load", Setup: backpressureSetup, Play: playBackpressure},
 		{Name: "replicas-peer-errors", Doc: "requests between nodes fail with every retriable error", Setup: peerErrorsSetup, Play: playPeerErrors},
+		{Name: "replicas-absent-follower", Doc: "retention and compaction continue while the only follower is down", Setup: smallDiskSetup, Play: playAbsentFollower},
+		{Name: "replicas-full-compaction", Doc: "compaction frees a full disk, also while the follower is down", Setup: smallDiskSetup, Play: playFullCompaction},
+		{Name: "replicas-full-follower", Doc: "a trim frees a follower's full disk", Setup: smallDiskSetup, Play: playFullFollower},
+		{Name: "replicas-read-errors", Doc: "an only replica's records return when read errors pass", Setup: readErrorsSetup, Play: playReadErrors},
+		{Name: "replicas-lost-batch", Doc: "consumers and a new replica pass a corrupt batch once its loss is accepted", Setup: lostBatchSetup, Play: playLostBatch},
 	}
 }
 

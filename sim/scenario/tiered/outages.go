@@ -6,6 +6,7 @@ import (
 	"barnabas/core/protocol"
 	"barnabas/core/protocol/protocoltest"
 	"barnabas/sim/scenario"
+	"barnabas/sim/scenario/internal/blocked"
 	"barnabas/sim/simstore"
 )
 
@@ -25,6 +26,7 @@ func playOutages(r *scenario.Run) {
 	h.isStoreUnreliable = true // the brokers may still be backing off
 	h.writeSegments(p, 1)
 	h.awaitEvicted(p)
+	blocked.AwaitEnd(r, h.leader(p), "tiering")
 	h.checkLog(p)
 }
 
@@ -41,6 +43,9 @@ func (h *harness) surviveOutage(p *partition) {
 	h.writeSegments(p, 2)
 	h.writeSegments(local, 2)
 	h.Sleep(3 * taskInterval)
+	if effect != simstore.Hold {
+		blocked.Await(h.Run, h.leader(p), "tiering")
+	}
 	h.checkEvictedIsStored(p)
 	h.changeLeader(p)
 	if h.leader(local) != h.leader(p) {

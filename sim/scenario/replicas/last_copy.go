@@ -1,0 +1,104 @@
+package replicas
+
+// In these scenarios the only copy of some records is unreadable or corrupt (rules S12 and S32).
+
+import (
+	"bytes"
+	"slices"
+	"strings"
+	"time"
+
+	"barnabas/core/protocol"
+	"barnabas/sim/scenario"
+	"barnabas/sim/scenario/internal/blocked"
+	"barnabas/sim/simdisk"
+)
+
+// fetchUntilOffline fetches an offset until the leader has taken records offline.
+func (t *table) fetchUntilOffline(offset int) {
+	t.await("no records go offline", func() bool {
+		scenario.Ask[protocol.Message](t.To(t.leader), t.FetchRequest(tableTopic, 0, int64(offset)), scenario.Latest)
+		return replicaAt(t.Run, t.leader, tableTopic, 0).Log.IsCorrupt()
+	})
+}
+
+// withOwnDamage is for a scenario that damages a disk itself. The checker of corruption reports
+// knows only the faults of plans.
+func withOwnDamage(setup scenario.Setup) scenario.Setup {
+	setup.Unjudged = []string{"FalseCorruption"}
+	return setup
+}
+
+func lostBatchSetup(d *scenario.Draws) scenario.Setup { return withOwnDamage(smallDiskSetup(d)) }
+
+func readErrorsSetup(*scenario.Draws) scenario.Setup {
+	return withOwnDamage(scenario.Setup{Brokers: 3, Voters: 1, Apart: true, Usual: true}).With(
+		"journal.segment.bytes", "1048576", "journal.max.bytes", "16777216", "journal.checkpoint.bytes", "4194304",
+		"large.append.bytes", "0", "arena.max.bytes", "67108864")
+}
+
+// playReadErrors makes reads fail for a while, of records in a segment or only in the journal.
+func playReadErrors(r *scenario.Run) {
+	t := newTable(r, 1)
+	t.write(r.Between(30, 40)) // more than the read-ahead that follows the metadata in the journal
+	r.Sleep(2 * time.Second)
+	files := scenario.Pick(r, "*.log", "journal-*.segment")
+	if files == "*.log" {
+		r.Stop(t.leader)
+	} else {
+		r.Kill(t.leader)
+	}
+	r.Start(t.leader)
+	r.Calm()
+	r.Step("reads of %s fail on broker %d", files, t.leader)
+	errors := r.Disk(t.leader).Fail(simdisk.Of(simdisk.OpReadAt), files, r.Now().Add(time.Hour), 1)
+	t.fetchUntilOffline(t.written - 1)
+	blocked.Await(r, t.leader, "no-copy")
+	t.write(r.Below(3))
+	r.Sleep(time.Duration(r.Below(5)) * time.Second)
+	if r.OneIn(2) {
+		r.End(t.leader)
+		errors.End()
+		r.Start(t.leader)
+		r.Calm()
+	}
+	r.Step("reads succeed again")
+	errors.End()
+	t.await("intact records stay offline", func() bool { return !replicaAt(r, t.leader, tableTopic, 0).Log.IsCorrupt() })
+	scenario.Same(r, "the number of records", len(t.check()), t.written)
+}
+
+// playLostBatch corrupts a batch of the only replica, and then adds a second replica.
+func playLostBatch(r *scenario.Run) {
+	policy := scenario.Pick(r, "compact", "delete")
+	t := newTable(r, 1, "cleanup.policy", policy)
+	t.write(6)
+	lost := r.Below(5)
+	r.Stop(t.leader)
+	r.Step("a bit flips in offset %d on broker %d", lost, t.leader)
+	disk := r.Disk(t.leader)
+	for _, path := range disk.Files() {
+		content, _ := disk.Bytes(path)
+		if at := bytes.Index(content, []byte(tableValue(lost))); at >= 0 && strings.HasSuffix(path, ".log") {
+			disk.Flip(path, int64(at))
+		}
+	}
+	r.Start(t.leader)
+	r.Calm()
+	t.fetchUntilOffline(lost)
+	t.write(r.Between(2, 30))
+	r.BeginMove(tableTopic, 0, []int32{t.leader, t.other})
+	r.Sleep(time.Duration(r.Below(4)) * time.Second)
+	row := blocked.Await(r, t.leader, "no-copy")[0]
+	scenario.Same(r, "the lost range", *row.Loss, protocol.DescribeLogDirsLoss{Base: int64(lost), End: int64(lost + 1)})
+	r.Step("accept the loss")
+	blocked.AcceptLoss(r, t.leader, row)
+	blocked.AwaitEnd(r, t.leader, "no-copy")
+	r.Calm()
+	r.Restart(t.leader)
+	r.Lead(tableTopic, 0, scenario.Pick(r, t.leader, t.other))
+	offsets := t.check()
+	if slices.Contains(offsets, lost) || policy == "delete" && len(offsets) != t.written-1 {
+		r.Wrong("offsets: got %d, want all of %d but %d", offsets, t.written, lost)
+	}
+}
