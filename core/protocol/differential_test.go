@@ -276,6 +276,8 @@ var extensions = map[string]bool{
 	"BrokerHeartbeatRequest.LogSummaries": true,
 	"BrokerRegistrationRequest.Shutdown":  true,
 	"DescribeLogDirsResult.Health":        true,
+	"DescribeLogDirsResult.Blocked":       true,
+	"DeleteRecordsPartition.Loss":         true,
 	"DescribeLogDirsPartition.Tiered":     true,
 	"FetchPartition.Cleanup":              true,
 	"FetchPartitionData.Cleanup":          true,
