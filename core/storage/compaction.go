@@ -106,14 +106,16 @@ func (d *Directory) runCompactor(t *task.Task) {
 		if !d.IsFull() && !d.isDone() {
 			d.growReserve(t, reserveBytesFor(d.compactor.closedBytes))
 		}
+		needsSpace := unsynced // sealing a segment writes its index files
 		if l != nil {
 			err := d.compactLog(t, l)
 			if err == nil {
 				continue
 			}
-			if errors.Is(err, env.ErrNoSpace) && d.IsFull() {
-				d.compactWithReserve(t)
-			}
+			needsSpace = errors.Is(err, env.ErrNoSpace)
+		}
+		if needsSpace && d.IsFull() && !d.isDone() {
+			d.compactWithReserve(t)
 		}
 		if !d.stopping && d.journal.Failure() == nil {
 			d.compactor.wake.Wait(t, d.env.Loop.Now().Add(max(d.options.Compaction.Backoff, time.Millisecond)))

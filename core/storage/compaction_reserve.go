@@ -81,6 +81,11 @@ func (d *Directory) compactWithReserve(t *task.Task) {
 	if err := d.removeFile(t, path, neverAbort); err != nil {
 		return
 	}
+	// A checkpoint seals the closed segments. It has ended when the next begins, even if it fails.
+	c, begun := &d.checkpointer, d.checkpointer.begun
+	c.forced = true
+	c.wake.Raise()
+	d.awaitBriefly(t, func() bool { return c.completed > begun || c.begun > begun+1 })
 	var due []*Log
 	d.forEachLog(t, func(l *Log) {
 		if _, isDue := l.compaction.dirtyRatio(int64(d.env.Clock.Wall()), true); isDue {
@@ -118,8 +123,13 @@ func (d *Directory) deleteReplacedNow(t *task.Task, l *Log) {
 		}
 	}
 	d.trash.wake.Raise()
+	d.awaitBriefly(t, func() bool { return !slices.ContainsFunc(d.trash.items, isOfLog) })
+}
+
+// awaitBriefly polls a condition for a limited time, because writeback waits meanwhile.
+func (d *Directory) awaitBriefly(t *task.Task, condition func() bool) {
 	deadline := t.Loop().Now().Add(repairWaitMax)
-	for slices.ContainsFunc(d.trash.items, isOfLog) && !d.isDone() && t.Loop().Now() < deadline {
+	for !condition() && !d.isDone() && t.Loop().Now() < deadline {
 		t.Sleep(t.Loop().Now().Add(busyDirDelay))
 	}
 }

@@ -22,7 +22,15 @@ func TestReserveSize(t *testing.T) {
 
 // More than the reserve remains of the first segment, so the later ones must free the space for it.
 func TestCompactionFreesAFullDisk(t *testing.T) {
-	r := newHarness(1, simdisk.PosixMin)
+	t.Run("sealed segments", func(t *testing.T) { compactFullDisk(t, newHarness(1, simdisk.PosixMin)) })
+	t.Run("before the first checkpoint", func(t *testing.T) {
+		r := newHarness(1, simdisk.PosixMin)
+		r.options.CheckpointBytes, r.options.Journal.BytesMax = 32<<20, 64<<20
+		compactFullDisk(t, r)
+	})
+}
+
+func compactFullDisk(t *testing.T, r *harness) {
 	enableFastCompaction(&r.options)
 	d, c := r.mustOpen(), compactedConfig()
 	c.SegmentBytes, c.FileDeleteDelay = 2*minReserveBytes, time.Hour
