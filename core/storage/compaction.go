@@ -112,7 +112,8 @@ func (d *Directory) runCompactor(t *task.Task) {
 			if err == nil {
 				continue
 			}
-			needsSpace = errors.Is(err, env.ErrNoSpace)
+			// The checkpoint that enables the format may have to grow.
+			needsSpace = errors.Is(err, env.ErrNoSpace) || !d.journal.Allows(journal.Replaced)
 		}
 		if needsSpace && d.IsFull() && !d.isDone() {
 			d.compactWithReserve(t)

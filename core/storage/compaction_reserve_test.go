@@ -22,15 +22,17 @@ func TestReserveSize(t *testing.T) {
 
 // More than the reserve remains of the first segment, so the later ones must free the space for it.
 func TestCompactionFreesAFullDisk(t *testing.T) {
-	t.Run("sealed segments", func(t *testing.T) { compactFullDisk(t, newHarness(1, simdisk.PosixMin)) })
+	t.Run("sealed segments", func(t *testing.T) { compactFullDisk(t, newHarness(1, simdisk.PosixMin), 0) })
+	t.Run("the checkpoint must grow", func(t *testing.T) { compactFullDisk(t, newHarness(1, simdisk.PosixMin), 1500) })
 	t.Run("before the first checkpoint", func(t *testing.T) {
 		r := newHarness(1, simdisk.PosixMin)
 		r.options.CheckpointBytes, r.options.Journal.BytesMax = 32<<20, 64<<20
-		compactFullDisk(t, r)
+		compactFullDisk(t, r, 0)
 	})
 }
 
-func compactFullDisk(t *testing.T, r *harness) {
+// compactFullDisk leaves smallBatches in the journal, each of which takes space in a checkpoint.
+func compactFullDisk(t *testing.T, r *harness, smallBatches int) {
 	enableFastCompaction(&r.options)
 	d, c := r.mustOpen(), compactedConfig()
 	c.SegmentBytes, c.FileDeleteDelay = 2*minReserveBytes, time.Hour
@@ -45,6 +47,11 @@ func compactFullDisk(t *testing.T, r *harness) {
 	for i := 0; !d.IsFull(); i++ {
 		if i == 170 {
 			r.machine.SetCapacity(r.machine.Used())
+			r.step(func() {
+				for range smallBatches {
+					mustAppendAsLeader(l, keyedBatch(1, keyValue{"small", "v"}), 0)
+				}
+			})
 		}
 		r.step(func() {
 			l.AdvanceHighWatermark(l.DurableEnd())
