@@ -51,6 +51,7 @@ const (
 	trustsDeletedOffsets
 	trustsEmptyLog
 	rebuildsWithoutGap
+	rebuildsWithoutClock
 
 	restoredBesideCorrupt // one member is corrupt while another has lost records
 	comparisonKeepsStart  // confirmed deletions must survive a log comparison too
@@ -177,8 +178,13 @@ func (w *removal) rebuildQuorum(absent *removalReplica, _ int8) {
 			w.epoch = max(w.epoch, r.epoch)
 		}
 	}
+	// More seconds than elections pass between two recoveries.
+	clock := 100 - 10*int32(w.left.rebuilds)
+	if w.flaw == rebuildsWithoutClock {
+		clock = 0
+	}
 	if w.flaw != rebuildsWithoutGap {
-		w.epoch = metadata.SkipLostEpochs(w.epoch)
+		w.epoch = metadata.SkipLostEpochs(w.epoch, clock)
 	}
 }
 

@@ -129,6 +129,7 @@ func TestRemovalNeedsItsRules(t *testing.T) {
 		{"trust-deleted-offsets", trustsDeletedOffsets, b{records: 2, elections: 1, deletions: 1}, "producer state"},
 		{"trust-empty-log", trustsEmptyLog, b{records: 2, deletions: 1, unclean: 1}, "candidate completeness"},
 		{"rebuild-without-gap", rebuildsWithoutGap, b{records: 2, elections: 2, rebuilds: 1}, "log matching"},
+		{"rebuild-without-clock", rebuildsWithoutClock, b{records: 2, elections: 2, rebuilds: 2}, "log matching"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			without := c.find(t)
@@ -148,7 +149,6 @@ func TestRemovalLimits(t *testing.T) {
 		{"comparison-undoes-deletion", comparisonKeepsStart, b{records: 2, elections: 1, deletions: 1}, "final deletion"},
 		{"rebuilt-isr-hides-deletion", rebuiltTrustsStart, b{records: 2, elections: 1, deletions: 1, rebuilds: 1}, "candidate completeness"},
 		{"unclean-keeps-producers", uncleanDropsProducers, b{records: 2, elections: 1, deletions: 2, unclean: 1}, "producer state"},
-		{"rebuilt-twice", 0, b{records: 2, elections: 2, rebuilds: 2}, "log matching"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			if c.flaw == uncleanDropsProducers && os.Getenv("TEST_FULL") != "1" {
