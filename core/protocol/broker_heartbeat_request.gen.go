@@ -16,6 +16,7 @@ type BrokerHeartbeatRequest struct {
 	StoredWriter          string // tag 56
 	ReplacedWriter        string // tag 57
 	ReleasedTopics        []byte // tag 58
+	AppliesDeletions      bool   // tag 61
 	LogRanks              []byte // tag 62
 	LogSummaries          []byte // tag 63
 }
@@ -87,6 +88,9 @@ func (m *BrokerHeartbeatRequest) code(c *coder, version int16) {
 		if len(m.ReleasedTopics) > 0 {
 			sent |= 1 << 58
 		}
+		if m.AppliesDeletions {
+			sent |= 1 << 61
+		}
 		if len(m.LogRanks) > 0 {
 			sent |= 1 << 62
 		}
@@ -119,6 +123,8 @@ func (m *BrokerHeartbeatRequest) code(c *coder, version int16) {
 				c.string(&m.ReplacedWriter, "BrokerHeartbeatRequest.ReplacedWriter")
 			case t.tag == 58:
 				c.bytes(&m.ReleasedTopics, false, "BrokerHeartbeatRequest.ReleasedTopics")
+			case t.tag == 61:
+				c.bool(&m.AppliesDeletions, "BrokerHeartbeatRequest.AppliesDeletions")
 			case t.tag == 62:
 				c.bytes(&m.LogRanks, false, "BrokerHeartbeatRequest.LogRanks")
 			case t.tag == 63:

@@ -4,11 +4,12 @@ package protocol
 
 // BrokerHeartbeatResponse is the message of API key 63, versions 0 to 2.
 type BrokerHeartbeatResponse struct {
-	ThrottleTimeMs int32
-	ErrorCode      Error
-	IsCaughtUp     bool
-	IsFenced       bool
-	ShouldShutDown bool
+	ThrottleTimeMs  int32
+	ErrorCode       Error
+	IsCaughtUp      bool
+	IsFenced        bool
+	ShouldShutDown  bool
+	MissedDeletions []byte // tag 61
 }
 
 // NewBrokerHeartbeatResponse returns a value with Kafka's defaults.
@@ -52,5 +53,18 @@ func (m *BrokerHeartbeatResponse) code(c *coder, _ int16) {
 	c.bool(&m.IsCaughtUp, "BrokerHeartbeatResponse.IsCaughtUp")
 	c.bool(&m.IsFenced, "BrokerHeartbeatResponse.IsFenced")
 	c.bool(&m.ShouldShutDown, "BrokerHeartbeatResponse.ShouldShutDown")
-	c.noTags("BrokerHeartbeatResponse")
+	if c.flexible {
+		sent := uint64(0)
+		if len(m.MissedDeletions) > 0 {
+			sent |= 1 << 61
+		}
+		for t := c.tags(sent, "BrokerHeartbeatResponse"); t.next(c); {
+			switch {
+			case t.tag == 61:
+				c.bytes(&m.MissedDeletions, false, "BrokerHeartbeatResponse.MissedDeletions")
+			default:
+				t.skip(c)
+			}
+		}
+	}
 }

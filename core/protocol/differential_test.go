@@ -293,6 +293,10 @@ var extensions = map[string]bool{
 	"BrokerHeartbeatRequest.ReleasedTopics": true,
 	"FetchPartition.NeedsEpochStart":        true,
 	"FetchPartitionData.EpochStartOffset":   true,
+
+	"BrokerHeartbeatRequest.AppliesDeletions": true,
+	"BrokerHeartbeatResponse.MissedDeletions": true,
+	"FetchPartitionData.LastDeletedEpoch":     true,
 }
 
 // kafkaFieldCount returns the number of a struct's fields, excluding any extension.

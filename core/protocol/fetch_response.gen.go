@@ -185,7 +185,7 @@ func (m *FetchableTopicResponse) decode(r *Reader, version int16) {
 	if version >= 13 {
 		m.TopicId = r.UUID("FetchableTopicResponse.TopicId")
 	}
-	if n := r.ArrayLen(flexible, false, leastFetchPartitionData(version), 200, "FetchableTopicResponse.Partitions"); n > 0 {
+	if n := r.ArrayLen(flexible, false, leastFetchPartitionData(version), 208, "FetchableTopicResponse.Partitions"); n > 0 {
 		m.Partitions = reuseSlice(m.Partitions, n)
 		for i := range m.Partitions {
 			m.Partitions[i].decode(r, version)
@@ -260,6 +260,7 @@ type FetchPartitionData struct {
 	PreferredReadReplica int32                     // 11+
 	Records              Records                   // nullable
 	EpochStartOffset     int64                     // 18+, tag 63
+	LastDeletedEpoch     int32                     // 18+, tag 64
 	Cleanup              FetchLeaderCleanup        // 18+, tag 65
 }
 
@@ -277,6 +278,7 @@ func (m *FetchPartitionData) Default() {
 		AbortedTransactions:  []FetchAbortedTransaction{},
 		PreferredReadReplica: -1,
 		EpochStartOffset:     -1,
+		LastDeletedEpoch:     -2,
 	}
 	m.DivergingEpoch.Default()
 	m.CurrentLeader.Default()
@@ -325,6 +327,9 @@ func (m *FetchPartitionData) encode(w *Writer, version int16) {
 		if version >= 18 && m.EpochStartOffset != -1 {
 			tags++
 		}
+		if version >= 18 && m.LastDeletedEpoch != -2 {
+			tags++
+		}
 		if version >= 18 && !m.Cleanup.isDefault() {
 			tags++
 		}
@@ -347,6 +352,11 @@ func (m *FetchPartitionData) encode(w *Writer, version int16) {
 		if version >= 18 && m.EpochStartOffset != -1 {
 			start := w.beginTag(63)
 			w.Int64(m.EpochStartOffset)
+			w.endTag(start)
+		}
+		if version >= 18 && m.LastDeletedEpoch != -2 {
+			start := w.beginTag(64)
+			w.Int32(m.LastDeletedEpoch)
 			w.endTag(start)
 		}
 		if version >= 18 && !m.Cleanup.isDefault() {
@@ -397,6 +407,9 @@ func (m *FetchPartitionData) decode(r *Reader, version int16) {
 			case tag == 63 && version >= 18:
 				m.EpochStartOffset = r.Int64("FetchPartitionData.EpochStartOffset")
 				r.leaveTag(outer, "FetchPartitionData.EpochStartOffset")
+			case tag == 64 && version >= 18:
+				m.LastDeletedEpoch = r.Int32("FetchPartitionData.LastDeletedEpoch")
+				r.leaveTag(outer, "FetchPartitionData.LastDeletedEpoch")
 			case tag == 65 && version >= 18:
 				m.Cleanup.decode(r, version)
 				r.leaveTag(outer, "FetchPartitionData.Cleanup")
