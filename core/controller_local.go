@@ -62,7 +62,11 @@ func (l localController) BrokerHeartbeat(m *protocol.BrokerHeartbeatRequest, don
 		done(errorResponse[*protocol.BrokerHeartbeatResponse](l.b, m, protocol.ErrInvalidRequest))
 		return
 	}
+	for i := range summaries {
+		summaries[i].AppliesDeletions = m.AppliesDeletions
+	}
 	records, response := l.b.controller.BrokerHeartbeat(m, func() bool { return l.b.sessions.isHandoverComplete(m.BrokerId) })
+	response.MissedDeletions = metadata.EncodeLogSummaries(l.b.controller.MissedDeletions(m.BrokerId, summaries))
 	isAccepted := response.ErrorCode == protocol.ErrNone
 	if len(records) > 0 {
 		l.b.controller.LogDataLoss(l.b.env.Talk, records)

@@ -170,6 +170,7 @@ func (b *Broker) sendHeartbeat(m *protocol.BrokerHeartbeatRequest, done func(*pr
 			if b.isFenced = response.IsFenced; !b.isFenced {
 				b.sessionEnd = max(b.sessionEnd, sentAt.Add(b.sessions.timeout()))
 			}
+			b.replicas.ApplyMissedDeletions(response.MissedDeletions)
 		}
 		done(response)
 	})
@@ -188,6 +189,7 @@ func (b *Broker) heartbeatRequest() *protocol.BrokerHeartbeatRequest {
 	m.WantFence = b.isMetadataStalled()
 	summaries := b.replicas.TakeSummaries()
 	m.LogSummaries, m.LogRanks = metadata.EncodeLogSummaries(summaries), metadata.EncodeLogRanks(summaries)
+	m.AppliesDeletions = len(summaries) > 0
 	b.tier.Report(m)
 	if b.replicas.HasSummariesDue() {
 		b.heartbeatNow.Raise()

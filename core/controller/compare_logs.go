@@ -8,6 +8,7 @@ import (
 	"barnabas/core/event"
 	"barnabas/core/metadata"
 	"barnabas/core/protocol"
+	"barnabas/core/record"
 	"barnabas/core/task"
 )
 
@@ -34,6 +35,8 @@ type logReport struct {
 	broker     int32
 	receivedAt task.Instant // when it was first received for this leader epoch
 	announced  bool         // the wait has been logged
+
+	requiredStart record.Offset // if it is the best log, the log start offset that its election needs
 }
 
 // ReportLogs is CompareLogs, and returns the texts of the log lines.
@@ -67,7 +70,12 @@ func (c *Controller) CompareLogs(
 		}
 		r := from.add(broker, s, now)
 		reports := c.reportsOf(p)
-		if best := c.decideComparison(p, reports, now.Add(-timeout)); best != nil {
+		best := c.decideComparison(p, reports, now.Add(-timeout))
+		requireDeletions(best, reports)
+		if best != nil && best.Start < best.requiredStart {
+			continue
+		}
+		if best != nil {
 			decided[key] = true
 			records = append(records, c.electLog(p, best, reports)...)
 			elected = append(elected, fmt.Sprintf("%s-%d continues at offset %d", p.Topic, p.ID, best.End))

@@ -10,12 +10,12 @@ import (
 type LogSummary struct {
 	TopicID   protocol.UUID
 	Partition int32
-	// LeaderEpoch is the partition's current epoch. It has no leader, so the log does not change.
+	// LeaderEpoch is the partition's current epoch. It has no leader, so the log's end is fixed.
 	LeaderEpoch int32
 	Start, End  record.Offset
 	Corrupt     bool
-	// Epochs are the log's newest leader epochs, ascending. The last one may have no records. For a log
-	// whose records were all deleted, the first is the epoch of its last record, if that is known.
+	// Epochs are the log's newest leader epochs, ascending. The last one may have no records. If they reach
+	// back to the log start, the first is the epoch of the last deleted record, if that is known.
 	Epochs []EpochStart
 
 	// HasRank is set if the broker's release reports the fields below.
@@ -23,6 +23,9 @@ type LogSummary struct {
 	// CaughtUpEpoch is the newest leader epoch whose start offset the log has reached, or -1.
 	CaughtUpEpoch record.LeaderEpoch
 	CorruptEnd    record.Offset // the end of the last corrupt range, or 0
+
+	// AppliesDeletions is the heartbeat's field of that name.
+	AppliesDeletions bool
 }
 
 // EpochStart is the offset at which a leader epoch begins.

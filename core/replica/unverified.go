@@ -132,7 +132,8 @@ func (m *Manager) TakeSummaries() (summaries []metadata.LogSummary) {
 	for len(summaries) < summariesPerHeartbeat && m.HasSummariesDue() {
 		p := m.summariesDue.Pop()
 		p.verification.summaryDue = false
-		if p.Log.DurableEnd() == p.Log.End() && !p.isStoringEpoch() { // only durable state is reported (rule S1)
+		hasDurableOffsets := p.Log.DurableStart() == p.Log.Start() && p.Log.DurableEnd() == p.Log.End()
+		if hasDurableOffsets && !p.isStoringEpoch() { // only durable state is reported (rule S1)
 			summaries = append(summaries, p.summary())
 		}
 	}
@@ -149,11 +150,26 @@ func (p *Partition) summary() metadata.LogSummary {
 		s.CorruptEnd = max(s.CorruptEnd, corrupt[1])
 	}
 	epochs := p.Log.Epochs().All()
-	if before := p.Log.Epochs().Before(); before >= 0 && s.Start == s.End {
-		s.Epochs = append(s.Epochs, metadata.EpochStart{Epoch: before, Start: s.End - 1})
+	if before := p.Log.Epochs().Before(); before >= 0 && len(epochs) <= summaryEpochs {
+		s.Epochs = append(s.Epochs, metadata.EpochStart{Epoch: before, Start: s.Start - 1})
 	}
 	for _, e := range epochs[max(len(epochs)-summaryEpochs, 0):] {
 		s.Epochs = append(s.Epochs, metadata.EpochStart(e))
 	}
 	return s
+}
+
+// ApplyMissedDeletions advances log start offsets as a heartbeat response demands. It ignores an
+// obsolete or malformed demand: the controller repeats one that still applies.
+func (m *Manager) ApplyMissedDeletions(encoded []byte) {
+	required, _ := metadata.DecodeLogSummaries(encoded)
+	for _, s := range required {
+		p := m.Find(s.TopicID, s.Partition)
+		isCurrent := p != nil && p.verification.awaitsComparison && int32(p.epoch) == s.LeaderEpoch
+		if !isCurrent || !p.isWritable() || s.Start > p.Log.DurableEnd() {
+			continue
+		}
+		p.setHighWatermark(max(p.highWatermark, s.Start)) // only committed records were deleted
+		p.deleteBelow(s.Start)
+	}
 }

@@ -148,6 +148,39 @@ func restoreBesideStaleReplica(r *scenario.Run, values ...string) {
 	expectValues(r, append(values, "last")...)
 }
 
+// missedDeletionSetup makes followers copy one batch per fetch.
+func missedDeletionSetup(d *scenario.Draws) scenario.Setup {
+	return electionsSetup(d).With("replica.fetch.max.bytes", "1")
+}
+
+// playMissedDeletion lets a log win a comparison although it has missed a confirmed deletion. The
+// leader's disk is restored from before the deletion, with records that the other member lacks.
+func playMissedDeletion(r *scenario.Run) {
+	const uncommitted = 100
+	a, b, c := createElectionTopic(r, "2")
+	r.Write(electionTopic, 0, r.Values("deleted"))
+	r.Kill(c)
+	r.Settle()
+	r.Step("broker %d falls behind, and applies a deletion before it has caught up", b)
+	r.Cut(b, a)
+	for range uncommitted {
+		request := r.ProduceRequest(electionTopic, 0, r.Values("kept").Bytes())
+		request.Acks = 1
+		r.Expect(scenario.Ask[protocol.Message](r.To(a), request, scenario.Latest))
+	}
+	backup := r.Disk(a).Snapshot()
+	r.Mend()
+	trim := protocoltest.DeleteRecords(electionTopic, 0, 1, time.Minute)
+	r.Expect(scenario.Ask[protocol.Message](r.To(a), trim, scenario.Latest))
+	r.Step("both ISR members crash, and broker %d is restored", a)
+	r.Kill(a)
+	r.Kill(b)
+	r.Cluster.(scenario.Copies).Restore(a, backup)
+	r.Start(a, b, c)
+	r.Calm()
+	scenario.Same(r, "the log start offset", r.Offset(electionTopic, 0, scenario.Earliest, false), 1)
+}
+
 // appendAndCrash waits until the broker leads, appends a record that cannot commit, and kills it.
 func appendAndCrash(r *scenario.Run, id int32, value string) {
 	r.Step("broker %d appends %q and crashes", id, value)

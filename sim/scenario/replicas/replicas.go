@@ -27,6 +27,7 @@ func All() []scenario.Scenario {
 		{Name: "replicas-empty-follower", Doc: "an empty follower copies the offsets that an unclean election has reused", Setup: emptyFollowerSetup, Play: playEmptyFollower},
 		{Name: "replicas-wrong-disks", Doc: "all brokers start on empty disks, and lose nothing once their own disks return", Setup: electionsSetup, Play: playWrongDisks},
 		{Name: "replicas-stale", Doc: "a stale replica neither wins a log comparison nor confirms a restored log", Setup: electionsSetup, Play: playStaleReplica},
+		{Name: "replicas-missed-deletion", Doc: "the winner of a log comparison applies the deletion that it missed", Setup: missedDeletionSetup, Play: playMissedDeletion},
 		{Name: "replicas-handover", Doc: "a leader that its followers cannot reach hands over to a complete replica", Setup: handoverSetup, Play: playHandover},
 		{Name: "replicas-votes", Doc: "one voter handles random fetches and votes, and remembers its vote after a crash", Setup: votesSetup, Play: playVotes},
 		{Name: "replicas-limits", Doc: "fetches, ISR changes and markers exceed the size of one request", Setup: limitsSetup, Play: playLimits},
