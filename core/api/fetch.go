@@ -313,7 +313,7 @@ func (f *fetchOp) readPartition(topic *protocol.FetchTopic, requested *protocol.
 		return nil
 	}
 	if f.isFollower() && requested.NeedsEpochStart {
-		row.EpochStartOffset = int64(p.EpochStart())
+		row.EpochStartOffset, row.LastDeletedEpoch = int64(p.EpochStart()), int32(p.Log.Epochs().Before())
 		f.mustRespond = f.mustRespond || offset >= p.EpochStart() // commits wait for the follower (rule S27)
 	}
 	if offset < p.Log.Start() || offset > p.Log.End() || !known || f.isFollower() && p.MustRestartLog(f.replicaID, requested) {

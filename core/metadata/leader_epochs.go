@@ -20,6 +20,10 @@ func SkipLostEpochs(known, clock int32) int32 {
 	return int32(min(int64(clock)+gaps*leaderEpochGap, (int64(known)+math.MaxInt32)/2))
 }
 
+// WasRebuiltBetween reports whether two leader epochs of a partition are so far apart that a rebuilt
+// log must have skipped epochs between them. The earlier one may belong to the lost log.
+func WasRebuiltBetween(earlier, later int32) bool { return later-max(earlier, 0) > leaderEpochGap/2 }
+
 // FirstLeaderEpoch returns the leader epoch of a partition that is added to the topic. It includes
 // the topic's gaps, because a lost log may have added the same partition.
 func (t *Topic) FirstLeaderEpoch() int32 {

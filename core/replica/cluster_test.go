@@ -51,6 +51,9 @@ type broker struct {
 
 const topicName = "t"
 
+// rebuiltEpoch is the first epoch after the rebuild command, which may lose committed records.
+const rebuiltEpoch = 1_000_000
+
 // newCluster starts count brokers as the in-sync replicas of a leaderless partition.
 func newCluster(count int, minISR string, topic map[string]string) *cluster {
 	c := &cluster{World: simworld.New(env.NewRandom(7, 7)), topic: protocol.UUID{1, 2, 3}}
@@ -206,11 +209,12 @@ func (c *cluster) checkInvariants(n *kernel.Node) {
 	}
 	_, epoch := p.Leader()
 	high := p.HighWatermark()
+	dropsLostHistory := epoch >= rebuiltEpoch && !p.IsLeader() && p.Log.End() < b.lastHighWatermark
 	switch l := p.Log; {
 	case l.Start() > l.DurableEnd(), l.DurableEnd() > l.End(), high > l.DurableEnd():
 		c.violation = fmt.Sprintf("broker %d: start %d, high watermark %d, stable end %d, end %d",
 			b.id, l.Start(), high, l.DurableEnd(), l.End())
-	case epoch == b.epoch && high < b.lastHighWatermark:
+	case epoch == b.epoch && high < b.lastHighWatermark && !dropsLostHistory:
 		c.violation = fmt.Sprintf("broker %d: the high watermark fell from %d to %d in epoch %d", b.id, b.lastHighWatermark, high, epoch)
 	}
 	b.lastHighWatermark, b.epoch = high, epoch

@@ -3,14 +3,16 @@ package replica
 import (
 	"slices"
 
+	"barnabas/core/metadata"
 	"barnabas/core/mutant"
 	"barnabas/core/protocol"
+	"barnabas/core/record"
 )
 
 // MustRestartLog reports whether a follower has to restart its log at this leader's log start
 // offset before its fetches count. An empty log without leader epochs cannot show that the offsets
 // below its start were deleted in this leader's history: an unclean election may have reused them.
-// An electable replica shares the leader's history, and must not lower its end offset.
+// An electable replica decides that itself, because it must not lower its end offset needlessly.
 func (p *Partition) MustRestartLog(id int32, fetch *protocol.FetchPartition) bool {
 	if mutant.On(mutant.ResetAtLocalStart) { // the restart would undo that mutant
 		return false
@@ -22,4 +24,29 @@ func (p *Partition) MustRestartLog(id int32, fetch *protocol.FetchPartition) boo
 // isElectable reports whether the replica is in the maximal ISR or the ELR.
 func (p *Partition) isElectable(id int32) bool {
 	return slices.Contains(p.maximalISR(), id) || slices.Contains(p.elr, id)
+}
+
+// mayDivergeInDeletedRecords reports whether a leader has accepted a fetch although the logs may
+// differ where one of them has deleted its records. The follower would then lack committed records,
+// or its producer state would acknowledge retries of batches that the leader never had.
+//
+// An electable replica normally shares its leader's history. But rebuilt metadata may have a stale
+// ISR, which proves nothing until the follower has caught up again. The leader commits nothing
+// before that (rule S27).
+func (p *Partition) mayDivergeInDeletedRecords(row *protocol.FetchPartitionData) bool {
+	start, leaderStart, epochs := p.Log.Start(), record.Offset(row.LogStartOffset), p.Log.Epochs()
+	predatesRebuild := metadata.WasRebuiltBetween(int32(p.Log.CaughtUpEpoch()), int32(p.epoch))
+	sharesHistory := p.isElectable(p.manager.self) && !predatesRebuild
+	switch {
+	case start < p.Log.End():
+		return !sharesHistory && p.Log.End() == leaderStart
+	case start == leaderStart:
+		isComparable := row.LastDeletedEpoch >= -1 && epochs.Before() >= 0
+		return !sharesHistory && isComparable && int32(epochs.Before()) != row.LastDeletedEpoch
+	case epochs.Latest() < 0 && 0 <= leaderStart && leaderStart < start:
+		// This is MustRestartLog for a member. No earlier leader has deleted this leader's own records.
+		skipsLeadersRecords := 0 <= row.EpochStartOffset && row.EpochStartOffset < int64(start)
+		return predatesRebuild || skipsLeadersRecords
+	}
+	return false
 }

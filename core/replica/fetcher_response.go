@@ -76,10 +76,9 @@ func (p *Partition) handleFetchedPartition(row *protocol.FetchPartitionData) (ba
 		p.truncate(min(end, record.Offset(row.DivergingEpoch.EndOffset)))
 		probe.Sometimes(env.ProbeFollowerTruncated)
 		return false
-	case !hasMatched && p.endsAt(record.Offset(row.LogStartOffset)) && !p.isElectable(p.manager.self):
-		// The leader has deleted all these offsets, and may lack the epochs to compare them. If they
-		// diverged, their producer state would acknowledge retries of batches that were never committed.
-		p.restartAt(p.Log.End())
+	case !hasMatched && p.mayDivergeInDeletedRecords(row):
+		p.fetchState.leaderHighWatermark = 0
+		p.restartAt(record.Offset(row.LogStartOffset))
 		return false
 	}
 	if len(row.Records.Bytes) > 0 {

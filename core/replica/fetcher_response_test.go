@@ -186,3 +186,20 @@ func TestOutOfRangeDiscardsNoRecordsAboveLeadersStart(t *testing.T) {
 		t.Errorf("log end: got %d, want 1", end)
 	}
 }
+
+// An empty member keeps its end offset if its leader has only missed a deletion, but not if that
+// leader has written below it.
+func TestEmptyMemberRestartsBelowLeadersOwnRecords(t *testing.T) {
+	for epochStart, want := range map[int64]record.Offset{-1: 15, 14: 6, 15: 15} {
+		machine, p := newFollower(t)
+		row := protocol.NewFetchPartitionData()
+		row.LogStartOffset, row.HighWatermark, row.EpochStartOffset = 6, 6, epochStart
+		p.isr = []int32{1, 2}
+		machine.Do(func() { p.restartAt(15) })
+		machine.Kernel.Run(machine.Kernel.Now().Add(time.Second))
+		machine.Do(func() { respond(p, row, 1) })
+		if got := p.Log.End(); got != want {
+			t.Errorf("epoch start %d: log end: got %d, want %d", epochStart, got, want)
+		}
+	}
+}

@@ -12,6 +12,7 @@ import (
 	"testing"
 	"time"
 
+	"barnabas/core/metadata"
 	"barnabas/core/protocol"
 	"barnabas/core/protocol/protocoltest"
 	"barnabas/core/record"
@@ -91,6 +92,7 @@ type script struct {
 //	                                 and topic configs; aloud includes the brokers' partition logs
 //	elect N, isr N..., fence N       write metadata
 //	replicas N... [adding=N,…] [removing=N,…] [isr=N,…] [leader=N]   write a reassignment
+//	rebuild                          skip epochs as recover-quorum does, with all replicas in the ISR
 //	produce [at=N] [acks=all|1] [producer=P seq=S] [time=MS] [timeout=D] VALUE...   one batch
 //	fetch at=N [offset=O] [epoch=E], latest at=N    as a consumer
 //	earliest at=N                    list the log start offset
@@ -140,6 +142,8 @@ func (s *script) execute() {
 		s.change(-2, isr)
 	case "replicas":
 		s.replicas()
+	case "rebuild":
+		s.rebuild()
 	case "fence":
 		s.append(protocol.Record{Message: &protocol.FenceBrokerRecord{Id: int32(s.number(1))}})
 	case "produce":
@@ -212,6 +216,15 @@ func (s *script) replicas() {
 		change.Isr = isr
 	}
 	s.append(protocol.Record{Message: change, Version: 1})
+}
+
+// rebuild returns the partition to its first state, in the epochs of a rebuilt quorum.
+func (s *script) rebuild() {
+	p, all := protocol.NewPartitionRecord(), s.partition().Replicas
+	p.TopicId, p.PartitionId, p.Replicas, p.Isr = s.topic, 0, all, all
+	p.LeaderEpoch, p.PartitionEpoch = rebuiltEpoch, rebuiltEpoch
+	p.Leader = metadata.NoLeader
+	s.append(protocol.Record{Message: p})
 }
 
 // list returns the values of a list option, or nil if it is absent.
