@@ -30,15 +30,15 @@
 //   - Log matching: an offset and a leader epoch identify a record.
 //   - Candidate completeness: each member has every committed record that was not deleted, if only
 //     as a corrupt range.
-//   - Producer state: no member remembers a deleted record that was never committed.
+//   - Producer state: no member remembers a deleted record that its history did not commit.
 //   - Final deletion: each member has every confirmed log start offset.
 //   - Last copy: no broker removes the last intact copy of a committed record that was not deleted.
 //
 // The large bounds have up to three records and two elections, and give under three million states.
-// TestRemovalNeedsItsRules removes nine rules in turn. TestRemovalLimits has the counterexamples
+// TestRemovalNeedsItsRules removes twelve rules in turn. TestRemovalLimits has the counterexamples
 // that need no broken rule, and that the other tests exclude. The model has no compaction, no
 // min.insync.replicas, and no leader epoch without records in a log. Like the broker, it calls
-// controller.BestLog and metadata.SkipLostEpochs.
+// BestLog and RequiredStart of package controller, and the epoch functions of package metadata.
 //
 // # Limits
 //

@@ -52,11 +52,11 @@ const (
 	trustsEmptyLog
 	rebuildsWithoutGap
 	rebuildsWithoutClock
+	electsWithoutDeletion
+	trustsRebuiltISR
+	ignoresDeletedEpoch
 
 	restoredBesideCorrupt // one member is corrupt while another has lost records
-	comparisonKeepsStart  // confirmed deletions must survive a log comparison too
-	rebuiltTrustsStart    // a rebuilt ISR may include a replica that has deleted records
-	uncleanDropsProducers // producer state must not outlive the history in which it was committed
 )
 
 // removalSteps are the steps of a replica. One that is not possible changes nothing. Some steps
@@ -145,8 +145,8 @@ func (w *removal) electByComparison(r *removalReplica, n int8) {
 	// The controller accepts reports only from replicas that have stopped following earlier leaders.
 	w.learn(r, 0)
 	w.learn(&w.replicas[n], 0)
-	if w.flaw != comparisonKeepsStart {
-		w.confirmedStart = min(w.confirmedStart, r.start)
+	if w.flaw != electsWithoutDeletion {
+		r.advanceStart(int8(own.RequiredStart(&member)))
 	}
 }
 
@@ -173,7 +173,7 @@ func (w *removal) rebuildQuorum(absent *removalReplica, _ int8) {
 	for i := range w.replicas {
 		r := &w.replicas[i]
 		r.leads, r.isElected, r.epochStart = false, false, 0
-		r.isMember = r.start == 0 || w.flaw == rebuiltTrustsStart
+		r.isMember = true
 		if r != absent {
 			w.epoch = max(w.epoch, r.epoch)
 		}
@@ -231,8 +231,11 @@ func (w *removal) respond(leader, r *removalReplica) (outcome fetchOutcome, offs
 	if r.end < leader.start {
 		return restartsLog, leader.start
 	}
+	predatesRebuild := metadata.WasRebuiltBetween(r.caughtUp, r.epoch) && w.flaw != trustsRebuiltISR
+	sharesHistory := r.isMember && !predatesRebuild
 	if !r.knowsEpochBefore(r.end) {
-		mustRestart := r.start > leader.start && !r.isMember && w.flaw != trustsEmptyLog
+		skipsLeadersRecords := r.start > leader.epochStart && w.flaw != trustsRebuiltISR
+		mustRestart := r.start > leader.start && (!sharesHistory || skipsLeadersRecords) && w.flaw != trustsEmptyLog
 		if mustRestart || r.end > leader.end {
 			return restartsLog, leader.start
 		}
@@ -247,7 +250,8 @@ func (w *removal) respond(leader, r *removalReplica) (outcome fetchOutcome, offs
 		_, ownEnd := r.endOf(epoch, r.start)
 		return truncatesLog, min(end, ownEnd)
 	}
-	if checksDeleted && r.start < r.end && r.end == from && !r.isMember {
+	isComparable := r.start < r.end || w.flaw != ignoresDeletedEpoch
+	if checksDeleted && isComparable && r.end == from && !sharesHistory {
 		return restartsLog, from // the leader has no epoch to compare
 	}
 	return copiesRecords, r.end

@@ -37,12 +37,11 @@ func (w *removal) checkMember(r *removalReplica) error {
 	}
 	for offset := range w.committed.end {
 		own, want := r.entries[offset].id, w.committed.entries[offset].id
-		isFromLostHistory := own&w.everCommitted != 0 && w.flaw != uncleanDropsProducers
 		switch {
 		case want == 0: // deleted before this history began
 		case offset >= r.start && own != want, offset < r.start && w.deleted&want == 0:
 			return fmt.Errorf("candidate completeness: a member has %v, and %v is committed", r, w.committed)
-		case own != 0 && own != want && !isFromLostHistory:
+		case own != 0 && own != want:
 			return fmt.Errorf("producer state: a member remembers %v, and %v is committed", r, w.committed)
 		}
 	}
@@ -128,10 +127,16 @@ func TestRemovalNeedsItsRules(t *testing.T) {
 		{"join-without-deletion", joinsWithoutDeletion, b{records: 1, deletions: 1}, "final deletion"},
 		{"trust-deleted-offsets", trustsDeletedOffsets, b{records: 2, elections: 1, deletions: 1}, "producer state"},
 		{"trust-empty-log", trustsEmptyLog, b{records: 2, deletions: 1, unclean: 1}, "candidate completeness"},
+		{"comparison-undoes-deletion", electsWithoutDeletion, b{records: 2, elections: 1, deletions: 1}, "final deletion"},
+		{"rebuilt-isr-hides-deletion", trustsRebuiltISR, b{records: 2, elections: 1, deletions: 1, rebuilds: 1}, "candidate completeness"},
+		{"unclean-keeps-producers", ignoresDeletedEpoch, b{records: 2, elections: 1, deletions: 2, unclean: 1}, "producer state"},
 		{"rebuild-without-gap", rebuildsWithoutGap, b{records: 2, elections: 2, rebuilds: 1}, "log matching"},
 		{"rebuild-without-clock", rebuildsWithoutClock, b{records: 2, elections: 2, rebuilds: 2}, "log matching"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
+			if c.flaw == ignoresDeletedEpoch && os.Getenv("TEST_FULL") != "1" {
+				t.Skip("runs only with TEST_FULL=1")
+			}
 			without := c.find(t)
 			r := walkRemoval(c.left, 0, 4*without.States)
 			if r.Err != nil || !r.Complete && r.Depth <= without.Depth {
@@ -146,14 +151,8 @@ func TestRemovalLimits(t *testing.T) {
 	type b = removalBounds
 	for _, c := range []counterexample{
 		{"restored-beside-corrupt", restoredBesideCorrupt, b{records: 1, elections: 1, corruptions: 1}, "candidate completeness"},
-		{"comparison-undoes-deletion", comparisonKeepsStart, b{records: 2, elections: 1, deletions: 1}, "final deletion"},
-		{"rebuilt-isr-hides-deletion", rebuiltTrustsStart, b{records: 2, elections: 1, deletions: 1, rebuilds: 1}, "candidate completeness"},
-		{"unclean-keeps-producers", uncleanDropsProducers, b{records: 2, elections: 1, deletions: 2, unclean: 1}, "producer state"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			if c.flaw == uncleanDropsProducers && os.Getenv("TEST_FULL") != "1" {
-				t.Skip("runs only with TEST_FULL=1")
-			}
 			c.find(t)
 		})
 	}
