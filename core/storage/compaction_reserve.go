@@ -11,7 +11,7 @@ import (
 )
 
 // Compaction writes new segments before it frees the old ones. A file of zeros reserves the space
-// that it needs for that on a full disk (rule A8). Nothing depends on the file's contents.
+// that it needs for that on a full disk (rule A9). Nothing depends on the file's contents.
 
 const (
 	reserveFile = "compaction-reserve"

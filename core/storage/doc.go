@@ -109,7 +109,7 @@
 //   - metadata-before-*.tar: the metadata logs that "barnabas recover-quorum" replaced
 //   - restore-incomplete: present while "barnabas restore" writes the directory
 //   - repair-blocks: present while a repair writes into a segment (rule J22)
-//   - compaction-reserve: space for compaction on a full disk (rule A8)
+//   - compaction-reserve: space for compaction on a full disk (rule A9)
 //   - scrub-position: where the scrub continues after a restart
 //   - last-boot: the boot id at the last registration, under replicated
 //   - *.deleted, *-delete: files awaiting removal
@@ -358,7 +358,7 @@
 // up to 64 MiB of a batch that a tool wrote to its topic. Compaction skips a segment if recompression
 // would grow a batch by more than its size plus 8 MiB. Why: a batch of 100 KB may hold a gigabyte.
 //
-// Rule A8. The file compaction-reserve holds up to a quarter of the size of the compacted logs'
+// Rule A9. The file compaction-reserve holds up to a quarter of the size of the compacted logs'
 // closed segments, and at most 64 MiB. If a pass fails on a full disk, compaction removes the file,
 // skips the segments whose output still does not fit, deletes the replaced ones without a delay, and
 // writes the file again. Writeback and the journal get no space meanwhile. Gap: nothing is freed if

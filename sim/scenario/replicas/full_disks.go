@@ -1,7 +1,7 @@
 package replicas
 
 // In these scenarios a disk has a fixed size. Freeing its space must need neither more space nor a
-// broker that is down (rules S28 and A8).
+// broker that is down (rules S28 and A9).
 
 import (
 	"fmt"
