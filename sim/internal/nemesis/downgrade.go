@@ -56,6 +56,7 @@ func dropNewFields(m protocol.Message) {
 	switch m := m.(type) {
 	case *protocol.BrokerHeartbeatRequest:
 		m.CorruptReplicas, m.LogRanks, m.ReleasedTopics = nil, nil, nil
+		m.AppliesDeletions = false
 		m.StoreClaim, m.StoredWriter, m.ReplacedWriter = 0, "", ""
 	case *protocol.EnvelopeRequest:
 		m.ClusterId = ""
@@ -71,6 +72,7 @@ func dropNewFields(m protocol.Message) {
 		for _, topic := range m.Responses {
 			for i := range topic.Partitions {
 				topic.Partitions[i].EpochStartOffset, topic.Partitions[i].Cleanup = -1, protocol.FetchLeaderCleanup{}
+				topic.Partitions[i].LastDeletedEpoch = -2
 			}
 		}
 	}
