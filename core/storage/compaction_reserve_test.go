@@ -23,7 +23,11 @@ func TestReserveSize(t *testing.T) {
 // More than the reserve remains of the first segment, so the later ones must free the space for it.
 func TestCompactionFreesAFullDisk(t *testing.T) {
 	t.Run("sealed segments", func(t *testing.T) { compactFullDisk(t, newHarness(1, simdisk.PosixMin), 0) })
-	t.Run("the checkpoint must grow", func(t *testing.T) { compactFullDisk(t, newHarness(1, simdisk.PosixMin), 1500) })
+	t.Run("the checkpoint must grow", func(t *testing.T) {
+		r := newHarness(1, simdisk.PosixMin)
+		r.options.Journal.SegmentBytes, r.options.Journal.BytesMax = 1<<20, 8<<20 // the batches fit into the spare
+		compactFullDisk(t, r, 1500)
+	})
 	t.Run("before the first checkpoint", func(t *testing.T) {
 		r := newHarness(1, simdisk.PosixMin)
 		r.options.CheckpointBytes, r.options.Journal.BytesMax = 32<<20, 64<<20
@@ -35,7 +39,7 @@ func TestCompactionFreesAFullDisk(t *testing.T) {
 func compactFullDisk(t *testing.T, r *harness, smallBatches int) {
 	enableFastCompaction(&r.options)
 	d, c := r.mustOpen(), compactedConfig()
-	c.SegmentBytes, c.FileDeleteDelay = 2*minReserveBytes, time.Hour
+	c.SegmentBytes, c.FileDeleteDelay = 6*minReserveBytes, time.Hour
 	var l *Log
 	var resume func()
 	r.step(func() {
@@ -43,9 +47,9 @@ func compactFullDisk(t *testing.T, r *harness, smallBatches int) {
 		l.Configure(c)
 		resume = l.PauseCompaction()
 	})
-	const uniqueKeys = 40
+	const uniqueKeys = 120
 	for i := 0; !d.IsFull(); i++ {
-		if i == 170 {
+		if i == 550 {
 			r.machine.SetCapacity(r.machine.Used())
 			r.step(func() {
 				for range smallBatches {
@@ -61,13 +65,13 @@ func compactFullDisk(t *testing.T, r *harness, smallBatches int) {
 	}
 	r.step(resume)
 	r.advance(5 * time.Second)
-	if reserve, _ := r.machine.Bytes("data/" + reserveFile); d.IsFull() || len(reserve) != minReserveBytes {
-		t.Fatalf("got full %t and a reserve of %d bytes, want false and %d", d.IsFull(), len(reserve), minReserveBytes)
+	if reserve, _ := r.machine.Bytes("data/" + reserveFile); d.IsFull() || len(reserve) != 4*minReserveBytes {
+		t.Fatalf("got full %t and a reserve of %d bytes, want false and %d", d.IsFull(), len(reserve), 4*minReserveBytes)
 	}
 	r.reopen()
 	r.runTask(func(s *task.Task) {
 		all, err := readKeyed(s, r.replica(0))
-		if err != nil || all[uniqueKeys-1].offset != uniqueKeys-1 || all[uniqueKeys].offset < 100 {
+		if err != nil || all[uniqueKeys-1].offset != uniqueKeys-1 || all[uniqueKeys].offset < 300 {
 			t.Errorf("got %d records and %v, want the unique keys and no superseded record", len(all), err)
 		}
 	})
