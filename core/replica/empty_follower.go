@@ -37,6 +37,9 @@ func (p *Partition) mayDivergeInDeletedRecords(row *protocol.FetchPartitionData)
 	start, leaderStart, epochs := p.Log.Start(), record.Offset(row.LogStartOffset), p.Log.Epochs()
 	predatesRebuild := metadata.WasRebuiltBetween(int32(p.Log.CaughtUpEpoch()), int32(p.epoch))
 	sharesHistory := p.isElectable(p.manager.self) && !predatesRebuild
+	if mutant.On(mutant.ResetAtLocalStart) { // as in MustRestartLog
+		return false
+	}
 	switch {
 	case start < p.Log.End():
 		return !sharesHistory && p.Log.End() == leaderStart
