@@ -267,3 +267,24 @@ func TestIdleClusterTrimsCorruptMetadata(t *testing.T) {
 		})
 	}
 }
+
+func TestRepairWithACorruptClusterIDNamesTheWayOut(t *testing.T) {
+	c := newRepairCluster(t, 3)
+	n := c.nodes[0]
+	c.stop(n)
+	n.flipMetadata()
+	toggleClusterID := func() {
+		n.machine.Disk.Rewrite("data/meta.properties", func(p []byte) []byte {
+			id := p[bytes.Index(p, []byte("cluster.id="))+len("cluster.id="):]
+			slices.Reverse(id[:8])
+			return p
+		})
+	}
+	toggleClusterID()
+	n.start()
+	c.wait("the advice", func() bool { return c.logged("meta.properties may be corrupt: correct it") })
+	c.stop(n)
+	toggleClusterID()
+	n.start()
+	c.checkMetadataRepaired()
+}

@@ -192,6 +192,10 @@ func decodeResponse(m protocol.Message) (a raft.Response, err error) {
 	return a, nil
 }
 
+// clusterIDAdvice is for a node that its peers reject with errOtherCluster.
+const clusterIDAdvice = "if all other nodes are healthy and have the cluster's records, cluster.id in this node's " +
+	"meta.properties may be corrupt: correct it, or give this node an empty directory"
+
 // errOtherCluster is recorded for a peer whose data directory has another cluster ID.
 var errOtherCluster = errors.New("it belongs to another cluster")
 
@@ -221,8 +225,7 @@ func (q *Quorum) DescribeNoLeader() string {
 		isRejected = isRejected || errors.Is(p.lastErr, errOtherCluster)
 	}
 	if isRejected {
-		text += "; if all other nodes are healthy and have the cluster's records, cluster.id in this node's meta.properties " +
-			"may be corrupt: correct it, or give this node an empty directory"
+		text += "; " + clusterIDAdvice
 	}
 	if q.node.State().IsNewVoter {
 		text += "; this node's data directory is new: it votes once all nodes of a new cluster are running, or once it has replicated the metadata from a leader"

@@ -96,8 +96,10 @@ func (q *Quorum) repairOnce(t *task.Task, end record.Offset) error {
 	}
 	for _, address := range q.donorAddresses() {
 		client := q.dialDonor(address)
-		f, name := q.askForSnapshot(t, client)
-		if q.replacesLogBelow(name, end) {
+		f, name, code := q.askForSnapshot(t, client)
+		if code == protocol.ErrInconsistentClusterId {
+			reason = fmt.Errorf("%s: %w; %s", address, errOtherCluster, clusterIDAdvice)
+		} else if q.replacesLogBelow(name, end) {
 			reason = q.storeRepairSnapshot(t, client, f, name)
 		}
 		if client.Close(); reason == nil {
@@ -126,7 +128,7 @@ func (q *Quorum) replacesLogBelow(name storage.MetadataSnapshot, end record.Offs
 
 // askForSnapshot returns a node's newest snapshot if it is the leader, and otherwise none. The first
 // request learns the epoch. Neither has a replica ID, so that the leader does not count this voter.
-func (q *Quorum) askForSnapshot(t *task.Task, client *wire.Peer) (f raft.Fetch, name storage.MetadataSnapshot) {
+func (q *Quorum) askForSnapshot(t *task.Task, client *wire.Peer) (f raft.Fetch, name storage.MetadataSnapshot, code protocol.Error) {
 	f = raft.Fetch{Replica: raft.NoVoter, Offset: snapshotFetchOffset}
 	for range 2 {
 		m := q.fetchRequest(f, 0)
@@ -134,14 +136,16 @@ func (q *Quorum) askForSnapshot(t *task.Task, client *wire.Peer) (f raft.Fetch, 
 		if err != nil {
 			break
 		}
-		if topics := reply.Message.(*protocol.FetchResponse).Responses; len(topics) == 1 && len(topics[0].Partitions) == 1 {
+		response := reply.Message.(*protocol.FetchResponse)
+		code = response.ErrorCode
+		if topics := response.Responses; len(topics) == 1 && len(topics[0].Partitions) == 1 {
 			row := &topics[0].Partitions[0]
 			f.Epoch = row.CurrentLeader.LeaderEpoch
 			name = storage.MetadataSnapshot{End: offsetOf(row.SnapshotId.EndOffset), Epoch: epochOf(row.SnapshotId.Epoch)}
 		}
 		reply.Release()
 	}
-	return f, name
+	return f, name, code
 }
 
 // storeRepairSnapshot downloads and stores a snapshot, and trims the log to it.
