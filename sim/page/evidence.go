@@ -65,21 +65,21 @@ func (p *Page) MarkMentionedEvidence() {
 	p.markLastEvents(func(*Event) bool { return true })
 }
 
-// minEvidence is how many events before the violation a page shows at least, if there are that many.
-const minEvidence = 3
+// minRows is how many events before the violation a page shows at least, if there are that many.
+const minRows = 3
 
-// markLastEvents marks the last matching events until the page has minEvidence. A violation may mention
-// nothing that any event concerns.
+// markLastEvents marks the last matching events as context until the page has minRows. A violation may
+// mention nothing that any event concerns.
 func (p *Page) markLastEvents(matches func(*Event) bool) {
-	missing := minEvidence
+	missing := minRows
 	for i := range p.Events {
-		if p.Events[i].Proof && p.Events[i].Mark != Broken {
+		if p.Events[i].standsOut() && p.Events[i].Mark != Broken {
 			missing--
 		}
 	}
 	for i := len(p.Events) - 1; i >= 0 && missing > 0; i-- {
-		if e := &p.Events[i]; !e.Proof && !p.isLate(e) && matches(e) {
-			e.Proof, missing = true, missing-1
+		if e := &p.Events[i]; !e.standsOut() && !p.isLate(e) && matches(e) {
+			e.isContext, missing = true, missing-1
 		}
 	}
 }

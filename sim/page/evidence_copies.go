@@ -35,10 +35,13 @@ func (p *Page) fateOfCopy(on Records, written int, lanes ...string) string {
 		return fmt.Sprintf("at %v, %s %s", e.At.Round(time.Microsecond), e.Who, e.Text)
 	}
 	var removal, cause, lastFault *Event
+	isViolated := false
 	for i := written + 1; i < len(p.Events); i++ {
 		switch e := &p.Events[i]; {
+		case e.Mark == Broken:
+			isViolated = true
 		case !slices.Contains(lanes, e.Who):
-		case e.Mark == Fault:
+		case e.Mark == Fault && !isViolated:
 			lastFault = e
 		case e.Mark == Written && e.overlaps(on) && e.Whom == "" && strings.HasPrefix(e.Text, "opens "):
 			lastFault = nil // a new process has recovered the offset

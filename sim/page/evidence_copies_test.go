@@ -40,8 +40,8 @@ func TestATimelineIsNeverEmpty(t *testing.T) {
 	}}
 	p.MarkMentionedEvidence()
 	for i, e := range p.Events {
-		if want := i != 1; e.Proof != want {
-			t.Errorf("event %d: got evidence %t, want %t", i, e.Proof, want)
+		if want := i != 1; e.standsOut() != want {
+			t.Errorf("event %d: is shown: got %t, want %t", i, e.standsOut(), want)
 		}
 	}
 }

@@ -64,7 +64,11 @@ type Event struct {
 	Request, Response string
 
 	isRelated bool // concerns the violation's subject, so a full page keeps it longer
+	isContext bool // is no evidence, but is shown because there is little evidence
 }
+
+// standsOut reports whether the event has a row of its own.
+func (e *Event) standsOut() bool { return e.Proof || e.isContext }
 
 // subject returns what the event concerns, which its records imply unless it is a request.
 func (e *Event) subject() (s Subject) {

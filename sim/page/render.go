@@ -39,6 +39,7 @@ func (p *Page) Write(w io.Writer) error {
 		Lanes: lanes, Width: len(lanes) + 1, Configs: p.Configs, Comparison: compare(p.Happened), Subject: truncateText(p.subject.String()),
 		Cause: truncateText(p.Cause), Bars: layOutBars(p.Bars),
 		Script: template.JS(filterScript), ScriptHash: filterScriptHash(),
+		HasContext:  slices.ContainsFunc(p.Events, func(e Event) bool { return e.isContext && !e.Proof }),
 		HasEvidence: slices.ContainsFunc(p.Events, func(e Event) bool { return e.Proof && e.Mark != Broken && e.Mark != Fault }),
 	}
 	shown := p.visibleEvents()
@@ -57,7 +58,7 @@ type templateData struct {
 	Bars                               []barRow
 	Comparison                         *comparison
 	Subject, Subjects                  string
-	HasEvidence                        bool
+	HasEvidence, HasContext            bool
 	Script                             template.JS
 	ScriptHash                         string
 	Lanes                              []string
@@ -85,7 +86,7 @@ func (p *Page) visibleLanes() (names []string) {
 	wanted := make(map[string]bool)
 	order := slices.Clone(p.Lanes)
 	for i := range p.Events {
-		if e := &p.Events[i]; e.Proof {
+		if e := &p.Events[i]; e.standsOut() {
 			for _, name := range []string{e.Who, e.Whom} {
 				if name != "" && !wanted[name] {
 					wanted[name] = true
@@ -126,7 +127,7 @@ func (p *Page) visibleEvents() (shown []*Event) {
 			}
 		}
 	}
-	choose(math.MinInt, func(e *Event) bool { return e.Proof })
+	choose(math.MinInt, func(e *Event) bool { return e.standsOut() })
 	choose(maxEvents/2, func(e *Event) bool { return e.isRelated || e.Mark == Fault || e.Mark == Logged })
 	choose(0, func(*Event) bool { return true })
 	for i := range p.Events {
@@ -147,7 +148,7 @@ func groupRows(events []*Event, lanes []string, subjects *subjectTable) (all []r
 	for _, e := range events {
 		r := row{Time: formatSeconds(e.At), Who: e.Who, Text: truncateText(e.Text), Mark: e.Mark, From: laneOf(e.Who)}
 		limit := maxOtherFieldBytes
-		if e.Proof {
+		if e.standsOut() {
 			limit = maxEvidenceFieldBytes
 		}
 		r.Request, r.Response, r.Subject = truncate(e.Request, limit), truncate(e.Response, limit), subjects.add(e)
@@ -159,7 +160,7 @@ func groupRows(events []*Event, lanes []string, subjects *subjectTable) (all []r
 			r.From, r.To = r.To, r.From
 		}
 		switch {
-		case e.Proof:
+		case e.standsOut():
 			all = append(all, rowGroup{Proof: r})
 		case len(all) == 0 || all[len(all)-1].Others == nil:
 			all = append(all, rowGroup{Others: []row{r}})
