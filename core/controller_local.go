@@ -66,7 +66,9 @@ func (l localController) BrokerHeartbeat(m *protocol.BrokerHeartbeatRequest, don
 		summaries[i].AppliesDeletions = m.AppliesDeletions
 	}
 	records, response := l.b.controller.BrokerHeartbeat(m, func() bool { return l.b.sessions.isHandoverComplete(m.BrokerId) })
-	response.MissedDeletions = metadata.EncodeLogSummaries(l.b.controller.MissedDeletions(m.BrokerId, summaries))
+	if missed := l.b.controller.MissedDeletions(m.BrokerId, summaries); len(missed) > 0 {
+		response.MissedDeletions = &protocol.BrokerHeartbeatDeletions{LogSummaries: metadata.EncodeLogSummaries(missed)}
+	}
 	isAccepted := response.ErrorCode == protocol.ErrNone
 	if len(records) > 0 {
 		l.b.controller.LogDataLoss(l.b.env.Talk, records)

@@ -170,7 +170,9 @@ func (b *Broker) sendHeartbeat(m *protocol.BrokerHeartbeatRequest, done func(*pr
 			if b.isFenced = response.IsFenced; !b.isFenced {
 				b.sessionEnd = max(b.sessionEnd, sentAt.Add(b.sessions.timeout()))
 			}
-			b.replicas.ApplyMissedDeletions(response.MissedDeletions)
+			if missed := response.MissedDeletions; missed != nil {
+				b.replicas.ApplyMissedDeletions(missed.LogSummaries)
+			}
 		}
 		done(response)
 	})

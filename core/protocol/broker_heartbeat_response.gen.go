@@ -9,7 +9,7 @@ type BrokerHeartbeatResponse struct {
 	IsCaughtUp      bool
 	IsFenced        bool
 	ShouldShutDown  bool
-	MissedDeletions []byte // tag 61
+	MissedDeletions *BrokerHeartbeatDeletions // nullable, tag 63
 }
 
 // NewBrokerHeartbeatResponse returns a value with Kafka's defaults.
@@ -47,7 +47,7 @@ func (m *BrokerHeartbeatResponse) Decode(r *Reader, version int16) {
 	}
 }
 
-func (m *BrokerHeartbeatResponse) code(c *coder, _ int16) {
+func (m *BrokerHeartbeatResponse) code(c *coder, version int16) {
 	c.int32(&m.ThrottleTimeMs, "BrokerHeartbeatResponse.ThrottleTimeMs")
 	c.error(&m.ErrorCode, "BrokerHeartbeatResponse.ErrorCode")
 	c.bool(&m.IsCaughtUp, "BrokerHeartbeatResponse.IsCaughtUp")
@@ -55,16 +55,34 @@ func (m *BrokerHeartbeatResponse) code(c *coder, _ int16) {
 	c.bool(&m.ShouldShutDown, "BrokerHeartbeatResponse.ShouldShutDown")
 	if c.flexible {
 		sent := uint64(0)
-		if len(m.MissedDeletions) > 0 {
-			sent |= 1 << 61
+		if m.MissedDeletions != nil {
+			sent |= 1 << 63
 		}
 		for t := c.tags(sent, "BrokerHeartbeatResponse"); t.next(c); {
 			switch {
-			case t.tag == 61:
-				c.bytes(&m.MissedDeletions, false, "BrokerHeartbeatResponse.MissedDeletions")
+			case t.tag == 63:
+				if c.presentTagged(m.MissedDeletions != nil, 24, "BrokerHeartbeatResponse.MissedDeletions") {
+					if m.MissedDeletions == nil {
+						m.MissedDeletions = new(BrokerHeartbeatDeletions)
+					}
+					m.MissedDeletions.code(c, version)
+				}
 			default:
 				t.skip(c)
 			}
 		}
 	}
+}
+
+// BrokerHeartbeatDeletions is nested in [BrokerHeartbeatResponse].
+type BrokerHeartbeatDeletions struct {
+	LogSummaries []byte
+}
+
+// NewBrokerHeartbeatDeletions returns a value with Kafka's defaults, which are all zero.
+func NewBrokerHeartbeatDeletions() (m BrokerHeartbeatDeletions) { return m }
+
+func (m *BrokerHeartbeatDeletions) code(c *coder, _ int16) {
+	c.bytes(&m.LogSummaries, false, "BrokerHeartbeatDeletions.LogSummaries")
+	c.noTags("BrokerHeartbeatDeletions")
 }

@@ -191,7 +191,7 @@ type DescribeLogDirsBlocked struct {
 	Remedy    string
 	Topic     string
 	Partition int32
-	Loss      *DescribeLogDirsLoss // nullable, tag 0
+	Loss      *DescribeLogDirsLoss // nullable, tag 63
 }
 
 // NewDescribeLogDirsBlocked returns a value with Kafka's defaults, which are all zero.
@@ -206,11 +206,11 @@ func (m *DescribeLogDirsBlocked) code(c *coder, version int16) {
 	if c.flexible {
 		sent := uint64(0)
 		if m.Loss != nil {
-			sent |= 1 << 0
+			sent |= 1 << 63
 		}
 		for t := c.tags(sent, "DescribeLogDirsBlocked"); t.next(c); {
 			switch {
-			case t.tag == 0:
+			case t.tag == 63:
 				if c.presentTagged(m.Loss != nil, 24, "DescribeLogDirsBlocked.Loss") {
 					if m.Loss == nil {
 						m.Loss = new(DescribeLogDirsLoss)
