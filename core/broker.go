@@ -12,9 +12,7 @@
 package core
 
 import (
-	"errors"
 	"fmt"
-	"strings"
 
 	"barnabas/core/api"
 	"barnabas/core/config"
@@ -28,7 +26,6 @@ import (
 	"barnabas/core/quorum"
 	"barnabas/core/replica"
 	"barnabas/core/storage"
-	"barnabas/core/storage/journal"
 	"barnabas/core/task"
 	"barnabas/core/tier"
 	"barnabas/core/wire"
@@ -187,7 +184,7 @@ func (b *Broker) start(t *task.Task) (Started, error) {
 	}
 	options.FindCluster, options.ValidateImport = b.discoverClusterID, b.checkTakeover
 	if b.directory, err = storage.Open(t, b.env, options); err != nil {
-		return Started{}, withRestoreAdvice(err)
+		return Started{}, err
 	}
 	b.directory.OnFailure(b.fail)
 	b.directory.OnFull(b.onDiskFull)
@@ -296,11 +293,3 @@ func (b *Broker) Hash(add func(uint64)) {
 
 // isStopped reports whether the broker is shutting down or has failed.
 func (b *Broker) isStopped() bool { return b.stopped != nil || b.failure != nil }
-
-// withRestoreAdvice adds the way out to an I/O error that keeps the data directory from opening.
-func withRestoreAdvice(err error) error {
-	if !errors.Is(err, env.ErrIO) || strings.Contains(err.Error(), journal.RestoreAdvice) {
-		return err
-	}
-	return fmt.Errorf("%w. If the error persists, %s", err, journal.RestoreAdvice)
-}

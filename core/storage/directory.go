@@ -3,7 +3,9 @@ package storage
 import (
 	"encoding/binary"
 	"errors"
+	"fmt"
 	"slices"
+	"strings"
 
 	"barnabas/core/assert"
 	"barnabas/core/env"
@@ -116,6 +118,14 @@ type taskGroup struct {
 // It fails with env.ErrLocked if another process uses the directory. It also fails if the directory
 // belongs to another broker or cluster, has an unknown format, or its journal cannot be opened.
 func Open(t *task.Task, e env.Env, o Options) (*Directory, error) {
+	d, err := openAndRecover(t, e, o)
+	if errors.Is(err, env.ErrIO) && !strings.Contains(err.Error(), journal.RestoreAdvice) {
+		err = fmt.Errorf("%w. If the error persists, %s", err, journal.RestoreAdvice)
+	}
+	return d, err
+}
+
+func openAndRecover(t *task.Task, e env.Env, o Options) (*Directory, error) {
 	d := &Directory{env: e, options: o, node: nodeState{brokerEpoch: -1}}
 	d.writeback.writeBytes = e.Limits.Of(env.LimitWritebackBytes)
 	if err := createDataDir(t, e.Disk, o.Dir); err != nil {
