@@ -46,7 +46,7 @@ func TestViolationNamesItsCheck(t *testing.T) {
 
 func TestPanicIsBlamedOnItsFirstFrame(t *testing.T) {
 	inBroker := func() { (*protocol.FetchRequest)(nil).Default() }
-	inSimulator := func() { (*simulation)(nil).checkLeaks() }
+	inSimulator := func() { (*simulation)(nil).shouldStop() }
 	for _, c := range []struct {
 		who, check string
 		panics     func()
@@ -54,7 +54,7 @@ func TestPanicIsBlamedOnItsFirstFrame(t *testing.T) {
 	}{
 		{"broker 1", "core/protocol.FetchRequest.Default", inBroker, VerdictViolated},
 		{"client 1", "core/protocol.FetchRequest.Default", inBroker, VerdictHarness},
-		{"broker 1", "sim.simulation.checkLeaks", inSimulator, VerdictHarness},
+		{"broker 1", "sim.simulation.shouldStop", inSimulator, VerdictHarness},
 	} {
 		s := newSimulation(&plan.Plan{}, Options{})
 		func() {
