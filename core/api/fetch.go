@@ -87,7 +87,8 @@ type fetchOp struct {
 	deadline         task.Instant
 	watcher          *replica.Watcher
 	timer            *task.Timer
-	pendingLoads     int // cold reads in flight; wakeups are ignored until they finish
+	pendingLoads     int  // cold reads in flight; wakeups are ignored until they finish
+	loadsAreOverdue  bool // the fetch responds without the cold batches
 	failedLoads      []failedLoad
 	sessionPartition *cachedPartition // the partition being read, for an incremental fetch
 	quotaBytes       int              // record bytes that the client's quota and the response backlog allow
@@ -125,7 +126,7 @@ type coldRead struct {
 // batches, or parks until a partition changes.
 func (f *fetchOp) tryComplete() {
 	switch {
-	case f.pendingLoads > 0 || f.request.Responded():
+	case f.pendingLoads > 0 && !f.loadsAreOverdue || f.request.Responded():
 	case f.isReading:
 		f.missedWakeup = true
 	case f.staysParked():
@@ -219,7 +220,7 @@ func (f *fetchOp) maxBytes() int {
 // read builds the response from what is in memory.
 func (f *fetchOp) read(t *task.Task) {
 	f.response.Responses, f.response.NodeEndpoints = make([]protocol.FetchableTopicResponse, len(f.message.Topics)), nil
-	f.bytes, f.mustRespond, f.fromFile, f.awaitsStore, f.cold = 0, false, false, false, f.cold[:0]
+	f.bytes, f.mustRespond, f.fromFile, f.awaitsStore, f.cold = 0, f.loadsAreOverdue, false, false, f.cold[:0]
 	f.maxColdReads = f.coldReadLimit()
 	left, n := f.maxBytes(), 0
 	for i := range f.message.Topics {
@@ -703,17 +704,29 @@ func (f *fetchOp) onBacklogDrained() {
 	f.retry()
 }
 
-// loadCold loads the cold batches concurrently, and then retries the fetch.
+// minLoadWait is how long a follower's fetch waits for cold batches, even beyond its deadline.
+const minLoadWait = 250 * time.Millisecond
+
+// loadCold loads the cold batches concurrently, and then retries the fetch. A follower gets a response
+// without them if they take long, because its other partitions stay in the ISR only while it fetches.
 func (f *fetchOp) loadCold() {
 	f.releaseReads()
 	loads := f.startLoads(storage.LoadAwaited)
 	f.pendingLoads, f.failedLoads = len(loads), f.failedLoads[:0]
+	var overdue *task.Timer
+	if loop := f.handlers.env.Loop; f.isFollower() {
+		overdue = loop.At(max(f.deadline, loop.Now().Add(minLoadWait)), func() {
+			f.loadsAreOverdue = true
+			f.tryComplete()
+		})
+	}
 	for _, c := range loads {
 		c.done.Then(func(_ task.Done, err error) {
 			if err != nil {
 				f.failedLoads = append(f.failedLoads, failedLoad{c.partition, err})
 			}
 			if f.pendingLoads--; f.pendingLoads == 0 {
+				overdue.Stop()
 				f.tryComplete()
 			}
 		})
