@@ -67,14 +67,14 @@ func (c *readCache) startQueued() {
 	}
 }
 
-// readGate limits the bytes that fetches read from the device at once, because journal commits
-// queue behind them. Reads are admitted in arrival order. A nil gate admits all.
+// readGate limits the bytes that fetches read at once. Reads are admitted in arrival order. A nil
+// gate admits all.
 type readGate struct {
 	limit, bytes int
 	waiters      []gateWaiter
 }
 
-// readGateDivisor is the ratio of the read cache's capacity to the limit of the readGate.
+// readGateDivisor is the ratio of the read cache's capacity to the limit of readCache.gate.
 const readGateDivisor = 8
 
 type gateWaiter struct {

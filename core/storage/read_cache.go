@@ -78,9 +78,10 @@ type readCache struct {
 
 	disk          env.Disk
 	loop          *task.Loop
-	gate          readGate
-	reservedBytes int // estimated size of the loads in progress
-	slots         int // limit of the running loads from segment files
+	gate          readGate // for the reads of the device, because journal commits queue behind them
+	buffers       readGate // for the memory of running loads, because each fetch may require one
+	reservedBytes int      // estimated size of the loads in progress
+	slots         int      // limit of the running loads from segment files
 	running       int
 	searches      int // how often a read had to search for a batch, in the arena too
 	queued        ordered.Queue[*inflightLoad]
@@ -101,6 +102,7 @@ func newReadCache(e env.Env) readCache {
 		softLimit: e.Limits.Of(env.LimitColdRetained), hardLimit: e.Limits.Of(env.LimitColdCache),
 		disk: e.Disk, loop: e.Loop, byLog: make(map[LogNumber][]*cachedRange),
 		coalesced: runCache{byLog: make(map[LogNumber][]*coalescedRun)},
+		buffers:   readGate{limit: e.Limits.Of(env.LimitColdCache)},
 		gate:      readGate{limit: e.Limits.Of(env.LimitColdCache) / readGateDivisor},
 	}
 }

@@ -253,7 +253,15 @@ func (rd *logReader) loadFile(t *task.Task, offset record.Offset, readSize int, 
 // If it cannot, ok is false, and it returns the same errors as loadFile.
 func (sc *scanner) readRange(t *task.Task, r *cachedRange, offset record.Offset) (ok bool, err error) {
 	l, s, d := sc.log, sc.segment, sc.log.directory
-	if err := sc.bufferRange(t); err != nil {
+	if r.toSend {
+		_, estimate := l.reads.sizeLoad(offset)
+		d.readCache.buffers.enter(t, estimate)
+		defer d.readCache.buffers.leave(estimate)
+	}
+	if err = sc.checkStale(); err == nil {
+		err = sc.bufferRange(t)
+	}
+	if err != nil {
 		sc.free()
 		return false, err
 	}
