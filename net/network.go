@@ -77,7 +77,7 @@ type Options struct {
 	// Congestion selects the TCP congestion control algorithm on Linux. Empty means the system
 	// default.
 	Congestion string
-	// Pollers, if not nil, read the plaintext connections. They must outlast the network.
+	// Pollers, if not nil, read the connections. They must outlast the network.
 	Pollers *poll.Group
 	// Poison overwrites released frames, so that tests detect a use after release.
 	Poison bool

@@ -28,12 +28,13 @@ type TLS interface {
 
 // tlsTransport is the transport for TLS. It does not expose the underlying socket.
 type tlsTransport struct {
-	ownGoroutine
-	tls     *tls.Conn
-	socket  *tlsSocket
-	conn    *conn
-	subject func(*tls.ConnectionState) string
-	first   [1]byte
+	scheduler // nil until the handshake has succeeded
+	tls       *tls.Conn
+	socket    *tlsSocket
+	conn      *conn
+	subject   func(*tls.ConnectionState) string
+	first     [1]byte
+	parts     stdnet.Buffers // scratch space of tryWrite
 }
 
 // tlsRecordBytes is the maximum payload of a TLS record.
@@ -57,7 +58,7 @@ func (c *conn) initTransport(socket *stdnet.TCPConn, dialled string) (err error)
 		c.transport, err = newPlainTransport(c, socket)
 		return err
 	}
-	e := &tlsTransport{socket: &tlsSocket{socket: socket, conn: c}, conn: c, subject: settings.Subject}
+	e := &tlsTransport{socket: &tlsSocket{TCPConn: socket}, conn: c, subject: settings.Subject}
 	if dialled == "" {
 		e.socket.handshakeSlots = c.network.handshakeSlots
 		e.tls = tls.Server(e.socket, settings.Server())
@@ -87,7 +88,10 @@ func (c *conn) handshake(within time.Duration) error {
 	_ = b.SetDeadline(time.Time{})
 	state := e.tls.ConnectionState()
 	c.peer = e.subject(&state)
-	return nil
+	if err = b.establish(c); err == nil {
+		e.scheduler = b.plain
+	}
+	return err
 }
 
 // handshake performs the handshake with an accepted client. The loop sees the connection only if it
@@ -150,37 +154,64 @@ func (e *tlsTransport) readBuffered(p []byte, n int) int {
 	return n
 }
 
-// tryWrite writes nothing: the writer goroutine does all TLS writes.
-func (e *tlsTransport) tryWrite(*directWrite, []outgoing) (int, error) { return 0, nil }
+// tryWrite encrypts all of the output, and keeps the ciphertext that the socket does not accept.
+func (e *tlsTransport) tryWrite(w *directWrite, out []outgoing) (n int, isBuffered bool, err error) {
+	e.parts = e.parts[:0]
+	for _, o := range out {
+		e.parts, n = append(e.parts, o.parts...), n+o.size()
+	}
+	rest := e.parts
+	if err = e.encrypt(&rest); err != nil {
+		return 0, false, err
+	}
+	isBuffered, err = e.socket.tryFlush(w)
+	return n, isBuffered, err
+}
 
-func (e *tlsTransport) writeAll(buffers stdnet.Buffers) error {
+// recordsPerWrite is how many TLS records fit into a readBuffer. They hold more than directWriteBytes.
+const recordsPerWrite = readBufferBytes/tlsRecordBytes - 1
+
+// encrypt consumes the buffers, up to recordsPerWrite records. It does not block.
+func (e *tlsTransport) encrypt(buffers *stdnet.Buffers) error {
 	record := tlsRecordPool.Get().(*[tlsRecordBytes]byte)
 	defer tlsRecordPool.Put(record)
-	return e.socket.coalesce(func() error {
-		for len(buffers) > 0 {
-			n, err := copyFromBuffers(record[:], &buffers)
-			if err != nil {
-				return err
-			}
-			if _, err = e.tls.Write(record[:n]); err != nil {
-				return err
-			}
+	for i := 0; i < recordsPerWrite && len(*buffers) > 0; i++ {
+		n, err := copyFromBuffers(record[:], buffers)
+		if err != nil {
+			return err
 		}
-		return nil
-	})
+		if _, err = e.tls.Write(record[:n]); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (e *tlsTransport) writeAll(buffers stdnet.Buffers) error {
+	err := e.socket.flush()
+	for err == nil && len(buffers) > 0 {
+		if err = e.encrypt(&buffers); err == nil {
+			err = e.socket.flush()
+		}
+	}
+	return err
 }
 
 // closeWrite runs in its own goroutine, because it blocks if the peer is not reading.
 func (e *tlsTransport) closeWrite() {
 	e.conn.network.group.Go(func() {
 		_ = e.tls.CloseWrite()
-		_ = e.socket.socket.CloseWrite()
+		_ = e.SetWriteDeadline(lingerDeadline())
+		_ = e.socket.flush()
+		e.socket.plain.closeWrite()
 	})
 }
 
-func (e *tlsTransport) SetReadDeadline(at time.Time) error { return e.socket.SetReadDeadline(at) }
+func (e *tlsTransport) SetReadDeadline(at time.Time) error { return e.socket.plain.SetReadDeadline(at) }
 
-func (e *tlsTransport) SetWriteDeadline(at time.Time) error { return e.socket.SetWriteDeadline(at) }
+func (e *tlsTransport) SetWriteDeadline(at time.Time) error {
+	return e.socket.plain.SetWriteDeadline(at)
+}
 
 func (e *tlsTransport) Close() error { return e.socket.Close() }
 

@@ -1,31 +1,41 @@
 package net
 
 import (
-	"cmp"
+	"errors"
 	"fmt"
 	stdnet "net"
 	"sync"
-	"time"
 )
 
-// tlsSocket is the socket under crypto/tls. It handles write timeouts itself, because crypto/tls
-// never writes again after one and a peer is allowed to pause.
+// tlsSocket is the socket under crypto/tls. The handshake uses the TCP connection, on a goroutine of
+// its own. Afterward the socket is served like a plaintext one.
 //
-// crypto/tls writes one record at a time, so the socket coalesces them. Reads are not buffered: the
-// extra copy costs as much as the system calls that it saves.
+// From then on Write only buffers, so crypto/tls never blocks while it holds its write lock, and a
+// poller may call it. The connection's writer flushes that buffer. What the reader writes, such as
+// the response to a key update, is sent before the next response.
+//
+// Reads are not buffered: the extra copy costs as much as the system calls that it saves.
 type tlsSocket struct {
-	socket         *stdnet.TCPConn
-	conn           *conn
+	*stdnet.TCPConn
 	handshakeSlots chan struct{} // nil if handshakes are not limited
 
 	inHandshake  bool
-	received     int  // bytes received during the handshake
+	received     int  // bytes received during the handshake, or later since the last short read
 	bufferedOnly bool // reads must not block
 
-	// writeMutex guards the fields below. The reader writes too, for example after a key update.
-	writeMutex sync.Mutex
-	unwritten  []byte // nil unless writes are being coalesced
-	writeErr   error  // the first failure; the stream may end within a record
+	flushing sync.Mutex // held during a flush
+
+	mutex  sync.Mutex
+	plain  *plainTransport // set once, by establish
+	unsent []byte          // ciphertext, in a readBuffer or nil
+}
+
+// establish moves the socket to its poller.
+func (b *tlsSocket) establish(c *conn) (err error) {
+	b.mutex.Lock()
+	defer b.mutex.Unlock()
+	b.plain, err = newPlainTransport(c, b.TCPConn)
+	return err
 }
 
 // beginHandshake and endHandshake bracket a handshake, which holds a slot while it uses the CPU.
@@ -62,70 +72,89 @@ func (b *tlsSocket) Read(p []byte) (int, error) {
 	case b.inHandshake:
 		b.releaseSlot()
 		defer b.acquireSlot()
-		n, err := b.socket.Read(p[:min(len(p), handshakeBytesMax-b.received)])
+		n, err := b.TCPConn.Read(p[:min(len(p), handshakeBytesMax-b.received)])
 		b.received += n
 		return n, err
 	}
-	return b.socket.Read(p)
+	n, err := b.plain.readInto(p)
+	b.received += n
+	if b.received >= readBufferBytes { // a sender that never pauses must not keep the poller
+		b.plain.Detach()
+	}
+	if n < len(p) {
+		b.received = 0
+	}
+	return n, err
 }
 
-// coalesce calls write, and sends the records that it produces in as few system calls as possible.
-func (b *tlsSocket) coalesce(write func() error) error {
-	buffer := readBuffers.Get().(*readBuffer)
-	defer readBuffers.Put(buffer)
-	b.writeMutex.Lock()
-	b.unwritten = buffer[:0]
-	b.writeMutex.Unlock()
-
-	err := write()
-
-	b.writeMutex.Lock()
-	defer b.writeMutex.Unlock()
-	b.send(b.unwritten)
-	b.unwritten = nil
-	return cmp.Or(err, b.writeErr)
-}
+var errTLSBacklog = errors.New("too many TLS control messages are unsent")
 
 // Write accepts everything or fails permanently.
 func (b *tlsSocket) Write(p []byte) (int, error) {
 	if b.inHandshake {
-		return b.socket.Write(p)
+		return b.TCPConn.Write(p)
 	}
-	b.writeMutex.Lock()
-	defer b.writeMutex.Unlock()
-	if len(b.unwritten)+len(p) > cap(b.unwritten) {
-		b.send(b.unwritten)
-		b.unwritten = b.unwritten[:0]
+	b.mutex.Lock()
+	defer b.mutex.Unlock()
+	if b.unsent == nil {
+		b.unsent = readBuffers.Get().(*readBuffer)[:0]
 	}
-	if len(p) <= cap(b.unwritten) {
-		b.unwritten = append(b.unwritten, p...)
-	} else {
-		b.send(p)
+	if len(b.unsent)+len(p) > cap(b.unsent) {
+		return 0, errTLSBacklog
 	}
-	if b.writeErr != nil {
-		return 0, b.writeErr
-	}
+	b.unsent = append(b.unsent, p...)
 	return len(p), nil
 }
 
-// send writes p to the socket, unless a write has failed. Requires: writeMutex is held.
-func (b *tlsSocket) send(p []byte) {
-	if len(p) == 0 || b.writeErr != nil {
-		return
+// tryFlush sends what the socket accepts without blocking, and reports whether ciphertext remains.
+func (b *tlsSocket) tryFlush(w *directWrite) (remains bool, err error) {
+	if !b.flushing.TryLock() {
+		return true, nil
 	}
-	b.writeErr = b.conn.retryWrite(func() (int64, error) {
-		n, err := b.socket.Write(p)
-		p = p[n:]
-		return int64(n), err
-	})
+	defer b.flushing.Unlock()
+	n, _, err := b.plain.tryWrite(w, []outgoing{{parts: [][]byte{b.peekUnsent()}}})
+	return b.discardSent(n), err
 }
 
-func (b *tlsSocket) Close() error                        { return b.socket.Close() }
-func (b *tlsSocket) LocalAddr() stdnet.Addr              { return b.socket.LocalAddr() }
-func (b *tlsSocket) RemoteAddr() stdnet.Addr             { return b.socket.RemoteAddr() }
-func (b *tlsSocket) SetDeadline(at time.Time) error      { return b.socket.SetDeadline(at) }
-func (b *tlsSocket) SetReadDeadline(at time.Time) error  { return b.socket.SetReadDeadline(at) }
-func (b *tlsSocket) SetWriteDeadline(at time.Time) error { return b.socket.SetWriteDeadline(at) }
+// flush sends the ciphertext, as long as the peer keeps making progress.
+func (b *tlsSocket) flush() error {
+	b.flushing.Lock()
+	defer b.flushing.Unlock()
+	p := b.peekUnsent()
+	if len(p) == 0 {
+		return nil
+	}
+	defer b.discardSent(len(p))
+	return b.plain.writeAll(stdnet.Buffers{p})
+}
+
+func (b *tlsSocket) peekUnsent() []byte {
+	b.mutex.Lock()
+	defer b.mutex.Unlock()
+	return b.unsent
+}
+
+// discardSent removes n bytes from the buffer, and reports whether any remain.
+func (b *tlsSocket) discardSent(n int) bool {
+	b.mutex.Lock()
+	defer b.mutex.Unlock()
+	b.unsent = b.unsent[:copy(b.unsent, b.unsent[n:])]
+	if b.unsent != nil && len(b.unsent) == 0 {
+		readBuffers.Put((*readBuffer)(b.unsent[:readBufferBytes]))
+		b.unsent = nil
+	}
+	return b.unsent != nil
+}
+
+// Close may be called during the handshake.
+func (b *tlsSocket) Close() error {
+	b.mutex.Lock()
+	defer b.mutex.Unlock()
+	if b.plain != nil {
+		return b.plain.Close()
+	}
+	return b.TCPConn.Close()
+}
 
 // errWouldBlock ends a read that must not block. It is a temporary error, so crypto/tls stays
 // usable.

@@ -16,8 +16,9 @@ type transport interface {
 	readInto(p []byte) (int, error)
 	// readPooled reads into a pooled buffer, which the caller returns.
 	readPooled() (*readBuffer, int, error)
-	// tryWrite writes what it can without blocking, and returns the byte count.
-	tryWrite(w *directWrite, out []outgoing) (int, error)
+	// tryWrite writes what it can without blocking, and returns the byte count. If isBuffered is
+	// true, some of those bytes reach the socket only with the next writeAll.
+	tryWrite(w *directWrite, out []outgoing) (n int, isBuffered bool, err error)
 	// writeAll writes everything, as long as the peer keeps making progress.
 	writeAll(buffers stdnet.Buffers) error
 	// closeWrite half-closes the connection without blocking.
@@ -79,15 +80,21 @@ type plainTransport struct {
 	readOp socketRead
 }
 
-func newPlainTransport(c *conn, tcp *stdnet.TCPConn) (*plainTransport, error) {
-	p := &plainTransport{socket: adopt(c.network.options.Pollers, tcp), conn: c}
-	if p.socket == nil {
-		raw, err := tcp.SyscallConn()
-		if err != nil {
-			return nil, err
-		}
-		p.socket = &goSocket{RawConn: raw, tcp: tcp}
+// newSocket moves the connection to one of Options.Pollers, or else leaves it with Go's poller.
+func (n *Network) newSocket(tcp *stdnet.TCPConn) (socket, error) {
+	if polled := adopt(n.options.Pollers, tcp); polled != nil {
+		return polled, nil
 	}
+	raw, err := tcp.SyscallConn()
+	return &goSocket{RawConn: raw, tcp: tcp}, err
+}
+
+func newPlainTransport(c *conn, tcp *stdnet.TCPConn) (*plainTransport, error) {
+	s, err := c.network.newSocket(tcp)
+	if err != nil {
+		return nil, err
+	}
+	p := &plainTransport{socket: s, conn: c}
 	p.readOp.prepare()
 	return p, nil
 }
@@ -96,8 +103,9 @@ func (p *plainTransport) readInto(gap []byte) (int, error) { return p.readOp.rea
 
 func (p *plainTransport) readPooled() (*readBuffer, int, error) { return p.readOp.readPooled(p.socket) }
 
-func (p *plainTransport) tryWrite(w *directWrite, out []outgoing) (int, error) {
-	return w.write(p.socket, out)
+func (p *plainTransport) tryWrite(w *directWrite, out []outgoing) (int, bool, error) {
+	n, err := w.write(p.socket, out)
+	return n, false, err
 }
 
 func (p *plainTransport) writeAll(buffers stdnet.Buffers) error {

@@ -88,20 +88,20 @@ func (b *flushBatch) writeWithoutBlocking(c *conn) {
 	c.mu.Lock()
 	out := c.queue // later steps only append to it
 	c.mu.Unlock()
-	total, written := 0, 0
+	total, written, isBuffered := 0, 0, false
 	for _, o := range out {
 		total += o.size()
 	}
 	if total <= directWriteBytes {
 		var err error
-		written, err = c.transport.tryWrite(&b.write, out)
+		written, isBuffered, err = c.transport.tryWrite(&b.write, out)
 		c.sent.Add(int64(written))
 		if err != nil {
 			c.fail(err)
-			written = total // the remaining data will never be sent
+			written, isBuffered = total, false // the remaining data will never be sent
 		}
 	}
-	if written == total {
+	if written == total && !isBuffered {
 		b.queueCallbacks(c, out)
 		c.mu.Lock()
 		if len(c.queue) == len(out) {
