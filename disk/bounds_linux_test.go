@@ -88,7 +88,7 @@ func TestLargeBuffersAreAlignedAndReturned(t *testing.T) {
 	var m bufferAllocator
 	defer m.unmap()
 	var held [][]byte
-	for range maxFreeLargeBytes/(2*hugePageBytes) + 3 {
+	for range maxFreeBytes/(2*hugePageBytes) + 3 {
 		p := m.allocate(hugePageBytes + 1)
 		if at := uintptr(unsafe.Pointer(&p[0])); at%hugePageBytes != 0 {
 			t.Errorf("a buffer begins at %#x, within a huge page", at)
@@ -96,11 +96,12 @@ func TestLargeBuffersAreAlignedAndReturned(t *testing.T) {
 		p[len(p)-1] = 1
 		held = append(held, p)
 	}
+	m.prefaults.Wait()
 	for _, p := range held {
 		m.release(p)
 	}
-	if mapped := len(m.large) * 2 * hugePageBytes; m.freeLargeBytes != maxFreeLargeBytes || mapped != maxFreeLargeBytes {
-		t.Errorf("%d bytes are kept and %d mapped, want %d", m.freeLargeBytes, mapped, maxFreeLargeBytes)
+	if mapped := mappedBytes(&m); m.freeBytes != maxFreeBytes || mapped != maxFreeBytes {
+		t.Errorf("%d bytes are kept and %d mapped, want %d", m.freeBytes, mapped, maxFreeBytes)
 	}
 }
 
@@ -116,10 +117,7 @@ func TestIdleLimitBoundsTheFreeBuffersOfAllSizes(t *testing.T) {
 			m.release(p)
 		}
 	}
-	mapped := len(m.slabs) * slabBytes
-	for _, whole := range m.large {
-		mapped += len(whole)
-	}
+	mapped := mappedBytes(&m)
 	if mapped == 0 || mapped > m.idleLimit {
 		t.Errorf("mapped bytes: got %d, want 1 to %d", mapped, m.idleLimit)
 	}
@@ -134,5 +132,39 @@ func TestBuffersForLargeReadsShareAHugePage(t *testing.T) {
 	}
 	if len(pages) != 1 || len(m.slabs) != 1 {
 		t.Errorf("got %d huge pages in %d slabs, want 1 in 1", len(pages), len(m.slabs))
+	}
+}
+
+func mappedBytes(m *bufferAllocator) (bytes int) {
+	for s := range m.slabs {
+		bytes += len(s.memory)
+	}
+	return bytes
+}
+
+func TestSharedSlabsAreReturned(t *testing.T) {
+	var m bufferAllocator
+	defer m.unmap()
+	var held [][]byte
+	for range 4 * maxFreeBytes / (128 << 10) {
+		held = append(held, m.allocate(128<<10))
+	}
+	for _, p := range held {
+		m.release(p)
+	}
+	if mapped := mappedBytes(&m); mapped > maxFreeBytes {
+		t.Errorf("mapped bytes: got %d, want at most %d", mapped, maxFreeBytes)
+	}
+}
+
+func TestOnlyAGrowingClassGetsASpareSlab(t *testing.T) {
+	var m bufferAllocator
+	defer m.unmap()
+	for n := 1; n <= minGrowingSlabs+2; n++ {
+		m.allocate(hugePageBytes)
+		m.prefaults.Wait()
+		if want := min(n/minGrowingSlabs, 1) * hugePageBytes; m.freeBytes != want {
+			t.Errorf("free bytes after %d allocations: got %d, want %d", n, m.freeBytes, want)
+		}
 	}
 }

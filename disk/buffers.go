@@ -1,7 +1,9 @@
 package disk
 
 import (
+	"cmp"
 	"math/bits"
+	"slices"
 	"sync"
 	"unsafe"
 
@@ -13,9 +15,8 @@ import (
 // exhaust the process's memory mappings.
 const slabBytes = 1 << 20
 
-// maxFreeLargeBytes limits the memory kept in free large buffers. Mapping a new buffer costs more
-// than filling it.
-const maxFreeLargeBytes = 64 << 20
+// maxFreeBytes limits the memory kept in free buffers. Mapping a new buffer costs more than filling it.
+const maxFreeBytes = 64 << 20
 
 // hugePageBytes is the size of a huge page, where the system has them. Direct I/O pins a buffer
 // page by page, and passes each page to the device as a separate segment, so it is faster with
@@ -29,27 +30,45 @@ const minHugeBufferBytes = 256 << 10
 // bufferAllocator allocates from anonymous mappings in power-of-two multiples of the block size,
 // with one free list per size class.
 type bufferAllocator struct {
-	mutex          sync.Mutex
-	free           [64][][]byte
-	used           map[*byte]int // size class of each buffer in use, by its address
-	slabs          [][]byte
-	large          map[*byte][]byte // mapping of each large buffer, by its address
-	freeLargeBytes int              // total size of the free large buffers
-	idleLimit      int              // Options.IdleBufferBytes if that applies, and otherwise 0
+	mutex     sync.Mutex
+	classes   [64]bufferClass
+	used      map[*byte]*slab // by the address of each buffer in use
+	slabs     map[*slab]struct{}
+	freeBytes int
+	idleLimit int // Options.IdleBufferBytes if that applies, and otherwise 0
+
+	prefaults sync.WaitGroup
 }
 
-// isLarge reports whether a buffer has a mapping of its own. Slabs are never unmapped, so under an
-// idle limit only the smallest buffers are carved from them.
-func (m *bufferAllocator) isLarge(size int) bool {
-	return size > slabBytes || m.idleLimit > 0 && size >= minHugeBufferBytes/4
+type bufferClass struct {
+	free          []freeBuffer
+	slabs         int
+	isPrefaulting bool
 }
 
-// keeps reports whether a large buffer that was released stays mapped.
-func (m *bufferAllocator) keeps(size int) bool {
-	if m.idleLimit > 0 { // a rarely used size must not take all the room
-		return size <= m.idleLimit/4 && m.freeLargeBytes+size <= m.idleLimit
+type freeBuffer struct {
+	memory []byte
+	slab   *slab
+}
+
+// slab is a mapping with one or more buffers of a size class.
+type slab struct {
+	memory, mapping []byte
+	class           int
+	used            int // buffers
+}
+
+func (s *slab) buffers() int { return len(s.memory) / (env.BlockBytes << s.class) }
+
+// keeps reports whether a slab without used buffers stays mapped.
+func (m *bufferAllocator) keeps(s *slab) bool {
+	switch {
+	case m.idleLimit > 0 && len(s.memory) > m.idleLimit/4: // a rarely used size must not take all the room
+		return false
+	case s.buffers() > 1 && len(m.classes[s.class].free) == s.buffers():
+		return true // otherwise the next allocation would map it again
 	}
-	return m.freeLargeBytes+size <= maxFreeLargeBytes
+	return m.freeBytes <= cmp.Or(m.idleLimit, maxFreeBytes)
 }
 
 // sizeClass returns the size class for a size. Buffers of a class have BlockBytes << class bytes.
@@ -67,48 +86,79 @@ func (m *bufferAllocator) allocateClass(c int) []byte {
 	m.mutex.Lock()
 	defer m.mutex.Unlock()
 	if m.used == nil {
-		m.used, m.large = map[*byte]int{}, map[*byte][]byte{}
+		m.used, m.slabs = map[*byte]*slab{}, map[*slab]struct{}{}
 	}
-	if len(m.free[c]) == 0 {
-		m.grow(c)
+	class := &m.classes[c]
+	if len(class.free) == 0 {
+		m.addSlab(m.mapSlab(c))
 	}
-	last := len(m.free[c]) - 1
-	p := m.free[c][last]
-	m.free[c] = m.free[c][:last]
-	if m.isLarge(len(p)) {
-		m.freeLargeBytes -= len(p)
+	last := len(class.free) - 1
+	b := class.free[last]
+	class.free = class.free[:last]
+	m.freeBytes -= len(b.memory)
+	m.used[&b.memory[0]] = b.slab
+	b.slab.used++
+	isGrowing := last == 0 && class.slabs >= minGrowingSlabs
+	if isGrowing && !class.isPrefaulting && m.usesHugePages(len(b.memory)) && len(b.memory) <= maxFreeBytes/8 {
+		class.isPrefaulting = true
+		m.prefaults.Go(func() { m.prefaultSlab(c) })
 	}
-	m.used[&p[0]] = c
-	return p
+	return b.memory
 }
 
-// grow adds at least one buffer to a size class.
-func (m *bufferAllocator) grow(c int) {
-	size := env.BlockBytes << c
-	if m.isLarge(size) {
-		var p, whole []byte
-		if m.idleLimit > 0 {
-			p = mmapAnonymous(size)
-			whole = p
-		} else {
-			p, whole = mmapHugePages(size)
-		}
-		m.large[&p[0]] = whole
-		m.freeLargeBytes += size
-		m.free[c] = append(m.free[c], p)
-		return
+// minGrowingSlabs is more than the slabs that an idle broker has in a size class.
+const minGrowingSlabs = 3
+
+// prefaultSlab adds a slab whose pages are present. The first touch of a huge page can take
+// milliseconds in a virtual machine, and on the event loop that would delay every request.
+func (m *bufferAllocator) prefaultSlab(c int) {
+	s := m.mapSlab(c)
+	for page := range slices.Chunk(s.memory, hugePageBytes) {
+		prefault(page)
 	}
-	var slab, whole []byte
-	if size >= minHugeBufferBytes {
-		slab, whole = mmapHugePages(hugePageBytes)
-	} else {
-		slab = mmapAnonymous(slabBytes)
-		whole = slab
+	m.mutex.Lock()
+	defer m.mutex.Unlock()
+	m.addSlab(s)
+	m.classes[c].isPrefaulting = false
+}
+
+func (m *bufferAllocator) usesHugePages(size int) bool {
+	return m.idleLimit == 0 && size >= minHugeBufferBytes
+}
+
+// mapSlab maps a slab. One used buffer keeps a whole slab mapped, so under an idle limit only the
+// smallest buffers share one.
+func (m *bufferAllocator) mapSlab(c int) *slab {
+	size, s := env.BlockBytes<<c, &slab{class: c}
+	if m.usesHugePages(size) {
+		s.memory, s.mapping = mmapHugePages(max(size, hugePageBytes))
+		return s
 	}
-	m.slabs = append(m.slabs, whole)
-	for at := 0; at < len(slab); at += size {
-		m.free[c] = append(m.free[c], slab[at:at+size:at+size])
+	if m.idleLimit == 0 || size < minHugeBufferBytes/4 {
+		size = slabBytes
 	}
+	s.mapping = mmapAnonymous(size)
+	s.memory = s.mapping
+	return s
+}
+
+func (m *bufferAllocator) addSlab(s *slab) {
+	class := &m.classes[s.class]
+	for p := range slices.Chunk(s.memory, env.BlockBytes<<s.class) {
+		class.free = append(class.free, freeBuffer{p, s})
+	}
+	class.slabs++
+	m.slabs[s] = struct{}{}
+	m.freeBytes += len(s.memory)
+}
+
+func (m *bufferAllocator) removeSlab(s *slab) {
+	class := &m.classes[s.class]
+	class.free = slices.DeleteFunc(class.free, func(b freeBuffer) bool { return b.slab == s })
+	class.slabs--
+	delete(m.slabs, s)
+	m.freeBytes -= len(s.memory)
+	munmap(s.mapping)
 }
 
 // mmapHugePages returns memory that is aligned to a huge page, and the mapping that contains it.
@@ -120,42 +170,35 @@ func mmapHugePages(size int) (p, whole []byte) {
 	return p, whole
 }
 
-// release frees a buffer. A large one is unmapped if too many are free.
+// release frees a buffer. Its slab is unmapped if that is unused and too much memory is free.
 func (m *bufferAllocator) release(p []byte) {
 	m.mutex.Lock()
 	defer m.mutex.Unlock()
 	start := unsafe.SliceData(p)
-	c, ok := m.used[start]
+	s, ok := m.used[start]
 	assert.That(ok, "a buffer is freed exactly once, in full")
 	delete(m.used, start)
-	p = unsafe.Slice(start, env.BlockBytes<<c)
-	if m.isLarge(len(p)) {
-		if !m.keeps(len(p)) {
-			munmap(m.large[start])
-			delete(m.large, start)
-			return
-		}
-		m.freeLargeBytes += len(p)
+	class, whole := &m.classes[s.class], unsafe.Slice(start, env.BlockBytes<<s.class)
+	class.free = append(class.free, freeBuffer{whole, s})
+	m.freeBytes += len(whole)
+	s.used--
+	if s.used == 0 && !m.keeps(s) {
+		m.removeSlab(s)
 	}
-	m.free[c] = append(m.free[c], p)
 }
 
-// unmap unmaps all free buffers and all slabs, including small buffers that are still in use.
+// unmap unmaps all slabs, except for those of a single buffer that is still in use.
 func (m *bufferAllocator) unmap() {
+	m.prefaults.Wait()
 	m.mutex.Lock()
 	defer m.mutex.Unlock()
-	for c := range m.free {
-		for _, p := range m.free[c] {
-			if m.isLarge(len(p)) {
-				munmap(m.large[&p[0]])
-			}
+	for s := range m.slabs {
+		if s.used == 0 || s.buffers() > 1 {
+			munmap(s.mapping)
 		}
-		m.free[c] = nil
 	}
-	for _, slab := range m.slabs {
-		munmap(slab)
-	}
-	m.slabs, m.used, m.large, m.freeLargeBytes = nil, nil, nil, 0
+	clear(m.classes[:])
+	m.slabs, m.used, m.freeBytes = nil, nil, 0
 }
 
 // isAligned reports whether p starts at a block-aligned address.

@@ -104,7 +104,7 @@ func New(loop *task.Loop, post func(task.Input), options Options) *Disk {
 	}
 	d.permissions = permissionsFor(options.Dir)
 	d.mappings.init()
-	if options.IdleBufferBytes < maxFreeLargeBytes {
+	if options.IdleBufferBytes < maxFreeBytes {
 		d.buffers.idleLimit = int(options.IdleBufferBytes)
 	}
 	if hasCurrentFileTimes { // the cache recognizes a modified file by its times

@@ -144,7 +144,11 @@ func (j *Journal) createSegment(t *task.Task, s *segment) (err error) {
 	s.file = file
 	piece := disk.Buffer(min(j.zeroFillBytes(), int(s.bytes)))
 	defer disk.FreeBuffer(piece)
-	clear(piece)
+	if len(piece) > prewriteBytes { // the page faults of a new buffer would stall the loop
+		_, _ = j.env.Work.Do(func(int) { clear(piece) }).Wait(t)
+	} else {
+		clear(piece)
+	}
 	for at := 0; at < int(s.bytes); at += len(piece) {
 		p := piece[:min(len(piece), int(s.bytes)-at)]
 		if _, err := file.WriteSync(p, int64(at)).Take(t); err != nil {
