@@ -14,11 +14,18 @@ import (
 	"barnabas/cmd/barnabas/internal/bench"
 )
 
-// consume reads 800 MB that were just written.
-func consume(ctx context.Context, t *trial) (values, error) {
-	return t.repeat(ctx, func(ctx context.Context, t *trial) (sample, error) {
-		return t.runPlan(ctx, t.consumePlan(ctx, 800e6))
-	})
+const (
+	freshBytes   = 800e6 // fits into the default tail cache
+	backlogBytes = 6e9   // almost three times that cache
+)
+
+// consume returns a load that reads bytes which were just written.
+func consume(bytes float64) func(context.Context, *trial) (values, error) {
+	return func(ctx context.Context, t *trial) (values, error) {
+		return t.repeat(ctx, func(ctx context.Context, t *trial) (sample, error) {
+			return t.runPlan(ctx, t.consumePlan(ctx, bytes))
+		})
+	}
 }
 
 // catchUp reads a backlog from the device while a producer appends to the same partitions at the
@@ -112,10 +119,10 @@ func oneRecordBatches(ctx context.Context, t *trial) (values, error) {
 
 // consumePlan writes a backlog and then fetches all of it. A short window or a small disk reduces
 // the backlog.
-func (t *trial) consumePlan(ctx context.Context, backlogBytes float64) bench.Plan {
+func (t *trial) consumePlan(ctx context.Context, bytes float64) bench.Plan {
 	p := t.preparedPlan(ctx, 1, 1, 1_000_000)
 	p.Mode, p.Duration = bench.Consume, t.loadTimeout()
-	p.PrefillBytes = int64(min(backlogBytes, max(400e6, backlogBytes/minWindow.Seconds())*t.duration.Seconds(), t.retainedBytes()))
+	p.PrefillBytes = int64(min(bytes, max(400e6, bytes/minWindow.Seconds())*t.duration.Seconds(), t.retainedBytes()))
 	return p
 }
 

@@ -74,12 +74,20 @@ var loads = []load{
 		run: smallBatches, shown: rateAndCPU, limit: megabytes, isTrimmed: true,
 	},
 	{
+		id: "idempotent", nodes: 1, name: "idempotent producers, 16 KiB", suites: []string{"single"}, partitions: 6,
+		run: idempotentProducers, shown: rateAndCPU, limit: megabytes, isTrimmed: true,
+	},
+	{
 		id: "franz-go", nodes: 1, name: "franz-go producer", suites: []string{"single"}, partitions: 6,
 		run: ordinaryProducer, shown: rateOnly, limit: megabytes, isTrimmed: true,
 	},
 	{
 		id: "consume", nodes: 1, name: "consume", suites: []string{"single", "tls"}, partitions: 6,
-		run: consume, shown: rateAndCPU, limit: readMegabytes, cost: 4,
+		run: consume(freshBytes), shown: withMemory, limit: readMegabytes, cost: 4,
+	},
+	{
+		id: "backlog", nodes: 1, name: "consume more than the tail cache", suites: []string{"catch-up"}, partitions: 6,
+		run: consume(backlogBytes), shown: withMemory, limit: readMegabytes, cost: 4,
 	},
 	{
 		id: "one-record", nodes: 1, name: "consume one-record batches", suites: []string{"single"}, partitions: 6,
@@ -110,8 +118,12 @@ var loads = []load{
 		run: largeBatches, shown: rateAndCPU, limit: megabytes, isTrimmed: true, cost: 2,
 	},
 	{
+		id: "tls-16k", nodes: 1, name: "TLS, 16 KiB batches", suites: []string{"tls"}, partitions: 6, encrypted: true,
+		run: smallBatches, shown: rateAndCPU, limit: megabytes, isTrimmed: true,
+	},
+	{
 		id: "tls-consume", nodes: 1, name: "TLS, consume", suites: []string{"tls"}, partitions: 6, encrypted: true,
-		run: consume, shown: rateAndCPU, limit: readMegabytes, cost: 4,
+		run: consume(freshBytes), shown: rateAndCPU, limit: readMegabytes, cost: 4,
 	},
 	{
 		id: "producer-tool", nodes: 1, name: "Kafka's producer tool", suites: []string{"tools"}, partitions: 6,

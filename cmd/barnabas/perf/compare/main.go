@@ -30,8 +30,8 @@ keeps running between rounds, to stay warm, except with 1,000 partitions or more
 speed write to topics that retain 8 GB, in segments of a quarter of a replica's share. Bursts and
 backlogs are repeated on new topics until they fill the window.
 
-Cells hold the median and the range of the rounds. Overlapping ranges are a tie, and a target within
-the range is undecided. Equal systems do not tie in one comparison of 10 with three rounds, and in
+Cells hold the median and the range of the rounds. Overlapping ranges are inconclusive, and a target
+within the range is undecided. Equal systems differ in one comparison of 10 with three rounds, and in
 one of 126 with five. A result names what makes it unreliable: a busy machine, windows under 10 s,
 or a cold JVM. A load that fails is marked in the tables, and makes the exit code 1.
 

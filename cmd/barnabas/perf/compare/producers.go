@@ -48,6 +48,14 @@ func smallBatches(ctx context.Context, t *trial) (values, error) {
 	return valuesOf(t.runPlan(ctx, t.preparedPlan(ctx, 128, 1, 16<<10)))
 }
 
+// idempotentProducers builds its batches, at the default size of Kafka's producer. Pre-built ones
+// have no sequence numbers.
+func idempotentProducers(ctx context.Context, t *trial) (values, error) {
+	p := t.newPlan(ctx, kgo.ProducerLinger(5*time.Millisecond), kgo.ProducerBatchMaxBytes(16<<10))
+	p.Producers, p.Outstanding = 16, 1000
+	return valuesOf(t.runPlan(ctx, p))
+}
+
 func ordinaryProducer(ctx context.Context, t *trial) (values, error) {
 	p := t.newPlan(ctx, kgo.ProducerLinger(5*time.Millisecond))
 	p.Producers = 2

@@ -67,7 +67,7 @@ func compareSpreads(after, before spread, m metric) string {
 	case min(after.n, before.n) < minRounds:
 		return "too few rounds"
 	case after.overlaps(before):
-		return "tie"
+		return "inconclusive"
 	case after.median > before.median == m.isHigherBetter():
 		return "better"
 	}

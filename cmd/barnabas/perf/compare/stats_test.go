@@ -37,9 +37,9 @@ func TestCompareSpreads(t *testing.T) {
 		{spreadOver(13, 14, 15), p99, "worse"},
 		{spreadOver(7, 8, 9), megabytes, "worse"},
 		{spreadOver(7, 8, 9), p99, "better"},
-		{spreadOver(12, 50, 60), megabytes, "tie"},
-		{spreadOver(1, 2, 10), megabytes, "tie"},
-		{spreadOver(1, 50, 60), megabytes, "tie"},
+		{spreadOver(12, 50, 60), megabytes, "inconclusive"},
+		{spreadOver(1, 2, 10), megabytes, "inconclusive"},
+		{spreadOver(1, 50, 60), megabytes, "inconclusive"},
 		{spreadOver(50, 60), megabytes, "too few rounds"},
 	} {
 		if got := compareSpreads(c.after, spreadOver(10, 11, 12), c.m); got != c.want {

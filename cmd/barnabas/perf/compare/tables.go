@@ -38,11 +38,14 @@ func formatSystems(rows []row, heading string, only metric) string {
 				all = slices.Concat(all, ours, theirs)
 			}
 			if cells[0] += formatCaveats(l, all); len(all) > 0 {
-				lines = append(lines, formatLine(append(cells, formatLimit(rows, l))...))
+				defaults := formatRatio(spreadOf(find(rows, l.title(), fsync), m), spreadOf(find(rows, l.title(), kafka), m))
+				cells = append(cells, formatLimit(rows, l), defaults, formatDeviceBytes(rows, l, pairedColumns...))
+				lines = append(lines, formatLine(cells...))
 			}
 		}
 	}
-	return formatTable(lines, heading, replicated, kafka, "ratio", fsync, kafkaFlush, "ratio", limitHeading)
+	return formatTable(lines, heading, replicated, kafka, "ratio", fsync, kafkaFlush, "ratio", limitHeading,
+		"defaults: fsync ÷ Kafka", deviceBytesHeading)
 }
 
 // formatChanges returns the table that compares two binaries.
@@ -54,12 +57,13 @@ func formatChanges(rows []row) string {
 			for _, m := range l.shown {
 				if a, b := spreadOf(after, m), spreadOf(before, m); len(before) > 0 {
 					lines = append(lines, formatLine(l.title()+": "+string(m), system, formatCell(before, m), formatCell(after, m), a.over(b).String(),
-						compareSpreads(a, b, m)+formatCaveats(l, slices.Concat(after, before)), formatLimit(rows, l)))
+						compareSpreads(a, b, m)+formatCaveats(l, slices.Concat(after, before)), formatLimit(rows, l),
+						formatDeviceBytes(rows, l, system+beforeSuffix, system)))
 				}
 			}
 		}
 	}
-	return formatTable(lines, "Change", "system", "before", "after", "ratio", "result", limitHeading)
+	return formatTable(lines, "Change", "system", "before", "after", "ratio", "result", limitHeading, deviceBytesHeading)
 }
 
 func formatTable(lines []string, headings ...string) string {
@@ -73,7 +77,7 @@ func formatLine(cells ...string) string { return "| " + strings.Join(cells, " | 
 
 func formatRatio(ours, theirs spread) string {
 	if ours.overlaps(theirs) {
-		return ours.over(theirs).String() + ", tie"
+		return ours.over(theirs).String() + ", inconclusive"
 	}
 	return ours.over(theirs).String()
 }
@@ -114,4 +118,19 @@ func formatLimit(rows []row, l load) string {
 		text += fmt.Sprintf("; %s s/GB; %s", formatNumber(cached.median), device[0].Congestion)
 	}
 	return text
+}
+
+const deviceBytesHeading = "device bytes per byte, written/read"
+
+// formatDeviceBytes returns the median traffic of the device for each column of a load.
+func formatDeviceBytes(rows []row, l load, columns ...string) string {
+	cells := make([]string, len(columns))
+	for i, column := range columns {
+		rounds := find(rows, l.title(), column)
+		cells[i] = "–"
+		if written := spreadOf(rounds, writtenPerByte); written.n > 0 {
+			cells[i] = formatNumber(written.median) + "/" + formatNumber(spreadOf(rounds, readPerByte).median)
+		}
+	}
+	return strings.Join(cells, "; ")
 }

@@ -48,13 +48,13 @@ func TestTables(t *testing.T) {
 	want := `**The machine was not idle in 1 of 11 measurements.** Others used up to 0.50 cores and 0.00 MB/s of the disks, and the host took up to 0.00% of the CPU.
 
 | Throughput, MB/s` + columns + `
-| 3 brokers, 1 MB batches | 1,500 (1,000–2,000) | 625 (250–1,000) | 2.40 (1.00–8.00), tie | 100` + rest + `
+| 3 brokers, 1 MB batches | 1,500 (1,000–2,000) | 625 (250–1,000) | 2.40 (1.00–8.00), inconclusive | 100` + rest + `
 
 | Broker CPU, s/GB` + columns + `
-| 3 brokers, 1 MB batches | 0.75 (0.50–1.00) | 2.50 (1.00–4.00) | 0.30 (0.12–1.00), tie | 10` + rest + `
+| 3 brokers, 1 MB batches | 0.75 (0.50–1.00) | 2.50 (1.00–4.00) | 0.30 (0.12–1.00), inconclusive | 10` + rest + `
 
 | Other` + columns + `
-| 3 brokers, 1 MB batches: peak memory, MB | 1,500 (1,000–2,000) | 625 (250–1,000) | 2.40 (1.00–8.00), tie | 100` + rest + `
+| 3 brokers, 1 MB batches: peak memory, MB | 1,500 (1,000–2,000) | 625 (250–1,000) | 2.40 (1.00–8.00), inconclusive | 100` + rest + `
 
 The device (fio) writes 1,800 MB/s, reads 2,500 MB/s, and completes 400 synced 4 KiB writes per second.
 Cached writes cost 1.60 CPU s/GB after a pause, and 0.40 into memory that was just freed.

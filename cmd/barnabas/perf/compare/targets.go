@@ -20,7 +20,9 @@ type target struct {
 var targets = []target{
 	{"min-bytes", p50Ratio, replicated, "", 1.5, 0},
 	{"consume", megabytes, replicated, kafka, 1.2, 0},
-	{"consume", cpuPerGB, replicated, kafka, 1, 0},
+	{"consume", cpuPerGB, replicated, kafka, 0.8, 0},
+	{"consume", megabytes, fsync, kafka, 0, 0},
+	{"backlog", megabytes, replicated, kafka, 0, 0},
 	{"burst", megabytes, replicated, kafka, 1, 2},
 	{"sustained", megabytes, replicated, kafka, 1, 2},
 	{"sustained", megabytes, fsync, kafkaFlush, 0, 0},
@@ -31,6 +33,9 @@ var targets = []target{
 	{"one-record", cpuPerGB, replicated, kafka, 1, 0},
 	{"16k", megabytes, replicated, kafka, 1.5, 0},
 	{"16k", megabytes, fsync, kafkaFlush, 0, 0},
+	{"16k", megabytes, fsync, kafka, 0, 0},
+	{"tls-16k", megabytes, replicated, kafka, 0, 0},
+	{"idempotent", megabytes, replicated, kafka, 0, 0},
 	{"cluster-16k", megabytes, replicated, kafka, 1.5, 0},
 	{"producer-tool", megabytes, replicated, kafka, 1.1, 0},
 	{"lone", systemCalls, fsync, "", 8, 0},
@@ -73,7 +78,8 @@ func formatTargets(rows []row) string {
 			wanted = fmt.Sprint("≥ ", goal)
 		}
 		lines = append(lines, formatLine(l.title()+": "+string(t.metric), t.column+": "+formatCell(ours, t.metric), baseline, ratio,
-			wanted, verdict+formatCaveats(l, slices.Concat(ours, theirs)), formatLimit(rows, l)))
+			wanted, verdict+formatCaveats(l, slices.Concat(ours, theirs)), formatLimit(rows, l),
+			formatDeviceBytes(rows, l, t.column, t.baseline)))
 	}
-	return formatTable(lines, "Targets", "Barnabas", "baseline", "ratio", "target", "result", limitHeading)
+	return formatTable(lines, "Targets", "Barnabas", "baseline", "ratio", "target", "result", limitHeading, deviceBytesHeading)
 }
