@@ -224,3 +224,27 @@ func TestEmptySubjectDiffersFromNoCertificate(t *testing.T) {
 		t.Errorf("subject: got %q, want %q", got, env.EmptySubject)
 	}
 }
+
+// A step encrypts small responses itself, and a full socket takes only a part of the last one.
+func TestSmallResponsesFillATLSSocket(t *testing.T) {
+	w, k := newTLSHarness(t, "none", net.Options{})
+	server := &handler{}
+	listener := w.listenTLS(t, func(c env.Conn) env.ConnHandler { server.conn = c; return server })
+	lazy := connectTLS(t, listener.Address(), k.Client("localhost"))
+	if err := lazy.Handshake(); err != nil {
+		t.Fatal(err)
+	}
+	w.until(t, "the connection", func() bool { return server.conn != nil })
+	other := connect(t, w.listenEcho(t, "127.0.0.1:0").Address())
+	var want []byte
+	for i := range 300 {
+		piece := bytes.Repeat([]byte{byte(i)}, 50_001)
+		want = append(want, piece...)
+		w.do(func() { server.conn.Send([][]byte{piece[:7], nil, piece[7:]}, nil) })
+		exchange(t, other, []byte("still served"))
+	}
+	w.do(server.conn.Close)
+	if got, err := io.ReadAll(lazy); err != nil || !bytes.Equal(got, want) {
+		t.Errorf("got %d bytes and %v, want %d equal ones", len(got), err, len(want))
+	}
+}

@@ -64,6 +64,9 @@ func (p *process) Sometimes(probe env.CoverageProbe) {
 	s.nemesis.OnProbe(p.Broker, probe)
 }
 
+// HitNamed records a probe of core that has no number.
+func (p *process) HitNamed(name string) { p.sim.probe(name) }
+
 func (p *process) onMetadataCommitted(batch []byte) {
 	s, b := p.sim, p.Broker.Broker
 	if s.IsCluster() {

@@ -83,6 +83,7 @@ type Handlers struct {
 	options       Options
 	specs         *Specs
 	image         func() *metadata.Image
+	metadataCache metadataCache
 	replicas      *replica.Manager
 	controller    Controller
 	producerIDs   producerIDBlock

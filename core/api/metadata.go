@@ -119,7 +119,7 @@ func (h *Handlers) brokersAndTopics(t *task.Task, r *wire.Request, m *protocol.M
 		for _, name := range slices.Clone(image.Topics.Keys()) {
 			// the topic may have been deleted since an earlier time slice
 			if topic, ok := image.Topics.Get(name); ok && h.isAllowed(r, OperationDescribe, ResourceTopic, name) {
-				response.Topics = append(response.Topics, near.describeTopic(image, topic))
+				response.Topics = append(response.Topics, h.describeTopic(image, near, topic))
 				h.slicer.charge(t, topic.Partitions.Len())
 			}
 		}
@@ -180,7 +180,7 @@ func (h *Handlers) topicMetadata(r *wire.Request, image *metadata.Image, near li
 				row.ErrorCode, _ = errorCode(err)
 				return row
 			}
-			return near.describeTopic(image, t)
+			return h.describeTopic(image, near, t)
 		}
 		row.ErrorCode, row.TopicId, row.Name = protocol.ErrUnknownTopicId, requested.TopicId, requested.Name
 		return row
@@ -191,7 +191,7 @@ func (h *Handlers) topicMetadata(r *wire.Request, image *metadata.Image, near li
 		return row
 	}
 	if t, ok := image.Topics.Get(requested.Name.Value); ok {
-		return near.describeTopic(image, t)
+		return h.describeTopic(image, near, t)
 	}
 	row.ErrorCode, row.Name = unknownTopicError(requested.Name.Value), requested.Name
 	if code, ok := rejected[requested.Name.Value]; ok {
@@ -209,19 +209,16 @@ func unknownTopicError(name string) protocol.Error {
 	return protocol.ErrUnknownTopicOrPartition
 }
 
-// describeTopic returns the topic's metadata as seen from the listener.
-func (n listenerView) describeTopic(image *metadata.Image, t *metadata.Topic) protocol.MetadataResponseTopic {
-	var row protocol.MetadataResponseTopic
-	row.Default()
-	row.Name, row.TopicId, row.IsInternal = protocol.String(t.Name), t.ID, protocol.IsInternal(t.Name)
+func (n listenerView) describePartitions(image *metadata.Image, t *metadata.Topic) []protocol.MetadataResponsePartition {
+	rows := make([]protocol.MetadataResponsePartition, 0, t.Partitions.Len())
 	for id, p := range t.Partitions.All {
 		leader, code := n.leader(p)
-		row.Partitions = append(row.Partitions, protocol.MetadataResponsePartition{
+		rows = append(rows, protocol.MetadataResponsePartition{
 			ErrorCode: code, PartitionIndex: id, LeaderId: leader, LeaderEpoch: p.LeaderEpoch, ReplicaNodes: p.Replicas, IsrNodes: p.ISR,
 			OfflineReplicas: n.offlineReplicas(image, p),
 		})
 	}
-	return row
+	return rows
 }
 
 func rejectMetadata(m *protocol.MetadataRequest, err error) *protocol.MetadataResponse {

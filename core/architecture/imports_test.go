@@ -194,7 +194,7 @@ func importHint(to string) string {
 // isInner reports whether the path is an inner package of core, listed or not.
 func isInner(mine string) bool {
 	pkgName, ok := strings.CutPrefix(mine, "core/")
-	return ok && strings.Contains(pkgName, "/") && outside[pkgName] == ""
+	return ok && strings.Contains(strings.TrimPrefix(pkgName, "internal/"), "/") && outside[pkgName] == ""
 }
 
 // parentOf returns the package that an inner package belongs to, skipping a directory named

@@ -25,7 +25,7 @@ var layers = map[string]int{
 	"env": 1, "config": 1, "security": 1, "quota": 1, "internal/recordstream": 1,
 
 	"assert": 0, "ordered": 0, "task": 0, "record": 0, "protocol": 0, "compress": 0, "metric": 0, "mutant": 0,
-	"event": 0,
+	"event": 0, "internal/coverage": 0,
 }
 
 // inner lists the packages nested in a package of core. They may import only layers below their
@@ -35,6 +35,7 @@ var inner = map[string]string{
 	"storage/segment": "Kafka's files have one user, the log directory, and are checked against Kafka's own programs",
 
 	"storage/internal/epochs":    "a log's leader epochs depend on nothing else in the log",
+	"storage/internal/tailcache": "the policy of the tail cache needs only offsets and sizes",
 	"storage/internal/producers": "a log's producer and transaction state depends on nothing else in the log",
 }
 
@@ -47,6 +48,7 @@ var sameLayer = map[[2]string]string{
 	{"compress", "assert"}: "every package may assert",
 	{"assert", "mutant"}:   "assertions with values are off while a mutant is enabled",
 
+	{"storage/journal", "storage/internal/tailcache"}: "the arena offers its chunks to the tail cache",
 	{"storage/internal/producers", "storage/segment"}: "producer state uses the entries of Kafka's snapshots and transaction indexes",
 }
 

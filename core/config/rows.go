@@ -264,8 +264,13 @@ var journalRows = []Row{
 		Simulation: []string{"65536", "1048576"},
 	},
 	{
+		Name: "tail.cache.bytes", Rule: atLeast(Long, 0),
+		Meaning:    "memory beyond arena.max.bytes for recent records that consumers or followers have yet to read; if not set, up to a quarter of memory.max.bytes or of the machine, and at most 2 GiB; 0: disabled",
+		Simulation: []string{"0", "262144", "8388608"},
+	},
+	{
 		Name: "large.append.bytes", Rule: atLeast(Int, 0), Default: "65536",
-		Meaning:    "appends of at least this size go directly to partition logs, and are written once instead of twice; with durability=fsync, only while the disk is busy; 0: disabled",
+		Meaning:    "appends of at least this size, and smaller ones that queue up for one partition, go directly to partition logs, and are written once instead of twice; with durability=fsync, only while the disk is busy; 0: disabled",
 		Simulation: []string{"0", "1", "2000", "65536"},
 	},
 }

@@ -57,6 +57,7 @@ func (s *Settings) WithDefault(name string, n int64) *Settings {
 	now := *s
 	now.values = slices.Clone(s.values)
 	now.values[i].number, now.values[i].text = n, strconv.FormatInt(n, 10)
+	now.values[i].unset = false
 	return &now
 }
 

@@ -48,7 +48,7 @@ func (l *Log) checkCapacity(size int, isControl bool) error {
 	switch {
 	case l.alwaysSync:
 		enter = d.journal.CheckMetadataCapacity
-	case isControl || isCoordinatorLog(l.Name):
+	case isControl || l.isCoordinator:
 		enter = d.journal.CheckOffsetsCapacity
 	}
 	err := enter(size)
@@ -77,7 +77,7 @@ func (d *Directory) BatchBytesMax() int {
 // then have to be read back from disk, which is so much slower that writeback would never catch up.
 // Transaction markers are exempt: producers could starve them, and with them read_committed consumers.
 func (l *Log) checkLeaderCapacity(size int, isControl bool) error {
-	if err := l.checkCapacity(size, isControl); err != nil || isControl || l.alwaysSync || isCoordinatorLog(l.Name) {
+	if err := l.checkCapacity(size, isControl); err != nil || isControl || l.alwaysSync || l.isCoordinator {
 		return err
 	}
 	if d := l.directory; d.isLagging() {

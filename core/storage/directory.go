@@ -4,6 +4,7 @@ import (
 	"encoding/binary"
 	"errors"
 	"fmt"
+	"math"
 	"slices"
 	"strings"
 
@@ -11,6 +12,7 @@ import (
 	"barnabas/core/env"
 	"barnabas/core/event"
 	"barnabas/core/ordered"
+	"barnabas/core/storage/internal/tailcache"
 	"barnabas/core/storage/journal"
 	"barnabas/core/task"
 )
@@ -38,7 +40,7 @@ type Options struct {
 	// If it returns "", a random ID is generated. It may block for a long time.
 	FindCluster func(t *task.Task) (string, error)
 	Durability  Durability
-	Journal     JournalOptions // Open sets its Dir and Synced
+	Journal     JournalOptions // Open sets its Dir, Synced and Tail
 	// CheckpointBytes is the journal volume between two checkpoints (journal.checkpoint.bytes).
 	CheckpointBytes  int
 	OpenFilesMax     int // the limit on open segment files (open.files.max)
@@ -51,6 +53,9 @@ type Options struct {
 	LargeAppendBytes int // appends of at least this size may bypass the journal (see large_append.go); 0 disables that
 	// QuarantineBytes limits the committed records that are set aside (quarantine.max.bytes); 0 is no limit.
 	QuarantineBytes int64
+	TailCacheBytes  int // tail.cache.bytes; 0 or less disables that cache
+	// SpareMemory, if not nil, returns by how many bytes the tail cache may grow, or must shrink.
+	SpareMemory func() int
 }
 
 // Directory is one open log directory: a journal, the logs that share it, and their background
@@ -87,7 +92,8 @@ type Directory struct {
 	recovery     recoveryState
 	files        fileCache
 	readCache    readCache
-	repairBlocks taskMutex // held while repairBlocksFile is in use
+	tailCache    *tailcache.Cache // nil if it is disabled
+	repairBlocks taskMutex        // held while repairBlocksFile is in use
 	trash        trash
 	quarantine   quarantineState
 	tasks        taskGroup
@@ -147,6 +153,11 @@ func openAndRecover(t *task.Task, e env.Env, o Options) (*Directory, error) {
 	o.Journal.Dir, o.Journal.Synced = o.Dir, o.Durability == Fsync
 	d.files = fileCache{disk: e.Disk, maxOpen: max(o.OpenFilesMax, minOpenFiles)}
 	d.readCache = newReadCache(e)
+	d.tailCache = tailcache.New(e.Loop, tailcache.Options{
+		MaxBytes: o.TailCacheBytes, SpareBytes: o.SpareMemory,
+		OnEmpty: d.requestCheckpointForLogs, // a checkpoint trims the tails
+	})
+	o.Journal.Tail = d.tailCache
 	d.knobs = newKnobs(e.Limits)
 	d.checkpointer.wake, d.tasks.idle, d.trash.wake = task.NewSignal(e.Loop), task.NewSignal(e.Loop), task.NewSignal(e.Loop)
 	d.large.wakeSyncer = task.NewSignal(e.Loop)
@@ -345,6 +356,7 @@ func (d *Directory) unregisterLog(l *Log) {
 // removeLog unregisters the log and moves its partition directory to the trash.
 func (d *Directory) removeLog(l *Log, sequence uint64, keepsDir bool) {
 	d.unregisterLog(l)
+	l.readers.Start = math.MaxInt64
 	d.checkpointer.snapshot.logDropped(l)
 	d.changes.dropped = append(d.changes.dropped, l.Number)
 	l.invalidate()

@@ -7,6 +7,7 @@ import (
 	"barnabas/core/env"
 	"barnabas/core/record"
 	"barnabas/core/storage/journal"
+	"barnabas/core/task"
 )
 
 // A normal append is written twice: to the journal, and later, in the background, to its segment
@@ -57,6 +58,7 @@ type largeAppender struct {
 	syncQueued bool           // the log is in largeAppendWriter.syncQueue
 	verifying  bool           // recovery is verifying batches that exist only in the segment files
 
+	heat          logHeat
 	usedPageCache bool // a segment file was written through the page cache since the last direct write
 }
 
@@ -65,6 +67,7 @@ type appendGroup struct {
 	base, end     record.Offset
 	startsSegment bool
 	memory        journal.Pin
+	startedAt     task.Instant
 	batches       int
 	bytes         int
 	writing       bool // the write has begun, so new batches join the next group
@@ -83,6 +86,7 @@ func (l *Log) appendBatch(p []byte, h *record.Header, arrivingBytes int) []byte 
 	}
 	at, memory := l.rollAndJournal(p, h)
 	l.addJournaled(newBatchInfo(p, h, at))
+	l.reads.recordForTailCache(at, h)
 	l.directory.trackAdvance(l)
 	return memory
 }
@@ -96,13 +100,15 @@ func (la *largeAppender) shouldBypassJournal(h *record.Header, arrivingBytes int
 		return false
 	case len(la.pending) > 0: // the batch must not overtake the pending batches
 		return true
-	case d.options.LargeAppendBytes == 0 || arrivingBytes < d.options.LargeAppendBytes || l.alwaysSync || l.txnSync.bypassesCache ||
-		isCoordinatorLog(l.Name):
+	case d.options.LargeAppendBytes == 0 || l.alwaysSync || l.txnSync.bypassesCache || l.isCoordinator:
 		return false
+	case arrivingBytes < d.options.LargeAppendBytes:
+		la.warmUp()
+		return la.heat.isHot() && la.canBypassJournal() && d.enableLargeAppendFormat()
 	}
 	// If acknowledgements wait only for the page cache, bypassing always pays, because the write to
 	// the file returns immediately.
-	return (d.acksFromPageCache() || d.isDiskBusy() || d.env.Probe.Chance(env.BuggifyDirectWrite)) &&
+	return (d.acksFromPageCache() || la.heat.isHot() || d.isDiskBusy() || d.env.Probe.Chance(env.BuggifyDirectWrite)) &&
 		la.canBypassJournal() && d.enableLargeAppendFormat()
 }
 
@@ -159,6 +165,7 @@ func (la *largeAppender) buffer(p []byte, h *record.Header, arrivingBytes int) [
 		b.crc = h.CRC
 	}
 	l.addBatch(b)
+	l.reads.recordForTailCache(at, h)
 	g.end, g.batches, g.bytes = l.end, g.batches+1, g.bytes+len(p)
 	d.large.pendingBytes += len(p)
 	d.journal.Reserve(len(p))
@@ -185,8 +192,11 @@ func (la *largeAppender) groupFor(base record.Offset, startsSegment bool, bytes,
 		// batches arrive faster than single writes complete, so grow the groups
 		size = max(size, min(2*last.bytes, l.directory.knobs.largeWriteBytes))
 	}
+	if la.heat.isHot() {
+		size = max(bytes, min(max(arrivingBytes, la.heat.groupCapacity()), l.directory.knobs.largeWriteBytes))
+	}
 	g := &appendGroup{
-		base: base, startsSegment: startsSegment,
+		base: base, startsSegment: startsSegment, startedAt: l.directory.env.Loop.Now(),
 		memory: l.directory.journal.AllocateExternal(l.segments[len(l.segments)-1].size, size),
 	}
 	la.pending = append(la.pending, g)
@@ -231,6 +241,7 @@ func (la *largeAppender) journalPendingBatch(b *batchInfo, g *appendGroup, start
 		panic(err)
 	}
 	b.location, _ = l.journalBatch(p, &h, startsSegment, b.position)
+	l.reads.recordForTailCache(b.location, &h)
 	l.directory.trackAdvanceTo(l, b.end)
 	l.directory.addBacklog(l, int(b.bytes))
 }

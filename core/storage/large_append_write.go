@@ -3,6 +3,7 @@ package storage
 import (
 	"barnabas/core/assert"
 	"barnabas/core/env"
+	"barnabas/core/internal/coverage"
 	"barnabas/core/mutant"
 	"barnabas/core/record"
 	"barnabas/core/storage/journal"
@@ -121,10 +122,22 @@ func (d *Directory) wakeLargeAppendWriters() {
 // journals the pending batches instead.
 func (la *largeAppender) writePending(t *task.Task) error {
 	l, bytes := la.log, 0
+	if la.heat.isHot() {
+		coverage.Hit(l.directory.env.Probe, coverage.HotGroup)
+		if mutant.On(mutant.HotGroupAcknowledged) {
+			l.durableEnd = l.end
+			l.onDurable()
+		}
+		la.linger(t)
+		if len(la.pending) == 0 || l.durableEnd < la.journaledEnd() { // the group was journaled meanwhile
+			return nil
+		}
+	}
 	for _, g := range la.pending {
 		bytes += g.bytes
 	}
-	if bytes < l.directory.options.LargeAppendBytes { // only small batches remain: the journal is faster
+	la.heat.recordGroup(l.directory.env.Loop.Now(), bytes, l.directory.options.LargeAppendBytes)
+	if bytes < l.directory.options.LargeAppendBytes && !la.heat.isHot() { // only small batches remain: the journal is faster
 		la.journalPending()
 		return nil
 	}

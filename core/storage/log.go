@@ -10,6 +10,7 @@ import (
 	"barnabas/core/record"
 	"barnabas/core/storage/internal/epochs"
 	"barnabas/core/storage/internal/producers"
+	"barnabas/core/storage/internal/tailcache"
 	"barnabas/core/storage/journal"
 )
 
@@ -33,9 +34,10 @@ type Log struct {
 	Partition int32
 	Name      string // the name of the partition directory in Kafka's layout
 
-	directory  *Directory
-	config     LogConfig
-	alwaysSync bool // appends are synced before they are acknowledged, whatever the durability config (rule S9)
+	directory     *Directory
+	config        LogConfig
+	alwaysSync    bool // appends are synced before they are acknowledged, whatever the durability config (rule S9)
+	isCoordinator bool // the log of a group, transaction or share coordinator
 
 	logStart      record.Offset // the log start offset
 	start         record.Offset // the local start offset, see log_tiered.go
@@ -50,6 +52,7 @@ type Log struct {
 
 	segments  segmentList
 	tail      logTail
+	readers   tailcache.Readers
 	bytes     int64 // total size of all segments
 	corrupt   corruptRanges
 	lastBlock lastBlock
@@ -94,7 +97,7 @@ type logLocks struct {
 func newLog(d *Directory, number LogNumber, topicID [16]byte, partition int32, name string) *Log {
 	l := &Log{
 		Number: number, TopicID: topicID, Partition: partition, Name: name, directory: d, config: defaultConfig(),
-		alwaysSync: isMetadataTopic(topicID),
+		alwaysSync: isMetadataTopic(topicID), isCoordinator: isCoordinatorLog(name),
 	}
 	l.progress = logProgress{log: l, epoch: -1, durableEpoch: -1}
 	l.writeback.log, l.syncer.log, l.large.log, l.dir.log = l, l, l, l
@@ -158,6 +161,7 @@ func (l *Log) AppendAsLeader(p []byte, h record.Header, epoch record.LeaderEpoch
 	if epoch > l.epochs.Latest() {
 		l.BeginEpoch(epoch)
 	}
+	l.readers.ExpectsConsumers = !l.alwaysSync && !l.isCoordinator
 	record.Patch(l.appendBatch(p, &h, len(p)), h.BaseOffset, epoch)
 	return h.BaseOffset, nil
 }
@@ -170,6 +174,7 @@ var ErrOffsetMismatch = errors.New("the batch does not follow the log end offset
 // beyond it (see fillGap). Errors: ErrBusy, journal.ErrFull, journal.ErrOffline, or
 // ErrOffsetMismatch.
 func (l *Log) AppendAsFollower(p []byte) (record.Offset, error) {
+	l.readers.ExpectsConsumers = false
 	for len(p) > 0 {
 		h, err := record.ParseHeader(p)
 		if err != nil {
@@ -444,7 +449,7 @@ func (l *Log) dropTailBelow(start record.Offset) {
 	for n < len(l.tail) && l.tail[n].end <= from {
 		n++
 	}
-	l.tail = l.tail[n:]
+	l.tail, l.readers.Start = l.tail[n:], from
 	if l.writeback.fileEnd < from {
 		l.writeback.fileEnd, l.lastBlock.written = from, nil
 		l.writeback.recountBacklog()

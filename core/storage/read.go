@@ -124,6 +124,7 @@ func (l *Log) Read(s *Slice, from, limit record.Offset, bytesMax int, whole bool
 	if len(l.reads.loaded) > 0 {
 		l.directory.readCache.touch(l.Number, from, max(from, s.End))
 	}
+	l.reads.recordReader(s, from)
 	s.poison = !s.ToSend && l.directory.env.Probe.Chance(env.BuggifyPoisonRead)
 	s.Flush()
 	return err
@@ -229,7 +230,7 @@ func (rd *logReader) viewBatch(at record.Offset, toSend bool, cursor *batchCurso
 		return batchView{}, false, nil
 	}
 	b := &l.tail[i]
-	if b.location.Segment < l.directory.journal.FirstSegment() {
+	if b.location.Segment < l.directory.journal.FirstSegment() && l.directory.tailCache == nil {
 		v, ok := l.directory.readCache.find(l, at, toSend, cursor)
 		return v, ok, nil
 	}

@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"barnabas/core/env"
 	"barnabas/core/task"
 	"barnabas/sim/simdisk"
 )
@@ -138,4 +139,42 @@ func TestJournalLoadsNeedRoom(t *testing.T) {
 			t.Errorf("loads admitted: got %d, want %d", admitted, want)
 		}
 	})
+}
+
+// bufferCounter measures the buffers that are in use.
+type bufferCounter struct {
+	env.Disk
+	bytes, peak int
+}
+
+func (c *bufferCounter) Buffer(size int) []byte {
+	p := c.Disk.Buffer(size)
+	c.bytes += len(p)
+	c.peak = max(c.peak, c.bytes)
+	return p
+}
+
+func (c *bufferCounter) FreeBuffer(p []byte) {
+	c.bytes -= len(p)
+	c.Disk.FreeBuffer(p)
+}
+
+func TestRequiredLoadsWaitForMemory(t *testing.T) {
+	const cacheBytes = 256 << 10
+	r := openWithSmallLogs(100, 50_000)
+	r.checkpoint()
+	r.crash(simdisk.ProcessDeath)
+	d := r.mustOpen()
+	r.advance(time.Second)
+	buffers := &bufferCounter{Disk: d.env.Disk}
+	d.env.Disk, d.env.Limits = buffers, env.Limits{env.LimitColdCache: cacheBytes}
+	d.readCache = newReadCache(d.env)
+	r.runTask(func(tk *task.Task) {
+		for _, done := range r.loadFirstBatches(LoadRequired) {
+			mustWait(tk, done)
+		}
+	})
+	if buffers.peak < cacheBytes || buffers.peak > 3*cacheBytes {
+		t.Errorf("peak bytes in buffers: got %d, want %d to %d", buffers.peak, cacheBytes, 3*cacheBytes)
+	}
 }

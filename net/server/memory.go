@@ -62,6 +62,7 @@ func WithMemoryBudget(s *config.Settings, containerLimit int64) *config.Settings
 		s = s.WithDefault(budgetConfig, containerLimit-containerLimit/10)
 	}
 	budget := s.Long(budgetConfig)
+	s = s.WithDefault(tailCacheConfig, tailCacheBytes(budget, readMemoryFile("/proc/meminfo").bytes("MemTotal")))
 	if budget <= 0 {
 		return s
 	}

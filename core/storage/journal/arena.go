@@ -5,6 +5,7 @@ import (
 
 	"barnabas/core/assert"
 	"barnabas/core/env"
+	"barnabas/core/storage/internal/tailcache"
 )
 
 // chunk is memory that mirrors a contiguous range of one journal segment. Commits are built in it
@@ -20,6 +21,8 @@ type chunk struct {
 	pins     int  // held by unacknowledged commits, by readers, and by the writer while it fills the chunk
 	cold     bool // read from the file: verify checksums before use (rule A4)
 	detached bool // not part of the arena
+
+	contents *tailcache.Contents // nil if no batch in it may enter the tail cache
 }
 
 func (c *chunk) covers(at Location, length uint32) bool {
@@ -30,6 +33,7 @@ func (c *chunk) covers(at Location, length uint32) bool {
 // oldest first once they are neither pinned nor needed by a commit.
 type arena struct {
 	disk       env.Disk
+	tail       *tailcache.Cache
 	maxBytes   int
 	bytes      int
 	coldBytes  int      // bytes in cold chunks
@@ -45,8 +49,8 @@ type arena struct {
 // maxFreeChunks limits the pools of chunk structs (without their memory) and of chunk lists.
 const maxFreeChunks = 64
 
-func newArena(disk env.Disk, bytesMax int) *arena {
-	return &arena{disk: disk, maxBytes: bytesMax, segments: make(map[uint32][]*chunk)}
+func newArena(disk env.Disk, bytesMax int, tail *tailcache.Cache) *arena {
+	return &arena{disk: disk, tail: tail, maxBytes: bytesMax, segments: make(map[uint32][]*chunk)}
 }
 
 // add creates a chunk of at least size bytes that mirrors the segment from base. It is pinned once,
@@ -134,7 +138,13 @@ func (a *arena) shrink(limit int) {
 	if a.coldBytes > a.maxBytes/coldArenaDivisor {
 		a.dropWhile(func(c *chunk) bool { return c.cold && a.coldBytes > a.maxBytes/coldArenaDivisor && a.bytes > limit })
 	}
-	a.dropWhile(func(*chunk) bool { return a.bytes > limit })
+	for a.bytes > limit && len(a.chunks) > 0 && a.chunks[0].pins == 0 { // the usual case needs no scan
+		a.drop(a.chunks[0])
+		a.chunks[0], a.chunks = nil, a.chunks[1:]
+	}
+	if a.bytes > limit {
+		a.dropWhile(func(*chunk) bool { return a.bytes > limit })
+	}
 }
 
 func (a *arena) dropWhile(wanted func(*chunk) bool) {
@@ -161,6 +171,16 @@ func (a *arena) drop(c *chunk) {
 	if a.newest == c {
 		a.newest = nil
 	}
+	if a.tail.Admit((*cachedChunk)(c), c.contents) {
+		c.pins, c.detached = 1, true
+		return
+	}
+	a.unindex(c)
+	a.free(c)
+}
+
+// unindex removes the chunk from those that find searches.
+func (a *arena) unindex(c *chunk) {
 	of := a.segments[c.segment]
 	if i := slices.Index(of, c); i >= 0 {
 		of = slices.Delete(of, i, i+1)
@@ -173,5 +193,4 @@ func (a *arena) drop(c *chunk) {
 			a.freeLists = append(a.freeLists, of)
 		}
 	}
-	a.free(c)
 }

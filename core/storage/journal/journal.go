@@ -5,6 +5,7 @@ import (
 
 	"barnabas/core/env"
 	"barnabas/core/metric"
+	"barnabas/core/storage/internal/tailcache"
 )
 
 // Options configures a journal.
@@ -18,6 +19,7 @@ type Options struct {
 	BatchBytesMax  int // the largest entry; 0 means half a segment
 	ArenaBytesMax  int
 	ChunkBytes     int
+	Tail           *tailcache.Cache // takes chunks that leave the arena; may be nil
 	// Synced acknowledges a commit once it is durable (durability=fsync). Otherwise a commit is
 	// acknowledged once its write returns (durability=replicated), unless it holds an entry that
 	// must always be synced (rule S9).

@@ -183,7 +183,9 @@ func (f startFlags) brokerConfig(
 		set("arena.chunk.bytes", strconv.Itoa(shared.Int("arena.chunk.bytes")))
 	}
 	for _, m := range memoryBudgets {
-		set(m.configName, strconv.FormatInt(m.perBroker(shared, len(ports)), 10))
+		if shared.Has(m.configName) {
+			set(m.configName, strconv.FormatInt(m.perBroker(shared, len(ports)), 10))
+		}
 	}
 	settings, warnings, err := config.Parse(pairs)
 	if err != nil {
@@ -206,6 +208,7 @@ func offsetPort(address string, offset int) string {
 // each value among them.
 var memoryBudgets = []memoryBudget{
 	{"arena.max.bytes", func(s *config.Settings) int64 { return 2 * int64(s.Int("arena.chunk.bytes")) }},
+	{"tail.cache.bytes", oneMiB},
 	{"queued.max.request.bytes", oneMiB},
 	{"queued.max.response.bytes", oneMiB},
 	{"log.cleaner.dedupe.buffer.size", oneMiB},

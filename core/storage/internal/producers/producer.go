@@ -144,6 +144,11 @@ type varintReader struct {
 }
 
 func (r *varintReader) next() int64 {
+	if len(r.rest) > 0 && r.rest[0] < 0x80 { // most values are small differences
+		v := int64(r.rest[0])
+		r.rest = r.rest[1:]
+		return v>>1 ^ -(v & 1)
+	}
 	v, n := binary.Varint(r.rest)
 	if n <= 0 {
 		r.rest, r.failed = nil, true

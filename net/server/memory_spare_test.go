@@ -1,0 +1,26 @@
+package server
+
+import (
+	"math"
+	"runtime"
+	"testing"
+)
+
+func TestAutomaticSizeOfTheTailCache(t *testing.T) {
+	for _, c := range []struct{ budget, machine, want int64 }{
+		{0, 0, 0}, {0, 4096, 1024}, {0, 65536, 2048}, {256, 65536, 0}, {768, 0, 128}, {2048, 65536, 512}, {65536, 1024, 256},
+	} {
+		if got := tailCacheBytes(c.budget*mib, c.machine*mib) / mib; got != min(c.want, math.MaxInt/4/mib) {
+			t.Errorf("%+v: got %d MiB", c, got)
+		}
+	}
+}
+
+func TestNoMemoryIsSpareAboveTheBudget(t *testing.T) {
+	if runtime.GOOS != "linux" {
+		t.Skip("only Linux reports the resident size")
+	}
+	if spare := spareMemory(4096); spare >= 0 {
+		t.Errorf("spare bytes: got %d, want less than 0", spare)
+	}
+}
